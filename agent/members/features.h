@@ -74,6 +74,10 @@ enum feature {
 	/* A namespace's file, and so a snapshot, may have hidden tables
 	   (agent/store/online/tree.h). */
 	FEATURE_ONLINE,
+	/* Namespaces have options (namespace_options.h), and the formats that these need. */
+	FEATURE_NAMESPACE_OPTIONS,
+	/* Group 0 holds the nodes' priorities and zones, and pinned leaders. */
+	FEATURE_PLACEMENT,
 	FEATURES_END
 };
 

@@ -149,16 +149,24 @@ bool namespace_list_find(struct namespace_list *c, struct slice name,
 	return found != NULL;
 }
 
-bool namespace_list_name(struct namespace_list *c, uint64_t id, char *ret_name, size_t size)
+bool namespace_list_by_id(struct namespace_list *c, uint64_t id, struct namespace_list_row *ret_row)
 {
 	pthread_mutex_lock(&c->lock);
 	const struct namespace_list_row *row = by_id(c->rows, c->n, id);
-	if (row && strlen(row->name) < size)
-		strcpy(ret_name, row->name);
-	else
-		row = NULL;
+	if (row)
+		*ret_row = *row;
 	pthread_mutex_unlock(&c->lock);
 	return row != NULL;
+}
+
+bool namespace_list_name(struct namespace_list *c, uint64_t id, char *ret_name, size_t size)
+{
+	struct namespace_list_row row;
+
+	if (!namespace_list_by_id(c, id, &row) || strlen(row.name) >= size)
+		return false;
+	strcpy(ret_name, row.name);
+	return true;
 }
 
 bool namespace_list_dropped(struct namespace_list *c, uint64_t id)
@@ -224,6 +232,22 @@ static bool at_end(struct rd *r)
 	return r->p == r->end;
 }
 
+static int parse_options(struct rd *r, struct namespace_statement *s, struct err *e)
+{
+	struct rd after = *r;
+	struct slice word = next_word(&after);
+	bool alters = s->verb == NAMESPACE_ALTER;
+	size_t at = 0;
+
+	if (!is_word(word, "with") && !(alters && is_word(word, "set")))
+		return alters ? err_set(e, ERR_INVALID,
+					"expected WITH and options after the namespace name")
+			      : 0;
+	int rc = namespace_options_parse(slice_of(after.p, rd_left(&after)), &at, &s->options, e);
+	r->p = after.p + at;
+	return rc;
+}
+
 static int parse_name(struct rd *r, struct slice name, struct namespace_statement *s, struct err *e)
 {
 	bool sound = name.n > 0 && name.n < sizeof s->name && isalpha(name.p[0]);
@@ -239,8 +263,12 @@ static int parse_name(struct rd *r, struct slice name, struct namespace_statemen
 	struct rd behind = *r;
 	if (s->verb == NAMESPACE_DROP && is_word(next_word(&behind), "cascade"))
 		*r = behind;
+	int rc = s->verb == NAMESPACE_DROP ? 0 : parse_options(r, s, e);
+	if (rc < 0)
+		return rc;
 	if (!at_end(r))
-		return err_set(e, ERR_INVALID, "unexpected text after the namespace name");
+		return err_set(e, ERR_INVALID, "unexpected text after the %s",
+			       s->options.given ? "options" : "namespace name");
 	memcpy(s->name, name.p, name.n);
 	s->name[name.n] = 0;
 	return 0;
@@ -257,6 +285,9 @@ int namespace_parse(struct slice sql, struct namespace_statement *ret_statement,
 		s.verb = NAMESPACE_SHOW;
 		if (!at_end(&r))
 			return err_set(e, ERR_INVALID, "unexpected text after SHOW NAMESPACES");
+	} else if (is_word(verb, "alter") && is_word(what, "namespace")) {
+		s.verb = NAMESPACE_ALTER;
+		rc = parse_name(&r, next_word(&r), &s, e);
 	} else if ((is_word(verb, "create") || is_word(verb, "drop")) &&
 		   is_word(what, "namespace")) {
 		s.verb = is_word(verb, "create") ? NAMESPACE_CREATE : NAMESPACE_DROP;

@@ -10,6 +10,7 @@
 #define DROVER_AGENT_MEMBERS_NAMESPACE_LIST_H
 
 #include "agent/members/member_list.h"
+#include "agent/members/namespace_options.h"
 #include "agent/members/users.h"
 #include "common/buf.h"
 #include "common/err.h"
@@ -24,12 +25,15 @@
 	"CREATE TABLE namespaces(id INTEGER PRIMARY KEY AUTOINCREMENT," \
 	" name TEXT NOT NULL UNIQUE COLLATE NOCASE);"                   \
 	"INSERT INTO namespaces VALUES(1,'main');" MEMBERS_SCHEMA USERS_SCHEMA
-#define NAMESPACE_LIST_SELECT "SELECT id, name FROM namespaces ORDER BY id"
+#define NAMESPACE_LIST_SELECT                                                                     \
+	"SELECT id, n.name, coalesce(value, '') FROM namespaces n LEFT JOIN secrets s ON s.name " \
+	"= " NAMESPACE_OPTIONS_ROW " ORDER BY id"
 
 struct namespace_list_row {
 	uint64_t id;
 	uint32_t group;
 	char name[SQL_NAMESPACE_MAX];
+	struct namespace_options options;
 };
 
 struct namespace_list;
@@ -53,6 +57,8 @@ int namespace_list_set(struct namespace_list *c, const struct namespace_list_row
 /* By name, ignoring ASCII case; an empty name means "main". */
 bool namespace_list_find(struct namespace_list *c, struct slice name,
 			 struct namespace_list_row *ret_row);
+bool namespace_list_by_id(struct namespace_list *c, uint64_t id,
+			  struct namespace_list_row *ret_row);
 bool namespace_list_name(struct namespace_list *c, uint64_t id, char *ret_name, size_t size);
 /* Was this id assigned once and its namespace dropped since? */
 bool namespace_list_dropped(struct namespace_list *c, uint64_t id);
@@ -60,13 +66,20 @@ bool namespace_list_dropped(struct namespace_list *c, uint64_t id);
 int namespace_list_list(struct namespace_list *c, struct namespace_list_row **ret_rows,
 			size_t *ret_n);
 
-/* CREATE NAMESPACE [IF NOT EXISTS] name; DROP NAMESPACE [IF EXISTS] name [CASCADE]; SHOW
- * NAMESPACES. */
-enum namespace_verb { NAMESPACE_NONE, NAMESPACE_CREATE, NAMESPACE_DROP, NAMESPACE_SHOW };
+/* CREATE NAMESPACE [IF NOT EXISTS] name [WITH (options)]; ALTER NAMESPACE name WITH|SET (options);
+ * DROP NAMESPACE [IF EXISTS] name [CASCADE]; SHOW NAMESPACES. */
+enum namespace_verb {
+	NAMESPACE_NONE,
+	NAMESPACE_CREATE,
+	NAMESPACE_ALTER,
+	NAMESPACE_DROP,
+	NAMESPACE_SHOW
+};
 struct namespace_statement {
 	enum namespace_verb verb;
 	bool if_clause;
 	char name[SQL_NAMESPACE_MAX];
+	struct namespace_options options;
 };
 /* 0 with verb NONE: the statement is other SQL. ERR_INVALID: a namespace statement that is
  * malformed; names are letters, digits, _ and -, beginning with a letter. */

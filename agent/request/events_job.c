@@ -66,7 +66,10 @@ static void put_namespace(const struct job *job, struct buf *text)
 	if (sql_request_decode(job_body(job), &q) && only_statement(&q, &s) &&
 	    namespace_parse(s.text, &ns, NULL) == 0)
 		buf_printf(text, "%s namespace %s",
-			   ns.verb == NAMESPACE_CREATE ? "created" : "dropped", ns.name);
+			   ns.verb == NAMESPACE_CREATE	? "created"
+			   : ns.verb == NAMESPACE_ALTER ? "altered"
+							: "dropped",
+			   ns.name);
 }
 
 static bool first_file_operation_succeeded(struct sql_result *result)

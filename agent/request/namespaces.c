@@ -10,26 +10,6 @@
 #include <string.h>
 #include <strings.h>
 
-/* Replaces the client's statement by another one, for group 0. */
-static bool rewrite(struct job *job, const char *text, const char *name, enum sql_mode mode)
-{
-	struct sql_request head = job->sql;
-	struct sql_writer w;
-	struct value param = value_text(slice_str(name));
-
-	head.mode = mode;
-	head.denied = 0;
-	head.level = SQL_LINEARIZABLE;
-	head.namespace = slice_str("");
-	sql_request_begin(&w, &job->own, &head, 1);
-	sql_request_add(&w, slice_str(text), &param, name[0] ? 1 : 0);
-	if (!buf_ok(&job->own) || !sql_request_decode(buf_slice(&job->own), &job->sql))
-		return false;
-	job->group = META_GROUP;
-	job->ns = META_NS;
-	return true;
-}
-
 /* Fails if the maximum number exists: a node that cannot hold the namespace list would have to end.
  * (abs() of the smallest integer is an error in SQLite; answer.c gives the reason.) */
 #define TEXT_OF(n) #n
@@ -39,6 +19,52 @@ static bool rewrite(struct job *job, const char *text, const char *name, enum sq
 		NAMESPACE_LIST_MAX) " OR EXISTS(SELECT 1 FROM namespaces WHERE name = ?1) THEN " \
 				    "?1 "                                                        \
 				    "ELSE abs(-9223372036854775808) END"
+#define OF_NAME " FROM namespaces WHERE name = ?1"
+#define ADD_OPTIONS "INSERT INTO secrets(name, value) SELECT " NAMESPACE_OPTIONS_ROW ", ?2" OF_NAME
+#define FIRST_OPTIONS ADD_OPTIONS " AND changes() = 1"
+#define CHANGE_OPTIONS ADD_OPTIONS " ON CONFLICT(name) DO UPDATE SET value = json_patch(value, ?2)"
+#define DROP_OPTIONS "DELETE FROM secrets WHERE name = (SELECT " NAMESPACE_OPTIONS_ROW OF_NAME ")"
+
+/* Replaces the client's statement by one or two for group 0. Their ?1 is the name, and ?2 the
+ * options. */
+static bool rewrite(struct job *job, const struct namespace_statement *s, const char *first,
+		    const char *second)
+{
+	const char *texts[] = {first, second};
+	struct sql_request head = job->sql;
+	struct sql_writer w;
+	struct buf options;
+
+	buf_init(&options, 1024);
+	namespace_options_encode(&s->options, &options);
+	struct value params[] = {value_text(slice_str(s->name)), value_text(buf_slice(&options))};
+	head.mode = s->verb == NAMESPACE_SHOW ? SQL_READ : SQL_WRITE;
+	head.flags |= second ? SQL_BRIEF : 0;
+	head.denied = 0;
+	head.level = SQL_LINEARIZABLE;
+	head.namespace = slice_str("");
+	sql_request_begin(&w, &job->own, &head, second ? 2 : 1);
+	for (size_t i = 0; i < 2 && texts[i]; i++)
+		sql_request_add(&w, slice_str(texts[i]), params,
+				strstr(texts[i], "?2") ? 2 : strstr(texts[i], "?1") != NULL);
+	bool ok = buf_ok(&options) && buf_ok(&job->own) &&
+		  sql_request_decode(buf_slice(&job->own), &job->sql);
+	buf_done(&options);
+	job->group = META_GROUP;
+	job->ns = META_NS;
+	if (!ok)
+		job_fail(job, ERR_NOMEM, "no memory for the request");
+	return ok;
+}
+
+static void write_list(struct job *job, const struct namespace_statement *s, const char *first,
+		       const char *second)
+{
+	if (!rewrite(job, s, first, second))
+		return;
+	job->create_or_drop = true;
+	service_write(job);
+}
 
 static bool may(const struct job *job, const struct namespace_statement *s)
 {
@@ -50,61 +76,73 @@ static bool may(const struct job *job, const struct namespace_statement *s)
 		       needed;
 }
 
-void namespaces_run(struct job *job, const struct namespace_statement *s)
+/* false: the job was taken; it fails, or comes back once the list is up to date. */
+static bool exists(struct job *job, const char *name)
 {
 	struct namespace_list_row row;
-	bool ok = true;
 
+	if (namespace_list_find(job->service->namespace_list, slice_str(name), &row))
+		return true;
+	if (job->resolved)
+		job_fail(job, ERR_NOT_FOUND, "no namespace '%s'", name);
+	else
+		service_resolve(job, service_sql);
+	return false;
+}
+
+static void create(struct job *job, const struct namespace_statement *s)
+{
+	if (strcasecmp(s->name, "system") == 0 || strcasecmp(s->name, "temp") == 0)
+		job_fail(job, ERR_REFUSED, "'%s' is a reserved name in SQL", s->name);
+	else
+		write_list(job, s,
+			   s->if_clause ? "INSERT OR IGNORE INTO namespaces(name)" CREATE_NAME
+					: "INSERT INTO namespaces(name)" CREATE_NAME,
+			   s->options.given ? FIRST_OPTIONS : NULL);
+}
+
+static void alter(struct job *job, const struct namespace_statement *s)
+{
+	if (s->options.given & 1u << OPTION_USER_SHARDS)
+		job_fail(job, ERR_REFUSED,
+			 "USER_SHARDS can be set only when a namespace is created; create another "
+			 "one and copy the data");
+	else if (exists(job, s->name))
+		write_list(job, s, CHANGE_OPTIONS, NULL);
+}
+
+static void drop(struct job *job, const struct namespace_statement *s)
+{
+	if (strcasecmp(s->name, "main") == 0)
+		job_fail(job, ERR_REFUSED, "namespace 'main' cannot be dropped");
+	else if (s->if_clause || exists(job, s->name))
+		write_list(job, s, DROP_OPTIONS, "DELETE" OF_NAME);
+}
+
+void namespaces_run(struct job *job, const struct namespace_statement *s)
+{
+	struct features *features = job->service->features;
+	struct err e;
+
+	snprintf(job->name, sizeof job->name, "%s", s->name);
 	if (!may(job, s)) {
 		job_fail(job, ERR_AUTH,
-			 "user '%s' may not create or drop namespace %s: that needs the privilege "
+			 "user '%s' may not %s namespace %s: that needs the privilege "
 			 "%s on it, or the role writer for all namespaces",
-			 job_user(job), s->name, s->verb == NAMESPACE_CREATE ? "CREATE" : "DROP");
-		return;
+			 job_user(job), s->verb == NAMESPACE_ALTER ? "alter" : "create or drop",
+			 s->name, s->verb == NAMESPACE_CREATE ? "CREATE" : "DROP");
+	} else if (s->options.given && !features_on(features, FEATURE_NAMESPACE_OPTIONS)) {
+		features_missing(features, FEATURE_NAMESPACE_OPTIONS, "namespace options", &e);
+		job_fail_err(job, &e);
+	} else if (s->verb == NAMESPACE_CREATE) {
+		create(job, s);
+	} else if (s->verb == NAMESPACE_ALTER) {
+		alter(job, s);
+	} else if (s->verb == NAMESPACE_DROP) {
+		drop(job, s);
+	} else if (rewrite(job, s, "SELECT name FROM namespaces ORDER BY name", NULL)) {
+		loop_read(job->service->loop, job->group, &job->read);
 	}
-	snprintf(job->name, sizeof job->name, "%s", s->name);
-	switch (s->verb) {
-	case NAMESPACE_SHOW:
-		ok = rewrite(job, "SELECT name FROM namespaces ORDER BY name", "", SQL_READ);
-		if (ok) {
-			loop_read(job->service->loop, job->group, &job->read);
-			return;
-		}
-		break;
-	case NAMESPACE_CREATE:
-		if (strcasecmp(s->name, "system") == 0 || strcasecmp(s->name, "temp") == 0) {
-			job_fail(job, ERR_REFUSED, "'%s' is a reserved name in SQL", s->name);
-			return;
-		}
-		ok = rewrite(job,
-			     s->if_clause ? "INSERT OR IGNORE INTO namespaces(name)" CREATE_NAME
-					  : "INSERT INTO namespaces(name)" CREATE_NAME,
-			     s->name, SQL_WRITE);
-		break;
-	case NAMESPACE_DROP:
-		if (strcasecmp(s->name, "main") == 0) {
-			job_fail(job, ERR_REFUSED, "namespace 'main' cannot be dropped");
-			return;
-		}
-		if (!s->if_clause &&
-		    !namespace_list_find(job->service->namespace_list, slice_str(s->name), &row)) {
-			if (job->resolved)
-				job_fail(job, ERR_NOT_FOUND, "no namespace '%s'", s->name);
-			else
-				service_resolve(job, service_sql);
-			return;
-		}
-		ok = rewrite(job, "DELETE FROM namespaces WHERE name = ?", s->name, SQL_WRITE);
-		break;
-	case NAMESPACE_NONE:
-		break;
-	}
-	if (!ok) {
-		job_fail(job, ERR_NOMEM, "no memory for the request");
-		return;
-	}
-	job->create_or_drop = true;
-	service_write(job);
 }
 
 struct known {

@@ -1,5 +1,5 @@
-/* Namespaces in a client's SQL: turns CREATE, DROP and SHOW NAMESPACES into statements on group 0's
- * table, and handles tables that are prefixed with a namespace (shop.orders).
+/* Namespaces in a client's SQL: turns CREATE, ALTER, DROP and SHOW NAMESPACES into statements on
+ * group 0's tables, and handles tables that are prefixed with a namespace (shop.orders).
  *
  * Threads: any.
  */

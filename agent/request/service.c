@@ -524,8 +524,9 @@ void service_sql(struct job *job)
 	if (rc < 0)
 		job_fail_err(job, &e);
 	else if (ns.verb != NAMESPACE_NONE && job->sql.step != SQL_STEP_NONE)
-		job_fail(job, ERR_UNSUPPORTED,
-			 "CREATE, DROP and SHOW NAMESPACES are not allowed in a transaction");
+		job_fail(
+			job, ERR_UNSUPPORTED,
+			"CREATE, ALTER, DROP and SHOW NAMESPACES are not allowed in a transaction");
 	else if (ns.verb != NAMESPACE_NONE)
 		namespaces_run(job, &ns);
 	else if (job->sql.statements_n == 1 && job->sql.step == SQL_STEP_NONE &&

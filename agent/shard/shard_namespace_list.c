@@ -17,7 +17,7 @@ static int namespace_list_add(void *ctx, const struct value *values, unsigned n)
 	size_t *count = ((void **)ctx)[1];
 	struct shard *s = ((void **)ctx)[2];
 
-	assert(n == 2);
+	assert(n == 3);
 	if (*count == NAMESPACE_LIST_MAX || values[1].s.n >= SQL_NAMESPACE_MAX)
 		return ERR_LIMIT;
 	struct namespace_list_row *row = &rows[(*count)++];
@@ -25,6 +25,7 @@ static int namespace_list_add(void *ctx, const struct value *values, unsigned n)
 	row->group = namespace_list_group(s->all->namespace_list, row->id);
 	memcpy(row->name, values[1].s.p, values[1].s.n);
 	row->name[values[1].s.n] = 0;
+	row->options = namespace_options_decode(values[2].s);
 	return 0;
 }
 

@@ -46,6 +46,19 @@ static void malformed_namespace_statements_are_refused_with_a_reason(void **stat
 		"CREATE NAMESPACE a; SELECT 1",
 		"CREATE NAMESPACE \"../etc\"",
 		"SHOW NAMESPACES LIKE",
+		"CREATE NAMESPACE a WITH",
+		"CREATE NAMESPACE a WITH ()",
+		"CREATE NAMESPACE a WITH (USER_SHARDS = 0)",
+		"CREATE NAMESPACE a WITH (USER_SHARDS = 33)",
+		"CREATE NAMESPACE a WITH (USER_SHARDS = 4294967300)",
+		"CREATE NAMESPACE a WITH (USER_SHARDS = 2.5)",
+		"CREATE NAMESPACE a WITH (USER_SHARDS = 2, USER_SHARDS = 2)",
+		"CREATE NAMESPACE a WITH (CONFLICTS = 'MERGED')",
+		"CREATE NAMESPACE a WITH (CONFLICTS = 'MERGE'",
+		"CREATE NAMESPACE a WITH (CONFLICTS = 'MERGE') b",
+		"CREATE NAMESPACE a WITH (COLOUR = 'RED')",
+		"DROP NAMESPACE a WITH (CONFLICTS = 'MERGE')",
+		"ALTER NAMESPACE a",
 		"CREATE NAMESPACE "
 		"aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa",
 	};
@@ -59,6 +72,34 @@ static void malformed_namespace_statements_are_refused_with_a_reason(void **stat
 	}
 }
 
+static void assert_options(const char *sql, const char *expected)
+{
+	struct namespace_statement s;
+	struct buf json, text;
+	struct err e;
+
+	assert_int_equal(namespace_parse(slice_str(sql), &s, &e), 0);
+	buf_init(&json, 1024);
+	buf_init(&text, 1024);
+	namespace_options_encode(&s.options, &json);
+	struct namespace_options stored = namespace_options_decode(buf_slice(&json));
+	assert_memory_equal(&stored, &s.options, sizeof stored);
+	namespace_options_put(&stored, &text);
+	assert_string_equal(buf_str(&text), expected);
+	buf_done(&json);
+	buf_done(&text);
+}
+
+static void options_are_parsed_stored_and_shown(void **state)
+{
+	(void)state;
+	assert_options("CREATE NAMESPACE a", "");
+	assert_options("create namespace a with(conflicts=merge,user_shards=32);",
+		       "USER_SHARDS = 32, CONFLICTS = 'MERGE'");
+	assert_options("ALTER NAMESPACE a SET (FEED_ROWS = 'full', CONFLICTS = 'STRICT')",
+		       "FEED_ROWS = 'FULL'");
+}
+
 static void count_gone(void *ctx, const struct namespace_list_row *row)
 {
 	assert_string_equal(row->name, "shop");
@@ -67,7 +108,7 @@ static void count_gone(void *ctx, const struct namespace_list_row *row)
 
 static void a_dropped_namespace_is_told_and_remembered_as_dropped(void **state)
 {
-	struct namespace_list_row rows[] = {{1, 1, "main"}, {2, 2, "shop"}}, found;
+	struct namespace_list_row rows[] = {{1, 1, "main", {0}}, {2, 2, "shop", {0}}}, found;
 	struct namespace_list *c;
 	struct err e;
 	int gone = 0;
@@ -98,7 +139,8 @@ static void note_gone(void *ctx, const struct namespace_list_row *row)
 
 static void what_came_and_went_between_two_looks_is_told_too(void **state)
 {
-	struct namespace_list_row rows[] = {{1, 1, "main"}, {3, 1, "shop"}, {6, 2, "late"}};
+	struct namespace_list_row rows[] = {
+		{1, 1, "main", {0}}, {3, 1, "shop", {0}}, {6, 2, "late", {0}}};
 	struct namespace_list *c;
 	struct err e;
 	uint64_t gone = 0;
@@ -159,6 +201,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(namespace_statements_are_told_from_other_sql),
 		cmocka_unit_test(malformed_namespace_statements_are_refused_with_a_reason),
+		cmocka_unit_test(options_are_parsed_stored_and_shown),
 		cmocka_unit_test(a_dropped_namespace_is_told_and_remembered_as_dropped),
 		cmocka_unit_test(what_came_and_went_between_two_looks_is_told_too),
 		cmocka_unit_test(each_of_thousands_is_found),

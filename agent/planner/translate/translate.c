@@ -357,7 +357,7 @@ static bool take_command(struct copy *t)
 		to = at.tok.text.p + at.tok.text.n;
 	struct slice text = slice_of(from, (size_t)(to - from));
 	int rc = at.rc ? 0 : command_parse(text, &c, t->e);
-	bool space = token_in(&t->tok, "CREATE DROP SHOW");
+	bool space = token_in(&t->tok, "CREATE ALTER DROP SHOW");
 	if (rc == 0 && space) {
 		struct token next = lexer_peek(&t->l);
 		space = token_in(&next, "NAMESPACE NAMESPACES");

@@ -1,0 +1,129 @@
+#include "agent/members/namespace_options.h"
+
+#include "common/sql_token.h"
+
+#include <ctype.h>
+#include <jansson.h>
+#include <strings.h>
+
+static const struct option {
+	const char *name;
+	const char *words[2]; /* by value; none: it is a number */
+} options[NAMESPACE_OPTIONS] = {
+	[OPTION_USER_SHARDS] = {"USER_SHARDS", {NULL}},
+	[OPTION_FEED_ROWS] = {"FEED_ROWS", {"CHANGED", "FULL"}},
+	[OPTION_CONFLICTS] = {"CONFLICTS", {"STRICT", "MERGE"}},
+};
+
+static int parse_number(const struct option *o, struct token t, uint8_t *ret_value, struct err *e)
+{
+	unsigned n = 0;
+	size_t i = 0;
+
+	while (i < t.text.n && isdigit(t.text.p[i]) && n <= USER_SHARDS_MAX)
+		n = n * 10 + (unsigned)(t.text.p[i++] - '0');
+	if (i < t.text.n || n < 1 || n > USER_SHARDS_MAX)
+		return err_set(e, ERR_INVALID, "%s must be a number from 1 to %d", o->name,
+			       USER_SHARDS_MAX);
+	*ret_value = (uint8_t)n;
+	return 0;
+}
+
+static int parse_word(const struct option *o, struct token t, uint8_t *ret_value, struct err *e)
+{
+	char word[16];
+
+	for (uint8_t i = 0; i < 2 && token_name(t, true, word, sizeof word); i++) {
+		if (strcasecmp(word, o->words[i]) == 0) {
+			*ret_value = i;
+			return 0;
+		}
+	}
+	return err_set(e, ERR_INVALID, "%s must be '%s' or '%s'", o->name, o->words[0],
+		       o->words[1]);
+}
+
+static int parse_one(struct slice sql, size_t *at, struct namespace_options *all, struct err *e)
+{
+	struct token name = token_next(sql, at);
+	unsigned i = 0;
+
+	while (i < NAMESPACE_OPTIONS && !token_is_word(name, options[i].name))
+		i++;
+	if (i == NAMESPACE_OPTIONS)
+		return err_set(e, ERR_INVALID,
+			       "expected USER_SHARDS, FEED_ROWS or CONFLICTS, not '%.*s'",
+			       (int)(name.text.n < 60 ? name.text.n : 60),
+			       name.text.n ? (const char *)name.text.p : "");
+	const struct option *o = &options[i];
+	if (all->given & 1u << i)
+		return err_set(e, ERR_INVALID, "%s is given twice", o->name);
+	if (!token_is_char(token_next(sql, at), '='))
+		return err_set(e, ERR_INVALID, "expected = after %s", o->name);
+	all->given |= (uint8_t)(1u << i);
+	return (o->words[0] ? parse_word : parse_number)(o, token_next(sql, at), &all->of[i], e);
+}
+
+int namespace_options_parse(struct slice sql, size_t *at, struct namespace_options *ret_options,
+			    struct err *e)
+{
+	struct namespace_options all = {0};
+	struct token t;
+
+	if (!token_is_char(token_next(sql, at), '('))
+		return err_set(e, ERR_INVALID,
+			       "expected options in parentheses, as in WITH (FEED_ROWS = 'FULL')");
+	do {
+		int rc = parse_one(sql, at, &all, e);
+		if (rc < 0)
+			return rc;
+		t = token_next(sql, at);
+	} while (token_is_char(t, ','));
+	if (!token_is_char(t, ')'))
+		return err_set(e, ERR_INVALID, "expected a comma or ) after an option");
+	*ret_options = all;
+	return 0;
+}
+
+void namespace_options_encode(const struct namespace_options *o, struct buf *b)
+{
+	const char *comma = "";
+
+	buf_put_text(b, "{");
+	for (unsigned i = 0; i < NAMESPACE_OPTIONS; i++) {
+		if (o->given & 1u << i) {
+			buf_printf(b, "%s\"%s\":%u", comma, options[i].name, o->of[i]);
+			comma = ",";
+		}
+	}
+	buf_put_text(b, "}");
+}
+
+struct namespace_options namespace_options_decode(struct slice json)
+{
+	json_t *row = json.n ? json_loadb((const char *)json.p, json.n, 0, NULL) : NULL;
+	struct namespace_options o = {0};
+
+	for (unsigned i = 0; row && i < NAMESPACE_OPTIONS; i++) {
+		const json_t *value = json_object_get(row, options[i].name);
+		o.given |= (uint8_t)((value != NULL) << i);
+		o.of[i] = (uint8_t)json_integer_value(value);
+	}
+	json_decref(row);
+	return o;
+}
+
+void namespace_options_put(const struct namespace_options *o, struct buf *b)
+{
+	const char *comma = "";
+
+	for (unsigned i = 0; i < NAMESPACE_OPTIONS; i++) {
+		if (o->of[i] == 0)
+			continue;
+		if (options[i].words[0])
+			buf_printf(b, "%s%s = '%s'", comma, options[i].name, options[i].words[1]);
+		else
+			buf_printf(b, "%s%s = %u", comma, options[i].name, o->of[i]);
+		comma = ", ";
+	}
+}

@@ -1,0 +1,40 @@
+/* The options of a namespace, as in CREATE NAMESPACE app WITH (USER_SHARDS = 4).
+ *
+ * A namespace that has any has the row `namespace:ID` in group 0's table `secrets`. Its value is a
+ * JSON object of numbers, in which a missing option is 0, the default. Options need
+ * FEATURE_NAMESPACE_OPTIONS, since an older node would ignore them.
+ *
+ * Threads: pure.
+ */
+#ifndef DROVER_AGENT_MEMBERS_NAMESPACE_OPTIONS_H
+#define DROVER_AGENT_MEMBERS_NAMESPACE_OPTIONS_H
+
+#include "common/buf.h"
+#include "common/err.h"
+
+#define NAMESPACE_OPTIONS_ROW "'namespace:' || id"
+#define USER_SHARDS_MAX 32
+
+enum namespace_option { OPTION_USER_SHARDS, OPTION_FEED_ROWS, OPTION_CONFLICTS, NAMESPACE_OPTIONS };
+
+enum { FEED_ROWS_CHANGED, FEED_ROWS_FULL };
+enum { CONFLICTS_STRICT, CONFLICTS_MERGE };
+
+struct namespace_options {
+	uint8_t given; /* a bit for each option that the statement or row has */
+	uint8_t of[NAMESPACE_OPTIONS];
+};
+
+/* Parses "(NAME = value, ...)" at *at, and moves *at past it. Errors: ERR_INVALID. */
+int namespace_options_parse(struct slice sql, size_t *at, struct namespace_options *ret_options,
+			    struct err *e);
+
+/* Appends the given options as a row's JSON, which can also be merged into one by json_patch(). */
+void namespace_options_encode(const struct namespace_options *o, struct buf *b);
+/* An empty text has no options. */
+struct namespace_options namespace_options_decode(struct slice json);
+
+/* Appends the options that differ from their defaults, as SQL: "CONFLICTS = 'MERGE', ...". */
+void namespace_options_put(const struct namespace_options *o, struct buf *b);
+
+#endif
