@@ -4,6 +4,7 @@
 #include "agent/store/absent.h"
 #include "agent/store/large_write.h"
 #include "agent/store/lock/held.h"
+#include "agent/store/row_image.h"
 #include "agent/store/transaction/reserve.h"
 #include "common/mysql/temporary.h"
 
@@ -13,6 +14,9 @@
 #include <string.h>
 
 #define ROW_TOO_LARGE "a row is larger than one log entry can hold"
+#define ROWS_TOO_LARGE                                                                         \
+	"the row before and after the change is larger than one log entry can hold; make the " \
+	"row smaller, or use ALTER NAMESPACE to set FEED_ROWS = 'CHANGED'"
 #define ENTRY_TOO_LARGE "the request changes more than one log entry can hold"
 #define IN_TRANSACTION \
 	ENTRY_TOO_LARGE "; change fewer rows at a time, or run it outside of a transaction"
@@ -35,6 +39,11 @@ static void fail(struct capture *k, int code, const char *what, const char *tabl
 		k->failed = err_set(&k->err, code, "%s (table %s)", what, table);
 }
 
+static bool has_images(const struct capture *k, const struct schema_table *t)
+{
+	return k->whole && !temporary_is(slice_str(t->name));
+}
+
 /* Gives the table a number in this payload and writes its definition before the first use. */
 static uint8_t table_number(struct capture *k, struct schema_table *t)
 {
@@ -44,7 +53,11 @@ static uint8_t table_number(struct capture *k, struct schema_table *t)
 	k->numbered[number] = t;
 	t->number = number;
 	t->number_batch = k->batch;
-	record_put_table(k->out, number, buf_slice(&t->definition));
+	if (has_images(k, t))
+		record_put_whole_table(k->out, number, buf_slice(&t->definition),
+				       buf_slice(&t->generated));
+	else
+		record_put_table(k->out, number, buf_slice(&t->definition));
 	return number;
 }
 
@@ -57,7 +70,7 @@ static void number_anew(struct capture *k)
 static const char *too_large(const struct capture *k)
 {
 	if (k->large)
-		return ROW_TOO_LARGE;
+		return k->whole ? ROWS_TOO_LARGE : ROW_TOO_LARGE;
 	return k->write_set && k->write_set->step ? IN_TRANSACTION : ENTRY_TOO_LARGE;
 }
 
@@ -117,6 +130,47 @@ static size_t mask_begin(struct buf *b, uint32_t columns_n)
 	return at;
 }
 
+static struct capture_touched *find_touched(struct capture *k, const struct schema_table *t,
+					    int64_t rowid)
+{
+	for (uint32_t i = 0; i < k->touched_n; i++)
+		if (k->touched[i].table == t && k->touched[i].rowid == rowid)
+			return &k->touched[i];
+	return NULL;
+}
+
+static void forget_touched(struct capture *k)
+{
+	while (k->touched_n)
+		buf_done(&k->touched[--k->touched_n].before);
+}
+
+/* Writes the image of the old row. The records do not have a blob write yet, so a row that is
+ * deleted after one has the image from before it. */
+static void put_old_image(struct capture *k, struct schema_table *t, int op)
+{
+	struct capture_touched *row = find_touched(k, t, k->stored_rowid);
+
+	if (k->failed)
+		return;
+	if (!row) {
+		k->failed = row_image_old(k->out, k->connection, t, k->stored_rowid, &k->err);
+	} else if (op == SQLITE_DELETE) {
+		buf_append(k->out, row->before.data, row->before.len);
+		buf_done(&row->before);
+		*row = k->touched[--k->touched_n];
+	} else {
+		fail(k, ERR_UNSUPPORTED, "a statement updates a row after writing into its blob",
+		     t->name);
+	}
+}
+
+static void put_new_image(struct capture *k, struct schema_table *t, int op, uint32_t first)
+{
+	if (!k->failed)
+		k->failed = row_image_new(k->out, k->connection, t, op, first, &k->err);
+}
+
 /* Whether the new row lacks columns that have a default. It was then copied in stored form from a
  * row that is older than the column. */
 static bool lacks_columns(struct capture *k, sqlite3 *db, const struct schema_table *t)
@@ -137,10 +191,12 @@ static void put_insert(struct capture *k, sqlite3 *db, struct schema_table *t, i
 {
 	struct buf *b = k->out;
 	uint8_t number = table_number(k, t);
-	bool some = lacks_columns(k, db, t);
+	bool some = lacks_columns(k, db, t), whole = has_images(k, t);
 	size_t mask_at = 0;
 
 	record_put_row(b, RECORD_INSERT | (some ? RECORD_SOME : 0), number);
+	if (whole)
+		put_new_image(k, t, SQLITE_INSERT, some ? 0 : t->columns_n);
 	if (t->rowid)
 		put_rowid(b, rowid);
 	if (some)
@@ -154,7 +210,8 @@ static void put_insert(struct capture *k, sqlite3 *db, struct schema_table *t, i
 				continue;
 			mask_set(b, mask_at, i);
 		}
-		struct value value = connection_value(v);
+		struct value value =
+			whole ? row_image_value(&t->columns[i], v) : connection_value(v);
 		value_put(b, &value);
 	}
 	if (t->autoincrement) {
@@ -225,6 +282,10 @@ static bool put_update(struct capture *k, sqlite3 *db, struct schema_table *t, i
 
 	check_types(k, db, t);
 	record_put_row(b, RECORD_UPDATE | (moved ? RECORD_MOVED : 0), number);
+	if (has_images(k, t)) {
+		put_old_image(k, t, SQLITE_UPDATE);
+		put_new_image(k, t, SQLITE_UPDATE, t->columns_n);
+	}
 	put_key(k, db, t, rowid);
 	if (moved)
 		put_rowid(b, new_rowid);
@@ -257,14 +318,20 @@ static bool put_update(struct capture *k, sqlite3 *db, struct schema_table *t, i
 
 static void entry(struct capture *k, struct schema_table *t, int64_t rowid)
 {
-	for (uint32_t i = 0; i < k->touched_n; i++)
-		if (k->touched[i].table == t && k->touched[i].rowid == rowid)
-			return;
-	if (k->touched_n == CAPTURE_TOUCHED_MAX)
+	if (find_touched(k, t, rowid))
+		return;
+	if (k->touched_n == CAPTURE_TOUCHED_MAX) {
 		fail(k, ERR_UNSUPPORTED, "a statement writes into too many blobs in place",
 		     t->name);
-	else
-		k->touched[k->touched_n++] = (struct capture_touched){t, rowid};
+		return;
+	}
+	struct capture_touched *row = &k->touched[k->touched_n++];
+	*row = (struct capture_touched){.table = t, .rowid = rowid};
+	buf_init(&row->before, k->len_max);
+	if (has_images(k, t))
+		k->failed = row_image_old(&row->before, k->connection, t, rowid, &k->err);
+	if (!buf_ok(&row->before))
+		fail(k, ERR_LIMIT, too_large(k), t->name);
 }
 
 static bool of_interest(const struct capture *k, const char *db_name, const char *name)
@@ -316,6 +383,8 @@ static void put_change(struct capture *k, sqlite3 *db, struct schema_table *t, i
 	default:
 		k->deleted++;
 		record_put_row(k->out, RECORD_DELETE, table_number(k, t));
+		if (has_images(k, t))
+			put_old_image(k, t, op);
 		put_key(k, db, t, rowid);
 		break;
 	}
@@ -349,6 +418,7 @@ static void on_change(void *ctx, sqlite3 *db, int op, const char *db_name, const
 	if (k->write_set && k->mode != CAPTURE_NAMES)
 		reserve_note(k, &before, &after);
 	uint64_t records = k->records;
+	k->stored_rowid = rowid;
 	if (k->mode != CAPTURE_NAMES)
 		put_change(k, db, t, op, before.rowid, after.rowid);
 	if (k->write_set)
@@ -365,7 +435,13 @@ void capture_forget_tables(struct capture *k)
 {
 	memset(k->numbered, 0, sizeof k->numbered);
 	k->last = NULL;
-	k->touched_n = 0;
+	forget_touched(k);
+}
+
+void capture_set_whole(struct capture *k, bool whole)
+{
+	k->whole = whole;
+	number_anew(k);
 }
 
 void capture_go_on(struct capture *k, struct buf *out, size_t start, size_t payload_max)
@@ -375,7 +451,7 @@ void capture_go_on(struct capture *k, struct buf *out, size_t start, size_t payl
 	k->len_max = start + payload_max;
 	k->records = 0;
 	k->numbers_n = 0;
-	k->touched_n = 0;
+	forget_touched(k);
 	k->failed = 0;
 	number_anew(k);
 }
@@ -447,7 +523,7 @@ void capture_cut(struct capture *k, struct capture_mark mark)
 	}
 	buf_cut(k->out, mark.len < k->out->len ? mark.len : k->out->len);
 	k->records = mark.records;
-	k->touched_n = 0;
+	forget_touched(k);
 	k->failed = 0;
 }
 
@@ -495,13 +571,15 @@ static int rows_prepare(struct capture *k, const struct schema_table *t, bool on
 	return code;
 }
 
-/* Writes the current row of a statement made by rows_sql(). */
+/* Writes the current row of a statement made by rows_sql(). Neither shadow tables nor those of
+ * CREATE TABLE AS have generated columns, so the image is at most the old row. */
 static int put_read(struct capture *k, struct schema_table *t, sqlite3_stmt *stmt, uint8_t kind,
-		    struct err *e)
+		    struct slice image, struct err *e)
 {
 	struct buf *b = k->out;
 
 	record_put_row(b, kind, table_number(k, t));
+	buf_append(b, image.p, image.n);
 	put_rowid(b, sqlite3_column_int64(stmt, 0));
 	size_t mask_at = kind == RECORD_UPDATE ? mask_begin(b, t->columns_n) : 0;
 	for (uint32_t i = 0; i < t->columns_n; i++) {
@@ -522,21 +600,24 @@ int capture_settle(struct capture *k, struct err *e)
 	int code = 0;
 
 	while (k->touched_n && !code) {
-		struct capture_touched row = k->touched[--k->touched_n];
+		struct capture_touched *row = &k->touched[k->touched_n - 1];
 		sqlite3_stmt *stmt = NULL;
-		code = rows_prepare(k, row.table, true, &stmt, e);
+		code = rows_prepare(k, row->table, true, &stmt, e);
 		if (code)
 			break;
 		c->internal = true;
-		sqlite3_bind_int64(stmt, 1, row.rowid);
+		sqlite3_bind_int64(stmt, 1, row->rowid);
 		int rc = sqlite3_step(stmt);
 		/* If there is no row, it was deleted afterwards, which the records say. */
 		if (rc == SQLITE_ROW)
-			code = put_read(k, row.table, stmt, RECORD_UPDATE, e);
+			code = put_read(k, row->table, stmt, RECORD_UPDATE, buf_slice(&row->before),
+					e);
 		else if (rc != SQLITE_DONE)
 			code = connection_error(c, e);
 		sqlite3_finalize(stmt);
 		c->internal = before;
+		buf_done(&row->before);
+		k->touched_n--;
 	}
 	return code;
 }
@@ -559,7 +640,7 @@ int capture_table_rows(struct capture *k, const char *table, struct err *e)
 		return code;
 	c->internal = true;
 	while (!code && (rc = sqlite3_step(stmt)) != SQLITE_DONE)
-		code = rc == SQLITE_ROW ? put_read(k, t, stmt, RECORD_INSERT, e)
+		code = rc == SQLITE_ROW ? put_read(k, t, stmt, RECORD_INSERT, slice_str(""), e)
 					: connection_error(c, e);
 	sqlite3_finalize(stmt);
 	c->internal = before;

@@ -5,7 +5,7 @@
  *   - The hook also reports changes that are undone later. The owner marks the payload at
  *     statements, savepoints and requests, and truncates it to the mark.
  *   - Generated columns shift the hook's column numbers. schema.h maps them, and generated values
- *     are never sent.
+ *     are sent only in the images of whole rows (row_image.h).
  *   - Rows from before ADD COLUMN … DEFAULT lack the column. An insert copied from such a row omits
  *     the column, so that the follower's default fills it too; an update compares with the default.
  *   - DROP TABLE with foreign keys deletes row by row. Only the deletes that cascade to other
@@ -44,12 +44,14 @@ enum capture_mode {
 struct capture_touched {
 	struct schema_table *table;
 	int64_t rowid;
+	struct buf before; /* with whole rows: the image from before the first write */
 };
 
 struct capture {
 	struct connection *connection;
 	struct schema *schema;
 	enum capture_mode mode;
+	bool whole;	     /* row records get images, except those of temporary tables */
 	const char *dropped; /* CASCADES: the table whose own rows are not captured */
 	struct buf *out;
 	size_t start;		   /* of the payload in out */
@@ -75,6 +77,7 @@ struct capture {
 	 * may be shifted or else 0, and whether some were. */
 	uint64_t age, shifts;
 	bool shifted;
+	int64_t stored_rowid; /* of the old row in the hook, not shifted */
 	/* Also called for each changed row, inside the preupdate hook; or NULL. */
 	void (*observe)(void *ctx, sqlite3 *db, int op, const char *table);
 	void *observe_ctx;
@@ -95,6 +98,9 @@ int capture_attach(struct capture *k, struct err *e);
 void capture_hook(struct capture *k, bool on);
 /* Call this when the schema's tables have been freed. */
 void capture_forget_tables(struct capture *k);
+
+/* Call it between statements. */
+void capture_set_whole(struct capture *k, bool whole);
 
 /* Starts a payload at out->len. */
 void capture_start(struct capture *k, struct buf *out, uint64_t namespace, size_t payload_max);

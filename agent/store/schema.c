@@ -50,6 +50,8 @@ static void table_free(struct schema_table *t)
 	relations_free(t->relations);
 	conform_types_free(t->types);
 	buf_done(&t->definition);
+	buf_done(&t->generated);
+	sqlite3_finalize(t->reread);
 	free(t);
 }
 
@@ -352,6 +354,38 @@ static size_t place_in_index(const struct declared *d, size_t n, size_t column)
 	return keys + before;
 }
 
+/* `at`: its position among the stored columns. */
+static struct schema_column column_of(const struct schema_table *t, const struct declared *d,
+				      size_t n, size_t i, uint16_t at)
+{
+	size_t stands = t->rowid ? at : place_in_index(d, n, i);
+
+	return (struct schema_column){
+		.row_at = t->rowid ? at : (uint16_t)i,
+		.update_at = at,
+		.has_default = d[i].has_default,
+		.declaration = d[i].declaration ? sqlite3_mprintf("%s", d[i].declaration) : NULL,
+		.mistyped = stands != i && stands < n && d[stands].real && !d[i].real,
+		.real = d[i].real,
+		.key = !t->rowid && d[i].pk > 0,
+	};
+}
+
+static void describe_generated(struct schema_table *t, const struct declared *d, size_t n)
+{
+	uint16_t at = 0;
+
+	for (size_t i = 0; i < n; i++) {
+		if (d[i].hidden == 3)
+			t->columns[t->columns_n + t->generated_n++] = column_of(t, d, n, i, at);
+		at = (uint16_t)(at + (d[i].hidden != 2));
+	}
+	wire_varint(&t->generated, t->generated_n);
+	for (size_t i = 0; i < n; i++)
+		if (d[i].hidden == 3)
+			wire_str(&t->generated, d[i].name);
+}
+
 /* Sets the table's columns, keys and definition from the declared columns. */
 static int describe(struct schema_table *t, const struct declared *d, size_t n, int alias,
 		    struct err *e)
@@ -373,27 +407,19 @@ static int describe(struct schema_table *t, const struct declared *d, size_t n, 
 		if (d[i].hidden || (t->rowid && (int)i == alias))
 			continue;
 		uint32_t column = t->columns_n++;
-		size_t stands = t->rowid ? at : place_in_index(d, n, i);
 		names[column] = d[i].name;
-		t->columns[column] = (struct schema_column){
-			.row_at = t->rowid ? at : (uint16_t)i,
-			.update_at = at,
-			.has_default = d[i].has_default,
-			.declaration =
-				d[i].declaration ? sqlite3_mprintf("%s", d[i].declaration) : NULL,
-			.mistyped = stands != i && stands < n && d[stands].real && !d[i].real,
-			.key = !t->rowid && d[i].pk > 0,
-		};
+		t->columns[column] = column_of(t, d, n, i, at);
 		if (!t->rowid && d[i].pk > 0) {
 			t->keys[d[i].pk - 1] = column;
 			t->keys_n++;
 		}
 	}
+	describe_generated(t, d, n);
 	check_offered(t, d, alias, rowid);
 	if (!t->refusal) {
 		record_definition_put(&t->definition, t->name, names, t->columns_n, rowid, t->keys,
 				      t->keys_n);
-		if (!buf_ok(&t->definition))
+		if (!buf_ok(&t->definition) || !buf_ok(&t->generated))
 			code = err_set(e, ERR_NOMEM, "no memory for the columns of %s", t->name);
 	}
 out:
@@ -449,6 +475,7 @@ static int table_read(struct schema *s, const char *name, struct schema_table **
 		goto out;
 	}
 	buf_init(&t->definition, DEFINITION_BYTES_MAX);
+	buf_init(&t->generated, DEFINITION_BYTES_MAX);
 	t->rowid = rowid;
 	t->aliased = rowid && alias >= 0;
 	t->autoincrement = schema_autoincrements(s, name);

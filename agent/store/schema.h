@@ -40,6 +40,7 @@ struct schema_column {
 	bool mistyped;	    /* the hook applies another column's type, REAL, to this one: integers
 			       from before the change are reported as reals, which are inexact above
 			       2^53 */
+	bool real;	    /* its affinity; the hook may report its values as integers */
 	bool key;	    /* of a table without rowid */
 	/* For schema_value(): its type and default, until `absent` has been computed from them. */
 	char *declaration;
@@ -58,14 +59,17 @@ struct schema_table {
 	bool rowid;
 	bool aliased; /* an INTEGER PRIMARY KEY is its rowid */
 	bool autoincrement;
-	char *refusal;	    /* why its rows cannot be captured, or NULL */
-	uint32_t columns_n; /* those that records carry */
+	char *refusal;	      /* why its rows cannot be captured, or NULL */
+	uint32_t columns_n;   /* those that records carry */
+	uint32_t generated_n; /* stored generated ones, which follow them in `columns` */
 	struct schema_column *columns;
 	uint32_t keys_n;
 	uint32_t *keys; /* columns, in key order */
 	uint32_t typed_n;
 	struct schema_typed *typed;  /* stored generated columns of a STRICT table */
 	struct buf definition;	     /* record.h's */
+	struct buf generated;	     /* the same: number and names */
+	sqlite3_stmt *reread;	     /* for row_image.c; NULL: not prepared yet */
 	struct relations *relations; /* relations.h; NULL: not loaded yet */
 	struct conform_types *types; /* define/conform.h; NULL: not loaded yet */
 	/* For capture.c: the table's number in the payload being written. */

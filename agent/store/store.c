@@ -327,6 +327,18 @@ static void count_pages(struct namespace *ns, uint64_t rows, size_t bytes)
 	ns->pages += rows + bytes / PAGE_BYTES;
 }
 
+void store_set_whole_rows(struct store *s, bool whole)
+{
+	s->o.whole_rows = whole;
+}
+
+static void change_format(struct store *s, struct namespace *ns)
+{
+	capture_set_whole(&ns->capture, s->o.whole_rows);
+	for (struct transaction *t = s->transactions; t; t = t->next)
+		t->other_format |= t->ns == ns && (t->aside || t->records.len > t->items_at);
+}
+
 int store_execute(struct store *s, uint64_t id, struct store_request *const *requests, size_t n,
 		  uint64_t now_us, struct buf *payload, struct err *e)
 {
@@ -346,6 +358,8 @@ int store_execute(struct store *s, uint64_t id, struct store_request *const *req
 			       (unsigned long long)id);
 	if (!code)
 		code = state_open(s, ns, e);
+	if (!code && ns->capture.whole != s->o.whole_rows)
+		change_format(s, ns);
 	if (!code)
 		code = execute_batch(ns, requests, n, now_us, payload, e);
 	if (!code && payload->len > start && ns->defined == NAMESPACE_UNPROPOSED &&

@@ -91,6 +91,7 @@ struct store_options {
 	struct store_node node;	  /* all NULL: nothing is done beside the writer */
 	uint32_t online_rows; /* from this size on a table is changed beside the writer; 0: never */
 	uint64_t compact_bytes; /* less unused space is not returned unasked; 0: none is */
+	bool whole_rows;	/* store_set_whole_rows() */
 	/* Transactions over several requests (transaction.h); 0: the default. */
 	struct {
 		uint32_t open_max;
@@ -193,6 +194,10 @@ struct store_request {
  */
 int store_execute(struct store *s, uint64_t ns, struct store_request *const *requests, size_t n,
 		  uint64_t now_us, struct buf *payload, struct err *e);
+
+/* Says whether the following calls of store_execute() write whole rows (record.h). If that differs
+ * from a namespace's last call, its open transactions are captured again at COMMIT. */
+void store_set_whole_rows(struct store *s, bool whole);
 
 /* Tells the store that the batch just executed is log entry `index` of `term`. It is speculative
  * until committed. */

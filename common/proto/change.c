@@ -15,6 +15,8 @@ struct change_walk {
 	struct record_iter iter;
 	struct record_value *values; /* of the current record */
 	size_t values_max;
+	struct value *rows; /* the same: the whole rows before and after */
+	size_t rows_max;
 	uint64_t *left; /* changes still to report, for each transaction of the entry */
 	size_t left_n, left_max;
 	uint64_t to_tell; /* for the current entry */
@@ -37,6 +39,7 @@ void change_walk_free(struct change_walk *p)
 		return;
 	free(p->left);
 	free(p->values);
+	free(p->rows);
 	free(p);
 }
 
@@ -85,6 +88,30 @@ static int collect_values(struct change_walk *p, struct change_line *l, struct e
 		p->values[l->values_n++] = v;
 	}
 	l->values = p->values;
+	return 0;
+}
+
+static int collect_rows(struct change_walk *p, struct change_line *l, struct err *e)
+{
+	const struct record *r = l->record;
+	size_t n = record_whole_n(r->table);
+
+	if (!rd_ok(&p->iter.rd))
+		return err_set(e, ERR_PROTOCOL, "entry %" PRIu64 " cannot be decoded",
+			       l->entry->index);
+	if (2 * n >= p->rows_max) {
+		struct value *rows = realloc(p->rows, (2 * n + 1) * sizeof *rows);
+		if (!rows)
+			return err_set(e, ERR_NOMEM, "no memory to read the log");
+		p->rows = rows;
+		p->rows_max = 2 * n + 1;
+	}
+	record_whole_rows(r, l->values, l->values_n, p->rows, p->rows + n);
+	/* The record's key finds the row, but may have 1.0 for 1, or the reverse. */
+	for (size_t i = 0; i < l->values_n && p->values[i].key; i++)
+		p->values[i].value = p->rows[p->values[i].column];
+	l->before = r->kind == RECORD_INSERT ? NULL : p->rows;
+	l->after = r->kind == RECORD_DELETE ? NULL : p->rows + n;
 	return 0;
 }
 
@@ -162,8 +189,11 @@ static int print_record(struct change_walk *p, struct change_line *l, const stru
 	l->last = l->tx <= p->left_n && --p->left[l->tx - 1] == 0 && !goes_on(p);
 	l->final = --p->to_tell == 0;
 	l->values_n = 0;
+	l->before = l->after = NULL;
 	if (r->table)
 		rc = collect_values(p, l, e);
+	if (!rc && r->table && r->table->whole)
+		rc = collect_rows(p, l, e);
 	return rc ? rc : p->take(p->ctx, l, e);
 }
 

@@ -52,6 +52,9 @@ struct change_line {
 	const struct record *record; /* of a row, or of sqlite_sequence */
 	const struct record_value *values;
 	size_t values_n;
+	/* With whole rows, record_whole_n() values each, or NULL if there is no such row. Otherwise
+	 * both are NULL. */
+	const struct value *before, *after;
 	uint64_t tx, n;	      /* 0: no change */
 	uint32_t part, parts; /* of a transaction in several entries, from 1; else 0 */
 	bool last;	      /* the last reported change of its transaction */
@@ -70,6 +73,11 @@ typedef int change_take_line(void *ctx, const struct change_line *l, struct err 
 int change_walk_entry(struct change_walk *w, const struct log_entry *entry, change_take_line *take,
 		      void *ctx, struct err *e);
 
+static inline bool change_is_whole(const struct change_line *l)
+{
+	return l->before || l->after;
+}
+
 /* Whether a value belongs to the key. In an INSERT into a table without rowid, key columns are
  * among the other values. */
 bool change_is_key(const struct record *r, const struct record_value *v);
@@ -83,5 +91,7 @@ void change_json_position(struct buf *b, const char *op, uint64_t seq,
 /* Parts of it that TSV uses too. */
 void change_json_key(struct buf *b, const struct change_line *l);
 void change_json_values(struct buf *b, const struct change_line *l);
+void change_json_before(struct buf *b, const struct change_line *l);
+void change_json_after(struct buf *b, const struct change_line *l);
 
 #endif

@@ -112,6 +112,45 @@ static void put_after(struct buf *b, const struct change_line *l)
 	put(b, "}");
 }
 
+static void put_whole(struct buf *b, const struct record *r, int64_t rowid, const struct value *row)
+{
+	const struct record_table *t = r->table;
+	struct rd columns = t->columns, generated = t->generated;
+	const char *between = "";
+
+	put(b, "{");
+	if (t->rowid_name.n)
+		put_rowid(b, r, rowid, &between);
+	for (uint32_t i = 0; i < record_whole_n(t); i++) {
+		put(b, between);
+		json_put_text(b, rd_bytes(i < t->columns_n ? &columns : &generated));
+		put(b, ":");
+		put_value(b, &row[i]);
+		between = ",";
+	}
+	put(b, "}");
+}
+
+void change_json_before(struct buf *b, const struct change_line *l)
+{
+	if (l->record->kind == RECORD_INSERT)
+		put(b, "null");
+	else if (l->before)
+		put_whole(b, l->record, l->record->rowid, l->before);
+	else
+		change_json_key(b, l);
+}
+
+void change_json_after(struct buf *b, const struct change_line *l)
+{
+	if (l->record->kind == RECORD_DELETE)
+		put(b, "null");
+	else if (l->after)
+		put_whole(b, l->record, l->record->new_rowid, l->after);
+	else
+		put_after(b, l);
+}
+
 static void put_row(struct buf *b, const struct change_line *l)
 {
 	const struct record *r = l->record;
@@ -128,16 +167,12 @@ static void put_row(struct buf *b, const struct change_line *l)
 		put(b, ",\"values\":");
 		change_json_values(b, l);
 	}
+	if (change_is_whole(l))
+		put(b, ",\"whole\":true");
 	put(b, ",\"before\":");
-	if (r->kind == RECORD_INSERT)
-		put(b, "null");
-	else
-		change_json_key(b, l);
+	change_json_before(b, l);
 	put(b, ",\"after\":");
-	if (r->kind == RECORD_DELETE)
-		put(b, "null");
-	else
-		put_after(b, l);
+	change_json_after(b, l);
 }
 
 static void put_named(struct buf *b, const char *key, struct slice text)

@@ -80,8 +80,12 @@ struct slice record_table_column(const struct record_table *t, uint32_t column)
 	struct rd r = t->columns;
 	struct slice name = {NULL, 0};
 
-	if (column >= t->columns_n)
+	if (column >= record_whole_n(t))
 		return name;
+	if (column >= t->columns_n) {
+		r = t->generated;
+		column -= t->columns_n;
+	}
 	for (uint32_t i = 0; i <= column; i++)
 		name = rd_bytes(&r);
 	return name;
@@ -115,6 +119,21 @@ static bool mask_take(struct record_iter *it, struct record *rec)
 	return true;
 }
 
+static void image_take(struct record_iter *it, struct record *rec, uint8_t flags)
+{
+	const struct record_table *t = it->table;
+	const uint8_t *from = it->rd.p;
+	uint32_t n = record_whole_n(t);
+
+	if (rec->kind == RECORD_UPDATE)
+		n += t->generated_n;
+	else if (rec->kind == RECORD_INSERT && !(flags & RECORD_SOME))
+		n = t->generated_n;
+	while (n-- > 0 && rd_ok(&it->rd))
+		value_get(&it->rd);
+	rec->image = slice_of(from, (size_t)(it->rd.p - from));
+}
+
 static bool row_take(struct record_iter *it, struct record *rec, uint8_t flags)
 {
 	uint64_t number = rd_varint(&it->rd);
@@ -125,6 +144,8 @@ static bool row_take(struct record_iter *it, struct record *rec, uint8_t flags)
 	it->table = &it->tables[number];
 	rec->table_number = (uint32_t)number;
 	rec->table = it->table;
+	if (it->table->whole)
+		image_take(it, rec, flags);
 	bool rowid = it->table->keys_n == 0;
 	if (rowid)
 		rec->new_rowid = rec->rowid = rd_svarint(&it->rd);
@@ -175,20 +196,36 @@ static bool row_take(struct record_iter *it, struct record *rec, uint8_t flags)
 	return rd_ok(&it->rd);
 }
 
+static bool table_take(struct record_iter *it, struct record *rec, uint8_t flags)
+{
+	struct rd *r = &it->rd;
+
+	rec->table_number = rd_u8(r);
+	struct record_table *t = &it->tables[rec->table_number];
+	struct slice definition = rd_bytes(r);
+	if (flags & ~RECORD_WHOLE || !rd_ok(r) || !record_table_decode(definition, t))
+		return false;
+	if (flags) {
+		uint64_t n = rd_count(r, 1);
+		if (n > RECORD_COLUMNS_MAX)
+			return false;
+		t->whole = true;
+		t->generated_n = (uint32_t)n;
+		t->generated = *r;
+		while (n-- > 0)
+			rd_bytes(r);
+	}
+	rec->table = t;
+	it->defined[rec->table_number / 64] |= 1ull << (rec->table_number % 64);
+	return rd_ok(r);
+}
+
 static bool other_take(struct record_iter *it, struct record *rec)
 {
 	struct rd *r = &it->rd;
 	const uint8_t *from;
 
 	switch (rec->kind) {
-	case RECORD_TABLE:
-		rec->table_number = rd_u8(r);
-		struct slice definition = rd_bytes(r);
-		if (!rd_ok(r) || !record_table_decode(definition, &it->tables[rec->table_number]))
-			return false;
-		rec->table = &it->tables[rec->table_number];
-		it->defined[rec->table_number / 64] |= 1ull << (rec->table_number % 64);
-		return true;
 	case RECORD_BEGIN:
 		rec->hlc_us = it->head.hlc_us + rd_varint(r);
 		rec->client = rd_u64(r);
@@ -249,6 +286,8 @@ int record_next(struct record_iter *it, struct record *ret_record)
 	rec.kind = (enum record_kind)(tag & KIND_MASK);
 	if (rec.kind >= RECORD_INSERT && rec.kind <= RECORD_DELETE)
 		sound = row_take(it, &rec, tag & FLAG_MASK);
+	else if (rec.kind == RECORD_TABLE)
+		sound = table_take(it, &rec, tag & FLAG_MASK);
 	else
 		sound = !(tag & FLAG_MASK) && other_take(it, &rec);
 	if (!sound) {
@@ -283,6 +322,25 @@ bool record_value_next(struct record_iter *it, struct record_value *ret_value)
 	ret_value->value = value_get(&it->rd);
 	it->values_left--;
 	return rd_ok(&it->rd);
+}
+
+void record_whole_rows(const struct record *r, const struct record_value *values, size_t values_n,
+		       struct value *before, struct value *after)
+{
+	const struct record_table *t = r->table;
+	struct rd image = rd_of(r->image);
+	uint32_t n = record_whole_n(t);
+	bool inserts = r->kind == RECORD_INSERT;
+
+	for (uint32_t i = 0; !inserts && i < n; i++)
+		after[i] = before[i] = value_get(&image);
+	if (r->kind == RECORD_DELETE)
+		return;
+	for (uint32_t i = inserts && r->mask.p ? 0 : t->columns_n; i < n; i++)
+		after[i] = value_get(&image);
+	for (const struct record_value *v = values; values_n-- > 0; v++)
+		if (!v->key)
+			after[v->column] = v->value;
 }
 
 bool record_answer_decode(struct slice answer, struct record_results *ret_results)
@@ -345,6 +403,15 @@ void record_put_table(struct buf *b, uint8_t number, struct slice definition)
 	wire_u8(b, RECORD_TABLE);
 	wire_u8(b, number);
 	wire_bytes(b, definition);
+}
+
+void record_put_whole_table(struct buf *b, uint8_t number, struct slice definition,
+			    struct slice generated)
+{
+	wire_u8(b, RECORD_TABLE | RECORD_WHOLE);
+	wire_u8(b, number);
+	wire_bytes(b, definition);
+	buf_append(b, generated.p, generated.n);
 }
 
 void record_put_begin(struct buf *b, uint64_t hlc_delta_us, uint64_t client, uint64_t sequence)

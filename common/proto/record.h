@@ -2,7 +2,8 @@
  *
  * A payload starts with a byte for its format:
  *   1 BATCH  transactions of one namespace, as row records
- *   2 MARK   nothing to apply; asks every node for a digest at this index
+ *   2 MARK   nothing to apply; asks every node for a digest at this index, unless its varint has
+ *            the bit RECORD_MARK_OPTIONS (agent/shard/shard_options.h)
  *   3 PART   a BATCH with a piece of one transaction, from feature level 3 on
  * Unknown formats are an error, never skipped.
  *
@@ -36,6 +37,14 @@
  * rowid has none, since its values hold it. A mask has a bit for each column, low bit first, which
  * says whether its value follows; an INSERT leaves out columns that take their default.
  *
+ * Whole rows, from feature level 3 on: a TABLE with the flag WHOLE continues with a varint number
+ * of stored generated columns, each a name. A whole row is the values of the definition's columns,
+ * then of these. Each row record of such a table has an image right after the table's number:
+ *   INSERT    the generated columns' values; with flag SOME the whole row
+ *   UPDATE    the whole old row, then the generated columns' new values
+ *   DELETE    the whole old row
+ * The rest of the record does not depend on the image, so only change feeds read it.
+ *
  * An answer is a byte, 0: none; 1: varint number of results and their bytes as in an SQL answer
  * (common/proto/sql.h); 2: the results were too large to keep: zigzag varints changes and last
  * rowid, and a retry gets one DONE result with these.
@@ -67,6 +76,9 @@ enum record_kind {
 };
 #define RECORD_SOME 0x10  /* INSERT: a mask follows */
 #define RECORD_MOVED 0x10 /* UPDATE: the row gets a new rowid */
+#define RECORD_WHOLE 0x10 /* TABLE: its row records have images */
+
+#define RECORD_MARK_OPTIONS (1ull << 63)
 
 enum record_answer { RECORD_ANSWER_NONE = 0, RECORD_ANSWER_RESULTS = 1, RECORD_ANSWER_SUMS = 2 };
 
@@ -103,9 +115,13 @@ struct record_table {
 	uint32_t keys_n;
 	struct rd columns; /* rd_bytes() columns_n times: the names */
 	struct rd keys;	   /* rd_varint() keys_n times: column numbers */
+	/* Only from record_next(): */
+	bool whole;
+	uint32_t generated_n;
+	struct rd generated; /* rd_bytes() generated_n times: the names */
 };
 bool record_table_decode(struct slice definition, struct record_table *ret_table);
-/* Name of a column; empty if there is no such column. Slow: for display only. */
+/* Name of a column of the whole row; empty if there is none. Slow: for display only. */
 struct slice record_table_column(const struct record_table *t, uint32_t column);
 
 struct record {
@@ -114,8 +130,9 @@ struct record {
 	const struct record_table *table; /* the same; lives in the iterator */
 	int64_t rowid;			  /* rows of tables with rowid: the (old) key */
 	int64_t new_rowid;		  /* UPDATE: equal to rowid unless it moved */
-	struct slice mask; /* INSERT with some columns, UPDATE; p NULL: all columns */
-	uint32_t values_n; /* INSERT, UPDATE: how many columns' values follow */
+	struct slice mask;  /* INSERT with some columns, UPDATE; p NULL: all columns */
+	uint32_t values_n;  /* INSERT, UPDATE: how many columns' values follow */
+	struct slice image; /* rows of a table that is `whole` */
 	uint64_t hlc_us, client, sequence; /* BEGIN */
 	struct slice text;		   /* TEXT; SEQUENCE: the table's name */
 	bool present;			   /* SEQUENCE */
@@ -142,13 +159,23 @@ struct record_iter {
 	uint64_t defined[RECORD_TABLES_MAX / 64]; /* one bit per number: defined */
 	struct record_table tables[RECORD_TABLES_MAX];
 };
-/* false: not a valid BATCH. The iterator takes some 28 KiB; it borrows the payload. */
+/* false: not a valid BATCH. The iterator takes some 36 KiB; it borrows the payload. */
 bool record_iter_init(struct record_iter *it, struct slice payload);
 /* 1: *ret_record is the next record (unread values of the previous one are skipped); 0: the regular
  * end; -1: malformed. */
 int record_next(struct record_iter *it, struct record *ret_record);
 /* false: no more values in this record (or malformed, which the next record_next() reports). */
 bool record_value_next(struct record_iter *it, struct record_value *ret_value);
+
+static inline uint32_t record_whole_n(const struct record_table *t)
+{
+	return t->columns_n + t->generated_n;
+}
+/* Builds the rows before and after a change of a table that is `whole`, from the record and all its
+ * values. Both arrays have record_whole_n() elements. Ignore `before` for an INSERT, and
+ * `after` for a DELETE. */
+void record_whole_rows(const struct record *r, const struct record_value *values, size_t values_n,
+		       struct value *before, struct value *after);
 
 /* A decoded END answer. false: malformed. */
 struct record_results {
@@ -165,8 +192,11 @@ void record_put_batch(struct buf *b, uint64_t namespace, uint64_t hlc_us);
 void record_put_head(struct buf *b, const struct record_head *head); /* of a BATCH or PART */
 void record_put_mark(struct buf *b, uint64_t mark);
 void record_put_table(struct buf *b, uint8_t number, struct slice definition);
+/* `generated`: the number and names of the stored generated columns, encoded. */
+void record_put_whole_table(struct buf *b, uint8_t number, struct slice definition,
+			    struct slice generated);
 void record_put_begin(struct buf *b, uint64_t hlc_delta_us, uint64_t client, uint64_t sequence);
-/* Writes the head of a row record; the caller appends key values, mask and values. */
+/* Writes the head of a row record; the caller appends image, key values, mask and values. */
 void record_put_row(struct buf *b, uint8_t kind_and_flags, uint8_t table_number);
 void record_put_text(struct buf *b, struct slice sql);
 void record_put_sequence(struct buf *b, struct slice table,

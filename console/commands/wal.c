@@ -474,14 +474,16 @@ const struct command command_wal = {
 	.arguments_max = -1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_READS,
 	.help = "show the changes in a node's log, or stream them as a change feed",
-	.details = "Prints one line per committed change: the entry's index (seq) and term, time, "
-		   "namespace, table, operation, the row's key and its values (for an update, the "
-		   "changed ones). DDL appears as the statement. If several nodes are named and "
-		   "one fails, reading continues on the next from the same entry.\n\n"
-		   "With -o json, --from and -f this is the change feed; drover-feed(7) describes "
-		   "its format and how to resume. It never skips entries: it exits with 8 if they "
-		   "are no longer in the log, if the cluster is another incarnation, or if the log "
-		   "ends before --from.",
+	.details =
+		"Prints one line per committed change: the entry's index (seq) and term, time, "
+		"namespace, table, operation, the row's key and its values (for an update, the "
+		"changed ones; with the namespace option FEED_ROWS = 'FULL', the whole row "
+		"before and after). DDL appears as the statement. If several nodes are named and "
+		"one fails, reading continues on the next from the same entry.\n\n"
+		"With -o json, --from and -f this is the change feed; drover-feed(7) describes "
+		"its format and how to resume. It never skips entries: it exits with 8 if they "
+		"are no longer in the log, if the cluster is another incarnation, or if the log "
+		"ends before --from.",
 	.flags = wal_flags,
 	.run = run_wal,
 };

@@ -129,6 +129,22 @@ static void put_columns(struct change_printer *p, const struct change_line *l, b
 	}
 }
 
+/* Writes " before (name=value name=value)", if there is such a row. */
+static void put_whole(struct change_printer *p, const struct record_table *t, const char *label,
+		      const struct value *row)
+{
+	if (!row)
+		return;
+	fprintf(p->o.out, " %s (", label);
+	for (uint32_t i = 0; i < record_whole_n(t); i++) {
+		fputs(i ? " " : "", p->o.out);
+		display_put(p->o.out, record_table_column(t, i), SIZE_MAX);
+		fputs("=", p->o.out);
+		put_value(p, &row[i]);
+	}
+	fputs(")", p->o.out);
+}
+
 static void put_row_text(struct change_printer *p, const struct change_line *l)
 {
 	const struct record *r = l->record;
@@ -146,7 +162,11 @@ static void put_row_text(struct change_printer *p, const struct change_line *l)
 	}
 	if (r->kind == RECORD_UPDATE && r->table->rowid_name.n && r->new_rowid != r->rowid)
 		fprintf(p->o.out, " -> %" PRId64, r->new_rowid);
-	if (r->kind != RECORD_DELETE) {
+	if (change_is_whole(l)) {
+		fputs(":", p->o.out);
+		put_whole(p, r->table, "before", l->before);
+		put_whole(p, r->table, "after", l->after);
+	} else if (r->kind != RECORD_DELETE) {
 		fputs(": ", p->o.out);
 		put_columns(p, l, false);
 	}
@@ -194,6 +214,13 @@ static int print_tsv_line(struct change_printer *p, const struct change_line *l,
 			buf_printf(b, "\\N");
 	} else if (l->record->kind == RECORD_SEQUENCE) {
 		buf_printf(b, "\\N\t\\N");
+	} else if (change_is_whole(l)) {
+		change_json_key(b, l);
+		buf_printf(b, "\t[");
+		change_json_before(b, l);
+		buf_printf(b, ",");
+		change_json_after(b, l);
+		buf_printf(b, "]");
 	} else {
 		change_json_key(b, l);
 		buf_printf(b, "\t");

@@ -42,6 +42,19 @@ static int check(const struct feed_line *l, struct err *e)
 	return 0;
 }
 
+/* Reduces a whole row to the columns that were written. The others include generated columns, which
+ * cannot be set, and setting the rest would rewrite their index entries. */
+static int reduce_after(struct feed_line *l, struct err *e)
+{
+	json_t *after = json_object_get(l->document, "after");
+	json_t *key = json_object_get(l->document, l->op == FEED_INSERT ? "key" : "new_key");
+
+	if (json_object_clear(after) || (key && json_object_update(after, key)) ||
+	    json_object_update(after, json_object_get(l->document, "values")))
+		return err_set(e, ERR_INVALID, "it has no after image and values");
+	return 0;
+}
+
 int feed_line_parse(struct slice text, struct feed_line *ret_line, struct err *e)
 {
 	json_error_t why;
@@ -78,6 +91,8 @@ int feed_line_parse(struct slice text, struct feed_line *ret_line, struct err *e
 	};
 	if (time)
 		rc = moment_parse(time, &l.time_us, e);
+	if (!rc && json_is_true(json_object_get(o, "whole")) && l.op != FEED_DELETE)
+		rc = reduce_after(&l, e);
 	if (!rc)
 		rc = check(&l, e);
 	if (rc)

@@ -34,9 +34,11 @@ struct feed_line {
 	const char *namespace;
 	uint64_t namespace_id; /* 0: unknown */
 	const char *table;
-	struct slice sql;	   /* DDL */
-	const json_t *key, *after; /* objects; `after` is JSON's null or NULL if there is none */
-	json_t *document;	   /* owns everything above */
+	struct slice sql; /* DDL */
+	/* Objects. `after` has only the columns that were written, even if the line has whole rows,
+	 * and is JSON's null or NULL if there is none. */
+	const json_t *key, *after;
+	json_t *document; /* owns everything above */
 };
 
 /* ERR_INVALID: the text says what is wrong with the line. */

@@ -18,8 +18,12 @@ json_t *search_wal_row(const json_t *change)
 	const char *table = json_field_text(change, "table");
 	json_t *values = json_object_get(change, "values");
 
-	if (!values)
-		values = json_object_get(change, table[0] ? "after" : "sql");
+	if (json_object_get(change, "whole"))
+		values = json_pack("{s:O?,s:O?}", "before", json_object_get(change, "before"),
+				   "after", json_object_get(change, "after"));
+	else
+		values = json_incref(values ? values
+					    : json_object_get(change, table[0] ? "after" : "sql"));
 	return json_pack("{s:O?,s:O?,s:O?,s:o,s:O?,s:O?,s:o?}", "time",
 			 json_object_get(change, "time"), "group", json_object_get(change, "group"),
 			 "index", json_object_get(change, "seq"), "table",
@@ -29,7 +33,7 @@ json_t *search_wal_row(const json_t *change)
 			 "values",
 			 !values && json_object_get(change, "omitted")
 				 ? json_string("(too large; see 'drover wal')")
-				 : json_incref(values));
+				 : values);
 }
 
 /* Prefers a node that is up to date, then the longest log. A replica may have filters. */

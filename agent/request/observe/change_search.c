@@ -66,6 +66,14 @@ static bool column_matches(const char *key, struct slice name, struct value v, b
 	       (key[n] && equals(name, key, n) && value_is(v, key + n + 1));
 }
 
+static bool row_matches(const char *key, const struct record_table *t, const struct value *row)
+{
+	for (uint32_t i = 0; row && i < record_whole_n(t); i++)
+		if (column_matches(key, record_table_column(t, i), row[i], false))
+			return true;
+	return false;
+}
+
 static bool key_matches(const char *key, const struct change_line *l)
 {
 	const struct record *r = l->record;
@@ -79,6 +87,8 @@ static bool key_matches(const char *key, const struct change_line *l)
 	for (const struct record_value *v = l->values; v && v < l->values + l->values_n; v++)
 		match |= column_matches(key, record_table_column(r->table, v->column), v->value,
 					change_is_key(r, v));
+	match = match || row_matches(key, r->table, l->before) ||
+		row_matches(key, r->table, l->after);
 	return match;
 }
 
@@ -134,6 +144,8 @@ static int take_change(void *ctx, const struct change_line *l, struct err *e)
 	if (s->line.len > LINE_BYTES_MAX) {
 		json_object_del(change, "values");
 		json_object_del(change, "after");
+		if (json_object_del(change, "whole") == 0)
+			json_object_del(change, "before");
 		json_object_set_new(change, "omitted", json_true());
 	}
 

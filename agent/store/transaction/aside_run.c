@@ -47,6 +47,7 @@ static void capture_into(struct aside *a, struct namespace *ns)
 	struct capture *k = &ns->capture;
 
 	capture_go_on(k, &a->records, 0, a->o.entry_bytes_max);
+	capture_set_whole(k, a->o.whole_rows);
 	k->namespace = ns->id;
 	if (a->records.len == 0) {
 		capture_begin(k, clock_wall_us(), 0, 0);

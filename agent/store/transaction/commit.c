@@ -9,11 +9,12 @@
 #include "common/mark.h"
 
 /* Adds a transaction's records to the entry: unchanged, if nobody else has written since they were
- * captured; otherwise as the changes that they make to the current state. */
+ * captured and their format is current; otherwise as the changes that they make to the current
+ * state. */
 static int put_records(struct run *run, struct transaction *t, struct err *e)
 {
 	struct namespace *ns = run->ns;
-	bool whole = t->first == ns->transactions.version;
+	bool whole = t->first == ns->transactions.version && !t->other_format;
 	int code;
 
 	if (whole) {
@@ -27,7 +28,10 @@ static int put_records(struct run *run, struct transaction *t, struct err *e)
 	}
 	/* Nobody can have written since the schema was changed; if somebody has, it is lost. */
 	if (ns->transactions.locks.everything == &t->owner)
-		return err_set(e, ERR_CONFLICT, "a write conflicts with its schema changes");
+		return err_set(e, ERR_CONFLICT,
+			       t->other_format ? "FEED_ROWS was changed during a transaction with "
+						 "schema changes; run it again"
+					       : "a write conflicts with its schema changes");
 	MARK(transaction_done_again_at_commit);
 	code = transact_park(ns, e);
 	if (!code)

@@ -57,6 +57,7 @@ struct transaction {
 	struct buf records; /* head, BEGIN, items; no END */
 	size_t items_at;
 	uint64_t rows;
+	bool other_format;    /* some may be from before FEED_ROWS was changed */
 	bool related;	      /* write_set_relates() holds for them */
 	size_t counted_bytes; /* bytes of `records` that are included in the store's sum */
 	int64_t changes, last_rowid;

@@ -100,14 +100,29 @@ struct cells {
 	struct buf change;
 };
 
+static void put_whole(struct buf *b, const json_t *change, const char *which)
+{
+	const json_t *row = json_object_get(change, which);
+
+	if (!json_is_object(row))
+		return;
+	buf_printf(b, "%s%s (", b->len ? " " : "", which);
+	cell_put_row(b, row);
+	buf_printf(b, ")");
+}
+
 static void fill_change(struct buf *b, const json_t *change)
 {
 	const json_t *values = json_object_get(change, "values");
 
-	if (json_field_text(change, "sql")[0])
+	if (json_field_text(change, "sql")[0]) {
 		buf_printf(b, "%s", json_field_text(change, "sql"));
-	else
+	} else if (json_object_get(change, "whole")) {
+		put_whole(b, change, "before");
+		put_whole(b, change, "after");
+	} else {
 		cell_put_row(b, values ? values : json_object_get(change, "after"));
+	}
 }
 
 static void fill(struct cells *c, const struct entry_line *entry)
