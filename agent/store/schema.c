@@ -427,21 +427,46 @@ out:
 	return code;
 }
 
+static int is_strict(struct schema *s, const char *name, bool *ret_strict, struct err *e)
+{
+	sqlite3_stmt *stmt;
+	int code = pragma_prepare(s, "table_list", name, &stmt, e);
+
+	if (code)
+		return code;
+	*ret_strict = sqlite3_step(stmt) == SQLITE_ROW && sqlite3_column_int(stmt, 5);
+	sqlite3_finalize(stmt);
+	return 0;
+}
+
+/* In a STRICT table the type ANY keeps a default as it is, like no type. Elsewhere it makes '5' a
+ * number. */
+static int declare_any(struct schema *s, const char *name, struct declared *d, size_t n,
+		       struct err *e)
+{
+	for (size_t i = 0; i < n; i++) {
+		bool strict = false;
+		if (!d[i].declaration || d[i].type != 'A')
+			continue;
+		int code = is_strict(s, name, &strict, e);
+		if (code || !strict)
+			return code;
+		memset(d[i].declaration, ' ', strlen("ANY"));
+	}
+	return 0;
+}
+
 static int find_typed(struct schema *s, struct schema_table *t, const struct declared *d, size_t n,
 		      struct err *e)
 {
-	sqlite3_stmt *stmt;
 	uint32_t stored_n = 0;
 	bool strict = false;
 
 	for (size_t i = 0; i < n; i++)
 		stored_n += d[i].hidden == 3;
-	int code = stored_n ? pragma_prepare(s, "table_list", t->name, &stmt, e) : 0;
+	int code = stored_n ? is_strict(s, t->name, &strict, e) : 0;
 	if (code || !stored_n)
 		return code;
-	if (sqlite3_step(stmt) == SQLITE_ROW)
-		strict = sqlite3_column_int(stmt, 5);
-	sqlite3_finalize(stmt);
 	t->typed = strict ? calloc(stored_n, sizeof *t->typed) : NULL;
 	if (strict && !t->typed)
 		return err_set(e, ERR_NOMEM, "no memory for the columns of %s", t->name);
@@ -467,6 +492,8 @@ static int table_read(struct schema *s, const char *name, struct schema_table **
 	if (code || n == 0)
 		return code;
 	code = find_naming(s, name, d, n, &rowid, &alias, e);
+	if (!code)
+		code = declare_any(s, name, d, n, e);
 	if (code)
 		goto out;
 	t = calloc(1, sizeof *t);
