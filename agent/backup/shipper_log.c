@@ -93,7 +93,8 @@ static int pack_entry(void *ctx, const struct log_entry *entry, struct err *e)
 		p->sum = sum_of(entry);
 	if (entry->kind != LOG_ENTRY_DATA)
 		return 0;
-	if (record_head_decode(entry->payload, &head) && head.form == RECORD_FORM_BARRIER)
+	if (record_head_decode(entry->payload, &head) && head.form == RECORD_FORM_BARRIER &&
+	    !(head.mark & RECORD_MARK_OPTIONS))
 		p->barrier = entry->index;
 	return chunk_scan_entry(&p->scan, entry->payload, e);
 }

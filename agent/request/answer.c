@@ -10,6 +10,7 @@
 #include "agent/request/read/result_stream.h"
 #include "agent/request/service.h"
 #include "agent/request/report/slow.h"
+#include "agent/shard/shard_options.h"
 #include "common/clock.h"
 #include "agent/request/observe/statement_stats.h"
 #include "agent/members/features.h"
@@ -117,6 +118,10 @@ static void reply_sql(struct job *job, uint64_t index)
 
 	if (job->member) {
 		member_done(job);
+		return;
+	}
+	if (job->options_group && r->status == 0) {
+		shard_options_await(job->service->shards, job, index);
 		return;
 	}
 	if (job->create_or_drop)

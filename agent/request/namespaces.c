@@ -3,6 +3,7 @@
 #include "agent/request/answer.h"
 #include "agent/request/local_api.h"
 #include "agent/request/service.h"
+#include "agent/shard/shard_options.h"
 #include "agent/sql/names.h"
 #include "agent/sql/private.h"
 
@@ -63,6 +64,7 @@ static void write_list(struct job *job, const struct namespace_statement *s, con
 	if (!rewrite(job, s, first, second))
 		return;
 	job->create_or_drop = true;
+	job->options_group = s->verb == NAMESPACE_ALTER;
 	service_write(job);
 }
 
@@ -108,7 +110,7 @@ static void alter(struct job *job, const struct namespace_statement *s)
 			 "USER_SHARDS can be set only when a namespace is created; create another "
 			 "one and copy the data");
 	else if (exists(job, s->name))
-		write_list(job, s, CHANGE_OPTIONS, NULL);
+		write_list(job, s, CHANGE_OPTIONS, SHARD_OPTIONS_COUNT);
 }
 
 static void drop(struct job *job, const struct namespace_statement *s)

@@ -73,7 +73,11 @@ struct job {
 	struct buf own;	     /* holds a rewritten request; sql points into it */
 	bool create_or_drop; /* rewritten CREATE or DROP NAMESPACE: errors are translated back */
 	char name[SQL_NAMESPACE_MAX]; /* of that namespace */
-	bool formats;		      /* the request creates a file system */
+	/* ALTER NAMESPACE, until it is in effect (shard_options.h): the group that it waits for
+	 * next, and for which version. */
+	uint32_t options_group;
+	uint64_t options_version;
+	bool formats; /* the request creates a file system */
 	struct store_request request;
 	bool alone;		  /* a long read: a reader does not combine it with others */
 	uint64_t locked_until_ms; /* end of its wait for an open transaction; 0: it did not wait */

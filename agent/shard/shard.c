@@ -377,6 +377,10 @@ static void handle(struct shard *s, struct shard_mail *m)
 		if (s->stalled_until_ms == 0)
 			shard_flush_now(s);
 		break;
+	case SHARD_OPTIONS:
+		if (m->job)
+			job_list_add(&s->options.waiting, m->job);
+		break;
 	case SHARD_PIN:
 		s->want_pin = true;
 		break;
@@ -430,6 +434,7 @@ static uint64_t run(void *ctx)
 	link_release();
 	serve_waiting(s);
 	uint64_t late_us = shard_look_at_late(s);
+	uint64_t options_us = shard_options_step(s);
 	shard_look_at_turn(s);
 	/* Flush before the next batches: SQLite cannot commit while they are in its transaction. */
 	if (shard_may_begin(s) && shard_idle(s))
@@ -447,6 +452,8 @@ static uint64_t run(void *ctx)
 		wake_us = large_us;
 	if (late_us < wake_us)
 		wake_us = late_us;
+	if (options_us < wake_us)
+		wake_us = options_us;
 	if (s->turn.until_us != 0 && s->turn.until_us < wake_us)
 		wake_us = s->turn.until_us;
 	if (s->snapshots_wait && clock_mono_us() + LOOK_AGAIN_US < wake_us)
@@ -505,6 +512,7 @@ int shard_new(struct shards *all, uint32_t group, struct err *e)
 	job_list_init(&s->waiting);
 	job_list_init(&s->locked);
 	job_list_init(&s->turn.others);
+	shard_options_init(s);
 	s->inflight_last = &s->inflight;
 	pthread_mutex_init(&s->commits_lock, NULL);
 	pthread_mutex_init(&s->digest_lock, NULL);
@@ -564,4 +572,5 @@ void shard_stop(struct shard *s)
 	shard_apply_committed(s);
 	shard_flush_now(s);
 	fail_all(&s->waiting);
+	shard_options_stop(s);
 }

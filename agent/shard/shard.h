@@ -48,6 +48,7 @@ struct shards {
 	struct users *users;
 	struct features *features;
 	struct identity *identity;
+	atomic_uint_fast64_t options_version; /* of namespace_list (shard_options.h) */
 	struct shard *of[CORE_GROUPS_MAX];
 	atomic_uint_fast64_t writes; /* writing requests executed as leader */
 	/* Called in a shard's strand; they only enqueue. applied: entries were applied. moved: a

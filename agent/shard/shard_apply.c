@@ -11,10 +11,16 @@
 #define ENTRIES_AT_ONCE 64
 #define BYTES_AT_ONCE (4u << 20)
 
-static int apply_mark(struct shard *s, uint64_t index, struct err *e)
+static int apply_mark(struct shard *s, const struct wal_entry *entry, struct err *e)
 {
+	uint64_t index = entry->index;
+	struct record_head head;
 	struct err why;
 
+	if (record_head_decode(blob_slice(entry->data), &head) && head.mark & RECORD_MARK_OPTIONS) {
+		shard_options_marked(s, head.mark & ~RECORD_MARK_OPTIONS);
+		return 0;
+	}
 	int rc = store_flush(s->store, 0, e);
 	if (rc == 0 && shard_digest_begin(s, index, &why) < 0)
 		log_warn("store", "%s: no digest at %llu: %s", s->name, (unsigned long long)index,
@@ -43,7 +49,7 @@ static int apply_entry(struct shard *s, const struct wal_entry *entry, struct er
 	else
 		rc = store_apply(s->store, entry->index, entry->term, payload, e);
 	if (rc == 0 && mark)
-		rc = apply_mark(s, entry->index, e);
+		rc = apply_mark(s, entry, e);
 	if (rc == 0 && s->leader && entry->term == s->term)
 		s->ready = true;
 	return rc;

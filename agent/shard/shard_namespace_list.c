@@ -84,6 +84,23 @@ static void load_namespace_list(struct shard *s)
 		cannot_read(s, &e);
 }
 
+static int options_version_row(void *ctx, const struct value *v, unsigned n)
+{
+	struct shard *s = ctx;
+
+	assert(n == 1);
+	shard_options_loaded(s->all, (uint64_t)v->i);
+	return 0;
+}
+
+static void load_options_version(struct shard *s)
+{
+	struct err e = {0};
+
+	if (store_select(s->store, META_NS, SHARD_OPTIONS_SELECT, options_version_row, s, &e) < 0)
+		cannot_read(s, &e);
+}
+
 struct members_read {
 	struct member_row *rows;
 	size_t n;
@@ -248,6 +265,7 @@ static void load_settings(struct shard *s)
 void shard_load_namespace_list(struct shard *s)
 {
 	load_namespace_list(s);
+	load_options_version(s);
 	load_members(s);
 	load_users(s);
 	load_comparison(s);

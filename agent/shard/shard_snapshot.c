@@ -89,6 +89,7 @@ int shard_install(struct shard *s, const char *whole_dir, const struct manifest 
 static void installed(struct shard *s, uint64_t index)
 {
 	s->awaits_snapshot = false;
+	shard_options_skipped(s);
 	s->applied = index;
 	if (s->commit < index)
 		s->commit = index;

@@ -5,6 +5,7 @@
 #define DROVER_AGENT_SHARD_SHARD_STATE_H
 
 #include "agent/shard/shard.h"
+#include "agent/shard/shard_options.h"
 #include "common/hist.h"
 #include "common/strand.h"
 
@@ -23,6 +24,7 @@ enum shard_mail_kind {
 	SHARD_INSTALL,
 	SHARD_INSPECT,
 	SHARD_FLUSH,
+	SHARD_OPTIONS, /* their version has changed, or a job waits for them */
 };
 
 /* A message to a shard. Jobs are wrapped in one, since a mailbox does not know the type of its
@@ -116,6 +118,7 @@ struct shard {
 	bool fence; /* a barrier or large batch is in progress: nothing new until it is applied */
 	uint64_t late_ms; /* last check of their deadlines; 0: there is nothing to check */
 
+	struct shard_options options;
 	struct shard_large large;
 	bool undecided; /* the next entry to apply is (agent/wal/decided.h) */
 	struct shard_turn turn;
@@ -170,6 +173,7 @@ struct shard {
 void shard_begin_batches(struct shard *s);
 struct batch *shard_new_batch(void);		      /* NULL: no memory */
 void shard_propose(struct shard *s, struct batch *b); /* with s->payload */
+void shard_propose_mark(struct shard *s, struct batch *b, uint64_t number);
 /* Puts jobs at the front of the queue, in their order. */
 void shard_queue_first(struct shard *s, struct job_list *jobs);
 bool shard_may_begin(const struct shard *s); /* work is queued and nothing prevents it */

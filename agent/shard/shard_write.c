@@ -58,7 +58,8 @@ static bool can_begin(const struct shard *s)
 			       : s->all->conf->batches_inflight * (is_hot(s) ? HOT_ENTRIES : 1);
 
 	return s->ready && s->stalled_until_ms == 0 && !s->proposing && !s->want_flush &&
-	       !s->fence && !s->taken_back && s->inflight_n < max && next_write(s);
+	       !s->fence && !s->taken_back && s->inflight_n < max && next_write(s) &&
+	       shard_options_are_current(s);
 }
 
 /* An entry costs all nodes much more than the rows in it. So the next one is to have as many
@@ -251,6 +252,14 @@ void shard_queue_first(struct shard *s, struct job_list *jobs)
 	job_list_init(jobs);
 }
 
+static bool has_whole_rows(const struct shard *s, uint64_t ns)
+{
+	struct namespace_list_row row;
+
+	return s->group != META_GROUP && namespace_list_by_id(s->all->namespace_list, ns, &row) &&
+	       row.options.of[OPTION_FEED_ROWS] == FEED_ROWS_FULL;
+}
+
 /* Runs the jobs on the writer connection. Proposes the batch, unless nothing changed. */
 static void execute(struct shard *s, struct job_list *jobs)
 {
@@ -271,6 +280,7 @@ static void execute(struct shard *s, struct job_list *jobs)
 		job_works(job, true);
 	}
 	buf_clear(&s->payload);
+	store_set_whole_rows(s->store, has_whole_rows(s, ns));
 	strand_pass_on();
 	int rc = store_execute(s->store, ns, s->requests, n, clock_wall_us(), &s->payload, &e);
 	for (size_t i = 0; i < n; i++)
@@ -320,6 +330,15 @@ static void execute(struct shard *s, struct job_list *jobs)
 		free(b);
 }
 
+void shard_propose_mark(struct shard *s, struct batch *b, uint64_t number)
+{
+	b->mark = true;
+	buf_clear(&s->payload);
+	record_put_mark(&s->payload, number);
+	s->fence = true;
+	shard_propose(s, b);
+}
+
 static void mark(struct shard *s, struct job *job)
 {
 	struct batch *b = shard_new_batch();
@@ -328,13 +347,8 @@ static void mark(struct shard *s, struct job *job)
 		job_fail(job, ERR_NOMEM, "no memory for a mark");
 		return;
 	}
-	b->mark = true;
 	job_list_add(&b->writes, job);
-	buf_clear(&s->payload);
-	wire_u8(&s->payload, RECORD_FORM_BARRIER);
-	wire_varint(&s->payload, clock_wall_us());
-	s->fence = true;
-	shard_propose(s, b);
+	shard_propose_mark(s, b, clock_wall_us());
 }
 
 bool shard_may_begin(const struct shard *s)

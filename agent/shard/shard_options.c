@@ -1,0 +1,195 @@
+#include "agent/shard/shard_options.h"
+
+#include "agent/members/namespace_list.h"
+#include "agent/shard/shard_state.h"
+#include "agent/store/transaction/claims.h"
+#include "common/clock.h"
+#include "common/proto/record.h"
+
+#define LOOK_US 20000u
+#define ASK_MS 1000
+#define NO_LEADER UINT64_MAX /* as the answer; 0: there is none yet */
+
+void shard_options_init(struct shard *s)
+{
+	job_list_init(&s->options.waiting);
+	shard_options_skipped(s);
+}
+
+static void doubt(struct shard *s)
+{
+	s->options.doubts = true;
+	s->options.outdated = s->options.asked;
+}
+
+void shard_options_skipped(struct shard *s)
+{
+	if (s->group != META_GROUP && !agent_conf_is_replica(s->all->conf))
+		doubt(s);
+}
+
+void shard_options_marked(struct shard *s, uint64_t version)
+{
+	if (version > s->options.marked)
+		s->options.marked = version;
+	if (version > atomic_load(&s->all->options_version))
+		shard_options_skipped(s);
+}
+
+bool shard_options_are_current(const struct shard *s)
+{
+	return !s->options.doubts;
+}
+
+void shard_options_loaded(struct shards *all, uint64_t version)
+{
+	/* A store that was rewound shows an older one, but the namespace list does not. */
+	if (version <= atomic_load(&all->options_version))
+		return;
+	atomic_store(&all->options_version, version);
+	for (uint32_t group = 1; group < all->groups_n; group++)
+		shard_post(all->of[group], &(struct shard_mail){.kind = SHARD_OPTIONS});
+}
+
+/* --- asking group 0 --- */
+
+static void answered(struct job *question, uint64_t index)
+{
+	struct shard_options *o = question->watcher;
+
+	atomic_store(&o->answer, index);
+}
+
+static void not_answered(struct job *question, int status, const char *text)
+{
+	(void)status, (void)text;
+	answered(question, NO_LEADER);
+}
+
+static void ask(struct shard *s)
+{
+	static const struct job_ports ports = {.reply_sql = answered, .fail = not_answered};
+	struct shard_options *o = &s->options;
+
+	o->asked = true;
+	o->outdated = false;
+	atomic_store(&o->answer, 0);
+	/* The job has no service, which the routing of a failed read needs only before the job's
+	 * own deadline. So that stays 0. */
+	o->question = (struct job){.ports = &ports,
+				   .next = JOB_TO_ANSWER,
+				   .read.deadline_ms = clock_mono_ms() + ASK_MS,
+				   .watcher = o};
+	loop_read(s->all->loop, META_GROUP, &o->question.read);
+}
+
+static void resolve_doubt(struct shard *s)
+{
+	struct shard_options *o = &s->options;
+	uint64_t index = atomic_load(&o->answer);
+
+	if (!o->asked) {
+		ask(s);
+	} else if (index == NO_LEADER || (index != 0 && o->outdated)) {
+		o->asked = false;
+	} else if (index != 0 && shard_applied(s->all->of[META_GROUP]) >= index) {
+		uint64_t version = atomic_load(&s->all->options_version);
+		o->doubts = o->asked = false;
+		/* A recovery from one survivor may have kept a mark and lost its version. */
+		if (o->marked > version)
+			o->marked = version;
+	}
+}
+
+static void fail_late_writes(struct shard *s)
+{
+	for (size_t n = s->queue.n; n > 0; n--) {
+		struct job *job = job_list_take(&s->queue);
+		if (clock_mono_ms() < job->deadline_ms) {
+			job_list_add(&s->queue, job);
+			continue;
+		}
+		store_wait_end(s->store, &job->request);
+		job_fail(job, ERR_TIMEOUT,
+			 "node %s cannot write before it has caught up with group meta; check that "
+			 "it can reach that group's leader",
+			 s->all->conf->name);
+	}
+}
+
+/* --- ALTER NAMESPACE --- */
+
+static void pass_on(struct shards *all, struct job *job)
+{
+	if (job->options_group < all->groups_n) {
+		shard_post(all->of[job->options_group],
+			   &(struct shard_mail){.kind = SHARD_OPTIONS, .job = job});
+		return;
+	}
+	job->options_group = 0;
+	job_reply_sql(job, job->index);
+}
+
+void shard_options_await(struct shards *all, struct job *take_job, uint64_t index)
+{
+	take_job->index = index;
+	take_job->options_version = atomic_load(&all->options_version);
+	pass_on(all, take_job);
+}
+
+static void give_up(struct shard *s, struct job *job)
+{
+	job_fail(job, ERR_UNKNOWN_OUTCOME,
+		 "the options of namespace %s are stored, but %s has not confirmed that they are "
+		 "in effect; repeat the statement when it has a leader",
+		 job->name, s->name);
+}
+
+void shard_options_stop(struct shard *s)
+{
+	for (struct job *job; (job = job_list_take(&s->options.waiting));)
+		give_up(s, job);
+}
+
+static void serve_waiting(struct shard *s)
+{
+	struct shard_options *o = &s->options;
+
+	for (size_t n = o->waiting.n; n > 0; n--) {
+		struct job *job = job_list_take(&o->waiting);
+		if (job->options_version <= o->marked) {
+			job->options_group++;
+			pass_on(s->all, job);
+		} else if (clock_mono_ms() >= job->deadline_ms) {
+			give_up(s, job);
+		} else {
+			job_list_add(&o->waiting, job);
+		}
+	}
+}
+
+static void propose_mark(struct shard *s, uint64_t version)
+{
+	if (!s->ready || s->stalled_until_ms != 0 || s->proposing || s->fence || s->taken_back ||
+	    s->want_flush)
+		return;
+	struct batch *b = shard_new_batch();
+	if (b)
+		shard_propose_mark(s, b, RECORD_MARK_OPTIONS | version);
+}
+
+uint64_t shard_options_step(struct shard *s)
+{
+	struct shard_options *o = &s->options;
+
+	if (o->doubts)
+		resolve_doubt(s);
+	if (o->doubts)
+		fail_late_writes(s);
+	serve_waiting(s);
+	uint64_t version = atomic_load(&s->all->options_version);
+	bool unmarked = s->leader && s->group != META_GROUP && version > o->marked;
+	if (unmarked)
+		propose_mark(s, version);
+	return o->doubts || o->waiting.first || unmarked ? clock_mono_us() + LOOK_US : UINT64_MAX;
+}
