@@ -402,7 +402,7 @@ SCALE_BIN := $(addprefix $(B)/bench/bench_,connections namespaces online dump ta
 # What takes longer than a change can wait for: more seeds and rounds, real clusters under the sanitizers,
 # other systems, then the above. It needs root.
 long: deps
-	@$(MAKE) --no-print-directory THOROUGH=1 test TESTS="unit sim churn fs_compaction fs_health fs_pieces fs_random link_kill mysql_dump restore_random sight start_check torture"
+	@$(MAKE) --no-print-directory THOROUGH=1 test TESTS="unit sim churn fs_compaction fs_health fs_pieces fs_random link_kill mysql_dump restore_random sight start_check torture whole_rows"
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="fs_model up_hosts"
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="isolation interleavings check_isolation online_schema"
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="objects objects_s3 continuous_random continuous_s3"

@@ -259,6 +259,16 @@ static void an_entry_is_shown_in_full(void **state)
 	assert_true(shows("\"customer\": \"Ann\""));
 }
 
+static void whole_rows_are_shown_before_and_after(void **state)
+{
+	(void)state;
+	model_kit_put(&kit, NEWS_ENTRY, 0,
+		      json_pack("{s:i,s:i,s:s,s:s,s:b,s:{s:i},s:{s:i}}", "seq", 9, "group", 1,
+				"table", "t", "op", "update", "whole", 1, "before", "a", 1, "after",
+				"a", 2));
+	assert_true(shows("before (a=1) after (a=2)"));
+}
+
 static void the_cursor_stays_at_its_entry_while_the_oldest_go(void **state)
 {
 	(void)state;
@@ -287,6 +297,7 @@ int main(void)
 		LOGS(lines_are_saved_but_nothing_is_written_over),
 		WAL(entries_follow_and_are_filtered),
 		WAL(an_entry_is_shown_in_full),
+		WAL(whole_rows_are_shown_before_and_after),
 		WAL(the_cursor_stays_at_its_entry_while_the_oldest_go),
 	};
 
