@@ -7,6 +7,7 @@
 #include "agent/request/service.h"
 #include "common/clock.h"
 #include "common/json.h"
+#include "common/proto/user_shard.h"
 
 #include <sodium.h>
 #include <stdlib.h>
@@ -31,6 +32,9 @@ struct http_sql {
 	uint64_t asked_us;
 	const char *key; /* Idempotency-Key */
 	bool asks;	 /* asks only how the key's request ended */
+	unsigned shard;	 /* the user shard that it asks now, from the last down; 0: the namespace */
+	unsigned shards_n;
+	bool forgotten; /* one of them may have forgotten the key */
 	struct local_request local;
 	int status; /* of the transport; its error text is then in `answer` */
 };
@@ -200,17 +204,27 @@ static bool is_abandoned(const struct sql_answer *a, uint64_t *ret_since)
 	return true;
 }
 
+static unsigned user_shards(const struct exchange *x)
+{
+	return local_user_shards(x->server->service, slice_str(x->sql->request.namespace));
+}
+
 /* An unknown key may have been forgotten, unless it is newer than everything that was. */
 static void tell_abandoned(struct exchange *x, uint64_t since)
 {
 	struct http_sql *q = x->sql;
 
-	if (q->asks)
-		succeed(x, since <= q->min_index ? "not_done" : "unknown");
-	else
+	if (q->shard) {
+		q->forgotten |= since > 0; /* min_index is not a position in its log */
+		q->shard--;
+	} else if (q->asks) {
+		q->forgotten |= q->shards_n != user_shards(x); /* this node did not know them yet */
+		succeed(x, since <= q->min_index && !q->forgotten ? "not_done" : "unknown");
+	} else {
 		exchange_fail(x, 409, "CONFLICT",
 			      "the request with this Idempotency-Key was cancelled by an outcome "
 			      "query before it was executed; resend it with a new key");
+	}
 }
 
 static void answered(struct exchange *x);
@@ -249,10 +263,16 @@ static void ask(struct exchange *x)
 		.flags = q->limit_ms ? SQL_LIMITED : 0,
 		.limit_ms = q->limit_ms,
 	};
+	char shard[SQL_NAMESPACE_MAX];
 
 	if (q->at == q->request.statements_n) {
 		finish(x);
 		return;
+	}
+	if (q->shard) {
+		user_shard_name(q->request.namespace, q->shard, shard);
+		head.namespace = slice_str(shard);
+		head.min_index = 0;
 	}
 	q->n = http_request_together(&q->request, q->at);
 	if (q->key) {
@@ -274,6 +294,7 @@ static void ask(struct exchange *x)
 		.role = x->user.role,
 		.body = buf_slice(&q->encoded),
 		.timeout_ms = sql_timeout_for(q->limit_ms, x->server->service->conf->request_ms),
+		.own_tables = q->shard > 0,
 		.stop = &x->conn->ended,
 		.done = on_answer,
 		.ctx = x,
@@ -317,7 +338,7 @@ static void answered(struct exchange *x)
 					q->asks ? 0 : q->n)) {
 		fail(x, ERR_IO, "the node's response is malformed");
 	} else {
-		x->seq = a.index > x->seq ? a.index : x->seq;
+		x->seq = a.index > x->seq && !q->shard ? a.index : x->seq;
 		q->writes |= !only_reads(q);
 		q->at += q->n;
 	}
@@ -426,6 +447,8 @@ void http_outcome(struct exchange *x)
 	json_put_text(&x->body, slice_str(namespace ? namespace : "main"));
 	buf_printf(&x->body, "}");
 	http_sql(x);
-	if (x->sql)
-		x->sql->asks = true;
+	if (!x->sql)
+		return;
+	x->sql->asks = true;
+	x->sql->shard = x->sql->shards_n = user_shards(x);
 }

@@ -1,6 +1,7 @@
 #include "agent/members/namespace_list.h"
 
 #include "common/mark.h"
+#include "common/proto/user_shard.h"
 
 #include <ctype.h>
 #include <pthread.h>
@@ -17,6 +18,24 @@ struct namespace_list {
 	struct namespace_list_row *rows;	   /* by id */
 	const struct namespace_list_row **by_name; /* ignoring case */
 };
+
+bool namespace_list_is_sharded(const struct namespace_list_row *row)
+{
+	return row->options.of[OPTION_USER_SHARDS] && !user_shard_number(row->name);
+}
+
+json_t *namespace_list_json(const struct namespace_list_row *row)
+{
+	struct buf options;
+
+	buf_init(&options, 1024);
+	namespace_options_put(&row->options, &options);
+	json_t *o = json_pack("{s:I,s:s,s:i,s:s*}", "id", (json_int_t)row->id, "name", row->name,
+			      "group", (int)row->group, "options",
+			      options.len ? buf_str(&options) : NULL);
+	buf_done(&options);
+	return o;
+}
 
 int namespace_list_new(struct namespace_list **ret_namespace_list, uint32_t shards, struct err *e)
 {

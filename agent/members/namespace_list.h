@@ -16,6 +16,8 @@
 #include "common/err.h"
 #include "common/proto/sql.h"
 
+#include <jansson.h>
+
 #define META_GROUP 0
 #define META_NS 1		/* group 0 has one namespace, which clients cannot name */
 #define NAMESPACE_LIST_MAX 4096 /* namespaces in a cluster */
@@ -35,6 +37,11 @@ struct namespace_list_row {
 	char name[SQL_NAMESPACE_MAX];
 	struct namespace_options options;
 };
+
+/* Has it user shards (common/proto/user_shard.h)? Each of them has a row with the same options. */
+bool namespace_list_is_sharded(const struct namespace_list_row *row);
+/* As in the answer to RPC_NAMESPACES. */
+json_t *namespace_list_json(const struct namespace_list_row *row);
 
 struct namespace_list;
 

@@ -1,6 +1,7 @@
 #include "agent/members/users_state.h"
 
 #include "agent/members/roles.h"
+#include "common/proto/user_shard.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -345,6 +346,7 @@ uint32_t users_privileges(struct users *u, const char *account, struct slice nam
 
 	if (set == PRIVILEGES_ALL || !atomic_load(&u->any_grants))
 		return privileges_effective(set);
+	namespace = user_shard_parent(namespace);
 	pthread_mutex_lock(&u->lock);
 	for (size_t i = 0; i < u->now.grants_n; i++) {
 		const struct grant *g = &u->now.grants[i];

@@ -5,6 +5,7 @@
 #include "agent/node/node.h"
 #include "agent/node/registration.h"
 #include "agent/request/status.h"
+#include "agent/request/user_shards/reconcile.h"
 #include "agent/store/hints/word_index.h"
 #include "common/clock.h"
 #include "common/cond.h"
@@ -43,6 +44,7 @@ struct background {
 	atomic_bool wanted; /* a checkpoint is requested */
 	uint64_t checkpoint_ms, restart_bytes;
 	struct analyze analyze;
+	struct reconcile_sweep user_shards;
 	struct store_checkpointer *checkpointers[CORE_GROUPS_MAX];
 };
 
@@ -148,6 +150,7 @@ static void *run(void *arg)
 			round_us = background_step(b);
 			trust_look(b->node->service.trust, false);
 			analyze_step(&b->analyze, &b->node->service);
+			reconcile_sweep_step(&b->user_shards, &b->node->service);
 			word_index_expire();
 		}
 		registration_step(b->node->registration, clock_mono_ms());

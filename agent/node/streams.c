@@ -9,6 +9,7 @@
 #include "agent/store/keep.h"
 #include "agent/stream/filter.h"
 #include "common/clock.h"
+#include "common/proto/user_shard.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -44,8 +45,9 @@ static enum stream_passes passes(void *ctx, uint64_t ns, const struct stream_nam
 	char name[SQL_NAMESPACE_MAX];
 
 	if (namespace_list_name(n->service.namespace_list, ns, name, sizeof name))
-		return stream_names_have(names, slice_str(name)) ? STREAM_PASSES
-								 : STREAM_PASSES_NOT;
+		return stream_names_have(names, user_shard_parent(slice_str(name)))
+			       ? STREAM_PASSES
+			       : STREAM_PASSES_NOT;
 	return namespace_list_dropped(n->service.namespace_list, ns) ? STREAM_PASSES_NOT
 								     : STREAM_PASSES_LATER;
 }

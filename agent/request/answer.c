@@ -84,6 +84,7 @@ static void reply_answer(struct job *job, struct sql_answer *a)
 		a->lock_wait_us = 0;
 	if (job->local && a->status == 0)
 		service_saw(job->service, job->group, a->index);
+	job_put_position(job, a);
 	buf_init(&b, SQL_ANSWER_BYTES_MAX);
 	sql_answer_encode(&b, a);
 	if (buf_ok(&b))
@@ -194,7 +195,7 @@ static void reply_body(struct job *job, struct slice body)
 }
 
 /* Forwards requests of this agent's own protocols, whose clients have no connection to other
- * nodes. */
+ * nodes, and those that have moved to a user shard. */
 static bool pass_on(struct job *job, int status, const char *text)
 {
 	service_pass_on *way = atomic_load(&job->service->pass_on);
@@ -202,10 +203,12 @@ static bool pass_on(struct job *job, int status, const char *text)
 
 	/* All steps of a transaction belong to one node, so the protocol connects to that node
 	 * itself. */
-	if (!way || !job->local || job->sql.step != SQL_STEP_NONE || job->kind != JOB_SQL ||
-	    atomic_load(job->service->stopping) ||
+	if (!way || !(job->local || job->parent_group) || job->sql.step != SQL_STEP_NONE ||
+	    job->kind != JOB_SQL || atomic_load(job->service->stopping) ||
 	    !(undone || (status == ERR_UNKNOWN_OUTCOME && job->sql.sequence)))
 		return false;
+	if (job->call) /* it could not fetch the parts of another node's result */
+		job->sql.flags &= ~(SQL_STREAM | SQL_STREAM_EARLY);
 	way(job->service, job, status, text);
 	return true;
 }

@@ -12,6 +12,7 @@
 #include "agent/request/sessions.h"
 #include "agent/request/snapshot_copies.h"
 #include "common/clock.h"
+#include "common/proto/user_shard.h"
 #include "common/sql_token.h"
 
 #include <ctype.h>
@@ -199,6 +200,10 @@ static int check_user(struct job *job, struct err *e)
 					      "'%s' has a key and no password; manage it with "
 					      "drover user",
 					      c->user);
+	if (is_grant(c) && user_shard_number(c->namespace))
+		return err_set(e, ERR_INVALID,
+			       "%s is a user shard, which has the privileges of its namespace",
+			       c->namespace);
 	/* As in MySQL, privileges may be granted before the namespace is created, and outlast it.
 	 */
 	bool ahead = c->has_privileges && !c->bare && is_namespace_name(c->namespace) &&

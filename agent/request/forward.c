@@ -141,8 +141,10 @@ static void on_answer(void *ctx, const struct sql_answer *answer)
 
 	if (answer->status == 0)
 		service_saw(job->service, answer->group, answer->index);
+	struct sql_answer told = *answer;
+	job_put_position(job, &told);
 	buf_init(&b, SQL_ANSWER_BYTES_MAX);
-	sql_answer_encode(&b, answer);
+	sql_answer_encode(&b, &told);
 	give_back(p);
 	if (answer->status == ERR_SQL) {
 		err_set(&job->request.err, ERR_SQL, "%.*s", (int)answer->message.n,

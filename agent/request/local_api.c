@@ -183,6 +183,24 @@ bool local_namespace_name(struct service *svc, uint64_t id, char *ret_name)
 	return namespace_list_name(svc->namespace_list, id, ret_name, SQL_NAMESPACE_MAX);
 }
 
+unsigned local_user_shards(struct service *svc, struct slice namespace)
+{
+	struct namespace_list_row row;
+
+	return namespace_list_find(svc->namespace_list, namespace, &row) &&
+			       namespace_list_is_sharded(&row)
+		       ? row.options.of[OPTION_USER_SHARDS]
+		       : 0;
+}
+
+void local_namespace_options(struct service *svc, struct slice namespace, struct buf *b)
+{
+	struct namespace_list_row row;
+
+	if (namespace_list_find(svc->namespace_list, namespace, &row))
+		namespace_options_put(&row.options, b);
+}
+
 uint32_t local_privileges(struct service *svc, const char *account, struct slice namespace,
 			  enum link_role role)
 {

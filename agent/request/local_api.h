@@ -43,6 +43,7 @@ struct local_request {
 	/* The protocol has checked the privileges for these statements, which are its own or a
 	 * translation that does more than the client's statement. */
 	bool authorized;
+	bool defines_shards; /* it is sent by agent/request/user_shards/define.h */
 	/* NULL, or set to true by any thread when the answer is no longer wanted: the request then
 	 * ends at once on this node. */
 	const atomic_bool *stop;
@@ -96,6 +97,10 @@ bool local_member(struct service *svc, uint32_t id, struct neighbour *ret_member
 /* Id and group of a namespace; false: there is none of this name. An empty name means "main". */
 bool local_namespace(struct service *svc, struct slice name, uint64_t *ret_id, uint32_t *ret_group);
 bool local_namespace_name(struct service *svc, uint64_t id, char *ret_name); /* SQL_NAMESPACE_MAX */
+/* Its USER_SHARDS (common/proto/user_shard.h); 0 also for a shard itself. */
+unsigned local_user_shards(struct service *svc, struct slice namespace);
+/* Appends its options, as namespace_options_put() does. */
+void local_namespace_options(struct service *svc, struct slice namespace, struct buf *b);
 /* As users_privileges. An empty name means "main". */
 uint32_t local_privileges(struct service *svc, const char *account, struct slice namespace,
 			  enum link_role role);
@@ -124,7 +129,8 @@ bool local_feature_awaited(struct service *svc, enum feature feature);
 /* All metrics, as text. */
 void local_metrics(struct service *svc, struct buf *b);
 
-/* Appends the names of all namespaces to *ret_names, each ended by a NUL. */
+/* Appends the names of all namespaces to *ret_names, each ended by a NUL. User shards come
+ * last. */
 int local_namespaces(struct service *svc, struct buf *ret_names, struct err *e);
 
 #endif

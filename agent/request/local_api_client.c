@@ -1,6 +1,7 @@
 /* The cluster client for the local API (local_api.h). */
 #include "agent/request/local_api.h"
 #include "agent/request/service.h"
+#include "common/proto/user_shard.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -38,8 +39,10 @@ int local_namespaces(struct service *svc, struct buf *ret_names, struct err *e)
 
 	if (rc)
 		return err_set(e, rc, "no memory for the list of namespaces");
-	for (size_t i = 0; i < rows_n; i++)
-		buf_append(ret_names, rows[i].name, strlen(rows[i].name) + 1);
+	for (int shards = 0; shards < 2; shards++)
+		for (size_t i = 0; i < rows_n; i++)
+			if ((user_shard_number(rows[i].name) > 0) == shards)
+				buf_append(ret_names, rows[i].name, strlen(rows[i].name) + 1);
 	free(rows);
 	return buf_ok(ret_names) ? 0 : err_set(e, ERR_NOMEM, "no memory for names");
 }

@@ -6,48 +6,63 @@
 #include "agent/shard/shard_options.h"
 #include "agent/sql/names.h"
 #include "agent/sql/private.h"
+#include "common/proto/user_shard.h"
 
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
-/* Fails if the maximum number exists: a node that cannot hold the namespace list would have to end.
- * (abs() of the smallest integer is an error in SQLite; answer.c gives the reason.) */
+/* In the statements for group 0, ?1 is the name, ?2 the options and ?3 the number of user shards.
+ *
+ * CREATE fails if it would exceed the maximum: a node that cannot hold the namespace list would
+ * have to end. (abs() of the smallest integer is an error in SQLite; answer.c gives the reason.) */
 #define TEXT_OF(n) #n
 #define NUMBER(n) TEXT_OF(n)
 #define CREATE_NAME                                                                              \
-	" SELECT CASE WHEN (SELECT count(*) FROM namespaces) < " NUMBER(                         \
+	" SELECT CASE WHEN (SELECT count(*) FROM namespaces) + ?3 < " NUMBER(                    \
 		NAMESPACE_LIST_MAX) " OR EXISTS(SELECT 1 FROM namespaces WHERE name = ?1) THEN " \
 				    "?1 "                                                        \
 				    "ELSE abs(-9223372036854775808) END"
-#define OF_NAME " FROM namespaces WHERE name = ?1"
+/* Consecutive ids are in different groups. */
+#define CREATE_SHARDS                                                                           \
+	"WITH RECURSIVE shard(n) AS (SELECT 1 WHERE changes() = 1 UNION ALL SELECT n + 1 FROM " \
+	"shard WHERE n < ?3) INSERT INTO namespaces(name) SELECT ?1 || '~' || n FROM shard"
+#define OF_NAME " FROM namespaces WHERE (name = ?1 OR lower(name) GLOB lower(?1) || '~*')"
 #define ADD_OPTIONS "INSERT INTO secrets(name, value) SELECT " NAMESPACE_OPTIONS_ROW ", ?2" OF_NAME
-#define FIRST_OPTIONS ADD_OPTIONS " AND changes() = 1"
+#define FIRST_OPTIONS ADD_OPTIONS " AND changes() > 0"
 #define CHANGE_OPTIONS ADD_OPTIONS " ON CONFLICT(name) DO UPDATE SET value = json_patch(value, ?2)"
-#define DROP_OPTIONS "DELETE FROM secrets WHERE name = (SELECT " NAMESPACE_OPTIONS_ROW OF_NAME ")"
+#define DROP_OPTIONS "DELETE FROM secrets WHERE name IN (SELECT " NAMESPACE_OPTIONS_ROW OF_NAME ")"
+#define SHOW_NAMES "SELECT name FROM namespaces WHERE NOT instr(name, '~') ORDER BY name"
 
-/* Replaces the client's statement by one or two for group 0. Their ?1 is the name, and ?2 the
- * options. */
-static bool rewrite(struct job *job, const struct namespace_statement *s, const char *first,
-		    const char *second)
+#define TEXTS_MAX 3
+
+/* Replaces the client's statement by those texts that are not NULL. */
+static bool rewrite(struct job *job, const struct namespace_statement *s,
+		    const char *const texts[TEXTS_MAX])
 {
-	const char *texts[] = {first, second};
 	struct sql_request head = job->sql;
 	struct sql_writer w;
 	struct buf options;
+	uint32_t n = 0;
 
 	buf_init(&options, 1024);
 	namespace_options_encode(&s->options, &options);
-	struct value params[] = {value_text(slice_str(s->name)), value_text(buf_slice(&options))};
+	struct value params[] = {value_text(slice_str(s->name)), value_text(buf_slice(&options)),
+				 value_int(s->options.of[OPTION_USER_SHARDS])};
+	for (size_t i = 0; i < TEXTS_MAX; i++)
+		n += texts[i] != NULL;
 	head.mode = s->verb == NAMESPACE_SHOW ? SQL_READ : SQL_WRITE;
-	head.flags |= second ? SQL_BRIEF : 0;
+	head.flags |= n > 1 ? SQL_BRIEF : 0;
 	head.denied = 0;
 	head.level = SQL_LINEARIZABLE;
 	head.namespace = slice_str("");
-	sql_request_begin(&w, &job->own, &head, second ? 2 : 1);
-	for (size_t i = 0; i < 2 && texts[i]; i++)
-		sql_request_add(&w, slice_str(texts[i]), params,
-				strstr(texts[i], "?2") ? 2 : strstr(texts[i], "?1") != NULL);
+	sql_request_begin(&w, &job->own, &head, n);
+	for (size_t i = 0; i < TEXTS_MAX; i++)
+		if (texts[i])
+			sql_request_add(&w, slice_str(texts[i]), params,
+					strstr(texts[i], "?3")	 ? 3
+					: strstr(texts[i], "?2") ? 2
+								 : strstr(texts[i], "?1") != NULL);
 	bool ok = buf_ok(&options) && buf_ok(&job->own) &&
 		  sql_request_decode(buf_slice(&job->own), &job->sql);
 	buf_done(&options);
@@ -58,10 +73,10 @@ static bool rewrite(struct job *job, const struct namespace_statement *s, const 
 	return ok;
 }
 
-static void write_list(struct job *job, const struct namespace_statement *s, const char *first,
-		       const char *second)
+static void write_list(struct job *job, const struct namespace_statement *s,
+		       const char *const texts[TEXTS_MAX])
 {
-	if (!rewrite(job, s, first, second))
+	if (!rewrite(job, s, texts))
 		return;
 	job->create_or_drop = true;
 	job->options_group = s->verb == NAMESPACE_ALTER;
@@ -92,15 +107,40 @@ static bool exists(struct job *job, const char *name)
 	return false;
 }
 
+/* true: the job has failed. */
+static bool refuses_merge(struct job *job, const struct namespace_statement *s, unsigned shards_n)
+{
+	if (!shards_n || s->options.of[OPTION_CONFLICTS] != CONFLICTS_MERGE)
+		return false;
+	job_fail(
+		job, ERR_UNSUPPORTED,
+		"CONFLICTS = 'MERGE' cannot be combined with USER_SHARDS; use separate namespaces");
+	return true;
+}
+
 static void create(struct job *job, const struct namespace_statement *s)
 {
+	unsigned shards_n = s->options.of[OPTION_USER_SHARDS],
+		 groups_n = job->service->groups_n - 1;
+
 	if (strcasecmp(s->name, "system") == 0 || strcasecmp(s->name, "temp") == 0)
 		job_fail(job, ERR_REFUSED, "'%s' is a reserved name in SQL", s->name);
-	else
+	else if (shards_n > groups_n)
+		job_fail(job, ERR_REFUSED,
+			 "USER_SHARDS = %u needs as many data groups, but this cluster has %u; use "
+			 "fewer shards, or a cluster made with 'drover init --shards %u'",
+			 shards_n, groups_n, shards_n);
+	else if (shards_n && strlen(s->name) > USER_SHARD_PARENT_MAX)
+		job_fail(job, ERR_INVALID, "with USER_SHARDS, a name has at most %d characters",
+			 USER_SHARD_PARENT_MAX);
+	else if (!refuses_merge(job, s, shards_n))
 		write_list(job, s,
-			   s->if_clause ? "INSERT OR IGNORE INTO namespaces(name)" CREATE_NAME
-					: "INSERT INTO namespaces(name)" CREATE_NAME,
-			   s->options.given ? FIRST_OPTIONS : NULL);
+			   (const char *[TEXTS_MAX]){
+				   s->if_clause
+					   ? "INSERT OR IGNORE INTO namespaces(name)" CREATE_NAME
+					   : "INSERT INTO namespaces(name)" CREATE_NAME,
+				   shards_n ? CREATE_SHARDS : NULL,
+				   s->options.given ? FIRST_OPTIONS : NULL});
 }
 
 static void alter(struct job *job, const struct namespace_statement *s)
@@ -109,8 +149,9 @@ static void alter(struct job *job, const struct namespace_statement *s)
 		job_fail(job, ERR_REFUSED,
 			 "USER_SHARDS can be set only when a namespace is created; create another "
 			 "one and copy the data");
-	else if (exists(job, s->name))
-		write_list(job, s, CHANGE_OPTIONS, SHARD_OPTIONS_COUNT);
+	else if (exists(job, s->name) &&
+		 !refuses_merge(job, s, local_user_shards(job->service, slice_str(s->name))))
+		write_list(job, s, (const char *[TEXTS_MAX]){CHANGE_OPTIONS, SHARD_OPTIONS_COUNT});
 }
 
 static void drop(struct job *job, const struct namespace_statement *s)
@@ -118,7 +159,7 @@ static void drop(struct job *job, const struct namespace_statement *s)
 	if (strcasecmp(s->name, "main") == 0)
 		job_fail(job, ERR_REFUSED, "namespace 'main' cannot be dropped");
 	else if (s->if_clause || exists(job, s->name))
-		write_list(job, s, DROP_OPTIONS, "DELETE" OF_NAME);
+		write_list(job, s, (const char *[TEXTS_MAX]){DROP_OPTIONS, "DELETE" OF_NAME});
 }
 
 void namespaces_run(struct job *job, const struct namespace_statement *s)
@@ -142,7 +183,7 @@ void namespaces_run(struct job *job, const struct namespace_statement *s)
 		alter(job, s);
 	} else if (s->verb == NAMESPACE_DROP) {
 		drop(job, s);
-	} else if (rewrite(job, s, "SELECT name FROM namespaces ORDER BY name", NULL)) {
+	} else if (rewrite(job, s, (const char *[TEXTS_MAX]){SHOW_NAMES})) {
 		loop_read(job->service->loop, job->group, &job->read);
 	}
 }

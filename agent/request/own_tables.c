@@ -3,8 +3,11 @@
 #include "agent/request/answer.h"
 #include "agent/request/local_api.h"
 #include "agent/request/service.h"
+#include "agent/request/user_shards/reconcile.h"
+#include "agent/request/user_shards/route.h"
 #include "agent/sql/names.h"
 #include "agent/sql/own_names.h"
+#include "common/proto/user_shard.h"
 #include "common/sql_token.h"
 
 #include <stdio.h>
@@ -29,7 +32,8 @@ struct trial {
 	char user[LINK_NAME_MAX];
 	struct buf stored; /* the rows of OWN_NAMES_SQL */
 	uint64_t stored_n;
-	bool drops; /* the statement is DROP TABLE */
+	bool drops;	 /* the statement is DROP TABLE */
+	bool reconciled; /* its user shard has the newest definitions */
 };
 
 static struct trial *trial_new(struct job *job)
@@ -64,7 +68,21 @@ static void give_up(struct trial *t)
 	job_reply_sql(job, 0);
 }
 
-/* A read begins with OWN_NAMES_SQL; `sql` may then be empty. */
+static bool may_name_objects(const struct job *job)
+{
+	struct sql_cursor cursor;
+	struct sql_statement s;
+	const uint8_t *last = NULL;
+
+	sql_cursor_init(&cursor, &job->sql);
+	for (; sql_cursor_next(&cursor, &s) == 1; last = s.text.p)
+		if (s.text.p != last && own_names_may_occur(s.text))
+			return true;
+	return false;
+}
+
+/* A read begins with OWN_NAMES_SQL, or an empty result if the request needs none of its rows; `sql`
+ * may then be empty. */
 static void ask_node(struct trial *t, enum sql_mode mode, rpc_done *done, struct slice sql,
 		     const struct value *param)
 {
@@ -80,7 +98,10 @@ static void ask_node(struct trial *t, enum sql_mode mode, rpc_done *done, struct
 	buf_clear(&t->body);
 	sql_request_begin(&w, &t->body, &head, (mode == SQL_READ) + (sql.n > 0));
 	if (mode == SQL_READ)
-		sql_request_add(&w, slice_str(OWN_NAMES_SQL), NULL, 0);
+		sql_request_add(
+			&w,
+			slice_str(may_name_objects(t->job) ? OWN_NAMES_SQL : "SELECT 1 WHERE 0"),
+			NULL, 0);
 	if (sql.n)
 		sql_request_add(&w, sql, param, param != NULL);
 	if (!buf_ok(&t->body)) {
@@ -117,7 +138,7 @@ static void refuse_step(struct trial *t)
 }
 
 /* Runs this request instead, with the user's own rights. */
-static void replace(struct trial *t, struct buf *take_body)
+static void replace(struct trial *t, struct buf *take_body, void (*route)(struct job *take_job))
 {
 	struct job *job = t->job;
 
@@ -129,7 +150,7 @@ static void replace(struct trial *t, struct buf *take_body)
 		.sql = &job->sql, .owner = job, .offset = -1, .results = job->request.results};
 	job->index = 0;
 	if (buf_ok(&job->own) && sql_request_decode(buf_slice(&job->own), &job->sql))
-		service_route(job);
+		route(job);
 	else
 		job_fail_finally(job, ERR_NOMEM, "no memory for the request");
 }
@@ -181,7 +202,7 @@ static void run_again(struct trial *t, uint64_t index)
 	buf_init(&body, SQL_REQUEST_BYTES_MAX);
 	int rc = rewrite(t, index, &body, &e);
 	if (rc == 0) {
-		replace(t, &body);
+		replace(t, &body, service_route);
 		return;
 	}
 	if (rc > 0)
@@ -204,7 +225,7 @@ static void drop_all(struct trial *t, struct slice sql)
 	buf_init(&body, SQL_REQUEST_BYTES_MAX);
 	sql_request_begin(&w, &body, &head, 1);
 	sql_request_add(&w, sql, NULL, 0);
-	replace(t, &body);
+	replace(t, &body, user_shards_route);
 }
 
 static bool take_answer(int status, struct slice body, struct sql_answer *ret_answer)
@@ -279,6 +300,38 @@ static void put_index(struct buf *b, const char *own, size_t definition_n, struc
 	buf_append(b, columns.p, columns.n);
 }
 
+static void look(struct trial *t);
+
+static void reconciled(void *ctx, const struct reconciled *result)
+{
+	struct trial *t = ctx;
+
+	t->reconciled = true;
+	if (result->err.code)
+		refuse(t, &result->err);
+	else
+		look(t);
+}
+
+/* A user's table must be made in the right shard, and not from an outdated definition. */
+static void prepare_shard(struct trial *t)
+{
+	char parent[SQL_NAMESPACE_MAX];
+	unsigned shard = user_shard_number(t->namespace);
+	struct err e;
+
+	snprintf(parent, sizeof parent, "%.*s", (int)strcspn(t->namespace, "~"), t->namespace);
+	if (shard == user_shard_of(slice_str(t->user),
+				   local_user_shards(t->job->service, slice_str(parent)))) {
+		reconcile_shards(t->job->service, parent, shard, shard, t->job->deadline_ms,
+				 reconciled, t);
+		return;
+	}
+	err_set(&e, ERR_SQL, MISSING "%s (the tables of user '%s' are in another user shard)",
+		t->table, t->user);
+	refuse(t, &e);
+}
+
 /* Takes the answer to LOOK: do the definition and the user's table exist? */
 static void looked(void *ctx, int status, struct slice body)
 {
@@ -317,7 +370,9 @@ static void looked(void *ctx, int status, struct slice body)
 			put_index(&sql, own, definition_n, name, text);
 		}
 	}
-	if (!defined || !buf_ok(&sql))
+	if (!there && !t->reconciled && user_shard_number(t->namespace))
+		prepare_shard(t);
+	else if (!defined || !buf_ok(&sql))
 		give_up(t);
 	else if (t->job->sql.step != SQL_STEP_NONE)
 		refuse_step(t);
@@ -328,6 +383,15 @@ static void looked(void *ctx, int status, struct slice body)
 	else
 		ask_node(t, SQL_WRITE, made, buf_slice(&sql), NULL);
 	buf_done(&sql);
+}
+
+static void look(struct trial *t)
+{
+	struct value table = value_text(slice_str(t->table));
+
+	buf_clear(&t->stored);
+	t->stored_n = 0;
+	ask_node(t, SQL_READ, looked, slice_str(LOOK), &table);
 }
 
 static bool is_drop(const struct job *job, const char *table)
@@ -341,25 +405,40 @@ static bool is_drop(const struct job *job, const char *table)
 	       names_dropped(s.text, name, sizeof name) && strcasecmp(name, table) == 0;
 }
 
-bool own_tables_try(struct job *take_job)
+/* The table that the request has failed for, if it may be a per-user table; else NULL. */
+static const char *missing_table(const struct job *job)
 {
-	struct job *job = take_job;
 	const char *missing = strstr(job->request.err.text, MISSING);
 
 	if (!missing || job->own_tables >= OWN_TABLES_MAX || job_role(job) == LINK_ROLE_NODE ||
 	    strchr(missing, '@') || job->sql.attached.n)
-		return false;
+		return NULL;
 	missing += strlen(MISSING);
 	if (strncmp(missing, "main.", 5) == 0)
 		missing += 5;
-	struct trial *t = strlen(missing) < NAME_MAX_BYTES ? trial_new(job) : NULL;
+	return strlen(missing) < NAME_MAX_BYTES ? missing : NULL;
+}
+
+bool own_tables_try(struct job *take_job)
+{
+	const char *missing = missing_table(take_job);
+
+	return missing && ((!is_drop(take_job, missing) && user_shards_try(take_job, missing)) ||
+			   own_tables_try_here(take_job));
+}
+
+bool own_tables_try_here(struct job *take_job)
+{
+	struct job *job = take_job;
+	const char *missing = missing_table(job);
+	struct trial *t = missing ? trial_new(job) : NULL;
+
 	if (!t)
 		return false;
 	job->own_tables++;
 	t->drops = is_drop(job, missing);
 	strcpy(t->table, missing);
-	struct value table = value_text(slice_str(t->table));
-	ask_node(t, SQL_READ, looked, slice_str(LOOK), &table);
+	look(t);
 	return true;
 }
 
@@ -378,8 +457,7 @@ static void looked_first(void *ctx, int status, struct slice body)
 	if (take_answer(status, body, &a)) {
 		keep_stored(t, &a, &cursor);
 		rc = rewrite(t, 0, &rewritten, &e);
-	} else if (a.status != ERR_NOT_FOUND && a.status != ERR_NOT_LEADER) {
-		/* Those two are reported by the routing. */
+	} else if (a.status != ERR_NOT_FOUND) { /* which the routing reports */
 		rc = err_set(&e, a.status, "%.*s", (int)a.message.n, (const char *)a.message.p);
 	}
 	if (rc == 0 && job->sql.step != SQL_STEP_NONE)
@@ -388,7 +466,7 @@ static void looked_first(void *ctx, int status, struct slice body)
 			     "it outside of interactive transactions");
 	if (rc == 0) {
 		job->own_tables++;
-		replace(t, &rewritten);
+		replace(t, &rewritten, service_route);
 		return;
 	}
 	buf_done(&rewritten);
@@ -408,7 +486,9 @@ bool own_tables_look_first(struct job *take_job)
 	const uint8_t *last = NULL;
 	bool drops = false;
 
-	if (job_role(job) == LINK_ROLE_NODE || (job->local && job->local->authorized))
+	/* The MySQL planner has put in the stored names, unless it knew of no user shard. */
+	if (job_role(job) == LINK_ROLE_NODE ||
+	    (job->local && job->local->authorized && !job->parent_group))
 		return false;
 	sql_cursor_init(&cursor, &job->sql);
 	for (; !drops && sql_cursor_next(&cursor, &s) == 1; last = s.text.p)

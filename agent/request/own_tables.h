@@ -15,6 +15,8 @@
  * Only admins may use names with an @. The MySQL planner puts in the user's own names itself
  * (agent/planner/per_user.h).
  *
+ * With USER_SHARDS, the users' tables are in other namespaces (agent/request/user_shards/route.h).
+ *
  * Threads: any.
  */
 #ifndef DROVER_AGENT_REQUEST_OWN_TABLES_H
@@ -27,6 +29,8 @@
 /* Call it after the request has failed, with its error in job->request. false: as far as can be
  * told at once, such a table is not the reason, and the caller keeps the job. */
 bool own_tables_try(struct job *take_job);
+/* The same for a request that has been moved to its user shard. */
+bool own_tables_try_here(struct job *take_job);
 /* Call it before a request is routed. true: it drops an index or a trigger, and is routed once the
  * stored names are known. */
 bool own_tables_look_first(struct job *take_job);

@@ -13,10 +13,10 @@
 #include "agent/request/local_api.h"
 #include "agent/request/member.h"
 #include "agent/request/namespaces.h"
-#include "agent/request/own_tables.h"
 #include "agent/request/pool.h"
 #include "agent/request/snapshot_copies.h"
 #include "agent/request/status.h"
+#include "agent/request/user_shards/route.h"
 #include "agent/stream/own_filters.h"
 #include "common/clock.h"
 #include "common/proto/fs.h"
@@ -397,6 +397,9 @@ void service_route(struct job *job)
 	if (!privileges && !reads_nothing(job))
 		job_fail(job, ERR_AUTH, "user '%s' has no privileges on namespace %s",
 			 job_user(job), row.name);
+	else if (!user_shards_admit(job, &row))
+		job_fail(job, ERR_AUTH, "%s is a user shard; use the namespace %.*s instead",
+			 row.name, (int)strcspn(row.name, "~"), row.name);
 	else if (!(privileges & PRIVILEGE_DROP_NAMESPACE) && file_limits_are_changed_by(&job->sql))
 		job_fail(job, ERR_AUTH,
 			 "user '%s' may not change the quota or the trash of %s; that needs the "
@@ -421,8 +424,8 @@ static void route_named(struct job *job)
 		job_fail_err(job, &e);
 	} else if (rc > 0) {
 		service_resolve(job, route_named);
-	} else if (!own_tables_look_first(job)) {
-		service_route(job);
+	} else {
+		user_shards_route(job);
 	}
 }
 

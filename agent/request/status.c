@@ -404,9 +404,7 @@ void status_answer_namespaces(struct service *svc, struct job *take_job)
 		return;
 	}
 	for (size_t i = 0; i < rows_n; i++)
-		json_array_append_new(list,
-				      json_pack("{s:I,s:s,s:i}", "id", (json_int_t)rows[i].id,
-						"name", rows[i].name, "group", (int)rows[i].group));
+		json_array_append_new(list, namespace_list_json(&rows[i]));
 	free(rows);
 	reply_json(take_job, list);
 }

@@ -9,6 +9,7 @@
 #include "agent/stream/own_filters.h"
 #include "common/clock.h"
 #include "common/mysql/own_views.h"
+#include "common/proto/user_shard.h"
 #include "common/sql_token.h"
 
 #include <stdio.h>
@@ -95,7 +96,8 @@ static json_t *list_tables(struct asking *a)
 	if (namespace_list_list(a->service->namespace_list, &rows, &n) < 0)
 		return list;
 	for (size_t i = 0; i < n; i++) {
-		if (own_filters_pass(a->service->conf, slice_str(rows[i].name)) &&
+		if (!user_shard_number(rows[i].name) &&
+		    own_filters_pass(a->service->conf, slice_str(rows[i].name)) &&
 		    users_privileges(a->service->users, a->who->user, slice_str(rows[i].name),
 				     a->who->role))
 			add_tables(a, &rows[i], list);

@@ -91,7 +91,11 @@ struct job {
 	struct member_request *member;
 	/* SQL that is one of drover's own statements (command.h): owned */
 	struct command *command;
-	unsigned own_tables;	       /* how often missing ones were looked for: own_tables.h */
+	unsigned own_tables; /* how often missing ones were looked for: own_tables.h */
+	/* It has moved to a user shard, and its answer gives this position instead of the shard's
+	 * (agent/request/user_shards/route.h). Group 0: it has not. */
+	uint32_t parent_group;
+	uint64_t parent_index;
 	void (*on_end)(void *watcher); /* job_watch() */
 	void *watcher;
 };
@@ -123,6 +127,15 @@ void job_fail_err(struct job *job, const struct err *e);
 void job_fail_not_leader(struct job *job);
 void job_ready(struct job *take_job);
 void job_read(struct job *take_job);
+
+/* Call it last before an answer is encoded for the client. */
+static inline void job_put_position(const struct job *job, struct sql_answer *a)
+{
+	if (job->parent_group) {
+		a->group = job->parent_group;
+		a->index = job->parent_index;
+	}
+}
 
 static inline struct job *job_of_mail(struct mail *m)
 {

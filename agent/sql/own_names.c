@@ -24,6 +24,17 @@ bool own_names_stand_alone(struct slice sql)
 	return false;
 }
 
+bool own_names_may_occur(struct slice sql)
+{
+	static const char *const words[] = {"index", "indexed", "reindex", "trigger", NULL};
+	struct token t;
+
+	for (size_t at = 0; (t = token_next(sql, &at)).kind != TOKEN_END;)
+		if (token_is_any(t, words))
+			return true;
+	return false;
+}
+
 static bool is_on_table(const struct own_names *o, struct slice sql, const struct sql_object *p)
 {
 	char table[SQL_OBJECT_NAME_BYTES];
@@ -73,6 +84,24 @@ static bool find_stored(const struct own_names *o, const struct sql_object *p, c
 	    !find_stored(o, p, longer, ret_stored, size))
 		snprintf(ret_stored, size, "%s", longer);
 	return true;
+}
+
+bool own_names_has(const struct own_names *o, bool trigger, const char *name)
+{
+	char stored[2 * SQL_OBJECT_NAME_BYTES];
+	struct rd values = o->stored.values;
+
+	if (find_stored(o, &(struct sql_object){.trigger = trigger}, name, stored, sizeof stored))
+		name = stored;
+	for (uint64_t i = 0; i < o->stored.rows_n; i++) {
+		bool is_trigger = value_get(&values).i;
+		struct slice its = value_get(&values).s;
+		value_get(&values);
+		if (is_trigger == trigger && its.n == strlen(name) &&
+		    strncasecmp((const char *)its.p, name, its.n) == 0)
+			return true;
+	}
+	return false;
 }
 
 void own_names_put(const struct own_names *o, struct slice sql, struct buf *out)

@@ -29,6 +29,10 @@ struct own_names {
 /* A cheap check: does the text have a DROP INDEX, DROP TRIGGER or REINDEX with a name? Unlike the
  * other statements with such a name, these do not fail for a missing table. */
 bool own_names_stand_alone(struct slice sql);
+/* false: own_names_put() certainly changes nothing in the text. */
+bool own_names_may_occur(struct slice sql);
+/* Has the user an index or trigger that was given this name? */
+bool own_names_has(const struct own_names *o, bool trigger, const char *name);
 /* Appends the text with the stored names. Doing so twice changes nothing more. */
 void own_names_put(const struct own_names *o, struct slice sql, struct buf *out);
 

@@ -141,6 +141,18 @@ bool private_named(struct slice sql, bool (*take)(void *ctx, struct slice name),
 	return false;
 }
 
+bool private_tables(struct slice sql, bool (*take)(void *ctx, struct slice name), void *ctx)
+{
+	struct looking l = {.sql = sql};
+	struct token t;
+	bool table;
+
+	while ((t = next(&l, &table)).kind != TOKEN_END)
+		if (table && take(ctx, unquoted(t)))
+			return true;
+	return false;
+}
+
 bool private_is_others(const char *user, struct slice table)
 {
 	const uint8_t *at = table.n ? memrchr(table.p, '@', table.n) : NULL;

@@ -15,6 +15,8 @@
 /* Whether take() returns true for one of these tables; stops at the first. take NULL: whether there
  * are any. The name is passed without quotes. */
 bool private_named(struct slice sql, bool (*take)(void *ctx, struct slice name), void *ctx);
+/* The same for all tables, and the names that only look like one, such as those of WITH queries. */
+bool private_tables(struct slice sql, bool (*take)(void *ctx, struct slice name), void *ctx);
 
 /* Is it a table like notes@alice of another user? notes@ belongs to nobody. Of MySQL's name@host,
  * only the name counts. */

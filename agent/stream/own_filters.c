@@ -2,6 +2,7 @@
 
 #include "agent/store/keep.h"
 #include "agent/stream/filter.h"
+#include "common/proto/user_shard.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,7 +15,8 @@ bool own_filters_pass(const struct agent_conf *conf, struct slice namespace)
 	if (!agent_conf_is_replica(conf) ||
 	    stream_names_parse(&names, conf->replica_namespaces, NULL) < 0)
 		return true;
-	return stream_names_have(&names, namespace.n ? namespace : slice_str("main"));
+	return stream_names_have(&names,
+				 namespace.n ? user_shard_parent(namespace) : slice_str("main"));
 }
 
 static bool keeps(void *ctx, struct slice table)

@@ -1,6 +1,7 @@
 #include "console/commands/fs_run.h"
 
 #include "common/json.h"
+#include "common/proto/user_shard.h"
 #include "console/cluster/members.h"
 #include "console/cluster/reach.h"
 #include "console/feed/namespaces.h"
@@ -90,7 +91,7 @@ static int each_there_is(struct fs_run *r, int (*each)(void *ctx, const char *na
 		rc = namespaces_ask(cli->client, cli->conf, &all, e);
 	for (size_t i = 0; !rc && i < json_array_size(all) && !cli_interrupted(); i++) {
 		const char *name = json_field_text(json_array_get(all, i), "name");
-		rc = fs_run_use(r, name, e);
+		rc = user_shard_number(name) ? ERR_NOT_FOUND : fs_run_use(r, name, e);
 		if (rc == ERR_REFUSED) { /* it is being restored */
 			err_wrap(e, "%s", name);
 			r->code = cli_fail(cli, e);

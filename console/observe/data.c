@@ -25,7 +25,7 @@ static const char objects_query[] =
 	"o AS (SELECT 'namespace' AS type, n.name AS namespace, NULL AS table_name, n.name AS "
 	"name, ifnull(sum(counted), 0) AS rows, ifnull(sum(data), 0) AS bytes, ifnull(sum(bytes - "
 	"data), 0) AS index_bytes, ifnull(min(exact), 1) AS exact FROM system.namespaces n LEFT "
-	"JOIN s ON s.namespace = n.name GROUP BY 2 "
+	"JOIN s ON s.namespace = n.name WHERE NOT instr(n.name, '~') GROUP BY 2 "
 	"UNION ALL SELECT 'table', namespace, table_name, namespace || '.' || table_name, "
 	"sum(counted), sum(data), sum(bytes - data), min(exact) FROM s GROUP BY 2, 3 "
 	"UNION ALL SELECT type, namespace, table_name, namespace || '.' || table_name || ': ' || "

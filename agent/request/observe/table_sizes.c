@@ -18,7 +18,8 @@
 
 static const char view[] =
 	"CREATE VIEW system.table_sizes AS SELECT namespace, table_name, name, type, size ->> 0 AS "
-	"rows, size ->> 1 AS bytes, size ->> 2 AS exact FROM (SELECT n.name AS namespace, "
+	"rows, size ->> 1 AS bytes, size ->> 2 AS exact FROM (SELECT "
+	"substr(n.name, 1, instr(n.name || '~', '~') - 1) AS namespace, "
 	"own_name(t.value ->> 0) AS table_name, t.value ->> 1 AS name, t.value ->> 2 AS type, "
 	"size(n.name, t.value ->> 1) AS size FROM namespaces n CROSS JOIN json_each(trees(n.name)) "
 	"t WHERE table_name NOTNULL)";

@@ -122,6 +122,7 @@ static void encode(const struct result_stream *rs, struct buf *b)
 		.stream = {.node = job->service->conf->id, .id = rs->id},
 	};
 
+	job_put_position(job, &a);
 	buf_init(b, SQL_ANSWER_BYTES_MAX);
 	sql_answer_encode(b, &a);
 }

@@ -1,0 +1,63 @@
+#include "agent/request/user_shards/lookup.h"
+
+#include "agent/request/service.h"
+#include "common/clock.h"
+
+void lookup_init(struct lookup *l, struct service *svc, uint64_t deadline_ms)
+{
+	*l = (struct lookup){.service = svc, .deadline_ms = deadline_ms};
+	buf_init(&l->body, SQL_REQUEST_BYTES_MAX);
+	buf_init(&l->answer, SQL_ANSWER_BYTES_MAX);
+}
+
+void lookup_done(struct lookup *l)
+{
+	buf_done(&l->body);
+	buf_done(&l->answer);
+}
+
+void lookup_send(struct lookup *l, const struct sql_request *head, struct slice sql, rpc_done *done,
+		 void *ctx)
+{
+	struct sql_request all = *head;
+	uint64_t now_ms = clock_mono_ms();
+	struct sql_writer w;
+
+	all.max_rows = SQL_ALL_ROWS;
+	buf_clear(&l->body);
+	sql_request_begin(&w, &l->body, &all, 1);
+	sql_request_add(&w, sql, NULL, 0);
+	l->request = (struct local_request){.user = l->service->conf->name,
+					    .role = LINK_ROLE_NODE,
+					    .body = buf_slice(&l->body),
+					    .timeout_ms = (uint32_t)(l->deadline_ms - now_ms),
+					    .done = done,
+					    .ctx = ctx};
+	if (now_ms >= l->deadline_ms)
+		done(ctx, ERR_TIMEOUT, slice_str("the request's deadline has passed"));
+	else if (!buf_ok(&l->body))
+		done(ctx, ERR_NOMEM, slice_str("no memory for a request"));
+	else
+		local_sql(l->service, &l->request);
+}
+
+int lookup_take(struct lookup *l, int status, struct slice body, struct sql_result *ret_rows,
+		uint64_t *ret_index, struct err *e)
+{
+	struct sql_answer a = {.status = status, .message = body};
+	struct sql_result_cursor cursor;
+
+	buf_clear(&l->answer);
+	buf_append(&l->answer, body.p, body.n);
+	if (!buf_ok(&l->answer))
+		return err_set(e, ERR_NOMEM, "no memory for a response");
+	if (status == 0 && !sql_answer_decode(buf_slice(&l->answer), &a))
+		return err_set(e, ERR_PROTOCOL, "a response is malformed");
+	if (a.status)
+		return err_set(e, a.status, "%.*s", (int)a.message.n, (const char *)a.message.p);
+	sql_result_cursor_init(&cursor, &a);
+	if (sql_result_next(&cursor, ret_rows) != 1)
+		return err_set(e, ERR_PROTOCOL, "a response has no result");
+	*ret_index = a.index;
+	return 0;
+}
