@@ -1,6 +1,8 @@
 #include "agent/planner/per_user.h"
 
+#include "agent/planner/user_shards.h"
 #include "agent/sql/private.h"
+#include "common/proto/user_shard.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -33,12 +35,15 @@ const struct catalog_table *per_user_table(struct emit *m, const struct catalog 
 					   struct slice name)
 {
 	const struct catalog_table *t = catalog_table(c, name);
+	const struct catalog *parent = user_shards_parent(m, c);
 	struct plan *d = m->d;
 
 	/* A dump reads the tables by the names that SHOW TABLES lists. */
 	if (t && d->kind == PLAN_READ && has_at(name))
 		d->per_user = d->fleeting = true;
-	if (t || !stored(c, name, ""))
+	if (!t && parent && catalog_table(parent, name))
+		user_shards_refuse(m, name);
+	if (t || !emit_ok(m) || !stored(parent ? parent : c, name, ""))
 		return t;
 	/* per_user_check() does not see the tables of a function that the view calls. */
 	if (m->statement && m->statement->kind == AST_CREATE_VIEW) {
@@ -47,6 +52,16 @@ const struct catalog_table *per_user_table(struct emit *m, const struct catalog 
 		return NULL;
 	}
 	d->per_user = d->fleeting = true;
+	if (c->user_shards) {
+		user_shards_choose(m, c, slice_str(m->c->session->user), name);
+		return NULL;
+	}
+	/* An admin's statement may have gone to another user's shard. */
+	if (parent && user_shard_of(slice_str(m->c->session->user), parent->user_shards) !=
+			      user_shard_number(m->c->shard->name)) {
+		user_shards_refuse(m, name);
+		return NULL;
+	}
 	t = stored(c, name, m->c->session->user);
 	if (!t) {
 		m->waits = true;
@@ -69,6 +84,25 @@ bool per_user_hides(struct emit *m, struct slice stored)
 
 /* --- definitions --- */
 
+static bool has_trigger(const struct catalog *c, struct slice name)
+{
+	for (uint32_t i = 0; i < c->triggers_n; i++)
+		if (my_name_eq(c->triggers[i].name, name))
+			return true;
+	return false;
+}
+
+/* The statement belongs in the caller's user shard if the trigger is there. */
+static void seek_trigger(struct emit *m, const struct catalog *c, struct slice name)
+{
+	struct slice user = slice_str(m->c->session->user);
+	const struct catalog *shard =
+		user_shards_catalog(m, c, user_shard_of(user, c->user_shards));
+
+	if (shard && has_trigger(shard, per_user_trigger(m, shard, name, false)))
+		user_shards_choose(m, c, user, name);
+}
+
 struct slice per_user_trigger(struct emit *m, const struct catalog *c, struct slice name,
 			      bool creates)
 {
@@ -79,6 +113,8 @@ struct slice per_user_trigger(struct emit *m, const struct catalog *c, struct sl
 
 	if (!text)
 		return name;
+	if (c->user_shards && !creates && !has_trigger(c, name))
+		seek_trigger(m, c, name);
 	snprintf(text, size, "%.*s@%.*s", (int)name.n, (const char *)name.p,
 		 (int)strcspn(s->user, "@"), s->user);
 	for (const struct catalog_trigger *t = c->triggers; t < c->triggers + c->triggers_n; t++) {

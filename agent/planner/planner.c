@@ -26,6 +26,7 @@
 #include "agent/planner/show/mysql_database.h"
 #include "agent/planner/show/show.h"
 #include "agent/planner/temporary.h"
+#include "agent/planner/user_shards.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -331,6 +332,7 @@ static int run(struct emit *m, const struct planner *p, struct ast *x)
 		assigned_begin(m, x);
 	if (x->kind == AST_INSERT && emit_ok(m))
 		view_insert(m, x);
+	user_shards_check(m, x);
 	if (emit_ok(m) && per_user_check(m, x))
 		p->plan(m, x);
 	qualifier_check(m, x);
@@ -504,8 +506,8 @@ static int plan_for(struct plan *d, struct slice sql, const struct ast *x,
 	return rc;
 }
 
-int plan_next(struct plan *d, struct slice sql, size_t *at, const struct plan_context *c,
-	      struct err *e)
+static int plan_text(struct plan *d, struct slice sql, size_t *at, const struct plan_context *c,
+		     struct err *e)
 {
 	struct parse_options o = {.version = LEXER_VERSION,
 				  .modes = sql_mode_of_parser(c->session->variables->modes),
@@ -520,5 +522,26 @@ int plan_next(struct plan *d, struct slice sql, size_t *at, const struct plan_co
 	int rc = statement_for(x) ? plan_for(d, sql, x, c, e) : plan_tree(d, sql, o.modes, x, c, e);
 	if (rc == PLAN_DONE)
 		*at = end;
+	return rc;
+}
+
+int plan_next(struct plan *d, struct slice sql, size_t *at, const struct plan_context *c,
+	      struct err *e)
+{
+	struct shard_choice choice = {0};
+	struct plan_context own = *c;
+	size_t from = *at;
+
+	own.shard = &choice;
+	int rc = plan_text(d, sql, at, &own, e);
+	if (!choice.name[0])
+		return rc;
+	*at = from;
+	own = user_shards_enter(&choice, c, d);
+	rc = plan_text(d, sql, at, &own, e);
+	if (rc == PLAN_DONE || rc == PLAN_WAITS)
+		user_shards_leave(&choice);
+	else if (d->schema) /* translate/fallback.h may try it in the parent */
+		d->schema = choice.parent->index;
 	return rc;
 }

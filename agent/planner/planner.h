@@ -22,6 +22,7 @@ struct plan_context {
 	const struct locked *locked; /* by LOCK TABLES; NULL: nothing */
 	bool seeks_duplicate;	     /* see plan.hides_duplicate */
 	void *ctx;
+	struct shard_choice *shard; /* set by plan_next(): user_shards.h */
 };
 
 enum plan_result {

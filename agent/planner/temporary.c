@@ -1,6 +1,7 @@
 #include "agent/planner/temporary.h"
 
 #include "agent/planner/expr/scope.h"
+#include "common/proto/user_shard.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -48,7 +49,9 @@ static void check_locked(struct emit *m, const struct ast *table, bool writes)
 	if (!m->confined || temporary_is(table->text) ||
 	    strcasecmp(database_of(m, table, name), "information_schema") == 0)
 		return;
-	bool here = strcasecmp(database_of(m, table, name), m->c->locked->database) == 0;
+	bool here =
+		user_shard_within(slice_str(m->c->locked->database), database_of(m, table, name)) ||
+		strcasecmp(database_of(m, table, name), m->c->locked->database) == 0;
 	char as = here ? locked_as(m->c->locked, called) : 0;
 	if (!as)
 		emit_fail(m, 1100, "HY000", "Table '%.*s' was not locked with LOCK TABLES",

@@ -1,6 +1,7 @@
 #include "agent/mysql/session/access.h"
 
 #include "agent/mysql/session/session.h"
+#include "common/proto/user_shard.h"
 
 uint32_t access_privileges(void *session, const char *database)
 {
@@ -15,9 +16,17 @@ const char *access_database(void *session, size_t i)
 	const char *name;
 
 	if (access_privileges(session, USERS_EVERYWHERE))
-		return shared_database(s->shared, i);
-	for (size_t k = 0; (name = shared_database(s->shared, k)); k++)
-		if (access_privileges(session, name) && i-- == 0)
-			break;
-	return name;
+		name = shared_database(s->shared, i);
+	else
+		for (size_t k = 0; (name = shared_database(s->shared, k)); k++)
+			if (access_privileges(session, name) && i-- == 0)
+				break;
+	return name && user_shard_number(name) ? NULL : name; /* those come last */
+}
+
+void access_options(void *session, const char *database, struct buf *b)
+{
+	const struct mysql_session *s = session;
+
+	local_namespace_options(s->shared->service, slice_str(database), b);
 }

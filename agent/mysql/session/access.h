@@ -8,12 +8,13 @@
 #ifndef DROVER_AGENT_MYSQL_SESSION_ACCESS_H
 #define DROVER_AGENT_MYSQL_SESSION_ACCESS_H
 
-#include <stddef.h>
-#include <stdint.h>
+#include "common/buf.h"
 
 /* common/proto/privileges.h; "*": those for all databases. */
 uint32_t access_privileges(void *session, const char *database);
 /* The i-th database in which the account has any privilege; NULL after the last. */
 const char *access_database(void *session, size_t i);
+/* Appends its options, as in CREATE NAMESPACE. */
+void access_options(void *session, const char *database, struct buf *b);
 
 #endif

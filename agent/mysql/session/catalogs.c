@@ -273,6 +273,7 @@ int catalogs_take(struct mysql_session *s, const struct sql_answer *a, struct er
 		return rc;
 	s->shared->opened_tables += catalog->tables_n;
 	catalog->namespace = run->waits_namespace;
+	catalog->user_shards = local_user_shards(s->shared->service, slice_str(run->database));
 	struct read_view *snapshot = read_views_for_plan(s, run->database);
 	if (snapshot && run->snapshot_client)
 		read_views_take_catalog(snapshot, catalog);

@@ -2,6 +2,7 @@
 
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/transaction/transaction.h"
+#include "common/proto/user_shard.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -132,6 +133,8 @@ static bool choose_database(struct mysql_session *s, const struct ast *x)
 		snprintf(name, SQL_NAMESPACE_MAX, "%.*s", (int)database.n,
 			 (const char *)database.p);
 	}
+	if (user_shard_number(s->run.d.database)) /* the planner has found them all there */
+		memcpy(name, s->run.d.database, SQL_NAMESPACE_MAX);
 	return true;
 }
 

@@ -85,6 +85,7 @@ int query_translate(struct mysql_session *s, struct err *e)
 		.frame = procedure_frame(s->procedure),
 		.databases = access_database,
 		.privileges = access_privileges,
+		.options = access_options,
 		.ctx = s,
 	};
 	struct run *run = &s->run;
@@ -188,6 +189,7 @@ void query_refuse(struct mysql_session *s, unsigned number, const char *state, c
 void query_fail(struct mysql_session *s, int status, const char *text)
 {
 	struct run *run = &s->run;
+	char database[SQL_NAMESPACE_MAX];
 	struct mysql_error error;
 	struct slice statement = run->d.statements_n
 					 ? plan_statement(&run->d, run->d.assigned_n > 0)
@@ -195,7 +197,10 @@ void query_fail(struct mysql_session *s, int status, const char *text)
 
 	if (status == ERR_CONFLICT && transaction_aborts(s, text))
 		return;
-	mysql_error_of(status, slice_str(text), statement, run->database, &error);
+	/* Without the number of a user shard. */
+	snprintf(database, sizeof database, "%.*s", (int)strcspn(run->database, "~"),
+		 run->database);
+	mysql_error_of(status, slice_str(text), statement, database, &error);
 	if (error.number == 1062)
 		mysql_error_duplicate(&error, slice_str(text), catalogs_known(s, run->database));
 	if (run->d.defines)
@@ -277,6 +282,10 @@ static void submit_statement(struct mysql_session *s)
 	struct err e;
 
 	transaction_begin_implicitly(s);
+	if (transaction_check_shard(s, &e) < 0) {
+		query_fail(s, e.code, e.text);
+		return;
+	}
 	bool locks = run->d.names_tables && takes_locks(s), plain = plain_reads_include(s, locks);
 	if (run->d.attached_n ? read_views_route_attached(s) : read_views_route(s, locks))
 		return;

@@ -104,7 +104,8 @@ struct mysql_session {
 	bool answered_early; /* its last step was (agent/store/transaction/early.h) */
 	struct err aborted;  /* the statement's error, during a detour */
 	char transaction_database[SQL_NAMESPACE_MAX];
-	uint64_t transaction_client; /* of the open transaction */
+	char serial_shard[SQL_NAMESPACE_MAX]; /* transaction_check_shard() */
+	uint64_t transaction_client;	      /* of the open transaction */
 	struct read_views read_views;
 	struct detour detour;
 	struct savepoint *savepoints; /* the newest one; those of this transaction */

@@ -4,6 +4,9 @@
 
 #include <string.h>
 
+/* MySQL and MariaDB ignore such a comment, and their clients do not strip it. */
+#define OPTIONS_COMMENT "/*!999999 WITH "
+
 /* information_schema is there, and nobody's to change. */
 static bool take_name(struct emit *m, struct slice name)
 {
@@ -25,11 +28,13 @@ static bool take_name(struct emit *m, struct slice name)
 }
 
 /* drover's own statements, which have no quoted names, call a database a namespace. */
-static void put_namespace(struct emit *m, const char *verb, struct slice name)
+static void put_namespace(struct emit *m, const char *verb, struct slice name, struct slice options)
 {
 	m->d->kind = PLAN_DATABASE;
 	emit_put(m, verb);
 	emit_slice(m, name);
+	emit_put(m, options.n ? " WITH " : "");
+	emit_slice(m, options);
 	emit_end_statement(m);
 }
 
@@ -65,6 +70,36 @@ bool database_is_known(const struct emit *m, struct slice name)
 	return false;
 }
 
+void database_put_options(const struct emit *m, const char *database, struct buf *text)
+{
+	const struct plan_session *s = m->c->session;
+	size_t before = text->len;
+
+	buf_put_text(text, " " OPTIONS_COMMENT "(");
+	size_t empty = text->len;
+	if (s->options)
+		s->options(s->ctx, database, text);
+	if (text->len == empty)
+		buf_cut(text, before);
+	else
+		buf_put_text(text, ") */");
+}
+
+/* What database_put_options() has written into this statement, from the parenthesis on. */
+static struct slice options_in(const struct emit *m, const struct ast *x)
+{
+	const uint8_t *from = m->sql.p + x->at, *end = m->sql.p + m->sql.n;
+	const uint8_t *next = memchr(from + x->n, ';', (size_t)(end - from) - x->n);
+
+	end = next ? next : end;
+	from = memmem(from, (size_t)(end - from), OPTIONS_COMMENT, strlen(OPTIONS_COMMENT));
+	end = from ? memmem(from, (size_t)(end - from), "*/", 2) : NULL;
+	if (!end)
+		return slice_str("");
+	from += strlen(OPTIONS_COMMENT);
+	return slice_of(from, (size_t)(end - from));
+}
+
 void plan_create_database(struct emit *m, const struct ast *x)
 {
 	if (!take_name(m, x->text))
@@ -81,7 +116,7 @@ void plan_create_database(struct emit *m, const struct ast *x)
 	put_namespace(m,
 		      x->flags & AST_F_IF_NOT_EXISTS ? "CREATE NAMESPACE IF NOT EXISTS "
 						     : "CREATE NAMESPACE ",
-		      x->text);
+		      x->text, options_in(m, x));
 }
 
 void plan_drop_database(struct emit *m, const struct ast *x)
@@ -95,7 +130,8 @@ void plan_drop_database(struct emit *m, const struct ast *x)
 	if (if_exists && !database_is_known(m, name))
 		emit_note(m, 1008, "Can't drop database '%s'; database doesn't exist",
 			  m->d->database);
-	put_namespace(m, if_exists ? "DROP NAMESPACE IF EXISTS " : "DROP NAMESPACE ", name);
+	put_namespace(m, if_exists ? "DROP NAMESPACE IF EXISTS " : "DROP NAMESPACE ", name,
+		      slice_str(""));
 }
 
 void plan_alter_database(struct emit *m, const struct ast *x)

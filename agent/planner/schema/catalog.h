@@ -54,8 +54,9 @@ struct catalog {
 	uint16_t collation;		  /* of tables that are made without one */
 	bool has_collation;		  /* the database has stored it */
 	bool reads_user, reads_variables; /* a trigger has USER() or CONNECTION_ID(); or @a */
-	bool tells_cascades; /* triggers need to know them, and can (rules/cascade.h) */
-	bool partial;	     /* an agent before 0.3.0 has cut the answer short */
+	bool tells_cascades;  /* triggers need to know them, and can (rules/cascade.h) */
+	unsigned user_shards; /* how many the database has; its owner sets this */
+	bool partial;	      /* an agent before 0.3.0 has cut the answer short */
 	/* Those of the session that plans a statement (context/temporary_tables.h), or NULL. */
 	const struct catalog *temporary;
 	struct catalog *original;  /* of a copy; else NULL */

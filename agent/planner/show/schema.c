@@ -6,6 +6,7 @@
 #include "agent/planner/expr/call/call.h"
 #include "agent/planner/per_user.h"
 #include "agent/planner/show/mysql_database.h"
+#include "agent/planner/user_shards.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -173,12 +174,58 @@ static bool has_column(const char *select, struct slice name)
 	return false;
 }
 
+static bool is_stored(const struct emit *m)
+{
+	const struct ast *x = m->statement;
+
+	return x && (x->kind == AST_CREATE_VIEW || x->kind == AST_CREATE_TRIGGER);
+}
+
+/* Those of user shards come from their catalogs, since the statement runs in the parent. */
+static void put_triggers(struct emit *m, const struct catalog *c)
+{
+	const struct plan_session *s = m->c->session;
+	struct slice user = slice_of(s->user, strcspn(s->user, "@"));
+	const char *between = " UNION ALL VALUES(";
+	const struct catalog *shard;
+
+	m->d->fleeting = true;
+	emit_put(
+		m,
+		"(SELECT name,tbl_name,sql,rowid AS rowid FROM sqlite_schema WHERE type='trigger'");
+	if (!s->admin && !is_stored(m)) {
+		emit_printf(m, " AND (tbl_name NOT GLOB '*@?*' OR substr(tbl_name,-length(");
+		emit_text(m, user);
+		emit_put(m, ")-1) COLLATE NOCASE='@'||");
+		emit_text(m, user);
+		emit_put(m, ")");
+	}
+	for (unsigned at = 0; !is_stored(m) && (shard = user_shards_next(m, c, &at));) {
+		for (uint32_t i = 0; i < shard->triggers_n; i++) {
+			const struct catalog_trigger *t = &shard->triggers[i];
+			if (!user_shards_holds(c, t->table) || per_user_hides(m, t->table))
+				continue;
+			emit_put(m, between);
+			emit_text(m, t->name);
+			emit_put(m, ",");
+			emit_text(m, t->table);
+			emit_put(m, ",");
+			emit_text(m, t->sql);
+			emit_printf(m, ",%lld)", (long long)t->rowid);
+			between = ",(";
+		}
+	}
+	emit_put(m, ")");
+}
+
 static void put_select(struct emit *m, const char *select, const struct catalog *c)
 {
 	while (*select) {
 		const char *end = strchr(select, '$');
 		emit_slice(m, slice_of(select, end ? (size_t)(end - select) : strlen(select)));
-		if (end)
+		if (end && end[1] == 't')
+			put_triggers(m, c);
+		else if (end)
 			emit_text(m, slice_str(end[1] == 'd' ? c->database
 							     : collation_of(c->collation)->name));
 		select = end ? end + 2 : select + strlen(select);
@@ -210,6 +257,22 @@ static void put_live(struct schema_rows *r, const char *select)
 
 /* --- writing --- */
 
+static void put_user_shards(struct schema_rows *r)
+{
+	const struct catalog *parent = r->catalog;
+
+	for (unsigned at = 0; (r->catalog = user_shards_next(r->m, parent, &at));) {
+		for (uint32_t i = 0; i < r->catalog->tables_n && emit_ok(r->m); i++) {
+			const struct catalog_table *t = &r->catalog->tables[i];
+			if (user_shards_holds(parent, t->table.name) &&
+			    schema_admits_name(r, t->table.name) &&
+			    !per_user_hides(r->m, t->table.name))
+				r->source->of_table(r, emit_known(r->m, r->catalog, t));
+		}
+	}
+	r->catalog = parent;
+}
+
 static void put_database(struct schema_rows *r)
 {
 	/* Only SHOW for one table tells of temporary ones. */
@@ -220,6 +283,8 @@ static void put_database(struct schema_rows *r)
 		if (schema_admits_name(r, t->table.name) && !per_user_hides(r->m, t->table.name))
 			r->source->of_table(r, emit_known(r->m, r->catalog, t));
 	}
+	if (r->source->of_table && !r->wish->one_table.p)
+		put_user_shards(r);
 	for (uint32_t i = 0; r->source->of_routine && i < r->catalog->routines_n; i++)
 		r->source->of_routine(r, &r->catalog->routines[i]);
 	schema_end(r);
@@ -238,11 +303,9 @@ static const struct catalog *catalog_of(struct emit *m, const char *name)
 bool schema_may_query(const struct schema_rows *r)
 {
 	const struct plan_session *s = r->m->c->session;
-	const struct ast *x = r->m->statement;
-	/* Other users could read rows that became part of a definition. */
-	bool stored = x && (x->kind == AST_CREATE_VIEW || x->kind == AST_CREATE_TRIGGER);
 
-	return !stored && !s->describes && s->results;
+	/* Other users could read rows that became part of a definition. */
+	return !is_stored(r->m) && !s->describes && s->results;
 }
 
 bool schema_admits(const struct schema_rows *r, const char *database)
@@ -267,6 +330,9 @@ static void put_catalog(struct schema_rows *r, const char *name)
 	r->catalog = catalog_of(m, name);
 	if (!r->catalog)
 		return;
+	if (user_shards_parent(m, r->catalog) && m->statement->kind != AST_SHOW &&
+	    m->statement->kind != AST_DESCRIBE)
+		user_shards_refuse(m, slice_str("information_schema"));
 	/* The definitions of other databases are not those that the statement is checked against.
 	 */
 	if (!schema_runs_there(r))

@@ -27,7 +27,8 @@ struct schema_source {
 	void (*of_routine)(struct schema_rows *r, const struct definition *d);
 	/* or all rows, which belong to none, */
 	void (*all)(struct schema_rows *r);
-	/* or a select on SQLite's schema finds them; $d is the database, $c its collation. Without
+	/* or a select on SQLite's schema finds them; $d is the database, $c its collation, $t the
+	 * triggers that the user may see. Without
 	 * any of these it is always empty. */
 	const char *select;
 };

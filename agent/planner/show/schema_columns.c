@@ -32,8 +32,8 @@
 	"SQL_MODE,'' AS DEFINER,'utf8mb4' AS CHARACTER_SET_CLIENT,substr(s,1,instr(s,' ')-1) AS " \
 	"COLLATION_CONNECTION,$c AS DATABASE_COLLATION FROM (SELECT m.name,m.tbl_name,"           \
 	"m.rowid r,m.sql," SETTINGS " s,CASE WHEN " NOTE_AT " THEN " NOTE                         \
-	" ELSE '' END n FROM sqlite_schema m WHERE "                                              \
-	"m.type='trigger' AND m.name NOT LIKE '%.touch') ORDER BY tbl_name,instr('INSERT UPDATE " \
+	" ELSE '' END n FROM $t m WHERE "                                                         \
+	"m.name NOT LIKE '%.touch') ORDER BY tbl_name,instr('INSERT UPDATE "                      \
 	"DELETE',substr(n,instr(n,' ')+1,6)),n LIKE 'AFTER%',r DESC"
 
 static const struct schema_source tables[] = {

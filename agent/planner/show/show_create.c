@@ -1,4 +1,5 @@
 /* SHOW CREATE. */
+#include "agent/planner/ddl/database.h"
 #include "agent/planner/ddl/routine.h"
 #include "agent/planner/ddl/view_text.h"
 #include "agent/planner/per_user.h"
@@ -179,6 +180,7 @@ static void show_schema(struct emit *m, struct slice name, bool if_not_exists)
 	my_name_print(slice_str(known), &text);
 	buf_printf(&text, " /*!40100 DEFAULT CHARACTER SET %s COLLATE %s */", collation->charset,
 		   collation->name);
+	database_put_options(m, known, &text);
 	unquote(m, &text);
 	put_row(m, "Database", slice_str(known), &text);
 	emit_end_statement(m);

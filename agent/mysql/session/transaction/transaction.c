@@ -4,6 +4,7 @@
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/submit.h"
 #include "agent/request/sessions.h"
+#include "common/proto/user_shard.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -48,6 +49,7 @@ static void enter(struct mysql_session *s)
 	buf_clear(&s->read_log.entries);
 	session_begin_transaction(s->listed, s->chosen, s->read_only);
 	s->in_transaction = true;
+	s->serial_shard[0] = 0;
 	s->transaction_number = ++s->identity.transaction;
 	s->level = local_feature_on(s->shared->service, FEATURE_ISOLATION) ? s->chosen
 									   : ISOLATION_NATIVE;
@@ -93,6 +95,33 @@ void transaction_begin_implicitly(struct mysql_session *s)
 		enter_next(s, false);
 }
 
+static int refuse_second(const char *first, const char *second, struct err *e)
+{
+	if (user_shard_number(first) || user_shard_number(second))
+		return err_set(e, ERR_UNSUPPORTED,
+			       "A transaction cannot span user shards (%s and %s): per-user tables "
+			       "are stored apart from other tables; commit first",
+			       first, second);
+	return err_set(e, ERR_UNSUPPORTED,
+		       "This version of drover doesn't yet support 'one transaction in two "
+		       "databases' (%s and %s)",
+		       first, second);
+}
+
+int transaction_check_shard(struct mysql_session *s, struct err *e)
+{
+	const char *database = s->run.database;
+
+	if (!s->in_transaction || s->chosen != ISOLATION_SERIALIZABLE || !s->run.d.names_tables ||
+	    !(user_shard_number(database) ||
+	      local_user_shards(s->shared->service, slice_str(database))))
+		return 0;
+	if (s->serial_shard[0] && strcasecmp(s->serial_shard, database) != 0)
+		return refuse_second(s->serial_shard, database, e);
+	memcpy(s->serial_shard, database, sizeof s->serial_shard);
+	return 0;
+}
+
 int transaction_step(struct mysql_session *s, bool plain, enum sql_step *ret_step, struct err *e)
 {
 	const struct plan *d = &s->run.d;
@@ -121,10 +150,7 @@ int transaction_step(struct mysql_session *s, bool plain, enum sql_step *ret_ste
 	if (strcasecmp(s->transaction_database, s->run.database) == 0)
 		*ret_step = SQL_STEP_NEXT;
 	else if (!plain && (d->kind != PLAN_READ || d->locks))
-		return err_set(e, ERR_UNSUPPORTED,
-			       "This version of drover doesn't yet support 'one transaction in two "
-			       "databases' (%s and %s)",
-			       s->transaction_database, s->run.database);
+		return refuse_second(s->transaction_database, s->run.database, e);
 	return 0;
 }
 

@@ -40,5 +40,8 @@ void transaction_savepoint_done(struct mysql_session *s); /* run.d has been carr
 /* Forgets the savepoints of a function (procedure_function_depth). */
 void transaction_leave_function(struct mysql_session *s, unsigned depth);
 void transaction_free_savepoints(struct mysql_session *s);
+/* A SERIALIZABLE transaction stays in the first user shard, or namespace with such, that it uses.
+ * Call it before run.d is sent. ERR_UNSUPPORTED. */
+int transaction_check_shard(struct mysql_session *s, struct err *e);
 
 #endif
