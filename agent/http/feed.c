@@ -3,6 +3,7 @@
 #include "agent/request/sight.h"
 #include "agent/request/status.h"
 #include "common/clock.h"
+#include "common/proto/user_shard.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -362,15 +363,36 @@ static int nothing(void *ctx, const struct log_entry *entry, struct err *e)
 	return 1;
 }
 
+/* Finds the namespace or user shard that the request means. false: the exchange is answered. */
+static bool take_namespace(struct exchange *x, char ret_name[SQL_NAMESPACE_MAX])
+{
+	const char *given = argument(x, "namespace_id"), *shard = argument(x, "shard");
+	const char *name = given && given[0] ? given : "main";
+	unsigned shards_n = local_user_shards(x->server->service, slice_str(name));
+	char own[16];
+	struct err e;
+
+	snprintf(own, sizeof own, "%u", user_shard_of(slice_str(x->user.account), shards_n));
+	if (strlen(name) >= SQL_NAMESPACE_MAX)
+		exchange_fail(x, 404, "NOT_FOUND", "no such namespace");
+	else if (user_shard_feed(name, shards_n, shard && strcmp(shard, "own") == 0 ? own : shard,
+				 "the parameter shard", ret_name, &e))
+		exchange_fail(x, 400, "INVALID_REQUEST", e.text);
+	return !x->answered;
+}
+
 /* Resolves the scope and checks that the log still has all requested entries. */
 static bool prepare(struct exchange *x, struct feed *f)
 {
-	const char *given = argument(x, "namespace_id"), *table = argument(x, "table");
-	struct slice namespace = slice_str(given && given[0] ? given : "main");
+	const char *table = argument(x, "table");
+	char name[SQL_NAMESPACE_MAX];
 	struct service *svc = x->server->service;
 	uint64_t first, id;
 	struct err e;
 
+	if (!take_namespace(x, name))
+		return false;
+	struct slice namespace = slice_str(name);
 	if (!local_namespace(svc, namespace, &id, &f->scope.group)) {
 		exchange_fail(x, 404, "NOT_FOUND", "no such namespace");
 		return false;

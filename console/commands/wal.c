@@ -1,7 +1,9 @@
 /* drover wal */
 #include "common/clock.h"
 #include "common/durable.h"
+#include "common/json.h"
 #include "common/proto/incarnation.h"
+#include "common/proto/user_shard.h"
 #include "console/cluster/cluster.h"
 #include "console/cli/cli.h"
 #include "console/feed/log_reader.h"
@@ -37,6 +39,7 @@ struct wal_run {
 	uint64_t told_ms; /* time of the last line or position */
 	bool all;	  /* the user named `all`: always read from the current members */
 	uint64_t renew_ms;
+	char namespace[SQL_NAMESPACE_MAX]; /* that -d and --shard name */
 };
 
 /* Returns a namespace's name. Asks the cluster again if the id is unknown, because the namespace
@@ -340,8 +343,13 @@ static int choose_namespace(struct wal_run *run, const char *name, struct err *e
 	json_t *list = NULL;
 	int rc = namespaces_ask(cli->client, cli->conf, &list, e);
 	const json_t *found = rc ? NULL : namespaces_find(list, name, e);
-	uint32_t group = (uint32_t)json_integer_value(json_object_get(found, "group"));
+	unsigned shards_n =
+		user_shard_number(name) ? 0 : user_shard_count(json_field_text(found, "options"));
 
+	if (found && (rc = user_shard_feed(name, shards_n, cli_text(cli, "shard"), "--shard",
+					   run->namespace, e)) == 0)
+		found = namespaces_find(list, run->namespace, e);
+	uint32_t group = (uint32_t)json_integer_value(json_object_get(found, "group"));
 	if (!rc && !found)
 		rc = ERR_NOT_FOUND;
 	if (!rc && cli_given(cli, "group") && group != run->options.scope.group)
@@ -365,6 +373,8 @@ static int choose_group(struct wal_run *run, struct err *e)
 		return err_set(e, ERR_INVALID, "--group must be 0 to %u", cli->conf->shards);
 	run->options.scope.group = (uint32_t)group;
 	run->options.scope.table = cli_text(cli, "table");
+	if (cli_given(cli, "shard") && (!namespace || namespace[0] == '#'))
+		return err_set(e, ERR_INVALID, "--shard requires -d with a namespace's name");
 	if (!namespace)
 		return 0;
 	/* A dropped namespace has only its number, so the user must also name the group. */
@@ -374,7 +384,7 @@ static int choose_group(struct wal_run *run, struct err *e)
 			return err_set(e, ERR_INVALID, "'%s' is not a namespace id", namespace);
 		return 0;
 	}
-	run->options.scope.namespace = namespace;
+	run->options.scope.namespace = run->namespace;
 	return choose_namespace(run, namespace, e);
 }
 
@@ -456,6 +466,8 @@ static const struct flag wal_flags[] = {
 	{"group", 'g', FLAG_NUMBER, "N", "1", "the group whose log to read; 0 is meta"},
 	{"namespace", 'd', FLAG_TEXT, "NAMESPACE", NULL,
 	 "only changes to this namespace, from its group's log (default: all in the group)"},
+	{"shard", 0, FLAG_TEXT, "N|shared", NULL,
+	 "with -d: this user shard, or the shared tables, of a namespace with USER_SHARDS"},
 	{"table", 't', FLAG_TEXT, "TABLE", NULL, "only changes to this table, and all DDL"},
 	{"from", 0, FLAG_NUMBER, "SEQ", NULL, "first entry (default: the most recent ones)"},
 	{"incarnation", 0, FLAG_TEXT, "ID", NULL,
