@@ -112,6 +112,21 @@ static void group_path(const struct seeding *s, uint32_t group, char ret_path[PA
 	snprintf(ret_path, PATH_SIZE, "%s/group-%u", s->partial, group);
 }
 
+static int add_options(uint64_t ns, const char *text, struct buf *schema, struct err *e)
+{
+	struct namespace_options options;
+	size_t at = 0;
+	int rc = namespace_options_parse(slice_str(text), &at, &options, e);
+
+	if (rc)
+		return rc;
+	buf_put_text(schema,
+		     ";INSERT INTO secrets(name, value) SELECT " NAMESPACE_OPTIONS_ROW ", '");
+	namespace_options_encode(&options, schema);
+	buf_printf(schema, "' FROM namespaces WHERE id = %" PRIu64, ns);
+	return 0;
+}
+
 /* Moves the file of one line of SEED_LIST to its group, and adds its name to group 0's `schema`. */
 static int take_file(const struct seeding *s, const struct namespace_list *list, const char *line,
 		     struct buf *schema, struct err *e)
@@ -131,7 +146,9 @@ static int take_file(const struct seeding *s, const struct namespace_list *list,
 	group_path(s, namespace_list_group(list, f.ns), dir);
 	namespace_path(s->partial, f.ns, from, sizeof from);
 	namespace_path(dir, f.ns, to, sizeof to);
-	int rc = manifest_verify_file(&f, s->disk, s->partial, NULL, NULL, e);
+	int rc = strchr(line, '(') ? add_options(f.ns, strchr(line, '('), schema, e) : 0;
+	if (rc == 0)
+		rc = manifest_verify_file(&f, s->disk, s->partial, NULL, NULL, e);
 	if (rc == 0)
 		rc = disk_sync_file(s->disk, from, e);
 	if (rc == 0)

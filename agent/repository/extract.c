@@ -6,6 +6,7 @@
 #include "agent/repository/stored_chunks.h"
 #include "agent/store/namespace.h"
 #include "common/clock.h"
+#include "common/proto/user_shard.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -113,7 +114,9 @@ static int take_namespace(void *ctx, const struct value *v, unsigned n)
 	row->id = (uint64_t)v[0].i;
 	row->group = namespace_list_group(x->placement, row->id);
 	snprintf(row->name, sizeof row->name, "%.*s", (int)v[1].s.n, (const char *)v[1].s.p);
-	x->rows_n += !x->o->only || strcasecmp(row->name, x->o->only) == 0;
+	row->options = namespace_options_decode(v[2].s);
+	x->rows_n += !x->o->only || strcasecmp(row->name, x->o->only) == 0 ||
+		     user_shard_within(slice_str(row->name), x->o->only);
 	return 0;
 }
 
@@ -198,11 +201,10 @@ static int finish_namespace(struct extraction *x, const struct namespace_list_ro
 	char path[PATH_MAX];
 
 	namespace_path(x->g.dir, row->id, path, sizeof path);
-	if (json_array_append_new(x->namespaces,
-				  json_pack("{s:s,s:I,s:i,s:I,s:I,s:s}", "name", row->name, "id",
-					    (json_int_t)row->id, "group", (int)row->group, "seq",
-					    (json_int_t)x->g.index, "term", (json_int_t)x->g.term,
-					    "path", path)))
+	json_t *o = namespace_list_json(row);
+	if (json_array_append_new(x->namespaces, o) ||
+	    json_object_update_new(o, json_pack("{s:I,s:I,s:s}", "seq", (json_int_t)x->g.index,
+						"term", (json_int_t)x->g.term, "path", path)))
 		return err_set(e, ERR_NOMEM, "no memory for the list of namespaces");
 	int rc = access(path, F_OK) == 0 ? chunk_scan_file(&x->scan, x->g.dir, row->id, e) : 0;
 	if (!rc)
@@ -248,6 +250,14 @@ static int extract_group(struct extraction *x, uint32_t group, struct err *e)
 	return rc;
 }
 
+static bool has_wanted(const struct extraction *x, uint32_t group)
+{
+	for (size_t i = 0; i < x->rows_n; i++)
+		if (x->rows[i].group == group)
+			return true;
+	return false;
+}
+
 int extract_run(struct repository *r, const struct inventory *v, const struct extract_options *o,
 		json_t **ret_result, struct err *e)
 {
@@ -268,7 +278,7 @@ int extract_run(struct repository *r, const struct inventory *v, const struct ex
 	x->scan = (struct chunk_scan){.take = download_chunks, .ctx = x};
 	rc = namespace_list_new(&x->placement, (uint32_t)v->groups_n - 1, e);
 	for (uint32_t g = 0; g < v->groups_n && !rc; g++) {
-		if (g == META_GROUP || !o->only || g == x->rows[0].group)
+		if (g == META_GROUP || !o->only || has_wanted(x, g))
 			rc = extract_group(x, g, e);
 	}
 	if (!rc)

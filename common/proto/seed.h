@@ -13,7 +13,8 @@
  * So wherever this is interrupted, the nodes that can start all have the same data. `begin` starts
  * over from any state before the first start.
  *
- * SEED_LIST has a line "ID BYTES XXH3-128 NAME" for each namespace; main has the id 1.
+ * SEED_LIST has a line "ID BYTES XXH3-128 NAME [(OPTIONS)]" for each namespace and user shard; main
+ * has the id 1.
  */
 #ifndef DROVER_COMMON_PROTO_SEED_H
 #define DROVER_COMMON_PROTO_SEED_H

@@ -2,6 +2,7 @@
 
 #include "common/clock.h"
 #include "common/mysql/analyze.h"
+#include "common/proto/user_shard.h"
 #include "common/sql_token.h"
 #include "console/backup/fill.h"
 
@@ -371,7 +372,7 @@ int restore_fill(sqlite3 *db, const struct layout *l, const struct restore_optio
 	/* A transaction gives a consistent view, even if somebody writes to the file. */
 	if (!rc)
 		rc = db_exec(db, "BEGIN", e);
-	if (!rc)
+	if (!rc && !user_shard_number(o->namespace)) /* else target_make() has marked it */
 		rc = mark_unfinished(&r, e);
 	if (!rc)
 		rc = fill_all(&r, &result, e);

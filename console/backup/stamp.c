@@ -10,19 +10,16 @@ static void take_text(sqlite3_stmt *stmt, int column, char *ret_text, size_t siz
 	snprintf(ret_text, size, "%s", text ? text : "");
 }
 
-/* Backups of releases before 0.3.0 lack the column. */
-static int read_incarnation(sqlite3 *db, struct stamp *s, struct err *e)
+/* Backups of releases before 0.3.0 lack these columns. */
+static void take_newer(sqlite3_stmt *stmt, struct stamp *s)
 {
-	int64_t there = 0, id = 0;
-	int rc = db_int(db,
-			"SELECT count(*) FROM pragma_table_info('drover_backup') WHERE name = "
-			"'incarnation'",
-			&there, e);
-
-	if (!rc && there)
-		rc = db_int(db, "SELECT incarnation FROM drover_backup", &id, e);
-	s->incarnation = (uint64_t)id;
-	return rc;
+	for (int i = 7; i < sqlite3_column_count(stmt); i++) {
+		const char *name = sqlite3_column_name(stmt, i);
+		if (name && strcmp(name, "incarnation") == 0)
+			s->incarnation = (uint64_t)sqlite3_column_int64(stmt, i);
+		else if (name && strcmp(name, "options") == 0)
+			take_text(stmt, i, s->options, sizeof s->options);
+	}
 }
 
 int stamp_read(sqlite3 *db, struct stamp *ret_stamp, bool *ret_there, struct err *e)
@@ -38,10 +35,11 @@ int stamp_read(sqlite3 *db, struct stamp *ret_stamp, bool *ret_there, struct err
 	*ret_there = false;
 	if (rc || !there)
 		return rc;
-	rc = db_prepare(db,
-			"SELECT cluster_id, namespace, namespace_id, group_id, seq, term, made_at"
-			" FROM drover_backup",
-			&stmt, e);
+	rc = db_prepare(
+		db,
+		"SELECT cluster_id, namespace, namespace_id, group_id, seq, term, made_at, *"
+		" FROM drover_backup",
+		&stmt, e);
 	if (!rc)
 		rc = db_step(stmt, e);
 	if (rc == 1) {
@@ -52,10 +50,10 @@ int stamp_read(sqlite3 *db, struct stamp *ret_stamp, bool *ret_there, struct err
 		s.seq = (uint64_t)sqlite3_column_int64(stmt, 4);
 		s.term = (uint64_t)sqlite3_column_int64(stmt, 5);
 		take_text(stmt, 6, s.made_at, sizeof s.made_at);
-		rc = read_incarnation(db, &s, e);
-		*ret_there = rc == 0;
-		if (*ret_there)
-			*ret_stamp = s;
+		take_newer(stmt, &s);
+		*ret_there = true;
+		*ret_stamp = s;
+		rc = 0;
 	}
 	sqlite3_finalize(stmt);
 	return rc;
@@ -72,10 +70,11 @@ static int bind_all(sqlite3_stmt *stmt, const struct stamp *s, struct err *e)
 		value_int((int64_t)s->term),
 		value_text(slice_str(s->made_at)),
 		s->incarnation ? value_int((int64_t)s->incarnation) : value_null(),
+		value_text(slice_str(s->options)),
 	};
 	int rc = 0;
 
-	for (int i = 0; i < 8 && !rc; i++)
+	for (int i = 0; i < 9 && !rc; i++)
 		rc = db_bind(stmt, i + 1, &values[i], e);
 	return rc;
 }
@@ -86,11 +85,12 @@ int stamp_write(sqlite3 *db, const struct stamp *s, struct err *e)
 	int rc = db_exec(db,
 			 "CREATE TABLE drover_backup(cluster_id TEXT, namespace TEXT,"
 			 " namespace_id INTEGER, group_id INTEGER, seq INTEGER, term INTEGER,"
-			 " made_at TEXT, incarnation INTEGER)",
+			 " made_at TEXT, incarnation INTEGER, options TEXT)",
 			 e);
 
 	if (!rc)
-		rc = db_prepare(db, "INSERT INTO drover_backup VALUES(?,?,?,?,?,?,?,?)", &stmt, e);
+		rc = db_prepare(db, "INSERT INTO drover_backup VALUES(?,?,?,?,?,?,?,?,?)", &stmt,
+				e);
 	if (!rc)
 		rc = bind_all(stmt, s, e);
 	if (!rc)

@@ -18,6 +18,7 @@ struct stamp {
 	uint64_t seq, term; /* the last entry that the backup contains */
 	char made_at[CLOCK_TEXT_BYTES];
 	uint64_t incarnation; /* the id that seq refers to; 0: not known */
+	char options[128];    /* of the namespace, as in CREATE NAMESPACE; "": none */
 };
 
 /* If the file is not a drover backup, *ret_there is false and *ret_stamp stays as it is. */

@@ -1,7 +1,9 @@
 #include "console/backup/target.h"
 
 #include "common/clock.h"
+#include "common/proto/user_shard.h"
 #include "console/backup/ask.h"
+#include "console/backup/restore.h"
 #include "console/backup/sender.h"
 
 #include <stdio.h>
@@ -17,6 +19,9 @@
 
 #define NOT_OURS \
 	" name NOT LIKE 'drover\\_%' ESCAPE '\\' AND name NOT LIKE 'sqlite\\_%' ESCAPE '\\'"
+#define OBJECTS_BUT(name)                                                                         \
+	"SELECT iif(type = 'view', 'VIEW', 'TABLE'), name FROM pragma_table_list WHERE schema = " \
+	"'main' AND type <> 'shadow' AND name <> '" name "' AND" NOT_OURS " ORDER BY type DESC"
 
 static int ask(struct client *c, const char *namespace, const char *sql, struct buf *body,
 	       struct sql_result *ret_rows, struct err *e)
@@ -56,6 +61,25 @@ int target_look(struct client *c, const char *namespace, struct target *ret_targ
 	return rc;
 }
 
+int target_user_shards(const struct target *t, unsigned *ret_n, struct err *e)
+{
+	struct slice parent = user_shard_parent(slice_str(t->namespace));
+	struct sql_result rows;
+	struct buf body, sql;
+
+	buf_init(&body, SQL_ANSWER_BYTES_MAX);
+	buf_init(&sql, 1024);
+	buf_put_text(&sql, "SELECT count(*) FROM system.namespaces WHERE lower(name) GLOB lower(");
+	buf_put_quoted(&sql, '\'', parent);
+	buf_put_text(&sql, ") || '~*'");
+	int rc = ask(t->client, "main", buf_str(&sql), &body, &rows, e);
+	if (!rc)
+		*ret_n = (unsigned)value_get(&rows.values).i;
+	buf_done(&sql);
+	buf_done(&body);
+	return rc;
+}
+
 static int run(struct target *t, const char *namespace, const char *const *texts, size_t n,
 	       struct err *e)
 {
@@ -76,30 +100,27 @@ static int run(struct target *t, const char *namespace, const char *const *texts
 	return rc;
 }
 
-/* Sends CREATE or DROP NAMESPACE to main. */
-static int run_on_name(struct target *t, const char *verb, struct err *e)
+/* Sends CREATE, ALTER or DROP NAMESPACE to main. */
+static int run_on_name(struct target *t, const char *verb, const char *options, struct err *e)
 {
-	char text[SQL_NAMESPACE_MAX + 64];
+	char text[512];
 	const char *texts[] = {text};
 
-	snprintf(text, sizeof text, "%s %s", verb, t->namespace);
+	snprintf(text, sizeof text, options[0] ? "%s %s WITH (%s)" : "%s %s", verb, t->namespace,
+		 options);
 	return run(t, "main", texts, 1, e);
 }
 
 /* Drops everything in one request, so completely or not at all: virtual tables, views, then tables.
  * Without foreign keys, no rows are deleted first and no trigger runs. */
-static int empty_main(struct target *t, struct err *e)
+static int drop_objects(struct target *t, const char *query, struct err *e)
 {
 	struct sql_result rows = {0};
 	struct buf body, script;
 
 	buf_init(&body, SQL_ANSWER_BYTES_MAX);
 	buf_init(&script, SQL_BYTES_MAX);
-	int rc =
-		ask(t->client, t->namespace,
-		    "SELECT iif(type = 'view', 'VIEW', 'TABLE'), name FROM pragma_table_list WHERE "
-		    "schema = 'main' AND type <> 'shadow' AND" NOT_OURS " ORDER BY type DESC",
-		    &body, &rows, e);
+	int rc = ask(t->client, t->namespace, query, &body, &rows, e);
 	for (uint64_t i = 0; !rc && i < rows.rows_n; i++) {
 		struct value kind = value_get(&rows.values), name = value_get(&rows.values);
 		buf_printf(&script, "DROP %.*s IF EXISTS ", (int)kind.s.n, (const char *)kind.s.p);
@@ -125,9 +146,11 @@ int target_empty(struct target *t, struct err *e)
 	int rc;
 
 	if (strcasecmp(t->namespace, "main") == 0) {
-		rc = empty_main(t, e);
+		rc = drop_objects(t, OBJECTS_BUT(""), e);
+	} else if (user_shard_number(t->namespace)) {
+		rc = drop_objects(t, OBJECTS_BUT(RESTORE_UNFINISHED), e);
 	} else {
-		rc = run_on_name(t, "DROP NAMESPACE IF EXISTS", e);
+		rc = run_on_name(t, "DROP NAMESPACE IF EXISTS", "", e);
 		t->exists = t->exists && rc;
 	}
 	if (!rc)
@@ -138,9 +161,17 @@ int target_empty(struct target *t, struct err *e)
 int target_make(struct target *t, struct err *e)
 {
 	static const char *const first[] = {"PRAGMA user_version = 0"};
+	static const char *const mark[] = {"CREATE VIEW " RESTORE_UNFINISHED
+					   " AS SELECT '' AS backup_time"};
 	uint64_t end_ms = clock_mono_ms() + SEEN_MS;
-	int rc = t->exists ? 0 : run_on_name(t, "CREATE NAMESPACE IF NOT EXISTS", e);
+	const char *options = t->options ? t->options : "";
+	char shard[SQL_NAMESPACE_MAX];
+	int rc = 0;
 
+	if (!t->exists || options[0])
+		rc = run_on_name(t,
+				 t->exists ? "ALTER NAMESPACE" : "CREATE NAMESPACE IF NOT EXISTS",
+				 options, e);
 	while (!rc) {
 		rc = run(t, t->namespace, first, 1, e);
 		if (rc != ERR_NOT_FOUND || clock_mono_ms() > end_ms)
@@ -149,5 +180,9 @@ int target_make(struct target *t, struct err *e)
 		rc = 0;
 	}
 	t->exists = t->exists || !rc;
+	for (unsigned i = 1; i <= user_shard_count(options) && !rc; i++) {
+		user_shard_name(t->namespace, i, shard);
+		rc = run(t, shard, mark, 1, e);
+	}
 	return rc;
 }

@@ -11,14 +11,20 @@ struct target {
 	struct client *client;
 	const char *namespace;
 	bool exists;
-	uint64_t objects; /* number of tables, views and so on, without drover's own */
+	uint64_t objects;    /* number of tables, views and so on, without drover's own */
+	const char *options; /* that target_make() gives it, as in CREATE NAMESPACE; may be NULL */
 };
 
 /* Finds out what exists now. Asks the leader, so the answer is up to date. */
 int target_look(struct client *c, const char *namespace, struct target *ret_target, struct err *e);
-/* Drops the namespace. `main` cannot be dropped, so all of its objects are dropped instead. */
+/* Its USER_SHARDS, or those of its parent; it must exist. */
+int target_user_shards(const struct target *t, unsigned *ret_n, struct err *e);
+/* Drops the namespace. `main` and user shards cannot be dropped, so their objects are dropped
+ * instead. */
 int target_empty(struct target *t, struct err *e);
-/* Creates the namespace if it does not exist, and waits until it is writable. */
+/* Creates the namespace if it does not exist, and waits until it is writable. Its user shards
+ * get the view RESTORE_UNFINISHED, which keeps the cluster from changing them, and shows that they
+ * are still to be filled. */
 int target_make(struct target *t, struct err *e);
 
 #endif

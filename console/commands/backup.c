@@ -1,6 +1,7 @@
 /* drover backup */
 #include "common/clock.h"
 #include "common/proto/incarnation.h"
+#include "common/proto/user_shard.h"
 #include "common/word_distance.h"
 #include "console/backup/contents.h"
 #include "console/backup/fetch.h"
@@ -321,6 +322,8 @@ static int prepare(struct saving *s, const struct cluster_view *view, const json
 	snprintf(s->stamp.cluster_id, sizeof s->stamp.cluster_id, "%s", cli->conf->id);
 	snprintf(s->stamp.namespace, sizeof s->stamp.namespace, "%s",
 		 json_field_text(namespace, "name"));
+	snprintf(s->stamp.options, sizeof s->stamp.options, "%s",
+		 json_field_text(namespace, "options"));
 	s->stamp.namespace_id = (uint64_t)json_field_int(namespace, "id");
 	s->stamp.group = (uint32_t)json_field_int(namespace, "group");
 	s->min_index = cluster_committed(view, s->stamp.group);
@@ -430,6 +433,12 @@ static int save_named(struct cli *cli, const struct cluster_view *view, const js
 	if (cli_flag(cli, "allow-missing"))
 		return cli_usage(cli, "--allow-missing requires a directory");
 	const json_t *found = namespaces_find(list, cli_text(cli, "namespace"), &e);
+	if (user_shard_count(json_field_text(found, "options")))
+		return cli_usage(
+			cli,
+			"namespace %s has user shards, which need a file each; back up to a "
+			"directory, without -d",
+			cli_text(cli, "namespace"));
 	int code = found ? prepare(&s, view, found, path) : cli_fail(cli, &e);
 	if (code != EXIT_DONE || cli->dry_run)
 		return code;

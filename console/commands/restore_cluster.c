@@ -11,7 +11,8 @@
 /* A file system needs its chunks placed on the new nodes. */
 static bool is_final(const struct restore_item *item)
 {
-	return item->stamped && !item->files && !item->forward.dir[0];
+	return item->stamped && !item->files && !item->forward.dir[0] &&
+	       (!item->parent || is_final(item->parent));
 }
 
 /* Recommends the fast way if there is much data and none to replace. */

@@ -1,5 +1,6 @@
 #include "console/commands/restore_into.h"
 
+#include "common/proto/user_shard.h"
 #include "console/backup/merge.h"
 #include "console/backup/restore_files.h"
 #include "console/backup/target.h"
@@ -292,20 +293,41 @@ static int reject_file_system(const struct restore_into *o, struct err *e)
 		       o->namespace);
 }
 
-/* Collects the names of all --table flags. */
-static size_t take_names(const struct cli *cli, const char **names)
+/* What a --table flag means in this file of a namespace with user shards, or NULL: nothing. The
+ * parent has the definition of notes@alice, and reports a name that is unknown. The caller frees
+ * the result with sqlite3_free. */
+static char *name_in_file(const struct restore_into *o, sqlite3 *db, const char *name)
+{
+	struct slice owner = user_shard_owner(slice_str(name));
+	unsigned shard = user_shard_number(o->namespace);
+	char *definition = sqlite3_mprintf("%.*s@", (int)strcspn(name, "@"), name);
+
+	if (!shard && owner.n)
+		return definition;
+	bool here =
+		!shard || (owner.n ? user_shard_of(owner, o->user_shards) == shard
+				   : sqlite3_table_column_metadata(db, NULL, definition, NULL, NULL,
+								   NULL, NULL, NULL, NULL) == 0);
+	sqlite3_free(definition);
+	return here ? sqlite3_mprintf("%s", name) : NULL;
+}
+
+/* Collects the names of the --table flags that concern this file. */
+static size_t take_names(const struct restore_into *o, sqlite3 *db, char **names)
 {
 	size_t at = 0, n = 0;
 
-	while ((names[n] = cli_next(cli, "table", &at)))
-		n++;
+	for (const char *name; db && (name = cli_next(o->cli, "table", &at));) {
+		names[n] = o->user_shards ? name_in_file(o, db, name) : sqlite3_mprintf("%s", name);
+		n += names[n] != NULL;
+	}
 	return n;
 }
 
 int restore_into(const struct restore_into *o, int *ret_code, struct err *e)
 {
 	struct into i = {.o = o};
-	const char *names[COMMAND_GIVEN_MAX + 1];
+	char *names[COMMAND_GIVEN_MAX + 1];
 	struct target target;
 	sqlite3 *db = NULL;
 	int rc = db_open_read(o->path, &db, e);
@@ -323,20 +345,21 @@ int restore_into(const struct restore_into *o, int *ret_code, struct err *e)
 		.client = o->cli->client,
 		.namespace = o->namespace,
 		.db = db,
-		.names = names,
-		.names_n = take_names(o->cli, names),
+		.names = (const char *const *)names,
+		.names_n = take_names(o, db, names),
 		.overwrite = cli_flag(o->cli, "overwrite"),
 		.run_triggers = cli_flag(o->cli, "run-triggers"),
 		.interrupted = cli_interrupted,
 		.told = o->told,
 		.ctx = o->ctx,
 	};
-	if (!rc)
-		rc = merge_open(&i.m, &mo, e);
-	if (!rc) {
+	if (!rc && (mo.names_n || !cli_given(o->cli, "table")) &&
+	    (rc = merge_open(&i.m, &mo, e)) == 0) {
 		rc = work(&i, ret_code, e);
 		merge_done(&i.m);
 	}
+	for (size_t k = 0; k < mo.names_n; k++)
+		sqlite3_free(names[k]);
 	free(i.before);
 	sqlite3_close(db);
 	return rc;

@@ -16,6 +16,7 @@ struct restore_into {
 	void (*told)(void *ctx, const char *what, const char *name, uint64_t rows);
 	void *ctx;
 	struct progress *progress;
+	unsigned user_shards; /* of the namespace; each is restored by a call of its own */
 };
 
 int restore_into(const struct restore_into *o, int *ret_code, struct err *e);

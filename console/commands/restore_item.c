@@ -1,6 +1,7 @@
 #include "console/commands/restore_item.h"
 
 #include "common/clock.h"
+#include "common/proto/user_shard.h"
 #include "console/backup/fill.h"
 #include "console/backup/integrity.h"
 #include "console/cli/cli.h"
@@ -34,6 +35,10 @@ static int look_at_stamp(struct restore_item *r, sqlite3 *db, struct err *e)
 		return rc;
 	if (!r->namespace)
 		r->namespace = r->stamped && r->stamp.namespace[0] ? r->stamp.namespace : "main";
+	if (user_shard_number(r->stamp.namespace) && !user_shard_number(r->namespace)) {
+		user_shard_name(r->namespace, user_shard_number(r->stamp.namespace), r->shard);
+		r->namespace = r->shard;
+	}
 	if (wanted && !r->stamped)
 		return err_set(
 			e, ERR_REFUSED,
@@ -112,6 +117,25 @@ static int check_readable(const struct restore_item *r, struct err *e)
 	return rc;
 }
 
+/* The users' tables must come to the shards in which they are looked for. */
+static int check_user_shards(const struct restore_item *r, bool merges, struct err *e)
+{
+	unsigned has = 0, needs = user_shard_count(r->stamp.options);
+	int rc = r->target.exists ? target_user_shards(&r->target, &has, e) : 0;
+
+	if (rc || !r->target.exists)
+		return rc;
+	bool replaceable = !merges && !has && strcasecmp(r->namespace, "main") != 0;
+	if ((has == needs || replaceable) &&
+	    user_shard_number(r->namespace) == user_shard_number(r->stamp.namespace))
+		return 0;
+	return err_set(e, ERR_REFUSED,
+		       "%s is from a namespace with %u user shards, and does not fit %s, which has "
+		       "%u; restore it under another name with -d. An SQL dump can be loaded with "
+		       "any number of shards",
+		       r->shown, needs, r->namespace, has);
+}
+
 int restore_item_confirm(struct restore_item *r)
 {
 	const struct target *t = &r->target;
@@ -119,8 +143,17 @@ int restore_item_confirm(struct restore_item *r)
 
 	if (r->installed)
 		return EXIT_DONE;
-	if (check_readable(r, &e) || target_look(r->cli->client, r->namespace, &r->target, &e))
+	if (check_readable(r, &e))
 		return cli_fail(r->cli, &e);
+	if (r->parent) { /* which creates it anew */
+		r->target = (struct target){
+			.client = r->cli->client, .namespace = r->namespace, .exists = true};
+		return EXIT_DONE;
+	}
+	if (target_look(r->cli->client, r->namespace, &r->target, &e) ||
+	    check_user_shards(r, false, &e))
+		return cli_fail(r->cli, &e);
+	r->target.options = r->stamp.options;
 	if (r->cli->dry_run) {
 		printf("%s would be restored from %s: %s\n", r->namespace, r->shown,
 		       !t->exists	? "it would be created"
@@ -256,7 +289,8 @@ static int fill(struct restore_item *r, sqlite3 *db, const struct layout *l, str
 	bool was_there = r->target.objects > 0;
 	int rc = was_there ? restore_files_counters(o.client, o.namespace, &o.replaced, e) : 0;
 
-	if (!rc && was_there)
+	/* User shards can be made only with their namespace. */
+	if (!rc && (was_there || (!r->parent && user_shard_count(r->stamp.options))))
 		rc = target_empty(&r->target, e);
 	if (rc)
 		return rc;
@@ -393,13 +427,18 @@ int restore_item_write(struct restore_item *r)
 
 int restore_item_merge(struct restore_item *r)
 {
-	const struct restore_into o = {r->cli, source(r), r->shown,    r->namespace,
-				       told,   r,	  &r->progress};
+	unsigned shards_n = user_shard_count(r->stamp.options);
+	const struct restore_into o = {r->cli, source(r), r->shown,	r->namespace,
+				       told,   r,	  &r->progress, shards_n};
 	struct err e = {0};
 	int code = EXIT_DONE;
 
 	r->begin_us = clock_mono_us();
-	int rc = restore_into(&o, &code, &e);
+	int rc = target_look(r->cli->client, r->namespace, &r->target, &e);
+	if (!rc)
+		rc = check_user_shards(r, true, &e);
+	if (!rc)
+		rc = restore_into(&o, &code, &e);
 	progress_end(&r->progress);
 	if (!rc && code == EXIT_DONE)
 		tell_doubt(r);

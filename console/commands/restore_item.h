@@ -23,7 +23,9 @@ struct restore_item {
 	bool stamped, files; /* made by drover; of a file system */
 	struct stamp stamp;
 	struct forward forward;
+	const struct restore_item *parent; /* of a user shard; the caller sets it afterwards */
 	/* Private: */
+	char shard[SQL_NAMESPACE_MAX];
 	struct contents contents;
 	struct target target;
 	struct progress progress;

@@ -1,5 +1,6 @@
 #include "console/commands/restore_plan.h"
 
+#include "common/proto/user_shard.h"
 #include "console/backup/integrity.h"
 #include "console/backup/meta.h"
 #include "console/backup/newer.h"
@@ -91,6 +92,12 @@ static int is_database(const struct dirent *d)
 	return n > 3 && strcmp(d->d_name + n - 3, ".db") == 0;
 }
 
+/* Not by the locale, so that user shards follow their namespace. */
+static int compare_files(const struct dirent **a, const struct dirent **b)
+{
+	return strcmp((*a)->d_name, (*b)->d_name);
+}
+
 static bool is_file_of(const char *file, const char *namespace)
 {
 	size_t n = strlen(namespace);
@@ -124,7 +131,7 @@ static int list_directory(struct restore_plan *p, struct err *e)
 		return err_set(e, ERR_INVALID,
 			       "'%s' holds several namespaces; omit -d, or choose one with --only",
 			       p->shown_as);
-	int n = scandir(p->path, &names, is_database, alphasort);
+	int n = scandir(p->path, &names, is_database, compare_files);
 	if (n < 0)
 		return err_sys(e, ERR_IO, errno, "%s", p->shown_as);
 	int rc = only ? 0 : open_meta(p, e);
@@ -133,7 +140,8 @@ static int list_directory(struct restore_plan *p, struct err *e)
 	for (int i = 0; i < n; i++) {
 		if (!rc && p->meta)
 			warn_if_unlisted(p, names[i]->d_name);
-		else if (!rc && (!only || is_file_of(names[i]->d_name, only)))
+		else if (!rc && (!only || is_file_of(names[i]->d_name, only) ||
+				 user_shard_within(slice_str(names[i]->d_name), only)))
 			rc = add_item(p, names[i]->d_name, e);
 		free(names[i]);
 	}
@@ -181,6 +189,37 @@ static int check_identity(const struct restore_plan *p, const struct restore_ite
 	return 0;
 }
 
+/* Links the user shards to their namespace, all of whose files must be there. Only --into takes a
+ * single shard. */
+static int link_user_shards(struct restore_plan *p, struct restore_item *r, struct err *e)
+{
+	unsigned needs = user_shard_count(r->stamp.options), has = 0;
+	bool merges = cli_given(p->cli, "into"), is_shard = user_shard_number(r->stamp.namespace);
+
+	if (!needs || r->parent || (is_shard && merges))
+		return 0;
+	for (struct restore_item *s = r + 1; !is_shard && s < p->items + p->items_n; s++) {
+		if (user_shard_within(slice_str(s->stamp.namespace), r->stamp.namespace) &&
+		    s->stamp.namespace_id > r->stamp.namespace_id &&
+		    user_shard_count(s->stamp.options) == needs) {
+			s->parent = r;
+			has++;
+		}
+	}
+	if (has != needs)
+		return err_set(e, ERR_REFUSED,
+			       "%s is one of %u files of a namespace with user shards, which are "
+			       "restored together; name their directory, with --only %.*s",
+			       r->shown, needs + 1, (int)strcspn(r->stamp.namespace, "~"),
+			       r->stamp.namespace);
+	if (!merges && needs > p->cli->conf->shards)
+		return err_set(e, ERR_REFUSED,
+			       "namespace %s has %u user shards, but this cluster has only %u data "
+			       "groups; restore into one made with 'drover init --shards %u'",
+			       r->stamp.namespace, needs, p->cli->conf->shards, needs);
+	return 0;
+}
+
 static int check_newer(const struct restore_plan *p, const struct stamp *oldest, uint64_t last_id,
 		       struct err *e)
 {
@@ -210,7 +249,7 @@ static int check_newer(const struct restore_plan *p, const struct stamp *oldest,
 	return rc;
 }
 
-/* Checks that --until and --changes have brought the whole cluster to the requested point. */
+/* Checks that --until and --changes have brought all files to the requested point. */
 static int check_changes(const struct restore_plan *p, struct err *e)
 {
 	const struct stamp *oldest = &p->items[0].stamp;
@@ -221,8 +260,8 @@ static int check_changes(const struct restore_plan *p, struct err *e)
 		if (p->until.seq && s->group != oldest->group)
 			return err_set(e, ERR_INVALID,
 				       "a seq is a position in one group, but %s has several; give "
-				       "--until a time, or use --only",
-				       p->shown_as);
+				       "--until a time%s",
+				       p->shown_as, p->whole ? ", or use --only" : "");
 		if (p->feed && !p->items[i].forward.state.started)
 			return err_set(e, ERR_REFUSED,
 				       "the feed does not cover namespace %s; add the feed of "
@@ -233,7 +272,7 @@ static int check_changes(const struct restore_plan *p, struct err *e)
 		if (s->namespace_id > last_id)
 			last_id = s->namespace_id;
 	}
-	return check_newer(p, oldest, last_id, e);
+	return p->whole ? check_newer(p, oldest, last_id, e) : 0;
 }
 
 int restore_plan_check(struct restore_plan *p, struct err *e)
@@ -247,14 +286,16 @@ int restore_plan_check(struct restore_plan *p, struct err *e)
 	if (!rc && p->meta)
 		rc = restore_meta_check(p->meta, e);
 	if (!rc && p->changes)
-		rc = forward_open_feed(p->changes, p->whole, &p->feed, e);
+		rc = forward_open_feed(p->changes, p->whole || p->items_n > 1, &p->feed, e);
 	for (size_t i = 0; i < p->items_n && !rc; i++) {
 		p->items[i].changes = p->feed;
 		rc = restore_item_check(&p->items[i], e);
 		if (!rc)
 			rc = check_identity(p, &p->items[i], e);
 	}
-	if (!rc && p->whole && (p->feed || until_given(&p->until)))
+	for (size_t i = 0; i < p->items_n && !rc; i++)
+		rc = link_user_shards(p, &p->items[i], e);
+	if (!rc && (p->whole || p->items_n > 1) && (p->feed || until_given(&p->until)))
 		rc = check_changes(p, e);
 	return rc;
 }

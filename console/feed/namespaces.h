@@ -10,8 +10,9 @@
 
 #include <jansson.h>
 
-/* Returns [{"id":1,"name":"main","group":1}] from the first node that answers. The caller frees
- * it. A node that lags gives an old list. */
+/* Returns [{"id":1,"name":"main","group":1}] from the first node that answers, with user shards,
+ * and with "options" where there are any. The caller frees it. A node that lags gives an old list.
+ */
 int namespaces_ask(struct client *c, const struct cluster_conf *conf, json_t **ret_list,
 		   struct err *e);
 int namespaces_ask_node(struct client *c, uint32_t node, json_t **ret_list, struct err *e);

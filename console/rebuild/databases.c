@@ -1,5 +1,6 @@
 #include "console/rebuild/databases.h"
 
+#include "common/proto/user_shard.h"
 #include "console/backup/integrity.h"
 #include "console/backup/layout.h"
 
@@ -15,14 +16,15 @@
 	"SELECT page_size = 4096 AND auto_vacuum = 0 AND journal_mode <> 'wal' AND encoding = " \
 	"'UTF-8' FROM pragma_page_size, pragma_auto_vacuum, pragma_journal_mode, pragma_encoding"
 
-/* Whether CREATE NAMESPACE would accept the name. */
+/* Whether CREATE NAMESPACE would accept the name, or give it to a user shard. */
 static bool is_valid_name(const char *name)
 {
 	bool valid = isalpha((unsigned char)name[0]) && strcasecmp(name, "system") != 0 &&
 		     strcasecmp(name, "temp") != 0;
 
 	for (const char *c = name; *c; c++)
-		valid &= isalnum((unsigned char)*c) || *c == '_' || *c == '-';
+		valid &= isalnum((unsigned char)*c) || *c == '_' || *c == '-' ||
+			 (*c == '~' && user_shard_number(c));
 	return valid;
 }
 

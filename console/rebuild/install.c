@@ -78,10 +78,11 @@ static int put(struct install *s, int fd, const char *movable, const char *name,
 static int put_database(struct install *s, const struct database *f, bool movable, int list,
 			struct err *e)
 {
+	const char *options = f->stamp.options;
 	char name[32];
 
-	if (dprintf(list, "%" PRIu64 " %" PRIu64 " %s %s\n", f->id, f->bytes, f->digest,
-		    f->stamp.namespace) < 0)
+	if (dprintf(list, "%" PRIu64 " %" PRIu64 " %s %s%s%s%s\n", f->id, f->bytes, f->digest,
+		    f->stamp.namespace, options[0] ? " (" : "", options, options[0] ? ")" : "") < 0)
 		return err_sys(e, ERR_IO, errno, "cannot write a temporary file");
 	int fd = open(f->path, O_RDONLY | O_CLOEXEC);
 	if (fd < 0)

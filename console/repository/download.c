@@ -27,6 +27,7 @@ static int finish_namespace(const char *dir, const json_t *result, const json_t 
 	snprintf(stamp.cluster_id, sizeof stamp.cluster_id, "%s",
 		 json_field_text(result, "cluster_id"));
 	snprintf(stamp.namespace, sizeof stamp.namespace, "%s", json_field_text(namespace, "name"));
+	snprintf(stamp.options, sizeof stamp.options, "%s", json_field_text(namespace, "options"));
 	clock_format_us(json_field_count(result, "time_us"), stamp.made_at);
 	snprintf(to, sizeof to, "%s/%s.db", dir, stamp.namespace);
 	int rc = access(from, F_OK) == 0 ? 0 : durable_mark(from, e);
