@@ -247,6 +247,8 @@ static void keep_stored(struct trial *t, const struct sql_answer *a,
 	buf_append(&t->stored, rows.p, rows.n);
 }
 
+static void look(struct trial *t);
+
 static void made(void *ctx, int status, struct slice body)
 {
 	struct trial *t = ctx;
@@ -255,6 +257,11 @@ static void made(void *ctx, int status, struct slice body)
 
 	if (take_answer(status, body, &a)) {
 		run_again(t, a.index);
+		return;
+	}
+	if (a.status == ERR_SQL && slice_eq(a.message, slice_str("integer overflow")) &&
+	    ++t->job->own_tables < OWN_TABLES_MAX) { /* put_guard() */
+		look(t);
 		return;
 	}
 	/* Whatever became of the table, the request itself was not executed. */
@@ -274,6 +281,16 @@ static struct slice from_columns(struct slice sql)
 		if (token_is_char(t, '('))
 			return slice_of(t.text.p, (size_t)(sql.p + sql.n - t.text.p));
 	return slice_str("");
+}
+
+/* Writes a statement that fails if the definition has been dropped or changed since it was read. */
+static void put_guard(struct buf *b, struct slice definition)
+{
+	buf_put_text(
+		b,
+		"SELECT abs(count(*) - 9223372036854775807 - 1) FROM sqlite_schema WHERE sql = ");
+	buf_put_quoted(b, '\'', definition);
+	buf_put_text(b, ";");
 }
 
 /* Writes the statement that gives the table `own` an index of the definition. A definition has some
@@ -299,8 +316,6 @@ static void put_index(struct buf *b, const char *own, size_t definition_n, struc
 	buf_put_quoted(b, '"', slice_str(own));
 	buf_append(b, columns.p, columns.n);
 }
-
-static void look(struct trial *t);
 
 static void reconciled(void *ctx, const struct reconciled *result)
 {
@@ -363,6 +378,7 @@ static void looked(void *ctx, int status, struct slice body)
 			buf_put_quoted(&sql, '"', name);
 			buf_printf(&sql, ";");
 		} else if (definition) {
+			put_guard(&sql, text);
 			buf_printf(&sql, "CREATE TABLE IF NOT EXISTS ");
 			buf_put_quoted(&sql, '"', slice_str(own));
 			buf_append(&sql, from_columns(text).p, from_columns(text).n);
