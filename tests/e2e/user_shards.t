@@ -18,7 +18,7 @@ wait_for 60 log_has 1 'feature level 3'
 for user in amy bob eve; do
 	must_write "CREATE USER $user PASSWORD '$user-pass-1' ROLE writer"
 done
-python_checks user_shards.py create statements sessions crashes feeds dumps backups replica
+python_checks user_shards.py create statements sessions crashes feeds races dumps backups replica
 must backup enable "$WORK/repository"
 python_checks user_shards.py continuous "$WORK/repository"
 verify_ok 'all nodes hold the same'

@@ -4,6 +4,7 @@ statements with a namespace that has none.
 The arguments after those of python.sh name the parts to run.
 """
 import base64
+import concurrent.futures
 import datetime
 import json
 import os
@@ -187,6 +188,39 @@ def crashes():
     sql(leftover, "app~2")
     sql("CREATE VIEW any_change AS SELECT 1; DROP VIEW any_change", "app")
     check("leftovers are removed in the background", eventually(lambda: "old@bob" in tables("app~2"), False), False)
+
+
+def races():
+    """Users write while the table is dropped and created again, each time with the next default."""
+    rounds = 200 if os.environ.get("THOROUGH") else 12
+    created = dropping = 0  # the newest table that was acknowledged, and that may be gone
+
+    def write(user, node, over_mysql):
+        execute = mysql(user, node=node) if over_mysql else lambda text: http(user, text, node=node)
+        wrong = []
+        while dropping < rounds:
+            newest = created
+            got = attempt(execute, "INSERT INTO race(a) VALUES(1) RETURNING version")
+            if isinstance(got, Rejected) and dropping >= newest:
+                continue
+            if isinstance(got, Rejected) or int(got[0][0]) < newest:
+                wrong.append((user, newest, got))
+        return wrong
+
+    with concurrent.futures.ThreadPoolExecutor(6) as pool:
+        writers = [pool.submit(write, user, node, kind) for node, user in enumerate(SHARD_OF, 1) for kind in (0, 1)]
+        try:
+            for version in range(1, rounds + 1):
+                http("amy", f"CREATE TABLE race(a INT, version INT DEFAULT {version}) WITH (TYPE = 'USER')",
+                     node=version % 3 + 1)
+                created = version
+                http("bob", "SELECT 1 FROM race")
+                dropping = version
+                http("eve", "DROP TABLE race", node=version % 2 + 1)
+        finally:
+            dropping = rounds
+        check("no write meets an outdated table, or misses the current one",
+              [wrong for writer in writers for wrong in writer.result()], [])
 
 
 def feeds():
