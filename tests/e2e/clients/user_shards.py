@@ -230,8 +230,9 @@ def feeds():
         check(f"--shard {shard}", {line["table"] for line in map(json.loads, lines) if line["op"] == "insert"}, wanted)
     rejected("so does HTTP", "set the parameter shard", get, "eve", "wal?namespace_id=app")
     with get("eve", "wal?namespace_id=app&shard=own&from=1") as events:
-        first = next(json.loads(line[5:]) for line in events if b'"op":"insert"' in line)
-    check("where users get their own shard", (first["table"], first["after"]["body"]), ("notes@eve", "eve"))
+        first = next(json.loads(line[5:]) for line in events if b'"op":"update"' in line)
+    check("where users get their own shard, with the namespace's whole rows", (first["table"], first["before"]),
+          ("notes@eve", {"id": 1, "body": "eve"}))
 
 
 def client(program, user, *arguments, text=""):
