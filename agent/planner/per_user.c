@@ -84,12 +84,13 @@ bool per_user_hides(struct emit *m, struct slice stored)
 
 /* --- definitions --- */
 
-static bool has_trigger(const struct catalog *c, struct slice name)
+/* Empty if there is no such trigger. */
+static struct slice table_of_trigger(const struct catalog *c, struct slice name)
 {
 	for (uint32_t i = 0; i < c->triggers_n; i++)
 		if (my_name_eq(c->triggers[i].name, name))
-			return true;
-	return false;
+			return c->triggers[i].table;
+	return slice_str("");
 }
 
 /* The statement belongs in the caller's user shard if the trigger is there. */
@@ -99,7 +100,8 @@ static void seek_trigger(struct emit *m, const struct catalog *c, struct slice n
 	const struct catalog *shard =
 		user_shards_catalog(m, c, user_shard_of(user, c->user_shards));
 
-	if (shard && has_trigger(shard, per_user_trigger(m, shard, name, false)))
+	if (shard &&
+	    user_shards_holds(c, table_of_trigger(shard, per_user_trigger(m, shard, name, false))))
 		user_shards_choose(m, c, user, name);
 }
 
@@ -113,7 +115,7 @@ struct slice per_user_trigger(struct emit *m, const struct catalog *c, struct sl
 
 	if (!text)
 		return name;
-	if (c->user_shards && !creates && !has_trigger(c, name))
+	if (c->user_shards && !creates && !table_of_trigger(c, name).n)
 		seek_trigger(m, c, name);
 	snprintf(text, size, "%.*s@%.*s", (int)name.n, (const char *)name.p,
 		 (int)strcspn(s->user, "@"), s->user);

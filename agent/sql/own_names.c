@@ -86,7 +86,7 @@ static bool find_stored(const struct own_names *o, const struct sql_object *p, c
 	return true;
 }
 
-bool own_names_has(const struct own_names *o, bool trigger, const char *name)
+struct slice own_names_table(const struct own_names *o, bool trigger, const char *name)
 {
 	char stored[2 * SQL_OBJECT_NAME_BYTES];
 	struct rd values = o->stored.values;
@@ -95,13 +95,12 @@ bool own_names_has(const struct own_names *o, bool trigger, const char *name)
 		name = stored;
 	for (uint64_t i = 0; i < o->stored.rows_n; i++) {
 		bool is_trigger = value_get(&values).i;
-		struct slice its = value_get(&values).s;
-		value_get(&values);
+		struct slice its = value_get(&values).s, table = value_get(&values).s;
 		if (is_trigger == trigger && its.n == strlen(name) &&
 		    strncasecmp((const char *)its.p, name, its.n) == 0)
-			return true;
+			return table;
 	}
-	return false;
+	return slice_str("");
 }
 
 void own_names_put(const struct own_names *o, struct slice sql, struct buf *out)

@@ -31,8 +31,8 @@ struct own_names {
 bool own_names_stand_alone(struct slice sql);
 /* false: own_names_put() certainly changes nothing in the text. */
 bool own_names_may_occur(struct slice sql);
-/* Has the user an index or trigger that was given this name? */
-bool own_names_has(const struct own_names *o, bool trigger, const char *name);
+/* The table of the user's index or trigger that was given this name; empty if there is none. */
+struct slice own_names_table(const struct own_names *o, bool trigger, const char *name);
 /* Appends the text with the stored names. Doing so twice changes nothing more. */
 void own_names_put(const struct own_names *o, struct slice sql, struct buf *out);
 

@@ -223,7 +223,7 @@ void placement_add_objects(struct placement *p, unsigned shard, const struct sql
 	snprintf(user, sizeof user, "%.*s", (int)strcspn(p->user, "@"), p->user);
 	for (struct walk w = walk_of(p->request); next_statement(&w, &s);)
 		if (object_of(&s, &trigger, name) && !parent_has(p, false, slice_str(name)) &&
-		    own_names_has(&own, trigger, name))
+		    is_defined(p, own_names_table(&own, trigger, name)))
 			add(p, shard, slice_str(name));
 }
 

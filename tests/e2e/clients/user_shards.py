@@ -172,11 +172,14 @@ def sessions():
 
 def crashes():
     """An admin makes the states that a crash leaves, which needs no luck."""
-    leftover = 'CREATE TABLE "old@"(a); CREATE TABLE "old@bob"(a); INSERT INTO "old@bob" VALUES(1)'
+    leftover = ('BEGIN; CREATE TABLE "old@"(a); CREATE TABLE "old@bob"(a); INSERT INTO "old@bob" VALUES(1);'
+                'CREATE TRIGGER g AFTER DELETE ON "old@bob" BEGIN SELECT 1; END; COMMIT')
     sql(leftover, "app~2")
     rejected("a table whose DROP was interrupted is gone for HTTP", "no such table", http, "bob", "SELECT * FROM old")
     rejected("for MySQL", "1146", mysql("bob"), "SELECT * FROM old")
     rejected("and for admins", "no such table", sql, 'SELECT * FROM "old@bob"', "app")
+    for protocol in mysql("bob"), lambda text: http("bob", text):
+        check("with its triggers", isinstance(attempt(protocol, "DROP TRIGGER g"), Rejected), True)
     sql("CREATE TABLE old(b) WITH (TYPE = 'USER')", "app")
     check("a new table of its name is empty", mysql("bob")("SELECT count(b) FROM old"), [(0,)])
     sql('DROP TABLE "old@"', "app~1")

@@ -180,7 +180,23 @@ def kill_during_change(defined):
     done = (table in definitions(SHARDED)) != (table in defined)
     if done:
         http(PLAIN, "ann", node, sql)
-    return f"{sql} was acknowledged and lost" if acknowledged and not done else None
+    if acknowledged and not done:
+        return f"{sql} was acknowledged and lost"
+    # Whatever is still left in the shards must be out of reach.
+    for user in USERS:
+        for text in f"SELECT * FROM {table} ORDER BY id", "DROP TRIGGER g1", "DROP TRIGGER g2":
+            protocol = rng.choice([http, mysql])
+            got, wanted = (outcome(protocol, namespace, user, node, text) for namespace in BOTH)
+            if got != wanted:
+                return f"after an interrupted {sql}, {protocol.__name__} {user}: {text}: {got}, not {wanted}"
+    return None if eventually(lambda: leftovers(table), 0) == 0 else f"{sql} is never completed"
+
+
+def leftovers(table):
+    if table in definitions(SHARDED):
+        return 0
+    return sum(len(native(f"{SHARDED}~{n}", "", 0, f"SELECT 1 FROM sqlite_schema WHERE name GLOB '{table}@?*'"))
+               for n in range(1, SHARDS + 1))
 
 
 def run():
