@@ -24,9 +24,12 @@ NOTES = "CREATE TABLE notes(id INTEGER PRIMARY KEY, body TEXT) WITH (TYPE = 'USE
 sql = cluster.native
 
 
+def dashed(headers):
+    return {name.replace("_", "-"): value for name, value in headers.items()}
+
+
 def http(user, text, namespace="app", node=1, **headers):
-    return cluster.http(text, namespace, user, f"{user}-pass-1", node,
-                        {name.replace("_", "-"): value for name, value in headers.items()})
+    return cluster.http(text, namespace, user, f"{user}-pass-1", node, dashed(headers))
 
 
 def mysql(user, namespace="app", node=1):
@@ -35,9 +38,9 @@ def mysql(user, namespace="app", node=1):
 
 def get(user, path, node=1, body=None, **headers):
     login = base64.b64encode(f"{user}:{user}-pass-1".encode()).decode()
-    request = urllib.request.Request(
-        f"http://127.0.0.1:{cluster.base_port + 4 * node - 2}/v1/api/{path}", body and json.dumps(body).encode(),
-        {"Authorization": f"Basic {login}", **{name.replace("_", "-"): value for name, value in headers.items()}})
+    request = urllib.request.Request(f"http://127.0.0.1:{cluster.base_port + 4 * node - 2}/v1/api/{path}",
+                                     body and json.dumps(body).encode(),
+                                     {"Authorization": f"Basic {login}", **dashed(headers)})
     try:
         return urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=120)
     except urllib.error.HTTPError as error:
@@ -55,13 +58,14 @@ def options(namespace):
 
 
 def tables(namespace):
-    return [name for (name,) in sql("SELECT name FROM sqlite_schema WHERE type = 'table' AND instr(name, '@') "
-                                    "ORDER BY 1", namespace, "--read", "linearizable")]
+    query = "SELECT name FROM sqlite_schema WHERE type = 'table' AND instr(name, '@') ORDER BY 1"
+    return [name for (name,) in sql(query, namespace, "--read", "linearizable")]
 
 
 def contents(namespace):
     """Each user's notes, and the shared rows."""
-    return [sorted(body for (body,) in http(user, "SELECT body FROM notes", namespace)) for user in SHARD_OF] + [
+    return [sorted(body for (body,) in http(user, "SELECT body FROM notes", namespace))
+            for user in SHARD_OF] + [
         http("amy", "SELECT tag FROM tags", namespace, X_Drover_Read="linearizable")]
 
 
@@ -69,10 +73,12 @@ FILLED = [["amy"], ["bob"], ["eve"], [("shared",)]]
 
 
 def create():
-    rejected("more shards than groups", "drover init --shards 4", sql, "CREATE NAMESPACE a WITH (USER_SHARDS = 4)")
+    rejected("more shards than groups", "drover init --shards 4", sql,
+             "CREATE NAMESPACE a WITH (USER_SHARDS = 4)")
     rejected("shards and merging", "cannot be combined", sql,
              "CREATE NAMESPACE a WITH (USER_SHARDS = 2, CONFLICTS = 'MERGE')")
-    sql("CREATE NAMESPACE app WITH (USER_SHARDS = 3); CREATE NAMESPACE IF NOT EXISTS app WITH (USER_SHARDS = 2);"
+    sql("CREATE NAMESPACE app WITH (USER_SHARDS = 3);"
+        "CREATE NAMESPACE IF NOT EXISTS app WITH (USER_SHARDS = 2);"
         "ALTER NAMESPACE app WITH (FEED_ROWS = 'FULL')")
     rejected("nor later", "cannot be combined", sql, "ALTER NAMESPACE app WITH (CONFLICTS = 'MERGE')")
     check("the shards have the options of their parent", options("app"), [(OPTIONS,)] * 4)
@@ -91,7 +97,8 @@ def statements():
     check("system.tables has each table once", sql("SELECT namespace, name FROM system.tables"),
           [("app", "notes"), ("app", "tags")])
     check("table sizes are those of the namespace",
-          http("bob", "SELECT namespace, rows FROM system.table_sizes WHERE table_name = 'notes'"), [("app", "1")])
+          http("bob", "SELECT namespace, rows FROM system.table_sizes WHERE table_name = 'notes'"),
+          [("app", "1")])
     check("information_schema has the user's own table", mysql("bob")(
         "SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.COLUMNS WHERE COLUMN_NAME = 'body'"),
         [("app", "notes@"), ("app", "notes@bob")])
@@ -100,11 +107,14 @@ def statements():
     for protocol in root, lambda text: sql(text, "app"):
         rejected("but not two in different shards", "cannot span user shards", protocol,
                  "SELECT * FROM app.`notes@eve`, app.`notes@amy`")
-        rejected("nor one without a definition", "needs the definition", protocol, "CREATE TABLE app.`x@amy`(a INT)")
-        rejected("nor renames one", "cannot be renamed", protocol, "ALTER TABLE app.`notes@amy` RENAME TO `x@amy`")
+        rejected("nor one without a definition", "needs the definition", protocol,
+                 "CREATE TABLE app.`x@amy`(a INT)")
+        rejected("nor renames one", "cannot be renamed", protocol,
+                 "ALTER TABLE app.`notes@amy` RENAME TO `x@amy`")
     for user in "bob", "eve":
         http(user, "CREATE INDEX i ON notes(body)")
-    rejected("an index name in two shards is ambiguous", "several user shards", sql, "DROP INDEX IF EXISTS i", "app")
+    rejected("an index name in two shards is ambiguous", "several user shards", sql,
+             "DROP INDEX IF EXISTS i", "app")
     http("bob", "DROP INDEX i")
     sql("DROP INDEX IF EXISTS i", "app")
     rejected("an admin drops a user's index", "no such index", http, "eve", "DROP INDEX i")
@@ -118,11 +128,13 @@ def statements():
     bob("CREATE PROCEDURE bump() UPDATE notes SET id = twice(id)")
     with open(f"{work}/rows", "w") as rows:
         rows.write("9\tloaded\n")
-    check("routines and LOAD DATA reach the shard", client("mariadb", "bob", "-N", "--local-infile", "app", text=(
-        f"CALL bump(); LOAD DATA LOCAL INFILE '{work}/rows' INTO TABLE notes; SELECT twice(id) FROM notes;"
-        "DELETE FROM notes WHERE id = 9")), "4\n18\n")
+    script = (f"CALL bump(); LOAD DATA LOCAL INFILE '{work}/rows' INTO TABLE notes;"
+              "SELECT twice(id) FROM notes; DELETE FROM notes WHERE id = 9")
+    check("routines and LOAD DATA reach the shard",
+          client("mariadb", "bob", "-N", "--local-infile", "app", text=script), "4\n18\n")
     check("a transaction on a user's table may read shared ones",
-          [bob(text) for text in ("BEGIN", "DELETE FROM notes", "SELECT * FROM tags", "ROLLBACK")][2], [("shared",)])
+          [bob(text) for text in ("BEGIN", "DELETE FROM notes", "SELECT * FROM tags", "ROLLBACK")][2],
+          [("shared",)])
     bob("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE")
     rejected("but not at SERIALIZABLE", "cannot span user shards",
              lambda: [bob(text) for text in ("BEGIN", "SELECT * FROM tags", "DELETE FROM notes")])
@@ -131,11 +143,13 @@ def statements():
     prepared.do("INSERT INTO app.notes VALUES(1, 'prepared')")
     prepared.execute("SELECT body FROM app.notes")
     check("a prepared statement reaches the shard", prepared.rows(), ([b"\0\0\x08prepared"], "end"))
-    rejected("an error does not name the shard", "Table 'app.none' doesn't exist", bob, "SELECT * FROM notes, none")
+    rejected("an error does not name the shard", "Table 'app.none' doesn't exist", bob,
+             "SELECT * FROM notes, none")
 
     sql("CREATE USER ivy PASSWORD 'ivy-pass-1' ROLE none; GRANT SELECT, INSERT ON app.* TO ivy")
     check("privileges are those of the parent",
-          eventually(lambda: http("ivy", "INSERT INTO notes VALUES(1, 'x') RETURNING body"), [("x",)]), [("x",)])
+          eventually(lambda: http("ivy", "INSERT INTO notes VALUES(1, 'x') RETURNING body"), [("x",)]),
+          [("x",)])
     rejected("and cannot be granted on a shard", "user shard", sql, "GRANT DELETE ON `app~3`.* TO ivy")
     for text in "DELETE FROM notes", "DROP TABLE notes":
         rejected(f"HTTP: {text} is not granted", "PERMISSION_DENIED", http, "ivy", text)
@@ -147,13 +161,15 @@ def sessions():
         attempt(sql, f"CLUSTER TRANSFER LEADER {shard}", f"app~{shard}")  # fails if it leads already
     for _ in range(30):  # and their positions
         http("bob", "UPDATE notes SET id = id + 1")
-    script = "".join(f'UPDATE "notes@{user}" SET id = {i}; SELECT id FROM "notes@{user}"; SELECT count(*) FROM tags;'
+    script = "".join(f'UPDATE "notes@{user}" SET id = {i}; SELECT id FROM "notes@{user}";'
+                     "SELECT count(*) FROM tags;"
                      for i, user in enumerate([*SHARD_OF] * 2, 50))
     wanted = "".join(f"{i} 1 " for i in range(50, 56)).split()
     for drover in [None, *filter(None, [os.environ.get("RELEASED_DROVER")])]:
         said = cluster.run("sql", "-d", "app", "-o", "json", "-e", script, drover=drover)
         check(f"a native session of {'0.2.0' if drover else 'this version'} reads its writes",
-              [str(*row[0].values()) for row in map(json.loads, said.splitlines()) if isinstance(row, list)], wanted)
+              [str(*row[0].values()) for row in map(json.loads, said.splitlines()) if isinstance(row, list)],
+              wanted)
     request = {"sql": "UPDATE notes SET id = id + 1", "namespace_id": "app"}
     for node in 1, 2, 3:
         seq = json.load(get("bob", "sql", node, request, Idempotency_Key="once"))["seq"]
@@ -161,7 +177,8 @@ def sessions():
               [http("bob", text, node=node % 3 + 1, X_Drover_Seq=str(seq))
                for text in ("SELECT id FROM notes", "SELECT count(*) FROM tags")], [[("55",)], [("1",)]])
     check("its outcome is found in the shard",
-          [json.load(get("bob", "sql?namespace_id=app", Idempotency_Key=key))["outcome"] for key in ("once", "never")],
+          [json.load(get("bob", "sql?namespace_id=app", Idempotency_Key=key))["outcome"]
+           for key in ("once", "never")],
           ["done", "not_done"])
     rejected("and a key that was not done stays so", "CONFLICT", get, "bob", "sql", 2, request,
              Idempotency_Key="never", X_Drover_Read="linearizable")
@@ -175,7 +192,8 @@ def crashes():
     leftover = ('BEGIN; CREATE TABLE "old@"(a); CREATE TABLE "old@bob"(a); INSERT INTO "old@bob" VALUES(1);'
                 'CREATE TRIGGER g AFTER DELETE ON "old@bob" BEGIN SELECT 1; END; COMMIT')
     sql(leftover, "app~2")
-    rejected("a table whose DROP was interrupted is gone for HTTP", "no such table", http, "bob", "SELECT * FROM old")
+    rejected("a table whose DROP was interrupted is gone for HTTP", "no such table", http, "bob",
+             "SELECT * FROM old")
     rejected("for MySQL", "1146", mysql("bob"), "SELECT * FROM old")
     rejected("and for admins", "no such table", sql, 'SELECT * FROM "old@bob"', "app")
     for protocol in mysql("bob"), lambda text: http("bob", text):
@@ -190,7 +208,8 @@ def crashes():
     check("DROP TABLE reaches all shards", [t for n in "123" for t in tables(f"app~{n}") if "old" in t], [])
     sql(leftover, "app~2")
     sql("CREATE VIEW any_change AS SELECT 1; DROP VIEW any_change", "app")
-    check("leftovers are removed in the background", eventually(lambda: "old@bob" in tables("app~2"), False), False)
+    check("leftovers are removed in the background", eventually(lambda: "old@bob" in tables("app~2"), False),
+          False)
 
 
 def races():
@@ -211,7 +230,8 @@ def races():
         return wrong
 
     with concurrent.futures.ThreadPoolExecutor(6) as pool:
-        writers = [pool.submit(write, user, node, kind) for node, user in enumerate(SHARD_OF, 1) for kind in (0, 1)]
+        writers = [pool.submit(write, user, node, kind) for node, user in enumerate(SHARD_OF, 1)
+                   for kind in (0, 1)]
         try:
             for version in range(1, rounds + 1):
                 http("amy", f"CREATE TABLE race(a INT, version INT DEFAULT {version}) WITH (TYPE = 'USER')",
@@ -229,19 +249,24 @@ def races():
 def feeds():
     rejected("drover wal asks which feed is meant", "set --shard", cluster.run, "wal", "all", "-d", "app")
     for shard, wanted in ("shared", {"tags"}), ("1", {"notes@amy"}):
-        lines = cluster.run("wal", "all", "-d", "app", "--shard", shard, "-o", "json", "--from", 1).splitlines()
-        check(f"--shard {shard}", {line["table"] for line in map(json.loads, lines) if line["op"] == "insert"}, wanted)
+        lines = cluster.run("wal", "all", "-d", "app", "--shard", shard, "-o", "json", "--from",
+                            1).splitlines()
+        check(f"--shard {shard}",
+              {line["table"] for line in map(json.loads, lines) if line["op"] == "insert"}, wanted)
     rejected("so does HTTP", "set the parameter shard", get, "eve", "wal?namespace_id=app")
     with get("eve", "wal?namespace_id=app&shard=own&from=1") as events:
         first = next(json.loads(line[5:]) for line in events if b'"op":"update"' in line)
-    check("where users get their own shard, with the namespace's whole rows", (first["table"], first["before"]),
+    check("where users get their own shard, with the namespace's whole rows",
+          (first["table"], first["before"]),
           ("notes@eve", {"id": 1, "body": "eve"}))
 
 
 def client(program, user, *arguments, text=""):
     login = [] if user == "root" else [f"-p{user}-pass-1"]
-    done = subprocess.run([program, "--no-defaults", "--skip-ssl", "-h127.0.0.1", f"-P{cluster.base_port + 3}",
-                           f"-u{user}", *login, *arguments], input=text, text=True, capture_output=True, timeout=240)
+    done = subprocess.run([program, "--no-defaults", "--skip-ssl", "-h127.0.0.1",
+                           f"-P{cluster.base_port + 3}",
+                           f"-u{user}", *login, *arguments], input=text, text=True, capture_output=True,
+                          timeout=240)
     if done.returncode:
         raise Rejected(done.stderr)
     return done.stdout
@@ -271,10 +296,13 @@ def now():
 def backups():
     directory = f"{work}/../backup/"
     sql("CREATE NAMESPACE other WITH (CONFLICTS = 'MERGE'); ALTER NAMESPACE main WITH (FEED_ROWS = 'FULL')")
-    rejected("one file cannot hold the shards", "directory", cluster.run, "backup", f"{work}/a.db", "-d", "app")
+    rejected("one file cannot hold the shards", "directory", cluster.run, "backup", f"{work}/a.db", "-d",
+             "app")
     cluster.run("backup", directory)
-    rejected("nor is one restored alone", "restored together", cluster.run, "restore", f"{directory}app.db", "--yes")
-    rejected("nor another namespace's into it", "does not fit", cluster.run, "restore", f"{directory}other.db",
+    rejected("nor is one restored alone", "restored together", cluster.run, "restore", f"{directory}app.db",
+             "--yes")
+    rejected("nor another namespace's into it", "does not fit", cluster.run, "restore",
+             f"{directory}other.db",
              "-d", "app", "--yes")
     http("bob", "INSERT INTO notes(body) VALUES('later')")
     until = now()
@@ -304,18 +332,21 @@ def continuous():
     repository = sys.argv[-1]
     cluster.run("backup", "now")
     cluster.run("restore", repository, "--only", "app", "-d", "copy")
-    check("continuous backup covers the shards", (contents("copy"), options("copy")), (FILLED, [(OPTIONS,)] * 4))
+    check("continuous backup covers the shards", (contents("copy"), options("copy")),
+          (FILLED, [(OPTIONS,)] * 4))
 
 
 def replica():
     def stored():
-        return [sql("SELECT name FROM sqlite_schema WHERE name GLOB '*@?*'", f"app~{n}", "4", "--read", "stale")
+        return [sql("SELECT name FROM sqlite_schema WHERE name GLOB '*@?*'", f"app~{n}", "4", "--read",
+                    "stale")
                 for n in (1, 2, 3)]
     wanted = [[], [("notes@bob",)], [("notes@eve",)]]
     check("a replica's filters apply to the shards", eventually(stored, wanted), wanted)
     check("it serves a user", http("eve", "SELECT body FROM notes", node=4), [("eve",)])
     session = mysql("bob", node=4)
-    check("and forwards writes", [session(text) for text in ("UPDATE notes SET id = 7", "SELECT id FROM notes")],
+    check("and forwards writes",
+          [session(text) for text in ("UPDATE notes SET id = 7", "SELECT id FROM notes")],
           [[], [(7,)]])
 
 

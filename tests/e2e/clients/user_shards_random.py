@@ -88,7 +88,8 @@ def own_schema(protocol, table):
     # The admin would drop the object of whichever user stores it under that name.
     return rng.choice([
         f"ALTER TABLE {table} ADD COLUMN c{n} INT DEFAULT {n}", f"ALTER TABLE {table} DROP COLUMN c{n}",
-        f"CREATE UNIQUE INDEX i{n} ON {table}(v)", f"CREATE TRIGGER g{n} {body}", *drops * (protocol is not native)])
+        f"CREATE UNIQUE INDEX i{n} ON {table}(v)", f"CREATE TRIGGER g{n} {body}",
+        *drops * (protocol is not native)])
 
 
 def spanning(protocol, table):
@@ -195,7 +196,8 @@ def kill_during_change(defined):
 def leftovers(table):
     if table in definitions(SHARDED):
         return 0
-    return sum(len(native(f"{SHARDED}~{n}", "", 0, f"SELECT 1 FROM sqlite_schema WHERE name GLOB '{table}@?*'"))
+    return sum(len(native(f"{SHARDED}~{n}", "", 0,
+                          f"SELECT 1 FROM sqlite_schema WHERE name GLOB '{table}@?*'"))
                for n in range(1, SHARDS + 1))
 
 
@@ -216,7 +218,8 @@ def run():
         history.append(f"{protocol.__name__} {user} n{node}: {sql}")
         if spans:
             for namespace in BOTH:  # whether or not a rejected request makes the user's table
-                attempt(protocol, namespace, user, node, "SELECT 1 FROM " + re.search("|".join(TABLES), sql)[0])
+                attempt(protocol, namespace, user, node,
+                        "SELECT 1 FROM " + re.search("|".join(TABLES), sql)[0])
         got = outcome(protocol, SHARDED, user, node, sql)
         if spans:
             wanted = got if "cannot span user shards" in str(got) else "an error that names user shards"
