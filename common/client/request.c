@@ -171,7 +171,8 @@ static enum next after_failure(struct caller *k, int status, struct slice text)
 		if (status == ERR_UNKNOWN_OUTCOME)
 			return NEXT_LATER;
 	} else if (status == ERR_BUSY) {
-		return NEXT_LATER;
+		if (!slice_eq(text, slice_str(RPC_STOPPING)))
+			return NEXT_LATER;
 	} else if (status != ERR_UNREACHABLE) {
 		return NEXT_GIVE_UP;
 	}
@@ -195,6 +196,8 @@ static enum next after_redirect(struct caller *k, const struct sql_answer *a)
 	}
 	atomic_fetch_add_explicit(&c->redirects, 1, memory_order_relaxed);
 	atomic_store(&k->space->leader, leader);
+	/* It may have restarted a moment ago, while its connection is still backing off. */
+	rpc_conn_nudge(route_conn(c, (unsigned)leader, k->slot));
 	return k->hops++ < HOPS_MAX ? NEXT_NOW : NEXT_LATER;
 }
 

@@ -139,6 +139,9 @@ static void behave(struct fake_node *n, struct rpc_call *c, const struct sql_req
 	case SAY_TIMEOUT:
 		answer_status(c, ERR_TIMEOUT);
 		break;
+	case SAY_STOPPING:
+		rpc_reply(c, ERR_BUSY, slice_str(RPC_STOPPING));
+		break;
 	case RPC_REFUSED:
 		rpc_reply(c, ERR_AUTH, slice_str("you may not"));
 		break;

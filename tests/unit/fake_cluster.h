@@ -30,6 +30,7 @@ enum behaviour {
 	SAY_TIMEOUT,
 	RPC_REFUSED, /* the RPC itself fails */
 	RPC_UNKNOWN,
+	SAY_STOPPING,
 };
 
 struct executed {

@@ -315,6 +315,21 @@ static void at_the_deadline_the_last_failure_is_told_if_nothing_was_done(void **
 	fake_stop();
 }
 
+static void a_leader_that_stops_is_not_asked_again(void **state)
+{
+	(void)state;
+	fake_start();
+	client_open(true, 1);
+	assert_int_equal(run_write(), 0);
+	unsigned before = fake_requests(1);
+	fake_always(1, SAY_STOPPING);
+	fake_lead(2);
+	assert_int_equal(run_write(), 0);
+	assert_int_equal(fake_requests(1), before + 1);
+	client_close();
+	fake_stop();
+}
+
 static void answers_about_the_statement_are_final(void **state)
 {
 	static const struct {
@@ -674,6 +689,7 @@ int main(void)
 		cmocka_unit_test(a_write_that_is_never_answered_is_unknown_at_its_deadline),
 		cmocka_unit_test(a_refused_write_is_not_tried_just_before_its_deadline),
 		cmocka_unit_test(at_the_deadline_the_last_failure_is_told_if_nothing_was_done),
+		cmocka_unit_test(a_leader_that_stops_is_not_asked_again),
 		cmocka_unit_test(answers_about_the_statement_are_final),
 		cmocka_unit_test(a_failure_after_a_try_that_may_have_worked_stays_unknown),
 		cmocka_unit_test(what_somebody_else_has_tried_before_never_ends_as_not_done),
