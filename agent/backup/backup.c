@@ -116,6 +116,11 @@ static uint64_t lag_ms(void *ctx)
 	return backup_report_lag_ms(&((struct backup *)ctx)->shipping.report);
 }
 
+static bool copies(void *ctx)
+{
+	return atomic_load(&((struct backup *)ctx)->shipping.copies);
+}
+
 int backup_start(struct service *service, struct err *e)
 {
 	pthread_t thread;
@@ -128,7 +133,7 @@ int backup_start(struct service *service, struct err *e)
 	b->shipping.service = service;
 	snprintf(b->shipping.dir, sizeof b->shipping.dir, "%s/backup", service->conf->data);
 	backup_report_init(&b->shipping.report);
-	b->ports = (struct service_backup){backup_take_call, status, needs, lag_ms, b};
+	b->ports = (struct service_backup){backup_take_call, status, needs, lag_ms, copies, b};
 	service_add_metrics(service,
 			    (struct metrics_source){backup_report_metrics, &b->shipping.report});
 	atomic_store(&service->backup, &b->ports);

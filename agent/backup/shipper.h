@@ -33,6 +33,7 @@ struct shipping {
 	struct backup_report report;
 	/* Requests of `drover backup now`, as wall clock times. */
 	atomic_uint_fast64_t round_wanted_us, base_wanted_us;
+	atomic_bool copies; /* a base copy is being made */
 };
 
 struct shipper;

@@ -400,16 +400,15 @@ int core_transfer(struct core *c, struct core_now t, uint32_t group, raft_id tar
 	return core_step(c, group, ev, NULL, 0, ret_refused, e);
 }
 
-int core_retire(struct core *c, struct core_now t, struct err *e)
+bool core_transferring(const struct core *c, uint32_t group)
 {
-	int rc = 0;
+	return c->groups[group].raft.transfer_to != 0;
+}
 
-	for (uint32_t i = 0; i < c->o.groups_n && rc == 0; i++) {
+void core_retire(struct core *c)
+{
+	for (uint32_t i = 0; i < c->o.groups_n; i++)
 		raft_retire(&c->groups[i].raft);
-		if (c->groups[i].role == RAFT_LEADER)
-			rc = core_transfer(c, t, i, 0, NULL, e);
-	}
-	return rc;
 }
 
 int core_sent(struct core *c, struct core_now t, uint32_t group, raft_id peer, uint64_t prev_index,

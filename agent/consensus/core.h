@@ -118,8 +118,10 @@ void core_read(struct core *c, uint32_t group, struct core_read *read);
 int core_reads_begin(struct core *c, struct core_now t, struct err *e);
 int core_transfer(struct core *c, struct core_now t, uint32_t group, raft_id target,
 		  enum raft_refusal *ret_refused, struct err *e);
-/* Before this node ends: hands over leadership of its groups, and takes over none from then on. */
-int core_retire(struct core *c, struct core_now t, struct err *e);
+/* Only for the core's caller: is this leader still waiting for its successor to take over? */
+bool core_transferring(const struct core *c, uint32_t group);
+/* Before this node ends: it takes over no group from then on. */
+void core_retire(struct core *c);
 /* Answers the `fetch` port. */
 int core_sent(struct core *c, struct core_now t, uint32_t group, raft_id peer, uint64_t prev_index,
 	      uint32_t count, uint64_t size_bytes, struct err *e);

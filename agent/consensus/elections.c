@@ -55,8 +55,8 @@ static void put_handing_why(const struct loop_options *o, const struct election 
 		snprintf(why, size, "this node is stopping");
 	else if (!wal_takes(o->wal))
 		snprintf(why, size, "this node's disk is full");
-	else if (e->asked_by[0])
-		snprintf(why, size, "requested by '%s'", e->asked_by);
+	else if (e->why[0])
+		snprintf(why, size, "%s", e->why);
 	else
 		snprintf(why, size, "this node can no longer lead, or is no longer a voter");
 }
@@ -72,7 +72,6 @@ void election_handing(const struct loop_options *o, uint32_t group, struct elect
 	e->handing_to = m->to;
 	e->handing_term = m->term;
 	put_handing_why(o, e, why, sizeof why);
-	e->asked_by[0] = 0;
 	log_info("event", "%s hands %s over to %s: %s", o->conf->name,
 		 core_group_name(group, name, sizeof name), name_of(o, m->to).text, why);
 }

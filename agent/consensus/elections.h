@@ -26,7 +26,7 @@ struct election {
 	/* This node hands over leadership: to whom and in which term, as last logged. */
 	raft_id handing_to;
 	uint64_t handing_term;
-	char asked_by[LINK_NAME_MAX]; /* the user who requested it; "": none */
+	char why[LINK_NAME_MAX + 32]; /* of a manual or automatic handover; else "" */
 };
 
 /* Call them when a message that hands over leadership is sent, or was received. */

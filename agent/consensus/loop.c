@@ -38,6 +38,11 @@ bool loop_asking(struct loop *l)
 	return atomic_load(&l->asking_shown);
 }
 
+uint64_t loop_handing_over(struct loop *l)
+{
+	return atomic_load(&l->handing_over);
+}
+
 void loop_view(struct loop *l, uint32_t group, struct core_view *ret_view)
 {
 	struct core *core = atomic_load(&l->shown);
@@ -63,7 +68,13 @@ static bool port_send(void *ctx, uint32_t group, const struct raft_message *m,
 		      const struct wal_entry *entries, size_t n)
 {
 	struct loop *l = ctx;
+	struct raft_message flagged;
 
+	if (m->kind == RAFT_APPEND_REPLY || m->kind == RAFT_TIMEOUT_NOW) {
+		flagged = *m;
+		balancer_sends(l->balancer, group, &flagged);
+		m = &flagged;
+	}
 	tell(l, group, m, true);
 	if (m->kind == RAFT_TIMEOUT_NOW)
 		election_handing(&l->o, group, &l->elections[group], m);
@@ -194,27 +205,50 @@ static int persisted(struct loop *l, struct loop_mail *m, struct err *e)
 	return core_persisted(l->core, now(l), m->rows, m->rows_n, e);
 }
 
-static void transfer(struct loop *l, struct loop_mail *m, struct err *e)
+static void transfer(struct loop *l, struct loop_mail *m)
 {
-	enum raft_refusal refused = RAFT_REFUSED_NOT;
+	const struct handover_request r = {HANDOVER_MANUAL, m->target, LOOP_DRAIN_MAX_MS, m->done,
+					   m->done_ctx};
 	struct election *election = &l->elections[m->group];
+	enum raft_refusal refused = handover_begin(l, now(l), m->group, &r);
 
-	snprintf(election->asked_by, sizeof election->asked_by, "%s", m->by);
-	int rc = core_transfer(l->core, now(l), m->group, m->target, &refused, e);
-	if (refused != RAFT_REFUSED_NOT)
-		election->asked_by[0] = 0;
-	m->done(m->done_ctx, refused, rc < 0 ? e : NULL);
+	if (refused == RAFT_REFUSED_NOT) {
+		snprintf(election->why, sizeof election->why, "requested by '%s'", m->by);
+		return;
+	}
+	if (refused == RAFT_REFUSED_NO_TARGET && m->target == l->o.conf->id) {
+		balancer_hold(l->balancer, now(l));
+		refused = l->handovers[m->group].state == HANDOVER_IDLE ? RAFT_REFUSED_NOT
+									: RAFT_REFUSED_TRANSFERRING;
+	}
+	m->done(m->done_ctx, refused, NULL);
+}
+
+static void retire(struct loop *l)
+{
+	const struct handover_request r = {.kind = HANDOVER_LEAVING, .drain_ms = LOOP_DRAIN_MAX_MS};
+
+	core_retire(l->core);
+	for (uint32_t g = 0; g < l->o.groups_n; g++)
+		handover_begin(l, now(l), g, &r);
+}
+
+static int receive(struct loop *l, struct loop_mail *m, struct err *e)
+{
+	struct core_now t = now(l);
+
+	tell(l, m->group, &m->message.raft, false);
+	if (m->message.raft.kind == RAFT_TIMEOUT_NOW && m->group < l->o.groups_n)
+		election_handed(&l->elections[m->group], &m->message.raft);
+	balancer_receives(l->balancer, t, &m->message.raft);
+	return core_receive(l->core, t, m->group, &m->message.raft, m->message.entries, e);
 }
 
 static int core_mail(struct loop *l, struct loop_mail *m, struct err *e)
 {
 	switch (m->kind) {
 	case LOOP_RECEIVE:
-		tell(l, m->group, &m->message.raft, false);
-		if (m->message.raft.kind == RAFT_TIMEOUT_NOW && m->group < l->o.groups_n)
-			election_handed(&l->elections[m->group], &m->message.raft);
-		return core_receive(l->core, now(l), m->group, &m->message.raft, m->message.entries,
-				    e);
+		return receive(l, m, e);
 	case LOOP_PERSISTED:
 		return persisted(l, m, e);
 	case LOOP_PROPOSE: {
@@ -228,20 +262,25 @@ static int core_mail(struct loop *l, struct loop_mail *m, struct err *e)
 		core_read(l->core, m->group, m->read);
 		return 0;
 	case LOOP_TRANSFER:
-		transfer(l, m, e);
+		transfer(l, m);
 		return 0;
+	case LOOP_DRAINED:
+		return handover_drained(l, now(l), m->group, m->serial, m->quiet, e);
 	case LOOP_SENT:
 		return core_sent(l->core, now(l), m->group, m->peer, m->prev_index, m->count,
 				 m->size_bytes, e);
 	case LOOP_UNREACHABLE:
+		balancer_fails(l->balancer, now(l), m->peer);
 		return core_unreachable(l->core, now(l), m->peer, e);
 	case LOOP_STEP_ASIDE:
+		balancer_fails(l->balancer, now(l), l->o.conf->id);
 		/* On a full disk the core does that itself, at growing intervals. */
 		if (!wal_takes(l->o.wal))
 			return 0;
 		return core_transfer(l->core, now(l), m->group, 0, NULL, e);
 	case LOOP_RETIRE:
-		return core_retire(l->core, now(l), e);
+		retire(l);
+		return 0;
 	case LOOP_SNAPSHOT:
 		return loop_snapshot_do(&l->o, l->core, now(l), m->group, &m->snapshot, e);
 	case LOOP_TERMS:
@@ -293,7 +332,12 @@ static uint64_t tick(struct loop *l, struct err *e)
 			log_info("raft", "the data directory was empty: %s", why);
 	}
 	if (l->core) {
-		int rc = core_tick(l->core, now(l), &deadline, e);
+		struct core_now t = now(l);
+		int rc = core_tick(l->core, t, &deadline, e);
+		if (rc == 0) {
+			balancer_run(l->balancer, t, &deadline);
+			rc = handover_run(l, t, &deadline, e);
+		}
 		if (rc == 0 && l->rejoin.abstaining && !core_abstaining(l->core)) {
 			MARK(rejoined);
 			log_info("raft", "caught up: this node votes again");
@@ -446,6 +490,8 @@ int loop_new(struct loop **ret_loop, const struct loop_options *o, const uint64_
 			 : rejoin_init(&l->rejoin, o->conf, o->env->disk, o->members, o->groups_n,
 				       blank == o->groups_n, blank > 0, e);
 	atomic_store(&l->asking_shown, l->rejoin.asking);
+	if (rc == 0 && !(l->balancer = balancer_new(l)))
+		rc = err_set(e, ERR_NOMEM, "no memory for the balancer");
 	if (rc == 0)
 		rc = reconcile_new(&l->reconcile, &l->o, l, e);
 	if (rc == 0)

@@ -17,8 +17,13 @@
 #include "agent/net/peers.h"
 #include "agent/wal/writer.h"
 
+/* The longest that requests wait for the work in progress to end before a handover. */
+#define LOOP_DRAIN_MAX_MS 250
+
 struct loop;
+struct features;
 struct fetcher;
+struct preferences;
 struct store_snapshot;
 
 /* What the loop reports to the rooms above. All are called in its strand and must only enqueue. */
@@ -44,6 +49,14 @@ struct loop_ports {
 	/* The index up to which this node has applied the group's entries; callable on any
 	 * thread. */
 	uint64_t (*applied)(void *ctx, uint32_t group);
+	/* Describes work outside of the shard that a change of leader would interrupt; or NULL. */
+	const char *(*long_work)(void *ctx, uint32_t group);
+	/* Steps 1 and 3 of handover.h. A drain is answered with loop_drained, unless it is released
+	 * first. forced: leadership moves whether or not the group becomes quiet. */
+	void (*drain)(void *ctx, uint32_t group, uint64_t serial, bool forced);
+	void (*release)(void *ctx, uint32_t group);
+	/* Asks for an empty entry if the group is idle (balancer.h). */
+	void (*probe)(void *ctx, uint32_t group);
 };
 
 /* All except ctx must outlive the loop. */
@@ -55,6 +68,8 @@ struct loop_options {
 	struct wal_writer *writer;
 	struct peers *peers;
 	struct member_list *members;
+	struct preferences *preferences;
+	struct features *features;
 	struct pace *pace;
 	const atomic_bool *stopping;  /* the node is shutting down in order */
 	const atomic_bool *recovered; /* the member list does not yet say that this node is alone */
@@ -81,10 +96,14 @@ void loop_propose(struct loop *l, uint32_t group, struct blob *take_data, bool m
 void loop_read(struct loop *l, uint32_t group, struct core_read *read); /* answered by `reads` */
 /* `by`: who requested it, for the log. `done` is called in the loop's strand and says whether the
  * transfer has started. RAFT_REFUSED_NOT_LEADER: this node does not lead the group, or has no core
- * yet. */
+ * yet. With this node as the target, it keeps its groups as after a transfer (balancer.h). */
 typedef void loop_transferred(void *ctx, enum raft_refusal refused, const struct err *e);
 void loop_transfer(struct loop *l, uint32_t group, raft_id target, const char *by,
 		   loop_transferred *done, void *ctx);
+/* Answers the port `drain`. quiet false: it is not worth waiting for. */
+void loop_drained(struct loop *l, uint32_t group, uint64_t serial, bool quiet);
+/* A bit for each group that is being handed over, whose shard then keeps requests waiting. */
+uint64_t loop_handing_over(struct loop *l);
 void loop_unreachable(struct loop *l, uint32_t peer);
 /* Reports the result of an append that the fetcher was given: see core_sent(). */
 void loop_sent(struct loop *l, uint32_t group, raft_id peer, uint64_t prev_index, uint32_t count,

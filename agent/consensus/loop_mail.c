@@ -83,6 +83,15 @@ void loop_transfer(struct loop *l, uint32_t group, raft_id target, const char *b
 	loop_post(l, m);
 }
 
+void loop_drained(struct loop *l, uint32_t group, uint64_t serial, bool quiet)
+{
+	struct loop_mail *m = loop_mail_new(LOOP_DRAINED, group);
+
+	m->serial = serial;
+	m->quiet = quiet;
+	loop_post(l, m);
+}
+
 void loop_unreachable(struct loop *l, uint32_t peer)
 {
 	struct loop_mail *m = loop_mail_new(LOOP_UNREACHABLE, 0);

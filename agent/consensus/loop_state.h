@@ -3,6 +3,7 @@
 #define DROVER_AGENT_CONSENSUS_LOOP_STATE_H
 
 #include "agent/base/mailbox.h"
+#include "agent/consensus/balancer.h"
 #include "agent/consensus/core.h"
 #include "agent/consensus/elections.h"
 #include "agent/consensus/loop.h"
@@ -24,6 +25,7 @@ enum loop_mail_kind {
 	LOOP_PROPOSE,
 	LOOP_READ,
 	LOOP_TRANSFER,
+	LOOP_DRAINED,
 	LOOP_SENT,
 	LOOP_UNREACHABLE,
 	LOOP_TERMS,
@@ -53,6 +55,10 @@ struct loop_mail {
 			char by[LINK_NAME_MAX];
 			loop_transferred *done;
 			void *done_ctx;
+		};
+		struct {
+			uint64_t serial;
+			bool quiet;
 		};
 		struct {
 			raft_id peer;
@@ -87,6 +93,9 @@ struct loop {
 	bool founded;
 	struct raft_words_told told[CORE_GROUPS_MAX];
 	struct election elections[CORE_GROUPS_MAX];
+	struct handover handovers[CORE_GROUPS_MAX];
+	atomic_uint_fast64_t handing_over; /* loop_handing_over */
+	struct balancer *balancer;
 	struct notices notices;
 	struct cork cork;
 };

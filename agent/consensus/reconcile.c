@@ -386,7 +386,7 @@ static int run_group(struct reconcile *r, struct core *core, struct core_now t, 
 	enum raft_refusal refused;
 	struct reconcile_step s;
 	struct core_view v;
-	int rc;
+	int rc = 0;
 
 	core_view(core, g, &v);
 	if (v.role != RAFT_LEADER || !v.ready)
@@ -402,7 +402,10 @@ static int run_group(struct reconcile *r, struct core *core, struct core_now t, 
 	}
 	if (s.kind == RECONCILE_HAND_OVER) {
 		MARK(leader_to_go_hands_over);
-		rc = core_transfer(core, t, g, s.id, &refused, e);
+		refused = handover_begin(r->loop, t, g,
+					 &(struct handover_request){.kind = HANDOVER_LEAVING,
+								    .to = s.id,
+								    .drain_ms = LOOP_DRAIN_MAX_MS});
 	} else {
 		rc = core_change(core, t, g, s.change, s.id, s.close_entries, &refused, e);
 	}

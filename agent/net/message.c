@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-enum { FLAG_GRANTED = 1, FLAG_TRANSFER = 2 };
+enum { FLAG_GRANTED = 1, FLAG_TRANSFER = 2, FLAG_WILLING = 4, FLAG_MANUAL = 8 };
 
 static void put_append(struct buf *b, const struct raft_message *m, const struct wal_entry *entries,
 		       size_t n)
@@ -34,7 +34,8 @@ void message_put(struct buf *b, uint32_t group, const struct raft_message *m,
 {
 	wire_varint(b, group);
 	wire_u8(b, (uint8_t)m->kind);
-	wire_u8(b, (uint8_t)((m->granted ? FLAG_GRANTED : 0) | (m->transfer ? FLAG_TRANSFER : 0)));
+	wire_u8(b, (uint8_t)((m->granted ? FLAG_GRANTED : 0) | (m->transfer ? FLAG_TRANSFER : 0) |
+			     (m->willing ? FLAG_WILLING : 0) | (m->manual ? FLAG_MANUAL : 0)));
 	wire_varint(b, m->from);
 	wire_varint(b, m->to);
 	wire_varint(b, m->term);
@@ -160,6 +161,8 @@ int message_get(struct message *ret_message, struct slice body, struct err *e)
 	q->to = (raft_id)to;
 	q->granted = flags & FLAG_GRANTED;
 	q->transfer = flags & FLAG_TRANSFER;
+	q->willing = flags & FLAG_WILLING;
+	q->manual = flags & FLAG_MANUAL;
 	switch (q->kind) {
 	case RAFT_PRE_VOTE:
 	case RAFT_VOTE:

@@ -1,5 +1,7 @@
 #include "agent/node/metrics.h"
 
+#include "agent/consensus/balancer.h"
+#include "agent/members/preferences.h"
 #include "agent/node/metrics_host.h"
 #include "agent/request/pool.h"
 #include "agent/request/report/comparison_result.h"
@@ -231,6 +233,24 @@ static void put_groups(struct service *svc, struct buf *b)
 	free(all);
 }
 
+static void put_placement(struct service *svc, struct buf *b)
+{
+	struct preference own = preferences_of(svc->preferences, svc->conf->id);
+	struct balancer_report r;
+	char label[MEMBER_ZONE_MAX + 16];
+
+	balancer_report(svc->loop, &r);
+	snprintf(label, sizeof label, "zone=\"%s\"", own.zone);
+	metrics_family(b, "drover_leader_priority", "gauge",
+		       "This node's priority, with its zone.");
+	metrics_sample(b, "drover_leader_priority", label, own.priority);
+	metrics_one(b, "drover_leader_moves_total", "counter",
+		    "Groups that the balancer has moved away from this node.", (double)r.moves);
+	metrics_one(b, "drover_leader_move_pending", "gauge",
+		    "1 if this node leads a group that should be on another running node.",
+		    r.to != 0);
+}
+
 /* Includes kinds without problems, so that alerts can be tested and graphs begin at 0. */
 static void put_problems(struct service *svc, struct buf *b)
 {
@@ -372,6 +392,7 @@ static void put_streams(struct service *svc, struct buf *b)
 void metrics_put(struct service *svc, struct buf *b)
 {
 	put_groups(svc, b);
+	put_placement(svc, b);
 	put_problems(svc, b);
 	put_log(svc, b);
 	comparison_result_metrics(svc, b);

@@ -2,6 +2,7 @@
 
 #include "agent/consensus/recover.h"
 #include "agent/members/identity.h"
+#include "agent/members/preferences.h"
 #include "agent/node/background.h"
 #include "agent/node/disk_faults.h"
 #include "agent/node/disk_watch.h"
@@ -303,8 +304,9 @@ static int open_knowledge(struct node *n, struct err *e)
 	svc->log_tail = log_tail_new();
 	svc->problems = problems_new();
 	svc->pace = pace_new(svc->groups_n);
+	svc->preferences = preferences_new();
 	if (rc == 0 && (!svc->sessions || !svc->log_tail || !svc->problems || !svc->pace ||
-			!svc->statements || !svc->history))
+			!svc->statements || !svc->history || !svc->preferences))
 		rc = err_set(e, ERR_NOMEM, "no memory for the node");
 	if (rc < 0)
 		return rc;
@@ -460,7 +462,7 @@ bool node_leads(struct node *n)
 		if (v.role == RAFT_LEADER && v.members_n > 1)
 			return true;
 	}
-	return false;
+	return loop_handing_over(n->service.loop) != 0;
 }
 
 void node_end(struct node *n)

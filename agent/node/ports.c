@@ -5,6 +5,7 @@
 #include "agent/node/background.h"
 #include "agent/node/live_stats.h"
 #include "agent/node/metrics.h"
+#include "agent/request/change/change.h"
 #include "agent/request/pool.h"
 #include "common/clock.h"
 #include "common/log.h"
@@ -222,6 +223,31 @@ static uint64_t applied(void *ctx, uint32_t group)
 	return shard_applied(n->shards.of[group]);
 }
 
+static const char *long_work(void *ctx, uint32_t group)
+{
+	struct service *svc = &((struct node *)ctx)->service;
+	const struct service_backup *backup = atomic_load(&svc->backup);
+
+	if (group == META_GROUP && backup && backup->copies(backup->ctx))
+		return "the continuous backup is making a base copy";
+	return change_is_preparing(svc, group) ? "a schema change is in progress" : NULL;
+}
+
+static void drain(void *ctx, uint32_t group, uint64_t serial, bool forced)
+{
+	shard_drain(((struct node *)ctx)->shards.of[group], serial, forced);
+}
+
+static void release(void *ctx, uint32_t group)
+{
+	shard_release(((struct node *)ctx)->shards.of[group]);
+}
+
+static void probe(void *ctx, uint32_t group)
+{
+	shard_probe(((struct node *)ctx)->shards.of[group]);
+}
+
 void ports_of_loop(struct node *n, struct loop_options *ret_options)
 {
 	*ret_options = (struct loop_options){.conf = n->service.conf,
@@ -231,6 +257,8 @@ void ports_of_loop(struct node *n, struct loop_options *ret_options)
 					     .writer = n->writer,
 					     .peers = n->service.peers,
 					     .members = n->service.members,
+					     .preferences = n->service.preferences,
+					     .features = n->service.features,
 					     .pace = n->service.pace,
 					     .stopping = &n->stopping,
 					     .recovered = &n->recovered,
@@ -243,7 +271,11 @@ void ports_of_loop(struct node *n, struct loop_options *ret_options)
 						       .order = order,
 						       .taken = taken,
 						       .pinned = pinned,
-						       .applied = applied}};
+						       .applied = applied,
+						       .long_work = long_work,
+						       .drain = drain,
+						       .release = release,
+						       .probe = probe}};
 }
 
 /* --- snapshots --- */
@@ -315,6 +347,7 @@ void ports_of_shards(struct node *n, struct shards *ret_shards)
 				      .wal = n->service.wal,
 				      .namespace_list = n->service.namespace_list,
 				      .members = n->service.members,
+				      .preferences = n->service.preferences,
 				      .users = n->service.users,
 				      .features = n->service.features,
 				      .identity = n->identity,

@@ -147,6 +147,9 @@ struct raft_message {
 	uint64_t read_index;
 	bool granted;  /* *_VOTE_REPLY, APPEND_REPLY, READ_REPLY */
 	bool transfer; /* VOTE: part of a transfer, so the receiver ignores its current leader */
+	/* For the callers at both ends (agent/consensus/balancer.h); Raft ignores them. */
+	bool willing; /* APPEND_REPLY: the sender is fit to lead */
+	bool manual;  /* TIMEOUT_NOW: an administrator has asked for the transfer */
 };
 
 enum raft_event_kind {

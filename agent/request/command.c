@@ -7,6 +7,7 @@
 #include "agent/request/grants.h"
 #include "agent/request/lock_rows.h"
 #include "agent/request/observe/table_sizes.h"
+#include "agent/request/placement/placement.h"
 #include "agent/request/pool.h"
 #include "agent/request/service.h"
 #include "agent/request/sessions.h"
@@ -474,6 +475,10 @@ void command_work(struct job *take_job, system_read *read, void *reader)
 		break;
 	case COMMAND_CLUSTER_KILL:
 		end_transaction(take_job);
+		break;
+	case COMMAND_CLUSTER_SET:
+	case COMMAND_CLUSTER_PIN:
+		placement_work(take_job);
 		break;
 	case COMMAND_CLUSTER_LOCK:
 		lock_rows_work(take_job);

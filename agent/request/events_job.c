@@ -3,6 +3,7 @@
 
 #include "agent/members/roles.h"
 #include "agent/request/answer.h"
+#include "agent/request/placement/placement.h"
 #include "agent/request/service.h"
 #include "agent/sql/command.h"
 #include "common/proto/fs.h"
@@ -14,6 +15,8 @@ static void put_transfer(const struct job *job, struct buf *text)
 	struct member_row row;
 	char group[32];
 
+	if (job->kind == JOB_TRANSFER && job->target == job->service->conf->id)
+		return; /* it leads already */
 	buf_printf(text, "started a leadership transfer of %s",
 		   core_group_name(job->group, group, sizeof group));
 	if (member_list_find(job->service->members, job->target, &row))
@@ -97,6 +100,8 @@ static void put_sql(const struct job *job, struct slice body, struct buf *text)
 	bool changed = result.kind == SQL_DONE && result.changes > 0;
 	if (c && c->verb == COMMAND_CLUSTER_TRANSFER)
 		put_transfer(job, text);
+	else if (c && (c->verb == COMMAND_CLUSTER_SET || c->verb == COMMAND_CLUSTER_PIN))
+		placement_describe(c, text);
 	else if (c && c->verb == COMMAND_KILL)
 		buf_printf(text, "ended session %llu", (unsigned long long)c->session);
 	else if (c && c->verb == COMMAND_CLUSTER_KILL)

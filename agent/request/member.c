@@ -7,6 +7,7 @@
 #include "agent/request/answer.h"
 #include "agent/request/events.h"
 #include "agent/request/join_token.h"
+#include "agent/request/placement/placement.h"
 #include "agent/request/pool.h"
 #include "agent/request/service.h"
 #include "agent/request/user_changes.h"
@@ -622,7 +623,7 @@ void member_answer_list(struct service *svc, struct job *take_job)
 		return;
 	}
 	for (size_t i = 0; i < g.view.rows_n; i++) {
-		json_t *o = node_json(&g.rows[i]);
+		json_t *o = placement_add_member(svc, g.rows[i].id, node_json(&g.rows[i]));
 		json_object_set_new(o, "up",
 				    json_boolean(g.rows[i].id == svc->conf->id ||
 						 peers_up(svc->peers, g.rows[i].id)));

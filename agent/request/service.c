@@ -13,6 +13,7 @@
 #include "agent/request/local_api.h"
 #include "agent/request/member.h"
 #include "agent/request/namespaces.h"
+#include "agent/request/placement/placement.h"
 #include "agent/request/pool.h"
 #include "agent/request/snapshot_copies.h"
 #include "agent/request/status.h"
@@ -64,16 +65,22 @@ static bool admit_reader(struct job *job)
 	return true;
 }
 
-void service_write(struct job *take_job)
+/* During a handover the shard keeps requests until it can name the next leader. */
+static bool shard_takes(const struct job *job)
 {
 	struct core_view v;
 
+	service_view(job->service, job->group, &v);
+	return v.role == RAFT_LEADER || loop_handing_over(job->service->loop) >> job->group & 1;
+}
+
+void service_write(struct job *take_job)
+{
 	if (!service_may_write(take_job) && !admit_reader(take_job)) {
 		job_fail(take_job, ERR_AUTH, "user '%s' may only read", job_user(take_job));
 		return;
 	}
-	service_view(take_job->service, take_job->group, &v);
-	if (v.role != RAFT_LEADER)
+	if (!shard_takes(take_job))
 		job_fail_not_leader(take_job);
 	else
 		shard_submit(take_job->service->shards->of[take_job->group], take_job);
@@ -229,8 +236,13 @@ static void transferred(void *ctx, enum raft_refusal refused, const struct err *
 
 void service_transfer(struct job *take_job)
 {
-	loop_transfer(take_job->service->loop, take_job->group, take_job->target,
-		      job_user(take_job), transferred, take_job);
+	struct err e;
+
+	if (placement_check_transfer(take_job, &e))
+		job_fail_err(take_job, &e);
+	else
+		loop_transfer(take_job->service->loop, take_job->group, take_job->target,
+			      job_user(take_job), transferred, take_job);
 }
 
 void service_ready(struct job *take_job)
@@ -322,8 +334,6 @@ static void route_snapshot(struct job *job)
  * only read can only read in it. */
 static void route_step(struct job *job)
 {
-	struct core_view v;
-
 	if (!service_may_write(job)) {
 		if (job->sql.flags & SQL_LOCK) {
 			job_fail(
@@ -334,8 +344,7 @@ static void route_step(struct job *job)
 		}
 		job->sql.mode = SQL_READ;
 	}
-	service_view(job->service, job->group, &v);
-	if (v.role != RAFT_LEADER)
+	if (!shard_takes(job))
 		job_fail_not_leader(job);
 	else if (store_transaction_lends(shard_store(job->service->shards->of[job->group]), job->ns,
 					 &job->sql))
@@ -703,8 +712,10 @@ void service_call(void *ctx, struct rpc_call *call)
 					    reply_snapshot, call);
 		return;
 	}
-	if (atomic_load(svc->stopping) && method != RPC_STATUS) {
-		rpc_reply(call, ERR_BUSY, slice_str("this node is stopping"));
+	/* Open transactions may finish while leadership is handed over. */
+	if (atomic_load(svc->stopping) && method != RPC_STATUS &&
+	    !(method == RPC_SQL && loop_handing_over(svc->loop))) {
+		rpc_reply(call, ERR_BUSY, slice_str(RPC_STOPPING));
 		return;
 	}
 	if (method == RPC_FETCH) {

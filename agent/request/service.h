@@ -70,6 +70,7 @@ struct service_backup {
 	/* Changes of the last so many ms may not be shipped. 0: no backup; UINT64_MAX: not known.
 	 */
 	uint64_t (*lag_ms)(void *ctx);
+	bool (*copies)(void *ctx); /* is this node making a base copy? */
 	void *ctx;
 };
 
@@ -96,6 +97,7 @@ struct service {
 	struct shards *shards;
 	struct namespace_list *namespace_list;
 	struct member_list *members;
+	struct preferences *preferences;
 	struct users *users;
 	struct features *features;
 	struct trust *trust;

@@ -4,6 +4,7 @@
 #include "agent/members/settings.h"
 #include "agent/request/answer.h"
 #include "agent/request/certificates.h"
+#include "agent/request/placement/placement.h"
 #include "agent/request/report/comparison_result.h"
 #include "agent/request/report/health.h"
 #include "agent/request/report/lag.h"
@@ -115,6 +116,7 @@ static json_t *group_json(const struct lag_scene *s, uint32_t g)
 		(json_int_t)lag.entries, "lag_ms", lag.ms, "open_transactions",
 		(int)(open.open + open.snapshots), "transaction_snapshots", (int)open.snapshots,
 		"parked_transactions", (int)open.parked);
+	json_object_set_new(group, "pinned_id", placement_pin_json(svc, g));
 	if (v.role == RAFT_LEADER)
 		json_object_set_new(group, "followers", followers_json(s, g, &v));
 	return group;
@@ -191,11 +193,11 @@ static void add_members(struct service *svc, json_t *root)
 	if (member_list_all(svc->members, &rows, &rows_n) == 0) {
 		for (size_t i = 0; i < rows_n; i++) {
 			key_to_hex(rows[i].key, key);
-			json_array_append_new(
-				list, json_pack("{s:i,s:s,s:s,s:s,s:s,s:s}", "id", (int)rows[i].id,
-						"name", rows[i].name, "role",
-						member_role_name(rows[i].role), "peer",
-						rows[i].peer, "rpc", rows[i].rpc, "key", key));
+			json_t *member = json_pack("{s:i,s:s,s:s,s:s,s:s,s:s}", "id",
+						   (int)rows[i].id, "name", rows[i].name, "role",
+						   member_role_name(rows[i].role), "peer",
+						   rows[i].peer, "rpc", rows[i].rpc, "key", key);
+			json_array_append_new(list, placement_add_member(svc, rows[i].id, member));
 		}
 		free(rows);
 	}
@@ -320,6 +322,7 @@ static void add_rest(struct service *svc, const struct hub_stats *hs, json_t *ro
 	json_object_set_new(root, "serving", json_boolean(atomic_load(&svc->serving)));
 	json_object_set_new(root, "health", health_json(svc));
 	json_object_set_new(root, "features", features_json(svc->features));
+	json_object_set_new(root, "placement", placement_json(svc));
 	struct incarnation incarnation = status_incarnation(svc);
 	json_object_set_new(root, "incarnation", incarnation_json(&incarnation));
 	const struct service_chunks *chunks = atomic_load(&svc->chunks);

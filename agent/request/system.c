@@ -2,6 +2,7 @@
 
 #include "agent/members/roles.h"
 #include "agent/request/observe/table_sizes.h"
+#include "agent/request/placement/placement.h"
 #include "agent/request/service.h"
 #include "agent/request/sessions.h"
 #include "agent/request/status.h"
@@ -157,12 +158,12 @@ static json_t *list_cluster(struct asking *a)
 		}
 		if (rows[i].role == MEMBER_REMOVED)
 			continue;
-		json_array_append_new(list, json_pack("{s:i,s:s,s:s,s:s,s:i,s:s,s:s,s:b}", "id",
-						      (int)rows[i].id, "name", rows[i].name, "role",
-						      member_role_name(rows[i].role), "state",
-						      up ? "up" : "down", "leads", leads, "peer",
-						      rows[i].peer, "rpc", rows[i].rpc, "answered",
-						      (int)self));
+		json_t *member =
+			json_pack("{s:i,s:s,s:s,s:s,s:i,s:s,s:s,s:b}", "id", (int)rows[i].id,
+				  "name", rows[i].name, "role", member_role_name(rows[i].role),
+				  "state", up ? "up" : "down", "leads", leads, "peer", rows[i].peer,
+				  "rpc", rows[i].rpc, "answered", (int)self);
+		json_array_append_new(list, placement_add_member(svc, rows[i].id, member));
 	}
 	free(rows);
 	return list;
@@ -346,11 +347,11 @@ static const struct {
 	{"cluster_groups",
 	 "group_id INTEGER,name TEXT,role TEXT,leader_id INTEGER,term INTEGER,first_index INTEGER,"
 	 "last_index INTEGER,synced INTEGER,committed INTEGER,applied INTEGER,snapshot_index "
-	 "INTEGER,lag_entries INTEGER,lag_ms REAL",
+	 "INTEGER,lag_entries INTEGER,lag_ms REAL,pinned_id INTEGER",
 	 list_groups},
 	{"cluster",
 	 "id INTEGER,name TEXT,role TEXT,state TEXT,leads INTEGER,peer TEXT,rpc TEXT,answered "
-	 "INTEGER",
+	 "INTEGER,priority INTEGER,zone TEXT",
 	 list_cluster},
 	{"stats", "name TEXT,labels TEXT,value REAL", list_stats},
 	{"settings", "section TEXT,name TEXT,value TEXT,is_default INTEGER,help TEXT",

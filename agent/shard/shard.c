@@ -381,6 +381,15 @@ static void handle(struct shard *s, struct shard_mail *m)
 		if (m->job)
 			job_list_add(&s->options.waiting, m->job);
 		break;
+	case SHARD_DRAIN:
+		shard_drain_begin(s, m->index, m->forced);
+		break;
+	case SHARD_RELEASE:
+		s->drain = (struct shard_drain){0};
+		break;
+	case SHARD_PROBE:
+		s->want_probe = true;
+		break;
 	case SHARD_PIN:
 		s->want_pin = true;
 		break;
@@ -441,8 +450,10 @@ static uint64_t run(void *ctx)
 		shard_flush_if_due(s);
 	shard_begin_batches(s);
 	uint64_t locks_us = shard_look_at_locks(s);
+	shard_drain_step(s);
 	uint64_t wake_us = shard_flush_if_due(s);
 	uint64_t pin_us = shard_pin_now(s);
+	shard_probe_step(s);
 	serve_waiting(s);
 	if (pin_us < wake_us)
 		wake_us = pin_us;
@@ -568,6 +579,7 @@ void shard_stop(struct shard *s)
 {
 	strand_stop(&s->strand);
 	run(s);
+	s->drain = (struct shard_drain){0};
 	shard_lose_leadership(s);
 	shard_apply_committed(s);
 	shard_flush_now(s);

@@ -12,7 +12,8 @@
  *     rolled back before anything else is applied;
  *   - an answer is sent only after everything it depends on is committed: for a write its own
  *     entry, for others the newest batch that they saw, or after leadership was confirmed;
- *   - while a flush is wanted, no new batch begins, so that it can happen.
+ *   - while a flush is wanted, no new batch begins, so that it can happen;
+ *   - between a drain and its release, queued requests are not redirected (shard_handover.c).
  *
  * Bounds: queued_requests jobs waiting (more are refused with ERR_BUSY), batches_inflight entries
  * in progress, batch_requests jobs in one batch.
@@ -45,6 +46,7 @@ struct shards {
 	/* Copies of group 0's tables, kept up to date by its shard. */
 	struct namespace_list *namespace_list;
 	struct member_list *members;
+	struct preferences *preferences;
 	struct users *users;
 	struct features *features;
 	struct identity *identity;
@@ -99,6 +101,10 @@ void shard_commit(struct shard *s, uint64_t index);
 void shard_role(struct shard *s, bool leader, uint64_t term);
 void shard_proposed(struct shard *s, void *token, uint64_t index, uint64_t term);
 void shard_drop(struct shard *s, uint64_t ns);
+/* The loop's ports of the same names. */
+void shard_drain(struct shard *s, uint64_t serial, bool forced);
+void shard_release(struct shard *s);
+void shard_probe(struct shard *s);
 
 /* Requests a copy of the state. It is pinned as soon as it contains nothing speculative, and passed
  * on with loop_pinned(). */

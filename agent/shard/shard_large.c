@@ -72,7 +72,7 @@ static void propose_part(struct shard *s)
 	}
 }
 
-static void propose_end(struct shard *s)
+void shard_propose_empty(struct shard *s)
 {
 	struct batch *b = shard_new_batch();
 
@@ -95,7 +95,7 @@ uint64_t shard_large_step(struct shard *s)
 		return UINT64_MAX;
 	if (clock_mono_us() >= l->close_us) {
 		l->close_us = clock_mono_us() + CLOSE_AGAIN_US;
-		propose_end(s);
+		shard_propose_empty(s);
 	}
 	return l->close_us;
 }

@@ -3,6 +3,7 @@
 #include "agent/members/namespace_list.h"
 #include "agent/members/features.h"
 #include "agent/members/identity.h"
+#include "agent/members/preferences.h"
 #include "agent/members/settings.h"
 #include "common/log.h"
 #include "agent/base/fatal.h"
@@ -262,6 +263,24 @@ static void load_settings(struct shard *s)
 		cannot_read(s, &e);
 }
 
+static int preferences_row(void *ctx, const struct value *v, unsigned n)
+{
+	struct shard *s = ctx;
+
+	assert(n == 1);
+	preferences_set(s->all->preferences, v->s, s->applied);
+	return 0;
+}
+
+static void load_preferences(struct shard *s)
+{
+	struct err e = {0};
+
+	if (!speculates(s) &&
+	    store_select(s->store, META_NS, PREFERENCES_SELECT, preferences_row, s, &e) < 0)
+		cannot_read(s, &e);
+}
+
 void shard_load_namespace_list(struct shard *s)
 {
 	load_namespace_list(s);
@@ -271,6 +290,7 @@ void shard_load_namespace_list(struct shard *s)
 	load_comparison(s);
 	load_features(s);
 	load_settings(s);
+	load_preferences(s);
 }
 
 void shard_namespace_list_first(struct shard *s)

@@ -25,6 +25,9 @@ enum shard_mail_kind {
 	SHARD_INSPECT,
 	SHARD_FLUSH,
 	SHARD_OPTIONS, /* their version has changed, or a job waits for them */
+	SHARD_DRAIN,
+	SHARD_RELEASE,
+	SHARD_PROBE,
 };
 
 /* A message to a shard. Jobs are wrapped in one, since a mailbox does not know the type of its
@@ -34,10 +37,11 @@ struct shard_mail {
 	enum shard_mail_kind kind;
 	struct job *job;
 	void *token;
-	uint64_t index; /* COMMIT, PROPOSED; DROP: the namespace */
+	uint64_t index; /* COMMIT, PROPOSED; DROP: the namespace; DRAIN: its serial */
 	uint64_t term;	/* ROLE, PROPOSED */
 	uint64_t at_us; /* COMMIT: when it was posted */
 	bool leader;	/* ROLE */
+	bool forced;	/* DRAIN */
 	struct shard_install *install;
 };
 
@@ -55,7 +59,7 @@ struct batch {
 	uint64_t term;
 	bool mark;
 	bool large;		/* it has several entries (shard_large.c) */
-	bool closes;		/* it is the empty entry after an abandoned one */
+	bool closes;		/* it is empty, which ends an abandoned large one */
 	struct job_list writes; /* included in the entry */
 	struct job_list others; /* saw the entry or an earlier state: answered with it */
 };
@@ -85,6 +89,14 @@ struct shard_large {
 	uint64_t first;	      /* 0: not known yet */
 	bool asked;	      /* the index of the next part is awaited */
 	uint64_t close_us;    /* when to propose the end of an abandoned one; 0: there is none */
+};
+
+/* Leadership is being handed over (shard_handover.c). */
+struct shard_drain {
+	uint64_t serial; /* 0: it is not */
+	uint64_t since_us;
+	bool closed;   /* no request begins any more */
+	bool reported; /* the loop knows that nothing is in progress */
 };
 
 struct shard {
@@ -119,6 +131,8 @@ struct shard {
 	uint64_t late_ms; /* last check of their deadlines; 0: there is nothing to check */
 
 	struct shard_options options;
+	struct shard_drain drain;
+	bool want_probe;
 	struct shard_large large;
 	bool undecided; /* the next entry to apply is (agent/wal/decided.h) */
 	struct shard_turn turn;
@@ -191,8 +205,15 @@ bool shard_idle(const struct shard *s); /* no batch is in progress */
 void shard_large_begin(struct shard *s, struct batch *b); /* before part 0 is proposed */
 /* true: more parts follow. Otherwise *index is the batch's, or 0 if it is abandoned. */
 bool shard_large_proposed(struct shard *s, struct batch *b, uint64_t *index);
+void shard_propose_empty(struct shard *s);
 /* Proposes what is due. Returns when to check again, in us. */
 uint64_t shard_large_step(struct shard *s);
+
+/* shard_handover.c */
+void shard_drain_begin(struct shard *s, uint64_t serial, bool forced);
+bool shard_drain_holds(const struct shard *s, const struct job *job); /* must it stay queued? */
+void shard_drain_step(struct shard *s); /* tells the loop once nothing is in progress */
+void shard_probe_step(struct shard *s);
 
 /* shard_locked.c */
 void shard_inspect_now(struct shard *s, struct shard_inspection *i);

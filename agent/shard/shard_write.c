@@ -59,7 +59,7 @@ static bool can_begin(const struct shard *s)
 
 	return s->ready && s->stalled_until_ms == 0 && !s->proposing && !s->want_flush &&
 	       !s->fence && !s->taken_back && s->inflight_n < max && next_write(s) &&
-	       shard_options_are_current(s);
+	       shard_options_are_current(s) && !shard_drain_holds(s, next_write(s));
 }
 
 /* An entry costs all nodes much more than the rows in it. So the next one is to have as many
@@ -100,7 +100,7 @@ static struct job *next_step(const struct shard *s)
 		return NULL;
 	for (struct job *job = s->queue.first; job && job->kind == JOB_SQL;
 	     job = job_of_mail(job->mail.next))
-		if (is_step(job) &&
+		if (is_step(job) && !shard_drain_holds(s, job) &&
 		    (!s->want_flush ||
 		     (isolation_of(&job->sql) != ISOLATION_NATIVE && !job->request.aside)))
 			return job;
@@ -363,13 +363,19 @@ static void fail_queue_full(struct shard *s)
 			 s->all->conf->data);
 }
 
+/* During a handover they wait until the next leader is known. */
+static void redirect_queue(struct shard *s)
+{
+	for (struct job *job; !s->drain.serial && (job = shard_give_up(s, &s->queue));)
+		job_fail_not_leader(job);
+}
+
 void shard_begin_batches(struct shard *s)
 {
 	struct job_list jobs;
 
 	if (!s->leader) {
-		for (struct job *job; (job = shard_give_up(s, &s->queue));)
-			job_fail_not_leader(job);
+		redirect_queue(s);
 		return;
 	}
 	if (s->stalled_until_ms != 0)
@@ -520,6 +526,5 @@ void shard_lose_leadership(struct shard *s)
 	shard_large_step(s);
 	shard_queue_first(s, &s->locked);
 	shard_turn_end(s);
-	for (struct job *job; (job = shard_give_up(s, &s->queue));)
-		job_fail_not_leader(job);
+	redirect_queue(s);
 }

@@ -348,12 +348,65 @@ static bool take_id(struct reading *r, uint64_t *ret_id)
 	return t.text.n > 0 && (size_t)(end - digits) == t.text.n;
 }
 
+static int take_node(struct reading *r)
+{
+	struct token t = token_peek(r->sql, r->at);
+	uint64_t id;
+
+	if (token_name(t, true, r->c->node, sizeof r->c->node) && r->c->node[0])
+		next(r);
+	else if (take_id(r, &id))
+		snprintf(r->c->node, sizeof r->c->node, "%llu", (unsigned long long)id);
+	else
+		return err_set(r->e, ERR_INVALID, "expected a node id or name");
+	return 0;
+}
+
+static int parse_set_node(struct reading *r)
+{
+	struct command *c = r->c;
+	int rc = take(r, "node") ? take_node(r) : expected(r, "NODE");
+
+	if (rc)
+		return rc;
+	c->verb = COMMAND_CLUSTER_SET;
+	c->has_priority = take(r, "priority");
+	if (c->has_priority && (!take_id(r, &c->priority) || c->priority > MEMBER_PRIORITY_MAX))
+		return err_set(r->e, ERR_INVALID, "a priority is a number from 0 to %d",
+			       MEMBER_PRIORITY_MAX);
+	c->has_zone = take(r, "zone");
+	if (c->has_zone &&
+	    (!token_name(next(r), true, c->zone, sizeof c->zone) || !member_zone_is_valid(c->zone)))
+		return err_set(r->e, ERR_INVALID, MEMBER_ZONE_RULE);
+	return c->has_priority || c->has_zone ? finish(r) : expected(r, "PRIORITY or ZONE");
+}
+
+static int parse_pin(struct reading *r, bool pins)
+{
+	struct command *c = r->c;
+	int rc = 0;
+
+	c->verb = COMMAND_CLUSTER_PIN;
+	c->all_groups = take(r, "all");
+	if (!c->all_groups && !(take(r, "group") && take_id(r, &c->group)))
+		return err_set(r->e, ERR_INVALID, "expected ALL, or GROUP and its number");
+	if (pins)
+		rc = take(r, "to") ? take_node(r) : expected(r, "TO");
+	return rc ? rc : finish(r);
+}
+
 static int parse_cluster(struct reading *r)
 {
 	struct command *c = r->c;
 
 	if (take(r, "lock"))
 		return parse_lock(r);
+	if (take(r, "set"))
+		return parse_set_node(r);
+	if (take(r, "pin"))
+		return parse_pin(r, true);
+	if (take(r, "unpin"))
+		return parse_pin(r, false);
 	if (take(r, "list")) {
 		c->verb = COMMAND_CLUSTER_LIST;
 	} else if (take(r, "status")) {
@@ -375,8 +428,8 @@ static int parse_cluster(struct reading *r)
 			return err_set(r->e, ERR_INVALID, "expected a node id or name");
 		memcpy(c->node, t.text.p, t.text.n);
 	} else {
-		return expected(r, "LIST, STATUS, SNAPSHOT, STEPDOWN, TRIGGER ELECTION or "
-				   "TRANSFER LEADER");
+		return expected(r, "LIST, STATUS, SNAPSHOT, STEPDOWN, TRIGGER ELECTION, "
+				   "TRANSFER LEADER, SET NODE, PIN or UNPIN");
 	}
 	return finish(r);
 }

@@ -11,6 +11,9 @@
  *   SHOW GRANTS [FOR account]
  *   FLUSH TABLE [name]
  *   CLUSTER LIST | STATUS | SNAPSHOT | STEPDOWN | TRIGGER ELECTION | TRANSFER LEADER node
+ *   CLUSTER SET NODE node [PRIORITY number] [ZONE 'name']
+ *   CLUSTER PIN {ALL | GROUP number} TO node
+ *   CLUSTER UNPIN {ALL | GROUP number}
  *   CLUSTER LOCK TAKE | GIVE | SEE | RENEW | LIST | CLEAR   for the agents themselves:
  *                                          agent/request/lock_rows.h
  *   CLUSTER KILL TRANSACTION id
@@ -30,6 +33,7 @@
 #include "common/proto/account.h"
 #include "common/err.h"
 #include "common/link.h"
+#include "common/proto/member.h"
 #include "common/proto/sql.h"
 
 enum command_verb {
@@ -46,6 +50,8 @@ enum command_verb {
 	COMMAND_CLUSTER_KILL,
 	COMMAND_CLUSTER_SNAPSHOT,
 	COMMAND_CLUSTER_TRANSFER, /* node 0: to the most up-to-date node */
+	COMMAND_CLUSTER_SET,
+	COMMAND_CLUSTER_PIN, /* without a node: UNPIN */
 	COMMAND_CLUSTER_LOCK,
 	COMMAND_KILL,
 	COMMAND_SYSTEM,
@@ -69,11 +75,16 @@ struct command {
 	bool revokes_everything;	   /* in every namespace */
 	bool bare;			   /* ON name, without .* */
 	unsigned tries;			   /* for whoever executes it */
-	char node[LINK_NAME_MAX];	   /* TRANSFER: an id or a name */
-	uint64_t session;		   /* KILL */
-	uint64_t transaction;		   /* CLUSTER KILL */
-	enum command_lock lock;		   /* CLUSTER LOCK */
-	struct slice tables;		   /* FLUSH: "a, shop.b", in the statement's text */
+	char node[LINK_NAME_MAX];	   /* TRANSFER, SET, PIN: an id or a name */
+	bool has_priority, has_zone;	   /* SET */
+	uint64_t priority;
+	char zone[MEMBER_ZONE_MAX];
+	bool all_groups; /* PIN */
+	uint64_t group;
+	uint64_t session;	/* KILL */
+	uint64_t transaction;	/* CLUSTER KILL */
+	enum command_lock lock; /* CLUSTER LOCK */
+	struct slice tables;	/* FLUSH: "a, shop.b", in the statement's text */
 };
 
 /* Cheap for other SQL. ERR_INVALID: the statement is drover's own, but malformed. ERR_UNSUPPORTED:

@@ -128,11 +128,15 @@ struct agent_conf {
 	enum log_level log_level;	 /* default info */
 	uint32_t log_parts[LOG_PARTS_N]; /* 0: as log_level; else the part's own level plus one */
 	/* [raft] */
-	uint32_t heartbeat_ms;	    /* 50 */
-	uint32_t election_ms;	    /* 300: timeouts are between this and twice this */
-	uint32_t inflight_messages; /* 32 */
-	uint64_t inflight_bytes;    /* inflight_mb, 32 */
-	uint64_t append_bytes;	    /* append_kb, 1024: bytes in one append message */
+	uint32_t heartbeat_ms;		    /* 50 */
+	uint32_t election_ms;		    /* 300: timeouts are between this and twice this */
+	uint32_t inflight_messages;	    /* 32 */
+	uint64_t inflight_bytes;	    /* inflight_mb, 32 */
+	uint64_t append_bytes;		    /* append_kb, 1024: bytes in one append message */
+	_Atomic bool balance;		    /* yes: leaders are spread, and follow priorities */
+	_Atomic uint32_t balance_settle_ms; /* 5000 */
+	_Atomic uint32_t balance_lag_ms;    /* 25 */
+	_Atomic uint32_t balance_hold_s;    /* 600 */
 	/* [wal] */
 	uint64_t segment_bytes; /* segment_mb, 64 */
 	uint64_t tail_bytes;	/* tail_mb, 16: newest entries kept in memory */

@@ -13,6 +13,7 @@
 	"store.batches_inflight|store.files_heal_mb|limits.statement_ms|limits.busy_ms|"      \
 	"limits.slow_ms|limits.rows|transactions.open|transactions.idle_ms|"                  \
 	"transactions.total_ms|transactions.lock_wait_ms|transactions.mysql_defaults|"        \
+	"raft.balance|raft.balance_settle_ms|raft.balance_lag_ms|raft.balance_hold_s|"        \
 	"store.online_rows|store.compact_mb|limits.write_ms|limits.write_mb|"                 \
 	"store.files_compact_s|wal.unshipped_mb|limits.slow_link_ms|limits.statement_stats|"  \
 	"limits.statement_mb|store.statistics"

@@ -1,5 +1,6 @@
 #include "common/proto/member.h"
 
+#include "common/crc32c.h"
 #include "common/version.h"
 
 #include <ctype.h>
@@ -348,4 +349,20 @@ int cert_ask_decode(struct cert_request *ret_request, struct slice body, struct 
 	memcpy(r.tls_key, tls_key.p, sizeof r.tls_key);
 	*ret_request = r;
 	return 0;
+}
+
+bool member_zone_is_valid(const char *zone)
+{
+	size_t n = 0;
+
+	while (isalnum((unsigned char)zone[n]) || (zone[n] && strchr("._-", zone[n])))
+		n++;
+	return !zone[n] && n < MEMBER_ZONE_MAX;
+}
+
+uint32_t member_zone_number(const char *zone)
+{
+	uint32_t hash = crc32c(0, zone, strlen(zone));
+
+	return hash || !zone[0] ? hash : 1;
 }

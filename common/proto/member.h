@@ -89,4 +89,14 @@ int cert_wish_parse(const char *text, struct cert_request *ret_request, struct e
 void cert_ask_encode(struct buf *b, const struct cert_request *r);
 int cert_ask_decode(struct cert_request *ret_request, struct slice body, struct err *e);
 
+#define MEMBER_PRIORITY_DEFAULT 1
+#define MEMBER_PRIORITY_MAX 100
+#define MEMBER_ZONE_MAX 64
+#define MEMBER_ZONE_RULE "a zone has up to 63 letters, digits, '.', '_' or '-'"
+
+/* The empty name is valid, and means no zone. */
+bool member_zone_is_valid(const char *zone);
+/* A hash by which zones are compared; 0 only for the empty name. */
+uint32_t member_zone_number(const char *zone);
+
 #endif

@@ -527,6 +527,10 @@ static void make_conf(struct process *p)
 		c->transaction_rows = w->seed % 4 ? 1000000 : 6;
 		c->lock_wait_ms = 200;
 	}
+	if (w->placer) {
+		c->balance_settle_ms = 200;
+		c->balance_hold_s = 1;
+	}
 	c->peers_n = w->all_n;
 	for (uint32_t i = 0; i < w->all_n; i++) {
 		struct conf_node *n = &c->peers[i];

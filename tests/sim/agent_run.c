@@ -19,6 +19,9 @@
 #define OPEN_TRANSACTIONS 0xc04
 #define FILES 0xf11ec
 #define DEFINITIONS 0xdef120e
+#define PLACEMENT 0x91ace
+#define PLACED_US 60000000 /* a node that has failed often is trusted late */
+#define STAY_US 2000000
 #define LOG_NONE ((enum log_level)(LOG_ERROR + 1))
 
 /* Uses separate random numbers, so that worlds without such a part, including those of
@@ -67,6 +70,8 @@ static void begin(struct world *w, uint64_t seed, bool trace)
 		scribes_init(w);
 	if (has(seed, DEFINITIONS, 400))
 		definer_init(w);
+	if (has(seed, PLACEMENT, 400) && seed % 4)
+		placer_init(w);
 	for (unsigned i = 0; i < w->all_n; i++)
 		process_init(&w->nodes[i], w, i + 1);
 	w->weather = (struct weather){.delay_us = 100, .spread_us = 100};
@@ -90,6 +95,7 @@ static void end(struct world *w)
 	isolated_done(w);
 	scribes_done(w);
 	definer_done(w);
+	placer_done(w);
 	check_done(w);
 	net_done(w);
 	free(w->nodes);
@@ -126,7 +132,7 @@ static bool all_progress(struct world *w)
 static bool all_idle(struct world *w)
 {
 	return clients_idle(w) && tellers_idle(w) && isolated_idle(w) && scribes_idle(w) &&
-	       definer_idle(w);
+	       definer_idle(w) && placer_idle(w);
 }
 
 static bool all_up(struct world *w)
@@ -180,6 +186,25 @@ static void demand(struct world *w, uint64_t bound_us, bool (*done)(struct world
 		world_fail(w, "within %" PRIu64 " s of calm %s", bound_us / 1000000, what);
 }
 
+static bool is_misplaced(struct world *w)
+{
+	return !placer_in_place(w);
+}
+
+/* A move for the zones' sake, which is not checked here, may displace group 0 for a moment. So the
+ * leaders get several chances to stay. */
+static void check_placement(struct world *w)
+{
+	for (unsigned tries = 0; tries < 5; tries++) {
+		demand(w, PLACED_US, placer_in_place, "the leaders are not in their places");
+		uint64_t elections = agent_counters[COUNT_ELECTIONS];
+		if (!run_until(w, w->now_us + STAY_US, is_misplaced) &&
+		    elections == agent_counters[COUNT_ELECTIONS])
+			return;
+	}
+	world_fail(w, "the leaders keep moving");
+}
+
 static void last_part(struct world *w)
 {
 	clients_forget_successes(w);
@@ -203,6 +228,7 @@ static void last_part(struct world *w)
 	isolated_stop(w);
 	scribes_stop(w);
 	definer_stop(w);
+	placer_stop(w);
 	demand(w, PROGRESS_US, all_idle, "requests do not come to an end");
 	demand(w, PROGRESS_US, all_up, "not all nodes have caught up");
 	demand(w, FOLLOW_US, all_followed, "not all replicas have caught up");
@@ -217,6 +243,8 @@ static void last_part(struct world *w)
 	run_until(w, w->now_us + DROPS_US, NULL);
 	isolated_last_round(w);
 	demand(w, PROGRESS_US, all_idle, "isolated transactions do not come to an end");
+	if (w->placer)
+		check_placement(w);
 	w->clients_ended = true;
 	if (!w->failure[0] && !compare_all(w))
 		world_fail(w, "not all nodes tell a digest");

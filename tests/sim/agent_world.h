@@ -195,6 +195,7 @@ struct world {
 	struct isolated *isolated; /* NULL: none with isolation levels */
 	struct scribes *scribes;   /* NULL: no file operations */
 	struct definer *definer;   /* NULL: no definitions that each node carries out */
+	struct placer *placer;	   /* NULL: the balancer has its defaults */
 	struct checks *checks;
 	bool calm;	    /* no more faults */
 	bool spoils;	    /* copies of snapshots are disturbed, */
@@ -362,6 +363,14 @@ void definer_begin(struct world *w); /* once the cluster works */
 void definer_done(struct world *w);
 void definer_stop(struct world *w);
 bool definer_idle(const struct world *w);
+
+/* agent_placer.c */
+void placer_init(struct world *w);
+void placer_begin(struct world *w);
+void placer_done(struct world *w);
+void placer_stop(struct world *w);
+bool placer_idle(const struct world *w);
+bool placer_in_place(struct world *w); /* do the leaders obey pins, priorities and the spread? */
 
 /* agent_faults.c */
 void faults_init(struct world *w);

@@ -93,7 +93,9 @@ static void every_kind_comes_back_as_it_went(void **state)
 					 .term = 1ull << 40,
 					 .round = 77,
 					 .granted = kind % 2,
-					 .transfer = kind % 3 == 0};
+					 .transfer = kind % 3 == 0,
+					 .willing = kind % 4 == 2,
+					 .manual = kind % 4 == 1};
 		struct message got;
 		struct buf b;
 		struct err e;
@@ -103,6 +105,8 @@ static void every_kind_comes_back_as_it_went(void **state)
 		assert_int_equal(got.raft.term, m.term);
 		assert_int_equal(got.raft.granted, m.granted);
 		assert_int_equal(got.raft.transfer, m.transfer);
+		assert_int_equal(got.raft.willing, m.willing);
+		assert_int_equal(got.raft.manual, m.manual);
 		if (kind == RAFT_VOTE || kind == RAFT_VOTE_REPLY)
 			assert_int_equal(got.raft.round, 77);
 		buf_done(&b);

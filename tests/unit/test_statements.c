@@ -227,6 +227,16 @@ static void users_and_rights_are_statements(void **state)
 	assert_string_equal(c.namespace, "*");
 	c = parse("CLUSTER TRANSFER LEADER 3");
 	assert_string_equal(c.node, "3");
+	c = parse("CLUSTER SET NODE 'db-2' PRIORITY 0 ZONE 'eu-1a'");
+	assert_true(c.has_priority && c.priority == 0 && c.has_zone);
+	assert_string_equal(c.node, "db-2");
+	assert_string_equal(c.zone, "eu-1a");
+	c = parse("CLUSTER SET NODE 2 ZONE ''");
+	assert_true(!c.has_priority && c.has_zone && !c.zone[0]);
+	c = parse("CLUSTER PIN GROUP 4 TO n2");
+	assert_true(c.verb == COMMAND_CLUSTER_PIN && c.group == 4 && !c.all_groups);
+	c = parse("CLUSTER UNPIN ALL");
+	assert_true(c.verb == COMMAND_CLUSTER_PIN && c.all_groups && !c.node[0]);
 	c = parse("FLUSH TABLES a, shop.b");
 	assert_true(slice_eq(c.tables, slice_str(" a, shop.b")));
 	assert_int_equal(parse("SELECT 1, 2 FROM a, system.users").verb, COMMAND_SYSTEM);
@@ -242,6 +252,11 @@ static void what_is_not_well_formed_says_what_was_expected(void **state)
 		{"GRANT king ON shop TO a", "a role"},
 		{"GRANT reader ON shop.t TO a", "whole namespaces"},
 		{"CLUSTER DANCE", "LIST"},
+		{"CLUSTER SET NODE n1", "PRIORITY or ZONE"},
+		{"CLUSTER SET NODE n1 PRIORITY -1", "0 to 100"},
+		{"CLUSTER SET NODE n1 ZONE 'a b'", "letters"},
+		{"CLUSTER PIN GROUP 1", "TO"},
+		{"CLUSTER PIN ALL TO ''", "node"},
 		{"DROP USER a b", "end of statement"},
 		{"KILL x", "session id"},
 		{"FLUSH TABLES a WITH READ LOCK", "MySQL protocol"},

@@ -331,6 +331,17 @@ bool change_inspect(struct service *svc, json_int_t kill, json_t *rows)
 	return killed;
 }
 
+bool change_is_preparing(struct service *svc, uint32_t group)
+{
+	bool any = false;
+
+	pthread_mutex_lock(&lock);
+	for (struct preparation *p = preparations; p; p = p->next)
+		any |= p->service == svc && p->group == group;
+	pthread_mutex_unlock(&lock);
+	return any;
+}
+
 void change_stop(struct service *svc)
 {
 	for (bool any = true; any;) {

@@ -27,6 +27,8 @@ void change_call(struct service *svc, struct rpc_call *take_call);
 /* Appends a row of system.transactions for each waiting request. Cancels the one with the id
  * `kill`, and returns whether there is one. */
 bool change_inspect(struct service *svc, json_int_t kill, json_t *rows);
+/* Is a request of this group waiting for its preparation? */
+bool change_is_preparing(struct service *svc, uint32_t group);
 /* Waits until the threads have ended. The service must be stopping. */
 void change_stop(struct service *svc);
 

@@ -514,6 +514,17 @@ void store_transactions_end(struct store *s, const char *why)
 	}
 }
 
+uint64_t store_transactions_age_ms(const struct store *s, uint64_t now_ms)
+{
+	uint64_t begun_ms = now_ms;
+
+	for (const struct transaction *t = s->transactions; t; t = t->next) {
+		if (t->ns && t->begun_ms < begun_ms)
+			begun_ms = t->begun_ms;
+	}
+	return now_ms - begun_ms;
+}
+
 uint64_t store_transactions_ended(const struct store *s)
 {
 	return s->transactions_ended;

@@ -136,4 +136,7 @@ void store_transactions_end(struct store *s, const char *why);
 uint64_t store_transactions_ended(const struct store *s);
 void store_transactions_count(struct store *s, struct store_transactions *ret_count);
 
+/* The age of the oldest open transaction; 0: there is none. */
+uint64_t store_transactions_age_ms(const struct store *s, uint64_t now_ms);
+
 #endif
