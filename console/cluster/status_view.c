@@ -3,6 +3,7 @@
 #include "common/proto/incarnation.h"
 #include "common/tls/cert.h"
 #include "console/cluster/absent.h"
+#include "console/cluster/placement/leaders.h"
 #include "console/cluster/problems.h"
 #include "console/cluster/settings.h"
 #include "console/cluster/status_replicas.h"
@@ -419,6 +420,7 @@ void status_print(const struct cli *cli, const struct cluster_view *view, bool g
 	}
 	status_replicas_print(view, groups, f, cli->color, eol);
 	print_incarnation(view, f, eol);
+	leaders_print(view, f, eol);
 	print_backup(view, f, eol);
 	status_upkeep_print(view, f, eol);
 	if (!wide && !groups)

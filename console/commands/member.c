@@ -10,6 +10,7 @@
 #include "console/cluster/half_added.h"
 #include "console/cluster/lifecycle.h"
 #include "console/cluster/members.h"
+#include "console/cluster/placement/leaders.h"
 #include "console/text/output.h"
 #include "console/cli/cli.h"
 
@@ -27,6 +28,10 @@ static const struct flag flags[] = {
 	 "add --ssh: its directory, if not like the other nodes'"},
 	{"insecure", 0, FLAG_BOOL, NULL, NULL,
 	 "add --ssh: allow unencrypted traffic on a trusted network"},
+	{"priority", 0, FLAG_NUMBER, "N", NULL,
+	 "add, set: 0 to 100, at first 1; the voters with the highest lead"},
+	{"zone", 0, FLAG_TEXT, "NAME", NULL,
+	 "add, set: its rack or availability zone; '' for none"},
 	{"for", 0, FLAG_DURATION, "TIME", "1h", "token: validity period"},
 	{"certify", 0, FLAG_TEXT, "KEYS", NULL,
 	 "token: include a certificate for the keys that 'droverd --join' printed"},
@@ -79,9 +84,9 @@ static bool put_state(const json_t *m, bool removed, const struct member_progres
 	return p->known && p->placed == p->groups && !down;
 }
 
-static void list_row(struct table *t, const json_t *list, const json_t *m)
+static void list_row(struct table *t, const json_t *list, const json_t *m, const char *none)
 {
-	const char *role = json_field_text(m, "role");
+	const char *role = json_field_text(m, "role"), *zone = json_field_text(m, "zone");
 	struct member_progress p;
 	char state[128];
 	bool removed = strcmp(role, "removed") == 0;
@@ -95,14 +100,24 @@ static void list_row(struct table *t, const json_t *list, const json_t *m)
 	table_cell(t, good ? TINT_GOOD : TINT_WARN, "%s", state);
 	table_cell(t, TINT_PLAIN, "%s", json_field_text(m, "peer"));
 	table_cell(t, TINT_PLAIN, "%s", json_field_text(m, "rpc"));
+	if (removed || replica || !json_object_get(m, "priority"))
+		table_cell(t, TINT_DIM, "%s", none);
+	else
+		table_cell(t, TINT_PLAIN, "%lld", (long long)json_field_int(m, "priority"));
+	table_cell(t, TINT_PLAIN, "%s", zone[0] ? zone : none);
 }
 
 static int member_answer_list(struct cli *cli)
 {
 	static const struct column columns[] = {
-		{"id", "ID", ALIGN_RIGHT},    {"name", "NAME", ALIGN_LEFT},
-		{"role", "ROLE", ALIGN_LEFT}, {"state", "STATE", ALIGN_LEFT},
-		{"peer", "PEER", ALIGN_LEFT}, {"rpc", "RPC", ALIGN_LEFT},
+		{"id", "ID", ALIGN_RIGHT},
+		{"name", "NAME", ALIGN_LEFT},
+		{"role", "ROLE", ALIGN_LEFT},
+		{"state", "STATE", ALIGN_LEFT},
+		{"peer", "PEER", ALIGN_LEFT},
+		{"rpc", "RPC", ALIGN_LEFT},
+		{"priority", "PRIORITY", ALIGN_RIGHT},
+		{"zone", "ZONE", ALIGN_LEFT},
 	};
 	json_t *list;
 	struct err e = {0};
@@ -116,18 +131,77 @@ static int member_answer_list(struct cli *cli)
 	struct table *t = table_new(columns, sizeof columns / sizeof columns[0]);
 	const json_t *members = json_object_get(list, "members");
 	for (size_t i = 0; i < json_array_size(members); i++)
-		list_row(t, list, json_array_get(members, i));
+		list_row(t, list, json_array_get(members, i), cli->output == OUTPUT_TSV ? "" : "-");
 	table_print(t, stdout, cli->output, cli->color, "\n");
 	table_free(t);
 	json_decref(list);
 	return EXIT_DONE;
 }
 
+/* --- add, set --- */
+
+static bool has_placement(const struct cli *cli)
+{
+	return cli_given(cli, "priority") || cli_given(cli, "zone");
+}
+
+static int check_placement(struct cli *cli, const char *what)
+{
+	bool sets = strcmp(what, "set") == 0;
+
+	if (sets && !has_placement(cli))
+		return cli_usage(cli, "member set takes --priority or --zone");
+	if (has_placement(cli) && !sets && (strcmp(what, "add") != 0 || cli_flag(cli, "replica")))
+		return cli_usage(cli, "--priority and --zone are only for member add and member "
+				      "set, and not for replicas");
+	if (cli_given(cli, "priority") &&
+	    (cli_number(cli, "priority") < 0 || cli_number(cli, "priority") > MEMBER_PRIORITY_MAX))
+		return cli_usage(cli, "--priority takes 0 to %d", MEMBER_PRIORITY_MAX);
+	if (cli_given(cli, "zone") && !member_zone_is_valid(cli_text(cli, "zone")))
+		return cli_usage(cli, MEMBER_ZONE_RULE);
+	return EXIT_DONE;
+}
+
+static int set_placement(struct cli *cli, const char *name, struct err *e)
+{
+	int priority = cli_given(cli, "priority") ? (int)cli_number(cli, "priority") : -1;
+
+	return leaders_set_node(cli, name, priority, cli_text(cli, "zone"), e);
+}
+
+static int member_set(struct cli *cli)
+{
+	struct err e = {0};
+	json_t *list;
+	int rc = 0;
+
+	if (members_list(cli, &list, &e))
+		return cli_fail(cli, &e);
+	const json_t *m = members_named(list, cli->argv[1]);
+	const char *name = json_field_text(m, "name");
+	if (!m)
+		rc = err_set(&e, ERR_INVALID, "no member named '%s' (drover member list)",
+			     cli->argv[1]);
+	else if (cli->dry_run)
+		printf("would change the placement of %s\n", name);
+	else if ((rc = set_placement(cli, name, &e)) == 0)
+		say(cli, json_field_count32(m, "id"), name, "changed", "changed");
+	json_decref(list);
+	return rc ? cli_fail(cli, &e) : EXIT_DONE;
+}
+
 static int member_add(struct cli *cli)
 {
 	struct node_added added;
+	struct err e = {0};
 	int code = add_node(cli, &added);
 
+	if (code == EXIT_DONE && !cli->dry_run && has_placement(cli) &&
+	    set_placement(cli, added.name, &e)) {
+		err_wrap(&e, "%s was added, but without priority and zone (drover member set)",
+			 added.name);
+		return cli_fail(cli, &e);
+	}
 	if (code == EXIT_DONE && !cli->dry_run)
 		say(cli, added.id, added.name, "added", added.text);
 	return code;
@@ -361,20 +435,26 @@ static int run_member(struct cli *cli)
 		return cli_usage(cli, "member %s takes no node", what);
 	if (cli_flag(cli, "force") && strcmp(what, "remove") != 0)
 		return cli_usage(cli, "--force is only for member remove");
+	int code = check_placement(cli, what);
+	if (code != EXIT_DONE)
+		return code;
 	if (strcmp(what, "list") == 0)
 		return member_answer_list(cli);
 	if (strcmp(what, "token") == 0)
 		return cli->dry_run ? cli_usage(cli, "token" CLI_NO_DRY_RUN) : member_token(cli);
-	if (strcmp(what, "add") != 0 && strcmp(what, "promote") != 0 &&
+	if (strcmp(what, "add") != 0 && strcmp(what, "set") != 0 && strcmp(what, "promote") != 0 &&
 	    strcmp(what, "demote") != 0 && strcmp(what, "remove") != 0)
 		return cli_usage(
 			cli,
-			"unknown subcommand '%s'; use list, add, promote, demote, remove or token",
+			"unknown subcommand '%s'; use list, add, set, promote, demote, remove or "
+			"token",
 			what);
 	if (cli->argc < 2)
 		return cli_usage(cli, "member %s takes a node", what);
 	if (strcmp(what, "add") == 0)
 		return member_add(cli);
+	if (strcmp(what, "set") == 0)
+		return member_set(cli);
 	if (strcmp(what, "promote") == 0)
 		return member_change(cli, MEMBER_PROMOTE, "voter", "promoted");
 	if (strcmp(what, "demote") == 0)
@@ -384,19 +464,21 @@ static int run_member(struct cli *cli)
 
 const struct command command_member = {
 	.name = "member",
-	.arguments = "list|add|promote|demote|remove|token [NODE]",
+	.arguments = "list|add|set|promote|demote|remove|token [NODE]",
 	.arguments_min = 1,
 	.arguments_max = 2,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_DESTRUCTIVE,
-	.help = "list, add, promote, demote and remove cluster members",
-	.details = "add NODE creates a node on this machine, or with --ssh on another host, starts "
-		   "it, and waits until it has caught up and votes in every group (unless "
-		   "--learner or --replica is given). remove NODE moves its file chunks to other "
-		   "nodes, waits until it has left every group, stops its agent and comments out "
-		   "its section in cluster.ini; its data is kept. If files would be lost, it lists "
-		   "them and requires --force. Only one change runs at a time. token prints a "
-		   "secret for 'droverd --join' on a host without ssh access. To replace a dead "
-		   "node, add the new one, then remove the dead one; see drover-members(7).",
+	.help = "list, add, change and remove cluster members",
+	.details =
+		"add NODE creates a node on this machine, or with --ssh on another host, starts "
+		"it, and waits until it has caught up and votes in every group (unless "
+		"--learner or --replica is given). remove NODE moves its file chunks to other "
+		"nodes, waits until it has left every group, stops its agent and comments out "
+		"its section in cluster.ini; its data is kept. If files would be lost, it lists "
+		"them and requires --force. Only one change runs at a time. set NODE changes its "
+		"priority or zone; see drover-placement(7). token prints a "
+		"secret for 'droverd --join' on a host without ssh access. To replace a dead "
+		"node, add the new one, then remove the dead one; see drover-members(7).",
 	.flags = flags,
 	.reads = "list",
 	.run = run_member,

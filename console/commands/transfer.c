@@ -2,6 +2,7 @@
 #include "common/proto/wire.h"
 #include "console/cluster/cluster.h"
 #include "console/cluster/members.h"
+#include "console/cluster/placement/leaders.h"
 #include "console/text/output.h"
 #include "console/cli/cli.h"
 
@@ -9,6 +10,8 @@
 
 static const struct flag flags[] = {
 	{"group", 'g', FLAG_NUMBER, "N", NULL, "only this group; 0 is meta (default: all)"},
+	{"pin", 0, FLAG_BOOL, NULL, NULL, "keep leadership there, and return it after failures"},
+	{"unpin", 0, FLAG_BOOL, NULL, NULL, "remove pins and let the cluster place leaders again"},
 	{"timeout", 't', FLAG_DURATION, "TIME", "10s", "time limit"},
 	{0},
 };
@@ -59,8 +62,14 @@ static int round_of(struct cli *cli, const struct conf_node *to, int64_t only, u
 			     (long long)only, cli->conf->shards);
 	for (size_t g = 0; g < json_array_size(groups) && rc == 0; g++) {
 		uint32_t leader = (uint32_t)json_field_int(json_array_get(groups, g), "leader_id");
-		if ((only >= 0 && (size_t)only != g) || leader == to->id)
+		if (only >= 0 && (size_t)only != g)
 			continue;
+		/* Asking it to hand over to itself starts its hold; older releases refuse that. */
+		if (leader == to->id) {
+			int held = hand_over(cli, leader, (uint32_t)g, to->id, NULL);
+			*ret_left += held == ERR_BUSY || held == ERR_NOT_LEADER;
+			continue;
+		}
 		++*ret_left;
 		if (leader == 0) {
 			++*ret_leaderless;
@@ -76,66 +85,120 @@ static int round_of(struct cli *cli, const struct conf_node *to, int64_t only, u
 	return rc;
 }
 
-static int run_transfer(struct cli *cli)
+static int transfer_to(struct cli *cli, const struct conf_node *to, int64_t only, struct err *e)
 {
 	uint64_t until_ms = clock_mono_ms() + cli_duration_ms(cli, "timeout");
+	unsigned left, leaderless;
+
+	while (!cli_interrupted()) {
+		int rc = round_of(cli, to, only, &left, &leaderless, e);
+		bool late = clock_mono_ms() >= until_ms;
+		/* A leader may not have heard yet that its pin was moved. */
+		if (rc == ERR_REFUSED && cli_flag(cli, "pin") && !late)
+			rc = 0;
+		if (left == 0 || rc)
+			return rc;
+		if (late && leaderless)
+			return err_set(e, ERR_NO_QUORUM,
+				       "no leader to hand over in %s; see 'drover status'",
+				       leaderless == 1 ? "a group" : "some groups");
+		if (late)
+			return err_set(e, ERR_TIMEOUT,
+				       "%s does not lead %u group%s yet: a node takes leadership "
+				       "over once it is up to date",
+				       to->name, left, left == 1 ? "" : "s");
+		cli_sleep_ms(200);
+	}
+	return 0;
+}
+
+static int pin_to(struct cli *cli, const struct conf_node *to, int64_t only, struct err *e)
+{
+	int rc = leaders_pin(cli, only, to->name, e);
+
+	if (rc)
+		return rc;
+	if (transfer_to(cli, to, only, e))
+		return err_wrap(e, "the pin is stored");
+	/* Pinning again ends the hold that the transfer has started, so that the node's other
+	 * groups can move. */
+	return leaders_pin(cli, only, to->name, e);
+}
+
+static void say(const struct cli *cli, const struct conf_node *to, int64_t only)
+{
+	const char *pinned = cli_flag(cli, "pin") ? " (pinned)" : "";
+
+	if (cli->output == OUTPUT_JSON)
+		output_json(stdout, json_pack("{s:i,s:s,s:s}", "id", (int)to->id, "name", to->name,
+					      "did", "leads"));
+	else if (cli->output == OUTPUT_TSV)
+		printf("id\tname\tdid\n%u\t%s\tleads\n", to->id, to->name);
+	else if (only >= 0)
+		printf("%s leads group %lld%s\n", to->name, (long long)only, pinned);
+	else
+		printf("%s leads every group%s\n", to->name, pinned);
+}
+
+static int unpin(struct cli *cli, int64_t only)
+{
+	struct err e = {0};
+
+	if (leaders_pin(cli, only, NULL, &e))
+		return cli_fail(cli, &e);
+	if (cli->output == OUTPUT_JSON)
+		output_json(stdout, json_pack("{s:s}", "did", "unpinned"));
+	else if (cli->output == OUTPUT_TSV)
+		printf("did\nunpinned\n");
+	else if (only >= 0)
+		printf("group %lld is not pinned\n", (long long)only);
+	else
+		printf("no group is pinned\n");
+	return EXIT_DONE;
+}
+
+static int run_transfer(struct cli *cli)
+{
 	int64_t only = cli_given(cli, "group") ? cli_number(cli, "group") : -1;
+	bool unpins = cli_flag(cli, "unpin");
 	struct node_set set;
 	struct err e = {0};
 	json_t *list = NULL;
-	unsigned left = 1, leaderless = 0;
-	int rc = cli_connect(cli);
 
-	if (rc)
+	if (unpins && (cli->argc > 0 || cli_flag(cli, "pin")))
+		return cli_usage(cli, "--unpin takes neither a node nor --pin");
+	if (!unpins && cli->argc == 0)
+		return cli_usage(cli, "name exactly one node");
+	if (cli_connect(cli))
 		return cli_fail(cli, &cli->err);
 	if (cli_given(cli, "group") && only < 0)
 		return cli_usage(cli, "--group takes 0 to %u", cli->conf->shards);
 	/* The current leader may be a member that cluster.ini lacks. */
 	if (members_list(cli, &list, &e) == 0)
 		json_decref(list);
-	rc = cli_nodes(cli, cli->argc, cli->argv, &set, &e);
-	if (rc == 0 && set.n != 1)
-		return cli_usage(cli, "name exactly one node");
-	while (rc == 0 && !cli_interrupted()) {
-		rc = round_of(cli, set.nodes[0], only, &left, &leaderless, &e);
-		if (left == 0 || rc)
-			break;
-		if (clock_mono_ms() >= until_ms && leaderless)
-			rc = err_set(&e, ERR_NO_QUORUM,
-				     "no leader to hand over in %s; see 'drover status'",
-				     leaderless == 1 ? "a group" : "some groups");
-		else if (clock_mono_ms() >= until_ms)
-			rc = err_set(
-				&e, ERR_TIMEOUT,
-				"%s does not lead %u group%s yet: a node takes leadership over "
-				"once it is up to date",
-				set.nodes[0]->name, left, left == 1 ? "" : "s");
-		cli_sleep_ms(200);
-	}
-	if (rc)
+	if (unpins)
+		return unpin(cli, only);
+	if (cli_nodes(cli, cli->argc, cli->argv, &set, &e))
 		return cli_fail(cli, &e);
-	if (left)
+	if (set.n != 1)
+		return cli_usage(cli, "name exactly one node");
+	if ((cli_flag(cli, "pin") ? pin_to : transfer_to)(cli, set.nodes[0], only, &e))
+		return cli_fail(cli, &e);
+	if (cli_interrupted())
 		return EXIT_INTERRUPTED;
-	if (cli->output == OUTPUT_JSON)
-		output_json(stdout, json_pack("{s:i,s:s,s:s}", "id", (int)set.nodes[0]->id, "name",
-					      set.nodes[0]->name, "did", "leads"));
-	else if (cli->output == OUTPUT_TSV)
-		printf("id\tname\tdid\n%u\t%s\tleads\n", set.nodes[0]->id, set.nodes[0]->name);
-	else if (only >= 0)
-		printf("%s leads group %lld\n", set.nodes[0]->name, (long long)only);
-	else
-		printf("%s leads every group\n", set.nodes[0]->name);
+	say(cli, set.nodes[0], only);
 	return EXIT_DONE;
 }
 
 const struct command command_transfer = {
 	.name = "transfer",
-	.arguments = "NODE",
-	.arguments_min = 1,
+	.arguments = "[NODE]",
 	.arguments_max = 1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT,
 	.help = "transfer leadership to a node",
-	.details = "There is no downtime: the leader hands over once the node has its whole log.",
+	.details = "There is no downtime: the leader hands over once the node has its whole log. "
+		   "The node keeps its groups for 10 minutes (raft.balance_hold_s), and with --pin "
+		   "until --unpin. See drover-placement(7).",
 	.flags = flags,
 	.run = run_transfer,
 };

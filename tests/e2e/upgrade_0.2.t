@@ -101,6 +101,8 @@ holds 'an old node finds words in a merged index' until_true 60 \
 still_serves 'a new leader'
 like "$(my 1 "CREATE TABLE stamps (at TIMESTAMP NULL); SET time_zone = 'Asia/Tokyo'; ALTER TABLE stamps MODIFY at DATETIME")" \
 	'named time zone need drover 0.3.0' 'an ALTER that old nodes would compute from their zone files is rejected'
+run_is 1 'a pin that old leaders would ignore is rejected' d transfer n3 --pin
+like "$err" 'pins need drover 0.3.0' 'with the reason'
 like "$(my 3 'FLUSH TABLES WITH READ LOCK')" 'nodes of an older version' 'and so is a lock that they would ignore'
 spelled='CREATE TABLE spelled (v VARCHAR(10) COLLATE utf8mb4_general_ci UNIQUE); INSERT INTO spelled VALUES'
 is "$(my 1 "SET NAMES utf8mb4; $spelled ('kept'); CREATE DATABASE other; USE other; $spelled ('képt');
