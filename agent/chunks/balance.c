@@ -36,7 +36,8 @@ static void judge(struct balance *b, const struct heal *h, struct chunk_asker *a
 	/* What has begun goes on until there is nearly no difference. */
 	if (b->going)
 		return;
-	b->going = decide_uneven(chunk_nodes_all(nodes), &b->loads);
+	b->uneven = decide_uneven(chunk_nodes_all(nodes), &b->loads);
+	b->going = b->uneven || h->crowded;
 	b->session = b->number = b->moved = 0;
 	b->unsettled = false;
 }
@@ -61,7 +62,8 @@ static int plan(struct balance *b, const struct heal *h, struct chunk_asker *a,
 		b->session = c.session;
 		b->number = c.number;
 		b->unsettled |= !c.gone && c.nodes_n > info->copies;
-		if (decide_move(&c, info->copies, chunk_nodes_all(nodes), &b->loads, &from, &to))
+		if ((b->uneven || decide_crowded(&c, chunk_nodes_all(nodes))) &&
+		    decide_move(&c, info->copies, chunk_nodes_all(nodes), &b->loads, &from, &to))
 			copy_add(batch, info->volume, &c, from, to);
 	}
 	b->going = reply.more || rd_left(&r) > 0;

@@ -3,7 +3,7 @@
  * After heal.h has looked through all chunks, and none needs a copy, what each node has is compared
  * with what its disk could hold. If that is very uneven (decide.h), the chunks are gone through
  * once, and copies are moved from fuller nodes to emptier ones, at half the speed of healing. Then
- * heal.h looks again.
+ * heal.h looks again. The same is done for chunks whose copies share a zone needlessly.
  *
  * A move makes the new copy first. Then one request records it as good, and the old one as bad if
  * enough others are good; so never fewer are recorded than wanted. The old copy's node drops it
@@ -20,6 +20,7 @@ struct balance {
 	/* Private: */
 	uint64_t looked_ms; /* heal's look that was judged */
 	bool going;
+	bool uneven; /* else only chunks with copies in one zone are moved */
 	struct decide_loads loads;
 	uint64_t session, number; /* the chunks up to this one are done */
 	uint64_t moved;

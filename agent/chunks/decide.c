@@ -49,31 +49,45 @@ static enum fs_copy_state copy_on(const struct fs_chunk *c, uint32_t node)
 	return FS_COPY_NONE;
 }
 
+/* Has another node in the zone of `node`, other than `except`, a copy that counts? */
+static bool zone_has_copy(const struct fs_chunk *c, struct decide_nodes nodes,
+			  const struct decide_node *node, const struct decide_node *except)
+{
+	for (uint32_t i = 0; i < c->nodes_n && node->zone; i++) {
+		const struct decide_node *other = find(nodes, c->copies[i].node);
+		if (other && other != node && other != except && other->zone == node->zone &&
+		    other->state != DECIDE_LOST && c->copies[i].state == FS_COPY_GOOD)
+			return true;
+	}
+	return false;
+}
+
 static bool takes(const struct fs_chunk *c, const struct decide_node *node, enum fs_copy_state has)
 {
 	return node->state == DECIDE_UP && copy_on(c, node->id) == has &&
 	       node->free_bytes >= c->length + ROOM_BYTES;
 }
 
-/* 0: none. */
+/* 0: none. new_zone: only among the nodes whose zone has no copy. */
 static uint32_t choose_target(const struct fs_chunk *c, struct decide_nodes nodes,
-			      enum fs_copy_state has, uint64_t random)
+			      enum fs_copy_state has, bool new_zone, uint64_t random)
 {
-	uint64_t room = 0;
+	uint64_t room = 0, mib[CONF_NODES_MAX];
 
 	for (size_t i = 0; i < nodes.n; i++) {
-		if (takes(c, &nodes.list[i], has))
-			room += nodes.list[i].free_bytes >> 20;
+		const struct decide_node *node = &nodes.list[i];
+		bool fits =
+			takes(c, node, has) && !(new_zone && zone_has_copy(c, nodes, node, NULL));
+		mib[i] = fits ? node->free_bytes >> 20 : 0;
+		room += mib[i];
 	}
 	if (room == 0)
 		return 0;
 	random %= room;
 	for (size_t i = 0; i < nodes.n; i++) {
-		if (!takes(c, &nodes.list[i], has))
-			continue;
-		if (random < nodes.list[i].free_bytes >> 20)
+		if (random < mib[i])
 			return nodes.list[i].id;
-		random -= nodes.list[i].free_bytes >> 20;
+		random -= mib[i];
 	}
 	return 0;
 }
@@ -98,9 +112,11 @@ bool decide_heal(const struct fs_chunk *c, unsigned copies, struct decide_nodes 
 		return false;
 	/* The metadata have no room for another node's copy. */
 	if (c->nodes_n < FS_COPIES_MAX)
-		to = choose_target(c, nodes, FS_COPY_NONE, random);
+		to = choose_target(c, nodes, FS_COPY_NONE, true, random);
+	if (to == 0 && c->nodes_n < FS_COPIES_MAX)
+		to = choose_target(c, nodes, FS_COPY_NONE, false, random);
 	if (to == 0)
-		to = choose_target(c, nodes, FS_COPY_BAD, random);
+		to = choose_target(c, nodes, FS_COPY_BAD, false, random);
 	uint32_t from = choose_source(c, nodes, random >> 32);
 	if (from == 0 || to == 0)
 		return false;
@@ -202,30 +218,74 @@ bool decide_uneven(struct decide_nodes nodes, const struct decide_loads *l)
 	return low && is_much_emptier(low, high, l);
 }
 
+bool decide_crowded(const struct fs_chunk *c, struct decide_nodes nodes)
+{
+	bool shared = false, unused = false;
+
+	for (size_t i = 0; i < nodes.n && !c->gone; i++) {
+		const struct decide_node *node = &nodes.list[i];
+		if (node->state != DECIDE_UP)
+			continue;
+		if (copy_on(c, node->id) == FS_COPY_GOOD)
+			shared |= zone_has_copy(c, nodes, node, NULL);
+		else
+			unused |= !zone_has_copy(c, nodes, node, NULL);
+	}
+	return shared && unused;
+}
+
+/* The fullest node with a good copy; shared: only of those whose zone has another. */
+static const struct decide_node *fullest(const struct fs_chunk *c, struct decide_nodes nodes,
+					 const struct decide_loads *l, bool shared)
+{
+	const struct decide_node *from = NULL;
+
+	for (const struct decide_node *node = nodes.list; node < nodes.list + nodes.n; node++) {
+		if (node->state == DECIDE_UP && node->room_bytes > 0 &&
+		    copy_on(c, node->id) == FS_COPY_GOOD &&
+		    (!shared || zone_has_copy(c, nodes, node, NULL)) &&
+		    (!from || fullness(l, node, 0) > fullness(l, from, 0)))
+			from = node;
+	}
+	return from;
+}
+
+/* The emptiest node that can take the copy of `from`. Its zone must have no other copy, unless the
+ * copy shares its zone already and `spreads` is false. */
+static const struct decide_node *emptiest(const struct fs_chunk *c, struct decide_nodes nodes,
+					  const struct decide_loads *l,
+					  const struct decide_node *from, bool spreads)
+{
+	bool any_zone = !spreads && zone_has_copy(c, nodes, from, NULL);
+	const struct decide_node *to = NULL;
+
+	for (const struct decide_node *node = nodes.list; node < nodes.list + nodes.n; node++) {
+		if (node->room_bytes > 0 && takes(c, node, FS_COPY_NONE) &&
+		    (any_zone || !zone_has_copy(c, nodes, node, from)) &&
+		    (!to || fullness(l, node, 0) < fullness(l, to, 0)))
+			to = node;
+	}
+	return to;
+}
+
 bool decide_move(const struct fs_chunk *c, unsigned copies, struct decide_nodes nodes,
 		 struct decide_loads *l, uint32_t *ret_from, uint32_t *ret_to)
 {
-	const struct decide_node *from = NULL, *to = NULL;
 	double length = c->length;
 
 	/* The old copy remains in the metadata for a while. */
 	if (c->gone || c->nodes_n != copies || copies == FS_COPIES_MAX ||
 	    decide_good(c, nodes) != copies)
 		return false;
-	for (size_t i = 0; i < nodes.n; i++) {
-		const struct decide_node *node = &nodes.list[i];
-		if (node->state != DECIDE_UP || node->room_bytes == 0)
-			continue;
-		if (copy_on(c, node->id) == FS_COPY_GOOD &&
-		    (!from || fullness(l, node, 0) > fullness(l, from, 0)))
-			from = node;
-		if (takes(c, node, FS_COPY_NONE) &&
-		    (!to || fullness(l, node, 0) < fullness(l, to, 0)))
-			to = node;
+	const struct decide_node *from = fullest(c, nodes, l, true);
+	const struct decide_node *to = from ? emptiest(c, nodes, l, from, true) : NULL;
+	if (!to) {
+		from = fullest(c, nodes, l, false);
+		to = from ? emptiest(c, nodes, l, from, false) : NULL;
+		if (!to || fullness(l, to, 0) >= EVEN * fullness(l, from, 0) ||
+		    fullness(l, to, length) > fullness(l, from, -length))
+			return false;
 	}
-	if (!from || !to || fullness(l, to, 0) >= EVEN * fullness(l, from, 0) ||
-	    fullness(l, to, length) > fullness(l, from, -length))
-		return false;
 	struct decide_load *old = load_of(l, from->id), *new = load_of(l, to->id);
 	if (!old || !new)
 		return false;

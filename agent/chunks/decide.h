@@ -11,6 +11,10 @@
  * Copies are moved from nodes that have much of a file system, by their room, to those that have
  * little. Each move leaves the fuller node at least as full as the emptier one, so it ends.
  *
+ * Zones come before space. A new copy goes to a zone that has none, if a node there can take it. A
+ * copy that shares its zone with another is moved to such a zone, and no move makes copies share
+ * one. Ranks ignore zones, since nodes may disagree about those; a move repairs what a drop spoils.
+ *
  * Threads: pure.
  */
 #ifndef DROVER_AGENT_CHUNKS_DECIDE_H
@@ -30,6 +34,7 @@ struct decide_node {
 	enum decide_state state;
 	uint64_t free_bytes;
 	uint64_t room_bytes; /* what its chunks have, and could have in addition */
+	uint32_t zone;	     /* member_zone_number(); 0: none, which is like a zone of its own */
 };
 
 /* The nodes that the decisions are about. Others are lost. */
@@ -65,6 +70,8 @@ void decide_loads_add(struct decide_loads *l, const struct fs_chunk *c);
 /* Has one node so much less than another that copies should be moved? Not for small differences,
  * which come and go with the files. */
 bool decide_uneven(struct decide_nodes nodes, const struct decide_loads *l);
+/* Do two good copies share a zone, while a node that is up is in a zone without one? */
+bool decide_crowded(const struct fs_chunk *c, struct decide_nodes nodes);
 /* Whether a copy is to be moved, from the fullest node that has one to the emptiest that can take
  * one. If so, the loads are those after the move. A chunk with other copies than the wanted ones,
  * all good, is left alone. */

@@ -30,8 +30,12 @@ static void judge(struct heal *h, const struct fs_chunk *c, const struct fs_info
 		  struct decide_nodes nodes, struct buf *forget)
 {
 	unsigned good = decide_good(c, nodes);
+	bool zoned = false;
 
+	for (size_t i = 0; i < nodes.n; i++)
+		zoned |= nodes.list[i].zone != 0;
 	decide_loads_add(&h->loads, c);
+	h->crowded |= decide_crowded(c, nodes) || (zoned && !c->gone && good > info->copies);
 	if (c->gone || good >= info->copies) {
 		note_former(c, nodes, forget);
 		return;
@@ -81,6 +85,7 @@ static int look(struct heal *h, struct chunk_asker *a, const struct fs_info *inf
 	h->missing = h->lost = 0;
 	h->changes = nodes->changes;
 	h->loads.n = 0;
+	h->crowded = false;
 	while (more && rc == 0)
 		rc = look_page(h, a, info, chunk_nodes_all(nodes), &op, &more, e);
 	decide_urgent_sort(h->urgent);
@@ -101,11 +106,16 @@ static int look(struct heal *h, struct chunk_asker *a, const struct fs_info *inf
 static void plan(struct heal *h, const struct fs_info *info, struct chunk_nodes *nodes,
 		 uint64_t bytes_per_s, struct copy_batch *batch)
 {
+	struct chunk_nodes targets = *nodes;
+
+	/* The only node of a zone may keep failing, and any copy is better than none. */
+	for (size_t i = 0; i < targets.n && h->failed; i++)
+		targets.list[i].zone = 0;
 	while (h->next < h->urgent->n && copy_has_place(batch, bytes_per_s)) {
 		const struct fs_chunk *c = &h->urgent->rows[h->next++].chunk;
 		uint64_t random = clock_mono_us() * 0x9e3779b97f4a7c15u;
 		uint32_t from, to;
-		if (decide_heal(c, info->copies, chunk_nodes_all(nodes), random ^ random >> 29,
+		if (decide_heal(c, info->copies, chunk_nodes_all(&targets), random ^ random >> 29,
 				&from, &to))
 			copy_add(batch, info->volume, c, from, to);
 		else
@@ -126,6 +136,7 @@ static int copy_some(struct heal *h, struct chunk_asker *a, const struct fs_info
 	/* Some may need more than one copy. */
 	h->again |= batch->n > 0;
 	h->did_some |= done > 0;
+	h->failed = done < batch->n;
 	if (rc == 0) {
 		h->missing -= done < h->missing ? done : h->missing;
 		h->to_do = h->urgent->n - h->next;

@@ -20,6 +20,7 @@ struct heal {
 	const char *namespace;
 	uint64_t to_do; /* chunks that wait to be copied */
 	struct decide_loads loads;
+	bool crowded; /* some chunk is decide_crowded(), or may become so by dropping a copy */
 	/* Private: */
 	/* Chunks with too few copies, and without any, at the last look. Reports use FS_INFO. */
 	uint64_t missing, lost;
@@ -30,6 +31,7 @@ struct heal {
 	uint64_t changes; /* of the nodes, at that time */
 	bool again;	  /* some were not done, or may need more */
 	bool did_some;	  /* since then */
+	bool failed;	  /* some copy of the last batch was not made */
 	uint64_t idle_ms;
 };
 

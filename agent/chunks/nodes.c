@@ -1,5 +1,6 @@
 #include "agent/chunks/nodes.h"
 
+#include "agent/members/preferences.h"
 #include "agent/request/service.h"
 #include "common/clock.h"
 
@@ -52,9 +53,11 @@ void chunk_nodes_look(struct chunk_nodes *nodes, struct service *service)
 				      : away_ms(peers, peers_n, rows[i].id, uptime_ms);
 		*node = known(nodes, rows[i].id);
 		node->state = ms == 0 ? DECIDE_UP : ms < limit_ms ? DECIDE_AWAY : DECIDE_LOST;
-		/* Any change of who is there and not lost. */
+		struct preference preference = preferences_of(service->preferences, node->id);
+		node->zone = member_zone_number(preference.zone);
+		/* Any change of who is there and not lost, or of their zones. */
 		if (node->state != DECIDE_LOST)
-			lost = lost * 1000003 + node->id;
+			lost = (lost * 1000003 + node->id) * 1000003 + node->zone;
 		next.n++;
 	}
 	free(rows);

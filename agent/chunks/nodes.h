@@ -12,7 +12,7 @@
 struct chunk_nodes {
 	struct decide_node list[CONF_NODES_MAX];
 	size_t n;
-	/* Rises when a node is lost or has come back. */
+	/* Rises when a node is lost, has come back or is in another zone. */
 	uint64_t changes;
 	uint64_t lost; /* a hash of who is lost, to notice it */
 	uint64_t asked_ms;

@@ -4,6 +4,7 @@
 #include "common/clock.h"
 #include "common/host.h"
 #include "common/json.h"
+#include "common/proto/member.h"
 
 #include <ifaddrs.h>
 #include <netdb.h>
@@ -100,6 +101,7 @@ void content_nodes_for_placement(struct content *c, struct placement_node *ret_n
 			.silent = content_node_is_silent(node, now_us),
 			.full = node->full,
 			.free_bytes = node->space.free_bytes,
+			.zone = node->zone,
 		};
 	}
 }
@@ -159,8 +161,10 @@ static void learn_members(struct content *c, struct slice status)
 		if (id == 0 || (strcmp(role, "voter") != 0 && strcmp(role, "learner") != 0))
 			continue;
 		unsigned node = content_node(c, id);
-		if (node < PLACEMENT_NODES_MAX)
-			c->nodes[node].member = true;
+		if (node == PLACEMENT_NODES_MAX)
+			continue;
+		c->nodes[node].member = true;
+		c->nodes[node].zone = member_zone_number(json_field_text(member, "zone"));
 	}
 	pthread_mutex_unlock(&c->lock);
 	json_decref(root);

@@ -29,6 +29,7 @@ struct content_node {
 	uint32_t id;
 	bool near, member; /* not a member: met in a piece only */
 	bool full;
+	uint32_t zone;
 	struct chunk_space space; /* as last reported */
 	unsigned owes;		  /* answers */
 	uint64_t silent_us;	  /* owes them without a word since then */

@@ -2,6 +2,7 @@
 
 #include "common/clock.h"
 #include "common/json.h"
+#include "common/proto/member.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -33,9 +34,11 @@ int drain_new(struct drain **ret_drain, const struct drain_options *o, struct er
 		const json_t *m = json_array_get(o->members, i);
 		const char *role = json_field_text(m, "role");
 		uint32_t id = json_field_count32(m, "id");
-		if (id != o->node && d->nodes_n < PLACEMENT_NODES_MAX &&
-		    (strcmp(role, "voter") == 0 || strcmp(role, "learner") == 0))
-			d->ids[d->nodes_n++] = id;
+		if (id == o->node || d->nodes_n == PLACEMENT_NODES_MAX ||
+		    (strcmp(role, "voter") != 0 && strcmp(role, "learner") != 0))
+			continue;
+		d->nodes[d->nodes_n].zone = member_zone_number(json_field_text(m, "zone"));
+		d->ids[d->nodes_n++] = id;
 	}
 	d->result.remaining = d->nodes_n - 1;
 	*ret_drain = d;

@@ -31,7 +31,7 @@ struct drain_progress {
 
 struct drain_options {
 	struct client *client; /* an admin's or a node's; it must know all members */
-	const json_t *members; /* [{id, name, role}], as MEMBER_LIST has them */
+	const json_t *members; /* [{id, name, role, zone}], as MEMBER_LIST has them */
 	uint32_t node;
 	bool dry_run; /* only verifies, and assumes that a node that answers can be drained */
 	/* Called often. false stops the drain with ERR_CLOSED. */

@@ -83,7 +83,8 @@ void drain_probe(struct drain *d)
 	for (unsigned i = 0; i < d->nodes_n; i++)
 		d->nodes[i] = (struct placement_node){.up = calls[i].result.code == 0 ||
 							    calls[i].result.code == ERR_BUSY,
-						      .free_bytes = calls[i].space.free_bytes};
+						      .free_bytes = calls[i].space.free_bytes,
+						      .zone = d->nodes[i].zone};
 	d->result.progress.answers = d->nodes[DRAIN_LEAVING].up;
 }
 

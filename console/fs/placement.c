@@ -33,6 +33,18 @@ static uint64_t near_ones(const struct placement_node *nodes, unsigned n)
 	return set;
 }
 
+/* The nodes that share a zone with one of `used`. */
+static uint64_t same_zones(const struct placement_node *nodes, unsigned n, uint64_t used)
+{
+	uint64_t set = 0;
+
+	for (unsigned i = 0; i < n; i++) {
+		for (unsigned k = 0; k < n && used >> i & 1 && nodes[i].zone; k++)
+			set |= (uint64_t)(nodes[k].zone == nodes[i].zone) << k;
+	}
+	return set;
+}
+
 /* MiB, so that the sum of all nodes fits 32 bits for the random number. */
 static uint32_t weight(const struct placement_node *node, bool by_space)
 {
@@ -65,7 +77,10 @@ int placement_for_copy(const struct placement_node *nodes, unsigned n, uint64_t 
 		       uint64_t used, struct prng *random)
 {
 	uint64_t set = best(nodes, n, among & ~used, true), near = near_ones(nodes, n);
+	uint64_t new_zones = set & ~same_zones(nodes, n, used);
 
+	if (new_zones)
+		set = new_zones;
 	if (set & near && !(used & near))
 		set &= near;
 	return draw(nodes, n, set, true, random);

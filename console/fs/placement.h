@@ -1,8 +1,9 @@
 /* Which node gets the next copy of a chunk, and which one is asked for it.
  *
  * Nodes that answer come before those that owe an answer, and these before those without a
- * connection. Among equals one on this machine comes first, for the first copy or to read; new
- * copies then go where there is space: a node with twice as much gets twice as many.
+ * connection. Among equals, a new copy goes to a zone that has none yet. Next, a node on this
+ * machine comes first, for the first copy or to read; new copies then go where there is space: a
+ * node with twice as much gets twice as many.
  *
  * Threads: pure.
  */
@@ -19,6 +20,7 @@ struct placement_node {
 	bool silent; /* has left requests unanswered since it was last heard */
 	bool full;
 	uint64_t free_bytes;
+	uint32_t zone; /* member_zone_number(); 0: none, which is like a zone of its own */
 };
 
 /* Returns an index into `nodes` that is in `among`, or -1. `used`: nodes that have, or are getting,

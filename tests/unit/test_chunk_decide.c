@@ -30,8 +30,9 @@ static struct fs_chunk chunk(const char *copies)
 
 static void a_copy_on_a_lost_node_does_not_count(void **state)
 {
-	const struct decide_node list[] = {
-		{1, DECIDE_UP, GIB, 0}, {2, DECIDE_AWAY, GIB, 0}, {3, DECIDE_LOST, GIB, 0}};
+	const struct decide_node list[] = {{1, DECIDE_UP, GIB, 0, 0},
+					   {2, DECIDE_AWAY, GIB, 0, 0},
+					   {3, DECIDE_LOST, GIB, 0, 0}};
 	const struct decide_nodes nodes = {list, 3};
 	struct fs_chunk c = chunk("1234");
 
@@ -43,11 +44,11 @@ static void a_copy_on_a_lost_node_does_not_count(void **state)
 
 static void a_missing_copy_goes_to_a_node_with_room(void **state)
 {
-	struct decide_node list[] = {{1, DECIDE_UP, 100 * GIB, 0},
-				     {2, DECIDE_UP, 100 * GIB, 0},
-				     {3, DECIDE_UP, 1 << 20, 0},
-				     {4, DECIDE_AWAY, 100 * GIB, 0},
-				     {5, DECIDE_UP, GIB, 0}};
+	struct decide_node list[] = {{1, DECIDE_UP, 100 * GIB, 0, 0},
+				     {2, DECIDE_UP, 100 * GIB, 0, 0},
+				     {3, DECIDE_UP, 1 << 20, 0, 0},
+				     {4, DECIDE_AWAY, 100 * GIB, 0, 0},
+				     {5, DECIDE_UP, GIB, 0, 0}};
 	const struct decide_nodes nodes = {list, 5};
 	struct fs_chunk c = chunk("1");
 	unsigned got[NODES] = {0};
@@ -69,7 +70,7 @@ static void a_missing_copy_goes_to_a_node_with_room(void **state)
 static void a_damaged_copy_is_replaced_in_place_if_no_other_node_can_take_one(void **state)
 {
 	struct decide_node list[] = {
-		{1, DECIDE_UP, GIB, 0}, {2, DECIDE_UP, GIB, 0}, {3, DECIDE_UP, GIB, 0}};
+		{1, DECIDE_UP, GIB, 0, 0}, {2, DECIDE_UP, GIB, 0, 0}, {3, DECIDE_UP, GIB, 0, 0}};
 	struct fs_chunk c = chunk("1-2");
 	uint32_t from, to;
 
@@ -219,7 +220,7 @@ static void make_cluster(struct cluster *k, uint64_t seed)
 	k->nodes = (struct decide_nodes){k->list, NODES};
 	for (uint32_t n = 0; n < NODES; n++) {
 		uint64_t room = prng_between(&k->dice, 50, 100) * GIB;
-		k->list[n] = (struct decide_node){n + 1, DECIDE_UP, room / 2, room};
+		k->list[n] = (struct decide_node){n + 1, DECIDE_UP, room / 2, room, 0};
 	}
 	for (size_t i = 0; i < CHUNKS; i++) {
 		struct fs_chunk *c = &k->chunks[i];
@@ -306,9 +307,9 @@ static void a_node_that_is_full_away_or_no_member_gets_nothing(void **state)
 
 static void few_chunks_stay_where_they_are(void **state)
 {
-	const struct decide_node list[] = {{1, DECIDE_UP, 100 * GIB, 100 * GIB},
-					   {2, DECIDE_UP, 100 * GIB, 100 * GIB},
-					   {3, DECIDE_UP, 100 * GIB, 100 * GIB}};
+	const struct decide_node list[] = {{1, DECIDE_UP, 100 * GIB, 100 * GIB, 0},
+					   {2, DECIDE_UP, 100 * GIB, 100 * GIB, 0},
+					   {3, DECIDE_UP, 100 * GIB, 100 * GIB, 0}};
 	const struct decide_nodes nodes = {list, 3};
 	struct fs_chunk c = chunk("12");
 	struct decide_loads loads = {0};
@@ -327,11 +328,11 @@ static void few_chunks_stay_where_they_are(void **state)
 static void only_a_chunk_with_just_the_wanted_copies_is_moved(void **state)
 {
 	const char *const copies[] = {"12", "1", "1-2", "123", "12-3", "14"};
-	const struct decide_node list[] = {{1, DECIDE_UP, 100 * GIB, 100 * GIB},
-					   {2, DECIDE_UP, 100 * GIB, 100 * GIB},
-					   {3, DECIDE_UP, 100 * GIB, 100 * GIB},
-					   {4, DECIDE_LOST, 0, 0},
-					   {5, DECIDE_UP, 100 * GIB, 100 * GIB}};
+	const struct decide_node list[] = {{1, DECIDE_UP, 100 * GIB, 100 * GIB, 0},
+					   {2, DECIDE_UP, 100 * GIB, 100 * GIB, 0},
+					   {3, DECIDE_UP, 100 * GIB, 100 * GIB, 0},
+					   {4, DECIDE_LOST, 0, 0, 0},
+					   {5, DECIDE_UP, 100 * GIB, 100 * GIB, 0}};
 	const struct decide_nodes nodes = {list, 5};
 	uint32_t from, to;
 
@@ -340,6 +341,79 @@ static void only_a_chunk_with_just_the_wanted_copies_is_moved(void **state)
 		struct decide_loads loads = {2, {{1, GIB}, {2, GIB}}};
 		struct fs_chunk c = chunk(copies[i]);
 		assert_int_equal(decide_move(&c, 2, nodes, &loads, &from, &to), i == 0);
+	}
+}
+
+/* How many zones have a copy; node i + 1 is list[i]. */
+static unsigned zones_of(const struct fs_chunk *c, const struct decide_node *list)
+{
+	unsigned zones = 0;
+
+	for (uint32_t i = 0; i < c->nodes_n; i++)
+		zones |= 1u << list[c->copies[i].node - 1].zone;
+	return (unsigned)__builtin_popcount(zones);
+}
+
+/* Six nodes with different amounts of data in up to three zones. Returns the number of zones. */
+static unsigned random_zones(struct prng *dice, struct decide_node *ret_list,
+			     struct decide_loads *ret_loads)
+{
+	unsigned zones = 0;
+
+	ret_loads->n = NODES;
+	for (uint32_t i = 0; i < NODES; i++) {
+		ret_list[i] = (struct decide_node){i + 1, DECIDE_UP, 50 * GIB, 100 * GIB,
+						   1 + prng_below(dice, 3)};
+		ret_loads->of[i] = (struct decide_load){i + 1, (1 + prng_below(dice, 40)) * GIB};
+		zones |= 1u << ret_list[i].zone;
+	}
+	return (unsigned)__builtin_popcount(zones);
+}
+
+static void missing_copies_go_to_other_zones(void **state)
+{
+	struct decide_node list[NODES];
+	const struct decide_nodes nodes = {list, NODES};
+	struct decide_loads loads;
+	struct prng dice = {1};
+	uint32_t from, to;
+
+	(void)state;
+	for (int round = 0; round < 1000; round++) {
+		unsigned zones = random_zones(&dice, list, &loads);
+		struct fs_chunk c = chunk("1");
+		while (decide_heal(&c, 3, nodes, prng_next(&dice), &from, &to)) {
+			c.copies[c.nodes_n].node = to;
+			c.copies[c.nodes_n++].state = FS_COPY_GOOD;
+			assert_int_equal(zones_of(&c, list), c.nodes_n < zones ? c.nodes_n : zones);
+		}
+		assert_int_equal(c.nodes_n, 3);
+	}
+}
+
+static void moves_spread_copies_over_the_zones_and_never_gather_them(void **state)
+{
+	struct decide_node list[NODES];
+	const struct decide_nodes nodes = {list, NODES};
+	struct decide_loads loads;
+	struct prng dice = {1};
+	uint32_t from, to;
+
+	(void)state;
+	for (int round = 0; round < 1000; round++) {
+		unsigned zones = random_zones(&dice, list, &loads);
+		struct fs_chunk c = chunk(round % 2 ? "12" : "123");
+		unsigned best = c.nodes_n < zones ? c.nodes_n : zones, before = zones_of(&c, list);
+		assert_int_equal(decide_crowded(&c, nodes), before < best);
+		for (int moves = 0; decide_move(&c, c.nodes_n, nodes, &loads, &from, &to);
+		     moves++) {
+			for (uint32_t i = 0; i < c.nodes_n; i++)
+				c.copies[i].node = c.copies[i].node == from ? to : c.copies[i].node;
+			assert_in_range(zones_of(&c, list), before, best);
+			before = zones_of(&c, list);
+			assert_in_range(moves, 0, 10);
+		}
+		assert_int_equal(before, best);
 	}
 }
 
@@ -357,6 +431,8 @@ int main(void)
 		cmocka_unit_test(a_node_that_is_full_away_or_no_member_gets_nothing),
 		cmocka_unit_test(few_chunks_stay_where_they_are),
 		cmocka_unit_test(only_a_chunk_with_just_the_wanted_copies_is_moved),
+		cmocka_unit_test(missing_copies_go_to_other_zones),
+		cmocka_unit_test(moves_spread_copies_over_the_zones_and_never_gather_them),
 		cmocka_unit_test(a_small_disk_can_be_used_too),
 	};
 

@@ -39,6 +39,22 @@ static void copies_go_where_the_space_is(void **state)
 	assert_in_range(n[2], 6750, 7250);
 }
 
+static void copies_go_to_different_zones_that_answer(void **state)
+{
+	struct placement_node nodes[] = {
+		{.up = true, .free_bytes = GIB, .zone = 7},
+		{.up = true, .free_bytes = 900 * GIB, .zone = 7, .near = true},
+		{.up = true, .free_bytes = GIB, .zone = 8},
+	};
+	struct prng random = seeded();
+
+	(void)state;
+	assert_int_equal(placement_for_copy(nodes, 3, ALL, 1 << 0, &random), 2);
+	assert_int_equal(placement_for_copy(nodes, 3, ALL, 1 << 0 | 1 << 2, &random), 1);
+	nodes[2].silent = true;
+	assert_int_equal(placement_for_copy(nodes, 3, ALL, 1 << 0, &random), 1);
+}
+
 static void one_copy_stays_on_this_machine(void **state)
 {
 	const struct placement_node nodes[] = {
@@ -147,6 +163,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(copies_go_where_the_space_is),
+		cmocka_unit_test(copies_go_to_different_zones_that_answer),
 		cmocka_unit_test(one_copy_stays_on_this_machine),
 		cmocka_unit_test(a_node_that_fails_is_replaced_until_none_is_left),
 		cmocka_unit_test(reading_prefers_this_machine_if_it_answers),
