@@ -50,6 +50,10 @@ static int set_up(struct group_meta *m, uint32_t group, uint64_t *ret_durable, s
 	if (owner != (int64_t)group)
 		return err_set(e, ERR_CORRUPT, "the directory belongs to group %lld, not %u",
 			       (long long)owner, group);
+	/* If the last process ended because a sync failed, what was just read may be only in the
+	 * system's cache, and no later sync of the WAL would write it. So it is written again. */
+	if (connection_exec(c, "PRAGMA wal_checkpoint(TRUNCATE)", e) && e->code != ERR_DISK_FULL)
+		return e->code;
 	*ret_durable = (uint64_t)durable;
 	return read_dropped(m, e);
 }
