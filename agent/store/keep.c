@@ -62,7 +62,8 @@ static int keep_in(const char *path, const char *vfs, bool (*keeps)(void *ctx, s
 	if (sqlite3_errcode(db) != SQLITE_OK && sqlite3_errcode(db) != SQLITE_DONE)
 		rc = failed(db, path, e);
 	if (rc == 0 && sql &&
-	    (sqlite3_exec(db, "PRAGMA foreign_keys=OFF;BEGIN IMMEDIATE", NULL, NULL, NULL) ||
+	    (sqlite3_exec(db, "PRAGMA foreign_keys=OFF;PRAGMA temp_store=MEMORY;BEGIN IMMEDIATE",
+			  NULL, NULL, NULL) ||
 	     sqlite3_exec(db, sql, NULL, NULL, NULL) ||
 	     sqlite3_exec(db, "COMMIT", NULL, NULL, NULL)))
 		rc = failed(db, path, e);
