@@ -100,7 +100,9 @@ struct client_request {
 	uint32_t denied;       /* as in sql_request */
 	uint32_t timeout_ms;   /* 0: the client's */
 	uint32_t max_rows;
-	uint32_t node; /* not 0: only this node, no redirect; writes still go to the leader */
+	/* Not 0: only this node, no redirect. Writes still go to the leader, but with SQL_OFFLINE
+	 * only after this node has declined them. */
+	uint32_t node;
 	enum sql_step
 		step;	  /* of the caller's transaction; COMMIT and ROLLBACK have no statements */
 	bool no_sequence; /* send only once, without (client, sequence) */

@@ -32,6 +32,8 @@ static const struct {
 	[PROBLEM_VERSION] = {"version", PROBLEM_NOTE},
 	[PROBLEM_BACKUP_GAP] = {"backup_gap", PROBLEM_NOTE},
 	[PROBLEM_AGENT_INI] = {"agent_ini", PROBLEM_WARNS},
+	[PROBLEM_QUEUED] = {"offline_queue", PROBLEM_WARNS},
+	[PROBLEM_CONFLICTS] = {"conflicts", PROBLEM_NOTE},
 };
 
 struct held {

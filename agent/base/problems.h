@@ -47,6 +47,8 @@ enum problem_kind {
 	PROBLEM_VERSION,      /* nodes run different versions, as during an upgrade */
 	PROBLEM_BACKUP_GAP,   /* a recent period cannot be restored */
 	PROBLEM_AGENT_INI,    /* agent.ini failed to load at the last SIGHUP */
+	PROBLEM_QUEUED,	      /* a replica has offline writes that the cluster lacks */
+	PROBLEM_CONFLICTS,    /* offline writes have conflicted */
 	PROBLEM_KINDS
 };
 

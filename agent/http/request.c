@@ -1,6 +1,7 @@
 #include "agent/http/request.h"
 
 #include "agent/sql/batch.h"
+#include "agent/sql/conflict_statement.h"
 #include "common/json_read.h"
 #include "common/sql_token.h"
 
@@ -139,7 +140,8 @@ static void look_at(struct slice text, struct http_statement *s)
 	if (strcmp(s->object, "TEMP") == 0 || strcmp(s->object, "UNIQUE") == 0)
 		copy_upper(token_next(text, &at), s->object, sizeof s->object);
 	s->writes = one_of(s->verb, writing);
-	s->own = one_of(s->verb, ours) || (s->writes && one_of(s->object, objects)) ||
+	s->own = one_of(s->verb, ours) || conflict_statement_is(text) ||
+		 (s->writes && one_of(s->object, objects)) ||
 		 ((strcmp(s->verb, "SELECT") == 0 || strcmp(s->verb, "WITH") == 0) &&
 		  (memmem(text.p, text.n, "system.", 7) || memmem(text.p, text.n, "SYSTEM.", 7)));
 }

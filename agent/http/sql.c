@@ -26,6 +26,7 @@ struct http_sql {
 	struct http_request request;
 	uint32_t at, n; /* the statements in progress */
 	bool writes;	/* a statement that was executed may have written */
+	bool queued;	/* … and the write is only in this replica's queue */
 	enum sql_level level;
 	uint64_t min_index;
 	uint32_t limit_ms; /* 0: the node's */
@@ -157,6 +158,8 @@ static void succeed(struct exchange *x, const char *outcome)
 	buf_put_text(b, "{\"status\":\"success\",");
 	if (outcome)
 		buf_printf(b, "\"outcome\":\"%s\",", outcome);
+	if (x->sql->queued)
+		buf_put_text(b, "\"queued\":true,");
 	buf_put_text(b, "\"results\":[");
 	buf_append(b, x->sql->results.data, x->sql->results.len);
 	buf_put_text(b, "],\"took\":");
@@ -340,6 +343,7 @@ static void answered(struct exchange *x)
 	} else {
 		x->seq = a.index > x->seq && !q->shard ? a.index : x->seq;
 		q->writes |= !only_reads(q);
+		q->queued |= a.queued;
 		q->at += q->n;
 	}
 	if (x->answered)

@@ -7,6 +7,7 @@
 #include "agent/request/report/comparison_result.h"
 #include "agent/request/report/lag.h"
 #include "agent/request/metrics_text.h"
+#include "agent/request/offline/offline.h"
 #include "agent/request/service.h"
 #include "agent/store/transaction/transact.h"
 
@@ -399,6 +400,7 @@ void metrics_put(struct service *svc, struct buf *b)
 	put_requests(svc, b);
 	put_links(svc, b);
 	put_streams(svc, b);
+	offline_put_metrics(svc->offline, b);
 	for (unsigned i = 0; i < atomic_load(&svc->metrics_n); i++)
 		svc->metrics[i].put(svc->metrics[i].ctx, b);
 	metrics_host_put(svc, b);

@@ -12,6 +12,7 @@
 #include "agent/node/revoke.h"
 #include "agent/node/seed.h"
 #include "agent/node/streams.h"
+#include "agent/request/offline/offline.h"
 #include "agent/request/pool.h"
 #include "agent/request/sessions.h"
 #include "agent/store/sqlite/spill.h"
@@ -283,6 +284,8 @@ static int open_parts(struct node *n, struct err *e)
 	if (rc == 0)
 		rc = open_consensus(n, applied, e);
 	if (rc == 0)
+		rc = offline_new(&n->service.offline, &n->service, e);
+	if (rc == 0)
 		rc = background_new(&n->background, n, e);
 	return rc;
 }
@@ -368,6 +371,8 @@ static int run_parts(struct node *n, struct err *e)
 		rc = shard_run(n->shards.of[g], e);
 	if (rc == 0)
 		rc = streams_run(n, e);
+	if (rc == 0)
+		rc = offline_run(n->service.offline, e);
 	if (rc == 0)
 		rc = live_stats_new(&n->live_stats, n, e);
 	/* All parts that callbacks use exist now: accept connections. */
@@ -469,6 +474,7 @@ void node_end(struct node *n)
 {
 	live_stats_stop(n->live_stats);
 	background_stop(n->background);
+	offline_stop(n->service.offline);
 	streams_stop(n);
 	snapshots_stop(n->service.snapshots);
 	for (uint32_t g = 0; g < n->service.groups_n; g++)

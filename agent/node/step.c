@@ -2,12 +2,25 @@
 
 #include "agent/consensus/fetch.h"
 #include "agent/node/background.h"
+#include "agent/request/offline/offline.h"
 #include "agent/request/pool.h"
 #include "common/clock.h"
 
 #include <stdio.h>
 
-enum { LOOP, FETCH, POOL, BACKGROUND, SNAPSHOTS, ANSWERS, COPIES, STREAM, REPLICA, SHARDS };
+enum {
+	LOOP,
+	FETCH,
+	POOL,
+	BACKGROUND,
+	SNAPSHOTS,
+	ANSWERS,
+	COPIES,
+	STREAM,
+	REPLICA,
+	OFFLINE,
+	SHARDS
+};
 
 void step_begin(struct node *n)
 {
@@ -30,7 +43,8 @@ const char *step_part_name(const struct node *n, unsigned part, char *ret_name, 
 					    "snapshot answers",
 					    "snapshot copies",
 					    "stream",
-					    "replica"};
+					    "replica",
+					    "offline"};
 
 	if (part < SHARDS)
 		snprintf(ret_name, size, "%s", names[part]);
@@ -62,6 +76,8 @@ bool step_waits(struct node *n, unsigned part)
 		return stream_source_waits(n->service.stream);
 	case REPLICA:
 		return n->service.replica && replica_waits(n->service.replica);
+	case OFFLINE:
+		return offline_waits(n->service.offline);
 	default:
 		break;
 	}
@@ -96,6 +112,8 @@ uint64_t step_run(struct node *n, unsigned part, unsigned choice)
 		return stream_source_step(n->service.stream);
 	case REPLICA:
 		return n->service.replica ? replica_step(n->service.replica) : UINT64_MAX;
+	case OFFLINE:
+		return offline_step(n->service.offline);
 	default:
 		break;
 	}

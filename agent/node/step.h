@@ -13,7 +13,7 @@
 /* The loop, the fetcher, the readers (one part), background, snapshots, their answers, their
  * copies, the streams to replicas, the replica; then each group's shard, then each group's
  * digests. */
-#define STEP_PARTS_MAX (9 + 2 * CORE_GROUPS_MAX)
+#define STEP_PARTS_MAX (10 + 2 * CORE_GROUPS_MAX)
 
 void step_begin(struct node *n);
 unsigned step_parts(const struct node *n);

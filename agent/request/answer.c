@@ -141,6 +141,7 @@ static void reply_sql(struct job *job, uint64_t index)
 		.index = index,
 		.statement = r->statement,
 		.offset = r->offset,
+		.queued = job->offline.queued && r->status == 0,
 	};
 	if (r->status != 0)
 		a.message = slice_str(r->err.text);

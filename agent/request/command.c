@@ -453,7 +453,10 @@ static void work_system(struct job *job, system_read *read, void *reader)
 		s.text = slice_str("SELECT * FROM system.cluster");
 	else if (job->command->verb == COMMAND_CLUSTER_STATUS)
 		s.text = slice_str("SELECT * FROM system.cluster_groups");
-	if (system_names(s.text, "table_sizes") && table_sizes_wait(job))
+	bool reads_files = system_names(s.text, "table_sizes") ||
+			   system_names(s.text, "conflicts") ||
+			   system_names(s.text, "conflict_policies");
+	if (reads_files && table_sizes_wait(job))
 		return;
 	json_t *activity = NULL;
 	if (system_needs_activity(s.text) &&

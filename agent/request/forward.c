@@ -3,6 +3,7 @@
 #include "agent/request/answer.h"
 #include "agent/request/command.h"
 #include "agent/request/local_api.h"
+#include "agent/request/offline/offline.h"
 #include "agent/request/own_tables.h"
 #include "agent/request/service.h"
 #include "common/client.h"
@@ -23,6 +24,8 @@ struct relay {
 	struct job *job; /* guarded by the lock; NULL: none */
 	bool writes;	 /* it writes, or may write */
 	bool given_up;
+	bool sent;     /* the job may be recalled */
+	uint64_t uses; /* counts the jobs */
 };
 
 struct forward {
@@ -75,7 +78,8 @@ int forward_fetch(struct service *svc, struct sql_stream stream, bool cancel, rp
 	return rc;
 }
 
-static int take_relay(struct forward *f, struct job *job, struct relay **ret_relay, struct err *e)
+static int take_relay(struct forward *f, struct job *job, struct relay **ret_relay,
+		      uint64_t *ret_use, struct err *e)
 {
 	struct relay *p = NULL;
 
@@ -101,7 +105,8 @@ static int take_relay(struct forward *f, struct job *job, struct relay **ret_rel
 	if (rc == 0) {
 		p->forward = f;
 		p->job = job;
-		p->given_up = false;
+		p->given_up = p->sent = false;
+		*ret_use = ++p->uses;
 	}
 	pthread_mutex_unlock(&f->lock);
 	if (rc) {
@@ -112,16 +117,39 @@ static int take_relay(struct forward *f, struct job *job, struct relay **ret_rel
 	return 0;
 }
 
-static void give_back(struct relay *p)
+/* Returns its job, or NULL if that was recalled. */
+static struct job *give_back(struct relay *p)
 {
 	struct forward *f = p->forward;
 
 	atomic_fetch_sub(&f->service->passing_on, 1);
 	pthread_mutex_lock(&f->lock);
+	struct job *job = p->job;
 	p->job = NULL;
 	p->next = f->idle;
 	f->idle = p;
 	pthread_mutex_unlock(&f->lock);
+	return job;
+}
+
+void forward_recall(struct service *svc, bool (*wanted)(const struct job *job))
+{
+	struct job_list jobs;
+
+	if (!atomic_load(&svc->pass_on) || atomic_load(&svc->passing_on) == 0)
+		return;
+	struct forward *f = svc->forward;
+	job_list_init(&jobs);
+	pthread_mutex_lock(&f->lock);
+	for (struct relay *p = f->all; p; p = p->next_made) {
+		if (p->job && p->sent && wanted(p->job)) {
+			job_list_add(&jobs, p->job);
+			p->job = NULL;
+		}
+	}
+	pthread_mutex_unlock(&f->lock);
+	for (struct job *job; (job = job_list_take(&jobs));)
+		offline_takes_back(job, ERR_UNKNOWN_OUTCOME);
 }
 
 /* Namespaces, users and grants are looked up in this node's own copy of group 0. Locks are not. */
@@ -135,17 +163,18 @@ static bool changes_lookups(const struct job *job, const struct sql_answer *answ
 static void on_answer(void *ctx, const struct sql_answer *answer)
 {
 	struct relay *p = ctx;
-	struct job *job = p->job;
 	bool done = answer->status == 0 && p->writes;
+	struct job *job = give_back(p);
 	struct buf b;
 
+	if (!job || offline_takes_back(job, answer->status))
+		return;
 	if (answer->status == 0)
 		service_saw(job->service, answer->group, answer->index);
 	struct sql_answer told = *answer;
 	job_put_position(job, &told);
 	buf_init(&b, SQL_ANSWER_BYTES_MAX);
 	sql_answer_encode(&b, &told);
-	give_back(p);
 	if (answer->status == ERR_SQL) {
 		err_set(&job->request.err, ERR_SQL, "%.*s", (int)answer->message.n,
 			(const char *)answer->message.p);
@@ -181,7 +210,7 @@ static void pass_on(struct service *svc, struct job *take_job, int status, const
 {
 	struct forward *f = svc->forward;
 	struct job *job = take_job;
-	bool maybe_done = status == ERR_UNKNOWN_OUTCOME;
+	bool maybe_done = status == ERR_UNKNOWN_OUTCOME || job->offline.forwarded;
 	uint64_t now_ms = clock_mono_ms();
 	struct relay *p;
 	struct sql_request q;
@@ -190,7 +219,7 @@ static void pass_on(struct service *svc, struct job *take_job, int status, const
 
 	/* Not job->sql, unless it names the user's own tables: for CREATE NAMESPACE and the like,
 	 * this node has rewritten it. */
-	if (job->own_tables)
+	if (job->own_tables || job->rewritten)
 		q = job->sql;
 	else if (!sql_request_decode(job_body(job), &q))
 		now_ms = UINT64_MAX;
@@ -198,7 +227,8 @@ static void pass_on(struct service *svc, struct job *take_job, int status, const
 		job_fail_finally(job, status, why);
 		return;
 	}
-	int rc = take_relay(f, job, &p, &e);
+	uint64_t use = 0;
+	int rc = take_relay(f, job, &p, &use, &e);
 	if (rc) {
 		stay(job, maybe_done, rc, e.text);
 		return;
@@ -226,10 +256,15 @@ static void pass_on(struct service *svc, struct job *take_job, int status, const
 		pthread_cond_signal(&f->begun);
 		pthread_mutex_unlock(&f->lock);
 	}
+	bool may_recall = job->offline.may_queue;
 	rc = client_start(p->caller, &r, on_answer, p, &e);
 	if (rc) {
 		give_back(p);
 		stay(job, maybe_done, rc, e.text);
+	} else if (may_recall) {
+		pthread_mutex_lock(&f->lock);
+		p->sent |= p->uses == use;
+		pthread_mutex_unlock(&f->lock);
 	}
 }
 

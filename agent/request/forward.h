@@ -37,6 +37,10 @@ int forward_watch(struct service *svc, struct err *e);
 /* Fails the requests in progress. */
 void forward_stop(struct service *svc);
 
+/* Passes the wanted jobs that may be queued to offline_takes_back(). Their requests go on, and may
+ * still be executed. */
+void forward_recall(struct service *svc, bool (*wanted)(const struct job *job));
+
 /* client_fetch(), for the rest of a result that another node has begun to send. */
 int forward_fetch(struct service *svc, struct sql_stream stream, bool cancel, rpc_done *done,
 		  void *ctx, struct err *e);

@@ -2,6 +2,7 @@
 
 #include "agent/members/roles.h"
 #include "agent/request/answer.h"
+#include "agent/request/offline/offline.h"
 #include "agent/request/pool.h"
 #include "agent/request/service.h"
 #include "agent/request/status.h"
@@ -80,6 +81,11 @@ bool local_login_find(struct service *svc, struct slice name, struct login *ret_
 bool local_token_key(struct service *svc, uint8_t *ret_key)
 {
 	return users_token_key(svc->users, ret_key);
+}
+
+bool local_is_offline(struct service *svc, struct slice namespace)
+{
+	return offline_serves(svc->offline, namespace);
 }
 
 bool local_feature_on(const struct service *svc, enum feature feature)

@@ -122,6 +122,9 @@ int local_log(struct service *svc, uint32_t group, uint64_t from,
 	      int (*take)(void *ctx, const struct log_entry *entry, struct err *e), void *ctx,
 	      uint64_t *ret_next, struct err *e);
 
+/* Would a transaction in this namespace run at this replica (offline/offline.h)? */
+bool local_is_offline(struct service *svc, struct slice namespace);
+
 /* Does every member understand the feature? (features.h) */
 bool local_feature_on(const struct service *svc, enum feature feature);
 /* Or may that be known soon? false also if a member is too old for it. */

@@ -91,6 +91,7 @@ static void ask_node(struct trial *t, enum sql_mode mode, rpc_done *done, struct
 	bool goes_on = !t->table[0] && t->job->sql.step != SQL_STEP_NONE;
 	struct sql_request head = {.mode = mode,
 				   .level = goes_on ? SQL_STALE : SQL_LINEARIZABLE,
+				   .flags = SQL_FRESH,
 				   .max_rows = SQL_ALL_ROWS,
 				   .namespace = slice_str(t->namespace)};
 	struct sql_writer w;

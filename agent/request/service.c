@@ -13,6 +13,8 @@
 #include "agent/request/local_api.h"
 #include "agent/request/member.h"
 #include "agent/request/namespaces.h"
+#include "agent/request/offline/conflict_requests.h"
+#include "agent/request/offline/offline.h"
 #include "agent/request/placement/placement.h"
 #include "agent/request/pool.h"
 #include "agent/request/snapshot_copies.h"
@@ -80,6 +82,8 @@ void service_write(struct job *take_job)
 		job_fail(take_job, ERR_AUTH, "user '%s' may only read", job_user(take_job));
 		return;
 	}
+	if (offline_takes_write(take_job))
+		return;
 	if (!shard_takes(take_job))
 		job_fail_not_leader(take_job);
 	else
@@ -414,6 +418,8 @@ void service_route(struct job *job)
 			 "user '%s' may not change the quota or the trash of %s; that needs the "
 			 "role writer or admin",
 			 job_user(job), row.name);
+	else if (offline_takes(job, &row))
+		return;
 	else if (job->sql.step != SQL_STEP_NONE && job->sql.flags & SQL_SNAPSHOT)
 		route_snapshot(job);
 	else if (job->sql.step != SQL_STEP_NONE)
@@ -541,6 +547,8 @@ void service_sql(struct job *job)
 			"CREATE, ALTER, DROP and SHOW NAMESPACES are not allowed in a transaction");
 	else if (ns.verb != NAMESPACE_NONE)
 		namespaces_run(job, &ns);
+	else if (job->sql.statements_n == 1 && conflict_requests_begin(job, &first))
+		return;
 	else if (job->sql.statements_n == 1 && job->sql.step == SQL_STEP_NONE &&
 		 command_begin(job, &first))
 		;

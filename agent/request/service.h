@@ -24,6 +24,7 @@ struct pool;
 struct sessions;
 struct forward;
 struct neighbours;
+struct offline;
 
 /* Latencies of the writes that this node answered as leader, from arrival until they were
  * committed. */
@@ -108,6 +109,7 @@ struct service {
 	struct sessions *sessions;     /* of HTTP and MySQL */
 	struct neighbours *neighbours; /* NULL: other members are not asked */
 	struct forward *forward;
+	struct offline *offline;
 	struct statement_stats *statements;
 	struct status_history *history;
 	service_pass_on *_Atomic pass_on; /* NULL: requests that need another node fail */

@@ -9,6 +9,7 @@
 #include "agent/request/report/health.h"
 #include "agent/request/report/lag.h"
 #include "agent/request/report/replication.h"
+#include "agent/request/offline/offline.h"
 #include "agent/request/service.h"
 #include "agent/request/sight.h"
 #include "agent/store/transaction/transaction.h"
@@ -318,6 +319,7 @@ static void add_rest(struct service *svc, const struct hub_stats *hs, json_t *ro
 	json_decref(rest);
 	json_object_set_new(root, "certificate", certificates_json(svc));
 	json_object_set_new(root, "comparison", comparison_result_get(svc));
+	json_object_set_new(root, "offline", offline_json(svc->offline));
 	json_object_set_new(root, "disk", disk_json(svc));
 	json_object_set_new(root, "serving", json_boolean(atomic_load(&svc->serving)));
 	json_object_set_new(root, "health", health_json(svc));

@@ -2,6 +2,7 @@
 
 #include "agent/members/roles.h"
 #include "agent/request/observe/table_sizes.h"
+#include "agent/request/offline/conflict_requests.h"
 #include "agent/request/placement/placement.h"
 #include "agent/request/service.h"
 #include "agent/request/sessions.h"
@@ -23,6 +24,7 @@ struct asking {
 	struct service *service;
 	const struct system_asker *who;
 	uint64_t until_ms;
+	const char *unread; /* the table whose rows could not be listed */
 };
 
 /* --- content of the tables: a list of objects each --- */
@@ -330,6 +332,16 @@ static json_t *list_logs(struct asking *a)
 	return a->who->admin ? log_tail_json(a->service->log_tail) : json_array();
 }
 
+static json_t *list_conflicts(struct asking *a)
+{
+	return conflict_requests_list(a->service, a->who);
+}
+
+static json_t *list_policies(struct asking *a)
+{
+	return conflict_requests_list_policies(a->service, a->who);
+}
+
 /* --- as SQL --- */
 
 #define COLUMNS_MAX 32
@@ -375,6 +387,12 @@ static const struct {
 	 "REAL,mean_ms REAL,p99_ms REAL,max_ms REAL,rows INTEGER,errors INTEGER,lock_wait_ms "
 	 "REAL,node TEXT,error TEXT",
 	 list_statements},
+	{"conflicts",
+	 "namespace TEXT,id INTEGER,time TEXT,node TEXT,user TEXT,loser TEXT,reason TEXT,detail "
+	 "TEXT,table_name TEXT,operation TEXT,base TEXT,offline TEXT,cluster TEXT",
+	 list_conflicts},
+	{"conflict_policies", "namespace TEXT,table_name TEXT,column_name TEXT,policy TEXT",
+	 list_policies},
 	{"server_logs", "time TEXT,level TEXT,part TEXT,text TEXT", list_logs},
 	{"replicas", "id INTEGER,name TEXT,filtered INTEGER,lag_entries INTEGER,sent_bytes INTEGER",
 	 list_replicas},
@@ -453,7 +471,8 @@ static int fill_tables(sqlite3 *db, struct asking *a, struct slice sql)
 		    !(sizes && tables[i].list == list_namespaces))
 			continue;
 		json_t *list = tables[i].list(a);
-		rc = fill(db, tables[i].name, tables[i].columns, list);
+		a->unread = list ? NULL : tables[i].name;
+		rc = list ? fill(db, tables[i].name, tables[i].columns, list) : SQLITE_IOERR;
 		json_decref(list);
 	}
 	return rc == SQLITE_OK && sizes ? table_sizes_define(db, a->service, a->who) : rc;
@@ -536,7 +555,10 @@ void system_select(struct service *svc, const struct system_asker *who,
 		rc = bind(st, s);
 	if (rc == SQLITE_OK)
 		rc = put_rows(st, sql_rows_max(r->sql, svc->conf->rows), r);
-	if (rc != SQLITE_OK && rc != SQLITE_DONE)
+	if (a.unread)
+		r->status =
+			err_set(&r->err, ERR_IO, "cannot read system.%s on this node", a.unread);
+	else if (rc != SQLITE_OK && rc != SQLITE_DONE)
 		r->status = err_set(&r->err, ERR_SQL, "%s", db ? sqlite3_errmsg(db) : "no memory");
 	r->status = meter_end(&meter, r->status, &r->err);
 	sqlite3_finalize(st);

@@ -96,6 +96,16 @@ struct job {
 	 * (agent/request/user_shards/route.h). Group 0: it has not. */
 	uint32_t parent_group;
 	uint64_t parent_index;
+	bool rewritten; /* it is forwarded as `sql` has it, not as it arrived */
+	/* At a replica (agent/request/offline/offline.h): */
+	struct {
+		bool may_queue;
+		bool passed;	/* a backlog has no use for it */
+		bool returned;	/* forwarding it has failed, */
+		bool forwarded; /* … and it may have been executed */
+		bool writes;
+		bool queued; /* for the answer */
+	} offline;
 	void (*on_end)(void *watcher); /* job_watch() */
 	void *watcher;
 };

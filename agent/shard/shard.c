@@ -111,6 +111,11 @@ void shard_proposed(struct shard *s, void *token, uint64_t index, uint64_t term)
 		strand_call(&s->strand);
 }
 
+void shard_flush_soon(struct shard *s)
+{
+	shard_post(s, &(struct shard_mail){.kind = SHARD_FLUSH});
+}
+
 void shard_drop(struct shard *s, uint64_t ns)
 {
 	shard_post(s, &(struct shard_mail){.kind = SHARD_DROP, .index = ns});

@@ -75,6 +75,8 @@ void shard_digest_step(struct shard *s);
 bool shard_digest_waits(const struct shard *s);
 
 struct store *shard_store(struct shard *s);
+/* Any thread: the options for its store, from the current settings. */
+void shard_store_options(struct shard *s, struct store_options *ret_options);
 /* Any thread: moves to `to` the latencies of the writes answered since the last call, from arrival
  * at this node to commit, in us. */
 void shard_take_commits(struct shard *s, struct hist *to);
@@ -100,6 +102,7 @@ void shard_wait(struct shard *s, struct job *take_job);	  /* until job->index is
 void shard_commit(struct shard *s, uint64_t index);
 void shard_role(struct shard *s, bool leader, uint64_t term);
 void shard_proposed(struct shard *s, void *token, uint64_t index, uint64_t term);
+void shard_flush_soon(struct shard *s);
 void shard_drop(struct shard *s, uint64_t ns);
 /* The loop's ports of the same names. */
 void shard_drain(struct shard *s, uint64_t serial, bool forced);

@@ -249,9 +249,6 @@ uint64_t shard_flush_if_due(struct shard *s);
 /* shard_namespace_list.c: group 0 has applied a change; updates the node's copies of its tables. */
 void shard_load_namespace_list(struct shard *s);
 
-/* shard_store.c */
-void shard_store_options(struct shard *s, struct store_options *ret_options);
-
 /* shard_snapshot.c */
 /* Pins the state for a copy, if one is requested and it is possible now. Returns when to check
  * again, in us. */

@@ -11,7 +11,7 @@
 
 static void flush(void *shard)
 {
-	shard_post(shard, &(struct shard_mail){.kind = SHARD_FLUSH});
+	shard_flush_soon(shard);
 }
 
 static int read_log(void *shard, uint64_t from, uint64_t to, store_take_entry *take, void *take_ctx,

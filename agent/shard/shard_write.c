@@ -252,12 +252,14 @@ void shard_queue_first(struct shard *s, struct job_list *jobs)
 	job_list_init(jobs);
 }
 
-static bool has_whole_rows(const struct shard *s, uint64_t ns)
+static void pass_options(const struct shard *s, uint64_t ns)
 {
-	struct namespace_list_row row;
+	struct namespace_list_row row = {0};
 
-	return s->group != META_GROUP && namespace_list_by_id(s->all->namespace_list, ns, &row) &&
-	       row.options.of[OPTION_FEED_ROWS] == FEED_ROWS_FULL;
+	if (s->group != META_GROUP)
+		namespace_list_by_id(s->all->namespace_list, ns, &row);
+	store_set_whole_rows(s->store, row.options.of[OPTION_FEED_ROWS] == FEED_ROWS_FULL);
+	store_set_merges(s->store, row.options.of[OPTION_CONFLICTS] == CONFLICTS_MERGE);
 }
 
 /* Runs the jobs on the writer connection. Proposes the batch, unless nothing changed. */
@@ -280,7 +282,7 @@ static void execute(struct shard *s, struct job_list *jobs)
 		job_works(job, true);
 	}
 	buf_clear(&s->payload);
-	store_set_whole_rows(s->store, has_whole_rows(s, ns));
+	pass_options(s, ns);
 	strand_pass_on();
 	int rc = store_execute(s->store, ns, s->requests, n, clock_wall_us(), &s->payload, &e);
 	for (size_t i = 0; i < n; i++)

@@ -7,6 +7,7 @@
 #include "agent/store/row_image.h"
 #include "agent/store/transaction/reserve.h"
 #include "common/mysql/temporary.h"
+#include "common/proto/merge.h"
 
 #include <assert.h>
 #include <math.h>
@@ -339,7 +340,8 @@ static bool of_interest(const struct capture *k, const char *db_name, const char
 	if (k->mode == CAPTURE_OFF || k->failed || strcmp(db_name, "main") != 0)
 		return false;
 	if ((name[0] == 's' && strncmp(name, "sqlite_", 7) == 0) ||
-	    (name[0] == 'd' && strncmp(name, "drover_", 7) == 0 && !temporary_is(slice_str(name))))
+	    (name[0] == 'd' && strncmp(name, "drover_", 7) == 0 && !temporary_is(slice_str(name)) &&
+	     !merge_is_bookkeeping(slice_str(name))))
 		return false;
 	return k->mode != CAPTURE_CASCADES || strcmp(name, k->dropped) != 0;
 }

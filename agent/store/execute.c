@@ -2,6 +2,8 @@
 
 #include "agent/store/define/planned.h"
 #include "agent/store/large_write.h"
+#include "agent/store/merge/merge.h"
+#include "agent/store/merge/versions.h"
 #include "agent/store/online/request.h"
 #include "agent/store/run.h"
 #include "agent/store/state.h"
@@ -46,16 +48,15 @@ static int answer_again(struct store_request *r, const struct dedup_entry *k)
 	return r->status = 0;
 }
 
-/* true: the request was answered from memory, or must not be executed any more. */
-static bool seen_before(struct batch *b, struct store_request *r)
+bool execute_seen_before(struct namespace *ns, struct store_request *r)
 {
 	const struct sql_request *q = r->sql;
 
 	if (q->client == 0 || q->sequence == 0)
 		return false;
-	const struct dedup_entry *k = dedup_find(&b->ns->dedup, q->client);
+	const struct dedup_entry *k = dedup_find(&ns->dedup, q->client);
 	if (!k || q->sequence > k->sequence)
-		return unchanged_answer(&b->ns->unchanged, r);
+		return unchanged_answer(&ns->unchanged, r);
 	if (q->sequence == k->sequence)
 		MARK(write_answered_again);
 	else
@@ -66,9 +67,9 @@ static bool seen_before(struct batch *b, struct store_request *r)
 		r->status = err_set(
 			&r->err, ERR_REFUSED, "sequence %llu of this client was superseded by %llu",
 			(unsigned long long)q->sequence, (unsigned long long)k->sequence);
-	pthread_mutex_lock(&b->ns->store->lock);
-	b->ns->store->stats.duplicates++;
-	pthread_mutex_unlock(&b->ns->store->lock);
+	pthread_mutex_lock(&ns->store->lock);
+	ns->store->stats.duplicates++;
+	pthread_mutex_unlock(&ns->store->lock);
 	return true;
 }
 
@@ -113,26 +114,31 @@ int execute_check(struct run *run, struct err *e)
 			  : reserve_settle(run, e);
 }
 
-/* See execute.h. */
+void execute_put_answer(const struct run *run, struct buf *b)
+{
+	const struct store_request *r = run->r;
+
+	buf_clear(b);
+	if (r->sql->client == 0 || r->sql->sequence == 0)
+		wire_u8(b, RECORD_ANSWER_NONE);
+	else if (r->results.len <= EXECUTE_ANSWER_MAX)
+		record_answer_results(b, r->results_n, buf_slice(&r->results));
+	else
+		record_answer_sums(b, run->changes, run->last_rowid);
+}
+
 int execute_conclude(struct batch *b, struct run *run, struct err *e)
 {
 	struct namespace *ns = run->ns;
-	struct store_request *r = run->r;
 	int code = execute_check(run, e);
 
 	if (!code && ns->capture.write_set)
 		code = steps_admit(run, e);
 	if (!code && ns->capture.locks)
 		code = held_check_new(&ns->schema, &ns->transactions.locks, ns->capture.client, e);
-	if (code || ns->capture.records == run->start.records)
+	if (code || ns->capture.records == run->start.records || (code = versions_stamp(run, e)))
 		return code;
-	buf_clear(&b->answer);
-	if (r->sql->client == 0 || r->sql->sequence == 0)
-		wire_u8(&b->answer, RECORD_ANSWER_NONE);
-	else if (r->results.len <= EXECUTE_ANSWER_MAX)
-		record_answer_results(&b->answer, r->results_n, buf_slice(&r->results));
-	else
-		record_answer_sums(&b->answer, run->changes, run->last_rowid);
+	execute_put_answer(run, &b->answer);
 	if (!buf_ok(&b->answer))
 		return err_set(e, ERR_NOMEM, "no memory for a response");
 	capture_end(&ns->capture, buf_slice(&b->answer));
@@ -155,7 +161,8 @@ int execute_keep(struct batch *b, struct run *run, struct err *e)
 		capture_cut(&ns->capture, run->start);
 		return 0;
 	}
-	if (r->sql->client && r->sql->sequence)
+	code = merge_keep(run, &b->ordinal, e);
+	if (!code && r->sql->client && r->sql->sequence)
 		code = dedup_put(&ns->dedup, r->sql->client, r->sql->sequence, DEDUP_UNPROPOSED,
 				 b->ordinal, buf_slice(&b->answer), e);
 	b->ordinal++;
@@ -204,7 +211,7 @@ bool execute_may_be_large(const struct namespace *ns, const struct store_request
 	const struct store_options *o = &ns->store->o;
 
 	return !r->large && o->write_bytes_max > o->entry_bytes_max && !ns->schema.files &&
-	       !(r->sql->flags & SQL_DEFINE);
+	       !(r->sql->flags & SQL_DEFINE) && !r->privileges_of;
 }
 
 static int begin_large(struct run *run, struct err *e)
@@ -253,6 +260,7 @@ static int run_and_conclude(struct batch *b, struct run *run)
 	struct store_request *r = run->r;
 
 	steps_watch(run);
+	versions_begin(ns);
 	run->start = capture_mark(&ns->capture);
 	sqlite3_set_last_insert_rowid(ns->connection.db, 0);
 	ns->hlc_us = s->hlc_us = b->now_us > s->hlc_us ? b->now_us : s->hlc_us + 1;
@@ -280,7 +288,7 @@ static int keep_request(struct batch *b, struct run *run, struct err *e)
 		online_used(ns, run->online->draft);
 		b->closed = run->r->needs_flush = true;
 	}
-	if (!code && run->began && !run->files && !run->r->wrote)
+	if (!code && run->began && !run->files && !run->merges && !run->r->wrote)
 		unchanged_remember(&ns->unchanged, run->r);
 	run_done(run);
 	if (code)
@@ -356,7 +364,7 @@ static int execute_request(struct batch *b, struct store_request *r, bool may_po
 	r->duplicate_of = 0;
 	r->results_n = 0;
 	r->settled = r->changed = r->needs_flush = false;
-	if (seen_before(b, r))
+	if (execute_seen_before(ns, r))
 		return 0;
 	if (b->closed || (r->large && b->payload->len > ns->capture.start)) {
 		r->status = err_set(&r->err, ERR_BUSY, "deferred to the next log entry");
@@ -433,6 +441,7 @@ int execute_batch(struct namespace *ns, struct store_request *const *requests, s
 	size_t start = payload->len, steps = 0;
 	int code = namespace_set_mode(ns, MODE_EXECUTE, e);
 
+	s->wall_us = now_us;
 	if (ns->transactions.history_index != ns->applied) { /* it has applied or lost entries */
 		history_restart(&ns->transactions.history, ns->applied);
 		dedup_forget(&ns->unchanged);

@@ -42,6 +42,11 @@ uint32_t execute_ms_max(const struct store_options *o, const struct sql_request 
 /* Whether a request that has overflowed an entry may be executed again in parts (large_write.h). */
 bool execute_may_be_large(const struct namespace *ns, const struct store_request *r);
 
+/* true: the request was answered from memory, or must not be executed any more. */
+bool execute_seen_before(struct namespace *ns, struct store_request *r);
+/* Replaces the content of *b by what a retry of the request is answered with. */
+void execute_put_answer(const struct run *run, struct buf *b);
+
 /* For commit.c: does everything that can still fail in a request whose statements succeeded. */
 int execute_conclude(struct batch *b, struct run *run, struct err *e);
 /* Keeps the request: it is answered as part of the entry. An error leaves the namespace broken. */

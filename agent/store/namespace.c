@@ -31,6 +31,9 @@ static const char *const sql_texts[SQL_N] = {
 	[SQL_PROBE] = "SAVEPOINT drover_probe",
 	[SQL_PROBE_RELEASE] = "RELEASE drover_probe",
 	[SQL_PROBE_ROLLBACK_TO] = "ROLLBACK TO drover_probe",
+	[SQL_MERGE] = "SAVEPOINT drover_merge",
+	[SQL_MERGE_RELEASE] = "RELEASE drover_merge",
+	[SQL_MERGE_ROLLBACK_TO] = "ROLLBACK TO drover_merge",
 	[SQL_REMEMBER] = DEDUP_REMEMBER,
 	[SQL_FORGET] = DEDUP_FORGET,
 	[SQL_META] = "UPDATE drover_meta SET applied=?1, term=?2, hlc=?3",
@@ -258,6 +261,7 @@ void namespace_close(struct namespace *ns)
 	}
 	applier_done(&ns->applier);
 	sequences_done(&ns->sequences);
+	merge_tables_done(&ns->merge_tables);
 	schema_done(&ns->schema);
 	dedup_forget(&ns->dedup);
 	connection_close(&ns->connection);

@@ -21,6 +21,7 @@
 #include "agent/store/capture.h"
 #include "agent/store/dedup.h"
 #include "agent/store/hints/word_index.h"
+#include "agent/store/merge/tables.h"
 #include "agent/store/mysql/numbering.h"
 #include "agent/store/online/online.h"
 #include "agent/store/schema.h"
@@ -50,6 +51,9 @@ enum namespace_sql {
 	SQL_PROBE, /* a savepoint around the rows of other transactions */
 	SQL_PROBE_RELEASE,
 	SQL_PROBE_ROLLBACK_TO,
+	SQL_MERGE, /* a savepoint around a queued transaction */
+	SQL_MERGE_RELEASE,
+	SQL_MERGE_ROLLBACK_TO,
 	SQL_META,
 	SQL_REMEMBER, /* for dedup_flush */
 	SQL_FORGET,
@@ -98,6 +102,7 @@ struct namespace
 	struct dedup unchanged; /* see unchanged.h */
 	struct sequences sequences;
 	struct numbering numbering;
+	struct merge_tables merge_tables;
 	struct statistics statistics;
 	struct word_watch words;
 	struct transactions transactions;

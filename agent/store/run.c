@@ -8,6 +8,9 @@
 #include "agent/store/mysql/duplicate.h"
 #include "agent/store/mysql/each_row.h"
 #include "agent/store/fs/run_files.h"
+#include "agent/store/merge/branch.h"
+#include "agent/store/merge/keys.h"
+#include "agent/store/merge/merge.h"
 #include "agent/store/parts.h"
 #include "agent/store/hints/hints.h"
 #include "agent/store/online/script.h"
@@ -18,6 +21,7 @@
 #include "agent/store/functions/warned.h"
 #include "agent/store/functions/zones.h"
 #include "agent/store/sqlite/prefetch.h"
+#include "agent/store/state.h"
 #include "agent/store/transaction/claims.h"
 #include "agent/store/transaction/partial.h"
 #include "agent/store/transaction/reserve.h"
@@ -282,6 +286,8 @@ static int run_write(struct run *run, struct statement *st, struct err *e)
 		code = sequences_before(&ns->sequences, run->c, e);
 	if (!code)
 		code = numbering_before(run, st, e);
+	if (!code && st->sequence && ns->store->merges)
+		code = keys_skip(run, e);
 	if (!code && st->sequence && ns->transactions.open_n)
 		code = reserve_numbers(run, st, e);
 	if (code)
@@ -348,6 +354,8 @@ int run_prepared(struct run *run, struct statement *st, const struct sql_stateme
 	int code;
 
 	if (run->r->sql->denied && (code = needs_check(st, run->r->sql->denied, e)))
+		return code;
+	if (run->ns && run->ns->store->offline_node && (code = branch_admit(run, st, e)))
 		return code;
 	if (run->ns && (++run->statements % LOOK_EVERY == 0 || run->c->late) &&
 	    connection_is_late(run->c))
@@ -482,6 +490,16 @@ static int run_files(struct run *run, const struct sql_statement *q, struct err 
 	return code ? code : renew_cache(run, e);
 }
 
+static int run_merge(struct run *run, const struct sql_statement *q, struct err *e)
+{
+	int code = merge_run(run, q, e);
+
+	if (code)
+		return code;
+	put_done(run, run->changes, 0);
+	return renew_cache(run, e);
+}
+
 /* Statements that each node carries out itself; a reader leaves them to the writer. */
 static int run_definition(struct run *run, const struct sql_statement *q, int32_t *ret_offset,
 			  struct err *e)
@@ -554,6 +572,8 @@ static int run_any(struct run *run, const struct sql_statement *q, struct err *e
 		return 0;
 	if (define_asked(run))
 		return run_definition(run, q, &run->r->offset, e);
+	if (merge_is(run, q->text))
+		return run_merge(run, q, e);
 	if (each_row_is(q->text))
 		return run_each_row(run, q, e);
 	return files_is(q->text) ? run_files(run, q, e) : run_query(run, q, e);
@@ -619,6 +639,7 @@ void run_done(struct run *run)
 	for (uint32_t i = 0; i < run->savepoints_n; i++)
 		free(run->savepoints[i].name);
 	run->savepoints_n = 0;
+	buf_done(&run->merged);
 	if (run->ns && run->r->sql->flags & SQL_NO_FOREIGN_KEYS)
 		sqlite3_db_config(run->c->db, SQLITE_DBCONFIG_ENABLE_FKEY, 1, NULL);
 	if (run->ns && define_asked(run))

@@ -41,11 +41,13 @@ struct run {
 	bool schema_changed;  /* … by this request; clear_cache: since the last statement */
 	bool defines;	      /* it changes definitions, or commits such a change */
 	bool clear_cache;
-	bool deferred;	 /* PRAGMA defer_foreign_keys */
-	bool step;	 /* of a transaction over several requests (transact.h) */
-	bool each_row;	 /* the statement belongs to a script: each_row.h */
-	bool needs_all;	 /* transaction/partial.h */
-	bool files;	 /* it has file operations, whose reads are not in its write set */
+	bool deferred;	   /* PRAGMA defer_foreign_keys */
+	bool step;	   /* of a transaction over several requests (transact.h) */
+	bool each_row;	   /* the statement belongs to a script: each_row.h */
+	bool needs_all;	   /* transaction/partial.h */
+	bool files;	   /* it has file operations, whose reads are not in its write set */
+	bool merges;	   /* it is a request of merge/merge.h, */
+	struct buf merged; /* … and has ended these transactions before its last one */
 	bool controlled; /* a step set a savepoint or rolled back to one; it may do nothing else */
 	size_t cut;	 /* length of the records after ROLLBACK TO in a step; 0: there was none */
 	uint64_t cut_rows;
@@ -54,6 +56,7 @@ struct run {
 	uint32_t savepoints_n;
 	int64_t changes, last_rowid; /* sums */
 	int64_t changed, inserted;   /* by the last writing statement: rows, and its last rowid */
+	char inserts[128];	     /* in a branch: the table of the last statement that inserts */
 	struct slice last_text;	     /* the statement just run, if it is cached */
 	struct statement *last;
 	/* An early statement that writes fails instead of waiting for the disk, and then sets

@@ -2,6 +2,7 @@
 #include "agent/store/increment.h"
 #include "agent/store/online/request.h"
 #include "agent/store/online/tree.h"
+#include "common/proto/merge.h"
 #include "common/sql_object.h"
 
 #include <stdio.h>
@@ -206,7 +207,8 @@ static int check_new_name(struct slice sql, struct err *e)
 	if (last.text.n > quote)
 		snprintf(name, sizeof name, "%.*s", (int)(last.text.n - quote),
 			 last.text.p + quote);
-	return strncasecmp(name, TREE_PREFIX, strlen(TREE_PREFIX)) == 0
+	return strncasecmp(name, TREE_PREFIX, strlen(TREE_PREFIX)) == 0 ||
+			       strncasecmp(name, MERGE_PREFIX, strlen(MERGE_PREFIX)) == 0
 		       ? err_set(e, ERR_REFUSED, "names that start with drover_ are reserved")
 		       : 0;
 }

@@ -414,6 +414,7 @@ static int describe(struct schema_table *t, const struct declared *d, size_t n, 
 			t->keys_n++;
 		}
 	}
+	t->hidden_rowid = alias < 0 ? rowid : NULL;
 	describe_generated(t, d, n);
 	check_offered(t, d, alias, rowid);
 	if (!t->refusal) {

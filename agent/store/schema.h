@@ -57,7 +57,8 @@ struct schema_table {
 	uint64_t hash;
 	struct schema_table *chain;
 	bool rowid;
-	bool aliased; /* an INTEGER PRIMARY KEY is its rowid */
+	const char *hidden_rowid; /* a name of a rowid without alias; a constant, or NULL */
+	bool aliased;		  /* an INTEGER PRIMARY KEY is its rowid */
 	bool autoincrement;
 	char *refusal;	      /* why its rows cannot be captured, or NULL */
 	uint32_t columns_n;   /* those that records carry */

@@ -29,8 +29,10 @@ struct store {
 	atomic_uint_fast64_t compact_bytes;
 	bool found_copies; /* files.c: when it was opened */
 	bool aside; /* not the group's store, but one that executes a single write (aside.h) */
+	uint32_t offline_node; /* not 0: the same, for that replica's branch (merge/branch.h) */
+	bool merges;	       /* store_set_merges() */
 	struct group_meta meta;
-	uint64_t hlc_us;
+	uint64_t hlc_us, wall_us; /* the latter at the start of the current batch */
 	uint64_t uses;
 	struct namespace *unproposed; /* has a batch without an index */
 	struct large_write *large;    /* its parts, if it has several */

@@ -332,6 +332,11 @@ void store_set_whole_rows(struct store *s, bool whole)
 	s->o.whole_rows = whole;
 }
 
+void store_set_merges(struct store *s, bool merges)
+{
+	s->merges = merges;
+}
+
 static void change_format(struct store *s, struct namespace *ns)
 {
 	capture_set_whole(&ns->capture, s->o.whole_rows);

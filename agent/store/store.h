@@ -140,6 +140,9 @@ struct store_request {
 	const atomic_bool *stop;
 	struct parts *parts; /* readers only; NULL: the results are returned whole (parts.h) */
 	bool needs_no_index; /* see reader_execute_many() */
+	/* NULL, or the request may be a merge (merge/merge.h), and this returns what a user may do
+	 * in its namespace now. */
+	uint32_t (*privileges_of)(const struct store_request *r, struct slice user);
 	/* Out: 0, with `results_n` results (common/proto/sql.h) in `results`, or the error.
 	 * ERR_BUSY: the request did not fit into this entry after the others; put it into the next
 	 * batch. ERR_LOCKED: an open transaction holds rows that it would change (transaction.h);
@@ -198,6 +201,9 @@ int store_execute(struct store *s, uint64_t ns, struct store_request *const *req
 /* Says whether the following calls of store_execute() write whole rows (record.h). If that differs
  * from a namespace's last call, its open transactions are captured again at COMMIT. */
 void store_set_whole_rows(struct store *s, bool whole);
+
+/* The same for whether the namespace has CONFLICTS = 'MERGE' (merge/versions.h, merge/keys.h). */
+void store_set_merges(struct store *s, bool merges);
 
 /* Tells the store that the batch just executed is log entry `index` of `term`. It is speculative
  * until committed. */

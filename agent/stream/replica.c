@@ -338,6 +338,8 @@ static uint64_t tick(struct replica *r, uint64_t now_ms)
 		err_set(&e, ERR_TIMEOUT, "nothing received for %d ms", SYNC_SILENCE_MS);
 		replica_hang_up(r, now_ms, &e, false);
 	}
+	if (atomic_load(&r->hurries))
+		sync_hurry(&r->sync, now_ms);
 	if (sync_due(&r->sync, now_ms))
 		replica_dial(r, now_ms);
 	if (now_ms >= r->tick_ms + TICK_MS) {
@@ -537,6 +539,11 @@ void replica_group(struct replica *r, uint32_t group, struct replica_group *ret_
 		ret_group->last_index = ret_group->seq;
 	if (ret_group->seq >= ret_group->source_seq)
 		ret_group->lag_ms = 0;
+}
+
+void replica_hurry(struct replica *r, bool on)
+{
+	atomic_store(&r->hurries, on);
 }
 
 uint32_t replica_hops(struct replica *r)

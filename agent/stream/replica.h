@@ -84,6 +84,9 @@ void replica_applied(struct replica *r); /* call it after entries were applied *
  * log. */
 void replica_compact(struct replica *r, uint32_t group, uint64_t index);
 
+/* While it is on, the pauses between attempts to connect are short. */
+void replica_hurry(struct replica *r, bool on);
+
 struct replica_group {
 	uint64_t seq;	     /* applied */
 	uint64_t last_index; /* staged */

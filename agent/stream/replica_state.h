@@ -89,6 +89,7 @@ struct replica {
 	struct replica_group shown_groups[WAL_GROUPS_MAX];
 	uint32_t hops;
 
+	atomic_bool hurries;
 	struct sync sync;
 	struct conf_node sources[REPLICA_SOURCES_MAX];
 	uint32_t sources_n;

@@ -81,6 +81,12 @@ void sync_refused(struct sync *s, uint64_t now_ms)
 		s->due_ms = now_ms + jittered(s, SYNC_PAUSE_MAX_MS);
 }
 
+void sync_hurry(struct sync *s, uint64_t now_ms)
+{
+	if (s->due_ms > now_ms + SYNC_PAUSE_MIN_MS)
+		s->due_ms = now_ms + SYNC_PAUSE_MIN_MS;
+}
+
 uint64_t sync_deadline_ms(const struct sync *s)
 {
 	return s->state == SYNC_DISCONNECTED ? s->due_ms : s->heard_ms + SYNC_SILENCE_MS;

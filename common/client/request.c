@@ -461,7 +461,8 @@ static int prepare(struct caller *k, const struct client_request *r, struct err 
 	k->mode = r->mode;
 	k->step = r->step;
 	k->as_other = r->as != NULL;
-	k->pinned = r->node && r->mode != SQL_WRITE && r->step == SQL_STEP_NONE;
+	k->pinned = r->node &&
+		    (r->flags & SQL_OFFLINE || (r->mode != SQL_WRITE && r->step == SQL_STEP_NONE));
 	k->target = k->pinned ? (unsigned)node : 0;
 	k->wants_leader = !k->pinned && (r->step != SQL_STEP_NONE || r->mode != SQL_READ ||
 					 r->level == SQL_LINEARIZABLE);

@@ -195,6 +195,7 @@ struct agent_conf {
 	char replica_source[CONF_LIST_MAX];	/* "any", or nodes' ids, the preferred first */
 	char replica_namespaces[CONF_LIST_MAX]; /* "*": all */
 	char replica_tables[CONF_LIST_MAX];	/* "*": all */
+	uint64_t offline_bytes;			/* offline_mb, 64 */
 	uint32_t replica_retries;		/* max_retries, 10 */
 	bool replica_compress;			/* yes */
 	bool replica_ack_only;			/* acknowledges without storing anything */

@@ -272,6 +272,8 @@ static const struct conf_key keys[] = {
 	     "Tables to replicate in each namespace; *: all."),
 	NUMBER(A, "replica", "max_retries", agent_conf, replica_retries, 1, 1000, 1, "10",
 	       "After this many failed attempts, log an error and retry once a minute."),
+	NUMBER(A, "replica", "offline_mb", agent_conf, offline_bytes, 1, 1024, MIB, "64",
+	       "Largest queue of offline writes for one namespace, MiB."),
 	CHOICE(A, "replica", "compress", agent_conf, replica_compress, "no|yes", 0, "yes",
 	       "Whether the source may compress the stream (zstd)."),
 	CHOICE(A, "replica", "ack_only", agent_conf, replica_ack_only, "no|yes", 0, "no",

@@ -1,6 +1,7 @@
 #include "common/mysql/temporary.h"
 
 #include "common/mysql/analyze.h"
+#include "common/proto/merge.h"
 
 #include <string.h>
 #include <strings.h>
@@ -33,7 +34,10 @@ bool temporary_is_defined(struct slice sql)
 	/* CREATE UNIQUE INDEX IF NOT EXISTS `… */
 	while (n < sql.n && (sql.p[n] == ' ' || (sql.p[n] >= 'A' && sql.p[n] <= 'Z')))
 		n++;
-	return n < sql.n && sql.p[n] == '`' && temporary_is(slice_of(sql.p + n + 1, sql.n - n - 1));
+	if (n == sql.n || sql.p[n] != '`')
+		return false;
+	struct slice name = slice_of(sql.p + n + 1, sql.n - n - 1);
+	return temporary_is(name) || merge_is_bookkeeping(name);
 }
 
 bool temporary_locks(struct slice sql)

@@ -28,7 +28,8 @@
 /* Is the table, or what belongs to it, one of them? Regardless of case. */
 bool temporary_is(struct slice name);
 /* Does a definition (agent/store/define/define.h) concern nothing else? Also true for the
- * statements that replicate statistics (analyze.h), which are to disturb no client either. */
+ * statements that replicate statistics (analyze.h) or create a merge's bookkeeping, which are to
+ * disturb no client either. */
 bool temporary_is_defined(struct slice sql);
 /* Does it make such locks, or end them? */
 bool temporary_locks(struct slice sql);

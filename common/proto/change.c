@@ -1,6 +1,7 @@
 #include "common/proto/change.h"
 
 #include "common/mysql/temporary.h"
+#include "common/proto/merge.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -144,7 +145,7 @@ static struct slice name_of(const struct record *r)
 
 static bool is_wanted_table(const struct change_walk *p, struct slice name)
 {
-	return !temporary_is(name) &&
+	return !temporary_is(name) && !merge_is_bookkeeping(name) &&
 	       (!p->o.table || (name.n == strlen(p->o.table) &&
 				strncasecmp((const char *)name.p, p->o.table, name.n) == 0));
 }

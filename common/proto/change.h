@@ -91,6 +91,7 @@ void change_json_position(struct buf *b, const char *op, uint64_t seq,
 /* Parts of it that TSV uses too. */
 void change_json_key(struct buf *b, const struct change_line *l);
 void change_json_values(struct buf *b, const struct change_line *l);
+void change_json_value(struct buf *b, const struct value *v);
 void change_json_before(struct buf *b, const struct change_line *l);
 void change_json_after(struct buf *b, const struct change_line *l);
 

@@ -14,7 +14,7 @@ static void put(struct buf *b, const char *text)
 }
 
 /* Every value can be read back exactly: what JSON cannot represent is an object with one key. */
-static void put_value(struct buf *b, const struct value *v)
+void change_json_value(struct buf *b, const struct value *v)
 {
 	char real[40];
 
@@ -63,7 +63,7 @@ static void put_columns(struct buf *b, const struct change_line *l, bool keys, b
 		put(b, *between);
 		json_put_text(b, record_table_column(l->record->table, v->column));
 		put(b, ":");
-		put_value(b, &v->value);
+		change_json_value(b, &v->value);
 		*between = ",";
 	}
 }
@@ -125,7 +125,7 @@ static void put_whole(struct buf *b, const struct record *r, int64_t rowid, cons
 		put(b, between);
 		json_put_text(b, rd_bytes(i < t->columns_n ? &columns : &generated));
 		put(b, ":");
-		put_value(b, &row[i]);
+		change_json_value(b, &row[i]);
 		between = ",";
 	}
 	put(b, "}");
@@ -219,7 +219,7 @@ void change_json_line(struct buf *b, const struct change_line *l)
 		put(b, ",\"after\":");
 		if (l->record->present) {
 			put(b, "{\"seq\":");
-			put_value(b, &l->record->value);
+			change_json_value(b, &l->record->value);
 			put(b, "}");
 		} else {
 			put(b, "null");

@@ -10,6 +10,7 @@
 #define ANSWER_VERSION 1
 #define ANSWER_WITH_WAIT 2
 #define ANSWER_PART 3
+#define ANSWER_QUEUED 4
 #define WIRE_FLAGS (SQL_RESTRICTED | SQL_ATTACHED)
 
 void sql_request_begin(struct sql_writer *w, struct buf *b, const struct sql_request *head,
@@ -195,6 +196,7 @@ void sql_answer_encode(struct buf *b, const struct sql_answer *a)
 {
 	wire_u8(b, a->stream.id	     ? ANSWER_PART
 		   : a->lock_wait_us ? ANSWER_WITH_WAIT
+		   : a->queued	     ? ANSWER_QUEUED
 				     : ANSWER_VERSION);
 	if (a->stream.id) {
 		wire_u32(b, a->stream.node);
@@ -229,7 +231,8 @@ bool sql_answer_decode(struct slice in, struct sql_answer *ret_answer)
 		a.stream.node = rd_u32(&r);
 		a.stream.id = rd_u64(&r);
 	}
-	if (version != ANSWER_VERSION && !a.lock_wait_us && !a.stream.id)
+	a.queued = version == ANSWER_QUEUED;
+	if (version != ANSWER_VERSION && !a.lock_wait_us && !a.stream.id && !a.queued)
 		return false;
 	int64_t status = rd_svarint(&r);
 	a.group = rd_varint(&r);

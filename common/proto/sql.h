@@ -75,6 +75,12 @@ enum sql_flag {
 #define SQL_STREAM (1u << 24)
 #define SQL_STREAM_EARLY (1u << 25)
 
+/* A replica that is cut off may queue the write: see sql_answer.queued. */
+#define SQL_OFFLINE (1u << 26)
+/* The read is linearizable only in order to be recent. A replica that would queue a write serves it
+ * from what it has. Agents before 0.3.0 ignore both flags. */
+#define SQL_FRESH (1u << 27)
+
 /* Only on the wire, where it says that `denied` follows. Agents before 0.3.0 cannot decode it. */
 #define SQL_RESTRICTED (1u << 20)
 /* The same for `attached`. */
@@ -176,6 +182,7 @@ struct sql_answer {
 	struct slice leader_rpc; /* NOT_LEADER: its "host:port", or empty */
 	/* Time spent waiting for locks. Agents before 0.3.0 and their clients can decode only 0. */
 	uint64_t lock_wait_us;
+	bool queued; /* the write is durable only at this replica; only after SQL_OFFLINE */
 	uint32_t results_n;
 	struct slice results;
 	/* With an id this is a part: its last result goes on in the first result of the next

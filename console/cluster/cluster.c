@@ -404,11 +404,11 @@ void cluster_view_done(struct cluster_view *view)
 static json_t *node_json(const struct cluster_node *node)
 {
 	static const char *const keys[] = {
-		"version",	"uptime_s",    "rss_bytes",   "addresses", "sync_state",
-		"writes_per_s", "reads_per_s", "groups",      "log",	   "links",
-		"faults",	"replication", "replicas",    "time_us",   "counters",
-		"commit_us",	"peers",       "certificate", "problems",  "files",
-		"incarnation",	"backup",      "comparison",  "disk",	   "placement"};
+		"version",     "uptime_s", "rss_bytes",	  "addresses", "sync_state", "writes_per_s",
+		"reads_per_s", "groups",   "log",	  "links",     "faults",     "replication",
+		"replicas",    "time_us",  "counters",	  "commit_us", "peers",	     "certificate",
+		"problems",    "files",	   "incarnation", "backup",    "comparison", "disk",
+		"placement",   "offline"};
 	const struct conf_node *conf = node->conf;
 	json_t *o = json_object();
 

@@ -30,7 +30,7 @@ static int execute(void *ctx, const struct shell *s, const struct client_stateme
 		.mode = run->read_only ? SQL_READ : SQL_AUTO,
 		.level = s->level,
 		.flags = (s->no_foreign_keys ? SQL_NO_FOREIGN_KEYS : 0) |
-			 (run->limit_ms ? SQL_LIMITED : 0),
+			 (run->limit_ms ? SQL_LIMITED : 0) | (s->node ? SQL_OFFLINE : 0),
 		.limit_ms = run->limit_ms,
 		.node = s->node,
 		.timeout_ms = run->timeout_ms,
@@ -45,8 +45,10 @@ static int execute(void *ctx, const struct shell *s, const struct client_stateme
 		r.flags |= SQL_STREAM | (s->print.form == PRINT_TABLE ? 0 : SQL_STREAM_EARLY);
 	/* A new session could read old data. Its first read is therefore linearizable, because the
 	 * previous command may have written what it reads. */
-	if (run->fresh && r.level == SQL_SESSION)
+	if (run->fresh && r.level == SQL_SESSION) {
 		r.level = SQL_LINEARIZABLE;
+		r.flags |= s->node ? SQL_FRESH : 0;
+	}
 	rc = requester_run(run->requester, &r, run->interrupted, ret_body, ret_answer,
 			   &run->was_interrupted, e);
 	if (rc == 0)
@@ -260,7 +262,9 @@ const struct command command_sql = {
 		"COMMIT are sent as one atomic request, and their results appear at COMMIT. At the "
 		"prompt, transactions are interactive. A script stops at the first error and "
 		"reports how far it got. The output of 'sqlite3 FILE .dump' runs unchanged. With "
-		"NODE, that node serves the reads; writes always go to the leader. CREATE "
+		"NODE, that node serves the reads; writes go to the leader, unless NODE queues "
+		"them "
+		"(drover-offline(7)). CREATE "
 		"NAMESPACE n, ALTER and DROP NAMESPACE n and SHOW NAMESPACES are statements too "
 		"(see drover-namespaces(7)); 'drover sql "
 		"-e help' lists the other commands: SHOW TABLES, DESCRIBE t, USE n, .schema, \\d "

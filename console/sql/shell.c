@@ -270,6 +270,8 @@ static int send_collected(struct shell *s, struct err *e)
 		rc = answer.stream.id ? print_stream(s, &answer, start, e)
 				      : print_answer(s, &answer, clock_mono_us() - start, e);
 		fflush(s->print.out);
+		if (answer.queued)
+			fprintf(s->errors, "queued at this replica, not yet replicated\n");
 		if (rc)
 			complain(s, e);
 	} else {

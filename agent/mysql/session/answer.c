@@ -280,6 +280,9 @@ void answer_take(struct mysql_session *s)
 		a = (struct sql_answer){.status = ERR_PROTOCOL,
 					.message = slice_str("malformed response from the node")};
 	run->timing.lock_wait_us += a.lock_wait_us;
+	if (a.queued)
+		warnings_add(&s->warnings, WARNING_WARNING, 1105,
+			     slice_str("The write is queued at this replica, not yet replicated"));
 	if (goes_on(run, a.status)) {
 		submit_to_leader(s, run->flags);
 		return;
@@ -351,7 +354,7 @@ bool answer_take_here(struct mysql_session *s)
 	struct sql_answer a;
 
 	if (!ends_here(s) || s->load || s->atomic.on || run->status || query_has_more(s) ||
-	    !sql_answer_decode(buf_slice(&run->answer.bytes), &a) || a.status ||
+	    !sql_answer_decode(buf_slice(&run->answer.bytes), &a) || a.status || a.queued ||
 	    isolation_rows_get(&a, &own))
 		return false;
 	s->state = SESSION_IDLE;

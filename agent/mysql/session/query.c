@@ -286,6 +286,7 @@ static void submit_statement(struct mysql_session *s)
 		query_fail(s, e.code, e.text);
 		return;
 	}
+	transaction_choose_place(s);
 	bool locks = run->d.names_tables && takes_locks(s), plain = plain_reads_include(s, locks);
 	if (run->d.attached_n ? read_views_route_attached(s) : read_views_route(s, locks))
 		return;

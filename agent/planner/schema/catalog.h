@@ -13,6 +13,7 @@
 #include "agent/planner/schema/definition.h"
 #include "agent/planner/schema/table.h"
 #include "common/proto/sql.h"
+#include "common/proto/merge.h"
 
 struct catalog_table {
 	struct my_table table;
@@ -68,8 +69,9 @@ struct catalog {
  * without a definition of MySQL's one for each column of a key, too (catalog_older.c). Only the
  * first has the table's text. A trigger or index has its table's name for a column. A view has
  * none, since SQLite fails at one whose tables are gone: its columns are in its definition only. */
-#define CATALOG_CLIENTS \
-	" m.name NOT LIKE 'sqlite\\_%' ESCAPE '\\' AND m.name NOT LIKE 'drover\\_%' ESCAPE '\\'"
+#define CATALOG_CLIENTS                                                                          \
+	" m.name NOT LIKE 'sqlite\\_%' ESCAPE '\\' AND m.name NOT LIKE 'drover\\_%' ESCAPE '\\'" \
+	" AND m.name NOT LIKE '%" MERGE_OWNER "'"
 #define CATALOG_OLDER " WHERE m.type='table' AND instr(m.sql,'/*my1 ')=0 AND"
 #define CATALOG_COLUMNS 10
 #define CATALOG_BEGIN                                                                          \

@@ -1,6 +1,7 @@
 #include "agent/planner/translate/translate.h"
 
 #include "agent/sql/command.h"
+#include "agent/sql/conflict_statement.h"
 #include "agent/sql/names.h"
 
 #include <ctype.h>
@@ -351,7 +352,8 @@ static bool take_command(struct copy *t)
 	struct copy at = *t;
 	struct command c;
 
-	if (!token_in(&t->tok, "CREATE ALTER DROP GRANT REVOKE CLUSTER SHOW SELECT WITH"))
+	if (!token_in(&t->tok,
+		      "CREATE ALTER DROP GRANT REVOKE CLUSTER SHOW SELECT WITH RETRY DISCARD"))
 		return false;
 	for (; !ends(&at); take(&at))
 		to = at.tok.text.p + at.tok.text.n;
@@ -362,7 +364,8 @@ static bool take_command(struct copy *t)
 		struct token next = lexer_peek(&t->l);
 		space = token_in(&next, "NAMESPACE NAMESPACES");
 	}
-	if (rc == 0 && (at.rc || (c.verb == COMMAND_NONE && !space)))
+	bool conflicts = !at.rc && conflict_statement_is(text);
+	if (rc == 0 && (at.rc || (c.verb == COMMAND_NONE && !space && !conflicts)))
 		return false;
 	if (rc == 0 && c.has_privileges && c.bare && t->c->database[0])
 		rc = err_set(
@@ -372,7 +375,7 @@ static bool take_command(struct copy *t)
 		     c.verb == COMMAND_CLUSTER_LIST || c.verb == COMMAND_CLUSTER_STATUS;
 	*t = at;
 	t->rc = rc;
-	t->d->kind = reads ? PLAN_READ : PLAN_DATABASE;
+	t->d->kind = reads ? PLAN_READ : conflicts ? PLAN_WRITE : PLAN_DATABASE;
 	buf_append(&t->d->sql, text.p, text.n);
 	return true;
 }

@@ -103,6 +103,20 @@ static int load(struct connection *c, struct schema_table *t, struct err *e)
 	return code;
 }
 
+int conform_is_computed(struct schema *s, struct schema_table *t, struct slice column, bool *ret_is,
+			struct err *e)
+{
+	int code = t->types ? 0 : load(s->connection, t, e);
+
+	if (code)
+		return code;
+	const struct my_table *table = &t->types->table;
+	uint32_t at = my_table_column(table, column);
+	*ret_is = at < table->columns_n &&
+		  table->columns[at].flags & (MY_STORED | MY_VIRTUAL | MY_NOW_ON_UPDATE);
+	return 0;
+}
+
 /* SQLite stores a whole real as an integer, or the reverse, as the column's affinity has it. */
 static bool is_same(struct value a, struct value b)
 {

@@ -32,6 +32,9 @@ int conform_note(struct conform *c, struct schema *s, struct schema_table *t, in
 		 struct err *e);
 /* Converts the noted rows. The hook must capture, but note no more. */
 int conform_run(struct conform *c, struct connection *connection, struct err *e);
+/* Whether the table's rules set the column: it is generated, or has ON UPDATE CURRENT_TIMESTAMP. */
+int conform_is_computed(struct schema *s, struct schema_table *t, struct slice column, bool *ret_is,
+			struct err *e);
 void conform_types_free(struct conform_types *types);
 
 #endif

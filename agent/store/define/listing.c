@@ -5,6 +5,7 @@
 #include "agent/store/online/tree.h"
 #include "agent/store/sqlite/connection.h"
 #include "common/mysql/temporary.h"
+#include "common/proto/merge.h"
 #include "common/sql_token.h"
 
 #include <ctype.h>
@@ -100,7 +101,8 @@ static uint32_t flags_of_name(const char *name, bool table)
 	bool temporary = temporary_is(slice_str(name));
 
 	return (is_clients(name) ? LISTED_CLIENTS : 0) |
-	       (begins(name, "drover_") && !temporary && !begins(name, TREE_PREFIX)
+	       (begins(name, "drover_") && !temporary && !begins(name, TREE_PREFIX) &&
+				!begins(name, MERGE_PREFIX)
 			? LISTED_RESERVED
 			: 0) |
 	       (table && temporary && ends(name, TEMPORARY_LOCK) ? LISTED_LOCKS : 0) |

@@ -1,5 +1,6 @@
 #include "agent/store/transaction/commit.h"
 
+#include "agent/store/merge/versions.h"
 #include "agent/store/run.h"
 #include "agent/store/state.h"
 #include "agent/store/transaction/aside.h"
@@ -50,6 +51,7 @@ static int commit_records(struct batch *b, struct run *run, struct transaction *
 
 	ns->capture.write_set = NULL; /* its rows are locked */
 	run->defines = ns->transactions.locks.everything == &t->owner;
+	versions_begin(ns);
 	run->start = capture_mark(&ns->capture);
 	ns->hlc_us = s->hlc_us = b->now_us > s->hlc_us ? b->now_us : s->hlc_us + 1;
 	capture_begin(&ns->capture, s->hlc_us, r->sql->client, r->sql->sequence);

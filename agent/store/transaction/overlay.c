@@ -24,7 +24,8 @@ struct overlay {
 	uint32_t pages, below_pages;
 	uint8_t **own; /* written pages, numbered from 1; NULL: as in `below` */
 	uint32_t cap;
-	size_t bytes;	  /* of own pages */
+	size_t bytes; /* of own pages */
+	size_t bytes_max;
 	uint8_t *scratch; /* buffer for one page */
 };
 
@@ -116,7 +117,7 @@ static int on_write(sqlite3_file *f, const void *from, int n, sqlite3_int64 at)
 	if (!reach(o, page))
 		return SQLITE_IOERR_NOMEM;
 	if (!o->own[page]) {
-		if (o->bytes + o->page_bytes > OVERLAY_BYTES_MAX)
+		if (o->bytes + o->page_bytes > o->bytes_max)
 			return SQLITE_FULL;
 		o->own[page] = malloc(o->page_bytes);
 		if (!o->own[page])
@@ -273,6 +274,7 @@ int overlay_new(struct overlay **ret, const struct frames *below, const char *vf
 		return err_set(e, ERR_NOMEM, "no memory for a private state");
 	o->real = sqlite3_vfs_find(vfs);
 	o->below = below;
+	o->bytes_max = OVERLAY_BYTES_MAX;
 	o->page_bytes = below->page_bytes;
 	overlay_renew(o);
 	o->scratch = malloc(o->page_bytes);
@@ -311,6 +313,11 @@ const char *overlay_vfs(const struct overlay *o)
 bool overlay_has_pages(const struct overlay *o)
 {
 	return o->own != NULL;
+}
+
+void overlay_set_max(struct overlay *o, size_t bytes_max)
+{
+	o->bytes_max = bytes_max;
 }
 
 void overlay_renew(struct overlay *o)

@@ -15,7 +15,8 @@
 /* CREATE, ALTER, DROP, TRUNCATE, ANALYZE and OPTIMIZE commit the open transaction, as in MySQL. */
 bool transaction_defines(const struct plan *d)
 {
-	static const char *const verbs[] = {"CREATE", "ALTER", "DROP", "ANALYZE", "VACUUM"};
+	static const char *const verbs[] = {"CREATE", "ALTER", "DROP",	 "ANALYZE",
+					    "VACUUM", "RETRY", "DISCARD"};
 	struct slice sql = d->statements_n ? plan_statement(d, 0) : slice_str("");
 
 	if (d->defines)
@@ -120,6 +121,15 @@ int transaction_check_shard(struct mysql_session *s, struct err *e)
 		return refuse_second(s->serial_shard, database, e);
 	memcpy(s->serial_shard, database, sizeof s->serial_shard);
 	return 0;
+}
+
+void transaction_choose_place(struct mysql_session *s)
+{
+	if (!s->in_transaction || s->open || s->read_views.first || !is_transactional(&s->run.d) ||
+	    !local_is_offline(s->shared->service, slice_str(s->run.database)))
+		return;
+	s->level = ISOLATION_NATIVE;
+	s->read_views.on = false;
 }
 
 int transaction_step(struct mysql_session *s, bool plain, enum sql_step *ret_step, struct err *e)

@@ -24,6 +24,9 @@ bool transaction_defines(const struct plan *d);
 void transaction_begin(struct mysql_session *s);
 /* Begins one for the current statement, if autocommit is off and it needs one. */
 void transaction_begin_implicitly(struct mysql_session *s);
+/* Call it before each statement. At a replica that queues writes, a transaction runs there, as a
+ * native one (agent/store/merge/branch.h). */
+void transaction_choose_place(struct mysql_session *s);
 /* Begins one for atomic_call.h. */
 void transaction_begin_for_call(struct mysql_session *s);
 /* Call before error 1213, which promises a rollback. true: that is in progress, and the error

@@ -1,0 +1,29 @@
+/* Requests about conflicts, on any node: the statements of agent/sql/conflict_statement.h, the
+ * merges that replicas send, and the rows of system.conflicts and system.conflict_policies.
+ *
+ * A statement becomes a request of agent/store/merge/merge.h on the node where its user is known,
+ * and is forwarded in that form. Only nodes may send one.
+ *
+ * Admins see and handle all conflicts; other users those of their own transactions.
+ *
+ * Threads: any.
+ */
+#ifndef DROVER_AGENT_REQUEST_OFFLINE_CONFLICT_REQUESTS_H
+#define DROVER_AGENT_REQUEST_OFFLINE_CONFLICT_REQUESTS_H
+
+#include "agent/request/system.h"
+#include "agent/shard/job.h"
+
+/* Call it for a request of one statement. true: it is such a request, and the job was taken. */
+bool conflict_requests_begin(struct job *job, const struct sql_statement *s);
+
+bool conflict_requests_has_account(struct service *svc, struct slice user);
+/* What the account may do in the namespace; 0 if there is none. */
+uint32_t conflict_requests_privileges(struct service *svc, struct slice user,
+				      struct slice namespace);
+
+/* Arrays of objects; NULL: a namespace could not be read. */
+json_t *conflict_requests_list(struct service *svc, const struct system_asker *who);
+json_t *conflict_requests_list_policies(struct service *svc, const struct system_asker *who);
+
+#endif

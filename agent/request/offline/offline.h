@@ -1,0 +1,49 @@
+/* Offline writes: in a namespace with CONFLICTS = 'MERGE', a replica that cannot reach the cluster
+ * queues writes, and has the leader merge them later.
+ *
+ * A replica is cut off once it has had no source, or its source no leader, for a second. Writes
+ * wait during that second. A write is also queued, under its own client and sequence, if it was
+ * being forwarded when the replica was cut off, or if forwarding finds no leader in time.
+ *
+ * This module decides which requests need a backlog (backlog.h), and owns the thread that serves
+ * them. Requests of HTTP and MySQL clients may always be queued; those of native clients only with
+ * SQL_OFFLINE, since others cannot tell that from a replicated write.
+ *
+ * Bounds: queued_requests jobs wait; more get ERR_BUSY.
+ *
+ * Threads: any, unless noted. One thread, "offline", runs the backlogs, and on every node counts
+ * the conflicts.
+ */
+#ifndef DROVER_AGENT_REQUEST_OFFLINE_OFFLINE_H
+#define DROVER_AGENT_REQUEST_OFFLINE_OFFLINE_H
+
+#include "agent/members/namespace_list.h"
+#include "agent/shard/job.h"
+
+#include <jansson.h>
+
+struct offline;
+
+/* Loads the queues. Call it before the node serves requests. */
+int offline_new(struct offline **ret, struct service *svc, struct err *e);
+int offline_run(struct offline *o, struct err *e);
+/* Fails the waiting jobs, and ends the thread. */
+void offline_stop(struct offline *o);
+/* Without a thread (node/step.h): runs one round; returns the monotonic time in us of the next. */
+uint64_t offline_step(struct offline *o);
+bool offline_waits(struct offline *o);
+
+/* Each returns true if it has taken the job. Call the first when its namespace is known, the second
+ * when it turns out to write, and the third when forwarding it has failed with `status`. */
+bool offline_takes(struct job *job, const struct namespace_list_row *row);
+bool offline_takes_write(struct job *job);
+bool offline_takes_back(struct job *job, int status);
+
+/* Whether a transaction in this namespace would run at this node. */
+bool offline_serves(struct offline *o, struct slice namespace);
+
+/* {"queued":3,"queued_bytes":420,"oldest_us":…,"cut_off":true,"conflicts":0} */
+json_t *offline_json(struct offline *o);
+void offline_put_metrics(struct offline *o, struct buf *b);
+
+#endif

@@ -1,0 +1,133 @@
+#include "agent/request/offline/sender.h"
+
+#include "agent/request/service.h"
+#include "agent/store/merge/merge.h"
+#include "agent/store/merge/queued.h"
+#include "common/clock.h"
+#include "common/log.h"
+
+#define BATCH_BYTES (128u << 10)
+#define PAUSE_US_MAX 50000
+#define RETRY_US 500000
+#define SLOW_US 1000000
+
+static void on_answer(void *ctx, const struct sql_answer *a)
+{
+	struct sender *s = ctx;
+	void (*wake)(void *ctx) = s->wake;
+	void *wake_ctx = s->ctx;
+	struct sql_result_cursor cursor;
+	struct sql_result result;
+
+	s->outcome.code = 0;
+	sql_result_cursor_init(&cursor, a);
+	if (a->status) {
+		err_set(&s->outcome, a->status, "%.*s", (int)a->message.n,
+			a->message.n ? (const char *)a->message.p : "");
+	} else if (sql_result_next(&cursor, &result) != 1 || result.kind != SQL_DONE) {
+		err_set(&s->outcome, ERR_PROTOCOL, "the leader's response is malformed");
+	} else {
+		s->position = (uint64_t)result.changes;
+		s->position_index = a->index;
+	}
+	atomic_store(&s->answered, true); /* the sender may be freed from here on */
+	wake(wake_ctx);
+}
+
+/* The position goes back if the cluster was recovered from an older copy. */
+static void move_to(struct sender *s, struct slice queue, uint64_t position)
+{
+	struct queued t;
+
+	if (position < s->merged)
+		s->merged = s->merged_len = 0;
+	struct rd r = rd_of(slice_of(queue.p + s->merged_len, queue.n - s->merged_len));
+	while (s->merged < position && queued_next(&r, &t)) {
+		s->merged = t.number;
+		s->merged_len = queue.n - rd_left(&r);
+	}
+}
+
+static void take_outcome(struct sender *s, const struct queue_file *file, struct slice queue)
+{
+	uint64_t now_us = clock_mono_us(), took_us = now_us - s->sent_us;
+
+	s->sent_us = 0;
+	if (s->outcome.code && s->outcome.code != s->failure.code)
+		log_warn("offline", "cannot merge the writes queued for %s yet: %s", file->name,
+			 s->outcome.text);
+	s->failure = s->outcome;
+	if (s->failure.code) {
+		s->next_us = now_us + RETRY_US;
+		return;
+	}
+	move_to(s, queue, s->position);
+	s->index = s->position_index;
+	s->progress_us = now_us;
+	s->next_us = now_us + (took_us < PAUSE_US_MAX ? took_us : PAUSE_US_MAX);
+}
+
+/* At least one transaction. */
+static struct slice next_batch(const struct sender *s, struct slice queue)
+{
+	struct slice batch = slice_of(queue.p + s->merged_len, 0);
+	struct rd r = rd_of(slice_of(batch.p, queue.n - s->merged_len));
+	struct queued t;
+
+	while (queued_next(&r, &t) && (batch.n == 0 || (size_t)(r.p - batch.p) <= BATCH_BYTES))
+		batch.n = (size_t)(r.p - batch.p);
+	return batch;
+}
+
+static int send_batch(struct sender *s, struct service *svc, struct client *client,
+		      const struct queue_file *file, struct slice batch, struct err *e)
+{
+	const struct value params[MERGE_PARAMS_MAX] = {value_int(MERGE_QUEUE),
+						       value_int(svc->conf->id),
+						       value_text(slice_str(svc->conf->name)),
+						       value_int((int64_t)file->queue),
+						       value_int((int64_t)file->ns),
+						       value_int((int64_t)clock_wall_us()),
+						       value_blob(batch)};
+	const struct client_statement statement = {slice_str(MERGE_STATEMENT), params,
+						   MERGE_PARAMS_MAX};
+	const struct client_request r = {.namespace = file->name,
+					 .mode = SQL_WRITE,
+					 .no_sequence = true,
+					 .statements = &statement,
+					 .statements_n = 1};
+	int rc = s->caller ? 0 : caller_new(&s->caller, client, e);
+
+	return rc ? rc : client_start(s->caller, &r, on_answer, s, e);
+}
+
+uint64_t sender_step(struct sender *s, struct service *svc, struct client *client,
+		     const struct queue_file *file, struct slice queue)
+{
+	if (atomic_exchange(&s->answered, false))
+		take_outcome(s, file, queue);
+	if (s->sent_us || !client || s->merged_len == queue.n)
+		return UINT64_MAX;
+	if (clock_mono_us() < s->next_us)
+		return s->next_us;
+
+	struct err e;
+	s->sent_us = clock_mono_us();
+	if (send_batch(s, svc, client, file, next_batch(s, queue), &e) == 0)
+		return UINT64_MAX;
+	s->outcome = e;
+	take_outcome(s, file, queue);
+	return s->next_us;
+}
+
+bool sender_is_finishing(const struct sender *s, size_t queue_len)
+{
+	return !s->failure.code && queue_len - s->merged_len <= 2 * BATCH_BYTES &&
+	       (!s->sent_us || clock_mono_us() < s->sent_us + SLOW_US);
+}
+
+void sender_done(struct sender *s)
+{
+	caller_free(s->caller);
+	s->caller = NULL;
+}

@@ -1,0 +1,45 @@
+/* Sends one queue of a replica to the leader, in order and one batch at a time.
+ *
+ * The leader answers with its position in the queue, from which the next batch starts. So a batch
+ * may be lost or repeated, and nothing about the sender needs to survive a restart. After each
+ * batch it pauses for as long as that took, to leave most of the leader's time to other writers.
+ *
+ * Threads: the offline thread; the answer arrives on another, and only calls `wake`.
+ */
+#ifndef DROVER_AGENT_REQUEST_OFFLINE_SENDER_H
+#define DROVER_AGENT_REQUEST_OFFLINE_SENDER_H
+
+#include "agent/request/offline/queue_file.h"
+#include "common/client.h"
+
+#include <stdatomic.h>
+
+struct service;
+
+/* Zeroed at first, except for the first two. */
+struct sender {
+	void (*wake)(void *ctx);
+	void *ctx;
+	struct caller *caller;
+	uint64_t merged;      /* the number of the last transaction that the leader has */
+	size_t merged_len;    /* … where it ends in the queue */
+	uint64_t index;	      /* … and the log index up to which that is committed */
+	uint64_t sent_us;     /* when the pending batch was sent; 0: there is none */
+	uint64_t next_us;     /* no batch is sent before */
+	uint64_t progress_us; /* of the last answer */
+	struct err failure;   /* of the last batch; code 0: none */
+	/* The answer, valid once `answered` is set. */
+	atomic_bool answered;
+	struct err outcome;
+	uint64_t position, position_index;
+};
+
+/* Takes an answer, and sends more of the queue if `client` is not NULL. Returns the monotonic time
+ * of the next step, in us. */
+uint64_t sender_step(struct sender *s, struct service *svc, struct client *client,
+		     const struct queue_file *file, struct slice queue);
+/* Whether all of a queue of this length will probably be merged in a moment. */
+bool sender_is_finishing(const struct sender *s, size_t queue_len);
+void sender_done(struct sender *s); /* no batch may be pending */
+
+#endif

@@ -1,0 +1,31 @@
+/* The statements about the conflicts of offline writes.
+ *
+ *   ALTER TABLE name [ALTER [COLUMN] name] SET (CONFLICTS = 'policy')
+ *   ALTER TABLE name [ALTER [COLUMN] name] RESET (CONFLICTS)
+ *   RETRY CONFLICT id
+ *   DISCARD CONFLICT id
+ *   DISCARD CONFLICTS
+ *
+ * Threads: pure.
+ */
+#ifndef DROVER_AGENT_SQL_CONFLICT_STATEMENT_H
+#define DROVER_AGENT_SQL_CONFLICT_STATEMENT_H
+
+#include "common/err.h"
+#include "common/proto/sql.h"
+
+enum conflict_verb { CONFLICT_NONE, CONFLICT_SET_POLICY, CONFLICT_RETRY, CONFLICT_DISCARD };
+
+struct conflict_statement {
+	enum conflict_verb verb;
+	int64_t id;			   /* 0: all */
+	char namespace[SQL_NAMESPACE_MAX]; /* empty: the request's */
+	char table[256], column[256];	   /* no column: the table's policy */
+	char policy[32];		   /* empty: RESET */
+};
+
+/* 0 with CONFLICT_NONE: it is other SQL. ERR_INVALID: it is such a statement, but malformed. */
+int conflict_statement_parse(struct slice sql, struct conflict_statement *ret, struct err *e);
+bool conflict_statement_is(struct slice sql); /* also if it is malformed */
+
+#endif

@@ -1,0 +1,418 @@
+#include "agent/store/merge/merge.h"
+
+#include "agent/store/merge/conflicts.h"
+#include "agent/store/merge/policy.h"
+#include "agent/store/merge/versions.h"
+#include "agent/store/state.h"
+#include "common/clock.h"
+#include "common/mark.h"
+#include "common/proto/merge.h"
+#include "common/proto/privileges.h"
+
+#include <inttypes.h>
+
+#define BUSY_US_MAX 10000 /* then other requests get the writer */
+#define TRANSACTIONS_AT_ONCE 64
+#define TAINTS_AT_ONCE 1000
+
+static const uint8_t no_answer = RECORD_ANSWER_NONE;
+
+/* A transaction of the log entry. */
+struct sender {
+	uint64_t client, sequence;
+	struct slice answer;
+};
+
+struct merging {
+	struct resolver m;
+	struct sender open; /* the transaction whose END is missing */
+	uint64_t position;
+	uint64_t ahead_us; /* of the replica's clock */
+	unsigned at_once;  /* transactions under one savepoint */
+	bool any;	   /* this request has merged something */
+	struct slice user; /* whose privileges were looked up last */
+	uint32_t privileges;
+};
+
+bool merge_is(const struct run *run, struct slice text)
+{
+	return run->r->privileges_of && run->ns && slice_eq(text, slice_str(MERGE_STATEMENT));
+}
+
+static void next_transaction(struct merging *g, struct sender next)
+{
+	struct run *run = g->m.run;
+	struct namespace *ns = run->ns;
+
+	capture_end(&ns->capture, g->open.answer);
+	wire_u64(&run->merged, g->open.client);
+	wire_varint(&run->merged, g->open.sequence);
+	wire_bytes(&run->merged, g->open.answer);
+	g->open = next;
+	ns->hlc_us = ++ns->store->hlc_us;
+	capture_begin(&ns->capture, ns->hlc_us, next.client, next.sequence);
+}
+
+int merge_keep(struct run *run, uint32_t *ordinal, struct err *e)
+{
+	int code = 0;
+
+	for (struct rd r = rd_of(buf_slice(&run->merged)); rd_left(&r) && !code; ++*ordinal) {
+		uint64_t client = rd_u64(&r), sequence = rd_varint(&r);
+		struct slice answer = rd_bytes(&r);
+		if (client && sequence)
+			code = dedup_put(&run->ns->dedup, client, sequence, DEDUP_UNPROPOSED,
+					 *ordinal, answer, e);
+	}
+	return code;
+}
+
+enum earlier { NOT_EXECUTED, EXECUTED, SUPERSEDED, FORGOTTEN };
+
+/* The transaction may have reached the cluster on another way, under its client and sequence. */
+static enum earlier earlier_try(struct namespace *ns, const struct queued *t)
+{
+	const struct dedup_entry *last = t->sequence ? dedup_find(&ns->dedup, t->client) : NULL;
+
+	if (last && last->sequence >= t->sequence)
+		return last->sequence == t->sequence ? EXECUTED : SUPERSEDED;
+	bool forgets = ns->dedup.used >= ns->dedup.max && ns->dedup.oldest->index > t->base_index;
+	return !last && t->flags & QUEUED_FORWARDED && forgets ? FORGOTTEN : NOT_EXECUTED;
+}
+
+/* The reasons that do not depend on rows. */
+static int admit(struct merging *g, enum earlier earlier, struct err *e)
+{
+	struct resolver *m = &g->m;
+	const struct queued *t = m->t;
+	const struct store_request *r = m->run->r;
+
+	m->at = RESOLVE_NO_CHANGE;
+	m->denied = 0;
+	buf_clear(&m->rival);
+	if (earlier != NOT_EXECUTED)
+		return resolve_refuse(
+			m, "unknown", e,
+			"it may have been sent to the leader directly, and the cluster "
+			"no longer knows whether it was executed; check the data");
+	if (!m->run->ns->store->merges)
+		return resolve_refuse(m, "strict", e, "the namespace has CONFLICTS = 'STRICT' now");
+	if (t->flags & QUEUED_ANONYMOUS)
+		return 0;
+	if (!g->user.p || !slice_eq(g->user, t->user))
+		g->privileges = r->privileges_of(r, g->user = t->user);
+	m->denied = t->privileges & ~g->privileges;
+	if (!(g->privileges & (PRIVILEGES_WRITING | PRIVILEGE_EXECUTE)))
+		return resolve_refuse(m, "privilege", e, "user '%.*s' may no longer write",
+				      (int)t->user.n, (const char *)t->user.p);
+	return 0;
+}
+
+static int roll_back(struct namespace *ns, enum namespace_sql to, struct capture_mark mark,
+		     struct err *e)
+{
+	capture_cut(&ns->capture, mark);
+	if (sqlite3_get_autocommit(ns->connection.db))
+		return err_set(e, ERR_NOMEM, "SQLite rolled back more than requested");
+	return namespace_run(ns, to, e);
+}
+
+static bool has_whole_entry(const struct merging *g)
+{
+	return !g->any && g->m.run->start.len == g->m.run->ns->capture.start;
+}
+
+static int list_conflict(struct merging *g, struct capture_mark mark, struct err *e)
+{
+	struct resolver *m = &g->m;
+	struct namespace *ns = m->run->ns;
+	struct err why = *e;
+	int64_t id = 0;
+	int code = roll_back(ns, SQL_MERGE_ROLLBACK_TO, mark, e);
+
+	if (!code)
+		code = conflicts_add(m, why.text, &id, e);
+	if (!code)
+		code = capture_check(&ns->capture, e);
+	if (code)
+		return code;
+
+	/* Without taints, those that depend on it still find rows that they do not expect. */
+	mark = capture_mark(&ns->capture);
+	if ((code = namespace_run(ns, SQL_PROBE, e)))
+		return code;
+	code = resolve_taint(m, id, e);
+	if (!code)
+		code = capture_check(&ns->capture, e);
+	if (code == ERR_LIMIT && has_whole_entry(g))
+		code = roll_back(ns, SQL_PROBE_ROLLBACK_TO, mark, e);
+	return code ? code : namespace_run(ns, SQL_PROBE_RELEASE, e);
+}
+
+static int merge_one(struct merging *g, const struct queued *t, struct err *e)
+{
+	struct resolver *m = &g->m;
+	struct namespace *ns = m->run->ns;
+	uint64_t now_us = versions_time(ns->hlc_us, ns->store->wall_us);
+	enum earlier earlier = earlier_try(ns, t);
+
+	if (earlier == EXECUTED) {
+		MARK(merge_finds_it_executed);
+		return 0;
+	}
+	m->t = t;
+	m->time_us = t->time_us > g->ahead_us ? t->time_us - g->ahead_us : 0;
+	m->time_us = m->time_us < now_us ? m->time_us : now_us;
+	next_transaction(g, earlier == SUPERSEDED
+				    ? (struct sender){.answer = slice_of(&no_answer, 1)}
+				    : (struct sender){t->client, t->sequence, t->answer});
+
+	struct capture_mark mark = capture_mark(&ns->capture);
+	int code = admit(g, earlier, e);
+	if (!code)
+		code = resolve_transaction(m, e);
+	if (g->at_once > 1)
+		return code;
+	if (code == ERR_LIMIT && has_whole_entry(g))
+		code = resolve_refuse(m, "too_large", e, "its changes do not fit into a log entry");
+	return code == ERR_CONFLICT ? list_conflict(g, mark, e) : code;
+}
+
+/* Merges the next transactions under one savepoint, which costs as much as a row. If one of them
+ * conflicts or does not fit, all are undone, and from then on each gets its own.
+ * Returns 1 if the queue has ended or the entry is full. */
+static int merge_next(struct merging *g, struct rd *queue, struct err *e)
+{
+	struct run *run = g->m.run;
+	struct namespace *ns = run->ns;
+	struct capture_mark mark = capture_mark(&ns->capture);
+	struct sender open = g->open;
+	size_t merged = run->merged.len;
+	struct rd rest = *queue;
+	struct queued t;
+	unsigned n = 0;
+
+	int code = namespace_run(ns, SQL_MERGE, e);
+	while (!code && n < g->at_once && queued_next(&rest, &t) &&
+	       t.number == g->position + n + 1) {
+		code = merge_one(g, &t, e);
+		n++;
+	}
+	bool alone = g->at_once == 1;
+	if ((code == ERR_CONFLICT && !alone) || (code == ERR_LIMIT && (g->any || !alone))) {
+		buf_cut(&run->merged, merged);
+		g->open = open;
+		g->at_once = 1;
+		code = roll_back(ns, SQL_MERGE_ROLLBACK_TO, mark, e);
+		return code || (code = namespace_run(ns, SQL_MERGE_RELEASE, e)) ? code : alone;
+	}
+	if (code || (code = namespace_run(ns, SQL_MERGE_RELEASE, e)))
+		return code;
+	*queue = rest;
+	g->position += n;
+	g->any = true;
+	return n < g->at_once;
+}
+
+static int merge_all(struct merging *g, struct rd queue, struct err *e)
+{
+	struct namespace *ns = g->m.run->ns;
+	/* A branch needs all of its queue. */
+	uint64_t until_us = ns->store->offline_node ? UINT64_MAX : clock_mono_us() + BUSY_US_MAX;
+	size_t len_max = ns->capture.len_max;
+	int code;
+
+	/* The position and the counters come last, and need some space. */
+	ns->capture.len_max -= ns->store->o.entry_bytes_max / 8;
+	do
+		code = merge_next(g, &queue, e);
+	while (!code && (!g->any || clock_mono_us() <= until_us));
+	ns->capture.len_max = len_max;
+	return code < 0 ? code : 0;
+}
+
+static int record_position(struct merging *g, struct err *e)
+{
+	struct resolver *m = &g->m;
+	const struct sql_request *q = m->run->r->sql;
+	struct namespace *ns = m->run->ns;
+	struct value node = value_int(m->node), queue = value_int((int64_t)m->queue);
+
+	next_transaction(g, (struct sender){q->client, q->sequence, {0}});
+	const struct value position[] = {queue, node, value_int((int64_t)g->position),
+					 value_int((int64_t)ns->hlc_us)};
+	const struct value old[] = {node, value_int((int64_t)(ns->hlc_us - MERGE_LIFETIME_US))};
+	const struct value taints[] = {node, queue, value_int(TAINTS_AT_ONCE)};
+	int code = merge_sql_run(ns, MERGE_QUEUE_PUT, position, NULL, e);
+	if (!code)
+		code = merge_sql_run(ns, MERGE_QUEUES_EXPIRE, old, NULL, e);
+	if (!code && !buf_ok(&m->run->merged))
+		code = err_set(e, ERR_NOMEM, "no memory for a merge");
+
+	/* Cleaning up must not keep the position from being recorded. */
+	struct capture_mark mark = capture_mark(&ns->capture);
+	if (code || (code = namespace_run(ns, SQL_PROBE, e)))
+		return code;
+	code = merge_sql_run(ns, MERGE_TAINTS_EXPIRE, taints, NULL, e);
+	if (!code)
+		code = versions_expire(ns, m->versions, e);
+	if (!code && ns->capture.failed == ERR_LIMIT)
+		code = roll_back(ns, SQL_PROBE_ROLLBACK_TO, mark, e);
+	return code ? code : namespace_run(ns, SQL_PROBE_RELEASE, e);
+}
+
+/* Moves *queue to the first transaction after the position. Returns 1 if there is one. */
+static int find_position(struct merging *g, struct rd *queue, struct err *e)
+{
+	struct namespace *ns = g->m.run->ns;
+	struct value id = value_int((int64_t)g->m.queue);
+	int64_t position = 0;
+	struct queued t;
+
+	if (merge_tables_have(ns, MERGE_PREFIX "queues") &&
+	    merge_sql_run(ns, MERGE_QUEUE_GET, &id, &position, e) < 0)
+		return e->code;
+	g->position = (uint64_t)position;
+	struct rd next = *queue;
+	while (queued_next(&next, &t)) {
+		if (t.number > g->position)
+			return t.number == g->position + 1;
+		*queue = next;
+	}
+	return rd_ok(&next) ? 0 : err_set(e, ERR_INVALID, "a queued write is malformed");
+}
+
+static int prepare_all(struct merging *g, struct rd queue, struct err *e)
+{
+	struct resolver *m = &g->m;
+	const struct value own[] = {value_int(m->node), value_int((int64_t)m->queue)};
+	struct queued t;
+	int code = run_write_ready(m->run, e);
+
+	if (!code)
+		code = merge_tables_create(m->run, true, e);
+	while (!code && queued_next(&queue, &t))
+		code = resolver_prepare(m, t.changes, e);
+	if (!code)
+		code = merge_sql_run(m->run->ns, MERGE_TAINTS_ANY, own, NULL, e);
+	m->tainted = code == 1;
+	return code < 0 ? code : resolver_begin(m, e);
+}
+
+static int merge_queue(struct run *run, const struct value *p, int64_t *ret_position, struct err *e)
+{
+	const struct sql_request *q = run->r->sql;
+	uint64_t wall_us = run->ns->store->wall_us;
+	struct merging g = {.open = {q->client, q->sequence, slice_of(&no_answer, 1)},
+			    .at_once = TRANSACTIONS_AT_ONCE};
+	struct rd queue = rd_of(p[5].s);
+
+	if ((uint64_t)p[3].i != run->ns->id)
+		return err_set(e, ERR_NOT_FOUND, "the queue's namespace was dropped");
+	resolver_init(&g.m, run);
+	buf_init(&run->merged, SIZE_MAX);
+	g.m.node = (uint32_t)p[0].i;
+	g.m.node_name = p[1].s;
+	g.m.queue = (uint64_t)p[2].i;
+	g.ahead_us = (uint64_t)p[4].i > wall_us ? (uint64_t)p[4].i - wall_us : 0;
+
+	int code = find_position(&g, &queue, e);
+	if (code == 1 && !(code = prepare_all(&g, queue, e)) && !(code = merge_all(&g, queue, e)))
+		code = record_position(&g, e);
+	*ret_position = (int64_t)g.position;
+	return resolver_done(&g.m, code, e);
+}
+
+static int retry(struct run *run, int64_t id, struct value user, int64_t *ret_n, struct err *e)
+{
+	struct queued t = {.user = user.type == VALUE_TEXT ? user.s : slice_str("")};
+	struct resolver m;
+	struct buf changes;
+
+	buf_init(&changes, SIZE_MAX);
+	resolver_init(&m, run);
+	m.retries = true;
+	m.t = &t;
+	m.denied = run->r->sql->denied;
+	int code = conflicts_read(run->ns, id, user, &changes, e);
+	t.changes = buf_slice(&changes);
+	if (!code && !(code = run_write_ready(run, e)) &&
+	    !(code = resolver_prepare(&m, t.changes, e)) && !(code = resolver_begin(&m, e)) &&
+	    !(code = resolve_transaction(&m, e)))
+		code = conflicts_remove(run->ns, id, user, ret_n, e);
+	if (code == ERR_CONFLICT) {
+		err_wrap(e, "conflict %" PRId64 " still does not fit, and stays in the list", id);
+		code = e->code = ERR_SQL;
+	}
+	code = resolver_done(&m, code, e);
+	buf_done(&changes);
+	return code;
+}
+
+static int set_policy(struct run *run, const struct value *p, struct err *e)
+{
+	struct targets targets = {.ns = run->ns};
+
+	if (!run->ns->store->merges)
+		return err_set(e, ERR_REFUSED,
+			       "conflict policies need a namespace with CONFLICTS = 'MERGE'; use "
+			       "ALTER NAMESPACE first");
+	int code = merge_tables_create(run, true, e);
+	run->ns->capture.mode = CAPTURE_ROWS;
+	if (!code)
+		code = policy_set(&targets, p[0].s, p[1].s, p[2].s, e);
+	targets_done(&targets);
+	return code;
+}
+
+/* One letter for each parameter: integer, text, blob, or a user. */
+static bool has_types(const struct value *p, uint32_t n, const char *types)
+{
+	for (uint32_t i = 0; i < n && types[i]; i++)
+		if (p[i].type != (types[i] == 'i'   ? VALUE_INT
+				  : types[i] == 'b' ? VALUE_BLOB
+						    : VALUE_TEXT) &&
+		    (types[i] != 'u' || p[i].type != VALUE_NULL))
+			return false;
+	return strlen(types) == n;
+}
+
+static int run_verb(struct run *run, const struct value *p, uint32_t n, int64_t *ret_changes,
+		    struct err *e)
+{
+	int64_t verb = n > 0 && p[0].type == VALUE_INT ? p[0].i : 0;
+
+	if (verb == MERGE_QUEUE && has_types(p, n, "iitiiib"))
+		return merge_queue(run, p + 1, ret_changes, e);
+	if (verb == MERGE_RETRY && has_types(p, n, "iiu"))
+		return retry(run, p[1].i, p[2], ret_changes, e);
+
+	int code = run_write_ready(run, e);
+	if (code)
+		return code;
+	if (verb == MERGE_POLICY && has_types(p, n, "ittt"))
+		return set_policy(run, p + 1, e);
+	run->ns->capture.mode = CAPTURE_ROWS;
+	if (verb == MERGE_DISCARD && has_types(p, n, "iiu"))
+		return conflicts_remove(run->ns, p[1].i, p[2], ret_changes, e);
+	return err_set(e, ERR_INVALID, "the merge request is malformed");
+}
+
+int merge_run(struct run *run, const struct sql_statement *q, struct err *e)
+{
+	struct value params[MERGE_PARAMS_MAX];
+	struct rd r = q->params;
+	uint32_t n = q->params_n <= MERGE_PARAMS_MAX ? q->params_n : 0;
+
+	if (run->ns->schema.files)
+		return err_set(e, ERR_REFUSED, "this namespace is a file system");
+	for (uint32_t i = 0; i < n; i++)
+		params[i] = value_get(&r);
+	connection_limit(run->c, 0); /* it cannot run aside */
+	run->merges = true;
+	run->c->internal = true;
+	int code = run_verb(run, params, n, &run->changes, e);
+	run->c->internal = false;
+	run->ns->capture.mode = CAPTURE_OFF;
+	return code ? code : capture_check(&run->ns->capture, e);
+}

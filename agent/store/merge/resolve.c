@@ -1,0 +1,463 @@
+#include "agent/store/merge/resolve.h"
+
+#include "agent/store/functions/zones.h"
+#include "agent/store/merge/conflicts.h"
+#include "agent/store/merge/keys.h"
+#include "agent/store/merge/versions.h"
+#include "agent/store/sqlite/own_sql.h"
+#include "common/mark.h"
+#include "common/proto/privileges.h"
+
+#include <math.h>
+#include <stdio.h>
+
+/* A foreign key to check at the end; its parameters follow. */
+struct check {
+	struct target *target;
+	const struct target_link *link;
+	uint32_t at;
+	bool is_parent;
+};
+
+void resolver_init(struct resolver *m, struct run *run)
+{
+	*m = (struct resolver){.run = run, .targets.ns = run->ns};
+	buf_init(&m->rules, SIZE_MAX);
+	buf_init(&m->checks, SIZE_MAX);
+	buf_init(&m->key, SIZE_MAX);
+	buf_init(&m->rival, SIZE_MAX);
+}
+
+int resolver_done(struct resolver *m, int code, struct err *e)
+{
+	struct namespace *ns = m->run->ns;
+
+	ns->capture.mode = CAPTURE_OFF;
+	targets_done(&m->targets);
+	if (m->quiet)
+		namespace_quiet(ns, false);
+	/* After a failure the request's rollback removes them. */
+	if (!code && m->rules.len)
+		code = connection_exec(m->run->c, buf_str(&m->rules), e);
+	buf_done(&m->rules);
+	buf_done(&m->checks);
+	buf_done(&m->key);
+	buf_done(&m->rival);
+	return code;
+}
+
+int resolve_refuse(struct resolver *m, const char *reason, struct err *e, const char *format, ...)
+{
+	char text[ERR_TEXT_MAX];
+	va_list ap;
+
+	va_start(ap, format);
+	vsnprintf(text, sizeof text, format, ap);
+	va_end(ap);
+	m->reason = reason;
+	return err_set(e, ERR_CONFLICT, "%s", text);
+}
+
+/* --- before the first transaction --- */
+
+int resolver_prepare(struct resolver *m, struct slice changes, struct err *e)
+{
+	struct row_change change = {0};
+	struct rd r = rd_of(changes);
+	struct target *s;
+	int code = 0;
+
+	while (!code && row_change_next(&r, &change)) {
+		code = targets_find(&m->targets, change.table, &s, e);
+		if (code || !s || !s->aliased || change.operation != ROW_INSERT ||
+		    target_take(s, &change, NULL))
+			continue;
+		struct value key = s->after[s->keys[0]];
+		if (m->retries || key.type != VALUE_INT || !keys_are_from(key.i, m->node))
+			continue;
+		if (s->generated_key == 0)
+			code = keys_add_counter(m->run, s->name, e);
+		s->generated_key = key.i > s->generated_key ? key.i : s->generated_key;
+	}
+	return code || rd_ok(&r) ? code : err_set(e, ERR_INVALID, "a queued write is malformed");
+}
+
+/* SQLite fires temporary triggers even when triggers are off. */
+static int copy_rules(struct resolver *m, const struct target *s, struct err *e)
+{
+	struct connection *c = m->run->c;
+	char *creates = NULL, *drops = NULL;
+	static const char query[] =
+		"SELECT group_concat(%s, ';') FROM main.sqlite_schema WHERE type "
+		"= 'trigger' AND tbl_name = %Q AND name GLOB '*.touch'";
+
+	int code =
+		own_sql_string(c, &creates, e, query, "'CREATE TEMP' || substr(sql, 7)", s->name);
+	if (!code && creates)
+		code = own_sql_string(c, &drops, e, query,
+				      "printf('DROP TRIGGER temp.\"%w\"', name)", s->name);
+	if (!code && creates) {
+		buf_printf(&m->rules, "%s;", drops ? drops : "");
+		code = drops && buf_ok(&m->rules) ? connection_exec(c, creates, e)
+						  : err_set(e, ERR_NOMEM, "no memory for triggers");
+	}
+	sqlite3_free(creates);
+	sqlite3_free(drops);
+	return code;
+}
+
+int resolver_begin(struct resolver *m, struct err *e)
+{
+	struct namespace *ns = m->run->ns;
+	int code = sequences_before(&ns->sequences, m->run->c, e);
+
+	/* Also if the insert conflicts: its key may be on a receipt, and is never given again. */
+	for (struct target *s = m->targets.first; s && !code; s = s->next) {
+		if (s->generated_key && schema_autoincrements(&ns->schema, s->name))
+			code = numbering_skip(m->run, s->name, keys_counter(s->generated_key, 0),
+					      e);
+		if (!code && ns->schema.triggers)
+			code = copy_rules(m, s, e);
+	}
+	if (code)
+		return code;
+	namespace_quiet(ns, m->quiet = true);
+	ns->capture.mode = CAPTURE_ROWS;
+	return 0;
+}
+
+/* --- a row that the transaction updates or deletes --- */
+
+static bool is_number(struct value v)
+{
+	return v.type == VALUE_INT || v.type == VALUE_REAL;
+}
+
+static double real_of(struct value v)
+{
+	return v.type == VALUE_INT ? (double)v.i : v.r;
+}
+
+static bool is_same(struct value a, struct value b)
+{
+	if (a.type != b.type && is_number(a) && is_number(b))
+		return fabs(real_of(a)) < 0x1p53 && real_of(a) == real_of(b);
+	return value_eq(&a, &b);
+}
+
+/* *after becomes current + *after - before. false: they are not all numbers, or that overflows. */
+static bool add_up(struct value current, struct value before, struct value *after)
+{
+	int64_t difference, sum;
+
+	if (!is_number(current) || !is_number(before) || !is_number(*after))
+		return false;
+	if (current.type == VALUE_REAL || before.type == VALUE_REAL || after->type == VALUE_REAL) {
+		*after = value_real(real_of(current) + (real_of(*after) - real_of(before)));
+		return !isnan(after->r);
+	}
+	if (__builtin_sub_overflow(after->i, before.i, &difference) ||
+	    __builtin_add_overflow(current.i, difference, &sum))
+		return false;
+	*after = value_int(sum);
+	return true;
+}
+
+struct row {
+	struct target *s;
+	bool deletes;
+	bool tainted;	   /* so some differences are the effects of a conflict */
+	struct value key;  /* for versions */
+	const char *first; /* of the columns that it overwrites; or NULL */
+};
+
+static struct value version_key(struct resolver *m, const struct target *s, const struct value *row,
+				int64_t rowid)
+{
+	if (s->rowid)
+		return value_int(rowid);
+	buf_clear(&m->key);
+	for (uint32_t i = 0; i < s->keys_n; i++)
+		versions_key_add(&m->key, row[s->keys[i]]);
+	return value_blob(buf_slice(&m->key));
+}
+
+static int stamp(struct resolver *m, const struct target *s, struct value key, struct value column,
+		 struct err *e)
+{
+	m->versions++;
+	return m->retries ? 0
+			  : versions_put(m->run->ns, slice_str(s->name), key, column,
+					 (struct version){m->time_us, m->queue}, e);
+}
+
+static bool is_later(const struct resolver *m, struct version v)
+{
+	return m->time_us > v.time_us || (m->time_us == v.time_us && v.queue == m->queue);
+}
+
+/* Decides a column that was written concurrently, and leaves its new value in `after`. Returns 1 if
+ * that overwrites the cluster's value. */
+static int decide(struct resolver *m, const struct row *r, uint32_t i, struct err *e)
+{
+	struct target *s = r->s;
+	const struct target_column *c = &s->columns[i];
+	bool writes = r->deletes || !value_eq(&s->before[i], &s->after[i]);
+	bool adds = c->policy == POLICY_ADD && !r->deletes;
+	struct value name = value_text(slice_str(c->name));
+	struct version v = {0};
+
+	if (!writes)
+		s->after[i] = s->current[i];
+	if (adds && writes && !add_up(s->current[i], s->before[i], &s->after[i]))
+		return resolve_refuse(m, "changed", e, "the values of %s.%s cannot be added up",
+				      s->name, c->name);
+	if (m->retries || (adds && !writes))
+		return 0;
+
+	int found =
+		versions_get(m->run->ns, slice_str(s->name), r->key, name, m->t->base_us, &v, e);
+	if (found < 0)
+		return found;
+	if (adds) {
+		MARK(merge_adds_up);
+		return is_later(m, v) ? stamp(m, s, r->key, name, e) : 0;
+	}
+	if (!found && (writes || !r->tainted))
+		return resolve_refuse(m, "changed", e,
+				      "%s.%s was changed at the cluster at an unknown time",
+				      s->name, c->name);
+	if (found && c->policy == POLICY_REJECT && (writes || c->inherits))
+		return resolve_refuse(
+			m, "changed", e,
+			"%s.%s was changed at the cluster, and its policy is 'REJECT'", s->name,
+			c->name);
+	if (!writes)
+		return 0;
+	if (is_later(m, v))
+		return r->deletes || !(found = stamp(m, s, r->key, name, e)) ? 1 : found;
+	/* Two equal decrements give the same value, so that is listed too. */
+	if (!r->deletes && is_same(s->current[i], s->after[i]))
+		return 1;
+	return resolve_refuse(m, "overwritten", e, "%s.%s was written later at the cluster",
+			      s->name, c->name);
+}
+
+/* Completes `after`. s->params becomes the row that has the overwritten values again. */
+static int merge_columns(struct resolver *m, struct row *r, struct err *e)
+{
+	struct target *s = r->s;
+
+	for (uint32_t i = 0; i < s->columns_n; i++) {
+		const struct target_column *c = &s->columns[i];
+		bool differs = !is_same(s->before[i], s->current[i]);
+		int code = 0;
+		if (!s->given[i] || (c->derived && differs))
+			s->after[i] = s->current[i];
+		else if (differs)
+			code = decide(m, r, i, e);
+		else if (!c->derived && !value_eq(&s->before[i], &s->after[i]))
+			code = stamp(m, s, r->key, value_text(slice_str(c->name)), e);
+		if (code < 0)
+			return code;
+		s->params[i] = code == 1 || r->deletes ? s->current[i] : s->after[i];
+		if (code == 1 && !r->first)
+			r->first = c->name;
+	}
+	return r->first ? conflicts_add_overwritten(m, s, r->first, r->deletes, e) : 0;
+}
+
+/* Whether somebody else has deleted the row with this INTEGER PRIMARY KEY: 1 or 0. */
+static int was_deleted(struct resolver *m, const struct target *s, struct value key, struct err *e)
+{
+	struct version v;
+
+	if (!s->aliased || m->retries)
+		return 0;
+	int found = versions_get(m->run->ns, slice_str(s->name), key, VERSION_GONE, m->t->base_us,
+				 &v, e);
+	return found == 1 ? v.queue != m->queue : found;
+}
+
+/* --- foreign keys --- */
+
+static bool changes_any(const struct target *s, const uint32_t *columns, uint32_t n)
+{
+	for (uint32_t i = 0; i < n; i++)
+		if (s->columns[columns[i]].generated ||
+		    !value_eq(&s->current[columns[i]], &s->after[columns[i]]))
+			return true;
+	return false;
+}
+
+static void add_check(struct resolver *m, struct check check, const struct value *row,
+		      const uint32_t *columns, uint32_t n)
+{
+	buf_append(&m->checks, &check, sizeof check);
+	for (uint32_t i = 0; i < n; i++)
+		value_put(&m->checks, &row[columns[i]]);
+}
+
+/* Call it after the write. */
+static void note_links(struct resolver *m, struct target *s, enum row_operation operation)
+{
+	struct value rowid = value_int(sqlite3_last_insert_rowid(m->run->c->db));
+	bool moves = operation == ROW_INSERT || changes_any(s, s->keys, s->keys_n);
+
+	for (uint32_t i = 0; operation != ROW_DELETE && i < s->parents_n; i++) {
+		const struct target_link *l = &s->parents[i];
+		if (!moves && !changes_any(s, l->columns, l->columns_n))
+			continue;
+		add_check(m, (struct check){s, l, m->at, false}, s->after, s->keys, s->keys_n);
+		if (s->keys_n == 0)
+			value_put(&m->checks, &rowid);
+	}
+	for (uint32_t i = 0; operation != ROW_INSERT && i < s->children_n; i++) {
+		const struct target_link *l = &s->children[i];
+		if (operation == ROW_DELETE || changes_any(s, l->columns, l->columns_n))
+			add_check(m, (struct check){s, l, m->at, true}, s->current, l->columns,
+				  l->columns_n);
+	}
+}
+
+static int check_links(struct resolver *m, struct err *e)
+{
+	struct rd r = rd_of(buf_slice(&m->checks));
+	struct check check;
+
+	if (!buf_ok(&m->checks))
+		return err_set(e, ERR_NOMEM, "no memory to check foreign keys");
+	while (rd_left(&r)) {
+		memcpy(&check, rd_take(&r, sizeof check).p, sizeof check);
+		struct target *s = check.target;
+		for (int i = 0; i < sqlite3_bind_parameter_count(check.link->check); i++)
+			s->params[i] = value_get(&r);
+		int violated =
+			merge_statement_run(m->run->c, check.link->check, s->params, NULL, e);
+		if (violated == 0)
+			continue;
+		m->at = check.at;
+		if (violated < 0)
+			return violated;
+		return resolve_refuse(m, "constraint", e,
+				      "FOREIGN KEY constraint failed: a row of %s refers to a row "
+				      "of %s that %s",
+				      check.is_parent ? check.link->other : s->name,
+				      check.is_parent ? s->name : check.link->other,
+				      check.is_parent ? "the transaction removes"
+						      : "does not exist");
+	}
+	return 0;
+}
+
+/* --- changes --- */
+
+static int insert_row(struct resolver *m, struct target *s, struct err *e)
+{
+	struct connection *c = m->run->c;
+	int code = target_insert(c, s, e);
+
+	if (code == ERR_SQL && strstr(e->text, "UNIQUE") && target_find_rival(c, s, NULL) == 1)
+		target_put_json(&m->rival, s, s->current);
+	if (code)
+		return code;
+	note_links(m, s, ROW_INSERT);
+	if (s->keys_n == 0)
+		return 0;
+
+	struct value key = version_key(m, s, s->after, sqlite3_last_insert_rowid(c->db));
+	if (!s->aliased)
+		return stamp(m, s, key, VERSION_WHOLE, e);
+	/* For this queue, the key means the new row from now on. */
+	code = keys_are_from(key.i, m->node) ? 0 : was_deleted(m, s, key, e);
+	return code == 1 ? stamp(m, s, key, VERSION_GONE, e) : code;
+}
+
+static int change_row(struct resolver *m, struct row *r, struct err *e)
+{
+	struct connection *c = m->run->c;
+	struct target *s = r->s;
+	int found = target_find_row(c, s, s->before, e);
+
+	if (found == 1) {
+		r->key = version_key(m, s, s->current, s->current_rowid);
+		int deleted = was_deleted(m, s, r->key, e);
+		found = deleted < 0 ? deleted : !deleted;
+	}
+	if (found < 0)
+		return found;
+	if (!found && r->deletes && (s->policy != POLICY_REJECT || m->retries))
+		return 0;
+	if (!found)
+		return resolve_refuse(m, "deleted", e, "the row of %s was deleted at the cluster",
+				      s->name);
+
+	int code = merge_columns(m, r, e);
+	if (!code)
+		code = r->deletes ? target_delete(c, s, e) : target_update(c, s, e);
+	if (!code)
+		note_links(m, s, r->deletes ? ROW_DELETE : ROW_UPDATE);
+	if (!code && s->aliased && (r->deletes || changes_any(s, s->keys, 1)))
+		code = stamp(m, s, r->key, VERSION_GONE, e);
+	return code;
+}
+
+static int apply_change(struct resolver *m, const struct row_change *change, struct err *e)
+{
+	static const uint32_t needs[] = {[ROW_INSERT] = PRIVILEGE_INSERT,
+					 [ROW_UPDATE] = PRIVILEGE_UPDATE,
+					 [ROW_DELETE] = PRIVILEGE_DELETE};
+	struct target *s;
+	int code = targets_find(&m->targets, change->table, &s, e);
+
+	if (code)
+		return code;
+	if (m->denied & needs[change->operation])
+		return resolve_refuse(m, "privilege", e, "user '%.*s' may no longer %s rows",
+				      (int)m->t->user.n, (const char *)m->t->user.p,
+				      row_operation_name(change->operation));
+	if (!s)
+		return resolve_refuse(m, "schema", e, "table %.*s no longer exists",
+				      (int)change->table.n, (const char *)change->table.p);
+	if ((code = target_admit(s, change->operation, e)) || (code = target_take(s, change, e)) ||
+	    (code = target_load_links(&m->targets, s, e)))
+		return code;
+	code = m->tainted ? resolve_check_taints(m, s, change->operation, e) : 0;
+	if (code < 0)
+		return code;
+
+	struct row r = {.s = s, .deletes = change->operation == ROW_DELETE, .tainted = code == 1};
+	zones_begin(slice_str(" "), ZONES_WRITE); /* the rules' registers last for one statement */
+	return change->operation == ROW_INSERT ? insert_row(m, s, e) : change_row(m, &r, e);
+}
+
+int resolve_transaction(struct resolver *m, struct err *e)
+{
+	struct capture *k = &m->run->ns->capture;
+	struct row_change change = {0};
+	struct rd r = rd_of(m->t->changes);
+	int code = 0;
+
+	buf_clear(&m->checks);
+	buf_clear(&m->rival);
+	conform_init(&m->conform);
+	/* Only at the end, since the changes may include the replica's own conversions. */
+	k->conform = &m->conform;
+	for (m->at = 0; row_change_next(&r, &change); m->at++)
+		if ((code = apply_change(m, &change, e)) || (code = capture_check(k, e)))
+			break;
+	k->conform = NULL;
+	if (!code) {
+		m->at = RESOLVE_NO_CHANGE;
+		code = conform_run(&m->conform, m->run->c, e);
+	}
+	conform_done(&m->conform);
+	if (!code)
+		code = check_links(m, e);
+	if (!code)
+		code = capture_check(k, e);
+	if (code != ERR_SQL && code != ERR_UNSUPPORTED && (code != ERR_LIMIT || k->failed))
+		return code;
+	m->reason = code == ERR_UNSUPPORTED ? "schema" : "constraint";
+	return e->code = ERR_CONFLICT;
+}

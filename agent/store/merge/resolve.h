@@ -1,0 +1,74 @@
+/* Applies one offline transaction to the current state, or finds out why it conflicts.
+ *
+ * A column was written concurrently if its value differs from the one that the transaction saw. If
+ * the transaction changes it too, or deletes the row, the column's policy decides:
+ *   - last writer wins: by their times (versions.h). If the transaction wins, the overwritten row
+ * is listed as a conflict. If it loses any column, it conflicts as a whole;
+ *   - add: the transaction's difference is added to the current value;
+ *   - reject: it conflicts. As the table's policy, also if it changes only other columns.
+ *
+ * A transaction depends on an earlier one that conflicted if it changes a row which that one wrote,
+ * or refers by a foreign key to a row which that one created. Additions depend only on a row's
+ * existence.
+ *
+ * The changes include the effects of triggers and foreign keys, so both are off. Foreign keys are
+ * checked at the transaction's end instead, and the rules of MySQL tables, which are triggers, run
+ * as temporary copies.
+ *
+ * Threads: the store's.
+ */
+#ifndef DROVER_AGENT_STORE_MERGE_RESOLVE_H
+#define DROVER_AGENT_STORE_MERGE_RESOLVE_H
+
+#include "agent/store/define/conform.h"
+#include "agent/store/merge/target.h"
+
+#define RESOLVE_NO_CHANGE UINT32_MAX
+
+struct resolver {
+	struct run *run;
+	struct targets targets;
+	uint32_t node;
+	struct slice node_name;
+	uint64_t queue;
+	bool retries; /* a user has asked for it: it wins, and the request gets its versions */
+	bool tainted; /* some transaction of the queue has conflicted */
+	bool quiet;
+	uint64_t versions;
+	struct buf rules; /* statements that drop the temporary triggers */
+	/* The current transaction. The caller sets the first three. */
+	const struct queued *t;
+	uint64_t time_us;
+	uint32_t denied; /* privileges that its user has lost */
+	struct conform conform;
+	struct buf checks, key;
+	/* Why it conflicts, at which of its changes, and the row that was in the way, as JSON. */
+	const char *reason;
+	uint32_t at;
+	struct buf rival;
+};
+
+void resolver_init(struct resolver *m, struct run *run);
+/* Also ends what resolver_begin() has begun. Returns `code` or a new error. */
+int resolver_done(struct resolver *m, int code, struct err *e);
+
+/* Call it for all transactions before resolver_begin(): may change the schema. */
+int resolver_prepare(struct resolver *m, struct slice changes, struct err *e);
+/* Turns triggers and foreign keys off, and the capture on. */
+int resolver_begin(struct resolver *m, struct err *e);
+
+/* ERR_CONFLICT: see `reason`; the caller rolls back to its savepoint. */
+int resolve_transaction(struct resolver *m, struct err *e);
+/* After that: records the transaction's rows, for those that depend on it. */
+int resolve_taint(struct resolver *m, int64_t conflict, struct err *e);
+
+/* Sets `reason`, and returns ERR_CONFLICT. */
+int resolve_refuse(struct resolver *m, const char *reason, struct err *e, const char *format, ...)
+	__attribute__((format(printf, 4, 5)));
+
+/* For resolve.c, from taint.c. Returns 1 if the change's row has a taint that it does not depend
+ * on, 0 if it has none, or ERR_CONFLICT. */
+int resolve_check_taints(struct resolver *m, struct target *s, enum row_operation operation,
+			 struct err *e);
+
+#endif

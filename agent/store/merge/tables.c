@@ -1,0 +1,149 @@
+#include "agent/store/merge/tables.h"
+
+#include "agent/store/run.h"
+#include "common/proto/merge.h"
+
+#define VERSIONS "`" MERGE_PREFIX "versions`"
+#define QUEUES "`" MERGE_PREFIX "queues`"
+#define TAINTS "`" MERGE_PREFIX "taints`"
+#define CONFLICTS "`" MERGE_CONFLICTS "`"
+#define POLICIES "`" MERGE_POLICIES "`"
+
+/* The first is all that a write at the cluster needs. */
+static const struct table {
+	const char *name;
+	const char *statements[2];
+} tables[] = {
+	{MERGE_PREFIX "versions",
+	 {"CREATE TABLE " VERSIONS "(tbl, key, col, at, time, queue, PRIMARY KEY(tbl, key, col)) "
+	  "WITHOUT ROWID",
+	  "CREATE INDEX `" MERGE_PREFIX "versions_at` ON " VERSIONS "(at)"}},
+	{MERGE_PREFIX "queues",
+	 {"CREATE TABLE " QUEUES "(queue INTEGER PRIMARY KEY, node, number, at)"}},
+	{MERGE_PREFIX "taints",
+	 {"CREATE TABLE " TAINTS "(node, name, key, queue, number, existence, conflict, "
+	  "PRIMARY KEY(node, name, key)) WITHOUT ROWID"}},
+	{MERGE_CONFLICTS,
+	 {"CREATE TABLE " CONFLICTS "(line INTEGER PRIMARY KEY AUTOINCREMENT, id INTEGER, "
+	  "time_us INTEGER, node TEXT, user TEXT, loser TEXT, reason TEXT, detail TEXT, "
+	  "table_name TEXT, operation TEXT, base TEXT, offline TEXT, cluster TEXT, changes BLOB)",
+	  "CREATE INDEX `conflict ids " MERGE_OWNER "` ON " CONFLICTS "(id)"}},
+	{MERGE_POLICIES,
+	 {"CREATE TABLE " POLICIES "(table_name TEXT COLLATE NOCASE, column_name TEXT COLLATE "
+	  "NOCASE, policy TEXT, PRIMARY KEY(table_name, column_name))"}},
+};
+
+/* With ?2 NULL, of all users. */
+#define OWN_CONFLICTS " FROM " CONFLICTS " WHERE id BETWEEN ?1 AND ?3 AND user = ifnull(?2, user)"
+
+static const char *const texts[MERGE_SQL_N] = {
+	[MERGE_VERSION_PUT] = "INSERT INTO " VERSIONS " VALUES(?1, ?2, ?3, ?4, ?5, ?6) ON CONFLICT "
+			      "DO UPDATE SET at = ?4, time = ?5, queue = ?6",
+	[MERGE_VERSION_GET] =
+		"SELECT time, queue FROM " VERSIONS " WHERE tbl = ?1 AND key = ?2 AND "
+		"col IN (?3, ?4) AND at > ?5 ORDER BY at DESC LIMIT 1",
+	[MERGE_VERSIONS_EXPIRE] = "DELETE FROM " VERSIONS " WHERE (tbl, key, col) IN (SELECT tbl, "
+				  "key, col FROM " VERSIONS " WHERE at < ?1 LIMIT ?2)",
+	[MERGE_QUEUE_GET] = "SELECT number FROM " QUEUES " WHERE queue = ?1",
+	[MERGE_QUEUE_PUT] = "INSERT INTO " QUEUES " VALUES(?1, ?2, ?3, ?4) ON CONFLICT DO UPDATE "
+			    "SET number = ?3, at = ?4",
+	[MERGE_QUEUES_EXPIRE] = "DELETE FROM " QUEUES " WHERE node = ?1 AND at < ?2",
+	[MERGE_TAINT_PUT] =
+		"INSERT INTO " TAINTS " VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?7) ON CONFLICT DO "
+		"UPDATE SET queue = ?4, number = ?5, existence = ?6 OR (existence AND queue = "
+		"?4), conflict = ?7",
+	[MERGE_TAINT_GET] = "SELECT existence, conflict FROM " TAINTS " WHERE node = ?1 AND name = "
+			    "?2 AND key = ?3 AND queue = ?4 AND number >= ?5",
+	[MERGE_TAINTS_ANY] = "SELECT 1 FROM " TAINTS " WHERE node = ?1 AND queue = ?2 LIMIT 1",
+	[MERGE_TAINTS_EXPIRE] =
+		"DELETE FROM " TAINTS " WHERE (node, name, key) IN (SELECT node, "
+		"name, key FROM " TAINTS " WHERE node = ?1 AND queue <> ?2 LIMIT ?3)",
+	[MERGE_CONFLICT_PUT] = "INSERT INTO " CONFLICTS " VALUES(NULL, ?1, ?2, ?3, ?4, ?5, ?6, ?7, "
+			       "?8, ?9, ?10, ?11, ?12, ?13)",
+	[MERGE_CONFLICT_NEXT_ID] =
+		"SELECT seq + 1 FROM sqlite_sequence WHERE name = '" MERGE_CONFLICTS "'",
+	[MERGE_CONFLICTS_DELETE] = "DELETE" OWN_CONFLICTS,
+	[MERGE_CONFLICTS_COUNT] = "SELECT count(DISTINCT id)" OWN_CONFLICTS,
+	[MERGE_POLICY_PUT] = "REPLACE INTO " POLICIES " VALUES(?1, ?2, ?3)",
+	[MERGE_POLICY_DELETE] =
+		"DELETE FROM " POLICIES " WHERE table_name = ?1 AND column_name = ?2",
+	[MERGE_POLICIES_RENAME_TABLE] =
+		"INSERT OR IGNORE INTO " POLICIES " SELECT ?2, column_name, "
+		"policy FROM " POLICIES " WHERE table_name = ?1",
+	[MERGE_POLICIES_RENAME_COLUMN] =
+		"UPDATE OR REPLACE " POLICIES " SET column_name = ?3 WHERE "
+		"table_name = ?1 AND column_name = ?2",
+	[MERGE_POLICIES_EXPIRE] = "DELETE FROM " POLICIES " WHERE NOT EXISTS(SELECT 1 FROM "
+				  "pragma_table_xinfo(table_name) WHERE column_name IN ('', name))",
+};
+
+void merge_tables_done(struct merge_tables *t)
+{
+	for (size_t i = 0; i < MERGE_SQL_N; i++)
+		sqlite3_finalize(t->sql[i]);
+	*t = (struct merge_tables){0};
+}
+
+bool merge_tables_have(const struct namespace *ns, const char *table)
+{
+	return listing_find(&ns->schema.listing, LISTED_TABLE, table) != NULL;
+}
+
+static int define(struct run *run, const char *sql, struct err *e)
+{
+	struct capture *k = &run->ns->capture;
+	enum capture_mode mode = k->mode;
+	int code = run_write_ready(run, e);
+
+	k->mode = CAPTURE_OFF;
+	if (!code)
+		code = connection_exec(run->c, sql, e);
+	k->mode = mode;
+	if (code)
+		return code;
+	capture_text(k, slice_str(sql));
+	run_schema_changed(run, slice_str(sql));
+	return schema_load(&run->ns->schema, e);
+}
+
+int merge_tables_create(struct run *run, bool all, struct err *e)
+{
+	const struct table *end = all ? tables + sizeof tables / sizeof *tables : tables + 1;
+	int code = schema_load(&run->ns->schema, e);
+
+	for (const struct table *t = tables; t < end && !code; t++) {
+		if (merge_tables_have(run->ns, t->name))
+			continue;
+		for (size_t i = 0; i < 2 && t->statements[i] && !code; i++)
+			code = define(run, t->statements[i], e);
+	}
+	return code;
+}
+
+int merge_statement_run(struct connection *c, sqlite3_stmt *stmt, const struct value *params,
+			int64_t *ret_row, struct err *e)
+{
+	bool internal = c->internal;
+	int rc = SQLITE_OK;
+
+	for (int i = 0; i < sqlite3_bind_parameter_count(stmt) && rc == SQLITE_OK; i++)
+		rc = connection_bind(stmt, i + 1, &params[i]);
+	c->internal = true;
+	if (rc == SQLITE_OK)
+		rc = sqlite3_step(stmt);
+	for (int i = 0; rc == SQLITE_ROW && ret_row && i < sqlite3_column_count(stmt); i++)
+		ret_row[i] = sqlite3_column_int64(stmt, i);
+	int code = rc == SQLITE_ROW ? 1 : rc == SQLITE_DONE ? 0 : connection_error(c, e);
+	sqlite3_reset(stmt);
+	c->internal = internal;
+	return code;
+}
+
+int merge_sql_run(struct namespace *ns, enum merge_sql which, const struct value *params,
+		  int64_t *ret_row, struct err *e)
+{
+	sqlite3_stmt **stmt = &ns->merge_tables.sql[which];
+	int code = *stmt ? 0 : connection_prepare(&ns->connection, texts[which], stmt, e);
+
+	return code ? code : merge_statement_run(&ns->connection, *stmt, params, ret_row, e);
+}

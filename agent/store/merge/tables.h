@@ -1,0 +1,66 @@
+/* The tables that a namespace has for offline writes, and the writer's statements on them.
+ *
+ *   versions   when each column, or row, was last written (versions.h)
+ *   queues     for each queue of a replica, the number of the last transaction that was merged
+ *   taints     the rows of transactions that conflicted, to find those that depend on them
+ *   conflicts  what has lost (conflicts.h)
+ *   policies   by table and column
+ *
+ * They are created when first needed. Their rows are captured and replicated like any others.
+ *
+ * Threads: the store's.
+ */
+#ifndef DROVER_AGENT_STORE_MERGE_TABLES_H
+#define DROVER_AGENT_STORE_MERGE_TABLES_H
+
+#include "agent/store/sqlite/connection.h"
+
+#define MERGE_LIFETIME_US (30 * 86400 * 1000000ull) /* of versions, and of a finished queue */
+
+struct namespace;
+struct run;
+
+/* tables.c has their parameters and results. */
+enum merge_sql {
+	MERGE_VERSION_PUT,
+	MERGE_VERSION_GET,
+	MERGE_VERSIONS_EXPIRE,
+	MERGE_QUEUE_GET,
+	MERGE_QUEUE_PUT,
+	MERGE_QUEUES_EXPIRE,
+	MERGE_TAINT_PUT,
+	MERGE_TAINT_GET,
+	MERGE_TAINTS_ANY,
+	MERGE_TAINTS_EXPIRE,
+	MERGE_CONFLICT_PUT,
+	MERGE_CONFLICT_NEXT_ID,
+	MERGE_CONFLICTS_DELETE,
+	MERGE_CONFLICTS_COUNT,
+	MERGE_POLICY_PUT,
+	MERGE_POLICY_DELETE,
+	MERGE_POLICIES_RENAME_TABLE,
+	MERGE_POLICIES_RENAME_COLUMN,
+	MERGE_POLICIES_EXPIRE,
+	MERGE_SQL_N
+};
+
+struct merge_tables {
+	sqlite3_stmt *sql[MERGE_SQL_N]; /* prepared when first needed */
+};
+
+void merge_tables_done(struct merge_tables *t); /* before the connection is closed */
+
+/* The schema must be loaded. */
+bool merge_tables_have(const struct namespace *ns, const char *table);
+/* Creates those that are missing, as part of the request: the versions, or `all`. */
+int merge_tables_create(struct run *run, bool all, struct err *e);
+
+/* Runs a statement with as many of `params` as it has. Returns 1 if it has a row, whose integers
+ * are then in ret_row, or 0. */
+int merge_sql_run(struct namespace *ns, enum merge_sql which, const struct value *params,
+		  int64_t *ret_row, struct err *e);
+/* The same for any statement. */
+int merge_statement_run(struct connection *c, sqlite3_stmt *stmt, const struct value *params,
+			int64_t *ret_row, struct err *e);
+
+#endif

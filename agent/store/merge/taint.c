@@ -1,0 +1,143 @@
+/* Finds the transactions that depend on one that conflicted. Each row that it changed is recorded
+ * under its primary key, and under the keys that foreign keys refer to. */
+#include "agent/store/merge/resolve.h"
+
+#include "agent/store/merge/versions.h"
+#include "common/mark.h"
+
+#include <inttypes.h>
+
+/* A row, by some of its columns. */
+struct name {
+	struct slice of;
+	const struct value *row;
+	const uint32_t *columns;
+	uint32_t n;
+};
+
+static struct name own_name(const struct target *s, const struct value *row)
+{
+	return (struct name){slice_str(s->name), row, s->keys, s->keys_n};
+}
+
+static struct name link_name(const struct target_link *l, const struct value *row)
+{
+	return (struct name){buf_slice(&l->key), row, l->columns, l->columns_n};
+}
+
+static bool changes(const struct target *s, enum row_operation operation, const uint32_t *columns,
+		    uint32_t n)
+{
+	for (uint32_t i = 0; i < n; i++)
+		if (operation != ROW_UPDATE ||
+		    !value_eq(&s->before[columns[i]], &s->after[columns[i]]))
+			return true;
+	return false;
+}
+
+static bool only_adds(const struct target *s, enum row_operation operation)
+{
+	for (uint32_t i = 0; i < s->columns_n; i++)
+		if (s->columns[i].policy != POLICY_ADD && !s->columns[i].derived &&
+		    changes(s, operation, &i, 1))
+			return false;
+	return true;
+}
+
+/* Fills the first four parameters. false: the name has a NULL, and means no row. */
+static bool put_name(struct resolver *m, struct name name, struct value *params)
+{
+	buf_clear(&m->key);
+	for (uint32_t i = 0; i < name.n; i++) {
+		if (name.row[name.columns[i]].type == VALUE_NULL)
+			return false;
+		versions_key_add(&m->key, name.row[name.columns[i]]);
+	}
+	params[0] = value_int(m->node);
+	params[1] = value_text(name.of);
+	params[2] = value_blob(buf_slice(&m->key));
+	params[3] = value_int((int64_t)m->queue);
+	return name.n > 0;
+}
+
+static int check(struct resolver *m, struct name name, bool adds, struct err *e)
+{
+	struct value params[5];
+	int64_t row[2]; /* existence, conflict */
+
+	if (!put_name(m, name, params))
+		return 0;
+	params[4] = value_int((int64_t)m->t->oldest);
+	int found = merge_sql_run(m->run->ns, MERGE_TAINT_GET, params, row, e);
+	if (found != 1 || (adds && !row[0]))
+		return found;
+	MARK(merge_depends_on_a_conflict);
+	return resolve_refuse(m, "dependent", e,
+			      "it builds on a row that conflict %" PRId64 " has written", row[1]);
+}
+
+int resolve_check_taints(struct resolver *m, struct target *s, enum row_operation operation,
+			 struct err *e)
+{
+	int code = 0;
+
+	for (uint32_t i = 0; operation != ROW_DELETE && i < s->parents_n && code >= 0; i++)
+		if (changes(s, operation, s->parents[i].columns, s->parents[i].columns_n))
+			code = check(m, link_name(&s->parents[i], s->after), false, e);
+	if (code >= 0 && operation != ROW_DELETE && changes(s, operation, s->keys, s->keys_n))
+		code = check(m, own_name(s, s->after), false, e);
+	if (code >= 0 && operation != ROW_INSERT)
+		code = check(m, own_name(s, s->before), only_adds(s, operation), e);
+	return code;
+}
+
+static int put(struct resolver *m, struct name name, bool existence, int64_t conflict,
+	       struct err *e)
+{
+	struct value params[7];
+
+	if (!put_name(m, name, params))
+		return 0;
+	params[4] = value_int((int64_t)m->t->number);
+	params[5] = value_int(existence);
+	params[6] = value_int(conflict);
+	m->tainted = true;
+	return merge_sql_run(m->run->ns, MERGE_TAINT_PUT, params, NULL, e);
+}
+
+static int taint_row(struct resolver *m, struct target *s, enum row_operation operation,
+		     int64_t conflict, struct err *e)
+{
+	bool existence = changes(s, operation, s->keys, s->keys_n);
+	int code = 0;
+
+	if (!only_adds(s, operation))
+		code = put(m, own_name(s, s->after), existence, conflict, e);
+	if (!code && existence && operation == ROW_UPDATE)
+		code = put(m, own_name(s, s->before), true, conflict, e);
+	for (uint32_t i = 0; operation != ROW_DELETE && i < s->children_n && !code; i++)
+		if (changes(s, operation, s->children[i].columns, s->children[i].columns_n))
+			code = put(m, link_name(&s->children[i], s->after), true, conflict, e);
+	return code;
+}
+
+int resolve_taint(struct resolver *m, int64_t conflict, struct err *e)
+{
+	struct row_change change = {0};
+	struct rd r = rd_of(m->t->changes);
+	struct target *s;
+	int code = 0;
+
+	while (!code && row_change_next(&r, &change)) {
+		code = targets_find(&m->targets, change.table, &s, e);
+		if (code || !s)
+			continue;
+		/* A row that no longer fits its table is still named by its key. */
+		code = target_take(s, &change, e);
+		if (!code || code == ERR_UNSUPPORTED)
+			code = target_load_links(&m->targets, s, e);
+		if (!code || code == ERR_SQL)
+			code = taint_row(m, s, change.operation, conflict, e);
+	}
+	return code;
+}

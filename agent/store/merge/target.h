@@ -1,0 +1,105 @@
+/* A table as the target of a merge: what the merge needs to know about it, and the statements with
+ * which it reads and writes rows.
+ *
+ * Rows are identified by the declared primary key, since a hidden rowid differs between a replica's
+ * branch and the cluster. A table without one can only be inserted into.
+ *
+ * A row is an array of values, one for each column of the target. Targets are loaded when first
+ * asked for, and are valid until the table's columns, keys or policies change; the owner frees them
+ * then.
+ *
+ * Threads: the store's.
+ */
+#ifndef DROVER_AGENT_STORE_MERGE_TARGET_H
+#define DROVER_AGENT_STORE_MERGE_TARGET_H
+
+#include "agent/store/merge/queued.h"
+#include "agent/store/run.h"
+
+enum policy { POLICY_LAST_WRITER, POLICY_ADD, POLICY_REJECT, POLICIES };
+
+struct target_column {
+	char *name;
+	enum policy policy;
+	bool inherits;	/* the policy is the table's */
+	bool countable; /* numeric, and in neither the primary nor a foreign key */
+	bool generated; /* by SQLite: it cannot be written */
+	bool derived;	/* generated, or computed by a MySQL table's rules: it never conflicts */
+};
+
+/* A foreign key, from the side of one of its tables. */
+struct target_link {
+	char *other;	/* the other table */
+	struct buf key; /* names the parent's key, equally on both sides */
+	uint32_t *columns, columns_n;
+	/* Has a row if the foreign key is violated. Its parameters are the child's primary key (or
+	 * rowid), or on the parent's side the values that were removed. */
+	sqlite3_stmt *check;
+};
+
+struct target {
+	struct target *next;
+	char *name;
+	const char *refusal; /* why the table cannot be written offline; or NULL */
+	bool rowid, aliased;
+	const char *hidden_rowid; /* as in schema.h */
+	enum policy policy;
+	struct target_column *columns;
+	uint32_t columns_n;
+	uint32_t *keys, keys_n;
+	int64_t generated_key; /* for the resolver: the largest that the replica has generated */
+	/* From target_load_links(): */
+	bool has_links;
+	struct target_link *parents, *children;
+	uint32_t parents_n, children_n;
+	/* From target_take(), for the last change: */
+	struct slice heading;
+	int *places;		      /* by column of the heading: the target's column, or -1 */
+	bool *given;		      /* the heading has this column */
+	struct value *before, *after; /* NULL where it has not */
+	/* From target_find_row(): */
+	struct value *current;
+	int64_t current_rowid;
+	struct buf current_bytes;
+	struct value *params;
+	sqlite3_stmt *select, *insert, *update, *delete;
+};
+
+struct targets {
+	struct namespace *ns;
+	struct target *first;
+};
+
+void targets_done(struct targets *all);
+/* *ret_target is NULL if there is no such table. */
+int targets_find(struct targets *all, struct slice table, struct target **ret_target,
+		 struct err *e);
+int target_column(const struct target *s, struct slice name); /* -1: there is none */
+/* ERR_UNSUPPORTED, with the table's name, unless it can take part with such a change. */
+int target_admit(const struct target *s, enum row_operation operation, struct err *e);
+/* ERR_SQL: a foreign key names a table or column that does not exist. */
+int target_load_links(struct targets *all, struct target *s, struct err *e);
+
+/* Fills `before` and `after`. ERR_UNSUPPORTED: it has done so, but the change writes a column that
+ * the table lacks. The change's memory must stay valid as long as the target. */
+int target_take(struct target *s, const struct row_change *change, struct err *e);
+
+/* Reads the row that has the key of `row` into `current`. Returns 1, or 0: there is none. */
+int target_find_row(struct connection *c, struct target *s, const struct value *row, struct err *e);
+/* Inserts `after`. */
+int target_insert(struct connection *c, struct target *s, struct err *e);
+/* After that has failed: reads the row that holds one of its unique values, as target_find_row().
+ * The caller must roll back. */
+int target_find_rival(struct connection *c, struct target *s, struct err *e);
+/* These replace `current` by `after`, or delete it. */
+int target_update(struct connection *c, struct target *s, struct err *e);
+int target_delete(struct connection *c, struct target *s, struct err *e);
+
+/* Append a change's heading, or all of it, with the columns that can be written. A row that it
+ * lacks is NULL. */
+void target_put_heading(struct buf *b, const struct target *s);
+void target_put_change(struct buf *b, const struct target *s, const struct value *before,
+		       const struct value *after);
+void target_put_json(struct buf *b, const struct target *s, const struct value *row);
+
+#endif

@@ -1,0 +1,24 @@
+/* Names that belong to offline writes (agent/store/merge/merge.h), for all who must hide them.
+ *
+ * Threads: pure.
+ */
+#ifndef DROVER_COMMON_PROTO_MERGE_H
+#define DROVER_COMMON_PROTO_MERGE_H
+
+#include "common/buf.h"
+
+/* Bookkeeping tables. They are replicated, but left out of feeds, digests and backups. */
+#define MERGE_PREFIX "drover_merge_"
+
+/* The tables that backups keep. To everything else they are the per-user tables of a user who
+ * cannot exist, so only admins see them. */
+#define MERGE_OWNER "@ drover"
+#define MERGE_CONFLICTS "conflicts " MERGE_OWNER
+#define MERGE_POLICIES "conflict policies " MERGE_OWNER
+
+static inline bool merge_is_bookkeeping(struct slice table)
+{
+	return slice_begins(table, MERGE_PREFIX);
+}
+
+#endif
