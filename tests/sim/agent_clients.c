@@ -448,6 +448,7 @@ static void setup_next(struct session *s, int status, const struct sql_answer *a
 		scribes_begin(s->w);
 		definer_begin(s->w);
 		placer_begin(s->w);
+		tills_begin(s->w);
 		return;
 	}
 	struct session_statement st = {.text = setup_steps[all->setup_at].text};

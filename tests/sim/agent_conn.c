@@ -75,7 +75,7 @@ static void told(void *ctx, const struct answer *a)
 	struct sending *s = ctx;
 	struct event *ev = event_new(world, fire_answer, 1);
 
-	s->status = a->status;
+	s->status = s->p->line_down && !world->calm ? ERR_CLOSED : a->status;
 	buf_append(&s->body, a->body.p, a->body.n);
 	ev->p = s;
 	event_push(world, ev);

@@ -99,7 +99,24 @@ static void mend_network(struct world *w)
 {
 	for (uint32_t a = 1; a <= w->all_n; a++)
 		for (uint32_t b = 1; b <= w->all_n; b++)
-			w->nodes[a - 1].links[b].cut = false;
+			if (w->calm || !(w->nodes[a - 1].line_down || w->nodes[b - 1].line_down))
+				w->nodes[a - 1].links[b].cut = false;
+}
+
+void faults_set_line(struct process *p, bool down)
+{
+	struct world *w = p->world;
+
+	world_trace(w, "the line of node %u is %s", p->id, down ? "down" : "up");
+	p->line_down = down;
+	if (!down)
+		mend_network(w);
+	for (uint32_t other = 1; down && other <= w->all_n; other++) {
+		if (other == p->id)
+			continue;
+		cut(w, p->id, other);
+		cut(w, other, p->id);
+	}
 }
 
 static void partition(struct world *w)

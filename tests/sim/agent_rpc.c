@@ -3,6 +3,7 @@
 #include "agent/node/registration.h"
 #include "agent/request/local_api.h"
 #include "agent/request/service.h"
+#include "agent/store/merge/merge.h"
 #include "tests/sim/agent_world.h"
 
 #include <assert.h>
@@ -189,9 +190,14 @@ const struct link_identity *rpc_call_peer(const struct rpc_call *c)
 {
 	static const struct link_identity admin = {
 		.kind = LINK_USER, .name = "sim", .role = LINK_ROLE_ADMIN};
+	static const struct link_identity node = {
+		.kind = LINK_NODE, .name = "replica", .role = LINK_ROLE_NODE};
 
-	(void)c;
-	return &admin;
+	/* Only nodes send merges. */
+	return c->body.len && memmem(c->body.data, c->body.len, MERGE_STATEMENT,
+				     strlen(MERGE_STATEMENT))
+		       ? &node
+		       : &admin;
 }
 
 const atomic_bool *rpc_call_ended(const struct rpc_call *c)

@@ -22,6 +22,7 @@
 #define PLACEMENT 0x91ace
 #define PLACED_US 60000000 /* a node that has failed often is trusted late */
 #define STAY_US 2000000
+#define OFFLINE_WRITES 0x0ff11e
 #define LOG_NONE ((enum log_level)(LOG_ERROR + 1))
 
 /* Uses separate random numbers, so that worlds without such a part, including those of
@@ -72,6 +73,8 @@ static void begin(struct world *w, uint64_t seed, bool trace)
 		definer_init(w);
 	if (has(seed, PLACEMENT, 400) && seed % 4)
 		placer_init(w);
+	if (has(seed, OFFLINE_WRITES, 800) && seed % 4)
+		tills_init(w);
 	for (unsigned i = 0; i < w->all_n; i++)
 		process_init(&w->nodes[i], w, i + 1);
 	w->weather = (struct weather){.delay_us = 100, .spread_us = 100};
@@ -96,6 +99,7 @@ static void end(struct world *w)
 	scribes_done(w);
 	definer_done(w);
 	placer_done(w);
+	tills_done(w);
 	check_done(w);
 	net_done(w);
 	free(w->nodes);
@@ -132,7 +136,7 @@ static bool all_progress(struct world *w)
 static bool all_idle(struct world *w)
 {
 	return clients_idle(w) && tellers_idle(w) && isolated_idle(w) && scribes_idle(w) &&
-	       definer_idle(w) && placer_idle(w);
+	       definer_idle(w) && placer_idle(w) && tills_idle(w);
 }
 
 static bool all_up(struct world *w)
@@ -153,9 +157,15 @@ static bool all_followed(struct world *w)
 	return replicas_caught_up(w);
 }
 
+static bool all_merged(struct world *w)
+{
+	return tills_merged(w);
+}
+
 static bool all_read(struct world *w)
 {
-	return clients_read_all(w) && tellers_read_all(w) && scribes_read_all(w);
+	return clients_read_all(w) && tellers_read_all(w) && scribes_read_all(w) &&
+	       tills_read_all(w);
 }
 
 static uint64_t marks_since_us;
@@ -229,7 +239,9 @@ static void last_part(struct world *w)
 	scribes_stop(w);
 	definer_stop(w);
 	placer_stop(w);
+	tills_stop(w);
 	demand(w, PROGRESS_US, all_idle, "requests do not come to an end");
+	demand(w, FOLLOW_US, all_merged, "not all queues of offline writes are merged");
 	demand(w, PROGRESS_US, all_up, "not all nodes have caught up");
 	demand(w, FOLLOW_US, all_followed, "not all replicas have caught up");
 	if (!w->failure[0])
@@ -238,6 +250,8 @@ static void last_part(struct world *w)
 		tellers_last_reads(w);
 	if (!w->failure[0])
 		scribes_last_reads(w);
+	if (!w->failure[0])
+		tills_last_reads(w);
 	demand(w, PROGRESS_US, all_read, "last reads do not come to an end");
 	/* Files of dropped namespaces may be deleted late if a disk was full. */
 	run_until(w, w->now_us + DROPS_US, NULL);
@@ -301,6 +315,8 @@ static const char *const counter_names[] = {"elections",
 					    "isolated transactions",
 					    "own rows laid over snapshots",
 					    "requests on files",
+					    "offline writes",
+					    "conflicts",
 					    NULL};
 
 static const char *const mark_folders[] = {"agent/wal",	     "agent/node",   "agent/store",

@@ -76,7 +76,7 @@ static void local_answered(void *ctx, const struct answer *a)
 
 	assert(a->status || decoded);
 	s->by_local_api = false;
-	if (a->status == ERR_UNREACHABLE) {
+	if (a->status == ERR_UNREACHABLE && !s->local_only) {
 		try_now(s);
 		return;
 	}
@@ -236,9 +236,9 @@ void session_ask(struct session *s, const char *namespace, enum sql_mode mode, e
 	s->maybe_done = false;
 	/* Filtered replicas would answer that filtered data does not exist, so they are not asked
 	 * this way. */
-	s->by_local_api = s->step == SQL_STEP_NONE && !s->pinned &&
-			  !replica_is_filtered(&s->w->nodes[s->node - 1]) &&
-			  world_chance(s->w, 300);
+	s->by_local_api = s->local_only || (s->step == SQL_STEP_NONE && !s->pinned &&
+					    !replica_is_filtered(&s->w->nodes[s->node - 1]) &&
+					    world_chance(s->w, 300));
 	s->deadline_us = s->w->now_us + timeout_us;
 	s->backoff_us = BACKOFF_MIN_US;
 	s->done = done;

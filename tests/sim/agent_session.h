@@ -16,6 +16,7 @@ struct session {
 	uint64_t min_index; /* newest index read or written, in its only namespace */
 	uint32_t node;	    /* the next node to ask */
 	bool pinned;	    /* use only this node */
+	bool local_only;    /* … and only its local API */
 	/* For the following requests: a transaction over several of them (common/proto/sql.h). */
 	enum sql_step step;
 	uint64_t transaction;

@@ -100,9 +100,10 @@ struct process {
 	struct node *node; /* NULL: down */
 	uint64_t incarnation;
 	bool opening;
-	bool refused; /* it reported a damaged disk, which will be emptied */
-	bool damaged; /* files were damaged, and the disk has not been emptied since */
-	bool held;    /* stays down until the faults restart it */
+	bool refused;	/* it reported a damaged disk, which will be emptied */
+	bool damaged;	/* files were damaged, and the disk has not been emptied since */
+	bool held;	/* stays down until the faults restart it */
+	bool line_down; /* cut off from all nodes, whatever other faults do */
 	uint64_t wipes;
 	uint64_t lost_us; /* when its disk was emptied or damaged; 0: it has caught up since */
 	bool retiring;
@@ -165,6 +166,7 @@ struct tellers;
 struct isolated;
 struct scribes;
 struct definer;
+struct tills;
 struct checks;
 struct old_messages;
 
@@ -196,6 +198,7 @@ struct world {
 	struct scribes *scribes;   /* NULL: no file operations */
 	struct definer *definer;   /* NULL: no definitions that each node carries out */
 	struct placer *placer;	   /* NULL: the balancer has its defaults */
+	struct tills *tills;	   /* NULL: no offline writes */
 	struct checks *checks;
 	bool calm;	    /* no more faults */
 	bool spoils;	    /* copies of snapshots are disturbed, */
@@ -372,7 +375,18 @@ void placer_stop(struct world *w);
 bool placer_idle(const struct world *w);
 bool placer_in_place(struct world *w); /* do the leaders obey pins, priorities and the spread? */
 
+/* agent_tills.c: offline writes. */
+void tills_init(struct world *w);
+void tills_begin(struct world *w);
+void tills_done(struct world *w);
+void tills_stop(struct world *w);
+bool tills_idle(const struct world *w);
+bool tills_merged(const struct world *w); /* no replica has a queue */
+void tills_last_reads(struct world *w);	  /* these judge, too */
+bool tills_read_all(const struct world *w);
+
 /* agent_faults.c */
+void faults_set_line(struct process *p, bool down);
 void faults_init(struct world *w);
 void faults_heal(struct world *w, bool all);
 void faults_at_start(struct process *p); /* called when the node is about to open its disk */
@@ -435,6 +449,8 @@ enum counter {
 	COUNT_ISOLATED,
 	COUNT_OVERLAYS,
 	COUNT_FILES,
+	COUNT_QUEUED,
+	COUNT_CONFLICTS,
 	COUNTERS
 };
 extern uint64_t agent_counters[COUNTERS + 1];
