@@ -332,6 +332,29 @@ static void an_error_is_its_answer(void **state)
 	rig_close(&g);
 }
 
+/* Reading these rows again takes longer than guards may, which must not stop the statement. */
+static void one_whose_rows_are_slow_to_find_succeeds(void **state)
+{
+	static struct rig g;
+	struct write w;
+
+	(void)state;
+	open_rig(&g);
+	write_init(
+		&w, &g,
+		"INSERT INTO t(v, w) WITH RECURSIVE c(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM "
+		"c WHERE n < 3000) SELECT n, 1 FROM c");
+	assert_int_equal(finish(&w), 0);
+	write_done(&w);
+	write_init(&w, &g, "UPDATE t SET w = 2 WHERE length(hex(zeroblob(20000 + v))) > 0");
+	assert_int_equal(finish(&w), 0);
+	assert_int_equal(w.runs, 1);
+	rig_must(&g, "SELECT sum(w) FROM t");
+	assert_int_equal(rig_value(&g).i, 2 * 3003);
+	write_done(&w);
+	rig_close(&g);
+}
+
 static void one_that_is_given_up_leaves_nothing(void **state)
 {
 	static struct rig g;
@@ -612,6 +635,7 @@ int main(void)
 		cmocka_unit_test(foreign_keys_hold),
 		cmocka_unit_test(definitions_and_full_text_go_to_the_writer),
 		cmocka_unit_test(an_error_is_its_answer),
+		cmocka_unit_test(one_whose_rows_are_slow_to_find_succeeds),
 		cmocka_unit_test(one_that_is_given_up_leaves_nothing),
 		cmocka_unit_test(many_short_statements_go_aside_too),
 		cmocka_unit_test(a_step_goes_aside_with_what_was_written_before),

@@ -2,6 +2,7 @@
 
 #include "agent/store/functions/functions.h"
 #include "agent/store/lock/held.h"
+#include "agent/store/sqlite/meter.h"
 #include "agent/store/state.h"
 #include "agent/store/transaction/guards.h"
 #include "agent/store/transaction/partial.h"
@@ -255,14 +256,16 @@ static bool guard_aside(struct claim *k)
 	const struct footprint *f = k->footprint;
 	struct run *run = k->run;
 	bool guarded = !run->began && !f->query && !f->opaque && !f->ignores && has_all_finders(f);
+	struct meter meter; /* so that slow finders do not end the request's allowance */
 	struct err ignored;
 
+	meter_begin(&meter, run->c);
 	connection_limit(run->c, ASIDE_FINDERS_MS);
 	for (uint32_t i = 0; i < f->finders_n && guarded; i++)
 		guarded = find(k, &f->finders[i], f->finders[i].role != FINDER_TARGET, &ignored) ==
 				  0 &&
 			  guards_add(run->transaction, f, &f->finders[i], k->params, k->found_sum);
-	connection_limit(run->c, 0);
+	guarded &= meter_end(&meter, 0, &ignored) == 0;
 	add_all_tables(k, WRITE_SET_GUARDS);
 	return guarded;
 }
