@@ -260,7 +260,7 @@ static int run_and_conclude(struct batch *b, struct run *run)
 	struct store_request *r = run->r;
 
 	steps_watch(run);
-	versions_begin(ns);
+	versions_watch(ns);
 	run->start = capture_mark(&ns->capture);
 	sqlite3_set_last_insert_rowid(ns->connection.db, 0);
 	ns->hlc_us = s->hlc_us = b->now_us > s->hlc_us ? b->now_us : s->hlc_us + 1;

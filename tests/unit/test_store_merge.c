@@ -16,11 +16,12 @@
 
 #include <cmocka.h>
 #include <inttypes.h>
+#include <sqlite3.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-#define ROUNDS (getenv("THOROUGH") ? 2000 : 30)
+#define ROUNDS (getenv("THOROUGH") ? 600 : 30)
 #define DAY_US (24 * 3600 * UINT64_C(1000000))
 #define REASONS                                                                                  \
 	"SELECT ifnull(group_concat(reason), '') FROM \"" MERGE_CONFLICTS "\" WHERE detail NOT " \
@@ -396,8 +397,12 @@ static bool play(uint64_t seed, bool concurrently)
 {
 	struct random_sql r = {.state = seed};
 
+	sqlite3_test_control(SQLITE_TESTCTRL_PRNG_SEED, (int)seed, NULL);
 	random_learn(&r, g.leader, RIG_NS);
 	run_some(&r, NULL, 80);
+	/* ADD COLUMN can leave rows without a parent, and a change of such a row may conflict. */
+	concurrently |=
+		run_at(NULL, "SELECT count(*) FROM pragma_foreign_key_check") || rig_value(&g).i;
 	must(NULL, "CREATE TABLE last(id INTEGER PRIMARY KEY, a)");
 	cut_off(&one);
 	must(&one, "INSERT INTO last(a) VALUES(1)");

@@ -216,7 +216,7 @@ static int decide(struct resolver *m, const struct row *r, uint32_t i, struct er
 		return 0;
 
 	int found =
-		versions_get(m->run->ns, slice_str(s->name), r->key, name, m->t->base_us, &v, e);
+		versions_find(m->run->ns, slice_str(s->name), r->key, name, m->t->base_us, &v, e);
 	if (found < 0)
 		return found;
 	if (adds) {
@@ -274,8 +274,8 @@ static int was_deleted(struct resolver *m, const struct target *s, struct value 
 
 	if (!s->aliased || m->retries)
 		return 0;
-	int found = versions_get(m->run->ns, slice_str(s->name), key, VERSION_GONE, m->t->base_us,
-				 &v, e);
+	int found = versions_find(m->run->ns, slice_str(s->name), key, VERSION_GONE, m->t->base_us,
+				  &v, e);
 	return found == 1 ? v.queue != m->queue : found;
 }
 

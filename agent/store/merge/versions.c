@@ -38,8 +38,8 @@ int versions_put(struct namespace *ns, struct slice table, struct value key, str
 	return merge_sql_run(ns, MERGE_VERSION_PUT, params, NULL, e);
 }
 
-int versions_get(struct namespace *ns, struct slice table, struct value key, struct value column,
-		 uint64_t base_us, struct version *ret_version, struct err *e)
+int versions_find(struct namespace *ns, struct slice table, struct value key, struct value column,
+		  uint64_t base_us, struct version *ret_version, struct err *e)
 {
 	const struct value params[] = {value_text(table), key, column,
 				       column.type == VALUE_TEXT ? VERSION_WHOLE : column,
@@ -61,7 +61,7 @@ int versions_expire(struct namespace *ns, uint64_t written, struct err *e)
 }
 
 /* The transaction's records are read on their own, so they must define their tables again. */
-void versions_begin(struct namespace *ns)
+void versions_watch(struct namespace *ns)
 {
 	if (ns->store->merges)
 		capture_forget_tables(&ns->capture);

@@ -38,14 +38,14 @@ void versions_key_add(struct buf *key, struct value v);
 int versions_put(struct namespace *ns, struct slice table, struct value key, struct value column,
 		 struct version v, struct err *e);
 /* Finds the column's or whole row's newest version after the HLC base_us. Returns 1, or 0: none. */
-int versions_get(struct namespace *ns, struct slice table, struct value key, struct value column,
-		 uint64_t base_us, struct version *ret_version, struct err *e);
+int versions_find(struct namespace *ns, struct slice table, struct value key, struct value column,
+		  uint64_t base_us, struct version *ret_version, struct err *e);
 /* Removes some expired ones, more than the `written` new ones. */
 int versions_expire(struct namespace *ns, uint64_t written, struct err *e);
 
 /* Call it before a transaction's first record, and versions_stamp() after its last. Both do nothing
  * in other namespaces. */
-void versions_begin(struct namespace *ns);
+void versions_watch(struct namespace *ns);
 int versions_stamp(struct run *run, struct err *e);
 
 #endif

@@ -51,7 +51,7 @@ static int commit_records(struct batch *b, struct run *run, struct transaction *
 
 	ns->capture.write_set = NULL; /* its rows are locked */
 	run->defines = ns->transactions.locks.everything == &t->owner;
-	versions_begin(ns);
+	versions_watch(ns);
 	run->start = capture_mark(&ns->capture);
 	ns->hlc_us = s->hlc_us = b->now_us > s->hlc_us ? b->now_us : s->hlc_us + 1;
 	capture_begin(&ns->capture, s->hlc_us, r->sql->client, r->sql->sequence);
