@@ -268,7 +268,7 @@ static void made(void *ctx, int status, struct slice body)
 	/* Whatever became of the table, the request itself was not executed. */
 	err_set(&e, a.status == ERR_UNKNOWN_OUTCOME ? ERR_BUSY : a.status,
 		"cannot create the per-user table '%s' at its first use (try again outside a "
-		"transaction): %.*s",
+		"transaction, at a node that reaches the leader): %.*s",
 		t->table, (int)a.message.n, (const char *)a.message.p);
 	refuse(t, &e);
 }

@@ -286,7 +286,7 @@ static int run_write(struct run *run, struct statement *st, struct err *e)
 		code = sequences_before(&ns->sequences, run->c, e);
 	if (!code)
 		code = numbering_before(run, st, e);
-	if (!code && st->sequence && ns->store->merges)
+	if (!code && st->numbers && ns->store->merges)
 		code = keys_skip(run, e);
 	if (!code && st->sequence && ns->transactions.open_n)
 		code = reserve_numbers(run, st, e);

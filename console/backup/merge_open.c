@@ -1,6 +1,7 @@
 /* Reads and compares the tables' definitions in the file and in the namespace. */
 #include "console/backup/merge.h"
 
+#include "common/proto/merge.h"
 #include "common/sql_token.h"
 #include "console/backup/ask.h"
 #include "console/backup/merge_rules.h"
@@ -299,11 +300,12 @@ static int define(struct merge *m, struct merge_table *t, struct err *e)
 	return rc;
 }
 
+/* A conflict that is missing has been resolved, and a second retry would repeat its changes. */
 #define TABLES                                                                                  \
 	"SELECT s.name, l.type = 'virtual' FROM sqlite_schema s JOIN pragma_table_list l ON "   \
 	"l.schema = 'main' AND l.name = s.name WHERE s.type = 'table' AND l.type IN ('table', " \
 	"'virtual') AND s.name NOT LIKE 'drover\\_%' ESCAPE '\\' AND s.name NOT LIKE "          \
-	"'sqlite\\_%' ESCAPE '\\' ORDER BY s.rowid"
+	"'sqlite\\_%' ESCAPE '\\' AND s.name <> '" MERGE_CONFLICTS "' ORDER BY s.rowid"
 
 struct names {
 	struct texts tables, virtual_ones;

@@ -2,6 +2,7 @@
 
 #include "agent/request/answer.h"
 #include "agent/request/local_api.h"
+#include "agent/request/offline/offline.h"
 #include "agent/request/service.h"
 #include "agent/sql/conflict_statement.h"
 #include "agent/store/merge/merge.h"
@@ -94,6 +95,14 @@ static int admit(struct job *job, const struct conflict_statement *c, struct err
 	if (!features_on(job->service->features, FEATURE_NAMESPACE_OPTIONS))
 		return features_missing(job->service->features, FEATURE_NAMESPACE_OPTIONS,
 					"offline writes", e);
+	/* It would overtake the queue. */
+	if ((job->local || job->sql.flags & SQL_OFFLINE) &&
+	    offline_serves(job->service->offline,
+			   c->namespace[0] ? slice_str(c->namespace) : job->sql.namespace))
+		return err_set(
+			e, ERR_UNSUPPORTED,
+			"policies and conflicts are changed at the cluster; try again when "
+			"'drover status' shows this replica connected and without queued writes");
 	if (!rewrite(job, c))
 		return err_set(e, ERR_NOMEM, "no memory for the request");
 	if (c->verb == CONFLICT_SET_POLICY && !(job_privileges(job) & PRIVILEGE_ALTER))

@@ -161,7 +161,7 @@ int conflicts_add_overwritten(struct resolver *m, const struct target *s, const 
 
 static int not_found(int64_t id, struct value user, struct err *e)
 {
-	return err_set(e, ERR_NOT_FOUND,
+	return err_set(e, ERR_SQL,
 		       "this namespace has no conflict %" PRId64 "%s; see system.conflicts", id,
 		       user.type == VALUE_NULL ? "" : " of yours");
 }

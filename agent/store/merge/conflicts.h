@@ -23,7 +23,7 @@ int conflicts_add(struct resolver *m, const char *detail, int64_t *ret_id, struc
 int conflicts_add_overwritten(struct resolver *m, const struct target *s, const char *column,
 			      bool deletes, struct err *e);
 
-/* `user` as in merge.h. ERR_NOT_FOUND: that user has no such conflict. */
+/* `user` as in merge.h. ERR_SQL: that user has no such conflict. */
 int conflicts_read(struct namespace *ns, int64_t id, struct value user, struct buf *ret_changes,
 		   struct err *e);
 /* id 0: all, and then there may be none. */

@@ -79,11 +79,11 @@ static int find_table(struct targets *all, struct slice table, struct target **r
 	if (code)
 		return code;
 	if (!*ret_target)
-		return err_set(e, ERR_NOT_FOUND, "there is no table %.*s", (int)table.n,
+		return err_set(e, ERR_SQL, "there is no table %.*s", (int)table.n,
 			       (const char *)table.p);
 	const char *owner = strchr((*ret_target)->name, '@');
 	if (owner && owner[1])
-		return err_set(e, ERR_INVALID,
+		return err_set(e, ERR_SQL,
 			       "a policy applies to all users of a per-user table; omit the @");
 	return target_admit(*ret_target, ROW_UPDATE, e);
 }
@@ -94,16 +94,15 @@ static int check_policy(const struct target *s, const struct target_column *c, e
 	bool countable = c && c->countable;
 
 	if (policy == POLICIES)
-		return err_set(e, ERR_INVALID,
+		return err_set(e, ERR_SQL,
 			       "CONFLICTS must be 'LAST_WRITER_WINS', 'ADD' or 'REJECT'");
 	if (c && c->derived)
-		return err_set(e, ERR_INVALID, "column %s is computed, and never conflicts",
-			       c->name);
+		return err_set(e, ERR_SQL, "column %s is computed, and never conflicts", c->name);
 	for (uint32_t i = 0; !c && i < s->columns_n; i++)
 		countable |= s->columns[i].countable;
 	if (policy == POLICY_ADD && !countable)
 		return err_set(
-			e, ERR_INVALID,
+			e, ERR_SQL,
 			"'ADD' needs a numeric column that is in neither the primary key nor "
 			"a foreign key; %s %s %s",
 			c ? "column" : "table", c ? c->name : s->name,
@@ -121,7 +120,7 @@ int policy_set(struct targets *all, struct slice table, struct slice column, str
 		return code;
 	int at = target_column(s, column);
 	if (column.n && at < 0)
-		return err_set(e, ERR_NOT_FOUND, "table %.*s has no column %.*s", (int)table.n,
+		return err_set(e, ERR_SQL, "table %.*s has no column %.*s", (int)table.n,
 			       (const char *)table.p, (int)column.n, (const char *)column.p);
 	const struct target_column *c = column.n ? &s->columns[at] : NULL;
 	if (policy.n && (code = check_policy(s, c, policy_named(policy), e)))

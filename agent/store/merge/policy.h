@@ -14,8 +14,8 @@
 /* Sets the policies in a target that has its columns. */
 int policies_load(struct namespace *ns, struct target *s, struct err *e);
 
-/* `column` is empty for the table, and `policy` to remove one. The tables must exist. ERR_INVALID,
- * ERR_NOT_FOUND, ERR_UNSUPPORTED: it could have no effect. */
+/* `column` is empty for the table, and `policy` to remove one. The tables must exist. ERR_SQL,
+ * ERR_UNSUPPORTED: it could have no effect. */
 int policy_set(struct targets *all, struct slice table, struct slice column, struct slice policy,
 	       struct err *e);
 

@@ -320,6 +320,24 @@ static void note_links(struct resolver *m, struct target *s, enum row_operation 
 	}
 }
 
+/* A parent that has only the key of the one that the replica saw would pass the check at the end.
+ */
+static int check_parent_is_same(struct resolver *m, const struct target *s,
+				const struct target_link *l, struct err *e)
+{
+	struct value key = s->after[l->columns[0]];
+	struct target *parent;
+
+	if (!l->to_rowid || key.type != VALUE_INT || value_eq(&key, &s->before[l->columns[0]]))
+		return 0;
+	int code = targets_find(&m->targets, slice_str(l->other), &parent, e);
+	if (code || !parent || (code = was_deleted(m, parent, key, e)) <= 0)
+		return code;
+	return resolve_refuse(m, "deleted", e,
+			      "a row of %s refers to a row of %s that was deleted at the cluster",
+			      s->name, parent->name);
+}
+
 static int check_links(struct resolver *m, struct err *e)
 {
 	struct rd r = rd_of(buf_slice(&m->checks));
@@ -423,10 +441,12 @@ static int apply_change(struct resolver *m, const struct row_change *change, str
 	    (code = target_load_links(&m->targets, s, e)))
 		return code;
 	code = m->tainted ? resolve_check_taints(m, s, change->operation, e) : 0;
+	struct row r = {.s = s, .deletes = change->operation == ROW_DELETE, .tainted = code == 1};
+	for (uint32_t i = 0; i < s->parents_n && code >= 0; i++)
+		code = check_parent_is_same(m, s, &s->parents[i], e);
 	if (code < 0)
 		return code;
 
-	struct row r = {.s = s, .deletes = change->operation == ROW_DELETE, .tainted = code == 1};
 	zones_begin(slice_str(" "), ZONES_WRITE); /* the rules' registers last for one statement */
 	return change->operation == ROW_INSERT ? insert_row(m, s, e) : change_row(m, &r, e);
 }

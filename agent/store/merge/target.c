@@ -227,8 +227,15 @@ static int add_part(struct linking *k, struct target_link *l, sqlite3_stmt *row,
 	buf_printf(&l->key, "%s.%s,", parent, to);
 	sqlite3_str_appendf(k->matches, " AND p.\"%w\" = +c.\"%w\"", to, from);
 	if (!k->is_parent) {
+		int64_t to_rowid = 0;
 		sqlite3_str_appendf(k->orphan, " AND c.\"%w\" NOT NULL", from);
-		return 0;
+		int code = own_sql_int(
+			k->c, &to_rowid, e,
+			"SELECT pk FROM pragma_table_xinfo(%Q) WHERE name = %Q COLLATE NOCASE AND "
+			"NOT EXISTS(SELECT 1 FROM pragma_index_list(%Q) WHERE origin = 'pk')",
+			parent, to, parent);
+		l->to_rowid = to_rowid && l->columns_n == 1;
+		return code;
 	}
 	sqlite3_table_column_metadata(k->c->db, "main", parent, to, NULL, &collation, NULL, NULL,
 				      NULL);

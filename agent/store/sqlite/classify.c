@@ -219,7 +219,7 @@ static int authorize_row(struct connection *c, int action, const char *table, co
 	else if (strcasecmp(table, "sqlite_sequence") == 0)
 		k->sequence = true;
 	else if (action == SQLITE_INSERT && c->schema && schema_autoincrements(c->schema, table))
-		k->sequence = true;
+		k->sequence = k->numbers = true;
 	return SQLITE_OK;
 }
 
@@ -412,6 +412,7 @@ int classify_statement(struct classify *k, struct statement *st, const char *tex
 		st->kind = STATEMENT_WRITE;
 		st->idle = may_define(text, n);
 		st->sequence = k->sequence;
+		st->numbers = k->numbers;
 		st->inserts = k->inserts;
 		k->inserts = NULL;
 		if (!k->more && st->inserts)

@@ -19,7 +19,7 @@
 
 /* What the authorizer reported while one statement was prepared. */
 struct classify {
-	bool schema, create_table, select, drop_table, alter, always, stats, sequence;
+	bool schema, create_table, select, drop_table, alter, always, stats, sequence, numbers;
 	bool setting, defer, reads_rows;
 	char *inserts; /* the first table that rows are inserted into; freed as `object` is */
 	struct statement_tables changes;

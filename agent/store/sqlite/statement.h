@@ -44,7 +44,8 @@ struct statement {
 	enum statement_kind kind;
 	uint32_t params_n, columns_n;
 	bool idle;     /* WRITE: a schema statement that finds nothing to do */
-	bool sequence; /* may change sqlite_sequence */
+	bool sequence; /* may change sqlite_sequence, */
+	bool numbers;  /* … by an insert into a table with AUTOINCREMENT */
 	bool keeps;    /* contains the word FAIL: an error may leave earlier rows changed */
 	bool replaces; /* contains the word REPLACE: it may delete conflicting rows */
 	bool select;   /* SCHEMA: CREATE TABLE … AS SELECT */

@@ -227,6 +227,8 @@ def write_mysql():
     says("so is a schema change", attempt(till, "ALTER TABLE small ADD b INT"), "schema changes")
 
     office = cluster.mysql("my", *ADMIN)
+    says("a policy's error reaches MySQL's clients",
+         attempt(office, "ALTER TABLE small ALTER id SET (CONFLICTS = 'ADD')"), "needs a numeric column")
     office("UPDATE lines_ SET price = 0.20, n = n + 10 WHERE id = 1")
     office("UPDATE lines_ SET n = 0 WHERE id = 2")
 
@@ -268,6 +270,7 @@ def write_rest():
     for sql, words in (("DELETE FROM log", "table log has no primary key"),
                        ("INSERT INTO words VALUES('a')", "full-text"),
                        ("CREATE TABLE u(a)", "schema changes"),
+                       ("DISCARD CONFLICTS", "changed at the cluster"),
                        ("INSERT INTO t(a) VALUES(zeroblob(400000))", "at most")):
         says(f"{sql} is rejected", attempt(post, FRONT, sql, "misc"), words)
 
@@ -323,6 +326,14 @@ def check_rest():
     check("and the policies", rows(OFFICE, "SELECT namespace, table_name, column_name, policy FROM "
                                            "system.conflict_policies WHERE namespace <> 'shop' ORDER BY 1"),
           [("copy", "lines_", "n", "ADD"), ("my", "lines_", "n", "ADD")])
+    rows(OFFICE, "DISCARD CONFLICTS", "copy")
+    cluster.run("restore", DIRECTORY / "my.db", "--into", "copy", "--yes")
+    check("resolved conflicts are not brought back", conflicts("copy"), [])
+
+    cluster.backup("shop", DIRECTORY / "shop.db")
+    cluster.run("restore", DIRECTORY / "shop.db", "-d", "copy", "--yes")
+    check("a restored shop continues with the cluster's keys",
+          rows(OFFICE, "INSERT INTO sales(item, n) VALUES(3, 0) RETURNING id / 10000000000", "copy"), [(1,)])
 
 
 set_up()
