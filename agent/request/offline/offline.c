@@ -460,9 +460,9 @@ void offline_put_metrics(struct offline *o, struct buf *b)
 		    (double)atomic_load(&o->conflicts.total));
 	if (!o->svc->replica)
 		return;
-	metrics_one(b, "drover_offline_queued_writes", "gauge",
+	metrics_one(b, "drover_replica_queued_writes", "gauge",
 		    "Transactions that this replica has queued and the cluster has not merged.",
 		    (double)t.queued);
-	metrics_one(b, "drover_offline_queue_bytes", "gauge", "Size of this replica's queues.",
+	metrics_one(b, "drover_replica_queue_bytes", "gauge", "Size of this replica's queues.",
 		    (double)t.bytes);
 }

@@ -2,6 +2,7 @@
 
 #include "agent/store/merge/conflicts.h"
 #include "agent/store/merge/policy.h"
+#include "agent/store/merge/taint.h"
 #include "agent/store/merge/versions.h"
 #include "agent/store/state.h"
 #include "common/clock.h"
@@ -141,7 +142,7 @@ static int list_conflict(struct merging *g, struct capture_mark mark, struct err
 	mark = capture_mark(&ns->capture);
 	if ((code = namespace_run(ns, SQL_PROBE, e)))
 		return code;
-	code = resolve_taint(m, id, e);
+	code = taint_record(m, id, e);
 	if (!code)
 		code = capture_check(&ns->capture, e);
 	if (code == ERR_LIMIT && has_whole_entry(g))

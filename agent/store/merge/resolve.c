@@ -3,6 +3,7 @@
 #include "agent/store/functions/zones.h"
 #include "agent/store/merge/conflicts.h"
 #include "agent/store/merge/keys.h"
+#include "agent/store/merge/taint.h"
 #include "agent/store/merge/versions.h"
 #include "agent/store/sqlite/own_sql.h"
 #include "common/mark.h"
@@ -440,7 +441,7 @@ static int apply_change(struct resolver *m, const struct row_change *change, str
 	if ((code = target_admit(s, change->operation, e)) || (code = target_take(s, change, e)) ||
 	    (code = target_load_links(&m->targets, s, e)))
 		return code;
-	code = m->tainted ? resolve_check_taints(m, s, change->operation, e) : 0;
+	code = m->tainted ? taint_check(m, s, change->operation, e) : 0;
 	struct row r = {.s = s, .deletes = change->operation == ROW_DELETE, .tainted = code == 1};
 	for (uint32_t i = 0; i < s->parents_n && code >= 0; i++)
 		code = check_parent_is_same(m, s, &s->parents[i], e);

@@ -59,16 +59,9 @@ int resolver_begin(struct resolver *m, struct err *e);
 
 /* ERR_CONFLICT: see `reason`; the caller rolls back to its savepoint. */
 int resolve_transaction(struct resolver *m, struct err *e);
-/* After that: records the transaction's rows, for those that depend on it. */
-int resolve_taint(struct resolver *m, int64_t conflict, struct err *e);
 
 /* Sets `reason`, and returns ERR_CONFLICT. */
 int resolve_refuse(struct resolver *m, const char *reason, struct err *e, const char *format, ...)
 	__attribute__((format(printf, 4, 5)));
-
-/* For resolve.c, from taint.c. Returns 1 if the change's row has a taint that it does not depend
- * on, 0 if it has none, or ERR_CONFLICT. */
-int resolve_check_taints(struct resolver *m, struct target *s, enum row_operation operation,
-			 struct err *e);
 
 #endif

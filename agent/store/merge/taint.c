@@ -1,6 +1,4 @@
-/* Finds the transactions that depend on one that conflicted. Each row that it changed is recorded
- * under its primary key, and under the keys that foreign keys refer to. */
-#include "agent/store/merge/resolve.h"
+#include "agent/store/merge/taint.h"
 
 #include "agent/store/merge/versions.h"
 #include "common/mark.h"
@@ -76,8 +74,7 @@ static int check(struct resolver *m, struct name name, bool adds, struct err *e)
 			      "it builds on a row that conflict %" PRId64 " has written", row[1]);
 }
 
-int resolve_check_taints(struct resolver *m, struct target *s, enum row_operation operation,
-			 struct err *e)
+int taint_check(struct resolver *m, struct target *s, enum row_operation operation, struct err *e)
 {
 	int code = 0;
 
@@ -121,7 +118,7 @@ static int taint_row(struct resolver *m, struct target *s, enum row_operation op
 	return code;
 }
 
-int resolve_taint(struct resolver *m, int64_t conflict, struct err *e)
+int taint_record(struct resolver *m, int64_t conflict, struct err *e)
 {
 	struct row_change change = {0};
 	struct rd r = rd_of(m->t->changes);

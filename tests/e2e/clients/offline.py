@@ -86,7 +86,8 @@ def heal():
     cluster.run("heal")
     for node in (FRONT, BACK):
         check(f"n{node} empties its queues",
-              eventually(lambda: (offline(node, "cut_off"), offline(node, "queued_bytes")), (False, 0)), (False, 0))
+              eventually(lambda: (offline(node, "cut_off"), offline(node, "queued_bytes")), (False, 0)),
+              (False, 0))
     rows(OFFICE, "INSERT INTO ticks DEFAULT VALUES", "main")
     catch_up(FRONT, BACK)
 
@@ -103,7 +104,8 @@ def sale(item, n):
 
 def set_up():
     for name, password in (ADMIN, ANN, BOB):
-        cluster.native(f"CREATE USER {name} PASSWORD '{password}' ROLE {'admin' if name == 'adm' else 'none'}")
+        role = "admin" if name == "adm" else "none"
+        cluster.native(f"CREATE USER {name} PASSWORD '{password}' ROLE {role}")
     cluster.native("CREATE TABLE ticks(id INTEGER PRIMARY KEY)")
     for name in ("shop", "my", "misc", "doomed", "big", "tight"):
         cluster.native(f"CREATE NAMESPACE {name} WITH (CONFLICTS = 'MERGE')")
@@ -129,7 +131,8 @@ def two_tills():
     with ThreadPoolExecutor() as pool:
         strict = pool.submit(attempt, post, FRONT, "INSERT INTO ticks DEFAULT VALUES", "main")
         wait_cut_off()
-        check("both tills queue their sales", [queued(FRONT, sale(1, 2)), queued(BACK, sale(1, 3))], [True, True])
+        check("both tills queue their sales",
+              [queued(FRONT, sale(1, 2)), queued(BACK, sale(1, 3))], [True, True])
         check("another namespace is never queued", "queued" in str(strict.result()), False)
     check("each till sees its own sales",
           [rows(node, "SELECT stock, (SELECT count(*) FROM sales) FROM items WHERE id = 1")
@@ -149,15 +152,18 @@ def two_tills():
     queued(BACK, sale(1, 4))
 
     check("the status counts the queue", eventually(lambda: offline(BACK, "queued"), 7), 7)
-    check("so do the metrics", metric(BACK, "drover_offline_queued_writes"), [7])
+    check("so do the metrics", metric(BACK, "drover_replica_queued_writes"), [7])
     check("and the text of the status", eventually(
-        lambda: "7 offline writes are queued for shop" in cluster.run("status", allowed=range(10)), True), True)
+        lambda: "7 offline writes are queued for shop" in cluster.run("status", allowed=range(10)), True),
+          True)
     heal()
 
     for node in (OFFICE, FRONT, BACK):
-        check(f"n{node} has the merged stock and prices", rows(node, "SELECT price, stock FROM items ORDER BY id"),
+        check(f"n{node} has the merged stock and prices",
+              rows(node, "SELECT price, stock FROM items ORDER BY id"),
               [(2.5, 80), (4, 0), (5.5, 10)])
-    check("the sales have the keys that the tills gave them", rows(OFFICE, "SELECT id, n FROM sales ORDER BY id"),
+    check("the sales have the keys that the tills gave them",
+          rows(OFFICE, "SELECT id, n FROM sales ORDER BY id"),
           [(1, 1), (2, 10), (3, 1), (5040000001, 2), (5050000001, 3), (5050000003, 4)])
     check("the office continues beyond them",
           rows(OFFICE, "INSERT INTO sales(item, n) VALUES(3, 0) RETURNING id"), [(10000000001,)])
@@ -181,7 +187,8 @@ def two_tills():
           [(3.5, 80), (4, 4), (4.5, 10)])
     says("only once", attempt(post, OFFICE, f"RETRY CONFLICT {cake}"), "no conflict")
     check("another user sees none of the rest", conflicts("shop", login=ANN), [])
-    check("and discards none", (rows(OFFICE, "DISCARD CONFLICTS", login=ANN), len(conflicts("shop"))), ([], 3))
+    check("and discards none",
+          (rows(OFFICE, "DISCARD CONFLICTS", login=ANN), len(conflicts("shop"))), ([], 3))
     rows(OFFICE, "DISCARD CONFLICTS")
     check("the admin discards them", conflicts("shop"), [])
     check("a till forwards again", queued(BACK, sale(1, 1)), False)
@@ -197,7 +204,8 @@ def prepare_mysql():
     office("CREATE TRIGGER note AFTER INSERT ON lines_ FOR EACH ROW INSERT INTO audit(line) VALUES(NEW.id)")
     office("ALTER TABLE lines_ ALTER n SET (CONFLICTS = 'ADD')")
     office("INSERT INTO lines_(price, n, code) VALUES(0.10, 5, 'a'), (1, 1, 'a')")
-    check("MySQL's clients see no table of drover's", office("SHOW TABLES"), [("audit",), ("lines_",), ("small",)])
+    check("MySQL's clients see no table of drover's",
+          office("SHOW TABLES"), [("audit",), ("lines_",), ("small",)])
 
 
 def write_mysql():
@@ -222,7 +230,8 @@ def write_mysql():
     till("DELETE FROM lines_")
     till("ROLLBACK")
     till("UPDATE lines_ SET n = n - 1 WHERE id = 2")
-    says("an INT key is rejected by name", attempt(till, "INSERT INTO small(a) VALUES(1)"), "table small cannot")
+    says("an INT key is rejected by name", attempt(till, "INSERT INTO small(a) VALUES(1)"),
+         "table small cannot")
     till("INSERT INTO small VALUES(7, 1)")
     says("so is a schema change", attempt(till, "ALTER TABLE small ADD b INT"), "schema changes")
 
@@ -235,15 +244,19 @@ def write_mysql():
 
 def check_mysql():
     office = cluster.mysql("my", *ADMIN)
-    check("a merged MySQL row gets its generated column again", office("SELECT id, n, total FROM lines_ ORDER BY id"),
+    check("a merged MySQL row gets its generated column again",
+          office("SELECT id, n, total FROM lines_ ORDER BY id"),
           [(1, 17, Decimal("3.40")), (2, 0, 0), (5040000001, 2, 4)])
-    check("a trigger has run once", office("SELECT line FROM audit ORDER BY line"), [(1,), (2,), (5040000001,)])
-    check("a sum outside of the column's type conflicts", conflicts("my"), [("n4", "offline", "constraint", "lines_")])
+    check("a trigger has run once",
+          office("SELECT line FROM audit ORDER BY line"), [(1,), (2,), (5040000001,)])
+    check("a sum outside of the column's type conflicts",
+          conflicts("my"), [("n4", "offline", "constraint", "lines_")])
     check("an explicit INT key is merged", office("SELECT id FROM small"), [(7,)])
 
 
 def prepare_rest():
-    for sql in ("CREATE TABLE t(id INTEGER PRIMARY KEY, a)", "CREATE TABLE log(line)", "CREATE TABLE old(a, b)",
+    for sql in ("CREATE TABLE t(id INTEGER PRIMARY KEY, a)", "CREATE TABLE log(line)",
+                "CREATE TABLE old(a, b)",
                 "CREATE VIRTUAL TABLE words USING fts5(text)", "INSERT INTO log VALUES(0)",
                 "CREATE TABLE notes(id INTEGER PRIMARY KEY, text) WITH (TYPE = 'USER')"):
         rows(OFFICE, sql, "misc")
@@ -255,7 +268,8 @@ def prepare_rest():
 def write_rest():
     key = {"Idempotency-Key": "once"}
     check("a request that is sent twice is queued once",
-          [queued(FRONT, "INSERT INTO t(a) VALUES('key')", "misc", headers=key) for _ in range(2)], [True, True])
+          [queued(FRONT, "INSERT INTO t(a) VALUES('key')", "misc", headers=key) for _ in range(2)],
+          [True, True])
     both = {"Idempotency-Key": "both"}
     for node in (FRONT, OFFICE):
         queued(node, "INSERT INTO t(a) VALUES('both')", "misc", headers=both)
@@ -284,7 +298,8 @@ def write_rest():
           eventually(lambda: rows(FRONT, "SELECT a FROM t ORDER BY id", "misc"),
                      [("key",), ("both",), ("native",), ("revoked",)]),
           [("key",), ("both",), ("native",), ("revoked",)])
-    check("and remembers its requests", queued(FRONT, "INSERT INTO t(a) VALUES('key')", "misc", headers=key), True)
+    check("and remembers its requests",
+          queued(FRONT, "INSERT INTO t(a) VALUES('key')", "misc", headers=key), True)
 
     cluster.native("REVOKE ON misc FROM bob")
     cluster.native("ALTER TABLE old DROP COLUMN b; ALTER TABLE t ADD COLUMN added DEFAULT 7", "misc")
@@ -303,12 +318,14 @@ def check_rest():
     check("each request has been executed once", rows(OFFICE, "SELECT a, added FROM t ORDER BY a", "misc"),
           [("both", 7), ("key", 7), ("native", 7)])
     check("a table without a key gets inserts", rows(OFFICE, "SELECT line FROM log", "misc"), [(0,), (1,)])
-    check("so does a per-user table", rows(OFFICE, "SELECT text FROM notes", "misc", ANN), [("first",), ("second",)])
+    check("so does a per-user table",
+          rows(OFFICE, "SELECT text FROM notes", "misc", ANN), [("first",), ("second",)])
     check("a revoked right and a dropped column conflict", conflicts("misc", "user, reason"),
           [("bob", "privilege"), ("adm", "schema")])
     check("so does a namespace that has become strict", conflicts("tight", "reason"), [("strict",)])
     check("a full queue is merged", rows(OFFICE, "SELECT count(*) FROM t", "big"), [(5,)])
-    kept = [json.loads(line)["after"]["a"] for path in Path(cluster.ini).parent.glob("node4/data/offline/doomed-*")
+    kept = [json.loads(line)["after"]["a"]
+            for path in Path(cluster.ini).parent.glob("node4/data/offline/doomed-*")
             for line in path.read_text().splitlines()]
     check("the writes of a dropped namespace stay in a file", kept, ["lost"])
     check("which the status mentions", eventually(

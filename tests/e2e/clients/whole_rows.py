@@ -57,7 +57,8 @@ def http_feed(first, last, login):
 
 
 def images(events):
-    return [(event["table"], event.get("whole"), repr(event["before"]), repr(event["after"])) for event in events]
+    return [(event["table"], event.get("whole"), repr(event["before"]), repr(event["after"]))
+            for event in events]
 
 
 class Table:
@@ -85,7 +86,8 @@ class Table:
     def add_column(self):
         self.columns.append(f"c{len(self.columns)}")
         kind = rng.choice([kind for kind in self.types if not (self.mysql and kind == "BLOB")])
-        return f"ALTER TABLE {self.name} ADD COLUMN {self.columns[-1]} {kind} DEFAULT {rng.choice(self.values)}"
+        default = rng.choice(self.values)
+        return f"ALTER TABLE {self.name} ADD COLUMN {self.columns[-1]} {kind} DEFAULT {default}"
 
     def write(self, mysql):
         def key():
@@ -106,7 +108,8 @@ class Table:
         names = ["k", "p", *self.columns, *self.generated] + ["rowid"] * self.rowid
         cells = ", ".join(f"typeof({c}), iif(typeof({c}) = 'real', quote({c}), hex({c}))" for c in names)
         decode = {"null": lambda text: None, "integer": lambda text: int(bytes.fromhex(text)), "real": float,
-                  "text": lambda text: bytes.fromhex(text).decode(), "blob": lambda text: {"hex": text.lower()}}
+                  "text": lambda text: bytes.fromhex(text).decode(),
+                  "blob": lambda text: {"hex": text.lower()}}
         return Counter(frozen({name: decode[row[2 * i]](row[2 * i + 1]) for i, name in enumerate(names)})
                        for row in cluster.native(f"SELECT {cells} FROM {self.name}", "app"))
 
@@ -121,7 +124,8 @@ def consume(copy, events):
     for event in events:
         rows, before, after = copy.setdefault(event["table"], Counter()), event["before"], event["after"]
         fits = event.get("whole") and (not before or rows[frozen(before)] == 1)
-        if not fits or frozen(event["key"]) != frozen({name: (before or after)[name] for name in event["key"]}):
+        if not fits or frozen(event["key"]) != frozen({name: (before or after)[name]
+                                                       for name in event["key"]}):
             wrong.append(event)
         rows.subtract([frozen(before)] if before else [])
         rows.update([frozen(after)] if after else [])
@@ -179,7 +183,8 @@ def other_readers(first, events):
     check("HTTP has the same rows", images(http_feed(first, events[-1]["seq"], ADMIN)), wanted)
     check("so has a replica", eventually(lambda: images(feed(first, node=REPLICA)), wanted), wanted)
     own = [image for image in wanted if image[0] == "t0"]
-    check("a filtered replica has its table's", eventually(lambda: images(feed(first, node=FILTERED)), own), own)
+    check("a filtered replica has its table's",
+          eventually(lambda: images(feed(first, node=FILTERED)), own), own)
     lines = [line.split("\t") for line in
              cluster.run("wal", "leader", "-d", "app", "-o", "tsv", "--from", first).splitlines()[1:]]
     check("TSV has both rows",
@@ -207,7 +212,8 @@ def shown_to_people():
     young, old = "(name='Dolly' age=3)", "(name='Dolly' age=4)"
     wanted = [f"after {young}", f"before {young} after {old}", f"before {old}"]
     check("the table format has both rows", eventually(lambda: [
-        line.split("id=1: ")[1] for line in cluster.run("wal", 1, "-t", "sheep").splitlines() if "id=1" in line],
+        line.split("id=1: ")[1] for line in cluster.run("wal", 1, "-t", "sheep").splitlines()
+        if "id=1" in line],
         wanted), wanted)
     found = cluster.run("search", "wal", "table:sheep", "key:name=Dolly", "-o", "tsv").splitlines()
     check("search finds and shows unchanged and deleted values",
@@ -234,7 +240,8 @@ def large_changes():
          "INSERT INTO big SELECT i, 0, printf('%0200d', i) FROM c")
     run_sql("UPDATE big SET n = id")
     events = feed(first)
-    check("a write in parts has whole rows", (consume({}, events), len(events), events[-1].get("parts", 0) > 1),
+    check("a write in parts has whole rows",
+          (consume({}, events), len(events), events[-1].get("parts", 0) > 1),
           ([], 3000, True))
     cluster.run("config", "set", "store.online_rows=100")
     with ThreadPoolExecutor(1) as pool:
@@ -247,7 +254,8 @@ def large_changes():
           eventually(lambda: (consume({}, more := feed(first)), len(more)), ([], 3058)), ([], 3058))
     http("INSERT INTO sheep VALUES(3, zeroblob(200000), 1)")
     error = attempt(http, "UPDATE sheep SET name = randomblob(200000) WHERE id = 3")
-    check("a row that no longer fits is refused", isinstance(error, Rejected) and "FEED_ROWS" in str(error), True)
+    check("a row that no longer fits is refused",
+          isinstance(error, Rejected) and "FEED_ROWS" in str(error), True)
 
 
 def changing_the_option():

@@ -1,0 +1,17 @@
+/* Finds the transactions that depend on one that conflicted. Each row that it changed is recorded
+ * under its primary key, and under the keys that foreign keys refer to.
+ *
+ * Threads: the store's.
+ */
+#ifndef DROVER_AGENT_STORE_MERGE_TAINT_H
+#define DROVER_AGENT_STORE_MERGE_TAINT_H
+
+#include "agent/store/merge/resolve.h"
+
+/* Records the rows of the resolver's transaction, after it has conflicted. */
+int taint_record(struct resolver *m, int64_t conflict, struct err *e);
+/* Returns 1 if the change's row has a taint that it does not depend on, 0 if it has none, or
+ * ERR_CONFLICT. */
+int taint_check(struct resolver *m, struct target *s, enum row_operation operation, struct err *e);
+
+#endif
