@@ -165,7 +165,7 @@ static void sold(struct session *s, int status, const struct sql_answer *a)
 
 	k->outcome = status == ERR_UNKNOWN_OUTCOME ? PERHAPS
 		     : status			   ? REFUSED
-		     : a->queued		   ? QUEUED
+		     : a && a->queued		   ? QUEUED
 						   : REPLICATED;
 	world_trace(s->w, "token %u at node %u: %s%s %.*s", t->token, s->node, err_name(status),
 		    k->outcome == QUEUED ? ", queued" : "", a ? (int)a->message.n : 0,

@@ -139,10 +139,10 @@ static int build(struct branch *b, struct slice queue, struct err *e)
 {
 	struct namespace *ns = &b->ns;
 	struct sql_request q = {.mode = SQL_WRITE};
-	struct store_request r = {
-		.sql = &q, .owner = b->o.owner, .privileges_of = b->o.privileges_of};
+	struct store_request r = {.owner = b->o.owner, .privileges_of = b->o.privileges_of};
 	struct run run = {.c = &ns->connection, .ns = ns, .r = &r};
 
+	r.sql = &q;
 	b->base_us = ns->hlc_us;
 	b->store.wall_us = clock_wall_us();
 	ns->hlc_us = ++b->store.hlc_us;

@@ -161,9 +161,10 @@ static bool reads_hold(struct branch *b, struct branch_transaction *t)
 {
 	struct rd log = rd_of(buf_slice(&t->reads));
 	struct sql_request q;
-	struct store_request again = {.sql = &q};
+	struct store_request again = {0};
 	bool hold = t->version == b->version || buf_ok(&t->reads);
 
+	again.sql = &q;
 	buf_init(&again.results, b->o.store.answer_bytes_max);
 	while (hold && t->version != b->version && rd_left(&log)) {
 		uint64_t hash = rd_u64(&log);

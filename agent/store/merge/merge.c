@@ -164,9 +164,10 @@ static int merge_one(struct merging *g, const struct queued *t, struct err *e)
 	m->t = t;
 	m->time_us = t->time_us > g->ahead_us ? t->time_us - g->ahead_us : 0;
 	m->time_us = m->time_us < now_us ? m->time_us : now_us;
-	next_transaction(g, earlier == SUPERSEDED
-				    ? (struct sender){.answer = slice_of(&no_answer, 1)}
-				    : (struct sender){t->client, t->sequence, t->answer});
+	struct sender sender = {t->client, t->sequence, t->answer};
+	if (earlier == SUPERSEDED)
+		sender = (struct sender){.answer = slice_of(&no_answer, 1)};
+	next_transaction(g, sender);
 
 	struct capture_mark mark = capture_mark(&ns->capture);
 	int code = admit(g, earlier, e);
