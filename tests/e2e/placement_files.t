@@ -7,7 +7,7 @@
 head -c 20000 /dev/urandom >"$WORK/file"
 # One command for each file, because a command packs small files into one chunk.
 put_files() { # PREFIX
-	seq 16 | xargs -P 4 -I N "$DROVER" -c "$C/cluster.ini" fs put "$WORK/file" "files:/$1N" \
+	seq 16 | xargs -P 4 -I {} "$DROVER" -c "$C/cluster.ini" fs put "$WORK/file" "files:/$1{}" \
 		>"$WORK/puts" 2>&1 || give_up "files are written: $(cat "$WORK/puts")"
 }
 # Zone a has nodes 1 to 3, and zone b the others.
