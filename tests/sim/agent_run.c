@@ -239,6 +239,8 @@ static void last_part(struct world *w)
 	scribes_stop(w);
 	definer_stop(w);
 	placer_stop(w);
+	/* The tills go on meanwhile, so that their writes meet the end of a queue. */
+	demand(w, FOLLOW_US, all_merged, "the queues of offline writes do not end");
 	tills_stop(w);
 	demand(w, PROGRESS_US, all_idle, "requests do not come to an end");
 	demand(w, FOLLOW_US, all_merged, "not all queues of offline writes are merged");

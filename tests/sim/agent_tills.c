@@ -146,6 +146,8 @@ static void sell_later(struct till *t)
 	struct world *w = t->s.w;
 	/* A busy office would always be the last writer. */
 	uint64_t pause_us = t->home <= w->nodes_n && w->seed % 3 ? 10 * PAUSE_US : PAUSE_US;
+	if (w->calm && t->s.local_only)
+		pause_us /= 10; /* a merge takes only milliseconds */
 	struct event *ev = event_new(w, fire_sale, world_delay(w, pause_us));
 
 	ev->p = t;
