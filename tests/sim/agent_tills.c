@@ -355,7 +355,9 @@ static const char *fault_of(const struct world *w, const struct token *k)
 	if (k->outcome == QUEUED && !has_lost_queue(w, k) &&
 	    !(k->applied + k->listed + k->in_doubt))
 		return "was queued, but is neither applied nor listed as a conflict";
-	return k->overtaken && k->applied ? "was overtaken by a later write at its replica" : NULL;
+	return k->overtaken && k->applied + k->in_doubt
+		       ? "was overtaken by a later write at its replica"
+		       : NULL;
 }
 
 static void judge(struct session *s, int status, const struct sql_answer *a)
