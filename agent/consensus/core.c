@@ -178,6 +178,21 @@ static void set_read_wait(const struct core *c, struct group *g, uint64_t wait_m
 	g->read_wait_ms = wait_ms < least_ms ? least_ms : wait_ms > most_ms ? most_ms : wait_ms;
 }
 
+/* Collects the refused reads that want another try, and returns the others. */
+static struct core_read *retry_reads(struct core *c, uint32_t group, struct core_read *list,
+				     uint64_t now_ms)
+{
+	for (struct core_read **at = &list, *read; (read = *at);) {
+		if (now_ms >= read->retry_until_ms) {
+			at = &read->next;
+			continue;
+		}
+		*at = read->next;
+		core_read(c, group, read);
+	}
+	return list;
+}
+
 static void finish_read(struct core *c, uint32_t group, uint64_t now_ms,
 			const struct raft_read_done *done)
 {
@@ -191,7 +206,10 @@ static void finish_read(struct core *c, uint32_t group, uint64_t now_ms,
 		if (done->index)
 			set_read_wait(c, g, 2 * (now_ms - r->begun_ms));
 		*r = (struct running_read){0};
-		c->o.ports.reads(c->o.ports.ctx, group, list, done->index);
+		if (!done->index)
+			list = retry_reads(c, group, list, now_ms);
+		if (list)
+			c->o.ports.reads(c->o.ports.ctx, group, list, done->index);
 		return;
 	}
 }

@@ -26,7 +26,8 @@ struct core;
 /* A read that waits for its read index. The caller embeds it; the core links them in a list. */
 struct core_read {
 	struct core_read *next;
-	uint64_t deadline_ms; /* monotonic; after it the read is answered with index 0 */
+	uint64_t deadline_ms;	 /* monotonic; after it the read is answered with index 0 */
+	uint64_t retry_until_ms; /* until then, it outlasts a change of leader instead of failing */
 };
 
 /* A group's state for other threads; see core_view(). */

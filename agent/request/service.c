@@ -325,6 +325,11 @@ static void route_snapshot(struct job *job)
 		}
 	}
 	if (first) {
+		/* Otherwise its session would take it at the leader, and lose it at the next move.
+		 */
+		if (job->local)
+			job->read.retry_until_ms =
+				clock_mono_ms() + job->service->conf->election_ms;
 		route_read(job);
 	} else if (job->sql.step == SQL_STEP_NEXT) {
 		read_now(job);

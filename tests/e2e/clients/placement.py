@@ -40,12 +40,12 @@ def prefer(node, priority):
 
 
 class Load:
-    """At every node, a MySQL client with transactions and an HTTP client with single writes."""
+    """At every node, MySQL clients with transactions and an HTTP client with single writes."""
 
     def __init__(self):
         self.stopping, self.errors, self.done = False, [], []
         self.threads = [threading.Thread(target=self.repeat, args=(write, node))
-                        for node in NODES for write in (self.transaction, self.single)]
+                        for node in NODES for write in (self.transaction, self.single, self.join)]
         for thread in self.threads:
             thread.start()
 
@@ -59,6 +59,13 @@ class Load:
     def single(session, node, key):
         cluster.http(f"INSERT INTO t VALUES({key})", "main", "ann", "ann-password", node)
         return [key]
+
+    @staticmethod
+    def join(session, node, key):
+        """Needs two snapshots at one node."""
+        for sql in ("BEGIN", "SELECT * FROM t JOIN d5.u USING (id)", "COMMIT"):
+            session(sql)
+        return []
 
     def repeat(self, write, node):
         session = cluster.mysql("main", node=node)
@@ -180,7 +187,10 @@ keys = itertools.count(1)
 cluster.run("config", "set", "raft.balance_settle_ms=200", "raft.balance_lag_ms=100")
 cluster.native("CREATE USER ann PASSWORD 'ann-password' ROLE writer")
 cluster.mysql("main")("CREATE TABLE t(id INT PRIMARY KEY)")
+cluster.native("; ".join(f"CREATE NAMESPACE d{n}" for n in range(1, 6)))  # the last is in main's group
+cluster.mysql("d5")("CREATE TABLE u(id INT PRIMARY KEY)")
 for n in NODES:
+    eventually(lambda: cluster.mysql("d5", node=n)("SELECT * FROM u"), [])
     eventually(lambda: cluster.http("SELECT 1 FROM t", "main", "ann", "ann-password", n), [])
 moves_under_load()
 open_transaction()
