@@ -442,6 +442,7 @@ static void the_cluster_gets_what_the_till_had(void **state)
 
 	for (uint64_t seed = first; seed < first + (only ? 1 : ROUNDS); seed++) {
 		tear_down(state);
+		entry_bytes = 256 << 10; /* stops triggers that feed each other */
 		set_up(state);
 		conflicts += play(seed, seed % 2);
 		queued += one.last;
