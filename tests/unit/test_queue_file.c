@@ -7,6 +7,7 @@
 #include <stdarg.h>
 
 #include <cmocka.h>
+#include <errno.h>
 #include <string.h>
 
 #define PATH "d/offline/ns-7.queue"
@@ -88,6 +89,31 @@ static void a_power_cut_loses_no_acknowledged_write(void **state)
 	}
 }
 
+/* The next process still reads the write from the cache, and appends after it. */
+static void a_failed_sync_leaves_no_hole_before_later_writes(void **state)
+{
+	(void)state;
+	for (uint64_t failed = 1; failed <= 3; failed++) {
+		struct faulty *d = new_disk(failed);
+		struct queue_file f = file_on(d);
+
+		for (uint64_t i = 1; i < failed; i++)
+			assert_int_equal(append(&f, i, 9000), 0);
+		faulty_fail(d, FAULTY_SYNC, 0, EIO);
+		assert_int_equal(append(&f, failed, 9000), ERR_IO);
+		queue_file_close(&f);
+		f = file_on(d);
+		assert_int_equal(load(&f), failed);
+		assert_int_equal(append(&f, failed + 1, 9000), 0);
+		queue_file_close(&f);
+		faulty_crash(d);
+		f = file_on(d);
+		assert_int_equal(load(&f), failed + 1);
+		queue_file_close(&f);
+		faulty_free(d);
+	}
+}
+
 static void damage_before_the_last_write_is_reported(void **state)
 {
 	struct faulty *d = new_disk(1);
@@ -138,6 +164,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_power_cut_loses_no_acknowledged_write),
+		cmocka_unit_test(a_failed_sync_leaves_no_hole_before_later_writes),
 		cmocka_unit_test(damage_before_the_last_write_is_reported),
 		cmocka_unit_test(a_write_without_room_is_not_in_the_queue),
 	};

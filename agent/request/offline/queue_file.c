@@ -90,14 +90,16 @@ static bool has_frame_after(struct slice file, size_t offset)
 	return false;
 }
 
+/* *ret_last is where the frames of the last sync begin. */
 static int parse(struct queue_file *f, struct slice file, const char *path, struct buf *ret_queue,
-		 struct err *e)
+		 uint64_t *ret_last, struct err *e)
 {
 	f->end = 0;
 	for (struct slice body; (body = frame_at(file, f->end)).n;
 	     f->end += FRAME_HEAD_BYTES + body.n) {
 		struct rd head = rd_of(body);
 		if (f->end > 0) {
+			*ret_last = ret_queue->len ? f->end : 0;
 			buf_append(ret_queue, body.p, body.n);
 		} else if (rd_u8(&head) == VERSION) {
 			f->queue = rd_u64(&head);
@@ -124,6 +126,7 @@ int queue_file_load(struct queue_file *f, struct buf *ret_queue, struct err *e)
 	const struct disk *d = f->disk;
 	char path[PATH_BYTES], dir[PATH_BYTES];
 	struct buf bytes;
+	uint64_t last = 0;
 
 	file_path(f, path);
 	dir_path(f->data, dir);
@@ -136,7 +139,11 @@ int queue_file_load(struct queue_file *f, struct buf *ret_queue, struct err *e)
 	if (rc == 0)
 		rc = d->pread(f->file, bytes.data, f->size, 0, &bytes.len, e);
 	if (rc == 0)
-		rc = parse(f, buf_slice(&bytes), path, ret_queue, e);
+		rc = parse(f, buf_slice(&bytes), path, ret_queue, &last, e);
+	/* If their sync failed, they are only in the cache, and another sync would not write them.
+	 */
+	if (rc == 0 && ret_queue->len)
+		rc = disk_pwrite(d, f->file, bytes.data + last, f->end - last, last, e);
 	buf_done(&bytes);
 	if (rc < 0)
 		return rc;
