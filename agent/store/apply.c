@@ -17,6 +17,9 @@
 #define TABLES_MAX 1024
 #define FIND 0	     /* in place of a kind of record: the statement that only looks a row up */
 #define NEAR_ROWS 64 /* the system reads ahead by itself where rows follow each other */
+#define GROUPED 0x80 /* with RECORD_INSERT: the statement for GROUP_ROWS rows */
+#define GROUP_ROWS 16
+#define GROUP_COLUMNS_MAX 32
 
 /* A statement for some of the columns. */
 struct apply_masked {
@@ -31,7 +34,7 @@ struct apply_table {
 	struct record_table def; /* slices point into `bytes` */
 	uint8_t *bytes;
 	size_t mask_n;
-	sqlite3_stmt *insert, *delete, *find;
+	sqlite3_stmt *insert, *insert_group, *delete, *find;
 	struct apply_masked masked[MASKED_MAX];
 	uint32_t masked_n, masked_last;
 };
@@ -61,6 +64,7 @@ int applier_init(struct applier *a, struct connection *c, uint32_t statements_ma
 static void table_free(struct apply_table *t)
 {
 	sqlite3_finalize(t->insert);
+	sqlite3_finalize(t->insert_group);
 	sqlite3_finalize(t->delete);
 	sqlite3_finalize(t->find);
 	for (uint32_t i = 0; i < t->masked_n; i++) {
@@ -171,13 +175,14 @@ static void append_where(sqlite3_str *sql, const struct record_table *def)
 	}
 }
 
-static void append_insert(sqlite3_str *sql, const struct record_table *def, const uint8_t *mask)
+static void append_insert(sqlite3_str *sql, const struct record_table *def, const uint8_t *mask,
+			  uint32_t rows)
 {
 	struct rd columns = def->columns;
 	uint32_t n = 0;
 
-	/* OR ABORT overrides a constraint's own ON CONFLICT clause. */
-	sqlite3_str_appendall(sql, "INSERT OR ABORT INTO ");
+	/* OR FAIL overrides the table's ON CONFLICT clauses, and needs no statement journal. */
+	sqlite3_str_appendall(sql, "INSERT OR FAIL INTO ");
 	append_table(sql, def);
 	sqlite3_str_appendall(sql, "(");
 	if (def->keys_n == 0) {
@@ -192,9 +197,9 @@ static void append_insert(sqlite3_str *sql, const struct record_table *def, cons
 			sqlite3_str_appendall(sql, ",");
 		connection_append_name(sql, name);
 	}
-	sqlite3_str_appendall(sql, ")VALUES(");
-	for (uint32_t i = 0; i < n; i++)
-		sqlite3_str_appendall(sql, i ? ",?" : "?");
+	sqlite3_str_appendall(sql, ")VALUES(?");
+	for (uint32_t i = 1; i < n * rows; i++)
+		sqlite3_str_appendall(sql, i % n ? ",?" : "),(?");
 	sqlite3_str_appendall(sql, ")");
 }
 
@@ -233,7 +238,7 @@ static int make(struct applier *a, struct apply_table *t, uint8_t kind, const ui
 
 	switch (kind & 0x0f) {
 	case RECORD_INSERT:
-		append_insert(str, &t->def, mask);
+		append_insert(str, &t->def, mask, kind & GROUPED ? GROUP_ROWS : 1);
 		break;
 	case RECORD_UPDATE:
 		append_update(str, &t->def, mask, kind & RECORD_MOVED);
@@ -438,6 +443,55 @@ static int apply_record(struct applier *a, const struct record *rec, struct err 
 	}
 }
 
+/* Consecutive inserts into one table that have not been applied yet. */
+struct group {
+	struct apply_table *table;
+	uint32_t rows, values_n;
+	struct value values[GROUP_ROWS * (GROUP_COLUMNS_MAX + 1)];
+};
+
+static int group_flush(struct applier *a, struct group *g, struct err *e)
+{
+	if (g->rows == 0)
+		return 0;
+	struct apply_table *t = g->table;
+	bool full = g->rows == GROUP_ROWS;
+	sqlite3_stmt **stmt = full ? &t->insert_group : &t->insert;
+	uint32_t params_n = full ? g->values_n : g->values_n / g->rows;
+	int code = *stmt ? 0 : make(a, t, RECORD_INSERT | (full ? GROUPED : 0), NULL, stmt, e);
+
+	for (uint32_t at = 0; !code && at < g->values_n;) {
+		int rc = SQLITE_OK;
+		for (uint32_t i = 1; i <= params_n && rc == SQLITE_OK; i++)
+			rc = connection_bind(*stmt, (int)i, &g->values[at++]);
+		if (rc != SQLITE_OK || sqlite3_step(*stmt) != SQLITE_DONE)
+			code = mismatch(a, &t->def, e);
+		sqlite3_reset(*stmt);
+	}
+	g->rows = g->values_n = 0;
+	return code;
+}
+
+/* Applies the record, or adds it to the group. */
+static int group_take(struct applier *a, struct group *g, const struct record *rec, struct err *e)
+{
+	struct apply_table *t = rec->kind == RECORD_INSERT ? a->numbered[rec->table_number] : NULL;
+	bool waits = t && !rec->mask.p && t->def.columns_n <= GROUP_COLUMNS_MAX &&
+		     !(t->bit & a->skip_tables) && !a->reached;
+	int code = waits && t == g->table && g->rows < GROUP_ROWS ? 0 : group_flush(a, g, e);
+	struct record_value v;
+
+	if (code || !waits)
+		return code ? code : apply_record(a, rec, e);
+	g->table = t;
+	g->rows++;
+	if (t->def.keys_n == 0)
+		g->values[g->values_n++] = value_int(rec->rowid);
+	while (record_value_next(&a->iter, &v))
+		g->values[g->values_n++] = v.value;
+	return rd_ok(&a->iter.rd) ? 0 : err_set(e, ERR_CORRUPT, "cannot decode a row record");
+}
+
 /* Returns true if the row's page was not in memory. */
 static bool prefetch_row(struct applier *a, struct apply_table *t, const struct record *rec)
 {
@@ -506,6 +560,7 @@ int applier_run(struct applier *a, struct slice payload, uint64_t index, struct 
 	struct connection *c = a->connection;
 	struct applied done = {0};
 	struct record rec;
+	struct group group;
 	uint64_t client = 0, sequence = 0;
 	uint32_t ordinal = 0;
 	int got, code = 0;
@@ -515,6 +570,8 @@ int applier_run(struct applier *a, struct slice payload, uint64_t index, struct 
 		applier_forget(a);
 	if (!record_iter_init(&a->iter, payload))
 		return err_set(e, ERR_CORRUPT, "unknown payload format");
+	group.table = NULL;
+	group.rows = group.values_n = 0;
 	c->internal = true;
 	while ((got = record_next(&a->iter, &rec)) == 1 && !code) {
 		if (rec.kind == RECORD_BEGIN) {
@@ -531,9 +588,11 @@ int applier_run(struct applier *a, struct slice payload, uint64_t index, struct 
 		} else {
 			code = a->reached ? a->reached(a->reached_ctx, done.rows, e) : 0;
 			if (!code && done.rows++ >= a->skip)
-				code = apply_record(a, &rec, e);
+				code = group_take(a, &group, &rec, e);
 		}
 	}
+	if (!code)
+		code = group_flush(a, &group, e);
 	c->internal = before;
 	if (!code && got < 0)
 		code = err_set(e, ERR_CORRUPT, "cannot decode the payload");

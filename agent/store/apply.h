@@ -1,8 +1,9 @@
 /* Applies row records to SQLite. Followers do this with log entries; the leader does it when SQLite
  * has rolled back more than one request.
  *
- * Records are applied one by one in the order of execution, with a prepared statement for each
- * (table, operation, set of columns). Triggers, foreign keys and CHECKs are off meanwhile
+ * Records are applied in the order of execution, with a prepared statement for each (table,
+ * operation, set of columns). Consecutive inserts into one table share a statement, since starting
+ * one costs as much as a row. Triggers, foreign keys and CHECKs are off meanwhile
  * (applier_set_rules), because the records include their effects. If a row is not where the record
  * expects it, this node's data differs from the log: that is ERR_CORRUPT and never ignored.
  *

@@ -107,12 +107,11 @@ uint64_t rd_u64(struct rd *r)
 
 uint64_t rd_varint(struct rd *r)
 {
+	const uint8_t *p = r->p, *end = r->bad ? p : r->end;
 	uint64_t v = 0;
 
-	for (unsigned shift = 0; shift < 64; shift += 7) {
-		if (r->bad || r->p == r->end)
-			break;
-		uint8_t byte = *r->p++;
+	for (unsigned shift = 0; shift < 64 && p != end; shift += 7) {
+		uint8_t byte = *p++;
 		uint64_t part = byte & 0x7f;
 		if (shift == 63 && part > 1)
 			break;
@@ -120,9 +119,11 @@ uint64_t rd_varint(struct rd *r)
 		if (byte < 0x80) {
 			if (byte == 0 && shift > 0)
 				break;
+			r->p = p;
 			return v;
 		}
 	}
+	r->p = p;
 	r->bad = true;
 	return 0;
 }

@@ -669,6 +669,29 @@ static void many_namespaces_come_and_go(void **state)
 	assert_int_equal(rig_look(g->leader_dir, 101, "SELECT sum(a) FROM t"), 1);
 }
 
+/* The follower applies several inserts with one statement. */
+static void runs_of_inserts_keep_their_order(void **state)
+{
+	struct rig *g = *state;
+	char sql[400];
+
+	rig_must(g, "CREATE TABLE plain(id INTEGER PRIMARY KEY AUTOINCREMENT, a UNIQUE, b REAL);"
+		    "CREATE TABLE keyed(a, b TEXT, PRIMARY KEY(b, a)) WITHOUT ROWID;"
+		    "CREATE VIEW numbers AS WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL "
+		    "SELECT i + 1 FROM n LIMIT 50) SELECT i FROM n");
+	for (int n = 0; n < 50; n++) {
+		snprintf(
+			sql, sizeof sql,
+			"DELETE FROM plain; INSERT INTO plain(a, b) SELECT i, iif(i %% 3, i, "
+			"randomblob(i)) FROM numbers LIMIT %d; INSERT INTO keyed SELECT id, a FROM "
+			"plain; UPDATE plain SET a = -a; INSERT INTO plain(a) SELECT -a FROM plain",
+			n);
+		rig_must(g, sql);
+		rig_same(g);
+	}
+	assert_int_equal(rig_look(g->follower_dir, RIG_NS, "SELECT count(*) FROM keyed"), 1225);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 #define TEST_VFS(name) cmocka_unit_test_setup_teardown(name, set_up_vfs, tear_down)
 
@@ -695,6 +718,7 @@ int main(void)
 		TEST(a_folder_of_another_group_is_refused),
 		TEST(marks_ask_nothing_of_the_data),
 		TEST(many_namespaces_come_and_go),
+		TEST(runs_of_inserts_keep_their_order),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
