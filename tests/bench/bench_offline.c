@@ -11,6 +11,7 @@
 #define QUEUED 100000
 #define CLIENTS 64
 #define ALONE_US 2000000
+#define AFTERWARDS_US 5000000 /* as long as a merge, so that both include periodic work */
 #define SLICE_US 50000
 #define PATIENCE_US 120000000
 /* The replica's first range of keys (agent/store/merge/keys.h). */
@@ -40,7 +41,7 @@ static struct figure others = {
 	.unit = "%",
 	.goal = 75,
 	.method =
-		"64 HTTP clients insert into the same table without pause; against 2 s afterwards"};
+		"64 HTTP clients insert into the same table without pause; against 5 s afterwards"};
 
 static int dial(struct bench *b, struct visitor *v, uint32_t node)
 {
@@ -170,9 +171,9 @@ static int measure(struct bench *b, struct office *o, uint64_t queued, pid_t *re
 	double meanwhile = (double)(o->done - before) / took_s;
 	cli_sleep_ms(500);
 	before = o->done;
-	cli_sleep_ms(ALONE_US / 1000);
+	cli_sleep_ms(AFTERWARDS_US / 1000);
 	figure_add(&merge, took_s);
-	figure_add(&others, 100 * meanwhile / ((double)(o->done - before) * 1e6 / ALONE_US));
+	figure_add(&others, 100 * meanwhile / ((double)(o->done - before) * 1e6 / AFTERWARDS_US));
 	return rc;
 }
 

@@ -7,6 +7,7 @@
 #include "common/log.h"
 
 #define BATCH_BYTES (128u << 10)
+#define PAUSE_FACTOR 3
 #define PAUSE_US_MAX 50000
 #define RETRY_US 500000
 #define SLOW_US 1000000
@@ -48,6 +49,17 @@ static void move_to(struct sender *s, struct slice queue, uint64_t position)
 	}
 }
 
+/* A pause is of no use if the log has no other writes. And a queue that grows by half a batch from
+ * one answer to the next might never end. */
+static uint64_t pause_us(const struct sender *s, struct slice queue, uint64_t took_us)
+{
+	bool alone = s->position_index <= s->index + 1;
+
+	if (alone || queue.n > s->answered_len + BATCH_BYTES / 2)
+		return 0;
+	return took_us * PAUSE_FACTOR < PAUSE_US_MAX ? took_us * PAUSE_FACTOR : PAUSE_US_MAX;
+}
+
 static void take_outcome(struct sender *s, const struct queue_file *file, struct slice queue)
 {
 	uint64_t now_us = clock_mono_us(), took_us = now_us - s->sent_us;
@@ -61,10 +73,11 @@ static void take_outcome(struct sender *s, const struct queue_file *file, struct
 		s->next_us = now_us + RETRY_US;
 		return;
 	}
+	s->next_us = now_us + pause_us(s, queue, took_us);
 	move_to(s, queue, s->position);
 	s->index = s->position_index;
+	s->answered_len = queue.n;
 	s->progress_us = now_us;
-	s->next_us = now_us + (took_us < PAUSE_US_MAX ? took_us : PAUSE_US_MAX);
 }
 
 /* At least one transaction. */
@@ -72,9 +85,8 @@ static struct slice next_batch(const struct sender *s, struct slice queue)
 {
 	struct slice batch = slice_of(queue.p + s->merged_len, 0);
 	struct rd r = rd_of(slice_of(batch.p, queue.n - s->merged_len));
-	struct queued t;
 
-	while (queued_next(&r, &t) && (batch.n == 0 || (size_t)(r.p - batch.p) <= BATCH_BYTES))
+	while (rd_bytes(&r).n && (batch.n == 0 || (size_t)(r.p - batch.p) <= BATCH_BYTES))
 		batch.n = (size_t)(r.p - batch.p);
 	return batch;
 }

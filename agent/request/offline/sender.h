@@ -1,8 +1,9 @@
 /* Sends one queue of a replica to the leader, in order and one batch at a time.
  *
  * The leader answers with its position in the queue, from which the next batch starts. So a batch
- * may be lost or repeated, and nothing about the sender needs to survive a restart. After each
- * batch it pauses for as long as that took, to leave most of the leader's time to other writers.
+ * may be lost or repeated, and nothing about the sender needs to survive a restart. While the
+ * group has other writers, it pauses after each batch, so that they keep three quarters of the
+ * leader's time.
  *
  * Threads: the offline thread; the answer arrives on another, and only calls `wake`.
  */
@@ -27,6 +28,7 @@ struct sender {
 	uint64_t sent_us;     /* when the pending batch was sent; 0: there is none */
 	uint64_t next_us;     /* no batch is sent before */
 	uint64_t progress_us; /* of the last answer */
+	size_t answered_len;  /* … and the queue's length then */
 	struct err failure;   /* of the last batch; code 0: none */
 	/* The answer, valid once `answered` is set. */
 	atomic_bool answered;

@@ -38,16 +38,13 @@ static void inherit(struct target *s, enum policy policy)
 int policies_load(struct namespace *ns, struct target *s, struct err *e)
 {
 	const char *owner = strchr(s->name, '@');
-	int length = owner ? (int)(owner + 1 - s->name) : (int)strlen(s->name);
+	size_t length = owner ? (size_t)(owner + 1 - s->name) : strlen(s->name);
 	sqlite3_stmt *stmt = NULL;
 
 	inherit(s, POLICY_LAST_WRITER);
 	if (!merge_tables_have(ns, MERGE_POLICIES))
 		return 0;
-	int code = own_sql_prepare(&ns->connection, &stmt, e,
-				   "SELECT column_name, policy FROM `" MERGE_POLICIES
-				   "` WHERE table_name = %.*Q ORDER BY 1",
-				   length, s->name);
+	int code = merge_sql_rows(ns, MERGE_POLICIES_GET, slice_of(s->name, length), &stmt, e);
 	while (code >= 0 && (code = own_sql_step(&ns->connection, stmt, e)) == 1) {
 		struct value column = connection_column(stmt, 0), name = connection_column(stmt, 1);
 		if (column.type != VALUE_TEXT || name.type != VALUE_TEXT)
@@ -62,7 +59,7 @@ int policies_load(struct namespace *ns, struct target *s, struct err *e)
 			s->columns[at].inherits = false;
 		}
 	}
-	sqlite3_finalize(stmt);
+	sqlite3_reset(stmt);
 	return code;
 }
 

@@ -61,6 +61,15 @@ int resolve_refuse(struct resolver *m, const char *reason, struct err *e, const 
 
 /* --- before the first transaction --- */
 
+static bool has_counter(const struct resolver *m, const struct target *s)
+{
+	int has = 0;
+
+	sqlite3_table_column_metadata(m->run->c->db, "main", s->name, s->columns[s->keys[0]].name,
+				      NULL, NULL, NULL, NULL, &has);
+	return has;
+}
+
 int resolver_prepare(struct resolver *m, struct slice changes, struct err *e)
 {
 	struct row_change change = {0};
@@ -76,7 +85,7 @@ int resolver_prepare(struct resolver *m, struct slice changes, struct err *e)
 		struct value key = s->after[s->keys[0]];
 		if (m->retries || key.type != VALUE_INT || !keys_are_from(key.i, m->node))
 			continue;
-		if (s->generated_key == 0)
+		if (s->generated_key == 0 && !has_counter(m, s))
 			code = keys_add_counter(m->run, s->name, e);
 		s->generated_key = key.i > s->generated_key ? key.i : s->generated_key;
 	}

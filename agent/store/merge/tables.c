@@ -64,6 +64,15 @@ static const char *const texts[MERGE_SQL_N] = {
 		"SELECT seq + 1 FROM sqlite_sequence WHERE name = '" MERGE_CONFLICTS "'",
 	[MERGE_CONFLICTS_DELETE] = "DELETE" OWN_CONFLICTS,
 	[MERGE_CONFLICTS_COUNT] = "SELECT count(DISTINCT id)" OWN_CONFLICTS,
+	/* The third value follows SQLite's rules of affinity. */
+	[MERGE_COLUMNS_GET] =
+		"SELECT name, pk, NOT pk AND (type LIKE '%INT%' OR NOT (type = '' OR type LIKE "
+		"'%CHAR%' OR type LIKE '%CLOB%' OR type LIKE '%TEXT%' OR type LIKE '%BLOB%' OR "
+		"type LIKE '%DATE%' OR type LIKE '%TIME%')) AND name COLLATE NOCASE NOT IN (SELECT "
+		"\"from\" FROM pragma_foreign_key_list(?1)), hidden, count(*) OVER () FROM "
+		"pragma_table_xinfo(?1) ORDER BY cid",
+	[MERGE_POLICIES_GET] =
+		"SELECT column_name, policy FROM " POLICIES " WHERE table_name = ?1 ORDER BY 1",
 	[MERGE_POLICY_PUT] = "REPLACE INTO " POLICIES " VALUES(?1, ?2, ?3)",
 	[MERGE_POLICY_DELETE] =
 		"DELETE FROM " POLICIES " WHERE table_name = ?1 AND column_name = ?2",
@@ -139,11 +148,32 @@ int merge_statement_run(struct connection *c, sqlite3_stmt *stmt, const struct v
 	return code;
 }
 
+static int prepare(struct namespace *ns, enum merge_sql which, sqlite3_stmt **ret_stmt,
+		   struct err *e)
+{
+	sqlite3_stmt **kept = &ns->merge_tables.sql[which];
+	int code = *kept ? 0 : connection_prepare(&ns->connection, texts[which], kept, e);
+
+	*ret_stmt = *kept;
+	return code;
+}
+
 int merge_sql_run(struct namespace *ns, enum merge_sql which, const struct value *params,
 		  int64_t *ret_row, struct err *e)
 {
-	sqlite3_stmt **stmt = &ns->merge_tables.sql[which];
-	int code = *stmt ? 0 : connection_prepare(&ns->connection, texts[which], stmt, e);
+	sqlite3_stmt *stmt;
+	int code = prepare(ns, which, &stmt, e);
 
-	return code ? code : merge_statement_run(&ns->connection, *stmt, params, ret_row, e);
+	return code ? code : merge_statement_run(&ns->connection, stmt, params, ret_row, e);
+}
+
+int merge_sql_rows(struct namespace *ns, enum merge_sql which, struct slice table,
+		   sqlite3_stmt **ret_stmt, struct err *e)
+{
+	struct value name = value_text(table);
+	int code = prepare(ns, which, ret_stmt, e);
+
+	if (!code && connection_bind(*ret_stmt, 1, &name) != SQLITE_OK)
+		code = connection_error(&ns->connection, e);
+	return code;
 }

@@ -36,6 +36,8 @@ enum merge_sql {
 	MERGE_CONFLICT_NEXT_ID,
 	MERGE_CONFLICTS_DELETE,
 	MERGE_CONFLICTS_COUNT,
+	MERGE_COLUMNS_GET,
+	MERGE_POLICIES_GET,
 	MERGE_POLICY_PUT,
 	MERGE_POLICY_DELETE,
 	MERGE_POLICIES_RENAME_TABLE,
@@ -59,7 +61,10 @@ int merge_tables_create(struct run *run, bool all, struct err *e);
  * are then in ret_row, or 0. */
 int merge_sql_run(struct namespace *ns, enum merge_sql which, const struct value *params,
 		  int64_t *ret_row, struct err *e);
-/* The same for any statement. */
+/* Binds a table's name to a query. The caller steps through its rows, and then resets it. */
+int merge_sql_rows(struct namespace *ns, enum merge_sql which, struct slice table,
+		   sqlite3_stmt **ret_stmt, struct err *e);
+/* As merge_sql_run(), for any statement. */
 int merge_statement_run(struct connection *c, sqlite3_stmt *stmt, const struct value *params,
 			int64_t *ret_row, struct err *e);
 

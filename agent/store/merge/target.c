@@ -10,14 +10,6 @@
 #include <stdlib.h>
 #include <strings.h>
 
-/* The third value follows SQLite's rules of affinity. */
-#define COLUMNS                                                                                  \
-	"SELECT name, pk, NOT pk AND (type LIKE '%%INT%%' OR NOT (type = '' OR type LIKE "       \
-	"'%%CHAR%%' OR type LIKE '%%CLOB%%' OR type LIKE '%%TEXT%%' OR type LIKE '%%BLOB%%' OR " \
-	"type LIKE '%%DATE%%' OR type LIKE '%%TIME%%')) AND name COLLATE NOCASE NOT IN (SELECT " \
-	"\"from\" FROM pragma_foreign_key_list(%Q)), hidden, count(*) OVER () FROM "             \
-	"pragma_table_xinfo(%Q) ORDER BY cid"
-
 static int no_memory(struct err *e)
 {
 	return err_set(e, ERR_NOMEM, "no memory for a table description");
@@ -133,10 +125,10 @@ static int load(struct namespace *ns, struct target *s, struct schema_table *t, 
 	s->rowid = t->rowid;
 	s->aliased = t->aliased;
 	s->hidden_rowid = t->hidden_rowid;
-	code = own_sql_prepare(c, &stmt, e, COLUMNS, s->name, s->name);
+	code = merge_sql_rows(ns, MERGE_COLUMNS_GET, slice_str(s->name), &stmt, e);
 	while (!code && (code = own_sql_step(c, stmt, e)) == 1)
 		code = add_column(ns, s, t, stmt, e);
-	sqlite3_finalize(stmt);
+	sqlite3_reset(stmt);
 	return code ? code : policies_load(ns, s, e);
 }
 
