@@ -71,6 +71,8 @@ void caller_free(struct caller *k); /* must be idle; before or after client_free
 uint64_t caller_id(const struct caller *k);
 
 bool caller_in_transaction(const struct caller *k); /* idle */
+uint32_t
+caller_last_node(const struct caller *k); /* idle: the id of the node that was asked last */
 
 struct client_statement {
 	struct slice text;
@@ -103,6 +105,7 @@ struct client_request {
 	/* Not 0: only this node, no redirect. Writes still go to the leader, but with SQL_OFFLINE
 	 * only after this node has declined them. */
 	uint32_t node;
+	uint32_t first_node; /* not 0: the first try goes there, and further ones as usual */
 	enum sql_step
 		step;	  /* of the caller's transaction; COMMIT and ROLLBACK have no statements */
 	bool no_sequence; /* send only once, without (client, sequence) */

@@ -230,6 +230,7 @@ struct plan {
 	struct lock_waits lock_waits;
 	uint64_t id;
 	bool drops;	    /* the database `database` */
+	bool moves_leader;  /* of the session's database */
 	uint16_t collation; /* of a database that is made: catalog_defaults(); 0: none is given */
 	/* SET, SELECT … INTO: the variables' names, each ended by a NUL */
 	struct buf names;

@@ -81,6 +81,7 @@ struct caller {
 	enum sql_step step;
 	bool wants_leader;
 	bool pinned;   /* must go to `target` */
+	bool starts;   /* goes to `target` first */
 	bool as_other; /* uses an identity that is not the caller's */
 	bool resendable;
 	bool maybe_done; /* an earlier try may have been executed */

@@ -347,7 +347,8 @@ void request_try(struct caller *k)
 
 	do {
 		struct err e = {0};
-		k->target = route_pick(k);
+		k->target = k->starts ? k->target : route_pick(k);
+		k->starts = false;
 		struct rpc_conn *conn = route_conn(c, k->target, k->slot);
 		int rc = rpc_start_long(conn, RPC_SQL, &body, 1, try_ms(k), left_ms(k), on_done, k,
 					&e);
@@ -463,7 +464,10 @@ static int prepare(struct caller *k, const struct client_request *r, struct err 
 	k->as_other = r->as != NULL;
 	k->pinned = r->node &&
 		    (r->flags & SQL_OFFLINE || (r->mode != SQL_WRITE && r->step == SQL_STEP_NONE));
-	k->target = k->pinned ? (unsigned)node : 0;
+	if (!k->pinned)
+		node = client_node_by_id(c, r->first_node);
+	k->starts = node >= 0;
+	k->target = k->starts ? (unsigned)node : 0;
 	k->wants_leader = !k->pinned && (r->step != SQL_STEP_NONE || r->mode != SQL_READ ||
 					 r->level == SQL_LINEARIZABLE);
 	k->resendable = r->step == SQL_STEP_NONE ? r->mode == SQL_READ || !r->no_sequence
@@ -482,6 +486,11 @@ static int prepare(struct caller *k, const struct client_request *r, struct err 
 bool caller_in_transaction(const struct caller *k)
 {
 	return k->in_transaction;
+}
+
+uint32_t caller_last_node(const struct caller *k)
+{
+	return k->client ? atomic_load(&k->client->nodes[k->target].id) : 0;
 }
 
 int client_start(struct caller *k, const struct client_request *r, client_done *done, void *ctx,

@@ -10,7 +10,7 @@ must start all
 for n in 1 2 3 4; do
 	wait_for 60 log_has $n 'feature level [3-9]'
 done
-for part in setup queries rejections privileges transactions writers schema_changes; do
+for part in setup queries rejections privileges transactions moves writers schema_changes; do
 	run_is 0 "$part" /usr/bin/python3 "$(dirname "$0")/clients/databases.py" "$base" $part
 done
 finish

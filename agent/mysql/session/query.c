@@ -303,7 +303,7 @@ static void submit_statement(struct mysql_session *s)
 	if (locks && (run->step != SQL_STEP_NONE || !s->in_transaction))
 		flags |= SQL_LOCK | (run->d.shares ? SQL_SHARE : 0) |
 			 (run->d.locks_nested ? SQL_LOCK_NESTED : 0);
-	if (run->d.kind == PLAN_DATABASE)
+	if (run->d.kind == PLAN_DATABASE && !run->d.moves_leader)
 		snprintf(run->database, sizeof run->database, "main");
 	submit_query(s, flags | (checks ? 0 : SQL_NO_FOREIGN_KEYS) | (plain ? SQL_PLAIN : 0) |
 				(run->d.defines ? SQL_DEFINE : 0));

@@ -219,6 +219,7 @@ void submit_query(struct mysql_session *s, uint32_t flags)
 	run->timing.submitted =
 		run->purpose == FOR_QUERY && !s->procedure && run->d.kind != PLAN_DATABASE;
 	run->sent_on = false;
+	run->snapshot_holder = read_views_holder(s);
 	sql_request_begin(&w, &run->body, &head, statements_n);
 	/* Definitions cannot have parameters. */
 	bool large = run->d.sql.len > s->shared->conf->request_bytes / 2 &&
@@ -284,6 +285,7 @@ void submit_to_leader(struct mysql_session *s, uint32_t flags)
 		.timeout_ms = time_limit_with_locks(s),
 		.as = &run->identity,
 		.step = run->step,
+		.first_node = run->snapshot_holder,
 		.maybe_done = is_unknown(run),
 		.passed_on = &q,
 	};

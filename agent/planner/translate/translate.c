@@ -376,6 +376,7 @@ static bool take_command(struct copy *t)
 	*t = at;
 	t->rc = rc;
 	t->d->kind = reads ? PLAN_READ : conflicts ? PLAN_WRITE : PLAN_DATABASE;
+	t->d->moves_leader = c.verb == COMMAND_CLUSTER_TRANSFER;
 	buf_append(&t->d->sql, text.p, text.n);
 	return true;
 }

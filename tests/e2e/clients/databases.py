@@ -135,6 +135,19 @@ def transactions():
     Session(4).gives("BEGIN;" + BOTH, 1235, "different nodes")
 
 
+def moves():
+    """Each voter in turn holds the snapshot of node 4, and loses its leadership."""
+    admin, s = Session(3), Session(4)
+    for node in 1, 2, 1:
+        before = s.run("COMMIT; BEGIN; SELECT n FROM b.counter")
+        admin.run(f"CLUSTER TRANSFER LEADER n{node}; UPDATE b.counter SET n = n + 1")
+        Session(node).gives("SELECT role FROM system.cluster_groups WHERE group_id = 2", "leader")
+        Session(4).gives("BEGIN; SELECT n FROM b.counter", str(int(before) + 1))
+        s.gives("SELECT n FROM b.counter", before)
+    s.gives("INSERT INTO b.t VALUES (8, ''); SELECT n FROM b.counter", before)
+    s.gives("DELETE FROM b.t WHERE id = 8; COMMIT; SELECT n FROM b.counter", str(int(before) + 1))
+
+
 def writers():
     def work(node):
         s, elsewhere, snapshot = Session(node), current(node % 4 + 1), Session(node % 3 + 1)

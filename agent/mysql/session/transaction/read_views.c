@@ -47,6 +47,13 @@ struct read_view *read_views_find(const struct mysql_session *s, const char *dat
 	return p;
 }
 
+uint32_t read_views_holder(const struct mysql_session *s)
+{
+	const struct read_view *p = read_views_find(s, s->run.database);
+
+	return p && s->run.flags & SQL_SNAPSHOT && s->run.step != SQL_STEP_FIRST ? p->holder : 0;
+}
+
 /* The client ids are the same in each transaction of a session, so that a leader remembers few, and
  * ends a snapshot that was left behind. NULL: no memory. */
 static struct read_view *add(struct mysql_session *s, const char *database)
@@ -120,6 +127,7 @@ int read_views_stepped(struct mysql_session *s, const struct sql_answer *a)
 		p->group = a->group;
 		p->index = a->index;
 		p->local = s->level != ISOLATION_NATIVE && !s->run.sent_on;
+		p->holder = s->run.sent_on ? caller_last_node(s->caller) : 0;
 	}
 	if (status)
 		p->records = 0;

@@ -5,7 +5,7 @@
  *     This node holds it, or the leader if this node lacks the data or knows no leader.
  *   - After a schema change, queries are planned with the snapshot's table definitions, so that the
  *     change is as invisible as later rows.
- *   - A snapshot is lost when transactions.total_ms passes, or with the leader that holds it. No
+ *   - A snapshot is lost when transactions.total_ms passes, or with the node that holds it. No
  *     read of the transaction sees newer data instead.
  *   - While the session is active, it keeps the snapshots that it does not use from going idle.
  *
@@ -51,6 +51,7 @@ struct read_view {
 	uint64_t group, index;	 /* its newest entry */
 	uint64_t records;	 /* it has the rows of so many records of the transaction */
 	bool local;		 /* this node holds it */
+	uint32_t holder;	 /* else the node that does; it need not lead any more */
 	bool unlogged;		 /* the read log is full */
 	struct catalog *catalog; /* NULL: not read yet */
 	bool has_savepoint;	 /* s0, which stands for all that were set before the promotion */
@@ -74,6 +75,8 @@ void read_views_done(struct mysql_session *s);
 struct read_view *read_views_find(const struct mysql_session *s, const char *database);
 /* Directs run.d to a snapshot. */
 void read_views_use(struct mysql_session *s, const struct read_view *p);
+/* The other node that holds the snapshot of run.d; 0: there is none. */
+uint32_t read_views_holder(const struct mysql_session *s);
 /* Is the session in such a transaction? */
 bool read_views_active(const struct mysql_session *s);
 
