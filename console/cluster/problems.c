@@ -97,6 +97,23 @@ static void put_kind(struct text *t, const char *kind)
 		text_put(t, "%c", *kind == '_' ? ' ' : *kind);
 }
 
+static bool is_note(const json_t *problem)
+{
+	return strcmp(json_field_text(problem, "grade"), "note") == 0;
+}
+
+static bool repeats_kind(const json_t *list, size_t at)
+{
+	const json_t *kind = json_object_get(json_array_get(list, at), "kind");
+
+	while (at-- > 0) {
+		const json_t *earlier = json_array_get(list, at);
+		if (!is_note(earlier) && json_equal(kind, json_object_get(earlier, "kind")))
+			return true;
+	}
+	return false;
+}
+
 unsigned problems_put(struct text *t, const struct cluster_view *view)
 {
 	unsigned nodes = 0;
@@ -107,10 +124,7 @@ unsigned problems_put(struct text *t, const struct cluster_view *view)
 		unsigned n = 0;
 		for (size_t k = 0; k < json_array_size(list); k++) {
 			const json_t *at = json_array_get(list, k);
-			if (strcmp(json_field_text(at, "grade"), "note") == 0 ||
-			    (k > 0 &&
-			     json_equal(json_object_get(at, "kind"),
-					json_object_get(json_array_get(list, k - 1), "kind"))))
+			if (is_note(at) || repeats_kind(list, k))
 				continue;
 			if (n++ == 0)
 				text_put(t, "%s %s: ", nodes ? "," : ";", node->conf->name);
@@ -126,7 +140,7 @@ unsigned problems_put(struct text *t, const struct cluster_view *view)
 static void print_one(const struct cluster_node *node, const json_t *at, FILE *f, bool color,
 		      const char *eol)
 {
-	bool note = strcmp(json_field_text(at, "grade"), "note") == 0;
+	bool note = is_note(at);
 	enum tint tint = note ? TINT_PLAIN : TINT_WARN;
 	double for_s =
 		(double)(json_field_int(node->status, "time_us") - json_field_int(at, "since_us")) /
