@@ -103,6 +103,9 @@ like "$(my 1 "CREATE TABLE stamps (at TIMESTAMP NULL); SET time_zone = 'Asia/Tok
 	'named time zone need drover 0.3.0' 'an ALTER that old nodes would compute from their zone files is rejected'
 run_is 1 'a pin that old leaders would ignore is rejected' d transfer n3 --pin
 like "$err" 'pins need drover 0.3.0' 'with the reason'
+for option in "CONFLICTS = 'MERGE'" 'USER_SHARDS = 2' "FEED_ROWS = 'FULL'"; do
+	like "$(my 3 "CREATE NAMESPACE later WITH ($option)")" 'options need drover 0.3.0' "so is $option"
+done
 like "$(my 3 'FLUSH TABLES WITH READ LOCK')" 'nodes of an older version' 'and so is a lock that they would ignore'
 spelled='CREATE TABLE spelled (v VARCHAR(10) COLLATE utf8mb4_general_ci UNIQUE); INSERT INTO spelled VALUES'
 is "$(my 1 "SET NAMES utf8mb4; $spelled ('kept'); CREATE DATABASE other; USE other; $spelled ('képt');
@@ -139,6 +142,15 @@ is "$(my 3 "SET NAMES utf8mb4; USE other; ALTER TABLE money FORCE; INSERT INTO m
 	SELECT n, loud FROM money ORDER BY n" | xargs)" '1.50 É 2.00 Ñ 1234567890123456.78 Ü' 'until FORCE converts it'
 like "$(my 3 "REVOKE DELETE ON main.* FROM old@'%'; SHOW GRANTS FOR old")" 'SELECT, INSERT, UPDATE, CREATE, .*@.%' \
 	'a stored role keeps its meaning and has the host %'
+
+must_write "ALTER NAMESPACE other WITH (CONFLICTS = 'MERGE')"
+must_write 'INSERT INTO list VALUES(3, 9)' -d other
+wait_for 60 sql_gives 3 'SELECT count(*) FROM list' 4 -d other --read stale
+must partition isolate 4 --for 10m --yes
+like "$(my 4 'UPDATE other.list SET place = 10 WHERE id = 3; SHOW WARNINGS')" 'is queued' 'an old table is written offline'
+must heal
+holds 'and merged, with the row of its trigger' until_true 60 \
+	sql_gives 13 'SELECT place + (SELECT count(*) FROM moves) FROM list WHERE id = 3' -d other
 
 touch "$LOAD/stop"
 wait "${children[@]}"

@@ -347,6 +347,13 @@ def check_rest():
     cluster.run("restore", DIRECTORY / "my.db", "--into", "copy", "--yes")
     check("resolved conflicts are not brought back", conflicts("copy"), [])
 
+    cluster.run("backup", "now")
+    cluster.run("restore", DIRECTORY / "repository", "--only", "my", "-d", "again")
+    check("a continuous backup has the merged rows, conflicts and policies",
+          (rows(OFFICE, "SELECT n FROM lines_ ORDER BY id", "again"), conflicts("again"),
+           rows(OFFICE, "SELECT policy FROM system.conflict_policies WHERE namespace = 'again'")),
+          ([(17,), (0,), (2,)], conflicts("my"), [("ADD",)]))
+
     cluster.backup("shop", DIRECTORY / "shop.db")
     cluster.run("restore", DIRECTORY / "shop.db", "-d", "copy", "--yes")
     check("a restored shop continues with the cluster's keys",
@@ -357,6 +364,7 @@ set_up()
 two_tills()
 prepare_mysql()
 prepare_rest()
+cluster.run("backup", "enable", DIRECTORY / "repository")
 cut()
 wait_cut_off()
 write_mysql()
