@@ -47,7 +47,7 @@
  *
  * An answer is a byte, 0: none; 1: varint number of results and their bytes as in an SQL answer
  * (common/proto/sql.h); 2: the results were too large to keep: zigzag varints changes and last
- * rowid, and a retry gets one DONE result with these.
+ * rowid, and a retry gets one DONE result with these (but see RECORD_CONFLICTED).
  *
  * The store writes records; the store (apply) and every program that shows the log read them.
  * Decoding allocates nothing; slices point into the payload.
@@ -81,6 +81,9 @@ enum record_kind {
 #define RECORD_MARK_OPTIONS (1ull << 63)
 
 enum record_answer { RECORD_ANSWER_NONE = 0, RECORD_ANSWER_RESULTS = 1, RECORD_ANSWER_SUMS = 2 };
+/* As the changes of SUMS: it was written offline and not applied. The rowid is its conflict's id.
+ */
+#define RECORD_CONFLICTED (-1)
 
 /* Reading. */
 

@@ -60,8 +60,6 @@ static const struct {
 } setup[] = {
 	{"main", "CREATE NAMESPACE IF NOT EXISTS " SPACE},
 	{"main", "ALTER NAMESPACE " SPACE " WITH (CONFLICTS = 'MERGE')"},
-	{SPACE, "CREATE TABLE IF NOT EXISTS journal(id INTEGER PRIMARY KEY, token, kind, item, "
-		"value, note)"},
 	{SPACE, "CREATE TABLE IF NOT EXISTS stock(id INTEGER PRIMARY KEY, n INT CHECK(n >= 0))"},
 	{SPACE, "CREATE TABLE IF NOT EXISTS price(id INTEGER PRIMARY KEY, token)"},
 	{SPACE, "CREATE TABLE IF NOT EXISTS seat(id PRIMARY KEY, token) WITHOUT ROWID"},
@@ -74,6 +72,9 @@ static const struct {
 		"i + 1 FROM s WHERE i < 99) SELECT i, NULL FROM s"},
 	{SPACE, "ALTER TABLE stock ALTER COLUMN n SET (CONFLICTS = 'ADD')"},
 	{SPACE, "ALTER TABLE seat SET (CONFLICTS = 'REJECT')"},
+	/* Last, so that a replica that has only a part of the shop sells nothing. */
+	{SPACE, "CREATE TABLE IF NOT EXISTS journal(id INTEGER PRIMARY KEY, token, kind, item, "
+		"value, note)"},
 };
 #define SETUP_STEPS (sizeof setup / sizeof setup[0])
 

@@ -22,11 +22,13 @@ static const uint8_t no_answer = RECORD_ANSWER_NONE;
 struct sender {
 	uint64_t client, sequence;
 	struct slice answer;
+	int64_t conflict; /* not 0: its id replaces the answer */
 };
 
 struct merging {
 	struct resolver m;
 	struct sender open; /* the transaction whose END is missing */
+	struct buf answer;
 	uint64_t position;
 	uint64_t ahead_us; /* of the replica's clock */
 	unsigned at_once;  /* transactions under one savepoint */
@@ -45,6 +47,12 @@ static void next_transaction(struct merging *g, struct sender next)
 	struct run *run = g->m.run;
 	struct namespace *ns = run->ns;
 
+	if (g->open.conflict) {
+		buf_clear(&g->answer);
+		record_answer_sums(&g->answer, RECORD_CONFLICTED, g->open.conflict);
+		run->merged.failed |= !buf_ok(&g->answer);
+		g->open.answer = buf_slice(&g->answer);
+	}
 	capture_end(&ns->capture, g->open.answer);
 	wire_u64(&run->merged, g->open.client);
 	wire_varint(&run->merged, g->open.sequence);
@@ -137,6 +145,8 @@ static int list_conflict(struct merging *g, struct capture_mark mark, struct err
 		code = capture_check(&ns->capture, e);
 	if (code)
 		return code;
+	/* A branch only predicts the conflict. */
+	g->open.conflict = ns->store->offline_node ? 0 : id;
 
 	/* Without taints, those that depend on it still find rows that they do not expect. */
 	mark = capture_mark(&ns->capture);
@@ -164,7 +174,7 @@ static int merge_one(struct merging *g, const struct queued *t, struct err *e)
 	m->t = t;
 	m->time_us = t->time_us > g->ahead_us ? t->time_us - g->ahead_us : 0;
 	m->time_us = m->time_us < now_us ? m->time_us : now_us;
-	struct sender sender = {t->client, t->sequence, t->answer};
+	struct sender sender = {t->client, t->sequence, t->answer, 0};
 	if (earlier == SUPERSEDED)
 		sender = (struct sender){.answer = slice_of(&no_answer, 1)};
 	next_transaction(g, sender);
@@ -240,7 +250,7 @@ static int record_position(struct merging *g, struct err *e)
 	struct namespace *ns = m->run->ns;
 	struct value node = value_int(m->node), queue = value_int((int64_t)m->queue);
 
-	next_transaction(g, (struct sender){q->client, q->sequence, {0}});
+	next_transaction(g, (struct sender){.client = q->client, .sequence = q->sequence});
 	const struct value position[] = {queue, node, value_int((int64_t)g->position),
 					 value_int((int64_t)ns->hlc_us)};
 	const struct value old[] = {node, value_int((int64_t)(ns->hlc_us - MERGE_LIFETIME_US))};
@@ -305,7 +315,7 @@ static int merge_queue(struct run *run, const struct value *p, int64_t *ret_posi
 {
 	const struct sql_request *q = run->r->sql;
 	uint64_t wall_us = run->ns->store->wall_us;
-	struct merging g = {.open = {q->client, q->sequence, slice_of(&no_answer, 1)},
+	struct merging g = {.open = {q->client, q->sequence, slice_of(&no_answer, 1), 0},
 			    .at_once = TRANSACTIONS_AT_ONCE};
 	struct rd queue = rd_of(p[5].s);
 
@@ -313,6 +323,7 @@ static int merge_queue(struct run *run, const struct value *p, int64_t *ret_posi
 		return err_set(e, ERR_NOT_FOUND, "the queue's namespace was dropped");
 	resolver_init(&g.m, run);
 	buf_init(&run->merged, SIZE_MAX);
+	buf_init(&g.answer, SIZE_MAX);
 	g.m.node = (uint32_t)p[0].i;
 	g.m.node_name = p[1].s;
 	g.m.queue = (uint64_t)p[2].i;
@@ -322,6 +333,7 @@ static int merge_queue(struct run *run, const struct value *p, int64_t *ret_posi
 	if (code == 1 && !(code = prepare_all(&g, queue, e)) && !(code = merge_all(&g, queue, e)))
 		code = record_position(&g, e);
 	*ret_position = (int64_t)g.position;
+	buf_done(&g.answer);
 	return resolver_done(&g.m, code, e);
 }
 

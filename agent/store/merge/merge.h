@@ -6,11 +6,11 @@
  *
  * Invariants:
  *   - A queue's position is in the same log entry as its transactions, so each is merged once and
- * in order, however often it is sent.
+ *     in order, however often it is sent.
  *   - Every transaction is applied, or listed, or was already executed under its client and
  *     sequence. Only a lock, or a failure of the node itself, makes the request fail instead.
  *   - Each stays a transaction of its own in the log, with its client, sequence and answer. A
- * client that sends it again later gets that answer.
+ *     client that sends it again later gets that answer, or an error if it has conflicted.
  *
  * A request ends after some milliseconds, or when its entry is full, and returns the position.
  *

@@ -278,7 +278,7 @@ def write_rest():
     queued(FRONT, "INSERT INTO log VALUES(1)", "misc")
     queued(FRONT, "INSERT INTO notes(text) VALUES('second')", "misc", ANN)
     queued(FRONT, "INSERT INTO t(a) VALUES('revoked')", "misc", BOB)
-    queued(FRONT, "INSERT INTO old VALUES(1, 2)", "misc")
+    queued(FRONT, "INSERT INTO old VALUES(1, 2)", "misc", headers={"Idempotency-Key": "loses"})
     queued(FRONT, "INSERT INTO t(a) VALUES('lost')", "doomed")
     queued(FRONT, "INSERT INTO t(a) VALUES('late')", "tight")
     for sql, words in (("DELETE FROM log", "table log has no primary key"),
@@ -317,6 +317,10 @@ def check_rest():
     queued(OFFICE, "INSERT INTO t(a) VALUES('key')", "misc", headers={"Idempotency-Key": "once"})
     check("each request has been executed once", rows(OFFICE, "SELECT a, added FROM t ORDER BY a", "misc"),
           [("both", 7), ("key", 7), ("native", 7)])
+    for node in (OFFICE, FRONT):
+        says(f"n{node} does not confirm a repeated request that has conflicted",
+             attempt(post, node, "INSERT INTO old VALUES(1, 2)", "misc", ADMIN, {"Idempotency-Key": "loses"}),
+             "see conflict 2")
     check("a table without a key gets inserts", rows(OFFICE, "SELECT line FROM log", "misc"), [(0,), (1,)])
     check("so does a per-user table",
           rows(OFFICE, "SELECT text FROM notes", "misc", ANN), [("first",), ("second",)])
