@@ -195,18 +195,22 @@ static void fatal(void *ctx, const struct err *e)
 	agent_fatal("stream", e);
 }
 
-static bool holds_id(struct node *n, uint64_t ns)
+/* A source that has just started may be behind in group 0 only. A namespace that was fetched in
+ * doubt would stay here for ever, without its later entries. */
+static int wants(void *ctx, uint64_t ns, struct err *e)
 {
+	struct node *n = ctx;
 	struct stream_names names;
 
-	if (stream_names_parse(&names, n->service.conf->replica_namespaces, NULL) < 0)
-		return true;
-	return names.n == 0 || passes(n, ns, &names) != STREAM_PASSES_NOT;
-}
-
-static bool wants(void *ctx, uint64_t ns)
-{
-	return holds_id(ctx, ns);
+	if (stream_names_parse(&names, n->service.conf->replica_namespaces, NULL) < 0 ||
+	    names.n == 0)
+		return 1;
+	enum stream_passes answer = passes(n, ns, &names);
+	if (answer == STREAM_PASSES_LATER)
+		return err_set(
+			e, ERR_BUSY,
+			"its snapshot has a namespace that its list of namespaces lacks so far");
+	return answer == STREAM_PASSES;
 }
 
 static void install(void *ctx, uint32_t group, const char *dir, const struct manifest *m)

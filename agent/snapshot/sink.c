@@ -87,8 +87,11 @@ static int take_manifest(struct snapshot_sink *s, struct slice bytes, struct err
 	}
 	s->progress.index = m.index;
 	for (size_t i = 0; i < m.files_n && rc == 0; i++) {
-		s->files[i].wanted = !s->o.wants || s->o.wants(s->o.ctx, m.files[i].ns);
-		if (!s->files[i].wanted)
+		int wanted = s->o.wants ? s->o.wants(s->o.ctx, m.files[i].ns, e) : 1;
+		if (wanted < 0)
+			return wanted;
+		s->files[i].wanted = wanted;
+		if (!wanted)
 			continue;
 		s->progress.total_bytes += m.files[i].bytes;
 		if (same)

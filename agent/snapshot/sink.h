@@ -39,8 +39,9 @@ struct snapshot_sink_options {
 	uint32_t group;
 	uint64_t min_index;   /* a snapshot at this index or a later one */
 	uint64_t chunk_bytes; /* size of one request; 0: SNAPSHOT_CHUNK_BYTES_MAX */
-	/* NULL: fetches every namespace; else those for which it returns true. */
-	bool (*wants)(void *ctx, uint64_t ns);
+	/* NULL: fetches every namespace; else those for which it returns 1. An error ends the
+	 * transfer. */
+	int (*wants)(void *ctx, uint64_t ns, struct err *e);
 	/* Sends a request to the source. It may be lost; then it is repeated. */
 	void (*send)(void *ctx, struct slice body);
 	void *ctx;

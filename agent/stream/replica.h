@@ -53,8 +53,8 @@ struct replica_options {
 	/* Entries of the group are staged up to `index`; all of them are committed. */
 	void (*commit)(void *ctx, uint32_t group, uint64_t index);
 	uint64_t (*applied)(void *ctx, uint32_t group);
-	/* Does this namespace pass the filter? Used for snapshots. */
-	bool (*wants)(void *ctx, uint64_t ns);
+	/* Does this namespace pass the filter? Used for snapshots, as in sink.h. */
+	int (*wants)(void *ctx, uint64_t ns, struct err *e);
 	/* Installs a complete snapshot as the group's data; the log was already restarted after
 	 * it. */
 	void (*install)(void *ctx, uint32_t group, const char *dir, const struct manifest *m);

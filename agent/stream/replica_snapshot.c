@@ -24,11 +24,11 @@ static void ask(void *ctx, struct slice body)
 	replica_send(r, STREAM_SNAPSHOT_ASK);
 }
 
-static bool wants(void *ctx, uint64_t ns)
+static int wants(void *ctx, uint64_t ns, struct err *e)
 {
 	struct replica *r = ctx;
 
-	return r->o.wants(r->o.ctx, ns);
+	return r->o.wants(r->o.ctx, ns, e);
 }
 
 void replica_gone(struct replica *r, const struct stream_gone *g)

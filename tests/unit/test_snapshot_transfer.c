@@ -124,13 +124,20 @@ static void send(void *ctx, struct slice body)
 	snapshot_source_ask(source, body, told, NULL);
 }
 
-static bool not_the_second(void *ctx, uint64_t ns)
+static int not_the_second(void *ctx, uint64_t ns, struct err *e)
 {
 	(void)ctx;
+	(void)e;
 	return ns != 2;
 }
 
-static void open_sink(uint64_t min_index, bool (*wants)(void *, uint64_t))
+static int unsure_of_the_second(void *ctx, uint64_t ns, struct err *e)
+{
+	(void)ctx;
+	return ns == 2 ? err_set(e, ERR_BUSY, "not known yet") : 1;
+}
+
+static void open_sink(uint64_t min_index, int (*wants)(void *, uint64_t, struct err *))
 {
 	struct snapshot_sink_options o = {.disk = faulty_disk(disk),
 					  .data = "r",
@@ -215,6 +222,17 @@ static void a_filter_leaves_files_out(void **state)
 	open_sink(INDEX, not_the_second);
 	go(100);
 	is_whole(0, FILES - 1);
+}
+
+static void a_filter_that_cannot_decide_ends_the_transfer(void **state)
+{
+	struct err e;
+
+	(void)state;
+	open_sink(INDEX, unsure_of_the_second);
+	go(100);
+	assert_int_equal(snapshot_sink_state(sink, &e), SINK_FAILED);
+	assert_int_equal(e.code, ERR_BUSY);
 }
 
 static void what_is_lost_is_asked_for_again(void **state)
@@ -504,6 +522,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		T(a_snapshot_comes_over_whole),
 		T(a_filter_leaves_files_out),
+		T(a_filter_that_cannot_decide_ends_the_transfer),
 		T(what_is_lost_is_asked_for_again),
 		T(a_damaged_chunk_is_asked_for_again),
 		T(a_sink_that_died_goes_on_where_it_was),
