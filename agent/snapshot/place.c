@@ -74,12 +74,10 @@ int snapshot_place_find(const struct snapshot_home *h, uint32_t group, char *ret
 		rc = disk_remove_folder(d, path, e);
 	}
 	group_path(h, group, best, ret_dir, size);
-	if (rc == 0 && f.n == 0) {
+	if (rc == 0 && f.n == 0)
 		rc = d->make_dir(d->ctx, ret_dir, e);
-		if (rc == 0)
-			rc = d->sync_dir(d->ctx, h->conf->data, e);
-	}
-	return rc;
+	/* Also if it exists: a killed process may have left its name only in the cache. */
+	return rc ? rc : d->sync_dir(d->ctx, h->conf->data, e);
 }
 
 /* Adopts and renames the folder; from then on a start finds it. */

@@ -550,7 +550,8 @@ static int recover(struct recovery *r, struct err *e)
 	if (r->sealed && !r->spare_found)
 		return refuse(r, r->scan.offset, e,
 			      "it is full and sealed, but the next segment is missing");
-	if (r->n > 0)
+	rc = w->disk->sync_dir(w->disk->ctx, w->dir, e); /* names may be only in the cache */
+	if (rc == 0 && r->n > 0)
 		rc = repair_end(r, e);
 	if (rc)
 		return rc;

@@ -52,7 +52,7 @@
  * The result is a correct prefix: the frames before B are what was written, in order and without a
  * gap. Those above the last `synced` may be only in the system's cache (the process was killed, or
  * its last sync failed), so recovery writes them again and syncs them before it reports them as
- * durable.
+ * durable. For the same reason it syncs the folder: the newest segment's name may not be durable.
  *
  * A power failure never damages bytes that a batch does not change, even in a shared sector,
  * because both the old and the new version of the sector contain them. When the log is idle or

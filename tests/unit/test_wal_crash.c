@@ -173,12 +173,43 @@ static void a_killed_process_loses_nothing_written(void **state)
 	}
 }
 
+/* The process ends between a rename and the folder's sync. The next one relies on that name. */
+static void a_name_that_was_not_synced_survives_a_later_power_cut(void **state)
+{
+	(void)state;
+	for (seed = 0; seed < 60; seed++) {
+		struct faulty *d = faulty_new(seed);
+		struct wal_model *m = wal_model_new(seed, 2, 9000);
+		struct wal *w;
+		struct err e;
+		assert_int_equal(try_open(d, m, &w, &e), 0);
+		faulty_fail(d, FAULTY_SYNC_DIR, (unsigned)(seed % 4), EIO);
+		work(w, m, 250);
+		wal_free(w);
+		faulty_heal(d);
+
+		assert_int_equal(try_open(d, m, &w, &e), 0);
+		assert_true(wal_model_matches(m, w));
+		work(w, m, 10);
+		wal_free(w);
+		faulty_crash(d);
+
+		if (try_open(d, m, &w, &e))
+			fail_msg("seed %" PRIu64 ": %s", seed, e.text);
+		assert_true(wal_model_matches(m, w));
+		wal_free(w);
+		wal_model_free(m);
+		faulty_free(d);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(what_was_synced_survives_every_power_cut),
 		cmocka_unit_test(a_power_cut_at_each_operation_is_survived),
 		cmocka_unit_test(a_killed_process_loses_nothing_written),
+		cmocka_unit_test(a_name_that_was_not_synced_survives_a_later_power_cut),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
