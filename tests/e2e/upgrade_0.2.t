@@ -147,7 +147,8 @@ must_write "ALTER NAMESPACE other WITH (CONFLICTS = 'MERGE')"
 must_write 'INSERT INTO list VALUES(3, 9)' -d other
 wait_for 60 sql_gives 3 'SELECT count(*) FROM list' 4 -d other --read stale
 must partition isolate 4 --for 10m --yes
-like "$(my 4 'UPDATE other.list SET place = 10 WHERE id = 3; SHOW WARNINGS')" 'is queued' 'an old table is written offline'
+like "$(my 4 'UPDATE other.list SET place = 10 WHERE id = 3; SHOW WARNINGS')" 'is queued' \
+	'an old table is written offline'
 must heal
 holds 'and merged, with the row of its trigger' until_true 60 \
 	sql_gives 13 'SELECT place + (SELECT count(*) FROM moves) FROM list WHERE id = 3' -d other
