@@ -31,6 +31,22 @@ static int make_flags(const struct cli *cli, char *ret_flags[NAMES_N + 1], struc
 	return 0;
 }
 
+int load_reject_container_flags(const struct cli *cli, struct err *e)
+{
+	static const char *const only[] = {"keep",	   "output-dir", "platform",   "cpu-limit",
+					   "memory-limit", "tmpfs",	 "tmpfs-size", "image"};
+
+	for (size_t i = 0; i < sizeof only / sizeof only[0]; i++) {
+		if (cli_given(cli, only[i]))
+			return err_set(e, ERR_INVALID,
+				       "--%s applies only to containers, and with --%s the workers "
+				       "are local processes; remove one of the two",
+				       only[i],
+				       cli_flag(cli, "local") ? "local" : "connection-string");
+	}
+	return 0;
+}
+
 int load_in_containers(struct cli *cli, const struct plan_options *plan,
 		       struct aggregate **ret_aggregate, bool *ret_stopped, struct err *e)
 {

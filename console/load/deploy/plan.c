@@ -225,6 +225,15 @@ static void add_flag(struct plan *p, struct plan_service *s, const char *name, c
 	plan_word(p, &s->command, "--%s=%s", name, value);
 }
 
+/* Mounts one of the plan's files, and names it in a flag. */
+static void add_file(struct plan *p, struct plan_service *s, const char *flag, const char *name)
+{
+	const char *path = plan_text(p, PLAN_CONFIG "/%s", name);
+
+	add_flag(p, s, flag, path);
+	plan_mount(p, s, &(struct plan_mount){.kind = PLAN_FILE, .source = name, .path = path});
+}
+
 static uint64_t raised(struct plan *p, const struct database *d, const char *what, uint64_t n,
 		       uint64_t least)
 {
@@ -274,13 +283,9 @@ static void aim(struct plan *p, struct plan_service *s, const struct database *d
 
 	add_flag(p, s, "source", d->name);
 	add_flag(p, s, "connection-string", d->address);
-	add_flag(p, s, "schema", PLAN_CONFIG "/schema.yaml");
+	add_file(p, s, "schema", "schema.yaml");
 	add_flag(p, s, "row-count", plan_text(p, "%llu", (unsigned long long)o->rows));
 	add_flag(p, s, "seed", plan_text(p, "%llu", (unsigned long long)o->seed));
-	plan_mount(p, s,
-		   &(struct plan_mount){.kind = PLAN_FILE,
-					.source = "schema.yaml",
-					.path = PLAN_CONFIG "/schema.yaml"});
 	if (d->password) {
 		add_flag(p, s, "password-file", PLAN_PASSWORD);
 		plan_mount(p, s, &(struct plan_mount){.kind = PLAN_SECRET, .path = PLAN_PASSWORD});
@@ -334,6 +339,10 @@ static void add_worker(struct plan *p, const struct database *d, uint32_t i,
 	add_flag(p, s, "batch-size", plan_text(p, "%u", o->batch));
 	add_flag(p, s, "duration", o->duration);
 	add_flag(p, s, "rate", o->rate);
+	add_flag(p, s, "stages", o->stages);
+	add_flag(p, s, "find-limit", o->find_limit);
+	if (o->workload)
+		add_file(p, s, "workload", "workload.yaml");
 	add_flag(p, s, "read-ratio", o->read_ratio);
 	add_flag(p, s, "hot-keys", o->hot_keys);
 	for (const char *const *flag = o->worker_flags; flag && *flag; flag++)
@@ -372,6 +381,10 @@ static int check(const struct plan_options *o, struct err *e)
 			       "--source must be mysql, postgresql, mongodb, neo4j, kafka, csv or "
 			       "jsonl, not '%.80s'",
 			       o->source);
+	if (!o->schema)
+		return err_set(e, ERR_INVALID,
+			       "--schema is missing: a database in a container starts empty, so "
+			       "the workload needs the definitions of its tables");
 	if (o->workers < 1 || o->workers > PLAN_WORKERS_MAX)
 		return err_set(e, ERR_INVALID, "--workers must be 1 to %d", PLAN_WORKERS_MAX);
 	if (o->cpu_milli < CPU_MIN || o->cpu_milli > CPU_MAX)
@@ -389,25 +402,25 @@ static int check(const struct plan_options *o, struct err *e)
 	return 0;
 }
 
-static int read_schema(struct plan *p, const char *path, struct err *e)
+static int read_file(struct plan *p, const char *flag, const char *path, struct err *e)
 {
 	FILE *f = fopen(path, "re");
 	char *text = f ? malloc(SCHEMA_BYTES_MAX + 1) : NULL;
 
 	if (!f)
-		return err_sys(e, errno == ENOENT ? ERR_NOT_FOUND : ERR_IO, errno, "--schema %s",
+		return err_sys(e, errno == ENOENT ? ERR_NOT_FOUND : ERR_IO, errno, "--%s %s", flag,
 			       path);
 	size_t n = text ? fread(text, 1, SCHEMA_BYTES_MAX + 1, f) : 0;
 	int failed = ferror(f) ? errno : 0;
 	fclose(f);
 	if (text && n <= SCHEMA_BYTES_MAX)
-		p->files[p->files_n++] = (struct plan_file){.name = "schema.yaml",
+		p->files[p->files_n++] = (struct plan_file){.name = plan_text(p, "%s.yaml", flag),
 							    .text = slice_of(keep(p, text, n), n)};
 	free(text);
 	if (failed)
-		return err_sys(e, ERR_IO, failed, "--schema %s", path);
+		return err_sys(e, ERR_IO, failed, "--%s %s", flag, path);
 	return n <= SCHEMA_BYTES_MAX ? 0
-				     : err_set(e, ERR_LIMIT, "--schema %s is larger than %u MiB",
+				     : err_set(e, ERR_LIMIT, "--%s %s is larger than %u MiB", flag,
 					       path, SCHEMA_BYTES_MAX >> 20);
 }
 
@@ -471,7 +484,9 @@ static void fill(struct plan *p)
 	struct plan_service *aggregator = add_aggregator(p, database);
 	for (uint32_t i = 1; i <= p->options.workers; i++)
 		add_worker(p, d, i, database, aggregator);
-	add_verification(p, d, database);
+	/* What a workload changes cannot be derived from the schema. */
+	if (!p->options.workload)
+		add_verification(p, d, database);
 }
 
 int plan_make(struct plan **ret_plan, const struct plan_options *o, struct err *e)
@@ -489,7 +504,9 @@ int plan_make(struct plan **ret_plan, const struct plan_options *o, struct err *
 		return err_set(e, ERR_NOMEM, "no memory for the plan");
 	}
 	p->options = *o;
-	rc = read_schema(p, o->schema, e);
+	rc = read_file(p, "schema", o->schema, e);
+	if (rc == 0 && o->workload)
+		rc = read_file(p, "workload", o->workload, e);
 	if (rc == 0)
 		rc = check_schema(p, e);
 	if (rc == 0) {

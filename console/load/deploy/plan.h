@@ -43,9 +43,10 @@ struct plan_preset {
 extern const struct plan_preset plan_presets[]; /* ends with name NULL */
 
 struct plan_options {
-	const char *source; /* name of a database: databases.h */
-	const char *schema; /* the file's path */
-	const char *image;  /* with drover and the databases' client libraries */
+	const char *source;   /* name of a database: databases.h */
+	const char *schema;   /* the file's path */
+	const char *workload; /* the file's path; NULL: reads and updates of single rows */
+	const char *image;    /* with drover and the databases' client libraries */
 	uint32_t workers;
 	uint32_t cpu_milli; /* of each worker, and of the database */
 	uint64_t memory_bytes;
@@ -56,7 +57,7 @@ struct plan_options {
 	uint32_t batch;
 	uint64_t seed;
 	/* The mixed phase after the filling. Texts as the worker's flags take them; NULL: unset. */
-	const char *duration, *rate, *read_ratio, *hot_keys;
+	const char *duration, *rate, *stages, *find_limit, *read_ratio, *hot_keys;
 	/* More flags for each worker, as "--concurrency=4"; ends with NULL, and may be NULL. */
 	const char *const *worker_flags;
 	const char *results; /* a folder of this machine for them; NULL: beside the files */

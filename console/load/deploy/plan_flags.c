@@ -56,9 +56,11 @@ static int read_counts(const struct cli *cli, struct plan_options *o, struct err
 
 static int check_mix(const struct cli *cli, struct err *e)
 {
-	static const char *const belonging[] = {"rate", "read-ratio", "hot-keys"};
+	static const char *const belonging[] = {"rate", "read-ratio", "hot-keys", "stages",
+						"find-limit"};
 
-	for (size_t i = 0; !cli_duration_ms(cli, "duration") && i < 3; i++) {
+	for (size_t i = 0;
+	     !cli_duration_ms(cli, "duration") && i < sizeof belonging / sizeof belonging[0]; i++) {
 		if (cli_given(cli, belonging[i]))
 			return err_set(
 				e, ERR_INVALID,
@@ -85,7 +87,7 @@ int plan_flags_read(const struct cli *cli, struct plan_options *ret_options, str
 		return err_set(e, ERR_INVALID,
 			       "--source is missing: mysql, postgresql, mongodb, neo4j, kafka, "
 			       "csv, jsonl or drover");
-	if (!cli_text(cli, "schema"))
+	if (!cli_text(cli, "schema") && !cli_text(cli, "workload"))
 		return err_set(e, ERR_INVALID,
 			       "--schema is missing: a file that describes the tables; 'drover "
 			       "load preview' shows an example");
@@ -96,6 +98,7 @@ int plan_flags_read(const struct cli *cli, struct plan_options *ret_options, str
 	struct plan_options o = {
 		.source = cli_text(cli, "source"),
 		.schema = cli_text(cli, "schema"),
+		.workload = cli_text(cli, "workload"),
 		.image = cli_text(cli, "image"),
 		.workers = preset->workers,
 		.cpu_milli = preset->cpu_milli,
@@ -106,6 +109,8 @@ int plan_flags_read(const struct cli *cli, struct plan_options *ret_options, str
 		.batch = preset->batch,
 		.duration = cli_duration_ms(cli, "duration") ? cli_text(cli, "duration") : NULL,
 		.rate = cli_text(cli, "rate"),
+		.stages = cli_text(cli, "stages"),
+		.find_limit = cli_text(cli, "find-limit"),
 		.read_ratio = cli_text(cli, "read-ratio"),
 		.hot_keys = cli_text(cli, "hot-keys"),
 		.port = PLAN_AGGREGATOR_PORT,

@@ -340,8 +340,11 @@ static void put_pod(const struct plan *p, const struct plan_service *s, struct y
 	put_container(s, y);
 	yaml_out_end(y);
 	yaml_out_list(y, "volumes");
-	for (size_t i = 0; i < s->mounts_n; i++)
-		put_volume(p, y, &s->mounts[i]);
+	for (size_t i = 0, files = 0; i < s->mounts_n; i++) {
+		/* All files are in one volume. */
+		if (s->mounts[i].kind != PLAN_FILE || files++ == 0)
+			put_volume(p, y, &s->mounts[i]);
+	}
 	yaml_out_end(y);
 	yaml_out_end(y);
 	yaml_out_end(y);
