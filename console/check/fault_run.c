@@ -5,7 +5,6 @@
 #include "common/version.h"
 #include "console/check/fault_show.h"
 #include "console/cluster/make_cluster.h"
-#include "console/load/drivers/mysql/mysql_link.h"
 #include "console/stress/digest.h"
 #include "console/text/output.h"
 #include "console/cli/cli.h"
@@ -31,8 +30,8 @@ struct fault_run {
 	struct fault_show *show;
 	struct client *clients[CLIENTS];
 	struct workloads *workloads;
-	struct address mysql[PLAN_NODES_MAX + 1]; /* the replica too */
-	bool working;				  /* between workloads_start and workloads_stop */
+	char mysql[PLAN_NODES_MAX + 1][SOURCE_ADDRESS_MAX]; /* the replica too */
+	bool working; /* between workloads_start and workloads_stop */
 	uint64_t start_ms;
 	struct workload_counts under_faults[WORKLOADS];
 	bool judged;
@@ -129,7 +128,7 @@ static int start(struct check *c, struct err *e)
 /* Creates a user, because a cluster with TLS accepts no login without a password. */
 static int use_mysql(struct check *c, struct workload_options *o, struct err *e)
 {
-	char http[CONF_ADDRESS_MAX], mysql[CONF_ADDRESS_MAX], url[2 * CONF_PATH_MAX];
+	char http[CONF_ADDRESS_MAX], mysql[CONF_ADDRESS_MAX];
 	uint8_t secret[16];
 	char password[2 * sizeof secret + 1], sql[128];
 
@@ -144,10 +143,11 @@ static int use_mysql(struct check *c, struct workload_options *o, struct err *e)
 	o->pause_ms = TXN_PAUSE_MS;
 	for (uint32_t i = 0; i < o->mysql_n && !rc; i++) {
 		make_cluster_listeners(testbed_node(c->testbed, i + 1), http, mysql);
-		snprintf(url, sizeof url, "mysql://checker:%s@%s/%s%s", password, mysql,
-			 c->tls ? "?ssl-mode=VERIFY_CA&ssl-ca=" : "",
-			 c->tls ? c->testbed->cli.conf->tls.ca : "");
-		rc = address_parse(&c->faults->mysql[i], url, &mysql_form, e);
+		int n = snprintf(o->mysql[i], sizeof o->mysql[i], "mysql://checker:%s@%s/%s%s",
+				 password, mysql, c->tls ? "?ssl-mode=VERIFY_CA&ssl-ca=" : "",
+				 c->tls ? c->testbed->cli.conf->tls.ca : "");
+		if (n >= (int)sizeof o->mysql[i])
+			rc = err_set(e, ERR_LIMIT, "the path of the CA certificate is too long");
 	}
 	return rc;
 }

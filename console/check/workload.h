@@ -30,7 +30,7 @@
 
 #include "common/client.h"
 #include "console/history/verdict.h"
-#include "console/load/drivers/address.h"
+#include "console/load/drivers/source.h"
 
 #define WORKLOADS HISTORY_KINDS	  /* at most; see workloads_n */
 #define WORKLOAD_PROCESSES_MAX 64 /* of each workload */
@@ -56,7 +56,8 @@ struct workload_options {
 	uint16_t http[WORKLOAD_PORTS_MAX];
 	uint32_t http_n;
 	enum history_isolation isolation;
-	const struct address *mysql; /* with a level: the nodes; must outlive the workloads */
+	char (*mysql)[SOURCE_ADDRESS_MAX]; /* with a level: the nodes' URLs; must outlive the
+					      workloads */
 	uint32_t mysql_n;
 	/* Stops when one history has this many operations; 0: 1000000 */
 	uint32_t operations_max;

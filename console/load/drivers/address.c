@@ -265,3 +265,28 @@ void address_place(const struct address *a, char *ret_text, size_t size)
 		snprintf(ret_text, size, strchr(a->host, ':') ? "[%s]:%u" : "%s:%u", a->host,
 			 a->port);
 }
+
+bool address_is(const char *text, const char *scheme)
+{
+	size_t n = strlen(scheme);
+
+	if (strncasecmp(text, "jdbc:", 5) == 0)
+		text += 5;
+	if (strncasecmp(text, scheme, n) != 0)
+		return false;
+	if (text[n] == '+')
+		n += strcspn(text + n, ":/");
+	return strncmp(text + n, "://", 3) == 0;
+}
+
+void address_redact(const char *text, char *ret_text, size_t size)
+{
+	const char *scheme = strstr(text, "://"), *user = scheme ? scheme + 3 : text;
+	const char *at = strrchr(user, '@'), *colon = strchr(user, ':');
+
+	if (at && colon && colon < at)
+		snprintf(ret_text, size, "%.*s:***%.*s", (int)(colon - text), text,
+			 (int)strcspn(at, "?"), at);
+	else
+		snprintf(ret_text, size, "%.*s", (int)strcspn(text, "?="), text);
+}

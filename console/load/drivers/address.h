@@ -18,6 +18,7 @@
 
 #include "common/err.h"
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -49,5 +50,13 @@ int address_parse(struct address *ret_address, const char *text, const struct ad
 
 /* Where it leads, for messages: "127.0.0.1:3306", "[::1]:3306" or "/run/mysqld/mysqld.sock". */
 void address_place(const struct address *a, char *ret_text, size_t size);
+
+/* Whether the address is a URL with this scheme, in any case, with or without "jdbc:" before it and
+ * "+driver" after it. */
+bool address_is(const char *text, const char *scheme);
+
+/* Copies an address of any form for display, with *** in place of passwords and other secrets. If
+ * the address is malformed, more than the password may be hidden. */
+void address_redact(const char *text, char *ret_text, size_t size);
 
 #endif

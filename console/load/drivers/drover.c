@@ -1,5 +1,6 @@
 #include "console/load/drivers/drover.h"
 
+#include "console/load/drivers/address.h"
 #include "console/load/drivers/drover_link.h"
 #include "console/load/drivers/mysql/mysql.h"
 #include "console/load/drivers/sql_text.h"
@@ -49,18 +50,13 @@ static void drover_close(struct source *s)
 	free(d);
 }
 
-static bool begins(const char *address, const char *scheme)
-{
-	return strncasecmp(address, scheme, strlen(scheme)) == 0;
-}
-
 static int open_link(struct drover *d, const struct source_options *o, struct err *e)
 {
 	const char *address = o->address ? o->address : "";
 
-	if (begins(address, "mysql://"))
+	if (address_is(address, "mysql"))
 		return source_drover_mysql.open(&d->mysql, o, e);
-	if (begins(address, "http://") || begins(address, "https://"))
+	if (address_is(address, "http") || address_is(address, "https"))
 		return drover_http.open(&d->link, o, e);
 	if (address[strspn(address, " ")] && !strstr(address, "://"))
 		return drover_native.open(&d->link, o, e);

@@ -22,6 +22,7 @@
 #define SOURCE_ADDRESS_MAX 1024
 #define SOURCE_BATCH_MAX 100000 /* rows */
 
+/* The strings must outlive the source, which may connect again. */
 struct source_options {
 	/* A URL or a folder, with which database to use: mysql://root@127.0.0.1:3306/loadtest.
 	 * Never empty, so that no library falls back to an address of its own. */

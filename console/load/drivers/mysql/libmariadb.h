@@ -11,6 +11,7 @@
 enum maria_type {
 	MARIA_LONG = 3,
 	MARIA_DOUBLE = 5,
+	MARIA_NULL = 6,
 	MARIA_LONGLONG = 8,
 	MARIA_BLOB = 252,
 	MARIA_STRING = 254,
@@ -32,6 +33,15 @@ struct maria_bind {
 	void *extension;
 };
 
+/* A column of a result. Only the library allocates it. */
+struct maria_field {
+	char *name, *other_names[6];
+	unsigned long length, max_length;
+	unsigned name_lengths[7];
+	unsigned flags, decimals, charset;
+	int type;
+};
+
 enum maria_option {
 	MARIA_CONNECT_TIMEOUT = 0, /* unsigned, seconds */
 	MARIA_CHARSET = 7,
@@ -48,8 +58,11 @@ enum {
 	MARIA_FOUND_ROWS = 2, /* of connect: an UPDATE counts rows that had the values already */
 	MARIA_PROTOCOL_TCP = 1,
 	MARIA_PROTOCOL_SOCKET = 2,
-	MARIA_ARRAY_SIZE = 201, /* attribute of a statement: unsigned, rows */
-	MARIA_NO_DATA = 100,	/* of stmt_fetch */
+	MARIA_ARRAY_SIZE = 201,	  /* attribute of a statement: unsigned, rows */
+	MARIA_NO_DATA = 100,	  /* of stmt_fetch */
+	MARIA_TRUNCATED = 101,	  /* of stmt_fetch: a value is longer than its buffer */
+	MARIA_SERVER_STATUS = 30, /* of info: unsigned, flags */
+	MARIA_IN_TRANSACTION = 1, /* one of those flags */
 };
 
 /* name of the member, of the function, its type */
@@ -68,6 +81,16 @@ enum {
 	X(select_database, mysql_select_db, int, (void *, const char *))                           \
 	X(query, mysql_real_query, int, (void *, const char *, unsigned long))                     \
 	X(use_result, mysql_use_result, void *, (void *))                                          \
+	X(store_result, mysql_store_result, void *, (void *))                                      \
+	X(field_count, mysql_field_count, unsigned, (void *))                                      \
+	X(changes, mysql_affected_rows, unsigned long long, (void *))                              \
+	X(more_results, mysql_more_results, char, (void *))                                        \
+	X(next_result, mysql_next_result, int, (void *))                                           \
+	X(escape, mysql_real_escape_string, unsigned long,                                         \
+	  (void *, char *, const char *, unsigned long))                                           \
+	X(info, mariadb_get_infov, char, (void *, int, void *, ...))                               \
+	X(columns, mysql_num_fields, unsigned, (void *))                                           \
+	X(column, mysql_fetch_field_direct, struct maria_field *, (void *, unsigned))              \
 	X(fetch_row, mysql_fetch_row, char **, (void *))                                           \
 	X(fetch_lengths, mysql_fetch_lengths, unsigned long *, (void *))                           \
 	X(free_result, mysql_free_result, void, (void *))                                          \
@@ -76,6 +99,16 @@ enum {
 	X(stmt_set, mysql_stmt_attr_set, char, (void *, int, const void *))                        \
 	X(stmt_bind, mysql_stmt_bind_param, char, (void *, struct maria_bind *))                   \
 	X(stmt_execute, mysql_stmt_execute, int, (void *))                                         \
+	X(stmt_parameters, mysql_stmt_param_count, unsigned long, (void *))                        \
+	X(stmt_field_count, mysql_stmt_field_count, unsigned, (void *))                            \
+	X(stmt_metadata, mysql_stmt_result_metadata, void *, (void *))                             \
+	X(stmt_bind_result, mysql_stmt_bind_result, char, (void *, struct maria_bind *))           \
+	X(stmt_store_result, mysql_stmt_store_result, int, (void *))                               \
+	X(stmt_rows, mysql_stmt_num_rows, unsigned long long, (void *))                            \
+	X(stmt_fetch_column, mysql_stmt_fetch_column, int,                                         \
+	  (void *, struct maria_bind *, unsigned, unsigned long))                                  \
+	X(stmt_more_results, mysql_stmt_more_results, char, (void *))                              \
+	X(stmt_next_result, mysql_stmt_next_result, int, (void *))                                 \
 	X(stmt_fetch, mysql_stmt_fetch, int, (void *))                                             \
 	X(stmt_free_result, mysql_stmt_free_result, char, (void *))                                \
 	X(stmt_changes, mysql_stmt_affected_rows, unsigned long long, (void *))                    \

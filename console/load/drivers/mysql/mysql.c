@@ -29,10 +29,8 @@ struct mysql_table {
 struct mysql {
 	struct source base;
 	struct mysql_link link;
-	struct address address;
-	const char *database;
+	struct source_options options;
 	enum sql_dialect dialect;
-	uint32_t timeout_ms;
 	uint32_t values_max; /* parameters of one statement */
 	bool missing;	     /* the database */
 	struct buf text;     /* a statement */
@@ -82,7 +80,6 @@ static void mysql_close_source(struct source *s)
 	free(m->tables);
 	mysql_link_close(&m->link);
 	buf_done(&m->text);
-	explicit_bzero(m->address.password, sizeof m->address.password);
 	free(m);
 }
 
@@ -97,15 +94,9 @@ static int open_as(const struct source_kind *kind, struct source **ret_source,
 	m->base.kind = kind;
 	m->dialect = drover ? SQL_OF_DROVER : SQL_OF_MYSQL;
 	m->values_max = drover ? 32766 : 65535;
-	m->timeout_ms = o->timeout_ms;
+	m->options = *o;
 	buf_init(&m->text, STATEMENT_BYTES_MAX);
-	int rc = address_parse(&m->address, o->address, &mysql_form, e);
-	if (rc == 0 && o->password)
-		snprintf(m->address.password, sizeof m->address.password, "%s", o->password);
-	m->database = m->address.path[0] ? m->address.path : drover ? "main" : DATABASE;
-	if (rc == 0)
-		rc = mysql_link_open(&m->link, &m->address, m->database, m->timeout_ms, &m->missing,
-				     e);
+	int rc = mysql_link_open(&m->link, o, drover ? "main" : DATABASE, &m->missing, e);
 	if (rc) {
 		mysql_close_source(&m->base);
 		return rc;
@@ -133,11 +124,13 @@ static void version(struct source *s, char *ret_text, size_t size)
 static int open_other(const struct mysql *m, struct mysql_link *ret_link, struct err *e)
 {
 	bool missing = false;
-	int rc = mysql_link_open(ret_link, &m->address, m->database, LONG_TIMEOUT_MS, &missing, e);
+	struct source_options o = m->options;
 
+	o.timeout_ms = LONG_TIMEOUT_MS;
+	int rc = mysql_link_open(ret_link, &o, m->link.database, &missing, e);
 	if (rc == 0 && missing) {
 		mysql_link_close(ret_link);
-		return err_set(e, ERR_NOT_FOUND, "there is no database '%s'", m->database);
+		return err_set(e, ERR_NOT_FOUND, "there is no database '%s'", m->link.database);
 	}
 	return rc;
 }
@@ -270,13 +263,13 @@ static int choose_database(struct mysql *m, bool create, struct err *e)
 	if (create) {
 		statement(m, m->dialect == SQL_OF_DROVER ? "CREATE NAMESPACE IF NOT EXISTS "
 							 : "CREATE DATABASE IF NOT EXISTS ");
-		sql_put_name(&m->text, m->dialect, m->database);
+		sql_put_name(&m->text, m->dialect, m->link.database);
 		rc = mysql_run(&m->link, buf_slice(&m->text), e);
 	}
 	if (rc == 0)
-		rc = mysql_choose(&m->link, m->database, e);
+		rc = mysql_choose(&m->link, m->link.database, e);
 	if (rc)
-		return e ? err_wrap(e, "database '%s'", m->database) : rc;
+		return e ? err_wrap(e, "database '%s'", m->link.database) : rc;
 	m->missing = false;
 	return 0;
 }

@@ -1,5 +1,6 @@
 #include "console/load/drivers/mysql/mysql_link.h"
 
+#include "console/load/drivers/address.h"
 #include "console/load/drivers/mysql/libmariadb.h"
 
 #include <stdio.h>
@@ -10,7 +11,7 @@
 
 #define CONNECT_SECONDS_MAX 20 /* also where answers may take longer */
 
-const struct address_form mysql_form = {
+static const struct address_form form = {
 	.schemes = {"mysql", "mariadb"},
 	.example = "mysql://root@127.0.0.1:3306/loadtest",
 	.port = 3306,
@@ -178,23 +179,29 @@ static int set_session(struct mysql_link *l, uint32_t timeout_ms, struct err *e)
 	return rc;
 }
 
-int mysql_link_open(struct mysql_link *l, const struct address *a, const char *database,
-		    uint32_t timeout_ms, bool *ret_missing, struct err *e)
+int mysql_link_open(struct mysql_link *l, const struct source_options *o,
+		    const char *default_database, bool *ret_missing, struct err *e)
 {
-	int rc = maria_load(e);
+	struct address a;
+	int rc = address_parse(&a, o->address, &form, e);
 
+	if (rc == 0)
+		rc = maria_load(e);
 	if (rc)
 		return rc;
 	*l = (struct mysql_link){.connection = maria.init(NULL)};
 	if (!l->connection)
 		return err_set(e, ERR_NOMEM, "no memory for a connection");
-	rc = try_connect(l, a, timeout_ms, e);
+	if (o->password)
+		snprintf(a.password, sizeof a.password, "%s", o->password);
+	snprintf(l->database, sizeof l->database, "%s", a.path[0] ? a.path : default_database);
+	rc = try_connect(l, &a, o->timeout_ms, e);
 	if (rc == 0) {
 		read_version(l);
-		rc = set_session(l, timeout_ms, e);
+		rc = set_session(l, o->timeout_ms, e);
 	}
 	if (rc == 0) {
-		rc = mysql_choose(l, database, e);
+		rc = mysql_choose(l, l->database, e);
 		*ret_missing = rc == ERR_NOT_FOUND;
 		if (*ret_missing)
 			rc = 0;

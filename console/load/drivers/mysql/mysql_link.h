@@ -8,22 +8,22 @@
 
 #include "common/buf.h"
 #include "common/err.h"
-#include "console/load/drivers/address.h"
+#include "console/load/drivers/source.h"
 
 struct mysql_link {
 	void *connection; /* NULL: lost */
 	bool arrays;	  /* the server takes the parameters of many rows at once */
 	uint64_t packet_bytes;
-	char version[64]; /* "MariaDB 10.11.19"; stays when the connection is lost */
-	unsigned number;  /* of the last error, as the server counts them */
+	char version[64];   /* "MariaDB 10.11.19"; stays when the connection is lost */
+	char database[256]; /* also stays */
+	unsigned number;    /* of the last error, as the server counts them */
 };
 
-extern const struct address_form mysql_form;
-
-/* Connects and chooses the database. *ret_missing: there is none of that name, and so none is
- * chosen. Times are UTC in the session. */
-int mysql_link_open(struct mysql_link *l, const struct address *a, const char *database,
-		    uint32_t timeout_ms, bool *ret_missing, struct err *e);
+/* Connects and selects the database in the address, or `default_database` if the address has none.
+ * *ret_missing: that database does not exist, so none is selected. The session uses UTC, utf8mb4
+ * and strict mode. ERR_INVALID: the address is wrong. */
+int mysql_link_open(struct mysql_link *l, const struct source_options *o,
+		    const char *default_database, bool *ret_missing, struct err *e);
 void mysql_link_close(struct mysql_link *l);
 /* Ends the stream of a result, the rest of which would be read while it is freed. Only closing is
  * possible then. */

@@ -5,6 +5,8 @@
 
 #include "common/err.h"
 
+#include <stddef.h>
+
 #define LIBPQ_PACKAGE "libpq5"
 
 enum libpq_connecting {
@@ -21,6 +23,12 @@ enum libpq_result {
 	LIBPQ_ROWS = 2,
 	LIBPQ_COPY_OUT = 3,
 	LIBPQ_COPY_IN = 4,
+};
+
+enum libpq_transaction {
+	LIBPQ_IDLE = 0,
+	LIBPQ_IN_TRANSACTION = 2,
+	LIBPQ_IN_FAILED_TRANSACTION = 3,
 };
 
 enum libpq_field {
@@ -54,12 +62,24 @@ typedef void libpq_notice(void *ctx, const char *message);
 	  (void *, const char *, const char *, int, const unsigned *))                        \
 	X(send_prepared, PQsendQueryPrepared, int,                                            \
 	  (void *, const char *, int, const char *const *, const int *, const int *, int))    \
+	X(send_params, PQsendQueryParams, int,                                                \
+	  (void *, const char *, int, const unsigned *, const char *const *, const int *,     \
+	   const int *, int))                                                                 \
+	X(send_describe, PQsendDescribePrepared, int, (void *, const char *))                 \
+	X(transaction_status, PQtransactionStatus, int, (const void *))                       \
+	X(escape_literal, PQescapeLiteral, char *, (void *, const char *, size_t))            \
 	X(result, PQgetResult, void *, (void *))                                              \
 	X(result_status, PQresultStatus, int, (const void *))                                 \
 	X(result_field, PQresultErrorField, char *, (const void *, int))                      \
 	X(result_error, PQresultErrorMessage, char *, (const void *))                         \
 	X(rows, PQntuples, int, (const void *))                                               \
 	X(value, PQgetvalue, char *, (const void *, int, int))                                \
+	X(columns, PQnfields, int, (const void *))                                            \
+	X(column_name, PQfname, char *, (const void *, int))                                  \
+	X(column_type, PQftype, unsigned, (const void *, int))                                \
+	X(is_null, PQgetisnull, int, (const void *, int, int))                                \
+	X(length, PQgetlength, int, (const void *, int, int))                                 \
+	X(command, PQcmdStatus, char *, (void *))                                             \
 	X(changes, PQcmdTuples, char *, (void *))                                             \
 	X(clear, PQclear, void, (void *))                                                     \
 	X(copy_put, PQputCopyData, int, (void *, const char *, int))                          \

@@ -15,17 +15,9 @@
 #define PARTS_ROWS_MAX 2000
 #define STATEMENT_BYTES_MAX (1u << 20)
 #define ROW_BYTES_MAX (256u << 20)
-#define DATABASE "loadtest"
 #define KEY_FOLLOWS "drover load makes the primary key when all rows are written"
 /* Of statements that read a whole table. */
 #define LONG_TIMEOUT_MS (15 * 60 * 1000)
-
-static const struct address_form form = {
-	.schemes = {"postgresql", "postgres"},
-	.example = "postgresql://postgres@127.0.0.1:5432/loadtest",
-	.port = 5432,
-	.options = {"sslmode", "sslrootcert"},
-};
 
 int postgresql_fail(const struct data_table *t, struct err *e)
 {
@@ -45,7 +37,7 @@ static int connect_again(struct postgresql *p, struct err *e)
 {
 	forget_prepared(p);
 	pg_disconnect(&p->link);
-	return pg_connect(&p->link, &p->address, p->database, &p->missing, e);
+	return pg_connect(&p->link, &p->options, NULL, &p->missing, e);
 }
 
 static void pg_source_close(struct source *s)
@@ -56,7 +48,6 @@ static void pg_source_close(struct source *s)
 	pg_disconnect(&p->link);
 	buf_done(&p->text);
 	buf_done(&p->scratch);
-	explicit_bzero(p->address.password, sizeof p->address.password);
 	free(p);
 }
 
@@ -68,15 +59,10 @@ static int pg_source_open(struct source **ret_source, const struct source_option
 	if (!p)
 		return err_set(e, ERR_NOMEM, "no memory for a connection");
 	p->base.kind = &source_postgresql;
-	p->link.timeout_ms = o->timeout_ms;
+	p->options = *o;
 	buf_init(&p->text, ROW_BYTES_MAX);
 	buf_init(&p->scratch, ROW_BYTES_MAX);
-	rc = address_parse(&p->address, o->address, &form, e);
-	if (rc == 0 && o->password)
-		snprintf(p->address.password, sizeof p->address.password, "%s", o->password);
-	p->database = p->address.path[0] ? p->address.path : DATABASE;
-	if (rc == 0)
-		rc = connect_again(p, e);
+	rc = connect_again(p, e);
 	if (rc) {
 		pg_source_close(&p->base);
 		return rc;
@@ -162,24 +148,27 @@ static int look(struct source *s, const struct data_table *t, struct source_foun
 
 static int create_database(struct postgresql *p, struct err *e)
 {
-	struct pg_link other = {.timeout_ms = LONG_TIMEOUT_MS};
+	struct pg_link other;
+	struct source_options o = p->options;
 	bool missing;
-	int rc = pg_connect(&other, &p->address, "postgres", &missing, e);
 
+	o.timeout_ms = LONG_TIMEOUT_MS;
+	int rc = pg_connect(&other, &o, "postgres", &missing, e);
 	if (rc)
 		return rc;
 	if (missing)
 		return err_set(e, ERR_NOT_FOUND,
 			       "the server has no database 'postgres' from which '%s' could be "
 			       "created; create it by hand",
-			       p->database);
-	sql_put_name(postgresql_statement(p, "CREATE DATABASE "), SQL_OF_POSTGRESQL, p->database);
+			       p->link.database);
+	sql_put_name(postgresql_statement(p, "CREATE DATABASE "), SQL_OF_POSTGRESQL,
+		     p->link.database);
 	do
 		rc = pg_run(&other, buf_str(&p->text), NULL, e);
 	while (rc == ERR_BUSY); /* others are creating databases, too */
 	pg_disconnect(&other);
 	if (rc && rc != ERR_EXISTS)
-		return e ? err_wrap(e, "database '%s'", p->database) : rc;
+		return e ? err_wrap(e, "database '%s'", p->link.database) : rc;
 	return connect_again(p, e);
 }
 

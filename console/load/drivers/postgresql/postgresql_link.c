@@ -1,6 +1,7 @@
 #include "console/load/drivers/postgresql/postgresql_link.h"
 
 #include "common/clock.h"
+#include "console/load/drivers/address.h"
 #include "console/load/drivers/postgresql/libpq.h"
 
 #include <errno.h>
@@ -236,6 +237,13 @@ int pg_copy_get(struct pg_link *l, char **ret_line, size_t *ret_n, struct err *e
 
 /* --- connecting --- */
 
+static const struct address_form form = {
+	.schemes = {"postgresql", "postgres"},
+	.example = "postgresql://postgres@127.0.0.1:5432/loadtest",
+	.port = 5432,
+	.options = {"sslmode", "sslrootcert"},
+};
+
 /* libpq would go there instead of to the given host. */
 static int check_environment(struct err *e)
 {
@@ -352,20 +360,30 @@ static int try_connect(struct pg_link *l, const struct address *a, const char *d
 	return 0;
 }
 
-int pg_connect(struct pg_link *l, const struct address *a, const char *database, bool *ret_missing,
-	       struct err *e)
+int pg_connect(struct pg_link *l, const struct source_options *o, const char *database,
+	       bool *ret_missing, struct err *e)
 {
 	struct err failed = {0};
 	char settings[300];
-	int rc = libpq_load(e);
+	struct address a;
+	int rc = address_parse(&a, o->address, &form, e);
 
+	*l = (struct pg_link){.timeout_ms = o->timeout_ms};
+	if (rc == 0)
+		rc = libpq_load(e);
 	if (rc == 0)
 		rc = check_environment(e);
 	if (rc)
 		return rc;
-	rc = try_connect(l, a, database, &failed);
+	if (o->password)
+		snprintf(a.password, sizeof a.password, "%s", o->password);
+	snprintf(l->database, sizeof l->database, "%s",
+		 database    ? database
+		 : a.path[0] ? a.path
+			     : "loadtest");
+	rc = try_connect(l, &a, l->database, &failed);
 	*ret_missing = rc && strcmp(l->sqlstate, "3D000") == 0;
-	if (*ret_missing && try_connect(l, a, "postgres", NULL) == 0)
+	if (*ret_missing && try_connect(l, &a, "postgres", NULL) == 0)
 		pg_disconnect(l); /* its version is known now */
 	if (rc && !*ret_missing && e)
 		*e = failed;

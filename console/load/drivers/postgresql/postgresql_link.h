@@ -7,21 +7,23 @@
 
 #include "common/buf.h"
 #include "common/err.h"
-#include "console/load/drivers/address.h"
+#include "console/load/drivers/source.h"
 
 struct pg_link {
 	void *connection; /* NULL: lost */
 	uint32_t timeout_ms;
 	char version[32];     /* of the server; stays when the connection is lost */
+	char database[256];   /* also stays */
 	bool copying;	      /* the server waits for rows */
 	char sqlstate[6];     /* of the last error; "" if it was not the server's */
 	uint64_t failed_line; /* of a COPY, from 1; 0: not known */
 };
 
-/* Connects. *ret_missing: the server is there, but not the database; then there is no connection.
- * Times are UTC in the session. */
-int pg_connect(struct pg_link *l, const struct address *a, const char *database, bool *ret_missing,
-	       struct err *e);
+/* Connects to `database`; NULL: to the one in the address, or "loadtest" if the address has none.
+ * *ret_missing: the server is there, but not the database; then there is no connection. The session
+ * uses UTC, ISO dates and UTF-8. ERR_INVALID: the address is wrong. */
+int pg_connect(struct pg_link *l, const struct source_options *o, const char *database,
+	       bool *ret_missing, struct err *e);
 /* Never waits. */
 void pg_disconnect(struct pg_link *l);
 

@@ -15,8 +15,7 @@ struct prepared {
 struct postgresql {
 	struct source base;
 	struct pg_link link;
-	struct address address;
-	const char *database;
+	struct source_options options;
 	bool missing;		  /* the database */
 	uint64_t failed_row;	  /* of the last batch, from 1; 0: not known */
 	struct buf text, scratch; /* of a row or a statement */
