@@ -31,13 +31,46 @@ SH
 	chmod 755 "$1/restart"
 }
 
+# The password of the servers that check one. It needs encoding in a URL.
+PASSWORD='s3cr:t/p@ss %'
+URL_PASSWORD='s3cr%3At%2Fp%40ss%20%25'
+
+# Makes $TLS/ca.crt, which signs server.crt and client.crt, and other-ca.crt, which signs nothing. The
+# server's certificate is for 127.0.0.1 and *.db.example.test, and not for localhost. Needs openssl.
+make_certificates() {
+	local name new=(openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 2)
+	TLS=$WORK/tls
+	mkdir -p "$TLS"
+	for name in ca other-ca; do
+		"${new[@]}" -subj "/CN=$name" -keyout "$TLS/$name.key" -out "$TLS/$name.crt"
+	done 2>"$TLS/log"
+	for name in server client; do
+		"${new[@]}" -subj "/CN=$name" -keyout "$TLS/$name.key" -out "$TLS/$name.crt" \
+			-CA "$TLS/ca.crt" -CAkey "$TLS/ca.key" -addext basicConstraints=CA:FALSE \
+			-addext 'subjectAltName=IP:127.0.0.1,DNS:*.db.example.test' || give_up 'openssl makes certificates'
+		cat "$TLS/$name.crt" "$TLS/$name.key" >"$TLS/$name.pem"
+	done 2>>"$TLS/log"
+	chmod a+rX "$TLS" "$TLS"/*.crt "$TLS/server.key"
+}
+
 start_postgresql() { # sets POSTGRESQL, an address without a database
-	local folder bin port as
+	start_postgresql_from "$(printf '%s\n' /usr/lib/postgresql/*/bin | tail -n 1)" -A trust
+}
+
+# With SCRAM authentication. Needs postgresql-18.
+start_postgresql_18() { # sets POSTGRESQL, an address with the password and without a database
+	echo "$PASSWORD" >"$WORK/password"
+	chmod 644 "$WORK/password"
+	start_postgresql_from "$ROOT/build/postgresql/bin" -A scram-sha-256 --pwfile "$WORK/password"
+	POSTGRESQL=${POSTGRESQL/@/:$URL_PASSWORD@}
+}
+
+start_postgresql_from() { # BIN-DIRECTORY INITDB-FLAG...
+	local folder bin=$1 port as
 	folder=$(server_folder postgresql postgres)
-	bin=$(printf '%s\n' /usr/lib/postgresql/*/bin | tail -n 1)
 	port=$(free_base) || give_up 'no free port for PostgreSQL'
 	as=$(as_user postgres)
-	$as "$bin/initdb" -D "$folder/data" -U postgres -A trust -E UTF8 --locale=C.UTF-8 --no-sync \
+	$as "$bin/initdb" -D "$folder/data" -U postgres "${@:2}" -E UTF8 --locale=C.UTF-8 --no-sync \
 		>"$folder/log" 2>&1 || give_up 'initdb makes a database' "$(cat "$folder/log")"
 	cat >"$folder/start" <<SH
 #!/bin/bash
@@ -62,6 +95,7 @@ install_mariadb() {
 		>"$folder/log" 2>&1
 }
 
+# Flags in $WORK/mariadb/flags are added at each start.
 start_mariadb() { # [PID of install_mariadb]; sets MARIADB, an address without a database
 	local folder port as
 	folder=$(server_folder mariadb nobody)
@@ -75,7 +109,7 @@ start_mariadb() { # [PID of install_mariadb]; sets MARIADB, an address without a
 exec $as $(PATH=$PATH:/usr/sbin command -v mariadbd) --no-defaults --datadir=$folder/data --tmpdir=$folder/data \
 	--socket=$folder/socket --pid-file=$folder/pid --bind-address=127.0.0.1 --port=$port \
 	--innodb-buffer-pool-size=64M --innodb-log-file-size=16M --innodb-flush-log-at-trx-commit=2 \
-	--skip-log-bin
+	--skip-log-bin \$(cat $folder/flags 2>/dev/null)
 SH
 	chmod 755 "$folder/start"
 	write_restart "$folder" "cat $folder/pid"
@@ -84,6 +118,32 @@ SH
 	until_true 60 mariadb-admin --no-defaults -h 127.0.0.1 -P "$port" -u root --silent ping >/dev/null 2>&1 ||
 		give_up 'MariaDB starts'
 	MARIADB=mysql://root@127.0.0.1:$port
+}
+
+# MySQL 9 with its defaults, which include TLS and caching_sha2_password. Flags in $WORK/mysql9/flags are
+# added at each start. Needs mysql-9.
+start_mysql_9() { # sets MYSQL9, an address with the password and without a database
+	local folder=$WORK/mysql9 port server
+	server="$ROOT/build/mysql-9/bin/mysqld --no-defaults --user=$(id -un) --datadir=$folder/data"
+	server+=" --innodb-redo-log-capacity=32M --innodb-doublewrite=OFF --innodb-flush-method=nosync"
+	port=$(free_base) || give_up 'no free port for MySQL'
+	mkdir -p "$folder"
+	$server --initialize-insecure >"$folder/log" 2>&1 || give_up 'MySQL makes a database'
+	cat >"$folder/start" <<SH
+#!/bin/bash
+exec $server --bind-address=127.0.0.1 --port=$port --socket=$folder/socket --pid-file=$folder/pid \
+	--tmpdir=$folder --mysqlx=OFF --skip-log-bin --performance-schema=OFF \$(cat $folder/flags 2>/dev/null)
+SH
+	chmod 755 "$folder/start"
+	write_restart "$folder" "cat $folder/pid"
+	background "$folder/start" >>"$folder/log" 2>&1
+	disown
+	wait_for 120 mysql_9 "CREATE USER ann IDENTIFIED BY '$PASSWORD'; GRANT ALL ON *.* TO ann" 2>/dev/null
+	MYSQL9=mysql://ann:$URL_PASSWORD@127.0.0.1:$port
+}
+
+mysql_9() { # STATEMENTS: runs them as root, with MySQL's own client
+	"$ROOT/build/mysql-9/bin/mysql" --no-defaults -u root -S "$WORK/mysql9/socket" -Nse "$1"
 }
 
 # A cluster c whose first node plans MySQL's statements, and a MariaDB with the same database main.

@@ -89,7 +89,7 @@ static void stop(void)
 
 static struct http *connect_as(const char *user, const char *password)
 {
-	struct http_options o = {server.url, user, password, 5000};
+	struct http_options o = {server.url, user, password, 5000, NULL};
 	struct http *h;
 
 	assert_int_equal(http_open(&h, &o, NULL), 0);

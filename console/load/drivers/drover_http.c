@@ -86,7 +86,7 @@ static int http_link_open(struct drover_link **ret_link, const struct source_opt
 			&h->http,
 			&(struct http_options){server, h->address.user,
 					       o->password ? o->password : h->address.password,
-					       o->timeout_ms},
+					       o->timeout_ms, NULL},
 			e);
 	}
 	if (rc == 0)

@@ -59,6 +59,10 @@ int http_open(struct http **ret_http, const struct http_options *o, struct err *
 	curl.easy_setopt(h->easy, OPT_WRITEDATA, h);
 	curl.easy_setopt(h->easy, OPT_READFUNCTION, give_body);
 	curl.easy_setopt(h->easy, OPT_READDATA, h);
+	if (o->ca_file) {
+		curl.easy_setopt(h->easy, OPT_CAINFO, o->ca_file);
+		curl.easy_setopt(h->easy, OPT_CAPATH, NULL);
+	}
 	if (o->user && o->user[0]) {
 		curl.easy_setopt(h->easy, OPT_USERNAME, o->user);
 		curl.easy_setopt(h->easy, OPT_PASSWORD, o->password ? o->password : "");

@@ -20,6 +20,7 @@ struct http_options {
 	const char *user;   /* for Basic authentication; NULL or "": none */
 	const char *password;
 	uint32_t timeout_ms; /* for one request, with its answer */
+	const char *ca_file; /* the only authorities to trust; NULL: those of the system */
 };
 
 /* Connects with the first request. ERR_NOT_FOUND: libcurl is not installed. */
