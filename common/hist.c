@@ -34,15 +34,22 @@ static uint64_t middle_of(unsigned bucket)
 	return low + (UINT64_C(1) << shift) / 2;
 }
 
-void hist_add(struct hist *h, uint64_t value)
+void hist_add_many(struct hist *h, uint64_t value, uint64_t n)
 {
+	if (n == 0)
+		return;
 	if (h->count == 0 || value < h->min)
 		h->min = value;
 	if (value > h->max)
 		h->max = value;
-	h->count++;
-	h->sum += value;
-	h->buckets[bucket_of(value)]++;
+	h->count += n;
+	h->sum += value * n;
+	h->buckets[bucket_of(value)] += n;
+}
+
+void hist_add(struct hist *h, uint64_t value)
+{
+	hist_add_many(h, value, 1);
 }
 
 void hist_merge(struct hist *h, const struct hist *from)

@@ -26,6 +26,7 @@ struct hist {
 /* Initialises or empties it. */
 void hist_clear(struct hist *h);
 void hist_add(struct hist *h, uint64_t value);
+void hist_add_many(struct hist *h, uint64_t value, uint64_t n);
 /* Adds what `from` has counted. */
 void hist_merge(struct hist *h, const struct hist *from);
 

@@ -15,15 +15,26 @@ bool report_interval_over(struct report_intervals *r, const struct load_counts *
 		return false;
 	*ret_before = r->before;
 	r->before = *now;
-	r->next_us += r->every_us;
+	r->next_us = (now->elapsed_us / r->every_us + 1) * r->every_us;
 	return true;
 }
 
-static void print_percentiles(FILE *f, const struct hist *h)
+/* An interval in which nothing ended has no latency, which is not the same as 0 ms. */
+static void end_line(FILE *f, const struct load_counts *before, const struct load_counts *now,
+		     const struct hist *h)
 {
-	fprintf(f, " | p50: %.2fms | p99: %.2fms | Max: %.2fms",
-		(double)hist_percentile(h, 50) / 1000, (double)hist_percentile(h, 99) / 1000,
-		(double)h->max / 1000);
+	if (h && h->count)
+		fprintf(f, " | p50: %.2fms | p99: %.2fms | Max: %.2fms",
+			(double)hist_percentile(h, 50) / 1000,
+			(double)hist_percentile(h, 99) / 1000, (double)h->max / 1000);
+	if (now->ok == before->ok && now->silent_us)
+		fprintf(f, " | No success for %.1fs", (double)now->silent_us / 1e6);
+	if (now->behind)
+		fprintf(f, " | Waiting to start: %" PRIu64, now->behind);
+	if (now->missed > before->missed)
+		fprintf(f, " | Not started: %" PRIu64, now->missed - before->missed);
+	fputs("\n", f);
+	fflush(f);
 }
 
 void report_fill_interval(FILE *f, const struct load_counts *before, const struct load_counts *now,
@@ -37,9 +48,7 @@ void report_fill_interval(FILE *f, const struct load_counts *before, const struc
 		(double)now->elapsed_us / 1e6, rows, per_second(rows, us), now->rows, rows_n,
 		percent(now->rows, rows_n), per_second(now->bytes - before->bytes, us) / 1e6,
 		now->writes - before->writes, now->failed - before->failed);
-	print_percentiles(f, latency);
-	fputs("\n", f);
-	fflush(f);
+	end_line(f, before, now, latency);
 }
 
 void report_interval(FILE *f, const struct load_counts *before, const struct load_counts *now,
@@ -47,23 +56,21 @@ void report_interval(FILE *f, const struct load_counts *before, const struct loa
 {
 	uint64_t ops = now->ops - before->ops, ok = now->ok - before->ok,
 		 unknown = now->unknown - before->unknown;
+	uint64_t ended = ops - (now->retries - before->retries);
 	uint64_t latency_us = now->latency_us_sum - before->latency_us_sum;
 
 	fprintf(f,
 		"[%6.1fs] Ops: %" PRIu64 " (%.1f/s) | Success: %" PRIu64 " (%.1f%%) | Failed: "
-		"%" PRIu64 " | Conflicts: %" PRIu64 " | Reads: %" PRIu64 " | Writes: %" PRIu64
-		" | Avg Latency: %.2fms",
+		"%" PRIu64 " | Conflicts: %" PRIu64 " | Reads: %" PRIu64 " | Writes: %" PRIu64,
 		(double)now->elapsed_us / 1e6, ops,
 		per_second(ops, now->elapsed_us - before->elapsed_us), ok, percent(ok, ops),
 		now->failed - before->failed, now->conflicts - before->conflicts,
-		now->reads - before->reads, now->writes - before->writes,
-		ops ? (double)latency_us / (double)ops / 1000 : 0);
+		now->reads - before->reads, now->writes - before->writes);
+	if (ended)
+		fprintf(f, " | Avg Latency: %.2fms", (double)latency_us / (double)ended / 1000);
+	else
+		fputs(" | Avg Latency: -", f);
 	if (unknown)
 		fprintf(f, " | Unknown: %" PRIu64, unknown);
-	if (latency)
-		print_percentiles(f, latency);
-	if (now->missed > before->missed)
-		fprintf(f, " | Not started: %" PRIu64, now->missed - before->missed);
-	fputs("\n", f);
-	fflush(f);
+	end_line(f, before, now, latency);
 }

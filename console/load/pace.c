@@ -1,38 +1,58 @@
 #include "console/load/pace.h"
 
 #include <assert.h>
+#include <math.h>
 
-void pace_start(struct pace *p, double rate, uint64_t now_us)
+void pace_start(struct pace *p, double rate, uint64_t first_us)
 {
-	p->gap_ns = 0;
-	if (rate > 0)
-		p->gap_ns = rate >= 1e9	   ? 1
-			    : rate <= 1e-6 ? (uint64_t)1e15
-					   : (uint64_t)(1e9 / rate);
-	atomic_store(&p->slot_ns, now_us * 1000);
-	atomic_store(&p->dropped, 0);
+	p->gap_us = rate > 0 ? 1e6 / fmin(fmax(rate, 1e-6), 1e9) : 0;
+	p->first_us = first_us;
+	atomic_store(&p->taken, 0);
 }
 
-uint64_t pace_take(struct pace *p, uint64_t now_us)
+static uint64_t slot_us(const struct pace *p, uint64_t slot)
 {
-	uint64_t oldest_ns = now_us > PACE_BEHIND_US ? (now_us - PACE_BEHIND_US) * 1000 : 0;
-	uint64_t slot_ns = atomic_load_explicit(&p->slot_ns, memory_order_relaxed), late, taken_ns;
-
-	assert(p->gap_ns);
-	do {
-		late = slot_ns < oldest_ns ? (oldest_ns - slot_ns) / p->gap_ns : 0;
-		taken_ns = slot_ns + late * p->gap_ns;
-	} while (!atomic_compare_exchange_weak(&p->slot_ns, &slot_ns, taken_ns + p->gap_ns));
-	if (late)
-		atomic_fetch_add(&p->dropped, late);
-	return taken_ns / 1000;
+	return p->first_us + (uint64_t)((double)slot * p->gap_us);
 }
 
-uint64_t pace_missed(const struct pace *p, uint64_t now_us)
+static uint64_t slots_before(const struct pace *p, uint64_t us)
 {
-	uint64_t slot_ns = atomic_load(&p->slot_ns), missed = atomic_load(&p->dropped);
+	if (!pace_limits(p) || us <= p->first_us)
+		return 0;
+	return (uint64_t)ceil((double)(us - p->first_us) / p->gap_us);
+}
 
-	if (p->gap_ns && slot_ns < now_us * 1000)
-		missed += (now_us * 1000 - slot_ns) / p->gap_ns;
-	return missed;
+uint64_t pace_take(struct pace *p)
+{
+	assert(pace_limits(p));
+	return slot_us(p, atomic_fetch_add_explicit(&p->taken, 1, memory_order_relaxed));
+}
+
+void pace_skip(struct pace *p, uint64_t until_us)
+{
+	uint64_t taken = atomic_load(&p->taken), next = slots_before(p, until_us);
+
+	while (taken < next && !atomic_compare_exchange_weak(&p->taken, &taken, next))
+		;
+}
+
+uint64_t pace_behind(const struct pace *p, uint64_t now_us)
+{
+	uint64_t taken = atomic_load(&p->taken), due = slots_before(p, now_us);
+
+	return due > taken ? due - taken : 0;
+}
+
+void pace_abandon(struct pace *p, uint64_t until_us, uint64_t now_us,
+		  void (*each)(void *ctx, uint64_t waited_us, uint64_t n), void *ctx)
+{
+	uint64_t left = pace_behind(p, until_us < now_us ? until_us : now_us);
+	uint64_t slot = atomic_fetch_add(&p->taken, left), size = left / PACE_GROUPS_MAX + 1;
+
+	while (left) {
+		uint64_t n = left < size ? left : size, planned_us = slot_us(p, slot + n / 2);
+		each(ctx, now_us > planned_us ? now_us - planned_us : 0, n);
+		slot += n;
+		left -= n;
+	}
 }

@@ -1,11 +1,11 @@
 /* Plans the operations of a load at a fixed rate, whatever the server does.
  *
  * Callers take time slots one after the other. An operation counts as started at its slot, even if
- * all callers were busy then: a stalled server cannot hide its stall. What it missed is made up for
- * as soon as it answers again, but at most PACE_BEHIND_US of it; older slots are dropped and
- * counted.
+ * all callers were busy then, and no slot is dropped however late it is: a stalled server cannot
+ * hide its stall. The slots that are left when the run ends count with the time they have waited,
+ * which is less than their latency would have been.
  *
- * Threads: any; pace_start before all others.
+ * Times are those of clock_mono_us. Threads: any; pace_start before all others.
  */
 #ifndef DROVER_CONSOLE_LOAD_PACE_H
 #define DROVER_CONSOLE_LOAD_PACE_H
@@ -14,31 +14,31 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define PACE_BEHIND_US 1000000
-
 struct pace {
-	uint64_t gap_ns; /* between two slots; 0: no fixed rate */
-	_Atomic uint64_t slot_ns;
-	_Atomic uint64_t dropped;
+	double gap_us; /* between two slots; 0: no fixed rate */
+	uint64_t first_us;
+	_Atomic uint64_t taken;
 };
 
-/* `rate`: operations a second; 0 or less: no limit. Times are those of clock_mono_us. */
-void pace_start(struct pace *p, double rate, uint64_t now_us);
+/* `rate`: operations a second; 0 or less: no limit. */
+void pace_start(struct pace *p, double rate, uint64_t first_us);
 static inline bool pace_limits(const struct pace *p)
 {
-	return p->gap_ns != 0;
+	return p->gap_us > 0;
 }
 
 /* Takes the next slot and returns its time, which may be past or to come. Only if pace_limits. */
-uint64_t pace_take(struct pace *p, uint64_t now_us);
+uint64_t pace_take(struct pace *p);
+/* Gives up the slots before until_us without counting them: those of a warm-up. */
+void pace_skip(struct pace *p, uint64_t until_us);
+/* Number of slots before now_us that nobody has taken yet. */
+uint64_t pace_behind(const struct pace *p, uint64_t now_us);
 
-/* Number of slots dropped so far. */
-static inline uint64_t pace_dropped(const struct pace *p)
-{
-	return atomic_load_explicit(&p->dropped, memory_order_relaxed);
-}
-
-/* Number of slots before now_us that nobody will take any more: call it at the end. */
-uint64_t pace_missed(const struct pace *p, uint64_t now_us);
+/* Ends the run at now_us, when no caller takes slots any more. Passes the slots before until_us
+ * that nobody took to `each`, with the time they have waited. They come in at most PACE_GROUPS_MAX
+ * groups of neighbours, so that an absurd rate takes no longer. */
+#define PACE_GROUPS_MAX 100000
+void pace_abandon(struct pace *p, uint64_t until_us, uint64_t now_us,
+		  void (*each)(void *ctx, uint64_t waited_us, uint64_t n), void *ctx);
 
 #endif

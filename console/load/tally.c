@@ -22,6 +22,7 @@ void tally_done(struct tally *t)
 void tally_restart(struct tally *t, uint64_t now_us)
 {
 	atomic_store(&t->last_ok_us, now_us);
+	atomic_store(&t->missed, 0);
 	for (int i = 0; i < TALLY_STRIPES; i++) {
 		pthread_mutex_lock(&t->stripes[i].lock);
 		hist_clear(&t->stripes[i].hist);
@@ -42,10 +43,10 @@ static void add(_Atomic uint64_t *counter, uint64_t n)
 			      memory_order_relaxed);
 }
 
-static void add_latency(struct tally_stripe *s, uint64_t us)
+static void add_latency(struct tally_stripe *s, uint64_t us, uint64_t n)
 {
 	pthread_mutex_lock(&s->lock);
-	hist_add(&s->hist, us);
+	hist_add_many(&s->hist, us, n);
 	if (us > s->recent_max)
 		s->recent_max = us;
 	pthread_mutex_unlock(&s->lock);
@@ -56,7 +57,7 @@ void tally_add(struct tally *t, struct tally_caller *c, const struct tally_op *o
 	if (op->again) {
 		add(&c->retries, 1);
 	} else {
-		add_latency(&t->stripes[c->stripe], op->latency_us);
+		add_latency(&t->stripes[c->stripe], op->latency_us, 1);
 		add(&c->latency_us_sum, op->latency_us);
 		add(op->reading ? &c->reads : &c->writes, 1);
 	}
@@ -71,6 +72,14 @@ void tally_add(struct tally *t, struct tally_caller *c, const struct tally_op *o
 		add(&c->rows, op->rows);
 		atomic_store_explicit(&t->last_ok_us, now_us, memory_order_relaxed);
 	}
+}
+
+void tally_missed(void *tally, uint64_t waited_us, uint64_t n)
+{
+	struct tally *t = tally;
+
+	add_latency(&t->stripes[0], waited_us, n);
+	atomic_fetch_add(&t->missed, n);
 }
 
 void tally_error(struct tally *t, int code, struct slice text)

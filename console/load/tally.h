@@ -25,7 +25,9 @@ struct load_counts {
 	uint64_t ops, ok, failed, unknown, conflicts, reads, writes, rows;
 	uint64_t bytes;		 /* sent, where the caller knows it */
 	uint64_t retries;	 /* how many of the failed ones were sent again */
-	uint64_t missed;	 /* planned, but all callers were busy */
+	uint64_t missed;	 /* planned, but not started before the run ended */
+	uint64_t behind;	 /* due now, but all callers are busy */
+	uint64_t silent_us;	 /* for so long requests have been waiting and none has succeeded */
 	uint64_t latency_us_sum; /* of all operations */
 	uint64_t elapsed_us;	 /* until now, or until the last answer */
 	uint64_t last_ok_us;	 /* clock_mono_us of the last acknowledgement of a write */
@@ -51,6 +53,7 @@ struct tally_stripe {
 
 struct tally {
 	_Atomic uint64_t last_ok_us;
+	_Atomic uint64_t missed;
 	pthread_mutex_t lock; /* protects the errors */
 	struct load_error errors[LOAD_ERRORS_MAX];
 	size_t errors_n;
@@ -74,6 +77,9 @@ void tally_restart(struct tally *t, uint64_t now_us);
 void tally_caller_init(struct tally_caller *c, unsigned id);
 
 void tally_add(struct tally *t, struct tally_caller *c, const struct tally_op *op, uint64_t now_us);
+/* Operations that were planned and never started count in the latencies with the time they have
+ * waited. `tally` is a struct tally: this is an `each` for pace_abandon. */
+void tally_missed(void *tally, uint64_t waited_us, uint64_t n);
 void tally_error(struct tally *t, int code, struct slice text);
 
 /* Adds one caller's counters to the sums, also to ops. */

@@ -334,7 +334,7 @@ static bool take_turn(struct worker *w)
 	if (!pace_limits(&l->pace))
 		return true;
 	if (w->slot_us == 0) {
-		w->slot_us = pace_take(&l->pace, now_us);
+		w->slot_us = pace_take(&l->pace);
 		if (w->slot_us > now_us) {
 			load_park(l, w, w->slot_us);
 			return false;

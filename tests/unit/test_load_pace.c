@@ -16,23 +16,48 @@ static void slots_keep_their_distance(void **state)
 	pace_start(&p, 30000, START_US); /* a gap that is no whole number of microseconds */
 	for (uint64_t i = 0; i < 30000; i++) {
 		uint64_t planned_us = START_US + i * 1000000 / 30000;
-		assert_in_range(pace_take(&p, START_US), planned_us - 20, planned_us + 1);
+		assert_in_range(pace_take(&p), planned_us - 20, planned_us + 1);
 	}
-	assert_int_equal(pace_missed(&p, START_US + 999000), 0);
+	assert_int_equal(pace_behind(&p, START_US + 999000), 0);
 }
 
-static void a_stall_is_made_up_for_in_part_and_the_rest_is_counted(void **state)
+static void no_slot_is_dropped_however_late(void **state)
 {
 	struct pace p;
 
 	(void)state;
 	pace_start(&p, 1000, START_US);
-	/* Nobody was free for 3.5 s. */
-	assert_int_equal(pace_take(&p, START_US + 3500000), START_US + 2500000);
-	assert_int_equal(pace_take(&p, START_US + 3500000), START_US + 2501000);
-	assert_int_equal(pace_missed(&p, START_US + 2502000), 2500);
-	/* The run ends here: 1,000 slots were planned since, and nobody took them. */
-	assert_int_equal(pace_missed(&p, START_US + 3502000), 3500);
+	assert_int_equal(pace_behind(&p, START_US + 3500000), 3500);
+	assert_int_equal(pace_take(&p), START_US);
+	assert_int_equal(pace_take(&p), START_US + 1000);
+	assert_int_equal(pace_behind(&p, START_US + 3500000), 3498);
+	pace_skip(&p, START_US + 2000000);
+	pace_skip(&p, START_US + 1000000);
+	assert_int_equal(pace_take(&p), START_US + 2000000);
+}
+
+/* Nothing is started for the 10 s of the run, and the last caller returns 2 s later: the waits are
+ * spread evenly from 2 to 12 s. */
+static void slots_left_at_the_end_count_with_their_wait(void **state)
+{
+	static const double rates[] = {100, 7777, 1e9};
+	static struct tally t;
+	static struct hist h;
+	struct pace p;
+
+	(void)state;
+	for (size_t i = 0; i < sizeof rates / sizeof rates[0]; i++) {
+		tally_init(&t);
+		pace_start(&p, rates[i], START_US);
+		pace_abandon(&p, START_US + 10000000, START_US + 12000000, tally_missed, &t);
+		tally_latency(&t, &h);
+		assert_in_range(t.missed, (uint64_t)rates[i] * 10, (uint64_t)rates[i] * 10 + 1);
+		assert_int_equal(h.count, t.missed);
+		assert_in_range(hist_percentile(&h, 50), 6930000, 7070000);
+		assert_in_range(hist_percentile(&h, 99), 11780000, 12000000);
+		assert_int_equal(pace_behind(&p, START_US + 10000000), 0);
+		tally_done(&t);
+	}
 }
 
 static void without_a_rate_nothing_is_planned(void **state)
@@ -42,7 +67,7 @@ static void without_a_rate_nothing_is_planned(void **state)
 	(void)state;
 	pace_start(&p, 0, START_US);
 	assert_false(pace_limits(&p));
-	assert_int_equal(pace_missed(&p, START_US + 1000000), 0);
+	assert_int_equal(pace_behind(&p, START_US + 1000000), 0);
 }
 
 static void an_interval_has_its_own_latencies(void **state)
@@ -84,7 +109,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(slots_keep_their_distance),
-		cmocka_unit_test(a_stall_is_made_up_for_in_part_and_the_rest_is_counted),
+		cmocka_unit_test(no_slot_is_dropped_however_late),
+		cmocka_unit_test(slots_left_at_the_end_count_with_their_wait),
 		cmocka_unit_test(without_a_rate_nothing_is_planned),
 		cmocka_unit_test(an_interval_has_its_own_latencies),
 	};

@@ -180,7 +180,7 @@ static void sum(struct crew *c, uint64_t now_us, struct load_counts *ret_counts)
 
 	for (uint32_t i = 0; i < c->members_n; i++)
 		tally_sum(&c->members[i].tally, &n);
-	n.missed = pace_dropped(&c->pace) - c->missed_before;
+	n.missed = c->tally.missed;
 	n.elapsed_us = now_us > c->counted_us ? now_us - c->counted_us : 0;
 	*ret_counts = n;
 }
@@ -247,17 +247,13 @@ static void save(struct crew *c, struct watch *w, const struct load_counts *now,
 static void watch(struct crew *c, struct watch *w, struct result_phase *phase)
 {
 	struct load_counts before, now;
-	bool counting = false, ended = false;
+	bool ended = false;
 
 	while (!ended) {
 		uint64_t now_us;
 		nanosleep(&(struct timespec){.tv_nsec = LOOK_MS * 1000000}, NULL);
 		ended = atomic_load(&c->running) == 0;
 		now_us = ended ? atomic_load(&c->ended_us) : clock_mono_us();
-		if (!counting && now_us >= c->counted_us) {
-			counting = true;
-			c->missed_before = pace_dropped(&c->pace);
-		}
 		if (c->o->stopped && c->o->stopped())
 			atomic_store(&c->stop, true);
 		sum(c, now_us, &now);
@@ -282,11 +278,9 @@ static void conclude(struct crew *c, struct result *r, struct result_phase *phas
 
 	uint64_t ended_us = atomic_load(&c->ended_us);
 
+	pace_skip(&c->pace, c->counted_us);
+	pace_abandon(&c->pace, c->ends_us, ended_us, tally_missed, &c->tally);
 	sum(c, ended_us, &now);
-	if (c->ends_us && ended_us > c->ends_us)
-		ended_us = c->ends_us;
-	if (pace_limits(&c->pace))
-		now.missed = pace_missed(&c->pace, ended_us) - c->missed_before;
 	summarize(c, &now, phase);
 	add_errors(c, r);
 }

@@ -50,8 +50,7 @@ struct crew {
 	_Atomic uint32_t connected; /* or failed to connect once */
 	_Atomic uint32_t running;
 	_Atomic uint64_t ended_us;
-	uint64_t missed_before; /* slots of the warm-up */
-	pthread_mutex_t lock;	/* protects all below */
+	pthread_mutex_t lock; /* protects all below */
 	pthread_cond_t go;
 	bool gone;
 	struct err why; /* the first failure */

@@ -145,7 +145,7 @@ static bool wait_turn(struct crew_member *m, uint64_t *planned_us, uint64_t *now
 {
 	*planned_us = *now_us;
 	if (pace_limits(&m->crew->pace))
-		*planned_us = pace_take(&m->crew->pace, *now_us);
+		*planned_us = pace_take(&m->crew->pace);
 	if (*planned_us >= m->crew->ends_us)
 		return false;
 	while (*planned_us > *now_us && !crew_stops(m->crew)) {
