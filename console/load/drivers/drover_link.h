@@ -6,7 +6,7 @@
 #ifndef DROVER_CONSOLE_LOAD_DRIVERS_DROVER_LINK_H
 #define DROVER_CONSOLE_LOAD_DRIVERS_DROVER_LINK_H
 
-#include "common/proto/value.h"
+#include "common/proto/sql.h"
 #include "console/load/drivers/source.h"
 
 /* What fits into one request of any node that has not lowered request_mb, which is 16. */
@@ -32,6 +32,10 @@ struct drover_answer {
 struct drover_link {
 	const struct drover_protocol *protocol;
 	uint32_t failed_row; /* of the last statement, from 1; 0: not known */
+	/* Set by the user of the link, for the next statements. Native only. */
+	bool returning; /* the rows of a write's RETURNING clause are wanted */
+	enum sql_step
+		step; /* of an interactive transaction; COMMIT and ROLLBACK have the text "" */
 };
 
 struct drover_protocol {

@@ -156,6 +156,8 @@ static int read_answer(struct native *n, const struct sql_answer *a, struct drov
 		ret->changes = r.changes;
 		return 0;
 	}
+	if (r.truncated)
+		return err_set(e, ERR_LIMIT, "the result has more rows than the node returns");
 	size_t values_n = r.rows_n * r.columns_n;
 	if (values_n > n->values_max) {
 		free(n->values);
@@ -205,11 +207,15 @@ static int native_run(struct drover_link *l, const struct drover_statement *s,
 		.namespace = n->namespace,
 		.mode = s->writes ? SQL_WRITE : SQL_READ,
 		.level = s->writes || n->has_read ? SQL_SESSION : SQL_LINEARIZABLE,
-		.flags = s->writes ? SQL_BRIEF : 0,
+		.flags = s->writes && !l->returning ? SQL_BRIEF : 0,
+		.step = l->step,
+		.max_rows = SQL_ALL_ROWS,
 		.timeout_ms = n->timeout_ms,
 		.statements = n->statements,
 		.statements_n = s->rows_n ? s->rows_n : 1,
 	};
+	if (l->step == SQL_STEP_COMMIT || l->step == SQL_STEP_ROLLBACK)
+		r.statements_n = 0;
 	buf_clear(&n->body);
 	rc = client_wait(n->caller, &r, &n->body, &a, &failed);
 	if (bytes) {

@@ -10,9 +10,14 @@
 
 enum maria_type {
 	MARIA_LONG = 3,
+	MARIA_FLOAT = 4,
 	MARIA_DOUBLE = 5,
 	MARIA_NULL = 6,
 	MARIA_LONGLONG = 8,
+	MARIA_INT24 = 9,
+	MARIA_BIT = 16,
+	MARIA_DECIMAL = 246,
+	MARIA_TINY_BLOB = 249,
 	MARIA_BLOB = 252,
 	MARIA_STRING = 254,
 };
@@ -56,6 +61,7 @@ enum maria_option {
 
 enum {
 	MARIA_FOUND_ROWS = 2, /* of connect: an UPDATE counts rows that had the values already */
+	MARIA_BINARY_CHARSET = 63,
 	MARIA_PROTOCOL_TCP = 1,
 	MARIA_PROTOCOL_SOCKET = 2,
 	MARIA_ARRAY_SIZE = 201,	  /* attribute of a statement: unsigned, rows */
