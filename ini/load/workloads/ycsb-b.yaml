@@ -1,0 +1,28 @@
+# YCSB workload B, read mostly: 95% reads, 5% updates of one field.
+#
+#   drover load run --schema ycsb-schema.yaml --workload ycsb-b.yaml --duration 60s ...
+operations:
+  - name: read
+    weight: 95
+    parameters:
+      key: {row: usertable, distribution: zipf}
+    sql: SELECT * FROM usertable WHERE ycsb_key = :key
+    expect: 1
+
+  - name: update
+    weight: 5
+    parameters:
+      key: {row: usertable, distribution: zipf}
+      value: {like: usertable.field0}
+    one_of:
+      - UPDATE usertable SET field0 = :value WHERE ycsb_key = :key
+      - UPDATE usertable SET field1 = :value WHERE ycsb_key = :key
+      - UPDATE usertable SET field2 = :value WHERE ycsb_key = :key
+      - UPDATE usertable SET field3 = :value WHERE ycsb_key = :key
+      - UPDATE usertable SET field4 = :value WHERE ycsb_key = :key
+      - UPDATE usertable SET field5 = :value WHERE ycsb_key = :key
+      - UPDATE usertable SET field6 = :value WHERE ycsb_key = :key
+      - UPDATE usertable SET field7 = :value WHERE ycsb_key = :key
+      - UPDATE usertable SET field8 = :value WHERE ycsb_key = :key
+      - UPDATE usertable SET field9 = :value WHERE ycsb_key = :key
+    expect: 1
