@@ -1,13 +1,14 @@
 /* A Kafka cluster of one broker, for tests: the one that librdkafka has for its own. It keeps
  * topics in memory, at most 5 MB of each of their four partitions, and knows no deletion of topics.
  *
- *   kafka_mock
+ *   kafka_mock [ROUND-TRIP-MS]
  *
  * Prints its address, and runs until it is ended.
  */
 #include "common/library.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 static struct {
@@ -17,6 +18,7 @@ static struct {
 	void *(*create)(int type, void *conf, char *ret_text, size_t size);
 	void *(*cluster_new)(void *rk, int brokers);
 	const char *(*bootstraps)(void *cluster);
+	int (*set_round_trip)(void *cluster, int broker, int ms);
 } rd;
 
 static const struct library_symbol symbols[] = {
@@ -25,6 +27,7 @@ static const struct library_symbol symbols[] = {
 	{"rd_kafka_new", &rd.create},
 	{"rd_kafka_mock_cluster_new", &rd.cluster_new},
 	{"rd_kafka_mock_cluster_bootstraps", &rd.bootstraps},
+	{"rd_kafka_mock_broker_set_rtt", &rd.set_round_trip},
 	{0},
 };
 
@@ -35,7 +38,7 @@ static struct library library = {
 	.symbols = symbols,
 };
 
-int main(void)
+int main(int argc, char **argv)
 {
 	struct err e;
 	char text[256];
@@ -50,7 +53,7 @@ int main(void)
 	rd.conf_set(conf, "log_level", "2", text, sizeof(text));
 	void *rk = rd.create(0, conf, text, sizeof(text));
 	void *cluster = rk ? rd.cluster_new(rk, 1) : NULL;
-	if (!cluster) {
+	if (!cluster || (argc > 1 && rd.set_round_trip(cluster, 1, atoi(argv[1])))) {
 		fprintf(stderr, "the cluster does not start\n");
 		return 1;
 	}

@@ -1,6 +1,6 @@
 # What the tests of drover load's sources share: the driver source_test.c, two schemas, and
 # servers. Source it after lib.sh. Each server is on 127.0.0.1 and ends with the test. Debian has no Kafka
-# or MongoDB, so they are mocks; Neo4j is real, but old.
+# or MongoDB, so they are mocks; Neo4j is real, but old. load_mongodb.t uses a real MongoDB.
 #
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # the addresses are for the tests
@@ -25,10 +25,11 @@ tables:
       - {name: created_at, data_type: timestamp}
 YAML
 
-start_kafka() { # sets KAFKA, its address
+# shellcheck disable=SC2120 # the argument is optional
+start_kafka() { # [ROUND-TRIP-MS]; sets KAFKA, its address
 	local log
 	log=$(mktemp "$WORK/kafka.XXXXXX")
-	background "$(dirname "$DROVER")/e2e/kafka_mock" >"$log"
+	background "$(dirname "$DROVER")/e2e/kafka_mock" "$@" >"$log"
 	wait_for 30 test -s "$log"
 	KAFKA=kafka://$(head -n 1 "$log")
 }

@@ -46,6 +46,10 @@ for seconds in 0.1 0.2 0.3; do
 done
 run source_test kafka "$KAFKA" "$WORK/users.yaml" 100000 200
 is "$code" 0 'Kafka: a writer that was killed continues, and no row is missing or there twice'
+
+start_kafka 150
+run source_test kafka "kafka://127.0.0.1:$(free_base),${KAFKA#*//}?compression.type=lz4" "$WORK/users.yaml" 50
+is "$code" 0 'Kafka: the second of two brokers is reached from 150 ms away'
 unset KEEP
 
 # --- MongoDB ---
@@ -71,7 +75,7 @@ print(*(type(row[key]).__name__ for key in sys.argv[2:]))
 PYTHON
 run /usr/bin/python3 "$WORK/found_types.py" "$MONGODB" _id a_bool a_small a_big a_double a_decimal a_blob \
 	a_date a_date_time a_uuid a_jsonb an_array a_set a_line
-is "$out" 'Int64 bool int Int64 float str bytes str datetime UUID dict list list dict' \
+is "$out" 'Int64 bool int Int64 float Decimal128 bytes datetime datetime UUID dict list list dict' \
 	'another client finds the types that MongoDB has for them'
 
 # --- Neo4j ---

@@ -146,6 +146,37 @@ mysql_9() { # STATEMENTS: runs them as root, with MySQL's own client
 	"$ROOT/build/mysql-9/bin/mysql" --no-defaults -u root -S "$WORK/mysql9/socket" -Nse "$1"
 }
 
+# A MongoDB replica set rs of three members, with authentication and optional TLS. Needs mongod, and
+# make_certificates.
+start_replica_set() { # sets MEMBERS, their ports, and REPLICA_SET, an address without a database
+	local folder port i
+	port=$(free_base) || give_up 'no free ports for MongoDB'
+	MEMBERS=("$port" $((port + 1)) $((port + 2)))
+	(umask 077 && echo "key$RANDOM$RANDOM$RANDOM" >"$WORK/mongodb.key")
+	for i in "${MEMBERS[@]}"; do
+		folder=$WORK/mongod-$i
+		mkdir -p "$folder/data"
+		cat >"$folder/start" <<SH
+#!/bin/bash
+exec $ROOT/build/mongodb/bin/mongod --dbpath $folder/data --pidfilepath $folder/pid --bind_ip 127.0.0.1 --port $i \
+	--nounixsocket --replSet rs --keyFile $WORK/mongodb.key --wiredTigerCacheSizeGB 0.25 --oplogSize 200 \
+	--tlsMode allowTLS --tlsCertificateKeyFile $TLS/server.pem --tlsCAFile $TLS/ca.crt \
+	--tlsAllowConnectionsWithoutCertificates --setParameter enableTestCommands=1
+SH
+		chmod 755 "$folder/start"
+		write_restart "$folder" "cat $folder/pid"
+		background "$folder/start" >>"$folder/log" 2>&1
+		disown
+	done
+	mongo 'initiate()' || give_up 'the replica set starts'
+	REPLICA_SET=mongodb://ann:$URL_PASSWORD@127.0.0.1:${MEMBERS[0]},127.0.0.1:${MEMBERS[1]},127.0.0.1:${MEMBERS[2]}
+}
+
+mongo() { # EXPRESSION: prints its value; see replica_set.py
+	timeout $((200 * ${E2E_PATIENCE:-1})) "$ROOT/build/mongodb/bin/python" "$ROOT/tests/e2e/clients/replica_set.py" \
+		"${MEMBERS[*]}" "$PASSWORD" "$1"
+}
+
 # A cluster c whose first node plans MySQL's statements, and a MariaDB with the same database main.
 start_beside_mariadb() { # FLAG...
 	install_mariadb &

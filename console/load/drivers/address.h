@@ -1,15 +1,17 @@
 /* Addresses of databases, as people write them for --connection-string:
  *
- *	scheme://user:password@host:port/database?option=value
+ *	scheme://user:password@host:port,host:port/database?option=value&option=value
  *
- * Only the host is needed; an IPv6 address stands in brackets, and the path of a Unix socket is
- * written as host with %2F for each slash: mysql://root@%2Frun%2Fmysqld%2Fmysqld.sock/shop. All
- * parts are percent-decoded.
+ * Only a host is required. An IPv6 address is in brackets, and the path of a Unix socket is written
+ * as the host, with %2F for each slash: mysql://root@%2Frun%2Fmysqld%2Fmysqld.sock/shop. All parts
+ * are percent-decoded. A "jdbc:" prefix is ignored.
  *
- * Client libraries have defaults of their own for what is missing, such as a server on this
- * machine. An empty address, an empty host or a foreign scheme is therefore refused here,
- * before any library sees it. No message contains a password, whatever is wrong with the
- * address.
+ * Drivers whose client library parses URLs use address_split and give it the rest; the others use
+ * address_parse.
+ *
+ * Client libraries have defaults for what is missing, such as a server on this machine. An empty
+ * address, an empty host or a foreign scheme is therefore rejected before a library connects. No
+ * message contains a password, whatever is wrong with the address.
  *
  * Threads: pure.
  */
@@ -22,41 +24,67 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define ADDRESS_OPTIONS_MAX 4
+#define ADDRESS_HOSTS_MAX 16
+#define ADDRESS_VALUE_MAX 1024 /* of a password or an option */
+#define ADDRESS_PLACE_MAX 300
 
+struct address_host {
+	char name[256]; /* a name, an IP address without brackets, or the path of a socket */
+	uint16_t port;
+};
+
+/* The pointers are into the text. */
 struct address {
-	const char *scheme; /* one of the form's; its first one where the text has none */
-	char user[128];	    /* "": none */
-	char password[256];
-	char host[256]; /* a name, or an IP address without brackets; "" with a socket */
-	uint16_t port;	/* with a socket: 0, unless the address has one */
-	char socket[108];
-	char path[256]; /* the database, or what else follows the first slash; "": none */
-	/* In the order of the form's options; "": not given. */
-	char options[ADDRESS_OPTIONS_MAX][128];
+	const char *scheme; /* one of the form's; its first one if the text has none */
+	char user[256];	    /* "": none */
+	char password[ADDRESS_VALUE_MAX];
+	const char *location; /* everything from the hosts on, still encoded */
+
+	/* Only address_parse sets these. */
+	struct address_host hosts[ADDRESS_HOSTS_MAX];
+	size_t hosts_n;
+	char path[256];	     /* the database; "": none */
+	const char *options; /* what follows the ?, still encoded; "": none */
 };
 
-/* What a source takes. */
+/* What a source accepts. */
 struct address_form {
-	const char *schemes[4]; /* ends with NULL */
-	const char *example;	/* for messages: "mysql://root@127.0.0.1:3306/loadtest" */
-	uint16_t port;		/* where none is given */
-	const char *options[ADDRESS_OPTIONS_MAX + 1]; /* ends with NULL */
+	const char *schemes[12]; /* ends with NULL */
+	const char *example;	 /* for messages: "mysql://root@127.0.0.1:3306/loadtest" */
+	uint16_t port;		 /* the default */
+	bool several_hosts;
+	bool sockets; /* a host may be a socket; or be missing, if an option names the socket */
 };
 
-/* ERR_INVALID: the text says what is wrong and gives the example. */
+/* All of these fail with ERR_INVALID, and a message that says what is wrong. */
+
+/* Finds the scheme, the user, the password and the location. */
+int address_split(struct address *ret_address, const char *text, const struct address_form *form,
+		  struct err *e);
+/* Also finds the hosts, the database and the options. */
 int address_parse(struct address *ret_address, const char *text, const struct address_form *form,
 		  struct err *e);
+/* Calls `each` for every option that has a value, until it fails. */
+int address_each_option(const struct address *a,
+			int (*each)(void *ctx, const char *name, const char *value, struct err *e),
+			void *ctx, struct err *e);
+/* Always fails: there is no host, or one in a list is empty. */
+int address_no_host(const struct address_form *form, struct err *e);
 
-/* Where it leads, for messages: "127.0.0.1:3306", "[::1]:3306" or "/run/mysqld/mysqld.sock". */
-void address_place(const struct address *a, char *ret_text, size_t size);
+/* For messages: "127.0.0.1:3306", "[::1]:3306" or "/run/mysqld/mysqld.sock". */
+void address_place(const struct address_host *h, char *ret_text, size_t size);
 
 /* Whether the address is a URL with this scheme, in any case, with or without "jdbc:" before it and
  * "+driver" after it. */
 bool address_is(const char *text, const char *scheme);
+/* Whether it is in libpq's other form: "host=db1 dbname=shop". */
+bool address_has_keywords(const char *text);
 
 /* Copies an address of any form for display, with *** in place of passwords and other secrets. If
  * the address is malformed, more than the password may be hidden. */
 void address_redact(const char *text, char *ret_text, size_t size);
+/* Always fails, with the message of a library that has rejected the address `text`. What the
+ * message quotes is kept only if address_redact shows it too. */
+int address_rejected(const char *text, const char *message, struct err *e);
 
 #endif

@@ -8,6 +8,8 @@
 
 #define DEPTH_MAX 100 /* the server's own limit */
 
+#define DECIMAL_BIAS 6176 /* of the exponent, which begins at bit 49 of the high half */
+
 enum { BINARY_GENERIC = 0, BINARY_UUID = 4 };
 
 /* --- writing --- */
@@ -123,12 +125,29 @@ static void put_list(struct mongo_document *d, const char *name, const struct da
 	mongo.end_array(d, &child);
 }
 
+static void put_decimal(struct mongo_document *d, const char *name, int64_t n, uint32_t scale)
+{
+	uint64_t low = n < 0 ? -(uint64_t)n : (uint64_t)n;
+	uint64_t high = (uint64_t)(n < 0) << 63 | (uint64_t)(DECIMAL_BIAS - scale) << 49;
+
+	put(d, name, (struct mongo_value){MONGO_DECIMAL, .decimal = {low, high}});
+}
+
+/* For a decimal or a time. */
+static void put_as_text(struct mongo_document *d, const char *name, const struct data_type *type,
+			const struct cell *c)
+{
+	uint8_t room[NUMBER_TEXT_MAX + 2];
+	struct buf text = {.data = room, .cap = sizeof(room), .max = sizeof(room)};
+
+	cell_text(&text, type, c);
+	put_bytes(d, name, MONGO_TEXT, 0, buf_slice(&text));
+}
+
 void document_cell(struct mongo_document *d, const char *name, const struct data_type *type,
 		   const struct cell *c)
 {
 	int64_t ms = c->i / 1000 - (c->i % 1000 < 0);
-	uint8_t room[NUMBER_TEXT_MAX + 2];
-	struct buf text = {.data = room, .cap = sizeof(room), .max = sizeof(room)};
 
 	switch (c->kind) {
 	case CELL_NULL:
@@ -159,25 +178,32 @@ void document_cell(struct mongo_document *d, const char *name, const struct data
 		put_bytes(d, name, MONGO_TEXT, 0, c->s);
 		return;
 	case CELL_TIME:
-		if (type->kind == DATA_DATE_TIME || type->kind == DATA_DATE_TIME_NANO ||
-		    type->kind == DATA_TIMESTAMP_TZ) {
+		if (type->kind == DATA_TIME || type->kind == DATA_TIME_TZ)
+			put_as_text(d, name, type, c);
+		else
 			put(d, name, (struct mongo_value){MONGO_DATE, .i64 = ms});
-			return;
-		}
-		break;
+		return;
 	case CELL_DECIMAL:
-		break;
+		put_decimal(d, name, c->i, type->scale);
+		return;
 	}
-	cell_text(&text, type, c);
-	put_bytes(d, name, MONGO_TEXT, 0, buf_slice(&text));
+}
+
+void document_id(struct mongo_document *d, const struct data_type *type, const struct cell *key)
+{
+	if (type->kind == DATA_DECIMAL || type->kind == DATA_DATE)
+		put_as_text(d, "_id", type, key);
+	else
+		document_cell(d, "_id", type, key);
 }
 
 void document_row(struct mongo_document *d, const struct data_table *t, const struct cell *cells)
 {
-	if (strcmp(t->columns[t->key].name, "_id") != 0)
-		document_cell(d, "_id", &t->columns[t->key].type, &cells[t->key]);
-	for (uint32_t i = 0; i < t->columns_n; i++)
-		document_cell(d, t->columns[i].name, &t->columns[i].type, &cells[i]);
+	document_id(d, &t->columns[t->key].type, &cells[t->key]);
+	for (uint32_t i = 0; i < t->columns_n; i++) {
+		if (strcmp(t->columns[i].name, "_id") != 0)
+			document_cell(d, t->columns[i].name, &t->columns[i].type, &cells[i]);
+	}
 }
 
 /* --- reading --- */
@@ -199,13 +225,14 @@ static const struct {
 	[MONGO_NULL] = {CELL_NULL, DATA_TEXT, true},
 	[MONGO_INT32] = {CELL_INT, DATA_BIG_INT, true},
 	[MONGO_INT64] = {CELL_INT, DATA_BIG_INT, true},
+	[MONGO_DECIMAL] = {CELL_TEXT, DATA_TEXT, true},
 };
 
 bool document_next(struct mongo_iter *it, struct mongo_value *ret_value)
 {
 	while (mongo.iter_next(it)) {
 		const struct mongo_value *v = mongo.iter_value(it);
-		if (v && v->type <= MONGO_INT64 && kinds[v->type].known) {
+		if (v && v->type <= MONGO_DECIMAL && kinds[v->type].known) {
 			*ret_value = *v;
 			return true;
 		}
@@ -234,14 +261,20 @@ int64_t document_number(const struct mongo_value *v)
 					 : v->type == MONGO_BOOL && v->b;
 }
 
-/* Returns false for objects and arrays. */
-static bool plain_cell(const struct mongo_value *item, struct data_type *ret_type, struct cell *c)
+/* Returns false for objects and arrays. A decimal becomes a text in `digits`. */
+static bool plain_cell(const struct mongo_value *item, struct data_type *ret_type, struct cell *c,
+		       char digits[MONGO_DECIMAL_TEXT_MAX])
 {
 	if (item->type == MONGO_OBJECT || item->type == MONGO_ARRAY)
 		return false;
 	bool uuid = item->type == MONGO_BINARY && item->subtype == BINARY_UUID && item->n == 16;
 	*ret_type = (struct data_type){.kind = uuid ? DATA_UUID : kinds[item->type].data};
 	*c = (struct cell){.kind = uuid ? CELL_UUID : kinds[item->type].cell};
+	if (item->type == MONGO_DECIMAL) {
+		mongo.decimal_text(item->decimal, digits);
+		c->s = slice_str(digits);
+		return true;
+	}
 	if (c->kind == CELL_REAL)
 		c->r = item->r;
 	else if (c->kind == CELL_TIME)
@@ -260,8 +293,9 @@ static void item_json(struct buf *b, const struct mongo_value *item, int depth)
 	struct mongo_value inner;
 	struct data_type type;
 	struct cell c;
+	char digits[MONGO_DECIMAL_TEXT_MAX];
 
-	if (plain_cell(item, &type, &c)) {
+	if (plain_cell(item, &type, &c, digits)) {
 		cell_json(b, &type, &c);
 		return;
 	}
@@ -285,9 +319,10 @@ static void parse_item(struct parsed_row *row, uint32_t column, const struct mon
 	enum cell_kind wanted = cell_kind_of(row->table->columns[column].type.kind);
 	struct data_type type;
 	struct cell c;
+	char digits[MONGO_DECIMAL_TEXT_MAX];
 	struct buf *text = &row->buf;
 
-	bool plain = plain_cell(item, &type, &c);
+	bool plain = plain_cell(item, &type, &c, digits);
 	if (plain && c.kind == CELL_NULL)
 		return;
 	buf_clear(text);

@@ -2,8 +2,9 @@
  *
  * A row is written with its key as _id, so that the server refuses to have it twice, and under the
  * column's own name as well, so that readers find all columns. Types: numbers and bools are
- * themselves, times are dates (with milliseconds), uuids and bytes binaries, JSON and GeoJSON
- * documents, lists arrays; all else is text.
+ * themselves, decimals Decimal128, dates and timestamps dates (with milliseconds), uuids and bytes
+ * binaries, JSON and GeoJSON documents, lists arrays; all else is text. Decimals and dates are also
+ * read from text, which is how releases up to 0.2.0 wrote them.
  *
  * Needs mongo_library_load(). libbson aborts if memory runs out.
  */
@@ -19,6 +20,9 @@ void document_bool(struct mongo_document *d, const char *name, bool v);
 void document_text(struct mongo_document *d, const char *name, const char *text);
 void document_cell(struct mongo_document *d, const char *name, const struct data_type *type,
 		   const struct cell *c);
+/* Appends _id. A decimal or a date stays text there, so that the rows that releases up to 0.2.0
+ * wrote are found and not written a second time. */
+void document_id(struct mongo_document *d, const struct data_type *type, const struct cell *key);
 void document_row(struct mongo_document *d, const struct data_table *t, const struct cell *cells);
 
 /* The next value of a type in enum mongo_type; false at the end, or if the rest is damaged. */

@@ -40,7 +40,6 @@ static void http_link_close(struct drover_link *l)
 	buf_done(&h->blobs);
 	json_decref(h->json);
 	free(h->values);
-	explicit_bzero(h->address.password, sizeof h->address.password);
 	free(h);
 }
 
@@ -58,14 +57,13 @@ static int read_version(struct over_http *h, struct err *e)
 	json_decref(said);
 	return h->version[0] ? 0
 			     : err_set(e, ERR_PROTOCOL, "%s:%u is not drover's HTTP port",
-				       h->address.host, h->address.port);
+				       h->address.hosts[0].name, h->address.hosts[0].port);
 }
 
 static int http_link_open(struct drover_link **ret_link, const struct source_options *o,
 			  struct err *e)
 {
 	struct over_http *h = calloc(1, sizeof *h);
-	char place[300], server[320];
 
 	if (!h)
 		return err_set(e, ERR_NOMEM, "no memory for a connection");
@@ -73,22 +71,9 @@ static int http_link_open(struct drover_link **ret_link, const struct source_opt
 	buf_init(&h->request, 4ull * DROVER_REQUEST_BYTES_MAX);
 	buf_init(&h->answer, ANSWER_BYTES_MAX);
 	buf_init(&h->blobs, ANSWER_BYTES_MAX);
-	int rc = address_parse(&h->address, o->address, &form, e);
-	if (rc == 0 && h->address.socket[0])
-		rc = err_set(e, ERR_INVALID,
-			     "drover serves HTTP on a TCP port, not on a Unix socket");
-	if (rc == 0) {
-		if (!h->address.path[0])
-			strcpy(h->address.path, "main");
-		address_place(&h->address, place, sizeof place);
-		snprintf(server, sizeof server, "%s://%s", h->address.scheme, place);
-		rc = http_open(
-			&h->http,
-			&(struct http_options){server, h->address.user,
-					       o->password ? o->password : h->address.password,
-					       o->timeout_ms, NULL},
-			e);
-	}
+	int rc = http_open_address(&h->http, &h->address, o, &form, e);
+	if (!h->address.path[0])
+		strcpy(h->address.path, "main");
 	if (rc == 0)
 		rc = read_version(h, e);
 	if (rc) {
@@ -232,6 +217,11 @@ static int read_rows(struct over_http *h, const json_t *result, struct drover_an
 	size_t columns_n = json_array_size(json_object_get(result, "schema"));
 	size_t rows_n = json_array_size(rows), n = 0;
 
+	if (json_is_true(json_object_get(result, "truncated")))
+		return err_set(e, ERR_LIMIT,
+			       "the result has more than the %zu rows that a response over HTTP "
+			       "holds; add a LIMIT",
+			       rows_n);
 	*ret = (struct drover_answer){.changes = json_field_int(result, "row_count")};
 	if (!columns_n || !rows_n)
 		return 0;
@@ -275,7 +265,7 @@ static int http_run(struct drover_link *l, const struct drover_statement *s,
 	if (!h->json)
 		return err_set(e, s->writes ? ERR_UNKNOWN_OUTCOME : ERR_PROTOCOL,
 			       "%s:%u returned HTTP %u without JSON; is it drover's HTTP port?",
-			       h->address.host, h->address.port, status);
+			       h->address.hosts[0].name, h->address.hosts[0].port, status);
 	if (status != 200)
 		return fail(h, status, e);
 	return read_rows(h, json_array_get(json_object_get(h->json, "results"), 0), ret_answer, e);

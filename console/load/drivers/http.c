@@ -2,6 +2,7 @@
 
 #include "common/libcurl.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -69,6 +70,45 @@ int http_open(struct http **ret_http, const struct http_options *o, struct err *
 	}
 	*ret_http = h;
 	return 0;
+}
+
+static int take_option(void *ca_file, const char *name, const char *value, struct err *e)
+{
+	if (strcmp(name, "ssl-ca") != 0)
+		return err_set(e, ERR_INVALID,
+			       "the address has the unknown option '%s'; the only one is ssl-ca",
+			       name);
+	snprintf(ca_file, ADDRESS_VALUE_MAX, "%s", value);
+	return 0;
+}
+
+int http_open_address(struct http **ret_http, struct address *ret_address,
+		      const struct source_options *o, const struct address_form *form,
+		      struct err *e)
+{
+	char place[ADDRESS_PLACE_MAX], server[ADDRESS_PLACE_MAX + 16],
+		ca_file[ADDRESS_VALUE_MAX] = "";
+	struct address *a = ret_address;
+	int rc = address_parse(a, o->address, form, e);
+
+	if (rc == 0)
+		rc = address_each_option(a, take_option, ca_file, e);
+	if (rc)
+		return rc;
+	if (ca_file[0] && strcmp(a->scheme, "https") != 0)
+		return err_set(e, ERR_INVALID, "an address with ssl-ca must begin with https://");
+	address_place(a->hosts, place, sizeof place);
+	snprintf(server, sizeof server, "%s://%s", a->scheme, place);
+	const struct http_options options = {
+		.server = server,
+		.user = a->user,
+		.password = o->password ? o->password : a->password,
+		.timeout_ms = o->timeout_ms,
+		.ca_file = ca_file[0] ? ca_file : NULL,
+	};
+	rc = http_open(ret_http, &options, e);
+	explicit_bzero(a->password, sizeof a->password);
+	return rc;
 }
 
 void http_close(struct http *h)

@@ -24,7 +24,6 @@ struct outcome {
 struct kafka {
 	struct source source;
 	struct kafka_client client;
-	bool json;
 	struct outcome outcome;
 	struct buf key, value;
 	const struct data_table *table; /* that the following are for */
@@ -70,10 +69,6 @@ static int kafka_open(struct source **ret_source, const struct source_options *o
 	buf_init(&k->key, MESSAGE_BYTES_MAX);
 	buf_init(&k->value, MESSAGE_BYTES_MAX);
 	int rc = kafka_client_open(&k->client, o, on_sent, e);
-	const char *format = k->client.address.options[0];
-	k->json = strcmp(format, "json") == 0;
-	if (rc == 0 && format[0] && !k->json && strcmp(format, "protobuf") != 0)
-		rc = err_set(e, ERR_INVALID, "'format=%s' is neither protobuf nor json", format);
 	if (rc < 0) {
 		kafka_close(&k->source);
 		return rc;
@@ -272,7 +267,7 @@ static int send_row(struct kafka *k, struct rd_topic *topic, uint64_t row, const
 	buf_clear(&k->key);
 	buf_clear(&k->value);
 	cell_text(&k->key, &t->columns[t->key].type, &cells[t->key]);
-	if (k->json)
+	if (k->client.json)
 		json_row_put(&k->names, &k->value, cells);
 	else
 		kafka_proto_put(&k->value, t, cells);
@@ -368,7 +363,7 @@ static int read_value(struct scanning *g, struct slice value, struct err *e)
 {
 	json_error_t error;
 
-	if (!g->k->json)
+	if (!g->k->client.json)
 		return kafka_proto_get(&g->row, value, e);
 	json_t *json = json_loadb((const char *)value.p, value.n, JSON_ALLOW_NUL, &error);
 	if (!json_is_object(json)) {

@@ -1,8 +1,8 @@
 /* Kafka: a topic for each table, a message for each row, with the row's key as the message's.
  *
- * kafka://user:password@host:9092?format=json&security.protocol=sasl_ssl&sasl.mechanism=SCRAM-SHA-512
+ * kafka://user:password@host:9092,host:9092?format=json&security.protocol=sasl_ssl
  *
- * (and ssl.ca.location; these three are named as in Kafka's own settings).
+ * All options other than `format` are properties of librdkafka.
  *
  * Messages are Protocol Buffers (kafka_proto.h), or JSON objects. The producer is idempotent: when
  * the library sends something again the server notices. Only after a crash or a long outage must a

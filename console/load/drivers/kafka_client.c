@@ -65,7 +65,7 @@ static const struct address_form form = {
 	.schemes = {"kafka"},
 	.example = "kafka://127.0.0.1:9092",
 	.port = 9092,
-	.options = {"format", "security.protocol", "sasl.mechanism", "ssl.ca.location"},
+	.several_hosts = true,
 };
 
 /* --- errors --- */
@@ -92,9 +92,8 @@ int kafka_client_error(struct kafka_client *c, int error, const char *what, stru
 		    error == RD_ERR_MESSAGE_TIMED_OUT;
 	int code = away ? ERR_UNREACHABLE : error == RD_ERR_AUTHENTICATION ? ERR_AUTH : ERR_REFUSED;
 
-	return err_set(e, code, "Kafka at %s:%u, %s: %s%s%s", c->address.host, c->address.port,
-		       what, rd.err2str(error), away && c->trouble[0] ? "; " : "",
-		       away ? c->trouble : "");
+	return err_set(e, code, "Kafka at %s, %s: %s%s%s", c->place, what, rd.err2str(error),
+		       away && c->trouble[0] ? "; " : "", away ? c->trouble : "");
 }
 
 /* --- connections --- */
@@ -103,79 +102,150 @@ struct setting {
 	const char *name, *value;
 };
 
-static int set_all(struct rd_conf *conf, const struct setting *s, size_t n, struct err *e)
+/* A configuration that is being made. */
+struct configuring {
+	struct kafka_client *client;
+	struct rd_conf *conf;
+	bool tls_property; /* the address has an ssl.* */
+	bool plaintext;	   /* its security.protocol has no TLS */
+	bool has_protocol, has_user;
+};
+
+static int set(struct configuring *g, const char *name, const char *value, struct err *e)
 {
 	char text[256];
 
-	for (size_t i = 0; i < n; i++) {
-		if (s[i].value && rd.conf_set(conf, s[i].name, s[i].value, text, sizeof(text)) != 0)
-			return err_set(e, ERR_INVALID, "Kafka's client library: %s", text);
-	}
+	if (rd.conf_set(g->conf, name, value, text, sizeof(text)) != 0)
+		return address_rejected(g->client->options.address, text, e);
 	return 0;
 }
 
-/* What producers and consumers have in common. */
-static int set_server(struct kafka_client *c, struct rd_conf *conf, struct err *e)
+static int set_all(struct configuring *g, const struct setting *s, struct err *e)
 {
-	const struct address *a = &c->address;
-	bool login = a->user[0] != 0;
-	char server[300];
+	int rc = 0;
 
-	snprintf(server, sizeof(server), strchr(a->host, ':') ? "[%s]:%u" : "%s:%u", a->host,
-		 a->port);
-	const struct setting settings[] = {
-		{"bootstrap.servers", server},
-		{"client.id", "drover"},
-		/* The end of a batch must not wait for an acknowledgement of its beginning. */
-		{"socket.nagle.disable", "true"},
-		{"security.protocol", login ? "sasl_plaintext" : "plaintext"},
-		{"sasl.mechanism", login ? "PLAIN" : NULL},
-		{"sasl.username", login ? a->user : NULL},
-		{"sasl.password", login ? a->password : NULL},
-	};
-	rd.conf_set_opaque(conf, c);
-	rd.conf_set_error_cb(conf, on_error);
-	rd.conf_set_log_cb(conf, on_log);
-	int rc = set_all(conf, settings, sizeof(settings) / sizeof(*settings), e);
-	/* The other options of the address are the library's own. */
-	for (size_t i = 1; form.options[i] && rc == 0; i++) {
-		if (a->options[i][0])
-			rc = set_all(conf, &(struct setting){form.options[i], a->options[i]}, 1, e);
-	}
+	for (; s->name && rc == 0; s++)
+		rc = s->value ? set(g, s->name, s->value, e) : 0;
 	return rc;
 }
 
-static int connect_with(struct kafka_client *c, struct rd_conf *conf, bool consumer,
-			const struct setting *s, size_t n, struct rd_kafka **ret, struct err *e)
+static int set_option(void *ctx, const char *name, const char *value, struct err *e)
 {
-	char text[256];
-	int rc = set_server(c, conf, e);
+	/* The brokers are the address's hosts, and every message must be reported. */
+	static const char *const reserved[] = {"bootstrap.servers", "metadata.broker.list",
+					       "delivery.report.only.error", "transactional.id"};
+	struct configuring *g = ctx;
 
-	if (rc == 0)
-		rc = set_all(conf, s, n, e);
-	*ret = rc == 0 ? rd.create(consumer, conf, text, sizeof(text)) : NULL;
-	if (*ret)
-		return 0;
-	rd.conf_destroy(conf);
-	return rc < 0 ? rc : err_set(e, ERR_INVALID, "Kafka's client library: %s", text);
+	if (strcmp(name, "format") == 0) {
+		g->client->json = strcmp(value, "json") == 0;
+		if (g->client->json || strcmp(value, "protobuf") == 0)
+			return 0;
+		return err_set(e, ERR_INVALID, "'format=%s' is neither protobuf nor json", value);
+	}
+	for (size_t i = 0; i < sizeof(reserved) / sizeof(*reserved); i++) {
+		if (strcmp(name, reserved[i]) == 0)
+			return err_set(e, ERR_INVALID,
+				       "the property %s cannot be set; remove it from the address",
+				       name);
+	}
+	if (strcmp(name, "security.protocol") == 0) {
+		g->has_protocol = true;
+		g->plaintext = strcasestr(value, "plaintext");
+	}
+	g->tls_property |= strncmp(name, "ssl.", 4) == 0;
+	g->has_user |= strcmp(name, "sasl.username") == 0;
+	return set(g, name, value, e);
 }
 
-/* A refused connection is known at once, although the library goes on trying. */
+/* What the address's properties leave open. */
+static int set_security(struct configuring *g, struct err *e)
+{
+	static const char *const protocols[2][2] = {{"plaintext", "ssl"},
+						    {"sasl_plaintext", "sasl_ssl"}};
+	const struct setting settings[] = {
+		{"security.protocol",
+		 g->has_protocol ? NULL : protocols[g->has_user][g->tls_property]},
+		{"sasl.password", g->client->options.password},
+		{0},
+	};
+
+	if (g->tls_property && g->plaintext)
+		return err_set(e, ERR_INVALID,
+			       "the address has ssl.* properties, but its security.protocol does "
+			       "not use TLS; use ssl or sasl_ssl");
+	return set_all(g, settings, e);
+}
+
+/* The address's properties override `defaults`, and not `fixed`. */
+static int configure(struct configuring *g, const struct setting *defaults,
+		     const struct setting *fixed, struct err *e)
+{
+	struct kafka_client *c = g->client;
+	const struct address *a = &c->address;
+	const struct setting common[] = {
+		{"bootstrap.servers", c->place},
+		{"client.id", "drover"},
+		/* The end of a batch must not wait for an acknowledgement of its beginning. */
+		{"socket.nagle.disable", "true"},
+		{"sasl.mechanism", "PLAIN"},
+		{"sasl.username", a->user[0] ? a->user : NULL},
+		{"sasl.password", a->user[0] ? a->password : NULL},
+		{0},
+	};
+
+	rd.conf_set_opaque(g->conf, c);
+	rd.conf_set_error_cb(g->conf, on_error);
+	rd.conf_set_log_cb(g->conf, on_log);
+	/* The default since librdkafka 2.0. It fails only in a library without TLS. */
+	set(g, "ssl.endpoint.identification.algorithm", "https", NULL);
+	g->has_user = a->user[0];
+	int rc = set_all(g, common, e);
+	if (rc == 0)
+		rc = set_all(g, defaults, e);
+	if (rc == 0)
+		rc = address_each_option(a, set_option, g, e);
+	if (rc == 0)
+		rc = set_security(g, e);
+	return rc ? rc : set_all(g, fixed, e);
+}
+
+static int connect_with(struct kafka_client *c, struct rd_conf *take_conf, bool consumer,
+			const struct setting *s, struct rd_kafka **ret, struct err *e)
+{
+	static const struct setting none[] = {{0}};
+	struct configuring g = {.client = c, .conf = take_conf};
+	char text[256];
+	int rc = configure(&g, consumer ? none : s, consumer ? s : none, e);
+
+	*ret = rc == 0 ? rd.create(consumer, g.conf, text, sizeof(text)) : NULL;
+	if (*ret)
+		return 0;
+	rd.conf_destroy(g.conf);
+	return rc < 0 ? rc : address_rejected(c->options.address, text, e);
+}
+
+/* The library goes on trying after a refused connection, so the first waits are short. They grow,
+ * because a response counts only if it arrives during the wait for its own request. */
 static int wait_for_server(struct kafka_client *c, struct err *e)
 {
-	uint64_t end = clock_mono_ms() + c->timeout_ms;
+	uint64_t now_ms = clock_mono_ms(), end_ms = now_ms + c->timeout_ms, wait_ms = 100;
 	int error;
 
 	do {
 		const struct rd_metadata *m;
-		error = rd.metadata(c->producer, 0, NULL, &m, 100);
+		/* The last one gets all the time that is left. */
+		if (now_ms + 3 * wait_ms > end_ms)
+			wait_ms = end_ms - now_ms;
+		error = rd.metadata(c->producer, 0, NULL, &m, (int)wait_ms);
 		if (error == 0) {
 			rd.metadata_destroy(m);
 			c->trouble[0] = 0;
 			return 0;
 		}
 		rd.poll(c->producer, 0);
-	} while (!c->down && clock_mono_ms() < end);
+		wait_ms *= 2;
+		now_ms = clock_mono_ms();
+	} while (!c->down && now_ms < end_ms);
 	return kafka_client_error(c, error, "connecting", e);
 }
 
@@ -185,14 +255,16 @@ int kafka_client_open(struct kafka_client *c, const struct source_options *o,
 {
 	char timeout[16];
 
-	*c = (struct kafka_client){.timeout_ms = o->timeout_ms};
+	*c = (struct kafka_client){.options = *o, .timeout_ms = o->timeout_ms};
 	int rc = address_parse(&c->address, o->address, &form, e);
 	if (rc == 0)
 		rc = library_load(&library, e);
 	if (rc < 0)
 		return rc;
-	if (o->password)
-		snprintf(c->address.password, sizeof(c->address.password), "%s", o->password);
+	for (size_t i = 0; i < c->address.hosts_n; i++) {
+		char *end = i ? stpcpy(strchr(c->place, 0), ",") : c->place;
+		address_place(&c->address.hosts[i], end, ADDRESS_PLACE_MAX - 1);
+	}
 	snprintf(timeout, sizeof(timeout), "%u", o->timeout_ms);
 	const struct setting settings[] = {
 		{"enable.idempotence", "true"},
@@ -200,11 +272,11 @@ int kafka_client_open(struct kafka_client *c, const struct source_options *o,
 		{"linger.ms", "20"}, /* the end of a batch is sent at once, by flush */
 		/* The same partition for a key as Java's clients choose. */
 		{"partitioner", "murmur2_random"},
+		{0},
 	};
 	struct rd_conf *conf = rd.conf_new();
 	rd.conf_set_dr_msg_cb(conf, sent);
-	rc = connect_with(c, conf, false, settings, sizeof(settings) / sizeof(*settings),
-			  &c->producer, e);
+	rc = connect_with(c, conf, false, settings, &c->producer, e);
 	if (rc == 0)
 		rc = wait_for_server(c, e);
 	if (rc < 0)
@@ -275,9 +347,9 @@ static int begin_reading(struct kafka_client *c, struct reading *r, struct err *
 		{"enable.auto.commit", "false"},
 		{"enable.partition.eof", "true"},
 		{"auto.offset.reset", "earliest"},
+		{0},
 	};
-	int rc = connect_with(c, rd.conf_new(), true, settings,
-			      sizeof(settings) / sizeof(*settings), &r->consumer, e);
+	int rc = connect_with(c, rd.conf_new(), true, settings, &r->consumer, e);
 
 	if (rc < 0)
 		return rc;
@@ -325,8 +397,8 @@ static int read_on(struct kafka_client *c, struct reading *r,
 		struct rd_message *m = rd.consumer_poll(r->consumer, (int)c->timeout_ms);
 		if (!m)
 			return err_set(e, ERR_TIMEOUT,
-				       "Kafka at %s:%u sent no messages from %s for %u ms",
-				       c->address.host, c->address.port, r->topic, c->timeout_ms);
+				       "Kafka at %s sent no messages from %s for %u ms", c->place,
+				       r->topic, c->timeout_ms);
 		if (m->err) {
 			rc = on_event(c, r, m, e);
 		} else if (m->offset < r->ends[m->partition]) {
@@ -349,8 +421,7 @@ int kafka_client_read(struct kafka_client *c, const char *topic,
 	int rc = kafka_client_partitions(c, topic, &r.partitions_n, e);
 
 	if (rc == 0 && r.partitions_n == 0)
-		return err_set(e, ERR_NOT_FOUND, "Kafka at %s:%u has no topic %s", c->address.host,
-			       c->address.port, topic);
+		return err_set(e, ERR_NOT_FOUND, "Kafka at %s has no topic %s", c->place, topic);
 	if (rc == 0)
 		rc = begin_reading(c, &r, e);
 	if (rc == 0)

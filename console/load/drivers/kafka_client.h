@@ -137,7 +137,10 @@ extern struct kafka_library rd; /* after kafka_client_open */
 /* --- a connection --- */
 
 struct kafka_client {
+	struct source_options options;
 	struct address address;
+	char place[ADDRESS_HOSTS_MAX * ADDRESS_PLACE_MAX]; /* "host:port,host:port" */
+	bool json;					   /* the address has format=json */
 	uint32_t timeout_ms;
 	struct rd_kafka *producer;
 	char trouble[256]; /* what the library last said is wrong; "" */

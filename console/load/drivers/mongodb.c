@@ -1,9 +1,7 @@
 #include "console/load/drivers/mongodb.h"
 
-#include "console/load/drivers/address.h"
 #include "console/load/drivers/document.h"
-#include "common/url.h"
-#include "console/load/drivers/mongodb_client.h"
+#include "console/load/drivers/mongodb_address.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,8 +13,7 @@
 
 struct mongodb {
 	struct source source;
-	struct address address;
-	char place[300];
+	struct mongodb_address address;
 	struct mongo_client *client;
 	struct mongo_document *documents; /* of a batch; all documents_max are initialised */
 	const struct mongo_document **pointers;
@@ -24,64 +21,71 @@ struct mongodb {
 	struct parsed_row row;
 };
 
-static const struct address_form form = {
-	.schemes = {"mongodb"},
-	.example = "mongodb://127.0.0.1:27017/loadtest",
-	.port = 27017,
-	.options = {"replicaSet", "authSource", "tls", "tlsCAFile"},
-};
-
 /* --- errors --- */
+
+/* Whether the server fails with this code while it shuts down or changes its role. */
+static bool is_passing(int64_t code)
+{
+	static const int32_t codes[] = {
+		6,     7, 89, 9001, /* of a router: it cannot reach a shard */
+		43,		    /* CursorNotFound */
+		91,		    /* ShutdownInProgress */
+		134,		    /* ReadConcernMajorityNotAvailableYet */
+		175,		    /* QueryPlanKilled */
+		189,		    /* PrimarySteppedDown */
+		262,		    /* ExceededTimeLimit */
+		10107,		    /* NotWritablePrimary */
+		11600,		    /* InterruptedAtShutdown */
+		11602,		    /* InterruptedDueToReplStateChange */
+		13435,		    /* NotPrimaryNoSecondaryOk */
+		13436,		    /* NotPrimaryOrSecondary */
+	};
+
+	for (size_t i = 0; i < sizeof(codes) / sizeof(*codes); i++) {
+		if (code == codes[i])
+			return true;
+	}
+	return false;
+}
+
+static int code_of(const struct mongo_error *error)
+{
+	switch (error->domain) {
+	case MONGO_SERVER_SELECTION:
+		return ERR_UNREACHABLE;
+	case MONGO_STREAM:
+	case MONGO_PROTOCOL:
+		return ERR_CLOSED;
+	case MONGO_WRITE_CONCERN: /* UnknownReplWriteConcern, UnsatisfiableWriteConcern */
+		return error->code == 79 || error->code == 100 ? ERR_REFUSED : ERR_CLOSED;
+	case MONGO_SERVER:
+		break;
+	default:
+		if (error->domain != MONGO_CLIENT || error->code != MONGO_CLIENT_AUTHENTICATE)
+			return ERR_INVALID;
+		/* A connection that is lost while logging in has the same code. */
+		return strstr(error->text, "socket") ? ERR_UNREACHABLE : ERR_AUTH;
+	}
+	if (error->code == 112 || error->code == 251) /* WriteConflict, NoSuchTransaction */
+		return ERR_CONFLICT;
+	if (error->code == 18 || error->code == 13) /* AuthenticationFailed, Unauthorized */
+		return ERR_AUTH;
+	return is_passing(error->code) ? ERR_CLOSED : ERR_REFUSED;
+}
 
 static int tell(struct mongodb *m, const struct mongo_error *error, bool writing, const char *what,
 		struct err *e)
 {
-	int code = ERR_REFUSED;
+	int code = code_of(error);
 
-	if (error->domain == MONGO_SERVER_SELECTION)
-		code = ERR_UNREACHABLE;
-	else if (error->domain == MONGO_STREAM || error->domain == MONGO_PROTOCOL ||
-		 error->domain == MONGO_WRITE_CONCERN)
-		code = writing ? ERR_UNKNOWN_OUTCOME : ERR_CLOSED;
-	else if (error->domain != MONGO_SERVER)
-		code = ERR_INVALID;
-	else if (error->code == 112 || error->code == 251) /* WriteConflict, NoSuchTransaction */
-		code = ERR_CONFLICT;
-	else if (error->code == 18 || error->code == 13) /* AuthenticationFailed, Unauthorized */
-		code = ERR_AUTH;
-	else if (error->code == 91 || error->code == 189 || error->code == 10107 ||
-		 error->code == 11600 || error->code == 11602 || error->code == 13435)
-		code = writing ? ERR_UNKNOWN_OUTCOME : ERR_CLOSED; /* shutting down, not primary */
-	return err_set(e, code, "MongoDB at %s, %s: %s", m->place, what, error->text);
+	/* The library sends a batch in parts and retries them, so some may have been written even
+	 * if it found no server in the end. */
+	if (writing && (code == ERR_CLOSED || code == ERR_UNREACHABLE || code == ERR_CONFLICT))
+		code = ERR_UNKNOWN_OUTCOME;
+	return err_set(e, code, "MongoDB at %s, %s: %s", m->address.place, what, error->text);
 }
 
 /* --- opening --- */
-
-static void put_option(struct buf *b, const char *name, const char *value)
-{
-	if (!value[0])
-		return;
-	buf_printf(b, "&%s=", name);
-	url_encode(b, value);
-}
-
-/* The address in the library's form. */
-static void put_uri(struct buf *b, const struct address *a, uint32_t timeout_ms)
-{
-	buf_printf(b, "mongodb://");
-	if (a->user[0]) {
-		url_encode(b, a->user);
-		buf_append(b, ":", 1);
-		url_encode(b, a->password);
-		buf_append(b, "@", 1);
-	}
-	buf_printf(b, strchr(a->host, ':') ? "[%s]:%u/" : "%s:%u/", a->host, a->port);
-	url_encode(b, a->path);
-	buf_printf(b, "?connectTimeoutMS=%u&socketTimeoutMS=%u&serverSelectionTimeoutMS=%u",
-		   timeout_ms, timeout_ms, timeout_ms);
-	for (size_t i = 0; form.options[i]; i++)
-		put_option(b, form.options[i], a->options[i]);
-}
 
 static void free_documents(struct mongodb *m)
 {
@@ -102,37 +106,6 @@ static void mongodb_close(struct source *s)
 	free(m);
 }
 
-static int connect_to(struct mongodb *m, const struct source_options *o, struct err *e)
-{
-	struct mongo_error error = {0};
-	struct buf uri;
-	int rc = address_parse(&m->address, o->address, &form, e);
-
-	if (rc == 0 && !m->address.path[0])
-		rc = err_set(e, ERR_INVALID, "the address names no database; it looks like %s",
-			     form.example);
-	if (rc == 0)
-		rc = mongo_library_load(e);
-	if (rc < 0)
-		return rc;
-	address_place(&m->address, m->place, sizeof(m->place));
-	if (o->password)
-		snprintf(m->address.password, sizeof(m->address.password), "%s", o->password);
-	buf_init(&uri, 8192);
-	put_uri(&uri, &m->address, o->timeout_ms);
-	void *parsed = mongo.uri_new_with_error(buf_str(&uri), &error);
-	m->client = parsed ? mongo.client_new(parsed, &error) : NULL;
-	if (parsed)
-		mongo.uri_destroy(parsed);
-	buf_done(&uri);
-	if (!m->client)
-		return err_set(e, ERR_INVALID, "MongoDB's client library refuses the address: %s",
-			       error.text);
-	mongo.client_set_error_api(m->client, 2);
-	mongo.client_set_appname(m->client, "drover");
-	return 0;
-}
-
 /* --- commands --- */
 
 /* Runs a command such as {drop: "users"}, or {ping: 1} without a collection. *ret_reply (may be
@@ -144,6 +117,7 @@ static int command(struct mongodb *m, const char *name, const char *collection, 
 	struct mongo_document *reply = ret_reply ? ret_reply : &own;
 	struct mongo_error error = {0};
 	bool lists = strcmp(name, "listCollections") == 0;
+	bool writes = strcmp(name, "create") == 0 || strcmp(name, "drop") == 0;
 
 	mongo.document_init(&document);
 	if (collection && !lists)
@@ -156,7 +130,11 @@ static int command(struct mongodb *m, const char *name, const char *collection, 
 		mongo.end_object(&document, &filter);
 		document_bool(&document, "nameOnly", true);
 	}
-	bool ok = mongo.command(m->client, m->address.path, &document, NULL, reply, &error);
+	/* Only write_command applies the write concern. Both go to the primary. */
+	bool ok = writes ? mongo.write_command(m->client, m->address.database, &document, NULL,
+					       reply, &error)
+			 : mongo.command(m->client, m->address.database, &document, NULL, reply,
+					 &error);
 	mongo.document_destroy(&document);
 	if (ok && ret_reply)
 		return 0;
@@ -178,7 +156,7 @@ static int mongodb_open(struct source **ret_source, const struct source_options 
 	if (!m)
 		return err_set(e, ERR_NOMEM, "out of memory for a source");
 	m->source.kind = &source_mongodb;
-	int rc = connect_to(m, o, e);
+	int rc = mongodb_address_open(&m->address, o, &m->client, e);
 	if (rc == 0)
 		rc = command(m, "ping", NULL, "connecting", NULL, NULL, e);
 	if (rc < 0) {
@@ -312,6 +290,7 @@ static int reserve_documents(struct mongodb *m, size_t n, struct err *e)
 struct refusal {
 	uint32_t n;	   /* all of them */
 	uint32_t others;   /* that are no duplicates */
+	bool passing;	   /* one of them failed because the server changed its role */
 	uint64_t position; /* in the batch, of the first of `others`, or of all */
 	char text[256];
 };
@@ -337,6 +316,7 @@ static void find_refusals(struct slice reply, struct refusal *r)
 				snprintf(r->text, sizeof(r->text), "%.*s", (int)text.n, text.p);
 		}
 		r->others += !duplicate;
+		r->passing |= is_passing(document_number(&code));
 	}
 }
 
@@ -345,32 +325,34 @@ static int insert(struct mongodb *m, const struct source_batch *b, struct err *e
 	const struct data_table *t = rows_table(b->rows);
 	struct mongo_document options, reply;
 	struct mongo_error error = {0};
-	struct mongo_value inserted;
+	struct mongo_value concerns;
 	struct refusal refusal;
 
 	mongo.document_init(&options);
 	document_bool(&options, "ordered", !b->again);
-	struct mongo_collection *c = mongo.get_collection(m->client, m->address.path, t->name);
+	struct mongo_collection *c = mongo.get_collection(m->client, m->address.database, t->name);
 	bool ok = mongo.insert_many(c, m->pointers, b->n, &options, &reply, &error);
 	mongo.document_destroy(&options);
 	mongo.collection_destroy(c);
 	find_refusals(bytes_of(&reply), &refusal);
-	bool some = document_find(bytes_of(&reply), "insertedCount", &inserted) &&
-		    document_number(&inserted) > 0;
+	/* The library reports only the duplicates if there are both. */
+	bool unconfirmed = document_find(bytes_of(&reply), "writeConcernErrors", &concerns);
 	mongo.document_destroy(&reply);
-	if (refusal.n && (refusal.others || !b->again))
-		return err_set(e, refusal.others ? ERR_REFUSED : ERR_EXISTS,
-			       "MongoDB at %s, table %s, row %llu: %s", m->place, t->name,
-			       (unsigned long long)(b->first + refusal.position), refusal.text);
-	if (ok || (refusal.n && error.domain == MONGO_SERVER && error.code == DUPLICATE_KEY))
+	if (ok)
 		return 0;
-	int rc = tell(m, &error, true, t->name, e);
-	/* The library sends a large batch in parts. */
-	if (rc == ERR_UNREACHABLE && some)
-		rc = ERR_UNKNOWN_OUTCOME;
-	if (e)
-		e->code = rc;
-	return rc;
+	if (refusal.n == 0)
+		return tell(m, &error, true, t->name, e);
+	if (refusal.passing || (refusal.others == 0 && b->again && unconfirmed))
+		return err_set(e, ERR_UNKNOWN_OUTCOME,
+			       "MongoDB at %s, table %s: the replica set did not confirm a batch",
+			       m->address.place, t->name);
+	if (refusal.others || !b->again)
+		return err_set(e, refusal.others ? ERR_REFUSED : ERR_EXISTS,
+			       "MongoDB at %s, table %s, row %llu: %s", m->address.place, t->name,
+			       (unsigned long long)(b->first + refusal.position), refusal.text);
+	return error.domain == MONGO_SERVER && error.code == DUPLICATE_KEY
+		       ? 0
+		       : tell(m, &error, true, t->name, e);
 }
 
 static int mongodb_write(struct source *s, const struct source_batch *b, uint64_t *bytes,
@@ -410,8 +392,9 @@ static int take_table(struct mongodb *m, const struct data_table *t, struct err 
 	return parsed_row_init(&m->row, t, e);
 }
 
-/* Gives the document with this key to `each`, or all documents if it is NULL. */
-static int find(struct mongodb *m, const struct data_table *t, const struct cell *key,
+/* Gives the document with this key to `each`, or all documents if it is NULL. Reads from the
+ * primary, or as the address's read preference says. */
+static int find(struct mongodb *m, const struct data_table *t, const struct cell *key, bool primary,
 		int (*each)(void *ctx, const struct cell *cells), void *ctx, struct err *e)
 {
 	struct mongo_document filter, options;
@@ -424,11 +407,12 @@ static int find(struct mongodb *m, const struct data_table *t, const struct cell
 	mongo.document_init(&filter);
 	mongo.document_init(&options);
 	if (key) {
-		document_cell(&filter, "_id", &t->columns[t->key].type, key);
+		document_id(&filter, &t->columns[t->key].type, key);
 		document_int(&options, "limit", 1);
 	}
-	struct mongo_collection *c = mongo.get_collection(m->client, m->address.path, t->name);
-	struct mongo_cursor *cursor = mongo.find(c, &filter, &options, NULL);
+	struct mongo_collection *c = mongo.get_collection(m->client, m->address.database, t->name);
+	void *prefs = primary ? mongo.read_prefs_new(MONGO_READ_PRIMARY) : NULL;
+	struct mongo_cursor *cursor = mongo.find(c, &filter, &options, prefs);
 	while (rc == 0 && mongo.cursor_next(cursor, &found)) {
 		parsed_row_clear(&m->row);
 		document_parse(&m->row, bytes_of(found));
@@ -437,6 +421,7 @@ static int find(struct mongodb *m, const struct data_table *t, const struct cell
 	if (rc == 0 && mongo.cursor_error(cursor, &error))
 		rc = tell(m, &error, false, t->name, e);
 	mongo.cursor_destroy(cursor);
+	mongo.read_prefs_destroy(prefs);
 	mongo.document_destroy(&filter);
 	mongo.document_destroy(&options);
 	mongo.collection_destroy(c);
@@ -456,10 +441,13 @@ static int mongodb_get(struct source *s, struct rows *rows, uint64_t row, struct
 	const struct data_table *t = rows_table(rows);
 	unsigned n = 0;
 
-	int rc = find(m, t, rows_key(rows, row), count_row, &n, e);
+	int rc = find(m, t, rows_key(rows, row), false, count_row, &n, e);
+	/* A secondary may not have it yet. */
+	if (rc == 0 && n == 0)
+		rc = find(m, t, rows_key(rows, row), true, count_row, &n, e);
 	if (rc == 0 && n == 0)
 		return err_set(e, ERR_NOT_FOUND, "MongoDB at %s, table %s: row %llu is missing",
-			       m->place, t->name, (unsigned long long)row);
+			       m->address.place, t->name, (unsigned long long)row);
 	return rc;
 }
 
@@ -476,7 +464,7 @@ static int mongodb_put(struct source *s, struct rows *rows, uint64_t row, uint32
 	if (t->columns_n == 1)
 		return mongodb_get(s, rows, row, e);
 	mongo.document_init(&selector);
-	document_cell(&selector, "_id", &t->columns[t->key].type, &cells[t->key]);
+	document_id(&selector, &t->columns[t->key].type, &cells[t->key]);
 	mongo.document_init(&update);
 	mongo.begin_object(&update, "$set", -1, &set);
 	for (uint32_t i = 0; i < t->columns_n; i++) {
@@ -484,11 +472,12 @@ static int mongodb_put(struct source *s, struct rows *rows, uint64_t row, uint32
 			document_cell(&set, t->columns[i].name, &t->columns[i].type, &cells[i]);
 	}
 	mongo.end_object(&update, &set);
-	struct mongo_collection *c = mongo.get_collection(m->client, m->address.path, t->name);
+	struct mongo_collection *c = mongo.get_collection(m->client, m->address.database, t->name);
 	bool ok = mongo.update_one(c, &selector, &update, NULL, &reply, &error);
 	mongo.document_destroy(&selector);
 	mongo.document_destroy(&update);
-	bool found = document_find(bytes_of(&reply), "matchedCount", &matched) &&
+	/* With w=0 the reply is empty. */
+	bool found = !document_find(bytes_of(&reply), "matchedCount", &matched) ||
 		     document_number(&matched) > 0;
 	mongo.document_destroy(&reply);
 	mongo.collection_destroy(c);
@@ -496,14 +485,14 @@ static int mongodb_put(struct source *s, struct rows *rows, uint64_t row, uint32
 		return tell(m, &error, true, t->name, e);
 	if (!found)
 		return err_set(e, ERR_NOT_FOUND, "MongoDB at %s, table %s: row %llu is missing",
-			       m->place, t->name, (unsigned long long)row);
+			       m->address.place, t->name, (unsigned long long)row);
 	return 0;
 }
 
 static int mongodb_scan(struct source *s, const struct data_table *t,
 			int (*each)(void *ctx, const struct cell *cells), void *ctx, struct err *e)
 {
-	return find((struct mongodb *)s, t, NULL, each, ctx, e);
+	return find((struct mongodb *)s, t, NULL, true, each, ctx, e);
 }
 
 const struct source_kind source_mongodb = {

@@ -1,6 +1,7 @@
 /* MongoDB: a collection for each table, a document for each row (document.h).
  *
- * mongodb://user:password@host:27017/database?replicaSet=rs0&authSource=admin&tls=true&tlsCAFile=…
+ * The address's write concern applies to all writes. Its read preference applies to `get`;
+ * everything else reads from the primary, so that a lagging secondary is not taken for lost rows.
  *
  * The row's key is the document's _id, so a batch can be written again: what is there is refused by
  * the server as a duplicate, which is then no error.

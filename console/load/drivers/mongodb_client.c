@@ -3,8 +3,12 @@
 #include "common/library.h"
 
 #include <pthread.h>
+#include <stdio.h>
+
+#define LOG_WARNING 2 /* errors have lower numbers */
 
 struct mongo_library mongo;
+_Thread_local char mongo_warning[256];
 
 /* The functions of libbson are found through libmongoc, which is linked with it. */
 static const struct library_symbol symbols[] = {
@@ -13,11 +17,17 @@ static const struct library_symbol symbols[] = {
 	{"mongoc_get_version", &mongo.get_version},
 	{"mongoc_uri_new_with_error", &mongo.uri_new_with_error},
 	{"mongoc_uri_destroy", &mongo.uri_destroy},
+	{"mongoc_uri_get_database", &mongo.uri_database},
+	{"mongoc_uri_get_option_as_int32", &mongo.uri_number},
+	{"mongoc_uri_set_option_as_int32", &mongo.uri_set_number},
+	{"mongoc_read_prefs_new", &mongo.read_prefs_new},
+	{"mongoc_read_prefs_destroy", &mongo.read_prefs_destroy},
 	{"mongoc_client_new_from_uri_with_error", &mongo.client_new},
 	{"mongoc_client_destroy", &mongo.client_destroy},
 	{"mongoc_client_set_error_api", &mongo.client_set_error_api},
 	{"mongoc_client_set_appname", &mongo.client_set_appname},
 	{"mongoc_client_command_simple", &mongo.command},
+	{"mongoc_client_write_command_with_opts", &mongo.write_command},
 	{"mongoc_client_get_collection", &mongo.get_collection},
 	{"mongoc_collection_destroy", &mongo.collection_destroy},
 	{"mongoc_collection_insert_many", &mongo.insert_many},
@@ -37,6 +47,7 @@ static const struct library_symbol symbols[] = {
 	{"bson_iter_next", &mongo.iter_next},
 	{"bson_iter_key", &mongo.iter_name},
 	{"bson_iter_value", &mongo.iter_value},
+	{"bson_decimal128_to_string", &mongo.decimal_text},
 	{"bson_get_data", &mongo.document_data},
 	{"bson_destroy", &mongo.document_destroy},
 	{0},
@@ -51,7 +62,9 @@ static struct library library = {
 
 static void on_log(int level, const char *domain, const char *text, void *ctx)
 {
-	(void)level, (void)domain, (void)text, (void)ctx; /* functions return their errors */
+	(void)domain, (void)ctx;
+	if (level <= LOG_WARNING && !mongo_warning[0])
+		snprintf(mongo_warning, sizeof(mongo_warning), "%s", text);
 }
 
 static void init(void)

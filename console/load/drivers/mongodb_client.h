@@ -27,6 +27,7 @@ enum mongo_type {
 	MONGO_NULL = 10,
 	MONGO_INT32 = 16,
 	MONGO_INT64 = 18,
+	MONGO_DECIMAL = 19,
 };
 
 /* bson_value_t, with the members for the types above. */
@@ -39,6 +40,7 @@ struct mongo_value {
 		int32_t i32;
 		int64_t i64; /* also a date, in milliseconds */
 		uint8_t id[12];
+		uint64_t decimal[2]; /* IEEE 754 decimal128: the low half, then the high one */
 		struct { /* TEXT without its NUL, BINARY; OBJECT and ARRAY as documents */
 			const uint8_t *p;
 			uint32_t n, subtype;
@@ -60,12 +62,17 @@ struct mongo_error {
 
 /* Domains of errors that are not the server's answer. */
 enum {
+	MONGO_CLIENT = 1,
 	MONGO_STREAM = 2,
 	MONGO_PROTOCOL = 3,
 	MONGO_SERVER_SELECTION = 15,
 	MONGO_WRITE_CONCERN = 16,
 	MONGO_SERVER = 17, /* with error version 2: all of the server's own */
 };
+
+#define MONGO_CLIENT_AUTHENTICATE 11 /* a code of MONGO_CLIENT */
+#define MONGO_READ_PRIMARY 1
+#define MONGO_DECIMAL_TEXT_MAX 43
 
 struct mongo_client;
 struct mongo_collection;
@@ -77,6 +84,11 @@ struct mongo_library {
 	const char *(*get_version)(void);
 	void *(*uri_new_with_error)(const char *uri, struct mongo_error *error);
 	void (*uri_destroy)(void *uri);
+	const char *(*uri_database)(const void *uri);
+	int32_t (*uri_number)(const void *uri, const char *option, int32_t fallback);
+	bool (*uri_set_number)(void *uri, const char *option, int32_t value);
+	void *(*read_prefs_new)(int mode);
+	void (*read_prefs_destroy)(void *read_prefs);
 	struct mongo_client *(*client_new)(const void *uri, struct mongo_error *error);
 	void (*client_destroy)(struct mongo_client *c);
 	bool (*client_set_error_api)(struct mongo_client *c, int32_t version);
@@ -84,6 +96,10 @@ struct mongo_library {
 	bool (*command)(struct mongo_client *c, const char *db,
 			const struct mongo_document *command, const void *read_prefs,
 			struct mongo_document *ret_reply, struct mongo_error *error);
+	bool (*write_command)(struct mongo_client *c, const char *db,
+			      const struct mongo_document *command,
+			      const struct mongo_document *options,
+			      struct mongo_document *ret_reply, struct mongo_error *error);
 	struct mongo_collection *(*get_collection)(struct mongo_client *c, const char *db,
 						   const char *name);
 	void (*collection_destroy)(struct mongo_collection *c);
@@ -114,11 +130,15 @@ struct mongo_library {
 	bool (*iter_next)(struct mongo_iter *it);
 	const char *(*iter_name)(const struct mongo_iter *it);
 	const struct mongo_value *(*iter_value)(struct mongo_iter *it);
+	void (*decimal_text)(const uint64_t decimal[2], char *ret_text);
 	const uint8_t *(*document_data)(const struct mongo_document *d);
 	void (*document_destroy)(struct mongo_document *d);
 };
 
 extern struct mongo_library mongo; /* after mongo_library_load */
+
+/* The first warning that the library has logged in this thread since this was set to "". */
+extern _Thread_local char mongo_warning[256];
 
 int mongo_library_load(struct err *e);
 

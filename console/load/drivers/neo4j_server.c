@@ -146,31 +146,21 @@ static int ask_version(struct neo4j_server *s, struct err *e)
 
 int neo4j_server_open(struct neo4j_server *s, const struct source_options *o, struct err *e)
 {
-	struct address *a = &s->address;
+	struct address a;
 	struct buf text;
 
 	*s = (struct neo4j_server){0};
 	buf_init(&s->body, BODY_BYTES_MAX);
 	buf_init(&s->answer, BODY_BYTES_MAX);
-	int rc = address_parse(a, o->address, &form, e);
+	int rc = http_open_address(&s->http, &a, o, &form, e);
 	if (rc < 0)
 		return rc;
-	address_place(a, s->place, sizeof(s->place));
+	address_place(a.hosts, s->place, sizeof(s->place));
 	buf_init(&text, sizeof(s->path));
-	buf_printf(&text, "%s://%s", a->scheme, s->place);
-	const struct http_options options = {
-		.server = buf_str(&text),
-		.user = a->user,
-		.password = o->password ? o->password : a->password,
-		.timeout_ms = o->timeout_ms,
-	};
-	rc = http_open(&s->http, &options, e);
-	buf_clear(&text);
-	url_encode(&text, a->path[0] ? a->path : "neo4j");
+	url_encode(&text, a.path[0] ? a.path : "neo4j");
 	snprintf(s->path, sizeof(s->path), "/db/%s/tx/commit", buf_str(&text));
 	buf_done(&text);
-	if (rc == 0)
-		rc = ask_version(s, e);
+	rc = ask_version(s, e);
 	/* A server that has databases says which one is missing. */
 	if (rc == ERR_NOT_FOUND) {
 		snprintf(s->path, sizeof(s->path), "/db/data/transaction/commit");

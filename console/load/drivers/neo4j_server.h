@@ -14,8 +14,7 @@
 
 struct neo4j_server {
 	struct http *http;
-	struct address address;
-	char place[300];
+	char place[ADDRESS_PLACE_MAX];
 	char path[800];
 	char version[64];	/* "5.15.0" */
 	bool has_datetime;	/* from 3.4 */

@@ -1,21 +1,28 @@
 #include "console/load/run/target.h"
 #include "console/cli/cli.h"
+#include "console/load/drivers/address.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 const struct source_kind *target_kind(const char *address)
 {
-	const char *end = address ? strstr(address, "://") : NULL;
-	size_t n = address ? strlen(address) : 0;
-	char scheme[32];
-
-	if (!end && n > 4 && strcmp(address + n - 4, ".ini") == 0)
-		return source_kind_find("drover");
-	if (!end || end - address >= (ptrdiff_t)sizeof scheme)
+	if (!address)
 		return NULL;
-	snprintf(scheme, sizeof scheme, "%.*s", (int)(end - address), address);
-	return source_kind_find(scheme);
+	for (size_t i = 0; source_kinds[i]; i++) {
+		const struct source_kind *k = source_kinds[i];
+		if (address_is(address, k->name) || (k->other && address_is(address, k->other)))
+			return k;
+	}
+	if (address_is(address, "mysql2"))
+		return source_kind_find("mysql");
+	if (address_has_keywords(address))
+		return source_kind_find("postgresql");
+	size_t n = strlen(address);
+	bool ini = (n > 4 && strcmp(address + n - 4, ".ini") == 0) ||
+		   strstr(address, ".ini?namespace=");
+	return ini && !strstr(address, "://") ? source_kind_find("drover") : NULL;
 }
 
 static int find_kind(const struct cli *cli, struct target *t, struct err *e)
@@ -51,7 +58,8 @@ static int read_password(struct target *t, const char *path, struct err *e)
 		return err_set(e, ERR_INVALID, "the password in %s has more than %d characters",
 			       path, TARGET_PASSWORD_MAX - 2);
 	t->password[n] = 0;
-	t->source.password = t->password;
+	/* Some editors begin a file with a byte order mark. */
+	t->source.password = t->password + (strncmp(t->password, "\xef\xbb\xbf", 3) == 0 ? 3 : 0);
 	return 0;
 }
 
@@ -115,13 +123,25 @@ static int read_tables(const struct cli *cli, struct target *t, struct err *e)
 	return rc;
 }
 
+static int make_empty_schema(struct target *t, struct err *e)
+{
+	t->schema = calloc(1, sizeof *t->schema);
+	if (t->schema)
+		t->schema->pool = calloc(1, sizeof *t->schema->pool);
+	if (t->schema && t->schema->pool)
+		return 0;
+	free(t->schema);
+	t->schema = NULL;
+	return err_set(e, ERR_NOMEM, "no memory for a schema");
+}
+
 int target_read(const struct cli *cli, struct target *t, struct err *e)
 {
 	const char *schema = cli_text(cli, "schema");
 	int64_t rows = 0, seed = 0;
 	int rc = read_source(cli, t, e);
 
-	if (!rc && !schema)
+	if (!rc && !schema && (!t->schema_optional || cli_text(cli, "tables")))
 		rc = err_set(e, ERR_INVALID,
 			     "--schema is missing: a file that describes the tables");
 	if (!rc)
@@ -129,7 +149,7 @@ int target_read(const struct cli *cli, struct target *t, struct err *e)
 	if (!rc)
 		rc = cli_number_within(cli, "seed", 0, INT64_MAX, &seed, e);
 	if (!rc)
-		rc = schema_read(&t->schema, schema, e);
+		rc = schema ? schema_read(&t->schema, schema, e) : make_empty_schema(t, e);
 	t->rows_n = (uint64_t)rows;
 	t->seed = (uint64_t)seed;
 	return rc ? rc : read_tables(cli, t, e);

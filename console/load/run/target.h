@@ -26,6 +26,8 @@
 #define TARGET_PASSWORD_MAX 1024
 
 struct target {
+	/* Set before target_read: without --schema, the schema has no tables. */
+	bool schema_optional;
 	struct schema *schema;
 	const struct source_kind *kind;
 	struct source_options source;
@@ -36,8 +38,8 @@ struct target {
 	char password[TARGET_PASSWORD_MAX];
 };
 
-/* "postgresql://…" says itself what is there, and so does a cluster file. NULL: it does not, or is
- * NULL. */
+/* The source that an address implies: by its scheme, by being libpq's keywords, or by being a
+ * cluster file. NULL: it implies none, or is NULL. */
 const struct source_kind *target_kind(const char *address);
 
 /* Reads the flags and the files they name. ERR_INVALID, ERR_NOT_FOUND: the text says which flag is

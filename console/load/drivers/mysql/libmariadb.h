@@ -6,6 +6,8 @@
 
 #include "common/err.h"
 
+#include <stddef.h>
+
 #define MARIA_PACKAGE "libmariadb3"
 
 enum maria_type {
@@ -55,13 +57,18 @@ enum maria_option {
 	MARIA_READ_TIMEOUT = 11,
 	MARIA_WRITE_TIMEOUT = 12,
 	MARIA_TLS_VERIFY = 21,
+	MARIA_TLS_KEY = 25,
+	MARIA_TLS_CERT = 26,
 	MARIA_TLS_CA = 27,
+	MARIA_TLS_CA_DIRECTORY = 28,
 	MARIA_TLS_ENFORCE = 38,
 };
 
 enum {
 	MARIA_FOUND_ROWS = 2, /* of connect: an UPDATE counts rows that had the values already */
 	MARIA_BINARY_CHARSET = 63,
+	MARIA_TLS_LIBRARY = 22, /* of info: its name and version */
+	MARIA_TLS_ERROR = 2026,
 	MARIA_PROTOCOL_TCP = 1,
 	MARIA_PROTOCOL_SOCKET = 2,
 	MARIA_ARRAY_SIZE = 201,	  /* attribute of a statement: unsigned, rows */
@@ -71,6 +78,9 @@ enum {
 	MARIA_IN_TRANSACTION = 1, /* one of those flags */
 };
 
+/* Called after each read and write on any connection. */
+typedef void maria_packet(int written, void *connection, const unsigned char *bytes, size_t n);
+
 /* name of the member, of the function, its type */
 #define MARIA_FUNCTIONS(X)                                                                         \
 	X(library_init, mysql_server_init, int, (int, char **, char **))                           \
@@ -79,6 +89,9 @@ enum {
 	X(connect, mysql_real_connect, void *,                                                     \
 	  (void *, const char *, const char *, const char *, const char *, unsigned, const char *, \
 	   unsigned long))                                                                         \
+	X(client_version, mysql_get_client_version, unsigned long, (void))                         \
+	X(watch_packets, ma_pvio_register_callback, int, (char, maria_packet *))                   \
+	X(cipher, mysql_get_ssl_cipher, const char *, (void *))                                    \
 	X(close, mysql_close, void, (void *))                                                      \
 	X(number, mysql_errno, unsigned, (void *))                                                 \
 	X(error, mysql_error, const char *, (void *))                                              \

@@ -1,22 +1,15 @@
 #include "console/load/drivers/mysql/mysql_link.h"
 
-#include "console/load/drivers/address.h"
 #include "console/load/drivers/mysql/libmariadb.h"
+#include "console/load/drivers/mysql/mysql_address.h"
 
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <sys/socket.h>
 
 #define CONNECT_SECONDS_MAX 20 /* also where answers may take longer */
-
-static const struct address_form form = {
-	.schemes = {"mysql", "mariadb"},
-	.example = "mysql://root@127.0.0.1:3306/loadtest",
-	.port = 3306,
-	.options = {"ssl-mode", "ssl-ca"},
-};
 
 /* The server's numbers and those of the library, which begin with 2000. */
 static const struct {
@@ -85,58 +78,122 @@ int mysql_error(struct mysql_link *l, void *statement, struct err *e)
 
 /* --- connecting --- */
 
-static int set_tls(void *connection, const struct address *a, struct err *e)
-{
-	static const char *const modes[] = {"",		"PREFERRED", "DISABLED",
-					    "REQUIRED", "VERIFY_CA", "VERIFY_IDENTITY"};
-	const char *mode = a->options[0], *authority = a->options[1];
-	size_t i = 0;
-	char on = 1;
+/* The connection that this thread is making, and what is known about it. */
+static _Thread_local struct {
+	void *connection;
+	bool verify; /* the certificate and the host name */
+	bool written;
+} connecting;
 
-	while (i < 6 && strcasecmp(modes[i], mode) != 0)
-		i++;
-	if (i == 6)
-		return err_set(e, ERR_INVALID,
-			       "ssl-mode must be PREFERRED, DISABLED, REQUIRED, VERIFY_CA or "
-			       "VERIFY_IDENTITY, not '%s'",
-			       mode);
-	if (authority[0])
-		maria.options(connection, MARIA_TLS_CA, authority);
-	if (i >= 3)
-		maria.options(connection, MARIA_TLS_ENFORCE, &on);
-	if (i >= 4 || authority[0])
-		maria.options(connection, MARIA_TLS_VERIFY, &on);
-	return 0;
+/* The library refuses a server without TLS only if it is to verify the certificate; otherwise it
+ * logs in without encryption. So verification is on until the first packet is written, which can
+ * then only be the request for TLS. If this is never called, it stays on. */
+static void on_packet(int written, void *connection, const unsigned char *bytes, size_t n)
+{
+	(void)bytes, (void)n;
+	if (!written || connection != connecting.connection || connecting.written)
+		return;
+	connecting.written = true;
+	if (!connecting.verify)
+		maria.options(connection, MARIA_TLS_VERIFY, &(char){0});
 }
 
-static int try_connect(struct mysql_link *l, const struct address *a, uint32_t timeout_ms,
-		       struct err *e)
+static void watch_packets(void)
+{
+	maria.watch_packets(1, on_packet);
+}
+
+/* Whether the library checks the certificate against a given CA while verification is off. If not,
+ * VERIFY_CA has to check the host name too. */
+static bool verifies_ca_alone(void)
+{
+	const char *tls = "";
+
+	maria.info(NULL, MARIA_TLS_LIBRARY, &tls);
+	return maria.client_version() < 30400 && strncmp(tls, "OpenSSL", 7) == 0;
+}
+
+static void set_tls(void *connection, const struct mysql_address *a)
+{
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+
+	maria.options(connection, MARIA_TLS_ENFORCE, &(char){a->tls >= MYSQL_TLS_PREFERRED});
+	maria.options(connection, MARIA_TLS_VERIFY, &(char){a->tls >= MYSQL_TLS_REQUIRED});
+	if (a->tls < MYSQL_TLS_REQUIRED)
+		return;
+	if (a->cert[0]) {
+		maria.options(connection, MARIA_TLS_CERT, a->cert);
+		maria.options(connection, MARIA_TLS_KEY, a->key[0] ? a->key : a->cert);
+	}
+	if (a->ca[0])
+		maria.options(connection, MARIA_TLS_CA, a->ca);
+	else if (a->tls >= MYSQL_TLS_VERIFY_CA && maria.client_version() >= 30400)
+		/* Without a CA, these versions accept self-signed certificates. */
+		maria.options(connection, MARIA_TLS_CA_DIRECTORY, "/etc/ssl/certs");
+	pthread_once(&once, watch_packets);
+	connecting.connection = connection;
+	connecting.written = false;
+	connecting.verify = a->tls == MYSQL_TLS_VERIFY_IDENTITY ||
+			    (a->tls == MYSQL_TLS_VERIFY_CA && !(a->ca[0] && verifies_ca_alone()));
+}
+
+static void set_options(void *connection, const struct mysql_address *a, bool socket,
+			uint32_t timeout_ms)
 {
 	unsigned seconds = (timeout_ms + 999) / 1000, none = 0;
 	unsigned connect = seconds < CONNECT_SECONDS_MAX ? seconds : CONNECT_SECONDS_MAX;
-	unsigned protocol = a->socket[0] ? MARIA_PROTOCOL_SOCKET : MARIA_PROTOCOL_TCP;
-	char place[300];
+	unsigned protocol = socket ? MARIA_PROTOCOL_SOCKET : MARIA_PROTOCOL_TCP;
+
+	maria.options(connection, MARIA_CONNECT_TIMEOUT,
+		      a->connect_seconds ? &a->connect_seconds : &connect);
+	maria.options(connection, MARIA_READ_TIMEOUT, &seconds);
+	maria.options(connection, MARIA_WRITE_TIMEOUT, &seconds);
+	maria.options(connection, MARIA_PROTOCOL, &protocol);
+	maria.options(connection, MARIA_CHARSET, "utf8mb4");
+	/* A server could ask for any file. */
+	maria.options(connection, MARIA_LOCAL_INFILE, &none);
+	set_tls(connection, a);
+}
+
+static int try_connect(struct mysql_link *l, const struct mysql_address *a,
+		       const struct address_host *h, uint32_t timeout_ms, struct err *e)
+{
+	bool socket = h->name[0] == '/', required = a->tls >= MYSQL_TLS_REQUIRED;
+	char place[ADDRESS_PLACE_MAX];
 	struct err failed = {0};
 
-	maria.options(l->connection, MARIA_CONNECT_TIMEOUT, &connect);
-	maria.options(l->connection, MARIA_READ_TIMEOUT, &seconds);
-	maria.options(l->connection, MARIA_WRITE_TIMEOUT, &seconds);
-	maria.options(l->connection, MARIA_PROTOCOL, &protocol);
-	maria.options(l->connection, MARIA_CHARSET, "utf8mb4");
-	/* A server could ask for any file. */
-	maria.options(l->connection, MARIA_LOCAL_INFILE, &none);
-	int rc = set_tls(l->connection, a, e);
-	if (rc)
-		return rc;
-	if (maria.connect(l->connection, a->socket[0] ? NULL : a->host,
-			  a->user[0] ? a->user : "root", a->password, NULL, a->port,
-			  a->socket[0] ? a->socket : NULL, MARIA_FOUND_ROWS))
+	l->connection = maria.init(NULL);
+	if (!l->connection)
+		return err_set(e, ERR_NOMEM, "no memory for a connection");
+	set_options(l->connection, a, socket, timeout_ms);
+	bool connected = maria.connect(l->connection, socket ? NULL : h->name, a->url.user,
+				       a->url.password, NULL, socket ? 0 : h->port,
+				       socket ? h->name : NULL, MARIA_FOUND_ROWS);
+	connecting.connection = NULL;
+	if (connected && (!required || maria.cipher(l->connection)))
 		return 0;
-	rc = mysql_error(l, NULL, &failed);
-	if (rc == ERR_CLOSED)
-		rc = ERR_UNREACHABLE;
-	address_place(a, place, sizeof place);
-	return err_set(e, rc, "%s: %s", place, failed.text);
+	int rc = mysql_error(l, NULL, &failed);
+	mysql_link_close(l);
+	address_place(h, place, sizeof place);
+	if (connected || (required && l->number == MARIA_TLS_ERROR && !connecting.written))
+		return err_set(e, ERR_REFUSED,
+			       "%s: the address requires TLS, but the server does not offer it",
+			       place);
+	return err_set(e, rc == ERR_CLOSED ? ERR_UNREACHABLE : rc, "%s: %s", place, failed.text);
+}
+
+/* Uses the first host that can be reached. */
+static int connect_any(struct mysql_link *l, const struct mysql_address *a, uint32_t timeout_ms,
+		       struct err *e)
+{
+	struct err failed = {0};
+	int rc = ERR_UNREACHABLE;
+
+	for (size_t i = 0; i < a->url.hosts_n && rc == ERR_UNREACHABLE; i++)
+		rc = try_connect(l, a, &a->url.hosts[i], timeout_ms, &failed);
+	if (rc && e)
+		*e = failed;
+	return rc;
 }
 
 static void read_version(struct mysql_link *l)
@@ -182,20 +239,18 @@ static int set_session(struct mysql_link *l, uint32_t timeout_ms, struct err *e)
 int mysql_link_open(struct mysql_link *l, const struct source_options *o,
 		    const char *default_database, bool *ret_missing, struct err *e)
 {
-	struct address a;
-	int rc = address_parse(&a, o->address, &form, e);
+	struct mysql_address a;
+	int rc = mysql_address_parse(&a, o, e);
 
+	*l = (struct mysql_link){0};
 	if (rc == 0)
 		rc = maria_load(e);
-	if (rc)
-		return rc;
-	*l = (struct mysql_link){.connection = maria.init(NULL)};
-	if (!l->connection)
-		return err_set(e, ERR_NOMEM, "no memory for a connection");
-	if (o->password)
-		snprintf(a.password, sizeof a.password, "%s", o->password);
-	snprintf(l->database, sizeof l->database, "%s", a.path[0] ? a.path : default_database);
-	rc = try_connect(l, &a, o->timeout_ms, e);
+	if (rc == 0) {
+		snprintf(l->database, sizeof l->database, "%s",
+			 a.url.path[0] ? a.url.path : default_database);
+		rc = connect_any(l, &a, o->timeout_ms, e);
+	}
+	explicit_bzero(a.url.password, sizeof a.url.password);
 	if (rc == 0) {
 		read_version(l);
 		rc = set_session(l, o->timeout_ms, e);

@@ -38,10 +38,20 @@ enum libpq_field {
 	LIBPQ_CONTEXT = 'W',
 };
 
+/* PQconninfoOption */
+struct libpq_option {
+	char *name, *variable, *compiled;
+	char *value; /* NULL: not given */
+	char *label, *display;
+	int display_size;
+};
+
 typedef void libpq_notice(void *ctx, const char *message);
 
 /* name of the member, of the function, its type */
 #define LIBPQ_FUNCTIONS(X)                                                                    \
+	X(parse_address, PQconninfoParse, struct libpq_option *, (const char *, char **))     \
+	X(free_options, PQconninfoFree, void, (struct libpq_option *))                        \
 	X(connect_start, PQconnectStartParams, void *,                                        \
 	  (const char *const *, const char *const *, int))                                    \
 	X(connect_poll, PQconnectPoll, int, (void *))                                         \

@@ -1,8 +1,8 @@
 #include "console/load/drivers/postgresql/postgresql_link.h"
 
 #include "common/clock.h"
-#include "console/load/drivers/address.h"
 #include "console/load/drivers/postgresql/libpq.h"
+#include "console/load/drivers/postgresql/postgresql_address.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -237,29 +237,6 @@ int pg_copy_get(struct pg_link *l, char **ret_line, size_t *ret_n, struct err *e
 
 /* --- connecting --- */
 
-static const struct address_form form = {
-	.schemes = {"postgresql", "postgres"},
-	.example = "postgresql://postgres@127.0.0.1:5432/loadtest",
-	.port = 5432,
-	.options = {"sslmode", "sslrootcert"},
-};
-
-/* libpq would go there instead of to the given host. */
-static int check_environment(struct err *e)
-{
-	static const char *const names[] = {"PGHOSTADDR", "PGSERVICE"};
-
-	for (int i = 0; i < 2; i++) {
-		const char *value = getenv(names[i]);
-		if (value && value[0])
-			return err_set(e, ERR_CONFIG,
-				       "the environment sets %s, which would select another "
-				       "server; unset it",
-				       names[i]);
-	}
-	return 0;
-}
-
 /* libpq would print them. */
 static void drop_notice(void *ctx, const char *message)
 {
@@ -267,9 +244,9 @@ static void drop_notice(void *ctx, const char *message)
 }
 
 /* libpq itself would wait for ever, or for whole seconds. */
-static int establish(struct pg_link *l)
+static int establish(struct pg_link *l, uint32_t timeout_ms)
 {
-	uint64_t end_ms = clock_mono_ms() + l->timeout_ms;
+	uint64_t end_ms = clock_mono_ms() + timeout_ms;
 	int state = LIBPQ_WRITING;
 
 	while (state == LIBPQ_READING || state == LIBPQ_WRITING) {
@@ -284,75 +261,71 @@ static int establish(struct pg_link *l)
 	return state == LIBPQ_CONNECTED ? 0 : ERR_UNREACHABLE;
 }
 
-/* "… failed: FATAL:  28P01: password authentication failed for user "ann"\nLOCATION:  …": takes
- * the state and the place in the server's source away. */
-static void take_state(struct pg_link *l, char *text)
+/* libpq's text has a line for each attempt, such as
+ *
+ *	connection to server at "db1", port 5432 failed: FATAL:  28P01: password authentication …
+ *
+ * and others with hints and places in the server's source. Returns the reason of the last attempt.
+ */
+static const char *last_reason(struct pg_link *l, char *text)
 {
-	char *state = strstr(text, ":  "), *last;
+	char *reason = text, *rest;
 
-	l->sqlstate[0] = 0;
-	if (!state || strspn(state + 3, "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ") != 5)
-		return;
-	snprintf(l->sqlstate, sizeof l->sqlstate, "%.5s", state + 3);
-	memmove(state + 2, state + 10, strlen(state + 10) + 1);
-	while ((last = strrchr(text, '\n')) && (!last[1] || strstr(last, ".c:")))
-		*last = 0;
+	for (char *line = strtok_r(text, "\n", &rest); line; line = strtok_r(NULL, "\n", &rest)) {
+		char *failed = strstr(line, " failed: "), *state = strstr(line, ":  ");
+		if (failed && strncmp(line, "connection to", 13) == 0) {
+			reason = failed + 9;
+			l->sqlstate[0] = 0;
+		}
+		if (state && strspn(state + 3, "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ") == 5 &&
+		    state[8] == ':' && state[9]) {
+			snprintf(l->sqlstate, sizeof l->sqlstate, "%.5s", state + 3);
+			memmove(state + 2, state + 10, strlen(state + 10) + 1);
+		}
+	}
+	return reason;
 }
 
-static int connection_failed(struct pg_link *l, const struct address *a, int rc, struct err *e)
+static int connection_failed(struct pg_link *l, const char *place, int rc, struct err *e)
 {
-	char place[300], text[ERR_TEXT_MAX];
-	const char *why = text, *behind;
+	char text[8 * ERR_TEXT_MAX];
 
 	snprintf(text, sizeof text, "%s", libpq.connection_error(l->connection));
-	take_state(l, text);
-	trim(text);
-	if (libpq.needs_password(l->connection))
+	const char *why = last_reason(l, text);
+	if (rc == ERR_TIMEOUT) {
+		why = "no response in time";
+		l->sqlstate[0] = 0;
+	} else if (libpq.needs_password(l->connection)) {
 		rc = ERR_AUTH;
-	else if (l->sqlstate[0])
+	} else if (l->sqlstate[0]) {
 		rc = code_of(l->sqlstate) == ERR_CLOSED ? ERR_UNREACHABLE : code_of(l->sqlstate);
+	}
 	pg_disconnect(l);
-	address_place(a, place, sizeof place);
-	if (rc == ERR_TIMEOUT)
-		return err_set(e, ERR_UNREACHABLE, "PostgreSQL at %s did not respond in time",
-			       place);
-	/* "connection to server at "127.0.0.1", port 5432 failed: …" */
-	if (strncmp(text, "connection to", 13) == 0 && (behind = strstr(text, " failed: ")))
-		why = behind + 9;
-	return err_set(e, rc, "PostgreSQL at %s: %s", place, why);
+	return err_set(e, rc == ERR_TIMEOUT ? ERR_UNREACHABLE : rc, "PostgreSQL at %s: %s", place,
+		       why);
 }
 
-static int try_connect(struct pg_link *l, const struct address *a, const char *database,
-		       struct err *e)
+static int try_connect(struct pg_link *l, struct pg_address *a, const char *database, struct err *e)
 {
-	char port[8] = "";
-	const char *const names[] = {
-		"host",	  "port",    "user",	    "password",
-		"dbname", "sslmode", "sslrootcert", "fallback_application_name",
-		NULL};
-	/* What is empty is left to libpq, which then looks for it in PGPASSWORD and such. */
-	const char *const values[] = {a->socket[0] ? a->socket : a->host,
-				      port,
-				      a->user[0] ? a->user : "postgres",
-				      a->password,
-				      database,
-				      a->options[0],
-				      a->options[1],
-				      "drover load",
-				      NULL};
+	int rc;
 
-	if (a->port)
-		snprintf(port, sizeof port, "%u", a->port);
-	l->connection = libpq.connect_start(names, values, 0);
-	if (!l->connection)
-		return err_set(e, ERR_NOMEM, "no memory for a connection to PostgreSQL");
-	libpq.set_verbosity(l->connection, LIBPQ_VERBOSE);
-	libpq.set_notice(l->connection, drop_notice, NULL);
-	int rc = libpq.socket(l->connection) < 0 ? ERR_UNREACHABLE : establish(l);
+	l->sqlstate[0] = 0;
+	pg_address_begin(a, database);
+	/* libpq goes on to the next host by itself, but not after a host that never responds. */
+	do {
+		pg_disconnect(l);
+		l->connection = libpq.connect_start(a->names, a->values, 0);
+		if (!l->connection)
+			return err_set(e, ERR_NOMEM, "no memory for a connection to PostgreSQL");
+		libpq.set_verbosity(l->connection, LIBPQ_VERBOSE);
+		libpq.set_notice(l->connection, drop_notice, NULL);
+		rc = libpq.socket(l->connection) < 0 ? ERR_UNREACHABLE
+						     : establish(l, a->connect_ms);
+	} while (rc == ERR_TIMEOUT && pg_address_skip_host(a));
 	if (rc == 0 && libpq.set_nonblocking(l->connection, 1))
 		rc = ERR_UNREACHABLE;
 	if (rc)
-		return connection_failed(l, a, rc, e);
+		return connection_failed(l, a->place, rc, e);
 	/* "15.18 (Debian 15.18-0+deb12u1)" */
 	const char *version = libpq.parameter(l->connection, "server_version");
 	snprintf(l->version, sizeof l->version, "%.*s", version ? (int)strcspn(version, " ") : 0,
@@ -365,26 +338,18 @@ int pg_connect(struct pg_link *l, const struct source_options *o, const char *da
 {
 	struct err failed = {0};
 	char settings[300];
-	struct address a;
-	int rc = address_parse(&a, o->address, &form, e);
+	struct pg_address a;
 
 	*l = (struct pg_link){.timeout_ms = o->timeout_ms};
-	if (rc == 0)
-		rc = libpq_load(e);
-	if (rc == 0)
-		rc = check_environment(e);
+	int rc = pg_address_parse(&a, o, e);
 	if (rc)
 		return rc;
-	if (o->password)
-		snprintf(a.password, sizeof a.password, "%s", o->password);
-	snprintf(l->database, sizeof l->database, "%s",
-		 database    ? database
-		 : a.path[0] ? a.path
-			     : "loadtest");
+	snprintf(l->database, sizeof l->database, "%s", database ? database : a.database);
 	rc = try_connect(l, &a, l->database, &failed);
 	*ret_missing = rc && strcmp(l->sqlstate, "3D000") == 0;
 	if (*ret_missing && try_connect(l, &a, "postgres", NULL) == 0)
 		pg_disconnect(l); /* its version is known now */
+	pg_address_done(&a);
 	if (rc && !*ret_missing && e)
 		*e = failed;
 	if (rc)
