@@ -1,7 +1,7 @@
 /* drover stress */
 #include "console/cli/cli.h"
-#include "console/stress/hosts.h"
 #include "console/stress/report.h"
+#include "console/stress/target.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -13,10 +13,11 @@ struct stress {
 	FILE *progress; /* for the interval lines; with -o json not stdout */
 	uint64_t interval_ms;
 	uint32_t timeout_ms;
-	struct load_hosts hosts;
+	struct stress_target target;
 	struct load *load;
 	struct load_mix mix;
 	struct report report;
+	struct hist all_latency, recent_latency; /* for the interval lines */
 };
 
 static int share(struct cli *cli, const char *name, double *ret_share, struct err *e)
@@ -43,27 +44,13 @@ static int read_level(struct cli *cli, enum sql_level *ret_level, struct err *e)
 		       cli_text(cli, "read"));
 }
 
-static int read_protocol(struct cli *cli, struct err *e)
-{
-	const char *protocol = cli_text(cli, "protocol");
-
-	if (strcmp(protocol, "native") == 0)
-		return 0;
-	if (strcmp(protocol, "mysql") == 0 || strcmp(protocol, "http") == 0)
-		return err_set(e, ERR_INVALID, "--protocol %s is not supported; use native",
-			       protocol);
-	return err_set(e, ERR_INVALID, "--protocol takes native, not '%s'", protocol);
-}
-
 static int read_mix(struct stress *s, struct err *e)
 {
 	struct cli *cli = s->cli;
 	struct load_mix *m = &s->mix;
 	int64_t batch = 0;
-	int rc = read_protocol(cli, e);
+	int rc = read_level(cli, &m->level, e);
 
-	if (!rc)
-		rc = read_level(cli, &m->level, e);
 	if (!rc)
 		rc = share(cli, "read-ratio", &m->read_ratio, e);
 	if (!rc)
@@ -87,7 +74,7 @@ static int read_mix(struct stress *s, struct err *e)
 static int make_load(struct stress *s, struct err *e)
 {
 	struct cli *cli = s->cli;
-	int64_t workers = 0, keys = 0, hot = 0, bytes = 0, connections = 0;
+	int64_t workers = 0, keys = 0, hot = 0, bytes = 0;
 	uint64_t seed = (uint64_t)cli_number(cli, "seed");
 	uint32_t run;
 	char prefix[32];
@@ -99,20 +86,12 @@ static int make_load(struct stress *s, struct err *e)
 		rc = cli_number_within(cli, "hot-keys", 0, 100000, &hot, e);
 	if (!rc)
 		rc = cli_number_within(cli, "value-bytes", 0, LOAD_VALUE_BYTES_MAX, &bytes, e);
-	if (!rc)
-		rc = cli_number_within(cli, "connections", 1, 64, &connections, e);
-	if (rc)
-		return rc;
-	rc = load_hosts_connect(cli, cli_text(cli, "hosts"), (uint32_t)connections, &s->hosts, e);
 	if (rc)
 		return rc;
 	if (getrandom(&run, sizeof run, 0) != sizeof run)
 		return err_sys(e, ERR_IO, errno, "cannot get a random number to name the tables");
 	snprintf(prefix, sizeof prefix, "stress_%06x", run & 0xffffff);
 	struct load_options o = {
-		.client = cli->client,
-		.hosts = s->hosts.ids,
-		.hosts_n = s->hosts.n,
 		.namespace = cli_text(cli, "namespace"),
 		.prefix = prefix,
 		.workers = (uint32_t)workers,
@@ -122,9 +101,12 @@ static int make_load(struct stress *s, struct err *e)
 		.timeout_ms = s->timeout_ms,
 		.seed = cli_given(cli, "seed") ? seed : run,
 	};
-	rc = load_new(&s->load, &o, e);
+	rc = stress_target_open(&s->target, cli, &o, e);
+	if (!rc)
+		rc = load_new(&s->load, &o, e);
 	if (rc)
 		return rc;
+	s->report.protocol = s->target.protocol;
 	s->report.workers = o.workers;
 	s->report.keys = load_keys(s->load);
 	s->report.hot_keys = o.hot_keys;
@@ -132,6 +114,9 @@ static int make_load(struct stress *s, struct err *e)
 		"Tables %s_keys and %s_hot in namespace %s; seed %llu; %u workers for %.1f s\n",
 		prefix, prefix, o.namespace, (unsigned long long)o.seed, o.workers,
 		(double)s->mix.duration_ms / 1000);
+	for (size_t i = 0; o.channels && i < o.channels->hosts_n; i++)
+		fprintf(s->progress, "Host %s, %s %s TLS\n", o.channels->hosts[i].address,
+			s->target.protocol, o.channels->hosts[i].tls ? "with" : "without");
 	return 0;
 }
 
@@ -140,7 +125,9 @@ static int watch(struct stress *s, struct err *e)
 {
 	struct load_counts before, now;
 	struct report_intervals intervals;
-	uint64_t give_up_us = (s->mix.duration_ms + s->timeout_ms + 10000) * 1000;
+	/* Over MySQL, the last statement of a request may begin just before the timeout. */
+	uint64_t patience_us = (2ull * s->timeout_ms + 10000) * 1000;
+	uint64_t give_up_us = s->mix.duration_ms * 1000 + patience_us;
 	bool ended = false, stopped = false;
 	int rc = load_start(s->load, &s->mix, e);
 
@@ -151,7 +138,7 @@ static int watch(struct stress *s, struct err *e)
 		if (cli_interrupted() && !stopped) {
 			load_stop(s->load);
 			stopped = true;
-			give_up_us = now.elapsed_us + (s->timeout_ms + 10000) * 1000ull;
+			give_up_us = now.elapsed_us + patience_us;
 		}
 		if (!ended && now.elapsed_us > give_up_us) {
 			/* Callbacks may still arrive, so the load is not freed before the process
@@ -160,8 +147,10 @@ static int watch(struct stress *s, struct err *e)
 			return err_set(e, ERR_TIMEOUT,
 				       "some requests were neither answered nor timed out");
 		}
-		if (report_interval_over(&intervals, &now, ended, &before))
-			report_interval(s->progress, &before, &now, NULL);
+		if (report_interval_over(&intervals, &now, ended, &before)) {
+			load_recent_latency(s->load, &s->all_latency, &s->recent_latency);
+			report_interval(s->progress, &before, &now, &s->recent_latency);
+		}
 	}
 	return rc;
 }
@@ -252,6 +241,8 @@ static int run_stress(struct cli *cli)
 	}
 	if (!rc)
 		rc = watch(s, &e);
+	if (rc == ERR_AUTH && s->target.channels.hosts_n && !s->target.secret[0])
+		err_wrap(&e, "a login is needed (--user and --password-file)");
 	code = rc ? cli_fail(cli, &e) : conclude(s);
 	load_free(s->load);
 	free(s);
@@ -259,11 +250,12 @@ static int run_stress(struct cli *cli)
 }
 
 static const struct flag stress_flags[] = {
+	{"protocol", 0, FLAG_TEXT, "NAME", "native", "native, mysql or http"},
 	{"hosts", 0, FLAG_TEXT, "LIST", NULL,
-	 "read only from these nodes: comma-separated host:port, ids or names"},
+	 "nodes to use: comma-separated host:port, ids or names"},
 	{"duration", 0, FLAG_DURATION, "TIME", "30s", "how long to run"},
 	{"concurrency", 0, FLAG_NUMBER, "N", "10", "workers, each with one request in flight"},
-	{"connections", 0, FLAG_NUMBER, "N", "2", "connections to each node"},
+	{"connections", 0, FLAG_NUMBER, "N", "2", "native: connections to each node"},
 	{"read-ratio", 0, FLAG_REAL, "SHARE", "0.2", "fraction of requests that are reads"},
 	{"hot-keys", 0, FLAG_NUMBER, "N", "10", "counters shared by all workers; 0: none"},
 	{"hot-ratio", 0, FLAG_REAL, "SHARE", "0.5", "fraction of requests that use a hot key"},
@@ -275,11 +267,17 @@ static const struct flag stress_flags[] = {
 	{"rate", 0, FLAG_REAL, "N", "0", "total requests per second; 0: unlimited"},
 	{"report-interval", 0, FLAG_DURATION, "TIME", "5s", "progress interval"},
 	{"timeout", 0, FLAG_DURATION, "TIME", "10s", "time limit for each request"},
-	{"protocol", 0, FLAG_TEXT, "NAME", "native", "native"},
 	{"namespace", 'd', FLAG_TEXT, "NAMESPACE", "stress", "namespace; created if missing"},
 	{"seed", 0, FLAG_NUMBER, "N", "0", "seed for the sequence of keys"},
 	{"keep", 0, FLAG_BOOL, NULL, NULL, "keep the tables"},
 	{"no-verify", 0, FLAG_BOOL, NULL, NULL, "skip the final verification"},
+	{"user", 0, FLAG_TEXT, "NAME", NULL, "mysql, http: log in as this user"},
+	{"password-file", 0, FLAG_TEXT, "FILE", NULL, "mysql, http: the user's password"},
+	{"token-file", 0, FLAG_TEXT, "FILE", NULL, "http: an access token, instead of a user"},
+	{"tls", 0, FLAG_TEXT, "MODE", "auto",
+	 "mysql, http: yes, no, or auto for remote nodes of a TLS cluster"},
+	{"tls-ca", 0, FLAG_TEXT, "FILE", NULL,
+	 "mysql, http: use TLS and trust this authority, not the cluster's"},
 	{0},
 };
 
@@ -289,10 +287,14 @@ const struct command command_stress = {
 	.arguments_max = 0,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT,
 	.help = "put load on the cluster and verify the results",
-	.details = "Workers write and read two tables created for this run. Reads go to the nodes "
-		   "in --hosts, which must all be up at the start; writes always go to the leader. "
-		   "One line is printed per interval. Failed counts every unacknowledged request, "
-		   "including conflicts and unknown outcomes.\n\n"
+	.details = "Workers write and read two tables created for this run. One line is printed "
+		   "per interval. Failed counts every unacknowledged request, including conflicts "
+		   "and unknown outcomes. With --rate, latency counts from each request's planned "
+		   "start.\n\n"
+		   "The nodes in --hosts must all be up at the start. Over the native protocol "
+		   "they get the reads, and writes go to the leader. Over MySQL and HTTP they get "
+		   "all requests: each worker connects to one of them, and moves to the next when "
+		   "it fails. The default is all voters and learners.\n\n"
 		   "Reads are checked as they arrive, and at the end all data is verified: each "
 		   "key must hold its last acknowledged write or a later one of unknown outcome, "
 		   "each hot counter its acknowledged increments plus at most the unknown ones, "

@@ -45,9 +45,11 @@ struct ledger {
 	size_t writes_n;
 	size_t writes_max;
 	bool overflown;
+	bool has_unknown_batch;
 	/* During the check: */
 	struct violations *violations;
 	uint64_t next_key;
+	bool read_earlier; /* `present` comes from the earlier pass */
 };
 
 void violations_add(struct violations *v, const char *fmt, ...)
@@ -147,6 +149,7 @@ int ledger_unknown(struct ledger *l, const struct ledger_write *w, struct err *e
 		l->hot[w->hot].unknown++;
 	ok = unknown_add(l, w);
 	l->overflown |= !ok;
+	l->has_unknown_batch |= w->keys_n > 1;
 	pthread_mutex_unlock(&l->lock);
 	if (!ok)
 		return err_set(e, ERR_LIMIT,
@@ -187,6 +190,7 @@ int ledger_check_begin(struct ledger *l, struct violations *v, struct err *e)
 			       LEDGER_UNKNOWN_MAX);
 	l->violations = v;
 	l->next_key = 0;
+	l->read_earlier = false;
 	if (l->rows_n)
 		qsort(l->rows, l->rows_n, sizeof *l->rows, by_key_and_n);
 	for (uint32_t i = 0; i < l->hot_n; i++)
@@ -207,6 +211,22 @@ static size_t first_unknown(const struct ledger *l, uint64_t key)
 			high = middle;
 	}
 	return low;
+}
+
+bool ledger_has_unknown_batch(const struct ledger *l)
+{
+	return l->has_unknown_batch;
+}
+
+void ledger_check_earlier_row(struct ledger *l, uint64_t key, uint32_t n)
+{
+	for (size_t i = first_unknown(l, key); i < l->rows_n && l->rows[i].key == key; i++)
+		l->writes[l->rows[i].write].present |= l->rows[i].n == n;
+}
+
+void ledger_check_earlier_end(struct ledger *l)
+{
+	l->read_earlier = true;
 }
 
 /* Checks the value n that was found for `key` (0: no row). */
@@ -282,7 +302,7 @@ static void check_atomicity(struct ledger *l)
 {
 	for (size_t i = 0; i < l->rows_n; i++) {
 		struct unknown_write *w = &l->writes[l->rows[i].write];
-		w->present |= l->rows[i].found == l->rows[i].n;
+		w->present |= !l->read_earlier && l->rows[i].found == l->rows[i].n;
 		w->absent |= l->rows[i].found < l->rows[i].n;
 	}
 	for (size_t i = 0; i < l->writes_n; i++) {

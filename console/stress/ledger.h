@@ -60,6 +60,13 @@ uint64_t ledger_hot_sent(const struct ledger *l, uint32_t hot);
 
 /* The check: begin, each row in ascending order of key, each counter, end. */
 int ledger_check_begin(struct ledger *l, struct violations *v, struct err *e);
+/* For data that a write of unknown outcome may still change while it is read in pages. Such a write
+ * would be missing from one page and present in a later one. So all rows are read once more, before
+ * the first ledger_check_row, and passed here. A write then counts as applied in part only if this
+ * earlier pass has seen it. */
+void ledger_check_earlier_row(struct ledger *l, uint64_t key, uint32_t n);
+void ledger_check_earlier_end(struct ledger *l);
+bool ledger_has_unknown_batch(const struct ledger *l); /* otherwise that pass is not needed */
 void ledger_check_row(struct ledger *l, uint64_t key, uint32_t n);
 void ledger_check_hot(struct ledger *l, uint64_t hot, uint64_t count);
 void ledger_check_end(struct ledger *l);

@@ -13,7 +13,9 @@
 
 #define LOOK_US 1000	      /* interval at which the pacing thread checks parked workers */
 #define LOOK_IDLE_US 20000    /* the same if there are none */
+#define SILENCE_US 100000     /* a shorter wait for a success is not reported */
 #define FILL_GIVE_UP_MS 30000 /* a fill fails if nothing is acknowledged for this time */
+#define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-"
 
 static void wait_us(struct load *l, uint64_t us)
 {
@@ -37,30 +39,47 @@ static int check_options(const struct load_options *o, struct err *e)
 	if (o->value_bytes > LOAD_VALUE_BYTES_MAX)
 		return err_set(e, ERR_INVALID, "a value is limited to %u bytes",
 			       LOAD_VALUE_BYTES_MAX);
-	if (strlen(o->namespace) >= SQL_NAMESPACE_MAX || !o->namespace[0])
-		return err_set(e, ERR_INVALID, "a namespace name must have 1 to %d characters",
+	if (strlen(o->namespace) >= SQL_NAMESPACE_MAX || !o->namespace[0] ||
+	    o->namespace[strspn(o->namespace, NAME_CHARACTERS)])
+		return err_set(e, ERR_INVALID,
+			       "a namespace name must have 1 to %d letters, digits, _ and -",
 			       SQL_NAMESPACE_MAX - 1);
 	return 0;
 }
 
+/* Over MySQL and HTTP a write of unknown outcome may arrive after a later one (channel.h), which it
+ * must not overwrite. */
+static const char *upsert_clause(const struct load_options *o)
+{
+	if (!o->channels)
+		return "ON CONFLICT(key) DO UPDATE SET worker = ?2, n = ?3, value = ?4";
+	if (o->channels->protocol == CHANNEL_HTTP)
+		return "ON CONFLICT(key) DO UPDATE SET n = excluded.n, value = excluded.value "
+		       "WHERE n < excluded.n";
+	return "ON DUPLICATE KEY UPDATE value = IF(n < VALUES(n), VALUES(value), value), "
+	       "n = GREATEST(n, VALUES(n))";
+}
+
+/* Both SQL dialects accept these. `key` is reserved in MySQL. */
 static void write_statements(struct load *l)
 {
 	const char *p = l->prefix;
 
 	snprintf(l->sql_write, sizeof l->sql_write,
-		 "INSERT INTO %s_keys(key, worker, n, value) VALUES(?1, ?2, ?3, ?4) "
-		 "ON CONFLICT(key) DO UPDATE SET worker = ?2, n = ?3, value = ?4",
-		 p);
+		 "INSERT INTO %s_keys(`key`, worker, n, value) VALUES(?, ?, ?, ?) %s", p,
+		 upsert_clause(&l->o));
 	snprintf(l->sql_hot, sizeof l->sql_hot,
-		 "UPDATE %s_hot SET count = count + 1 WHERE key = ?1", p);
-	snprintf(l->sql_read, sizeof l->sql_read, "SELECT n, value FROM %s_keys WHERE key = ?1", p);
-	snprintf(l->sql_read_hot, sizeof l->sql_read_hot, "SELECT count FROM %s_hot WHERE key = ?1",
+		 "UPDATE %s_hot SET count = count + 1 WHERE `key` = ?", p);
+	snprintf(l->sql_read, sizeof l->sql_read, "SELECT n, value FROM %s_keys WHERE `key` = ?",
 		 p);
+	snprintf(l->sql_read_hot, sizeof l->sql_read_hot,
+		 "SELECT count FROM %s_hot WHERE `key` = ?", p);
 	snprintf(l->sql_scan, sizeof l->sql_scan,
-		 "SELECT key, worker, n, value FROM %s_keys WHERE key > ?1 ORDER BY key LIMIT ?2",
+		 "SELECT `key`, worker, n, value FROM %s_keys WHERE `key` > ? ORDER BY `key` LIMIT "
+		 "?",
 		 p);
 	snprintf(l->sql_scan_hot, sizeof l->sql_scan_hot,
-		 "SELECT key, count FROM %s_hot ORDER BY key", p);
+		 "SELECT `key`, count FROM %s_hot ORDER BY `key`", p);
 }
 
 int load_new(struct load **ret_load, const struct load_options *o, struct err *e)
@@ -142,6 +161,7 @@ void load_worker_ended(struct load *l)
 	assert(l->active > 0);
 	if (--l->active == 0) {
 		l->ended_us = clock_mono_us();
+		pace_abandon(&l->pace, l->ends_us, l->ended_us, tally_missed, &l->tally);
 		pthread_cond_broadcast(&l->change);
 	}
 	pthread_mutex_unlock(&l->lock);
@@ -179,7 +199,7 @@ static struct worker *unpark(struct load *l, uint32_t *from, uint64_t now_us)
 {
 	for (; *from < l->o.workers; (*from)++) {
 		struct worker *w = &l->workers[*from];
-		if (w->parked && (w->due_us <= now_us || atomic_load(&l->stopping))) {
+		if (w->parked && (w->due_us <= now_us || l->ends_us <= now_us)) {
 			w->parked = false;
 			l->parked_n--;
 			return w;
@@ -188,7 +208,7 @@ static struct worker *unpark(struct load *l, uint32_t *from, uint64_t now_us)
 	return NULL;
 }
 
-/* Ends the run on time, and resumes parked workers when they are due. */
+/* Resumes parked workers when they are due or the run ends. */
 static void *pace(void *arg)
 {
 	struct load *l = arg;
@@ -199,8 +219,6 @@ static void *pace(void *arg)
 		uint32_t from = 0;
 		struct worker *w;
 
-		if (l->ends_us && now_us >= l->ends_us)
-			atomic_store(&l->stopping, true);
 		while (l->parked_n > 0 && (w = unpark(l, &from, now_us))) {
 			pthread_mutex_unlock(&l->lock);
 			worker_step(w);
@@ -229,11 +247,11 @@ static int begin(struct load *l, struct err *e)
 
 	join(l);
 	reset_counters(l);
-	atomic_store(&l->stopping, false);
+	l->asking_us = 0;
 	l->started_us = clock_mono_us();
 	pace_start(&l->pace, l->filling ? 0 : l->mix.rate, l->started_us);
 	tally_restart(&l->tally, l->started_us);
-	l->ends_us = l->mix.duration_ms ? l->started_us + l->mix.duration_ms * 1000 : 0;
+	l->ends_us = l->mix.duration_ms ? l->started_us + l->mix.duration_ms * 1000 : UINT64_MAX;
 	l->ended_us = 0;
 	l->active = active;
 	l->parked_n = 0;
@@ -267,8 +285,11 @@ int load_start(struct load *l, const struct load_mix *mix, struct err *e)
 
 void load_stop(struct load *l)
 {
+	uint64_t now_us = clock_mono_us();
+
 	pthread_mutex_lock(&l->lock);
-	atomic_store(&l->stopping, true);
+	if (now_us < l->ends_us)
+		l->ends_us = now_us;
 	pthread_cond_broadcast(&l->change);
 	pthread_mutex_unlock(&l->lock);
 }
@@ -331,7 +352,12 @@ void load_counts(struct load *l, struct load_counts *ret_counts)
 		tally_sum(&l->workers[i].tally, &c);
 	c.last_ok_us = l->tally.last_ok_us;
 	pthread_mutex_lock(&l->lock);
-	c.elapsed_us = (l->ended_us ? l->ended_us : clock_mono_us()) - l->started_us;
+	uint64_t asking_us = l->asking_us, now_us = l->ended_us ? l->ended_us : clock_mono_us();
+	c.elapsed_us = now_us - l->started_us;
+	c.missed = l->tally.missed;
+	c.behind = pace_behind(&l->pace, now_us < l->ends_us ? now_us : l->ends_us);
+	if (asking_us && now_us >= asking_us + SILENCE_US)
+		c.silent_us = now_us - asking_us;
 	pthread_mutex_unlock(&l->lock);
 	*ret_counts = c;
 }
@@ -339,4 +365,9 @@ void load_counts(struct load *l, struct load_counts *ret_counts)
 void load_latency(struct load *l, struct hist *ret_hist)
 {
 	tally_latency(&l->tally, ret_hist);
+}
+
+void load_recent_latency(struct load *l, struct hist *all, struct hist *ret_recent)
+{
+	tally_recent(&l->tally, all, ret_recent);
 }

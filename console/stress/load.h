@@ -1,8 +1,8 @@
 /* Puts load on a cluster and proves that its answers were correct.
  *
- * A load has workers. Each is one caller of common/client.h with at most one request in flight. The
- * callback of an answer starts the worker's next request, so thousands of workers need no threads
- * of their own. They write and read two tables in a namespace:
+ * A load has workers, each with at most one request in flight. The callback of an answer starts the
+ * worker's next request. Over the native protocol a worker is a caller of common/client.h and needs
+ * no thread; over MySQL and HTTP it is a channel (channel.h). They use two tables in a namespace:
  *
  *   PREFIX_keys(key INTEGER PRIMARY KEY, worker, n, value)   each key belongs to one worker
  *   PREFIX_hot(key INTEGER PRIMARY KEY, count)               counters that all workers increase
@@ -17,12 +17,13 @@
  * different mixes, verify, drop_tables, free.
  *
  * Threads: all functions must be called from one thread. The work is done on the client's threads
- * and on one more, which sets the pace and ends the run.
+ * and on one more, which sets the pace.
  */
 #ifndef DROVER_CONSOLE_STRESS_LOAD_H
 #define DROVER_CONSOLE_STRESS_LOAD_H
 
 #include "common/client.h"
+#include "console/stress/channel.h"
 #include "console/stress/ledger.h"
 #include "console/load/tally.h"
 
@@ -34,6 +35,8 @@ struct load_options {
 	struct client *client; /* must outlive the load */
 	const uint32_t *hosts; /* ids of nodes to read from in turn; must outlive it too */
 	size_t hosts_n;	       /* 0: the client chooses the nodes */
+	/* Not NULL: use MySQL or HTTP instead of the above. Must outlive the load. */
+	const struct channel_options *channels;
 	const char *namespace; /* created if missing */
 	const char *prefix;    /* of the tables' names; letters, digits and _ */
 	uint32_t workers;
@@ -75,15 +78,18 @@ void load_stop(struct load *l);
 bool load_wait(struct load *l, uint64_t ms);
 
 void load_counts(struct load *l, struct load_counts *ret_counts); /* since load_start */
-void load_latency(struct load *l, struct hist *ret_hist);	  /* microseconds */
+/* In microseconds, of successful and failed requests. With a rate, they count from their planned
+ * start, and after the end those that never started are included (pace.h). */
+void load_latency(struct load *l, struct hist *ret_hist);
+void load_recent_latency(struct load *l, struct hist *all, struct hist *ret_recent); /* tally.h */
 
 /* Returns the errors since load_new, the most frequent first. */
 size_t load_errors(struct load *l, struct load_error ret_errors[LOAD_ERRORS_MAX]);
 
-/* Compares the data with the ledger; the load must not be running. First every worker whose last
- * write has an unknown outcome writes again, so that no late write can change the data after the
- * comparison. Returns 0 if the comparison was made; ret_violations then holds its result and the
- * violations that reads have found. */
+/* Compares the data with the ledger; the load must not be running. Over the native protocol, every
+ * worker whose last write has an unknown outcome first writes again, so that no late write can
+ * change the data during the comparison. Returns 0 if the comparison was made; ret_violations then
+ * holds its result and the violations that reads have found. */
 int load_verify(struct load *l, uint32_t timeout_ms, struct violations *ret_violations,
 		struct err *e);
 /* Number of violations that reads have found so far. */

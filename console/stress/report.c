@@ -37,8 +37,8 @@ void report_text(FILE *f, const struct report *r)
 	const struct load_counts *c = &r->counts;
 	const struct hist *h = &r->latency;
 
-	fprintf(f, "\nDuration:   %.1f s with %u workers\n", (double)c->elapsed_us / 1e6,
-		r->workers);
+	fprintf(f, "\nProtocol:   %s\n", r->protocol);
+	fprintf(f, "Duration:   %.1f s with %u workers\n", (double)c->elapsed_us / 1e6, r->workers);
 	fprintf(f, "Operations: %" PRIu64 " (%.1f/s): %" PRIu64 " reads, %" PRIu64 " writes\n",
 		c->ops, per_second(c->ops, c->elapsed_us), c->reads, c->writes);
 	fprintf(f, "Rows:       %" PRIu64 " written (%.1f/s)\n", c->rows,
@@ -48,6 +48,11 @@ void report_text(FILE *f, const struct report *r)
 		"Failed:     %" PRIu64 ", including %" PRIu64 " conflicts and %" PRIu64
 		" with unknown outcome\n",
 		c->failed, c->conflicts, c->unknown);
+	if (c->missed)
+		fprintf(f,
+			"Not started: %" PRIu64 " planned requests; the latency includes the time "
+			"they had waited\n",
+			c->missed);
 	fprintf(f, "Latency:    mean %.2f ms, p50 %.2f, p90 %.2f, p99 %.2f, p99.9 %.2f, max %.2f\n",
 		hist_mean(h) / 1000, ms(hist_percentile(h, 50)), ms(hist_percentile(h, 90)),
 		ms(hist_percentile(h, 99)), ms(hist_percentile(h, 99.9)), ms(h->max));
@@ -103,6 +108,8 @@ void report_json(FILE *f, const struct report *r)
 		!r->checked ? json_null() : json_boolean(r->violations.count == 0), "violations",
 		violations_json(r), "errors", errors_json(r));
 
+	json_object_set_new(root, "not_started", json_integer((json_int_t)c->missed));
+	json_object_set_new(root, "protocol", json_string(r->protocol));
 	if (!root || json_dumpf(root, f, JSON_COMPACT | JSON_REAL_PRECISION(12)) != 0)
 		fputs("null", f);
 	fputs("\n", f);

@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 struct report {
+	const char *protocol;
 	struct load_counts counts;
 	struct hist latency; /* microseconds */
 	struct load_error errors[LOAD_ERRORS_MAX];

@@ -52,12 +52,15 @@ int worker_init(struct worker *w, struct load *l, uint32_t id, struct err *e)
 	tally_caller_init(&w->tally, id);
 	w->id = id;
 	w->random.state = l->o.seed * UINT64_C(0x9e3779b97f4a7c15) + id;
+	if (l->o.channels)
+		return channel_new(&w->channel, l->o.channels, id, e);
 	return caller_new(&w->caller, l->o.client, e);
 }
 
 void worker_done(struct worker *w)
 {
 	caller_free(w->caller);
+	channel_free(w->channel);
 	free(w->keys);
 	free(w->statements);
 	free(w->values);
@@ -138,6 +141,13 @@ void worker_request(const struct worker *w, uint32_t statements_n, enum sql_mode
 		.statements = w->statements,
 		.statements_n = statements_n,
 	};
+}
+
+int worker_wait(struct worker *w, const struct client_request *r, struct buf *ret_body,
+		struct sql_answer *ret_answer, struct err *e)
+{
+	return w->channel ? channel_wait(w->channel, r, ret_body, ret_answer, e)
+			  : client_wait(w->caller, r, ret_body, ret_answer, e);
 }
 
 static uint32_t compose_read(struct worker *w)
@@ -273,7 +283,7 @@ void worker_settle_write(struct worker *w, int status)
 	w->last_unknown = true;
 	if (ledger_unknown(ledger, &w->write, &e)) {
 		tally_error(&w->load->tally, e.code, slice_str(e.text));
-		atomic_store(&w->load->stopping, true);
+		load_stop(w->load);
 	}
 }
 
@@ -301,10 +311,12 @@ static void finish(struct worker *w, int status, struct slice message, uint64_t 
 	if (!w->reading)
 		worker_settle_write(w, status);
 	fill_again(w, status);
-	if (status)
+	if (status) {
 		tally_error(&w->load->tally, status, message);
-	else
-		w->settled = true;
+		return;
+	}
+	w->settled = true;
+	atomic_store_explicit(&w->load->asking_us, 0, memory_order_relaxed);
 }
 
 static void on_done(void *ctx, const struct sql_answer *answer)
@@ -325,10 +337,9 @@ static void on_done(void *ctx, const struct sql_answer *answer)
 
 /* Returns false if it is not this worker's turn yet; the worker is then parked. A request counts as
  * started when its turn came, so that a delay caused by slow requests is part of its latency. */
-static bool take_turn(struct worker *w)
+static bool take_turn(struct worker *w, uint64_t now_us)
 {
 	struct load *l = w->load;
-	uint64_t now_us = clock_mono_us();
 
 	w->started_us = now_us;
 	if (!pace_limits(&l->pace))
@@ -345,11 +356,13 @@ static bool take_turn(struct worker *w)
 	return true;
 }
 
-static bool is_over(const struct worker *w)
+/* A worker that holds a slot from before the end still uses it. */
+static bool is_over(const struct worker *w, uint64_t now_us)
 {
 	struct load *l = w->load;
 
-	return atomic_load(&l->stopping) || (l->filling && w->position >= l->keys_each);
+	return (w->slot_us ? w->slot_us : now_us) >= atomic_load(&l->ends_us) ||
+	       (l->filling && w->position >= l->keys_each);
 }
 
 void worker_step(struct worker *w)
@@ -358,13 +371,16 @@ void worker_step(struct worker *w)
 	struct client_request request;
 	struct err e = {0};
 	enum sql_mode mode;
+	uint64_t now_us = clock_mono_us();
 
-	if (is_over(w)) {
+	if (is_over(w, now_us)) {
 		load_worker_ended(l);
 		return;
 	}
-	if (!take_turn(w))
+	if (!take_turn(w, now_us))
 		return;
+	if (atomic_load_explicit(&l->asking_us, memory_order_relaxed) == 0)
+		atomic_store_explicit(&l->asking_us, now_us, memory_order_relaxed);
 	uint32_t statements_n = compose(w, &mode);
 	worker_request(w, statements_n, mode, &request);
 	if (w->reading && l->o.hosts_n)
@@ -373,10 +389,14 @@ void worker_step(struct worker *w)
 	 * answered by a node that does not have them yet. */
 	if (!w->settled)
 		request.level = SQL_LINEARIZABLE;
+	if (w->channel) {
+		channel_start(w->channel, &request, on_done, w);
+		return;
+	}
 	int rc = client_start(w->caller, &request, on_done, w, &e);
 	if (rc == 0)
 		return; /* from here on the worker belongs to its callback */
-	uint64_t now_us = clock_mono_us();
+	now_us = clock_mono_us();
 	finish(w, rc, slice_str(e.text), now_us);
 	load_park(l, w, now_us + FAILED_PAUSE_US);
 }

@@ -1,5 +1,5 @@
 /* The internals of load.h: one worker, its requests and their outcomes. Only load.c, worker.c and
- * verify.c include this. */
+ * load_verify.c include this. */
 #ifndef DROVER_CONSOLE_STRESS_WORKER_H
 #define DROVER_CONSOLE_STRESS_WORKER_H
 
@@ -15,7 +15,8 @@
 struct worker {
 	struct load *load;
 	uint32_t id;
-	struct caller *caller;
+	struct caller *caller; /* one of these two is NULL */
+	struct channel *channel;
 	struct prng random;
 	_Atomic uint32_t n; /* number of the last write sent */
 	uint64_t position;  /* index of the next key if they are used in order */
@@ -45,7 +46,7 @@ struct load {
 	struct load_options o;
 	char namespace[SQL_NAMESPACE_MAX];
 	char prefix[64];
-	char sql_write[256], sql_hot[128], sql_read[128], sql_read_hot[128], sql_scan[192],
+	char sql_write[384], sql_hot[128], sql_read[128], sql_read_hot[128], sql_scan[192],
 		sql_scan_hot[128];
 	uint64_t keys_each; /* number of keys of each worker */
 	struct ledger *ledger;
@@ -54,10 +55,11 @@ struct load {
 	/* The current run: */
 	struct load_mix mix;
 	bool filling;
-	atomic_bool stopping;
 	struct pace pace;
 	struct tally tally;
-	uint64_t started_us, ends_us;
+	uint64_t started_us;
+	_Atomic uint64_t ends_us;   /* no request is planned from then on */
+	_Atomic uint64_t asking_us; /* start of the first request since the last success; 0: none */
 	bool thread_made;
 	pthread_t thread;
 	pthread_mutex_t lock; /* protects the fields below and parked workers */
@@ -81,6 +83,9 @@ void worker_step(struct worker *w);
 uint32_t worker_compose(struct worker *w, uint32_t rows, int64_t hot);
 void worker_request(const struct worker *w, uint32_t statements_n, enum sql_mode mode,
 		    struct client_request *ret_request);
+/* Like client_wait, over the worker's protocol. */
+int worker_wait(struct worker *w, const struct client_request *r, struct buf *ret_body,
+		struct sql_answer *ret_answer, struct err *e);
 /* Records the outcome of w->write in the ledger. */
 void worker_settle_write(struct worker *w, int status);
 

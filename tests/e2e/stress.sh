@@ -1,23 +1,35 @@
 # A background load that lasts exactly as long as a test's steps, at a rate that leaves the processors
-# to the cluster. One runs at a time. Source it after lib.sh.
+# to the cluster. To run several at a time, name each in STRESS. Source it after lib.sh.
 # shellcheck shell=bash
 
-# Returns once requests succeed. STRESS_INI names another cluster file than the current one.
-start_stress() { # [FLAG...]: of drover stress
-	: >"$WORK/stress.err"
+STRESS=stress
+declare -A stress_pids
+
+# STRESS_INI names another cluster file than the current one.
+launch_stress() { # [FLAG...]: of drover stress
+	: >"$WORK/$STRESS.err"
 	background "$DROVER" -c "${STRESS_INI:-$C/cluster.ini}" stress --duration 1h --rate 400 \
-		--report-interval 200ms -o json "$@" >"$WORK/stress.out" 2>"$WORK/stress.err"
-	stress=$!
+		--report-interval 200ms -o json "$@" >"$WORK/$STRESS.out" 2>"$WORK/$STRESS.err"
+	stress_pids[$STRESS]=$!
+}
+
+# The same, and returns once requests succeed.
+start_stress() { # [FLAG...]
+	launch_stress "$@"
 	stress_goes_on || give_up 'the load starts'
 }
 
+stress_tables() { # the prefix of their names
+	grep -o 'stress_[0-9a-f]*' "$WORK/$STRESS.err" | head -n 1
+}
+
 stress_successes() {
-	awk '{ for (i = 1; i < NF; i++) if ($i == "Success:") n += $(i + 1) } END { print n + 0 }' "$WORK/stress.err"
+	awk '{ for (i = 1; i < NF; i++) if ($i == "Success:") n += $(i + 1) } END { print n + 0 }' "$WORK/$STRESS.err"
 }
 
 stress_has_reached() { # SUCCESSES
 	[ "$(stress_successes)" -ge "$1" ] && return
-	said=$(tail -n 20 "$WORK/stress.err")
+	said=$(tail -n 20 "$WORK/$STRESS.err")
 	return 1
 }
 
@@ -26,14 +38,23 @@ stress_goes_on() { # [COUNT]
 	until_true 60 stress_has_reached $(($(stress_successes) + ${1:-200}))
 }
 
-# Checks that the load still goes on, interrupts it, and checks its verdict. Its summary is left in $out.
+# Waits for the end of the load. Its exit code is left in $code, and its summary in $out.
+await_stress() {
+	wait_for 120 is_gone "${stress_pids[$STRESS]}"
+	wait "${stress_pids[$STRESS]}"
+	code=$?
+	out=$(tail -n 1 "$WORK/$STRESS.out")
+	said=$(tail -n 20 "$WORK/$STRESS.err" "$WORK/$STRESS.out")
+}
+
+end_stress() {
+	kill -INT "${stress_pids[$STRESS]}"
+	await_stress
+}
+
+# Checks that the load still goes on, interrupts it, and checks its verdict.
 stop_stress() { # NAME
 	holds "$1: requests succeed" stress_goes_on
-	kill -INT "$stress"
-	wait_for 120 is_gone "$stress"
-	wait "$stress"
-	code=$?
-	out=$(tail -n 1 "$WORK/stress.out")
-	said=$(tail -n 20 "$WORK/stress.err" "$WORK/stress.out")
+	end_stress
 	is "$code $(j '$_->{verified}')" '130 1' "$1: what was acknowledged is there"
 }

@@ -283,7 +283,7 @@ static void *serve(void *arg)
 
 static void encode(struct buf *b, const struct client_request *r)
 {
-	struct sql_request head = {.namespace = slice_str(r->namespace),
+	struct sql_request head = {.namespace = slice_str(r->namespace ? r->namespace : "main"),
 				   .mode = r->mode,
 				   .level = r->level,
 				   .flags = r->flags};

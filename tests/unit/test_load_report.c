@@ -37,7 +37,7 @@ static void the_json_report_has_the_promised_fields(void **state)
 	static const char *const fields[] = {"duration_s", "ops",	"ops_per_s", "ok",
 					     "failed",	   "unknown",	"conflicts", "reads",
 					     "writes",	   "latency_ms"};
-	struct report r = {.checked = true, .workers = 3};
+	struct report r = {.protocol = "native", .checked = true, .workers = 3};
 	char *text;
 	size_t n;
 	FILE *f = open_memstream(&text, &n);
@@ -64,7 +64,7 @@ static void the_json_report_has_the_promised_fields(void **state)
 
 static void the_report_says_what_is_wrong(void **state)
 {
-	struct report r = {.checked = true};
+	struct report r = {.protocol = "native", .checked = true};
 	char *text;
 	size_t n;
 	FILE *f = open_memstream(&text, &n);
