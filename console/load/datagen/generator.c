@@ -34,6 +34,8 @@ bool generator_can_be_unique(const struct generator *g, const struct data_type *
 	case GENERATOR_ULID:
 	case GENERATOR_REFERENCE:
 		return true;
+	case GENERATOR_BYTES:
+		return g->least >= sizeof(uint64_t);
 	case GENERATOR_CLOCK:
 		return type->kind != DATA_DATE && type->kind != DATA_TIME &&
 		       type->kind != DATA_TIME_TZ;

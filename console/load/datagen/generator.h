@@ -15,9 +15,13 @@
 #define GENERATOR_LENGTH_MAX 10000 /* values in a list */
 
 enum generator_kind {
+	GENERATOR_UNSET, /* only while the schema is read */
 	/* A number from `first` on, in steps of `step`: `last` is the number of steps to the
 	 * greatest one. Also decimals, times, and reals (as multiples of 10^-scale). */
 	GENERATOR_RANGE,
+	/* A time that is later the higher its `stage`. The row as a whole has a time in the range.
+	 */
+	GENERATOR_STAGE,
 	GENERATOR_SEQUENCE, /* first + row * step */
 	GENERATOR_CLOCK,    /* a time that grows with the row's number and version */
 	GENERATOR_CHOICE,   /* one of `values` */
@@ -41,7 +45,9 @@ struct generator {
 	struct cell *values;
 	uint32_t values_n;
 	uint32_t least, most;
-	uint64_t share; /* of 2^53 */
+	uint32_t stage;
+	struct key_part *part; /* chooses instead of chance; NULL: none */
+	uint64_t share;	       /* of 2^53 */
 	struct pattern *pattern;
 	struct generator *element;
 	double skew;	/* of RANGE, CHOICE and REFERENCE; 0: all values are equally frequent */

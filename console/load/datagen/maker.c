@@ -3,14 +3,9 @@
 #include "console/load/datagen/geometry.h"
 #include "console/load/datagen/mix.h"
 #include "console/load/datagen/number.h"
-#include "console/load/datagen/type_words.h"
+#include "console/load/datagen/schema_reading.h"
 
 #define ALIGNED 8 /* what a list may lose to its alignment */
-
-uint64_t maker_rows(const struct rows_options *o, const struct data_table *t)
-{
-	return t->rows ? t->rows : o->rows_n;
-}
 
 static size_t bytes_of(const struct maker *m, const struct generator *g)
 {
@@ -63,9 +58,9 @@ static int check_length(const struct maker *m, const struct generator *g, struct
 
 static int check_sequence(const struct maker *m, const struct generator *g, struct err *e)
 {
-	static const int64_t most_of[] = {INT8_MAX, INT16_MAX, INT32_MAX, INT64_MAX};
-	int64_t most = most_of[m->column->type.kind - DATA_TINY_INT];
+	int64_t least, most;
 
+	schema_bounds(&m->column->type, &least, &most);
 	if (m->count - 1 <= (uint64_t)most - (uint64_t)g->first)
 		return 0;
 	return err_set(e, ERR_INVALID,
@@ -83,8 +78,8 @@ static int init_target(struct maker *m, const struct rows_options *o, struct poo
 	m->target = pool_take(pool, sizeof *m->target);
 	if (!m->target)
 		return err_set(e, ERR_NOMEM, "out of memory");
-	int rc = maker_init(m->target, o, t, &t->columns[t->key], pool, e);
-	if (rc)
+	int rc = maker_init(m->target, o, t, &t->columns[m->column->referenced], pool, e);
+	if (rc || m->picker)
 		return rc;
 	if (m->column->unique && m->count > m->target->count)
 		return refuse_few(m, m->target->count, e);
@@ -102,9 +97,13 @@ int maker_init(struct maker *m, const struct rows_options *o, const struct data_
 	uint64_t last;
 	int rc = 0;
 
-	*m = (struct maker){.table = t, .column = c, .count = maker_rows(o, t)};
+	*m = (struct maker){.table = t, .column = c, .count = schema_rows(t, o->rows_n)};
 	m->table_seed = mix_text(o->seed, t->name);
 	m->seed = mix_text(m->table_seed, c->name);
+	if (g->part && (rc = key_part_picker(&m->picker, g->part, o, t, pool, e)))
+		return rc;
+	if (g->part && g->part->role == KEY_COUNTER)
+		m->count = m->picker->longest;
 	if (g->kind == GENERATOR_REFERENCE)
 		rc = init_target(m, o, pool, e);
 	if (g->kind == GENERATOR_SEQUENCE)

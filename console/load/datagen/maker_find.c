@@ -1,6 +1,7 @@
 #include "console/load/datagen/maker.h"
 
 #include "console/load/datagen/ids.h"
+#include "console/load/datagen/mix.h"
 #include "console/load/datagen/number.h"
 
 #include <string.h>
@@ -21,7 +22,7 @@ static bool has(void *ctx, uint64_t row)
 
 	if (row >= c->m->count)
 		return false;
-	maker_make(c->m, &room, row, 0, &made);
+	maker_make_nth(c->m, &room, row, &made);
 	c->row = row;
 	return cell_equal(&c->m->column->type, &made, c->value);
 }
@@ -87,6 +88,12 @@ static bool find_candidate(const struct maker *m, struct candidate *c, const str
 	case GENERATOR_UUID:
 		row = uuid_row(m->seed, value->s.p);
 		break;
+	case GENERATOR_BYTES:
+		row = 0;
+		for (size_t k = 0; k < 8 && k < value->s.n; k++)
+			row |= (uint64_t)value->s.p[k] << 8 * k;
+		row = mix_find(m->seed, row);
+		break;
 	case GENERATOR_ULID:
 		if (!ulid_row(value->s, &row))
 			return false;
@@ -118,5 +125,7 @@ bool maker_find(const struct maker *m, const struct room *room, const struct cel
 	/* Databases fill a CHAR with spaces. */
 	while (m->column->type.kind == DATA_CHAR && key.s.n && key.s.p[key.s.n - 1] == ' ')
 		key.s.n--;
+	if (m->picker && m->picker->part->role == KEY_DIGIT)
+		return find_place(m, room, &key, ret_row);
 	return find_candidate(m, &c, &key, ret_row);
 }

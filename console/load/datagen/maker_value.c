@@ -8,6 +8,8 @@
 
 #include <string.h>
 
+#define STAGE_DAYS UINT64_C(2170) /* the last stage ends before 2026 */
+
 /* One value while it is made. */
 struct draw {
 	const struct maker *m;
@@ -37,6 +39,8 @@ static void end_text(struct draw *d, struct cell *c, enum cell_kind kind, const 
 
 static uint64_t pick(const struct draw *d, const struct generator *g, uint64_t last)
 {
+	if (d->m->picker)
+		return key_part_choose(d->m->picker, d->from.row, 0);
 	if (d->m->column->unique)
 		return permutation_at(&d->m->order, d->from.row);
 	if (g->skew > 0)
@@ -74,6 +78,21 @@ static void make_clock(struct draw *d, struct cell *c)
 	*c = (struct cell){.kind = CELL_TIME, .i = us};
 }
 
+/* Each stage has a window of its own after the row's time. A date is rounded down by less than the
+ * gap between two windows. Stage 0, the creation of the row, never changes. */
+static void make_stage(struct draw *d, const struct generator *g, struct cell *c)
+{
+	bool of_day = d->type->kind == DATA_TIME || d->type->kind == DATA_TIME_TZ;
+	uint64_t window_s = of_day ? 3600 : 86400, random = mix_at(~d->m->table_seed, d->from.row);
+	uint64_t s =
+		of_day ? mix_below(random, 8 * window_s) : mix_below(random, STAGE_DAYS * 86400);
+
+	s += 2 * window_s * g->stage;
+	s += g->stage ? mix_below(d->from.random, window_s) : 0;
+	*c = (struct cell){.kind = CELL_TIME,
+			   .i = g->first + (int64_t)(s * SECOND_US / g->step * g->step)};
+}
+
 static void make_pattern(struct draw *d, const struct generator *g, struct cell *c)
 {
 	bool json = cell_kind_of(d->type->kind) == CELL_JSON;
@@ -95,6 +114,9 @@ static void make_bytes(struct draw *d, const struct generator *g, struct cell *c
 		for (size_t k = 0; k < 8; k++, eight >>= 8)
 			d->room->at[i + k] = (char)eight;
 	}
+	/* The random number leads back to the row. */
+	for (size_t k = 0; d->m->column->unique && d->type == &d->m->column->type && k < 8; k++)
+		d->room->at[k] = (char)(d->from.random >> 8 * k);
 	end_text(d, c, CELL_BYTES, d->room->at + n);
 }
 
@@ -146,6 +168,8 @@ static uint64_t pick_target(const struct draw *d, const struct generator *g)
 	const struct maker *m = d->m;
 	uint64_t row;
 
+	if (m->picker)
+		return key_part_choose(m->picker, d->from.row, d->version);
 	if (m->column->unique)
 		return permutation_at(&m->order, d->from.row);
 	/* A row references itself or one before it, so that rows can be written in their order. */
@@ -162,8 +186,15 @@ static uint64_t pick_target(const struct draw *d, const struct generator *g)
 static void make_reference(struct draw *d, const struct generator *g, struct cell *c)
 {
 	const struct maker *target = d->m->target;
+	uint64_t row = pick_target(d, g);
 
-	maker_make(target, d->room, pick_target(d, g), 0, c);
+	/* The root of a tree has no parent. */
+	if (g->part && g->part->role == KEY_RANDOM && d->m->picker->to_itself &&
+	    row == d->from.row && d->m->column->nullable && !d->m->column->fixed) {
+		*c = (struct cell){.kind = CELL_NULL};
+		return;
+	}
+	maker_make(target, d->room, row, 0, c);
 	if (d->type->kind != DATA_THING)
 		return;
 	buf_clear(d->room->text);
@@ -181,6 +212,9 @@ static void make(struct draw *d, const struct generator *g, struct cell *c)
 		break;
 	case GENERATOR_SEQUENCE:
 		make_number(d, g, (int64_t)((uint64_t)g->first + d->from.row * g->step), c);
+		break;
+	case GENERATOR_STAGE:
+		make_stage(d, g, c);
 		break;
 	case GENERATOR_CLOCK:
 		make_clock(d, c);
@@ -214,6 +248,7 @@ static void make(struct draw *d, const struct generator *g, struct cell *c)
 	case GENERATOR_REFERENCE:
 		make_reference(d, g, c);
 		break;
+	case GENERATOR_UNSET:
 	case GENERATOR_NULL:
 		*c = (struct cell){.kind = CELL_NULL};
 	}
@@ -222,19 +257,11 @@ static void make(struct draw *d, const struct generator *g, struct cell *c)
 /* Random numbers of later versions lie elsewhere on the same circle: each version has the same
  * distribution, and values that follow each other differ if they are not very frequent. Of two
  * values it is always the other one's turn. */
-void maker_make(const struct maker *m, struct room *room, uint64_t row, uint32_t version,
-		struct cell *ret_cell)
+static void make_version(const struct maker *m, struct room *room, uint64_t row, uint32_t version,
+			 struct cell *ret_cell)
 {
 	const struct generator *g = m->column->generator;
-	uint64_t last = 0, turn;
-
-	if (m->column->unique)
-		version = 0;
-	turn = version * MIX_STEP;
-	if (g->nulls && (mix_at(~m->seed, row) + turn) >> 11 < g->nulls) {
-		*ret_cell = (struct cell){.kind = CELL_NULL};
-		return;
-	}
+	uint64_t last = 0, turn = version * MIX_STEP;
 	struct draw d = {
 		.m = m,
 		.type = &m->column->type,
@@ -245,8 +272,29 @@ void maker_make(const struct maker *m, struct room *room, uint64_t row, uint32_t
 			 .random = mix_at(m->seed, row),
 			 .shared = mix_at(m->table_seed, row) + turn},
 	};
+
 	if (version && generator_last(g, &last) && last == 1)
 		turn = (uint64_t)version << 63;
 	d.from.random += turn;
 	make(&d, g, ret_cell);
+}
+
+void maker_make_nth(const struct maker *m, struct room *room, uint64_t n, struct cell *ret_cell)
+{
+	make_version(m, room, n, 0, ret_cell);
+}
+
+void maker_make(const struct maker *m, struct room *room, uint64_t row, uint32_t version,
+		struct cell *ret_cell)
+{
+	const struct generator *g = m->column->generator;
+
+	if (m->column->fixed)
+		version = 0;
+	if (g->nulls && (mix_at(~m->seed, row) + version * MIX_STEP) >> 11 < g->nulls)
+		*ret_cell = (struct cell){.kind = CELL_NULL};
+	else if (g->part && g->part->role == KEY_COUNTER)
+		maker_make_nth(m, room, key_part_choose(m->picker, row, 0), ret_cell);
+	else
+		make_version(m, room, row, version, ret_cell);
 }

@@ -12,20 +12,21 @@ struct rows {
 	const struct data_table *table;
 	uint64_t count;
 	struct pool pool;
-	struct maker *makers; /* by column */
-	struct cell *cells;
+	struct maker *makers;  /* by column */
+	struct finder *finder; /* of the primary key */
+	struct cell *cells, key[SCHEMA_KEY_MAX];
 	char *values; /* what the cells point to */
 	struct buf text;
 };
 
 static int check_counts(const struct rows_options *o, const struct data_table *t, struct err *e)
 {
-	uint64_t n = maker_rows(o, t);
+	uint64_t n = schema_rows(t, o->rows_n);
 
 	if (n > 0 && n <= ROWS_MAX)
 		return 0;
-	return err_set(e, ERR_INVALID, "a table must have 1 to %llu rows, not %llu",
-		       (unsigned long long)ROWS_MAX, (unsigned long long)n);
+	return err_set(e, ERR_INVALID, "a table must have 1 to %llu rows, but %s would have %s",
+		       (unsigned long long)ROWS_MAX, t->name, n ? "more" : "none");
 }
 
 static int make_room(struct rows *r, size_t bytes, struct err *e)
@@ -53,7 +54,7 @@ int rows_new(struct rows **ret_rows, const struct rows_options *o, uint32_t tabl
 	if (!r)
 		return err_set(e, ERR_NOMEM, "out of memory");
 	r->table = t;
-	r->count = maker_rows(o, t);
+	r->count = schema_rows(t, o->rows_n);
 	r->makers = pool_take(&r->pool, t->columns_n * sizeof *r->makers);
 	r->cells = pool_take(&r->pool, t->columns_n * sizeof *r->cells);
 	if (!r->makers || !r->cells)
@@ -64,6 +65,11 @@ int rows_new(struct rows **ret_rows, const struct rows_options *o, uint32_t tabl
 		rc = maker_init(&r->makers[i], o, t, &t->columns[i], &r->pool, e);
 		bytes += r->makers[i].bytes;
 	}
+	/* A link may have no column of its own, and still need enough rows in its parent. */
+	for (const struct key_part *p = t->parts; p && !rc; p = p->next)
+		rc = key_part_picker(&(struct picker *){NULL}, p, o, t, &r->pool, e);
+	if (!rc)
+		rc = maker_finder(&r->finder, o, t, &t->primary, &r->pool, e);
 	if (!rc)
 		rc = make_room(r, bytes, e);
 	if (rc) {
@@ -104,19 +110,42 @@ const struct cell *rows_make(struct rows *r, uint64_t row, uint32_t version)
 	return r->cells;
 }
 
-const struct cell *rows_key(struct rows *r, uint64_t row)
+const struct cell *rows_cell(struct rows *r, uint64_t row, uint32_t version, uint32_t column)
 {
 	struct room room = {r->values, &r->text};
-	struct cell *key = &r->cells[r->table->key];
 
 	assert(row < ROWS_MAX);
-	maker_make(&r->makers[r->table->key], &room, row, 0, key);
-	return key;
+	maker_make(&r->makers[column], &room, row, version, &r->cells[column]);
+	return &r->cells[column];
+}
+
+const struct cell *rows_key(struct rows *r, uint64_t row)
+{
+	const struct data_columns *primary = &r->table->primary;
+	struct room room = {r->values, &r->text};
+
+	assert(row < ROWS_MAX);
+	for (uint32_t i = 0; i < primary->n; i++)
+		maker_make(&r->makers[primary->at[i]], &room, row, 0, &r->key[i]);
+	return r->key;
 }
 
 bool rows_find(struct rows *r, const struct cell *key, uint64_t *ret_row)
 {
+	const struct data_table *t = r->table;
 	struct room room = {r->values, &r->text};
+	uint64_t row;
 
-	return maker_find(&r->makers[r->table->key], &room, key, ret_row);
+	if (!maker_find_key(r->finder, &room, key, &row))
+		return false;
+	/* maker_find has compared a key that is one plain column. */
+	if (t->primary.n > 1 || t->columns[t->key].generator->part) {
+		const struct cell *made = rows_key(r, row);
+		for (uint32_t i = 0; i < t->primary.n; i++) {
+			if (!cell_equal(&t->columns[t->primary.at[i]].type, &made[i], &key[i]))
+				return false;
+		}
+	}
+	*ret_row = row;
+	return true;
 }

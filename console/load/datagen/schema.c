@@ -1,12 +1,7 @@
 #include "console/load/datagen/schema.h"
 
-#include "common/encoding.h"
-#include "common/utf8.h"
-#include "console/load/datagen/rows.h"
 #include "console/load/datagen/schema_reading.h"
 
-#include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -85,15 +80,24 @@ static int read_flags(const struct schema_reading *r, const struct tree *node,
 	return rc;
 }
 
+static int read_unsigned(const struct schema_reading *r, const struct tree *node,
+			 const struct draft *d, struct data_type *type)
+{
+	if (node && (!d->typed || cell_kind_of(type->kind) != CELL_INT))
+		return schema_refuse(r, node, "'unsigned' needs an integer type");
+	return node ? schema_truth(r, node, "'unsigned'", &type->is_unsigned) : 0;
+}
+
 /* Reads a column from its mapping, or from a type alone if its name stands before it. */
 static int read_column(const struct schema_reading *r, const struct tree *name,
 		       const struct tree *node, struct data_column *c, struct draft *d,
 		       bool *ret_key)
 {
 	static const char *const known[] = {
-		"name",	      "type",  "data_type", "generator",    "nullable",	     "unique",
-		"references", "nulls", "skew",	    "primary_key",  "length",	     "width",
-		"precision",  "scale", "values",    "element_type", "geometry_type", NULL};
+		"name",		"type",		 "data_type", "generator", "nullable",
+		"unique",	"references",	 "nulls",     "skew",	   "primary_key",
+		"length",	"width",	 "precision", "scale",	   "values",
+		"element_type", "geometry_type", "unsigned",  NULL};
 	const struct tree *type = tree_get(node, "data_type"), *other = tree_get(node, "type");
 	int rc = 0;
 
@@ -124,53 +128,37 @@ static int read_column(const struct schema_reading *r, const struct tree *name,
 	d->typed = type != NULL;
 	d->generator = tree_get(node, "generator");
 	if (type)
-		return schema_read_type(r, type, node, 0, &c->type, &d->hint);
-	return d->references
-		       ? 0
-		       : schema_refuse(r, node, "'%s' needs a type: 'data_type: integer'", c->name);
+		rc = schema_read_type(r, type, node, 0, &c->type, &d->hint);
+	return rc ? rc : read_unsigned(r, tree_get(node, "unsigned"), d, &c->type);
 }
 
-/* Finds the key among the columns that were read. `marked`: the column with 'primary_key: true' or
- * the one from 'id:'; -1: none. */
-static int find_key(const struct schema_reading *r, const struct tree *node, struct data_table *t,
-		    int marked)
+/* Finds the key among the columns that were read. Those with 'primary_key: true' and the one from
+ * 'id:' are in t->primary already. */
+static int find_key(const struct schema_reading *r, const struct tree *node, struct data_table *t)
 {
 	const struct tree *named = tree_get(node, "primary_key");
-	const char *names[SCHEMA_COLUMNS_MAX + 1];
-	const char *name = "id";
-	uint32_t i;
+	struct data_columns marked = t->primary;
 	int rc = 0;
 
-	if (named && named->kind == TREE_LIST && named->n == 1)
-		named = named->items[0];
-	if (named && named->kind != TREE_TEXT)
-		return schema_refuse(r, named, "the primary key must be one column");
-	if (named)
-		rc = schema_text(r, named, "'primary_key'", &name);
-	if (rc)
+	t->keyless = named && named->kind == TREE_LIST && named->n == 0;
+	if (t->keyless)
+		t->primary.n = 0;
+	else if (named)
+		rc = schema_read_columns(r, t, named, &t->primary);
+	if (!rc && !schema_columns_within(&marked, &t->primary))
+		rc = schema_refuse(r, named, "'%s' is already marked as the primary key",
+				   t->columns[marked.at[0]].name);
+	for (uint32_t i = 0; i < t->columns_n && !named && !marked.n; i++) {
+		if (strcmp(t->columns[i].name, "id") == 0)
+			t->primary = (struct data_columns){1, {i}};
+	}
+	t->key = t->primary.at[0];
+	if (rc || t->primary.n || t->keyless)
 		return rc;
-	for (i = 0; i < t->columns_n; i++) {
-		if (strcmp(t->columns[i].name, name) == 0)
-			break;
-		names[i] = t->columns[i].name;
-	}
-	if (marked >= 0 && named && (uint32_t)marked != i)
-		return schema_refuse(r, named, "'%s' is already marked as the primary key",
-				     t->columns[marked].name);
-	if (marked >= 0)
-		i = (uint32_t)marked;
-	if (i < t->columns_n) {
-		t->key = i;
-		return 0;
-	}
-	names[i] = NULL;
-	const char *near = named ? tree_nearest(name, names) : NULL;
-	return named ? schema_refuse(r, named, "'%s' has no column '%.64s'%s%s", t->name, name,
-				     near ? "; perhaps " : "", near ? near : "")
-		     : schema_refuse(
-			       r, node,
-			       "'%s' needs a primary key: add 'primary_key: true' to a column",
-			       t->name);
+	return schema_refuse(r, node,
+			     "'%s' needs a primary key: add 'primary_key: true' to a column, or "
+			     "'primary_key: []' to a table that has none",
+			     t->name);
 }
 
 static int read_columns(const struct schema_reading *r, const struct tree *node,
@@ -178,7 +166,7 @@ static int read_columns(const struct schema_reading *r, const struct tree *node,
 			struct draft **ret_drafts)
 {
 	uint32_t n = (columns ? columns->n : 0) + (id != NULL);
-	int marked = -1, rc = 0;
+	int rc = 0;
 
 	if (n == 0 || n > SCHEMA_COLUMNS_MAX)
 		return schema_refuse(r, node, "a table must have 1 to %d columns; '%s' has %u",
@@ -203,25 +191,26 @@ static int read_columns(const struct schema_reading *r, const struct tree *node,
 						   "'%s' duplicates the column name in line %u",
 						   c->name, t->columns[k].line);
 		}
-		if (!rc && key && marked >= 0)
+		if (!rc && key && t->primary.n)
 			rc = schema_refuse(
 				r, (*ret_drafts)[i].node,
-				"the primary key must be one column, and '%s' is already marked",
-				t->columns[marked].name);
+				"'%s' is already marked as the primary key; for a "
+				"composite key, write 'primary_key: [a, b]' in the table",
+				t->columns[t->primary.at[0]].name);
 		if (key)
-			marked = (int)i;
+			t->primary = (struct data_columns){1, {i}};
 		t->columns_n = i + 1;
 	}
-	return rc ? rc : find_key(r, node, t, marked);
+	return rc ? rc : find_key(r, node, t);
 }
 
 static int read_table(struct schema_reading *r, const struct tree *node, uint32_t at)
 {
-	static const char *const known[] = {"name", "primary_key", "columns", "fields",
-					    "id",   "rows",	   NULL};
+	static const char *const known[] = {"name", "primary_key", "columns",	   "fields", "id",
+					    "rows", "indexes",	   "foreign_keys", NULL};
 	struct data_table *t = &r->schema->tables[at];
 	const struct tree *name = tree_get(node, "name"), *columns = tree_get(node, "columns");
-	const struct tree *fields = tree_get(node, "fields"), *rows = tree_get(node, "rows");
+	const struct tree *fields = tree_get(node, "fields");
 	int rc;
 
 	if (node->kind != TREE_MAP)
@@ -244,16 +233,15 @@ static int read_table(struct schema_reading *r, const struct tree *node, uint32_
 		rc = schema_refuse(r, columns,
 				   "'columns' must be a list: '- {name: id, data_type: "
 				   "integer}'");
-	if (!rc && rows)
-		rc = schema_count(r, rows, "'rows'", 1, ROWS_MAX, &t->rows);
 	r->schema->tables_n = at + 1;
 	return rc ? rc : read_columns(r, node, tree_get(node, "id"), columns, t, &r->drafts[at]);
 }
 
 static int read_top(struct schema_reading *r, const struct tree *top)
 {
-	static const char *const known[] = {"version", "tables", NULL};
+	static const char *const known[] = {"version", "plausible", "tables", NULL};
 	const struct tree *tables = tree_get(top, "tables"), *version = tree_get(top, "version");
+	const struct tree *plausible = tree_get(top, "plausible");
 	uint64_t number;
 	int rc = 0;
 
@@ -266,6 +254,8 @@ static int read_top(struct schema_reading *r, const struct tree *top)
 	rc = schema_check_keys(r, top, known, "a schema");
 	if (!rc && version)
 		rc = schema_count(r, version, "'version'", 1, 1, &number);
+	if (!rc && plausible)
+		rc = schema_truth(r, plausible, "'plausible'", &r->plausible);
 	if (!rc && (!tables || tables->kind != TREE_LIST || tables->n == 0))
 		rc = schema_refuse(r, tables ? tables : top,
 				   "'tables' must be a list: '- name: users' and so on");
@@ -279,90 +269,58 @@ static int read_top(struct schema_reading *r, const struct tree *top)
 		return schema_no_memory(r);
 	for (uint32_t i = 0; i < tables->n && !rc; i++)
 		rc = read_table(r, tables->items[i], i);
+	if (!rc)
+		rc = schema_read_keys(r, tables);
 	return rc ? rc : schema_relate(r);
 }
 
-/* Makes UTF-8 of what other programs save, or says how to. */
-static int decode(struct buf *text, const char *path, struct err *e)
+static struct schema *new_schema(void)
 {
-	size_t mark, sound;
-	unsigned line = 1;
+	struct schema *s = calloc(1, sizeof *s);
 
-	if (encoding_mark(buf_slice(text), &mark))
-		return encoding_to_utf8(text, NULL, path, e);
-	if (text->len >= 2 && (!text->data[0] || !text->data[1]))
-		return err_set(e, ERR_INVALID,
-			       "%s seems to be UTF-16 without a byte order mark; save it as UTF-8",
-			       path);
-	sound = utf8_sound(buf_slice(text));
-	if (sound == text->len)
-		return 0;
-	for (size_t i = 0; i < sound; i++)
-		line += text->data[i] == '\n';
-	return err_set(e, ERR_INVALID,
-		       "%s:%u: this is not UTF-8; if the file was saved as Windows-1252, 'iconv -f "
-		       "WINDOWS-1252 -t UTF-8' converts it",
-		       path, line);
+	if (s && (s->pool = calloc(1, sizeof *s->pool)))
+		return s;
+	free(s);
+	return NULL;
+}
+
+/* Hands over the schema, or frees it if `rc` or the tree is wrong. Values and patterns stay in the
+ * tree's memory. */
+static int complete(struct schema **ret_schema, struct schema *take_s, int rc,
+		    const struct tree *top, const char *path, struct err *e)
+{
+	if (!take_s)
+		return err_set(e, ERR_NOMEM, "%s: out of memory", path);
+	struct schema_reading r = {.path = path, .pool = take_s->pool, .schema = take_s, .e = e};
+	if (!rc)
+		rc = read_top(&r, top);
+	if (rc)
+		schema_free(take_s);
+	else
+		*ret_schema = take_s;
+	return rc;
+}
+
+int schema_from_tree(struct schema **ret_schema, const struct tree *top, const char *path,
+		     struct err *e)
+{
+	return complete(ret_schema, new_schema(), 0, top, path, e);
 }
 
 int schema_parse(struct schema **ret_schema, struct slice text, const char *path, struct err *e)
 {
-	struct schema *s = calloc(1, sizeof *s);
+	struct schema *s = new_schema();
 	struct tree *top = NULL;
-	struct buf utf8;
-	int rc;
+	int rc = s ? tree_decode(&top, s->pool, text, path, e) : 0;
 
-	if (!s || !(s->pool = calloc(1, sizeof *s->pool))) {
-		free(s);
-		return err_set(e, ERR_NOMEM, "%s: out of memory", path);
-	}
-	buf_init(&utf8, 2 * SCHEMA_BYTES_MAX);
-	buf_append(&utf8, text.p, text.n);
-	rc = buf_ok(&utf8) ? decode(&utf8, path, e)
-			   : err_set(e, ERR_LIMIT, "%s is larger than %u MiB", path,
-				     SCHEMA_BYTES_MAX >> 20);
-	/* Values and patterns stay in the tree's memory. */
-	if (!rc)
-		rc = tree_parse(&top, s->pool, buf_slice(&utf8), path, e);
-	if (!rc) {
-		struct schema_reading r = {.path = path, .pool = s->pool, .schema = s, .e = e};
-		rc = read_top(&r, top);
-	}
-	buf_done(&utf8);
-	if (rc) {
-		schema_free(s);
-		return rc;
-	}
-	*ret_schema = s;
-	return 0;
+	return complete(ret_schema, s, rc, top, path, e);
 }
 
 int schema_read(struct schema **ret_schema, const char *path, struct err *e)
 {
-	FILE *f = fopen(path, "re");
-	struct buf text;
-	size_t n = 1;
+	struct schema *s = new_schema();
+	struct tree *top = NULL;
+	int rc = s ? tree_read(&top, s->pool, path, "schema", e) : 0;
 
-	if (!f)
-		return err_sys(e, errno == ENOENT ? ERR_NOT_FOUND : ERR_IO, errno,
-			       "cannot read the schema %s", path);
-	buf_init(&text, SCHEMA_BYTES_MAX + 1);
-	while (n > 0 && text.len <= SCHEMA_BYTES_MAX) {
-		size_t room = SCHEMA_BYTES_MAX + 1 - text.len;
-		room = room < 65536 ? room : 65536;
-		uint8_t *to = buf_reserve(&text, room);
-		n = to ? fread(to, 1, room, f) : 0;
-		text.len += n;
-	}
-	int rc = 0;
-	if (ferror(f))
-		rc = err_sys(e, ERR_IO, errno, "cannot read the schema %s", path);
-	else if (!buf_ok(&text) || text.len > SCHEMA_BYTES_MAX)
-		rc = err_set(e, ERR_LIMIT, "%s is larger than %u MiB, the limit for a schema", path,
-			     SCHEMA_BYTES_MAX >> 20);
-	fclose(f);
-	if (!rc)
-		rc = schema_parse(ret_schema, buf_slice(&text), path, e);
-	buf_done(&text);
-	return rc;
+	return complete(ret_schema, s, rc, top, path, e);
 }

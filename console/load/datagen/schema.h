@@ -17,6 +17,8 @@
 #define SCHEMA_TABLES_MAX 1000
 #define SCHEMA_COLUMNS_MAX 1000 /* of one table */
 #define SCHEMA_NAME_MAX 64	/* of a table or column, with its NUL */
+#define SCHEMA_KEY_MAX 16	/* columns of a key or an index */
+#define SCHEMA_NAMES_MAX 120	/* bytes of their names in a message */
 
 /* name in the long spelling, its other name or NULL */
 #define DATA_KINDS(X)                                        \
@@ -70,7 +72,8 @@ enum data_geometry {
 
 struct data_type {
 	enum data_kind kind;
-	uint32_t length;    /* CHAR, VAR_CHAR: characters; TINY_INT: width */
+	bool is_unsigned;   /* integers */
+	uint32_t length;    /* CHAR, VAR_CHAR: characters; TINY_INT: width; BYTES: bytes, or 0 */
 	uint32_t precision; /* DECIMAL */
 	uint32_t scale;
 	char **values; /* ENUM, SET */
@@ -85,22 +88,62 @@ struct data_column {
 	char name[SCHEMA_NAME_MAX];
 	struct data_type type;
 	bool nullable;
-	bool unique;
-	int references; /* index of the table whose key it holds; -1: none */
+	bool unique;	     /* by itself, or as the counter of a composite key */
+	bool fixed;	     /* a key or unique index needs it to stay the same in updates */
+	int references;	     /* index of the table whose values it holds; -1: none */
+	uint32_t referenced; /* the column there */
 	struct generator *generator;
 	unsigned line; /* in the file */
 };
+
+/* Indices of columns. */
+struct data_columns {
+	uint32_t n;
+	uint32_t at[SCHEMA_KEY_MAX];
+};
+
+struct data_index {
+	struct data_columns columns;
+	bool unique;
+	unsigned line;
+};
+
+/* A foreign key that the database enforces. A column's plain `references` is none. */
+struct data_foreign {
+	struct data_columns columns;
+	const struct data_table *parent;
+	struct data_columns referenced;	   /* its primary key or one of its unique indexes */
+	const char *on_delete, *on_update; /* "CASCADE"; NULL: the default */
+	bool always_null;		   /* a column is; only such a key may close a cycle */
+	unsigned line;
+};
+
+struct key_part; /* key_part.h */
 
 struct data_table {
 	char name[SCHEMA_NAME_MAX];
 	struct data_column *columns;
 	uint32_t columns_n;
-	uint32_t key;  /* index of the primary key's column, which has no nulls */
-	uint64_t rows; /* number of rows that the file asks for; 0: as many as the command says */
+	/* The key that leads back to the row; it has no nulls. If `keyless`, the table has no
+	 * primary key, and these are other columns whose values do not repeat. */
+	struct data_columns primary;
+	uint32_t key; /* primary.at[0], for sources that take keys of one column only */
+	bool keyless;
+	struct data_index *indexes;
+	uint32_t indexes_n;
+	struct data_foreign *foreigns;
+	uint32_t foreigns_n;
+	bool referenced; /* by a foreign key */
+	uint32_t rank;	 /* from 1: the order in which to fill the tables, parents first */
+	struct key_part *parts;
+	/* For schema_rows: a number, or else a multiple of another table's or the command's. */
+	uint64_t rows, rows_millionths, rows_max;
+	const struct data_table *rows_per;
 	unsigned line;
 };
 
 struct pool;
+struct tree;
 
 struct schema {
 	struct data_table *tables;
@@ -112,9 +155,21 @@ struct schema {
 int schema_read(struct schema **ret_schema, const char *path, struct err *e);
 /* The same for a text. `path` is only used in messages. */
 int schema_parse(struct schema **ret_schema, struct slice text, const char *path, struct err *e);
+/* The same for a tree, which must outlive the schema. */
+int schema_from_tree(struct schema **ret_schema, const struct tree *top, const char *path,
+		     struct err *e);
 void schema_free(struct schema *s);
 
 /* Index of a table, -1: there is none of that name. */
 int schema_find_table(const struct schema *s, const char *name);
+/* Number of rows of a table, if the command asks for rows_n. */
+uint64_t schema_rows(const struct data_table *t, uint64_t rows_n);
+
+/* Place of a column in a list; -1: it is not in it. */
+int schema_columns_find(const struct data_columns *list, uint32_t column);
+bool schema_columns_within(const struct data_columns *some, const struct data_columns *all);
+/* "a, b", for messages. Returns ret_text. */
+const char *schema_columns_text(const struct data_table *t, const struct data_columns *list,
+				char ret_text[SCHEMA_NAMES_MAX]);
 
 #endif

@@ -60,7 +60,9 @@ static int set_text(const struct schema_reading *r, const struct data_table *t,
 		snprintf(own, sizeof own, "{letters:%u}", type->length);
 		pattern = own;
 	} else if (!pattern) {
-		pattern = type->kind == DATA_TEXT ? "{text}" : is_short ? "{word}" : "{sentence}";
+		pattern = is_short || c->fixed	    ? "{word}"
+			  : type->kind == DATA_TEXT ? "{text}"
+						    : "{sentence}";
 	}
 	int rc = set_pattern(r, g, pattern);
 	if (rc || !c->unique || pattern_tells_row(g->pattern))
@@ -159,8 +161,9 @@ int schema_default_generator(const struct schema_reading *r, const struct data_t
 	case DATA_BLOB:
 	case DATA_BYTES:
 		g->kind = GENERATOR_BYTES;
-		g->least = 16;
-		g->most = 64;
+		/* A BINARY(32) would pad shorter values. */
+		g->least = type->length && type->length <= 255 ? type->length : 16;
+		g->most = type->length && type->length <= 255 ? type->length : 64;
 		return 0;
 	case DATA_UUID:
 		g->kind = GENERATOR_UUID;

@@ -3,6 +3,7 @@
 #define DROVER_CONSOLE_LOAD_DATAGEN_SCHEMA_READING_H
 
 #include "console/load/datagen/generator.h"
+#include "console/load/datagen/key_part.h"
 #include "console/load/datagen/tree.h"
 #include "console/load/datagen/type_words.h"
 #include "console/load/datagen/zipf.h"
@@ -12,7 +13,10 @@ struct draft {
 	const struct tree *node;
 	const struct tree *generator;
 	const char *references; /* NULL: none */
-	bool typed;		/* the file names its type */
+	/* The column whose type it inherits, by `references` or a foreign key; NULL: none. */
+	const struct data_table *parent;
+	uint32_t parent_column;
+	bool typed; /* the file names its type */
 	struct type_hint hint;
 };
 
@@ -21,6 +25,7 @@ struct schema_reading {
 	struct pool *pool;
 	struct schema *schema;
 	struct draft **drafts; /* by table and column */
+	bool plausible;
 	struct err *e;
 };
 
@@ -68,6 +73,28 @@ int schema_read_named_generator(const struct schema_reading *r, const struct dat
 int schema_default_generator(const struct schema_reading *r, const struct data_table *t,
 			     const struct data_column *c, const struct data_type *type,
 			     const struct type_hint *hint, struct generator *g);
+
+/* Changes a default generator for 'plausible: true'. */
+int schema_make_plausible(const struct schema_reading *r, const struct data_column *c,
+			  const struct type_hint *hint, struct generator *g);
+
+/* Reads the name of a table, and one name or a list of names of a table's columns. */
+int schema_read_table_name(const struct schema_reading *r, const struct tree *node, int *ret_table);
+int schema_read_columns(const struct schema_reading *r, const struct data_table *t,
+			const struct tree *node, struct data_columns *ret_list);
+/* Reads the row counts, indexes and foreign keys of all tables, when their columns are known. */
+int schema_read_keys(const struct schema_reading *r, const struct tree *tables);
+/* Sets data_table.rank, or refuses a cycle. */
+int schema_rank_tables(const struct schema_reading *r);
+
+/* Whether a value of this type can be looked up. */
+bool schema_can_be_key(const struct data_type *type);
+/* Appends to the table's parts. NULL: no memory. */
+struct key_part *schema_add_part(const struct schema_reading *r, struct data_table *t,
+				 struct key_part part);
+/* Makes the parts for the foreign keys of one table; and all parts of all tables. */
+int schema_link(const struct schema_reading *r, struct data_table *t);
+int schema_plan(const struct schema_reading *r);
 
 /* Resolves references and makes the generators of all columns. */
 int schema_relate(const struct schema_reading *r);

@@ -24,7 +24,7 @@ static bool takes(enum data_kind kind, size_t parameter)
 {
 	switch (parameter) {
 	case 0:
-		return kind == DATA_CHAR || kind == DATA_VAR_CHAR;
+		return kind == DATA_CHAR || kind == DATA_VAR_CHAR || kind == DATA_BYTES;
 	case 1:
 		return kind == DATA_TINY_INT;
 	case 2:

@@ -14,6 +14,10 @@ void schema_bounds(const struct data_type *type, int64_t *ret_least, int64_t *re
 
 	*ret_most = most;
 	*ret_least = -most - 1;
+	if (type->is_unsigned) {
+		*ret_most = most == INT64_MAX ? most : 2 * most + 1;
+		*ret_least = 0;
+	}
 	if (type->kind == DATA_DECIMAL && type->precision <= NUMBER_SCALE_MAX) {
 		*ret_most = (int64_t)number_powers[type->precision] - 1;
 		*ret_least = -*ret_most;

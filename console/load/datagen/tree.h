@@ -14,6 +14,7 @@
 #include "common/err.h"
 #include "console/load/datagen/pool.h"
 
+#define TREE_BYTES_MAX (4u << 20) /* of a file */
 #define TREE_DEPTH_MAX 32
 #define TREE_NODES_MAX 1000000
 #define TREE_KEYS_MAX 1000 /* of one mapping */
@@ -35,6 +36,12 @@ struct tree {
  * is "PATH:LINE: what is wrong". */
 int tree_parse(struct tree **ret_tree, struct pool *pool, struct slice text, const char *path,
 	       struct err *e);
+/* The same for text that may have a byte order mark, or be UTF-16. */
+int tree_decode(struct tree **ret_tree, struct pool *pool, struct slice text, const char *path,
+		struct err *e);
+/* The same for a file. `what` it is, for messages: "schema". ERR_NOT_FOUND, ERR_IO, ERR_LIMIT */
+int tree_read(struct tree **ret_tree, struct pool *pool, const char *path, const char *what,
+	      struct err *e);
 
 /* The value of a key; NULL: it has none. `t` may be NULL or no mapping. */
 const struct tree *tree_get(const struct tree *t, const char *key);

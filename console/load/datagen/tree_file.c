@@ -1,0 +1,78 @@
+/* YAML files as people save them. */
+#include "console/load/datagen/tree.h"
+
+#include "common/encoding.h"
+#include "common/utf8.h"
+
+#include <errno.h>
+#include <stdio.h>
+
+/* Makes UTF-8 of what other programs save, or says how to. */
+static int decode(struct buf *text, const char *path, struct err *e)
+{
+	size_t mark, sound;
+	unsigned line = 1;
+
+	if (encoding_mark(buf_slice(text), &mark))
+		return encoding_to_utf8(text, NULL, path, e);
+	if (text->len >= 2 && (!text->data[0] || !text->data[1]))
+		return err_set(e, ERR_INVALID,
+			       "%s seems to be UTF-16 without a byte order mark; save it as UTF-8",
+			       path);
+	sound = utf8_sound(buf_slice(text));
+	if (sound == text->len)
+		return 0;
+	for (size_t i = 0; i < sound; i++)
+		line += text->data[i] == '\n';
+	return err_set(e, ERR_INVALID,
+		       "%s:%u: this is not UTF-8; if the file was saved as Windows-1252, 'iconv -f "
+		       "WINDOWS-1252 -t UTF-8' converts it",
+		       path, line);
+}
+
+int tree_decode(struct tree **ret_tree, struct pool *pool, struct slice text, const char *path,
+		struct err *e)
+{
+	struct buf utf8;
+
+	buf_init(&utf8, 2 * TREE_BYTES_MAX);
+	buf_append(&utf8, text.p, text.n);
+	int rc = buf_ok(&utf8) ? decode(&utf8, path, e)
+			       : err_set(e, ERR_LIMIT, "%s is larger than %u MiB", path,
+					 TREE_BYTES_MAX >> 20);
+	if (!rc)
+		rc = tree_parse(ret_tree, pool, buf_slice(&utf8), path, e);
+	buf_done(&utf8);
+	return rc;
+}
+
+int tree_read(struct tree **ret_tree, struct pool *pool, const char *path, const char *what,
+	      struct err *e)
+{
+	FILE *f = fopen(path, "re");
+	struct buf text;
+	size_t n = 1;
+
+	if (!f)
+		return err_sys(e, errno == ENOENT ? ERR_NOT_FOUND : ERR_IO, errno,
+			       "cannot read the %s %s", what, path);
+	buf_init(&text, TREE_BYTES_MAX + 1);
+	while (n > 0 && text.len <= TREE_BYTES_MAX) {
+		size_t room = TREE_BYTES_MAX + 1 - text.len;
+		room = room < 65536 ? room : 65536;
+		uint8_t *to = buf_reserve(&text, room);
+		n = to ? fread(to, 1, room, f) : 0;
+		text.len += n;
+	}
+	int rc = 0;
+	if (ferror(f))
+		rc = err_sys(e, ERR_IO, errno, "cannot read the %s %s", what, path);
+	else if (!buf_ok(&text) || text.len > TREE_BYTES_MAX)
+		rc = err_set(e, ERR_LIMIT, "%s is larger than %u MiB, the limit for a %s", path,
+			     TREE_BYTES_MAX >> 20, what);
+	fclose(f);
+	if (!rc)
+		rc = tree_decode(ret_tree, pool, buf_slice(&text), path, e);
+	buf_done(&text);
+	return rc;
+}
