@@ -52,6 +52,15 @@ static int gather(struct cli *cli, const struct limits *l, uint32_t workers_n,
 	return *ret_aggregate ? 0 : err_set(e, ERR_NOMEM, "out of memory for the results");
 }
 
+static int check_operations(const struct limits *l, const struct aggregate *a, struct err *e)
+{
+	const char *names[RESULT_KINDS_MAX];
+
+	for (size_t i = 0; i < a->mixed.kinds_n; i++)
+		names[i] = a->mixed.kinds[i].name;
+	return limits_check_operations(l, names, a->mixed.kinds_n, e);
+}
+
 static int run_aggregate(struct cli *cli)
 {
 	int64_t workers = cli_number(cli, "workers");
@@ -73,10 +82,14 @@ static int run_aggregate(struct cli *cli)
 		rc = gather(cli, &l, (uint32_t)workers, &a, &e);
 	else if (!rc)
 		rc = aggregate_read(&a, cli_text(cli, "results-dir"), (uint32_t)workers, &e);
-	if (rc)
+	if (!rc && !cli_text(cli, "listen"))
+		rc = check_operations(&l, a, &e);
+	if (rc) {
+		aggregate_free(a);
 		return cli_fail(cli, &e);
+	}
 	aggregate_print(stdout, a, &l, form);
-	bool well = aggregate_succeeded(a) && limits_crossed(&l, a) == 0;
+	bool well = limits_passed(&l, a);
 	aggregate_free(a);
 	return cli_interrupted() ? EXIT_INTERRUPTED : well ? EXIT_DONE : EXIT_FAILED;
 }
@@ -99,16 +112,19 @@ const struct command command_load_aggregate = {
 	.arguments_max = 0,
 	.traits = COMMAND_OUTPUT | COMMAND_READS,
 	.help = "combine the results of all workers",
-	.details = "Latencies are merged as histograms, so the percentiles cover all requests. "
-		   "Elapsed time and throughput are based on the slowest worker.\n\n"
-		   "The exit code is 1 if a worker failed or is missing, or if a limit is crossed. "
-		   "Limits are p50, p90, p99, p99.9, max, mean (times such as 20ms), errors (a "
-		   "count, or a share such as 1%), rows/s and ops/s, with > or <; 'mixed:p99>5ms' "
-		   "applies to one phase.\n\n"
-		   "With --listen it coordinates a test that runs elsewhere, such as in "
-		   "containers: the workers start together, and a browser shows their progress at "
-		   "the same address. There is no authentication, so choose an address that only "
-		   "the test can reach.",
+	.details =
+		"Latencies are merged as histograms, so the percentiles cover all requests. "
+		"Elapsed time and throughput are based on the slowest worker.\n\n"
+		"The exit code is 1 if a worker failed or is missing, or if a limit is crossed. "
+		"Limits are p50, p90, p99, p99.9, max, mean (times such as 20ms), errors (a "
+		"count, or a share such as 1%), rows/s, ops/s and limit (the rate that "
+		"--find-limit "
+		"found), with > or <. 'mixed:p99>5ms' applies to one phase, and 'read:p99>5ms' to "
+		"one kind of operation.\n\n"
+		"With --listen it coordinates a test that runs elsewhere, such as in "
+		"containers: the workers start together, and a browser shows their progress at "
+		"the same address. There is no authentication, so choose an address that only "
+		"the test can reach.",
 	.flags = aggregate_flags,
 	.run = run_aggregate,
 };

@@ -1,11 +1,15 @@
 /* drover load run */
 #include "console/commands/load_containers.h"
+#include "console/load/deploy/databases.h"
 #include "console/load/deploy/plan_flags.h"
 #include "console/load/run/report/aggregate_print.h"
+#include "console/load/run/mix.h"
+#include "console/load/run/mix_flags.h"
 #include "console/load/run/prepare.h"
 #include "console/load/run/run.h"
 #include "console/load/run/target.h"
 #include "console/load/drivers/source.h"
+#include "console/load/workload/sql_workload.h"
 #include "console/cli/cli.h"
 
 #include <stdlib.h>
@@ -53,9 +57,10 @@ static int pass_number(struct load_run *r, const char *name, uint64_t n, struct 
 static int pass_all(struct load_run *r, struct err *e)
 {
 	static const char *const same[] = {
-		"source",  "schema",  "connection-string", "password-file", "tables",
-		"seed",	   "timeout", "report-interval",   "concurrency",   "duration",
-		"warm-up", "rate",    "read-ratio",	   "hot-keys",
+		"source",  "schema",	 "connection-string", "password-file", "tables",
+		"seed",	   "timeout",	 "report-interval",   "concurrency",   "duration",
+		"warm-up", "rate",	 "read-ratio",	      "hot-keys",      "workload",
+		"stages",  "find-limit",
 	};
 	int rc = pass_number(r, "row-count", r->plan.rows, e);
 
@@ -81,6 +86,41 @@ static void complete(struct cli *cli, const char *name, const char *text)
 	}
 }
 
+/* Reads the workload file, if there is one, and checks that the limits name its operations. */
+static int check_operations(struct load_run *r, const struct schema *schema,
+			    const struct source_kind *kind, const char *address, struct err *e)
+{
+	const char *names[SQL_WORKLOAD_OPERATIONS_MAX] = {MIX_READ, MIX_UPDATE};
+	struct sql_workload *w = NULL;
+	uint32_t n = r->plan.duration ? 2 : 0;
+	int rc = r->plan.workload
+			 ? sql_workload_read(&w, r->plan.workload, schema, kind, address, e)
+			 : 0;
+
+	if (w)
+		n = sql_workload_operations(w);
+	for (uint32_t i = 0; w && i < n; i++)
+		names[i] = sql_workload_name(w, i);
+	if (!rc)
+		rc = limits_check_operations(&r->limits, names, n, e);
+	sql_workload_free(w);
+	return rc;
+}
+
+static int look_at_plan(struct load_run *r, struct err *e)
+{
+	const struct source_kind *kind = source_kind_find(r->plan.source);
+	const struct database *database = database_find(r->plan.source);
+	struct schema *schema = NULL;
+
+	/* What is wrong with these is said when the plan is made. */
+	if (!kind || !database || !r->plan.schema || schema_read(&schema, r->plan.schema, NULL))
+		return 0;
+	int rc = check_operations(r, schema, kind, database->address, e);
+	schema_free(schema);
+	return rc;
+}
+
 /* Finds what is wrong before the first process starts. */
 static int look_at_target(struct load_run *r, struct err *e)
 {
@@ -93,12 +133,15 @@ static int look_at_target(struct load_run *r, struct err *e)
 		return err_set(e, ERR_NOMEM, "out of memory for the tables");
 	snprintf(rows, sizeof rows, "%llu", (unsigned long long)r->plan.rows);
 	complete(cli, "row-count", rows);
+	t->schema_optional = r->plan.workload != NULL;
 	rc = target_read(cli, t, e);
 	for (uint32_t i = 0; i < t->tables_n && !rc; i++) {
 		const struct data_table *table = &t->schema->tables[t->tables[i]];
 		r->rows += table->rows ? table->rows : r->plan.rows;
 		rc = t->kind->check(table, r->plan.batch, e);
 	}
+	if (!rc)
+		rc = check_operations(r, t->schema, t->kind, t->source.address, e);
 	if (!rc && r->plan.duration)
 		rc = source_kind_check_mixed(t->kind, e);
 	bool appends = cli_flag(cli, "append");
@@ -118,6 +161,7 @@ static int look_at_target(struct load_run *r, struct err *e)
 static int read_options(struct load_run *r, struct err *e)
 {
 	struct cli *cli = r->cli;
+	struct worker_mix mix;
 	const char *limit;
 	size_t at = 0;
 	int rc = aggregate_form(cli_text(cli, "output-format"), cli->output, &r->form, e);
@@ -128,6 +172,8 @@ static int read_options(struct load_run *r, struct err *e)
 		complete(cli, "source", kind->name);
 	if (!rc)
 		rc = plan_flags_read(cli, &r->plan, e);
+	if (!rc)
+		rc = mix_flags_read(cli, &mix, e);
 	while (!rc && (limit = cli_next(cli, "fail-if", &at)))
 		rc = limits_add(&r->limits, limit, e);
 	if (!rc && cli_duration_ms(cli, "report-interval") < 100)
@@ -172,8 +218,7 @@ static int conclude(struct load_run *r, struct aggregate *a)
 		return EXIT_FAILED;
 	}
 	fprintf(stderr, "\nReport with graphs: %s\n", path);
-	return aggregate_succeeded(a) && limits_crossed(&r->limits, a) == 0 ? EXIT_DONE
-									    : EXIT_FAILED;
+	return limits_passed(&r->limits, a) ? EXIT_DONE : EXIT_FAILED;
 }
 
 static int run_here(struct load_run *r, struct err *e)
@@ -200,7 +245,9 @@ static int run_here(struct load_run *r, struct err *e)
 			     "--connection-string is missing: name the database to fill, or a "
 			     "directory for files");
 	if (!rc && !contained)
-		rc = look_at_target(r, e);
+		rc = load_reject_container_flags(cli, e);
+	if (!rc)
+		rc = contained ? look_at_plan(r, e) : look_at_target(r, e);
 	if (!rc)
 		rc = pass_all(r, e);
 	o.rows = r->rows;
@@ -236,7 +283,7 @@ static const struct flag run_flags[] = {
 	{"local", 0, FLAG_BOOL, NULL, NULL, "run the workers as local processes"},
 	{"connection-string", 0, FLAG_TEXT, "URL", NULL, "the database to fill; implies --local"},
 	{"password-file", 0, FLAG_TEXT, "FILE", NULL, "read the password from FILE, not the URL"},
-	{"keep", 0, FLAG_BOOL, NULL, NULL, "keep the containers"},
+	LOAD_CONTAINER_FLAGS,
 	{"tables", 0, FLAG_TEXT, "LIST", NULL, "only these tables, comma-separated"},
 	{"replace", 0, FLAG_BOOL, NULL, NULL, "drop existing tables"},
 	{"append", 0, FLAG_BOOL, NULL, NULL, "keep existing rows and add the missing ones"},
@@ -264,10 +311,18 @@ const struct command command_load_run = {
 		"shows graphs at the printed address. The final result is that of 'drover load "
 		"aggregate' and is also saved as a web page in the results directory. Earlier "
 		"results are moved to a subdirectory for 'drover load compare'.\n\n"
+		"With --duration a mixed phase follows the filling: reads and updates by key, or "
+		"the "
+		"operations of --workload (drover-workload(7)). --stages runs it at several rates, "
+		"such as 1000,2000,5000 or 1000:5000:1000, and --find-limit searches for the "
+		"highest "
+		"rate that keeps a bound. Each stage lasts --duration. Unlike --rate, these rates "
+		"are those of all workers together.\n\n"
 		"^C stops the workers cleanly and shows the results so far. A killed worker is "
 		"restarted and resumes.\n\n"
-		"The exit code is 1 if a worker failed or a limit is crossed; 'drover load "
-		"aggregate --help' lists the limits for --fail-if.",
+		"The exit code is 1 if a worker failed, a limit is crossed, or no rate keeps the "
+		"bound of --find-limit; 'drover load aggregate --help' lists the limits for "
+		"--fail-if.",
 	.flags = run_flags,
 	.run = run_load,
 };

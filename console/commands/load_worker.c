@@ -1,6 +1,9 @@
 /* drover load worker */
+#include "console/load/drivers/address.h"
+#include "console/load/run/mix_flags.h"
 #include "console/load/run/target.h"
 #include "console/load/run/worker.h"
+#include "console/load/workload/sql_workload.h"
 #include "console/cli/cli.h"
 
 #include <errno.h>
@@ -15,6 +18,8 @@ struct load_worker {
 	struct cli *cli;
 	struct target target;
 	struct worker_options options;
+	struct sql_workload *workload;
+	struct result_setting settings[RESULT_SETTINGS_MAX];
 	char metrics[4096];
 };
 
@@ -38,35 +43,6 @@ static int read_id(struct load_worker *w, struct err *e)
 			       workers, id);
 	w->options.workers = (uint32_t)workers;
 	w->options.worker = (uint32_t)n;
-	return 0;
-}
-
-static int read_mix(struct load_worker *w, struct err *e)
-{
-	static const char *const belonging[] = {"warm-up", "rate", "read-ratio", "hot-keys"};
-	struct cli *cli = w->cli;
-	struct worker_mix *m = &w->options.mix;
-	int64_t hot = 0;
-	int rc = cli_number_within(cli, "hot-keys", 0, 1000000, &hot, e);
-
-	if (rc)
-		return rc;
-	*m = (struct worker_mix){.duration_ms = cli_duration_ms(cli, "duration"),
-				 .warm_up_ms = cli_duration_ms(cli, "warm-up"),
-				 .rate = cli_real(cli, "rate"),
-				 .read_ratio = cli_real(cli, "read-ratio"),
-				 .hot_keys = (uint32_t)hot};
-	if (m->rate < 0)
-		return err_set(e, ERR_INVALID,
-			       "--rate must be operations per second, or 0 for no limit");
-	if (!(m->read_ratio >= 0 && m->read_ratio <= 1))
-		return err_set(e, ERR_INVALID, "--read-ratio must be 0 to 1");
-	for (size_t i = 0; !m->duration_ms && i < sizeof belonging / sizeof belonging[0]; i++) {
-		if (cli_given(cli, belonging[i]))
-			return err_set(e, ERR_INVALID,
-				       "--%s applies to the mixed phase and requires --duration",
-				       belonging[i]);
-	}
 	return 0;
 }
 
@@ -123,11 +99,66 @@ static int read_paths(struct load_worker *w, struct err *e)
 	return make_folders(w->metrics, e);
 }
 
+static int read_mix(struct load_worker *w, struct err *e)
+{
+	const char *workload = cli_text(w->cli, "workload");
+	struct worker_options *o = &w->options;
+	int rc = mix_flags_read(w->cli, &o->mix, e);
+
+	if (!rc && stages_planned(&o->mix.stages) && o->workers > 1 &&
+	    !cli_text(w->cli, "coordinator"))
+		rc = err_set(e, ERR_INVALID,
+			     "several workers need --coordinator to run stages together");
+	if (!rc && workload)
+		rc = sql_workload_read(&w->workload, workload, w->target.schema, w->target.kind,
+				       w->target.source.address, e);
+	o->mix.workload = w->workload;
+	return rc;
+}
+
+/* Whether a flag that was not given says anything about this run with its default. */
+static bool default_matters(const struct load_worker *w, const char *name)
+{
+	const struct worker_mix *m = &w->options.mix;
+
+	if (strcmp(name, "read-ratio") == 0)
+		return m->duration_ms && !m->workload;
+	if (strcmp(name, "row-count") == 0 || strcmp(name, "batch-size") == 0)
+		return w->target.tables_n > 0;
+	return strstr("workers concurrency seed timeout", name) != NULL;
+}
+
+static void note_settings(struct load_worker *w)
+{
+	static const char *const names[] = {
+		"connection-string", "schema",	   "tables",	      "row-count", "batch-size",
+		"replace",	     "append",	   "update-existing", "workers",   "concurrency",
+		"workload",	     "duration",   "warm-up",	      "rate",	   "stages",
+		"find-limit",	     "read-ratio", "hot-keys",	      "seed",	   "timeout",
+	};
+	struct worker_options *o = &w->options;
+
+	o->settings = w->settings;
+	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+		const char *value = cli_text(w->cli, names[i]);
+		if (!cli_given(w->cli, names[i]) && !default_matters(w, names[i]))
+			continue;
+		struct result_setting *s = &w->settings[o->settings_n++];
+		snprintf(s->name, sizeof s->name, "%s", names[i]);
+		if (strcmp(names[i], "connection-string") == 0)
+			address_redact(value, s->value, sizeof s->value);
+		else
+			snprintf(s->value, sizeof s->value, "%s", value ? value : "");
+	}
+}
+
 static int read_options(struct load_worker *w, struct err *e)
 {
 	struct worker_options *o = &w->options;
-	int rc = target_read(w->cli, &w->target, e);
+	int rc;
 
+	w->target.schema_optional = cli_given(w->cli, "workload");
+	rc = target_read(w->cli, &w->target, e);
 	if (!rc)
 		rc = read_id(w, e);
 	if (!rc)
@@ -136,6 +167,8 @@ static int read_options(struct load_worker *w, struct err *e)
 		rc = read_sizes(w, e);
 	if (!rc)
 		rc = read_paths(w, e);
+	if (!rc)
+		note_settings(w);
 	o->schema = w->target.schema;
 	o->kind = w->target.kind;
 	o->source = w->target.source;
@@ -173,6 +206,8 @@ static void print_phase(const char *what, const char *unit, uint64_t n,
 
 static void print_result(const struct load_worker *w, const struct result *r)
 {
+	char conclusion[512];
+
 	if (w->cli->output == OUTPUT_JSON) {
 		json_t *json = result_json(r);
 		json_dumpf(json, stdout, JSON_COMPACT | JSON_REAL_PRECISION(12));
@@ -184,6 +219,9 @@ static void print_result(const struct load_worker *w, const struct result *r)
 		return; /* the error says it all */
 	print_phase("\nFilled:", "rows", r->populate.counts.rows, &r->populate);
 	print_phase("Mixed: ", "operations", r->mixed.counts.ops, &r->mixed);
+	stages_conclusion(&r->mixed.stages, conclusion, sizeof conclusion);
+	if (conclusion[0])
+		printf("%s\n", conclusion);
 	for (size_t i = 0; i < r->errors_n; i++)
 		printf("Error:  %" PRIu64 " x %s: %s\n", r->errors[i].count, r->errors[i].code,
 		       r->errors[i].text);
@@ -213,6 +251,10 @@ static int run_worker(struct cli *cli)
 	code = rc ? cli_fail(cli, &e) : EXIT_DONE;
 	if (rc == ERR_EXISTS)
 		code = EXIT_REFUSED;
+	if (!rc && r->mixed.stages.bound[0] &&
+	    !(r->mixed.stages.finished && r->mixed.stages.limit > 0))
+		code = EXIT_FAILED;
+	sql_workload_free(w->workload);
 	result_free(r);
 	target_done(&w->target);
 	free(w);
@@ -234,6 +276,11 @@ static const struct flag worker_flags[] = {
 	{"rate", 0, FLAG_REAL, "N", "0", "operations per second for this worker; 0: unlimited"},
 	{"read-ratio", 0, FLAG_REAL, "SHARE", "0.5", "fraction of operations that are reads"},
 	{"hot-keys", 0, FLAG_NUMBER, "N", "0", "rows that get 80 % of the operations"},
+	{"workload", 0, FLAG_TEXT, "FILE", NULL, "run this workload in place of reads and updates"},
+	{"stages", 0, FLAG_TEXT, "LIST", NULL,
+	 "rates of all workers together, each for --duration"},
+	{"find-limit", 0, FLAG_TEXT, "LIMIT", NULL,
+	 "search for the highest rate that keeps, say, 'p99<20ms'"},
 	{"report-interval", 0, FLAG_DURATION, "TIME", "5s", "progress interval"},
 	{"metrics-output", 0, FLAG_TEXT, "FILE", NULL,
 	 "result file (default: results/worker-N.json)"},

@@ -174,3 +174,14 @@ size_t tally_errors(struct tally *t, struct load_error ret_errors[LOAD_ERRORS_MA
 		qsort(ret_errors, n, sizeof *ret_errors, by_count);
 	return n;
 }
+
+size_t tally_take_errors(struct tally *t, struct load_error ret_errors[LOAD_ERRORS_MAX])
+{
+	pthread_mutex_lock(&t->lock);
+	size_t n = t->errors_n;
+	memcpy(ret_errors, t->errors, n * sizeof *ret_errors);
+	memset(t->errors, 0, n * sizeof t->errors[0]);
+	t->errors_n = 0;
+	pthread_mutex_unlock(&t->lock);
+	return n;
+}

@@ -90,5 +90,7 @@ void tally_latency(struct tally *t, struct hist *ret_hist);
 void tally_recent(struct tally *t, struct hist *all, struct hist *ret_recent);
 /* Returns the errors, the most frequent first, and their number. */
 size_t tally_errors(struct tally *t, struct load_error ret_errors[LOAD_ERRORS_MAX]);
+/* Returns the errors since the call before, in any order, and forgets them. */
+size_t tally_take_errors(struct tally *t, struct load_error ret_errors[LOAD_ERRORS_MAX]);
 
 #endif

@@ -133,9 +133,6 @@ void aggregate_add_up(struct aggregate *a)
 {
 	result_phase_done(&a->populate);
 	result_phase_done(&a->mixed);
-	a->populate = a->mixed = (struct result_phase){0};
-	hist_clear(&a->populate.latency);
-	hist_clear(&a->mixed.latency);
 	a->errors_n = 0;
 	a->started_ms = a->completed_ms = 0;
 	for (size_t i = 0; i < a->workers_n; i++) {
@@ -195,6 +192,15 @@ void aggregate_troubles(const struct aggregate *a, char *ret_text, size_t size)
 		text_put(&t, " %s%s%s", texts[w->state], w->why[0] ? ": " : "", w->why);
 		first = false;
 	}
+}
+
+const struct result *aggregate_any_result(const struct aggregate *a)
+{
+	for (size_t i = 0; i < a->workers_n; i++) {
+		if (a->workers[i].result && a->workers[i].result->server[0])
+			return a->workers[i].result;
+	}
+	return NULL;
 }
 
 bool aggregate_is_empty(const struct aggregate *a)

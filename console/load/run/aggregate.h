@@ -56,6 +56,8 @@ int aggregate_read(struct aggregate **ret_aggregate, const char *path, uint32_t 
 
 /* Every worker has ended well. */
 bool aggregate_succeeded(const struct aggregate *a);
+/* A worker's final result, for the server and the settings. NULL: there is none yet. */
+const struct result *aggregate_any_result(const struct aggregate *a);
 /* Nothing at all was done. */
 bool aggregate_is_empty(const struct aggregate *a);
 /* "worker-2, worker-4 missing; worker-3 failed: …"; "" if all are well. */

@@ -8,6 +8,7 @@
 #include "console/load/run/report/aggregate_show.h"
 #include "console/load/run/line.h"
 #include "console/load/run/live_json.h"
+#include "console/load/run/result_phase_json.h"
 #include "console/load/run/roll.h"
 
 #include <errno.h>
@@ -187,6 +188,19 @@ static int hear_result(struct coordinator *c, struct peer *p, const json_t *said
 	return rc;
 }
 
+static int hear_stage(struct coordinator *c, struct peer *p, const json_t *said, struct err *e)
+{
+	const json_t *json = json_object_get(said, "measured");
+	struct result_phase measured = {0};
+	int rc = json ? result_phase_read(json, &measured, e) : 0;
+
+	if (!rc)
+		roll_stage(&c->roll, (uint32_t)p->worker, json_field_count32(said, "stage"),
+			   json_field_real(said, "rate"), json ? &measured : NULL);
+	result_phase_done(&measured);
+	return rc ? err_wrap(e, "a stage") : 0;
+}
+
 static int hear(struct coordinator *c, struct peer *p, const json_t *said, struct err *e)
 {
 	const char *ready = json_field_text(said, "ready");
@@ -199,6 +213,8 @@ static int hear(struct coordinator *c, struct peer *p, const json_t *said, struc
 		return hear_first(c, p, said, e);
 	if (result)
 		return hear_result(c, p, result, e);
+	if (json_object_get(said, "stage"))
+		return hear_stage(c, p, said, e);
 	if (interval) {
 		rc = result_from_json(&r, interval, e);
 		if (rc)
@@ -214,9 +230,9 @@ static int hear(struct coordinator *c, struct peer *p, const json_t *said, struc
 			say_begin(p, i, 0);
 		return 0;
 	}
-	return err_set(
-		e, ERR_PROTOCOL,
-		"a worker must send \"ready\" (populate or mixed), \"interval\" or \"result\"");
+	return err_set(e, ERR_PROTOCOL,
+		       "a worker must send \"ready\" (populate or mixed), \"interval\", \"stage\" "
+		       "or \"result\"");
 }
 
 /* --- connections --- */
@@ -302,10 +318,24 @@ static void welcome(struct coordinator *c)
 	}
 }
 
-/* Lets a phase begin for all workers that are ready for it. */
+static void say_stages(struct coordinator *c, uint32_t workers_n)
+{
+	json_t *said = json_pack("{sI sI}", "round", (json_int_t)c->roll.round, "workers",
+				 (json_int_t)workers_n);
+
+	result_stages_put(said, &c->roll.stages);
+	for (size_t i = 0; i < c->peers_n; i++) {
+		if (c->peers[i].worker >= 0)
+			line_put(&c->peers[i].out, json_incref(said));
+	}
+	json_decref(said);
+}
+
+/* Lets a phase or a stage begin for all workers that are ready for it. */
 static void look(struct coordinator *c)
 {
 	enum join_phase phase;
+	uint32_t workers_n;
 
 	while (roll_look(&c->roll, clock_mono_ms(), &phase)) {
 		roll_tell(&c->roll, "all workers start together: %s", join_phase_names[phase]);
@@ -315,6 +345,8 @@ static void look(struct coordinator *c)
 				say_begin(p, phase, BEGIN_IN_MS);
 		}
 	}
+	if ((workers_n = roll_next_stage(&c->roll)))
+		say_stages(c, workers_n);
 }
 
 static size_t wait_for(struct coordinator *c)

@@ -6,8 +6,10 @@
  *   worker       {"drover_load": 1, "worker": "worker-1"}        the first line
  *                {"ready": "populate"}                           or "mixed"
  *                {"interval": {…}}                               a result, of what happened since
+ *                {"stage": 3, "rate": 500, "measured": {…}}      a round has ended, or 0: none
  *                {"result": {…}}                                 as in worker-1.json
  *   coordinator  {"begin": "populate", "in_ms": 200}
+ *                {"round": 4, "workers": 2, "stages": […]}       all workers have sent "stage"
  *                {"kept": true}                                  the result has arrived
  *                {"error": "…"}                                  the connection is closed after it
  *

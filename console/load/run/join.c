@@ -4,6 +4,7 @@
 #include "common/cond.h"
 #include "common/json.h"
 #include "console/load/run/line.h"
+#include "console/load/run/result_phase_json.h"
 #include "console/load/run/roll.h"
 
 #include <errno.h>
@@ -21,6 +22,7 @@
 #define CONNECT_MS 3000
 #define RETRY_MS 500
 #define IN_BYTES_MAX 65536
+#define STAGE_MS 30000	/* how long a worker between stages looks for the coordinator */
 #define STOPPED_MS 2000 /* who is told to end does not wait longer for a coordinator */
 
 struct join {
@@ -36,6 +38,10 @@ struct join {
 	uint64_t begin_us[ROLL_PHASES];
 	char *reports[REPORTS_MAX]; /* lines; a ring */
 	size_t reports_first, reports_n;
+	char *stage; /* a line, until the coordinator has answered it */
+	bool told_stage;
+	uint32_t round, workers; /* of its answer */
+	struct result_stages stages;
 	char *result; /* a line */
 	bool kept;
 	char refused[ERR_TEXT_MAX];
@@ -134,6 +140,7 @@ static void connect_again(struct join *j)
 	line_put(&j->out, json_pack("{si ss}", "drover_load", 1, "worker", j->worker));
 	pthread_mutex_lock(&j->lock);
 	j->connected = true;
+	j->told_stage = false;
 	pthread_mutex_unlock(&j->lock);
 }
 
@@ -175,6 +182,9 @@ static void compose(struct join *j)
 		const char *line = j->reports[j->reports_first];
 		buf_append(&j->out, line, strlen(line));
 		j->reporting = true;
+	} else if (j->out.len == 0 && j->stage && !j->told_stage) {
+		buf_append(&j->out, j->stage, strlen(j->stage));
+		j->told_stage = true;
 	} else if (j->out.len == 0 && j->result && !j->told_result) {
 		buf_append(&j->out, j->result, strlen(j->result));
 		j->told_result = true;
@@ -193,6 +203,13 @@ static void hear(struct join *j, const json_t *said)
 		uint64_t in_ms = json_field_count(said, "in_ms");
 		j->begun[i] = true;
 		j->begin_us[i] = clock_mono_us() + (in_ms < 10000 ? in_ms : 10000) * 1000;
+	}
+	if (json_object_get(said, "round") && j->stage) {
+		j->round = json_field_count32(said, "round");
+		j->workers = json_field_count32(said, "workers");
+		result_stages_read(said, &j->stages);
+		free(j->stage);
+		j->stage = NULL;
 	}
 	if (json_is_true(json_object_get(said, "kept")))
 		j->kept = true;
@@ -319,6 +336,7 @@ void join_free(struct join *j)
 	pthread_join(j->thread, NULL);
 	while (j->reports_n > 0)
 		drop_report(j);
+	free(j->stage);
 	free(j->result);
 	buf_done(&j->in);
 	buf_done(&j->out);
@@ -351,6 +369,18 @@ static int hopeless(struct join *j, uint64_t begun_ms, uint32_t timeout_ms, stru
 	return 0;
 }
 
+/* One step of waiting for the other workers. Under the lock. */
+static int wait_for_others(struct join *j, uint64_t asked_ms, uint32_t timeout_ms, struct err *e)
+{
+	int rc = hopeless(j, asked_ms, timeout_ms, e);
+
+	if (!rc && j->stopped && j->stopped())
+		rc = err_set(e, ERR_CLOSED, "stopped while waiting for the coordinator");
+	if (!rc)
+		wait_changed(j, UINT64_MAX);
+	return rc;
+}
+
 int join_begin(struct join *j, enum join_phase phase, uint32_t timeout_ms, struct err *e)
 {
 	uint64_t asked_ms = clock_mono_ms(), now_us;
@@ -359,27 +389,22 @@ int join_begin(struct join *j, enum join_phase phase, uint32_t timeout_ms, struc
 	pthread_mutex_lock(&j->lock);
 	j->ready[phase] = true;
 	wake(j);
-	while (!j->begun[phase] && !(rc = hopeless(j, asked_ms, timeout_ms, e))) {
-		if (j->stopped && j->stopped()) {
-			rc = err_set(e, ERR_CLOSED, "stopped while waiting for the coordinator");
-			break;
-		}
-		wait_changed(j, UINT64_MAX);
-	}
+	while (!rc && !j->begun[phase])
+		rc = wait_for_others(j, asked_ms, timeout_ms, e);
 	while (!rc && (now_us = clock_mono_us()) < j->begin_us[phase])
 		wait_changed(j, j->begin_us[phase] - now_us);
 	pthread_mutex_unlock(&j->lock);
 	return rc;
 }
 
-/* {"KEY": result} as a line; NULL: no memory. */
-static char *message(const char *key, const struct result *r)
+/* NULL: no memory. */
+static char *message(json_t *take_json)
 {
 	struct buf line;
 	char *text = NULL;
 
 	buf_init(&line, COORDINATOR_LINE_MAX);
-	line_put(&line, json_pack("{so}", key, result_json(r)));
+	line_put(&line, take_json);
 	if (buf_ok(&line))
 		text = strdup(buf_str(&line));
 	buf_done(&line);
@@ -406,7 +431,7 @@ void join_interval(struct join *j, enum join_phase phase, const struct result_in
 		.intervals = &copy,
 		.intervals_n = 1,
 	};
-	line = message("interval", r);
+	line = message(json_pack("{so}", "interval", result_json(r)));
 	free(r);
 	if (!line)
 		return;
@@ -420,9 +445,35 @@ void join_interval(struct join *j, enum join_phase phase, const struct result_in
 	wake(j);
 }
 
+int join_stage(struct join *j, double rate, const struct result_phase *measured,
+	       struct result_stages *stages, uint32_t *ret_workers, struct err *e)
+{
+	json_t *phase = measured ? json_object() : NULL;
+	uint64_t asked_ms = clock_mono_ms();
+	int rc = 0;
+
+	if (phase)
+		result_phase_put(phase, measured);
+	pthread_mutex_lock(&j->lock);
+	j->stage = message(json_pack("{sI sf so*}", "stage", (json_int_t)j->round, "rate", rate,
+				     "measured", phase));
+	j->told_stage = false;
+	if (!j->stage)
+		rc = err_set(e, ERR_NOMEM, "no memory to send the result of a stage");
+	wake(j);
+	while (!rc && j->stage)
+		rc = wait_for_others(j, asked_ms, STAGE_MS, e);
+	if (!rc) {
+		*stages = j->stages;
+		*ret_workers = j->workers;
+	}
+	pthread_mutex_unlock(&j->lock);
+	return rc;
+}
+
 int join_finish(struct join *j, const struct result *r, uint32_t timeout_ms, struct err *e)
 {
-	char *line = message("result", r);
+	char *line = message(json_pack("{so}", "result", result_json(r)));
 	uint64_t asked_ms = clock_mono_ms();
 	int rc = 0;
 

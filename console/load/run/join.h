@@ -9,6 +9,7 @@
  *   join_interval                after each interval
  *   join_begin(MIXED)            all tables are filled when this returns
  *   join_interval …
+ *   join_stage                   before and after each stage, if there are stages
  *   join_finish                  with the whole result
  *   join_free
  *
@@ -45,6 +46,12 @@ int join_begin(struct join *j, enum join_phase phase, uint32_t timeout_ms, struc
  * Without a connection a bounded number of reports is kept; later ones are dropped. */
 void join_interval(struct join *j, enum join_phase phase, const struct result_interval *i,
 		   const struct hist *latency);
+
+/* Hands over what this worker has measured in a stage of this rate (NULL before its first), and
+ * waits for the other workers. Returns the stages that all have completed, not yet judged, and the
+ * number of workers that are left. Errors as of join_begin. */
+int join_stage(struct join *j, double rate, const struct result_phase *measured,
+	       struct result_stages *stages, uint32_t *ret_workers, struct err *e);
 
 /* Hands over the result and waits until the coordinator has it; without a connection only for a
  * moment if `stopped` returns true. ERR_UNREACHABLE, ERR_REFUSED, ERR_NOMEM. */

@@ -9,7 +9,7 @@
 /* Reads the number and its unit; both are all that is left of the text. */
 static int read_value(struct limit *l, const char *p, struct err *e)
 {
-	const struct metric *m = &metrics[l->metric];
+	const struct metric *m = &metric_table[l->metric];
 	size_t digits = strspn(p, "0123456789.");
 	char *end;
 
@@ -48,7 +48,7 @@ static int read_metric(struct limit *l, const char *name, size_t n, struct err *
 	int id = metric_find(name, n);
 
 	for (int i = 0; i < METRICS_N; i++)
-		text_put(&t, "%s%s", i ? ", " : "", metrics[i].name);
+		text_put(&t, "%s%s", i ? ", " : "", metric_table[i].name);
 	if (id < 0)
 		return err_set(e, ERR_INVALID, "'%s': unknown metric '%.*s'; use one of %s",
 			       l->text, (int)n, name, known);
@@ -59,15 +59,16 @@ static int read_metric(struct limit *l, const char *name, size_t n, struct err *
 static int read_limit(struct limit *l, struct err *e)
 {
 	const char *p = l->text + strspn(l->text, " ");
-	const char *colon = strchr(p, ':');
+	const char *colon = strrchr(p, ':');
 
 	if (colon && strncmp(p, "populate:", 9) == 0)
 		l->phase = LIMIT_POPULATE;
 	else if (colon && strncmp(p, "mixed:", 6) == 0)
 		l->phase = LIMIT_MIXED;
 	else if (colon)
-		return err_set(e, ERR_INVALID, "'%s': '%.*s' is not a phase; use populate or mixed",
-			       l->text, (int)(colon - p), p);
+		l->phase = LIMIT_OPERATION;
+	if (l->phase == LIMIT_OPERATION)
+		snprintf(l->operation, sizeof l->operation, "%.*s", (int)(colon - p), p);
 	if (colon)
 		p = colon + 1 + strspn(colon + 1, " ");
 	size_t n = strcspn(p, "<>= ");
@@ -100,50 +101,98 @@ int limits_add(struct limits *l, const char *text, struct err *e)
 	return rc;
 }
 
-static bool crosses(const struct limit *l, double value)
+int limits_check_operations(const struct limits *l, const char *const *names, size_t n,
+			    struct err *e)
+{
+	char known[300];
+	struct text t = text_in(known, sizeof known);
+
+	for (size_t k = 0; k < n; k++)
+		text_put(&t, ", %s", names[k]);
+	for (size_t i = 0; i < l->n; i++) {
+		const struct limit *limit = &l->items[i];
+		bool found = limit->phase != LIMIT_OPERATION;
+		for (size_t k = 0; k < n && !found; k++)
+			found = strcmp(names[k], limit->operation) == 0;
+		if (!found)
+			return err_set(e, ERR_INVALID,
+				       "'%s': '%s' is not a phase or operation; use one of "
+				       "populate, mixed%s",
+				       limit->text, limit->operation, known);
+	}
+	return 0;
+}
+
+bool limit_is_true(const struct limit *l, double value)
 {
 	if (l->or_equal && value == l->value)
 		return true;
 	return l->less ? value < l->value : value > l->value;
 }
 
+double limit_errors(const struct limit *l, const struct result_counts *c)
+{
+	uint64_t requests = c->ops + c->errors;
+
+	if (!l->percent)
+		return (double)c->errors;
+	return requests ? 100 * (double)c->errors / (double)requests : 0;
+}
+
 /* Errors of both phases together, or of one. */
 static bool errors_cross(const struct limit *l, const struct result_phase *const *phases, size_t n,
 			 struct text *t)
 {
-	uint64_t errors = 0, requests = 0;
+	struct result_counts sum = {0};
 	char count[METRIC_TEXT_MAX];
 
-	for (size_t i = 0; i < n; i++) {
-		errors += phases[i]->counts.errors;
-		requests += phases[i]->counts.ops + phases[i]->counts.errors;
-	}
-	double percent = requests ? 100 * (double)errors / (double)requests : 0;
-	count_text(errors, count);
+	for (size_t i = 0; i < n; i++)
+		result_counts_add(&sum, &phases[i]->counts);
+	count_text(sum.errors, count);
 	text_put(t, "%s", count);
 	if (l->percent)
-		text_put(t, " (%.2f%%)", percent);
-	return crosses(l, l->percent ? percent : (double)errors);
+		text_put(t, " (%.2f%%)", limit_errors(l, &sum));
+	return limit_is_true(l, limit_errors(l, &sum));
+}
+
+/* The phases that a limit judges. `kind` is space for an operation's. */
+static size_t phases_of(const struct limit *l, const struct aggregate *a, struct result_phase *kind,
+			const struct result_phase *ret_phases[2])
+{
+	bool every = l->phase == LIMIT_EVERY;
+	size_t n = 0;
+
+	if (a->populate.present &&
+	    (l->phase == LIMIT_POPULATE || (every && l->metric != METRIC_LIMIT)))
+		ret_phases[n++] = &a->populate;
+	if (a->mixed.present && (l->phase == LIMIT_MIXED || (every && l->metric != METRIC_ROWS)))
+		ret_phases[n++] = &a->mixed;
+	for (size_t i = 0; l->phase == LIMIT_OPERATION && !n && i < a->mixed.kinds_n; i++) {
+		if (strcmp(a->mixed.kinds[i].name, l->operation) == 0) {
+			result_phase_of_kind(&a->mixed, i, kind);
+			ret_phases[n++] = kind;
+		}
+	}
+	return n;
 }
 
 bool limit_crossed(const struct limit *l, const struct aggregate *a, char *ret_text, size_t size)
 {
 	const struct result_phase *phases[2];
+	struct result_phase kind;
 	struct text t = text_in(ret_text, size);
-	bool crossed = false, rows = l->metric == METRIC_ROWS;
-	size_t n = 0;
+	size_t n = phases_of(l, a, &kind, phases);
+	bool crossed = false;
 
-	if (a->populate.present && l->phase != LIMIT_MIXED)
-		phases[n++] = &a->populate;
-	if (a->mixed.present && (l->phase == LIMIT_MIXED || (l->phase == LIMIT_EVERY && !rows)))
-		phases[n++] = &a->mixed;
 	if (n > 0 && l->metric == METRIC_ERRORS)
 		return errors_cross(l, phases, n, &t);
 	for (size_t i = 0; i < n; i++) {
 		char value_text[METRIC_TEXT_MAX];
 		double value;
 		text_put(&t, "%s%s: ", i ? ", " : "",
-			 phases[i] == &a->populate ? "populate" : "mixed");
+			 phases[i] == &kind	     ? l->operation
+			 : phases[i] == &a->populate ? "populate"
+						     : "mixed");
 		if (!metric_value(phases[i], l->metric, &value)) {
 			text_put(&t, "not measured");
 			crossed = true;
@@ -151,10 +200,11 @@ bool limit_crossed(const struct limit *l, const struct aggregate *a, char *ret_t
 		}
 		metric_text(l->metric, value, value_text);
 		text_put(&t, "%s", value_text);
-		crossed = crossed || crosses(l, value);
+		crossed = crossed || limit_is_true(l, value);
 	}
 	if (n == 0)
-		text_put(&t, "not measured: there was no such phase");
+		text_put(&t, "not measured: there was no such %s",
+			 l->phase == LIMIT_OPERATION ? "operation" : "phase");
 	return crossed || n == 0;
 }
 
@@ -166,4 +216,12 @@ size_t limits_crossed(const struct limits *l, const struct aggregate *a)
 	for (size_t i = 0; i < l->n; i++)
 		n += limit_crossed(&l->items[i], a, text, sizeof text);
 	return n;
+}
+
+bool limits_passed(const struct limits *l, const struct aggregate *a)
+{
+	const struct result_stages *s = &a->mixed.stages;
+
+	return aggregate_succeeded(a) && limits_crossed(l, a) == 0 &&
+	       (!s->bound[0] || (s->finished && s->limit > 0));
 }

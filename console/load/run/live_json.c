@@ -16,11 +16,13 @@ static void put_interval(json_t *o, const struct aggregate_worker *w, uint64_t n
 	if (w->state != WORKER_RUNNING || n == 0)
 		return;
 	const struct result_interval *v = &p->intervals[n - 1];
-	uint32_t width_ms = v->at_ms - (n > 1 ? p->intervals[n - 2].at_ms : 0);
+	uint32_t width_ms = result_interval_width_ms(p, n - 1);
 	if (width_ms == 0 || now_ms > r->completed_ms + 2 * width_ms + QUIET_MS)
 		return;
 	uint64_t count = r->mixed.present ? v->counts.ops : v->counts.rows;
 	json_object_set_new(o, "per_s", json_real(round((double)count * 10000 / width_ms) / 10));
+	if (!result_interval_measured(v))
+		return;
 	json_object_set_new(o, "p50_ms", json_real(v->p50_us / 1000.0));
 	json_object_set_new(o, "p99_ms", json_real(v->p99_us / 1000.0));
 }

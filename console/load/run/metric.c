@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-const struct metric metrics[METRICS_N] = {
+const struct metric metric_table[METRICS_N] = {
 	[METRIC_P50] = {"p50", METRIC_MS, false},
 	[METRIC_P90] = {"p90", METRIC_MS, false},
 	[METRIC_P99] = {"p99", METRIC_MS, false},
@@ -15,12 +15,14 @@ const struct metric metrics[METRICS_N] = {
 	[METRIC_ERRORS] = {"errors", METRIC_COUNT, false},
 	[METRIC_ROWS] = {"rows/s", METRIC_PER_SECOND, true},
 	[METRIC_OPS] = {"ops/s", METRIC_PER_SECOND, true},
+	[METRIC_LIMIT] = {"limit", METRIC_PER_SECOND, true},
 };
 
 int metric_find(const char *name, size_t n)
 {
 	for (int i = 0; i < METRICS_N; i++) {
-		if (strlen(metrics[i].name) == n && strncmp(metrics[i].name, name, n) == 0)
+		if (strlen(metric_table[i].name) == n &&
+		    strncmp(metric_table[i].name, name, n) == 0)
 			return i;
 	}
 	return -1;
@@ -46,6 +48,10 @@ bool metric_value(const struct result_phase *p, enum metric_id id, double *ret_v
 	if (id == METRIC_ERRORS) {
 		*ret_value = (double)p->counts.errors;
 		return true;
+	}
+	if (id == METRIC_LIMIT) {
+		*ret_value = p->stages.limit;
+		return p->stages.bound[0] && p->stages.finished;
 	}
 	if (id == METRIC_ROWS)
 		return per_second(p->counts.rows, p->duration_ms, ret_value);
@@ -91,7 +97,7 @@ void metric_text(enum metric_id id, double value, char ret_text[METRIC_TEXT_MAX]
 {
 	char count[METRIC_TEXT_MAX];
 
-	if (metrics[id].unit == METRIC_MS) {
+	if (metric_table[id].unit == METRIC_MS) {
 		snprintf(ret_text, METRIC_TEXT_MAX,
 			 value < 0.1   ? "%.3f ms"
 			 : value < 100 ? "%.2f ms"
@@ -99,11 +105,11 @@ void metric_text(enum metric_id id, double value, char ret_text[METRIC_TEXT_MAX]
 			 value);
 		return;
 	}
-	if (metrics[id].unit == METRIC_PER_SECOND && value < 1000) {
+	if (metric_table[id].unit == METRIC_PER_SECOND && value < 1000) {
 		snprintf(ret_text, METRIC_TEXT_MAX, "%.1f/s", value);
 		return;
 	}
 	count_text((uint64_t)llround(value), count);
 	snprintf(ret_text, METRIC_TEXT_MAX, "%.30s%s", count,
-		 metrics[id].unit == METRIC_PER_SECOND ? "/s" : "");
+		 metric_table[id].unit == METRIC_PER_SECOND ? "/s" : "");
 }

@@ -11,6 +11,7 @@
 
 enum metric_unit { METRIC_MS, METRIC_COUNT, METRIC_PER_SECOND };
 
+/* The latencies come first, in the order of a stage's (RESULT_LATENCIES). */
 enum metric_id {
 	METRIC_P50,
 	METRIC_P90,
@@ -21,6 +22,7 @@ enum metric_id {
 	METRIC_ERRORS,
 	METRIC_ROWS,
 	METRIC_OPS,
+	METRIC_LIMIT, /* that --find-limit has found */
 	METRICS_N
 };
 
@@ -30,7 +32,7 @@ struct metric {
 	bool more_is_better;
 };
 
-extern const struct metric metrics[METRICS_N];
+extern const struct metric metric_table[METRICS_N];
 
 /* -1: there is none of that name. The text need not end there. */
 int metric_find(const char *name, size_t n);

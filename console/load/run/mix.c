@@ -1,16 +1,16 @@
 #include "console/load/run/mix.h"
 
 #include "common/clock.h"
-#include "console/load/run/crew.h"
+#include "console/load/run/drive.h"
 #include "console/load/run/hot.h"
 #include "console/load/run/mix_title.h"
 
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
-#define TRIES 8		/* to find a row that may still be updated */
-#define SLEEP_US 100000 /* longest sleep before looking whether the run has ended */
+#define TRIES 8 /* to find a row that may still be updated */
+
+enum { READ, UPDATE };
 
 struct mixing {
 	const struct mix *mix;
@@ -124,6 +124,7 @@ static int operate(struct crew_member *m, uint64_t planned_us, uint64_t *now_us,
 	bool lost = false;
 
 	choose(m, &t);
+	m->kind = t.reading ? READ : UPDATE;
 	op.reading = t.reading;
 	op.rows = !t.reading;
 	int rc = find_row(m, &t, e);
@@ -138,33 +139,6 @@ static int operate(struct crew_member *m, uint64_t planned_us, uint64_t *now_us,
 	/* The others go on, so that it can be said how many are missing. */
 	atomic_fetch_add(&g->lost_rows, 1);
 	return 0;
-}
-
-/* Waits for the next time slot. Returns false if the run ends before. */
-static bool wait_turn(struct crew_member *m, uint64_t *planned_us, uint64_t *now_us)
-{
-	*planned_us = *now_us;
-	if (pace_limits(&m->crew->pace))
-		*planned_us = pace_take(&m->crew->pace);
-	if (*planned_us >= m->crew->ends_us)
-		return false;
-	while (*planned_us > *now_us && !crew_stops(m->crew)) {
-		uint64_t us = *planned_us - *now_us;
-		us = us < SLEEP_US ? us : SLEEP_US;
-		nanosleep(&(struct timespec){.tv_nsec = (long)us * 1000}, NULL);
-		*now_us = clock_mono_us();
-	}
-	return !crew_stops(m->crew);
-}
-
-static int work(struct crew_member *m, struct err *e)
-{
-	uint64_t now_us = clock_mono_us(), planned_us;
-	int rc = 0;
-
-	while (!rc && now_us < m->crew->ends_us && wait_turn(m, &planned_us, &now_us))
-		rc = operate(m, planned_us, &now_us, e);
-	return rc;
 }
 
 static uint64_t count_rows(const struct mix *m)
@@ -266,32 +240,25 @@ static int missing_rows(uint64_t n, struct err *e)
 		       (unsigned long long)n);
 }
 
-static void begin(struct crew *c, uint64_t now_us)
-{
-	const struct worker_mix *mix = &c->o->mix;
-
-	c->counted_us = now_us + mix->warm_up_ms * 1000;
-	c->ends_us = c->counted_us + mix->duration_ms * 1000;
-	pace_start(&c->pace, mix->rate, now_us);
-}
-
 int mix_run(const struct mix *m, struct result *r, struct err *e)
 {
 	const struct worker_options *o = m->options;
 	struct mixing g = {0};
-	struct crew c = {
-		.o = o,
+	const struct crew_kind kinds[] = {[READ] = {MIX_READ, o->mix.read_ratio, false},
+					  [UPDATE] = {MIX_UPDATE, 1 - o->mix.read_ratio, true}};
+	struct drive d = {
+		.options = o,
 		.join = m->join,
-		.phase = JOIN_MIXED,
-		.begin = begin,
-		.work = work,
+		.partial = m->partial,
+		.kinds = kinds,
+		.kinds_n = 2,
+		.operate = operate,
 		.ctx = &g,
-		.members_n = o->concurrency,
 	};
 	int rc = prepare(&g, m, e);
 
 	if (!rc && g.hot.rows)
-		rc = crew_run(&c, r, &r->mixed, e);
+		rc = drive_run(&d, r, e);
 	if (!rc && g.lost_rows)
 		rc = missing_rows(g.lost_rows, e);
 	versions_free(g.versions);

@@ -13,9 +13,13 @@
 
 #include "console/load/versions.h"
 #include "console/load/run/join.h"
+#include "console/load/run/partial.h"
 #include "console/load/run/worker.h"
 
 #define MIX_HOT_SHARE 0.8
+/* Names of the two kinds of operation in results. */
+#define MIX_READ "read"
+#define MIX_UPDATE "update"
 
 struct mix {
 	const struct worker_options *options;
@@ -23,6 +27,7 @@ struct mix {
 	const struct deal_range *ranges; /* table: index in the schema */
 	size_t ranges_n;
 	const char *ledger; /* path of the file */
+	struct partial *partial;
 };
 
 /* Before anything is written: an earlier run's ledger must be about the same rows, if there is one

@@ -3,7 +3,7 @@
 #include "common/clock.h"
 #include "common/durable.h"
 #include "common/json.h"
-#include "common/utf8.h"
+#include "console/load/run/result_phase_json.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -26,19 +26,9 @@ static json_t *rounded(double value, double unit)
 	return json_real(round(value * unit) / unit);
 }
 
-/* What comes from servers and files need not be UTF-8. */
 static json_t *text(const char *s)
 {
-	json_t *t = json_string(s);
-
-	if (!t) {
-		struct buf b;
-		buf_init(&b, 4 * ERR_TEXT_MAX);
-		utf8_repair(&b, slice_str(s));
-		t = json_string(buf_str(&b));
-		buf_done(&b);
-	}
-	return t;
+	return json_text(slice_str(s));
 }
 
 static json_t *moment(uint64_t ms)
@@ -47,97 +37,6 @@ static json_t *moment(uint64_t ms)
 
 	clock_format(ms * 1000, at);
 	return json_string(at);
-}
-
-/* The counts that a phase and an interval have in common. */
-static void put_counts(json_t *o, const struct result_counts *c)
-{
-	json_object_set_new(o, "operations", number(c->ops));
-	json_object_set_new(o, "reads", number(c->reads));
-	json_object_set_new(o, "updates", number(c->updates));
-	json_object_set_new(o, "errors", number(c->errors));
-	json_object_set_new(o, "retries", number(c->retries));
-	json_object_set_new(o, "not_started", number(c->not_started));
-}
-
-static json_t *metrics_json(const struct result_phase *p)
-{
-	const struct result_counts *c = &p->counts;
-	double seconds = (double)p->duration_ms / 1000;
-	json_t *o = json_object();
-
-	json_object_set_new(o, "rows_processed", number(c->rows));
-	json_object_set_new(o, "duration_ms", number(p->duration_ms));
-	json_object_set_new(o, "batch_count", number(c->batches));
-	json_object_set_new(o, "rows_per_second",
-			    rounded(seconds > 0 ? (double)c->rows / seconds : 0, 10));
-	json_object_set_new(o, "bytes_written", number(c->bytes));
-	put_counts(o, c);
-	json_object_set_new(o, "operations_per_second",
-			    rounded(seconds > 0 ? (double)c->ops / seconds : 0, 10));
-	return o;
-}
-
-static json_t *latency_json(const struct hist *h)
-{
-	static const struct {
-		const char *name;
-		double percent;
-	} points[] = {{"p50", 50}, {"p90", 90}, {"p99", 99}, {"p99_9", 99.9}, {"max", 100}};
-	json_t *o = json_object();
-
-	for (size_t i = 0; i < sizeof points / sizeof points[0]; i++)
-		json_object_set_new(
-			o, points[i].name,
-			rounded((double)hist_percentile(h, points[i].percent) / 1000, 1000));
-	json_object_set_new(o, "mean", rounded(hist_mean(h) / 1000, 1000));
-	return o;
-}
-
-/* Only the buckets that counted something: [[bucket, count], …]. */
-static json_t *hist_json(const struct hist *h)
-{
-	json_t *o = json_object(), *buckets = json_array();
-
-	json_object_set_new(o, "unit", json_string("us"));
-	json_object_set_new(o, "min", number(h->min));
-	json_object_set_new(o, "max", number(h->max));
-	json_object_set_new(o, "sum", number(h->sum));
-	for (unsigned i = 0; i < HIST_BUCKETS; i++) {
-		if (h->buckets[i])
-			json_array_append_new(buckets,
-					      json_pack("[i,I]", i, (json_int_t)h->buckets[i]));
-	}
-	json_object_set_new(o, "buckets", buckets);
-	return o;
-}
-
-static json_t *intervals_json(const struct result_phase *p)
-{
-	json_t *list = json_array();
-
-	for (size_t i = 0; i < p->intervals_n; i++) {
-		const struct result_interval *v = &p->intervals[i];
-		json_t *o = json_object();
-		json_object_set_new(o, "at_ms", number(v->at_ms));
-		json_object_set_new(o, "rows", number(v->counts.rows));
-		json_object_set_new(o, "batches", number(v->counts.batches));
-		json_object_set_new(o, "bytes", number(v->counts.bytes));
-		put_counts(o, &v->counts);
-		json_object_set_new(o, "p50_ms", rounded(v->p50_us / 1000.0, 1000));
-		json_object_set_new(o, "p99_ms", rounded(v->p99_us / 1000.0, 1000));
-		json_object_set_new(o, "max_ms", rounded(v->max_us / 1000.0, 1000));
-		json_array_append_new(list, o);
-	}
-	return list;
-}
-
-static void put_phase(json_t *o, const struct result_phase *p)
-{
-	json_object_set_new(o, "metrics", metrics_json(p));
-	json_object_set_new(o, "latency_ms", latency_json(&p->latency));
-	json_object_set_new(o, "intervals", intervals_json(p));
-	json_object_set_new(o, "histogram", hist_json(&p->latency));
 }
 
 static json_t *environment_json(const struct result_environment *e)
@@ -198,6 +97,24 @@ static void put_lists(json_t *o, const struct result *r)
 	json_object_set_new(o, "errors", errors);
 }
 
+json_t *result_settings_json(const struct result *r)
+{
+	json_t *o = json_object();
+
+	for (size_t i = 0; i < r->settings_n; i++)
+		json_object_set_new(o, r->settings[i].name, text(r->settings[i].value));
+	return o;
+}
+
+const char *result_setting(const struct result *r, const char *name)
+{
+	for (size_t i = 0; i < r->settings_n; i++) {
+		if (strcmp(r->settings[i].name, name) == 0)
+			return r->settings[i].value;
+	}
+	return NULL;
+}
+
 json_t *result_json(const struct result *r)
 {
 	json_t *o = json_object(), *mixed = json_null();
@@ -211,14 +128,16 @@ json_t *result_json(const struct result *r)
 	json_object_set_new(o, "started_at", moment(r->started_ms));
 	json_object_set_new(o, "completed_at", moment(r->completed_ms));
 	json_object_set_new(o, "success", json_boolean(r->success));
+	json_object_set_new(o, "restarts", number(r->restarts));
+	json_object_set_new(o, "settings", result_settings_json(r));
 	json_object_set_new(o, "environment", environment_json(&r->environment));
 	json_object_set_new(
 		o, "operation",
 		json_string(r->populate.present || !r->mixed.present ? "populate" : "mixed"));
-	put_phase(o, &r->populate);
+	result_phase_put(o, &r->populate);
 	if (r->mixed.present) {
 		mixed = json_object();
-		put_phase(mixed, &r->mixed);
+		result_phase_put(mixed, &r->mixed);
 	}
 	json_object_set_new(o, "mixed", mixed);
 	put_lists(o, r);
@@ -227,11 +146,6 @@ json_t *result_json(const struct result *r)
 }
 
 /* Reading. The keys of other tools' files suffice: what is missing beyond them is 0. */
-
-static int wrong(struct err *e, const char *key, const char *what)
-{
-	return err_set(e, ERR_INVALID, "'%s' is missing or not a valid %s", key, what);
-}
 
 static void copy(char *to, size_t size, const char *from)
 {
@@ -260,98 +174,6 @@ static bool read_moment(const json_t *o, const char *key, uint64_t *ret_ms)
 	return true;
 }
 
-static void read_counts(const json_t *o, struct result_counts *c)
-{
-	c->ops = json_field_count(o, "operations");
-	c->reads = json_field_count(o, "reads");
-	c->updates = json_field_count(o, "updates");
-	c->errors = json_field_count(o, "errors");
-	c->retries = json_field_count(o, "retries");
-	c->not_started = json_field_count(o, "not_started");
-}
-
-static uint32_t read_us(const json_t *o, const char *key)
-{
-	double us = json_field_real(o, key) * 1000 + 0.5;
-
-	return us < 0 ? 0 : us > UINT32_MAX ? UINT32_MAX : (uint32_t)us;
-}
-
-static int read_intervals(const json_t *list, struct result_phase *p, struct err *e)
-{
-	size_t n = json_array_size(list);
-
-	if (n > RESULT_INTERVALS_MAX)
-		return err_set(e, ERR_INVALID, "'intervals' has more than %d elements",
-			       RESULT_INTERVALS_MAX);
-	if (n == 0)
-		return 0;
-	p->intervals = calloc(n, sizeof *p->intervals);
-	if (!p->intervals)
-		return err_set(e, ERR_NOMEM, "no memory for %zu intervals", n);
-	p->intervals_n = n;
-	for (size_t i = 0; i < n; i++) {
-		const json_t *o = json_array_get(list, i);
-		struct result_interval *v = &p->intervals[i];
-		if (!json_is_integer(json_object_get(o, "at_ms")))
-			return wrong(e, "intervals[].at_ms", "number");
-		v->at_ms = json_field_count32(o, "at_ms");
-		v->counts.rows = json_field_count(o, "rows");
-		v->counts.batches = json_field_count(o, "batches");
-		v->counts.bytes = json_field_count(o, "bytes");
-		read_counts(o, &v->counts);
-		v->p50_us = read_us(o, "p50_ms");
-		v->p99_us = read_us(o, "p99_ms");
-		v->max_us = read_us(o, "max_ms");
-	}
-	return 0;
-}
-
-static int read_hist(const json_t *o, struct hist *h, struct err *e)
-{
-	const json_t *buckets = json_object_get(o, "buckets"), *pair;
-	size_t i;
-
-	if (!o)
-		return 0;
-	if (!json_is_array(buckets))
-		return wrong(e, "histogram.buckets", "list");
-	h->min = json_field_count(o, "min");
-	h->max = json_field_count(o, "max");
-	h->sum = json_field_count(o, "sum");
-	json_array_foreach(buckets, i, pair)
-	{
-		json_int_t at = json_integer_value(json_array_get(pair, 0)),
-			   count = json_integer_value(json_array_get(pair, 1));
-		if (at < 0 || at >= HIST_BUCKETS || count <= 0)
-			return wrong(e, "histogram.buckets[]", "pair of a bucket and its count");
-		h->buckets[at] += (uint64_t)count;
-		h->count += (uint64_t)count;
-	}
-	return 0;
-}
-
-static int read_phase(const json_t *o, struct result_phase *p, struct err *e)
-{
-	const json_t *m = json_object_get(o, "metrics");
-	int rc;
-
-	if (!json_is_object(m))
-		return wrong(e, "metrics", "object");
-	if (!json_is_number(json_object_get(m, "rows_processed")))
-		return wrong(e, "metrics.rows_processed", "number");
-	if (!json_is_number(json_object_get(m, "duration_ms")))
-		return wrong(e, "metrics.duration_ms", "number");
-	p->present = true;
-	p->duration_ms = json_field_count(m, "duration_ms");
-	p->counts.rows = json_field_count(m, "rows_processed");
-	p->counts.batches = json_field_count(m, "batch_count");
-	p->counts.bytes = json_field_count(m, "bytes_written");
-	read_counts(m, &p->counts);
-	rc = read_intervals(json_object_get(o, "intervals"), p, e);
-	return rc ? rc : read_hist(json_object_get(o, "histogram"), &p->latency, e);
-}
-
 static void read_environment(const json_t *o, struct result_environment *v)
 {
 	v->cpu_cores = json_field_count32(o, "cpu_cores");
@@ -363,6 +185,21 @@ static void read_environment(const json_t *o, struct result_environment *v)
 	copy(v->warning, sizeof v->warning, json_field_text(o, "warning"));
 }
 
+static void read_settings(json_t *o, struct result *r)
+{
+	const char *name;
+	json_t *value;
+
+	json_object_foreach(o, name, value)
+	{
+		if (r->settings_n == RESULT_SETTINGS_MAX || !json_is_string(value))
+			continue;
+		struct result_setting *s = &r->settings[r->settings_n++];
+		copy(s->name, sizeof s->name, name);
+		copy(s->value, sizeof s->value, json_string_value(value));
+	}
+}
+
 static int read_tables(const json_t *o, struct result *r, struct err *e)
 {
 	const json_t *names = json_object_get(o, "tables_processed"),
@@ -370,7 +207,7 @@ static int read_tables(const json_t *o, struct result *r, struct err *e)
 	size_t n = json_array_size(names);
 
 	if (!json_is_array(names) || n > RESULT_TABLES_MAX)
-		return wrong(e, "tables_processed", "list of tables");
+		return result_wrong_key(e, "tables_processed", "list of tables");
 	r->tables = calloc(n + 1, sizeof *r->tables);
 	if (!r->tables)
 		return err_set(e, ERR_NOMEM, "no memory for %zu tables", n);
@@ -378,7 +215,7 @@ static int read_tables(const json_t *o, struct result *r, struct err *e)
 	for (size_t i = 0; i < n; i++) {
 		const char *name = json_string_value(json_array_get(names, i));
 		if (!name)
-			return wrong(e, "tables_processed[]", "name");
+			return result_wrong_key(e, "tables_processed[]", "name");
 		copy(r->tables[i].name, sizeof r->tables[i].name, name);
 		r->tables[i].rows = json_field_count(json_array_get(tables, i), "rows");
 	}
@@ -434,26 +271,28 @@ static int read_all(const json_t *o, struct result *r, struct err *e)
 	if (!json_is_object(o))
 		return err_set(e, ERR_INVALID, "this is not a JSON object");
 	if (!json_field_text(o, "worker_id")[0])
-		return wrong(e, "worker_id", "name");
+		return result_wrong_key(e, "worker_id", "name");
 	if (!json_is_boolean(json_object_get(o, "success")))
-		return wrong(e, "success", "boolean");
+		return result_wrong_key(e, "success", "boolean");
 	if (!read_moment(o, "started_at", &r->started_ms))
-		return wrong(e, "started_at", "time in UTC like 2024-01-15T10:00:00Z");
+		return result_wrong_key(e, "started_at", "time in UTC like 2024-01-15T10:00:00Z");
 	if (!read_moment(o, "completed_at", &r->completed_ms))
-		return wrong(e, "completed_at", "time in UTC like 2024-01-15T10:00:00Z");
+		return result_wrong_key(e, "completed_at", "time in UTC like 2024-01-15T10:00:00Z");
 	copy(r->worker, sizeof r->worker, json_field_text(o, "worker_id"));
 	copy(r->host, sizeof r->host, json_field_text(o, "hostname"));
 	copy(r->source, sizeof r->source, json_field_text(o, "source"));
 	copy(r->server, sizeof r->server, json_field_text(o, "server"));
 	r->success = json_is_true(json_object_get(o, "success"));
+	r->restarts = json_field_count32(o, "restarts");
+	read_settings(json_object_get(o, "settings"), r);
 	read_environment(json_object_get(o, "environment"), &r->environment);
 	read_errors(json_object_get(o, "errors"), r);
 	read_verification(json_object_get(o, "verification_report"), &r->verification);
 	rc = read_tables(o, r, e);
 	if (!rc)
-		rc = read_phase(o, &r->populate, e);
+		rc = result_phase_read(o, &r->populate, e);
 	if (!rc && json_is_object(mixed)) {
-		rc = read_phase(mixed, &r->mixed, e);
+		rc = result_phase_read(mixed, &r->mixed, e);
 		if (rc)
 			err_wrap(e, "mixed");
 	}
@@ -547,6 +386,26 @@ void result_error_add(struct result *r, const char *code, uint64_t count, const 
 	copy(r->errors[i].text, sizeof r->errors[i].text, newest);
 	r->errors[i].count += count;
 	qsort(r->errors, r->errors_n, sizeof r->errors[0], by_count);
+}
+
+struct result *result_copy(const struct result *from)
+{
+	struct result *r = malloc(sizeof *r);
+	struct result_table *tables = calloc(from->tables_n + 1, sizeof *tables);
+
+	if (!r || !tables) {
+		free(r);
+		free(tables);
+		return NULL;
+	}
+	*r = *from;
+	r->tables = tables;
+	for (size_t i = 0; i < from->tables_n; i++)
+		tables[i] = from->tables[i];
+	r->populate = r->mixed = (struct result_phase){0};
+	result_phase_add(&r->populate, &from->populate);
+	result_phase_add(&r->mixed, &from->mixed);
+	return r;
 }
 
 void result_free(struct result *r)

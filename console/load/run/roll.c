@@ -1,6 +1,7 @@
 #include "console/load/run/roll.h"
 
 #include "common/clock.h"
+#include "console/load/run/stages.h"
 
 #include <assert.h>
 #include <stdarg.h>
@@ -39,6 +40,7 @@ void roll_done(struct roll *r)
 {
 	for (uint32_t i = 0; r->workers && i < r->workers_n; i++)
 		result_free(r->workers[i].live);
+	result_phase_done(&r->stage_sum);
 	free(r->workers);
 	aggregate_free(r->aggregate);
 	*r = (struct roll){0};
@@ -77,40 +79,6 @@ static bool under_way(const struct roll *r, uint32_t worker)
 	return state == WORKER_AWAITED || state == WORKER_RUNNING;
 }
 
-static bool copy_phase(struct result_phase *p)
-{
-	const struct result_interval *from = p->intervals;
-
-	p->intervals = p->intervals_n ? malloc(p->intervals_n * sizeof *from) : NULL;
-	if (!p->intervals) {
-		bool empty = p->intervals_n == 0;
-		p->intervals_n = 0;
-		return empty;
-	}
-	memcpy(p->intervals, from, p->intervals_n * sizeof *from);
-	return true;
-}
-
-static struct result *copy_result(const struct result *from)
-{
-	struct result *r = malloc(sizeof *r);
-
-	if (!r)
-		return NULL;
-	*r = *from;
-	r->tables = from->tables_n ? malloc(from->tables_n * sizeof *r->tables) : NULL;
-	if (r->tables)
-		memcpy(r->tables, from->tables, from->tables_n * sizeof *r->tables);
-	bool whole = r->tables || from->tables_n == 0;
-	whole = copy_phase(&r->populate) && whole;
-	whole = copy_phase(&r->mixed) && whole;
-	if (!whole) {
-		result_free(r);
-		return NULL;
-	}
-	return r;
-}
-
 int roll_come(struct roll *r, const char *name, uint64_t now_ms, uint32_t *ret_worker,
 	      struct err *e)
 {
@@ -140,7 +108,7 @@ void roll_go(struct roll *r, uint32_t worker, uint64_t now_ms)
 {
 	struct roll_worker *w = &r->workers[worker];
 
-	w->present = false;
+	w->present = w->between_stages = false;
 	w->since_ms = now_ms;
 	for (int i = 0; i < ROLL_PHASES; i++)
 		w->ready[i] = w->ready[i] && r->begun[i];
@@ -193,8 +161,6 @@ void roll_report(struct roll *r, uint32_t worker, const struct result *report)
 		w->live = calloc(1, sizeof *w->live);
 		if (!w->live)
 			return;
-		hist_clear(&w->live->populate.latency);
-		hist_clear(&w->live->mixed.latency);
 		w->live->started_ms = clock_wall_us() / 1000;
 		snprintf(w->live->worker, sizeof w->live->worker, "%s", entry(r, worker)->name);
 		snprintf(w->live->host, sizeof w->live->host, "%s", report->host);
@@ -266,6 +232,48 @@ bool roll_look(struct roll *r, uint64_t now_ms, enum join_phase *ret_phase)
 	return false;
 }
 
+void roll_stage(struct roll *r, uint32_t worker, uint32_t round, double rate,
+		const struct result_phase *measured)
+{
+	struct roll_worker *w = &r->workers[worker];
+
+	w->between_stages = true;
+	if (!measured || round != r->round || w->measured_round == round)
+		return;
+	w->measured_round = round;
+	r->stage_rate = rate;
+	r->stage_workers++;
+	result_phase_add(&r->stage_sum, measured);
+}
+
+uint32_t roll_next_stage(struct roll *r)
+{
+	char text[200];
+	uint32_t n = 0;
+
+	for (uint32_t i = 0; i < r->workers_n; i++) {
+		if (under_way(r, i) && !r->workers[i].between_stages)
+			return 0;
+		n += under_way(r, i);
+	}
+	if (n == 0)
+		return 0;
+	if (r->stage_workers == r->workers_n && r->stages.n < RESULT_STAGES_MAX) {
+		r->stages.items[r->stages.n++] = result_phase_stage(&r->stage_sum, r->stage_rate);
+		stages_describe_last(&r->stages, text, sizeof text);
+		roll_tell(r, "%s", text);
+	} else if (r->stage_workers) {
+		roll_tell(r, "stage %zu does not count: a worker did not complete it",
+			  r->stages.n + 1);
+	}
+	for (uint32_t i = 0; i < r->workers_n; i++)
+		r->workers[i].between_stages = false;
+	result_phase_done(&r->stage_sum);
+	r->stage_workers = 0;
+	r->round++;
+	return n;
+}
+
 bool roll_ended(const struct roll *r)
 {
 	for (uint32_t i = 0; i < r->workers_n; i++) {
@@ -284,7 +292,7 @@ struct aggregate *roll_copy(const struct roll *r)
 		const struct result *result = from->result ? from->result : r->workers[i].live;
 		struct aggregate_worker *to = aggregate_worker(a, from->name);
 		*to = *from;
-		to->result = result ? copy_result(result) : NULL;
+		to->result = result ? result_copy(result) : NULL;
 		if (result && !to->result) {
 			aggregate_free(a);
 			return NULL;

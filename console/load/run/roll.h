@@ -17,6 +17,8 @@ struct roll_worker {
 	uint64_t since_ms;		 /* when it came or went */
 	uint32_t offset_ms[ROLL_PHASES]; /* it began so much later than the others */
 	struct result *live;		 /* made of its reports, until it sends its result */
+	bool between_stages;
+	uint32_t measured_round; /* the last one that is in stage_sum */
 };
 
 struct roll {
@@ -26,6 +28,13 @@ struct roll {
 	uint32_t missing_after_ms;
 	bool begun[ROLL_PHASES];
 	uint64_t begun_ms[ROLL_PHASES];
+	/* Each stage runs in a round; one that a worker did not complete is repeated in the next.
+	 */
+	uint32_t round; /* 0: none has begun */
+	double stage_rate;
+	struct result_phase stage_sum;
+	uint32_t stage_workers; /* in the sum */
+	struct result_stages stages;
 	char news[32][COORDINATOR_TEXT_MAX]; /* a ring */
 	uint64_t news_told, news_n;
 };
@@ -48,6 +57,12 @@ int roll_result(struct roll *r, uint32_t worker, struct result *take_result, str
 
 /* Counts those as missing that are away for too long. true: a phase begins now. */
 bool roll_look(struct roll *r, uint64_t now_ms, enum join_phase *ret_phase);
+/* A worker waits for the next stage. `measured`: in that round, at that rate; NULL: it is new. */
+void roll_stage(struct roll *r, uint32_t worker, uint32_t round, double rate,
+		const struct result_phase *measured);
+/* If all workers wait: adds their stage to r->stages, begins the next round, and returns how many
+ * they are. Otherwise 0. */
+uint32_t roll_next_stage(struct roll *r);
 /* Every worker has ended or is missing. */
 bool roll_ended(const struct roll *r);
 

@@ -6,8 +6,8 @@
 #include <time.h>
 
 #define PAUSE_FIRST_MS 5
-#define PAUSE_MAX_MS 2000
-#define LOOK_MS 50 /* interval at which a waiting caller looks whether it should stop */
+#define PAUSE_MAX_MS 200 /* a longer one would make outages look longer than they were */
+#define LOOK_MS 50	 /* interval at which a waiting caller looks whether it should stop */
 
 void session_init(struct session *s, const struct source_kind *kind,
 		  const struct source_options *options, const atomic_bool *stop,
@@ -87,7 +87,7 @@ bool session_retry(struct session *s, int rc)
 		s->failing_since_ms = now_ms;
 	if (ends(s) || now_ms - s->failing_since_ms >= s->patience_ms)
 		return false;
-	longest_ms = s->failures > 9 ? PAUSE_MAX_MS : PAUSE_FIRST_MS << s->failures;
+	longest_ms = s->failures > 5 ? PAUSE_MAX_MS : PAUSE_FIRST_MS << s->failures;
 	pause_ms(s, longest_ms / 2 + session_random(s, longest_ms / 2 + 1));
 	return !ends(s);
 }

@@ -15,7 +15,7 @@
 static void hist_since(struct hist *h, const struct hist *before, const struct hist *now)
 {
 	*h = *now;
-	for (size_t i = 0; before && i < HIST_BUCKETS; i++) {
+	for (size_t i = 0; i < HIST_BUCKETS; i++) {
 		uint64_t less = before->buckets[i];
 		/* A worker's final result may take the place of reports that counted more. */
 		h->buckets[i] -= less < h->buckets[i] ? less : h->buckets[i];
@@ -30,11 +30,65 @@ static uint64_t more(uint64_t before, uint64_t now)
 	return now > before ? now - before : 0;
 }
 
-static void put_rate(struct text *t, const char *name, uint64_t n, uint32_t elapsed_ms)
+/* What the workers have reported of one phase since the line before. */
+struct news {
+	bool any;
+	double rows, reads, updates; /* per second */
+	uint32_t silent_ms;	     /* the shortest time for which a worker has had no success */
+};
+
+static void add_rates(struct news *n, const struct result_counts *before,
+		      const struct result_counts *now, uint64_t ms)
+{
+	n->rows += (double)more(before->rows, now->rows) * 1000 / (double)ms;
+	n->reads += (double)more(before->reads, now->reads) * 1000 / (double)ms;
+	n->updates += (double)more(before->updates, now->updates) * 1000 / (double)ms;
+}
+
+static const struct result_phase *phase_of(const struct aggregate *a, size_t worker, bool mixed)
+{
+	static const struct result none;
+	const struct result *r = a && a->workers[worker].result ? a->workers[worker].result : &none;
+
+	return mixed ? &r->mixed : &r->populate;
+}
+
+/* Workers report at their own times, so each one's counts are divided by the time that they cover.
+ * One whose next report is not due yet is taken to be as fast as it was. */
+static struct news news_of(const struct aggregate *before, const struct aggregate *now, bool mixed,
+			   uint64_t wall_ms)
+{
+	static const struct result_counts zero;
+	struct news n = {.silent_ms = UINT32_MAX};
+
+	for (size_t i = 0; i < now->workers_n; i++) {
+		const struct result_phase *b = phase_of(before, i, mixed),
+					  *p = phase_of(now, i, mixed);
+		const struct result *r = now->workers[i].result;
+		if (p->intervals_n == 0)
+			continue;
+		const struct result_interval *last = &p->intervals[p->intervals_n - 1];
+		uint32_t width_ms = result_interval_width_ms(p, p->intervals_n - 1);
+		if (p->duration_ms > b->duration_ms) {
+			add_rates(&n, &b->counts, &p->counts, p->duration_ms - b->duration_ms);
+			n.any = true;
+		} else if (now->workers[i].state == WORKER_RUNNING && r->mixed.present == mixed &&
+			   width_ms && wall_ms < r->completed_ms + width_ms * 3 / 2) {
+			add_rates(&n, &zero, &last->counts, width_ms);
+		} else {
+			continue;
+		}
+		uint32_t silent_ms = last->counts.ops ? 0 : last->silent_ms;
+		n.silent_ms = silent_ms < n.silent_ms ? silent_ms : n.silent_ms;
+	}
+	return n;
+}
+
+static void put_rate(struct text *t, const char *name, double rate)
 {
 	char text[METRIC_TEXT_MAX];
 
-	count_text((n * 1000 + elapsed_ms / 2) / elapsed_ms, text);
+	count_text((uint64_t)(rate + 0.5), text);
 	text_put(t, "  %s %s", name, text);
 }
 
@@ -43,30 +97,38 @@ static void put_latency(struct text *t, enum metric_id id, const struct hist *h,
 	char text[METRIC_TEXT_MAX];
 
 	metric_text(id, (double)hist_percentile(h, percent) / 1000, text);
-	text_put(t, "  %s %s", metrics[id].name, text);
+	text_put(t, "  %s %s", metric_table[id].name, text);
 }
 
-static void put_phase(struct text *t, const struct result_phase *before,
-		      const struct result_phase *now, uint32_t elapsed_ms, bool mixed)
+static void put_phase(struct text *t, const struct aggregate *before, const struct aggregate *now,
+		      bool mixed, uint64_t wall_ms)
 {
-	static const struct result_counts none;
-	const struct result_counts *n = &now->counts, *b = before ? &before->counts : &none;
+	static const struct aggregate none;
+	const struct aggregate *earlier = before ? before : &none;
+	const struct result_phase *b = mixed ? &earlier->mixed : &earlier->populate,
+				  *p = mixed ? &now->mixed : &now->populate;
+	struct news n = news_of(before, now, mixed, wall_ms);
 	struct hist h;
 
-	if (elapsed_ms == 0 || more(b->ops, n->ops) + more(b->errors, n->errors) == 0)
+	if (!n.any)
 		return;
-	hist_since(&h, before ? &before->latency : NULL, &now->latency);
 	if (mixed) {
-		put_rate(t, "reads/s", more(b->reads, n->reads), elapsed_ms);
-		put_rate(t, "updates/s", more(b->updates, n->updates), elapsed_ms);
+		put_rate(t, "reads/s", n.reads);
+		put_rate(t, "updates/s", n.updates);
 	} else {
-		put_rate(t, "rows/s", more(b->rows, n->rows), elapsed_ms);
+		put_rate(t, "rows/s", n.rows);
 	}
-	put_latency(t, METRIC_P50, &h, 50);
-	put_latency(t, METRIC_P99, &h, 99);
-	text_put(t, "  errors %" PRIu64, more(b->errors, n->errors));
-	if (more(b->not_started, n->not_started))
-		text_put(t, "  not started %" PRIu64, more(b->not_started, n->not_started));
+	hist_since(&h, &b->latency, &p->latency);
+	if (h.count) {
+		put_latency(t, METRIC_P50, &h, 50);
+		put_latency(t, METRIC_P99, &h, 99);
+	}
+	if (n.silent_ms)
+		text_put(t, "  no success for %.1f s", n.silent_ms / 1000.0);
+	text_put(t, "  errors %" PRIu64, more(b->counts.errors, p->counts.errors));
+	if (more(b->counts.not_started, p->counts.not_started))
+		text_put(t, "  not started %" PRIu64,
+			 more(b->counts.not_started, p->counts.not_started));
 }
 
 static size_t count(const struct aggregate *a, enum aggregate_state state)
@@ -78,18 +140,18 @@ static size_t count(const struct aggregate *a, enum aggregate_state state)
 	return n;
 }
 
-void watch_line(const struct aggregate *before, const struct aggregate *now, uint32_t elapsed_ms,
+void watch_line(const struct aggregate *before, const struct aggregate *now, uint64_t wall_ms,
 		uint64_t rows, char *ret_text, size_t size)
 {
 	struct text t = text_in(ret_text, size);
 
-	put_phase(&t, before ? &before->populate : NULL, &now->populate, elapsed_ms, false);
+	put_phase(&t, before, now, false, wall_ms);
 	if (t.at != ret_text && rows)
 		text_put(&t, "  %.0f%%",
 			 100 * (double)now->populate.counts.rows / (double)rows < 100
 				 ? 100 * (double)now->populate.counts.rows / (double)rows
 				 : 100);
-	put_phase(&t, before ? &before->mixed : NULL, &now->mixed, elapsed_ms, true);
+	put_phase(&t, before, now, true, wall_ms);
 	if (t.at != ret_text)
 		text_put(&t, "  workers %zu", count(now, WORKER_RUNNING));
 }
@@ -98,7 +160,7 @@ struct watching {
 	const struct watch_options *o;
 	struct progress progress;
 	struct aggregate *before;
-	uint64_t started_ms, before_ms;
+	uint64_t started_ms;
 };
 
 static void tell_news(struct watching *w)
@@ -134,19 +196,17 @@ static void tell_interval(struct watching *w, uint64_t now_ms)
 
 	if (!now)
 		return;
-	watch_line(w->before, now, (uint32_t)(now_ms - w->before_ms), w->o->rows, text,
-		   sizeof text);
+	watch_line(w->before, now, clock_wall_us() / 1000, w->o->rows, text, sizeof text);
 	if (text[0])
 		print_line(w, (uint32_t)((now_ms - w->started_ms + 500) / 1000), text);
 	aggregate_free(w->before);
 	w->before = now;
-	w->before_ms = now_ms;
 }
 
 void watch(const struct watch_options *o)
 {
 	uint64_t now_ms = clock_mono_ms(), next_ms = now_ms + o->interval_ms;
-	struct watching w = {.o = o, .started_ms = now_ms, .before_ms = now_ms};
+	struct watching w = {.o = o, .started_ms = now_ms};
 	bool ended = false;
 
 	progress_init(&w.progress);

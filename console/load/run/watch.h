@@ -19,8 +19,9 @@ struct watch_options {
 
 void watch(const struct watch_options *o);
 
-/* The line for what happened between two states; "" if nothing did. */
-void watch_line(const struct aggregate *before, const struct aggregate *now, uint32_t elapsed_ms,
+/* The line for what happened between two states of the same workers; "" if none has reported.
+ * `before` may be NULL. */
+void watch_line(const struct aggregate *before, const struct aggregate *now, uint64_t wall_ms,
 		uint64_t rows, char *ret_text, size_t size);
 
 #endif

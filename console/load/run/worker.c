@@ -6,6 +6,7 @@
 #include "console/load/run/mix.h"
 #include "console/load/run/mix_title.h"
 #include "console/load/run/prepare.h"
+#include "console/load/run/workload_mix.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -133,7 +134,7 @@ static void print_part(const struct worker *w)
 		fprintf(o->log, "  %s: rows %" PRIu64 " to %" PRIu64 "\n",
 			o->schema->tables[w->ranges[i].table].name, w->ranges[i].first,
 			w->ranges[i].first + w->ranges[i].n - 1);
-	if (!w->ranges_n)
+	if (!w->ranges_n && !o->mix.workload)
 		fprintf(o->log,
 			"  there are more workers than rows: this worker has nothing to do\n");
 	fflush(o->log);
@@ -186,7 +187,7 @@ static int fill(struct worker *w, const struct prepare *p, struct err *e)
 			 .ranges = w->ranges,
 			 .ranges_n = w->ranges_n,
 			 .progress = w->progress,
-			 .partial = w->o->coordinator ? NULL : &w->partial};
+			 .partial = &w->partial};
 	int rc = begin(w, JOIN_POPULATE, e);
 
 	if (!rc && progress_state(w->progress) == PROGRESS_NEW)
@@ -195,8 +196,7 @@ static int fill(struct worker *w, const struct prepare *p, struct err *e)
 	session_done(&w->session);
 	if (!rc)
 		rc = fill_run(&f, w->result, e);
-	if (f.partial && w->result->populate.present)
-		partial_save(&w->partial, &w->result->populate);
+	partial_save(&w->partial, NULL);
 	return rc;
 }
 
@@ -206,22 +206,28 @@ static struct mix mix_of(struct worker *w)
 			    .join = w->join,
 			    .ranges = w->ranges,
 			    .ranges_n = w->ranges_n,
-			    .ledger = w->ledger_path};
+			    .ledger = w->ledger_path,
+			    .partial = &w->partial};
 }
 
 static int mix(struct worker *w, struct err *e)
 {
+	const struct worker_mix *o = &w->o->mix;
 	struct mix m = mix_of(w);
 	int rc;
 
-	if (!w->o->mix.duration_ms)
+	if (!o->duration_ms)
 		return 0;
+	w->partial.mixing = true;
+	partial_save(&w->partial, &(struct result_phase){.present = true});
 	rc = begin(w, JOIN_MIXED, e);
-	if (!rc)
-		fprintf(w->o->log, "Reading and updating for %.1f s%s\n",
-			(double)w->o->mix.duration_ms / 1000,
-			w->o->mix.warm_up_ms ? ", after the warm-up" : "");
-	return rc ? rc : mix_run(&m, w->result, e);
+	if (rc)
+		return rc;
+	fprintf(w->o->log, "%s for %.1f s%s%s\n",
+		o->workload ? "Running the workload" : "Reading and updating",
+		(double)o->duration_ms / 1000, stages_planned(&o->stages) ? " in each stage" : "",
+		o->warm_up_ms ? ", after the warm-up" : "");
+	return o->workload ? workload_mix_run(&m, w->result, e) : mix_run(&m, w->result, e);
 }
 
 /* Rows that stay hold what earlier updates have written. */
@@ -231,7 +237,7 @@ static int check_ledger(struct worker *w, struct err *e)
 	bool stays = progress_state(w->progress) == PROGRESS_UNFINISHED ||
 		     w->o->existing == TABLES_APPEND;
 
-	return w->o->mix.duration_ms && stays ? mix_check(&m, e) : 0;
+	return w->o->mix.duration_ms && !w->o->mix.workload && stays ? mix_check(&m, e) : 0;
 }
 
 static int forget_lost(struct worker *w, struct err *e)
@@ -272,12 +278,12 @@ static void forget_surplus(const struct worker *w)
 static void forget_or_resume(struct worker *w)
 {
 	if (progress_state(w->progress) == PROGRESS_UNFINISHED) {
-		w->resumed = !w->o->coordinator;
-		if (w->resumed)
-			partial_resume(&w->partial);
+		w->resumed = true;
+		partial_resume(&w->partial, w->o->worker, w->o->coordinator != NULL);
+		partial_save(&w->partial, NULL);
 		return;
 	}
-	partial_forget(&w->partial);
+	partial_save(&w->partial, NULL);
 	if (progress_state(w->progress) == PROGRESS_NEW && w->o->existing != TABLES_APPEND) {
 		unlink(w->ledger_path);
 		forget_surplus(w);
@@ -339,8 +345,8 @@ static void add_earlier(struct worker *w)
 	partial_add(&w->partial, r);
 	for (size_t i = 0; i < r->tables_n; i++)
 		rows += r->tables[i].rows;
-	r->populate.present = true;
-	r->populate.counts.rows = rows;
+	if (r->populate.present)
+		r->populate.counts.rows = rows;
 }
 
 /* --- the result --- */
@@ -361,6 +367,10 @@ static int new_result(struct worker *w, struct err *e)
 	if (gethostname(r->host, sizeof r->host - 1) < 0)
 		snprintf(r->host, sizeof r->host, "unknown");
 	r->started_ms = clock_wall_us() / 1000;
+	while (r->settings_n < w->o->settings_n) {
+		r->settings[r->settings_n] = w->o->settings[r->settings_n];
+		r->settings_n++;
+	}
 	w->result = r;
 	return 0;
 }

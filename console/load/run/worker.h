@@ -3,7 +3,8 @@
  *   1. Looks at its environment and at the source. What cannot be stored is refused now.
  *   2. Gets its part of the rows (deal.h). A table is made by the worker that has its first row.
  *   3. Fills: `concurrency` connections write batches (fill.h).
- *   4. Reads and updates rows of its part for some time (mix.h), if asked to.
+ *   4. Reads and updates rows of its part for some time (mix.h), or runs a workload file
+ *      (workload_mix.h), if asked to.
  *   5. Writes its result (result.h).
  *
  * It keeps account beside the result: worker-1.progress says which batches are written
@@ -18,6 +19,7 @@
 
 #include "console/load/run/deal.h"
 #include "console/load/run/result.h"
+#include "console/load/run/stages.h"
 #include "console/load/drivers/source.h"
 
 #include <stdio.h>
@@ -31,12 +33,16 @@ enum worker_tables {
 	TABLES_APPEND,	/* write the rows that are missing */
 };
 
+struct sql_workload;
+
 struct worker_mix {
-	uint64_t duration_ms; /* 0: no reading and updating */
-	uint64_t warm_up_ms;  /* comes before it, and is not counted */
-	double rate;	      /* operations a second of this worker; 0: no limit */
-	double read_ratio;    /* 0..1 */
-	uint32_t hot_keys;    /* rows that get MIX_HOT_SHARE of the operations */
+	uint64_t duration_ms;		     /* 0: no reading and updating */
+	uint64_t warm_up_ms;		     /* comes before it, and is not counted */
+	double rate;			     /* operations a second of this worker; 0: no limit */
+	double read_ratio;		     /* 0..1 */
+	uint32_t hot_keys;		     /* rows that get MIX_HOT_SHARE of the operations */
+	struct stages_plan stages;	     /* in place of `rate` */
+	const struct sql_workload *workload; /* in place of reads and updates; may be NULL */
 };
 
 struct worker_options {
@@ -58,6 +64,8 @@ struct worker_options {
 	uint64_t patience_ms;	 /* without any success for so long, a caller gives up */
 	const char *metrics;	 /* path of the result; the other files' names follow from it */
 	const char *coordinator; /* host:port; NULL: begins alone */
+	const struct result_setting *settings; /* for the result; at most RESULT_SETTINGS_MAX */
+	size_t settings_n;
 	FILE *log;
 	bool (*stopped)(void); /* asked all the time, as cli_interrupted */
 };

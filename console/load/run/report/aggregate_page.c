@@ -1,9 +1,11 @@
 #include "console/load/run/report/aggregate_page.h"
 
 #include "common/clock.h"
-#include "common/utf8.h"
 #include "console/load/run/report/aggregate_show.h"
+#include "console/load/run/report/details.h"
 #include "console/load/run/report/graph.h"
+#include "console/load/run/report/html.h"
+#include "console/load/run/stages.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -23,7 +25,7 @@ static const char style[] =
 	".tiles div,figure,.wide{background:var(--paper);border:1px solid var(--rule);"
 	"border-radius:8px}.tiles div{padding:12px 16px}.tiles b{display:block;font-size:22px}"
 	".tiles span,figcaption,.none{color:var(--soft)}"
-	".graphs{display:grid;grid-template-columns:repeat(auto-fit,minmax(min(100%,420px),1fr));"
+	".graphs{display:grid;grid-template-columns:repeat(auto-fill,minmax(min(100%,420px),1fr));"
 	"gap:12px;margin-bottom:12px}figure{margin:0;padding:12px "
 	"16px}svg{width:100%;display:block}"
 	".line1,.line2{fill:none;stroke:var(--one);stroke-width:2;stroke-linejoin:round}"
@@ -31,42 +33,22 @@ static const char style[] =
 	".key1:before,.key2:before{content:'';display:inline-block;width:14px;height:3px;"
 	"margin:0 5px 4px 10px;background:var(--one)}.key2:before{background:var(--two)}"
 	".grid{stroke:var(--rule)}.tick{fill:var(--soft);font-size:14px}"
+	".outage{fill:var(--bad);fill-opacity:.15}.bound{stroke:var(--good);stroke-dasharray:5 4}"
+	".key3{background:color-mix(in srgb,var(--bad) 15%,transparent);padding:0 6px;"
+	"margin-left:8px}"
 	".spot{fill:transparent}.spot:hover{fill:var(--soft);fill-opacity:.18}"
 	".wide{overflow-x:auto}table{border-collapse:collapse;width:100%}"
 	"th,td{padding:7px 14px;text-align:left;border-top:1px solid var(--rule);"
 	"vertical-align:top}thead th{border:0;color:var(--soft);font-weight:500;white-space:nowrap}"
 	".n{text-align:right;font-variant-numeric:tabular-nums;white-space:nowrap}"
-	"td{overflow-wrap:anywhere}.bad{color:var(--bad)}.good{color:var(--good)}"
+	"td{overflow-wrap:anywhere;white-space:pre-wrap}.bad{color:var(--bad)}.good{color:var(--"
+	"good)}"
 	"tfoot{font-weight:600}";
-
-/* Text of users and servers, so that none of it is markup. */
-static void put_text(struct buf *b, const char *text)
-{
-	struct buf sound;
-
-	buf_init(&sound, 1 << 20);
-	utf8_repair(&sound, slice_str(text));
-	for (const char *p = buf_str(&sound); *p; p++) {
-		if (*p == '&')
-			buf_printf(b, "&amp;");
-		else if (*p == '<')
-			buf_printf(b, "&lt;");
-		else if (*p == '>')
-			buf_printf(b, "&gt;");
-		else if (*p == '"' || *p == '\'')
-			buf_printf(b, "&#%d;", *p);
-		else if ((unsigned char)*p < 32 || *p == 127)
-			buf_append(b, " ", 1);
-		else
-			buf_append(b, p, 1);
-	}
-	buf_done(&sound);
-}
 
 static void put_cell(struct buf *b, const char *class, const char *text)
 {
 	buf_printf(b, "<td%s%s>", class[0] ? " class=" : "", class);
-	put_text(b, text);
+	html_text(b, text);
 	buf_printf(b, "</td>");
 }
 
@@ -109,31 +91,37 @@ static void put_end(struct buf *b)
 
 /* --- parts of the page --- */
 
-static const struct result *any_result(const struct aggregate *a)
+/* Does nothing without a grid. `title` may be NULL. */
+static void put_grid(struct buf *b, const char *title, struct grid *take_grid)
 {
-	for (size_t i = 0; i < a->workers_n; i++) {
-		if (a->workers[i].result && a->workers[i].result->server[0])
-			return a->workers[i].result;
-	}
-	return NULL;
+	if (take_grid && title)
+		buf_printf(b, "<h2>%s</h2>", title);
+	if (take_grid)
+		grid_html(take_grid, b);
+	grid_free(take_grid);
+}
+
+static void put_note(struct buf *b, const char *text)
+{
+	if (!text || !text[0])
+		return;
+	buf_printf(b, "<p>");
+	html_text(b, text);
+	buf_printf(b, "</p>");
 }
 
 static void put_title(struct buf *b, const struct aggregate *a, const struct limits *l, bool live)
 {
-	const struct result *r = any_result(a);
-	bool well = aggregate_succeeded(a);
+	const struct result *r = aggregate_any_result(a);
 	char at[CLOCK_TEXT_BYTES];
 
 	buf_printf(b, "<h1>Load test%s", r ? " of " : "");
-	put_text(b, r ? r->server : "");
+	html_text(b, r ? r->server : "");
 	buf_printf(b, "</h1><span class='state %s'>%s</span><p class=about>",
-		   live				   ? "live"
-		   : well && !limits_crossed(l, a) ? "good"
-						   : "",
-		   live			  ? "running"
-		   : !well		  ? "failed"
-		   : limits_crossed(l, a) ? "limits exceeded"
-					  : "passed");
+		   live			 ? "live"
+		   : limits_passed(l, a) ? "good"
+					 : "",
+		   live ? "running" : details_verdict(a, l));
 	if (a->started_ms) {
 		clock_format(a->started_ms * 1000, at);
 		buf_printf(b, "%.10s %.8s UTC, ", at, at + 11);
@@ -164,8 +152,10 @@ static void put_tiles(struct buf *b, const struct aggregate *a)
 		put_tile(b, &a->populate, METRIC_ROWS, "Rows per second");
 		put_tile(b, &a->populate, METRIC_P99, "p99 of a batch");
 	}
-	if (a->mixed.present) {
-		put_tile(b, &a->mixed, METRIC_OPS, "Reads and updates per second");
+	if (a->mixed.stages.limit > 0)
+		put_tile(b, &a->mixed, METRIC_LIMIT, "Limit");
+	if (!a->mixed.stages.n) {
+		put_tile(b, &a->mixed, METRIC_OPS, "Operations per second");
 		put_tile(b, &a->mixed, METRIC_P99, "p99 of these");
 	}
 	count_text(a->populate.counts.errors + a->mixed.counts.errors, text);
@@ -174,28 +164,36 @@ static void put_tiles(struct buf *b, const struct aggregate *a)
 
 static void put_phase(struct buf *b, const struct result_phase *p, bool mixed)
 {
-	static const enum metric_id ids[] = {METRIC_OPS, METRIC_MEAN, METRIC_P50, METRIC_P90,
-					     METRIC_P99, METRIC_P999, METRIC_MAX};
-	char text[METRIC_TEXT_MAX];
+	char duration[METRIC_TEXT_MAX], mean[METRIC_TEXT_MAX];
 
 	if (!p->present)
 		return;
-	duration_text(p->duration_ms, text);
-	buf_printf(b, "<h2>%s, %s</h2><div class=graphs>",
-		   mixed ? "Reads and updates" : "Filling the tables", text);
+	duration_text(p->duration_ms, duration);
+	buf_printf(b, "<h2>%s, %s</h2>", mixed ? "Mixed phase" : "Filling the tables", duration);
+	metric_text(METRIC_MEAN, hist_mean(&p->latency) / 1000, mean);
+	if (p->latency.count)
+		buf_printf(b, "<p class=about>Mean latency %s</p>", mean);
+	buf_printf(b, "<div class=graphs>");
 	graph_put(b, p, mixed ? GRAPH_OPS : GRAPH_ROWS);
 	graph_put(b, p, GRAPH_LATENCY);
+	if (p->counts.errors)
+		graph_put(b, p, GRAPH_ERRORS);
 	buf_printf(b, "</div>");
-	put_head(b, "#Requests|#Requests/s|#Mean|#p50|#p90|#p99|#p99.9|#Longest|#Errors|#Retried|"
-		    "#Not started");
-	buf_printf(b, "<tr>");
-	put_count(b, p->counts.ops);
-	for (size_t i = 0; i < sizeof ids / sizeof ids[0]; i++)
-		put_value(b, p, ids[i]);
-	put_count(b, p->counts.errors);
-	put_count(b, p->counts.retries);
-	put_count(b, p->counts.not_started);
-	put_end(b);
+}
+
+static void put_stages(struct buf *b, const struct result_stages *s)
+{
+	char conclusion[512];
+
+	if (s->n == 0)
+		return;
+	stages_conclusion(s, conclusion, sizeof conclusion);
+	buf_printf(b, "<h2>Stages</h2>");
+	put_note(b, conclusion);
+	buf_printf(b, "<div class=graphs>");
+	graph_put_stages(b, s);
+	put_grid(b, NULL, details_stages(s));
+	buf_printf(b, "</div>");
 }
 
 static void put_limits(struct buf *b, const struct aggregate *a, const struct limits *l)
@@ -232,7 +230,7 @@ static void put_worker(struct buf *b, const struct aggregate_worker *w)
 		   aggregate_state_name(w->state));
 	if (w->why[0])
 		buf_printf(b, ": ");
-	put_text(b, w->why);
+	html_text(b, w->why);
 	buf_printf(b, "</td>");
 	put_cell(b, "", tables);
 	put_count(b, r->populate.counts.rows);
@@ -248,7 +246,7 @@ static void put_workers(struct buf *b, const struct aggregate *a)
 	char text[METRIC_TEXT_MAX];
 
 	buf_printf(b, "<h2>Workers</h2>");
-	put_head(b, "Worker|State|Tables|#Rows|#Duration|#Rows/s|#Reads and updates/s|#Errors");
+	put_head(b, "Worker|State|Tables|#Rows|#Duration|#Rows/s|#Operations/s|#Errors");
 	for (size_t i = 0; i < a->workers_n; i++)
 		put_worker(b, &a->workers[i]);
 	buf_printf(b, "<tfoot><tr><td>All<td><td>");
@@ -332,7 +330,7 @@ static void put_verification(struct buf *b, const struct aggregate *a)
 		put_count(b, v->additional);
 		buf_printf(b, "<td>");
 		for (uint32_t k = 0; k < v->examples_n; k++) {
-			put_text(b, v->examples[k]);
+			html_text(b, v->examples[k]);
 			buf_printf(b, "<br>");
 		}
 		buf_printf(b, "</td>");
@@ -355,11 +353,16 @@ void aggregate_page(struct buf *b, const struct aggregate *a, const struct limit
 	put_title(b, a, l, live);
 	put_tiles(b, a);
 	put_limits(b, a, l);
+	put_stages(b, &a->mixed.stages);
+	put_grid(b, "Latency", details_latencies(a));
+	put_note(b, details_caveat(a));
+	put_grid(b, "Outages, restarts and errors", details_timeline(a));
 	put_phase(b, &a->populate, false);
 	put_phase(b, &a->mixed, true);
 	put_workers(b, a);
 	put_errors(b, a);
 	put_verification(b, a);
+	put_grid(b, "Settings", details_settings(a));
 	put_environment(b, a);
 	buf_printf(b, "</body></html>\n");
 }

@@ -1,8 +1,11 @@
 #include "console/load/run/report/aggregate_show.h"
 
 #include "common/clock.h"
-#include "common/utf8.h"
-#include "console/load/run/report/grid.h"
+#include "common/json.h"
+#include "console/load/run/report/details.h"
+#include "console/load/run/report/plot.h"
+#include "console/load/run/result_phase_json.h"
+#include "console/load/run/stages.h"
 #include "console/text/display.h"
 #include "console/text/text.h"
 
@@ -25,27 +28,6 @@ void aggregate_tables(const struct aggregate_worker *w, char *ret_text, size_t s
 
 	for (size_t i = 0; w->result && i < w->result->tables_n; i++)
 		text_put(&t, "%s%s", i ? ", " : "", w->result->tables[i].name);
-}
-
-static void put_value(struct grid *g, const struct result_phase *p, enum metric_id id,
-		      const char *mark)
-{
-	char text[METRIC_TEXT_MAX] = "-";
-	double value;
-
-	if (metric_value(p, id, &value))
-		metric_text(id, value, text);
-	/* The unit is in the heading. */
-	text[strcspn(text, " /")] = 0;
-	grid_cell(g, "%s%s", text, mark);
-}
-
-static void put_count(struct grid *g, uint64_t n)
-{
-	char text[METRIC_TEXT_MAX];
-
-	count_text(n, text);
-	grid_cell(g, "%s", text);
 }
 
 static void put_duration(struct grid *g, uint64_t ms, const char *mark)
@@ -77,9 +59,9 @@ static void put_worker(struct grid *g, const struct aggregate_worker *w, bool mi
 			grid_cell(g, "-");
 		return;
 	}
-	put_count(g, mixed ? p->counts.ops : p->counts.rows);
+	details_count(g, mixed ? p->counts.ops : p->counts.rows);
 	put_duration(g, p->duration_ms, "");
-	put_value(g, p, mixed ? METRIC_OPS : METRIC_ROWS, "");
+	details_value(g, p, mixed ? METRIC_OPS : METRIC_ROWS, "");
 }
 
 static struct grid *workers_grid(const struct aggregate *a, bool mixed)
@@ -106,9 +88,9 @@ static struct grid *workers_grid(const struct aggregate *a, bool mixed)
 	grid_rule(g);
 	grid_cell(g, "TOTAL");
 	grid_cell(g, "%zu worker%s", a->workers_n, a->workers_n == 1 ? "" : "s");
-	put_count(g, mixed ? p->counts.ops : p->counts.rows);
+	details_count(g, mixed ? p->counts.ops : p->counts.rows);
 	put_duration(g, p->duration_ms, "*");
-	put_value(g, p, mixed ? METRIC_OPS : METRIC_ROWS, output_utf8() ? "†" : "+");
+	details_value(g, p, mixed ? METRIC_OPS : METRIC_ROWS, output_utf8() ? "†" : "+");
 	return g;
 }
 
@@ -119,42 +101,7 @@ static const char *footnotes(void)
 		       : "* of the slowest worker   + of all workers together, over that time";
 }
 
-/* --- latencies, errors and limits --- */
-
-/* Fits into 80 columns; what rarely happens has columns only when it did. */
-static struct grid *phases_grid(const struct aggregate *a)
-{
-	static const struct column columns[] = {
-		{"phase", "Phase", ALIGN_LEFT},	      {"requests", "Requests", ALIGN_RIGHT},
-		{"ops", "Per s", ALIGN_RIGHT},	      {"p50", "p50 ms", ALIGN_RIGHT},
-		{"p90", "p90 ms", ALIGN_RIGHT},	      {"p99", "p99 ms", ALIGN_RIGHT},
-		{"p99.9", "p99.9 ms", ALIGN_RIGHT},   {"max", "Max ms", ALIGN_RIGHT},
-		{"errors", "Errors", ALIGN_RIGHT},    {"retries", "Retried", ALIGN_RIGHT},
-		{"late", "Not started", ALIGN_RIGHT},
-	};
-	static const enum metric_id ids[] = {METRIC_OPS, METRIC_P50,  METRIC_P90,
-					     METRIC_P99, METRIC_P999, METRIC_MAX};
-	const struct result_phase *phases[] = {&a->populate, &a->mixed};
-	bool late = a->populate.counts.not_started + a->mixed.counts.not_started > 0;
-	bool retried = late || a->populate.counts.retries + a->mixed.counts.retries > 0;
-	struct grid *g = grid_new(columns, 9 + retried + late);
-
-	for (int i = 0; i < 2; i++) {
-		const struct result_phase *p = phases[i];
-		if (!p->present)
-			continue;
-		grid_cell(g, i == 0 ? "populate" : "mixed");
-		put_count(g, p->counts.ops);
-		for (size_t k = 0; k < sizeof ids / sizeof ids[0]; k++)
-			put_value(g, p, ids[k], "");
-		put_count(g, p->counts.errors);
-		if (retried)
-			put_count(g, p->counts.retries);
-		if (late)
-			put_count(g, p->counts.not_started);
-	}
-	return g;
-}
+/* --- errors and limits --- */
 
 static struct grid *errors_grid(const struct aggregate *a)
 {
@@ -166,7 +113,7 @@ static struct grid *errors_grid(const struct aggregate *a)
 	struct grid *g = grid_new(columns, 3);
 
 	for (size_t i = 0; i < a->errors_n; i++) {
-		put_count(g, a->errors[i].count);
+		details_count(g, a->errors[i].count);
 		grid_cell(g, "%s", a->errors[i].code);
 		grid_cell(g, "%s", a->errors[i].text);
 	}
@@ -213,9 +160,31 @@ static void show_verification(FILE *f, const struct aggregate *a)
 
 static void print_part(FILE *f, struct grid *take_grid, enum grid_form form)
 {
+	if (!take_grid)
+		return;
 	fputs("\n", f);
 	grid_print(take_grid, f, form);
 	grid_free(take_grid);
+}
+
+static void print_note(FILE *f, const char *text)
+{
+	if (!text || !text[0])
+		return;
+	fputs("\n", f);
+	display_put(f, slice_str(text), 4 * strlen(text));
+	fputs("\n", f);
+}
+
+static void show_stages(FILE *f, const struct result_stages *s, enum grid_form form)
+{
+	char conclusion[512];
+
+	print_part(f, details_stages(s), form);
+	if (form == GRID_RULED)
+		plot_stages(f, s);
+	stages_conclusion(s, conclusion, sizeof conclusion);
+	print_note(f, conclusion);
 }
 
 static void show(FILE *f, const struct aggregate *a, const struct limits *l, enum grid_form form)
@@ -228,19 +197,18 @@ static void show(FILE *f, const struct aggregate *a, const struct limits *l, enu
 	if (a->populate.present && a->mixed.present)
 		print_part(f, workers_grid(a, true), form);
 	fprintf(f, "%s%s\n", form == GRID_MARKDOWN ? "\n\\" : "", footnotes());
-	if (a->populate.present || a->mixed.present)
-		print_part(f, phases_grid(a), form);
+	print_part(f, details_settings(a), form);
+	print_part(f, details_latencies(a), form);
+	print_note(f, details_caveat(a));
+	print_part(f, details_timeline(a), form);
 	if (a->errors_n > 0)
 		print_part(f, errors_grid(a), form);
+	show_stages(f, &a->mixed.stages, form);
 	if (l->n > 0)
 		print_part(f, limits_grid(a, l), form);
 	show_verification(f, a);
 	aggregate_troubles(a, troubles, sizeof troubles);
-	if (troubles[0]) {
-		fputs("\n", f);
-		display_put(f, slice_str(troubles), sizeof troubles);
-		fputs("\n", f);
-	}
+	print_note(f, troubles);
 }
 
 void aggregate_table(FILE *f, const struct aggregate *a, const struct limits *l)
@@ -250,10 +218,7 @@ void aggregate_table(FILE *f, const struct aggregate *a, const struct limits *l)
 
 void aggregate_markdown(FILE *f, const struct aggregate *a, const struct limits *l)
 {
-	fprintf(f, "## Load test: %s\n\n",
-		!aggregate_succeeded(a)	   ? "failed"
-		: limits_crossed(l, a) > 0 ? "limits exceeded"
-					   : "passed");
+	fprintf(f, "## Load test: %s\n\n", details_verdict(a, l));
 	show(f, a, l, GRID_MARKDOWN);
 }
 
@@ -291,13 +256,7 @@ void aggregate_tsv(FILE *f, const struct aggregate *a)
 /* Texts of servers and of files that could not be read need not be UTF-8. */
 static json_t *text_json(const char *s)
 {
-	struct buf b;
-
-	buf_init(&b, 4 * ERR_TEXT_MAX);
-	utf8_repair(&b, slice_str(s));
-	json_t *text = json_string(buf_str(&b));
-	buf_done(&b);
-	return text;
+	return json_text(slice_str(s));
 }
 
 static json_t *phase_json(const struct result_phase *p)
@@ -311,8 +270,8 @@ static json_t *phase_json(const struct result_phase *p)
 		return json_null();
 	}
 	for (int i = 0; i < METRICS_N; i++) {
-		if (metrics[i].unit == METRIC_MS && metric_value(p, (enum metric_id)i, &value))
-			json_object_set_new(latency, metrics[i].name, json_real(value));
+		if (metric_table[i].unit == METRIC_MS && metric_value(p, (enum metric_id)i, &value))
+			json_object_set_new(latency, metric_table[i].name, json_real(value));
 	}
 	all = json_pack("{sI sI sI sI sI sI sI sI sI sI so}", "duration_ms", p->duration_ms, "rows",
 			c->rows, "batches", c->batches, "bytes", c->bytes, "ops", c->ops, "reads",
@@ -322,6 +281,10 @@ static json_t *phase_json(const struct result_phase *p)
 		json_object_set_new(all, "rows_per_second", json_real(value));
 	if (metric_value(p, METRIC_OPS, &value))
 		json_object_set_new(all, "ops_per_second", json_real(value));
+	json_object_set_new(all, "by_operation", result_kinds_json(p, false));
+	json_object_set_new(all, "intervals", result_intervals_json(p));
+	json_object_set_new(all, "events", result_events_json(p));
+	result_stages_put(all, &p->stages);
 	return all;
 }
 
@@ -365,6 +328,7 @@ static json_t *time_json(uint64_t since_1970_ms)
 
 json_t *aggregate_json(const struct aggregate *a, const struct limits *l)
 {
+	const struct result *any = aggregate_any_result(a);
 	json_t *errors = json_array();
 
 	for (size_t i = 0; i < a->errors_n; i++)
@@ -372,9 +336,10 @@ json_t *aggregate_json(const struct aggregate *a, const struct limits *l)
 				      json_pack("{so sI so}", "code", text_json(a->errors[i].code),
 						"count", a->errors[i].count, "text",
 						text_json(a->errors[i].text)));
-	return json_pack("{sb so so so so so so so}", "success",
-			 aggregate_succeeded(a) && limits_crossed(l, a) == 0, "started_at",
-			 time_json(a->started_ms), "completed_at", time_json(a->completed_ms),
-			 "populate", phase_json(&a->populate), "mixed", phase_json(&a->mixed),
-			 "errors", errors, "limits", limits_json(a, l), "workers", workers_json(a));
+	return json_pack("{sb so so so so so so so so}", "success", limits_passed(l, a),
+			 "started_at", time_json(a->started_ms), "completed_at",
+			 time_json(a->completed_ms), "settings",
+			 any ? result_settings_json(any) : json_object(), "populate",
+			 phase_json(&a->populate), "mixed", phase_json(&a->mixed), "errors", errors,
+			 "limits", limits_json(a, l), "workers", workers_json(a));
 }

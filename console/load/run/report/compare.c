@@ -33,35 +33,37 @@ static bool judged(enum metric_id id)
 	return id != METRIC_MAX && id != METRIC_P999;
 }
 
-static struct difference differ(const struct comparison *c, bool mixed, enum metric_id id)
+static struct difference differ(const struct comparison *c, const char *name,
+				const struct result_phase *const phases[2], enum metric_id id)
 {
-	struct difference d = {.phase = mixed ? "mixed" : "populate", .metric = id};
+	struct difference d = {.phase = name, .metric = id};
 
-	for (int i = 0; i < 2; i++) {
-		const struct aggregate *a = c->tests[i];
-		d.known[i] = metric_value(mixed ? &a->mixed : &a->populate, id, &d.values[i]);
-	}
+	for (int i = 0; i < 2; i++)
+		d.known[i] = metric_value(phases[i], id, &d.values[i]);
 	double from = d.values[0], to = d.values[1];
 	if (d.known[0] && d.known[1])
 		d.change = to == from ? 0 : from > 0 ? to / from - 1 : INFINITY;
-	bool more = metrics[id].more_is_better;
+	bool more = metric_table[id].more_is_better;
 	d.worse = judged(id) && d.known[0] &&
 		  (!d.known[1] || (more ? -d.change : d.change) > c->tolerance);
 	return d;
 }
 
-/* Whether there is anything to say: a filling has no reads, and reads write no rows. */
-static bool of_interest(const struct difference *d)
+/* Whether there is anything to say. Reads write no rows, and two searches for a limit have run at
+ * different rates, so that only the limits can be compared. */
+static bool of_interest(const struct difference *d, const struct result_phase *first)
 {
 	if (d->metric == METRIC_ROWS && strcmp(d->phase, "mixed") == 0)
+		return false;
+	if (first->stages.bound[0] && d->metric != METRIC_LIMIT)
 		return false;
 	return d->known[0] || d->known[1];
 }
 
 static json_t *difference_json(const struct difference *d)
 {
-	json_t *o = json_pack("{ss ss sb}", "phase", d->phase, "metric", metrics[d->metric].name,
-			      "worse", d->worse);
+	json_t *o = json_pack("{ss ss sb}", "phase", d->phase, "metric",
+			      metric_table[d->metric].name, "worse", d->worse);
 
 	json_object_set_new(o, "a", d->known[0] ? json_real(d->values[0]) : json_null());
 	json_object_set_new(o, "b", d->known[1] ? json_real(d->values[1]) : json_null());
@@ -77,7 +79,7 @@ static void put_difference(struct grid *g, const struct difference *d)
 	char text[METRIC_TEXT_MAX];
 
 	grid_cell(g, "%s", d->phase);
-	grid_cell(g, "%s", metrics[d->metric].name);
+	grid_cell(g, "%s", metric_table[d->metric].name);
 	for (int i = 0; i < 2; i++) {
 		if (d->known[i])
 			metric_text(d->metric, d->values[i], text);
@@ -104,8 +106,13 @@ size_t compare_print(FILE *f, const struct comparison *c, enum output form)
 	size_t worse = 0;
 
 	for (int i = 0; i < 2 * METRICS_N; i++) {
-		struct difference d = differ(c, i >= METRICS_N, (enum metric_id)(i % METRICS_N));
-		if (!of_interest(&d))
+		bool mixed = i >= METRICS_N;
+		const struct result_phase *phases[2];
+		for (int k = 0; k < 2; k++)
+			phases[k] = mixed ? &c->tests[k]->mixed : &c->tests[k]->populate;
+		struct difference d = differ(c, mixed ? "mixed" : "populate", phases,
+					     (enum metric_id)(i % METRICS_N));
+		if (!of_interest(&d, phases[0]))
 			continue;
 		worse += d.worse;
 		put_difference(g, &d);

@@ -1,5 +1,5 @@
-/* Graphs of a load test's phase over time, as SVG inside a page of HTML. The page defines the
- * classes line1, line2, grid and tick. Pointing at an interval shows its values.
+/* Graphs of a load test, as SVG inside a page of HTML. The page defines the classes line1, line2,
+ * grid, tick, outage and bound. Pointing at an interval or a stage shows its values.
  *
  * Threads: any.
  */
@@ -12,9 +12,13 @@
 enum graph_kind {
 	GRAPH_ROWS,    /* rows a second */
 	GRAPH_OPS,     /* requests a second */
-	GRAPH_LATENCY, /* p50 and p99 */
+	GRAPH_LATENCY, /* p50 and p99; the lines have a gap where no operation ended */
+	GRAPH_ERRORS,  /* errors a second */
 };
 
+/* A phase over time, with its outages shaded. */
 void graph_put(struct buf *b, const struct result_phase *p, enum graph_kind kind);
+/* Latency, on a logarithmic axis, against the throughput of each stage that had a rate. */
+void graph_put_stages(struct buf *b, const struct result_stages *s);
 
 #endif

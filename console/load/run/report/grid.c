@@ -1,6 +1,6 @@
 #include "console/load/run/report/grid.h"
 
-#include "common/buf.h"
+#include "console/load/run/report/html.h"
 #include "console/text/display.h"
 
 #include <assert.h>
@@ -58,14 +58,14 @@ void grid_cell(struct grid *g, const char *fmt, ...)
 		buf_append(&g->starts, &at, sizeof at);
 }
 
-static size_t rows(const struct grid *g)
+size_t grid_rows(const struct grid *g)
 {
 	return g->starts.len / sizeof(size_t) / g->columns_n;
 }
 
 void grid_rule(struct grid *g)
 {
-	size_t row = g ? rows(g) : 0;
+	size_t row = g ? grid_rows(g) : 0;
 
 	if (g)
 		buf_append(&g->rules, &row, sizeof row);
@@ -130,13 +130,13 @@ static void print_ruled(const struct grid *g, FILE *f)
 
 	for (size_t i = 0; i < g->columns_n; i++) {
 		widths[i] = wider(0, g->columns[i].title);
-		for (size_t row = 0; row < rows(g); row++)
+		for (size_t row = 0; row < grid_rows(g); row++)
 			widths[i] = wider(widths[i], cell(g, row, i));
 	}
 	for (size_t i = 0; i < g->columns_n; i++)
 		put_padded(g, f, g->columns[i].title, i, widths[i]);
 	put_rule(g, f, widths);
-	for (size_t row = 0; row < rows(g); row++) {
+	for (size_t row = 0; row < grid_rows(g); row++) {
 		if (ruled(g, row))
 			put_rule(g, f, widths);
 		for (size_t i = 0; i < g->columns_n; i++)
@@ -170,7 +170,7 @@ static void print_markdown(const struct grid *g, FILE *f)
 	for (size_t i = 0; i < g->columns_n; i++)
 		fputs(g->columns[i].align == ALIGN_RIGHT ? "| ---: " : "| --- ", f);
 	fputs("|\n", f);
-	for (size_t row = 0; row < rows(g); row++) {
+	for (size_t row = 0; row < grid_rows(g); row++) {
 		for (size_t i = 0; i < g->columns_n; i++) {
 			fputs("| ", f);
 			put_markdown(f, cell(g, row, i));
@@ -184,16 +184,47 @@ static void print_tsv(const struct grid *g, FILE *f)
 {
 	struct table *t = table_new(g->columns, g->columns_n);
 
-	for (size_t i = 0; t && i < rows(g) * g->columns_n; i++)
+	for (size_t i = 0; t && i < grid_rows(g) * g->columns_n; i++)
 		table_cell(t, TINT_PLAIN, "%s", cell(g, i / g->columns_n, i % g->columns_n));
 	if (t)
 		table_print(t, f, OUTPUT_TSV, false, "\n");
 	table_free(t);
 }
 
+static bool is_whole(const struct grid *g)
+{
+	return g && buf_ok(&g->text) && buf_ok(&g->starts) && buf_ok(&g->rules);
+}
+
+static void put_html(const struct grid *g, struct buf *b, const char *tag, size_t column,
+		     const char *text)
+{
+	buf_printf(b, "%s<%s%s>", column ? "" : "<tr>", tag,
+		   g->columns[column].align == ALIGN_RIGHT ? " class=n" : "");
+	html_text(b, text);
+	buf_printf(b, "</%s>", tag);
+}
+
+void grid_html(const struct grid *g, struct buf *b)
+{
+	if (!is_whole(g)) {
+		b->failed = true;
+		return;
+	}
+	buf_printf(b, "<div class=wide><table><thead>");
+	for (size_t i = 0; i < g->columns_n; i++)
+		put_html(g, b, "th", i, g->columns[i].title);
+	buf_printf(b, "</thead>");
+	for (size_t row = 0; row < grid_rows(g); row++) {
+		for (size_t i = 0; i < g->columns_n; i++)
+			put_html(g, b, "td", i, cell(g, row, i));
+	}
+	buf_printf(b, "</table></div>");
+}
+
 void grid_print(const struct grid *g, FILE *f, enum grid_form form)
 {
-	if (!g || !buf_ok(&g->text) || !buf_ok(&g->starts) || !buf_ok(&g->rules)) {
+	if (!is_whole(g)) {
 		fprintf(stderr, "drover: no memory for a table of the report\n");
 		return;
 	}

@@ -1,13 +1,14 @@
-/* A small table of a report, printed with rules between its parts, as Markdown or as TSV.
+/* A small table of a report, printed with rules between its parts, as Markdown, TSV or HTML.
  *
  * The texts may come from anywhere: on a terminal control characters are shown as \xNN, and in
- * Markdown nothing in a cell is taken as markup.
+ * Markdown and HTML nothing in a cell is taken as markup.
  *
  * Threads: one.
  */
 #ifndef DROVER_CONSOLE_LOAD_RUN_REPORT_GRID_H
 #define DROVER_CONSOLE_LOAD_RUN_REPORT_GRID_H
 
+#include "common/buf.h"
 #include "console/text/output.h"
 
 #define GRID_COLUMNS_MAX 12
@@ -23,5 +24,8 @@ void grid_cell(struct grid *g, const char *fmt, ...) __attribute__((format(print
 /* Separates the rows so far from the next ones. */
 void grid_rule(struct grid *g);
 void grid_print(const struct grid *g, FILE *f, enum grid_form form);
+/* With the classes of the report's page: wide, and n for numbers. */
+void grid_html(const struct grid *g, struct buf *b);
+size_t grid_rows(const struct grid *g); /* not NULL */
 
 #endif
