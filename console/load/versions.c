@@ -44,6 +44,8 @@ struct versions {
 	uint64_t keys;
 	struct header *file; /* NULL: in memory */
 	size_t file_bytes;
+	bool writing;
+	int fd; /* if writing */
 	struct shared_key *shared;
 	uint32_t shared_n;
 	pthread_mutex_t lock; /* protects shared keys and flights */
@@ -81,6 +83,8 @@ void versions_free(struct versions *v)
 		munmap(v->file, v->file_bytes);
 	else
 		free(v->words);
+	if (v->writing)
+		close(v->fd);
 	free(v->flights);
 	pthread_mutex_destroy(&v->lock);
 	free(v);
@@ -222,7 +226,8 @@ static int keep(struct versions *v, const struct versions_plan *p, struct err *e
 		v->file = NULL;
 		rc = make_file(v, fd, p, e);
 	}
-	close(fd);
+	v->writing = true;
+	v->fd = fd;
 	return rc;
 }
 
@@ -256,23 +261,42 @@ uint64_t versions_keys(const struct versions *v)
 	return v->keys;
 }
 
-uint32_t versions_get(const struct versions *v, uint64_t key)
+static bool is_mapped(const struct versions *v, uint64_t key)
 {
 	assert(key < v->keys);
-	return atomic_load_explicit(&v->words[key], memory_order_acquire) & ~(OPEN | CLOSED);
+	return !v->writing || key < VERSIONS_MAPPED;
+}
+
+static off_t offset_of(const struct versions *v, uint64_t key)
+{
+	return (off_t)(v->file->header_bytes + key * sizeof(uint32_t));
+}
+
+/* The mapping shows the same bytes as the file, so it also serves if a system call fails. */
+static uint32_t word_of(const struct versions *v, uint64_t key)
+{
+	uint32_t word;
+
+	if (is_mapped(v, key) || pread(v->fd, &word, sizeof word, offset_of(v, key)) != sizeof word)
+		word = atomic_load_explicit(&v->words[key], memory_order_acquire);
+	return word;
+}
+
+uint32_t versions_get(const struct versions *v, uint64_t key)
+{
+	return word_of(v, key) & ~(OPEN | CLOSED);
 }
 
 void versions_set(struct versions *v, uint64_t key, uint32_t n)
 {
-	assert(key < v->keys);
-	atomic_store_explicit(&v->words[key], n, memory_order_release);
+	if (is_mapped(v, key) || pwrite(v->fd, &n, sizeof n, offset_of(v, key)) != sizeof n)
+		atomic_store_explicit(&v->words[key], n, memory_order_release);
 }
 
 uint32_t versions_begin(struct versions *v, uint64_t key)
 {
-	uint32_t word = atomic_load_explicit(&v->words[key], memory_order_relaxed);
+	uint32_t word = word_of(v, key);
 
-	assert(key < v->keys);
 	if (word & (OPEN | CLOSED) || word == VERSIONS_MAX)
 		return 0;
 	versions_set(v, key, word | OPEN);
@@ -336,9 +360,20 @@ void versions_end_shared(struct versions *v, uint32_t caller, enum versions_outc
 
 void versions_clear(struct versions *v, uint64_t key, uint64_t n)
 {
+	static const uint32_t zeros[1024];
+
 	assert(key <= v->keys && n <= v->keys - key);
-	for (uint64_t i = 0; i < n; i++)
-		versions_set(v, key + i, 0);
+	while (n) {
+		uint64_t part = n < 1024 ? n : 1024;
+		ssize_t bytes = (ssize_t)(part * sizeof zeros[0]);
+		if (!v->writing ||
+		    pwrite(v->fd, zeros, (size_t)bytes, offset_of(v, key)) != bytes) {
+			part = 1;
+			versions_set(v, key, 0);
+		}
+		key += part;
+		n -= part;
+	}
 }
 
 void versions_clear_shared(struct versions *v, uint32_t shared)
@@ -349,8 +384,8 @@ void versions_clear_shared(struct versions *v, uint32_t shared)
 
 struct versions_span versions_span(const struct versions *v, uint64_t key)
 {
-	uint32_t n = versions_get(v, key);
-	bool open = atomic_load_explicit(&v->words[key], memory_order_relaxed) & OPEN;
+	uint32_t word = word_of(v, key), n = word & ~(OPEN | CLOSED);
+	bool open = word & OPEN;
 
 	return (struct versions_span){.least = n, .most = n + open};
 }

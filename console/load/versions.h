@@ -16,8 +16,9 @@
  * then is possible.
  *
  * File: a header of VERSIONS_HEADER bytes or a multiple (magic, sizes, title), then the keys'
- * words, then the shared keys. It is mapped, so noting costs no system call. It survives its
- * process, not the failure of the machine.
+ * words, then the shared keys. It is mapped, so noting the first VERSIONS_MAPPED keys costs no
+ * system call. The others are read and written in the file, so that the process's memory does not
+ * grow with them. It survives its process, not the failure of the machine.
  *
  * Threads: any for different keys, also while others read. Of an owned key only its owner writes.
  */
@@ -31,6 +32,7 @@
 
 #define VERSIONS_MAX ((1u << 30) - 1) /* of one key */
 #define VERSIONS_HEADER 4096u
+#define VERSIONS_MAPPED (1u << 19)
 #define VERSIONS_TITLE_MAX (1u << 20)
 
 struct versions;

@@ -99,6 +99,28 @@ static void a_file_outlives_its_process(void **state)
 	assert_int_equal(versions_keep(&other, &p, &e), ERR_EXISTS);
 }
 
+static void keys_beyond_the_mapped_ones_are_in_the_same_file(void **state)
+{
+	const uint64_t first = VERSIONS_MAPPED - 2000, end = VERSIONS_MAPPED + 2000;
+	struct versions *read;
+
+	(void)state;
+	versions_free(v);
+	assert_int_equal(truncate(path, 0), 0);
+	v = keep("users", end);
+	for (uint64_t key = first; key < end; key++) {
+		versions_end(v, key, versions_begin(v, key), VERSIONS_DONE);
+		assert_int_equal(versions_begin(v, key), 2);
+	}
+	versions_clear(v, first + 1, end - first - 3);
+	assert_int_equal(versions_read(&read, path, &e), 0);
+	for (uint64_t key = first; key < end; key++) {
+		bool kept = key == first || key >= end - 2;
+		assert_span(versions_span(read, key), kept, 2 * kept);
+	}
+	versions_free(read);
+}
+
 static void a_shared_key_holds_one_of_those_that_overlapped(void **state)
 {
 	(void)state;
@@ -147,6 +169,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(after_a_loss_a_key_is_left_alone, set_up,
 						tear_down),
 		cmocka_unit_test_setup_teardown(a_file_outlives_its_process, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(keys_beyond_the_mapped_ones_are_in_the_same_file,
+						set_up, tear_down),
 		cmocka_unit_test_setup_teardown(a_shared_key_holds_one_of_those_that_overlapped,
 						set_up, tear_down),
 		cmocka_unit_test_setup_teardown(other_files_are_refused, set_up, tear_down),
