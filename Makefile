@@ -28,7 +28,7 @@ DEBS_DEB := debhelper
 DEBS_DIST := libunistring-dev libcurl4-gnutls-dev
 DEBS_FUZZ := clang libclang-rt-dev
 # Those that figures are compared with: only 'make bench' installs them.
-DEBS_BENCH := mariadb-server galera-4 etcd-server golang-etcd-server-dev libdqlite-dev glusterfs-server
+DEBS_BENCH := mariadb-server galera-4 etcd-server golang-etcd-server-dev libdqlite-dev glusterfs-server time
 DEBS = $(DEBS_BUILD) $(DEBS_CHECK) $(DEBS_LINT)
 # These may have been installed from elsewhere, and Debian's would replace them.
 DEBS_PRESENT = $(shell type node >/dev/null 2>&1 && echo nodejs; type npm >/dev/null 2>&1 && echo npm; \

@@ -3,6 +3,8 @@
 #include "tests/bench/bench.h"
 #include "console/cli/cli.h"
 
+#include <math.h>
+
 #define PARTS_MAX 2
 
 /* What one call of the script measures: our value and the peer's for each part. */
@@ -11,6 +13,7 @@ struct comparison {
 	struct figure ratios[PARTS_MAX];
 	const char *names[PARTS_MAX][2]; /* of the two values that make a ratio */
 	const char *units[PARTS_MAX];
+	bool difference; /* in percent of the smaller value, in place of the ratio */
 };
 
 static struct comparison comparisons[] = {
@@ -53,6 +56,31 @@ static struct comparison comparisons[] = {
 		.names = {{"  drover load", "  sysbench"}, {"  drover load", "  sysbench"}},
 		.units = {"operations/s", "µs"},
 	},
+	{
+		.script = "stall",
+		.ratios = {{.name = "load_stall",
+			    .what = "error of p99, the server frozen for half the run",
+			    .goal = 5,
+			    .at_most = true,
+			    .reference = "the times at which the server executed the operations",
+			    .method = "1,000 inserts a second into MariaDB for 12 s, with SIGSTOP "
+				      "for 6 s"}},
+		.names = {{"  reported", "  true"}},
+		.units = {"ms"},
+		.difference = true,
+	},
+	{
+		.script = "limit",
+		.ratios = {{.name = "load_limit",
+			    .what = "difference between two searches for the limit",
+			    .goal = 15,
+			    .at_most = true,
+			    .method = "--find-limit 'p99<20ms' on one MariaDB; 90 % reads of "
+				      "100,000 rows, 16 connections, stages of 3 s"}},
+		.names = {{"  first", "  second"}},
+		.units = {"operations/s"},
+		.difference = true,
+	},
 };
 
 /* Reads "load: NAME OURS PEER [NAME OURS PEER]". */
@@ -85,13 +113,15 @@ static int compare(struct bench *b, struct comparison *c)
 		for (int i = 0; i < PARTS_MAX && !rc && c->ratios[i].name; i++) {
 			figure_add(&each[i][0], values[i][0]);
 			figure_add(&each[i][1], values[i][1]);
-			figure_add(&c->ratios[i], values[i][0] / values[i][1]);
+			double ratio = values[i][0] / values[i][1];
+			figure_add(&c->ratios[i],
+				   c->difference ? 100 * (fmax(ratio, 1 / ratio) - 1) : ratio);
 		}
 		if (!rc && cli_interrupted())
 			rc = err_set(&b->err, ERR_REFUSED, "interrupted");
 	}
 	for (int i = 0; i < PARTS_MAX && !rc && c->ratios[i].name; i++) {
-		c->ratios[i].unit = "times";
+		c->ratios[i].unit = c->difference ? "%" : "times";
 		bench_tell(&c->ratios[i]);
 		for (int k = 0; k < 2; k++) {
 			snprintf(names[i][k], sizeof names[i][k], "%s_%s", c->ratios[i].name,
@@ -110,25 +140,26 @@ static int compare(struct bench *b, struct comparison *c)
 static int measure_memory(struct bench *b)
 {
 	struct figure most = {.name = "load_memory",
-			      .what = "memory of a worker that fills 10 million rows",
+			      .what = "memory of a worker with 10 million rows",
 			      .unit = "MiB",
 			      .goal = 64,
 			      .at_most = true,
-			      .method = "the largest resident size, 8 connections to PostgreSQL"};
-	struct figure early = {.name = "load_memory_early",
-			       .what = "  after the first three seconds",
+			      .method = "the largest resident size while it fills them, then reads "
+					"and updates for 10 s; 8 connections to PostgreSQL"};
+	struct figure fewer = {.name = "load_memory_million",
+			       .what = "  with 1 million rows",
 			       .unit = "MiB",
 			       .no_goal = true,
-			       .method = "the same run"};
+			       .method = "the same"};
 	double values[PARTS_MAX][2] = {0};
 	int rc = call(b, "memory", values);
 
 	if (rc)
 		return rc;
 	figure_add(&most, values[0][0]);
-	figure_add(&early, values[0][1]);
+	figure_add(&fewer, values[0][1]);
 	bench_tell(&most);
-	bench_tell(&early);
+	bench_tell(&fewer);
 	return 0;
 }
 

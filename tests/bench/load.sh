@@ -3,7 +3,7 @@
 # them, one after the other, each through one connection or the same number of callers. Prints one
 # line, "load: NAME OURS PEER [NAME OURS PEER...]".
 #
-#   tests/bench/load.sh postgresql|mariadb|mixed|memory
+#   tests/bench/load.sh postgresql|mariadb|mixed|memory|stall|limit
 #
 # shellcheck disable=SC2016,SC2119 # Perl in single quotes is meant as it is; servers are made here
 set -u
@@ -109,28 +109,61 @@ mixed() {
 	echo "load: mixed $ours $(perl -e "print $theirs / $SECONDS_EACH") mixed_cpu $ours_cpu $theirs_cpu"
 }
 
-# The largest resident size while 10 million rows are written.
+peak_mib() { # ROWS: the largest resident size of a worker that fills them, then reads and updates
+	rm -rf results
+	/usr/bin/time -f %M -o peak.txt "$DROVER" load worker --schema schema.yaml --replace \
+		--connection-string "$POSTGRESQL/ours" --row-count "$1" --batch-size 1000 --duration 10s >log 2>&1 ||
+		give_up 'a worker has done its part' "$(cat log)"
+	peaks+=("$(perl -ne 'print $_ / 1024' peak.txt)")
+}
+
 memory() {
-	local pid most=0 now begun
+	local peaks=()
 	start_postgresql
 	schema t '{name: id, data_type: int, primary_key: true}' '{name: email, data_type: email}'
-	"$DROVER" load worker --source postgresql --schema schema.yaml --connection-string "$POSTGRESQL/ours" \
-		--row-count 10000000 --batch-size 1000 --metrics-output results/worker.json >log 2>&1 &
+	peak_mib 10000000
+	peak_mib 1000000
+	echo "load: memory ${peaks[*]}"
+}
+
+# The server notes when it executes each operation. The nth of them was planned n/RATE seconds after the
+# first, which gives the true latencies without the worker's clock or histogram.
+stall() {
+	local rate=1000 client pid truth
+	mariadb_ready
+	client=(mariadb -N -h 127.0.0.1 -P "${MARIADB##*:}" -u root theirs)
+	"${client[@]}" -e 'CREATE TABLE seen (at DECIMAL(20,6))'
+	printf 'operations:\n  - name: note\n    sql: INSERT INTO seen VALUES (UNIX_TIMESTAMP(SYSDATE(6)))\n' >note.yaml
+	background "$DROVER" load worker --connection-string "$MARIADB/theirs" --workload note.yaml --rate $rate \
+		--duration 12s --metrics-output results/worker.json >log 2>&1
 	pid=$!
-	begun=$SECONDS
-	while kill -0 $pid 2>/dev/null; do
-		now=$(awk '/^VmHWM:/ { print $2 }' /proc/$pid/status 2>/dev/null)
-		[ "${now:-0}" -gt "$most" ] && most=$now
-		# What it had soon after the beginning, to see that it stays flat.
-		[ $((SECONDS - begun)) = 3 ] && early=$most
-		sleep 0.5
-	done
+	sleep 3
+	kill -STOP "$(cat mariadb/pid)"
+	sleep 6
+	kill -CONT "$(cat mariadb/pid)"
 	wait $pid || give_up 'a worker has done its part' "$(cat log)"
-	echo "load: memory $(perl -e "print $most / 1024") $(perl -e "print ${early:-$most} / 1024")"
+	truth=$("${client[@]}" -e 'SELECT at FROM seen ORDER BY at' | RATE=$rate perl -e '
+		my $n = 0;
+		my @late = sort { $a <=> $b } map { $_ - $n++ / $ENV{RATE} } <STDIN>;
+		print 1000 * ($late[0.99 * $n - 1] - $late[0]) if $n == 12 * $ENV{RATE}')
+	[ -n "$truth" ] || give_up 'the server has executed every planned operation'
+	echo "load: stall $(from_result '$_->{mixed}{latency_ms}{p99}') $truth"
+}
+
+limit() {
+	local found=()
+	mariadb_ready
+	schema t '{name: id, data_type: int, primary_key: true}' '{name: email, data_type: email}'
+	for _ in 1 2; do
+		worker "$MARIADB/ours" --row-count 100000 --replace --concurrency 16 --read-ratio 0.9 --duration 3s \
+			--find-limit 'p99<20ms'
+		found+=("$(from_result '$_->{mixed}{limit}{rate}')")
+	done
+	echo "load: limit ${found[*]}"
 }
 
 case ${1:-} in
-postgresql | mixed | memory) "$1" ;;
+postgresql | mixed | memory | stall | limit) "$1" ;;
 mariadb) mariadb_filled ;;
 *) sed -n 's/^#   //p' "$0" ;;
 esac

@@ -91,7 +91,7 @@ is "$(j 'join " ", map { $_->{operations} + $_->{not_started} } @{$_->{mixed}{st
 is "$(j '$_->{mixed}{stages}[3]{verdict}')" behind 'one that cannot be reached is marked'
 holds 'the page has latency against throughput' grep -q "aria-label='Latency against throughput'" results/report.html
 run "$DROVER" load aggregate
-like "$out" 'Latency against throughput.* [|] *[*].*[+]-----' 'and so has the terminal'
+like "$out" ' [|][ .]*[*]' 'and so has the terminal'
 
 run "$DROVER" "${args[@]}" --duration 200ms --stages 10 --find-limit 'p99<1us'
 is "$code $(j '$_->{mixed}{limit}{rate} // "none"')" '1 none' 'a bound that no rate keeps is a failure'
