@@ -129,24 +129,33 @@ static const char *put_placeholder(struct sql_template *t, struct buf *out, cons
 	return end;
 }
 
-/* `last` is the token before `word`; it is empty before the first one. */
-static int note_word(struct sql_template *t, struct slice word, struct slice last,
-		     const char *after, struct err *e)
+/* Whether a keyword inside a query shows a change, as in WITH ... INSERT INTO. All are reserved. */
+static bool is_nested_change(struct slice last, struct slice word)
 {
-	bool change = is_one_of(word, changes);
+	static const char *const always[] = {"INTO", "DELETE", NULL};
+	static const char *const update[] = {"UPDATE", NULL};
+	static const char *const before_lock[] = {"FOR", "KEY", NULL}; /* FOR [NO KEY] UPDATE */
 
-	if (!last.n && !change && !is_one_of(word, queries))
-		return err_set(
-			e, ERR_INVALID,
-			"a statement must begin with SELECT, WITH, VALUES, TABLE, SHOW, INSERT, "
-			"UPDATE, DELETE, REPLACE, MERGE or CALL, not with '%.*s'; for BEGIN and "
-			"COMMIT use a 'transaction' list",
-			word.n < 30 ? (int)word.n : 30, word.p);
-	/* After WITH, a change follows a parenthesis. Elsewhere these words may be names, and
-	 * INSERT() and REPLACE() are functions. */
-	if (change && (!last.n || (strchr("()", last.p[0]) && after[strspn(after, " ")] != '(')))
-		t->writes = true;
-	return 0;
+	return is_one_of(word, always) ||
+	       (is_one_of(word, update) && !is_one_of(last, before_lock));
+}
+
+/* `last` is the token before `word`; it is empty before the first one. */
+static int note_word(struct sql_template *t, struct slice last, struct slice word, struct err *e)
+{
+	if (last.n) {
+		t->writes |= is_nested_change(last, word);
+		return 0;
+	}
+	t->writes = is_one_of(word, changes);
+	if (t->writes || is_one_of(word, queries))
+		return 0;
+	return err_set(
+		e, ERR_INVALID,
+		"a statement must begin with SELECT, WITH, VALUES, TABLE, SHOW, INSERT, UPDATE, "
+		"DELETE, REPLACE, MERGE or CALL, not with '%.*s'; for BEGIN and COMMIT use a "
+		"'transaction' list",
+		word.n < 30 ? (int)word.n : 30, word.p);
 }
 
 int sql_template_parse(struct sql_template *t, struct buf *out, const char *text,
@@ -190,7 +199,7 @@ int sql_template_parse(struct sql_template *t, struct buf *out, const char *text
 		buf_append(out, word.p, word.n);
 		if (*p == '(' && !last.n)
 			continue;
-		int rc = note_word(t, word, last, end, e);
+		int rc = note_word(t, last, word, e);
 		if (rc)
 			return rc;
 		last = word;
