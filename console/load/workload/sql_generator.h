@@ -4,7 +4,6 @@
 #define DROVER_CONSOLE_LOAD_WORKLOAD_SQL_GENERATOR_H
 
 #include "console/load/datagen/schema_reading.h"
-#include "console/load/workload/pending.h"
 
 #define SQL_GENERATOR_COLUMN 1
 

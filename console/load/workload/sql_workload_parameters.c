@@ -112,17 +112,30 @@ static int find_column(struct sql_reading *r, const struct tree *at, uint32_t ta
 	return refuse_name(r, at, "column", name, names, "add it to the table in the schema");
 }
 
-static bool has_single_key(const struct data_table *t)
-{
-	return t->columns_n > 0;
-}
-
 static bool is_integer_key(const struct data_table *t, uint32_t column)
 {
 	const struct data_column *c = &t->columns[column];
 
-	return has_single_key(t) && column == t->key && cell_kind_of(c->type.kind) == CELL_INT &&
+	return t->primary.n == 1 && column == t->key && cell_kind_of(c->type.kind) == CELL_INT &&
 	       c->references < 0;
+}
+
+static bool is_unique_alone(const struct data_column *c)
+{
+	return c->unique && !c->generator->part;
+}
+
+/* Whether a unique index has the column, and is unique only by the combination of its columns. */
+static bool is_in_combination(const struct data_table *t, uint32_t column)
+{
+	for (const struct data_index *x = t->indexes; x < t->indexes + t->indexes_n; x++) {
+		bool combined = x->unique && schema_columns_find(&x->columns, column) >= 0;
+		for (uint32_t i = 0; i < x->columns.n; i++)
+			combined &= !is_unique_alone(&t->columns[x->columns.at[i]]);
+		if (combined)
+			return true;
+	}
+	return false;
 }
 
 /* Rows beyond those of the schema need values that no other row has. */
@@ -133,6 +146,12 @@ static int check_extensible(struct sql_reading *r, const struct tree *at,
 	const struct generator *g = c->generator;
 	bool has_length = c->type.kind == DATA_CHAR || c->type.kind == DATA_VAR_CHAR;
 
+	if (is_in_combination(t, column) || (c->unique && g->part))
+		return schema_refuse(
+			&r->file, at,
+			"%s.%s is part of a unique key that has no values for new rows; take it "
+			"from another parameter, such as 'new_key'",
+			t->name, c->name);
 	if (!c->unique || is_integer_key(t, column) || g->kind == GENERATOR_SEQUENCE ||
 	    g->kind == GENERATOR_UUID || g->kind == GENERATOR_ULID)
 		return 0;
@@ -153,6 +172,7 @@ static int check_extensible(struct sql_reading *r, const struct tree *at,
 static int resolve_field(struct sql_reading *r, const struct tree *at, struct sql_variable *row,
 			 uint32_t column, uint32_t *ret_variable)
 {
+	const struct data_table *t = &r->w->schema->tables[row->table];
 	struct sql_variable *field;
 	int rc = 0;
 
@@ -162,8 +182,9 @@ static int resolve_field(struct sql_reading *r, const struct tree *at, struct sq
 			return 0;
 		}
 	}
-	if (row->kind == VARIABLE_NEW_ROW || row->distribution == DISTRIBUTION_LATEST)
-		rc = check_extensible(r, at, &r->w->schema->tables[row->table], column);
+	if (row->kind == VARIABLE_NEW_ROW ||
+	    (row->distribution == DISTRIBUTION_LATEST && t->primary.n == 1))
+		rc = check_extensible(r, at, t, column);
 	if (!rc)
 		rc = add_variable(r, at, row->name, &field);
 	if (rc)
@@ -198,7 +219,7 @@ int sql_reading_resolve(struct sql_reading *r, const struct tree *at, struct sli
 	}
 	const struct data_table *t = &r->w->schema->tables[v->table];
 	uint32_t column = t->key;
-	if (!dot && !has_single_key(t))
+	if (!dot && t->primary.n > 1)
 		return schema_refuse(&r->file, at,
 				     "the key of '%s' has several columns; name each, as in :%s.%s",
 				     t->name, v->name, t->columns[column].name);
@@ -252,7 +273,7 @@ static int find_counter(struct sql_reading *r, const struct tree *at, const char
 	int found = schema_find_table(w->schema, table);
 	const struct data_table *t = found < 0 ? NULL : &w->schema->tables[found];
 	*k = (struct sql_counter){.table_name = table, .column_name = column, .table = SQL_NONE};
-	if (t && has_single_key(t) && strcmp(t->columns[t->key].name, column) == 0) {
+	if (t && t->primary.n == 1 && strcmp(t->columns[t->key].name, column) == 0) {
 		const struct generator *g = t->columns[t->key].generator;
 		k->table = (uint32_t)found;
 		if (!is_integer_key(t, t->key))
@@ -307,7 +328,7 @@ static int read_new_row(struct sql_reading *r, const struct tree *map, const str
 	if (rc)
 		return rc;
 	const struct data_table *table = &r->w->schema->tables[v->table];
-	if (!has_single_key(table))
+	if (table->primary.n > 1)
 		return schema_refuse(
 			&r->file, map,
 			"the key of '%s' has several columns; take one from 'new_key' and the "

@@ -13,7 +13,6 @@
 #include "common/prng.h"
 #include "console/load/datagen/permutation.h"
 #include "console/load/datagen/schema_reading.h"
-#include "console/load/workload/pending.h"
 #include "console/load/workload/sql_link.h"
 #include "console/load/workload/sql_template.h"
 #include "console/load/workload/sql_workload.h"
