@@ -62,9 +62,9 @@ static int pass_all(struct load_run *r, struct err *e)
 		"warm-up", "rate",	 "read-ratio",	      "hot-keys",      "workload",
 		"stages",  "find-limit",
 	};
-	int rc = pass_number(r, "row-count", r->plan.rows, e);
+	int rc = r->plan.schema ? pass_number(r, "row-count", r->plan.rows, e) : 0;
 
-	if (!rc)
+	if (!rc && r->plan.schema)
 		rc = pass_number(r, "batch-size", r->plan.batch, e);
 	for (size_t i = 0; i < sizeof same / sizeof same[0] && !rc; i++)
 		rc = pass(r, same[i], cli_text(r->cli, same[i]), e);

@@ -116,8 +116,8 @@ static int read_mix(struct load_worker *w, struct err *e)
 	return rc;
 }
 
-/* Whether a flag that was not given says anything about this run with its default. */
-static bool default_matters(const struct load_worker *w, const char *name)
+/* Whether a flag says anything about this run, perhaps with its default. */
+static bool matters(const struct load_worker *w, const char *name)
 {
 	const struct worker_mix *m = &w->options.mix;
 
@@ -125,7 +125,7 @@ static bool default_matters(const struct load_worker *w, const char *name)
 		return m->duration_ms && !m->workload;
 	if (strcmp(name, "row-count") == 0 || strcmp(name, "batch-size") == 0)
 		return w->target.tables_n > 0;
-	return strstr("workers concurrency seed timeout", name) != NULL;
+	return cli_given(w->cli, name) || strstr("workers concurrency seed timeout", name);
 }
 
 static void note_settings(struct load_worker *w)
@@ -141,7 +141,7 @@ static void note_settings(struct load_worker *w)
 	o->settings = w->settings;
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
 		const char *value = cli_text(w->cli, names[i]);
-		if (!cli_given(w->cli, names[i]) && !default_matters(w, names[i]))
+		if (!matters(w, names[i]))
 			continue;
 		struct result_setting *s = &w->settings[o->settings_n++];
 		snprintf(s->name, sizeof s->name, "%s", names[i]);

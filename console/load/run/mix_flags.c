@@ -6,6 +6,7 @@ static int check_combinations(const struct cli *cli, const struct worker_mix *m,
 {
 	static const char *const need_duration[] = {"warm-up",	"rate",	  "read-ratio", "hot-keys",
 						    "workload", "stages", "find-limit"};
+	static const char *const need_schema[] = {"row-count", "batch-size", "replace", "append"};
 	static const struct {
 		const char *flag, *other, *why;
 	} exclusive[] = {
@@ -20,6 +21,12 @@ static int check_combinations(const struct cli *cli, const struct worker_mix *m,
 			return err_set(e, ERR_INVALID,
 				       "--%s applies to the mixed phase and requires --duration",
 				       need_duration[i]);
+	}
+	for (size_t i = 0; i < sizeof need_schema / sizeof need_schema[0]; i++) {
+		if (!cli_given(cli, "schema") && cli_given(cli, need_schema[i]))
+			return err_set(e, ERR_INVALID,
+				       "--%s applies to the filling and requires --schema",
+				       need_schema[i]);
 	}
 	for (size_t i = 0; i < sizeof exclusive / sizeof exclusive[0]; i++) {
 		if (cli_given(cli, exclusive[i].flag) && cli_given(cli, exclusive[i].other))

@@ -192,8 +192,8 @@ static void put_stages(struct buf *b, const struct result_stages *s)
 	put_note(b, conclusion);
 	buf_printf(b, "<div class=graphs>");
 	graph_put_stages(b, s);
-	put_grid(b, NULL, details_stages(s));
 	buf_printf(b, "</div>");
+	put_grid(b, NULL, details_stages(s));
 }
 
 static void put_limits(struct buf *b, const struct aggregate *a, const struct limits *l)

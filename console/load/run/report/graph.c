@@ -241,12 +241,13 @@ static void put_curve_axes(struct buf *b, const struct curve *c)
 	}
 }
 
-static void put_curve(struct buf *b, const struct curve *c, int line)
+/* The stages of a search lie close together, in no order, and are not joined. */
+static void put_curve(struct buf *b, const struct curve *c, int line, bool joined)
 {
 	char rate[METRIC_TEXT_MAX], latency[METRIC_TEXT_MAX];
 
 	buf_printf(b, "<polyline class=line%d points='", line + 1);
-	for (size_t i = 0; i < c->n; i++)
+	for (size_t i = 0; joined && i < c->n; i++)
 		buf_printf(b, "%.1f,%.1f ", curve_x(c, c->points[i].achieved),
 			   curve_y(c, c->points[i].ms[line]));
 	buf_printf(b, "'/>");
@@ -276,7 +277,7 @@ void graph_put_stages(struct buf *b, const struct result_stages *s)
 	if (s->limit > 0)
 		buf_printf(b, "<line class=bound x1=%.1f x2=%.1f y1=%.0f y2=%.0f />",
 			   curve_x(&c, s->limit), curve_x(&c, s->limit), TOP, HEIGHT - BOTTOM);
-	put_curve(b, &c, 1);
-	put_curve(b, &c, 0);
+	for (int line = 2; line-- > 0;)
+		put_curve(b, &c, line, s->items[0].rate > 0);
 	buf_printf(b, "</svg></figure>");
 }

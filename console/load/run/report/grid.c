@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define CELL_COLUMNS_MAX 60 /* on a terminal; Markdown and TSV have the whole text */
+#define CELL_COLUMNS_MAX 60 /* on a terminal, except in the last column */
 #define GRID_BYTES_MAX (16u << 20)
 
 struct grid {
@@ -110,7 +110,7 @@ static void put_padded(const struct grid *g, FILE *f, const char *text, size_t c
 
 	if (g->columns[column].align == ALIGN_RIGHT)
 		fprintf(f, "%*s", pad, "");
-	display_put(f, s, CELL_COLUMNS_MAX);
+	display_put(f, s, last ? 4 * s.n : CELL_COLUMNS_MAX);
 	if (g->columns[column].align == ALIGN_LEFT && !last)
 		fprintf(f, "%*s", pad, "");
 	fputs(last ? "\n" : "  ", f);
