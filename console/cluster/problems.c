@@ -69,6 +69,11 @@ bool node_has_grade(const struct cluster_node *node, const char *grade)
 	return has(node, "grade", grade);
 }
 
+static bool is_note(const json_t *problem)
+{
+	return strcmp(json_field_text(problem, "grade"), "note") == 0;
+}
+
 bool node_is_impaired(const struct cluster_node *node)
 {
 	const json_t *list = node->said ? node->said->problems : NULL;
@@ -95,11 +100,6 @@ static void put_kind(struct text *t, const char *kind)
 {
 	for (; *kind; kind++)
 		text_put(t, "%c", *kind == '_' ? ' ' : *kind);
-}
-
-static bool is_note(const json_t *problem)
-{
-	return strcmp(json_field_text(problem, "grade"), "note") == 0;
 }
 
 static bool repeats_kind(const json_t *list, size_t at)
