@@ -157,7 +157,9 @@ void document_cell(struct mongo_document *d, const char *name, const struct data
 		document_bool(d, name, c->i);
 		return;
 	case CELL_INT:
-		put_int(d, name, c->i, type->kind == DATA_BIG_INT);
+		put_int(d, name, c->i,
+			type->kind == DATA_BIG_INT ||
+				(type->kind == DATA_INT && type->is_unsigned));
 		return;
 	case CELL_REAL:
 		put(d, name, (struct mongo_value){MONGO_DOUBLE, .r = c->r});

@@ -61,8 +61,12 @@ def replicate(on):
         member(port).admin.command("configureFailPoint", "stopReplProducer", mode="off" if on else "alwaysOn")
 
 
-def finds(port, namespace):
-    return member(port).admin.command("top")["totals"].get(namespace, {"queries": {"count": 0}})["queries"]["count"]
+def secondary_finds(database):
+    """Counts drover's reads on the secondaries, from the first call on."""
+    databases = [member(port)[database] for port in secondaries()]
+    for d in databases:
+        d.command("profile", 2)
+    return sum(d.system.profile.count_documents({"op": "query", "appName": "drover"}) for d in databases)
 
 
 def tls_connections():
