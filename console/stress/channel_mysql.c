@@ -90,7 +90,7 @@ static int send_text(struct connection *c, const struct channel_call *call, stru
 		     bool commits, struct err *e)
 {
 	if (clock_mono_ms() >= call->deadline_ms)
-		return err_set(e, ERR_TIMEOUT, "%s: timed out before the commit", c->address);
+		return err_set(e, ERR_TIMEOUT, "%s: timed out", c->address);
 	return mysql_run(&c->mysql, text, e) ? failed(c, commits, e) : 0;
 }
 

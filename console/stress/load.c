@@ -5,6 +5,7 @@
 #include "console/stress/worker.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,6 +16,8 @@
 #define LOOK_IDLE_US 20000    /* the same if there are none */
 #define SILENCE_US 100000     /* a shorter wait for a success is not reported */
 #define FILL_GIVE_UP_MS 30000 /* a fill fails if nothing is acknowledged for this time */
+#define FILL_ROWS 500	      /* in one write of a fill, if they fit into FILL_BYTES */
+#define FILL_BYTES (2u << 20)
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-"
 
 static void wait_us(struct load *l, uint64_t us)
@@ -39,10 +42,11 @@ static int check_options(const struct load_options *o, struct err *e)
 	if (o->value_bytes > LOAD_VALUE_BYTES_MAX)
 		return err_set(e, ERR_INVALID, "a value is limited to %u bytes",
 			       LOAD_VALUE_BYTES_MAX);
-	if (strlen(o->namespace) >= SQL_NAMESPACE_MAX || !o->namespace[0] ||
+	if (strlen(o->namespace) >= SQL_NAMESPACE_MAX || !isalpha((uint8_t)o->namespace[0]) ||
 	    o->namespace[strspn(o->namespace, NAME_CHARACTERS)])
 		return err_set(e, ERR_INVALID,
-			       "a namespace name must have 1 to %d letters, digits, _ and -",
+			       "a namespace name must be 1 to %d letters, digits, _ or -, starting "
+			       "with a letter",
 			       SQL_NAMESPACE_MAX - 1);
 	return 0;
 }
@@ -311,16 +315,18 @@ bool load_wait(struct load *l, uint64_t ms)
 
 int load_fill(struct load *l, bool (*interrupted)(void), struct err *e)
 {
+	uint32_t fit = FILL_BYTES / (l->o.value_bytes + 1),
+		 batch = fit < FILL_ROWS ? fit : FILL_ROWS;
 	bool broken_off = false, stuck = false;
 	int rc = 0;
 
 	for (uint32_t i = 0; i < l->o.workers && !rc; i++) {
-		rc = worker_reserve(&l->workers[i], LOAD_FILL_BATCH, e);
+		rc = worker_reserve(&l->workers[i], batch, e);
 		l->workers[i].position = 0;
 	}
 	if (rc)
 		return rc;
-	l->mix = (struct load_mix){.batch = LOAD_FILL_BATCH};
+	l->mix = (struct load_mix){.batch = batch};
 	l->filling = true;
 	rc = begin(l, e);
 	while (!rc && !load_wait(l, 100)) {

@@ -66,8 +66,10 @@ static int connect_workers(struct load *l, struct err *e)
 	for (uint32_t i = 0; !rc && i < l->o.workers; i++) {
 		rc = insist(&l->workers[i], &r, clock_mono_ms() + SETUP_MS, &body, &answer, e);
 		if (rc)
-			err_wrap(e, "worker %u of %u cannot read the new tables", i + 1,
-				 l->o.workers);
+			err_wrap(e,
+				 "worker %u of %u cannot read the new tables (check that all hosts "
+				 "belong to one cluster and accept this many connections)",
+				 i + 1, l->o.workers);
 		l->workers[i].settled = true;
 	}
 	buf_done(&body);
@@ -111,8 +113,8 @@ int load_setup(struct load *l, struct err *e)
 	/* A user who may not create namespaces may still have a grant in this one. */
 	if (rc == 0 || rc == ERR_AUTH)
 		rc = create_tables(l, e);
-	if (rc == 0 && l->o.channels)
-		rc = connect_workers(l, e);
+	if (rc == 0 && l->o.channels && (rc = connect_workers(l, e)))
+		load_drop_tables(l, &(struct err){0});
 	return rc;
 }
 

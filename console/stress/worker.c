@@ -187,8 +187,7 @@ static uint32_t compose(struct worker *w, enum sql_mode *ret_mode)
 	if (l->filling) {
 		uint64_t left = l->keys_each - w->position;
 		w->reading = false;
-		return worker_compose(w, left < LOAD_FILL_BATCH ? (uint32_t)left : LOAD_FILL_BATCH,
-				      -1);
+		return worker_compose(w, left < rows ? (uint32_t)left : rows, -1);
 	}
 	w->reading = random_share(&w->random) < l->mix.read_ratio;
 	if (w->reading) {

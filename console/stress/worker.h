@@ -10,8 +10,6 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-#define LOAD_FILL_BATCH 500
-
 struct worker {
 	struct load *load;
 	uint32_t id;

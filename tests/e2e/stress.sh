@@ -58,3 +58,12 @@ stop_stress() { # NAME
 	end_stress
 	is "$code $(j '$_->{verified}')" '130 1' "$1: what was acknowledged is there"
 }
+
+stress_fails() { # CODE REGEX FLAG...: the expression is for the last line of stderr
+	run d stress --duration 100ms "${@:3}"
+	like "$code ${err##*$'\n'}" "^$1 .*$2" "exit code $1: ${2%; its*}"
+}
+
+port_of() { # NODE http|mysql|rpc
+	sed -n "s/^$2 = //p" "$C/node$1/agent.ini" | head -n 1
+}

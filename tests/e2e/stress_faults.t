@@ -119,6 +119,7 @@ must kill 1
 for STRESS in mysql http; do
 	wait_for 60 grep -q 'No success for [2-9]' "$WORK/$STRESS.err"
 done
+must start 1
 must heal
 for STRESS in mysql http; do
 	stop_stress "$STRESS: session reads at another node"
