@@ -252,7 +252,7 @@ static int scan_hot(struct load *l, uint64_t deadline_ms, struct buf *body, stru
 				   .statements = &st,
 				   .statements_n = 1};
 	struct sql_answer answer;
-	struct sql_result result;
+	struct sql_result result = {0};
 
 	int rc = insist(l->workers, &r, deadline_ms, body, &answer, e);
 	if (!rc)

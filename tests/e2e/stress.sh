@@ -16,7 +16,7 @@ launch_stress() { # [FLAG...]: of drover stress
 # The same, and returns once requests succeed.
 start_stress() { # [FLAG...]
 	launch_stress "$@"
-	stress_goes_on || give_up 'the load starts'
+	stress_goes_on 200 || give_up 'the load starts'
 }
 
 stress_tables() { # the prefix of their names

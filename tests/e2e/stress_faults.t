@@ -46,7 +46,7 @@ all_go_on() {
 
 for ((round = 0; round < ${ROUNDS:-15}; round++)); do
 	all_go_on
-	wait_leader || give_up 'there is a leader'
+	wait_leader 0 || give_up 'there is a leader'
 	node=$((RANDOM % 3 + 1))
 	((RANDOM % 2)) || node=$(leader)
 	other=$((node % 3 + 1))

@@ -57,7 +57,8 @@ for protocol in mysql http; do
 	through_proxy late-1 4 --hot-keys 0 --keys 1
 	is "$(outcomes)" "failed $mistreated unknown $mistreated verified 1" \
 		"$protocol: a late write does not overwrite a newer one"
-	through_proxy late-2 1 --hot-keys 0 --keys 4 --batch 8 --value-bytes 400000 --rate 50
+	# The fill is one write, and a page of the check holds three of these rows.
+	through_proxy late-2 1 --fill --hot-keys 0 --keys 4 --batch 4 --value-bytes 350000 --rate 50 --seed 1
 	is "$(outcomes)" "failed $mistreated unknown $mistreated verified 1" \
 		"$protocol: a write that arrives between two pages of the check is not called partial"
 

@@ -3,12 +3,13 @@
 stress_proxy.py mysql|http PORT NODE_PORT FILE
 
 The first line of FILE is "ACTION EVERY", and is read for each write. The action is applied to every EVERYth
-write, which is recorded by appending a line to FILE. Over MySQL, a write is the statement that commits.
+write except the first of a run, and is recorded by appending a line to FILE. Over MySQL, a write is the
+statement that commits.
 
   lose-request   the connection is closed before the node gets the write
   lose-response  the node executes the write, and the connection is closed
   lose-early     MySQL: the connection is closed in the transaction, before COMMIT
-  late-1, late-2 as lose-request, but the node gets the write before that page of the verification
+  late-N         as lose-request, but the node gets the writes, newest first, before page N of the check
   false-success  the node never gets the write, and the client is told that it succeeded
   false-failure  the node executes the write, and the client is told that there is no quorum
 """
@@ -53,15 +54,17 @@ def choose_action(request, in_transaction):
     global writes, pages
     with open(FILE) as f:
         action, every = f.readline().split()
+    if b"CREATE TABLE" in request:
+        writes = 0
     if PAGE.search(request):
         pages += 1
         while held and action == f"late-{pages}":
-            held.pop(0)()
+            held.pop()()
     early = in_transaction and b"COMMIT" not in request
     if not WRITE.search(request) or early != (action == "lose-early"):
         return None
     writes, pages = writes + 1, 0
-    if writes % int(every):
+    if writes == 1 or writes % int(every):
         return None
     with open(FILE, "a") as f:
         f.write("done\n")
@@ -94,7 +97,7 @@ class Connection:
         while request := read_request(stream):
             with lock:
                 action = choose_action(request, in_transaction)
-                if action in ("late-1", "late-2"):
+                if action and action.startswith("late-"):
                     held.append(lambda: self.execute(request))
             in_transaction = (in_transaction or b"BEGIN" in request) and b"COMMIT" not in request
             if action is None:

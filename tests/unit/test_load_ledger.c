@@ -135,6 +135,26 @@ static void a_row_overwritten_later_tells_nothing_about_atomicity(void **state)
 	assert_int_equal(v.count, 0);
 }
 
+static void half_a_transaction_counts_only_if_the_earlier_pass_saw_it(void **state)
+{
+	(void)state;
+	write_(1, -1, 0, -1, -1, UNKNOWN);
+	assert_false(ledger_has_unknown_batch(l));
+	write_(2, -1, 1, 2, -1, UNKNOWN); /* arrives between keys 1 and 2 of the last pass */
+	write_(3, -1, 4, 5, -1, UNKNOWN);
+	assert_true(ledger_has_unknown_batch(l));
+	assert_int_equal(ledger_check_begin(l, &v, NULL), 0);
+	ledger_check_earlier_row(l, 5, 3);
+	ledger_check_earlier_end(l);
+	ledger_check_row(l, 2, 2);
+	ledger_check_row(l, 5, 3);
+	ledger_check_hot(l, 0, 0);
+	ledger_check_hot(l, 1, 0);
+	ledger_check_end(l);
+	assert_int_equal(v.count, 1);
+	assert_non_null(strstr(v.texts[0], "write 3 of worker 0 was applied in part"));
+}
+
 static void counters_must_end_between_acknowledged_and_possible(void **state)
 {
 	(void)state;
@@ -200,6 +220,7 @@ int main(void)
 		T(an_unknown_write_that_comes_after_a_later_one_is_found),
 		T(half_a_transaction_of_unknown_outcome_is_found),
 		T(a_row_overwritten_later_tells_nothing_about_atomicity),
+		T(half_a_transaction_counts_only_if_the_earlier_pass_saw_it),
 		T(counters_must_end_between_acknowledged_and_possible),
 		T(rows_and_counters_from_nowhere_are_found),
 		T(only_the_first_contradictions_are_kept_in_words),
