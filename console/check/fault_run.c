@@ -144,7 +144,7 @@ static int use_mysql(struct check *c, struct workload_options *o, struct err *e)
 	for (uint32_t i = 0; i < o->mysql_n && !rc; i++) {
 		make_cluster_listeners(testbed_node(c->testbed, i + 1), http, mysql);
 		int n = snprintf(o->mysql[i], sizeof o->mysql[i], "mysql://checker:%s@%s/%s%s",
-				 password, mysql, c->tls ? "?ssl-mode=VERIFY_CA&ssl-ca=" : "",
+				 password, mysql, c->tls ? "?ssl-mode=VERIFY_IDENTITY&ssl-ca=" : "",
 				 c->tls ? c->testbed->cli.conf->tls.ca : "");
 		if (n >= (int)sizeof o->mysql[i])
 			rc = err_set(e, ERR_LIMIT, "the path of the CA certificate is too long");

@@ -65,8 +65,15 @@ check_mysql_addresses() { # SERVER-DIRECTORY PORT FLAG-THAT-TURNS-TLS-OFF
 	connects tls "$other?ssl-mode=REQUIRED"
 	connects tls "$other?ssl-mode=PREFERRED"
 	connects plain "$url?ssl-mode=DISABLED"
-	connects plain "$url"
-	connects tls "$other?ssl-mode=VERIFY_CA&ssl-ca=$TLS/ca.crt"
+	connects tls "$url?ssl-mode=VERIFY_CA&ssl-ca=$TLS/ca.crt"
+	# Version 3.4 of the library uses TLS by default, and cannot verify a CA without the host name.
+	if /usr/bin/python3 -c 'import ctypes; exit(ctypes.CDLL("libmariadb.so.3").mysql_get_client_version() < 30400)'; then
+		connects tls "$url"
+		connects refused "$other?ssl-mode=VERIFY_CA&ssl-ca=$TLS/ca.crt"
+	else
+		connects plain "$url"
+		connects tls "$other?ssl-mode=VERIFY_CA&ssl-ca=$TLS/ca.crt"
+	fi
 	connects tls "$url?ssl-mode=VERIFY_IDENTITY&ssl-ca=$TLS/ca.crt"
 	connects refused "$other?ssl-mode=VERIFY_IDENTITY&ssl-ca=$TLS/ca.crt"
 	connects refused "$other?ssl-ca=$TLS/ca.crt"

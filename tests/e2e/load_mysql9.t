@@ -1,6 +1,6 @@
 #!/bin/bash
 # drover load against MySQL 9, with caching_sha2_password, each TLS mode, and a crash of the server.
-# Needs: mysql-9 openssl e2e/source_test
+# Needs: mysql-9 openssl python3 e2e/source_test
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/load_servers.sh

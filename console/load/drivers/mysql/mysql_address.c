@@ -49,7 +49,7 @@ static const struct {
 
 struct parsing {
 	struct mysql_address *a;
-	bool has_mode, disabled;
+	bool disabled;
 };
 
 /* Whether a list of words has this one, in any case and with _ for -. */
@@ -68,7 +68,7 @@ static bool among(const char *word, const char *list)
 
 static void ask_for(struct parsing *p, enum mysql_tls tls)
 {
-	p->has_mode = true;
+	p->a->has_mode = true;
 	p->disabled |= tls == MYSQL_TLS_DISABLED;
 	if (tls > p->a->tls)
 		p->a->tls = tls;
@@ -163,7 +163,7 @@ static int settle_tls(struct parsing *p, struct err *e)
 	if (a->key[0] && !a->cert[0])
 		return err_set(e, ERR_INVALID, "the address has ssl-key, but no ssl-cert");
 	if (a->ca[0])
-		ask_for(p, p->has_mode ? MYSQL_TLS_VERIFY_CA : MYSQL_TLS_VERIFY_IDENTITY);
+		ask_for(p, p->a->has_mode ? MYSQL_TLS_VERIFY_CA : MYSQL_TLS_VERIFY_IDENTITY);
 	if (a->cert[0])
 		ask_for(p, MYSQL_TLS_REQUIRED);
 	if (p->disabled && a->tls != MYSQL_TLS_DISABLED)

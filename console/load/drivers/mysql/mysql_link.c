@@ -103,6 +103,12 @@ static void watch_packets(void)
 	maria.watch_packets(1, on_packet);
 }
 
+/* From version 3.4 on, the library uses TLS by default, and has other rules for verification. */
+static bool is_new_library(void)
+{
+	return maria.client_version() >= 30400;
+}
+
 /* Whether the library checks the certificate against a given CA while verification is off. If not,
  * VERIFY_CA has to check the host name too. */
 static bool verifies_ca_alone(void)
@@ -110,14 +116,15 @@ static bool verifies_ca_alone(void)
 	const char *tls = "";
 
 	maria.info(NULL, MARIA_TLS_LIBRARY, &tls);
-	return maria.client_version() < 30400 && strncmp(tls, "OpenSSL", 7) == 0;
+	return !is_new_library() && strncmp(tls, "OpenSSL", 7) == 0;
 }
 
 static void set_tls(void *connection, const struct mysql_address *a)
 {
 	static pthread_once_t once = PTHREAD_ONCE_INIT;
+	char wanted = a->has_mode ? a->tls >= MYSQL_TLS_PREFERRED : is_new_library();
 
-	maria.options(connection, MARIA_TLS_ENFORCE, &(char){a->tls >= MYSQL_TLS_PREFERRED});
+	maria.options(connection, MARIA_TLS_ENFORCE, &wanted);
 	maria.options(connection, MARIA_TLS_VERIFY, &(char){a->tls >= MYSQL_TLS_REQUIRED});
 	if (a->tls < MYSQL_TLS_REQUIRED)
 		return;
@@ -127,7 +134,7 @@ static void set_tls(void *connection, const struct mysql_address *a)
 	}
 	if (a->ca[0])
 		maria.options(connection, MARIA_TLS_CA, a->ca);
-	else if (a->tls >= MYSQL_TLS_VERIFY_CA && maria.client_version() >= 30400)
+	else if (a->tls >= MYSQL_TLS_VERIFY_CA && is_new_library())
 		/* Without a CA, these versions accept self-signed certificates. */
 		maria.options(connection, MARIA_TLS_CA_DIRECTORY, "/etc/ssl/certs");
 	pthread_once(&once, watch_packets);
