@@ -81,8 +81,7 @@ bool node_is_impaired(const struct cluster_node *node)
 	for (size_t i = 0; i < json_array_size(list); i++) {
 		const json_t *p = json_array_get(list, i);
 		const char *kind = json_field_text(p, "kind");
-		if (strcmp(json_field_text(p, "grade"), "note") != 0 &&
-		    strcmp(kind, "backup") != 0 && strcmp(kind, "diverged") != 0 &&
+		if (!is_note(p) && strcmp(kind, "backup") != 0 && strcmp(kind, "diverged") != 0 &&
 		    strcmp(kind, "data_suspect") != 0 && strcmp(kind, "agent_ini") != 0 &&
 		    strcmp(kind, "link_slow") != 0)
 			return true;
@@ -253,8 +252,7 @@ static void put_causes(struct text *t, const struct cluster_view *view,
 			link_us = us > link_us ? us : link_us;
 		} else if (strcmp(kind, "disk_slow") == 0) {
 			text_put(t, "%s", slow_disk ? "" : "slow disk, ");
-		} else if (strcmp(json_field_text(p, "grade"), "note") != 0 &&
-			   strcmp(kind, "behind") != 0 &&
+		} else if (!is_note(p) && strcmp(kind, "behind") != 0 &&
 			   !(cut && strcmp(kind, "no_leader") == 0)) {
 			put_kind(t, kind);
 			text_put(t, ", ");
