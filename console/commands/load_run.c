@@ -137,7 +137,7 @@ static int look_at_target(struct load_run *r, struct err *e)
 	rc = target_read(cli, t, e);
 	for (uint32_t i = 0; i < t->tables_n && !rc; i++) {
 		const struct data_table *table = &t->schema->tables[t->tables[i]];
-		r->rows += table->rows ? table->rows : r->plan.rows;
+		r->rows += schema_rows(table, r->plan.rows);
 		rc = t->kind->check(table, r->plan.batch, e);
 	}
 	if (!rc)
@@ -285,7 +285,8 @@ static const struct flag run_flags[] = {
 	{"password-file", 0, FLAG_TEXT, "FILE", NULL, "read the password from FILE, not the URL"},
 	LOAD_CONTAINER_FLAGS,
 	{"tables", 0, FLAG_TEXT, "LIST", NULL, "only these tables, comma-separated"},
-	{"replace", 0, FLAG_BOOL, NULL, NULL, "drop existing tables"},
+	{"replace", 0, FLAG_BOOL, NULL, NULL,
+	 "drop existing tables, or empty those that an application created"},
 	{"append", 0, FLAG_BOOL, NULL, NULL, "keep existing rows and add the missing ones"},
 	{"update-existing", 0, FLAG_BOOL, NULL, NULL,
 	 "with --append: allow --duration to overwrite existing rows"},

@@ -251,7 +251,8 @@ static int run_worker(struct cli *cli)
 	code = rc ? cli_fail(cli, &e) : EXIT_DONE;
 	if (rc == ERR_EXISTS)
 		code = EXIT_REFUSED;
-	if (!rc && r->mixed.stages.bound[0] &&
+	/* With a coordinator the verdict is its own, and a container that fails is restarted. */
+	if (!rc && !w->options.coordinator && r->mixed.stages.bound[0] &&
 	    !(r->mixed.stages.finished && r->mixed.stages.limit > 0))
 		code = EXIT_FAILED;
 	sql_workload_free(w->workload);
@@ -267,7 +268,8 @@ static const struct flag worker_flags[] = {
 	{"workers", 'w', FLAG_NUMBER, "N", "1", "total number of workers"},
 	{"batch-size", 0, FLAG_NUMBER, "N", "500", "rows per batch"},
 	{"concurrency", 0, FLAG_NUMBER, "N", "8", "connections, each with one request in flight"},
-	{"replace", 0, FLAG_BOOL, NULL, NULL, "drop existing tables"},
+	{"replace", 0, FLAG_BOOL, NULL, NULL,
+	 "drop existing tables, or empty those that an application created"},
 	{"append", 0, FLAG_BOOL, NULL, NULL, "keep existing rows and add the missing ones"},
 	{"update-existing", 0, FLAG_BOOL, NULL, NULL,
 	 "with --append: allow --duration to overwrite existing rows"},
