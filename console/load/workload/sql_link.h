@@ -24,7 +24,7 @@ struct sql_query {
 	uint32_t number; /* below SQL_QUERIES_MAX */
 	unsigned line;
 	const char *text;
-	bool writes;
+	bool writes, calls;
 	const uint32_t *inputs; /* the slot of each placeholder */
 	uint32_t inputs_n;
 	/* Consecutive slots that receive the first columns of the first row. */

@@ -52,6 +52,19 @@ static void forget(struct prepared *p)
 	*p = (struct prepared){0};
 }
 
+/* drover prepares a write in spite of a syntax error, and reports that only when it runs. */
+static int check_syntax(struct over_mysql *m, void *handle, const char *statement, struct err *e)
+{
+	char *text;
+	int n = asprintf(&text, "EXPLAIN %s", statement);
+
+	if (n < 0)
+		return err_set(e, ERR_NOMEM, "no memory for a statement");
+	bool failed = maria.stmt_prepare(handle, text, (size_t)n);
+	free(text);
+	return failed ? mysql_error(&m->link, handle, e) : 0;
+}
+
 static int prepare(struct sql_link *l, const struct sql_query *q, struct err *e)
 {
 	struct over_mysql *m = of(l);
@@ -62,6 +75,11 @@ static int prepare(struct sql_link *l, const struct sql_query *q, struct err *e)
 	p->binds = calloc(q->inputs_n + 1, sizeof *p->binds);
 	if (!p->handle || !p->binds)
 		return err_set(e, ERR_NOMEM, "no memory for a statement");
+	int rc = l->base.kind == &sql_link_drover_mysql && q->writes && !q->calls
+			 ? check_syntax(m, p->handle, q->text, e)
+			 : 0;
+	if (rc)
+		return rc;
 	if (maria.stmt_prepare(p->handle, q->text, strlen(q->text)))
 		return mysql_error(&m->link, p->handle, e);
 	if (maria.stmt_parameters(p->handle) != q->inputs_n)
@@ -113,8 +131,9 @@ static int read_column(void *handle, unsigned column, const struct maria_field *
 
 	b.buffer_type = real ? MARIA_DOUBLE : MARIA_STRING;
 	buf_clear(&s->text);
-	while (!is_null && length >= b.buffer_length) {
-		b.buffer_length = length + 1;
+	/* The first round tells the length of a value that does not fit. */
+	for (unsigned long size = 0; !is_null && length >= size;) {
+		b.buffer_length = size = length + 1;
 		b.buffer = real ? (void *)&number : buf_reserve(&s->text, b.buffer_length);
 		if (!b.buffer)
 			break;

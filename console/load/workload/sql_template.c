@@ -148,6 +148,7 @@ static int note_word(struct sql_template *t, struct slice last, struct slice wor
 		return 0;
 	}
 	t->writes = is_one_of(word, changes);
+	t->calls = is_one_of(word, (const char *const[]){"CALL", NULL});
 	if (t->writes || is_one_of(word, queries))
 		return 0;
 	return err_set(

@@ -15,6 +15,7 @@ struct sql_template {
 	struct slice names[SQL_TEMPLATE_NAMES_MAX]; /* of each placeholder, without the colon */
 	uint32_t names_n;
 	bool writes; /* judging by its keywords */
+	bool calls;  /* a procedure */
 };
 
 /* Appends the statement to `out`, without a final semicolon. ERR_INVALID, with a text that has no

@@ -105,6 +105,7 @@ static int read_query(struct sql_reading *r, const struct tree *t)
 	q->inputs = inputs;
 	q->inputs_n = r->template.names_n;
 	q->writes = r->template.writes;
+	q->calls = r->template.calls;
 	for (uint32_t i = 0; i < q->inputs_n && !rc; i++)
 		rc = sql_reading_resolve(r, t, r->template.names[i], &inputs[i]);
 	return rc;

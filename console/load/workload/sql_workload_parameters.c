@@ -270,15 +270,18 @@ static int find_counter(struct sql_reading *r, const struct tree *at, const char
 				     "a workload makes new keys for at most %d columns",
 				     SQL_COUNTERS_MAX);
 	struct sql_counter *k = &w->counters[w->counters_n++];
-	int found = schema_find_table(w->schema, table);
-	const struct data_table *t = found < 0 ? NULL : &w->schema->tables[found];
 	*k = (struct sql_counter){.table_name = table, .column_name = column, .table = SQL_NONE};
-	if (t && t->primary.n == 1 && strcmp(t->columns[t->key].name, column) == 0) {
-		const struct generator *g = t->columns[t->key].generator;
-		k->table = (uint32_t)found;
+	for (uint32_t i = 0; i < w->schema->tables_n; i++) {
+		const struct data_table *t = &w->schema->tables[i];
+		const struct data_column *key = &t->columns[t->key];
+		if (t->primary.n > 1 || strcasecmp(t->name, table) || strcasecmp(key->name, column))
+			continue;
+		*k = (struct sql_counter){
+			.table_name = t->name, .column_name = key->name, .table = i};
 		if (!is_integer_key(t, t->key))
 			return 0;
-		k->first_key = g->kind == GENERATOR_SEQUENCE ? g->first : 0;
+		k->first_key =
+			key->generator->kind == GENERATOR_SEQUENCE ? key->generator->first : 0;
 	}
 	return add_maximum(r, at, k);
 }

@@ -119,6 +119,8 @@ int sql_caller_start_counter(struct sql_caller *c, uint32_t counter, struct err 
 	uint64_t start = c->w->random_row, callers = c->options.callers;
 
 	if (k->maximum) {
+		/* Over HTTP a BIGINT is a string. */
+		sql_slot_try_integer(&c->slots[k->maximum->first_output]);
 		const struct value *v = &c->slots[k->maximum->first_output].value;
 		int64_t last = v->type == VALUE_INT && v->i > 0 ? v->i : 0;
 		if (v->type > VALUE_INT || last > KEY_MAX || k->first_key > KEY_MAX)
