@@ -30,8 +30,8 @@ static void print_unreachable(const struct cluster_node *node, FILE *f, const ch
 
 	if (node->lacks == CONTROL_LACKS_NETWORK) {
 		fprintf(f,
-			"%s: its container is running but disconnected from network %s; 'drover "
-			"heal %s' reconnects it%s",
+			"%s: its container is running but disconnected from network %s, or has the "
+			"wrong address there; 'drover heal %s' reconnects it%s",
 			name, node->conf->network, name, eol);
 		return;
 	}

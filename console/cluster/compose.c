@@ -33,8 +33,8 @@ static void put_image(struct buf *b, const char *image)
 static void put_service(struct buf *b, const struct conf_node *node)
 {
 	/* The folder's owner, as container_give_folder will find it. */
-	uid_t uid = geteuid() ? geteuid() : CONTAINER_UID;
-	gid_t gid = geteuid() ? getegid() : CONTAINER_UID;
+	struct engine_user user = geteuid() ? engine_user(geteuid(), getegid())
+					    : engine_user(CONTAINER_UID, CONTAINER_UID);
 	char name[CONTAINER_NAME_MAX], http[CONF_ADDRESS_MAX], mysql[CONF_ADDRESS_MAX];
 	char mac[CONTAINER_MAC_MAX];
 	unsigned rpc = conf_address_port(node->rpc);
@@ -63,9 +63,9 @@ static void put_service(struct buf *b, const struct conf_node *node)
 		   "    networks:\n"
 		   "      default:\n"
 		   "        ipv4_address: %.*s\n",
-		   name, node->name, uid, gid,
-		   engine_is_rootless() ? "    userns_mode: keep-id\n" : "", node->id, node->rpc,
-		   rpc, http, conf_address_port(http), mysql, conf_address_port(mysql),
+		   name, node->name, user.uid, user.gid,
+		   user.keep_id ? "    userns_mode: keep-id\n" : "", node->id, node->rpc, rpc, http,
+		   conf_address_port(http), mysql, conf_address_port(mysql),
 		   (int)strcspn(node->peer, ":"), node->peer);
 }
 

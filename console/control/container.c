@@ -17,6 +17,7 @@
 #define SAID_BYTES_MAX (1u << 20)
 #define WORDS_MAX 80
 #define STOP_S "3600"
+#define INSPECT_TRIES 3
 
 void container_name(const struct conf_node *node, char ret_name[CONTAINER_NAME_MAX])
 {
@@ -30,7 +31,7 @@ struct seen {
 	char status[16];
 	int exit_code;
 	unsigned restarts;
-	unsigned networks;
+	char networks[512]; /* ",NAME=ADDRESS,NAME=ADDRESS,"; no addresses while it is down */
 	char image[CONF_TEXT_MAX];  /* its id, not its name */
 	char folder[CONF_PATH_MAX]; /* mounted as the node's */
 	bool is_strange;	    /* a container of this name, but of another cluster's node */
@@ -38,7 +39,8 @@ struct seen {
 
 static const char seen_form[] =
 	"{{.Name}} {{.State.Status}} {{.State.ExitCode}} {{.RestartCount}} "
-	"{{len .NetworkSettings.Networks}} {{.Image}} "
+	",{{range $name, $n := .NetworkSettings.Networks}}{{$name}}={{$n.IPAddress}},{{end}} "
+	"{{.Image}} "
 	"{{range .Mounts}}{{if eq .Destination \"" CONTAINER_FOLDER "\"}}{{.Source}}{{end}}{{end}}";
 
 static bool read_seen(const char *line, struct seen *ret_seen)
@@ -47,8 +49,8 @@ static bool read_seen(const char *line, struct seen *ret_seen)
 
 	*ret_seen = (struct seen){0};
 	/* docker puts a slash before the name. */
-	if (sscanf(line + (line[0] == '/'), "%126s %15s %d %u %u %197s %n", ret_seen->name,
-		   ret_seen->status, &ret_seen->exit_code, &ret_seen->restarts, &ret_seen->networks,
+	if (sscanf(line + (line[0] == '/'), "%126s %15s %d %u %511s %197s %n", ret_seen->name,
+		   ret_seen->status, &ret_seen->exit_code, &ret_seen->restarts, ret_seen->networks,
 		   ret_seen->image, &at) != 6)
 		return false;
 	snprintf(ret_seen->folder, sizeof ret_seen->folder, "%s", line + (line[0] == '/') + at);
@@ -68,9 +70,9 @@ static bool is_strange(const struct conf_node *node, const char *folder)
 	       (stat(folder, &other) || own.st_dev != other.st_dev || own.st_ino != other.st_ino);
 }
 
-/* Asks about all in one step. ret_seen[i].name is "" if there is no such container. */
-static int see_all(const struct conf_node *const *nodes, size_t n, struct seen *ret_seen,
-		   struct err *e)
+/* Asks about all in one step. It fails if any is missing, but still reports the others. */
+static int inspect_all(const struct conf_node *const *nodes, size_t n, struct seen *ret_seen,
+		       struct err *e)
 {
 	char names[CONF_NODES_MAX][CONTAINER_NAME_MAX];
 	const char *args[CONF_NODES_MAX + 6] = {"inspect", "--type", "container", "--format",
@@ -85,7 +87,6 @@ static int see_all(const struct conf_node *const *nodes, size_t n, struct seen *
 	}
 	buf_init(&said, SAID_BYTES_MAX);
 	int rc = engine_run(args, &said, e);
-	/* Some may be there, and others not. */
 	for (char *rest = NULL, *line = strtok_r((char *)(uintptr_t)buf_str(&said), "\n", &rest);
 	     line; line = strtok_r(NULL, "\n", &rest)) {
 		if (!read_seen(line, &one))
@@ -98,7 +99,32 @@ static int see_all(const struct conf_node *const *nodes, size_t n, struct seen *
 		}
 	}
 	buf_done(&said);
-	return rc == ERR_NOT_FOUND ? 0 : rc;
+	return rc;
+}
+
+/* ret_seen[i].name is "" if there is no such container. */
+static int see_all(const struct conf_node *const *nodes, size_t n, struct seen *ret_seen,
+		   struct err *e)
+{
+	char name[CONTAINER_NAME_MAX];
+	int rc = 0;
+
+	/* A container that is listed although it was not inspected may have been created just now.
+	 */
+	for (int try = 0; try < INSPECT_TRIES; try++) {
+		bool listed = false;
+		rc = inspect_all(nodes, n, ret_seen, e);
+		for (size_t i = 0; rc && i < n && !listed; i++) {
+			container_name(nodes[i], name);
+			int failed =
+				ret_seen[i].name[0] ? 0 : engine_has_container(name, &listed, e);
+			if (failed)
+				return failed;
+		}
+		if (!listed)
+			return 0;
+	}
+	return rc;
 }
 
 static int see(const struct conf_node *node, struct seen *ret_seen, struct err *e)
@@ -113,12 +139,32 @@ static enum control_state state_of(const struct seen *s)
 	return strcmp(s->status, "paused") == 0 ? CONTROL_PAUSED : CONTROL_DOWN;
 }
 
-static void take_look(const struct seen *s, struct control_look *ret_look)
+/* `address` NULL: any. */
+static bool is_on_network(const struct conf_node *node, const struct seen *s, const char *address)
+{
+	char entry[CONF_ID_MAX + INET_ADDRSTRLEN + 4];
+
+	snprintf(entry, sizeof entry, ",%s=%s%s", node->network, address ? address : "",
+		 address ? "," : "");
+	return strstr(s->networks, entry) != NULL;
+}
+
+/* Whether the other nodes find it where cluster.ini says. */
+static bool is_in_place(const struct conf_node *node, const struct seen *s)
+{
+	char ip[INET_ADDRSTRLEN];
+
+	return is_on_network(node, s,
+			     state_of(s) != CONTROL_DOWN && container_ip(node, ip)[0] ? ip : NULL);
+}
+
+static void take_look(const struct conf_node *node, const struct seen *s,
+		      struct control_look *ret_look)
 {
 	enum control_state state = s->name[0] && !s->is_strange ? state_of(s) : CONTROL_DOWN;
 
 	*ret_look = (struct control_look){.state = state, .pid = state == CONTROL_DOWN ? 0 : 1};
-	if (state != CONTROL_DOWN && s->networks == 0)
+	if (state != CONTROL_DOWN && !is_in_place(node, s))
 		ret_look->lacks = CONTROL_LACKS_NETWORK;
 }
 
@@ -131,7 +177,7 @@ void container_look_all(const struct conf_node *const *nodes, size_t n,
 	for (size_t i = 0; i < n; i++) {
 		ret_looks[i] = (struct control_look){.state = CONTROL_UNKNOWN};
 		if (rc == 0)
-			take_look(&seen[i], &ret_looks[i]);
+			take_look(nodes[i], &seen[i], &ret_looks[i]);
 	}
 	free(seen);
 }
@@ -152,15 +198,53 @@ static bool lives(const struct conf_node *node, pid_t pid)
 
 /* --- starting --- */
 
+/* Connects the container to the cluster's network, with the node's address. */
+static int reconnect(const struct conf_node *node, const struct seen *s, struct err *e)
+{
+	char ip[INET_ADDRSTRLEN], mac[CONTAINER_MAC_MAX];
+	const char *disconnect[] = {"network", "disconnect", node->network, s->name, NULL};
+	const char *args[9] = {"network", "connect"};
+	size_t n = 2;
+	int rc = is_on_network(node, s, NULL) ? engine_run(disconnect, NULL, e) : 0;
+
+	if (container_ip(node, ip)[0]) {
+		args[n++] = "--ip";
+		args[n++] = ip;
+	}
+	/* docker has no such flag here. */
+	if (engine_is_podman() && container_mac(node, mac)[0]) {
+		args[n++] = "--mac-address";
+		args[n++] = mac;
+	}
+	args[n++] = node->network;
+	args[n] = s->name;
+	return rc ? rc : engine_run(args, NULL, e);
+}
+
+static int start_existing(const struct conf_node *node, const struct seen *before, struct err *e)
+{
+	const char *begin[] = {"start", before->name, NULL};
+	const char *stop[] = {"stop", before->name, NULL};
+	struct seen now;
+	int rc = is_in_place(node, before) ? 0 : reconnect(node, before, e);
+
+	if (rc == 0 && (rc = engine_run(begin, NULL, e)))
+		container_explain_start(node, e);
+	/* Only a running container shows its address, and with a wrong one the agent exits. */
+	if (rc || see(node, &now, NULL) ||
+	    (state_of(&now) != CONTROL_DOWN && is_in_place(node, &now)))
+		return rc;
+	rc = engine_run(stop, NULL, e);
+	if (rc == 0)
+		rc = reconnect(node, &now, e);
+	return rc ? rc : engine_run(begin, NULL, e);
+}
+
 static int start(const struct conf_node *node, struct control_started *ret_started, struct err *e)
 {
-	char name[CONTAINER_NAME_MAX];
-	const char *begin[] = {"start", name, NULL};
 	struct stat folder;
 	struct seen s = {0};
-	bool was;
 
-	container_name(node, name);
 	*ret_started = (struct control_started){.pid = 1, .log_from = (off_t)time(NULL)};
 	int rc = container_give_folder(node, &folder, e);
 	if (rc == 0)
@@ -175,15 +259,9 @@ static int start(const struct conf_node *node, struct control_started *ret_start
 		rc = container_remove(node, e);
 		s.name[0] = 0;
 	}
-	if (rc == 0 && !s.name[0])
-		return container_run(node, &folder, e);
-	if (rc == 0)
-		rc = container_connect(node, &was, e);
-	if (rc == 0)
-		rc = engine_run(begin, NULL, e);
 	if (rc)
-		container_explain(node, NULL, e);
-	return rc;
+		return rc;
+	return s.name[0] ? start_existing(node, &s, e) : container_run(node, &folder, e);
 }
 
 /* An engine starts a container again that has ended by itself. */
@@ -231,7 +309,7 @@ static int send_signal(const struct conf_node *node, int number, pid_t *ret_pid,
 	/* After a mere signal the engine would start it again. It waits for the end, with a time
 	 * limit; the caller has one of its own, and must not wait here. */
 	if (number == SIGTERM) {
-		const char *stop[] = {"stop", "--time", STOP_S, name, NULL};
+		const char *stop[] = {"stop", "-t", STOP_S, name, NULL};
 		return engine_begin(stop, e);
 	}
 	if (number == SIGSTOP) {
@@ -304,33 +382,16 @@ static int shell(const struct conf_node *node, char *const *argv, int *ret_code,
 
 int container_connect(const struct conf_node *node, bool *ret_was, struct err *e)
 {
-	char name[CONTAINER_NAME_MAX], ip[INET_ADDRSTRLEN], mac[CONTAINER_MAC_MAX];
-	const char *args[9] = {"network", "connect"};
-	size_t n = 2;
 	struct seen s;
 	int rc = see(node, &s, e);
-
-	container_name(node, name);
 	bool is_there = rc == 0 && s.name[0] && !s.is_strange;
-	*ret_was = is_there && s.networks == 0;
+
+	*ret_was = is_there && !is_in_place(node, &s);
 	if (rc == 0 && !is_there)
 		return err_set(e, ERR_NOT_FOUND,
 			       "%s has no container; 'drover start %s' creates it", node->name,
 			       node->name);
-	if (rc || !*ret_was)
-		return rc;
-	if (container_ip(node, ip)[0]) {
-		args[n++] = "--ip";
-		args[n++] = ip;
-	}
-	/* docker has no such flag here. */
-	if (engine_is_podman() && container_mac(node, mac)[0]) {
-		args[n++] = "--mac-address";
-		args[n++] = mac;
-	}
-	args[n++] = node->network;
-	args[n] = name;
-	return engine_run(args, NULL, e);
+	return *ret_was ? reconnect(node, &s, e) : rc;
 }
 
 int container_remove(const struct conf_node *node, struct err *e)
@@ -344,7 +405,8 @@ int container_remove(const struct conf_node *node, struct err *e)
 		return rc;
 	container_name(node, name);
 	rc = engine_run(args, NULL, e);
-	return rc == ERR_NOT_FOUND ? 0 : rc;
+	/* Another command may have removed it meanwhile. */
+	return rc && see(node, &s, NULL) == 0 && !s.name[0] ? 0 : rc;
 }
 
 void container_remove_network(const struct conf_node *node)

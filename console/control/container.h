@@ -30,8 +30,8 @@ void container_subnet(const struct conf_node *node, char ret_subnet[32]);
  * ports are unreachable for up to a minute. */
 const char *container_mac(const struct conf_node *node, char ret_mac[CONTAINER_MAC_MAX]);
 
-/* Connects a container that was cut off from the cluster's network. Returns 0 also if it is not cut
- * off; *ret_was says which. ERR_NOT_FOUND: there is no such container. */
+/* Reconnects a container that is not on the cluster's network, or has the wrong address there.
+ * *ret_was says whether that was necessary. ERR_NOT_FOUND: there is no such container. */
 int container_connect(const struct conf_node *node, bool *ret_was, struct err *e);
 
 /* Looks at several containers in one step; all of them are CONF_CONTROL_CONTAINER. */

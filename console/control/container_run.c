@@ -2,9 +2,12 @@
 
 #include "console/control/container.h"
 #include "console/control/engine.h"
+#include "console/control/ports.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <ftw.h>
+#include <limits.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
@@ -59,13 +62,30 @@ const char *container_mac(const struct conf_node *node, char ret_mac[CONTAINER_M
 	return ret_mac;
 }
 
+#define PROJECT_MAX (NAME_MAX + 1)
+
+/* The name that Compose derives from the directory with compose.yaml and the nodes' directories. */
+static const char *compose_project(const struct conf_node *node, char ret_project[PROJECT_MAX])
+{
+	const char *end = strrchr(node->dir, '/'), *at = end;
+	size_t n = 0;
+
+	while (end && at > node->dir && at[-1] != '/')
+		at--;
+	for (; at != end && n < PROJECT_MAX - 1; at++) {
+		if ((isascii(*at) && isalnum((unsigned char)*at)) || (n > 0 && strchr("_-", *at)))
+			ret_project[n++] = (char)tolower((unsigned char)*at);
+	}
+	ret_project[n] = 0;
+	return n ? ret_project : node->network;
+}
+
 /* One cluster's nodes are started at once, and all need the network. */
 static int make_network(const struct conf_node *node, struct err *e)
 {
 	static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 	static char known[CONF_ID_MAX]; /* the network that is there */
-	char subnet[32], project[CONF_ID_MAX + 64];
-	const char *inspect[] = {"network", "inspect", node->network, NULL};
+	char subnet[32], name[PROJECT_MAX], project[PROJECT_MAX + 64];
 	/* With these labels Compose takes it for its own. */
 	const char *create[] = {
 		"network",     "create", "--label",  "com.docker.compose.network=default",
@@ -73,23 +93,25 @@ static int make_network(const struct conf_node *node, struct err *e)
 		node->network, NULL};
 
 	container_subnet(node, subnet);
-	snprintf(project, sizeof project, "com.docker.compose.project=%s", node->network);
+	snprintf(project, sizeof project, "com.docker.compose.project=%s",
+		 compose_project(node, name));
 	if (!subnet[0]) {
 		create[6] = node->network;
 		create[7] = NULL;
 	}
 	pthread_mutex_lock(&lock);
-	int rc = strcmp(known, node->network) ? engine_run(inspect, NULL, e) : 0;
-	if (rc == ERR_NOT_FOUND)
-		rc = engine_run(create, NULL, e);
+	bool exists = strcmp(known, node->network) == 0;
+	int rc = exists ? 0 : engine_has_network(node->network, &exists, e);
+	bool failed = rc == 0 && !exists && engine_run(create, NULL, e) != 0;
+	/* Another command may have created it meanwhile. */
+	if (failed && (engine_has_network(node->network, &exists, NULL) || !exists))
+		rc = err_wrap(e,
+			      "cannot create network %s (if another network uses %s, remove it, or "
+			      "recreate the cluster with another --subnet)",
+			      node->network, subnet[0] ? subnet : "its addresses");
 	if (rc == 0)
 		memcpy(known, node->network, sizeof known);
 	pthread_mutex_unlock(&lock);
-	if (rc == ERR_EXISTS)
-		err_set(e, rc,
-			"subnet %s is used by another network on this machine; remove that "
-			"network, or recreate the cluster with another --subnet",
-			subnet);
 	return rc;
 }
 
@@ -173,7 +195,11 @@ static void add_ports(struct words *w, const struct conf_node *node, const struc
 /* With these labels Compose takes the container for its own, and makes it anew as its file says. */
 static void add_labels(struct words *w, const struct conf_node *node)
 {
-	add_made(w, "--label=com.docker.compose.project=%s", node->network);
+	char project[PROJECT_MAX];
+
+	add_made(w, "--label=com.docker.compose.project=%s", compose_project(node, project));
+	/* Compose v2 ignores containers without this one. */
+	add(w, "--label=com.docker.compose.config-hash=drover");
 	add_made(w, "--label=com.docker.compose.service=%s", node->name);
 	add(w, "--label=com.docker.compose.container-number=1");
 	add(w, "--label=com.docker.compose.oneoff=False");
@@ -184,6 +210,7 @@ static void add_run(struct words *w, const struct conf_node *node, const struct 
 {
 	char name[CONTAINER_NAME_MAX], ip[INET_ADDRSTRLEN], mac[CONTAINER_MAC_MAX];
 	const char *image = image_of(node);
+	struct engine_user user = engine_user(folder->st_uid, folder->st_gid);
 
 	container_name(node, name);
 	add(w, "run");
@@ -196,9 +223,9 @@ static void add_run(struct words *w, const struct conf_node *node, const struct 
 		add_made(w, "--mac-address=%s", container_mac(node, mac));
 	}
 	add(w, "--restart=unless-stopped");
-	if (engine_is_rootless())
+	if (user.keep_id)
 		add(w, "--userns=keep-id");
-	add_made(w, "--user=%u:%u", folder->st_uid, folder->st_gid);
+	add_made(w, "--user=%u:%u", user.uid, user.gid);
 	add(w, "--security-opt=no-new-privileges");
 	/* Where SELinux is on, a container may otherwise not read a user's folder. */
 	add(w, "--security-opt=label=disable");
@@ -217,46 +244,51 @@ static void add_run(struct words *w, const struct conf_node *node, const struct 
 	add(w, "droverd");
 }
 
-/* Returns the address on this machine that is in use, as the engine names it; else the node's. */
-static void taken_address(const struct conf_node *node, const char *said,
-			  char ret_address[CONF_ADDRESS_MAX])
+/* Returns false if the image is not the reason for the failure in `e`. */
+static bool explain_image(const char *image, struct err *e)
 {
-	size_t host_n = (size_t)(strrchr(node->rpc, ':') + 1 - node->rpc);
-	char host[CONF_ADDRESS_MAX];
-
-	snprintf(host, sizeof host, "%.*s", (int)host_n, node->rpc);
-	const char *at = strstr(said, host);
-	if (!at)
-		at = node->rpc;
-	host_n += strspn(at + host_n, "0123456789");
-	snprintf(ret_address, CONF_ADDRESS_MAX, "%.*s", (int)host_n, at);
-}
-
-void container_explain(const struct conf_node *node, const char *image, struct err *e)
-{
-	char said[ERR_TEXT_MAX], address[CONF_ADDRESS_MAX];
-
-	if (!image)
-		image = image_of(node);
-	memcpy(said, e->text, sizeof said);
-	if (strstr(said, "image not known") || strstr(said, "o such image") ||
-	    strstr(said, "nable to find image"))
+	if (e->code == ERR_INVALID)
+		err_set(e, ERR_INVALID,
+			"image %s does not contain droverd; 'make image' builds one that does",
+			image);
+	else if (engine_lacks_local_image(image))
 		err_set(e, ERR_NOT_FOUND,
 			"image %s not found; build it with 'make image' in drover's sources, or "
 			"set 'image' in cluster.ini",
 			image);
-	else if (strstr(said, "address already in use") ||
-		 strstr(said, "port is already allocated")) {
-		taken_address(node, said, address);
+	else
+		return false;
+	return true;
+}
+
+static void explain_ports(const struct conf_node *node, const struct agent_conf *a, struct err *e)
+{
+	const char *const published[] = {node->rpc, a->http, a->mysql};
+	int host_n = (int)(strrchr(node->rpc, ':') - node->rpc);
+
+	for (size_t i = 0; i < sizeof published / sizeof published[0]; i++) {
+		unsigned port = conf_address_port(published[i]);
+		if (!port || !address_in_use(published[i]))
+			continue;
 		err_set(e, ERR_IO,
-			"%s is in use on this machine; stop the process that uses it, or recreate "
+			"%.*s:%u is in use on this machine; stop the process that uses it, or "
+			"recreate "
 			"the cluster with another --base-port",
-			address);
-	} else if (e->code == ERR_INVALID) {
-		err_set(e, ERR_INVALID,
-			"image %s does not contain droverd; 'make image' builds one that does",
-			image);
+			host_n, node->rpc, port);
+		return;
 	}
+}
+
+void container_explain_start(const struct conf_node *node, struct err *e)
+{
+	struct agent_conf *a = malloc(sizeof *a);
+	char path[CONF_PATH_MAX + 32];
+	struct err ignored;
+
+	control_path(node, CONTROL_INI_FILE, path, sizeof path);
+	if (!explain_image(image_of(node), e) && a && agent_conf_load(path, a, &ignored) == 0)
+		explain_ports(node, a, e);
+	free(a);
 }
 
 bool container_has_image(const struct conf_node *node, const char *id)
@@ -292,11 +324,12 @@ int container_try(const struct conf_node *node, const char *image, struct err *e
 	if (rc)
 		return rc;
 	snprintf(mount, sizeof mount, MOUNT ",readonly", node->dir);
-	snprintf(user, sizeof user, engine_is_rootless() ? "--userns=keep-id" : "--user=%u:%u",
-		 folder.st_uid, folder.st_gid);
+	struct engine_user inside = engine_user(folder.st_uid, folder.st_gid);
+	snprintf(user, sizeof user, inside.keep_id ? "--userns=keep-id" : "--user=%u:%u",
+		 inside.uid, inside.gid);
 	rc = engine_run(args, NULL, e);
 	if (rc)
-		container_explain(node, image, e);
+		explain_image(image, e);
 	return rc;
 }
 
@@ -321,7 +354,7 @@ int container_run(const struct conf_node *node, const struct stat *folder, struc
 			container_name(node, name);
 			const char *remove[] = {"rm", "--force", name, NULL};
 			engine_run(remove, NULL, NULL);
-			container_explain(node, NULL, e);
+			container_explain_start(node, e);
 		}
 	}
 	free(a);

@@ -24,8 +24,8 @@ int container_try(const struct conf_node *node, const char *image, struct err *e
 /* `folder` is from container_give_folder. */
 int container_run(const struct conf_node *node, const struct stat *folder, struct err *e);
 
-/* Replaces what an engine says about a failed start by what people need to know. image NULL: that
- * of cluster.ini. */
-void container_explain(const struct conf_node *node, const char *image, struct err *e);
+/* After a failed start: if the image or a published port is the reason, `e` says so instead of the
+ * engine's message. */
+void container_explain_start(const struct conf_node *node, struct err *e);
 
 #endif

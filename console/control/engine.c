@@ -15,6 +15,8 @@
 
 #define SAID_BYTES_MAX (1u << 20)
 #define ARGS_MAX 96
+#define REASON_MAX 330 /* leaves room in an error for what to do */
+#define EXIT_NO_COMMAND 127
 
 extern char **environ;
 
@@ -24,6 +26,8 @@ static struct {
 	bool is_podman;
 	struct err why;
 } chosen = {.once = PTHREAD_ONCE_INIT};
+
+static bool docker_is_rootless;
 
 /* A signal for the terminal's programs (^C) must not end a step half-way, so each command has its
  * own process group. */
@@ -99,55 +103,23 @@ static int call(const char *program, const char *const *args, struct buf *out, s
 	return code;
 }
 
-struct known {
-	const char *part; /* of what an engine says, docker's or podman's */
-	int code;
-	const char *text; /* instead of it; NULL: as the engine says it */
-};
-
-static const struct known knowns[] = {
-	{"o such container", ERR_NOT_FOUND, NULL},
-	{"no container with name", ERR_NOT_FOUND, NULL},
-	{"o such network", ERR_NOT_FOUND, NULL},
-	{"network not found", ERR_NOT_FOUND, NULL},
-	{"ermission denied while trying to connect", ERR_REFUSED,
-	 "permission denied on docker's socket; run 'sudo usermod -aG docker $USER' and log in "
-	 "again, or use podman"},
-	{"annot connect to the Docker daemon", ERR_UNREACHABLE,
-	 "the docker daemon is not running; run 'sudo systemctl start docker', or use podman"},
-	{"ool overlaps with other one", ERR_EXISTS, NULL},
-	{"already used on the host or by another config", ERR_EXISTS, NULL},
-	{"being used by a network interface", ERR_EXISTS, NULL},
-	{"executable file not found", ERR_INVALID, NULL},
-	{"executable file `droverd` not found", ERR_INVALID, NULL},
-};
-
-/* Engines wrap a reason in several others, and podman prints hints and warnings before it: the
- * last line holds it. */
-static int explain(const char *program, const char *text, struct err *e)
+/* Puts the engine's output on one line. No single line will do: podman prints warnings before the
+ * reason, and docker a hint after it. If it is too long, the end is kept. */
+static int explain(const char *program, int code, const char *text, struct err *e)
 {
-	size_t n = strlen(text);
+	char line[REASON_MAX + 1];
+	size_t all = strlen(text), n = 0;
 
-	for (size_t i = 0; i < sizeof knowns / sizeof knowns[0]; i++) {
-		if (strstr(text, knowns[i].part) && knowns[i].text)
-			return err_set(e, knowns[i].code, "%s", knowns[i].text);
+	for (text += all > REASON_MAX ? all - REASON_MAX : 0; *text; text++) {
+		if (*text != '\n')
+			line[n++] = *text;
+		else if (n > 0 && line[n - 1] != ' ')
+			line[n++] = ' ';
 	}
-	while (n > 0 && text[n - 1] == '\n')
-		n--;
-	const char *line = text + n;
-	while (line > text && line[-1] != '\n')
-		line--;
-	n -= (size_t)(line - text);
-	if (strncmp(line, "Error: ", 7) == 0 && n > 7) {
-		line += 7;
-		n -= 7;
-	}
-	int code = ERR_IO;
-	for (size_t i = 0; i < sizeof knowns / sizeof knowns[0]; i++) {
-		if (strstr(text, knowns[i].part))
-			code = knowns[i].code;
-	}
-	return err_set(e, code, "%s: %.*s", program, (int)n, n ? line : "it failed with no output");
+	n -= n > 0 && line[n - 1] == ' ';
+	line[n] = 0;
+	return err_set(e, code == EXIT_NO_COMMAND ? ERR_INVALID : ERR_IO, "%s: %s", program,
+		       n ? line : "it failed with no output");
 }
 
 static bool works(const char *program, const char *const *args, struct err *e)
@@ -159,7 +131,7 @@ static bool works(const char *program, const char *const *args, struct err *e)
 	if (code < 0)
 		err_set(e, ERR_NOT_FOUND, "%s is not installed", program);
 	else if (code > 0)
-		explain(program, buf_str(&wrong), e);
+		explain(program, code, buf_str(&wrong), e);
 	buf_done(&wrong);
 	return code == 0;
 }
@@ -184,7 +156,10 @@ static void choose(void)
 			"containers need docker or podman, and neither is installed; try 'apt "
 			"install podman'");
 	} else {
-		chosen.why = docker;
+		err_set(&chosen.why, ERR_UNREACHABLE,
+			"%s; check that Docker is running and that you may use it (the group "
+			"'docker'), or install podman",
+			docker.text);
 	}
 	const char *name = chosen.program ? strrchr(chosen.program, '/') : NULL;
 	name = name ? name + 1 : chosen.program;
@@ -204,11 +179,6 @@ bool engine_is_podman(void)
 	return chosen.is_podman;
 }
 
-bool engine_is_rootless(void)
-{
-	return engine_is_podman() && geteuid() != 0;
-}
-
 int engine_run(const char *const *args, struct buf *ret_said, struct err *e)
 {
 	const char *program;
@@ -222,9 +192,69 @@ int engine_run(const char *const *args, struct buf *ret_said, struct err *e)
 	if (code < 0)
 		rc = err_sys(e, ERR_IO, errno, "cannot run %s", program);
 	else if (code > 0)
-		rc = explain(program, buf_str(&wrong), e);
+		rc = explain(program, code, buf_str(&wrong), e);
 	buf_done(&wrong);
 	return rc;
+}
+
+static int is_listed(const char *const *args, const char *name, bool *ret_listed, struct err *e)
+{
+	struct buf said;
+	char line[256];
+
+	snprintf(line, sizeof line, "\n%s\n", name);
+	buf_init(&said, SAID_BYTES_MAX);
+	buf_printf(&said, "\n");
+	int rc = engine_run(args, &said, e);
+	if (rc == 0 && !buf_ok(&said))
+		rc = err_set(e, ERR_LIMIT, "the output of '%s %s' is too long", chosen.program,
+			     args[0]);
+	if (rc == 0)
+		*ret_listed = strstr(buf_str(&said), line) != NULL;
+	buf_done(&said);
+	return rc;
+}
+
+int engine_has_container(const char *name, bool *ret_has, struct err *e)
+{
+	static const char *const args[] = {"ps", "--all", "--format", "{{.Names}}", NULL};
+
+	return is_listed(args, name, ret_has, e);
+}
+
+int engine_has_network(const char *name, bool *ret_has, struct err *e)
+{
+	static const char *const args[] = {"network", "ls", "--format", "{{.Name}}", NULL};
+
+	return is_listed(args, name, ret_has, e);
+}
+
+bool engine_lacks_local_image(const char *image)
+{
+	static const char *const list[] = {"images", "--quiet", NULL};
+	const char *const inspect[] = {"image", "inspect", image, NULL};
+
+	/* The listing shows that the engine itself works. */
+	return strncmp(image, "localhost/", 10) == 0 && engine_run(inspect, NULL, NULL) != 0 &&
+	       engine_run(list, NULL, NULL) == 0;
+}
+
+static void ask_docker_for_mode(void)
+{
+	static const char *const args[] = {"info", "--format",
+					   "{{range .SecurityOptions}}{{println .}}{{end}}", NULL};
+
+	is_listed(args, "name=rootless", &docker_is_rootless, NULL);
+}
+
+struct engine_user engine_user(uid_t uid, gid_t gid)
+{
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+
+	if (engine_is_podman())
+		return (struct engine_user){uid, gid, .keep_id = geteuid() != 0};
+	pthread_once(&once, ask_docker_for_mode);
+	return docker_is_rootless ? (struct engine_user){0} : (struct engine_user){uid, gid, false};
 }
 
 static void *reap(void *ctx)

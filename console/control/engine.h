@@ -3,6 +3,9 @@
  * Both take the same commands for what drover needs. DROVER_ENGINE names another program. The
  * choice is made once, at the first call.
  *
+ * The wording of an engine's messages changes between versions, so it is shown to the user but
+ * never interpreted. Decisions rest on exit codes, listings and formatted fields.
+ *
  * Threads: any.
  */
 #ifndef DROVER_CONSOLE_CONTROL_ENGINE_H
@@ -17,15 +20,27 @@
 /* "docker", "podman" */
 int engine_choose(const char **ret_program, struct err *e);
 bool engine_is_podman(void);
-/* Whether it runs containers as the calling user, who is root inside of them: podman without
- * root. */
-bool engine_is_rootless(void);
+
+struct engine_user {
+	uid_t uid;
+	gid_t gid;
+	bool keep_id; /* the container needs --userns=keep-id */
+};
+/* The user as whom a container can use files that belong to uid and gid on this machine. A rootless
+ * engine maps the calling user to root: podman can be told not to, Docker cannot. */
+struct engine_user engine_user(uid_t uid, gid_t gid);
 
 /* Runs one command: `args` are its words after the program's name, NULL at the end. ret_said, if
- * not NULL, gets what it prints. ERR_NOT_FOUND: there is no such container or network. Other
- * failures are ERR_IO or ERR_REFUSED, with the engine's reason in one line and, if it is a known
- * one, a remedy. */
+ * not NULL, gets what it prints. ERR_INVALID: exit code 127, with which `run` reports that the
+ * image lacks the command. ERR_IO: any other failure. The text is the engine's, on one line. */
 int engine_run(const char *const *args, struct buf *ret_said, struct err *e);
+
+/* Whether a container, running or not, or a network has this name. */
+int engine_has_container(const char *name, bool *ret_has, struct err *e);
+int engine_has_network(const char *name, bool *ret_has, struct err *e);
+/* Whether the image is one that only a local build provides, and has not been built. */
+bool engine_lacks_local_image(const char *image);
+
 /* Only begins it: the command goes on by itself, also when this program ends. */
 int engine_begin(const char *const *args, struct err *e);
 /* The same with all output, errors included, to a file. */

@@ -1,6 +1,7 @@
 #!/bin/bash
 # A cluster of containers: made by the release's image and by Compose, taken over by drover, upgraded one
 # by one, and then killed, paused and cut off from its network under load, of which nothing may be lost.
+# drover cannot read the engine's messages here, so it works whatever their wording.
 # Needs: containers compose 0.1.0
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -10,6 +11,7 @@
 . "$(dirname "$0")/stress.sh"
 containers
 released_image
+foreign_engine podman
 
 container() { # NODE
 	echo "$(basename "$C")-n$1"
@@ -43,7 +45,6 @@ STATISTICS=yes make_cluster boxes --containers --image localhost/drover:released
 docker_socket
 run_is 0 'docker-compose starts the file as drover has written it' \
 	docker-compose --project-directory "$C" -f "$C/compose.yaml" up -d
-unset DOCKER_HOST
 holds 'and the nodes are a cluster' wait_health healthy
 is "$(podman exec "$(container 1)" id -u)" 10001 'whose agents are not root'
 is "$(grep -c '^    mac_address: "02:42:0a:' "$C/compose.yaml")" 3 'the file gives them MAC addresses'
@@ -75,7 +76,7 @@ holds 'all is well' wait_health healthy
 
 podman network disconnect "$(basename "$C")" "$(container 1)"
 holds 'one is cut off from the network, and status says so' until_true 60 status_says \
-	"n1: its container is running but disconnected from network boxes; 'drover heal n1'"
+	"n1: its container is running but disconnected from network boxes, or has the wrong address there; 'drover heal n1'"
 run_is 0 'which connects it again' d heal n1
 has_fixed_mac 1 'with the MAC address that it had'
 holds 'all is well again' wait_health healthy

@@ -40,7 +40,9 @@ container_engine() {
 		network_backend = "${NETWORK:-cni}"
 		network_config_dir = "$PODS/networks"
 	END
-	unset CONTAINER_HOST CONTAINER_CONNECTION DOCKER_HOST
+	unset CONTAINER_HOST CONTAINER_CONNECTION DOCKER_CONTEXT
+	# Never this machine's own Docker: nothing listens here until `docker_socket`.
+	export DOCKER_HOST=unix://$PODS/podman.sock DROVER_ENGINE=podman
 	export CONTAINERS_CONF=$PODS/containers.conf CONTAINERS_STORAGE_CONF=$PODS/storage.conf
 	trap 'remove_containers; clean_up' EXIT
 }
@@ -111,14 +113,36 @@ keep_drover() { # FOLDER TAG
 
 # --- what a test may ask for ---
 
-released_image() {
+released_image() { # [VERSION]: which is then also the tag
 	local programs
-	programs=$("$ROOT/scripts/released" 0.1.0) || give_up 'release 0.1.0 is built'
-	fill_images keep_drover "$programs" released
+	programs=$("$ROOT/scripts/released" "${1:-0.1.0}") || give_up 'the release is built'
+	fill_images keep_drover "$programs" "${1:-released}"
+}
+
+# localhost/drover-load:VERSION, for the workers of a load test on PostgreSQL or MySQL.
+load_image() {
+	mkdir "$PODS/empty"
+	run env ENGINE=podman DROVER=localhost/drover:latest CONTEXT="$PODS/empty" \
+		FLAGS='--build-arg PACKAGES=libpq5 --layers=false' "$ROOT/scripts/container/image" load
+	[ "$code" = 0 ] || give_up "make image-load builds the workers' image"
+}
+
+# From now on drover gets an engine whose messages are in another language, ROT13.
+foreign_engine() { # PROGRAM
+	mkdir "$PODS/foreign"
+	export DROVER_ENGINE=$PODS/foreign/${1##*/}
+	cat >"$DROVER_ENGINE" <<-END
+		#!/bin/bash
+		messages=\$(mktemp -p "$PODS/foreign")
+		"$1" "\$@" 2>"\$messages"
+		code=\$?
+		tr A-Za-z N-ZA-Mn-za-m <"\$messages" >&2
+		exit \$code
+	END
+	chmod 755 "$DROVER_ENGINE"
 }
 
 docker_socket() {
-	export DOCKER_HOST=unix://$PODS/podman.sock
 	background podman system service --time=0 "$DOCKER_HOST"
 	until_true 30 test -S "$PODS/podman.sock" || give_up 'podman serves docker'
 }
