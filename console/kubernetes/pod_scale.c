@@ -1,70 +1,19 @@
 #include "console/kubernetes/pod_scale.h"
 
+#include "common/libcurl.h"
+
 #include <jansson.h>
-#include <nng/nng.h>
-#include <nng/supplemental/http/http.h>
-#include <nng/supplemental/tls/tls.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define ANSWER_MS 10000
+#define RESPONSE_MS 10000L
+#define RESPONSE_BYTES_MAX (1u << 20)
 #define TOKEN_MAX 16384
-/* The server's certificate has its address too, but mbedTLS compares names only. */
-#define SERVER_NAME "kubernetes.default.svc"
-
-struct question {
-	nng_url *url;
-	nng_http_client *client;
-	nng_tls_config *tls;
-	nng_http_req *request;
-	nng_http_res *answer;
-	nng_aio *aio;
-};
-
-static int prepare(struct question *q, const char *url)
-{
-	int rv = nng_url_parse(&q->url, url);
-
-	if (rv == 0)
-		rv = nng_http_client_alloc(&q->client, q->url);
-	if (rv == 0)
-		rv = nng_tls_config_alloc(&q->tls, NNG_TLS_MODE_CLIENT);
-	if (rv == 0)
-		rv = nng_tls_config_ca_file(q->tls, POD_ACCOUNT "/ca.crt");
-	if (rv == 0)
-		rv = nng_tls_config_server_name(q->tls, SERVER_NAME);
-	if (rv == 0)
-		rv = nng_tls_config_auth_mode(q->tls, NNG_TLS_AUTH_MODE_REQUIRED);
-	if (rv == 0)
-		rv = nng_http_client_set_tls(q->client, q->tls);
-	if (rv == 0)
-		rv = nng_http_req_alloc(&q->request, q->url);
-	if (rv == 0)
-		rv = nng_http_res_alloc(&q->answer);
-	return rv ? rv : nng_aio_alloc(&q->aio, NULL, NULL);
-}
-
-static void done(struct question *q)
-{
-	if (q->aio)
-		nng_aio_free(q->aio);
-	if (q->answer)
-		nng_http_res_free(q->answer);
-	if (q->request)
-		nng_http_req_free(q->request);
-	if (q->client)
-		nng_http_client_free(q->client);
-	if (q->tls)
-		nng_tls_config_free(q->tls);
-	if (q->url)
-		nng_url_free(q->url);
-}
 
 /* The token is renewed while the Pod runs, so it is read each time. */
-static int authorize(struct question *q, struct err *e)
+static int authorize(void **ret_headers, struct err *e)
 {
-	static const char begin[] = "Bearer ";
+	static const char begin[] = "Authorization: Bearer ";
 	char header[sizeof begin + TOKEN_MAX];
 	FILE *f = fopen(POD_ACCOUNT "/token", "re");
 	size_t n = strlen(begin);
@@ -76,32 +25,58 @@ static int authorize(struct question *q, struct err *e)
 	}
 	header[n] = 0;
 	header[strcspn(header, "\r\n")] = 0;
-	bool known = header[strlen(begin)] != 0;
-	if (known && nng_http_req_set_header(q->request, "Authorization", header))
-		known = false;
+	*ret_headers = header[strlen(begin)] ? curl.slist_append(NULL, header) : NULL;
 	explicit_bzero(header, sizeof header);
-	return known ? 0
-		     : err_set(e, ERR_AUTH,
-			       "cannot read %s/token: the Pod needs its service account",
-			       POD_ACCOUNT);
+	return *ret_headers ? 0
+			    : err_set(e, ERR_AUTH,
+				      "cannot read %s/token: the Pod needs its service account",
+				      POD_ACCOUNT);
 }
 
-static int read_answer(struct question *q, const char *url, unsigned *ret_replicas, struct err *e)
+static size_t append_response(char *p, size_t size, size_t n, void *body)
 {
-	unsigned status = nng_http_res_get_status(q->answer);
-	void *data = NULL;
-	size_t n = 0;
+	buf_append(body, p, size * n);
+	return buf_ok(body) ? size * n : 0;
+}
 
-	if (status != NNG_HTTP_STATUS_OK)
-		return err_set(e, status == NNG_HTTP_STATUS_NOT_FOUND ? ERR_NOT_FOUND : ERR_REFUSED,
-			       "%s: Kubernetes returned %u %s", url, status,
-			       nng_http_res_get_reason(q->answer));
-	nng_http_res_get_data(q->answer, &data, &n);
-	json_t *root = json_loadb(data ? data : "", n, 0, NULL);
+static int get(const char *url, void *headers, struct buf *body, struct err *e)
+{
+	char why[CURL_ERROR_SIZE] = "";
+	void *easy = curl.easy_init();
+	long status = 0;
+
+	if (!easy)
+		return err_set(e, ERR_NOMEM, "no memory for the request to Kubernetes");
+	curl.easy_setopt(easy, OPT_URL, url);
+	curl.easy_setopt(easy, OPT_HTTPHEADER, headers);
+	curl.easy_setopt(easy, OPT_CAINFO, POD_ACCOUNT "/ca.crt");
+	curl.easy_setopt(easy, OPT_CAPATH, NULL);
+	curl.easy_setopt(easy, OPT_PROXY, "");
+	curl.easy_setopt(easy, OPT_NOSIGNAL, 1L);
+	curl.easy_setopt(easy, OPT_TIMEOUT_MS, RESPONSE_MS);
+	curl.easy_setopt(easy, OPT_ERRORBUFFER, why);
+	curl.easy_setopt(easy, OPT_WRITEFUNCTION, append_response);
+	curl.easy_setopt(easy, OPT_WRITEDATA, body);
+	int failed = curl.easy_perform(easy);
+	curl.easy_getinfo(easy, INFO_RESPONSE_CODE, &status);
+	curl.easy_cleanup(easy);
+	if (failed)
+		return err_set(e, ERR_UNREACHABLE, "%s: %s", url,
+			       why[0] ? why : curl.easy_strerror(failed));
+	if (status != 200)
+		return err_set(e, status == 404 ? ERR_NOT_FOUND : ERR_REFUSED,
+			       "%s: Kubernetes returned status %ld", url, status);
+	return 0;
+}
+
+static int read_replicas(struct buf *body, const char *url, unsigned *ret_replicas, struct err *e)
+{
+	json_t *root = json_loadb(buf_str(body), body->len, 0, NULL);
 	/* 0 is left out. */
 	const json_t *spec = json_object_get(root, "spec");
 	const json_t *replicas = json_object_get(spec, "replicas");
 	bool sound = json_is_object(spec) && (!replicas || json_is_integer(replicas));
+
 	if (sound)
 		*ret_replicas = (unsigned)json_integer_value(replicas);
 	json_decref(root);
@@ -110,22 +85,20 @@ static int read_answer(struct question *q, const char *url, unsigned *ret_replic
 
 static int ask(const char *url, unsigned *ret_replicas, struct err *e)
 {
-	struct question q = {0};
-	int rc = 0, rv = prepare(&q, url);
+	void *headers = NULL;
+	struct buf body;
 
-	if (rv == 0)
-		rc = authorize(&q, e);
-	if (rv == 0 && rc == 0) {
-		nng_aio_set_timeout(q.aio, ANSWER_MS);
-		nng_http_client_transact(q.client, q.request, q.answer, q.aio);
-		nng_aio_wait(q.aio);
-		rv = nng_aio_result(q.aio);
-	}
-	if (rv)
-		rc = err_set(e, ERR_UNREACHABLE, "%s: %s", url, nng_strerror(rv));
-	else if (rc == 0)
-		rc = read_answer(&q, url, ret_replicas, e);
-	done(&q);
+	/* Not ERR_NOT_FOUND, which would mean that the StatefulSet is gone. */
+	if (libcurl_load(e))
+		return e->code = ERR_UNSUPPORTED;
+	buf_init(&body, RESPONSE_BYTES_MAX);
+	int rc = authorize(&headers, e);
+	if (rc == 0)
+		rc = get(url, headers, &body, e);
+	if (rc == 0)
+		rc = read_replicas(&body, url, ret_replicas, e);
+	curl.slist_free_all(headers);
+	buf_done(&body);
 	return rc;
 }
 
@@ -133,7 +106,6 @@ int pod_scale(const struct pod *p, unsigned *ret_replicas, struct err *e)
 {
 	const char *host = getenv("KUBERNETES_SERVICE_HOST");
 	const char *port = getenv("KUBERNETES_SERVICE_PORT");
-	sigset_t all, before;
 	char url[512];
 
 	if (!host || !port || !p->namespace[0])
@@ -143,10 +115,5 @@ int pod_scale(const struct pod *p, unsigned *ret_replicas, struct err *e)
 	snprintf(url, sizeof url,
 		 "https://%s%.64s%s:%.8s/apis/apps/v1/namespaces/%s/statefulsets/%s/scale",
 		 v6 ? "[" : "", host, v6 ? "]" : "", port, p->namespace, p->set);
-	/* NNG starts its threads now, and they must not take the program's signals (link.h). */
-	sigfillset(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &before);
-	int rc = ask(url, ret_replicas, e);
-	pthread_sigmask(SIG_SETMASK, &before, NULL);
-	return rc;
+	return ask(url, ret_replicas, e);
 }

@@ -2,14 +2,16 @@
  * ask nothing else.
  *
  *   GET /apis/apps/v1/namespaces/NAMESPACE/statefulsets/NAME/scale
+ *
+ * The request goes through libcurl, because an API server may require TLS 1.3, which mbedTLS 2
+ * lacks.
  */
 #ifndef DROVER_CONSOLE_KUBERNETES_POD_SCALE_H
 #define DROVER_CONSOLE_KUBERNETES_POD_SCALE_H
 
 #include "console/kubernetes/pod.h"
 
-/* ERR_NOT_FOUND: there is no such StatefulSet any more. Call it before any hub is made: links bring
- * their own TLS engine, which from then on is NNG's only one and checks no names. */
+/* ERR_NOT_FOUND: there is no such StatefulSet any more. */
 int pod_scale(const struct pod *p, unsigned *ret_replicas, struct err *e);
 
 #endif

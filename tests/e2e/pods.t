@@ -33,7 +33,7 @@ mount_keys "$C"
 echo default >"$account/namespace"
 echo a-token >"$account/token"
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=kubernetes \
-	-addext subjectAltName=DNS:kubernetes.default.svc -keyout "$WORK/api.key" -out "$account/ca.crt" 2>/dev/null
+	-addext subjectAltName=IP:127.0.0.1 -keyout "$WORK/api.key" -out "$account/ca.crt" 2>/dev/null
 chmod 755 "$account" && chmod 644 "$account"/*
 podman network create --disable-dns --subnet "$NET.0/24" shop >/dev/null || give_up 'a network for the Pods'
 

@@ -24,4 +24,5 @@ function answer(request, response) {
 	response.end();
 }
 
-https.createServer({ key: fs.readFileSync(key), cert: fs.readFileSync(cert) }, answer).listen(6443, '127.0.0.1');
+https.createServer({ key: fs.readFileSync(key), cert: fs.readFileSync(cert), minVersion: 'TLSv1.3' }, answer)
+	.listen(6443, '127.0.0.1');
