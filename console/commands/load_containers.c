@@ -1,34 +1,73 @@
 #include "console/commands/load_containers.h"
 
+#include "console/load/deploy/databases.h"
 #include "console/load/deploy/plan_run.h"
+#include "console/load/run/limits.h"
 #include "console/load/run/results_folder.h"
+#include "console/load/run/worker.h"
 #include "console/cli/cli.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-/* Flags that only workers know, and a plan therefore does not. */
-static const char *const names[] = {"tables",  "timeout", "warm-up",	    "concurrency",
-				    "replace", "append",  "update-existing"};
-#define NAMES_N (sizeof names / sizeof names[0])
+/* Flags of `load run` that only workers know, and a plan therefore does not. */
+static const char *const for_workers[] = {"timeout", "concurrency",	"replace",
+					  "append",  "update-existing", NULL};
+#define PASSED_MAX LIMITS_MAX
 
-static int make_flags(const struct cli *cli, char *ret_flags[NAMES_N + 1], struct err *e)
+static int pass_flag(char **ret_word, const char *name, const char *value, struct err *e)
 {
-	size_t n = 0;
+	if (asprintf(ret_word, "--%s%s%s", name, value ? "=" : "", value ? value : "") >= 0)
+		return 0;
+	*ret_word = NULL;
+	return err_set(e, ERR_NOMEM, "out of memory for the containers' flags");
+}
 
-	for (size_t i = 0; i < NAMES_N; i++) {
-		const char *value = cli_text(cli, names[i]);
-		if (!cli_given(cli, names[i]))
-			continue;
-		if (asprintf(&ret_flags[n], "--%s%s%s", names[i], value ? "=" : "",
-			     value ? value : "") < 0) {
-			ret_flags[n] = NULL;
-			return err_set(e, ERR_NOMEM, "out of memory for the workers' flags");
-		}
-		n++;
+static int pass_flags(const struct cli *cli, char **ret_workers, char **ret_aggregator,
+		      struct err *e)
+{
+	const char *limit;
+	size_t at = 0;
+	int rc = 0;
+
+	for (const char *const *name = for_workers; rc == 0 && *name; name++) {
+		if (cli_given(cli, *name))
+			rc = pass_flag(ret_workers++, *name, cli_text(cli, *name), e);
 	}
-	return 0;
+	/* For the live report. */
+	for (size_t n = 0; rc == 0 && n < PASSED_MAX && (limit = cli_next(cli, "fail-if", &at));
+	     n++)
+		rc = pass_flag(&ret_aggregator[n], "fail-if", limit, e);
+	return rc;
+}
+
+/* Rejects what would have no effect, and what a worker would only reject inside its container. */
+static int check_flags(const struct cli *cli, const struct plan_options *plan, struct err *e)
+{
+	const struct database *d = database_find(plan->source);
+	const char *platform = cli_text(cli, "platform");
+	int64_t n;
+
+	if (platform && strcmp(platform, "docker-compose") != 0)
+		return err_set(e, ERR_INVALID,
+			       "'load run' starts containers only with --platform docker-compose, "
+			       "not '%.80s'; for Kubernetes, 'drover load generate --platform "
+			       "kubernetes' writes the files and prints the commands",
+			       platform);
+	if (cli_given(cli, "password-file"))
+		return err_set(e, ERR_INVALID,
+			       "--password-file needs --connection-string; a database in a "
+			       "container gets a random password");
+	if (cli_flag(cli, "append") && cli_flag(cli, "replace"))
+		return err_set(e, ERR_INVALID, "--replace and --append cannot be combined");
+	if (cli_flag(cli, "append") && d && d->image)
+		return err_set(e, ERR_INVALID,
+			       "--append needs --connection-string; a database in a container "
+			       "always starts empty");
+	return cli_given(cli, "concurrency")
+		       ? cli_number_within(cli, "concurrency", 1, WORKER_CONCURRENCY_MAX, &n, e)
+		       : 0;
 }
 
 int load_reject_container_flags(const struct cli *cli, struct err *e)
@@ -52,12 +91,18 @@ int load_in_containers(struct cli *cli, const struct plan_options *plan,
 {
 	const char *dir = cli_text(cli, "results-dir");
 	struct plan_options options = *plan;
-	char *flags[NAMES_N + 1] = {0}, older[64] = "";
-	int lock = -1, rc = plan_run_check(plan, e);
+	char *workers[PASSED_MAX + 1] = {0}, *aggregator[PASSED_MAX + 1] = {0}, older[64] = "";
+	int lock = -1, rc = check_flags(cli, plan, e);
 
-	options.worker_flags = (const char *const *)flags;
+	options.tables = cli_text(cli, "tables");
+	options.report_interval = cli_text(cli, "report-interval");
+	options.listen = cli_text(cli, "listen");
+	options.worker_flags = (const char *const *)workers;
+	options.aggregator_flags = (const char *const *)aggregator;
 	if (rc == 0)
-		rc = make_flags(cli, flags, e);
+		rc = pass_flags(cli, workers, aggregator, e);
+	if (rc == 0)
+		rc = plan_run_check(&options, e);
 	if (rc == 0)
 		rc = results_folder_open(dir, plan->workers, plan->source, cli_flag(cli, "append"),
 					 &lock, older, e);
@@ -66,6 +111,7 @@ int load_in_containers(struct cli *cli, const struct plan_options *plan,
 	if (rc == 0)
 		rc = plan_run(&(struct plan_run_options){.plan = &options,
 							 .results_dir = dir,
+							 .output_dir = cli_text(cli, "output-dir"),
 							 .keep = cli_flag(cli, "keep"),
 							 .stopped = cli_interrupted,
 							 .go_on = cli_go_on},
@@ -74,7 +120,9 @@ int load_in_containers(struct cli *cli, const struct plan_options *plan,
 		rc = aggregate_read(ret_aggregate, dir, plan->workers, e);
 	if (lock >= 0)
 		close(lock);
-	for (size_t i = 0; i < NAMES_N; i++)
-		free(flags[i]);
+	for (size_t i = 0; i < PASSED_MAX; i++) {
+		free(workers[i]);
+		free(aggregator[i]);
+	}
 	return rc;
 }

@@ -1,16 +1,23 @@
 /* drover load generate */
 #include "console/control/quote.h"
+#include "console/kubernetes/make_kubernetes.h"
+#include "console/load/deploy/databases.h"
 #include "console/load/deploy/plan_files.h"
 #include "console/load/deploy/plan_flags.h"
+#include "console/load/run/mix_flags.h"
+#include "console/load/workload/sql_workload.h"
 #include "console/cli/cli.h"
 
 #include <string.h>
 
 static const struct flag flags[] = {
 	PLAN_FLAGS,
+	{"warm-up", 0, FLAG_DURATION, "TIME", NULL, "unmeasured time before --duration"},
 	{"platform", 'p', FLAG_TEXT, "NAME", "docker-compose",
 	 "docker-compose, kubernetes or both"},
 	{"output-dir", 0, FLAG_TEXT, "DIR", PLAN_NAME, "output directory"},
+	{"namespace", 0, FLAG_TEXT, "NAME", NULL,
+	 "an existing Kubernetes namespace (default: create " PLAN_NAME ")"},
 	{0},
 };
 
@@ -32,6 +39,35 @@ static int read_platforms(const struct cli *cli, unsigned *ret_platforms, struct
 	return err_set(e, ERR_INVALID,
 		       "--platform must be docker-compose, kubernetes or both, not '%.80s'",
 		       cli_text(cli, "platform"));
+}
+
+static int read_namespace(const struct cli *cli, unsigned platforms, struct plan_options *o,
+			  struct err *e)
+{
+	o->namespace = cli_text(cli, "namespace");
+	if (o->namespace && !(platforms & PLAN_KUBERNETES))
+		return err_set(e, ERR_INVALID, "--namespace needs --platform kubernetes or both");
+	return kubernetes_check_namespace(o->namespace, e);
+}
+
+/* What the workers would reject about the mixed phase is rejected now. */
+static int check_mix(const struct cli *cli, const struct plan *p, struct err *e)
+{
+	const struct plan_options *o = &p->options;
+	struct sql_workload *workload = NULL;
+	struct schema *schema = NULL;
+	struct worker_mix mix;
+	int rc = mix_flags_read(cli, &mix, e);
+
+	if (rc || !o->workload)
+		return rc;
+	rc = schema_parse(&schema, p->files[0].text, o->schema, e);
+	if (rc == 0)
+		rc = sql_workload_read(&workload, o->workload, schema, source_kind_find(o->source),
+				       database_find(o->source)->address, e);
+	sql_workload_free(workload);
+	schema_free(schema);
+	return rc;
 }
 
 /* --- what is said --- */
@@ -85,7 +121,7 @@ static void put_path(struct buf *b, const char *dir, const char *file)
 	buf_done(&path);
 }
 
-static void print_compose(const char *dir)
+static void print_compose(const char *dir, const struct plan *p)
 {
 	static const char *const steps[][2] = {{"begin ", "up -d"},
 					       {"follow", "logs -f aggregator"},
@@ -96,34 +132,40 @@ static void print_compose(const char *dir)
 	buf_init(&file, 1u << 16);
 	put_path(&file, dir, PLAN_COMPOSE_FILE);
 	printf("\nWith Compose:\n");
-	for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++)
-		printf("  %s  docker compose -f %s %s\n", steps[i][0], buf_str(&file), steps[i][1]);
+	for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
+		if (!p->options.workload || strcmp(steps[i][0], "verify") != 0)
+			printf("  %s  docker compose -f %s %s\n", steps[i][0], buf_str(&file),
+			       steps[i][1]);
+	}
 	buf_done(&file);
 }
 
 static void print_kubernetes(const char *dir, const struct plan *p)
 {
+	const char *namespace = plan_namespace(p);
 	struct buf b;
 
 	buf_init(&b, 1u << 18);
 	buf_printf(&b, "\nOn Kubernetes:\n  begin   kubectl apply -f ");
-	put_path(&b, dir, PLAN_NAMESPACE_FILE);
-	buf_printf(&b, " -f ");
-	put_path(&b, dir, PLAN_KUBERNETES_FILE);
-	if (p->secret) {
-		buf_printf(&b, " -f ");
-		put_path(&b, dir, "kubernetes/secret.yaml");
+	put_path(&b, dir, "kubernetes/");
+	buf_printf(&b, "\n  follow  kubectl logs -f -n %s job/" PLAN_NAME "-aggregator\n",
+		   namespace);
+	buf_printf(&b, "  fetch   kubectl cp -n %s " PLAN_KEEPER "-0:/results ", namespace);
+	put_path(&b, dir, "results");
+	buf_printf(&b, "\n  report  drover load aggregate --workers %u --results-dir ",
+		   p->options.workers);
+	put_path(&b, dir, "results");
+	if (plan_volume_find(p, "data")) {
+		buf_printf(&b, "\n  files   kubectl cp -n %s " PLAN_KEEPER "-0:/data ", namespace);
+		put_path(&b, dir, "data");
 	}
-	buf_printf(&b,
-		   "\n  follow  kubectl logs -f -n " PLAN_NAME " job/" PLAN_NAME "-aggregator\n");
-	if (!p->options.duration) {
-		buf_printf(&b, "  verify  kubectl apply -f ");
-		put_path(&b, dir, "kubernetes/verify-job.yaml");
-		buf_printf(&b, "\n");
+	if (!p->options.duration && !p->options.workload) {
+		buf_printf(&b, "\n  verify  kubectl apply -f ");
+		put_path(&b, dir, PLAN_VERIFY_FILE);
 	}
-	printf("%s  remove  kubectl delete -n " PLAN_NAME " -l app.kubernetes.io/name=" PLAN_NAME
+	printf("%s\n  remove  kubectl delete -n %s -l app.kubernetes.io/name=" PLAN_NAME
 	       " job,statefulset,service,configmap,secret,pvc\n",
-	       buf_str(&b));
+	       buf_str(&b), namespace);
 	buf_done(&b);
 }
 
@@ -132,11 +174,11 @@ static void print_next(const struct cli *cli, const struct plan *p, unsigned pla
 	const char *dir = cli_text(cli, "output-dir");
 
 	if (platforms & PLAN_COMPOSE)
-		print_compose(dir);
+		print_compose(dir, p);
 	if (!(platforms & PLAN_KUBERNETES))
 		return;
 	print_kubernetes(dir, p);
-	if (p->options.duration)
+	if (p->options.duration && !p->options.workload)
 		fprintf(stderr, "drover load generate: updates can only be verified with Compose, "
 				"where all workers' journals are in one place\n");
 	if (!cli_given(cli, "image"))
@@ -179,7 +221,11 @@ static int run_generate(struct cli *cli)
 	if (rc == 0)
 		rc = plan_flags_read(cli, &options, e);
 	if (rc == 0)
+		rc = read_namespace(cli, platforms, &options, e);
+	if (rc == 0)
 		rc = plan_make(&p, &options, e);
+	if (rc == 0)
+		rc = check_mix(cli, p, e);
 	if (rc == 0)
 		rc = plan_files_write(p, cli_text(cli, "output-dir"), platforms, cli->dry_run,
 				      &names, e);
@@ -198,7 +244,8 @@ const struct command command_load_generate = {
 	.traits = COMMAND_OUTPUT | COMMAND_DESTRUCTIVE,
 	.help = "write the files for a load test in containers",
 	.details = "Writes Compose or Kubernetes files for a database, its workers and an "
-		   "aggregator of their results. 'drover load run' also starts them.",
+		   "aggregator of their results. 'drover load run' also starts them, with Compose. "
+		   "See drover-load-containers(7).",
 	.flags = flags,
 	.run = run_generate,
 };

@@ -82,17 +82,23 @@ static bool is_image(const char *text)
 		      "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._/:@-") == n;
 }
 
+int kubernetes_check_namespace(const char *namespace, struct err *e)
+{
+	if (!namespace || is_label(namespace))
+		return 0;
+	return err_set(e, ERR_INVALID,
+		       "--namespace takes up to 63 lowercase letters, digits and '-', not '%.80s'",
+		       namespace);
+}
+
 static int check(const struct kubernetes_options *o, struct err *e)
 {
 	int rc = make_cluster_check(&o->cluster, e);
 
+	if (rc == 0)
+		rc = kubernetes_check_namespace(o->namespace, e);
 	if (rc)
 		return rc;
-	if (o->namespace && !is_label(o->namespace))
-		return err_set(
-			e, ERR_INVALID,
-			"--namespace takes up to 63 lowercase letters, digits and '-', not '%.80s'",
-			o->namespace);
 	if (!is_quantity(o->storage))
 		return err_set(e, ERR_INVALID, "--storage must look like 10Gi, not '%.80s'",
 			       o->storage);

@@ -29,6 +29,9 @@ struct kubernetes_options {
 int make_kubernetes(const struct kubernetes_options *o, struct cluster_conf *ret_conf,
 		    struct err *e);
 
+/* ERR_INVALID: Kubernetes would reject this value of --namespace. NULL is fine. */
+int kubernetes_check_namespace(const char *namespace, struct err *e);
+
 /* Makes a name for objects of Kubernetes from a folder's name, which may be anything. */
 #define KUBERNETES_NAME_MAX \
 	41 /* Pods, Services and labels have it with something behind, 63 at most */

@@ -13,10 +13,7 @@ ROWS=600000 # the workers must outlast the podman commands that find one, which 
 # Services are found by their names, which podman supports only with netavark.
 NETWORK=netavark containers
 postgresql_image docker.io/library/postgres:16
-mkdir "$WORK/empty"
-run env ENGINE=podman DROVER=localhost/drover:latest CONTEXT="$WORK/empty" \
-	FLAGS='--build-arg PACKAGES=libpq5 --layers=false' "$ROOT/scripts/container/image" load
-[ "$code" = 0 ] || give_up 'make image-load builds the workers'"'"' image'
+load_image
 
 cat >"$WORK/schema.yaml" <<'END'
 tables:
@@ -37,7 +34,6 @@ has_begun() {
 	grep -q 'all workers start together' "$WORK/told"
 }
 
-export DROVER_ENGINE=podman
 background timeout -k 10 $((200 * ${E2E_PATIENCE:-1})) "$DROVER" load run --source postgresql \
 	--schema "$WORK/schema.yaml" --workers 3 --row-count $ROWS --batch-size 100 --tmpfs --keep \
 	--results-dir "$WORK/results" -o json >"$WORK/result" 2>"$WORK/told"

@@ -41,7 +41,11 @@ refused 'memory-limit must be 64Mi' --source csv --memory-limit 1Mi
 refused 'must look like 0.5' --source csv --cpu-limit all
 refused 'not to csv files' --source csv --tmpfs
 refused 'registry/name:tag' --source csv --image '--privileged'
-refused 'needs --duration' --source mysql --rate 5
+refused 'requires --duration' --source mysql --rate 5
+refused 'stages' --source mysql --duration 1s --stages fast
+refused 'schema.yaml:1: ' --source mysql --duration 1s --workload "$WORK/schema.yaml"
+refused 'namespace needs --platform kubernetes' --source mysql --namespace shop
+refused 'lowercase letters' --source mysql --platform kubernetes --namespace Shop
 refused 'cannot read and update single rows' --source csv --duration 5s
 sed 's/uuid/uuuid/' "$WORK/schema.yaml" >"$WORK/wrong.yaml"
 refused 'wrong.yaml:8: ' --source csv --schema "$WORK/wrong.yaml"
@@ -59,10 +63,11 @@ for source in mysql postgresql mongodb neo4j kafka csv jsonl drover; do
 done
 is $made 24 'each source in each size'
 generate made/memory --source mysql --platform both --tmpfs --workers 3 --cpu-limit 1.5 --memory-limit 3Gi \
-	--duration 10s --read-ratio 0.9 --image 'registry.example:5000/load@sha256:0123456789abcdef'
-is "$code" 0 'data in memory, and a mixed phase'
-generate made/memory-kafka --source kafka --platform both --tmpfs
-is "$code" 0 'data in memory of an image that does not begin as root'
+	--duration 10s --stages 10,20 --schema "$ROOT/ini/load/workloads/ycsb-schema.yaml" \
+	--workload "$ROOT/ini/load/workloads/ycsb-a.yaml" --image 'registry.example:5000/load@sha256:0123456789abcdef'
+is "$code" 0 'data in memory, and a workload'
+generate made/memory-kafka --source kafka --platform both --tmpfs --namespace 123
+is "$code" 0 'data in memory of an image that does not begin as root, in a namespace whose name is a number'
 timeout -k 10 $((120 * ${E2E_PATIENCE:-1})) node "$ROOT/tests/e2e/kubernetes/load.js" "$WORK/check" \
 	"$WORK"/made/* >"$WORK/shown" 2>&1
 said=$(tail -n 20 "$WORK/shown")
@@ -127,5 +132,30 @@ holds 'makes nothing' test ! -e "$WORK/nothing"
 run env DROVER_ENGINE=nothing "$DROVER" load run --source csv --schema "$WORK/schema.yaml" --results-dir "$WORK/nothing"
 like "$code $err" '^1 .*nothing is not installed. To run without containers, .* --connection-string' \
 	'load run without an engine says what is possible without'
+
+# --- flags of load run that containers cannot honour ---
+
+not_run() { # WHY FLAG...
+	run "$DROVER" load run --source mysql --schema "$WORK/schema.yaml" --results-dir "$WORK/nothing" "${@:2}"
+	like "$code $err" "^2 .*$1" "load run rejects ${*:2}"
+}
+not_run 'drover load generate --platform kubernetes' --platform kubernetes
+not_run 'gets a random password' --password-file "$WORK/schema.yaml"
+not_run 'always starts empty' --append
+not_run 'warm-up .* --duration' --warm-up 1s
+not_run 'concurrency' --concurrency 0
+not_run "no table 'user'" --tables orders,user
+not_run 'listen must look like' --listen 9090
+not_run 'output-dir applies only to containers' --local --connection-string "$WORK/nothing" --output-dir "$WORK/nothing"
 holds 'and makes nothing either' test ! -e "$WORK/nothing"
+
+# --- rootless Docker, of which a script stands in for 'docker info' ---
+
+# shellcheck disable=SC2016 # the script's own argument
+printf '#!/bin/sh\n[ "$1" != info ] || printf "name=seccomp,profile=builtin\\nname=rootless\\n"\n' >"$WORK/docker"
+chmod 755 "$WORK/docker"
+DROVER_ENGINE=$WORK/docker generate rootless --source csv
+run env DROVER_ENGINE="$WORK/docker" "$DROVER" init "$WORK/rootless/c" --containers
+is "$(grep -hE 'user:|userns' "$WORK"/rootless/{docker-compose.loadtest.yml,c/compose.yaml} | sort -u | xargs)" 'user: 0:0' \
+	'with rootless Docker containers run as root, which is the calling user'
 finish

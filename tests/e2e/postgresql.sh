@@ -2,8 +2,8 @@
 # it after containers.sh.
 #
 # `postgresql_image NAME` makes it of the PostgreSQL that is installed on this machine. What drover asks of
-# the official image it does as well: it takes POSTGRES_PASSWORD_FILE, POSTGRES_DB and PGDATA, begins as root,
-# and makes its first data with a server that no other machine can reach.
+# the official image it does as well: it takes POSTGRES_PASSWORD_FILE, POSTGRES_DB and PGDATA, starts as root
+# or as its user 999, and makes its first data with a server that no other machine can reach.
 #
 # shellcheck shell=bash
 POSTGRESQL=$(printf '%s\n' /usr/lib/postgresql/*/bin/postgres | sort -V | tail -n 1)
@@ -13,10 +13,10 @@ write_entrypoint() { # FILE
 	cat >"$1" <<'END'
 #!/bin/bash
 set -eu
+[ -n "${POSTGRES_PASSWORD:-}" ] || POSTGRES_PASSWORD=$(<"$POSTGRES_PASSWORD_FILE")
+export POSTGRES_PASSWORD
+install -d -o postgres -m 700 "$PGDATA"
 if [ "$(id -u)" = 0 ]; then
-	POSTGRES_PASSWORD=$(<"$POSTGRES_PASSWORD_FILE")
-	export POSTGRES_PASSWORD
-	install -d -o postgres -m 700 "$PGDATA" /run/postgresql
 	exec setpriv --reuid=postgres --regid=postgres --clear-groups "$0" "$@"
 fi
 if [ ! -s "$PGDATA/PG_VERSION" ]; then
@@ -51,7 +51,8 @@ postgresql_image() { # NAME
 		FROM localhost/debian:12
 		ADD files.tar /
 		COPY entrypoint /usr/local/bin/
-		RUN groupadd --system postgres && useradd --system --gid postgres postgres && ldconfig
+		RUN groupadd --gid 999 postgres && useradd --system --uid 999 --gid postgres postgres && \\
+			install -d -o postgres /run/postgresql && ldconfig
 		ENV PATH=$POSTGRESQL/bin:/usr/local/bin:/usr/bin:/bin
 		ENTRYPOINT ["entrypoint"]
 		CMD ["postgres"]

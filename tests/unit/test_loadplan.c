@@ -246,7 +246,7 @@ static void both_platforms_run_the_same_commands(void **state)
 {
 	static const char *const flags[] = {"--tables=a: b,$HOME #$(id) $$ \"x\" 'y'", "--x=-1",
 					    NULL};
-	const struct compose_user user = {1000, 1000, false};
+	const struct engine_user user = {1000, 1000, false};
 
 	(void)state;
 	for (const struct database *d = databases; d->name; d++) {
@@ -358,7 +358,7 @@ static void only_databases_with_a_log_in_have_a_secret(void **state)
 static void the_most_workers_fit(void **state)
 {
 	struct plan_options o = options("csv", "small");
-	const struct compose_user user = {1000, 1000, true};
+	const struct engine_user user = {1000, 1000, true};
 	struct err e = {0};
 	struct buf b;
 

@@ -95,36 +95,66 @@ static void enter_with_password(struct plan *p, struct plan_service *s, const ch
 	plan_word(p, &s->entrypoint, "%s", s->name);
 }
 
-/* Their own programs for this start a whole Java or Node.js, on the processor that is tested. */
-static void check_connection(struct plan *p, struct plan_service *s, const char *host)
+/* Their own programs for this start a whole Java runtime, on the processor that is tested. */
+static void check_connection(struct plan *p, struct plan_service *s)
 {
 	plan_word(p, &s->health, "bash");
 	plan_word(p, &s->health, "-c");
-	plan_word(p, &s->health, ": </dev/tcp/%s/%u", host, s->ports[0]);
+	plan_word(p, &s->health, ": </dev/tcp/127.0.0.1/%u", s->ports[0]);
 }
 
+static void check_file(struct plan *p, struct plan_service *s, const char *path)
+{
+	plan_word(p, &s->health, "test");
+	plan_word(p, &s->health, "-e");
+	plan_word(p, &s->health, "%s", path);
+}
+
+/* A replica set of one member, which with passwords needs a key file. The member calls itself
+ * localhost, because on Kubernetes its Service leads nowhere until it is ready; workers therefore
+ * connect directly. */
 static void fill_mongodb(struct plan *p, struct plan_service *s, uint64_t memory)
 {
+	static const char script[] =
+		"set -e\n"
+		"rm -f /tmp/ready /tmp/key\n"
+		"(umask 077; head -c 48 /dev/urandom | base64 >/tmp/key)\n"
+		"[ $UID != 0 ] || chown mongodb /tmp/key\n"
+		"initiate='db.auth(\"root\", process.env.MONGO_INITDB_ROOT_PASSWORD);\n"
+		"  if (!db.hello().setName)\n"
+		"    rs.initiate({_id: \"rs0\", members: [{_id: 0, host: \"localhost:27017\"}]});\n"
+		"  quit(db.hello().isWritablePrimary ? 0 : 1)'\n"
+		"(until (: </dev/tcp/$HOSTNAME/27017) 2>/dev/null &&\n"
+		"  HOME=/tmp mongosh --quiet --eval \"$initiate\" admin; do sleep 1; done\n"
+		"touch /tmp/ready) &\n"
+		"exec docker-entrypoint.sh \"$@\"\n";
 	uint64_t cache = between(GIB / 4, memory * 2 / 5, UINT64_MAX);
 
 	plan_set(p, s, "MONGO_INITDB_ROOT_USERNAME", "root");
-	enter_with_password(p, s, "MONGO_INITDB_ROOT_PASSWORD=", "docker-entrypoint.sh");
+	enter_with_password(p, s, "MONGO_INITDB_ROOT_PASSWORD=", "bash -c");
+	plan_word(p, &s->command, "%s", script);
+	plan_word(p, &s->command, "%s", s->name); /* the script's $0 */
 	plan_word(p, &s->command, "mongod");
+	plan_word(p, &s->command, "--replSet=rs0");
+	plan_word(p, &s->command, "--keyFile=/tmp/key");
+	plan_word(p, &s->command, "--oplogSize=%llu", mib(log_bytes(p, 32 * MIB)));
 	plan_word(p, &s->command, "--wiredTigerCacheSizeGB=%.2f", (double)cache / (double)GIB);
-	check_connection(p, s, "$HOSTNAME");
+	check_file(p, s, "/tmp/ready");
 }
 
 static void fill_neo4j(struct plan *p, struct plan_service *s, uint64_t memory)
 {
 	enter_with_password(p, s, "NEO4J_AUTH=neo4j/", "tini -g -- /startup/docker-entrypoint.sh");
 	plan_word(p, &s->command, "neo4j");
+	/* The image includes this plugin, so nothing is downloaded. */
+	plan_set(p, s, "NEO4J_PLUGINS", "[\"apoc\"]");
 	plan_set(p, s, "NEO4J_server_memory_heap_initial__size", "%llum", mib(memory * 2 / 5));
 	plan_set(p, s, "NEO4J_server_memory_heap_max__size", "%llum", mib(memory * 2 / 5));
 	plan_set(p, s, "NEO4J_server_memory_pagecache_size", "%llum", mib(memory * 3 / 10));
 	/* Without this each of its two databases takes 256 MB at once. */
 	plan_set(p, s, "NEO4J_db_tx__log_preallocate", "false");
 	plan_set(p, s, "NEO4J_dbms_usage__report_enabled", "false");
-	check_connection(p, s, "127.0.0.1");
+	check_connection(p, s);
 }
 
 /* One node that is broker and controller. What it tells clients to connect to is the name of its
@@ -135,7 +165,6 @@ static void fill_kafka(struct plan *p, struct plan_service *s, uint64_t memory)
 		{"KAFKA_NODE_ID", "1"},
 		{"KAFKA_PROCESS_ROLES", "broker,controller"},
 		{"KAFKA_LISTENERS", "PLAINTEXT://:9092,CONTROLLER://localhost:9093"},
-		{"KAFKA_ADVERTISED_LISTENERS", "PLAINTEXT://kafka:9092"},
 		{"KAFKA_LISTENER_SECURITY_PROTOCOL_MAP",
 		 "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT"},
 		{"KAFKA_CONTROLLER_LISTENER_NAMES", "CONTROLLER"},
@@ -152,9 +181,10 @@ static void fill_kafka(struct plan *p, struct plan_service *s, uint64_t memory)
 
 	for (size_t i = 0; i < sizeof fixed / sizeof fixed[0]; i++)
 		plan_set(p, s, fixed[i].name, "%s", fixed[i].value);
+	plan_set(p, s, "KAFKA_ADVERTISED_LISTENERS", "PLAINTEXT://%s:9092", s->host);
 	plan_set(p, s, "KAFKA_NUM_IO_THREADS", "%u", 2 * processors(p));
 	plan_set(p, s, "KAFKA_HEAP_OPTS", "-Xms%llum -Xmx%llum", mib(memory / 2), mib(memory / 2));
-	check_connection(p, s, "127.0.0.1");
+	check_connection(p, s);
 }
 
 /* A cluster of one node, which others reach by MySQL's protocol only. */
@@ -176,14 +206,13 @@ static void fill_drover(struct plan *p, struct plan_service *s, uint64_t memory)
 	(void)memory; /* what it has of its own is little, and the system's cache does the rest */
 	s->image = p->options.image;
 	s->root = true;
-	enter_with_password(p, s,
-			    "PASSWORD=", "setpriv --reuid=drover --regid=drover --clear-groups");
+	enter_with_password(
+		p, s, "PASSWORD=",
+		"$([ $UID != 0 ] || echo setpriv --reuid=drover --regid=drover --clear-groups)");
 	plan_word(p, &s->command, "bash");
 	plan_word(p, &s->command, "-c");
 	plan_word(p, &s->command, "%s", script);
-	plan_word(p, &s->health, "test");
-	plan_word(p, &s->health, "-e");
-	plan_word(p, &s->health, "/var/lib/drover/c/ready");
+	check_file(p, s, "/var/lib/drover/c/ready");
 }
 
 const struct database databases[] = {
@@ -193,6 +222,7 @@ const struct database databases[] = {
 		.image = "docker.io/library/mysql:8.0",
 		.port = 3306,
 		.address = "mysql://root@mysql:3306/" PLAN_NAME,
+		.user = 999,
 		.data = "/var/lib/mysql",
 		.memory_min = 512 * MIB,
 		.tmpfs_min = 256 * MIB,
@@ -205,6 +235,7 @@ const struct database databases[] = {
 		.image = "docker.io/library/postgres:16",
 		.port = 5432,
 		.address = "postgresql://postgres@postgresql:5432/" PLAN_NAME,
+		.user = 999,
 		.data = "/var/lib/postgresql/data",
 		.memory_min = 128 * MIB,
 		.tmpfs_min = 128 * MIB,
@@ -216,7 +247,9 @@ const struct database databases[] = {
 		.other = "mongo",
 		.image = "docker.io/library/mongo:7",
 		.port = 27017,
-		.address = "mongodb://root@mongodb:27017/" PLAN_NAME "?authSource=admin",
+		.address = "mongodb://root@mongodb:27017/" PLAN_NAME
+			   "?authSource=admin&directConnection=true",
+		.user = 999,
 		.data = "/data/db",
 		.memory_min = 512 * MIB,
 		.tmpfs_min = 512 * MIB,
@@ -228,6 +261,7 @@ const struct database databases[] = {
 		.image = "docker.io/library/neo4j:5",
 		.port = 7474,
 		.address = "http://neo4j@neo4j:7474/neo4j",
+		.user = 7474,
 		.data = "/data",
 		.memory_min = GIB,
 		.tmpfs_min = 256 * MIB,
@@ -239,6 +273,7 @@ const struct database databases[] = {
 		.image = "docker.io/apache/kafka:3.9.0",
 		.port = 9092,
 		.address = "kafka://kafka:9092",
+		.user = 1000,
 		.data = "/var/lib/kafka/data",
 		.memory_min = GIB,
 		.tmpfs_min = 256 * MIB,
@@ -254,6 +289,7 @@ const struct database databases[] = {
 		.image = "",
 		.port = 9093,
 		.address = "mysql://admin@drover:9093/main",
+		.user = PLAN_USER,
 		.data = "/var/lib/drover",
 		.memory_min = 64 * MIB,
 		.tmpfs_min = 256 * MIB,

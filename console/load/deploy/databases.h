@@ -10,16 +10,16 @@
 #include "console/load/deploy/plan.h"
 
 struct database {
-	const char *name;    /* as --source takes it; also of its service */
-	const char *other;   /* another name, or NULL */
-	const char *image;   /* NULL: workers write files, there is no service */
-	uint16_t port;	     /* that workers connect to */
-	const char *address; /* what workers connect to, without a password */
-	const char *data;    /* folder with the data; of files: where workers write them */
-	uint64_t memory_min; /* with less it does not start */
-	uint64_t tmpfs_min;  /* what it takes before the first row, and some more */
-	uint32_t group;	     /* as in struct plan_service */
-	bool password;	     /* workers log in with one */
+	const char *name;     /* as --source takes it; also of its service */
+	const char *other;    /* another name, or NULL */
+	const char *image;    /* NULL: workers write files, there is no service */
+	uint16_t port;	      /* that workers connect to */
+	const char *address;  /* what workers connect to, without a password; contains NAME:PORT */
+	const char *data;     /* folder with the data; of files: where workers write them */
+	uint64_t memory_min;  /* with less it does not start */
+	uint64_t tmpfs_min;   /* what it takes before the first row, and some more */
+	uint32_t user, group; /* as in struct plan_service */
+	bool password;	      /* workers log in with one */
 	/* Adds command, environment and health check. memory_bytes is what the settings may count
 	 * on, without a tmpfs. */
 	void (*fill)(struct plan *p, struct plan_service *s, uint64_t memory_bytes);

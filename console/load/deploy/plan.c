@@ -189,6 +189,11 @@ const struct plan_volume *plan_volume_find(const struct plan *p, const char *nam
 	return NULL;
 }
 
+const char *plan_namespace(const struct plan *p)
+{
+	return p->options.namespace ? p->options.namespace : PLAN_NAME;
+}
+
 /* --- services --- */
 
 static struct plan_service *add_service(struct plan *p, const char *part, enum plan_life life)
@@ -196,6 +201,7 @@ static struct plan_service *add_service(struct plan *p, const char *part, enum p
 	struct plan_service *s = &p->services[p->services_n++];
 
 	s->name = s->part = part;
+	s->host = p->options.namespace ? plan_text(p, PLAN_NAME "-%s", part) : part;
 	s->life = life;
 	s->cpu_milli = p->options.cpu_milli;
 	s->memory_bytes = p->options.memory_bytes;
@@ -210,7 +216,7 @@ static struct plan_service *add_own(struct plan *p, const char *part, enum plan_
 
 	s->own = true;
 	s->image = p->options.image;
-	s->group = PLAN_USER;
+	s->user = s->group = PLAN_USER;
 	plan_word(p, &s->command, "drover");
 	plan_word(p, &s->command, "load");
 	plan_word(p, &s->command, "%s", verb);
@@ -223,6 +229,12 @@ static void add_flag(struct plan *p, struct plan_service *s, const char *name, c
 		return;
 	/* In one word: a value may begin with a dash. */
 	plan_word(p, &s->command, "--%s=%s", name, value);
+}
+
+static void add_flags(struct plan *p, struct plan_service *s, const char *const *flags)
+{
+	for (; flags && *flags; flags++)
+		plan_word(p, &s->command, "%s", *flags);
 }
 
 /* Mounts one of the plan's files, and names it in a flag. */
@@ -252,6 +264,7 @@ static struct plan_service *add_database(struct plan *p, const struct database *
 	struct plan_mount data = {.kind = PLAN_VOLUME, .path = d->data};
 
 	s->image = d->image;
+	s->user = d->user;
 	s->group = d->group;
 	s->ports[s->ports_n++] = d->port;
 	s->memory_bytes = memory;
@@ -275,6 +288,20 @@ static struct plan_service *add_database(struct plan *p, const struct database *
 	return s;
 }
 
+static void mount_data(struct plan *p, struct plan_service *s, const struct database *d)
+{
+	plan_mount(p, s,
+		   &(struct plan_mount){.kind = PLAN_VOLUME, .source = "data", .path = d->data});
+}
+
+static const char *address_at(struct plan *p, const struct database *d, const char *host)
+{
+	const char *name = strstr(d->address, plan_text(p, "%s:%u", d->name, d->port));
+
+	return plan_text(p, "%.*s%s%s", (int)(name - d->address), d->address, host,
+			 name + strlen(d->name));
+}
+
 /* What workers and the verification have in common. */
 static void aim(struct plan *p, struct plan_service *s, const struct database *d,
 		const struct plan_service *database)
@@ -282,8 +309,10 @@ static void aim(struct plan *p, struct plan_service *s, const struct database *d
 	const struct plan_options *o = &p->options;
 
 	add_flag(p, s, "source", d->name);
-	add_flag(p, s, "connection-string", d->address);
+	add_flag(p, s, "connection-string",
+		 database ? address_at(p, d, database->host) : d->address);
 	add_file(p, s, "schema", "schema.yaml");
+	add_flag(p, s, "tables", o->tables);
 	add_flag(p, s, "row-count", plan_text(p, "%llu", (unsigned long long)o->rows));
 	add_flag(p, s, "seed", plan_text(p, "%llu", (unsigned long long)o->seed));
 	if (d->password) {
@@ -293,9 +322,7 @@ static void aim(struct plan *p, struct plan_service *s, const struct database *d
 	if (database)
 		s->waits[s->waits_n++] = database;
 	else
-		plan_mount(p, s,
-			   &(struct plan_mount){
-				   .kind = PLAN_VOLUME, .source = "data", .path = d->data});
+		mount_data(p, s, d);
 }
 
 static void mount_results(struct plan *p, struct plan_service *s)
@@ -314,10 +341,13 @@ static struct plan_service *add_aggregator(struct plan *p, const struct plan_ser
 	s->cpu_milli = 500;
 	s->memory_bytes = 256 * MIB;
 	s->ports[s->ports_n++] = PLAN_AGGREGATOR_PORT;
-	s->publish = o->port;
+	s->publish = o->listen;
+	s->collects = true;
 	add_flag(p, s, "listen", plan_text(p, "0.0.0.0:%u", PLAN_AGGREGATOR_PORT));
 	add_flag(p, s, "workers", plan_text(p, "%u", o->workers));
 	add_flag(p, s, "missing-after", "2m");
+	add_flag(p, s, "report-interval", o->report_interval);
+	add_flags(p, s, o->aggregator_flags);
 	add_flag(p, s, "results-dir", "/results");
 	mount_results(p, s);
 	if (database)
@@ -331,13 +361,14 @@ static void add_worker(struct plan *p, const struct database *d, uint32_t i,
 	const struct plan_options *o = &p->options;
 	struct plan_service *s = add_own(p, "populate", PLAN_ONCE, "worker");
 
-	s->name = plan_text(p, "populate-%u", i);
+	s->name = s->host = plan_text(p, "populate-%u", i);
 	s->retries = 5;
 	add_flag(p, s, "worker-id", plan_text(p, "%u", i));
 	add_flag(p, s, "workers", plan_text(p, "%u", o->workers));
 	aim(p, s, d, database);
 	add_flag(p, s, "batch-size", plan_text(p, "%u", o->batch));
 	add_flag(p, s, "duration", o->duration);
+	add_flag(p, s, "warm-up", o->warm_up);
 	add_flag(p, s, "rate", o->rate);
 	add_flag(p, s, "stages", o->stages);
 	add_flag(p, s, "find-limit", o->find_limit);
@@ -345,10 +376,10 @@ static void add_worker(struct plan *p, const struct database *d, uint32_t i,
 		add_file(p, s, "workload", "workload.yaml");
 	add_flag(p, s, "read-ratio", o->read_ratio);
 	add_flag(p, s, "hot-keys", o->hot_keys);
-	for (const char *const *flag = o->worker_flags; flag && *flag; flag++)
-		plan_word(p, &s->command, "%s", *flag);
+	add_flag(p, s, "report-interval", o->report_interval);
+	add_flags(p, s, o->worker_flags);
 	add_flag(p, s, "coordinator",
-		 plan_text(p, "%s:%u", aggregator->name, PLAN_AGGREGATOR_PORT));
+		 plan_text(p, "%s:%u", aggregator->host, PLAN_AGGREGATOR_PORT));
 	add_flag(p, s, "metrics-output", plan_text(p, "/results/worker-%u.json", i));
 	mount_results(p, s);
 	/* With these a worker warns if it has less. */
@@ -372,14 +403,38 @@ static void add_verification(struct plan *p, const struct database *d,
 	s->beside_others = true;
 }
 
+/* It only waits, so that 'kubectl cp' can read the results, and the files that workers wrote. */
+static void add_keeper(struct plan *p, const struct database *d)
+{
+	struct plan_service *s = &p->keeper;
+
+	*s = (struct plan_service){.name = "results",
+				   .host = PLAN_KEEPER,
+				   .part = "results",
+				   .image = p->options.image,
+				   .life = PLAN_LASTING,
+				   .own = true,
+				   .collects = true,
+				   .user = PLAN_USER,
+				   .group = PLAN_USER,
+				   .cpu_milli = 200,
+				   .memory_bytes = MEMORY_MIN};
+	plan_word(p, &s->command, "bash");
+	plan_word(p, &s->command, "-c");
+	plan_word(p, &s->command, "trap exit TERM; sleep infinity & wait");
+	mount_results(p, s);
+	if (!d->image)
+		mount_data(p, s, d);
+}
+
 /* --- the whole --- */
 
 static int check(const struct plan_options *o, struct err *e)
 {
 	if (!database_find(o->source))
 		return err_set(e, ERR_INVALID,
-			       "--source must be mysql, postgresql, mongodb, neo4j, kafka, csv or "
-			       "jsonl, not '%.80s'",
+			       "--source must be mysql, postgresql, mongodb, neo4j, kafka, csv, "
+			       "jsonl or drover, not '%.80s'",
 			       o->source);
 	if (!o->schema)
 		return err_set(e, ERR_INVALID,
@@ -443,6 +498,23 @@ static void describe(struct plan *p, const struct database *d, const struct sche
 	buf_done(&b);
 }
 
+static int check_tables(const struct schema *schema, const char *list, struct err *e)
+{
+	char name[SCHEMA_NAME_MAX];
+
+	if (list && !list[0])
+		return err_set(e, ERR_INVALID, "--tables names no table");
+	while (list && *list) {
+		size_t n = strcspn(list, ",");
+		snprintf(name, sizeof name, "%.*s", (int)n, list);
+		if (schema_find_table(schema, name) < 0)
+			return err_set(e, ERR_INVALID, "--tables: the schema has no table '%.60s'",
+				       name);
+		list += n + (list[n] == ',');
+	}
+	return 0;
+}
+
 /* What workers would refuse is refused now. */
 static int check_schema(struct plan *p, struct err *e)
 {
@@ -455,6 +527,7 @@ static int check_schema(struct plan *p, struct err *e)
 		rc = schema_parse(&schema, p->files[0].text, p->options.schema, e);
 	if (rc)
 		return rc;
+	rc = check_tables(schema, p->options.tables, e);
 	for (uint32_t i = 0; rc == 0 && i < schema->tables_n; i++)
 		rc = kind->check(&schema->tables[i], p->options.batch, e);
 	if (rc == 0 && d->describe)
@@ -487,6 +560,7 @@ static void fill(struct plan *p)
 	/* What a workload changes cannot be derived from the schema. */
 	if (!p->options.workload)
 		add_verification(p, d, database);
+	add_keeper(p, d);
 }
 
 int plan_make(struct plan **ret_plan, const struct plan_options *o, struct err *e)

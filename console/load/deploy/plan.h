@@ -2,7 +2,7 @@
  *
  * plan_make fills it from the options of `drover load generate`; what a database needs comes from a
  * table (databases.h). Two writers turn it into files (write.h). They know nothing of databases,
- * and nothing here knows of Compose or Kubernetes: on both, a service is reached by its name.
+ * and nothing here knows of Compose or Kubernetes: on both, a service is reached by its host name.
  *
  * All texts are plain: writers quote them. They belong to the plan, which is changed only while it
  * is made. Threads: one at a time.
@@ -24,9 +24,10 @@
 #define PLAN_VOLUMES_MAX 3
 #define PLAN_FILES_MAX 2
 
-#define PLAN_NAME "loadtest"	   /* of the network and the namespace */
-#define PLAN_AGGREGATOR_PORT 9090u /* of its service */
-#define PLAN_USER 10001u	   /* of drover's image */
+#define PLAN_NAME "loadtest"		 /* of the network, and the default namespace */
+#define PLAN_AGGREGATOR_PORT 9090u	 /* of its service */
+#define PLAN_KEEPER PLAN_NAME "-results" /* holds the results on Kubernetes */
+#define PLAN_USER 10001u		 /* of drover's image */
 
 /* --- what is asked for --- */
 
@@ -57,11 +58,15 @@ struct plan_options {
 	uint32_t batch;
 	uint64_t seed;
 	/* The mixed phase after the filling. Texts as the worker's flags take them; NULL: unset. */
-	const char *duration, *rate, *stages, *find_limit, *read_ratio, *hot_keys;
-	/* More flags for each worker, as "--concurrency=4"; ends with NULL, and may be NULL. */
-	const char *const *worker_flags;
+	const char *duration, *warm_up, *rate, *stages, *find_limit, *read_ratio, *hot_keys;
+	const char *tables; /* as --tables takes them; NULL: all */
+	const char *report_interval;
+	/* More flags, as "--concurrency=4"; each list ends with NULL, and may be NULL. */
+	const char *const *worker_flags, *const *aggregator_flags;
+	/* Of Kubernetes. It must exist, and may hold other things. NULL: PLAN_NAME is created. */
+	const char *namespace;
 	const char *results; /* a folder of this machine for them; NULL: beside the files */
-	uint16_t port;	     /* of this machine, where the aggregator's page is; 0: none */
+	const char *listen;  /* IP:PORT of this machine for the aggregator's page; NULL: none */
 };
 
 /* --- what comes of it --- */
@@ -106,11 +111,18 @@ struct plan_words {
 
 struct plan_service {
 	const char *name;
+	/* How others reach it. In a shared namespace it has a prefix, so that the test does not
+	 * replace somebody's Service "mysql". */
+	const char *host;
 	const char *part; /* what it is, for file names: "populate" of populate-3 */
 	const char *image;
 	enum plan_life life;
 	bool own;  /* drover's image, which works as any user */
-	bool root; /* begins as root, also if its image does not: the password is not for all */
+	bool root; /* with Compose it starts as root, to read the password, even if its image does
+		      not */
+	bool collects; /* what it writes to the results volume must outlast it */
+	uint32_t user; /* id of the image's unprivileged user and group, as which Kubernetes runs it
+			*/
 	/* Needs what others have written to a volume that is not shared: it is only possible where
 	 * all run on one machine. */
 	bool beside_others;
@@ -127,7 +139,7 @@ struct plan_service {
 	uint64_t memory_bytes;
 	uint16_t ports[PLAN_PORTS_MAX]; /* that others connect to */
 	size_t ports_n;
-	uint16_t publish; /* port of this machine that leads to the first one; 0: none */
+	const char *publish; /* IP:PORT of this machine that leads to the first one; NULL: none */
 	const struct plan_service
 		*waits[PLAN_WAITS_MAX]; /* until they are healthy, or have begun */
 	size_t waits_n;
@@ -142,6 +154,8 @@ struct plan {
 	struct plan_options options;
 	struct plan_service *services; /* the database, if there is one, comes first */
 	size_t services_n;
+	struct plan_service
+		keeper; /* only on Kubernetes, where a finished Pod's files cannot be read */
 	struct plan_volume volumes[PLAN_VOLUMES_MAX];
 	size_t volumes_n;
 	struct plan_file files[PLAN_FILES_MAX];
@@ -165,6 +179,7 @@ void plan_free(struct plan *p); /* NULL is fine */
 
 const struct plan_preset *plan_preset_find(const char *name); /* NULL: none */
 const struct plan_volume *plan_volume_find(const struct plan *p, const char *name);
+const char *plan_namespace(const struct plan *p);
 
 /* "512Mi", "1.5Gi", "2g", "268435456"; not 0. */
 bool plan_parse_bytes(const char *text, uint64_t *ret_bytes);

@@ -106,17 +106,14 @@ static int make_password(struct files *f, struct err *e)
 
 static int add_compose(struct files *f, const struct plan *p, struct err *e)
 {
-	const struct compose_user user = {
-		.uid = geteuid() ? geteuid() : PLAN_USER,
-		.gid = geteuid() ? getegid() : PLAN_USER,
-		.keep_id = engine_is_rootless(),
-	};
+	const struct engine_user user =
+		geteuid() ? engine_user(geteuid(), getegid()) : engine_user(PLAN_USER, PLAN_USER);
 	struct buf *b = &add(f, PLAN_COMPOSE_FILE, 0644, true)->text;
 
 	buf_printf(b, "#\n#   docker compose -f " PLAN_COMPOSE_FILE " up\n"
 		      "#\n"
 		      "# The containers use the files of the user who generated this; see "
-		      "drover-load(7).\n");
+		      "drover-load-containers(7).\n");
 	return compose_write_plan(p, &user, b, e);
 }
 
@@ -130,16 +127,17 @@ static int add_kubernetes(struct files *f, const struct plan *p, struct err *e)
 	if (rc)
 		return rc;
 	buf_printf(&all->text,
-		   "#\n#   kubectl apply -f " PLAN_NAMESPACE_FILE " -f " PLAN_KUBERNETES_FILE
-		   "%s\n#\n"
-		   "# drover-load(7)\n",
+		   "#\n#   kubectl apply%s -f " PLAN_KUBERNETES_FILE "%s\n#\n"
+		   "# drover-load-containers(7)\n",
+		   p->options.namespace ? "" : " -f kubernetes/00-namespace.yaml",
 		   p->secret ? " -f kubernetes/secret.yaml" : "");
 	for (size_t i = 0; i < d.n; i++) {
 		const struct kubernetes_document *from = &d.p[i];
-		snprintf(name, sizeof name, "kubernetes/%s", from->file);
+		snprintf(name, sizeof name, "%s%s", from->on_demand ? "" : "kubernetes/",
+			 from->file);
 		struct file *one = add(f, name, from->secret ? 0600 : 0644, true);
 		buf_append(&one->text, from->text.data, from->text.len);
-		if (from->secret || from->on_demand)
+		if (from->secret || from->apart || from->on_demand)
 			continue;
 		buf_printf(&all->text, "---\n");
 		buf_append(&all->text, from->text.data, from->text.len);
@@ -249,6 +247,9 @@ static void remove_old_documents(const struct files *f)
 	}
 	if (dir)
 		closedir(dir);
+	path_of(f, PLAN_VERIFY_FILE, path);
+	if (is_marked(f, PLAN_VERIFY_FILE))
+		unlink(path);
 }
 
 /* Those that containers write to. */

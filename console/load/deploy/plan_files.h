@@ -1,9 +1,10 @@
 /* The folder of a load test in containers:
  *
  *	docker-compose.loadtest.yml   for Compose
- *	loadtest.yaml                 for Kubernetes, all but namespace, password and verification
- *	kubernetes/                   the same in single files, and these two
- *	config/schema.yaml            a copy
+ *	kubernetes/                   for Kubernetes, to be applied as a whole
+ *	loadtest.yaml                 the same in one file, without namespace and password
+ *	verify-job.yaml               to be applied after the test
+ *	config/                       copies of the schema and the workload
  *	secrets/password              made once, for its owner only
  *	results/, data/               what workers write
  *
@@ -18,7 +19,7 @@
 
 #define PLAN_COMPOSE_FILE "docker-compose.loadtest.yml"
 #define PLAN_KUBERNETES_FILE "loadtest.yaml"
-#define PLAN_NAMESPACE_FILE "kubernetes/namespace.yaml"
+#define PLAN_VERIFY_FILE "verify-job.yaml"
 
 enum plan_platform { PLAN_COMPOSE = 1, PLAN_KUBERNETES = 2 };
 

@@ -54,31 +54,6 @@ static int read_counts(const struct cli *cli, struct plan_options *o, struct err
 	return rc;
 }
 
-static int check_mix(const struct cli *cli, struct err *e)
-{
-	static const char *const belonging[] = {"rate", "read-ratio", "hot-keys", "stages",
-						"find-limit"};
-
-	for (size_t i = 0;
-	     !cli_duration_ms(cli, "duration") && i < sizeof belonging / sizeof belonging[0]; i++) {
-		if (cli_given(cli, belonging[i]))
-			return err_set(
-				e, ERR_INVALID,
-				"--%s applies to the read and update phase, which needs --duration",
-				belonging[i]);
-	}
-	if (cli_given(cli, "rate") && !(cli_real(cli, "rate") >= 0))
-		return err_set(e, ERR_INVALID,
-			       "--rate takes operations per second, or 0 for no limit");
-	if (cli_given(cli, "read-ratio") &&
-	    !(cli_real(cli, "read-ratio") >= 0 && cli_real(cli, "read-ratio") <= 1))
-		return err_set(e, ERR_INVALID, "--read-ratio must be 0 to 1");
-	if (cli_given(cli, "hot-keys") &&
-	    (cli_number(cli, "hot-keys") < 0 || cli_number(cli, "hot-keys") > 1000000))
-		return err_set(e, ERR_INVALID, "--hot-keys must be 0 to 1000000");
-	return 0;
-}
-
 int plan_flags_read(const struct cli *cli, struct plan_options *ret_options, struct err *e)
 {
 	const struct plan_preset *preset = plan_preset_find(cli_text(cli, "preset"));
@@ -108,18 +83,18 @@ int plan_flags_read(const struct cli *cli, struct plan_options *ret_options, str
 		.rows = preset->rows,
 		.batch = preset->batch,
 		.duration = cli_duration_ms(cli, "duration") ? cli_text(cli, "duration") : NULL,
+		.warm_up = cli_text(cli, "warm-up"),
 		.rate = cli_text(cli, "rate"),
 		.stages = cli_text(cli, "stages"),
 		.find_limit = cli_text(cli, "find-limit"),
 		.read_ratio = cli_text(cli, "read-ratio"),
 		.hot_keys = cli_text(cli, "hot-keys"),
-		.port = PLAN_AGGREGATOR_PORT,
+		.report_interval = "1s",
+		.listen = "127.0.0.1:9090",
 	};
 	int rc = read_limits(cli, &o, e);
 	if (rc == 0)
 		rc = read_counts(cli, &o, e);
-	if (rc == 0)
-		rc = check_mix(cli, e);
 	if (rc == 0)
 		*ret_options = o;
 	return rc;

@@ -40,7 +40,8 @@
 
 /* ERR_INVALID: the text says which flag is missing or wrong, and what would be right. The options'
  * texts are borrowed from the command line. With --workload, `schema` may be NULL; plan_make
- * rejects that. */
+ * rejects that. The command also has the flag --warm-up, and checks the flags of the mixed phase
+ * with mix_flags_read. */
 int plan_flags_read(const struct cli *cli, struct plan_options *ret_options, struct err *e);
 
 #endif

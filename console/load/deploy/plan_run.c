@@ -2,6 +2,7 @@
 
 #include "common/clock.h"
 #include "common/crc32c.h"
+#include "common/listen.h"
 #include "console/cli/running_load.h"
 #include "console/control/engine.h"
 #include "console/control/ports.h"
@@ -10,6 +11,7 @@
 
 #include <fcntl.h>
 #include <limits.h>
+#include <netdb.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,6 +22,7 @@
 #define STEP_US 200000
 #define CHECK_EVERY_MS 1000
 #define STOPPED_AT_ONCE 64
+#define ADDRESS_MAX 64
 
 struct run {
 	const struct plan_run_options *o;
@@ -30,32 +33,64 @@ struct run {
 	bool stopped;
 };
 
-/* Compose would look for it in a registry that is not there. */
-static int look_for_image(const char *image, struct err *e)
+/* Engines publish ports only at numeric addresses, and report a port in use after the database has
+ * started. Listening for a moment checks the address, resolves its name and replaces port 0. */
+static int choose_address(const char *listen, char ret_address[ADDRESS_MAX], struct err *e)
 {
-	const char *const args[] = {"image", "inspect", "--format", "{{.Id}}", image, NULL};
+	char host[INET6_ADDRSTRLEN], port[8];
+	struct sockaddr_storage at = {0};
+	socklen_t size = sizeof at;
+	int fd;
 
-	if (strncmp(image, "localhost/", 10) != 0 || engine_run(args, NULL, NULL) == 0)
+	if (!listen) {
+		snprintf(ret_address, ADDRESS_MAX, "127.0.0.1:%u",
+			 port_free_from(PLAN_AGGREGATOR_PORT));
 		return 0;
-	return err_set(e, ERR_NOT_FOUND,
-		       "image %s not found; build it from the sources with 'make image-load', or "
-		       "choose another with --image",
-		       image);
+	}
+	int rc = listen_tcp("--listen", listen, &fd, NULL);
+	if (rc == ERR_CONFIG)
+		return err_set(e, ERR_INVALID,
+			       "--listen must look like 127.0.0.1:9090, not '%.80s'", listen);
+	if (rc)
+		return err_set(e, rc,
+			       "cannot listen on %s: the port is in use, or the address is not "
+			       "local; choose another with --listen",
+			       listen);
+	if (getsockname(fd, (struct sockaddr *)&at, &size) ||
+	    getnameinfo((struct sockaddr *)&at, size, host, sizeof host, port, sizeof port,
+			NI_NUMERICHOST | NI_NUMERICSERV))
+		rc = err_set(e, ERR_IO, "--listen %s cannot be published; use an IP address",
+			     listen);
+	else if (listen[0] == '*')
+		snprintf(ret_address, ADDRESS_MAX, "0.0.0.0:%s", port);
+	else
+		snprintf(ret_address, ADDRESS_MAX, at.ss_family == AF_INET6 ? "[%s]:%s" : "%s:%s",
+			 host, port);
+	close(fd);
+	return rc;
 }
 
 int plan_run_check(const struct plan_options *o, struct err *e)
 {
 	struct compose_tool t;
 	struct err why = {0};
+	char address[ADDRESS_MAX];
 	struct plan *p;
-	int rc = plan_make(&p, o, e);
+	int rc = choose_address(o->listen, address, e);
 
+	if (rc == 0)
+		rc = plan_make(&p, o, e);
 	if (rc)
 		return rc;
 	plan_free(p);
 	rc = compose_tool_find(&t, "", "", &why);
-	if (rc == 0)
-		rc = look_for_image(o->image, &why);
+	/* Compose would look for it in a registry that is not there. */
+	if (rc == 0 && engine_lacks_local_image(o->image))
+		rc = err_set(
+			&why, ERR_NOT_FOUND,
+			"image %s not found; build it from the sources with 'make image-load', or "
+			"choose another with --image",
+			o->image);
 	if (rc)
 		err_set(e, rc,
 			"%s. To run without containers, give an existing database, or a directory "
@@ -169,14 +204,13 @@ static int follow(struct run *r, struct err *e)
 	return rc;
 }
 
-static int begin(struct run *r, const char *dir, struct err *e)
+static int begin(struct run *r, const char *dir, const char *project, struct err *e)
 {
 	static const char *const up[] = {"up", "--detach", NULL};
-	char file[PATH_MAX + 64], project[64], id[80];
+	char file[PATH_MAX + 64], id[80];
 	struct buf names;
 
 	snprintf(file, sizeof file, "%s/" PLAN_COMPOSE_FILE, dir);
-	snprintf(project, sizeof project, PLAN_NAME "-%08x", crc32c(0, dir, strlen(dir)));
 	int rc = compose_tool_find(&r->tool, file, project, e);
 	buf_init(&names, 1u << 20);
 	if (rc == 0)
@@ -214,20 +248,23 @@ int plan_run(const struct plan_run_options *o, bool *ret_stopped, struct err *e)
 {
 	struct plan_options options = *o->plan;
 	struct run r = {.o = o};
-	char results[PATH_MAX], dir[PATH_MAX + 16];
+	char results[PATH_MAX], own_dir[PATH_MAX + 16], project[64], address[ADDRESS_MAX];
+	const char *dir = o->output_dir ? o->output_dir : own_dir;
 
 	if (!realpath(o->results_dir, results))
 		return err_set(e, ERR_IO, "%s cannot be used as the results directory",
 			       o->results_dir);
-	snprintf(dir, sizeof dir, "%s/containers", results);
+	snprintf(own_dir, sizeof own_dir, "%s/containers", results);
+	/* Named after the results, which no other running test can have. */
+	snprintf(project, sizeof project, PLAN_NAME "-%08x", crc32c(0, own_dir, strlen(own_dir)));
 	options.results = results;
-	options.port = port_free_from(PLAN_AGGREGATOR_PORT);
-	int rc = plan_make(&r.plan, &options, e);
+	options.listen = address;
+	int rc = choose_address(o->plan->listen, address, e);
 	if (rc == 0)
-		rc = begin(&r, dir, e);
+		rc = plan_make(&r.plan, &options, e);
+	if (rc == 0)
+		rc = begin(&r, dir, project, e);
 	if (rc == 0) {
-		char address[32];
-		snprintf(address, sizeof address, "127.0.0.1:%u", options.port);
 		fprintf(stderr, "The report is at http://%s/\n", address);
 		int told = running_load_begin(address);
 		rc = follow(&r, e);

@@ -1,5 +1,5 @@
 /* Runs a load test in containers of this machine, from the first to the last: makes its files in
- * RESULTS/containers, starts them with Compose, shows how it goes, and takes them down again.
+ * a directory, starts them with Compose, shows how it goes, and takes them down again.
  *
  * The workers' results are in the results folder afterwards, where aggregate_read finds them.
  *
@@ -11,11 +11,13 @@
 #include "console/load/deploy/plan.h"
 
 struct plan_run_options {
-	const struct plan_options *plan; /* `results` is set here */
-	const char *results_dir;	 /* is there, without results of an earlier test */
-	bool keep;			 /* the containers stay */
-	bool (*stopped)(void);		 /* as cli_interrupted: the workers are to end */
-	void (*go_on)(void);		 /* as cli_go_on: the end may take its time */
+	const struct plan_options
+		*plan;		 /* `results` is set here; `listen` as the user gave it, or NULL */
+	const char *results_dir; /* is there, without results of an earlier test */
+	const char *output_dir;	 /* for the files; NULL: RESULTS/containers */
+	bool keep;		 /* the containers stay */
+	bool (*stopped)(void);	 /* as cli_interrupted: the workers are to end */
+	void (*go_on)(void);	 /* as cli_go_on: the end may take its time */
 };
 
 /* Whether the options make a plan, and there are an engine, Compose and the workers' image; changes

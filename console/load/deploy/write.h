@@ -7,17 +7,13 @@
 #ifndef DROVER_CONSOLE_LOAD_DEPLOY_WRITE_H
 #define DROVER_CONSOLE_LOAD_DEPLOY_WRITE_H
 
+#include "console/control/engine.h"
 #include "console/load/deploy/plan.h"
 
 #define WRITE_BYTES_MAX (8u << 20) /* of one file */
 
-/* Who owns the files that containers are to read and write. */
-struct compose_user {
-	uint32_t uid, gid;
-	bool keep_id; /* podman without root: the same ids inside */
-};
-
-int compose_write_plan(const struct plan *p, const struct compose_user *u, struct buf *b,
+/* `u` can read and write the files that the containers mount. */
+int compose_write_plan(const struct plan *p, const struct engine_user *u, struct buf *b,
 		       struct err *e);
 
 /* Each document with the name of its file: "postgresql-statefulset.yaml". */
@@ -25,7 +21,8 @@ struct kubernetes_document {
 	char file[64];
 	struct buf text;
 	bool secret;	/* holds the password */
-	bool on_demand; /* applied by itself, when somebody wants it */
+	bool apart;	/* not for the file that has all the others */
+	bool on_demand; /* must not be applied with the others */
 };
 struct kubernetes_documents {
 	struct kubernetes_document *p;

@@ -128,7 +128,7 @@ static void put_health(const struct plan_service *s, struct yaml_out *y)
 	yaml_out_end(y);
 }
 
-static void put_user(const struct compose_user *u, struct yaml_out *y)
+static void put_user(const struct engine_user *u, struct yaml_out *y)
 {
 	char text[32];
 
@@ -147,10 +147,23 @@ static void put_limits(const struct plan_service *s, struct yaml_out *y)
 	yaml_out_text(y, "mem_limit", size_text(s->memory_bytes, text));
 }
 
-static void put_service(const struct plan *p, const struct plan_service *s,
-			const struct compose_user *u, struct yaml_out *y)
+static void put_network(const struct plan_service *s, struct yaml_out *y)
 {
-	char text[64];
+	yaml_out_short_map(y, "networks");
+	yaml_out_short_map(y, PLAN_NAME);
+	if (strcmp(s->host, s->name) != 0) {
+		yaml_out_short_list(y, "aliases");
+		yaml_out_text(y, NULL, s->host);
+		yaml_out_end(y);
+	}
+	yaml_out_end(y);
+	yaml_out_end(y);
+}
+
+static void put_service(const struct plan *p, const struct plan_service *s,
+			const struct engine_user *u, struct yaml_out *y)
+{
+	char text[96];
 
 	yaml_out_map(y, s->name);
 	yaml_out_text(y, "image", s->image);
@@ -174,7 +187,7 @@ static void put_service(const struct plan *p, const struct plan_service *s,
 	put_mounts(p, s, y);
 	put_limits(s, y);
 	if (s->publish) {
-		snprintf(text, sizeof text, "127.0.0.1:%u:%u", s->publish, s->ports[0]);
+		snprintf(text, sizeof text, "%s:%u", s->publish, s->ports[0]);
 		yaml_out_short_list(y, "ports");
 		yaml_out_text(y, NULL, text);
 		yaml_out_end(y);
@@ -189,9 +202,7 @@ static void put_service(const struct plan *p, const struct plan_service *s,
 	yaml_out_short_list(y, "security_opt");
 	yaml_out_text(y, NULL, "label=disable");
 	yaml_out_end(y);
-	yaml_out_short_list(y, "networks");
-	yaml_out_text(y, NULL, PLAN_NAME);
-	yaml_out_end(y);
+	put_network(s, y);
 	yaml_out_end(y);
 }
 
@@ -232,7 +243,7 @@ static void put_volumes(const struct plan *p, struct yaml_out *y)
 	yaml_out_end(y);
 }
 
-int compose_write_plan(const struct plan *p, const struct compose_user *u, struct buf *b,
+int compose_write_plan(const struct plan *p, const struct engine_user *u, struct buf *b,
 		       struct err *e)
 {
 	struct yaml_out y;

@@ -8,7 +8,7 @@
 #define CONFIG_BYTES_MAX (1000u << 10) /* of a ConfigMap, which may have 1 MiB */
 #define READABLE_BY_GROUP 0440
 
-/* Names of things in the namespace. Services have the plain names, by which others reach them. */
+/* Names of things in the namespace. Services have the plan's host names. */
 #define SECRET PLAN_NAME "-password"
 #define CONFIG PLAN_NAME "-config"
 
@@ -62,8 +62,8 @@ static void put_labels(struct yaml_out *y, const char *key, const char *componen
 }
 
 /* Leaves the document's map open. */
-static void begin(struct yaml_out *y, struct buf *b, const char *api, const char *kind,
-		  const char *name, const char *component)
+static void begin(const struct plan *p, struct yaml_out *y, struct buf *b, const char *api,
+		  const char *kind, const char *name, const char *component)
 {
 	yaml_out_begin(y, b);
 	yaml_out_map(y, NULL);
@@ -72,7 +72,7 @@ static void begin(struct yaml_out *y, struct buf *b, const char *api, const char
 	yaml_out_map(y, "metadata");
 	yaml_out_text(y, "name", name);
 	if (strcmp(kind, "Namespace") != 0)
-		yaml_out_text(y, "namespace", PLAN_NAME);
+		yaml_out_text(y, "namespace", plan_namespace(p));
 	put_labels(y, "labels", component);
 	yaml_out_end(y);
 }
@@ -121,7 +121,17 @@ static bool is_own_claim(const struct plan *p, const struct plan_mount *m)
 	return !v->shared && !v->folder;
 }
 
-static void put_volume(const struct plan *p, struct yaml_out *y, const struct plan_mount *m)
+/* Whether it is a claim that several Pods mount. Each worker has its own results, and sends them to
+ * the aggregator. */
+static bool is_common_claim(const struct plan *p, const struct plan_service *s,
+			    const struct plan_mount *m)
+{
+	return m->kind == PLAN_VOLUME && !is_own_claim(p, m) &&
+	       (s->collects || plan_volume_find(p, m->source)->shared);
+}
+
+static void put_volume(const struct plan *p, const struct plan_service *s, struct yaml_out *y,
+		       const struct plan_mount *m)
 {
 	char name[64], text[80];
 
@@ -142,7 +152,7 @@ static void put_volume(const struct plan *p, struct yaml_out *y, const struct pl
 		yaml_out_short_map(y, "emptyDir");
 		yaml_out_text(y, "medium", "Memory");
 		yaml_out_text(y, "sizeLimit", size_text(m->size_bytes, text));
-	} else if (plan_volume_find(p, m->source)->shared) {
+	} else if (is_common_claim(p, s, m)) {
 		yaml_out_text(y, "name", volume_name(m->source, name));
 		yaml_out_short_map(y, "persistentVolumeClaim");
 		snprintf(text, sizeof text, PLAN_NAME "-%s", name);
@@ -223,8 +233,7 @@ static void put_container(const struct plan_service *s, struct yaml_out *y)
 		yaml_out_end(y);
 	}
 	put_resources(s, y);
-	if (s->own)
-		put_confined(y);
+	put_confined(y);
 	yaml_out_list(y, "volumeMounts");
 	for (size_t i = 0; i < s->mounts_n; i++)
 		put_mount(y, &s->mounts[i]);
@@ -244,7 +253,7 @@ static void put_waiting(const struct plan_service *s, struct yaml_out *y)
 	for (size_t i = 0; i < s->waits_n; i++) {
 		const struct plan_service *other = s->waits[i];
 		struct plan_words words = {
-			.p = {"bash", "-c", script, other->name, port},
+			.p = {"bash", "-c", script, other->host, port},
 			.n = 5,
 		};
 		struct plan_service little = {.cpu_milli = 100, .memory_bytes = 32 * MIB};
@@ -269,8 +278,7 @@ static void put_waiting(const struct plan_service *s, struct yaml_out *y)
 static bool shares_files(const struct plan *p, const struct plan_service *s)
 {
 	for (size_t i = 0; i < s->mounts_n; i++) {
-		const struct plan_mount *m = &s->mounts[i];
-		if (m->kind == PLAN_VOLUME && plan_volume_find(p, m->source)->shared)
+		if (is_common_claim(p, s, &s->mounts[i]))
 			return true;
 	}
 	return false;
@@ -297,22 +305,19 @@ static void put_affinity(const struct plan *p, const struct plan_service *s, str
 	yaml_out_end(y);
 }
 
+/* With put_confined, what the Pod Security Standard "restricted" requires. */
 static void put_pod_security(const struct plan_service *s, struct yaml_out *y)
 {
-	if (!s->own && !s->group)
-		return;
 	yaml_out_map(y, "securityContext");
-	if (s->own) {
-		yaml_out_bool(y, "runAsNonRoot", true);
-		yaml_out_number(y, "runAsUser", PLAN_USER);
-		yaml_out_number(y, "runAsGroup", PLAN_USER);
-		yaml_out_short_map(y, "seccompProfile");
-		yaml_out_text(y, "type", "RuntimeDefault");
-		yaml_out_end(y);
-	}
-	if (s->root)
-		yaml_out_number(y, "runAsUser", 0);
-	yaml_out_number(y, "fsGroup", s->group);
+	yaml_out_bool(y, "runAsNonRoot", true);
+	yaml_out_number(y, "runAsUser", s->user);
+	yaml_out_number(y, "runAsGroup", s->user);
+	yaml_out_number(y, "fsGroup", s->user);
+	/* Otherwise every start makes all files group-writable, which databases reject. */
+	yaml_out_text(y, "fsGroupChangePolicy", "OnRootMismatch");
+	yaml_out_short_map(y, "seccompProfile");
+	yaml_out_text(y, "type", "RuntimeDefault");
+	yaml_out_end(y);
 	yaml_out_end(y);
 }
 
@@ -343,7 +348,7 @@ static void put_pod(const struct plan *p, const struct plan_service *s, struct y
 	for (size_t i = 0, files = 0; i < s->mounts_n; i++) {
 		/* All files are in one volume. */
 		if (s->mounts[i].kind != PLAN_FILE || files++ == 0)
-			put_volume(p, y, &s->mounts[i]);
+			put_volume(p, s, y, &s->mounts[i]);
 	}
 	yaml_out_end(y);
 	yaml_out_end(y);
@@ -374,10 +379,10 @@ static int write_stateful_set(const struct plan *p, const struct plan_service *s
 	struct yaml_out y;
 	char name[64];
 
-	begin(&y, b, "apps/v1", "StatefulSet", s->name, s->name);
+	begin(p, &y, b, "apps/v1", "StatefulSet", s->host, s->name);
 	yaml_out_map(&y, "spec");
 	yaml_out_number(&y, "replicas", 1);
-	yaml_out_text(&y, "serviceName", s->name);
+	yaml_out_text(&y, "serviceName", s->host);
 	yaml_out_map(&y, "selector");
 	put_labels(&y, "matchLabels", s->name);
 	yaml_out_end(&y);
@@ -405,7 +410,7 @@ static int write_job(const struct plan *p, const struct plan_service *s, struct 
 	char name[80];
 
 	snprintf(name, sizeof name, PLAN_NAME "-%s", s->name);
-	begin(&y, b, "batch/v1", "Job", name, s->name);
+	begin(p, &y, b, "batch/v1", "Job", name, s->name);
 	yaml_out_map(&y, "spec");
 	yaml_out_number(&y, "backoffLimit", s->retries);
 	put_pod(p, s, &y);
@@ -413,12 +418,13 @@ static int write_job(const struct plan *p, const struct plan_service *s, struct 
 	return end(&y, e);
 }
 
-static int write_service(const struct plan_service *s, struct buf *b, struct err *e)
+static int write_service(const struct plan *p, const struct plan_service *s, struct buf *b,
+			 struct err *e)
 {
 	struct yaml_out y;
 	char name[16];
 
-	begin(&y, b, "v1", "Service", s->name, s->name);
+	begin(p, &y, b, "v1", "Service", s->host, s->name);
 	yaml_out_map(&y, "spec");
 	put_labels(&y, "selector", s->name);
 	yaml_out_list(&y, "ports");
@@ -447,7 +453,7 @@ static int write_config(const struct plan *p, struct buf *b, struct err *e)
 			       "the schema has %zu bytes, but Kubernetes allows %u; use --platform "
 			       "docker-compose",
 			       bytes, CONFIG_BYTES_MAX);
-	begin(&y, b, "v1", "ConfigMap", CONFIG, NULL);
+	begin(p, &y, b, "v1", "ConfigMap", CONFIG, NULL);
 	yaml_out_map(&y, "data");
 	for (size_t i = 0; i < p->files_n; i++)
 		yaml_out_long_text(&y, p->files[i].name, p->files[i].text);
@@ -455,11 +461,11 @@ static int write_config(const struct plan *p, struct buf *b, struct err *e)
 	return end(&y, e);
 }
 
-static int write_secret(const char *password, struct buf *b, struct err *e)
+static int write_secret(const struct plan *p, const char *password, struct buf *b, struct err *e)
 {
 	struct yaml_out y;
 
-	begin(&y, b, "v1", "Secret", SECRET, NULL);
+	begin(p, &y, b, "v1", "Secret", SECRET, NULL);
 	yaml_out_text(&y, "type", "Opaque");
 	yaml_out_map(&y, "stringData");
 	yaml_out_text(&y, "password", password);
@@ -467,13 +473,14 @@ static int write_secret(const char *password, struct buf *b, struct err *e)
 	return end(&y, e);
 }
 
-static int write_claim(const struct plan_volume *v, struct buf *b, struct err *e)
+static int write_claim(const struct plan *p, const struct plan_volume *v, struct buf *b,
+		       struct err *e)
 {
 	struct yaml_out y;
 	char name[80];
 
 	snprintf(name, sizeof name, PLAN_NAME "-%s", v->name);
-	begin(&y, b, "v1", "PersistentVolumeClaim", name, NULL);
+	begin(p, &y, b, "v1", "PersistentVolumeClaim", name, NULL);
 	put_claim_spec(&y, v->size_bytes);
 	return end(&y, e);
 }
@@ -508,36 +515,46 @@ static int write_services(const struct plan *p, struct kubernetes_documents *d, 
 			rc = write_job(p, s, document(d, s->part, "job"), e);
 		d->p[d->n - 1].on_demand = s->life == PLAN_ON_DEMAND;
 		if (rc == 0 && s->ports_n)
-			rc = write_service(s, document(d, s->part, "service"), e);
+			rc = write_service(p, s, document(d, s->part, "service"), e);
 	}
 	return rc;
+}
+
+/* kubectl applies a directory in the order of the file names. This file is kept apart, because
+ * deleting a namespace also deletes what others have put into it. */
+static int write_namespace(const struct plan *p, struct kubernetes_documents *d, struct err *e)
+{
+	struct yaml_out y;
+
+	begin(p, &y, document(d, "00", "namespace"), "v1", "Namespace", PLAN_NAME, NULL);
+	d->p[d->n - 1].apart = true;
+	return end(&y, e);
 }
 
 int kubernetes_write_plan(const struct plan *p, const char *password,
 			  struct kubernetes_documents *ret_documents, struct err *e)
 {
-	/* Namespace, Secret, ConfigMap, volumes; two of each service. */
+	/* Namespace, Secret, ConfigMap, keeper, volumes; two of each service. */
 	struct kubernetes_documents d = {
-		.p = calloc(3 + p->volumes_n + 2 * p->services_n, sizeof *d.p)};
-	struct yaml_out y;
+		.p = calloc(4 + p->volumes_n + 2 * p->services_n, sizeof *d.p)};
 
 	if (!d.p)
 		return err_set(e, ERR_NOMEM, "no memory for the files");
-	begin(&y, document(&d, "", "namespace"), "v1", "Namespace", PLAN_NAME, NULL);
-	int rc = end(&y, e);
-	/* Kept apart: deleting it would also delete what others have put into it. */
-	d.p[d.n - 1].on_demand = true;
+	int rc = p->options.namespace ? 0 : write_namespace(p, &d, e);
 	if (rc == 0 && p->secret) {
-		rc = write_secret(password, document(&d, "", "secret"), e);
+		rc = write_secret(p, password, document(&d, "", "secret"), e);
 		d.p[d.n - 1].secret = true;
 	}
 	if (rc == 0)
 		rc = write_config(p, document(&d, "", "configmap"), e);
 	for (size_t i = 0; rc == 0 && i < p->volumes_n; i++) {
-		if (p->volumes[i].shared)
-			rc = write_claim(&p->volumes[i], document(&d, p->volumes[i].name, "volume"),
-					 e);
+		if (p->volumes[i].folder)
+			rc = write_claim(p, &p->volumes[i],
+					 document(&d, p->volumes[i].name, "volume"), e);
 	}
+	if (rc == 0)
+		rc = write_stateful_set(p, &p->keeper, document(&d, p->keeper.part, "statefulset"),
+					e);
 	if (rc == 0)
 		rc = write_services(p, &d, e);
 	if (rc == 0)

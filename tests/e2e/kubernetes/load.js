@@ -72,8 +72,10 @@ const verifies = (documents) => documents.some((d) => d.metadata.name === 'loadt
 
 // Both platforms run the same, with the same limits.
 function checkSame(documents, compose) {
-	const jobs = pods(documents);
-	assert.strictEqual(jobs.length, Object.keys(compose.services).length - (verifies(documents) ? 0 : 1));
+	// With Compose the results are in a directory, and need no Pod to hold them.
+	const jobs = pods(documents).filter((d) => d.metadata.name !== 'loadtest-results');
+	assert.strictEqual(jobs.length,
+		Object.keys(compose.services).length - (compose.services.verify && !verifies(documents) ? 1 : 0));
 	for (const d of jobs) {
 		const name = d.metadata.name.replace(/^loadtest-/, '');
 		const service = compose.services[name];
@@ -108,11 +110,39 @@ function checkSecrets(dir) {
 	assert(!password || /^[A-Za-z0-9]{24}$/.test(password));
 }
 
+// The test's own namespace is created first. In any other, no name may be one that its owner would use.
+function checkNamespace(documents) {
+	const { namespace } = documents.at(-1).metadata;
+	const own = namespace === 'loadtest';
+	assert.strictEqual(documents[0].kind === 'Namespace', own, 'the namespace comes first');
+	for (const d of documents.slice(own ? 1 : 0)) {
+		assert.strictEqual(d.metadata.namespace, namespace, `${d.kind} ${d.metadata.name}`);
+		assert(own || d.metadata.name.startsWith('loadtest-'), `${d.kind} ${d.metadata.name}`);
+	}
+}
+
+// https://kubernetes.io/docs/concepts/security/pod-security-standards/, "Restricted"
+function checkRestricted(documents) {
+	for (const d of pods(documents)) {
+		const { securityContext, initContainers = [], containers } = podOf(d);
+		assert(securityContext.runAsNonRoot && securityContext.runAsUser > 0, `${d.metadata.name} is root`);
+		assert.strictEqual(securityContext.seccompProfile.type, 'RuntimeDefault');
+		for (const c of [...initContainers, ...containers])
+			assert.deepStrictEqual(c.securityContext, { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } });
+	}
+}
+
 async function check(dir) {
-	const singles = fs.readdirSync(path.join(dir, 'kubernetes')).filter((name) => name.endsWith('.yaml'))
+	// In the order in which 'kubectl apply -f kubernetes/' takes them.
+	const applied = fs.readdirSync(path.join(dir, 'kubernetes')).filter((name) => name.endsWith('.yaml')).sort()
 		.flatMap((name) => read(path.join(dir, 'kubernetes', name)));
+	const later = path.join(dir, 'verify-job.yaml');
+	const singles = [...applied, ...(fs.existsSync(later) ? read(later) : [])];
 	const whole = read(path.join(dir, 'loadtest.yaml'));
 	const [compose] = read(path.join(dir, 'docker-compose.loadtest.yml'));
+	assert(!verifies(applied), 'the verification would start before the test');
+	checkNamespace(singles);
+	checkRestricted(singles);
 	checkNames(singles);
 	checkVolumes(singles);
 	checkLives(singles);
@@ -127,7 +157,7 @@ async function check(dir) {
 		assert.strictEqual(d.metadata.labels['app.kubernetes.io/name'], 'loadtest', 'removal selects it');
 	for (const name of Object.keys(compose.volumes || {}).filter((n) => !compose.volumes[n].driver_opts))
 		assert(name.startsWith('loadtest_'), `the volume ${name} may belong to another Compose file`);
-	const apart = 1 + byKind(singles, 'Secret').length + (verifies(singles) ? 1 : 0);
+	const apart = byKind(singles, 'Namespace').length + byKind(singles, 'Secret').length + (verifies(singles) ? 1 : 0);
 	assert.strictEqual(singles.length - whole.length, apart, 'all but Namespace, Secret and verification are in one file');
 	for (const d of singles)
 		await model(d);
