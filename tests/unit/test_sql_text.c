@@ -41,7 +41,7 @@ static void assert_type(const char *yaml, enum sql_dialect d, const char *want)
 	const struct data_table *t = with_column(yaml);
 
 	buf_clear(&b);
-	sql_put_type(&b, d, t, 1);
+	sql_put_type(&b, d, t, 1, 0);
 	assert_string_equal(buf_str(&b), want);
 }
 
@@ -94,16 +94,17 @@ static void a_table_has_its_key_and_nulls(void **state)
 
 	(void)state;
 	buf_clear(&b);
-	sql_put_create(&b, SQL_OF_POSTGRESQL, t, true);
+	sql_put_create(&b, SQL_OF_POSTGRESQL, t, 0);
 	assert_string_equal(buf_str(&b),
 			    "CREATE TABLE IF NOT EXISTS \"order\" (\"code\" TEXT PRIMARY KEY, "
-			    "\"n\" INTEGER NULL, \"m\" INTEGER NOT NULL)");
+			    "\"n\" INTEGER NULL, \"m\" INTEGER NOT NULL); COMMENT ON TABLE "
+			    "\"order\" IS 'created by drover load'");
 	buf_clear(&b);
-	sql_put_create(&b, SQL_OF_MYSQL, t, false);
+	sql_put_create(&b, SQL_OF_MYSQL, t, SQL_KEY_LATER);
 	assert_string_equal(buf_str(&b),
 			    "CREATE TABLE IF NOT EXISTS `order` (`code` VARCHAR(255) NOT "
 			    "NULL, `n` INT NULL, `m` INT NOT NULL) CHARACTER SET utf8mb4 COLLATE "
-			    "utf8mb4_bin");
+			    "utf8mb4_bin COMMENT 'created by drover load'");
 }
 
 static void assert_refused(const char *yaml, const char *why)

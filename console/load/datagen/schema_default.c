@@ -104,7 +104,7 @@ static int set_number(const struct data_column *c, const struct data_type *type,
 	to = usual_most(c, type->kind, most / one);
 	if (named && named->most)
 		from = named->least, to = named->most;
-	from *= one;
+	from = from < 0 && type->is_unsigned ? 0 : from * one;
 	to = to > most / one ? most : to * one;
 	set_range(g, from < to ? from : 0, to, 1);
 	g->scale = (int)scale;

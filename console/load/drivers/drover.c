@@ -186,6 +186,43 @@ static int run(struct drover *d, bool writes, struct drover_answer *ret_answer, 
 	return d->link->protocol->run(d->link, &s, ret_answer, NULL, e);
 }
 
+/* Gives the errors of foreign keys their code. */
+static int recode(int rc, struct err *e)
+{
+	return rc && e && strstr(e->text, "FOREIGN KEY constraint failed") ? e->code = ERR_STALE
+									   : rc;
+}
+
+static json_t *text_of(const struct value *v)
+{
+	if (v->type == VALUE_INT)
+		return json_sprintf("%lld", (long long)v->i);
+	return v->type == VALUE_TEXT && v->s.n ? json_stringn_nocheck((const char *)v->s.p, v->s.n)
+					       : json_string("");
+}
+
+static int run_sql(struct source *s, const char *text, json_t **ret_rows, struct err *e)
+{
+	struct drover *d = of(s);
+	struct drover_answer a;
+
+	if (d->mysql)
+		return d->mysql->kind->sql(d->mysql, text, ret_rows, e);
+	clear_values(d);
+	statement(d, text);
+	int rc = recode(run(d, !ret_rows, &a, e), e);
+	if (rc || !ret_rows)
+		return rc;
+	*ret_rows = json_array();
+	for (size_t i = 0; i < a.rows_n; i++) {
+		json_t *row = json_array();
+		for (size_t k = 0; k < a.columns_n; k++)
+			json_array_append_new(row, text_of(&a.values[i * a.columns_n + k]));
+		json_array_append_new(*ret_rows, row);
+	}
+	return 0;
+}
+
 /* --- tables --- */
 
 static int check(const struct data_table *t, uint32_t batch, struct err *e)
@@ -232,7 +269,12 @@ static int create(struct source *s, const struct data_table *t, struct err *e)
 		if (rc)
 			return e ? err_wrap(e, "namespace '%s'", namespace) : rc;
 	}
-	sql_put_create(statement(d, ""), SQL_OF_DROVER, t, true);
+	/* A table that exists gets no indexes. */
+	sql_put_text(statement(d, "SELECT 1 FROM sqlite_schema WHERE name COLLATE NOCASE = "),
+		     SQL_OF_DROVER, t->name);
+	if (t->indexes_n && ((rc = run(d, false, &a, e)) || a.rows_n))
+		return rc ? fail(t, rc, e) : 0;
+	sql_put_create(statement(d, ""), SQL_OF_DROVER, t, 0);
 	rc = run(d, true, &a, e);
 	return rc ? fail(t, rc, e) : 0;
 }
@@ -267,7 +309,7 @@ static void make_insert(struct drover *d, const struct data_table *t, bool again
 	if (!again)
 		return;
 	put(b, " ON CONFLICT (");
-	sql_put_name(b, SQL_OF_DROVER, t->columns[t->key].name);
+	sql_put_names(b, SQL_OF_DROVER, t, &t->primary);
 	put(b, ") DO NOTHING");
 }
 
@@ -279,7 +321,7 @@ static int insert(struct drover *d, const struct data_table *t, uint32_t rows_n,
 	struct drover_answer a;
 	int rc = end_values(d, e);
 
-	return rc ? rc : d->link->protocol->run(d->link, &s, &a, bytes, e);
+	return rc ? rc : recode(d->link->protocol->run(d->link, &s, &a, bytes, e), e);
 }
 
 /* About; in JSON it may be twice as much. */
@@ -336,11 +378,14 @@ static int drover_write(struct source *s, const struct source_batch *batch, uint
 
 /* --- single rows --- */
 
-static void put_where_key(struct buf *b, const struct data_table *t, const char *compare)
+static void add_where_key(struct drover *d, struct rows *rows, uint64_t row)
 {
-	put(b, " WHERE ");
-	sql_put_name(b, SQL_OF_DROVER, t->columns[t->key].name);
-	put(b, compare);
+	const struct data_table *t = rows_table(rows);
+	const struct cell *key = rows_key(rows, row);
+
+	sql_put_where_key(&d->statement, SQL_OF_DROVER, t, 0);
+	for (uint32_t i = 0; i < t->primary.n; i++)
+		add_value(d, &t->columns[t->primary.at[i]].type, &key[i]);
 }
 
 static void make_select(struct drover *d, const struct data_table *t)
@@ -364,8 +409,7 @@ static int get(struct source *s, struct rows *rows, uint64_t row, struct err *e)
 	if (rc)
 		return rc;
 	make_select(d, t);
-	put_where_key(&d->statement, t, " = ?");
-	add_value(d, &t->columns[t->key].type, rows_key(rows, row));
+	add_where_key(d, rows, row);
 	rc = end_values(d, e);
 	if (rc == 0)
 		rc = run(d, false, &a, e);
@@ -383,23 +427,19 @@ static int put_row(struct source *s, struct rows *rows, uint64_t row, uint32_t v
 		return d->mysql->kind->put(d->mysql, rows, row, version_n, e);
 	if (t->columns_n == 1)
 		return get(s, rows, row, e);
-	int rc = make_room(d, t->columns_n, e);
+	int rc = make_room(d, t->columns_n + t->primary.n, e);
 	if (rc)
 		return rc;
 	const struct cell *cells = rows_make(rows, row, version_n);
-	const char *between = " SET ";
+	uint32_t columns[SCHEMA_COLUMNS_MAX], n = sql_updated_columns(t, columns);
 	sql_put_name(statement(d, "UPDATE "), SQL_OF_DROVER, t->name);
-	for (uint32_t i = 0; i < t->columns_n; i++) {
-		if (i == t->key)
-			continue;
-		put(&d->statement, between);
-		sql_put_name(&d->statement, SQL_OF_DROVER, t->columns[i].name);
+	for (uint32_t i = 0; i < n; i++) {
+		put(&d->statement, i ? ", " : " SET ");
+		sql_put_name(&d->statement, SQL_OF_DROVER, t->columns[columns[i]].name);
 		put(&d->statement, " = ?");
-		add_value(d, &t->columns[i].type, &cells[i]);
-		between = ", ";
+		add_value(d, &t->columns[columns[i]].type, &cells[columns[i]]);
 	}
-	put_where_key(&d->statement, t, " = ?");
-	add_value(d, &t->columns[t->key].type, &cells[t->key]);
+	add_where_key(d, rows, row);
 	rc = end_values(d, e);
 	if (rc == 0)
 		rc = run(d, true, &a, e);
@@ -431,28 +471,40 @@ static int parse_value(const struct data_type *type, const struct value *v, stru
 	return cell_parse(&as_text, text, space, ret_cell, e);
 }
 
-/* Reads one page, from behind the last key on, and keeps the key of its last row. */
-static int read_page(struct drover *d, const struct data_table *t, bool first, uint32_t rows_n,
-		     struct drover_answer *ret_page, struct err *e)
+/* Reads the page after the first `skipped` rows, and keeps the key of its last row, after which the
+ * next page begins. A table without a key may have duplicates, so its rows are counted off. */
+static int read_page(struct drover *d, const struct data_table *t, uint64_t skipped,
+		     uint32_t rows_n, struct drover_answer *ret_page, struct err *e)
 {
+	struct buf *b = &d->statement;
+
 	make_select(d, t);
-	if (!first)
-		put_where_key(&d->statement, t, " > ?");
-	put(&d->statement, " ORDER BY ");
-	sql_put_name(&d->statement, SQL_OF_DROVER, t->columns[t->key].name);
-	buf_printf(&d->statement, " LIMIT %u", rows_n);
+	if (skipped && !t->keyless) {
+		put(b, " WHERE (");
+		sql_put_names(b, SQL_OF_DROVER, t, &t->primary);
+		for (uint32_t i = 0; i < t->primary.n; i++)
+			put(b, i ? ", ?" : ") > (?");
+		put(b, ")");
+	}
+	put(b, t->keyless ? " ORDER BY _rowid_" : " ORDER BY ");
+	if (!t->keyless)
+		sql_put_names(b, SQL_OF_DROVER, t, &t->primary);
+	buf_printf(b, " LIMIT %u OFFSET %llu", rows_n,
+		   t->keyless ? (unsigned long long)skipped : 0);
 	int rc = run(d, false, ret_page, e);
-	if (rc || ret_page->rows_n == 0)
+	if (rc || ret_page->rows_n == 0 || t->keyless)
 		return rc;
-	const struct value *last =
-		ret_page->values + (ret_page->rows_n - 1) * t->columns_n + t->key;
 	clear_values(d);
-	d->values[d->values_n++] = *last;
-	if (last->type < VALUE_TEXT)
-		return 0;
-	buf_append(&d->text, last->s.p, last->s.n);
-	d->values[0].s.p = d->text.data;
-	return buf_ok(&d->text) ? 0 : err_set(e, ERR_NOMEM, "no memory for a key");
+	for (uint32_t i = 0; i < t->primary.n; i++) {
+		struct value *v = &d->values[d->values_n++];
+		*v = ret_page->values[(ret_page->rows_n - 1) * t->columns_n + t->primary.at[i]];
+		if (v->type < VALUE_TEXT)
+			continue;
+		size_t at = d->text.len;
+		buf_append(&d->text, v->s.p, v->s.n);
+		v->s.p = (const uint8_t *)(uintptr_t)at;
+	}
+	return end_values(d, e);
 }
 
 static int scan(struct source *s, const struct data_table *t,
@@ -468,9 +520,9 @@ static int scan(struct source *s, const struct data_table *t,
 		return d->mysql->kind->scan(d->mysql, t, each, ctx, e);
 	rows_n = rows_n > PAGE_ROWS_MAX ? PAGE_ROWS_MAX : rows_n;
 	int rc = make_room(d, t->columns_n, e);
-	for (bool first = true; !rc; first = false) {
+	for (uint64_t skipped = 0; !rc; skipped += page.rows_n) {
 		/* Of wide rows fewer fit into an answer. */
-		while ((rc = read_page(d, t, first, rows_n, &page, e)) == ERR_LIMIT && rows_n > 1)
+		while ((rc = read_page(d, t, skipped, rows_n, &page, e)) == ERR_LIMIT && rows_n > 1)
 			rows_n = (rows_n + 3) / 4;
 		if (rc)
 			fail(t, rc, e);
@@ -493,7 +545,9 @@ const struct source_kind source_drover = {
 	.name = "drover",
 	.text = "drover",
 	.address = "/path/cluster.ini",
-	.traits = SOURCE_SINGLE_ROWS,
+	.traits = SOURCE_SINGLE_ROWS | SOURCE_ANY_KEY,
+	.sql = run_sql,
+	.dialect = SQL_OF_DROVER,
 	.check = check,
 	.open = drover_open,
 	.close = drover_close,

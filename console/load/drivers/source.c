@@ -26,6 +26,23 @@ const struct source_kind *source_kind_find(const char *name)
 	return NULL;
 }
 
+int source_check(const struct source_kind *k, const struct data_table *t, uint32_t batch,
+		 struct err *e)
+{
+	bool binary = cell_kind_of(t->columns[t->key].type.kind) == CELL_BYTES;
+	const char *what = t->keyless	      ? "a table without a primary key"
+			   : t->primary.n > 1 ? "a composite primary key"
+			   : binary	      ? "a binary primary key"
+			   : t->indexes_n     ? "'indexes'"
+			   : t->foreigns_n    ? "'foreign_keys'; 'references' needs no constraint"
+					      : NULL;
+
+	if (what && !(k->traits & SOURCE_ANY_KEY))
+		return err_set(e, ERR_INVALID, "table '%s': a load test of %s does not support %s",
+			       t->name, k->text, what);
+	return k->check(t, batch, e);
+}
+
 int source_kind_check_mixed(const struct source_kind *k, struct err *e)
 {
 	if (k->traits & SOURCE_SINGLE_ROWS)

@@ -1,5 +1,7 @@
 #include "console/load/drivers/sql_text.h"
 
+#include "console/load/datagen/cell.h"
+
 #include <string.h>
 
 /* Where exact decimals end: SQLite keeps them as floating-point numbers. */
@@ -72,6 +74,43 @@ void sql_put_name(struct buf *b, enum sql_dialect d, const char *name)
 	put_quoted(b, name, d == SQL_OF_POSTGRESQL ? '"' : '`', false);
 }
 
+void sql_put_names(struct buf *b, enum sql_dialect d, const struct data_table *t,
+		   const struct data_columns *columns)
+{
+	for (uint32_t i = 0; i < columns->n; i++) {
+		put_word(b, i ? ", " : "");
+		sql_put_name(b, d, t->columns[columns->at[i]].name);
+	}
+}
+
+void sql_put_where_key(struct buf *b, enum sql_dialect d, const struct data_table *t,
+		       uint32_t first)
+{
+	for (uint32_t i = 0; i < t->primary.n; i++) {
+		put_word(b, i ? " AND " : " WHERE ");
+		sql_put_name(b, d, t->columns[t->primary.at[i]].name);
+		if (d == SQL_OF_POSTGRESQL)
+			buf_printf(b, " = $%u", first + i);
+		else
+			put_word(b, " = ?");
+	}
+}
+
+uint32_t sql_updated_columns(const struct data_table *t, uint32_t *ret_columns)
+{
+	uint32_t n = 0, spare = t->columns_n - 1;
+
+	for (uint32_t i = 0; i < t->columns_n; i++) {
+		if (!t->columns[i].fixed)
+			ret_columns[n++] = i;
+		else if (schema_columns_find(&t->primary, i) < 0)
+			spare = i;
+	}
+	if (n == 0)
+		ret_columns[n++] = spare;
+	return n;
+}
+
 void sql_put_text(struct buf *b, enum sql_dialect d, const char *text)
 {
 	bool backslash = strchr(text, '\\') != NULL;
@@ -124,35 +163,41 @@ static void put_type_of(struct buf *b, enum sql_dialect d, const struct data_typ
 	}
 }
 
-void sql_put_type(struct buf *b, enum sql_dialect d, const struct data_table *t, uint32_t column)
+bool sql_is_in_key(const struct data_table *t, uint32_t column)
 {
-	const struct data_type *type = &t->columns[column].type;
+	bool found = !t->keyless && schema_columns_find(&t->primary, column) >= 0;
 
-	if (column == t->key && type->kind == DATA_TEXT && d == SQL_OF_MYSQL)
-		put_word(b, "VARCHAR(255)"); /* TEXT cannot be a key */
-	else if (column == t->key && type->kind <= DATA_BIG_INT && d == SQL_OF_DROVER)
-		put_word(b, "INTEGER"); /* the only type whose key needs no index of its own */
-	else
-		put_type_of(b, d, type);
+	for (uint32_t i = 0; i < t->indexes_n; i++)
+		found |= t->indexes[i].unique &&
+			 schema_columns_find(&t->indexes[i].columns, column) >= 0;
+	for (uint32_t i = 0; i < t->foreigns_n; i++)
+		found |= schema_columns_find(&t->foreigns[i].columns, column) >= 0;
+	return found;
 }
 
-void sql_put_create(struct buf *b, enum sql_dialect d, const struct data_table *t, bool keyed)
+void sql_put_type(struct buf *b, enum sql_dialect d, const struct data_table *t, uint32_t column,
+		  unsigned flags)
 {
-	put_word(b, "CREATE TABLE IF NOT EXISTS ");
-	sql_put_name(b, d, t->name);
-	for (uint32_t i = 0; i < t->columns_n; i++) {
-		put_word(b, i ? ", " : " (");
-		sql_put_name(b, d, t->columns[i].name);
-		put_word(b, " ");
-		sql_put_type(b, d, t, i);
-		/* Old servers make a TIMESTAMP without NULL one that is never null. */
-		put_word(b, i == t->key && keyed     ? " PRIMARY KEY"
-			    : i == t->key	     ? " NOT NULL"
-			    : t->columns[i].nullable ? " NULL"
-						     : " NOT NULL");
-	}
-	/* Texts are the same only if all their bytes are. */
-	put_word(b, d == SQL_OF_MYSQL ? ") CHARACTER SET utf8mb4 COLLATE utf8mb4_bin" : ")");
+	struct data_type type = t->columns[column].type;
+	enum cell_kind kind = cell_kind_of(type.kind);
+	bool needs_length =
+		sql_is_in_key(t, column) &&
+		(d == SQL_OF_MYSQL || (flags & SQL_BY_MYSQL_PORT && sql_has_constraints(t)));
+
+	/* PostgreSQL has no unsigned types, so it gets the next larger one. */
+	if (type.is_unsigned && d == SQL_OF_POSTGRESQL && type.kind != DATA_BIG_INT)
+		type.kind++;
+	if (type.kind == DATA_TEXT && needs_length)
+		put_word(b, "VARCHAR(255)");
+	else if (kind == CELL_BYTES && d != SQL_OF_POSTGRESQL && (type.length || needs_length))
+		buf_printf(b, "VARBINARY(%u)", type.length ? type.length : 255);
+	else if (kind == CELL_INT && d == SQL_OF_DROVER && !(flags & SQL_BY_MYSQL_PORT) &&
+		 t->primary.n == 1 && column == t->key)
+		put_word(b, "INTEGER"); /* the only type whose key needs no index of its own */
+	else if (type.is_unsigned && d != SQL_OF_POSTGRESQL)
+		put_type_of(b, d, &type), put_word(b, " UNSIGNED");
+	else
+		put_type_of(b, d, &type);
 }
 
 /* --- limits --- */
@@ -189,7 +234,7 @@ static int check_mysql_column(const struct data_table *t, uint32_t i, struct err
 	if (type->kind == DATA_VAR_CHAR && type->length > 16383)
 		return refuse(t, i, e, ERR_LIMIT,
 			      "MySQL's VARCHAR has at most 16383 characters; use text");
-	if (i == t->key && type->length > 768)
+	if (!t->keyless && schema_columns_find(&t->primary, i) >= 0 && type->length > 768)
 		return refuse(t, i, e, ERR_LIMIT,
 			      "a primary key has at most 768 characters in MySQL");
 	if (type->kind == DATA_DECIMAL && type->scale > 30)

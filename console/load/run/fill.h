@@ -1,8 +1,9 @@
 /* Fills a worker's part of the tables.
  *
- * All connections take batches of the same list, in the order of the rows. Each row is there
- * exactly once at the end, whatever happened to connections in between: a batch that may have been
- * written is sent again as one whose rows may be there (source_batch.again).
+ * All connections take batches of the same list, parents first (fill_parents.h) and in the order of
+ * the rows. Each row is there exactly once at the end, whatever happened to connections in between:
+ * a batch that may have been written is sent again as one whose rows may be there
+ * (source_batch.again).
  *
  * Memory: one batch at most for each connection, in the source; nothing that grows with the rows.
  */

@@ -1,5 +1,7 @@
 #include "console/load/run/prepare.h"
 
+#include "console/load/drivers/introspect/introspect.h"
+
 #include <inttypes.h>
 #include <string.h>
 
@@ -42,17 +44,11 @@ static int look(const struct prepare *p, size_t range, void *ctx, struct err *e)
 	return p->session->kind->look(p->session->source, table_of(p, range), ctx, e);
 }
 
-static int drop(const struct prepare *p, size_t range, void *ctx, struct err *e)
-{
-	(void)ctx;
-	return p->session->kind->drop(p->session->source, table_of(p, range), e);
-}
-
 static bool is_whole(const struct prepare *p, size_t range)
 {
 	const struct data_table *t = table_of(p, range);
 
-	return p->ranges[range].n == (t->rows ? t->rows : p->options->rows_n);
+	return p->ranges[range].n == schema_rows(t, p->options->rows_n);
 }
 
 /* Two workers may do it at the same time, and a server then refuses one of them. */
@@ -70,6 +66,127 @@ static int create(const struct prepare *p, size_t range, void *ctx, struct err *
 	    found.exists)
 		return 0;
 	return rc;
+}
+
+/* --- all tables of the run --- */
+
+struct run_tables {
+	const struct data_table *by_rank[DEAL_TABLES_MAX];
+	struct table_list list;
+	bool linked; /* a foreign key of the schema binds them, in a source that has such */
+	struct found_database *found; /* NULL: it was not needed */
+	struct replace_plan plan;
+};
+
+static void list_tables(const struct worker_options *o, struct run_tables *all)
+{
+	*all = (struct run_tables){.list = {all->by_rank, o->tables_n}};
+	for (uint32_t i = 0, k; i < o->tables_n; i++) {
+		const struct data_table *t = &o->schema->tables[o->tables[i]];
+		for (k = i; k && all->by_rank[k - 1]->rank > t->rank; k--)
+			all->by_rank[k] = all->by_rank[k - 1];
+		all->by_rank[k] = t;
+		all->linked |= t->foreigns_n && o->kind->sql;
+	}
+}
+
+/* The second round closes cycles. */
+static int create_all(const struct prepare *p, size_t unused, void *ctx, struct err *e)
+{
+	const struct run_tables *all = ctx;
+	int rc = 0;
+
+	(void)unused;
+	for (uint32_t i = 0; i < 2 * all->list.n && !rc; i++) {
+		const struct data_table *t = all->by_rank[i % all->list.n];
+		bool cyclic = false;
+		for (uint32_t k = 0; k < t->foreigns_n; k++)
+			cyclic |= t->foreigns[k].always_null;
+		if (i < all->list.n || cyclic)
+			rc = p->session->kind->create(p->session->source, t, e);
+	}
+	return rc;
+}
+
+static bool is_listed(const struct run_tables *all, const struct data_table *t)
+{
+	for (uint32_t i = 0; i < all->list.n; i++) {
+		if (all->by_rank[i] == t)
+			return true;
+	}
+	return false;
+}
+
+/* --tables may leave out a parent that an earlier run has filled. */
+static int check_parents(const struct prepare *p, const struct run_tables *all,
+			 const struct data_table *t, struct err *e)
+{
+	for (const struct data_foreign *f = t->foreigns; f < t->foreigns + t->foreigns_n; f++) {
+		uint64_t needed = f->always_null ? 0 : schema_rows(f->parent, p->options->rows_n);
+		struct source_found found = {0};
+		if (is_listed(all, f->parent))
+			continue;
+		int rc = p->session->kind->look(p->session->source, f->parent, &found, e);
+		if (rc)
+			return rc;
+		if (!found.exists || found.rows < needed)
+			return err_set(
+				e, ERR_REFUSED,
+				"table %s refers to %s, which is not filled; add it to --tables",
+				t->name, f->parent->name);
+	}
+	return 0;
+}
+
+/* Every worker does this, so that all of them refuse if one does. Changes nothing. */
+static int inspect(const struct prepare *p, size_t unused, void *ctx, struct err *e)
+{
+	struct run_tables *all = ctx;
+	bool replaces = p->options->existing == TABLES_REPLACE, declares = all->linked;
+	int rc = 0;
+
+	(void)unused;
+	for (uint32_t i = 0; i < all->list.n && !rc; i++) {
+		declares |= all->by_rank[i]->indexes_n;
+		rc = check_parents(p, all, all->by_rank[i], e);
+	}
+	if (rc || !(replaces || declares))
+		return rc;
+	introspect_free(all->found);
+	all->found = NULL;
+	rc = introspect_read(&all->found, p->session->source, e);
+	if (!rc && replaces)
+		rc = introspect_plan(all->found, p->session->source, all->list, &all->plan, e);
+	all->plan.related |= replaces && all->linked;
+	if (!rc && (!replaces || all->plan.keep))
+		rc = introspect_compare(all->found, all->list, e);
+	if (!rc && all->plan.related && p->options->workers > 1 && !p->options->coordinator)
+		rc = err_set(
+			e, ERR_INVALID,
+			"foreign keys connect the tables, so one worker must replace them before "
+			"the others begin; --replace needs --coordinator in this case");
+	return rc;
+}
+
+static int replace_all(const struct prepare *p, size_t unused, void *ctx, struct err *e)
+{
+	const struct run_tables *all = ctx;
+
+	(void)unused;
+	return introspect_replace(all->found, p->session->source, all->list, &all->plan, e);
+}
+
+/* --- the worker's own tables --- */
+
+static int replace(const struct prepare *p, size_t range, void *ctx, struct err *e)
+{
+	const struct run_tables *all = ctx;
+	const struct data_table *t = table_of(p, range);
+
+	if (!all->plan.keep)
+		return p->session->kind->drop(p->session->source, t, e);
+	return introspect_replace(all->found, p->session->source, (struct table_list){&t, 1},
+				  &all->plan, e);
 }
 
 static int has_first_row(const struct prepare *p, size_t range, void *ctx, struct err *e)
@@ -142,11 +259,13 @@ static int survey(const struct prepare *p, size_t range, struct tables_found *f,
 }
 
 /* A worker goes on. Tables that have lost their rows meanwhile begin anew. */
-static int resume(const struct prepare *p, struct err *e)
+static int resume(const struct prepare *p, struct run_tables *all, struct err *e)
 {
-	for (size_t i = 0; i < p->ranges_n; i++) {
+	int rc = all->linked ? insist(p, 0, create_all, all, e) : 0;
+
+	for (size_t i = 0; i < p->ranges_n && !rc; i++) {
 		struct source_found found = {0};
-		int rc = insist(p, i, look, &found, e);
+		rc = insist(p, i, look, &found, e);
 		if (!rc && found.rows == 0 && progress_rows(p->progress, i)) {
 			fprintf(p->options->log,
 				"Table %s has lost its rows since the last run: refilling it from "
@@ -157,16 +276,15 @@ static int resume(const struct prepare *p, struct err *e)
 		}
 		if (!rc)
 			rc = insist(p, i, create, NULL, e);
-		if (rc)
-			return rc;
 	}
-	return 0;
+	return rc;
 }
 
 static int refuse(const struct tables_found *f, struct err *e)
 {
 	return err_set(e, ERR_EXISTS,
-		       "%s already present: %s; --replace drops %s, --append keeps the rows and "
+		       "%s already present: %s; --replace drops %s, --append keeps the "
+		       "rows and "
 		       "writes those that are missing",
 		       f->n == 1 ? "a table is" : "tables are", f->text, f->n == 1 ? "it" : "them");
 }
@@ -213,9 +331,11 @@ int prepare_look(const struct source_kind *kind, const struct source_options *so
 {
 	struct tables_found have_rows = {0};
 	struct source *connection;
-	int rc = kind->open(&connection, source, e);
+	int rc = 0;
 
-	if (rc)
+	for (uint32_t i = 0; i < tables_n && !rc; i++)
+		rc = source_check(kind, &s->tables[tables[i]], 1, e);
+	if (rc || (rc = kind->open(&connection, source, e)))
 		return rc;
 	for (uint32_t i = 0; i < tables_n && !rc; i++) {
 		struct source_found found = {0};
@@ -230,14 +350,23 @@ int prepare_look(const struct source_kind *kind, const struct source_options *so
 }
 
 /* The progress is noted last: a worker that is killed before begins here again. */
-static int begin_anew(const struct prepare *p, const bool *again, struct err *e)
+static int begin_anew(const struct prepare *p, struct run_tables *all, const bool *again,
+		      struct err *e)
 {
+	bool together = all->linked || all->plan.related, first = p->options->worker == 1;
 	int rc = 0;
 
-	for (size_t i = 0; i < p->ranges_n && !rc; i++) {
+	if (all->plan.keep)
+		fprintf(p->options->log, "The tables are an application's: deleting their rows and "
+					 "keeping their definitions\n");
+	if (all->plan.related && first)
+		rc = insist(p, 0, replace_all, all, e);
+	if (!rc && together && first)
+		rc = insist(p, 0, create_all, all, e);
+	for (size_t i = 0; i < p->ranges_n && !together && !rc; i++) {
 		bool own = is_own(p, i);
 		if (own && p->options->existing == TABLES_REPLACE)
-			rc = insist(p, i, drop, NULL, e);
+			rc = insist(p, i, replace, all, e);
 		if (!rc && own)
 			rc = insist(p, i, create, NULL, e);
 	}
@@ -252,7 +381,7 @@ static int begin_anew(const struct prepare *p, const bool *again, struct err *e)
 	return rc;
 }
 
-int prepare_tables(const struct prepare *p, struct err *e)
+static int prepare(const struct prepare *p, struct run_tables *all, struct err *e)
 {
 	bool again[DEAL_TABLES_MAX];
 	struct tables_found found = {0};
@@ -263,19 +392,40 @@ int prepare_tables(const struct prepare *p, struct err *e)
 		return rc;
 	if (state == PROGRESS_UNFINISHED) {
 		fprintf(p->options->log, "Resuming the interrupted run\n");
-		return resume(p, e);
+		return resume(p, all, e);
 	}
+	if (p->options->kind->sql && (rc = insist(p, 0, inspect, all, e)))
+		return rc;
 	if (state == PROGRESS_FINISHED && p->options->existing == TABLES_APPEND)
-		return resume(p, e);
+		return resume(p, all, e);
 	for (size_t i = 0; i < p->ranges_n && !rc; i++)
 		rc = survey(p, i, &found, &again[i], e);
 	if (!rc && found.n)
 		rc = refuse(&found, e);
-	return rc ? rc : begin_anew(p, again, e);
+	return rc ? rc : begin_anew(p, all, again, e);
+}
+
+int prepare_tables(const struct prepare *p, struct err *e)
+{
+	struct run_tables all;
+	int rc = 0;
+
+	list_tables(p->options, &all);
+	for (uint32_t i = 0; i < all.list.n && !rc; i++)
+		rc = source_check(p->options->kind, all.by_rank[i], p->options->batch, e);
+	if (!rc)
+		rc = prepare(p, &all, e);
+	introspect_free(all.found);
+	return rc;
 }
 
 int prepare_rest(const struct prepare *p, struct err *e)
 {
+	struct run_tables all;
+
+	list_tables(p->options, &all);
+	if (all.linked)
+		return insist(p, 0, create_all, &all, e);
 	for (size_t i = 0; i < p->ranges_n; i++) {
 		int rc = is_own(p, i) ? 0 : insist(p, i, create, NULL, e);
 		if (rc)

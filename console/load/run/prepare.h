@@ -9,6 +9,9 @@
  *   - Without a coordinator, this is what the worker does that has the whole table. Who shares one
  *     looks for the first row of its own part.
  *
+ * Tables that foreign keys connect are replaced and created together, by worker 1. An application's
+ * tables are emptied rather than dropped (introspect.h).
+ *
  * Rows that were there before a run that appends are never changed. The mixed phase updates rows by
  * their generated keys, whoever wrote them, so it is refused for such tables unless
  * `update_existing` is set. That also holds when an interrupted run is resumed with other flags.

@@ -37,8 +37,9 @@ struct progress {
 	pthread_mutex_t lock; /* protects all below */
 	char *states;
 	uint64_t *left; /* of each range: number of batches that are not done */
-	uint64_t next;
-	size_t next_range;
+	size_t *order;	/* of the ranges */
+	size_t turn;	/* place in that order of the range whose batches are being taken */
+	uint64_t taken; /* of its batches, or skipped */
 };
 
 static int write_at(struct progress *p, const void *bytes, size_t n, uint64_t at, struct err *e)
@@ -80,10 +81,12 @@ static int plan(struct progress *p, const struct progress_plan *o, struct err *e
 	p->ranges = calloc(o->ranges_n + 1, sizeof *p->ranges);
 	p->starts = calloc(o->ranges_n + 1, sizeof *p->starts);
 	p->left = calloc(o->ranges_n + 1, sizeof *p->left);
-	if (!p->path || !p->title || !p->ranges || !p->starts || !p->left)
+	p->order = calloc(o->ranges_n + 1, sizeof *p->order);
+	if (!p->path || !p->title || !p->ranges || !p->starts || !p->left || !p->order)
 		return err_set(e, ERR_NOMEM, "no memory to keep account of the progress");
 	for (size_t i = 0; i < o->ranges_n; i++) {
 		p->ranges[i] = o->ranges[i];
+		p->order[i] = i;
 		p->starts[i + 1] = p->starts[i] + (o->ranges[i].n + o->batch - 1) / o->batch;
 	}
 	p->batches_n = p->starts[p->ranges_n];
@@ -188,6 +191,7 @@ void progress_free(struct progress *p)
 	free(p->starts);
 	free(p->states);
 	free(p->left);
+	free(p->order);
 	free(p);
 }
 
@@ -202,7 +206,7 @@ int progress_begin(struct progress *p, struct err *e)
 
 	memset(p->states, TO_DO, p->batches_n);
 	count_left(p);
-	p->next = p->next_range = 0;
+	p->taken = p->turn = 0;
 	p->state = PROGRESS_NEW;
 	/* The size becomes right last: until then the file counts as another test's. */
 	if (ftruncate(p->fd, 0) < 0)
@@ -244,22 +248,50 @@ int progress_finish(struct progress *p, struct err *e)
 	return write_at(p, &state, 1, STATE_AT, e);
 }
 
+void progress_order(struct progress *p, const size_t *ranges)
+{
+	memcpy(p->order, ranges, p->ranges_n * sizeof *ranges);
+}
+
+bool progress_is_due(struct progress *p, const struct progress_batch *b, bool own_range)
+{
+	bool due = true;
+
+	pthread_mutex_lock(&p->lock);
+	for (size_t i = 0; p->order[i] != b->range; i++)
+		due &= p->left[p->order[i]] == 0;
+	for (uint64_t id = b->id; own_range && due && id-- > p->starts[b->range];)
+		due = p->states[id] == DONE;
+	pthread_mutex_unlock(&p->lock);
+	return due;
+}
+
+/* Moves on to a batch that is not done. false: there is none. */
+static bool find_next(struct progress *p)
+{
+	for (; p->turn < p->ranges_n; p->turn++, p->taken = 0) {
+		size_t range = p->order[p->turn];
+		for (; p->taken < range_batches(p, range); p->taken++) {
+			if (p->states[p->starts[range] + p->taken] != DONE)
+				return true;
+		}
+	}
+	return false;
+}
+
 int progress_take(struct progress *p, struct progress_batch *ret_batch, struct err *e)
 {
 	struct progress_batch b = {0};
 	int rc = 0;
 
 	pthread_mutex_lock(&p->lock);
-	while (p->next < p->batches_n && p->states[p->next] == DONE)
-		p->next++;
-	if (p->next < p->batches_n) {
-		while (p->next >= p->starts[p->next_range + 1])
-			p->next_range++;
-		const struct deal_range *r = &p->ranges[p->next_range];
-		uint64_t at = (p->next - p->starts[p->next_range]) * p->batch;
+	if (find_next(p)) {
+		size_t range = p->order[p->turn];
+		const struct deal_range *r = &p->ranges[range];
+		uint64_t at = p->taken * p->batch;
 		b = (struct progress_batch){
-			.id = p->next++,
-			.range = p->next_range,
+			.id = p->starts[range] + p->taken++,
+			.range = range,
 			.first = r->first + at,
 			.n = r->n - at < p->batch ? (uint32_t)(r->n - at) : p->batch,
 		};

@@ -9,7 +9,7 @@
  * that says what is being written, and one character for each batch: '.' to do, '-' begun, '#'
  * done. It survives the process, not the failure of the machine.
  *
- * Threads: any may take batches and note them as done; all else from one.
+ * Threads: any may take batches, wait for them and note them as done; all else from one.
  */
 #ifndef DROVER_CONSOLE_LOAD_RUN_PROGRESS_H
 #define DROVER_CONSOLE_LOAD_RUN_PROGRESS_H
@@ -61,6 +61,12 @@ struct progress_batch {
 	uint32_t n;
 	bool again;
 };
+/* Before the first batch is taken: the order of the ranges, as their indices. By default it is that
+ * of the plan. */
+void progress_order(struct progress *p, const size_t *ranges);
+/* Whether the ranges before that of a batch are done; with `own_range`, also the batches before it
+ * in its own. */
+bool progress_is_due(struct progress *p, const struct progress_batch *b, bool own_range);
 /* Takes the next batch that is not done and notes it as begun. Returns 1, 0: none is left, ERR_IO.
  */
 int progress_take(struct progress *p, struct progress_batch *ret_batch, struct err *e);

@@ -43,7 +43,7 @@ static int find_kind(const struct cli *cli, struct target *t, struct err *e)
 }
 
 /* The first line of a file: passwords have no place in a list of processes. */
-static int read_password(struct target *t, const char *path, struct err *e)
+int target_read_password(struct target *t, const char *path, struct err *e)
 {
 	FILE *f = fopen(path, "re");
 
@@ -82,7 +82,7 @@ static int read_source(const struct cli *cli, struct target *t, struct err *e)
 		return err_set(e, ERR_INVALID, "--timeout must be greater than 0 and at most 1h");
 	t->source.address = address;
 	t->source.timeout_ms = (uint32_t)timeout_ms;
-	return password ? read_password(t, password, e) : 0;
+	return password ? target_read_password(t, password, e) : 0;
 }
 
 static int add_table(struct target *t, const char *name, struct err *e)

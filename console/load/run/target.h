@@ -45,6 +45,8 @@ const struct source_kind *target_kind(const char *address);
 /* Reads the flags and the files they name. ERR_INVALID, ERR_NOT_FOUND: the text says which flag is
  * missing or wrong. */
 int target_read(const struct cli *cli, struct target *t, struct err *e);
+/* Sets t->source.password to the first line of a file. */
+int target_read_password(struct target *t, const char *path, struct err *e);
 void target_done(struct target *t);
 
 #endif

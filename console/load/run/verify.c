@@ -113,6 +113,23 @@ static const char *value(struct verify *y, size_t at)
 	return buf_ok(&y->text) ? (const char *)y->text.data + at : "?";
 }
 
+/* "id 17", "shop 3, number 2" */
+static size_t put_key(struct verify *y, const struct cell *key, const char *quote)
+{
+	size_t at = y->text.len;
+
+	for (uint32_t i = 0; i < y->t->primary.n; i++) {
+		uint32_t column = y->t->primary.at[i];
+		buf_printf(&y->text, "%s%s %s", i ? ", " : "", y->t->columns[column].name, quote);
+		put_value(y, column, &key[i]);
+		if (buf_ok(&y->text))
+			buf_cut(&y->text, y->text.len - 1);
+		buf_put_text(&y->text, quote);
+	}
+	buf_append(&y->text, "", 1);
+	return at;
+}
+
 /* Returns the first column that differs from a version, or columns_n. */
 static uint32_t compare(struct verify *y, uint64_t row, uint32_t version, const struct cell *found,
 			const struct cell **ret_wanted)
@@ -126,7 +143,8 @@ static uint32_t compare(struct verify *y, uint64_t row, uint32_t version, const 
 	return i;
 }
 
-static void check_content(struct verify *y, uint64_t row, const struct cell *cells)
+static void check_content(struct verify *y, uint64_t row, const struct cell *key,
+			  const struct cell *cells)
 {
 	struct versions_span span = allowed(y, row);
 	const struct cell *wanted;
@@ -143,38 +161,37 @@ static void check_content(struct verify *y, uint64_t row, const struct cell *cel
 		return;
 	column = compare(y, row, span.most, cells, &wanted);
 	buf_clear(&y->text);
-	size_t key = put_value(y, y->t->key, &cells[y->t->key]);
+	size_t where = put_key(y, key, "");
 	size_t has = put_value(y, column, &cells[column]);
 	size_t wants = put_value(y, column, &wanted[column]);
-	example(y, DIFFERING, "%s: row %" PRIu64 " (%s %s): %s is '%s', not '%s'", y->t->name, row,
-		y->t->columns[y->t->key].name, value(y, key), y->t->columns[column].name,
-		value(y, has), value(y, wants));
+	example(y, DIFFERING, "%s: row %" PRIu64 " (%s): %s is '%s', not '%s'", y->t->name, row,
+		value(y, where), y->t->columns[column].name, value(y, has), value(y, wants));
 }
 
 static void check_row(struct verify *y, const struct cell *cells)
 {
-	const struct cell *key = &cells[y->t->key];
-	const char *name = y->t->columns[y->t->key].name;
+	struct cell key[SCHEMA_KEY_MAX];
 	uint64_t row;
 
 	y->v->found++;
-	if (key->kind != cell_kind_of(y->t->columns[y->t->key].type.kind) ||
-	    !rows_find(y->rows, key, &row)) {
+	for (uint32_t i = 0; i < y->t->primary.n; i++)
+		key[i] = cells[y->t->primary.at[i]];
+	if (!rows_find(y->rows, key, &row)) {
 		y->v->additional++;
 		buf_clear(&y->text);
-		example(y, ADDITIONAL, "%s: a row with %s '%s' was never written", y->t->name, name,
-			value(y, put_value(y, y->t->key, key)));
+		example(y, ADDITIONAL, "%s: a row with %s was never written", y->t->name,
+			value(y, put_key(y, key, "'")));
 		return;
 	}
 	if (y->found[row / 8] >> row % 8 & 1) {
 		y->v->additional++;
 		buf_clear(&y->text);
-		example(y, ADDITIONAL, "%s: row %" PRIu64 " (%s %s) appears more than once",
-			y->t->name, row, name, value(y, put_value(y, y->t->key, key)));
+		example(y, ADDITIONAL, "%s: row %" PRIu64 " (%s) appears more than once",
+			y->t->name, row, value(y, put_key(y, key, "")));
 		return;
 	}
 	y->found[row / 8] |= (uint8_t)(1u << row % 8);
-	check_content(y, row, cells);
+	check_content(y, row, key, cells);
 }
 
 static int each(void *ctx, const struct cell *cells)
@@ -202,9 +219,8 @@ static void count_missing(struct verify *y)
 		if (y->examples[MISSING] >= shown[MISSING])
 			continue;
 		buf_clear(&y->text);
-		example(y, MISSING, "%s: row %" PRIu64 " (%s %s) is missing", y->t->name, row,
-			y->t->columns[y->t->key].name,
-			value(y, put_value(y, y->t->key, rows_key(y->rows, row))));
+		example(y, MISSING, "%s: row %" PRIu64 " (%s) is missing", y->t->name, row,
+			value(y, put_key(y, rows_key(y->rows, row), "")));
 	}
 }
 
@@ -264,6 +280,8 @@ int verify_run(const struct verify_options *o, struct result_verification *ret_v
 	int rc = open_ledgers(&y, e);
 
 	buf_init(&y.text, 1u << 26);
+	for (uint32_t i = 0; i < o->tables_n && !rc; i++)
+		rc = source_check(o->kind, &o->schema->tables[o->tables[i]], 1, e);
 	if (!rc)
 		rc = o->kind->open(&s, &o->source, e);
 	for (uint32_t i = 0; i < o->tables_n && !rc; i++)

@@ -5,7 +5,27 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* Whether a spreadsheet would evaluate the text. Apostrophes before it are skipped, so that taking
+ * one off again is never ambiguous. */
+static bool is_formula(struct slice text)
+{
+	size_t i = 0;
+
+	while (i < text.n && text.p[i] == '\'')
+		i++;
+	return i < text.n && text.p[i] && strchr("=+-@\t\r", text.p[i]);
+}
+
 /* --- writing --- */
+
+/* Puts an apostrophe before the text from `at` on, if it needs one. */
+static void keep_as_text(struct buf *b, size_t at)
+{
+	if (b->len == at || !is_formula(slice_of(b->data + at, b->len - at)) || !buf_reserve(b, 1))
+		return;
+	memmove(b->data + at + 1, b->data + at, b->len++ - at);
+	b->data[at] = '\'';
+}
 
 void csv_quote(struct buf *b, size_t at)
 {
@@ -48,6 +68,9 @@ static void put(struct buf *b, const struct json_row *names, const struct cell *
 			buf_append(b, ",", 1);
 		size_t at = b->len;
 		cell_text(b, &t->columns[i].type, &cells[i]);
+		/* JSON that begins with a sign is a number. */
+		if (may_need_quotes(&cells[i]) && cells[i].kind != CELL_JSON)
+			keep_as_text(b, at);
 		if (may_need_quotes(&cells[i]))
 			csv_quote(b, at);
 	}
@@ -60,6 +83,7 @@ static void put_head(struct buf *b, const struct data_table *t)
 			buf_append(b, ",", 1);
 		size_t at = b->len;
 		buf_append(b, t->columns[i].name, strlen(t->columns[i].name));
+		keep_as_text(b, at);
 		csv_quote(b, at);
 	}
 	buf_append(b, "\n", 1);
@@ -99,6 +123,8 @@ static struct field take_field(struct slice *line, char separator)
 	bool last = next == end;
 	next += !last;
 	*line = slice_of(next, (size_t)(end - next));
+	if (to > p && *p == '\'' && is_formula(slice_of(p, (size_t)(to - p))))
+		p++;
 	return (struct field){slice_of(p, (size_t)(to - p)), quoted, last};
 }
 
@@ -193,7 +219,7 @@ const struct source_kind source_csv = {
 	.name = "csv",
 	.text = "CSV",
 	.address = "./data",
-	.traits = SOURCE_FILES,
+	.traits = SOURCE_FILES | SOURCE_ANY_KEY,
 	.check = files_check,
 	.open = csv_open,
 	.close = files_close,

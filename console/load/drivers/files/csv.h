@@ -3,6 +3,9 @@
  * A null is an empty field, an empty text is "". Files of other programs may have their columns in
  * any order, more of them, and semicolons or tabs between them. Where they write an empty text
  * without quotes, a column that has no nulls still gets it back.
+ *
+ * A text or name that a spreadsheet would take for a formula gets an apostrophe before it, which
+ * reading takes off. Numbers stay as they are.
  */
 #ifndef DROVER_CONSOLE_LOAD_DRIVERS_FILES_CSV_H
 #define DROVER_CONSOLE_LOAD_DRIVERS_FILES_CSV_H

@@ -27,9 +27,13 @@ void files_name(char ret_name[FILES_NAME_MAX], const struct files_format *format
 static int find_row(struct files_reader *r, struct slice line, struct rows *rows, uint64_t *ret_row,
 		    struct err *e)
 {
+	const struct data_columns *primary = &r->row.table->primary;
+	struct cell key[SCHEMA_KEY_MAX];
 	int rc = files_reader_parse(r, line, e);
 
-	if (rc == 0 && !rows_find(rows, &r->row.cells[r->row.table->key], ret_row))
+	for (uint32_t i = 0; i < primary->n; i++)
+		key[i] = r->row.cells[primary->at[i]];
+	if (rc == 0 && !rows_find(rows, key, ret_row))
 		rc = err_set(
 			e, ERR_EXISTS,
 			"%s has rows from another seed or schema; move it away or drop the table",

@@ -29,6 +29,7 @@ struct mysql_table {
 struct mysql {
 	struct source base;
 	struct mysql_link link;
+	struct mysql_link slow; /* for `sql`; opened when it is first needed */
 	struct source_options options;
 	enum sql_dialect dialect;
 	uint32_t values_max; /* parameters of one statement */
@@ -79,6 +80,7 @@ static void mysql_close_source(struct source *s)
 		forget(&m->tables[i]);
 	free(m->tables);
 	mysql_link_close(&m->link);
+	mysql_link_close(&m->slow);
 	buf_done(&m->text);
 	free(m);
 }
@@ -133,6 +135,31 @@ static int open_other(const struct mysql *m, struct mysql_link *ret_link, struct
 		return err_set(e, ERR_NOT_FOUND, "there is no database '%s'", m->link.database);
 	}
 	return rc;
+}
+
+/* Gives the errors of foreign keys their code. */
+static int recode(const struct mysql_link *l, int rc, struct err *e)
+{
+	if (rc != ERR_REFUSED ||
+	    (l->number != 1216 && l->number != 1217 && l->number != 1451 && l->number != 1452))
+		return rc;
+	if (e)
+		e->code = ERR_STALE;
+	return ERR_STALE;
+}
+
+static int run_sql(struct source *s, const char *text, json_t **ret_rows, struct err *e)
+{
+	struct mysql *m = of(s);
+	int rc = 0;
+
+	if (!m->slow.connection && (rc = open_other(m, &m->slow, e)) == 0 &&
+	    m->dialect == SQL_OF_DROVER)
+		rc = mysql_run(&m->slow, slice_str("SET sql_mode = 'SQLITE'"), e);
+	if (!rc)
+		rc = ret_rows ? mysql_scan_texts(&m->slow, text, ret_rows, e)
+			      : mysql_run(&m->slow, slice_str(text), e);
+	return recode(&m->slow, rc, e);
 }
 
 /* --- statements --- */
@@ -280,8 +307,18 @@ static int create_table(struct mysql *m, const struct data_table *t, struct err 
 
 	if (rc)
 		return rc;
-	sql_put_create(statement(m, ""), m->dialect, t, true);
-	rc = mysql_run(&m->link, buf_slice(&m->text), e);
+	/* In a cycle, one table must be created before its parent. */
+	bool early = false;
+	for (uint32_t i = 0; i < t->foreigns_n; i++)
+		early |= t->foreigns[i].parent->rank > t->rank;
+	sql_put_create(statement(m, ""), m->dialect, t,
+		       m->dialect == SQL_OF_DROVER ? SQL_BY_MYSQL_PORT : 0);
+	if (early)
+		rc = mysql_run(&m->link, slice_str("SET foreign_key_checks = 0"), e);
+	if (!rc)
+		rc = mysql_run(&m->link, buf_slice(&m->text), e);
+	if (early && mysql_run(&m->link, slice_str("SET foreign_key_checks = 1"), rc ? NULL : e))
+		rc = rc ? rc : ERR_CLOSED;
 	return rc ? fail(t, rc, e) : 0;
 }
 
@@ -425,6 +462,21 @@ static int write_rows(struct mysql *m, struct mysql_table *t, const struct sourc
 	return rc && written && !whole && !batch->again ? ERR_CLOSED : rc;
 }
 
+static int get(struct source *s, struct rows *rows, uint64_t row, struct err *e);
+
+/* INSERT IGNORE also skips the rows that a constraint rejects. */
+static int check_ignored(struct source *s, const struct source_batch *batch, struct err *e)
+{
+	int rc = 0;
+
+	for (uint64_t row = batch->first; row < batch->first + batch->n && !rc; row++)
+		rc = get(s, batch->rows, row, e);
+	if (rc != ERR_NOT_FOUND || !e)
+		return rc;
+	e->code = ERR_STALE;
+	return err_wrap(e, "a foreign key or another constraint rejected a row");
+}
+
 static int write(struct source *s, const struct source_batch *batch, uint64_t *bytes, struct err *e)
 {
 	const struct data_table *t = rows_table(batch->rows);
@@ -434,7 +486,9 @@ static int write(struct source *s, const struct source_batch *batch, uint64_t *b
 
 	if (!table)
 		return rc ? rc : ERR_NOMEM;
-	rc = write_rows(m, table, batch, bytes, e);
+	rc = recode(&m->link, write_rows(m, table, batch, bytes, e), e);
+	if (!rc && batch->again && table->duplicate == MYSQL_DUPLICATE_IGNORED)
+		return check_ignored(s, batch, e);
 	return rc ? fail_write(t, rc, e) : 0;
 }
 
@@ -451,9 +505,11 @@ static int get(struct source *s, struct rows *rows, uint64_t row, struct err *e)
 		rc = prepare(m, table, SELECT, 1, e);
 	if (rc)
 		return table ? fail(t, rc, e) : rc;
-	mysql_batch_set(&table->batch, t->key, rows_key(rows, row));
+	const struct cell *key = rows_key(rows, row);
+	for (uint32_t i = 0; i < t->primary.n; i++)
+		mysql_batch_set(&table->batch, t->primary.at[i], &key[i]);
 	void *select = table->statements[SELECT];
-	rc = execute(m, select, mysql_batch_row(&table->batch, &t->key, 1), e);
+	rc = execute(m, select, mysql_batch_row(&table->batch, t->primary.at, t->primary.n), e);
 	if (rc)
 		return fail(t, rc, e);
 	int found = maria.stmt_fetch(select);
@@ -467,7 +523,7 @@ static int put_row(struct source *s, struct rows *rows, uint64_t row, uint32_t v
 		   struct err *e)
 {
 	const struct data_table *t = rows_table(rows);
-	uint32_t columns[SCHEMA_COLUMNS_MAX], n = 0;
+	uint32_t columns[SCHEMA_COLUMNS_MAX + SCHEMA_KEY_MAX], n = sql_updated_columns(t, columns);
 	struct mysql *m = of(s);
 	struct mysql_table *table = find_table(m, t, e);
 
@@ -481,12 +537,10 @@ static int put_row(struct source *s, struct rows *rows, uint64_t row, uint32_t v
 	if (rc)
 		return fail(t, rc, e);
 	const struct cell *cells = rows_make(rows, row, version_n);
-	for (uint32_t i = 0; i < t->columns_n; i++) {
+	for (uint32_t i = 0; i < t->columns_n; i++)
 		mysql_batch_set(&table->batch, i, &cells[i]);
-		if (i != t->key)
-			columns[n++] = i;
-	}
-	columns[n++] = t->key;
+	for (uint32_t i = 0; i < t->primary.n; i++)
+		columns[n++] = t->primary.at[i];
 	rc = execute(m, table->statements[UPDATE], mysql_batch_row(&table->batch, columns, n), e);
 	if (rc)
 		return fail_write(t, rc, e);
@@ -513,7 +567,9 @@ const struct source_kind source_mysql = {
 	.text = "MySQL",
 	.address = "mysql://root@127.0.0.1:3306/loadtest",
 	.package = MARIA_PACKAGE,
-	.traits = SOURCE_SINGLE_ROWS,
+	.traits = SOURCE_SINGLE_ROWS | SOURCE_ANY_KEY,
+	.sql = run_sql,
+	.dialect = SQL_OF_MYSQL,
 	.check = check_mysql,
 	.open = open_mysql,
 	.close = mysql_close_source,
@@ -533,7 +589,9 @@ const struct source_kind source_drover_mysql = {
 	.text = "drover",
 	.address = "mysql://root@127.0.0.1:3307/main",
 	.package = MARIA_PACKAGE,
-	.traits = SOURCE_SINGLE_ROWS,
+	.traits = SOURCE_SINGLE_ROWS | SOURCE_ANY_KEY,
+	.sql = run_sql,
+	.dialect = SQL_OF_DROVER,
 	.check = check_drover,
 	.open = open_drover,
 	.close = mysql_close_source,

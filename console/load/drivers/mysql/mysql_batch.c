@@ -24,7 +24,8 @@ static enum maria_type type_of(const struct data_type *type)
 	case CELL_BOOL:
 		return MARIA_LONG;
 	case CELL_INT:
-		return type->kind == DATA_BIG_INT ? MARIA_LONGLONG : MARIA_LONG;
+		return type->kind == DATA_BIG_INT || type->is_unsigned ? MARIA_LONGLONG
+								       : MARIA_LONG;
 	case CELL_REAL:
 		return MARIA_DOUBLE;
 	case CELL_BYTES:

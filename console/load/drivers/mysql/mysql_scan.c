@@ -118,7 +118,9 @@ int mysql_scan(struct mysql_link *l, enum sql_dialect d, const struct data_table
 
 	buf_init(&s.query, STATEMENT_BYTES_MAX);
 	buf_init(&s.key, STATEMENT_BYTES_MAX);
-	if (d == SQL_OF_DROVER) {
+	enum data_kind key = t->columns[t->key].type.kind;
+	if (d == SQL_OF_DROVER && !t->keyless && t->primary.n == 1 && key != DATA_ENUM &&
+	    cell_kind_of(key) != CELL_BYTES) {
 		rc = ask_pages(&s, e);
 	} else {
 		mysql_put_select(&s.query, d, t, false);
@@ -127,5 +129,29 @@ int mysql_scan(struct mysql_link *l, enum sql_dialect d, const struct data_table
 	buf_done(&s.query);
 	buf_done(&s.key);
 	pool_done(&s.space);
+	return rc;
+}
+
+int mysql_scan_texts(struct mysql_link *l, const char *query, json_t **ret_rows, struct err *e)
+{
+	unsigned long *lengths;
+	void *result;
+	char **row;
+	int rc = mysql_ask(l, slice_str(query), &result, e);
+
+	if (rc)
+		return rc;
+	json_t *rows = json_array();
+	while ((rc = mysql_next(l, result, &row, &lengths, e)) == 0 && row) {
+		json_t *texts = json_array();
+		for (unsigned i = 0; i < maria.columns(result); i++)
+			json_array_append_new(texts, json_string_nocheck(row[i] ? row[i] : ""));
+		json_array_append_new(rows, texts);
+	}
+	maria.free_result(result);
+	if (rc)
+		json_decref(rows);
+	else
+		*ret_rows = rows;
 	return rc;
 }

@@ -42,13 +42,6 @@ void mysql_put_insert(struct buf *b, enum sql_dialect d, const struct data_table
 	sql_put_name(b, d, t->columns[t->key].name);
 }
 
-static void put_where_key(struct buf *b, enum sql_dialect d, const struct data_table *t)
-{
-	put(b, " WHERE ");
-	sql_put_name(b, d, t->columns[t->key].name);
-	put(b, " = ?");
-}
-
 void mysql_put_select(struct buf *b, enum sql_dialect d, const struct data_table *t, bool one)
 {
 	for (uint32_t i = 0; i < t->columns_n; i++) {
@@ -61,23 +54,20 @@ void mysql_put_select(struct buf *b, enum sql_dialect d, const struct data_table
 	put(b, " FROM ");
 	sql_put_name(b, d, t->name);
 	if (one)
-		put_where_key(b, d, t);
+		sql_put_where_key(b, d, t, 0);
 }
 
 void mysql_put_update(struct buf *b, enum sql_dialect d, const struct data_table *t)
 {
-	const char *between = " SET ";
+	uint32_t columns[SCHEMA_COLUMNS_MAX], n = sql_updated_columns(t, columns);
 
 	put(b, "UPDATE ");
 	sql_put_name(b, d, t->name);
-	for (uint32_t i = 0; i < t->columns_n; i++) {
-		if (i == t->key)
-			continue;
-		put(b, between);
-		sql_put_name(b, d, t->columns[i].name);
+	for (uint32_t i = 0; i < n; i++) {
+		put(b, i ? ", " : " SET ");
+		sql_put_name(b, d, t->columns[columns[i]].name);
 		put(b, " = ");
-		put_value(b, d, &t->columns[i]);
-		between = ", ";
+		put_value(b, d, &t->columns[columns[i]]);
 	}
-	put_where_key(b, d, t);
+	sql_put_where_key(b, d, t, 0);
 }

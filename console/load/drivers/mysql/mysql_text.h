@@ -18,7 +18,7 @@ void mysql_put_insert(struct buf *b, enum sql_dialect d, const struct data_table
 		      uint32_t rows_n, enum mysql_duplicate duplicate);
 /* All columns, of the row with a key or of the whole table. */
 void mysql_put_select(struct buf *b, enum sql_dialect d, const struct data_table *t, bool one);
-/* The parameters are all columns but the key, then the key. */
+/* The parameters are those of sql_updated_columns, then the key. */
 void mysql_put_update(struct buf *b, enum sql_dialect d, const struct data_table *t);
 
 #endif

@@ -15,9 +15,6 @@
 #define PARTS_ROWS_MAX 2000
 #define STATEMENT_BYTES_MAX (1u << 20)
 #define ROW_BYTES_MAX (256u << 20)
-#define KEY_FOLLOWS "drover load makes the primary key when all rows are written"
-/* Of statements that read a whole table. */
-#define LONG_TIMEOUT_MS (15 * 60 * 1000)
 
 int postgresql_fail(const struct data_table *t, struct err *e)
 {
@@ -100,15 +97,16 @@ static int check(const struct data_table *t, uint32_t batch, struct err *e)
 	return sql_check(SQL_OF_POSTGRESQL, t, e);
 }
 
-/* Runs what may take longer than other statements. */
-static int run_long(struct postgresql *p, const char *statements, void **ret_result, struct err *e)
+int postgresql_run_long(struct postgresql *p, const char *statements, void **ret_result,
+			struct err *e)
 {
 	uint32_t before_ms = p->link.timeout_ms;
 	struct buf b;
 
 	buf_init(&b, STATEMENT_BYTES_MAX);
-	buf_printf(&b, "BEGIN; SET LOCAL statement_timeout = %d; %s", LONG_TIMEOUT_MS, statements);
-	p->link.timeout_ms = LONG_TIMEOUT_MS;
+	buf_printf(&b, "BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL statement_timeout = %d; %s",
+		   POSTGRESQL_LONG_MS, statements);
+	p->link.timeout_ms = POSTGRESQL_LONG_MS;
 	int rc = buf_ok(&b) ? pg_run(&p->link, buf_str(&b), ret_result, e)
 			    : err_set(e, ERR_NOMEM, "no memory for a statement");
 	p->link.timeout_ms = before_ms;
@@ -116,10 +114,38 @@ static int run_long(struct postgresql *p, const char *statements, void **ret_res
 	return rc;
 }
 
-static void end_transaction(struct postgresql *p, const char *how)
+void postgresql_end(struct postgresql *p, const char *how)
 {
+	char sqlstate[sizeof p->link.sqlstate];
+
+	memcpy(sqlstate, p->link.sqlstate, sizeof sqlstate);
 	if (p->link.connection)
 		pg_run(&p->link, how, NULL, NULL);
+	memcpy(p->link.sqlstate, sqlstate, sizeof sqlstate);
+}
+
+static int run_sql(struct source *s, const char *text, json_t **ret_rows, struct err *e)
+{
+	struct postgresql *p = postgresql_of(s);
+	void *result = NULL;
+
+	if (p->missing)
+		return err_set(e, ERR_NOT_FOUND, "there is no database '%s'", p->link.database);
+	int rc = postgresql_run_long(p, text, &result, e);
+	if (rc)
+		postgresql_end(p, "ROLLBACK");
+	else
+		rc = pg_run(&p->link, "COMMIT", NULL, e);
+	if (!rc && ret_rows)
+		*ret_rows = json_array();
+	for (int i = 0; !rc && ret_rows && i < libpq.rows(result); i++) {
+		json_t *row = json_array();
+		for (int k = 0; k < libpq.columns(result); k++)
+			json_array_append_new(row, json_string_nocheck(libpq.value(result, i, k)));
+		json_array_append_new(*ret_rows, row);
+	}
+	libpq.clear(result);
+	return rc;
 }
 
 static int look(struct source *s, const struct data_table *t, struct source_found *ret_found,
@@ -133,9 +159,9 @@ static int look(struct source *s, const struct data_table *t, struct source_foun
 		return 0;
 	}
 	sql_put_name(postgresql_statement(p, "SELECT count(*) FROM "), SQL_OF_POSTGRESQL, t->name);
-	int rc = run_long(p, buf_str(&p->text), &result, e);
+	int rc = postgresql_run_long(p, buf_str(&p->text), &result, e);
 	bool none = strcmp(p->link.sqlstate, "42P01") == 0;
-	end_transaction(p, "ROLLBACK");
+	postgresql_end(p, "ROLLBACK");
 	if (rc && !none)
 		return postgresql_fail(t, e);
 	*ret_found = (struct source_found){!none, 0};
@@ -152,7 +178,7 @@ static int create_database(struct postgresql *p, struct err *e)
 	struct source_options o = p->options;
 	bool missing;
 
-	o.timeout_ms = LONG_TIMEOUT_MS;
+	o.timeout_ms = POSTGRESQL_LONG_MS;
 	int rc = pg_connect(&other, &o, "postgres", &missing, e);
 	if (rc)
 		return rc;
@@ -172,92 +198,24 @@ static int create_database(struct postgresql *p, struct err *e)
 	return connect_again(p, e);
 }
 
-static int create_table(struct postgresql *p, const struct data_table *t, bool keyed, struct err *e)
+static int create_table(struct postgresql *p, const struct data_table *t, bool key_later,
+			struct err *e)
 {
 	int rc = p->missing ? create_database(p, e) : 0;
 
 	if (rc)
 		return rc;
-	/* Of two that create a table at the same time one may be told that it exists. */
-	for (int attempt = 0; attempt < 3; attempt++) {
-		sql_put_create(postgresql_statement(p, ""), SQL_OF_POSTGRESQL, t, keyed);
-		rc = run(p, NULL, e);
-		if (rc != ERR_EXISTS)
-			break;
-	}
-	return rc ? postgresql_fail(t, e) : 0;
+	return postgresql_create(p, t, key_later, e) ? postgresql_fail(t, e) : 0;
 }
 
 static int create(struct source *s, const struct data_table *t, struct err *e)
 {
-	return create_table(postgresql_of(s), t, true, e);
-}
-
-/* --- the primary key --- */
-
-/* A key that is made when all rows are there takes half the time of one that grows with them. That
- * it is still to be made is written in the table's comment, so that it is known after a restart,
- * and that nobody else's table gets one. */
-
-static void put_comment(struct buf *b, const struct data_table *t, const char *comment)
-{
-	buf_printf(b, "COMMENT ON TABLE ");
-	sql_put_name(b, SQL_OF_POSTGRESQL, t->name);
-	buf_printf(b, " IS %s", comment);
+	return create_table(postgresql_of(s), t, false, e);
 }
 
 static int create_alone(struct source *s, const struct data_table *t, struct err *e)
 {
-	struct postgresql *p = postgresql_of(s);
-	struct source_found found;
-	int rc = look(s, t, &found, e);
-
-	if (rc || found.exists)
-		return rc;
-	rc = create_table(p, t, false, e);
-	if (rc)
-		return rc;
-	put_comment(postgresql_statement(p, ""), t, "'" KEY_FOLLOWS "'");
-	return run(p, NULL, e) ? postgresql_fail(t, e) : 0;
-}
-
-static int ask_comment(struct postgresql *p, const struct data_table *t, bool *ret_follows,
-		       struct err *e)
-{
-	struct buf name, *b = postgresql_statement(p, "SELECT obj_description(");
-	void *result;
-
-	buf_init(&name, 4 * SCHEMA_NAME_MAX);
-	sql_put_name(&name, SQL_OF_POSTGRESQL, t->name);
-	sql_put_text(b, SQL_OF_POSTGRESQL, buf_str(&name));
-	buf_printf(b, "::regclass, 'pg_class')");
-	buf_done(&name);
-	int rc = run(p, &result, e);
-	if (rc)
-		return rc;
-	*ret_follows = strcmp(libpq.value(result, 0, 0), KEY_FOLLOWS) == 0;
-	libpq.clear(result);
-	return 0;
-}
-
-static int make_key(struct postgresql *p, const struct data_table *t, struct err *e)
-{
-	bool follows = false;
-	int rc = ask_comment(p, t, &follows, e);
-
-	if (rc || !follows)
-		return rc;
-	struct buf *b = postgresql_statement(p, "ALTER TABLE ");
-	sql_put_name(b, SQL_OF_POSTGRESQL, t->name);
-	buf_printf(b, " ADD PRIMARY KEY (");
-	sql_put_name(b, SQL_OF_POSTGRESQL, t->columns[t->key].name);
-	buf_printf(b, "); ");
-	put_comment(b, t, "NULL");
-	buf_printf(b, "; COMMIT");
-	rc = run_long(p, buf_str(b), NULL, e);
-	if (rc)
-		end_transaction(p, "ROLLBACK");
-	return rc;
+	return create_table(postgresql_of(s), t, !t->keyless && !sql_has_constraints(t), e);
 }
 
 static int drop(struct source *s, const struct data_table *t, struct err *e)
@@ -337,7 +295,7 @@ static int write_new(struct postgresql *p, const struct source_batch *batch, uin
 	if (parts && rc == 0)
 		return pg_run(&p->link, "COMMIT", NULL, e);
 	if (parts)
-		end_transaction(p, "ROLLBACK");
+		postgresql_end(p, "ROLLBACK");
 	return rc;
 }
 
@@ -345,7 +303,7 @@ static int write_missing(struct postgresql *p, const struct source_batch *batch,
 			 struct err *e)
 {
 	const struct data_table *t = rows_table(batch->rows);
-	int rc = make_key(p, t, e);
+	int rc = postgresql_make_key(p, t, e);
 
 	if (rc)
 		return rc;
@@ -362,12 +320,12 @@ static int write_missing(struct postgresql *p, const struct source_batch *batch,
 		sql_put_name(postgresql_statement(p, "INSERT INTO "), SQL_OF_POSTGRESQL, t->name);
 		buf_append(b, " (", 2);
 		postgresql_put_columns(b, t);
-		buf_printf(b,
-			   ") SELECT * FROM pg_temp.drover_again ON CONFLICT DO NOTHING; COMMIT");
+		buf_printf(b, ") OVERRIDING SYSTEM VALUE SELECT * FROM pg_temp.drover_again "
+			      "ON CONFLICT DO NOTHING; COMMIT");
 		rc = run(p, NULL, e);
 	}
 	if (rc)
-		end_transaction(p, "ROLLBACK");
+		postgresql_end(p, "ROLLBACK");
 	return rc;
 }
 
@@ -386,6 +344,8 @@ static int pg_source_write(struct source *s, const struct source_batch *batch, u
 			  : write_new(p, batch, bytes, &failed);
 	if (rc == 0)
 		return 0;
+	if (strcmp(p->link.sqlstate, "23503") == 0)
+		rc = ERR_STALE;
 	if (p->failed_row)
 		err_set(e, rc, "table '%s', row %llu: %s", t->name,
 			(unsigned long long)p->failed_row - 1, failed.text);
@@ -401,7 +361,11 @@ static int pg_source_write(struct source *s, const struct source_batch *batch, u
 
 static int finish(struct source *s, const struct data_table *t, struct err *e)
 {
-	return make_key(postgresql_of(s), t, e) ? postgresql_fail(t, e) : 0;
+	struct postgresql *p = postgresql_of(s);
+
+	return postgresql_make_key(p, t, e) || postgresql_advance_sequences(p, t, e)
+		       ? postgresql_fail(t, e)
+		       : 0;
 }
 
 /* --- the whole table --- */
@@ -441,9 +405,9 @@ static int scan(struct source *s, const struct data_table *t,
 	buf_printf(b, " FROM ");
 	sql_put_name(b, SQL_OF_POSTGRESQL, t->name);
 	buf_printf(b, ") TO STDOUT");
-	int rc = run_long(p, buf_str(b), NULL, e);
+	int rc = postgresql_run_long(p, buf_str(b), NULL, e);
 	if (rc) {
-		end_transaction(p, "ROLLBACK");
+		postgresql_end(p, "ROLLBACK");
 		return postgresql_fail(t, e);
 	}
 	while ((rc = pg_copy_get(&p->link, &line, &n, e)) == 0 && line) {
@@ -460,7 +424,7 @@ static int scan(struct source *s, const struct data_table *t,
 	}
 	pool_done(&space);
 	if (rc == 0)
-		end_transaction(p, "COMMIT");
+		postgresql_end(p, "COMMIT");
 	return rc;
 }
 
@@ -470,7 +434,9 @@ const struct source_kind source_postgresql = {
 	.text = "PostgreSQL",
 	.address = "postgresql://postgres@127.0.0.1:5432/loadtest",
 	.package = LIBPQ_PACKAGE,
-	.traits = SOURCE_SINGLE_ROWS,
+	.traits = SOURCE_SINGLE_ROWS | SOURCE_ANY_KEY,
+	.sql = run_sql,
+	.dialect = SQL_OF_POSTGRESQL,
 	.check = check,
 	.open = pg_source_open,
 	.close = pg_source_close,

@@ -9,6 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define PARAMETERS_MAX (SCHEMA_COLUMNS_MAX + SCHEMA_KEY_MAX)
+
 static int prepare(struct postgresql *p, const char *name, struct err *e)
 {
 	const char *text = buf_str(&p->text);
@@ -27,9 +29,7 @@ static int prepare_get(struct postgresql *p, const struct data_table *t, const c
 	postgresql_put_columns(b, t);
 	buf_printf(b, " FROM ");
 	sql_put_name(b, SQL_OF_POSTGRESQL, t->name);
-	buf_printf(b, " WHERE ");
-	sql_put_name(b, SQL_OF_POSTGRESQL, t->columns[t->key].name);
-	buf_printf(b, " = $1");
+	sql_put_where_key(b, SQL_OF_POSTGRESQL, t, 1);
 	return prepare(p, name, e);
 }
 
@@ -37,20 +37,15 @@ static int prepare_put(struct postgresql *p, const struct data_table *t, const c
 		       struct err *e)
 {
 	struct buf *b = postgresql_statement(p, "UPDATE ");
-	const char *between = " SET ";
+	uint32_t columns[SCHEMA_COLUMNS_MAX], n = sql_updated_columns(t, columns);
 
 	sql_put_name(b, SQL_OF_POSTGRESQL, t->name);
-	for (uint32_t i = 0; i < t->columns_n; i++) {
-		if (i == t->key)
-			continue;
-		buf_printf(b, "%s", between);
-		sql_put_name(b, SQL_OF_POSTGRESQL, t->columns[i].name);
+	for (uint32_t i = 0; i < n; i++) {
+		buf_put_text(b, i ? ", " : " SET ");
+		sql_put_name(b, SQL_OF_POSTGRESQL, t->columns[columns[i]].name);
 		buf_printf(b, " = $%u", i + 1);
-		between = ", ";
 	}
-	buf_printf(b, " WHERE ");
-	sql_put_name(b, SQL_OF_POSTGRESQL, t->columns[t->key].name);
-	buf_printf(b, " = $%u", t->key + 1);
+	sql_put_where_key(b, SQL_OF_POSTGRESQL, t, n + 1);
 	return prepare(p, name, e);
 }
 
@@ -83,24 +78,46 @@ static int find_prepared(struct postgresql *p, const struct data_table *t, bool 
 	return rc;
 }
 
+/* Writes the values of these columns into p->text, with a NUL behind each, and points to them. */
+static int make_parameters(struct postgresql *p, const struct data_table *t,
+			   const uint32_t *columns, const struct cell *cells, uint32_t n,
+			   const char **values, struct err *e)
+{
+	struct buf *b = postgresql_statement(p, "");
+
+	for (uint32_t i = 0; i < n; i++) {
+		if (cells[i].kind != CELL_NULL)
+			postgresql_put(b, &t->columns[columns[i]].type, &cells[i]);
+		buf_append(b, "", 1);
+	}
+	if (!buf_ok(b))
+		return err_set(e, ERR_NOMEM, "no memory for a row");
+	const char *at = (const char *)b->data;
+	for (uint32_t i = 0; i < n; i++) {
+		values[i] = cells[i].kind == CELL_NULL ? NULL : at;
+		at += strlen(at) + 1;
+	}
+	return 0;
+}
+
 int postgresql_get(struct source *s, struct rows *rows, uint64_t row, struct err *e)
 {
 	const struct data_table *t = rows_table(rows);
 	struct postgresql *p = postgresql_of(s);
+	const char *key[SCHEMA_KEY_MAX];
 	char name[32];
 	void *result;
 	int rc = find_prepared(p, t, false, name, e);
 
-	if (rc == 0) {
-		postgresql_put(postgresql_statement(p, ""), &t->columns[t->key].type,
-			       rows_key(rows, row));
-		const char *key = buf_str(&p->text);
-		/* The server has less work with its binary form. */
-		rc = pg_finish(
-			&p->link,
-			libpq.send_prepared(p->link.connection, name, 1, &key, NULL, NULL, 1),
-			&result, e);
-	}
+	if (rc == 0)
+		rc = make_parameters(p, t, t->primary.at, rows_key(rows, row), t->primary.n, key,
+				     e);
+	/* The server has less work with its binary form. */
+	if (rc == 0)
+		rc = pg_finish(&p->link,
+			       libpq.send_prepared(p->link.connection, name, (int)t->primary.n, key,
+						   NULL, NULL, 1),
+			       &result, e);
 	if (rc)
 		return postgresql_fail(t, e);
 	int found = libpq.rows(result);
@@ -108,31 +125,11 @@ int postgresql_get(struct source *s, struct rows *rows, uint64_t row, struct err
 	return found ? 0 : source_no_row(t, row, e);
 }
 
-/* Writes all values into p->text, with a NUL behind each, and points to them. */
-static int make_parameters(struct postgresql *p, const struct data_table *t,
-			   const struct cell *cells, const char **values, struct err *e)
-{
-	struct buf *b = postgresql_statement(p, "");
-
-	for (uint32_t i = 0; i < t->columns_n; i++) {
-		if (cells[i].kind != CELL_NULL)
-			postgresql_put(b, &t->columns[i].type, &cells[i]);
-		buf_append(b, "", 1);
-	}
-	if (!buf_ok(b))
-		return err_set(e, ERR_NOMEM, "no memory for a row");
-	const char *at = (const char *)b->data;
-	for (uint32_t i = 0; i < t->columns_n; i++) {
-		values[i] = cells[i].kind == CELL_NULL ? NULL : at;
-		at += strlen(at) + 1;
-	}
-	return 0;
-}
-
 int postgresql_put_row(struct source *s, struct rows *rows, uint64_t row, uint32_t version,
 		       struct err *e)
 {
-	const char *values[SCHEMA_COLUMNS_MAX];
+	const char *values[PARAMETERS_MAX];
+	struct cell cells[PARAMETERS_MAX];
 	const struct data_table *t = rows_table(rows);
 	struct postgresql *p = postgresql_of(s);
 	char name[32];
@@ -140,14 +137,19 @@ int postgresql_put_row(struct source *s, struct rows *rows, uint64_t row, uint32
 
 	if (t->columns_n == 1)
 		return postgresql_get(s, rows, row, e);
+	uint32_t columns[PARAMETERS_MAX], n = sql_updated_columns(t, columns);
+	const struct cell *made = rows_make(rows, row, version);
+	for (uint32_t i = 0; i < t->primary.n; i++)
+		columns[n++] = t->primary.at[i];
+	for (uint32_t i = 0; i < n; i++)
+		cells[i] = made[columns[i]];
 	int rc = find_prepared(p, t, true, name, e);
 	if (rc == 0)
-		rc = make_parameters(p, t, rows_make(rows, row, version), values, e);
+		rc = make_parameters(p, t, columns, cells, n, values, e);
 	if (rc)
 		return postgresql_fail(t, e);
 	rc = pg_finish(&p->link,
-		       libpq.send_prepared(p->link.connection, name, (int)t->columns_n, values,
-					   NULL, NULL, 0),
+		       libpq.send_prepared(p->link.connection, name, (int)n, values, NULL, NULL, 0),
 		       &result, e);
 	if (rc == ERR_CLOSED || rc == ERR_TIMEOUT) {
 		rc = ERR_UNKNOWN_OUTCOME;

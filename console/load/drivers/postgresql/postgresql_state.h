@@ -6,6 +6,8 @@
 #include "console/load/drivers/postgresql/postgresql.h"
 #include "console/load/drivers/postgresql/postgresql_link.h"
 
+#define POSTGRESQL_LONG_MS (15 * 60 * 1000) /* for statements that read a whole table */
+
 /* Statements that are prepared on this connection. */
 struct prepared {
 	const struct data_table *table;
@@ -34,6 +36,19 @@ int postgresql_fail(const struct data_table *t, struct err *e);
 struct buf *postgresql_statement(struct postgresql *p, const char *words);
 /* "id", "name" … */
 void postgresql_put_columns(struct buf *b, const struct data_table *t);
+
+/* Begins a transaction with statements that may take longer than others. postgresql_end ends it,
+ * and leaves the state of the last error alone. */
+int postgresql_run_long(struct postgresql *p, const char *statements, void **ret_result,
+			struct err *e);
+void postgresql_end(struct postgresql *p, const char *how);
+
+/* postgresql_table.c: each does nothing if it has been done. */
+int postgresql_create(struct postgresql *p, const struct data_table *t, bool key_later,
+		      struct err *e);
+int postgresql_make_key(struct postgresql *p, const struct data_table *t, struct err *e);
+/* Rows that bring their own values do not advance the sequences of serial and identity columns. */
+int postgresql_advance_sequences(struct postgresql *p, const struct data_table *t, struct err *e);
 
 /* postgresql_row.c: get and put of a source. */
 int postgresql_get(struct source *s, struct rows *rows, uint64_t row, struct err *e);
