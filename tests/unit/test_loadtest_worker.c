@@ -64,6 +64,11 @@ const struct cell *rows_make(struct rows *r, uint64_t row, uint32_t version)
 	return r->cells;
 }
 
+const struct cell *rows_cell(struct rows *r, uint64_t row, uint32_t version, uint32_t column)
+{
+	return &rows_make(r, row, version)[column];
+}
+
 const struct cell *rows_key(struct rows *r, uint64_t row)
 {
 	return rows_make(r, row, 0);
