@@ -12,7 +12,8 @@
 
 admin() { mysql_9 "$1"; }
 address() { echo "$MYSQL9/$1?ssl-mode=REQUIRED"; }
-count() { mysql_9 "SELECT count(*), count(DISTINCT id) FROM $1.$2" | xargs; }
+query() { mysql_9 "USE $1; $2" | xargs -r; }
+count() { query "$1" "SELECT count(*), count(DISTINCT id) FROM $2"; }
 
 make_certificates
 start_mysql_9
@@ -21,6 +22,8 @@ check_whole_run mysql
 is "$(mysql_9 "SELECT DISTINCT data_type, metadata->>'\$.source', json_type(metadata->'\$.checked')
 	FROM shop.products, information_schema.columns WHERE table_schema = 'shop' AND column_name = 'metadata'" | xargs)" \
 	'json loadtest BOOLEAN' 'JSON is stored as JSON'
+check_workloads
+check_existing_schema types
 check_failures crash 'a crash of the server' "$WORK/mysql9/restart"
 wait_for 120 admin 'DO 1' 2>/dev/null
 # After each of its restarts the password is not cached, so both kinds of full authentication are used.

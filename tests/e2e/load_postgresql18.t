@@ -12,7 +12,8 @@
 
 PATH=$ROOT/build/postgresql/bin:$PATH
 address() { echo "$POSTGRESQL/$1"; }
-count() { psql "$POSTGRESQL/$1" -AtF ' ' -c "SELECT count(*), count(DISTINCT id) FROM $2"; }
+query() { psql "$POSTGRESQL/$1" -qAtF ' ' -c "$2"; }
+count() { query "$1" "SELECT count(*), count(DISTINCT id) FROM $2"; }
 
 make_certificates
 start_postgresql_18
@@ -20,8 +21,10 @@ check_postgresql_addresses
 verify_one "${POSTGRESQL/:s3cr*@/:wrong@}/one"
 like "$code $err" '^[1-9].*password authentication failed' 'a wrong password is reported'
 check_whole_run postgresql
-is "$(psql "$POSTGRESQL/shop" -AtF ' ' -c "SELECT DISTINCT metadata->>'source', pg_typeof(details), pg_typeof(price),
+is "$(query shop "SELECT DISTINCT metadata->>'source', pg_typeof(details), pg_typeof(price),
 	pg_typeof(sku), pg_typeof(tags) FROM products")" 'loadtest jsonb numeric uuid text[]' "columns have PostgreSQL's types"
+check_workloads
+check_existing_schema types
 check_failures crash 'a crash of the server' "$WORK/postgresql/restart"
 
 finish

@@ -92,3 +92,36 @@ check_failures() { # DATABASE WHAT COMMAND...: the command makes the server fail
 	kill -TERM "$worker"
 	worker_ends 130 'until the worker is stopped'
 }
+
+# For SQL servers. The test also defines `query DATABASE STATEMENTS`, which prints values with spaces between.
+check_workloads() {
+	local files=$ROOT/ini/load/workloads letter flags=(--workers 1 --concurrency 3 --duration 1s)
+	for letter in a b c d e f; do
+		load run --connection-string "$(address ycsb)" --schema "$files/ycsb-schema.yaml" --row-count 500 --replace \
+			--workload "$files/ycsb-$letter.yaml" --results-dir "$WORK/ycsb-$letter" "${flags[@]}"
+		is "$code" 0 "YCSB $letter runs"
+	done
+	sed -E 's/(times|rows): (30|9|1000)00\b/\1: \2/' "$files/tpcc-schema.yaml" >"$WORK/tpcc-schema.yaml" # a hundredth
+	load run --connection-string "$(address tpcc)" --schema "$WORK/tpcc-schema.yaml" --row-count 1 \
+		--workload "$files/tpcc.yaml" --results-dir "$WORK/tpcc" "${flags[@]}" --duration 3s
+	is "$code" 0 'the TPC-C-like workload runs'
+	is "$(query tpcc "SELECT CASE WHEN w_ytd > 300000 AND w_ytd = (SELECT sum(d_ytd) FROM district)
+		AND (SELECT nullif(count(*), 0) FROM orders WHERE o_id > 3000) = (SELECT sum(d_next_o_id - 3001) FROM district)
+		THEN 'consistent' END FROM warehouse")" consistent 'its payments and orders add up'
+}
+
+check_existing_schema() { # DATABASE, which exists
+	local target=(--connection-string "$(address "$1")" --schema "$WORK/existing.yaml" --row-count 200
+		--results-dir "$WORK/existing")
+	query "$1" "CREATE TABLE customers (id bigint PRIMARY KEY, email varchar(80) NOT NULL UNIQUE, born date, extra json);
+		CREATE TABLE carts (customer_id bigint, position int, price decimal(8,2), created_at timestamp(3),
+			PRIMARY KEY (customer_id, position), FOREIGN KEY (customer_id) REFERENCES customers (id))"
+	load schema "$(address "$1")"
+	is "$code" 0 'load schema describes existing tables'
+	echo "$out" >"$WORK/existing.yaml"
+	unlike "$out" s3cr 'without the password'
+	load run "${target[@]}" --workers 2 --duration 1s
+	is "$code" 0 'they are filled, read and updated'
+	load verify "${target[@]}"
+	is "$code $(query "$1" 'SELECT count(*) FROM carts JOIN customers ON id = customer_id')" '0 200' 'and hold the right rows'
+}
