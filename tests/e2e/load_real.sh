@@ -101,8 +101,7 @@ check_workloads() {
 			--workload "$files/ycsb-$letter.yaml" --results-dir "$WORK/ycsb-$letter" "${flags[@]}"
 		is "$code" 0 "YCSB $letter runs"
 	done
-	sed -E 's/(times|rows): (30|9|1000)00\b/\1: \2/' "$files/tpcc-schema.yaml" >"$WORK/tpcc-schema.yaml" # a hundredth
-	load run --connection-string "$(address tpcc)" --schema "$WORK/tpcc-schema.yaml" --row-count 1 \
+	load run --connection-string "$(address tpcc)" --schema "$files/tpcc-schema.yaml" --row-count 1 \
 		--workload "$files/tpcc.yaml" --results-dir "$WORK/tpcc" "${flags[@]}" --duration 3s
 	is "$code" 0 'the TPC-C-like workload runs'
 	is "$(query tpcc "SELECT CASE WHEN w_ytd > 300000 AND w_ytd = (SELECT sum(d_ytd) FROM district)
