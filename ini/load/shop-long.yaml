@@ -2,6 +2,7 @@
 # shop.yaml is a short equivalent. The two syntaxes may be mixed; drover-schema(7) lists
 # all types and generators.
 version: 1
+plausible: true # for columns without a generator: dates in order, small quantities, few statuses
 
 tables:
   - name: users

@@ -3,6 +3,7 @@
 #
 # A column without a generator gets realistic values for its type and name. Integer keys count
 # from 1, others are UUIDs or carry the row's number.
+plausible: true # dates in order, small quantities, few statuses
 tables:
   - name: users
     primary_key: id

@@ -39,8 +39,8 @@ for name in "all types", "it's \"quoted\" `here` \\ é", "order":
                 got = json.dumps(json.loads(got))
             elif isinstance(value, float):
                 got, value = float(got), float(value)
-            if isinstance(value, str) and got.startswith("'+"):
-                got = got[1:]  # keeps base64 from being a formula
+            elif isinstance(value, str) and value.startswith(tuple("=+-@\t\r")) and "decimal" not in key:
+                value = "'" + value
             assert got == (value if isinstance(value, float) else text(value)), (key, got, value)
 print("same")
 PYTHON

@@ -36,10 +36,15 @@ static void rows_stay_as_they_were(void **state)
 		"2|Nina Yilmaz|nina.yilmaz1@example.org|2025-06-08T11:04:47.717000Z",
 		"3|Felix Henderson|felix.henderson2@example.org|2024-04-28T10:06:17.371000Z",
 	};
-	struct schema *s;
+	struct schema *s = schema_of(
+		"tables:\n"
+		"- {name: users, columns: {id: int, name: name, email: email, created_at: "
+		"timestamp}}\n"
+		"- {name: orders, columns: {id: uuid, user_id: {references: users, skew: 0.99},\n"
+		"   amount: decimal, status: {type: {enum: [pending, completed, cancelled]}},\n"
+		"   comment: {type: sentence, nulls: 0.3}}}\n");
 
 	(void)state;
-	assert_int_equal(schema_read(&s, "ini/load/shop.yaml", NULL), 0);
 	struct rows *r = rows_of(s, "users", 42, 1000);
 	for (uint64_t i = 0; i < 3; i++)
 		assert_string_equal(row_text(r, i, 0), rows[i]);
