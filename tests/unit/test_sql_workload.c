@@ -235,8 +235,8 @@ static void new_keys_never_collide_and_latest_rows_exist(void **state)
 {
 	enum { CALLERS = 5, N = 20000 };
 	struct sql_workload *w = must_read(
-		"operations:\n- {name: a, sql: 'INSERT :p', parameters: {p: {new_row: t}}}\n"
-		"- {name: b, sql: 'INSERT :p', parameters: {p: {new_key: t.id}}}\n"
+		"operations:\n- {name: a, sql: 'INSERT :p', parameters: {p: {new_key: T.ID}}}\n"
+		"- {name: b, sql: 'INSERT :p', parameters: {p: {new_row: t}}}\n"
 		"- {name: c, sql: 'SELECT :p', parameters: {p: {row: t, distribution: latest}}}");
 	struct prng random = {default_seed()};
 	struct sql_caller *callers[CALLERS] = {0};
@@ -362,6 +362,10 @@ static void mistakes_are_reported_by_line(void **state)
 		{ONE("sql: SELECT :p.rank\n  parameters: {p: {new_row: t}}"),
 		 ":3: t.rank is unique"},
 		{ONE("sql: SELECT :p.x\n  parameters: {p: {type: int}}"), ":3: 'p' is not a row"},
+		{WITH("{row: pair}"), ":3: the key of 'pair' has several columns"},
+		{WITH("{new_row: pair}"), ":5: the key of 'pair' has several columns"},
+		{ONE("sql: SELECT :p.a\n  parameters: {p: {new_row: v}}"),
+		 ":3: v.a is part of a unique key"},
 		{WITH("5"), ":5: a parameter must be like"},
 		{WITH("{row: nowhere}"), ":5: there is no table 'nowhere'"},
 		{WITH("{row: t, distribution: normal}"), ":5: 'distribution' must be"},
@@ -471,11 +475,15 @@ static void mutated_files_run_or_are_refused_by_line(void **state)
 
 int main(void)
 {
-	static const char tables[] = "tables:\n- {name: u, columns: {id: uuid}}\n"
-				     "- {name: t, columns: {id: int, email: {type: email, unique: "
-				     "true}, note: sentence,\n"
-				     "    rank: {type: int, unique: true, generator: {type: "
-				     "int_range, min: 1, max: 100}}}}";
+	static const char tables[] =
+		"tables:\n- {name: u, columns: {id: uuid}}\n"
+		"- {name: pair, primary_key: [a, b], columns: {a: int, b: int}}\n"
+		"- {name: v, columns: {id: int, a: int, b: int}, indexes: [{columns: [a, b], "
+		"unique: true}]}\n"
+		"- {name: t, columns: {id: int, email: {type: email, unique: "
+		"true}, note: sentence,\n"
+		"    rank: {type: int, unique: true, generator: {type: "
+		"int_range, min: 1, max: 100}}}}";
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(operations_follow_their_weights),
 		cmocka_unit_test(rows_follow_their_distribution),

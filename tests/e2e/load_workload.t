@@ -1,0 +1,25 @@
+#!/bin/bash
+# Workload files on MariaDB, PostgreSQL and drover's three protocols; workload_checks.py has the checks.
+# Needs: mariadbd postgresql
+# shellcheck source=tests/e2e/lib.sh
+. "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/e2e/load_servers.sh
+. "$(dirname "$0")/load_servers.sh"
+# shellcheck source=tests/e2e/workload_checks.sh
+. "$(dirname "$0")/workload_checks.sh"
+
+cd "$WORK" || exit 1
+install_mariadb &
+installs=$!
+start_postgresql
+start_cluster c --nodes 1
+start_mariadb "$installs"
+wait_for 60 log_has 1 'feature level [2-9]'
+port=mysql://root@127.0.0.1:$((base + 3))
+
+check_workloads "mariadb,mysql,$MARIADB/{},$MARIADB" \
+	"postgresql,postgresql,$POSTGRESQL/{},$POSTGRESQL" \
+	"drover_mysql,drover,$port/{},$port" \
+	"drover_native,drover,$C/cluster.ini?namespace={},$port" \
+	"drover_http,drover,http://127.0.0.1:$((base + 2))/{},$port"
+finish
