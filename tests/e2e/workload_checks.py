@@ -100,8 +100,8 @@ def counts_match_the_rows_and_the_weights(t):
         require(abs(rows.get(name, 0) - n * p) <= 6 * math.sqrt(n * p * (1 - p)) + 3, rows)
 
 
-TEXTS = ["'); DROP TABLE source; --", '\\', "\\' OR 1=1", ':t ? $1 %s', '"`', 'NULL', '', '007', '12', ' a\n\tb ',
-         'größe 🐑', 'long' * 500]
+TEXTS = ["'); DROP TABLE source; --", '\\', "\\' OR 1=1", ':t ? $1 %s', '"`', 'NULL', '', '007', '12',
+         ' a\n\tb ', 'größe 🐑', 'long' * 500]
 
 
 def values_arrive_unchanged(t):
@@ -149,8 +149,9 @@ def values_arrive_unchanged(t):
 def failures_are_reported_by_line(t):
     t.sql('CREATE TABLE two (id INT PRIMARY KEY, n INT); INSERT INTO two VALUES (1, 0), (2, 0)')
     add = '- {name: add, weight: 1, sql: UPDATE two SET n = n + 1}\n'
-    for wrong in ['SELECT nothing_like_it FROM two', 'UPDATE nowhere SET n = 1', 'DELETE FROM two WHERE']:
-        t.run(saved(f'operations:\n{add}- {{name: o, weight: 0, sql: {wrong}}}'), fails=True, says=r'\.yaml:3: ')
+    for wrong in ['SELECT absent FROM two', 'UPDATE nowhere SET n = 1', 'DELETE FROM two WHERE']:
+        t.run(saved(f'operations:\n{add}- {{name: o, weight: 0, sql: {wrong}}}'),
+              fails=True, says=r'\.yaml:3: ')
     t.run(saved('operations:\n- {name: o, sql: UPDATE two SET n = 1 WHERE id = 3, expect: 1}'),
           fails=True, says=r'\.yaml:2: the statement changed 0 rows')
     t.run(saved('operations:\n- {name: o, sql: SELECT * FROM two, expect: 1}'),
@@ -184,6 +185,7 @@ def ycsb_runs(t):
 def cutting_proxy(t, spared):
     """Yields an address whose connections are cut at random, before or after a request gets through."""
     url = urlsplit(t.address)
+    upstream = (url.hostname, url.port)
     listener = socket.socket()
     while True:
         with contextlib.suppress(OSError):
@@ -192,7 +194,7 @@ def cutting_proxy(t, spared):
     listener.listen()
 
     def relay(client, chance):
-        with client, socket.create_connection((url.hostname, url.port)) as server, contextlib.suppress(OSError):
+        with contextlib.suppress(OSError), client, socket.create_connection(upstream) as server:
             requests = 0
             while True:
                 side = select.select([client, server], [], [])[0][0]
@@ -227,7 +229,8 @@ def scaled_down(name):
 
 # Each query counts violations: conditions 1 to 4 of TPC-C's clause 3.3.2, and the balance of all money.
 CONSISTENCY = '''
-SELECT COUNT(*) FROM warehouse WHERE ABS(w_ytd - (SELECT SUM(d_ytd) FROM district WHERE d_w_id = w_id)) > 0.001;
+SELECT COUNT(*) FROM warehouse
+  WHERE ABS(w_ytd - (SELECT SUM(d_ytd) FROM district WHERE d_w_id = w_id)) > 0.001;
 SELECT COUNT(*) FROM district
   WHERE d_next_o_id - 1 <> (SELECT MAX(o_id) FROM orders WHERE o_w_id = d_w_id AND o_d_id = d_id)
   OR d_next_o_id - 1 <> (SELECT MAX(no_o_id) FROM new_order WHERE no_w_id = d_w_id AND no_d_id = d_id);
@@ -326,7 +329,8 @@ def returning_gives_values(t):
 def large_results_are_complete_or_refused(t):
     t.sql('CREATE TABLE many (id INT PRIMARY KEY); INSERT INTO many VALUES ' +
           ','.join(f'({i})' for i in range(400)))
-    workload = saved('operations:\n- {name: all, sql: SELECT a.id FROM many a CROSS JOIN many b, expect: 160000}')
+    workload = saved('operations:\n'
+                     '- {name: all, sql: SELECT a.id FROM many a CROSS JOIN many b, expect: 160000}')
     t.run(workload, **({} if t.transactions else {'fails': True, 'says': 'more rows|100,?000'}))
 
 

@@ -158,8 +158,8 @@ static int check_extensible(struct sql_reading *r, const struct tree *at,
 	if (g->kind != GENERATOR_PATTERN)
 		return schema_refuse(
 			&r->file, at,
-			"%s.%s is unique, and its generator has no values for new rows; make it "
-			"sequential, a UUID or a pattern",
+			"%s.%s is unique, and its generator has no values for new rows; take it "
+			"from 'new_key', or make it sequential, a UUID or a pattern",
 			t->name, c->name);
 	if (has_length && pattern_most(g->pattern, ROWS_MAX) > c->type.length)
 		return schema_refuse(
