@@ -107,7 +107,7 @@ static int call(const char *program, const char *const *args, struct buf *out, s
  * reason, and docker a hint after it. If it is too long, the end is kept. */
 static int explain(const char *program, int code, const char *text, struct err *e)
 {
-	char line[REASON_MAX + 1];
+	char line[REASON_MAX + 1] = "";
 	size_t all = strlen(text), n = 0;
 
 	for (text += all > REASON_MAX ? all - REASON_MAX : 0; *text; text++) {
@@ -254,7 +254,9 @@ struct engine_user engine_user(uid_t uid, gid_t gid)
 	if (engine_is_podman())
 		return (struct engine_user){uid, gid, .keep_id = geteuid() != 0};
 	pthread_once(&once, ask_docker_for_mode);
-	return docker_is_rootless ? (struct engine_user){0} : (struct engine_user){uid, gid, false};
+	if (docker_is_rootless)
+		uid = gid = 0;
+	return (struct engine_user){uid, gid, false};
 }
 
 static void *reap(void *ctx)

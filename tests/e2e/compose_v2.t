@@ -27,7 +27,8 @@ address_of() { # CONTAINER
 	podman inspect --format '{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}' "$1"
 }
 misplace() { # CONTAINER
-	podman network disconnect My.Shop "$1" && podman network connect My.Shop "$1" || give_up 'a container is reconnected'
+	podman network disconnect My.Shop "$1" || give_up 'a container is disconnected'
+	podman network connect My.Shop "$1" || give_up 'a container is reconnected'
 }
 status_says() { # REGEX
 	run d status
@@ -98,11 +99,11 @@ is $status 0 'a load test runs'
 is "$(psql_gives 'SELECT count(DISTINCT id) FROM users') $(psql_gives "SELECT to_regclass('others')")" '2000 ' \
 	'and fills the tables of --tables'
 project=$(grep -o 'loadtest-[0-9a-f]\{8\}' "$WORK/told" | tail -n 1)
-compose() {
+kept() {
 	docker-compose --project-name "$project" -f "$WORK/files/docker-compose.loadtest.yml" "$@"
 }
-run_is 0 'the file in --output-dir verifies the updates' compose run --rm --no-deps -T verify
-run_is 0 'and removes the test' compose down --volumes
+run_is 0 'the file in --output-dir verifies the updates' kept run --rm --no-deps -T verify
+run_is 0 'and removes the test' kept down --volumes
 
 run_is 1 'a limit of --fail-if is enforced' load --source drover --fail-if 'rows/s>1'
 is "$(j 'join " ", map { $_->{state} } @{$_->{workers}}')" 'done done' 'on a test of drover itself'

@@ -10,7 +10,7 @@
 # shellcheck source=tests/e2e/stress.sh
 . "$(dirname "$0")/stress.sh"
 containers
-released_image
+released_image 0.1.0
 foreign_engine podman
 
 container() { # NODE
@@ -41,7 +41,7 @@ status_says() { # REGEX
 
 # --- Compose ---
 
-STATISTICS=yes make_cluster boxes --containers --image localhost/drover:released
+STATISTICS=yes make_cluster boxes --containers --image localhost/drover:0.1.0
 docker_socket
 run_is 0 'docker-compose starts the file as drover has written it' \
 	docker-compose --project-directory "$C" -f "$C/compose.yaml" up -d
@@ -84,7 +84,7 @@ run_is 0 'they are restarted without an interruption' d restart --rolling all
 stop_stress 'through these faults'
 verify_ok 'and all nodes hold the same'
 
-run_is 8 'an upgrade that costs the quorum asks' d upgrade all --image localhost/drover:released
+run_is 8 'an upgrade that costs the quorum asks' d upgrade all --image localhost/drover:0.1.0
 is "$(grep -c 'drover:latest' "$C/cluster.ini")" 3 'and without an answer changes nothing'
 
 # --- what else is done to nodes ---

@@ -6,7 +6,7 @@
 #   localhost/debian:12       the base: scripts/container/base
 #   localhost/drover:latest   this version: scripts/container/Dockerfile, of the programs under test
 #
-# `released_image` adds localhost/drover:released, release 0.1.0. It has no `droverd --health`
+# `released_image VERSION` adds a release as localhost/drover:VERSION. 0.1.0 has no `droverd --health`
 # (podman run --no-healthcheck). `docker_socket` lets docker and docker-compose work with podman.
 #
 # With NETWORK=netavark containers also find each other by their names.
@@ -113,10 +113,10 @@ keep_drover() { # FOLDER TAG
 
 # --- what a test may ask for ---
 
-released_image() { # [VERSION]: which is then also the tag
+released_image() { # VERSION
 	local programs
-	programs=$("$ROOT/scripts/released" "${1:-0.1.0}") || give_up 'the release is built'
-	fill_images keep_drover "$programs" "${1:-released}"
+	programs=$("$ROOT/scripts/released" "$1") || give_up 'the release is built'
+	fill_images keep_drover "$programs" "$1"
 }
 
 # localhost/drover-load:VERSION, for the workers of a load test on PostgreSQL or MySQL.

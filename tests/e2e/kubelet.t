@@ -48,7 +48,8 @@ is_healthy() { # NODES
 	[ ${#forwards[@]} = 0 ] || wait "${forwards[@]}" 2>/dev/null
 	forwards=()
 	for ((i = 0; i < 3; i++)); do
-		background "$ROOT/build/kubelet/bin/kubectl" -n prod port-forward pod/shop-$i $((7001 + i)):7000 >/dev/null 2>&1
+		background "$ROOT/build/kubelet/bin/kubectl" -n prod port-forward "pod/shop-$i" $((7001 + i)):7000 \
+			>/dev/null 2>&1
 		forwards+=($!)
 	done
 	until_true 10 has_voters "$1" && until_true 10 has_reachable_founders
@@ -64,7 +65,8 @@ has_reachable_founders() {
 }
 # Checks the Pods, the members and all rows so far, and adds a hundred more.
 is_cluster_of() { # NODES WHEN
-	until_true 300 has_pods "$1" && until_true 120 is_healthy "$1" || give_up "$2: $1 Pods are the voters"
+	wait_for 300 has_pods "$1"
+	until_true 120 is_healthy "$1" || give_up "$2: $1 Pods are the voters"
 	pass "$2: $1 Pods are the voters"
 	[ $rows != 0 ] || must_write 'CREATE TABLE t(n INTEGER PRIMARY KEY)'
 	holds "$2: all rows are there" sql_gives "$rows $((rows * (rows + 1) / 2))" \

@@ -1,4 +1,5 @@
 #include "console/load/deploy/databases.h"
+#include "console/load/deploy/plan_flags.h"
 #include "console/load/deploy/write.h"
 #include "console/load/deploy/yaml_out.h"
 

@@ -181,11 +181,6 @@ const struct plan_preset *plan_preset_find(const char *name); /* NULL: none */
 const struct plan_volume *plan_volume_find(const struct plan *p, const char *name);
 const char *plan_namespace(const struct plan *p);
 
-/* "512Mi", "1.5Gi", "2g", "268435456"; not 0. */
-bool plan_parse_bytes(const char *text, uint64_t *ret_bytes);
-/* "0.5", "2", "500m"; not 0. */
-bool plan_parse_cpu(const char *text, uint32_t *ret_milli);
-
 /* --- for those who fill it --- */
 
 /* All return texts that live as long as the plan; "" after a failure, which plan_make reports. */

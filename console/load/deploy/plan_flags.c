@@ -2,6 +2,57 @@
 
 #include "console/load/drivers/source.h"
 
+#include <stdlib.h>
+#include <string.h>
+
+/* A positive decimal number and what follows it. */
+static bool parse_number(const char *text, double *ret_n, const char **ret_rest)
+{
+	char *end;
+	size_t digits = strspn(text, "0123456789.");
+
+	if (digits == 0 || digits > 18)
+		return false;
+	*ret_n = strtod(text, &end);
+	*ret_rest = end;
+	return end == text + digits && *ret_n > 0;
+}
+
+bool plan_parse_bytes(const char *text, uint64_t *ret_bytes)
+{
+	/* As Kubernetes writes them, and as Compose does, whose units are binary ones. */
+	static const struct {
+		const char *unit;
+		double bytes;
+	} units[] = {{"", 1},	     {"b", 1},	     {"Ki", 0x1p10}, {"Mi", 0x1p20}, {"Gi", 0x1p30},
+		     {"Ti", 0x1p40}, {"k", 0x1p10},  {"kb", 0x1p10}, {"m", 0x1p20},  {"mb", 0x1p20},
+		     {"g", 0x1p30},  {"gb", 0x1p30}, {"M", 1e6},     {"G", 1e9},     {"T", 1e12}};
+	const char *rest;
+	double n;
+
+	if (!parse_number(text, &n, &rest))
+		return false;
+	for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
+		if (strcmp(rest, units[i].unit) == 0 && n * units[i].bytes < 0x1p62) {
+			*ret_bytes = (uint64_t)(n * units[i].bytes);
+			return *ret_bytes > 0;
+		}
+	}
+	return false;
+}
+
+bool plan_parse_cpu(const char *text, uint32_t *ret_milli)
+{
+	const char *rest;
+	double n;
+
+	if (!parse_number(text, &n, &rest) || (strcmp(rest, "") != 0 && strcmp(rest, "m") != 0))
+		return false;
+	n = rest[0] ? n : n * 1000;
+	*ret_milli = n < 1e9 ? (uint32_t)(n + 0.5) : 0;
+	return *ret_milli > 0;
+}
+
 static int read_size(const struct cli *cli, const char *name, uint64_t *bytes, struct err *e)
 {
 	const char *text = cli_text(cli, name);

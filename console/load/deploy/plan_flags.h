@@ -44,4 +44,9 @@
  * with mix_flags_read. */
 int plan_flags_read(const struct cli *cli, struct plan_options *ret_options, struct err *e);
 
+/* "512Mi", "1.5Gi", "2g", "268435456"; not 0. */
+bool plan_parse_bytes(const char *text, uint64_t *ret_bytes);
+/* "0.5", "2", "500m"; not 0. */
+bool plan_parse_cpu(const char *text, uint32_t *ret_milli);
+
 #endif

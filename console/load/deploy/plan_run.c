@@ -147,7 +147,8 @@ static int check_database(struct run *r, struct err *e)
 
 static int down(struct run *r, struct err *e)
 {
-	static const char *const args[] = {"down", "--volumes", "--timeout", "10", NULL};
+	static const char *const args[] = {"down",	"--volumes", "--remove-orphans",
+					   "--timeout", "10",	     NULL};
 
 	return compose_tool_run(&r->tool, args, NULL, NULL, e);
 }
