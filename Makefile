@@ -415,6 +415,10 @@ long: deps
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="isolation interleavings check_isolation online_schema"
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="placement user_shards_random"
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="objects objects_s3 continuous_random continuous_s3"
+	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="load_schema_random load_workload \
+		stress_faults stress_outcomes stress_pause stress_protocols"
+	@E2E_PATIENCE=4 $(MAKE) --no-print-directory test TESTS="load_mongodb load_mysql9 load_postgresql18 \
+		load_workload_current compose_v2 kubelet"
 	@RELEASED=1 $(MAKE) --no-print-directory released-0.2.0 check-e2e E2E=fs_model
 	@BREAKS=20 SEED=$${SEED:-$$RANDOM} $(MAKE) --no-print-directory check-e2e E2E=admin_dies
 	@DUMP_ROUNDS=20 COMPARISONS=12000 PRIVILEGE_SETS=200 RELEASED=1 $(MAKE) --no-print-directory \

@@ -138,7 +138,7 @@ static int look_at_target(struct load_run *r, struct err *e)
 	for (uint32_t i = 0; i < t->tables_n && !rc; i++) {
 		const struct data_table *table = &t->schema->tables[t->tables[i]];
 		r->rows += schema_rows(table, r->plan.rows);
-		rc = t->kind->check(table, r->plan.batch, e);
+		rc = source_check(t->kind, table, r->plan.batch, e);
 	}
 	if (!rc)
 		rc = check_operations(r, t->schema, t->kind, t->source.address, e);

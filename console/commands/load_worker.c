@@ -190,7 +190,7 @@ static void print_phase(const char *what, const char *unit, uint64_t n,
 {
 	double seconds = (double)p->duration_ms / 1000;
 
-	if (!p->present)
+	if (!p->present || !(n || p->latency.count))
 		return;
 	printf("%s %" PRIu64 " %s in %.1f s (%.1f/s); latency p50 %.2f, p99 %.2f, max %.2f ms",
 	       what, n, unit, seconds, seconds > 0 ? (double)n / seconds : 0,
@@ -215,7 +215,7 @@ static void print_result(const struct load_worker *w, const struct result *r)
 		json_decref(json);
 		return;
 	}
-	if (!r->populate.present && !r->mixed.present && !r->success)
+	if (!r->populate.present && !r->mixed.latency.count && !r->success)
 		return; /* the error says it all */
 	print_phase("\nFilled:", "rows", r->populate.counts.rows, &r->populate);
 	print_phase("Mixed: ", "operations", r->mixed.counts.ops, &r->mixed);
