@@ -54,4 +54,4 @@ tables:
     foreign_keys: [{columns: [user], references: profiles}, {columns: [user], references: users}]
   - name: log
     primary_key: []
-    columns: {level: text, at: timestamp}
+    columns: {level: text, updated_at: timestamp, created_at: timestamp}

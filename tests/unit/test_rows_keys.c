@@ -120,6 +120,7 @@ static void values_are_plausible_in_every_version(void **state)
 	enum { STATUS = 3, UPDATED, SHIPPED, PAID, CREATED, QUANTITY = 4, PRICE };
 	struct rows *orders = rows_of(shop, "orders", 1, 1000),
 		    *lines = rows_of(shop, "lines", 1, 1000);
+	struct rows *log = rows_of(shop, "log", 1, 2000); /* its updated_at serves as a key */
 	json_t *statuses = json_object();
 
 	(void)state;
@@ -133,6 +134,8 @@ static void values_are_plausible_in_every_version(void **state)
 		assert_int_equal(c[UPDATED].i % 1000000, 0);
 		json_object_setn_new(statuses, (const char *)c[STATUS].s.p, c[STATUS].s.n,
 				     json_true());
+		c = rows_make(log, i, i % 5);
+		assert_true(c[2].i <= c[1].i);
 		c = rows_make(lines, i, i % 5);
 		assert_in_range(c[QUANTITY].i, 1, 10);
 		assert_true(c[PRICE].i < 20000 && c[PRICE].i % 100 == 99);
@@ -141,6 +144,7 @@ static void values_are_plausible_in_every_version(void **state)
 	json_decref(statuses);
 	rows_free(orders);
 	rows_free(lines);
+	rows_free(log);
 }
 
 /* Each is a table beside p (id), q (id) and pq (p, q), and the error that it causes. */

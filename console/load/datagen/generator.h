@@ -46,6 +46,8 @@ struct generator {
 	uint32_t values_n;
 	uint32_t least, most;
 	uint32_t stage;
+	/* Of STAGE: a time with another generator, which sets that of the row; NULL: none. */
+	const struct data_column *anchor;
 	struct key_part *part; /* chooses instead of chance; NULL: none */
 	uint64_t share;	       /* of 2^53 */
 	struct pattern *pattern;

@@ -106,6 +106,10 @@ int maker_init(struct maker *m, const struct rows_options *o, const struct data_
 		m->count = m->picker->longest;
 	if (g->kind == GENERATOR_REFERENCE)
 		rc = init_target(m, o, pool, e);
+	if (g->anchor && !(m->target = pool_take(pool, sizeof *m->target)))
+		return err_set(e, ERR_NOMEM, "out of memory");
+	if (g->anchor)
+		rc = maker_init(m->target, o, t, g->anchor, pool, e);
 	if (g->kind == GENERATOR_SEQUENCE)
 		rc = check_sequence(m, g, e);
 	if (g->kind == GENERATOR_PATTERN) {

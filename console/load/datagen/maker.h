@@ -17,7 +17,7 @@ struct maker {
 	/* Of unique columns and skewed references: the order of the values. */
 	struct permutation order;
 	struct zipf zipf;
-	struct maker *target;  /* makes the key of the referenced table; NULL: none */
+	struct maker *target;  /* makes the referenced column, or the anchor; NULL: none */
 	struct picker *picker; /* of the generator's part; NULL: none */
 	bool to_itself;	       /* the referenced table is its own */
 	bool may_be_long;      /* its texts may have to be cut */

@@ -79,18 +79,26 @@ static void make_clock(struct draw *d, struct cell *c)
 }
 
 /* Each stage has a window of its own after the row's time. A date is rounded down by less than the
- * gap between two windows. Stage 0, the creation of the row, never changes. */
+ * gap between two windows. Stage 0, the creation of the row, changes only with its anchor. */
 static void make_stage(struct draw *d, const struct generator *g, struct cell *c)
 {
 	bool of_day = d->type->kind == DATA_TIME || d->type->kind == DATA_TIME_TZ;
-	uint64_t window_s = of_day ? 3600 : 86400, random = mix_at(~d->m->table_seed, d->from.row);
-	uint64_t s =
-		of_day ? mix_below(random, 8 * window_s) : mix_below(random, STAGE_DAYS * 86400);
+	int64_t window_us = of_day ? 3600 * SECOND_US : DAY_US, step = (int64_t)g->step;
+	uint64_t random = mix_at(~d->m->table_seed, d->from.row);
+	int64_t us = g->first +
+		     (int64_t)mix_below(random, (uint64_t)window_us * (of_day ? 8 : STAGE_DAYS));
+	struct cell anchor = {.kind = CELL_NULL};
 
-	s += 2 * window_s * g->stage;
-	s += g->stage ? mix_below(d->from.random, window_s) : 0;
-	*c = (struct cell){.kind = CELL_TIME,
-			   .i = g->first + (int64_t)(s * SECOND_US / g->step * g->step)};
+	if (g->anchor)
+		maker_make(d->m->target, d->room, d->from.row, d->version, &anchor);
+	if (anchor.kind == CELL_TIME)
+		us = anchor.i - 2 * window_us * g->anchor->generator->stage;
+	us += 2 * window_us * g->stage;
+	us += g->stage ? (int64_t)mix_below(d->from.random, (uint64_t)window_us) : 0;
+	us = us < CALENDAR_FIRST_US  ? CALENDAR_FIRST_US
+	     : us > CALENDAR_LAST_US ? CALENDAR_LAST_US
+				     : us;
+	*c = (struct cell){.kind = CELL_TIME, .i = us - (us % step + step) % step};
 }
 
 static void make_pattern(struct draw *d, const struct generator *g, struct cell *c)

@@ -184,18 +184,27 @@ static int read_action(const struct schema_reading *r, const struct tree *node,
 				 "the action must be cascade, set null, restrict or no action");
 }
 
-static bool has_unique(const struct data_table *t, const struct data_columns *columns)
+/* Puts the columns of a foreign key into the order of `key`, as MySQL requires. false: it refers to
+ * other columns. */
+static bool align(struct data_foreign *f, const struct data_columns *key)
 {
-	if (!t->keyless && t->primary.n == columns->n &&
-	    schema_columns_within(&t->primary, columns))
-		return true;
-	for (uint32_t i = 0; i < t->indexes_n; i++) {
-		const struct data_index *x = &t->indexes[i];
-		if (x->unique && x->columns.n == columns->n &&
-		    schema_columns_within(&x->columns, columns))
-			return true;
-	}
-	return false;
+	struct data_columns columns = f->columns;
+
+	if (key->n != f->referenced.n || !schema_columns_within(key, &f->referenced))
+		return false;
+	for (uint32_t i = 0; i < key->n; i++)
+		f->columns.at[i] = columns.at[schema_columns_find(&f->referenced, key->at[i])];
+	f->referenced = *key;
+	return true;
+}
+
+static bool find_unique(struct data_foreign *f)
+{
+	bool found = align(f, &f->parent->primary);
+
+	for (uint32_t i = 0; i < f->parent->indexes_n && !found; i++)
+		found = f->parent->indexes[i].unique && align(f, &f->parent->indexes[i].columns);
+	return found;
 }
 
 static int read_referenced(const struct schema_reading *r, const struct tree *node,
@@ -218,7 +227,7 @@ static int read_referenced(const struct schema_reading *r, const struct tree *no
 	if (f->referenced.n != f->columns.n)
 		return schema_refuse(r, node, "the foreign key has %u columns, but %s (%s) has %u",
 				     f->columns.n, parent->name, names, f->referenced.n);
-	if (!has_unique(parent, &f->referenced))
+	if (!find_unique(f))
 		return schema_refuse(r, node,
 				     "%s (%s) is neither a primary key nor a unique index; add one "
 				     "under 'indexes'",

@@ -93,10 +93,33 @@ static void adjust_time(const struct data_column *c, struct generator *g)
 	if (c->unique || g->part || g->skew > 0 || strcasestr(c->name, "birth"))
 		return;
 	g->kind = GENERATOR_STAGE;
-	g->stage = USUAL_STAGE;
-	for (uint32_t i = 0; i < sizeof stages / sizeof stages[0]; i++) {
-		if (has_word(c->name, stages[i], false))
-			g->stage = i;
+}
+
+static bool has_date(const struct data_column *c)
+{
+	return cell_kind_of(c->type.kind) == CELL_TIME && c->type.kind != DATA_TIME &&
+	       c->type.kind != DATA_TIME_TZ;
+}
+
+void schema_order_times(struct data_table *t)
+{
+	const struct data_column *anchor = NULL;
+
+	for (struct data_column *c = t->columns + t->columns_n; c-- > t->columns;) {
+		struct generator *g = c->generator;
+		g->stage = USUAL_STAGE;
+		for (uint32_t i = 0; i < sizeof stages / sizeof stages[0]; i++) {
+			if (cell_kind_of(c->type.kind) == CELL_TIME &&
+			    has_word(c->name, stages[i], false))
+				g->stage = i;
+		}
+		if (has_date(c) && g->kind != GENERATOR_STAGE && g->kind != GENERATOR_NULL &&
+		    c->references < 0 && !strcasestr(c->name, "birth"))
+			anchor = c;
+	}
+	for (struct data_column *c = t->columns; c < t->columns + t->columns_n; c++) {
+		if (c->generator->kind == GENERATOR_STAGE && has_date(c))
+			c->generator->anchor = anchor;
 	}
 }
 

@@ -78,6 +78,9 @@ int schema_default_generator(const struct schema_reading *r, const struct data_t
 int schema_make_plausible(const struct schema_reading *r, const struct data_column *c,
 			  const struct type_hint *hint, struct generator *g);
 
+/* Then, when all its generators are known, gives the times of a table their stages. */
+void schema_order_times(struct data_table *t);
+
 /* Reads the name of a table, and one name or a list of names of a table's columns. */
 int schema_read_table_name(const struct schema_reading *r, const struct tree *node, int *ret_table);
 int schema_read_columns(const struct schema_reading *r, const struct data_table *t,

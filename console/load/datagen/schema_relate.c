@@ -296,5 +296,9 @@ int schema_relate(const struct schema_reading *r)
 		rc = schema_rank_tables(r);
 	if (!rc)
 		rc = schema_plan(r);
-	return rc ? rc : each_column(r, complete_generator);
+	if (!rc)
+		rc = each_column(r, complete_generator);
+	for (uint32_t i = 0; i < r->schema->tables_n && r->plausible && !rc; i++)
+		schema_order_times(&r->schema->tables[i]);
+	return rc;
 }

@@ -8,6 +8,15 @@
 
 #define MYSQL_KEY_CHARACTERS 768 /* of all columns of an index */
 
+bool sql_has_unique_index(const struct data_table *t)
+{
+	for (uint32_t i = 0; i < t->indexes_n; i++) {
+		if (t->indexes[i].unique)
+			return true;
+	}
+	return false;
+}
+
 bool sql_has_constraints(const struct data_table *t)
 {
 	return t->indexes_n || t->foreigns_n || t->referenced;

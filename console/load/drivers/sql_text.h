@@ -49,6 +49,7 @@ void sql_put_create(struct buf *b, enum sql_dialect d, const struct data_table *
 /* "FOREIGN KEY (a) REFERENCES …" */
 void sql_put_foreign(struct buf *b, enum sql_dialect d, const struct data_table *t,
 		     const struct data_foreign *f);
+bool sql_has_unique_index(const struct data_table *t);
 bool sql_has_constraints(const struct data_table *t); /* beside its primary key */
 
 /* Whether such a table can exist, as far as the server need not be asked. ERR_INVALID, ERR_LIMIT:

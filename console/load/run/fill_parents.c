@@ -79,7 +79,7 @@ static bool count_rows(struct crew_member *m, uint64_t *ret_rows)
 /* Counting reads whole tables, so one member does it for all, and seldom. */
 static bool has_stalled(struct fill_parents *p, struct crew_member *m, const struct fill_wait *w)
 {
-	uint64_t patience_ms = m->crew->o->patience_ms, now_ms = clock_mono_ms(), rows;
+	uint64_t patience_ms = m->crew->o->patience_ms / 2, now_ms = clock_mono_ms(), rows;
 	bool stalled = false;
 
 	if (now_ms - w->since_ms < patience_ms / 4 || pthread_mutex_trylock(&p->lock))
@@ -119,7 +119,7 @@ int fill_parents_wait(struct fill_parents *p, struct crew_member *m, struct fill
 				e, ERR_REFUSED,
 				"table '%s' waits for rows that it refers to, but no table has "
 				"grown for %llu s; check that the other workers run (%s)",
-				w->table->name, (unsigned long long)o->patience_ms / 1000,
+				w->table->name, (unsigned long long)o->patience_ms / 2000,
 				w->why.text);
 		struct err why = {0};
 		int missing = find_last_rows(m, w->table, &why);

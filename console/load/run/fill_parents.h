@@ -31,7 +31,7 @@ struct fill_wait {
 
 /* Returns when the batch is worth sending: before its first attempt, or after a rejection.
  * ERR_REFUSED: the rows will not come, because no other worker can write them or no table has grown
- * for worker_options.patience_ms. ERR_CLOSED: the crew stops. */
+ * for half of worker_options.patience_ms. ERR_CLOSED: the crew stops. */
 int fill_parents_wait(struct fill_parents *p, struct crew_member *m, struct fill_wait *w,
 		      struct err *e);
 

@@ -168,6 +168,17 @@ int introspect_replace(const struct found_database *d, struct source *s, struct 
 
 /* --- comparing --- */
 
+/* `place`: where in the key; -1: anywhere. */
+static bool has_name(const struct found_key *k, const char *name, int place)
+{
+	for (int i = 0; i < (int)k->n; i++) {
+		if ((place < 0 || i == place) && k->columns[i] &&
+		    strcasecmp(k->columns[i]->name, name) == 0)
+			return true;
+	}
+	return false;
+}
+
 static bool has_key(const struct found_table *found, const struct data_table *t,
 		    const struct data_columns *columns, enum found_key_kind kind,
 		    const struct data_table *parent)
@@ -178,8 +189,8 @@ static bool has_key(const struct found_table *found, const struct data_table *t,
 			(kind != FOUND_UNIQUE || k->kind != FOUND_INDEX) &&
 			(!parent || (k->parent && strcasecmp(k->parent->name, parent->name) == 0));
 		for (uint32_t i = 0; i < k->n && same; i++)
-			same = k->columns[i] && strcasecmp(k->columns[i]->name,
-							   t->columns[columns->at[i]].name) == 0;
+			same = has_name(k, t->columns[columns->at[i]].name,
+					kind == FOUND_INDEX ? (int)i : -1);
 		if (same)
 			return true;
 	}

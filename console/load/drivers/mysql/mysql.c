@@ -464,8 +464,10 @@ static int write_rows(struct mysql *m, struct mysql_table *t, const struct sourc
 
 static int get(struct source *s, struct rows *rows, uint64_t row, struct err *e);
 
-/* INSERT IGNORE also skips the rows that a constraint rejects. */
-static int check_ignored(struct source *s, const struct source_batch *batch, struct err *e)
+/* Skipping existing rows also skips one that collides with another row in a unique index. INSERT
+ * IGNORE skips whatever a constraint rejects. */
+static int check_skipped(struct source *s, const struct source_batch *batch, bool ignored,
+			 struct err *e)
 {
 	int rc = 0;
 
@@ -473,8 +475,9 @@ static int check_ignored(struct source *s, const struct source_batch *batch, str
 		rc = get(s, batch->rows, row, e);
 	if (rc != ERR_NOT_FOUND || !e)
 		return rc;
-	e->code = ERR_STALE;
-	return err_wrap(e, "a foreign key or another constraint rejected a row");
+	e->code = ignored ? ERR_STALE : ERR_EXISTS;
+	return err_wrap(e, ignored ? "a foreign key or another constraint rejected a row"
+				   : "an existing row has the unique values of a generated one");
 }
 
 static int write(struct source *s, const struct source_batch *batch, uint64_t *bytes, struct err *e)
@@ -487,8 +490,9 @@ static int write(struct source *s, const struct source_batch *batch, uint64_t *b
 	if (!table)
 		return rc ? rc : ERR_NOMEM;
 	rc = recode(&m->link, write_rows(m, table, batch, bytes, e), e);
-	if (!rc && batch->again && table->duplicate == MYSQL_DUPLICATE_IGNORED)
-		return check_ignored(s, batch, e);
+	bool ignored = table->duplicate == MYSQL_DUPLICATE_IGNORED;
+	if (!rc && batch->again && (ignored || sql_has_unique_index(t)))
+		return check_skipped(s, batch, ignored, e);
 	return rc ? fail_write(t, rc, e) : 0;
 }
 

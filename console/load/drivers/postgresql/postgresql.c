@@ -320,8 +320,16 @@ static int write_missing(struct postgresql *p, const struct source_batch *batch,
 		sql_put_name(postgresql_statement(p, "INSERT INTO "), SQL_OF_POSTGRESQL, t->name);
 		buf_append(b, " (", 2);
 		postgresql_put_columns(b, t);
-		buf_printf(b, ") OVERRIDING SYSTEM VALUE SELECT * FROM pg_temp.drover_again "
-			      "ON CONFLICT DO NOTHING; COMMIT");
+		buf_printf(
+			b,
+			") OVERRIDING SYSTEM VALUE SELECT * FROM pg_temp.drover_again ON CONFLICT");
+		/* A conflict in a unique index, with a row that has another key, is an error. */
+		if (sql_has_unique_index(t)) {
+			buf_put_text(b, " (");
+			sql_put_names(b, SQL_OF_POSTGRESQL, t, &t->primary);
+			buf_put_text(b, ")");
+		}
+		buf_put_text(b, " DO NOTHING; COMMIT");
 		rc = run(p, NULL, e);
 	}
 	if (rc)
