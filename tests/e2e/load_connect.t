@@ -37,18 +37,18 @@ verify_one "$mysql?ssl-mode=VERIFY_IDENTITY&ssl-ca=$TLS/ca.crt" "${drover[@]}"
 is "$code" 0 "drover is verified with a given CA, over HTTPS and MySQL's protocol"
 for address in "$https" "$https?ssl-ca=$TLS/other-ca.crt" "$mysql?ssl-mode=VERIFY_CA&ssl-ca=$TLS/other-ca.crt"; do
 	verify_one "$address" "${drover[@]}"
-	like "$code $err" '^[1-9].*certificate' 'and refused with another CA'
+	like "$code $err" '^5 .*certificate' 'and refused with another CA'
 done
 verify_one "${https/https/http}?ssl-ca=$TLS/ca.crt" "${drover[@]}"
 like "$code $err" '^2 .*must begin with https' 'a CA for plain HTTP is rejected'
 verify_one "$https" --source neo4j
-like "$code $err" '^[1-9].*certificate' "Neo4j's driver verifies the server too"
+like "$code $err" '^5 .*certificate' "Neo4j's driver verifies the server too"
 
 start_kafka
 fill_one "$KAFKA?enable.idempotence=false&acks=1"
 for property in security.protocol=ssl "ssl.ca.location=$TLS/ca.crt"; do
 	verify_one "$KAFKA?$property" --timeout 300ms
-	like "$code $err" '^[1-9].*connecting' "Kafka without TLS is not used with ${property%=*}"
+	like "$code $err" '^5 .*connecting' "Kafka without TLS is not used with ${property%=*}"
 done
 verify_one "$KAFKA?security.protocol=plaintext&ssl.ca.location=$TLS/ca.crt"
 like "$code $err" '^2 .*does not use TLS' 'nor is a CA ignored'

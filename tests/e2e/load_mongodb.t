@@ -66,7 +66,7 @@ connections refused "$(address one)&tls=true&tlsCAFile=$TLS/other-ca.crt"
 connections refused "$(address one)&tls=true"
 connections refused "mongodb://ann:$URL_PASSWORD@localhost$direct&tlsCAFile=$TLS/ca.crt"
 verify_one "mongodb://ann:wrong@127.0.0.1$direct"
-like "$code $err" '^[1-9].*Authentication failed' 'a wrong password is reported'
+like "$code $err" '^8 .*Authentication failed' 'a wrong password is reported'
 
 echo 'nameserver 127.0.0.1' >"$WORK/resolv.conf"
 echo '127.0.0.1 localhost member.db.example.test' >"$WORK/hosts"
@@ -75,7 +75,7 @@ for file in resolv.conf hosts; do
 done
 srv="mongodb+srv://ann:$URL_PASSWORD@rs.db.example.test/one?authSource=admin&replicaSet=rs"
 verify_one "$srv"
-like "$code $err" '^[1-9].*SRV' 'a failed DNS lookup is reported'
+like "$code $err" '^5 .*SRV' 'a failed DNS lookup is reported'
 background "$ROOT/build/mongodb/bin/python" "$ROOT/tests/e2e/clients/srv_dns.py" member.db.example.test "${MEMBERS[@]}" >"$WORK/dns"
 wait_for 30 test -s "$WORK/dns"
 connections tls "$srv&tlsCAFile=$TLS/ca.crt"

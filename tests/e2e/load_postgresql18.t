@@ -19,7 +19,7 @@ make_certificates
 start_postgresql_18
 check_postgresql_addresses
 verify_one "${POSTGRESQL/:s3cr*@/:wrong@}/one"
-like "$code $err" '^[1-9].*password authentication failed' 'a wrong password is reported'
+like "$code $err" '^8 .*password authentication failed' 'a wrong password is reported'
 check_whole_run postgresql
 is "$(query shop "SELECT DISTINCT metadata->>'source', pg_typeof(details), pg_typeof(price),
 	pg_typeof(sku), pg_typeof(tags) FROM products")" 'loadtest jsonb numeric uuid text[]' "columns have PostgreSQL's types"

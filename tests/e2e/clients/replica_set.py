@@ -70,7 +70,8 @@ def secondary_finds(database):
 
 
 def tls_connections():
-    return sum(sum(member(port).admin.command("serverStatus")["transportSecurity"].values()) for port in PORTS)
+    return sum(sum(member(port).admin.command("serverStatus")["transportSecurity"].values())
+               for port in PORTS)
 
 
 value = eval(sys.argv[3])

@@ -17,5 +17,5 @@ while True:
     ports = sys.argv[2:] if struct.unpack(">H", question[-4:-2])[0] == SRV else []
     records = [struct.pack(">HHHIHHHH", 0xC00C, SRV, 1, 60, 6 + len(target), 0, 0, int(port)) + target
                for port in ports]
-    server.sendto(query[:2] + struct.pack(">HHHHH", 0x8580, 1, len(records), 0, 0) + question + b"".join(records),
-                  client)
+    header = query[:2] + struct.pack(">HHHHH", 0x8580, 1, len(records), 0, 0)
+    server.sendto(header + question + b"".join(records), client)

@@ -71,11 +71,9 @@ enum {
 	MARIA_TLS_ERROR = 2026,
 	MARIA_PROTOCOL_TCP = 1,
 	MARIA_PROTOCOL_SOCKET = 2,
-	MARIA_ARRAY_SIZE = 201,	  /* attribute of a statement: unsigned, rows */
-	MARIA_NO_DATA = 100,	  /* of stmt_fetch */
-	MARIA_TRUNCATED = 101,	  /* of stmt_fetch: a value is longer than its buffer */
-	MARIA_SERVER_STATUS = 30, /* of info: unsigned, flags */
-	MARIA_IN_TRANSACTION = 1, /* one of those flags */
+	MARIA_ARRAY_SIZE = 201, /* attribute of a statement: unsigned, rows */
+	MARIA_NO_DATA = 100,	/* of stmt_fetch */
+	MARIA_TRUNCATED = 101,	/* of stmt_fetch: a value is longer than its buffer */
 };
 
 /* Called after each read and write on any connection. */
@@ -100,13 +98,7 @@ typedef void maria_packet(int written, void *connection, const unsigned char *by
 	X(select_database, mysql_select_db, int, (void *, const char *))                           \
 	X(query, mysql_real_query, int, (void *, const char *, unsigned long))                     \
 	X(use_result, mysql_use_result, void *, (void *))                                          \
-	X(store_result, mysql_store_result, void *, (void *))                                      \
 	X(field_count, mysql_field_count, unsigned, (void *))                                      \
-	X(changes, mysql_affected_rows, unsigned long long, (void *))                              \
-	X(more_results, mysql_more_results, char, (void *))                                        \
-	X(next_result, mysql_next_result, int, (void *))                                           \
-	X(escape, mysql_real_escape_string, unsigned long,                                         \
-	  (void *, char *, const char *, unsigned long))                                           \
 	X(info, mariadb_get_infov, char, (void *, int, void *, ...))                               \
 	X(columns, mysql_num_fields, unsigned, (void *))                                           \
 	X(column, mysql_fetch_field_direct, struct maria_field *, (void *, unsigned))              \
@@ -121,9 +113,6 @@ typedef void maria_packet(int written, void *connection, const unsigned char *by
 	X(stmt_parameters, mysql_stmt_param_count, unsigned long, (void *))                        \
 	X(stmt_field_count, mysql_stmt_field_count, unsigned, (void *))                            \
 	X(stmt_metadata, mysql_stmt_result_metadata, void *, (void *))                             \
-	X(stmt_bind_result, mysql_stmt_bind_result, char, (void *, struct maria_bind *))           \
-	X(stmt_store_result, mysql_stmt_store_result, int, (void *))                               \
-	X(stmt_rows, mysql_stmt_num_rows, unsigned long long, (void *))                            \
 	X(stmt_fetch_column, mysql_stmt_fetch_column, int,                                         \
 	  (void *, struct maria_bind *, unsigned, unsigned long))                                  \
 	X(stmt_more_results, mysql_stmt_more_results, char, (void *))                              \

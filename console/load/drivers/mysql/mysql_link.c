@@ -123,10 +123,11 @@ static void set_tls(void *connection, const struct mysql_address *a)
 {
 	static pthread_once_t once = PTHREAD_ONCE_INIT;
 	char wanted = a->has_mode ? a->tls >= MYSQL_TLS_PREFERRED : is_new_library();
+	char required = a->tls >= MYSQL_TLS_REQUIRED;
 
 	maria.options(connection, MARIA_TLS_ENFORCE, &wanted);
-	maria.options(connection, MARIA_TLS_VERIFY, &(char){a->tls >= MYSQL_TLS_REQUIRED});
-	if (a->tls < MYSQL_TLS_REQUIRED)
+	maria.options(connection, MARIA_TLS_VERIFY, &required);
+	if (!required)
 		return;
 	if (a->cert[0]) {
 		maria.options(connection, MARIA_TLS_CERT, a->cert);

@@ -25,12 +25,6 @@ enum libpq_result {
 	LIBPQ_COPY_IN = 4,
 };
 
-enum libpq_transaction {
-	LIBPQ_IDLE = 0,
-	LIBPQ_IN_TRANSACTION = 2,
-	LIBPQ_IN_FAILED_TRANSACTION = 3,
-};
-
 enum libpq_field {
 	LIBPQ_SQLSTATE = 'C',
 	LIBPQ_MESSAGE = 'M',
@@ -58,7 +52,6 @@ typedef void libpq_notice(void *ctx, const char *message);
 	X(needs_password, PQconnectionNeedsPassword, int, (const void *))                     \
 	X(set_verbosity, PQsetErrorVerbosity, int, (void *, int))                             \
 	X(finish, PQfinish, void, (void *))                                                   \
-	X(status, PQstatus, int, (const void *))                                              \
 	X(connection_error, PQerrorMessage, char *, (const void *))                           \
 	X(parameter, PQparameterStatus, const char *, (const void *, const char *))           \
 	X(set_notice, PQsetNoticeProcessor, libpq_notice *, (void *, libpq_notice *, void *)) \
@@ -72,12 +65,7 @@ typedef void libpq_notice(void *ctx, const char *message);
 	  (void *, const char *, const char *, int, const unsigned *))                        \
 	X(send_prepared, PQsendQueryPrepared, int,                                            \
 	  (void *, const char *, int, const char *const *, const int *, const int *, int))    \
-	X(send_params, PQsendQueryParams, int,                                                \
-	  (void *, const char *, int, const unsigned *, const char *const *, const int *,     \
-	   const int *, int))                                                                 \
 	X(send_describe, PQsendDescribePrepared, int, (void *, const char *))                 \
-	X(transaction_status, PQtransactionStatus, int, (const void *))                       \
-	X(escape_literal, PQescapeLiteral, char *, (void *, const char *, size_t))            \
 	X(result, PQgetResult, void *, (void *))                                              \
 	X(result_status, PQresultStatus, int, (const void *))                                 \
 	X(result_field, PQresultErrorField, char *, (const void *, int))                      \
@@ -85,11 +73,7 @@ typedef void libpq_notice(void *ctx, const char *message);
 	X(rows, PQntuples, int, (const void *))                                               \
 	X(value, PQgetvalue, char *, (const void *, int, int))                                \
 	X(columns, PQnfields, int, (const void *))                                            \
-	X(column_name, PQfname, char *, (const void *, int))                                  \
-	X(column_type, PQftype, unsigned, (const void *, int))                                \
 	X(is_null, PQgetisnull, int, (const void *, int, int))                                \
-	X(length, PQgetlength, int, (const void *, int, int))                                 \
-	X(command, PQcmdStatus, char *, (void *))                                             \
 	X(changes, PQcmdTuples, char *, (void *))                                             \
 	X(clear, PQclear, void, (void *))                                                     \
 	X(copy_put, PQputCopyData, int, (void *, const char *, int))                          \
