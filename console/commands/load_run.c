@@ -121,6 +121,20 @@ static int look_at_plan(struct load_run *r, struct err *e)
 	return rc;
 }
 
+/* The workers wait for a server that is still starting, and say why only in their logs. */
+static int try_server(const struct target *t, struct err *e)
+{
+	struct source *s;
+	int rc = t->kind->open(&s, &t->source, e);
+
+	if (rc == 0)
+		t->kind->close(s);
+	if (rc != ERR_UNREACHABLE)
+		return rc;
+	fprintf(stderr, "Waiting for %s: %s\n", t->kind->text, e->text);
+	return 0;
+}
+
 /* Finds what is wrong before the first process starts. */
 static int look_at_target(struct load_run *r, struct err *e)
 {
@@ -150,6 +164,8 @@ static int look_at_target(struct load_run *r, struct err *e)
 	if (!rc && must_be_empty)
 		rc = prepare_look(t->kind, &t->source, t->schema, t->tables, t->tables_n, appends,
 				  e);
+	else if (!rc && !(t->kind->traits & SOURCE_FILES))
+		rc = try_server(t, e);
 	if (rc == ERR_EXISTS)
 		rc = e->code = ERR_REFUSED;
 	complete(cli, "row-count", NULL);

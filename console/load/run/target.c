@@ -63,6 +63,16 @@ int target_read_password(struct target *t, const char *path, struct err *e)
 	return 0;
 }
 
+/* MySQL and PostgreSQL have a default user. The others log in only if the address names one. */
+static bool uses_password(const struct target *t, const char *address)
+{
+	if (t->kind->traits & SOURCE_FILES)
+		return false;
+	return strcmp(t->kind->name, "mysql") == 0 || strcmp(t->kind->name, "postgresql") == 0 ||
+	       address_is(address, "mysql") || strchr(address, '@') ||
+	       strstr(address, "sasl.username=");
+}
+
 static int read_source(const struct cli *cli, struct target *t, struct err *e)
 {
 	const char *address = cli_text(cli, "connection-string"),
@@ -80,6 +90,9 @@ static int read_source(const struct cli *cli, struct target *t, struct err *e)
 			       SOURCE_ADDRESS_MAX - 1);
 	if (timeout_ms == 0 || timeout_ms > 3600000)
 		return err_set(e, ERR_INVALID, "--timeout must be greater than 0 and at most 1h");
+	if (password && !uses_password(t, address))
+		fprintf(stderr,
+			"Warning: --password-file is not used: the address names no user\n");
 	t->source.address = address;
 	t->source.timeout_ms = (uint32_t)timeout_ms;
 	return password ? target_read_password(t, password, e) : 0;
