@@ -46,6 +46,10 @@ static void note(const char *dir, const struct target *t, const struct result_ve
 	if (snprintf(path, sizeof path, "%s/worker-1.json", dir) >= (int)sizeof path ||
 	    result_read(&r, path, &e))
 		return;
+	if (!verify_is_right(v) && result_setting(r, "workload"))
+		fprintf(stderr, "drover load verify: the last run had --workload, whose changes to "
+				"the rows "
+				"count as differences\n");
 	r->verification = *v;
 	if (strcmp(r->source, t->kind->name) == 0 && result_write(r, path, &e))
 		fprintf(stderr, "drover load verify: the report will not show this: %s\n", e.text);

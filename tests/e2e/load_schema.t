@@ -100,6 +100,14 @@ like "$code $err" '^8 .*declare this foreign key' 'a foreign key that the file l
 run load worker mysql.yaml --replace --workers 2 --metrics-output alone/worker-1.json
 like "$code $err" '^2 .*--replace needs --coordinator' 'several workers cannot replace without a coordinator'
 
+query 'CREATE TABLE old (id int PRIMARY KEY, a int DEFAULT 1); INSERT INTO old VALUES (1, 1)'
+printf 'tables: [{name: old, columns: {id: int, b: int}}]\n' >old.yaml
+sed '$a plausible: true' old.yaml >new.yaml
+run load worker new.yaml --replace
+like "$code $(query 'SELECT count(*) FROM old') $err" '^8 1 .*old exists without the column b' \
+	'a table with other columns is not emptied'
+run_is 0 'but a schema of release 0.2.0 drops it, as it did then' load worker old.yaml --replace
+
 # --- a killed worker ---
 
 target=postgresql url=$POSTGRESQL/postgres

@@ -13,7 +13,7 @@
  * both parents have the shop as their first digit, a third link chooses it. That link is the scope
  * of the other two, which choose within its run of their parents.
  *
- * Parts belong to the schema (schema_plan.c makes them). A picker is a part with the row counts and
+ * Parts belong to the schema (schema/plan.c makes them). A picker is a part with the row counts and
  * the seed of one test. Threads: neither changes after it was made.
  */
 #ifndef DROVER_CONSOLE_LOAD_DATAGEN_KEY_PART_H

@@ -255,7 +255,7 @@ static int read_top(struct schema_reading *r, const struct tree *top)
 	if (!rc && version)
 		rc = schema_count(r, version, "'version'", 1, 1, &number);
 	if (!rc && plausible)
-		rc = schema_truth(r, plausible, "'plausible'", &r->plausible);
+		rc = schema_truth(r, plausible, "'plausible'", &r->schema->plausible);
 	if (!rc && (!tables || tables->kind != TREE_LIST || tables->n == 0))
 		rc = schema_refuse(r, tables ? tables : top,
 				   "'tables' must be a list: '- name: users' and so on");

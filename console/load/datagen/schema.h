@@ -148,6 +148,7 @@ struct tree;
 struct schema {
 	struct data_table *tables;
 	uint32_t tables_n;
+	bool plausible;
 	struct pool *pool; /* holds everything above */
 };
 

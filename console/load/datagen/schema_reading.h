@@ -25,7 +25,6 @@ struct schema_reading {
 	struct pool *pool;
 	struct schema *schema;
 	struct draft **drafts; /* by table and column */
-	bool plausible;
 	struct err *e;
 };
 

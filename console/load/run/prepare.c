@@ -138,6 +138,31 @@ static int check_parents(const struct prepare *p, const struct run_tables *all,
 	return 0;
 }
 
+/* Release 0.2.0 dropped every table. A schema that it could read still does so to a table whose
+ * columns do not fit, unless foreign keys are involved. */
+static bool may_drop_misfits(const struct schema *s, const struct run_tables *all)
+{
+	bool newer = s->plausible || all->plan.related;
+
+	for (const struct data_table *t = s->tables; t < s->tables + s->tables_n; t++)
+		newer |= sql_has_constraints(t) || t->keyless || t->primary.n > 1;
+	return !newer;
+}
+
+static int check_columns(const struct prepare *p, const struct run_tables *all, struct err *e)
+{
+	for (uint32_t i = 0; i < all->list.n && !may_drop_misfits(p->options->schema, all); i++) {
+		struct err why = {0};
+		if (introspect_compare_columns(all->found, all->by_rank[i], &why))
+			return err_set(e, why.code,
+				       "%s; --replace keeps the definitions of an application's "
+				       "tables, so "
+				       "change the schema, or drop the table yourself",
+				       why.text);
+	}
+	return 0;
+}
+
 /* Every worker does this, so that all of them refuse if one does. Changes nothing. */
 static int inspect(const struct prepare *p, size_t unused, void *ctx, struct err *e)
 {
@@ -158,6 +183,8 @@ static int inspect(const struct prepare *p, size_t unused, void *ctx, struct err
 	if (!rc && replaces)
 		rc = introspect_plan(all->found, p->session->source, all->list, &all->plan, e);
 	all->plan.related |= replaces && all->linked;
+	if (!rc && all->plan.keep)
+		rc = check_columns(p, all, e);
 	if (!rc && (!replaces || all->plan.keep))
 		rc = introspect_compare(all->found, all->list, e);
 	if (!rc && all->plan.related && p->options->workers > 1 && !p->options->coordinator)
@@ -182,8 +209,11 @@ static int replace(const struct prepare *p, size_t range, void *ctx, struct err 
 {
 	const struct run_tables *all = ctx;
 	const struct data_table *t = table_of(p, range);
+	struct err why = {0};
 
-	if (!all->plan.keep)
+	if (all->plan.keep && introspect_compare_columns(all->found, t, &why))
+		fprintf(p->options->log, "Dropping a table that does not fit: %s\n", why.text);
+	if (!all->plan.keep || why.code)
 		return p->session->kind->drop(p->session->source, t, e);
 	return introspect_replace(all->found, p->session->source, (struct table_list){&t, 1},
 				  &all->plan, e);

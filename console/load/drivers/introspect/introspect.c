@@ -1,3 +1,5 @@
+#include "console/load/drivers/introspect/introspect.h"
+
 #include "console/load/drivers/introspect/introspect_found.h"
 
 #include <stdio.h>

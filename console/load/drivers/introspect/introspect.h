@@ -47,6 +47,10 @@ int introspect_plan(struct found_database *d, struct source *s, struct table_lis
 /* Drops or empties some or all of them, after introspect_plan. */
 int introspect_replace(const struct found_database *d, struct source *s, struct table_list tables,
 		       const struct replace_plan *plan, struct err *e);
+/* ERR_REFUSED: the table exists, but lacks a column of the schema, or requires one that the schema
+ * lacks. */
+int introspect_compare_columns(const struct found_database *d, const struct data_table *t,
+			       struct err *e);
 /* ERR_REFUSED: a table exists, but lacks an index or foreign key that the schema declares. */
 int introspect_compare(const struct found_database *d, struct table_list tables, struct err *e);
 

@@ -210,6 +210,28 @@ static int refuse(const struct found_table *found, const struct data_table *t, c
 		is_an_applications(found) ? "add it to the table" : "drop the table");
 }
 
+int introspect_compare_columns(const struct found_database *d, const struct data_table *t,
+			       struct err *e)
+{
+	const struct found_table *found = introspect_table(d, t->name);
+
+	for (uint32_t i = 0; found && i < t->columns_n; i++) {
+		if (!introspect_column(found, t->columns[i].name))
+			return err_set(e, ERR_REFUSED, "table %s exists without the column %s",
+				       t->name, t->columns[i].name);
+	}
+	for (const struct found_column *c = found ? found->columns : NULL; c; c = c->next) {
+		bool served = c->nullable || c->has_default || c->counts || c->generated;
+		for (uint32_t i = 0; i < t->columns_n && !served; i++)
+			served = strcasecmp(t->columns[i].name, c->name) == 0;
+		if (!served)
+			return err_set(e, ERR_REFUSED,
+				       "table %s requires the column %s, which the schema lacks",
+				       t->name, c->name);
+	}
+	return 0;
+}
+
 int introspect_compare(const struct found_database *d, struct table_list tables, struct err *e)
 {
 	for (uint32_t i = 0; i < tables.n; i++) {

@@ -140,25 +140,30 @@ int postgresql_make_key(struct postgresql *p, const struct data_table *t, struct
 	return conclude(p, rc, e);
 }
 
+/* Returns statements that move each sequence of a table up to the greatest value of its column. A
+ * sequence is either owned by the column or named in its default. OFFSET 0 keeps
+ * pg_get_serial_sequence from seeing dropped columns, at which it fails. The table follows. */
+/* clang-format off */
+static const char find_sequences[] =
+	"SELECT string_agg(format('SELECT setval(%L, m) FROM (SELECT max(%I) m FROM %s) x"
+	"  WHERE m >= (SELECT last_value FROM %s);', s, attname, attrelid::regclass, s), '')"
+	" FROM pg_attribute LEFT JOIN pg_attrdef d ON (adrelid, adnum) = (attrelid, attnum),"
+	"  LATERAL (SELECT coalesce("
+	"   pg_get_serial_sequence(attrelid::regclass::text, attname),"
+	"   (SELECT min(refobjid::regclass::text) FROM pg_depend"
+	"    JOIN pg_sequence ON seqrelid = refobjid"
+	"    WHERE classid = 'pg_attrdef'::regclass AND objid = d.oid)) s"
+	"   WHERE NOT attisdropped OFFSET 0) q"
+	" WHERE s IS NOT NULL AND attnum > 0"
+	"  AND atttypid::regtype::text IN ('smallint', 'integer', 'bigint') AND attrelid = ";
+/* clang-format on */
+
 int postgresql_advance_sequences(struct postgresql *p, const struct data_table *t, struct err *e)
 {
 	struct buf *b = lock_table(p, t);
 	void *result;
 
-	buf_put_text(
-		b,
-		"SELECT string_agg(format('SELECT setval(%L, m) FROM (SELECT max(%I) m FROM %s) x "
-		"WHERE m >= (SELECT last_value FROM %s);', s, attname, attrelid::regclass, s), '') "
-		"FROM pg_attribute LEFT JOIN pg_attrdef d ON (adrelid, adnum) = (attrelid, "
-		"attnum), "
-		"LATERAL (SELECT coalesce(pg_get_serial_sequence(attrelid::regclass::text, "
-		"attname), "
-		"(SELECT min(refobjid::regclass::text) FROM pg_depend JOIN pg_sequence ON seqrelid "
-		"= "
-		"refobjid WHERE classid = 'pg_attrdef'::regclass AND objid = d.oid)) s WHERE NOT "
-		"attisdropped OFFSET 0) q "
-		"WHERE s IS NOT NULL AND attnum > 0 AND "
-		"atttypid::regtype::text IN ('smallint', 'integer', 'bigint') AND attrelid = ");
+	buf_put_text(b, find_sequences);
 	put_relation(p, t);
 	int rc = postgresql_run_long(p, buf_str(b), &result, e);
 	if (!rc) {

@@ -275,10 +275,12 @@ static int plan_key(struct planning *p, const struct data_columns *key, unsigned
 		p->last->ends_key = true;
 		return 0;
 	}
-	return schema_refuse(p->r, &(struct tree){.line = line},
-			     "%s (%s) must be unique, but none of these columns can be generated "
-			     "without repeats; add an integer, or a generator such as sequential",
-			     p->t->name, schema_columns_text(p->t, key, names));
+	return schema_refuse(
+		p->r, &(struct tree){.line = line},
+		"%s (%s) must be unique, but none of these columns can be generated "
+		"without repeats, or other keys use them all; remove the index, or give "
+		"one of its columns a generator such as sequential",
+		p->t->name, schema_columns_text(p->t, key, names));
 }
 
 /* Children that share columns between their foreign keys need a link as the first digit. */
@@ -304,10 +306,15 @@ static int plan_keys(struct planning *p)
 		if (t->columns[i].unique && t->columns[i].generator->part)
 			rc = plan_key(p, &(struct data_columns){1, {i}}, t->columns[i].line);
 	}
-	if (!rc)
-		rc = plan_key(p, &t->primary, t->line);
-	for (const struct data_index *x = t->indexes; x < t->indexes + t->indexes_n && !rc; x++)
-		rc = x->unique ? plan_key(p, &x->columns, x->line) : 0;
+	/* Narrow keys first: they satisfy those that contain them. */
+	for (uint32_t n = 1; n <= SCHEMA_KEY_MAX; n++) {
+		if (!rc && t->primary.n == n)
+			rc = plan_key(p, &t->primary, t->line);
+		for (const struct data_index *x = t->indexes; x < t->indexes + t->indexes_n; x++) {
+			if (!rc && x->unique && x->columns.n == n)
+				rc = plan_key(p, &x->columns, x->line);
+		}
+	}
 	offer_scope(p, &t->primary);
 	for (const struct data_index *x = t->indexes; x < t->indexes + t->indexes_n; x++) {
 		if (x->unique)

@@ -265,7 +265,7 @@ static int complete_generator(const struct schema_reading *r, uint32_t table, ui
 		g->step = 1;
 	} else if (!rc && !g->kind) {
 		rc = schema_default_generator(r, t, c, &c->type, &d->hint, g);
-		if (!rc && r->plausible)
+		if (!rc && r->schema->plausible)
 			rc = schema_make_plausible(r, c, &d->hint, g);
 	}
 	return rc ? rc : check(r, t, c, d);
@@ -298,7 +298,7 @@ int schema_relate(const struct schema_reading *r)
 		rc = schema_plan(r);
 	if (!rc)
 		rc = each_column(r, complete_generator);
-	for (uint32_t i = 0; i < r->schema->tables_n && r->plausible && !rc; i++)
+	for (uint32_t i = 0; i < r->schema->tables_n && r->schema->plausible && !rc; i++)
 		schema_order_times(&r->schema->tables[i]);
 	return rc;
 }
