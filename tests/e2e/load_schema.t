@@ -97,6 +97,9 @@ run load run mysql.yaml --tables baskets
 like "$code ${err##*$'\n'}" '^8 .*refers to users, which is not filled' 'nor is an empty parent'
 run load worker plain.yaml --tables baskets
 like "$code $err" '^8 .*declare this foreign key' 'a foreign key that the file lacks is explained'
+sed 's/{name: age, /&generator: {type: static, value: 0}, /' mysql.yaml >zero.yaml
+run load run zero.yaml
+like "$code $out $err" 'baskets.* waits for rows .*worker-. has failed' 'a worker does not wait for one that has failed'
 run load worker mysql.yaml --replace --workers 2 --metrics-output alone/worker-1.json
 like "$code $err" '^2 .*--replace needs --coordinator' 'several workers cannot replace without a coordinator'
 

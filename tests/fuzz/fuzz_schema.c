@@ -38,13 +38,16 @@ static void check_rows(struct rows *r)
 			check_value(&t->columns[i].type, &cells[i], &text);
 
 		struct pool space = {0};
-		const struct data_type *type = &t->columns[t->key].type;
-		struct cell key;
+		struct cell key[SCHEMA_KEY_MAX];
 		uint64_t found;
-		buf_clear(&text);
-		cell_text(&text, type, rows_key(r, row));
-		int rc = cell_parse(type, slice_str(buf_str(&text)), &space, &key, NULL);
-		assert(rc == 0 && rows_find(r, &key, &found) && found == row);
+		for (uint32_t i = 0; i < t->primary.n; i++) {
+			const struct data_type *type = &t->columns[t->primary.at[i]].type;
+			buf_clear(&text);
+			cell_text(&text, type, &rows_key(r, row)[i]);
+			int rc = cell_parse(type, slice_str(buf_str(&text)), &space, &key[i], NULL);
+			assert(rc == 0);
+		}
+		assert(rows_find(r, key, &found) && found == row);
 		pool_done(&space);
 	}
 	buf_done(&text);

@@ -41,6 +41,11 @@ static bool parse_bool(struct slice text, int64_t *ret_value)
 {
 	static const char *const words[] = {"true", "t", "1", "false", "f", "0"};
 
+	/* MySQL's BIT(1) */
+	if (text.n == 1 && text.p[0] <= 1) {
+		*ret_value = text.p[0];
+		return true;
+	}
 	for (int i = 0; i < 6; i++) {
 		if (is_word(text, words[i])) {
 			*ret_value = i < 3;

@@ -155,7 +155,10 @@ static void put_parents_first(const struct fill *f)
 
 int fill_run(const struct fill *f, struct result *r, struct err *e)
 {
-	struct filling g = {f, {.progress = f->progress, .lock = PTHREAD_MUTEX_INITIALIZER}};
+	struct filling g = {f,
+			    {.progress = f->progress,
+			     .started_ms = r->started_ms,
+			     .lock = PTHREAD_MUTEX_INITIALIZER}};
 	struct crew c = {
 		.o = f->options,
 		.join = f->join,

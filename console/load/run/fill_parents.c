@@ -84,7 +84,7 @@ static bool has_stalled(struct fill_parents *p, struct crew_member *m, const str
 
 	if (now_ms - w->since_ms < patience_ms / 4 || pthread_mutex_trylock(&p->lock))
 		return false;
-	if (now_ms >= p->counted_ms + patience_ms / 2) {
+	if (now_ms >= p->counted_ms + patience_ms / 4) {
 		if (!count_rows(m, &rows) || rows != p->rows || p->grown_ms < w->since_ms)
 			p->grown_ms = now_ms;
 		p->rows = rows;
@@ -93,6 +93,46 @@ static bool has_stalled(struct fill_parents *p, struct crew_member *m, const str
 	}
 	pthread_mutex_unlock(&p->lock);
 	return stalled;
+}
+
+/* Workers that share their directory see each other's results. Returns 0 if none has failed. */
+static uint32_t find_failed_worker(const struct fill_parents *p, const struct worker_options *o)
+{
+	const char *slash = strrchr(o->metrics, '/');
+	int dir = slash ? (int)(slash + 1 - o->metrics) : 0;
+	char path[4200];
+
+	for (uint32_t worker = 1; worker <= o->workers && o->coordinator; worker++) {
+		struct result *r;
+		snprintf(path, sizeof path, "%.*sworker-%u.json", dir, o->metrics, worker);
+		if (worker == o->worker || result_read(&r, path, NULL))
+			continue;
+		bool failed = !r->success && r->completed_ms >= p->started_ms;
+		result_free(r);
+		if (failed)
+			return worker;
+	}
+	return 0;
+}
+
+static int check_hope(struct fill_parents *p, struct crew_member *m, const struct fill_wait *w,
+		      struct err *e)
+{
+	const struct worker_options *o = m->crew->o;
+	uint32_t failed =
+		clock_mono_ms() - w->since_ms > PAUSE_MAX_MS ? find_failed_worker(p, o) : 0;
+
+	if (failed)
+		return err_set(
+			e, ERR_REFUSED,
+			"table '%s' waits for rows that it refers to, but worker-%u has failed",
+			w->table->name, failed);
+	if (!has_stalled(p, m, w))
+		return 0;
+	return err_set(e, ERR_REFUSED,
+		       "table '%s' waits for rows that it refers to, but no table has "
+		       "grown for %llu s; check that the other workers run (%s)",
+		       w->table->name, (unsigned long long)o->patience_ms / 2000, w->why.text);
 }
 
 int fill_parents_wait(struct fill_parents *p, struct crew_member *m, struct fill_wait *w,
@@ -114,13 +154,8 @@ int fill_parents_wait(struct fill_parents *p, struct crew_member *m, struct fill
 	for (bool again = w->rejections; !rc && o->workers > 1; again = true) {
 		if (again && (rc = pause_once(m, w, e)))
 			break;
-		if (has_stalled(p, m, w))
-			return err_set(
-				e, ERR_REFUSED,
-				"table '%s' waits for rows that it refers to, but no table has "
-				"grown for %llu s; check that the other workers run (%s)",
-				w->table->name, (unsigned long long)o->patience_ms / 2000,
-				w->why.text);
+		if ((rc = check_hope(p, m, w, e)))
+			break;
 		struct err why = {0};
 		int missing = find_last_rows(m, w->table, &why);
 		if (missing && missing != ERR_NOT_FOUND) {

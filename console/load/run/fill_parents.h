@@ -12,9 +12,10 @@
 #include "console/load/run/crew.h"
 #include "console/load/run/progress.h"
 
-/* Shared by the members. Initialize `lock` and `progress`, and zero the rest. */
+/* Shared by the members. Initialize the first three, and zero the rest. */
 struct fill_parents {
 	struct progress *progress;
+	uint64_t started_ms;  /* of this worker, by the wall clock */
 	pthread_mutex_t lock; /* protects all below */
 	uint64_t rows;	      /* in all tables, when they were last counted */
 	uint64_t counted_ms, grown_ms;
@@ -30,8 +31,8 @@ struct fill_wait {
 };
 
 /* Returns when the batch is worth sending: before its first attempt, or after a rejection.
- * ERR_REFUSED: the rows will not come, because no other worker can write them or no table has grown
- * for half of worker_options.patience_ms. ERR_CLOSED: the crew stops. */
+ * ERR_REFUSED: the rows will not come, because no other worker can write them, one has failed, or
+ * no table has grown for half of worker_options.patience_ms. ERR_CLOSED: the crew stops. */
 int fill_parents_wait(struct fill_parents *p, struct crew_member *m, struct fill_wait *w,
 		      struct err *e);
 

@@ -30,7 +30,7 @@ elif SQLITE:
 else:
     KEYS += ['int unsigned', 'binary(16)', 'tinyint unsigned']
     VALUES += ['datetime', 'datetime(3)', "enum('new','it''s','a,b','null')", 'mediumint unsigned', 'year']
-    OTHERS += ['blob', 'longtext', "set('x','y z')", 'float', 'tinyint', 'varbinary(9)']
+    OTHERS += ['blob', 'longtext', "set('x','y z')", 'float', 'tinyint', 'varbinary(9)', 'bit(1)']
 NAMES = ['status', 'quantity', 'price', 'email', 'name', 'created_at', 'updated_at', 'order', 'city', 'Mixed Case',
          'a"b', 'x`y', "it's", 'null', 'größe', 'a: #b', 'year', 'zip']
 

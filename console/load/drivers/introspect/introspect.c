@@ -123,6 +123,7 @@ static void read_column(struct found_database *d, const json_t *row)
 				      .has_default = strchr(flags, 'd'),
 				      .counts = strchr(flags, 'c'),
 				      .generated = strchr(flags, 'g'),
+				      .lenient = strchr(flags, 'l'),
 				      .narrow = strchr(flags, 'x')};
 	introspect_type(d, *end);
 }

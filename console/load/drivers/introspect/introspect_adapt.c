@@ -37,20 +37,20 @@ static void adapt_column(struct found_database *d, struct found_table *t, struct
 	int n = rest ? (int)(rest - c->declared) : 60;
 
 	c->omitted = c->generated || (!c->type && (c->nullable || c->has_default) &&
-				      !is_in_key(t, c, NULL) && d->dialect != SQL_OF_DROVER);
+				      !is_in_key(t, c, NULL) && !c->lenient);
 	if (c->generated)
 		NOTE(d, t, "the generated column %s is left out", c->name);
 	else if (c->omitted)
 		NOTE(d, t, "column %s is left out: its type %.*s is not supported", c->name, n,
 		     c->declared);
-	else if (!c->type)
+	else if (!c->type && !c->lenient)
 		NOTE(d, t,
 		     "column %s is written as text, which its type '%.*s' may reject; if so, "
 		     "give it a generator",
 		     c->name, n, c->declared);
-	else if (!c->exact)
-		NOTE(d, t, "column %s is %.*s, and is written as %s", c->name, n, c->declared,
-		     c->type);
+	else if (!c->type || !c->exact)
+		NOTE(d, t, "column %s has the type '%.*s', and is written as %s", c->name, n,
+		     c->declared, c->type ? c->type : "text");
 	if (!c->type)
 		c->type = "text";
 	if (c->counts && !is_in_key(t, c, NULL) && strstr(c->type, "int"))

@@ -14,8 +14,9 @@ struct found_column {
 	const char *generator; /* in YAML, if the type needs one; NULL: none */
 	bool exact;	       /* `type` is created as what was declared */
 	bool nullable, is_unsigned, has_default, generated;
-	bool counts; /* AUTO_INCREMENT, a sequence or an identity */
-	bool narrow; /* its character set is not Unicode */
+	bool counts;  /* AUTO_INCREMENT, a sequence or an identity */
+	bool lenient; /* under SQLite's rules it takes any value */
+	bool narrow;  /* its character set is not Unicode */
 	/* Decided for the schema file: */
 	bool omitted, unique, always_null;
 	struct found_column *next;
@@ -72,10 +73,10 @@ struct found_database {
 /* The queries of one dialect. Their rows are:
  *
  *   tables   name, comment
- *   columns  table, name, type, flags: n nullable, d default, c counts, g generated, x narrow
- *   keys     table, name, kind, column, obstacle, detail, definition, parent, referenced column,
- *            on delete, on update; one for each column of a key, in their order
- *   others   table or "", what else it has, a table of another database that refers to it */
+ *   columns  table, name, type, flags: n nullable, d default, c counts, g generated, x narrow, l
+ * lenient keys     table, name, kind, column, obstacle, detail, definition, parent, referenced
+ * column, on delete, on update; one for each column of a key, in their order others   table or "",
+ * what else it has, a table of another database that refers to it */
 struct found_queries {
 	const char *tables, *columns, *keys[2], *others[4];
 };

@@ -168,7 +168,7 @@ static const char drover_columns[] =
 	"  iif(upper(dflt_value) <> 'NULL' OR line GLOB '* DEFAULT [^N]*', 'd', '') ||"
 	"  iif(iif(my, line GLOB '* AUTO_INCREMENT*', pk AND sql LIKE '%AUTOINCREMENT%'), 'c', '') ||"
 	"  iif(hidden OR line GLOB '* GENERATED ALWAYS *', 'g', '') ||"
-	"  iif(line GLOB '* CHARACTER SET [^u]*', 'x', '')"
+	"  iif(line GLOB '* CHARACTER SET [^u]*', 'x', '') || iif(my, '', 'l')"
 	" FROM c ORDER BY cid";
 
 static const char drover_indexes[] =

@@ -26,6 +26,7 @@ static const struct {
 	{"tinyint(1)", ANY, "bool", true, NULL},
 	{"boolean", ANY, "bool", true, NULL},
 	{"bool", ANY, "bool", true, NULL},
+	{"bit(1)", MY | DR, "bool", false, NULL},
 	{"tinyint", ANY, "tiny_int(4)", true, NULL},
 	{"smallint", ANY, "small_int", true, NULL},
 	{"mediumint", ANY, "int", false, NULL},
