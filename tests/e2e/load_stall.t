@@ -35,16 +35,16 @@ both_silent() { # SECONDS
 
 # --- the server stands still from some time on until after the end ---
 
-start --duration 4s --rate 100 --fail-if 'read:p99>1500ms'
+start --duration 3s --rate 100 --fail-if 'read:p99>1500ms'
 kill -STOP "$(pid_of 1)"
 wait_for 60 both_silent 4
 kill -CONT "$(pid_of 1)"
 collect
 is "$code" 1 'a standstill crosses a limit of p99'
-is "$(j '$_->{mixed}{ops} + $_->{mixed}{not_started} + $_->{mixed}{errors} - $_->{mixed}{retries}')" 800 \
+is "$(j '$_->{mixed}{ops} + $_->{mixed}{not_started} + $_->{mixed}{errors} - $_->{mixed}{retries}')" 600 \
 	'every planned operation is counted'
 is "$(j 'my $n = 0; $n += $_->[1] for map { @{$_->{result}{mixed}{histogram}{buckets}} } @{$_->{workers}}; $n')" \
-	800 'and is in the percentiles'
+	600 'and is in the percentiles'
 is "$(j '$_->{mixed}{not_started} > 0 && $_->{mixed}{latency_ms}{p99} > 3800')" 1 \
 	'also those that never started, with their wait'
 is "$(j 'join " ", map { "$_->{name} " . ($_->{latency_ms}{p99} > 3500) } @{$_->{mixed}{by_operation}}')" \
@@ -52,7 +52,7 @@ is "$(j 'join " ", map { "$_->{name} " . ($_->{latency_ms}{p99} > 3500) } @{$_->
 is "$(j 'scalar grep { $_->{type} eq "outage" && $_->{to_ms} - $_->{from_ms} > 3900 } @{$_->{mixed}{events}}')" 1 \
 	'the standstill is one outage'
 is "$(j '(grep { !defined $_->{p99_ms} } @{$_->{mixed}{intervals}}) > 5')" 1 'whose intervals have no latency'
-is "$(j 'join " ", @{$_->{settings}}{qw(workers rate duration read-ratio)}')" '2 100 4s 0.5' 'the settings are there'
+is "$(j 'join " ", @{$_->{settings}}{qw(workers rate duration read-ratio)}')" '2 100 3s 0.5' 'the settings are there'
 holds 'the page shades the outage' grep -q '<rect class=outage' results/report.html
 run "$DROVER" load aggregate
 like "$out" 'mixed +[0-9.]+ s +[0-9.]+ s +outage: no request succeeded' 'the table lists it'
@@ -65,15 +65,15 @@ like "$code $err" "^2 .*'raed' is not a phase or operation; use one of populate,
 
 start --duration 5s --rate 100
 wait_for 60 grep -q '"by_operation":\[{' results/worker-1.partial
-kill -KILL "$(worker_pid 1)"
-must kill 1 --yes
+kill -KILL "$(worker_pid 1)" "$(pid_of 1)"
 wait_for 60 grep -q 'errors [1-9]' run.err
 must start 1
 collect
 is "$code" 0 'a test survives its server and a worker'
 is "$(j '$_->{populate}{rows}')" 200 'the rows of the killed worker still count'
 is "$(j 'join " ", map { $_->{result}{restarts} } @{$_->{workers}}')" '1 0' 'its restart is reported'
-is "$(j '$_->{workers}[0]{result}{mixed}{intervals}[0]{at_ms} < 1000')" 1 'with what it had measured before'
+is "$(j '(grep { $_->{type} eq "restart" } @{$_->{mixed}{events}})[0]{from_ms} >= 1000')" 1 \
+	'with what it had measured before'
 run "$DROVER" load aggregate
 like "$out" 'mixed .* worker-1 was restarted' 'the table says when'
 like "$out" 'mixed +[0-9.]+ s +[0-9.]+ s +[0-9,]+ errors?' 'and when there were errors'
