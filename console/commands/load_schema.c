@@ -69,8 +69,8 @@ static int save(const struct cli *cli, struct slice text, struct err *e)
 
 	if (!f && errno == EEXIST)
 		return err_set(e, ERR_REFUSED, "%s already exists; --force overwrites it", path);
-	bool written = f && fwrite(text.p, 1, text.n, f) == text.n;
-	if (f && (path ? fclose(f) : fflush(f)))
+	bool written = f && fwrite(text.p, 1, text.n, f) == text.n && fflush(f) == 0;
+	if (f && path && fclose(f))
 		written = false;
 	return written ? 0
 		       : err_sys(e, ERR_IO, errno, "cannot write %s", path ? path : "the schema");

@@ -48,7 +48,7 @@ application() { # AUTOMATIC-KEY
 	email=$(query 'SELECT email FROM users WHERE id = 60')
 	query "DELETE FROM users WHERE id >= 60; INSERT INTO users (email) VALUES ('$email'), ('new')"
 	run load worker "$target.yaml" --append --metrics-output "$target/worker-1.json"
-	like "$code $err" '^[1-9] .*(unique|UNIQUE)' '--append does not skip a row whose unique value another row has'
+	like "$code $err" '^8 .*(unique|UNIQUE)' '--append does not skip a row whose unique value another row has'
 	is "$(query "SELECT count(*) FROM users WHERE id > 60 AND email = '$email'")" 1 'and leaves that row alone'
 
 	query 'CREATE TABLE notes (user_id int, FOREIGN KEY (user_id) REFERENCES users (id) ON DELETE CASCADE);
@@ -83,6 +83,12 @@ done
 target=mysql url=$MARIADB/app
 mariadb --no-defaults -h 127.0.0.1 -P "${MARIADB##*:}" -u root -e 'CREATE DATABASE app'
 application 'int AUTO_INCREMENT PRIMARY KEY'
+
+query "CREATE USER reader@'127.0.0.1' IDENTIFIED BY 'a b'; GRANT SELECT ON app.* TO reader@'127.0.0.1'"
+echo 'a b' >password
+run "$DROVER" load schema "${url/root/reader}" --password-file password --tables baskets
+like "$out" 'columns: \[user_id\], references: users' 'a user who may only read gets the foreign keys'
+like "$err" 'SELECT privilege.*CHECK' 'and is told what stays hidden'
 
 # --- what is refused ---
 
@@ -119,7 +125,7 @@ has_rows() { [ "$(query "SELECT count(*) > 100 FROM $1" 2>/dev/null)" = t ]; }
 resume() { # SCHEMA TABLE FLAG...
 	local flags=(--schema "$1" --connection-string "$url" --batch-size 20 --metrics-output "$2/worker-1.json" "${@:3}")
 	background "$DROVER" load worker "${flags[@]}" >/dev/null 2>&1
-	until_true 60 has_rows "$2"
+	until_true 60 has_rows "$2" || give_up 'the worker writes rows'
 	{ kill -KILL $! && wait $!; } 2>/dev/null
 	# However far it came, it may not have finished, and several batches may have been under way.
 	sed -i '1s/=$/+/; 3s/^##\(.*\)/--\1/' "$2/worker-1.progress"

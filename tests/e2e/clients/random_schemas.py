@@ -19,11 +19,13 @@ PG, SQLITE, OURS = TARGET == 'postgresql', TARGET == 'drover-sqlite', TARGET.sta
 PORT = int(sys.argv[6]) if OURS else urllib.parse.urlsplit(ADDRESS).port
 
 KEYS = ['int', 'bigint', 'varchar(40)', 'smallint'] + (['uuid', 'text'] if PG else ['char(20)'])
-VALUES = ['int', 'bigint', 'smallint', 'varchar(12)', 'varchar(100)', 'char(3)', 'decimal(8,2)', 'date', 'boolean']
+VALUES = ['int', 'bigint', 'smallint', 'varchar(12)', 'varchar(100)', 'char(3)', 'decimal(8,2)', 'date',
+          'boolean']
 OTHERS = ['text', 'double precision', 'time', 'json']
 if PG:
     VALUES += ['timestamp(0)', 'timestamptz', 'mood', 'uuid']
-    OTHERS += ['jsonb', 'bytea', 'int[]', 'text[]', 'real', 'inet', 'interval', 'point', 'tsvector', 'numeric']
+    OTHERS += ['jsonb', 'bytea', 'int[]', 'text[]', 'real', 'inet', 'interval',
+               'point', 'tsvector', 'numeric']
 elif SQLITE:
     VALUES += ['datetime', 'INTEGER']
     OTHERS += ['blob', 'real', '', 'money']
@@ -31,8 +33,8 @@ else:
     KEYS += ['int unsigned', 'binary(16)', 'tinyint unsigned']
     VALUES += ['datetime', 'datetime(3)', "enum('new','it''s','a,b','null')", 'mediumint unsigned', 'year']
     OTHERS += ['blob', 'longtext', "set('x','y z')", 'float', 'tinyint', 'varbinary(9)', 'bit(1)']
-NAMES = ['status', 'quantity', 'price', 'email', 'name', 'created_at', 'updated_at', 'order', 'city', 'Mixed Case',
-         'a"b', 'x`y', "it's", 'null', 'größe', 'a: #b', 'year', 'zip']
+NAMES = ['status', 'quantity', 'price', 'email', 'name', 'created_at', 'updated_at', 'order', 'city',
+         'Mixed Case', 'a"b', 'x`y', "it's", 'null', 'größe', 'a: #b', 'year', 'zip']
 
 
 def quoted(name):
@@ -91,7 +93,8 @@ def make_table(rand, name, earlier):
         t.refer(parent, rand.random() < 0.5, rand.choice(unique) if unique and rand.random() < 0.5 else None)
     if t.key and shape in ('plain', 'tenant', 'lines') and rand.random() < 0.4:
         t.refer(t, required=rand.random() < 0.2)
-    values = [t.add(rand.choice(NAMES), rand.choice(VALUES), rand.random() < 0.6) for _ in range(rand.randint(0, 4))]
+    values = [t.add(rand.choice(NAMES), rand.choice(VALUES), rand.random() < 0.6)
+              for _ in range(rand.randint(0, 4))]
     for _ in range(rand.randint(0, 3)):
         t.add(rand.choice(NAMES), rand.choice(OTHERS), required=False)
     groups = [[c] for c in values] + [f[0] for f in t.foreigns if f[1] is not t and t.tenant not in f[0]]
@@ -104,7 +107,8 @@ def make_table(rand, name, earlier):
 
 def make_tables(rand):
     tables = []
-    for name in rand.sample(['users', 'order', 'Line Items', 'a', 'b', 'z', "o'clock", 'müll'], rand.randint(3, 7)):
+    names = ['users', 'order', 'Line Items', 'a', 'b', 'z', "o'clock", 'müll']
+    for name in rand.sample(names, rand.randint(3, 7)):
         tables.append(make_table(rand, name, tables))
     later = [t for t in tables[1:] if len(t.key) == 1]
     if later and rand.random() < 0.5:
@@ -115,7 +119,8 @@ def make_tables(rand):
 def definitions(tables):
     creates, rest = ["CREATE TYPE mood AS ENUM ('new', 'it''s', 'a,b', 'null')"] if PG else [], []
     for i, t in enumerate(tables):
-        parts = [f'{quoted(c)} {kind}{" NOT NULL" if c in t.required else ""}' for c, kind in t.columns.items()]
+        parts = [f'{quoted(c)} {kind}{" NOT NULL" if c in t.required else ""}'
+                 for c, kind in t.columns.items()]
         parts += [f'PRIMARY KEY ({listed(t.key)})'] if t.key else []
         parts += [f'UNIQUE ({listed(c)})' for c, unique in t.indexes if unique]
         rest += [f'CREATE INDEX i{i}_{k} ON {quoted(t.name)} ({listed(c)})'
@@ -132,7 +137,8 @@ def definitions(tables):
 
 def call(*command, text=None):
     done = subprocess.run(command, input=text, capture_output=True, text=True, timeout=200)
-    assert done.returncode == 0, f'{" ".join(command)}: exit code {done.returncode}\n{done.stdout}{done.stderr}'
+    said = done.stdout + done.stderr
+    assert done.returncode == 0, f'{" ".join(command)}: exit code {done.returncode}\n{said}'
     return done.stdout
 
 
@@ -141,7 +147,8 @@ def sql(database, statements, own_dialect=True):
         out = call('psql', ADDRESS.format(database or 'postgres'), '-XqAt', '-F\t', '-vON_ERROR_STOP=1',
                    text=';\n'.join(statements))
         return [tuple(line.split('\t')) for line in out.splitlines()]
-    with pymysql.connect(host='127.0.0.1', port=PORT, user='root', database=database, autocommit=True) as link:
+    with pymysql.connect(host='127.0.0.1', port=PORT, user='root', database=database,
+                         autocommit=True) as link:
         cursor, rows = link.cursor(), []
         for statement in ["SET sql_mode = 'SQLITE'"] * (SQLITE and own_dialect) + statements:
             cursor.execute(statement)
@@ -161,7 +168,8 @@ def catalog(database):
             " WHERE schemaname = 'public'"] if PG else [
             "SELECT 'index', table_name, group_concat(column_name ORDER BY seq_in_index), min(non_unique)"
             f" FROM information_schema.statistics WHERE {here} GROUP BY table_name, index_name",
-            "SELECT 'key', table_name, column_name, concat(referenced_table_name, '.', referenced_column_name)"
+            "SELECT 'key', table_name, column_name,"
+            " concat(referenced_table_name, '.', referenced_column_name)"
             f" FROM information_schema.key_column_usage WHERE {here} AND referenced_table_name IS NOT NULL",
             "SELECT 'rule', table_name, referenced_table_name, delete_rule = 'CASCADE'"
             " FROM information_schema.referential_constraints WHERE constraint_schema = database()"]), False)
@@ -185,17 +193,24 @@ def check_rows(database, tables):
 def try_seed(seed):
     rand = random.Random(seed)
     tables = make_tables(rand)
-    prefix = re.sub(r'\W', '', TARGET) + f'_{ADDRESS[0].isalpha() and ADDRESS[0] or "n"}{seed}'
+    prefix = re.sub(r'\W', '', TARGET) + f'_{seed}'
     theirs, ours, file = prefix + 'a', prefix + 'b', prefix + '.yaml'
     sql(None, [f'CREATE DATABASE {theirs}'], False)
     sql(theirs, definitions(tables))
     before = catalog(theirs)
-    call(DROVER, 'load', 'schema', ADDRESS.format(theirs), '--file', file)
+    try:
+        call(DROVER, 'load', 'schema', ADDRESS.format(theirs), '--file', file)
+    except AssertionError as error:
+        # A documented limit: unique keys that combine the same foreign keys in several ways.
+        if 'or other keys use them all' not in str(error):
+            raise
+        return False
     rows = rand.randint(1, 150)
 
     def load(database, *flags):
-        shared = ['--schema', file, '--connection-string', ADDRESS.format(database), '--row-count', str(rows),
-                  '--seed', str(seed), '--results-dir', database, '--source', 'drover' if OURS else TARGET]
+        shared = ['--schema', file, '--connection-string', ADDRESS.format(database),
+                  '--row-count', str(rows), '--seed', str(seed), '--results-dir', database,
+                  '--source', 'drover' if OURS else TARGET]
         call(DROVER, 'load', 'run', *shared, '--workers', str(rand.choice([1, 2, 3, 9])), '--concurrency', '2',
              '--batch-size', str(rand.choice([7, 40, 1000])), *flags)
         call(DROVER, 'load', 'verify', *shared)
@@ -208,18 +223,22 @@ def try_seed(seed):
     load(ours)
     load(ours, '--replace', '--duration', '100ms')
     after = catalog(ours)
+    if SQLITE and ADDRESS.startswith('mysql'):  # new tables get MySQL's indexes for their foreign keys
+        after -= {('index', t.name, ','.join(f[0]), '1') for t in tables for f in t.foreigns} - before
     assert after == before, f'missing: {before - after}\nadditional: {after - before}'
+    return True
 
 
 def main():
-    failed = 0
+    failed = refused = 0
     for seed in range(int(sys.argv[4]), int(sys.argv[4]) + int(sys.argv[5])):
         try:
-            try_seed(seed)
+            refused += not try_seed(seed)
         except (AssertionError, pymysql.Error) as error:
             failed += 1
             print(f'seed {seed}: {error}', *definitions(make_tables(random.Random(seed))), sep='\n  ')
-    return 1 if failed else 0
+    print(f'{failed} failed, {refused} refused')
+    return 1 if failed or refused > 1 + int(sys.argv[5]) // 4 else 0
 
 
 sys.exit(main())

@@ -214,6 +214,9 @@ static int read_all(struct found_database *d, struct source *s, struct err *e)
 		rc = read_rows(d, s, q->keys[i], read_key, e);
 	for (size_t i = 0; i < sizeof q->others / sizeof q->others[0] && !rc; i++)
 		rc = read_rows(d, s, q->others[i], read_other, e);
+	/* drover, addressed as MySQL, may refuse this. It has no keys between databases. */
+	if (!rc && (rc = read_rows(d, s, q->distant, read_other, e)) == ERR_UNSUPPORTED)
+		rc = 0;
 	/* Another worker may have replaced a table meanwhile. */
 	if (!rc)
 		rc = read_rows(d, s, q->tables, read_mark, e);

@@ -79,6 +79,7 @@ struct found_database {
  * what else it has, a table of another database that refers to it */
 struct found_queries {
 	const char *tables, *columns, *keys[2], *others[4];
+	const char *distant; /* like `others`, but reads all databases; may be NULL */
 };
 extern const struct found_queries introspect_queries[]; /* by enum sql_dialect */
 

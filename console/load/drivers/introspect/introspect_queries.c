@@ -29,16 +29,25 @@ static const char mysql_indexes[] =
 	" FROM information_schema.statistics WHERE table_schema = database()"
 	" ORDER BY index_name, seq_in_index";
 
+/* MariaDB shows only key_column_usage to a user who may only read. */
 static const char mysql_foreigns[] =
 	"SELECT k.table_name, k.constraint_name, 'f', k.column_name, '', '', '',"
 	"  if(k.referenced_table_schema = k.table_schema, k.referenced_table_name, ''),"
 	"  k.referenced_column_name, r.delete_rule, r.update_rule"
 	" FROM information_schema.key_column_usage k"
-	" JOIN information_schema.referential_constraints r"
+	" LEFT JOIN (SELECT * FROM information_schema.referential_constraints"
+	"  WHERE constraint_schema = database()) r"
 	"  ON r.table_name = k.table_name AND r.constraint_name = k.constraint_name"
-	" WHERE k.table_schema = database() AND r.constraint_schema = database()"
-	"  AND k.referenced_table_name IS NOT NULL"
+	" WHERE k.table_schema = database() AND k.referenced_table_name IS NOT NULL"
 	" ORDER BY k.constraint_name, k.ordinal_position";
+
+static const char mysql_hidden[] =
+	"SELECT '', 'whatever needs more than the SELECT privilege to be seen (CHECK constraints,"
+	" JSON types, triggers, ON DELETE and ON UPDATE)' FROM dual"
+	" WHERE EXISTS (SELECT 1 FROM information_schema.key_column_usage"
+	"  WHERE table_schema = database())"
+	" AND NOT EXISTS (SELECT 1 FROM information_schema.table_constraints"
+	"  WHERE table_schema = database())";
 
 /* Each server executes only its own comment, and MySQL 5.7 neither. */
 static const char mysql_checks[] =
@@ -59,9 +68,9 @@ static const char mysql_partitions[] =
 	" WHERE table_schema = database() AND create_options LIKE '%partitioned%'";
 
 static const char mysql_distant[] =
-	"SELECT referenced_table_name, '', concat(constraint_schema, '.', table_name)"
-	" FROM information_schema.referential_constraints"
-	" WHERE unique_constraint_schema = database() AND constraint_schema <> database()";
+	"SELECT referenced_table_name, '', concat(table_schema, '.', table_name)"
+	" FROM information_schema.key_column_usage"
+	" WHERE referenced_table_schema = database() AND table_schema <> database()";
 
 /* --- PostgreSQL --- */
 
@@ -203,7 +212,8 @@ const struct found_queries introspect_queries[] = {
 	[SQL_OF_MYSQL] = {mysql_tables,
 			  mysql_columns,
 			  {mysql_indexes, mysql_foreigns},
-			  {mysql_checks, mysql_triggers, mysql_partitions, mysql_distant}},
+			  {mysql_checks, mysql_triggers, mysql_partitions, mysql_hidden},
+			  mysql_distant},
 	[SQL_OF_POSTGRESQL] = {pg_tables, pg_columns, {pg_indexes, pg_foreigns}, {pg_others}},
 	[SQL_OF_DROVER] = {drover_tables,
 			   drover_columns,
