@@ -211,8 +211,8 @@ def try_seed(seed):
         shared = ['--schema', file, '--connection-string', ADDRESS.format(database),
                   '--row-count', str(rows), '--seed', str(seed), '--results-dir', database,
                   '--source', 'drover' if OURS else TARGET]
-        call(DROVER, 'load', 'run', *shared, '--workers', str(rand.choice([1, 2, 3, 9])), '--concurrency', '2',
-             '--batch-size', str(rand.choice([7, 40, 1000])), *flags)
+        call(DROVER, 'load', 'run', *shared, '--workers', str(rand.choice([1, 2, 3, 9])),
+             '--concurrency', '2', '--batch-size', str(rand.choice([7, 40, 1000])), *flags)
         call(DROVER, 'load', 'verify', *shared)
         check_rows(database, tables)
 
