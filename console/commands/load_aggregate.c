@@ -1,7 +1,7 @@
 /* drover load aggregate: the workers' results as one, from their files or from a running test. */
 #include "console/cli/cli.h"
 #include "console/cli/running_load.h"
-#include "console/load/run/report/aggregate_print.h"
+#include "console/load/report/aggregate_print.h"
 #include "console/load/run/watch.h"
 
 #include <string.h>
@@ -112,19 +112,17 @@ const struct command command_load_aggregate = {
 	.arguments_max = 0,
 	.traits = COMMAND_OUTPUT | COMMAND_READS,
 	.help = "combine the results of all workers",
-	.details =
-		"Latencies are merged as histograms, so the percentiles cover all requests. "
-		"Elapsed time and throughput are based on the slowest worker.\n\n"
-		"The exit code is 1 if a worker failed or is missing, or if a limit is crossed. "
-		"Limits are p50, p90, p99, p99.9, max, mean (times such as 20ms), errors (a "
-		"count, or a share such as 1%), rows/s, ops/s and limit (the rate that "
-		"--find-limit "
-		"found), with > or <. 'mixed:p99>5ms' applies to one phase, and 'read:p99>5ms' to "
-		"one kind of operation.\n\n"
-		"With --listen it coordinates a test that runs elsewhere, such as in "
-		"containers: the workers start together, and a browser shows their progress at "
-		"the same address. There is no authentication, so choose an address that only "
-		"the test can reach.",
+	.details = "Latencies are merged as histograms, so the percentiles cover all requests. "
+		   "Elapsed time and throughput are based on the slowest worker.\n\n"
+		   "The exit code is 1 if a worker failed or is missing, or if a limit is crossed. "
+		   "Limits are p50, p90, p99, p99.9, max, mean (times such as 20ms), errors (a "
+		   "count, or a share such as 1%), rows/s, ops/s and limit (the rate that "
+		   "--find-limit found), with > or <. 'mixed:p99>5ms' applies to one phase, and "
+		   "'read:p99>5ms' to one kind of operation.\n\n"
+		   "With --listen it coordinates a test that runs elsewhere, such as in "
+		   "containers: the workers start together, and a browser shows their progress at "
+		   "the same address. There is no authentication, so choose an address that only "
+		   "the test can reach.",
 	.flags = aggregate_flags,
 	.run = run_aggregate,
 };

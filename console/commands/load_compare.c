@@ -1,6 +1,6 @@
 /* drover load compare */
 #include "console/cli/cli.h"
-#include "console/load/run/report/compare.h"
+#include "console/load/report/compare.h"
 #include "console/text/display.h"
 
 #include <string.h>

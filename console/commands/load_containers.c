@@ -2,8 +2,8 @@
 
 #include "console/load/deploy/databases.h"
 #include "console/load/deploy/plan_run.h"
-#include "console/load/run/limits.h"
-#include "console/load/run/results_folder.h"
+#include "console/load/result/limits.h"
+#include "console/load/result/results_folder.h"
 #include "console/load/run/worker.h"
 #include "console/cli/cli.h"
 

@@ -5,7 +5,7 @@
 
 #include "console/cli/command.h"
 #include "console/load/deploy/plan.h"
-#include "console/load/run/aggregate.h"
+#include "console/load/result/aggregate.h"
 
 /* Rows of the flag table of `load run`. */
 #define LOAD_CONTAINER_FLAGS                                                                 \

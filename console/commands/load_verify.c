@@ -48,8 +48,7 @@ static void note(const char *dir, const struct target *t, const struct result_ve
 		return;
 	if (!verify_is_right(v) && result_setting(r, "workload"))
 		fprintf(stderr, "drover load verify: the last run had --workload, whose changes to "
-				"the rows "
-				"count as differences\n");
+				"the rows count as differences\n");
 	r->verification = *v;
 	if (strcmp(r->source, t->kind->name) == 0 && result_write(r, path, &e))
 		fprintf(stderr, "drover load verify: the report will not show this: %s\n", e.text);

@@ -272,8 +272,7 @@ static void explain_ports(const struct conf_node *node, const struct agent_conf 
 			continue;
 		err_set(e, ERR_IO,
 			"%.*s:%u is in use on this machine; stop the process that uses it, or "
-			"recreate "
-			"the cluster with another --base-port",
+			"recreate the cluster with another --base-port",
 			host_n, node->rpc, port);
 		return;
 	}

@@ -1,6 +1,6 @@
-#include "console/load/run/report/aggregate_page.h"
-#include "console/load/run/report/aggregate_print.h"
-#include "console/load/run/report/aggregate_show.h"
+#include "console/load/report/aggregate_page.h"
+#include "console/load/report/aggregate_print.h"
+#include "console/load/report/aggregate_show.h"
 #include "console/load/run/roll.h"
 
 #include <setjmp.h>

@@ -1,6 +1,6 @@
-#include "console/load/run/limits.h"
+#include "console/load/result/limits.h"
 
-#include "console/load/run/report/compare.h"
+#include "console/load/report/compare.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

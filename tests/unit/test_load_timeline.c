@@ -1,6 +1,6 @@
 /* What happens over time in a load test: outages, stages of several workers, and progress lines. */
-#include "console/load/run/outages.h"
-#include "console/load/run/report/aggregate_page.h"
+#include "console/load/result/outages.h"
+#include "console/load/report/aggregate_page.h"
 #include "console/load/run/roll.h"
 #include "console/load/run/watch.h"
 

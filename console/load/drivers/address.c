@@ -298,8 +298,7 @@ int address_each_option(const struct address *a,
 		    strspn(before.p, NAME_CHARACTERS) < before.n)
 			return err_set(e, ERR_INVALID,
 				       "the address has an option without = or without a valid "
-				       "name; in a value & is "
-				       "written %%26");
+				       "name; in a value & is written %%26");
 		rc = decode(&p, before, name, sizeof name, "option");
 		if (rc == 0)
 			rc = decode(&p, text, value, sizeof value, name);

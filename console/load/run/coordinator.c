@@ -4,11 +4,11 @@
 #include "common/cond.h"
 #include "common/json.h"
 #include "common/listen.h"
-#include "console/load/run/report/aggregate_page.h"
-#include "console/load/run/report/aggregate_show.h"
+#include "console/load/report/aggregate_page.h"
+#include "console/load/report/aggregate_show.h"
 #include "console/load/run/line.h"
 #include "console/load/run/live_json.h"
-#include "console/load/run/result_phase_json.h"
+#include "console/load/result/result_phase_json.h"
 #include "console/load/run/roll.h"
 
 #include <errno.h>

@@ -28,7 +28,7 @@
 #ifndef DROVER_CONSOLE_LOAD_RUN_COORDINATOR_H
 #define DROVER_CONSOLE_LOAD_RUN_COORDINATOR_H
 
-#include "console/load/run/limits.h"
+#include "console/load/result/limits.h"
 
 #define COORDINATOR_WORKERS_MAX AGGREGATE_WORKERS_MAX
 #define COORDINATOR_LINE_MAX (4u << 20)

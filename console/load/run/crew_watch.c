@@ -2,7 +2,7 @@
 
 #include "common/clock.h"
 #include "console/load/interval.h"
-#include "console/load/run/outages.h"
+#include "console/load/result/outages.h"
 
 #include <stdlib.h>
 #include <time.h>

@@ -11,7 +11,7 @@
 #ifndef DROVER_CONSOLE_LOAD_RUN_ENVIRONMENT_H
 #define DROVER_CONSOLE_LOAD_RUN_ENVIRONMENT_H
 
-#include "console/load/run/result.h"
+#include "console/load/result/result.h"
 
 #include <stdio.h>
 

@@ -4,7 +4,7 @@
 #include "common/cond.h"
 #include "common/json.h"
 #include "console/load/run/line.h"
-#include "console/load/run/result_phase_json.h"
+#include "console/load/result/result_phase_json.h"
 #include "console/load/run/roll.h"
 
 #include <errno.h>

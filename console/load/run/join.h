@@ -18,7 +18,7 @@
 #ifndef DROVER_CONSOLE_LOAD_RUN_JOIN_H
 #define DROVER_CONSOLE_LOAD_RUN_JOIN_H
 
-#include "console/load/run/result.h"
+#include "console/load/result/result.h"
 
 enum join_phase { JOIN_POPULATE, JOIN_MIXED };
 

@@ -1,6 +1,6 @@
 #include "console/load/run/live_json.h"
 
-#include "console/load/run/report/aggregate_show.h"
+#include "console/load/report/aggregate_show.h"
 
 #include <math.h>
 

@@ -6,7 +6,7 @@
 #ifndef DROVER_CONSOLE_LOAD_RUN_LIVE_JSON_H
 #define DROVER_CONSOLE_LOAD_RUN_LIVE_JSON_H
 
-#include "console/load/run/aggregate.h"
+#include "console/load/result/aggregate.h"
 
 /* now_ms: the wall clock. NULL: no memory. */
 json_t *live_json(const struct aggregate *a, uint64_t now_ms);

@@ -14,7 +14,7 @@
 #ifndef DROVER_CONSOLE_LOAD_RUN_PARTIAL_H
 #define DROVER_CONSOLE_LOAD_RUN_PARTIAL_H
 
-#include "console/load/run/result.h"
+#include "console/load/result/result.h"
 
 struct partial {
 	char path[4096];

@@ -156,8 +156,7 @@ static int check_columns(const struct prepare *p, const struct run_tables *all, 
 		if (introspect_compare_columns(all->found, all->by_rank[i], &why))
 			return err_set(e, why.code,
 				       "%s; --replace keeps the definitions of an application's "
-				       "tables, so "
-				       "change the schema, or drop the table yourself",
+				       "tables, so change the schema, or drop the table yourself",
 				       why.text);
 	}
 	return 0;
@@ -314,8 +313,7 @@ static int refuse(const struct tables_found *f, struct err *e)
 {
 	return err_set(e, ERR_EXISTS,
 		       "%s already present: %s; --replace drops %s, --append keeps the "
-		       "rows and "
-		       "writes those that are missing",
+		       "rows and writes those that are missing",
 		       f->n == 1 ? "a table is" : "tables are", f->text, f->n == 1 ? "it" : "them");
 }
 

@@ -1,7 +1,7 @@
 #include "console/load/run/roll.h"
 
 #include "common/clock.h"
-#include "console/load/run/stages.h"
+#include "console/load/result/stages.h"
 
 #include <assert.h>
 #include <stdarg.h>

@@ -3,7 +3,7 @@
 #include "common/clock.h"
 #include "console/cli/running_load.h"
 #include "console/control/ports.h"
-#include "console/load/run/results_folder.h"
+#include "console/load/result/results_folder.h"
 #include "console/load/run/watch.h"
 
 #include <errno.h>

@@ -10,7 +10,7 @@
 #ifndef DROVER_CONSOLE_LOAD_RUN_RUN_H
 #define DROVER_CONSOLE_LOAD_RUN_RUN_H
 
-#include "console/load/run/limits.h"
+#include "console/load/result/limits.h"
 
 #define RUN_RESTARTS_MAX 3
 #define RUN_ARGUMENTS_MAX 64

@@ -12,7 +12,7 @@
 #ifndef DROVER_CONSOLE_LOAD_RUN_VERIFY_H
 #define DROVER_CONSOLE_LOAD_RUN_VERIFY_H
 
-#include "console/load/run/result.h"
+#include "console/load/result/result.h"
 #include "console/load/drivers/source.h"
 
 #include <stdio.h>

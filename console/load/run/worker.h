@@ -18,8 +18,8 @@
 #define DROVER_CONSOLE_LOAD_RUN_WORKER_H
 
 #include "console/load/run/deal.h"
-#include "console/load/run/result.h"
-#include "console/load/run/stages.h"
+#include "console/load/result/result.h"
+#include "console/load/result/stages.h"
 #include "console/load/drivers/source.h"
 
 #include <stdio.h>

@@ -380,8 +380,7 @@ static int choose_source(struct sql_workload *w, const struct source_kind *targe
 	} else if (strcmp(target->name, "drover") != 0) {
 		return err_set(e, ERR_INVALID,
 			       "a workload consists of SQL, which %s does not run; use MySQL, "
-			       "PostgreSQL or "
-			       "drover, or omit --workload",
+			       "PostgreSQL or drover, or omit --workload",
 			       target->text);
 	} else if (address_is(address, "mysql")) {
 		w->source = &sql_link_drover_mysql;

@@ -73,10 +73,12 @@ struct found_database {
 /* The queries of one dialect. Their rows are:
  *
  *   tables   name, comment
- *   columns  table, name, type, flags: n nullable, d default, c counts, g generated, x narrow, l
- * lenient keys     table, name, kind, column, obstacle, detail, definition, parent, referenced
- * column, on delete, on update; one for each column of a key, in their order others   table or "",
- * what else it has, a table of another database that refers to it */
+ *   columns  table, name, type, flags
+ *            (n nullable, d default, c counts, g generated, x narrow, l lenient)
+ *   keys     table, name, kind, column, obstacle, detail, definition, parent, referenced column,
+ *            on delete, on update; one row for each column of a key, in their order
+ *   others   table or "", what else it has, a table of another database that refers to it
+ */
 struct found_queries {
 	const char *tables, *columns, *keys[2], *others[4];
 	const char *distant; /* like `others`, but reads all databases; may be NULL */
