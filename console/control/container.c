@@ -230,11 +230,14 @@ static int start_existing(const struct conf_node *node, const struct seen *befor
 
 	if (rc == 0 && (rc = engine_run(begin, NULL, e)))
 		container_explain_start(node, e);
-	/* Only a running container shows its address, and with a wrong one the agent exits. */
-	if (rc || see(node, &now, NULL) ||
-	    (state_of(&now) != CONTROL_DOWN && is_in_place(node, &now)))
+	/* Only a running container shows its address, and with a wrong one the agent exits. While
+	 * the engine restarts it, inspecting may fail. */
+	if (rc || (see(node, &now, NULL) == 0 && state_of(&now) != CONTROL_DOWN &&
+		   is_in_place(node, &now)))
 		return rc;
 	rc = engine_run(stop, NULL, e);
+	if (rc == 0)
+		rc = see(node, &now, e);
 	if (rc == 0)
 		rc = reconnect(node, &now, e);
 	return rc ? rc : engine_run(begin, NULL, e);
