@@ -74,6 +74,7 @@ static int run_aggregate(struct cli *cli)
 
 	while (!rc && (limit = cli_next(cli, "fail-if", &at)))
 		rc = limits_add(&l, limit, &e);
+	limits_warn(&l, stderr);
 	if (!rc && (workers < 0 || workers > AGGREGATE_WORKERS_MAX))
 		rc = err_set(&e, ERR_INVALID, "--workers must be 1 to %d", AGGREGATE_WORKERS_MAX);
 	if (!rc && cli_duration_ms(cli, "report-interval") < 100)

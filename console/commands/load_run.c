@@ -122,14 +122,16 @@ static int look_at_plan(struct load_run *r, struct err *e)
 }
 
 /* The workers wait for a server that is still starting, and say why only in their logs. */
-static int try_server(const struct target *t, struct err *e)
+static int try_server(const struct target *t, bool replaces, struct err *e)
 {
 	struct source *s;
 	int rc = t->kind->open(&s, &t->source, e);
 
+	if (rc == 0 && replaces)
+		prepare_announce(s, t->schema, t->tables, t->tables_n, stderr);
 	if (rc == 0)
 		t->kind->close(s);
-	if (rc != ERR_UNREACHABLE)
+	if (rc != ERR_UNREACHABLE || source_is_untrusted(e))
 		return rc;
 	fprintf(stderr, "Waiting for %s: %s\n", t->kind->text, e->text);
 	return 0;
@@ -165,7 +167,7 @@ static int look_at_target(struct load_run *r, struct err *e)
 		rc = prepare_look(t->kind, &t->source, t->schema, t->tables, t->tables_n, appends,
 				  e);
 	else if (!rc && !(t->kind->traits & SOURCE_FILES))
-		rc = try_server(t, e);
+		rc = try_server(t, cli_flag(cli, "replace"), e);
 	if (rc == ERR_EXISTS)
 		rc = e->code = ERR_REFUSED;
 	complete(cli, "row-count", NULL);
@@ -192,8 +194,11 @@ static int read_options(struct load_run *r, struct err *e)
 		rc = mix_flags_read(cli, &mix, e);
 	while (!rc && (limit = cli_next(cli, "fail-if", &at)))
 		rc = limits_add(&r->limits, limit, e);
+	limits_warn(&r->limits, stderr);
 	if (!rc && cli_duration_ms(cli, "report-interval") < 100)
 		rc = err_set(e, ERR_INVALID, "--report-interval must be at least 100ms");
+	if (!rc && cli_flag(cli, "replace") && cli_flag(cli, "append"))
+		rc = err_set(e, ERR_INVALID, "--replace and --append cannot be combined");
 	if (!rc && cli_flag(cli, "update-existing") &&
 	    !(cli_flag(cli, "append") && r->plan.duration))
 		rc = err_set(e, ERR_INVALID, "--update-existing needs --append and --duration");
@@ -214,6 +219,22 @@ static int failure_code(const struct aggregate *a)
 	return EXIT_FAILED;
 }
 
+/* No request has succeeded. Tables may have changed all the same, and the exit code of a refusal
+ * would deny that. */
+static int fail_early(const struct load_run *r, const struct aggregate *a)
+{
+	bool begun = a->populate.counts.errors || a->populate.intervals_n || a->mixed.present;
+	char troubles[2 * ERR_TEXT_MAX];
+	int code = failure_code(a);
+
+	aggregate_troubles(a, troubles, sizeof troubles);
+	if (begun && cli_flag(r->cli, "replace"))
+		fprintf(stderr, "drover load run: --replace has already emptied the tables\n");
+	fprintf(stderr, "drover load run: %s: %s\n",
+		begun ? "no request succeeded" : "the test did not start", troubles);
+	return begun && code == EXIT_REFUSED ? EXIT_FAILED : code;
+}
+
 static int conclude(struct load_run *r, struct aggregate *a)
 {
 	const char *dir = cli_text(r->cli, "results-dir");
@@ -221,12 +242,8 @@ static int conclude(struct load_run *r, struct aggregate *a)
 	struct err e = {0};
 
 	/* The usual first mistakes: a wrong address, tables that are there already. */
-	if (aggregate_is_empty(a) && !aggregate_succeeded(a) && r->form == AGGREGATE_TABLE) {
-		char troubles[2 * ERR_TEXT_MAX];
-		aggregate_troubles(a, troubles, sizeof troubles);
-		fprintf(stderr, "drover load run: nothing was written: %s\n", troubles);
-		return failure_code(a);
-	}
+	if (aggregate_is_empty(a) && !aggregate_succeeded(a) && r->form == AGGREGATE_TABLE)
+		return fail_early(r, a);
 	aggregate_print(stdout, a, &r->limits, r->form);
 	snprintf(path, sizeof path, "%s/report.html", dir);
 	if (aggregate_write_page(path, a, &r->limits, &e)) {

@@ -1,4 +1,5 @@
 /* drover load verify */
+#include "console/load/drivers/address.h"
 #include "console/load/run/target.h"
 #include "console/load/run/verify.h"
 #include "console/cli/cli.h"
@@ -35,6 +36,28 @@ static void print_text(const struct result_verification *v)
 		printf("Verified:   NO: the data is not what was written\n");
 }
 
+/* Names the causes of differences that are not the database's fault. */
+static void explain(const struct result *last, const struct target *t)
+{
+	const char *loaded = result_setting(last, "connection-string");
+	char address[sizeof last->settings[0].value];
+
+	address_redact(t->source.address, address, sizeof address);
+	if (result_setting(last, "workload"))
+		fprintf(stderr, "drover load verify: the last run had --workload, whose changes to "
+				"the rows count as differences\n");
+	else if (loaded && last->mixed.present && strcmp(loaded, address) != 0)
+		fprintf(stderr,
+			"drover load verify: the expected updates are those of a run against %s; "
+			"if "
+			"that is another database, use the --results-dir of this one's run\n",
+			loaded);
+	if (result_setting(last, "append"))
+		fprintf(stderr, "drover load verify: the last run had --append; the rows that it "
+				"kept differ if they were generated with another schema or --seed, "
+				"or refer to a table with another --row-count\n");
+}
+
 /* Puts the outcome into the first worker's result, so that it is in the report too. There is none
  * if the results are elsewhere. */
 static void note(const char *dir, const struct target *t, const struct result_verification *v)
@@ -46,9 +69,8 @@ static void note(const char *dir, const struct target *t, const struct result_ve
 	if (snprintf(path, sizeof path, "%s/worker-1.json", dir) >= (int)sizeof path ||
 	    result_read(&r, path, &e))
 		return;
-	if (!verify_is_right(v) && result_setting(r, "workload"))
-		fprintf(stderr, "drover load verify: the last run had --workload, whose changes to "
-				"the rows count as differences\n");
+	if (!verify_is_right(v))
+		explain(r, t);
 	r->verification = *v;
 	if (strcmp(r->source, t->kind->name) == 0 && result_write(r, path, &e))
 		fprintf(stderr, "drover load verify: the report will not show this: %s\n", e.text);

@@ -39,6 +39,8 @@ for address in "$https" "$https?ssl-ca=$TLS/other-ca.crt" "$mysql?ssl-mode=VERIF
 	verify_one "$address" "${drover[@]}"
 	like "$code $err" '^5 .*certificate' 'and refused with another CA'
 done
+run timeout 20 "$DROVER" load run "${one[@]}" --replace --connection-string "$address" "${drover[@]}"
+like "$code $err" '^5 .*certificate' 'a run does not wait for a better certificate'
 verify_one "${https/https/http}?ssl-ca=$TLS/ca.crt" "${drover[@]}"
 like "$code $err" '^2 .*must begin with https' 'a CA for plain HTTP is rejected'
 verify_one "$https" --source neo4j

@@ -70,6 +70,14 @@ application() { # AUTOMATIC-KEY
 	run_is 0 'and verified' load verify keys.yaml
 	run query 'UPDATE tenants SET owner = NULL, id = 1000 WHERE id = 1'
 	like "$err" '[Ff]oreign key|FOREIGN KEY' 'the server enforces the foreign keys'
+
+	printf 'tables: [{name: tuned, columns: {id: int, a: int, b: int}, indexes: [{columns: [a]}]}]\n' >tuned.yaml
+	load run tuned.yaml >/dev/null 2>&1 || give_up 'a table is generated'
+	query 'CREATE INDEX mine ON tuned (b)'
+	run load run tuned.yaml --replace
+	like "$code $err" '^0 .*table tuned has the index mine' '--replace announces an index that was added'
+	run query 'CREATE INDEX mine ON tuned (b)'
+	like "$err" 'mine' 'and keeps it'
 }
 
 target=postgresql url=$POSTGRESQL/postgres
@@ -106,6 +114,8 @@ like "$code $err" '^8 .*declare this foreign key' 'a foreign key that the file l
 sed 's/{name: age, /&generator: {type: static, value: 0}, /' mysql.yaml >zero.yaml
 run load run zero.yaml
 like "$code $out $err" 'baskets.* waits for rows .*worker-. has failed' 'a worker does not wait for one that has failed'
+run load run zero.yaml --replace
+like "$code ${err//$'\n'/ }" '^1 .*--replace has already emptied.*no request succeeded' 'a rejected first batch is no refusal'
 run load worker mysql.yaml --replace --workers 2 --metrics-output alone/worker-1.json
 like "$code $err" '^2 .*--replace needs --coordinator' 'several workers cannot replace without a coordinator'
 
@@ -117,10 +127,16 @@ like "$code $(query 'SELECT count(*) FROM old') $err" '^8 1 .*old exists without
 	'a table with other columns is not emptied'
 run_is 0 'but a schema of release 0.2.0 drops it, as it did then' load worker old.yaml --replace
 
-# --- a killed worker ---
+# --- workers that fail or are killed ---
 
 target=postgresql url=$POSTGRESQL/postgres
 printf 'tables:\n  - {name: big, rows: 20000, columns: {id: int}}\n' >big.yaml
+query 'CREATE TABLE viewed (id int PRIMARY KEY); CREATE VIEW v AS TABLE viewed'
+printf 'tables: [{name: viewed, columns: {id: int}}]\n' >viewed.yaml
+run load run viewed.yaml --replace
+like "$(query 'SELECT count(*) FROM viewed') ${err##*$'\n'}" '^0 .*did not start.*cannot drop.*another worker failed' \
+	'if one worker cannot start, none does'
+
 has_rows() { [ "$(query "SELECT count(*) > 100 FROM $1" 2>/dev/null)" = t ]; }
 resume() { # SCHEMA TABLE FLAG...
 	local flags=(--schema "$1" --connection-string "$url" --batch-size 20 --metrics-output "$2/worker-1.json" "${@:3}")

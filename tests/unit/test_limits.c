@@ -97,7 +97,7 @@ static void what_is_no_limit_is_refused_with_what_is_right(void **state)
 		{"errors>inf", "expected a number"},
 		{"rows/s<5%", "a plain number"},
 		{"errors>5ms", "a percentage, such as 1%"},
-		{"verify:p99>20ms", "'verify' is not a phase"},
+		{"p99>1s,errors>1%", "give each its own --fail-if"},
 	};
 	struct limits l = {0};
 
@@ -109,6 +109,13 @@ static void what_is_no_limit_is_refused_with_what_is_right(void **state)
 			fail_msg("%s gives: %s", wrong[i].text, e.text);
 	}
 	assert_int_equal(l.n, 0);
+
+	struct limits misspelled = {0};
+	struct err why = {0};
+	assert_int_equal(limits_add(&misspelled, "verify:p99>20ms", NULL), 0);
+	assert_int_equal(limits_check_operations(&misspelled, NULL, 0, &why), ERR_INVALID);
+	assert_non_null(strstr(why.text, "'verify' is not a phase"));
+
 	for (int i = 0; i < LIMITS_MAX; i++)
 		assert_int_equal(limits_add(&l, "errors>0", NULL), 0);
 	assert_int_equal(limits_add(&l, "errors>0", NULL), ERR_LIMIT);

@@ -191,7 +191,8 @@ static void one_that_refuses_is_named_with_its_reason(void **state)
 	struct aggregate *a = run("refuse", 2, &early);
 
 	(void)state;
-	assert_int_equal(a->workers[0].state, WORKER_DONE);
+	assert_int_equal(a->workers[0].state, WORKER_FAILED);
+	assert_non_null(strstr(a->workers[0].why, "another worker failed before the start"));
 	assert_int_equal(a->workers[1].state, WORKER_FAILED);
 	assert_non_null(strstr(a->workers[1].why, "exited with code 2: no such database"));
 	aggregate_free(a);

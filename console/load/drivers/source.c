@@ -51,6 +51,11 @@ int source_kind_check_mixed(const struct source_kind *k, struct err *e)
 		       k->text);
 }
 
+bool source_is_untrusted(const struct err *e)
+{
+	return strstr(e->text, "certificate") || strstr(e->text, "verification failed");
+}
+
 int source_nothing_to_finish(struct source *s, const struct data_table *t, struct err *e)
 {
 	(void)s, (void)t, (void)e;

@@ -132,6 +132,10 @@ int source_check(const struct source_kind *k, const struct data_table *t, uint32
 /* Whether the mixed phase is possible. ERR_INVALID: the text says what to leave out. */
 int source_kind_check_mixed(const struct source_kind *k, struct err *e);
 
+/* Whether an ERR_UNREACHABLE of `open` is about the server's certificate, so that waiting does not
+ * help. The client libraries say so only in words. */
+bool source_is_untrusted(const struct err *e);
+
 /* `finish` for a source whose `write` returns only when the batch is stored. */
 int source_nothing_to_finish(struct source *s, const struct data_table *t, struct err *e);
 int source_no_row(const struct data_table *t, uint64_t row, struct err *e); /* ERR_NOT_FOUND */

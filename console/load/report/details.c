@@ -98,6 +98,9 @@ const char *details_caveat(const struct aggregate *a)
 			return "Without --rate an outage delays only one request per connection, "
 			       "so the percentiles hardly show it.";
 	}
+	if (r && a->populate.present && result_setting(r, "append"))
+		return "With --append, the rows and rates of the fill include rows that existed "
+		       "already and were only checked.";
 	return NULL;
 }
 

@@ -96,9 +96,24 @@ int limits_add(struct limits *l, const char *text, struct err *e)
 		return err_set(e, ERR_INVALID, "'%.40s…' is too long for a limit", text);
 	snprintf(limit.text, sizeof limit.text, "%s", text);
 	int rc = read_limit(&limit, e);
+	const char *comma = strchr(text, ',');
+	if (rc && comma && strpbrk(comma, "<>"))
+		return err_set(e, ERR_INVALID,
+			       "'%s' is several limits; give each its own --fail-if", text);
 	if (!rc)
 		l->items[l->n++] = limit;
 	return rc;
+}
+
+void limits_warn(const struct limits *l, FILE *out)
+{
+	for (const struct limit *i = l->items; i < l->items + l->n; i++) {
+		if (i->less && metric_table[i->metric].unit != METRIC_PER_SECOND)
+			fprintf(out,
+				"Warning: --fail-if '%s' fails good results and passes bad ones; "
+				"you probably mean >\n",
+				i->text);
+	}
 }
 
 int limits_check_operations(const struct limits *l, const char *const *names, size_t n,

@@ -15,6 +15,8 @@
 
 #include "console/load/result/metric.h"
 
+#include <stdio.h>
+
 #define LIMITS_MAX 32
 #define LIMIT_TEXT_MAX 128
 
@@ -38,6 +40,8 @@ struct limits {
 
 /* ERR_INVALID: the text says what is wrong, and what would be right. ERR_LIMIT: too many. */
 int limits_add(struct limits *l, const char *text, struct err *e);
+/* Warns of limits that are written the other way round, as the bounds of --find-limit are. */
+void limits_warn(const struct limits *l, FILE *out);
 
 /* ERR_INVALID: a limit is for an operation that is not among these names. */
 int limits_check_operations(const struct limits *l, const char *const *names, size_t n,

@@ -43,6 +43,7 @@ struct coordinator {
 	char address[280];
 	char results_dir[4096];
 	struct limits limits;
+	bool all_or_none;
 
 	pthread_mutex_t lock; /* for what follows */
 	pthread_cond_t changed;
@@ -237,6 +238,12 @@ static int hear(struct coordinator *c, struct peer *p, const json_t *said, struc
 
 /* --- connections --- */
 
+static void refuse_peer(struct peer *p, const char *why)
+{
+	line_put(&p->out, json_pack("{ss}", "error", why));
+	p->last = true;
+}
+
 /* Returns an error when the connection is to be closed at once. */
 static int listen_to(struct coordinator *c, struct peer *p)
 {
@@ -257,8 +264,7 @@ static int listen_to(struct coordinator *c, struct peer *p)
 		}
 	}
 	if (rc) {
-		line_put(&p->out, json_pack("{ss}", "error", e.text));
-		p->last = true;
+		refuse_peer(p, e.text);
 	}
 	return 0;
 }
@@ -331,6 +337,17 @@ static void say_stages(struct coordinator *c, uint32_t workers_n)
 	json_decref(said);
 }
 
+static bool has_failed_worker(const struct coordinator *c)
+{
+	const struct aggregate *a = c->roll.aggregate;
+
+	for (size_t i = 0; i < a->workers_n; i++) {
+		if (a->workers[i].state == WORKER_FAILED)
+			return true;
+	}
+	return false;
+}
+
 /* Lets a phase or a stage begin for all workers that are ready for it. */
 static void look(struct coordinator *c)
 {
@@ -338,10 +355,17 @@ static void look(struct coordinator *c)
 	uint32_t workers_n;
 
 	while (roll_look(&c->roll, clock_mono_ms(), &phase)) {
-		roll_tell(&c->roll, "all workers start together: %s", join_phase_names[phase]);
+		bool refused = c->all_or_none && phase == JOIN_POPULATE && has_failed_worker(c);
+		if (!refused)
+			roll_tell(&c->roll, "all workers start together: %s",
+				  join_phase_names[phase]);
 		for (size_t i = 0; i < c->peers_n; i++) {
 			struct peer *p = &c->peers[i];
-			if (p->worker >= 0 && c->roll.workers[p->worker].ready[phase])
+			if (p->worker < 0 || !c->roll.workers[p->worker].ready[phase])
+				continue;
+			if (refused)
+				refuse_peer(p, "another worker failed before the start");
+			else
 				say_begin(p, phase, BEGIN_IN_MS);
 		}
 	}
@@ -423,6 +447,7 @@ int coordinator_new(struct coordinator **ret_coordinator, const struct coordinat
 		return err_set(e, ERR_NOMEM, "no memory for the coordinator");
 	c->listen_fd = c->wake_fd = -1;
 	snprintf(c->results_dir, sizeof c->results_dir, "%s", o->results_dir ? o->results_dir : "");
+	c->all_or_none = o->all_or_none;
 	if (o->limits)
 		c->limits = *o->limits;
 	pthread_mutex_init(&c->lock, NULL);

@@ -40,6 +40,7 @@ struct coordinator_options {
 	uint32_t missing_after_ms;   /* without a connection for so long, a worker is missing */
 	const struct limits *limits; /* shown in the report; NULL: none */
 	const char *results_dir;     /* results are written there too; NULL: they are not */
+	bool all_or_none; /* if a worker fails before the start, the others are refused */
 };
 
 struct coordinator;

@@ -57,7 +57,7 @@ static bool count_failure(struct crew_member *m, int rc, const struct err *why, 
 	uint64_t now_us = clock_mono_us();
 	struct tally_op op = {.status = rc, .reading = c->kinds_n && !c->kinds[m->kind].writes};
 
-	if (c->at_most_once && rc == ERR_UNKNOWN_OUTCOME)
+	if (c->at_most_once && m->prepared && session_is_unknown(rc))
 		session_done(&m->session);
 	else
 		op.again = session_retry(&m->session, rc);

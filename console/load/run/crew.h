@@ -51,7 +51,7 @@ struct crew {
 	const struct source_kind *source; /* opens the connections; NULL: o->kind */
 	const struct crew_kind *kinds;
 	uint32_t kinds_n;  /* may be 0 */
-	bool at_most_once; /* what may have been done is not repeated */
+	bool at_most_once; /* what timed out or may have been done is not repeated */
 	/* Attempted by each member, with a connection, before its first round; may be NULL. */
 	int (*prepare)(struct crew_member *m, void *unused, struct err *e);
 	/* Called when all have a connection, before they begin; may be NULL. */

@@ -377,6 +377,25 @@ int prepare_look(const struct source_kind *kind, const struct source_options *so
 	return appends ? refuse_updates(&have_rows, e) : refuse(&have_rows, e);
 }
 
+void prepare_announce(struct source *source, const struct schema *s, const uint32_t *tables,
+		      uint32_t tables_n, FILE *out)
+{
+	struct worker_options o = {
+		.schema = s, .tables = tables, .tables_n = tables_n, .kind = source->kind};
+	struct run_tables all;
+	struct err unseen = {0};
+
+	list_tables(&o, &all);
+	if (source->kind->sql && tables_n && introspect_read(&all.found, source, &unseen) == 0 &&
+	    introspect_plan(all.found, source, all.list, &all.plan, &unseen) == 0 &&
+	    all.plan.extended[0])
+		fprintf(out,
+			"--replace keeps the tables' definitions and deletes only their rows, "
+			"because %s, which the schema does not declare\n",
+			all.plan.extended);
+	introspect_free(all.found);
+}
+
 /* The progress is noted last: a worker that is killed before begins here again. */
 static int begin_anew(const struct prepare *p, struct run_tables *all, const bool *again,
 		      struct err *e)

@@ -29,6 +29,10 @@
 int prepare_look(const struct source_kind *kind, const struct source_options *source,
 		 const struct schema *s, const uint32_t *tables, uint32_t tables_n, bool appends,
 		 struct err *e);
+/* Likewise, for --replace: prints a notice if tables will keep their definitions. What goes wrong
+ * is left to the workers to report. */
+void prepare_announce(struct source *source, const struct schema *s, const uint32_t *tables,
+		      uint32_t tables_n, FILE *out);
 
 struct prepare {
 	const struct worker_options *options;

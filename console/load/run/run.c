@@ -268,6 +268,7 @@ int run_local(const struct run_options *o, struct aggregate **ret_aggregate, boo
 		.workers_n = o->workers_n,
 		.missing_after_ms = MISSING_AFTER_MS,
 		.limits = o->limits,
+		.all_or_none = true,
 	};
 	char older[64] = "";
 	int lock = -1, told = -1;

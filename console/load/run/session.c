@@ -65,24 +65,24 @@ static void pause_ms(const struct session *s, uint64_t ms)
 	}
 }
 
+static bool loses_connection(int rc)
+{
+	return session_is_unknown(rc) || rc == ERR_UNREACHABLE || rc == ERR_CLOSED;
+}
+
+bool session_is_temporary(int rc)
+{
+	return loses_connection(rc) || rc == ERR_CONFLICT || rc == ERR_LOCKED || rc == ERR_BUSY;
+}
+
 bool session_retry(struct session *s, int rc)
 {
 	uint64_t now_ms = clock_mono_ms(), longest_ms;
 
-	switch (rc) {
-	case ERR_CONFLICT:
-	case ERR_LOCKED:
-	case ERR_BUSY:
-		break;
-	case ERR_UNKNOWN_OUTCOME:
-	case ERR_TIMEOUT:
-	case ERR_UNREACHABLE:
-	case ERR_CLOSED:
-		disconnect(s);
-		break;
-	default:
+	if (!session_is_temporary(rc))
 		return false;
-	}
+	if (loses_connection(rc))
+		disconnect(s);
 	if (s->failures++ == 0)
 		s->failing_since_ms = now_ms;
 	if (ends(s) || now_ms - s->failing_since_ms >= s->patience_ms)

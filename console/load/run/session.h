@@ -48,6 +48,9 @@ static inline void session_succeeded(struct session *s)
 	s->failures = 0;
 }
 
+/* Whether another attempt may succeed. */
+bool session_is_temporary(int rc);
+
 /* Whether a write that failed like this may have been done. */
 static inline bool session_is_unknown(int rc)
 {

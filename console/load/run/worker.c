@@ -151,6 +151,8 @@ static int connect(struct worker *w, struct err *e)
 	do {
 		why = (struct err){0};
 		rc = session_ready(&w->session, &why);
+		if (rc && source_is_untrusted(&why))
+			break;
 		if (rc && w->session.failures == 0 && rc == ERR_UNREACHABLE)
 			fprintf(o->log, "Waiting for %s: %s\n", o->kind->text, why.text);
 	} while (rc && session_retry(&w->session, rc));

@@ -30,8 +30,14 @@ static int prepare(struct crew_member *m, void *unused, struct err *e)
 static int attempt(struct crew_member *m, void *ctx, struct err *e)
 {
 	struct tally_op *op = ctx;
+	uint64_t timeout_ms = m->session.options->timeout_ms, begun_ms = clock_mono_ms();
+	int rc = sql_workload_attempt(caller_of(m), m->session.source, &op->rows, e);
 
-	return sql_workload_attempt(caller_of(m), m->session.source, &op->rows, e);
+	/* Each driver has its own error for that. PostgreSQL is told to cancel a tenth earlier. */
+	if (!session_is_temporary(rc) || clock_mono_ms() - begun_ms < timeout_ms - timeout_ms / 10)
+		return rc;
+	e->code = rc == ERR_UNKNOWN_OUTCOME ? rc : ERR_TIMEOUT;
+	return err_wrap(e, "no result within --timeout");
 }
 
 static int operate(struct crew_member *m, uint64_t planned_us, uint64_t *now_us, struct err *e)
@@ -48,7 +54,7 @@ static int operate(struct crew_member *m, uint64_t planned_us, uint64_t *now_us,
 		crew_count(m, &op, planned_us, *now_us);
 	if (rc == ERR_NOT_FOUND && atomic_fetch_add(&g->unexpected, 1) == 0)
 		g->first_unexpected = *e;
-	return rc == ERR_NOT_FOUND || rc == ERR_UNKNOWN_OUTCOME ? 0 : rc;
+	return rc == ERR_NOT_FOUND || session_is_unknown(rc) ? 0 : rc;
 }
 
 static int make_callers(struct running *g, const struct worker_options *o, struct err *e)
@@ -98,6 +104,8 @@ int workload_mix_run(const struct mix *m, struct result *r, struct err *e)
 			     "%" PRIu64 " operations did not find the rows they expect; the first: "
 			     "%.300s",
 			     (uint64_t)g.unexpected, g.first_unexpected.text);
+	if (!rc && r->mixed.counts.errors && !r->mixed.counts.ops)
+		rc = err_set(e, ERR_TIMEOUT, "every operation timed out or lost its connection");
 	for (uint32_t i = 0; i < o->concurrency; i++)
 		sql_caller_free(g.callers[i]);
 	free(g.callers);

@@ -38,6 +38,8 @@ struct table_list {
 struct replace_plan {
 	bool related; /* foreign keys lead to or from the tables: all must be replaced at once */
 	bool keep;    /* they are an application's: their definitions stay, and their rows go */
+	/* A table that drover load created, to which something was added; "" if none. */
+	char extended[300];
 };
 
 /* Decides how to replace the tables of a run, and changes nothing. ERR_REFUSED: rows of another

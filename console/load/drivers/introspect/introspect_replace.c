@@ -20,6 +20,57 @@ static bool is_an_applications(const struct found_table *t)
 	return more && !t->marked;
 }
 
+/* `place`: where in the key; -1: anywhere. */
+static bool has_name(const struct found_key *k, const char *name, int place)
+{
+	for (int i = 0; i < (int)k->n; i++) {
+		if ((place < 0 || i == place) && k->columns[i] &&
+		    strcasecmp(k->columns[i]->name, name) == 0)
+			return true;
+	}
+	return false;
+}
+
+static bool has_columns(const struct found_key *k, const struct data_table *t,
+			const struct data_columns *columns, bool in_order)
+{
+	bool same = k->n == columns->n;
+
+	for (uint32_t i = 0; i < k->n && same; i++)
+		same = has_name(k, t->columns[columns->at[i]].name, in_order ? (int)i : -1);
+	return same;
+}
+
+/* MySQL creates an index for a foreign key. */
+static bool is_declared(const struct found_key *k, const struct data_table *t,
+			enum sql_dialect dialect)
+{
+	bool declared = k->kind == FOUND_PRIMARY;
+
+	for (uint32_t i = 0; i < t->indexes_n && k->kind != FOUND_FOREIGN; i++)
+		declared |= has_columns(k, t, &t->indexes[i].columns, k->kind == FOUND_INDEX);
+	for (uint32_t i = 0; i < t->foreigns_n; i++)
+		declared |= (k->kind == FOUND_FOREIGN || dialect != SQL_OF_POSTGRESQL) &&
+			    has_columns(k, t, &t->foreigns[i].columns, false);
+	return declared;
+}
+
+/* Whoever adds an index to a generated table wants the next run to measure it. */
+static void note_additions(const struct found_database *d, const struct found_table *found,
+			   const struct data_table *t, struct replace_plan *plan)
+{
+	if (found->notes)
+		snprintf(plan->extended, sizeof plan->extended, "table %s has %s", t->name,
+			 found->notes->text);
+	for (const struct found_key *k = found->keys; k; k = k->next) {
+		if (!is_declared(k, t, d->dialect))
+			snprintf(plan->extended, sizeof plan->extended, "table %s has the %s %s",
+				 t->name, k->kind == FOUND_FOREIGN ? "foreign key" : "index",
+				 k->name);
+	}
+	plan->keep |= plan->extended[0] != 0;
+}
+
 static const struct found_table *chosen_parent(const struct found_table *t)
 {
 	for (const struct found_key *k = t->keys; k; k = k->next) {
@@ -81,6 +132,8 @@ int introspect_plan(struct found_database *d, struct source *s, struct table_lis
 				       t->distant_child, t->name);
 		if (t)
 			t->chosen = true;
+		if (t && t->marked)
+			note_additions(d, t, tables.at[i], &plan);
 	}
 	for (const struct found_table *t = d->tables; t; t = t->next) {
 		plan.keep |= t->chosen && is_an_applications(t);
@@ -168,30 +221,15 @@ int introspect_replace(const struct found_database *d, struct source *s, struct 
 
 /* --- comparing --- */
 
-/* `place`: where in the key; -1: anywhere. */
-static bool has_name(const struct found_key *k, const char *name, int place)
-{
-	for (int i = 0; i < (int)k->n; i++) {
-		if ((place < 0 || i == place) && k->columns[i] &&
-		    strcasecmp(k->columns[i]->name, name) == 0)
-			return true;
-	}
-	return false;
-}
-
 static bool has_key(const struct found_table *found, const struct data_table *t,
 		    const struct data_columns *columns, enum found_key_kind kind,
 		    const struct data_table *parent)
 {
 	for (const struct found_key *k = found->keys; k; k = k->next) {
-		bool same =
-			k->n == columns->n && (k->kind == FOUND_FOREIGN) == (parent != NULL) &&
-			(kind != FOUND_UNIQUE || k->kind != FOUND_INDEX) &&
-			(!parent || (k->parent && strcasecmp(k->parent->name, parent->name) == 0));
-		for (uint32_t i = 0; i < k->n && same; i++)
-			same = has_name(k, t->columns[columns->at[i]].name,
-					kind == FOUND_INDEX ? (int)i : -1);
-		if (same)
+		if ((k->kind == FOUND_FOREIGN) == (parent != NULL) &&
+		    (kind != FOUND_UNIQUE || k->kind != FOUND_INDEX) &&
+		    (!parent || (k->parent && strcasecmp(k->parent->name, parent->name) == 0)) &&
+		    has_columns(k, t, columns, kind == FOUND_INDEX))
 			return true;
 	}
 	return false;

@@ -469,15 +469,19 @@ static int get(struct source *s, struct rows *rows, uint64_t row, struct err *e)
 static int check_skipped(struct source *s, const struct source_batch *batch, bool ignored,
 			 struct err *e)
 {
+	uint64_t row = batch->first;
 	int rc = 0;
 
-	for (uint64_t row = batch->first; row < batch->first + batch->n && !rc; row++)
-		rc = get(s, batch->rows, row, e);
+	while (row < batch->first + batch->n && !rc)
+		rc = get(s, batch->rows, row++, e);
 	if (rc != ERR_NOT_FOUND || !e)
 		return rc;
-	e->code = ignored ? ERR_STALE : ERR_EXISTS;
-	return err_wrap(e, ignored ? "a foreign key or another constraint rejected a row"
-				   : "an existing row has the unique values of a generated one");
+	return err_set(e, ignored ? ERR_STALE : ERR_EXISTS,
+		       "table '%s': generated row %llu was skipped, because %s; the other rows of "
+		       "its batch may have been written",
+		       rows_table(batch->rows)->name, (unsigned long long)row - 1,
+		       ignored ? "a foreign key or another constraint rejected it"
+			       : "an existing row has its unique values");
 }
 
 static int write(struct source *s, const struct source_batch *batch, uint64_t *bytes, struct err *e)
