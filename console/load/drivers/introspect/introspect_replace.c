@@ -47,6 +47,9 @@ static bool is_declared(const struct found_key *k, const struct data_table *t,
 {
 	bool declared = k->kind == FOUND_PRIMARY;
 
+	/* Unknown columns: another worker has replaced the table while the catalog was read. */
+	for (uint32_t i = 0; i < k->n && !k->obstacle[0]; i++)
+		declared |= !k->columns[i];
 	for (uint32_t i = 0; i < t->indexes_n && k->kind != FOUND_FOREIGN; i++)
 		declared |= has_columns(k, t, &t->indexes[i].columns, k->kind == FOUND_INDEX);
 	for (uint32_t i = 0; i < t->foreigns_n; i++)
@@ -132,7 +135,7 @@ int introspect_plan(struct found_database *d, struct source *s, struct table_lis
 				       t->distant_child, t->name);
 		if (t)
 			t->chosen = true;
-		if (t && t->marked)
+		if (t && t->marked && t->columns)
 			note_additions(d, t, tables.at[i], &plan);
 	}
 	for (const struct found_table *t = d->tables; t; t = t->next) {
