@@ -88,6 +88,12 @@ for address in "http://127.0.0.1:$((base + 2))" "mysql://root@127.0.0.1:$((base 
 	run "$DROVER" load schema "$address" --tables baskets
 	is "$out" "$(<drover.yaml)" "${address%%:*} gives the same file"
 done
+mariadb --no-defaults -h 127.0.0.1 -P $((base + 3)) -u root main -e 'CREATE TABLE days (at datetime(3) PRIMARY KEY, n int);
+	CREATE TABLE hours (id int PRIMARY KEY, day datetime(3) NOT NULL, FOREIGN KEY (day) REFERENCES days (at))'
+"$DROVER" load schema "$url" --tables hours --file times.yaml 2>/dev/null
+run_is 0 "times with a fraction work as keys of MySQL tables in drover's own protocol" load run times.yaml --duration 100ms
+url=http://127.0.0.1:$((base + 2)) run_is 0 'and over HTTP' load run times.yaml --replace --duration 100ms
+run_is 0 'and are verified' load verify times.yaml
 target=mysql url=$MARIADB/app
 mariadb --no-defaults -h 127.0.0.1 -P "${MARIADB##*:}" -u root -e 'CREATE DATABASE app'
 application 'int AUTO_INCREMENT PRIMARY KEY'

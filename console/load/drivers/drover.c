@@ -14,6 +14,14 @@
 #define PAGE_VALUES 10000 /* of a scan */
 #define PAGE_ROWS_MAX 1000
 
+/* A MySQL table stores times with as many digits of a fraction as the column declares. SQLite's
+ * dialect compares keys as text, so they must be sent in that form. */
+struct fractions {
+	const struct data_table *table;
+	struct fractions *next;
+	uint8_t digits[]; /* by column */
+};
+
 struct drover {
 	struct source base;
 	struct source *mysql; /* does everything, if the address is MySQL's */
@@ -22,6 +30,8 @@ struct drover {
 	struct value *values;
 	size_t values_n, values_max;
 	struct buf text; /* what they point to */
+	struct fractions *fractions;
+	const uint8_t *digits; /* of the table in use */
 };
 
 static struct drover *of(struct source *s)
@@ -46,6 +56,8 @@ static void drover_close(struct source *s)
 		d->link->protocol->close(d->link);
 	buf_done(&d->statement);
 	buf_done(&d->text);
+	for (struct fractions *f; (f = d->fractions); free(f))
+		d->fractions = f->next;
 	free(d->values);
 	free(d);
 }
@@ -113,7 +125,8 @@ static int make_room(struct drover *d, size_t values_n, struct err *e)
 }
 
 /* Texts are copied one after the other; end_values sets their addresses when all are there. */
-static void add_value(struct drover *d, const struct data_type *type, const struct cell *c)
+static void add_value(struct drover *d, const struct data_table *t, uint32_t column,
+		      const struct cell *c)
 {
 	struct value *v = &d->values[d->values_n++];
 	size_t at = d->text.len;
@@ -133,7 +146,9 @@ static void add_value(struct drover *d, const struct data_type *type, const stru
 		buf_append(&d->text, c->s.p, c->s.n);
 		break;
 	default:
-		cell_sql(&d->text, type, c);
+		cell_sql(&d->text, &t->columns[column].type, c);
+		if (d->digits[column])
+			buf_printf(&d->text, ".%0*d", d->digits[column], 0);
 	}
 	struct slice s = {(const uint8_t *)(uintptr_t)at, d->text.len - at};
 	*v = c->kind == CELL_BYTES ? value_blob(s) : value_text(s);
@@ -292,6 +307,54 @@ static int drop(struct source *s, const struct data_table *t, struct err *e)
 	return rc && rc != ERR_NOT_FOUND ? fail(t, rc, e) : 0;
 }
 
+static int read_fraction(struct drover *d, const struct data_table *t, uint32_t column,
+			 uint8_t *ret_digits, struct err *e)
+{
+	struct drover_answer a;
+	int rc = make_room(d, 2, e);
+
+	if (rc)
+		return rc;
+	statement(d, "SELECT substr(p.type, -2, 1)"
+		     " FROM sqlite_master m, pragma_table_info(m.name) p"
+		     " WHERE m.name = ? COLLATE NOCASE AND p.name = ? COLLATE NOCASE"
+		     " AND instr(m.sql, '/*my1 ') AND upper(p.type) GLOB '*TIME*([1-6])'");
+	d->values[d->values_n++] = value_text(slice_str(t->name));
+	d->values[d->values_n++] = value_text(slice_str(t->columns[column].name));
+	rc = run(d, false, &a, e);
+	if (!rc && a.rows_n && a.values[0].type == VALUE_TEXT && a.values[0].s.n == 1)
+		*ret_digits = (uint8_t)(a.values[0].s.p[0] - '0');
+	return rc;
+}
+
+/* Must precede add_value. Asks the server only about times in keys, and only once. */
+static int use_table(struct drover *d, const struct data_table *t, struct err *e)
+{
+	struct fractions *f = d->fractions;
+	int rc = 0;
+
+	while (f && f->table != t)
+		f = f->next;
+	if (!f) {
+		if (!(f = calloc(1, sizeof *f + t->columns_n)))
+			return err_set(e, ERR_NOMEM, "no memory for a table");
+		for (uint32_t i = 0; i < t->columns_n && !rc; i++) {
+			if (cell_kind_of(t->columns[i].type.kind) == CELL_TIME &&
+			    sql_is_in_key(t, i))
+				rc = read_fraction(d, t, i, &f->digits[i], e);
+		}
+		if (rc) {
+			free(f);
+			return fail(t, rc, e);
+		}
+		f->table = t;
+		f->next = d->fractions;
+		d->fractions = f;
+	}
+	d->digits = f->digits;
+	return 0;
+}
+
 /* --- batches --- */
 
 /* OR ABORT overrides a constraint's ON CONFLICT REPLACE, which would delete an existing row. */
@@ -347,12 +410,15 @@ static int drover_write(struct source *s, const struct source_batch *batch, uint
 		most = SOURCE_BATCH_MAX;
 	else if (most > DROVER_STATEMENTS_MAX)
 		most = DROVER_STATEMENTS_MAX;
-	int rc = make_room(d, (size_t)(batch->n < most ? batch->n : most) * t->columns_n, e);
+	int rc = use_table(d, t, e);
+	if (rc)
+		return rc;
+	rc = make_room(d, (size_t)(batch->n < most ? batch->n : most) * t->columns_n, e);
 	make_insert(d, t, batch->again);
 	for (uint32_t i = 0; i < batch->n && !rc; i++) {
 		const struct cell *cells = rows_make(batch->rows, batch->first + i, 0);
 		for (uint32_t k = 0; k < t->columns_n; k++)
-			add_value(d, &t->columns[k].type, &cells[k]);
+			add_value(d, t, k, &cells[k]);
 		if (++rows_n < most && i + 1 < batch->n &&
 		    request_bytes(d, rows_n) < DROVER_REQUEST_BYTES_MAX)
 			continue;
@@ -385,7 +451,7 @@ static void add_where_key(struct drover *d, struct rows *rows, uint64_t row)
 
 	sql_put_where_key(&d->statement, SQL_OF_DROVER, t, 0);
 	for (uint32_t i = 0; i < t->primary.n; i++)
-		add_value(d, &t->columns[t->primary.at[i]].type, &key[i]);
+		add_value(d, t, t->primary.at[i], &key[i]);
 }
 
 static void make_select(struct drover *d, const struct data_table *t)
@@ -405,8 +471,8 @@ static int get(struct source *s, struct rows *rows, uint64_t row, struct err *e)
 
 	if (d->mysql)
 		return d->mysql->kind->get(d->mysql, rows, row, e);
-	int rc = make_room(d, t->columns_n, e);
-	if (rc)
+	int rc = use_table(d, t, e);
+	if (rc || (rc = make_room(d, t->columns_n, e)))
 		return rc;
 	make_select(d, t);
 	add_where_key(d, rows, row);
@@ -427,8 +493,8 @@ static int put_row(struct source *s, struct rows *rows, uint64_t row, uint32_t v
 		return d->mysql->kind->put(d->mysql, rows, row, version_n, e);
 	if (t->columns_n == 1)
 		return get(s, rows, row, e);
-	int rc = make_room(d, t->columns_n + t->primary.n, e);
-	if (rc)
+	int rc = use_table(d, t, e);
+	if (rc || (rc = make_room(d, t->columns_n + t->primary.n, e)))
 		return rc;
 	const struct cell *cells = rows_make(rows, row, version_n);
 	uint32_t columns[SCHEMA_COLUMNS_MAX], n = sql_updated_columns(t, columns);
@@ -437,7 +503,7 @@ static int put_row(struct source *s, struct rows *rows, uint64_t row, uint32_t v
 		put(&d->statement, i ? ", " : " SET ");
 		sql_put_name(&d->statement, SQL_OF_DROVER, t->columns[columns[i]].name);
 		put(&d->statement, " = ?");
-		add_value(d, &t->columns[columns[i]].type, &cells[columns[i]]);
+		add_value(d, t, columns[i], &cells[columns[i]]);
 	}
 	add_where_key(d, rows, row);
 	rc = end_values(d, e);

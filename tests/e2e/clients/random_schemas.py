@@ -216,14 +216,7 @@ def try_seed(seed):
         call(DROVER, 'load', 'verify', *shared)
         check_rows(database, tables)
 
-    try:
-        load(theirs)
-    except AssertionError as error:
-        # A documented limit: SQLite's dialect checks a foreign key before it pads the fraction of a time.
-        padded = any(t.columns[c] == 'datetime(3)' for t in tables for f in t.foreigns for c in f[0])
-        if not (OURS and padded and not ADDRESS.startswith('mysql') and 'FOREIGN KEY' in str(error)):
-            raise
-        return False
+    load(theirs)
     load(theirs, '--append')
     load(theirs, '--replace', '--duration', '100ms')
     assert catalog(theirs) == before, 'the definitions have changed'
