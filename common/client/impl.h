@@ -72,6 +72,7 @@ struct caller {
 	unsigned home;	      /* the node to ask first if any will do */
 	struct seen *seen;
 	size_t seen_n;
+	bool changed_meta; /* the last request may have dropped or created its namespace */
 	atomic_bool busy;
 
 	/* the pending request */

@@ -24,6 +24,15 @@ static uint64_t *seen_index(struct caller *k, uint64_t group)
 	return NULL;
 }
 
+static bool has_no_rows(const struct sql_answer *a)
+{
+	struct sql_result_cursor cursor;
+	struct sql_result r;
+
+	sql_result_cursor_init(&cursor, a);
+	return sql_result_next(&cursor, &r) == 1 && r.kind == SQL_DONE;
+}
+
 /* Records the index that this answer has seen, for the next session read. */
 static void learn(struct caller *k, const struct sql_answer *a)
 {
@@ -32,6 +41,8 @@ static void learn(struct caller *k, const struct sql_answer *a)
 	if (a->group != 0) {
 		atomic_store(&k->space->group, a->group);
 		atomic_store(&k->space->group_known, true);
+	} else {
+		k->changed_meta = has_no_rows(a);
 	}
 	uint64_t *index = seen_index(k, a->group);
 	if (!index) {
@@ -399,6 +410,10 @@ static int encode(struct caller *k, const struct client_request *r, struct slice
 		uint64_t *index = seen_index(k, atomic_load(&k->space->group));
 		head.min_index = index ? *index : 0;
 	}
+	/* The namespace may be in another group now, whose followers would wait in vain. */
+	if (k->changed_meta && head.min_index && !(head.flags & SQL_OFFLINE))
+		head.level = SQL_LINEARIZABLE;
+	k->changed_meta = false;
 	buf_clear(&k->body);
 	if (r->passed_on) {
 		const struct sql_request *q = r->passed_on;
