@@ -58,7 +58,7 @@ static int be_worker(int argc, char **argv)
 				 given(argc, argv, "--worker-id"), worker_stopped};
 	struct result *r = calloc(1, sizeof *r);
 	char mark[4200];
-	struct join *j;
+	struct join *j = NULL;
 	struct err e = {0};
 
 	signal(SIGINT, on_signal);
@@ -69,6 +69,8 @@ static int be_worker(int argc, char **argv)
 	}
 	if (join_new(&j, &o, &e) || join_begin(j, JOIN_POPULATE, 20000, &e)) {
 		fprintf(stderr, "%s\n", e.text);
+		join_free(j);
+		free(r);
 		return 1;
 	}
 	snprintf(mark, sizeof mark, "%s.mark", metrics_path);

@@ -35,7 +35,7 @@ static char *put_two(char *to, unsigned n)
 
 char *calendar_put_date(char *to, int64_t us)
 {
-	int64_t days = us >= 0 ? us / DAY_US : -((DAY_US - 1 - us) / DAY_US);
+	int64_t days = us / DAY_US - (us % DAY_US < 0);
 	unsigned year, month, day;
 
 	date_of(days, &year, &month, &day);
