@@ -117,7 +117,7 @@ TORTURE_BIN := $(B)/torture/torture
 
 .PHONY: all help deps up image image-load screens docs test check check-full check-rest check-unit check-sim check-e2e \
 	long scale sim torture coverage valgrind mutants coverage-run valgrind-run bench lint lint-cppcheck lint-rest fuzz fuzz-run install \
-	uninstall deb dist clean progs peers single FORCE
+	uninstall deb dist clean progs peers single sanitized-agent FORCE
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
 .SECONDARY:
@@ -280,7 +280,7 @@ $(PROG_BIN) $(DQLITE_BIN): $(B)/%: $(B)/obj/tests/%.o $(LIBS)
 $(filter $(B)/bench/%,$(PROG_BIN)) $(DQLITE_BIN): $(B)/obj/tests/unit/figure.o
 $(B)/bench/bench_console $(B)/bench/bench_observe: $(B)/obj/tests/unit/model_kit.o
 $(B)/e2e/connector_c $(B)/bench/bench_tables $(B)/bench/bench_online: ALL_LDLIBS += -lmariadb
-$(B)/bench/bench_placement: ALL_LDLIBS += -lmariadb
+$(B)/bench/bench_placement $(B)/bench/bench_unlock: ALL_LDLIBS += -lmariadb
 $(DQLITE_BIN): ALL_LDLIBS += -ldqlite
 
 # With the libraries as Debian has them, and nothing from elsewhere.
@@ -355,6 +355,18 @@ released-%:
 	$(call say,BUILD release $*)
 	@scripts/released $* >/dev/null
 
+# Other versions of SQLite, for the tests of clusters whose nodes differ.
+sqlite-%:
+	@scripts/sqlite-library $* >/dev/null
+
+# The agent of the combined test.
+ifeq ($(B),build/asan)
+sanitized-agent: $(B)/droverd
+else
+sanitized-agent:
+	@$(MAKE) --no-print-directory SAN=address,undefined COV= B=build/asan build/asan/droverd
+endif
+
 # The console's screens as they are now, into tests/screens and README.md: to be looked at as a diff.
 screens: all $(B)/unit/test_screens
 	@DROVER_SCREENS=write $(B)/unit/test_screens >/dev/null 2>&1 || \
@@ -410,16 +422,21 @@ SCALE_BIN := $(addprefix $(B)/bench/bench_,connections namespaces online dump ta
 # What takes longer than a change can wait for: more seeds and rounds, real clusters under the sanitizers,
 # other systems, then the above. It needs root.
 long: deps
+	@$(MAKE) $(ALL_CORES) --no-print-directory lint
 	@$(MAKE) --no-print-directory THOROUGH=1 test TESTS="unit sim churn fs_compaction fs_health fs_pieces fs_random link_kill mysql_dump restore_random sight start_check torture whole_rows"
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="fs_model up_hosts"
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="isolation interleavings check_isolation online_schema"
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="placement user_shards_random"
+	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="combined lost_clients mysql_older"
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="objects objects_s3 continuous_random continuous_s3"
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="load_schema_random load_workload \
 		stress_faults stress_outcomes stress_pause stress_protocols"
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory test TESTS="load_mongodb load_mysql9 load_postgresql18 \
 		load_workload_current compose_v2 kubelet"
-	@RELEASED=1 $(MAKE) --no-print-directory released-0.2.0 check-e2e E2E=fs_model
+	@$(MAKE) --no-print-directory test TESTS="upgrade upgrade_0.2 fs_remove_0.2 whole_rows_released"
+	@RELEASE=0.1.0 $(MAKE) --no-print-directory released-0.1.0 test TESTS="restore_released container_cluster"
+	@RELEASE=0.2.0 $(MAKE) --no-print-directory released-0.2.0 test TESTS="restore_released fs_sessions fs_upgrade up_hosts"
+	@RELEASED=1 $(MAKE) --no-print-directory released-0.2.0 check-e2e E2E="fs_model user_shards"
 	@BREAKS=20 SEED=$${SEED:-$$RANDOM} $(MAKE) --no-print-directory check-e2e E2E=admin_dies
 	@DUMP_ROUNDS=20 COMPARISONS=12000 PRIVILEGE_SETS=200 RELEASED=1 $(MAKE) --no-print-directory \
 		released-0.1.0 check-e2e E2E="mysql_dump mysql_numbers privileges_mariadb mysql_first_release"
@@ -457,29 +474,33 @@ bench: deps
 	@B=$(B) scripts/bench $(BENCH)
 
 ALL_C := $(foreach d,common agent console,$(call below,$(d),*.[ch])) $(wildcard tests/*/*.[ch])
-SCRIPTS = $(wildcard scripts/* scripts/*/* tests/data/0.2.0/make tests/data/0.2.0/contents.sh console/control/*.sh \
+SCRIPTS = $(wildcard scripts/* scripts/*/* tests/data/*/make tests/data/*/contents.sh console/control/*.sh \
 	tests/e2e/*.t tests/e2e/*.sh tests/bench/*.sh tests/sim/*.t tests/portable/*.t .ci/run)
 SHELL_SCRIPTS = $(shell grep -slE '^\#!.*(bash|/sh)' $(SCRIPTS))
 # The C tests of release 0.2.0 are older than their check.
 CPPCHECK_TESTS = $(filter-out $(shell git ls-tree -r --name-only 687728aa tests),$(wildcard tests/*/*.c))
 
+# With SINCE=COMMIT the two slow linters skip the files that are the same as in that commit.
+UNCHANGED = $(if $(SINCE),$(filter-out $(shell git diff --name-only $(SINCE)),$(shell git ls-tree -r --name-only $(SINCE))))
+
 lint: lint-cppcheck lint-rest
 
 lint-cppcheck:
 	$(call say,CPPCHECK)
-	$(Q)cppcheck --quiet --std=c11 --enable=warning,performance,portability --inline-suppr \
+	$(Q)echo $(filter-out $(UNCHANGED),$(foreach d,common agent console,$(call below,$(d),*.c)) $(CPPCHECK_TESTS)) | \
+		xargs -r cppcheck --quiet --std=c11 --enable=warning,performance,portability --inline-suppr \
 		--suppressions-list=tests/cppcheck.supp --error-exitcode=1 -DCPPCHECK -D_GNU_SOURCE -I. \
-		-DMBEDTLS_VERSION_MAJOR=2 -DMBEDTLS_VERSION_MINOR=28 common agent console $(CPPCHECK_TESTS)
+		-DMBEDTLS_VERSION_MAJOR=2 -DMBEDTLS_VERSION_MINOR=28
 
 lint-rest: all build/lint/package-lock.json
 	$(call say,FORMAT)
 	$(Q)clang-format --dry-run -Werror $(ALL_C)
 	$(call say,SHELLCHECK)
-	$(Q)shellcheck -x $(SHELL_SCRIPTS)
+	$(Q)echo $(filter-out $(UNCHANGED),$(SHELL_SCRIPTS)) | xargs -r shellcheck -x
 	$(call say,PERLCRITIC)
 	$(Q)perlcritic --quiet scripts/check scripts/check_modules scripts/lint_e2e scripts/manual tests/runner
 	$(call say,FLAKE8)
-	$(Q)flake8 --max-line-length=110 $(wildcard tests/*/*.py tests/*/*/*.py)
+	$(Q)flake8 --max-line-length=110 $(wildcard tests/*/*.py tests/*/*/*.py tests/*/*/*/*.py)
 	$(call say,GOFMT)
 	$(Q)diff=$$(gofmt -d $(wildcard tests/*/*.go tests/*/*/*.go)) && [ -z "$$diff" ] || { echo "$$diff"; exit 1; }
 	$(call say,ESLINT)

@@ -1,5 +1,6 @@
 #include "agent/join.h"
 
+#include "agent/members/sqlite_versions.h"
 #include "common/clock.h"
 #include "common/json.h"
 #include "common/listen.h"
@@ -205,6 +206,44 @@ static int ask(struct joining *j, const struct member_request *r, struct buf *re
 	return rc;
 }
 
+/* The response to MEMBER_LIST; NULL: there is none. */
+static json_t *list_members(struct joining *j, const char *address)
+{
+	struct member_request r = {.op = MEMBER_LIST};
+	struct buf request, body;
+	json_t *list = NULL;
+
+	buf_init(&request, MEMBER_REQUEST_BYTES_MAX);
+	buf_init(&body, 4u << 20);
+	member_request_encode(&request, &r);
+	if (call(j->hub, address, RPC_MEMBER, buf_slice(&request), &body, NULL) == 0)
+		list = json_loadb((const char *)body.data, body.len, 0, NULL);
+	buf_done(&request);
+	buf_done(&body);
+	return list;
+}
+
+/* Asks all running members, since a new requirement takes a moment to reach each of them. If none
+ * responds, the node's start checks it again. */
+static int check_sqlite(struct joining *j, struct err *e)
+{
+	json_t *list = list_members(j, j->o->address);
+	const json_t *members = json_object_get(list, "members");
+	int rc = sqlite_versions_check_json(json_object_get(list, "sqlite"), e);
+
+	for (size_t i = 0; i < json_array_size(members) && rc == 0; i++) {
+		const json_t *m = json_array_get(members, i);
+		if (!json_is_true(json_object_get(m, "up")) ||
+		    json_field_int(m, "id") == json_field_int(list, "answered_by"))
+			continue;
+		json_t *its = list_members(j, json_field_text(m, "rpc"));
+		rc = sqlite_versions_check_json(json_object_get(its, "sqlite"), e);
+		json_decref(its);
+	}
+	json_decref(list);
+	return rc ? err_wrap(e, "not joined, and nothing was changed") : 0;
+}
+
 /* --- the certificate --- */
 
 /* The authority's key stays where it is kept, and this node's key stays here: only public keys are
@@ -280,20 +319,10 @@ static bool may_sign(struct joining *j, const json_t *members)
  * joining goes on and tries. */
 static int find_signer(struct joining *j, struct err *e)
 {
-	struct member_request r = {.op = MEMBER_LIST};
-	struct buf request, body;
-	bool may = true;
+	json_t *list = list_members(j, j->o->address);
+	bool may = !list || may_sign(j, json_object_get(list, "members"));
 
-	buf_init(&request, MEMBER_REQUEST_BYTES_MAX);
-	buf_init(&body, 4u << 20);
-	member_request_encode(&request, &r);
-	if (call(j->hub, j->o->address, RPC_MEMBER, buf_slice(&request), &body, NULL) == 0) {
-		json_t *list = json_loadb((const char *)body.data, body.len, 0, NULL);
-		may = may_sign(j, json_object_get(list, "members"));
-		json_decref(list);
-	}
-	buf_done(&request);
-	buf_done(&body);
+	json_decref(list);
 	return may ? 0 : need_certificate(j, "no running member has the CA key", e);
 }
 
@@ -456,6 +485,8 @@ static int join(struct joining *j, char *ret_path, size_t size, struct err *e)
 	bool tls = j->token.cert[0] != 0;
 	int rc = open_hub(j, e);
 
+	if (rc == 0)
+		rc = check_sqlite(j, e);
 	if (rc == 0 && tls)
 		rc = prepare_certificate(j, e);
 	if (rc == 0 && tls && !j->certificate[0])

@@ -11,6 +11,9 @@
  * explains how to get a token that includes the certificate: the node's keys are made here and
  * never leave the folder.
  *
+ * A node whose SQLite library is too old for the cluster (members/sqlite_versions.h) does not ask
+ * to be added.
+ *
  * If a step fails after the node was added, it is removed again. If the answer was lost, joining
  * again with the same folder and token gets the same answer.
  *

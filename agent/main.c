@@ -1,6 +1,6 @@
 /* droverd: the agent of one node. */
 #include "agent/backup/backup.h"
-#include "agent/base/fatal.h"
+#include "agent/base/crash.h"
 #include "agent/base/pauses.h"
 #include "agent/base/problems.h"
 #include "agent/check.h"
@@ -251,7 +251,7 @@ static int serve(struct agent_conf *conf)
 	sigaddset(&set, SIGPIPE);
 	pthread_sigmask(SIG_BLOCK, &set, NULL);
 	signal(SIGXFSZ, SIG_IGN);
-	agent_report_crashes();
+	crash_report_from_now();
 	/* As a container's first process it inherits what others leave behind. */
 	if (getpid() == 1)
 		signal(SIGCHLD, SIG_IGN);

@@ -3,6 +3,7 @@
 #include "agent/members/identity.h"
 #include "agent/members/identity_files.h"
 #include "agent/members/member_list.h"
+#include "agent/members/sqlite_versions.h"
 #include "agent/probe.h"
 #include "common/clock.h"
 #include "common/json.h"
@@ -240,8 +241,11 @@ int other_nodes_check_start(const struct agent_conf *conf, struct settings *sett
 		rc = judge_start(conf, &label.incarnation, all, e);
 	for (unsigned i = 0; i < all->n; i++) {
 		const json_t *status = all->of[i].status;
-		if (!own || incarnation_of_status(status).id == own)
-			settings_offer(settings, json_object_get(status, "settings"));
+		if (own && incarnation_of_status(status).id != own)
+			continue;
+		settings_offer(settings, json_object_get(status, "settings"));
+		if (rc == 0)
+			rc = sqlite_versions_check_json(json_object_get(status, "sqlite"), e);
 	}
 	others_free(all);
 	return rc;

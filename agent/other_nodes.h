@@ -12,7 +12,8 @@
 
 /* Before a start: checks the data directory's labels (members/identity_files.h), and then that the
  * other members run the same incarnation. Offers their copies to `settings`. Only reads.
- * ERR_REFUSED: the data belong to another cluster, or `droverd recover` has given this node up. */
+ * ERR_REFUSED: the data belong to another cluster, or `droverd recover` has given this node up, or
+ * its SQLite library is too old for the cluster (members/sqlite_versions.h). */
 int other_nodes_check_start(const struct agent_conf *conf, struct settings *settings,
 			    struct err *e);
 

@@ -3,6 +3,7 @@
 #include "agent/descriptors.h"
 #include "agent/repository/offline.h"
 #include "agent/store/apply.h"
+#include "agent/store/derived/derived.h"
 #include "agent/store/functions/zones.h"
 #include "common/proto/replay_wire.h"
 
@@ -90,6 +91,9 @@ static int open_file(struct session *s, struct rd *rd, struct err *e)
 				     "PRAGMA journal_mode=MEMORY; PRAGMA synchronous=OFF;"
 				     "PRAGMA temp_store=FILE",
 				     e);
+	if (!rc && writable)
+		rc = derived_rebuild(&s->connection, e);
+	s->applier.forces = true;
 	return rc ? rc : respond(s, REPLAY_ROW, e);
 }
 

@@ -8,6 +8,7 @@
 #include "agent/store/namespace.h"
 #include "common/durable.h"
 #include "common/proto/seed.h"
+#include "common/sqlite/stored_schema.h"
 
 #include <errno.h>
 #include <ftw.h>
@@ -98,6 +99,8 @@ static int edit_file(const char *path, const char *query, struct err *e)
 	if (rc == 0)
 		rc = connection_exec(&c, sql, e);
 	sqlite3_free(sql);
+	if (rc == ERR_CORRUPT)
+		rc = stored_schema_explain(c.db, e);
 	connection_close(&c);
 	return rc < 0 ? err_wrap(e, "%s", path) : 0;
 }
@@ -178,7 +181,7 @@ static int take_files(const struct seeding *s, const char *path, struct buf *sch
 static int prepare_group(const struct seeding *s, uint32_t group, const char *schema, struct err *e)
 {
 	static uint64_t ids[NAMESPACE_LIST_MAX];
-	char dir[PATH_SIZE], path[PATH_SIZE], query[80];
+	char dir[PATH_SIZE], path[PATH_SIZE], query[96];
 	const struct store_options o = {.dir = dir,
 					.group = group,
 					.first_schema = group == META_GROUP ? schema : NULL,
@@ -193,8 +196,9 @@ static int prepare_group(const struct seeding *s, uint32_t group, const char *sc
 		rc = store_held(store, &held, e);
 	size_t n = rc ? 0 : store_namespaces(store, ids, NAMESPACE_LIST_MAX);
 	store_free(store);
-	snprintf(query, sizeof query, "SELECT 'UPDATE drover_meta SET applied=%d, term=%d'",
-		 SEED_INDEX, SEED_TERM);
+	snprintf(query, sizeof query,
+		 "SELECT 'UPDATE drover_meta SET applied=%d, term=%d WHERE id=1'", SEED_INDEX,
+		 SEED_TERM);
 	for (size_t i = 0; i < n && rc == 0; i++) {
 		namespace_path(dir, ids[i], path, sizeof path);
 		rc = edit_file(path, query, e);

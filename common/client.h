@@ -145,8 +145,9 @@ int client_fetch(struct client *c, struct sql_stream stream, bool cancel, rpc_do
 		 struct err *e);
 
 /* Control: a blocking RPC to one node, and that node's connection (for feeds). No redirects, no
- * retries. node_id 0: any node that is up. If the nodes were given without ids, an id is known once
- * that node has answered a hello. ERR_NOT_FOUND, NULL: no such node (yet). */
+ * retries. node_id 0: any node that is up and not stopping or busy. If the nodes were given without
+ * ids, an id is known once that node has answered a hello. ERR_NOT_FOUND, NULL: no such node (yet).
+ */
 int client_rpc(struct client *c, uint32_t node_id, unsigned method, struct slice body,
 	       uint32_t timeout_ms, struct buf *ret_body, struct err *e);
 struct rpc_conn *client_conn(struct client *c, uint32_t node_id);

@@ -148,6 +148,8 @@ struct link_events {
 	void (*batch_end)(void *ctx, struct link *l);
 	void (*closed)(void *ctx, struct link *l, const struct err *why);
 	void *ctx;
+	/* Called after a read that has ended inside a frame. May be NULL. */
+	void (*partial)(void *ctx, struct link *l);
 };
 
 /* Address: "host:port" (IPv6 in brackets; "*:port" for all interfaces; port 0 for a free one).

@@ -10,6 +10,13 @@
  * those that could not be sent with ERR_UNREACHABLE (certainly not done). rpc_start is
  * asynchronous; requests started together are sent in one write.
  *
+ * Pings: while a link's presence is held (presence.h), the server pings the client every twentieth
+ * of silence_ms, but at most twice a second, and closes the link after eight pings without a sign
+ * of life: 4 s by default. Unlike heartbeats, that notices a cut in either direction. The client's
+ * link thread answers, however busy its other threads are. A ping or its answer may be stuck behind
+ * large frames, so a partly received frame counts as either. Time in which the server's process was
+ * stopped does not count. Clients before 0.4.0 are not pinged, and only silence_ms applies.
+ *
  * Feeds: a server publishes items to topics and pushes them to subscribed clients. Items are
  * numbered per subscription, so that a gap shows what was dropped because the client's link was
  * slow.
@@ -21,6 +28,7 @@
 #define DROVER_COMMON_RPC_H
 
 #include "common/link.h"
+#include "common/presence.h"
 
 #include <stdatomic.h>
 
@@ -85,6 +93,8 @@ const struct link_identity *rpc_call_peer(const struct rpc_call *c);
 int64_t rpc_call_left_ms(const struct rpc_call *c); /* <= 0: the deadline has passed */
 /* Becomes true when the requester has disconnected or cancelled. Valid until rpc_reply. */
 const atomic_bool *rpc_call_ended(const struct rpc_call *c);
+/* Valid until rpc_reply, unless it is held. */
+struct presence *rpc_call_presence(const struct rpc_call *c);
 /* Reports whether the request is being executed or waits for something. While it is, the requester
  * need not try another node. */
 void rpc_call_works(struct rpc_call *c, bool works);

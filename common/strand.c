@@ -1,6 +1,7 @@
 #include "common/strand.h"
 
 #include "common/clock.h"
+#include "common/thread.h"
 
 #include <assert.h>
 #include <signal.h>
@@ -222,22 +223,16 @@ static void *main_of_thread(void *arg)
 
 int strand_start(struct strand *s, const char *name, struct err *e)
 {
-	sigset_t all, before;
-
 	pthread_mutex_lock(&s->lock);
 	s->running = true;
 	pthread_mutex_unlock(&s->lock);
-	sigfillset(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &before);
-	int rc = pthread_create(&s->thread, NULL, main_of_thread, s);
-	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	int rc = thread_start(&s->thread, name, main_of_thread, s);
 	if (rc) {
 		pthread_mutex_lock(&s->lock);
 		s->running = false;
 		pthread_mutex_unlock(&s->lock);
 		return err_sys(e, ERR_IO, rc, "cannot start the thread %s", name);
 	}
-	pthread_setname_np(s->thread, name);
 	return 0;
 }
 

@@ -1,6 +1,7 @@
 #include "agent/backup/access_check.h"
 
 #include "common/clock.h"
+#include "common/thread.h"
 
 #include <stdio.h>
 
@@ -23,7 +24,6 @@ static void *run(void *arg)
 	struct repository *r = NULL;
 	struct err e = {0};
 
-	pthread_setname_np(pthread_self(), "backup-check");
 	int rc = shipper_open_repository(&r, c->service, o, &e);
 	if (!rc)
 		rc = access_check_probe(c->service, r, &e);
@@ -54,7 +54,7 @@ void access_check_step(struct access_check *c, struct service *svc, const json_t
 	if (clock_mono_ms() < c->due_ms)
 		return;
 	c->running = true;
-	if (pthread_create(&thread, NULL, run, c) == 0)
+	if (thread_start(&thread, "backup-check", run, c) == 0)
 		pthread_detach(thread);
 	else
 		c->running = false;

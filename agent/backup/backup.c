@@ -3,6 +3,7 @@
 #include "agent/backup/base_copy.h"
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/thread.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -89,7 +90,6 @@ static void *run(void *arg)
 	struct backup *b = arg;
 	uint64_t left_out;
 
-	pthread_setname_np(pthread_self(), "backup");
 	base_copy_clean(b->shipping.dir);
 	for (; !atomic_load(b->shipping.service->stopping); usleep(STEP_US)) {
 		struct err e;
@@ -137,7 +137,7 @@ int backup_start(struct service *service, struct err *e)
 	service_add_metrics(service,
 			    (struct metrics_source){backup_report_metrics, &b->shipping.report});
 	atomic_store(&service->backup, &b->ports);
-	int failure = pthread_create(&thread, NULL, run, b);
+	int failure = thread_start(&thread, "backup", run, b);
 	return failure ? err_sys(e, ERR_IO, failure, "cannot start a thread")
 		       : pthread_detach(thread);
 }

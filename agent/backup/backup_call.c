@@ -4,6 +4,7 @@
 #include "agent/repository/stored_state.h"
 #include "agent/request/events.h"
 #include "common/clock.h"
+#include "common/thread.h"
 
 #include <limits.h>
 #include <stdlib.h>
@@ -168,7 +169,6 @@ static void *serve(void *arg)
 	struct err e;
 	int rc;
 
-	pthread_setname_np(pthread_self(), "backup-call");
 	if (!features_on(features, FEATURE_BACKUP))
 		rc = features_missing(features, FEATURE_BACKUP, "continuous backups", &e);
 	else if (op_is(c, "create") || op_is(c, "check"))
@@ -217,7 +217,7 @@ void backup_take_call(void *ctx, struct rpc_call *take_call)
 	} else if (op_is(c, "now")) {
 		hurry(c);
 		finish(c, 0, &e);
-	} else if (++b->calls > CALLS_MAX || pthread_create(&thread, NULL, serve, c) != 0) {
+	} else if (++b->calls > CALLS_MAX || thread_start(&thread, "backup-call", serve, c) != 0) {
 		b->calls--;
 		finish(c,
 		       err_set(&e, ERR_BUSY,

@@ -4,6 +4,7 @@
 #include "agent/repository/stored_base.h"
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/thread.h"
 #include "common/thread_priority.h"
 
 #include <errno.h>
@@ -228,7 +229,6 @@ static void *run(void *arg)
 	struct shipper *s = arg;
 	uint64_t retry_ms = RETRY_FIRST_MS, left_out;
 
-	pthread_setname_np(pthread_self(), "backup-ship");
 	thread_priority_lower();
 	while (!s->stop) {
 		uint64_t due_ms = clock_mono_ms() + json_field_count(s->target, "max_lag_ms") / 2;
@@ -275,7 +275,7 @@ int shipper_start(struct shipper **ret_shipper, struct shipping *shared, const j
 	s->version.term = term;
 	s->aged_ms = clock_mono_ms();
 	shared->base_wanted_us = 0; /* whoever still waits repeats the request */
-	int failure = pthread_create(&s->thread, NULL, run, s);
+	int failure = thread_start(&s->thread, "backup-ship", run, s);
 	if (failure) {
 		json_decref(s->target);
 		free(s);

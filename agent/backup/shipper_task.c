@@ -3,6 +3,7 @@
 
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/thread.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -172,7 +173,6 @@ static void *run(void *arg)
 	struct shipper *s = arg;
 	struct shipper_task *t = &s->task;
 
-	pthread_setname_np(pthread_self(), "backup-base");
 	s->shared->copies = t->copy != NULL;
 	t->error.code = t->copy ? base_copy_run(t->copy, &t->error)
 				: prune_run(t->prune, &t->stop, &t->error);
@@ -212,7 +212,7 @@ int shipper_task_start(struct shipper *s, struct err *e)
 	t->stop = t->done = false;
 	t->missing = 0;
 	t->begun_ms = clock_mono_ms();
-	int failure = rc ? 0 : pthread_create(&t->thread, NULL, run, s);
+	int failure = rc ? 0 : thread_start(&t->thread, "backup-base", run, s);
 	if (failure) {
 		free_task(t);
 		rc = err_sys(e, ERR_IO, failure, "cannot start a thread");

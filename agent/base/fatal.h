@@ -6,9 +6,5 @@
 
 /* Logs the error under `part`, and ends the process at once. */
 _Noreturn void agent_fatal(const char *part, const struct err *e);
-/* From now on a crash (SIGSEGV, SIGBUS, SIGILL, SIGFPE, SIGABRT) leaves a line on standard error
- * before it ends the process as usual. A stack overflow leaves none. A sanitizer's handlers stay.
- */
-void agent_report_crashes(void);
 
 #endif

@@ -34,6 +34,8 @@ static const struct {
 	[PROBLEM_AGENT_INI] = {"agent_ini", PROBLEM_WARNS},
 	[PROBLEM_QUEUED] = {"offline_queue", PROBLEM_WARNS},
 	[PROBLEM_CONFLICTS] = {"conflicts", PROBLEM_NOTE},
+	[PROBLEM_SUSPENDED] = {"index_suspended", PROBLEM_WARNS},
+	[PROBLEM_GENERATED] = {"generated_differs", PROBLEM_WARNS},
 };
 
 struct held {

@@ -49,6 +49,8 @@ enum problem_kind {
 	PROBLEM_AGENT_INI,    /* agent.ini failed to load at the last SIGHUP */
 	PROBLEM_QUEUED,	      /* a replica has offline writes that the cluster lacks */
 	PROBLEM_CONFLICTS,    /* offline writes have conflicted */
+	PROBLEM_SUSPENDED,    /* an index or generated column does not fit its rows */
+	PROBLEM_GENERATED,    /* stored generated columns differ between nodes */
 	PROBLEM_KINDS
 };
 

@@ -5,6 +5,7 @@
 #include "common/clock.h"
 #include "common/cond.h"
 #include "common/log.h"
+#include "common/thread.h"
 #include "common/thread_priority.h"
 
 #include <pthread.h>
@@ -319,11 +320,10 @@ static int start_thread(void *(*body)(void *arg), struct chunk_care *c, const ch
 			struct err *e)
 {
 	pthread_t thread;
-	int rc = pthread_create(&thread, NULL, body, c);
+	int rc = thread_start(&thread, name, body, c);
 
 	if (rc != 0)
 		return err_sys(e, ERR_IO, rc, "cannot start the chunk maintenance thread");
-	pthread_setname_np(thread, name);
 	pthread_detach(thread);
 	return 0;
 }

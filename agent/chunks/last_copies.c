@@ -4,6 +4,7 @@
 #include "agent/chunks/owners.h"
 #include "agent/request/member.h"
 #include "agent/request/service.h"
+#include "common/thread.h"
 
 #include <pthread.h>
 #include <stdlib.h>
@@ -105,12 +106,11 @@ void last_copies_check(struct last_copies *l, struct job *take_job, uint64_t mem
 	}
 	l->job = take_job;
 	l->members_us = members_us;
-	if (pthread_create(&thread, NULL, run, l) != 0) {
+	if (thread_start(&thread, "chunk-remove", run, l) != 0) {
 		atomic_store(&l->running, false);
 		job_fail(take_job, ERR_NOMEM, "cannot start a thread to check the node's chunks");
 		return;
 	}
-	pthread_setname_np(thread, "chunk-remove");
 	pthread_detach(thread);
 }
 

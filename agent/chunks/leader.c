@@ -6,6 +6,7 @@
 #include "agent/request/service.h"
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/thread.h"
 #include "common/thread_priority.h"
 
 #include <pthread.h>
@@ -402,10 +403,9 @@ int chunk_leader_run(struct chunk_leader **ret_leader, struct service *service,
 	if (rc < 0)
 		return rc;
 	*ret_leader = l;
-	rc = pthread_create(&thread, NULL, run, l);
+	rc = thread_start(&thread, "chunk-heal", run, l);
 	if (rc != 0)
 		return err_sys(e, ERR_IO, rc, "cannot start the file maintenance thread");
-	pthread_setname_np(thread, "chunk-heal");
 	pthread_detach(thread);
 	return 0;
 }

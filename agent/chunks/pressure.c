@@ -4,6 +4,7 @@
 #include "agent/request/file_limits.h"
 #include "agent/request/service.h"
 #include "common/log.h"
+#include "common/thread.h"
 
 #include <pthread.h>
 #include <unistd.h>
@@ -71,10 +72,9 @@ int pressure_run(struct service *service, struct chunk_cluster *cluster, struct 
 	pthread_t thread;
 
 	pressure = (struct pressure){.service = service, .cluster = cluster};
-	int rc = pthread_create(&thread, NULL, run, &pressure);
+	int rc = thread_start(&thread, "chunk-space", run, &pressure);
 	if (rc != 0)
 		return err_sys(e, ERR_IO, rc, "cannot start the disk space thread");
-	pthread_setname_np(thread, "chunk-space");
 	pthread_detach(thread);
 	return 0;
 }

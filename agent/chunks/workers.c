@@ -1,5 +1,7 @@
 #include "agent/chunks/workers.h"
 
+#include "common/thread.h"
+
 #include <pthread.h>
 #include <stdlib.h>
 
@@ -58,10 +60,9 @@ int chunk_workers_new(struct chunk_workers **ret_workers, const struct chunk_wor
 	*ret_workers = w;
 	for (unsigned i = 0; i < o->threads; i++) {
 		pthread_t thread;
-		int rc = pthread_create(&thread, NULL, run, w);
+		int rc = thread_start(&thread, o->name, run, w);
 		if (rc != 0)
 			return err_sys(e, ERR_IO, rc, "cannot start a chunk thread");
-		pthread_setname_np(thread, o->name);
 		pthread_detach(thread);
 	}
 	return 0;

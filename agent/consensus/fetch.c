@@ -3,6 +3,7 @@
 #include "agent/base/mailbox.h"
 #include "common/log.h"
 #include "agent/base/fatal.h"
+#include "common/thread.h"
 
 #include <pthread.h>
 #include <stdlib.h>
@@ -135,12 +136,11 @@ int fetcher_new(struct fetcher **ret_fetcher, const struct loop_options *o, stru
 
 int fetcher_run(struct fetcher *f, struct err *e)
 {
-	int rc = pthread_create(&f->thread, NULL, run, f);
+	int rc = thread_start(&f->thread, "fetch", run, f);
 
 	if (rc != 0)
 		return err_sys(e, ERR_IO, rc, "cannot start the log reader thread");
 	f->running = true;
-	pthread_setname_np(f->thread, "fetch");
 	return 0;
 }
 

@@ -3,6 +3,7 @@
 #include "agent/request/service.h"
 #include "common/config/conf.h"
 #include "common/log.h"
+#include "common/thread.h"
 #include "common/tls/cert_key.h"
 #include "agent/http/direct.h"
 #include "common/tls/cert.h"
@@ -126,6 +127,15 @@ static void close_if_left(int duplicate, int listener)
 		close(duplicate);
 }
 
+/* It runs on threads that libmicrohttpd has started. */
+static enum MHD_Result handle(void *ctx, struct MHD_Connection *connection, const char *path,
+			      const char *method, const char *version, const char *data,
+			      size_t *data_n, void **exchange)
+{
+	thread_add_signal_stack();
+	return http_handle(ctx, connection, path, method, version, data, data_n, exchange);
+}
+
 static int start(struct http_daemon *d, struct err *e)
 {
 	struct http_server *s = d->server;
@@ -151,7 +161,7 @@ static int start(struct http_daemon *d, struct err *e)
 		options[0].option = MHD_OPTION_END;
 	reasons = said;
 	d->mhd = MHD_start_daemon(
-		flags, 0, NULL, NULL, http_handle, s, MHD_OPTION_EXTERNAL_LOGGER, log_mhd, NULL,
+		flags, 0, NULL, NULL, handle, s, MHD_OPTION_EXTERNAL_LOGGER, log_mhd, NULL,
 		MHD_OPTION_THREAD_POOL_SIZE, THREADS, MHD_OPTION_CONNECTION_LIMIT,
 		most < THREADS ? THREADS : most, MHD_OPTION_CONNECTION_MEMORY_LIMIT,
 		(size_t)HEADERS_BYTES, MHD_OPTION_CONNECTION_TIMEOUT, IDLE_S,

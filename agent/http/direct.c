@@ -3,6 +3,7 @@
 #include "agent/http/head.h"
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/thread.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -397,10 +398,9 @@ int http_direct_start(struct http_server *s, struct err *e)
 	if (rc == 0)
 		watch_listener(all, true);
 	for (int i = 0; i < THREADS && rc == 0; i++) {
-		rc = pthread_create(&all->threads[i].thread, NULL, run, &all->threads[i]);
+		rc = thread_start(&all->threads[i].thread, "http", run, &all->threads[i]);
 		if (rc)
 			return err_sys(e, ERR_IO, rc, "cannot start a thread");
-		pthread_setname_np(all->threads[i].thread, "http");
 	}
 	return rc; /* if it is not 0, the process exits */
 }

@@ -5,6 +5,7 @@
 #include "common/host.h"
 #include "common/json.h"
 #include "common/log.h"
+#include "common/thread.h"
 
 #include <jansson.h>
 #include <pthread.h>
@@ -64,11 +65,10 @@ int http_checker_start(struct http_server *s, struct err *e)
 	pthread_mutex_init(&s->check_lock, NULL);
 	pthread_cond_init(&s->check_filled, NULL);
 	s->checks_last = &s->checks;
-	int rc = pthread_create(&s->checker, NULL, check, s);
+	int rc = thread_start(&s->checker, "http-login", check, s);
 	if (rc)
 		return err_sys(e, ERR_IO, rc, "cannot start a thread");
 	pthread_detach(s->checker);
-	pthread_setname_np(s->checker, "http-login");
 	return 0;
 }
 

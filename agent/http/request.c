@@ -126,24 +126,56 @@ static bool one_of(const char *word, const char *const *words)
 	return false;
 }
 
+/* Returns the verb that follows the common table expressions of a WITH. */
+static struct token verb_after_with(struct slice text, size_t *at)
+{
+	struct token t, before = {0};
+	int depth = 0;
+
+	for (; (t = token_next(text, at)).kind != TOKEN_END; before = t) {
+		if (depth == 0 && token_is_char(before, ')') && t.kind == TOKEN_WORD &&
+		    !token_is_word(t, "AS"))
+			break;
+		depth += token_is_char(t, '(') - token_is_char(t, ')');
+	}
+	return t;
+}
+
+/* Does the query name system.TABLE, outside of strings and comments? */
+static bool names_system(struct slice text)
+{
+	struct token t;
+
+	if (!memmem(text.p, text.n, "system.", 7) && !memmem(text.p, text.n, "SYSTEM.", 7))
+		return false;
+	for (size_t at = 0; (t = token_next(text, &at)).kind != TOKEN_END;)
+		if (token_is_word(t, "system") && token_is_char(token_peek(text, at), '.'))
+			return true;
+	return false;
+}
+
 static void look_at(struct slice text, struct http_statement *s)
 {
-	static const char *const writing[] = {"INSERT", "UPDATE", "DELETE", "REPLACE",
-					      "CREATE", "ALTER",  "DROP",   NULL};
+	static const char *const changing[] = {"INSERT", "UPDATE", "DELETE", "REPLACE", NULL};
+	static const char *const defining[] = {"CREATE", "ALTER", "DROP", NULL};
 	static const char *const ours[] = {"CLUSTER", "GRANT", "REVOKE", "FLUSH",
 					   "SHOW",    "KILL",  NULL};
 	static const char *const objects[] = {"USER", "NAMESPACE", NULL};
 	size_t at = 0;
+	struct token verb = token_next(text, &at);
 
-	copy_upper(token_next(text, &at), s->verb, sizeof s->verb);
+	s->has_with = token_is_word(verb, "WITH");
+	if (s->has_with)
+		verb = verb_after_with(text, &at);
+	copy_upper(verb, s->verb, sizeof s->verb);
 	copy_upper(token_next(text, &at), s->object, sizeof s->object);
 	if (strcmp(s->object, "TEMP") == 0 || strcmp(s->object, "UNIQUE") == 0)
 		copy_upper(token_next(text, &at), s->object, sizeof s->object);
-	s->writes = one_of(s->verb, writing);
+	bool defines = one_of(s->verb, defining);
+	s->writes = defines || one_of(s->verb, changing);
 	s->own = one_of(s->verb, ours) || conflict_statement_is(text) ||
-		 (s->writes && one_of(s->object, objects)) ||
-		 ((strcmp(s->verb, "SELECT") == 0 || strcmp(s->verb, "WITH") == 0) &&
-		  (memmem(text.p, text.n, "system.", 7) || memmem(text.p, text.n, "SYSTEM.", 7)));
+		 (defines && one_of(s->object, objects)) ||
+		 (strcmp(s->verb, "SELECT") == 0 && names_system(text));
 }
 
 static int grow(struct http_request *r, uint32_t *max, struct err *e)

@@ -19,6 +19,7 @@
 struct http_statement {
 	char verb[16], object[24];    /* "INSERT"; "CREATE", "TABLE" */
 	bool writes;		      /* it certainly writes */
+	bool has_with;		      /* a WITH comes before the verb */
 	bool own;		      /* one of drover's own statements: a separate request */
 	size_t end;		      /* of its text in http_request.texts, where the next begins */
 	uint32_t params_at, params_n; /* those of http_request.params that it uses */

@@ -9,6 +9,7 @@
 #include "agent/http/linger.h"
 #include "agent/http/login.h"
 #include "agent/http/pages.h"
+#include "common/thread.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -49,11 +50,10 @@ int http_server_new(struct http_server **ret_server, struct service *service,
 	int rc = http_checker_start(s, e);
 	if (rc == 0)
 		rc = http_daemon_start(s, e);
-	if (rc == 0 && (errno = pthread_create(&s->keeper, NULL, keep, s)))
+	if (rc == 0 && (errno = thread_start(&s->keeper, "http-keeper", keep, s)))
 		rc = err_sys(e, ERR_IO, errno, "cannot start a thread");
 	if (rc)
 		return rc; /* the process exits */
-	pthread_setname_np(s->keeper, "http-keeper");
 	service_add_metrics(service, (struct metrics_source){http_metrics_put, s});
 	*ret_server = s;
 	return 0;

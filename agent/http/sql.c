@@ -199,10 +199,12 @@ static bool is_abandoned(const struct sql_answer *a, uint64_t *ret_since)
 	struct sql_result r;
 
 	sql_result_cursor_init(&cursor, a);
-	if (sql_result_next(&cursor, &r) != 1 || r.kind != SQL_ROWS || r.columns_n != 2 ||
-	    r.rows_n != 1 || !slice_eq(rd_bytes(&r.names), slice_str(GIVEN_UP)))
+	if (a->results_n != 3 || sql_result_next(&cursor, &r) != 1 || r.kind != SQL_ROWS ||
+	    r.columns_n != 2 || r.rows_n != 1 || !slice_eq(rd_bytes(&r.names), slice_str(GIVEN_UP)))
 		return false;
-	value_get(&r.values);
+	struct value outcome = value_get(&r.values);
+	if (outcome.type != VALUE_TEXT || !slice_eq(outcome.s, slice_str("not done")))
+		return false;
 	*ret_since = (uint64_t)value_get(&r.values).i;
 	return true;
 }
@@ -298,6 +300,7 @@ static void ask(struct exchange *x)
 		.body = buf_slice(&q->encoded),
 		.timeout_ms = sql_timeout_for(q->limit_ms, x->server->service->conf->request_ms),
 		.own_tables = q->shard > 0,
+		.authorized = q->asks, /* the node still requires some privilege to write */
 		.stop = &x->conn->ended,
 		.done = on_answer,
 		.ctx = x,

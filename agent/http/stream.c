@@ -201,6 +201,11 @@ static bool is_query(const struct http_statement *s)
 
 void http_stream_begin(struct exchange *x, const struct http_request *r, struct sql_request *head)
 {
+	/* Released versions answer a write after WITH with this status. */
+	if (r->statements_n == 1 && r->statements->has_with && r->statements->writes) {
+		exchange_fail(x, 403, "REFUSED", "the request is read-only, but would write");
+		return;
+	}
 	if (r->statements_n != 1 || !is_query(r->statements)) {
 		exchange_fail(x, 400, "INVALID_REQUEST",
 			      "only a single query can be streamed; send other requests without "

@@ -9,6 +9,8 @@
 #define SETTINGS_MAX 64 /* in one announcement */
 #define FOUNDER_KEY "founder"
 #define LIBRARIES_KEY "libraries"
+#define SQLITE_KEY "sqlite"
+#define SQLITE_OPTIONS_KEY "sqlite options"
 
 static const char *const since[] = VERSION_SINCE;
 _Static_assert(sizeof since / sizeof since[0] == VERSION_FEATURES - VERSION_FEATURES_FIRST + 1,
@@ -33,13 +35,18 @@ void announcement_put(struct buf *b, const struct announcement *a)
 	wire_varint(b, a->understands);
 	wire_varint(b, a->level);
 	wire_str(b, a->version);
-	wire_varint(b, ANNOUNCED_SETTINGS + (a->founder ? 1u : 0u) + (a->libraries ? 1u : 0u));
+	wire_varint(b, ANNOUNCED_SETTINGS + (a->founder ? 1u : 0u) + (a->libraries ? 1u : 0u) +
+			       (a->sqlite.version ? 2u : 0u));
 	for (unsigned i = 0; i < ANNOUNCED_SETTINGS; i++)
 		put_setting(b, announced_keys[i], a->settings[i]);
 	if (a->founder)
 		put_setting(b, FOUNDER_KEY, a->founder);
 	if (a->libraries)
 		put_setting(b, LIBRARIES_KEY, a->libraries);
+	if (a->sqlite.version) {
+		put_setting(b, SQLITE_KEY, a->sqlite.version);
+		put_setting(b, SQLITE_OPTIONS_KEY, a->sqlite.options);
+	}
 	if (a->incarnation.id)
 		identity_put(b, &a->incarnation);
 }
@@ -56,6 +63,10 @@ static void take_setting(struct announcement *a, struct slice key, struct slice 
 		a->founder = strtoull(text, NULL, 10);
 	if (slice_eq(key, slice_str(LIBRARIES_KEY)))
 		a->libraries = strtoull(text, NULL, 10);
+	if (slice_eq(key, slice_str(SQLITE_KEY)))
+		a->sqlite.version = (uint32_t)strtoul(text, NULL, 10);
+	if (slice_eq(key, slice_str(SQLITE_OPTIONS_KEY)))
+		a->sqlite.options = (uint32_t)strtoul(text, NULL, 10);
 	for (unsigned i = 0; i < ANNOUNCED_SETTINGS; i++) {
 		if (slice_eq(key, slice_str(announced_keys[i])))
 			a->settings[i] = strtoull(text, NULL, 10);

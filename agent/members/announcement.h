@@ -12,6 +12,7 @@
 
 #include "common/config/conf.h"
 #include "common/proto/incarnation.h"
+#include "common/sqlite/need.h"
 #include "common/version.h"
 #include "common/proto/wire.h"
 
@@ -31,9 +32,10 @@ struct announcement {
 	char version[VERSION_TEXT_MAX];
 	uint64_t settings[ANNOUNCED_SETTINGS]; /* 0: not announced */
 	struct incarnation incarnation;
-	uint64_t founder;   /* identity_founder; sent among the settings unless it is 0 */
-	uint64_t libraries; /* libraries_fingerprint; sent in the same way */
-	bool stranger;	    /* not sent: the receiver's identity_is_stranger */
+	uint64_t founder;	      /* identity_founder; sent among the settings unless it is 0 */
+	uint64_t libraries;	      /* libraries_fingerprint; sent in the same way */
+	struct sqlite_library sqlite; /* the same */
+	bool stranger;		      /* not sent: the receiver's identity_is_stranger */
 };
 
 void announcement_put(struct buf *b, const struct announcement *a);

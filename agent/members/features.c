@@ -4,8 +4,9 @@
 #include "agent/members/announcement.h"
 #include "agent/members/features_note.h"
 #include "agent/members/identity.h"
-#include "agent/members/libraries.h"
+#include "agent/store/derived/libraries.h"
 #include "agent/members/member_list.h"
+#include "agent/members/sqlite_versions.h"
 #include "agent/net/peers.h"
 #include "common/log.h"
 #include "common/proto/value.h"
@@ -21,12 +22,24 @@
 #define HOLDS_MS 5000 /* problems are reported again every second */
 
 static const unsigned levels[FEATURES_END] = {
-	[FEATURE_ANNOUNCED] = 2,   [FEATURE_FS] = 2,	     [FEATURE_MYSQL_FUNCTIONS] = 2,
-	[FEATURE_INCARNATION] = 3, [FEATURE_PRIVILEGES] = 3, [FEATURE_ZONE_RULES] = 3,
-	[FEATURE_READ_LOCK] = 3,   [FEATURE_ISOLATION] = 3,  [FEATURE_FS_SHARING] = 3,
-	[FEATURE_SETTINGS] = 3,	   [FEATURE_BACKUP] = 3,     [FEATURE_MYSQL_FORMAT_2] = 3,
-	[FEATURE_STATISTICS] = 3,  [FEATURE_ONLINE] = 3,     [FEATURE_NAMESPACE_OPTIONS] = 3,
+	[FEATURE_ANNOUNCED] = 2,
+	[FEATURE_FS] = 2,
+	[FEATURE_MYSQL_FUNCTIONS] = 2,
+	[FEATURE_INCARNATION] = 3,
+	[FEATURE_PRIVILEGES] = 3,
+	[FEATURE_ZONE_RULES] = 3,
+	[FEATURE_READ_LOCK] = 3,
+	[FEATURE_ISOLATION] = 3,
+	[FEATURE_FS_SHARING] = 3,
+	[FEATURE_SETTINGS] = 3,
+	[FEATURE_BACKUP] = 3,
+	[FEATURE_MYSQL_FORMAT_2] = 3,
+	[FEATURE_STATISTICS] = 3,
+	[FEATURE_ONLINE] = 3,
+	[FEATURE_NAMESPACE_OPTIONS] = 3,
 	[FEATURE_PLACEMENT] = 3,
+	[FEATURE_SQLITE_VERSIONS] = 4,
+	[FEATURE_DUPLICATE_LOCKS] = 4,
 };
 
 struct features {
@@ -36,6 +49,7 @@ struct features {
 	atomic_uint agreed; /* committed in group 0, perhaps not recorded in the data folder yet */
 	uint64_t libraries; /* this node's fingerprint */
 	atomic_bool mixed_libraries;
+	struct sqlite_versions *sqlite;
 	/* For each row of the member list: what was logged last, and when it may be repeated. */
 	struct told {
 		enum announcement_verdict verdict;
@@ -70,6 +84,11 @@ const atomic_bool *features_mixed_libraries(const struct features *f)
 	return &f->mixed_libraries;
 }
 
+struct sqlite_versions *features_sqlite(const struct features *f)
+{
+	return f->sqlite;
+}
+
 int features_new(struct features **ret_features, const struct features_options *o, struct err *e)
 {
 	struct features *f = calloc(1, sizeof *f);
@@ -85,6 +104,8 @@ int features_new(struct features **ret_features, const struct features_options *
 			     " supports only levels up to %d. Nothing was changed. Run the "
 			     "previous version of this node, or a later one",
 			     o->conf->data, noted, VERSION_FEATURES);
+	if (rc == 0 && !(f->sqlite = sqlite_versions_new(o->members, o->conf->id)))
+		rc = err_set(e, ERR_NOMEM, "no memory for the members' SQLite versions");
 	if (rc < 0) {
 		free(f);
 		return rc;
@@ -164,6 +185,7 @@ static struct announcement own(const struct features *f)
 		.incarnation = identity_get(f->o.identity),
 		.founder = identity_founder(f->o.identity),
 		.libraries = f->libraries,
+		.sqlite = sqlite_versions_of(f->sqlite, f->o.conf->id),
 		.settings = {[ANNOUNCED_SHARDS] = f->o.conf->shards,
 			     [ANNOUNCED_SESSIONS] = f->o.conf->sessions},
 	};
@@ -190,6 +212,7 @@ unsigned features_announced(struct features *f, uint32_t peer, struct slice body
 	if (!announcement_get(&theirs, body))
 		return 0;
 	theirs.stranger = identity_is_stranger(f->o.identity, theirs.founder);
+	sqlite_versions_heard(f->sqlite, peer, theirs.sqlite);
 	if (has_other_libraries(f, &theirs))
 		atomic_store(&f->mixed_libraries, true);
 	pthread_mutex_lock(&f->lock);

@@ -78,6 +78,10 @@ enum feature {
 	FEATURE_NAMESPACE_OPTIONS,
 	/* Group 0 holds the nodes' priorities and zones, and pinned leaders. */
 	FEATURE_PLACEMENT,
+	/* Namespaces record which versions of SQLite they depend on. */
+	FEATURE_SQLITE_VERSIONS,
+	/* Triggers call my_duplicate() (agent/store/transaction/duplicates.h). */
+	FEATURE_DUPLICATE_LOCKS,
 	FEATURES_END
 };
 
@@ -95,6 +99,8 @@ unsigned features_level_of(enum feature feature);
 unsigned features_level(const struct features *f);
 /* True while a member's last announcement has other libraries than this node (libraries.h). */
 const atomic_bool *features_mixed_libraries(const struct features *f);
+/* The members' SQLite libraries (sqlite_versions.h). They exist as long as the features. */
+struct sqlite_versions *features_sqlite(const struct features *f);
 /* {"level":1,"understands":2,"waits_for":"n3 (it says nothing: drover 0.1.0)"}; waits_for only on
  * group 0's leader while the level could be higher. */
 json_t *features_json(struct features *f);

@@ -2,6 +2,7 @@
 
 #include "common/clock.h"
 #include "common/cond.h"
+#include "common/thread.h"
 
 #include <pthread.h>
 #include <stdlib.h>
@@ -173,7 +174,7 @@ static bool hold(struct outbox *o, struct held *h)
 	pthread_mutex_lock(&o->lock);
 	struct held **at = &o->first;
 	if (!o->runs)
-		o->runs = !o->stop && pthread_create(&o->thread, NULL, run, o) == 0;
+		o->runs = !o->stop && thread_start(&o->thread, "outbox", run, o) == 0;
 	bool fits = o->runs && o->n < OUTBOX_MESSAGES_MAX &&
 		    o->size_bytes + h->size_bytes <= OUTBOX_BYTES_MAX;
 	if (fits) {

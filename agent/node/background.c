@@ -10,6 +10,7 @@
 #include "common/clock.h"
 #include "common/cond.h"
 #include "common/log.h"
+#include "common/thread.h"
 #include "common/thread_priority.h"
 #include "agent/base/fatal.h"
 
@@ -190,12 +191,11 @@ int background_new(struct background **ret_background, struct node *node, struct
 
 int background_run(struct background *b, struct err *e)
 {
-	int rc = pthread_create(&b->thread, NULL, run, b);
+	int rc = thread_start(&b->thread, "background", run, b);
 
 	if (rc != 0)
 		return err_sys(e, ERR_IO, rc, "cannot start the background thread");
 	b->running = true;
-	pthread_setname_np(b->thread, "background");
 	return 0;
 }
 

@@ -6,6 +6,7 @@
 #include "agent/request/report/comparison_result.h"
 #include "agent/request/report/lag.h"
 #include "agent/request/service.h"
+#include "agent/store/derived/derived.h"
 #include "common/tls/cert.h"
 #include "common/clock.h"
 #include "agent/base/fatal.h"
@@ -372,6 +373,27 @@ static void listen_to_source(struct service *svc)
 	}
 }
 
+static void look_at_indexes(struct service *svc)
+{
+	char name[DERIVED_NAME_BYTES], namespace[SQL_NAMESPACE_MAX];
+	uint64_t id;
+
+	for (uint32_t g = 0; g < svc->groups_n; g++) {
+		if (!derived_find_suspended(shard_store(svc->shards->of[g]), &id, name) ||
+		    !namespace_list_name(svc->namespace_list, id, namespace, sizeof namespace))
+			continue;
+		problem_found(
+			svc->problems, PROBLEM_SUSPENDED, 0, 0,
+			"the node's log has a query that lists any duplicates; change or delete "
+			"those rows and run REINDEX, or drop the index; see drover-versions(7)",
+			"an index or generated column is suspended (%s in namespace %s): under "
+			"SQLite %s some rows are duplicates or cannot be computed",
+			name, namespace, sqlite3_libversion());
+		return;
+	}
+	problem_gone(svc->problems, PROBLEM_SUSPENDED, 0);
+}
+
 void checkup(struct checkup *c)
 {
 	uint64_t now_ms = clock_mono_ms();
@@ -386,6 +408,7 @@ void checkup(struct checkup *c)
 	look_at_memory(c->service);
 	look_at_clock(c->service);
 	look_at_certificates(c);
+	look_at_indexes(c->service);
 	comparison_result_report(c->service);
 	c->at_ms = now_ms;
 }

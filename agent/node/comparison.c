@@ -7,6 +7,7 @@
 #include "common/clock.h"
 #include "common/json.h"
 #include "common/log.h"
+#include "common/thread.h"
 #include "common/thread_priority.h"
 
 #include <semaphore.h>
@@ -38,6 +39,7 @@ struct round {
 	size_t namespaces_n, n;
 	struct member_row members[CLIENT_NODES_MAX];
 	struct digest_vote votes[CLIENT_NODES_MAX];
+	json_t *generated; /* the first table whose generated columns differ; or NULL */
 };
 
 static uint64_t least(uint64_t a, uint64_t b)
@@ -131,6 +133,15 @@ static void await_meta(struct round *r)
 		sleep_ms(r->c, POLL_MS);
 }
 
+static void compare_namespace(struct round *r, const char *name)
+{
+	const char *table = digest_vote_generated(r->votes, r->n, name);
+
+	digest_vote_count(r->votes, r->n, name);
+	if (table && !r->generated)
+		r->generated = json_pack("{s:s,s:s}", "namespace", name, "table", table);
+}
+
 /* Digests are listed by name, and a name can be dropped and reused. So only namespaces that existed
  * during the whole round are compared, among members that have passed its barrier in group 0. */
 static void compare_group(struct round *r, uint32_t group)
@@ -149,7 +160,7 @@ static void compare_group(struct round *r, uint32_t group)
 		if (r->namespaces[k].group == group &&
 		    namespace_list_name(r->c->svc->namespace_list, r->namespaces[k].id, name,
 					sizeof name))
-			digest_vote_count(r->votes, r->n, name);
+			compare_namespace(r, name);
 	for (size_t i = 0; i < r->n; i++) {
 		r->votes[i].missing |= !quorum || !r->votes[i].digests;
 		json_decref(r->votes[i].digests);
@@ -208,11 +219,14 @@ static void store(const struct round *r, uint64_t took_ms)
 		 r->n, (double)took_ms / 1e3, json_object_size(diverged), json_array_size(missing));
 	uint64_t complete_us =
 		json_array_size(missing) ? json_field_count(last, "complete_us") : now_us;
+	json_t *generated = r->generated || !json_array_size(missing)
+				    ? r->generated
+				    : json_object_get(last, "generated");
 	comparison_result_put(r->c->svc,
-			      json_pack("{s:I,s:I,s:I,s:o,s:o}", "at_us", (json_int_t)now_us,
+			      json_pack("{s:I,s:I,s:I,s:o,s:o,s:O*}", "at_us", (json_int_t)now_us,
 					"complete_us", (json_int_t)complete_us, "took_ms",
 					(json_int_t)took_ms, "diverged", diverged, "missing",
-					missing));
+					missing, "generated", generated));
 	json_decref(last);
 }
 
@@ -227,7 +241,8 @@ static bool is_due(struct service *svc)
 	/* Also with the schedule turned off, or a finding could never be cleared. */
 	if (json_object_size(json_object_get(last, "diverged")))
 		wait_ms = least(wait_ms, MINUTE_MS + rest_ms);
-	else if (every_ms && json_array_size(json_object_get(last, "missing")))
+	else if (json_object_get(last, "generated") ||
+		 (every_ms && json_array_size(json_object_get(last, "missing"))))
 		wait_ms = least(wait_ms, HOUR_MS + rest_ms);
 	json_decref(last);
 	if (at_ms == 0)
@@ -253,6 +268,7 @@ static void compare(struct comparison *c, uint64_t term)
 			store(r, clock_mono_ms() - begun_ms);
 		client_free(r->client);
 	}
+	json_decref(r->generated);
 	free(r->namespaces);
 	free(r);
 }
@@ -279,12 +295,11 @@ int comparison_start(struct comparison **ret_comparison, struct service *svc, st
 	c->svc = svc;
 	sem_init(&c->wake, 0, 0);
 	comparison_result_report(svc);
-	int rc = pthread_create(&c->thread, NULL, run, c);
+	int rc = thread_start(&c->thread, "comparison", run, c);
 	if (rc) {
 		free(c);
 		return err_sys(e, ERR_IO, rc, "cannot start a thread");
 	}
-	pthread_setname_np(c->thread, "comparison");
 	*ret_comparison = c;
 	return 0;
 }

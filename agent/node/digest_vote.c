@@ -69,6 +69,27 @@ void digest_vote_count(struct digest_vote *votes, size_t n, const char *namespac
 	}
 }
 
+const char *digest_vote_generated(const struct digest_vote *votes, size_t n, const char *namespace)
+{
+	const char *table;
+	json_t *hex;
+
+	for (const struct digest_vote *a = votes; a < votes + n; a++) {
+		for (const struct digest_vote *b = a + 1; b < votes + n; b++) {
+			if (!agrees(a, b, namespace) && !agrees(b, a, namespace))
+				continue;
+			json_object_foreach(field(a, "generated", namespace), table, hex)
+			{
+				json_t *other =
+					json_object_get(field(b, "generated", namespace), table);
+				if (other && !json_equal(hex, other))
+					return table;
+			}
+		}
+	}
+	return NULL;
+}
+
 bool digest_vote_is_decided(const struct digest_vote *votes, size_t n)
 {
 	size_t count = 0;

@@ -28,6 +28,10 @@ struct digest_vote {
 bool digest_vote_has_quorum(const struct digest_vote *votes, size_t n);
 /* Compares one namespace, and adds to the results. */
 void digest_vote_count(struct digest_vote *votes, size_t n, const char *namespace);
+/* The name of a table in the namespace whose STORED generated columns differ between members that
+ * agree on its other columns; or NULL. It is borrowed from their responses. No member is wrong:
+ * each has the values that its SQLite computes. */
+const char *digest_vote_generated(const struct digest_vote *votes, size_t n, const char *namespace);
 /* Is a majority of the voters right about everything, so that the others can be rebuilt? */
 bool digest_vote_is_decided(const struct digest_vote *votes, size_t n);
 

@@ -2,6 +2,7 @@
 
 #include "agent/request/service.h"
 #include "common/log.h"
+#include "common/thread.h"
 
 #include <pthread.h>
 #include <stdio.h>
@@ -102,11 +103,10 @@ static void *watch(void *arg)
 int disk_watch_run(struct service *svc, struct err *e)
 {
 	pthread_t thread;
-	int rc = pthread_create(&thread, NULL, watch, svc);
+	int rc = thread_start(&thread, "disk-watch", watch, svc);
 
 	if (rc != 0)
 		return err_sys(e, ERR_IO, rc, "cannot start the disk monitor thread");
-	pthread_setname_np(thread, "disk-watch");
 	pthread_detach(thread);
 	return 0;
 }

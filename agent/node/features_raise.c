@@ -2,6 +2,7 @@
 
 #include "agent/members/announcement.h"
 #include "agent/members/features.h"
+#include "agent/members/sqlite_versions.h"
 #include "agent/request/member.h"
 #include "agent/request/service.h"
 #include "common/rpc.h"
@@ -57,6 +58,9 @@ static void on_list(void *ctx, int status, struct slice body)
 	json_t *root = status == 0 ? json_loadb((const char *)body.p, body.n, 0, NULL) : NULL;
 	json_int_t said = json_integer_value(json_object_get(root, "understands"));
 
+	if (root)
+		sqlite_versions_heard(features_sqlite(r->service->features), r->asked,
+				      sqlite_library_of_json(json_object_get(root, "sqlite")));
 	if (root)
 		atomic_store(&r->answer, said > VERSION_FEATURES_FIRST && said < UINT16_MAX
 						 ? (unsigned)said

@@ -7,6 +7,7 @@
 #include "common/clock.h"
 #include "common/cond.h"
 #include "common/hist.h"
+#include "common/thread.h"
 
 #include <errno.h>
 #include <pthread.h>
@@ -111,12 +112,11 @@ int live_stats_new(struct live_stats **ret_live_stats, struct node *node, struct
 	}
 	pthread_mutex_init(&p->lock, NULL);
 	cond_init_monotonic(&p->wake);
-	rc = pthread_create(&p->thread, NULL, run, p);
+	rc = thread_start(&p->thread, "live stats", run, p);
 	if (rc != 0) {
 		free(p);
 		return err_sys(e, ERR_IO, rc, "cannot start the live statistics thread");
 	}
-	pthread_setname_np(p->thread, "live stats");
 	*ret_live_stats = p;
 	return 0;
 }

@@ -217,12 +217,11 @@ static int check_log_reaches(struct node *n, uint32_t g, uint64_t *ret_held, str
 	struct wal_group_state ws;
 	uint64_t held;
 	char name[32];
-	/* On a replica the data may be ahead of the log: replica.h. */
-	if (agent_conf_is_replica(n->service.conf))
-		return 0;
+	/* This also opens each file, which rebuilds outdated indexes before anyone reads them. */
 	int rc = store_held(shard_store(n->shards.of[g]), &held, e);
 
-	if (rc < 0)
+	/* On a replica the data may be ahead of the log: replica.h. */
+	if (rc < 0 || agent_conf_is_replica(n->service.conf))
 		return rc;
 	wal_group(n->service.wal, g, &ws);
 	*ret_held = held;

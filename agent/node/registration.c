@@ -3,6 +3,7 @@
 #include "agent/consensus/recover.h"
 #include "agent/members/features.h"
 #include "agent/members/identity.h"
+#include "agent/members/sqlite_versions.h"
 #include "agent/node/features_raise.h"
 #include "agent/node/node.h"
 #include "agent/request/member.h"
@@ -101,16 +102,22 @@ static void next_member(struct registration *h, struct link_identity *ret_expect
 	free(rows);
 }
 
-static void ask(struct registration *h, unsigned method, struct slice body, rpc_done *done)
+/* `id`: the member to ask; 0: the next one. */
+static void ask(struct registration *h, uint32_t id, unsigned method, struct slice body,
+		rpc_done *done)
 {
 	char address[CONF_ADDRESS_MAX];
-	struct link_identity expect;
+	struct link_identity expect = {.kind = LINK_NODE, .node_id = id};
+	struct member_row row;
 	struct err e;
 
 	if (h->conn)
 		rpc_conn_free(h->conn);
 	h->conn = NULL;
-	next_member(h, &expect, address);
+	if (id && member_list_find(h->node->service.members, id, &row))
+		memcpy(address, row.rpc, sizeof address);
+	else
+		next_member(h, &expect, address);
 	if (!address[0] ||
 	    rpc_conn_new(&h->conn, h->node->service.hub, address, &expect, NULL, NULL, &e))
 		return;
@@ -119,13 +126,13 @@ static void ask(struct registration *h, unsigned method, struct slice body, rpc_
 		atomic_store(&h->asking, false);
 }
 
-static void ask_leader(struct registration *h, const struct member_request *r)
+static void ask_leader(struct registration *h, uint32_t id, const struct member_request *r)
 {
 	struct buf b;
 
 	buf_init(&b, MEMBER_REQUEST_BYTES_MAX);
 	member_request_encode(&b, r);
-	ask(h, RPC_MEMBER, buf_slice(&b), on_answer);
+	ask(h, id, RPC_MEMBER, buf_slice(&b), on_answer);
 	buf_done(&b);
 }
 
@@ -142,7 +149,7 @@ static bool renew_certificate(struct registration *h, uint64_t now_ms)
 	buf_init(&b, MEMBER_REQUEST_BYTES_MAX);
 	bool wants = trust_wants_certificate(h->node->service.trust, &b);
 	if (wants)
-		ask(h, RPC_CERT, buf_slice(&b), on_certificate);
+		ask(h, 0, RPC_CERT, buf_slice(&b), on_certificate);
 	buf_done(&b);
 	return wants;
 }
@@ -174,7 +181,23 @@ static void tell_address(struct registration *h)
 	if (leads_meta(h->node))
 		member_moved(&h->node->service);
 	else
-		ask_leader(h, &r);
+		ask_leader(h, 0, &r);
+}
+
+static void tell_sqlite(struct registration *h)
+{
+	struct service *svc = &h->node->service;
+	struct member_request r = {.op = MEMBER_SQLITE, .id = svc->conf->id};
+	struct core_view v;
+
+	if (!sqlite_versions_unrecorded(features_sqlite(svc->features), &r.sqlite) ||
+	    !features_on(svc->features, FEATURE_SQLITE_VERSIONS))
+		return;
+	service_view(svc, META_GROUP, &v);
+	if (v.leader == svc->conf->id)
+		member_record_sqlite(svc, &r);
+	else if (v.leader)
+		ask_leader(h, v.leader, &r);
 }
 
 static bool is_alone(struct node *n)
@@ -249,4 +272,6 @@ void registration_step(struct registration *h, uint64_t now_ms)
 	h->at_ms = now_ms + TELL_MS;
 	if (!renew_certificate(h, now_ms))
 		tell_address(h);
+	if (!atomic_load(&h->asking))
+		tell_sqlite(h);
 }

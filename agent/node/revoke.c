@@ -3,6 +3,7 @@
 #include "agent/members/users.h"
 #include "agent/node/node.h"
 #include "agent/request/sessions.h"
+#include "common/thread.h"
 
 #include <pthread.h>
 #include <unistd.h>
@@ -37,11 +38,10 @@ static void *watch(void *arg)
 int revoke_run(struct node *n, struct err *e)
 {
 	pthread_t thread;
-	int rc = pthread_create(&thread, NULL, watch, n);
+	int rc = thread_start(&thread, "revoke", watch, n);
 
 	if (rc)
 		return err_sys(e, ERR_IO, rc, "cannot start the revocation thread");
-	pthread_setname_np(thread, "revoke");
 	pthread_detach(thread);
 	return 0;
 }

@@ -45,7 +45,8 @@ struct plan_session {
 	/* Every node knows our functions of MySQL (FEATURE_MYSQL_FUNCTIONS), or at least this one
 	 * does, which answers the reads outside of transactions. Without them SQLite's answer. */
 	bool functions, reads_here;
-	bool format_2; /* FEATURE_MYSQL_FORMAT_2 */
+	bool format_2;		 /* FEATURE_MYSQL_FORMAT_2 */
+	bool reports_duplicates; /* FEATURE_DUPLICATE_LOCKS */
 	/* Of the functions in the statement that the session answers (calls.h), in their order.
 	 * `describes`: the statement is not to run, and they may have any value. */
 	const struct value *answers;
@@ -55,6 +56,7 @@ struct plan_session {
 	uint32_t params_n;
 	const struct results *results; /* of stored functions: routine/results.h */
 	const struct frame *frame;     /* of the routine whose statement it is; NULL: none */
+	bool dynamic; /* it comes from PREPARE, and sees no variables of the routine */
 	/* The i-th database's name; NULL after the last. */
 	const char *(*databases)(void *ctx, size_t i);
 	/* The user's in a database (common/proto/privileges.h); NULL: all. */
@@ -100,6 +102,7 @@ struct plan_column {
 	bool fraction;	/* of a query in FROM: typed.fraction */
 	bool computed;	/* by a view, subquery or UNION, so it may not fit its type */
 	bool coercible; /* a literal's text: what it is compared with decides about the collation */
+	bool dumped;	/* a dump must be able to tell reals from integers: dump/dump_rows.h */
 };
 
 /* What a statement assigns while it runs. */
@@ -188,6 +191,8 @@ struct plan {
 	enum plan_temporary temporary;
 	/* It names the caller's per-user tables as they are stored (agent/planner/per_user.h). */
 	bool per_user;
+	/* If p is set: the session's DUMP_ROWS_VARIABLE after success (dump/dump_rows.h). */
+	struct slice restores;
 	struct slice first_use; /* PLAN_WAITS: the per-user table to create for the caller */
 	/* It has what was true only while it was planned, as LAST_INSERT_ID(), or is no statement
 	 * on rows. */
@@ -197,9 +202,9 @@ struct plan {
 	uint32_t needs;
 	char needs_in[SQL_NAMESPACE_MAX];
 	bool authorized;
-	/* Those that it takes for texts, for numbers, and for operands of exact arithmetic, by
-	 * plan_param_bit. */
-	uint64_t text_params, number_params, sum_params;
+	/* Those that it takes for texts, for numbers, for operands of exact arithmetic, and for
+	 * anything but text with a zero byte, by plan_param_bit. */
+	uint64_t text_params, number_params, sum_params, zero_free_params;
 	uint64_t schema; /* the entry whose definitions it was planned with; 0: none */
 	struct buf sql;	 /* the translated statements, one after another */
 	uint32_t ends[PLAN_STATEMENTS_MAX];

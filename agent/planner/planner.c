@@ -16,6 +16,7 @@
 #include "agent/planner/dml/stored.h"
 #include "agent/planner/dml/update.h"
 #include "agent/planner/dml/view_change.h"
+#include "agent/planner/dump/dump_definition.h"
 #include "agent/planner/expr/variable.h"
 #include "agent/planner/parse/parse.h"
 #include "agent/planner/per_user.h"
@@ -93,6 +94,8 @@ static const struct planner planners[] = {
 	{AST_ALTER_DATABASE, plan_alter_database, PLAN_NOTHING},
 	{AST_OTHER, plan_other, PLAN_NOTHING},
 };
+
+static const struct planner dumped = {AST_CREATE_TABLE, dump_definition_load, PLAN_WRITE};
 
 static const struct planner *planner_of(const struct ast *x)
 {
@@ -419,9 +422,10 @@ static int plan_tree(struct plan *d, struct slice sql, unsigned modes, struct as
 	if (p && (is_on_rows(x) || p->becomes == PLAN_WRITE) &&
 	    (s->variables->modes & MODE_SQLITE || is_of_sqlite(x)))
 		p = NULL;
+	if (x && dump_definition_is_in(sql, x))
+		p = &dumped;
 
-	if (x && s->frame)
-		frame_put(s->frame, x, &d->memory);
+	bool has_variables = x && s->frame && !s->dynamic && frame_put(s->frame, x, &d->memory);
 	if (p) {
 		mysql_database_resolve(&m, x);
 		temporary_resolve(&m, x);
@@ -450,6 +454,11 @@ static int plan_tree(struct plan *d, struct slice sql, unsigned modes, struct as
 		rc = m.rc = err_set(e, ERR_REFUSED,
 				    "#1235/42000 This version of drover doesn't yet support 'this "
 				    "statement on a temporary table'");
+	/* The fallback translates the text, in which a variable would be taken for a column. */
+	if (rc == PLAN_NOT && has_variables) {
+		report_uncovered(&m, x);
+		rc = m.rc = ERR_REFUSED;
+	}
 	if (d->temporary)
 		temporary_tell(&m);
 	bool fleeting = d->fleeting;

@@ -1,5 +1,7 @@
 #include "agent/repository/parallel.h"
 
+#include "common/thread.h"
+
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdbool.h>
@@ -33,7 +35,7 @@ int parallel_run(size_t n, unsigned threads, parallel_task *task, void *ctx, str
 	size_t running = 1;
 
 	while (running < n && running < threads && running < PARALLEL_THREADS_MAX &&
-	       pthread_create(&others[running], NULL, work, &r) == 0)
+	       thread_start(&others[running], "repository", work, &r) == 0)
 		running++;
 	work(&r);
 	while (--running)

@@ -102,12 +102,12 @@ static void word_namespace_error(struct job *job)
 {
 	struct store_request *r = &job->request;
 
-	if (r->status == ERR_SQL && strstr(r->err.text, "UNIQUE constraint"))
+	if (r->status == ERR_SQL && slice_begins(slice_str(r->err.text), "UNIQUE constraint"))
 		r->status = err_set(&r->err, ERR_EXISTS,
 				    "namespace '%s' already exists; use CREATE NAMESPACE IF NOT "
 				    "EXISTS to ignore this",
 				    job->name);
-	else if (r->status == ERR_SQL && strstr(r->err.text, "integer overflow"))
+	else if (r->status == ERR_SQL && slice_begins(slice_str(r->err.text), "integer overflow"))
 		r->status =
 			err_set(&r->err, ERR_LIMIT, "the cluster is at its limit of %d namespaces",
 				NAMESPACE_LIST_MAX);

@@ -292,7 +292,7 @@ bool command_written(struct job *job)
 	struct store_request *r = &job->request;
 	struct command *c = job->command;
 
-	if (r->status != ERR_SQL || !strstr(r->err.text, "integer overflow") ||
+	if (r->status != ERR_SQL || !slice_begins(slice_str(r->err.text), "integer overflow") ||
 	    (c->verb != COMMAND_CREATE_USER && !is_grant(c)))
 		return false;
 	if (c->verb == COMMAND_CREATE_USER) {

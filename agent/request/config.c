@@ -59,7 +59,7 @@ static void executed(struct job *job, uint64_t index)
 		record(job);
 		snprintf(text, sizeof text, "{\"index\":%" PRIu64 "}", index);
 		reply(job, 0, text);
-	} else if (strstr(job->request.err.text, "NOT NULL")) {
+	} else if (slice_begins(slice_str(job->request.err.text), "NOT NULL")) {
 		reply(job, ERR_CONFLICT, "the settings were changed concurrently; try again");
 	} else {
 		reply(job, job->request.status, job->request.err.text);

@@ -8,6 +8,7 @@
 #include "agent/request/service.h"
 #include "common/client.h"
 #include "common/clock.h"
+#include "common/thread.h"
 
 #include <pthread.h>
 #include <stdio.h>
@@ -317,11 +318,10 @@ int forward_start(struct service *svc, struct err *e)
 int forward_watch(struct service *svc, struct err *e)
 {
 	struct forward *f = svc->forward;
-	int rc = pthread_create(&f->watcher, NULL, watch, f);
+	int rc = thread_start(&f->watcher, "forward", watch, f);
 
 	if (rc != 0)
 		return err_sys(e, ERR_IO, rc, "cannot start a thread");
 	f->watches = true;
-	pthread_setname_np(f->watcher, "forward");
 	return 0;
 }

@@ -4,6 +4,7 @@
 #include "agent/members/announcement.h"
 #include "agent/members/identity.h"
 #include "agent/members/roles.h"
+#include "agent/members/sqlite_versions.h"
 #include "agent/request/answer.h"
 #include "agent/request/events.h"
 #include "agent/request/join_token.h"
@@ -220,14 +221,31 @@ static bool write_level(struct job *job, const struct ground *g, uint8_t level)
 	bool has_defaults = job->service->conf->initial_mysql_defaults &&
 			    level >= features_level_of(FEATURE_SETTINGS) &&
 			    !features_on(job->service->features, FEATURE_SETTINGS);
+	size_t libraries_n =
+		level >= features_level_of(FEATURE_SQLITE_VERSIONS) ? g->view.rows_n : 0;
 	struct sql_writer w;
 
-	sql_request_begin(&w, &job->own, &head, 1u + has_id + has_defaults);
+	sql_request_begin(&w, &job->own, &head, 1u + has_id + has_defaults + (uint32_t)libraries_n);
 	sql_request_add(&w, slice_str(RAISE), v, 2);
+	for (size_t i = 0; i < libraries_n; i++) {
+		struct member_sqlite fact = {.id = g->rows[i].id};
+		fact.library = sqlite_versions_of(features_sqlite(job->service->features), fact.id);
+		sqlite_versions_write(&w, &fact);
+	}
 	if (has_id)
 		put_incarnation(&w, job, FIRST_INCARNATION, &first);
 	if (has_defaults)
 		sql_request_add(&w, slice_str(MYSQL_DEFAULTS), NULL, 0);
+	return buf_ok(&job->own);
+}
+
+static bool write_sqlite(struct job *job)
+{
+	struct sql_request head = {.mode = SQL_WRITE, .level = SQL_LINEARIZABLE};
+	struct sql_writer w;
+
+	sql_request_begin(&w, &job->own, &head, 1);
+	sqlite_versions_write(&w, &job->member->sqlite);
 	return buf_ok(&job->own);
 }
 
@@ -350,7 +368,8 @@ void member_done(struct job *take_job)
 		job_fail(take_job, ERR_REFUSED,
 			 "'%s' is the last admin, and the cluster needs at least one",
 			 take_job->member->name);
-	} else if (r->status == ERR_SQL && strstr(r->err.text, "integer overflow")) {
+	} else if (r->status == ERR_SQL &&
+		   slice_begins(slice_str(r->err.text), "integer overflow")) {
 		job_fail(take_job, ERR_BUSY, "the members were changed concurrently; try again");
 	} else {
 		job_fail_err(take_job, &r->err);
@@ -364,6 +383,12 @@ static bool may(const struct job *job, struct err *e)
 	const struct link_identity *who = rpc_call_peer(job->call);
 	const struct member_request *r = job->member;
 
+	if (r->op == MEMBER_SQLITE) {
+		if (who->role == LINK_ROLE_NODE && (!r->sqlite.id || who->node_id == r->sqlite.id))
+			return true;
+		err_set(e, ERR_AUTH, "only a node itself can report its SQLite version");
+		return false;
+	}
 	if (job->kind == JOB_JOIN ? who->role == LINK_ROLE_JOIN : who->role == LINK_ROLE_ADMIN)
 		return true;
 	/* A node may say where it is, and leave (console/kubernetes/pod_leave.h). */
@@ -495,9 +520,10 @@ void member_call(struct job *take_job)
 		job_fail_err(job, &e);
 	else if (is_about_users(job->member))
 		change_user(job);
-	else if (job->member->op != MEMBER_TOKEN)
+	else if (job->member->op != MEMBER_TOKEN && job->member->op != MEMBER_SQLITE)
 		change(job, UNCHECKED);
-	else if (write_token(job, job->member))
+	else if (job->member->op == MEMBER_TOKEN ? write_token(job, job->member)
+						 : write_sqlite(job))
 		submit(job);
 	else
 		job_fail(job, ERR_NOMEM, "no memory for the request");
@@ -562,6 +588,16 @@ void member_moved(struct service *svc)
 	struct job *job = own_job(svc, &r);
 	if (job)
 		change(job, UNCHECKED);
+}
+
+void member_record_sqlite(struct service *svc, const struct member_request *r)
+{
+	struct job *job = own_job(svc, r);
+
+	if (job && write_sqlite(job))
+		submit(job);
+	else if (job)
+		job_fail(job, ERR_NOMEM, "no memory");
 }
 
 /* --- the list --- */
@@ -632,9 +668,10 @@ void member_answer_list(struct service *svc, struct job *take_job)
 	for (uint32_t i = 0; i < svc->groups_n; i++)
 		json_array_append_new(groups, group_json(svc, i, &g));
 	reply_json(take_job,
-		   json_pack("{s:i,s:i,s:b,s:I,s:o,s:o}", "answered_by", (int)svc->conf->id,
+		   json_pack("{s:i,s:i,s:b,s:I,s:o,s:o,s:o}", "answered_by", (int)svc->conf->id,
 			     "understands", VERSION_FEATURES, "kept", g.view.kept, "index",
 			     (json_int_t)member_list_index(svc->members), "members", members,
-			     "groups", groups));
+			     "groups", groups, "sqlite",
+			     sqlite_versions_json(features_sqlite(svc->features))));
 	ground_done(&g);
 }

@@ -60,6 +60,8 @@ void member_answer_list(struct service *svc, struct job *take_job);
  * addresses become those of agent.ini. They do nothing unless this node leads group 0. */
 void member_alone(struct service *svc, const struct incarnation *renewed);
 void member_moved(struct service *svc);
+/* Carries out a MEMBER_SQLITE of this node, if it leads group 0. */
+void member_record_sqlite(struct service *svc, const struct member_request *r);
 /* Raises the feature level (features.h), if the members are still those that were found to
  * understand it. The entry that enables FEATURE_INCARNATION also gives the cluster its id. */
 void member_raise(struct service *svc, uint32_t level);

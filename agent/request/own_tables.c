@@ -147,8 +147,12 @@ static void replace(struct trial *t, struct buf *take_body, void (*route)(struct
 	job->own = *take_body;
 	trial_free(t);
 	buf_clear(&job->request.results);
-	job->request = (struct store_request){
-		.sql = &job->sql, .owner = job, .offset = -1, .results = job->request.results};
+	job->request = (struct store_request){.sql = &job->sql,
+					      .owner = job,
+					      .offset = -1,
+					      .stop = job->request.stop,
+					      .sender = job->request.sender,
+					      .results = job->request.results};
 	job->index = 0;
 	if (buf_ok(&job->own) && sql_request_decode(buf_slice(&job->own), &job->sql))
 		route(job);
@@ -348,6 +352,17 @@ static void prepare_shard(struct trial *t)
 	refuse(t, &e);
 }
 
+/* "No such table" could be wrong, and an application might go on to create the table. */
+static void refuse_unresolved(struct trial *t, const struct sql_answer *a)
+{
+	struct err e;
+
+	err_set(&e, a->status,
+		"'%s' is no shared table, and per-user tables cannot be looked up: %.*s", t->table,
+		(int)a->message.n, (const char *)a->message.p);
+	refuse(t, &e);
+}
+
 /* Takes the answer to LOOK: do the definition and the user's table exist? */
 static void looked(void *ctx, int status, struct slice body)
 {
@@ -355,7 +370,7 @@ static void looked(void *ctx, int status, struct slice body)
 	char own[NAME_MAX_BYTES + LINK_NAME_MAX + 1];
 	size_t definition_n = strlen(t->table) + 1;
 	struct sql_result_cursor cursor;
-	struct sql_answer a;
+	struct sql_answer a = {.status = status ? status : ERR_PROTOCOL, .message = body};
 	struct sql_result r = {0};
 	struct buf sql;
 	bool defined = false, there = false;
@@ -366,6 +381,9 @@ static void looked(void *ctx, int status, struct slice body)
 		keep_stored(t, &a, &cursor);
 		if (sql_result_next(&cursor, &r) != 1)
 			r.rows_n = 0;
+	} else if (a.status != ERR_NOT_FOUND && t->job->sql.step == SQL_STEP_NONE) {
+		refuse_unresolved(t, &a);
+		return;
 	}
 	for (uint64_t i = 0; i < r.rows_n; i++) {
 		bool index = value_get(&r.values).i;
@@ -425,10 +443,10 @@ static bool is_drop(const struct job *job, const char *table)
 /* The table that the request has failed for, if it may be a per-user table; else NULL. */
 static const char *missing_table(const struct job *job)
 {
-	const char *missing = strstr(job->request.err.text, MISSING);
+	const char *missing = job->request.err.text;
 
-	if (!missing || job->own_tables >= OWN_TABLES_MAX || job_role(job) == LINK_ROLE_NODE ||
-	    strchr(missing, '@') || job->sql.attached.n)
+	if (!slice_begins(slice_str(missing), MISSING) || job->own_tables >= OWN_TABLES_MAX ||
+	    job_role(job) == LINK_ROLE_NODE || strchr(missing, '@') || job->sql.attached.n)
 		return NULL;
 	missing += strlen(MISSING);
 	if (strncmp(missing, "main.", 5) == 0)

@@ -3,6 +3,7 @@
 #include "agent/request/answer.h"
 #include "agent/request/service.h"
 #include "common/cond.h"
+#include "common/thread.h"
 #include "common/thread_priority.h"
 
 #include <errno.h>
@@ -312,12 +313,10 @@ int pool_new(struct pool **ret_pool, struct service *svc, struct err *e)
 
 static int start(struct worker *w)
 {
-	int rc = pthread_create(&w->thread, NULL, run, w);
+	int rc = thread_start(&w->thread, "reader", run, w);
 
-	if (rc == 0) {
+	if (rc == 0)
 		w->running = true;
-		pthread_setname_np(w->thread, "reader");
-	}
 	return rc;
 }
 
@@ -407,11 +406,10 @@ int pool_run(struct pool *p, struct err *e)
 	for (unsigned i = 0; i < p->readers && rc == 0; i++)
 		rc = start(&p->workers[i]);
 	if (rc == 0)
-		rc = pthread_create(&p->foreman, NULL, watch, p);
+		rc = thread_start(&p->foreman, "foreman", watch, p);
 	if (rc != 0)
 		return err_sys(e, ERR_IO, rc, "cannot start a reader thread");
 	p->foreman_runs = true;
-	pthread_setname_np(p->foreman, "foreman");
 	return 0;
 }
 

@@ -74,6 +74,12 @@ static void turn_to_write(struct job *job)
 	service_write(job);
 }
 
+static bool is_syntax_error(struct slice message)
+{
+	return slice_begins(message, "near \"") || slice_begins(message, "incomplete input") ||
+	       slice_begins(message, "unrecognized token");
+}
+
 /* An error may only mean that this node does not have a table, column or row yet; then the leader
  * decides. Statements that cannot be parsed here cannot be parsed there either. */
 static bool may_be_behind(const struct job *job)
@@ -81,9 +87,8 @@ static bool may_be_behind(const struct job *job)
 	const struct store_request *r = &job->request;
 
 	return r->status == ERR_SQL && !parts_begun(r) && job->sql.mode == SQL_AUTO &&
-	       job->sql.level == SQL_SESSION && !strstr(r->err.text, "syntax error") &&
-	       !strstr(r->err.text, "incomplete input") &&
-	       !strstr(r->err.text, "unrecognized token") && service_may_write(job);
+	       job->sql.level == SQL_SESSION && !is_syntax_error(slice_str(r->err.text)) &&
+	       service_may_write(job);
 }
 
 /* The definitions that the reads may have met are known only now. */
@@ -117,6 +122,15 @@ static void update_limits(struct worker *w)
 
 	reader_set_limits(w->reader, w == &w->pool->here ? HERE_MS_MAX : conf->statement_ms,
 			  conf->rows);
+}
+
+/* Snapshots are read with the store's limits, which an idle shard does not update. */
+static void update_snapshot_limits(const struct job *job)
+{
+	struct store_options o;
+
+	shard_store_options(job->service->shards->of[job->group], &o);
+	store_set_read_limits(store_of(job), &o);
 }
 
 /* When a store moves, its old folder is removed, and a namespace without a file reads as empty. So
@@ -205,6 +219,7 @@ static void run_reads(struct worker *w, struct job **jobs, size_t n)
 static void run_cross_read(struct worker *w, struct job *job)
 {
 	update_limits(w);
+	update_snapshot_limits(job);
 	cross_read_run(job, w->reader);
 }
 
@@ -218,6 +233,7 @@ static uint64_t left_ms(const struct job *job)
 /* false: it needs more than ms_max, or the store's thread. */
 static bool read_step(struct job *job, uint32_t ms_max, struct result_stream *stream)
 {
+	update_snapshot_limits(job);
 	if (!(job->sql.flags & SQL_SNAPSHOT))
 		return store_transaction_read(store_of(job), job->ns, &job->request, ms_max);
 	result_stream_attach(stream, job, ms_max == 0, NULL);

@@ -2,6 +2,7 @@
 
 #include "agent/members/identity.h"
 #include "agent/members/settings.h"
+#include "agent/members/sqlite_versions.h"
 #include "agent/request/answer.h"
 #include "agent/request/certificates.h"
 #include "agent/request/placement/placement.h"
@@ -324,6 +325,7 @@ static void add_rest(struct service *svc, const struct hub_stats *hs, json_t *ro
 	json_object_set_new(root, "serving", json_boolean(atomic_load(&svc->serving)));
 	json_object_set_new(root, "health", health_json(svc));
 	json_object_set_new(root, "features", features_json(svc->features));
+	json_object_set_new(root, "sqlite", sqlite_versions_json(features_sqlite(svc->features)));
 	json_object_set_new(root, "placement", placement_json(svc));
 	struct incarnation incarnation = status_incarnation(svc);
 	json_object_set_new(root, "incarnation", incarnation_json(&incarnation));

@@ -30,6 +30,7 @@ struct job *job_new(const struct job_ports *ports, struct service *svc, struct r
 	job->request.owner = job;
 	job->request.offset = -1;
 	job->request.stop = call ? rpc_call_ended(call) : NULL;
+	job->request.sender = call ? rpc_call_presence(call) : NULL;
 	job->request.queues = true;
 	return job;
 }
@@ -46,6 +47,7 @@ void job_free(struct job *job)
 {
 	assert(!job->request.waiter);
 	job_watch(job, NULL, NULL);
+	presence_hold(&job->watched, NULL);
 	buf_done(&job->request.script);
 	store_aside_leave(&job->request);
 	free(job->member);
@@ -53,6 +55,11 @@ void job_free(struct job *job)
 	buf_done(&job->own);
 	buf_done(&job->request.results);
 	free(job);
+}
+
+void job_watch_sender(struct job *job)
+{
+	presence_hold(&job->watched, job->request.sender);
 }
 
 void job_works(struct job *job, bool works)

@@ -82,7 +82,8 @@ struct job {
 	bool alone;		  /* a long read: a reader does not combine it with others */
 	uint64_t locked_until_ms; /* end of its wait for an open transaction; 0: it did not wait */
 	uint64_t locked_since_us,
-		lock_wait_us; /* start of the current wait; sum of those that ended */
+		lock_wait_us;	  /* start of the current wait; sum of those that ended */
+	struct presence *watched; /* job_watch_sender() */
 	/* WAL: */
 	uint64_t from, count, bytes_max;
 	/* TRANSFER: */
@@ -119,6 +120,9 @@ void job_free(struct job *job);
 
 /* Has on_end() called once: when the job is freed, or gets another watcher. */
 void job_watch(struct job *job, void (*on_end)(void *watcher), void *watcher);
+
+/* The job may keep others waiting, so it is to be cancelled soon if its sender falls silent. */
+void job_watch_sender(struct job *job);
 
 /* Tells the client whether the job is being worked on (then it need not ask elsewhere) or waits;
  * see rpc_call_works. */

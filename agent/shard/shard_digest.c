@@ -5,6 +5,7 @@
 #include "agent/store/digest.h"
 #include "agent/store/reader.h"
 #include "common/log.h"
+#include "common/thread.h"
 #include "common/thread_priority.h"
 
 #include <jansson.h>
@@ -32,8 +33,10 @@ struct digest_work {
 
 static void rows_free(struct digest_row *rows, size_t n)
 {
-	for (size_t i = 0; rows && i < n; i++)
+	for (size_t i = 0; rows && i < n; i++) {
 		free(rows[i].tables);
+		free(rows[i].generated);
+	}
 	free(rows);
 }
 
@@ -62,6 +65,23 @@ static int name_of(struct shard *s, uint64_t ns, char *ret_name, size_t size)
 	return namespace_list_dropped(s->all->namespace_list, ns) ? 0 : -1;
 }
 
+/* The lists share a limit, counted from byte `begin`. */
+static void put_tables(struct shard *s, const struct shard_digest *d, bool generated, size_t begin,
+		       struct buf *b)
+{
+	char name[SQL_NAMESPACE_MAX];
+	const char *comma = "";
+
+	for (size_t i = 0; i < d->rows_n; i++) {
+		const char *tables = generated ? d->rows[i].generated : d->rows[i].tables;
+		if (!tables || b->len - begin + strlen(tables) > TABLES_ALL_BYTES_MAX ||
+		    name_of(s, d->rows[i].ns, name, sizeof name) != 1)
+			continue;
+		buf_printf(b, "%s\"%s\":%s", comma, name, tables);
+		comma = ",";
+	}
+}
+
 /* false: a namespace has no name here yet. */
 static bool put_json(struct shard *s, const struct shard_digest *d, bool part, struct buf *b)
 {
@@ -79,17 +99,11 @@ static bool put_json(struct shard *s, const struct shard_digest *d, bool part, s
 		buf_printf(b, "%s\"%s\":\"%s\"", comma, name, d->rows[i].hex);
 		comma = ",";
 	}
-	buf_printf(b, "},\"tables\":{");
-	comma = "";
 	size_t begin = b->len;
-	for (size_t i = 0; i < d->rows_n; i++) {
-		const char *tables = d->rows[i].tables;
-		if (!tables || b->len - begin + strlen(tables) > TABLES_ALL_BYTES_MAX ||
-		    name_of(s, d->rows[i].ns, name, sizeof name) != 1)
-			continue;
-		buf_printf(b, "%s\"%s\":%s", comma, name, tables);
-		comma = ",";
-	}
+	buf_printf(b, "},\"generated\":{");
+	put_tables(s, d, true, begin, b);
+	buf_printf(b, "},\"tables\":{");
+	put_tables(s, d, false, begin, b);
 	buf_printf(b, "}}");
 	return true;
 }
@@ -147,25 +161,28 @@ static void work_free(struct digest_work *w)
 }
 
 /* NULL: too many tables, or no memory. */
-static char *tables_json(const struct reader_snapshot *snapshot)
+static char *tables_json(const struct reader_snapshot *snapshot, bool generated)
 {
 	size_t n;
 	const struct digest_table *tables = reader_snapshot_tables(snapshot, &n);
 	struct buf b;
 
-	buf_init(&b, TABLES_BYTES_MAX);
+	buf_init(&b, generated ? TABLES_ALL_BYTES_MAX : TABLES_BYTES_MAX);
 	buf_printf(&b, "{");
 	for (size_t i = 0; i < n; i++) {
+		const char *hex = generated ? tables[i].generated : tables[i].hex;
+		if (!hex[0])
+			continue;
 		json_t *name = json_string(tables[i].name);
 		char *quoted = json_dumps(name, JSON_ENCODE_ANY);
 		/* Names that are not UTF-8 cannot be in JSON. */
 		if (quoted)
-			buf_printf(&b, "%s%s:\"%s\"", b.len > 1 ? "," : "", quoted, tables[i].hex);
+			buf_printf(&b, "%s%s:\"%s\"", b.len > 1 ? "," : "", quoted, hex);
 		free(quoted);
 		json_decref(name);
 	}
 	buf_printf(&b, "}");
-	char *text = buf_ok(&b) ? strdup(buf_str(&b)) : NULL;
+	char *text = buf_ok(&b) && (b.len > 2 || !generated) ? strdup(buf_str(&b)) : NULL;
 	buf_done(&b);
 	return text;
 }
@@ -186,7 +203,8 @@ static bool work_on(struct digest_work *w)
 	if (rc == ERR_CORRUPT)
 		atomic_store(&w->s->damaged_at, w->index);
 	if (rc == 0) {
-		w->done[w->at].tables = tables_json(w->snapshots[w->at]);
+		w->done[w->at].tables = tables_json(w->snapshots[w->at], false);
+		w->done[w->at].generated = tables_json(w->snapshots[w->at], true);
 		w->at++;
 	}
 	return rc >= 0;
@@ -236,7 +254,7 @@ static int start(struct shard *s, struct digest_work *w, struct err *e)
 		*at = w;
 		return 0;
 	}
-	int rc = pthread_create(&thread, NULL, run, w);
+	int rc = thread_start(&thread, "digest", run, w);
 	if (rc != 0)
 		return err_sys(e, ERR_IO, rc, "cannot start a thread");
 	pthread_detach(thread);

@@ -23,6 +23,7 @@ void shard_wait_unlocked(struct shard *s, struct job *job)
 	uint64_t now_ms = clock_mono_ms();
 
 	job_works(job, true);
+	job_watch_sender(job);
 	if (job->locked_until_ms == 0) {
 		/* Answer before the client gives up. */
 		uint64_t left_ms = job->deadline_ms > now_ms ? job->deadline_ms - now_ms : 0;

@@ -5,6 +5,7 @@
 #include "agent/members/identity.h"
 #include "agent/members/preferences.h"
 #include "agent/members/settings.h"
+#include "agent/members/sqlite_versions.h"
 #include "common/log.h"
 #include "agent/base/fatal.h"
 
@@ -281,6 +282,20 @@ static void load_preferences(struct shard *s)
 		cannot_read(s, &e);
 }
 
+/* A node that could not ask the others before its start learns here that it must not run. */
+static void load_sqlite_versions(struct shard *s)
+{
+	struct sqlite_versions *v = features_sqlite(s->all->features);
+	struct err e = {0};
+
+	if (speculates(s))
+		return;
+	if (store_select(s->store, META_NS, SQLITE_VERSIONS_SELECT, sqlite_versions_row, v, &e) < 0)
+		cannot_read(s, &e);
+	if (sqlite_versions_check(v, &e) < 0)
+		agent_fatal("members", &e);
+}
+
 void shard_load_namespace_list(struct shard *s)
 {
 	load_namespace_list(s);
@@ -288,6 +303,7 @@ void shard_load_namespace_list(struct shard *s)
 	load_members(s);
 	load_users(s);
 	load_comparison(s);
+	load_sqlite_versions(s);
 	load_features(s);
 	load_settings(s);
 	load_preferences(s);

@@ -67,7 +67,8 @@ struct batch {
 struct digest_row {
 	uint64_t ns;
 	char hex[33];
-	char *tables; /* JSON: names and digests of its tables; NULL: too many */
+	char *tables;	 /* JSON: names and digests of its tables; NULL: too many */
+	char *generated; /* the same for their STORED generated columns; NULL: none */
 };
 
 struct shard_digest {

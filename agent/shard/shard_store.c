@@ -3,6 +3,7 @@
 
 #include "agent/members/features.h"
 #include "agent/members/namespace_list.h"
+#include "agent/members/sqlite_versions.h"
 
 #define ENTRIES_AT_ONCE 64
 #define BYTES_AT_ONCE (4u << 20)
@@ -82,4 +83,8 @@ void shard_store_options(struct shard *s, struct store_options *ret_options)
 				.bytes_max = conf->transaction_bytes,
 			},
 	};
+	if (all->features && s->group != META_GROUP)
+		ret_options->sqlite =
+			(struct sqlite_gate){sqlite_versions_admit, sqlite_versions_used,
+					     features_sqlite(all->features)};
 }

@@ -235,8 +235,10 @@ static void read_elsewhere(struct shard *s, struct job *job)
 {
 	job->request.lent = false;
 	job->next = JOB_TO_POOL;
-	if (job->request.aside)
+	if (job->request.aside) {
 		job_takes_long(job);
+		job_watch_sender(job);
+	}
 	if (job->sql.step == SQL_STEP_FIRST)
 		loop_read(s->all->loop, s->group, &job->read);
 	else

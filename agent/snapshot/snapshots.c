@@ -4,6 +4,7 @@
 #include "common/log.h"
 #include "common/mark.h"
 #include "agent/base/fatal.h"
+#include "common/thread.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -363,12 +364,11 @@ void snapshots_loop(struct snapshots *s, struct loop *loop)
 
 int snapshots_run(struct snapshots *s, struct err *e)
 {
-	int rc = pthread_create(&s->thread, NULL, run, s);
+	int rc = thread_start(&s->thread, "snap-fetch", run, s);
 
 	if (rc != 0)
 		return err_sys(e, ERR_IO, rc, "cannot start the snapshot thread");
 	s->running = true;
-	pthread_setname_np(s->thread, "snap-fetch");
 	return snapshot_source_run(s->source, e);
 }
 

@@ -3,6 +3,7 @@
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/mark.h"
+#include "common/thread.h"
 #include "common/thread_priority.h"
 
 #include <inttypes.h>
@@ -364,16 +365,14 @@ static void *run_answers(void *arg)
 
 int snapshot_source_run(struct snapshot_source *s, struct err *e)
 {
-	int rc = pthread_create(&s->answers, NULL, run_answers, s);
+	int rc = thread_start(&s->answers, "snapshots", run_answers, s);
 
 	if (rc == 0) {
-		pthread_setname_np(s->answers, "snapshots");
 		s->running = true;
-		rc = pthread_create(&s->copier, NULL, source_run_copies, s);
+		rc = thread_start(&s->copier, "copies", source_run_copies, s);
 	}
 	if (rc != 0)
 		return err_sys(e, ERR_IO, rc, "cannot start the snapshot threads");
-	pthread_setname_np(s->copier, "copies");
 	s->copying = true;
 	return 0;
 }

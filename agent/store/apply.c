@@ -1,7 +1,10 @@
 #include "agent/store/apply.h"
 
+#include "agent/store/define/alias.h"
+#include "agent/store/define/gate.h"
 #include "agent/store/define/listing.h"
 #include "agent/store/define/text.h"
+#include "agent/store/derived/derived.h"
 #include "agent/store/lock/relations.h"
 #include "agent/store/sqlite/prefetch.h"
 #include "common/mysql/temporary.h"
@@ -101,10 +104,8 @@ void applier_done(struct applier *a)
 
 /* The error for a record that SQLite refuses: this node's data differs from the log, unless disk or
  * memory failed. */
-static int mismatch(struct applier *a, const struct record_table *def, struct err *e)
+static int as_mismatch(int code, const struct record_table *def, struct err *e)
 {
-	int code = connection_error(a->connection, e);
-
 	if (code == ERR_NOMEM || code == ERR_IO || code == ERR_DISK_FULL || code == ERR_BUSY)
 		return code;
 	if (e) {
@@ -113,6 +114,39 @@ static int mismatch(struct applier *a, const struct record_table *def, struct er
 			err_wrap(e, "table %.*s", (int)def->name.n, def->name.p);
 	}
 	return ERR_CORRUPT;
+}
+
+static int mismatch(struct applier *a, const struct record_table *def, struct err *e)
+{
+	return as_mismatch(connection_error(a->connection, e), def, e);
+}
+
+static bool can_force(struct applier *a)
+{
+	if (!a->forces || !derived_may_explain(a->connection))
+		return false;
+	a->schema_changed = LISTING_ANY;
+	a->defines = true;
+	return true;
+}
+
+/* Executes and resets a statement that changes one row of the table. */
+static int step_row(struct applier *a, const struct record_table *def, sqlite3_stmt *stmt,
+		    int *ret_changes, struct err *e)
+{
+	int rc = sqlite3_step(stmt);
+
+	sqlite3_reset(stmt);
+	*ret_changes = sqlite3_changes(a->connection->db);
+	if (rc == SQLITE_DONE)
+		return 0;
+	if (!can_force(a))
+		return mismatch(a, def, e);
+	char *table = strndup((const char *)def->name.p, def->name.n);
+	int code = table ? derived_force_step(a->connection, table, stmt, ret_changes, e)
+			 : err_set(e, ERR_NOMEM, "no memory for a table's name");
+	free(table);
+	return code ? as_mismatch(code, def, e) : 0;
 }
 
 static int find_table(struct applier *a, struct slice definition, struct apply_table **ret_table,
@@ -317,7 +351,7 @@ static int apply_row(struct applier *a, const struct record *rec, struct err *e)
 	struct apply_table *t = a->numbered[rec->table_number];
 	sqlite3_stmt *stmt = NULL;
 	struct record_value v;
-	int at = 0, rc = SQLITE_OK;
+	int at = 0, changes = 0, rc = SQLITE_OK;
 	int code = find_statement(a, t, rec, &stmt, e);
 
 	if (code)
@@ -330,18 +364,26 @@ static int apply_row(struct applier *a, const struct record *rec, struct err *e)
 		rc = connection_bind(stmt, ++at, &v.value);
 	if (rc == SQLITE_OK && !rd_ok(&a->iter.rd))
 		return err_set(e, ERR_CORRUPT, "cannot decode a row record");
-	if (rc != SQLITE_OK || sqlite3_step(stmt) != SQLITE_DONE) {
-		code = mismatch(a, &t->def, e);
-		sqlite3_reset(stmt);
+	code = rc == SQLITE_OK ? step_row(a, &t->def, stmt, &changes, e) : mismatch(a, &t->def, e);
+	if (code)
 		return code;
-	}
-	sqlite3_reset(stmt);
 	a->deleted += rec->kind == RECORD_DELETE;
-	if (rec->kind != RECORD_INSERT && sqlite3_changes(a->connection->db) != 1)
+	if (rec->kind != RECORD_INSERT && changes != 1)
 		return err_set(e, ERR_CORRUPT, "table %.*s: the row to %s does not exist",
 			       (int)t->def.name.n, (const char *)t->def.name.p,
 			       rec->kind == RECORD_UPDATE ? "update" : "delete");
 	return 0;
+}
+
+/* For a statement that this version of SQLite does not even prepare. */
+static int run_refused(struct applier *a, struct slice text, struct err *e)
+{
+	struct slice name = alias_find(text);
+
+	if (!name.n)
+		return mismatch(a, NULL, e);
+	int code = alias_apply(a->connection, text, name, e);
+	return code ? as_mismatch(code, NULL, e) : 0;
 }
 
 static int run_text(struct applier *a, struct slice text, struct err *e)
@@ -351,15 +393,18 @@ static int run_text(struct applier *a, struct slice text, struct err *e)
 
 	if (sqlite3_prepare_v2(a->connection->db, (const char *)text.p, (int)text.n, &stmt, NULL) !=
 	    SQLITE_OK)
-		return mismatch(a, NULL, e);
+		return run_refused(a, text, e);
 	if (!stmt)
 		return err_set(e, ERR_CORRUPT, "an empty statement");
 	while (sqlite3_step(stmt) == SQLITE_ROW)
 		;
-	if (sqlite3_reset(stmt) != SQLITE_OK)
-		code = mismatch(a, NULL, e);
-	sqlite3_finalize(stmt);
-	return code;
+	if (sqlite3_finalize(stmt) == SQLITE_OK)
+		code = a->forces ? derived_after_text(a->connection, text, e) : 0;
+	else if (can_force(a))
+		code = derived_force_text(a->connection, text, e);
+	else
+		return mismatch(a, NULL, e);
+	return code < 0 ? as_mismatch(code, NULL, e) : 0;
 }
 
 static int apply_text(struct applier *a, struct slice text, struct err *e)
@@ -369,6 +414,10 @@ static int apply_text(struct applier *a, struct slice text, struct err *e)
 
 	if (!code)
 		code = run_text(a, text, e);
+	if (!code)
+		gate_used(a->gate, text);
+	else if (code == ERR_CORRUPT)
+		gate_explain(text, e);
 	a->schema_changed |= listing_change_of(text);
 	a->defines |= !temporary_is_defined(text);
 	return define_settings_end(a->connection, &settings, code, e);
@@ -450,24 +499,39 @@ struct group {
 	struct value values[GROUP_ROWS * (GROUP_COLUMNS_MAX + 1)];
 };
 
+/* Binds `rows` rows of the group, from row `first` on, to the statement for so many. */
+static int group_bind(struct applier *a, struct group *g, uint32_t first, uint32_t rows,
+		      sqlite3_stmt **ret_stmt, struct err *e)
+{
+	struct apply_table *t = g->table;
+	sqlite3_stmt **stmt = rows > 1 ? &t->insert_group : &t->insert;
+	uint32_t row_n = g->values_n / g->rows;
+	int code = *stmt ? 0 : make(a, t, RECORD_INSERT | (rows > 1 ? GROUPED : 0), NULL, stmt, e);
+
+	for (uint32_t i = 0; !code && i < rows * row_n; i++)
+		if (connection_bind(*stmt, (int)i + 1, &g->values[first * row_n + i]) != SQLITE_OK)
+			code = mismatch(a, &t->def, e);
+	*ret_stmt = *stmt;
+	return code;
+}
+
+/* If the statement for a full group fails, the rows that it has not inserted follow one by one. */
 static int group_flush(struct applier *a, struct group *g, struct err *e)
 {
-	if (g->rows == 0)
-		return 0;
-	struct apply_table *t = g->table;
-	bool full = g->rows == GROUP_ROWS;
-	sqlite3_stmt **stmt = full ? &t->insert_group : &t->insert;
-	uint32_t params_n = full ? g->values_n : g->values_n / g->rows;
-	int code = *stmt ? 0 : make(a, t, RECORD_INSERT | (full ? GROUPED : 0), NULL, stmt, e);
+	sqlite3_stmt *stmt = NULL;
+	uint32_t done = 0;
+	int changes, code = 0;
 
-	for (uint32_t at = 0; !code && at < g->values_n;) {
-		int rc = SQLITE_OK;
-		for (uint32_t i = 1; i <= params_n && rc == SQLITE_OK; i++)
-			rc = connection_bind(*stmt, (int)i, &g->values[at++]);
-		if (rc != SQLITE_OK || sqlite3_step(*stmt) != SQLITE_DONE)
-			code = mismatch(a, &t->def, e);
-		sqlite3_reset(*stmt);
+	if (g->rows == GROUP_ROWS && !(code = group_bind(a, g, 0, GROUP_ROWS, &stmt, e))) {
+		int rc = sqlite3_step(stmt);
+		sqlite3_reset(stmt);
+		done = (uint32_t)sqlite3_changes(a->connection->db);
+		if (rc != SQLITE_DONE && !can_force(a))
+			code = mismatch(a, &g->table->def, e);
 	}
+	for (; !code && done < g->rows; done++)
+		if (!(code = group_bind(a, g, done, 1, &stmt, e)))
+			code = step_row(a, &g->table->def, stmt, &changes, e);
 	g->rows = g->values_n = 0;
 	return code;
 }
@@ -566,6 +630,7 @@ int applier_run(struct applier *a, struct slice payload, uint64_t index, struct 
 	int got, code = 0;
 	bool before = c->internal;
 
+	a->schema_changed = a->defines = false;
 	if (a->statements_n > a->statements_max || a->tables_n > TABLES_MAX)
 		applier_forget(a);
 	if (!record_iter_init(&a->iter, payload))

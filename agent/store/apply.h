@@ -31,6 +31,9 @@ struct applier {
 	sqlite3_stmt *sequence_delete, *sequence_insert, *sequence_grow;
 	bool grows; /* a SEQUENCE record only raises the stored value; the owner sets this for
 		       records that are older than other writers' changes */
+	/* The records are committed, so derived data that refuses them is suspended
+	 * (derived/derived.h). The connection must be able to roll back to a savepoint. */
+	bool forces;
 	/* Set by the owner for one run. */
 	uint64_t skip;	      /* so many records are left out */
 	uint64_t skip_tables; /* … and the rows of these tables: relations_bit() */
@@ -39,11 +42,12 @@ struct applier {
 	/* Called before each schema statement; or NULL. */
 	int (*before_text)(void *ctx, struct slice text, struct err *e);
 	void *before_text_ctx;
-	uint64_t deleted; /* rows; the owner resets it */
-	bool cold;	  /* the last entry needed pages from the disk */
+	const struct sqlite_gate *gate; /* learns what those need (define/gate.h); or NULL */
+	uint64_t deleted;		/* rows; the owner resets it */
+	bool cold;			/* the last entry needed pages from the disk */
 	struct record_iter iter;
-	/* A schema statement was run, also one that does not concern a session's temporary table;
-	 * the owner clears both. */
+	/* The last payload had a schema statement; also one that does not concern a session's
+	 * temporary table. */
 	unsigned schema_changed; /* enum listing_change */
 	bool defines;
 };

@@ -2,6 +2,9 @@
 
 #include "agent/store/define/conform.h"
 #include "agent/store/absent.h"
+#include "agent/store/define/gate_rows.h"
+#include "agent/store/foreign/foreign.h"
+#include "agent/store/derived/duplicates.h"
 #include "agent/store/large_write.h"
 #include "agent/store/lock/held.h"
 #include "agent/store/row_image.h"
@@ -31,7 +34,9 @@ void capture_init(struct capture *k, struct connection *c, struct schema *schema
 
 int capture_attach(struct capture *k, struct err *e)
 {
-	return absent_value(&k->absent, e);
+	int code = hook_columns_check(e);
+
+	return code ? code : absent_value(&k->absent, e);
 }
 
 static void fail(struct capture *k, int code, const char *what, const char *table)
@@ -144,6 +149,7 @@ static void forget_touched(struct capture *k)
 {
 	while (k->touched_n)
 		buf_done(&k->touched[--k->touched_n].before);
+	buf_done(&k->unchecked);
 }
 
 /* Writes the image of the old row. The records do not have a blob write yet, so a row that is
@@ -180,7 +186,7 @@ static bool lacks_columns(struct capture *k, sqlite3 *db, const struct schema_ta
 		sqlite3_value *v;
 		if (!t->columns[i].has_default)
 			continue;
-		if (!get_new(k, db, t->columns[i].row_at, &v))
+		if (!get_new(k, db, t->columns[i].at[HOOK_INSERTED], &v))
 			return false;
 		if (v == k->absent)
 			return true;
@@ -204,7 +210,7 @@ static void put_insert(struct capture *k, sqlite3 *db, struct schema_table *t, i
 		mask_at = mask_begin(b, t->columns_n);
 	for (uint32_t i = 0; i < t->columns_n; i++) {
 		sqlite3_value *v;
-		if (!get_new(k, db, t->columns[i].row_at, &v))
+		if (!get_new(k, db, t->columns[i].at[HOOK_INSERTED], &v))
 			return;
 		if (some) {
 			if (v == k->absent && t->columns[i].has_default)
@@ -238,7 +244,7 @@ static void put_key(struct capture *k, sqlite3 *db, struct schema_table *t, int6
 	for (uint32_t i = 0; i < t->keys_n; i++) {
 		const struct schema_column *column = &t->columns[t->keys[i]];
 		sqlite3_value *v;
-		if (!get_old(k, db, column->row_at, &v))
+		if (!get_old(k, db, column->at[HOOK_OLD], &v))
 			return;
 		struct value value = connection_value(v);
 		if (lost_digits(column, &value))
@@ -294,8 +300,8 @@ static bool put_update(struct capture *k, sqlite3 *db, struct schema_table *t, i
 	for (uint32_t i = 0; i < t->columns_n; i++) {
 		const struct schema_column *column = &t->columns[i];
 		sqlite3_value *old, *new;
-		if (!get_old(k, db, column->row_at, &old) ||
-		    !get_new(k, db, column->update_at, &new))
+		if (!get_old(k, db, column->at[HOOK_OLD], &old) ||
+		    !get_new(k, db, column->at[HOOK_UPDATED], &new))
 			return true;
 		struct value was = connection_value(schema_value(&t->columns[i], old)),
 			     is = connection_value(new);
@@ -415,8 +421,17 @@ static void on_change(void *ctx, sqlite3 *db, int op, const char *db_name, const
 	if (k->conform && op != SQLITE_DELETE &&
 	    (k->failed = conform_note(k->conform, k->schema, t, op, new_rowid, &k->err)))
 		return;
+	if (t->duplicates && op != SQLITE_DELETE && k->mode == CAPTURE_ROWS &&
+	    (k->failed = duplicates_note(&k->unchecked, k->connection, t, op, rowid, new_rowid,
+					 &k->err)))
+		return;
+	if (op != SQLITE_DELETE && k->mode != CAPTURE_NAMES &&
+	    (k->failed = gate_rows_admit(k->gate, k->schema, t, op, &k->err)))
+		return;
 	struct hook_row before = {db, t, op, false, rowid, false},
 			after = {db, t, op, true, new_rowid, false};
+	if (k->foreign && (k->failed = foreign_note(k->foreign, t, &before, &after, &k->err)))
+		return;
 	if (k->write_set && k->mode != CAPTURE_NAMES)
 		reserve_note(k, &before, &after);
 	uint64_t records = k->records;
@@ -599,7 +614,7 @@ int capture_settle(struct capture *k, struct err *e)
 {
 	struct connection *c = k->connection;
 	bool before = c->internal;
-	int code = 0;
+	int code = k->unchecked.data ? duplicates_check(&k->unchecked, c, e) : 0;
 
 	while (k->touched_n && !code) {
 		struct capture_touched *row = &k->touched[k->touched_n - 1];

@@ -72,6 +72,7 @@ struct capture {
 	struct schema_table *last;
 	struct capture_touched touched[CAPTURE_TOUCHED_MAX]; /* to read again */
 	uint32_t touched_n;
+	struct buf unchecked;	     /* rows for duplicates_check() */
 	struct write_set *write_set; /* also records each changed row; or NULL */
 	/* For transaction/reserve.h: the namespace's age, the number of the request if its rowids
 	 * may be shifted or else 0, and whether some were. */
@@ -81,9 +82,11 @@ struct capture {
 	/* Also called for each changed row, inside the preupdate hook; or NULL. */
 	void (*observe)(void *ctx, sqlite3 *db, int op, const char *table);
 	void *observe_ctx;
-	struct conform *conform;     /* notes the rows whose values need converting; or NULL */
-	struct tally tally;	     /* of the current statement */
-	const sqlite3_value *absent; /* how SQLite reports a column that a row lacks */
+	struct conform *conform;	/* notes the rows whose values need converting; or NULL */
+	const struct sqlite_gate *gate; /* checks new rows (define/gate_rows.h); or NULL */
+	struct tally tally;		/* of the current statement */
+	const sqlite3_value *absent;	/* how SQLite reports a column that a row lacks */
+	struct foreign *foreign;	/* notes the changes of foreign keys; or NULL */
 	/* If not 0, the statement is interrupted after so many rows that follow a failure. That
 	 * makes SQLite roll back its whole transaction, so short statements may end first. */
 	uint32_t rows_until_stop;
@@ -121,7 +124,7 @@ struct capture_mark {
 };
 struct capture_mark capture_mark(const struct capture *k);
 void capture_cut(struct capture *k, struct capture_mark mark);
-/* Call after each statement: sends the rows that must be read again. */
+/* Call after each statement: sends the rows that must be read again, and checks suspended keys. */
 int capture_settle(struct capture *k, struct err *e);
 /* Returns an error and fills *e if capturing failed or the payload is over its limit. */
 int capture_check(struct capture *k, struct err *e);

@@ -3,6 +3,7 @@
 #include "agent/store/schema.h"
 #include "common/clock.h"
 #include "common/proto/record.h"
+#include "common/sqlite/sql_derived.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -21,7 +22,9 @@ struct digest {
 	struct schema schema;
 	XXH3_state_t *hash;	/* of all */
 	XXH3_state_t *of_table; /* of the current table */
-	char **tables;		/* not processed yet; taken from the end */
+	XXH3_state_t *of_generated;
+	int generated_n; /* the last columns of `rows`, which go into that */
+	char **tables;	 /* not processed yet; taken from the end */
 	size_t tables_n;
 	char *table;	    /* the current one; NULL: a fixed part */
 	sqlite3_stmt *rows; /* of the current part; NULL: begin the next one */
@@ -39,6 +42,7 @@ static const char *const fixed_parts[] = {
 	"PRAGMA application_id",
 	"SELECT client, sequence, idx, ordinal, answer FROM drover_sessions ORDER BY client",
 };
+#define DEFINITION_PARTS 3 /* the first ones */
 #define FIXED_PARTS ((int)(sizeof fixed_parts / sizeof fixed_parts[0]))
 
 static int list_tables(struct digest *d, struct err *e)
@@ -83,8 +87,10 @@ int digest_new(struct digest **ret_digest, struct connection *c, struct err *e)
 	buf_init(&d->scratch, ROW_BYTES_MAX);
 	d->hash = XXH3_createState();
 	d->of_table = XXH3_createState();
-	int code = d->hash && d->of_table ? list_tables(d, e)
-					  : err_set(e, ERR_NOMEM, "no memory for a digest");
+	d->of_generated = XXH3_createState();
+	int code = d->hash && d->of_table && d->of_generated
+			   ? list_tables(d, e)
+			   : err_set(e, ERR_NOMEM, "no memory for a digest");
 	if (!code && !(d->done = calloc(d->tables_n + 1, sizeof *d->done)))
 		code = err_set(e, ERR_NOMEM, "no memory for a digest");
 	if (code) {
@@ -112,6 +118,7 @@ void digest_free(struct digest *d)
 	buf_done(&d->scratch);
 	XXH3_freeState(d->hash);
 	XXH3_freeState(d->of_table);
+	XXH3_freeState(d->of_generated);
 	free(d);
 }
 
@@ -167,6 +174,11 @@ static char *rows_sql(const struct schema_table *t)
 	sql = sqlite3_str_new(NULL);
 	sqlite3_str_appendall(sql, "SELECT ");
 	append_columns(sql, &def);
+	struct rd generated = rd_of(buf_slice(&t->generated));
+	for (uint64_t n = rd_varint(&generated); n > 0; n--) {
+		sqlite3_str_appendall(sql, ",");
+		connection_append_name(sql, rd_bytes(&generated));
+	}
 	sqlite3_str_appendf(sql, " FROM main.\"%w\" ORDER BY ", t->name);
 	if (t->rowid)
 		sqlite3_str_appendall(sql, "1");
@@ -197,12 +209,43 @@ static int begin_table(struct digest *d, const char *name, struct err *e)
 		if (code)
 			return code;
 		sql = rows_sql(t);
+		d->generated_n = (int)t->generated_n;
+		XXH3_128bits_reset(d->of_generated);
 	}
 	if (!sql)
 		return err_set(e, ERR_NOMEM, "no memory for a digest");
 	code = connection_prepare(d->c, sql, &d->rows, e);
 	sqlite3_free(sql);
 	return code;
+}
+
+static void put_definition(struct buf *b, struct value sql)
+{
+	struct buf declared;
+
+	buf_init(&declared, ROW_BYTES_MAX);
+	sql_derived_put_declared(&declared, sql.s);
+	sql.s = buf_slice(&declared);
+	value_put(b, &sql);
+	b->failed |= !buf_ok(&declared);
+	buf_done(&declared);
+}
+
+static bool hash_columns(struct digest *d, XXH3_state_t *hash, int from, int to)
+{
+	bool schema = !d->table && d->part == 1;
+
+	buf_clear(&d->scratch);
+	for (int i = from; i < to; i++) {
+		struct value v = connection_column(d->rows, i);
+		if (schema && i == to - 1 && v.type == VALUE_TEXT)
+			put_definition(&d->scratch, v);
+		else
+			value_put(&d->scratch, &v);
+	}
+	if (buf_ok(&d->scratch))
+		XXH3_128bits_update(hash, d->scratch.data, d->scratch.len);
+	return buf_ok(&d->scratch);
 }
 
 /* Hashes one row; SQLITE_ROW, or how stepping ended. */
@@ -212,15 +255,17 @@ static int hash_row(struct digest *d)
 
 	if (rc != SQLITE_ROW)
 		return rc;
-	buf_clear(&d->scratch);
-	for (int i = 0; i < sqlite3_column_count(d->rows); i++) {
-		struct value v = connection_column(d->rows, i);
-		value_put(&d->scratch, &v);
-	}
-	if (!buf_ok(&d->scratch))
+	int n = sqlite3_column_count(d->rows), ordinary_n = n - d->generated_n;
+	if (!hash_columns(d, d->table ? d->of_table : d->hash, 0, ordinary_n) ||
+	    (d->generated_n && !hash_columns(d, d->of_generated, ordinary_n, n)))
 		return SQLITE_NOMEM;
-	XXH3_128bits_update(d->table ? d->of_table : d->hash, d->scratch.data, d->scratch.len);
 	return SQLITE_ROW;
+}
+
+static int step_error(struct digest *d, int rc, struct err *e)
+{
+	return rc == SQLITE_NOMEM ? err_set(e, ERR_NOMEM, "no memory for a digest")
+				  : connection_error(d->c, e);
 }
 
 static void put_hex(const XXH3_state_t *of, char *ret_hex)
@@ -242,6 +287,9 @@ static void end_part(struct digest *d)
 	}
 	struct digest_table *done = &d->done[d->done_n];
 	put_hex(d->of_table, done->hex);
+	if (d->generated_n)
+		put_hex(d->of_generated, done->generated);
+	d->generated_n = 0;
 	XXH3_128bits_update(d->hash, d->table, strlen(d->table) + 1);
 	XXH3_128bits_update(d->hash, done->hex, sizeof done->hex);
 	if (strncmp(d->table, "sqlite_", 7) == 0) {
@@ -282,14 +330,32 @@ int digest_step(struct digest *d, uint32_t slice_ms, char *ret_hex, struct err *
 				return more;
 		}
 		int rc = hash_row(d);
-		if (rc == SQLITE_DONE) {
+		if (rc == SQLITE_DONE)
 			end_part(d);
-		} else if (rc == SQLITE_NOMEM) {
-			return err_set(e, ERR_NOMEM, "no memory for a digest");
-		} else if (rc != SQLITE_ROW) {
-			return connection_error(d->c, e);
-		}
+		else if (rc != SQLITE_ROW)
+			return step_error(d, rc, e);
 		if (n % ROWS_BETWEEN_LOOKS == 0 && clock_mono_us() >= until)
 			return 1;
 	}
+}
+
+int digest_definitions(struct connection *c, char *ret_hex, struct err *e)
+{
+	XXH3_state_t hash;
+	struct digest d = {.c = c, .hash = &hash};
+	int code = 0, rc;
+
+	XXH3_INITSTATE(&hash);
+	XXH3_128bits_reset(&hash);
+	buf_init(&d.scratch, ROW_BYTES_MAX);
+	while (!code && d.part < DEFINITION_PARTS && (code = begin_next(&d, e)) == 1) {
+		while ((rc = hash_row(&d)) == SQLITE_ROW)
+			;
+		code = rc == SQLITE_DONE ? 0 : step_error(&d, rc, e);
+		end_part(&d);
+	}
+	buf_done(&d.scratch);
+	if (!code)
+		put_hex(&hash, ret_hex);
+	return code;
 }

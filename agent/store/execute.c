@@ -382,7 +382,8 @@ static int execute_request(struct batch *b, struct store_request *r, bool may_po
 		return commit_aside(b, r, e);
 	if (aside_is_doing(b->ns, r))
 		return 0;
-	r->status = planned_check(r->sql, ns->defined, &r->err);
+	if (!online_continues_vacuum(ns, r))
+		r->status = planned_check(r->sql, ns->defined, &r->err);
 	if (r->status)
 		return 0;
 	code = transact_park(ns, e);

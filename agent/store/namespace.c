@@ -1,15 +1,19 @@
 #include "agent/store/namespace.h"
 
 #include "agent/store/automerge.h"
+#include "agent/store/define/gate.h"
 #include "agent/store/lock/relations.h"
+#include "agent/store/mysql/false_ties.h"
 #include "agent/store/online/request.h"
 #include "agent/store/reader.h"
 #include "agent/store/online/space.h"
 #include "agent/store/state.h"
 #include "agent/store/transaction/transact.h"
 #include "agent/store/unchanged.h"
+#include "common/log.h"
 #include "common/mark.h"
 #include "agent/store/snapshot.h"
+#include "common/sqlite/stored_schema.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -34,9 +38,12 @@ static const char *const sql_texts[SQL_N] = {
 	[SQL_MERGE] = "SAVEPOINT drover_merge",
 	[SQL_MERGE_RELEASE] = "RELEASE drover_merge",
 	[SQL_MERGE_ROLLBACK_TO] = "ROLLBACK TO drover_merge",
+	[SQL_STATEMENT] = "SAVEPOINT drover_statement",
+	[SQL_STATEMENT_RELEASE] = "RELEASE drover_statement",
+	[SQL_STATEMENT_ROLLBACK_TO] = "ROLLBACK TO drover_statement",
 	[SQL_REMEMBER] = DEDUP_REMEMBER,
 	[SQL_FORGET] = DEDUP_FORGET,
-	[SQL_META] = "UPDATE drover_meta SET applied=?1, term=?2, hlc=?3",
+	[SQL_META] = "UPDATE drover_meta SET applied=?1, term=?2, hlc=?3 WHERE id=1",
 	[SQL_SCHEMA_VERSION] = "PRAGMA schema_version",
 	[SQL_PAGE_COUNT] = "PRAGMA page_count",
 	[SQL_FREE_PAGES] = "PRAGMA freelist_count",
@@ -117,8 +124,10 @@ static int create(struct namespace *ns, struct err *e)
 {
 	struct store *s = ns->store;
 	struct connection *c = &ns->connection;
+	int64_t tables_before = 0; /* those of a backup, whose indexes any library may have built */
 
 	if (connection_exec(c, "BEGIN IMMEDIATE", e) ||
+	    connection_int(c, "SELECT count(*) FROM sqlite_schema", 0, &tables_before, e) ||
 	    connection_exec(c,
 			    "CREATE TABLE drover_meta(id INTEGER PRIMARY KEY, applied INTEGER NOT "
 			    "NULL, term INTEGER NOT NULL, hlc INTEGER NOT NULL)",
@@ -128,7 +137,8 @@ static int create(struct namespace *ns, struct err *e)
 			    "INTEGER NOT NULL, idx INTEGER NOT NULL, ordinal INTEGER NOT NULL, "
 			    "answer BLOB NOT NULL)",
 			    e) ||
-	    connection_exec(c, "INSERT INTO drover_meta VALUES(1, 0, 0, 0)", e))
+	    connection_exec(c, "INSERT INTO drover_meta VALUES(1, 0, 0, 0)", e) ||
+	    (tables_before == 0 && derived_record(c, e)))
 		return e->code;
 	if (s->first_schema && ns->id == s->o.first_schema_ns &&
 	    connection_exec(c, s->first_schema, e))
@@ -171,6 +181,45 @@ static void on_row(void *ctx, int operation, const char *db, const char *name, s
 		word_watch_row(&ns->words, table, rowid);
 }
 
+static int report_suspended(struct namespace *ns, struct err *e)
+{
+	char name[sizeof ns->suspended];
+	int code = derived_report(&ns->connection, ns->id, name, e);
+
+	if (code)
+		return code;
+	if (ns->suspended[0] && !name[0])
+		log_info("store", "namespace %llu: no index or column is suspended any more",
+			 (unsigned long long)ns->id);
+	pthread_mutex_lock(&ns->store->lock);
+	strcpy(ns->suspended, name);
+	pthread_mutex_unlock(&ns->store->lock);
+	return 0;
+}
+
+static int open_derived(struct namespace *ns, struct err *e)
+{
+	int code = 0;
+
+	if (ns->store->aside)
+		return 0;
+	code = derived_open(&ns->connection, ns->id, !ns->was_open, e);
+	if (!code && !ns->was_open)
+		code = report_suspended(ns, e);
+	ns->was_open |= !code;
+	return code;
+}
+
+/* Call it before a commit that changes definitions. */
+static int follow_suspended(struct namespace *ns, struct err *e)
+{
+	int code = schema_load(&ns->schema, e);
+
+	if (code || !(ns->suspended[0] || ns->schema.listing.flags & LISTED_SUSPENDED))
+		return code;
+	return report_suspended(ns, e);
+}
+
 static int set_up(struct namespace *ns, struct err *e)
 {
 	struct connection *c = &ns->connection;
@@ -181,8 +230,10 @@ static int set_up(struct namespace *ns, struct err *e)
 	    connection_exec(c, "PRAGMA secure_delete=OFF", e))
 		return e->code;
 	namespace_watch_wal(ns, c);
+	if (read_meta(ns, e) || gate_open(ns, e) || open_derived(ns, e))
+		return e->code;
 	sqlite3_update_hook(c->db, on_row, ns);
-	if (read_meta(ns, e) || capture_attach(&ns->capture, e) || dedup_tell(&ns->dedup, c, e))
+	if (capture_attach(&ns->capture, e) || dedup_tell(&ns->dedup, c, e))
 		return e->code;
 	for (int i = 0; i < SQL_N; i++)
 		if (connection_prepare(c, sql_texts[i], &ns->sql[i], e))
@@ -219,8 +270,13 @@ int namespace_open(struct namespace *ns, struct err *e)
 	code = applier_init(&ns->applier, &ns->connection, s->o.statements_max, e);
 	ns->applier.before_text = online_before_drop;
 	ns->applier.before_text_ctx = ns;
+	ns->applier.gate = ns->capture.gate = &s->o.sqlite;
+	if (!code)
+		code = false_ties_register(&ns->connection, e);
 	if (!code)
 		code = set_up(ns, e);
+	if (code == ERR_CORRUPT)
+		stored_schema_explain(ns->connection.db, e);
 	if (code) {
 		namespace_close(ns);
 		return err_wrap(e, "%s", path);
@@ -340,6 +396,7 @@ static int set_flags(struct namespace *ns, enum namespace_mode mode, struct err 
 	/* Set the hook first: changing the flags makes SQLite prepare every statement again, which
 	 * must happen with the hook set. */
 	capture_hook(&ns->capture, execute);
+	ns->applier.forces = !execute;
 	return applier_set_rules(&ns->connection, execute, e);
 }
 
@@ -526,6 +583,8 @@ int namespace_flush(struct namespace *ns, struct err *e)
 		space_watch(ns);
 	if (!code && ns->mode == MODE_EXECUTE)
 		code = suspend_automerge(ns, e);
+	if (!code && ns->defined != ns->defined_flushed)
+		code = follow_suspended(ns, e);
 	if (!code) {
 		bool redefined = ns->defined != ns->defined_flushed;
 		statistics_commit(ns, redefined);

@@ -20,6 +20,7 @@
 #include "agent/store/apply.h"
 #include "agent/store/capture.h"
 #include "agent/store/dedup.h"
+#include "agent/store/derived/derived.h"
 #include "agent/store/hints/word_index.h"
 #include "agent/store/merge/tables.h"
 #include "agent/store/mysql/numbering.h"
@@ -54,6 +55,9 @@ enum namespace_sql {
 	SQL_MERGE, /* a savepoint around a queued transaction */
 	SQL_MERGE_RELEASE,
 	SQL_MERGE_ROLLBACK_TO,
+	SQL_STATEMENT, /* a savepoint around one statement: foreign/foreign.h */
+	SQL_STATEMENT_RELEASE,
+	SQL_STATEMENT_ROLLBACK_TO,
 	SQL_META,
 	SQL_REMEMBER, /* for dedup_flush */
 	SQL_FORGET,
@@ -94,6 +98,7 @@ struct namespace
 	uint64_t id;
 	struct store *store;
 	bool open;
+	bool was_open; /* in this process */
 	struct connection connection;
 	struct schema schema;
 	struct capture capture;
@@ -130,9 +135,10 @@ struct namespace
 				    used is closed */
 	/* Shared. */
 	bool has_file, dropped, gate;
-	uint64_t dirty_from;	  /* first unflushed entry; UINT64_MAX: none */
-	uint64_t log_kept;	  /* state_keep_log(); UINT64_MAX: nobody needs the log */
-	uint64_t flushes, synced; /* commits so far; commits that are durable */
+	char suspended[DERIVED_NAME_BYTES]; /* derived_report(); only the store's thread sets it */
+	uint64_t dirty_from;		    /* first unflushed entry; UINT64_MAX: none */
+	uint64_t log_kept;		    /* state_keep_log(); UINT64_MAX: nobody needs the log */
+	uint64_t flushes, synced;	    /* commits so far; commits that are durable */
 	uint64_t wal_bytes, data_bytes;
 	uint64_t out_bytes; /* bytes of the WAL that the system was told to write (write_out.c) */
 	unsigned pins;	    /* snapshots that still need its current state */

@@ -67,7 +67,7 @@ static int put_reread(struct buf *b, struct connection *c, struct schema_table *
 	int rc = t->rowid ? sqlite3_bind_int64(t->reread, 1, rowid) : SQLITE_OK;
 	for (uint32_t i = 0; i < t->keys_n && rc == SQLITE_OK; i++) {
 		sqlite3_value *key;
-		rc = sqlite3_preupdate_old(c->db, t->columns[t->keys[i]].row_at, &key);
+		rc = sqlite3_preupdate_old(c->db, t->columns[t->keys[i]].at[HOOK_OLD], &key);
 		if (rc == SQLITE_OK)
 			rc = sqlite3_bind_value(t->reread, (int)i + 1, key);
 	}
@@ -97,7 +97,7 @@ int row_image_old(struct buf *b, struct connection *c, struct schema_table *t, i
 		struct schema_column *column = &t->columns[i];
 		struct value value;
 		sqlite3_value *v;
-		if (sqlite3_preupdate_old(c->db, column->row_at, &v) != SQLITE_OK)
+		if (sqlite3_preupdate_old(c->db, column->at[HOOK_OLD], &v) != SQLITE_OK)
 			return unreadable(t, e);
 		int code = complete(t, column, v, &value, e);
 		if (code)
@@ -120,7 +120,7 @@ int row_image_new(struct buf *b, struct connection *c, struct schema_table *t, i
 {
 	for (uint32_t i = first; i < t->columns_n + t->generated_n; i++) {
 		struct schema_column *column = &t->columns[i];
-		int at = op == SQLITE_UPDATE ? column->update_at : column->row_at;
+		int at = column->at[hook_columns_new_image(op)];
 		struct value value;
 		sqlite3_value *v;
 		if (sqlite3_preupdate_new(c->db, at, &v) != SQLITE_OK)

@@ -3,10 +3,13 @@
 #include "agent/store/automerge.h"
 #include "agent/store/define/conform.h"
 #include "agent/store/define/define.h"
+#include "agent/store/define/gate.h"
 #include "agent/store/define/portable.h"
 #include "agent/store/define/text.h"
+#include "agent/store/foreign/foreign.h"
 #include "agent/store/mysql/duplicate.h"
 #include "agent/store/mysql/each_row.h"
+#include "agent/store/mysql/false_ties.h"
 #include "agent/store/fs/run_files.h"
 #include "agent/store/merge/branch.h"
 #include "agent/store/merge/keys.h"
@@ -112,6 +115,7 @@ void run_schema_changed(struct run *run, struct slice sql)
 	run->schema_changed = run->clear_cache = true;
 	run->defines |= !temporary_is_defined(sql);
 	capture_forget_tables(&run->ns->capture);
+	foreign_schema_changed(run->foreign);
 	schema_changed(&run->ns->schema, listing_change_of(sql));
 	sequences_forget(&run->ns->sequences);
 	numbering_forget(&run->ns->numbering);
@@ -242,7 +246,7 @@ static int step_prefetching(struct run *run, struct statement *st, struct err *e
 	return run->prefetching ? err_set(e, ERR_BUSY, "a page is being read") : code;
 }
 
-int run_write_step(struct run *run, struct statement *st, struct err *e)
+static int write_once(struct run *run, struct statement *st, struct err *e)
 {
 	struct capture *k = &run->ns->capture;
 	uint32_t flags = run->r->sql->flags;
@@ -256,17 +260,29 @@ int run_write_step(struct run *run, struct statement *st, struct err *e)
 		flags & SQL_COUNT_CHANGED ? NULL : &conform; /* the planner has converted those */
 	k->mode = CAPTURE_ROWS;
 	k->rows_until_stop = ROWS_AFTER_FAILURE;
+	false_ties_begin();
 	int code = step_prefetching(run, st, e);
+	run->refusal = code ? sqlite3_extended_errcode(run->c->db) : 0;
 	if (code && !k->rows_until_stop)
 		code = capture_check(k, e);
 	k->rows_until_stop = 0;
 	k->conform = NULL;
 	run->changed = st->idle ? 0 : sqlite3_changes64(run->c->db);
 	run->inserted = sqlite3_last_insert_rowid(run->c->db);
+	code = false_ties_end(run, st, code, e);
 	if (!code && !k->failed)
 		code = conform_run(&conform, run->c, e);
-	k->mode = CAPTURE_OFF;
 	conform_done(&conform);
+	return code;
+}
+
+int run_write_step(struct run *run, struct statement *st, struct err *e)
+{
+	struct capture *k = &run->ns->capture;
+	uint32_t flags = run->r->sql->flags;
+	int code = foreign_write(run, st, write_once, e);
+
+	k->mode = CAPTURE_OFF;
 	if (flags & SQL_COUNT_CHANGED) {
 		run->changed = tally_changes(&k->tally, sqlite3_sql(st->stmt), flags);
 		run->inserted = tally_id(&k->tally, run->inserted, flags);
@@ -303,7 +319,7 @@ static int run_write(struct run *run, struct statement *st, struct err *e)
 	code = numbering_after(run, st, code, e);
 	if (code == ERR_SQL && run->r->sql->flags & SQL_COUNT_CHANGED)
 		duplicate_tell(run, st, e);
-	if (!code && ns->capture.touched_n)
+	if (!code && (ns->capture.touched_n || ns->capture.unchecked.data))
 		code = capture_settle(&ns->capture, e);
 	if (!code && ns->capture.failed)
 		code = capture_check(&ns->capture, e);
@@ -348,6 +364,37 @@ static int run_defer(struct run *run, struct statement *st, struct err *e)
 	return code;
 }
 
+static int run_defining(struct run *run, struct statement *st, struct err *e)
+{
+	int code = gate_admit(run, st, e);
+
+	if (!code)
+		code = define_run(run, st, e);
+	if (code)
+		return code;
+	gate_used(&run->ns->store->o.sqlite, slice_str(sqlite3_sql(st->stmt)));
+	put_done(run, run->changed, 0);
+	return 0;
+}
+
+static int run_ddl(struct run *run, struct statement *st, struct err *e)
+{
+	connection_limit(run->c, 0); /* schema changes cannot run aside */
+	/* A restore must accept the tables that earlier releases allowed. */
+	int code = brief(run) ? 0
+			      : portable_check_schema(run->ns->store,
+						      slice_str(sqlite3_sql(st->stmt)), e);
+	/* CREATE TABLE ... AS is replicated as rows. */
+	if (!code && !st->select)
+		code = gate_admit(run, st, e);
+	if (!code)
+		code = statistics_is_analyze(st) ? statistics_run(run, st, e)
+						 : run_schema(run, st, e);
+	if (!code && !st->select)
+		gate_used(&run->ns->store->o.sqlite, slice_str(sqlite3_sql(st->stmt)));
+	return code;
+}
+
 int run_prepared(struct run *run, struct statement *st, const struct sql_statement *q,
 		 struct err *e)
 {
@@ -369,12 +416,8 @@ int run_prepared(struct run *run, struct statement *st, const struct sql_stateme
 	if (run->ns && (define_asked(run) || st->kind == STATEMENT_SCHEMA) &&
 	    (code = claims_define(run, slice_str(sqlite3_sql(st->stmt)), &st->changes, e)))
 		return code;
-	if (define_asked(run)) {
-		code = define_run(run, st, e);
-		if (!code)
-			put_done(run, run->changed, 0);
-		return code;
-	}
+	if (define_asked(run))
+		return run_defining(run, st, e);
 	switch (st->kind) {
 	case STATEMENT_READ:
 		code = claims_run(run, st, q->params, step_plain, e);
@@ -396,14 +439,7 @@ int run_prepared(struct run *run, struct statement *st, const struct sql_stateme
 			return claims_run(run, st, q->params, run_write, e);
 		if (st->kind == STATEMENT_SETTING)
 			return run_setting(run, st, e);
-		connection_limit(run->c, 0); /* schema changes cannot run aside */
-		/* A restore must accept the tables that earlier releases allowed. */
-		code = brief(run) ? 0
-				  : portable_check_schema(run->ns->store,
-							  slice_str(sqlite3_sql(st->stmt)), e);
-		if (!code)
-			code = statistics_is_analyze(st) ? statistics_run(run, st, e)
-							 : run_schema(run, st, e);
+		code = run_ddl(run, st, e);
 		break;
 	case STATEMENT_DEFER:
 		return run_defer(run, st, e);
@@ -609,7 +645,7 @@ int run_request(struct run *run)
 		r->statement = i;
 		code = run_any(run, &q, e);
 	}
-	code = meter_end(&meter, code, e);
+	code = meter_end(&meter, foreign_end(run, code, e), e);
 	if (!code && got < 0)
 		code = err_set(e, ERR_INVALID, "the request is malformed");
 	if (!code && run->block && !run->writes)

@@ -32,6 +32,7 @@ struct run {
 	struct namespace *ns;		 /* NULL: a reader */
 	struct transaction *transaction; /* of a step on the writer; or NULL */
 	struct online_run *online;	 /* online/request.h; or NULL */
+	struct foreign *foreign;	 /* foreign/foreign.h; or NULL */
 	struct store_request *r;
 	uint64_t rows_max;
 	bool writes;	      /* a reader met a statement that writes; nothing was done */
@@ -45,6 +46,7 @@ struct run {
 	bool step;	   /* of a transaction over several requests (transact.h) */
 	bool each_row;	   /* the statement belongs to a script: each_row.h */
 	bool needs_all;	   /* transaction/partial.h */
+	bool refused;	   /* a write has failed with ERR_SQL, and its locks stay (claims.h) */
 	bool files;	   /* it has file operations, whose reads are not in its write set */
 	bool merges;	   /* it is a request of merge/merge.h, */
 	struct buf merged; /* … and has ended these transactions before its last one */
@@ -56,6 +58,7 @@ struct run {
 	uint32_t savepoints_n;
 	int64_t changes, last_rowid; /* sums */
 	int64_t changed, inserted;   /* by the last writing statement: rows, and its last rowid */
+	int refusal;		     /* SQLite's extended code, if that statement has failed */
 	char inserts[128];	     /* in a branch: the table of the last statement that inserts */
 	struct slice last_text;	     /* the statement just run, if it is cached */
 	struct statement *last;

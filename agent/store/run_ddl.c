@@ -1,5 +1,7 @@
 #include "agent/store/define/define.h"
+#include "agent/store/derived/derived.h"
 #include "agent/store/increment.h"
+#include "agent/store/foreign/references.h"
 #include "agent/store/online/request.h"
 #include "agent/store/online/tree.h"
 #include "common/proto/merge.h"
@@ -218,7 +220,32 @@ static int before_drop(struct run *run, const struct statement *st, struct err *
 	int code = online_before_drop(run->ns, slice_str(sqlite3_sql(st->stmt)), e);
 
 	run->schema_changed |= code != 0;
-	return code;
+	if (code || !st->drop || !st->object || !run->ns->schema.references ||
+	    run->r->sql->flags & (SQL_NO_FOREIGN_KEYS | SQL_DEFINE))
+		return code;
+	/* SQLite deletes the rows first, but would leave those children behind. */
+	code = references_have_overlooked(&run->ns->schema, st->object, e);
+	return code == 1
+		       ? err_set(e, ERR_SQL,
+				 "FOREIGN KEY constraint failed: rows of other tables refer to %s; "
+				 "delete its rows first",
+				 st->object)
+		       : code;
+}
+
+/* A restore keeps rows that another version of SQLite took for distinct or valid. */
+static int step_schema(struct run *run, struct statement *st, struct err *e)
+{
+	const uint32_t restore = SQL_BRIEF | SQL_NO_FOREIGN_KEYS;
+	struct slice sql = slice_str(sqlite3_sql(st->stmt));
+	int code = run_step_all(run, st->stmt, st->drop ? CAPTURE_CASCADES : CAPTURE_OFF, e);
+
+	if (code == ERR_SQL && (run->r->sql->flags & restore) == restore &&
+	    derived_is_new_index(run->c, sql))
+		return derived_force_text(run->c, sql, e);
+	if (!code)
+		code = derived_after_text(run->c, sql, e);
+	return code > 0 ? e->code : code;
 }
 
 int run_schema(struct run *run, struct statement *st, struct err *e)
@@ -245,7 +272,7 @@ int run_schema(struct run *run, struct statement *st, struct err *e)
 	if (code)
 		return code;
 	k->dropped = st->object ? st->object : "";
-	code = run_step_all(run, st->stmt, st->drop ? CAPTURE_CASCADES : CAPTURE_OFF, e);
+	code = step_schema(run, st, e);
 	if (!code)
 		code = capture_check(k, e);
 	/* Also after a failure, which may have left part of the change. */

@@ -2,6 +2,9 @@
 
 #include "agent/store/absent.h"
 #include "agent/store/define/conform.h"
+#include "agent/store/define/gate_rows.h"
+#include "agent/store/foreign/references.h"
+#include "agent/store/derived/duplicates.h"
 #include "agent/store/sqlite/connection.h"
 #include "agent/store/lock/held.h"
 #include "agent/store/lock/relations.h"
@@ -49,9 +52,12 @@ static void table_free(struct schema_table *t)
 	free(t->typed);
 	relations_free(t->relations);
 	conform_types_free(t->types);
+	gate_rows_free(t->gated);
+	references_free(t->references);
 	buf_done(&t->definition);
 	buf_done(&t->generated);
 	sqlite3_finalize(t->reread);
+	sqlite3_finalize(t->duplicates);
 	free(t);
 }
 
@@ -82,7 +88,7 @@ void schema_changed(struct schema *s, unsigned change)
 	schema_forget_objects(s);
 	s->tables_n = 0;
 	s->loaded = s->virtual_tables = s->keeps = s->deferrable = false;
-	s->triggers = s->references = s->replaces = s->files = false;
+	s->triggers = s->references = s->collates = s->replaces = s->files = false;
 }
 
 void schema_done(struct schema *s)
@@ -158,6 +164,7 @@ int schema_load(struct schema *s, struct err *e)
 	s->deferrable = l->flags & LISTED_DEFER;
 	s->triggers = l->flags & LISTED_TRIGGER;
 	s->references = l->flags & LISTED_REFERENCES;
+	s->collates = l->flags & LISTED_COLLATE;
 	s->replaces = l->flags & LISTED_REPLACE;
 	s->files = l->flags & LISTED_FILES;
 	if (!code)
@@ -361,8 +368,9 @@ static struct schema_column column_of(const struct schema_table *t, const struct
 	size_t stands = t->rowid ? at : place_in_index(d, n, i);
 
 	return (struct schema_column){
-		.row_at = t->rowid ? at : (uint16_t)i,
-		.update_at = at,
+		.at = {hook_columns_number(HOOK_OLD, t->rowid, (uint16_t)i, at),
+		       hook_columns_number(HOOK_INSERTED, t->rowid, (uint16_t)i, at),
+		       hook_columns_number(HOOK_UPDATED, t->rowid, (uint16_t)i, at)},
 		.has_default = d[i].has_default,
 		.declaration = d[i].declaration ? sqlite3_mprintf("%s", d[i].declaration) : NULL,
 		.mistyped = stands != i && stands < n && d[stands].real && !d[i].real,
@@ -474,7 +482,9 @@ static int find_typed(struct schema *s, struct schema_table *t, const struct dec
 	uint16_t at = 0;
 	for (size_t i = 0; strict && i < n; i++) {
 		if (d[i].hidden == 3 && d[i].type != 'A')
-			t->typed[t->typed_n++] = (struct schema_typed){at, d[i].type};
+			t->typed[t->typed_n++] = (struct schema_typed){
+				hook_columns_number(HOOK_UPDATED, t->rowid, (uint16_t)i, at),
+				d[i].type};
 		at = (uint16_t)(at + (d[i].hidden != 2));
 	}
 	return 0;
@@ -510,6 +520,8 @@ static int table_read(struct schema *s, const char *name, struct schema_table **
 	code = describe(t, d, n, alias, e);
 	if (!code)
 		code = find_typed(s, t, d, n, e);
+	if (!code && s->listing.flags & LISTED_SUSPENDED && !t->refusal)
+		code = duplicates_prepare(s->connection, t, e);
 out:
 	declared_free(d, n);
 	if (code)

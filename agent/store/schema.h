@@ -23,6 +23,7 @@
 #define DROVER_AGENT_STORE_SCHEMA_H
 
 #include "agent/store/define/listing.h"
+#include "agent/store/sqlite/hook_columns.h"
 #include "common/buf.h"
 #include "common/err.h"
 
@@ -32,16 +33,13 @@ struct conform_types;
 struct connection;
 
 struct schema_column {
-	/* Column number for the hook: sqlite3_preupdate_old, and _new for inserts, count declared
-	 * columns in a table without rowid, and stored columns in others. */
-	uint16_t row_at;
-	uint16_t update_at; /* the same for sqlite3_preupdate_new of an update */
-	bool has_default;   /* rows from before ADD COLUMN are reported with NULL */
-	bool mistyped;	    /* the hook applies another column's type, REAL, to this one: integers
-			       from before the change are reported as reals, which are inexact above
-			       2^53 */
-	bool real;	    /* its affinity; the hook may report its values as integers */
-	bool key;	    /* of a table without rowid */
+	uint16_t at[HOOK_IMAGES]; /* its number for the preupdate hook */
+	bool has_default;	  /* rows from before ADD COLUMN are reported with NULL */
+	bool mistyped; /* the hook may apply another column's type, REAL, to this one: integers
+			  from before the change are reported as reals, which are inexact above
+			  2^53 */
+	bool real;     /* its affinity; the hook may report its values as integers */
+	bool key;      /* of a table without rowid */
 	/* For schema_value(): its type and default, until `absent` has been computed from them. */
 	char *declaration;
 	sqlite3_value *absent;
@@ -67,12 +65,15 @@ struct schema_table {
 	uint32_t keys_n;
 	uint32_t *keys; /* columns, in key order */
 	uint32_t typed_n;
-	struct schema_typed *typed;  /* stored generated columns of a STRICT table */
-	struct buf definition;	     /* record.h's */
-	struct buf generated;	     /* the same: number and names */
-	sqlite3_stmt *reread;	     /* for row_image.c; NULL: not prepared yet */
-	struct relations *relations; /* relations.h; NULL: not loaded yet */
-	struct conform_types *types; /* define/conform.h; NULL: not loaded yet */
+	struct schema_typed *typed;    /* stored generated columns of a STRICT table */
+	struct buf definition;	       /* record.h's */
+	struct buf generated;	       /* the same: number and names */
+	sqlite3_stmt *reread;	       /* for row_image.c; NULL: not prepared yet */
+	sqlite3_stmt *duplicates;      /* derived/duplicates.h; NULL: no key is suspended */
+	struct relations *relations;   /* relations.h; NULL: not loaded yet */
+	struct conform_types *types;   /* define/conform.h; NULL: not loaded yet */
+	struct gated *gated;	       /* define/gate_rows.h; NULL: not loaded yet */
+	struct references *references; /* foreign/references.h; NULL: not loaded yet */
 	/* For capture.c: the table's number in the payload being written. */
 	uint64_t number_batch;
 	uint8_t number;
@@ -98,6 +99,7 @@ struct schema {
 	bool deferrable;     /* … DEFERRABLE or DEFERRED */
 	bool triggers;	     /* the schema has triggers */
 	bool references;     /* the schema may have foreign keys */
+	bool collates;	     /* the schema contains the word COLLATE */
 	bool replaces;	     /* the schema has constraints with ON CONFLICT REPLACE */
 	bool files;	     /* it is a file system (fs/fsdb.h) */
 	struct listing listing;

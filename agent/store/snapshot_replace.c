@@ -220,6 +220,25 @@ static void move(struct store *s, char *take_dir, uint64_t durable, const struct
 	free(before);
 }
 
+/* Before the move, since readers open the files by themselves. */
+static int open_derived(struct store *s, const char *dir, const struct found *all, struct err *e)
+{
+	int code = 0;
+
+	for (size_t i = 0; i < all->n && !code; i++) {
+		char path[STORE_PATH_MAX], suspended[DERIVED_NAME_BYTES] = "";
+		struct namespace *ns = state_find(s, all->ids[i]);
+		if (!ns)
+			continue;
+		namespace_path(dir, ns->id, path, sizeof path);
+		code = derived_open_file(path, s->vfs, ns->id, suspended, e);
+		pthread_mutex_lock(&s->lock);
+		strcpy(ns->suspended, suspended);
+		pthread_mutex_unlock(&s->lock);
+	}
+	return code;
+}
+
 int store_replace(struct store *s, const char *dir, struct err *e)
 {
 	struct found all = {.s = s};
@@ -238,6 +257,8 @@ int store_replace(struct store *s, const char *dir, struct err *e)
 		return err_set(e, ERR_NOMEM, "no memory for a directory name");
 	pthread_mutex_lock(&s->checkpointing);
 	code = s->disk->list(s->disk->ctx, dir, note_file, &all, e);
+	if (!code)
+		code = open_derived(s, dir, &all, e);
 	if (!code)
 		code = group_meta_move(&s->meta, dir, s->vfs, s->o.group, &durable, e);
 	if (!code) {

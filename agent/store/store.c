@@ -529,7 +529,6 @@ static int follow_schema(struct namespace *ns, uint64_t index, int code, struct 
 		journal_add(ns, index);
 	else if (!code) /* now, while the kind of the change is known */
 		code = schema_load(&ns->schema, e);
-	a->schema_changed = a->defines = false;
 	return code;
 }
 
@@ -749,10 +748,15 @@ int store_dir(struct store *s, char *ret_dir, size_t size, struct err *e)
 	return n < size ? 0 : err_set(e, ERR_LIMIT, "the directory name is too long");
 }
 
-void store_set_limits(struct store *s, const struct store_options *o)
+void store_set_read_limits(struct store *s, const struct store_options *o)
 {
 	reader_set_limits(s->reader, o->statement_ms_max, o->rows_max);
 	frozen_set_limits(s->frozen, o);
+}
+
+void store_set_limits(struct store *s, const struct store_options *o)
+{
+	store_set_read_limits(s, o);
 	s->o.statement_ms_max = o->statement_ms_max;
 	s->o.write_ms_max = o->write_ms_max;
 	s->o.write_bytes_max = o->write_bytes_max;

@@ -48,7 +48,9 @@
 #include "common/buf.h"
 #include "common/disk.h"
 #include "common/err.h"
+#include "common/presence.h"
 #include "common/proto/sql.h"
+#include "common/sqlite/need.h"
 
 #include <stdatomic.h>
 
@@ -83,6 +85,7 @@ struct store_options {
 	bool (*late)(void *ctx);   /* decides that instead; called at each statement; or NULL */
 	void *late_ctx;
 	const atomic_bool *mixed_libraries; /* see define/portable.h; NULL: never */
+	struct sqlite_gate sqlite;	    /* see define/gate.h */
 	uint32_t rows_max;		    /* rows in an answer */
 	uint64_t answer_bytes_max;
 	uint64_t entry_bytes_max; /* a request whose records would not fit into an entry fails, */
@@ -138,8 +141,9 @@ struct store_request {
 	/* NULL, or a flag that another thread sets to stop the running statement, which then fails
 	 * with ERR_TIMEOUT. Borrowed. */
 	const atomic_bool *stop;
-	struct parts *parts; /* readers only; NULL: the results are returned whole (parts.h) */
-	bool needs_no_index; /* see reader_execute_many() */
+	struct presence *sender; /* a transaction ends when it is gone; borrowed, may be NULL */
+	struct parts *parts;	 /* readers only; NULL: the results are returned whole (parts.h) */
+	bool needs_no_index;	 /* see reader_execute_many() */
 	/* NULL, or the request may be a merge (merge/merge.h), and this returns what a user may do
 	 * in its namespace now. */
 	uint32_t (*privileges_of)(const struct store_request *r, struct slice user);
@@ -305,5 +309,7 @@ void store_stats(struct store *s, struct store_stats *ret_stats);
 /* Adopts the time limits, write_bytes_max, rows_max, online_rows, compact_bytes, and the number and
  * times of transactions. Call it between requests. */
 void store_set_limits(struct store *s, const struct store_options *o);
+/* Any thread: adopts those of them that apply to reads of a transaction's snapshot. */
+void store_set_read_limits(struct store *s, const struct store_options *o);
 
 #endif

@@ -5,6 +5,7 @@
 #include "common/cond.h"
 #include "common/log.h"
 #include "common/mark.h"
+#include "common/thread.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -478,11 +479,10 @@ void replica_begin(struct replica *r)
 int replica_run(struct replica *r, struct err *e)
 {
 	replica_begin(r);
-	int rc = pthread_create(&r->thread, NULL, run, r);
+	int rc = thread_start(&r->thread, "replica", run, r);
 	if (rc != 0)
 		return err_sys(e, ERR_IO, rc, "cannot start the replica's thread");
 	r->running = true;
-	pthread_setname_np(r->thread, "replica");
 	return 0;
 }
 

@@ -4,6 +4,7 @@
 #include "common/cond.h"
 #include "common/log.h"
 #include "common/mark.h"
+#include "common/thread.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -542,12 +543,11 @@ int stream_source_new(struct stream_source **ret_source, const struct stream_sou
 
 int stream_source_run(struct stream_source *s, struct err *e)
 {
-	int rc = pthread_create(&s->thread, NULL, run, s);
+	int rc = thread_start(&s->thread, "stream", run, s);
 
 	if (rc != 0)
 		return err_sys(e, ERR_IO, rc, "cannot start the streaming thread");
 	s->running = true;
-	pthread_setname_np(s->thread, "stream");
 	return 0;
 }
 

@@ -4,6 +4,7 @@
 #include "common/clock.h"
 #include "common/cond.h"
 #include "common/strand.h"
+#include "common/thread.h"
 #include "common/thread_priority.h"
 
 #include <pthread.h>
@@ -148,15 +149,9 @@ static void stop_reserve(struct wal_writer *wr)
 
 static int start_threads(struct wal_writer *wr, struct err *e)
 {
-	sigset_t all, before;
-
-	sigfillset(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &before);
-	int sys = pthread_create(&wr->reserve_thread, NULL, reserve_main, wr);
-	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	int sys = thread_start(&wr->reserve_thread, "wal-reserve", reserve_main, wr);
 	if (sys)
 		return err_sys(e, ERR_IO, sys, "cannot start the log's threads");
-	pthread_setname_np(wr->reserve_thread, "wal-reserve");
 	int rc = strand_start(&wr->appends, "wal-append", e);
 	if (rc < 0)
 		stop_reserve(wr);

@@ -273,16 +273,22 @@ int client_fetch(struct client *c, struct sql_stream stream, bool cancel, rpc_do
 int client_rpc(struct client *c, uint32_t node_id, unsigned method, struct slice body,
 	       uint32_t timeout_ms, struct buf *ret_body, struct err *e)
 {
-	struct rpc_conn *conn = client_conn(c, node_id);
+	unsigned n = node_id ? 0 : atomic_load(&c->nodes_n);
+	struct rpc_conn *conn = n ? atomic_load(&c->nodes[0].conns[0]) : client_conn(c, node_id);
+	int rc = 0;
 
-	for (unsigned i = 0; node_id == 0 && i < atomic_load(&c->nodes_n); i++) {
-		struct rpc_conn *one = atomic_load(&c->nodes[i].conns[0]);
-		if (!conn || (rpc_conn_is_up(one) && !rpc_conn_is_up(conn)))
-			conn = one;
-	}
 	if (!conn)
 		return err_set(e, ERR_NOT_FOUND, "unknown node %u", node_id);
-	return rpc_wait(conn, method, body, timeout_ms ? timeout_ms : c->timeout_ms, ret_body, e);
+	timeout_ms = timeout_ms ? timeout_ms : c->timeout_ms;
+	for (unsigned i = 0; i < n; i++) {
+		struct rpc_conn *one = atomic_load(&c->nodes[i].conns[0]);
+		if (!rpc_conn_is_up(one))
+			continue;
+		rc = rpc_wait(one, method, body, timeout_ms, ret_body, e);
+		if (rc != ERR_BUSY && rc != ERR_UNREACHABLE) /* else it was not executed */
+			return rc;
+	}
+	return rc ? rc : rpc_wait(conn, method, body, timeout_ms, ret_body, e);
 }
 
 void client_stats(const struct client *c, struct client_stats *ret_stats)

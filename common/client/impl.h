@@ -85,11 +85,12 @@ struct caller {
 	bool starts;   /* goes to `target` first */
 	bool as_other; /* uses an identity that is not the caller's */
 	bool resendable;
-	bool maybe_done; /* an earlier try may have been executed */
-	bool given_up;	 /* cancelled; only waits for the timer thread to report it */
-	unsigned target; /* index of the node for this try */
-	unsigned turn;	 /* counts failed nodes, so that each try uses another one */
-	unsigned hops;	 /* tries since the last pause */
+	bool maybe_done;       /* an earlier try may have been executed */
+	bool given_up;	       /* cancelled; only waits for the timer thread to report it */
+	unsigned target;       /* index of the node for this try */
+	unsigned turn;	       /* counts failed nodes, so that each try uses another one */
+	unsigned hops;	       /* tries since the last pause */
+	uint32_t queuing_node; /* not 0: only this node gets the request with SQL_OFFLINE */
 	uint32_t timeout_ms, backoff_ms;
 	uint64_t deadline_us;
 	uint64_t full_us; /* when a node first reported that it has no space; 0: none has */

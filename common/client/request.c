@@ -80,6 +80,42 @@ static void finish(struct caller *k, const struct sql_answer *a)
 	client_leave(c);
 }
 
+static void ignore_answer(void *ctx, int status, struct slice body)
+{
+	(void)ctx, (void)status, (void)body;
+}
+
+/* The leader may still have the transaction, if its step was lost on the way to another node. So
+ * every node that is up gets one ROLLBACK. If that is lost too, the transaction expires. */
+static void abandon_transaction(struct caller *k)
+{
+	struct client *c = k->client;
+	struct sql_request step;
+	struct sql_writer w;
+	struct buf b;
+	struct err ignored;
+
+	if (atomic_load(&c->freeing) || !sql_request_decode(buf_slice(&k->body), &step) ||
+	    step.flags & SQL_SNAPSHOT)
+		return;
+	struct sql_request head = {.namespace = step.namespace,
+				   .mode = step.mode,
+				   .timeout_ms = c->timeout_ms,
+				   .client = step.client,
+				   .step = SQL_STEP_ROLLBACK,
+				   .transaction = step.transaction};
+	buf_init(&b, SQL_REQUEST_BYTES_MAX);
+	sql_request_begin(&w, &b, &head, 0);
+	struct slice body = buf_slice(&b);
+	for (unsigned i = 0; buf_ok(&b) && i < atomic_load(&c->nodes_n); i++) {
+		struct rpc_conn *conn = atomic_load(&c->nodes[i].conns[0]);
+		if (rpc_conn_is_up(conn))
+			rpc_start(conn, RPC_SQL, &body, 1, c->timeout_ms, ignore_answer, NULL,
+				  &ignored);
+	}
+	buf_done(&b);
+}
+
 /* Ends the request without a final answer from the cluster. */
 static void finish_failed(struct caller *k, int status, const char *text)
 {
@@ -87,6 +123,7 @@ static void finish_failed(struct caller *k, int status, const char *text)
 	char message[ERR_TEXT_MAX + 100];
 
 	if (k->step != SQL_STEP_NONE && k->step != SQL_STEP_COMMIT) {
+		abandon_transaction(k);
 		a.status = ERR_CONFLICT;
 		snprintf(message, sizeof message,
 			 "the transaction was aborted and had no effect: %s", text);
@@ -348,12 +385,34 @@ bool caller_give_up(struct caller *k)
 	return told;
 }
 
+static int send_to(struct caller *k, struct rpc_conn *conn, struct err *e)
+{
+	struct slice body = buf_slice(&k->body);
+	struct sql_request q;
+	struct sql_writer w;
+	struct buf head;
+
+	if (!k->queuing_node || k->queuing_node == caller_last_node(k) ||
+	    !sql_request_decode(body, &q))
+		return rpc_start_long(conn, RPC_SQL, &body, 1, try_ms(k), left_ms(k), on_done, k,
+				      e);
+	/* The search for a leader also reaches other replicas, which must not queue the write. */
+	q.flags &= ~SQL_OFFLINE;
+	buf_init(&head, SQL_REQUEST_BYTES_MAX);
+	sql_request_begin(&w, &head, &q, q.statements_n);
+	struct slice parts[] = {buf_slice(&head), q.statements};
+	int rc = buf_ok(&head) ? rpc_start_long(conn, RPC_SQL, parts, 2, try_ms(k), left_ms(k),
+						on_done, k, e)
+			       : err_set(e, ERR_NOMEM, "no memory for the request");
+	buf_done(&head);
+	return rc;
+}
+
 /* Sends the request to the next node. Failures that occur at once are handled here, without a pause
  * while there are other nodes; they never end the request on this thread. */
 void request_try(struct caller *k)
 {
 	struct client *c = k->client;
-	struct slice body = buf_slice(&k->body);
 	enum next next;
 
 	do {
@@ -361,8 +420,7 @@ void request_try(struct caller *k)
 		k->target = k->starts ? k->target : route_pick(k);
 		k->starts = false;
 		struct rpc_conn *conn = route_conn(c, k->target, k->slot);
-		int rc = rpc_start_long(conn, RPC_SQL, &body, 1, try_ms(k), left_ms(k), on_done, k,
-					&e);
+		int rc = send_to(k, conn, &e);
 		if (rc == 0)
 			return; /* another thread may own k by now */
 		if (rc == ERR_UNREACHABLE)
@@ -477,6 +535,7 @@ static int prepare(struct caller *k, const struct client_request *r, struct err 
 	k->mode = r->mode;
 	k->step = r->step;
 	k->as_other = r->as != NULL;
+	k->queuing_node = r->flags & SQL_OFFLINE ? r->node : 0;
 	k->pinned = r->node &&
 		    (r->flags & SQL_OFFLINE || (r->mode != SQL_WRITE && r->step == SQL_STEP_NONE));
 	if (!k->pinned)

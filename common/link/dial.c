@@ -8,6 +8,7 @@
 #include "common/link/impl.h"
 
 #include "common/clock.h"
+#include "common/thread.h"
 
 #include <errno.h>
 #include <netdb.h>
@@ -159,19 +160,13 @@ static void *look_up(void *arg)
 
 static int start_look_up(struct link *l, struct err *e)
 {
-	pthread_attr_t attr;
 	pthread_t thread;
-	sigset_t all, before;
 
-	pthread_attr_init(&attr);
-	pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
-	sigfillset(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &before);
-	int sys = pthread_create(&thread, &attr, look_up, link_ref(l));
-	pthread_sigmask(SIG_SETMASK, &before, NULL);
-	pthread_attr_destroy(&attr);
-	if (sys == 0)
+	int sys = thread_start(&thread, "link-resolve", look_up, link_ref(l));
+	if (sys == 0) {
+		pthread_detach(thread);
 		return 0;
+	}
 	link_unref(l);
 	return err_sys(e, ERR_UNREACHABLE, sys, "%s: cannot start a thread to resolve it",
 		       l->address);

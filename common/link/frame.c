@@ -183,6 +183,11 @@ int frame_in_next(struct frame_in *f, uint8_t *ret_type, struct slice *ret_body,
 	return 1;
 }
 
+bool frame_in_is_partial(const struct frame_in *f)
+{
+	return f->start < f->end || (f->large && !f->large_taken);
+}
+
 struct blob *frame_in_blob(const struct frame_in *f)
 {
 	return f->large;

@@ -58,6 +58,8 @@ void frame_in_skip(struct frame_in *f, size_t n);
 /* 1: a frame, whose body is valid until the next call; 0: none is complete; ERR_PROTOCOL:
  * a length of 0 or above the maximum. */
 int frame_in_next(struct frame_in *f, uint8_t *ret_type, struct slice *ret_body, struct err *e);
+/* After frame_in_next has returned 0: whether a part of the next frame has arrived. */
+bool frame_in_is_partial(const struct frame_in *f);
 /* The blob with the body that frame_in_next has just returned; NULL: it is in the buffer. */
 struct blob *frame_in_blob(const struct frame_in *f);
 

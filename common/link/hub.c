@@ -2,6 +2,7 @@
 
 #include "common/clock.h"
 #include "common/large.h"
+#include "common/thread.h"
 
 #include <assert.h>
 #include <signal.h>
@@ -185,16 +186,15 @@ static void options_take(struct hub *h, const struct hub_options *o)
 	h->tick_us = (uint64_t)h->silence_ms * 1000 / TICKS_OF_SILENCE;
 }
 
-/* NNG starts its threads at its first call. They and ours inherit a mask that blocks all signals,
- * so that signals reach only the program's own threads. */
+/* NNG starts its threads at its first call. They inherit the caller's signal mask. */
 static int threads_start(struct hub *h, const struct hub_options *o, struct err *e)
 {
-	sigset_t all, before;
+	sigset_t before;
 	nng_aio *aio;
 
-	sigfillset(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &before);
+	thread_block_signals(&before);
 	int rv = nng_aio_alloc(&aio, NULL, NULL);
+	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	int rc = rv ? err_set(e, ERR_NOMEM, "cannot initialize NNG: %s", nng_strerror(rv)) : 0;
 	if (!rc) {
 		nng_aio_free(aio);
@@ -203,13 +203,12 @@ static int threads_start(struct hub *h, const struct hub_options *o, struct err 
 	if (!rc && !o->certificate)
 		rc = readers_start(&h->readers, h, o->readers ? o->readers : READERS, e);
 	if (!rc) {
-		int sys = pthread_create(&h->reaper, NULL, reaper_thread, h);
+		int sys = thread_start(&h->reaper, "link-reaper", reaper_thread, h);
 		if (sys)
 			rc = err_sys(e, ERR_NOMEM, sys, "cannot start the links' reaper thread");
 		else
 			h->reaping = true;
 	}
-	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	return rc;
 }
 

@@ -277,6 +277,8 @@ static bool take_frames(struct link *l)
 	atomic_fetch_add_explicit(&l->received_frames, frames, memory_order_relaxed);
 	if (told > 0 && l->ev.batch_end)
 		l->ev.batch_end(l->ev.ctx, l);
+	if (rc == 0 && is_open(l) && l->ev.partial && frame_in_is_partial(&l->in))
+		l->ev.partial(l->ev.ctx, l);
 	if (rc < 0) {
 		atomic_fetch_add(&l->hub->bad_frames, 1);
 		link_fail(l, rc, "it sent %s", e.text);

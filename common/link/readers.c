@@ -1,6 +1,7 @@
 #include "common/link/readers.h"
 
 #include "common/link/impl.h"
+#include "common/thread.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -55,10 +56,10 @@ int readers_start(struct readers *r, struct hub *h, unsigned n, struct err *e)
 	if (r->epoll < 0 || r->end < 0 || epoll_ctl(r->epoll, EPOLL_CTL_ADD, r->end, &ev) != 0)
 		return err_sys(e, ERR_IO, errno, "cannot poll the links' sockets");
 	while (r->n < n && r->n < READERS_MAX) {
-		int sys = pthread_create(&r->threads[r->n], NULL, reader_thread, r);
+		int sys = thread_start(&r->threads[r->n], "link-reader", reader_thread, r);
 		if (sys)
 			return err_sys(e, ERR_NOMEM, sys, "cannot start a thread for the links");
-		pthread_setname_np(r->threads[r->n++], "link-reader");
+		r->n++;
 	}
 	return 0;
 }

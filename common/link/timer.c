@@ -2,6 +2,7 @@
 
 #include "common/clock.h"
 #include "common/cond.h"
+#include "common/thread.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -98,7 +99,7 @@ int hub_timers_start(struct hub_timers *ts, struct err *e)
 	pthread_mutex_init(&ts->lock, NULL);
 	cond_init_monotonic(&ts->wake);
 	pthread_cond_init(&ts->ran, NULL);
-	int rc = pthread_create(&ts->thread, NULL, timer_thread, ts);
+	int rc = thread_start(&ts->thread, "link-timer", timer_thread, ts);
 	if (rc)
 		return err_sys(e, ERR_NOMEM, rc, "cannot start the timer thread");
 	ts->started = true;

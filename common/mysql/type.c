@@ -186,7 +186,8 @@ static struct my_type common_number(struct my_type a, struct my_type b)
 		bool small = a.base != MY_DOUBLE && b.base != MY_DOUBLE &&
 			     (a.base == b.base || a.base < MY_INT || b.base < MY_INT);
 		r = my_type(small ? MY_FLOAT : MY_DOUBLE);
-		if (a.scale != MY_SCALE_NONE && b.scale != MY_SCALE_NONE) {
+		if (a.scale != MY_SCALE_NONE && b.scale != MY_SCALE_NONE && !a.open_scale &&
+		    !b.open_scale) {
 			r.scale = (uint8_t)most(a.scale, b.scale);
 			r.length = most(a.length, b.length);
 		}
@@ -199,6 +200,7 @@ static struct my_type common_number(struct my_type a, struct my_type b)
 		r.scale = (uint8_t)most(a.scale, b.scale);
 		r.length = whole + r.scale > 65 ? 65 : whole + r.scale;
 		r.is_unsigned = a.is_unsigned && b.is_unsigned;
+		r.open_scale = a.open_scale || b.open_scale;
 		return r;
 	}
 	if (a.base == b.base) {

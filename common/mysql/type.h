@@ -61,6 +61,9 @@ struct my_type {
 	uint16_t collation; /* of texts; else COLLATION_BINARY */
 	bool is_unsigned, zerofill;
 	bool legacy; /* stored and compared as in a table of format 1 */
+	/* A DECIMAL from a SQLite table: its values are shown with at least `scale` digits after
+	 * the point, but may have more, and must not be rounded to it. */
+	bool open_scale;
 	/* Digits of a DECIMAL, width of other numbers, characters of CHAR and VARCHAR, bits, bytes
 	 * of other texts and binary types; of a GEOMETRY its kind. */
 	uint32_t length;

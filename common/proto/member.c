@@ -8,6 +8,26 @@
 #include <sodium.h>
 #include <string.h>
 
+void member_sqlite_put(struct buf *b, const struct member_sqlite *s)
+{
+	wire_varint(b, s->id);
+	wire_varint(b, s->library.version);
+	wire_varint(b, s->library.options);
+	wire_str(b, s->what);
+}
+
+bool member_sqlite_take(struct rd *rd, struct member_sqlite *ret_sqlite)
+{
+	uint64_t id = rd_varint(rd), version = rd_varint(rd), options = rd_varint(rd);
+	struct member_sqlite s = {(uint32_t)id, {(uint32_t)version, (uint32_t)options}, ""};
+
+	rd_text(rd, s.what, sizeof s.what);
+	if (!rd_ok(rd) || id > UINT16_MAX || version > INT32_MAX || options > UINT32_MAX)
+		return false;
+	*ret_sqlite = s;
+	return true;
+}
+
 void member_request_encode(struct buf *b, const struct member_request *r)
 {
 	wire_u8(b, (uint8_t)r->op);
@@ -19,6 +39,8 @@ void member_request_encode(struct buf *b, const struct member_request *r)
 	buf_append(b, r->key, sizeof r->key);
 	wire_varint(b, r->op == MEMBER_ADD ? VERSION_FEATURES : r->for_s);
 	wire_u8(b, (uint8_t)r->user_role);
+	if (r->op == MEMBER_SQLITE)
+		member_sqlite_put(b, &r->sqlite);
 }
 
 static int check_address(const char *address, const char *what, struct err *e)
@@ -79,7 +101,8 @@ int member_request_decode(struct member_request *ret_request, struct slice body,
 	struct slice key = rd_take(&rd, sizeof r.key);
 	uint64_t for_s = rd_varint(&rd);
 	uint8_t user_role = rd_u8(&rd);
-	if (!rd_end(&rd) || user_role > LINK_ROLE_READER || op < MEMBER_LIST ||
+	bool sound = op != MEMBER_SQLITE || member_sqlite_take(&rd, &r.sqlite);
+	if (!sound || !rd_end(&rd) || user_role > LINK_ROLE_READER || op < MEMBER_LIST ||
 	    op >= MEMBER_OPS_END || id > UINT16_MAX || role > CONF_REPLICA || for_s > UINT32_MAX)
 		return err_set(e, ERR_PROTOCOL, "malformed membership request");
 	r.op = (enum member_op)op;

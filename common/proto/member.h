@@ -14,6 +14,7 @@
 #ifndef DROVER_COMMON_PROTO_MEMBER_H
 #define DROVER_COMMON_PROTO_MEMBER_H
 
+#include "common/sqlite/need.h"
 #include "common/tls/cert.h"
 #include "common/config/conf.h"
 #include "common/proto/wire.h"
@@ -36,8 +37,19 @@ enum member_op {
 	MEMBER_USERS,	  /* any node answers: [{name, role, key}] */
 	MEMBER_USER_SET,  /* name, user_role, key: adds or changes a user */
 	MEMBER_USER_DROP, /* name */
+	MEMBER_SQLITE,	  /* id, sqlite: by that node itself, from feature level 4 on */
 	MEMBER_OPS_END
 };
+
+/* A member's SQLite library, or the least one that the cluster's data need. */
+struct member_sqlite {
+	uint32_t id; /* of the member; 0: it is a requirement */
+	struct sqlite_library library;
+	char what[SQLITE_WHAT_MAX]; /* of a requirement: the construct */
+};
+/* Varints id, version and options; byte string what. */
+void member_sqlite_put(struct buf *b, const struct member_sqlite *s);
+bool member_sqlite_take(struct rd *rd, struct member_sqlite *ret_sqlite);
 
 /* One struct for all operations; fields that an operation does not use are 0 or empty. */
 struct member_request {
@@ -53,10 +65,11 @@ struct member_request {
 	 * release, which does not send it. */
 	uint32_t understands;
 	enum link_role user_role; /* admin, writer, reader; 0 otherwise */
+	struct member_sqlite sqlite;
 };
 
 /* u8 op, varint id, u8 role, byte strings name, peer, rpc, 32 bytes key, varint for_s (ADD:
- * understands), u8 user_role. */
+ * understands), u8 user_role; for MEMBER_SQLITE then member_sqlite_put(). */
 void member_request_encode(struct buf *b, const struct member_request *r);
 /* ERR_PROTOCOL; ERR_INVALID with the reason. */
 int member_request_decode(struct member_request *ret_request, struct slice body, struct err *e);

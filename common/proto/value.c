@@ -30,7 +30,7 @@ struct value value_blob(struct slice s)
 	return (struct value){.type = VALUE_BLOB, .s = s};
 }
 
-static bool is_text(struct slice s)
+static bool is_text(struct slice s, bool with_nul)
 {
 	uint64_t eight;
 
@@ -45,7 +45,7 @@ static bool is_text(struct slice s)
 		}
 		uint8_t c = s.p[i];
 		size_t more = c < 0x80 ? 0 : c < 0xe0 ? 1 : c < 0xf0 ? 2 : 3;
-		if (c == 0 || (c >= 0x80 && c < 0xc2) || c > 0xf4 || i + more >= s.n)
+		if ((c == 0 && !with_nul) || (c >= 0x80 && c < 0xc2) || c > 0xf4 || i + more >= s.n)
 			return false;
 		for (size_t k = 1; k <= more; k++)
 			if ((s.p[i + k] & 0xc0) != 0x80)
@@ -57,7 +57,12 @@ static bool is_text(struct slice s)
 
 struct value value_bytes(struct slice s)
 {
-	return is_text(s) ? value_text(s) : value_blob(s);
+	return is_text(s, false) ? value_text(s) : value_blob(s);
+}
+
+bool value_is_utf8(struct slice s)
+{
+	return is_text(s, true);
 }
 
 bool value_eq(const struct value *a, const struct value *b)

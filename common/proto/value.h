@@ -26,6 +26,7 @@ struct value value_blob(struct slice s);
 /* For sources that do not distinguish text from blobs: a value that is not UTF-8, or contains a
  * NUL, becomes a blob. */
 struct value value_bytes(struct slice s);
+bool value_is_utf8(struct slice s); /* which may contain a NUL */
 
 /* The shortest text that reads back as the same number, always with a point or an exponent. */
 void value_real_text(double r, char *ret_text, size_t size);

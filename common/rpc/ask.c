@@ -64,6 +64,13 @@ struct pending *conn_told(struct rpc_conn *c, const struct rpc_reply_frame *f)
 	return NULL;
 }
 
+void conn_answer_ping(struct rpc_conn *c)
+{
+	c->ping_answered_ms = clock_mono_ms();
+	send_ask(c, RPC_PING, RPC_CALL_HOW);
+	link_kick(c->link);
+}
+
 bool rpc_give_up(struct rpc_conn *c, rpc_done *done, const void *ctx)
 {
 	struct link *l = NULL;

@@ -208,6 +208,10 @@ static void on_reply(struct rpc_conn *c, struct slice frame)
 		link_close(c->link);
 		return;
 	}
+	if (f.id == RPC_PING) {
+		conn_answer_ping(c);
+		return;
+	}
 	pthread_mutex_lock(&c->lock);
 	if (f.id & RPC_ASKS) {
 		struct pending *late = conn_told(c, &f);
@@ -234,6 +238,16 @@ static void on_frame(void *ctx, struct link *l, uint8_t type, struct slice body)
 		conn_item(ctx, body);
 	else
 		link_close(l);
+}
+
+/* A ping may be stuck behind this frame. */
+static void on_partial(void *ctx, struct link *l)
+{
+	struct rpc_conn *c = ctx;
+
+	(void)l;
+	if (clock_mono_ms() >= c->ping_answered_ms + RPC_PING_MS_MIN)
+		conn_answer_ping(c);
 }
 
 static void on_closed(void *ctx, struct link *l, const struct err *why)
@@ -272,7 +286,7 @@ static void on_closed(void *ctx, struct link *l, const struct err *why)
 
 static const struct link_events *conn_events(struct rpc_conn *c, struct link_events *ret_events)
 {
-	*ret_events = (struct link_events){on_opened, on_frame, NULL, on_closed, c};
+	*ret_events = (struct link_events){on_opened, on_frame, NULL, on_closed, c, on_partial};
 	return ret_events;
 }
 
@@ -301,6 +315,7 @@ int rpc_conn_new(struct rpc_conn **ret_conn, struct hub *h, const char *address,
 	pthread_cond_init(&c->changed, NULL);
 	pending_init(&c->table);
 	c->waiting_end = &c->waiting;
+	c->next_id = RPC_ANSWERS_PINGS;
 	c->deadline_us = UINT64_MAX;
 	c->backoff_ms = BACKOFF_MIN_MS;
 	rc = hub_timer_init(&h->timers, &c->deadline, deadline, c, e);

@@ -50,6 +50,7 @@ struct rpc_conn {
 	struct hub_timer deadline, redial;
 	uint64_t deadline_us; /* when the timer is set to fire; UINT64_MAX: not set */
 	uint64_t dialed_us, opened_us;
+	uint64_t ping_answered_ms; /* only for the link's callbacks */
 	uint32_t backoff_ms;
 	struct feed *feeds;
 };
@@ -62,6 +63,9 @@ struct pending *conn_ask(struct rpc_conn *c, struct pending *due, uint64_t now_u
 /* Handles the answer to such a question. Returns the request, removed from the table, if it fails
  * because of the answer; otherwise NULL. */
 struct pending *conn_told(struct rpc_conn *c, const struct rpc_reply_frame *f);
+
+/* In a callback of the link, without the lock. */
+void conn_answer_ping(struct rpc_conn *c);
 
 /* conn.c. The lock is held: makes the deadline timer fire no later than due_us. */
 void conn_due(struct rpc_conn *c, uint64_t due_us);

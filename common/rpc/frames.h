@@ -49,6 +49,12 @@ enum rpc_call_state {
 struct rpc_head rpc_ask_body(uint64_t id, enum rpc_call_wish wish);
 bool rpc_ask_decode(struct slice in, uint64_t *ret_id, enum rpc_call_wish *ret_wish);
 
+/* A client that answers pings sets this bit in the ids of its requests. A ping is an empty reply
+ * with the id RPC_PING. Its answer is RPC_CALL_HOW about that id, and gets no reply. */
+#define RPC_ANSWERS_PINGS (UINT64_C(1) << 62)
+#define RPC_PING 0
+#define RPC_PING_MS_MIN 500
+
 struct rpc_reply_frame {
 	uint64_t id;
 	int status;

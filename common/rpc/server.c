@@ -14,11 +14,16 @@
 #define FEED_QUEUE_BYTES_MAX (4u << 20) /* links with more queued data get no items */
 #define TOPICS_MAX 8			/* per link */
 #define PUBLISH_AT_ONCE 32
+#define PINGS_PER_SILENCE 20
+#define PINGS_UNANSWERED_MAX 8
 
 /* A link to a caller. The link and each open call hold a reference. */
 struct session {
 	struct rpc_server *server; /* only while the link is open */
 	struct link *link;
+	struct presence *presence;
+	atomic_bool answers_pings;
+	atomic_uint pings; /* since the last sign of life */
 	atomic_uint refs;
 	atomic_uint calls;
 	uint64_t _Atomic calls_bytes;
@@ -44,6 +49,7 @@ struct rpc_server {
 	pthread_cond_t changed;
 	struct session *sessions;
 	atomic_uint subscriptions;
+	struct hub_timer ping;
 };
 
 struct rpc_call {
@@ -64,6 +70,7 @@ static void session_unref(struct session *s)
 	if (atomic_fetch_sub_explicit(&s->refs, 1, memory_order_acq_rel) != 1)
 		return;
 	link_unref(s->link);
+	presence_hold(&s->presence, NULL);
 	pthread_mutex_destroy(&s->open_lock);
 	free(s);
 }
@@ -105,7 +112,8 @@ static void on_opened(void *ctx, struct link *l)
 	struct rpc_server *sv = ctx;
 	struct session *s = calloc(1, sizeof *s);
 
-	if (!s) {
+	if (!s || !(s->presence = presence_new())) {
+		free(s);
 		link_close(l);
 		return;
 	}
@@ -141,6 +149,7 @@ static void on_closed(void *ctx, struct link *l, const struct err *why)
 	pthread_cond_broadcast(&sv->changed);
 	pthread_mutex_unlock(&sv->lock);
 	end_open(s);
+	presence_end(s->presence);
 	session_unref(s);
 }
 
@@ -179,6 +188,49 @@ static void answer(struct link *l, uint64_t id, int status, struct slice text)
 	answer_with(l, id, status, &text, 1, NULL);
 }
 
+static void ping(struct session *s)
+{
+	if (!atomic_load(&s->answers_pings) || !presence_has_other_holders(s->presence)) {
+		atomic_store(&s->pings, 0);
+	} else if (atomic_fetch_add(&s->pings, 1) + 1 >= PINGS_UNANSWERED_MAX) {
+		link_fail(s->link, ERR_TIMEOUT, "it does not answer pings");
+	} else {
+		struct rpc_head head = rpc_reply_head(RPC_PING, 0);
+		/* If the queue is full, the client answers the frames in it instead. */
+		link_send(s->link, RPC_FRAME_REPLY, &(struct slice){head.data, head.n}, 1);
+	}
+}
+
+static void ping_later(struct rpc_server *sv)
+{
+	uint64_t ms = sv->hub->silence_ms / PINGS_PER_SILENCE;
+
+	hub_timer_set(&sv->hub->timers, &sv->ping,
+		      clock_mono_us() + 1000 * (ms < RPC_PING_MS_MIN ? RPC_PING_MS_MIN : ms));
+}
+
+static void ping_all(void *ctx)
+{
+	struct rpc_server *sv = ctx;
+
+	link_hold();
+	pthread_mutex_lock(&sv->lock);
+	for (struct session *s = sv->sessions; s; s = s->next)
+		ping(s);
+	pthread_mutex_unlock(&sv->lock);
+	link_release();
+	ping_later(sv);
+}
+
+static void on_partial(void *ctx, struct link *l)
+{
+	struct session *s = link_user(l);
+
+	(void)ctx;
+	if (s)
+		atomic_store(&s->pings, 0);
+}
+
 /* Answers a question about another call on the same link. */
 static void on_ask(struct session *s, const struct rpc_request_frame *f)
 {
@@ -188,6 +240,10 @@ static void on_ask(struct session *s, const struct rpc_request_frame *f)
 
 	if (!rpc_ask_decode(f->body, &id, &wish)) {
 		answer(s->link, f->id, ERR_INVALID, slice_str("the request is malformed"));
+		return;
+	}
+	if (id == RPC_PING) {
+		atomic_store(&s->pings, 0);
 		return;
 	}
 	pthread_mutex_lock(&s->open_lock);
@@ -244,6 +300,7 @@ static void on_request(struct rpc_server *sv, struct session *s, struct slice fr
 	atomic_fetch_add_explicit(&s->refs, 1, memory_order_relaxed);
 	atomic_fetch_add(&s->calls, 1);
 	atomic_fetch_add(&s->calls_bytes, c->body.n);
+	atomic_store_explicit(&s->answers_pings, f.id & RPC_ANSWERS_PINGS, memory_order_relaxed);
 	s->requests = true;
 	sv->handler(sv->ctx, c);
 }
@@ -309,7 +366,7 @@ int rpc_server_new(struct rpc_server **ret_server, struct hub *h, const char *ad
 		   rpc_handler *handler, rpc_batch_end *batch_end, void *ctx, struct err *e)
 {
 	struct rpc_server *sv = calloc(1, sizeof *sv);
-	struct link_events ev = {on_opened, on_frame, on_batch_end, on_closed, sv};
+	struct link_events ev = {on_opened, on_frame, on_batch_end, on_closed, sv, on_partial};
 
 	if (!sv)
 		return err_set(e, ERR_NOMEM, "no memory for an RPC server");
@@ -319,13 +376,17 @@ int rpc_server_new(struct rpc_server **ret_server, struct hub *h, const char *ad
 	sv->ctx = ctx;
 	pthread_mutex_init(&sv->lock, NULL);
 	pthread_cond_init(&sv->changed, NULL);
-	int rc = link_listen(h, address, 1u << LINK_RPC, &ev, &sv->listener, e);
+	int rc = hub_timer_init(&h->timers, &sv->ping, ping_all, sv, e);
+	if (!rc)
+		rc = link_listen(h, address, 1u << LINK_RPC, &ev, &sv->listener, e);
 	if (rc) {
+		hub_timer_done(&h->timers, &sv->ping);
 		pthread_cond_destroy(&sv->changed);
 		pthread_mutex_destroy(&sv->lock);
 		free(sv);
 		return rc;
 	}
+	ping_later(sv);
 	*ret_server = sv;
 	return 0;
 }
@@ -352,6 +413,7 @@ void rpc_server_free(struct rpc_server *sv)
 {
 	if (!sv)
 		return;
+	hub_timer_done(&sv->hub->timers, &sv->ping);
 	/* After this on_opened is not called any more. */
 	listener_free(sv->listener);
 	pthread_mutex_lock(&sv->lock);
@@ -388,6 +450,11 @@ int64_t rpc_call_left_ms(const struct rpc_call *c)
 const atomic_bool *rpc_call_ended(const struct rpc_call *c)
 {
 	return &c->ended;
+}
+
+struct presence *rpc_call_presence(const struct rpc_call *c)
+{
+	return c->session->presence;
 }
 
 void rpc_call_works(struct rpc_call *c, bool works)

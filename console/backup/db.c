@@ -1,6 +1,7 @@
 #include "console/backup/db.h"
 
 #include "common/mysql/sqlite_collations.h"
+#include "common/sqlite/stored_schema.h"
 
 #include <errno.h>
 #include <unistd.h>
@@ -166,6 +167,8 @@ static int open_at(const char *name, int flags, sqlite3 **ret_db, struct err *e)
 		sqlite3_busy_timeout(db, 5000);
 		rc = db_int(db, "SELECT count(*) FROM sqlite_schema", &version, e);
 	}
+	if (rc == ERR_CORRUPT && e && (rc = stored_schema_explain(db, e)) == ERR_UNSUPPORTED)
+		err_wrap(e, "%s", sqlite3_db_filename(db, "main"));
 	if (rc)
 		sqlite3_close(db);
 	else

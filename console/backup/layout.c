@@ -1,5 +1,6 @@
 #include "console/backup/layout.h"
 
+#include "common/sqlite/sql_derived.h"
 #include "common/sql_token.h"
 
 #include <stdlib.h>
@@ -20,6 +21,19 @@ static void *grow(void *array, size_t n, size_t size)
 	if (n & (n - 1))
 		return array;
 	return realloc(array, (n ? 2 * n : 1) * size);
+}
+
+/* Undoes the edits of a node that had suspended the table or index. NULL: no memory. */
+static char *declared(const char *sql)
+{
+	struct buf b;
+
+	buf_init(&b, strlen(sql) + 16);
+	sql_derived_put_declared(&b, slice_str(sql));
+	const char *text = buf_str(&b);
+	char *copy = buf_ok(&b) ? strdup(text) : NULL;
+	buf_done(&b);
+	return copy;
 }
 
 static char *text_of(sqlite3_stmt *stmt, int column)
@@ -223,7 +237,7 @@ static int add_table(sqlite3 *db, struct layout *l, const char *name, const char
 		return no_memory(e);
 	l->tables = tables;
 	struct layout_table *t = &l->tables[l->tables_n++];
-	*t = (struct layout_table){.name = strdup(name), .sql = strdup(sql), .filled = true};
+	*t = (struct layout_table){.name = strdup(name), .sql = declared(sql), .filled = true};
 	if (!t->name || !t->sql)
 		return no_memory(e);
 	t->is_virtual = strcmp(type, "virtual") == 0;
@@ -234,8 +248,8 @@ static int add_table(sqlite3 *db, struct layout *l, const char *name, const char
 	 * changed. */
 	if (!rc && t->is_virtual && t->filled &&
 	    db_execf(db, NULL, "SELECT * FROM \"%w\" LIMIT 1", name) == ERR_SQL &&
-	    (strstr(sqlite3_errmsg(db), "no such table") ||
-	     strstr(sqlite3_errmsg(db), "no such column") || !t->fts5))
+	    (slice_begins(slice_str(sqlite3_errmsg(db)), "no such table") ||
+	     slice_begins(slice_str(sqlite3_errmsg(db)), "no such column") || !t->fts5))
 		t->filled = false;
 	return rc;
 }
@@ -293,7 +307,7 @@ static int read_objects(sqlite3 *db, struct layout *l, struct err *e)
 		*o = (struct layout_object){
 			.name = text_of(stmt, 1),
 			.table = text_of(stmt, 2),
-			.sql = text_of(stmt, 3),
+			.sql = declared((const char *)sqlite3_column_text(stmt, 3)),
 		};
 		while (strcmp(kinds[o->kind], (const char *)sqlite3_column_text(stmt, 0)) != 0)
 			o->kind++;

@@ -3,6 +3,7 @@
 #include "common/clock.h"
 #include "common/mysql/analyze.h"
 #include "common/proto/user_shard.h"
+#include "common/sqlite/sql_derived.h"
 #include "common/sql_token.h"
 #include "console/backup/fill.h"
 
@@ -185,6 +186,15 @@ static bool is_large(const struct restore *r, const char *table)
 	return large;
 }
 
+/* An index that depends on SQLite's version might refuse rows, which the cluster keeps if the index
+ * comes after them. */
+static bool comes_first(const struct restore *r, const struct layout_object *o)
+{
+	return r->o->indexes_first ||
+	       (is_large(r, o->table) &&
+		!sql_derived_index_depends(r->db, o->table, slice_str(o->sql)));
+}
+
 /* First creates the indexes of large tables; after the rows, the others. */
 static int make_indexes(struct restore *r, bool first, struct err *e)
 {
@@ -192,8 +202,7 @@ static int make_indexes(struct restore *r, bool first, struct err *e)
 
 	for (size_t i = 0; i < r->l->objects_n && !rc; i++) {
 		const struct layout_object *o = &r->l->objects[i];
-		if (o->kind != LAYOUT_INDEX || r->made[i] ||
-		    (first && !r->o->indexes_first && !is_large(r, o->table)))
+		if (o->kind != LAYOUT_INDEX || r->made[i] || (first && !comes_first(r, o)))
 			continue;
 		rc = run_one(r, "index", o->name, o->sql, e);
 		r->made[i] = true;

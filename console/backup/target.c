@@ -2,6 +2,9 @@
 
 #include "common/clock.h"
 #include "common/proto/user_shard.h"
+#include "common/rpc.h"
+#include "common/sqlite/sql_derived.h"
+#include "common/sqlite/stored_schema.h"
 #include "console/backup/ask.h"
 #include "console/backup/restore.h"
 #include "console/backup/sender.h"
@@ -15,6 +18,8 @@
 #define TIMEOUT_MS 60000
 #define SEEN_MS 10000 /* after this time all nodes know a new namespace */
 #define PAUSE_MS 50
+#define STATUS_MS 5000
+#define STATUS_BYTES_MAX (1u << 20)
 #define SQL_BYTES_MAX (64u << 20)
 
 #define NOT_OURS \
@@ -58,6 +63,27 @@ int target_look(struct client *c, const char *namespace, struct target *ret_targ
 	buf_done(&body);
 	if (!rc)
 		*ret_target = t;
+	return rc;
+}
+
+int target_warn_suspended(const struct target *t, struct err *e)
+{
+	struct sql_result rows;
+	struct buf body;
+
+	buf_init(&body, SQL_ANSWER_BYTES_MAX);
+	int rc = ask(t->client, t->namespace,
+		     "SELECT group_concat(name, ', ') FROM sqlite_schema WHERE sql GLOB "
+		     "'" SUSPENDED_VERB "*'",
+		     &body, &rows, e);
+	struct value names = rc ? value_null() : value_get(&rows.values);
+	if (names.type == VALUE_TEXT)
+		fprintf(stderr,
+			"drover restore: warning: %s: all rows are restored, but under the "
+			"cluster's "
+			"SQLite some do not fit these indexes: %.*s; see 'drover status'\n",
+			t->namespace, (int)names.s.n, (const char *)names.s.p);
+	buf_done(&body);
 	return rc;
 }
 
@@ -184,5 +210,26 @@ int target_make(struct target *t, struct err *e)
 		user_shard_name(t->namespace, i, shard);
 		rc = run(t, shard, mark, 1, e);
 	}
+	return rc;
+}
+
+static int check_members(void *members, const struct sqlite_need *need, struct err *e)
+{
+	return sqlite_need_check_members(members, need, e);
+}
+
+int target_check_sqlite(struct client *client, sqlite3 *db, struct err *e)
+{
+	struct buf body;
+
+	buf_init(&body, STATUS_BYTES_MAX);
+	json_t *status = client_rpc(client, 0, RPC_STATUS, slice_str(""), STATUS_MS, &body, NULL)
+				 ? NULL
+				 : json_loads(buf_str(&body), 0, NULL);
+	json_t *members = json_object_get(json_object_get(status, "sqlite"), "members");
+	int rc = members ? stored_schema_scan(db, check_members, members, e) : 0;
+
+	json_decref(status);
+	buf_done(&body);
 	return rc;
 }

@@ -408,7 +408,7 @@ static json_t *node_json(const struct cluster_node *node)
 		"reads_per_s", "groups",   "log",	  "links",     "faults",     "replication",
 		"replicas",    "time_us",  "counters",	  "commit_us", "peers",	     "certificate",
 		"problems",    "files",	   "incarnation", "backup",    "comparison", "disk",
-		"placement",   "offline"};
+		"placement",   "offline",  "sqlite"};
 	const struct conf_node *conf = node->conf;
 	json_t *o = json_object();
 

@@ -3,6 +3,7 @@
 #include "common/clock.h"
 #include "console/cluster/abandoned_nodes.h"
 #include "console/cluster/lifecycle.h"
+#include "console/cluster/log_error_line.h"
 #include "console/cluster/standing.h"
 #include "console/control/engine.h"
 #include "console/cli/cli.h"
@@ -31,22 +32,19 @@ static int check_agent_file(const struct conf_node *node, struct agent_conf *scr
 	return 0;
 }
 
-/* Finds the last error in the agent's log, if there is one. Lines have the form "TIME LEVEL PART
- * TEXT". */
+/* Finds the last error in the agent's log, if there is one. */
 static bool last_error(const char *text, char *ret_text, size_t size)
 {
 	const char *found = NULL;
 
 	for (const char *line = text; line; line = strchr(line, '\n')) {
 		line += *line == '\n';
-		const char *level = strchr(line, ' ');
-		if (level && strncmp(level, " error ", 7) == 0)
-			found = level + 7;
+		const char *error = log_error_line(line).error;
+		if (error)
+			found = error;
 	}
 	if (!found)
 		return false;
-	found += strcspn(found, " \n");
-	found += strspn(found, " ");
 	snprintf(ret_text, size, " %.*s", (int)strcspn(found, "\n"), found);
 	return true;
 }

@@ -1,6 +1,7 @@
 #include "console/cluster/status_upkeep.h"
 
 #include "common/clock.h"
+#include "common/sqlite/need.h"
 #include "common/tls/cert.h"
 #include "console/text/output.h"
 
@@ -88,12 +89,75 @@ static void print_certificates(const struct cluster_view *view, FILE *f, const c
 	json_decref(own);
 }
 
+/* A node's SQLite version, or what the others remember if it is down. 0: not known. */
+static uint32_t sqlite_of(const struct cluster_view *view, const struct cluster_node *node)
+{
+	uint32_t version = sqlite_library_of_json(json_object_get(node->status, "sqlite")).version;
+
+	for (uint32_t i = 0; i < view->n && !version && !node->status; i++) {
+		const json_t *members = json_object_get(
+			json_object_get(view->nodes[i].status, "sqlite"), "members");
+		for (size_t k = 0; k < json_array_size(members); k++)
+			if (json_field_int(json_array_get(members, k), "id") == node->conf->id)
+				version =
+					sqlite_library_of_json(json_array_get(members, k)).version;
+	}
+	return version;
+}
+
+static bool versions_differ(const struct cluster_view *view, uint32_t *ret_oldest)
+{
+	uint32_t oldest = 0, newest = 0;
+
+	for (uint32_t i = 0; i < view->n; i++) {
+		uint32_t version = sqlite_of(view, &view->nodes[i]);
+		oldest = version && (!oldest || version < oldest) ? version : oldest;
+		newest = version > newest ? version : newest;
+	}
+	*ret_oldest = oldest;
+	return oldest != newest;
+}
+
+static void print_sqlite(const struct cluster_view *view, FILE *f, const char *eol)
+{
+	uint32_t oldest;
+
+	if (!versions_differ(view, &oldest))
+		return;
+	fputs("SQLite versions differ:", f);
+	for (uint32_t i = 0; i < view->n; i++) {
+		uint32_t version = sqlite_of(view, &view->nodes[i]);
+		fprintf(f, "%s %s %s", i ? "," : "", view->nodes[i].conf->name,
+			version ? sqlite_version_text(version).text : "unknown");
+	}
+	fprintf(f, "; schemas are limited to what all of them support%s", eol);
+}
+
+static json_t *version_json(uint32_t version)
+{
+	return version ? json_string(sqlite_version_text(version).text) : json_null();
+}
+
+json_t *status_upkeep_sqlite(const struct cluster_view *view)
+{
+	json_t *versions = json_object();
+	uint32_t oldest;
+	bool differ = versions_differ(view, &oldest);
+
+	for (uint32_t i = 0; i < view->n; i++)
+		json_object_set_new(versions, view->nodes[i].conf->name,
+				    version_json(sqlite_of(view, &view->nodes[i])));
+	return json_pack("{s:b,s:o,s:o}", "differ", differ, "oldest", version_json(oldest),
+			 "versions", versions);
+}
+
 void status_upkeep_print(const struct cluster_view *view, FILE *f, const char *eol)
 {
 	const struct cluster_node *filling = lowest(view, "disk", "full_in_s");
 
 	print_comparison(view, f, eol);
 	print_certificates(view, f, eol);
+	print_sqlite(view, f, eol);
 	if (filling)
 		fprintf(f, "at the current rate, the disk of %s is full in %.1f days%s",
 			filling->conf->name, (double)figure(filling, "disk", "full_in_s") / 86400,

@@ -392,6 +392,7 @@ void status_print(const struct cli *cli, const struct cluster_view *view, bool g
 		json_t *root = cluster_json(view);
 		json_object_set_new(root, "user_certificate",
 				    status_upkeep_user_certificate(view->conf));
+		json_object_set_new(root, "sqlite", status_upkeep_sqlite(view));
 		output_json(f, root);
 		return;
 	}

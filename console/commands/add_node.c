@@ -1,6 +1,8 @@
 #include "console/commands/add_node.h"
 
 #include "common/clock.h"
+#include "common/rpc.h"
+#include "common/sqlite/requirement.h"
 #include "console/cluster/settings.h"
 #include "console/control/cleanup.h"
 #include "console/cluster/admin_lock.h"
@@ -22,6 +24,8 @@
 #define START_MS 30000
 #define HEAR_MS 30000 /* time for the first answer to a leader */
 #define LOOK_MS 200
+#define STATUS_MS 5000
+#define STATUS_BYTES_MAX (1u << 20)
 
 static const char *const roles[] = {"voter", "learner", "replica"};
 
@@ -148,6 +152,40 @@ static int start(struct adding *a, struct err *e)
 	return rc;
 }
 
+/* NULL: the node did not respond. */
+static json_t *status_of(const struct adding *a, uint32_t id)
+{
+	struct buf body;
+
+	buf_init(&body, STATUS_BYTES_MAX);
+	int rc = client_rpc(a->plan.cli->client, id, RPC_STATUS, slice_str(""), STATUS_MS, &body,
+			    NULL);
+	json_t *status = rc ? NULL : json_loads(buf_str(&body), 0, NULL);
+	buf_done(&body);
+	return status;
+}
+
+/* The new agent cannot check its SQLite library at its start, because the members do not talk to it
+ * yet. An agent that reports none is left to the check of its feature level. */
+static int check_sqlite(struct adding *a, struct err *e)
+{
+	const json_t *members = json_object_get(a->plan.list, "members");
+	json_t *status = status_of(a, a->plan.node.id);
+	struct sqlite_library library = sqlite_library_of_json(json_object_get(status, "sqlite"));
+	int rc = 0;
+
+	json_decref(status);
+	for (size_t i = 0; i < json_array_size(members) && library.version && rc == 0; i++) {
+		const json_t *m = json_array_get(members, i);
+		if (!json_is_true(json_object_get(m, "up")))
+			continue;
+		status = status_of(a, json_field_count32(m, "id"));
+		rc = requirement_check_all(library, json_object_get(status, "sqlite"), e);
+		json_decref(status);
+	}
+	return rc ? err_wrap(e, "%s", a->plan.node.name) : 0;
+}
+
 static int tell(struct adding *a, struct err *e)
 {
 	const struct conf_node *node = &a->plan.node;
@@ -209,6 +247,8 @@ static int make_and_tell(struct adding *a, struct err *e)
 		rc = settings_install(a->plan.cli, &a->plan.node, e);
 	if (rc == 0)
 		rc = start(a, e);
+	if (rc == 0)
+		rc = check_sqlite(a, e);
 	if (rc == 0)
 		rc = tell(a, e);
 	if (rc == 0 && a->plan.node.role != CONF_REPLICA && !cli_flag(a->plan.cli, "no-wait"))

@@ -110,7 +110,8 @@ static int check_readable(const struct restore_item *r, struct err *e)
 		rc = layout_read(db, &l, e);
 	for (size_t i = 0; i < l.tables_n && !rc; i++)
 		rc = check_full_text(r, &l.tables[i], e);
-	if (!rc && (rc = fill_check(db, &l, e)))
+	if (!rc &&
+	    ((rc = target_check_sqlite(r->cli->client, db, e)) || (rc = fill_check(db, &l, e))))
 		err_wrap(e, "%s", r->shown);
 	layout_done(&l);
 	sqlite3_close(db);
@@ -245,7 +246,8 @@ static bool choose_retry(struct restore_item *r, struct restore_options *o, cons
 	const char *how;
 
 	/* A CHECK that depends on the time, for example, may reject rows that it once accepted. */
-	if (!o->unchecked && r->stamped && strstr(e->text, "CHECK constraint failed")) {
+	if (!o->unchecked && r->stamped &&
+	    slice_begins(slice_str(e->text), "CHECK constraint failed")) {
 		o->unchecked = true;
 		how = "to restore the rows as they were";
 	} else if (!o->indexes_first && e->code == ERR_TIMEOUT &&
@@ -307,6 +309,8 @@ static int fill(struct restore_item *r, sqlite3 *db, const struct layout *l, str
 	progress_end(&r->progress);
 	if (rc)
 		report_partial(r, e);
+	else
+		target_warn_suspended(&r->target, &(struct err){0});
 	return rc;
 }
 

@@ -1,4 +1,5 @@
 #include "common/clock.h"
+#include "console/cluster/log_error_line.h"
 #include "console/cluster/status_view.h"
 #include "console/control/control.h"
 #include "console/cli/cli.h"
@@ -8,6 +9,7 @@
 #include <unistd.h>
 
 #define ASK_MS 1000
+#define END_LINES 70 /* of a log: an error and its backtrace */
 
 static const struct flag flags[] = {
 	{"watch", 'w', FLAG_OPTIONAL_REAL, "SECONDS", NULL,
@@ -16,25 +18,13 @@ static const struct flag flags[] = {
 	{0},
 };
 
-/* Returns the text of a line like "2026-01-31T23:59:59.123Z error main  text"; NULL: it is another
- * kind of line. */
-static const char *error_text(const char *line)
-{
-	char level[8];
-	int at = 0;
-
-	if (sscanf(line, "%*s %7s %*s %n", level, &at) != 1 || !at || strcmp(level, "error") != 0)
-		return NULL;
-	return line + at;
-}
-
 /* Finds out why an agent has ended. If it ended by itself, its last log line says why. If it was
  * stopped or killed, there is no such line. */
 static void read_end(const struct conf_node *node, char *ret_why, size_t size)
 {
-	const struct control_log wanted = {.lines = 2};
+	const struct control_log wanted = {.lines = END_LINES};
 	const char *last = NULL, *before = NULL;
-	char text[2048];
+	char text[END_LINES * 256];
 	int fd;
 
 	if (control_of(node)->open_log(node, &wanted, &fd, NULL))
@@ -44,8 +34,11 @@ static void read_end(const struct conf_node *node, char *ret_why, size_t size)
 	close(fd);
 	text[n > 0 ? n : 0] = 0;
 	for (char *line = strtok(text, "\n"); line; line = strtok(NULL, "\n")) {
+		struct log_error_line found = log_error_line(line);
+		if (found.is_frame)
+			continue;
 		before = last;
-		last = error_text(line);
+		last = found.error;
 	}
 	/* The reason is on the line before the one that announces the end. */
 	if (last && before && strncmp(last, "ending at once", 14) == 0)

@@ -70,6 +70,33 @@ static void tell_tables(const struct digest_group *g, const char *namespace)
 	json_decref(tables);
 }
 
+/* Explains a difference that is only in generated columns. false: there is another. */
+static bool tell_generated(const struct digest_group *g, const char *namespace)
+{
+	json_t *tables = digest_generated_differing(g, namespace), *own = NULL;
+	size_t n = json_array_size(tables);
+	json_t *others = digest_tables_differing(g, namespace);
+	bool only = n > 0 && json_array_size(others) == 0;
+
+	for (uint32_t k = 0; k < g->n; k++) {
+		json_t *hex = json_object_get(g->nodes[k].namespaces, namespace);
+		if (!hex || g->nodes[k].part)
+			continue;
+		only &= !own || json_equal(own, hex);
+		own = hex;
+	}
+	if (only) {
+		fprintf(stderr, " in the stored generated columns of");
+		for (size_t i = 0; i < n; i++)
+			fprintf(stderr, "%s %s", i ? "," : "",
+				json_string_value(json_array_get(tables, i)));
+		fprintf(stderr, "; give all nodes the same version of SQLite\n");
+	}
+	json_decref(tables);
+	json_decref(others);
+	return only;
+}
+
 /* Prints the namespaces that differ, with each node's digest. */
 static void tell_differences(const struct digest_group *g)
 {
@@ -77,6 +104,8 @@ static void tell_differences(const struct digest_group *g)
 		const char *name = json_string_value(json_array_get(g->different, i));
 		fprintf(stderr, "drover verify: group %u, namespace %s differs at index %" PRIu64,
 			g->group, name, g->index);
+		if (tell_generated(g, name))
+			continue;
 		tell_tables(g, name);
 		fputc(':', stderr);
 		for (uint32_t k = 0; k < g->n; k++) {

@@ -116,11 +116,13 @@ static int digest_once(struct client *c, uint32_t group, uint64_t index, uint32_
 		json_t *root = json_loadb((const char *)body.data, body.len, 0, NULL);
 		row->namespaces = json_incref(json_object_get(root, "namespaces"));
 		row->tables = json_incref(json_object_get(root, "tables"));
+		row->generated = json_incref(json_object_get(root, "generated"));
 		row->part = json_is_true(json_object_get(root, "part"));
 		if (!json_is_object(row->namespaces)) {
 			json_decref(row->namespaces);
 			json_decref(row->tables);
-			row->namespaces = row->tables = NULL;
+			json_decref(row->generated);
+			row->namespaces = row->tables = row->generated = NULL;
 			rc = err_set(e, ERR_PROTOCOL, "cannot decode its digest");
 		}
 		json_decref(root);
@@ -254,6 +256,51 @@ static void compare_part(struct digest_group *g, struct digest_node *part,
 	}
 }
 
+/* Nodes of 0.3.0 and older do not report generated columns. */
+static void add_generated(const struct digest_group *g, const struct digest_node *row,
+			  const char *namespace, json_t *list)
+{
+	const char *name;
+	json_t *hex;
+
+	json_object_foreach(json_object_get(row->generated, namespace), name, hex)
+	{
+		for (uint32_t k = 0; k < g->n; k++) {
+			json_t *other = json_object_get(
+				json_object_get(g->nodes[k].generated, namespace), name);
+			if (other && !json_equal(other, hex) && !is_listed(list, name))
+				json_array_append_new(list, json_string(name));
+		}
+	}
+}
+
+json_t *digest_generated_differing(const struct digest_group *g, const char *namespace)
+{
+	json_t *list = json_array();
+
+	for (uint32_t i = 0; i < g->n; i++)
+		add_generated(g, &g->nodes[i], namespace, list);
+	return list;
+}
+
+static void compare_generated(struct digest_group *g, struct digest_node *row)
+{
+	const char *namespace;
+	json_t *tables;
+
+	json_object_foreach(row->generated, namespace, tables)
+	{
+		json_t *list = json_array();
+		add_generated(g, row, namespace, list);
+		if (json_array_size(list)) {
+			row->differs = g->differs = true;
+			if (!is_listed(g->different, namespace))
+				json_array_append_new(g->different, json_string(namespace));
+		}
+		json_decref(list);
+	}
+}
+
 void digest_compare(struct digest_group *g)
 {
 	const struct digest_node *first = NULL;
@@ -279,6 +326,8 @@ void digest_compare(struct digest_group *g)
 		if (g->nodes[i].namespaces && g->nodes[i].part)
 			compare_part(g, &g->nodes[i], first);
 	}
+	for (uint32_t i = 0; i < g->n; i++)
+		compare_generated(g, &g->nodes[i]);
 }
 
 int digest_ask(struct client *c, const struct conf_node *const *nodes, uint32_t n, uint32_t group,
@@ -306,6 +355,7 @@ void digest_group_done(struct digest_group *g)
 	for (uint32_t i = 0; i < g->n; i++) {
 		json_decref(g->nodes[i].namespaces);
 		json_decref(g->nodes[i].tables);
+		json_decref(g->nodes[i].generated);
 	}
 	json_decref(g->different);
 	g->different = NULL;

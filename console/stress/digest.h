@@ -17,9 +17,10 @@ struct digest_node {
 	const struct conf_node *node;
 	json_t *namespaces; /* {"main":"hex", …}; NULL: the node did not report */
 	json_t *tables; /* {"main":{"t1":"hex", …}}; lacks namespaces with very many; or NULL */
-	bool part;	/* a replica with filters: some namespaces or tables are missing */
-	bool differs;	/* complete nodes differ, or this partial one differs from them */
-	int code;	/* why it did not report */
+	json_t *generated; /* the same for STORED generated columns, which `namespaces` omits */
+	bool part;	   /* a replica with filters: some namespaces or tables are missing */
+	bool differs;	   /* complete nodes differ, or this partial one differs from them */
+	int code;	   /* why it did not report */
 	char why[200];
 	char hex[DIGEST_HEX]; /* digest of all namespaces; "": incomplete data */
 };
@@ -48,5 +49,7 @@ void digest_compare(struct digest_group *g);
  * reported; the caller frees it. It is also empty if the difference is in the schema or in the
  * record of clients' last writes, or if a node did not report its tables. NULL: no memory. */
 json_t *digest_tables_differing(const struct digest_group *g, const char *namespace);
+/* The same for the tables whose STORED generated columns differ. */
+json_t *digest_generated_differing(const struct digest_group *g, const char *namespace);
 
 #endif

@@ -45,12 +45,15 @@ sub describe {
 	};
 }
 
+my %single_threaded = map { s/\n//r => 1 } lines_of('tests/single_threaded');
+
 sub is_in {
 	my ($test, $selection) = @_;
 	return $test->{name} eq $selection if $test->{needs}{long};
 	return 1 if $selection eq 'full';
 	return !$test->{needs}{full} if $selection eq 'quick';
 	return $test->{needs}{full} if $selection eq 'rest';
+	return $test->{kind} ne 'e2e' && !$single_threaded{ $test->{name} } if $selection eq 'threaded';
 	return $test->{kind} eq $selection || $test->{name} eq $selection;
 }
 

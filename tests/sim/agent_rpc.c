@@ -205,6 +205,13 @@ const atomic_bool *rpc_call_ended(const struct rpc_call *c)
 	return &c->ended;
 }
 
+/* Simulated clients have no links, so their transactions end only at the idle timeout. */
+struct presence *rpc_call_presence(const struct rpc_call *c)
+{
+	(void)c;
+	return NULL;
+}
+
 void rpc_call_works(struct rpc_call *c, bool works)
 {
 	(void)c;

@@ -2,6 +2,7 @@
 #include "tests/sim/agent_world.h"
 
 #include "agent/store/absent.h"
+#include "agent/store/sqlite/hook_columns.h"
 #include "common/log.h"
 
 #include <assert.h>
@@ -54,8 +55,8 @@ static void begin(struct world *w, uint64_t seed, bool trace)
 	log_set_level(trace ? LOG_DEBUG : LOG_NONE);
 	if (trace)
 		log_init(STDOUT_FILENO, LOG_DEBUG);
-	/* A process finds this out once, with random numbers of SQLite's: not those of a world. */
-	int missing = absent_value(&absent, NULL);
+	/* A process probes SQLite once. That must not use up a world's random numbers. */
+	int missing = absent_value(&absent, NULL) || hook_columns_check(NULL);
 	assert(!missing);
 	/* Reseeds SQLite's generator from this world. */
 	sqlite3_randomness(0, NULL);

@@ -181,6 +181,8 @@ static void handle(void *ctx, struct rpc_call *c)
 	pthread_mutex_lock(&fake.lock);
 	if (rpc_call_method(c) == RPC_STATUS && fake.tells_members) {
 		answer_members(c);
+	} else if (rpc_call_method(c) != RPC_SQL && n->always == SAY_STOPPING) {
+		rpc_reply(c, ERR_BUSY, slice_str(RPC_STOPPING));
 	} else if (rpc_call_method(c) != RPC_SQL) {
 		rpc_reply(c, 0, slice_str(n->options.self.name));
 	} else if (!sql_request_decode(rpc_call_body(c), &q)) {

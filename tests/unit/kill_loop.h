@@ -159,7 +159,7 @@ static void victim_closed(void *ctx, struct link *l, const struct err *why)
 static int kill_victim(const char *address, const char *lane)
 {
 	struct hub *h = kill_hub(2);
-	struct link_events ev = {victim_opened, victim_frame, NULL, victim_closed, NULL};
+	struct link_events ev = {victim_opened, victim_frame, NULL, victim_closed, NULL, NULL};
 	struct victim v = {.lane = (uint32_t)atoi(lane)};
 	struct listener *ln;
 	struct link *l;
@@ -369,7 +369,7 @@ static bool kill_settled(struct kill_loop *loop)
 
 static void kill_start(struct kill_loop *loop, unsigned lanes_n, uint64_t seed)
 {
-	struct link_events accepted = {lane_opened, lane_frame, NULL, lane_closed, loop};
+	struct link_events accepted = {lane_opened, lane_frame, NULL, lane_closed, loop, NULL};
 
 	memset(loop, 0, sizeof *loop);
 	loop->lanes_n = lanes_n;
@@ -377,8 +377,8 @@ static void kill_start(struct kill_loop *loop, unsigned lanes_n, uint64_t seed)
 	for (unsigned i = 0; i < lanes_n; i++) {
 		struct kill_lane *lane = &loop->lanes[i];
 		*lane = (struct kill_lane){.loop = loop, .number = i, .seed = seed + i};
-		lane->ev = (struct link_events){lane_opened, lane_frame_back, NULL,
-						lane_closed_back, lane};
+		lane->ev = (struct link_events){
+			lane_opened, lane_frame_back, NULL, lane_closed_back, lane, NULL};
 		pthread_mutex_init(&lane->lock, NULL);
 		cond_init_monotonic(&lane->cond);
 	}

@@ -129,7 +129,7 @@ static void on_closed(void *ctx, struct link *l, const struct err *why)
 
 struct link_events recorder_events(struct recorder *r)
 {
-	return (struct link_events){on_opened, on_frame, on_batch_end, on_closed, r};
+	return (struct link_events){on_opened, on_frame, on_batch_end, on_closed, r, NULL};
 }
 
 bool recorder_wait(struct recorder *r, const unsigned *what, unsigned n)

@@ -80,6 +80,7 @@ void rig_close(struct rig *g)
 	free(g->log);
 	buf_done(&g->message);
 	buf_done(&g->request.results);
+	buf_done(&g->request.script);
 	rig_remove(g->root);
 }
 

@@ -154,6 +154,26 @@ static void a_hint_by_id_is_followed_though_only_addresses_were_given(void **sta
 	fake_stop();
 }
 
+static void a_step_without_an_answer_is_rolled_back_everywhere(void **state)
+{
+	struct client_request r = write_request();
+
+	(void)state;
+	fake_start();
+	fake_lead(3);
+	fake_always(1, RPC_UNKNOWN);
+	client_open(true, 1);
+	r.step = SQL_STEP_FIRST;
+	assert_int_equal(run(&r), ERR_CONFLICT);
+	for (unsigned ms = 0; ms < FIXTURE_WAIT_MS && !fake_requests(3); ms++)
+		fixture_sleep_ms(1);
+	assert_int_equal(fake_requests(3), 1);
+	assert_int_equal(fake_last().step, SQL_STEP_ROLLBACK);
+	assert_int_equal(fake_last().transaction, 1);
+	client_close();
+	fake_stop();
+}
+
 static void a_hint_to_nowhere_is_ignored(void **state)
 {
 	const enum behaviour wrong[] = {WRONG_HINT, WRONG_HINT};
@@ -651,6 +671,10 @@ static void control_reaches_the_node_that_is_named(void **state)
 		assert_string_equal(buf_str(&body), name);
 	}
 	assert_int_equal(client_rpc(client, 0, RPC_STATUS, slice_of(NULL, 0), 0, &body, &e), 0);
+	fake_always(1, SAY_STOPPING);
+	buf_clear(&body);
+	assert_int_equal(client_rpc(client, 0, RPC_STATUS, slice_of(NULL, 0), 0, &body, &e), 0);
+	assert_string_equal(buf_str(&body), "n2");
 	assert_int_equal(client_rpc(client, 9, RPC_STATUS, slice_of(NULL, 0), 0, &body, &e),
 			 ERR_NOT_FOUND);
 	fake_node_down(&fake.nodes[1]);
@@ -682,6 +706,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_write_finds_the_leader_and_remembers_it),
 		cmocka_unit_test(a_hint_by_id_is_followed_though_only_addresses_were_given),
+		cmocka_unit_test(a_step_without_an_answer_is_rolled_back_everywhere),
 		cmocka_unit_test(a_hint_to_nowhere_is_ignored),
 		cmocka_unit_test(what_was_certainly_not_done_is_sent_again),
 		cmocka_unit_test(an_unknown_outcome_is_asked_for_again_with_the_same_sequence),

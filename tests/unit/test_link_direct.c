@@ -386,8 +386,8 @@ static void ball_closed(void *ctx, struct link *l, const struct err *why)
 static void links_end_from_both_ends_under_traffic(void **state)
 {
 	struct game near = {.seed = fixture_seed()}, far = {.seed = near.seed * 3};
-	struct link_events en = {ball_opened, ball_frame, NULL, ball_closed, &near};
-	struct link_events ef = {ball_opened, ball_frame, NULL, ball_closed, &far};
+	struct link_events en = {ball_opened, ball_frame, NULL, ball_closed, &near, NULL};
+	struct link_events ef = {ball_opened, ball_frame, NULL, ball_closed, &far, NULL};
 	struct hub_options o;
 	struct line line = {.client = fixture_hub(LINK_NODE, 2)};
 	struct link *l;

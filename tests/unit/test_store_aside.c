@@ -126,6 +126,29 @@ static int finish(struct write *w)
 	return status;
 }
 
+static void a_plan_that_is_outdated_meanwhile_does_not_run(void **state)
+{
+	static struct rig g;
+	struct write w;
+
+	(void)state;
+	for (enum sql_step step = SQL_STEP_NONE; step <= SQL_STEP_FIRST; step++) {
+		open_rig(&g);
+		struct sql_request head = {.client = 1,
+					   .transaction = step == SQL_STEP_FIRST,
+					   .step = step,
+					   .flags = SQL_SCHEMA,
+					   .schema = g.log_n};
+		init(&w, &g, head, "UPDATE t SET v = v + " LONG);
+		assert_int_equal(turn(&w), ERR_BUSY);
+		assert_true(aside_is_wanted(&w.request));
+		rig_must(&g, "ALTER TABLE t ADD COLUMN x");
+		assert_int_equal(finish(&w), ERR_OUTDATED);
+		write_done(&w);
+		rig_close(&g);
+	}
+}
+
 static void others_write_while_it_runs(void **state)
 {
 	static struct rig g;
@@ -468,6 +491,23 @@ static void rows_keep_their_table_after_a_long_step_in_another(void **state)
 	rig_close(&g);
 }
 
+static void a_step_locks_its_duplicate(void **state)
+{
+	static struct rig g;
+
+	(void)state;
+	open_rig(&g);
+	step(&g, SQL_STEP_FIRST, "INSERT OR IGNORE INTO t VALUES(1, " LONG ", 0)", 0);
+	step(&g, SQL_STEP_NEXT, "INSERT INTO t VALUES(2, " LONG ", 0)", ERR_SQL);
+	rig_refused(&g, "DELETE FROM t WHERE id = 1", ERR_LOCKED, "open transaction");
+	rig_refused(&g, "DELETE FROM t WHERE id = 2", ERR_LOCKED, "open transaction");
+	rig_must(&g, "DELETE FROM t WHERE id = 3");
+	step(&g, SQL_STEP_COMMIT, "", 0);
+	rig_must(&g, "DELETE FROM t");
+	rig_same(&g);
+	rig_close(&g);
+}
+
 static void a_step_meets_others(void **state)
 {
 	static struct rig g;
@@ -627,6 +667,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(others_write_while_it_runs),
+		cmocka_unit_test(a_plan_that_is_outdated_meanwhile_does_not_run),
 		cmocka_unit_test(one_that_is_sent_again_waits_for_the_first),
 		cmocka_unit_test(it_is_run_again_when_its_rows_were_changed),
 		cmocka_unit_test(two_that_read_what_the_other_writes_run_one_after_another),
@@ -640,6 +681,7 @@ int main(void)
 		cmocka_unit_test(many_short_statements_go_aside_too),
 		cmocka_unit_test(a_step_goes_aside_with_what_was_written_before),
 		cmocka_unit_test(rows_keep_their_table_after_a_long_step_in_another),
+		cmocka_unit_test(a_step_locks_its_duplicate),
 		cmocka_unit_test(a_step_meets_others),
 		cmocka_unit_test(a_row_changed_since_the_snapshot_ends_the_transaction),
 		cmocka_unit_test(so_does_one_that_somebody_has_given_the_same_value),

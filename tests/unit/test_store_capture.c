@@ -6,6 +6,7 @@
 #include <stdarg.h>
 
 #include <cmocka.h>
+#include <sqlite3.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -364,7 +365,10 @@ static void tables_whose_rows_have_no_name_are_refused(void **state)
 
 	rig_refused(g, "CREATE TABLE t(rowid, oid, _rowid_)", ERR_UNSUPPORTED, "hide");
 	rig_must(g, "CREATE TABLE t(rowid, oid)");
-	rig_refused(g, "ALTER TABLE t ADD COLUMN _rowid_", ERR_UNSUPPORTED, "hide");
+	if (sqlite3_libversion_number() < 3054000) /* which refuses it by itself */
+		rig_refused(g, "ALTER TABLE t ADD COLUMN _rowid_", ERR_UNSUPPORTED, "hide");
+	else
+		rig_refused(g, "ALTER TABLE t ADD COLUMN _rowid_", ERR_SQL, "rowid alias");
 	rig_must(g, "CREATE TABLE k(rowid, oid, _rowid_ INTEGER PRIMARY KEY)");
 	rig_must(g, "CREATE TABLE w(rowid, oid, _rowid_, PRIMARY KEY(oid)) WITHOUT ROWID");
 	rig_must(g, "INSERT INTO t VALUES(1,2),(3,4); INSERT INTO k VALUES(5,6,7); "
@@ -389,8 +393,12 @@ static void keys_beyond_exact_reals_arrive(void **state)
 	rig_must(g, "CREATE TABLE x(r REAL, k INTEGER PRIMARY KEY) WITHOUT ROWID");
 	rig_must(g, "INSERT INTO x VALUES(1.5, 9007199254740993),(2.5, 5),(3, 6)");
 	rig_must(g, "UPDATE x SET r=9, k=k+10 WHERE k<10; DELETE FROM x WHERE k=16");
-	rig_refused(g, "UPDATE x SET r=9", ERR_UNSUPPORTED, "2^53");
-	rig_refused(g, "DELETE FROM x", ERR_UNSUPPORTED, "2^53");
+	if (sqlite3_libversion_number() < 3049000) {
+		rig_refused(g, "UPDATE x SET r=9", ERR_UNSUPPORTED, "2^53");
+		rig_refused(g, "DELETE FROM x", ERR_UNSUPPORTED, "2^53");
+	} else {
+		rig_must(g, "UPDATE x SET r=9");
+	}
 	rig_must(g, "CREATE TABLE y(k INTEGER PRIMARY KEY, r REAL, n) WITHOUT ROWID");
 	rig_must(g, "INSERT INTO y VALUES(9007199254740993, 1, 1),(9007199254740995, 2, 2)");
 	rig_must(g, "UPDATE y SET r=r+1, k=k-20; DELETE FROM y WHERE r=2");
@@ -477,7 +485,7 @@ static void check_constraints_hold_on_the_leader_only(void **state)
 	/* SQLite itself checks the types of generated columns when a row is inserted only. */
 	rig_must(g, "CREATE TABLE made(a ANY, b INT, c INTEGER AS (a) STORED) STRICT; "
 		    "INSERT INTO made VALUES(1, 1), (2, 2)");
-	rig_refused(g, "UPDATE made SET a='x' WHERE b=1", ERR_SQL, "generated column");
+	rig_refused(g, "UPDATE made SET a='x' WHERE b=1", ERR_SQL, "cannot store");
 	rig_must(g, "UPDATE made SET a='7' WHERE b=1; UPDATE made SET b=b+1");
 	rig_same(g);
 }

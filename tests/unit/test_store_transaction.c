@@ -578,6 +578,117 @@ static void a_late_index_is_told_beside_a_transaction(void **state)
 	}
 }
 
+/* What is locked besides the keys of a duplicate: nothing; the whole row; the keys of all rows. */
+enum { KEYS, ROW, ALL_KEYS };
+
+/* A write of k, or of another table, that meets the row 1 of k. */
+struct refusal {
+	const char *write;
+	int status;
+	unsigned locks;
+};
+
+static void check_refusal(struct fixture *f, const struct refusal *r)
+{
+	print_message("%s\n", r->write);
+	rig_must(&f->g, "REPLACE INTO k VALUES(1, 'a', 0), (2, 'b', 0), (3, 'c', 0)");
+	must_fail(&f->a, r->write, r->status);
+	must_fail(&f->b, "DELETE FROM k WHERE id = 1", ERR_LOCKED);
+	must_fail(&f->b, "UPDATE k SET n = 1 WHERE id = 1", r->locks & ROW ? ERR_LOCKED : 0);
+	must_fail(&f->b, "DELETE FROM k WHERE id = 3", r->locks & ALL_KEYS ? ERR_LOCKED : 0);
+	must(&f->b, "INSERT INTO k VALUES(9, 'z', 0)");
+	must_commit(&f->a);
+	must(&f->b, "DELETE FROM k");
+	must_commit(&f->b);
+}
+
+static void duplicates_are_locked(void **state)
+{
+	static const struct refusal refusals[] = {
+		{"INSERT OR IGNORE INTO k VALUES(1, 'b', 0)", 0, ROW},
+		{"INSERT OR IGNORE INTO k VALUES(4, 'A', 0) RETURNING id; -- the end", 0, KEYS},
+		{"INSERT OR IGNORE INTO k AS x SELECT id, NULL, v FROM t LIMIT 1", 0, ROW},
+		{"WITH w(i) AS (SELECT 1) INSERT OR IGNORE INTO k(id) SELECT i FROM w", 0, ROW},
+		{"INSERT INTO k VALUES(4, 'a', 0) ON CONFLICT DO NOTHING", 0, KEYS},
+		{"INSERT INTO k VALUES(1, 'x', 0) ON CONFLICT(id) DO NOTHING", 0, ROW},
+		{"INSERT INTO k VALUES(1, 'x', 0) ON CONFLICT DO UPDATE SET n = 1 WHERE n > 0 OR 0",
+		 0, ROW},
+		{"INSERT INTO k VALUES(4, 'a', 0) ON CONFLICT(id) DO NOTHING", ERR_SQL,
+		 ROW | ALL_KEYS},
+		{"INSERT INTO k VALUES(4, 'x', 0), (1, 'y', 0), (3, 'w', 0)", ERR_SQL, ROW},
+		{"INSERT INTO k VALUES(4, 'A', 0)", ERR_SQL, KEYS},
+		{"UPDATE OR IGNORE k SET id = 1 WHERE id = 2", 0, ROW},
+		{"INSERT INTO ignoring VALUES(1)", 0, ALL_KEYS},
+		{"INSERT INTO failing VALUES(1)", ERR_SQL, ALL_KEYS},
+		{"INSERT OR IGNORE INTO failing VALUES(1)", 0, ALL_KEYS},
+	};
+	struct fixture *f = *state;
+	char sql[500];
+
+	for (int rowid = 0; rowid < 2; rowid++) {
+		snprintf(sql, sizeof sql,
+			 "CREATE TABLE k(id INTEGER PRIMARY KEY, u UNIQUE COLLATE NOCASE, n)%s; "
+			 "CREATE TABLE ignoring(id); CREATE TRIGGER i AFTER INSERT ON ignoring "
+			 "BEGIN INSERT INTO k(id) VALUES(new.id) ON CONFLICT DO NOTHING; END; "
+			 "CREATE TABLE failing(id); CREATE TRIGGER f AFTER INSERT ON failing "
+			 "BEGIN INSERT INTO k(id) VALUES(new.id); END",
+			 rowid ? "" : " WITHOUT ROWID");
+		rig_must(&f->g, sql);
+		for (size_t i = 0; i < sizeof refusals / sizeof *refusals; i++)
+			check_refusal(f, &refusals[i]);
+		rig_must(&f->g, "DROP TABLE ignoring; DROP TABLE failing; DROP TABLE k");
+	}
+	rig_must(&f->g, "CREATE TABLE k(id INTEGER PRIMARY KEY ON CONFLICT IGNORE, u, n)");
+	check_refusal(f, &(struct refusal){"INSERT INTO k VALUES(1, 'x', 0)", 0, ALL_KEYS});
+}
+
+static void a_row_that_a_trigger_skips_is_locked(void **state)
+{
+	struct fixture *f = *state;
+
+	rig_must(&f->g, "CREATE TRIGGER r BEFORE DELETE ON t WHEN old.v = 10 BEGIN SELECT "
+			"RAISE(IGNORE); END");
+	must(&f->a, "DELETE FROM t WHERE id = 1");
+	must(&f->b, "UPDATE t SET v = 0 WHERE id = 2");
+	must_fail(&f->b, "UPDATE t SET v = 0 WHERE id = 1", ERR_LOCKED);
+	must_commit(&f->a);
+	must_commit(&f->b);
+}
+
+/* After an interrupted write, unflushed entries are applied again, also a CREATE TABLE. That
+ * must not count as a schema change of the next step, whose statement it would free. */
+static void a_replayed_schema_change_does_not_concern_a_step(void **state)
+{
+	struct rig g;
+
+	(void)state;
+	rig_open(&g, limit_time);
+	struct client a = client_of(&g, 1);
+	a.flags = isolation_flags(ISOLATION_READ_COMMITTED);
+	rig_must(&g, "CREATE TABLE t(id INTEGER PRIMARY KEY, v INTEGER)");
+	must(&a, "INSERT INTO t VALUES(1, 40)");
+	rig_must(&g, "CREATE TABLE other(n)");
+	rig_refused(&g,
+		    "INSERT INTO other WITH RECURSIVE c(n) AS (SELECT 1 UNION ALL SELECT n FROM c) "
+		    "SELECT count(*) FROM c",
+		    ERR_TIMEOUT, "longer");
+	must(&a, "UPDATE t SET v = v + 1 WHERE v > 20");
+	must_commit(&a);
+	rig_must(&g, "SELECT v FROM t");
+	assert_int_equal(rig_value(&g).i, 41);
+	rig_close(&g);
+}
+
+static void a_later_rollback_ends_an_abandoned_transaction(void **state)
+{
+	struct fixture *f = *state;
+
+	must(&f->a, "UPDATE t SET v = 11 WHERE id = 1");
+	begin(&f->a);
+	assert_int_equal(send(&f->a, SQL_STEP_ROLLBACK, NULL), ERR_CONFLICT);
+	assert_int_equal(ask(&f->b, "UPDATE t SET v = v + 2 WHERE id = 1 RETURNING v"), 12);
+}
+
 int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -592,6 +703,8 @@ int main(void)
 		T(a_failed_statement_leaves_the_transaction_open),
 		T(a_commit_sent_again_is_executed_once),
 		T(a_unique_value_is_locked),
+		T(duplicates_are_locked),
+		T(a_row_that_a_trigger_skips_is_locked),
 		T(everybody_gets_a_rowid_of_their_own),
 		T(what_a_locking_query_returns_is_locked),
 		T(a_locking_query_with_a_limit_locks_what_it_returns),
@@ -605,6 +718,8 @@ int main(void)
 		cmocka_unit_test(a_failed_read_ends_a_transaction_that_reads),
 		T(the_idle_and_the_long_end),
 		T(a_rewind_ends_them),
+		T(a_later_rollback_ends_an_abandoned_transaction),
+		cmocka_unit_test(a_replayed_schema_change_does_not_concern_a_step),
 		T(a_new_trigger_works_once),
 		T(a_late_index_is_told_beside_a_transaction),
 	};

@@ -6,8 +6,9 @@ const struct frame *routine_frame(const struct routines *r)
 {
 	const struct frame *f = r->wants != WANTS_TURN ? r->top : NULL;
 
+	/* Arguments belong to the caller's statement. */
 	while (f && !f->begun)
-		f = f->outer;
+		f = f->dynamic ? NULL : f->outer;
 	return f;
 }
 

@@ -70,7 +70,8 @@ struct call_site {
 	const char *database; /* the routine's */
 	const struct param *params;
 	uint32_t params_n;
-	bool binary; /* the client has bound the parameters, and receives those that are OUT */
+	bool binary;  /* the client has bound the parameters, and receives those that are OUT */
+	bool dynamic; /* the statement comes from PREPARE or EXECUTE IMMEDIATE */
 };
 
 /* Begins a call. false: it has failed. */

@@ -6,7 +6,7 @@
 
 #define NAME(s) (int)((s).n < 64 ? (s).n : 64), (const char *)(s).p
 
-/* sql_mode is the routine's while it runs. */
+/* sql_mode is the routine's while it runs, and the caller's for its arguments. */
 static void set_modes(struct routines *r, struct slice modes)
 {
 	struct value v = value_text(modes);
@@ -46,7 +46,7 @@ static struct slice keep(struct frame *f, struct slice text)
 static bool find_target(const struct routines *r, struct frame *f, const struct call_site *site,
 			const struct ast *x, struct target *ret)
 {
-	const struct frame *caller = routine_frame(r);
+	const struct frame *caller = site->dynamic ? NULL : routine_frame(r);
 	bool bound = x->kind == AST_PARAM && x->number < site->params_n;
 
 	*ret = (struct target){.local = CODE_NONE};
@@ -145,6 +145,7 @@ void routine_begin(struct routines *r, const struct sql_result *rows)
 		routine_ask(r, buf_slice(&f->text), WANTS_ARGUMENTS);
 		return;
 	}
+	set_modes(r, f->own_modes);
 	for (uint32_t i = 0; i < f->code.params_n; i++, parameter = parameter->next) {
 		struct value v = value_get(&values);
 		if (parameter->word != W_OUT &&
@@ -245,7 +246,8 @@ bool routine_push(struct routines *r, const struct definition *d, const struct c
 	}
 	f->wants = r->wants;
 	buf_append(&f->modes, r->variables->modes_text.p, r->variables->modes_text.n);
-	set_modes(r, d->modes);
+	f->own_modes = keep(f, d->modes);
+	f->dynamic = site->dynamic;
 	f->outer = r->top;
 	r->top = f;
 	r->depth++;

@@ -27,13 +27,14 @@ void routine_fail(struct routines *r, int status, const char *text)
 }
 
 /* How exactly a condition means it: 0, not at all, to 3, by its number. */
-static unsigned fits(const struct frame *f, const struct ast *x, unsigned number, const char *state)
+static unsigned fits(const struct frame *f, const struct code_handler *h, const struct ast *x,
+		     unsigned number, const char *state)
 {
 	char text[16];
 
 	if (x->kind == AST_NAME) {
-		uint32_t i = code_find(&f->code, CODE_CONDITION, x->text, f->at);
-		return i == CODE_NONE ? 0 : fits(f, f->code.names[i].x, number, state);
+		uint32_t i = code_find(&f->code, CODE_CONDITION, x->text, h->first - 1);
+		return i == CODE_NONE ? 0 : fits(f, h, f->code.names[i].x, number, state);
 	}
 	if (x->kind == AST_INTEGER) {
 		snprintf(text, sizeof text, "%u", number);
@@ -65,7 +66,7 @@ static const struct code_handler *handler_of(const struct frame *f, unsigned num
 		if (f->at < h->from || f->at >= h->end)
 			continue;
 		for (const struct ast *x = h->x->first->next; x->next; x = x->next) {
-			unsigned one = fits(f, x, number, state);
+			unsigned one = fits(f, h, x, number, state);
 			fit = one > fit ? one : fit;
 		}
 		uint32_t size = h->end - h->from, best_size = best ? best->end - best->from : 0;

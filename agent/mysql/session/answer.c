@@ -8,6 +8,7 @@
 #include "agent/mysql/session/submit.h"
 #include "agent/mysql/session/transaction/blockers.h"
 #include "agent/mysql/session/transaction/transaction.h"
+#include "agent/planner/dump/dump_rows.h"
 #include "agent/planner/error.h"
 #include "agent/planner/translate/fallback.h"
 #include "common/mysql/number.h"
@@ -145,6 +146,20 @@ static void forget_database(struct mysql_session *s)
 	}
 }
 
+/* A dump's INSERT statements follow the table's definition. false: the statement has failed. */
+static bool remember_classes(struct mysql_session *s)
+{
+	struct value classes = value_text(s->run.d.restores);
+	struct err e;
+	int rc = classes.s.p
+			 ? variables_set(&s->variables, slice_str(DUMP_ROWS_VARIABLE), &classes, &e)
+			 : 0;
+
+	if (rc < 0)
+		query_fail(s, rc, e.text);
+	return rc >= 0;
+}
+
 /* A new database keeps the collation that it was given. */
 static bool keeps_collation(struct mysql_session *s)
 {
@@ -223,6 +238,8 @@ static void put_results(struct mysql_session *s, const struct sql_answer *a)
 	if (changes && keeps_collation(s))
 		return;
 	forget_database(s);
+	if (!remember_classes(s))
+		return;
 	changes += s->run.d.collation && s->run.d.kind == PLAN_WRITE;
 	if (s->run.purpose == FOR_USE) {
 		memcpy(s->database, s->run.database, sizeof s->database);
@@ -273,12 +290,16 @@ void answer_take(struct mysql_session *s)
 {
 	struct run *run = &s->run;
 	struct sql_answer a = {.status = run->status};
+	char attributed[ERR_TEXT_MAX];
 
 	if (run->status)
 		a.message = buf_slice(&run->answer.bytes);
 	else if (!sql_answer_decode(buf_slice(&run->answer.bytes), &a))
 		a = (struct sql_answer){.status = ERR_PROTOCOL,
 					.message = slice_str("malformed response from the node")};
+	if (a.status == ERR_SQL && run->d.kind != PLAN_READ)
+		a.message = mysql_error_attribute(catalogs_known(s, run->database), a.message,
+						  attributed);
 	run->timing.lock_wait_us += a.lock_wait_us;
 	if (a.queued)
 		warnings_add(&s->warnings, WARNING_WARNING, 1105,

@@ -89,6 +89,37 @@ static void warn_of_no_effect(struct mysql_session *s, const char *name, unsigne
 				       "declare the defaults"));
 }
 
+/* Finds the error of a SET of several variables on a copy, so that it changes all or none. */
+static int check_settings(const struct mysql_session *s, const struct sql_result *r, struct err *e)
+{
+	const struct plan *d = &s->run.d;
+	const char *name = (const char *)d->names.data;
+	struct rd values = r->values;
+	struct variables trial;
+	bool copied = false;
+	int rc = 0;
+
+	variables_init(&trial);
+	for (uint32_t i = 0; i < d->names_n && i < r->columns_n && r->rows_n && !rc;
+	     i++, name += strlen(name) + 1) {
+		struct value v = value_get(&values);
+		if (strncmp(name, "@@global.", 9) == 0 && s->role != LINK_ROLE_ADMIN)
+			rc = err_set(e, ERR_REFUSED,
+				     "#1227/42000 Access denied; you need (at least one of) the "
+				     "SUPER privilege(s) for this operation");
+		if (rc || d->names_n == 1 || strncmp(name, "@@", 2) != 0 ||
+		    (is_last_id(name) && v.type == VALUE_INT))
+			continue;
+		rc = copied ? 0 : variables_copy(&trial, &s->variables, e);
+		copied = true;
+		trial.global = NULL;
+		if (!rc)
+			rc = variables_set(&trial, slice_str(name), &v, e);
+	}
+	variables_done(&trial);
+	return rc;
+}
+
 void answer_set(struct mysql_session *s, const struct sql_result *r)
 {
 	struct run *run = &s->run;
@@ -98,7 +129,6 @@ void answer_set(struct mysql_session *s, const struct sql_result *r)
 	bool autocommit = s->variables.autocommit;
 	unsigned modes = s->variables.modes;
 	struct err e;
-	int rc = 0;
 
 	if (run->d.evaluates) {
 		named_evaluated(s, r);
@@ -117,13 +147,10 @@ void answer_set(struct mysql_session *s, const struct sql_result *r)
 	if (into && r->rows_n == 0)
 		warnings_add(&s->warnings, WARNING_WARNING, 1329,
 			     slice_str("No data - zero rows fetched, selected, or processed"));
+	int rc = check_settings(s, r, &e);
 	for (uint32_t i = 0; i < run->d.names_n && i < r->columns_n && r->rows_n && !rc; i++) {
 		struct value v = value_get(&values);
-		if (strncmp(name, "@@global.", 9) == 0 && s->role != LINK_ROLE_ADMIN)
-			rc = err_set(&e, ERR_REFUSED,
-				     "#1227/42000 Access denied; you need (at least one of) the "
-				     "SUPER privilege(s) for this operation");
-		else if (name[0] == '@' && name[1] != '@')
+		if (name[0] == '@' && name[1] != '@')
 			rc = variables_assign(&s->variables, slice_str(name + 1), &v,
 					      type_of(&run->d, i), &e);
 		else if (is_last_id(name) && v.type == VALUE_INT)

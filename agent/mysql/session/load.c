@@ -6,6 +6,7 @@
 #include "agent/planner/schema/type_read.h"
 #include "common/mysql/encoding.h"
 #include "common/mysql/number.h"
+#include "common/utf8.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -14,6 +15,8 @@
 
 #define BATCH_ROWS 500
 #define BATCH_BYTES (1u << 20)
+#define SINGLE_ROWS 100000
+#define SINGLE_BYTES (4u << 20) /* of the file */
 #define COLUMNS_MAX 1024
 
 /* A value of the INSERT: a field, or an expression around fields. */
@@ -40,7 +43,13 @@ struct load {
 	const char *encoding;		  /* of the file; NULL: UTF-8 */
 	bool binary;			  /* it is in the character sets of its columns */
 	struct buf converted;		  /* a field of it */
-	uint64_t rows, stored, first_id;
+	bool commits;			  /* it runs outside a transaction */
+	bool single;			  /* the file may still become a single INSERT */
+	bool replaces;
+	uint64_t skip;		 /* IGNORE n LINES */
+	uint64_t rows, finished; /* read from the file; of these, in batches that have succeeded */
+	uint64_t stored, first_id;
+	int status;	      /* load_note_status() */
 	uint32_t fields_n;    /* that a row is to have */
 	struct buf sql, rest; /* the batch; the client's next statements */
 	unsigned error;	      /* 0: none */
@@ -257,6 +266,7 @@ static struct load *load_new(const struct mysql_session *s, const struct load_fo
 	buf_init(&l->rest, bytes);
 	buf_init(&l->converted, bytes);
 	l->escapes = !(s->variables.modes & MODE_NO_BACKSLASH_ESCAPES);
+	l->commits = l->single = !s->in_transaction && s->variables.autocommit;
 	return l;
 }
 
@@ -279,7 +289,8 @@ static bool prepare(struct mysql_session *s, struct load *l, const struct ast *x
 					     : NULL,
 			    .sets = sets ? sets->first : NULL};
 
-	l->file.skip = skip ? (uint64_t)number_read_int(skip->first->text) : 0;
+	l->replaces = x->flags & AST_F_REPLACE;
+	l->file.skip = l->skip = skip ? (uint64_t)number_read_int(skip->first->text) : 0;
 	read_statement(&r, x);
 	if (t)
 		choose_targets(&r, &t->table);
@@ -426,6 +437,26 @@ static void warn_row(struct mysql_session *s, uint64_t row)
 	warnings_add(&s->warnings, WARNING_WARNING, few ? 1261 : 1262, slice_str(text));
 }
 
+/* Appends to the error what stays of a load outside a transaction. */
+static void report_kept(struct load *l)
+{
+	uint64_t kept = l->replaces ? l->finished : l->stored; /* a replaced row counts twice */
+	char skipped[64] = "", unknown[96] = "", end[256];
+
+	if (kept < l->finished)
+		snprintf(skipped, sizeof skipped, " and skipped %" PRIu64, l->finished - kept);
+	if (l->status == ERR_UNKNOWN_OUTCOME)
+		snprintf(unknown, sizeof unknown,
+			 "; the next %" PRIu64 " rows were stored either all or not at all",
+			 l->rows - l->finished);
+	size_t n = (size_t)snprintf(end, sizeof end, " (LOAD DATA kept %" PRIu64 " row%s%s%s)",
+				    kept, kept == 1 ? "" : "s", skipped, unknown);
+	size_t at = strlen(l->text);
+	if (at + n >= sizeof l->text)
+		at = utf8_sound(slice_of(l->text, sizeof l->text - 1 - n));
+	memcpy(l->text + at, end, n + 1);
+}
+
 static void finish(struct mysql_session *s)
 {
 	struct run *run = &s->run;
@@ -437,6 +468,8 @@ static void finish(struct mysql_session *s)
 	buf_append(&run->sql, l->rest.data, l->rest.len);
 	run->at = lexer_of(buf_slice(&run->sql), false);
 	if (l->error) {
+		if (l->commits)
+			report_kept(l);
 		query_refuse(s, l->error, l->state, "%s", l->text);
 	} else {
 		snprintf(s->info, sizeof s->info,
@@ -457,28 +490,54 @@ static void refuse(struct load *l, unsigned number, const char *state, const cha
 	snprintf(l->text, sizeof l->text, "%s", text);
 }
 
+/* Gives up the single INSERT, of which nothing was done. */
+static void split_into_batches(struct mysql_session *s)
+{
+	struct load *l = s->load;
+
+	l->single = false;
+	l->rows = 0;
+	l->status = 0;
+	load_file_rewind(&l->file, l->skip);
+	warnings_clear(&s->warnings);
+}
+
+/* Writes the next INSERT, and returns its number of rows; -1: a line is too long. */
+static int put_batch(struct mysql_session *s)
+{
+	struct load *l = s->load;
+	int rows_max = l->single ? SINGLE_ROWS : BATCH_ROWS, n = 0, got = 0;
+	size_t bytes_max = l->single ? 4 * SINGLE_BYTES : BATCH_BYTES;
+
+	buf_clear(&l->sql);
+	buf_append(&l->sql, l->head.data, l->head.len);
+	s->warnings.rows_before = l->rows;
+	while (n < rows_max && l->sql.len < bytes_max && (got = load_file_next(&l->file)) == 1) {
+		buf_append(&l->sql, ",", n++ > 0);
+		put_row(l);
+		warn_row(s, l->rows + (unsigned)n);
+	}
+	if (l->single && got == 1 && load_file_next(&l->file) != 0) {
+		split_into_batches(s);
+		return put_batch(s);
+	}
+	l->rows += (unsigned)n;
+	return got < 0 || !buf_ok(&l->sql) || !buf_ok(&l->file.text) ? -1 : n;
+}
+
 /* The next batch, if there are rows for one, or the end. */
 static void go_on(struct mysql_session *s)
 {
 	struct run *run = &s->run;
 	struct load *l = s->load;
-	uint32_t n = 0;
-	int got = 0;
+	bool done = l->file.whole && l->file.at == l->file.text.len;
 
-	buf_clear(&l->sql);
-	buf_append(&l->sql, l->head.data, l->head.len);
-	s->warnings.rows_before = l->rows;
-	while (!l->error && n < BATCH_ROWS && l->sql.len < BATCH_BYTES &&
-	       (got = load_file_next(&l->file)) == 1) {
-		buf_append(&l->sql, ",", n++ > 0);
-		put_row(l);
-		warn_row(s, l->rows + n);
-	}
-	l->rows += n;
-	if (got < 0 || !buf_ok(&l->sql) || !buf_ok(&l->file.text)) {
+	if (!l->error && !done && atomic_load(&s->stop))
+		refuse(l, 1317, "70100", "Query execution was interrupted");
+	l->single &= l->file.text.len <= SINGLE_BYTES;
+	int n = l->error || (l->single && !l->file.whole) ? 0 : put_batch(s);
+	if (n < 0)
 		refuse(l, 1105, "HY000", "a line of the file is too long");
-		n = 0;
-	}
 	if (n > 0) {
 		run->binary = false;
 		run->at = lexer_of(buf_slice(&l->sql), false);
@@ -503,9 +562,17 @@ void load_packet(struct mysql_session *s, struct slice payload)
 void load_stored(struct mysql_session *s, uint64_t rows, uint64_t last_id)
 {
 	s->load->stored += rows;
+	s->load->finished = s->load->rows;
+	s->load->status = 0;
 	if (!s->load->first_id)
 		s->load->first_id = last_id;
 	go_on(s);
+}
+
+void load_note_status(struct load *l, int status)
+{
+	if (l)
+		l->status = status;
 }
 
 bool load_refused(struct mysql_session *s, unsigned number, const char *state, const char *text)
@@ -514,6 +581,14 @@ bool load_refused(struct mysql_session *s, unsigned number, const char *state, c
 
 	if (!l)
 		return false;
+	/* The planner reports its own limits, as on calls of stored functions, with 1235. */
+	bool too_large = l->status == ERR_LIMIT || l->status == ERR_TIMEOUT ||
+			 l->status == ERR_NOMEM || number == 1235;
+	if (l->single && l->rows > 1 && too_large && !atomic_load(&s->stop)) {
+		split_into_batches(s);
+		go_on(s);
+		return true;
+	}
 	refuse(l, number, state, text);
 	if (l->file.whole)
 		finish(s);

@@ -1,8 +1,15 @@
 /* LOAD DATA LOCAL INFILE: the client sends its file, and its rows become INSERTs of at most
- * BATCH_ROWS rows, each of which is a statement of its own; in a transaction they are a part of it.
- * Only the client's file is read, never one of this machine.
+ * BATCH_ROWS rows. Only the client's file is read, never one of this machine.
  *
- * After an error the client still sends the rest, which is passed over; then it gets the error. */
+ * In a transaction, the batches are one unit (transaction/atomic_call.h): a failure undoes all of
+ * them, and nothing that came before.
+ *
+ * Outside, a transaction of its own would bring limits on size and time, and would not survive a
+ * change of the leader. Instead, a file of up to SINGLE_BYTES and SINGLE_ROWS becomes a single
+ * INSERT once it has arrived. A larger file, or one whose INSERT exceeds a limit of the node, is
+ * committed batch by batch. Either way, an error says how many rows were kept.
+ *
+ * After an error the client still sends the rest, which is ignored; then it gets the error. */
 #ifndef DROVER_AGENT_MYSQL_SESSION_LOAD_H
 #define DROVER_AGENT_MYSQL_SESSION_LOAD_H
 
@@ -14,7 +21,9 @@ struct mysql_session;
 void load_begin(struct mysql_session *s, const struct ast *x);
 void load_packet(struct mysql_session *s, struct slice payload);	    /* empty at the end */
 void load_stored(struct mysql_session *s, uint64_t rows, uint64_t last_id); /* a batch is done */
-/* true: the client gets the error when it has sent its file. */
+/* Notes the ERR_* behind the error that load_refused() is about to get. `l` may be NULL. */
+void load_note_status(struct load *l, int status);
+/* true: the client gets the error when it has sent its file, or the load goes on in batches. */
 bool load_refused(struct mysql_session *s, unsigned number, const char *state, const char *text);
 void load_free(struct load *l);
 

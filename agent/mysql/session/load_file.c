@@ -31,6 +31,12 @@ void load_file_add(struct load_file *f, struct slice text)
 	buf_append(&f->text, text.p, text.n);
 }
 
+void load_file_rewind(struct load_file *f, uint64_t skip)
+{
+	f->at = f->enough = 0;
+	f->skip = skip;
+}
+
 static bool at_mark(const struct load_file *f, size_t at, const char *mark)
 {
 	size_t n = strlen(mark);

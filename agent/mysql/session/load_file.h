@@ -36,6 +36,8 @@ struct load_file {
 void load_file_init(struct load_file *f, const struct load_format *format, size_t bytes_max);
 void load_file_done(struct load_file *f);
 void load_file_add(struct load_file *f, struct slice text);
+/* Goes back to the first line. No text may have been added since a row was taken. */
+void load_file_rewind(struct load_file *f, uint64_t skip);
 /* 1: a row was taken; 0: there is none yet, or at last none any more; -1: it has too many fields.
  */
 int load_file_next(struct load_file *f);

@@ -76,7 +76,9 @@ static bool is_good(const struct cached_plan *p, struct slice sql, const struct 
 		if ((p->d.text_params & plan_param_bit(i) && !params_suits_text(&s->params[i])) ||
 		    (p->d.number_params & plan_param_bit(i) &&
 		     !params_suits_number(&s->params[i])) ||
-		    (p->d.sum_params & plan_param_bit(i) && !params_suits_sum(&s->params[i])))
+		    (p->d.sum_params & plan_param_bit(i) && !params_suits_sum(&s->params[i])) ||
+		    (p->d.zero_free_params & plan_param_bit(i) &&
+		     params_is_text_with_zero(&s->params[i])))
 			return false;
 	if (!o->database[0])
 		return true;

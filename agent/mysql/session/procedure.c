@@ -26,6 +26,8 @@ struct suspended {
 	size_t left;
 	struct mysql_prepared *prepared;
 	char database[SQL_NAMESPACE_MAX];
+	char own_database[SQL_NAMESPACE_MAX]; /* the routine's */
+	bool entered; /* the arguments are evaluated, and that one is selected */
 	struct results results;
 	struct value answers[CALLS_MAX];
 	uint32_t answers_n;
@@ -234,8 +236,13 @@ static void raise_error(struct mysql_session *s, const struct routines *r)
 static void follow(struct mysql_session *s)
 {
 	struct routines *r = &s->procedure->routines;
+	struct suspended *top = s->procedure->top;
 	enum routine_next next = r->next;
 
+	if (top && !top->entered && r->top->begun) {
+		top->entered = true;
+		memcpy(s->database, top->own_database, sizeof s->database);
+	}
 	r->next = ROUTINE_STEP;
 	switch (next) {
 	case ROUTINE_STEP:
@@ -368,6 +375,7 @@ static void enter(struct mysql_session *s, const struct ast *x, const struct def
 		site.params = prepared->params;
 		site.params_n = prepared->params_n;
 		site.binary = !prepared->name[0];
+		site.dynamic = !site.binary;
 		/* EXECUTE leaves the client's text where it was; but this may be an argument's
 		 * argument. */
 		if (prepared->name[0] && p->routines.wants != WANTS_ARGUMENTS)
@@ -395,7 +403,7 @@ static void enter(struct mysql_session *s, const struct ast *x, const struct def
 		memcpy(caller->database, s->database, sizeof caller->database);
 		p->top = caller;
 		run->results = (struct results){0};
-		snprintf(s->database, sizeof s->database, "%s", database);
+		snprintf(caller->own_database, sizeof caller->own_database, "%s", database);
 	} else {
 		free(caller);
 	}

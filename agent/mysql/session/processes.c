@@ -89,7 +89,8 @@ void processes_kill(struct mysql_session *s)
 		if (s->run.d.only_query && s->client->on_other_thread(at)) {
 			atomic_store(&at->stop, true); /* its next command clears that */
 		} else if (s->run.d.only_query) {
-			atomic_store(&at->stop, at->state != SESSION_IDLE || at->procedure);
+			atomic_store(&at->stop,
+				     at->state != SESSION_IDLE || at->procedure || at->load);
 			session_give_up(at);
 		} else {
 			s->client->kill(at);

@@ -30,7 +30,7 @@ const char *query_database(const struct mysql_session *s)
 {
 	const struct mysql_prepared *p = s->run.prepared;
 
-	return p && p->database[0] && !s->procedure ? p->database : s->database;
+	return p && p->database[0] ? p->database : s->database;
 }
 
 void query_choose_database(struct mysql_session *s)
@@ -62,6 +62,14 @@ struct slice query_text(const struct mysql_session *s)
 	return s->run.binary ? slice_str("") : buf_slice(&s->run.sql);
 }
 
+/* Is the text to be translated that of a statement which PREPARE or EXECUTE IMMEDIATE has kept? */
+static bool is_dynamic(const struct run *run)
+{
+	const struct mysql_prepared *p = run->prepared;
+
+	return p && p->name[0] && run->at.end == (const uint8_t *)p->text + p->text_n;
+}
+
 int query_translate(struct mysql_session *s, struct err *e)
 {
 	struct plan_session context = {
@@ -77,12 +85,14 @@ int query_translate(struct mysql_session *s, struct err *e)
 		.variables = &s->variables,
 		.functions = local_feature_on(s->shared->service, FEATURE_MYSQL_FUNCTIONS),
 		.format_2 = local_feature_on(s->shared->service, FEATURE_MYSQL_FORMAT_2),
+		.reports_duplicates = local_feature_on(s->shared->service, FEATURE_DUPLICATE_LOCKS),
 		.reads_here = !s->in_transaction && s->variables.autocommit,
 		.answers = s->run.answers,
 		.answers_n = s->run.answers_n,
 		.describes = s->run.purpose == FOR_PREPARED,
 		.results = &s->run.results,
 		.frame = procedure_frame(s->procedure),
+		.dynamic = is_dynamic(&s->run),
 		.databases = access_database,
 		.privileges = access_privileges,
 		.options = access_options,
@@ -90,7 +100,7 @@ int query_translate(struct mysql_session *s, struct err *e)
 	};
 	struct run *run = &s->run;
 
-	if (run->prepared && run->purpose == FOR_QUERY && !s->procedure) {
+	if (run->prepared && run->purpose == FOR_QUERY && (!s->procedure || context.dynamic)) {
 		context.params = run->prepared->params;
 		context.params_n = run->prepared->params_n;
 	}
@@ -141,12 +151,12 @@ void query_succeed(struct mysql_session *s, uint64_t affected, uint64_t last_id)
 {
 	if (atomic_call_succeeds(s, affected, last_id))
 		return;
-	if (s->load) {
-		load_stored(s, affected, last_id);
+	if (s->procedure) { /* which may be a function in the SET of LOAD DATA */
+		procedure_done(s, affected, last_id);
 		return;
 	}
-	if (s->procedure) {
-		procedure_done(s, affected, last_id);
+	if (s->load) {
+		load_stored(s, affected, last_id);
 		return;
 	}
 	s->run.again = query_has_more(s);
@@ -197,6 +207,7 @@ void query_fail(struct mysql_session *s, int status, const char *text)
 
 	if (status == ERR_CONFLICT && transaction_aborts(s, text))
 		return;
+	load_note_status(s->load, status);
 	/* Without the number of a user shard. */
 	snprintf(database, sizeof database, "%.*s", (int)strcspn(run->database, "~"),
 		 run->database);
@@ -205,7 +216,7 @@ void query_fail(struct mysql_session *s, int status, const char *text)
 		mysql_error_duplicate(&error, slice_str(text), catalogs_known(s, run->database));
 	if (run->d.defines)
 		mysql_error_define(&error);
-	if (status == ERR_NOT_FOUND && strstr(text, "system variable"))
+	if (status == ERR_NOT_FOUND && slice_begins(slice_str(text), "Unknown system variable"))
 		error.number = 1193;
 	else if (error.number == 1049 && strncmp(text, "no namespace '", 14) == 0)
 		snprintf(error.text, sizeof error.text, "Unknown database '%.*s'",
@@ -286,6 +297,8 @@ static void submit_statement(struct mysql_session *s)
 		query_fail(s, e.code, e.text);
 		return;
 	}
+	if (transaction_moves(s))
+		return;
 	transaction_choose_place(s);
 	bool locks = run->d.names_tables && takes_locks(s), plain = plain_reads_include(s, locks);
 	if (run->d.attached_n ? read_views_route_attached(s) : read_views_route(s, locks))
@@ -558,6 +571,7 @@ void query_go_on(struct mysql_session *s)
 		}
 		bool repeats = run->repeats;
 		run->repeats = false;
+		s->atomic.committed_early &= s->procedure || repeats;
 		query_timing_begin(s);
 		if (s->procedure && !repeats)
 			procedure_next(s);

@@ -50,11 +50,9 @@ void read_lock_leave(struct mysql_session *s)
 /* The database has been dropped, or is a file system. */
 static bool has_no_tables(const struct sql_answer *a)
 {
-	static const char files[] = "is a file system";
-
 	return a->status == ERR_NOT_FOUND ||
-	       (a->status == ERR_REFUSED && a->message.n &&
-		memmem(a->message.p, a->message.n, files, sizeof files - 1));
+	       (a->status == ERR_REFUSED &&
+		slice_begins(a->message, "this namespace is a file system"));
 }
 
 /* Removes the database that was asked last from the list. */

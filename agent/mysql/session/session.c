@@ -162,6 +162,7 @@ void session_new_command(struct mysql_session *s)
 	run->tries = 0;
 	run->seeks_duplicate = run->cursor = run->binary = false;
 	run->prepared = NULL;
+	s->atomic.committed_early = false;
 	atomic_store(&s->stop, false);
 	session_follow_settings(s);
 }
@@ -237,10 +238,19 @@ void session_change_user(struct mysql_session *s)
 
 void session_error(struct mysql_session *s, unsigned number, const char *state, const char *text)
 {
+	char extended[ERR_TEXT_MAX];
+
 	s->changes = -1;
 	if (procedure_failed(s, number, state, text) ||
 	    atomic_call_undoes(s, 0, number, state, text))
 		return;
+	if (s->atomic.committed_early) {
+		snprintf(extended, sizeof extended,
+			 "%.400s (earlier writes of its stored functions were already committed)",
+			 text);
+		text = extended;
+		s->atomic.committed_early = false;
+	}
 	warnings_add(&s->warnings, WARNING_ERROR, number, slice_str(text));
 	snprintf(s->warnings.error_state, sizeof s->warnings.error_state, "%s", state);
 	if (load_refused(s, number, state, text))
@@ -290,6 +300,8 @@ void session_resume(struct mysql_session *s)
 		result_parts_end(s);
 	else if (!s->lost || s->run.purpose == FOR_NOBODY)
 		answer_take(s);
+	else if (s->run.step == SQL_STEP_FIRST && !s->run.snapshot_client)
+		s->open = true; /* it may be, so session_abandon() must roll it back */
 	if (!s->lost)
 		query_go_on(s);
 }

@@ -94,6 +94,8 @@ struct mysql_session {
 	atomic_bool in_transaction; /* `listed` reads it on other threads */
 	bool open;		    /* the leader has the transaction */
 	bool tried; /* not open, but the leader keeps it: its first statement has failed */
+	/* Open only for the locks of failed writes, which do not bind it to their database. */
+	enum { FAILED_NOT_ONLY, FAILED_ONLY, FAILED_RELEASING } failed;
 	bool read_only;
 	enum isolation level;	     /* the cluster's: ISOLATION_NATIVE below feature level 3 */
 	enum isolation chosen;	     /* the client's */

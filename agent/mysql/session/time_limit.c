@@ -102,10 +102,10 @@ uint32_t time_limit_with_locks(const struct mysql_session *s)
 
 bool time_limit_reached(const struct mysql_session *s, const char *message)
 {
-	char told[40];
+	char told[64];
 
-	snprintf(told, sizeof told, "ran longer than %u ms", s->run.limit_ms);
-	return strstr(message, told) != NULL;
+	snprintf(told, sizeof told, "the statement ran longer than %u ms", s->run.limit_ms);
+	return slice_begins(slice_str(message), told);
 }
 
 void time_limit_refuse(struct mysql_session *s)

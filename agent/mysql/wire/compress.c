@@ -111,6 +111,11 @@ bool compressed_add(struct compressed *z, const uint8_t *data, size_t n)
 
 /* --- output --- */
 
+uint8_t compressed_number(const struct compressed *z)
+{
+	return z->number;
+}
+
 static void put_head(struct compressed *z, uint8_t *head, size_t length, size_t before)
 {
 	for (unsigned i = 0; i < 3; i++) {

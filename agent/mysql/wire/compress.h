@@ -2,7 +2,9 @@
  * zlib's or, if that would be no shorter, as it is.
  *
  * A frame is {u24 length, u8 number, u24 length before}, 0 for one that is not compressed. The
- * numbers begin at 0 with each command and count both directions; packets know nothing of them.
+ * numbers begin at 0 with each command and count both directions. The numbers of the packets inside
+ * are not checked, because clients count them in different ways and MySQL and MariaDB accept all.
+ * As there, the first packet of a response has the number of its frame.
  *
  * Threads: the connection's. Bounds: a frame has at most 0xffffff bytes before and after, and
  * one that is empty, or cannot have as many bytes as it says, is refused by its head.
@@ -23,6 +25,9 @@ void compressed_free(struct compressed *z);
 size_t compressed_read(struct compressed *z, uint8_t *to, size_t size);
 size_t compressed_wants(const struct compressed *z);
 bool compressed_add(struct compressed *z, const uint8_t *data, size_t n);
+
+/* The number of the next frame that is sent. */
+uint8_t compressed_number(const struct compressed *z);
 
 /* Output: compressed_pack turns the packets in *out into frames, and does nothing more until
  * compressed_sent, which empties it. false: no memory. */

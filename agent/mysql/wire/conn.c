@@ -272,15 +272,27 @@ static bool listens(const struct mysql_conn *c)
 	       !c->shaking && c->out.len == 0 && !waits;
 }
 
+/* The number that the client's next packet must have. */
+static int expected_number(const struct mysql_conn *c)
+{
+	if (c->compressed)
+		return PACKET_ANY_NUMBER;
+	return c->phase == PHASE_READY && !c->changing && !c->session.load ? 0 : c->packets.number;
+}
+
+/* Numbers the response to a packet whose last frame had the number `last`. */
+static void number_response(struct mysql_conn *c, uint8_t last)
+{
+	c->packets.number = c->compressed ? compressed_number(c->compressed) : (uint8_t)(last + 1);
+}
+
 /* Consumes *input up to the end of a packet. Returns as conn_read. */
 static int feed(struct mysql_conn *c, struct slice *input)
 {
-	bool begins = c->phase == PHASE_READY && !c->changing && !c->session.load;
-	int64_t took =
-		packet_feed(&c->in, begins ? 0 : c->packets.number, input->p, input->n, &c->whole);
+	int64_t took = packet_feed(&c->in, expected_number(c), input->p, input->n, &c->whole);
 
 	if (took < 0) {
-		c->packets.number = (uint8_t)(c->in.header[3] + 1);
+		number_response(c, c->in.header[3]);
 		input->n = 0;
 		return (int)took;
 	}
@@ -290,7 +302,7 @@ static int feed(struct mysql_conn *c, struct slice *input)
 			c->packet_since_ms = clock_mono_ms();
 		return 0;
 	}
-	c->packets.number = (uint8_t)(c->in.number + 1);
+	number_response(c, c->in.number);
 	c->packet_since_ms = 0;
 	c->session.since_ms = clock_mono_ms();
 	return 1;
@@ -327,7 +339,7 @@ int conn_read(struct mysql_conn *c)
 		if (n > 0) {
 			struct slice input = slice_of(scratch, (size_t)n);
 			atomic_fetch_add(&c->server->shared.traffic.received_bytes, input.n);
-			c->readable = more;
+			c->readable = more || c->input_ends;
 			rc = feed(c, &input);
 			buf_append(&c->rest, input.p, input.n);
 			if (!buf_ok(&c->rest))

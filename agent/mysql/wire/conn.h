@@ -34,6 +34,7 @@ struct mysql_conn {
 	struct compressed *compressed; /* NULL: the client does not want it */
 	bool shaking;		       /* the TLS handshake is in progress */
 	bool readable;		       /* there may be more to read */
+	bool input_ends;	       /* epoll has reported that, and will not do so again */
 	bool writable;		       /* the socket accepts more */
 	bool patient;		       /* the socket's timeout follows net_write_timeout */
 	bool drains;		       /* closing, all is written: further input is discarded */

@@ -22,12 +22,12 @@ void packet_in_clear(struct packet_in *p)
 }
 
 /* The frame's header is complete: checks that this frame may come now. */
-static int begin_frame(struct packet_in *p, uint8_t expected)
+static int begin_frame(struct packet_in *p, int expected)
 {
 	uint32_t length = p->header[0] | (uint32_t)p->header[1] << 8 | (uint32_t)p->header[2] << 16;
-	uint8_t wanted = p->follows ? (uint8_t)(p->number + 1) : expected;
+	int wanted = p->follows ? (uint8_t)(p->number + 1) : expected;
 
-	if (p->header[3] != wanted)
+	if (expected != PACKET_ANY_NUMBER && p->header[3] != wanted)
 		return ERR_PROTOCOL;
 	if (length > p->payload.max - p->payload.len)
 		return ERR_LIMIT;
@@ -37,7 +37,7 @@ static int begin_frame(struct packet_in *p, uint8_t expected)
 	return 0;
 }
 
-int64_t packet_feed(struct packet_in *p, uint8_t expected, const uint8_t *data, size_t n,
+int64_t packet_feed(struct packet_in *p, int expected, const uint8_t *data, size_t n,
 		    bool *ret_complete)
 {
 	size_t at = 0;

@@ -90,8 +90,10 @@ void packet_in_done(struct packet_in *p);
 void packet_in_clear(struct packet_in *p);
 /* Takes bytes up to the end of one packet; *ret_complete: it is complete. Returns how many it took.
  * ERR_LIMIT: the payload would exceed its limit (no memory was allocated for it); ERR_PROTOCOL:
- * wrong frame number; ERR_NOMEM. `expected`: the number of the first frame. */
-int64_t packet_feed(struct packet_in *p, uint8_t expected, const uint8_t *data, size_t n,
+ * wrong frame number; ERR_NOMEM. `expected`: the number of the first frame, or PACKET_ANY_NUMBER
+ * to check none. */
+#define PACKET_ANY_NUMBER (-1)
+int64_t packet_feed(struct packet_in *p, int expected, const uint8_t *data, size_t n,
 		    bool *ret_complete);
 
 struct slice packet_get_string(struct rd *r);	  /* with a length-encoded length */

@@ -1,5 +1,7 @@
 #include "agent/mysql/wire/planners.h"
 
+#include "common/thread.h"
+
 void planners_init(struct planners *p, void (*work)(struct mysql_conn *c))
 {
 	*p = (struct planners){.work = work, .last = &p->first};
@@ -24,7 +26,6 @@ static void *run(void *planners)
 	struct planners *p = planners;
 	struct mysql_conn *c;
 
-	pthread_setname_np(pthread_self(), "mysql-plan");
 	planners_lock(p);
 	while ((c = p->first)) {
 		if (!(p->first = c->done_next))
@@ -40,7 +41,7 @@ bool planners_add(struct planners *p, struct mysql_conn *c)
 {
 	pthread_t thread;
 
-	if (p->threads_n < PLANNERS_MAX && pthread_create(&thread, NULL, run, p) == 0) {
+	if (p->threads_n < PLANNERS_MAX && thread_start(&thread, "mysql-plan", run, p) == 0) {
 		pthread_detach(thread);
 		p->threads_n++;
 	}

@@ -34,8 +34,12 @@ struct rows_column {
 	uint8_t scale;
 	uint32_t width;
 	bool is_unsigned, binary;
-	bool zeros; /* a DECIMAL with ZEROFILL */
-	bool sure;  /* all values have this type */
+	bool zeros;	 /* a DECIMAL with ZEROFILL */
+	bool sure;	 /* all values have this type */
+	bool open_scale; /* a DECIMAL whose values keep the digits that they have beyond `scale` */
+	uint8_t most_scale; /* of such values, or of guessed times, in the first part of the result
+			     */
+	bool marks_reals;   /* 5.0, not 5 */
 };
 
 struct rows {
@@ -76,6 +80,8 @@ void rows_take_told(struct rows *rows);
 /* Whether a value of a later part has the type that a sure column was told, or that was guessed. */
 bool rows_fits_told(const struct rows *r, uint32_t i, const struct value *v);
 bool rows_fits_guess(const struct rows *r, uint32_t i, const struct value *v);
+/* The digits after the point that a value needs as a decimal, up to DECIMAL_SCALE_MAX. */
+uint8_t rows_scale_of(const struct value *v);
 void rows_describe(const struct rows *r, uint32_t i, struct packet_column *ret_column);
 void rows_put_text(struct buf *b, const struct rows_column *c, const struct value *v);
 /* The value is not NULL. */

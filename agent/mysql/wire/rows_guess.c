@@ -1,5 +1,7 @@
 /* Types for a result's columns by their declaration in SQLite and by their values. */
 #include "agent/mysql/wire/rows.h"
+#include "common/mysql/decimal.h"
+#include "common/mysql/number.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -9,6 +11,7 @@
 struct seen {
 	bool integer, real, text, blob, no_moment;
 	int64_t least, most;
+	uint8_t scale;		 /* the most digits after the point, of decimals and times */
 	enum packet_type wanted; /* by the declaration */
 };
 
@@ -56,8 +59,27 @@ static bool is_moment(enum packet_type type)
 	       type == TYPE_TIME;
 }
 
+static uint8_t second_digits(struct slice moment)
+{
+	const uint8_t *point = moment.n ? memchr(moment.p, '.', moment.n) : NULL;
+	size_t n = point ? (size_t)(moment.p + moment.n - point - 1) : 0;
+
+	return (uint8_t)(n < 6 ? n : 6);
+}
+
+/* Would a client that takes the column for doubles round one of its integers? */
+static bool exceeds_double(const struct seen *s)
+{
+	return s->integer && (s->most > 1ll << 53 || s->least < -(1ll << 53));
+}
+
 static void see(struct seen *s, const struct value *v)
 {
+	uint8_t scale = s->wanted == TYPE_NEWDECIMAL			? rows_scale_of(v)
+			: is_moment(s->wanted) && v->type == VALUE_TEXT ? second_digits(v->s)
+									: 0;
+
+	s->scale = scale > s->scale ? scale : s->scale;
 	switch (v->type) {
 	case VALUE_NULL:
 		return;
@@ -84,7 +106,7 @@ static enum packet_type inferred(const struct seen *s, const struct declared *d)
 {
 	if (s->blob)
 		return TYPE_BLOB;
-	if (s->text)
+	if (s->text || (s->real && exceeds_double(s)))
 		return TYPE_VAR_STRING;
 	if (s->real)
 		return TYPE_DOUBLE;
@@ -106,7 +128,7 @@ static bool fits(const struct seen *s, const struct declared *d, bool is_unsigne
 	if (is_moment(d->type))
 		return !s->integer && !s->real && !s->no_moment;
 	if (d->type == TYPE_DOUBLE || d->type == TYPE_NEWDECIMAL)
-		return !s->text;
+		return !s->text && !(d->type == TYPE_DOUBLE && exceeds_double(s));
 	return !s->integer && !s->real;
 }
 
@@ -123,11 +145,13 @@ static void decide(struct rows_column *c, struct slice type, const struct seen *
 	c->form = c->type == TYPE_NEWDECIMAL ? ROWS_DECIMAL
 		  : c->is_unsigned	     ? ROWS_UNSIGNED
 					     : ROWS_PLAIN;
-	if (c->type == TYPE_NEWDECIMAL && comma)
-		c->scale =
-			(uint8_t)(comma + 1 < type.p + type.n && comma[1] >= '0' && comma[1] <= '9'
-					  ? comma[1] - '0'
-					  : 0);
+	c->open_scale = c->type == TYPE_NEWDECIMAL;
+	c->most_scale = c->open_scale || is_moment(c->type) ? s->scale : 0;
+	if (c->open_scale && comma) {
+		int64_t scale =
+			number_read_int(slice_of(comma + 1, (size_t)(type.p + type.n - comma - 1)));
+		c->scale = (uint8_t)(scale >= 0 && scale <= DECIMAL_SCALE_MAX ? scale : 0);
+	}
 }
 
 /* A string column takes any value. As text, so does a date; and a number may be of any size. */
@@ -143,7 +167,7 @@ bool rows_fits_guess(const struct rows *r, uint32_t i, const struct value *v)
 	if (d == end || c->type == TYPE_JSON || c->type == TYPE_BLOB ||
 	    (!r->binary && is_moment(c->type)))
 		return true;
-	if (!r->binary && d->most && v->type == VALUE_INT)
+	if (!r->binary && (d->most || c->type == TYPE_DOUBLE) && v->type == VALUE_INT)
 		return v->i >= 0 || !c->is_unsigned;
 	see(&seen, v);
 	return fits(&seen, d, c->is_unsigned);
@@ -190,7 +214,8 @@ int rows_guess(struct rows *rows, const struct sql_result *r, struct err *e)
 		struct rows_column *c = &rows->columns[i];
 		if (c->sure)
 			continue;
-		*c = (struct rows_column){.name = c->name};
+		*c = (struct rows_column){.name = c->name,
+					  .marks_reals = rows->told && rows->told[i].dumped};
 		decide(c, declared[i], &seen[i]);
 	}
 	free(seen);

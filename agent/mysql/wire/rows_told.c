@@ -109,6 +109,13 @@ static bool holds(const struct told_type *t, const struct rows_column *c, const 
 	}
 }
 
+/* A SQLite table's DECIMAL column may also hold strings, which only look like a long decimal. */
+static bool is_stray(const struct plan_column *told, const struct value *v)
+{
+	return told->type.base == MY_DECIMAL && told->flags & MY_FREE &&
+	       (v->type == VALUE_TEXT || v->type == VALUE_BLOB);
+}
+
 void rows_take_told(struct rows *rows)
 {
 	struct rd values = rows->values;
@@ -125,12 +132,16 @@ void rows_take_told(struct rows *rows)
 		c->zeros = t.zerofill && t.base >= MY_DECIMAL;
 		c->binary = my_type_binary(t);
 		c->sure = t.base != MY_UNKNOWN;
+		c->open_scale = t.open_scale && t.base == MY_DECIMAL;
 	}
 	for (uint64_t row = 0; row < rows->left && rd_ok(&values); row++) {
 		for (uint32_t i = 0; i < rows->columns_n; i++) {
 			struct value v = value_get(&values);
 			struct rows_column *c = &rows->columns[i];
-			c->sure = c->sure && holds(&types[rows->told[i].type.base], c, &v);
+			c->sure = c->sure && holds(&types[rows->told[i].type.base], c, &v) &&
+				  !is_stray(&rows->told[i], &v);
+			uint8_t scale = c->open_scale ? rows_scale_of(&v) : 0;
+			c->most_scale = scale > c->most_scale ? scale : c->most_scale;
 			/* Of a sum with a parameter it is not known before. */
 			c->is_unsigned |= v.type == VALUE_BLOB && c->type == TYPE_LONGLONG;
 		}
@@ -143,6 +154,8 @@ bool rows_fits_told(const struct rows *r, uint32_t i, const struct value *v)
 	const struct rows_column *c = &r->columns[i];
 
 	if (r->binary && v->type == VALUE_BLOB && c->type == TYPE_LONGLONG && !c->is_unsigned)
+		return false;
+	if (is_stray(&r->told[i], v))
 		return false;
 	/* As text, a date is sent as it is, so that it need not be parsed. */
 	return t->holds == TEXT || (t->holds == MOMENT && !r->binary && v->type == VALUE_TEXT) ||
@@ -272,6 +285,10 @@ void rows_describe(const struct rows *r, uint32_t i, struct packet_column *ret_c
 		p.charset = my_type_text(told->type) ? CHARSET_UTF8MB4 : CHARSET_BINARY;
 	} else {
 		describe_guessed(c, &p);
+	}
+	if (c->most_scale > p.decimals) {
+		p.length += c->most_scale - p.decimals + 1u;
+		p.decimals = c->most_scale;
 	}
 	*ret_column = p;
 }

@@ -148,17 +148,64 @@ static uint64_t beyond_integers(double v)
 	return v < 0x1p64 ? (uint64_t)v : UINT64_MAX;
 }
 
+/* The shortest decimal that reads back as v. false: it has too many digits for one. */
+static bool shortest_decimal(double v, struct decimal *ret)
+{
+	char text[NUMBER_TEXT_MAX];
+
+	return decimal_of_double(v, ret) ||
+	       (decimal_read(slice_of(text, number_text(v, text)), ret) &&
+		decimal_double(ret) == v);
+}
+
+uint8_t rows_scale_of(const struct value *v)
+{
+	struct decimal d = {0};
+
+	if (v->type == VALUE_TEXT)
+		decimal_read(v->s, &d);
+	else if (v->type == VALUE_REAL && !shortest_decimal(v->r, &d))
+		return fabs(v->r) < 1 ? DECIMAL_SCALE_MAX : 0;
+	return (uint8_t)d.scale;
+}
+
+static size_t put_open_decimal(double v, unsigned least_scale, char *text)
+{
+	struct decimal d;
+
+	if (!shortest_decimal(v, &d))
+		return number_text(v, text);
+	if (d.scale < least_scale)
+		decimal_rescale(&d, (int)least_scale, DECIMAL_ROUND, &d);
+	return decimal_text(&d, text);
+}
+
+static size_t put_double(double v, bool marks, char *text)
+{
+	size_t n = number_text(v, text);
+
+	if (marks && !memchr(text, '.', n) && !memchr(text, 'e', n))
+		n += (size_t)sprintf(text + n, ".0");
+	return n;
+}
+
 static void put_real(struct buf *b, const struct rows_column *c, double v)
 {
 	char text[400];
 
+	/* MySQL has no infinity. This is how SQLite writes it, and strtod() reads it so. */
+	if (isinf(v)) {
+		packet_put_string(b, slice_str(v < 0 ? "-9e999" : "9e999"));
+		return;
+	}
 	if (c->form == ROWS_UNSIGNED && v >= 0x1p63) {
 		put_whole(b, c, (int64_t)beyond_integers(v), true);
 		return;
 	}
-	size_t n = c->form == ROWS_DECIMAL ? (size_t)put_decimal(v, c->scale, text, sizeof text)
-		   : c->form == ROWS_FLOAT ? put_float(v, text)
-					   : number_text(v, text);
+	size_t n = c->open_scale	     ? put_open_decimal(v, c->scale, text)
+		   : c->form == ROWS_DECIMAL ? (size_t)put_decimal(v, c->scale, text, sizeof text)
+		   : c->form == ROWS_FLOAT   ? put_float(v, text)
+					     : put_double(v, c->marks_reals, text);
 
 	put_digits(b, c, text, n);
 }
@@ -201,7 +248,8 @@ void rows_put_text(struct buf *b, const struct rows_column *c, const struct valu
 			put_real(b, c, v->r);
 		return;
 	case VALUE_TEXT:
-		if (c->form == ROWS_DECIMAL && decimal_read(v->s, &d) && d.scale != c->scale &&
+		if (c->form == ROWS_DECIMAL && decimal_read(v->s, &d) &&
+		    (c->open_scale ? d.scale < c->scale : d.scale != c->scale) &&
 		    decimal_rescale(&d, c->scale, DECIMAL_ROUND, &d)) {
 			put_digits(b, c, text, decimal_text(&d, text));
 			return;
@@ -252,7 +300,7 @@ static bool read_time(const uint8_t **p, const uint8_t *end, struct clock_time *
 	t->second = read_symbol(p, end, ':') ? read_digits(p, end, 2) : 0;
 	if (read_symbol(p, end, '.')) {
 		uint32_t unit = 100000;
-		for (; *p < end && **p >= '0' && **p <= '9'; (*p)++, unit /= 10)
+		for (; *p < end && **p >= '0' && **p <= (unit ? '9' : '0'); (*p)++, unit /= 10)
 			t->micros += (uint32_t)(**p - '0') * unit;
 	}
 	return t->second >= 0 && t->second < 60 && t->minute < 60;

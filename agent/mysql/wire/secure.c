@@ -1,5 +1,6 @@
 #include "agent/mysql/wire/secure.h"
 
+#include "common/thread.h"
 #include "common/tls/cert_key.h"
 #include "common/log.h"
 
@@ -285,13 +286,12 @@ int secure_port_new(struct secure_port **ret_port, const struct agent_conf *conf
 	stamp(p, p->stamps);
 	int rc = credentials_new(&p->now, p, e);
 	if (rc == 0) {
-		int failed = pthread_create(&thread, NULL, run, p);
+		int failed = thread_start(&thread, "mysql-tls", run, p);
 		if (failed)
 			rc = err_sys(e, ERR_IO, failed, "cannot start a thread for TLS");
 	}
 	if (rc)
 		return rc; /* the process exits */
-	pthread_setname_np(thread, "mysql-tls");
 	pthread_detach(thread);
 	*ret_port = p;
 	return 0;

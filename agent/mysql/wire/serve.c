@@ -198,6 +198,7 @@ static void take_events(struct mysql_conn *c, uint32_t events)
 {
 	c->readable |= (events & ~(uint32_t)EPOLLOUT) != 0 || (events && c->shaking);
 	c->writable |= (events & EPOLLOUT) != 0;
+	c->input_ends |= (events & EPOLLRDHUP) != 0;
 	if (events & (EPOLLHUP | EPOLLERR))
 		conn_drop(c);
 }

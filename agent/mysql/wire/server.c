@@ -5,6 +5,7 @@
 #include "agent/request/service.h"
 #include "common/clock.h"
 #include "common/listen.h"
+#include "common/thread.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -93,11 +94,9 @@ int mysql_server_new(struct mysql_server **ret_server, const struct mysql_option
 	if (rc == 0)
 		rc = watch(s, e);
 	for (int i = 0; i < 2 && rc == 0; i++) {
-		int failed = pthread_create(&s->threads[i], NULL, serve_run, s);
+		int failed = thread_start(&s->threads[i], "mysql", serve_run, s);
 		if (failed)
 			rc = err_sys(e, ERR_IO, failed, "cannot start the MySQL server's threads");
-		else
-			pthread_setname_np(s->threads[i], "mysql");
 	}
 	if (rc < 0)
 		return rc; /* the process exits */
@@ -124,5 +123,6 @@ void mysql_server_stop(struct mysql_server *s)
 	planners_lock(&s->planners); /* for good: the process ends */
 	for (struct mysql_session *at = s->shared.first; at; at = at->next)
 		serve_kill(at);
+	client_free(s->shared.cluster); /* so the leaders roll back what is still open */
 	close(s->listener);
 }

@@ -35,3 +35,9 @@ bool params_suits_sum(const struct param *p)
 			return false;
 	return s.n > 0 && s.n <= 18;
 }
+
+bool params_is_text_with_zero(const struct param *p)
+{
+	return p->value.type == VALUE_BLOB && (p->type & 0xff) != TYPE_LONGLONG &&
+	       value_is_utf8(p->value.s);
+}

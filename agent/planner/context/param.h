@@ -20,5 +20,7 @@ bool params_suits_text(const struct param *p);
 bool params_suits_number(const struct param *p);
 /* Is it a number, or a string that SQLite reads as the same integer? */
 bool params_suits_sum(const struct param *p);
+/* Is it a blob only because of a zero byte? */
+bool params_is_text_with_zero(const struct param *p);
 
 #endif

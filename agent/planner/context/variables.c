@@ -569,6 +569,8 @@ static bool number_of(const struct value *value, struct my_type type, struct dec
 	case VALUE_NULL:
 		return false;
 	}
+	if (type.open_scale && ret->scale > type.scale)
+		return true;
 	return decimal_rescale(ret, type.base == MY_DECIMAL ? type.scale : 0, DECIMAL_ROUND, ret);
 }
 

@@ -136,20 +136,6 @@ void alter_text(struct emit *m, const struct my_table *t, struct slice old, bool
 	buf_done(&text);
 }
 
-static bool had_foreign(const struct alteration *a, const struct my_foreign *now)
-{
-	for (uint32_t i = 0; i < a->was->foreigns_n; i++) {
-		const struct my_foreign *was = &a->was->foreigns[i];
-		bool same = was->columns_n == now->columns_n && my_name_eq(was->table, now->table);
-		for (uint32_t k = 0; k < now->columns_n && same; k++)
-			same = was->columns[k] == a->from[now->columns[k]] &&
-			       my_name_eq(was->to[k], now->to[k]);
-		if (same)
-			return true;
-	}
-	return false;
-}
-
 /* Their triggers name all columns. */
 static bool same_touches(const struct alteration *a)
 {
@@ -179,21 +165,6 @@ static void restore_dependents(struct emit *m, const struct alteration *a)
 		emit_slice(m, t->sql);
 		emit_end_statement(m);
 	}
-}
-
-/* New foreign keys hold for the rows that are there. */
-static void check_rows(struct emit *m, const struct alteration *a)
-{
-	bool checks = m->c->session->variables->foreign_key_checks, added = false;
-
-	for (uint32_t i = 0; i < a->now.foreigns_n; i++)
-		added |= !had_foreign(a, &a->now.foreigns[i]);
-	if (!checks || !added)
-		return;
-	emit_put(m, "PRAGMA foreign_key_check(");
-	emit_name(m, a->now.name);
-	emit_put(m, ")");
-	emit_end_statement(m);
 }
 
 /* AUTO_INCREMENT = n: the next number, unless rows have higher ones. */
@@ -457,7 +428,7 @@ static void check_added_foreigns(struct emit *m, const struct alteration *a, con
 		strict |= action->kind == AST_ADD && ast_find(action, AST_FOREIGN);
 	for (uint32_t i = 0; i < a->now.foreigns_n; i++)
 		define_check_foreign(m, a->catalog, &a->now, &a->now.foreigns[i],
-				     strict && !had_foreign(a, &a->now.foreigns[i]));
+				     strict && !alter_had_foreign(a, &a->now.foreigns[i]));
 }
 
 /* CHARACTER SET DEFAULT is the database's. */
@@ -547,7 +518,7 @@ void plan_alter_table(struct emit *m, const struct ast *x)
 	}
 	trigger_refresh(m, a.catalog, &a.now, TABLE_ALTERED);
 	alter_foreigns(m, &a, true);
-	check_rows(m, &a);
+	alter_check_references(m, &a);
 	set_next(m, &a.now, x);
 	if (!counted)
 		tell_rows(m, &a, x);

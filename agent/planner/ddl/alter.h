@@ -51,6 +51,9 @@ void alter_text(struct emit *m, const struct my_table *t, struct slice old, bool
 /* Refuses changes of columns that foreign keys need. With `writes`, it tells other tables the new
  * names instead. */
 void alter_foreigns(struct emit *m, const struct alteration *a, bool writes);
+bool alter_had_foreign(const struct alteration *a, const struct my_foreign *now);
+/* Checks the existing rows against new foreign keys, and against those that compare differently. */
+void alter_check_references(struct emit *m, const struct alteration *a);
 
 /* Also CREATE INDEX and DROP INDEX. */
 void plan_alter_table(struct emit *m, const struct ast *x);

@@ -119,3 +119,57 @@ void alter_foreigns(struct emit *m, const struct alteration *a, bool writes)
 			alter_text(m, &now, child->sql, true);
 	}
 }
+
+bool alter_had_foreign(const struct alteration *a, const struct my_foreign *now)
+{
+	for (uint32_t i = 0; i < a->was->foreigns_n; i++) {
+		const struct my_foreign *was = &a->was->foreigns[i];
+		bool same = was->columns_n == now->columns_n && my_name_eq(was->table, now->table);
+		for (uint32_t k = 0; k < now->columns_n && same; k++)
+			same = was->columns[k] == a->from[now->columns[k]] &&
+			       my_name_eq(was->to[k], now->to[k]);
+		if (same)
+			return true;
+	}
+	return false;
+}
+
+/* Does the child refer to a column that gets another collation? */
+static bool refers_to_recollated(const struct alteration *a, const struct my_table *child)
+{
+	for (uint32_t i = 0; i < child->foreigns_n; i++) {
+		const struct my_foreign *f = &child->foreigns[i];
+		for (uint32_t k = 0; my_name_eq(f->table, a->was->name) && k < f->columns_n; k++) {
+			uint32_t old = my_table_column(a->was, f->to[k]), now = place_of(a, old);
+			if (old != UINT32_MAX && now != UINT32_MAX &&
+			    my_type_text(a->was->columns[old].type) &&
+			    a->was->columns[old].type.collation !=
+				    a->now.columns[now].type.collation)
+				return true;
+		}
+	}
+	return false;
+}
+
+static void put_check(struct emit *m, struct slice table)
+{
+	emit_put(m, "PRAGMA foreign_key_check(");
+	emit_name(m, table);
+	emit_put(m, ")");
+	emit_end_statement(m);
+}
+
+void alter_check_references(struct emit *m, const struct alteration *a)
+{
+	bool added = false;
+
+	if (!m->c->session->variables->foreign_key_checks)
+		return;
+	for (uint32_t i = 0; i < a->now.foreigns_n; i++)
+		added |= !alter_had_foreign(a, &a->now.foreigns[i]);
+	if (added)
+		put_check(m, a->now.name);
+	for (uint32_t i = 0; i < a->catalog->tables_n; i++)
+		if (refers_to_recollated(a, &a->catalog->tables[i].table))
+			put_check(m, a->catalog->tables[i].table.name);
+}

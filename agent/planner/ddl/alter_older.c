@@ -6,6 +6,7 @@
 #include "agent/planner/ddl/alter.h"
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/per_user.h"
+#include "agent/planner/schema/sqlite_text.h"
 
 bool alter_adopts(const struct ast *x)
 {
@@ -31,18 +32,36 @@ static void follow_parents(const struct catalog *c, struct my_table *t)
 	}
 }
 
+/* What the table has and its MySQL definition would lose; NULL: nothing. */
+static const char *lost_rule(const struct alteration *a)
+{
+	const struct catalog *c = a->catalog;
+
+	if (a->old->lacks || a->old->first_release)
+		return a->old->lacks;
+	const char *rule = sqlite_text_unusual_rule(a->old->sql);
+	for (uint32_t i = 0; i < c->indexes_n && !rule; i++)
+		if (my_name_eq(c->indexes[i].table, a->was->name))
+			rule = sqlite_text_unusual_rule(c->indexes[i].sql);
+	return rule;
+}
+
 void alter_adopt(struct emit *m, struct alteration *a)
 {
 	const struct catalog_table *old = a->old;
 	struct my_table *now = &a->now;
+	const char *lost = lost_rule(a);
 
-	if (old->lacks)
+	if (lost)
 		emit_fail(m, 1235, "42000",
 			  "This version of drover doesn't yet support 'ALTER TABLE ... FORCE of a "
 			  "table with %s'",
-			  old->lacks);
-	for (uint32_t i = 0; i < now->columns_n; i++)
-		now->columns[i].flags &= ~(unsigned)MY_FREE;
+			  lost);
+	for (uint32_t i = 0; i < now->columns_n; i++) {
+		struct my_column *c = &now->columns[i];
+		c->flags |= my_column_is_loose(c) ? MY_ADOPTED : 0;
+		c->flags &= ~(unsigned)(MY_FREE | MY_FIRST_RELEASE);
+	}
 	/* SQLite numbers the rows by such a key, whether its definition says so or not. */
 	uint32_t key = old->numbers ? define_rowid(now) : UINT32_MAX;
 	if (key != UINT32_MAX)
@@ -72,6 +91,9 @@ static void drop_key(struct emit *m, const struct alteration *a, const struct my
 
 	if (!define_has_index(key))
 		return;
+	if (key->kind == MY_UNIQUE && !own &&
+	    !catalog_index(a->catalog, define_joined(m, a->was->name, key->name, "")))
+		refuse(m, "dropping a UNIQUE constraint of CREATE TABLE");
 	define_drop_index(m, a->was, key);
 	if (!own && catalog_index(a->catalog, key->name)) /* it is another table's */
 		return;
@@ -100,6 +122,14 @@ static bool is_strict(struct slice sql)
 	return strict;
 }
 
+static bool precedes_old_column(const struct alteration *a, uint32_t column)
+{
+	for (uint32_t i = column; i < a->now.columns_n; i++)
+		if (a->from[i] != UINT32_MAX)
+			return true;
+	return false;
+}
+
 static void add_column(struct emit *m, const struct alteration *a, uint32_t i)
 {
 	const struct my_column *c = &a->now.columns[i];
@@ -107,6 +137,11 @@ static void add_column(struct emit *m, const struct alteration *a, uint32_t i)
 
 	if (c->type.base == MY_DOUBLE && is_strict(a->old->sql))
 		refuse(m, "a DOUBLE column with STRICT");
+	if (precedes_old_column(a, i))
+		emit_warning(m, 1105,
+			     "Column '%.*s' was added last, because the table follows SQLite's "
+			     "rules; FIRST and AFTER need ALTER TABLE ... FORCE",
+			     (int)c->name.n, (const char *)c->name.p);
 	begin(m, a, " ADD COLUMN ");
 	define_column(m, &a->now, c);
 	/* What MySQL gives the rows that are there. */

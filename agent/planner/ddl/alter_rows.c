@@ -1,6 +1,7 @@
 /* A table made anew by ALTER TABLE, and its rows in the new form. */
 #include "agent/planner/ddl/alter.h"
 #include "agent/planner/ddl/define.h"
+#include "agent/planner/ddl/lossless.h"
 #include "agent/planner/dml/insert.h"
 #include "agent/planner/dml/stored.h"
 #include "agent/planner/expr/clock.h"
@@ -194,6 +195,18 @@ static void put_old(struct emit *m, const struct alteration *a, uint32_t i)
 		emit_wrap(m, at, "nullif(", ",0)");
 }
 
+static void put_adopted(struct emit *m, const struct alteration *a, uint32_t i)
+{
+	size_t at = m->out->len;
+	bool lax = m->lax;
+
+	m->lax = false;
+	put_old(m, a, i);
+	m->lax = lax;
+	lossless_check(m, at, term_name(m, a->was->columns[a->from[i]].name), &a->now.columns[i],
+		       "choose a type with MODIFY in the same statement");
+}
+
 /* The old table's number of the row; one WITHOUT ROWID is counted in the order of its key. */
 static void put_rowid(struct emit *m, const struct alteration *a, struct scope *old,
 		      const char *name)
@@ -238,6 +251,8 @@ static void compute_row(struct emit *m, const struct alteration *a, const char *
 				continue;
 			if (added)
 				put_new(m, a, c, rowid);
+			else if (c->flags & MY_ADOPTED)
+				put_adopted(m, a, i);
 			else
 				put_old(m, a, i);
 			changed_take(m, row, i, at);

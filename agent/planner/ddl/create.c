@@ -3,8 +3,11 @@
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/ddl/drop.h"
 #include "agent/planner/ddl/trigger.h"
+#include "agent/planner/dump/dump_definition.h"
 
-/* As the other table, but without its foreign keys and numbers. */
+/* As the other table, but without its foreign keys and numbers. false: there is nothing more to
+ * plan.
+ */
 static bool like(struct emit *m, const struct ast *x, struct slice name, struct my_table *ret_table)
 {
 	const struct catalog_table *old =
@@ -17,11 +20,16 @@ static bool like(struct emit *m, const struct ast *x, struct slice name, struct 
 			  (int)old->table.name.n, (const char *)old->table.name.p);
 		return false;
 	}
+	/* A temporary table needs a MySQL definition, which is as good if it has all the rules. */
+	if (!old->ours && !old->first_release && (!m->d->temporary || old->lacks)) {
+		dump_definition_like(m, emit_catalog(m, x->first), old, m->statement);
+		return false;
+	}
 	*ret_table = old->table;
 	ret_table->columns = emit_memory(m, old->table.columns_n * sizeof *ret_table->columns);
 	for (uint32_t i = 0; i < old->table.columns_n && ret_table->columns; i++) {
 		ret_table->columns[i] = old->table.columns[i];
-		ret_table->columns[i].flags &= ~(unsigned)MY_FREE;
+		ret_table->columns[i].flags &= ~(unsigned)(MY_FREE | MY_FIRST_RELEASE);
 	}
 	ret_table->name = name;
 	ret_table->foreigns_n = 0;

@@ -1,6 +1,7 @@
 /* CREATE TABLE … SELECT: the query's columns, then its rows. */
 #include "agent/planner/ddl/create.h"
 #include "agent/planner/ddl/define.h"
+#include "agent/planner/ddl/lossless.h"
 #include "agent/planner/ddl/trigger.h"
 #include "agent/planner/dml/stored.h"
 #include "agent/planner/expr/convert.h"
@@ -31,16 +32,26 @@ static struct my_type type_of_unknown(const struct my_column *declared)
 	return my_type(whole ? MY_BIGINT : MY_DOUBLE);
 }
 
-struct my_column define_column_of(struct emit *m, const struct catalog *c,
+/* The table and column that the result's column is; NULL: it is computed. */
+static const struct my_column *origin(const struct catalog *c, const struct plan_column *from,
+				      const struct catalog_table **ret_table)
+{
+	const struct catalog_table *t =
+		from->original.n ? catalog_table(c, from->original_table) : NULL;
+	uint32_t i = t ? my_table_column(&t->table, from->original) : UINT32_MAX;
+
+	*ret_table = t;
+	return i == UINT32_MAX ? NULL : &t->table.columns[i];
+}
+
+static struct my_column column_of(struct emit *m, const struct catalog *c,
 				  const struct plan_column *from)
 {
 	struct my_column column = {.name = emit_keep(m, from->name),
 				   .type = storable(from->type),
 				   .flags = from->flags & MY_NOT_NULL};
-	const struct catalog_table *t =
-		from->original.n ? catalog_table(c, from->original_table) : NULL;
-	uint32_t i = t ? my_table_column(&t->table, from->original) : UINT32_MAX;
-	const struct my_column *old = i == UINT32_MAX ? NULL : &t->table.columns[i];
+	const struct catalog_table *t;
+	const struct my_column *old = origin(c, from, &t);
 
 	if (old && t->ours) {
 		/* A view's definition has the types of the time of its creation. */
@@ -78,14 +89,61 @@ static struct my_column with_default(struct emit *m, struct my_column c,
 	return c;
 }
 
+/* Does it come from a SQLite table, and may hold more than a derived type allows? */
+static bool is_loose(const struct emit *m, const struct plan_column *from)
+{
+	return !m->plain && !(from->flags & MY_FIRST_RELEASE) &&
+	       (from->type.open_scale || (from->type.base == MY_UNKNOWN && m->older));
+}
+
+/* Strings get a type without a limit, unless their column declares one and so suits an index. */
+static struct my_column with_room(const struct catalog *c, struct my_column column,
+				  const struct plan_column *from)
+{
+	const struct catalog_table *t;
+	const struct my_column *old = origin(c, from, &t);
+	struct my_type declared = old ? old->type : my_type(MY_LONGTEXT);
+
+	column.type.open_scale = false;
+	if (column.type.base != MY_VARCHAR || typed_is_number((struct typed){.type = from->type}))
+		return column;
+	if (my_type_binary(declared))
+		column.type = my_type(MY_LONGBLOB);
+	else if (declared.base >= MY_TINYTEXT)
+		column.type = my_type(MY_LONGTEXT);
+	else if (declared.base == MY_VARCHAR && declared.length > column.type.length)
+		column.type.length = declared.length;
+	if (my_type_text(column.type) && my_type_text(declared))
+		column.type.collation = declared.collation;
+	return column;
+}
+
+struct my_column define_view_column_of(struct emit *m, const struct catalog *c,
+				       const struct plan_column *from)
+{
+	struct my_column column = column_of(m, c, from);
+
+	if (!is_loose(m, from) || my_type_number(column.type))
+		return column;
+	struct my_column wide = with_room(c, column, from);
+	if (my_type_text(wide.type))
+		wide.type.collation = column.type.collation;
+	else if (my_type_binary(wide.type))
+		wide.flags |= MY_FREE; /* it may also hold text, which must still be found */
+	return wide;
+}
+
 static void make_table(struct emit *m, const struct ast *x, const struct catalog *c,
 		       const struct plan_columns *from, struct my_table *ret_table)
 {
 	struct my_table selected = {.columns = emit_memory(m, from->n * sizeof(struct my_column))};
 
-	for (uint32_t i = 0; selected.columns && i < from->n; i++)
-		selected.columns[selected.columns_n++] = with_default(
-			m, define_column_of(m, c, &from->columns[i]), &from->columns[i]);
+	for (uint32_t i = 0; selected.columns && i < from->n; i++) {
+		const struct plan_column *one = &from->columns[i];
+		struct my_column column = with_default(m, column_of(m, c, one), one);
+		selected.columns[selected.columns_n++] =
+			is_loose(m, one) ? with_room(c, column, one) : column;
+	}
 	if (emit_ok(m))
 		m->rc = my_table_create_filled(x, m->sql, c->collation, &selected, m->memory,
 					       ret_table, m->e);
@@ -108,6 +166,18 @@ static void put_exact_double(struct emit *m, struct slice name)
 	emit_put(m, " END");
 }
 
+static void put_lossless(struct emit *m, struct typed v, const struct my_table *t,
+			 const struct my_column *to)
+{
+	size_t at = m->out->len;
+	bool lax = m->lax;
+
+	m->lax = false;
+	emit_term(m, stored_convert(m, v, t, to, 0));
+	m->lax = lax;
+	lossless_check(m, at, v.term, to, "declare the column, or select it with a CAST");
+}
+
 /* The query's value in the form of the column, which the statement may have defined otherwise. */
 static void put_value(struct emit *m, const struct ast *create, const struct my_table *t,
 		      const struct plan_column *from)
@@ -120,13 +190,18 @@ static void put_value(struct emit *m, const struct ast *create, const struct my_
 			  .not_null = from->flags & MY_NOT_NULL,
 			  .column = &same};
 
+	if (is_loose(m, from) && !my_table_declaration(create, from->name)) {
+		put_lossless(m, v, t, to);
+		return;
+	}
 	if (!m->plain && v.type.base == MY_UNKNOWN && to->type.base == MY_DOUBLE &&
 	    !my_table_declaration(create, from->name)) {
 		put_exact_double(m, from->name);
 		return;
 	}
-	/* Of a table under SQLite's rules, the values are anything, and stay so. */
-	if (m->plain || (v.type.base == MY_UNKNOWN && !my_type_keyed(to->type))) {
+	/* The values of a table of release 0.1.0 are copied as they are. */
+	if (m->plain ||
+	    (v.type.base == MY_UNKNOWN && !is_loose(m, from) && !my_type_keyed(to->type))) {
 		emit_term(m, v.term);
 		return;
 	}

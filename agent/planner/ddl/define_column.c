@@ -219,7 +219,11 @@ static void put_default(struct emit *m, const struct my_table *t, const struct m
 	} else if (!c->value.p) {
 		emit_put(m, "NULL");
 	} else if (!(c->flags & MY_DEFAULT_IS_SQL)) {
+		/* Text with a zero byte has no literal, and an expression needs parentheses. */
+		bool casts = my_type_text(c->type) && memchr(c->value.p, 0, c->value.n);
+		emit_put(m, casts ? "(" : "");
 		define_default(m, c);
+		emit_put(m, casts ? ")" : "");
 	} else {
 		emit_put(m, "(");
 		if (t->legacy ? define_expression(m, NULL, c->value, false) : put_planned(m, t, c))

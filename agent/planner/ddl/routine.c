@@ -84,6 +84,10 @@ void plan_create_routine(struct emit *m, const struct ast *x)
 		return;
 	if (x->text.n > 64) {
 		emit_fail(m, 1059, "42000", "Identifier name '%.*s' is too long", NAME(x->text));
+	} else if (memchr(m->sql.p + x->at, 0, x->n)) { /* it could not be read again */
+		emit_fail(m, 1235, "42000",
+			  "This version of drover doesn't yet support 'a zero byte in a routine'; "
+			  "write it as \\0");
 	} else if (old && x->flags & AST_F_IF_NOT_EXISTS) {
 		emit_note(m, 1304, "%s %.*s already exists", word_text((enum word)x->word),
 			  NAME(x->text));

@@ -87,6 +87,11 @@ static void put_settings(struct emit *m, const struct trigger *trigger)
 	sql_mode_write(trigger->modes, m->out);
 }
 
+bool trigger_has_note(const struct catalog_trigger *trigger)
+{
+	return memmem(trigger->sql.p, trigger->sql.n, note, sizeof note - 1) != NULL;
+}
+
 bool trigger_read(struct emit *m, const struct catalog_trigger *from, struct trigger *ret)
 {
 	const uint8_t *at = memmem(from->sql.p, from->sql.n, note, sizeof note - 1);

@@ -83,7 +83,7 @@ static struct my_table put_columns(struct emit *m, const struct catalog *c, cons
 			     .comment = comment_of(m, x, query)};
 
 	for (uint32_t i = 0; i < columns->n && emit_ok(m); i++)
-		all[i] = define_column_of(m, c, &columns->columns[i]);
+		all[i] = define_view_column_of(m, c, &columns->columns[i]);
 	if (emit_ok(m))
 		name_expressions(m, parsed, all, columns->n);
 	if (emit_ok(m))
@@ -279,7 +279,7 @@ const struct catalog_table *view_as_selected(struct emit *m, const struct catalo
 	if (!now || !all || !emit_ok(m) || selected->n != view->table.columns_n)
 		return view;
 	for (uint32_t i = 0; i < selected->n; i++) {
-		all[i] = define_column_of(m, c, &selected->columns[i]);
+		all[i] = define_view_column_of(m, c, &selected->columns[i]);
 		all[i].name = view->table.columns[i].name;
 	}
 	*now = *view;

@@ -6,6 +6,7 @@
 #include "agent/planner/dml/enforce.h"
 #include "agent/planner/dml/returning.h"
 #include "agent/planner/dml/stored.h"
+#include "agent/planner/expr/collate.h"
 #include "agent/planner/query/spelling.h"
 #include "agent/planner/rules/rules.h"
 
@@ -29,7 +30,7 @@ bool insert_has_one_row(const struct insert *in)
 }
 
 /* With IGNORE, rows without their parents are left out. */
-static void put_parents(struct emit *m, const struct insert *in)
+static void put_parents(struct emit *m, const struct catalog *c, const struct insert *in)
 {
 	const struct my_table *t = in->table;
 
@@ -49,6 +50,7 @@ static void put_parents(struct emit *m, const struct insert *in)
 		for (uint32_t k = 0; k < f->columns_n; k++) {
 			emit_put(m, k ? " AND " : " WHERE ");
 			emit_name(m, f->to[k]);
+			emit_put(m, collate_of_parent(c, f, k));
 			emit_printf(m, "=column%u", insert_place_of(in, f->columns[k]));
 		}
 		emit_put(m, "))");
@@ -140,17 +142,24 @@ static void let_key_number(struct emit *m, struct insert *in)
  * keeps an upsert clause. */
 static void put_own_policy(struct emit *m, const struct insert *in, size_t source)
 {
+	bool ignores = in->x->flags & AST_F_IGNORE, reports = m->c->session->reports_duplicates;
+
 	emit_wrap(m, source, "SELECT * FROM (", ") WHERE 1 ON CONFLICT DO ");
-	if (in->x->flags & AST_F_IGNORE) {
-		emit_put(m, "NOTHING");
-		return;
+	if (ignores) {
+		emit_put(m, reports ? "UPDATE SET _rowid_=_rowid_" : "NOTHING");
+	} else {
+		emit_put(m, "UPDATE SET _rowid_=RAISE(ABORT,");
+		size_t at = m->out->len;
+		emit_put(m, "#1062/23000 Duplicate entry in a trigger's INSERT into ");
+		emit_slice(m, in->table->name);
+		emit_text(m, emit_take(m, at));
+		emit_put(m, ")");
 	}
-	emit_put(m, "UPDATE SET _rowid_=RAISE(ABORT,");
-	size_t at = m->out->len;
-	emit_put(m, "#1062/23000 Duplicate entry in a trigger's INSERT into ");
-	emit_slice(m, in->table->name);
-	emit_text(m, emit_take(m, at));
-	emit_put(m, ")");
+	if (reports) {
+		emit_put(m, ignores ? " WHERE my_duplicate(" : " WHERE NOT my_duplicate(");
+		emit_text(m, in->table->name);
+		emit_put(m, ",1,_rowid_)");
+	}
 }
 
 /* SQLite computes all rows of a statement before it inserts the first, so a trigger's query would
@@ -177,7 +186,7 @@ static void put_statement(struct emit *m, const struct catalog *c, struct insert
 		insert_name_rows(m, in);
 	put_source(m, in);
 	if (checks)
-		put_parents(m, in);
+		put_parents(m, c, in);
 	if (m->guard.n) {
 		/* LIMIT 0 evaluates nothing. */
 		emit_wrap(m, source, "SELECT * FROM (", ") WHERE 1 LIMIT iif(");

@@ -15,9 +15,10 @@
 struct insert {
 	const struct ast *x;
 	const struct my_table *table;
-	bool numbers;	   /* catalog.h */
-	uint32_t *columns; /* as the statement lists them, then those that get a
-			      default here */
+	struct slice classes; /* of its columns, if the rows come from a dump: dump/dump_rows.h */
+	bool numbers;	      /* catalog.h */
+	uint32_t *columns;    /* as the statement lists them, then those that get a
+				 default here */
 	uint32_t listed_n, columns_n;
 	uint32_t numbered;	    /* in `columns`: UINT32_MAX if the statement leaves it out */
 	struct slice defaults;	    /* the values behind those of the statement: ",1,'a'" */

@@ -3,6 +3,7 @@
 #include "agent/planner/dml/enforce.h"
 #include "agent/planner/dml/insert.h"
 #include "agent/planner/dml/stored.h"
+#include "agent/planner/dump/dump_rows.h"
 #include "agent/planner/expr/function.h"
 #include "agent/planner/expr/variable.h"
 #include "agent/planner/query/spelling.h"
@@ -78,7 +79,10 @@ static void put_one(struct emit *m, struct insert *in, const struct ast *x, uint
 {
 	const struct my_column *c = &in->table->columns[in->columns[at]];
 
-	if (at == in->numbered && in->closes_up) {
+	if (in->classes.n && !in->closes_up &&
+	    dump_rows_put(m, x, c, in->classes.p[in->columns[at]])) {
+		m->d->ids = at == in->numbered && row == 1 ? IDS_GIVEN : m->d->ids;
+	} else if (at == in->numbered && in->closes_up) {
 		put_number(m, in, row);
 	} else if (at == in->numbered) {
 		enum plan_ids ids = stored_numbered(m, x, in->table, c, row);
@@ -265,6 +269,7 @@ void insert_put_rows(struct emit *m, struct insert *in, const struct ast *rows)
 	uint32_t row = 1, share = share_of(in, rows),
 		 first_numbered = first_numbered_row(m, in, rows);
 
+	in->classes = dump_rows_loading(m, in->table);
 	emit_put(m, "VALUES");
 	for (const struct ast *r = rows->first; r && emit_ok(m); r = r->next, row++) {
 		/* () stands for defaults only. */

@@ -83,6 +83,21 @@ struct typed upsert_inserted(struct emit *m, const struct ast *x)
 						.table = t});
 }
 
+/* Other tables can refer only to such columns. */
+static bool assigns_unique(const struct changed *row)
+{
+	const struct my_table *t = row->table;
+
+	for (uint32_t k = 0; k < t->keys_n; k++) {
+		const struct my_key *key = &t->keys[k];
+		for (uint32_t i = 0; my_key_is_unique(key) && i < key->parts_n; i++)
+			if (key->parts[i].column < t->columns_n &&
+			    row->values[key->parts[i].column].p)
+				return true;
+	}
+	return false;
+}
+
 void upsert_assign(struct emit *m, const struct insert *in, struct changed *row)
 {
 	const struct ast *alias = ast_find(in->x, AST_ALIAS);
@@ -100,6 +115,7 @@ void upsert_assign(struct emit *m, const struct insert *in, struct changed *row)
 	m->inserted = &new.scope;
 	changed_assign(m, row, ast_find(in->x, AST_UPSERT), true);
 	check_changed(m, row);
+	m->d->parents = !in->table->foreigns_n && assigns_unique(row);
 	m->scope = NULL;
 	m->inserted = NULL;
 }

@@ -3,6 +3,7 @@
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
+#include "agent/planner/expr/storage_class.h"
 #include "agent/planner/parse/parse.h"
 #include "common/mysql/number.h"
 #include "common/mysql/stored.h"
@@ -275,8 +276,8 @@ static bool fits(const struct typed *v, const struct my_column *to)
 {
 	const struct my_type *a = &v->type, *b = &to->type;
 
-	if (!v->column || scope_is_computed(v->column) || my_type_keyed(*b) || my_type_spills(*b) ||
-	    (b->base == MY_JSON && a->legacy != b->legacy) ||
+	if (!v->column || scope_is_computed(v->column) || a->open_scale || my_type_keyed(*b) ||
+	    my_type_spills(*b) || (b->base == MY_JSON && a->legacy != b->legacy) ||
 	    (to->flags & MY_NOT_NULL && !v->not_null))
 		return false;
 	return a->base == b->base && a->scale == b->scale && a->is_unsigned == b->is_unsigned &&
@@ -319,9 +320,9 @@ const struct term *stored_convert(struct emit *m, struct typed v, const struct m
 		v.term = TERM(m, "ifnull(%,%)", v, define_now(column->type));
 
 	bool is_long = column->type.length > 15 && !my_type_keyed(column->type);
-	m->warns |= m->lax ||
-		    (column->type.base == MY_DECIMAL &&
-		     (is_long || (v.type.base == MY_DECIMAL && v.type.scale > column->type.scale)));
+	m->warns |= m->lax || (column->type.base == MY_DECIMAL &&
+			       (is_long || v.type.open_scale ||
+				(v.type.base == MY_DECIMAL && v.type.scale > column->type.scale)));
 	struct stored_column to = {
 		.type = stored_as(m, column->type),
 		.required = column->flags & MY_NOT_NULL && !(column->flags & MY_AUTO_INCREMENT),
@@ -381,11 +382,7 @@ static void put_free(struct emit *m, const struct ast *x, const struct my_column
 		emit_slice(m, x->text);
 		return;
 	}
-	if (x->kind == AST_TEXT && value_bytes(x->text).type == VALUE_BLOB) {
-		emit_blob(m, x->text); /* bytes that are no letters */
-		return;
-	}
-	struct typed t = resolve(m, x);
+	struct typed t = storage_class_for(m, resolve(m, x), column);
 	emit_term(m, (t.digits ? t : convert_settle(m, t)).term);
 }
 

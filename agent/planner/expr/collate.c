@@ -127,6 +127,18 @@ bool collate_by_weights(struct my_type t)
 	return my_type_weights(t) % WEIGHTS_PAD > WEIGHTS_CODE_POINTS;
 }
 
+const char *collate_of_parent(const struct catalog *c, const struct my_foreign *f, uint32_t i)
+{
+	const struct catalog_table *parent = c ? catalog_table(c, f->table) : NULL;
+	uint32_t to =
+		parent && parent->ours ? my_table_column(&parent->table, f->to[i]) : UINT32_MAX;
+
+	if (to == UINT32_MAX)
+		return "";
+	struct my_type t = parent->table.columns[to].type;
+	return collate_by_weights(t) ? weights_clause(my_type_weights(t)) : collate_declared(t);
+}
+
 void collate_warn(struct emit *m, uint16_t collation)
 {
 	const struct my_collation *c = collation_of(collation);

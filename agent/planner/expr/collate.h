@@ -57,6 +57,8 @@ bool collate_has_index(struct typed t);
 
 /* Does SQLite lack the type's collation? */
 bool collate_by_weights(struct my_type t);
+/* " COLLATE name" for comparing the i-th column of a foreign key, or "". `c` may be NULL. */
+const char *collate_of_parent(const struct catalog *c, const struct my_foreign *f, uint32_t i);
 /* The collation with which a column is declared. Strings that are equal by it are equal in MySQL.
  */
 const char *collate_declared(struct my_type t);

@@ -4,6 +4,7 @@
 #include "agent/planner/expr/operator.h"
 #include "agent/planner/expr/parameter.h"
 #include "agent/planner/expr/pattern.h"
+#include "agent/planner/expr/storage_class.h"
 #include "agent/planner/expr/subquery.h"
 #include "agent/planner/expr/variable.h"
 #include "agent/planner/query/hint.h"
@@ -77,6 +78,13 @@ struct typed compare_pair(struct emit *m, unsigned word, struct typed a, struct 
 					     : NULL;
 	if (spelled)
 		return VALUE(m, t, word == S_NE ? "(NOT %)" : "(%)", spelled);
+	const struct term *both = word == S_EQ || word == S_NE || word == S_NULL_SAFE
+					  ? storage_class_both(m, b, a)
+					  : NULL;
+	if (both && word == S_NULL_SAFE)
+		return VALUE(m, t, "(% IN (%) AND % IS NOT NULL)", a, both, a);
+	if (both)
+		return VALUE(m, t, word == S_NE ? "(% NOT IN (%))" : "(% IN (%))", a, both);
 	if (typed_is_json(m, a) || typed_is_json(m, b))
 		return VALUE(m, t, "(%%%)", compare_json_key(m, a), sign, compare_json_key(m, b));
 
@@ -188,7 +196,8 @@ static const struct term *in_part(struct emit *m, struct typed left, struct oper
 		if (way && !(way & ways))
 			continue;
 		right = deciding(right, t);
-		term_add(m, values, t.term);
+		const struct term *both = storage_class_both(m, list.of[i], left);
+		term_add(m, values, both ? both : t.term);
 	}
 	m->strict = strict;
 	return TERM(m, "% IN (%)",

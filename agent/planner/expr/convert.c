@@ -112,10 +112,20 @@ struct typed convert_to_number(struct emit *m, struct typed t)
 	return r;
 }
 
+/* All digits of the value, and at least those of its type, which adding a zero gives it. */
+static const struct term *open_text(struct emit *m, struct typed t)
+{
+	const struct term *text = TERM(m, "my_fixed(my_add(%,my_fixed(0,%)))", t, t.type.scale);
+
+	return t.plain ? TERM(m, "iif(typeof(%) IN ('integer','real'),%,%)", t, text, t) : text;
+}
+
 struct typed convert_to_text(struct emit *m, struct typed t)
 {
 	if (t.digits) {
 		t.term = TERM(m, "'%'", t);
+	} else if (t.type.open_scale && !t.quotient) {
+		t.term = open_text(m, t);
 	} else if (t.type.base == MY_DECIMAL ||
 		   (typed_is_double(t) && t.type.scale < MY_SCALE_NONE)) {
 		t.term = TERM(m, "my_fixed(%,%)", t, t.type.scale);

@@ -55,6 +55,7 @@ struct known {
 	const struct ast *value, *type;
 	bool unset;	/* it is NULL, since nothing was put into it */
 	unsigned *uses; /* of the value; NULL: nobody counts */
+	bool ended;	/* its block has ended, so the name is no variable */
 };
 
 /* What follows behind the end of a block. */
@@ -62,14 +63,17 @@ struct rest {
 	const struct ast *next;
 	const struct rest *outer;
 	const struct ast *not_found; /* the block's handler of that: its DECLARE */
+	bool ends_block;
+	const struct known *before; /* the names at the start of that block */
 };
 
 struct turning {
 	struct emit *m;
-	const struct ast *call;
+	const struct ast *call, *create;
 	unsigned parts;
-	bool copies; /* there are no rows */
-	bool strict; /* the function's sql_mode */
+	unsigned queries; /* around the node that is being copied */
+	bool copies;	  /* there are no rows */
+	bool strict;	  /* the function's sql_mode */
 };
 
 /* The value as a variable of this name and type has it. */
@@ -97,7 +101,32 @@ static const struct known *find(const struct known *names, struct slice name)
 {
 	while (names && !my_name_eq(names->name, name))
 		names = names->outer;
+	return names && !names->ended ? names : NULL;
+}
+
+/* Hides the variables that a block has declared. The others keep the values that it gave them. */
+static const struct known *end_block(struct turning *a, const struct known *names,
+				     const struct known *before)
+{
+	for (const struct known *k = names; k && k != before; k = k->outer) {
+		struct known *hidden = find(before, k->name) || !find(names, k->name)
+					       ? NULL
+					       : emit_memory(a->m, sizeof *hidden);
+		if (!hidden)
+			continue;
+		*hidden = (struct known){.outer = names, .name = k->name, .ended = true};
+		names = hidden;
+	}
 	return names;
+}
+
+static bool has_cte(const struct ast *x, struct slice name)
+{
+	bool any = x->kind == AST_CTE && my_name_eq(x->text, name);
+
+	for (const struct ast *child = x->first; child && !any; child = child->next)
+		any = has_cte(child, name);
+	return any;
 }
 
 static struct ast *use(struct turning *a, const struct known *k)
@@ -131,6 +160,14 @@ static struct ast *copy(struct turning *a, const struct ast *x, const struct kno
 		return use(a, k);
 	if (x->kind == AST_WITH && names)
 		return NULL; /* its queries do not see the rows around them */
+	if (x->kind == AST_LIMIT && ast_find(x, AST_COLUMN))
+		return NULL; /* nor does a LIMIT */
+	if (x->kind == AST_COLUMN && !a->queries) {
+		/* It must not be taken for a column of the caller. */
+		emit_fail(a->m, 1054, "42S22", "Unknown column '%.*s' in 'field list'",
+			  (int)x->text.n, (const char *)x->text.p);
+		return NULL;
+	}
 	new = emit_memory(a->m, sizeof *new);
 	if (!new)
 		return NULL;
@@ -139,11 +176,20 @@ static struct ast *copy(struct turning *a, const struct ast *x, const struct kno
 	new->height = 0;
 	new->at = a->call->at;
 	new->n = x->kind == AST_CALL ? 0 : a->call->n; /* it is not in the client's text */
+	if (x->kind == AST_COLUMN)
+		new->flags |= AST_F_LOCAL; /* it is no variable of a calling trigger */
+	if (x->kind == AST_TABLE && a->m->ctes && !has_cte(a->create, x->text))
+		new->flags |= AST_F_LOCAL; /* it is no query of the caller's WITH */
 	last = &new->first;
 	for (const struct ast *child = x->first; child; child = child->next) {
+		/* SIGNAL has the names of its items as columns. */
+		bool has_columns = ast_is_query(x) || (x->kind == AST_ASSIGN && child == x->first);
 		if (child->kind == AST_INTO)
 			continue;
-		if (!(*last = copy(a, child, names)))
+		a->queries += has_columns;
+		*last = copy(a, child, names);
+		a->queries -= has_columns;
+		if (!*last)
 			return NULL;
 		(*last)->next = NULL;
 		if ((*last)->height >= new->height)
@@ -423,12 +469,17 @@ static struct ast *express(struct turning *a, const struct ast *s, const struct 
 			   const struct known *names)
 {
 	while (!s && rest) {
+		if (rest->ends_block)
+			names = end_block(a, names, rest->before);
 		s = rest->next;
 		rest = rest->outer;
 	}
 	if (!s || ++a->parts > PARTS_MAX || !emit_ok(a->m))
 		return NULL;
-	const struct rest behind = {.next = s->next, .outer = rest};
+	const struct rest behind = {.next = s->next,
+				    .outer = rest,
+				    .ends_block = s->kind == AST_BLOCK,
+				    .before = names};
 	switch (s->kind) {
 	case AST_JUMP:
 		return s->word == W_RETURN ? copy(a, s->first, names) : NULL;
@@ -535,8 +586,11 @@ struct ast *function_expression(struct emit *m, const struct ast *call, const st
 				bool strict)
 {
 	const struct ast *only = function_value(create);
-	struct turning a = {
-		.m = m, .call = call, .copies = function_gets_groups(call), .strict = strict};
+	struct turning a = {.m = m,
+			    .call = call,
+			    .create = create,
+			    .copies = function_gets_groups(call),
+			    .strict = strict};
 	struct slice row = slice_str("f()");
 	bool copies = a.copies || (only && !function_reads(only)), again = false;
 

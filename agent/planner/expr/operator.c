@@ -60,6 +60,7 @@ static struct typed calculated_decimal(const struct emit *m, unsigned word, stru
 	t.type.scale = (uint8_t)(scale < most ? scale : most);
 	t.type.length = whole + scale < DIGITS_MAX ? whole + scale : DIGITS_MAX;
 	t.quotient = word == S_SLASH || scale > most || a.quotient || b.quotient;
+	t.type.open_scale = a.type.open_scale || b.type.open_scale;
 	return t;
 }
 
@@ -73,7 +74,8 @@ static struct typed calculated_double(const struct emit *m, unsigned word, struc
 				      struct typed b)
 {
 	struct typed t = typed_of(MY_DOUBLE);
-	bool fixed = a.type.scale < MY_SCALE_NONE && b.type.scale < MY_SCALE_NONE;
+	bool fixed = a.type.scale < MY_SCALE_NONE && b.type.scale < MY_SCALE_NONE &&
+		     !a.type.open_scale && !b.type.open_scale;
 	uint32_t scale = a.type.scale > b.type.scale ? a.type.scale : b.type.scale;
 
 	scale += word == S_SLASH ? operator_more_digits(m) : 0;

@@ -23,11 +23,14 @@ bool scope_uses_name(const struct ast *x, struct slice name)
 }
 
 /* What is known of a column's values. Those of a DECIMAL under SQLite's rules are numbers, too, as
- * a rule, and are shown with its digits. */
+ * a rule, and are shown with at least its digits. */
 static struct my_type known_type(const struct my_column *c)
 {
+	struct my_type declared = c->type;
+
+	declared.open_scale |= declared.base == MY_DECIMAL && my_column_is_loose(c);
 	if (!(c->flags & MY_FREE) || c->type.base == MY_DECIMAL)
-		return c->type;
+		return declared;
 	if (my_type_number(c->type))
 		return typed_declared_number().type;
 	return (struct my_type){.base = MY_UNKNOWN, .collation = c->type.collation, .legacy = true};
@@ -442,7 +445,10 @@ static void unknown(struct emit *m, const struct ast *column)
 const struct scope_column *scope_local(const struct emit *m, const struct ast *name,
 				       const struct scope_table **ret_table)
 {
-	for (const struct scope_table *t = m->views ? NULL : m->locals; t; t = t->next) {
+	/* Neither a view nor a stored function (function_body.c) sees them. */
+	bool is_outside = m->views || name->flags & AST_F_LOCAL;
+
+	for (const struct scope_table *t = is_outside ? NULL : m->locals; t; t = t->next) {
 		if (!scope_same_name(t->name, name->first ? name->first->text : slice_str("")))
 			continue;
 		for (uint32_t i = 0; i < t->columns_n; i++) {

@@ -155,7 +155,10 @@ static struct part table(struct from *f, const struct ast *x)
 	const struct ast *alias = ast_find(x, AST_ALIAS);
 	struct slice name = alias ? alias->text : slice_str("");
 
-	for (const struct scope_cte *c = m->ctes; c && !ast_find(x, AST_QUALIFIER); c = c->next)
+	/* The body of a stored function (expr/function_body.c) does not see its caller's WITH. */
+	bool is_stored = ast_find(x, AST_QUALIFIER) || x->flags & AST_F_LOCAL;
+
+	for (const struct scope_cte *c = m->ctes; c && !is_stored; c = c->next)
 		if (scope_same_name(c->name, x->text))
 			return cte(f, c, alias);
 	if (scope_same_name(database_of(m, x), slice_str("information_schema"))) {

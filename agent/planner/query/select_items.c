@@ -1,5 +1,6 @@
 /* The items of a SELECT, and their conversion for what surrounds it. */
 #include "agent/planner/ddl/view_names.h"
+#include "agent/planner/dump/dump_rows.h"
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/query/select.h"
@@ -10,7 +11,14 @@
 
 #define COLUMNS_MAX 2000
 
-struct slice select_name(const struct emit *m, const struct ast *x)
+static struct slice without_leading_space(struct slice name)
+{
+	while (name.n && *name.p <= ' ')
+		name = slice_of(name.p + 1, name.n - 1);
+	return name;
+}
+
+static struct slice whole_name(const struct emit *m, const struct ast *x)
 {
 	/* The session's answer to a call: plan.c. */
 	if ((x->kind == AST_INTEGER || x->kind == AST_NULL) && x->flags & AST_F_QUOTED)
@@ -34,17 +42,22 @@ struct slice select_name(const struct emit *m, const struct ast *x)
 		return slice_of(m->sql.p + x->at, x->n);
 	case AST_INTRODUCED:
 		if (x->first->kind == AST_TEXT)
-			return x->first->text;
+			return without_leading_space(x->first->text);
 		return slice_of(m->sql.p + x->at, x->n);
-	case AST_TEXT: {
-		struct slice name = x->text;
-		while (name.n && *name.p <= ' ')
-			name = slice_of(name.p + 1, name.n - 1);
-		return name;
-	}
+	case AST_TEXT:
+		return without_leading_space(x->text);
 	default:
 		return slice_of(m->sql.p + x->at, x->n);
 	}
+}
+
+/* As in MySQL, a name ends at a zero byte, which would end SQLite's whole statement. */
+struct slice select_name(const struct emit *m, const struct ast *x)
+{
+	struct slice name = whole_name(m, x);
+	const uint8_t *zero = name.n ? memchr(name.p, 0, name.n) : NULL;
+
+	return zero ? slice_of(name.p, (size_t)(zero - name.p)) : name;
 }
 
 bool select_is_column(const struct ast *item, struct slice alias, struct slice name)
@@ -176,11 +189,14 @@ static struct typed in_one_form(const struct select *s, struct typed t, const st
 	struct emit *m = s->m;
 	bool compared = all && s->wish.compared;
 	struct my_type type = compared ? *all : t.type;
+	bool unifies = !m->plain && union_has_forms(type) &&
+		       (compared || (s->x->flags & AST_F_DISTINCT && typed_is_long(t)));
 
 	if (s->wish.compared && t.type.base == MY_FLOAT && t.plain)
 		t.term = TERM(m, "my_single(%)", t);
-	else if (!m->plain && union_has_forms(type) &&
-		 (compared || (s->x->flags & AST_F_DISTINCT && typed_is_long(t))))
+	else if (unifies && type.open_scale && !typed_is_kept(t))
+		t.term = TERM(m, "my_number(%)", t);
+	else if (unifies && !type.open_scale)
 		t.term = TERM(m, "my_exact(my_fixed(%,%))", t, type.scale);
 	else if (t.plain && t.column && all && union_has_forms(*all))
 		t.term = TERM(m, "+%",
@@ -241,6 +257,8 @@ static struct typed add_to_list(struct select *s, uint32_t i, const struct my_ty
 	if (i < s->wish.first_n)
 		t = narrowed(m, t, s->wish.first[i].type);
 	t = as_bytes(s, in_one_form(s, t, all));
+	if (dump_rows_is_query(m, s->x))
+		t = dump_rows_checked(m, t);
 	if (s->wish.only)
 		t.term = TERM(m, "my_only(%)", t);
 	if (i == 0 && only_having_groups(s))
@@ -280,6 +298,7 @@ static void add_item(struct select *s, const struct ast *x, struct slice name, s
 	s->columns[i] = describe(s->items[i].name, &t);
 	s->columns[i].quotient = t.quotient;
 	s->columns[i].fraction = t.fraction;
+	s->columns[i].dumped = dump_rows_is_query(s->m, s->x);
 }
 
 /* The place of the next item in GROUP BY, if that has its name or position; else UINT32_MAX. */

@@ -4,6 +4,10 @@
  * In a statement, a variable is a literal of its type (frame_put): so the planner needs to know
  * nothing of routines, and an expression has the type that MySQL gives it.
  *
+ * Names are resolved where they are written. A cursor's query sees the variables at its DECLARE,
+ * not those at OPEN. The text of PREPARE and EXECUTE IMMEDIATE is not written in the routine, so it
+ * sees none, and neither do the arguments of a call in it.
+ *
  * Threads: the MySQL server's.
  */
 #ifndef DROVER_AGENT_PLANNER_ROUTINE_FRAME_H
@@ -62,15 +66,17 @@ struct frame {
 	struct code code;
 	uint32_t at;	      /* the step in progress */
 	bool begun;	      /* its arguments have their values */
+	bool dynamic;	      /* it was called by dynamic SQL */
 	struct local *locals; /* by the places in code.names; so are */
 	struct opened *cursors;
 	struct target *targets; /* of the parameters */
 	struct handling handlings[FRAME_HANDLERS_MAX];
 	unsigned handlings_n;
-	size_t held_bytes; /* of its memory and its variables' texts: agent/mysql/budget.h */
-	struct buf text;   /* of the statement that a step has become */
-	struct buf modes;  /* the caller's sql_mode */
-	unsigned wants;	   /* what the caller's statement is for */
+	size_t held_bytes;	/* of its memory and its variables' texts: agent/mysql/budget.h */
+	struct buf text;	/* of the statement that a step has become */
+	struct buf modes;	/* the caller's sql_mode */
+	struct slice own_modes; /* the routine's */
+	unsigned wants;		/* what the caller's statement is for */
 };
 
 /* Its text is copied. Errors are MySQL's. */
@@ -89,8 +95,9 @@ size_t frame_digits(const struct my_type *type, struct value v, char *ret_text);
 void literal_put(struct ast *x, const struct my_type *type, const struct value *v,
 		 struct ast_memory *memory);
 
-/* Puts the variables' values into a statement's tree, and takes its INTO out. */
-void frame_put(const struct frame *f, struct ast *statement, struct ast_memory *memory);
+/* Puts the variables' values into a statement's tree, and takes its INTO out. Returns whether
+ * the statement names a variable. */
+bool frame_put(const struct frame *f, struct ast *statement, struct ast_memory *memory);
 
 /* Does the statement name a table that a function around it writes, or one of its procedures? */
 bool frame_writes_named(const struct frame *f, const struct ast *statement);

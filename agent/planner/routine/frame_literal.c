@@ -44,7 +44,8 @@ size_t frame_digits(const struct my_type *type, struct value v, char *ret_text)
 		int n = snprintf(text, sizeof text, "%.*f", type->scale, v.r);
 		decimal_read(slice_of(text, (size_t)n), &d);
 	}
-	decimal_rescale(&d, type->scale, DECIMAL_ROUND, &d);
+	if (!type->open_scale || d.scale < type->scale)
+		decimal_rescale(&d, type->scale, DECIMAL_ROUND, &d);
 	return decimal_text(&d, ret_text);
 }
 
@@ -112,7 +113,7 @@ void literal_put(struct ast *x, const struct my_type *type, const struct value *
 		return;
 	if (type->base == MY_DECIMAL) {
 		digits[frame_digits(type, *v, digits)] = 0;
-		put_number(x, type->scale ? AST_DECIMAL : AST_INTEGER, digits, memory);
+		put_number(x, strchr(digits, '.') ? AST_DECIMAL : AST_INTEGER, digits, memory);
 	} else if (v->type == VALUE_INT) {
 		snprintf(digits, sizeof digits, "%lld", (long long)v->i);
 		put_number(x, AST_INTEGER, digits, memory);
@@ -133,10 +134,18 @@ void literal_put(struct ast *x, const struct my_type *type, const struct value *
 
 /* --- statements --- */
 
+/* The step at which the names of the current statement are resolved. */
+static uint32_t scope_of(const struct frame *f)
+{
+	const struct code_step *s = f->at < f->code.steps_n ? &f->code.steps[f->at] : NULL;
+
+	return s && s->kind == CODE_OPEN ? f->code.names[s->to].from : f->at;
+}
+
 static uint32_t variable_of(const struct frame *f, const struct ast *x)
 {
 	return x->kind == AST_COLUMN && !x->first
-		       ? code_find(&f->code, CODE_VARIABLE, x->text, f->at)
+		       ? code_find(&f->code, CODE_VARIABLE, x->text, scope_of(f))
 		       : CODE_NONE;
 }
 
@@ -145,7 +154,7 @@ static const struct opened *field_of(const struct frame *f, const struct ast *x,
 				     uint32_t *ret_place)
 {
 	uint32_t record = x->kind == AST_COLUMN && x->first && !x->first->first
-				  ? code_find(&f->code, CODE_RECORD, x->first->text, f->at)
+				  ? code_find(&f->code, CODE_RECORD, x->first->text, scope_of(f))
 				  : CODE_NONE;
 	const struct opened *o =
 		record == CODE_NONE ? NULL : &f->cursors[f->code.names[record].cursor];
@@ -158,19 +167,20 @@ static const struct opened *field_of(const struct frame *f, const struct ast *x,
 	return NULL;
 }
 
-static void put_field(const struct frame *f, struct ast *x, struct ast_memory *memory)
+static bool put_field(const struct frame *f, struct ast *x, struct ast_memory *memory)
 {
 	uint32_t place;
 	const struct opened *o = field_of(f, x, &place);
 
 	if (!o)
-		return;
+		return false;
 	struct rd row = o->row;
 	struct value v = value_get(&row);
 	for (uint32_t i = 0; i < place; i++)
 		v = value_get(&row);
 	x->first = NULL;
 	literal_put(x, &o->types[place], &v, memory);
+	return true;
 }
 
 /* A column of the result has the variable's name. */
@@ -189,37 +199,50 @@ static void name_items(const struct frame *f, struct ast *items, struct ast_memo
 	}
 }
 
-static void put(const struct frame *f, struct ast *x, struct ast_memory *memory)
+/* Also with a plus sign, which means nothing. */
+static bool is_variable(const struct frame *f, const struct ast *x)
+{
+	uint32_t place;
+
+	while (x->kind == AST_OP && x->word == S_PLUS && !x->first->next)
+		x = x->first;
+	return variable_of(f, x) != CODE_NONE || field_of(f, x, &place);
+}
+
+static bool put(const struct frame *f, struct ast *x, struct ast_memory *memory)
 {
 	struct ast *child = x->first;
 	uint32_t i = variable_of(f, x);
+	bool any = false;
 
 	if (x->kind == AST_ITEMS)
 		name_items(f, x, memory);
 	switch (x->kind) {
 	case AST_COLUMN:
-		if (i != CODE_NONE)
-			literal_put(x, &f->code.names[i].type, &f->locals[i].value, memory);
-		else
-			put_field(f, x, memory);
-		return;
+		if (i == CODE_NONE)
+			return put_field(f, x, memory);
+		literal_put(x, &f->code.names[i].type, &f->locals[i].value, memory);
+		return true;
 	case AST_NAMES: /* columns of a table; so are the next ones */
 	case AST_INSERTED:
 	case AST_DEFAULT:
-		return;
+		return false;
 	case AST_ASSIGN:
 	case AST_MATCH:
 		child = child ? child->next : NULL;
 		break;
 	case AST_BY: /* a number would mean a column by its place */
-		if (variable_of(f, child) != CODE_NONE)
-			child->kind = AST_NULL;
-		break;
+		if (!is_variable(f, child))
+			break;
+		child->kind = AST_NULL;
+		child->first = NULL;
+		return true;
 	default:
 		break;
 	}
 	for (; child; child = child->next)
-		put(f, child, memory);
+		any |= put(f, child, memory);
+	return any;
 }
 
 static void take_into_out(struct ast *x)
@@ -233,20 +256,21 @@ static void take_into_out(struct ast *x)
 		}
 }
 
-void frame_put(const struct frame *f, struct ast *x, struct ast_memory *memory)
+bool frame_put(const struct frame *f, struct ast *x, struct ast_memory *memory)
 {
 	bool rows = ast_is_query(x) || x->kind == AST_INSERT || x->kind == AST_UPDATE ||
 		    x->kind == AST_DELETE || x->kind == AST_SET || x->kind == AST_DO ||
 		    x->kind == AST_EXPLAIN || x->kind == AST_PREPARE || x->kind == AST_EXECUTE;
 
 	take_into_out(x);
-	if (rows) {
-		put(f, x, memory);
-		return;
-	}
+	if (rows)
+		return put(f, x, memory);
+	if (x->kind == AST_SHOW && ast_find(x, AST_WHERE))
+		return put(f, ast_find(x, AST_WHERE), memory);
 	/* CREATE TABLE … SELECT */
 	for (struct ast *child = x->first; child && x->kind == AST_CREATE_TABLE;
 	     child = child->next)
 		if (ast_is_query(child))
-			put(f, child, memory);
+			return put(f, child, memory);
+	return false;
 }

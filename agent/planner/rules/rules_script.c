@@ -1,6 +1,8 @@
 /* Passes a queued row through the table's rules, in statements of their own before its write. So a
  * BEFORE trigger sees the earlier rows, and its writes stay if the row is then left out. */
+#include "agent/planner/dml/each_row.h"
 #include "agent/planner/dml/insert.h"
+#include "agent/planner/expr/collate.h"
 #include "agent/planner/rules/steps.h"
 
 /* True if the row refers to a parent that is missing. NULL: the key does not change, or a column is
@@ -15,14 +17,16 @@ static const struct term *is_orphan(struct program *p, const struct my_foreign *
 
 	for (uint32_t k = 0; k < f->columns_n; k++) {
 		struct slice value = p->row.columns[f->columns[k]].as;
+		const char *collation = collate_of_parent(each_row_catalog(m), f, k);
 		uint32_t to = own ? my_table_column(t, f->to[k]) : UINT32_MAX;
 		if (inserts && !p->row.values[f->columns[k]].p)
 			return NULL;
 		changes |= p->row.values[f->columns[k]].p != NULL;
 		term_add(m, given, TERM(m, "% NOT NULL", value));
-		term_add(m, parent, TERM(m, "%=%", term_name(m, f->to[k]), value));
+		term_add(m, parent, TERM(m, "%%=%", term_name(m, f->to[k]), collation, value));
 		if (to != UINT32_MAX && (!inserts || p->row.values[to].p))
-			term_add(m, itself, TERM(m, "% IS %", p->row.columns[to].as, value));
+			term_add(m, itself,
+				 TERM(m, "%% IS %", p->row.columns[to].as, collation, value));
 		else
 			term_add(m, itself, term_word(m, "0"));
 	}

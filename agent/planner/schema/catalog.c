@@ -253,6 +253,49 @@ static void summarize_triggers(struct catalog *c)
 	c->tells_cascades = tells_cascades(c);
 }
 
+static struct slice referenced(const struct catalog *c, const struct my_foreign *f, uint32_t i)
+{
+	const struct catalog_table *parent = catalog_table(c, f->table);
+	const struct my_key *key = parent && parent->table.keys_n ? parent->table.keys : NULL;
+
+	if (!key || key->kind != MY_PRIMARY || key->parts_n != f->columns_n)
+		return slice_str("id");
+	return parent->table.columns[key->parts[i].column].name;
+}
+
+/* A foreign key without a column list means its parent's primary key. Copies of the catalog share
+ * the old arrays, so changed ones are replaced. */
+static int follow_primary_keys(struct catalog *c, struct my_table *t, struct err *e)
+{
+	for (uint32_t i = 0; i < t->foreigns_n; i++) {
+		const struct my_foreign *f = &t->foreigns[i];
+		bool same = true;
+		for (uint32_t k = 0; k < f->columns_n && f->to_primary; k++)
+			same &= slice_eq(f->to[k], referenced(c, f, k));
+		if (same)
+			continue;
+		struct my_foreign *all = ast_allocate(&c->memory, t->foreigns_n * sizeof *all);
+		struct slice *to = ast_allocate(&c->memory, f->columns_n * sizeof *to);
+		if (!all || !to)
+			return no_memory(e);
+		for (uint32_t k = 0; k < f->columns_n; k++)
+			to[k] = referenced(c, f, k);
+		t->foreigns = memcpy(all, t->foreigns, t->foreigns_n * sizeof *all);
+		all[i].to = to;
+	}
+	return 0;
+}
+
+static int resolve_references(struct catalog *c, struct err *e)
+{
+	int rc = 0;
+
+	for (uint32_t i = 0; i < c->tables_n && !rc; i++)
+		if (!c->tables[i].ours)
+			rc = follow_primary_keys(c, &c->tables[i].table, e);
+	return rc;
+}
+
 int catalog_new(struct catalog **ret_catalog, const char *database, const struct sql_answer *answer,
 		struct err *e)
 {
@@ -273,12 +316,15 @@ int catalog_new(struct catalog **ret_catalog, const char *database, const struct
 				 r.columns_n == CATALOG_COLUMNS
 			 ? take_rows(c, r.values, r.rows_n, e)
 			 : err_set(e, ERR_PROTOCOL, "the table definitions cannot be read");
+	if (rc == 0) {
+		catalog_sort(c);
+		rc = resolve_references(c, e);
+	}
 	if (rc < 0) {
 		catalog_free(c);
 		return rc;
 	}
 	c->partial = r.truncated;
-	catalog_sort(c);
 	for (uint32_t i = 0; i < c->triggers_n; i++)
 		take_touch(c, &c->triggers[i]);
 	summarize_triggers(c);
@@ -420,7 +466,7 @@ int catalog_update(struct catalog *c, struct slice changes, struct err *e)
 	if (triggers_differ)
 		summarize_triggers(c);
 	set_collations(c);
-	return 0;
+	return resolve_references(c, e);
 }
 
 bool catalog_may_update(const struct catalog *c)

@@ -23,9 +23,11 @@ struct catalog_table {
 	bool ours;
 	struct slice sql; /* SQLite's text */
 	/* Of those that are not ours: */
-	bool numbers;	   /* the primary key is the number of SQLite's rows */
-	bool keyed;	   /* WITHOUT ROWID */
-	const char *lacks; /* something that MySQL's definition has no words for; NULL: nothing */
+	bool numbers;	    /* the primary key is the number of SQLite's rows */
+	bool keyed;	    /* WITHOUT ROWID */
+	bool is_virtual;    /* CREATE VIRTUAL TABLE */
+	bool first_release; /* its columns are MY_FIRST_RELEASE */
+	const char *lacks;  /* something that MySQL's definition has no words for; NULL: nothing */
 };
 
 struct catalog_trigger {
@@ -33,7 +35,9 @@ struct catalog_trigger {
 	int64_t rowid; /* in sqlite_schema */
 };
 
-/* An index that was made in SQLite's SQL. MySQL's definition of its table does not list it. */
+/* An index that was made in SQLite's SQL. MySQL's definition of its table does not list it.
+ * Of a table without such a definition, these are all indexes that have a statement of their own.
+ */
 struct catalog_index {
 	struct slice name, table, sql;
 };
@@ -98,8 +102,9 @@ struct catalog {
 		"x.on_delete,x.on_update,x.seq,0 FROM sqlite_schema m JOIN "                 \
 		"pragma_foreign_key_list(m.name) x" CATALOG_OLDER which                      \
 		" UNION ALL SELECT 0,0,0,0,m.type,m.name,m.sql,m.tbl_name,0,0,0,0,0,0 FROM " \
-		"sqlite_schema m WHERE m.type='index' AND instr(m.name,'.')=0 AND" which     \
-			CATALOG_END
+		"sqlite_schema m WHERE m.type='index' AND (instr(m.name,'.')=0 OR "          \
+		"m.tbl_name IN (SELECT m.name FROM sqlite_schema m" CATALOG_OLDER which      \
+		")) AND" which CATALOG_END
 #define CATALOG_SQL CATALOG_SQL_OF(CATALOG_CLIENTS)
 
 /* A database keeps the collation that CREATE or ALTER DATABASE gave it in the view

@@ -2,6 +2,7 @@
 
 #include "agent/planner/parse/parse.h"
 #include "agent/planner/parse/token.h"
+#include "agent/planner/schema/sqlite_text.h"
 
 #include <string.h>
 
@@ -71,6 +72,22 @@ static const char *by_affinity(struct slice type)
 	return "longtext";
 }
 
+/* These names set no limit in SQLite, but a narrow one in MySQL. Returns the type to report. */
+static struct slice widened(struct slice type)
+{
+	static const char *const types[][2] = {
+		{"int(11)", "bigint(20)"}, {"text", "longtext"}, {"float", "double"},
+		{"decimal", "double"},	   {"dec", "double"},
+	};
+
+	for (size_t i = 0; i < sizeof types / sizeof types[0]; i++)
+		if (slice_eq(type, slice_str(types[i][0])))
+			return slice_str(types[i][1]);
+	if (slice_eq(type, slice_str("text COLLATE utf8mb4_general_ci")))
+		return slice_str("longtext COLLATE utf8mb4_general_ci");
+	return type;
+}
+
 /* SQLite's names may be longer than MySQL's, empty, or end with a blank. */
 static int define(struct slice name, struct slice type, const char *type_word, struct slice value,
 		  struct ast_memory *memory, struct my_column *ret_column)
@@ -108,12 +125,13 @@ static int define(struct slice name, struct slice type, const char *type_word, s
 }
 
 /* v: name, type, hidden, NOT NULL, default, place in the primary key, AUTOINCREMENT */
-static int read_column(const struct row *r, struct slice sql, struct ast_memory *memory,
-		       struct my_column *ret_column)
+static int read_column(const struct row *r, const struct catalog_table *t,
+		       struct ast_memory *memory, struct my_column *ret_column)
 {
-	struct slice name = r->v[0].s, type = r->v[1].s, none = {0};
+	struct slice name = r->v[0].s, none = {0};
+	struct slice type = t->first_release ? r->v[1].s : widened(r->v[1].s);
 	struct slice value = r->v[4].type == VALUE_TEXT ? r->v[4].s : none,
-		     values = choices(sql, name);
+		     values = choices(t->sql, name);
 	struct buf b;
 	int rc = ERR_INVALID;
 
@@ -135,6 +153,7 @@ static int read_column(const struct row *r, struct slice sql, struct ast_memory 
 	struct my_column *c = ret_column;
 	/* The check keeps an ENUM's values as MySQL's tables have them. */
 	c->flags |= (c->type.base == MY_ENUM ? 0 : MY_FREE) | (r->v[3].i ? MY_NOT_NULL : 0) |
+		    (t->first_release ? MY_FIRST_RELEASE : 0) |
 		    (r->v[2].i == 2   ? MY_VIRTUAL
 		     : r->v[2].i == 3 ? MY_STORED
 		     : r->v[2].i == 1 ? MY_INVISIBLE /* of a virtual table */
@@ -149,7 +168,7 @@ static int read_column(const struct row *r, struct slice sql, struct ast_memory 
 #define KEY_CHARS_MAX 768 /* 3072 bytes, as in MySQL */
 
 /* SQLite's names of indexes are unique in a database: "table.name". */
-static struct slice key_name(const struct my_table *t, struct slice name)
+struct slice catalog_older_key_name(const struct my_table *t, struct slice name)
 {
 	const uint8_t *at = memrchr(t->name.p, '@', t->name.n);
 	size_t owner_n = at ? (size_t)(t->name.p + t->name.n - at) : 0;
@@ -203,7 +222,7 @@ static void add_key(struct my_table *t, const struct row *r, struct my_part *par
 	if (r->v[5].i == 0) {
 		*key = (struct my_key){.kind = r->v[2].i ? MY_UNIQUE : MY_KEY, .parts = parts};
 		if (!slice_eq(r->v[3].s, slice_str("u"))) /* else it has no name of its own */
-			key->name = ast_keep(memory, key_name(t, r->v[4].s));
+			key->name = ast_keep(memory, catalog_older_key_name(t, r->v[4].s));
 		t->keys_n++;
 	} else {
 		key--;
@@ -231,14 +250,14 @@ static void add_foreign(struct my_table *t, const struct row *r, uint32_t *colum
 					 .to = to,
 					 .table = ast_keep(memory, r->v[1].s),
 					 .on_delete = action_of(r->v[3].s),
-					 .on_update = action_of(r->v[4].s)};
+					 .on_update = action_of(r->v[4].s),
+					 .to_primary = r->v[2].type != VALUE_TEXT};
 		t->foreigns_n++;
 	} else {
 		f--;
 	}
 	f->columns[f->columns_n] = my_table_column(t, r->v[0].s);
-	f->to[f->columns_n++] =
-		ast_keep(memory, r->v[2].type == VALUE_TEXT ? r->v[2].s : slice_str("id"));
+	f->to[f->columns_n++] = ast_keep(memory, f->to_primary ? slice_str("id") : r->v[2].s);
 }
 
 static bool is_long(struct my_type t)
@@ -293,12 +312,26 @@ static bool parses(struct slice expression, struct ast_memory *memory)
 
 	if (memchr(expression.p, '"', expression.n) || memchr(expression.p, '[', expression.n))
 		return false; /* names for SQLite only */
+	if (!sqlite_text_lexes_alike(expression))
+		return false;
 	buf_init(&b, TEXT_BYTES_MAX);
 	buf_printf(&b, "SELECT ");
 	buf_append(&b, expression.p, expression.n);
 	bool ok = parse_statement(buf_slice(&b), &options, &at, memory, &x, &ignored) == 1;
 	buf_done(&b);
 	return ok;
+}
+
+/* .p NULL: it cannot be translated. */
+static struct slice as_in_mysql(struct slice expression, struct ast_memory *memory)
+{
+	struct buf b;
+
+	buf_init(&b, TEXT_BYTES_MAX);
+	bool same = sqlite_text_put_condition(expression, &b) && buf_ok(&b);
+	struct slice text = same ? ast_keep(memory, buf_slice(&b)) : (struct slice){0};
+	buf_done(&b);
+	return text;
 }
 
 /* "a IN (…)" of an ENUM, which its type says already. */
@@ -338,8 +371,11 @@ static void add_checks(struct catalog_table *c, struct ast_memory *memory)
 		struct slice text = slice_of(begin, (size_t)(tok.text.p - begin));
 		if (depth || is_of_enum(t, text))
 			continue;
-		if (t->checks_n == CHECKS_MAX || !parses(text, memory))
-			c->lacks = "a CHECK that is not valid in MySQL";
+		if (!c->first_release)
+			text = as_in_mysql(text, memory);
+		if (t->checks_n == CHECKS_MAX || !text.p || !parses(text, memory))
+			c->lacks =
+				"a CHECK that is not valid in MySQL, or means something else there";
 		else
 			t->checks[t->checks_n++] = (struct my_check){.expression = text};
 	}
@@ -362,7 +398,7 @@ static int read_columns(struct catalog_table *c, struct rd rows, uint32_t n,
 		if (r.part != 0 || r.v[0].type != VALUE_TEXT)
 			continue;
 		struct my_column *column = &t->columns[t->columns_n++];
-		if (read_column(&r, c->sql, memory, column))
+		if (read_column(&r, c, memory, column))
 			return ERR_NOMEM;
 		about = r.v[6].i;
 		if (column->flags & (MY_VIRTUAL | MY_STORED))
@@ -371,7 +407,8 @@ static int read_columns(struct catalog_table *c, struct rd rows, uint32_t n,
 			 !my_name_eq(r.v[4].s, slice_str("NULL")))
 			c->lacks = "a default value that is not valid in MySQL";
 	}
-	if (about & VIRTUAL)
+	c->is_virtual = about & VIRTUAL;
+	if (c->is_virtual)
 		c->lacks = "a virtual table module";
 	c->keyed = about & KEYED;
 	c->numbers = !indexed && !c->keyed;
@@ -387,6 +424,7 @@ int catalog_older(struct catalog_table *c, struct rd rows, uint32_t n, struct as
 	struct my_table *t = &c->table;
 
 	*t = (struct my_table){.name = t->name, .collation = COLLATION_UTF8MB4_BIN};
+	c->first_release = sqlite_text_is_first_release(c->sql);
 	t->columns = ast_allocate(memory, (n + 1) * sizeof *t->columns);
 	t->keys = ast_allocate(memory, (n + 2) * sizeof *t->keys);
 	t->foreigns = ast_allocate(memory, (n + 1) * sizeof *t->foreigns);

@@ -14,5 +14,7 @@
  * own, n of them, as CATALOG_SQL returns them. ERR_NOMEM */
 int catalog_older(struct catalog_table *t, struct rd rows, uint32_t n, struct ast_memory *memory,
 		  struct err *e);
+/* The name by which MySQL clients know an index of the table. */
+struct slice catalog_older_key_name(const struct my_table *t, struct slice name);
 
 #endif

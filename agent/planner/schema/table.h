@@ -37,6 +37,11 @@ enum my_column_flag {
 	/* Its values follow SQLite's rules: they may be of any type and length, whatever `type`
 	 * says. Only in tables without a definition of MySQL's. */
 	MY_FREE = 1 << 11,
+	/* With MY_FREE: release 0.1.0 created the table for a MySQL client, so the declared type is
+	 * MySQL's, and a DECIMAL is shown rounded to its scale. */
+	MY_FIRST_RELEASE = 1 << 12,
+	/* ALTER TABLE … FORCE gives it the declared type, which must not change any value. */
+	MY_ADOPTED = 1 << 13,
 };
 
 struct my_column {
@@ -53,6 +58,12 @@ struct my_column {
 	 * (agent/planner/schema/catalog_added.h). */
 	struct slice sqlite;
 };
+
+/* Can it hold values that its type does not describe? */
+static inline bool my_column_is_loose(const struct my_column *c)
+{
+	return (c->flags & (MY_FREE | MY_FIRST_RELEASE)) == MY_FREE;
+}
 
 enum my_key_kind { MY_PRIMARY, MY_UNIQUE, MY_KEY, MY_FULLTEXT, MY_SPATIAL };
 
@@ -88,6 +99,7 @@ struct my_foreign {
 	struct slice database, table;	     /* database.p NULL: the table's own */
 	struct slice *to;		     /* columns_n names */
 	enum my_action on_delete, on_update; /* MY_RESTRICT: nothing was said */
+	bool to_primary; /* of a SQLite table: it names no columns, and the catalog fills in `to` */
 };
 
 struct my_check {

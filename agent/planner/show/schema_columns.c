@@ -16,10 +16,13 @@
 	"replace(replace(substr(m.sql," NOTE_AT "+6,instr(substr(m.sql," NOTE_AT "),'*/')-7)," \
 	"'%2f','/'),'%25','%')"
 
-/* The collation, a space, the sql_mode and an asterisk. */
-#define SETTINGS                                                                 \
-	"iif(instr(m.sql,'*/ /*my2 '),substr(m.sql,instr(m.sql,'*/ /*my2 ')+9)," \
-	"'utf8mb4_bin PIPES_AS_CONCAT,STRICT_TRANS_TABLES,NO_ENGINE_SUBSTITUTION*')"
+/* The collation, a space, the sql_mode and an asterisk. A dump sets that mode before it creates the
+ * trigger, so one in SQLite's dialect gets the mode in which its text is taken as it is. */
+#define SETTINGS                                                                      \
+	"iif(instr(m.sql,'*/ /*my2 '),substr(m.sql,instr(m.sql,'*/ /*my2 ')+9),"      \
+	"iif(" NOTE_AT                                                                \
+	",'utf8mb4_bin PIPES_AS_CONCAT,STRICT_TRANS_TABLES,NO_ENGINE_SUBSTITUTION*'," \
+	"'utf8mb4_bin ANSI_QUOTES,NO_BACKSLASH_ESCAPES,SQLITE*'))"
 
 #define TRIGGERS                                                                                  \
 	"SELECT 'def' AS TRIGGER_CATALOG,$d AS TRIGGER_SCHEMA,name AS TRIGGER_NAME,substr(n,"     \

@@ -1,9 +1,13 @@
 /* The rows about keys and constraints. */
 #include "agent/planner/show/schema.h"
 
+#include "agent/planner/parse/lexer.h"
+#include "agent/planner/query/spelling.h"
+#include "agent/planner/schema/catalog_older.h"
+
 #include <stdio.h>
 
-void schema_statistics(struct schema_rows *r, const struct catalog_table *t)
+static void put_key(struct schema_rows *r, const struct catalog_table *t, const struct my_key *key)
 {
 	static const char *const types[] = {[MY_PRIMARY] = "BTREE",
 					    [MY_UNIQUE] = "BTREE",
@@ -11,41 +15,78 @@ void schema_statistics(struct schema_rows *r, const struct catalog_table *t)
 					    [MY_FULLTEXT] = "FULLTEXT",
 					    [MY_SPATIAL] = "SPATIAL"};
 
-	for (uint32_t i = 0; i < t->table.keys_n; i++) {
-		const struct my_key *key = &t->table.keys[i];
-		for (uint32_t k = 0; k < key->parts_n; k++) {
-			const struct my_part *part = &key->parts[k];
-			const struct my_column *c =
-				part->column != UINT32_MAX ? &t->table.columns[part->column] : NULL;
-			bool text = key->kind == MY_FULLTEXT;
-			schema_row(r);
-			schema_word(r, "def");
-			schema_text(r, r->database);
-			schema_text(r, t->table.name);
-			schema_number(r, key->kind != MY_PRIMARY && key->kind != MY_UNIQUE);
-			schema_text(r, r->database);
-			schema_text(r, key->name);
-			schema_number(r, k + 1);
-			bool hidden = c && my_column_is_hidden(c);
-			schema_text(r, c && !hidden ? c->name : (struct slice){0});
-			schema_word(r, text ? NULL : part->desc ? "D" : "A");
-			if (text)
-				schema_skip(r, 1);
-			else
-				schema_count_rows(r, t); /* as if all were different */
-			if (part->length)
-				schema_number(r, part->length);
-			else
-				schema_skip(r, 1);
+	for (uint32_t k = 0; k < key->parts_n; k++) {
+		const struct my_part *part = &key->parts[k];
+		const struct my_column *c =
+			part->column != UINT32_MAX ? &t->table.columns[part->column] : NULL;
+		bool text = key->kind == MY_FULLTEXT;
+		schema_row(r);
+		schema_word(r, "def");
+		schema_text(r, r->database);
+		schema_text(r, t->table.name);
+		schema_number(r, key->kind != MY_PRIMARY && key->kind != MY_UNIQUE);
+		schema_text(r, r->database);
+		schema_text(r, key->name);
+		schema_number(r, k + 1);
+		bool hidden = c && my_column_is_hidden(c);
+		schema_text(r, c && !hidden ? c->name : (struct slice){0});
+		schema_word(r, text ? NULL : part->desc ? "D" : "A");
+		if (text)
 			schema_skip(r, 1);
-			schema_word(r, c && c->flags & MY_NOT_NULL ? "" : "YES");
-			schema_word(r, types[key->kind]);
-			schema_word(r, "");
-			schema_text(r, key->comment.n ? key->comment : slice_str(""));
-			schema_word(r, key->invisible ? "YES" : "NO");
-			schema_word(r, key->invisible ? "NO" : "YES");
-			schema_text(r, hidden ? c->generated : part->expression);
-		}
+		else
+			schema_count_rows(r, t); /* as if all were different */
+		if (part->length)
+			schema_number(r, part->length);
+		else
+			schema_skip(r, 1);
+		schema_skip(r, 1);
+		schema_word(r, c && c->flags & MY_NOT_NULL ? "" : "YES");
+		schema_word(r, types[key->kind]);
+		schema_word(r, "");
+		schema_text(r, key->comment.n ? key->comment : slice_str(""));
+		schema_word(r, key->invisible ? "YES" : "NO");
+		schema_word(r, key->invisible ? "NO" : "YES");
+		schema_text(r, hidden ? c->generated : part->expression);
+	}
+}
+
+/* An expression index or a partial one of a SQLite table has a single part: its text after the
+ * table's name. A partial one does not count as unique. */
+static void put_unusual_index(struct schema_rows *r, const struct catalog_table *t,
+			      struct slice name, struct slice sql)
+{
+	struct my_part part = {.column = UINT32_MAX};
+	struct my_key key = {.name = name, .parts = &part, .parts_n = 1};
+	struct lexer l = lexer_of(sql, true);
+
+	key.kind = slice_begins(sql, "CREATE UNIQUE") ? MY_UNIQUE : MY_KEY;
+	for (struct token at = lexer_next(&l); at.kind != TOKEN_END; at = lexer_next(&l)) {
+		if (!part.expression.p && token_is_symbol(&at, "("))
+			part.expression = slice_of(at.text.p, sql.n - (size_t)(at.text.p - sql.p));
+		if (token_is(&at, "WHERE"))
+			key.kind = MY_KEY;
+	}
+	put_key(r, t, &key);
+}
+
+static bool is_spelling_index(struct slice name)
+{
+	struct slice suffix = slice_str(SPELLING_SUFFIX);
+
+	return name.n > suffix.n &&
+	       slice_eq(slice_of(name.p + name.n - suffix.n, suffix.n), suffix);
+}
+
+void schema_statistics(struct schema_rows *r, const struct catalog_table *t)
+{
+	for (uint32_t i = 0; i < t->table.keys_n; i++)
+		put_key(r, t, &t->table.keys[i]);
+	for (uint32_t i = 0; !t->ours && i < r->catalog->indexes_n; i++) {
+		const struct catalog_index *index = &r->catalog->indexes[i];
+		struct slice name = catalog_older_key_name(&t->table, index->name);
+		if (my_name_eq(index->table, t->table.name) && !my_table_key(&t->table, name) &&
+		    !is_spelling_index(index->name))
+			put_unusual_index(r, t, name, index->sql);
 	}
 }
 

@@ -2,6 +2,7 @@
 #include "agent/planner/ddl/database.h"
 #include "agent/planner/ddl/routine.h"
 #include "agent/planner/ddl/view_text.h"
+#include "agent/planner/dump/dump_definition.h"
 #include "agent/planner/per_user.h"
 #include "agent/planner/show/schema.h"
 #include "agent/planner/show/show.h"
@@ -47,21 +48,32 @@ static void put_row(struct emit *m, const char *what, struct slice name, const s
 	emit_printf(m, " AS `Create %s`", what);
 }
 
+/* false: it is none. emit_table() would leave out one whose query MySQL cannot resolve. */
+static bool show_sqlite_view(struct emit *m, const struct ast *name)
+{
+	const struct catalog *c = emit_catalog(m, name);
+	const struct catalog_table *t = c ? catalog_table(c, name->text) : NULL;
+
+	if (!t || t->ours || !t->table.is_view)
+		return false;
+	struct slice text = dump_definition_of_view(m, t);
+
+	emit_put(m, "SELECT ");
+	emit_text(m, t->table.name);
+	emit_put(m, " AS `View`,");
+	emit_text(m, text);
+	dump_definition_show(m, c, t, text);
+	emit_put(m, " AS `Create View`,'utf8mb4' AS character_set_client,'utf8mb4_bin' AS "
+		    "collation_connection");
+	emit_end_statement(m);
+	return true;
+}
+
 static void show_view(struct emit *m, const struct catalog_table *c)
 {
 	const struct my_table *t = &c->table;
 	struct buf text;
 
-	if (!c->ours) {
-		buf_init(&text, PLAN_SQL_BYTES_MAX);
-		buf_append(&text, c->sql.p, c->sql.n);
-		put_row(m, "View", t->name, &text);
-		emit_put(m, ",'utf8mb4' AS character_set_client,'utf8mb4_bin' AS "
-			    "collation_connection");
-		emit_end_statement(m);
-		buf_done(&text);
-		return;
-	}
 	buf_init(&text, PLAN_SQL_BYTES_MAX);
 	buf_printf(&text, "CREATE ALGORITHM=UNDEFINED SQL SECURITY DEFINER VIEW ");
 	my_name_print(t->name, &text);
@@ -89,8 +101,9 @@ static void put_next_id(struct emit *m, const struct my_table *t)
 	emit_printf(m, "),1),%llu) n) WHERE n>1),'')||", (unsigned long long)t->auto_increment);
 }
 
-static void show_table(struct emit *m, const struct my_table *t)
+static void show_table(struct emit *m, const struct catalog *c, const struct catalog_table *stored)
 {
+	const struct my_table *t = &stored->table;
 	uint32_t column = my_table_numbered(t);
 	struct my_table plain = *t, numbered = *t;
 	struct buf text, other;
@@ -119,6 +132,7 @@ static void show_table(struct emit *m, const struct my_table *t)
 	else
 		emit_put(m, "||");
 	emit_text(m, slice_of(text.data + n, text.len - n));
+	dump_definition_show(m, c, stored, buf_slice(&text));
 	emit_put(m, " AS `Create Table`");
 	emit_end_statement(m);
 	buf_done(&text);
@@ -195,6 +209,8 @@ void show_create(struct emit *m, const struct ast *x)
 	switch (what->word) {
 	case W_TABLE:
 	case W_VIEW:
+		if (show_sqlite_view(m, object))
+			break;
 		t = emit_table(m, object);
 		if (t && t->table.is_view)
 			show_view(m, t);
@@ -203,7 +219,7 @@ void show_create(struct emit *m, const struct ast *x)
 				  m->d->database[0] ? m->d->database : m->c->session->database,
 				  (int)t->table.name.n, (const char *)t->table.name.p);
 		else if (t)
-			show_table(m, &t->table);
+			show_table(m, emit_catalog(m, object), t);
 		break;
 	case W_TRIGGER:
 		show_trigger(m, object);

@@ -10,6 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define UNSUPPORTED "This version of drover doesn't yet support '"
+
 /* --- which rejected statements are tried --- */
 
 static bool is_query(const struct ast *x)
@@ -88,18 +90,27 @@ static bool omits_parent_key(const struct ast *x)
 	return false;
 }
 
+/* Does the planner's error begin so, after its number? Names may follow, and must not count. */
+static bool says(const char *error, const char *beginning)
+{
+	const char *text = strchr(error, ' ');
+
+	return text && slice_begins(slice_str(text + 1), beginning);
+}
+
 /* Of names and of the structure of queries. */
 static bool restricts_query(unsigned number, const char *text)
 {
 	return number == 1054 || number == 1060 || number == 1066 ||
-	       (number == 1253 && strstr(text, "COLLATION 'binary'")) ||
+	       (number == 1253 && says(text, "COLLATION 'binary'")) ||
 	       (number == 1582 && strcasestr(text, "'count'"));
 }
 
 static bool restricts_column(const struct ast *x, unsigned number, const char *text)
 {
 	return number == 1074 || (number == 1239 && omits_parent_key(x)) ||
-	       (number == 1235 && strstr(text, "'generated columns") && has_known_calls(x));
+	       (number == 1235 && says(text, UNSUPPORTED "generated columns") &&
+		has_known_calls(x));
 }
 
 /* `text`: the planner's error, "#1054/42S22 Unknown column …". */
@@ -125,13 +136,14 @@ static bool is_restriction(const struct ast *x, const char *text, const struct p
 		return adds_one_column(x) && has_sqlite_rules(c, x->first) &&
 		       (number == 1235 || restricts_column(x, number, text));
 	case AST_CREATE_INDEX:
-		return number == 1060 || (number == 1235 && strstr(text, "'keys on expressions'"));
+		return number == 1060 ||
+		       (number == 1235 && says(text, UNSUPPORTED "keys on expressions'"));
 	case AST_CREATE_VIEW:
 		return number == 1060 || number == 1146;
 	case AST_CREATE_TRIGGER:
 		return has_known_calls(x) &&
 		       (has_call(x, "raise") || (number == 1054 && has_sqlite_name(x)) ||
-			(number == 1235 && strstr(text, "'functions that SQLite lacks")));
+			(number == 1235 && says(text, UNSUPPORTED "functions that SQLite lacks")));
 	default:
 		return is_query(x) && restricts_query(number, text);
 	}
@@ -147,7 +159,7 @@ static bool may_try(struct slice sql, const struct plan_context *c, const char *
 	struct err ignored;
 	size_t end = 0;
 
-	bool may = !c->session->frame &&
+	bool may = (!c->session->frame || c->session->dynamic) &&
 		   parse_statement(sql, &o, &end, &memory, &x, &ignored) == 1 &&
 		   is_restriction(x, error, c) &&
 		   !(temporaries_any(c->temporaries) &&

@@ -6,6 +6,7 @@
 #include "agent/store/transaction/inspect.h"
 #include "common/clock.h"
 #include "common/proto/define.h"
+#include "common/thread.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -182,6 +183,13 @@ static bool is_patient(const struct online_progress *own)
 	return own->ready_for_ms < PATIENCE_MS || own->ready_for_ms < own->age_ms / 2;
 }
 
+/* The writer can restore an index that the rows do not fit (agent/store/derived/derived.h). */
+static bool is_refused_restore(const struct job *job, const struct online_progress *own)
+{
+	return own->err.code == ERR_SQL && job->sql.flags & SQL_BRIEF &&
+	       job->sql.flags & SQL_NO_FOREIGN_KEYS;
+}
+
 static void decide(struct preparation *p, const struct online_progress *own, bool others_work)
 {
 	struct job *job = p->job;
@@ -199,9 +207,9 @@ static void decide(struct preparation *p, const struct online_progress *own, boo
 		fail(p, &e);
 	} else if (v.role != RAFT_LEADER) {
 		job_fail_not_leader(take_job(p));
-	} else if (own->state == ONLINE_FAILED) {
+	} else if (own->state == ONLINE_FAILED && !is_refused_restore(job, own)) {
 		fail(p, &own->err);
-	} else if (own->state == ONLINE_UNFIT) {
+	} else if (own->state == ONLINE_UNFIT || own->state == ONLINE_FAILED) {
 		cancel(p);
 		submit(p, CHANGE_ON_WRITER);
 	} else if (own->state == ONLINE_ABSENT) {
@@ -234,7 +242,6 @@ static void *run(void *preparation)
 {
 	struct preparation *p = preparation, **at = &preparations;
 
-	pthread_setname_np(pthread_self(), "schema-wait");
 	while (!atomic_load(&p->job_is_gone) && !atomic_load(p->service->stopping)) {
 		poll_nodes(p);
 		usleep(POLL_MS * 1000);
@@ -296,7 +303,7 @@ void change_prepare(struct job *take_job)
 	job_works(take_job, true);
 	job_watch(take_job, on_job_gone, p);
 	pthread_mutex_lock(&lock);
-	int rc = pthread_create(&thread, NULL, run, p);
+	int rc = thread_start(&thread, "schema-wait", run, p);
 	if (rc == 0) {
 		pthread_detach(thread);
 		p->next = preparations;

@@ -10,6 +10,7 @@
 #include "common/clock.h"
 #include "common/mark.h"
 #include "common/proto/fs.h"
+#include "common/thread.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -400,12 +401,11 @@ static void *run_thread(void *arg)
 
 int offline_run(struct offline *o, struct err *e)
 {
-	int rc = pthread_create(&o->thread, NULL, run_thread, o);
+	int rc = thread_start(&o->thread, "offline", run_thread, o);
 
 	if (rc != 0)
 		return err_sys(e, ERR_IO, rc, "cannot start a thread");
 	o->runs = true;
-	pthread_setname_np(o->thread, "offline");
 	return 0;
 }
 

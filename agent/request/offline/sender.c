@@ -7,6 +7,8 @@
 #include "common/log.h"
 
 #define BATCH_BYTES (128u << 10)
+#define HALVINGS_MAX 10 /* which leave room for one transaction */
+#define HALVINGS_PER_LOCK 4
 #define PAUSE_FACTOR 3
 #define PAUSE_US_MAX 50000
 #define RETRY_US 500000
@@ -69,6 +71,12 @@ static void take_outcome(struct sender *s, const struct queue_file *file, struct
 		log_warn("offline", "cannot merge the writes queued for %s yet: %s", file->name,
 			 s->outcome.text);
 	s->failure = s->outcome;
+	if (s->failure.code == ERR_LOCKED)
+		s->halvings += HALVINGS_PER_LOCK;
+	else if (!s->failure.code && s->halvings)
+		s->halvings--;
+	if (s->halvings > HALVINGS_MAX)
+		s->halvings = HALVINGS_MAX;
 	if (s->failure.code) {
 		s->next_us = now_us + RETRY_US;
 		return;
@@ -85,8 +93,9 @@ static struct slice next_batch(const struct sender *s, struct slice queue)
 {
 	struct slice batch = slice_of(queue.p + s->merged_len, 0);
 	struct rd r = rd_of(slice_of(batch.p, queue.n - s->merged_len));
+	size_t bytes_max = BATCH_BYTES >> s->halvings;
 
-	while (rd_bytes(&r).n && (batch.n == 0 || (size_t)(r.p - batch.p) <= BATCH_BYTES))
+	while (rd_bytes(&r).n && (batch.n == 0 || (size_t)(r.p - batch.p) <= bytes_max))
 		batch.n = (size_t)(r.p - batch.p);
 	return batch;
 }

@@ -5,6 +5,9 @@
  * group has other writers, it pauses after each batch, so that they keep three quarters of the
  * leader's time.
  *
+ * A batch needs all its rows unlocked at once, which busy rows may never be. So batches shrink
+ * after a lock timeout, and grow again as they succeed.
+ *
  * Threads: the offline thread; the answer arrives on another, and only calls `wake`.
  */
 #ifndef DROVER_AGENT_REQUEST_OFFLINE_SENDER_H
@@ -30,6 +33,7 @@ struct sender {
 	uint64_t progress_us; /* of the last answer */
 	size_t answered_len;  /* … and the queue's length then */
 	struct err failure;   /* of the last batch; code 0: none */
+	unsigned halvings;    /* of the size of a batch */
 	/* The answer, valid once `answered` is set. */
 	atomic_bool answered;
 	struct err outcome;

@@ -10,7 +10,8 @@ void local_fetch(struct service *svc, const struct local_request *r, struct sql_
 {
 	struct err e;
 
-	if (stream.node == svc->conf->id)
+	/* During an election, a forwarded request can come back to this node. */
+	if (stream.node == svc->conf->id && !result_stream_answers_call(svc, stream.id))
 		result_stream_fetch(svc, r, stream.id, cancel);
 	else if (forward_fetch(svc, stream, cancel, r->done, r->ctx, &e) < 0)
 		r->done(r->ctx, e.code, slice_str(e.text));

@@ -243,6 +243,27 @@ static bool is_requester(const struct job *job, const struct local_request *r,
 	       strcmp(job_user(job), rpc_call_peer(call)->name) == 0;
 }
 
+/* The caller holds the lock. */
+static struct result_stream *find(struct result_streams *all, uint64_t id)
+{
+	struct result_stream *rs = all->first;
+
+	while (rs && rs->id != id)
+		rs = rs->next;
+	return rs;
+}
+
+bool result_stream_answers_call(struct service *svc, uint64_t id)
+{
+	struct result_streams *all = pool_streams(svc->pool);
+
+	pthread_mutex_lock(&all->lock);
+	const struct result_stream *rs = find(all, id);
+	bool answers = rs && rs->job->call;
+	pthread_mutex_unlock(&all->lock);
+	return answers;
+}
+
 /* For a local request or a call. false: it has no such stream. */
 static bool fetch(struct service *svc, uint64_t id, const struct local_request *r,
 		  struct rpc_call *call, bool cancel)
@@ -250,9 +271,7 @@ static bool fetch(struct service *svc, uint64_t id, const struct local_request *
 	struct result_streams *all = pool_streams(svc->pool);
 
 	pthread_mutex_lock(&all->lock);
-	struct result_stream *rs = all->first;
-	while (rs && rs->id != id)
-		rs = rs->next;
+	struct result_stream *rs = find(all, id);
 	bool found = rs && !rs->wanted && is_requester(rs->job, r, call);
 	if (found) {
 		rs->wanted = true;

@@ -55,6 +55,8 @@ void result_stream_finish(struct job *job, int status, struct slice body);
 
 /* Serves RPC_FETCH. */
 void result_stream_call(struct service *svc, struct rpc_call *take_call);
+/* Has this node such a stream, for a request that came by RPC? */
+bool result_stream_answers_call(struct service *svc, uint64_t id);
 /* local_fetch() for a stream of this node. */
 void result_stream_fetch(struct service *svc, const struct local_request *r, uint64_t id,
 			 bool cancel);

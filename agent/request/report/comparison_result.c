@@ -67,6 +67,22 @@ void comparison_result_put(struct service *svc, json_t *take_result)
 	json_decref(take_result);
 }
 
+static void report_generated(struct service *svc, json_t *result)
+{
+	const char *namespace, *table;
+
+	if (json_unpack(result, "{s:{s:s,s:s}}", "generated", "namespace", &namespace, "table",
+			&table))
+		problem_gone(svc->problems, PROBLEM_GENERATED, 0);
+	else
+		problem_found(
+			svc->problems, PROBLEM_GENERATED, 0, 0,
+			"give all nodes the same version of SQLite; each computes the values "
+			"again when it starts, and the next comparison clears this problem",
+			"stored generated columns differ between nodes (table %s in namespace %s)",
+			table, namespace);
+}
+
 void comparison_result_report(struct service *svc)
 {
 	json_t *result = comparison_result_get(svc);
@@ -96,6 +112,7 @@ void comparison_result_report(struct service *svc)
 			      "the data of %s differs from other nodes in namespace %s%s", name,
 			      namespace, count > 1 ? " and others" : "");
 	problem_gone(svc->problems, outvoted ? PROBLEM_SUSPECT : PROBLEM_DIVERGED, 0);
+	report_generated(svc, result);
 	json_decref(result);
 }
 

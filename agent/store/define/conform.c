@@ -63,6 +63,8 @@ static int read_definition(struct connection *c, sqlite3_stmt *stmt, struct slic
 			sql = keep(types, stmt, 0);
 			names = ast_allocate(&types->memory, all * sizeof *names);
 			types->converts = ast_allocate(&types->memory, all);
+			if (types->converts)
+				memset(types->converts, 0, all);
 		}
 		if (!sql.p || !names || !types->converts || !(names[n++] = keep(types, stmt, 2)).p)
 			return no_memory(e);
@@ -114,6 +116,35 @@ int conform_is_computed(struct schema *s, struct schema_table *t, struct slice c
 	uint32_t at = my_table_column(table, column);
 	*ret_is = at < table->columns_n &&
 		  table->columns[at].flags & (MY_STORED | MY_VIRTUAL | MY_NOW_ON_UPDATE);
+	return 0;
+}
+
+int conform_compares(struct schema *s, const char *table, const char *column,
+		     struct conform_comparison *ret_how, struct err *e)
+{
+	const struct listed *row =
+		s->collates ? listing_find(&s->listing, LISTED_TABLE, table) : NULL;
+	struct schema_table *t = NULL;
+	const char *declared = NULL;
+
+	/* Most keys are integers, for which the definition need not be read. */
+	if (row && !(row->flags & LISTED_VIRTUAL))
+		sqlite3_table_column_metadata(s->connection->db, "main", table, column, &declared,
+					      NULL, NULL, NULL, NULL);
+	int code = declared && (!strstr(declared, "INT") || strstr(declared, "TEXT"))
+			   ? schema_table(s, row->name, &t, e)
+			   : 0;
+	if (code || (t && !t->types && (code = load(s->connection, t, e))))
+		return code;
+	*ret_how = (struct conform_comparison){0};
+	uint32_t at = t ? my_table_column(&t->types->table, slice_str(column)) : UINT32_MAX;
+	if (at == UINT32_MAX)
+		return 0;
+	struct my_type type = t->types->table.columns[at].type;
+	enum weights weights = my_type_weights(type);
+	ret_how->weights = weights % WEIGHTS_PAD > WEIGHTS_CODE_POINTS ? weights : WEIGHTS_NONE;
+	ret_how->pads = weights >= WEIGHTS_PAD;
+	ret_how->spills = my_type_spills(type);
 	return 0;
 }
 

@@ -19,6 +19,7 @@
 #define DROVER_AGENT_STORE_DEFINE_CONFORM_H
 
 #include "agent/store/schema.h"
+#include "common/mysql/weights.h"
 
 /* The rows of one statement that need converting. */
 struct conform {
@@ -35,6 +36,17 @@ int conform_run(struct conform *c, struct connection *connection, struct err *e)
 /* Whether the table's rules set the column: it is generated, or has ON UPDATE CURRENT_TIMESTAMP. */
 int conform_is_computed(struct schema *s, struct schema_table *t, struct slice column, bool *ret_is,
 			struct err *e);
+/* Where MySQL compares a column in another way than byte by byte. All is zero unless the table has
+ * format 2. */
+struct conform_comparison {
+	enum weights weights; /* of a string, if SQLite has no such collation */
+	bool pads;	      /* a string's trailing spaces are ignored */
+	bool spills;	      /* a decimal is indexed by an expression: my_type_spills() */
+};
+
+/* The table and the column need not exist. */
+int conform_compares(struct schema *s, const char *table, const char *column,
+		     struct conform_comparison *ret_how, struct err *e);
 void conform_types_free(struct conform_types *types);
 
 #endif

@@ -1,9 +1,11 @@
 #include "agent/store/define/define.h"
 
+#include "agent/store/define/gate.h"
 #include "agent/store/define/portable.h"
 #include "agent/store/define/repeatable.h"
 #include "agent/store/define/replace.h"
 #include "agent/store/define/text.h"
+#include "agent/store/foreign/references.h"
 #include "agent/store/functions/zones.h"
 #include "agent/store/online/request.h"
 #include "agent/store/transaction/claims.h"
@@ -136,16 +138,24 @@ static int count_rows(struct run *run, struct statement *st, struct err *e)
 	return rc == SQLITE_ROW ? 0 : connection_error(run->c, e);
 }
 
+int define_check_references(struct run *run, sqlite3_stmt *pragma, struct err *e)
+{
+	int rc = sqlite3_step(pragma);
+
+	if (rc != SQLITE_ROW)
+		return rc == SQLITE_DONE ? 0 : connection_error(run->c, e);
+	const char *table = (const char *)sqlite3_column_text(pragma, 0);
+	int found = table ? references_have_orphan(&run->ns->schema, table, e) : 1;
+	return found == 1 ? err_set(e, ERR_SQL, DEFINE_ORPHAN_ERROR) : found;
+}
+
 static int read_rows(struct run *run, struct statement *st, struct err *e)
 {
 	if (has_words(sqlite3_sql(st->stmt), "SELECT", "count"))
 		return count_rows(run, st, e);
 	if (!has_words(sqlite3_sql(st->stmt), "PRAGMA", "foreign_key_check"))
 		return err_set(e, ERR_UNSUPPORTED, "a schema change cannot contain a query");
-	int rc = sqlite3_step(st->stmt);
-	if (rc == SQLITE_ROW)
-		return err_set(e, ERR_SQL, DEFINE_ORPHAN_ERROR);
-	return rc == SQLITE_DONE ? 0 : connection_error(run->c, e);
+	return define_check_references(run, st->stmt, e);
 }
 
 int define_run(struct run *run, struct statement *st, struct err *e)
@@ -203,6 +213,8 @@ int define_run_edit(struct run *run, struct slice text, struct err *e)
 		code = replace_table(run->c, text, !run->r->user, &r, e);
 	else if (!code)
 		code = replace_index_name(run->c, text, &r, e);
+	if (!code && r.sql && define_replaces(text))
+		code = gate_admit_replacement(run, text, e);
 	if (!code && r.sql)
 		code = claims_define(run, text,
 				     &(struct statement_tables){{relations_hash(r.table)}, 1}, e);

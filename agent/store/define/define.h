@@ -36,6 +36,8 @@ void define_end(struct run *run);
 
 /* One statement; run->changed is what the client is told. */
 int define_run(struct run *run, struct statement *st, struct err *e);
+/* Runs a prepared PRAGMA foreign_key_check(TABLE). ERR_SQL: a row has no parent. */
+int define_check_references(struct run *run, sqlite3_stmt *pragma, struct err *e);
 /* Whether the text is one of the two that are not passed to SQLite as they are. */
 bool define_edits_schema(struct slice text);
 int define_run_edit(struct run *run, struct slice text, struct err *e);

@@ -6,6 +6,7 @@
 #include "agent/store/sqlite/connection.h"
 #include "common/mysql/temporary.h"
 #include "common/proto/merge.h"
+#include "common/sqlite/sql_derived.h"
 #include "common/sql_token.h"
 
 #include <ctype.h>
@@ -117,7 +118,10 @@ static uint32_t flags_of_text(const char *lower, bool table)
 	       (virtual && (strstr(lower, "fts3") || strstr(lower, "fts4")) ? LISTED_FTS4 : 0) |
 	       (table && strstr(lower, "autoincrement") ? LISTED_AUTOINCREMENT : 0) |
 	       (has_fail(lower) ? LISTED_FAIL : 0) | (strstr(lower, "defer") ? LISTED_DEFER : 0) |
+	       (strstr(lower, "json") || strstr(lower, "->") ? LISTED_JSON : 0) |
 	       (strstr(lower, "references") ? LISTED_REFERENCES : 0) |
+	       (table && strstr(lower, "conflict") && strstr(lower, "ignore") ? LISTED_IGNORE : 0) |
+	       (strstr(lower, "collate") ? LISTED_COLLATE : 0) |
 	       (strstr(lower, "replace") ? LISTED_REPLACE : 0);
 }
 
@@ -165,7 +169,8 @@ static bool row_read(sqlite3_stmt *stmt, struct listed *ret_row)
 		.rowid = sqlite3_column_int64(stmt, ROWID),
 		.flags = kind | flags_of_name(name, kind == LISTED_TABLE) |
 			 flags_of_text(lower, kind == LISTED_TABLE) |
-			 (strcmp(sql, FSDB_VIEW) == 0 ? LISTED_FILES : 0),
+			 (strcmp(sql, FSDB_VIEW) == 0 ? LISTED_FILES : 0) |
+			 (sql_derived_is_suspended(slice_str(sql)) ? LISTED_SUSPENDED : 0),
 		.name_hash = relations_hash(name),
 		.table_hash = relations_hash(table),
 		.content = content_of(stmt),
@@ -384,25 +389,27 @@ static int read_parents(struct listed *row, struct connection *c, struct err *e)
 	return 0;
 }
 
-int listing_is_parent(struct listing *l, struct connection *c, const char *table, bool *ret_is,
-		      struct err *e)
+int listing_next_child(struct listing *l, struct connection *c, const char *table,
+		       const struct listed **child, struct err *e)
 {
-	const uint32_t child = LISTED_TABLE | LISTED_REFERENCES;
+	const uint32_t refers = LISTED_TABLE | LISTED_REFERENCES;
 	uint64_t hash = relations_hash(table);
-	bool before = c->internal, is = false;
+	size_t at = *child ? (size_t)(*child - l->rows) + 1 : 0;
+	bool before = c->internal;
 	int code = 0;
 
+	*child = NULL;
 	c->internal = true;
-	for (struct listed *row = l->rows; row < l->rows + l->n && !code && !is; row++) {
-		if ((row->flags & child) != child)
+	for (; at < l->n && !code && !*child; at++) {
+		struct listed *row = &l->rows[at];
+		if ((row->flags & refers) != refers)
 			continue;
 		if (!row->parents)
 			code = read_parents(row, c, e);
 		for (uint32_t i = 0; i < row->parents_n; i++)
-			is |= row->parents[i] == hash;
+			if (row->parents[i] == hash)
+				*child = row;
 	}
 	c->internal = before;
-	if (!code)
-		*ret_is = is;
 	return code;
 }

@@ -45,8 +45,12 @@ enum listed_flag {
 	LISTED_DEFER = 1 << 11,
 	LISTED_REFERENCES = 1 << 12,
 	LISTED_REPLACE = 1 << 13,
-	LISTED_FTS4 = 1 << 14,	/* or FTS3 */
-	LISTED_FILES = 1 << 15, /* FSDB_VIEW */
+	LISTED_FTS4 = 1 << 14,	    /* or FTS3 */
+	LISTED_FILES = 1 << 15,	    /* FSDB_VIEW */
+	LISTED_SUSPENDED = 1 << 16, /* derived/derived.h */
+	LISTED_JSON = 1 << 17,	    /* "json" or "->" */
+	LISTED_IGNORE = 1 << 18,    /* a table with CONFLICT and IGNORE */
+	LISTED_COLLATE = 1 << 19,
 };
 
 struct listed {
@@ -88,8 +92,9 @@ void listing_watch(struct listing *l, bool on);
 const struct listed *listing_find(const struct listing *l, uint32_t flags, const char *name);
 size_t listing_count(const struct listing *l, uint32_t flag);
 bool listing_has_trigger(const struct listing *l, const char *table);
-/* Does any foreign key name this table as its parent? */
-int listing_is_parent(struct listing *l, struct connection *c, const char *table, bool *ret_is,
-		      struct err *e);
+/* Finds the next table after *child that has a foreign key to this one. *child begins as NULL, and
+ * is NULL again after the last. */
+int listing_next_child(struct listing *l, struct connection *c, const char *table,
+		       const struct listed **child, struct err *e);
 
 #endif

@@ -1,5 +1,6 @@
 #include "agent/store/define/repeatable.h"
 
+#include "agent/store/sqlite/program.h"
 #include "common/proto/record.h"
 #include "common/sql_token.h"
 
@@ -45,43 +46,18 @@ static int check_function(struct run *run, const char *call, bool pure, struct e
 	return code ? code : known ? 0 : refuse_function(name, e);
 }
 
-static int check_step(struct run *run, const char *operation, const char *detail, struct err *e)
+static int check_step(void *run, const struct instruction *in, struct err *e)
 {
+	const char *operation = in->opcode, *detail = in->p4;
 	bool pure = strcmp(operation, "PureFunc") == 0;
 
 	if (pure || strcmp(operation, "Function") == 0)
-		return check_function(run, detail ? detail : "", pure, e);
-	if (strncmp(operation, "Agg", 3) == 0 &&
-	    !(detail && strncmp(detail, "row_number(", 11) == 0))
+		return check_function(run, detail, pure, e);
+	if (strncmp(operation, "Agg", 3) == 0 && strncmp(detail, "row_number(", 11) != 0)
 		return err_set(e, ERR_UNSUPPORTED, "a schema change cannot use aggregates");
 	if (strcmp(operation, "VOpen") == 0 || strcmp(operation, "VUpdate") == 0)
 		return err_set(e, ERR_UNSUPPORTED, "a schema change cannot use virtual tables");
 	return 0;
-}
-
-static int check_program(struct run *run, const char *text, struct err *e)
-{
-	struct connection *c = run->c;
-	sqlite3_stmt *stmt = NULL;
-	bool before = c->internal;
-	char *sql = sqlite3_mprintf("EXPLAIN %s", text);
-	int rc, code;
-
-	if (!sql)
-		return err_set(e, ERR_NOMEM, "no memory to check a schema change");
-	code = connection_prepare(c, sql, &stmt, e);
-	sqlite3_free(sql);
-	if (code)
-		return code;
-	c->internal = true;
-	while (!code && (rc = sqlite3_step(stmt)) != SQLITE_DONE)
-		code = rc == SQLITE_ROW
-			       ? check_step(run, (const char *)sqlite3_column_text(stmt, 1),
-					    (const char *)sqlite3_column_text(stmt, 5), e)
-			       : connection_error(c, e);
-	sqlite3_finalize(stmt);
-	c->internal = before;
-	return code;
 }
 
 /* Whether a table's column of this name holds its rowid. */
@@ -138,7 +114,7 @@ int repeatable_check(struct run *run, const struct statement *st, struct err *e)
 	const char *text = sqlite3_sql(st->stmt);
 	struct slice sql = slice_str(text), word;
 	size_t at = 0;
-	int code = check_program(run, text, e);
+	int code = program_each(run->c, text, check_step, run, e);
 
 	if (code)
 		return code;

@@ -23,7 +23,7 @@
 #include <stdint.h>
 
 #ifndef SQLITE_RESULT_SUBTYPE
-#define SQLITE_RESULT_SUBTYPE 0 /* only newer versions want to be told */
+#define SQLITE_RESULT_SUBTYPE 0x001000000 /* the library may be newer than its header */
 #endif
 
 int functions_register(sqlite3 *db, struct err *e);
@@ -58,6 +58,11 @@ int functions_register_sformat(sqlite3 *db, struct err *e);
 /* my_unlocked(table, rowid) is what `ask` says, in the calling thread; without one, 1. */
 typedef bool functions_is_unlocked(void *ctx, const char *table, int64_t rowid);
 void functions_ask_locks(functions_is_unlocked *ask, void *ctx);
+/* my_duplicate(table, whole_row, key…) is 0, and reports the row with this rowid or primary key to
+ * the calling thread's `watch` (transaction/duplicates.h). If that returns false, it fails. */
+typedef bool functions_duplicate(void *ctx, const char *table, bool whole_row, sqlite3_value **key,
+				 int key_n);
+void functions_watch_duplicates(functions_duplicate *watch, void *ctx);
 int functions_register_lock(sqlite3 *db, struct err *e);
 /* my_store(value, type, column, row): the value as a column of that type stores
  * it, or MySQL's error. `type`: 'int(10) unsigned', 'varchar(20)',
@@ -70,6 +75,9 @@ int functions_register_store(sqlite3 *db, struct err *e);
 /* Beside it, my_check(value, condition, message): the value, or the error if the condition is
  * false.
  */
+/* my_dumped(value, classes, column): the value, or an error if a dump would not restore it
+ * (common/dump_value.h). */
+int functions_register_dumped(sqlite3 *db, struct err *e);
 /* my_keep(list, rowid) is true and remembers the row for a later statement of
  * the request, where my_kept(list) is '[1,2]', once. my_keep(list) forgets what
  * a failed request has left, and is NULL. There are eight lists.
@@ -85,4 +93,9 @@ int functions_register_numbering(sqlite3 *db, struct err *e);
  * statement. */
 #define VARIABLES_ASSIGNED_MAX 32
 int functions_register_variable(sqlite3 *db, struct err *e);
+/* For a statement that may be run again. From the mark on, this thread remembers the old values of
+ * the places, until variable_keep(). variable_undo() puts them back. */
+void variable_mark(void);
+void variable_undo(void);
+void variable_keep(void);
 #endif

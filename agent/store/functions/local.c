@@ -28,6 +28,11 @@ void local_begin(struct slice sql)
 {
 	statement = sql;
 	began_us = 0;
+	local_forget_registers();
+}
+
+void local_forget_registers(void)
+{
 	while (frames) {
 		struct registers *f = frames;
 		frames = f->next;

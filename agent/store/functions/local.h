@@ -19,6 +19,7 @@
 
 /* `sql` is borrowed until the next call. An empty one frees all memory. */
 void local_begin(struct slice sql);
+void local_forget_registers(void);
 /* The time since 1970, which stands still within a statement. */
 uint64_t local_wall_us(void);
 /* A setting as a number, or -1. */

@@ -1,4 +1,4 @@
-/* my_unlocked(table, rowid), for SKIP LOCKED: functions.h. */
+/* my_unlocked() and my_duplicate(), by which statements talk to the row locks: functions.h. */
 #include "agent/store/functions/argument.h"
 #include "agent/store/functions/functions.h"
 
@@ -23,9 +23,33 @@ static void unlocked(sqlite3_context *c, int n, sqlite3_value **values)
 				      locks.ask(locks.ctx, table, sqlite3_value_int64(values[1])));
 }
 
+static _Thread_local struct {
+	functions_duplicate *watch;
+	void *ctx;
+} duplicates;
+
+void functions_watch_duplicates(functions_duplicate *watch, void *ctx)
+{
+	duplicates.watch = watch;
+	duplicates.ctx = ctx;
+}
+
+static void duplicate(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	const char *table = n > 2 ? (const char *)sqlite3_value_text(values[0]) : NULL;
+
+	if (table && duplicates.watch &&
+	    !duplicates.watch(duplicates.ctx, table, sqlite3_value_int(values[1]), values + 2,
+			      n - 2))
+		sqlite3_result_error(c, "the duplicate was found", -1);
+	else
+		sqlite3_result_int(c, 0);
+}
+
 int functions_register_lock(sqlite3 *db, struct err *e)
 {
-	static const struct function_row rows[] = {{"my_unlocked", 2, unlocked, NULL, true}};
+	static const struct function_row rows[] = {{"my_unlocked", 2, unlocked, NULL, true},
+						   {"my_duplicate", -1, duplicate, NULL, true}};
 
-	return functions_add(db, rows, 1, e);
+	return functions_add(db, rows, sizeof rows / sizeof *rows, e);
 }

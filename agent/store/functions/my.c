@@ -27,7 +27,7 @@ int functions_register_my(sqlite3 *db, struct err *e)
 		functions_register_sformat,    functions_register_lock,
 		functions_register_collated,   local_register_functions,
 		queue_register_functions,      many_register,
-		sqlite_collations_register,
+		sqlite_collations_register,    functions_register_dumped,
 	};
 
 	for (size_t i = 0; i < sizeof registers / sizeof registers[0]; i++) {

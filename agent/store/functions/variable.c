@@ -9,6 +9,49 @@ struct assigned {
 	sqlite3_value *values[VARIABLES_ASSIGNED_MAX]; /* NULL: it is NULL */
 };
 
+static _Thread_local struct {
+	bool on;
+	unsigned n;
+	sqlite3_value **places[VARIABLES_ASSIGNED_MAX], *values[VARIABLES_ASSIGNED_MAX];
+} old;
+
+void variable_keep(void)
+{
+	while (old.n)
+		sqlite3_value_free(old.values[--old.n]);
+	old.on = false;
+}
+
+void variable_mark(void)
+{
+	variable_keep();
+	old.on = true;
+}
+
+void variable_undo(void)
+{
+	while (old.n) {
+		sqlite3_value **at = old.places[--old.n];
+		sqlite3_value_free(*at);
+		*at = old.values[old.n];
+	}
+}
+
+/* Frees the value that is being replaced, unless variable_undo() may need it. */
+static void give_up(const struct assigned *a, sqlite3_value **at)
+{
+	bool needed = old.on && (uintptr_t)at - (uintptr_t)a->values < sizeof a->values;
+
+	for (unsigned i = 0; needed && i < old.n; i++)
+		needed = old.places[i] != at;
+	if (needed) {
+		old.places[old.n] = at;
+		old.values[old.n++] = *at;
+	} else {
+		sqlite3_value_free(*at);
+	}
+}
+
 static void assigned_free(void *p)
 {
 	struct assigned *a = p;
@@ -48,7 +91,7 @@ static void variable(sqlite3_context *c, int n, sqlite3_value **values)
 		return;
 	}
 	if (n == 2) {
-		sqlite3_value_free(*at);
+		give_up(sqlite3_user_data(c), at);
 		*at = new;
 	}
 	answer(c, *at);

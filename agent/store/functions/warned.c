@@ -25,6 +25,17 @@ void warned_forget(void)
 	told.bytes_n = 0;
 }
 
+struct warned_mark warned_mark(void)
+{
+	return (struct warned_mark){told.n, told.bytes_n};
+}
+
+void warned_cut(struct warned_mark mark)
+{
+	told.n = mark.n;
+	told.bytes_n = mark.bytes_n;
+}
+
 void warned_mute(bool muted)
 {
 	told.muted = muted;

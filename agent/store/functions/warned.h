@@ -12,6 +12,7 @@
 
 #include <sqlite3.h>
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #define WARNED_MAX 64
@@ -22,6 +23,13 @@ void warned_forget(void);
 /* Drops warnings while the store repeats a statement for its own purposes. */
 void warned_mute(bool muted);
 bool warned_is_muted(void);
+/* To take back the warnings of a statement that is undone and run again. */
+struct warned_mark {
+	uint32_t n;
+	size_t bytes_n;
+};
+struct warned_mark warned_mark(void);
+void warned_cut(struct warned_mark mark);
 void warned_add(unsigned number, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* The same as a note: nothing is wrong. */
 void warned_note(unsigned number, const char *fmt, ...) __attribute__((format(printf, 2, 3)));

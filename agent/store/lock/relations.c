@@ -1,5 +1,6 @@
 #include "agent/store/lock/relations.h"
 
+#include "agent/store/define/conform.h"
 #include "agent/store/sqlite/connection.h"
 #include "common/mysql/weights.h"
 #include "common/proto/record.h"
@@ -24,10 +25,12 @@
 #define SHADOW "SELECT 1 FROM pragma_table_list(?1) WHERE schema='main' AND type='shadow'"
 
 struct loading {
+	struct schema *s;
 	struct connection *c;
 	const struct schema_table *table;
 	struct record_table def;
 	struct relations *r;
+	bool weighs, spills; /* so far in the current foreign key: conform_comparison */
 };
 
 void relations_free(struct relations *r)
@@ -151,11 +154,31 @@ static bool on_unique(struct loading *l, sqlite3_stmt *row)
 		return false;
 	if (place < RELATIONS_WEIGHTS_MAX)
 		key->weights[place] = (uint8_t)weights_named(text_at(row, 2));
+	l->r->secondary |= !sqlite3_column_int(row, 3);
 	if (text_at(row, 4)[0])
 		return !begins || add_computed(l, key, slice_str(text_at(row, 4)));
 	key->folds |= folds(text_at(row, 2));
 	key->primary = sqlite3_column_int(row, 3);
 	return add_part(key, relations_column(&l->def, text_at(row, 1)), text_at(row, 1));
+}
+
+/* Gives the key the names of the parent's collated index. If that has an expression, the names
+ * cannot be computed here. */
+static bool add_weights(struct loading *l, struct relation_key *key, int place, const char *parent,
+			const char *column)
+{
+	struct conform_comparison how;
+	struct err ignored;
+
+	if (conform_compares(l->s, parent, column, &how, &ignored))
+		return false;
+	if (place < RELATIONS_WEIGHTS_MAX)
+		key->weights[place] = (uint8_t)how.weights;
+	l->weighs = (place > 0 && l->weighs) || how.weights;
+	l->spills = (place > 0 && l->spills) || how.spills;
+	key->folds |= l->weighs;
+	key->incomplete |= l->weighs && l->spills;
+	return true;
 }
 
 static bool on_foreign(struct loading *l, sqlite3_stmt *row)
@@ -171,6 +194,8 @@ static bool on_foreign(struct loading *l, sqlite3_stmt *row)
 		sqlite3_table_column_metadata(l->c->db, "main", parent, column, NULL, &collation,
 					      NULL, NULL, NULL);
 	key->folds |= collation && folds(collation);
+	if (!add_weights(l, key, sqlite3_column_int(row, 0), parent, column))
+		return false;
 	return add_part(
 		key, collation ? relations_column(&l->def, text_at(row, 1)) : RELATIONS_NO_COLUMN,
 		column);
@@ -241,7 +266,7 @@ static int ask(struct loading *l, const char *sql, bool (*take)(struct loading *
 
 static int load(struct schema *s, struct loading *l, struct err *e)
 {
-	bool parent = false;
+	const struct listed *child = NULL;
 
 	if (!record_table_decode(buf_slice(&l->table->definition), &l->def))
 		return 0; /* its rows cannot be changed */
@@ -253,8 +278,8 @@ static int load(struct schema *s, struct loading *l, struct err *e)
 	if (!code && s->references)
 		code = ask(l, FOREIGN_KEYS, on_foreign, e);
 	if (!code && s->references)
-		code = listing_is_parent(&s->listing, l->c, l->table->name, &parent, e);
-	if (parent && !add_referenced(l))
+		code = listing_next_child(&s->listing, l->c, l->table->name, &child, e);
+	if (child && !add_referenced(l))
 		code = err_set(e, ERR_NOMEM, "no memory for the keys of %s", l->table->name);
 	return code;
 }
@@ -263,7 +288,7 @@ int relations_load(struct schema *s, struct schema_table *t, struct err *e)
 {
 	if (t->relations)
 		return 0;
-	struct loading l = {.c = s->connection, .table = t, .r = calloc(1, sizeof *l.r)};
+	struct loading l = {.s = s, .c = s->connection, .table = t, .r = calloc(1, sizeof *l.r)};
 	bool before = l.c->internal;
 
 	if (!l.r)

@@ -40,6 +40,7 @@ struct relations {
 	uint64_t table;	   /* the table's own hash */
 	bool shadow;	   /* it belongs to a virtual table */
 	bool referenced;   /* by foreign keys */
+	bool secondary;	   /* it has unique keys besides the primary key */
 	bool hidden_rowid; /* it has a rowid that is not one of its columns */
 	bool rowid_seen;   /* an INSERT trigger may use the rowid, or a client sets huge ones */
 	uint32_t triggers; /* 1 << SQLITE_INSERT etc. for each operation that has some */

@@ -58,7 +58,7 @@ struct value relations_value(struct hook_row *row, int column)
 	if (column == RELATIONS_ROWID)
 		return value_int(row->rowid);
 	struct schema_column *c = &row->table->columns[column];
-	int at = row->after && row->op == SQLITE_UPDATE ? c->update_at : c->row_at;
+	int at = c->at[row->after ? hook_columns_new_image(row->op) : HOOK_OLD];
 	if ((row->after ? sqlite3_preupdate_new : sqlite3_preupdate_old)(row->db, at, &v) ==
 	    SQLITE_OK)
 		return connection_value(schema_value(c, v));

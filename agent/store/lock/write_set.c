@@ -99,7 +99,8 @@ static void add_key(struct write_set *t, const struct relation_key *key, struct 
 		write_set_add(t, WRITE_SET_KEY, key->table, name);
 		return;
 	}
-	t->parent_tables |= relations_bit(key->table);
+	if (row->after)
+		t->parent_tables |= relations_bit(key->table);
 	if (key->incomplete)
 		write_set_table(t, WRITE_SET_KEEPS_KEYS, key->table);
 	else
@@ -118,11 +119,11 @@ static bool add_keys(struct write_set *t, struct hook_row *before, struct hook_r
 		bool kept = op == SQLITE_UPDATE && relations_key_stays(key, before, after);
 		if (op != SQLITE_DELETE && (!kept || (key->foreign && key->incomplete)))
 			add_key(t, key, after);
-		if (op == SQLITE_INSERT || key->foreign)
+		if (op == SQLITE_INSERT)
 			continue;
-		if (!kept)
+		if (!kept && !(key->foreign && (key->incomplete || t->alone)))
 			add_key(t, key, before);
-		removes |= !kept || key->incomplete;
+		removes |= !key->foreign && (!kept || key->incomplete);
 	}
 	return removes;
 }
@@ -147,6 +148,8 @@ void write_set_change(struct write_set *t, struct hook_row *before, struct hook_
 		removes |= add_keys(t, before, after);
 	if (removes)
 		write_set_table(t, WRITE_SET_REMOVES_KEYS, r->table);
+	if (removes && r->secondary && !t->alone)
+		write_set_add(t, WRITE_SET_KEY, r->table, write_set_keys_of_row(old));
 	if (t->step && op != SQLITE_DELETE)
 		sketch_add_row(&t->sketch, after);
 	t->changed_tables |= relations_bit(r->table);
@@ -154,6 +157,49 @@ void write_set_change(struct write_set *t, struct hook_row *before, struct hook_
 	t->removes_parents |= removes && r->referenced;
 	if (before->failed || after->failed)
 		t->failed = err_set(&t->err, ERR_NOMEM, "a changed row could not be read");
+}
+
+/* WRITE_SET_READS: none. */
+static enum write_set_kind lock_after_failure(enum write_set_kind kind, bool removes_parents,
+					      bool by_table)
+{
+	switch (kind) {
+	case WRITE_SET_ROW:
+	case WRITE_SET_SAME_ROW:
+	case WRITE_SET_LOCKS_ROW:
+		return by_table ? WRITE_SET_LOCKS_TABLE : WRITE_SET_LOCKS_ROW;
+	case WRITE_SET_SHARES_ROW:
+		return by_table ? WRITE_SET_SHARES_TABLE : kind;
+	case WRITE_SET_KEY:
+		return removes_parents ? kind : WRITE_SET_READS;
+	case WRITE_SET_PARENT:
+	case WRITE_SET_KEEPS_KEYS:
+	case WRITE_SET_LOCKS_TABLE:
+	case WRITE_SET_SHARES_TABLE:
+		return kind;
+	default:
+		return WRITE_SET_READS;
+	}
+}
+
+void write_set_fail(struct write_set *t)
+{
+	size_t n = t->n, rows_n = 0;
+
+	for (size_t i = 0; i < n; i++)
+		rows_n += t->items[i].kind <= WRITE_SET_SHARES_ROW &&
+			  t->items[i].kind != WRITE_SET_NEW_ROW;
+	t->n = t->rows_n = t->reads_n = 0;
+	t->all = t->overflowed = t->defines = false;
+	for (size_t i = 0; i < n; i++) {
+		struct write_set_item item = t->items[i];
+		enum write_set_kind kind = lock_after_failure(item.kind, t->removes_parents,
+							      rows_n > WRITE_SET_FAILED_MAX);
+		if (kind <= WRITE_SET_PARENT)
+			write_set_add(t, kind, item.table, item.name);
+		else if (kind != WRITE_SET_READS)
+			write_set_table(t, kind, item.table);
+	}
 }
 
 bool write_set_relates(const struct write_set *t, bool late)

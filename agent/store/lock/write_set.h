@@ -12,6 +12,7 @@
 #include "agent/store/lock/sketch.h"
 
 #define WRITE_SET_MAX (1u << 20)
+#define WRITE_SET_FAILED_MAX 65536
 #define WRITE_SET_ALONE_MAX 16384 /* the same while no transaction is open */
 
 enum write_set_kind {
@@ -21,7 +22,7 @@ enum write_set_kind {
 	WRITE_SET_LOCKS_ROW, /* FOR UPDATE */
 	WRITE_SET_SHARES_ROW,
 	WRITE_SET_KEY,	  /* a value of a unique key was added or removed */
-	WRITE_SET_PARENT, /* a new row refers to this value of the table's key */
+	WRITE_SET_PARENT, /* this value of the table's key must neither come nor go */
 	/* The others concern a whole table. */
 	WRITE_SET_REMOVES_KEYS, /* some values of its unique keys were removed */
 	WRITE_SET_KEEPS_KEYS,	/* none may be removed */
@@ -72,6 +73,12 @@ void write_set_change(struct write_set *t, struct hook_row *before, struct hook_
 void write_set_add(struct write_set *t, enum write_set_kind kind, uint64_t table, uint64_t name);
 void write_set_table(struct write_set *t, enum write_set_kind kind, uint64_t table);
 
+/* The request has failed. Leaves the locks on what may have caused that: the rows that it has
+ * found, the parent keys that it has used, and the keys of parents that it could not remove.
+ * Children share their parent's key also when they leave it, so they stay. Above
+ * WRITE_SET_FAILED_MAX rows, tables are locked in place of rows. */
+void write_set_fail(struct write_set *t);
+
 /* Must triggers and foreign keys be off when the same changes are made again, row by row? That is
  * so if they act on other rows, or if a row may come before the one that it refers to. `late`:
  * foreign keys are not checked after each statement. */
@@ -81,6 +88,12 @@ bool write_set_relates(const struct write_set *t, bool late);
 static inline uint64_t write_set_keys_of(uint64_t table)
 {
 	return table + 1;
+}
+
+/* The same for one row of a table with secondary unique keys. Removing one of them locks it. */
+static inline uint64_t write_set_keys_of_row(uint64_t row)
+{
+	return row + 2;
 }
 
 #endif

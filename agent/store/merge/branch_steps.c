@@ -26,8 +26,9 @@ struct branch_transaction {
 	struct branch_transaction *next;
 	uint64_t client, number;
 	uint64_t begun_ms, used_ms;
-	uint64_t version; /* of the state in which its reads hold */
-	struct buf reads; /* for each: the hash of its result, and the request */
+	struct presence *sender; /* of its last step */
+	uint64_t version;	 /* of the state in which its reads hold */
+	struct buf reads;	 /* for each: the hash of its result, and the request */
 	int64_t changes, last_rowid;
 	struct branch_savepoint savepoints[RUN_SAVEPOINTS_MAX];
 	uint32_t savepoints_n;
@@ -51,6 +52,7 @@ static void end(struct branch *b, struct branch_transaction *t)
 	b->transactions_n--;
 	forget_savepoints(t, 0);
 	buf_done(&t->reads);
+	presence_hold(&t->sender, NULL);
 	free(t);
 }
 
@@ -67,7 +69,8 @@ void branch_expire(struct branch *b)
 	for (struct branch_transaction *t = b->transactions, *next; t; t = next) {
 		next = t->next;
 		if (now_ms > t->used_ms + b->o.store.transactions.idle_ms ||
-		    now_ms > t->begun_ms + b->o.store.transactions.total_ms)
+		    now_ms > t->begun_ms + b->o.store.transactions.total_ms ||
+		    presence_is_gone(t->sender))
 			end(b, t);
 	}
 }
@@ -311,6 +314,7 @@ static enum branch_outcome run_step(struct branch *b, struct branch_transaction 
 	char name[NAME_BYTES_MAX];
 
 	t->used_ms = clock_mono_ms();
+	presence_hold(&t->sender, r->sender);
 	if (q->step >= SQL_STEP_COMMIT)
 		return commit(b, t, r, write);
 	if (!reads_hold(b, t))

@@ -2,6 +2,7 @@
 
 #include "agent/store/merge/versions.h"
 #include "common/mark.h"
+#include "common/mysql/weights.h"
 
 #include <inttypes.h>
 
@@ -11,16 +12,40 @@ struct name {
 	const struct value *row;
 	const uint32_t *columns;
 	uint32_t n;
+	const uint8_t *weights; /* of target_link; NULL: strings count as they are spelled */
 };
 
 static struct name own_name(const struct target *s, const struct value *row)
 {
-	return (struct name){slice_str(s->name), row, s->keys, s->keys_n};
+	return (struct name){slice_str(s->name), row, s->keys, s->keys_n, NULL};
 }
 
 static struct name link_name(const struct target_link *l, const struct value *row)
 {
-	return (struct name){buf_slice(&l->key), row, l->columns, l->columns_n};
+	return (struct name){buf_slice(&l->key), row, l->columns, l->columns_n, NULL};
+}
+
+/* The name that all spellings of a key share. It is empty if there is only one spelling. The
+ * spelled name is used as well, since older versions know no other. */
+static struct name collated_name(const struct target_link *l, const struct value *row)
+{
+	struct name name = {buf_slice(&l->key), row, l->columns, 0, l->weights};
+
+	for (uint32_t i = 0; i < l->columns_n; i++)
+		if (l->weights[i])
+			name.n = l->columns_n;
+	return name;
+}
+
+static void add_collated(struct buf *key, enum weights weights, struct slice text)
+{
+	struct buf weighed;
+
+	buf_init(&weighed, key->max);
+	weights_key(weights, text, &weighed);
+	versions_key_add(key, value_blob(buf_slice(&weighed)));
+	key->failed |= !buf_ok(&weighed);
+	buf_done(&weighed);
 }
 
 static bool changes(const struct target *s, enum row_operation operation, const uint32_t *columns,
@@ -47,9 +72,13 @@ static bool put_name(struct resolver *m, struct name name, struct value *params)
 {
 	buf_clear(&m->key);
 	for (uint32_t i = 0; i < name.n; i++) {
-		if (name.row[name.columns[i]].type == VALUE_NULL)
+		struct value v = name.row[name.columns[i]];
+		if (v.type == VALUE_NULL)
 			return false;
-		versions_key_add(&m->key, name.row[name.columns[i]]);
+		if (v.type == VALUE_TEXT && name.weights && name.weights[i])
+			add_collated(&m->key, name.weights[i], v.s);
+		else
+			versions_key_add(&m->key, v);
 	}
 	params[0] = value_int(m->node);
 	params[1] = value_text(name.of);
@@ -78,9 +107,12 @@ int taint_check(struct resolver *m, struct target *s, enum row_operation operati
 {
 	int code = 0;
 
-	for (uint32_t i = 0; operation != ROW_DELETE && i < s->parents_n && code >= 0; i++)
-		if (changes(s, operation, s->parents[i].columns, s->parents[i].columns_n))
-			code = check(m, link_name(&s->parents[i], s->after), false, e);
+	for (uint32_t i = 0; operation != ROW_DELETE && i < s->parents_n && code >= 0; i++) {
+		const struct target_link *l = &s->parents[i];
+		if (changes(s, operation, l->columns, l->columns_n) &&
+		    (code = check(m, link_name(l, s->after), false, e)) == 0)
+			code = check(m, collated_name(l, s->after), false, e);
+	}
 	if (code >= 0 && operation != ROW_DELETE && changes(s, operation, s->keys, s->keys_n))
 		code = check(m, own_name(s, s->after), false, e);
 	if (code >= 0 && operation != ROW_INSERT)
@@ -112,9 +144,12 @@ static int taint_row(struct resolver *m, struct target *s, enum row_operation op
 		code = put(m, own_name(s, s->after), existence, conflict, e);
 	if (!code && existence && operation == ROW_UPDATE)
 		code = put(m, own_name(s, s->before), true, conflict, e);
-	for (uint32_t i = 0; operation != ROW_DELETE && i < s->children_n && !code; i++)
-		if (changes(s, operation, s->children[i].columns, s->children[i].columns_n))
-			code = put(m, link_name(&s->children[i], s->after), true, conflict, e);
+	for (uint32_t i = 0; operation != ROW_DELETE && i < s->children_n && !code; i++) {
+		const struct target_link *l = &s->children[i];
+		if (changes(s, operation, l->columns, l->columns_n) &&
+		    !(code = put(m, link_name(l, s->after), true, conflict, e)))
+			code = put(m, collated_name(l, s->after), true, conflict, e);
+	}
 	return code;
 }
 

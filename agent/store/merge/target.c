@@ -21,6 +21,7 @@ static void links_free(struct target_link *links, uint32_t n)
 		sqlite3_free(links[i].other);
 		buf_done(&links[i].key);
 		free(links[i].columns);
+		free(links[i].weights);
 		sqlite3_finalize(links[i].check);
 	}
 	free(links);
@@ -192,6 +193,7 @@ int target_admit(const struct target *s, enum row_operation operation, struct er
 	"f.id, f.seq"
 
 struct linking {
+	struct schema *schema;
 	struct connection *c;
 	struct target *s;
 	bool is_parent;
@@ -210,14 +212,21 @@ static int add_part(struct linking *k, struct target_link *l, sqlite3_stmt *row,
 {
 	const char *parent = text_of(row, 1), *from = text_of(row, 2), *to = text_of(row, 3);
 	const char *collation = NULL;
+	struct conform_comparison how;
 	int column = target_column(k->s, slice_str(k->is_parent ? to : from));
 
 	if (column < 0)
 		return err_set(e, ERR_SQL, "foreign key mismatch between %s and %s",
 			       text_of(row, 0), parent);
+	if (conform_compares(k->schema, parent, to, &how, e))
+		return e->code;
+	l->weights[l->columns_n] =
+		(uint8_t)(how.weights || !how.pads ? how.weights
+						   : WEIGHTS_CODE_POINTS + WEIGHTS_PAD);
 	l->columns[l->columns_n++] = (uint32_t)column;
 	buf_printf(&l->key, "%s.%s,", parent, to);
-	sqlite3_str_appendf(k->matches, " AND p.\"%w\" = +c.\"%w\"", to, from);
+	sqlite3_str_appendf(k->matches, " AND p.\"%w\"%s = +c.\"%w\"", to,
+			    how.weights ? weights_clause(how.weights) : "", from);
 	if (!k->is_parent) {
 		int64_t to_rowid = 0;
 		sqlite3_str_appendf(k->orphan, " AND c.\"%w\" NOT NULL", from);
@@ -231,6 +240,8 @@ static int add_part(struct linking *k, struct target_link *l, sqlite3_stmt *row,
 	}
 	sqlite3_table_column_metadata(k->c->db, "main", parent, to, NULL, &collation, NULL, NULL,
 				      NULL);
+	if (how.weights)
+		collation = weights_name(how.weights);
 	sqlite3_str_appendf(k->orphan, " AND c.\"%w\" = ? COLLATE \"%w\"", from,
 			    collation ? collation : "BINARY");
 	return 0;
@@ -263,11 +274,12 @@ static int read_link(struct linking *k, struct target_link *l, sqlite3_stmt *row
 	uint32_t n = (uint32_t)sqlite3_column_int(rows, 4);
 
 	*l = (struct target_link){.other = own_sql_text(rows, k->is_parent ? 0 : 1),
-				  .columns = calloc(n, sizeof *l->columns)};
+				  .columns = calloc(n, sizeof *l->columns),
+				  .weights = calloc(n, 1)};
 	buf_init(&l->key, SIZE_MAX);
 	sqlite3_str_reset(k->orphan);
 	sqlite3_str_reset(k->matches);
-	int code = l->other && l->columns ? add_part(k, l, rows, e) : no_memory(e);
+	int code = l->other && l->columns && l->weights ? add_part(k, l, rows, e) : no_memory(e);
 	while (!code && l->columns_n < n && (code = own_sql_step(k->c, rows, e)) == 1)
 		code = add_part(k, l, rows, e);
 	return code ? code : prepare_check(k, l, text_of(rows, 0), text_of(rows, 1), e);
@@ -293,7 +305,8 @@ int target_load_links(struct targets *all, struct target *s, struct err *e)
 {
 	if (s->has_links || !all->ns->schema.references)
 		return 0;
-	struct linking k = {.c = &all->ns->connection,
+	struct linking k = {.schema = &all->ns->schema,
+			    .c = &all->ns->connection,
 			    .s = s,
 			    .orphan = sqlite3_str_new(NULL),
 			    .matches = sqlite3_str_new(NULL)};

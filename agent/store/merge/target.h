@@ -32,7 +32,8 @@ struct target_link {
 	char *other;	/* the other table */
 	struct buf key; /* names the parent's key, equally on both sides */
 	uint32_t *columns, columns_n;
-	bool to_rowid; /* on the child's side: the parent's key is its INTEGER PRIMARY KEY */
+	uint8_t *weights; /* enum weights, by which the parent compares each column */
+	bool to_rowid;	  /* on the child's side: the parent's key is its INTEGER PRIMARY KEY */
 	/* Has a row if the foreign key is violated. Its parameters are the child's primary key (or
 	 * rowid), or on the parent's side the values that were removed. */
 	sqlite3_stmt *check;

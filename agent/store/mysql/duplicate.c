@@ -13,7 +13,8 @@
 
 struct search {
 	char table[256];
-	int columns[COLUMNS_MAX]; /* as the hook counts them */
+	bool has_rowid;
+	uint16_t declared[COLUMNS_MAX], stored[COLUMNS_MAX]; /* positions of the columns */
 	char types[COLUMNS_MAX][TYPE_MAX];
 	int n;
 	bool deleted, found;
@@ -25,8 +26,9 @@ struct search {
 static bool read_columns(struct run *run, const char *names, struct search *s)
 {
 	static const char sql[] =
-		"SELECT count(*) FILTER (WHERE x.hidden <> 2) FROM pragma_table_xinfo(%Q) x, "
-		"pragma_table_xinfo(%Q) c WHERE c.name = %Q AND x.cid < c.cid";
+		"SELECT count(*) << 16 | count(*) FILTER (WHERE x.hidden <> 2) FROM "
+		"pragma_table_xinfo(%Q) x, pragma_table_xinfo(%Q) c WHERE c.name = %Q AND "
+		"x.cid < c.cid";
 	const char *dot = strchr(names, '.');
 	char column[256];
 
@@ -52,8 +54,14 @@ static bool read_columns(struct run *run, const char *names, struct search *s)
 						  NULL, NULL, NULL))
 			return false;
 		snprintf(s->types[s->n], TYPE_MAX, "%s", type ? type : "");
-		s->columns[s->n++] = (int)place;
+		s->declared[s->n] = (uint16_t)(place >> 16);
+		s->stored[s->n++] = (uint16_t)place;
 	}
+	struct schema_table *t = NULL;
+	struct err ignored;
+	if (schema_table(&run->ns->schema, s->table, &t, &ignored) || !t)
+		return false;
+	s->has_rowid = t->rowid;
 	return s->n > 0;
 }
 
@@ -106,7 +114,9 @@ static void on_row(void *ctx, sqlite3 *db, int op, const char *db_name, const ch
 	s->found = s->deleted;
 	for (int i = 0; i < s->n && s->found; i++) {
 		put(s, "-", i > 0);
-		if (sqlite3_preupdate_new(db, s->columns[i], &v) == SQLITE_OK)
+		int at = hook_columns_number(hook_columns_new_image(op), s->has_rowid,
+					     s->declared[i], s->stored[i]);
+		if (sqlite3_preupdate_new(db, at, &v) == SQLITE_OK)
 			put_value(s, s->types[i], v);
 	}
 }

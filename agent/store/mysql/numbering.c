@@ -175,10 +175,8 @@ int numbering_skip(struct run *run, const char *table, int64_t used, struct err 
 }
 
 /* Did it fail at a key that has nothing to do with the number itself? */
-static bool met_key(sqlite3 *db)
+static bool met_key(int code)
 {
-	int code = sqlite3_extended_errcode(db);
-
 	return code == SQLITE_CONSTRAINT_UNIQUE || code == SQLITE_CONSTRAINT_FOREIGNKEY;
 }
 
@@ -216,7 +214,7 @@ int numbering_after(struct run *run, const struct statement *st, int code, struc
 	struct numbering *n = &run->ns->numbering;
 	const struct tally *t = &run->ns->capture.tally;
 
-	if (!is_numbered(run, st) || (code && !met_key(run->c->db)))
+	if (!is_numbered(run, st) || (code && !met_key(run->refusal)))
 		return code;
 	if (code) {
 		int64_t rows = rows_given(sqlite3_sql(st->stmt));

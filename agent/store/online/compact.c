@@ -1,5 +1,6 @@
 #include "agent/store/online/compact.h"
 
+#include "agent/store/digest.h"
 #include "agent/store/sqlite/own_sql.h"
 #include "agent/store/snapshot.h"
 #include "agent/store/sqlite/classify.h"
@@ -21,6 +22,8 @@
 #define STOP_OPS 1000
 #define COPIED_PERCENT 90
 
+#define HAS_COUNTERS "SELECT count(*) FROM sqlite_schema WHERE name = 'sqlite_sequence'"
+
 struct copy {
 	struct worker *w;
 	char dir[STORE_PATH_MAX], path[STORE_PATH_MAX + 16];
@@ -29,8 +32,9 @@ struct copy {
 	struct applier applier;
 	struct dedup dedup;
 	sqlite3_stmt *remember, *forget;
-	uint64_t read;	  /* the log has been read up to here */
-	uint64_t applied; /* the newest entry that has changed the copy */
+	uint64_t read;	    /* the log has been read up to here */
+	uint64_t applied;   /* the newest entry that has changed the copy */
+	bool lost_counters; /* VACUUM has left out sqlite_sequence */
 	/* Set by the store's thread when it has taken the offer: */
 	atomic_bool finished;
 	int code;
@@ -100,6 +104,42 @@ static int copy_snapshot(struct copy *c, struct err *e)
 	return code;
 }
 
+/* VACUUM copies sqlite_sequence only if a table has AUTOINCREMENT. It is part of the replicated
+ * state all the same: digests cover it, and later entries may write to it. */
+static int keep_counter_table(struct copy *c, struct err *e)
+{
+	int64_t in_file = 0, in_copy = 0;
+
+	if (connection_int(&c->w->file, HAS_COUNTERS, 0, &in_file, e) ||
+	    connection_int(&c->connection, HAS_COUNTERS, 0, &in_copy, e))
+		return e->code;
+	c->lost_counters = in_file && !in_copy;
+	return c->lost_counters
+		       ? connection_exec(&c->connection,
+					 "CREATE TABLE drover_counter(id INTEGER PRIMARY KEY "
+					 "AUTOINCREMENT); DROP TABLE drover_counter",
+					 e)
+		       : 0;
+}
+
+static int copy_counters(struct copy *c, struct err *e)
+{
+	sqlite3_stmt *rows = NULL, *insert = NULL;
+	struct connection *from = &c->w->file, *to = &c->connection;
+	int code = connection_exec(to, "BEGIN; DELETE FROM sqlite_sequence", e);
+
+	if (!code)
+		code = connection_prepare(from, "SELECT name, seq FROM sqlite_sequence", &rows, e);
+	if (!code)
+		code = connection_prepare(to, "INSERT INTO sqlite_sequence VALUES(?, ?)", &insert,
+					  e);
+	while (!code && (code = own_sql_step(from, rows, e)) == 1)
+		code = tree_pass(rows, to, insert, e);
+	sqlite3_finalize(rows);
+	sqlite3_finalize(insert);
+	return code ? code : connection_exec(to, "COMMIT", e);
+}
+
 static int open_copy(struct copy *c, struct err *e)
 {
 	const struct store *s = c->w->ns->store;
@@ -114,6 +154,7 @@ static int open_copy(struct copy *c, struct err *e)
 	if (connection_open(to, &o, e) || applier_init(&c->applier, to, 0, e) ||
 	    applier_set_rules(to, false, e) ||
 	    connection_exec(to, "PRAGMA journal_mode=OFF; PRAGMA secure_delete=OFF", e) ||
+	    keep_counter_table(c, e) ||
 	    connection_int(to, "SELECT applied FROM drover_meta", 0, &applied, e) ||
 	    connection_prepare(to, DEDUP_REMEMBER, &c->remember, e) ||
 	    connection_prepare(to, DEDUP_FORGET, &c->forget, e))
@@ -146,10 +187,11 @@ static int apply_entry(void *copy, uint64_t index, uint64_t term, struct slice p
 	c->applied = index;
 	int code = applier_run(&c->applier, payload, index, &c->dedup, &done, e);
 	return code ? code
-		    : own_sql_run(&c->connection, e,
-				  "UPDATE drover_meta SET applied=%llu, term=%llu, hlc=%llu",
-				  (unsigned long long)index, (unsigned long long)term,
-				  (unsigned long long)done.hlc_us);
+		    : own_sql_run(
+			      &c->connection, e,
+			      "UPDATE drover_meta SET applied=%llu, term=%llu, hlc=%llu WHERE id=1",
+			      (unsigned long long)index, (unsigned long long)term,
+			      (unsigned long long)done.hlc_us);
 }
 
 /* Applies what has been flushed to the namespace's file, at least up to entry `least`, and syncs.
@@ -171,14 +213,34 @@ static int catch_up(struct copy *c, uint64_t least, struct err *e)
 	return code ? code : connection_exec(&c->connection, "COMMIT", e);
 }
 
+/* The worker waits meanwhile, so its connection may be used. */
+static int complete(struct namespace *ns, struct copy *c, struct err *e)
+{
+	char wanted[33], got[33];
+
+	if (catch_up(c, ns->applied > c->applied ? ns->applied : 0, e))
+		return e->code;
+	if (c->applied != ns->applied)
+		return err_set(e, ERR_STALE, "the copy is at entry %llu instead of %llu",
+			       (unsigned long long)c->applied, (unsigned long long)ns->applied);
+	if ((c->lost_counters && copy_counters(c, e)) ||
+	    digest_definitions(&c->w->file, wanted, e) ||
+	    digest_definitions(&c->connection, got, e))
+		return e->code;
+	if (strcmp(wanted, got) != 0)
+		return err_set(
+			e, ERR_UNSUPPORTED,
+			"SQLite %s has changed the schema while copying the file, so the file "
+			"stays as it is; please report this",
+			sqlite3_libversion());
+	return 0;
+}
+
 static int take_offer(struct namespace *ns, struct copy *c, struct err *e)
 {
 	bool begun = false;
 
-	c->code = catch_up(c, ns->applied > c->applied ? ns->applied : 0, &c->err);
-	if (!c->code && c->applied != ns->applied)
-		c->code = err_set(&c->err, ERR_STALE, "the copy is at entry %llu instead of %llu",
-				  (unsigned long long)c->applied, (unsigned long long)ns->applied);
+	c->code = complete(ns, c, &c->err);
 	close_copy(c);
 	if (!c->code)
 		c->code = files_replace(ns, c->path, &begun, &c->err);

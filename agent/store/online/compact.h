@@ -5,6 +5,9 @@
  * 3. When few are left, it offers the copy to the store's thread. At its next flush that applies
  * the rest, and puts the copy in the file's place (files_replace() in state.h).
  *
+ * Nodes rewrite their files at different times, so the copy must have the file's digest. It is
+ * given up if its schema differs.
+ *
  * Connections that are open keep reading the old file, which stays as it was at that moment. They
  * are replaced before their next transaction (connection_is_replaced()).
  *

@@ -4,6 +4,7 @@
 #include "agent/store/state.h"
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/thread.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -46,11 +47,10 @@ static int start_worker(struct namespace *ns, struct err *e)
 		return o->works ? 0 : err_set(e, ERR_BUSY, "the namespace is being closed");
 	if (o->joinable)
 		pthread_join(o->worker, NULL);
-	int rc = pthread_create(&o->worker, NULL, worker_thread, ns);
+	int rc = thread_start(&o->worker, "schema", worker_thread, ns);
 	o->joinable = o->works = rc == 0;
 	if (rc)
 		return err_sys(e, ERR_NOMEM, rc, "cannot start a thread for the schema change");
-	pthread_setname_np(o->worker, "schema");
 	return 0;
 }
 

@@ -1,5 +1,7 @@
 #include "agent/store/online/request.h"
 
+#include "agent/store/define/define.h"
+#include "agent/store/define/gate_rows.h"
 #include "agent/store/define/text.h"
 #include "agent/store/sqlite/own_sql.h"
 #include "agent/store/online/swap.h"
@@ -46,6 +48,16 @@ static void clear_script(struct store_request *r)
 	buf_init(&r->script, SQL_REQUEST_BYTES_MAX);
 }
 
+bool online_continues_vacuum(struct namespace *ns, struct store_request *r)
+{
+	if (r->change == CHANGE_PREPARED)
+		return begins_with_vacuum(r->sql);
+	if (!ns->online.change || !begins_with_vacuum(r->sql))
+		return false;
+	clear_script(r);
+	return online_script_of(ns, store_online_request(r->sql), &r->script);
+}
+
 /* The script differs for each request, so that no node takes an earlier VACUUM for this one. */
 static void admit_vacuum(struct namespace *ns, struct store_request *r)
 {
@@ -68,6 +80,19 @@ static void admit_vacuum(struct namespace *ns, struct store_request *r)
 	set_busy(r, CHANGE_TO_PREPARE);
 }
 
+/* The statements will run on an empty table, where this check would find nothing. */
+static int admit_rows(struct namespace *ns, struct store_request *r)
+{
+	struct sql_cursor cursor;
+	struct sql_statement q;
+	int code = 0;
+
+	sql_cursor_init(&cursor, r->sql);
+	while (!code && sql_cursor_next(&cursor, &q) == 1)
+		code = gate_rows_admit_stored(ns, q.text, true, &r->err);
+	return code;
+}
+
 int online_admit(struct batch *b, struct store_request *r, struct online_run *o, struct err *e)
 {
 	struct namespace *ns = b->ns;
@@ -75,7 +100,7 @@ int online_admit(struct batch *b, struct store_request *r, struct online_run *o,
 	int code = 0;
 
 	o->draft = NULL;
-	o->checks_references = o->reads_rows = false;
+	o->reads_rows = false;
 	if (ns->store->node.flush && r->sql->mode != SQL_READ && begins_with_vacuum(r->sql)) {
 		o->table[0] = 0;
 		admit_vacuum(ns, r);
@@ -98,6 +123,8 @@ int online_admit(struct batch *b, struct store_request *r, struct online_run *o,
 		o->table[0] = 0;
 		return code;
 	}
+	if ((r->status = admit_rows(ns, r)))
+		return 0;
 	if (ns->speculative || b->payload->len > ns->capture.start) {
 		r->needs_flush = true;
 		set_busy(r, r->change);
@@ -119,7 +146,7 @@ int online_query(struct run *run, struct statement *st, struct err *e)
 	struct buf noted;
 
 	if (slice_begins(text, "PRAGMA foreign_key_check")) {
-		o->checks_references = true;
+		buf_append(&o->checks, text.p, text.n + 1);
 	} else if (slice_begins(text, "SELECT count(*)")) {
 		run->changed = o->draft ? (int64_t)o->draft->rows : 0;
 	} else if (!o->draft) {
@@ -181,10 +208,25 @@ static int forget_schema(struct run *run, struct err *e)
 	return schema_load(&run->ns->schema, e);
 }
 
+static int run_checks(struct run *run, const struct buf *checks, struct err *e)
+{
+	int code = buf_ok(checks) ? 0 : err_set(e, ERR_NOMEM, "no memory to check foreign keys");
+
+	for (size_t at = 0; !code && at < checks->len;) {
+		const char *sql = (const char *)checks->data + at;
+		sqlite3_stmt *stmt = NULL;
+		code = connection_prepare(run->c, sql, &stmt, e);
+		if (!code)
+			code = define_check_references(run, stmt, e);
+		sqlite3_finalize(stmt);
+		at += strlen(sql) + 1;
+	}
+	return code;
+}
+
 static int use_draft(struct run *run, const struct trees *old, struct err *e)
 {
 	const struct draft *d = run->online->draft;
-	int64_t orphans = 0;
 
 	/* Something else has changed what the statements do. */
 	if (!script_matches(d->script, payload_of(run))) {
@@ -194,11 +236,8 @@ static int use_draft(struct run *run, const struct trees *old, struct err *e)
 	int code = swap_end(run->c, old, d, e);
 	if (!code)
 		code = forget_schema(run, e);
-	if (!code && run->online->checks_references)
-		code = own_sql_int(run->c, &orphans, e,
-				   "SELECT 1 FROM pragma_foreign_key_check(%Q)", d->result.name);
-	if (!code && orphans)
-		code = err_set(e, ERR_SQL, "%s", DEFINE_ORPHAN_ERROR);
+	if (!code)
+		code = run_checks(run, &run->online->checks, e);
 	return code || !d->script->copies ? code : send_sequence(run, &d->result, e);
 }
 
@@ -208,6 +247,7 @@ int online_run(struct run *run)
 	struct trees old = {0};
 	int code = run_write_ready(run, &r->err);
 
+	buf_init(&run->online->checks, SQL_REQUEST_BYTES_MAX);
 	connection_limit(run->c, 0);
 	run->schema_changed = true;
 	if (!code)
@@ -218,6 +258,7 @@ int online_run(struct run *run)
 		code = run_request(run);
 	if (!code)
 		code = run->online->draft ? use_draft(run, &old, &r->err) : end_trial(run);
+	buf_done(&run->online->checks);
 	trees_done(&old);
 	return r->status = code;
 }

@@ -20,10 +20,14 @@
 struct online_run {
 	char table[SCRIPT_NAME_MAX]; /* "": the request is an ordinary one */
 	const struct draft *draft;   /* NULL: the trial */
-	bool checks_references;
+	struct buf
+		checks;	 /* the texts of foreign key checks, each with its NUL, for the new table */
 	bool reads_rows; /* in a way that the script does not show */
 };
 
+/* Whether this is a VACUUM whose work has begun. Its plan must not count as outdated: the work
+ * would start again after every schema change, and might never end. */
+bool online_continues_vacuum(struct namespace *ns, struct store_request *r);
 /* Fills *o. If it sets r->status, the request is not to run now. An error concerns the batch. */
 int online_admit(struct batch *b, struct store_request *r, struct online_run *o, struct err *e);
 /* Instead of run_request(). A successful trial ends with ERR_BUSY. */

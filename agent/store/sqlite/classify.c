@@ -75,13 +75,11 @@ static void note_change(struct statement_tables *r, const char *table)
 {
 	uint64_t hash = relations_hash(table);
 
-	for (uint32_t i = 0; i < r->n && i < STATEMENT_TABLES_MAX; i++)
-		if (r->tables[i] == hash)
-			return;
+	if (statement_tables_include(r, 0, hash))
+		return;
 	if (r->n < STATEMENT_TABLES_MAX)
 		r->tables[r->n] = hash;
-	if (r->n <= STATEMENT_TABLES_MAX)
-		r->n++;
+	r->n++;
 }
 
 static int authorize_pragma(struct connection *c, const char *name, const char *argument)

@@ -10,6 +10,7 @@
 #include "agent/store/sqlite/replacing.h"
 #include "agent/store/sqlite/spill.h"
 #include "common/clock.h"
+#include "common/sqlite/stored_schema.h"
 #include "common/thread_priority.h"
 #include "agent/store/functions/collation/collation.h"
 
@@ -187,6 +188,8 @@ static int open_held(struct connection *c, const struct connection_options *o, s
 		goto fail;
 	return 0;
 fail:
+	if (e->code == ERR_CORRUPT) /* setting the cache size reads the schema */
+		stored_schema_explain(c->db, e);
 	connection_close(c);
 	return e->code;
 }

@@ -9,9 +9,12 @@
 /* SQLite 3.40 puts a Bloom filter before the indexes that it makes for a join. It takes texts of
  * other lengths for different, and so misses 'the' for 'thé'. Newer versions have mended that. */
 #define BLOOM_FILTER 0x00080000
+/* Only some builds have sqlite_stat4, which ANALYZE would create on those nodes alone. */
+#define STAT4 0x00000800
 
 void optimizations_set(sqlite3 *db, bool is_long)
 {
 	sqlite3_test_control(SQLITE_TESTCTRL_OPTIMIZATIONS, db,
-			     SEEK_SCAN | BLOOM_FILTER | (is_long ? FACTOR_OUT_CONSTANTS : 0));
+			     STAT4 | SEEK_SCAN | BLOOM_FILTER |
+				     (is_long ? FACTOR_OUT_CONSTANTS : 0));
 }

@@ -1,6 +1,7 @@
 #include "agent/store/sqlite/release.h"
 
 #include "common/clock.h"
+#include "common/thread.h"
 
 #include <fcntl.h>
 #include <pthread.h>
@@ -32,7 +33,6 @@ static void *shorten(void *descriptor)
 {
 	int fd = (int)(intptr_t)descriptor;
 
-	pthread_setname_np(pthread_self(), "release");
 	for (off_t size = wait_until_alone(fd) ? lseek(fd, 0, SEEK_END) : 0; size > STEP_BYTES;) {
 		uint64_t began_us = clock_mono_us();
 		if (ftruncate(fd, size -= STEP_BYTES) != 0)
@@ -49,7 +49,7 @@ void release_file(int take_fd)
 	struct stat s;
 
 	if (fstat(take_fd, &s) == 0 && s.st_nlink == 0 && s.st_size > SMALL_BYTES &&
-	    pthread_create(&thread, NULL, shorten, (void *)(intptr_t)take_fd) == 0)
+	    thread_start(&thread, "release", shorten, (void *)(intptr_t)take_fd) == 0)
 		pthread_detach(thread);
 	else
 		close(take_fd);

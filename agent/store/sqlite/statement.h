@@ -39,6 +39,16 @@ struct statement_tables {
 	uint32_t n; /* STATEMENT_TABLES_MAX + 1: all tables */
 };
 
+/* Whether the table may be among them, not counting the first `skipped`. */
+static inline bool statement_tables_include(const struct statement_tables *set, uint32_t skipped,
+					    uint64_t table)
+{
+	for (uint32_t i = skipped; i < set->n && i < STATEMENT_TABLES_MAX; i++)
+		if (set->tables[i] == table)
+			return true;
+	return set->n > STATEMENT_TABLES_MAX;
+}
+
 struct statement {
 	sqlite3_stmt *stmt;
 	enum statement_kind kind;

@@ -3,6 +3,7 @@
 #include "agent/store/lock/relations.h"
 #include "agent/store/run.h"
 #include "agent/store/sqlite/classify.h"
+#include "agent/store/sqlite/own_sql.h"
 #include "agent/store/state.h"
 #include "agent/store/statistics/sample.h"
 #include "common/clock.h"
@@ -396,12 +397,40 @@ static int run_sampled(struct run *run, struct slice sql, struct err *e)
 	return code;
 }
 
+/* Each node runs SQLite's ANALYZE, whose versions round differently and count the rows of their own
+ * partial indexes. So the leader's figures follow. */
+static int send_figures(struct gathering *g, struct err *e)
+{
+	struct connection *c = g->run->c;
+	sqlite3_stmt *rows = NULL;
+
+	if (!has_statistics(c))
+		return 0;
+	int code =
+		connection_prepare(c,
+				   "SELECT printf('" ANALYZE_INSERT "(%Q,%Q,%Q)', tbl, idx, stat) "
+				   "FROM sqlite_stat1",
+				   &rows, e);
+	if (!code) {
+		/* A replica with filters skips the ANALYZE, and so may lack the table. */
+		capture_text(&g->run->ns->capture, slice_str(ANALYZE_CREATE));
+		capture_text(&g->run->ns->capture, slice_str(ANALYZE_DELETE " NOT NULL"));
+	}
+	while (code >= 0 && (code = own_sql_step(c, rows, e)) == 1)
+		capture_text(&g->run->ns->capture, connection_column(rows, 0).s);
+	sqlite3_finalize(rows);
+	return code ? code : send(g, ANALYZE_LOAD, e);
+}
+
 int statistics_run(struct run *run, struct statement *st, struct err *e)
 {
 	struct slice sql = slice_str(sqlite3_sql(st->stmt));
 
 	if (slice_eq(sql, slice_str(ANALYZE_STALE)) || slice_begins(sql, ANALYZE_SAMPLED))
 		return run_sampled(run, sql, e);
+	struct gathering g = {.run = run};
 	int code = run_schema(run, st, e);
-	return code ? code : announce(&(struct gathering){.run = run}, e);
+	if (!code)
+		code = send_figures(&g, e);
+	return code ? code : announce(&g, e);
 }

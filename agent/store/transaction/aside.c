@@ -1,5 +1,6 @@
 #include "agent/store/transaction/aside.h"
 
+#include "agent/store/define/planned.h"
 #include "agent/store/execute.h"
 #include "agent/store/state.h"
 #include "agent/store/transaction/aside_state.h"
@@ -23,7 +24,7 @@ static void forget_run(struct aside *a)
 	buf_done(&a->records);
 	buf_done(&a->results);
 	guards_cut(&a->guards, 0);
-	a->unfit = a->too_large = false;
+	a->unfit = a->refused = a->too_large = false;
 }
 
 static void let_go(struct aside *a)
@@ -217,7 +218,10 @@ static void begin(struct namespace *ns, struct store_request *r)
 
 	if (find_or_make(ns, r, &t))
 		return;
-	int code = a->tries ? lock_tables(t, r, &e) : 0;
+	/* The schema may have changed since the try on the writer, which then reports that. */
+	int code = planned_check(r->sql, ns->defined, &e);
+	if (!code && a->tries)
+		code = lock_tables(t, r, &e);
 	if (!code)
 		code = pin(a, ns, r->sql, &e);
 	if (!code)
@@ -320,6 +324,28 @@ static bool has_written(const struct transaction *t, const struct aside *a)
 	       (a->step && !write_set_only_reads(&a->write_set));
 }
 
+static void lock_refusal(struct transaction *t, struct store_request *r)
+{
+	struct aside *a = r->aside;
+
+	write_set_fail(&a->write_set);
+	guards_cut(&a->guards, 0);
+	if (!is_current(t, a)) {
+		detach(t);
+		try_again(r);
+		return;
+	}
+	int code = claims_admit(t->ns, t, r, &a->write_set, &r->err);
+	if (!code) {
+		code = locks_take(&t->ns->transactions.locks, &a->write_set, &t->owner,
+				  (struct lock_moment){.records = (uint32_t)t->rows}, &r->err);
+		locks_undo(&t->owner, t->rows);
+		detach(t);
+	}
+	if (code)
+		r->status = code;
+}
+
 /* false: the request is answered already, or needs another try. */
 static bool takes_effect(struct transaction *t, struct store_request *r)
 {
@@ -334,6 +360,10 @@ static bool takes_effect(struct transaction *t, struct store_request *r)
 		return false;
 	}
 	give_results(r);
+	if (a->refused) {
+		lock_refusal(t, r);
+		return false;
+	}
 	if (r->status || !changed) {
 		detach(t);
 		return false;

@@ -86,6 +86,7 @@ static int run(struct aside *a, struct namespace *ns, struct store_request *r)
 	a->last_rowid = run.last_rowid;
 	/* At SERIALIZABLE a refusal needs locks, which only the writer can give it. */
 	a->unfit |= code == ERR_SQL && a->step && isolation_of(r->sql) == ISOLATION_SERIALIZABLE;
+	a->refused = code == ERR_SQL && a->step && run.refused;
 	a->unfit |= run.schema_changed || a->write_set.defines || a->write_set.virtual ||
 		    a->write_set.failed;
 	run_done(&run);

@@ -30,6 +30,7 @@ struct aside {
 	struct pinned *pinned;
 	/* Output of the run: */
 	bool unfit;
+	bool refused;	    /* a step has failed, and keeps some of its locks */
 	bool too_large;	    /* for an entry, or for memory */
 	struct buf records; /* head, BEGIN, items */
 	size_t items_at;

@@ -4,6 +4,7 @@
 #include "agent/store/lock/held.h"
 #include "agent/store/sqlite/meter.h"
 #include "agent/store/state.h"
+#include "agent/store/transaction/duplicates.h"
 #include "agent/store/transaction/guards.h"
 #include "agent/store/transaction/partial.h"
 #include "agent/store/transaction/probe.h"
@@ -19,10 +20,13 @@ struct claim {
 	struct rd params;
 	struct write_set *set;
 	enum isolation level;
-	bool locking;  /* a locking read */
-	bool protects; /* it locks what it reads, and the absence of other rows */
-	bool missed;   /* uncommitted rows might match one of its finders */
-	bool guarded;  /* it runs aside, and has guards for all of them */
+	bool locking;	   /* a locking read */
+	bool protects;	   /* it locks what it reads, and the absence of other rows */
+	bool missed;	   /* uncommitted rows might match one of its finders */
+	bool guarded;	   /* it runs aside, and has guards for all of them */
+	bool finds_causes; /* it locks the rows that make it fail or skip a row */
+	struct duplicates duplicates;
+	uint64_t targets_n; /* lock_targets(); UINT64_MAX: not known */
 	/* Of the finder that is running. */
 	bool takes, exclusive;
 	uint64_t found_n, found_sum;
@@ -220,6 +224,32 @@ static bool add_trigger_locks(struct claim *k)
 	return f->trigger_locks.n || f->trigger_shares.n;
 }
 
+/* Locks the rows that an UPDATE or DELETE matches, also those that it does not get to change. */
+static int lock_targets(struct claim *k, struct err *e)
+{
+	int code = 0;
+
+	for (uint32_t i = 0; i < k->footprint->finders_n && !code; i++) {
+		const struct finder *f = &k->footprint->finders[i];
+		if (f->stmt && f->role == FINDER_TARGET && !(code = find(k, f, true, e)))
+			k->targets_n = k->found_n;
+	}
+	return code == ERR_SQL ? 0 : code;
+}
+
+static int find_causes(struct claim *k, bool failed, struct err *e)
+{
+	struct run *run = k->run;
+	int code = failed && run->step && k->targets_n == UINT64_MAX ? lock_targets(k, e) : 0;
+
+	if (!code)
+		code = duplicates_find(&k->duplicates, failed, k->targets_n, e);
+	/* Otherwise the locks are checked when the request ends. */
+	if (code || !failed || run->step)
+		return code;
+	return claims_admit(run->ns, NULL, run->r, k->set, e);
+}
+
 static int before(struct claim *k, struct err *e)
 {
 	const struct footprint *f = k->footprint;
@@ -310,6 +340,9 @@ static int after(struct claim *k, int status, bool has_rows, struct err *e)
 	}
 	if (!code && refused)
 		code = probe_write(k->run, k->st, &own);
+	if (!code && k->finds_causes)
+		code = find_causes(k, status != 0, &own);
+	k->run->refused = writes && status;
 	/* More rows may match now than a moment ago. */
 	if (!code && !status && k->locking && !writes && f->timed)
 		code = find_again(k, true, &own);
@@ -339,17 +372,28 @@ int claims_run(struct run *run, struct statement *st, struct rd params, claims_e
 			  .params = params,
 			  .set = ns->capture.write_set,
 			  .level = isolation_of(run->r->sql),
-			  .locking = locking};
+			  .locking = locking,
+			  .duplicates = {.run = run,
+					 .st = st,
+					 .params = params,
+					 .set = ns->capture.write_set},
+			  .targets_n = UINT64_MAX};
 	size_t rows_before = k.set->rows_n;
 	k.protects = locking ? k.level != ISOLATION_READ_COMMITTED && !k.footprint->skips_locked
 			     : writes && k.level >= ISOLATION_REPEATABLE_READ;
+	/* A step at SERIALIZABLE locks whole tables instead. */
+	k.finds_causes =
+		writes && (run->step ? k.level != ISOLATION_SERIALIZABLE : !ns->store->aside);
 	functions_ask_locks(locking ? is_unlocked : NULL, &k);
 	if (ns->store->aside)
 		claim_aside(&k);
 	else if (writes || locking)
 		code = before(&k, e);
+	if (!code && k.finds_causes && (k.footprint->ignores || k.footprint->trigger_skips_row))
+		code = lock_targets(&k, e);
 	if (!code) {
-		code = execute(run, st, e);
+		code = k.finds_causes ? duplicates_execute(&k.duplicates, execute, e)
+				      : execute(run, st, e);
 		code = after(&k, code, k.set->rows_n > rows_before, e);
 	}
 	functions_ask_locks(NULL, NULL);

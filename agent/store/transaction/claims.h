@@ -7,6 +7,8 @@
  *   - from REPEATABLE READ on, a write shares the rows that its subqueries read;
  *   - both then also protect the absence of other rows (guards.h); at SERIALIZABLE so does the
  *     WHERE of an UPDATE or DELETE;
+ *   - a write that fails or skips rows locks the rows that it matches, and its duplicates
+ *     (duplicates.h); a failed step keeps these locks;
  *   - what has no finder, or a very expensive one, is locked by table.
  *
  * The writer connection shows no uncommitted rows of others, but a statement must wait for those

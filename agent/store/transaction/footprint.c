@@ -38,6 +38,8 @@ void footprint_free(struct footprint *f)
 	free(f->trigger_tables.tables);
 	free(f->trigger_locks.tables);
 	free(f->trigger_shares.tables);
+	free(f->trigger_ignores.tables);
+	sqlite3_finalize(f->reporting);
 	free(f);
 }
 
@@ -91,12 +93,14 @@ static bool read_words(struct footprint *f, const struct statement *st)
 		upsert |= token_is_word(t, "CONFLICT");
 		f->ignores |= token_is_word(t, "IGNORE") || token_is_word(t, "NOTHING") ||
 			      (upsert && token_is_word(t, "WHERE"));
+		f->or_ignore |=
+			token_is_word(t, "OR") && token_is_word(token_peek(sql, at), "IGNORE");
 		f->skips_locked |= token_is_word(t, "my_unlocked");
 		f->timed |= token_is_any(t, clocks);
 	}
 	if (f->ignores && !upsert && token_is_word(token_peek(sql, 0), "INSERT"))
 		f->given_n = count_given(sql);
-	f->chooses = upsert;
+	f->chooses = f->upserts = upsert;
 	return queries;
 }
 
@@ -128,13 +132,48 @@ static uint32_t count_unique_keys(const struct schema_table *t)
 	return n;
 }
 
+static int find_ignoring_constraint(struct schema *s, struct statement *st, struct err *e)
+{
+	struct footprint *f = st->footprint;
+	sqlite3_stmt *tables = NULL;
+	int rc;
+
+	if (!(s->listing.flags & LISTED_IGNORE) || st->kind != STATEMENT_WRITE || !st->changes.n)
+		return 0;
+	int code = connection_prepare(s->connection,
+				      "SELECT name, sql FROM sqlite_schema WHERE type='table' AND "
+				      "sql LIKE '%conflict%ignore%'",
+				      &tables, e);
+	if (code)
+		return code;
+	while ((rc = sqlite3_step(tables)) == SQLITE_ROW) {
+		uint64_t table = relations_hash_name(connection_column(tables, 0).s);
+		struct slice sql = connection_column(tables, 1).s;
+		bool ignores = false;
+		size_t at = 0;
+		for (struct token t; (t = token_next(sql, &at)).kind != TOKEN_END;)
+			ignores |= token_is_word(t, "CONFLICT") &&
+				   token_is_word(token_peek(sql, at), "IGNORE");
+		f->table_ignores |= ignores && table == st->changes.tables[0];
+		if (ignores && !footprint_list_add(&f->trigger_ignores, table))
+			code = err_set(e, ERR_NOMEM, "no memory for a statement's tables");
+	}
+	f->ignores = f->table_ignores;
+	if (rc != SQLITE_DONE)
+		code = connection_error(s->connection, e);
+	sqlite3_finalize(tables);
+	return code;
+}
+
 static int analyse(struct schema *s, struct statement *st, struct err *e)
 {
 	struct footprint *f = st->footprint;
 	struct schema_table *target = NULL;
+	int code = find_ignoring_constraint(s, st, e);
 	bool queries = read_words(f, st);
-	int code = st->inserts ? schema_table(s, st->inserts, &target, e) : 0;
 
+	if (!code && st->inserts)
+		code = schema_table(s, st->inserts, &target, e);
 	if (!code && target)
 		code = relations_load(s, target, e);
 	if (code)

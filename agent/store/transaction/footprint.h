@@ -60,6 +60,9 @@ struct footprint {
 	bool plain_insert; /* INSERT … VALUES without triggers: it succeeds in full or fails */
 	bool ignores;	   /* it may skip rows because of keys */
 	uint32_t given_n;  /* … of so many in its VALUES; 0: the number is not known */
+	bool or_ignore, table_ignores; /* … by OR IGNORE; by a constraint's ON CONFLICT IGNORE */
+	bool upserts;
+	sqlite3_stmt *reporting; /* duplicates.h: the form that runs if it `ignores`; or NULL */
 	/* An upsert into a table with several unique keys. It updates the row with one key only if
 	 * no row has an earlier one. */
 	bool chooses;
@@ -73,6 +76,8 @@ struct footprint {
 	bool scans; /* it loops over a table, or has triggers or cascades */
 	struct table_list tables, trigger_tables;
 	struct table_list trigger_locks, trigger_shares; /* read under a locking clause */
+	struct table_list trigger_ignores; /* rows may be skipped, and it is not reported which */
+	bool trigger_skips_row;		   /* RAISE(IGNORE) */
 };
 
 /* Sets st->footprint, for a query or a write. */

@@ -1,9 +1,10 @@
-/* Reads a statement's bytecode: https://www.sqlite.org/opcode.html */
+/* Reads a statement's bytecode. */
 #include "agent/store/transaction/footprint_state.h"
 
-#include <string.h>
+#include "agent/store/sqlite/program.h"
+#include "agent/store/transaction/duplicates.h"
 
-enum { ADDRESS, OPCODE, P1, P2, P3, P4 }; /* the columns of EXPLAIN */
+#include <string.h>
 
 #define TRIGGER_COMMENT "-- TRIGGER "
 /* MySQL's ON UPDATE CURRENT_TIMESTAMP, which uses only its own row. */
@@ -15,7 +16,7 @@ struct reading {
 	struct program program;
 	uint64_t cursors;	   /* a bit for each that is open on a table or index of the file */
 	struct table_list *locked; /* for the tables that the current trigger reads; or NULL */
-	bool in_trigger, failed;
+	bool begun, in_trigger, failed;
 };
 
 static bool is_any(const char *opcode, const char *const *names)
@@ -48,30 +49,32 @@ static void open_cursor(struct reading *r, uint64_t cursor, int64_t root, bool w
 	}
 }
 
-static void find_locking_clause(struct reading *r, const char *trigger)
+static void read_trigger(struct reading *r, const char *trigger)
 {
 	sqlite3_stmt *stmt = NULL;
 	struct err ignored;
 
 	if (connection_prepare(r->schema->connection,
 			       "SELECT instr(upper(sql), 'FOR UPDATE;'), instr(upper(sql), 'SHARE "
-			       "MODE;') FROM sqlite_schema WHERE type='trigger' AND name=?1",
+			       "MODE;'), sql FROM sqlite_schema WHERE type='trigger' AND name=?1",
 			       &stmt, &ignored)) {
 		r->failed = true;
 		return;
 	}
 	sqlite3_bind_text(stmt, 1, trigger, -1, SQLITE_STATIC);
-	if (sqlite3_step(stmt) == SQLITE_ROW)
+	if (sqlite3_step(stmt) == SQLITE_ROW) {
+		r->failed |= !duplicates_read_trigger(r->footprint, connection_column(stmt, 2).s);
 		r->locked = sqlite3_column_int(stmt, 0)	  ? &r->footprint->trigger_locks
 			    : sqlite3_column_int(stmt, 1) ? &r->footprint->trigger_shares
 							  : NULL;
+	}
 	r->failed |= sqlite3_finalize(stmt) != SQLITE_OK;
 }
 
 /* Triggers and the actions of foreign keys follow the main program. */
 static void begin_subprogram(struct reading *r, const char *comment)
 {
-	size_t n = comment ? strlen(comment) : 0;
+	size_t n = strlen(comment);
 	bool trigger = n > strlen(TRIGGER_COMMENT);
 	bool touch = trigger && strcmp(comment + n - strlen(TOUCH_SUFFIX), TOUCH_SUFFIX) == 0;
 
@@ -80,18 +83,18 @@ static void begin_subprogram(struct reading *r, const char *comment)
 	r->program.scans |= !touch;
 	r->locked = NULL;
 	if (r->in_trigger && r->footprint)
-		find_locking_clause(r, comment + strlen(TRIGGER_COMMENT));
+		read_trigger(r, comment + strlen(TRIGGER_COMMENT));
 }
 
-static void read_instruction(struct reading *r, sqlite3_stmt *row, const char *opcode)
+static void read_instruction(struct reading *r, const struct instruction *in)
 {
 	static const char *const opens[] = {"OpenRead", "OpenWrite", "ReopenIdx", NULL};
 	static const char *const loops[] = {"Next", "Prev", "Rewind", "Last", "Count", NULL};
-	uint64_t cursor = (uint64_t)1 << ((unsigned)sqlite3_column_int(row, P1) % 64);
+	const char *opcode = in->opcode;
+	uint64_t cursor = (uint64_t)1 << ((unsigned)in->p1 % 64);
 
 	if (is_any(opcode, opens))
-		open_cursor(r, cursor, sqlite3_column_int64(row, P2),
-			    strcmp(opcode, "OpenWrite") == 0);
+		open_cursor(r, cursor, (uint32_t)in->p2, strcmp(opcode, "OpenWrite") == 0);
 	/* A finder's loop over the values of IN makes several lookups, of which some may miss. */
 	if (is_any(opcode, loops) && (r->cursors & cursor || !r->footprint))
 		r->program.scans = true;
@@ -106,31 +109,25 @@ static void read_instruction(struct reading *r, sqlite3_stmt *row, const char *o
 			add_table(r, &r->schema->objects[i]);
 }
 
+static int visit(void *reading, const struct instruction *in, struct err *e)
+{
+	struct reading *r = reading;
+
+	if (r->begun && in->address == 0)
+		begin_subprogram(r, in->p4);
+	r->begun = true;
+	read_instruction(r, in);
+	return r->failed ? err_set(e, ERR_NOMEM, "no memory for a statement's tables") : 0;
+}
+
 int footprint_explain(struct schema *s, sqlite3_stmt *stmt, struct footprint *f,
 		      struct program *ret_program, struct err *e)
 {
 	struct reading r = {.schema = s, .footprint = f};
-	char *sql = sqlite3_mprintf("EXPLAIN %s", sqlite3_sql(stmt));
-	sqlite3_stmt *rows = NULL;
-	int rc = SQLITE_DONE, code = schema_load_objects(s, e);
+	int code = schema_load_objects(s, e);
 
-	r.failed = !sql;
-	if (!code && sql)
-		code = connection_prepare(s->connection, sql, &rows, e);
-	for (bool first = true; rows && (rc = sqlite3_step(rows)) == SQLITE_ROW; first = false) {
-		const char *opcode = (const char *)sqlite3_column_text(rows, OPCODE);
-		if (!first && sqlite3_column_int(rows, ADDRESS) == 0)
-			begin_subprogram(&r, (const char *)sqlite3_column_text(rows, P4));
-		if (opcode)
-			read_instruction(&r, rows, opcode);
-		r.failed |= !opcode;
-	}
-	if (!code && rc != SQLITE_DONE)
-		code = connection_error(s->connection, e);
-	if (!code && r.failed)
-		code = err_set(e, ERR_NOMEM, "no memory for a statement's tables");
-	sqlite3_finalize(rows);
-	sqlite3_free(sql);
+	if (!code)
+		code = program_each(s->connection, sqlite3_sql(stmt), visit, &r, e);
 	*ret_program = r.program;
 	return code;
 }

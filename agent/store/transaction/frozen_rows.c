@@ -1,5 +1,6 @@
 #include "agent/store/transaction/frozen_state.h"
 
+#include <fnmatch.h>
 #include <string.h>
 
 #define STATEMENTS_MAX 128
@@ -54,6 +55,16 @@ static int begin(struct frozen *f, const char *vfs, struct err *e)
 	return code;
 }
 
+/* "no such table: t", "table t already exists" */
+static bool is_missing_or_present(const char *message)
+{
+	return slice_begins(slice_str(message), "no such table") ||
+	       fnmatch("table * already exists", message, 0) == 0 ||
+	       fnmatch("index * already exists", message, 0) == 0 ||
+	       fnmatch("trigger * already exists", message, 0) == 0 ||
+	       fnmatch("view * already exists", message, 0) == 0;
+}
+
 static int add_row(struct frozen *f, const struct sql_statement *row, struct err *e)
 {
 	struct connection *c = &f->own;
@@ -74,10 +85,7 @@ static int add_row(struct frozen *f, const struct sql_statement *row, struct err
 	statement_release(st);
 	statement_script_done(&script);
 	if (code == ERR_SQL)
-		code = e->code =
-			strstr(e->text, "no such table") || strstr(e->text, "already exists")
-				? 0
-				: ERR_OUTDATED;
+		code = e->code = is_missing_or_present(e->text) ? 0 : ERR_OUTDATED;
 	if (code == ERR_DISK_FULL)
 		code = err_set(e, ERR_LIMIT,
 			       "the transaction has changed too many pages to add them to its "

@@ -140,14 +140,11 @@ json_t *inspect_waiting(const struct store_request *r, uint64_t ns, uint64_t wai
 bool inspect_kill(struct store *s, json_int_t id)
 {
 	struct transaction *t = s->transactions;
-	struct err ignored;
 
 	while (t && !(t->ns && t->client && inspect_id(t->client) == id))
 		t = t->next;
 	if (!t)
 		return false;
-	if (t->ns->transactions.live == t)
-		transact_park(t->ns, &ignored);
-	transact_end(t, false, "an admin ended it");
+	transact_abort(t, "an admin ended it");
 	return true;
 }

@@ -180,6 +180,7 @@ int steps_read(struct namespace *ns, struct store_request *const *requests, size
 			continue;
 		}
 		t->used_ms = clock_mono_ms();
+		presence_hold(&t->sender, r->sender);
 		inspect_note(t, r);
 		t->owner.waits_for.mode = 0;
 		if ((r->status = validate_take_reads(t, r->sql, &r->err))) {
@@ -290,13 +291,16 @@ static int settle(struct transaction *t, struct run *run, struct suspects *ret_s
 	return 0;
 }
 
-/* An error tells the client something about the rows too, which must stay true at SERIALIZABLE. */
+/* An error tells the client something about the rows too, which must stay true. */
 static void lock_refusal(struct transaction *t, struct run *run)
 {
 	struct store_request *r = run->r;
+	struct write_set *set = &t->ns->transactions.write_set;
 	struct err e;
-	int code = claims_admit(t->ns, t, r, &t->ns->transactions.write_set, &e);
 
+	if (t->level != ISOLATION_SERIALIZABLE)
+		write_set_fail(set);
+	int code = claims_admit(t->ns, t, r, set, &e);
 	if (!code)
 		code = take_locks(t, run, t->guards_n, &e);
 	if (code) {
@@ -334,7 +338,7 @@ static int undo(struct transaction *t, struct run *run, bool first, struct err *
 	struct store_request *r = run->r;
 	bool too_long = t->ns->connection.busy_too_long;
 
-	if (r->status == ERR_SQL && t->level == ISOLATION_SERIALIZABLE)
+	if (r->status == ERR_SQL && (run->refused || t->level == ISOLATION_SERIALIZABLE))
 		lock_refusal(t, run);
 	r->results_n = 0;
 	buf_clear(&r->results);

@@ -14,8 +14,9 @@
 #include <string.h>
 #include <strings.h>
 
-#define KEPT_MS 2     /* interval of checks whether a checkpoint still delays snapshots */
-#define LEFT_MS 100   /* interval of checks whether an aside write was abandoned */
+#define KEPT_MS 2 /* interval of checks whether a checkpoint still delays snapshots */
+#define LEFT_MS \
+	50 /* interval of checks whether an aside write was abandoned, or a sender is gone */
 #define OVER_MS 60000 /* how long an ended transaction is kept, so that its client can be told */
 
 static void unlink_one(struct store *s, struct transaction *t)
@@ -140,6 +141,7 @@ void transact_end(struct transaction *t, bool committed, const char *why)
 	guards_cut(t, 0);
 	buf_done(&t->read_log);
 	free(t->reads);
+	presence_hold(&t->sender, NULL);
 	waits_disown(&x->locks, &t->owner);
 	locks_release(&x->locks, &t->owner, committed ? &x->history : NULL);
 	if (committed)
@@ -240,8 +242,10 @@ int transact_find(struct namespace *ns, const struct sql_request *q, struct tran
 	/* A client has only one transaction at a time, so a new number means that it has abandoned
 	 * the older one. If it begins the same one again, it never got the first answer, for
 	 * example because this node could not confirm that it was leader. */
-	if (t && q->step == SQL_STEP_FIRST &&
-	    (t->number < q->transaction || (t->number == q->transaction && t->ns && t->answered))) {
+	bool begins = q->step == SQL_STEP_FIRST;
+	if (t && (t->number < q->transaction
+			  ? begins || q->step == SQL_STEP_ROLLBACK
+			  : begins && t->number == q->transaction && t->ns && t->answered)) {
 		if (t->ns) {
 			int code = t->ns->transactions.live == t ? transact_park(t->ns, e) : 0;
 			if (code) {
@@ -254,7 +258,7 @@ int transact_find(struct namespace *ns, const struct sql_request *q, struct tran
 		}
 		t = NULL;
 	}
-	if (!t && q->step == SQL_STEP_FIRST) {
+	if (!t && begins) {
 		int code = begin(ns, q->client, q->transaction, ret, e);
 		if (!code && ((*ret)->level = isolation_of(q)) != ISOLATION_NATIVE)
 			set_savepoint(*ret, ISOLATION_START_SAVEPOINT,
@@ -316,7 +320,6 @@ int transact_apply(struct transaction *t, uint64_t skip_tables, enum capture_mod
 	ns->capture.mode = CAPTURE_OFF;
 	if (ns->applier.schema_changed) {
 		namespace_schema_changed(ns);
-		ns->applier.schema_changed = ns->applier.defines = false;
 		if (!code)
 			code = schema_load(&ns->schema, e);
 	}
@@ -455,17 +458,30 @@ static bool still_kept(struct transaction *t)
 	return t->kept;
 }
 
+void transact_abort(struct transaction *t, const char *why)
+{
+	struct err ignored;
+
+	if (t->ns->transactions.live == t)
+		transact_park(t->ns, &ignored);
+	transact_end(t, false, why);
+}
+
 uint64_t store_transactions_expire(struct store *s, uint64_t now_ms)
 {
-	uint64_t next_ms = UINT64_MAX;
+	/* At fixed times, so that the caller's timer is not set anew in every round. */
+	uint64_t next_ms = UINT64_MAX, look_ms = now_ms - now_ms % LEFT_MS + LEFT_MS;
 
 	for (struct transaction *t = s->transactions, *after; t; t = after) {
 		after = t->next;
-		if (t->aside && !aside_was_left(t->aside)) {
-			if (now_ms + LEFT_MS < next_ms)
-				next_ms = now_ms + LEFT_MS;
+		if (presence_is_gone(t->sender))
+			transact_abort(t, "the leader lost the connection to its client or the "
+					  "client's node");
+		bool runs_aside = t->aside && !aside_was_left(t->aside);
+		if ((runs_aside || t->sender) && look_ms < next_ms)
+			next_ms = look_ms;
+		if (runs_aside)
 			continue;
-		}
 		if (t->aside && t->client == 0) {
 			transact_end(t, false, NULL);
 			continue;
@@ -489,29 +505,19 @@ uint64_t store_transactions_expire(struct store *s, uint64_t now_ms)
 			continue;
 		}
 		char why[120];
-		struct err ignored;
 		snprintf(why, sizeof why,
 			 idle ? "its client was idle for %u ms" : "it was open for %u ms",
 			 idle ? s->o.transactions.idle_ms : s->o.transactions.total_ms);
-		/* If this breaks the namespace, the next request there gets the error. */
-		if (t->ns->transactions.live == t)
-			transact_park(t->ns, &ignored);
-		transact_end(t, false, why);
+		transact_abort(t, why);
 	}
 	return next_ms;
 }
 
 void store_transactions_end(struct store *s, const char *why)
 {
-	struct err ignored;
-
-	for (struct transaction *t = s->transactions; t; t = t->next) {
-		if (!t->ns)
-			continue;
-		if (t->ns->transactions.live == t)
-			transact_park(t->ns, &ignored);
-		transact_end(t, false, why);
-	}
+	for (struct transaction *t = s->transactions; t; t = t->next)
+		if (t->ns)
+			transact_abort(t, why);
 }
 
 uint64_t store_transactions_age_ms(const struct store *s, uint64_t now_ms)

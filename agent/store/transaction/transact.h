@@ -77,6 +77,7 @@ struct transaction {
 	uint32_t guards_n, reads_n;
 	struct buf read_log;
 	uint64_t begun_ms, used_ms;
+	struct presence *sender; /* of its last step */
 	struct transaction_origin origin;
 	char why[200]; /* why it has ended, for the answer to its next step */
 };
@@ -101,6 +102,9 @@ bool transact_is_away(struct transaction *t, const struct aside *a);
 /* Releases everything it holds. `why` NULL: it is forgotten; else its client will be told.
  * `committed`: its changes have just become part of an entry. */
 void transact_end(struct transaction *t, bool committed, const char *why);
+/* Ends a transaction that may be live, between requests. If that breaks the namespace, the next
+ * request there gets the error. */
+void transact_abort(struct transaction *t, const char *why);
 void transact_end_all(struct namespace *ns, const char *why);
 void transact_forget(struct store *s); /* frees transactions that have ended */
 
@@ -127,8 +131,8 @@ int transact_savepoint(struct transaction *t, const struct statement *st, struct
  * are not possible. */
 int transact_control(struct run *run, struct statement *st, struct err *e);
 
-/* Ends transactions that have been idle or open for too long. Returns the time of the next check
- * (monotonic ms); UINT64_MAX: none is open. */
+/* Ends transactions that have been idle or open for too long, or whose sender is gone. Returns the
+ * time of the next check (monotonic ms); UINT64_MAX: none is open. */
 uint64_t store_transactions_expire(struct store *s, uint64_t now_ms);
 /* Ends all transactions; the answers to their next steps say `why`. */
 void store_transactions_end(struct store *s, const char *why);

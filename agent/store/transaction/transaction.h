@@ -39,15 +39,16 @@
  *     protocol and HTTP, and of MySQL below feature level 3.
  *
  * ERR_CONFLICT always means that the transaction has ended without effect. Any other error undoes
- * only its step.
+ * only its step, and may leave locks (claims.h).
  *
  * No step may leave a dangling foreign key, not even a deferred one. Full-text and R-tree tables
  * keep state in the connection, so a step cannot write them (ERR_UNSUPPORTED). Automatic rowids:
  * reserve.h. Long statements: aside.h. Savepoints work between steps, each command in a request of
  * its own; a rollback to one keeps the locks taken since.
  *
- * A transaction ends without effect when its client is idle or takes too long, when the node stops
- * being leader, and when its namespace is dropped; its next step then gets ERR_CONFLICT. COMMIT
+ * A transaction ends without effect when its client is idle or takes too long, when the sender of
+ * its last step is gone (common/presence.h), when the node stops being leader, and when its
+ * namespace is dropped; its next step then gets ERR_CONFLICT. COMMIT
  * carries a sequence number and is executed once, however often it is sent. If its answer was lost
  * and the client asks the next leader, ERR_CONFLICT guarantees that nothing was done.
  *

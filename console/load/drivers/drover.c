@@ -204,8 +204,14 @@ static int run(struct drover *d, bool writes, struct drover_answer *ret_answer, 
 /* Gives the errors of foreign keys their code. */
 static int recode(int rc, struct err *e)
 {
-	return rc && e && strstr(e->text, "FOREIGN KEY constraint failed") ? e->code = ERR_STALE
-									   : rc;
+	int cause = 0;
+
+	if (!rc || !e)
+		return rc;
+	sscanf(e->text, "statement %*u: %n", &cause); /* over HTTP */
+	if (slice_begins(slice_str(e->text + cause), "FOREIGN KEY constraint failed"))
+		return e->code = ERR_STALE;
+	return rc;
 }
 
 static json_t *text_of(const struct value *v)

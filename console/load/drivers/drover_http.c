@@ -172,16 +172,16 @@ static int fail(struct over_http *h, unsigned status, struct err *e)
 	const json_t *error = json_object_get(h->json, "error");
 	const char *word = json_field_text(error, "code");
 	const char *text = json_field_text(error, "message");
-	int code = ERR_REFUSED;
+	int code = ERR_REFUSED, cause = 0;
 
-	sscanf(text, "statement %u:", &h->base.failed_row);
+	sscanf(text, "statement %u: %n", &h->base.failed_row, &cause);
 	for (size_t i = 0; i < sizeof codes / sizeof codes[0]; i++) {
 		if (strcmp(word, codes[i].word) == 0)
 			code = codes[i].code;
 	}
-	if (strstr(text, "no such table"))
+	if (slice_begins(slice_str(text + cause), "no such table"))
 		code = ERR_NOT_FOUND;
-	else if (strstr(text, "UNIQUE constraint"))
+	else if (slice_begins(slice_str(text + cause), "UNIQUE constraint"))
 		code = ERR_EXISTS;
 	return err_set(e, code, "%s (%s, HTTP %u)", text, word, status);
 }

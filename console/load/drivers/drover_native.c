@@ -185,9 +185,9 @@ static int code_of(int rc, const struct err *failed)
 	case ERR_LOCKED:
 		return ERR_BUSY;
 	case ERR_SQL:
-		return strstr(failed->text, "no such table")   ? ERR_NOT_FOUND
-		       : strstr(failed->text, "UNIQUE constr") ? ERR_EXISTS
-							       : ERR_SQL;
+		return slice_begins(slice_str(failed->text), "no such table")	    ? ERR_NOT_FOUND
+		       : slice_begins(slice_str(failed->text), "UNIQUE constraint") ? ERR_EXISTS
+										    : ERR_SQL;
 	default:
 		return rc;
 	}

@@ -23,8 +23,25 @@ static void ask(struct mysql_session *s, const char *verb, atomic_call_then *the
 	detour_ask(s, &(struct detour_request){.database = s->transaction_database,
 					       .sql = slice_str(sql),
 					       .savepoint = true,
-					       .step = SQL_STEP_NEXT,
+					       .step = s->open ? SQL_STEP_NEXT : SQL_STEP_FIRST,
 					       .then = then});
+}
+
+/* A unit that could not be ended must not be committed with the rest of its transaction. */
+static void fail_to_end(struct mysql_session *s, const struct sql_answer *a)
+{
+	char text[ERR_TEXT_MAX];
+
+	if (!s->open) {
+		answer_fail(s, a);
+		return;
+	}
+	snprintf(text, sizeof text,
+		 "the transaction was rolled back, because a statement could be neither completed "
+		 "nor undone: %.*s",
+		 (int)a->message.n, a->message.n ? (const char *)a->message.p : "");
+	atomic_store(&s->stop, false);
+	query_fail(s, ERR_CONFLICT, text);
 }
 
 /* Returns false if the leader does not have the transaction, which has then ended. */
@@ -58,6 +75,19 @@ static bool may_lock(const struct mysql_session *s)
 	       local_feature_on(s->shared->service, FEATURE_ISOLATION);
 }
 
+/* A transaction that the leader does not have yet begins with the savepoint 0, except below
+ * feature level 3. There the unit's savepoint is made its first step. */
+static bool needs_savepoint(struct mysql_session *s)
+{
+	enum sql_step step;
+	struct err ignored;
+
+	return transaction_is_bound(s) ||
+	       (s->in_transaction && !read_views_active(s) &&
+		!local_feature_on(s->shared->service, FEATURE_ISOLATION) &&
+		transaction_step(s, false, &step, &ignored) == 0);
+}
+
 bool atomic_call_begins(struct mysql_session *s)
 {
 	struct atomic_call *u = &s->atomic;
@@ -70,17 +100,20 @@ bool atomic_call_begins(struct mysql_session *s)
 
 	u->on &= s->in_transaction; /* a procedure or a deadlock has ended it */
 	if (u->on && u->own && writes && s->open &&
-	    strcasecmp(s->transaction_database, s->run.database) != 0) {
-		u->on = false;
+	    strcasecmp(s->transaction_database, s->run.database) != 0)
 		return end(s, SQL_STEP_COMMIT, go_on);
-	}
-	if (u->on || !(writes || marks) || !procedure_in_function(s->procedure, &u->depth) ||
-	    !local_feature_on(s->shared->service, FEATURE_ISOLATION))
+	if (u->on || !(writes || marks))
+		return false;
+	u->loads = s->load && (s->in_transaction || !s->variables.autocommit);
+	if (u->loads)
+		u->depth = 0;
+	else if (!procedure_in_function(s->procedure, &u->depth) ||
+		 !local_feature_on(s->shared->service, FEATURE_ISOLATION))
 		return false;
 	transaction_begin_implicitly(s);
 	u->on = true;
 	u->own = !s->in_transaction;
-	u->savepoint = s->open ? ++s->savepoint_ids : 0;
+	u->savepoint = needs_savepoint(s) ? ++s->savepoint_ids : 0;
 	if (u->own)
 		transaction_begin_for_call(s);
 	if (u->savepoint)
@@ -99,7 +132,7 @@ static void committed(struct mysql_session *s, const struct sql_answer *a)
 	if (a->status) {
 		budget_clear(&kept);
 		buf_done(&kept.bytes);
-		answer_fail(s, a);
+		fail_to_end(s, a);
 		return;
 	}
 	budget_clear(&s->run.answer);
@@ -113,7 +146,7 @@ bool atomic_call_commits(struct mysql_session *s, atomic_call_then *then)
 {
 	struct atomic_call *u = &s->atomic;
 
-	if (!u->on || procedure_depth(s->procedure) > u->depth)
+	if (!u->on || procedure_depth(s->procedure) > u->depth || (u->loads && s->load))
 		return false;
 	u->on = false;
 	if (!s->in_transaction || (!u->own && !u->savepoint))
@@ -162,7 +195,9 @@ static void rolled_back(struct mysql_session *s, const struct sql_answer *a)
 
 	if (snapshot)
 		snapshot->records = 0;
-	if (!a->status && s->atomic.savepoint)
+	if (a->status)
+		fail_to_end(s, a);
+	else if (s->atomic.savepoint)
 		ask(s, "RELEASE", report);
 	else
 		report(s, a);

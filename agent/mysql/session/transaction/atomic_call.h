@@ -1,17 +1,20 @@
-/* Makes a statement atomic with the writes of the stored functions that it calls (procedure.h).
+/* Makes a statement atomic that takes several requests: one whose stored functions write
+ * (procedure.h), or LOAD DATA in a transaction (load.h).
  *
  * As in MySQL, a function's queries of the tables that it writes are locking reads.
  *
  * The first write, locking read or savepoint in a function begins a unit, which ends with the
  * statement that called the outermost function. Outside a transaction the unit is one, at READ
  * COMMITTED, so that it keeps its row locks but gets no error 1213 for what it has read. Inside it
- * is a savepoint.
+ * is a savepoint. The unit of LOAD DATA lasts from its first batch to the end of the file.
  *
  * Invariant: the caller, which may be a routine's handler, learns the statement's outcome only
- * after the unit has been committed or undone. If the commit fails, that is the outcome.
+ * after the unit has been committed or undone. If the commit fails, that is the outcome. If
+ * the savepoint can be neither released nor rolled back to, the whole transaction is rolled back.
  *
- * A transaction cannot span databases, so a unit that is one ends early at a write to another.
- * There are no units below feature level 3.
+ * A transaction cannot span databases, so a unit that is one ends early at a write to another. A
+ * schema change commits it early too. If the statement then fails, its error says so.
+ * Functions have no units below feature level 3.
  *
  * Threads: the MySQL server's.
  */
@@ -28,9 +31,11 @@ typedef void atomic_call_then(struct mysql_session *s, const struct sql_answer *
 
 struct atomic_call {
 	bool on;
-	bool own;	    /* it has begun the transaction */
-	unsigned depth;	    /* routines around the calling statement */
-	uint64_t savepoint; /* 0: the transaction's start */
+	bool own;	      /* it has begun the transaction */
+	bool committed_early; /* one of the client's current statement was */
+	bool loads;	      /* it is that of LOAD DATA */
+	unsigned depth;	      /* routines around the calling statement */
+	uint64_t savepoint;   /* 0: the transaction's start */
 	/* The statement's outcome, while the unit ends. */
 	struct held_answer answer;
 	atomic_call_then *then;

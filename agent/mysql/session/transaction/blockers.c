@@ -61,7 +61,9 @@ void blockers_fail(struct mysql_session *s, struct slice message)
 	char sql[256];
 
 	err_set(&s->aborted, ERR_LOCKED, "%.*s", (int)message.n, (const char *)message.p);
-	const char *id = strstr(s->aborted.text, ISOLATION_BLOCKED_BY);
+	const char *id = NULL; /* the last one, since a table's name may come before it */
+	for (const char *at = s->aborted.text; (at = strstr(at, ISOLATION_BLOCKED_BY)); at++)
+		id = at;
 	if (!id || (s->run.flags & SQL_WAITS && s->run.wait_ms == 0)) {
 		query_fail(s, ERR_LOCKED, s->aborted.text);
 		return;

@@ -407,7 +407,7 @@ static bool may_need_own_rows(struct mysql_session *s, const char *database, uin
 	struct plan *d = &s->run.d;
 	uint64_t first = d->schema;
 
-	if (!s->open || strcasecmp(s->transaction_database, database) != 0)
+	if (!transaction_is_bound(s) || strcasecmp(s->transaction_database, database) != 0)
 		return false;
 	d->schema = schema;
 	bool may = !s->read_views.on ||

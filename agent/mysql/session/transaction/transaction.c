@@ -50,6 +50,7 @@ static void enter(struct mysql_session *s)
 	buf_clear(&s->read_log.entries);
 	session_begin_transaction(s->listed, s->chosen, s->read_only);
 	s->in_transaction = true;
+	s->failed = FAILED_NOT_ONLY;
 	s->serial_shard[0] = 0;
 	s->transaction_number = ++s->identity.transaction;
 	s->level = local_feature_on(s->shared->service, FEATURE_ISOLATION) ? s->chosen
@@ -132,6 +133,32 @@ void transaction_choose_place(struct mysql_session *s)
 	s->read_views.on = false;
 }
 
+bool transaction_is_bound(const struct mysql_session *s)
+{
+	return s->open && s->failed != FAILED_ONLY;
+}
+
+static void released(struct mysql_session *s, const struct sql_answer *a)
+{
+	(void)a;
+	query_run_sql(s);
+}
+
+bool transaction_moves(struct mysql_session *s)
+{
+	const struct plan *d = &s->run.d;
+
+	if (!s->open || transaction_is_bound(s) || !is_transactional(d) ||
+	    (d->kind != PLAN_WRITE && !d->locks) ||
+	    strcasecmp(s->transaction_database, s->run.database) == 0)
+		return false;
+	s->failed = FAILED_RELEASING;
+	detour_ask(s, &(struct detour_request){.database = s->transaction_database,
+					       .step = SQL_STEP_ROLLBACK,
+					       .then = released});
+	return true;
+}
+
 int transaction_step(struct mysql_session *s, bool plain, enum sql_step *ret_step, struct err *e)
 {
 	const struct plan *d = &s->run.d;
@@ -145,7 +172,7 @@ int transaction_step(struct mysql_session *s, bool plain, enum sql_step *ret_ste
 	if (!s->in_transaction && is_transactional(d))
 		s->next_read_only = false; /* the statement is the next transaction */
 	if (!s->in_transaction || !is_transactional(d) ||
-	    (plain && !s->open && s->level == ISOLATION_READ_COMMITTED))
+	    (plain && !transaction_is_bound(s) && s->level == ISOLATION_READ_COMMITTED))
 		return 0;
 	if (!s->open) {
 		s->read_log.sent = 0;
@@ -302,8 +329,13 @@ int transaction_stepped(struct mysql_session *s, const struct sql_answer *a)
 		return status;
 	case SQL_STEP_FIRST:
 		/* A failed first statement changed nothing: the next statement counts as the first
-		 * again. At SERIALIZABLE it may hold locks. */
+		 * again, unless the failure may have left locks. */
 		s->open = status == 0 || (status == ERR_SQL && s->level == ISOLATION_SERIALIZABLE);
+		s->failed = !s->open && status == ERR_SQL && s->run.d.kind == PLAN_WRITE &&
+					    s->level != ISOLATION_NATIVE
+				    ? FAILED_ONLY
+				    : FAILED_NOT_ONLY;
+		s->open |= s->failed == FAILED_ONLY;
 		s->tried = !s->open && (status == ERR_SQL || status == ERR_LOCKED ||
 					status == ERR_TIMEOUT || status == ERR_OUTDATED);
 		if (status == ERR_CONFLICT)
@@ -316,15 +348,20 @@ int transaction_stepped(struct mysql_session *s, const struct sql_answer *a)
 			status = ERR_CONFLICT;
 		if (status == ERR_CONFLICT)
 			leave(s);
+		if (status == 0 && !(s->run.flags & SQL_PLAIN))
+			s->failed = FAILED_NOT_ONLY;
 		return status;
 	case SQL_STEP_COMMIT:
 		s->open = s->in_transaction = false;
+		s->atomic.committed_early |= s->atomic.on && !status;
 		if (status)
 			s->run.after = AFTER_OK;
 		return status;
 	case SQL_STEP_ROLLBACK:
-		s->tried = false;
-		leave(s);
+		s->open = s->tried = false;
+		if (s->failed != FAILED_RELEASING)
+			leave(s);
+		s->failed = FAILED_NOT_ONLY;
 		return 0;
 	}
 	return status;
@@ -397,7 +434,7 @@ void transaction_savepoint(struct mysql_session *s, const struct ast *x)
 {
 	if (!s->in_transaction && !s->variables.autocommit && x->word == W_SAVEPOINT)
 		enter_next(s, false);
-	bool local = s->in_transaction && !s->open &&
+	bool local = s->in_transaction && !transaction_is_bound(s) &&
 		     (s->level != ISOLATION_NATIVE || read_views_active(s));
 
 	if (!s->open && !local) /* an earlier transaction's are gone */
@@ -435,7 +472,7 @@ void transaction_savepoint_done(struct mysql_session *s)
 		if (!p)
 			return; /* ROLLBACK TO then says that there is none */
 		p->below = s->savepoints;
-		p->id = s->open ? s->savepoint_ids : 0;
+		p->id = transaction_is_bound(s) ? s->savepoint_ids : 0;
 		p->depth = procedure_function_depth(s->procedure);
 		p->name_n = x->text.n;
 		memcpy(p->name, x->text.p, x->text.n);

@@ -9,6 +9,11 @@
 
 struct mysql_session;
 
+/* Whether the leader has the transaction, with more than the locks of failed writes. */
+bool transaction_is_bound(const struct mysql_session *s);
+/* If it has only those, a write in another database releases them first. true: the statement
+ * continues when that is done. */
+bool transaction_moves(struct mysql_session *s);
 /* Which step of a transaction the current statement is; `plain` as in plain_reads.h.
  * ERR_UNSUPPORTED, ERR_REFUSED. */
 int transaction_step(struct mysql_session *s, bool plain, enum sql_step *ret_step, struct err *e);

@@ -53,6 +53,7 @@ static struct typed sum_type(struct typed a, bool average, unsigned more)
 	uint32_t digits = typed_digits(a) + scale + (average ? 0 : 22);
 	t.type.length = digits < DIGITS_MAX ? digits : DIGITS_MAX;
 	t.type.scale = (uint8_t)(scale < SCALE_MAX ? scale : SCALE_MAX);
+	t.type.open_scale = a.type.open_scale;
 	t.quotient = average;
 	return t;
 }
@@ -87,7 +88,7 @@ struct typed group_extreme(struct emit *m, const struct ast *x, const struct ter
 	t = convert_settle(m, clock_is_fixed(m) && !over ? t : clock_local(m, t));
 	bool keyed = t.keyed, utc = t.utc;
 
-	if (t.type.base == MY_UNKNOWN && typed_is_long(t)) {
+	if ((t.type.base == MY_UNKNOWN || t.type.open_scale) && typed_is_long(t)) {
 		t.term = TERM(m, "my_number(%)", t); /* a key needs a known scale */
 	} else if (typed_is_long(t)) {
 		t.term = TERM(m, "my_key(%,%,%)", convert_to_number(m, t),

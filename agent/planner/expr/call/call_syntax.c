@@ -151,7 +151,8 @@ static struct typed round_to(struct emit *m, const struct ast *x)
 	int64_t digits = 0;
 	bool known = !count || argument_known(m, count, &digits);
 
-	if (t.type.base == MY_DECIMAL && known && digits > t.type.scale) /* a quotient has more */
+	/* A quotient has more digits than it shows. */
+	if (t.type.base == MY_DECIMAL && known && digits > t.type.scale && !t.type.open_scale)
 		t = argument_omitted(m, VALUE(m, t, "my_%(%,%)", how, t, t.type.scale), count);
 	else
 		t.term = TERM(m, "my_%(%)", how, with_counts(m, t, count));

@@ -373,7 +373,10 @@ static int insert(struct mysql *m, struct mysql_table *t, enum prepared which, s
 /* "… at row 17" */
 static void tell_row(const struct source_batch *batch, uint64_t first, int rc, struct err *e)
 {
-	const char *at = e ? strstr(e->text, " at row ") : NULL;
+	const char *at = NULL; /* the last one, since a value may come before it */
+
+	for (const char *next = e ? e->text : ""; (next = strstr(next, " at row ")); next++)
+		at = next;
 	uint64_t row = at ? first + strtoull(at + 8, NULL, 10) - 1 : 0;
 	char text[ERR_TEXT_MAX];
 

@@ -1,4 +1,4 @@
-#include "agent/members/libraries.h"
+#include "agent/store/derived/libraries.h"
 
 #define PCRE2_CODE_UNIT_WIDTH 8
 

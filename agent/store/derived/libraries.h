@@ -1,14 +1,14 @@
 /* A fingerprint of the libraries that SQL functions get their results from: the math library, PCRE2
- * and zlib. Members announce it (announcement.h), so that definitions which every node evaluates
- * itself can be rejected where the nodes would not agree (agent/store/define/portable.h).
+ * and zlib. Files record it (derived.h). Members announce it, so that definitions which every node
+ * evaluates itself can be rejected where the nodes would not agree (agent/store/define/portable.h).
  *
  * The math library is sampled rather than asked for its version: one version picks different code
  * on different processors.
  *
  * Threads: any. It takes about a millisecond.
  */
-#ifndef DROVER_AGENT_MEMBERS_LIBRARIES_H
-#define DROVER_AGENT_MEMBERS_LIBRARIES_H
+#ifndef DROVER_AGENT_STORE_DERIVED_LIBRARIES_H
+#define DROVER_AGENT_STORE_DERIVED_LIBRARIES_H
 
 #include <stdint.h>
 

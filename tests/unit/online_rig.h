@@ -1,0 +1,28 @@
+/* A store rig whose stores change tables online and rewrite their files, with real workers.
+ *
+ * The test plays the node: it passes scripts to the stores, flushes when a worker asks for it, and
+ * serves the log. Tables of ONLINE_RIG_ROWS rows count as large.
+ *
+ * Threads: the test's. There is one such rig at a time.
+ */
+#ifndef DROVER_TESTS_UNIT_ONLINE_RIG_H
+#define DROVER_TESTS_UNIT_ONLINE_RIG_H
+
+#include "tests/unit/store_rig.h"
+
+#define ONLINE_RIG_ROWS 10
+
+void online_rig_open(struct rig *g);
+/* Like rig_must(), but workers may read the entry. */
+void online_rig_must(struct rig *g, const char *text);
+
+/* Has `s`, the leader or the follower, prepare this schema change or VACUUM. Whenever the worker
+ * needs a flush, between() runs first, unless it is NULL. */
+void online_rig_prepare(struct rig *g, struct store *s, const char *text,
+			void (*between)(struct rig *g));
+/* Executes the prepared request, on both stores. */
+void online_rig_finish(struct rig *g, struct store *s, const char *text);
+/* Flushes until the store's worker has ended. */
+void online_rig_settle(struct store *s);
+
+#endif
