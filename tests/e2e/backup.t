@@ -85,9 +85,10 @@ is "$(sqlite3 "$B/again.db" 'SELECT cluster_id || namespace || group_id || (seq 
 	'which says what it is'
 is "$(stat -c %a "$B/again.db")" 600 'and for its owner only'
 for t in child parent tree egg hen auto bare odd firm sqlite_sequence words notes boxes few; do
-	a=$(sqlite3 "$B/plain.db" "SELECT * FROM $t ORDER BY 1, 2" | md5sum)
-	b=$(sqlite3 "$B/again.db" "SELECT * FROM $t ORDER BY 1, 2" | md5sum)
-	[ "$a" = "$b" ] || fail "$t is the same" "$a" "$b"
+	for file in plain again; do
+		sqlite3 "$B/$file.db" "SELECT * FROM $t" >"$WORK/$file.rows" || fail "$t is read from $file.db"
+	done
+	cmp <(sort "$WORK/plain.rows") <(sort "$WORK/again.rows") || fail "$t is the same"
 done
 pass 'all tables are the same in both'
 objects="SELECT type, name, sql FROM sqlite_schema WHERE name NOT LIKE 'drover%' AND name NOT LIKE 'sqlite_stat%'
@@ -232,7 +233,7 @@ sed -i '1s/"seq":[0-9]*,"index":[0-9]*/"seq":'$((before + 9))',"index":'$((befor
 run_is 8 'a feed that begins too late' d restore "$B/before.db" -d x --until "$during" --changes "$WORK/later"
 like "$err" "gap between seq $before and seq $((before + 10))" 'which is said in numbers'
 run_is 8 'a feed that ends too early' d restore "$B/before.db" -d x --until "$during" --changes <(head -n 20 "$WORK/feed")
-unlike "$(d sql -o tsv -e 'SHOW NAMESPACES')" '^x$' 'none of these has made the namespace'
+like_without "$(d sql -o tsv -e 'SHOW NAMESPACES')" '^main$' '^x$' 'none of these has made the namespace'
 holds 'nothing is left in the temporary folder' test -z "$(find "${TMPDIR:-/var/tmp}" -maxdepth 1 -name 'drover-restore-*' -newer "$B/plain.db")"
 
 # --- rows come back into a namespace that is in use, beside what was written since ---

@@ -143,7 +143,7 @@ must_write "CREATE USER app PASSWORD 'generated' ROLE writer"
 echo generated >"$C/keys/app.password"
 run_is 0 'the directory is restored' d restore "$B" --yes
 like "$(outcome)" 'skipping gone.db.*app now has the password from the backup' 'with notes on what to expect'
-unlike "$(namespaces)" gone 'a dropped namespace stays dropped'
+like_without "$(namespaces)" '^main$' gone 'a dropped namespace stays dropped'
 holds 'the files are back' has_files docs
 holds 'and recorded on the only node' sql_gives 1 'SELECT group_concat(DISTINCT copies) FROM fs_chunk' -d docs
 is "$(users)" "$old_users" 'users, keys, hosts and grants are back'

@@ -26,7 +26,8 @@ is "$(j 'exists $N{1}{version} ? $N{1}{version} : "missing"')" null \
 run_is 0 'start all' d start all
 wait_health healthy || give_up 'the cluster becomes healthy'
 run_is 0 'status of a healthy cluster exits with 0' d status -o json
-is "$(j 'join " ", sort keys %$_')" 'cluster_id health nodes user_certificate' 'status has the keys it promises'
+is "$(j 'join " ", sort keys %$_')" 'cluster_id health nodes sqlite user_certificate' \
+	'status has the keys it promises'
 is "$(j 'join " ", grep { !exists $N{2}{$_} } qw(id name state pid version uptime_s rss_bytes
 	addresses sync_state writes_per_s reads_per_s groups time_us counters commit_us peers)')" '' \
 	'so has a node'

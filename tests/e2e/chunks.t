@@ -87,14 +87,22 @@ rm -rf "$C/node4/data/chunks"
 run d start n4
 heals 'a node whose chunks were removed gets copies again'
 
-kill -KILL "$(pid_of 3)"
-heals 'the copies of a node that stays away are made elsewhere' degraded
-run d start n3
-heals 'and given up when it is back'
+# There are so few chunks that a node may have none, and `check` would not miss that one.
+fullest_node() {
+	for n in 1 2 3 4; do
+		echo "$(chunks_of "$n" | wc -l) $n"
+	done | sort -n | awk 'END { print $2 }'
+}
 two_each() {
 	run d fs check docs -o json
 	[ "$(all_chunks | wc -l)" = "$(j '2 * $_->[0]{chunks}')" ]
 }
+until_true 60 two_each || give_up 'the disks have only the copies that are needed'
+away=$(fullest_node)
+kill -KILL "$(pid_of "$away")"
+heals 'the copies of a node that stays away are made elsewhere' degraded
+run d start "n$away"
+heals 'and given up when it is back'
 holds 'so that no disk has more than it needs' until_true 60 two_each
 
 run_is 0 'a node is removed' d member remove n4 --yes

@@ -156,7 +156,7 @@ is "$(j 'my $doc = $_; my @wrong; for my $g (@{$doc->{groups}}) { my %at = map {
 	for my $m (@{$doc->{members}}) { my $is = $at{$m->{id}} || "removed";
 		push @wrong, "$g->{name}: $m->{name} is $is, not $m->{role}" if $is ne $m->{role} } } join "; ", @wrong')" \
 	'' 'in the roles that it says, and no others'
-run d member list
+must member list
 unlike "$out" 'coming|going' 'all are in place'
 holds 'the work goes on' stress_goes_on 500
 stop_stress 'through all changes'

@@ -117,11 +117,11 @@ on_terminal() { # ENV... : status as a terminal of 100 columns gets it
 run on_terminal
 like "$out" "$(printf '\033')" 'colour on a terminal'
 run on_terminal NO_COLOR=1
-unlike "$out" "$(printf '\033')" 'none with NO_COLOR'
+like_without "$out" n3 "$(printf '\033')" 'none with NO_COLOR'
 run on_terminal TERM=dumb
-unlike "$out" "$(printf '\033')" 'none on a dumb terminal'
+like_without "$out" n3 "$(printf '\033')" 'none on a dumb terminal'
 run d status
-unlike "$out" "$(printf '\033')" 'none in a file'
+like_without "$out" n3 "$(printf '\033')" 'none in a file'
 for n in $(seq 30); do
 	printf 'SELECT %d;\n' "$n"
 done >"$WORK/script.sql"

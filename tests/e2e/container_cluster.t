@@ -2,7 +2,7 @@
 # A cluster of containers: made by the release's image and by Compose, taken over by drover, upgraded one
 # by one, and then killed, paused and cut off from its network under load, of which nothing may be lost.
 # drover cannot read the engine's messages here, so it works whatever their wording.
-# Needs: containers compose 0.1.0
+# Needs: containers compose 0.3.0
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/containers.sh
@@ -10,7 +10,7 @@
 # shellcheck source=tests/e2e/stress.sh
 . "$(dirname "$0")/stress.sh"
 containers
-released_image 0.1.0
+released_image "$RELEASE"
 foreign_engine podman
 
 container() { # NODE
@@ -41,7 +41,7 @@ status_says() { # REGEX
 
 # --- Compose ---
 
-STATISTICS=yes make_cluster boxes --containers --image localhost/drover:0.1.0
+STATISTICS=yes make_cluster boxes --containers --image "localhost/drover:$RELEASE"
 docker_socket
 run_is 0 'docker-compose starts the file as drover has written it' \
 	docker-compose --project-directory "$C" -f "$C/compose.yaml" up -d
@@ -84,7 +84,8 @@ run_is 0 'they are restarted without an interruption' d restart --rolling all
 stop_stress 'through these faults'
 verify_ok 'and all nodes hold the same'
 
-run_is 8 'an upgrade that costs the quorum asks' d upgrade all --image localhost/drover:0.1.0
+# Another name of the same image: the release would refuse the upgraded data before the question.
+run_is 8 'an upgrade that costs the quorum asks' d upgrade all --image localhost/drover
 is "$(grep -c 'drover:latest' "$C/cluster.ini")" 3 'and without an answer changes nothing'
 
 # --- what else is done to nodes ---
@@ -123,5 +124,5 @@ like "$code $err" '^1 .*nothing is not installed' 'that says so'
 
 run_is 0 'clean' d clean --yes
 is "$(podman ps --all --quiet | wc -l)" 0 'leaves no container'
-unlike "$(podman network ls)" boxes 'and no network'
+like_without "$(podman network ls)" NAME boxes 'and no network'
 finish

@@ -1,14 +1,14 @@
 #!/bin/bash
 # A live mount cannot undo a restore or write into a file system that replaced its own. Readers get sessions
 # for shared locks. A mount can be remounted, but not mounted twice.
-# Needs: fuse e2e/fs_volume 0.2.0
+# Needs: fuse e2e/fs_volume 0.3.0
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/mounts.sh
 . "$(dirname "$0")/mounts.sh"
 
 mounting
-OLD=$("$ROOT/scripts/released" 0.2.0) || give_up 'release 0.2.0 is built'
+OLD=$("$ROOT/scripts/released" "$RELEASE") || give_up "release $RELEASE is built"
 start_files
 for n in 1 2 3; do
 	wait_for 60 log_has $n 'feature level [3-9]'
@@ -94,14 +94,14 @@ kill -CONT "${frozen[@]}"
 touch "$WORK/close"
 wait "${editors[@]}"
 is "$(d fs cat files:small)" small 'the mount does not undo the restore'
-holds 'nor does a mount of 0.2.0' cmp <(d fs cat files:large) "$WORK/large"
+holds "nor does a mount of $RELEASE" cmp <(d fs cat files:large) "$WORK/large"
 for dir in "$new" "$old"; do
 	holds "the ${dir##*/} mount can write again" until_true 60 in_time 60 cp "$WORK/large" "$dir/${dir##*/}"
 	holds 'correctly' cmp <(d fs cat "files:${dir##*/}") "$WORK/large"
 done
-holds 'the mount of 0.2.0 is unmounted' in_time 20 umount "$old"
+holds "the mount of $RELEASE is unmounted" in_time 20 umount "$old"
 
-run_is 0 'a backup of 0.2.0' "$OLD/drover" -c "$C/cluster.ini" backup -d files "$WORK/old.db"
+run_is 0 "a backup of $RELEASE" "$OLD/drover" -c "$C/cluster.ini" backup -d files "$WORK/old.db"
 in_time 60 mkdir "$new/after"
 seq=$(d backup -d files -o json "$WORK/until.db" 2>/dev/null | grep -o '"seq": *[0-9]*' | grep -o '[0-9]*$')
 run_is 0 'is restored to a later point, under another name' d restore -d other --until "$seq" "$WORK/old.db"

@@ -107,6 +107,7 @@ kill -TERM "$copy" 2>/dev/null
 wait "$copy"
 run_is 0 'what an interrupted copy has put can be got' d fs get -r docs:/ended "$WORK/ended"
 run diff -r "$WORK/large" "$WORK/ended"
+is "$err" '' 'and compared'
 unlike "$out" 'differ|Only in .*ended' 'every file is whole, and there are no others'
 
 victim=$(follower)

@@ -1,7 +1,7 @@
 #!/bin/bash
-# A mount of 0.2.0 and a current one keep working while a cluster of 0.2.0 is upgraded node by node. The
-# current one makes appends atomic by itself once all nodes are new.
-# Needs: fuse 0.2.0
+# A mount of a release and a current one keep working while a cluster of that release is upgraded node by
+# node. With RELEASE=0.2.0, the current one makes appends atomic by itself once all nodes are new.
+# Needs: fuse 0.3.0
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/mounts.sh
@@ -9,7 +9,7 @@
 STATISTICS=yes
 
 mounting
-OLD=$("$ROOT/scripts/released" 0.2.0) || give_up 'release 0.2.0 is built'
+OLD=$("$ROOT/scripts/released" "$RELEASE") || give_up "release $RELEASE is built"
 export DROVER_AGENT=$OLD/droverd
 start_files
 old=$WORK/old
@@ -48,7 +48,7 @@ still_works() { # WHEN
 	holds "$1: so does the old one" until_true 20 diff -r "$WORK/local" "$old"
 }
 
-still_works 'on 0.2.0'
+still_works "on $RELEASE"
 export DROVER_AGENT=$DROVERD
 for n in 1 2 3; do
 	run_is 0 "node $n is upgraded" d restart $n --yes
@@ -56,18 +56,18 @@ for n in 1 2 3; do
 	still_works "with $n new nodes"
 done
 
-# Only a mount that knows of the upgrade has O_TMPFILE.
+# Only a mount that knows of feature level 3 has O_TMPFILE.
 knows_upgrade() { # DIRECTORY
 	python3 -c 'import os, sys; os.open(sys.argv[1], os.O_TMPFILE | os.O_WRONLY)' "$1" 2>/dev/null
 }
-holds 'the mounts notice the upgrade' until_true 60 eval "knows_upgrade '$new' && knows_upgrade '$other'"
+holds 'the mounts know the feature level' until_true 60 eval "knows_upgrade '$new' && knows_upgrade '$other'"
 still_works 'after the upgrade'
 exec 5>>"$new/shared.log" 6>>"$other/shared.log"
 for n in $(seq 20); do
 	echo "$n" >&$((5 + n % 2))
 done
 exec 5>&- 6>&-
-is "$(sort -n "$new/shared.log" | xargs)" "$(seq 20 | xargs)" 'and no longer overwrite their appends'
+is "$(sort -n "$new/shared.log" | xargs)" "$(seq 20 | xargs)" 'and do not overwrite their appends'
 holds 'umount' in_time 20 umount "$old" "$new" "$other"
 run_is 0 'the end' d stop all --yes
 

@@ -70,7 +70,7 @@ is "$(running 'UPDATE t')" 1 'others write beside it, in the same table'
 id=$(d sessions -o tsv | awk -F'\t' '/UPDATE t/ { print $2 }')
 run_is 0 'it is ended' d sessions kill "$leading" "$id" --yes
 wait "$client"
-pass 'its client is let go'
+like "$(<"$WORK/write")" 'Empty reply from server|was cancelled' 'its client is let go'
 holds 'and nothing of it was done' sql_gives 1 'SELECT v FROM t WHERE id = 1'
 
 # Sent to a node that has to pass it on.

@@ -179,7 +179,7 @@ writes_items() {
 	sql 2 'INSERT INTO shop.items(n) VALUES(2)' -u fred:first | grep -q '"row_count":1'
 }
 holds 'which counts there' until_true 60 writes_items
-unlike "$(sql 2 'SELECT name FROM system.tables' -u fred:first)" notes 'he does not hear of others'
+like_without "$(sql 2 'SELECT name FROM system.tables' -u fred:first)" items notes 'he does not hear of others'
 holds 'the password is changed' password passwd fred second
 old_is_out() {
 	[ "$(status -u fred:first "$url/v1/api/sql" -d '{"sql":"SELECT 1"}')" = 401 ]
@@ -198,6 +198,32 @@ like "$(sql 1 'SELECT own.v FROM own' -u alice:s3cret -H 'X-Drover-Read: lineari
 	'\[\["first"\]\]' 'each finds what is his'
 like "$(sql 1 'SELECT * FROM \"own@anonymous\"' -u alice:s3cret)" PERMISSION_DENIED \
 	'and nothing of others'
+
+# --- counts and outcomes ---
+
+like "$(sql 1 'CREATE TABLE user(id INTEGER PRIMARY KEY, n); INSERT INTO user VALUES(1, 0), (2, 0)')" \
+	success 'a table may be called user'
+for write in 'WITH a(i) AS (SELECT 1), replace AS (SELECT 2) UPDATE user SET n = n + 1' \
+	'/* x */ WITH a AS (VALUES(3), (4)) INSERT INTO user SELECT column1, 0 FROM a' \
+	'WITH a AS (VALUES(3), (4)) REPLACE INTO user SELECT column1, 1 FROM a RETURNING id' \
+	'WITH a AS (VALUES(3), (4)) DELETE FROM user WHERE id IN a'; do
+	like "$(sql 2 "$write")" '"row_count":2}' "rows are counted: $write"
+done
+like "$(sql 2 "UPDATE user SET n = 9; SELECT 'system.x'; INSERT INTO user VALUES(1, 0)")" UNIQUE \
+	"a request with names like drover's own fails"
+like "$(sql 2 'SELECT sum(n) FROM user' -H 'X-Drover-Read: linearizable')" '\[\["2"\]\]' \
+	'as one transaction'
+
+must sql -e "CREATE USER adds PASSWORD 'p' ROLE none; GRANT INSERT ON main.* TO adds;
+	CREATE USER reads PASSWORD 'p' ROLE reader"
+outcome() { # NODE USER
+	curl -s -u "$2:p" -H "Idempotency-Key: unsent-$1" "http://127.0.0.1:$(port "$1")/v1/api/sql"
+}
+for node in 1 2; do
+	wait_for 60 knows $node reads:p
+	like "$(outcome $node adds)" '"outcome":"not_done"' "INSERT is enough to look up an outcome at node $node"
+	like "$(outcome $node reads)" PERMISSION_DENIED 'but SELECT is not'
+done
 
 # --- sessions ---
 

@@ -194,7 +194,7 @@ task_lag() {
 	press 1
 	sees 'why a follower lags: its link' 'n3 +follower +slow link \([4-9][0-9][0-9] ms\)'
 	sleep 0.2 # for the rest of that frame
-	unlike "$(screen)" 'n[12] +[a-z]+ .*slow link|healthy' 'which is blamed on no other node, and is not healthy'
+	like_without "$(screen)" n1 'n[12] +[a-z]+ .*slow link|healthy' 'which is blamed on no other node, and is not healthy'
 	run_is 3 'status is degraded too' d status
 	like "$out" 'n3 .* slow link \(' 'with the cause in the row'
 	press 4

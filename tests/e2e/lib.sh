@@ -34,6 +34,9 @@ export UBSAN_OPTIONS=${UBSAN_OPTIONS:-exitcode=99:print_stacktrace=1}
 export DEFAULT_SEED=1
 [ -z "${THOROUGH:-}" ] || DEFAULT_SEED=$RANDOM
 
+# The release for tests that work with any. `make long` repeats them with earlier ones.
+: "${RELEASE:=0.3.0}"
+
 tests=0
 failed=0
 children=() # processes started by `background`
@@ -44,6 +47,7 @@ mounts=()
 # Processes whose command line names a file in this test's folder: its agents.
 own_pids() {
 	# The text comes by stdin, so that grep does not find itself.
+	# shellcheck disable=SC2062 # these are files, not a pattern
 	grep -alF -f - /proc/[0-9]*/cmdline 2>/dev/null <<<"$WORK/" | cut -d / -f 3
 }
 
@@ -62,6 +66,7 @@ clean_up() {
 		[ "$pid" = $$ ] || ending+=("$pid")
 	done
 	# Their children too: those may have another command line, like the workers of nginx.
+	# shellcheck disable=SC2046 # a list of numbers
 	[ ${#ending[@]} = 0 ] || kill -KILL "${ending[@]}" $(IFS=,; pgrep -P "${ending[*]}") 2>/dev/null
 	wait 2>/dev/null
 	until_true 20 no_own_pids || diag "still running: $(own_pids | paste -sd ' ')"
@@ -138,6 +143,15 @@ unlike() { # GOT REGEX NAME
 		fail "$3" "got:     $1" "matches: $2"
 	else
 		pass "$3"
+	fi
+}
+
+# For a command's output, which would pass `unlike` if the command failed: it must also match WANTED.
+like_without() { # GOT WANTED UNWANTED NAME
+	if grep -Eq -- "$2" <<<"$1"; then
+		unlike "$1" "$3" "$4"
+	else
+		like "$1" "$2" "$4"
 	fi
 }
 

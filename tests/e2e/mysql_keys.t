@@ -1,7 +1,7 @@
 #!/bin/bash
 # Keys of texts that ignore accents serve ranges, MIN, MAX and ORDER BY, with MariaDB's answers.
 # SEED=n gives other rows and bounds.
-# Needs: mariadbd pymysql 0.2.0
+# Needs: mariadbd pymysql
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/load_servers.sh
@@ -19,12 +19,14 @@ start_beside_mariadb --nodes 1
 compare collated
 must backup "$WORK/new.db"
 
-# While a member runs release 0.2.0, new tables have its format.
-OLD=$("$ROOT/scripts/released" 0.2.0) || give_up 'release 0.2.0 is built'
-DROVER=$OLD/drover DROVER_AGENT=$OLD/droverd start_cluster old --nodes 1 --replicas 1
-wait_for 60 log_has 1 'feature level 2'
-DROVER_AGENT=$DROVERD must restart 1 --yes
-wait_for 60 has_health healthy
+# At feature level 2, new tables have the format of release 0.2.0. A replica that never starts keeps the
+# cluster at that level.
+make_cluster old --nodes 1 --replicas 1
+must start 1
+must stop 1 --yes
+echo 2 >"$C/node1/data/features"
+must start 1
+write_after_fault 'CREATE TABLE ready(x)'
 compare ' walk'
 run d restore "$WORK/new.db" -d restored
 like "$err" 'tables of format 2 need drover 0.3.0' 'a backup with new tables is not restored there'

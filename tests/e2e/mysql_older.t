@@ -1,11 +1,13 @@
 #!/bin/bash
 # Tables without MySQL's definition, as earlier releases and SQLite's clients make them: what MariaDB
 # answers, SQLite's own SQL beside it, and how they get such a definition.
-# Needs: mariadbd
+# Needs: mariadbd pymysql
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/load_servers.sh
 . "$(dirname "$0")/load_servers.sh"
+# shellcheck source=tests/e2e/python.sh
+. "$(dirname "$0")/python.sh"
 
 data=$ROOT/tests/data/mysql
 start_beside_mariadb --nodes 1
@@ -103,5 +105,8 @@ is "$(q "ALTER TABLE mixed MODIFY f TEXT, MODIFY \`t,\` VARCHAR(9) DEFAULT 'a,)'
 	'after MODIFY it takes effect, and leaves the numbers alone'
 is "$(q 'ALTER TABLE mixed MODIFY n SMALLINT DEFAULT 5; INSERT INTO mixed (id) VALUES (99); SELECT DISTINCT n FROM mixed ORDER BY n')" \
 	$'3\n5' 'MODIFY gives them a MySQL definition'
+
+python_checks sqlite_tables.py
+PYTHONPATH=$ROOT/tests/e2e/sqlfuzz python_checks storage_classes.py
 
 finish

@@ -9,7 +9,7 @@
 
 STATISTICS=yes start_cluster c --nodes 3 --replicas 1
 for n in 1 2 3 4; do
-	wait_for 60 log_has $n 'feature level 3'
+	wait_for 60 log_has $n 'feature level [3-9]'
 done
 
 python_checks planning_statistics.py "$(leader)" "$(follower)"

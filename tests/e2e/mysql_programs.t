@@ -54,6 +54,7 @@ for method in auto rebuild_constraints; do
 done
 touch "$WORK/altered"
 wait $writer
+holds 'prices were raised meanwhile' test -s "$WORK/raised"
 is "$(m shop -e 'SELECT count(*), sum(price) DIV 2 FROM item WHERE by_auto = 7')" "900	$(wc -l <"$WORK/raised")" \
 	'no concurrent update is lost'
 like "$(m shop -e 'DELETE FROM item WHERE id = 1')" 'ERROR 1451' 'the foreign key refers to the new table'

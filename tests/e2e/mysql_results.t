@@ -1,9 +1,11 @@
 #!/bin/bash
 # A statement for each class of wrong results that the fuzzer, Django's tests or a user has found.
-# The results in clients/results.txt were recorded from MySQL 8.4.
+# The results in clients/results.txt and clients/scopes.txt were recorded from MySQL 8.4.
 # Needs: mariadb pymysql
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/e2e/python.sh
+. "$(dirname "$0")/python.sh"
 
 make_cluster c --nodes 1 --mysql-defaults
 must up --mysql-defaults
@@ -15,6 +17,14 @@ wait_for 60 has_defaults
 cases=$ROOT/tests/e2e/clients/results.txt
 is "$(/usr/bin/python3 "$ROOT/tests/e2e/clients/recorded.py" $((base + 3)) "$cases" 2>&1 | diff "$cases" -)" '' \
 	"the results are MySQL's"
+cases=$ROOT/tests/e2e/clients/scopes.txt
+is "$(/usr/bin/python3 "$ROOT/tests/e2e/clients/recorded.py" $((base + 3)) "$cases" scopes 2>&1 | diff "$cases" -)" '' \
+	"names in routines have MySQL's scopes"
+like "$(m scopes -e "DELIMITER //
+	CREATE PROCEDURE nocase(n INT) DELETE FROM pen WHERE id = n AND 'a' = 'A' COLLATE NOCASE//
+	CALL nocase(0)//")" 'ERROR 1273' "a statement in SQLite's dialect does not take a variable for a column"
+python_checks user_text.py
+python_checks compression.py
 like "$(m recorded -e "SELECT id FROM post WHERE MATCH (body) AGAINST ('pie' WITH QUERY EXPANSION)")" \
 	'ERROR 1235.*QUERY EXPANSION' 'query expansion is rejected'
 like "$(m recorded -e 'CREATE TABLE grams (body TEXT, FULLTEXT (body) WITH PARSER ngram)')" \
@@ -31,7 +41,8 @@ like "$(m recorded -e 'CREATE TABLE drawn (a CHAR(36) DEFAULT (UUID()), b CHAR(3
 	'ERROR 1235.*random default' 'and so is a default that reads a random one'
 like "$(m recorded -e 'ALTER TABLE moments MODIFY ts TIMESTAMP NOT NULL')" "ERROR 1265.*'ts'" \
 	'NULL does not become the current time'
-unlike "$(m recorded -e 'SHOW CREATE VIEW portable')" recorded "a view's definition does not name its own database"
+like_without "$(m recorded -e 'SHOW CREATE VIEW portable')" trio recorded \
+	"a view's definition does not name its own database"
 like "$(m --show-warnings -e "SET sql_mode = 'ALLOW_INVALID_DATES'")" 'Warning.*no effect' 'a mode without effect gives a warning'
 like "$(m --show-warnings -e "SELECT FORMAT(1234.5, 1, 'de')")" "1649.*Unknown locale: 'de'" 'so does an unknown locale'
 is "$(m --show-warnings -e "SELECT FORMAT(1234.5, 1, 'ja_JP')")" 1,234.5 'but no known one'

@@ -1,9 +1,11 @@
 #!/bin/bash
-# Checks, generated columns, triggers and collations hold on every node, for every protocol, and after a
-# restore. The results in clients/rules.txt were recorded from MySQL 8.4.
+# Checks, generated columns, triggers, collations and foreign keys hold on every node, for every protocol, and
+# after a restore. The results in clients/rules.txt and clients/foreign.txt were recorded from MySQL 8.4.
 # Needs: curl mariadb pymysql
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/e2e/python.sh
+. "$(dirname "$0")/python.sh"
 
 make_cluster c --nodes 3 --replicas 1 --mysql-defaults
 must up --mysql-defaults
@@ -42,5 +44,10 @@ curl -s -o "$WORK/response" "http://127.0.0.1:$((base + 2))/v1/api/sql" \
 is "$(m main -e 'SELECT loud FROM item WHERE id = 20')" ŒUF 'a write over HTTP gets generated values'
 is "$(m main -e "SET time_zone = 'Asia/Tokyo', timestamp = 1700000000; INSERT INTO visits (id) VALUES (30);
 	SELECT seen FROM visits WHERE id = 30")" '2023-11-15 07:13:20' 'a trigger uses a named time zone'
+
+cases=$ROOT/tests/e2e/clients/foreign.txt
+is "$(/usr/bin/python3 "$ROOT/tests/e2e/clients/recorded.py" "$port" "$cases" related 2>&1 | diff "$cases" -)" '' \
+	"foreign keys compare as in MySQL"
+python_checks foreign.py "$(follower)"
 verify_ok 'the nodes hold the same'
 finish

@@ -16,7 +16,7 @@ bench() { # NODE WORKLOAD COMMAND [ARGUMENT...]
 
 leading=$(leader)
 following=$(follower)
-unlike "$(bench "$leading" oltp_read_write prepare --tables=2 --table-size=2000)" FATAL \
+like_without "$(bench "$leading" oltp_read_write prepare --tables=2 --table-size=2000)" 'Inserting 2000' FATAL \
 	'sysbench fills its tables'
 for workload in oltp_point_select oltp_read_write oltp_write_only oltp_insert; do
 	for n in "$leading" "$following"; do
@@ -25,7 +25,7 @@ for workload in oltp_point_select oltp_read_write oltp_write_only oltp_insert; d
 	done
 done
 bench "$leading" oltp_read_write cleanup --tables=2 >/dev/null
-unlike "$(bench "$following" bulk_insert prepare)" FATAL 'bulk_insert prepares'
+like_without "$(bench "$following" bulk_insert prepare)" 'Creating table' FATAL 'bulk_insert prepares'
 like "$(bench "$following" bulk_insert run)" 'total number of events: +200' 'and runs'
 bench "$following" bulk_insert cleanup >/dev/null
 

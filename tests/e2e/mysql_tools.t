@@ -109,7 +109,7 @@ dump() { mariadb-dump "${login[@]}" "$@" --routines app 2>&1 | tr '\n' ' '; }
 like "$(dump "${ann[@]}")" 'PROCEDURE.*Dump completed' 'a confined user dumps routines'
 m "$(printf 'CREATE NAMESPACE d%d;' {1..48})"
 like "$(dump)" 'PROCEDURE.*Dump completed' 'routines are dumped among many databases'
-unlike "$(dump)" 'ALTER DATABASE' "the dump keeps the database's collation"
+like_without "$(dump)" 'Dump completed' 'ALTER DATABASE' "the dump keeps the database's collation"
 gives "PREPARE s FROM 'SELECT table_name FROM information_schema.tables WHERE table_schema = ?';
 	EXECUTE s USING 'app'; EXECUTE s USING 'app'; EXECUTE s USING 'named'" 't t sets'
 

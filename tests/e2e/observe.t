@@ -81,7 +81,7 @@ is "$(tsv "SELECT user, protocol, statement, calls, rows, errors FROM system.sta
 	"ann	http	DELETE FROM t WHERE id = ?	3	3	0
 ann	mysql	SELECT v FROM t WHERE id IN (...)	3	6	0
 ann	mysql	insert into t values (...)	6	6	3" 'statements are counted once, as sent and under their user, from all nodes'
-run d top -n 1000
+must top -n 1000
 unlike "$out" 'hunter|private' 'literals, comments and passwords are removed'
 run d top --plan "$(awk '/SELECT v FROM t WHERE id IN/ { print $1 }' <<<"$out")"
 like "$out" '^SEARCH t USING' 'a MySQL statement has a plan'

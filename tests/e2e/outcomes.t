@@ -82,7 +82,7 @@ pass 'the leader has a majority again'
 for door in keyed http relayed mysql commit shell; do
 	sql "SELECT count(*) FROM t WHERE door = '$door'" --read linearizable || give_up 'the data can be read'
 	diag "$door, told as $(told "$door"), there: $value; $(tr -d '\0' <"$WORK/$door" | tr '\n' ' ')"
-	unlike "$(told "$door") $value" '^(not done [^0]|done 0|.* [2-9])' "$door: what was told is true"
+	like "$(told "$door") $value" '^(not done 0|done 1|unknown [01])$' "$door: what was told is true"
 done
 
 # --- asked later, by its key ---

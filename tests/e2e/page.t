@@ -95,5 +95,5 @@ logged_in() {
 }
 holds 'somebody with a password sees them' until_true 60 logged_in
 like "$out" 'curl -u &#60;b&#62;eve http' 'and how to go on under his name'
-unlike "$(page '' "${stranger[@]}" -u '<b>eve:wrong')" 'n2' 'a wrong one shows nothing'
+like_without "$(page '' "${stranger[@]}" -u '<b>eve:wrong')" '^HTTP/1.1 (200|401)' 'n2' 'a wrong one shows nothing'
 finish

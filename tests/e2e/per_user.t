@@ -6,7 +6,7 @@
 . "$(dirname "$0")/lib.sh"
 
 start_cluster c --nodes 3
-until_true 60 log_has 1 'feature level 3' || give_up 'the feature level rises'
+until_true 60 log_has 1 'feature level [3-9]' || give_up 'the feature level rises'
 lead=$(leader)
 far=$(follower)
 port() { # NODE http|mysql
@@ -81,7 +81,7 @@ for node in "$lead" "$far"; do
 	said=$err
 	is "$code $(grep -o 'secret [a-z]*' <<<"$out")" '0 secret ann' "$at: a dump has the user's own rows"
 	for table in notes@bob NOTES@BOB; do
-		unlike "$(my ann "SELECT * FROM notes, \`$table\`")" secret "$at: $table cannot be read"
+		like_without "$(my ann "SELECT * FROM notes, \`$table\`")" '^ERROR 1142' secret "$at: $table cannot be read"
 	done
 
 	# --- definitions ---
@@ -127,7 +127,7 @@ for node in "$lead" "$far"; do
 			SELECT 1; DROP TABLE notes
 		EOF
 	done
-	unlike "$(web rita 'DROP TABLE notes')" success "$at: a reader cannot drop the table"
+	like "$(web rita 'DROP TABLE notes')" PERMISSION_DENIED "$at: a reader cannot drop the table"
 	is "$(my bob 'SELECT * FROM notes')" '1,secret bob' "$at: another user's table is as it was"
 	is "$(my root 'SHOW TABLES')" 'notes@ notes@ann notes@anonymous notes@bob notes@eve notes@rita notes@root tags' \
 		"$at: nothing became shared"
@@ -203,7 +203,7 @@ for node in "$lead" "$far"; do
 		like "$(web bob "$text")" PERMISSION_DENIED "$at, HTTP: ${text//$hidden/hidden}"
 	done
 	like "$(my ann "SELECT * FROM $hidden")" '^ERROR 1142' "$at: nor can another session read it"
-	like "$(my bob "CREATE TEMPORARY TABLE t(a INT); DROP TABLE t, $hidden; SELECT * FROM $hidden")" '^ERROR' \
+	like "$(my bob "CREATE TEMPORARY TABLE t(a INT); DROP TABLE t, $hidden; SELECT * FROM $hidden")" '^ERROR 1051' \
 		"$at: nor one that has its own"
 	run d sql -e "SELECT * FROM $hidden"
 	like "$err" 'only be used by the MySQL session' "$at: nor an admin over the native protocol"
@@ -262,4 +262,9 @@ for node in "$far" "$lead"; do
 done
 
 verify_ok 'all nodes hold the same'
+
+must partition isolate "$far" --for 10m --yes
+run curl -s -u ann:ann-pass-1 -H 'X-Drover-Read: stale' "http://127.0.0.1:$(port "$far" http)/v1/api/sql" \
+	-d '{"sql":"SELECT * FROM codes"}'
+like "$out" '"(TIMEOUT|NO_LEADER|UNAVAILABLE)"' 'a node that is cut off does not claim that the table is missing'
 finish

@@ -14,7 +14,7 @@ mkdir "$C"
 tar -C "$C" --no-same-owner -xzf "$DATA/stopped.tar.gz" || give_up 'the archive unpacks'
 perl -i -pe "s/(?<=127\\.0\\.0\\.1:)\\d+/\$& - $MADE_AT + $base/e" "$C/cluster.ini" "$C/node1/agent.ini"
 run_is 0 'the source starts' d start 1
-wait_for 60 log_has 1 'feature level 3 now'
+wait_for 60 log_has 1 'feature level [3-9]'
 must_write 'CREATE NAMESPACE quiet'
 must_write 'CREATE NAMESPACE repacked'
 must_write 'CREATE NAMESPACE unused'

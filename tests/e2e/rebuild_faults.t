@@ -11,7 +11,7 @@ must_write 'CREATE TABLE t(x, y); CREATE INDEX i ON t(x); INSERT INTO t VALUES(1
 run_is 0 'a backup is made' d backup "$WORK/first/"
 must_write 'UPDATE t SET x = 2'
 run_is 0 'and a later one' d backup "$WORK/second/"
-wait_for 60 log_has 1 'feature level 3 now'
+wait_for 60 log_has 1 'feature level [3-9]'
 run_is 0 'continuous backup is enabled' d backup enable "$WORK/repository" --key-file "$WORK/key"
 run_is 0 'and has a base copy' d backup now
 must_write 'UPDATE t SET x = 3'

@@ -20,7 +20,7 @@ for how in stopped killed; do
 	unpack $how
 	run_is 0 "a node that 0.2.0 left $how starts" d start 1
 	holds 'it is healthy' wait_health healthy
-	holds 'it raises the feature level' until_true 60 log_has 1 'feature level 3 now'
+	holds 'it raises the feature level' until_true 60 log_has 1 'feature level [3-9]'
 	is "$(print_contents 2>&1 | diff "$DATA/expected.txt" -)" '' 'it gives the results that 0.2.0 gave'
 	run_is 0 'it restarts' d restart 1 --yes
 	holds 'with what was written since' until_true 60 sql_gives Cy 'SELECT max(name) FROM customers' -d shop

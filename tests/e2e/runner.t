@@ -7,7 +7,7 @@
 tree=$WORK/tree
 mkdir -p "$tree"/{scripts,tests/e2e,build/release}
 cp "$ROOT/scripts/check" "$tree/scripts"
-cp -r "$ROOT"/tests/{runner,needs,allowed_skips} "$tree/tests"
+cp -r "$ROOT"/tests/{runner,needs,allowed_skips,single_threaded} "$tree/tests"
 
 add() { # NAME LINE...
 	printf '%s\n' '#!/bin/bash' "${@:2}" >"$tree/tests/e2e/$1.t"
@@ -79,7 +79,7 @@ add large '# Needs: mariadbd e2e/stranger' "$PASSES"
 run check --list rest
 is "$out" large 'a database server puts a test into the second tier'
 run check --list quick
-unlike "$out" large 'and takes it out of the first'
+like_without "$out" good large 'and takes it out of the first'
 run check --packages large
 like "$out" '^mariadb-server-core$' 'its packages are named'
 run check --targets large
@@ -95,6 +95,32 @@ rm "$tree/tests/e2e/mistyped.t"
 
 run_is 0 'the packages of make check are listed' "$ROOT/scripts/check" --packages quick
 holds 'and are at most 15' [ "$(wc -l <<<"$out")" -le 15 ]
+run "$ROOT/scripts/check" --targets full
+is "$(grep -c '^released-' <<<"$out")" 1 'make check-full builds only one release'
+run "$ROOT/scripts/check" --list threaded
+is "$("$ROOT/scripts/check" --list unit sim | grep -vxF "$out" | sort)" \
+	"$(grep -v '^#' "$ROOT/tests/single_threaded" | sort)" 'the thread sanitizer leaves out exactly the listed tests'
+run "$ROOT/scripts/check" --list full
+is "$(basename -s .t "$ROOT"/tests/e2e/*.t | grep -vxF "$out" |
+	grep -vxF "$(sed -n '/^long:/,/^$/p' "$ROOT/Makefile" | tr -cs '[:alnum:]_.' '\n')")" '' \
+	'make long names every test that make check-full leaves out'
+
+# --- checks that cannot fail ---
+
+cat >"$WORK/weak.py" <<'END'
+attempt(run, "a (string")
+check("fine", [
+    attempt(run, """two
+    lines""")], [[]])  # it's a comment
+pool.submit(work,
+            1)
+pool.submit(work).result()
+check("any", isinstance(attempt(run, sql), Rejected), True)
+END
+printf '%s\n' 'until_true 1 false' 'run d status' 'unlike "$out" x a' 'unlike "$(d status)" x b' \
+	'must status' 'unlike "$out" x c' 'unlike "$(<log)" x d' >"$WORK/weak.t"
+run_is 1 'lint_e2e rejects them' "$ROOT/scripts/lint_e2e" "$WORK"/weak.{py,t}
+is "$(grep -Eo '(py|t):[0-9]+' <<<"$out" | xargs)" 'py:1 py:5 py:8 t:1 t:3 t:4' 'and only them'
 
 # --- running at the same time ---
 

@@ -56,7 +56,7 @@ for statement in "$endless" "INSERT INTO t $endless"; do
 	like "$err" 'longer than 200 ms' "the time limit applies to ${statement%% *}"
 done
 run d sql -o tsv -e 'SELECT x + 70 FROM t'
-unlike "$out" 73 'so does the row limit'
+like_without "$out" 72 73 'so does the row limit'
 run_is 0 'the time limit is lifted' d config unset statement_ms
 must_write "CREATE TABLE a(x INTEGER PRIMARY KEY, y, z); CREATE TABLE b(x); INSERT INTO a(x) SELECT x FROM t;
 	CREATE USER u1 PASSWORD 'x' ROLE reader; CREATE USER u2 PASSWORD 'x' ROLE reader; CREATE USER u3 PASSWORD 'x' ROLE reader"

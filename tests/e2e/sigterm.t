@@ -1,5 +1,5 @@
 #!/bin/bash
-# SIGTERM: leadership is handed over, what is acknowledged stays.
+# SIGTERM: leadership is handed over, what is acknowledged stays. Fatal signals are logged.
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -64,5 +64,31 @@ sleep 0.5
 holds 'SIGHUP does not end an agent' kill -0 "$pid"
 kill -INT "$pid"
 holds 'SIGINT does' until_true 60 is_gone "$pid"
+
+# A fatal signal is reported on whichever thread it arrives, also on those of libraries.
+crash_is_reported() { # THREAD PID
+	local log=$C/node1/droverd.log
+	until_true 60 is_gone "$2" &&
+		grep -A 1 "crashed with signal SIGABRT.* in thread '$1'" "$log" | grep -q '#0 .*+0x'
+}
+has_thread() { # PID NAME
+	grep -qsx "$2" /proc/"$1"/task/*/comm
+}
+# Creating a thread blocks all signals for a moment.
+none_blocks_faults() { # PID
+	! grep -h SigBlk /proc/"$1"/task/*/status | grep -qv '[0-38-b].[0-7]$'
+}
+for thread in droverd shard-1 nng:task; do
+	run d start 1
+	pid=$(pid_of 1)
+	until_true 60 has_thread "$pid" mysql || give_up 'node 1 serves'
+	holds 'no thread blocks SIGSEGV or SIGILL' until_true 60 none_blocks_faults "$pid"
+	task=$(grep -lx "$thread" /proc/"$pid"/task/*/comm | head -n 1 | cut -d / -f 5)
+	perl -e 'require "syscall.ph"; syscall(SYS_tgkill(), $ARGV[0] + 0, $ARGV[1] + 0, 6)' "$pid" "$task"
+	holds "a crash of thread $thread is logged with a backtrace" crash_is_reported "$thread" "$pid"
+	run d status
+	like "$out$err" 'n1 exited unexpectedly: .*crashed with signal SIGABRT' 'and status gives that as the reason'
+	: >"$C/node1/droverd.log" # finish() would take it for a bug
+done
 
 finish

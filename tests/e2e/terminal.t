@@ -79,7 +79,7 @@ well='healthy: .* is up|healthy: all'
 type_line "$drover --view nodes"
 sees 'the console runs' "$well"
 holds 'no number has a comma in it' until_true 60 shows '[0-9]\.[0-9]'
-unlike "$(screen)" '[0-9],[0-9]|,/s' 'however German the terminal is'
+like_without "$(screen)" '[0-9]\.[0-9]' '[0-9],[0-9]|,/s' 'however German the terminal is'
 press -l ':sql --timeout 1.5s -e "SELECT 40 + 2"'
 press Enter
 sees 'and a duration may have its point' '42'

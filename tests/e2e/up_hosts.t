@@ -1,6 +1,6 @@
 #!/bin/bash
 # init --hosts and up on hosts with a real systemd, and nodes that are added, replaced or joined later.
-# Needs: systemd curl mariadb openssl 0.2.0
+# Needs: systemd curl mariadb openssl 0.3.0
 # shellcheck disable=SC2016 # the hosts' shells expand these
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -170,7 +170,7 @@ like "$out" '"success"' 'and prints a command with placeholders'
 run_is 0 'the first user is dropped' d sql -e "DROP USER app"
 run_is 0 'up' d up -t 60s
 like "$out" '^MySQL: .* -u USER ' 'still says how to connect'
-unlike "$(d user list)" app 'does not bring it back'
+like_without "$(d user list)" admin app 'does not bring it back'
 
 # --- without a quorum ---
 
@@ -230,20 +230,22 @@ run_is 0 'up adds the first user' d up
 is_service 4 new-n1
 holds 'who reads the data' serves 4
 
-old=$("$ROOT/scripts/released" 0.2.0) || give_up 'release 0.2.0 is built'
+old=$("$ROOT/scripts/released" "$RELEASE") || give_up "release $RELEASE is built"
 C=$WORK/old
 "$old/drover" init "$C" --nodes 1 --tls --base-port 6000 >/dev/null
 sed -i "s/127.0.0.1/$NET.2/; /^\[node 1\]/a control = ssh\ndir = /var/lib/drover/old-n1" "$C/cluster.ini"
-DROVER_AGENT=$old/droverd run_is 0 '0.2.0 deploys a node' "$old/drover" -c "$C/cluster.ini" deploy all
+DROVER_AGENT=$old/droverd run_is 0 "$RELEASE deploys a node" "$old/drover" -c "$C/cluster.ini" deploy all
 must_write 'CREATE TABLE t(x); INSERT INTO t VALUES(7)'
 run_is 0 'this version restarts it' d restart all --yes
 run_is 0 'and upgrades it' d upgrade all --yes
-run d deploy all
-like "$code $out" '^0 .*it runs as root' 'deploy leaves its account, with a warning'
-like "$(d shell n1 -- cat agent.ini)" '^http = 127.0.0.1:' 'and its listeners'
-run d stop all --yes
-d shell n1 -- chown -R drover: .
-run_is 0 'it is converted as the manual says' d deploy all
+run_is 0 'and deploys it again' d deploy all
+if [ "$RELEASE" = 0.2.0 ]; then # it had no service account
+	like "$out" 'it runs as root' 'which leaves its account, with a warning'
+	like "$(d shell n1 -- cat agent.ini)" '^http = 127.0.0.1:' 'and its listeners'
+	run d stop all --yes
+	d shell n1 -- chown -R drover: .
+	run_is 0 'it is converted as the manual says' d deploy all
+fi
 is_service 2 old-n1
 holds 'with its data' sql_gives 7 'SELECT x FROM t'
 

@@ -1,6 +1,6 @@
 #!/bin/bash
 # From release 0.1.0 to this version, one node after the other, with clients that write all the
-# while. Nodes that cannot work together say so and change nothing.
+# while. Afterwards, a node of that release is kept out.
 # Needs: mariadb 0.1.0 e2e/files_client
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -123,44 +123,11 @@ printf '%s\n' "$out" >"$WORK/token"
 run timeout 60 "$OLD/droverd" --join 127.0.0.1:$((base + 1)) --token "$WORK/token" \
 	--dir "$WORK/other" --peer 127.0.0.1:$((base + 30)) --rpc 127.0.0.1:$((base + 31))
 like "$err" 'requires drover .* or later; upgrade the node' 'an old program cannot join'
-run d member list -o json
+must member list -o json
 unlike "$out" "$((base + 30))" 'and is no member'
 version "$NEW"
 run_is 0 'both are upgraded again' d restart 3 4 --yes
 holds 'and all are well' wait_health healthy
 verify_ok 'all hold the same again'
-
-# --- data of a later version ---
-
-run d stop 3 --yes
-cp "$C/node3/data/features" "$WORK/features"
-echo 9 >"$C/node3/data/features"
-sums() { # all but who has it in use
-	find "$C/node3/data" -type f ! -name lock -exec md5sum {} + | sort
-}
-before=$(sums)
-run_agent "$C/node3/agent.ini"
-is "$code" 1 'data of a later version are refused'
-like "$err" 'feature level 9, .* supports only levels up to [0-9]+\. Nothing was changed\. Run' 'with the way on'
-is "$(sums)" "$before" 'and are as they were'
-cp "$WORK/features" "$C/node3/data/features"
-
-# --- a setting that must be the same everywhere ---
-
-set_key 3 node shards 2
-run d start 3
-lead=$(leader)
-holds 'a node that puts namespaces elsewhere is kept apart' until_true 60 log_has "$lead" \
-	'n3 has \[node\] shards = 2 in its agent.ini, this node 1'
-run d status -o json
-like "$(j "join '; ', map { \"\$_->{kind}: \$_->{detail}\" } @{\$N{$lead}{problems}}")" \
-	'setting: n3 has .node. shards = 2' 'status says so'
-write_after_fault 'CREATE NAMESPACE elsewhere'
-must_write 'CREATE TABLE e(x)' -d elsewhere
-run d stop 3 --yes
-set_key 3 node shards 1
-run_is 0 'corrected, it starts' d start 3
-holds 'and all are well' wait_health healthy
-verify_ok 'all hold the same'
 
 finish

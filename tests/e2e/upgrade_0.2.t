@@ -4,39 +4,10 @@
 # Needs: mariadb pymysql 0.2.0
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/e2e/upgrade.sh
+. "$(dirname "$0")/upgrade.sh"
 
 OLD=$("$ROOT/scripts/released" 0.2.0) || give_up 'release 0.2.0 is built'
-NEW=$(dirname "$DROVERD")
-RISEN='feature level 3 now'
-
-my() { # NODE SQL
-	mariadb --no-defaults --protocol=tcp -h 127.0.0.1 -P $((base + 4 * $1 - 1)) -u root -N main -e "$2" 2>&1
-}
-
-old_drover() {
-	DROVER=$OLD/drover d "$@"
-}
-
-native_writer() {
-	local i
-	for ((i = 1; i <= 20000; i++)); do
-		[ ! -e "$LOAD/stop" ] || return 0
-		old_drover sql -e "INSERT INTO plain VALUES($i)" >/dev/null 2>&1 && echo "$i" >>"$LOAD/native"
-		sleep 0.1
-	done
-}
-
-has_lines() { # FILE COUNT
-	[ -e "$1" ] && [ "$(wc -l <"$1")" -ge "$2" ]
-}
-
-every_client_writes() {
-	local log count
-	for log in "$LOAD"/{mysql{1,2,3},http{1,2,3},native}; do
-		count=$(wc -l 2>/dev/null <"$log")
-		until_true 60 has_lines "$log" $((count + 2)) || return 1
-	done
-}
 
 # A schema change and a file, both written while the cluster is as the caller left it.
 steps=0
@@ -50,36 +21,14 @@ still_serves() { # WHEN
 	verify_ok "$1: the nodes hold the same"
 }
 
-restart_with() { # DIRECTORY NODE
-	DROVER_AGENT=$1/droverd run_is 0 "node $2 restarts" d restart "$2" --yes
-	holds 'the cluster is healthy' wait_health healthy
-}
-
-lead() { # NODE
-	run_is 0 "node $1 leads" d transfer "$1"
-}
-
-level_is_2() {
-	[ "$(cat "$C"/node?/data/features | sort -u)" = 2 ]
-}
-
 DROVER=$OLD/drover DROVER_AGENT=$OLD/droverd start_cluster c --nodes 3 --replicas 1
 until_true 60 log_has 3 'feature level 2 now' || give_up 'the old cluster reaches its feature level'
 until_true 60 old_drover fs create docs >/dev/null 2>&1 || give_up 'a file system is created'
-must_write "CREATE TABLE plain(id INTEGER PRIMARY KEY); CREATE TABLE notes(id INTEGER PRIMARY KEY) WITH (TYPE = 'USER')"
-must_write "CREATE USER ann PASSWORD 'ann-password' ROLE writer"
 must_write "CREATE USER old@localhost PASSWORD 'p'"
 must_write 'GRANT INSERT ON main.* TO old'
-is "$(my 1 "CREATE TABLE accounts (id INT PRIMARY KEY, balance DECIMAL(10, 2));
-	INSERT INTO accounts VALUES $(seq -s, -f '(%g, 100)' 0 19);
-	CREATE TABLE transfers (id INT PRIMARY KEY, source INT, target INT, KEY (source));
-	CREATE TABLE changing (v VARCHAR(10) COLLATE utf8mb4_general_ci UNIQUE); INSERT INTO changing VALUES ('kept')")" \
-	'' '0.2.0 creates the tables'
-
-LOAD=$WORK/load
-mkdir "$LOAD"
-background /usr/bin/python3 "$ROOT/tests/e2e/clients/upgrade_load.py" "$base" "$LOAD" >"$WORK/violations" 2>&1
-background native_writer
+is "$(my 1 "CREATE TABLE changing (v VARCHAR(10) COLLATE utf8mb4_general_ci UNIQUE); INSERT INTO changing VALUES ('kept')")" \
+	'' '0.2.0 creates a table to alter'
+start_load main ann
 
 restart_with "$NEW" 3
 lead 1
@@ -125,10 +74,10 @@ restart_with "$NEW" 3
 restart_with "$NEW" 2
 restart_with "$NEW" 1
 still_serves 'an old replica'
-holds 'the feature level waits for the last member' level_is_2
+holds 'the feature level waits for the last member' level_is 2
 restart_with "$NEW" 4
 for n in 1 2 3 4; do
-	holds "node $n raises the feature level" until_true 60 log_has $n "$RISEN"
+	holds "node $n raises the feature level" until_true 60 log_has $n 'feature level [3-9] now'
 done
 still_serves 'all new'
 is "$(my 3 "$across")" 1 'a query of two databases finds other spellings in old tables'
@@ -153,12 +102,7 @@ must heal
 holds 'and merged, with the row of its trigger' until_true 60 \
 	sql_gives 13 'SELECT place + (SELECT count(*) FROM moves) FROM list WHERE id = 3' -d other
 
-touch "$LOAD/stop"
-wait "${children[@]}"
-children=()
-is "$(<"$WORK/violations")" checked 'every node has all acknowledged MySQL and HTTP writes, and right balances'
-holds 'and all native writes' sql_gives "$(wc -l <"$LOAD/native")" \
-	"SELECT count(*) FROM plain WHERE id IN ($(paste -sd, "$LOAD/native"))" --read linearizable
+stop_load
 for ((i = 1; i <= steps; i++)); do
 	is "$(d fs cat "docs:file$i" | md5sum)" "$(md5sum <"$WORK/file$i")" "file $i is whole"
 done
@@ -167,6 +111,6 @@ run_is 0 "0.2.0's command line works with the new cluster" old_drover verify
 run d stop 3 --yes
 run timeout 60 "$OLD/droverd" -c "$C/node3/agent.ini"
 is "$code" 1 '0.2.0 does not start on the upgraded data'
-like "$err" 'feature level 3, .* Nothing was changed' 'and says why'
+like "$err" 'feature level [3-9], .* Nothing was changed' 'and says why'
 
 finish

@@ -7,14 +7,17 @@
 # shellcheck source=tests/e2e/python.sh
 . "$(dirname "$0")/python.sh"
 
-OLD=$("$ROOT/scripts/released" 0.2.0) || give_up 'release 0.2.0 is built'
-export RELEASED_DROVER=$OLD/drover
+# The command line of 0.2.0 knows nothing of user shards. RELEASED=1, as in `make long`, tries it too.
+if [ -n "${RELEASED:-}" ]; then
+	OLD=$("$ROOT/scripts/released" 0.2.0) || give_up 'release 0.2.0 is built'
+	export RELEASED_DROVER=$OLD/drover
+fi
 
 make_cluster c --nodes 3 --replicas 1 --shards 3
 set_key 4 replica namespaces app
 set_key 4 replica tables 'tags, notes@, notes@bob, notes@eve'
 must start all
-wait_for 60 log_has 1 'feature level 3'
+wait_for 60 log_has 1 'feature level [3-9]'
 for user in amy bob eve; do
 	must_write "CREATE USER $user PASSWORD '$user-pass-1' ROLE writer"
 done

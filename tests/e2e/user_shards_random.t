@@ -8,7 +8,7 @@
 . "$(dirname "$0")/python.sh"
 
 start_cluster c --nodes 3 --shards 3
-wait_for 60 log_has 1 'feature level 3'
+wait_for 60 log_has 1 'feature level [3-9]'
 for user in ann bob eve ivy joe; do
 	must_write "CREATE USER $user PASSWORD '$user-pass-1' ROLE writer"
 done

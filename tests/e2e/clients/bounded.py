@@ -143,6 +143,20 @@ def slow_statements_stall_nobody_and_end():
     configure("statement_ms", 600000)
 
 
+def limits_change_without_a_write():
+    """No write wakes the shards between a change and the reads."""
+    clients = [Client(node) for node in (1, 2, 3)]
+    for client in clients:
+        client("BEGIN; SELECT * FROM t")
+    for rows in 5, 7, 3:
+        configure("rows", rows)
+        check(f"open transactions on all nodes get a limit of {rows} rows",
+              [says(attempt(client, "SELECT id FROM u"), f"than {rows} rows") is True for client in clients],
+              [True] * 3)
+    for client in clients:
+        client("COMMIT")
+
+
 def peak_mib(pid):
     with open(f"/proc/{pid}/status") as status:
         return int(re.search(r"VmHWM:\s*(\d+)", status.read())[1]) // 1024
@@ -223,3 +237,4 @@ long_statements_give_the_right_results()
 slow_statements_stall_nobody_and_end()
 memory_is_limited()
 large_sorts_spill()
+limits_change_without_a_write()

@@ -6,6 +6,7 @@ which tests/e2e/python.sh turns into TAP.
 import base64
 import json
 import os
+import re
 import sqlite3
 import subprocess
 import time
@@ -24,6 +25,12 @@ def check(name, got, wanted):
           flush=True)
 
 
+def check_error(name, result, pattern):
+    """Checks that a result of `attempt` is an error whose text matches the regular expression."""
+    matches = isinstance(result, Rejected) and re.search(pattern, str(result))
+    check(name, pattern if matches else result, pattern)
+
+
 def attempt(function, *arguments, **more):
     """Returns the function's result, or the product's error."""
     try:
@@ -32,13 +39,29 @@ def attempt(function, *arguments, **more):
         return error
 
 
+def tolerate(pattern, function, *arguments):
+    """Returns whether the function succeeded. Raises any error that the regular expression does not match."""
+    try:
+        function(*arguments)
+    except Rejected as error:
+        if not re.search(pattern, str(error)):
+            raise
+        return False
+    return True
+
+
 def eventually(function, wanted):
-    """Calls the function until it returns `wanted`; returns its last result or error."""
+    """Calls the function until it returns `wanted`, and returns that. The product's errors are retried.
+
+    Raises AssertionError, which ends the script, if that never happens.
+    """
     end = time.monotonic() + 60 * int(os.environ.get("E2E_PATIENCE", 1))
     while True:
         got = attempt(function)
-        if got == wanted or time.monotonic() > end:
+        if got == wanted:
             return got
+        if time.monotonic() > end:
+            raise AssertionError(f"waited in vain for {wanted!r:.900}; the last result was {got!r:.900}")
         time.sleep(0.05)
 
 

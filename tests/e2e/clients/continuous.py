@@ -42,11 +42,6 @@ def ask(cluster, *command):
     return json.loads(cluster.run(*command, "-o", "json", allowed=(0, 3)))
 
 
-def wait_until(what, condition):
-    if (last := eventually(lambda: bool(condition()), True)) is not True:
-        sys.exit(f"it never happened that {what}: {last}")
-
-
 def mysql(namespace):
     return live.mysql(namespace, *LOGIN, node=running[0])
 
@@ -274,7 +269,7 @@ def leaders():
 
 def leader_of(group):
     found = {}
-    wait_until("every group has a leader", lambda: found.update(leaders()) or len(found) == 4)
+    eventually(lambda: found.update(leaders()) or len(found), 4)
     return found[group]
 
 
@@ -303,13 +298,13 @@ def outage():
     name = put_file("notrash", 200_000)
     record("during an outage, with a file that is deleted before it can be shipped")
     replace_file("notrash", name)
-    wait_until("the outage is reported", lambda: ask(live, "backup", "status")["error"])
+    eventually(lambda: bool(ask(live, "backup", "status")["error"]), True)
     kill_leader(0)
     if FAULTS:
         FAULTS.write_text("cut lose pass pass drop pass lose")
     else:
         (WORK / "unmounted").rename(STORAGE)
-    wait_until("shipping resumes", lambda: live.run("backup", "now") is not None)
+    eventually(lambda: live.run("backup", "now") is not None, True)
 
 
 def short_lived_file_system():

@@ -10,7 +10,6 @@ import random
 import re
 import subprocess
 import sys
-import threading
 import time
 import traceback
 from concurrent.futures import ThreadPoolExecutor
@@ -204,15 +203,14 @@ class Transfers:
 
     def __enter__(self):
         self.stop, self.done = False, [0] * 3
-        self.threads = [threading.Thread(target=self.run, args=(i,)) for i in range(3)]
-        for thread in self.threads:
-            thread.start()
+        pool = ThreadPoolExecutor(3)
+        self.clients = [pool.submit(self.run, i) for i in range(3)]
         return self
 
     def __exit__(self, *_):
         self.stop = True
-        for thread in self.threads:
-            thread.join()
+        for client in self.clients:
+            client.result()
 
     def run(self, i):
         c, dice = connect(), random.Random(SEED + i)
@@ -226,12 +224,13 @@ class Transfers:
                 script = ['UPDATE east.tick SET n = n + 1', 'UPDATE west.tick SET n = n + 1']
             else:
                 script = [f"ALTER TABLE east.m MODIFY b {dice.choice(['INT', 'BIGINT', 'MEDIUMINT'])}"]
-            for sql in script:
-                while not self.attempt(c, sql) and i >= len(BANKS) and not self.stop:
-                    pass
-                if script[0] == 'BEGIN' and not c.server_status & 1:
-                    break
-            self.done[i] += 1
+            if i < len(BANKS):
+                self.done[i] += all(self.attempt(c, sql) for sql in script)
+            else:
+                for sql in script:
+                    while not self.attempt(c, sql) and not self.stop:
+                        pass
+                self.done[i] += 1
             time.sleep(0.003)
 
     @staticmethod
@@ -239,7 +238,9 @@ class Transfers:
         try:
             rows(c, sql)
             return True
-        except pymysql.MySQLError:
+        except pymysql.MySQLError as error:
+            if error.args[0] not in (1205, 1213):
+                raise
             rows(c, 'ROLLBACK')
             return False
 

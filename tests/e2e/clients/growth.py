@@ -12,7 +12,7 @@ import sys
 import pymysql
 
 import shapes
-from cluster import Cluster, attempt, check
+from cluster import Cluster, Rejected, check, tolerate
 
 cluster = Cluster(*sys.argv[1:4])
 pid, work = sys.argv[5:7]
@@ -23,6 +23,7 @@ IDLE_INSTRUCTIONS = 20_000_000  # the agent's background work during a short sta
 # SQLite itself compares each of these parts with all the others. Only the limits bound that.
 QUADRATIC_IN_SQLITE = {"aggregates", "ctes", "or_join", "stored_functions", "subqueries", "unions_distinct",
                        "windows"}
+TOO_LARGE = r"[Tt]oo (many|large|complex)|Incorrect parameter count"
 
 
 def instructions():
@@ -42,9 +43,9 @@ def count(run, shape, n):
     made = shape(n)
     *before, statement = made if isinstance(made, list) else [made]
     for sql in ["DELETE FROM u", *before]:
-        attempt(run, sql)
+        tolerate(TOO_LARGE, run, sql)
     instructions()
-    attempt(run, statement)
+    tolerate(TOO_LARGE, run, statement)
     return instructions()
 
 
@@ -55,8 +56,7 @@ def mysql(sql):
             while cursor.nextset():
                 pass
     except pymysql.MySQLError as error:
-        if error.args[0] in (0, 2006, 2013):  # the connection is lost
-            raise
+        raise Rejected(str(error)) from None
 
 
 link = pymysql.connect(host="127.0.0.1", port=cluster.base_port + 3, user="root", database="main",

@@ -1,12 +1,11 @@
 """The cases of large_writes.t. Arguments: DROVER CLUSTER-FILE BASE-PORT DIRECTORY."""
 import json
-import re
 import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from cluster import Cluster, attempt, check, eventually
+from cluster import Cluster, attempt, check, check_error, eventually
 
 cluster = Cluster(*sys.argv[1:4])
 DIRECTORY = Path(sys.argv[4])
@@ -46,10 +45,6 @@ def all_have(name, round_, rows=ROWS):
     check(name, eventually(lambda: [run_sql(STATE) for run_sql in sessions], wanted), wanted)
 
 
-def says(name, error, pattern):
-    check(name, pattern if re.search(pattern, str(error)) else error, pattern)
-
-
 def atomic_for_readers():
     seen, stop = set(), threading.Event()
 
@@ -68,6 +63,7 @@ def atomic_for_readers():
                   run_sql(update(1)) + run_sql("SELECT ROW_COUNT()"), [(ROWS,)])
             cluster.http(update(2), "main", *LOGIN, node=follower)
             all_have("large writes over each protocol reach voters and replicas", 2)
+            eventually(lambda: (ROWS, 2, 2) in seen, True)
         finally:
             stop.set()
     whole = {(0, None, None), *((ROWS, i, i) for i in range(3))}
@@ -78,19 +74,20 @@ def atomic_for_readers():
 def failures():
     run_sql = cluster.mysql("main")
     before = shard()["committed"]
-    says("an error in the last row fails the statement",
-         attempt(run_sql, f"UPDATE t SET pad = REPEAT('e', 200), round = IF(id = {ROWS}, NULL, 9)"), "1048")
+    check_error("an error in the last row fails the statement",
+                attempt(run_sql, f"UPDATE t SET pad = REPEAT('e', 200), round = IF(id = {ROWS}, NULL, 9)"),
+                "1048")
     run_sql("BEGIN")
-    says("in a transaction the error says what to do", attempt(run_sql, update(9)),
-         "outside of a transaction")
+    check_error("in a transaction the error says what to do", attempt(run_sql, update(9)),
+                "outside of a transaction")
     run_sql("ROLLBACK")
-    says("a row must fit into an entry",
-         attempt(cluster.native, "INSERT INTO other VALUES(zeroblob(300000))"),
-         "a row is larger than one log entry")
+    check_error("a row must fit into an entry",
+                attempt(cluster.native, "INSERT INTO other VALUES(zeroblob(300000))"),
+                "a row is larger than one log entry")
     cluster.run("config", "set", "limits.write_mb=1")
-    says("a statement without end is rejected at the limit",
-         attempt(cluster.native, f"{numbers(10 ** 15)} INSERT INTO other SELECT zeroblob(500) FROM n"),
-         r"more than 1 MiB.*limits\.write_mb")
+    check_error("a statement without end is rejected at the limit",
+                attempt(cluster.native, f"{numbers(10 ** 15)} INSERT INTO other SELECT zeroblob(500) FROM n"),
+                r"more than 1 MiB.*limits\.write_mb")
     cluster.run("config", "unset", "write_mb")
     check("none of them has written anything", changes(feed(before + 1)), [])
     cluster.http(f"{update(3)}; SAVEPOINT s; {update(9)}; ROLLBACK TO s; INSERT INTO other VALUES(1)".join(
@@ -102,7 +99,7 @@ def time_limits():
     write = f"{SLOW} INSERT INTO other SELECT count(*) FROM n"
     run_sql = cluster.mysql("main", node=shard()["id"] % 3 + 1)
     cluster.run("config", "set", "limits.statement_ms=1")
-    says("statement_ms applies", attempt(cluster.native, write), "longer than 1 ms")
+    check_error("statement_ms applies", attempt(cluster.native, write), "longer than 1 ms")
     check("a client may raise it", cluster.native(write + " RETURNING x", "main", "--statement-time", "5m"),
           [(3000000,)])
     check("also over HTTP", cluster.http(write + " RETURNING x", "main", *LOGIN,
@@ -110,12 +107,13 @@ def time_limits():
     cluster.run("config", "set", "limits.statement_ms=1000")
     run_sql("SET STATEMENT max_statement_time = 300 FOR " + update(4))
     cluster.run("config", "set", "limits.statement_ms=1", "limits.write_ms=2")
-    says("but not beyond write_ms", attempt(cluster.native, write, "main", "--statement-time", "5m"),
-         "longer than 2 ms")
+    check_error("but not beyond write_ms", attempt(cluster.native, write, "main", "--statement-time", "5m"),
+                "longer than 2 ms")
     cluster.run("config", "unset", "statement_ms", "write_ms")
     run_sql("SET max_statement_time = 0.001")
-    says("max_statement_time limits writes too",
-         attempt(run_sql, "INSERT INTO other SELECT COUNT(*) FROM t a, t b WHERE a.id + b.id > 0"), "1969")
+    check_error("max_statement_time limits writes too",
+                attempt(run_sql, "INSERT INTO other SELECT COUNT(*) FROM t a, t b WHERE a.id + b.id > 0"),
+                "1969")
 
 
 def feed_and_restore():
@@ -149,10 +147,11 @@ def leader_dies():
     cluster.run("fault", "add", f"n{old['id']}", "delay", "100ms", "--yes")
     run_sql = cluster.mysql("main", node=old["id"])
     with ThreadPoolExecutor(1) as pool:
-        pool.submit(attempt, run_sql,
-                    "INSERT INTO t(round, pad) SELECT 9, a.pad FROM t a, t b WHERE b.id < 30")
+        sent = pool.submit(attempt, run_sql,
+                           "INSERT INTO t(round, pad) SELECT 9, a.pad FROM t a, t b WHERE b.id < 30")
         eventually(lambda: shard(follower)["committed"] > old["committed"] + 8, True)
         cluster.run("kill", old["id"], "--yes")
+    check_error("the client of a killed leader loses its connection", sent.result(), "2013")
     cluster.run("start", old["id"])
     cluster.run("fault", "clear", "--yes", allowed=range(10))
     cluster.native("INSERT INTO other VALUES(3)")

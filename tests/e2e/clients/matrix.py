@@ -165,10 +165,8 @@ def wait_for(node):
     mark = cluster.native("INSERT INTO marks VALUES(NULL, '') RETURNING id")[0][0]
     for protocol in PROTOCOLS:
         for user in USERS:
-            got = eventually(lambda: query(protocol, user, f"SELECT id, v FROM marks WHERE id = {mark}",
-                                           "main", node), [(mark, "")])
-            if got != [(mark, "")]:
-                sys.exit(f"node {node} does not catch up: {got}")
+            eventually(lambda: query(protocol, user, f"SELECT id, v FROM marks WHERE id = {mark}",
+                                     "main", node), [(mark, "")])
 
 
 def restore(what, phase, namespace, *arguments):

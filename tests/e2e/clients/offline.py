@@ -1,6 +1,7 @@
 """The cases of offline.t. Arguments: DROVER CLUSTER-FILE BASE-PORT DIRECTORY."""
 import base64
 import json
+import re
 import sys
 import urllib.error
 import urllib.request
@@ -8,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 from decimal import Decimal
 from pathlib import Path
 
-from cluster import Cluster, Rejected, attempt, check, eventually
+from cluster import Cluster, Rejected, attempt, check, check_error, eventually
 
 cluster = Cluster(*sys.argv[1:4])
 DIRECTORY = Path(sys.argv[4])
@@ -45,7 +46,7 @@ def queued(node, sql, namespace="shop", login=ADMIN, headers=None):
 
 
 def says(name, result, words):
-    check(name, words if isinstance(result, Rejected) and words in str(result) else result, words)
+    check_error(name, result, re.escape(words))
 
 
 def status(node):
@@ -65,10 +66,13 @@ def metric(node, name):
 
 def catch_up(*nodes):
     """Waits until the nodes have everything that is committed now."""
-    committed = [group["committed"] for group in status(OFFICE)["groups"]]
+    def caught_up(node):
+        return {group["group"] for group in status(node).get("groups", [])
+                if group["applied"] >= committed[group["group"]]}
+
+    committed = {group["group"]: group["committed"] for group in status(OFFICE)["groups"]}
     for node in nodes:
-        eventually(lambda: all(group["applied"] >= index
-                               for group, index in zip(status(node).get("groups", []), committed)), True)
+        eventually(lambda: caught_up(node), {0, 1})
 
 
 def cut():
@@ -133,7 +137,8 @@ def two_tills():
         wait_cut_off()
         check("both tills queue their sales",
               [queued(FRONT, sale(1, 2)), queued(BACK, sale(1, 3))], [True, True])
-        check("another namespace is never queued", "queued" in str(strict.result()), False)
+        check_error("another namespace is never queued", strict.result(),
+                    '"code":"(NO_LEADER|UNKNOWN_OUTCOME)"')
     check("each till sees its own sales",
           [rows(node, "SELECT stock, (SELECT count(*) FROM sales) FROM items WHERE id = 1")
            for node in (OFFICE, FRONT, BACK)], [[(99, 1)], [(97, 2)], [(96, 2)]])
@@ -254,6 +259,33 @@ def check_mysql():
     check("an explicit INT key is merged", office("SELECT id FROM small"), [(7,)])
 
 
+def prepare_spellings():
+    cluster.native("CREATE NAMESPACE towns WITH (CONFLICTS = 'MERGE')")
+    office = cluster.mysql("towns", *ADMIN)
+    office("CREATE TABLE town(n VARCHAR(9) PRIMARY KEY, size INT)")
+    office("CREATE TABLE shop(id INT PRIMARY KEY, n VARCHAR(9), "
+           "FOREIGN KEY (n) REFERENCES town(n) ON DELETE CASCADE)")
+    office("INSERT INTO town(n) VALUES('Омск'), ('Köln'), ('Łódź')")
+    office("INSERT INTO shop VALUES(1, 'lodz')")
+
+
+def write_spellings():
+    till, office = cluster.mysql("towns", *ADMIN, node=FRONT), cluster.mysql("towns", *ADMIN)
+    for sql in ("INSERT INTO shop VALUES(2, 'ОМСК')", "DELETE FROM town WHERE n = 'Łódź'",
+                "DELETE FROM town WHERE n = 'Köln'", "INSERT INTO town VALUES('Тула', 1)",
+                "INSERT INTO shop VALUES(4, 'ТУЛА')"):
+        till(sql)
+    office("INSERT INTO shop VALUES(3, 'KÖLN')")
+    office("INSERT INTO town VALUES('тула', 2)")
+
+
+def check_spellings():
+    check("a merge follows foreign keys by their collation",
+          (rows(OFFICE, "SELECT * FROM shop ORDER BY id", "towns"), conflicts("towns", "reason, table_name")),
+          ([(2, "ОМСК"), (3, "KÖLN")],
+           [("constraint", "town"), ("constraint", "town"), ("dependent", "shop")]))
+
+
 def prepare_rest():
     for sql in ("CREATE TABLE t(id INTEGER PRIMARY KEY, a)", "CREATE TABLE log(line)",
                 "CREATE TABLE old(a, b)",
@@ -339,7 +371,8 @@ def check_rest():
 
     tables = {json.loads(line).get("table") for line in
               cluster.run("wal", OFFICE, "-o", "json", "-d", "misc").splitlines()}
-    check("the feed has no bookkeeping", [name for name in tables if name and "drover_" in name], [])
+    check("the feed has the merged tables, and no bookkeeping",
+          ({"t", "log"} - tables, [name for name in tables if name and "drover_" in name]), (set(), []))
     cluster.backup("my", DIRECTORY / "my.db")
     cluster.native("CREATE NAMESPACE copy WITH (CONFLICTS = 'MERGE')")
     cluster.run("restore", DIRECTORY / "my.db", "-d", "copy", "--yes")
@@ -364,15 +397,31 @@ def check_rest():
           rows(OFFICE, "INSERT INTO sales(item, n) VALUES(3, 0) RETURNING id / 10000000000", "copy"), [(1,)])
 
 
+def without_a_leader():
+    cluster.run("partition", "isolate", 1, 2, "--for", "10m", "--yes")
+    cluster.run("stop", 2, "--yes")
+    wait_cut_off()
+    eventually(lambda: [group["leader_id"] or 0 for group in status(OFFICE)["groups"]], [0, 0])
+    check_error("a write that is sent to a voter is not queued at some replica",
+                attempt(cluster.native, "UPDATE items SET stock = stock + 1", "shop", f"n{OFFICE}",
+                        "--timeout", "2s"), "^exit code [456]")
+    cluster.run("start", 2)
+    heal()
+
+
 set_up()
 two_tills()
 prepare_mysql()
+prepare_spellings()
 prepare_rest()
 cluster.run("backup", "enable", DIRECTORY / "repository")
 cut()
 wait_cut_off()
 write_mysql()
+write_spellings()
 write_rest()
 heal()
 check_mysql()
+check_spellings()
 check_rest()
+without_a_leader()

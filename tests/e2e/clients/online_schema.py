@@ -1,13 +1,13 @@
 """The cases of online_schema.t. Arguments: DROVER CLUSTER-FILE BASE-PORT DIRECTORY SEED ROUNDS."""
 import json
 import random
-import re
 import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
+from http.client import RemoteDisconnected
 from pathlib import Path
 
-from cluster import Cluster, Rejected, attempt, check, content, eventually
+from cluster import Cluster, attempt, check, check_error, content, eventually
 
 cluster = Cluster(*sys.argv[1:4])
 SEED, ROUNDS = map(int, sys.argv[5:7])
@@ -56,6 +56,7 @@ class Writer(threading.Thread):
         self.random = random.Random(SEED * 3 + part)
         self.rows = {i: (i, f"s{i}") for i in range(1, ROWS + 1) if i % 3 == part}
         self.next, self.stop, self.error = 3 * ROWS + part, False, None
+        self.written, self.conflicts = 0, []
 
     def fresh(self):
         self.next += 3
@@ -87,7 +88,10 @@ class Writer(threading.Thread):
     def run(self):
         while not self.stop and not self.error:
             error = attempt(self.step)
-            if error and error.args[0].startswith("(1213,"):  # it met the schema change
+            if not error:
+                self.written += 1
+            elif error.args[0].startswith("(1213,"):  # it met the schema change
+                self.conflicts.append(error)
                 self.run_sql("ROLLBACK")
             else:
                 self.error = error
@@ -139,20 +143,27 @@ def random_changes():
     run_sql("CREATE TABLE t(id INT PRIMARY KEY AUTO_INCREMENT, u INT, s VARCHAR(20))")
     cluster.native(f"{NUMBERS} INSERT INTO t SELECT i, i, 's' || i FROM n")
     writers = [Writer(part, node) for part, node in enumerate((first, second, second))]
-    changes, failed = Changes(), []
+    changes, failed, beside = Changes(), [], [0] * 3
     for writer in writers:
         writer.start()
     for i in range(ROUNDS):
         if i == ROUNDS // 2:  # from now on it is the oracle
             cluster.run("stop", third, "--yes")
         sql = f"ALTER TABLE t {changes.next()}"
+        before = [writer.written for writer in writers]
         if error := attempt(run_sql, sql):
             failed.append((sql, error))
+        after = [writer.written for writer in writers]
+        beside = [n + now - was for n, now, was in zip(beside, after, before)]
+        eventually(lambda: all(w.error or w.written > n for w, n in zip(writers, after)), True)
     for writer in writers:
         writer.stop = True
         writer.join()
     check(f"random changes succeed (seed {SEED})", failed, [])
     check("and so do the writes beside them", [writer.error for writer in writers], [None] * 3)
+    check("every writer has written while a change ran", [n > 0 for n in beside], [True] * 3)
+    check("and has had at most one conflict for each change",
+          [writer.conflicts[ROUNDS:] for writer in writers], [[]] * 3)
     check("none of which is lost", {i: (u, s) for i, u, s in run_sql("SELECT id, u, s FROM t")},
           {i: row for writer in writers for i, row in writer.rows.items()})
     check("leader and follower have prepared them", min(map(prepared, (first, second))) > ROUNDS // 3, True)
@@ -190,8 +201,7 @@ def rejected_changes():
                           ("MODIFY v TINYINT", "1264"), ("MODIFY w INT NOT NULL", "1048|1138|1265"),
                           ("ADD CHECK (v < 500)", "3819|4025"),
                           ("ADD FOREIGN KEY (v) REFERENCES parent(id)", "1452")):
-        got = str(attempt(run_sql, f"ALTER TABLE r {change}"))
-        check(f"{change} is rejected", got if not re.search(error, got) else error, error)
+        check_error(f"{change} is rejected", attempt(run_sql, f"ALTER TABLE r {change}"), error)
     check("the table is unchanged", run_sql("SHOW CREATE TABLE r"), definition)
     run_sql("ALTER TABLE r DROP PRIMARY KEY, ADD n INT AUTO_INCREMENT PRIMARY KEY FIRST")
     run_sql("INSERT INTO r(id) VALUES (0)")
@@ -261,16 +271,22 @@ def changes_after_waits():
     holder, other = cluster.mysql("main", node=leader()), cluster.mysql("main", node=leader())
     cluster.native(f"CREATE TABLE w(v); {NUMBERS} INSERT INTO w SELECT i FROM n")
     done = begin_after_transaction(holder, "INSERT INTO w VALUES (1)", other, "CREATE UNIQUE INDEX u ON w(v)")
-    check("a change that has waited can fail", "1062" in str(done.result()), True)
+    check_error("a change that has waited can fail", done.result(), "1062")
     cluster.native(SLOW_TABLE)
     done = begin_after_transaction(holder, "INSERT INTO slow VALUES (1)", cluster.native, SLOW_INDEX)
     eventually(lambda: len(running()), 1)
     holder("SET innodb_lock_wait_timeout = 5")
     check("while it is prepared, transactions do not wait for it",
-          [attempt(holder, sql) for sql in ("BEGIN", "INSERT INTO slow VALUES (2) RETURNING v", "COMMIT")][1],
-          [(2,)])
+          [attempt(holder, sql) for sql in ("BEGIN", "INSERT INTO slow VALUES (2) RETURNING v", "COMMIT")],
+          [[], [(2,)], []])
+    optimized = start(holder, "OPTIMIZE TABLE w, later")
+    eventually(lambda: len(running()), 2)
+    cluster.native("CREATE TABLE later(v)")
     cluster.native("DROP TABLE slow")
-    done.result()
+    check("other schema changes do not make a waiting OPTIMIZE start again",
+          [row[2:] for row in optimized.result()][:2],
+          [("status", "OK"), ("Error", "Table 'main.later' doesn't exist")])
+    check_error("and it ends with its table", done.result(), "no such table")
 
 
 def cancelled_changes():
@@ -285,9 +301,14 @@ def cancelled_changes():
     check("the table can be written", cluster.native("INSERT INTO slow VALUES (0) RETURNING v"), [(0,)])
     cluster.backup("main", DIRECTORY / "during.db")
     check("and backed up", len(content(DIRECTORY / "during.db")["rows of slow"]), ROWS * 98 + 1)
-    eventually(lambda: isinstance(attempt(cluster.run, "sessions", "kill", running()[0]["id"], "--yes"), str)
-               if running() else done.done(), True)
-    check("it can be cancelled", isinstance(done.exception() or done.result(), (Rejected, OSError)), True)
+    check("it still runs", done.done(), False)
+    cluster.run("sessions", "kill", running()[0]["id"], "--yes")
+    if isinstance(done.exception(), RemoteDisconnected):  # the kill also closes the connection
+        check("it can be cancelled", eventually(running, []), [])
+    else:
+        check_error("it can be cancelled", done.result(), "was cancelled")
+    check("and leaves no index",
+          on_node(1, "SELECT name FROM sqlite_schema WHERE tbl_name = 'slow'"), [("slow",)])
 
     done, first = begin_slow(cluster.native), leader()
     cluster.run("kill", first, "--yes")
@@ -295,7 +316,7 @@ def cancelled_changes():
           eventually(lambda: [t["node"] != f"n{first}" for t in running()], [True]), [True])
     cluster.run("start", first)
     cluster.native("DROP TABLE slow")
-    check("and fails if its table is dropped", "no such table" in str(done.result()), True)
+    check_error("and fails if its table is dropped", done.result(), "no such table")
 
 
 cluster.native(f"CREATE USER {LOGIN[0]} PASSWORD '{LOGIN[1]}' ROLE admin")

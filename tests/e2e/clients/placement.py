@@ -43,7 +43,7 @@ class Load:
     """At every node, MySQL clients with transactions and an HTTP client with single writes."""
 
     def __init__(self):
-        self.stopping, self.errors, self.done = False, [], []
+        self.stopping, self.errors, self.done, self.succeeded = False, [], [], set()
         self.threads = [threading.Thread(target=self.repeat, args=(write, node))
                         for node in NODES for write in (self.transaction, self.single, self.join)]
         for thread in self.threads:
@@ -72,6 +72,7 @@ class Load:
         while not self.stopping:
             try:
                 self.done += write(session, node, next(keys))
+                self.succeeded.add((write, node))
             except Rejected as error:
                 self.errors.append(str(error))
             time.sleep(0.005)
@@ -90,6 +91,7 @@ def moves_under_load():
               eventually(lambda: shares()[node - 1], 6), 6)
         prefer(node, 1)
     check("equal nodes get two each", eventually(shares, [2, 2, 2]), [2, 2, 2])
+    eventually(lambda: bool(load.errors) or len(load.succeeded) == len(load.threads), True)
     load.stop()
     check("no write or transaction has failed", load.errors, [])
     check("each is there once", cluster.native("SELECT count(*) AS n FROM t"), [(len(load.done),)])

@@ -15,7 +15,9 @@ WORDS += ["2024", "naïve"] + [f"word{i}" for i in range(150)]
 def sessions(namespace):
     for n in (leader, follower):
         eventually(lambda: cluster.mysql(namespace, node=int(n))("SELECT 1"), [(1,)])
-        yield cluster.mysql(namespace, node=int(n))
+        run = cluster.mysql(namespace, node=int(n))
+        run("SET drover_read_consistency = linearizable")
+        yield run
 
 
 def text():
@@ -45,8 +47,7 @@ def is_indexed(run):
 
 
 def agrees(name, n=5):
-    rows = near("SELECT * FROM docs ORDER BY id")
-    eventually(lambda: far("SELECT * FROM docs ORDER BY id"), rows)
+    assert near("SELECT * FROM docs ORDER BY id") == far("SELECT * FROM docs ORDER BY id"), name
     check(f"the index is right {name}, seed {seed}",
           [(eventually(lambda: is_indexed(run), True), differences(run, n)) for run in (near, far)],
           [(True, [])] * 2)

@@ -1,13 +1,14 @@
 """Runs the lines "SQL => RESULT" of a file in one session, and prints them with the actual results.
 
-Usage: recorded.py PORT FILE. Rows are sorted. Run it against MySQL to record the results.
+Usage: recorded.py PORT FILE [DATABASE]. Rows are sorted. Run it against MySQL to record the results.
 """
 import sys
 
 import pymysql
 
 cursor = pymysql.connect(host="127.0.0.1", port=int(sys.argv[1]), user="root", autocommit=True).cursor()
-for sql in "SET NAMES utf8mb4", "CREATE DATABASE recorded", "USE recorded":
+database = sys.argv[3] if len(sys.argv) > 3 else "recorded"
+for sql in "SET NAMES utf8mb4", f"CREATE DATABASE {database}", f"USE {database}":
     cursor.execute(sql)
 for line in open(sys.argv[2], encoding="utf-8"):
     script = line.split(" =>")[0].strip()

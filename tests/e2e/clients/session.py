@@ -374,6 +374,144 @@ def load_forms():
             fails(c, 1235, load + "FIELDS TERMINATED BY ''")
 
 
+def load_of(lines, table, options=''):
+    """The file, which lasts as long as it is referred to, and its statement."""
+    f = tempfile.NamedTemporaryFile('w')
+    f.write(''.join(f'{line}\n' for line in lines))
+    f.flush()
+    return f, f"LOAD DATA LOCAL INFILE '{f.name}' {options} INTO TABLE {table}"
+
+
+def refusing_table(c, name, refused):
+    rows(c, f'CREATE TABLE {name} (id INT PRIMARY KEY, s TEXT)')
+    rows(c, f'CREATE TRIGGER {name}_refuses BEFORE INSERT ON {name} FOR EACH ROW BEGIN '
+            f"IF NEW.id = {refused} THEN SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'no'; END IF; END")
+
+
+@shows('a failed LOAD DATA undoes itself, and nothing else of its transaction')
+def load_undone():
+    refusing_table(connect(), 'undone', 1100)
+    bad, good = load_of(range(1, 1200), 'undone'), load_of(range(2001, 2601), 'undone')
+    earlier = 'INSERT INTO undone (id) VALUES (0)'
+    for node in int(LEADER), (int(LEADER) + 1) % 3:
+        for start in (['BEGIN'], ['BEGIN', earlier, 'SAVEPOINT mine'], ['SET autocommit = 0'],
+                      ['BEGIN', 'SELECT COUNT(*) FROM undone', 'SAVEPOINT mine'],
+                      ['SET TRANSACTION ISOLATION LEVEL SERIALIZABLE', 'BEGIN', earlier],
+                      ['SET autocommit = 0', 'LOCK TABLES undone WRITE', earlier]):
+            c, before = connect(node, local_infile=True), int(earlier in start)
+            for sql in start:
+                rows(c, sql)
+            assert fails(c, 1644, bad[1]) == 'no'
+            assert value(c, 'SELECT COUNT(*) FROM undone') == before, start
+            if 'SAVEPOINT mine' in start:
+                rows(c, good[1])
+                rows(c, 'ROLLBACK TO mine')
+            assert c.query(good[1]) == 600
+            fails(c, 1644, bad[1])
+            rows(c, 'COMMIT')
+            rows(c, 'UNLOCK TABLES')
+            rows(c, 'SET autocommit = 1')
+            assert c.query('DELETE FROM undone') == before + 600, start
+
+
+@shows('outside a transaction, a failed LOAD DATA keeps nothing, or says how much of a large file')
+def load_kept():
+    c = connect((int(LEADER) + 1) % 3, local_infile=True)
+    refusing_table(c, 'kept', 1100)
+    small = load_of(range(1, 1200), 'kept')
+    assert fails(c, 1644, small[1]) == 'no (LOAD DATA kept 0 rows)'
+    assert value(c, 'SELECT COUNT(*) FROM kept') == 0
+    rows(c, 'INSERT INTO kept (id) VALUES (7)')
+    lines = [*range(1, 1200), *['0\t' + 'x' * 60000] * 75]
+    large, replacing = load_of(lines, 'kept'), load_of(lines, 'kept', 'REPLACE')
+    assert fails(c, 1644, large[1]) == 'no (LOAD DATA kept 999 rows and skipped 1)'
+    assert value(c, 'SELECT COUNT(*) FROM kept') == 1000
+    assert fails(c, 1644, replacing[1]) == 'no (LOAD DATA kept 1000 rows)'
+    # As one statement, these rows would be too long.
+    wide = load_of(['id', *range(2001, 3801)], 'kept')
+    assert c.query(wide[1] + f" IGNORE 1 LINES (id) SET s = LEFT('{'x' * 10000}', 1)") == 1800
+    assert rows(c, 'SHOW WARNINGS') == []
+
+
+@shows("LOAD DATA calls stored functions that write, and undoes their writes with its own")
+def load_calls():
+    c = connect(local_infile=True)
+    refusing_table(c, 'called', 3)
+    rows(c, 'CREATE TABLE calls (id INT)')
+    rows(c, 'CREATE FUNCTION noted(i INT) RETURNS INT BEGIN INSERT INTO calls VALUES (i); RETURN i; END')
+    bad, good = load_of([1, 2, 3], 'called'), load_of([4, 5], 'called')
+    for start in 'DO 0', 'BEGIN':
+        rows(c, start)
+        fails(c, 1644, bad[1] + ' (@i) SET id = noted(@i)')
+        assert c.query(good[1] + ' (@i) SET id = noted(@i)') == 2
+        rows(c, 'COMMIT')
+        assert (c.query('DELETE FROM called'), c.query('DELETE FROM calls')) == (2, 2)
+
+
+def is_locked(c, row):
+    try:
+        rows(c, f'SELECT 1 FROM {row} FOR UPDATE NOWAIT')
+    except pymysql.MySQLError as e:
+        assert e.args[0] in (1205, 3572), e.args
+        return True
+    return False
+
+
+@shows('LOAD DATA that is killed or loses its client in mid-file stores nothing')
+def load_interrupted():
+    other = connect()
+    rows(other, 'CREATE TABLE halted (id INT PRIMARY KEY)')
+    for begins, ending in (True, 'kill'), (False, 'kill'), (True, 'close'), (False, 'close'):
+        c = connect(local_infile=True)
+        if begins:
+            rows(c, 'BEGIN')
+            rows(c, 'INSERT INTO halted VALUES (0)')
+        c._execute_command(3, "LOAD DATA LOCAL INFILE 'rows' INTO TABLE halted")
+        c._read_packet()
+        c.write_packet(''.join(f'{i}\n' for i in range(1, 700)).encode())
+        end = time.monotonic() + 60
+        while begins and not is_locked(other, 'halted WHERE id = 600'):
+            assert time.monotonic() < end, 'the first rows are not stored'
+            time.sleep(0.01)
+        if ending == 'kill':
+            rows(other, f'KILL QUERY {c.thread_id()}')
+            c.write_packet(b'700\n')
+            c.write_packet(b'')
+            try:
+                c._read_packet()
+                raise AssertionError('the load has succeeded')
+            except pymysql.MySQLError as e:
+                assert e.args[0] == 1317, e.args
+            rows(c, 'COMMIT')
+        c._force_close()
+        assert other.query('DELETE FROM halted') == (begins and ending == 'kill'), (begins, ending)
+
+
+@shows('a SET that fails changes none of its variables')
+def set_fails():
+    c = connect()
+    fails(c, 1298, "SET @a = 1, foreign_key_checks = 0, GLOBAL sql_select_limit = 1, time_zone = 'none'")
+    fails(c, 1193, 'SET autocommit = 0, no_such = 1')
+    assert rows(c, 'SELECT @a, @@foreign_key_checks, @@autocommit, @@global.sql_select_limit > 1') == [
+        [None, 1, 1, 1]]
+
+
+@shows("an error says if writes of the statement's functions had to be committed before it")
+def committed_early():
+    c = connect()
+    for sql in ('CREATE DATABASE second', 'CREATE TABLE second.t (a INT PRIMARY KEY)',
+                'CREATE TABLE first (a INT)',
+                'CREATE FUNCTION one(i INT) RETURNS INT BEGIN INSERT INTO first VALUES (i); RETURN i; END',
+                'CREATE FUNCTION two() RETURNS INT BEGIN INSERT INTO first VALUES (1); '
+                'INSERT INTO second.t VALUES (1), (1); RETURN 1; END'):
+        rows(c, sql)
+    for sql in 'SELECT two()', 'CREATE TABLE made (a INT PRIMARY KEY) SELECT one(2) a UNION ALL SELECT 2':
+        assert 'already committed' in fails(c, 1062, sql)
+    assert 'already committed' not in fails(c, 1062, 'INSERT INTO second.t VALUES (5), (5)')
+    assert rows(c, 'SELECT a FROM first ORDER BY a') == [[1], [2]]
+    rows(c, 'DROP DATABASE second')
+
+
 @shows('a prepared SELECT ... INTO announces no columns')
 def prepared_into():
     c = connect()

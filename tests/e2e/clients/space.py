@@ -126,7 +126,7 @@ by_itself()
 on_request()
 writer.stop.set()
 writer.join()
-check("writes succeed all the time", writer.errors[:3], [])
+check("writes succeed all the time", (writer.n > 0, writer.errors[:3]), (True, []))
 after_a_crash()
 check("and none is lost", [on_node(node, "SELECT count(*) FROM ticks") for node in NODES],
       [[(writer.n,)]] * 3)

@@ -1,10 +1,11 @@
 """Load for a rolling upgrade: clients at every node that keep track of what was acknowledged.
 
-    upgrade_load.py BASE_PORT DIRECTORY
+    upgrade_load.py BASE_PORT DIRECTORY NAMESPACE USER...
 
 MySQL clients move money between accounts and log each transfer in the same transaction. HTTP clients
-insert into a per-user table. Each acknowledged write appends a line to DIRECTORY/mysqlN or httpN, where N
-is the node. When DIRECTORY/stop appears, every node is checked, and each violation is printed.
+insert into the users' own tables in NAMESPACE. Each acknowledged write appends a line to DIRECTORY/mysqlN
+or httpN, where N is the node. When DIRECTORY/stop appears, every node is checked. Each violation is
+printed, and so is each error that a restart or a conflict does not explain.
 """
 import base64
 import http.client
@@ -18,9 +19,13 @@ import time
 
 import pymysql
 
-BASE, DIRECTORY = int(sys.argv[1]), sys.argv[2]
+BASE, DIRECTORY, NAMESPACE, USERS = int(sys.argv[1]), sys.argv[2], sys.argv[3], sys.argv[4:]
 NODES, ACCOUNTS, OPENING_BALANCE = (1, 2, 3), 20, 100
 DEADLINE = time.monotonic() + 900
+LEVELS = ('READ COMMITTED', 'REPEATABLE READ', 'SERIALIZABLE', 'REPEATABLE READ')
+# The errors that the manual tells clients to retry.
+MYSQL_RETRY = (1205, 1213, 1290, 2003, 2006, 2013)
+HTTP_RETRY = ('CONFLICT', 'NO_LEADER', 'TIMEOUT', 'TOO_MANY_REQUESTS', 'UNKNOWN_OUTCOME')
 
 
 def connect(node):
@@ -28,11 +33,11 @@ def connect(node):
                            read_timeout=60)
 
 
-def post(node, sql):
+def post(node, user, sql):
     connection = http.client.HTTPConnection('127.0.0.1', BASE + 4 * node - 2, timeout=60)
     try:
-        connection.request('POST', '/v1/api/sql', json.dumps({'sql': sql}), {
-            'Authorization': 'Basic ' + base64.b64encode(b'ann:ann-password').decode(),
+        connection.request('POST', '/v1/api/sql', json.dumps({'sql': sql, 'namespace_id': NAMESPACE}), {
+            'Authorization': 'Basic ' + base64.b64encode(f'{user}:{user}-password'.encode()).decode(),
             'X-Drover-Read': 'linearizable'})
         return json.load(connection.getresponse())
     finally:
@@ -42,6 +47,7 @@ def post(node, sql):
 def transfer(node, key):
     source, target = random.Random(key).sample(range(ACCOUNTS), 2)
     with connect(node) as connection, connection.cursor() as cursor:
+        cursor.execute(f'SET TRANSACTION ISOLATION LEVEL {LEVELS[key % len(LEVELS)]}')
         cursor.execute('UPDATE accounts SET balance = balance - 0.25 WHERE id = %s', source)
         cursor.execute('UPDATE accounts SET balance = balance + 0.25 WHERE id = %s', target)
         cursor.execute('INSERT INTO transfers VALUES (%s, %s, %s)', (key, source, target))
@@ -50,7 +56,10 @@ def transfer(node, key):
 
 
 def add_note(node, key):
-    return post(node, f'INSERT INTO notes VALUES({key})')['status'] == 'success'
+    response = post(node, USERS[key % len(USERS)], f'INSERT INTO notes VALUES({key})')
+    if response['status'] != 'success' and response['error']['code'] not in HTTP_RETRY:
+        print(f'node {node}: {response}', flush=True)
+    return response['status'] == 'success'
 
 
 def repeat(name, write, node):
@@ -61,9 +70,12 @@ def repeat(name, write, node):
             try:
                 if write(node, key):
                     print(key, file=log)
-            except (pymysql.MySQLError, OSError, http.client.HTTPException):
-                pass  # Nodes restart and transfers conflict; such a write may or may not be there.
-            time.sleep(0.02)
+            except pymysql.MySQLError as error:
+                if error.args[0] not in MYSQL_RETRY and 'Outcome unknown' not in str(error):
+                    print(f'node {node}: {error!r}', flush=True)
+            except (OSError, http.client.HTTPException):
+                pass  # The node restarts; such a write may or may not be there.
+            time.sleep(0.1)
 
 
 def acknowledged(name):
@@ -75,7 +87,8 @@ def acknowledged(name):
 
 
 def check(node):
-    notes = {int(row[0]) for row in post(node, 'SELECT id FROM notes')['results'][0]['rows']}
+    notes = {int(row[0]) for user in USERS
+             for row in post(node, user, 'SELECT id FROM notes')['results'][0]['rows']}
     with connect(node) as connection, connection.cursor() as cursor:
         cursor.execute('SELECT id, source, target FROM transfers')
         transfers = cursor.fetchall()

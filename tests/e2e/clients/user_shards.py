@@ -8,12 +8,13 @@ import concurrent.futures
 import datetime
 import json
 import os
+import re
 import subprocess
 import sys
 import urllib.error
 import urllib.request
 
-from cluster import Cluster, Rejected, attempt, check, eventually
+from cluster import Cluster, Rejected, attempt, check, check_error, eventually, tolerate
 from wire import Wire
 
 cluster = Cluster(*sys.argv[1:4])
@@ -21,6 +22,7 @@ work = sys.argv[4]
 OPTIONS = "USER_SHARDS = 3, FEED_ROWS = 'FULL'"
 SHARD_OF = {"amy": 1, "bob": 2, "eve": 3}  # stored data depends on the hash
 NOTES = "CREATE TABLE notes(id INTEGER PRIMARY KEY, body TEXT) WITH (TYPE = 'USER')"
+NO_TABLE = "no such table|1146"
 sql = cluster.native
 
 
@@ -48,8 +50,7 @@ def get(user, path, node=1, body=None, **headers):
 
 
 def rejected(name, words, function, *arguments, **more):
-    got = attempt(function, *arguments, **more)
-    check(name, words if isinstance(got, Rejected) and words in str(got) else got, words)
+    check_error(name, attempt(function, *arguments, **more), re.escape(words))
 
 
 def options(namespace):
@@ -158,7 +159,7 @@ def statements():
 
 def sessions():
     for shard in 1, 2, 3:  # so that a client that mixed up the groups' leaders would notice
-        attempt(sql, f"CLUSTER TRANSFER LEADER {shard}", f"app~{shard}")  # fails if it leads already
+        tolerate("already", sql, f"CLUSTER TRANSFER LEADER {shard}", f"app~{shard}")
     for _ in range(30):  # and their positions
         http("bob", "UPDATE notes SET id = id + 1")
     script = "".join(f'UPDATE "notes@{user}" SET id = {i}; SELECT id FROM "notes@{user}";'
@@ -197,7 +198,7 @@ def crashes():
     rejected("for MySQL", "1146", mysql("bob"), "SELECT * FROM old")
     rejected("and for admins", "no such table", sql, 'SELECT * FROM "old@bob"', "app")
     for protocol in mysql("bob"), lambda text: http("bob", text):
-        check("with its triggers", isinstance(attempt(protocol, "DROP TRIGGER g"), Rejected), True)
+        check_error("with its triggers", attempt(protocol, "DROP TRIGGER g"), "1360|no such trigger")
     sql("CREATE TABLE old(b) WITH (TYPE = 'USER')", "app")
     check("a new table of its name is empty", mysql("bob")("SELECT count(b) FROM old"), [(0,)])
     sql('DROP TABLE "old@"', "app~1")
@@ -216,6 +217,7 @@ def races():
     """Users write while the table is dropped and created again, each time with the next default."""
     rounds = 200 if os.environ.get("THOROUGH") else 12
     created = dropping = 0  # the newest table that was acknowledged, and that may be gone
+    served = set()
 
     def write(user, node, over_mysql):
         execute = mysql(user, node=node) if over_mysql else lambda text: http(user, text, node=node)
@@ -223,10 +225,11 @@ def races():
         while dropping < rounds:
             newest = created
             got = attempt(execute, "INSERT INTO race(a) VALUES(1) RETURNING version")
-            if isinstance(got, Rejected) and dropping >= newest:
+            if isinstance(got, Rejected) and dropping >= newest and re.search(NO_TABLE, str(got)):
                 continue
             if isinstance(got, Rejected) or int(got[0][0]) < newest:
                 wrong.append((user, newest, got))
+            served.add((user, over_mysql))
         return wrong
 
     with concurrent.futures.ThreadPoolExecutor(6) as pool:
@@ -238,6 +241,7 @@ def races():
                      node=version % 3 + 1)
                 created = version
                 http("bob", "SELECT 1 FROM race")
+                eventually(lambda: len(served), len(writers))
                 dropping = version
                 http("eve", "DROP TABLE race", node=version % 2 + 1)
         finally:

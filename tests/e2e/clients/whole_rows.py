@@ -12,7 +12,7 @@ from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from cluster import Cluster, Rejected, attempt, check, content, differences, eventually
+from cluster import Cluster, attempt, check, check_error, content, differences, eventually, tolerate
 
 cluster = Cluster(*sys.argv[1:4])
 DIRECTORY, SEED, ROUNDS = Path(sys.argv[4]), int(sys.argv[5]), int(sys.argv[6])
@@ -132,21 +132,26 @@ def consume(copy, events):
     return wrong
 
 
+# Random values may violate keys.
+VIOLATION = r"constraint failed|^\((1048|1062|1451|1452),"
+
+
 def random_writes(tables, sessions):
     """The first session is in a transaction, which the other writes park."""
     held = rng.choice([table for table in tables if table.mysql])
     for _ in range(4):
         sessions[0]("BEGIN")
         for _ in range(4):
-            attempt(sessions[0], held.write(True))
-            attempt(http, rng.choice([table for table in tables if not table.mysql]).write(False))
+            tolerate(VIOLATION, sessions[0], held.write(True))
+            tolerate(VIOLATION, http, rng.choice([table for table in tables if not table.mysql]).write(False))
         sessions[0](rng.choice(("COMMIT", "COMMIT", "COMMIT", "ROLLBACK")))
     for i in range(100):
         table = rng.choice(tables)
         if table.mysql and rng.random() < 0.7:
-            attempt(rng.choice(sessions), table.write(True))
+            tolerate(VIOLATION, rng.choice(sessions), table.write(True))
         else:
-            attempt(http if i % 25 else lambda sql: cluster.native(sql, "app"), table.write(False))
+            tolerate(VIOLATION, http if i % 25 else lambda sql: cluster.native(sql, "app"),
+                     table.write(False))
 
 
 def random_rounds():
@@ -254,8 +259,7 @@ def large_changes():
           eventually(lambda: (consume({}, more := feed(first)), len(more)), ([], 3058)), ([], 3058))
     http("INSERT INTO sheep VALUES(3, zeroblob(200000), 1)")
     error = attempt(http, "UPDATE sheep SET name = randomblob(200000) WHERE id = 3")
-    check("a row that no longer fits is refused",
-          isinstance(error, Rejected) and "FEED_ROWS" in str(error), True)
+    check_error("a row that no longer fits is refused", error, "FEED_ROWS")
 
 
 def changing_the_option():
@@ -288,7 +292,7 @@ def changing_the_option():
     alter("FULL")
     cluster.run("transfer", 3, "-g", 1)
     first = position() + 1
-    attempt(cluster.native, "UPDATE t SET n = n + 1", "main", 3, "--timeout", "500ms")
+    tolerate("^exit code [46]", cluster.native, "UPDATE t SET n = n + 1", "main", 3, "--timeout", "500ms")
     cluster.run("fault", "clear", "--yes", allowed=range(10))
     cluster.native("UPDATE t SET n = n + 1")
     check("a new leader that has missed it writes nothing in the old format",

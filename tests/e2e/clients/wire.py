@@ -5,12 +5,12 @@ import zlib
 
 
 class Wire:
-    def __init__(self, port, compress=False):
+    def __init__(self, port, compress=False, capabilities=0):
         self.socket = socket.create_connection(("127.0.0.1", port), timeout=120)
         self.file = self.socket.makefile("rb")
         self.compressed, self.unpacked, self.at = False, b"", 0
         self.id = struct.unpack_from("<I", self.packet().split(b"\0", 1)[1])[0]
-        self.send(struct.pack("<IIB23x", 0xB8209 | 0x20 * compress, 1 << 24, 45) +
+        self.send(struct.pack("<IIB23x", 0xB8209 | 0x20 * compress | capabilities, 1 << 24, 45) +
                   b"root\0\0main\0mysql_native_password\0", 1)
         assert self.packet()[0] == 0, "root cannot log in"
         self.compressed = compress

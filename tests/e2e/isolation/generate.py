@@ -17,6 +17,7 @@ class Statement:
     table: str = ''  # the table that it searches
     where: Callable = None  # the rows that it searches for; of an insert, those that it may collide with
     form: str = ''  # point, range, aggregate, join or subquery
+    writes: tuple = ()  # the values that it gives to key columns
 
     def matches(self, row):
         return row.table == self.table and self.where(row)
@@ -98,18 +99,20 @@ class Generator:
     def change(self, kind, table):
         text, where, form = self.predicate(table)
         new = self.new_row(table)
-        sets = ['v = v + 1', f'v = {new.v}', f'u = {self.value()!r}']
+        u = self.value()
+        sets = ['v = v + 1', f'v = {new.v}', f'u = {u!r}']
         sets += [f'id = {new.id!r}'] * (form == 'point')
         verbs = [f'DELETE FROM {table}'] + [f'UPDATE {table} SET {s}, w = {new.w}' for s in sets]
-        return Statement(f'{self.random.choice(verbs)} WHERE {text}', kind, table, where, form)
+        return Statement(f'{self.random.choice(verbs)} WHERE {text}', kind, table, where, form, (new.id, u))
 
     def insert(self, kind, table):
-        rows = [self.new_row(table)]
-        into = f'INTO {table}({COLUMNS}) VALUES {values(rows)}'
+        rows = [self.new_row(table), self.new_row(table)]
+        into = f'INTO {table}({COLUMNS}) VALUES {values(rows[:1])}'
         sql = f'INSERT IGNORE {into}' if kind == 'ignore' else self.random.choice([
-            f'INSERT {into}', f'INSERT {into}, {values([self.new_row(table)])}', f'REPLACE {into}',
+            f'INSERT {into}', f'INSERT {into}, {values(rows[1:])}', f'REPLACE {into}',
             f'INSERT {into} ON DUPLICATE KEY UPDATE v = v + 1, w = VALUES(w)'])
-        return Statement(sql, kind, table, lambda r: r.id == rows[0].id or r.u == rows[0].u)
+        return Statement(sql, kind, table, lambda r: r.id == rows[0].id or r.u == rows[0].u,
+                         writes=rows[0][1:3] + rows[1][1:3])
 
     def copy(self, kind, table):
         text, where, _ = self.predicate(table)
@@ -118,7 +121,7 @@ class Generator:
             (f'count(*), {new.w} {source}', 'aggregate'),
             (f'{new.v}, {new.w} FROM DUAL WHERE NOT EXISTS (SELECT 1 {source})', 'subquery')])
         sql = f'INSERT INTO {new.table}({COLUMNS}) SELECT {new.id!r}, NULL, {rest}'
-        return Statement(sql, kind, table, where, form)
+        return Statement(sql, kind, table, where, form, (new.id,))
 
     def statement(self, tables):
         make, kind = self.random.choice(

@@ -1,7 +1,11 @@
-"""The cases of lock_waits.t. Arguments: CASE DROVER DIRECTORY LEADER FOLLOWER FOLLOWER."""
+"""The cases of lock_waits.t and lost_clients.t. Arguments: CASE DROVER DIRECTORY LEADER FOLLOWER FOLLOWER."""
 import json
 import os
 import re
+import select
+import signal
+import socket
+import struct
 import subprocess
 import sys
 import time
@@ -9,6 +13,8 @@ from concurrent.futures import ThreadPoolExecutor
 from http.client import HTTPConnection
 from pathlib import Path
 from threading import Event
+
+from pymysql.constants import COMMAND
 
 from session import PATIENCE, Session
 
@@ -43,6 +49,32 @@ def http(node, *request):
 
 def drover(*arguments):
     return subprocess.check_output([*DROVER, *arguments], text=True, timeout=60)
+
+
+class Shell:
+    """A native client. It needs a terminal, because a script would be sent as one request."""
+
+    def __init__(self, sql):
+        self.keyboard, terminal = os.openpty()
+        self.process = subprocess.Popen([*DROVER, 'sql'], stdin=terminal, stdout=terminal, stderr=terminal,
+                                        env={**os.environ, 'HOME': DIRECTORY})
+        self.expect('.')
+        self.send(sql)
+
+    def send(self, sql):
+        os.write(self.keyboard, f'{sql};\n'.encode())
+
+    def expect(self, pattern):
+        shown = b''
+        while not re.search(pattern.encode(), shown):
+            assert select.select([self.keyboard], [], [], 20 * PATIENCE)[0], shown
+            shown += os.read(self.keyboard, 4096)
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.process.kill()
 
 
 def await_rows(session, sql, n):
@@ -104,12 +136,7 @@ def users_see_only_their_own():
 
 
 def a_native_blocker_can_be_ended():
-    keyboard, terminal = os.openpty()  # a script would be sent as one request
-    shell = subprocess.Popen([*DROVER, 'sql'], stdin=terminal, stdout=terminal, stderr=terminal,
-                             env={**os.environ, 'HOME': DIRECTORY})
-    try:
-        os.read(keyboard, 4096)
-        os.write(keyboard, f"BEGIN; {UPDATE} AND 'password' <> 'hidden';\n".encode())
+    with Shell(f"BEGIN; {UPDATE} AND 'password' <> 'hidden'"):
         monitor = connect(THIRD)
         (blocker,), = await_rows(monitor, "SELECT id FROM system.transactions WHERE protocol = 'native' "
                                  'AND rows_changed = 1', 1)
@@ -120,8 +147,66 @@ def a_native_blocker_can_be_ended():
         assert re.search(f'waiting +{blocker}', table), table
         drover('sessions', 'kill', str(blocker), '--yes')
         waiter.result()
-    finally:
-        shell.kill()
+
+
+def a_disconnect_with_the_last_command_is_noticed():
+    monitor = connect(LEADER, 'CREATE TABLE t(id INT PRIMARY KEY, v INT)', 'INSERT INTO t VALUES (1, 0)')
+    client = connect(LEADER, 'BEGIN', UPDATE).connection
+    client._sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 1)  # so both arrive in one segment
+    client._execute_command(COMMAND.COM_STMT_CLOSE, bytes(4))  # which has no response
+    client._force_close()
+    assert monitor.run(LOCK) == '0', monitor.message
+
+
+def a_reset_during_the_first_statement_is_rolled_back():
+    for node in LEADER, SECOND:
+        holder, client = connect(LEADER, 'BEGIN', LOCK), connect(node, 'BEGIN').connection
+        client._execute_command(COMMAND.COM_QUERY, UPDATE)
+        await_rows(connect(LEADER), 'SELECT 1 FROM system.lock_waits', 1)
+        client._sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack('ii', 1, 0))
+        client._force_close()
+        holder.must('COMMIT')
+        await_rows(holder, 'SELECT 1 FROM system.transactions', 0)
+        assert holder.run(LOCK) == '0', holder.message
+
+
+def only_lost_clients_lose_their_transactions():
+    def update(row):
+        return f'UPDATE lost SET v = v + 1 WHERE id = {row}'
+
+    def await_unlocked(*rows):
+        monitor.must(*(f'SELECT v FROM lost WHERE id = {row} FOR UPDATE' for row in rows))
+
+    replica, monitor = '4', connect(LEADER, 'CREATE TABLE lost(id INT PRIMARY KEY, v INT)')
+    monitor.must('INSERT INTO lost VALUES ' + ', '.join(f'({row}, 0)' for row in range(9)))
+    alive = connect(THIRD, 'BEGIN', update(0))
+    paused, deaf = connect(SECOND, 'BEGIN', update(1)), connect(replica, 'BEGIN', update(2))
+    waiting = start(connect(SECOND, 'BEGIN', update(3), 'SET innodb_lock_wait_timeout = 3600').run, update(0))
+    with Shell(f'BEGIN; {update(4)}') as silent, Shell(f'BEGIN; {update(5)}') as killed:
+        await_rows(monitor, "SELECT id FROM system.transactions WHERE protocol = 'native' "
+                   'AND rows_changed = 1', 2)
+        await_rows(monitor, 'SELECT 1 FROM system.lock_waits', 1)
+        killed.process.kill()
+        silent.process.send_signal(signal.SIGSTOP)
+        drover('fault', 'add', f'n{LEADER}>n{replica}', 'cut', '--for', '1h', '--yes')
+        drover('pause', SECOND, '--yes')
+        await_unlocked(1, 2, 3, 4, 5)
+        drover('resume', SECOND)
+        drover('heal')
+        silent.process.send_signal(signal.SIGCONT)
+        silent.send('COMMIT')
+        silent.expect('had no effect|rolled back')
+    assert waiting.result() == 'error 1213', waiting.result()
+    assert paused.run(update(8)) == 'error 1213', paused.message
+    assert deaf.run('COMMIT') == 'error 1213', deaf.message
+
+    holders = connect(SECOND, 'BEGIN', update(6)), connect(replica, 'BEGIN', 'SELECT 1 FROM lost', update(7))
+    drover('kill', SECOND, '--yes')
+    drover('stop', replica, '--yes')
+    await_unlocked(6, 7)
+    assert all(holder.run('COMMIT').startswith('error') for holder in holders)
+    alive.must('COMMIT')
+    assert monitor.run('SELECT id, v FROM lost WHERE v > 0') == '0,1', monitor.rows
 
 
 def idle_clients_that_disconnect_are_rolled_back():

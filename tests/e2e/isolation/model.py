@@ -80,6 +80,14 @@ class Model:
         again = self.evaluate(run.statement, state, run.own)
         return not same(again.result, run.result) or again.changes != run.changes
 
+    def duplicate(self, run):
+        """The row, or else the unique value, that has kept an INSERT from inserting its first row."""
+        s = run.statement
+        skipped = s.kind == 'ignore' and not run.changes and not (s.table == 'c' and self.shape.foreign)
+        if not (skipped or s.kind == 'insert' and run.result == DUPLICATE) or not self.shape.keys[s.table]:
+            return set()
+        return keys(row for row in run.found if row.id == s.writes[0]) or self.unique(run.found)
+
     def locks(self, run):
         """The locks that a statement must take, as (name, exclusive)."""
         if run.statement.kind in ('share', 'lock'):
@@ -88,12 +96,13 @@ class Model:
         old = run.written - new
         exclusive = keys(run.written) | (self.unique(old) ^ self.unique(new))
         exclusive |= {('parent', id) for table, id in keys(old) ^ keys(new) if table == 'p'}
-        shared = self.parents(new) - self.parents(old)
+        shared = (self.parents(new) - self.parents(old)) | self.duplicate(run)
         return {(name, True) for name in exclusive} | {(name, False) for name in shared}
 
     def must_wait(self, run, holder):
         if run.result == DUPLICATE and run.statement.kind == 'insert':
-            return self.evaluate(run.statement, self.committed, holder.own | run.own).result not in VIOLATIONS
+            if self.evaluate(run.statement, self.committed, holder.own | run.own).result not in VIOLATIONS:
+                return True
         if run.statement.kind == 'change' and run.result not in VIOLATIONS and not self.innodb:
             if any(row and run.statement.matches(row) for row in holder.own.values()):
                 return True
@@ -115,8 +124,14 @@ class Model:
             return ('DUPLICATE' in r.statement.sql and r.result != 'ok 1'
                     and self.shape.unique and r.statement.table == 'p')
 
+        def caused(held):  # the run uses a row or key that may have caused the rejection
+            values = {*held.statement.writes, *(value for row in held.found for value in row[1:3])} - {None}
+            return rejected(run) or any(values & {row.id, row.u} for row in run.found | run.written)
+
         def conflicts(held):
             if holder.level == 'SER' and (rejected(held) or chose(held)) or level == 'SER' and chose(run):
+                return True
+            if rejected(held) and caused(held):
                 return True
             if held.result in VIOLATIONS or run.statement.kind == held.statement.kind == 'share':
                 return False

@@ -1,0 +1,28 @@
+USE shop;
+SELECT * FROM customers ORDER BY id;
+SELECT * FROM orders ORDER BY id;
+SELECT id FROM orders WHERE price * 100 = 255 AND doubled = 2 ORDER BY id;
+SELECT COUNT(*), SUM(grams), SUM(kilos) FROM parcels;
+SELECT * FROM parcels WHERE label = 'p77' OR grams = 14 ORDER BY id;
+SHOW CREATE TABLE orders;
+SHOW CREATE TABLE reviews;
+SHOW CREATE TABLE parcels;
+-- The stored keys, constraints, counters, triggers and routines still act. Six statements fail.
+INSERT INTO customers (name) VALUES ('ZOE');
+INSERT INTO orders (customer, quantity) VALUES (1, 0);
+INSERT INTO orders (customer) VALUES (7);
+INSERT INTO reviews VALUES (3, 'nobody');
+INSERT INTO parcels (label) VALUES ('p300');
+DELETE FROM customers WHERE id = 2;
+CALL reorder(3, 1);
+UPDATE orders SET quantity = 5 WHERE id = 3;
+UPDATE customers SET name = 'Renée' WHERE id = 3;
+DELETE FROM customers WHERE id = 1;
+INSERT INTO customers (name) VALUES ('  Cy');
+INSERT INTO parcels (grams, label) VALUES (1.5, 'new');
+ALTER TABLE parcels MODIFY label VARCHAR(12), ADD KEY (kilos);
+SELECT name, loud FROM customers ORDER BY id;
+SELECT customer, quantity, price, total, doubled FROM orders ORDER BY id;
+SELECT * FROM reviews ORDER BY id;
+SELECT what FROM audit ORDER BY id;
+SELECT id > 300, grams, kilos FROM parcels WHERE label = 'new';
