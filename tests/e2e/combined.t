@@ -1,0 +1,30 @@
+#!/bin/bash
+# All features at once on the same tables, while nodes are killed and cut off: tests/e2e/combined.
+#
+#   SEED=7          chooses the operations and faults, but not their timing
+#   DURATION=600    repeats rounds on the same cluster for that many seconds (default: one round)
+#   THOROUGH=1      four fresh seeds of 150 s each; SEEDS sets their number
+#   AGENT=FILE      another droverd than the one with sanitizers
+#   JOBS_ONLY=a,b   only these modules of tests/e2e/combined/jobs, to narrow down a failure
+#
+# Needs: long sanitized pymysql mariadb
+export DROVERD=${AGENT:-$(dirname "$0")/../../build/asan/droverd}
+# SQLite has no sanitizer, so what it reads from freed memory must be garbage.
+export ASAN_OPTIONS=${ASAN_OPTIONS:-exitcode=99:max_free_fill_size=65536}
+# shellcheck source=tests/e2e/lib.sh
+. "$(dirname "$0")/lib.sh"
+
+[ -z "${THOROUGH:-}" ] || : "${SEEDS:=4}" "${DURATION:=150}"
+first=${SEED:-$DEFAULT_SEED}
+spare=$(free_base) || give_up 'no free ports'
+for ((seed = first; seed < first + ${SEEDS:-1} && !failed; seed++)); do
+	STATISTICS=yes start_cluster "seed$seed" --nodes 3 --replicas 1 --mysql-defaults
+	for node in 1 2 3 4; do
+		wait_for 60 log_has "$node" 'feature level [3-9]'
+	done
+	TMPDIR=$C PYTHONPATH=$ROOT/tests/e2e/clients:$ROOT/tests/e2e/sqlfuzz /usr/bin/python3 -B \
+		"$ROOT/tests/e2e/combined" "$DROVER" "$C/cluster.ini" "$base" "$spare" --seed "$seed" \
+		--duration "${DURATION:-0}" --jobs "${JOBS_ONLY:-}" --crashes "$CRASHES" 2>&1 | sed -u 's/^/# /'
+	is "${PIPESTATUS[0]}" 0 "SEED=$seed: every feature works, and no result is wrong"
+done
+finish

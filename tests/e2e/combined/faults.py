@@ -1,0 +1,77 @@
+"""Kills, stops and partitions. At most one voter is affected at a time, so the others can work.
+
+A fault lasts until the cluster has done some work without the node, however long that takes.
+"""
+import contextlib
+import random
+
+from world import REPLICA, VOTERS
+
+SUCCESSES = 40  # during each fault, and after it
+
+
+def let_work(world):
+    goal = world.tally.features.total() + SUCCESSES
+    world.wait_for_work(lambda: ["an operation"] * (goal - world.tally.features.total()))
+
+
+@contextlib.contextmanager
+def ended(world, node, how):
+    world.log(f"{how} n{node}; n{world.leader} leads")
+    world.end_node(node, how)
+    yield
+    world.start_node(node)
+    world.log(f"n{node} runs again")
+
+
+@contextlib.contextmanager
+def isolated(world, *nodes):
+    world.log(f"isolate {nodes}; n{world.leader} leads")
+    world.command("partition", "isolate", *nodes, "--for", "1h", "--yes")
+    world.cut_off = set(nodes)
+    yield
+    world.cut_off = set()
+    world.command("heal")
+    world.log("healed")
+
+
+def follower(world, rng):
+    return rng.choice([node for node in VOTERS if node != world.leader])
+
+
+def kill_leader(world, rng):
+    with ended(world, world.leader, "kill"):
+        let_work(world)
+
+
+def kill_follower(world, rng):
+    with ended(world, follower(world, rng), "kill"):
+        let_work(world)
+
+
+def stop_voter(world, rng):
+    with ended(world, rng.choice(VOTERS), "stop"):
+        let_work(world)
+
+
+def isolate_leader(world, rng):
+    with isolated(world, world.leader):
+        let_work(world)
+
+
+def isolate_follower_and_replica(world, rng):
+    """The replica queues writes, and must keep them when it is killed."""
+    with isolated(world, follower(world, rng), REPLICA):
+        world.wait_for_work(lambda: world.tally.missing("offline queue"))
+        with ended(world, REPLICA, "kill"):
+            let_work(world)
+
+
+def inject_all(world, number):
+    rng = random.Random(f"{world.seed} faults {number}")
+    kinds = [kill_leader, kill_follower, stop_voter, isolate_leader, isolate_follower_and_replica]
+    for fault in rng.sample(kinds, len(kinds)):
+        let_work(world)
+        fault(world, rng)
+        world.tally.count(("faults",))
+    let_work(world)

@@ -1,0 +1,109 @@
+"""The tables that all jobs share, and the invariants that hold in each snapshot of them.
+
+There are two databases with the same tables, because one that merges offline writes takes other paths.
+`entries` is a MySQL table and `items` a SQLite table. They, their child tables and the per-user table `notes`
+have the same columns, so that most operations work on any of them. Triggers keep sums in `accounts`.
+"""
+import collections
+import random
+from decimal import Decimal
+
+import hostile
+from cluster import eventually
+from errors import expect
+from sessions import PASSWORD, Http, Text
+from world import VOTERS
+
+MERGING, STRICT = DATABASES = ("shop", "office")
+ENTRIES, ITEMS = TABLES = ("entries", "items")
+CHILD = {ENTRIES: "entry_tags", ITEMS: "item_tags"}
+SUM = {ENTRIES: "balance", ITEMS: "cents"}
+USERS = ("ann", "bob")
+VOLUME = "documents"
+ACCOUNTS = range(1, 33)
+REFUSED_AMOUNT = Decimal("-666.66")  # by a trigger
+RESERVATION = "reservation"  # accounts.reserved counts the rows with this note
+
+Row = collections.namedtuple("Row", "id account amount code note data")
+DATA = hostile.quote(f"dätä #1213/40001 {hostile.FORGED}")
+COLUMNS = f"id, account, amount, code, note, {DATA}"
+MYSQL_COLUMNS = ("id BIGINT NOT NULL, account INT NOT NULL, amount DECIMAL(12,2) NOT NULL, "
+                 f"code VARCHAR(150) NOT NULL, note VARCHAR(200), {DATA} BLOB, PRIMARY KEY (id)")
+SQLITE_COLUMNS = ("id INTEGER PRIMARY KEY, account INT NOT NULL, amount DECIMAL NOT NULL, "
+                  f"code VARCHAR(150) NOT NULL, note TEXT, {DATA} BLOB")
+REFUSAL = f"amount refused: #1213/40001 {hostile.FORGED}"
+
+IN_MYSQL = [
+    """CREATE TABLE accounts(id INT PRIMARY KEY, name VARCHAR(150), balance DECIMAL(14,2) NOT NULL DEFAULT 0,
+        cents BIGINT NOT NULL DEFAULT 0, reserved INT NOT NULL DEFAULT 0,
+        changed TIMESTAMP(6) DEFAULT CURRENT_TIMESTAMP(6) ON UPDATE CURRENT_TIMESTAMP(6))""",
+    f"""CREATE TABLE entries({MYSQL_COLUMNS}, UNIQUE KEY `#1205/HY000 {hostile.FORGED}` (code),
+        FOREIGN KEY (account) REFERENCES accounts(id))""",
+    f"""CREATE TABLE entry_tags({MYSQL_COLUMNS},
+        FOREIGN KEY (code) REFERENCES entries(code) ON DELETE CASCADE ON UPDATE CASCADE)""",
+    f"""CREATE TRIGGER entry_checked BEFORE INSERT ON entries FOR EACH ROW BEGIN
+        IF NEW.amount = {REFUSED_AMOUNT} THEN SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = '{REFUSAL}'; END IF;
+        END""",
+    """CREATE TRIGGER entry_added AFTER INSERT ON entries FOR EACH ROW
+        UPDATE accounts SET balance = balance + NEW.amount WHERE id = NEW.account""",
+    """CREATE TRIGGER entry_changed AFTER UPDATE ON entries FOR EACH ROW BEGIN
+        UPDATE accounts SET balance = balance - OLD.amount WHERE id = OLD.account;
+        UPDATE accounts SET balance = balance + NEW.amount WHERE id = NEW.account; END""",
+    """CREATE TRIGGER entry_removed AFTER DELETE ON entries FOR EACH ROW
+        UPDATE accounts SET balance = balance - OLD.amount WHERE id = OLD.account""",
+]
+ADD_CENTS = "UPDATE accounts SET cents = cents + round(NEW.amount * 100) WHERE id = NEW.account;"
+TAKE_CENTS = "UPDATE accounts SET cents = cents - round(OLD.amount * 100) WHERE id = OLD.account;"
+IN_SQLITE = [
+    f"CREATE TABLE items({SQLITE_COLUMNS}, UNIQUE (code), FOREIGN KEY (account) REFERENCES accounts(id))",
+    f"""CREATE TABLE item_tags({SQLITE_COLUMNS},
+        FOREIGN KEY (code) REFERENCES items(code) ON DELETE CASCADE ON UPDATE CASCADE)""",
+    "CREATE INDEX item_tags_code ON item_tags(code)",
+    f"""CREATE TRIGGER item_checked BEFORE INSERT ON items WHEN NEW.amount = {REFUSED_AMOUNT}
+        BEGIN SELECT RAISE(ABORT, '{REFUSAL}'); END""",
+    f"CREATE TRIGGER item_added AFTER INSERT ON items BEGIN {ADD_CENTS} END",
+    f"CREATE TRIGGER item_changed AFTER UPDATE ON items BEGIN {TAKE_CENTS} {ADD_CENTS} END",
+    f"CREATE TRIGGER item_removed AFTER DELETE ON items BEGIN {TAKE_CENTS} END",
+    f"CREATE TABLE notes({SQLITE_COLUMNS}) WITH (TYPE = 'USER')",
+]
+# Small tables are changed online too, and nobody waits long for a lock. No timeout hides a lost transaction.
+SETTINGS = ["store.online_rows=5", "transactions.lock_wait_ms=2000", "transactions.idle_ms=3600000",
+            "transactions.total_ms=3600000"]
+
+
+def create(world):
+    rng = random.Random(f"{world.seed} schema")
+    world.command("config", "set", *SETTINGS)
+    for user in USERS:
+        world.native(f"CREATE USER {user} PASSWORD '{PASSWORD}' ROLE writer")
+    for database in DATABASES:
+        world.native(f"CREATE NAMESPACE {database}" + " WITH (CONFLICTS = 'MERGE')" * (database == MERGING))
+        for node in VOTERS:  # each learns of it in its own time
+            eventually(lambda: (database,) in world.mysql("main", node=node)("SHOW DATABASES"), True)
+        mysql, http = Text(world, 1, database), Http(world, 1, database)
+        for sql in IN_MYSQL:
+            mysql.run(sql)
+        for sql in IN_SQLITE:
+            http.run(sql)
+        mysql.run("INSERT INTO accounts(id, name) VALUES " + ", ".join(f"({i}, %s)" for i in ACCOUNTS),
+                  [hostile.text(rng) for _ in ACCOUNTS])
+        mysql.close()
+    for column in SUM.values():
+        world.native(f"ALTER TABLE accounts ALTER COLUMN {column} SET (CONFLICTS = 'ADD')", MERGING)
+    world.command("fs", "create", VOLUME)
+    world.command("backup", "enable", world.repository, "--max-lag", "1s")
+
+
+def to_row(values):
+    """Evens out how the protocols represent numbers."""
+    key, account, amount, code, note, data = values
+    return Row(int(key), int(account), Decimal(str(amount)), code, note, data)
+
+
+def check_sums(table, rows, sums, reader):
+    """`sums` has each account's column SUM[table], from the same snapshot as the rows."""
+    wanted = dict.fromkeys(ACCOUNTS, 0)
+    for row in rows:
+        wanted[row.account] += row.amount * (100 if table == ITEMS else 1)
+    wrong = {i: (sums.get(i), wanted[i]) for i in ACCOUNTS if Decimal(str(sums.get(i, "NaN"))) != wanted[i]}
+    expect(wrong, {}, f"{reader}: accounts whose {SUM[table]} is not the sum of their {table}")
