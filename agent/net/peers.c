@@ -243,6 +243,18 @@ static void add_lane(const struct lane *lane, struct peer_state *s)
 	s->queued_bytes += now.queued_bytes;
 }
 
+/* Lock held. */
+static uint64_t sustained_rtt_us(const struct peer *peer)
+{
+	uint64_t least = peer->rtt_us;
+
+	for (unsigned i = 0; i < PEER_TRIPS; i++) {
+		if (peer->trips_us[i] < least)
+			least = peer->trips_us[i];
+	}
+	return least;
+}
+
 uint32_t peers_list(struct peers *p, struct peer_state *ret_states)
 {
 	pthread_mutex_lock(&p->lock);
@@ -256,6 +268,7 @@ uint32_t peers_list(struct peers *p, struct peer_state *ret_states)
 			.up = peer->fast.up,
 			.rtt_us = good ? peer->rtt_us : 0,
 			.heard_ms = peer->heard_ms ? now_ms - peer->heard_ms : UINT64_MAX,
+			.sustained_rtt_us = good ? sustained_rtt_us(peer) : 0,
 			.end = peer->end,
 			.received_bytes = peer->received_bytes,
 		};

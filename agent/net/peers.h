@@ -99,11 +99,16 @@ enum peer_end {
 	PEER_END_OTHER,
 };
 
+#define PEER_TRIPS 3
+
 struct peer_state {
 	uint32_t id;
 	bool up;	   /* as peers_up */
 	uint64_t rtt_us;   /* of the newest ping; 0: unknown or too old */
 	uint64_t heard_ms; /* ms since a frame was received from it; UINT64_MAX: never */
+	/* The least of rtt_us and the last PEER_TRIPS round trips that did not overlap. A single
+	 * stall does not raise it, however many pings it delays. */
+	uint64_t sustained_rtt_us;
 	enum peer_end end;
 	uint64_t queued_bytes; /* waiting to be sent to it, on both links */
 	/* Since it became a peer at this address: bytes written to its links, and bytes received

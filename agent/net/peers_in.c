@@ -15,6 +15,19 @@ static void answer_ping(struct peers *p, uint32_t peer, struct slice body)
 	link_unref(l);
 }
 
+/* Lock held. */
+static void record_round_trip(struct peer *peer, uint64_t sent_us, uint64_t now_us)
+{
+	peer->rtt_us = now_us - sent_us;
+	peer->rtt_ms = now_us / 1000;
+	if (sent_us < peer->trip_ended_us)
+		return;
+
+	memmove(peer->trips_us + 1, peer->trips_us, (PEER_TRIPS - 1) * sizeof peer->trips_us[0]);
+	peer->trips_us[0] = peer->rtt_us;
+	peer->trip_ended_us = now_us;
+}
+
 static void take_pong(struct peers *p, uint32_t peer, struct slice body)
 {
 	uint64_t now_us = clock_mono_us(), sent_us;
@@ -26,10 +39,8 @@ static void take_pong(struct peers *p, uint32_t peer, struct slice body)
 		return;
 	pthread_mutex_lock(&p->lock);
 	struct peer *from = peers_find(p, peer);
-	if (from) {
-		from->rtt_us = now_us - sent_us;
-		from->rtt_ms = now_us / 1000;
-	}
+	if (from)
+		record_round_trip(from, sent_us, now_us);
 	pthread_mutex_unlock(&p->lock);
 }
 

@@ -36,6 +36,8 @@ struct peer {
 	enum peer_end end;
 	uint64_t received_bytes;
 	uint64_t rtt_us, rtt_ms; /* of the newest ping, and when it was measured */
+	/* The latest round trips that did not overlap, newest first, and when the newest ended. */
+	uint64_t trips_us[PEER_TRIPS], trip_ended_us;
 	/* The fast link that the peer has dialed, once something was received on it, and the
 	 * standing announced there. */
 	const struct link *heard_on;

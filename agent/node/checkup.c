@@ -165,18 +165,16 @@ static void look_at_silence(struct service *svc, const struct lag_scene *s, uint
 		      unheard[0] ? ": cannot reach " : "", unheard);
 }
 
-static void look_at_links(struct checkup *c, const struct lag_scene *s)
+static void look_at_links(struct service *svc, const struct lag_scene *s)
 {
-	struct service *svc = c->service;
 	uint32_t limit_ms = svc->conf->slow_link_ms;
 	struct member_row row;
 
 	for (uint32_t i = 0; i < s->peers_n; i++) {
 		const struct peer_state *p = &s->peers[i];
 		unsigned long long rtt_ms = p->rtt_us / 1000;
-		c->slow_links[i] =
-			limit_ms && p->up && rtt_ms > limit_ms ? c->slow_links[i] + 1 : 0;
-		if (c->slow_links[i] >= SLOW_ROUNDS && member_list_find(svc->members, p->id, &row))
+		bool slow = limit_ms && p->up && p->sustained_rtt_us / 1000 > limit_ms;
+		if (slow && member_list_find(svc->members, p->id, &row))
 			problem_found(
 				svc->problems, PROBLEM_LINK_SLOW, p->id, UNHEARD_MS,
 				"check the network between the hosts and 'drover fault list'; if "
@@ -217,7 +215,7 @@ static void look_at_groups(struct checkup *c)
 			behind = g;
 		}
 	}
-	look_at_links(c, s);
+	look_at_links(svc, s);
 	look_at_silence(svc, s, silent, silent_ms);
 	free(s);
 	c->behind = worst.entries > 0 ? c->behind + 1 : 0;

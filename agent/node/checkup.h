@@ -13,7 +13,6 @@
 
 #include "agent/node/disk_trend.h"
 #include "agent/request/neighbours.h"
-#include "common/config/conf.h"
 
 struct checkup {
 	struct service *service;
@@ -23,7 +22,6 @@ struct checkup {
 	unsigned slow;	 /* consecutive rounds with slow syncs */
 	unsigned behind; /* consecutive rounds in which the node was far behind */
 	unsigned ending; /* consecutive rounds with a certificate about to expire */
-	unsigned slow_links[CONF_NODES_MAX]; /* consecutive slow rounds, by peer */
 	struct disk_trend trend;
 };
 

@@ -318,6 +318,38 @@ static void what_is_held_back_leaves_when_the_network_is_healed(void **state)
 	assert_true(heard(3000000, FIXTURE_WAIT_MS));
 }
 
+#define STALL_MS 20
+
+/* Sends pings that all wait in one stall, and returns when they are answered. */
+static void stall_pings(unsigned count)
+{
+	/* Node 1 needs this lock for the echo, so the answers queue up behind that. */
+	pthread_mutex_lock(&ends[0].lock);
+	bool sent = say(&ends[0], 1);
+	for (unsigned i = 0; i < count; i++)
+		peers_ping(ends[0].peers);
+	fixture_sleep_ms(STALL_MS);
+	pthread_mutex_unlock(&ends[0].lock);
+	assert_true(sent);
+	exchange();
+}
+
+static void one_stall_counts_as_one_round_trip(void **state)
+{
+	(void)state;
+	listen_both();
+	connect_both();
+	for (unsigned i = 0; i < PEER_TRIPS; i++) {
+		assert_int_equal(other().sustained_rtt_us, 0);
+		stall_pings(PEER_TRIPS);
+	}
+	assert_true(other().sustained_rtt_us >= STALL_MS * UINT64_C(1000));
+
+	peers_ping(ends[0].peers);
+	exchange();
+	assert_in_range(other().sustained_rtt_us, 1, other().rtt_us);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -330,6 +362,8 @@ int main(void)
 			who_says_too_little_is_neither_heard_nor_told_anything, setup, teardown),
 		cmocka_unit_test_setup_teardown(what_is_held_back_leaves_when_the_network_is_healed,
 						setup, teardown),
+		cmocka_unit_test_setup_teardown(one_stall_counts_as_one_round_trip, setup,
+						teardown),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
