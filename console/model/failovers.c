@@ -215,13 +215,30 @@ bool failovers_read(struct model *m, const struct log_line *line)
 	return true;
 }
 
+static bool is_absent(const struct model *m, uint32_t id, uint64_t at_us)
+{
+	int node = model_node_index(m, id);
+	const struct sample *s = node < 0 ? NULL : model_at(m, (size_t)node, at_us);
+
+	return s && s->state != NODE_UP;
+}
+
 const struct event *model_last_failover(const struct model *m, uint64_t at_us)
 {
+	const struct event *latest = NULL;
+
 	for (size_t i = model_events_until(m, at_us); i-- > 0;) {
 		const struct event *e = model_event(m, i);
-		if (e->kind == EVENT_LEADER && ((const struct failover *)e)->from)
+		const struct failover *f = (const struct failover *)e;
+		if (e->kind != EVENT_LEADER || !f->from)
+			continue;
+		if (is_absent(m, f->from, at_us))
 			return e;
+		if (!latest)
+			latest = e;
+		if (f->cause != handed_over)
+			break;
 	}
 
-	return NULL;
+	return latest;
 }

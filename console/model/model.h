@@ -205,7 +205,8 @@ const struct event *model_event(const struct model *m, size_t i);
 /* Number of events up to and including at_us. */
 size_t model_events_until(const struct model *m, uint64_t at_us);
 
-/* The last time until at_us that a leader was replaced, or NULL. */
+/* The last time until at_us that a leader was replaced, or NULL. While a replaced leader is not up,
+ * later handovers between running nodes are skipped: they only rebalance its groups. */
 const struct event *model_last_failover(const struct model *m, uint64_t at_us);
 
 struct log_line {

@@ -115,11 +115,36 @@ static void the_elections_of_all_groups_are_one_event(void **state)
 	model_free(m);
 }
 
+static void a_handover_hides_no_failure_while_the_node_is_down(void **state)
+{
+	static struct model_kit kit;
+	struct model *m = model_new();
+
+	(void)state;
+	model_kit_begin(&kit, m, 3, 3);
+	model_kit_run(&kit, 1000);
+	model_kit_kill(&kit, 1);
+	model_kit_log(&kit, 3,
+		      "warn  event n3 leads shard-1 from term 4 on: the process of n1 ended "
+		      "without handing over; no writes for 90 ms");
+	model_kit_run(&kit, 2000);
+	model_kit_log(&kit, 2, "info  event n2 leads shard-1 from term 5 on: n3 handed it over");
+	assert_string_equal(model_last_failover(m, kit.at_us)->text,
+			    "n3 took over from n1 (killed); no writes for 90 ms");
+
+	model_kit_start(&kit, 1);
+	model_kit_run(&kit, 1000);
+	assert_string_equal(model_last_failover(m, kit.at_us)->text,
+			    "n2 took over from n3 (handed over)");
+	model_free(m);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(merging_keeps_peaks_terms_rates_and_gaps),
 		cmocka_unit_test(the_elections_of_all_groups_are_one_event),
+		cmocka_unit_test(a_handover_hides_no_failure_while_the_node_is_down),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
