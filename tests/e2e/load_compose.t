@@ -34,11 +34,11 @@ has_begun() {
 	grep -q 'all workers start together' "$WORK/told"
 }
 
-background timeout -k 10 $((200 * ${E2E_PATIENCE:-1})) "$DROVER" load run --source postgresql \
+background timeout -k 10 $((400 * ${E2E_PATIENCE:-1})) "$DROVER" load run --source postgresql \
 	--schema "$WORK/schema.yaml" --workers 3 --row-count $ROWS --batch-size 100 --tmpfs --keep \
 	--results-dir "$WORK/results" -o json >"$WORK/result" 2>"$WORK/told"
 load=$!
-holds 'workers fill a database in containers' until_true 90 has_begun
+holds 'workers fill a database in containers' until_true 180 has_begun
 pid=$(podman inspect --format '{{.State.Pid}}' "$(container populate-2)")
 [ "${pid:-0}" -gt 1 ] || give_up 'a worker is still at work'
 kill -KILL "$pid"

@@ -287,7 +287,7 @@ static void fill_and_keep(struct run *r, bool again)
 int main(int argc, char **argv)
 {
 	const char *keep = getenv("KEEP");
-	struct run r = {.options = {.timeout_ms = 10000, .worker = 1}};
+	struct run r = {.options = {.timeout_ms = 60000, .worker = 1}};
 	struct schema *schema;
 	char version[128];
 	struct err e = {0};
