@@ -25,7 +25,7 @@ is "$(j 'exists $N{1}{version} ? $N{1}{version} : "missing"')" null \
 
 run_is 0 'start all' d start all
 wait_health healthy || give_up 'the cluster becomes healthy'
-run_is 0 'status of a healthy cluster exits with 0' d status -o json
+run_is 0 'status of a healthy cluster exits with 0' when_not_slow d status -o json
 is "$(j 'join " ", sort keys %$_')" 'cluster_id health nodes sqlite user_certificate' \
 	'status has the keys it promises'
 is "$(j 'join " ", grep { !exists $N{2}{$_} } qw(id name state pid version uptime_s rss_bytes
@@ -111,7 +111,7 @@ is "$(find "$C" -name '*.seg' -o -name 'ns-*.db' 2>/dev/null)" '' 'and removes t
 base=$(free_base)
 run_is 0 'up makes and starts a cluster' "$DROVER" up "$WORK/up" --nodes 3 --base-port "$base"
 C=$WORK/up
-run_is 0 'which is healthy at once' d status
+run_is 0 'which is healthy at once' when_not_slow d status
 run_is 0 'up again changes nothing' "$DROVER" up "$WORK/up"
 
 finish

@@ -88,7 +88,7 @@ while IFS= read -r out; do
 	[ "$(j 'ref')" = HASH ] || fail 'each line of wal -o json is JSON' "$out"
 done <<<"$out"
 pass '-o json is JSON and nothing else'
-DROVER_OUTPUT=json run d status
+DROVER_OUTPUT=json run when_not_slow d status
 is "$(j '$_->{health}')" healthy 'DROVER_OUTPUT chooses the form'
 DROVER_OUTPUT=json run d status -o tsv
 unlike "$out" '^\{' 'a flag wins over it'
@@ -96,7 +96,7 @@ DROVER_OUTPUT=xml run d status
 is "$code" 2 'a wrong one is told'
 mkdir -p "$XDG_CONFIG_HOME/drover"
 printf '[console]\noutput = json\n' >"$XDG_CONFIG_HOME/drover/drover.ini"
-run d status
+run when_not_slow d status
 is "$(j '$_->{health}')" healthy "a person's drover.ini chooses it too"
 printf '[console]\noutptu = json\n' >"$XDG_CONFIG_HOME/drover/drover.ini"
 run d status
@@ -153,7 +153,7 @@ run_is 4 'a dry run of stop tells that the quorum would go' d stop all -n
 like "$out" 'would stop n1, n2, n3' 'tells what would be done'
 run d stop all
 is "$code" 8 'stopping the majority without a terminal and without --yes is refused'
-run_is 0 'neither has done anything' d status
+run_is 0 'neither has done anything' when_not_slow d status
 
 rpc=$(sed -n 's/^rpc = //p' "$C/node1/agent.ini" | head -n 1)
 run_is 8 'a node whose port is in use is not added' d member add n4 --rpc "$rpc"

@@ -351,6 +351,21 @@ wait_health() { # healthy|degraded|no_quorum
 	until_true 60 has_health "$1"
 }
 
+# Prints and returns what the command does once it reports no slow link or disk, which other tests can cause
+# at any time. Unlike wait_health, it does not wait for any other problem to end.
+when_not_slow() { # COMMAND...
+	local output status
+	until_true 60 reports_nothing_slow "$@" || echo 'a link or disk stays slow' >&2
+	printf '%s\n' "$output"
+	return "$status"
+}
+
+reports_nothing_slow() {
+	status=0
+	output=$("$@") || status=$?
+	! grep -Eq '(link|disk)[ _]slow' <<<"$output"
+}
+
 # The id of the node that leads group 1; empty if there is none.
 leader() {
 	run d status -o json

@@ -23,7 +23,7 @@ set_key 3 raft heartbeat_ms 100
 set_key 3 limits slow_ms 1000
 run_is 0 'the cluster starts' d start all
 wait_health healthy || give_up 'a healthy cluster'
-run_is 0 'a difference does not change the exit code' d status
+run_is 0 'a difference does not change the exit code' when_not_slow d status
 like "$out" 'heartbeat_ms differs: 50 on n1, 50 on n2, 100 on n3 \(agent.ini\)' 'but is reported'
 
 rejects 'unknown setting' nonsense=1

@@ -20,7 +20,7 @@ run_is 1 'what is not there yet does not start' d start n1
 like "$err" 'drover deploy' 'and it is said what to do'
 
 run_is 0 'deploy brings and starts all' d deploy all
-run_is 0 'the cluster is healthy by then' d status
+run_is 0 'the cluster is healthy by then' when_not_slow d status
 is "$(stat -c %a "$FAR/node1" "$FAR/node1/node.key" "$FAR/node1/agent.ini" | tr '\n' ' ')" \
 	'700 600 600 ' 'folder, key and agent.ini are for their owner only'
 is "$(ls "$C/node1/data")" '' 'the right to found the cluster is given away once'

@@ -31,8 +31,8 @@ lags() { # NODE ENTRIES MS: at least so much
 }
 
 must_write 'CREATE TABLE t(a INTEGER PRIMARY KEY, b TEXT)'
-http 1 /health
-is "$http $out" '200 {"status":"ok"}' 'a healthy node says so as shortly as ever'
+is "$(when_not_slow curl -s -m 20 -w ' %{http_code}' "$(url 1)/health" | tr -d '\n')" '{"status":"ok"} 200' \
+	'a healthy node says so as shortly as ever'
 lead=$(leader)
 one=$(follower)
 other=$((6 - lead - one))

@@ -22,7 +22,7 @@ set_key 1 tls ca_key ca.key
 run_is 0 'a node with the authority key' d restart 1 --yes
 wait_health healthy || give_up 'the cluster is healthy again'
 run_is 0 'renews the certificate of who has it not' d cert renew admin
-run_is 0 'which is good' d status
+run_is 0 'which is good' when_not_slow d status
 mv "$C/keys/elsewhere.key" "$C/keys/ca.key"
 perl -i -pe 's/^#control = local/control = none/' "$C/cluster.ini"
 run_is 0 'a node on another host is sent its certificate' d cert renew 1

@@ -2,7 +2,8 @@
 #
 # Unit tests keep a processor busy, while cluster tests mostly wait. So one test per processor always
 # runs, and more are started one by one while the processors have time to spare. Overloading them would
-# make nodes miss their heartbeats.
+# make nodes miss their heartbeats. Tests that wait now can all be busy a moment later, so the upper limit
+# has to be low too.
 #
 # For root each test also gets its own process, network, mount and IPC namespaces: no process, mount or
 # shared memory outlives it, and no signal or packet leaves it. Other users' tests share the loopback

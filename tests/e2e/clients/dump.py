@@ -70,8 +70,10 @@ def blocked(*statements):
         list(pool.map(attempt, statements))
 
 
-def drover(*arguments):
-    return subprocess.run([*DROVER, *arguments], capture_output=True, text=True, check=True).stdout
+def drover(*arguments, allowed=(0,)):
+    done = subprocess.run([*DROVER, *arguments], capture_output=True, text=True)
+    assert done.returncode in allowed, done
+    return done.stdout
 
 
 def until(condition):
@@ -82,7 +84,7 @@ def until(condition):
 
 
 def open_transactions():
-    nodes = json.loads(drover('status', '-o', 'json'))['nodes']
+    nodes = json.loads(drover('status', '-o', 'json', allowed=(0, 3)))['nodes']
     return sum(group.get('open_transactions', 0) for node in nodes for group in node['groups'])
 
 

@@ -167,7 +167,8 @@ def pin():
     cluster.run("start", "all")
     check("and returns there after a restart of all nodes",
           eventually(lambda: (leaders().get(1), shares()), (3, [2, 2, 2])), (3, [2, 2, 2]))
-    check("the status shows the pin", "pinned: shard-1 to n3" in cluster.run("status"), True)
+    check("the status shows the pin",
+          eventually(lambda: "pinned: shard-1 to n3" in cluster.run("status"), True), True)
     check("and so does a system table",
           cluster.native("SELECT group_id, pinned_id FROM system.cluster_groups WHERE pinned_id"), [(1, 3)])
 
@@ -176,7 +177,8 @@ def switched_off():
     cluster.run("config", "set", "raft.balance=no")
     cluster.mysql("main", node=2)("CLUSTER SET NODE n2 PRIORITY 7 ZONE 'eu-1a'")
     line = "placement: n2 in zone eu-1a with priority 7"
-    check("the status shows zones and priorities", line in cluster.run("status"), True)
+    check("the status shows zones and priorities",
+          eventually(lambda: line in cluster.run("status"), True), True)
     cluster.native("CLUSTER PIN GROUP 1 TO n1")
     check("without balancing, pins are followed", eventually(lambda: leaders().get(1), 1), 1)
     check("and priorities are not", shares(), [3, 2, 1])

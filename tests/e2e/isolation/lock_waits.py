@@ -47,8 +47,10 @@ def http(node, *request):
     return connection.getresponse().read().decode()
 
 
-def drover(*arguments):
-    return subprocess.check_output([*DROVER, *arguments], text=True, timeout=60)
+def drover(*arguments, allowed=(0,)):
+    done = subprocess.run([*DROVER, *arguments], stdout=subprocess.PIPE, text=True, timeout=60)
+    assert done.returncode in allowed, done
+    return done.stdout
 
 
 class Shell:
@@ -92,7 +94,7 @@ def a_reader_at_a_follower_is_listed():
     assert other.rows == ((f'n{SECOND}', 'root', 'idle', 'SELECT * FROM t'),), other.rows
     thread = 'SELECT trx_mysql_thread_id FROM information_schema.INNODB_TRX'
     assert other.run(thread) == '0' and reader.must(thread) == reader.must('SELECT CONNECTION_ID()')
-    assert '"open_transactions":1' in drover('status', '-o', 'json')
+    assert '"open_transactions":1' in drover('status', '-o', 'json', allowed=(0, 3))
     assert re.search(r'drover_open_transactions\S* 1', http(SECOND, 'GET', '/metrics'))
     reader.must('COMMIT')
     assert not other.must(listed)
