@@ -453,7 +453,7 @@ static void work_system(struct job *job, system_read *read, void *reader)
 		s.text = slice_str("SELECT * FROM system.cluster");
 	else if (job->command->verb == COMMAND_CLUSTER_STATUS)
 		s.text = slice_str("SELECT * FROM system.cluster_groups");
-	bool reads_files = system_names(s.text, "table_sizes") ||
+	bool reads_files = system_names(s.text, "tables") || system_names(s.text, "table_sizes") ||
 			   system_names(s.text, "conflicts") ||
 			   system_names(s.text, "conflict_policies");
 	if (reads_files && table_sizes_wait(job))

@@ -341,7 +341,8 @@ static int read_one(void *reader, uint32_t group, uint64_t ns, const char *sql, 
 
 	update_limits(w);
 	buf_init(&b, 65536);
-	sql_request_begin(&writer, &b, &(struct sql_request){.mode = SQL_READ}, 1);
+	sql_request_begin(&writer, &b,
+			  &(struct sql_request){.mode = SQL_READ, .max_rows = SQL_ALL_ROWS}, 1);
 	sql_request_add(&writer, slice_str(sql), NULL, 0);
 	int rc = sql_request_decode(buf_slice(&b), &q) ? folder(w, group, dir, sizeof dir, e)
 						       : err_set(e, ERR_NOMEM, "no memory");

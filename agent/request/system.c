@@ -19,6 +19,7 @@
 #include <string.h>
 
 #define CHECK_OPS 10000 /* SQLite's operations between two checks of the time */
+#define SCHEMA_BYTES_MAX (64u << 20)
 
 struct asking {
 	struct service *service;
@@ -53,57 +54,60 @@ static json_t *list_namespaces(struct asking *a)
 	return list;
 }
 
-/* Adds the tables of one namespace; without a file on this node it is empty. */
-static void add_tables(struct asking *a, const struct namespace_list_row *ns, json_t *list)
+static json_t *table_row(const char *namespace, struct rd *values)
 {
-	struct sql_answer answer = {.results_n = 1};
+	static const char *const keys[] = {"name", "type", "sql"};
+	json_t *row = json_pack("{s:s}", "namespace", namespace);
+
+	for (size_t k = 0; k < sizeof keys / sizeof keys[0]; k++) {
+		struct value v = value_get(values);
+		if (v.type == VALUE_TEXT)
+			json_object_set_new(row, keys[k], json_stringn((const char *)v.s.p, v.s.n));
+	}
+	return row;
+}
+
+/* Adds the tables of one namespace; without a file on this node it is empty. false: they could not
+ * all be read. */
+static bool add_tables(struct asking *a, const struct namespace_list_row *ns, json_t *list)
+{
+	static const char query[] =
+		"SELECT rtrim(name, '@'), iif(instr(name, '@'), 'user table', type), sql "
+		"FROM sqlite_schema WHERE instr(name, '@') IN (0, length(name)) "
+		"AND type IN ('table', 'view') AND name NOT LIKE 'sqlite~_%' ESCAPE '~' "
+		"AND name NOT LIKE 'drover~_%' ESCAPE '~' AND " NO_OWN_VIEW " ORDER BY name";
 	struct sql_result_cursor cursor;
 	struct sql_result r;
 	struct buf b;
 
-	buf_init(&b, 4u << 20);
-	if (a->who->read(
-		    a->who->reader, ns->group, ns->id,
-		    "SELECT rtrim(name, '@'), iif(instr(name, '@'), 'user table', type), sql FROM "
-		    "sqlite_schema WHERE instr(name, '@') IN (0, length(name)) AND type IN "
-		    "('table', "
-		    "'view') AND name NOT LIKE 'sqlite~_%' ESCAPE '~' AND name NOT LIKE "
-		    "'drover~_%' ESCAPE '~' AND " NO_OWN_VIEW " ORDER BY name",
-		    &b, NULL) == 0) {
-		answer.results = buf_slice(&b);
-		sql_result_cursor_init(&cursor, &answer);
-		if (sql_result_next(&cursor, &r) == 1 && r.kind == SQL_ROWS) {
-			for (uint64_t i = 0; i < r.rows_n; i++) {
-				json_t *o = json_pack("{s:s}", "namespace", ns->name);
-				static const char *const keys[] = {"name", "type", "sql"};
-				for (int k = 0; k < 3; k++) {
-					struct value v = value_get(&r.values);
-					if (v.type == VALUE_TEXT)
-						json_object_set_new(
-							o, keys[k],
-							json_stringn((const char *)v.s.p, v.s.n));
-				}
-				json_array_append_new(list, o);
-			}
-		}
-	}
+	buf_init(&b, SCHEMA_BYTES_MAX);
+	int rc = a->who->read(a->who->reader, ns->group, ns->id, query, &b, NULL);
+	struct sql_answer answer = {.results_n = 1, .results = buf_slice(&b)};
+	sql_result_cursor_init(&cursor, &answer);
+	bool complete = rc == 0 && sql_result_next(&cursor, &r) == 1 && !r.truncated;
+	for (uint64_t i = 0; complete && i < r.rows_n; i++)
+		json_array_append_new(list, table_row(ns->name, &r.values));
 	buf_done(&b);
+	return complete;
 }
 
 static json_t *list_tables(struct asking *a)
 {
 	struct namespace_list_row *rows;
-	json_t *list = json_array();
 	size_t n;
 
 	if (namespace_list_list(a->service->namespace_list, &rows, &n) < 0)
-		return list;
-	for (size_t i = 0; i < n; i++) {
-		if (!user_shard_number(rows[i].name) &&
-		    own_filters_pass(a->service->conf, slice_str(rows[i].name)) &&
-		    users_privileges(a->service->users, a->who->user, slice_str(rows[i].name),
-				     a->who->role))
-			add_tables(a, &rows[i], list);
+		return NULL;
+	json_t *list = json_array();
+	for (size_t i = 0; i < n && list; i++) {
+		struct slice name = slice_str(rows[i].name);
+		if (user_shard_number(rows[i].name) || !own_filters_pass(a->service->conf, name) ||
+		    !users_privileges(a->service->users, a->who->user, name, a->who->role))
+			continue;
+		if (!add_tables(a, &rows[i], list)) {
+			json_decref(list);
+			list = NULL;
+		}
 	}
 	free(rows);
 	return list;

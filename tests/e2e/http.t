@@ -187,6 +187,11 @@ old_is_out() {
 holds 'the old one is worthless' until_true 60 old_is_out
 run_is 0 'he is dropped' d user drop fred --yes
 
+for node in 1 2 3; do
+	like "$(sql $node "CREATE NAMESPACE empty$node; CREATE TABLE shop.new$node(a); SELECT name FROM system.tables")" \
+		"\[\"new$node\"\]" "system.tables has a table that was just created through node $node"
+done
+
 # --- a table for each user ---
 
 like "$(sql 1 "CREATE TABLE own(id INTEGER PRIMARY KEY, v TEXT) WITH (TYPE = 'USER')")" success \

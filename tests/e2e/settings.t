@@ -61,6 +61,7 @@ run_is 0 'the time limit is lifted' d config unset statement_ms
 must_write "CREATE TABLE a(x INTEGER PRIMARY KEY, y, z); CREATE TABLE b(x); INSERT INTO a(x) SELECT x FROM t;
 	CREATE USER u1 PASSWORD 'x' ROLE reader; CREATE USER u2 PASSWORD 'x' ROLE reader; CREATE USER u3 PASSWORD 'x' ROLE reader"
 is "$(d user list -o tsv | grep -c '^u[123]')" 3 "the row limit does not cut off drover's own queries"
+holds 'nor the tables that system.tables counts' until_true 30 sql_gives 3 'SELECT count(*) FROM system.tables'
 run_is 0 'nor a backup' d backup "$WORK/main.db"
 must_write 'UPDATE a SET z = 1'
 run d restore "$WORK/main.db" --into main --overwrite --yes
