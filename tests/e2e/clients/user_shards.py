@@ -286,6 +286,9 @@ def dumps():
     mysql("eve", "loaded")("INSERT INTO notes VALUES(2, 'quiet')")
     check("and the users' triggers", contents("loaded")[2], ["QUIET", "eve"])
     sql("DROP NAMESPACE loaded; CREATE NAMESPACE loaded WITH (USER_SHARDS = 2)")
+    # Until n1 has applied that, it looks for three shards, and statements fail.
+    eventually(lambda: sql("SELECT options FROM system.namespaces WHERE name = 'loaded'", "main", "1"),
+               [("USER_SHARDS = 2",)])
     client("mariadb", "root", "loaded", text=client("mariadb-dump", "root", "--single-transaction", "app"))
     check("it can be loaded with another number of shards", contents("loaded"), FILLED)
     sql("DROP NAMESPACE loaded")
