@@ -8,7 +8,7 @@
 STATISTICS=yes start_cluster c --nodes 3
 my() { # NODE SQL
 	mariadb --no-defaults --protocol=tcp -h 127.0.0.1 -u root -P $((base + 4 * $1 - 1)) -N -B main \
-		<<<"$2" 2>&1
+		<<<"SET drover_read_consistency = linearizable; $2" 2>&1
 }
 opened() { my "$1" "SHOW GLOBAL STATUS LIKE 'Opened_tables'" | cut -f 2; }
 columns() { my "$1" "SHOW COLUMNS FROM $2" | cut -f 1 | xargs; }

@@ -32,7 +32,7 @@ def shard(node=None):
 
 
 def feed(first, *more):
-    return cluster.run("wal", "all", "-o", "json", "--group", 1, "--from", first, *more)
+    return cluster.run("wal", "leader", "-o", "json", "--group", 1, "--from", first, *more)
 
 
 def changes(text):

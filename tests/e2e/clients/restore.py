@@ -151,7 +151,7 @@ def make_namespace(name):
 
 def save_feed(path, **more):
     with open(path, "w") as feed:
-        feed.write(cluster.run("wal", "all", "--group", 1, "--from", 1, "-o", "json", **more))
+        feed.write(cluster.run("wal", "leader", "--group", 1, "--from", 1, "-o", "json", **more))
 
 
 def every_point():
