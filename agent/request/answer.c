@@ -113,6 +113,20 @@ static void word_namespace_error(struct job *job)
 				NAMESPACE_LIST_MAX);
 }
 
+/* Raising the version (shard_options.h) has changed a row, even if DROP NAMESPACE found nothing. */
+static void discount_version(struct store_request *r)
+{
+	struct sql_answer a = {.results_n = r->results_n, .results = buf_slice(&r->results)};
+	struct sql_result_cursor cursor;
+	struct sql_result sums;
+
+	sql_result_cursor_init(&cursor, &a);
+	if (sql_result_next(&cursor, &sums) != 1 || sums.changes == 0)
+		return;
+	buf_clear(&r->results);
+	sql_result_done(&r->results, sums.changes - 1, 0);
+}
+
 static void reply_sql(struct job *job, uint64_t index)
 {
 	struct store_request *r = &job->request;
@@ -125,6 +139,8 @@ static void reply_sql(struct job *job, uint64_t index)
 		shard_options_await(job->service->shards, job, index);
 		return;
 	}
+	if (job->drops && r->status == 0)
+		discount_version(r);
 	if (job->create_or_drop)
 		word_namespace_error(job);
 	if (job->command && command_written(job))

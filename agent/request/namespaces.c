@@ -79,7 +79,7 @@ static void write_list(struct job *job, const struct namespace_statement *s,
 	if (!rewrite(job, s, texts))
 		return;
 	job->create_or_drop = true;
-	job->options_group = s->verb == NAMESPACE_ALTER;
+	job->options_group = s->verb == NAMESPACE_ALTER || job->drops;
 	service_write(job);
 }
 
@@ -156,10 +156,14 @@ static void alter(struct job *job, const struct namespace_statement *s)
 
 static void drop(struct job *job, const struct namespace_statement *s)
 {
+	/* Without the marks, a data group's leader could go on accepting writes for it. */
+	job->drops = features_on(job->service->features, FEATURE_NAMESPACE_OPTIONS);
 	if (strcasecmp(s->name, "main") == 0)
 		job_fail(job, ERR_REFUSED, "namespace 'main' cannot be dropped");
 	else if (s->if_clause || exists(job, s->name))
-		write_list(job, s, (const char *[TEXTS_MAX]){DROP_OPTIONS, "DELETE" OF_NAME});
+		write_list(job, s,
+			   (const char *[TEXTS_MAX]){DROP_OPTIONS, "DELETE" OF_NAME,
+						     job->drops ? SHARD_OPTIONS_COUNT : NULL});
 }
 
 void namespaces_run(struct job *job, const struct namespace_statement *s)

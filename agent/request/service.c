@@ -20,6 +20,7 @@
 #include "agent/request/snapshot_copies.h"
 #include "agent/request/status.h"
 #include "agent/request/user_shards/route.h"
+#include "agent/shard/shard_options.h"
 #include "agent/stream/own_filters.h"
 #include "common/clock.h"
 #include "common/proto/fs.h"
@@ -125,6 +126,17 @@ static void read_at(struct job *job)
 		shard_wait(job->service->shards->of[job->group], job);
 }
 
+/* For a read that has caught up with its data group. If that group's log tells of a DROP NAMESPACE
+ * that this node did not know when it routed the read, the name may mean another namespace. */
+static bool name_may_be_outdated(const struct job *job)
+{
+	const struct service *svc = job->service;
+
+	return job->linearizable && !job->resolved &&
+	       (!shard_options_are_current(svc->shards->of[job->group]) ||
+		namespace_list_dropped(svc->namespace_list, job->ns));
+}
+
 static void confirmed(struct job_list *jobs)
 {
 	struct job_list ready;
@@ -135,7 +147,7 @@ static void confirmed(struct job_list *jobs)
 			shard_wait(job->service->shards->of[META_GROUP], job);
 		else if (job->next == JOB_TO_ANSWER)
 			job_reply_sql(job, job->index);
-		else if (is_readable(job))
+		else if (is_readable(job) && !name_may_be_outdated(job))
 			job_list_add(&ready, job);
 		else
 			shard_wait(job->service->shards->of[job->group], job);
@@ -255,9 +267,11 @@ void service_ready(struct job *take_job)
 		take_job->next = JOB_TO_POOL;
 		take_job->resolved = true;
 		take_job->again(take_job);
-		return;
+	} else if (name_may_be_outdated(take_job)) {
+		service_resolve(take_job, service_route);
+	} else {
+		pool_submit(take_job->service->pool, take_job);
 	}
-	pool_submit(take_job->service->pool, take_job);
 }
 
 /* A native client sends the index of the group in which it last found the namespace. If that was
@@ -292,6 +306,7 @@ static void route_read(struct job *job)
 			read_at(job);
 		break;
 	case SQL_LINEARIZABLE:
+		job->linearizable = true;
 		loop_read(job->service->loop, job->group, &job->read);
 		break;
 	}

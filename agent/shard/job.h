@@ -67,16 +67,18 @@ struct job {
 	uint64_t index;	     /* must be applied (WAL: committed) before the job continues */
 	uint64_t arrived_us; /* monotonic, like deadline_ms */
 	uint64_t deadline_ms;
-	bool resolved; /* the namespace was looked up in an up-to-date namespace list */
+	bool resolved;	   /* the namespace was looked up in an up-to-date namespace list */
+	bool linearizable; /* a read for which the namespace's name must be current too */
 	void (*again)(struct job *take_job); /* JOB_TO_RESOLVE: the step that looks it up */
 	struct sql_request sql;
 	struct buf own;	     /* holds a rewritten request; sql points into it */
 	bool create_or_drop; /* rewritten CREATE or DROP NAMESPACE: errors are translated back */
 	char name[SQL_NAMESPACE_MAX]; /* of that namespace */
-	/* ALTER NAMESPACE, until it is in effect (shard_options.h): the group that it waits for
-	 * next, and for which version. */
+	/* ALTER or DROP NAMESPACE, until it is in effect (shard_options.h): the group that it waits
+	 * for next, and for which version. */
 	uint32_t options_group;
 	uint64_t options_version;
+	bool drops;   /* it is such a DROP */
 	bool formats; /* the request creates a file system */
 	struct store_request request;
 	bool alone;		  /* a long read: a reader does not combine it with others */

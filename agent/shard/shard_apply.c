@@ -14,14 +14,18 @@
 static int apply_mark(struct shard *s, const struct wal_entry *entry, struct err *e)
 {
 	uint64_t index = entry->index;
+	struct slice payload = blob_slice(entry->data);
 	struct record_head head;
 	struct err why;
 
-	if (record_head_decode(blob_slice(entry->data), &head) && head.mark & RECORD_MARK_OPTIONS) {
+	bool options = record_head_decode(payload, &head) && head.mark & RECORD_MARK_OPTIONS;
+	if (options) /* before reads can see the entry's index */
 		shard_options_marked(s, head.mark & ~RECORD_MARK_OPTIONS);
-		return 0;
-	}
-	int rc = store_flush(s->store, 0, e);
+	int rc = store_apply(s->store, index, entry->term, slice_of(payload.p, 0), e);
+	if (rc != 0 || options)
+		return rc;
+
+	rc = store_flush(s->store, 0, e);
 	if (rc == 0 && shard_digest_begin(s, index, &why) < 0)
 		log_warn("store", "%s: no digest at %llu: %s", s->name, (unsigned long long)index,
 			 why.text);
@@ -37,19 +41,15 @@ static bool is_mark(const struct wal_entry *entry)
 /* Applies an entry that is not one of this node's own speculative batches. */
 static int apply_entry(struct shard *s, const struct wal_entry *entry, struct err *e)
 {
-	struct slice payload = blob_slice(entry->data);
-	bool mark = is_mark(entry);
 	int rc = 0;
 
-	if (mark)
-		payload.n = 0;
 	/* A membership change or abandoned parts may come between this leader's own batches. */
 	if (entry->kind != RAFT_ENTRY_DATA || entry->data->size_bytes == 0)
 		store_committed(s->store, entry->index);
-	else
-		rc = store_apply(s->store, entry->index, entry->term, payload, e);
-	if (rc == 0 && mark)
+	else if (is_mark(entry))
 		rc = apply_mark(s, entry, e);
+	else
+		rc = store_apply(s->store, entry->index, entry->term, blob_slice(entry->data), e);
 	if (rc == 0 && s->leader && entry->term == s->term)
 		s->ready = true;
 	return rc;

@@ -117,7 +117,7 @@ static void fail_late_writes(struct shard *s)
 	}
 }
 
-/* --- ALTER NAMESPACE --- */
+/* --- ALTER and DROP NAMESPACE --- */
 
 static void pass_on(struct shards *all, struct job *job)
 {
@@ -139,10 +139,16 @@ void shard_options_await(struct shards *all, struct job *take_job, uint64_t inde
 
 static void give_up(struct shard *s, struct job *job)
 {
-	job_fail(job, ERR_UNKNOWN_OUTCOME,
-		 "the options of namespace %s are stored, but %s has not confirmed that they are "
-		 "in effect; repeat the statement when it has a leader",
-		 job->name, s->name);
+	if (job->drops)
+		job_fail(job, ERR_UNKNOWN_OUTCOME,
+			 "namespace %s is dropped, but %s has not confirmed that; repeat the "
+			 "statement with IF EXISTS before you use the name again",
+			 job->name, s->name);
+	else
+		job_fail(job, ERR_UNKNOWN_OUTCOME,
+			 "the options of namespace %s are stored, but %s has not confirmed that "
+			 "they are in effect; repeat the statement when it has a leader",
+			 job->name, s->name);
 }
 
 void shard_options_stop(struct shard *s)

@@ -1,19 +1,20 @@
-/* Makes ALTER NAMESPACE take effect in the data groups before it returns.
+/* Makes ALTER and DROP NAMESPACE take effect in the data groups before they return.
  *
- * A leader reads a namespace's options from its own node's copy of group 0, which may lag. So the
+ * A node looks up a namespace and its options in its own copy of group 0, which may lag. So the
  * change is also ordered in each data group's log:
- *   1. ALTER NAMESPACE raises a version in group 0.
+ *   1. The statement raises a version in group 0.
  *   2. A data group's leader that sees a new version writes it into its log, as a MARK.
- *   3. ALTER NAMESPACE returns when its node has applied that mark in every data group.
+ *   3. The statement returns when its node has applied that mark in every data group.
  *   4. A leader begins no entry while its node's version is below a mark that it has applied.
+ *      On such a node, a linearizable read first catches up with group 0.
  *
- * Invariant: each entry after a mark is written with options of at least the mark's version.
+ * Invariant: each entry after a mark is written with a namespace list of at least its version.
  *
  * Marks are remembered only in memory, so a start or a snapshot may skip some. The node then asks
  * group 0's leader for its commit index, and begins no entry until it has applied that. It asks at
  * once, also as a follower, so that a later election need not wait for group 0.
  *
- * If a group does not write the mark in time, ALTER NAMESPACE ends with ERR_UNKNOWN_OUTCOME, and
+ * If a group does not write the mark in time, the statement ends with ERR_UNKNOWN_OUTCOME, and
  * can be repeated.
  *
  * Threads: the shard's strand, except where noted.
@@ -29,26 +30,26 @@
 	"SET value = value + 1"
 
 struct shard_options {
-	uint64_t marked; /* the highest version in an applied mark */
-	bool doubts;	 /* the node's options may be older than a mark */
+	uint64_t marked;    /* the highest version in an applied mark */
+	atomic_bool doubts; /* the node's options may be older than a mark */
 	/* The request for group 0's commit index. The loop's strand sets `answer`. */
 	struct job question;
 	bool asked, outdated; /* outdated: the doubt is newer than the request */
 	atomic_uint_fast64_t answer;
-	struct job_list waiting; /* ALTER NAMESPACE */
+	struct job_list waiting; /* ALTER and DROP NAMESPACE */
 };
 
 void shard_options_init(struct shard *s);
 void shard_options_stop(struct shard *s);
 /* Group 0's strand: the namespace list has options of this version. */
 void shard_options_loaded(struct shards *all, uint64_t version);
-/* Any thread: takes an ALTER NAMESPACE that group 0 has applied at `index`, and calls
+/* Any thread: takes such a statement that group 0 has applied at `index`, and calls
  * job_reply_sql() when it is in effect. */
 void shard_options_await(struct shards *all, struct job *take_job, uint64_t index);
 
-void shard_options_marked(struct shard *s, uint64_t version); /* a mark was applied */
+void shard_options_marked(struct shard *s, uint64_t version); /* a mark is being applied */
 void shard_options_skipped(struct shard *s);		      /* a snapshot was installed */
-bool shard_options_are_current(const struct shard *s);
+bool shard_options_are_current(const struct shard *s);	      /* any thread */
 /* Does what is due. Returns when to check again, in us. */
 uint64_t shard_options_step(struct shard *s);
 
