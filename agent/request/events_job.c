@@ -91,7 +91,11 @@ static void put_sql(const struct job *job, struct slice body, struct buf *text)
 	struct sql_answer answer;
 	struct sql_result result;
 
-	if (!sql_answer_decode(body, &answer) || answer.status != 0)
+	if (!sql_answer_decode(body, &answer))
+		return;
+	if (answer.status == ERR_UNKNOWN_OUTCOME && job->drops)
+		buf_printf(text, "may have dropped namespace %s", job->name);
+	if (answer.status != 0)
 		return;
 	sql_result_cursor_init(&cursor, &answer);
 	if (sql_result_next(&cursor, &result) != 1)

@@ -7,6 +7,7 @@
 #include "common/proto/record.h"
 
 #define LOOK_US 20000u
+#define AGAIN_US 200000u
 #define ASK_MS 1000
 #define NO_LEADER UINT64_MAX /* as the answer; 0: there is none yet */
 
@@ -176,9 +177,17 @@ static void serve_waiting(struct shard *s)
 
 static void propose_mark(struct shard *s, uint64_t version)
 {
+	struct shard_options *o = &s->options;
+
 	if (!s->ready || s->stalled_until_ms != 0 || s->proposing || s->fence || s->taken_back ||
 	    s->want_flush)
 		return;
+	/* The log refuses it at once while its disk is full. */
+	if (version == o->proposed && clock_mono_us() < o->again_us)
+		return;
+
+	o->proposed = version;
+	o->again_us = clock_mono_us() + AGAIN_US;
 	struct batch *b = shard_new_batch();
 	if (b)
 		shard_propose_mark(s, b, RECORD_MARK_OPTIONS | version);

@@ -30,8 +30,9 @@
 	"SET value = value + 1"
 
 struct shard_options {
-	uint64_t marked;    /* the highest version in an applied mark */
-	atomic_bool doubts; /* the node's options may be older than a mark */
+	uint64_t marked;	     /* the highest version in an applied mark */
+	atomic_bool doubts;	     /* the node's options may be older than a mark */
+	uint64_t proposed, again_us; /* the last mark proposed, and when it may be repeated */
 	/* The request for group 0's commit index. The loop's strand sets `answer`. */
 	struct job question;
 	bool asked, outdated; /* outdated: the doubt is newer than the request */

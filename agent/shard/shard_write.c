@@ -286,7 +286,12 @@ static void execute(struct shard *s, struct job_list *jobs)
 	buf_clear(&s->payload);
 	pass_options(s, ns);
 	strand_pass_on();
-	int rc = store_execute(s->store, ns, s->requests, n, clock_wall_us(), &s->payload, &e);
+	/* On a full disk, the store may not have recorded a drop yet. */
+	int rc = namespace_list_dropped(s->all->namespace_list, ns)
+			 ? err_set(&e, ERR_NOT_FOUND, "namespace %llu was dropped",
+				   (unsigned long long)ns)
+			 : store_execute(s->store, ns, s->requests, n, clock_wall_us(), &s->payload,
+					 &e);
 	for (size_t i = 0; i < n; i++)
 		job_works(list[i], false);
 	if (rc < 0) {

@@ -48,5 +48,14 @@ for changes in 1 0; do
 	must sql -o json -e 'DROP NAMESPACE IF EXISTS shop'
 	is "$(j '$_->{changes}')" $changes "DROP NAMESPACE counts $changes"
 done
+
+must_write 'CREATE NAMESPACE unconfirmed'
+must transfer 3 -g 1
+must fault add 'n1>n3' loss 100% types append --yes
+run d sql 1 --timeout 3s -e 'DROP NAMESPACE unconfirmed'
+holds 'a DROP that its data group does not confirm is among the events' \
+	until_true 60 story_has "user 'admin' .*dropped namespace unconfirmed"
+must fault clear --yes
+run_is 0 'and can be repeated' d sql -e 'DROP NAMESPACE IF EXISTS unconfirmed'
 verify_ok 'all nodes hold the same'
 finish
