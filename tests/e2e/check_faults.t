@@ -32,7 +32,13 @@ is "$(j '$_->{seed} == 7 && @{$_->{faults}} > 0 && $_->{faults}[0]{at_ms} >= 100
 holds 'a dry run starts nothing' nothing_left
 
 # --- a run ---
-run_is 0 'a run under faults holds' check --faults 3 --duration 22s --keep -o json
+# A busy machine needs longer to write so much that the logs are cut. A run that fails is not repeated.
+for seconds in 22 90; do
+	rm -rf "$TMPDIR"/drover-check.*
+	run check --faults 3 --duration ${seconds}s --keep -o json
+	[[ $code = 0 && $out = *'; 0 log entries were truncated'* ]] || break
+done
+is "$code" 0 'a run under faults holds'
 is "$(j '$_->{ok} ? 1 : 0')" 1 'and says so in its JSON'
 is "$(j 'scalar grep { $_->{ok} } @{$_->{steps}}')" 7 'all steps are done'
 is "$(j 'join " ", map { $_->{name} } @{$_->{workloads}}')" 'register append bank set counter' \
@@ -51,7 +57,7 @@ kept=$(sed -n "s/.*files are kept in //p" <<<"$err")
 holds 'the folder that is kept is named' test -d "$kept"
 holds 'in it: histories' test -s "$kept/histories/register.jsonl"
 holds 'the time line, which tells how to repeat the run' \
-	grep -q 'check --faults 3 --duration 22000ms --nodes 3 --shards 3' "$kept/timeline.txt"
+	grep -q "check --faults 3 --duration ${seconds}000ms --nodes 3 --shards 3" "$kept/timeline.txt"
 holds 'and the agents'\'' logs and data' test -s "$kept/node1/droverd.log" -a -d "$kept/node1/data"
 holds 'but no agent runs any more' no_own_pids
 
