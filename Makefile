@@ -324,7 +324,7 @@ $(TORTURE_BIN): $(call obj,$(TORTURE_SRC)) $(LIBS)
 # For whoever did not say -j.
 ALL_CORES = $(if $(findstring jobserver,$(MAKEFLAGS)),,-j$(shell nproc))
 
-progs: all single $(PROG_BIN) $(GO_BIN) $(TORTURE_BIN)
+progs: all single $(PROG_BIN) $(GO_BIN) $(TORTURE_BIN) $(B)/e2e/droverd-scrambled
 
 peers: $(PEER_BIN)
 
@@ -354,6 +354,12 @@ test check check-rest check-full check-unit check-sim check-e2e:
 released-%:
 	$(call say,BUILD release $*)
 	@scripts/released $* >/dev/null
+
+# An agent whose own error messages are unreadable.
+$(B)/e2e/droverd-scrambled: common/err.c $(call obj,agent/main.c) $(AGENT_LIB) $(COMMON_LIB)
+	@mkdir -p $(@D)
+	$(call say,LINK  $@)
+	$(Q)$(CC) $(ALL_CFLAGS) -DDROVER_SCRAMBLE $(ALL_LDFLAGS) -o $@ $^ $(ALL_LDLIBS)
 
 # Other versions of SQLite, for the tests of clusters whose nodes differ.
 sqlite-%:

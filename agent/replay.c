@@ -18,7 +18,7 @@
 
 #define CACHE_KIB 65536
 #define STATEMENTS_MAX 1024
-#define UNKNOWN_ZONE "#1298/HY000 " /* how that error begins */
+#define UNKNOWN_ZONE 1298 /* MySQL's error */
 
 struct session {
 	FILE *in;
@@ -103,14 +103,14 @@ static int apply(struct session *s, struct rd *rd, struct err *e)
 
 	s->label = rd_bytes(rd);
 	int rc = applier_run(&s->applier, rd_take(rd, rd_left(rd)), 0, NULL, &applied, e);
-	if (rc != ERR_CORRUPT || strncmp(e->text, UNKNOWN_ZONE, strlen(UNKNOWN_ZONE)) != 0)
+	if (rc != ERR_CORRUPT || e->detail.number != UNKNOWN_ZONE)
 		return rc;
 	/* Entries of 0.2.0 name time zones without carrying their rules. */
 	const struct err why = *e;
 	return err_set(e, ERR_NOT_FOUND,
 		       "%.*s needs a time zone that this machine lacks (%.200s); install tzdata "
 		       "and try again",
-		       (int)s->label.n, (const char *)s->label.p, why.text + strlen(UNKNOWN_ZONE));
+		       (int)s->label.n, (const char *)s->label.p, why.text);
 }
 
 static int query(struct session *s, const char *sql, struct err *e)

@@ -224,3 +224,17 @@ void blob_unref(struct blob *b)
 	else
 		large_free(b, n);
 }
+
+void slice_copy(struct slice s, char *ret_text, size_t size)
+{
+	size_t n = s.n < size ? s.n : size - 1;
+
+	if (n)
+		memmove(ret_text, s.p, n);
+	ret_text[n] = 0;
+}
+
+bool slice_eq_nocase(struct slice a, struct slice b)
+{
+	return a.n == b.n && (!a.n || strncasecmp((const char *)a.p, (const char *)b.p, a.n) == 0);
+}

@@ -36,6 +36,17 @@ static inline struct slice slice_str(const char *s)
 	return (struct slice){(const uint8_t *)s, strlen(s)};
 }
 
+/* Copies as much as fits into a string of `size` bytes with its NUL. The two may overlap. */
+void slice_copy(struct slice s, char *ret_text, size_t size);
+/* Compares without regard to the case of ASCII letters. */
+bool slice_eq_nocase(struct slice a, struct slice b);
+
+/* What follows the first n bytes. */
+static inline struct slice slice_from(struct slice s, size_t n)
+{
+	return n ? slice_of(s.p + n, s.n - n) : s;
+}
+
 bool slice_eq(struct slice a, struct slice b);
 bool slice_begins(struct slice s, const char *prefix);
 bool slice_continues_nocase(struct slice s, const char *prefix); /* and has more after it */

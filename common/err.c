@@ -14,17 +14,69 @@ static const struct {
 #undef X
 };
 
-int err_set(struct err *e, int code, const char *fmt, ...)
+/* A build with DROVER_SCRAMBLE shows that nothing depends on messages: tests/e2e/scrambled.t. */
+static void format(struct err *e, const char *fmt, va_list ap)
+{
+	vsnprintf(e->text, sizeof e->text, fmt, ap);
+#ifdef DROVER_SCRAMBLE
+	memset(e->text, '~', strlen(e->text));
+#endif
+}
+
+static void reset(struct err *e, int code)
+{
+	e->code = code;
+	e->sys_errno = 0;
+	e->detail = (struct err_detail){0};
+}
+
+int err_vset(struct err *e, int code, const char *fmt, va_list ap)
 {
 	if (e) {
-		va_list ap;
-		va_start(ap, fmt);
-		e->code = code;
-		e->sys_errno = 0;
-		vsnprintf(e->text, sizeof e->text, fmt, ap);
-		va_end(ap);
+		format(e, fmt, ap);
+		reset(e, code);
 	}
 	return code;
+}
+
+int err_set(struct err *e, int code, const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	err_vset(e, code, fmt, ap);
+	va_end(ap);
+	return code;
+}
+
+int err_because(struct err *e, int code, enum reason reason, const char *object, const char *fmt,
+		...)
+{
+	va_list ap;
+
+	if (!e)
+		return code;
+	va_start(ap, fmt);
+	err_vset(e, code, fmt, ap);
+	va_end(ap);
+	e->detail.reason = reason;
+	err_about(e, slice_str(object ? object : ""));
+	return code;
+}
+
+int err_quote(struct err *e, int code, struct slice text)
+{
+	if (e) {
+		slice_copy(text, e->text, sizeof e->text);
+		reset(e, code);
+	}
+	return code;
+}
+
+void err_about(struct err *e, struct slice object)
+{
+	if (e)
+		slice_copy(object, e->detail.object, sizeof e->detail.object);
 }
 
 int err_sys(struct err *e, int code, int sys_errno, const char *fmt, ...)
@@ -37,10 +89,9 @@ int err_sys(struct err *e, int code, int sys_errno, const char *fmt, ...)
 		va_list ap;
 		char reason[96];
 		va_start(ap, fmt);
-		e->code = code;
-		e->sys_errno = sys_errno;
-		vsnprintf(e->text, sizeof e->text, fmt, ap);
+		err_vset(e, code, fmt, ap);
 		va_end(ap);
+		e->sys_errno = sys_errno;
 		size_t n = strlen(e->text);
 		snprintf(e->text + n, sizeof e->text - n, ": %s",
 			 strerror_r(sys_errno, reason, sizeof reason));
@@ -55,7 +106,7 @@ int err_wrap(struct err *e, const char *fmt, ...)
 
 	memcpy(inner, e->text, sizeof inner);
 	va_start(ap, fmt);
-	vsnprintf(e->text, sizeof e->text, fmt, ap);
+	format(e, fmt, ap);
 	va_end(ap);
 	size_t n = strlen(e->text);
 	snprintf(e->text + n, sizeof e->text - n, ": %s", inner);

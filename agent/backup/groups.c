@@ -34,6 +34,11 @@ static void end_job(struct job *job, int status, const char *text)
 	latch_done(&w->done);
 }
 
+static void failed(struct job *job, const struct err *e)
+{
+	end_job(job, e->code, e->text);
+}
+
 static void answered(struct job *job, uint64_t index)
 {
 	job->index = index;
@@ -57,7 +62,7 @@ static void applied(struct job *job)
 static struct job *new_job(struct service *svc, uint32_t group, struct wait *w)
 {
 	static const struct job_ports ports = {.reply_sql = answered,
-					       .fail = end_job,
+					       .fail = failed,
 					       .fail_not_leader = not_leader,
 					       .ready = applied,
 					       .read = service_read};

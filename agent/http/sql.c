@@ -7,6 +7,7 @@
 #include "agent/request/service.h"
 #include "common/clock.h"
 #include "common/json.h"
+#include "common/proto/legacy.h"
 #include "common/proto/user_shard.h"
 
 #include <sodium.h>
@@ -316,7 +317,8 @@ static void answered(struct exchange *x)
 	struct http_sql *q = x->sql;
 	struct sql_answer a;
 	uint64_t since;
-	char text[ERR_TEXT_MAX + 64];
+	char message[LEGACY_ERROR_BYTES_MAX], text[sizeof message + 64];
+	struct err e;
 
 	x->next_step = ask;
 	if (!buf_ok(&q->answer)) {
@@ -329,15 +331,11 @@ static void answered(struct exchange *x)
 		exchange_fail(x, 400, "NOT_SUPPORTED",
 			      "the leader's version cannot report outcomes; resend the request "
 			      "with the same Idempotency-Key: it is executed only once");
-	} else if (a.status) {
-		if (q->request.statements_n > 1)
-			snprintf(text, sizeof text, "statement %u: %.*s%s", q->at + a.statement + 1,
-				 (int)a.message.n, (const char *)a.message.p,
-				 q->writes ? " (earlier statements were executed)" : "");
-		else
-			snprintf(text, sizeof text, "%.*s", (int)a.message.n,
-				 (const char *)a.message.p);
-		fail(x, a.status, text);
+	} else if (sql_answer_error(&a, &e)) {
+		snprintf(text, sizeof text, "statement %u: %s%s", q->at + a.statement + 1,
+			 legacy_error_print(&e, message),
+			 q->writes ? " (earlier statements were executed)" : "");
+		fail(x, a.status, q->request.statements_n > 1 ? text : message);
 	} else if (q->key && is_abandoned(&a, &since)) {
 		tell_abandoned(x, since);
 	} else if (!http_answer_results(&q->results, &a, &q->request.statements[q->at],

@@ -7,6 +7,7 @@
 #include "agent/request/service.h"
 #include "common/clock.h"
 #include "common/json.h"
+#include "common/proto/legacy.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -67,22 +68,20 @@ static void on_answer(void *ctx, int status, struct slice body)
 static int take_answer(struct http_stream *t, struct sql_answer *ret_answer,
 		       struct sql_result *ret_rows, struct err *e)
 {
+	char text[LEGACY_ERROR_BYTES_MAX];
 	struct sql_result_cursor cursor;
 
 	t->fresh = false;
-	*ret_answer = (struct sql_answer){.status = t->status, .message = buf_slice(&t->answer)};
+	*ret_answer = sql_answer_of(t->status, buf_slice(&t->answer));
 	if (!buf_ok(&t->answer))
 		return err_set(e, ERR_NOMEM, "no memory for the response");
-	if (!t->status && !sql_answer_decode(buf_slice(&t->answer), ret_answer))
-		return err_set(e, ERR_IO, "the node's response is malformed");
 	if (!t->rest.id && t->service->conf->statement_stats)
 		statement_stats_add_request(t->service->statements, "http", t->account,
 					    t->local.body, ret_answer,
 					    clock_mono_us() - t->x->begun_us);
-	if (ret_answer->status)
-		return err_set(e, ret_answer->status == ERR_INVALID ? ERR_SQL : ret_answer->status,
-			       "%.*s", (int)ret_answer->message.n,
-			       (const char *)ret_answer->message.p);
+	if (sql_answer_error(ret_answer, e))
+		return err_quote(e, e->code == ERR_INVALID ? ERR_SQL : e->code,
+				 slice_str(legacy_error_print(e, text)));
 	sql_result_cursor_init(&cursor, ret_answer);
 	if (sql_result_next(&cursor, ret_rows) != 1 || ret_rows->kind != SQL_ROWS)
 		return err_set(e, ERR_INVALID, "only the rows of a query can be streamed");

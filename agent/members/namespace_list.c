@@ -328,3 +328,12 @@ int namespace_parse(struct slice sql, struct namespace_statement *ret_statement,
 		*ret_statement = s;
 	return rc;
 }
+
+int namespace_list_missing(struct slice name, struct err *e)
+{
+	char text[SQL_NAMESPACE_MAX];
+
+	slice_copy(name, text, sizeof text);
+	return err_because(e, ERR_NOT_FOUND, REASON_NO_NAMESPACE, text,
+			   "no namespace '%s' (see SHOW NAMESPACES and CREATE NAMESPACE)", text);
+}

@@ -92,4 +92,7 @@ struct namespace_statement {
  * malformed; names are letters, digits, _ and -, beginning with a letter. */
 int namespace_parse(struct slice sql, struct namespace_statement *ret_statement, struct err *e);
 
+/* The error for a name that is not in the list: ERR_NOT_FOUND. */
+int namespace_list_missing(struct slice name, struct err *e);
+
 #endif

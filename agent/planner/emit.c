@@ -52,15 +52,35 @@ void emit_uncovered_at(struct emit *m, const struct ast *x)
 
 void emit_fail(struct emit *m, unsigned number, const char *state, const char *fmt, ...)
 {
-	char text[ERR_TEXT_MAX - 16];
 	va_list ap;
 
 	if (!emit_ok(m))
 		return;
 	va_start(ap, fmt);
-	vsnprintf(text, sizeof text, fmt, ap);
+	m->rc = err_vset(m->e, ERR_REFUSED, fmt, ap);
 	va_end(ap);
-	m->rc = err_set(m->e, ERR_REFUSED, "#%u/%s %s", number, state, text);
+	condition_set(m->e, number, state);
+}
+
+void emit_unsupported(struct emit *m, enum reason reason, const char *what, ...)
+{
+	char text[ERR_TEXT_MAX];
+	va_list ap;
+
+	if (!emit_ok(m))
+		return;
+	va_start(ap, what);
+	vsnprintf(text, sizeof text, what, ap);
+	va_end(ap);
+	emit_fail(m, 1235, "42000", "This version of drover doesn't yet support %s", text);
+	m->e->detail.reason = reason;
+}
+
+void emit_condition(struct emit *m, const struct err *e)
+{
+	char literal[CONDITION_BYTES_MAX];
+
+	emit_text(m, slice_str(condition_print(e, literal)));
 }
 
 static void note(struct emit *m, bool warning, unsigned number, const char *text)
@@ -360,17 +380,28 @@ const struct catalog *emit_catalog(struct emit *m, const struct ast *name)
 	return m->defined ? m->defined : c;
 }
 
+void emit_stand_in(struct emit *m, const struct err *e)
+{
+	struct err *kept = m->d->if_missing ? NULL : emit_memory(m, sizeof *kept);
+
+	if (kept) {
+		*kept = *e;
+		m->d->if_missing = kept;
+	}
+	emit_put(m, "`drover_missing`");
+}
+
 void emit_no_table(struct emit *m, struct slice name)
 {
 	const char *database = m->d->database[0] ? m->d->database : m->c->session->database;
 	const struct catalog *c = m->c->catalog(m->c->ctx, database);
-	char text[320];
+	struct err missing;
 
 	if (c && c->partial)
 		refuse_partial(m, c);
-	snprintf(text, sizeof text, "#1146/42S02 Table '%.64s.%.*s' doesn't exist", database,
-		 (int)(name.n < 200 ? name.n : 200), (const char *)name.p);
-	emit_name(m, slice_str(text));
+	my_refuse(&missing, 1146, "42S02", "Table '%.64s.%.*s' doesn't exist", database,
+		  (int)(name.n < 200 ? name.n : 200), (const char *)name.p);
+	emit_stand_in(m, &missing);
 }
 
 /* sqlite_schema, pragma_table_info: SQLite has them, and no catalog. */

@@ -117,6 +117,12 @@ void emit_uncovered_at(struct emit *m, const struct ast *x);
 /* An error of MySQL's: emit_fail(m, 1054, "42S22", "Unknown column '%.*s' …", …). */
 void emit_fail(struct emit *m, unsigned number, const char *state, const char *fmt, ...)
 	__attribute__((format(printf, 4, 5)));
+/* Error 1235, for what translate/fallback.h may still run as SQLite's SQL. `what` is in quotes. */
+void emit_unsupported(struct emit *m, enum reason reason, const char *what, ...)
+	__attribute__((format(printf, 3, 4)));
+/* Writes the argument with which my_fail() or RAISE() raises *e. */
+void emit_condition(struct emit *m, const struct err *e);
+
 /* For SHOW WARNINGS: IF EXISTS, and nothing does. */
 void emit_note(struct emit *m, unsigned number, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
@@ -146,9 +152,9 @@ struct slice emit_take(struct emit *m, size_t at);
 const struct catalog *emit_catalog(struct emit *m, const struct ast *name);
 
 /* For a stand-in: a statement that is sent instead of the client's, to be planned again if there
- * are newer definitions, and else to fail. Writes a table name that is MySQL's error for the
- * missing table. Never use the name itself: SQLite or own_tables.h may know it, and the stand-in
- * succeed. */
+ * are newer definitions, and else to fail with *e. Writes a name that no table or view can have. */
+void emit_stand_in(struct emit *m, const struct err *e);
+/* The same with the error for a missing table. */
 void emit_no_table(struct emit *m, struct slice name);
 
 /* A TABLE node's table; NULL: an error, or uncovered. It sets the statement's database. */

@@ -161,6 +161,7 @@ struct plan_attached {
 
 struct plan {
 	enum plan_kind kind;
+	enum word verb; /* of the client's statement: W_SELECT for any query, W_INSERT, W_DROP, … */
 	/* Of all columns, or of `names`; NULL: not known. They live in `memory`, which belongs to
 	 * the statement.
 	 */
@@ -170,7 +171,8 @@ struct plan {
 	const struct ast *tree; /* PLAN_SESSION; it points into the text */
 	struct plan_note *notes;
 	/* The planner's error, if SQLite tries the statement anyway (translate/fallback.h). */
-	const char *refusal;
+	const struct err *refusal;
+	const struct err *if_missing; /* of a stand-in: emit_stand_in() */
 	bool falls_back; /* it is neither MySQL's SQL nor one of drover's own statements */
 	enum plan_ids ids;
 	uint32_t id_param;     /* from 0 */
@@ -187,7 +189,9 @@ struct plan {
 	bool defines;	/* each node carries the statements out itself (SQL_DEFINE) */
 	/* If it fails at a unique key, it can be planned again to name value and key. */
 	bool hides_duplicate;
-	unsigned deferred_n; /* calls of stored functions that it may not need: routine/results.h */
+	/* The places of the calls of stored functions that it may not need (routine/results.h). */
+	uint32_t *deferred;
+	unsigned deferred_n;
 	enum plan_temporary temporary;
 	/* It names the caller's per-user tables as they are stored (agent/planner/per_user.h). */
 	bool per_user;

@@ -317,6 +317,24 @@ static void ask_warnings(struct emit *m, const struct ast *x)
 	m->d->warned = m->d->statements_n;
 }
 
+static enum word verb_of(const struct ast *x)
+{
+	switch (x->kind) {
+	case AST_INSERT:
+		return W_INSERT;
+	case AST_UPDATE:
+		return W_UPDATE;
+	case AST_DELETE:
+		return W_DELETE;
+	case AST_TRUNCATE:
+		return W_TRUNCATE;
+	case AST_DROP_OBJECTS:
+		return W_DROP;
+	default:
+		return ast_is_query(x) ? W_SELECT : S_NAME;
+	}
+}
+
 static int run(struct emit *m, const struct planner *p, struct ast *x)
 {
 	struct plan *d = m->d;
@@ -325,6 +343,7 @@ static int run(struct emit *m, const struct planner *p, struct ast *x)
 
 	m->statement = x;
 	d->kind = p->becomes;
+	d->verb = verb_of(x);
 	/* Release 0.2.0, like MariaDB, lets DELETE compare a number with any string. */
 	bool deletes = x->kind == AST_DELETE && m->c->session->variables->defaults.mysql;
 	m->strict =
@@ -451,9 +470,9 @@ static int plan_tree(struct plan *d, struct slice sql, unsigned modes, struct as
 	if (rc == PLAN_NOT && !(x && x->kind == AST_MAINTAIN) &&
 	    (d->temporary ||
 	     (temporaries_any(c->temporaries) && temporary_is_named(c->temporaries, sql))))
-		rc = m.rc = err_set(e, ERR_REFUSED,
-				    "#1235/42000 This version of drover doesn't yet support 'this "
-				    "statement on a temporary table'");
+		rc = m.rc = my_refuse(e, 1235, "42000",
+				      "This version of drover doesn't yet support 'this "
+				      "statement on a temporary table'");
 	/* The fallback translates the text, in which a variable would be taken for a column. */
 	if (rc == PLAN_NOT && has_variables) {
 		report_uncovered(&m, x);

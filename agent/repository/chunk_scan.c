@@ -3,6 +3,7 @@
 #include "agent/store/fs/fsdb.h"
 #include "agent/store/namespace.h"
 #include "common/proto/record.h"
+#include "common/sqlite/message.h"
 
 #include <limits.h>
 #include <stdio.h>
@@ -71,8 +72,10 @@ static int query(sqlite3 *db, const char *sql, sqlite3_stmt **stmt)
 {
 	sqlite3_finalize(*stmt);
 	int code = sqlite3_prepare_v2(db, sql, -1, stmt, NULL);
-	if (code != SQLITE_OK)
-		return slice_begins(slice_str(sqlite3_errmsg(db)), "no such ") ? SQLITE_DONE : code;
+	if (code != SQLITE_OK) {
+		enum reason reason = sqlite_message_reason(sqlite3_errmsg(db));
+		return reason == REASON_NO_TABLE || reason == REASON_NO_COLUMN ? SQLITE_DONE : code;
+	}
 	if (sqlite3_bind_parameter_count(*stmt))
 		sqlite3_bind_int(*stmt, 1, FSDB_VOLUME);
 	return sqlite3_step(*stmt);

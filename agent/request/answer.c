@@ -20,6 +20,15 @@
 
 static void reply(struct job *job, int status, struct slice body)
 {
+	struct sql_answer a;
+	struct buf legacy;
+
+	buf_init(&legacy, SQL_ANSWER_BYTES_MAX);
+	if (status == 0 && job->kind == JOB_SQL && !job->local && !job->reads_detail &&
+	    sql_answer_decode(body, &a) && a.status) {
+		sql_answer_encode_legacy(&legacy, &a);
+		body = buf_slice(&legacy);
+	}
 	if (status == 0 &&
 	    (job->command || job->create_or_drop || job->formats || job->kind == JOB_TRANSFER))
 		events_job_done(job, body);
@@ -29,6 +38,7 @@ static void reply(struct job *job, int status, struct slice body)
 		rpc_reply(job->call, status, body);
 	else if (job->local)
 		job->local->done(job->local->ctx, status, body);
+	buf_done(&legacy);
 }
 
 struct slice job_body(const struct job *job)
@@ -102,12 +112,13 @@ static void word_namespace_error(struct job *job)
 {
 	struct store_request *r = &job->request;
 
-	if (r->status == ERR_SQL && slice_begins(slice_str(r->err.text), "UNIQUE constraint"))
-		r->status = err_set(&r->err, ERR_EXISTS,
+	if (r->status == ERR_SQL && r->err.detail.reason == REASON_DUPLICATE)
+		r->status =
+			err_because(&r->err, ERR_EXISTS, REASON_NAMESPACE_EXISTS, job->name,
 				    "namespace '%s' already exists; use CREATE NAMESPACE IF NOT "
 				    "EXISTS to ignore this",
 				    job->name);
-	else if (r->status == ERR_SQL && slice_begins(slice_str(r->err.text), "integer overflow"))
+	else if (r->status == ERR_SQL && r->err.detail.reason == REASON_PRECONDITION)
 		r->status =
 			err_set(&r->err, ERR_LIMIT, "the cluster is at its limit of %d namespaces",
 				NAMESPACE_LIST_MAX);
@@ -159,10 +170,12 @@ static void reply_sql(struct job *job, uint64_t index)
 		.offset = r->offset,
 		.queued = job->offline.queued && r->status == 0,
 	};
-	if (r->status != 0)
+	if (r->status != 0) {
 		a.message = slice_str(r->err.text);
-	else
+		a.detail = r->err.detail;
+	} else {
 		a.results = buf_slice(&r->results);
+	}
 	a.results_n = r->results_n;
 	reply_answer(job, &a);
 }
@@ -178,10 +191,9 @@ static void reply_held(struct job *job)
 	job_reply_encoded(job, buf_slice(&job->own));
 }
 
-static void reply_held_anyway(struct job *job, int status, const char *text)
+static void reply_held_anyway(struct job *job, const struct err *e)
 {
-	(void)status;
-	(void)text;
+	(void)e;
 	reply_held(job);
 }
 
@@ -230,31 +242,42 @@ static bool pass_on(struct job *job, int status, const char *text)
 	return true;
 }
 
-static void fail(struct job *job, int status, const char *text)
+static void fail(struct job *job, const struct err *e)
 {
+	struct err unknown;
+
 	/* The write was sent before, and the answer to this repetition was not confirmed; the write
 	 * itself may be done. */
 	if (job->kind == JOB_SQL && job->request.duplicate_of != 0) {
-		status = ERR_UNKNOWN_OUTCOME;
-		text = "the request was sent before, and leadership was lost before its outcome "
-		       "was known";
+		err_set(&unknown, ERR_UNKNOWN_OUTCOME,
+			"the request was sent before, and leadership was lost before its outcome "
+			"was known");
+		e = &unknown;
 	}
-	if (!pass_on(job, status, text))
-		job_fail_finally(job, status, text);
+	if (!pass_on(job, e->code, e->text))
+		job_fail_finally_err(job, e);
 }
 
 void job_fail_finally(struct job *job, int status, const char *text)
 {
+	struct err e;
+
+	err_set(&e, status, "%s", text);
+	job_fail_finally_err(job, &e);
+}
+
+void job_fail_finally_err(struct job *job, const struct err *e)
+{
+	struct sql_answer a = sql_answer_failed(e);
 	struct member_row row;
 
 	if (job->kind != JOB_SQL) {
-		reply(job, status, slice_str(text));
+		reply(job, a.status, a.message);
 		job_free(job);
 		return;
 	}
-	struct sql_answer a = {
-		.status = status, .message = slice_str(text), .offset = -1, .group = job->group};
-	if (status == ERR_NOT_LEADER) {
+	a.group = job->group;
+	if (a.status == ERR_NOT_LEADER) {
 		struct core_view v;
 		service_view(job->service, job->group, &v);
 		a.leader_id = v.leader;
@@ -270,16 +293,17 @@ static void fail_not_leader(struct job *job)
 
 	service_view(job->service, job->group, &v);
 	if (job->service->replica)
-		fail(job, ERR_NOT_LEADER,
-		     v.leader ? "this node is a read replica and serves only stale and session "
-				"reads; send other requests to the leader"
-			      : "this node is a read replica, and its source knows no leader");
+		job_fail(job, ERR_NOT_LEADER,
+			 v.leader ? "this node is a read replica and serves only stale and session "
+				    "reads; send other requests to the leader"
+				  : "this node is a read replica, and its source knows no leader");
 	else if (v.leader)
-		fail(job, ERR_NOT_LEADER, "this node is not the leader of the namespace's group");
+		job_fail(job, ERR_NOT_LEADER,
+			 "this node is not the leader of the namespace's group");
 	else
-		fail(job, ERR_NOT_LEADER,
-		     "no leader for the namespace's group: an election is in progress, or this "
-		     "node cannot reach a majority");
+		job_fail(job, ERR_NOT_LEADER,
+			 "no leader for the namespace's group: an election is in progress, or this "
+			 "node cannot reach a majority");
 }
 
 const struct job_ports answer_ports = {

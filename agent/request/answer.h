@@ -28,5 +28,6 @@ void job_reply_when_applied(struct job *take_job, struct slice answer, uint32_t 
 			    uint64_t index);
 /* Like job_fail, but never forwards the request to another node (forward.h). */
 void job_fail_finally(struct job *job, int status, const char *text);
+void job_fail_finally_err(struct job *job, const struct err *e);
 
 #endif

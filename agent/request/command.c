@@ -29,7 +29,7 @@
 #define FEATURE_LOOK_MS 10
 
 /* Makes the request fail if the condition holds; command_written gives the reason. */
-#define FAIL_IF(condition) "CASE WHEN " condition " THEN abs(-9223372036854775808) ELSE ?2 END"
+#define FAIL_IF(condition) "CASE WHEN " condition " THEN precondition_failed() ELSE ?2 END"
 #define IS_THERE \
 	"EXISTS(SELECT 1 FROM users WHERE name = ?1 AND role <> 'dropped' AND secret IS NOT NULL)"
 
@@ -157,10 +157,11 @@ static int no_user(const struct command *c, struct err *e)
 {
 	struct slice name = account_name(c->user);
 
-	return err_set(e, ERR_NOT_FOUND,
-		       "there is no user '%.*s' with the host '%s'; 'drover user list' shows the "
-		       "users and their hosts",
-		       (int)name.n, (const char *)name.p, account_host(c->user));
+	return err_because(
+		e, ERR_NOT_FOUND, REASON_NO_USER, NULL,
+		"there is no user '%.*s' with the host '%s'; 'drover user list' shows the "
+		"users and their hosts",
+		(int)name.n, (const char *)name.p, account_host(c->user));
 }
 
 static bool is_namespace_name(const char *name)
@@ -212,8 +213,7 @@ static int check_user(struct job *job, struct err *e)
 	if (is_grant(c) && !ahead && strcmp(c->namespace, USERS_EVERYWHERE) != 0 &&
 	    !namespace_list_find(job->service->namespace_list, slice_str(c->namespace), &row) &&
 	    !users_granted(job->service->users, c->user, c->namespace))
-		return err_set(e, ERR_NOT_FOUND, "no namespace '%s' (SHOW NAMESPACES lists them)",
-			       c->namespace);
+		return namespace_list_missing(slice_str(c->namespace), e);
 	/* Setting a first password does not change the role. */
 	if (c->verb == COMMAND_ALTER_USER && !c->has_role)
 		c->role = role;
@@ -292,13 +292,13 @@ bool command_written(struct job *job)
 	struct store_request *r = &job->request;
 	struct command *c = job->command;
 
-	if (r->status != ERR_SQL || !slice_begins(slice_str(r->err.text), "integer overflow") ||
+	if (r->status != ERR_SQL || r->err.detail.reason != REASON_PRECONDITION ||
 	    (c->verb != COMMAND_CREATE_USER && !is_grant(c)))
 		return false;
 	if (c->verb == COMMAND_CREATE_USER) {
-		r->status =
-			err_set(&r->err, ERR_EXISTS,
-				"user '%s' already exists; use ALTER USER to change it", c->user);
+		r->status = err_because(&r->err, ERR_EXISTS, REASON_USER_EXISTS, c->user,
+					"user '%s' already exists; use ALTER USER to change it",
+					c->user);
 		return false;
 	}
 	if (++c->tries == TRIES_MAX) {
@@ -353,17 +353,10 @@ static void transfer(struct job *job)
 	const struct command *c = job->command;
 	struct namespace_list_row row;
 	struct member_row member = {0};
-	struct slice name = job->sql.namespace;
 	char *end;
 
-	if (!namespace_list_find(job->service->namespace_list, name, &row)) {
-		if (job->resolved)
-			job_fail(job, ERR_NOT_FOUND, "no namespace '%.*s'", (int)name.n,
-				 (const char *)name.p);
-		else
-			service_resolve(job, transfer);
+	if (!service_find(job, job->sql.namespace, transfer, &row))
 		return;
-	}
 	unsigned long id = strtoul(c->node, &end, 10);
 	if (c->node[0] &&
 	    !(*end == 0 && member_list_find(job->service->members, (uint32_t)id, &member)) &&

@@ -11,10 +11,8 @@
 #define TIMEOUT_MS 10000
 #define BYTES_MAX 16384
 
-/* Violates NOT NULL, and so fails the request, if the values have changed. */
-#define GUARD                                                                                      \
-	"INSERT INTO secrets(name, value) SELECT 'setting:', NULL WHERE (" SETTINGS_SELECT ") <> " \
-	"?1"
+/* Fails the request if the values have changed. */
+#define GUARD "SELECT precondition_failed() WHERE (" SETTINGS_SELECT ") <> ?1"
 #define INSERT "INSERT INTO secrets(name, value) SELECT 'setting:' || key, value FROM json_each(?1)"
 
 static json_t *decode(struct rpc_call *call)
@@ -28,6 +26,11 @@ static void reply(struct job *job, int status, const char *text)
 {
 	rpc_reply(job->call, status, slice_str(text));
 	job_free(job);
+}
+
+static void fail(struct job *job, const struct err *e)
+{
+	reply(job, e->code, e->text);
 }
 
 static void not_leader(struct job *job)
@@ -59,7 +62,7 @@ static void executed(struct job *job, uint64_t index)
 		record(job);
 		snprintf(text, sizeof text, "{\"index\":%" PRIu64 "}", index);
 		reply(job, 0, text);
-	} else if (slice_begins(slice_str(job->request.err.text), "NOT NULL")) {
+	} else if (job->request.err.detail.reason == REASON_PRECONDITION) {
 		reply(job, ERR_CONFLICT, "the settings were changed concurrently; try again");
 	} else {
 		reply(job, job->request.status, job->request.err.text);
@@ -104,7 +107,7 @@ static int prepare(struct job *job, json_t *values, json_t *changes, struct err 
 void config_call(struct service *svc, struct rpc_call *take_call)
 {
 	static const struct job_ports ports = {
-		.reply_sql = executed, .fail = reply, .fail_not_leader = not_leader};
+		.reply_sql = executed, .fail = fail, .fail_not_leader = not_leader};
 	struct job *job = job_new(&ports, svc, take_call, JOB_SQL, TIMEOUT_MS, BYTES_MAX);
 	struct err e = {0};
 

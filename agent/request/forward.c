@@ -177,9 +177,7 @@ static void on_answer(void *ctx, const struct sql_answer *answer)
 	buf_init(&b, SQL_ANSWER_BYTES_MAX);
 	sql_answer_encode(&b, &told);
 	if (answer->status == ERR_SQL) {
-		err_set(&job->request.err, ERR_SQL, "%.*s", (int)answer->message.n,
-			(const char *)answer->message.p);
-		job->request.status = ERR_SQL;
+		job->request.status = sql_answer_error(answer, &job->request.err);
 		job->request.statement = answer->statement;
 		job->request.offset = answer->offset;
 		if (own_tables_try(job)) {

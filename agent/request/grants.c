@@ -12,7 +12,7 @@
 #define UNCHANGED                                                                                  \
 	"SELECT CASE WHEN coalesce((SELECT role FROM grants WHERE user = ?1 AND namespace = ?2), " \
 	"'none') = ?4 AND coalesce((SELECT role FROM users WHERE name = ?1 AND role <> "           \
-	"'dropped'), ?5) = ?3 THEN 0 ELSE abs(-9223372036854775808) END"
+	"'dropped'), ?5) = ?3 THEN 0 ELSE precondition_failed() END"
 #define SET_ROLE "UPDATE users SET role = ?3 WHERE name = ?1 AND role <> ?3"
 #define STORE "INSERT OR REPLACE INTO grants(user, namespace, role) VALUES(?1, ?2, ?4)"
 #define REMOVE "DELETE FROM grants WHERE user = ?1 AND namespace = ?2"
@@ -123,10 +123,10 @@ static int check(const struct job *job, const struct held *old, const struct hel
 	bool revokes = c->verb == COMMAND_REVOKE && c->has_privileges;
 
 	if (revokes && !is_global(c) && !old->set)
-		return err_set(e, ERR_NOT_FOUND,
-			       "there is no such grant defined for user '%s' on %s.*; "
-			       "SHOW GRANTS FOR lists the user's grants",
-			       c->user, c->namespace);
+		return err_because(e, ERR_NOT_FOUND, REASON_NO_GRANT, NULL,
+				   "there is no such grant defined for user '%s' on %s.*; "
+				   "SHOW GRANTS FOR lists the user's grants",
+				   c->user, c->namespace);
 	if (revokes && old->role == LINK_ROLE_ADMIN && next->role != old->role && next->set)
 		return err_set(
 			e, ERR_REFUSED,
@@ -221,10 +221,10 @@ int grants_show(struct job *job, struct err *e)
 	struct held h;
 
 	if (!find(u, l.account, USERS_EVERYWHERE, &h) && named[0])
-		return err_set(e, ERR_NOT_FOUND,
-			       "there is no such grant defined for user '%.*s' on host "
-			       "'%s'",
-			       (int)name.n, (const char *)name.p, account_host(l.account));
+		return err_because(e, ERR_NOT_FOUND, REASON_NO_GRANT, NULL,
+				   "there is no such grant defined for user '%.*s' on host "
+				   "'%s'",
+				   (int)name.n, (const char *)name.p, account_host(l.account));
 	buf_init(&l.line, 1024);
 	buf_printf(&l.line, "Grants for %.*s@%s", (int)name.n, (const char *)name.p,
 		   account_host(l.account));

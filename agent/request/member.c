@@ -81,7 +81,7 @@ static void ground_done(struct ground *g)
  * change; ?2: the time of this one. */
 #define GUARD                                                                          \
 	"CASE WHEN coalesce((SELECT max(since_us) FROM members),0) = ?1 THEN ?2 ELSE " \
-	"abs(-9223372036854775808) END"
+	"precondition_failed() END"
 #define FILL "INSERT OR IGNORE INTO members VALUES(?,?,?,?,?,?,0)"
 #define ADD "INSERT INTO members VALUES(?3,?4,?5,?6,?7,?8," GUARD ")"
 #define SET_ROLE "UPDATE members SET role = ?4, since_us = " GUARD " WHERE id = ?3"
@@ -368,8 +368,7 @@ void member_done(struct job *take_job)
 		job_fail(take_job, ERR_REFUSED,
 			 "'%s' is the last admin, and the cluster needs at least one",
 			 take_job->member->name);
-	} else if (r->status == ERR_SQL &&
-		   slice_begins(slice_str(r->err.text), "integer overflow")) {
+	} else if (r->status == ERR_SQL && r->err.detail.reason == REASON_PRECONDITION) {
 		job_fail(take_job, ERR_BUSY, "the members were changed concurrently; try again");
 	} else {
 		job_fail_err(take_job, &r->err);

@@ -15,14 +15,14 @@
 /* In the statements for group 0, ?1 is the name, ?2 the options and ?3 the number of user shards.
  *
  * CREATE fails if it would exceed the maximum: a node that cannot hold the namespace list would
- * have to end. (abs() of the smallest integer is an error in SQLite; answer.c gives the reason.) */
+ * have to end. answer.c words the error. */
 #define TEXT_OF(n) #n
 #define NUMBER(n) TEXT_OF(n)
 #define CREATE_NAME                                                                              \
 	" SELECT CASE WHEN (SELECT count(*) FROM namespaces) + ?3 < " NUMBER(                    \
 		NAMESPACE_LIST_MAX) " OR EXISTS(SELECT 1 FROM namespaces WHERE name = ?1) THEN " \
 				    "?1 "                                                        \
-				    "ELSE abs(-9223372036854775808) END"
+				    "ELSE precondition_failed() END"
 /* Consecutive ids are in different groups. */
 #define CREATE_SHARDS                                                                           \
 	"WITH RECURSIVE shard(n) AS (SELECT 1 WHERE changes() = 1 UNION ALL SELECT n + 1 FROM " \
@@ -98,13 +98,7 @@ static bool exists(struct job *job, const char *name)
 {
 	struct namespace_list_row row;
 
-	if (namespace_list_find(job->service->namespace_list, slice_str(name), &row))
-		return true;
-	if (job->resolved)
-		job_fail(job, ERR_NOT_FOUND, "no namespace '%s'", name);
-	else
-		service_resolve(job, service_sql);
-	return false;
+	return service_find(job, slice_str(name), service_sql, &row);
 }
 
 /* true: the job has failed. */

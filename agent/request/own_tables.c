@@ -123,7 +123,7 @@ static void refuse(struct trial *t, const struct err *e)
 	struct job *job = t->job;
 
 	trial_free(t);
-	job_fail_finally(job, e->code, e->text);
+	job_fail_finally_err(job, e);
 }
 
 /* A step of an interactive transaction cannot simply run again. */

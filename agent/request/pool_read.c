@@ -74,12 +74,6 @@ static void turn_to_write(struct job *job)
 	service_write(job);
 }
 
-static bool is_syntax_error(struct slice message)
-{
-	return slice_begins(message, "near \"") || slice_begins(message, "incomplete input") ||
-	       slice_begins(message, "unrecognized token");
-}
-
 /* An error may only mean that this node does not have a table, column or row yet; then the leader
  * decides. Statements that cannot be parsed here cannot be parsed there either. */
 static bool may_be_behind(const struct job *job)
@@ -87,7 +81,7 @@ static bool may_be_behind(const struct job *job)
 	const struct store_request *r = &job->request;
 
 	return r->status == ERR_SQL && !parts_begun(r) && job->sql.mode == SQL_AUTO &&
-	       job->sql.level == SQL_SESSION && !is_syntax_error(slice_str(r->err.text)) &&
+	       job->sql.level == SQL_SESSION && r->err.detail.reason != REASON_SYNTAX &&
 	       service_may_write(job);
 }
 

@@ -99,6 +99,23 @@ void service_resolve(struct job *take_job, void (*again)(struct job *take_job))
 	loop_read(take_job->service->loop, take_job->group, &take_job->read);
 }
 
+bool service_find(struct job *job, struct slice name, void (*again)(struct job *take_job),
+		  struct namespace_list_row *ret_row)
+{
+	struct err e;
+
+	if (namespace_list_find(job->service->namespace_list, name, ret_row))
+		return true;
+	if (job->resolved) {
+		namespace_list_missing(name, &e);
+		job_fail_err(job, &e);
+	} else {
+		MARK(namespace_looked_up_again);
+		service_resolve(job, again);
+	}
+	return false;
+}
+
 static bool is_readable(const struct job *job)
 {
 	struct shard *shard = job->service->shards->of[job->group];
@@ -398,24 +415,13 @@ static bool reads_nothing(const struct job *job)
 	return true;
 }
 
-/* An unknown name may have been created on another node a moment ago: look again once the namespace
- * list is certainly up to date. */
 void service_route(struct job *job)
 {
 	struct namespace_list_row row;
 
 	job->next = JOB_TO_POOL; /* it may have had an answer before it was rewritten */
-	if (!namespace_list_find(job->service->namespace_list, job->sql.namespace, &row)) {
-		if (job->resolved) {
-			job_fail(job, ERR_NOT_FOUND,
-				 "no namespace '%.*s' (see SHOW NAMESPACES and CREATE NAMESPACE)",
-				 (int)job->sql.namespace.n, (const char *)job->sql.namespace.p);
-			return;
-		}
-		MARK(namespace_looked_up_again);
-		service_resolve(job, service_route);
+	if (!service_find(job, job->sql.namespace, service_route, &row))
 		return;
-	}
 	job->ns = row.id;
 	job->group = row.group;
 	if (job->sql.attached.n && !cross_read_admit(job))
@@ -535,6 +541,7 @@ void service_sql(struct job *job)
 		job_fail(job, ERR_PROTOCOL, "the SQL request is malformed");
 		return;
 	}
+	job->reads_detail = job->sql.reads_detail;
 	if (job->call && job_role(job) != LINK_ROLE_NODE)
 		job->request.user = job_user(job);
 	/* The statements in a context bypass the checks of privileges. */

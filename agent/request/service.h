@@ -147,6 +147,9 @@ void service_route(struct job *take_job);
 /* For a namespace that is not known here, since another node may have just created it: calls
  * `again` with job->resolved set, once this node's namespace list is certainly up to date. */
 void service_resolve(struct job *take_job, void (*again)(struct job *take_job));
+/* Finds a namespace. false: the job was taken; it has failed, or comes to `again` as above. */
+bool service_find(struct job *job, struct slice name, void (*again)(struct job *take_job),
+		  struct namespace_list_row *ret_row);
 /* Decodes the request of a new SQL job and routes it. */
 void service_sql(struct job *take_job);
 /* Routes a job whose namespace is known. */

@@ -7,6 +7,7 @@
 #include "agent/request/service.h"
 #include "agent/request/sessions.h"
 #include "agent/request/status.h"
+#include "agent/store/sqlite/errors.h"
 #include "agent/store/sqlite/meter.h"
 #include "agent/stream/own_filters.h"
 #include "common/clock.h"
@@ -563,7 +564,7 @@ void system_select(struct service *svc, const struct system_asker *who,
 		r->status =
 			err_set(&r->err, ERR_IO, "cannot read system.%s on this node", a.unread);
 	else if (rc != SQLITE_OK && rc != SQLITE_DONE)
-		r->status = err_set(&r->err, ERR_SQL, "%s", db ? sqlite3_errmsg(db) : "no memory");
+		r->status = errors_take(db, ERR_SQL, &r->err);
 	r->status = meter_end(&meter, r->status, &r->err);
 	sqlite3_finalize(st);
 	sqlite3_close(db);

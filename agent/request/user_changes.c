@@ -46,7 +46,7 @@ void user_changes_list(struct job *take_job)
 /* Makes the request fail if no admin would be left. */
 #define GUARD                                                                            \
 	"UPDATE users SET since_us = CASE WHEN EXISTS(SELECT 1 FROM users WHERE role = " \
-	"'admin') THEN since_us ELSE abs(-9223372036854775808) END WHERE name = ?1"
+	"'admin') THEN since_us ELSE precondition_failed() END WHERE name = ?1"
 
 static void put_user(struct sql_writer *w, const char *text, const struct conf_user *u,
 		     uint64_t now_us)
@@ -73,7 +73,8 @@ int user_changes_write(struct job *job, struct err *e)
 	if (!rows)
 		rc = err_set(e, ERR_NOMEM, "no memory for the request");
 	else if (r->op == MEMBER_USER_DROP && !there)
-		rc = err_set(e, ERR_NOT_FOUND, "there is no user '%s' (drover user list)", r->name);
+		rc = err_because(e, ERR_NOT_FOUND, REASON_NO_USER, NULL,
+				 "there is no user '%s' (drover user list)", r->name);
 	else if (r->op == MEMBER_USER_SET && !there && n >= CONF_USERS_MAX)
 		rc = err_set(e, ERR_LIMIT, "the cluster is at its limit of %zu users", n);
 	if (rc == 0) {

@@ -78,18 +78,18 @@ void job_takes_long(struct job *job)
 
 void job_fail(struct job *job, int status, const char *fmt, ...)
 {
-	char text[ERR_TEXT_MAX];
+	struct err e;
 	va_list ap;
 
 	va_start(ap, fmt);
-	vsnprintf(text, sizeof text, fmt, ap);
+	err_vset(&e, status, fmt, ap);
 	va_end(ap);
-	job->ports->fail(job, status, text);
+	job->ports->fail(job, &e);
 }
 
 void job_fail_err(struct job *job, const struct err *e)
 {
-	job->ports->fail(job, e->code, e->text);
+	job->ports->fail(job, e);
 }
 
 void job_fail_not_leader(struct job *job)

@@ -45,7 +45,7 @@ struct local_request;
 struct job_ports {
 	void (*reply_sql)(struct job *take_job, uint64_t index);
 	void (*reply)(struct job *take_job, struct slice body);
-	void (*fail)(struct job *take_job, int status, const char *text);
+	void (*fail)(struct job *take_job, const struct err *e);
 	void (*fail_not_leader)(struct job *take_job);
 	void (*ready)(struct job *take_job);   /* the index it waited for is applied */
 	void (*read)(struct job *take_job);    /* it needs a reader */
@@ -71,6 +71,7 @@ struct job {
 	bool linearizable; /* a read for which the namespace's name must be current too */
 	void (*again)(struct job *take_job); /* JOB_TO_RESOLVE: the step that looks it up */
 	struct sql_request sql;
+	bool reads_detail;   /* as in the request that arrived */
 	struct buf own;	     /* holds a rewritten request; sql points into it */
 	bool create_or_drop; /* rewritten CREATE or DROP NAMESPACE: errors are translated back */
 	char name[SQL_NAMESPACE_MAX]; /* of that namespace */

@@ -61,9 +61,9 @@ static void answered(struct job *question, uint64_t index)
 	atomic_store(&o->answer, index);
 }
 
-static void not_answered(struct job *question, int status, const char *text)
+static void not_answered(struct job *question, const struct err *e)
 {
-	(void)status, (void)text;
+	(void)e;
 	answered(question, NO_LEADER);
 }
 

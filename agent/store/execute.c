@@ -116,7 +116,8 @@ int execute_check(struct run *run, struct err *e)
 	if (code)
 		return code;
 	sqlite3_db_status(ns->connection.db, SQLITE_DBSTATUS_DEFERRED_FKS, &unresolved, &high, 0);
-	return unresolved ? err_set(e, ERR_SQL, "FOREIGN KEY constraint failed")
+	return unresolved ? err_because(e, ERR_SQL, REASON_FOREIGN_KEY, NULL,
+					"FOREIGN KEY constraint failed")
 			  : reserve_settle(run, e);
 }
 

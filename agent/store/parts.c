@@ -1,5 +1,6 @@
 #include "agent/store/parts.h"
 
+#include "agent/store/sqlite/errors.h"
 #include "agent/store/state.h"
 #include "common/clock.h"
 #include "common/thread_priority.h"
@@ -38,7 +39,7 @@ static int check_time(const struct store_request *r, const struct connection *c,
 	uint32_t limit_ms = r->parts->whole.time ? c->statement_ms_max : r->sql->limit_ms;
 
 	if (limit_ms && worked_us > (uint64_t)limit_ms * 1000)
-		return err_set(e, ERR_TIMEOUT, "the statement ran longer than %u ms", limit_ms);
+		return errors_time_limit(limit_ms, e);
 	if (c->low_priority_ms && worked_us > (uint64_t)c->low_priority_ms * 1000 &&
 	    !thread_priority_is_low())
 		thread_priority_lower();

@@ -432,9 +432,10 @@ int run_prepared(struct run *run, struct statement *st, const struct sql_stateme
 			return 0;
 		}
 		if (run->ns->schema.files && st->kind != STATEMENT_SETTING)
-			return err_set(e, ERR_REFUSED,
-				       "this namespace is a file system and is read-only in SQL; "
-				       "use 'drover fs' to change files");
+			return err_because(
+				e, ERR_REFUSED, REASON_FILE_SYSTEM, NULL,
+				"this namespace is a file system and is read-only in SQL; "
+				"use 'drover fs' to change files");
 		if (st->kind == STATEMENT_WRITE)
 			return claims_run(run, st, q->params, run_write, e);
 		if (st->kind == STATEMENT_SETTING)

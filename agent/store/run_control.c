@@ -114,7 +114,7 @@ static int find_savepoint(struct run *run, struct statement *st, uint32_t *ret_a
 			return 0;
 		}
 	}
-	return err_set(e, ERR_SQL, "no such savepoint: %s", name);
+	return err_because(e, ERR_SQL, REASON_NO_SAVEPOINT, name, "no such savepoint: %s", name);
 }
 
 static int release(struct run *run, struct statement *st, struct err *e)

@@ -99,7 +99,10 @@ static int check_drop(struct run *run, struct slice sql, struct err *e)
 	size_t n = strlen(name);
 	memcpy(name + n, "@", 2);
 	int code = schema_table(&run->ns->schema, name, &t, e);
-	return code || !t ? code : err_set(e, ERR_SQL, "no such table: %.*s", (int)n, name);
+	name[n] = 0;
+	return code || !t
+		       ? code
+		       : err_because(e, ERR_SQL, REASON_NO_TABLE, name, "no such table: %s", name);
 }
 
 /* Whose table it is, from the @ on; "": it is shared. */
@@ -126,9 +129,10 @@ static int check_create(struct run *run, struct slice sql, struct err *e)
 				    new.trigger ? LISTED_TRIGGER : LISTED_INDEX, name);
 	if (!old || strcasecmp(owner_of(old->table), owner_of(table)) == 0)
 		return code;
-	return err_set(e, ERR_SQL, "%s %s already exists on a %s table; choose another name",
-		       new.trigger ? "trigger" : "index", name,
-		       owner_of(old->table)[0] ? "per-user" : "shared");
+	return err_because(e, ERR_SQL, new.trigger ? REASON_TRIGGER_EXISTS : REASON_INDEX_EXISTS,
+			   name, "%s %s already exists on a %s table; choose another name",
+			   new.trigger ? "trigger" : "index", name,
+			   owner_of(old->table)[0] ? "per-user" : "shared");
 }
 
 int run_check_idle(struct run *run, const struct statement *st, struct err *e)
@@ -226,7 +230,8 @@ static int before_drop(struct run *run, const struct statement *st, struct err *
 	/* SQLite deletes the rows first, but would leave those children behind. */
 	code = references_have_overlooked(&run->ns->schema, st->object, e);
 	return code == 1
-		       ? err_set(e, ERR_SQL,
+		       ? err_because(
+				 e, ERR_SQL, REASON_FOREIGN_KEY, NULL,
 				 "FOREIGN KEY constraint failed: rows of other tables refer to %s; "
 				 "delete its rows first",
 				 st->object)

@@ -278,7 +278,8 @@ int client_rpc(struct client *c, uint32_t node_id, unsigned method, struct slice
 	int rc = 0;
 
 	if (!conn)
-		return err_set(e, ERR_NOT_FOUND, "unknown node %u", node_id);
+		return err_because(e, ERR_NOT_FOUND, REASON_UNKNOWN_NODE, NULL, "unknown node %u",
+				   node_id);
 	timeout_ms = timeout_ms ? timeout_ms : c->timeout_ms;
 	for (unsigned i = 0; i < n; i++) {
 		struct rpc_conn *one = atomic_load(&c->nodes[i].conns[0]);

@@ -1,7 +1,7 @@
 #include "common/client/impl.h"
 
 #include "common/clock.h"
-#include "common/proto/define.h"
+#include "common/proto/legacy.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -269,7 +269,7 @@ static bool after_answer(struct caller *k, const struct sql_answer *a, enum next
 		return true;
 	case ERR_BUSY:
 		note(k, a->status, a->message);
-		if (slice_begins(a->message, DEFINITION_IN_PROGRESS)) {
+		if (a->detail.reason == REASON_SCHEMA_CHANGE_RUNNING) {
 			k->deadline_us = clock_mono_us() + (uint64_t)k->timeout_ms * 1000;
 			k->backoff_ms = k->client->retry_min_ms;
 		}
@@ -431,6 +431,13 @@ void request_try(struct caller *k)
 	later(k);
 }
 
+static struct slice first_statement(const struct client_request *r)
+{
+	if (r->passed_on)
+		return sql_first_statement(r->passed_on).text;
+	return r->statements_n ? r->statements[0].text : slice_str("");
+}
+
 static int encode(struct caller *k, const struct client_request *r, struct slice name,
 		  struct err *e)
 {
@@ -448,6 +455,7 @@ static int encode(struct caller *k, const struct client_request *r, struct slice
 		.timeout_ms = k->timeout_ms,
 		.max_rows = r->max_rows,
 		.step = r->step,
+		.reads_detail = !legacy_rejects_flags(first_statement(r)),
 	};
 	struct sql_writer w;
 

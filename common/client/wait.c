@@ -29,8 +29,5 @@ int client_wait(struct caller *k, const struct client_request *r, struct buf *re
 	if (!buf_ok(ret_body) || !sql_answer_decode(buf_slice(ret_body), &a))
 		return err_set(e, ERR_LIMIT, "the response is too large for the buffer");
 	*ret_answer = a;
-	if (a.status != 0)
-		err_set(e, a.status, "%.*s", (int)(a.message.n < 400 ? a.message.n : 400),
-			a.message.n ? (const char *)a.message.p : "");
-	return a.status;
+	return sql_answer_error(&a, e);
 }

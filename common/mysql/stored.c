@@ -106,8 +106,8 @@ static struct slice last_name(struct slice names)
 	return slice_of(names.p + (end < names.n ? at : 0), end - (end < names.n ? at : 0));
 }
 
-void stored_message(struct stored_fault fault, struct value in, struct slice column, uint64_t row,
-		    char *ret_text, size_t size)
+int stored_error(struct stored_fault fault, struct value in, struct slice column, uint64_t row,
+		 struct err *e)
 {
 	char room[STORED_SHOWN_MAX], value[SHOWN_MAX];
 	struct slice name = last_name(column), shown = stored_shown(in, room);
@@ -115,52 +115,49 @@ void stored_message(struct stored_fault fault, struct value in, struct slice col
 
 	switch (fault.number) {
 	case 1048:
-		snprintf(ret_text, size, "#1048/23000 Column '%.*s' cannot be null", name_n,
-			 name.p);
+		my_refuse(e, 1048, "23000", "Column '%.*s' cannot be null", name_n, name.p);
 		break;
 	case 1264:
-		snprintf(ret_text, size,
-			 "#1264/22003 Out of range value for column '%.*s' at row %" PRIu64, name_n,
-			 name.p, row);
+		my_refuse(e, 1264, "22003", "Out of range value for column '%.*s' at row %" PRIu64,
+			  name_n, name.p, row);
 		break;
 	case 1265:
-		snprintf(ret_text, size,
-			 "#1265/01000 Data truncated for column '%.*s' at row %" PRIu64, name_n,
-			 name.p, row);
+		my_refuse(e, 1265, "01000", "Data truncated for column '%.*s' at row %" PRIu64,
+			  name_n, name.p, row);
 		break;
 	case 1406:
-		snprintf(ret_text, size,
-			 "#1406/22001 Data too long for column '%.*s' at row %" PRIu64, name_n,
-			 name.p, row);
+		my_refuse(e, 1406, "22001", "Data too long for column '%.*s' at row %" PRIu64,
+			  name_n, name.p, row);
 		break;
 	case 3140:
-		snprintf(ret_text, size, "#3140/22032 Invalid JSON text in value for column '%.*s'",
-			 name_n, name.p);
+		my_refuse(e, 3140, "22032", "Invalid JSON text in value for column '%.*s'", name_n,
+			  name.p);
 		break;
 	case 4025:
-		snprintf(ret_text, size, "#4025/23000 CONSTRAINT `%.*s` failed", name_n, name.p);
+		my_refuse(e, 4025, "23000", "CONSTRAINT `%.*s` failed", name_n, name.p);
 		break;
 	default: {
 		bool text = strcmp(fault.kind, "string") == 0;
 		int n = (int)(text		    ? escape(shown, fault.at, value)
 			      : shown.n < SHOWN_MAX ? shown.n
 						    : SHOWN_MAX);
-		snprintf(ret_text, size,
-			 "#%u/22007 Incorrect %s value: '%.*s' for column %.*s at row %" PRIu64,
-			 fault.number, fault.kind, n, text ? value : (const char *)shown.p,
-			 (int)column.n, column.p, row);
+		my_refuse(e, fault.number, "22007",
+			  "Incorrect %s value: '%.*s' for column %.*s at row %" PRIu64, fault.kind,
+			  n, text ? value : (const char *)shown.p, (int)column.n, column.p, row);
+		e->detail.reason = text ? REASON_BAD_STRING : REASON_NONE;
 	}
 	}
+	err_about(e, name);
+	e->detail.id = row;
+	return ERR_REFUSED;
 }
 
 unsigned stored_warning(struct stored_fault fault, struct value in, struct slice column,
 			uint64_t row, char *ret_text, size_t size)
 {
-	static const char before[] = "#1264/22003 ";
-	size_t n = sizeof before - 1;
+	struct err e;
 
-	fault = as_warning(fault);
-	stored_message(fault, in, column, row, ret_text, size);
-	memmove(ret_text, ret_text + n, strlen(ret_text + n) + 1);
-	return fault.number;
+	stored_error(as_warning(fault), in, column, row, &e);
+	slice_copy(slice_str(e.text), ret_text, size);
+	return e.detail.number;
 }

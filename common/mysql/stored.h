@@ -47,10 +47,10 @@ struct value stored_for_null(const struct my_type *type, struct buf *room);
 struct value stored_wanted(const struct my_type *type, struct value v, unsigned unwanted,
 			   struct stored_fault *f);
 
-/* MySQL's message: "#1264/22003 Out of range value for column 'a' at row 1". `column`: quoted with
- * its table, "`main`.`t`.`a`". */
-void stored_message(struct stored_fault fault, struct value in, struct slice column, uint64_t row,
-		    char *ret_text, size_t size);
+/* Returns ERR_REFUSED with MySQL's error, such as "Out of range value for column 'a' at row 1", and
+ * with the column and row as its object and id. `column`: "`main`.`t`.`a`". */
+int stored_error(struct stored_fault fault, struct value in, struct slice column, uint64_t row,
+		 struct err *e);
 
 /* The text of the warning when the value was cut instead, and its number. */
 unsigned stored_warning(struct stored_fault fault, struct value in, struct slice column,

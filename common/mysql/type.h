@@ -11,6 +11,7 @@
 
 #include "common/err.h"
 #include "common/mysql/collation.h"
+#include "common/mysql/condition.h"
 #include "common/mysql/weights.h"
 
 /* In the order in which MySQL widens them, within each kind. */
@@ -48,10 +49,6 @@ enum my_base {
 	MY_LONGBLOB,
 	MY_GEOMETRY,
 };
-
-/* An error with MySQL's number and SQLSTATE: ERR_REFUSED, "#1060/42S21 Duplicate …". */
-#define my_refuse(e, number, state, ...) \
-	err_set(e, ERR_REFUSED, "#" #number "/" state " " __VA_ARGS__)
 
 #define MY_SCALE_NONE 31 /* a FLOAT or DOUBLE that shows the digits it has */
 

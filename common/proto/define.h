@@ -11,8 +11,4 @@
 /* ALTER INDEX old RENAME TO new, which does nothing if there is no such index. */
 #define DEFINITION_RENAME_INDEX "ALTER INDEX "
 
-/* The start of the message of an ERR_BUSY which says that the request is a schema change in
- * progress. It continues as long as the client repeats the request. */
-#define DEFINITION_IN_PROGRESS "the schema change is in progress"
-
 #endif

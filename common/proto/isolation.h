@@ -13,11 +13,6 @@
 /* Exists from the first step on, for the savepoints that the client has set before that. */
 #define ISOLATION_START_SAVEPOINT "s0"
 
-/* In the message of an ERR_LOCKED, before an id of system.transactions. */
-#define ISOLATION_BLOCKED_BY "; blocked by transaction "
-/* The message of an ERR_SQL, for a query that its snapshot is too old for. */
-#define ISOLATION_REDEFINED "Table definition has changed, please retry transaction"
-
 enum isolation {
 	ISOLATION_NATIVE, /* the whole transaction is on the leader */
 	ISOLATION_READ_COMMITTED,

@@ -1,5 +1,7 @@
 #include "common/proto/sql.h"
 
+#include "common/proto/legacy.h"
+
 #include <endian.h>
 #include <string.h>
 
@@ -11,7 +13,8 @@
 #define ANSWER_WITH_WAIT 2
 #define ANSWER_PART 3
 #define ANSWER_QUEUED 4
-#define WIRE_FLAGS (SQL_RESTRICTED | SQL_ATTACHED)
+#define ANSWER_DETAILED 5 /* an error */
+#define WIRE_FLAGS (SQL_RESTRICTED | SQL_ATTACHED | SQL_DETAIL)
 
 void sql_request_begin(struct sql_writer *w, struct buf *b, const struct sql_request *head,
 		       uint32_t statements_n)
@@ -21,7 +24,8 @@ void sql_request_begin(struct sql_writer *w, struct buf *b, const struct sql_req
 	wire_u8(b, (uint8_t)head->mode);
 	wire_u8(b, (uint8_t)head->level);
 	wire_varint(b, (head->flags & ~WIRE_FLAGS) | (head->denied ? SQL_RESTRICTED : 0) |
-			       (head->attached.n ? SQL_ATTACHED : 0));
+			       (head->attached.n ? SQL_ATTACHED : 0) |
+			       (head->reads_detail ? SQL_DETAIL : 0));
 	wire_varint(b, head->timeout_ms);
 	wire_varint(b, head->max_rows);
 	wire_u64(b, head->client);
@@ -130,6 +134,7 @@ bool sql_request_decode(struct slice in, struct sql_request *ret_request)
 	q.level = (enum sql_level)level;
 	q.flags = (uint32_t)flags & ~WIRE_FLAGS;
 	q.denied = (uint32_t)denied;
+	q.reads_detail = flags & SQL_DETAIL;
 	q.timeout_ms = (uint32_t)timeout_ms;
 	q.max_rows = (uint32_t)max_rows;
 	q.statements_n = (uint32_t)n;
@@ -192,16 +197,50 @@ int sql_cursor_next(struct sql_cursor *c, struct sql_statement *ret_statement)
 	return 1;
 }
 
-void sql_answer_encode(struct buf *b, const struct sql_answer *a)
+struct sql_statement sql_first_statement(const struct sql_request *r)
+{
+	struct sql_statement first = {0};
+	struct sql_cursor cursor;
+
+	sql_cursor_init(&cursor, r);
+	sql_cursor_next(&cursor, &first);
+	return first;
+}
+
+static void put_detail(struct buf *b, const struct err_detail *d)
+{
+	wire_varint(b, d->reason);
+	wire_u16(b, d->number);
+	wire_str(b, d->state);
+	wire_varint(b, d->id);
+	wire_str(b, d->object);
+	wire_str(b, d->value);
+}
+
+static void get_detail(struct rd *r, struct err_detail *d)
+{
+	uint64_t reason = rd_varint(r);
+
+	d->reason =
+		reason < REASONS_END ? (enum reason)reason : REASON_NONE; /* a later release's */
+	d->number = rd_u16(r);
+	rd_text(r, d->state, sizeof d->state);
+	d->id = rd_varint(r);
+	rd_text(r, d->object, sizeof d->object);
+	rd_text(r, d->value, sizeof d->value);
+}
+
+static void encode_answer(struct buf *b, const struct sql_answer *a, bool detailed)
 {
 	wire_u8(b, a->stream.id	     ? ANSWER_PART
+		   : detailed	     ? ANSWER_DETAILED
 		   : a->lock_wait_us ? ANSWER_WITH_WAIT
 		   : a->queued	     ? ANSWER_QUEUED
 				     : ANSWER_VERSION);
 	if (a->stream.id) {
 		wire_u32(b, a->stream.node);
 		wire_u64(b, a->stream.id);
-	} else if (a->lock_wait_us) {
+	} else if (a->lock_wait_us || detailed) {
 		wire_varint(b, a->lock_wait_us);
 	}
 	wire_svarint(b, a->status);
@@ -213,10 +252,28 @@ void sql_answer_encode(struct buf *b, const struct sql_answer *a)
 		wire_svarint(b, a->offset);
 		wire_varint(b, a->leader_id);
 		wire_bytes(b, a->leader_rpc);
+		if (detailed)
+			put_detail(b, &a->detail);
 		return;
 	}
 	wire_varint(b, a->results_n);
 	buf_append(b, a->results.p, a->results.n);
+}
+
+void sql_answer_encode(struct buf *b, const struct sql_answer *a)
+{
+	encode_answer(b, a, a->status != 0);
+}
+
+void sql_answer_encode_legacy(struct buf *b, const struct sql_answer *a)
+{
+	char text[LEGACY_ERROR_BYTES_MAX];
+	struct sql_answer legacy = *a;
+	struct err e;
+
+	if (sql_answer_error(a, &e))
+		legacy.message = slice_str(legacy_error_print(&e, text));
+	encode_answer(b, &legacy, false);
 }
 
 bool sql_answer_decode(struct slice in, struct sql_answer *ret_answer)
@@ -225,19 +282,20 @@ bool sql_answer_decode(struct slice in, struct sql_answer *ret_answer)
 	struct sql_answer a = {.offset = -1};
 
 	uint8_t version = rd_u8(&r);
-	if (version == ANSWER_WITH_WAIT)
+	bool detailed = version == ANSWER_DETAILED;
+	if (version == ANSWER_WITH_WAIT || detailed)
 		a.lock_wait_us = rd_varint(&r);
 	if (version == ANSWER_PART) {
 		a.stream.node = rd_u32(&r);
 		a.stream.id = rd_u64(&r);
 	}
 	a.queued = version == ANSWER_QUEUED;
-	if (version != ANSWER_VERSION && !a.lock_wait_us && !a.stream.id && !a.queued)
+	if (version != ANSWER_VERSION && !a.lock_wait_us && !a.stream.id && !a.queued && !detailed)
 		return false;
 	int64_t status = rd_svarint(&r);
 	a.group = rd_varint(&r);
 	a.index = rd_varint(&r);
-	if (status > 0 || status < -4096 || (status && a.stream.id))
+	if (status > 0 || status < -4096 || (status ? a.stream.id != 0 : detailed))
 		return false;
 	a.status = (int)status;
 	if (status != 0) {
@@ -246,6 +304,10 @@ bool sql_answer_decode(struct slice in, struct sql_answer *ret_answer)
 		a.offset = (int32_t)rd_svarint(&r);
 		a.leader_id = (uint32_t)rd_varint(&r);
 		a.leader_rpc = rd_bytes(&r);
+		if (detailed)
+			get_detail(&r, &a.detail);
+		else
+			legacy_error_read(&a);
 		if (!rd_end(&r))
 			return false;
 	} else {
@@ -257,6 +319,34 @@ bool sql_answer_decode(struct slice in, struct sql_answer *ret_answer)
 	}
 	*ret_answer = a;
 	return true;
+}
+
+struct sql_answer sql_answer_of(int status, struct slice body)
+{
+	struct sql_answer a = {.status = status, .message = body, .offset = -1};
+
+	if (status == 0 && !sql_answer_decode(body, &a)) {
+		a.status = ERR_PROTOCOL;
+		a.message = slice_str("the node's response is malformed");
+	}
+	return a;
+}
+
+struct sql_answer sql_answer_failed(const struct err *e)
+{
+	return (struct sql_answer){.status = e->code,
+				   .message = slice_str(e->text),
+				   .detail = e->detail,
+				   .offset = -1};
+}
+
+int sql_answer_error(const struct sql_answer *a, struct err *e)
+{
+	if (a->status && e) {
+		err_quote(e, a->status, a->message);
+		e->detail = a->detail;
+	}
+	return a->status;
 }
 
 void sql_result_done(struct buf *b, int64_t changes, int64_t last_rowid)

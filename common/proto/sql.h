@@ -12,6 +12,7 @@
 #ifndef DROVER_COMMON_PROTO_SQL_H
 #define DROVER_COMMON_PROTO_SQL_H
 
+#include "common/err.h"
 #include "common/proto/value.h"
 
 #define SQL_NAMESPACE_MAX 64 /* bytes of a namespace's name, NUL included */
@@ -85,6 +86,8 @@ enum sql_flag {
 #define SQL_RESTRICTED (1u << 20)
 /* The same for `attached`. */
 #define SQL_ATTACHED (1u << 21)
+/* Only on the wire, for `reads_detail`. Agents up to 0.3.0 ignore it. */
+#define SQL_DETAIL (1u << 22)
 
 enum sql_step {
 	SQL_STEP_NONE = 0,  /* the request is not part of a longer transaction */
@@ -114,6 +117,7 @@ struct sql_request {
 	 * that the sender lacks. */
 	uint32_t denied;
 	struct slice attached; /* further namespaces that it reads: sql_source_put() for each */
+	bool reads_detail;     /* the sender can decode sql_answer.detail */
 	uint32_t statements_n;
 	struct slice statements; /* encoded; read with sql_statement_next */
 };
@@ -162,6 +166,8 @@ struct sql_cursor {
 void sql_cursor_init(struct sql_cursor *c, const struct sql_request *r);
 /* 1: *ret_statement is the next one; 0: no more; -1: malformed. */
 int sql_cursor_next(struct sql_cursor *c, struct sql_statement *ret_statement);
+/* All zero if the request has none. */
+struct sql_statement sql_first_statement(const struct sql_request *r);
 
 /* Where the rest of a result waits. */
 struct sql_stream {
@@ -173,8 +179,9 @@ struct sql_stream {
 struct sql_answer {
 	int status;	      /* 0 or ERR_* */
 	struct slice message; /* of a failure */
-	uint32_t statement;   /* of a failure: the number of the statement, from 0 */
-	int32_t offset;	      /* of a failure: byte in that statement's text, -1: not known */
+	struct err_detail detail;
+	uint32_t statement; /* of a failure: the number of the statement, from 0 */
+	int32_t offset;	    /* of a failure: byte in that statement's text, -1: not known */
 	uint64_t group;
 	uint64_t index;	    /* the newest index that this answer has seen or written: the client's
 			       next min_index */
@@ -191,7 +198,15 @@ struct sql_answer {
 	struct sql_stream stream;
 };
 void sql_answer_encode(struct buf *b, const struct sql_answer *a);
+/* For a receiver that has not set `reads_detail`. */
+void sql_answer_encode_legacy(struct buf *b, const struct sql_answer *a);
 bool sql_answer_decode(struct slice in, struct sql_answer *ret_answer);
+/* The response in the arguments of an rpc_done. A failed call or a malformed body is its error. */
+struct sql_answer sql_answer_of(int status, struct slice body);
+/* A response that reports *e, and borrows its text. */
+struct sql_answer sql_answer_failed(const struct err *e);
+/* Returns the status, and fills *e if that is an error. */
+int sql_answer_error(const struct sql_answer *a, struct err *e);
 
 enum sql_result_kind { SQL_DONE = 0, SQL_ROWS = 1 };
 

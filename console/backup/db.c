@@ -1,6 +1,7 @@
 #include "console/backup/db.h"
 
 #include "common/mysql/sqlite_collations.h"
+#include "common/sqlite/message.h"
 #include "common/sqlite/stored_schema.h"
 
 #include <errno.h>
@@ -36,7 +37,8 @@ int db_error(sqlite3 *db, struct err *e)
 
 	if ((code & 0xff) == SQLITE_NOTADB)
 		return err_set(e, ERR_CORRUPT, "%s is not a SQLite database", path ? path : "");
-	return err_set(e, code_of(code), "%s: %s", path ? path : "", sqlite3_errmsg(db));
+	return err_because(e, code_of(code), sqlite_message_reason(sqlite3_errmsg(db)), NULL,
+			   "%s: %s", path ? path : "", sqlite3_errmsg(db));
 }
 
 int db_exec(sqlite3 *db, const char *sql, struct err *e)

@@ -1,5 +1,6 @@
 #include "console/backup/integrity.h"
 
+#include "common/sqlite/message.h"
 #include "common/sqlite/sql_derived.h"
 #include "console/backup/local_agent.h"
 
@@ -41,8 +42,7 @@ static int first_row(sqlite3 *db, const char *sql, struct buf *row, struct err *
 		value_put(row, &v);
 	}
 	bool needs_agent =
-		rc == ERR_SQL && (slice_begins(slice_str(sqlite3_errmsg(db)), "unknown function") ||
-				  slice_begins(slice_str(sqlite3_errmsg(db)), "no such function"));
+		rc == ERR_SQL && sqlite_message_reason(sqlite3_errmsg(db)) == REASON_NO_FUNCTION;
 	sqlite3_finalize(stmt);
 	if (needs_agent)
 		rc = ask_agent(sqlite3_db_filename(db, "main"), sql, row, &why);
@@ -184,7 +184,7 @@ int integrity_check_references(sqlite3 *db, struct err *e)
 			rc = first_row(db, sqlite3_str_value(sql), &row, e);
 		sqlite3_free(sqlite3_str_finish(sql));
 	}
-	if (rc == ERR_SQL && strstr(e->text, "foreign key mismatch"))
+	if (rc == ERR_SQL && e->detail.reason == REASON_FOREIGN_KEY_MISMATCH)
 		rc = e->code = ERR_REFUSED;
 	if (!rc && row.len) {
 		struct rd rd = rd_of(buf_slice(&row));

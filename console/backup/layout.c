@@ -1,5 +1,6 @@
 #include "console/backup/layout.h"
 
+#include "common/sqlite/message.h"
 #include "common/sqlite/sql_derived.h"
 #include "common/sql_token.h"
 
@@ -248,8 +249,8 @@ static int add_table(sqlite3 *db, struct layout *l, const char *name, const char
 	 * changed. */
 	if (!rc && t->is_virtual && t->filled &&
 	    db_execf(db, NULL, "SELECT * FROM \"%w\" LIMIT 1", name) == ERR_SQL &&
-	    (slice_begins(slice_str(sqlite3_errmsg(db)), "no such table") ||
-	     slice_begins(slice_str(sqlite3_errmsg(db)), "no such column") || !t->fts5))
+	    (sqlite_message_reason(sqlite3_errmsg(db)) == REASON_NO_TABLE ||
+	     sqlite_message_reason(sqlite3_errmsg(db)) == REASON_NO_COLUMN || !t->fts5))
 		t->filled = false;
 	return rc;
 }

@@ -11,7 +11,6 @@
 #define TIMEOUT_MS 60000
 #define SQL_BYTES_MAX (4u << 20)
 #define TELL_ROWS 1000
-#define REFERS_TO_NOTHING "FOREIGN KEY constraint failed" /* SQLite's error message */
 
 static void tell(const struct merge *m, const char *what, const char *name, uint64_t rows)
 {
@@ -422,7 +421,7 @@ int merge_write(struct merge *m, bool *ret_once, struct err *e)
 	int rc = write_all(m, *ret_once, &why);
 	/* A row in a reference cycle refers to a row that could not be restored, so the transaction
 	 * was rolled back. Separate requests leave out only that row. */
-	bool again = rc && *ret_once && slice_begins(slice_str(why.text), REFERS_TO_NOTHING);
+	bool again = rc && *ret_once && why.detail.reason == REASON_FOREIGN_KEY;
 	if (again) {
 		*ret_once = false;
 		rc = write_all(m, false, &why);
@@ -432,7 +431,7 @@ int merge_write(struct merge *m, bool *ret_once, struct err *e)
 	uint64_t left = rc || *ret_once || again ? 0 : bytes_of(m);
 	if (left && left <= MERGE_ONE_BYTES) {
 		rc = write_all(m, true, &why);
-		rc = rc && slice_begins(slice_str(why.text), REFERS_TO_NOTHING) ? 0 : rc;
+		rc = rc && why.detail.reason == REASON_FOREIGN_KEY ? 0 : rc;
 	}
 	if (rc && e)
 		*e = why;

@@ -207,6 +207,8 @@ static int make_indexes(struct restore *r, bool first, struct err *e)
 		rc = run_one(r, "index", o->name, o->sql, e);
 		r->made[i] = true;
 	}
+	if (rc == ERR_TIMEOUT && e)
+		e->detail.reason = REASON_SLOW_INDEX;
 	return rc;
 }
 

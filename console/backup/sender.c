@@ -99,9 +99,8 @@ static void done(void *ctx, const struct sql_answer *answer)
 	struct sender *s = slot->sender;
 
 	pthread_mutex_lock(&s->lock);
-	if (answer->status && !s->err.code)
-		err_set(&s->err, answer->status, "%.*s", (int)answer->message.n,
-			(const char *)answer->message.p);
+	if (!s->err.code)
+		sql_answer_error(answer, &s->err);
 	slot->busy = false;
 	s->busy_n--;
 	/* Signal while holding the lock: afterwards sender_free may destroy the condition

@@ -96,8 +96,7 @@ static int ask(struct asker *a, struct client_request *r, struct sql_answer *ret
 	if (!buf_ok(&a->body) || !sql_answer_decode(buf_slice(&a->body), ret_answer))
 		return err_set(e, ERR_LIMIT, "the response is too large");
 	if (ret_answer->status)
-		return err_set(e, ret_answer->status, "%.*s", (int)ret_answer->message.n,
-			       ret_answer->message.n ? (const char *)ret_answer->message.p : "");
+		return sql_answer_error(ret_answer, e);
 	return 0;
 }
 

@@ -317,7 +317,7 @@ int members_change(struct cli *cli, const struct member_request *r, json_t **ret
 			    : err_set(e, ERR_NO_QUORUM,
 				      "no leader for group meta, which stores the membership");
 		bool gone = rc == ERR_NOT_FOUND && r->op != MEMBER_ADD && leader &&
-			    strstr(e->text, "there is no node");
+			    e->detail.reason != REASON_UNKNOWN_NODE;
 		uint64_t now_ms = clock_mono_ms();
 		if (rc == 0 || gone || !is_passing(rc) || now_ms >= until_ms || cli_interrupted())
 			break;

@@ -247,11 +247,10 @@ static bool choose_retry(struct restore_item *r, struct restore_options *o, cons
 
 	/* A CHECK that depends on the time, for example, may reject rows that it once accepted. */
 	if (!o->unchecked && r->stamped &&
-	    slice_begins(slice_str(e->text), "CHECK constraint failed")) {
+	    (e->detail.reason == REASON_CHECK || e->detail.reason == REASON_COUNTER_RANGE)) {
 		o->unchecked = true;
 		how = "to restore the rows as they were";
-	} else if (!o->indexes_first && e->code == ERR_TIMEOUT &&
-		   slice_begins(slice_str(e->text), "index ")) {
+	} else if (!o->indexes_first && e->detail.reason == REASON_SLOW_INDEX) {
 		o->indexes_first = true;
 		how = "with the indexes before the rows";
 	} else {
@@ -269,7 +268,7 @@ static void report_partial(const struct restore_item *r, const struct err *e)
 		"drover restore: namespace %s is only partly restored; repeat the command with "
 		"--yes to drop its contents and start again\n",
 		r->namespace);
-	if (strstr(e->text, "UNIQUE constraint failed"))
+	if (e->detail.reason == REASON_DUPLICATE)
 		fputs("drover restore: another client may have written to it; stop the "
 		      "applications that use it first\n",
 		      stderr);

@@ -190,8 +190,7 @@ static int take_answer(struct pending *p, struct buf *ret_body, struct sql_answe
 		return 0;
 	if (ret_answer->message.n == 0)
 		return err_set(e, ret_answer->status, "%s", err_meaning(ret_answer->status));
-	return err_set(e, ret_answer->status, "%.*s", (int)ret_answer->message.n,
-		       (const char *)ret_answer->message.p);
+	return sql_answer_error(ret_answer, e);
 }
 
 /* Waits for q->current, or leaves it behind. */

@@ -1,6 +1,7 @@
 #include "console/sql/shell.h"
 
 #include "common/clock.h"
+#include "common/proto/legacy.h"
 #include "common/utf8.h"
 #include "console/sql/commands.h"
 #include "console/sql/pragma.h"
@@ -135,7 +136,9 @@ static void show_place(struct shell *s, struct slice statement, size_t at, int32
 
 static void complain(struct shell *s, const struct err *e)
 {
-	fprintf(s->errors, "drover sql: %s\n", e->text[0] ? e->text : err_meaning(e->code));
+	fprintf(s->errors, "drover sql: %s\n",
+		e->text[0] ? legacy_error_print(e, (char[LEGACY_ERROR_BYTES_MAX]){0})
+			   : err_meaning(e->code));
 }
 
 /* SQLite takes such characters for letters, so its error message is misleading. */

@@ -211,8 +211,7 @@ int channel_wait(struct channel *c, const struct client_request *r, struct buf *
 	if (!buf_ok(ret_body) || !sql_answer_decode(buf_slice(ret_body), ret_answer))
 		return err_set(e, ERR_LIMIT, "the response is too large for the buffer");
 	if (ret_answer->status)
-		err_set(e, ret_answer->status, "%.*s", (int)ret_answer->message.n,
-			(const char *)ret_answer->message.p);
+		sql_answer_error(ret_answer, e);
 	return ret_answer->status;
 }
 

@@ -8,6 +8,8 @@
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/upgrade.sh
 . "$(dirname "$0")/upgrade.sh"
+# shellcheck source=tests/e2e/python.sh
+. "$(dirname "$0")/python.sh"
 
 OLD=$("$ROOT/scripts/released" 0.3.0) || give_up 'release 0.3.0 is built'
 REPOSITORY=$WORK/repository
@@ -67,6 +69,11 @@ must stop 3 --yes
 rm -r "$C/node3/data"
 run_is 0 'a new node with an empty directory starts beside an old leader' d start 3
 holds 'and catches up' wait_health healthy
+
+python_checks errors.py 3 # from an old leader
+lead 3
+python_checks errors.py 1 # to an old follower
+lead 1
 
 start_load app amy bob # they are in different shards
 still_serves 'an old leader' 3

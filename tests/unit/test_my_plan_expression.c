@@ -118,7 +118,9 @@ static const char *planned(struct session *s, const char *mysql, bool rows)
 	plan_init(&d);
 	int rc = plan_next(&d, slice_str(mysql), &at, &c, &e);
 	if (rc != PLAN_DONE)
-		buf_printf(&out, "%s", rc < 0 ? e.text : "[not planned]");
+		buf_printf(&out, "%s",
+			   rc < 0 ? condition_print(&e, (char[CONDITION_BYTES_MAX]){0})
+				  : "[not planned]");
 	else if (rows)
 		run(s, plan_statement(&d, 0), &out);
 	else

@@ -70,7 +70,7 @@ static void assert_read_back(const struct my_table *t)
 static void put_error(const struct err *e)
 {
 	buf_clear(&got);
-	buf_printf(&got, "%s", e->text);
+	buf_printf(&got, "%s", condition_print(e, (char[CONDITION_BYTES_MAX]){0}));
 }
 
 static void tables_are_as_mysql_makes_them(void **state)

@@ -60,7 +60,8 @@ static const char *rows(struct session *s, const char *mysql)
 		for (unsigned i = 0; i < d.statements_n; i++)
 			run_one(s, plan_statement(&d, i), &out);
 	if (rc < 0)
-		buf_printf(&out, "[%s: %s]", err_name(rc), e.text);
+		buf_printf(&out, "[%s: %s]", err_name(rc),
+			   condition_print(&e, (char[CONDITION_BYTES_MAX]){0}));
 	plan_done(&d);
 	return buf_str(&out);
 }

@@ -1,6 +1,8 @@
 /* System variables and character sets of MySQL's sessions. */
 #include "agent/mysql/wire/charset.h"
 
+#include "common/mysql/condition.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 
@@ -17,7 +19,8 @@ static const char *after(struct variables *v, const char *name, const char *valu
 	struct err e;
 
 	if (variables_set(v, slice_str(name), &wanted, &e)) {
-		snprintf(text, sizeof text, "%s", e.text);
+		snprintf(text, sizeof text, "%s",
+			 condition_print(&e, (char[CONDITION_BYTES_MAX]){0}));
 		return text;
 	}
 	for (size_t i = 0; variables_list(v, i, &listed, &got); i++)

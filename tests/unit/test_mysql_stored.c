@@ -163,7 +163,9 @@ static const char *planned(const char *sql)
 	variables_init(&v);
 	plan_init(&d);
 	int rc = plan_next(&d, slice_str(sql), &at, &c, &e);
-	struct slice out = rc == PLAN_DONE ? plan_statement(&d, 0) : slice_str(e.text);
+	struct slice out = rc == PLAN_DONE
+				   ? plan_statement(&d, 0)
+				   : slice_str(condition_print(&e, (char[CONDITION_BYTES_MAX]){0}));
 	snprintf(text, sizeof text, "%.*s", rc == PLAN_NOT ? 0 : (int)out.n, (const char *)out.p);
 	plan_done(&d);
 	variables_done(&v);

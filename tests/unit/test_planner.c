@@ -2,6 +2,7 @@
  * run in an in-memory SQLite database, from which the table definitions are read back. */
 #include "agent/planner/context/param.h"
 #include "agent/planner/error.h"
+#include "agent/store/sqlite/errors.h"
 #include "common/mysql/hint.h"
 #include "common/proto/privileges.h"
 #include "tests/unit/plan_kit.h"
@@ -30,17 +31,16 @@ static struct plan_context context_of(struct session *s)
 }
 
 /* Replaces the output with the error that a client would get. */
-static void fail_with(int status, const char *message, const char *sql)
+static void fail_with(struct err *e)
 {
-	struct mysql_error error;
-
-	mysql_error_of(status, slice_str(message), slice_str(sql), "main", &error);
+	mysql_error_of(e, &plan, "main", NULL);
 	buf_clear(&out);
-	buf_printf(&out, "%u %s", error.number, error.text);
+	buf_printf(&out, "%u %s", e->detail.number, e->text);
 }
 
-static bool execute(struct session *s, unsigned i, const char *sql)
+static bool execute(struct session *s, unsigned i)
 {
+	struct err e;
 	struct slice text = plan_statement(&plan, i);
 	sqlite3_stmt *stmt = NULL;
 	int rc = sqlite3_prepare_v2(s->db, (const char *)text.p, (int)text.n, &stmt, NULL);
@@ -50,8 +50,10 @@ static bool execute(struct session *s, unsigned i, const char *sql)
 	while ((rc == SQLITE_OK || rc == SQLITE_ROW) && (rc = sqlite3_step(stmt)) == SQLITE_ROW)
 		if (i + 1 != plan.warned && (plan.kind == PLAN_READ || plan.columns_n))
 			plan_kit_append_row(stmt, &out);
-	if (rc != SQLITE_DONE)
-		fail_with(ERR_SQL, sqlite3_errmsg(s->db), sql);
+	if (rc != SQLITE_DONE) {
+		errors_take(s->db, ERR_SQL, &e);
+		fail_with(&e);
+	}
 	sqlite3_finalize(stmt);
 	return rc == SQLITE_DONE;
 }
@@ -66,14 +68,14 @@ static const char *run_in(struct plan_context c, const char *sql)
 
 	buf_clear(&out);
 	if (rc < 0) {
-		fail_with(rc, e.text, sql);
+		fail_with(&e);
 		return buf_str(&out);
 	}
 	if (rc != PLAN_DONE)
 		fail_msg("not planned: %s", sql);
 	assert_int_equal(sqlite3_exec(s->db, "BEGIN", NULL, NULL, NULL), SQLITE_OK);
 	for (unsigned i = 0; ok && i < plan.statements_n; i++)
-		ok = execute(s, i, sql);
+		ok = execute(s, i);
 	assert_int_equal(sqlite3_exec(s->db, ok ? "COMMIT" : "ROLLBACK", NULL, NULL, NULL),
 			 SQLITE_OK);
 	return buf_str(&out);

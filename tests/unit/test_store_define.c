@@ -1,5 +1,6 @@
 /* Definitions that each node carries out itself (agent/store/define/define.h). */
 #include "common/proto/record.h"
+#include "common/mysql/condition.h"
 #include "tests/unit/store_rig.h"
 
 #include <setjmp.h>
@@ -47,7 +48,7 @@ static void refused(struct rig *g, int status, const char *fragment)
 	size_t n = g->log_n;
 
 	assert_int_not_equal(status, 0);
-	if (!strstr(g->request.err.text, fragment))
+	if (!strstr(condition_print(&g->request.err, (char[CONDITION_BYTES_MAX]){0}), fragment))
 		fail_msg("'%s' lacks '%s'", g->request.err.text, fragment);
 	assert_int_equal(g->log_n, n);
 }

@@ -74,8 +74,9 @@ static void an_ignored_error_undoes_its_statement(void **state)
 {
 	struct rig *g = *state;
 
-	assert_int_equal(run_script(g, EACH_ROW_MARK "UPDATE t SET u=9 WHERE id>=my_queued(0) AND "
-						     "my_counted(1,1062,'UNIQUE')"),
+	assert_int_equal(run_script(g, EACH_ROW_MARK
+				    "UPDATE t SET u=9 WHERE id>=my_queued(0) AND "
+				    "my_counted(1,1062,'UNIQUE constraint failed: t.')"),
 			 0);
 	assert_sum(g, 12);
 }
@@ -85,7 +86,8 @@ static void an_error_that_keeps_rows_is_not_ignored(void **state)
 	struct rig *g = *state;
 
 	assert_int_equal(run_script(g, EACH_ROW_MARK
-				    "UPDATE OR FAIL t SET u=9 WHERE my_counted(1,1062,'UNIQUE')"),
+				    "UPDATE OR FAIL t SET u=9 WHERE "
+				    "my_counted(1,1062,'UNIQUE constraint failed: t.')"),
 			 ERR_SQL);
 	assert_sum(g, 6);
 }

@@ -53,8 +53,7 @@ struct routines {
 
 	enum routine_next next;
 	struct slice statement;
-	struct raised error;
-	int status; /* of the error; if not 0, it is an ERR_* and only the text is set */
+	struct err error;
 
 	struct frame *top;
 	unsigned depth;

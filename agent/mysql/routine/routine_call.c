@@ -180,7 +180,7 @@ void routine_end(struct routines *r)
 			 (const char *)to->variable.p);
 		int rc = variables_set(r->variables, slice_str(name), &v, &e);
 		if (rc < 0) {
-			routine_fail(r, rc, e.text);
+			routine_fail(r, &e);
 			return;
 		}
 	}
@@ -232,7 +232,7 @@ bool routine_push(struct routines *r, const struct definition *d, const struct c
 		return false;
 	int rc = frame_new(&f, d, &e);
 	if (rc < 0) {
-		routine_fail(r, rc, e.text);
+		routine_fail(r, &e);
 		return false;
 	}
 	if (!take_arguments(r, f, site)) {

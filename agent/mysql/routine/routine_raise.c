@@ -12,18 +12,16 @@ void routine_refuse(struct routines *r, unsigned number, const char *state, cons
 	va_list ap;
 
 	r->next = ROUTINE_FAIL;
-	r->status = 0;
-	r->error.number = number;
-	snprintf(r->error.state, sizeof r->error.state, "%s", state);
 	va_start(ap, fmt);
-	vsnprintf(r->error.text, sizeof r->error.text, fmt, ap);
+	err_vset(&r->error, ERR_REFUSED, fmt, ap);
 	va_end(ap);
+	condition_set(&r->error, number, state);
 }
 
-void routine_fail(struct routines *r, int status, const char *text)
+void routine_fail(struct routines *r, const struct err *e)
 {
-	routine_refuse(r, 0, "", "%s", text);
-	r->status = status;
+	r->next = ROUTINE_FAIL;
+	r->error = *e;
 }
 
 /* How exactly a condition means it: 0, not at all, to 3, by its number. */

@@ -32,18 +32,16 @@ bool routine_store(struct routines *r, struct frame *f, uint32_t local, struct v
 		f->held_bytes -= before;
 		buf_done(&l->text);
 		l->value = value_null();
-		rc = err_set(&fault, ERR_NOMEM, "#1037/HY001 Out of memory for a variable");
+		rc = err_set(&fault, ERR_NOMEM, "Out of memory for a variable");
 	}
 	if (rc == 0)
 		return true;
 	if (rc == ERR_REFUSED && !strict) {
-		const char *text = strchr(fault.text, ' ');
-		warnings_add(r->warnings, WARNING_WARNING,
-			     (unsigned)strtoul(fault.text + 1, NULL, 10),
-			     slice_str(text ? text + 1 : fault.text));
+		warnings_add(r->warnings, WARNING_WARNING, fault.detail.number,
+			     slice_str(fault.text));
 		return true;
 	}
-	routine_fail(r, rc, fault.text);
+	routine_fail(r, &fault);
 	return false;
 }
 
@@ -60,7 +58,7 @@ bool routine_put(struct routines *r, const struct ast *to, struct value v,
 	snprintf(name, sizeof name, "@%.*s", (int)to->text.n, (const char *)to->text.p);
 	int rc = variables_set(r->variables, slice_str(name), &v, &e);
 	if (rc < 0)
-		routine_fail(r, rc, e.text);
+		routine_fail(r, &e);
 	return rc == 0;
 }
 

@@ -37,10 +37,10 @@ void routine_close(struct opened *o);
 void routine_into(struct routines *r, const struct ast *into, const struct sql_result *rows);
 
 /* --- routine_raise.c --- */
-/* Ends the step with one of MySQL's errors, or with an ERR_* and its text. */
+/* Ends the step with one of MySQL's errors, or with any other. */
 void routine_refuse(struct routines *r, unsigned number, const char *state, const char *fmt, ...)
 	__attribute__((format(printf, 4, 5)));
-void routine_fail(struct routines *r, int status, const char *text);
+void routine_fail(struct routines *r, const struct err *e);
 void routine_signal(struct routines *r, const struct code_step *s);
 void routine_diagnose(struct routines *r, const struct ast *x);
 void routine_signalled(struct routines *r, const struct sql_result *rows);

@@ -64,7 +64,7 @@ static void put_rows(struct mysql_session *s, struct sql_result *r, int64_t foun
 				.more = query_has_more(s)};
 	int rc = s->client->result(s, &result, &e);
 	if (rc < 0)
-		query_fail(s, rc, e.text);
+		query_fail_err(s, &e);
 	if (rc < 0 || result.kind == RESULT_FIELDS)
 		return;
 	s->found_rows = found;
@@ -117,7 +117,7 @@ static void take_catalog(struct mysql_session *s, const struct sql_answer *a)
 	int rc = catalogs_take(s, a, &e);
 
 	if (rc < 0)
-		query_fail(s, rc, e.text);
+		query_fail_err(s, &e);
 	else
 		answer_begin_again(s);
 }
@@ -156,7 +156,7 @@ static bool remember_classes(struct mysql_session *s)
 			 : 0;
 
 	if (rc < 0)
-		query_fail(s, rc, e.text);
+		query_fail_err(s, &e);
 	return rc >= 0;
 }
 
@@ -263,43 +263,48 @@ static bool goes_on(const struct run *run, int status)
 static bool met_unnamed_duplicate(const struct run *run, const struct sql_answer *a)
 {
 	return run->purpose == FOR_QUERY && run->d.hides_duplicate && a->status == ERR_SQL &&
-	       mysql_error_is_duplicate(a->message);
+	       a->detail.reason == REASON_DUPLICATE;
 }
 
 /* The place of the deferred call that the statement has reached, or 0. */
 static uint32_t needed_call(const struct run *run, const struct sql_answer *a)
 {
-	size_t n = strlen(RESULTS_NEEDED);
+	unsigned number = a->detail.number;
 
-	if (!run->d.deferred_n || a->status != ERR_SQL || !slice_begins(a->message, RESULTS_NEEDED))
+	if (number == 0 || number > run->d.deferred_n ||
+	    strcmp(a->detail.state, RESULTS_NEEDED) != 0)
 		return 0;
-	uint32_t at = (uint32_t)number_read_int(slice_of(a->message.p + n, a->message.n - n));
+	uint32_t at = run->d.deferred[number - 1];
 	return at == run->results.needed ? 0 : at;
 }
 
 void answer_fail(struct mysql_session *s, const struct sql_answer *a)
 {
-	char text[ERR_TEXT_MAX];
+	struct err e;
 
-	snprintf(text, sizeof text, "%.*s", (int)a->message.n,
-		 a->message.n ? (const char *)a->message.p : "");
-	query_fail(s, a->status, text);
+	sql_answer_error(a, &e);
+	query_fail_err(s, &e);
+}
+
+static void fail_statement(struct mysql_session *s, const struct sql_answer *a)
+{
+	const struct plan *d = &s->run.d;
+	const struct catalog *c = catalogs_known(s, s->run.database);
+	struct err e;
+
+	if (sql_answer_error(a, &e) == ERR_SQL && c && d->kind != PLAN_READ)
+		mysql_error_attribute(&e, c);
+	if (e.code == ERR_LOCKED)
+		blockers_fail(s, &e);
+	else
+		query_fail_err(s, fallback_was_rejected(d, &e) ? d->refusal : &e);
 }
 
 void answer_take(struct mysql_session *s)
 {
 	struct run *run = &s->run;
-	struct sql_answer a = {.status = run->status};
-	char attributed[ERR_TEXT_MAX];
+	struct sql_answer a = sql_answer_of(run->status, buf_slice(&run->answer.bytes));
 
-	if (run->status)
-		a.message = buf_slice(&run->answer.bytes);
-	else if (!sql_answer_decode(buf_slice(&run->answer.bytes), &a))
-		a = (struct sql_answer){.status = ERR_PROTOCOL,
-					.message = slice_str("malformed response from the node")};
-	if (a.status == ERR_SQL && run->d.kind != PLAN_READ)
-		a.message = mysql_error_attribute(catalogs_known(s, run->database), a.message,
-						  attributed);
 	run->timing.lock_wait_us += a.lock_wait_us;
 	if (a.queued)
 		warnings_add(&s->warnings, WARNING_WARNING, 1105,
@@ -336,12 +341,8 @@ void answer_take(struct mysql_session *s)
 	} else if (a.status && a.status != ERR_SQL && run->purpose == FOR_PREPARED &&
 		   run->d.kind == PLAN_AUTO) {
 		prepared_described(s, NULL); /* it writes */
-	} else if (fallback_was_rejected(&run->d, a.status, a.message)) {
-		query_fail(s, ERR_REFUSED, run->d.refusal);
-	} else if (a.status == ERR_LOCKED) {
-		blockers_fail(s, a.message);
 	} else if (a.status) {
-		answer_fail(s, &a);
+		fail_statement(s, &a);
 	} else if (has_catalog) {
 		take_catalog(s, &a);
 	} else if (run->purpose == FOR_END) {

@@ -104,9 +104,9 @@ static int check_settings(const struct mysql_session *s, const struct sql_result
 	     i++, name += strlen(name) + 1) {
 		struct value v = value_get(&values);
 		if (strncmp(name, "@@global.", 9) == 0 && s->role != LINK_ROLE_ADMIN)
-			rc = err_set(e, ERR_REFUSED,
-				     "#1227/42000 Access denied; you need (at least one of) the "
-				     "SUPER privilege(s) for this operation");
+			rc = my_refuse(e, 1227, "42000",
+				       "Access denied; you need (at least one of) the "
+				       "SUPER privilege(s) for this operation");
 		if (rc || d->names_n == 1 || strncmp(name, "@@", 2) != 0 ||
 		    (is_last_id(name) && v.type == VALUE_INT))
 			continue;
@@ -163,7 +163,7 @@ void answer_set(struct mysql_session *s, const struct sql_result *r)
 	s->client->variables_changed(s);
 	track_names(s);
 	if (rc < 0)
-		query_fail(s, rc, e.text);
+		query_fail_err(s, &e);
 	else if (!autocommit && s->in_transaction && s->variables.autocommit)
 		transaction_end(s, SQL_STEP_COMMIT);
 	else

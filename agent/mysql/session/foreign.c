@@ -51,12 +51,12 @@ static void find_children(const struct catalog *c, struct slice name, bool delet
 }
 
 /* "CONSTRAINT `ck` failed for `main`.`t`". A column's own check has the column's name, too. */
-static void name_check(const struct catalog *c, struct slice table, struct mysql_error *e)
+static void name_check(const struct catalog *c, struct slice table, struct err *e)
 {
 	const struct catalog_table *t = catalog_table(c, table);
-	char name[256], full[sizeof e->text];
+	const char *name = e->detail.object;
 
-	if (!t || sscanf(e->text, "CONSTRAINT `%255[^`]` failed", name) != 1)
+	if (!t || !name[0])
 		return;
 	uint32_t own = my_table_column(&t->table, slice_str(name));
 	int n = (int)t->table.name.n;
@@ -67,27 +67,26 @@ static void name_check(const struct catalog *c, struct slice table, struct mysql
 	if (t->ours && !of_column && !of_table) /* a trigger has written to another table */
 		return;
 	if (!of_column)
-		snprintf(full, sizeof full, "CONSTRAINT `%s` failed for `%s`.`%.*s`", name,
+		snprintf(e->text, sizeof e->text, "CONSTRAINT `%s` failed for `%s`.`%.*s`", name,
 			 c->database, n, p);
 	else
-		snprintf(full, sizeof full, "CONSTRAINT `%.*s.%s` failed for `%s`.`%.*s`", n, p,
-			 name, c->database, n, p);
-	memcpy(e->text, full, sizeof full);
+		snprintf(e->text, sizeof e->text, "CONSTRAINT `%.*s.%s` failed for `%s`.`%.*s`", n,
+			 p, name, c->database, n, p);
 }
 
-void foreign_name(const struct catalog *c, struct slice statement, struct mysql_error *e)
+void foreign_name(const struct catalog *c, struct slice statement, struct err *e)
 {
 	struct slice name = changed_table(statement);
 	struct found found = {0};
 	struct buf b;
 
-	if (!c || !name.n || strchr(e->text, '('))
+	if (!c || !name.n)
 		return;
-	if (e->number == 4025) {
+	if (e->detail.number == 4025) {
 		name_check(c, name, e);
 		return;
 	}
-	if (e->number == 1452)
+	if (e->detail.number == 1452)
 		find_own(c, name, &found);
 	else
 		find_children(c, name, !slice_continues_nocase(statement, "UPDATE"), &found);

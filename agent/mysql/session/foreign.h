@@ -11,6 +11,6 @@
 #include "agent/planner/error.h"
 
 /* `c`: the tables; NULL: they are not known now. `statement`: in SQLite's SQL, from the planner. */
-void foreign_name(const struct catalog *c, struct slice statement, struct mysql_error *e);
+void foreign_name(const struct catalog *c, struct slice statement, struct err *e);
 
 #endif

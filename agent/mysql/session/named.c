@@ -54,17 +54,17 @@ static int translate(struct mysql_session *s, struct mysql_prepared *p, struct e
 	run->at = at;
 	run->left = left;
 	if (rc == 0)
-		return err_set(e, ERR_INVALID, "#1065/42000 Query was empty");
+		return my_refuse(e, 1065, "42000", "Query was empty");
 	if (rc == 1 && next.kind != TOKEN_END)
-		return err_set(e, ERR_INVALID,
-			       "#1064/42000 You have an error in your SQL syntax: only one "
-			       "statement can be prepared at a time");
+		return my_refuse(e, 1064, "42000",
+				 "You have an error in your SQL syntax: only one "
+				 "statement can be prepared at a time");
 	if (rc == 1 && !may_be_prepared(&run->d))
-		return err_set(e, ERR_REFUSED,
-			       "#1295/HY000 This command is not supported in the prepared "
-			       "statement protocol yet");
+		return my_refuse(e, 1295, "HY000",
+				 "This command is not supported in the prepared "
+				 "statement protocol yet");
 	if (rc == 1 && run->d.params_n > SQL_PARAMS_MAX)
-		return err_set(e, ERR_LIMIT, PREPARED_TOO_MANY_PARAMS);
+		return my_refuse(e, 1390, "HY000", PREPARED_TOO_MANY_PARAMS);
 	return rc;
 }
 
@@ -138,7 +138,7 @@ void named_prepare(struct mysql_session *s, const struct ast *x)
 		return;
 	}
 	if (rc < 0)
-		query_fail(s, rc, e.text);
+		query_fail_err(s, &e);
 	else if (!prepared_expect(p, run->d.params_n))
 		query_fail(s, ERR_NOMEM, "Out of memory for parameters");
 	else
@@ -242,7 +242,7 @@ void named_execute(struct mysql_session *s, const struct ast *x)
 	if (rc == 2)
 		planning_wait(s);
 	else if (rc < 0)
-		query_fail(s, rc, e.text);
+		query_fail_err(s, &e);
 	else if (immediate && s->run.d.params_n != n)
 		query_refuse(s, 1210, "HY000", "Incorrect arguments to EXECUTE");
 	else

@@ -104,7 +104,7 @@ void prepared_described(struct mysql_session *s, struct sql_result *rows)
 	if (s->run.prepared->name[0])
 		query_succeed(s, 0, 0);
 	else if ((rc = s->client->result(s, &result, &e)) < 0)
-		query_fail(s, rc, e.text);
+		query_fail_err(s, &e);
 }
 
 /* The statement is freed, since the client never learns its id. */
@@ -182,11 +182,11 @@ void prepared_go_on(struct mysql_session *s)
 			     "prepared at a time");
 	}
 	if (rc == 1 && run->d.params_n > SQL_PARAMS_MAX)
-		rc = err_set(&e, ERR_LIMIT, PREPARED_TOO_MANY_PARAMS);
+		rc = my_refuse(&e, 1390, "HY000", PREPARED_TOO_MANY_PARAMS);
 	if (rc == 0)
-		rc = err_set(&e, ERR_INVALID, "#1065/42000 Query was empty");
+		rc = my_refuse(&e, 1065, "42000", "Query was empty");
 	if (rc < 0) {
-		query_fail(s, rc, e.text);
+		query_fail_err(s, &e);
 		return;
 	}
 	if (!prepared_expect(p, run->d.params_n)) {

@@ -9,7 +9,7 @@
 #include "agent/planner/context/param.h"
 #include "common/proto/sql.h"
 
-#define PREPARED_TOO_MANY_PARAMS "#1390/HY000 Prepared statement contains too many placeholders"
+#define PREPARED_TOO_MANY_PARAMS "Prepared statement contains too many placeholders"
 
 struct mysql_prepared {
 	struct mysql_prepared *next;

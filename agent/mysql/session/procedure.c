@@ -224,12 +224,12 @@ static void run_statement(struct mysql_session *s, const struct routines *r)
 
 static void raise_error(struct mysql_session *s, const struct routines *r)
 {
-	struct raised error = r->error; /* without a handler, *r is freed */
+	struct err error = r->error; /* without a handler, *r is freed */
 
-	if (r->status)
-		query_fail(s, r->status, error.text);
+	if (error.detail.number)
+		query_refuse(s, error.detail.number, error.detail.state, "%s", error.text);
 	else
-		query_refuse(s, error.number, error.state, "%s", error.text);
+		query_fail_err(s, &error);
 }
 
 /* Does what the interpreter has asked for. */

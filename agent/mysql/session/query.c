@@ -166,7 +166,7 @@ void query_succeed(struct mysql_session *s, uint64_t affected, uint64_t last_id)
 }
 
 /* A client's syntax error is told as MySQL does. */
-static void place_error(const struct mysql_session *s, struct mysql_error *error)
+static void place_error(const struct mysql_session *s, struct err *error)
 {
 	const struct run *run = &s->run;
 	const struct variables *v = &s->variables;
@@ -198,51 +198,46 @@ void query_refuse(struct mysql_session *s, unsigned number, const char *state, c
 
 void query_fail(struct mysql_session *s, int status, const char *text)
 {
+	struct err e;
+
+	err_set(&e, status, "%s", text);
+	query_fail_err(s, &e);
+}
+
+void query_fail_err(struct mysql_session *s, const struct err *e)
+{
 	struct run *run = &s->run;
 	char database[SQL_NAMESPACE_MAX];
-	struct mysql_error error;
-	struct slice statement = run->d.statements_n
-					 ? plan_statement(&run->d, run->d.assigned_n > 0)
-					 : slice_str("");
+	struct err error = *e;
+	int status = e->code;
 
-	if (status == ERR_CONFLICT && transaction_aborts(s, text))
+	if (status == ERR_CONFLICT && transaction_aborts(s, e))
 		return;
 	load_note_status(s->load, status);
 	/* Without the number of a user shard. */
 	snprintf(database, sizeof database, "%.*s", (int)strcspn(run->database, "~"),
 		 run->database);
-	mysql_error_of(status, slice_str(text), statement, database, &error);
-	if (error.number == 1062)
-		mysql_error_duplicate(&error, slice_str(text), catalogs_known(s, run->database));
-	if (run->d.defines)
-		mysql_error_define(&error);
-	if (status == ERR_NOT_FOUND && slice_begins(slice_str(text), "Unknown system variable"))
-		error.number = 1193;
-	else if (error.number == 1049 && strncmp(text, "no namespace '", 14) == 0)
-		snprintf(error.text, sizeof error.text, "Unknown database '%.*s'",
-			 (int)strcspn(text + 14, "'"), text + 14);
+	/* Other errors can also occur on a thread that must not use the shared catalogs. */
+	const struct catalog *c = status == ERR_SQL ? catalogs_known(s, run->database) : NULL;
+	mysql_error_of(&error, &run->d, database, c);
 	temporary_show(error.text);
 	temporaries_failed(s);
 	if (status == ERR_LOCKED)
 		leftovers_suspect(&s->shared->leftovers, run->database);
-	if (error.number == 1064)
+	unsigned number = error.detail.number;
+	if (number == 1064)
 		place_error(s, &error);
-	if (error.number == 1452 && run->d.parents) {
-		error.number = 1451;
-		snprintf(error.text, sizeof error.text,
-			 "Cannot delete or update a parent row: a foreign key constraint fails");
-	}
-	if (error.number == 1451 || error.number == 1452 || error.number == 4025)
-		foreign_name(catalogs_known(s, run->database), statement, &error);
+	if (run->d.statements_n && (error.detail.reason == REASON_FOREIGN_KEY || number == 4025))
+		foreign_name(c, plan_statement(&run->d, run->d.assigned_n > 0), &error);
 	run->again = false;
 	if (run->purpose == FOR_PREPARED && run->prepared)
 		prepared_failed(s);
 	if (status == ERR_TIMEOUT && atomic_load(&s->stop))
 		session_error(s, 1317, "70100", "Query execution was interrupted");
-	else if (status == ERR_TIMEOUT && time_limit_reached(s, error.text))
+	else if (error.detail.reason == REASON_TIME_LIMIT && error.detail.id == run->limit_ms)
 		time_limit_refuse(s);
 	else
-		session_error(s, error.number, error.state, error.text);
+		session_error(s, number, error.detail.state, error.text);
 }
 
 /* --- statements --- */
@@ -294,7 +289,7 @@ static void submit_statement(struct mysql_session *s)
 
 	transaction_begin_implicitly(s);
 	if (transaction_check_shard(s, &e) < 0) {
-		query_fail(s, e.code, e.text);
+		query_fail_err(s, &e);
 		return;
 	}
 	if (transaction_moves(s))
@@ -304,12 +299,10 @@ static void submit_statement(struct mysql_session *s)
 	if (run->d.attached_n ? read_views_route_attached(s) : read_views_route(s, locks))
 		return;
 	int rc = run->snapshot_client ? 0 : transaction_step(s, plain, &run->step, &e);
-	if (rc == ERR_REFUSED)
-		query_refuse(s, 1792, "25006", "%s", e.text);
-	else if (rc < 0)
-		query_fail(s, rc, e.text);
-	if (rc < 0)
+	if (rc < 0) {
+		query_fail_err(s, &e);
 		return;
+	}
 	bool checks =
 		run->d.has_settings ? run->d.foreign_key_checks : s->variables.foreign_key_checks;
 	uint32_t flags = counts_flags(&run->d, s->counts_found);
@@ -518,7 +511,7 @@ void query_step(struct mysql_session *s)
 		run->prepared = NULL;
 	int rc = query_translate(s, &e);
 	if (rc < 0) {
-		query_fail(s, rc, e.text);
+		query_fail_err(s, &e);
 	} else if (rc == 2) {
 		planning_wait(s);
 	} else if (rc == 0) {
@@ -596,7 +589,7 @@ void query_list_fields(struct mysql_session *s)
 	run->purpose = FOR_FIELDS;
 	int rc = query_translate(s, &e);
 	if (rc < 0)
-		query_fail(s, rc, e.text);
+		query_fail_err(s, &e);
 	else if (rc == 2)
 		planning_wait(s);
 	else

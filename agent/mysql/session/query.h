@@ -107,6 +107,7 @@ void query_replace(struct mysql_session *s, const char *sql);
 /* Ends the statement with an OK, an ERR_* and its text, or one of MySQL's errors. */
 void query_succeed(struct mysql_session *s, uint64_t affected, uint64_t last_id);
 void query_fail(struct mysql_session *s, int status, const char *text);
+void query_fail_err(struct mysql_session *s, const struct err *e);
 void query_refuse(struct mysql_session *s, unsigned number, const char *state, const char *fmt, ...)
 	__attribute__((format(printf, 4, 5)));
 

@@ -50,9 +50,7 @@ void read_lock_leave(struct mysql_session *s)
 /* The database has been dropped, or is a file system. */
 static bool has_no_tables(const struct sql_answer *a)
 {
-	return a->status == ERR_NOT_FOUND ||
-	       (a->status == ERR_REFUSED &&
-		slice_begins(a->message, "this namespace is a file system"));
+	return a->status == ERR_NOT_FOUND || a->detail.reason == REASON_FILE_SYSTEM;
 }
 
 /* Removes the database that was asked last from the list. */

@@ -262,16 +262,6 @@ static int make_caller(struct mysql_session *s, struct err *e)
 	return s->caller ? 0 : caller_new(&s->caller, shared->cluster, e);
 }
 
-/* Did this node answer last that the outcome is unknown? */
-static bool is_unknown(const struct run *run)
-{
-	struct sql_answer a;
-
-	return run->status == ERR_UNKNOWN_OUTCOME ||
-	       (run->status == 0 && sql_answer_decode(buf_slice(&run->answer.bytes), &a) &&
-		a.status == ERR_UNKNOWN_OUTCOME);
-}
-
 void submit_to_leader(struct mysql_session *s, uint32_t flags)
 {
 	struct run *run = &s->run;
@@ -286,14 +276,15 @@ void submit_to_leader(struct mysql_session *s, uint32_t flags)
 		.as = &run->identity,
 		.step = run->step,
 		.first_node = run->snapshot_holder,
-		.maybe_done = is_unknown(run),
+		.maybe_done = sql_answer_of(run->status, buf_slice(&run->answer.bytes)).status ==
+			      ERR_UNKNOWN_OUTCOME,
 		.passed_on = &q,
 	};
 	struct err e = {0};
 	int rc = make_caller(s, &e);
 
 	if (rc < 0) {
-		query_fail(s, rc, e.text);
+		query_fail_err(s, &e);
 		return;
 	}
 	sql_request_decode(buf_slice(&run->body), &q);
@@ -306,6 +297,6 @@ void submit_to_leader(struct mysql_session *s, uint32_t flags)
 	rc = client_start(s->caller, &r, on_leader_answer, s, &e);
 	if (rc < 0) {
 		s->state = SESSION_IDLE;
-		query_fail(s, rc, e.text);
+		query_fail_err(s, &e);
 	}
 }

@@ -100,14 +100,6 @@ uint32_t time_limit_with_locks(const struct mysql_session *s)
 	return ms;
 }
 
-bool time_limit_reached(const struct mysql_session *s, const char *message)
-{
-	char told[64];
-
-	snprintf(told, sizeof told, "the statement ran longer than %u ms", s->run.limit_ms);
-	return slice_begins(slice_str(message), told);
-}
-
 void time_limit_refuse(struct mysql_session *s)
 {
 	struct value limit;

@@ -21,8 +21,6 @@ bool time_limit_of_locks(const struct mysql_session *s, uint32_t *ret_ms);
 /* The request's timeout, if the node's is too short for that wait or for a write's limit; else 0.
  */
 uint32_t time_limit_with_locks(const struct mysql_session *s);
-/* Is this the message of the request's own limit, and not of the agent's? */
-bool time_limit_reached(const struct mysql_session *s, const char *message);
 /* Ends the statement with the error of the server whose setting it has exceeded. */
 void time_limit_refuse(struct mysql_session *s);
 

@@ -2,6 +2,7 @@
 
 #include "agent/planner/context/sql_mode.h"
 #include "common/mysql/collation.h"
+#include "common/mysql/condition.h"
 #include "common/mysql/encoding.h"
 #include "common/mysql/zone.h"
 #include "common/version.h"
@@ -231,9 +232,9 @@ const struct setting *setting_at(size_t i)
 
 static int wrong(const struct setting *s, struct slice text, struct err *e)
 {
-	return err_set(e, ERR_REFUSED,
-		       "#1231/42000 Variable '%s' can't be set to the value of '%.*s'", s->name,
-		       (int)(text.n < 100 ? text.n : 100), text.n ? (const char *)text.p : "");
+	return my_refuse(e, 1231, "42000", "Variable '%s' can't be set to the value of '%.*s'",
+			 s->name, (int)(text.n < 100 ? text.n : 100),
+			 text.n ? (const char *)text.p : "");
 }
 
 static bool is_word(struct slice text, const char *word, size_t n)
@@ -296,8 +297,8 @@ static int take_whole(const struct setting *s, const struct value *v, struct sli
 	char copy[32], *end;
 
 	if (v->type != VALUE_INT && !(text.n > 18 && text.n < sizeof copy))
-		return err_set(e, ERR_REFUSED,
-			       "#1232/42000 Incorrect argument type to variable '%s'", s->name);
+		return my_refuse(e, 1232, "42000", "Incorrect argument type to variable '%s'",
+				 s->name);
 	snprintf(copy, sizeof copy, "%.*s", (int)text.n, (const char *)text.p);
 	unsigned long long least = strtoull(s->values, &end, 10), most = strtoull(end, NULL, 10),
 			   n = copy[0] == '-' ? 0 : strtoull(copy, &end, 10);
@@ -328,8 +329,8 @@ static int take_zone(const struct setting *s, struct slice text, struct buf *to,
 
 	(void)s;
 	if (!is_system && !zone)
-		return err_set(e, ERR_REFUSED, "#1298/HY000 Unknown or incorrect time zone: '%.*s'",
-			       (int)(text.n < 100 ? text.n : 100), (const char *)text.p);
+		return my_refuse(e, 1298, "HY000", "Unknown or incorrect time zone: '%.*s'",
+				 (int)(text.n < 100 ? text.n : 100), (const char *)text.p);
 	zone_free(zone);
 	buf_append(to, text.p, text.n);
 	return 0;
@@ -341,14 +342,14 @@ static int take_charset(const struct setting *s, struct slice text, struct buf *
 		collation_of_charset(is_word(text, "utf8", 4) ? slice_str("utf8mb3") : text, false);
 
 	if (!c)
-		return err_set(e, ERR_REFUSED, "#1115/42000 Unknown character set: '%.*s'",
-			       (int)(text.n < 64 ? text.n : 64), (const char *)text.p);
+		return my_refuse(e, 1115, "42000", "Unknown character set: '%.*s'",
+				 (int)(text.n < 64 ? text.n : 64), (const char *)text.p);
 	const char *encoding;
 	if (!encoding_named(slice_str(c->charset), &encoding))
-		return err_set(e, ERR_REFUSED,
-			       "#1235/42000 This version of drover doesn't yet support 'character "
-			       "set %s'",
-			       c->charset);
+		return my_refuse(e, 1235, "42000",
+				 "This version of drover doesn't yet support 'character "
+				 "set %s'",
+				 c->charset);
 	/* No client can send its statements in them. */
 	if (strcmp(s->name, "character_set_client") == 0 &&
 	    (strncmp(c->charset, "utf16", 5) == 0 || strcmp(c->charset, "utf32") == 0 ||
@@ -373,8 +374,8 @@ static int take_text(const struct setting *s, const struct value *v, struct slic
 
 	switch (s->kind) {
 	case SETTING_FIXED:
-		return err_set(e, ERR_REFUSED, "#1238/HY000 Variable '%s' is a read only variable",
-			       s->name);
+		return my_refuse(e, 1238, "HY000", "Variable '%s' is a read only variable",
+				 s->name);
 	case SETTING_SWITCH:
 		return take_switch(s, text, to, e);
 	case SETTING_WHOLE:
@@ -387,10 +388,10 @@ static int take_text(const struct setting *s, const struct value *v, struct slic
 	case SETTING_ONLY:
 		if (!is_word(text, s->fallback, strlen(s->fallback)) &&
 		    !(v->type == VALUE_INT && is_number_of(s->fallback, v->i)))
-			return err_set(e, ERR_REFUSED,
-				       "#1235/42000 This version of drover doesn't yet support %s "
-				       "other than '%s'",
-				       s->name, s->fallback);
+			return my_refuse(e, 1235, "42000",
+					 "This version of drover doesn't yet support %s "
+					 "other than '%s'",
+					 s->name, s->fallback);
 		buf_printf(to, "%s", s->fallback);
 		return 0;
 	case SETTING_MODES:
@@ -402,15 +403,14 @@ static int take_text(const struct setting *s, const struct value *v, struct slic
 	case SETTING_COLLATION:
 		c = collation_named(text);
 		if (!c)
-			return err_set(e, ERR_REFUSED, "#1273/HY000 Unknown collation: '%.*s'",
-				       (int)(text.n < 64 ? text.n : 64), (const char *)text.p);
+			return my_refuse(e, 1273, "HY000", "Unknown collation: '%.*s'",
+					 (int)(text.n < 64 ? text.n : 64), (const char *)text.p);
 		buf_printf(to, "%s", c->name);
 		return 0;
 	case SETTING_REAL:
 		if (v->type != VALUE_INT && v->type != VALUE_REAL)
-			return err_set(e, ERR_REFUSED,
-				       "#1232/42000 Incorrect argument type to variable '%s'",
-				       s->name);
+			return my_refuse(e, 1232, "42000",
+					 "Incorrect argument type to variable '%s'", s->name);
 		break;
 	case SETTING_TEXT:
 		break;

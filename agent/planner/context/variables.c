@@ -243,8 +243,8 @@ static void put_text(struct buf *b, const struct value *value)
 
 static int too_long(struct err *e)
 {
-	return err_set(e, ERR_LIMIT, "#1105/HY000 a variable's value is limited to %d bytes",
-		       VARIABLE_BYTES_MAX);
+	return my_refuse(e, 1105, "HY000", "a variable's value is limited to %d bytes",
+			 VARIABLE_BYTES_MAX);
 }
 
 /* Keeps a copy, since the new value may point to the variable's old one. */
@@ -255,8 +255,8 @@ static int keep(struct variables *v, const char *name, enum value_type type, str
 	struct buf text;
 
 	if (!one && !(one = add(v, name)))
-		return err_set(e, ERR_LIMIT, "#1105/HY000 a session is limited to %d variables",
-			       VARIABLES_MAX);
+		return my_refuse(e, 1105, "HY000", "a session is limited to %d variables",
+				 VARIABLES_MAX);
 	buf_init(&text, VARIABLE_BYTES_MAX);
 	buf_append(&text, value.p, value.n);
 	if (!buf_ok(&text)) {
@@ -497,7 +497,7 @@ int variables_set(struct variables *v, struct slice name, const struct value *va
 	int rc;
 
 	if (!plain_name(name, plain) || (plain[0] != '@' && !(s = setting_find(plain))))
-		return err_set(e, ERR_NOT_FOUND, "#1193/HY000 Unknown system variable '%s'", plain);
+		return my_refuse(e, 1193, "HY000", "Unknown system variable '%s'", plain);
 	struct variables *scope = v->global && is_global(name) ? v->global : v;
 	if (s && value->type == VALUE_NULL &&
 	    (s->kind == SETTING_SWITCH || s->kind == SETTING_WHOLE || s->kind == SETTING_WORD ||

@@ -160,8 +160,9 @@ static void put_exact_double(struct emit *m, struct slice name)
 	emit_name(m, name);
 	emit_put(m, "<>");
 	emit_name(m, name);
-	emit_put(m, "*1.0 THEN my_fail('#1264/22003 An integer is too large for a DOUBLE column; "
-		    "select it with a CAST') ELSE ");
+	emit_put(m, "*1.0 THEN my_fail('" CONDITION(
+			    1264, "22003") "An integer is too large for a DOUBLE column; "
+					   "select it with a CAST') ELSE ");
 	emit_name(m, name);
 	emit_put(m, " END");
 }

@@ -260,10 +260,10 @@ static void put_generated(struct emit *m, const struct my_table *t, const struct
 	emit_put(m, " GENERATED ALWAYS AS (");
 	size_t at = m->out->len;
 	if (!define_expression(m, t, c->generated, false))
-		emit_fail(m, 1235, "42000",
-			  "This version of drover doesn't yet support 'generated columns that use "
-			  "functions which SQLite lacks' (column '%.*s')",
-			  (int)c->name.n, (const char *)c->name.p);
+		emit_unsupported(
+			m, REASON_UNSUPPORTED_GENERATED,
+			"'generated columns that use functions which SQLite lacks' (column '%.*s')",
+			(int)c->name.n, (const char *)c->name.p);
 	put_form(m, at, c->type);
 	emit_put(m, c->flags & MY_STORED ? ") STORED" : ") VIRTUAL");
 }

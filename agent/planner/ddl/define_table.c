@@ -82,8 +82,8 @@ void define_note(struct emit *m, const struct my_table *t)
 		return;
 	int rc = my_table_of_note(slice_of(m->out->data + at, m->out->len - at), t->name, NULL, 0,
 				  m->memory, &again, &why);
-	if (rc != 1 && why.text[0] == '#')
-		m->rc = err_set(m->e, ERR_REFUSED, "%s", why.text);
+	if (rc != 1 && why.detail.number)
+		emit_fail(m, why.detail.number, why.detail.state, "%s", why.text);
 	else if (rc != 1)
 		m->rc = err_set(m->e, rc ? rc : ERR_REFUSED,
 				"the table's definition cannot be stored: %s", why.text);
@@ -154,8 +154,9 @@ void define_duplicates(struct emit *m, size_t at, const struct my_key *key, stru
 {
 	/* The only form of SELECT that a definition may have (agent/store/define/define.h). */
 	emit_wrap(m, at,
-		  "SELECT count(my_fail(told)) FROM (SELECT '#1062/23000 Duplicate entry "
-		  "'''||substr(my_concat_ws('-',",
+		  "SELECT count(my_fail(told)) FROM (SELECT '" CONDITION(
+			  1062, "23000") "Duplicate entry "
+					 "'''||substr(my_concat_ws('-',",
 		  "),1,64)||''' for key '''||");
 	emit_text(m, key->kind == MY_PRIMARY ? slice_str("PRIMARY") : key->name);
 	emit_put(m, "||'''' AS told FROM ");

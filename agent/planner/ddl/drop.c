@@ -51,12 +51,12 @@ static const char parent_error[] =
 /* Writes a statement that fails with `error` if a row of `child` refers to another by that key.
  * MySQL rejects an empty child, too, but release 0.1.0 did not. */
 static void guard(struct emit *m, const struct my_table *child, const struct my_foreign *key,
-		  const char *error)
+		  const struct err *error)
 {
 	/* The first is the only SELECT that a definition may have; the second returns no rows. */
 	emit_put(m, m->d->defines ? "SELECT count(my_fail(told)) FROM (SELECT " : "DELETE FROM ");
 	if (m->d->defines) {
-		emit_text(m, slice_str(error));
+		emit_condition(m, error);
 		emit_put(m, " AS told FROM ");
 	}
 	emit_name(m, child->name);
@@ -68,35 +68,36 @@ static void guard(struct emit *m, const struct my_table *child, const struct my_
 	}
 	if (!m->d->defines) {
 		emit_put(m, " THEN my_fail(");
-		emit_text(m, slice_str(error));
+		emit_condition(m, error);
 	}
 	emit_put(m, m->d->defines ? ")" : ") END");
 	emit_end_statement(m);
 }
 
 static void truncate_error(const struct catalog *c, const struct my_table *child,
-			   const struct my_foreign *key, struct buf *ret_text)
+			   const struct my_foreign *key, struct err *e)
 {
 	struct my_foreign named = *key;
+	struct buf text;
 
 	named.database = slice_str(c->database);
-	buf_printf(ret_text,
-		   "#1701/42000 Cannot truncate a table referenced in a foreign key constraint "
-		   "(`%s`.`%.*s`, ",
-		   c->database, (int)child->name.n, (const char *)child->name.p);
-	my_foreign_print(child, &named, ret_text);
-	buf_printf(ret_text, ")");
+	buf_init(&text, PLAN_SQL_BYTES_MAX);
+	my_foreign_print(child, &named, &text);
+	my_refuse(
+		e, 1701, "42000",
+		"Cannot truncate a table referenced in a foreign key constraint (`%s`.`%.*s`, %s)",
+		c->database, (int)child->name.n, (const char *)child->name.p, buf_str(&text));
+	buf_done(&text);
 }
 
 /* `list`: the tables that are dropped; NULL: this one is truncated. */
 static void guard_children(struct emit *m, const struct catalog *c, struct slice name,
 			   const struct ast *list)
 {
-	struct buf error;
+	struct err error;
 
 	if (!m->c->session->variables->foreign_key_checks || !catalog_table(c, name))
 		return;
-	buf_init(&error, PLAN_SQL_BYTES_MAX);
 	for (uint32_t i = 0; i < c->tables_n; i++) {
 		const struct my_table *t = &c->tables[i].table;
 		if (my_name_eq(t->name, name) || (list && is_listed(list, t->name)))
@@ -104,18 +105,17 @@ static void guard_children(struct emit *m, const struct catalog *c, struct slice
 		for (uint32_t k = 0; k < t->foreigns_n && emit_ok(m); k++) {
 			if (!my_name_eq(t->foreigns[k].table, name))
 				continue;
-			buf_clear(&error);
 			if (list)
-				buf_printf(&error, "#1451/23000 %s", parent_error);
+				my_refuse(&error, 1451, "23000", "%s", parent_error);
 			else
 				truncate_error(c, t, &t->foreigns[k], &error);
 			/* Nodes of release 0.1.0 cannot run the guard, and a request holds few. */
 			if (m->plain || m->d->statements_n > PLAN_STATEMENTS_MAX / 2)
-				m->rc = err_set(m->e, ERR_REFUSED, "%s", buf_str(&error));
-			guard(m, t, &t->foreigns[k], buf_str(&error));
+				emit_fail(m, error.detail.number, error.detail.state, "%s",
+					  error.text);
+			guard(m, t, &t->foreigns[k], &error);
 		}
 	}
-	buf_done(&error);
 }
 
 static void drop(struct emit *m, const char *what, struct slice name)
@@ -135,13 +135,15 @@ void define_drop(struct emit *m, const struct catalog *c, struct slice name)
 /* The leader tells this error, if it knows the same tables. */
 static void refuse_missing(struct emit *m, const struct ast *x, const char *names)
 {
-	char text[NAMES_BYTES_MAX + 32];
+	struct err missing;
 
-	snprintf(text, sizeof text,
-		 x->word == W_VIEW ? "#4092/42S02 Unknown VIEW: '%s'"
-				   : "#1051/42S02 Unknown table '%s'",
-		 names);
-	drop(m, x->word == W_VIEW ? "DROP VIEW " : "DROP TABLE ", slice_str(text));
+	if (x->word == W_VIEW)
+		my_refuse(&missing, 4092, "42S02", "Unknown VIEW: '%s'", names);
+	else
+		my_refuse(&missing, 1051, "42S02", "Unknown table '%s'", names);
+	emit_put(m, "DROP TABLE ");
+	emit_stand_in(m, &missing);
+	emit_end_statement(m);
 }
 
 static void drop_triggers(struct emit *m, const struct ast *x)

@@ -64,8 +64,9 @@ void lossless_check(struct emit *m, size_t at, const struct term *value, const s
 	emit_put(m, "' would change as ");
 	my_type_print(to->type, m->out);
 	emit_printf(m, "; %s", advice);
-	const struct term *message = TERM(m, "'#1264/22003 The value '||substr(quote(%),1,40)||%",
-					  value, term_text(m, emit_take(m, at)));
+	const struct term *message =
+		TERM(m, "'" CONDITION(1264, "22003") "The value '||substr(quote(%),1,40)||%", value,
+		     term_text(m, emit_take(m, at)));
 	const struct term *finite = TERM(m, "(typeof(%)<>'real' OR abs(%)<9e999)", value, value);
 	emit_term(m, TERM(m, "my_check(%,% IS NULL OR (% AND ifnull(%,0)),%)", converted, value,
 			  finite, fits, message));

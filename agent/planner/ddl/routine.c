@@ -26,12 +26,12 @@ static void put_view(struct emit *m, enum word word, struct slice name)
 static void refuse_missing(struct emit *m, const char *begin, enum word word, struct slice name,
 			   const char *end)
 {
-	char text[400];
+	struct err missing;
 
-	snprintf(text, sizeof text, "#1305/42000 %s %s.%.*s does not exist", word_text(word),
-		 m->d->database[0] ? m->d->database : m->c->session->database, NAME(name));
+	my_refuse(&missing, 1305, "42000", "%s %s.%.*s does not exist", word_text(word),
+		  m->d->database[0] ? m->d->database : m->c->session->database, NAME(name));
 	emit_put(m, begin);
-	emit_name(m, slice_str(text));
+	emit_stand_in(m, &missing);
 	emit_put(m, end);
 	emit_end_statement(m);
 }

@@ -218,9 +218,8 @@ static void put_legacy(const struct making *a, const struct trigger *trigger, co
 	if (m->uncovered &&
 	    !define_is_plain(slice_of(trigger->sql.p + trigger->body->at, trigger->body->n))) {
 		m->uncovered = false;
-		emit_fail(m, 1235, "42000",
-			  "This version of drover doesn't yet support 'functions that SQLite lacks "
-			  "in triggers'");
+		emit_unsupported(m, REASON_UNSUPPORTED_IN_TRIGGER,
+				 "'functions that SQLite lacks in triggers'");
 	}
 }
 
@@ -282,16 +281,15 @@ static void put_compiled(const struct making *a, const struct trigger *trigger, 
 		emit_fail(&inner, 1305, "42000", "FUNCTION %s.%.*s does not exist", a->c->database,
 			  (int)inner.missing_function.n, (const char *)inner.missing_function.p);
 	else if (uncovered)
-		emit_fail(&inner, 1235, "42000",
-			  "This version of drover doesn't yet support 'functions that SQLite lacks "
-			  "in triggers, unless MySQL has them built in'");
+		emit_unsupported(&inner, REASON_UNSUPPORTED_IN_TRIGGER,
+				 "'functions that SQLite lacks in triggers, unless MySQL has them "
+				 "built in'");
 	if (inner.rc == ERR_REFUSED && (inner.missing.n || awaits || !is_new)) {
-		emit_note(m, 1105, "Trigger '%.*s' fails until this is resolved:%s",
-			  (int)trigger->name.n, (const char *)trigger->name.p,
-			  strchrnul(m->e->text, ' '));
+		emit_note(m, 1105, "Trigger '%.*s' fails until this is resolved: %s",
+			  (int)trigger->name.n, (const char *)trigger->name.p, m->e->text);
 		buf_cut(m->out, at);
 		emit_put(m, "SELECT RAISE(ABORT,");
-		emit_text(m, slice_str(m->e->text));
+		emit_condition(m, m->e);
 		emit_put(m, "); ");
 		return;
 	}

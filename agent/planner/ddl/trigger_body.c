@@ -4,6 +4,7 @@
 #include "agent/planner/ddl/trigger.h"
 #include "agent/planner/expr/function.h"
 #include "agent/planner/query/select.h"
+#include "common/mysql/number.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -207,7 +208,8 @@ static struct slice resolved(struct body *b, const struct ast *x)
 static void put_expression(struct body *b, struct slice text)
 {
 	if (emit_ok(b->m) && !trigger_put_expression(b->m, text))
-		refuse(b->m, "functions that SQLite lacks");
+		emit_unsupported(b->m, REASON_UNSUPPORTED_IN_TRIGGER,
+				 "'functions that SQLite lacks in triggers'");
 }
 
 /* Would it be another value when it is read again? */
@@ -375,6 +377,7 @@ static void put_signal(struct body *b, const struct ast *x, struct slice when)
 	struct slice none = slice_str("'Unhandled user-defined exception condition'"), sql;
 	struct slice message = none, number = slice_str("1644");
 	struct emit *m = b->m;
+	struct err signal;
 	struct buf text;
 
 	if (x->text.n != 5) {
@@ -390,12 +393,13 @@ static void put_signal(struct body *b, const struct ast *x, struct slice when)
 	}
 	const struct ast *value = define_parse_expression(m, message, &sql);
 	buf_init(&text, TRIGGER_BYTES_MAX);
-	buf_printf(&text, "#%.*s/%.5s ", (int)number.n, (const char *)number.p,
-		   (const char *)x->text.p);
 	if (value)
 		put_message(&text, value);
+	err_quote(&signal, ERR_SQL, buf_slice(&text));
+	signal.detail.number = (uint16_t)number_read_int(number);
+	slice_copy(x->text, signal.detail.state, sizeof signal.detail.state);
 	emit_put(m, "SELECT RAISE(ABORT, ");
-	emit_text(m, buf_slice(&text));
+	emit_condition(m, &signal);
 	emit_put(m, ")");
 	emit_put(m, when.n ? " WHERE " : "");
 	if (when.n)
@@ -411,7 +415,9 @@ static void put_change(struct body *b, const struct ast *x, struct slice when)
 	const struct ast *again = emit_ok(m) ? define_parse(m, text, &sql) : NULL;
 
 	if (again && !trigger_put_change(m, b->c, again, when))
-		refuse(m, "functions that SQLite lacks, and changes with JOIN, ORDER BY or LIMIT,");
+		emit_unsupported(m, REASON_UNSUPPORTED_IN_TRIGGER,
+				 "'functions that SQLite lacks, and changes with JOIN, ORDER BY or "
+				 "LIMIT, in triggers'");
 }
 
 /* --- control --- */
@@ -503,7 +509,8 @@ static void put_new_value(struct body *b, const struct local *v)
 	const struct ast *x = define_parse_expression(b->m, v->value, &sql);
 
 	if (!x || !trigger_put_stored(b->m, b->t, &b->t->columns[v->column], x))
-		refuse(b->m, "functions that SQLite lacks");
+		emit_unsupported(b->m, REASON_UNSUPPORTED_IN_TRIGGER,
+				 "'functions that SQLite lacks in triggers'");
 }
 
 /* What the body has set of NEW. */

@@ -259,7 +259,7 @@ const struct term *view_resolve(struct emit *m, const struct catalog *c,
 	bool right = emit_ok(m);
 	const struct term *term = resolve_in(m, c, query, names_of(m, view), ret_columns);
 	if (right && m->rc == ERR_REFUSED &&
-	    (strncmp(m->e->text, "#1054/", 6) == 0 || strncmp(m->e->text, "#1356/", 6) == 0))
+	    (m->e->detail.number == 1054 || m->e->detail.number == 1356))
 		refuse_view(m, c, view);
 	m->views--;
 	m->sql = sql;

@@ -69,7 +69,7 @@ static void put_check(struct checking *c, struct slice name, struct slice expres
 	m->sql = sql;
 	emit_truth(m, x);
 	m->sql = outer;
-	emit_put(m, ",'#4025/23000 CONSTRAINT `'||");
+	emit_put(m, ",'" CONDITION(4025, "23000") "CONSTRAINT `'||");
 	emit_text(m, name);
 	emit_put(m, "||'` failed for `'||");
 	emit_text(m, slice_str(database));

@@ -150,7 +150,7 @@ static void put_own_policy(struct emit *m, const struct insert *in, size_t sourc
 	} else {
 		emit_put(m, "UPDATE SET _rowid_=RAISE(ABORT,");
 		size_t at = m->out->len;
-		emit_put(m, "#1062/23000 Duplicate entry in a trigger's INSERT into ");
+		emit_put(m, CONDITION(1062, "23000") "Duplicate entry in a trigger's INSERT into ");
 		emit_slice(m, in->table->name);
 		emit_text(m, emit_take(m, at));
 		emit_put(m, ")");

@@ -34,11 +34,15 @@ void insert_begin_row(struct emit *m, struct insert *in)
 		if (t->columns[i].flags & MY_AUTO_INCREMENT && !t->legacy)
 			emit_put(m, "0");
 		else if (!t->legacy && has_random_default(m, &t->columns[i]))
-			emit_put(m, "my_fail('#1235/42000 A value cannot refer to a column with a "
-				    "random default; give that column a value before it')");
+			emit_put(m,
+				 "my_fail('" CONDITION(
+					 1235, "42000") "A value cannot refer to a column with a "
+							"random default; give that column a value "
+							"before it')");
 		else if (!t->legacy && insert_is_generated(&t->columns[i]))
-			emit_put(m, "my_fail('#1235/42000 A value or default cannot refer to a "
-				    "generated column')");
+			emit_put(m, "my_fail('" CONDITION(
+					    1235, "42000") "A value or default cannot refer to a "
+							   "generated column')");
 		else if (insert_is_generated(&t->columns[i]) || !emit_default(m, t, &t->columns[i]))
 			emit_put(m,
 				 t->legacy || !my_type_number(t->columns[i].type) ? "NULL" : "0");

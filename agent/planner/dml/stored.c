@@ -190,12 +190,8 @@ static void put_value(struct emit *m, const struct value *v)
 static void refuse(struct emit *m, struct stored_fault fault, struct value in,
 		   const struct my_table *t, const struct my_column *column, uint32_t row)
 {
-	char text[ERR_TEXT_MAX];
-
-	if (!emit_ok(m))
-		return;
-	stored_message(fault, in, full_name(m, t, column), row ? row : 1, text, sizeof text);
-	m->rc = err_set(m->e, ERR_REFUSED, "%s", text);
+	if (emit_ok(m))
+		m->rc = stored_error(fault, in, full_name(m, t, column), row ? row : 1, m->e);
 }
 
 static void warn(struct emit *m, struct stored_fault fault, struct value in,

@@ -234,13 +234,11 @@ void view_check(struct emit *m, const struct ast *statement)
 				  &(struct plan_columns){0}));
 	m->view_rows = false;
 	emit_put(m, ") AND my_fail(");
-	struct buf text;
-	buf_init(&text, 1024);
+	struct err failed;
 	const char *database = m->d->database[0] ? m->d->database : m->c->session->database;
-	buf_printf(&text, "#1369/44000 CHECK OPTION failed `%s`.`%.*s`", database,
-		   (int)view->name.n, (const char *)view->name.p);
-	emit_text(m, buf_slice(&text));
-	buf_done(&text);
+	my_refuse(&failed, 1369, "44000", "CHECK OPTION failed `%s`.`%.*s`", database,
+		  (int)view->name.n, (const char *)view->name.p);
+	emit_condition(m, &failed);
 	emit_put(m, ")");
 	changed_name_params(m, statement);
 	emit_end_statement(m);

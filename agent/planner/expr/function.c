@@ -126,6 +126,23 @@ static bool defers(const struct emit *m, const struct ast *x)
 	       !m->d->defines && is_conditional(m->statement, x, false);
 }
 
+static const struct term *defer(struct emit *m, const struct ast *x)
+{
+	struct plan *d = m->d;
+	struct err needed;
+
+	if (!d->deferred)
+		d->deferred = emit_memory(m, RESULTS_DEFERRED_MAX * sizeof *d->deferred);
+	if (d->deferred_n == RESULTS_DEFERRED_MAX)
+		emit_fail(m, 1104, "42000", "The statement has too many calls of stored functions");
+	else if (d->deferred)
+		d->deferred[d->deferred_n++] = x->at;
+	my_refuse(&needed, d->deferred_n, RESULTS_NEEDED, "a stored function must be called first");
+	size_t at = m->out->len;
+	emit_condition(m, &needed);
+	return TERM(m, "my_fail(%)", emit_take(m, at));
+}
+
 /* Leaves the call to the session. */
 static struct typed ask(struct emit *m, const struct ast *x, const struct ast *create)
 {
@@ -141,8 +158,7 @@ static struct typed ask(struct emit *m, const struct ast *x, const struct ast *c
 		become(m, x, none);
 	} else if (none && defers(m, x)) {
 		none->kind = AST_NULL;
-		m->d->deferred_n++;
-		t.term = TERM(m, "my_fail('" RESULTS_NEEDED "%')", x->at);
+		t.term = defer(m, x);
 		become(m, x, none);
 	} else {
 		m->wanted = m->wanted ? m->wanted : x;

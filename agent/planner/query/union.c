@@ -203,11 +203,13 @@ static const struct term *counted_part(struct emit *m, const struct depth *d, co
 /* A further recursive part. As in MySQL, the last iteration counts although it finds nothing. */
 static const struct term *depth_check(struct emit *m, const struct depth *d, const struct ast *last)
 {
-	return TERM(m,
-		    "%SELECT * FROM % WHERE CASE WHEN ` depth %`+0>=% THEN my_fail('#3636/HY000 "
-		    "Recursive query aborted after % iterations. Try increasing "
-		    "@@cte_max_recursion_depth to a larger value.') END",
-		    operator_of(last), term_name(m, d->cte->as), d->name, d->max, d->max + 1);
+	return TERM(
+		m,
+		"%SELECT * FROM % WHERE CASE WHEN ` depth %`+0>=% THEN my_fail('" CONDITION(
+			3636, "HY000") ""
+				       "Recursive query aborted after % iterations. Try increasing "
+				       "@@cte_max_recursion_depth to a larger value.') END",
+		operator_of(last), term_name(m, d->cte->as), d->name, d->max, d->max + 1);
 }
 
 /* *ret_converts: the parts' items have to be converted to the types in *all. */

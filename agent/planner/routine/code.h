@@ -72,7 +72,7 @@ struct code {
 	const struct ast *create; /* CREATE_ROUTINE */
 };
 
-/* `create`: a CREATE_ROUTINE of that database. Errors are MySQL's: "#1308/42000 LEAVE with …". */
+/* `create`: a CREATE_ROUTINE of that database. Errors are MySQL's. */
 int code_new(struct code *ret_code, const struct ast *create, const char *database,
 	     uint16_t collation, struct ast_memory *memory, struct err *e);
 

@@ -112,7 +112,7 @@ int frame_set(struct frame *f, uint32_t i, struct value v, const struct my_type 
 	const struct code_name *to = &f->code.names[i];
 	struct local *l = &f->locals[i];
 	struct stored_fault fault = {0};
-	char digits[DECIMAL_TEXT_MAX], name[300], text[ERR_TEXT_MAX];
+	char digits[DECIMAL_TEXT_MAX], name[300];
 	struct buf room, kept;
 
 	if (from && from->base == MY_DECIMAL && v.type != VALUE_NULL && v.type != VALUE_BLOB)
@@ -135,10 +135,10 @@ int frame_set(struct frame *f, uint32_t i, struct value v, const struct my_type 
 	if (fault.number) {
 		snprintf(name, sizeof name, "``.``.`%.*s`",
 			 (int)(to->name.n < 256 ? to->name.n : 256), (const char *)to->name.p);
-		stored_message(fault, v, slice_str(name), 0, text, sizeof text);
+		stored_error(fault, v, slice_str(name), 0, ret_fault);
 	}
 	buf_done(&room);
 	if (!good)
-		return err_set(ret_fault, ERR_NOMEM, "#1037/HY001 Out of memory for a variable");
-	return fault.number ? err_set(ret_fault, ERR_REFUSED, "%s", text) : 0;
+		return err_set(ret_fault, ERR_NOMEM, "Out of memory for a variable");
+	return fault.number ? ERR_REFUSED : 0;
 }

@@ -6,7 +6,8 @@
  * text. Bounds: RESULTS_MAX of a statement.
  *
  * A call in a branch of a statement without rows is deferred: the statement runs without its value,
- * and fails with RESULTS_NEEDED and the call's place if it takes that branch. */
+ * and if it takes that branch, fails with the SQLSTATE RESULTS_NEEDED. The error's number is the
+ * call's position in plan.deferred, from 1. */
 #ifndef DROVER_AGENT_PLANNER_ROUTINE_RESULTS_H
 #define DROVER_AGENT_PLANNER_ROUTINE_RESULTS_H
 
@@ -15,7 +16,8 @@
 #include "common/proto/value.h"
 
 #define RESULTS_MAX 64
-#define RESULTS_NEEDED "drover needs the result of the stored function at "
+#define RESULTS_DEFERRED_MAX 4096
+#define RESULTS_NEEDED "00000" /* success, which SIGNAL cannot raise */
 
 struct returned {
 	uint32_t at;

@@ -32,9 +32,8 @@ static struct my_type type_of(struct emit *m, const struct my_table *t, struct s
 	m->rc = m->rc ? m->rc : inner.rc;
 	bool string = my_type_text(type) || my_type_binary(type);
 	if (type.base <= MY_NULL || type.base == MY_JSON || (string && type.length > VARCHAR_MAX))
-		emit_fail(m, 1235, "42000",
-			  "This version of drover doesn't yet support 'keys on expressions' of "
-			  "this type or length; use CAST");
+		emit_unsupported(m, REASON_UNSUPPORTED_KEY,
+				 "'keys on expressions' of this type or length; use CAST");
 	if (string) {
 		type.base = my_type_text(type) ? MY_VARCHAR : MY_VARBINARY;
 	} else if (my_type_whole(type)) {

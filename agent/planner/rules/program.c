@@ -240,8 +240,9 @@ static void put_select(struct program *p, const struct ast *x)
 	}
 
 	m->scope = NULL;
-	emit_put(m, " ELSE 1 END)<2,'#1172/42000 Result consisted of more than one row') FROM ` "
-		    "into`)");
+	emit_put(m, " ELSE 1 END)<2,'" CONDITION(
+			    1172, "42000") "Result consisted of more than one row') FROM ` "
+					   "into`)");
 	program_step(p, at);
 }
 
@@ -262,8 +263,8 @@ const struct term *program_signal(struct emit *m, const struct ast *x)
 {
 	if (x->text.n != 5 || !(x->flags & AST_F_QUOTED))
 		refuse(m, "SIGNAL without an SQLSTATE");
-	return TERM(m, "my_fail('#'||%||'/'||%||' '||%)", item_of(m, x, "MYSQL_ERRNO", "1644"),
-		    term_text(m, x->text),
+	return TERM(m, "my_fail(" CONDITION_SQL("%", "%") "%)",
+		    item_of(m, x, "MYSQL_ERRNO", "1644"), term_text(m, x->text),
 		    item_of(m, x, "MESSAGE_TEXT", "'Unhandled user-defined exception condition'"));
 }
 
@@ -392,7 +393,8 @@ static void put_branches(struct program *p, const struct ast *x)
 	}
 
 	if (x->kind == AST_CASE && !ast_find(x, AST_ELSE))
-		set_to(p, open.number, "my_fail('#1339/20000 Case not found for CASE statement')");
+		set_to(p, open.number,
+		       "my_fail('" CONDITION(1339, "20000") "Case not found for CASE statement')");
 	p->guard = open.outer;
 }
 

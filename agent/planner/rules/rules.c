@@ -7,6 +7,7 @@
 #include "agent/planner/expr/variable.h"
 #include "agent/planner/rules/cascade.h"
 #include "common/mysql/session_notes.h"
+#include "common/sqlite/message.h"
 
 #include <stdio.h>
 
@@ -52,7 +53,7 @@ void rules_put_failure(struct emit *m, const struct my_check *check)
 {
 	size_t at = m->out->len;
 
-	emit_put(m, "CHECK constraint failed: ");
+	emit_put(m, SQLITE_SAYS_CHECK);
 	emit_slice(m, check->name);
 	emit_text(m, emit_take(m, at));
 }

@@ -113,9 +113,11 @@ void rules_put_correction(struct program *p)
 	put_mark(m, t, ",0,1); ");
 	put_update(m, t, p->row.values);
 	/* OR IGNORE has skipped the correction, and the row must not stay as it is. */
-	emit_put(m, " WHERE _rowid_=NEW._rowid_; SELECT RAISE(ABORT,'#1235/42000 A row cannot be "
-		    "ignored after a trigger or a generated column has made it violate a "
-		    "constraint') WHERE NOT changes(); SELECT ");
+	emit_put(m, " WHERE _rowid_=NEW._rowid_; SELECT RAISE(ABORT,'" CONDITION(
+			    1235, "42000") "A row cannot be "
+					   "ignored after a trigger or a generated column has made "
+					   "it violate a "
+					   "constraint') WHERE NOT changes(); SELECT ");
 	put_mark(m, t, ",0,NULL); ");
 }
 

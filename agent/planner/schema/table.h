@@ -14,7 +14,7 @@
  * means the same in every sql_mode: `a` + 1, concat('a','b').
  *
  * Everything lives in the memory that it was made in; slices may also point into the statement.
- * Errors are MySQL's: ERR_REFUSED with a text "#1060/42S21 Duplicate column name 'a'". Pure.
+ * Errors are MySQL's: see common/mysql/condition.h. Pure.
  */
 #ifndef DROVER_AGENT_PLANNER_SCHEMA_TABLE_H
 #define DROVER_AGENT_PLANNER_SCHEMA_TABLE_H

@@ -10,8 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define UNSUPPORTED "This version of drover doesn't yet support '"
-
 /* --- which rejected statements are tried --- */
 
 static bool is_query(const struct ast *x)
@@ -90,33 +88,26 @@ static bool omits_parent_key(const struct ast *x)
 	return false;
 }
 
-/* Does the planner's error begin so, after its number? Names may follow, and must not count. */
-static bool says(const char *error, const char *beginning)
-{
-	const char *text = strchr(error, ' ');
-
-	return text && slice_begins(slice_str(text + 1), beginning);
-}
-
 /* Of names and of the structure of queries. */
-static bool restricts_query(unsigned number, const char *text)
+static bool restricts_query(const struct err_detail *error)
 {
+	unsigned number = error->number;
+
 	return number == 1054 || number == 1060 || number == 1066 ||
-	       (number == 1253 && says(text, "COLLATION 'binary'")) ||
-	       (number == 1582 && strcasestr(text, "'count'"));
+	       (number == 1253 && strcmp(error->object, "binary") == 0) ||
+	       (number == 1582 && strcasecmp(error->object, "count") == 0);
 }
 
-static bool restricts_column(const struct ast *x, unsigned number, const char *text)
+static bool restricts_column(const struct ast *x, const struct err_detail *error)
 {
-	return number == 1074 || (number == 1239 && omits_parent_key(x)) ||
-	       (number == 1235 && says(text, UNSUPPORTED "generated columns") &&
-		has_known_calls(x));
+	return error->number == 1074 || (error->number == 1239 && omits_parent_key(x)) ||
+	       (error->reason == REASON_UNSUPPORTED_GENERATED && has_known_calls(x));
 }
 
-/* `text`: the planner's error, "#1054/42S22 Unknown column …". */
-static bool is_restriction(const struct ast *x, const char *text, const struct plan_context *c)
+static bool is_restriction(const struct ast *x, const struct err_detail *error,
+			   const struct plan_context *c)
 {
-	unsigned number = text[0] == '#' ? (unsigned)strtoul(text + 1, NULL, 10) : 0;
+	unsigned number = error->number;
 
 	switch (x->kind) {
 	case AST_INSERT:
@@ -125,32 +116,31 @@ static bool is_restriction(const struct ast *x, const char *text, const struct p
 		/* SQLite does not see a change when it is prepared, so it could not reject it. */
 		if (c->session->describes)
 			return number == 1054 && has_sqlite_name(x);
-		return restricts_query(number, text) ||
+		return restricts_query(error) ||
 		       (number == 1136 && !ast_find(x, AST_NAMES) && !ast_find(x, AST_ROWS));
 	case AST_CREATE_TABLE:
 		return !(x->flags & (AST_F_TEMPORARY | AST_F_OR_REPLACE)) &&
-		       (number == 1170 || number == 1071 || restricts_column(x, number, text) ||
+		       (number == 1170 || number == 1071 || restricts_column(x, error) ||
 			(number == 1075 && !ast_find(x, AST_KEY)) ||
 			(number == 1060 && ast_find(x, AST_SELECT)));
 	case AST_ALTER_TABLE:
 		return adds_one_column(x) && has_sqlite_rules(c, x->first) &&
-		       (number == 1235 || restricts_column(x, number, text));
+		       (number == 1235 || restricts_column(x, error));
 	case AST_CREATE_INDEX:
-		return number == 1060 ||
-		       (number == 1235 && says(text, UNSUPPORTED "keys on expressions'"));
+		return number == 1060 || error->reason == REASON_UNSUPPORTED_KEY;
 	case AST_CREATE_VIEW:
 		return number == 1060 || number == 1146;
 	case AST_CREATE_TRIGGER:
 		return has_known_calls(x) &&
 		       (has_call(x, "raise") || (number == 1054 && has_sqlite_name(x)) ||
-			(number == 1235 && says(text, UNSUPPORTED "functions that SQLite lacks")));
+			error->reason == REASON_UNSUPPORTED_IN_TRIGGER);
 	default:
-		return is_query(x) && restricts_query(number, text);
+		return is_query(x) && restricts_query(error);
 	}
 }
 
 /* The variables of routines and temporary tables are known to the planner only. */
-static bool may_try(struct slice sql, const struct plan_context *c, const char *error)
+static bool may_try(struct slice sql, const struct plan_context *c, const struct err_detail *error)
 {
 	struct parse_options o = {.version = LEXER_VERSION,
 				  .modes = sql_mode_of_parser(c->session->variables->modes)};
@@ -168,46 +158,45 @@ static bool may_try(struct slice sql, const struct plan_context *c, const char *
 	return may;
 }
 
-bool fallback_was_rejected(const struct plan *d, int status, struct slice message)
+bool fallback_was_rejected(const struct plan *d, const struct err *e)
 {
 	static const unsigned numbers[] = {1052, 1054, 1060, 1064, 1066, 1068, 1105,
 					   1111, 1136, 1146, 1222, 1241, 1305, 1582};
-	struct mysql_error error;
 
-	if (!d->refusal || status != ERR_SQL)
+	if (!d->refusal || e->code != ERR_SQL)
 		return false;
-	mysql_error_of(status, message, plan_statement(d, 0), d->database, &error);
+	struct err error = *e;
+	mysql_error_of(&error, d, d->database, NULL);
 	for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++)
-		if (numbers[i] == error.number)
+		if (numbers[i] == error.detail.number)
 			return true;
 	return false;
 }
 
-/* `error`: "#1054/42S22 Unknown column …". */
-static int warn(struct plan *d, const char *error, bool is_warning, struct err *e)
+static int warn(struct plan *d, const struct err *error, bool is_warning, struct err *e)
 {
 	struct plan_note *note = ast_allocate(&d->memory, sizeof *note);
 	char *text = ast_allocate(&d->memory, 2 * ERR_TEXT_MAX);
 
 	if (!note || !text)
 		return err_set(e, ERR_NOMEM, "no memory for the statement");
-	snprintf(text, 2 * ERR_TEXT_MAX, "Executed with SQLite's rules; by MySQL's it fails:%s",
-		 strchrnul(error, ' '));
+	snprintf(text, 2 * ERR_TEXT_MAX, "Executed with SQLite's rules; by MySQL's it fails: %s",
+		 error->text);
 	*note = (struct plan_note){.next = d->notes,
-				   .number = (unsigned)strtoul(error + 1, NULL, 10),
+				   .number = error->detail.number,
 				   .text = slice_str(text),
 				   .warning = is_warning};
 	d->notes = note;
 	return 1;
 }
 
-static int keep_refusal(struct plan *d, const char *error, struct err *e)
+static int keep_refusal(struct plan *d, const struct err *error, struct err *e)
 {
-	char *refusal = ast_allocate(&d->memory, ERR_TEXT_MAX);
+	struct err *refusal = ast_allocate(&d->memory, sizeof *refusal);
 
 	if (!refusal)
 		return err_set(e, ERR_NOMEM, "no memory for the statement");
-	snprintf(refusal, ERR_TEXT_MAX, "%s", error);
+	*refusal = *error;
 	d->refusal = refusal;
 	d->fleeting = true;
 	return warn(d, error, true, e);
@@ -266,9 +255,9 @@ static int translate(struct plan *d, struct lexer *l, const struct plan_context 
 		snprintf(d->database, sizeof d->database, "%s", r.database);
 		rc = PLAN_WAITS;
 	} else if (changed && r.ambiguous && r.is_mysql) {
-		rc = err_set(e, ERR_REFUSED,
-			     "#1052/23000 Several tables have an index of this name; say which one "
-			     "with DROP INDEX ... ON table");
+		rc = my_refuse(e, 1052, "23000",
+			       "Several tables have an index of this name; say which one "
+			       "with DROP INDEX ... ON table");
 	} else if (changed) {
 		rc = r.is_mysql ? plan_again(d, &r, c, e) : copy(d, &r, c, e);
 		d->fleeting |= r.is_mysql;
@@ -286,16 +275,18 @@ static int translate_uncovered(struct plan *d, struct lexer *l, const struct pla
 {
 	const struct variables *v = c->session->variables;
 	bool fleeting = d->fleeting;
-	struct err cause;
+	struct err cause = *e;
 
-	err_set(&cause, ERR_REFUSED, "%s%s", e->text[0] == '#' ? "" : "#1064/42000 ", e->text);
+	cause.code = ERR_REFUSED;
+	if (!cause.detail.number)
+		condition_set(&cause, 1064, "42000");
 	int rc = translate(d, l, c, e);
 	d->fleeting |= fleeting;
 	if (rc != 1 || !d->falls_back || v->modes & MODE_SQLITE)
 		return rc;
 	/* In a routine it is a note, so that it starts no handler for SQLWARNING. */
 	if (!v->defaults.mysql)
-		return warn(d, cause.text, !c->session->frame, e);
+		return warn(d, &cause, !c->session->frame, e);
 	plan_clear(d);
 	*e = cause;
 	return ERR_REFUSED;
@@ -307,11 +298,11 @@ int fallback_next(struct plan *d, struct lexer *l, const struct plan_context *c,
 	if (planned == PLAN_NOT)
 		return translate_uncovered(d, l, c, e);
 	if (planned != ERR_REFUSED || c->session->variables->defaults.mysql ||
-	    !may_try(slice_of(l->p, (size_t)(l->end - l->p)), c, e->text))
+	    !may_try(slice_of(l->p, (size_t)(l->end - l->p)), c, &e->detail))
 		return planned;
 	struct err ignored, refusal = *e;
 	uint64_t schema = d->schema;
 	int rc = translate(d, l, c, &ignored);
 	d->schema = schema; /* with newer definitions the planner may accept it */
-	return rc == 1 ? keep_refusal(d, refusal.text, e) : rc == PLAN_WAITS ? rc : planned;
+	return rc == 1 ? keep_refusal(d, &refusal, e) : rc == PLAN_WAITS ? rc : planned;
 }

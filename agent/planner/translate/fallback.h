@@ -23,6 +23,6 @@ int fallback_next(struct plan *d, struct lexer *l, const struct plan_context *c,
 		  struct err *e);
 
 /* Did SQLite fail to compile d, too? Then d->refusal is its error. */
-bool fallback_was_rejected(const struct plan *d, int status, struct slice message);
+bool fallback_was_rejected(const struct plan *d, const struct err *e);
 
 #endif

@@ -116,8 +116,8 @@ static void put_variable(struct copy *t)
 	t->d->fleeting = true;
 	if (variables_get(t->c->variables, t->tok.text, &v))
 		put_value(t, v);
-	else
-		fail(t, ERR_NOT_FOUND, "Unknown system variable", t->tok.text);
+	else if (fail(t, ERR_NOT_FOUND, "Unknown system variable", t->tok.text) == ERR_NOT_FOUND)
+		t->e->detail.reason = REASON_NO_VARIABLE;
 }
 
 /* --- functions --- */
@@ -442,6 +442,8 @@ int translate_next(struct plan *d, struct lexer *l, const struct plan_session *c
 		take(&t);
 	if (!t.rc && t.tok.kind == TOKEN_END)
 		return 0;
+	words_prepare();
+	d->verb = word_of(t.tok.text.p, t.tok.text.n);
 	bool is_command = take_command(&t);
 	d->falls_back = !is_command && !token_is(&t.tok, "KILL"); /* KILL SESSION */
 	if (!is_command && !take_transaction(&t))

@@ -5,7 +5,6 @@
 #include "agent/store/online/online.h"
 #include "agent/store/transaction/inspect.h"
 #include "common/clock.h"
-#include "common/proto/define.h"
 #include "common/thread.h"
 
 #include <stdio.h>
@@ -217,7 +216,9 @@ static void decide(struct preparation *p, const struct online_progress *own, boo
 	} else if (own->state == ONLINE_READY && !(others_work && is_patient(own))) {
 		submit(p, CHANGE_PREPARED);
 	} else if (now_ms + p->timeout_ms / 2 >= job->deadline_ms) {
-		job_fail(take_job(p), ERR_BUSY, DEFINITION_IN_PROGRESS " (%s)", text);
+		err_because(&e, ERR_BUSY, REASON_SCHEMA_CHANGE_RUNNING, NULL,
+			    "the schema change is in progress (%s)", text);
+		job_fail_err(take_job(p), &e);
 	}
 }
 

@@ -7,8 +7,9 @@
  * Those members execute the change when they apply it.
  *
  * No time limit applies. The deadline of this node's own clients is extended. Others get ERR_BUSY
- * with DEFINITION_IN_PROGRESS before theirs, and send the request again; so does a client whose
- * leader has changed. The preparation ends when the request is cancelled or no longer repeated.
+ * with REASON_SCHEMA_CHANGE_RUNNING before theirs, and send the request again; so does a client
+ * whose leader has changed. The preparation ends when the request is cancelled or no longer
+ * repeated.
  *
  * Threads: any.
  */

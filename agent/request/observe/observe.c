@@ -125,7 +125,7 @@ static int explain(struct job *job, const struct sql_request *q, system_read *re
 
 	buf_done(&sql);
 	/* Other messages may quote a literal. */
-	if (rc == ERR_SQL && !slice_begins(slice_str(e->text), "no such table"))
+	if (rc == ERR_SQL && e->detail.reason != REASON_NO_TABLE)
 		return err_set(e, rc, "the statement is not valid for the current schema");
 	return rc;
 }

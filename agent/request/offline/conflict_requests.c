@@ -196,7 +196,7 @@ static int add_rows(struct listing *l, const struct namespace_list_row *ns)
 	}
 	buf_done(&sql);
 	buf_done(&page);
-	return rc == ERR_SQL && slice_begins(slice_str(e.text), "no such table") ? 0 : rc;
+	return rc == ERR_SQL && e.detail.reason == REASON_NO_TABLE ? 0 : rc;
 }
 
 static json_t *list(struct service *svc, const struct system_asker *who, const char *query)

@@ -25,8 +25,7 @@ static void on_answer(void *ctx, const struct sql_answer *a)
 	s->outcome.code = 0;
 	sql_result_cursor_init(&cursor, a);
 	if (a->status) {
-		err_set(&s->outcome, a->status, "%.*s", (int)a->message.n,
-			a->message.n ? (const char *)a->message.p : "");
+		sql_answer_error(a, &s->outcome);
 	} else if (sql_result_next(&cursor, &result) != 1 || result.kind != SQL_DONE) {
 		err_set(&s->outcome, ERR_PROTOCOL, "the leader's response is malformed");
 	} else {

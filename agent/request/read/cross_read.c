@@ -7,6 +7,7 @@
 #include "agent/store/transaction/attached.h"
 #include "agent/store/transaction/frozen.h"
 #include "agent/stream/own_filters.h"
+#include "common/mysql/condition.h"
 
 #include <string.h>
 
@@ -21,17 +22,17 @@ static int resolve(const struct job *job, struct attached *a, struct err *e)
 		if (job->sql.step != SQL_STEP_NONE && !a->sources[i].client)
 			return err_set(e, ERR_PROTOCOL, "the SQL request names no snapshot");
 		if (!local_namespace(job->service, name, &a->ns[i], &group))
-			return err_set(e, ERR_NOT_FOUND, "no namespace '%.*s'", NAME(name));
+			return namespace_list_missing(name, e);
 		if (!(local_privileges(job->service, job_user(job), name, job_role(job)) &
 		      PRIVILEGE_SELECT))
-			return err_set(e, ERR_REFUSED,
-				       "#1142/42000 SELECT command denied to user '%s' for "
-				       "database '%.*s'",
-				       job_user(job), NAME(name));
+			return my_refuse(e, 1142, "42000",
+					 "SELECT command denied to user '%s' for "
+					 "database '%.*s'",
+					 job_user(job), NAME(name));
 		if (group != job->group)
-			return err_set(
-				e, ERR_REFUSED,
-				"#1235/42000 This version of drover doesn't yet support 'one query "
+			return my_refuse(
+				e, 1235, "42000",
+				"This version of drover doesn't yet support 'one query "
 				"on databases of different shards' (%.*s and %.*s); query them "
 				"separately, or keep the tables in one database",
 				NAME(job->sql.namespace), NAME(name));

@@ -29,23 +29,25 @@ json_t *comparison_result_get(struct service *svc)
 	return result;
 }
 
-static void put_ended(struct job *job, int status, const char *text)
+static void put_failed(struct job *job, const struct err *e)
 {
-	if (status)
-		log_warn("store", "cannot store the result of the comparison: %s", text);
+	log_warn("store", "cannot store the result of the comparison: %s", e->text);
 	job_free(job);
 }
 
 static void put_executed(struct job *job, uint64_t index)
 {
 	(void)index;
-	put_ended(job, job->request.status, job->request.err.text);
+	if (job->request.status)
+		put_failed(job, &job->request.err);
+	else
+		job_free(job);
 }
 
 void comparison_result_put(struct service *svc, json_t *take_result)
 {
 	static const struct job_ports ports = {
-		.reply_sql = put_executed, .fail = put_ended, .fail_not_leader = job_free};
+		.reply_sql = put_executed, .fail = put_failed, .fail_not_leader = job_free};
 	const struct sql_request head = {.mode = SQL_WRITE, .level = SQL_LINEARIZABLE};
 	char *text = json_dumps(take_result, JSON_COMPACT);
 	struct job *job =
@@ -61,7 +63,7 @@ void comparison_result_put(struct service *svc, json_t *take_result)
 		if (buf_ok(&job->own) && sql_request_decode(buf_slice(&job->own), &job->sql))
 			shard_submit(svc->shards->of[META_GROUP], job);
 		else
-			put_ended(job, ERR_NOMEM, "out of memory");
+			job_fail(job, ERR_NOMEM, "out of memory");
 	}
 	free(text);
 	json_decref(take_result);

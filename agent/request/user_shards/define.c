@@ -23,7 +23,7 @@ static void define_free(struct define *d)
 
 static void fail(struct define *d, const struct err *e)
 {
-	job_fail_finally(d->job, e->code, e->text);
+	job_fail_finally_err(d->job, e);
 	define_free(d);
 }
 

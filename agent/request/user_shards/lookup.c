@@ -44,17 +44,15 @@ void lookup_send(struct lookup *l, const struct sql_request *head, struct slice 
 int lookup_take(struct lookup *l, int status, struct slice body, struct sql_result *ret_rows,
 		uint64_t *ret_index, struct err *e)
 {
-	struct sql_answer a = {.status = status, .message = body};
 	struct sql_result_cursor cursor;
 
 	buf_clear(&l->answer);
 	buf_append(&l->answer, body.p, body.n);
 	if (!buf_ok(&l->answer))
 		return err_set(e, ERR_NOMEM, "no memory for a response");
-	if (status == 0 && !sql_answer_decode(buf_slice(&l->answer), &a))
-		return err_set(e, ERR_PROTOCOL, "a response is malformed");
+	struct sql_answer a = sql_answer_of(status, buf_slice(&l->answer));
 	if (a.status)
-		return err_set(e, a.status, "%.*s", (int)a.message.n, (const char *)a.message.p);
+		return sql_answer_error(&a, e);
 	sql_result_cursor_init(&cursor, &a);
 	if (sql_result_next(&cursor, ret_rows) != 1)
 		return err_set(e, ERR_PROTOCOL, "a response has no result");

@@ -35,7 +35,7 @@ static struct job *route_free(struct route *r)
 
 static void refuse(struct route *r, const struct err *e)
 {
-	job_fail_finally(route_free(r), e->code, e->text);
+	job_fail_finally_err(route_free(r), e);
 }
 
 static void route_as_usual(struct job *job)

@@ -9,6 +9,7 @@
 #include "agent/store/functions/zones.h"
 #include "agent/store/online/request.h"
 #include "agent/store/transaction/claims.h"
+#include "common/mysql/condition.h"
 #include "common/mysql/zone_notes.h"
 #include "common/proto/define.h"
 #include "common/sql_token.h"
@@ -28,8 +29,8 @@ int define_begin(struct run *run, struct err *e)
 		return err_set(e, ERR_UNSUPPORTED,
 			       "schema changes cannot be part of a larger transaction");
 	if (run->ns->schema.files)
-		return err_set(e, ERR_REFUSED,
-			       "this namespace is a file system: its tables cannot be changed");
+		return err_because(e, ERR_REFUSED, REASON_FILE_SYSTEM, NULL,
+				   "this namespace is a file system: its tables cannot be changed");
 	sqlite3_db_config(db, SQLITE_DBCONFIG_ENABLE_FKEY, 0, NULL);
 	sqlite3_db_config(db, SQLITE_DBCONFIG_ENABLE_TRIGGER, 0, NULL);
 	sqlite3_db_config(db, SQLITE_DBCONFIG_LEGACY_ALTER_TABLE, 1, NULL);
@@ -146,7 +147,11 @@ int define_check_references(struct run *run, sqlite3_stmt *pragma, struct err *e
 		return rc == SQLITE_DONE ? 0 : connection_error(run->c, e);
 	const char *table = (const char *)sqlite3_column_text(pragma, 0);
 	int found = table ? references_have_orphan(&run->ns->schema, table, e) : 1;
-	return found == 1 ? err_set(e, ERR_SQL, DEFINE_ORPHAN_ERROR) : found;
+	if (found != 1)
+		return found;
+	err_set(e, ERR_SQL, "Cannot add or update a child row: a foreign key constraint fails");
+	condition_set(e, 1452, "23000");
+	return ERR_SQL;
 }
 
 static int read_rows(struct run *run, struct statement *st, struct err *e)

@@ -214,9 +214,9 @@ static int check_required(struct connection *c, const char *table, const char *n
 		       : err_set(e, ERR_NOMEM, "no memory to check a schema change");
 
 	sqlite3_free(sql);
-	return code || !found
-		       ? code
-		       : err_set(e, ERR_SQL, "NOT NULL constraint failed: %s.%s", table, name);
+	return code || !found ? code
+			      : err_because(e, ERR_SQL, REASON_NOT_NULL, name,
+					    "NOT NULL constraint failed: %s.%s", table, name);
 }
 
 static void append_default(sqlite3_str *sql, const char *table, const struct column *old)
@@ -403,7 +403,8 @@ int replace_index_name(struct connection *c, struct slice text, struct replaceme
 	if (!code)
 		code = own_sql_step(c, stmt, e);
 	if (code == 1 && sqlite3_column_int(stmt, 2)) {
-		code = err_set(e, ERR_SQL, "index %s already exists", new);
+		code = err_because(e, ERR_SQL, REASON_INDEX_EXISTS, new, "index %s already exists",
+				   new);
 	} else if (code == 1) {
 		r->table = strdup((const char *)sqlite3_column_text(stmt, 0));
 		r->sql = rename_statement(r->table, (const char *)sqlite3_column_text(stmt, 1), old,

@@ -19,9 +19,6 @@
 #define DEFINE_REPLACE "UPDATE sqlite_schema SET sql = "
 #define DEFINE_REPLACE_WHERE " WHERE type = 'table' AND name = "
 
-#define DEFINE_ORPHAN_ERROR \
-	"#1452/23000 Cannot add or update a child row: a foreign key constraint fails"
-
 bool define_replaces(struct slice text);
 bool define_keeps_defaults(struct slice text); /* it ends with DEFINITION_SAME_DEFAULTS */
 

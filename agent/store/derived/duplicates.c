@@ -93,8 +93,9 @@ static int look_up(struct connection *c, struct rd *noted, struct err *e)
 	c->internal = true;
 	int code = own_sql_step(c, t->duplicates, e);
 	if (code == 1)
-		code = err_set(e, ERR_SQL, "UNIQUE constraint failed: index '%s'",
-			       sqlite3_column_text(t->duplicates, 0));
+		code = err_because(e, ERR_SQL, REASON_DUPLICATE, NULL,
+				   "UNIQUE constraint failed: index '%s'",
+				   sqlite3_column_text(t->duplicates, 0));
 	sqlite3_reset(t->duplicates);
 	c->internal = internal;
 	return code;

@@ -308,7 +308,7 @@ static int set_deferral(struct foreign *f, bool on, struct err *e)
 static int violation(struct foreign *f, struct err *e)
 {
 	f->run->refusal = SQLITE_CONSTRAINT_FOREIGNKEY;
-	return err_set(e, ERR_SQL, "FOREIGN KEY constraint failed");
+	return err_because(e, ERR_SQL, REASON_FOREIGN_KEY, NULL, "FOREIGN KEY constraint failed");
 }
 
 static struct note next_note(struct rd *r, struct rd *ret_values)

@@ -1,6 +1,8 @@
 #include "agent/store/functions/argument.h"
 
+#include "agent/store/sqlite/errors.h"
 #include "common/allowance.h"
+#include "common/mysql/condition.h"
 #include <malloc.h>
 #include <math.h>
 #include <stdlib.h>
@@ -323,9 +325,38 @@ void result_exact(sqlite3_context *c, const struct decimal *d, unsigned scale)
 void result_double(sqlite3_context *c, double v)
 {
 	if (!isfinite(v)) {
-		sqlite3_result_error(c, "DOUBLE value is out of range", -1);
+		result_fail(c, REASON_DOUBLE_RANGE, "DOUBLE value is out of range");
 		return;
 	}
 	sqlite3_result_double(c, v);
 	sqlite3_result_subtype(c, SUBTYPE_DOUBLE);
+}
+
+void result_error(sqlite3_context *c, unsigned number, const char *state, const char *fmt, ...)
+{
+	struct err e;
+	va_list ap;
+
+	va_start(ap, fmt);
+	err_vset(&e, ERR_SQL, fmt, ap);
+	va_end(ap);
+	condition_set(&e, number, state);
+	errors_raise(c, &e);
+}
+
+void result_fail(sqlite3_context *c, enum reason reason, const char *text)
+{
+	struct err e;
+
+	err_because(&e, ERR_SQL, reason, NULL, "%s", text);
+	errors_raise(c, &e);
+}
+
+void result_wrong_arguments(sqlite3_context *c, const char *function)
+{
+	struct err e;
+
+	err_because(&e, ERR_SQL, REASON_ARGUMENT_COUNT, function,
+		    "wrong number of arguments to function %s", function);
+	errors_raise(c, &e);
 }

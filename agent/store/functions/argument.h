@@ -11,6 +11,7 @@
 #define DROVER_AGENT_STORE_FUNCTIONS_ARGUMENT_H
 
 #include "common/buf.h"
+#include "common/err.h"
 #include "common/mysql/decimal.h"
 #include "common/mysql/moment.h"
 #include "common/mysql/number.h"
@@ -66,5 +67,12 @@ void result_exact(sqlite3_context *c, const struct decimal *d, unsigned scale);
 void result_unsigned(sqlite3_context *c, uint64_t v);
 /* An error if it is not finite. */
 void result_double(sqlite3_context *c, double v);
+
+/* Fails the function with one of MySQL's errors. */
+void result_error(sqlite3_context *c, unsigned number, const char *state, const char *fmt, ...)
+	__attribute__((format(printf, 4, 5)));
+/* The same with a reason. */
+void result_fail(sqlite3_context *c, enum reason reason, const char *text);
+void result_wrong_arguments(sqlite3_context *c, const char *function);
 
 #endif

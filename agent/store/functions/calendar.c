@@ -53,8 +53,8 @@ static void date_add(sqlite3_context *c, int n, sqlite3_value **values)
 	int digits = m.digits;
 	if (!interval_add(&m, &by, &m)) {
 		if (n > 3)
-			sqlite3_result_error(
-				c, "#1441/22008 Datetime function: datetime field overflow", -1);
+			result_error(c, 1441, "22008",
+				     "Datetime function: datetime field overflow");
 		return;
 	}
 	if (by.fraction && strcasecmp(unit, "SECOND") == 0 && digits_of(values[1]) > digits)
@@ -301,17 +301,16 @@ static void from_unixtime(sqlite3_context *c, int n, sqlite3_value **values)
 /* Returns NULL for an unknown zone, and fails the statement where that is an error. */
 static const struct zone *zone_of(sqlite3_context *c, sqlite3_value *v, bool *ret_failed)
 {
-	char room[NUMBER_TEXT_MAX], text[ZONE_NAME_MAX + 128];
+	char room[NUMBER_TEXT_MAX];
 	struct slice name = argument_text(v, room);
 	const struct zone *z = zones_find(name);
 
 	if (z || zones_mode() == ZONES_APPLY ||
 	    (zones_mode() == ZONES_READ && !sqlite3_user_data(c)))
 		return z;
-	sqlite3_snprintf(sizeof text, text, "#1298/HY000 Unknown or incorrect time zone: '%.*s'",
-			 (int)(name.n < ZONE_NAME_MAX ? name.n : ZONE_NAME_MAX),
-			 name.n ? (const char *)name.p : "");
-	sqlite3_result_error(c, text, -1);
+	result_error(c, 1298, "HY000", "Unknown or incorrect time zone: '%.*s'",
+		     (int)(name.n < ZONE_NAME_MAX ? name.n : ZONE_NAME_MAX),
+		     name.n ? (const char *)name.p : "");
 	*ret_failed = true;
 	return NULL;
 }

@@ -27,14 +27,12 @@ static bool refused(sqlite3_context *c, bool refuses, struct slice text, const c
 		    size_t used)
 {
 	int shown = (int)(text.n < SHOWN_MAX ? text.n : SHOWN_MAX);
-	char error[SHOWN_MAX + 80];
 
 	if (used > 0 && used + blanks_at(text, used) >= text.n)
 		return false;
 	if (refuses) {
-		snprintf(error, sizeof error, "#1292/22007 Truncated incorrect %s value: '%.*s'",
-			 kind, shown, (const char *)text.p);
-		sqlite3_result_error(c, error, -1);
+		result_error(c, 1292, "22007", "Truncated incorrect %s value: '%.*s'", kind, shown,
+			     (const char *)text.p);
 	} else {
 		warned_add(1292, "Truncated incorrect %s value: '%.*s'", kind, shown, text.p);
 	}
@@ -302,8 +300,7 @@ static void cast_decimal(sqlite3_context *c, int n, sqlite3_value **values)
 	size.negative = false;
 	capped = capped || decimal_compare(&size, &most) > 0;
 	if (capped && n > 3) {
-		sqlite3_result_error(c, "#1264/22003 Out of range value for column 'cast' at row 1",
-				     -1);
+		result_error(c, 1264, "22003", "Out of range value for column 'cast' at row 1");
 		return;
 	}
 	if (capped) {

@@ -8,7 +8,7 @@
 static void dumped(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	int type = sqlite3_value_type(values[0]);
-	char room[NUMBER_TEXT_MAX], message[ERR_TEXT_MAX];
+	char room[NUMBER_TEXT_MAX];
 	struct value v = type == SQLITE_NULL   ? value_null()
 			 : type == SQLITE_TEXT ? value_text(argument_text(values[0], room))
 			 : type == SQLITE_BLOB ? value_blob(argument_text(values[0], room))
@@ -20,11 +20,10 @@ static void dumped(sqlite3_context *c, int n, sqlite3_value **values)
 		return;
 	}
 	struct slice column = argument_text(values[2], room);
-	snprintf(message, sizeof message,
-		 "#1235/42000 Column '%.*s' mixes numbers, text or blobs that a dump cannot tell "
-		 "apart; give its values one type, or use drover backup",
-		 (int)(column.n < 64 ? column.n : 64), (const char *)column.p);
-	sqlite3_result_error(c, message, -1);
+	result_error(c, 1235, "42000",
+		     "Column '%.*s' mixes numbers, text or blobs that a dump cannot tell "
+		     "apart; give its values one type, or use drover backup",
+		     (int)(column.n < 64 ? column.n : 64), (const char *)column.p);
 }
 
 int functions_register_dumped(sqlite3 *db, struct err *e)

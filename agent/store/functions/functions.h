@@ -81,7 +81,8 @@ int functions_register_dumped(sqlite3 *db, struct err *e);
 /* my_keep(list, rowid) is true and remembers the row for a later statement of
  * the request, where my_kept(list) is '[1,2]', once. my_keep(list) forgets what
  * a failed request has left, and is NULL. There are eight lists.
- * my_fail(text) ends the statement with that error. */
+ * my_fail(literal) ends the statement with that error (common/mysql/condition.h), and
+ * precondition_failed() with REASON_PRECONDITION. */
 int functions_register_keep(sqlite3 *db, struct err *e);
 /* my_number(row, table): the next number of an AUTOINCREMENT table for the row, from 1, of an
  * INSERT … VALUES. A row that was ignored, or changed another one, leaves its number to the next.

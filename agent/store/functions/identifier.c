@@ -54,12 +54,9 @@ static void result_uuid(sqlite3_context *c, const uint8_t *bytes)
 
 static void refuse(sqlite3_context *c, struct slice text, const char *function)
 {
-	char message[SHOWN_MAX + 80];
-
-	snprintf(message, sizeof message,
-		 "#1411/HY000 Incorrect string value: '%.*s' for function %s",
-		 (int)(text.n < SHOWN_MAX ? text.n : SHOWN_MAX), (const char *)text.p, function);
-	sqlite3_result_error(c, message, -1);
+	result_error(c, 1411, "HY000", "Incorrect string value: '%.*s' for function %s",
+		     (int)(text.n < SHOWN_MAX ? text.n : SHOWN_MAX), (const char *)text.p,
+		     function);
 }
 
 /* my_uuid_to_bin(text[, swaps]) */

@@ -57,7 +57,13 @@ static void kept(sqlite3_context *c, int n, sqlite3_value **values)
 	buf_init(list, LIST_BYTES_MAX);
 }
 
-/* my_fail(text) ends the statement with that error. */
+static void fail_precondition(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	(void)n, (void)values;
+	result_fail(c, REASON_PRECONDITION, "a precondition of the statement does not hold");
+}
+
+/* my_fail(condition literal) ends the statement with that error. */
 static void fail(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	char room[NUMBER_TEXT_MAX];
@@ -86,6 +92,8 @@ int functions_register_keep(sqlite3 *db, struct err *e)
 	    sqlite3_create_function_v2(db, "my_keep", 1, flags, k, keep, NULL, NULL, kept_free) ||
 	    sqlite3_create_function_v2(db, "my_keep", 2, flags, k, keep, NULL, NULL, NULL) ||
 	    sqlite3_create_function_v2(db, "my_fail", 1, flags, NULL, fail, NULL, NULL, NULL) ||
+	    sqlite3_create_function(db, "precondition_failed", 0, SQLITE_UTF8 | SQLITE_DIRECTONLY,
+				    NULL, fail_precondition, NULL, NULL) ||
 	    sqlite3_create_collation(db, "my_equal", SQLITE_UTF8, NULL, equal) ||
 	    sqlite3_create_function_v2(db, "my_kept", 1, flags, k, kept, NULL, NULL, NULL))
 		return err_set(e, ERR_NOMEM, "no memory for SQL functions");

@@ -35,7 +35,7 @@ static void field(sqlite3_context *c, int n, sqlite3_value **values)
 	if (many_spread(c, n, values, field))
 		return;
 	if (n < 2) {
-		sqlite3_result_error(c, "wrong number of arguments to function field", -1);
+		result_wrong_arguments(c, "field");
 		return;
 	}
 	for (int i = 0; i < n; i++)
@@ -193,8 +193,7 @@ static void format(sqlite3_context *c, int n, sqlite3_value **values)
 	    !decimal_read_capped(argument_text(values[0], room), &d, &capped))
 		d = decimal_of_int(0);
 	if (capped) {
-		sqlite3_result_error(c, "#1690/22003 FORMAT takes numbers of at most 65 digits",
-				     -1);
+		result_error(c, 1690, "22003", "FORMAT takes numbers of at most 65 digits");
 		return;
 	}
 	int64_t digits = argument_int(values[1]);

@@ -13,8 +13,8 @@ static void match(sqlite3_context *c, int n, sqlite3_value **values)
 	size_t texts_n = 0;
 
 	if (n < 3 || n > TEXTS_MAX + 2) {
-		sqlite3_result_error(
-			c, "#1191/HY000 Can't find FULLTEXT index matching the column list", -1);
+		result_error(c, 1191, "HY000",
+			     "Can't find FULLTEXT index matching the column list");
 		return;
 	}
 	for (int i = 2; i < n; i++)

@@ -74,7 +74,7 @@ static void logarithm(sqlite3_context *c, int n, sqlite3_value **values)
 static void positive(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	if (!argument_any_null(n, values) && argument_double(values[0]) <= 0)
-		sqlite3_result_error(c, "#3020/2201E Invalid argument for logarithm", -1);
+		result_error(c, 3020, "2201E", "Invalid argument for logarithm");
 	else
 		sqlite3_result_value(c, values[0]);
 }
@@ -174,10 +174,8 @@ static void bytewise(sqlite3_context *c, int n, sqlite3_value **values)
 	struct slice b =
 		shifts || sign == '~' || sign == '#' ? a : argument_text(values[2], rooms[2]);
 	if (a.n != b.n) {
-		sqlite3_result_error(
-			c,
-			"#3513/HY000 Binary operands of bitwise operators must be of equal length",
-			-1);
+		result_error(c, 3513, "HY000",
+			     "Binary operands of bitwise operators must be of equal length");
 		return;
 	}
 

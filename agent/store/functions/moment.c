@@ -331,10 +331,9 @@ static void format(sqlite3_context *c, int n, sqlite3_value **values)
 		return;
 	const char *locale = n > 2 ? (const char *)sqlite3_value_text(values[2]) : NULL;
 	if (locale && strncasecmp(locale, "en_", strlen("en_")) != 0) {
-		sqlite3_result_error(c,
-				     "#1235/42000 This version of drover doesn't yet support "
-				     "'dates in other languages than English'",
-				     -1);
+		result_error(c, 1235, "42000",
+			     "This version of drover doesn't yet support "
+			     "'dates in other languages than English'");
 		return;
 	}
 	struct slice text = argument_text(values[1], room);
@@ -348,7 +347,7 @@ static void format(sqlite3_context *c, int n, sqlite3_value **values)
 /* my_to_char(x, format) */
 static void to_char(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	char room[NUMBER_TEXT_MAX], message[SHOWN_MAX];
+	char room[NUMBER_TEXT_MAX];
 	struct moment m;
 	struct buf b;
 
@@ -363,20 +362,16 @@ static void to_char(sqlite3_context *c, int n, sqlite3_value **values)
 	}
 	buf_done(&b);
 	struct slice rest = text_left(slice_of(text.p + good, text.n - good), 8, false);
-	snprintf(message, sizeof message,
-		 "#3047/HY000 Invalid argument error: date format not recognized at %.*s in "
-		 "function to_char.",
-		 (int)rest.n, (const char *)rest.p);
-	sqlite3_result_error(c, message, -1);
+	result_error(c, 3047, "HY000",
+		     "Invalid argument error: date format not recognized at %.*s in "
+		     "function to_char.",
+		     (int)rest.n, (const char *)rest.p);
 }
 
-static void refuse(sqlite3_context *c, const char *error, struct slice text, const char *behind)
+static void refuse(sqlite3_context *c, struct slice text)
 {
-	char message[SHOWN_MAX + 80];
-
-	snprintf(message, sizeof message, "%s Incorrect datetime value: '%.*s'%s", error,
-		 (int)(text.n < SHOWN_MAX ? text.n : SHOWN_MAX), (const char *)text.p, behind);
-	sqlite3_result_error(c, message, -1);
+	result_error(c, 1292, "22007", "Incorrect datetime value: '%.*s'",
+		     (int)(text.n < SHOWN_MAX ? text.n : SHOWN_MAX), (const char *)text.p);
 }
 
 /* my_sure_date(x): x, but a text must be a date */
@@ -387,7 +382,7 @@ static void sure(sqlite3_context *c, int n, sqlite3_value **values)
 
 	(void)n;
 	if (sqlite3_value_type(values[0]) == SQLITE_TEXT && !argument_date(values[0], &m))
-		refuse(c, "#1292/22007", argument_text(values[0], room), "");
+		refuse(c, argument_text(values[0], room));
 	else
 		sqlite3_result_value(c, values[0]);
 }
@@ -400,8 +395,7 @@ static void uncut(sqlite3_context *c, int n, sqlite3_value **values)
 	(void)n;
 	if (argument_time(values[0], &m) && m.hour == MOMENT_HOURS_MAX && m.minute == 59 &&
 	    m.second == 59)
-		sqlite3_result_error(c, "#1292/22007 Truncated incorrect time value: out of range",
-				     -1);
+		result_error(c, 1292, "22007", "Truncated incorrect time value: out of range");
 	else
 		sqlite3_result_value(c, values[0]);
 }
@@ -419,7 +413,7 @@ static void nonzero(sqlite3_context *c, int n, sqlite3_value **values)
 	      (m.year || m.month || m.day ? STORED_NO_ZERO_IN_DATE : STORED_NO_ZERO_DATE)))
 		sqlite3_result_value(c, values[0]);
 	else if (n > 2)
-		refuse(c, "#1292/22007", argument_text(values[0], room), "");
+		refuse(c, argument_text(values[0], room));
 }
 
 /* my_str_to_date(x, format[, refuses]) */
@@ -434,7 +428,9 @@ static void str_to_date(sqlite3_context *c, int n, sqlite3_value **values)
 	if (moment_scan(text, argument_text(values[1], other), &m))
 		result_moment(c, &m);
 	else if (n > 2)
-		refuse(c, "#1411/HY000", text, " for function str_to_date");
+		result_error(c, 1411, "HY000",
+			     "Incorrect datetime value: '%.*s' for function str_to_date",
+			     (int)(text.n < SHOWN_MAX ? text.n : SHOWN_MAX), (const char *)text.p);
 }
 
 /* my_get_format('DATE', 'EUR') */

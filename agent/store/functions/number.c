@@ -13,11 +13,8 @@
 /* `what` tells the result's type and the expression: "s`a` + 1" has a sign, "u`a` + 1" none. */
 static void out_of_range(sqlite3_context *c, const char *what)
 {
-	char text[ERR_TEXT_MAX];
-
-	snprintf(text, sizeof text, "#1690/22003 BIGINT%s value is out of range in '%s'",
-		 *what == 'u' ? " UNSIGNED" : "", *what ? what + 1 : "");
-	sqlite3_result_error(c, text, -1);
+	result_error(c, 1690, "22003", "BIGINT%s value is out of range in '%s'",
+		     *what == 'u' ? " UNSIGNED" : "", *what ? what + 1 : "");
 }
 
 static void result_whole(sqlite3_context *c, __int128 v, bool over, const char *what)
@@ -139,7 +136,7 @@ static bool divides(sqlite3_context *c, int n, sqlite3_value **values)
 	if (argument_any_null(n, values))
 		return false;
 	if (subtype == SUBTYPE_ZERO_FAILS)
-		sqlite3_result_error(c, "#1365/22012 Division by 0", -1);
+		result_error(c, 1365, "22012", "Division by 0");
 	else if (subtype == SUBTYPE_ZERO_WARNS)
 		warned_add(1365, "Division by 0");
 	return argument_double(values[1]) != 0;

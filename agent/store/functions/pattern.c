@@ -20,7 +20,7 @@ static void like(sqlite3_context *c, int n, sqlite3_value **values)
 		if (sign.n == 0)
 			escape = 0;
 		else if (utf8_next(sign, &escape) != sign.n) {
-			sqlite3_result_error(c, "Incorrect arguments to ESCAPE", -1);
+			result_fail(c, REASON_ESCAPE, "Incorrect arguments to ESCAPE");
 			return;
 		}
 	}
@@ -49,7 +49,7 @@ static struct pattern *pattern_of(sqlite3_context *c, sqlite3_value **values, in
 	if (p)
 		return p;
 	if (pattern_new(&p, argument_text(values[at], room), fold, &e)) {
-		sqlite3_result_error(c, e.text, -1);
+		result_fail(c, e.code == ERR_NOMEM ? REASON_NONE : REASON_REGEX, e.text);
 		return NULL;
 	}
 	sqlite3_set_auxdata(c, at, p, free_pattern);
@@ -62,7 +62,7 @@ static struct pattern *pattern_of(sqlite3_context *c, sqlite3_value **values, in
 
 static void took_too_long(sqlite3_context *c)
 {
-	sqlite3_result_error(c, "Regex error 'match limit exceeded'", -1);
+	result_fail(c, REASON_REGEX, "Regex error 'match limit exceeded'");
 }
 
 /* my_regexp(text, pattern, fold) */
@@ -103,7 +103,8 @@ static bool search_begin(sqlite3_context *c, int n, sqlite3_value **values, int 
 	int64_t first = n > place ? argument_int(values[place]) : 1;
 	s->text = argument_text(values[0], s->room);
 	if (first < 1 || (first > 1 && first - 1 > text_length(s->text, binary))) {
-		sqlite3_result_error(c, "Index out of bounds in regular expression search.", -1);
+		result_fail(c, REASON_REGEX_POSITION,
+			    "Index out of bounds in regular expression search.");
 		return false;
 	}
 	s->from = text_left(s->text, first - 1, binary).n;

@@ -4,6 +4,7 @@
 #include "agent/store/functions/functions.h"
 #include "agent/store/functions/local.h"
 #include "agent/store/sqlite/connection.h"
+#include "common/sqlite/message.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -19,7 +20,7 @@ static _Thread_local struct {
 	bool skipped;
 	struct {
 		unsigned number;
-		char text[ERR_TEXT_MAX];
+		struct err_detail error; /* its object is a prefix */
 	} ignored[IGNORED_MAX];
 	int ignored_n;
 	uint64_t began_us;
@@ -71,10 +72,11 @@ int queue_counted(void)
 	return queue.counted;
 }
 
-unsigned queue_ignored(const char *error)
+unsigned queue_ignored(const struct err_detail *error)
 {
 	for (int i = 0; i < queue.ignored_n; i++)
-		if (strncmp(error, queue.ignored[i].text, strlen(queue.ignored[i].text)) == 0)
+		if (error->reason && error->reason == queue.ignored[i].error.reason &&
+		    slice_begins(slice_str(error->object), queue.ignored[i].error.object))
 			return queue.ignored[i].number;
 	return 0;
 }
@@ -156,8 +158,8 @@ static void counted(sqlite3_context *c, int n, sqlite3_value **values)
 	queue.ignored_n = 0;
 	for (int i = 1; i + 1 < n && queue.ignored_n < IGNORED_MAX; i += 2, queue.ignored_n++) {
 		queue.ignored[queue.ignored_n].number = (unsigned)sqlite3_value_int(values[i]);
-		sqlite3_snprintf(ERR_TEXT_MAX, queue.ignored[queue.ignored_n].text, "%s",
-				 sqlite3_value_text(values[i + 1]));
+		const char *message = (const char *)sqlite3_value_text(values[i + 1]);
+		sqlite_message_read(message ? message : "", &queue.ignored[queue.ignored_n].error);
 	}
 	sqlite3_result_int(c, 1);
 }

@@ -8,7 +8,7 @@
  *   my_skip()              the statements after this one do not run for this row
  *   my_counted(n [, number, text]…)
  *                          The statement is the client's and not a trigger's, and a row that it
- *                          updates counts n times. An error that begins with one of the texts only
+ *                          updates counts n times. An error like one of SQLite's messages only
  *                          undoes this statement, gives that warning and skips the row.
  * my_counted is true; the others, but for my_queued, are NULL.
  *
@@ -37,7 +37,7 @@ void queue_forget_counted(void);
 /* my_counted's n, or 0 if the statement has not called it. */
 int queue_counted(void);
 /* The number of the warning that stands for this error, or 0. */
-unsigned queue_ignored(const char *error);
+unsigned queue_ignored(const struct err_detail *error);
 /* Frees the queue. Call it after the script, and at the end of every request. */
 void queue_end(void);
 

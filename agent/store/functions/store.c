@@ -2,6 +2,7 @@
 #include "agent/store/functions/argument.h"
 #include "agent/store/functions/functions.h"
 #include "agent/store/functions/warned.h"
+#include "agent/store/sqlite/errors.h"
 #include "common/err.h"
 #include "common/mysql/stored.h"
 
@@ -141,9 +142,10 @@ static void convert(sqlite3_context *c, struct target *t, sqlite3_value **values
 		fault.number = 0;
 	}
 	if (fault.number && refuses) {
-		stored_message(fault, in, argument_text(values[2], room_of_name),
-			       row ? row : t->rows, message, sizeof message);
-		sqlite3_result_error(c, message, -1);
+		struct err e;
+		stored_error(fault, in, argument_text(values[2], room_of_name), row ? row : t->rows,
+			     &e);
+		errors_raise(c, &e);
 	} else if (!buf_ok(&room) || !buf_ok(&shown)) {
 		sqlite3_result_error_toobig(c);
 	} else {

@@ -45,7 +45,7 @@ static void concat(sqlite3_context *c, int n, sqlite3_value **values)
 	if (many_spread(c, n, values, concat))
 		return;
 	if (n == 0) {
-		sqlite3_result_error(c, "wrong number of arguments to function concat", -1);
+		result_wrong_arguments(c, "concat");
 		return;
 	}
 	if (argument_any_null(n, values))
@@ -149,7 +149,7 @@ static void concat_ws(sqlite3_context *c, int n, sqlite3_value **values)
 	if (many_spread(c, n, values, concat_ws))
 		return;
 	if (n < 2) {
-		sqlite3_result_error(c, "wrong number of arguments to function concat_ws", -1);
+		result_wrong_arguments(c, "concat_ws");
 		return;
 	}
 	if (argument_any_null(1, values))

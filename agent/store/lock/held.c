@@ -248,7 +248,8 @@ int held_check_new(struct schema *s, const struct locks *l, uint64_t client, str
 		if (h->client != client)
 			continue;
 		if (!h->all && !listing_find(&s->listing, LISTED_TABLE | LISTED_VIEW, h->name))
-			return err_set(e, ERR_SQL, "no such table: %s", h->name);
+			return err_because(e, ERR_SQL, REASON_NO_TABLE, h->name,
+					   "no such table: %s", h->name);
 		for (uint32_t k = 0; k < s->held_n; k++)
 			if (s->held[k].client != client && s->held[k].table == h->table &&
 			    (s->held[k].alone || h->alone))

@@ -229,7 +229,8 @@ static int run_savepoint(struct branch *b, struct branch_transaction *t, enum co
 	while (n > 0 && strcasecmp(t->savepoints[n - 1].name, name) != 0)
 		n--;
 	if (n == 0)
-		return err_set(e, ERR_SQL, "no such savepoint: %s", name);
+		return err_because(e, ERR_SQL, REASON_NO_SAVEPOINT, name, "no such savepoint: %s",
+				   name);
 	int code = own_sql_run(&b->ns.connection, e, "%s drover_%u",
 			       control == RELEASE ? "RELEASE" : "ROLLBACK TO", n - 1);
 	if (code)

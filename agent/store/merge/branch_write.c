@@ -10,8 +10,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define KEY_TOO_SMALL "CHECK constraint failed: auto_increment."
-
 static int refuse_definition(struct err *e)
 {
 	return err_set(e, ERR_UNSUPPORTED,
@@ -189,12 +187,11 @@ static void explain_key(struct run *run)
 	struct err *e = &run->r->err;
 	struct err was = *e;
 
-	if (run->r->status == ERR_SQL &&
-	    strncmp(was.text, KEY_TOO_SMALL, strlen(KEY_TOO_SMALL)) == 0)
+	if (run->r->status == ERR_SQL && was.detail.reason == REASON_COUNTER_RANGE)
 		run->r->status = err_set(e, ERR_UNSUPPORTED,
 					 "table %s cannot generate keys offline, because its "
 					 "AUTO_INCREMENT column %s is not a BIGINT",
-					 run->inserts, was.text + strlen(KEY_TOO_SMALL));
+					 run->inserts, was.detail.object);
 }
 
 static int run_and_convert(struct branch *b, struct run *run)

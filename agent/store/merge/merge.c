@@ -419,7 +419,8 @@ int merge_run(struct run *run, const struct sql_statement *q, struct err *e)
 	uint32_t n = q->params_n <= MERGE_PARAMS_MAX ? q->params_n : 0;
 
 	if (run->ns->schema.files)
-		return err_set(e, ERR_REFUSED, "this namespace is a file system");
+		return err_because(e, ERR_REFUSED, REASON_FILE_SYSTEM, NULL,
+				   "this namespace is a file system");
 	for (uint32_t i = 0; i < n; i++)
 		params[i] = value_get(&r);
 	connection_limit(run->c, 0); /* it cannot run aside */

@@ -385,7 +385,7 @@ static int insert_row(struct resolver *m, struct target *s, struct err *e)
 	struct connection *c = m->run->c;
 	int code = target_insert(c, s, e);
 
-	if (code == ERR_SQL && slice_begins(slice_str(e->text), "UNIQUE constraint") &&
+	if (code == ERR_SQL && e->detail.reason == REASON_DUPLICATE &&
 	    target_find_rival(c, s, NULL) == 1)
 		target_put_json(&m->rival, s, s->current);
 	if (code)

@@ -7,7 +7,6 @@
 #include <string.h>
 #include <strings.h>
 
-#define FAILED "UNIQUE constraint failed: "
 #define COLUMNS_MAX 16 /* MySQL's keys have no more */
 #define TYPE_MAX 24    /* what readable_number wants to see of a type */
 
@@ -140,25 +139,25 @@ static char *replacing(struct statement *st)
  * the primary key. */
 static void name_columns(struct run *run, struct err *e)
 {
-	static const char begin[] = FAILED "index '", end[] = PREFIX_SUFFIX "'";
+	static const char begin[] = "index '", end[] = PREFIX_SUFFIX "'";
 	static const char sql[] =
 		"SELECT group_concat(m.tbl_name||'.'||i.name,', ') FROM sqlite_schema m,"
 		"pragma_index_list(m.tbl_name) l,pragma_index_info(l.name) i WHERE "
 		"m.name=?1||'" PREFIX_SUFFIX "' AND (l.name=?1 OR l.origin<>'c' AND "
 		"?1=m.tbl_name||'.PRIMARY')";
-	size_t n = strlen(e->text), around = sizeof begin + sizeof end - 2;
+	size_t n = strlen(e->detail.object), around = sizeof begin + sizeof end - 2;
 	bool internal = run->c->internal;
 	sqlite3_stmt *stmt = NULL;
 
-	if (n <= around || strncmp(e->text, begin, sizeof begin - 1) != 0 ||
-	    strcmp(e->text + n - (sizeof end - 1), end) != 0)
+	if (n <= around || strncmp(e->detail.object, begin, sizeof begin - 1) != 0 ||
+	    strcmp(e->detail.object + n - (sizeof end - 1), end) != 0)
 		return;
 	run->c->internal = true;
 	if (sqlite3_prepare_v2(run->c->db, sql, -1, &stmt, NULL) == SQLITE_OK &&
-	    sqlite3_bind_text(stmt, 1, e->text + sizeof begin - 1, (int)(n - around),
+	    sqlite3_bind_text(stmt, 1, e->detail.object + sizeof begin - 1, (int)(n - around),
 			      SQLITE_TRANSIENT) == SQLITE_OK &&
 	    sqlite3_step(stmt) == SQLITE_ROW && sqlite3_column_text(stmt, 0))
-		snprintf(e->text, sizeof e->text, FAILED "%s", sqlite3_column_text(stmt, 0));
+		err_about(e, connection_column(stmt, 0).s);
 	sqlite3_finalize(stmt);
 	run->c->internal = internal;
 }
@@ -169,11 +168,11 @@ void duplicate_tell(struct run *run, struct statement *st, struct err *e)
 	struct connection *c = run->c;
 	char *sql = NULL;
 
-	if (strncmp(e->text, FAILED, strlen(FAILED)) != 0 || !(sql = replacing(st)))
+	if (e->detail.reason != REASON_DUPLICATE || !(sql = replacing(st)))
 		return;
 	sqlite3_reset(st->stmt);
 	name_columns(run, e);
-	if (read_columns(run, e->text + strlen(FAILED), &s) &&
+	if (read_columns(run, e->detail.object, &s) &&
 	    !connection_exec(c, "SAVEPOINT drover_duplicate", NULL)) {
 		sqlite3_preupdate_hook(c->db, on_row, &s);
 		connection_exec(c, sql, NULL);
@@ -182,8 +181,5 @@ void duplicate_tell(struct run *run, struct statement *st, struct err *e)
 		connection_exec(c, "RELEASE drover_duplicate", NULL);
 	}
 	sqlite3_free(sql);
-	if (s.found) {
-		size_t n = strlen(e->text);
-		snprintf(e->text + n, sizeof e->text - n, DUPLICATE_VALUE "%s", s.text);
-	}
+	slice_copy(slice_str(s.text), e->detail.value, sizeof e->detail.value);
 }

@@ -11,10 +11,8 @@
 
 #include "agent/store/run.h"
 
-/* Behind SQLite's "UNIQUE constraint failed: t.a, t.b" in *e it writes DUPLICATE_VALUE and the
- * values, divided by "-". *e stays as it is if the value cannot be found. The statement has failed
- * in the request's savepoint. */
-#define DUPLICATE_VALUE " = "
+/* If *e has REASON_DUPLICATE, sets its value to those of the key's columns, separated by "-". *e
+ * stays as it is if they cannot be found. The statement has failed in the request's savepoint. */
 void duplicate_tell(struct run *run, struct statement *st, struct err *e);
 
 #endif

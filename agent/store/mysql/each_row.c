@@ -3,7 +3,6 @@
 #include "agent/store/functions/queue.h"
 #include "agent/store/functions/warned.h"
 #include "agent/store/functions/zones.h"
-#include "agent/store/mysql/duplicate.h"
 #include "common/mysql/each_row.h"
 #include "common/sql_token.h"
 
@@ -65,13 +64,13 @@ static bool ignore(struct run *run, const struct statement *st, struct capture_m
 		   const struct err *e)
 {
 	struct capture *k = &run->ns->capture;
-	unsigned number = queue_ignored(e->text);
+	unsigned number = queue_ignored(&e->detail);
 	bool keeps = (st->keeps || run->ns->schema.keeps) && k->records != mark.records;
 
 	if (!number || keeps || run->needs_all)
 		return false;
 	capture_cut(k, mark);
-	warned_add(number, "%.*s", (int)strcspn(e->text, DUPLICATE_VALUE), e->text);
+	warned_add(number, "%s", e->text);
 	queue_skip();
 	return true;
 }

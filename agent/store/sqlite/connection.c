@@ -242,15 +242,13 @@ static int explain(struct connection *c, int code, struct err *e)
 		err_set(e, code, "%s", c->refusal);
 		c->refusal_code = 0;
 	} else if (code == ERR_TIMEOUT && c->timed_out) {
-		err_set(e, code, "the statement ran longer than %u ms", c->statement_ms_max);
+		errors_time_limit(c->statement_ms_max, e);
 	} else if (code == ERR_TIMEOUT && c->stop && atomic_load(c->stop)) {
 		err_set(e, code, "the statement was cancelled");
 	} else if (ended) {
 		err_set(e, code, "interrupted");
 	} else {
-		err_set(e, code, "%s", sqlite3_errmsg(c->db));
-		if (e && (code == ERR_IO || code == ERR_DISK_FULL))
-			e->sys_errno = sqlite3_system_errno(c->db);
+		errors_take(c->db, code, e);
 	}
 	return code;
 }

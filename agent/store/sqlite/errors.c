@@ -1,8 +1,10 @@
 #include "agent/store/sqlite/errors.h"
-#include "common/err.h"
+#include "common/mysql/condition.h"
+#include "common/sqlite/message.h"
 
 #include <errno.h>
 #include <sqlite3.h>
+#include <string.h>
 
 bool errors_no_room(int sys_errno)
 {
@@ -69,4 +71,48 @@ int errors_code(int extended, int sys_errno)
 	default:
 		return ERR_SQL;
 	}
+}
+
+static _Thread_local struct err raised;
+
+void errors_raise(sqlite3_context *c, const struct err *e)
+{
+	char literal[CONDITION_BYTES_MAX];
+
+	raised = *e;
+	sqlite3_result_error(c, condition_print(e, literal), -1);
+}
+
+int errors_take(sqlite3 *db, int code, struct err *e)
+{
+	const char *message = sqlite3_errmsg(db);
+	bool from_trigger = sqlite3_extended_errcode(db) == SQLITE_CONSTRAINT_TRIGGER;
+	char literal[CONDITION_BYTES_MAX];
+	struct slice text = slice_str(message);
+	struct err_detail d = {0};
+
+	if (!e)
+		return code;
+	if (code == ERR_SQL && !condition_take(&text, &d))
+		sqlite_message_read(message, &d);
+	if (!from_trigger && strcmp(message, condition_print(&raised, literal)) == 0)
+		d = raised.detail;
+	/* Triggers also enforce checks and foreign keys. Any other message is a user's text. */
+	if (from_trigger && d.reason != REASON_CHECK && d.reason != REASON_COUNTER_RANGE &&
+	    strcmp(message, SQLITE_SAYS_FOREIGN_KEY) != 0)
+		d.reason = REASON_NONE;
+	err_quote(e, code, text);
+	e->detail = d;
+	if (code == ERR_IO || code == ERR_DISK_FULL)
+		e->sys_errno = sqlite3_system_errno(db);
+	return code;
+}
+
+int errors_time_limit(uint32_t limit_ms, struct err *e)
+{
+	err_because(e, ERR_TIMEOUT, REASON_TIME_LIMIT, NULL, "the statement ran longer than %u ms",
+		    limit_ms);
+	if (e)
+		e->detail.id = limit_ms;
+	return ERR_TIMEOUT;
 }

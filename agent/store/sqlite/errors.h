@@ -14,6 +14,9 @@
 #ifndef DROVER_AGENT_STORE_SQLITE_ERRORS_H
 #define DROVER_AGENT_STORE_SQLITE_ERRORS_H
 
+#include "common/err.h"
+
+#include <sqlite3.h>
 #include <stdbool.h>
 
 /* Whether this errno means a full disk, an exhausted quota or a file size limit. */
@@ -22,5 +25,15 @@ bool errors_no_room(int sys_errno);
 /* Maps an extended result code and its errno (sqlite3_system_errno; 0: not known) to ERR_*. Not for
  * SQLITE_OK, ROW and DONE. */
 int errors_code(int extended, int sys_errno);
+
+/* Fails an SQL function with *e. SQLite passes on only a message, so the thread keeps the detail.
+ */
+void errors_raise(sqlite3_context *c, const struct err *e);
+
+/* Fills *e with `code`, and with the message and detail of the connection's last error. */
+int errors_take(sqlite3 *db, int code, struct err *e);
+
+/* The error of a statement that has run for too long. */
+int errors_time_limit(uint32_t limit_ms, struct err *e);
 
 #endif

@@ -50,7 +50,8 @@ int claims_refuse(struct namespace *ns, struct transaction *t, struct store_requ
 	}
 	if (t && !waits_begin(l, &t->owner, wanted)) {
 		MARK(transactions_wait_for_each_other);
-		return err_set(e, ERR_CONFLICT, "deadlock with other transactions");
+		return err_because(e, ERR_CONFLICT, REASON_DEADLOCK, NULL,
+				   "deadlock with other transactions");
 	}
 	if (r->queues) {
 		waits_enqueue(l, t ? &t->owner : NULL, wanted, &r->waiter);

@@ -333,7 +333,8 @@ static uint64_t read_attached(struct store *s, const struct attached *a, struct 
 		if (attached_is_outdated(a, i, all[i]->defined, r))
 			return all[i]->defined;
 		if (!all[i]->view) {
-			r->status = err_set(&r->err, ERR_SQL, ISOLATION_REDEFINED);
+			r->status = err_because(&r->err, ERR_SQL, REASON_REDEFINED, NULL,
+						"a table was redefined after the snapshot");
 			return 0;
 		}
 		states[i] = &all[i]->frames;

@@ -1,6 +1,5 @@
 #include "agent/store/transaction/frozen_state.h"
 
-#include <fnmatch.h>
 #include <string.h>
 
 #define STATEMENTS_MAX 128
@@ -55,14 +54,10 @@ static int begin(struct frozen *f, const char *vfs, struct err *e)
 	return code;
 }
 
-/* "no such table: t", "table t already exists" */
-static bool is_missing_or_present(const char *message)
+static bool is_missing_or_present(enum reason reason)
 {
-	return slice_begins(slice_str(message), "no such table") ||
-	       fnmatch("table * already exists", message, 0) == 0 ||
-	       fnmatch("index * already exists", message, 0) == 0 ||
-	       fnmatch("trigger * already exists", message, 0) == 0 ||
-	       fnmatch("view * already exists", message, 0) == 0;
+	return reason == REASON_NO_TABLE || reason == REASON_TABLE_EXISTS ||
+	       reason == REASON_INDEX_EXISTS || reason == REASON_TRIGGER_EXISTS;
 }
 
 static int add_row(struct frozen *f, const struct sql_statement *row, struct err *e)
@@ -85,7 +80,7 @@ static int add_row(struct frozen *f, const struct sql_statement *row, struct err
 	statement_release(st);
 	statement_script_done(&script);
 	if (code == ERR_SQL)
-		code = e->code = is_missing_or_present(e->text) ? 0 : ERR_OUTDATED;
+		code = e->code = is_missing_or_present(e->detail.reason) ? 0 : ERR_OUTDATED;
 	if (code == ERR_DISK_FULL)
 		code = err_set(e, ERR_LIMIT,
 			       "the transaction has changed too many pages to add them to its "

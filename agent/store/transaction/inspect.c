@@ -58,9 +58,11 @@ void inspect_name_blocker(struct locks *l, struct asker who, const struct lock_r
 	struct blocker b;
 	size_t n = strlen(e->text);
 
-	if (waits_blockers(l, who, q, &b, 1))
-		snprintf(e->text + n, sizeof e->text - n, ISOLATION_BLOCKED_BY "%lld",
-			 blocker_id(&b));
+	if (!waits_blockers(l, who, q, &b, 1))
+		return;
+	e->detail.reason = REASON_BLOCKED;
+	e->detail.id = (uint64_t)blocker_id(&b);
+	snprintf(e->text + n, sizeof e->text - n, "; blocked by transaction %lld", blocker_id(&b));
 }
 
 static json_t *text_or_null(const char *text)

@@ -25,7 +25,7 @@ json_int_t inspect_id(uint64_t client);
 uint64_t inspect_client(const struct store_request *r);
 /* Records the request as the transaction's latest. */
 void inspect_note(struct transaction *t, const struct store_request *r);
-/* Appends ISOLATION_BLOCKED_BY and an id to the error, if the lock is not available. */
+/* Adds REASON_BLOCKED and the blocker's id to the error, if the lock is not available. */
 void inspect_name_blocker(struct locks *l, struct asker who, const struct lock_request *q,
 			  struct err *e);
 

@@ -135,7 +135,8 @@ static int send_back(const struct survey *s, uint64_t records, struct store_requ
 	r->settled = !s->redefined;
 	buf_clear(&r->results);
 	if (s->redefined) {
-		r->status = err_set(&r->err, ERR_SQL, ISOLATION_REDEFINED);
+		r->status = err_because(&r->err, ERR_SQL, REASON_REDEFINED, NULL,
+					"a table was redefined after the snapshot");
 		return 0;
 	}
 	return plain_put_rows(s->t, records, s->own, r, e);

@@ -7,7 +7,7 @@
  *
  * Own rows are sent whole and by primary key, so they replace whatever version the snapshot has.
  * Rows of a table that was redefined since, as by TRUNCATE, do not belong with the snapshot's: a
- * query that needs both fails with ISOLATION_REDEFINED. A temporary table that is newer than the
+ * query that needs both fails with REASON_REDEFINED. A temporary table that is newer than the
  * snapshot has only the transaction's rows, so it is created there.
  *
  * Threads: the store's.

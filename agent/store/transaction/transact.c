@@ -400,7 +400,7 @@ static int find_savepoint(const struct transaction *t, const char *name, uint32_
 			return 0;
 		}
 	}
-	return err_set(e, ERR_SQL, "no such savepoint: %s", name);
+	return err_because(e, ERR_SQL, REASON_NO_SAVEPOINT, name, "no such savepoint: %s", name);
 }
 
 int transact_savepoint(struct transaction *t, const struct statement *st, struct err *e)

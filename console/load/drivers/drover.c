@@ -204,14 +204,7 @@ static int run(struct drover *d, bool writes, struct drover_answer *ret_answer, 
 /* Gives the errors of foreign keys their code. */
 static int recode(int rc, struct err *e)
 {
-	int cause = 0;
-
-	if (!rc || !e)
-		return rc;
-	sscanf(e->text, "statement %*u: %n", &cause); /* over HTTP */
-	if (slice_begins(slice_str(e->text + cause), "FOREIGN KEY constraint failed"))
-		return e->code = ERR_STALE;
-	return rc;
+	return rc && e && e->detail.reason == REASON_FOREIGN_KEY ? e->code = ERR_STALE : rc;
 }
 
 static json_t *text_of(const struct value *v)

@@ -1,5 +1,6 @@
 /* drover by its API over HTTP: drover-http(7). */
 #include "common/json.h"
+#include "common/sqlite/message.h"
 #include "console/load/drivers/address.h"
 #include "console/load/drivers/drover_link.h"
 #include "console/load/drivers/http.h"
@@ -179,11 +180,12 @@ static int fail(struct over_http *h, unsigned status, struct err *e)
 		if (strcmp(word, codes[i].word) == 0)
 			code = codes[i].code;
 	}
-	if (slice_begins(slice_str(text + cause), "no such table"))
+	enum reason reason = sqlite_message_reason(text + cause);
+	if (reason == REASON_NO_TABLE)
 		code = ERR_NOT_FOUND;
-	else if (slice_begins(slice_str(text + cause), "UNIQUE constraint"))
+	else if (reason == REASON_DUPLICATE)
 		code = ERR_EXISTS;
-	return err_set(e, code, "%s (%s, HTTP %u)", text, word, status);
+	return err_because(e, code, reason, NULL, "%s (%s, HTTP %u)", text, word, status);
 }
 
 static struct value take_value(struct over_http *h, const json_t *v)

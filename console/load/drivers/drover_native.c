@@ -185,9 +185,9 @@ static int code_of(int rc, const struct err *failed)
 	case ERR_LOCKED:
 		return ERR_BUSY;
 	case ERR_SQL:
-		return slice_begins(slice_str(failed->text), "no such table")	    ? ERR_NOT_FOUND
-		       : slice_begins(slice_str(failed->text), "UNIQUE constraint") ? ERR_EXISTS
-										    : ERR_SQL;
+		return failed->detail.reason == REASON_NO_TABLE	   ? ERR_NOT_FOUND
+		       : failed->detail.reason == REASON_DUPLICATE ? ERR_EXISTS
+								   : ERR_SQL;
 	default:
 		return rc;
 	}
@@ -225,7 +225,8 @@ static int native_run(struct drover_link *l, const struct drover_statement *s,
 	}
 	l->failed_row = rc && a.status && s->rows_n ? a.statement + 1 : 0;
 	if (rc)
-		return err_set(e, code_of(rc, &failed), "%s", failed.text);
+		return err_because(e, code_of(rc, &failed), failed.detail.reason, NULL, "%s",
+				   failed.text);
 	n->has_read |= !s->writes;
 	return read_answer(n, &a, ret_answer, e);
 }

@@ -88,11 +88,7 @@ static int show(struct mysql_session *s, struct sql_result *rows, struct err *e)
 
 static struct sql_answer answer_of(const struct run *run)
 {
-	struct sql_answer a = {.status = run->status, .message = buf_slice(&run->answer.bytes)};
-
-	if (!run->status && !sql_answer_decode(a.message, &a))
-		a = (struct sql_answer){.status = ERR_PROTOCOL, .message = slice_str(MALFORMED)};
-	return a;
+	return sql_answer_of(run->status, buf_slice(&run->answer.bytes));
 }
 
 static int show_part(struct mysql_session *s, struct err *e)
@@ -103,7 +99,7 @@ static int show_part(struct mysql_session *s, struct err *e)
 	int got;
 
 	if (a.status) /* it could not be kept */
-		return err_set(e, a.status, "%.*s", (int)a.message.n, (const char *)a.message.p);
+		return sql_answer_error(&a, e);
 	sql_result_cursor_init(&cursor, &a);
 	while ((got = sql_result_next(&cursor, &rows)) == 1)
 		;
@@ -163,7 +159,7 @@ void result_parts_end(struct mysql_session *s)
 	}
 	int rc = e.code ? e.code : show_last(s, &a, &e);
 	if (rc < 0) {
-		query_fail(s, rc, e.text);
+		query_fail_err(s, &e);
 		return;
 	}
 	s->changes = -1;

@@ -53,25 +53,23 @@ static void named(struct mysql_session *s, const struct sql_answer *a)
 	struct err e;
 
 	err_set(&e, ERR_LOCKED, "%s%.*s", s->aborted.text, (int)who.n, (const char *)who.p);
-	query_fail(s, e.code, e.text);
+	query_fail_err(s, &e);
 }
 
-void blockers_fail(struct mysql_session *s, struct slice message)
+void blockers_fail(struct mysql_session *s, const struct err *e)
 {
 	char sql[256];
 
-	err_set(&s->aborted, ERR_LOCKED, "%.*s", (int)message.n, (const char *)message.p);
-	const char *id = NULL; /* the last one, since a table's name may come before it */
-	for (const char *at = s->aborted.text; (at = strstr(at, ISOLATION_BLOCKED_BY)); at++)
-		id = at;
-	if (!id || (s->run.flags & SQL_WAITS && s->run.wait_ms == 0)) {
-		query_fail(s, ERR_LOCKED, s->aborted.text);
+	s->aborted = *e;
+	if (e->detail.reason != REASON_BLOCKED ||
+	    (s->run.flags & SQL_WAITS && s->run.wait_ms == 0)) {
+		query_fail_err(s, e);
 		return;
 	}
 	snprintf(sql, sizeof sql,
 		 "SELECT ' of user ' || quote(user) || "
 		 "' (' || ifnull('session ' || session, protocol) || ' on ' || node || ')' "
 		 "FROM system.transactions WHERE user NOTNULL AND id = %llu",
-		 strtoull(id + strlen(ISOLATION_BLOCKED_BY), NULL, 10));
+		 (unsigned long long)e->detail.id);
 	ask(s, slice_str(sql), named);
 }

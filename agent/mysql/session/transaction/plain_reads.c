@@ -13,15 +13,10 @@ bool plain_reads_include(const struct mysql_session *s, bool locks)
 	       (d->kind == PLAN_READ || d->kind == PLAN_SET || d->kind == PLAN_AUTO);
 }
 
-static void refuse_outdated(struct mysql_session *s)
-{
-	query_refuse(s, 1412, "HY000", ISOLATION_REDEFINED);
-}
-
 static void ask_again(struct mysql_session *s, const struct sql_answer *a)
 {
 	if (a->status == ERR_OUTDATED)
-		refuse_outdated(s);
+		read_views_refuse_redefined(s);
 	else if (a->status)
 		answer_fail(s, a);
 	else
@@ -53,7 +48,10 @@ static void read_snapshot(struct mysql_session *s, struct read_view *p,
 
 static bool lacks_object(const struct sql_answer *a)
 {
-	return a->status == ERR_SQL && slice_begins(a->message, "no such ");
+	enum reason reason = a->status == ERR_SQL ? a->detail.reason : REASON_NONE;
+
+	return reason == REASON_NO_TABLE || reason == REASON_NO_COLUMN ||
+	       reason == REASON_NO_INDEX || reason == REASON_NO_FUNCTION;
 }
 
 bool plain_reads_has_run(const struct mysql_session *s, const struct sql_answer *a)
@@ -77,9 +75,8 @@ bool plain_reads_go_on(struct mysql_session *s, const struct sql_answer *a)
 	} else if (a->status == ERR_REFUSED && run->d.kind == PLAN_AUTO) {
 		run->reads_latest = true;
 		query_run_sql(s);
-	} else if (too_new ||
-		   (a->status == ERR_SQL && slice_begins(a->message, ISOLATION_REDEFINED))) {
-		refuse_outdated(s);
+	} else if (too_new) {
+		read_views_refuse_redefined(s);
 	} else if (lacks_object(a) && !s->read_views.consistent &&
 		   read_views_for_plan(s, run->database)) {
 		run->plans_newest = true; /* to tell a newer table from a missing one */

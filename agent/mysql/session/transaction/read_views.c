@@ -433,7 +433,7 @@ static void replan(struct mysql_session *s)
 	struct run *run = &s->run;
 
 	if (run->replanned) {
-		query_refuse(s, 1412, "HY000", ISOLATION_REDEFINED);
+		read_views_refuse_redefined(s);
 		return;
 	}
 	run->replanned = true;
@@ -514,4 +514,9 @@ void read_views_take_catalog(struct read_view *p, struct catalog *take_catalog)
 	p->catalog->index = READ_VIEWS_SCHEMA;
 	/* Cached plans (plans.h) must not match the catalog of another snapshot. */
 	randombytes_buf(&p->catalog->namespace, sizeof p->catalog->namespace);
+}
+
+void read_views_refuse_redefined(struct mysql_session *s)
+{
+	query_fail_err(s, &(struct err){.code = ERR_SQL, .detail.reason = REASON_REDEFINED});
 }

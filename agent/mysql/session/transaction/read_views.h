@@ -100,4 +100,7 @@ bool read_views_release(struct mysql_session *s, enum sql_step step);
 struct read_view *read_views_for_plan(const struct mysql_session *s, const char *database);
 void read_views_take_catalog(struct read_view *p, struct catalog *take_catalog);
 
+/* Fails a statement whose table is newer than the snapshot. */
+void read_views_refuse_redefined(struct mysql_session *s);
+
 #endif

@@ -166,8 +166,8 @@ int transaction_step(struct mysql_session *s, bool plain, enum sql_step *ret_ste
 
 	*ret_step = SQL_STEP_NONE;
 	if (transaction_forbids(s))
-		return err_set(e, ERR_REFUSED,
-			       "Cannot execute statement in a READ ONLY transaction.");
+		return my_refuse(e, 1792, "25006",
+				 "Cannot execute statement in a READ ONLY transaction.");
 
 	if (!s->in_transaction && is_transactional(d))
 		s->next_read_only = false; /* the statement is the next transaction */
@@ -245,11 +245,11 @@ void transaction_begin(struct mysql_session *s)
 static void aborted(struct mysql_session *s, const struct sql_answer *a)
 {
 	(void)a;
-	query_fail(s, ERR_CONFLICT, s->aborted.text);
+	query_fail_err(s, &s->aborted);
 }
 
 /* After a lost consistent snapshot every statement fails instead, since dump tools may go on. */
-bool transaction_aborts(struct mysql_session *s, const char *why)
+bool transaction_aborts(struct mysql_session *s, const struct err *why)
 {
 	if (!s->in_transaction || (s->read_views.consistent && !s->open))
 		return false;
@@ -257,7 +257,7 @@ bool transaction_aborts(struct mysql_session *s, const char *why)
 		leave(s);
 		return false;
 	}
-	err_set(&s->aborted, ERR_CONFLICT, "%s", why);
+	s->aborted = *why;
 	s->run.again = false;
 	detour_ask(s, &(struct detour_request){.database = s->transaction_database,
 					       .step = SQL_STEP_ROLLBACK,

@@ -36,7 +36,7 @@ void transaction_choose_place(struct mysql_session *s);
 void transaction_begin_for_call(struct mysql_session *s);
 /* Call before error 1213, which promises a rollback. true: that is in progress, and the error
  * follows. */
-bool transaction_aborts(struct mysql_session *s, const char *why);
+bool transaction_aborts(struct mysql_session *s, const struct err *why);
 void transaction_end(struct mysql_session *s, enum sql_step step);
 /* Applies the result of a step to the transaction; returns the status for the client. */
 int transaction_stepped(struct mysql_session *s, const struct sql_answer *a);

@@ -417,9 +417,12 @@ static struct typed by_table(struct emit *m, const struct ast *x, const struct c
 
 void call_wrong_count(struct emit *m, const struct ast *x)
 {
+	if (!emit_ok(m))
+		return;
 	emit_fail(m, 1582, "42000",
 		  "Incorrect parameter count in the call to native function '%.*s'",
 		  (int)(x->text.n < 64 ? x->text.n : 64), (const char *)x->text.p);
+	err_about(m->e, x->text);
 }
 
 bool call_is(const struct ast *x, const char *names)

@@ -287,7 +287,7 @@ static void only_step(sqlite3_context *c, int n, sqlite3_value **values)
 
 	(void)n;
 	if (o && o->any)
-		sqlite3_result_error(c, "#1242/21000 Subquery returns more than 1 row", -1);
+		result_error(c, 1242, "21000", "Subquery returns more than 1 row");
 	else if (o)
 		o->value = sqlite3_value_dup(values[0]);
 	if (o)

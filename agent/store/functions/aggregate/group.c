@@ -293,8 +293,7 @@ static void json_step(sqlite3_context *c, int n, sqlite3_value **values)
 
 	(void)n;
 	if (argument_null(values[0]))
-		sqlite3_result_error(
-			c, "#3158/22032 JSON documents may not contain NULL member names.", -1);
+		result_error(c, 3158, "22032", "JSON documents may not contain NULL member names.");
 	if (!g || argument_null(values[0]))
 		return;
 	if (!g->begun)

@@ -21,11 +21,8 @@ struct percentile {
 
 static void refuse(sqlite3_context *c, unsigned number, const char *why)
 {
-	char message[ERR_TEXT_MAX];
-
-	snprintf(message, sizeof message, "#%u/HY000 Argument to the percentile_%s function %s",
-		 number, sqlite3_user_data(c) ? "cont" : "disc", why);
-	sqlite3_result_error(c, message, -1);
+	result_error(c, number, "HY000", "Argument to the percentile_%s function %s",
+		     sqlite3_user_data(c) ? "cont" : "disc", why);
 }
 
 static void step(sqlite3_context *c, int n, sqlite3_value **values)

@@ -47,7 +47,7 @@ static void like(sqlite3_context *c, int n, sqlite3_value **values)
 	if (!w)
 		return;
 	if (given.n && utf8_next(given, &escape) != given.n) {
-		sqlite3_result_error(c, "Incorrect arguments to ESCAPE", -1);
+		result_fail(c, REASON_ESCAPE, "Incorrect arguments to ESCAPE");
 		return;
 	}
 

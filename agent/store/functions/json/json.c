@@ -4,6 +4,7 @@
 #include "agent/store/functions/argument.h"
 #include "agent/store/functions/json/json_call.h"
 #include "agent/store/functions/many.h"
+#include "common/mysql/condition.h"
 #include "common/mysql/json_canonical.h"
 #include "common/mysql/json_compare.h"
 #include "common/mysql/json_path.h"
@@ -28,14 +29,13 @@ static void make(sqlite3_context *c, int n, sqlite3_value **values)
 	if (many_spread(c, n, values, make))
 		return;
 	if (object && n % 2) {
-		sqlite3_result_error(c, "wrong number of arguments to function json_object", -1);
+		result_wrong_arguments(c, "json_object");
 		return;
 	}
 	for (int i = 0; object && i < n; i += 2) {
 		if (argument_null(values[i])) {
-			sqlite3_result_error(
-				c, "#3158/22032 JSON documents may not contain NULL member names.",
-				-1);
+			result_error(c, 3158, "22032",
+				     "JSON documents may not contain NULL member names.");
 			return;
 		}
 	}
@@ -436,57 +436,62 @@ static char one_or_all(sqlite3_value *v)
 	return one ? 'o' : all ? 'a' : 0;
 }
 
-static const char *path_error(sqlite3_value *v, char role)
+static int check_path(sqlite3_value *v, char role, struct err *e)
 {
 	struct json_path path;
 
 	if (!json_call_path(v, &path))
-		return "#3143/42000 Invalid JSON path expression";
+		return my_refuse(e, 3143, "42000", "Invalid JSON path expression");
 	if (role != 'p' && path.several)
-		return "#3149/42000 In this situation, path expressions may not contain the * and "
-		       "** "
-		       "tokens or an array range";
+		return my_refuse(e, 3149, "42000",
+				 "In this situation, path expressions may not contain the * and ** "
+				 "tokens or an array range");
 	if (role == 'r' && path.n == 0)
-		return "#3153/42000 The path expression '$' is not allowed in this context";
+		return my_refuse(e, 3153, "42000",
+				 "The path expression '$' is not allowed in this context");
 	if (role == 'i' && (path.n == 0 || path.steps[path.n - 1].kind != JSON_STEP_INDEX))
-		return "#3165/42000 A path expression is not a path to a cell in an array";
-	return NULL;
+		return my_refuse(e, 3165, "42000",
+				 "A path expression is not a path to a cell in an array");
+	return 0;
 }
 
-static const char *document_error(struct slice text)
+static int check_document(struct slice text, struct err *e)
 {
 	struct json_tree tree;
 
 	json_tree_init(&tree, JSON_CALL_BYTES_MAX);
 	bool invalid = !json_tree_read(&tree, text) && !tree.failed;
 	json_tree_done(&tree);
-	return invalid ? "#3141/22032 Invalid JSON text in an argument of a JSON function" : NULL;
+	return invalid ? my_refuse(e, 3141, "22032",
+				   "Invalid JSON text in an argument of a JSON function")
+		       : 0;
 }
 
 /* my_sure_json(x, role): x, which must be NULL or a document (d), 'one' or 'all' (m), a path (p),
  * or a path to one value (1), to a member (r) or to an array's element (i). */
 static void sure(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	char room[NUMBER_TEXT_MAX], message[256];
+	char room[NUMBER_TEXT_MAX];
+	struct err e;
 
 	if (argument_any_null(n, values))
 		return;
 	struct slice letter = argument_text(values[1], room);
 	char role = letter.n ? (char)*letter.p : 'd';
 	struct slice text = argument_text(values[0], room);
-	const char *error = role == 'd'	  ? document_error(text)
-			    : role != 'm' ? path_error(values[0], role)
-			    : one_or_all(values[0])
-				    ? NULL
-				    : "#3154/42000 The oneOrAll argument must be 'one' or 'all'";
-	if (!error) {
+	int rc = role == 'd'   ? check_document(text, &e)
+		 : role != 'm' ? check_path(values[0], role, &e)
+		 : one_or_all(values[0])
+			 ? 0
+			 : my_refuse(&e, 3154, "42000",
+				     "The oneOrAll argument must be 'one' or 'all'");
+	if (rc == 0) {
 		sqlite3_result_value(c, values[0]);
 		return;
 	}
 	text = text_left(text, 32, false);
-	snprintf(message, sizeof message, "%s: '%.*s'", error, (int)text.n,
-		 text.n ? (const char *)text.p : "");
-	sqlite3_result_error(c, message, -1);
+	result_error(c, e.detail.number, e.detail.state, "%s: '%.*s'", e.text, (int)text.n,
+		     text.n ? (const char *)text.p : "");
 }
 
 static void contains_path(sqlite3_context *c, int n, sqlite3_value **values)

@@ -55,7 +55,7 @@ static void set(sqlite3_context *c, int n, sqlite3_value **values)
 	if (many_spread(c, n, values, set))
 		return;
 	if (n < 3 || n % 2 == 0) {
-		sqlite3_result_error(c, "wrong number of arguments to function json_set", -1);
+		result_wrong_arguments(c, "json_set");
 		return;
 	}
 	if (!json_call_begin(&j, c, values, 0))

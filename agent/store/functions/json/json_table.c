@@ -58,10 +58,10 @@ static bool take(void *ctx, struct json_node *node)
 	return true;
 }
 
-static void refuse(struct table *t, const char *text)
+static void refuse(struct table *t, unsigned number, const char *state, const char *text)
 {
 	if (!t->failed)
-		sqlite3_result_error(t->c, text, -1);
+		result_error(t->c, number, state, "%s", text);
 	t->failed = true;
 }
 
@@ -78,11 +78,12 @@ static struct found find(struct table *t, const struct json_node *path, struct j
 	if (path && buf_ok(&text) && json_path_read(json_tree_keep(&t->made, buf_slice(&text)), &p))
 		json_path_find(&p, from, take, &f);
 	else
-		refuse(t, "#4042/HY000 Syntax error in JSON path in argument 2 to function "
-			  "'JSON_TABLE'");
+		refuse(t, 4042, "HY000",
+		       "Syntax error in JSON path in argument 2 to function "
+		       "'JSON_TABLE'");
 	buf_done(&text);
 	if (f.failed)
-		refuse(t, "#1037/HY001 no memory for the rows of JSON_TABLE");
+		refuse(t, 1037, "HY001", "no memory for the rows of JSON_TABLE");
 	return f;
 }
 
@@ -109,11 +110,11 @@ static struct slice instead(struct table *t, const struct json_node *what,
 		return what->text;
 	int n = name ? (int)(name->text.n < 64 ? name->text.n : 64) : 0;
 	snprintf(text, sizeof text,
-		 empty ? "#4176/HY000 Field %.*s can't be set for JSON_TABLE."
-		       : "#4178/HY000 The value does not fit the type of the column %.*s of "
+		 empty ? "Field %.*s can't be set for JSON_TABLE."
+		       : "The value does not fit the type of the column %.*s of "
 			 "JSON_TABLE.",
 		 n, n ? (const char *)name->text.p : "");
-	refuse(t, text);
+	refuse(t, empty ? 4176 : 4178, "HY000", text);
 	return (struct slice){0};
 }
 
@@ -202,7 +203,7 @@ static void put_row(struct table *t)
 	}
 	buf_append(&t->rows, "]", 1);
 	if (!buf_ok(&t->rows) || t->made.failed)
-		refuse(t, "#1037/HY001 the rows of JSON_TABLE are too large");
+		refuse(t, 1037, "HY001", "the rows of JSON_TABLE are too large");
 }
 
 static bool is_nested(const struct json_node *column)
@@ -282,10 +283,9 @@ static void json_table(sqlite3_context *c, int n, sqlite3_value **values)
 	if (argument_null(values[0]) || argument_null(values[1]))
 		return;
 	if (!json_call_begin(&document, c, values, 0)) {
-		sqlite3_result_error(c,
-				     "#4038/HY000 Syntax error in JSON text in argument 1 to "
-				     "function 'JSON_TABLE'",
-				     -1);
+		result_error(c, 4038, "HY000",
+			     "Syntax error in JSON text in argument 1 to "
+			     "function 'JSON_TABLE'");
 		return;
 	}
 	if (!json_call_begin(&spec, c, values, 2)) {
@@ -301,10 +301,10 @@ static void json_table(sqlite3_context *c, int n, sqlite3_value **values)
 	result_init(c, &t->rows);
 	json_tree_init(&t->made, JSON_CALL_BYTES_MAX);
 	if (!are_columns(spec.root->first))
-		refuse(t, "invalid column list for my_json_table");
+		refuse(t, 0, "", "invalid column list for my_json_table");
 	t->columns_n = t->failed ? 0 : count(spec.root->first);
 	if (t->columns_n > COLUMNS_MAX)
-		refuse(t, "#1117/42000 Too many columns");
+		refuse(t, 1117, "42000", "Too many columns");
 	char room[NUMBER_TEXT_MAX];
 	struct slice path = as_string(t, argument_text(values[1], room));
 	const struct json_node top = {.text = path};

@@ -1,0 +1,27 @@
+/* The boundary to releases up to 0.3.0, which pass as text what later ones pass as fields.
+ *
+ * Their errors are a code and a message, and they act on how the message begins. So the detail of
+ * their errors is recovered here, and the messages that they get begin as they expect, however ours
+ * are worded. Programs that use HTTP or the command line get the same messages.
+ *
+ * The texts in this module are part of a released protocol, and never change.
+ *
+ * Threads: pure.
+ */
+#ifndef DROVER_COMMON_PROTO_LEGACY_H
+#define DROVER_COMMON_PROTO_LEGACY_H
+
+#include "common/mysql/condition.h"
+#include "common/proto/sql.h"
+
+/* Fills the detail of a response that came without one. */
+void legacy_error_read(struct sql_answer *a);
+
+#define LEGACY_ERROR_BYTES_MAX (CONDITION_BYTES_MAX + 512)
+/* Writes and returns the message for a reader that gets no detail. */
+const char *legacy_error_print(const struct err *e, char ret_text[LEGACY_ERROR_BYTES_MAX]);
+
+/* They ignore unknown flags, except in a request that begins with this statement. */
+bool legacy_rejects_flags(struct slice first_statement);
+
+#endif

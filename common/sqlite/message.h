@@ -1,0 +1,25 @@
+/* Classifies SQLite's errors. Most of them have the code SQLITE_ERROR and differ only in their
+ * messages, so this is the one place that reads those.
+ *
+ * Values and names must not choose the reason. A message is therefore recognized only by how it
+ * begins, never by what it contains.
+ *
+ * Threads: pure.
+ */
+#ifndef DROVER_COMMON_SQLITE_MESSAGE_H
+#define DROVER_COMMON_SQLITE_MESSAGE_H
+
+#include "common/err.h"
+
+/* Stored triggers raise the same for the checks that they enforce. */
+#define SQLITE_SAYS_CHECK "CHECK constraint failed: "
+#define SQLITE_SAYS_FOREIGN_KEY "FOREIGN KEY constraint failed"
+/* The name of the check that keeps an AUTO_INCREMENT column within its type, before the column's.
+ */
+#define COUNTER_CHECK "auto_increment."
+
+/* Sets the reason and the object, if it knows the message. */
+void sqlite_message_read(const char *message, struct err_detail *detail);
+enum reason sqlite_message_reason(const char *message);
+
+#endif
