@@ -81,6 +81,7 @@
 	X(SCHEMA_CHANGE_RUNNING, 0, "", NULL) /* it continues while the client repeats the request */ \
 	X(FILE_SYSTEM, 0, "", NULL) /* the namespace is one */ \
 	X(PRECONDITION, 0, "", NULL) /* the statement has called precondition_failed() */ \
+	X(USER_SHARD, 0, "", NULL) /* object: the shard in which the transaction has to begin */ \
 	/* These stay within a process. */ \
 	X(UNSUPPORTED_GENERATED, 0, "", NULL) \
 	X(UNSUPPORTED_KEY, 0, "", NULL) \

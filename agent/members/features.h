@@ -82,6 +82,8 @@ enum feature {
 	FEATURE_SQLITE_VERSIONS,
 	/* Triggers call my_duplicate() (agent/store/transaction/duplicates.h). */
 	FEATURE_DUPLICATE_LOCKS,
+	/* Requests need none of the texts of common/proto/legacy.h. */
+	FEATURE_TYPED_REQUESTS,
 	FEATURES_END
 };
 

@@ -5,7 +5,7 @@
 #include "agent/node/node.h"
 #include "agent/node/registration.h"
 #include "agent/request/status.h"
-#include "agent/request/user_shards/reconcile.h"
+#include "agent/request/per_user/reconcile.h"
 #include "agent/store/hints/word_index.h"
 #include "common/clock.h"
 #include "common/cond.h"

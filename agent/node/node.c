@@ -13,6 +13,7 @@
 #include "agent/node/seed.h"
 #include "agent/node/streams.h"
 #include "agent/request/offline/offline.h"
+#include "agent/request/per_user/directory.h"
 #include "agent/request/pool.h"
 #include "agent/request/sessions.h"
 #include "agent/store/sqlite/spill.h"
@@ -301,14 +302,15 @@ static int open_knowledge(struct node *n, struct err *e)
 	if (rc == 0)
 		rc = users_new(&svc->users, conf, e);
 	svc->sessions = sessions_list_new();
+	svc->directories = directories_new();
 	svc->statements = statement_stats_new();
 	svc->history = status_history_new();
 	svc->log_tail = log_tail_new();
 	svc->problems = problems_new();
 	svc->pace = pace_new(svc->groups_n);
 	svc->preferences = preferences_new();
-	if (rc == 0 && (!svc->sessions || !svc->log_tail || !svc->problems || !svc->pace ||
-			!svc->statements || !svc->history || !svc->preferences))
+	if (rc == 0 && (!svc->sessions || !svc->directories || !svc->log_tail || !svc->problems ||
+			!svc->pace || !svc->statements || !svc->history || !svc->preferences))
 		rc = err_set(e, ERR_NOMEM, "no memory for the node");
 	if (rc < 0)
 		return rc;

@@ -207,7 +207,7 @@ static bool check_create(struct emit *m, const struct catalog *c, const struct a
 	return false;
 }
 
-/* own_tables.h drops the definition and all users' tables. */
+/* per_user/route.h drops the definition and all users' tables. */
 static bool check_drop(struct emit *m, const struct catalog *c, const struct ast *x)
 {
 	if (x->word != W_TABLE || !named_in(c, x))

@@ -1,4 +1,4 @@
-/* Per-user tables (agent/request/own_tables.h) in the planner.
+/* Per-user tables (agent/request/per_user/route.h) in the planner.
  *
  * The catalog has the definition `notes@` and the users' tables `notes@ann`, but no `notes`. The
  * planner writes the caller's stored name, so these tables work wherever others do, also in

@@ -1,5 +1,5 @@
 /* Plans a statement for the user shard that has its per-user tables
- * (agent/request/user_shards/route.h).
+ * (agent/request/per_user/route.h).
  *
  * Planning begins with the database's own catalog. When it meets a table that is in a shard, it
  * stops, and starts again with the shard's tables in place of the database's. The rest of the

@@ -6,7 +6,7 @@
 #include "agent/request/events.h"
 #include "agent/request/local_api.h"
 #include "agent/request/member.h"
-#include "agent/request/own_tables.h"
+#include "agent/request/per_user/route.h"
 #include "agent/request/read/result_stream.h"
 #include "agent/request/service.h"
 #include "agent/request/report/slow.h"
@@ -156,7 +156,7 @@ static void reply_sql(struct job *job, uint64_t index)
 		word_namespace_error(job);
 	if (job->command && command_written(job))
 		return;
-	if (!job->command && r->status == ERR_SQL && !parts_begun(r) && own_tables_try(job))
+	if (!parts_begun(r) && per_user_retry(job))
 		return;
 	if (r->status == 0 && !buf_ok(&r->results))
 		r->status = err_set(
@@ -228,12 +228,11 @@ static void reply_body(struct job *job, struct slice body)
 static bool pass_on(struct job *job, int status, const char *text)
 {
 	service_pass_on *way = atomic_load(&job->service->pass_on);
-	bool undone = status == ERR_NOT_LEADER || status == ERR_NO_QUORUM || status == ERR_STALE;
+	bool undone = status == ERR_NOT_LEADER || status == ERR_STALE ||
+		      (status == ERR_NO_QUORUM && job->sql.step == SQL_STEP_NONE);
 
-	/* All steps of a transaction belong to one node, so the protocol connects to that node
-	 * itself. */
-	if (!way || !(job->local || job->parent_group) || job->sql.step != SQL_STEP_NONE ||
-	    job->kind != JOB_SQL || atomic_load(job->service->stopping) ||
+	if (!way || !(job->local || job->parent_group) || job->kind != JOB_SQL ||
+	    atomic_load(job->service->stopping) ||
 	    !(undone || (status == ERR_UNKNOWN_OUTCOME && job->sql.sequence)))
 		return false;
 	if (job->call) /* it could not fetch the parts of another node's result */

@@ -301,19 +301,12 @@ bool command_written(struct job *job)
 					c->user);
 		return false;
 	}
-	if (++c->tries == TRIES_MAX) {
+	if (++job->tries == TRIES_MAX) {
 		r->status = err_set(&r->err, ERR_CONFLICT,
 				    "the privileges of '%s' keep changing; try again", c->user);
 		return false;
 	}
-	buf_clear(&r->results);
-	*r = (struct store_request){.sql = &job->sql,
-				    .owner = job,
-				    .offset = -1,
-				    .stop = r->stop,
-				    .results = r->results};
-	job->index = 0;
-	job->next = JOB_TO_POOL;
+	job_restart(job);
 	pool_submit(job->service->pool, job);
 	return true;
 }

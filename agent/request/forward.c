@@ -4,7 +4,7 @@
 #include "agent/request/command.h"
 #include "agent/request/local_api.h"
 #include "agent/request/offline/offline.h"
-#include "agent/request/own_tables.h"
+#include "agent/request/per_user/route.h"
 #include "agent/request/service.h"
 #include "common/client.h"
 #include "common/clock.h"
@@ -165,26 +165,26 @@ static void on_answer(void *ctx, const struct sql_answer *answer)
 {
 	struct relay *p = ctx;
 	bool done = answer->status == 0 && p->writes;
+	uint32_t node = caller_last_node(p->caller);
 	struct job *job = give_back(p);
 	struct buf b;
 
 	if (!job || offline_takes_back(job, answer->status))
 		return;
+	if (job->local && job->local->node)
+		*job->local->node = node;
+	if ((job->request.status = sql_answer_error(answer, &job->request.err))) {
+		job->request.statement = answer->statement;
+		job->request.offset = answer->offset;
+		if (per_user_retry(job))
+			return;
+	}
 	if (answer->status == 0)
 		service_saw(job->service, answer->group, answer->index);
 	struct sql_answer told = *answer;
 	job_put_position(job, &told);
 	buf_init(&b, SQL_ANSWER_BYTES_MAX);
 	sql_answer_encode(&b, &told);
-	if (answer->status == ERR_SQL) {
-		job->request.status = sql_answer_error(answer, &job->request.err);
-		job->request.statement = answer->statement;
-		job->request.offset = answer->offset;
-		if (own_tables_try(job)) {
-			buf_done(&b);
-			return;
-		}
-	}
 	if (buf_ok(&b) && done && changes_lookups(job, answer))
 		job_reply_when_applied(job, buf_slice(&b), answer->group, answer->index);
 	else if (buf_ok(&b))
@@ -204,6 +204,20 @@ static void stay(struct job *job, bool maybe_done, int status, const char *text)
 	job_fail_finally(job, maybe_done ? ERR_UNKNOWN_OUTCOME : status, maybe_done ? lost : text);
 }
 
+/* An older node cannot decode the field, but then there are only roles, and SQL_READ restricts a
+ * reader. */
+static uint32_t denied_of(const struct job *job)
+{
+	uint32_t privileges = job_privileges(job);
+	bool is_role = !privileges || privileges == privileges_effective(PRIVILEGES_READER);
+	bool checked =
+		job->command || job->create_or_drop || (job->local && job->local->authorized);
+
+	if (is_role && !features_on(job->service->features, FEATURE_PRIVILEGES))
+		return 0;
+	return job->sql.denied | (checked ? 0 : PRIVILEGES_OF_SQL & ~privileges);
+}
+
 /* A service_pass_on. */
 static void pass_on(struct service *svc, struct job *take_job, int status, const char *why)
 {
@@ -218,7 +232,7 @@ static void pass_on(struct service *svc, struct job *take_job, int status, const
 
 	/* Not job->sql, unless it names the user's own tables: for CREATE NAMESPACE and the like,
 	 * this node has rewritten it. */
-	if (job->own_tables || job->rewritten)
+	if (job->rewritten)
 		q = job->sql;
 	else if (!sql_request_decode(job_body(job), &q))
 		now_ms = UINT64_MAX;
@@ -236,7 +250,11 @@ static void pass_on(struct service *svc, struct job *take_job, int status, const
 	uint64_t seen = shard_seen(svc->shards->of[job->group]);
 	if (q.mode != SQL_WRITE && !job->command && job->group != META_GROUP && seen > q.min_index)
 		q.min_index = seen;
-	q.denied = local_denied_elsewhere(svc, job_privileges(job), job->sql.denied);
+	if (q.step != SQL_STEP_NONE) {
+		q.min_index = 0; /* the leader has everything */
+		job->offline.may_queue = false;
+	}
+	q.denied = denied_of(job);
 	snprintf(namespace, sizeof namespace, "%.*s", (int)q.namespace.n,
 		 q.namespace.n ? (const char *)q.namespace.p : "");
 	struct client_request r = {
@@ -246,6 +264,8 @@ static void pass_on(struct service *svc, struct job *take_job, int status, const
 		.level = q.level,
 		.timeout_ms = (uint32_t)(job->deadline_ms - now_ms),
 		.maybe_done = maybe_done,
+		.step = q.step,
+		.first_node = job->local && job->local->node ? *job->local->node : 0,
 		.passed_on = &q,
 	};
 	p->writes = r.mode != SQL_READ;

@@ -10,6 +10,8 @@
  * executed once. As it may have been executed already, any later failure is answered with "outcome
  * unknown".
  *
+ * The steps of a transaction are forwarded one by one. Only a COMMIT is ever sent twice.
+ *
  * The result of a change to namespaces, users or grants is held until this node has applied it, so
  * that the client's next statement here sees it.
  *

@@ -47,11 +47,6 @@ void local_snapshot_end(struct service *svc, uint64_t group, uint64_t client, ui
 		store_frozen_end(shard_store(svc->shards->of[group]), client, number);
 }
 
-void local_saw(struct service *svc, uint64_t group, uint64_t index)
-{
-	service_saw(svc, group, index);
-}
-
 struct users *local_users(struct service *svc)
 {
 	return svc->users;
@@ -212,13 +207,6 @@ uint32_t local_privileges(struct service *svc, const char *account, struct slice
 {
 	return users_privileges(svc->users, account, namespace.n ? namespace : slice_str("main"),
 				role);
-}
-
-uint32_t local_denied_elsewhere(struct service *svc, uint32_t privileges, uint32_t denied)
-{
-	bool role = !privileges || privileges == privileges_effective(PRIVILEGES_READER);
-
-	return role && !features_on(svc->features, FEATURE_PRIVILEGES) ? 0 : denied;
 }
 
 uint64_t local_defined(struct service *svc, struct slice namespace)

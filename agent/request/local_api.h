@@ -32,18 +32,22 @@ struct local_request {
 	/* A read for the node's own upkeep. It sees what SQLite has committed, which may be
 	 * flush_ms old, and never makes a busy store commit for it. */
 	bool in_passing;
+	bool own_copy; /* a stale read that waits for min_index, and does not see offline writes */
+	/* NULL, or the node to which the request is first forwarded, or 0 for the leader. If it is
+	 * forwarded, this is set to the node that has responded. */
+	uint32_t *node;
 	/* If it reads no table, the answer's index may be only the one that it waited for. SQLite
 	 * then does not have to parse a changed schema for it. */
 	bool needs_no_index;
 	/* Hidden tables that the protocol itself has put into the statements: the user's own
-	 * per-user tables (own_tables.h), and the temporary tables whose names have this prefix, if
-	 * not NULL. */
+	 * per-user tables (per_user/route.h), and the temporary tables whose names have this
+	 * prefix, if not NULL. */
 	bool own_tables;
 	const char *temporary;
 	/* The protocol has checked the privileges for these statements, which are its own or a
 	 * translation that does more than the client's statement. */
 	bool authorized;
-	bool defines_shards; /* it is sent by agent/request/user_shards/define.h */
+	bool defines_shards; /* it is sent by agent/request/per_user/define.h */
 	/* NULL, or set to true by any thread when the answer is no longer wanted: the request then
 	 * ends at once on this node. */
 	const atomic_bool *stop;
@@ -51,17 +55,14 @@ struct local_request {
 	void *ctx;
 };
 
-/* *r belongs to the caller and must not change until `done` is called. */
+/* *r belongs to the caller and must not change until `done` is called. A session read sees all that
+ * any client of this API was told before, since people write on one connection and read on another.
+ */
 void local_sql(struct service *svc, const struct local_request *r);
 /* Call it after reads with `here`, when there are no more requests for now. */
 void local_rest(struct service *svc);
 /* Ends a snapshot (SQL_SNAPSHOT) at once, if this node holds it. */
 void local_snapshot_end(struct service *svc, uint64_t group, uint64_t client, uint64_t number);
-
-/* Reads of level SESSION see everything that any client of this node's own protocols was answered
- * before, since people write on one connection and read on another. Report answers of other nodes
- * with local_saw. */
-void local_saw(struct service *svc, uint64_t group, uint64_t index);
 
 /* Returns a cluster client, for requests that this node answers with ERR_NOT_LEADER. It uses this
  * node's identity, so check the user's rights first. */
@@ -104,9 +105,6 @@ void local_namespace_options(struct service *svc, struct slice namespace, struct
 /* As users_privileges. An empty name means "main". */
 uint32_t local_privileges(struct service *svc, const char *account, struct slice namespace,
 			  enum link_role role);
-/* What to send as `denied` when a request of a user with these privileges is forwarded. An older
- * node cannot decode it, but then there are only roles, and SQL_READ restricts a reader. */
-uint32_t local_denied_elsewhere(struct service *svc, uint32_t privileges, uint32_t denied);
 /* The newest entry that this node has applied and that changed definitions in the namespace, or may
  * have. 0: there was none since its start, or no such namespace is known. Cheap. */
 uint64_t local_defined(struct service *svc, struct slice namespace);

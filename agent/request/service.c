@@ -19,7 +19,7 @@
 #include "agent/request/pool.h"
 #include "agent/request/snapshot_copies.h"
 #include "agent/request/status.h"
-#include "agent/request/user_shards/route.h"
+#include "agent/request/per_user/route.h"
 #include "agent/shard/shard_options.h"
 #include "agent/stream/own_filters.h"
 #include "common/clock.h"
@@ -311,6 +311,8 @@ static void route_read(struct job *job)
 	}
 	switch (job->sql.level) {
 	case SQL_STALE:
+		if (job->local && job->local->own_copy)
+			job->index = job->sql.min_index;
 		read_at(job);
 		break;
 	case SQL_SESSION:
@@ -419,14 +421,18 @@ void service_route(struct job *job)
 {
 	struct namespace_list_row row;
 
+	if (service_find(job, job->sql.namespace, service_route, &row))
+		service_route_to(job, &row);
+}
+
+void service_route_to(struct job *job, const struct namespace_list_row *row)
+{
 	job->next = JOB_TO_POOL; /* it may have had an answer before it was rewritten */
-	if (!service_find(job, job->sql.namespace, service_route, &row))
-		return;
-	job->ns = row.id;
-	job->group = row.group;
+	job->ns = row->id;
+	job->group = row->group;
 	if (job->sql.attached.n && !cross_read_admit(job))
 		return;
-	if (!own_filters_pass(job->service->conf, slice_str(row.name))) {
+	if (!own_filters_pass(job->service->conf, slice_str(row->name))) {
 		job_fail_not_leader(job);
 		return;
 	}
@@ -435,16 +441,16 @@ void service_route(struct job *job)
 		job->sql.denied |= PRIVILEGES_OF_SQL & ~privileges;
 	if (!privileges && !reads_nothing(job))
 		job_fail(job, ERR_AUTH, "user '%s' has no privileges on namespace %s",
-			 job_user(job), row.name);
-	else if (!user_shards_admit(job, &row))
+			 job_user(job), row->name);
+	else if (!per_user_admit(job, row))
 		job_fail(job, ERR_AUTH, "%s is a user shard; use the namespace %.*s instead",
-			 row.name, (int)strcspn(row.name, "~"), row.name);
+			 row->name, (int)strcspn(row->name, "~"), row->name);
 	else if (!(privileges & PRIVILEGE_DROP_NAMESPACE) && file_limits_are_changed_by(&job->sql))
 		job_fail(job, ERR_AUTH,
 			 "user '%s' may not change the quota or the trash of %s; that needs the "
 			 "role writer or admin",
-			 job_user(job), row.name);
-	else if (offline_takes(job, &row))
+			 job_user(job), row->name);
+	else if (offline_takes(job, row))
 		return;
 	else if (job->sql.step != SQL_STEP_NONE && job->sql.flags & SQL_SNAPSHOT)
 		route_snapshot(job);
@@ -466,7 +472,7 @@ static void route_named(struct job *job)
 	} else if (rc > 0) {
 		service_resolve(job, route_named);
 	} else {
-		user_shards_route(job);
+		per_user_route(job);
 	}
 }
 

@@ -110,6 +110,7 @@ struct service {
 	struct neighbours *neighbours; /* NULL: other members are not asked */
 	struct forward *forward;
 	struct offline *offline;
+	struct directories *directories;
 	struct statement_stats *statements;
 	struct status_history *history;
 	service_pass_on *_Atomic pass_on; /* NULL: requests that need another node fail */
@@ -144,6 +145,7 @@ void service_saw(struct service *svc, uint64_t group, uint64_t index);
 
 /* Finds the namespace of a job's SQL and routes the job. */
 void service_route(struct job *take_job);
+void service_route_to(struct job *take_job, const struct namespace_list_row *row);
 /* For a namespace that is not known here, since another node may have just created it: calls
  * `again` with job->resolved set, once this node's namespace list is certainly up to date. */
 void service_resolve(struct job *take_job, void (*again)(struct job *take_job));

@@ -5,7 +5,7 @@
  *     these same rules to its own users.
  *   - Other users see the namespaces in which they have the privilege SELECT.
  *   - There they see the tables without an @ in their names. Of the tables kept per user
- *     (own_tables.h) they see the definition `notes@` and their own, `notes@alice`. They see no
+ *     (per_user/route.h) they see the definition `notes@` and their own, `notes@alice`. They see no
  *     temporary tables of MySQL sessions.
  *   - Of group 0 they see namespaces and members, but not users, grants, keys and tokens.
  *

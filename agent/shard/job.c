@@ -35,6 +35,25 @@ struct job *job_new(const struct job_ports *ports, struct service *svc, struct r
 	return job;
 }
 
+void job_restart(struct job *job)
+{
+	struct store_request *r = &job->request;
+
+	buf_done(&r->script);
+	store_aside_leave(r);
+	buf_clear(&r->results);
+	*r = (struct store_request){.sql = r->sql,
+				    .owner = job,
+				    .user = r->user,
+				    .stop = r->stop,
+				    .sender = r->sender,
+				    .queues = true,
+				    .offset = -1,
+				    .results = r->results};
+	job->index = 0;
+	job->next = JOB_TO_POOL;
+}
+
 void job_watch(struct job *job, void (*on_end)(void *watcher), void *watcher)
 {
 	if (job->on_end)
@@ -53,6 +72,7 @@ void job_free(struct job *job)
 	free(job->member);
 	free(job->command);
 	buf_done(&job->own);
+	buf_done(&job->resolved_body);
 	buf_done(&job->request.results);
 	free(job);
 }

@@ -95,9 +95,15 @@ struct job {
 	struct member_request *member;
 	/* SQL that is one of drover's own statements (command.h): owned */
 	struct command *command;
-	unsigned own_tables; /* how often missing ones were looked for: own_tables.h */
+	/* The request before its per-user tables were resolved; `sql` may then be in resolved_body.
+	 */
+	struct sql_request asked;
+	struct buf resolved_body;
+	uint32_t
+		empty_tables; /* a bit for each of them that is newer than the data that it reads */
+	unsigned tries;	      /* how often it has begun again */
 	/* It has moved to a user shard, and its answer gives this position instead of the shard's
-	 * (agent/request/user_shards/route.h). Group 0: it has not. */
+	 * (agent/request/per_user/route.h). Group 0: it has not. */
 	uint32_t parent_group;
 	uint64_t parent_index;
 	bool rewritten; /* it is forwarded as `sql` has it, not as it arrived */
@@ -120,6 +126,9 @@ struct job *job_new(const struct job_ports *ports, struct service *svc, struct r
 		    enum job_kind kind, uint64_t default_ms, uint64_t answer_bytes_max);
 /* Only for its ports, once they have answered. */
 void job_free(struct job *job);
+
+/* Forgets the outcome of its request, which is to run again. */
+void job_restart(struct job *job);
 
 /* Has on_end() called once: when the job is freed, or gets another watcher. */
 void job_watch(struct job *job, void (*on_end)(void *watcher), void *watcher);

@@ -74,7 +74,6 @@ struct command {
 	uint32_t privileges;		   /* common/proto/privileges.h */
 	bool revokes_everything;	   /* in every namespace */
 	bool bare;			   /* ON name, without .* */
-	unsigned tries;			   /* for whoever executes it */
 	char node[LINK_NAME_MAX];	   /* TRANSFER, SET, PIN: an id or a name */
 	bool has_priority, has_zone;	   /* SET */
 	uint64_t priority;

@@ -17,13 +17,14 @@ struct reading {
 	void *ctx;
 	char *namespace;
 	bool create; /* the statement begins with CREATE or DROP */
-	bool drop, view, trigger;
+	bool drop, view, trigger, has_with;
 	bool derived;  /* CREATE VIRTUAL TABLE, CREATE TABLE … AS */
 	bool on;       /* CREATE INDEX, CREATE TRIGGER: the next ON names a table */
 	bool per_user; /* the table to create is kept per user; known after the first pass */
 	const char *own_table, *own_user; /* names_own */
 	struct token by;		  /* the keyword that introduced the current table */
-	bool surveys, unqualified;	  /* names_survey */
+	void (*take)(void *ctx, const char *name); /* names_used */
+	bool surveys, unqualified;		   /* names_survey */
 	unsigned depth;
 	bool in_from[DEPTH_MAX]; /* a comma there is followed by another table */
 	struct err *e;
@@ -73,7 +74,8 @@ static void put_own(struct reading *r, struct token t, const char *name, const c
 
 	leave_out(r, t.text.p, t.text.p + t.text.n);
 	buf_printf(r->out, "\"%s@%s\"", name, user);
-	if (user[0] && (token_is_any(r->by, aliased) || token_is_char(r->by, ',')) && !has_alias(r))
+	if (r->own_table && (token_is_any(r->by, aliased) || token_is_char(r->by, ',')) &&
+	    !has_alias(r))
 		buf_printf(r->out, " AS \"%s\"", name);
 }
 
@@ -96,7 +98,7 @@ static const char *own_refusal(const struct reading *r)
 
 static int own_table(struct reading *r, struct token t)
 {
-	char name[200];
+	char name[NAMES_TABLE_BYTES];
 
 	if (!token_name(t, false, name, sizeof name))
 		return 0;
@@ -117,7 +119,7 @@ static bool is_query_name(struct slice sql, const char *name)
 	static const char *const before_name[] = {"with", "recursive", NULL};
 	static const char *const hints[] = {"not", "materialized", NULL};
 	struct token t, before = {0};
-	char other[200];
+	char other[NAMES_TABLE_BYTES];
 
 	for (size_t at = 0; (t = token_next(sql, &at)).kind != TOKEN_END; before = t) {
 		if (!(token_is_any(before, before_name) || token_is_char(before, ',')) ||
@@ -142,7 +144,7 @@ static bool is_unqualified(const struct reading *r, struct token t)
 {
 	static const char *const keywords[] = {"select",  "values",   "with", "set",
 					       "cascade", "restrict", "no",   NULL};
-	char name[200];
+	char name[NAMES_TABLE_BYTES];
 
 	if (r->trigger || r->on || token_is_word(r->by, "on") ||
 	    token_is_word(r->by, "references") || token_is_any(t, keywords) ||
@@ -154,12 +156,28 @@ static bool is_unqualified(const struct reading *r, struct token t)
 	return !is_query_name(r->sql, name);
 }
 
+static void report_use(const struct reading *r, struct token t)
+{
+	static const char *const defined[] = {"index", "view", "trigger", "references", NULL};
+	char name[NAMES_TABLE_BYTES];
+
+	if (r->view || (r->trigger && !token_is_word(r->by, "on")) ||
+	    token_is_any(r->by, defined) ||
+	    (r->create && !r->drop && token_is_word(r->by, "table")))
+		return;
+	if (token_name(t, r->drop, name, sizeof name) &&
+	    !(r->has_with && is_query_name(r->sql, name)))
+		r->take(r->ctx, name);
+}
+
 /* Handles a name where a table is expected. */
 static int table(struct reading *r, struct token t)
 {
 	char name[SQL_NAMESPACE_MAX];
 	size_t at = r->at;
 
+	if (r->take)
+		report_use(r, t);
 	if (r->surveys && !r->unqualified && !token_is_char(token_peek(r->sql, at), '.'))
 		r->unqualified = is_unqualified(r, t);
 	if (!token_is_char(token_next(r->sql, &at), '.') || !r->is_namespace ||
@@ -277,7 +295,9 @@ static int read_all(struct reading *r)
 	int rc = 0;
 
 	while (rc == 0 && (t = token_next(r->sql, &r->at)).kind != TOKEN_END) {
-		bool named = t.kind == TOKEN_WORD || t.kind == TOKEN_QUOTED;
+		bool named = t.kind == TOKEN_WORD || t.kind == TOKEN_QUOTED ||
+			     (t.kind == TOKEN_STRING && r->drop);
+		r->has_with |= token_is_word(t, "with");
 		/* In a trigger, semicolons end the statements of the body. */
 		if (before.kind == TOKEN_END ||
 		    (token_is_char(before, ';') && (!r->trigger || token_is_word(t, "end"))))
@@ -400,6 +420,31 @@ int names_survey(struct slice sql, char ret_namespace[SQL_NAMESPACE_MAX], bool *
 	memcpy(ret_namespace, found, sizeof found);
 	*ret_unqualified = r.unqualified || names_target_is_unqualified(sql);
 	return 0;
+}
+
+void names_used(struct slice sql, void (*take)(void *ctx, const char *name), void *ctx)
+{
+	char none[SQL_NAMESPACE_MAX] = "";
+	struct buf unused;
+
+	buf_init(&unused, 0);
+	read_all(&(struct reading){
+		.sql = sql, .out = &unused, .namespace = none, .take = take, .ctx = ctx});
+	buf_done(&unused);
+}
+
+bool names_may_write(struct slice sql)
+{
+	static const char *const queries[] = {"select", "values", "with", NULL};
+	static const char *const writes[] = {"into", "update", "delete", NULL};
+	bool begins = true;
+	struct token t;
+
+	for (size_t at = 0; (t = token_next(sql, &at)).kind != TOKEN_END;
+	     begins = token_is_char(t, ';'))
+		if (begins ? !token_is_any(t, queries) : token_is_any(t, writes))
+			return true;
+	return false;
 }
 
 bool names_dropped(struct slice sql, char *ret_name, size_t size)

@@ -7,7 +7,7 @@
  *
  * CREATE TABLE … WITH (TYPE = 'SHARED') means the same as CREATE TABLE, so the clause is removed.
  * With TYPE = 'USER' each user has a table of their own: `t` becomes `t@`, the definition for all
- * of them (agent/request/own_tables.h).
+ * of them (agent/request/per_user/route.h).
  *
  * Threads: pure.
  */
@@ -37,6 +37,14 @@ bool names_target_is_unqualified(struct slice sql);
  * also has tables without one. ERR_INVALID: it names two. */
 int names_survey(struct slice sql, char ret_namespace[SQL_NAMESPACE_MAX], bool *ret_unqualified,
 		 struct err *e);
+
+/* Calls take() for each existing table that the statements read, write, alter or drop. Those in
+ * views, foreign keys and the bodies of triggers do not count. */
+#define NAMES_TABLE_BYTES 200
+void names_used(struct slice sql, void (*take)(void *ctx, const char *name), void *ctx);
+
+/* false: the text has only queries. */
+bool names_may_write(struct slice sql);
 
 /* Appends the statement with table@user instead of the table, whose name is kept as an alias.
  * ERR_UNSUPPORTED: it would give other users access to that table (through a view, the body of a

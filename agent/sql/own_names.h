@@ -1,4 +1,4 @@
-/* The names of indexes and triggers on per-user tables (agent/request/own_tables.h).
+/* The names of indexes and triggers on per-user tables (agent/request/per_user/route.h).
  *
  * SQLite has one set of these names for the whole file, but each user needs their own. So an index
  * `i` is stored as `i`, unless that belongs to another user's table; then it is `i@bob`. An index

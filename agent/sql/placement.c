@@ -108,8 +108,7 @@ static bool parent_has(const struct placement *p, bool table, struct slice name)
 	for (uint64_t i = 0; i < p->parent.rows_n; i++) {
 		bool is_table = value_get(&values).i;
 		struct slice its = value_get(&values).s;
-		if (is_table == table && its.n == name.n &&
-		    strncasecmp((const char *)its.p, (const char *)name.p, name.n) == 0)
+		if (is_table == table && slice_eq_nocase(its, name))
 			return true;
 	}
 	return false;
@@ -157,20 +156,14 @@ static void add(struct placement *p, unsigned shard, struct slice name)
 	snprintf(p->cause, sizeof p->cause, "%.*s", NAME(name));
 }
 
-static bool is_per_user(const struct placement *p, struct slice table)
+void placement_begin_in(struct placement *p, unsigned shard, const char *name)
 {
-	char definition[PLACEMENT_NAME_BYTES + 1];
-
-	snprintf(definition, sizeof definition, "%.*s@", (int)table.n, (const char *)table.p);
-	return parent_has(p, true, slice_str(definition));
+	add(p, shard, slice_str(name));
 }
 
-bool placement_add_missing(struct placement *p, const char *table)
+void placement_add_own(struct placement *p, const char *table)
 {
-	if (!is_per_user(p, slice_str(table)))
-		return false;
 	add(p, p->own_shard, slice_str(table));
-	return true;
 }
 
 static bool add_table(void *ctx, struct slice table)
@@ -182,22 +175,10 @@ static bool add_table(void *ctx, struct slice table)
 	return false;
 }
 
-/* Once it has moved, the caller's own tables must be in that shard too. */
-static bool add_own_table(void *ctx, struct slice table)
-{
-	struct placement *p = ctx;
-
-	if (is_per_user(p, table))
-		add(p, p->own_shard, table);
-	return false;
-}
-
 void placement_add_tables(struct placement *p)
 {
 	for (struct walk w = walk_of(p->request); next_text(&w);)
 		private_named(w.text, add_table, p);
-	for (struct walk w = walk_of(p->request); p->shard && next_text(&w);)
-		private_tables(w.text, add_own_table, p);
 }
 
 /* The index or trigger that the statement drops or rebuilds. */

@@ -1,5 +1,5 @@
 /* Decides from its text whether a request belongs to a namespace or to one of its user shards
- * (agent/request/user_shards/route.h), and finds what would need both.
+ * (agent/request/per_user/route.h), and finds what would need both.
  *
  * A table of the parent that is overlooked here is reported as missing by SQLite in the shard. What
  * SQLite would accept there, with another effect, must be rejected: shared objects that are
@@ -31,14 +31,16 @@ struct placement {
 	char other[PLACEMENT_NAME_BYTES]; /* and in another one; "": nothing */
 };
 
-/* A cheap check: false if the request stays in the parent, unless a table is missing there. */
+/* A cheap check: false if the request stays in the parent, unless it uses a per-user table. */
 bool placement_matters(const struct sql_request *q);
 
 /* The request and the user's name are borrowed. */
 void placement_init(struct placement *p, const struct sql_request *q, const char *user,
 		    unsigned shards_n);
-/* Adds a table that the parent lacks. false: it is not a per-user table. */
-bool placement_add_missing(struct placement *p, const char *table);
+/* For a step of a transaction that is in this shard already. */
+void placement_begin_in(struct placement *p, unsigned shard, const char *name);
+/* Adds a per-user table by the name that clients use. */
+void placement_add_own(struct placement *p, const char *table);
 /* Adds the users' tables that the request names, such as notes@ann. */
 void placement_add_tables(struct placement *p);
 /* Adds the indexes and triggers of a shard that it names. `objects`: that shard's rows of

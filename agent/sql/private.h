@@ -1,5 +1,6 @@
 /* Finds the tables with an @ in their names that a statement uses. `notes@alice` is Alice's own
- * table (agent/request/own_tables.h); without this check, any client could read it by naming it.
+ * table (agent/request/per_user/route.h); without this check, any client could read it by naming
+ * it.
  *
  * SQLite accepts a table name in any kind of quotes, even single ones, and not only after FROM:
  * also in `x IN notes`, in parentheses, and as the content of a full-text index. An @ in other

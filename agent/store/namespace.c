@@ -149,17 +149,21 @@ static int create(struct namespace *ns, struct err *e)
 static int read_meta(struct namespace *ns, struct err *e)
 {
 	struct connection *c = &ns->connection;
-	int64_t tables = 0, applied = 0, term = 0, hlc = 0;
+	int64_t tables = 0, applied = 0, term = 0, hlc = 0, per_user = 0;
 
 	if (connection_int(c, "SELECT count(*) FROM sqlite_schema WHERE name='drover_meta'", 0,
 			   &tables, e) ||
 	    (tables == 0 && create(ns, e)) ||
+	    connection_int(c, "SELECT 1 FROM sqlite_schema WHERE name GLOB '*@'", 0, &per_user,
+			   e) ||
 	    connection_int(c, "SELECT applied FROM drover_meta", -1, &applied, e) ||
 	    connection_int(c, "SELECT term FROM drover_meta", 0, &term, e) ||
 	    connection_int(c, "SELECT hlc FROM drover_meta", 0, &hlc, e))
 		return e->code;
 	if (applied < 0)
 		return err_set(e, ERR_CORRUPT, "drover_meta is empty");
+	if (per_user)
+		atomic_store(&ns->store->per_user[ns->id % DEFINED_SLOTS], true);
 	ns->applied = ns->flushed = (uint64_t)applied;
 	if (ns->defined == 0) /* not known: the file does not say */
 		ns->defined = ns->defined_flushed = ns->applied;

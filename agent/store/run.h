@@ -93,8 +93,8 @@ int run_control(struct run *run, struct statement *st, struct err *e);
 /* CREATE, ALTER, DROP, ANALYZE, REINDEX. */
 int run_schema(struct run *run, struct statement *st, struct err *e);
 /* For a write that touches no table. DROP TABLE IF EXISTS of a per-user table is one, and must fail
- * like DROP TABLE, for agent/request/own_tables.h to carry it out. CREATE … IF NOT EXISTS is one
- * too, and fails if the name belongs to a table of another owner. */
+ * like DROP TABLE, for agent/request/per_user/route.h to carry it out. CREATE … IF NOT EXISTS is
+ * one too, and fails if the name belongs to a table of another owner. */
 int run_check_idle(struct run *run, const struct statement *st, struct err *e);
 
 #endif

@@ -62,6 +62,7 @@ struct store {
 	struct journal journal;
 	/* Any thread: store_defined(), by the namespace's id. */
 	atomic_uint_fast64_t defined[DEFINED_SLOTS];
+	atomic_bool per_user[DEFINED_SLOTS]; /* store_may_have_per_user() */
 	/* Held during a checkpoint round, and while the store moves to another folder. */
 	pthread_mutex_t checkpointing;
 	/* Guards the open snapshots and what they hold; taken before `lock`. */

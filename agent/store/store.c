@@ -458,6 +458,11 @@ void state_defined(struct store *s, const struct namespace *ns, uint64_t index)
 		atomic_store(at, index);
 }
 
+bool store_may_have_per_user(struct store *s, uint64_t ns)
+{
+	return atomic_load(&s->per_user[ns % DEFINED_SLOTS]);
+}
+
 uint64_t store_defined(struct store *s, uint64_t ns)
 {
 	return atomic_load(&s->defined[ns % DEFINED_SLOTS]);

@@ -248,6 +248,8 @@ bool store_readable(struct store *s, uint64_t ns, uint64_t index);
 /* Any thread: the newest applied entry that may have changed the definitions of `ns`; readers do
  * not see any newer ones. 0: none since the start. */
 uint64_t store_defined(struct store *s, uint64_t ns);
+/* Any thread. false: the store has seen no per-user table in `ns`. */
+bool store_may_have_per_user(struct store *s, uint64_t ns);
 
 /* Commits SQLite's transaction of `ns` (0: of all namespaces). ERR_BUSY: batches are speculative;
  * all namespaces without such batches have been flushed. */

@@ -66,10 +66,11 @@ struct caller {
 	struct client *client; /* NULL after client_free */
 	struct caller *prev, *next;
 	uint64_t id, sequence;
-	uint64_t transaction; /* number of the newest */
-	bool in_transaction;  /* it is open */
-	unsigned slot;	      /* index into a node's connections */
-	unsigned home;	      /* the node to ask first if any will do */
+	uint64_t transaction;	       /* number of the newest */
+	bool in_transaction;	       /* it is open */
+	char shard[SQL_NAMESPACE_MAX]; /* the user shard that it was sent to, or "" */
+	unsigned slot;		       /* index into a node's connections */
+	unsigned home;		       /* the node to ask first if any will do */
 	struct seen *seen;
 	size_t seen_n;
 	bool changed_meta; /* the last request may have dropped or created its namespace */

@@ -259,6 +259,29 @@ static bool stays_full(struct caller *k)
 	return now_us >= k->full_us + FULL_US;
 }
 
+/* Addresses a transaction's first step, and then the others, to a user shard. */
+static bool enter_shard(struct caller *k, const char *shard)
+{
+	struct sql_request q;
+	struct sql_writer w;
+	struct buf body;
+
+	if (k->step != SQL_STEP_FIRST || k->as_other || k->shard[0] ||
+	    strlen(shard) >= sizeof k->shard || !sql_request_decode(buf_slice(&k->body), &q) ||
+	    !client_space(k->client, slice_str(shard)))
+		return false;
+	q.namespace = slice_str(strcpy(k->shard, shard));
+	q.min_index = 0;
+	q.flags |= SQL_REDIRECTED;
+	k->space = client_space(k->client, q.namespace);
+	buf_init(&body, SQL_REQUEST_BYTES_MAX);
+	sql_request_begin(&w, &body, &q, q.statements_n);
+	buf_append(&body, q.statements.p, q.statements.n);
+	buf_done(&k->body);
+	k->body = body;
+	return buf_ok(&body);
+}
+
 /* Handles an answer from the cluster; false: it is final. */
 static bool after_answer(struct caller *k, const struct sql_answer *a, enum next *ret_next)
 {
@@ -295,6 +318,9 @@ static bool after_answer(struct caller *k, const struct sql_answer *a, enum next
 		}
 		*ret_next = k->resendable ? NEXT_LATER : NEXT_GIVE_UP;
 		return true;
+	case ERR_SQL:
+		*ret_next = NEXT_NOW;
+		return a->detail.reason == REASON_USER_SHARD && enter_shard(k, a->detail.object);
 	case ERR_TIMEOUT:
 		note(k, a->status, a->message);
 		*ret_next = NEXT_GIVE_UP;
@@ -466,6 +492,7 @@ static int encode(struct caller *k, const struct client_request *r, struct slice
 	} else if (r->step != SQL_STEP_NONE) {
 		head.client = k->id;
 		head.transaction = k->transaction += r->step == SQL_STEP_FIRST;
+		head.flags |= k->shard[0] ? SQL_REDIRECTED : 0;
 	}
 	if (!r->as && (r->step == SQL_STEP_NONE ? r->mode != SQL_READ && !r->no_sequence
 						: r->step == SQL_STEP_COMMIT)) {
@@ -491,6 +518,8 @@ static int encode(struct caller *k, const struct client_request *r, struct slice
 		head.attached = q->attached;
 		head.max_rows = q->max_rows;
 		head.min_index = q->min_index;
+		head.context = q->context;
+		head.transaction = q->transaction;
 		if (q->client) {
 			head.client = q->client;
 			head.sequence = q->sequence;
@@ -520,7 +549,7 @@ static int prepare(struct caller *k, const struct client_request *r, struct err 
 		return err_set(e, ERR_INVALID, "a namespace name must have 1 to %d bytes",
 			       SQL_NAMESPACE_MAX - 1);
 	bool ends = r->step == SQL_STEP_COMMIT || r->step == SQL_STEP_ROLLBACK;
-	if (r->step > SQL_STEP_FIRST && !k->in_transaction && !r->as)
+	if (r->step > SQL_STEP_FIRST && !k->in_transaction && !r->as && !r->passed_on)
 		return err_set(e, ERR_CONFLICT, "no transaction is open: begin it again");
 	if (r->passed_on)
 		;
@@ -537,12 +566,16 @@ static int prepare(struct caller *k, const struct client_request *r, struct err 
 	}
 	if (r->node && node < 0)
 		return err_set(e, ERR_NOT_FOUND, "unknown node %u", r->node);
+	if (r->step == SQL_STEP_FIRST)
+		k->shard[0] = 0;
+	if (r->step != SQL_STEP_NONE && k->shard[0])
+		name = slice_str(k->shard);
 	k->space = client_space(c, name);
 	if (!k->space)
 		return err_set(e, ERR_LIMIT, "too many namespaces, or no memory");
 	k->mode = r->mode;
 	k->step = r->step;
-	k->as_other = r->as != NULL;
+	k->as_other = r->as || r->passed_on;
 	k->queuing_node = r->flags & SQL_OFFLINE ? r->node : 0;
 	k->pinned = r->node &&
 		    (r->flags & SQL_OFFLINE || (r->mode != SQL_WRITE && r->step == SQL_STEP_NONE));

@@ -24,4 +24,8 @@ const char *legacy_error_print(const struct err *e, char ret_text[LEGACY_ERROR_B
 /* They ignore unknown flags, except in a request that begins with this statement. */
 bool legacy_rejects_flags(struct slice first_statement);
 
+/* They lack precondition_failed(). This expression fails there too. */
+#define LEGACY_FAILURE "abs(-9223372036854775808)"
+#define LEGACY_FAILURE_REASON REASON_INTEGER_RANGE
+
 #endif

@@ -69,6 +69,8 @@ enum sql_flag {
 #define SQL_ISOLATION_SHIFT 16 /* two bits: an enum isolation */
 /* With SQL_LOCK: it also applies to subqueries in conditions, and to the queries in a write. */
 #define SQL_LOCK_NESTED (1u << 18)
+/* A step that is addressed to a user shard because of REASON_USER_SHARD. */
+#define SQL_REDIRECTED (1u << 19)
 /* A large result of a read may come in parts: see sql_answer.stream. The first part is what a
  * response can hold, or with SQL_STREAM_EARLY about a megabyte. Only for a request that has no
  * write after its query. The writer, native transactions and agents before 0.3.0 ignore both flags.

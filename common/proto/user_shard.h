@@ -1,7 +1,7 @@
 /* Names of user shards, and which shard holds a user's tables.
  *
  * CREATE NAMESPACE app WITH (USER_SHARDS = 4) also creates the namespaces `app~1` to `app~4`, whose
- * parent is `app`. No other namespace has a ~ in its name. agent/request/user_shards/route.h has
+ * parent is `app`. No other namespace has a ~ in its name. agent/request/per_user/route.h has
  * the design.
  *
  * The hash decides where stored data is looked for, so it must never change.

@@ -1,9 +1,11 @@
 #!/bin/bash
 # Tables that belong to one user or session: per-user tables with every kind of statement, and
 # temporary tables seen from outside. Nobody else may reach their rows.
-# Needs: curl mariadb
+# Needs: curl mariadb pymysql
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/e2e/python.sh
+. "$(dirname "$0")/python.sh"
 
 start_cluster c --nodes 3
 until_true 60 log_has 1 'feature level [3-9]' || give_up 'the feature level rises'
@@ -237,8 +239,10 @@ unlike "$out" 'private|secret bob|drover_temp' "without other users' tables"
 node=$lead
 must_write "CREATE TABLE codes(code TEXT UNIQUE) WITH (TYPE = 'USER')"
 is "$(my ann "INSERT INTO codes VALUES('a')")$(my root 'CREATE DATABASE copy')" '' 'a table with a unique key'
-like "$(my ann 'BEGIN; SELECT * FROM codes WHERE 1 == 1')" '^ERROR.*per-user table' \
-	"which SQLite's syntax cannot use in a transaction"
+for node in "$far" "$lead"; do
+	is "$(my ann "BEGIN; INSERT INTO codes SELECT 'b' WHERE 1 == 1; SELECT count(*) FROM codes WHERE 1 == 1; ROLLBACK")" 2 \
+		"node $node: SQLite's syntax can use it in a transaction"
+done
 is "$(my root "USE copy; $(mariadb-dump --no-defaults -h 127.0.0.1 -P "$(port "$node" mysql)" -u root main)")" '' \
 	'is dumped and restored'
 is "$(my ann 'SELECT * FROM copy.codes')" a 'with the rows of its users'
@@ -261,10 +265,14 @@ for node in "$far" "$lead"; do
 	done
 done
 
+python_checks per_user.py
 verify_ok 'all nodes hold the same'
 
+stale() { # USER SQL
+	curl -s -u "$1:$1-pass-1" -H 'X-Drover-Read: stale' "http://127.0.0.1:$(port "$far" http)/v1/api/sql" -d "{\"sql\":\"$2\"}"
+}
 must partition isolate "$far" --for 10m --yes
-run curl -s -u ann:ann-pass-1 -H 'X-Drover-Read: stale' "http://127.0.0.1:$(port "$far" http)/v1/api/sql" \
-	-d '{"sql":"SELECT * FROM codes"}'
-like "$out" '"(TIMEOUT|NO_LEADER|UNAVAILABLE)"' 'a node that is cut off does not claim that the table is missing'
+like "$(stale ann 'SELECT * FROM codes')" '"rows":\[\["a"\]\]' 'a node that is cut off serves stale reads'
+like "$(stale rita 'SELECT count(codes.code) FROM codes')" '"rows":\[\["0"\]\]' 'also for a user who has no table yet'
+like "$(stale ann 'SELECT * FROM missing')" 'no such table' 'and knows which tables it lacks'
 finish

@@ -53,7 +53,8 @@ static int place(const char *sql, const char *missing)
 	}
 	placement_init(&p, &q, "bob", 3);
 	p.parent = (struct sql_result){.rows_n = 4, .values = rd_of(buf_slice(&rows))};
-	assert_true(!missing || placement_add_missing(&p, missing));
+	if (missing)
+		placement_add_own(&p, missing);
 	placement_add_tables(&p);
 	int rc = p.shard ? placement_check_shard(&p, &e) : placement_check_parent(&p, &e);
 	buf_done(&body);

@@ -249,16 +249,6 @@ static void put_results(struct mysql_session *s, const struct sql_answer *a)
 	query_succeed(s, changes, counts_id(s, changes, last_rowid));
 }
 
-/* Must the leader be asked, for the first time or again? A request that has a sequence number may
- * be sent again when its outcome is unknown. This concerns only steps of a transaction: the node
- * forwards all other requests itself (agent/request/forward.h). */
-static bool goes_on(const struct run *run, int status)
-{
-	return !run->sent_on && run->step != SQL_STEP_NONE &&
-	       (status == ERR_NOT_LEADER || status == ERR_STALE ||
-		(status == ERR_UNKNOWN_OUTCOME && run->identity.sequence));
-}
-
 /* The statement itself, and not the COMMIT that it has waited for. */
 static bool met_unnamed_duplicate(const struct run *run, const struct sql_answer *a)
 {
@@ -309,10 +299,6 @@ void answer_take(struct mysql_session *s)
 	if (a.queued)
 		warnings_add(&s->warnings, WARNING_WARNING, 1105,
 			     slice_str("The write is queued at this replica, not yet replicated"));
-	if (goes_on(run, a.status)) {
-		submit_to_leader(s, run->flags);
-		return;
-	}
 	if (run->purpose == FOR_CALL) {
 		calls_answered(s, &a);
 		return;

@@ -1,5 +1,5 @@
 /* Turns the node's answer to a request into the client's response, or into the statement's next
- * step: another attempt, the request to the leader, or whatever waited for the answer
+ * step: another attempt, or whatever waited for the answer
  * (run.purpose).
  */
 #ifndef DROVER_AGENT_MYSQL_SESSION_ANSWER_H

@@ -192,7 +192,7 @@ const struct catalog *catalogs_for_plan(void *session, const char *database)
 }
 
 /* Adds a query of a per-user table to the request, so that the node creates the caller's table
- * before it reads the definitions (agent/request/own_tables.h). */
+ * before it reads the definitions (agent/request/per_user/route.h). */
 static void add_first_use(struct plan *d, struct slice table)
 {
 	buf_printf(&d->sql, "SELECT 1 FROM ");

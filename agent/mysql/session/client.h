@@ -68,8 +68,6 @@ struct session_client {
 	bool (*on_other_thread)(struct mysql_session *s);
 	void (*kill)(struct mysql_session *s);
 
-	/* Any thread: the leader has answered, so call session_resume() on the server's thread. */
-	void (*answered)(struct mysql_session *s);
 	/* Any thread: call shared_turn() soon. */
 	void (*wake)(struct shared *shared);
 };

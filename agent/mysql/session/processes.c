@@ -91,7 +91,6 @@ void processes_kill(struct mysql_session *s)
 		} else if (s->run.d.only_query) {
 			atomic_store(&at->stop,
 				     at->state != SESSION_IDLE || at->procedure || at->load);
-			session_give_up(at);
 		} else {
 			s->client->kill(at);
 		}

@@ -67,10 +67,9 @@ struct run {
 	bool reads_latest; /* a plain read that no snapshot can answer (plain_reads.h) */
 	struct buf body, context;
 	struct local_request local;
-	bool sent_on; /* forwarded to the leader */
+	uint32_t node; /* local_request.node */
 	enum sql_step step;
 	uint64_t snapshot_client; /* the step is a snapshot's (read_views.h); 0: the session's */
-	uint32_t snapshot_holder; /* as read_views_holder(), when it was submitted */
 	struct client_identity identity;
 	enum after after; /* what follows the end of a transaction */
 	uint32_t flags, limit_ms, wait_ms;

@@ -44,7 +44,6 @@ static void login_done(struct mysql_session *s)
 	buf_done(&s->read_log.entries);
 	detour_done(&s->detour);
 	atomic_call_done(&s->atomic);
-	caller_free(s->caller);
 }
 
 void session_init(struct mysql_session *s, struct shared *shared, const char *host)
@@ -309,12 +308,6 @@ void session_resume(struct mysql_session *s)
 void session_continue(struct mysql_session *s)
 {
 	planning_continue(s);
-}
-
-void session_give_up(struct mysql_session *s)
-{
-	if (s->state == SESSION_WAITS && s->run.sent_on)
-		caller_give_up(s->caller);
 }
 
 void session_update_list(struct mysql_session *s)

@@ -115,7 +115,6 @@ struct mysql_session {
 	struct atomic_call atomic;
 	struct locked locked; /* by LOCK TABLES */
 	struct read_lock read_lock;
-	struct caller *caller; /* made when the first request is forwarded */
 	struct warnings warnings;
 	struct track track;
 };
@@ -157,8 +156,6 @@ void session_resume(struct mysql_session *s);
 void session_continue(struct mysql_session *s);
 /* Keeps the list of sessions right for statements that wait without a request, such as SLEEP(). */
 void session_update_list(struct mysql_session *s);
-/* Gives up a request that was forwarded to the leader, since its answer is no longer wanted. */
-void session_give_up(struct mysql_session *s);
 
 /* Is a request or a pause in progress? */
 static inline bool session_is_busy(const struct mysql_session *s)

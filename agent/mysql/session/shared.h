@@ -31,7 +31,6 @@ struct shared {
 	_Atomic uint64_t
 		wake_ms; /* the earliest of the sleeping sessions'; UINT64_MAX: none sleeps */
 	struct traffic traffic;
-	struct client *cluster; /* created when the first request is forwarded */
 	struct catalogs catalogs;
 	struct catalogs whole_catalogs; /* the leader's, at a filtered replica */
 	struct plans plans;

@@ -39,23 +39,6 @@ void submit_keep_answer(struct mysql_session *s, int status, struct slice body)
 						   : ERR_NOMEM;
 }
 
-static void on_leader_answer(void *session, const struct sql_answer *answer)
-{
-	struct mysql_session *s = session;
-	struct buf b;
-
-	if (answer->status == 0)
-		local_saw(s->shared->service, answer->group, answer->index);
-	buf_init(&b, SQL_ANSWER_BYTES_MAX + SUBMIT_SPARE_BYTES);
-	sql_answer_encode(&b, answer);
-	if (buf_ok(&b))
-		submit_keep_answer(s, 0, buf_slice(&b));
-	else
-		submit_keep_answer(s, ERR_NOMEM, slice_str("out of memory for the response"));
-	buf_done(&b);
-	s->client->answered(s);
-}
-
 /* A COMMIT or ROLLBACK may find the plan of an earlier query in run->d. */
 static unsigned attached_of(const struct run *run)
 {
@@ -218,8 +201,7 @@ void submit_query(struct mysql_session *s, uint32_t flags)
 	buf_clear(&run->body);
 	run->timing.submitted =
 		run->purpose == FOR_QUERY && !s->procedure && run->d.kind != PLAN_DATABASE;
-	run->sent_on = false;
-	run->snapshot_holder = read_views_holder(s);
+	run->node = read_views_holder(s);
 	sql_request_begin(&w, &run->body, &head, statements_n);
 	/* Definitions cannot have parameters. */
 	bool large = run->d.sql.len > s->shared->conf->request_bytes / 2 &&
@@ -247,56 +229,9 @@ void submit_query(struct mysql_session *s, uint32_t flags)
 		.needs_no_index = !run->d.schema && !run->d.names_tables,
 		.own_tables = run->d.per_user,
 		.temporary = run->d.temporary ? s->temporaries.prefix : NULL,
+		.node = &run->node,
 		.stop = &s->stop,
 	};
 	session_begin(s->listed, query_text(s));
 	s->state = SESSION_SUBMITS;
-}
-
-static int make_caller(struct mysql_session *s, struct err *e)
-{
-	struct shared *shared = s->shared;
-
-	if (!shared->cluster && local_client(shared->service, &shared->cluster, e) < 0)
-		return e->code;
-	return s->caller ? 0 : caller_new(&s->caller, shared->cluster, e);
-}
-
-void submit_to_leader(struct mysql_session *s, uint32_t flags)
-{
-	struct run *run = &s->run;
-	struct sql_request q = {0};
-	uint32_t privileges = access_privileges(s, run->database);
-	uint32_t denied = run->d.authorized ? 0 : PRIVILEGES_OF_SQL & ~privileges;
-	struct client_request r = {
-		.namespace = run->database,
-		.mode = mode_of(s),
-		.context = buf_slice(&run->context),
-		.timeout_ms = time_limit_with_locks(s),
-		.as = &run->identity,
-		.step = run->step,
-		.first_node = run->snapshot_holder,
-		.maybe_done = sql_answer_of(run->status, buf_slice(&run->answer.bytes)).status ==
-			      ERR_UNKNOWN_OUTCOME,
-		.passed_on = &q,
-	};
-	struct err e = {0};
-	int rc = make_caller(s, &e);
-
-	if (rc < 0) {
-		query_fail_err(s, &e);
-		return;
-	}
-	sql_request_decode(buf_slice(&run->body), &q);
-	q.flags = flags;
-	q.denied = local_denied_elsewhere(s->shared->service, privileges, denied);
-	q.min_index = 0; /* the leader has everything */
-	budget_clear(&s->run.answer);
-	run->sent_on = true;
-	s->state = SESSION_WAITS;
-	rc = client_start(s->caller, &r, on_leader_answer, s, &e);
-	if (rc < 0) {
-		s->state = SESSION_IDLE;
-		query_fail_err(s, &e);
-	}
 }

@@ -1,4 +1,4 @@
-/* Encodes statements as requests for this node, or forwards them to the leader, and stores the
+/* Encodes statements as requests for this node, and stores the
  * answers. A session has one request at a time; one that cannot be sent fails its statement.
  */
 #ifndef DROVER_AGENT_MYSQL_SESSION_SUBMIT_H
@@ -12,8 +12,6 @@ struct mysql_session;
 
 /* Encodes run.d for run.database: the state becomes SESSION_SUBMITS. */
 void submit_query(struct mysql_session *s, uint32_t flags);
-/* This node is not the leader: forwards the request. The state becomes SESSION_WAITS. */
-void submit_to_leader(struct mysql_session *s, uint32_t flags);
 /* Any thread: stores the answer in run.answer and run.status, and touches nothing else. */
 void submit_keep_answer(struct mysql_session *s, int status, struct slice body);
 

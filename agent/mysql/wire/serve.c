@@ -230,8 +230,7 @@ void serve_moved(struct mysql_conn *c)
 		planners_unlock(&s->planners);
 		session_submit(session, on_answer, c);
 		planners_lock(&s->planners);
-	} else if (session->state == SESSION_WAITS || session->state == SESSION_SLEEPS) {
-		/* These belong to the server until their answer or their time has come. */
+	} else if (session->state == SESSION_SLEEPS) { /* it belongs to the server until it wakes */
 		take_events(c, atomic_exchange(&c->away, 0) & ~CONN_AWAY);
 		serve(c);
 		serve_wake(s);
@@ -257,9 +256,8 @@ static void take_answers(struct mysql_server *s)
 			conn_shaken(c);
 		else if (!answered)
 			session_resume(&c->session);
-		/* The statement may go on, for example at the leader. */
-		if (c->session.state != SESSION_WAITS && c->session.state != SESSION_SUBMITS &&
-		    !session_streams(&c->session))
+		/* The statement may go on with another request. */
+		if (c->session.state != SESSION_SUBMITS && !session_streams(&c->session))
 			session_end(c->session.listed);
 		serve(c);
 		c = next;
@@ -298,11 +296,6 @@ static void unlock_server(struct mysql_session *session)
 	planners_unlock(&conn_of(session)->server->planners);
 }
 
-static void leader_answered(struct mysql_session *session)
-{
-	hand_back(conn_of(session));
-}
-
 static void wake(struct shared *shared)
 {
 	serve_wake((struct mysql_server *)((char *)shared - offsetof(struct mysql_server, shared)));
@@ -336,7 +329,6 @@ const struct session_client serve_client = {
 	.unlock_server = unlock_server,
 	.on_other_thread = on_other_thread,
 	.kill = serve_kill,
-	.answered = leader_answered,
 	.wake = wake,
 };
 
@@ -369,8 +361,8 @@ static void cancel_if_abandoned(struct mysql_conn *c, uint64_t now_ms)
 {
 	struct mysql_session *s = &c->session;
 
-	if (c->queries && (atomic_load(&c->away) || s->state == SESSION_WAITS) &&
-	    session_waited_ms(s, now_ms) > ABANDONED_MS && conn_peer_closed(c))
+	if (c->queries && atomic_load(&c->away) && session_waited_ms(s, now_ms) > ABANDONED_MS &&
+	    conn_peer_closed(c))
 		atomic_store(&s->stop, true);
 }
 
@@ -390,8 +382,6 @@ static void sweep(struct mysql_server *s, uint64_t now_ms)
 		cancel_if_abandoned(c, now_ms);
 		if (atomic_load(&c->away))
 			continue;
-		if (atomic_load(&at->stop))
-			session_give_up(at);
 		const char *why = overdue(c, now_ms);
 		if (at->lost) {
 			serve(c);
@@ -457,8 +447,6 @@ static void leave(struct mysql_server *s, uint64_t now_ms)
 			serve_kill(at);
 		if (atomic_load(&c->away))
 			continue;
-		if (atomic_load(&at->stop))
-			session_give_up(at);
 		if (at->state == SESSION_SLEEPS)
 			s->shared.wake_ms = at->wake_ms = now_ms;
 		serve(c);

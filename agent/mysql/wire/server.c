@@ -123,6 +123,5 @@ void mysql_server_stop(struct mysql_server *s)
 	planners_lock(&s->planners); /* for good: the process ends */
 	for (struct mysql_session *at = s->shared.first; at; at = at->next)
 		serve_kill(at);
-	client_free(s->shared.cluster); /* so the leaders roll back what is still open */
 	close(s->listener);
 }

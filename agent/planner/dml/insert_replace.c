@@ -74,6 +74,7 @@ void replace_put_delete(struct emit *m, const struct insert *in, struct slice ro
 	const struct my_table *t = in->table;
 	const char *between = "";
 
+	m->d->parents = true;
 	emit_put(m, "DELETE FROM ");
 	emit_name(m, t->name);
 	emit_put(m, " WHERE _rowid_ IN (");

@@ -176,7 +176,7 @@ bool offline_takes(struct job *job, const struct namespace_list_row *row)
 	bool may_queue = job->local || q->flags & SQL_OFFLINE;
 
 	if (!job->service->replica || job->offline.passed || job->request.privileges_of ||
-	    (job->local && job->local->in_passing))
+	    (job->local && (job->local->in_passing || job->local->own_copy)))
 		return false;
 	if (q->attached.n)
 		return refuses_attached(job);

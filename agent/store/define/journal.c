@@ -109,6 +109,8 @@ int journal_prepare(struct namespace *ns, struct err *e)
 		return 0;
 	buf_init(&change, RECORD_BYTES_MAX);
 	code = schema_load(&ns->schema, &local);
+	if (l->flags & LISTED_PER_USER)
+		atomic_store(&ns->store->per_user[ns->id % DEFINED_SLOTS], true);
 	if (!code && l->changes_known)
 		code = put_change(ns, &change, &local);
 	if (!code) {

@@ -126,8 +126,8 @@ int read_views_stepped(struct mysql_session *s, const struct sql_answer *a)
 	if (s->run.step == SQL_STEP_FIRST) {
 		p->group = a->group;
 		p->index = a->index;
-		p->local = s->level != ISOLATION_NATIVE && !s->run.sent_on;
-		p->holder = s->run.sent_on ? caller_last_node(s->caller) : 0;
+		p->local = s->level != ISOLATION_NATIVE && !s->run.node;
+		p->holder = s->run.node;
 	}
 	if (status)
 		p->records = 0;

@@ -2,8 +2,8 @@
  *
  * Threads: any; a lookup has one request at a time.
  */
-#ifndef DROVER_AGENT_REQUEST_USER_SHARDS_LOOKUP_H
-#define DROVER_AGENT_REQUEST_USER_SHARDS_LOOKUP_H
+#ifndef DROVER_AGENT_REQUEST_PER_USER_LOOKUP_H
+#define DROVER_AGENT_REQUEST_PER_USER_LOOKUP_H
 
 #include "agent/request/local_api.h"
 
@@ -11,6 +11,7 @@ struct lookup {
 	struct service *service;
 	uint64_t deadline_ms;
 	struct local_request request;
+	uint32_t node; /* local_request.node */
 	struct buf body;
 	struct buf answer; /* the last one that lookup_take() has kept */
 };

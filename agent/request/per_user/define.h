@@ -10,8 +10,8 @@
  *
  * Threads: any.
  */
-#ifndef DROVER_AGENT_REQUEST_USER_SHARDS_DEFINE_H
-#define DROVER_AGENT_REQUEST_USER_SHARDS_DEFINE_H
+#ifndef DROVER_AGENT_REQUEST_PER_USER_DEFINE_H
+#define DROVER_AGENT_REQUEST_PER_USER_DEFINE_H
 
 #include "agent/members/namespace_list.h"
 #include "agent/shard/job.h"

@@ -1,7 +1,7 @@
-#include "agent/request/user_shards/reconcile.h"
+#include "agent/request/per_user/reconcile.h"
 
 #include "agent/request/service.h"
-#include "agent/request/user_shards/lookup.h"
+#include "agent/request/per_user/lookup.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/proto/user_shard.h"
@@ -40,11 +40,6 @@ static void finish(struct run *r)
 	free(r);
 }
 
-static bool is_same_name(struct slice a, struct slice b)
-{
-	return a.n == b.n && strncasecmp((const char *)a.p, (const char *)b.p, a.n) == 0;
-}
-
 /* The encoded rows of SCHEMA_SQL for one definition; empty if there is none. */
 static struct slice rows_of(const struct sql_result *schema, struct slice definition)
 {
@@ -56,7 +51,7 @@ static struct slice rows_of(const struct sql_result *schema, struct slice defini
 		struct slice table = value_get(&values).s;
 		if (value_get(&values).type == VALUE_NULL)
 			break;
-		if (is_same_name(table, definition)) {
+		if (slice_eq_nocase(table, definition)) {
 			from = from ? from : row;
 			to = values.p;
 		}

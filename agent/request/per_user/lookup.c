@@ -1,4 +1,4 @@
-#include "agent/request/user_shards/lookup.h"
+#include "agent/request/per_user/lookup.h"
 
 #include "agent/request/service.h"
 #include "common/clock.h"
@@ -31,6 +31,9 @@ void lookup_send(struct lookup *l, const struct sql_request *head, struct slice 
 					    .role = LINK_ROLE_NODE,
 					    .body = buf_slice(&l->body),
 					    .timeout_ms = (uint32_t)(l->deadline_ms - now_ms),
+					    .own_copy = head->level == SQL_STALE &&
+							head->mode == SQL_READ,
+					    .node = &l->node,
 					    .done = done,
 					    .ctx = ctx};
 	if (now_ms >= l->deadline_ms)

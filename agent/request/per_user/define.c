@@ -1,7 +1,7 @@
-#include "agent/request/user_shards/define.h"
+#include "agent/request/per_user/define.h"
 
 #include "agent/request/answer.h"
-#include "agent/request/user_shards/reconcile.h"
+#include "agent/request/per_user/reconcile.h"
 #include "common/clock.h"
 
 #include <stdlib.h>
