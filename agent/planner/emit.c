@@ -451,12 +451,25 @@ const struct catalog_table *emit_table(struct emit *m, const struct ast *table)
 		note_missing(m, c, table->text);
 	if (c && (!t || !t->table.columns_n))
 		emit_uncovered_at(m, table);
+	if (t)
+		table_set_add(&m->d->tables, t->table.name);
+	m->d->tables.any |= t && (!t->ours || t->table.is_view); /* it may read others */
 	return t && emit_ok(m) ? t : NULL;
+}
+
+const struct catalog_table *emit_target(struct emit *m, const struct ast *table)
+{
+	const struct catalog_table *t = emit_table(m, table);
+
+	if (t && !m->d->target.n && !m->locals)
+		m->d->target = emit_keep(m, t->table.name);
+	return t;
 }
 
 uint32_t plan_params(const struct ast *x)
 {
-	uint32_t n = x->kind == AST_PARAM ? (uint32_t)x->number + 1 : 0;
+	uint32_t n =
+		x->kind == AST_PARAM && !(x->flags & AST_F_LIFTED) ? (uint32_t)x->number + 1 : 0;
 
 	for (const struct ast *child = x->first; child; child = child->next) {
 		uint32_t m = plan_params(child);

@@ -159,6 +159,8 @@ void emit_no_table(struct emit *m, struct slice name);
 
 /* A TABLE node's table; NULL: an error, or uncovered. It sets the statement's database. */
 const struct catalog_table *emit_table(struct emit *m, const struct ast *table);
+/* The same for the only table that a statement writes. */
+const struct catalog_table *emit_target(struct emit *m, const struct ast *table);
 
 /* How many parameters the tree has, by its highest one. */
 uint32_t plan_params(const struct ast *x);

@@ -5,6 +5,47 @@
 
 #include <string.h>
 
+/* FNV-1a. The names are as a catalog spells them. */
+static uint64_t hash_of(struct slice name)
+{
+	uint64_t hash = 14695981039346656037u;
+
+	for (size_t i = 0; i < name.n; i++)
+		hash = (hash ^ name.p[i]) * 1099511628211u;
+	return hash;
+}
+
+static bool has_hash(const struct table_set *set, uint64_t hash)
+{
+	for (uint32_t i = 0; i < set->n; i++)
+		if (set->hashes[i] == hash)
+			return true;
+	return set->any;
+}
+
+bool table_set_has(const struct table_set *set, struct slice name)
+{
+	return has_hash(set, hash_of(name));
+}
+
+void table_set_add(struct table_set *set, struct slice name)
+{
+	if (table_set_has(set, name))
+		return;
+	if (set->n == TABLE_SET_MAX)
+		set->any = true;
+	else
+		set->hashes[set->n++] = hash_of(name);
+}
+
+bool table_set_meets(const struct table_set *a, const struct table_set *b)
+{
+	for (uint32_t i = 0; i < a->n; i++)
+		if (has_hash(b, a->hashes[i]))
+			return true;
+	return a->any || b->any;
+}
+
 void plan_init(struct plan *d)
 {
 	memset(d, 0, sizeof *d);
@@ -31,6 +72,13 @@ void plan_clear(struct plan *d)
 	d->sql = sql;
 	d->names = names;
 	d->memory = memory;
+}
+
+void plan_add(struct plan *d, struct slice sql)
+{
+	buf_append(&d->sql, sql.p, sql.n);
+	d->params_of[d->statements_n] = 0;
+	d->ends[d->statements_n++] = d->sql.len;
 }
 
 struct slice plan_statement(const struct plan *d, unsigned i)

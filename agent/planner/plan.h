@@ -9,7 +9,7 @@
 
 #include "agent/planner/context/variables.h"
 #include "agent/planner/parse/tree.h"
-#include "agent/planner/parse/token.h"
+#include "agent/planner/parse/lexeme.h"
 #include "common/mysql/type.h"
 #include "common/proto/sql.h"
 
@@ -21,7 +21,7 @@
 /* The server's counters, for SHOW STATUS. */
 struct plan_status {
 	uint64_t uptime_s, questions, slow, received_bytes, sent_bytes, denied, aborted;
-	uint64_t opened_tables;
+	uint64_t opened_tables, plan_hits, plan_misses;
 	unsigned connections, connections_all, connections_most;
 	/* These two are too costly for every statement: count() sets them, unless it is NULL. */
 	unsigned running, open_tables;
@@ -159,6 +159,18 @@ struct plan_attached {
 	uint64_t schema;
 };
 
+/* Tables by the hashes of their names. */
+#define TABLE_SET_MAX 32
+struct table_set {
+	bool any; /* it may have every table */
+	uint32_t n;
+	uint64_t hashes[TABLE_SET_MAX];
+};
+
+void table_set_add(struct table_set *set, struct slice name);
+bool table_set_has(const struct table_set *set, struct slice name);
+bool table_set_meets(const struct table_set *a, const struct table_set *b);
+
 struct plan {
 	enum plan_kind kind;
 	enum word verb; /* of the client's statement: W_SELECT for any query, W_INSERT, W_DROP, … */
@@ -213,8 +225,14 @@ struct plan {
 	struct buf sql;	 /* the translated statements, one after another */
 	uint32_t ends[PLAN_STATEMENTS_MAX];
 	unsigned statements_n;
-	uint32_t params_n;
-	uint32_t bound_n;		  /* so many are left in `sql` */
+	uint16_t params_of[PLAN_STATEMENTS_MAX]; /* each takes so many of the first parameters */
+	uint32_t params_n;			 /* of the client's statement */
+	const struct value
+		*values; /* in `memory`, if the parameters are lifted literals (expr/lift.h) */
+	struct table_set tables; /* that it reads or writes, apart from triggers and foreign keys */
+	struct slice target;	 /* the table that it writes; empty if there may be several */
+	bool changes_schema;	 /* so it commits an open transaction first */
+	struct slice digest;	 /* the normalized statement, if the plan comes from the cache */
 	char database[SQL_NAMESPACE_MAX]; /* to run in, or to use; "": the session's */
 	bool needs_database;		  /* it names tables without a database */
 	bool names_tables;		  /* it uses data, and so belongs to a transaction */
@@ -263,6 +281,8 @@ static inline uint64_t plan_param_bit(uint64_t number)
 void plan_init(struct plan *d);
 void plan_done(struct plan *d);
 void plan_clear(struct plan *d); /* for the next statement */
+/* Appends a statement without parameters. There must be space for it. */
+void plan_add(struct plan *d, struct slice sql);
 struct slice plan_statement(const struct plan *d, unsigned i);
 /* The number of an attached database, from 1; 0: it is not attached. */
 unsigned plan_source(const struct plan *d, struct slice database);

@@ -17,7 +17,9 @@
 #include "agent/planner/dml/update.h"
 #include "agent/planner/dml/view_change.h"
 #include "agent/planner/dump/dump_definition.h"
+#include "agent/planner/expr/lift.h"
 #include "agent/planner/expr/variable.h"
+#include "agent/planner/finish.h"
 #include "agent/planner/parse/parse.h"
 #include "agent/planner/per_user.h"
 #include "agent/planner/qualifier.h"
@@ -226,20 +228,6 @@ static bool may_call(const struct ast *x)
 	       (x->kind == AST_SELECT || x->kind == AST_DO || x->kind == AST_SET);
 }
 
-/* Is there a call of one of our functions? */
-static bool has_ours(struct slice sql)
-{
-	for (size_t i = 0; i + 3 < sql.n; i++) {
-		if (sql.p[i] == '\'' || sql.p[i] == '`') {
-			const uint8_t *end = memchr(sql.p + i + 1, sql.p[i], sql.n - i - 1);
-			i = end ? (size_t)(end - sql.p) : sql.n;
-		} else if (memcmp(sql.p + i, "my_", 3) == 0) {
-			return true;
-		}
-	}
-	return false;
-}
-
 /* What nodes of the release understand. */
 static void suit_release(struct emit *m)
 {
@@ -249,7 +237,7 @@ static void suit_release(struct emit *m)
 	d->lifts = 0;
 	d->ids = IDS_GUESSED;
 	d->schema = 0;
-	if (m->plain && has_ours(buf_slice(&d->sql)))
+	if (m->plain && finish_calls_ours(d))
 		emit_fail(m, 1235, "42000",
 			  "This version of drover doesn't yet support 'this statement while there "
 			  "are nodes of an older version': upgrade them");
@@ -269,6 +257,7 @@ static void ask_for_missing(struct emit *m)
 			    .schema = d->schema,
 			    .temporary = d->temporary,
 			    .needs_database = d->needs_database,
+			    .tables.any = true,
 			    .names_tables = true};
 
 	memcpy(none.database, d->database, sizeof none.database);
@@ -304,15 +293,12 @@ static void confirm_skipped(struct emit *m)
 /* The request's last statement asks what functions had to tell. */
 static void ask_warnings(struct emit *m, const struct ast *x)
 {
-	uint32_t params_n = plan_params(x);
 	bool tallies = m->d->info == INFO_TALLIED && x->kind == AST_INSERT;
 
 	if (!(m->warns || tallies) || !m->d->statements_n || !(is_on_rows(x) || x->kind == AST_SET))
 		return;
-	emit_put(m, "SELECT my_warned(");
-	if (params_n) /* each statement is given all of them */
-		emit_printf(m, "?%u", params_n);
-	emit_put(m, tallies ? "),my_tally(0),my_tally(1),my_tally(2)" : ")");
+	emit_put(m, tallies ? "SELECT my_warned(),my_tally(0),my_tally(1),my_tally(2)"
+			    : "SELECT my_warned()");
 	emit_end_statement(m);
 	m->d->warned = m->d->statements_n;
 }
@@ -360,16 +346,19 @@ static int run(struct emit *m, const struct planner *p, struct ast *x)
 	qualifier_check(m, x);
 	authorize_planned(m, x);
 	confirm_skipped(m);
-	view_check(m, x);
+	view_check(m);
 	if (!m->plain)
 		ask_warnings(m, x);
 	if (assigns)
-		assigned_end(m, x);
+		assigned_end(m);
 	if (m->uncovered && m->missing.n && !m->rc)
 		ask_for_missing(m);
 	if (!m->c->session->functions && emit_ok(m))
 		suit_release(m);
-	d->fleeting |= !is_on_rows(x) || d->names_n || d->notes;
+	d->changes_schema = (d->kind == PLAN_WRITE || d->kind == PLAN_DATABASE) && !is_on_rows(x);
+	d->tables.any |= !assigns;
+	d->fleeting |= !(is_on_rows(x) || x->kind == AST_BEGIN || x->kind == AST_END) ||
+		       d->names_n || d->notes;
 	if (m->waits)
 		return PLAN_WAITS;
 	if (m->wanted && emit_ok(m)) {
@@ -384,7 +373,8 @@ static int run(struct emit *m, const struct planner *p, struct ast *x)
 	if (m->rc)
 		return m->rc;
 	note_existence(m, x);
-	d->bound_n = plan_params(x);
+	if (plan_params(x) || (m->c->lifting && m->c->lifting->any))
+		finish_params(d);
 	return PLAN_DONE;
 }
 
@@ -460,6 +450,8 @@ static int plan_tree(struct plan *d, struct slice sql, unsigned modes, struct as
 		keep_safe(&m, x);
 		if (!s->functions && !(s->reads_here && ast_is_query(x)))
 			m.plain = PLAIN_RELEASED;
+		if (is_on_rows(x))
+			lift_statement(&m, x);
 		rc = run(&m, p, x);
 		d->reads_written = s->frame && (d->kind == PLAN_READ || d->kind == PLAN_SET) &&
 				   d->names_tables && frame_writes_named(s->frame, x);

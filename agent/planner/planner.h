@@ -21,6 +21,7 @@ struct plan_context {
 	const struct temporaries *temporaries;
 	const struct locked *locked; /* by LOCK TABLES; NULL: nothing */
 	bool seeks_duplicate;	     /* see plan.hides_duplicate */
+	struct lifting *lifting;     /* expr/lift.h; NULL: literals stay in the SQL */
 	void *ctx;
 	struct shard_choice *shard; /* set by plan_next(): user_shards.h */
 };

@@ -204,6 +204,7 @@ int set_for_statement(const struct ast *x, struct variables *v, struct err *e)
 						 "character_set_connection",
 						 "character_set_results",
 						 "collation_connection",
+						 "drover_plan_cache",
 						 "drover_read_consistency",
 						 "innodb_snapshot_isolation",
 						 "wait_timeout",

@@ -320,12 +320,12 @@ bool temporary_is_named(const struct temporaries *t, struct slice sql)
 {
 	struct lexer l = lexer_of(sql, false);
 	char name[64 * 4 + 1];
-	struct token token;
+	struct lexeme token;
 
-	while ((token = lexer_next(&l)).kind != TOKEN_END && token.kind != TOKEN_BAD &&
-	       !token_is_symbol(&token, ";"))
+	while ((token = lexer_next(&l)).kind != LEXEME_END && token.kind != LEXEME_BAD &&
+	       !lexeme_is_symbol(&token, ";"))
 		for (const struct temporary_database *in = t->first; in; in = in->next)
-			if (token_names(&token) && token_copy(&token, name, sizeof name) &&
+			if (lexeme_names(&token) && lexeme_copy(&token, name, sizeof name) &&
 			    temporaries_find(in, slice_str(name)))
 				return true;
 	return false;

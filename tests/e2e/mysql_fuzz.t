@@ -11,6 +11,8 @@ wait_for 60 log_has 1 'feature level [3-9]'
 run_is 0 'no result is wrong' /usr/bin/python3 -B "$ROOT/tests/e2e/sqlfuzz" $((base + 3)) \
 	--recording "$ROOT/tests/data/mysql/sqlfuzz.json.xz"
 like "$out" '^[2-9][0-9]{3} same' 'most statements have a result to compare'
+run_is 0 'nor without the plan cache' /usr/bin/python3 -B "$ROOT/tests/e2e/sqlfuzz" $((base + 3)) --no-plan-cache \
+	--recording "$ROOT/tests/data/mysql/sqlfuzz.json.xz"
 # MySQL has faults of its own with other seeds.
 run_is 0 'nor is that of a nested query' /usr/bin/python3 -B "$ROOT/tests/e2e/sqlfuzz" $((base + 3)) \
 	--generator structures --seed 22 --statements 2000 --recording "$ROOT/tests/data/mysql/sqlfuzz_structures.json.xz"

@@ -170,6 +170,7 @@ static bool keeps_collation(struct mysql_session *s)
 	snprintf(run->database, sizeof run->database, "%s", run->d.database);
 	query_replace(s, catalog_defaults(run->d.collation).text);
 	run->d.kind = PLAN_WRITE;
+	run->d.changes_schema = true;
 	submit_query(s, 0);
 	return true;
 }

@@ -137,16 +137,16 @@ void catalogs_choose(struct mysql_session *s)
 
 	if (!catalogs_are_filtered(s))
 		return;
-	struct token verb = lexer_next(&ahead);
-	while (token_is_symbol(&verb, ";"))
+	struct lexeme verb = lexer_next(&ahead);
+	while (lexeme_is_symbol(&verb, ";"))
 		verb = lexer_next(&ahead);
 	/* These two may be followed by a write. */
-	bool prefix = token_in(&verb, "WITH SET");
-	while (!(s->run.plans_whole = token_in(
+	bool prefix = lexeme_in(&verb, "WITH SET");
+	while (!(s->run.plans_whole = lexeme_in(
 			 &verb,
 			 "INSERT REPLACE UPDATE DELETE LOAD TRUNCATE CREATE ALTER DROP RENAME")) &&
-	       prefix && verb.kind != TOKEN_END && verb.kind != TOKEN_BAD &&
-	       !token_is_symbol(&verb, ";"))
+	       prefix && verb.kind != LEXEME_END && verb.kind != LEXEME_BAD &&
+	       !lexeme_is_symbol(&verb, ";"))
 		verb = lexer_next(&ahead);
 }
 

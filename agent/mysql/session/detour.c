@@ -27,10 +27,10 @@ void detour_ask(struct mysql_session *s, const struct detour_request *r)
 
 	plan_init(&run->d);
 	run->d.authorized = true;
-	if (r->sql.n) {
-		buf_append(&run->d.sql, r->sql.p, r->sql.n);
-		run->d.ends[run->d.statements_n++] = run->d.sql.len;
-	}
+	if (r->sql.n)
+		plan_add(&run->d, r->sql);
+	run->d.changes_schema = r->locks;
+	run->d.tables.any = true;
 	if (r->savepoint)
 		run->d.kind = PLAN_SAVEPOINT;
 	if (r->locks) {

@@ -9,18 +9,6 @@ struct found {
 	unsigned n;
 };
 
-/* The first name in the statement: `t` */
-static struct slice changed_table(struct slice statement)
-{
-	const uint8_t *from = memchr(statement.p, '`', statement.n), *to;
-
-	if (!from)
-		return (struct slice){0};
-	from++;
-	to = memchr(from, '`', (size_t)(statement.p + statement.n - from));
-	return slice_of(from, to ? (size_t)(to - from) : 0);
-}
-
 static void find_own(const struct catalog *c, struct slice name, struct found *ret)
 {
 	const struct catalog_table *t = catalog_table(c, name);
@@ -74,9 +62,9 @@ static void name_check(const struct catalog *c, struct slice table, struct err *
 			 p, name, c->database, n, p);
 }
 
-void foreign_name(const struct catalog *c, struct slice statement, struct err *e)
+void foreign_name(const struct catalog *c, const struct plan *d, struct err *e)
 {
-	struct slice name = changed_table(statement);
+	struct slice name = d->target;
 	struct found found = {0};
 	struct buf b;
 
@@ -89,7 +77,7 @@ void foreign_name(const struct catalog *c, struct slice statement, struct err *e
 	if (e->detail.number == 1452)
 		find_own(c, name, &found);
 	else
-		find_children(c, name, !slice_continues_nocase(statement, "UPDATE"), &found);
+		find_children(c, name, d->verb != W_UPDATE, &found);
 	if (found.n != 1)
 		return;
 	buf_init(&b, sizeof e->text - 1);

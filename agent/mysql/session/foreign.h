@@ -10,7 +10,7 @@
 #include "agent/planner/schema/catalog.h"
 #include "agent/planner/error.h"
 
-/* `c`: the tables; NULL: they are not known now. `statement`: in SQLite's SQL, from the planner. */
-void foreign_name(const struct catalog *c, struct slice statement, struct err *e);
+/* `c`: the tables; NULL: they are not known now. */
+void foreign_name(const struct catalog *c, const struct plan *d, struct err *e);
 
 #endif

@@ -50,12 +50,12 @@ static int translate(struct mysql_session *s, struct mysql_prepared *p, struct e
 	run->prepared = p;
 	run->at = lexer_of(slice_of(p->text, p->text_n), false);
 	int rc = query_translate(s, e);
-	struct token next = lexer_peek(&run->at);
+	struct lexeme next = lexer_peek(&run->at);
 	run->at = at;
 	run->left = left;
 	if (rc == 0)
 		return my_refuse(e, 1065, "42000", "Query was empty");
-	if (rc == 1 && next.kind != TOKEN_END)
+	if (rc == 1 && next.kind != LEXEME_END)
 		return my_refuse(e, 1064, "42000",
 				 "You have an error in your SQL syntax: only one "
 				 "statement can be prepared at a time");

@@ -174,8 +174,8 @@ void prepared_go_on(struct mysql_session *s)
 		planning_wait(s);
 		return;
 	}
-	struct token next = lexer_peek(&run->at);
-	if (rc == 1 && next.kind != TOKEN_END) {
+	struct lexeme next = lexer_peek(&run->at);
+	if (rc == 1 && next.kind != LEXEME_END) {
 		run->left = 0; /* the first one may be right */
 		rc = err_set(&e, ERR_INVALID,
 			     "You have an error in your SQL syntax: only one statement can be "

@@ -3,6 +3,7 @@
 #include "agent/mysql/routine/routine.h"
 #include "agent/mysql/session/answer.h"
 #include "agent/mysql/session/planning/planning.h"
+#include "agent/mysql/session/plans.h"
 #include "agent/mysql/session/prepared.h"
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/transaction/transaction.h"

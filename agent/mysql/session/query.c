@@ -126,6 +126,7 @@ int query_translate(struct mysql_session *s, struct err *e)
 		run->at.p = run->at.end - run->left;
 		rc = planning_next(s, &planning, e);
 	}
+	query_timing_planned(s, slice_of(run->at.end - run->left, run->left));
 	if (rc == 1)
 		query_choose_database(s);
 	return rc;
@@ -134,12 +135,12 @@ int query_translate(struct mysql_session *s, struct err *e)
 static bool has_text(const struct mysql_session *s)
 {
 	struct lexer ahead = s->run.at;
-	struct token t;
+	struct lexeme t;
 
 	do {
 		t = lexer_next(&ahead);
-	} while (token_is_symbol(&t, ";"));
-	return t.kind != TOKEN_END;
+	} while (lexeme_is_symbol(&t, ";"));
+	return t.kind != LEXEME_END;
 }
 
 bool query_has_more(const struct mysql_session *s)
@@ -227,8 +228,8 @@ void query_fail_err(struct mysql_session *s, const struct err *e)
 	unsigned number = error.detail.number;
 	if (number == 1064)
 		place_error(s, &error);
-	if (run->d.statements_n && (error.detail.reason == REASON_FOREIGN_KEY || number == 4025))
-		foreign_name(c, plan_statement(&run->d, run->d.assigned_n > 0), &error);
+	if (error.detail.reason == REASON_FOREIGN_KEY || number == 4025)
+		foreign_name(c, &run->d, &error);
 	run->again = false;
 	if (run->purpose == FOR_PREPARED && run->prepared)
 		prepared_failed(s);
@@ -247,9 +248,10 @@ void query_replace(struct mysql_session *s, const char *sql)
 	struct plan *d = &s->run.d;
 
 	buf_clear(&d->sql);
-	buf_append(&d->sql, sql, strlen(sql));
-	d->ends[0] = d->sql.len;
-	d->statements_n = 1;
+	d->statements_n = 0;
+	plan_add(d, slice_str(sql));
+	d->changes_schema = false;
+	d->tables.any = true;
 	d->kind = PLAN_READ;
 	d->authorized = true;
 	d->schema = 0; /* it is not about the client's tables */

@@ -16,18 +16,32 @@ static unsigned syntax_of(const struct variables *v)
 void query_timing_begin(struct mysql_session *s)
 {
 	struct query_timing *t = &s->run.timing;
-	struct slice sql = {(const uint8_t *)s->run.at.p, (size_t)(s->run.at.end - s->run.at.p)};
-	char text[NORMALIZE_BYTES_MAX];
 
-	if (t->begun_us || sql.n == 0 || s->procedure || s->load ||
+	if (t->begun_us || s->run.at.p == s->run.at.end || s->procedure || s->load ||
 	    !s->shared->conf->statement_stats)
 		return;
 	t->begun_us = clock_mono_us();
 	t->lock_wait_us = 0;
 	t->submitted = false;
 	buf_clear(&t->text);
+}
+
+struct slice query_timing_digest(const struct mysql_session *s, struct slice sql, char *space)
+{
+	return slice_of(space, normalize(sql, syntax_of(&s->variables), space));
+}
+
+void query_timing_planned(struct mysql_session *s, struct slice sql)
+{
+	struct query_timing *t = &s->run.timing;
+	char space[NORMALIZE_BYTES_MAX];
+
+	if (!t->begun_us || t->text.len)
+		return;
 	planning_detach(s);
-	buf_append(&t->text, text, normalize(sql, syntax_of(&s->variables), text));
+	struct slice digest =
+		s->run.d.digest.n ? s->run.d.digest : query_timing_digest(s, sql, space);
+	buf_append(&t->text, digest.p, digest.n);
 	planning_attach(s);
 }
 

@@ -23,4 +23,9 @@ struct query_timing {
 void query_timing_begin(struct mysql_session *s);
 void query_timing_end(struct mysql_session *s, uint64_t rows, bool failed);
 
+/* Call it after each planning of the statement at the start of `sql`. */
+void query_timing_planned(struct mysql_session *s, struct slice sql);
+/* The statement's text in the statistics, in NORMALIZE_BYTES_MAX bytes of `space`. */
+struct slice query_timing_digest(const struct mysql_session *s, struct slice sql, char *space);
+
 #endif

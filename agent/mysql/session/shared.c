@@ -112,6 +112,8 @@ void shared_status(const struct mysql_session *asker, struct plan_status *ret_st
 		.connections_all = s->last_id,
 		.connections_most = s->sessions_most,
 		.opened_tables = s->opened_tables,
+		.plan_hits = s->plans.hits,
+		.plan_misses = s->plans.misses,
 		.count = count,
 		.server = asker,
 		.slow = s->service->slow,

@@ -8,7 +8,7 @@
 
 #include "agent/mysql/session/catalogs.h"
 #include "agent/mysql/session/leftovers.h"
-#include "agent/mysql/session/plans.h"
+#include "agent/planner/cache.h"
 #include "agent/mysql/session/stale_locks.h"
 #include "common/config/conf.h"
 
@@ -33,7 +33,7 @@ struct shared {
 	struct traffic traffic;
 	struct catalogs catalogs;
 	struct catalogs whole_catalogs; /* the leader's, at a filtered replica */
-	struct plans plans;
+	struct plan_cache plans;
 	struct advisory advisory;
 	struct stale_locks stale_locks;
 	struct leftovers leftovers;

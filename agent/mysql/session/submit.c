@@ -104,26 +104,6 @@ static enum sql_level level_of(const struct mysql_session *s)
 	return run->d.names_tables || run->d.schema || level == SQL_STALE ? level : SQL_SESSION;
 }
 
-/* Returns the values of the parameters as an array; NULL if there are none, or no memory. */
-static struct value *values_of(const struct run *run, uint32_t n)
-{
-	struct value *values = n ? calloc(n, sizeof *values) : NULL;
-
-	for (uint32_t i = 0; values && i < n; i++)
-		values[i] = run->purpose == FOR_CALL ? run->call.params[i]
-						     : run->prepared->params[i].value;
-	return values;
-}
-
-static uint32_t params_of(const struct run *run)
-{
-	if (run->purpose == FOR_CALL)
-		return run->call.params_n;
-	if (!run->prepared)
-		return 0;
-	return run->d.bound_n < run->prepared->params_n ? run->d.bound_n : run->prepared->params_n;
-}
-
 /* COMMIT and ROLLBACK carry no statements: those in run->d may be waiting for them. */
 static unsigned statements_of(const struct run *run)
 {
@@ -154,6 +134,28 @@ static void identify(struct mysql_session *s)
 		run->identity.transaction =
 			run->snapshot_client ? s->transaction_number : own->transaction;
 	}
+}
+
+static void put_statements(struct mysql_session *s, struct sql_writer *w)
+{
+	const struct run *run = &s->run;
+	const struct plan *d = &run->d;
+	const struct value *values = run->purpose == FOR_CALL ? run->call.params : d->values;
+	uint32_t sent_n = !values && run->prepared ? run->prepared->params_n : 0;
+	struct value *sent = sent_n ? calloc(sent_n, sizeof *sent) : NULL;
+	/* Definitions cannot have parameters. */
+	bool large = d->sql.len > s->shared->conf->request_bytes / 2 && !transaction_defines(d);
+
+	for (uint32_t i = 0; sent && i < sent_n; i++)
+		sent[i] = run->prepared->params[i].value;
+	w->b->failed |= sent_n && !sent;
+	for (unsigned i = 0; i < statements_of(run) && buf_ok(w->b); i++) {
+		uint32_t n = run->purpose == FOR_CALL ? run->call.params_n : d->params_of[i];
+		(large ? large_literals_add : sql_request_add)(w, plan_statement(d, i),
+							       values ? values : sent,
+							       values || n < sent_n ? n : sent_n);
+	}
+	free(sent);
 }
 
 void submit_query(struct mysql_session *s, uint32_t flags)
@@ -193,8 +195,6 @@ void submit_query(struct mysql_session *s, uint32_t flags)
 		.step = run->step,
 		.transaction = run->identity.transaction,
 	};
-	uint32_t params_n = params_of(run);
-	struct value *values = values_of(run, params_n);
 	struct sql_writer w;
 
 	budget_clear(&s->run.answer);
@@ -203,15 +203,9 @@ void submit_query(struct mysql_session *s, uint32_t flags)
 		run->purpose == FOR_QUERY && !s->procedure && run->d.kind != PLAN_DATABASE;
 	run->node = read_views_holder(s);
 	sql_request_begin(&w, &run->body, &head, statements_n);
-	/* Definitions cannot have parameters. */
-	bool large = run->d.sql.len > s->shared->conf->request_bytes / 2 &&
-		     !transaction_defines(&run->d);
-	for (unsigned i = 0; i < statements_n; i++)
-		(large ? large_literals_add : sql_request_add)(&w, plan_statement(&run->d, i),
-							       values, values ? params_n : 0);
-	free(values);
+	put_statements(s, &w);
 	if (!buf_ok(&run->body) || (flags & SQL_CONTEXT && !buf_ok(&run->context)) ||
-	    !buf_ok(&run->attached) || (params_n && !values)) {
+	    !buf_ok(&run->attached)) {
 		query_fail(s, ERR_LIMIT,
 			   "the statement is too large, or the node is out of memory");
 		return;

@@ -188,6 +188,7 @@ static void take_drops(struct mysql_session *s)
 		}
 		memmove(d->sql.data + kept, sql.p, sql.n);
 		kept += sql.n;
+		d->params_of[n] = d->params_of[i];
 		d->ends[n++] = kept;
 	}
 	d->statements_n = n;
@@ -206,6 +207,7 @@ static void take_rows(struct mysql_session *s)
 	    (!s->in_transaction && s->variables.autocommit))
 		return;
 	buf_append(rows, last.p, last.n);
+	s->temporaries.rows_params_n = d->params_of[d->statements_n - 1];
 	buf_cut(&d->sql, d->sql.len - last.n);
 	d->statements_n--;
 	d->defines = true;
@@ -265,7 +267,8 @@ bool temporaries_defined(struct mysql_session *s, uint64_t index)
 	buf_clear(&t->rows);
 	d->ends[0] = d->sql.len;
 	d->statements_n = 1;
-	d->defines = false;
+	d->defines = d->changes_schema = false;
+	d->params_of[0] = t->rows_params_n;
 	d->temporary = TEMPORARY_FILLED;
 	query_run_sql(s);
 	return true;

@@ -48,6 +48,7 @@ static const struct setting settings[] = {
 	{"default_week_format", "0", SETTING_WHOLE, "0 7"},
 	{"div_precision_increment", "4", SETTING_WHOLE, "0 30"},
 	{"drover_dump_classes", "", SETTING_TEXT, NULL},
+	{"drover_plan_cache", "ON", SETTING_SWITCH, NULL},
 	{"drover_read_consistency", "session", SETTING_WORD, "session stale linearizable"},
 	{"enforce_gtid_consistency", "OFF", SETTING_FIXED, NULL},
 	{"eq_range_index_dive_limit", "200", SETTING_WHOLE, "0 4294967295"},

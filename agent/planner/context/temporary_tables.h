@@ -31,6 +31,7 @@ struct temporaries {
 	uint64_t made_in;		      /* the transaction in which the newest was made */
 	struct temporary_database *first;
 	struct temporary_gone *gone;
+	uint16_t rows_params_n;
 	struct buf rows; /* an INSERT … SELECT that follows the definition */
 };
 

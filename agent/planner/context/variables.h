@@ -67,6 +67,7 @@ struct variables {
 	struct node_defaults defaults;
 	char lock_wait_text[12]; /* its lock_wait_ms in seconds, rounded up */
 	struct lock_waits lock_waits;
+	bool plan_cache;		 /* drover_plan_cache */
 	enum sql_level read_consistency; /* drover_read_consistency */
 	enum isolation isolation;	 /* transaction_isolation */
 	bool snapshot_isolation;	 /* innodb_snapshot_isolation */

@@ -116,9 +116,9 @@ static bool is_strict(struct slice sql)
 	struct lexer l = lexer_of(sql, true);
 	bool strict = false;
 
-	for (struct token t = lexer_next(&l); t.kind != TOKEN_END && t.kind != TOKEN_BAD;
+	for (struct lexeme t = lexer_next(&l); t.kind != LEXEME_END && t.kind != LEXEME_BAD;
 	     t = lexer_next(&l))
-		strict = token_is(&t, "STRICT") || (strict && !token_is_symbol(&t, ")"));
+		strict = lexeme_is(&t, "STRICT") || (strict && !lexeme_is_symbol(&t, ")"));
 	return strict;
 }
 

@@ -203,11 +203,3 @@ void changed_put(struct emit *m, const struct changed *c)
 		between = ",";
 	}
 }
-
-void changed_name_params(struct emit *m, const struct ast *statement)
-{
-	uint32_t n = plan_params(statement);
-
-	if (n)
-		emit_printf(m, " AND ?%u IS ?%u", n, n);
-}

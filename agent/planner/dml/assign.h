@@ -43,8 +43,5 @@ bool changed_touch(struct emit *m, const struct changed *c, const struct scope_c
 		   uint32_t column);
 /* Writes `a`=…,`b`=… */
 void changed_put(struct emit *m, const struct changed *c);
-/* Where one statement becomes several, each is given all parameters, and so has to name the last
- * one. To stand behind a condition. */
-void changed_name_params(struct emit *m, const struct ast *statement);
 
 #endif

@@ -136,12 +136,10 @@ static struct slice add(struct emit *m, struct queue *q, const struct term *valu
 
 /* Ends the first statement with an expression that is NULL, and begins the script. Unlike count(),
  * sum() keeps SQLite from dropping the order of the rows. */
-static void fill(struct emit *m, const struct ast *x, const struct queue *q,
-		 const struct term *with, struct slice from)
+static void fill(struct emit *m, const struct queue *q, const struct term *with, struct slice from)
 {
 	emit_term(m, TERM(m, "coalesce(my_queue_begin(%),(%SELECT sum(CASE% END) FROM %))",
 			  q->width, with, q->steps, from));
-	changed_name_params(m, x);
 	emit_end_statement(m);
 	m->each_row = true;
 	emit_put(m, EACH_ROW_MARK);
@@ -234,7 +232,7 @@ void each_row_update(struct emit *m, const struct ast *x, const struct changed *
 				m, TERM(m, "(%)", add(m, &q, term_sql(m, row->values[i]))));
 	emit_term(m,
 		  TERM(m, "UPDATE % SET % WHERE _rowid_=", term_name(m, t->name), no_change(m, t)));
-	fill(m, x, &q, NULL, from);
+	fill(m, &q, NULL, from);
 	put_update(m, x, &queued, current);
 	end_script(m);
 }
@@ -246,7 +244,7 @@ void each_row_delete(struct emit *m, const struct ast *x, const struct my_table 
 
 	add(m, &q, term_word(m, "_rowid_"));
 	emit_term(m, TERM(m, "DELETE FROM % WHERE _rowid_=", term_name(m, t->name)));
-	fill(m, x, &q, NULL, from);
+	fill(m, &q, NULL, from);
 	put_delete(m, x, t, "my_queued(0)");
 	end_script(m);
 }
@@ -262,8 +260,6 @@ static void put_attempt(struct emit *m, const struct insert *in, struct slice in
 
 	emit_put(m, FORGET_FOUND);
 	emit_slice(m, insert);
-	if (ast_find(in->x, AST_UPSERT))
-		changed_name_params(m, in->x);
 	upsert_put_conflicts(
 		m, t,
 		term_print(m,
@@ -325,7 +321,7 @@ void each_row_insert(struct emit *m, const struct insert *in, struct slice rows)
 		add(m, &q, TERM(m, "column%", q.width + 1));
 	emit_term(m, TERM(m, "INSERT INTO %(%) SELECT NULL WHERE ", term_name(m, t->name),
 			  term_name(m, t->columns[0].name)));
-	fill(m, in->x, &q, with, slice_str("` rows`"));
+	fill(m, &q, with, slice_str("` rows`"));
 
 	struct slice insert = rules_script_insert(m, in);
 	if (ast_find(in->x, AST_UPSERT))

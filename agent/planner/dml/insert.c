@@ -218,7 +218,7 @@ void plan_insert(struct emit *m, const struct ast *x)
 {
 	const struct ast *rows = ast_find(x, AST_ROWS), *set = ast_find(x, AST_SET);
 	const struct ast *table = ast_find(x, AST_TABLE);
-	const struct catalog_table *t = emit_table(m, table);
+	const struct catalog_table *t = emit_target(m, table);
 	const struct catalog *c = t ? emit_catalog(m, table) : NULL;
 	struct insert in = {.x = x};
 

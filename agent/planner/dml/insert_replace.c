@@ -105,6 +105,5 @@ void replace_put_delete(struct emit *m, const struct insert *in, struct slice ro
 		between = " UNION ";
 	}
 	emit_put(m, *between ? ")" : "SELECT 1 WHERE 0)");
-	changed_name_params(m, in->x);
 	emit_end_statement(m);
 }

@@ -3,6 +3,7 @@
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
+#include "agent/planner/expr/lift.h"
 #include "agent/planner/expr/storage_class.h"
 #include "agent/planner/parse/parse.h"
 #include "common/mysql/number.h"
@@ -441,6 +442,8 @@ void emit_stored(struct emit *m, const struct ast *x, const struct my_table *t,
 
 	if (x->kind == AST_DEFAULT) {
 		put_default(m, x->first, t, column, row);
+	} else if (lift_is(x)) {
+		lift_stored(m, x, column, stored_as(m, column->type));
 	} else if (column->flags & MY_FREE) {
 		put_free(m, x, column);
 	} else if (literal_value(m, x, &column->type, &v, &number) && !clock_moves(m, x) &&
@@ -473,6 +476,8 @@ enum plan_ids stored_numbered(struct emit *m, const struct ast *x, const struct 
 		return IDS_NUMBERED;
 	}
 	emit_stored(m, x, t, column, row);
+	if (lift_is(x))
+		return IDS_GIVEN;
 	if (!literal) {
 		if (!zero)
 			emit_wrap(m, at, "nullif(", ",0)");

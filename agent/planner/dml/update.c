@@ -91,7 +91,7 @@ void update_put_touched(struct emit *m, struct changed *row)
 
 static const struct catalog_table *begin(struct emit *m, const struct ast *x)
 {
-	const struct catalog_table *t = emit_table(m, ast_find(x, AST_FROM)->first);
+	const struct catalog_table *t = emit_target(m, ast_find(x, AST_FROM)->first);
 
 	if (!t || t->table.is_view) {
 		emit_uncovered(m);
@@ -223,7 +223,7 @@ static void write_update(struct emit *m, const struct ast *x)
 		return;
 	}
 	if (shifted != UINT32_MAX)
-		shift_begin(m, &row, shifted, x);
+		shift_begin(m, &row, shifted);
 	emit_put(m, x->flags & AST_F_IGNORE ? "UPDATE OR IGNORE " : "UPDATE ");
 	struct slice name = put_table(m, &t->table, from->first);
 	emit_put(m, " SET ");
@@ -237,7 +237,7 @@ static void write_update(struct emit *m, const struct ast *x)
 	m->scope = NULL;
 	emit_end_statement(m);
 	if (shifted != UINT32_MAX)
-		shift_end(m, &row, shifted, x);
+		shift_end(m, &row, shifted);
 }
 
 static void write_delete(struct emit *m, const struct ast *x)

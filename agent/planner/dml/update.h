@@ -21,7 +21,7 @@ void joined_delete(struct emit *m, const struct ast *x);
 /* UINT32_MAX: there is none. */
 uint32_t shift_column(const struct changed *c, const struct ast *update);
 /* Before the UPDATE, whose value for the column it changes, and behind it. */
-void shift_begin(struct emit *m, struct changed *c, uint32_t column, const struct ast *update);
-void shift_end(struct emit *m, const struct changed *c, uint32_t column, const struct ast *update);
+void shift_begin(struct emit *m, struct changed *c, uint32_t column);
+void shift_end(struct emit *m, const struct changed *c, uint32_t column);
 
 #endif

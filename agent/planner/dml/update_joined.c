@@ -248,7 +248,6 @@ static void update_one(struct emit *m, const struct ast *x, struct slice name)
 		emit_term(m, TERM(m, " AND my_keep(%,%)", VIEW_LIST, row.values[key]));
 	else if (base.checked)
 		emit_printf(m, " AND my_keep(%d,` new`.` row`)", VIEW_LIST);
-	changed_name_params(m, x);
 	middle = m->out->len;
 	emit_put(m, x->flags & AST_F_IGNORE ? "UPDATE OR IGNORE " : "UPDATE ");
 	emit_name(m, table->name);
@@ -258,7 +257,7 @@ static void update_one(struct emit *m, const struct ast *x, struct slice name)
 	emit_turn(m, start, middle);
 	emit_end_statement(m);
 	m->checked = base.checked;
-	view_check(m, x);
+	view_check(m);
 	m->checked = NULL;
 }
 
@@ -337,7 +336,6 @@ static unsigned update_kept(struct emit *m, const struct ast *x, struct scope *s
 		 " FROM json_each(" KEPT ")) WHERE ` row` NOT NULL GROUP BY 1) AS ` new` WHERE ");
 	emit_name(m, table->name);
 	emit_put(m, "._rowid_=` new`.` row`");
-	changed_name_params(m, x);
 	size_t end = m->out->len;
 	emit_put(m, " SET ");
 	update_put_touched(m, &changed);
@@ -387,14 +385,12 @@ static void update_together(struct emit *m, const struct ast *x, const struct ta
 	emit_name(m, first->name);
 	emit_turn(m, start, at);
 	emit_put(m, "))) IS NULL,NULL,NULL)");
-	changed_name_params(m, x);
 	emit_end_statement(m);
 	for (unsigned i = 0, k = 0; i < targets->n && emit_ok(m); i++)
 		k = update_kept(m, x, &scope, tables[i], k);
 	emit_put(m, "DELETE FROM ");
 	emit_name(m, first->name);
 	emit_put(m, " WHERE _rowid_=" KEPT ",NULL)");
-	changed_name_params(m, x);
 	emit_end_statement(m);
 	m->scope = NULL;
 }
@@ -447,7 +443,7 @@ void joined_update(struct emit *m, const struct ast *x)
 		struct view_base base;
 		base_of(m, t.tables[i], false, &base);
 		m->checked = base.checked;
-		view_forget(m, base.table, x);
+		view_forget(m, base.table);
 		m->checked = NULL;
 	}
 	for (unsigned i = 0; i < t.n && emit_ok(m); i++)
@@ -547,7 +543,6 @@ void joined_delete(struct emit *m, const struct ast *x)
 	for (unsigned i = 1; i < t.n; i++) {
 		begin_delete(m, t.tables[i]);
 		emit_printf(m, "=my_keep(%u)", i);
-		changed_name_params(m, x);
 		emit_end_statement(m);
 	}
 	begin_delete(m, t.tables[0]);
@@ -566,7 +561,6 @@ void joined_delete(struct emit *m, const struct ast *x)
 	for (unsigned i = 1; i < t.n; i++) {
 		begin_delete(m, t.tables[i]);
 		emit_printf(m, " IN (SELECT value FROM json_each(my_kept(%u)))", i);
-		changed_name_params(m, x);
 		emit_end_statement(m);
 	}
 }

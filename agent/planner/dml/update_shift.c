@@ -83,7 +83,7 @@ static void put_below(struct emit *m, const struct changed *c, uint32_t column)
 	emit_put(m, may_be_bytes(c, column) ? "-" DEPTH ")" : "-" DEPTH);
 }
 
-void shift_begin(struct emit *m, struct changed *c, uint32_t column, const struct ast *update)
+void shift_begin(struct emit *m, struct changed *c, uint32_t column)
 {
 	bool rowid = define_rowid(c->table) == column;
 	bool time = my_type_moment(c->table->columns[column].type);
@@ -91,7 +91,6 @@ void shift_begin(struct emit *m, struct changed *c, uint32_t column, const struc
 	emit_put(m, "DELETE FROM ");
 	emit_name(m, c->table->name);
 	emit_put(m, " WHERE _rowid_=my_keep(1)");
-	changed_name_params(m, update);
 	emit_end_statement(m);
 	size_t at = m->out->len;
 	if (!time) {
@@ -120,7 +119,7 @@ void shift_begin(struct emit *m, struct changed *c, uint32_t column, const struc
 	changed_take(m, c, column, at);
 }
 
-void shift_end(struct emit *m, const struct changed *c, uint32_t column, const struct ast *update)
+void shift_end(struct emit *m, const struct changed *c, uint32_t column)
 {
 	emit_put(m, "UPDATE ");
 	emit_name(m, c->table->name);
@@ -141,7 +140,6 @@ void shift_end(struct emit *m, const struct changed *c, uint32_t column, const s
 		emit_name(m, c->table->columns[column].name);
 	}
 	emit_put(m, ") WHERE _rowid_ IN (SELECT value FROM json_each(my_kept(1)))");
-	changed_name_params(m, update);
 	emit_end_statement(m);
 	m->d->lifts = m->d->statements_n;
 }

@@ -198,23 +198,22 @@ void view_insert(struct emit *m, struct ast *insert)
 		emit_fail(m, 1235, "42000",
 			  "This version of drover doesn't yet support 'ON DUPLICATE KEY UPDATE and "
 			  "RETURNING on a view WITH CHECK OPTION'");
-	view_forget(m, base.table, insert);
+	view_forget(m, base.table);
 }
 
 /* --- WITH CHECK OPTION --- */
 
-void view_forget(struct emit *m, const struct my_table *table, const struct ast *statement)
+void view_forget(struct emit *m, const struct my_table *table)
 {
 	if (!m->checked)
 		return;
 	emit_put(m, "DELETE FROM ");
 	emit_name(m, table->name);
 	emit_printf(m, " WHERE _rowid_=my_keep(%d)", VIEW_LIST);
-	changed_name_params(m, statement);
 	emit_end_statement(m);
 }
 
-void view_check(struct emit *m, const struct ast *statement)
+void view_check(struct emit *m)
 {
 	const struct my_table *view = m->checked;
 	const struct ast name = {.kind = AST_TABLE, .text = view ? view->name : slice_str("")};
@@ -240,6 +239,5 @@ void view_check(struct emit *m, const struct ast *statement)
 		  (int)view->name.n, (const char *)view->name.p);
 	emit_condition(m, &failed);
 	emit_put(m, ")");
-	changed_name_params(m, statement);
 	emit_end_statement(m);
 }

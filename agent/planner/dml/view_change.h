@@ -25,8 +25,8 @@ bool view_is_planned(const struct catalog *c, const struct catalog_table *t);
 void view_insert(struct emit *m, struct ast *insert);
 /* With m->checked, rows that a statement changes are remembered by my_keep(VIEW_LIST, rowid). These
  * stand before and behind the statement: the rows must be in the view then. */
-void view_forget(struct emit *m, const struct my_table *table, const struct ast *statement);
-void view_check(struct emit *m, const struct ast *statement);
+void view_forget(struct emit *m, const struct my_table *table);
+void view_check(struct emit *m);
 /* Does each row of the query belong to one row of a single table? */
 bool view_is_plain(const struct ast *query);
 /* A view's comment is the client's query, and behind it its WITH CHECK OPTION. */

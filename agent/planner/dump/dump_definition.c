@@ -21,22 +21,23 @@
 static void checksum(struct slice create, bool is_view, char *ret_text)
 {
 	struct lexer l = lexer_of(create, false);
-	struct token t;
+	struct lexeme t;
 	struct buf value;
 	uint64_t sum = 0;
 	unsigned depth = 0;
 
 	do
 		t = lexer_next(&l);
-	while (t.kind != TOKEN_END && !(is_view ? token_is(&t, "AS") : token_is_symbol(&t, "(")));
+	while (t.kind != LEXEME_END &&
+	       !(is_view ? lexeme_is(&t, "AS") : lexeme_is_symbol(&t, "(")));
 	buf_init(&value, PLAN_SQL_BYTES_MAX);
-	for (; t.kind != TOKEN_END; t = lexer_next(&l)) {
-		depth += token_is_symbol(&t, "(");
-		depth -= token_is_symbol(&t, ")");
+	for (; t.kind != LEXEME_END; t = lexer_next(&l)) {
+		depth += lexeme_is_symbol(&t, "(");
+		depth -= lexeme_is_symbol(&t, ")");
 		if (!depth && !is_view)
 			break;
 		buf_clear(&value);
-		token_value(&t, false, &value);
+		lexeme_value(&t, false, &value);
 		sum = XXH64(value.data, value.len, sum);
 	}
 	buf_done(&value);
@@ -146,14 +147,14 @@ static struct slice comment_of(struct slice sql, const struct ast *x)
 	struct lexer l = lexer_of(slice_of(sql.p + x->at, sql.n - x->at), false);
 
 	for (const uint8_t *gap = l.p; gap <= sql.p + x->at + x->n; gap = l.p) {
-		struct token t = lexer_next(&l);
+		struct lexeme t = lexer_next(&l);
 		const uint8_t *begin = memmem(gap, (size_t)(t.text.p - gap), OPENS, strlen(OPENS));
 		const uint8_t *end =
 			begin ? memmem(begin, (size_t)(t.text.p - begin), "*/", 2) : NULL;
 		if (end)
 			return slice_of(begin + strlen(OPENS),
 					(size_t)(end - begin) - strlen(OPENS));
-		if (t.kind == TOKEN_END)
+		if (t.kind == LEXEME_END)
 			break;
 	}
 	return (struct slice){0};
@@ -168,9 +169,9 @@ bool dump_definition_is_in(struct slice sql, const struct ast *x)
 static struct slice take_field(struct emit *m, struct lexer *l, const char *word)
 {
 	struct lexer ahead = *l;
-	struct token name = lexer_next(&ahead), t = lexer_next(&ahead);
+	struct lexeme name = lexer_next(&ahead), t = lexer_next(&ahead);
 	uint8_t *text =
-		token_is(&name, word) && t.kind == TOKEN_TEXT ? emit_memory(m, t.text.n) : NULL;
+		lexeme_is(&name, word) && t.kind == LEXEME_TEXT ? emit_memory(m, t.text.n) : NULL;
 	size_t n = 0;
 	bool negative;
 
@@ -319,7 +320,7 @@ void dump_definition_load(struct emit *m, const struct ast *x)
 	while (take_field(m, &fields, "column").p)
 		take_field(m, &fields, "is");
 	struct slice classes = take_field(m, &fields, "classes");
-	if (!classes.p || lexer_next(&fields).kind != TOKEN_END || !m->d->statements_n)
+	if (!classes.p || lexer_next(&fields).kind != LEXEME_END || !m->d->statements_n)
 		refuse_damaged(m);
 	if (!is_mysql && !copy.if_not_exists) {
 		put_counter(m, x, name->text);

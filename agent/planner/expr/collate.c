@@ -71,8 +71,6 @@ static void check_charset(struct emit *m, const struct ast *x, struct typed t,
 	if (!column && x->kind != AST_TEXT && x->kind != AST_INTRODUCED &&
 	    (is_same(connection_charset(m), c->charset) || strncmp(c->charset, "utf8", 4) == 0))
 		return;
-	if (!emit_ok(m))
-		return;
 	emit_fail(m, 1253, "42000", "COLLATION '%s' is not valid for CHARACTER SET '%.*s'", c->name,
 		  (int)charset.n, (const char *)charset.p);
 	err_about(m->e, slice_str(c->name));

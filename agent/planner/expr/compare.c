@@ -1,6 +1,7 @@
 #include "agent/planner/expr/compare.h"
 
 #include "agent/planner/expr/collate.h"
+#include "agent/planner/expr/lift.h"
 #include "agent/planner/expr/operator.h"
 #include "agent/planner/expr/parameter.h"
 #include "agent/planner/expr/pattern.h"
@@ -296,6 +297,7 @@ struct typed compare_resolve(struct emit *m, const struct ast *x)
 {
 	const struct ast *a = x->first, *b = a->next;
 
+	lift_compared(m, x);
 	if (x->word == W_IN)
 		return in(m, x);
 	if (x->word == W_IS)

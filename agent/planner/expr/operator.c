@@ -1,5 +1,6 @@
 #include "agent/planner/expr/operator.h"
 
+#include "agent/planner/expr/lift.h"
 #include "agent/planner/expr/parameter.h"
 #include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/collate.h"
@@ -132,14 +133,18 @@ static struct typed calculated(const struct emit *m, unsigned word, struct typed
 /* For the overflow error of an integer: whether it has a sign, and the expression. */
 static const struct term *what(struct emit *m, const struct ast *x, struct typed t)
 {
-	struct slice text = slice_of(m->sql.p + x->at, x->n < WHAT_MAX ? x->n : WHAT_MAX);
+	const struct ast *lifted =
+		x->first->next && lift_is(x->first->next) ? x->first->next : NULL;
+	size_t n = lifted ? lifted->at - x->at : x->n;
+	struct slice text = slice_of(m->sql.p + x->at, n < WHAT_MAX ? n : WHAT_MAX);
 	uint8_t *both = emit_memory(m, text.n + 1);
 
 	if (!both)
 		return NULL;
 	both[0] = t.type.is_unsigned ? 'u' : 's';
 	memcpy(both + 1, text.p, text.n);
-	return term_text(m, slice_of(both, text.n + 1));
+	const struct term *shown = term_text(m, slice_of(both, text.n + 1));
+	return lifted ? TERM(m, "%||?%", shown, (unsigned)lifted->number + 1) : shown;
 }
 
 /* If sql_mode says so, division by zero gives a warning, or an error where rows change. */

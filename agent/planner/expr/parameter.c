@@ -3,6 +3,7 @@
 #include "agent/planner/context/param.h"
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
+#include "agent/planner/expr/lift.h"
 #include "common/mysql/decimal.h"
 #include "common/mysql/number.h"
 
@@ -79,6 +80,8 @@ struct typed parameter_resolve(struct emit *m, const struct ast *x)
 	const struct plan_session *s = m->c->session;
 	struct typed t = VALUE(m, typed_of(MY_UNKNOWN), "?%", (unsigned)x->number + 1);
 
+	if (lift_is(x) && lift_resolve(m, x, &t))
+		return t;
 	if (is_returned(m)) {
 		m->d->fleeting = true;
 		if (x->number < s->params_n && as_sent(m, &s->params[x->number], &t))

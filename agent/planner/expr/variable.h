@@ -11,7 +11,7 @@ struct typed variable_resolve(struct emit *m, const struct ast *x);
 
 /* Around the statement: what tells the session of its variables. */
 void assigned_begin(struct emit *m, const struct ast *statement);
-void assigned_end(struct emit *m, const struct ast *statement);
+void assigned_end(struct emit *m);
 /* Does the tree assign any? Then it must be evaluated once, and in the order of the rows. */
 bool assigned_within(const struct ast *x);
 /* Does it assign or read a variable that the statement assigns? */

@@ -159,16 +159,6 @@ static const struct catalog *with_variables(struct emit *m, const struct ast *x)
 	return c && c->reads_variables ? c : NULL;
 }
 
-/* Each statement of a request is given all parameters. */
-static void end(struct emit *m, const struct ast *x)
-{
-	uint32_t params_n = plan_params(x);
-
-	if (params_n)
-		emit_printf(m, ",?%u", params_n);
-	emit_end_statement(m);
-}
-
 void assigned_begin(struct emit *m, const struct ast *x)
 {
 	const struct catalog *c = with_variables(m, x);
@@ -191,10 +181,10 @@ void assigned_begin(struct emit *m, const struct ast *x)
 	}
 	m->assigned_n = n;
 	if (n)
-		end(m, x);
+		emit_end_statement(m);
 }
 
-void assigned_end(struct emit *m, const struct ast *x)
+void assigned_end(struct emit *m)
 {
 	struct plan *d = m->d;
 
@@ -210,7 +200,7 @@ void assigned_end(struct emit *m, const struct ast *x)
 		};
 		d->assigned[i].type.values = NULL;
 	}
-	end(m, x);
+	emit_end_statement(m);
 	d->assigned_n = m->assigned_n;
 	d->fleeting = true;
 }

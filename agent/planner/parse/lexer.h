@@ -1,4 +1,4 @@
-/* Splits the text of MySQL's SQL into tokens. Private to the parser and token.h.
+/* Splits the text of MySQL's SQL into tokens. Private to this directory.
  *
  * One pass without memory of its own: it is only a position, and a copy of it looks ahead.
  * Comments are skipped; executable ones are read as text where their version is not above the

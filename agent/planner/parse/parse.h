@@ -25,7 +25,7 @@ enum parse_mode {
 	PARSE_NO_BACKSLASH_ESCAPES = 4,
 	PARSE_HIGH_NOT_PRECEDENCE = 8, /* NOT binds as ! does */
 	PARSE_REAL_AS_FLOAT = 16,
-	PARSE_SQLITE_TOKENS = 32, /* no sql_mode, and not for the parser: token.h */
+	PARSE_SQLITE_TOKENS = 32, /* no sql_mode, and not for the parser: lexeme.h */
 };
 
 struct parse_options {

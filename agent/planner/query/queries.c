@@ -312,19 +312,15 @@ static bool wants_count(const struct ast *x)
 	return x->flags & AST_F_FOUND_ROWS && x->kind == AST_SELECT;
 }
 
-/* SQL_CALC_FOUND_ROWS: how many rows there are without LIMIT. A statement has to have all
- * parameters, so the last one is selected, too. */
+/* SQL_CALC_FOUND_ROWS: how many rows there are without LIMIT. */
 static void count(struct emit *m, const struct ast *x)
 {
 	struct wish w = {.unlimited = true};
 	struct plan_columns columns;
-	uint32_t params_n = plan_params(x);
 
 	if (!wants_count(x) || !emit_ok(m))
 		return;
-	emit_term(m,
-		  TERM(m, "SELECT count(*)% FROM (%)", params_n ? TERM(m, ", ?%", params_n) : NULL,
-		       queries_resolve_as(m, x, &w, &columns)));
+	emit_term(m, TERM(m, "SELECT count(*) FROM (%)", queries_resolve_as(m, x, &w, &columns)));
 	emit_end_statement(m);
 	m->d->finds_rows = true;
 }

@@ -1,7 +1,7 @@
 #include "agent/planner/schema/catalog_older.h"
 
 #include "agent/planner/parse/parse.h"
-#include "agent/planner/parse/token.h"
+#include "agent/planner/parse/lexeme.h"
 #include "agent/planner/schema/sqlite_text.h"
 
 #include <string.h>
@@ -338,10 +338,10 @@ static struct slice as_in_mysql(struct slice expression, struct ast_memory *memo
 static bool is_of_enum(const struct my_table *t, struct slice expression)
 {
 	struct lexer l = lexer_of(expression, true);
-	struct token name = lexer_next(&l), in = lexer_next(&l);
+	struct lexeme name = lexer_next(&l), in = lexer_next(&l);
 	char text[SQL_NAMESPACE_MAX];
 
-	if (!token_is(&in, "IN") || !token_names(&name) || !token_copy(&name, text, sizeof text))
+	if (!lexeme_is(&in, "IN") || !lexeme_names(&name) || !lexeme_copy(&name, text, sizeof text))
 		return false;
 	uint32_t i = my_table_column(t, slice_str(text));
 	return i != UINT32_MAX && t->columns[i].type.base == MY_ENUM;
@@ -352,19 +352,20 @@ static void add_checks(struct catalog_table *c, struct ast_memory *memory)
 {
 	struct my_table *t = &c->table;
 	struct lexer l = lexer_of(c->sql, true);
-	struct token tok = lexer_next(&l);
+	struct lexeme tok = lexer_next(&l);
 
 	t->checks = ast_allocate(memory, CHECKS_MAX * sizeof *t->checks);
-	for (; t->checks && tok.kind != TOKEN_END && tok.kind != TOKEN_BAD; tok = lexer_next(&l)) {
-		struct token open = lexer_peek(&l);
+	for (; t->checks && tok.kind != LEXEME_END && tok.kind != LEXEME_BAD;
+	     tok = lexer_next(&l)) {
+		struct lexeme open = lexer_peek(&l);
 		unsigned depth = 1;
-		if (!token_is(&tok, "CHECK") || !token_is_symbol(&open, "("))
+		if (!lexeme_is(&tok, "CHECK") || !lexeme_is_symbol(&open, "("))
 			continue;
 		lexer_next(&l);
 		const uint8_t *begin = open.text.p + 1;
-		for (tok = lexer_next(&l); depth && tok.kind != TOKEN_END; tok = lexer_next(&l)) {
-			depth += token_is_symbol(&tok, "(");
-			depth -= token_is_symbol(&tok, ")");
+		for (tok = lexer_next(&l); depth && tok.kind != LEXEME_END; tok = lexer_next(&l)) {
+			depth += lexeme_is_symbol(&tok, "(");
+			depth -= lexeme_is_symbol(&tok, ")");
 			if (!depth)
 				break;
 		}

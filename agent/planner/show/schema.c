@@ -424,6 +424,7 @@ bool plan_schema_table(struct emit *m, struct slice name, struct slice alias,
 	struct schema_wish wish = {0};
 	struct schema_rows r = {.m = m, .wish = &wish, .source = schema_source_named(name)};
 
+	m->d->tables.any = true;
 	if (!r.source)
 		return false;
 	m->d->fleeting = true;

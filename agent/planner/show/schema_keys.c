@@ -60,10 +60,10 @@ static void put_unusual_index(struct schema_rows *r, const struct catalog_table 
 	struct lexer l = lexer_of(sql, true);
 
 	key.kind = slice_begins(sql, "CREATE UNIQUE") ? MY_UNIQUE : MY_KEY;
-	for (struct token at = lexer_next(&l); at.kind != TOKEN_END; at = lexer_next(&l)) {
-		if (!part.expression.p && token_is_symbol(&at, "("))
+	for (struct lexeme at = lexer_next(&l); at.kind != LEXEME_END; at = lexer_next(&l)) {
+		if (!part.expression.p && lexeme_is_symbol(&at, "("))
 			part.expression = slice_of(at.text.p, sql.n - (size_t)(at.text.p - sql.p));
-		if (token_is(&at, "WHERE"))
+		if (lexeme_is(&at, "WHERE"))
 			key.kind = MY_KEY;
 	}
 	put_key(r, t, &key);

@@ -194,6 +194,8 @@ void schema_status(struct schema_rows *r)
 	put_status(r, "Max_used_connections", s->status.connections_most);
 	put_status(r, "Open_tables", counted.open_tables);
 	put_status(r, "Opened_tables", s->status.opened_tables);
+	put_status(r, "Plan_cache_hits", s->status.plan_hits);
+	put_status(r, "Plan_cache_misses", s->status.plan_misses);
 	put_status(r, "Queries", s->status.questions);
 	put_status(r, "Questions", s->status.questions);
 	put_status(r, "Slow_queries", s->status.slow);

@@ -24,9 +24,9 @@ static void unquote(const struct emit *m, struct buf *text)
 	if (variables_on(m->c->session->variables, "sql_quote_show_create") || !buf_ok(text))
 		return;
 	struct lexer l = lexer_of(buf_slice(text), false);
-	struct token t;
+	struct lexeme t;
 
-	while ((t = lexer_next(&l)).kind != TOKEN_END && t.kind != TOKEN_BAD) {
+	while ((t = lexer_next(&l)).kind != LEXEME_END && t.kind != LEXEME_BAD) {
 		if (t.text.p[0] != '`' || needs_quotes(slice_of(t.text.p + 1, t.text.n - 2)))
 			continue;
 		uint8_t *name = text->data + (t.text.p - text->data);

@@ -9,7 +9,7 @@ static void take(struct rewrite *r)
 {
 	r->last = r->tok;
 	r->tok = lexer_next(&r->l);
-	r->failed |= r->tok.kind == TOKEN_BAD;
+	r->failed |= r->tok.kind == LEXEME_BAD;
 }
 
 void rewrite_init(struct rewrite *r, const struct lexer *l, const struct plan_context *c)
@@ -21,7 +21,7 @@ void rewrite_init(struct rewrite *r, const struct lexer *l, const struct plan_co
 	snprintf(r->database, sizeof r->database, "%s", c->session->database);
 	do
 		take(r);
-	while (token_is_symbol(&r->tok, ";"));
+	while (lexeme_is_symbol(&r->tok, ";"));
 }
 
 void rewrite_done(struct rewrite *r)
@@ -32,13 +32,13 @@ void rewrite_done(struct rewrite *r)
 
 bool rewrite_ends(const struct rewrite *r)
 {
-	return r->failed || r->tok.kind == TOKEN_END || token_is_symbol(&r->tok, ";");
+	return r->failed || r->tok.kind == LEXEME_END || lexeme_is_symbol(&r->tok, ";");
 }
 
-struct token rewrite_peek(const struct rewrite *r, unsigned n)
+struct lexeme rewrite_peek(const struct rewrite *r, unsigned n)
 {
 	struct lexer ahead = r->l;
-	struct token t = r->tok;
+	struct lexeme t = r->tok;
 
 	while (n-- > 0)
 		t = lexer_next(&ahead);
@@ -61,8 +61,8 @@ void rewrite_skip(struct rewrite *r)
 
 	r->changed = true;
 	while (!rewrite_ends(r)) {
-		depth += token_is_symbol(&r->tok, "(");
-		depth -= depth && token_is_symbol(&r->tok, ")");
+		depth += lexeme_is_symbol(&r->tok, "(");
+		depth -= depth && lexeme_is_symbol(&r->tok, ")");
 		take(r);
 		if (!depth)
 			break;
@@ -72,7 +72,7 @@ void rewrite_skip(struct rewrite *r)
 
 bool rewrite_skip_if(struct rewrite *r, const char *words)
 {
-	bool is = token_in(&r->tok, words) || token_is_symbol(&r->tok, words);
+	bool is = lexeme_in(&r->tok, words) || lexeme_is_symbol(&r->tok, words);
 
 	if (is)
 		rewrite_skip(r);
@@ -115,25 +115,25 @@ const struct catalog *rewrite_catalog(struct rewrite *r)
 
 static void take_name(struct rewrite *r, char *ret_name, size_t size)
 {
-	r->failed |= !token_names(&r->tok) || !token_copy(&r->tok, ret_name, size);
+	r->failed |= !lexeme_names(&r->tok) || !lexeme_copy(&r->tok, ret_name, size);
 	rewrite_skip(r);
 }
 
 bool rewrite_is_savepoint(const struct lexer *l)
 {
 	struct lexer ahead = *l;
-	struct token first = lexer_next(&ahead), second = lexer_next(&ahead),
-		     third = lexer_next(&ahead);
+	struct lexeme first = lexer_next(&ahead), second = lexer_next(&ahead),
+		      third = lexer_next(&ahead);
 
-	return token_in(&first, "SAVEPOINT RELEASE") ||
-	       (token_is(&first, "ROLLBACK") &&
-		(token_is(&second, "TO") || token_is(&third, "TO")));
+	return lexeme_in(&first, "SAVEPOINT RELEASE") ||
+	       (lexeme_is(&first, "ROLLBACK") &&
+		(lexeme_is(&second, "TO") || lexeme_is(&third, "TO")));
 }
 
 /* ROLLBACK TRANSACTION TO "a", RELEASE a */
 static void savepoint(struct rewrite *r)
 {
-	bool sets = token_is(&r->tok, "SAVEPOINT"), back = token_is(&r->tok, "ROLLBACK");
+	bool sets = lexeme_is(&r->tok, "SAVEPOINT"), back = lexeme_is(&r->tok, "ROLLBACK");
 	char name[256];
 
 	rewrite_replace(r, sets ? "SAVEPOINT " : back ? "ROLLBACK TO " : "RELEASE SAVEPOINT ");
@@ -170,9 +170,9 @@ static const struct my_table *table_of_key(struct rewrite *r, const char *name, 
 /* [database.]name, as the last words of the statement */
 static const struct my_table *take_index(struct rewrite *r, char *ret_name, size_t size)
 {
-	struct token next = rewrite_peek(r, 1);
+	struct lexeme next = rewrite_peek(r, 1);
 
-	if (token_is_symbol(&next, ".")) {
+	if (lexeme_is_symbol(&next, ".")) {
 		take_name(r, r->database, sizeof r->database);
 		rewrite_skip(r);
 	}
@@ -197,7 +197,7 @@ static void drop_index(struct rewrite *r)
 
 	rewrite_same(r);
 	rewrite_same(r);
-	while (token_in(&r->tok, "IF EXISTS"))
+	while (lexeme_in(&r->tok, "IF EXISTS"))
 		rewrite_same(r);
 	const struct my_table *t = take_index(r, name, sizeof name);
 	if (!t)
@@ -241,7 +241,7 @@ static void assignments(struct rewrite *r)
 		rewrite_skip(r);
 		r->failed |= !rewrite_skip_if(r, "=");
 		rewrite_until(r, true, "ON RETURNING");
-	} while (!r->failed && token_is_symbol(&r->tok, ",") && (rewrite_same(r), true));
+	} while (!r->failed && lexeme_is_symbol(&r->tok, ",") && (rewrite_same(r), true));
 	rewrite_put(r, ")");
 	buf_append(&names, ")", 1);
 	rewrite_insert(r, at, buf_str(&names));
@@ -251,19 +251,19 @@ static void assignments(struct rewrite *r)
 
 static void change(struct rewrite *r)
 {
-	bool inserts = token_in(&r->tok, "INSERT REPLACE");
+	bool inserts = lexeme_in(&r->tok, "INSERT REPLACE");
 
 	rewrite_same(r);
 	rewrite_skip_if(r, "LOW_PRIORITY DELAYED HIGH_PRIORITY");
-	struct token next = rewrite_peek(r, 1);
-	if (token_is(&r->tok, "IGNORE") && !token_is(&next, "SET"))
+	struct lexeme next = rewrite_peek(r, 1);
+	if (lexeme_is(&r->tok, "IGNORE") && !lexeme_is(&next, "SET"))
 		rewrite_replace(r, "OR IGNORE");
 	if (!inserts)
 		return;
 	rewrite_until(r, false, "SET VALUES VALUE SELECT WITH DEFAULT");
-	if (token_is(&r->tok, "SET"))
+	if (lexeme_is(&r->tok, "SET"))
 		assignments(r);
-	else if (token_is(&r->tok, "VALUE") && token_is_symbol(&r->last, ")"))
+	else if (lexeme_is(&r->tok, "VALUE") && lexeme_is_symbol(&r->last, ")"))
 		rewrite_replace(r, "VALUES");
 }
 
@@ -271,9 +271,10 @@ static void alter_table(struct rewrite *r)
 {
 	rewrite_until(r, false, "ADD");
 	rewrite_same(r);
-	if (token_in(&r->tok, "CONSTRAINT PRIMARY FOREIGN UNIQUE CHECK INDEX KEY FULLTEXT SPATIAL"))
+	if (lexeme_in(&r->tok,
+		      "CONSTRAINT PRIMARY FOREIGN UNIQUE CHECK INDEX KEY FULLTEXT SPATIAL"))
 		return;
-	if (token_is(&r->tok, "COLUMN"))
+	if (lexeme_is(&r->tok, "COLUMN"))
 		rewrite_same(r);
 	if (!rewrite_ends(r))
 		rewrite_added_column(r);
@@ -281,27 +282,27 @@ static void alter_table(struct rewrite *r)
 
 bool rewrite_statement(struct rewrite *r)
 {
-	struct token second = rewrite_peek(r, 1), third = rewrite_peek(r, 2);
-	bool creates = token_is(&r->tok, "CREATE");
+	struct lexeme second = rewrite_peek(r, 1), third = rewrite_peek(r, 2);
+	bool creates = lexeme_is(&r->tok, "CREATE");
 
-	if (token_in(&r->tok, "SAVEPOINT RELEASE") ||
-	    (token_is(&r->tok, "ROLLBACK") &&
-	     (token_is(&second, "TO") || token_is(&third, "TO")))) {
+	if (lexeme_in(&r->tok, "SAVEPOINT RELEASE") ||
+	    (lexeme_is(&r->tok, "ROLLBACK") &&
+	     (lexeme_is(&second, "TO") || lexeme_is(&third, "TO")))) {
 		savepoint(r);
-	} else if (token_is(&r->tok, "DROP") && token_is(&second, "INDEX")) {
+	} else if (lexeme_is(&r->tok, "DROP") && lexeme_is(&second, "INDEX")) {
 		drop_index(r);
-	} else if (token_is(&r->tok, "REINDEX")) {
+	} else if (lexeme_is(&r->tok, "REINDEX")) {
 		reindex(r);
-	} else if (creates && token_is(&second, "TABLE")) {
+	} else if (creates && lexeme_is(&second, "TABLE")) {
 		rewrite_same(r);
 		rewrite_same(r);
 		rewrite_table(r);
-	} else if (token_is(&r->tok, "ALTER") && token_is(&second, "TABLE")) {
+	} else if (lexeme_is(&r->tok, "ALTER") && lexeme_is(&second, "TABLE")) {
 		alter_table(r);
-	} else if (token_in(&r->tok, "INSERT REPLACE UPDATE")) {
+	} else if (lexeme_in(&r->tok, "INSERT REPLACE UPDATE")) {
 		change(r);
-	} else if (!token_in(&r->tok, "SELECT VALUES WITH DELETE EXPLAIN") &&
-		   !(creates && token_in(&second, "VIEW INDEX UNIQUE"))) {
+	} else if (!lexeme_in(&r->tok, "SELECT VALUES WITH DELETE EXPLAIN") &&
+		   !(creates && lexeme_in(&second, "VIEW INDEX UNIQUE"))) {
 		return false;
 	}
 	r->failed |= r->is_mysql && !rewrite_ends(r);

@@ -15,7 +15,7 @@
 
 struct rewrite {
 	struct lexer l;
-	struct token tok, last; /* tok is not taken yet */
+	struct lexeme tok, last; /* tok is not taken yet */
 	const struct plan_context *c;
 	struct buf out;
 	struct buf more; /* statements that follow it, in SQLite's SQL, each ended by a NUL */
@@ -39,7 +39,7 @@ bool rewrite_is_savepoint(const struct lexer *l);
 
 bool rewrite_ends(const struct rewrite *r);
 /* The n-th token after `tok`, from 1. */
-struct token rewrite_peek(const struct rewrite *r, unsigned n);
+struct lexeme rewrite_peek(const struct rewrite *r, unsigned n);
 /* Copies the token. */
 void rewrite_same(struct rewrite *r);
 /* Leaves it out; with its parentheses, if it opens some. */

@@ -16,29 +16,29 @@ static const char clauses[] =
 	"FROM WHERE GROUP HAVING ORDER LIMIT UNION EXCEPT INTERSECT INTO FOR WINDOW LOCK JOIN";
 static const char units[] = "MICROSECOND SECOND MINUTE HOUR DAY WEEK MONTH QUARTER YEAR";
 
-static bool is_keyword(const struct token *t)
+static bool is_keyword(const struct lexeme *t)
 {
-	return token_in(t, operators) || token_in(t, clauses);
+	return lexeme_in(t, operators) || lexeme_in(t, clauses);
 }
 
-static bool ends_operand(const struct token *t)
+static bool ends_operand(const struct lexeme *t)
 {
-	if (t->kind == TOKEN_SYMBOL)
-		return token_is_symbol(t, ")");
-	return t->kind != TOKEN_END && (!is_keyword(t) || token_is(t, "END"));
+	if (t->kind == LEXEME_SYMBOL)
+		return lexeme_is_symbol(t, ")");
+	return t->kind != LEXEME_END && (!is_keyword(t) || lexeme_is(t, "END"));
 }
 
-static bool begins_operand(const struct token *t)
+static bool begins_operand(const struct lexeme *t)
 {
-	if (t->kind == TOKEN_SYMBOL)
-		return token_is_symbol(t, "(") || token_is_symbol(t, "-");
-	return t->kind != TOKEN_END && !is_keyword(t);
+	if (t->kind == LEXEME_SYMBOL)
+		return lexeme_is_symbol(t, "(") || lexeme_is_symbol(t, "-");
+	return t->kind != LEXEME_END && !is_keyword(t);
 }
 
 static void close_call(struct rewrite *r)
 {
 	rewrite_until(r, false, NULL);
-	r->failed |= !token_is_symbol(&r->tok, ")");
+	r->failed |= !lexeme_is_symbol(&r->tok, ")");
 	rewrite_same(r);
 }
 
@@ -52,7 +52,7 @@ void rewrite_parentheses(struct rewrite *r)
 
 static void put_unit(struct rewrite *r)
 {
-	r->failed |= !token_in(&r->tok, units);
+	r->failed |= !lexeme_in(&r->tok, units);
 	buf_printf(&r->out, "'%.*s'", (int)r->tok.text.n, (const char *)r->tok.text.p);
 	rewrite_skip(r);
 }
@@ -78,7 +78,7 @@ static void open_call(struct rewrite *r, const char *name)
 
 static void date_add(struct rewrite *r)
 {
-	bool minus = token_in(&r->tok, "DATE_SUB SUBDATE");
+	bool minus = lexeme_in(&r->tok, "DATE_SUB SUBDATE");
 
 	open_call(r, "date_shift");
 	rewrite_until(r, true, NULL);
@@ -89,28 +89,28 @@ static void date_add(struct rewrite *r)
 /* TIMESTAMPDIFF(DAY, a, b), EXTRACT(DAY FROM a) */
 static void unit_first(struct rewrite *r)
 {
-	open_call(r, token_is(&r->tok, "EXTRACT")	 ? "date_part"
-		     : token_is(&r->tok, "TIMESTAMPADD") ? "timestampadd"
-							 : "timestampdiff");
-	if (r->tok.kind == TOKEN_WORD)
+	open_call(r, lexeme_is(&r->tok, "EXTRACT")	  ? "date_part"
+		     : lexeme_is(&r->tok, "TIMESTAMPADD") ? "timestampadd"
+							  : "timestampdiff");
+	if (r->tok.kind == LEXEME_WORD)
 		put_unit(r);
 }
 
 /* TRIM(LEADING 'x' FROM a) becomes ltrim(a, 'x'). */
 static void trim(struct rewrite *r)
 {
-	struct token side = rewrite_peek(r, 2);
+	struct lexeme side = rewrite_peek(r, 2);
 
-	open_call(r, token_is(&side, "BOTH")	  ? "trim"
-		     : token_is(&side, "LEADING") ? "ltrim"
-						  : "rtrim");
+	open_call(r, lexeme_is(&side, "BOTH")	   ? "trim"
+		     : lexeme_is(&side, "LEADING") ? "ltrim"
+						   : "rtrim");
 	rewrite_skip(r);
-	struct token what = r->tok;
-	if (!token_is(&what, "FROM"))
+	struct lexeme what = r->tok;
+	if (!lexeme_is(&what, "FROM"))
 		rewrite_skip(r);
-	r->failed |= !rewrite_skip_if(r, "FROM") || what.kind == TOKEN_PARAM;
+	r->failed |= !rewrite_skip_if(r, "FROM") || what.kind == LEXEME_PARAM;
 	rewrite_until(r, true, NULL);
-	if (!token_is(&what, "FROM"))
+	if (!lexeme_is(&what, "FROM"))
 		buf_printf(&r->out, ",%.*s", (int)what.text.n, (const char *)what.text.p);
 }
 
@@ -156,18 +156,18 @@ static const struct function {
 
 static bool call(struct rewrite *r)
 {
-	struct token first = rewrite_peek(r, 2);
+	struct lexeme first = rewrite_peek(r, 2);
 	const struct function *f = functions, *end = f + sizeof functions / sizeof functions[0];
 	struct function other = {.begin = NULL};
 
-	while (f < end && !token_in(&r->tok, f->names))
+	while (f < end && !lexeme_in(&r->tok, f->names))
 		f++;
-	if (token_is(&r->tok, "TRIM") && token_in(&first, "BOTH LEADING TRAILING"))
+	if (lexeme_is(&r->tok, "TRIM") && lexeme_in(&first, "BOTH LEADING TRAILING"))
 		other.begin = trim;
-	else if (token_is(&r->tok, "VALUES") && r->upsert)
+	else if (lexeme_is(&r->tok, "VALUES") && r->upsert)
 		other.begin = inserted;
 	f = other.begin ? &other : f;
-	if (f == end || token_in(&r->last, "INTO TABLE VIEW EXISTS WITH RECURSIVE REFERENCES"))
+	if (f == end || lexeme_in(&r->last, "INTO TABLE VIEW EXISTS WITH RECURSIVE REFERENCES"))
 		return false;
 	if (f->begin) {
 		f->begin(r);
@@ -178,7 +178,7 @@ static bool call(struct rewrite *r)
 		rewrite_same(r);
 	}
 	for (rewrite_until(r, false, f->commas);
-	     f->commas && !r->failed && token_in(&r->tok, f->commas);
+	     f->commas && !r->failed && lexeme_in(&r->tok, f->commas);
 	     rewrite_until(r, false, f->commas))
 		rewrite_replace(r, ",");
 	close_call(r);
@@ -189,14 +189,14 @@ static bool call(struct rewrite *r)
 
 /* USE INDEX (a) changes no result. Nor does INDEXED BY, which SQLite rejects for a key that it
  * knows by another name. */
-static bool skip_hint(struct rewrite *r, const struct token *next)
+static bool skip_hint(struct rewrite *r, const struct lexeme *next)
 {
-	if (token_is(&r->tok, "INDEXED") && token_is(next, "BY")) {
-		struct token index = rewrite_peek(r, 2);
+	if (lexeme_is(&r->tok, "INDEXED") && lexeme_is(next, "BY")) {
+		struct lexeme index = rewrite_peek(r, 2);
 		const struct catalog *c = rewrite_catalog(r);
 		char name[256];
 		bool is_key = false;
-		if (!c || !token_copy(&index, name, sizeof name) ||
+		if (!c || !lexeme_copy(&index, name, sizeof name) ||
 		    catalog_index(c, slice_str(name)))
 			return false;
 		for (uint32_t i = 0; i < c->tables_n; i++)
@@ -205,37 +205,37 @@ static bool skip_hint(struct rewrite *r, const struct token *next)
 			rewrite_skip(r);
 		return is_key;
 	}
-	if (!token_in(&r->tok, "USE FORCE IGNORE") || !token_in(next, "INDEX KEY"))
+	if (!lexeme_in(&r->tok, "USE FORCE IGNORE") || !lexeme_in(next, "INDEX KEY"))
 		return false;
 	do
 		rewrite_skip(r);
-	while (!rewrite_ends(r) && !token_is_symbol(&r->last, ")"));
+	while (!rewrite_ends(r) && !lexeme_is_symbol(&r->last, ")"));
 	return true;
 }
 
-static bool skip_lock(struct rewrite *r, const struct token *next)
+static bool skip_lock(struct rewrite *r, const struct lexeme *next)
 {
-	if (!(token_is(&r->tok, "FOR") && token_in(next, "UPDATE SHARE")) &&
-	    !(token_is(&r->tok, "LOCK") && token_is(next, "IN")))
+	if (!(lexeme_is(&r->tok, "FOR") && lexeme_in(next, "UPDATE SHARE")) &&
+	    !(lexeme_is(&r->tok, "LOCK") && lexeme_is(next, "IN")))
 		return false;
 	while (!r->failed && rewrite_skip_if(r, "FOR UPDATE SHARE LOCK IN MODE"))
 		r->locks = true;
 	return true;
 }
 
-static bool has_alias(const struct rewrite *r, const struct token *before_last)
+static bool has_alias(const struct rewrite *r, const struct lexeme *before_last)
 {
-	return token_is(before_last, "AS") ||
+	return lexeme_is(before_last, "AS") ||
 	       (ends_operand(before_last) && ends_operand(&r->last) &&
-		(token_names(&r->last) || r->last.kind == TOKEN_TEXT) &&
-		!token_is(&r->last, "END") && !token_in(&r->last, units));
+		(lexeme_names(&r->last) || r->last.kind == LEXEME_TEXT) &&
+		!lexeme_is(&r->last, "END") && !lexeme_in(&r->last, units));
 }
 
 /* SQLite names a column by its text, which has to be the client's. */
 static void select_item(struct rewrite *r)
 {
 	struct lexer again = lexer_of(slice_of(r->tok.text.p, 0), r->l.plain_backslash);
-	struct token before_last = {.kind = TOKEN_END}, t;
+	struct lexeme before_last = {.kind = LEXEME_END}, t;
 	bool changed = r->changed;
 
 	r->changed = false;
@@ -244,7 +244,7 @@ static void select_item(struct rewrite *r)
 		again.end = r->last.text.p;
 		struct slice text =
 			slice_of(again.p, (size_t)(again.end - again.p) + r->last.text.n);
-		while ((t = lexer_next(&again)).kind != TOKEN_END && t.kind != TOKEN_BAD)
+		while ((t = lexer_next(&again)).kind != LEXEME_END && t.kind != LEXEME_BAD)
 			before_last = t;
 		if (!has_alias(r, &before_last) && text.n < LABEL_BYTES_MAX) {
 			rewrite_put(r, "AS ");
@@ -257,13 +257,13 @@ static void select_item(struct rewrite *r)
 static void select_list(struct rewrite *r)
 {
 	rewrite_same(r);
-	if (token_in(&r->tok, "ALL DISTINCT"))
+	if (lexeme_in(&r->tok, "ALL DISTINCT"))
 		rewrite_same(r);
 	while (!r->failed &&
 	       rewrite_skip_if(r, "SQL_NO_CACHE SQL_CACHE HIGH_PRIORITY SQL_SMALL_RESULT "
 				  "SQL_BIG_RESULT SQL_BUFFER_RESULT STRAIGHT_JOIN"))
 		;
-	for (select_item(r); !r->failed && token_is_symbol(&r->tok, ","); select_item(r))
+	for (select_item(r); !r->failed && lexeme_is_symbol(&r->tok, ","); select_item(r))
 		rewrite_same(r);
 }
 
@@ -272,7 +272,7 @@ void rewrite_collation(struct rewrite *r)
 	char name[64];
 
 	rewrite_same(r);
-	const char *kind = token_copy(&r->tok, name, sizeof name) ? strrchr(name, '_') : NULL;
+	const char *kind = lexeme_copy(&r->tok, name, sizeof name) ? strrchr(name, '_') : NULL;
 	if (kind && strcasecmp(kind, "_ci") == 0)
 		rewrite_replace(r, "NOCASE");
 	else if (kind && (strcasecmp(kind, "_bin") == 0 || strcasecmp(kind, "_cs") == 0))
@@ -280,14 +280,14 @@ void rewrite_collation(struct rewrite *r)
 }
 
 /* In MySQL's patterns a backslash escapes without being declared. */
-static void like(struct rewrite *r, const struct token *pattern)
+static void like(struct rewrite *r, const struct lexeme *pattern)
 {
-	struct token after = rewrite_peek(r, 2);
+	struct lexeme after = rewrite_peek(r, 2);
 
 	rewrite_same(r);
-	if (token_is(&after, "ESCAPE") || token_is_symbol(&after, "||") ||
-	    (pattern->kind != TOKEN_PARAM &&
-	     (pattern->kind != TOKEN_TEXT || !memchr(pattern->text.p, '\\', pattern->text.n))))
+	if (lexeme_is(&after, "ESCAPE") || lexeme_is_symbol(&after, "||") ||
+	    (pattern->kind != LEXEME_PARAM &&
+	     (pattern->kind != LEXEME_TEXT || !memchr(pattern->text.p, '\\', pattern->text.n))))
 		return;
 	rewrite_same(r);
 	rewrite_put(r, "ESCAPE char(92)");
@@ -295,19 +295,19 @@ static void like(struct rewrite *r, const struct token *pattern)
 }
 
 /* What MySQL writes between two operands; these words may be names in SQLite's SQL. */
-static const char *infix(const struct rewrite *r, const struct token *next)
+static const char *infix(const struct rewrite *r, const struct lexeme *next)
 {
 	static const char *const words[][2] = {{"DIV", "/"},	    {"MOD", "%"},
 					       {"RLIKE", "REGEXP"}, {"STRAIGHT_JOIN", "JOIN"},
 					       {"&&", "AND"},	    {"<=>", "IS"}};
 
-	if (token_is_symbol(&r->tok, "!"))
+	if (lexeme_is_symbol(&r->tok, "!"))
 		return "NOT";
-	if (r->tok.kind == TOKEN_WORD &&
-	    ((!ends_operand(&r->last) && !token_is(&r->last, "NOT")) || !begins_operand(next)))
+	if (r->tok.kind == LEXEME_WORD &&
+	    ((!ends_operand(&r->last) && !lexeme_is(&r->last, "NOT")) || !begins_operand(next)))
 		return NULL;
 	for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
-		if (token_is(&r->tok, words[i][0]) || token_is_symbol(&r->tok, words[i][0]))
+		if (lexeme_is(&r->tok, words[i][0]) || lexeme_is_symbol(&r->tok, words[i][0]))
 			return words[i][1];
 	return NULL;
 }
@@ -322,34 +322,34 @@ static void upsert(struct rewrite *r, bool selects)
 	r->upsert = true;
 }
 
-static void one(struct rewrite *r, const struct token *next)
+static void one(struct rewrite *r, const struct lexeme *next)
 {
-	bool qualified = token_is_symbol(&r->last, ".") || token_is_symbol(next, ".");
+	bool qualified = lexeme_is_symbol(&r->last, ".") || lexeme_is_symbol(next, ".");
 	const char *sign = qualified ? NULL : infix(r, next);
 
-	if (token_is_symbol(&r->tok, "(")) {
+	if (lexeme_is_symbol(&r->tok, "(")) {
 		rewrite_parentheses(r);
 	} else if (sign) {
 		rewrite_replace(r, sign);
-	} else if (qualified || r->tok.kind != TOKEN_WORD) {
+	} else if (qualified || r->tok.kind != LEXEME_WORD) {
 		rewrite_same(r);
-	} else if (token_is(&r->tok, "SELECT")) {
+	} else if (lexeme_is(&r->tok, "SELECT")) {
 		select_list(r);
-	} else if (token_is(&r->tok, "COLLATE")) {
+	} else if (lexeme_is(&r->tok, "COLLATE")) {
 		rewrite_collation(r);
-	} else if (token_is(&r->tok, "LIKE")) {
+	} else if (lexeme_is(&r->tok, "LIKE")) {
 		like(r, next);
-	} else if (next->kind == TOKEN_TEXT &&
-		   token_in(&r->tok, "_utf8 _utf8mb3 _utf8mb4 _latin1 _ascii")) {
+	} else if (next->kind == LEXEME_TEXT &&
+		   lexeme_in(&r->tok, "_utf8 _utf8mb3 _utf8mb4 _latin1 _ascii")) {
 		rewrite_skip(r);
-	} else if (next->kind == TOKEN_TEXT && token_is(&r->tok, "_binary")) {
+	} else if (next->kind == LEXEME_TEXT && lexeme_is(&r->tok, "_binary")) {
 		rewrite_replace(r, "CAST(");
 		rewrite_same(r);
 		rewrite_put(r, "AS BLOB)");
-	} else if (token_is(&r->tok, "FROM") && token_is(next, "DUAL")) {
+	} else if (lexeme_is(&r->tok, "FROM") && lexeme_is(next, "DUAL")) {
 		rewrite_skip(r);
 		rewrite_skip(r);
-	} else if (!token_is_symbol(next, "(") || !call(r)) {
+	} else if (!lexeme_is_symbol(next, "(") || !call(r)) {
 		rewrite_same(r);
 	}
 }
@@ -360,12 +360,13 @@ void rewrite_until(struct rewrite *r, bool comma, const char *words)
 	bool after_from = false;
 
 	r->failed |= ++r->depth > REWRITE_DEPTH_MAX;
-	while (!rewrite_ends(r) && !token_is_symbol(&r->tok, ")") &&
-	       !(comma && token_is_symbol(&r->tok, ",")) && !(words && token_in(&r->tok, words))) {
-		struct token next = rewrite_peek(r, 1);
-		bool minus = token_is_symbol(&r->tok, "-");
-		if ((minus || token_is_symbol(&r->tok, "+")) && token_is(&next, "INTERVAL")) {
-			struct token n = rewrite_peek(r, 2);
+	while (!rewrite_ends(r) && !lexeme_is_symbol(&r->tok, ")") &&
+	       !(comma && lexeme_is_symbol(&r->tok, ",")) &&
+	       !(words && lexeme_in(&r->tok, words))) {
+		struct lexeme next = rewrite_peek(r, 1);
+		bool minus = lexeme_is_symbol(&r->tok, "-");
+		if ((minus || lexeme_is_symbol(&r->tok, "+")) && lexeme_is(&next, "INTERVAL")) {
+			struct lexeme n = rewrite_peek(r, 2);
 			if (begins_operand(&n)) {
 				r->failed |= r->out.len - operand > SHIFTED_BYTES_MAX;
 				rewrite_insert(r, operand, " date_shift(");
@@ -375,14 +376,14 @@ void rewrite_until(struct rewrite *r, bool comma, const char *words)
 				continue;
 			}
 		}
-		if (token_is(&r->tok, "ON") && token_is(&next, "DUPLICATE")) {
+		if (lexeme_is(&r->tok, "ON") && lexeme_is(&next, "DUPLICATE")) {
 			upsert(r, after_from);
 		} else if (!skip_hint(r, &next) && !skip_lock(r, &next)) {
-			after_from = token_in(&r->tok, clauses) ? token_in(&r->tok, "FROM JOIN")
-								: after_from;
+			after_from = lexeme_in(&r->tok, clauses) ? lexeme_in(&r->tok, "FROM JOIN")
+								 : after_from;
 			/* A call's parenthesis belongs to its name, a column to its table. */
-			if (begins_operand(&r->tok) && !minus && !token_is_symbol(&r->last, ".") &&
-			    !(token_is_symbol(&r->tok, "(") && ends_operand(&r->last)))
+			if (begins_operand(&r->tok) && !minus && !lexeme_is_symbol(&r->last, ".") &&
+			    !(lexeme_is_symbol(&r->tok, "(") && ends_operand(&r->last)))
 				operand = r->out.len;
 			one(r, &next);
 		}

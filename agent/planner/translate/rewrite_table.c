@@ -28,25 +28,25 @@ static const char attributes[] =
 
 static bool ends_definition(const struct rewrite *r)
 {
-	return rewrite_ends(r) || token_is_symbol(&r->tok, ",") || token_is_symbol(&r->tok, ")");
+	return rewrite_ends(r) || lexeme_is_symbol(&r->tok, ",") || lexeme_is_symbol(&r->tok, ")");
 }
 
 /* KEY (a) and UNIQUE KEY name (a) are indexes; key VARCHAR(10) is a column. */
 static bool at_index(const struct rewrite *r)
 {
-	struct token a = rewrite_peek(r, 1), b = rewrite_peek(r, 2), c = rewrite_peek(r, 3);
+	struct lexeme a = rewrite_peek(r, 1), b = rewrite_peek(r, 2), c = rewrite_peek(r, 3);
 
-	if (token_is(&r->tok, "UNIQUE"))
-		return !token_is_symbol(&a, "(");
-	return token_in(&r->tok, "KEY INDEX") &&
-	       (token_is_symbol(&a, "(") ||
-		(token_is_symbol(&b, "(") && c.kind != TOKEN_NUMBER && !token_in(&a, attributes) &&
-		 !token_in(&a, "ENUM SET")));
+	if (lexeme_is(&r->tok, "UNIQUE"))
+		return !lexeme_is_symbol(&a, "(");
+	return lexeme_in(&r->tok, "KEY INDEX") &&
+	       (lexeme_is_symbol(&a, "(") ||
+		(lexeme_is_symbol(&b, "(") && c.kind != LEXEME_NUMBER &&
+		 !lexeme_in(&a, attributes) && !lexeme_in(&a, "ENUM SET")));
 }
 
 static bool at_constraint(const struct rewrite *r)
 {
-	return token_in(&r->tok, "CONSTRAINT PRIMARY FOREIGN CHECK UNIQUE");
+	return lexeme_in(&r->tok, "CONSTRAINT PRIMARY FOREIGN CHECK UNIQUE");
 }
 
 /* --- reading ahead; `look` is a copy that writes nothing --- */
@@ -54,25 +54,25 @@ static bool at_constraint(const struct rewrite *r)
 /* The column of PRIMARY KEY (a); false: it is another constraint, or has several. */
 static bool look_at_key(struct rewrite look, char *ret_name)
 {
-	if (rewrite_skip_if(&look, "CONSTRAINT") && !token_is(&look.tok, "PRIMARY"))
+	if (rewrite_skip_if(&look, "CONSTRAINT") && !lexeme_is(&look.tok, "PRIMARY"))
 		rewrite_skip(&look);
-	struct token name = rewrite_peek(&look, 3), end = rewrite_peek(&look, 4);
-	return token_is(&look.tok, "PRIMARY") && token_is_symbol(&end, ")") &&
-	       token_copy(&name, ret_name, NAME_BYTES_MAX);
+	struct lexeme name = rewrite_peek(&look, 3), end = rewrite_peek(&look, 4);
+	return lexeme_is(&look.tok, "PRIMARY") && lexeme_is_symbol(&end, ")") &&
+	       lexeme_copy(&name, ret_name, NAME_BYTES_MAX);
 }
 
 static void look_at_column(struct rewrite look, struct table *t, char *primary)
 {
 	char name[NAME_BYTES_MAX];
 
-	if (!token_copy(&look.tok, name, sizeof name))
+	if (!lexeme_copy(&look.tok, name, sizeof name))
 		return;
 	rewrite_skip(&look);
-	bool integer = token_in(&look.tok, integer_types);
+	bool integer = lexeme_in(&look.tok, integer_types);
 	for (; !ends_definition(&look); rewrite_skip(&look)) {
-		if (token_is(&look.tok, "PRIMARY"))
+		if (lexeme_is(&look.tok, "PRIMARY"))
 			memcpy(primary, name, sizeof name);
-		if (integer && token_in(&look.tok, "AUTO_INCREMENT AUTOINCREMENT SERIAL")) {
+		if (integer && lexeme_in(&look.tok, "AUTO_INCREMENT AUTOINCREMENT SERIAL")) {
 			look.failed = t->auto_increment && strcasecmp(t->rowid, name) != 0;
 			t->auto_increment = true;
 			if (!look.failed)
@@ -101,7 +101,7 @@ static void look_ahead(const struct rewrite *r, struct table *t)
 	}
 	t->is_primary = t->rowid[0] && strcasecmp(primary, t->rowid) == 0;
 	for (; !rewrite_ends(&look); rewrite_skip(&look)) {
-		size_t n = look.tok.kind == TOKEN_WORD ? look.tok.text.n : 0;
+		size_t n = look.tok.kind == LEXEME_WORD ? look.tok.text.n : 0;
 		t->nocase |=
 			n > 3 && strncasecmp((const char *)look.tok.text.p + n - 3, "_ci", 3) == 0;
 	}
@@ -124,16 +124,16 @@ static void put_joined(struct rewrite *r, const struct table *t, const char *cre
 /* (a, b(10) DESC): SQLite indexes whole values. */
 static void key_parts(struct rewrite *r)
 {
-	r->failed |= !token_is_symbol(&r->tok, "(");
+	r->failed |= !lexeme_is_symbol(&r->tok, "(");
 	do {
 		rewrite_same(r);
-		struct token open = rewrite_peek(r, 1), length = rewrite_peek(r, 2);
-		if (token_is_symbol(&open, "(") && length.kind == TOKEN_NUMBER) {
+		struct lexeme open = rewrite_peek(r, 1), length = rewrite_peek(r, 2);
+		if (lexeme_is_symbol(&open, "(") && length.kind == LEXEME_NUMBER) {
 			rewrite_same(r);
 			rewrite_skip(r);
 		}
 		rewrite_until(r, true, NULL);
-	} while (!r->failed && token_is_symbol(&r->tok, ","));
+	} while (!r->failed && lexeme_is_symbol(&r->tok, ","));
 	rewrite_same(r);
 	if (rewrite_skip_if(r, "USING"))
 		rewrite_skip(r);
@@ -145,9 +145,9 @@ static void add_index(struct rewrite *r, const struct table *t)
 	char name[NAME_BYTES_MAX] = "";
 
 	rewrite_skip_if(r, "KEY INDEX");
-	struct token named = rewrite_peek(r, token_is_symbol(&r->tok, "("));
-	r->failed |= !token_copy(&named, name, sizeof name);
-	if (!token_is_symbol(&r->tok, "("))
+	struct lexeme named = rewrite_peek(r, lexeme_is_symbol(&r->tok, "("));
+	r->failed |= !lexeme_copy(&named, name, sizeof name);
+	if (!lexeme_is_symbol(&r->tok, "("))
 		rewrite_skip(r);
 	put_joined(r, t, unique ? "CREATE UNIQUE INDEX" : "CREATE INDEX", name, "");
 	buf_printf(&r->more, " ON ");
@@ -180,31 +180,31 @@ static void add_touch(struct rewrite *r, const struct table *t, const char *colu
 
 static bool at_attribute(const struct rewrite *r)
 {
-	struct token next = rewrite_peek(r, 1);
+	struct lexeme next = rewrite_peek(r, 1);
 
-	return ends_definition(r) || token_in(&r->tok, attributes) ||
-	       (token_is(&r->tok, "CHARACTER") && token_is(&next, "SET"));
+	return ends_definition(r) || lexeme_in(&r->tok, attributes) ||
+	       (lexeme_is(&r->tok, "CHARACTER") && lexeme_is(&next, "SET"));
 }
 
 static void type(struct rewrite *r, const char *column)
 {
-	if (token_is(&r->tok, "ENUM")) {
+	if (lexeme_is(&r->tok, "ENUM")) {
 		rewrite_replace(r, "TEXT CHECK( ");
 		buf_put_quoted(&r->out, '`', slice_str(column));
 		rewrite_put(r, "IN");
 		rewrite_parentheses(r);
 		rewrite_put(r, ")");
-	} else if (token_is(&r->tok, "SET")) {
+	} else if (lexeme_is(&r->tok, "SET")) {
 		rewrite_replace(r, "TEXT");
 		rewrite_skip(r);
-	} else if (token_in(&r->tok, "JSON BINARY VARBINARY")) {
+	} else if (lexeme_in(&r->tok, "JSON BINARY VARBINARY")) {
 		/* By these names SQLite would turn some values into numbers. */
-		rewrite_replace(r, token_is(&r->tok, "JSON") ? "JSON TEXT" : "BLOB");
+		rewrite_replace(r, lexeme_is(&r->tok, "JSON") ? "JSON TEXT" : "BLOB");
 		rewrite_skip_if(r, "(");
 	}
-	while (!at_attribute(r) && r->tok.kind == TOKEN_WORD)
+	while (!at_attribute(r) && r->tok.kind == LEXEME_WORD)
 		rewrite_same(r);
-	if (!token_is_symbol(&r->tok, "("))
+	if (!lexeme_is_symbol(&r->tok, "("))
 		return;
 	rewrite_parentheses(r);
 	rewrite_skip_if(r, "UNSIGNED SIGNED"); /* SQLite has no words after a width */
@@ -221,35 +221,35 @@ static bool skip_now(struct rewrite *r)
 /* `t`: NULL for a column that is added. */
 static void attribute(struct rewrite *r, const struct table *t, const char *column, bool is_rowid)
 {
-	struct token next = rewrite_peek(r, 1), third = rewrite_peek(r, 2);
+	struct lexeme next = rewrite_peek(r, 1), third = rewrite_peek(r, 2);
 
-	if (token_is(&r->tok, "DEFAULT") && token_is_symbol(&third, "(") &&
-	    token_in(&next, "CURRENT_TIMESTAMP NOW")) {
+	if (lexeme_is(&r->tok, "DEFAULT") && lexeme_is_symbol(&third, "(") &&
+	    lexeme_in(&next, "CURRENT_TIMESTAMP NOW")) {
 		rewrite_same(r);
 		skip_now(r);
 		rewrite_put(r, "CURRENT_TIMESTAMP");
-	} else if (t && token_is(&r->tok, "ON") && token_in(&third, "CURRENT_TIMESTAMP NOW")) {
+	} else if (t && lexeme_is(&r->tok, "ON") && lexeme_in(&third, "CURRENT_TIMESTAMP NOW")) {
 		rewrite_skip(r);
 		rewrite_skip(r);
 		skip_now(r);
 		add_touch(r, t, column);
-	} else if (token_in(&r->tok, "COMMENT CHARSET CHARACTER")) {
+	} else if (lexeme_in(&r->tok, "COMMENT CHARSET CHARACTER")) {
 		rewrite_skip(r);
 		rewrite_skip_if(r, "SET");
 		rewrite_skip(r);
 	} else if (is_rowid &&
-		   token_in(&r->tok, "PRIMARY KEY ASC DESC AUTO_INCREMENT AUTOINCREMENT")) {
+		   lexeme_in(&r->tok, "PRIMARY KEY ASC DESC AUTO_INCREMENT AUTOINCREMENT")) {
 		rewrite_skip(r);
-	} else if (token_is(&r->tok, "UNIQUE") && token_is(&next, "KEY")) {
+	} else if (lexeme_is(&r->tok, "UNIQUE") && lexeme_is(&next, "KEY")) {
 		rewrite_same(r);
 		rewrite_skip(r);
-	} else if (token_is(&r->tok, "PERSISTENT")) {
+	} else if (lexeme_is(&r->tok, "PERSISTENT")) {
 		rewrite_replace(r, "STORED");
-	} else if (token_is(&r->tok, "COLLATE")) {
+	} else if (lexeme_is(&r->tok, "COLLATE")) {
 		rewrite_collation(r);
-	} else if (token_is_symbol(&r->tok, "(")) {
+	} else if (lexeme_is_symbol(&r->tok, "(")) {
 		rewrite_parentheses(r);
-	} else if (token_is(&r->tok, "REFERENCES")) {
+	} else if (lexeme_is(&r->tok, "REFERENCES")) {
 		rewrite_same(r);
 		rewrite_same(r);
 	} else {
@@ -261,12 +261,12 @@ static void attribute(struct rewrite *r, const struct table *t, const char *colu
 static bool says_rowid(const struct rewrite *r, const struct table *t)
 {
 	struct rewrite look = *r;
-	bool primary = false, others = !token_is(&r->tok, "INTEGER");
+	bool primary = false, others = !lexeme_is(&r->tok, "INTEGER");
 
 	for (rewrite_skip(&look); !ends_definition(&look); rewrite_skip(&look)) {
-		primary |= token_is(&look.tok, "PRIMARY");
-		others |= token_in(&look.tok, "AUTO_INCREMENT DESC UNSIGNED") ||
-			  (token_is_symbol(&look.tok, "(") && token_is(&look.last, "INTEGER"));
+		primary |= lexeme_is(&look.tok, "PRIMARY");
+		others |= lexeme_in(&look.tok, "AUTO_INCREMENT DESC UNSIGNED") ||
+			  (lexeme_is_symbol(&look.tok, "(") && lexeme_is(&look.last, "INTEGER"));
 	}
 	return !others && (primary || !t->auto_increment);
 }
@@ -275,10 +275,10 @@ static void column(struct rewrite *r, const struct table *t, bool *said)
 {
 	char name[NAME_BYTES_MAX] = "";
 
-	token_copy(&r->tok, name, sizeof name);
+	lexeme_copy(&r->tok, name, sizeof name);
 	rewrite_same(r);
 	bool is_rowid = t && name[0] && strcasecmp(name, t->rowid) == 0 && !says_rowid(r, t);
-	bool folds = t && t->nocase && token_in(&r->tok, text_types);
+	bool folds = t && t->nocase && lexeme_in(&r->tok, text_types);
 	if (is_rowid) {
 		rewrite_put(r, t->auto_increment ? "INTEGER PRIMARY KEY AUTOINCREMENT"
 						 : "INTEGER PRIMARY KEY");
@@ -289,7 +289,7 @@ static void column(struct rewrite *r, const struct table *t, bool *said)
 	if (!at_attribute(r))
 		type(r, name);
 	while (!ends_definition(r)) {
-		folds &= !token_is(&r->tok, "COLLATE");
+		folds &= !lexeme_is(&r->tok, "COLLATE");
 		attribute(r, t, name, is_rowid);
 	}
 	if (folds)
@@ -306,18 +306,18 @@ void rewrite_added_column(struct rewrite *r)
 /* `said`: a column has been made the primary key. */
 static void constraint(struct rewrite *r, bool said)
 {
-	if (token_is(&r->tok, "CONSTRAINT")) {
+	if (lexeme_is(&r->tok, "CONSTRAINT")) {
 		rewrite_same(r);
 		rewrite_same(r);
 	}
-	if (token_in(&r->tok, "PRIMARY UNIQUE")) {
-		if (said && token_is(&r->tok, "PRIMARY")) {
+	if (lexeme_in(&r->tok, "PRIMARY UNIQUE")) {
+		if (said && lexeme_is(&r->tok, "PRIMARY")) {
 			rewrite_replace(r, "UNIQUE");
 			rewrite_skip(r);
 		} else {
 			rewrite_same(r);
 		}
-		if (token_is(&r->last, "PRIMARY"))
+		if (lexeme_is(&r->last, "PRIMARY"))
 			rewrite_same(r);
 		rewrite_skip_if(r, "KEY INDEX");
 		key_parts(r);
@@ -332,7 +332,7 @@ static void definitions(struct rewrite *r, const struct table *t)
 
 	for (;;) {
 		size_t at = r->out.len;
-		bool first = !token_is_symbol(&r->tok, ",");
+		bool first = !lexeme_is_symbol(&r->tok, ",");
 		if (!first)
 			rewrite_same(r);
 		if (at_index(r) && !first) {
@@ -345,24 +345,24 @@ static void definitions(struct rewrite *r, const struct table *t)
 		} else if (at_constraint(r)) {
 			constraint(r, said);
 		} else {
-			r->failed |= token_in(&r->tok, "FULLTEXT SPATIAL");
+			r->failed |= lexeme_in(&r->tok, "FULLTEXT SPATIAL");
 			column(r, t, &said);
 		}
-		if (r->failed || !token_is_symbol(&r->tok, ","))
+		if (r->failed || !lexeme_is_symbol(&r->tok, ","))
 			return;
 	}
 }
 
 static void options(struct rewrite *r, const struct table *t)
 {
-	while (!r->failed && token_in(&r->tok, "ENGINE DEFAULT CHARSET CHARACTER COLLATE COMMENT "
-					       "ROW_FORMAT AUTO_INCREMENT")) {
+	while (!r->failed && lexeme_in(&r->tok, "ENGINE DEFAULT CHARSET CHARACTER COLLATE COMMENT "
+						"ROW_FORMAT AUTO_INCREMENT")) {
 		rewrite_skip_if(r, "DEFAULT");
-		bool numbers = token_is(&r->tok, "AUTO_INCREMENT") && t->auto_increment;
+		bool numbers = lexeme_is(&r->tok, "AUTO_INCREMENT") && t->auto_increment;
 		rewrite_skip(r);
 		rewrite_skip_if(r, "SET");
 		rewrite_skip_if(r, "=");
-		r->failed |= numbers && (r->tok.kind != TOKEN_NUMBER || strchr(t->name, '\''));
+		r->failed |= numbers && (r->tok.kind != LEXEME_NUMBER || strchr(t->name, '\''));
 		if (numbers && !r->failed) {
 			buf_printf(&r->more,
 				   "INSERT INTO sqlite_sequence(name,seq) SELECT '%s',%.*s-1 WHERE "
@@ -378,17 +378,17 @@ static void options(struct rewrite *r, const struct table *t)
 
 void rewrite_table(struct rewrite *r)
 {
-	struct table t = {.if_not_exists = token_is(&r->tok, "IF")};
-	struct token next;
+	struct table t = {.if_not_exists = lexeme_is(&r->tok, "IF")};
+	struct lexeme next;
 
 	for (int i = 0; i < 3 && t.if_not_exists; i++)
 		rewrite_same(r);
 	next = rewrite_peek(r, 1);
-	for (int i = 0; i < 2 && token_is_symbol(&next, "."); i++)
+	for (int i = 0; i < 2 && lexeme_is_symbol(&next, "."); i++)
 		rewrite_same(r);
-	r->failed |= !token_copy(&r->tok, t.name, sizeof t.name);
+	r->failed |= !lexeme_copy(&r->tok, t.name, sizeof t.name);
 	rewrite_same(r);
-	if (!token_is_symbol(&r->tok, "("))
+	if (!lexeme_is_symbol(&r->tok, "("))
 		return;
 	rewrite_same(r);
 	look_ahead(r, &t);

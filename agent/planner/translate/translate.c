@@ -15,7 +15,7 @@
 
 struct copy {
 	struct lexer l;
-	struct token tok, last; /* tok is not taken yet */
+	struct lexeme tok, last; /* tok is not taken yet */
 	const struct plan_session *c;
 	struct plan *d;
 	struct err *e;
@@ -31,7 +31,7 @@ static int fail(struct copy *t, int code, const char *what, struct slice near)
 	if (!t->rc)
 		t->rc = err_set(t->e, code, "%s '%.*s'", what, (int)(near.n < 60 ? near.n : 60),
 				near.n ? (const char *)near.p : "");
-	t->tok = (struct token){.kind = TOKEN_END};
+	t->tok = (struct lexeme){.kind = LEXEME_END};
 	return t->rc;
 }
 
@@ -41,7 +41,7 @@ static void take(struct copy *t)
 		return;
 	t->last = t->tok;
 	t->tok = lexer_next(&t->l);
-	if (t->tok.kind == TOKEN_BAD)
+	if (t->tok.kind == LEXEME_BAD)
 		fail(t, ERR_INVALID,
 		     "You have an error in your SQL syntax: a quote or comment does not end near",
 		     t->tok.text);
@@ -49,7 +49,7 @@ static void take(struct copy *t)
 
 static bool ends(const struct copy *t)
 {
-	return t->tok.kind == TOKEN_END || (token_is_symbol(&t->tok, ";") && !t->blocks);
+	return t->tok.kind == LEXEME_END || (lexeme_is_symbol(&t->tok, ";") && !t->blocks);
 }
 
 static void put(struct copy *t, struct slice s)
@@ -91,7 +91,7 @@ static void put_text(struct copy *t)
 	struct buf value;
 
 	buf_init(&value, PLAN_SQL_BYTES_MAX);
-	token_value(&t->tok, t->l.plain_backslash, &value);
+	lexeme_value(&t->tok, t->l.plain_backslash, &value);
 	put_value(t, value_text(buf_slice(&value)));
 	buf_done(&value);
 }
@@ -99,14 +99,14 @@ static void put_text(struct copy *t)
 /* "a" is a text for MySQL and a name for SQLite: a text where it is inserted, or compared with. */
 static bool means_text(const struct copy *t)
 {
-	struct token next = lexer_peek(&t->l);
+	struct lexeme next = lexer_peek(&t->l);
 
-	if (t->c->variables->modes & MODE_ANSI_QUOTES || token_is_symbol(&next, ".") ||
-	    token_is_symbol(&t->last, "."))
+	if (t->c->variables->modes & MODE_ANSI_QUOTES || lexeme_is_symbol(&next, ".") ||
+	    lexeme_is_symbol(&t->last, "."))
 		return false;
 	return t->values || memchr(t->tok.text.p, '\\', t->tok.text.n) ||
-	       token_in(&t->last, "LIKE IN BETWEEN THEN ELSE REGEXP") ||
-	       (t->last.kind == TOKEN_SYMBOL && strchr("=<>", t->last.text.p[t->last.text.n - 1]));
+	       lexeme_in(&t->last, "LIKE IN BETWEEN THEN ELSE REGEXP") ||
+	       (t->last.kind == LEXEME_SYMBOL && strchr("=<>", t->last.text.p[t->last.text.n - 1]));
 }
 
 static void put_variable(struct copy *t)
@@ -126,19 +126,19 @@ static bool session_value(const struct copy *t, struct value *ret)
 {
 	const struct plan_session *c = t->c;
 
-	if (token_in(&t->tok, "DATABASE SCHEMA"))
+	if (lexeme_in(&t->tok, "DATABASE SCHEMA"))
 		*ret = c->database[0] ? value_text(slice_str(c->database)) : value_null();
-	else if (token_in(&t->tok, "USER CURRENT_USER SESSION_USER SYSTEM_USER"))
+	else if (lexeme_in(&t->tok, "USER CURRENT_USER SESSION_USER SYSTEM_USER"))
 		*ret = value_text(slice_str(c->user));
-	else if (token_is(&t->tok, "VERSION"))
+	else if (lexeme_is(&t->tok, "VERSION"))
 		variables_get(c->variables, slice_str("version"), ret);
-	else if (token_is(&t->tok, "CONNECTION_ID"))
+	else if (lexeme_is(&t->tok, "CONNECTION_ID"))
 		*ret = value_int(c->connection);
-	else if (token_is(&t->tok, "LAST_INSERT_ID"))
+	else if (lexeme_is(&t->tok, "LAST_INSERT_ID"))
 		*ret = value_int((int64_t)c->last_id);
-	else if (token_is(&t->tok, "ROW_COUNT"))
+	else if (lexeme_is(&t->tok, "ROW_COUNT"))
 		*ret = value_int(c->changes);
-	else if (token_is(&t->tok, "FOUND_ROWS"))
+	else if (lexeme_is(&t->tok, "FOUND_ROWS"))
 		*ret = value_int(c->found_rows);
 	else
 		return false;
@@ -153,10 +153,10 @@ static struct slice take_type(struct copy *t)
 	struct slice scale = slice_str("0");
 	bool open = false;
 
-	for (; !ends(t) && (open || !token_is_symbol(&t->tok, ")")); take(t)) {
-		if (token_is_symbol(&t->last, ","))
+	for (; !ends(t) && (open || !lexeme_is_symbol(&t->tok, ")")); take(t)) {
+		if (lexeme_is_symbol(&t->last, ","))
 			scale = t->tok.text;
-		open = token_is_symbol(&t->tok, "(") || (open && !token_is_symbol(&t->tok, ")"));
+		open = lexeme_is_symbol(&t->tok, "(") || (open && !lexeme_is_symbol(&t->tok, ")"));
 	}
 	return scale;
 }
@@ -179,21 +179,21 @@ static void cast_becomes(struct copy *t, size_t at, const char *function)
 static void put_cast_type(struct copy *t, size_t at)
 {
 	static const char *const functions[] = {"date", "time", "datetime", "json"};
-	struct token type = lexer_peek(&t->l);
+	struct lexeme type = lexer_peek(&t->l);
 
-	if (token_in(&type, "INTERVAL UUID INET4 INET6")) {
+	if (lexeme_in(&type, "INTERVAL UUID INET4 INET6")) {
 		fail(t, ERR_UNSUPPORTED, "This version of drover doesn't yet support a CAST to",
 		     type.text);
-	} else if (token_in(&type, "SIGNED UNSIGNED BINARY")) {
-		put(t, slice_str(token_is(&type, "BINARY") ? "AS BLOB" : "AS INTEGER"));
+	} else if (lexeme_in(&type, "SIGNED UNSIGNED BINARY")) {
+		put(t, slice_str(lexeme_is(&type, "BINARY") ? "AS BLOB" : "AS INTEGER"));
 		take_type(t);
-	} else if (token_in(&type, "DECIMAL DEC")) {
+	} else if (lexeme_in(&type, "DECIMAL DEC")) {
 		cast_becomes(t, at, "round");
 		put(t, slice_str(","));
 		put(t, take_type(t));
 	}
 	for (size_t i = 0; i < sizeof functions / sizeof functions[0]; i++) {
-		if (!token_is(&type, functions[i]))
+		if (!lexeme_is(&type, functions[i]))
 			continue;
 		cast_becomes(t, at, functions[i]);
 		take_type(t);
@@ -211,10 +211,10 @@ static void put_cast(struct copy *t)
 		fail(t, ERR_LIMIT, "the statement is too complex: it is nested too deeply near",
 		     t->tok.text);
 	for (take(t); !ends(t); put_one(t)) {
-		if (depth == 1 && token_is(&t->tok, "AS") && buf_ok(&t->d->sql))
+		if (depth == 1 && lexeme_is(&t->tok, "AS") && buf_ok(&t->d->sql))
 			put_cast_type(t, at);
-		depth += token_is_symbol(&t->tok, "(");
-		if (ends(t) || (token_is_symbol(&t->tok, ")") && --depth == 0))
+		depth += lexeme_is_symbol(&t->tok, "(");
+		if (ends(t) || (lexeme_is_symbol(&t->tok, ")") && --depth == 0))
 			break;
 	}
 	t->casts--;
@@ -238,16 +238,16 @@ static bool put_call(struct copy *t)
 		{"CURRENT_TIME", "curtime"},
 	};
 	struct lexer ahead = t->l;
-	struct token open = lexer_next(&ahead), first = lexer_next(&ahead);
+	struct lexeme open = lexer_next(&ahead), first = lexer_next(&ahead);
 	struct value v;
 
-	if (!token_is_symbol(&open, "(") || token_is_symbol(&t->last, "."))
+	if (!lexeme_is_symbol(&open, "(") || lexeme_is_symbol(&t->last, "."))
 		return false;
-	if (token_is(&t->tok, "CAST") && !(t->c->variables->modes & MODE_SQLITE)) {
+	if (lexeme_is(&t->tok, "CAST") && !(t->c->variables->modes & MODE_SQLITE)) {
 		put_cast(t);
 		return true;
 	}
-	if (token_is_symbol(&first, ")") && session_value(t, &v)) {
+	if (lexeme_is_symbol(&first, ")") && session_value(t, &v)) {
 		t->d->fleeting = true;
 		put_value(t, v);
 		take(t);
@@ -255,7 +255,7 @@ static bool put_call(struct copy *t)
 		return true;
 	}
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-		if (!token_is(&t->tok, names[i][0]))
+		if (!lexeme_is(&t->tok, names[i][0]))
 			continue;
 		put(t, slice_str(names[i][1]));
 		return true;
@@ -285,13 +285,13 @@ static void choose_database(struct copy *t)
 /* After a word that a table's name follows. */
 static void put_table(struct copy *t)
 {
-	struct token next = lexer_peek(&t->l);
+	struct lexeme next = lexer_peek(&t->l);
 	bool own = t->tok.text.n > 7 && strncasecmp((const char *)t->tok.text.p, "sqlite_", 7) == 0;
 
-	if (!token_names(&t->tok) || token_is_symbol(&next, "(") ||
-	    token_in(&t->tok, "IF INTO SELECT SET VALUES"))
+	if (!lexeme_names(&t->tok) || lexeme_is_symbol(&next, "(") ||
+	    lexeme_in(&t->tok, "IF INTO SELECT SET VALUES"))
 		return;
-	t->tables |= !own && !token_is_symbol(&next, ".");
+	t->tables |= !own && !lexeme_is_symbol(&next, ".");
 }
 
 static void put_one(struct copy *t)
@@ -299,33 +299,33 @@ static void put_one(struct copy *t)
 	char number[16];
 
 	switch (t->tok.kind) {
-	case TOKEN_TEXT:
-	case TOKEN_DOUBLE:
-		if (t->tok.kind == TOKEN_TEXT ? memchr(t->tok.text.p, '\\', t->tok.text.n) ||
-							value_bytes(t->tok.text).type != VALUE_TEXT
-					      : means_text(t))
+	case LEXEME_TEXT:
+	case LEXEME_DOUBLE:
+		if (t->tok.kind == LEXEME_TEXT ? memchr(t->tok.text.p, '\\', t->tok.text.n) ||
+							 value_bytes(t->tok.text).type != VALUE_TEXT
+					       : means_text(t))
 			put_text(t);
 		else
 			put(t, t->tok.text);
 		break;
-	case TOKEN_VARIABLE:
+	case LEXEME_VARIABLE:
 		put_variable(t);
 		break;
-	case TOKEN_PARAM:
+	case LEXEME_PARAM:
 		snprintf(number, sizeof number, "?%u", ++t->d->params_n);
-		t->d->bound_n = t->d->params_n;
+		t->d->params_of[0] = (uint16_t)t->d->params_n;
 		put(t, t->tok.text.n > 1 ? t->tok.text : slice_str(number));
 		break;
 	default:
-		if (t->tok.kind != TOKEN_WORD || !put_call(t))
+		if (t->tok.kind != LEXEME_WORD || !put_call(t))
 			put(t, t->tok.text);
 		break;
 	}
-	t->values |= token_is(&t->tok, "VALUES");
-	t->blocks += token_is(&t->tok, "CASE") && t->blocks;
-	t->blocks -= token_is(&t->tok, "END") && t->blocks;
+	t->values |= lexeme_is(&t->tok, "VALUES");
+	t->blocks += lexeme_is(&t->tok, "CASE") && t->blocks;
+	t->blocks -= lexeme_is(&t->tok, "END") && t->blocks;
 	take(t);
-	if (token_in(&t->last, "FROM JOIN INTO UPDATE TABLE EXISTS IGNORE"))
+	if (lexeme_in(&t->last, "FROM JOIN INTO UPDATE TABLE EXISTS IGNORE"))
 		put_table(t);
 }
 
@@ -333,11 +333,11 @@ static void put_one(struct copy *t)
 
 static bool take_transaction(struct copy *t)
 {
-	bool begin = token_is(&t->tok, "BEGIN"), back = token_is(&t->tok, "ROLLBACK");
+	bool begin = lexeme_is(&t->tok, "BEGIN"), back = lexeme_is(&t->tok, "ROLLBACK");
 
-	struct token next = lexer_peek(&t->l);
+	struct lexeme next = lexer_peek(&t->l);
 
-	if ((!begin && !back && !token_in(&t->tok, "COMMIT END")) || token_is(&next, "NOT"))
+	if ((!begin && !back && !lexeme_in(&t->tok, "COMMIT END")) || lexeme_is(&next, "NOT"))
 		return false;
 	t->d->kind = begin ? PLAN_BEGIN : back ? PLAN_ROLLBACK : PLAN_COMMIT;
 	while (!ends(t)) /* IMMEDIATE, TRANSACTION */
@@ -352,17 +352,17 @@ static bool take_command(struct copy *t)
 	struct copy at = *t;
 	struct command c;
 
-	if (!token_in(&t->tok,
-		      "CREATE ALTER DROP GRANT REVOKE CLUSTER SHOW SELECT WITH RETRY DISCARD"))
+	if (!lexeme_in(&t->tok,
+		       "CREATE ALTER DROP GRANT REVOKE CLUSTER SHOW SELECT WITH RETRY DISCARD"))
 		return false;
 	for (; !ends(&at); take(&at))
 		to = at.tok.text.p + at.tok.text.n;
 	struct slice text = slice_of(from, (size_t)(to - from));
 	int rc = at.rc ? 0 : command_parse(text, &c, t->e);
-	bool space = token_in(&t->tok, "CREATE ALTER DROP SHOW");
+	bool space = lexeme_in(&t->tok, "CREATE ALTER DROP SHOW");
 	if (rc == 0 && space) {
-		struct token next = lexer_peek(&t->l);
-		space = token_in(&next, "NAMESPACE NAMESPACES");
+		struct lexeme next = lexer_peek(&t->l);
+		space = lexeme_in(&next, "NAMESPACE NAMESPACES");
 	}
 	bool conflicts = !at.rc && conflict_statement_is(text);
 	if (rc == 0 && (at.rc || (c.verb == COMMAND_NONE && !space && !conflicts)))
@@ -371,7 +371,7 @@ static bool take_command(struct copy *t)
 		rc = err_set(
 			t->e, ERR_UNSUPPORTED,
 			"privileges are granted on whole databases: write ON name.* or ON *.*");
-	bool reads = token_is(&t->tok, "SHOW") || c.verb == COMMAND_SYSTEM ||
+	bool reads = lexeme_is(&t->tok, "SHOW") || c.verb == COMMAND_SYSTEM ||
 		     c.verb == COMMAND_CLUSTER_LIST || c.verb == COMMAND_CLUSTER_STATUS;
 	*t = at;
 	t->rc = rc;
@@ -382,14 +382,14 @@ static bool take_command(struct copy *t)
 }
 
 /* What MySQL has, and SQLite would not even name. */
-static bool refuses(struct copy *t, const struct token *second)
+static bool refuses(struct copy *t, const struct lexeme *second)
 {
 	static const char kinds[] = "TEMP TEMPORARY USER ROLE EVENT SERVER "
 				    "SEQUENCE PACKAGE TABLESPACE AGGREGATE DEFINER LOGFILE";
 
-	if (!token_in(&t->tok, "GRANT REVOKE") &&
-	    !(token_in(&t->tok, "CREATE ALTER DROP") && token_in(second, kinds)) &&
-	    !(token_is(&t->tok, "ALTER") && token_in(second, "FUNCTION PROCEDURE")))
+	if (!lexeme_in(&t->tok, "GRANT REVOKE") &&
+	    !(lexeme_in(&t->tok, "CREATE ALTER DROP") && lexeme_in(second, kinds)) &&
+	    !(lexeme_is(&t->tok, "ALTER") && lexeme_in(second, "FUNCTION PROCEDURE")))
 		return false;
 	t->rc = err_set(t->e, ERR_UNSUPPORTED,
 			"This version of drover doesn't yet support '%.*s %.*s'",
@@ -402,26 +402,26 @@ static bool refuses(struct copy *t, const struct token *second)
 /* CREATE TABLE … WITH (TYPE = 'USER') is drover's own statement (agent/sql/names.h). */
 static bool at_table_type(const struct copy *t)
 {
-	if (!token_is(&t->last, "WITH") || !token_is_symbol(&t->tok, "("))
+	if (!lexeme_is(&t->last, "WITH") || !lexeme_is_symbol(&t->tok, "("))
 		return false;
-	struct token next = lexer_peek(&t->l);
-	return token_is(&next, "TYPE");
+	struct lexeme next = lexer_peek(&t->l);
+	return lexeme_is(&next, "TYPE");
 }
 
 static void copy_statement(struct copy *t)
 {
-	struct token second = lexer_peek(&t->l);
-	bool creates = token_is(&t->tok, "CREATE"),
-	     trigger = creates && token_is(&second, "TRIGGER");
+	struct lexeme second = lexer_peek(&t->l);
+	bool creates = lexeme_is(&t->tok, "CREATE"),
+	     trigger = creates && lexeme_is(&second, "TRIGGER");
 
 	if (refuses(t, &second))
 		return;
-	t->d->kind = token_in(&t->tok, "SELECT VALUES EXPLAIN") ? PLAN_READ
-		     : token_in(&t->tok, "INSERT REPLACE UPDATE DELETE CREATE DROP ALTER")
+	t->d->kind = lexeme_in(&t->tok, "SELECT VALUES EXPLAIN") ? PLAN_READ
+		     : lexeme_in(&t->tok, "INSERT REPLACE UPDATE DELETE CREATE DROP ALTER")
 			     ? PLAN_WRITE
 			     : PLAN_AUTO;
 	while (!ends(t)) {
-		t->blocks += trigger && token_is(&t->tok, "BEGIN");
+		t->blocks += trigger && lexeme_is(&t->tok, "BEGIN");
 		if (creates && at_table_type(t))
 			t->d->falls_back = false;
 		put_one(t);
@@ -438,14 +438,16 @@ int translate_next(struct plan *d, struct lexer *l, const struct plan_session *c
 	plan_clear(d);
 	t.l.plain_backslash = c->variables->modes & MODE_NO_BACKSLASH_ESCAPES;
 	take(&t);
-	while (token_is_symbol(&t.tok, ";"))
+	while (lexeme_is_symbol(&t.tok, ";"))
 		take(&t);
-	if (!t.rc && t.tok.kind == TOKEN_END)
+	if (!t.rc && t.tok.kind == LEXEME_END)
 		return 0;
 	words_prepare();
 	d->verb = word_of(t.tok.text.p, t.tok.text.n);
+	d->changes_schema = lexeme_in(&t.tok, "CREATE ALTER DROP ANALYZE VACUUM RETRY DISCARD");
+	d->tables.any = true;
 	bool is_command = take_command(&t);
-	d->falls_back = !is_command && !token_is(&t.tok, "KILL"); /* KILL SESSION */
+	d->falls_back = !is_command && !lexeme_is(&t.tok, "KILL"); /* KILL SESSION */
 	if (!is_command && !take_transaction(&t))
 		copy_statement(&t);
 	if (!t.rc && !buf_ok(&d->sql))

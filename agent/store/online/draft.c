@@ -63,7 +63,7 @@ static int read_result(struct draft *d, struct connection *c, struct err *e)
 			       "'table' AND name <> 'sqlite_sequence'");
 
 	if (!code)
-		code = shape_read(&d->result, c, name, NULL, e);
+		code = table_shape_read(&d->result, c, name, NULL, e);
 	if (!code)
 		code = trees_of_table(c, name, &d->trees, e);
 	sqlite3_free(name);
@@ -74,7 +74,8 @@ int draft_init(struct draft *d, const struct script *script, struct connection *
 	       const char *vfs, struct err *e)
 {
 	*d = (struct draft){.script = script, .file = file, .vfs = vfs, .storing = !script->copies};
-	int code = shape_read(&d->source, file, script->table, script->copies ? NULL : script, e);
+	int code = table_shape_read(&d->source, file, script->table, script->copies ? NULL : script,
+				    e);
 
 	if (!code)
 		code = open_private(&d->converter, ":memory:", NULL, e);
@@ -94,8 +95,8 @@ void draft_done(struct draft *d)
 	connection_close(&d->converter);
 	connection_close(&d->indexer);
 	trees_done(&d->trees);
-	shape_done(&d->source);
-	shape_done(&d->result);
+	table_shape_done(&d->source);
+	table_shape_done(&d->result);
 	*d = (struct draft){0};
 }
 
@@ -118,14 +119,14 @@ struct rows {
 	size_t n;
 };
 
-static int copy_rows(const struct shape *s, struct connection *from, struct connection *to,
+static int copy_rows(const struct table_shape *s, struct connection *from, struct connection *to,
 		     struct rows rows, uint64_t *copied, struct err *e)
 {
 	sqlite3_stmt *select = NULL, *insert = NULL;
-	int code = shape_select(s, from, s->columns, rows.rowids != NULL, &select, e);
+	int code = table_shape_select(s, from, s->columns, rows.rowids != NULL, &select, e);
 
 	if (!code)
-		code = shape_insert(s, to, &insert, e);
+		code = table_shape_insert(s, to, &insert, e);
 	if (!code && !rows.rowids)
 		code = pass_all(from, select, to, insert, copied, e);
 	for (size_t i = 0; i < rows.n && !code; i++) {
@@ -165,7 +166,7 @@ static int select_entries(const struct draft *d, struct connection *c, const str
 			  sqlite3_stmt **ret_stmt, struct err *e)
 {
 	return t->index ? tree_prepare(c, t, t->name, TREE_SELECT, ret_stmt, e)
-			: shape_select(&d->result, c, d->result.stored, false, ret_stmt, e);
+			: table_shape_select(&d->result, c, d->result.stored, false, ret_stmt, e);
 }
 
 /* Returns 1 when the tree is complete. */

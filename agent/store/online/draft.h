@@ -16,14 +16,14 @@
 #ifndef DROVER_AGENT_STORE_ONLINE_DRAFT_H
 #define DROVER_AGENT_STORE_ONLINE_DRAFT_H
 
-#include "agent/store/online/shape.h"
+#include "agent/store/online/table_shape.h"
 #include "agent/store/online/tree.h"
 
 struct draft {
 	const struct script *script;
 	struct connection *file;
 	const char *vfs; /* for temporary files */
-	struct shape source, result;
+	struct table_shape source, result;
 	/* Of the result: the table and all its indexes, or only the new indexes. */
 	struct trees trees;
 	uint64_t rows;	      /* of the source table, as far as it has been read */

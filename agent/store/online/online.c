@@ -241,14 +241,14 @@ void online_discard(struct namespace *ns, const struct draft *d)
 /* Whether the table, and the indexes that the draft has copied, are defined as they were. */
 static bool is_current(const struct draft *d)
 {
-	struct shape now;
+	struct table_shape now;
 	struct err ignored;
 	bool same =
-		shape_read(&now, d->file, d->source.name, NULL, &ignored) == 0 &&
+		table_shape_read(&now, d->file, d->source.name, NULL, &ignored) == 0 &&
 		strcmp(now.definition, d->source.definition) == 0 &&
 		(!d->script->keeps_indexes || sqlite3_stricmp(now.indexes, d->source.indexes) == 0);
 
-	shape_done(&now);
+	table_shape_done(&now);
 	return same;
 }
 

@@ -177,7 +177,7 @@ static int end_trial(struct run *run)
 	return set_busy(r, fits ? CHANGE_TO_PREPARE : CHANGE_ON_WRITER);
 }
 
-static int send_sequence(struct run *run, const struct shape *table, struct err *e)
+static int send_sequence(struct run *run, const struct table_shape *table, struct err *e)
 {
 	struct capture *k = &run->ns->capture;
 	struct value value = value_int(0);

@@ -20,12 +20,13 @@ def outcome(sql):
     return int(re.match(r"\((\d+)", str(result))[1]) if isinstance(result, Rejected) else result
 
 
+run("SET sql_mode = TRADITIONAL")
 for sql in ("CREATE TABLE parent (id TINYINT AUTO_INCREMENT PRIMARY KEY, name VARCHAR(5), n INT, "
             "UNIQUE KEY by_name (name), CONSTRAINT positive CHECK (n > 0))",
             "CREATE TABLE child (id INT NOT NULL, parent TINYINT, "
             "FOREIGN KEY (parent) REFERENCES parent (id))",
             "CREATE TRIGGER refuse BEFORE DELETE ON child FOR EACH ROW "
-            "SIGNAL SQLSTATE '45000' SET MYSQL_ERRNO = 30001",
+            "SIGNAL SQLSTATE '45000' SET MYSQL_ERRNO = 3001",
             "INSERT INTO parent (id, name) VALUES (1, 'ann'), (2, 'bob'), (127, 'cy')",
             "INSERT INTO child VALUES (1, 1)",
             "CREATE FUNCTION adds() RETURNS INT BEGIN INSERT INTO child VALUES (2, 1); RETURN 7; END",
@@ -43,7 +44,7 @@ CASES = {
     "UPDATE child SET id = NULLIF(id, id)": 1048,
     "INSERT INTO child VALUES (2, 9)": 1452,
     "DELETE FROM parent": 1451,
-    "DELETE FROM child": 30001,
+    "DELETE FROM child": 3001,
     "DROP TABLE parent": 1451,
     "TRUNCATE parent": 1701,
     "ALTER TABLE parent MODIFY name VARCHAR(2)": 1265,

@@ -2,6 +2,7 @@
 
 #include "agent/mysql/session/access.h"
 #include "agent/mysql/session/answer.h"
+#include "agent/mysql/session/plans.h"
 #include "agent/mysql/session/session.h"
 #include "common/allowance.h"
 #include "common/clock.h"
@@ -151,20 +152,20 @@ static bool is_unwanted(struct allowance *a)
 static bool is_long(const struct lexer *at)
 {
 	struct lexer ahead = *at;
-	struct token t;
+	struct lexeme t;
 
 	if (at->end - at->p <= PLANNING_TEXT_BYTES)
 		return false;
 	ahead.end = ahead.p + PLANNING_TEXT_BYTES;
 	do
 		t = lexer_next(&ahead);
-	while (token_is_symbol(&t, ";"));
-	while (t.kind != TOKEN_END && t.kind != TOKEN_BAD && !token_is_symbol(&t, ";"))
+	while (lexeme_is_symbol(&t, ";"));
+	while (t.kind != LEXEME_END && t.kind != LEXEME_BAD && !lexeme_is_symbol(&t, ";"))
 		t = lexer_next(&ahead);
-	return t.kind != TOKEN_SYMBOL;
+	return t.kind != LEXEME_SYMBOL;
 }
 
-static int plan_within(struct limits *l, struct plans *cache, const struct plan_context *c,
+static int plan_within(struct limits *l, struct plan_cache *cache, const struct plan_context *c,
 		       struct err *e)
 {
 	struct run *run = &l->s->run;

@@ -15,19 +15,7 @@
 /* CREATE, ALTER, DROP, TRUNCATE, ANALYZE and OPTIMIZE commit the open transaction, as in MySQL. */
 bool transaction_defines(const struct plan *d)
 {
-	static const char *const verbs[] = {"CREATE", "ALTER", "DROP",	 "ANALYZE",
-					    "VACUUM", "RETRY", "DISCARD"};
-	struct slice sql = d->statements_n ? plan_statement(d, 0) : slice_str("");
-
-	if (d->defines)
-		return true;
-	while (sql.n && *sql.p == ' ')
-		sql = slice_of(sql.p + 1, sql.n - 1);
-	for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++)
-		if (sql.n > strlen(verbs[i]) &&
-		    strncasecmp((const char *)sql.p, verbs[i], strlen(verbs[i])) == 0)
-			return true;
-	return false;
+	return d->changes_schema || d->defines;
 }
 
 /* Rows of temporary tables may change in a transaction that only reads, their definitions may not.

@@ -3,7 +3,6 @@
  *
  * The list has the targets of the statements and the tables that foreign keys cascade to. After a
  * trigger, a schema change or a statement without a clear target, any table may have been written.
- * A query counts as using a table if its SQL contains the name anywhere.
  *
  * Threads: the MySQL server's.
  */
@@ -13,18 +12,14 @@
 #include "agent/planner/plan.h"
 #include "agent/planner/schema/catalog.h"
 
-#define WRITTEN_MAX 32
-
 /* Begins zeroed. */
 struct written {
-	bool any;
-	uint64_t schema;	      /* the index of the catalog that `tables` refers to */
-	uint32_t tables[WRITTEN_MAX]; /* positions in it */
-	uint32_t n;
+	struct table_set tables;
+	uint64_t schema; /* the index of the catalog with which they were found */
 };
 
 /* `c` is the newest catalog of the plan's database, or NULL. */
 void written_add(struct written *w, const struct plan *write, const struct catalog *c);
-bool written_concerns(const struct written *w, struct plan *query, const struct catalog *c);
+bool written_concerns(const struct written *w, const struct plan *query, const struct catalog *c);
 
 #endif

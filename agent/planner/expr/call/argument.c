@@ -47,12 +47,6 @@ bool argument_known(struct emit *m, const struct ast *x, int64_t *ret)
 	return true;
 }
 
-struct typed argument_omitted(struct emit *m, struct typed t, const struct ast *x)
-{
-	return x && x->kind == AST_PARAM ? VALUE(m, t, "iif(1,%,?%)", t, (unsigned)x->number + 1)
-					 : t;
-}
-
 struct typed argument_moment(struct emit *m, const struct ast *x)
 {
 	return clock_read(m, argument_year(m, resolve_argument(m, x)));

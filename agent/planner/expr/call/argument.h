@@ -12,9 +12,6 @@ struct typed argument_amount(struct emit *m, const struct ast *x);
 /* The value of a count that is known before the statement runs: a literal, a parameter or a user's
  * variable. false: it is not. */
 bool argument_known(struct emit *m, const struct ast *x, int64_t *ret);
-/* `t` has used the known value of `x`, which may be NULL, and omits `x`. A parameter must still
- * appear in the SQL, or it could not be bound. */
-struct typed argument_omitted(struct emit *m, struct typed t, const struct ast *x);
 
 /* Is that argument, from 0, one of these? */
 bool argument_counts(const struct ast *call, unsigned place);

@@ -153,7 +153,7 @@ static struct typed round_to(struct emit *m, const struct ast *x)
 
 	/* A quotient has more digits than it shows. */
 	if (t.type.base == MY_DECIMAL && known && digits > t.type.scale && !t.type.open_scale)
-		t = argument_omitted(m, VALUE(m, t, "my_%(%,%)", how, t, t.type.scale), count);
+		t = VALUE(m, t, "my_%(%,%)", how, t, t.type.scale);
 	else
 		t.term = TERM(m, "my_%(%)", how, with_counts(m, t, count));
 	if (my_type_whole(t.type) && (!known || digits < 0) && !emit_is_legacy(m)) {

@@ -1,4 +1,4 @@
-#include "agent/planner/parse/token.h"
+#include "agent/planner/parse/lexeme.h"
 
 #include "agent/planner/parse/lexer.h"
 
@@ -12,32 +12,32 @@ struct lexer lexer_of(struct slice sql, bool plain_backslash)
 			      .plain_backslash = plain_backslash};
 }
 
-static enum token_kind kind_of(enum word word, struct slice text)
+static enum lexeme_kind kind_of(enum word word, struct slice text)
 {
 	switch (word) {
 	case S_END:
-		return TOKEN_END;
+		return LEXEME_END;
 	case S_NAME:
-		return TOKEN_WORD;
+		return LEXEME_WORD;
 	case S_QUOTED:
-		return TOKEN_NAME;
+		return LEXEME_NAME;
 	case S_TEXT:
-		return text.p[0] == '"' ? TOKEN_DOUBLE : TOKEN_TEXT;
+		return text.p[0] == '"' ? LEXEME_DOUBLE : LEXEME_TEXT;
 	case S_INTEGER:
 	case S_DECIMAL:
 	case S_FLOAT:
-		return TOKEN_NUMBER;
+		return LEXEME_NUMBER;
 	case S_HEX:
 	case S_BITS:
-		return TOKEN_BINARY;
+		return LEXEME_BINARY;
 	case S_PARAM:
-		return TOKEN_PARAM;
+		return LEXEME_PARAM;
 	case S_VARIABLE:
-		return TOKEN_VARIABLE;
+		return LEXEME_VARIABLE;
 	case S_BAD: /* a stray character is left for SQLite to report */
-		return text.n > 1 || memchr("'\"`[", text.p[0], 4) ? TOKEN_BAD : TOKEN_SYMBOL;
+		return text.n > 1 || memchr("'\"`[", text.p[0], 4) ? LEXEME_BAD : LEXEME_SYMBOL;
 	default:
-		return TOKEN_SYMBOL;
+		return LEXEME_SYMBOL;
 	}
 }
 
@@ -52,20 +52,20 @@ static const struct parse_options *options(bool plain_backslash)
 	return &both[plain_backslash];
 }
 
-struct token lexer_next(struct lexer *l)
+struct lexeme lexer_next(struct lexer *l)
 {
 	struct my_lexer s = {l->p, l->p, l->end, options(l->plain_backslash), l->executable};
 
 	if (l->p == l->end)
-		return (struct token){.kind = TOKEN_END, .text = {l->p, 0}};
+		return (struct lexeme){.kind = LEXEME_END, .text = {l->p, 0}};
 	struct my_token t = my_lexer_next(&s);
 	struct slice text = {s.begin + t.at, t.n};
 	l->p = s.p;
 	l->executable = s.executable;
-	return (struct token){kind_of(t.word, text), text, .spaced = t.at > 0};
+	return (struct lexeme){kind_of(t.word, text), text, .spaced = t.at > 0};
 }
 
-struct token lexer_peek(const struct lexer *l)
+struct lexeme lexer_peek(const struct lexer *l)
 {
 	struct lexer copy = *l;
 
@@ -77,19 +77,19 @@ static bool same(struct slice s, const char *word, size_t n)
 	return s.n == n && strncasecmp((const char *)s.p, word, n) == 0;
 }
 
-bool token_is(const struct token *t, const char *word)
+bool lexeme_is(const struct lexeme *t, const char *word)
 {
-	return t->kind == TOKEN_WORD && same(t->text, word, strlen(word));
+	return t->kind == LEXEME_WORD && same(t->text, word, strlen(word));
 }
 
-bool token_is_symbol(const struct token *t, const char *symbol)
+bool lexeme_is_symbol(const struct lexeme *t, const char *symbol)
 {
-	return t->kind == TOKEN_SYMBOL && slice_eq(t->text, slice_str(symbol));
+	return t->kind == LEXEME_SYMBOL && slice_eq(t->text, slice_str(symbol));
 }
 
-bool token_in(const struct token *t, const char *words)
+bool lexeme_in(const struct lexeme *t, const char *words)
 {
-	if (t->kind != TOKEN_WORD)
+	if (t->kind != LEXEME_WORD)
 		return false;
 	while (*words) {
 		size_t n = strcspn(words, " ");
@@ -100,17 +100,17 @@ bool token_in(const struct token *t, const char *words)
 	return false;
 }
 
-bool token_names(const struct token *t)
+bool lexeme_names(const struct lexeme *t)
 {
-	return t->kind == TOKEN_WORD || t->kind == TOKEN_NAME || t->kind == TOKEN_DOUBLE;
+	return t->kind == LEXEME_WORD || t->kind == LEXEME_NAME || t->kind == LEXEME_DOUBLE;
 }
 
-void token_value(const struct token *t, bool plain_backslash, struct buf *ret_value)
+void lexeme_value(const struct lexeme *t, bool plain_backslash, struct buf *ret_value)
 {
 	struct my_lexer s = {.begin = t->text.p, .o = options(plain_backslash)};
 	struct my_token quoted = {.word = S_TEXT, .n = (uint32_t)t->text.n};
 
-	if (t->kind != TOKEN_NAME && t->kind != TOKEN_TEXT && t->kind != TOKEN_DOUBLE) {
+	if (t->kind != LEXEME_NAME && t->kind != LEXEME_TEXT && t->kind != LEXEME_DOUBLE) {
 		buf_append(ret_value, t->text.p, t->text.n);
 	} else if (t->text.p[0] == '[') {
 		buf_append(ret_value, t->text.p + 1, t->text.n - 2);
@@ -120,12 +120,12 @@ void token_value(const struct token *t, bool plain_backslash, struct buf *ret_va
 	}
 }
 
-bool token_copy(const struct token *t, char *ret_name, size_t size)
+bool lexeme_copy(const struct lexeme *t, char *ret_name, size_t size)
 {
 	struct buf b;
 
 	buf_init(&b, t->text.n + 1);
-	token_value(t, false, &b);
+	lexeme_value(t, false, &b);
 	bool ok = buf_ok(&b) && b.len > 0 && b.len < size && !memchr(b.data, 0, b.len);
 	if (ok) {
 		memcpy(ret_name, b.data, b.len);

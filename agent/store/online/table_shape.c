@@ -1,4 +1,4 @@
-#include "agent/store/online/shape.h"
+#include "agent/store/online/table_shape.h"
 
 #include "agent/store/sqlite/own_sql.h"
 
@@ -12,7 +12,7 @@ enum { NAME, TYPE, HIDDEN, IS_ROWID };
 	"pragma_table_list(%Q) t, pragma_table_xinfo(t.name) c WHERE t.type = 'table' AND NOT " \
 	"t.wr"
 
-static int find_rowid(struct shape *s, struct connection *c, struct err *e)
+static int find_rowid(struct table_shape *s, struct connection *c, struct err *e)
 {
 	static const char *const names[] = {"rowid", "_rowid_", "oid"};
 	int code = 0;
@@ -41,7 +41,7 @@ static void put_declaration(sqlite3_str *sql, struct connection *c, const char *
 	sqlite3_str_appendf(sql, " COLLATE \"%w\"", collation);
 }
 
-static int read_columns(struct shape *s, struct connection *c, const struct script *indexing,
+static int read_columns(struct table_shape *s, struct connection *c, const struct script *indexing,
 			struct err *e)
 {
 	sqlite3_str *columns = sqlite3_str_new(NULL), *stored = sqlite3_str_new(NULL),
@@ -82,10 +82,10 @@ static int read_columns(struct shape *s, struct connection *c, const struct scri
 	return code;
 }
 
-int shape_read(struct shape *s, struct connection *c, const char *table,
-	       const struct script *indexing, struct err *e)
+int table_shape_read(struct table_shape *s, struct connection *c, const char *table,
+		     const struct script *indexing, struct err *e)
 {
-	*s = (struct shape){0};
+	*s = (struct table_shape){0};
 	int code = own_sql_string(
 		c, &s->name, e,
 		"SELECT name FROM sqlite_schema WHERE type = 'table' AND name = %Q COLLATE NOCASE",
@@ -109,7 +109,7 @@ int shape_read(struct shape *s, struct connection *c, const char *table,
 	return code ? code : read_columns(s, c, indexing, e);
 }
 
-void shape_done(struct shape *s)
+void table_shape_done(struct table_shape *s)
 {
 	sqlite3_free(s->name);
 	sqlite3_free(s->definition);
@@ -117,11 +117,11 @@ void shape_done(struct shape *s)
 	sqlite3_free(s->indexes);
 	sqlite3_free(s->columns);
 	sqlite3_free(s->stored);
-	*s = (struct shape){0};
+	*s = (struct table_shape){0};
 }
 
-int shape_select(const struct shape *s, struct connection *c, const char *values, bool one,
-		 sqlite3_stmt **ret_stmt, struct err *e)
+int table_shape_select(const struct table_shape *s, struct connection *c, const char *values,
+		       bool one, sqlite3_stmt **ret_stmt, struct err *e)
 {
 	return own_sql_prepare(c, ret_stmt, e,
 			       one ? "SELECT %s FROM \"%w\" WHERE %s = ?"
@@ -129,8 +129,8 @@ int shape_select(const struct shape *s, struct connection *c, const char *values
 			       values, s->name, s->rowid);
 }
 
-int shape_insert(const struct shape *s, struct connection *c, sqlite3_stmt **ret_stmt,
-		 struct err *e)
+int table_shape_insert(const struct table_shape *s, struct connection *c, sqlite3_stmt **ret_stmt,
+		       struct err *e)
 {
 	sqlite3_str *sql = sqlite3_str_new(NULL);
 

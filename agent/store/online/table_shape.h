@@ -2,13 +2,13 @@
  *
  * Threads: the connection's.
  */
-#ifndef DROVER_AGENT_STORE_ONLINE_SHAPE_H
-#define DROVER_AGENT_STORE_ONLINE_SHAPE_H
+#ifndef DROVER_AGENT_STORE_ONLINE_TABLE_SHAPE_H
+#define DROVER_AGENT_STORE_ONLINE_TABLE_SHAPE_H
 
 #include "agent/store/online/script.h"
 #include "agent/store/sqlite/connection.h"
 
-struct shape {
+struct table_shape {
 	char *name;
 	char *definition;  /* as in sqlite_schema */
 	char *table;	   /* CREATE TABLE for the copy */
@@ -20,17 +20,17 @@ struct shape {
 };
 
 /* With `indexing`, the copy has only the columns that this script mentions, and no constraints.
- * ERR_UNSUPPORTED: the table has no rowids, or does not exist. Call shape_done() also after a
+ * ERR_UNSUPPORTED: the table has no rowids, or does not exist. Call table_shape_done() also after a
  * failure. */
-int shape_read(struct shape *s, struct connection *c, const char *table,
-	       const struct script *indexing, struct err *e);
-void shape_done(struct shape *s);
+int table_shape_read(struct table_shape *s, struct connection *c, const char *table,
+		     const struct script *indexing, struct err *e);
+void table_shape_done(struct table_shape *s);
 
 /* Selects `values` of all rows, or of the one whose rowid is the parameter. */
-int shape_select(const struct shape *s, struct connection *c, const char *values, bool one,
-		 sqlite3_stmt **ret_stmt, struct err *e);
+int table_shape_select(const struct table_shape *s, struct connection *c, const char *values,
+		       bool one, sqlite3_stmt **ret_stmt, struct err *e);
 /* Its parameters are `columns`. */
-int shape_insert(const struct shape *s, struct connection *c, sqlite3_stmt **ret_stmt,
-		 struct err *e);
+int table_shape_insert(const struct table_shape *s, struct connection *c, sqlite3_stmt **ret_stmt,
+		       struct err *e);
 
 #endif

@@ -1,0 +1,37 @@
+#!/bin/bash
+# Plans are cached by the shape of their statements: other literals give the same results as without the
+# cache, and usual workloads hardly plan at all.
+# Needs: mariadb python3 sysbench
+# shellcheck source=tests/e2e/lib.sh
+. "$(dirname "$0")/lib.sh"
+
+m() { mariadb --no-defaults --protocol=tcp -h 127.0.0.1 -P $((base + 3)) -u root -N main -e "$1" 2>&1; }
+counts() { m "SHOW STATUS LIKE 'Plan_cache_%'" | cut -f2 | paste -s; }
+bench() { # ARGUMENT...
+	sysbench --db-driver=mysql --db-ps-mode=disable --mysql-host=127.0.0.1 --mysql-port=$((base + 3)) \
+		--mysql-user=root --mysql-db=main --rand-seed=1 --events=300 --time=0 "$@" 2>&1
+}
+
+seed=1 cases=30
+[ -z "${THOROUGH:-}" ] || seed=$RANDOM cases=600
+for defaults in '' --mysql-defaults; do
+	make_cluster "c$defaults" --nodes 1 $defaults
+	must up $defaults
+	wait_for 60 log_has 1 'feature level [4-9]'
+	run_is 0 "other literals give the same results ${defaults:-by default}, seed ${SEED:-$seed}" \
+		/usr/bin/python3 -B "$ROOT/tests/e2e/sqlfuzz/repeat.py" $((base + 3)) "${SEED:-$seed}" "${CASES:-$cases}"
+	like "$out" '[0-9]{4} hits$' 'from cached plans'
+	seed=$((seed + cases))
+done
+
+for workload in oltp_read_write "$ROOT/tests/bench/tpcc.lua"; do
+	run_is 0 "${workload##*/} fills its tables" bench "$workload" prepare
+	run_is 0 'and warms up' bench "$workload" run
+	read -r hits misses < <(counts)
+	run_is 0 'and runs with other values' bench "$workload" --rand-seed=2 run
+	read -r all_hits all_misses < <(counts)
+	hits=$((all_hits - hits)) misses=$((all_misses - misses))
+	holds "over 99 % of its statements are hits ($hits hits, $misses misses)" [ "$hits" -gt $((99 * misses)) ]
+done
+run_is 0 'the tables are consistent' bench "$ROOT/tests/bench/tpcc.lua" check
+finish
