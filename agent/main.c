@@ -18,7 +18,7 @@
 #include "agent/other_nodes.h"
 #include "agent/probe.h"
 #include "agent/replay.h"
-#include "agent/request/change/change.h"
+#include "agent/request/admin/change.h"
 #include "agent/request/forward.h"
 #include "agent/seeding.h"
 #include "agent/systemd.h"

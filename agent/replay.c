@@ -2,9 +2,9 @@
 
 #include "agent/descriptors.h"
 #include "agent/repository/offline.h"
-#include "agent/store/apply.h"
 #include "agent/store/derived/derived.h"
 #include "agent/store/functions/zones.h"
+#include "agent/store/rows/apply.h"
 #include "common/proto/replay_wire.h"
 
 #include <errno.h>
@@ -122,7 +122,7 @@ static int query(struct session *s, const char *sql, struct err *e)
 		return rc;
 	int step = sqlite3_step(stmt);
 	for (int i = 0; step == SQLITE_ROW && i < sqlite3_column_count(stmt); i++) {
-		struct value v = connection_column(stmt, i);
+		struct value v = value_of_column(stmt, i);
 		value_put(&s->body, &v);
 	}
 	if (step != SQLITE_ROW && step != SQLITE_DONE)

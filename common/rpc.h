@@ -58,12 +58,12 @@ enum rpc_method {
 	RPC_CHUNK = 19,	   /* chunk_request (chunk.h) -> as its verb says */
 	RPC_CONFIG = 20,   /* JSON -> JSON: cluster-wide settings */
 	RPC_BACKUP = 21,   /* JSON -> JSON: continuous backup (agent/backup/backup.h) */
-	RPC_EVENT = 22,	   /* text: an administrative event (agent/request/events.h) */
+	RPC_EVENT = 22,	   /* text: an administrative event (agent/request/base/events.h) */
 	RPC_ACTIVITY = 23, /* varint transaction to end, u8 statements too -> JSON
-			      (agent/request/activity.h) */
-	RPC_OBSERVE = 24,  /* JSON -> JSON: history, searches (agent/request/observe/observe.h) */
+			      (agent/request/admin/activity.h) */
+	RPC_OBSERVE = 24,  /* JSON -> JSON: history, searches (agent/request/report/observe.h) */
 	RPC_FETCH = 25,	   /* u64 sql_stream.id, u8 cancel -> the next sql_answer */
-	RPC_PREPARE = 26,  /* a schema change: agent/request/change/change.h */
+	RPC_PREPARE = 26,  /* a schema change: agent/request/admin/change.h */
 };
 
 struct rpc_server;

@@ -30,7 +30,7 @@
 #define VERSION_LOG 1
 /* A replica's subscription (agent/stream/wire.h). */
 #define VERSION_STREAM 1
-/* A snapshot's list of files, stored and sent (agent/store/manifest.h). */
+/* A snapshot's list of files, stored and sent (agent/store/snapshot/manifest.h). */
 #define VERSION_MANIFEST 1
 /* The file `members` beside agent.ini (agent/members/member_list.h). */
 #define VERSION_MEMBERS 1

@@ -2,7 +2,7 @@
 #include "agent/backup/backup_state.h"
 
 #include "agent/repository/stored_state.h"
-#include "agent/request/events.h"
+#include "agent/request/base/events.h"
 #include "common/clock.h"
 #include "common/thread.h"
 

@@ -1,7 +1,7 @@
 #include "agent/backup/base_copy.h"
 
 #include "agent/repository/stored_base.h"
-#include "agent/store/namespace.h"
+#include "agent/store/namespace/namespace.h"
 #include "common/clock.h"
 #include "common/latch.h"
 #include "common/log.h"

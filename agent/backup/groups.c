@@ -1,7 +1,8 @@
 #include "agent/backup/groups.h"
 
-#include "agent/request/local_api.h"
-#include "agent/request/sight.h"
+#include "agent/request/base/local_api.h"
+#include "agent/request/base/visibility.h"
+#include "agent/request/read/pool.h"
 #include "common/json.h"
 #include "common/latch.h"
 
@@ -53,7 +54,7 @@ static void not_leader(struct job *job)
 static void applied(struct job *job)
 {
 	if (job->next == JOB_TO_POOL)
-		service_read(job);
+		pool_submit(job);
 	else
 		end_job(job, 0, NULL);
 }
@@ -65,7 +66,7 @@ static struct job *new_job(struct service *svc, uint32_t group, struct wait *w)
 					       .fail = failed,
 					       .fail_not_leader = not_leader,
 					       .ready = applied,
-					       .read = service_read};
+					       .read = pool_submit};
 	struct job *job = job_new(&ports, svc, NULL, JOB_SQL, TIMEOUT_MS, TARGET_BYTES_MAX);
 
 	if (!job) {
@@ -108,23 +109,18 @@ int groups_confirm(struct service *svc, uint32_t group, uint64_t *ret_index, str
 static int run_sql(struct service *svc, const char *sql, const struct value *param, struct wait *w,
 		   struct err *e)
 {
-	const struct sql_request head = {.namespace = slice_str(""),
-					 .mode = w->results ? SQL_READ : SQL_WRITE};
 	struct job *job = new_job(svc, META_GROUP, w);
-	struct sql_writer writer;
 
 	if (!job)
 		return outcome(w, e);
 	job->ns = META_NS;
 	job->next = JOB_TO_POOL;
-	sql_request_begin(&writer, &job->own, &head, 1);
-	sql_request_add(&writer, slice_str(sql), param, param != NULL);
-	if (!buf_ok(&job->own) || !sql_request_decode(buf_slice(&job->own), &job->sql))
-		job_fail(job, ERR_NOMEM, "no memory for a request");
-	else if (w->results)
+	job->sql = (struct sql_request){.namespace = slice_str(""), .mode = SQL_READ};
+	sql_request_add(&job->writer, slice_str(sql), param, param != NULL);
+	if (!w->results)
+		service_write_meta(job, 0);
+	else if (job_rewrite(job))
 		shard_wait(svc->shards->of[META_GROUP], job);
-	else
-		shard_submit(svc->shards->of[META_GROUP], job);
 	latch_wait(&w->done);
 	return outcome(w, e);
 }
@@ -134,7 +130,7 @@ static int decode_target(struct slice results, json_t **ret_target, struct err *
 	struct sql_answer answer = {.results = results, .results_n = 1};
 	struct sql_result_cursor cursor;
 	struct sql_result result;
-	size_t skip = strlen(SIGHT_SECRET);
+	size_t skip = strlen(VISIBILITY_SECRET);
 
 	sql_result_cursor_init(&cursor, &answer);
 	*ret_target = NULL;
@@ -170,7 +166,7 @@ int groups_write_target(struct service *svc, const json_t *target, struct err *e
 	if (!target)
 		return run_sql(svc, "DELETE FROM secrets WHERE name = 'backup'", NULL, &w, e);
 	buf_init(&text, TARGET_BYTES_MAX / 2);
-	buf_put_text(&text, SIGHT_SECRET);
+	buf_put_text(&text, VISIBILITY_SECRET);
 	json_put(&text, target);
 	struct value v = value_text(buf_slice(&text));
 	int rc = buf_ok(&text)

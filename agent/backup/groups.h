@@ -6,7 +6,7 @@
 #define DROVER_AGENT_BACKUP_GROUPS_H
 
 #include "agent/chunks/cluster.h"
-#include "agent/request/service.h"
+#include "agent/request/base/service.h"
 #include "common/proto/change.h"
 
 /* Has the group's leader confirm its commit index, and waits until this node has applied it. */

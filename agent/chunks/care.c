@@ -1,7 +1,7 @@
 #include "agent/chunks/care.h"
 
 #include "agent/chunks/reclaim.h"
-#include "agent/request/service.h"
+#include "agent/request/base/service.h"
 #include "common/clock.h"
 #include "common/cond.h"
 #include "common/log.h"

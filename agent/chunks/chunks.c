@@ -7,9 +7,9 @@
 #include "agent/chunks/leader.h"
 #include "agent/chunks/pressure.h"
 #include "agent/chunks/workers.h"
+#include "agent/request/base/metrics_text.h"
+#include "agent/request/base/service.h"
 #include "agent/request/leaving.h"
-#include "agent/request/metrics_text.h"
-#include "agent/request/service.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 #include "agent/chunks/cluster.h"
 
-#include "agent/request/local_api.h"
-#include "agent/request/service.h"
+#include "agent/request/base/local_api.h"
+#include "agent/request/base/service.h"
 #include "common/latch.h"
 
 #include <assert.h>

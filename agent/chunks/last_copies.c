@@ -2,8 +2,8 @@
 
 #include "agent/chunks/nodes.h"
 #include "agent/chunks/owners.h"
-#include "agent/request/member.h"
-#include "agent/request/service.h"
+#include "agent/request/admin/member.h"
+#include "agent/request/base/service.h"
 #include "common/thread.h"
 
 #include <pthread.h>

@@ -2,8 +2,8 @@
 
 #include "agent/chunks/balance.h"
 #include "agent/chunks/compact.h"
+#include "agent/request/base/service.h"
 #include "agent/request/leaving.h"
-#include "agent/request/service.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/thread.h"

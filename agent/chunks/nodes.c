@@ -1,7 +1,7 @@
 #include "agent/chunks/nodes.h"
 
 #include "agent/members/preferences.h"
-#include "agent/request/service.h"
+#include "agent/request/base/service.h"
 #include "common/clock.h"
 
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 #include "agent/chunks/pressure.h"
 
 #include "agent/chunks/nodes.h"
+#include "agent/request/base/service.h"
 #include "agent/request/file_limits.h"
-#include "agent/request/service.h"
 #include "common/log.h"
 #include "common/thread.h"
 

@@ -1,6 +1,6 @@
 #include "agent/consensus/loop_snapshot.h"
 
-#include "agent/store/snapshot.h"
+#include "agent/store/snapshot/snapshot.h"
 
 void loop_compact(struct loop *l, uint32_t group, uint64_t index)
 {

@@ -1,12 +1,12 @@
 #include "agent/http/daemon.h"
 
-#include "agent/request/service.h"
+#include "agent/http/direct.h"
+#include "agent/request/base/service.h"
 #include "common/config/conf.h"
 #include "common/log.h"
 #include "common/thread.h"
-#include "common/tls/cert_key.h"
-#include "agent/http/direct.h"
 #include "common/tls/cert.h"
+#include "common/tls/cert_key.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -10,8 +10,8 @@
 #define DROVER_AGENT_HTTP_EXCHANGE_H
 
 #include "agent/http/server.h"
-#include "agent/request/local_api.h"
-#include "agent/request/sessions.h"
+#include "agent/request/base/local_api.h"
+#include "agent/request/base/sessions.h"
 #include "common/listen.h"
 
 #include <microhttpd.h>

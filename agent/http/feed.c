@@ -1,7 +1,7 @@
 #include "agent/http/feed.h"
 
-#include "agent/request/sight.h"
-#include "agent/request/status.h"
+#include "agent/request/base/visibility.h"
+#include "agent/request/report/status.h"
 #include "common/clock.h"
 #include "common/proto/user_shard.h"
 
@@ -24,7 +24,7 @@ struct feed {
 	char table[256];
 	char name[SQL_NAMESPACE_MAX]; /* of the namespace looked up last */
 	struct login user;
-	struct sight sight;
+	struct visibility visibility;
 	uint64_t allowed_ms; /* when the user's rights were last looked up, */
 	bool allowed;	     /* and the result */
 	struct buf seen;     /* what the user may see of the current entry */
@@ -79,7 +79,7 @@ static int put_entry(void *ctx, const struct log_entry *entry, struct err *e)
 {
 	struct feed *f = ctx;
 	struct log_entry seen = *entry;
-	int rc = sight_entry(&f->sight, f->scope.group, &seen, &f->seen, e);
+	int rc = visibility_entry(&f->visibility, f->scope.group, &seen, &f->seen, e);
 
 	return rc ? rc : change_walk_entry(f->walk, &seen, put_line, f, e);
 }
@@ -101,9 +101,9 @@ static bool is_allowed(struct feed *f)
 	if (now_ms - f->allowed_ms >= RIGHTS_MS) {
 		f->allowed_ms = now_ms;
 		f->allowed =
-			sight_role(&f->sight, &role) &&
+			visibility_role(&f->visibility, &role) &&
 			(!local_namespace_name(f->server->service, f->scope.namespace_id, name) ||
-			 sight_namespace(&f->sight, slice_str(name)));
+			 visibility_namespace(&f->visibility, slice_str(name)));
 	}
 	return f->allowed;
 }
@@ -397,7 +397,7 @@ static bool prepare(struct exchange *x, struct feed *f)
 		exchange_fail(x, 404, "NOT_FOUND", "no such namespace");
 		return false;
 	}
-	if (!sight_namespace(&f->sight, namespace)) {
+	if (!visibility_namespace(&f->visibility, namespace)) {
 		exchange_fail(x, 403, "PERMISSION_DENIED",
 			      "the change feed requires the SELECT privilege on this namespace");
 		return false;
@@ -434,11 +434,11 @@ void http_feed(struct exchange *x)
 	f->scope.name = namespace_name;
 	f->scope.ctx = f;
 	f->user = x->user;
-	f->sight = (struct sight){.service = s->service,
-				  .user = f->user.account,
-				  .role = f->user.role,
-				  .version = f->user.version};
-	buf_init(&f->seen, SIGHT_BYTES_MAX);
+	f->visibility = (struct visibility){.service = s->service,
+					    .user = f->user.account,
+					    .role = f->user.role,
+					    .version = f->user.version};
+	buf_init(&f->seen, VISIBILITY_BYTES_MAX);
 	/* So that a comment is sent at once: proxies and browsers wait for the first bytes. */
 	f->told_ms = clock_mono_ms() - QUIET_MS;
 	/* A row may be as large as an entry, and its JSON six times as large. */

@@ -2,6 +2,7 @@
 
 #include "agent/http/login.h"
 
+#include "agent/request/local_node.h"
 #include "agent/request/report/health.h"
 
 #include <ctype.h>

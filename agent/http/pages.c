@@ -1,7 +1,8 @@
 #include "agent/http/pages.h"
 
+#include "agent/request/base/metrics_text.h"
+#include "agent/request/local_node.h"
 #include "agent/request/report/health.h"
-#include "agent/request/metrics_text.h"
 #include "common/clock.h"
 #include "common/version.h"
 

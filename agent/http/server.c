@@ -1,14 +1,14 @@
 #include "agent/http/server.h"
 
 #include "agent/http/daemon.h"
-#include "agent/request/service.h"
-#include "common/clock.h"
-#include "common/log.h"
 #include "agent/http/direct.h"
 #include "agent/http/feed.h"
 #include "agent/http/linger.h"
 #include "agent/http/login.h"
 #include "agent/http/pages.h"
+#include "agent/request/base/service.h"
+#include "common/clock.h"
+#include "common/log.h"
 #include "common/thread.h"
 
 #include <errno.h>

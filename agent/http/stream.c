@@ -2,9 +2,9 @@
 
 #include "agent/http/answer.h"
 #include "agent/http/head.h"
-#include "agent/request/observe/statement_stats.h"
-#include "agent/request/read/local_stream.h"
-#include "agent/request/service.h"
+#include "agent/request/base/service.h"
+#include "agent/request/base/statement_stats.h"
+#include "agent/request/local_stream.h"
 #include "common/clock.h"
 #include "common/json.h"
 #include "common/proto/legacy.h"

@@ -2,8 +2,8 @@
  *
  * The cluster's incarnation is a row of group 0. The leader writes it in the entry that raises the
  * feature level to FEATURE_INCARNATION, and replaces it in the entry that completes a recovery
- * (request/member.h). Each node takes it from there once it is committed, and only ever moves on to
- * a later generation.
+ * (request/admin/member.h). Each node takes it from there once it is committed, and only ever moves
+ * on to a later generation.
  *
  * Data of different clusters are kept apart in three places:
  *

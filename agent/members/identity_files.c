@@ -1,6 +1,6 @@
 #include "agent/members/identity_files.h"
 
-#include "agent/store/manifest.h"
+#include "agent/store/snapshot/manifest.h"
 #include "common/disk.h"
 
 #include <dirent.h>

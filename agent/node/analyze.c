@@ -1,7 +1,7 @@
 #include "agent/node/analyze.h"
 
-#include "agent/request/service.h"
-#include "agent/store/statistics/statistics.h"
+#include "agent/request/base/service.h"
+#include "agent/store/run/statistics.h"
 #include "common/log.h"
 #include "common/mysql/analyze.h"
 

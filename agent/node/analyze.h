@@ -1,12 +1,12 @@
 /* Keeps statistics up to date: on a group's leader, requests the sweeps that its store wants
- * (agent/store/statistics/statistics.h), one at a time.
+ * (agent/store/run/statistics.h), one at a time.
  *
  * Threads: the background's.
  */
 #ifndef DROVER_AGENT_NODE_ANALYZE_H
 #define DROVER_AGENT_NODE_ANALYZE_H
 
-#include "agent/request/local_api.h"
+#include "agent/request/base/local_api.h"
 
 /* Zeroed at first. It must live as long as the service. */
 struct analyze {

@@ -1,18 +1,18 @@
 #include "agent/node/background.h"
 
+#include "agent/base/fatal.h"
 #include "agent/node/analyze.h"
 #include "agent/node/compact.h"
 #include "agent/node/node.h"
 #include "agent/node/registration.h"
-#include "agent/request/status.h"
 #include "agent/request/per_user/reconcile.h"
+#include "agent/request/report/status.h"
 #include "agent/store/hints/word_index.h"
 #include "common/clock.h"
 #include "common/cond.h"
 #include "common/log.h"
 #include "common/thread.h"
 #include "common/thread_priority.h"
-#include "agent/base/fatal.h"
 
 #include <errno.h>
 #include <pthread.h>
@@ -46,7 +46,6 @@ struct background {
 	uint64_t checkpoint_ms, restart_bytes;
 	struct analyze analyze;
 	struct reconcile_sweep user_shards;
-	struct store_checkpointer *checkpointers[CORE_GROUPS_MAX];
 };
 
 static void publish_stats(struct node *n)
@@ -82,7 +81,7 @@ static void checkpoint_all(struct background *b)
 	struct err e;
 
 	for (uint32_t g = 0; g < b->node->service.groups_n; g++) {
-		int rc = store_checkpoint(b->checkpointers[g], b->restart_bytes, &e);
+		int rc = store_checkpoint(shard_store(b->node->shards.of[g]), b->restart_bytes, &e);
 		/* After a failed write or sync, the kernel may have dropped the unwritten pages,
 		 * and the next sync would wrongly succeed. */
 		if (rc == ERR_IO || rc == ERR_CORRUPT)
@@ -182,9 +181,6 @@ int background_new(struct background **ret_background, struct node *node, struct
 							      : CHECKPOINT_RESTART_BYTES;
 	pthread_mutex_init(&b->lock, NULL);
 	cond_init_monotonic(&b->wake);
-	for (uint32_t g = 0; g < node->service.groups_n && rc == 0; g++)
-		rc = store_checkpointer_new(&b->checkpointers[g], shard_store(node->shards.of[g]),
-					    e);
 	*ret_background = b;
 	return rc;
 }

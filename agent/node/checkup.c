@@ -1,16 +1,16 @@
 #include "agent/node/checkup.h"
 
+#include "agent/base/fatal.h"
 #include "agent/base/flag_file.h"
 #include "agent/members/identity.h"
-#include "agent/request/certificates.h"
+#include "agent/request/base/neighbours.h"
+#include "agent/request/base/service.h"
+#include "agent/request/report/certificates.h"
 #include "agent/request/report/comparison_result.h"
 #include "agent/request/report/lag.h"
-#include "agent/request/service.h"
 #include "agent/store/derived/derived.h"
-#include "common/tls/cert.h"
 #include "common/clock.h"
-#include "agent/base/fatal.h"
-#include "agent/request/neighbours.h"
+#include "common/tls/cert.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -377,7 +377,7 @@ static void look_at_indexes(struct service *svc)
 	uint64_t id;
 
 	for (uint32_t g = 0; g < svc->groups_n; g++) {
-		if (!derived_find_suspended(shard_store(svc->shards->of[g]), &id, name) ||
+		if (!store_find_suspended(shard_store(svc->shards->of[g]), &id, name) ||
 		    !namespace_list_name(svc->namespace_list, id, namespace, sizeof namespace))
 			continue;
 		problem_found(

@@ -12,7 +12,7 @@
 #define DROVER_AGENT_NODE_CHECKUP_H
 
 #include "agent/node/disk_trend.h"
-#include "agent/request/neighbours.h"
+#include "agent/request/base/neighbours.h"
 
 struct checkup {
 	struct service *service;

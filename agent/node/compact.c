@@ -1,6 +1,6 @@
 #include "agent/node/compact.h"
 
-#include "agent/request/service.h"
+#include "agent/request/base/service.h"
 
 #define UNSHIPPED_DISK_SHARE 4 /* unshipped log takes at most a quarter of the free space */
 

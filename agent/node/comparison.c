@@ -1,8 +1,8 @@
 #include "agent/node/comparison.h"
 
 #include "agent/node/digest_vote.h"
+#include "agent/request/base/service.h"
 #include "agent/request/report/comparison_result.h"
-#include "agent/request/service.h"
 #include "common/client.h"
 #include "common/clock.h"
 #include "common/json.h"

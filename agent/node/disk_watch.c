@@ -1,6 +1,6 @@
 #include "agent/node/disk_watch.h"
 
-#include "agent/request/service.h"
+#include "agent/request/base/service.h"
 #include "common/log.h"
 #include "common/thread.h"
 

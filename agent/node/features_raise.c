@@ -1,12 +1,12 @@
 #include "agent/node/features_raise.h"
 
+#include "agent/consensus/reconcile.h"
 #include "agent/members/announcement.h"
 #include "agent/members/features.h"
 #include "agent/members/sqlite_versions.h"
-#include "agent/request/member.h"
-#include "agent/request/service.h"
+#include "agent/request/admin/member.h"
+#include "agent/request/base/service.h"
 #include "common/rpc.h"
-#include "agent/consensus/reconcile.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,8 +2,8 @@
 
 #include "agent/node/checkup.h"
 #include "agent/node/node.h"
-#include "agent/request/observe/status_history.h"
-#include "agent/request/status.h"
+#include "agent/request/base/status_history.h"
+#include "agent/request/report/status.h"
 #include "common/clock.h"
 #include "common/cond.h"
 #include "common/hist.h"

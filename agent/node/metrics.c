@@ -3,12 +3,12 @@
 #include "agent/consensus/balancer.h"
 #include "agent/members/preferences.h"
 #include "agent/node/metrics_host.h"
-#include "agent/request/pool.h"
+#include "agent/request/base/metrics_text.h"
+#include "agent/request/base/service.h"
+#include "agent/request/offline/offline.h"
+#include "agent/request/read/pool.h"
 #include "agent/request/report/comparison_result.h"
 #include "agent/request/report/lag.h"
-#include "agent/request/metrics_text.h"
-#include "agent/request/offline/offline.h"
-#include "agent/request/service.h"
 #include "agent/store/transaction/transact.h"
 
 #include <math.h>

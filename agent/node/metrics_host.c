@@ -1,9 +1,9 @@
 #include "agent/node/metrics_host.h"
 
 #include "agent/base/pauses.h"
-#include "agent/request/certificates.h"
-#include "agent/request/metrics_text.h"
-#include "agent/request/service.h"
+#include "agent/request/base/metrics_text.h"
+#include "agent/request/base/service.h"
+#include "agent/request/report/certificates.h"
 #include "common/clock.h"
 #include "common/version.h"
 

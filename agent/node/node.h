@@ -15,7 +15,7 @@
 #ifndef DROVER_AGENT_NODE_NODE_H
 #define DROVER_AGENT_NODE_NODE_H
 
-#include "agent/request/service.h"
+#include "agent/request/base/service.h"
 #include "agent/shard/shard.h"
 #include "agent/wal/writer.h"
 

@@ -1,15 +1,16 @@
 #include "agent/node/ports.h"
 
+#include "agent/consensus/reconcile.h"
 #include "agent/consensus/rejoin.h"
 #include "agent/members/identity.h"
 #include "agent/node/background.h"
 #include "agent/node/live_stats.h"
 #include "agent/node/metrics.h"
-#include "agent/request/change/change.h"
-#include "agent/request/pool.h"
+#include "agent/request/admin/change.h"
+#include "agent/request/read/pool.h"
+#include "agent/request/routing.h"
 #include "common/clock.h"
 #include "common/log.h"
-#include "agent/consensus/reconcile.h"
 
 #include <stdio.h>
 

@@ -6,7 +6,7 @@
 #include "agent/members/sqlite_versions.h"
 #include "agent/node/features_raise.h"
 #include "agent/node/node.h"
-#include "agent/request/member.h"
+#include "agent/request/admin/member.h"
 #include "common/log.h"
 #include "common/rpc.h"
 

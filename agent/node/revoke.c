@@ -2,7 +2,7 @@
 
 #include "agent/members/users.h"
 #include "agent/node/node.h"
-#include "agent/request/sessions.h"
+#include "agent/request/base/sessions.h"
 #include "common/thread.h"
 
 #include <pthread.h>

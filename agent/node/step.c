@@ -3,7 +3,7 @@
 #include "agent/consensus/fetch.h"
 #include "agent/node/background.h"
 #include "agent/request/offline/offline.h"
-#include "agent/request/pool.h"
+#include "agent/request/read/pool.h"
 #include "common/clock.h"
 
 #include <stdio.h>

@@ -1,14 +1,14 @@
 #include "agent/node/streams.h"
 
+#include "agent/base/fatal.h"
 #include "agent/members/announcement.h"
 #include "agent/members/identity.h"
 #include "agent/node/node.h"
 #include "agent/snapshot/source.h"
-#include "common/mark.h"
-#include "agent/base/fatal.h"
-#include "agent/store/keep.h"
+#include "agent/store/snapshot/keep.h"
 #include "agent/stream/filter.h"
 #include "common/clock.h"
+#include "common/mark.h"
 #include "common/proto/user_shard.h"
 
 #include <stdlib.h>

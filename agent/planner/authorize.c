@@ -60,7 +60,7 @@ static void require_in(struct walk *w, const char *database, const struct ast *x
 	if (missing)
 		refuse(w->m, database, x, missing);
 	/* A plan is cached only if all its needs are in one database. */
-	d->fleeting |= d->needs && strcasecmp(d->needs_in, database) != 0;
+	d->uncacheable |= d->needs && strcasecmp(d->needs_in, database) != 0;
 	d->needs |= needs;
 	*stpncpy(d->needs_in, database, sizeof d->needs_in - 1) = 0;
 }

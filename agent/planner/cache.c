@@ -202,7 +202,7 @@ bool plan_cache_accepts(const struct plan *d)
 {
 	return (d->kind == PLAN_READ || d->kind == PLAN_WRITE || d->kind == PLAN_BEGIN ||
 		d->kind == PLAN_COMMIT || d->kind == PLAN_ROLLBACK) &&
-	       !d->fleeting && !d->names_n && !d->tree &&
+	       !d->uncacheable && !d->names_n && !d->tree &&
 	       (!d->notes || (d->falls_back && !d->notes->next));
 }
 

@@ -296,7 +296,7 @@ static const char *attach(struct emit *m, struct slice database)
 		return NULL;
 	if (!d->database[0])
 		snprintf(d->database, sizeof d->database, "%s", m->c->session->database);
-	d->fleeting = true;
+	d->uncacheable = true;
 	return memcpy(d->attached[d->attached_n++].database, database.p, database.n);
 }
 

@@ -40,7 +40,7 @@ const struct catalog_table *per_user_table(struct emit *m, const struct catalog 
 
 	/* A dump reads the tables by the names that SHOW TABLES lists. */
 	if (t && d->kind == PLAN_READ && has_at(name))
-		d->per_user = d->fleeting = true;
+		d->per_user = d->uncacheable = true;
 	if (!t && parent && catalog_table(parent, name))
 		user_shards_refuse(m, name);
 	if (t || !emit_ok(m) || !stored(parent ? parent : c, name, ""))
@@ -51,7 +51,7 @@ const struct catalog_table *per_user_table(struct emit *m, const struct catalog 
 			  NAME(name));
 		return NULL;
 	}
-	d->per_user = d->fleeting = true;
+	d->per_user = d->uncacheable = true;
 	if (c->user_shards) {
 		user_shards_choose(m, c, slice_str(m->c->session->user), name);
 		return NULL;
@@ -77,7 +77,7 @@ bool per_user_hides(struct emit *m, struct slice stored)
 
 	if (!has_at(stored))
 		return false;
-	m->d->fleeting = true;
+	m->d->uncacheable = true;
 	m->d->per_user |= m->d->kind == PLAN_READ;
 	return !s->admin && private_is_others(s->user, stored);
 }
@@ -123,7 +123,7 @@ struct slice per_user_trigger(struct emit *m, const struct catalog *c, struct sl
 		bool own = !private_is_others(s->user, t->table), same = my_name_eq(t->name, name);
 		if (!has_at(t->table))
 			continue;
-		m->d->fleeting = true;
+		m->d->uncacheable = true;
 		if (own && same)
 			return name;
 		renamed |=

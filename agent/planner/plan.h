@@ -8,8 +8,8 @@
 #define DROVER_AGENT_PLANNER_PLAN_H
 
 #include "agent/planner/context/variables.h"
-#include "agent/planner/parse/tree.h"
 #include "agent/planner/parse/lexeme.h"
+#include "agent/planner/parse/tree.h"
 #include "common/mysql/type.h"
 #include "common/proto/sql.h"
 
@@ -212,7 +212,7 @@ struct plan {
 	struct slice first_use; /* PLAN_WAITS: the per-user table to create for the caller */
 	/* It has what was true only while it was planned, as LAST_INSERT_ID(), or is no statement
 	 * on rows. */
-	bool fleeting;
+	bool uncacheable;
 	/* The privileges that planning has required, and where (agent/planner/authorize.h).
 	 * `authorized`: the store need not check `sql` again. */
 	uint32_t needs;

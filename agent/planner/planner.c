@@ -182,7 +182,7 @@ static struct ast *answer_calls(struct emit *m, struct ast *x, uint32_t *at)
 		return found;
 	if (!s->describes && *at == s->answers_n)
 		return x;
-	m->d->fleeting = true;
+	m->d->uncacheable = true;
 	const struct value *v = s->describes ? NULL : &s->answers[(*at)++];
 	char text[24];
 	snprintf(text, sizeof text, "%lld", v && v->type == VALUE_INT ? (long long)v->i : 1);
@@ -253,7 +253,7 @@ static void ask_for_missing(struct emit *m)
 	/* Only queries are asked about when they are prepared. */
 	bool reads = d->kind == PLAN_READ || (m->c->session->describes && is_on_rows(m->statement));
 	struct plan none = {.kind = reads ? PLAN_READ : PLAN_WRITE,
-			    .fleeting = true,
+			    .uncacheable = true,
 			    .schema = d->schema,
 			    .temporary = d->temporary,
 			    .needs_database = d->needs_database,
@@ -357,8 +357,8 @@ static int run(struct emit *m, const struct planner *p, struct ast *x)
 		suit_release(m);
 	d->changes_schema = (d->kind == PLAN_WRITE || d->kind == PLAN_DATABASE) && !is_on_rows(x);
 	d->tables.any |= !assigns;
-	d->fleeting |= !(is_on_rows(x) || x->kind == AST_BEGIN || x->kind == AST_END) ||
-		       d->names_n || d->notes;
+	d->uncacheable |= !(is_on_rows(x) || x->kind == AST_BEGIN || x->kind == AST_END) ||
+			  d->names_n || d->notes;
 	if (m->waits)
 		return PLAN_WAITS;
 	if (m->wanted && emit_ok(m)) {
@@ -444,7 +444,7 @@ static int plan_tree(struct plan *d, struct slice sql, unsigned modes, struct as
 	if (call) {
 		d->kind = PLAN_SESSION;
 		d->tree = call;
-		d->fleeting = true;
+		d->uncacheable = true;
 		rc = PLAN_DONE;
 	} else if (p) {
 		keep_safe(&m, x);
@@ -472,13 +472,13 @@ static int plan_tree(struct plan *d, struct slice sql, unsigned modes, struct as
 	}
 	if (d->temporary)
 		temporary_tell(&m);
-	bool fleeting = d->fleeting;
+	bool uncacheable = d->uncacheable;
 	if (rc == PLAN_NOT && x)
 		report_uncovered(&m, x);
 	if (rc == PLAN_NOT)
 		plan_clear(d);
 	d->params_n = params_n;
-	d->fleeting = fleeting;
+	d->uncacheable = uncacheable;
 	return rc;
 }
 
@@ -517,7 +517,7 @@ static int plan_for(struct plan *d, struct slice sql, const struct ast *x,
 		rc = my_refuse(e, 1235, "42000",
 			       "This version of drover doesn't yet support 'SET STATEMENT for this "
 			       "statement'");
-	d->has_settings = d->fleeting = true;
+	d->has_settings = d->uncacheable = true;
 	d->foreign_key_checks = v.foreign_key_checks;
 	d->timeout_ms = v.timeout_ms;
 	d->write_ms = v.write_ms;

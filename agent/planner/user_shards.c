@@ -49,7 +49,7 @@ void user_shards_leave(const struct shard_choice *choice)
 	const char *parent = choice->parent->database;
 	unsigned source = plan_source(d, slice_str(parent));
 
-	d->fleeting = true;
+	d->uncacheable = true;
 	if (source)
 		memcpy(d->attached[source - 1].database, choice->name, sizeof choice->name);
 	if (strcasecmp(d->database[0] ? d->database : choice->outer->session->database, parent) ==
@@ -113,7 +113,7 @@ const struct catalog *user_shards_catalog(struct emit *m, const struct catalog *
 {
 	char name[SQL_NAMESPACE_MAX];
 
-	m->d->fleeting = true;
+	m->d->uncacheable = true;
 	user_shard_name(c->database, shard, name);
 	return peek(m, name);
 }

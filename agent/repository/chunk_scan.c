@@ -1,7 +1,7 @@
 #include "agent/repository/chunk_scan.h"
 
 #include "agent/store/fs/fsdb.h"
-#include "agent/store/namespace.h"
+#include "agent/store/namespace/namespace.h"
 #include "common/proto/record.h"
 #include "common/sqlite/message.h"
 
@@ -99,7 +99,7 @@ int chunk_scan_file(struct chunk_scan *s, const char *dir, uint64_t ns, struct e
 	for (; !rc && step == SQLITE_ROW; step = sqlite3_step(stmt)) {
 		struct value row[COLUMNS];
 		for (int i = 0; i < COLUMNS; i++)
-			row[i] = connection_column(stmt, i);
+			row[i] = value_of_column(stmt, i);
 		rc = add_row(s, volume, row, e);
 	}
 	if (!rc && step != SQLITE_DONE)

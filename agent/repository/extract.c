@@ -4,7 +4,7 @@
 #include "agent/repository/parallel.h"
 #include "agent/repository/scratch_group.h"
 #include "agent/repository/stored_chunks.h"
-#include "agent/store/namespace.h"
+#include "agent/store/namespace/namespace.h"
 #include "common/clock.h"
 #include "common/proto/user_shard.h"
 

@@ -1,6 +1,6 @@
 #include "agent/repository/scratch_group.h"
 
-#include "agent/store/snapshot.h"
+#include "agent/store/snapshot/snapshot.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -43,9 +43,7 @@ int scratch_group_open(struct scratch_group *g, const char *parent, struct err *
 	rc = stored_base_download(&source, m, e);
 	if (!rc)
 		rc = store_snapshot_adopt(g->dir, &o, m, e);
-	if (!rc)
-		rc = store_open(&g->store, &o, e);
-	return rc ? rc : store_checkpointer_new(&g->checkpointer, g->store, e);
+	return rc ? rc : store_open(&g->store, &o, e);
 }
 
 struct log_span scratch_group_span(const struct scratch_group *g, const struct inventory_range *r)
@@ -81,12 +79,11 @@ int scratch_group_save(struct scratch_group *g, struct err *e)
 	if (!rc)
 		rc = store_flush(g->store, 0, e);
 	g->unsaved_bytes = 0;
-	return rc ? rc : store_checkpoint(g->checkpointer, 0, e);
+	return rc ? rc : store_checkpoint(g->store, 0, e);
 }
 
 void scratch_group_close(struct scratch_group *g)
 {
-	store_checkpointer_free(g->checkpointer);
 	store_free(g->store);
 	manifest_done(&g->manifest);
 }

@@ -24,7 +24,6 @@ struct scratch_group {
 	struct manifest manifest; /* of the wanted files */
 	uint64_t index, term;	  /* of the last entry applied */
 	struct store *store;
-	struct store_checkpointer *checkpointer;
 	uint64_t unsaved_bytes;
 };
 

@@ -1,7 +1,7 @@
 #include "agent/repository/stored_base.h"
 
 #include "agent/repository/parallel.h"
-#include "agent/store/namespace.h"
+#include "agent/store/namespace/namespace.h"
 
 #include <errno.h>
 #include <fcntl.h>

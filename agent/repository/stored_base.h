@@ -1,4 +1,4 @@
-/* A base copy in a repository: for each group, a snapshot (agent/store/snapshot.h).
+/* A base copy in a repository: for each group, a snapshot (agent/store/snapshot/snapshot.h).
  *
  *   base/EPOCH-ID/GROUP-manifest
  *   base/EPOCH-ID/GROUP-NAMESPACE-PART    2 MiB of a database file
@@ -10,7 +10,7 @@
 
 #include "agent/repository/inventory.h"
 #include "agent/repository/repository.h"
-#include "agent/store/manifest.h"
+#include "agent/store/snapshot/manifest.h"
 
 struct stored_base {
 	struct repository *repository;

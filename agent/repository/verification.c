@@ -4,7 +4,7 @@
 #include "agent/repository/parallel.h"
 #include "agent/repository/scratch_group.h"
 #include "agent/repository/stored_chunks.h"
-#include "agent/store/reader.h"
+#include "agent/store/run/reader.h"
 #include "common/clock.h"
 
 #include <inttypes.h>

@@ -1,19 +1,20 @@
 #include "agent/request/answer.h"
 
+#include "agent/members/features.h"
 #include "agent/members/namespace_list.h"
-#include "agent/request/change/change.h"
-#include "agent/request/command.h"
-#include "agent/request/events.h"
-#include "agent/request/local_api.h"
-#include "agent/request/member.h"
+#include "agent/request/admin/change.h"
+#include "agent/request/admin/command.h"
+#include "agent/request/admin/job_events.h"
+#include "agent/request/admin/member.h"
+#include "agent/request/base/local_api.h"
+#include "agent/request/base/statement_stats.h"
 #include "agent/request/per_user/route.h"
+#include "agent/request/read/pool.h"
 #include "agent/request/read/result_stream.h"
-#include "agent/request/service.h"
 #include "agent/request/report/slow.h"
+#include "agent/request/routing.h"
 #include "agent/shard/shard_options.h"
 #include "common/clock.h"
-#include "agent/request/observe/statement_stats.h"
-#include "agent/members/features.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -31,7 +32,7 @@ static void reply(struct job *job, int status, struct slice body)
 	}
 	if (status == 0 &&
 	    (job->command || job->create_or_drop || job->formats || job->kind == JOB_TRANSFER))
-		events_job_done(job, body);
+		job_events_record(job, body);
 	if (parts_begun(&job->request))
 		result_stream_finish(job, status, body);
 	else if (job->call)
@@ -39,26 +40,6 @@ static void reply(struct job *job, int status, struct slice body)
 	else if (job->local)
 		job->local->done(job->local->ctx, status, body);
 	buf_done(&legacy);
-}
-
-struct slice job_body(const struct job *job)
-{
-	return job->local ? job->local->body : rpc_call_body(job->call);
-}
-
-enum link_role job_role(const struct job *job)
-{
-	return job->local ? job->local->role : rpc_call_peer(job->call)->role;
-}
-
-const char *job_user(const struct job *job)
-{
-	return job->local ? job->local->user : rpc_call_peer(job->call)->name;
-}
-
-uint32_t job_privileges(const struct job *job)
-{
-	return local_privileges(job->service, job_user(job), job->sql.namespace, job_role(job));
 }
 
 /* Is the requested write in an entry, sent now or before? */
@@ -257,14 +238,6 @@ static void fail(struct job *job, const struct err *e)
 		job_fail_finally_err(job, e);
 }
 
-void job_fail_finally(struct job *job, int status, const char *text)
-{
-	struct err e;
-
-	err_set(&e, status, "%s", text);
-	job_fail_finally_err(job, &e);
-}
-
 void job_fail_finally_err(struct job *job, const struct err *e)
 {
 	struct sql_answer a = sql_answer_failed(e);
@@ -311,6 +284,6 @@ const struct job_ports answer_ports = {
 	.fail = fail,
 	.fail_not_leader = fail_not_leader,
 	.ready = service_ready,
-	.read = service_read,
+	.read = pool_submit,
 	.prepare = change_prepare,
 };

@@ -12,13 +12,6 @@
 
 extern const struct job_ports answer_ports; /* for job_new */
 
-/* For a job with a client: the request's bytes, and the client's role and user. */
-struct slice job_body(const struct job *job);
-enum link_role job_role(const struct job *job);
-const char *job_user(const struct job *job); /* the account (common/proto/account.h) */
-/* Those of the user in the namespace of job->sql (common/proto/privileges.h). */
-uint32_t job_privileges(const struct job *job);
-
 /* Answers with an encoded sql_answer from another part. Frees the job. */
 void job_reply_encoded(struct job *job, struct slice answer);
 /* The same for a write that another node has committed, once this node has applied `index` too. The
@@ -26,8 +19,6 @@ void job_reply_encoded(struct job *job, struct slice answer);
  * that is left. */
 void job_reply_when_applied(struct job *take_job, struct slice answer, uint32_t group,
 			    uint64_t index);
-/* Like job_fail, but never forwards the request to another node (forward.h). */
-void job_fail_finally(struct job *job, int status, const char *text);
 void job_fail_finally_err(struct job *job, const struct err *e);
 
 #endif

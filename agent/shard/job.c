@@ -25,6 +25,7 @@ struct job *job_new(const struct job_ports *ports, struct service *svc, struct r
 	job->deadline_ms = job->arrived_us / 1000 + (left_ms > 0 ? (uint64_t)left_ms : default_ms);
 	job->read.deadline_ms = job->deadline_ms;
 	buf_init(&job->own, SQL_REQUEST_BYTES_MAX);
+	job->writer.b = &job->own;
 	buf_init(&job->request.results, answer_bytes_max);
 	job->request.sql = &job->sql;
 	job->request.owner = job;
@@ -33,6 +34,30 @@ struct job *job_new(const struct job_ports *ports, struct service *svc, struct r
 	job->request.sender = call ? rpc_call_presence(call) : NULL;
 	job->request.queues = true;
 	return job;
+}
+
+void job_add(struct job *job, const char *sql, const struct value *params)
+{
+	uint32_t n = 0;
+
+	for (const char *p = sql; (p = strchr(p, '?')); p++) {
+		uint32_t number = (uint32_t)strtoul(p + 1, NULL, 10);
+		n = number > n ? number : n;
+	}
+	if (job->writer.n == 0)
+		buf_clear(&job->own);
+	sql_request_add(&job->writer, slice_str(sql), params, n);
+}
+
+bool job_rewrite(struct job *job)
+{
+	job->sql.statements = buf_slice(&job->own);
+	job->sql.statements_n = job->writer.n;
+	job->writer.n = 0;
+	if (buf_ok(&job->own))
+		return true;
+	job_fail(job, ERR_NOMEM, "no memory for the request");
+	return false;
 }
 
 void job_restart(struct job *job)

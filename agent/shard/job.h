@@ -71,8 +71,9 @@ struct job {
 	bool linearizable; /* a read for which the namespace's name must be current too */
 	void (*again)(struct job *take_job); /* JOB_TO_RESOLVE: the step that looks it up */
 	struct sql_request sql;
-	bool reads_detail;   /* as in the request that arrived */
-	struct buf own;	     /* holds a rewritten request; sql points into it */
+	bool reads_detail;	  /* as in the request that arrived */
+	struct buf own;		  /* holds a rewritten request; sql points into it */
+	struct sql_writer writer; /* into `own` */
 	bool create_or_drop; /* rewritten CREATE or DROP NAMESPACE: errors are translated back */
 	char name[SQL_NAMESPACE_MAX]; /* of that namespace */
 	/* ALTER or DROP NAMESPACE, until it is in effect (shard_options.h): the group that it waits
@@ -126,6 +127,12 @@ struct job *job_new(const struct job_ports *ports, struct service *svc, struct r
 		    enum job_kind kind, uint64_t default_ms, uint64_t answer_bytes_max);
 /* Only for its ports, once they have answered. */
 void job_free(struct job *job);
+
+/* Appends a statement of the node's own, with as many of `params` as its highest ?N says. */
+void job_add(struct job *job, const char *sql, const struct value *params);
+/* Replaces the request's statements by those that were added. false: there was no memory for them,
+ * and the job has failed. */
+bool job_rewrite(struct job *job);
 
 /* Forgets the outcome of its request, which is to run again. */
 void job_restart(struct job *job);

@@ -26,7 +26,7 @@
 #include "agent/base/environment.h"
 #include "agent/consensus/loop.h"
 #include "agent/shard/job.h"
-#include "agent/store/manifest.h"
+#include "agent/store/snapshot/manifest.h"
 #include "common/config/conf.h"
 #include "common/hist.h"
 

@@ -2,8 +2,8 @@
 #include "agent/shard/shard_state.h"
 
 #include "agent/members/namespace_list.h"
-#include "agent/store/digest.h"
-#include "agent/store/reader.h"
+#include "agent/store/rows/digest.h"
+#include "agent/store/run/reader.h"
 #include "common/log.h"
 #include "common/thread.h"
 #include "common/thread_priority.h"

@@ -1,4 +1,4 @@
-/* Proposes a request that needs several log entries (agent/store/large_write.h).
+/* Proposes a request that needs several log entries (agent/store/rows/large_write.h).
  *
  * The request is one batch, which stays `proposing` until its last part has an index. Nothing else
  * runs from its execution until it is flushed. If a part is refused, or lands in the wrong place

@@ -1,13 +1,13 @@
 #include "agent/shard/shard_state.h"
 
+#include "agent/base/fatal.h"
 #include "agent/members/namespace_list.h"
+#include "agent/store/transaction/claims.h"
 #include "agent/store/transaction/transaction.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/mark.h"
 #include "common/proto/record.h"
-#include "agent/store/transaction/claims.h"
-#include "agent/base/fatal.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -233,7 +233,7 @@ static void settle_other(struct shard *s, struct job *job, struct batch *own)
 /* Passes a transaction's long query to a reader; a first one after leadership is confirmed. */
 static void read_elsewhere(struct shard *s, struct job *job)
 {
-	job->request.lent = false;
+	job->request.too_slow = false;
 	job->next = JOB_TO_POOL;
 	if (job->request.aside) {
 		job_takes_long(job);
@@ -316,7 +316,7 @@ static void execute(struct shard *s, struct job_list *jobs)
 		/* It leaves the shard, and others must not queue behind it meanwhile. */
 		if (list[i]->request.change == CHANGE_TO_PREPARE)
 			store_wait_end(s->store, &list[i]->request);
-		if (list[i]->request.lent)
+		if (list[i]->request.too_slow)
 			read_elsewhere(s, list[i]);
 		else if (list[i]->request.change == CHANGE_TO_PREPARE)
 			list[i]->ports->prepare(list[i]);

@@ -1,6 +1,7 @@
 #include "agent/snapshot/place.h"
 
 #include "agent/consensus/core_config.h"
+#include "agent/store/store.h"
 #include "common/log.h"
 #include "common/mark.h"
 

@@ -1,9 +1,9 @@
 /* Installs a received snapshot as a group's data, and finds a group's folder at the start.
  *
  * A complete snapshot becomes the store's folder in steps that are atomic or can be repeated: it is
- * adopted (store/snapshot.h) and renamed from "snapshots/whole-<g>@<i>" to "group-<g>@<i>", the
- * store switches to it, and the old folder is removed. Before that, the log was durably restarted
- * after the snapshot.
+ * adopted (store/snapshot/snapshot.h) and renamed from "snapshots/whole-<g>@<i>" to
+ * "group-<g>@<i>", the store switches to it, and the old folder is removed. Before that, the log
+ * was durably restarted after the snapshot.
  *
  * At the start, if a group has several folders, the one with the highest index is used, since a
  * folder gets this name only when it is complete. If the log begins after what its store holds, the
@@ -15,7 +15,7 @@
 #ifndef DROVER_AGENT_SNAPSHOT_PLACE_H
 #define DROVER_AGENT_SNAPSHOT_PLACE_H
 
-#include "agent/store/snapshot.h"
+#include "agent/store/snapshot/snapshot.h"
 #include "agent/wal/wal.h"
 #include "common/config/conf.h"
 

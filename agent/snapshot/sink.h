@@ -19,7 +19,7 @@
 #ifndef DROVER_AGENT_SNAPSHOT_SINK_H
 #define DROVER_AGENT_SNAPSHOT_SINK_H
 
-#include "agent/store/manifest.h"
+#include "agent/store/snapshot/manifest.h"
 #include "common/disk.h"
 #include "common/proto/snapshot_wire.h"
 

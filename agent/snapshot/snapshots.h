@@ -27,7 +27,7 @@
 #include "agent/base/environment.h"
 #include "agent/consensus/loop.h"
 #include "agent/snapshot/source.h"
-#include "agent/store/manifest.h"
+#include "agent/store/snapshot/manifest.h"
 
 #define OFFER_AGAIN_MS 1000
 #define FETCH_SILENCES 3    /* after so many silence_ms a fetch waits for the next offer */

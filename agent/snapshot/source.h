@@ -1,9 +1,9 @@
 /* The serving side of snapshots: makes copies of groups on request, and sends them in chunks.
  *
  * A copy of a group is a folder "<data>/snapshots/out-<g>@<index>" with the files of its namespaces
- * and a manifest (store/snapshot.h, store/manifest.h). If no copy is recent enough for an OPEN, a
- * new one is made: the group's store thread pins the state (`pin`, answered by
- * snapshot_source_pinned), which is then copied while writes go on. Meanwhile the requester gets
+ * and a manifest (store/snapshot/snapshot.h, store/snapshot/manifest.h). If no copy is recent
+ * enough for an OPEN, a new one is made: the group's store thread pins the state (`pin`, answered
+ * by snapshot_source_pinned), which is then copied while writes go on. Meanwhile the requester gets
  * PENDING and asks again. Groups wait in a queue; several requesters share a copy. A copy is kept
  * until SNAPSHOT_IDLE_MS after the last read, or, once its group has a later one, until
  * SNAPSHOT_LEFT_MS after the last read. Complete copies survive a restart of the process.

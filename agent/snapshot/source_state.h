@@ -5,7 +5,7 @@
 #define DROVER_AGENT_SNAPSHOT_SOURCE_STATE_H
 
 #include "agent/snapshot/source.h"
-#include "agent/store/snapshot.h"
+#include "agent/store/snapshot/snapshot.h"
 
 #include <pthread.h>
 

@@ -15,7 +15,7 @@
  *   CLUSTER PIN {ALL | GROUP number} TO node
  *   CLUSTER UNPIN {ALL | GROUP number}
  *   CLUSTER LOCK TAKE | GIVE | SEE | RENEW | LIST | CLEAR   for the agents themselves:
- *                                          agent/request/lock_rows.h
+ *                                          agent/request/admin/lock_rows.h
  *   CLUSTER KILL TRANSACTION id
  *   KILL [SESSION] id
  *   SELECT … FROM system.users …           any SELECT that names a table of `system`
@@ -30,9 +30,9 @@
 #ifndef DROVER_AGENT_SQL_COMMAND_H
 #define DROVER_AGENT_SQL_COMMAND_H
 
-#include "common/proto/account.h"
 #include "common/err.h"
 #include "common/link.h"
+#include "common/proto/account.h"
 #include "common/proto/member.h"
 #include "common/proto/sql.h"
 

@@ -1,5 +1,6 @@
+#include "agent/store/namespace/state.h"
 #include "agent/store/sqlite/vfs.h"
-#include "agent/store/state.h"
+#include "agent/store/store.h"
 #include "agent/store/transaction/frozen.h"
 #include "common/mark.h"
 
@@ -21,26 +22,6 @@ struct round {
 	uint64_t *flushes;
 	size_t n;
 };
-
-struct store_checkpointer {
-	struct store *store;
-};
-
-int store_checkpointer_new(struct store_checkpointer **ret, struct store *s, struct err *e)
-{
-	struct store_checkpointer *c = calloc(1, sizeof *c);
-
-	if (!c)
-		return err_set(e, ERR_NOMEM, "no memory for a checkpointer");
-	c->store = s;
-	*ret = c;
-	return 0;
-}
-
-void store_checkpointer_free(struct store_checkpointer *c)
-{
-	free(c);
-}
 
 static int round_begin(struct store *s, struct round *ret_round, struct err *e)
 {
@@ -303,9 +284,8 @@ static void write_out(void *store)
 	store_write_out(store);
 }
 
-int store_checkpoint(struct store_checkpointer *c, uint64_t restart_bytes, struct err *e)
+int store_checkpoint(struct store *s, uint64_t restart_bytes, struct err *e)
 {
-	struct store *s = c->store;
 	struct err local = {0};
 
 	frozen_expire(s->frozen);

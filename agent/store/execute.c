@@ -1,21 +1,18 @@
 #include "agent/store/execute.h"
 
-#include "agent/store/define/planned.h"
-#include "agent/store/large_write.h"
+#include "agent/store/commit.h"
 #include "agent/store/merge/merge.h"
 #include "agent/store/merge/versions.h"
+#include "agent/store/namespace/state.h"
 #include "agent/store/online/request.h"
-#include "agent/store/run.h"
-#include "agent/store/state.h"
+#include "agent/store/rows/large_write.h"
+#include "agent/store/run/retry.h"
+#include "agent/store/run/run.h"
 #include "agent/store/transaction/aside.h"
 #include "agent/store/transaction/claims.h"
-#include "agent/store/transaction/commit.h"
-#include "agent/store/transaction/reserve.h"
-#include "agent/store/lock/held.h"
 #include "agent/store/transaction/steps.h"
 #include "agent/store/transaction/transact.h"
 #include "agent/store/transaction/view.h"
-#include "agent/store/unchanged.h"
 #include "common/mark.h"
 
 #include <string.h>
@@ -23,129 +20,29 @@
 #define POSTPONED 1	 /* a request is to run again after the others of its batch */
 #define POSTPONED_MAX 64 /* of one batch */
 
-/* Returns the answer from the request's first execution. */
-static int answer_again(struct store_request *r, const struct dedup_entry *k)
+void execute_begin(struct batch *b, struct run *run)
 {
-	struct record_results a;
+	struct namespace *ns = b->ns;
+	struct store *s = ns->store;
 
-	if (!record_answer_decode(slice_of(k->answer, k->answer_n), &a))
-		return r->status = err_set(&r->err, ERR_CORRUPT, "a stored response is damaged");
-	if (a.kind == RECORD_ANSWER_SUMS && a.changes == RECORD_CONFLICTED)
-		return r->status =
-			       err_set(&r->err, ERR_REFUSED,
-				       "this request was queued at a replica, and conflicted when "
-				       "it was merged; see conflict %lld in system.conflicts",
-				       (long long)a.last_rowid);
-	buf_clear(&r->results);
-	if (a.kind == RECORD_ANSWER_RESULTS) {
-		buf_append(&r->results, a.results.p, a.results.n);
-		r->results_n = a.results_n;
-	} else {
-		sql_result_done(&r->results, a.changes, a.last_rowid);
-		r->results_n = 1;
-	}
-	if (!buf_ok(&r->results))
-		return r->status = err_set(&r->err, ERR_LIMIT, "no space for the response");
-	/* In the same batch both requests depend on the same entry. */
-	r->wrote = k->index == DEDUP_UNPROPOSED;
-	if (r->wrote)
-		MARK(write_repeated_in_its_own_batch);
-	r->duplicate_of = r->wrote ? 0 : k->index;
-	return r->status = 0;
-}
-
-bool execute_seen_before(struct namespace *ns, struct store_request *r)
-{
-	const struct sql_request *q = r->sql;
-
-	if (q->client == 0 || q->sequence == 0)
-		return false;
-	const struct dedup_entry *k = dedup_find(&ns->dedup, q->client);
-	if (!k || q->sequence > k->sequence)
-		return unchanged_answer(&ns->unchanged, r);
-	if (q->sequence == k->sequence)
-		MARK(write_answered_again);
-	else
-		MARK(write_overtaken);
-	if (q->sequence == k->sequence)
-		answer_again(r, k);
-	else
-		r->status = err_set(
-			&r->err, ERR_REFUSED, "sequence %llu of this client was superseded by %llu",
-			(unsigned long long)q->sequence, (unsigned long long)k->sequence);
-	pthread_mutex_lock(&ns->store->lock);
-	ns->store->stats.duplicates++;
-	pthread_mutex_unlock(&ns->store->lock);
-	return true;
-}
-
-int execute_undo(struct namespace *ns, struct run *run, struct slice payload, struct err *e)
-{
-	int code = 0;
-
-	ns->capture.mode = CAPTURE_OFF;
-	ns->capture.shifted = false;
-	capture_cut(&ns->capture, run->start);
-	sequences_forget(&ns->sequences);
-	if (ns->in_transaction && sqlite3_get_autocommit(ns->connection.db)) {
-		transact_lost(ns);
-		code = namespace_replay(ns, payload, e);
-		if (!code)
-			code = schema_load(&ns->schema, e);
-		return code;
-	}
-	if (run->began) {
-		code = namespace_undo(ns, SQL_ROLLBACK_TO, SQL_RELEASE, run->schema_changed, e);
-	} else if (run->schema_changed) {
-		namespace_schema_changed(ns);
-		code = schema_load(&ns->schema, e);
-	}
-	if (code)
-		ns->broken = true;
-	return code;
-}
-
-int execute_check(struct run *run, struct err *e)
-{
-	struct namespace *ns = run->ns;
-	int unresolved = 0, high = 0;
-	int code = run_flush_virtual(run, e);
-
-	if (!code)
-		code = sequences_after(&ns->sequences, &ns->capture, e);
-	if (code)
-		return code;
-	sqlite3_db_status(ns->connection.db, SQLITE_DBSTATUS_DEFERRED_FKS, &unresolved, &high, 0);
-	return unresolved ? err_because(e, ERR_SQL, REASON_FOREIGN_KEY, NULL,
-					"FOREIGN KEY constraint failed")
-			  : reserve_settle(run, e);
-}
-
-void execute_put_answer(const struct run *run, struct buf *b)
-{
-	const struct store_request *r = run->r;
-
-	buf_clear(b);
-	if (r->sql->client == 0 || r->sql->sequence == 0)
-		wire_u8(b, RECORD_ANSWER_NONE);
-	else if (r->results.len <= EXECUTE_ANSWER_MAX)
-		record_answer_results(b, r->results_n, buf_slice(&r->results));
-	else
-		record_answer_sums(b, run->changes, run->last_rowid);
+	versions_watch(ns);
+	run->start = capture_mark(&ns->capture);
+	ns->hlc_us = s->hlc_us = b->now_us > s->hlc_us ? b->now_us : s->hlc_us + 1;
+	capture_begin(&ns->capture, s->hlc_us, run->r->sql->client, run->r->sql->sequence);
 }
 
 int execute_conclude(struct batch *b, struct run *run, struct err *e)
 {
 	struct namespace *ns = run->ns;
-	int code = execute_check(run, e);
+	int code = attempt_check(run, e);
 
 	if (!code && ns->capture.write_set)
 		code = steps_admit(run, e);
 	if (!code && ns->capture.locks)
-		code = held_check_new(&ns->schema, &ns->transactions.locks, ns->capture.client, e);
+		code = claims_admit_table_locks(ns, ns->capture.client, e);
 	if (code || ns->capture.records == run->start.records || (code = versions_stamp(run, e)))
 		return code;
-	execute_put_answer(run, &b->answer);
+	retry_put_response(run, &b->answer);
 	if (!buf_ok(&b->answer))
 		return err_set(e, ERR_NOMEM, "no memory for a response");
 	capture_end(&ns->capture, buf_slice(&b->answer));
@@ -205,22 +102,6 @@ struct slice execute_before(const struct batch *b, const struct run *run)
 	return slice_of(b->payload->data + start, run->start.len - start);
 }
 
-uint32_t execute_ms_max(const struct store_options *o, const struct sql_request *q)
-{
-	uint32_t asked_ms = q->limit_ms < o->write_ms_max ? q->limit_ms : o->write_ms_max;
-
-	return o->statement_ms_max && asked_ms > o->statement_ms_max ? asked_ms
-								     : o->statement_ms_max;
-}
-
-bool execute_may_be_large(const struct namespace *ns, const struct store_request *r)
-{
-	const struct store_options *o = &ns->store->o;
-
-	return !r->large && o->write_bytes_max > o->entry_bytes_max && !ns->schema.files &&
-	       !(r->sql->flags & SQL_DEFINE) && !r->privileges_of;
-}
-
 static int begin_large(struct run *run, struct err *e)
 {
 	struct capture *k = &run->ns->capture;
@@ -267,12 +148,8 @@ static int run_and_conclude(struct batch *b, struct run *run)
 	struct store_request *r = run->r;
 
 	steps_watch(run);
-	versions_watch(ns);
-	run->start = capture_mark(&ns->capture);
-	sqlite3_set_last_insert_rowid(ns->connection.db, 0);
-	ns->hlc_us = s->hlc_us = b->now_us > s->hlc_us ? b->now_us : s->hlc_us + 1;
-	capture_begin(&ns->capture, s->hlc_us, r->sql->client, r->sql->sequence);
-	ns->connection.statement_ms_max = execute_ms_max(&s->o, r->sql);
+	execute_begin(b, run);
+	ns->connection.statement_ms_max = attempt_ms_max(&s->o, r->sql);
 	/* A query that runs aside cannot wait for locks. */
 	bool may_wait = r->sql->flags & SQL_LOCK && ns->transactions.locks.n;
 	connection_limit(&ns->connection, r->aside || r->large || may_wait ? 0 : s->o.busy_ms_max);
@@ -296,7 +173,7 @@ static int keep_request(struct batch *b, struct run *run, struct err *e)
 		b->closed = run->r->needs_flush = true;
 	}
 	if (!code && run->began && !run->files && !run->merges && !run->r->wrote)
-		unchanged_remember(&ns->unchanged, run->r);
+		retry_remember_unchanged(&ns->unchanged, run->r);
 	run_done(run);
 	if (code)
 		ns->broken = true;
@@ -311,13 +188,11 @@ static int undo_request(struct batch *b, struct run *run, struct err *e)
 
 	r->status = execute_refuse_full(b, run);
 	if (r->status == ERR_LIMIT && ns->capture.failed == ERR_LIMIT &&
-	    execute_may_be_large(ns, r)) {
+	    attempt_may_be_large(ns, r)) {
 		r->large = true;
 		r->status = err_set(&r->err, ERR_BUSY, "deferred to log entries of its own");
 	}
-	r->results_n = 0;
-	buf_clear(&r->results);
-	int code = execute_undo(ns, run, execute_before(b, run), e);
+	int code = attempt_undo(run, execute_before(b, run), e);
 	run_done(run);
 	if (!code && too_long && !r->large) {
 		aside_want(r, false);
@@ -348,7 +223,7 @@ static bool can_postpone(const struct run *run)
 
 static int postpone_request(struct batch *b, struct run *run, struct err *e)
 {
-	int code = execute_undo(b->ns, run, execute_before(b, run), e);
+	int code = attempt_undo(run, execute_before(b, run), e);
 
 	run_done(run);
 	return code ? code : POSTPONED;
@@ -359,10 +234,7 @@ static int execute_request(struct batch *b, struct store_request *r, bool may_po
 			   struct err *e)
 {
 	struct namespace *ns = b->ns;
-	struct run run = {.c = &ns->connection,
-			  .ns = ns,
-			  .r = r,
-			  .rows_max = sql_rows_max(r->sql, ns->store->o.rows_max)};
+	struct run run = attempt_of(ns, r);
 	struct online_run online;
 	int code;
 
@@ -371,7 +243,7 @@ static int execute_request(struct batch *b, struct store_request *r, bool may_po
 	r->duplicate_of = 0;
 	r->results_n = 0;
 	r->settled = r->changed = r->needs_flush = false;
-	if (execute_seen_before(ns, r))
+	if (retry_respond(ns, r))
 		return 0;
 	if (b->closed || (r->large && b->payload->len > ns->capture.start)) {
 		r->status = err_set(&r->err, ERR_BUSY, "deferred to the next log entry");
@@ -389,7 +261,7 @@ static int execute_request(struct batch *b, struct store_request *r, bool may_po
 		return 0;
 	code = transact_park(ns, e);
 	if (!code)
-		code = online_admit(b, r, &online, e);
+		code = online_admit(ns, r, b->payload->len == ns->capture.start, &online, e);
 	if (code || r->status)
 		return code;
 	run.online = online.table[0] ? &online : NULL;
@@ -469,7 +341,7 @@ int execute_batch(struct namespace *ns, struct store_request *const *requests, s
 		code = aside_begin(ns, requests, n, e);
 	if (code)
 		return code;
-	buf_init(&b.answer, EXECUTE_ANSWER_MAX + 64);
+	buf_init(&b.answer, RETRY_BYTES_MAX + 64);
 	if (steps < n) {
 		code = execute_entry(&b, requests, n, e);
 		records = ns->capture.records;

@@ -18,12 +18,8 @@
 #ifndef DROVER_AGENT_STORE_EXECUTE_H
 #define DROVER_AGENT_STORE_EXECUTE_H
 
-#include "agent/store/namespace.h"
+#include "agent/store/run/attempt.h"
 #include "agent/store/store.h"
-
-#define EXECUTE_ANSWER_MAX 4096 /* bytes of results remembered for a retry */
-
-struct run;
 
 struct batch {
 	struct namespace *ns;
@@ -37,17 +33,9 @@ struct batch {
 int execute_batch(struct namespace *ns, struct store_request *const *requests, size_t n,
 		  uint64_t now_us, struct buf *payload, struct err *e);
 
-/* The time limit of a write outside of transactions. */
-uint32_t execute_ms_max(const struct store_options *o, const struct sql_request *q);
-/* Whether a request that has overflowed an entry may be executed again in parts (large_write.h). */
-bool execute_may_be_large(const struct namespace *ns, const struct store_request *r);
-
-/* true: the request was answered from memory, or must not be executed any more. */
-bool execute_seen_before(struct namespace *ns, struct store_request *r);
-/* Replaces the content of *b by what a retry of the request is answered with. */
-void execute_put_answer(const struct run *run, struct buf *b);
-
-/* For commit.c: does everything that can still fail in a request whose statements succeeded. */
+/* For commit.c: begins a transaction in the entry. */
+void execute_begin(struct batch *b, struct run *run);
+/* Does everything that can still fail in a request whose statements succeeded. */
 int execute_conclude(struct batch *b, struct run *run, struct err *e);
 /* Keeps the request: it is answered as part of the entry. An error leaves the namespace broken. */
 int execute_keep(struct batch *b, struct run *run, struct err *e);
@@ -56,11 +44,5 @@ int execute_keep(struct batch *b, struct run *run, struct err *e);
 int execute_refuse_full(struct batch *b, struct run *run);
 /* The part of the entry that precedes this request. */
 struct slice execute_before(const struct batch *b, const struct run *run);
-
-/* For steps.c: does the checks that can still fail in a request whose statements succeeded. */
-int execute_check(struct run *run, struct err *e);
-/* Undoes a request and cuts its records off. `payload` is the part of the current entry that
- * precedes it. Fails only when this connection can no longer be used. */
-int execute_undo(struct namespace *ns, struct run *run, struct slice payload, struct err *e);
 
 #endif

@@ -1,12 +1,11 @@
 #include "agent/store/store.h"
 
 #include "agent/store/execute.h"
-#include "agent/store/large_write.h"
+#include "agent/store/namespace/state.h"
 #include "agent/store/online/compact.h"
 #include "agent/store/online/request.h"
-#include "agent/store/reader.h"
-#include "agent/store/sqlite/vfs.h"
-#include "agent/store/state.h"
+#include "agent/store/rows/large_write.h"
+#include "agent/store/run/reader.h"
 #include "agent/store/transaction/frozen.h"
 #include "agent/store/transaction/lend.h"
 #include "agent/store/transaction/transact.h"
@@ -19,131 +18,6 @@
 #include <string.h>
 
 #define PAGE_BYTES 4096
-
-/* Index at which an id is, or would be inserted. */
-static size_t place_of(const struct store *s, uint64_t id)
-{
-	size_t low = 0, high = s->namespaces_n;
-
-	while (low < high) {
-		size_t middle = (low + high) / 2;
-		if (s->namespaces[middle]->id < id)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
-}
-
-static struct namespace *find_locked(const struct store *s, uint64_t id)
-{
-	size_t at = place_of(s, id);
-
-	return at < s->namespaces_n && s->namespaces[at]->id == id ? s->namespaces[at] : NULL;
-}
-
-struct namespace *state_find(struct store *s, uint64_t id)
-{
-	pthread_mutex_lock(&s->lock);
-	struct namespace *ns = find_locked(s, id);
-	if (ns && ns->dropped)
-		ns = NULL;
-	pthread_mutex_unlock(&s->lock);
-	return ns;
-}
-
-int state_obtain(struct store *s, uint64_t id, struct namespace **ret_ns, struct err *e)
-{
-	struct namespace *ns;
-	int code = 0;
-
-	pthread_mutex_lock(&s->lock);
-	ns = find_locked(s, id);
-	if (ns)
-		goto out;
-	if (s->namespaces_n == s->namespaces_cap) {
-		size_t cap = s->namespaces_cap ? s->namespaces_cap * 2 : 16;
-		struct namespace **more = realloc(s->namespaces, cap * sizeof *more);
-		if (!more) {
-			code = err_set(e, ERR_NOMEM, "no memory for a namespace");
-			goto out;
-		}
-		s->namespaces = more;
-		s->namespaces_cap = cap;
-	}
-	ns = malloc(sizeof *ns);
-	if (!ns) {
-		code = err_set(e, ERR_NOMEM, "no memory for a namespace");
-		goto out;
-	}
-	namespace_init(ns, s, id);
-	size_t at = place_of(s, id);
-	memmove(s->namespaces + at + 1, s->namespaces + at,
-		(s->namespaces_n - at) * sizeof *s->namespaces);
-	s->namespaces[at] = ns;
-	s->namespaces_n++;
-out:
-	pthread_mutex_unlock(&s->lock);
-	if (!code)
-		*ret_ns = ns;
-	return code;
-}
-
-/* Closes the least recently used clean namespace if this store has many open, or the process has
- * too many open files. */
-static void close_one(struct store *s)
-{
-	struct namespace *oldest = NULL;
-	size_t open = 0;
-
-	for (size_t i = 0; i < s->namespaces_n; i++) {
-		struct namespace *ns = s->namespaces[i];
-		open += ns->open;
-		if (ns->open && !ns->in_transaction && (!oldest || ns->used < oldest->used))
-			oldest = ns;
-	}
-	if (!oldest || (open < OPEN_MAX && !store_vfs_crowded()))
-		return;
-	/* SQLite would move the WAL into the file, sync both and delete the WAL, while the writer
-	 * waits. The next checkpoint does it instead. */
-	sqlite3_db_config(oldest->connection.db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
-	namespace_close(oldest);
-}
-
-int state_open(struct store *s, struct namespace *ns, struct err *e)
-{
-	ns->used = ++s->uses;
-	if (ns->open)
-		return 0;
-	close_one(s);
-	return namespace_open(ns, e);
-}
-
-void state_dirty(struct store *s, struct namespace *ns, uint64_t index)
-{
-	pthread_mutex_lock(&s->lock);
-	if (index < ns->dirty_from)
-		ns->dirty_from = index;
-	pthread_mutex_unlock(&s->lock);
-}
-
-uint64_t state_keep_log(struct namespace *ns, uint64_t index)
-{
-	struct store *s = ns->store;
-
-	pthread_mutex_lock(&s->lock);
-	uint64_t flushed = ns->dirty_from <= s->applied ? ns->dirty_from - 1 : s->applied;
-	ns->log_kept = index < flushed ? index : flushed;
-	pthread_mutex_unlock(&s->lock);
-	return flushed;
-}
-
-void state_release_log(struct namespace *ns)
-{
-	pthread_mutex_lock(&ns->store->lock);
-	ns->log_kept = UINT64_MAX;
-	pthread_mutex_unlock(&ns->store->lock);
-}
 
 static void set_default(uint32_t *option, uint32_t value)
 {
@@ -179,41 +53,6 @@ static int copy_options(struct store *s, const struct store_options *o, struct e
 	return 0;
 }
 
-void state_init_locks(struct store *s)
-{
-	pthread_mutex_init(&s->lock, NULL);
-	pthread_cond_init(&s->gate, NULL);
-	pthread_mutex_init(&s->checkpointing, NULL);
-	pthread_mutex_init(&s->pinning, NULL);
-	pthread_mutex_init(&s->lending, NULL);
-	pthread_cond_init(&s->returned, NULL);
-}
-
-void state_done_locks(struct store *s)
-{
-	pthread_mutex_destroy(&s->lock);
-	pthread_cond_destroy(&s->gate);
-	pthread_mutex_destroy(&s->checkpointing);
-	pthread_mutex_destroy(&s->pinning);
-	pthread_mutex_destroy(&s->lending);
-	pthread_cond_destroy(&s->returned);
-}
-
-static int make_readers(struct store *s, struct err *e)
-{
-	struct reader_options o = {
-		.vfs = s->vfs,
-		.statements_max = s->o.statements_max,
-		.connections_max = 1,
-		.rows_max = s->o.rows_max,
-		.answer_bytes_max = s->o.answer_bytes_max,
-		.statement_ms_max = s->o.statement_ms_max,
-	};
-	int code = reader_new(&s->reader, &o, e);
-
-	return code ? code : frozen_list_new(&s->frozen, s, e);
-}
-
 int store_open(struct store **ret_store, const struct store_options *o, struct err *e)
 {
 	struct store *s = calloc(1, sizeof *s);
@@ -235,7 +74,9 @@ int store_open(struct store **ret_store, const struct store_options *o, struct e
 	}
 	state_init_locks(s);
 	s->applied = s->durable;
-	code = make_readers(s, e);
+	code = reader_new_for(&s->reader, &s->o, e);
+	if (!code)
+		code = frozen_list_new(&s->frozen, s, e);
 	if (!code)
 		code = state_scan(s, e);
 	if (!code && s->first_schema) {
@@ -296,22 +137,6 @@ int store_held(struct store *s, uint64_t *ret_index, struct err *e)
 uint64_t store_replay_from(struct store *s)
 {
 	return store_durable(s) + 1;
-}
-
-uint64_t store_durable(struct store *s)
-{
-	pthread_mutex_lock(&s->lock);
-	uint64_t durable = s->durable;
-	pthread_mutex_unlock(&s->lock);
-	return durable;
-}
-
-uint64_t store_applied(struct store *s)
-{
-	pthread_mutex_lock(&s->lock);
-	uint64_t applied = s->applied;
-	pthread_mutex_unlock(&s->lock);
-	return applied;
 }
 
 static void set_applied(struct store *s, uint64_t index)
@@ -450,24 +275,6 @@ void store_proposed(struct store *s, uint64_t index, uint64_t term)
 	state_dirty(s, ns, index);
 }
 
-void state_defined(struct store *s, const struct namespace *ns, uint64_t index)
-{
-	atomic_uint_fast64_t *at = &s->defined[ns->id % DEFINED_SLOTS];
-
-	if (atomic_load(at) < index)
-		atomic_store(at, index);
-}
-
-bool store_may_have_per_user(struct store *s, uint64_t ns)
-{
-	return atomic_load(&s->per_user[ns % DEFINED_SLOTS]);
-}
-
-uint64_t store_defined(struct store *s, uint64_t ns)
-{
-	return atomic_load(&s->defined[ns % DEFINED_SLOTS]);
-}
-
 void store_committed(struct store *s, uint64_t index)
 {
 	size_t n = 0;
@@ -485,11 +292,6 @@ void store_committed(struct store *s, uint64_t index)
 		s->speculative_n -= n;
 	}
 	set_applied(s, index);
-}
-
-size_t store_speculative(struct store *s)
-{
-	return s->speculative_n + (s->unproposed != NULL);
 }
 
 /* Rolls a namespace back to its last commit; the store's applied index steps back with it. */
@@ -630,15 +432,6 @@ int store_apply(struct store *s, uint64_t index, uint64_t term, struct slice pay
 	return 0;
 }
 
-bool store_readable(struct store *s, uint64_t id, uint64_t index)
-{
-	pthread_mutex_lock(&s->lock);
-	struct namespace *ns = find_locked(s, id);
-	bool readable = s->applied >= index && (!ns || ns->dirty_from > index);
-	pthread_mutex_unlock(&s->lock);
-	return readable;
-}
-
 int store_flush(struct store *s, uint64_t id, struct err *e)
 {
 	struct err local = {0};
@@ -697,7 +490,7 @@ static int select_rows(struct connection *c, sqlite3_stmt *stmt,
 			       SELECT_COLUMNS_MAX);
 	while ((rc = sqlite3_step(stmt)) == SQLITE_ROW) {
 		for (int i = 0; i < n; i++)
-			values[i] = connection_column(stmt, i);
+			values[i] = value_of_column(stmt, i);
 		int code = row(ctx, values, (unsigned)n);
 		if (code)
 			return err_set(e, code, "a row was not accepted");
@@ -731,28 +524,6 @@ int store_select(struct store *s, uint64_t id, const char *sql,
 	return code;
 }
 
-void store_stats(struct store *s, struct store_stats *ret_stats)
-{
-	pthread_mutex_lock(&s->lock);
-	struct store_stats stats = s->stats;
-	for (size_t i = 0; i < s->namespaces_n; i++) {
-		stats.sqlite_wal_bytes += s->namespaces[i]->wal_bytes;
-		stats.data_bytes += s->namespaces[i]->data_bytes;
-	}
-	pthread_mutex_unlock(&s->lock);
-	*ret_stats = stats;
-}
-
-int store_dir(struct store *s, char *ret_dir, size_t size, struct err *e)
-{
-	pthread_mutex_lock(&s->lock);
-	size_t n = strlen(s->dir);
-	if (n < size)
-		memcpy(ret_dir, s->dir, n + 1);
-	pthread_mutex_unlock(&s->lock);
-	return n < size ? 0 : err_set(e, ERR_LIMIT, "the directory name is too long");
-}
-
 void store_set_read_limits(struct store *s, const struct store_options *o)
 {
 	reader_set_limits(s->reader, o->statement_ms_max, o->rows_max);
@@ -772,4 +543,46 @@ void store_set_limits(struct store *s, const struct store_options *o)
 	s->o.transactions.open_max = o->transactions.open_max;
 	s->o.transactions.idle_ms = o->transactions.idle_ms;
 	s->o.transactions.total_ms = o->transactions.total_ms;
+}
+
+bool store_is_dropped(struct store *s, uint64_t id)
+{
+	return group_meta_is_dropped(&s->meta, id);
+}
+
+int store_mark_dropped(struct store *s, uint64_t id, struct err *e)
+{
+	return group_meta_drop(&s->meta, id, e);
+}
+
+int store_drop(struct store *s, uint64_t id, struct err *e)
+{
+	struct err local = {0};
+	size_t kept = 0;
+	int code = group_meta_drop(&s->meta, id, e ? e : &local);
+	struct namespace *ns = state_find(s, id);
+
+	if (code)
+		return code;
+	if (ns) {
+		for (size_t i = 0; i < s->speculative_n; i++)
+			if (s->speculative[i].ns != ns)
+				s->speculative[kept++] = s->speculative[i];
+		s->speculative_n = kept;
+		if (s->unproposed == ns)
+			s->unproposed = NULL;
+		namespace_rollback(ns);
+		namespace_close(ns);
+		ns->speculative = 0;
+		/* Stays in the list without a file, because other threads may be using it. */
+		pthread_mutex_lock(&s->lock);
+		ns->dropped = true;
+		ns->has_file = false;
+		ns->dirty_from = UINT64_MAX;
+		ns->wal_bytes = ns->data_bytes = 0;
+		pthread_mutex_unlock(&s->lock);
+		online_stop(ns);
+	}
+	files_delete(s, id);
+	return 0;
 }

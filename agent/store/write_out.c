@@ -1,4 +1,6 @@
-#include "agent/store/state.h"
+#include "agent/store/namespace/state.h"
+
+#include "agent/store/store.h"
 
 #include <fcntl.h>
 #include <stdio.h>

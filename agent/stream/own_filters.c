@@ -1,6 +1,6 @@
 #include "agent/stream/own_filters.h"
 
-#include "agent/store/keep.h"
+#include "agent/store/snapshot/keep.h"
 #include "agent/stream/filter.h"
 #include "common/proto/user_shard.h"
 

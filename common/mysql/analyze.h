@@ -1,5 +1,5 @@
 /* The statements by which statistics are requested and replicated
- * (agent/store/statistics/statistics.h). All are valid in SQLite, so older releases accept them. */
+ * (agent/store/run/statistics.h). All are valid in SQLite, so older releases accept them. */
 #ifndef DROVER_COMMON_MYSQL_ANALYZE_H
 #define DROVER_COMMON_MYSQL_ANALYZE_H
 

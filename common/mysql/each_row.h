@@ -1,5 +1,5 @@
 /* What the planner and the store agree on for writes that run row by row
- * (agent/planner/rules/rules.h, agent/store/mysql/each_row.h). */
+ * (agent/planner/rules/rules.h, agent/store/run/each_row.h). */
 #ifndef DROVER_COMMON_MYSQL_EACH_ROW_H
 #define DROVER_COMMON_MYSQL_EACH_ROW_H
 

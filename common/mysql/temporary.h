@@ -21,13 +21,13 @@
 #define TEMPORARY_NAME_AT (TEMPORARY_NUMBER_AT + 7)
 
 /* The name, behind all that, of a table that stands for locks
- * (agent/store/lock/held.h). No client can give it. */
+ * (agent/store/schema/held.h). No client can give it. */
 #define TEMPORARY_LOCK " lock"
 #define TEMPORARY_LOCK_LENGTH "5"
 
 /* Is the table, or what belongs to it, one of them? Regardless of case. */
 bool temporary_is(struct slice name);
-/* Does a definition (agent/store/define/define.h) concern nothing else? Also true for the
+/* Does a definition (agent/store/run/define.h) concern nothing else? Also true for the
  * statements that replicate statistics (analyze.h) or create a merge's bookkeeping, which are to
  * disturb no client either. */
 bool temporary_is_defined(struct slice sql);

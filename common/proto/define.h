@@ -1,4 +1,4 @@
-/* Texts with a special meaning in requests with SQL_DEFINE (agent/store/define/define.h). */
+/* Texts with a special meaning in requests with SQL_DEFINE (agent/store/run/define.h). */
 #ifndef DROVER_COMMON_PROTO_DEFINE_H
 #define DROVER_COMMON_PROTO_DEFINE_H
 

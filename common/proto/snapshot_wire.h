@@ -69,7 +69,7 @@ struct snapshot_chunk {
 struct snapshot_answer {
 	enum snapshot_body kind;
 	uint32_t group;
-	struct slice manifest;	     /* MANIFEST: as store/manifest.h encodes it: JSON */
+	struct slice manifest;	     /* MANIFEST: as store/snapshot/manifest.h encodes it: JSON */
 	struct snapshot_chunk chunk; /* CHUNK */
 	char id[SNAPSHOT_ID_SIZE];   /* GONE */
 	char text[256];		     /* FAILED */

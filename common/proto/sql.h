@@ -39,7 +39,7 @@ enum sql_flag {
 	SQL_DESCRIBE = 4,	 /* return only the columns of queries, without running them */
 	SQL_NO_FOREIGN_KEYS = 8, /* foreign keys are neither checked nor cascaded: for restoring */
 	SQL_DEFINE = 16, /* definitions, which each node carries out itself: for the statements that
-			    agent/store/define/define.h lists */
+			    agent/store/run/define.h lists */
 	SQL_SCHEMA = 32, /* refuse with ERR_OUTDATED, before anything is done, if there are newer
 			    definitions than those of entry `schema`; a statement on rows that was
 			    resolved with these names no namespace */

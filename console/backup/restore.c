@@ -3,8 +3,8 @@
 #include "common/clock.h"
 #include "common/mysql/analyze.h"
 #include "common/proto/user_shard.h"
-#include "common/sqlite/sql_derived.h"
 #include "common/sql_token.h"
+#include "common/sqlite/sql_derived.h"
 #include "console/backup/fill.h"
 
 #include <inttypes.h>
@@ -137,7 +137,7 @@ static void put_unchecked(struct buf *b, struct slice sql)
 	buf_append(b, sql.p + done, sql.n - done);
 }
 
-/* Replaces the tables' definitions, which does not check their rows (agent/store/define/define.h).
+/* Replaces the tables' definitions, which does not check their rows (agent/store/run/define.h).
  */
 static int switch_checks(struct restore *r, bool on, struct err *e)
 {

@@ -1,5 +1,5 @@
-/* Records what a command did as an administrative event (agent/request/events.h), for actions that
- * the agents cannot recognize themselves, such as a restore.
+/* Records what a command did as an administrative event (agent/request/base/events.h), for actions
+ * that the agents cannot recognize themselves, such as a restore.
  *
  * Threads: the command's own.
  */

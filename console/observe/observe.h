@@ -9,7 +9,7 @@
 #include "console/cli/cli.h"
 #include "console/text/fields.h"
 
-/* Sends an RPC_OBSERVE (agent/request/observe/observe.h). Any thread. */
+/* Sends an RPC_OBSERVE (agent/request/report/observe.h). Any thread. */
 int observe_call(struct cli *cli, uint32_t node, const json_t *request, json_t **ret_response,
 		 struct err *e);
 

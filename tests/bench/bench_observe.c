@@ -1,6 +1,6 @@
 /* What the statement statistics and the history cost an agent. */
-#include "agent/request/observe/statement_stats.h"
-#include "agent/request/observe/status_history.h"
+#include "agent/request/base/statement_stats.h"
+#include "agent/request/base/status_history.h"
 #include "tests/bench/bench.h"
 #include "tests/bench/sysbench.h"
 #include "tests/unit/model_kit.h"

@@ -3,7 +3,7 @@
  *
  *   store_bench [DIR]     DIR: where to put the files (default: $TMPDIR or /tmp)
  */
-#include "agent/store/reader.h"
+#include "agent/store/run/reader.h"
 #include "agent/store/store.h"
 #include "common/clock.h"
 
@@ -256,18 +256,13 @@ struct background {
 static void *checkpoint(void *ctx)
 {
 	struct background *g = ctx;
-	struct store_checkpointer *c[2];
 	struct err e = {0};
 
-	for (int i = 0; i < 2; i++)
-		check(store_checkpointer_new(&c[i], g->stores[i], &e), &e);
 	while (!g->stop) {
 		for (int i = 0; i < 2; i++)
-			check(store_checkpoint(c[i], 256 << 20, &e), &e);
+			check(store_checkpoint(g->stores[i], 256 << 20, &e), &e);
 		usleep(500000);
 	}
-	for (int i = 0; i < 2; i++)
-		store_checkpointer_free(c[i]);
 	return NULL;
 }
 

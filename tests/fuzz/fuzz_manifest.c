@@ -1,5 +1,5 @@
 /* Any bytes as a snapshot's manifest, both unchanged and with a correct checksum appended. */
-#include "agent/store/manifest.h"
+#include "agent/store/snapshot/manifest.h"
 
 #include <stdlib.h>
 

@@ -1,6 +1,6 @@
-/* Implements agent/request/neighbours.h for simulated nodes. They have no live statistics, so no
- * node is asked for any. */
-#include "agent/request/neighbours.h"
+/* Implements agent/request/base/neighbours.h for simulated nodes. They have no live statistics, so
+ * no node is asked for any. */
+#include "agent/request/base/neighbours.h"
 
 int neighbours_new(struct neighbours **ret_neighbours, struct service *svc, struct err *e)
 {

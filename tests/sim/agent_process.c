@@ -1,8 +1,8 @@
 /* The life of a simulated node: it is started, stepped, paused, stopped, killed, loses its power or
  * its data. */
 #include "agent/base/fatal.h"
+#include "agent/request/base/service.h"
 #include "agent/request/forward.h"
-#include "agent/request/service.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "tests/sim/agent_world.h"

@@ -1,8 +1,8 @@
 /* Implements the serving side of common/rpc.h, and the other parts of common/link.h that a node
  * uses, for simulated nodes: requests and answers are events. */
 #include "agent/node/registration.h"
-#include "agent/request/local_api.h"
-#include "agent/request/service.h"
+#include "agent/request/base/local_api.h"
+#include "agent/request/base/service.h"
 #include "agent/store/merge/merge.h"
 #include "tests/sim/agent_world.h"
 

@@ -1,7 +1,7 @@
 /* One run of the agents layer, from starting the first node to the final checks. */
 #include "tests/sim/agent_world.h"
 
-#include "agent/store/absent.h"
+#include "agent/store/schema/absent.h"
 #include "agent/store/sqlite/hook_columns.h"
 #include "common/log.h"
 

@@ -14,7 +14,7 @@
  */
 #include "tests/sim/agent_session.h"
 
-#include "agent/request/service.h"
+#include "agent/request/base/service.h"
 #include "common/proto/merge.h"
 
 #include <assert.h>

@@ -305,7 +305,7 @@ void rpc_process_died(struct process *p);
 void rpc_drop(struct event *ev); /* frees an event that will not happen, at the end of a run */
 
 /* Used instead of a method for requests through the local API, as HTTP and MySQL make them
- * (agent/request/local_api.h). */
+ * (agent/request/base/local_api.h). */
 #define RPC_LOCAL 0
 
 /* agent_conn.c */

@@ -2,7 +2,7 @@
 
 #include "agent/members/namespace_list.h"
 #include "agent/raft/raft.h"
-#include "agent/store/reader.h"
+#include "agent/store/run/reader.h"
 #include "agent/store/sqlite/connection.h"
 #include "agent/store/store.h"
 #include "agent/wal/wal.h"

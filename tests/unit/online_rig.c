@@ -1,7 +1,7 @@
 #include "tests/unit/online_rig.h"
 
+#include "agent/store/namespace/state.h"
 #include "agent/store/online/script.h"
-#include "agent/store/state.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 #include "tests/unit/plan_kit.h"
 
-#include "agent/store/functions/collation/collation.h"
+#include "agent/store/functions/collation.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -15,13 +15,11 @@ void bench_reopen(struct store_bench *b)
 {
 	struct err e;
 
-	store_checkpointer_free(b->checkpointer);
 	store_free(b->store);
 	b->store = NULL;
 	b->o.dir = b->dir;
 	if (store_open(&b->store, &b->o, &e))
 		fail_msg("open: %s", e.text);
-	assert_int_equal(store_checkpointer_new(&b->checkpointer, b->store, &e), 0);
 }
 
 void bench_use_disk(struct store_bench *b, const struct disk *disk)
@@ -63,7 +61,6 @@ int bench_tear_down(void **state)
 {
 	struct store_bench *b = *state;
 
-	store_checkpointer_free(b->checkpointer);
 	store_free(b->store);
 	for (uint64_t i = 0; i < b->index; i++)
 		buf_done(&b->log[i]);
@@ -149,7 +146,7 @@ void bench_checkpoint(struct store_bench *b, uint64_t restart_bytes)
 {
 	struct err e;
 
-	if (store_checkpoint(b->checkpointer, restart_bytes, &e))
+	if (store_checkpoint(b->store, restart_bytes, &e))
 		fail_msg("checkpoint: %s", e.text);
 }
 

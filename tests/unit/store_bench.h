@@ -9,7 +9,6 @@ struct store_bench {
 	char dir[128]; /* the store's */
 	struct store_options o;
 	struct store *store;
-	struct store_checkpointer *checkpointer;
 	uint64_t index;
 	uint64_t now_us;
 	struct buf message, payload;

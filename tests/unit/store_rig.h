@@ -4,7 +4,7 @@
 #ifndef DROVER_TESTS_UNIT_STORE_RIG_H
 #define DROVER_TESTS_UNIT_STORE_RIG_H
 
-#include "agent/store/reader.h"
+#include "agent/store/run/reader.h"
 #include "agent/store/store.h"
 
 #define RIG_NS 7

@@ -1,5 +1,5 @@
 /* The store's SQL functions when a client calls them in ways that no statement of ours does. */
-#include "agent/store/functions/collation/collation.h"
+#include "agent/store/functions/collation.h"
 #include "agent/store/functions/functions.h"
 
 #include <setjmp.h>

@@ -1,6 +1,6 @@
 /* Requests about the members: their form, tokens, and which changes may be. */
 #include "agent/members/member_list.h"
-#include "agent/request/member.h"
+#include "agent/request/admin/member.h"
 #include "common/version.h"
 
 #include <setjmp.h>

@@ -1,7 +1,7 @@
 /* The power fails after every write, sync, rename and deletion of online schema changes and of
  * rewriting a file. The store must open, catch up from the log, remove what was left half done,
  * and equal a store that has only ever executed the statements. */
-#include "agent/store/state.h"
+#include "agent/store/namespace/state.h"
 #include "tests/unit/disk_trace_calls.h"
 #include "tests/unit/online_rig.h"
 #include "tests/unit/seed.h"
@@ -55,13 +55,10 @@ static int tear_down(void **state)
 /* Afterwards the log before this point is gone. */
 static void checkpoint(struct store *s)
 {
-	struct store_checkpointer *c;
 	struct err e;
 
 	assert_int_equal(store_flush(s, 0, &e), 0);
-	assert_int_equal(store_checkpointer_new(&c, s, &e), 0);
-	assert_int_equal(store_checkpoint(c, 1, &e), 0);
-	store_checkpointer_free(c);
+	assert_int_equal(store_checkpoint(s, 1, &e), 0);
 }
 
 static void write_some(struct rig *g)

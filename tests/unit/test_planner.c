@@ -2,7 +2,7 @@
  * run in an in-memory SQLite database, from which the table definitions are read back. */
 #include "agent/planner/context/param.h"
 #include "agent/planner/error.h"
-#include "agent/store/sqlite/errors.h"
+#include "agent/store/base/errors.h"
 #include "common/mysql/hint.h"
 #include "common/proto/privileges.h"
 #include "tests/unit/plan_kit.h"

@@ -1,6 +1,6 @@
 /* Copies and a disk that is nearly full. */
 #include "agent/snapshot/source.h"
-#include "agent/store/snapshot.h"
+#include "agent/store/snapshot/snapshot.h"
 #include "tests/unit/store_bench.h"
 
 #include <setjmp.h>

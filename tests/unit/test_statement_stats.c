@@ -1,5 +1,5 @@
 /* Normalization of generated statements, and statistics against plain sums. */
-#include "agent/request/observe/statement_stats.h"
+#include "agent/request/base/statement_stats.h"
 #include "common/json.h"
 #include "common/prng.h"
 #include "tests/unit/seed.h"

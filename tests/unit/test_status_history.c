@@ -1,5 +1,5 @@
 /* An agent's history, from its statuses to the console's model. */
-#include "agent/request/observe/status_history.h"
+#include "agent/request/base/status_history.h"
 #include "common/json.h"
 #include "tests/unit/model_kit.h"
 

@@ -1,7 +1,7 @@
 /* The store's life: flush, readable, rewind, restart, drop, checkpoints, failing disks. */
+#include "common/proto/record.h"
 #include "tests/unit/store_rig.h"
 #include "tests/unit/store_vfs.h"
-#include "common/proto/record.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -75,13 +75,10 @@ static void commit(struct rig *g, uint64_t ns, uint64_t index, const char *text)
 
 static void checkpoint(struct store *s, uint64_t restart_bytes)
 {
-	struct store_checkpointer *c;
 	struct err e;
 
-	assert_int_equal(store_checkpointer_new(&c, s, &e), 0);
-	if (store_checkpoint(c, restart_bytes, &e))
+	if (store_checkpoint(s, restart_bytes, &e))
 		fail_msg("checkpoint: %s", e.text);
-	store_checkpointer_free(c);
 }
 
 static void readers_see_what_is_flushed(void **state)
@@ -251,7 +248,6 @@ static void nothing_counts_as_durable_before_its_files_name_is_synced(void **sta
 	struct rig *g = *state;
 	struct disk disk = *disk_real();
 	struct store_options o = g->o;
-	struct store_checkpointer *c;
 	struct store *store;
 	char dir[100];
 	struct err e;
@@ -265,14 +261,12 @@ static void nothing_counts_as_durable_before_its_files_name_is_synced(void **sta
 	assert_int_equal(store_open(&store, &o, &e), 0);
 	rig_replay(g, store, 1, g->log_n);
 	assert_int_equal(store_flush(store, 0, &e), 0);
-	assert_int_equal(store_checkpointer_new(&c, store, &e), 0);
 	names_fail = true;
-	assert_int_equal(store_checkpoint(c, 1 << 30, &e), ERR_IO);
+	assert_int_equal(store_checkpoint(store, 1 << 30, &e), ERR_IO);
 	assert_int_equal(store_durable(store), 0);
 	names_fail = false;
-	assert_int_equal(store_checkpoint(c, 1 << 30, &e), 0);
+	assert_int_equal(store_checkpoint(store, 1 << 30, &e), 0);
 	assert_int_equal(store_durable(store), g->log_n);
-	store_checkpointer_free(c);
 	store_free(store);
 	rig_remove(dir);
 }

@@ -1,8 +1,8 @@
 /* Writes that take long go on aside: what others do meanwhile, and what becomes of both. */
-#include "agent/store/transaction/transaction.h"
-#include "tests/unit/store_rig.h"
 #include "agent/store/transaction/aside.h"
 #include "agent/store/transaction/transact.h"
+#include "agent/store/transaction/transaction.h"
+#include "tests/unit/store_rig.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -105,7 +105,7 @@ static void begin(struct write *w)
 {
 	while (turn(w) == ERR_BUSY)
 		;
-	if (w->request.status || !w->request.lent)
+	if (w->request.status || !w->request.too_slow)
 		fail_msg("it does not go aside: %s",
 			 w->request.status ? w->request.err.text : "done");
 }
@@ -116,13 +116,13 @@ static int finish(struct write *w)
 	int status;
 
 	do {
-		if (w->request.lent) {
+		if (w->request.too_slow) {
 			store_aside_run(&w->request, 60000);
-			w->request.lent = false;
+			w->request.too_slow = false;
 			w->runs++;
 		}
 		status = turn(w);
-	} while (status == ERR_BUSY || w->request.lent);
+	} while (status == ERR_BUSY || w->request.too_slow);
 	return status;
 }
 
@@ -208,7 +208,7 @@ static void it_is_run_again_when_its_rows_were_changed(void **state)
 	begin(&w);
 	rig_must(&g, "UPDATE t SET v = 100 WHERE id = 1");
 	store_aside_run(&w.request, 60000);
-	w.request.lent = false;
+	w.request.too_slow = false;
 	begin(&w);
 	/* Now its table is locked for others, and no other one. */
 	rig_refused(&g, "UPDATE t SET v = 200 WHERE id = 1", ERR_LOCKED, "open transaction");
@@ -609,11 +609,11 @@ static const char *const short_ones[] = {
 /* One more turn, unless it waits for another one's tables. true: it is done. */
 static bool go_on(struct write *w)
 {
-	int status = w->request.lent ? finish(w) : turn(w);
+	int status = w->request.too_slow ? finish(w) : turn(w);
 
 	while (status == ERR_BUSY)
 		status = turn(w);
-	if (w->request.lent || status == ERR_LOCKED)
+	if (w->request.too_slow || status == ERR_LOCKED)
 		return false;
 	if (status)
 		fail_msg("%s", w->request.err.text);

@@ -36,11 +36,10 @@ static void child_works(const char *dir, const struct store_options *options, in
 {
 	struct store_options o = *options;
 	struct store *s;
-	struct store_checkpointer *c;
 	struct err e;
 
 	o.dir = dir;
-	if (store_open(&s, &o, &e) || store_checkpointer_new(&c, s, &e))
+	if (store_open(&s, &o, &e))
 		_exit(1);
 	for (uint64_t index = 1; index <= entries; index++) {
 		struct sql_request sql = {.client = 1 + index % 7, .sequence = index};
@@ -69,7 +68,7 @@ static void child_works(const char *dir, const struct store_options *options, in
 		store_committed(s, index);
 		if ((seed + index) % (entries == UINT64_MAX ? 9 : 2) == 0 && store_flush(s, 0, &e))
 			_exit(4);
-		if ((seed + index) % 31 == 0 && store_checkpoint(c, 100000, &e))
+		if ((seed + index) % 31 == 0 && store_checkpoint(s, 100000, &e))
 			_exit(5);
 		buf_done(&message);
 		buf_done(&payload);

@@ -1,6 +1,6 @@
-/* Definitions that each node carries out itself (agent/store/define/define.h). */
-#include "common/proto/record.h"
+/* Definitions that each node carries out itself (agent/store/run/define.h). */
 #include "common/mysql/condition.h"
+#include "common/proto/record.h"
 #include "tests/unit/store_rig.h"
 
 #include <setjmp.h>

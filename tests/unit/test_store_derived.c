@@ -116,7 +116,7 @@ static void check_suspended(struct store *s, const char *wanted)
 	char name[DERIVED_NAME_BYTES] = "";
 	uint64_t ns;
 
-	derived_find_suspended(s, &ns, name);
+	store_find_suspended(s, &ns, name);
 	assert_string_equal(name, wanted);
 }
 

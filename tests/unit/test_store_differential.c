@@ -4,9 +4,9 @@
  * DROVER_SEED=n reproduces a run from the seed that a failure prints; DROVER_ROUNDS=n runs more. */
 #include "agent/store/sqlite/vfs.h"
 #include "tests/unit/cold_disk.h"
+#include "tests/unit/seed.h"
 #include "tests/unit/store_random.h"
 #include "tests/unit/store_rig.h"
-#include "tests/unit/seed.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -25,7 +25,6 @@
 
 struct node {
 	struct store *store;
-	struct store_checkpointer *checkpointer;
 	char *dir;
 	uint64_t applied; /* entries given to it, as leader or follower */
 };
@@ -236,14 +235,11 @@ static void rewind_leader(struct world *w)
 static void checkpointer_new(struct world *w, struct node *n)
 {
 	struct err e = {0};
-
-	MUST(w, store_checkpointer_new(&n->checkpointer, n->store, &e), e);
 }
 
 /* A process that ends without an orderly flush. */
 static void restart(struct world *w, struct node *n)
 {
-	store_checkpointer_free(n->checkpointer);
 	rig_reopen(&w->g, &n->store, n->dir);
 	checkpointer_new(w, n);
 	n->applied = store_applied(n->store);
@@ -264,8 +260,7 @@ static void checkpoint(struct world *w, struct node *n)
 {
 	struct err e = {0};
 
-	MUST(w, store_checkpoint(n->checkpointer, random_below(&w->random, 2) ? 1 : 1 << 20, &e),
-	     e);
+	MUST(w, store_checkpoint(n->store, random_below(&w->random, 2) ? 1 : 1 << 20, &e), e);
 }
 
 /* All in step, both flushed; then both must hold the same. */
@@ -393,8 +388,6 @@ static void a_round(struct world *w)
 	if (!w->damaged)
 		compare(w);
 	w->damages += w->damaged;
-	for (int i = 0; i < 2; i++)
-		store_checkpointer_free(w->nodes[i].checkpointer);
 	g->leader = w->nodes[0].store;
 	g->follower = w->nodes[1].store;
 	rig_close(g);

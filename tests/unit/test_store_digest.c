@@ -1,5 +1,5 @@
 /* Digests of tables, and of some of them: what a filtered replica is compared by. */
-#include "agent/store/digest.h"
+#include "agent/store/rows/digest.h"
 
 #include "tests/unit/store_bench.h"
 

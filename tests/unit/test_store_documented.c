@@ -70,7 +70,6 @@ static int tear_down(void **state)
 static void a_wal_that_a_reader_holds_is_synced_before_it_counts(void **state)
 {
 	struct rig *g = *state;
-	struct store_checkpointer *c;
 	struct err e;
 	sqlite3 *reader;
 	char path[200];
@@ -83,9 +82,7 @@ static void a_wal_that_a_reader_holds_is_synced_before_it_counts(void **state)
 			 SQLITE_OK);
 	rig_must(g, "INSERT INTO t VALUES(zeroblob(9000))");
 	assert_int_equal(store_flush(g->leader, 0, &e), 0);
-	assert_int_equal(store_checkpointer_new(&c, g->leader, &e), 0);
-	assert_int_equal(store_checkpoint(c, 1 << 30, &e), 0);
-	store_checkpointer_free(c);
+	assert_int_equal(store_checkpoint(g->leader, 1 << 30, &e), 0);
 	assert_int_equal(store_durable(g->leader), g->log_n);
 	assert_int_equal(store_vfs_unsynced("leader/ns-7.db-wal"), 0);
 	sqlite3_close(reader);

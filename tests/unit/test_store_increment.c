@@ -1,5 +1,5 @@
 /* Ids that number themselves, as other databases spell them. */
-#include "agent/store/increment.h"
+#include "agent/store/sqlite/increment.h"
 #include "tests/unit/store_rig.h"
 
 #include <setjmp.h>

@@ -1,7 +1,7 @@
 /* Parts of the transaction engine, each against an independent reference: frames and overlays
  * against SQLite, the change history and the lock queue against models. */
 #include "agent/store/lock/waits.h"
-#include "agent/store/transaction/overlay.h"
+#include "agent/store/sqlite/overlay.h"
 #include "tests/unit/seed.h"
 #include "tests/unit/store_rig.h"
 

@@ -1,10 +1,10 @@
 /* Catalogs that are updated from a store's journal, and the writer's listing of sqlite_schema,
  * equal ones that are read afresh: after random schema changes in SQLite's and in MySQL's SQL,
  * failures, transactions, lost entries, leader changes, restarts and snapshots. */
-#include "agent/store/define/journal.h"
+#include "agent/store/namespace/journal.h"
 
-#include "agent/store/snapshot.h"
-#include "agent/store/state.h"
+#include "agent/store/namespace/state.h"
+#include "agent/store/snapshot/snapshot.h"
 #include "tests/unit/plan_kit.h"
 #include "tests/unit/store_bench.h"
 #include "tests/unit/store_random.h"

@@ -1,6 +1,7 @@
-/* agent/store/keep.h: what a replica with a table filter does not hold is dropped from its files.
+/* agent/store/snapshot/keep.h: what a replica with a table filter does not hold is dropped from its
+ * files.
  */
-#include "agent/store/keep.h"
+#include "agent/store/snapshot/keep.h"
 #include "agent/stream/filter.h"
 
 #include "tests/unit/store_rig.h"

@@ -1,9 +1,9 @@
 /* Snapshots of open transactions that other threads read, and checkpoints that want them to end. */
+#include "agent/store/transaction/lend.h"
+#include "agent/store/transaction/transact.h"
 #include "agent/store/transaction/transaction.h"
 #include "tests/unit/store_rig.h"
 #include "tests/unit/store_vfs.h"
-#include "agent/store/transaction/lend.h"
-#include "agent/store/transaction/transact.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -166,7 +166,7 @@ static void a_long_first_read_is_left_to_others(void **state)
 	open_rig(&g);
 	reading_init(&r, &g, LONG);
 	assert_int_equal(step(&g, 1, 1, SQL_STEP_FIRST, LONG), ERR_TIMEOUT);
-	assert_true(g.request.lent);
+	assert_true(g.request.too_slow);
 	rig_must(&g, "DELETE FROM t");
 	assert_true(store_transaction_read(g.leader, RIG_NS, &r.request, 0));
 	assert_int_equal(value_of(&r), 3000000);
@@ -297,18 +297,14 @@ struct checkpoints {
 static void *run_checkpoints(void *arg)
 {
 	struct checkpoints *c = arg;
-	struct store_checkpointer *checkpointer;
 	struct err e;
 
-	if (store_checkpointer_new(&checkpointer, c->store, &e))
-		abort();
 	while (!atomic_load(&c->stop)) {
-		int code = store_checkpoint(checkpointer, 1 << 20, &e);
+		int code = store_checkpoint(c->store, 1 << 20, &e);
 		if (code && code != ERR_BUSY)
 			abort();
 		usleep(1000);
 	}
-	store_checkpointer_free(checkpointer);
 	return NULL;
 }
 

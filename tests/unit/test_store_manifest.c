@@ -1,5 +1,5 @@
 /* A snapshot's manifest: believed only when it is whole, and finds any damage in the files. */
-#include "agent/store/manifest.h"
+#include "agent/store/snapshot/manifest.h"
 
 #include "tests/unit/disk_faulty.h"
 

@@ -50,7 +50,6 @@ static void namespaces_that_are_closed_to_make_room_keep_their_rows(void **state
 {
 	char dir[] = "/tmp/test_store_many.XXXXXX";
 	const struct store_options o = {.dir = dir, .group = 1, .vfs = STORE_VFS_NAME};
-	struct store_checkpointer *checkpointer;
 	struct store *s;
 	uint64_t index = 0;
 	struct err e;
@@ -58,7 +57,6 @@ static void namespaces_that_are_closed_to_make_room_keep_their_rows(void **state
 	(void)state;
 	assert_non_null(mkdtemp(dir));
 	assert_int_equal(store_open(&s, &o, &e), 0);
-	assert_int_equal(store_checkpointer_new(&checkpointer, s, &e), 0);
 	for (uint64_t ns = 1; ns <= NAMESPACES; ns++)
 		execute(s, ns, ++index, "CREATE TABLE t(a)");
 	for (int round = 0; round < 3; round++) {
@@ -67,11 +65,10 @@ static void namespaces_that_are_closed_to_make_room_keep_their_rows(void **state
 		assert_true(has_wal(dir, 1));
 		if (round == 1)
 			continue;
-		assert_int_equal(store_checkpoint(checkpointer, 1 << 20, &e), 0);
+		assert_int_equal(store_checkpoint(s, 1 << 20, &e), 0);
 		assert_int_equal(store_durable(s), index);
 		assert_false(has_wal(dir, 1));
 	}
-	store_checkpointer_free(checkpointer);
 	store_free(s);
 	for (uint64_t ns = 1; ns <= NAMESPACES; ns++) {
 		assert_int_equal(rig_look(dir, ns, "SELECT count(*) FROM t"), 3);

@@ -39,12 +39,9 @@ static void checkpoint(void)
 {
 	for (int i = 0; i < 2; i++) {
 		struct store *s = i ? g.leader : g.follower;
-		struct store_checkpointer *c;
 		struct err e;
 		assert_int_equal(store_flush(s, 0, &e), 0);
-		assert_int_equal(store_checkpointer_new(&c, s, &e), 0);
-		assert_int_equal(store_checkpoint(c, 1, &e), 0);
-		store_checkpointer_free(c);
+		assert_int_equal(store_checkpoint(s, 1, &e), 0);
 	}
 }
 

@@ -1,5 +1,5 @@
 /* Readers beside the writer. */
-#include "agent/store/namespace.h"
+#include "agent/store/namespace/namespace.h"
 #include "tests/unit/store_rig.h"
 #include "tests/unit/store_vfs.h"
 
@@ -451,18 +451,14 @@ static void *keep_reading(void *ctx)
 static void *keep_checkpointing(void *ctx)
 {
 	struct shared *h = ctx;
-	struct store_checkpointer *c;
 	struct store_stats stats;
 	struct err e;
 
-	if (store_checkpointer_new(&c, h->b->g.leader, &e))
-		return NULL;
 	while (!h->stop) {
-		if (store_checkpoint(c, 50000, &e))
+		if (store_checkpoint(h->b->g.leader, 50000, &e))
 			h->failures++;
 		store_stats(h->b->g.leader, &stats);
 	}
-	store_checkpointer_free(c);
 	return NULL;
 }
 
@@ -510,7 +506,6 @@ static void with_worker(struct store_options *o)
 static void a_long_wal_is_shortened_after_its_restart(void **state)
 {
 	struct bench *b = *state;
-	struct store_checkpointer *c;
 	char path[4096];
 	struct err e;
 
@@ -521,9 +516,7 @@ static void a_long_wal_is_shortened_after_its_restart(void **state)
 	namespace_path(b->g.leader_dir, RIG_NS, path, sizeof path - sizeof "-wal");
 	strcat(path, "-wal");
 	assert_int_equal(truncate(path, 600 << 20), 0);
-	assert_int_equal(store_checkpointer_new(&c, b->g.leader, &e), 0);
-	assert_int_equal(store_checkpoint(c, 1, &e), 0);
-	store_checkpointer_free(c);
+	assert_int_equal(store_checkpoint(b->g.leader, 1, &e), 0);
 	rig_must(&b->g, "INSERT INTO t VALUES(1)");
 	flush(b);
 	for (int i = 0; i < 6000 && size_of(path) > 512 << 20; i++)

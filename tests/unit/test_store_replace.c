@@ -1,5 +1,5 @@
 /* A store goes on from a snapshot that came from elsewhere. */
-#include "agent/store/snapshot.h"
+#include "agent/store/snapshot/snapshot.h"
 
 #include "tests/unit/store_bench.h"
 
@@ -402,7 +402,6 @@ static void the_first_schema_comes_with_the_snapshot(void **state)
 
 struct onlooker {
 	struct store *store;
-	struct store_checkpointer *checkpointer;
 	atomic_bool stop;
 	atomic_uint reads;
 	uint64_t bad;
@@ -456,7 +455,7 @@ static void *checkpoint(void *arg)
 	struct err e;
 
 	while (!atomic_load(&o->stop)) {
-		o->bad += store_checkpoint(o->checkpointer, 0, &e) != 0;
+		o->bad += store_checkpoint(o->store, 0, &e) != 0;
 		usleep(1000);
 	}
 	return NULL;
@@ -465,9 +464,8 @@ static void *checkpoint(void *arg)
 static void others_use_the_store_while_it_moves(void **state)
 {
 	struct pair *p = *state;
-	struct onlooker o = {.store = p->follower->store,
-			     .checkpointer = p->follower->checkpointer};
-	struct onlooker c = {.store = o.store, .checkpointer = o.checkpointer};
+	struct onlooker o = {.store = p->follower->store};
+	struct onlooker c = {.store = o.store};
 	pthread_t looking, checkpointing;
 	uint64_t applied = 0;
 

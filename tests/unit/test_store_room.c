@@ -1,6 +1,6 @@
 /* A full disk, in each way in which SQLite meets one: it is told as such, and nothing is lost. On a
  * small disk of the test's own. */
-#include "agent/store/sqlite/errors.h"
+#include "agent/store/base/errors.h"
 #include "agent/store/sqlite/vfs.h"
 #include "tests/unit/store_rig.h"
 

@@ -1,6 +1,6 @@
 /* Copies of a store's state beside its writer: each equal to the state at its index, whatever
  * writes and checkpoints happen meanwhile. */
-#include "agent/store/snapshot.h"
+#include "agent/store/snapshot/snapshot.h"
 
 #include "common/prng.h"
 #include "tests/unit/disk_faulty.h"

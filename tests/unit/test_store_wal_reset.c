@@ -5,8 +5,8 @@
  * read it. The tests commit from that method, in a VFS below the agent's. */
 #include "agent/store/sqlite/vfs.h"
 
+#include "agent/store/namespace/state.h"
 #include "agent/store/sqlite/connection.h"
-#include "agent/store/state.h"
 #include "tests/unit/store_rig.h"
 
 #include <setjmp.h>
@@ -131,14 +131,11 @@ static void fill(void (*tune)(struct store_options *o))
 
 static void checkpoint(uint64_t restart_bytes, bool with_hooks)
 {
-	struct store_checkpointer *c;
 	struct err e;
 
-	assert_int_equal(store_checkpointer_new(&c, g.leader, &e), 0);
 	armed = with_hooks;
-	int rc = store_checkpoint(c, restart_bytes, &e);
+	int rc = store_checkpoint(g.leader, restart_bytes, &e);
 	armed = false;
-	store_checkpointer_free(c);
 	assert_int_equal(rc, 0);
 }
 

@@ -231,20 +231,20 @@ static int send(uint64_t client, uint64_t transaction, enum sql_step step, const
 				     .sequence = step == SQL_STEP_COMMIT ? transaction : 0};
 	rig_prepare(&g, texts);
 	last_sql = text;
-	while ((status = rig_execute(&g)) == ERR_BUSY || g.request.lent) {
+	while ((status = rig_execute(&g)) == ERR_BUSY || g.request.too_slow) {
 		if (g.request.needs_flush)
 			assert_int_equal(store_flush(g.leader, 0, &e), 0);
-		if (g.request.lent && !g.request.aside)
+		if (g.request.too_slow && !g.request.aside)
 			break; /* a query, whose result does not matter */
-		if (g.request.lent) {
+		if (g.request.too_slow) {
 			store_aside_run(&g.request, 60000);
 			asides++;
 		}
-		g.request.lent = false;
+		g.request.too_slow = false;
 	}
 	store_aside_leave(&g.request);
 	g.request.aside = NULL;
-	g.request.lent = g.request.large = false;
+	g.request.too_slow = g.request.large = false;
 	if (getenv("DROVER_SHOW"))
 		print_message("%u: %s -> %s\n", (unsigned)client, text ? text : "COMMIT",
 			      status ? g.request.err.text : "ok");

@@ -1,7 +1,7 @@
 /* Walks through a NOCASE index in the order of MySQL's collations. */
-#include "agent/store/functions/collation/collation.h"
+#include "agent/store/functions/collation.h"
 #include "agent/store/functions/functions.h"
-#include "agent/store/sqlite/walk.h"
+#include "agent/store/functions/walk.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

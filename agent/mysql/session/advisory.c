@@ -27,7 +27,7 @@ static void on_answer(void *ctx, int status, struct slice body)
 		while (sql_result_next(&cursor, &r) == 1)
 			all->found = r.kind == SQL_ROWS ? r.rows_n : (uint64_t)r.changes;
 	}
-	atomic_store(&all->errand.answered, true);
+	atomic_store(&all->server_request.answered, true);
 }
 
 void advisory_init(struct advisory *all, struct shared *shared)
@@ -35,8 +35,8 @@ void advisory_init(struct advisory *all, struct shared *shared)
 	*all = (struct advisory){.shared = shared};
 	randombytes_buf(&all->process, sizeof all->process);
 	buf_init(&all->names, NAMES_BYTES_MAX);
-	errand_init(&all->errand, shared->service, NAMES_BYTES_MAX + 1024, REQUEST_MS, on_answer,
-		    all);
+	server_request_init(&all->server_request, shared->service, NAMES_BYTES_MAX + 1024,
+			    REQUEST_MS, on_answer, all);
 }
 
 /* --- the sessions' locks --- */
@@ -175,7 +175,7 @@ static void ask(struct advisory *all, const char *sql, const struct value *value
 	all->asks = true;
 	all->asked_ms = now_ms;
 	all->found = 0;
-	errand_lock(&all->errand, sql, values, 3);
+	server_request_lock(&all->server_request, sql, values, 3);
 }
 
 static void renew(struct advisory *all, uint64_t now_ms)
@@ -257,12 +257,12 @@ void advisory_turn(struct advisory *all, uint64_t now_ms)
 {
 	struct advisory_lock *own = all->first ? own_lock(all) : NULL;
 
-	if (all->takes && atomic_load(&all->errand.answered)) {
+	if (all->takes && atomic_load(&all->server_request.answered)) {
 		all->asks = all->takes = false;
 		if (own && !all->failed && all->found == 1)
 			advisory_got(all, own, all->asked_ms);
 	}
-	if (all->asks && atomic_load(&all->errand.answered)) {
+	if (all->asks && atomic_load(&all->server_request.answered)) {
 		all->asks = false;
 		all->dirty |= all->failed;
 		if (!all->failed)

@@ -14,8 +14,8 @@
  *     anyone else may take them: its clients then know that they have lost them, as when a server
  *     of MySQL's ends. The same happens if a renewal finds fewer rows than there are locks.
  *
- * A node whose sessions have temporary tables (leftovers.h) holds one more lock, by which others
- * see that it lives. No session has that one, and GET_LOCK cannot name it.
+ * A node whose sessions have temporary tables (temporary_cleanup.h) holds one more lock, by which
+ * others see that it lives. No session has that one, and GET_LOCK cannot name it.
  *
  * What is not promised: an order among those who wait, since they ask again and again; the error
  * for deadlocks (they end by the callers' timeouts); and that a process which was halted for longer
@@ -29,7 +29,7 @@
 #ifndef DROVER_AGENT_MYSQL_SESSION_ADVISORY_H
 #define DROVER_AGENT_MYSQL_SESSION_ADVISORY_H
 
-#include "agent/mysql/session/errand.h"
+#include "agent/mysql/session/server_request.h"
 
 #define LOCKS_MAX 1024
 #define LOCKS_RENEW_MS 3000
@@ -61,15 +61,15 @@ struct advisory {
 	struct advisory_lock *first;
 	uint32_t n;
 	uint64_t process, number;
-	uint64_t renewed_ms;  /* when the last renewal began that was successful */
-	uint64_t asked_ms;    /* when the last one began */
-	uint32_t expected;    /* rows that it should find */
-	bool asks;	      /* it is under way, */
-	bool takes;	      /* or the request for the node's own lock, which it has wanted */
-	uint64_t wanted_ms;   /* since then */
-	bool dirty;	      /* there may be rows that nobody here has */
-	uint64_t used_ms;     /* when a lock was last wanted; 0: never */
-	struct errand errand; /* its answer: */
+	uint64_t renewed_ms; /* when the last renewal began that was successful */
+	uint64_t asked_ms;   /* when the last one began */
+	uint32_t expected;   /* rows that it should find */
+	bool asks;	     /* it is under way, */
+	bool takes;	     /* or the request for the node's own lock, which it has wanted */
+	uint64_t wanted_ms;  /* since then */
+	bool dirty;	     /* there may be rows that nobody here has */
+	uint64_t used_ms;    /* when a lock was last wanted; 0: never */
+	struct server_request server_request; /* its answer: */
 	bool failed;
 	uint64_t found;
 	struct buf names;

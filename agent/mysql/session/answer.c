@@ -1,13 +1,13 @@
 #include "agent/mysql/session/answer.h"
 
+#include "agent/mysql/session/blockers.h"
 #include "agent/mysql/session/counts.h"
 #include "agent/mysql/session/explain.h"
 #include "agent/mysql/session/prepared.h"
 #include "agent/mysql/session/procedure.h"
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/submit.h"
-#include "agent/mysql/session/transaction/blockers.h"
-#include "agent/mysql/session/transaction/transaction.h"
+#include "agent/mysql/session/transaction.h"
 #include "agent/planner/dump/dump_rows.h"
 #include "agent/planner/error.h"
 #include "agent/planner/translate/fallback.h"
@@ -315,8 +315,8 @@ void answer_take(struct mysql_session *s)
 	}
 	if (a.status && run->d.falls_back && run->d.notes)
 		warnings_clear(&s->warnings); /* the warning says that it was executed */
-	if (run->purpose == FOR_DETOUR) {
-		detour_answered(s, &a);
+	if (run->purpose == FOR_PREREQUISITE) {
+		prerequisite_answered(s, &a);
 	} else if (a.status == ERR_OUTDATED) {
 		plan_again(s, &a);
 	} else if (needed_call(run, &a)) {

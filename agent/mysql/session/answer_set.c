@@ -2,7 +2,7 @@
 #include "agent/mysql/session/answer.h"
 #include "agent/mysql/session/named.h"
 #include "agent/mysql/session/session.h"
-#include "agent/mysql/session/transaction/transaction.h"
+#include "agent/mysql/session/transaction.h"
 
 #include <string.h>
 #include <strings.h>

@@ -5,8 +5,9 @@
  * process.
  *
  * An outdated one is updated table by table from the store's journal
- * (agent/store/define/journal.h), after an empty query has waited for the entries that the session
- * must see. It is read whole only if the journal lacks a change, or this node may lack some tables.
+ * (agent/store/namespace/journal.h), after an empty query has waited for the entries that the
+ * session must see. It is read whole only if the journal lacks a change, or this node may lack some
+ * tables.
  *
  * Threads: the MySQL server's.
  */

@@ -1,7 +1,7 @@
 /* LOAD DATA LOCAL INFILE: the client sends its file, and its rows become INSERTs of at most
  * BATCH_ROWS rows. Only the client's file is read, never one of this machine.
  *
- * In a transaction, the batches are one unit (transaction/atomic_call.h): a failure undoes all of
+ * In a transaction, the batches are one unit (atomic_call.h): a failure undoes all of
  * them, and nothing that came before.
  *
  * Outside, a transaction of its own would bring limits on size and time, and would not survive a

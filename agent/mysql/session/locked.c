@@ -1,7 +1,7 @@
 #include "agent/mysql/session/locked.h"
 
 #include "agent/mysql/session/session.h"
-#include "agent/mysql/session/transaction/transaction.h"
+#include "agent/mysql/session/transaction.h"
 #include "common/proto/user_shard.h"
 
 #include <inttypes.h>

@@ -1,6 +1,6 @@
 #include "agent/mysql/session/named.h"
 
-#include "agent/mysql/session/planning/planning.h"
+#include "agent/mysql/session/planning.h"
 #include "agent/mysql/session/prepared.h"
 #include "agent/mysql/session/session.h"
 #include "common/mysql/number.h"

@@ -2,11 +2,11 @@
 
 #include "agent/mysql/routine/routine.h"
 #include "agent/mysql/session/answer.h"
-#include "agent/mysql/session/planning/planning.h"
+#include "agent/mysql/session/planning.h"
 #include "agent/mysql/session/plans.h"
 #include "agent/mysql/session/prepared.h"
 #include "agent/mysql/session/session.h"
-#include "agent/mysql/session/transaction/transaction.h"
+#include "agent/mysql/session/transaction.h"
 #include "common/clock.h"
 #include "common/mysql/collation.h"
 
@@ -441,9 +441,9 @@ void procedure_call(struct mysql_session *s, const struct ast *x)
 	if (!d || (confirms && s->variables.defaults.replica))
 		catalogs_read(s);
 	else if (confirms)
-		detour_ask(s, &(struct detour_request){.database = database,
-						       .sql = slice_str("SELECT 1"),
-						       .then = call_again});
+		prerequisite_send(s, &(struct prerequisite_request){.database = database,
+								    .sql = slice_str("SELECT 1"),
+								    .then = call_again});
 	else if (!planning_moves_for(s, d->sql))
 		enter(s, x, d, database);
 }

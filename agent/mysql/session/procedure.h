@@ -5,7 +5,7 @@
  * comes back here. Results that no step wants are the client's; an OK ends them.
  *
  * A procedure has no transaction of its own: each statement is in the session's, as in MySQL. A
- * function is atomic with its caller (transaction/atomic_call.h). The body runs with the caller's
+ * function is atomic with its caller (atomic_call.h). The body runs with the caller's
  * rights.
  *
  * Bounds: PROCEDURE_STEPS_MAX steps, and the session's time limit (max_statement_time) for the

@@ -2,7 +2,7 @@
 
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/submit.h"
-#include "agent/request/sessions.h"
+#include "agent/request/base/sessions.h"
 #include "common/clock.h"
 
 #include <inttypes.h>

@@ -1,19 +1,19 @@
 #include "agent/mysql/session/query.h"
 
 #include "agent/mysql/session/access.h"
+#include "agent/mysql/session/blockers.h"
 #include "agent/mysql/session/counts.h"
 #include "agent/mysql/session/foreign.h"
 #include "agent/mysql/session/load.h"
 #include "agent/mysql/session/named.h"
-#include "agent/mysql/session/planning/planning.h"
+#include "agent/mysql/session/planning.h"
 #include "agent/mysql/session/prepared.h"
 #include "agent/mysql/session/procedure.h"
 #include "agent/mysql/session/processes.h"
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/submit.h"
 #include "agent/mysql/session/time_limit.h"
-#include "agent/mysql/session/transaction/blockers.h"
-#include "agent/mysql/session/transaction/transaction.h"
+#include "agent/mysql/session/transaction.h"
 #include "agent/planner/error.h"
 #include "agent/planner/parse/parse.h"
 #include "common/clock.h"
@@ -224,7 +224,7 @@ void query_fail_err(struct mysql_session *s, const struct err *e)
 	temporary_show(error.text);
 	temporaries_failed(s);
 	if (status == ERR_LOCKED)
-		leftovers_suspect(&s->shared->leftovers, run->database);
+		temporary_cleanup_suspect(&s->shared->cleanup, run->database);
 	unsigned number = error.detail.number;
 	if (number == 1064)
 		place_error(s, &error);

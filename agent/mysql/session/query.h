@@ -4,32 +4,32 @@
  * Every statement ends with a result, query_succeed(), query_fail() or query_refuse(). None of them
  * starts the next statement: they set run.again, and query_go_on() is the only loop.
  *
- * Threads: the one that owns the session; for planning, see planning/planning.h.
+ * Threads: the one that owns the session; for planning, see planning.h.
  */
 #ifndef DROVER_AGENT_MYSQL_SESSION_QUERY_H
 #define DROVER_AGENT_MYSQL_SESSION_QUERY_H
 
 #include "agent/mysql/budget.h"
 #include "agent/mysql/session/calls.h"
-#include "agent/planner/routine/results.h"
-#include "agent/planner/plan.h"
-#include "agent/request/local_api.h"
 #include "agent/mysql/session/query_timing.h"
+#include "agent/planner/plan.h"
+#include "agent/planner/routine/results.h"
+#include "agent/request/base/local_api.h"
 
 #define QUERY_TRIES_MAX 50 /* a statement may need the tables of many databases */
 
 /* The purpose of the current request. */
 enum purpose {
-	FOR_QUERY,    /* a statement of COM_QUERY or COM_STMT_EXECUTE: its result is sent */
-	FOR_SET,      /* its row has the new values of variables */
-	FOR_USE,      /* checks whether the database exists */
-	FOR_CATALOG,  /* the tables' definitions, which the statement's planner waits for */
-	FOR_CALL,     /* an answer that the statement waits for: calls.h */
-	FOR_FIELDS,   /* COM_FIELD_LIST: only the columns */
-	FOR_PREPARED, /* COM_STMT_PREPARE: only the columns */
-	FOR_END,      /* a transaction's COMMIT or ROLLBACK */
-	FOR_DETOUR,   /* a request of the server's own: detour.h */
-	FOR_NOBODY,   /* the ROLLBACK for a client that has disconnected */
+	FOR_QUERY,	  /* a statement of COM_QUERY or COM_STMT_EXECUTE: its result is sent */
+	FOR_SET,	  /* its row has the new values of variables */
+	FOR_USE,	  /* checks whether the database exists */
+	FOR_CATALOG,	  /* the tables' definitions, which the statement's planner waits for */
+	FOR_CALL,	  /* an answer that the statement waits for: calls.h */
+	FOR_FIELDS,	  /* COM_FIELD_LIST: only the columns */
+	FOR_PREPARED,	  /* COM_STMT_PREPARE: only the columns */
+	FOR_END,	  /* a transaction's COMMIT or ROLLBACK */
+	FOR_PREREQUISITE, /* a request of the server's own: prerequisite.h */
+	FOR_NOBODY,	  /* the ROLLBACK for a client that has disconnected */
 };
 
 /* What follows the end of a transaction. */

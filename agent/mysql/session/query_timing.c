@@ -1,10 +1,10 @@
 #include "agent/mysql/session/query_timing.h"
 
-#include "agent/mysql/session/planning/planning.h"
+#include "agent/mysql/session/planning.h"
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/shared.h"
-#include "agent/request/observe/statement_stats.h"
-#include "agent/request/service.h"
+#include "agent/request/base/service.h"
+#include "agent/request/base/statement_stats.h"
 #include "common/clock.h"
 
 static unsigned syntax_of(const struct variables *v)

@@ -1,4 +1,4 @@
-/* Measures a client's statement for the statistics (agent/request/observe/statement_stats.h).
+/* Measures a client's statement for the statistics (agent/request/base/statement_stats.h).
  *
  * Everything until its final response belongs to it: an implicit commit, reading the catalog,
  * the statements of a routine, a file that the client sends.

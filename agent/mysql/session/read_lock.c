@@ -28,7 +28,7 @@ static const char *database_at(const struct read_lock *l, size_t at)
 	return (const char *)l->databases.data + at;
 }
 
-/* The column `a *` locks all tables (agent/store/lock/held.h). */
+/* The column `a *` locks all tables (agent/store/schema/held.h). */
 static struct slice create_table(const struct mysql_session *s, char *sql)
 {
 	snprintf(sql, SQL_BYTES, "CREATE TABLE `%s%06x_" TEMPORARY_LOCK "`(`%016" PRIx64 "`,`a *`)",
@@ -85,10 +85,10 @@ static void lock_next(struct mysql_session *s, const struct sql_answer *a)
 	}
 	const char *database = database_at(l, l->asked);
 	l->asked += strlen(database) + 1;
-	detour_ask(s, &(struct detour_request){.database = database,
-					       .sql = create_table(s, sql),
-					       .locks = true,
-					       .then = lock_next});
+	prerequisite_send(s, &(struct prerequisite_request){.database = database,
+							    .sql = create_table(s, sql),
+							    .locks = true,
+							    .then = lock_next});
 }
 
 /* false: the client has been told why not. */

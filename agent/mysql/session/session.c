@@ -2,15 +2,15 @@
 
 #include "agent/mysql/session/answer.h"
 #include "agent/mysql/session/load.h"
-#include "agent/mysql/session/planning/planning.h"
+#include "agent/mysql/session/planning.h"
 #include "agent/mysql/session/prepared.h"
 #include "agent/mysql/session/procedure.h"
 #include "agent/mysql/session/submit.h"
-#include "agent/mysql/session/transaction/transaction.h"
-#include "agent/request/observe/statement_stats.h"
-#include "agent/request/read/local_stream.h"
-#include "agent/request/service.h"
-#include "agent/request/sessions.h"
+#include "agent/mysql/session/transaction.h"
+#include "agent/request/base/service.h"
+#include "agent/request/base/sessions.h"
+#include "agent/request/base/statement_stats.h"
+#include "agent/request/local_stream.h"
 
 #include <sodium.h>
 #include <stddef.h>
@@ -42,7 +42,7 @@ static void login_done(struct mysql_session *s)
 	read_lock_done(&s->read_lock);
 	read_views_done(s);
 	buf_done(&s->read_log.entries);
-	detour_done(&s->detour);
+	prerequisite_done(&s->prerequisite);
 	atomic_call_done(&s->atomic);
 }
 

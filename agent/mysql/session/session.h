@@ -19,15 +19,15 @@
 #ifndef DROVER_AGENT_MYSQL_SESSION_SESSION_H
 #define DROVER_AGENT_MYSQL_SESSION_SESSION_H
 
+#include "agent/mysql/session/atomic_call.h"
 #include "agent/mysql/session/client.h"
-#include "agent/mysql/session/detour.h"
 #include "agent/mysql/session/locked.h"
+#include "agent/mysql/session/plain_reads.h"
+#include "agent/mysql/session/prerequisite.h"
 #include "agent/mysql/session/query.h"
 #include "agent/mysql/session/read_lock.h"
-#include "agent/mysql/session/result/result_parts.h"
-#include "agent/mysql/session/transaction/atomic_call.h"
-#include "agent/mysql/session/transaction/plain_reads.h"
-#include "agent/mysql/session/transaction/read_views.h"
+#include "agent/mysql/session/read_views.h"
+#include "agent/mysql/session/result_parts.h"
 #include "agent/mysql/session/shared.h"
 #include "agent/mysql/session/temporary.h"
 #include "agent/mysql/warnings.h"
@@ -104,12 +104,12 @@ struct mysql_session {
 	uint64_t transaction_number; /* identity.transaction when it began */
 	struct read_log read_log;
 	bool answered_early; /* its last step was (agent/store/transaction/early.h) */
-	struct err aborted;  /* the statement's error, during a detour */
+	struct err aborted;  /* the statement's error, during a prerequisite */
 	char transaction_database[SQL_NAMESPACE_MAX];
 	char serial_shard[SQL_NAMESPACE_MAX]; /* transaction_check_shard() */
 	uint64_t transaction_client;	      /* of the open transaction */
 	struct read_views read_views;
-	struct detour detour;
+	struct prerequisite prerequisite;
 	struct savepoint *savepoints; /* the newest one; those of this transaction */
 	uint64_t savepoint_ids;
 	struct atomic_call atomic;

@@ -1,7 +1,7 @@
 #include "agent/mysql/session/shared.h"
 
 #include "agent/mysql/session/session.h"
-#include "agent/request/service.h"
+#include "agent/request/base/service.h"
 #include "common/clock.h"
 
 #include <sodium.h>
@@ -39,7 +39,7 @@ void shared_init(struct shared *s, struct service *service, const struct agent_c
 	s->wake_ms = UINT64_MAX;
 	advisory_init(&s->advisory, s);
 	stale_locks_init(&s->stale_locks, service, &s->advisory);
-	leftovers_init(&s->leftovers, s);
+	temporary_cleanup_init(&s->cleanup, s);
 	variables_init(&s->variables);
 	s->variables.hostname = conf->name;
 	describe_node(conf, &s->node);
@@ -51,14 +51,14 @@ void shared_turn(struct shared *s, uint64_t now_ms)
 {
 	advisory_turn(&s->advisory, now_ms);
 	stale_locks_turn(&s->stale_locks, now_ms);
-	leftovers_turn(&s->leftovers, now_ms);
+	temporary_cleanup_turn(&s->cleanup, now_ms);
 }
 
 bool shared_leave(struct shared *s, uint64_t now_ms)
 {
 	advisory_live(&s->advisory, false, now_ms);
 	return !s->advisory.first && !s->advisory.dirty && !s->advisory.asks &&
-	       s->leftovers.step == LEFTOVERS_IDLE && s->leftovers.noted.len == 0;
+	       s->cleanup.step == CLEANUP_IDLE && s->cleanup.noted.len == 0;
 }
 
 const char *shared_database(struct shared *s, size_t i)

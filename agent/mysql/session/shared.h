@@ -7,9 +7,9 @@
 #define DROVER_AGENT_MYSQL_SESSION_SHARED_H
 
 #include "agent/mysql/session/catalogs.h"
-#include "agent/mysql/session/leftovers.h"
-#include "agent/planner/cache.h"
 #include "agent/mysql/session/stale_locks.h"
+#include "agent/mysql/session/temporary_cleanup.h"
+#include "agent/planner/cache.h"
 #include "common/config/conf.h"
 
 /* What all clients have asked, sent and got so far. */
@@ -36,7 +36,7 @@ struct shared {
 	struct plan_cache plans;
 	struct advisory advisory;
 	struct stale_locks stale_locks;
-	struct leftovers leftovers;
+	struct temporary_cleanup cleanup;
 	struct node_variables node;
 	uint64_t opened_tables;	    /* definitions read so far */
 	struct variables variables; /* of SET GLOBAL */

@@ -16,14 +16,14 @@ static void on_answer(void *ctx, int status, struct slice body)
 	buf_clear(&all->answer);
 	if (!status)
 		buf_append(&all->answer, body.p, body.n);
-	atomic_store(&all->errand.answered, true);
+	atomic_store(&all->server_request.answered, true);
 }
 
 void stale_locks_init(struct stale_locks *all, struct service *service,
 		      const struct advisory *advisory)
 {
 	*all = (struct stale_locks){.advisory = advisory};
-	errand_init(&all->errand, service, 1024, REQUEST_MS, on_answer, all);
+	server_request_init(&all->server_request, service, 1024, REQUEST_MS, on_answer, all);
 	buf_init(&all->answer, ANSWER_BYTES_MAX);
 }
 
@@ -89,7 +89,7 @@ static void clear(struct stale_locks *all, struct stale_locks_process *p)
 	struct value params[] = {value_text(slice_str(p->id)), value_text(slice_str(p->number))};
 
 	all->clears = true;
-	errand_lock(&all->errand, "CLUSTER LOCK CLEAR", params, 2);
+	server_request_lock(&all->server_request, "CLUSTER LOCK CLEAR", params, 2);
 	*p = all->seen[--all->n]; /* if that fails, it is found again */
 }
 
@@ -107,7 +107,7 @@ void stale_locks_turn(struct stale_locks *all, uint64_t now_ms)
 	struct stale_locks_process *dead;
 
 	if (all->lists || all->clears) {
-		if (!atomic_load(&all->errand.answered))
+		if (!atomic_load(&all->server_request.answered))
 			return;
 		take_answer(all, now_ms);
 	}
@@ -119,6 +119,6 @@ void stale_locks_turn(struct stale_locks *all, uint64_t now_ms)
 		   now_ms - all->advisory->used_ms < STALE_LOCKS_USED_MS) {
 		all->looked_ms = now_ms;
 		all->lists = true;
-		errand_lock(&all->errand, "CLUSTER LOCK LIST", NULL, 0);
+		server_request_lock(&all->server_request, "CLUSTER LOCK LIST", NULL, 0);
 	}
 }

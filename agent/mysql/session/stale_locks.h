@@ -17,7 +17,7 @@
 #ifndef DROVER_AGENT_MYSQL_SESSION_STALE_LOCKS_H
 #define DROVER_AGENT_MYSQL_SESSION_STALE_LOCKS_H
 
-#include "agent/mysql/session/errand.h"
+#include "agent/mysql/session/server_request.h"
 
 #define STALE_LOCKS_LOOK_MS 5000
 #define STALE_LOCKS_USED_MS 60000 /* so long after the node's last lock it looks */
@@ -32,8 +32,8 @@ struct stale_locks_process {
 
 struct stale_locks {
 	const struct advisory *advisory;
-	struct errand errand;
-	struct buf answer; /* written before errand.answered is set */
+	struct server_request server_request;
+	struct buf answer; /* written before server_request.answered is set */
 	bool lists, clears;
 	uint64_t looked_ms;
 	uint32_t n;

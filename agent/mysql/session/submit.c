@@ -5,8 +5,8 @@
 #include "agent/mysql/session/prepared.h"
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/time_limit.h"
-#include "agent/mysql/session/transaction/transaction.h"
-#include "agent/request/sessions.h"
+#include "agent/mysql/session/transaction.h"
+#include "agent/request/base/sessions.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -93,13 +93,14 @@ static enum sql_level level_of(const struct mysql_session *s)
 
 	if (run->step != SQL_STEP_NONE)
 		return SQL_SESSION;
-	if (run->flags & SQL_PLAIN || (run->purpose == FOR_DETOUR && s->detour.linearizable))
+	if (run->flags & SQL_PLAIN ||
+	    (run->purpose == FOR_PREREQUISITE && s->prerequisite.linearizable))
 		return SQL_LINEARIZABLE;
 	if ((run->purpose == FOR_CATALOG ? run->plans_whole || run->waits_temporary
 					 : run->d.temporary) &&
 	    catalogs_are_filtered(s))
 		return SQL_LINEARIZABLE; /* which a replica forwards */
-	if (run->purpose == FOR_CATALOG || run->purpose == FOR_DETOUR || run->d.temporary)
+	if (run->purpose == FOR_CATALOG || run->purpose == FOR_PREREQUISITE || run->d.temporary)
 		return level == SQL_STALE ? SQL_SESSION : level;
 	return run->d.names_tables || run->d.schema || level == SQL_STALE ? level : SQL_SESSION;
 }

@@ -1,9 +1,9 @@
 #include "agent/mysql/session/temporary.h"
 
 #include "agent/mysql/session/catalogs.h"
-#include "agent/mysql/session/leftovers.h"
 #include "agent/mysql/session/session.h"
-#include "agent/mysql/session/transaction/transaction.h"
+#include "agent/mysql/session/temporary_cleanup.h"
+#include "agent/mysql/session/transaction.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,7 +19,7 @@ void temporaries_leave(struct mysql_session *s)
 	locked_leave(s);
 	read_lock_leave(s);
 	for (const struct temporary_database *d = t->first; d; d = d->next)
-		leftovers_note(&s->shared->leftovers, d->name);
+		temporary_cleanup_note(&s->shared->cleanup, d->name);
 	t->from_n = t->made_n += t->first != NULL;
 	temporaries_done(t);
 }
@@ -225,14 +225,14 @@ bool temporaries_run(struct mysql_session *s)
 		struct temporary_database *in = temporaries_in(t, s->run.database);
 		if (in)
 			in->stale = true;
-		leftovers_note(&s->shared->leftovers, s->run.database);
+		temporary_cleanup_note(&s->shared->cleanup, s->run.database);
 		query_succeed(s, 0, 0);
 		return true;
 	}
 	if (d->temporary != TEMPORARY_MADE)
 		return false;
 	if (!temporaries_note(s) || temporaries_count(t) >= TEMPORARIES_MAX ||
-	    leftovers_tables(&s->shared->leftovers) >= TEMPORARIES_NODE_MAX) {
+	    temporary_cleanup_tables(&s->shared->cleanup) >= TEMPORARIES_NODE_MAX) {
 		query_refuse(s, 1005, "HY000",
 			     "Can't create a temporary table: the limit is %d per session and %d "
 			     "per node",
@@ -282,7 +282,7 @@ void temporaries_drop(struct mysql_session *s, const char *database, struct slic
 	drop_named(&s->temporaries, NULL, sql);
 	if (in)
 		in->stale = true;
-	leftovers_note(&s->shared->leftovers, database);
+	temporary_cleanup_note(&s->shared->cleanup, database);
 }
 
 void temporaries_failed(struct mysql_session *s)

@@ -10,7 +10,7 @@
  *   - CREATE TEMPORARY TABLE is carried out beside the open transaction, which goes on, and no
  *     ROLLBACK undoes it. The rows of its SELECT belong to the transaction.
  *   - DROP only makes the session forget the name, since the open transaction may have rows in the
- *     table. leftovers.h removes what nobody has any more.
+ *     table. temporary_cleanup.h removes what nobody has any more.
  *
  * After each change the session's definitions are read back, like all others (catalog.h). Only the
  * session's own planned statements may use a hidden name (local_request.temporary).

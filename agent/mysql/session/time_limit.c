@@ -2,7 +2,7 @@
 
 #include "agent/mysql/session/prepared.h"
 #include "agent/mysql/session/session.h"
-#include "agent/mysql/session/transaction/transaction.h"
+#include "agent/mysql/session/transaction.h"
 
 #include <ctype.h>
 #include <stdio.h>

@@ -2,7 +2,7 @@
 
 #include "agent/mysql/wire/cursor.h"
 #include "agent/mysql/wire/server_state.h"
-#include "agent/request/sessions.h"
+#include "agent/request/base/sessions.h"
 #include "common/clock.h"
 
 #include <errno.h>

@@ -1,5 +1,5 @@
 /* Threads for sessions whose statement takes long to plan
- * (agent/mysql/session/planning/planning.h), and the lock that lets them use the server's state.
+ * (agent/mysql/session/planning.h), and the lock that lets them use the server's state.
  *
  * A thread is started for a connection, and ends when no other waits. Beyond PLANNERS_MAX threads,
  * connections wait in order of arrival.

@@ -5,8 +5,9 @@
 #include "agent/mysql/wire/cursor.h"
 #include "agent/mysql/wire/login.h"
 #include "agent/mysql/wire/reply.h"
-#include "agent/request/service.h"
-#include "agent/request/sessions.h"
+#include "agent/request/base/service.h"
+#include "agent/request/base/sessions.h"
+#include "agent/request/local_node.h"
 #include "common/clock.h"
 #include "common/strand.h"
 

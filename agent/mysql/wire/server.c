@@ -1,8 +1,8 @@
 #include "agent/mysql/wire/server.h"
 
 #include "agent/mysql/wire/serve.h"
-#include "agent/request/metrics_text.h"
-#include "agent/request/service.h"
+#include "agent/request/base/metrics_text.h"
+#include "agent/request/base/service.h"
 #include "common/clock.h"
 #include "common/listen.h"
 #include "common/thread.h"

@@ -1,7 +1,7 @@
 /* The MySQL server: serves clients of the MySQL protocol on any node (drover-mysql(7)).
  *
  * One thread at a time serves all connections with epoll (turns.h). It reads packets, translates
- * SQL (plan.h) and passes it to the node (agent/request/local_api.h); requests that need the
+ * SQL (plan.h) and passes it to the node (agent/request/base/local_api.h); requests that need the
  * leader are forwarded to it over common/client. Answers arrive on other threads, which only store
  * them and wake this one.
  *

@@ -152,7 +152,7 @@ void define_show(struct emit *m, size_t at, const struct my_column *c)
 
 void define_duplicates(struct emit *m, size_t at, const struct my_key *key, struct slice table)
 {
-	/* The only form of SELECT that a definition may have (agent/store/define/define.h). */
+	/* The only form of SELECT that a definition may have (agent/store/run/define.h). */
 	emit_wrap(m, at,
 		  "SELECT count(my_fail(told)) FROM (SELECT '" CONDITION(
 			  1062, "23000") "Duplicate entry "

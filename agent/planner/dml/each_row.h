@@ -6,7 +6,7 @@
  *
  *   1. The first queues the rows and their new values, in MySQL's order, and changes nothing. It is
  *      a write of the same kind, so that it takes the locks of its queries and triggers.
- *   2. A script runs once for each row (agent/store/mysql/each_row.h). It has the table's rules and
+ *   2. A script runs once for each row (agent/store/run/each_row.h). It has the table's rules and
  *      BEFORE triggers (rules/rules.h), and writes of one row with no conflict policy.
  *
  * That is several times slower than one statement. It needs feature level 3, and is not possible

@@ -1,10 +1,10 @@
 #include "agent/planner/expr/function.h"
 
-#include "agent/planner/temporary.h"
 #include "agent/planner/authorize.h"
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/expr/call/call.h"
 #include "agent/planner/routine/frame.h"
+#include "agent/planner/temporary.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -64,7 +64,7 @@ static bool as_result(struct emit *m, const struct ast *x, struct typed *ret)
 		literal->at = x->at;
 		literal->n = x->n;
 		literal_put(literal, &r->all[i].type, &r->all[i].value, m->memory);
-		m->d->fleeting = true;
+		m->d->uncacheable = true;
 		*ret = become(m, x, literal);
 		return true;
 	}
@@ -151,7 +151,7 @@ static struct typed ask(struct emit *m, const struct ast *x, const struct ast *c
 	struct ast *none = emit_memory(m, sizeof *none);
 	struct my_type returns;
 
-	m->d->fleeting = true;
+	m->d->uncacheable = true;
 	if (none &&
 	    (m->c->session->describes || (m->statement && m->statement->kind == AST_EXPLAIN))) {
 		none->kind = AST_NULL;

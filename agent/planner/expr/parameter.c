@@ -83,7 +83,7 @@ struct typed parameter_resolve(struct emit *m, const struct ast *x)
 	if (lift_is(x) && lift_resolve(m, x, &t))
 		return t;
 	if (is_returned(m)) {
-		m->d->fleeting = true;
+		m->d->uncacheable = true;
 		if (x->number < s->params_n && as_sent(m, &s->params[x->number], &t))
 			return t;
 	}
@@ -125,7 +125,7 @@ struct typed parameter_beside(struct emit *m, struct typed t, struct typed with)
 		m->d->number_params |= plan_param_bit(x->number);
 		/* A FLOAT(8,2) equals the decimal 19.99, but not that double. */
 		bool fixed = with.type.base == MY_FLOAT && with.type.scale < MY_SCALE_NONE;
-		m->d->fleeting |= fixed;
+		m->d->uncacheable |= fixed;
 		if (!p || (params_suits_number(p) && !(fixed && p->type == TYPE_NEWDECIMAL)))
 			return t;
 		if (!as_sent(m, p, &t))
@@ -136,7 +136,7 @@ struct typed parameter_beside(struct emit *m, struct typed t, struct typed with)
 	} else {
 		return t;
 	}
-	m->d->fleeting = true;
+	m->d->uncacheable = true;
 	t.node = x;
 	return t;
 }
@@ -155,7 +155,7 @@ struct typed parameter_operand(struct emit *m, const struct ast *x, struct typed
 	m->d->sum_params |= plan_param_bit(x->number);
 	if (t.param && !is_returned(m) && (!p || params_suits_sum(p)))
 		return VALUE(m, t, "(%+0)", t);
-	m->d->fleeting = true;
+	m->d->uncacheable = true;
 	if (!p || p->value.type != VALUE_TEXT)
 		return t;
 
@@ -187,7 +187,7 @@ struct typed parameter_chosen(struct emit *m, struct typed t, struct typed with)
 	if (!my_type_number(with.type))
 		return t;
 	if (!text.n || number_length(text) != text.n) {
-		m->d->fleeting = true;
+		m->d->uncacheable = true;
 		return t;
 	}
 	t = parameter_operand(m, t.node, t, typed_of(MY_DECIMAL));
@@ -202,7 +202,7 @@ struct typed parameter_compared(struct emit *m, struct typed t, struct typed wit
 
 	if (with.type.base != MY_DATE || emit_is_legacy(m))
 		return parameter_operand(m, t.node, t, with);
-	m->d->fleeting = true;
+	m->d->uncacheable = true;
 	time.type.scale = 6;
 	return text.n && memchr(text.p, ':', text.n)
 		       ? typed_with(time, clock_as(m, VALUE(m, t, "my_dated(%)", t), time.type))

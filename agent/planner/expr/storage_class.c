@@ -22,7 +22,7 @@ static bool is_param_with_zero(struct emit *m, const struct ast *x)
 	m->d->zero_free_params |= plan_param_bit(x->number);
 	if (x->number >= s->params_n || !params_is_text_with_zero(&s->params[x->number]))
 		return false;
-	m->d->fleeting = true;
+	m->d->uncacheable = true;
 	return true;
 }
 

@@ -52,7 +52,7 @@ struct typed variable_resolve(struct emit *m, const struct ast *x)
 
 	if (x->kind == AST_VARIABLE && assigned_read(m, x, &t))
 		return t;
-	m->d->fleeting = true;
+	m->d->uncacheable = true;
 	if (exact_variable(m, x, &t))
 		return t;
 	buf_init(&name, 256);

@@ -202,7 +202,7 @@ void assigned_end(struct emit *m)
 	}
 	emit_end_statement(m);
 	d->assigned_n = m->assigned_n;
-	d->fleeting = true;
+	d->uncacheable = true;
 }
 
 /* Reads the variable, or assigns `value`. */

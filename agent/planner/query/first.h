@@ -3,7 +3,7 @@
  *
  * The statement sorts by the collation as ever, but only the rows that come in question. Its WHERE
  * moves into a subquery, which tries it on one row after the other, in the order of a walk
- * (agent/store/sqlite/walk.h), until it has enough:
+ * (agent/store/functions/walk.h), until it has enough:
  *
  *     WHERE t.rowid IN (SELECT … FROM ` walk`(…) CROSS JOIN t ON … WHERE … LIMIT n)
  *

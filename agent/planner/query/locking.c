@@ -1,7 +1,7 @@
 #include "agent/planner/query/locking.h"
 
-#include "agent/planner/query/select.h"
 #include "agent/planner/expr/call/argument.h"
+#include "agent/planner/query/select.h"
 
 const char *locking_note(struct emit *m, const struct ast *x)
 {
@@ -9,7 +9,7 @@ const char *locking_note(struct emit *m, const struct ast *x)
 	struct plan *d = m->d;
 	int64_t s = 0;
 
-	if (lock && m->row) /* a trigger: agent/store/transaction/footprint.h */
+	if (lock && m->row) /* a trigger: agent/store/footprint/footprint.h */
 		return lock->word == W_SHARE ? "/*LOCK IN SHARE MODE;*/" : "/*FOR UPDATE;*/";
 	if (!lock || (whole && whole->kind == AST_CREATE_VIEW))
 		return "";

@@ -6,7 +6,7 @@
  *
  *     a >= from AND a < to OR a IN (SELECT value FROM ` walk`(…))
  *
- * The span has the texts of ASCII; the walk (agent/store/sqlite/walk.h) finds those that stand
+ * The span has the texts of ASCII; the walk (agent/store/functions/walk.h) finds those that stand
  * elsewhere in the key, as "Émile" does behind "zoe". SQLite lists all of these as soon as it needs
  * one, so the condition is left out where another key is likely to find fewer rows.
  */

@@ -99,7 +99,7 @@ void rules_put_settings(struct emit *m)
 		snprintf(number, sizeof number, "%u", s->connection);
 		add(&pairs, "user", slice_str(s->user));
 		add(&pairs, "user connection", slice_str(number));
-		m->d->fleeting = true;
+		m->d->uncacheable = true;
 	}
 
 	for (uint32_t i = 0; i < m->assigned_n; i++) {

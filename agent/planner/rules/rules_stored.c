@@ -72,7 +72,7 @@ void rules_put_uncorrected(struct emit *m, const struct my_table *t)
 }
 
 /* Rules see values as they will be stored; the store converts the row itself only afterwards
- * (agent/store/define/conform.h). */
+ * (agent/store/schema/conform.h). */
 static void conform(struct program *p)
 {
 	const struct my_table *t = p->row.table;

@@ -189,7 +189,7 @@ static void put_triggers(struct emit *m, const struct catalog *c)
 	const char *between = " UNION ALL VALUES(";
 	const struct catalog *shard;
 
-	m->d->fleeting = true;
+	m->d->uncacheable = true;
 	emit_put(
 		m,
 		"(SELECT name,tbl_name,sql,rowid AS rowid FROM sqlite_schema WHERE type='trigger'");
@@ -427,7 +427,7 @@ bool plan_schema_table(struct emit *m, struct slice name, struct slice alias,
 	m->d->tables.any = true;
 	if (!r.source)
 		return false;
-	m->d->fleeting = true;
+	m->d->uncacheable = true;
 	r.scope = *ret_table = schema_scope(m, r.source, alias);
 	if (!r.scope)
 		return true;

@@ -230,7 +230,7 @@ void schema_privileges(struct schema_rows *r)
 
 	uint32_t denied = plan_denied(r->m->c->session, "*");
 
-	r->m->d->fleeting = true;
+	r->m->d->uncacheable = true;
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
 		uint32_t named = privileges_named(names[i]);
 		if (denied & (named ? named : PRIVILEGE_SELECT))

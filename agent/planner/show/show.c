@@ -275,7 +275,7 @@ void plan_show(struct emit *m, const struct ast *x)
 	if (x->word == W_CREATE) {
 		show_create(m, x);
 	} else if (x->word == W_GRANTS) {
-		m->d->fleeting = true;
+		m->d->uncacheable = true;
 		emit_uncovered(m); /* it is one of drover's own statements */
 	} else if (x->word == W_TABLES) {
 		show_tables(m, x);

@@ -1,10 +1,10 @@
 #include "agent/planner/translate/fallback.h"
 
 #include "agent/planner/error.h"
-#include "agent/planner/translate/rewrite.h"
 #include "agent/planner/expr/call/call.h"
 #include "agent/planner/parse/parse.h"
 #include "agent/planner/temporary.h"
+#include "agent/planner/translate/rewrite.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -198,7 +198,7 @@ static int keep_refusal(struct plan *d, const struct err *error, struct err *e)
 		return err_set(e, ERR_NOMEM, "no memory for the statement");
 	*refusal = *error;
 	d->refusal = refusal;
-	d->fleeting = true;
+	d->uncacheable = true;
 	return warn(d, error, true, e);
 }
 
@@ -260,7 +260,7 @@ static int translate(struct plan *d, struct lexer *l, const struct plan_context 
 			       "with DROP INDEX ... ON table");
 	} else if (changed) {
 		rc = r.is_mysql ? plan_again(d, &r, c, e) : copy(d, &r, c, e);
-		d->fleeting |= r.is_mysql;
+		d->uncacheable |= r.is_mysql;
 		d->falls_back |= r.is_mysql;
 	}
 	if (rc == 1)
@@ -274,14 +274,14 @@ static int translate_uncovered(struct plan *d, struct lexer *l, const struct pla
 			       struct err *e)
 {
 	const struct variables *v = c->session->variables;
-	bool fleeting = d->fleeting;
+	bool uncacheable = d->uncacheable;
 	struct err cause = *e;
 
 	cause.code = ERR_REFUSED;
 	if (!cause.detail.number)
 		condition_set(&cause, 1064, "42000");
 	int rc = translate(d, l, c, e);
-	d->fleeting |= fleeting;
+	d->uncacheable |= uncacheable;
 	if (rc != 1 || !d->falls_back || v->modes & MODE_SQLITE)
 		return rc;
 	/* In a routine it is a note, so that it starts no handler for SQLWARNING. */

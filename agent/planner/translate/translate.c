@@ -113,7 +113,7 @@ static void put_variable(struct copy *t)
 {
 	struct value v;
 
-	t->d->fleeting = true;
+	t->d->uncacheable = true;
 	if (variables_get(t->c->variables, t->tok.text, &v))
 		put_value(t, v);
 	else if (fail(t, ERR_NOT_FOUND, "Unknown system variable", t->tok.text) == ERR_NOT_FOUND)
@@ -248,7 +248,7 @@ static bool put_call(struct copy *t)
 		return true;
 	}
 	if (lexeme_is_symbol(&first, ")") && session_value(t, &v)) {
-		t->d->fleeting = true;
+		t->d->uncacheable = true;
 		put_value(t, v);
 		take(t);
 		take(t);

@@ -1,10 +1,8 @@
 #include "agent/request/offline/backlog.h"
 
 #include "agent/base/fatal.h"
-#include "agent/request/answer.h"
+#include "agent/request/base/service.h"
 #include "agent/request/offline/conflict_requests.h"
-#include "agent/request/service.h"
-#include "agent/store/define/planned.h"
 #include "agent/store/merge/branch.h"
 #include "common/clock.h"
 #include "common/log.h"
@@ -202,7 +200,7 @@ static void pass(struct job *job)
 	job->request.status = 0;
 	job->request.results_n = 0;
 	buf_clear(&job->request.results);
-	service_route(job);
+	service_hooks.route(job);
 }
 
 /* NULL, or why no write of this job can be queued. */

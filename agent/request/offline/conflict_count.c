@@ -1,7 +1,7 @@
 #include "agent/request/offline/conflict_count.h"
 
-#include "agent/request/local_api.h"
-#include "agent/request/service.h"
+#include "agent/request/base/local_api.h"
+#include "agent/request/base/service.h"
 #include "agent/stream/own_filters.h"
 #include "common/proto/merge.h"
 

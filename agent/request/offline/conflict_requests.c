@@ -1,9 +1,8 @@
 #include "agent/request/offline/conflict_requests.h"
 
-#include "agent/request/answer.h"
-#include "agent/request/local_api.h"
+#include "agent/request/base/local_api.h"
+#include "agent/request/base/service.h"
 #include "agent/request/offline/offline.h"
-#include "agent/request/service.h"
 #include "agent/sql/conflict_statement.h"
 #include "agent/store/merge/merge.h"
 #include "agent/stream/own_filters.h"
@@ -128,7 +127,7 @@ bool conflict_requests_begin(struct job *job, const struct sql_statement *s)
 		return true;
 	}
 	job->request.privileges_of = privileges_of;
-	service_route(job);
+	service_hooks.route(job);
 	return true;
 }
 

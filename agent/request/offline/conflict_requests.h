@@ -11,7 +11,7 @@
 #ifndef DROVER_AGENT_REQUEST_OFFLINE_CONFLICT_REQUESTS_H
 #define DROVER_AGENT_REQUEST_OFFLINE_CONFLICT_REQUESTS_H
 
-#include "agent/request/system.h"
+#include "agent/request/base/service.h"
 #include "agent/shard/job.h"
 
 /* Call it for a request of one statement. true: it is such a request, and the job was taken. */

@@ -1,12 +1,10 @@
 #include "agent/request/offline/offline.h"
 
-#include "agent/request/answer.h"
-#include "agent/request/forward.h"
-#include "agent/request/local_api.h"
-#include "agent/request/metrics_text.h"
+#include "agent/request/base/local_api.h"
+#include "agent/request/base/metrics_text.h"
+#include "agent/request/base/service.h"
 #include "agent/request/offline/backlog.h"
 #include "agent/request/offline/conflict_count.h"
-#include "agent/request/service.h"
 #include "common/clock.h"
 #include "common/mark.h"
 #include "common/proto/fs.h"
@@ -263,7 +261,7 @@ static void look_at_cluster(struct offline *o)
 		any_cut_off |= reach == REACH_CUT_OFF;
 	}
 	if (any_cut_off)
-		forward_recall(svc, is_stranded);
+		service_hooks.recall(svc, is_stranded);
 }
 
 static void accept_job(struct offline *o, struct job *job)
@@ -306,7 +304,7 @@ static void end_backlog(struct offline *o, struct backlog **at)
 	pthread_mutex_unlock(&o->lock);
 	for (struct job *job; (job = job_list_take(&b->waiting));) {
 		job->request.status = 0;
-		service_route(job);
+		service_hooks.route(job);
 	}
 	backlog_free(b);
 }

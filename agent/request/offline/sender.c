@@ -1,6 +1,6 @@
 #include "agent/request/offline/sender.h"
 
-#include "agent/request/service.h"
+#include "agent/request/base/service.h"
 #include "agent/store/merge/merge.h"
 #include "agent/store/merge/queued.h"
 #include "common/clock.h"

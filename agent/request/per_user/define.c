@@ -1,6 +1,6 @@
 #include "agent/request/per_user/define.h"
 
-#include "agent/request/answer.h"
+#include "agent/request/base/service.h"
 #include "agent/request/per_user/reconcile.h"
 #include "common/clock.h"
 
@@ -23,7 +23,7 @@ static void define_free(struct define *d)
 
 static void fail(struct define *d, const struct err *e)
 {
-	job_fail_finally_err(d->job, e);
+	service_hooks.fail_finally(d->job, e);
 	define_free(d);
 }
 
@@ -46,7 +46,7 @@ static void followed(void *ctx, const struct reconciled *result)
 		fail(d, &e);
 		return;
 	}
-	job_reply_encoded(d->job, buf_slice(&d->answer));
+	job_reply(d->job, buf_slice(&d->answer));
 	define_free(d);
 }
 
@@ -65,7 +65,7 @@ static void executed(void *ctx, int status, struct slice body)
 	} else if (a.status == ERR_OUTDATED && !(d->job->sql.flags & SQL_SCHEMA)) {
 		reconcile(d, execute); /* until the deadline */
 	} else if (a.status) {
-		job_reply_encoded(d->job, body);
+		job_reply(d->job, body);
 		define_free(d);
 	} else {
 		buf_append(&d->answer, body.p, body.n);

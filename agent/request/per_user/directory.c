@@ -1,6 +1,6 @@
 #include "agent/request/per_user/directory.h"
 
-#include "agent/request/service.h"
+#include "agent/request/base/service.h"
 #include "agent/sql/own_names.h"
 #include "agent/sql/placement.h"
 

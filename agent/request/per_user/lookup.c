@@ -1,6 +1,6 @@
 #include "agent/request/per_user/lookup.h"
 
-#include "agent/request/service.h"
+#include "agent/request/base/service.h"
 #include "common/clock.h"
 
 void lookup_init(struct lookup *l, struct service *svc, uint64_t deadline_ms)

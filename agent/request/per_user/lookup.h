@@ -5,7 +5,7 @@
 #ifndef DROVER_AGENT_REQUEST_PER_USER_LOOKUP_H
 #define DROVER_AGENT_REQUEST_PER_USER_LOOKUP_H
 
-#include "agent/request/local_api.h"
+#include "agent/request/base/local_api.h"
 
 struct lookup {
 	struct service *service;

@@ -1,6 +1,6 @@
 #include "agent/request/per_user/reconcile.h"
 
-#include "agent/request/service.h"
+#include "agent/request/base/service.h"
 #include "agent/request/per_user/lookup.h"
 #include "common/clock.h"
 #include "common/log.h"

@@ -14,7 +14,7 @@
 #ifndef DROVER_AGENT_REQUEST_PER_USER_RECONCILE_H
 #define DROVER_AGENT_REQUEST_PER_USER_RECONCILE_H
 
-#include "agent/request/local_api.h"
+#include "agent/request/base/local_api.h"
 
 struct reconciled {
 	struct err err;	       /* code 0: none */

@@ -1,10 +1,9 @@
 #include "agent/request/per_user/route.h"
 
-#include "agent/request/answer.h"
+#include "agent/request/base/service.h"
 #include "agent/request/per_user/define.h"
 #include "agent/request/per_user/reconcile.h"
 #include "agent/request/per_user/tables.h"
-#include "agent/request/service.h"
 #include "agent/sql/names.h"
 #include "agent/sql/own_names.h"
 #include "agent/sql/placement.h"
@@ -59,7 +58,7 @@ static struct job *route_free(struct route *r)
 
 static void refuse(struct route *r, const struct err *e)
 {
-	job_fail_finally_err(route_free(r), e);
+	service_hooks.fail_finally(route_free(r), e);
 }
 
 /* Does one of the request's texts pass the test? */
@@ -529,7 +528,7 @@ static void send_on(struct route *r)
 	if (defines)
 		user_shards_define(route_free(r), &row, creates);
 	else
-		service_route(route_free(r));
+		service_hooks.route(route_free(r));
 }
 
 static void advance(struct route *r)
@@ -593,7 +592,7 @@ void per_user_route(struct job *job)
 	    per_user_admit(job, &row))
 		begin(job, false);
 	else
-		service_route_to(job, &row);
+		service_hooks.route_to(job, &row);
 }
 
 bool per_user_retry(struct job *job)

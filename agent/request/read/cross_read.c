@@ -1,9 +1,8 @@
 #include "agent/request/read/cross_read.h"
 
-#include "agent/request/answer.h"
-#include "agent/request/local_api.h"
+#include "agent/request/base/local_api.h"
+#include "agent/request/base/service.h"
 #include "agent/request/read/result_stream.h"
-#include "agent/request/service.h"
 #include "agent/store/transaction/attached.h"
 #include "agent/store/transaction/frozen.h"
 #include "agent/stream/own_filters.h"
@@ -70,7 +69,7 @@ bool cross_read_admit(struct job *job)
 	job->alone = true;
 	int rc = resolve(job, &a, &e);
 	if (rc == ERR_NOT_FOUND && !job->resolved)
-		service_resolve(job, service_route);
+		service_resolve(job, service_hooks.route);
 	else if (rc)
 		job_fail_err(job, &e);
 	else if (!are_stored_here(job, &a))

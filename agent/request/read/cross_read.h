@@ -15,7 +15,7 @@
 #define DROVER_AGENT_REQUEST_READ_CROSS_READ_H
 
 #include "agent/shard/job.h"
-#include "agent/store/reader.h"
+#include "agent/store/run/reader.h"
 
 /* Call when job->group is known. true: route it as any read. false: the job has been taken. */
 bool cross_read_admit(struct job *job);

@@ -1,9 +1,8 @@
 #include "agent/request/read/result_stream.h"
 
-#include "agent/request/answer.h"
-#include "agent/request/local_api.h"
-#include "agent/request/pool.h"
-#include "agent/request/service.h"
+#include "agent/request/base/local_api.h"
+#include "agent/request/base/service.h"
+#include "agent/request/read/pool.h"
 #include "common/clock.h"
 #include "common/cond.h"
 

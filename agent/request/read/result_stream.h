@@ -1,8 +1,9 @@
 /* Streams a large result to the requester of a read with SQL_STREAM (common/proto/sql.h).
  *
- * The worker that runs the query sends each part (agent/store/parts.h) as an answer, computes the
- * next one, and waits until that is fetched. So a stream needs memory for two parts, and advances
- * at its reader's pace. The job's ordinary answer, a success or an error, is the last one fetched.
+ * The worker that runs the query sends each part (agent/store/run/parts.h) as an answer, computes
+ * the next one, and waits until that is fetched. So a stream needs memory for two parts, and
+ * advances at its reader's pace. The job's ordinary answer, a success or an error, is the last one
+ * fetched.
  *
  * A waiting worker no longer counts as one of the pool (pool_stream_begins), but it holds a read
  * transaction, which keeps SQLite's WAL from restarting. It gives up when the requester cancels or
@@ -19,7 +20,7 @@
 #define DROVER_AGENT_REQUEST_READ_RESULT_STREAM_H
 
 #include "agent/shard/job.h"
-#include "agent/store/parts.h"
+#include "agent/store/run/parts.h"
 
 #include <pthread.h>
 

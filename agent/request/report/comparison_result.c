@@ -1,7 +1,7 @@
 #include "agent/request/report/comparison_result.h"
 
-#include "agent/request/metrics_text.h"
-#include "agent/request/service.h"
+#include "agent/request/base/metrics_text.h"
+#include "agent/request/base/service.h"
 #include "common/log.h"
 
 #include <stdlib.h>
@@ -48,22 +48,14 @@ void comparison_result_put(struct service *svc, json_t *take_result)
 {
 	static const struct job_ports ports = {
 		.reply_sql = put_executed, .fail = put_failed, .fail_not_leader = job_free};
-	const struct sql_request head = {.mode = SQL_WRITE, .level = SQL_LINEARIZABLE};
 	char *text = json_dumps(take_result, JSON_COMPACT);
 	struct job *job =
 		text ? job_new(&ports, svc, NULL, JOB_SQL, svc->conf->request_ms, 4096) : NULL;
 
 	if (job) {
 		struct value v = value_text(slice_str(text));
-		struct sql_writer w;
-		sql_request_begin(&w, &job->own, &head, 1);
-		sql_request_add(&w, slice_str(PUT), &v, 1);
-		job->group = META_GROUP;
-		job->ns = META_NS;
-		if (buf_ok(&job->own) && sql_request_decode(buf_slice(&job->own), &job->sql))
-			shard_submit(svc->shards->of[META_GROUP], job);
-		else
-			job_fail(job, ERR_NOMEM, "out of memory");
+		job_add(job, PUT, &v);
+		service_write_meta(job, 0);
 	}
 	free(text);
 	json_decref(take_result);

@@ -1,8 +1,8 @@
 #include "agent/request/report/health.h"
 
+#include "agent/request/base/neighbours.h"
+#include "agent/request/base/service.h"
 #include "agent/request/report/lag.h"
-#include "agent/request/neighbours.h"
-#include "agent/request/service.h"
 
 #include <stdlib.h>
 

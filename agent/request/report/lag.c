@@ -1,6 +1,6 @@
 #include "agent/request/report/lag.h"
 
-#include "agent/request/service.h"
+#include "agent/request/base/service.h"
 
 /* The time of an election does not count as silence. */
 #define SILENT_MS 1000u

@@ -1,6 +1,6 @@
 #include "agent/request/report/replication.h"
 
-#include "agent/request/service.h"
+#include "agent/request/base/service.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,8 +1,7 @@
 #include "agent/request/report/slow.h"
 
-#include "agent/request/answer.h"
-#include "agent/request/service.h"
-#include "agent/request/sessions.h"
+#include "agent/request/base/service.h"
+#include "agent/request/base/sessions.h"
 #include "common/log.h"
 
 #define TOLD_MS 100 /* minimum time between two lines */

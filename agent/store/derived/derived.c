@@ -1,17 +1,16 @@
 #include "agent/store/derived/derived.h"
 
-#include "agent/store/define/text.h"
-#include "agent/store/derived/duplicates.h"
 #include "agent/store/derived/libraries.h"
 #include "agent/store/derived/rebuild.h"
-#include "agent/store/derived/suspend.h"
+#include "agent/store/schema/suspend.h"
+#include "agent/store/schema/suspended_keys.h"
+#include "agent/store/schema/text.h"
 #include "agent/store/sqlite/classify.h"
 #include "agent/store/sqlite/own_sql.h"
-#include "agent/store/state.h"
 #include "common/clock.h"
 #include "common/log.h"
-#include "common/sqlite/sql_derived.h"
 #include "common/sql_object.h"
+#include "common/sqlite/sql_derived.h"
 
 #include <float.h>
 #include <pthread.h>
@@ -344,21 +343,4 @@ int derived_report(struct connection *c, uint64_t namespace, char *ret_name, str
 	rebuild_done(&r);
 	c->internal = internal;
 	return code;
-}
-
-bool derived_find_suspended(struct store *s, uint64_t *ret_namespace, char *ret_name)
-{
-	bool found = false;
-
-	pthread_mutex_lock(&s->lock);
-	for (size_t i = 0; i < s->namespaces_n && !found; i++) {
-		const struct namespace *ns = s->namespaces[i];
-		found = ns->has_file && ns->suspended[0];
-		if (!found)
-			continue;
-		*ret_namespace = ns->id;
-		strcpy(ret_name, ns->suspended);
-	}
-	pthread_mutex_unlock(&s->lock);
-	return found;
 }

@@ -64,8 +64,4 @@ int derived_after_text(struct connection *c, struct slice text, struct err *e);
  * is none. */
 int derived_report(struct connection *c, uint64_t namespace, char *ret_name, struct err *e);
 
-struct store;
-/* Any thread. Finds the first namespace for which that has given a name. */
-bool derived_find_suspended(struct store *s, uint64_t *ret_namespace, char *ret_name);
-
 #endif

@@ -1,6 +1,6 @@
 /* A fingerprint of the libraries that SQL functions get their results from: the math library, PCRE2
  * and zlib. Files record it (derived.h). Members announce it, so that definitions which every node
- * evaluates itself can be rejected where the nodes would not agree (agent/store/define/portable.h).
+ * evaluates itself can be rejected where the nodes would not agree (agent/store/run/portable.h).
  *
  * The math library is sampled rather than asked for its version: one version picks different code
  * on different processors.

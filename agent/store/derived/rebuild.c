@@ -1,7 +1,7 @@
 #include "agent/store/derived/rebuild.h"
 
-#include "agent/store/define/text.h"
-#include "agent/store/derived/suspend.h"
+#include "agent/store/schema/suspend.h"
+#include "agent/store/schema/text.h"
 #include "agent/store/sqlite/own_sql.h"
 #include "common/proto/record.h"
 #include "common/sqlite/sql_derived.h"
@@ -56,7 +56,7 @@ static void object_done(struct rebuild_object *o)
 
 static int add_if_derived(struct rebuild *r, sqlite3_stmt *row, struct err *e)
 {
-	struct slice sql = connection_column(row, 2).s;
+	struct slice sql = value_of_column(row, 2).s;
 	struct rebuild_object o = {.name = own_sql_text(row, 0),
 				   .table = own_sql_text(row, 1),
 				   .is_table = sqlite3_column_int(row, 3),
@@ -261,7 +261,7 @@ static int hash_stored(struct connection *c, const char *table, uint64_t *ret_ha
 	*ret_hash = columns != NULL;
 	while (stmt && (code = own_sql_step(c, stmt, e)) == 1) {
 		for (int i = 0; i < sqlite3_column_count(stmt); i++) {
-			struct value v = connection_column(stmt, i);
+			struct value v = value_of_column(stmt, i);
 			struct slice bytes = v.type == VALUE_NULL   ? slice_str("")
 					     : v.type == VALUE_INT  ? slice_of(&v.i, sizeof v.i)
 					     : v.type == VALUE_REAL ? slice_of(&v.r, sizeof v.r)

@@ -1,6 +1,6 @@
 #include "agent/store/fs/fsdb.h"
 
-#include "agent/store/fs/format.h"
+#include "agent/store/schema/fs_format.h"
 
 #include <stdlib.h>
 

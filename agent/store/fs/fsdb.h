@@ -184,7 +184,7 @@ static inline struct slice fsdb_blob(sqlite3_stmt *stmt, int at)
 {
 	const void *p = sqlite3_column_blob(stmt, at);
 
-	return connection_bytes(p, sqlite3_column_bytes(stmt, at));
+	return bytes_of_sqlite(p, sqlite3_column_bytes(stmt, at));
 }
 
 #endif

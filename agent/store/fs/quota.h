@@ -21,8 +21,8 @@
 #ifndef DROVER_AGENT_STORE_FS_QUOTA_H
 #define DROVER_AGENT_STORE_FS_QUOTA_H
 
-#include "agent/store/capture.h"
 #include "agent/store/fs/fsdb.h"
+#include "agent/store/rows/capture.h"
 
 typedef int quota_verb(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply);
 

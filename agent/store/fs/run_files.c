@@ -1,19 +1,20 @@
 #include "agent/store/fs/run_files.h"
 
-#include "agent/store/execute.h"
 #include "agent/store/fs/attribute.h"
 #include "agent/store/fs/body.h"
 #include "agent/store/fs/chunk_row.h"
 #include "agent/store/fs/compaction.h"
-#include "agent/store/fs/format.h"
 #include "agent/store/fs/info.h"
 #include "agent/store/fs/lock.h"
 #include "agent/store/fs/quota.h"
 #include "agent/store/fs/session.h"
 #include "agent/store/fs/tree.h"
+#include "agent/store/run/attempt.h"
+#include "agent/store/run/retry.h"
+#include "agent/store/schema/fs_format.h"
 #include "agent/store/sqlite/needs.h"
-#include "common/proto/privileges.h"
 #include "common/clock.h"
+#include "common/proto/privileges.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -255,6 +256,7 @@ static int run_ops(struct run *run, struct slice ops, const struct survey *s, st
 
 	if (!c->fsdb && !(c->fsdb = calloc(1, sizeof *c->fsdb)))
 		return err_set(e, ERR_NOMEM, "no memory for file operations");
+	c->free_fsdb = fsdb_free;
 	struct fsdb_work w = {.c = c, .db = c->fsdb, .e = e, .data = &data};
 	w.reader = run->r->sql->denied & FILES_WRITING;
 	w.write_session = s->session;
@@ -322,10 +324,10 @@ int files_run(struct run *run, const struct sql_statement *q, struct err *e)
 	if (!code)
 		put_result(run, buf_slice(&replies));
 	buf_done(&replies);
-	if (!code && s.writes && run->r->results.len > EXECUTE_ANSWER_MAX)
+	if (!code && s.writes && run->r->results.len > RETRY_BYTES_MAX)
 		code = err_set(e, ERR_LIMIT,
 			       "the replies to file operations that write must fit in %u bytes; "
 			       "send reads in separate requests",
-			       EXECUTE_ANSWER_MAX);
+			       RETRY_BYTES_MAX);
 	return code;
 }

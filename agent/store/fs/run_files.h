@@ -12,7 +12,7 @@
 #ifndef DROVER_AGENT_STORE_FS_RUN_FILES_H
 #define DROVER_AGENT_STORE_FS_RUN_FILES_H
 
-#include "agent/store/run.h"
+#include "agent/store/run/run.h"
 
 /* Whether the statement is FS_STATEMENT. */
 bool files_is(struct slice text);

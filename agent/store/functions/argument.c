@@ -1,6 +1,6 @@
 #include "agent/store/functions/argument.h"
 
-#include "agent/store/sqlite/errors.h"
+#include "agent/store/base/errors.h"
 #include "common/allowance.h"
 #include "common/mysql/condition.h"
 #include <malloc.h>

@@ -1,7 +1,7 @@
 #include "agent/store/functions/functions.h"
 
 #include "agent/store/functions/argument.h"
-#include "agent/store/sqlite/sizes.h"
+#include "agent/store/functions/sizes.h"
 #include "common/mysql/text.h"
 
 #include <ctype.h>

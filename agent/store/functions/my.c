@@ -1,12 +1,12 @@
 /* Registers the functions of MySQL, and the order of its texts: functions.h. */
-#include "agent/store/functions/aggregate/aggregate.h"
-#include "agent/store/functions/collation/collation.h"
-#include "agent/store/functions/json/json.h"
+#include "agent/store/functions/aggregate.h"
+#include "agent/store/functions/collation.h"
+#include "agent/store/functions/json.h"
 #include "agent/store/functions/local.h"
 #include "agent/store/functions/many.h"
+#include "agent/store/functions/optimizations.h"
 #include "agent/store/functions/queue.h"
 #include "agent/store/functions/warned.h"
-#include "agent/store/sqlite/optimizations.h"
 #include "common/mysql/sqlite_collations.h"
 
 int functions_register_my(sqlite3 *db, struct err *e)

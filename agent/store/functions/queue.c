@@ -1,9 +1,9 @@
 #include "agent/store/functions/queue.h"
 
+#include "agent/store/base/values.h"
 #include "agent/store/functions/argument.h"
 #include "agent/store/functions/functions.h"
 #include "agent/store/functions/local.h"
-#include "agent/store/sqlite/connection.h"
 #include "common/sqlite/message.h"
 
 #include <stdlib.h>
@@ -118,7 +118,7 @@ static void begin(sqlite3_context *c, int n, sqlite3_value **values)
 
 static void append(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	struct value v = connection_value(values[0]);
+	struct value v = value_of_sqlite(values[0]);
 
 	(void)n;
 	if (!queue.row || is_running(c))

@@ -1,4 +1,4 @@
-/* The queue of rows for a script that runs once for each of them (agent/store/mysql/each_row.h).
+/* The queue of rows for a script that runs once for each of them (agent/store/run/each_row.h).
  *
  * The statement before the script fills it:
  *   my_queue_begin(width)  empties it

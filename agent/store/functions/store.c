@@ -1,8 +1,8 @@
 /* Converts values to what MySQL's columns store: functions.h. */
+#include "agent/store/base/errors.h"
 #include "agent/store/functions/argument.h"
 #include "agent/store/functions/functions.h"
 #include "agent/store/functions/warned.h"
-#include "agent/store/sqlite/errors.h"
 #include "common/err.h"
 #include "common/mysql/stored.h"
 

@@ -24,7 +24,7 @@ static bool is_dense(const struct marked *m, const struct mark *k)
 static void take_words(void *ctx, sqlite3_stmt *stmt)
 {
 	if (sqlite3_column_type(stmt, 0) == SQLITE_TEXT) {
-		struct slice words = connection_column(stmt, 0).s;
+		struct slice words = value_of_column(stmt, 0).s;
 		buf_append(ctx, words.p, words.n);
 	}
 }

@@ -1,7 +1,7 @@
 #include "agent/store/hints/race.h"
 
 #include "agent/store/hints/estimate.h"
-#include "agent/store/statistics/sample.h"
+#include "agent/store/sqlite/sample.h"
 #include "common/mysql/number.h"
 #include "common/sql_token.h"
 

@@ -3,7 +3,7 @@
 #include "agent/store/functions/argument.h"
 #include "agent/store/hints/postings.h"
 #include "agent/store/hints/row_log.h"
-#include "agent/store/lock/relations.h"
+#include "agent/store/schema/relations.h"
 #include "common/clock.h"
 #include "common/sql_token.h"
 
@@ -82,7 +82,7 @@ static struct word_index *index_new(const char *path, const char *table, const c
 		return NULL;
 	x->path = strdup(path);
 	x->query = strdup(query);
-	x->table = relations_hash(table);
+	x->table = table_hash(table);
 	x->references = 1;
 	row_log_init(&x->log);
 	pthread_mutex_init(&x->lock, NULL);

@@ -42,7 +42,7 @@ struct word_watch {
 
 /* `state`: the applied index that the file has. */
 void word_watch_begin(struct word_watch *w, sqlite3 *db, uint64_t state);
-void word_watch_row(struct word_watch *w, uint64_t table, int64_t rowid); /* relations_hash() */
+void word_watch_row(struct word_watch *w, uint64_t table, int64_t rowid); /* table_hash() */
 /* Call it before SQLite's commit. */
 void word_watch_commit(struct word_watch *w, uint64_t state, bool redefined);
 void word_watch_end(struct word_watch *w);

@@ -6,7 +6,7 @@
 #ifndef DROVER_AGENT_STORE_LOCK_SKETCH_H
 #define DROVER_AGENT_STORE_LOCK_SKETCH_H
 
-#include "agent/store/lock/relations.h"
+#include "agent/store/schema/relations.h"
 
 #define SKETCH_WORDS 32
 

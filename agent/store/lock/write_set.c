@@ -1,5 +1,7 @@
 #include "agent/store/lock/write_set.h"
 
+#include "agent/store/schema/held.h"
+
 #include <stdlib.h>
 
 #define CAP_KEPT 4096
@@ -95,12 +97,12 @@ static void add_key(struct write_set *t, const struct relation_key *key, struct 
 	if (!name)
 		return;
 	if (!key->foreign) {
-		t->keyed_tables |= relations_bit(key->table);
+		t->keyed_tables |= table_bit(key->table);
 		write_set_add(t, WRITE_SET_KEY, key->table, name);
 		return;
 	}
 	if (row->after)
-		t->parent_tables |= relations_bit(key->table);
+		t->parent_tables |= table_bit(key->table);
 	if (key->incomplete)
 		write_set_table(t, WRITE_SET_KEEPS_KEYS, key->table);
 	else
@@ -152,7 +154,7 @@ void write_set_change(struct write_set *t, struct hook_row *before, struct hook_
 		write_set_add(t, WRITE_SET_KEY, r->table, write_set_keys_of_row(old));
 	if (t->step && op != SQLITE_DELETE)
 		sketch_add_row(&t->sketch, after);
-	t->changed_tables |= relations_bit(r->table);
+	t->changed_tables |= table_bit(r->table);
 	t->fires |= r->triggers >> op & 1;
 	t->removes_parents |= removes && r->referenced;
 	if (before->failed || after->failed)
@@ -206,4 +208,24 @@ bool write_set_relates(const struct write_set *t, bool late)
 {
 	return t->all || t->alone || t->fires || t->removes_parents ||
 	       (t->parent_tables & (late ? UINT64_MAX : t->changed_tables));
+}
+
+int write_set_check_held(const struct write_set *t, const struct schema *s, uint64_t client,
+			 struct err *e)
+{
+	uint64_t table = 0;
+
+	/* The rows beyond the limit are not listed, so they may be in any table. */
+	if (t->overflowed && held_by_others(s, client))
+		return err_set(e, ERR_LOCKED, "another client has locked tables");
+	for (size_t i = 0; i < t->n && s->held_n; i++) {
+		/* Rows of the same table are usually adjacent. */
+		if (t->items[i].kind > WRITE_SET_SAME_ROW || t->items[i].table == table)
+			continue;
+		table = t->items[i].table;
+		for (uint32_t k = 0; k < s->held_n; k++)
+			if (s->held[k].client != client && s->held[k].table == table)
+				return held_refuse(&s->held[k], e);
+	}
+	return 0;
 }

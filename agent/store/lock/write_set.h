@@ -54,7 +54,7 @@ struct write_set {
 	bool virtual;	      /* some rows belong to a full-text or R-tree table */
 	bool fires;	      /* triggers may have run */
 	bool removes_parents; /* keys were removed that rows may refer to */
-	/* Of the changed rows, the KEY items and the PARENT items: relations_bit(). */
+	/* Of the changed rows, the KEY items and the PARENT items: table_bit(). */
 	uint64_t changed_tables, keyed_tables, parent_tables;
 	struct sketch sketch; /* of a step's new and updated rows */
 	int failed;
@@ -95,5 +95,9 @@ static inline uint64_t write_set_keys_of_row(uint64_t row)
 {
 	return row + 2;
 }
+
+/* Checks that no other client has locked the tables of its rows (schema/held.h). */
+int write_set_check_held(const struct write_set *t, const struct schema *s, uint64_t client,
+			 struct err *e);
 
 #endif

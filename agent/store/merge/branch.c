@@ -8,12 +8,6 @@
 
 int branch_new(struct branch **ret, const struct branch_options *o, struct err *e)
 {
-	const struct reader_options reading = {.vfs = o->store.vfs,
-					       .statements_max = o->store.statements_max,
-					       .connections_max = 1,
-					       .rows_max = o->store.rows_max,
-					       .answer_bytes_max = o->store.answer_bytes_max,
-					       .statement_ms_max = o->store.statement_ms_max};
 
 	if (o->node > KEYS_NODE_MAX)
 		return err_set(e, ERR_UNSUPPORTED,
@@ -26,7 +20,7 @@ int branch_new(struct branch **ret, const struct branch_options *o, struct err *
 	buf_init(&b->records, SIZE_MAX);
 	buf_init(&b->changes, merge_bytes_max(o->store.entry_bytes_max));
 	buf_init(&b->answer, SIZE_MAX);
-	int code = reader_new(&b->reader, &reading, e);
+	int code = reader_new_for(&b->reader, &o->store, e);
 	if (code)
 		branch_free(b);
 	else
@@ -64,18 +58,9 @@ void branch_free(struct branch *b)
 
 static void init_store(struct branch *b)
 {
-	static char nowhere[] = "branch";
-
-	b->store = (struct store){.o = b->o.store,
-				  .dir = nowhere,
-				  .vfs = (char *)overlay_vfs(b->overlay),
-				  .offline_node = b->o.node,
-				  .merges = true};
+	b->store = (struct store){.o = b->o.store, .offline_node = b->o.node, .merges = true};
 	b->store.o.node = (struct store_node){0};
-	b->store.o.busy_ms_max = b->store.o.online_rows = 0;
 	b->store.o.late = NULL;
-	state_init_locks(&b->store);
-	namespace_init(&b->ns, &b->store, b->o.ns);
 	b->targets = (struct targets){.ns = &b->ns};
 	b->reading = (struct connection){0};
 }
@@ -89,15 +74,10 @@ static int open_connections(struct branch *b, struct err *e)
 					     .existing = true,
 					     .statements_max = b->o.store.statements_max,
 					     .statement_ms_max = b->o.store.statement_ms_max};
-	int code = namespace_open(ns, e);
+	int code = state_open_private(&b->store, ns, b->o.ns, o.vfs, e);
 
 	if (!code)
-		code = connection_exec(&ns->connection,
-				       "PRAGMA journal_mode=MEMORY; PRAGMA cache_spill=OFF", e);
-	if (!code)
-		code = namespace_set_mode(ns, MODE_EXECUTE, e);
-	if (!code)
-		code = schema_load(&ns->schema, e);
+		code = connection_exec(&ns->connection, "PRAGMA cache_spill=OFF", e);
 	if (!code)
 		code = dedup_load(&ns->dedup, &ns->connection, e);
 	if (!code && ns->schema.files)

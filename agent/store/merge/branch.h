@@ -1,6 +1,6 @@
 /* A replica's own state of one namespace: the replicated state with its queued transactions on top.
  *
- * It is an overlay (transaction/overlay.h) on a read transaction, so it costs no copy, and nothing
+ * It is an overlay (sqlite/overlay.h) on a read transaction, so it costs no copy, and nothing
  * of it reaches the namespace's file. The queue is the only durable part: branch_rebase() builds
  * the state again by merging the queue into a newer base, exactly as the leader will (merge.h). A
  * transaction that conflicts with that base is no longer visible.
@@ -19,8 +19,9 @@
 #ifndef DROVER_AGENT_STORE_MERGE_BRANCH_H
 #define DROVER_AGENT_STORE_MERGE_BRANCH_H
 
+#include "agent/store/base/options.h"
+#include "agent/store/base/request.h"
 #include "agent/store/merge/queued.h"
-#include "agent/store/store.h"
 
 struct branch_options {
 	struct store_options store; /* the group's */

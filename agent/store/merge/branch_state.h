@@ -5,9 +5,9 @@
 
 #include "agent/store/merge/branch.h"
 #include "agent/store/merge/target.h"
-#include "agent/store/reader.h"
-#include "agent/store/state.h"
-#include "agent/store/transaction/overlay.h"
+#include "agent/store/namespace/state.h"
+#include "agent/store/run/reader.h"
+#include "agent/store/sqlite/overlay.h"
 
 struct branch_transaction;
 

@@ -1,7 +1,8 @@
 /* A branch's requests and interactive transactions: where each runs, and what it must wait for. */
 #include "agent/store/merge/branch_state.h"
 
-#include "agent/store/execute.h"
+#include "agent/store/run/attempt.h"
+#include "agent/store/run/retry.h"
 #include "agent/store/sqlite/own_sql.h"
 #include "common/clock.h"
 #include "common/proto/isolation.h"
@@ -308,8 +309,8 @@ static enum branch_outcome commit(struct branch *b, struct branch_transaction *t
 	return outcome;
 }
 
-static enum branch_outcome run_step(struct branch *b, struct branch_transaction *t,
-				    struct store_request *r, const struct branch_write *write)
+static enum branch_outcome execute_step(struct branch *b, struct branch_transaction *t,
+					struct store_request *r, const struct branch_write *write)
 {
 	const struct sql_request *q = r->sql;
 	char name[NAME_BYTES_MAX];
@@ -342,14 +343,13 @@ enum branch_outcome branch_run(struct branch *b, struct store_request *r,
 	r->status = 0;
 	r->wrote = false;
 	r->duplicate_of = 0;
-	r->results_n = 0;
-	buf_clear(&r->results);
-	if (execute_seen_before(&b->ns, r))
+	request_clear_results(r);
+	if (retry_respond(&b->ns, r))
 		return r->wrote ? BRANCH_REPEATED : BRANCH_ANSWERED;
 	if (q->step == SQL_STEP_NONE)
 		return run_alone(b, r, write);
 	if (q->step == SQL_STEP_FIRST && !(t = begin(b, r)))
 		return BRANCH_ANSWERED;
 	t = of_client(b, q->client);
-	return t && t->number == q->transaction ? run_step(b, t, r, write) : BRANCH_UNKNOWN;
+	return t && t->number == q->transaction ? execute_step(b, t, r, write) : BRANCH_UNKNOWN;
 }

@@ -1,9 +1,10 @@
 /* A write in a branch: runs it, and turns its records into the changes of a queued transaction. */
 #include "agent/store/merge/branch_state.h"
 
-#include "agent/store/execute.h"
-#include "agent/store/lock/relations.h"
 #include "agent/store/merge/versions.h"
+#include "agent/store/run/attempt.h"
+#include "agent/store/run/retry.h"
+#include "agent/store/schema/relations.h"
 #include "common/clock.h"
 #include "common/proto/merge.h"
 
@@ -20,7 +21,7 @@ static int refuse_definition(struct err *e)
 
 int branch_admit(struct run *run, const struct statement *st, struct err *e)
 {
-	uint64_t counters = relations_hash("sqlite_sequence");
+	uint64_t counters = table_hash("sqlite_sequence");
 	bool defines = st->kind == STATEMENT_SCHEMA || st->kind == STATEMENT_SETTING;
 
 	for (uint32_t i = 0; i < st->changes.n && i < STATEMENT_TABLES_MAX; i++)
@@ -204,16 +205,7 @@ static int run_and_convert(struct branch *b, struct run *run)
 	buf_clear(&b->records);
 	capture_start(&ns->capture, &b->records, ns->id, b->o.store.entry_bytes_max);
 	capture_begin(&ns->capture, ns->hlc_us, 0, 0);
-	run->start = capture_mark(&ns->capture);
-	sqlite3_set_last_insert_rowid(ns->connection.db, 0);
-	ns->connection.internal = false;
-	int code = run_request(run);
-	ns->connection.internal = true;
-
-	if (!code)
-		code = execute_check(run, &r->err);
-	if (!code)
-		code = capture_check(&ns->capture, &r->err);
+	int code = attempt_run(run);
 	if (!code && ns->capture.records)
 		code = convert(b, &r->err);
 	if ((!code && !buf_ok(&b->changes)) || ns->capture.failed == ERR_LIMIT)
@@ -227,10 +219,7 @@ bool branch_write(struct branch *b, struct store_request *r, int64_t *ret_change
 		  int64_t *ret_last_rowid)
 {
 	struct namespace *ns = &b->ns;
-	struct run run = {.c = &ns->connection,
-			  .ns = ns,
-			  .r = r,
-			  .rows_max = sql_rows_max(r->sql, b->o.store.rows_max)};
+	struct run run = attempt_of(ns, r);
 	size_t changes_len = b->changes.len;
 	bool kept = true;
 	struct err ignored;
@@ -240,12 +229,11 @@ bool branch_write(struct branch *b, struct store_request *r, int64_t *ret_change
 		explain_key(&run);
 		b->changes.failed = false;
 		buf_cut(&b->changes, changes_len);
-		r->results_n = 0;
-		buf_clear(&r->results);
+		request_clear_results(r);
 		kept = !(ns->in_transaction && sqlite3_get_autocommit(ns->connection.db)) &&
-		       (!run.began || execute_undo(ns, &run, slice_str(""), &ignored) == 0);
+		       (!run.began || attempt_undo(&run, slice_str(""), &ignored) == 0);
 	} else {
-		execute_put_answer(&run, &b->answer);
+		retry_put_response(&run, &b->answer);
 		*ret_changes = run.changes;
 		*ret_last_rowid = run.last_rowid;
 	}
@@ -321,8 +309,7 @@ enum branch_outcome branch_commit(struct branch *b, struct store_request *r,
 	if (wrote && (r->status = queue_and_commit(b, r->sql, write, &r->err))) {
 		write->queue->failed = false;
 		buf_cut(write->queue, queue_len);
-		r->results_n = 0;
-		buf_clear(&r->results);
+		request_clear_results(r);
 		wrote = false;
 	}
 	branch_roll_back(b);

@@ -1,7 +1,7 @@
 #include "agent/store/merge/conflicts.h"
 
+#include "agent/store/namespace/state.h"
 #include "agent/store/sqlite/own_sql.h"
-#include "agent/store/state.h"
 #include "common/mark.h"
 #include "common/proto/merge.h"
 
@@ -181,7 +181,7 @@ int conflicts_read(struct namespace *ns, int64_t id, struct value user, struct b
 		return code;
 	connection_bind(stmt, 1, &user);
 	int found = own_sql_step(&ns->connection, stmt, e);
-	struct slice changes = found == 1 ? connection_column(stmt, 0).s : slice_str("");
+	struct slice changes = found == 1 ? value_of_column(stmt, 0).s : slice_str("");
 	buf_append(ret_changes, changes.p, changes.n);
 	sqlite3_finalize(stmt);
 	if (found != 1)

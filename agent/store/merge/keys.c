@@ -1,9 +1,10 @@
 #include "agent/store/merge/keys.h"
 
-#include "agent/store/define/text.h"
-#include "agent/store/lock/relations.h"
+#include "agent/store/namespace/state.h"
+#include "agent/store/run/numbering.h"
+#include "agent/store/schema/relations.h"
+#include "agent/store/schema/text.h"
 #include "agent/store/sqlite/own_sql.h"
-#include "agent/store/state.h"
 #include "agent/store/transaction/claims.h"
 #include "common/proto/merge.h"
 #include "common/sql_token.h"
@@ -121,7 +122,7 @@ int keys_add_counter(struct run *run, const char *table, struct err *e)
 	int code = list_edits(run, table, &edits, e);
 	if (!code && edits.len)
 		code = claims_define(run, slice_str(DEFINE_REPLACE),
-				     &(struct statement_tables){{relations_hash(table)}, 1}, e);
+				     &(struct statement_tables){{table_hash(table)}, 1}, e);
 	if (!code && edits.len)
 		code = edit(run, (const char *)edits.data, e);
 	buf_done(&edits);

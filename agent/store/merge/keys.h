@@ -14,7 +14,7 @@
 #ifndef DROVER_AGENT_STORE_MERGE_KEYS_H
 #define DROVER_AGENT_STORE_MERGE_KEYS_H
 
-#include "agent/store/run.h"
+#include "agent/store/run/run.h"
 
 #define KEYS_NODE_MAX 499 /* the highest node id that has a range */
 

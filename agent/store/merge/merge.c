@@ -4,7 +4,7 @@
 #include "agent/store/merge/policy.h"
 #include "agent/store/merge/taint.h"
 #include "agent/store/merge/versions.h"
-#include "agent/store/state.h"
+#include "agent/store/namespace/state.h"
 #include "common/clock.h"
 #include "common/mark.h"
 #include "common/proto/merge.h"

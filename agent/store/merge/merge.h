@@ -22,7 +22,8 @@
 #ifndef DROVER_AGENT_STORE_MERGE_MERGE_H
 #define DROVER_AGENT_STORE_MERGE_MERGE_H
 
-#include "agent/store/store.h"
+#include "agent/store/base/options.h"
+#include "agent/store/base/request.h"
 
 #define MERGE_STATEMENT "MERGE ?"
 

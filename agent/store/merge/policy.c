@@ -46,7 +46,7 @@ int policies_load(struct namespace *ns, struct target *s, struct err *e)
 		return 0;
 	int code = merge_sql_rows(ns, MERGE_POLICIES_GET, slice_of(s->name, length), &stmt, e);
 	while (code >= 0 && (code = own_sql_step(&ns->connection, stmt, e)) == 1) {
-		struct value column = connection_column(stmt, 0), name = connection_column(stmt, 1);
+		struct value column = value_of_column(stmt, 0), name = value_of_column(stmt, 1);
 		if (column.type != VALUE_TEXT || name.type != VALUE_TEXT)
 			continue;
 		enum policy policy =

@@ -5,6 +5,7 @@
 #include "agent/store/merge/keys.h"
 #include "agent/store/merge/taint.h"
 #include "agent/store/merge/versions.h"
+#include "agent/store/run/numbering.h"
 #include "agent/store/sqlite/own_sql.h"
 #include "common/mark.h"
 #include "common/proto/privileges.h"

@@ -20,8 +20,8 @@
 #ifndef DROVER_AGENT_STORE_MERGE_RESOLVE_H
 #define DROVER_AGENT_STORE_MERGE_RESOLVE_H
 
-#include "agent/store/define/conform.h"
 #include "agent/store/merge/target.h"
+#include "agent/store/schema/conform.h"
 
 #define RESOLVE_NO_CHANGE UINT32_MAX
 

@@ -1,6 +1,6 @@
 #include "agent/store/merge/tables.h"
 
-#include "agent/store/run.h"
+#include "agent/store/run/run.h"
 #include "common/proto/merge.h"
 
 #define VERSIONS "`" MERGE_PREFIX "versions`"
@@ -86,12 +86,7 @@ static const char *const texts[MERGE_SQL_N] = {
 				  "pragma_table_xinfo(table_name) WHERE column_name IN ('', name))",
 };
 
-void merge_tables_done(struct merge_tables *t)
-{
-	for (size_t i = 0; i < MERGE_SQL_N; i++)
-		sqlite3_finalize(t->sql[i]);
-	*t = (struct merge_tables){0};
-}
+_Static_assert(MERGE_SQL_N <= MERGE_STATEMENTS_MAX, "a namespace has a place for each statement");
 
 bool merge_tables_have(const struct namespace *ns, const char *table)
 {
@@ -151,7 +146,7 @@ int merge_statement_run(struct connection *c, sqlite3_stmt *stmt, const struct v
 static int prepare(struct namespace *ns, enum merge_sql which, sqlite3_stmt **ret_stmt,
 		   struct err *e)
 {
-	sqlite3_stmt **kept = &ns->merge_tables.sql[which];
+	sqlite3_stmt **kept = &ns->merge_sql[which];
 	int code = *kept ? 0 : connection_prepare(&ns->connection, texts[which], kept, e);
 
 	*ret_stmt = *kept;

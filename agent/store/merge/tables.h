@@ -46,12 +46,6 @@ enum merge_sql {
 	MERGE_SQL_N
 };
 
-struct merge_tables {
-	sqlite3_stmt *sql[MERGE_SQL_N]; /* prepared when first needed */
-};
-
-void merge_tables_done(struct merge_tables *t); /* before the connection is closed */
-
 /* The schema must be loaded. */
 bool merge_tables_have(const struct namespace *ns, const char *table);
 /* Creates those that are missing, as part of the request: the versions, or `all`. */

@@ -1,8 +1,8 @@
 #include "agent/store/merge/target.h"
 
-#include "agent/store/define/conform.h"
-#include "agent/store/lock/relations.h"
 #include "agent/store/merge/policy.h"
+#include "agent/store/schema/conform.h"
+#include "agent/store/schema/relations.h"
 #include "agent/store/sqlite/own_sql.h"
 #include "common/mysql/temporary.h"
 #include "common/proto/merge.h"

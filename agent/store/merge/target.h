@@ -14,7 +14,8 @@
 #define DROVER_AGENT_STORE_MERGE_TARGET_H
 
 #include "agent/store/merge/queued.h"
-#include "agent/store/run.h"
+#include "agent/store/merge/tables.h"
+#include "agent/store/run/run.h"
 
 enum policy { POLICY_LAST_WRITER, POLICY_ADD, POLICY_REJECT, POLICIES };
 

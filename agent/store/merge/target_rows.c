@@ -88,7 +88,7 @@ static int read_current(struct connection *c, struct target *s, sqlite3_stmt *st
 
 	buf_clear(&s->current_bytes);
 	for (uint32_t i = 0; found == 1 && i < s->columns_n; i++) {
-		struct value v = connection_column(stmt, (int)i + 1);
+		struct value v = value_of_column(stmt, (int)i + 1);
 		value_put(&s->current_bytes, &v);
 	}
 	s->current_rowid = found == 1 ? sqlite3_column_int64(stmt, 0) : 0;

@@ -1,8 +1,8 @@
 #include "agent/store/merge/versions.h"
 
-#include "agent/store/lock/relations.h"
 #include "agent/store/merge/policy.h"
-#include "agent/store/state.h"
+#include "agent/store/namespace/state.h"
+#include "agent/store/schema/relations.h"
 #include "common/mysql/temporary.h"
 #include "common/proto/merge.h"
 

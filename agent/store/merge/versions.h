@@ -19,7 +19,7 @@
 #ifndef DROVER_AGENT_STORE_MERGE_VERSIONS_H
 #define DROVER_AGENT_STORE_MERGE_VERSIONS_H
 
-#include "agent/store/run.h"
+#include "agent/store/run/run.h"
 
 #define VERSION_GONE value_int(0) /* in place of a column's name */
 #define VERSION_WHOLE value_int(1)

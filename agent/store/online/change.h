@@ -2,8 +2,9 @@
 #ifndef DROVER_AGENT_STORE_ONLINE_CHANGE_H
 #define DROVER_AGENT_STORE_ONLINE_CHANGE_H
 
-#include "agent/store/namespace.h"
+#include "agent/store/namespace/namespace.h"
 #include "agent/store/online/draft.h"
+#include "agent/store/online/online.h"
 #include "agent/store/online/rowids.h"
 
 #define CHANGE_ROWS_MIN 8

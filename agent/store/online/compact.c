@@ -1,12 +1,12 @@
 #include "agent/store/online/compact.h"
 
-#include "agent/store/digest.h"
-#include "agent/store/sqlite/own_sql.h"
-#include "agent/store/snapshot.h"
+#include "agent/store/namespace/state.h"
+#include "agent/store/rows/digest.h"
+#include "agent/store/snapshot/snapshot.h"
 #include "agent/store/sqlite/classify.h"
+#include "agent/store/sqlite/own_sql.h"
 #include "agent/store/sqlite/release.h"
 #include "agent/store/sqlite/vfs.h"
-#include "agent/store/state.h"
 #include "common/clock.h"
 #include "common/log.h"
 

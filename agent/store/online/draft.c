@@ -1,6 +1,6 @@
 #include "agent/store/online/draft.h"
 
-#include "agent/store/define/text.h"
+#include "agent/store/schema/text.h"
 #include "agent/store/sqlite/own_sql.h"
 #include "common/clock.h"
 

@@ -1,7 +1,7 @@
 #include "agent/store/online/online.h"
 
+#include "agent/store/namespace/state.h"
 #include "agent/store/online/worker.h"
-#include "agent/store/state.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/thread.h"
@@ -12,19 +12,6 @@
 
 #define XXH_INLINE_ALL
 #include <xxhash.h>
-
-void online_init(struct online *o)
-{
-	*o = (struct online){0};
-	turn_init(&o->turn);
-	pthread_mutex_init(&o->lock, NULL);
-}
-
-void online_done(struct online *o)
-{
-	turn_done(&o->turn);
-	pthread_mutex_destroy(&o->lock);
-}
 
 /* The caller holds the lock. */
 static void end_change(struct online *o)

@@ -29,7 +29,7 @@
 #ifndef DROVER_AGENT_STORE_ONLINE_ONLINE_H
 #define DROVER_AGENT_STORE_ONLINE_ONLINE_H
 
-#include "agent/store/online/turn.h"
+#include "agent/store/namespace/turn.h"
 #include "common/err.h"
 #include "common/proto/sql.h"
 
@@ -72,25 +72,6 @@ void store_online_ask(struct store *s, uint64_t ns, struct slice script, enum on
 		      uint64_t request, struct online_progress *ret_progress);
 uint64_t store_online_request(const struct sql_request *q);
 
-/* Part of a namespace. */
-struct online {
-	struct turn turn;
-	pthread_mutex_t lock;	       /* guards the following */
-	struct change *_Atomic change; /* the current one, or NULL */
-	bool is_untidy;
-	pthread_t worker;
-	bool joinable, works;
-	/* Not guarded: */
-	atomic_bool closing;
-	struct copy *_Atomic offer;   /* compact.h */
-	atomic_uint_fast64_t deleted; /* space.h: rows so far */
-	atomic_bool has_gaps;
-	uint64_t deleted_seen; /* when the worker was last woken, as is free_pages */
-	int64_t free_pages;
-};
-
-void online_init(struct online *o);
-void online_done(struct online *o);
 /* Call it when the writer has opened the file, which may have hidden tables. */
 int online_open(struct namespace *ns, struct err *e);
 /* Ends the worker, whose file is going away. */

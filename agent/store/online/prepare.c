@@ -1,8 +1,8 @@
 #include "agent/store/online/prepare.h"
 
+#include "agent/store/namespace/state.h"
+#include "agent/store/snapshot/snapshot.h"
 #include "agent/store/sqlite/own_sql.h"
-#include "agent/store/snapshot.h"
-#include "agent/store/state.h"
 #include "common/clock.h"
 
 #include <unistd.h>

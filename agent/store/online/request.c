@@ -1,12 +1,13 @@
 #include "agent/store/online/request.h"
 
-#include "agent/store/define/define.h"
-#include "agent/store/define/gate_rows.h"
-#include "agent/store/define/text.h"
-#include "agent/store/sqlite/own_sql.h"
+#include "agent/store/namespace/state.h"
 #include "agent/store/online/swap.h"
+#include "agent/store/run/define.h"
+#include "agent/store/run/numbering.h"
+#include "agent/store/schema/gate_rows.h"
+#include "agent/store/schema/text.h"
 #include "agent/store/sqlite/needs.h"
-#include "agent/store/state.h"
+#include "agent/store/sqlite/own_sql.h"
 #include "agent/store/transaction/transact.h"
 #include "common/mysql/temporary.h"
 #include "common/mysql/zone_notes.h"
@@ -89,18 +90,18 @@ static int admit_rows(struct namespace *ns, struct store_request *r)
 
 	sql_cursor_init(&cursor, r->sql);
 	while (!code && sql_cursor_next(&cursor, &q) == 1)
-		code = gate_rows_admit_stored(ns, q.text, true, &r->err);
+		code = gate_rows_admit_stored(&ns->store->o.sqlite, &ns->schema, q.text, true,
+					      &r->err);
 	return code;
 }
 
-int online_admit(struct batch *b, struct store_request *r, struct online_run *o, struct err *e)
+int online_admit(struct namespace *ns, struct store_request *r, bool first, struct online_run *o,
+		 struct err *e)
 {
-	struct namespace *ns = b->ns;
 	bool large = r->change == CHANGE_PREPARED;
 	int code = 0;
 
 	o->draft = NULL;
-	o->reads_rows = false;
 	if (ns->store->node.flush && r->sql->mode != SQL_READ && begins_with_vacuum(r->sql)) {
 		o->table[0] = 0;
 		admit_vacuum(ns, r);
@@ -125,7 +126,7 @@ int online_admit(struct batch *b, struct store_request *r, struct online_run *o,
 	}
 	if ((r->status = admit_rows(ns, r)))
 		return 0;
-	if (ns->speculative || b->payload->len > ns->capture.start) {
+	if (ns->speculative || !first) {
 		r->needs_flush = true;
 		set_busy(r, r->change);
 		return 0;
@@ -153,7 +154,7 @@ int online_query(struct run *run, struct statement *st, struct err *e)
 		buf_init(&noted, SQL_REQUEST_BYTES_MAX);
 		zone_notes_add(text, &noted);
 		capture_text(&run->ns->capture, buf_slice(&noted));
-		o->reads_rows |= !buf_ok(&noted);
+		run->reads_rows |= !buf_ok(&noted);
 		buf_done(&noted);
 	}
 	return capture_check(&run->ns->capture, e);
@@ -170,7 +171,7 @@ static int end_trial(struct run *run)
 {
 	struct store_request *r = run->r;
 	struct script script;
-	bool fits = !run->online->reads_rows &&
+	bool fits = !run->reads_rows &&
 		    script_encode(&r->script, run->online->table, payload_of(run)) &&
 		    script_decode(&script, buf_slice(&r->script)) && script.builds;
 
@@ -204,7 +205,7 @@ static int forget_schema(struct run *run, struct err *e)
 	run->schema_changed = true;
 	run->last = NULL;
 	namespace_schema_changed(run->ns);
-	numbering_forget(&run->ns->numbering);
+	numbering_forget(run->ns);
 	return schema_load(&run->ns->schema, e);
 }
 

@@ -13,23 +13,24 @@
 #ifndef DROVER_AGENT_STORE_ONLINE_REQUEST_H
 #define DROVER_AGENT_STORE_ONLINE_REQUEST_H
 
-#include "agent/store/execute.h"
+#include "agent/store/online/online.h"
 #include "agent/store/online/script.h"
-#include "agent/store/run.h"
+#include "agent/store/run/run.h"
 
 struct online_run {
 	char table[SCRIPT_NAME_MAX]; /* "": the request is an ordinary one */
 	const struct draft *draft;   /* NULL: the trial */
 	struct buf
-		checks;	 /* the texts of foreign key checks, each with its NUL, for the new table */
-	bool reads_rows; /* in a way that the script does not show */
+		checks; /* the texts of foreign key checks, each with its NUL, for the new table */
 };
 
 /* Whether this is a VACUUM whose work has begun. Its plan must not count as outdated: the work
  * would start again after every schema change, and might never end. */
 bool online_continues_vacuum(struct namespace *ns, struct store_request *r);
-/* Fills *o. If it sets r->status, the request is not to run now. An error concerns the batch. */
-int online_admit(struct batch *b, struct store_request *r, struct online_run *o, struct err *e);
+/* Fills *o. `first`: the log entry is still empty. If it sets r->status, the request is not to run
+ * now. An error concerns the batch. */
+int online_admit(struct namespace *ns, struct store_request *r, bool first, struct online_run *o,
+		 struct err *e);
 /* Instead of run_request(). A successful trial ends with ERR_BUSY. */
 int online_run(struct run *run);
 /* Instead of a query of a definition, which would find the table empty. */

@@ -1,6 +1,6 @@
 #include "agent/store/online/script.h"
 
-#include "agent/store/define/text.h"
+#include "agent/store/schema/text.h"
 #include "common/proto/define.h"
 #include "common/proto/record.h"
 #include "common/sql_token.h"

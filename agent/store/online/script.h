@@ -24,7 +24,7 @@ enum script_kind {
 	SCRIPT_DROP_TABLE,
 	SCRIPT_ALTER_TABLE,
 	SCRIPT_DROP_COLUMN,
-	SCRIPT_REPLACE,	 /* the text of a table (define/replace.h) */
+	SCRIPT_REPLACE,	 /* the text of a table (schema/replace.h) */
 	SCRIPT_SEQUENCE, /* a write to sqlite_sequence */
 	SCRIPT_INSERT,
 	SCRIPT_UPDATE,

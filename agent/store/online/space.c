@@ -1,10 +1,10 @@
 #include "agent/store/online/space.h"
 
+#include "agent/store/namespace/state.h"
 #include "agent/store/online/compact.h"
+#include "agent/store/snapshot/snapshot.h"
 #include "agent/store/sqlite/frames.h"
 #include "agent/store/sqlite/own_sql.h"
-#include "agent/store/snapshot.h"
-#include "agent/store/state.h"
 #include "common/clock.h"
 
 #include <unistd.h>

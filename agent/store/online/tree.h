@@ -15,9 +15,9 @@
 #ifndef DROVER_AGENT_STORE_ONLINE_TREE_H
 #define DROVER_AGENT_STORE_ONLINE_TREE_H
 
+#include "agent/store/schema/listing.h"
 #include "agent/store/sqlite/connection.h"
 
-#define TREE_PREFIX "drover_tree_"
 #define TREE_NAME_SIZE (sizeof TREE_PREFIX + 16)
 
 struct tree {

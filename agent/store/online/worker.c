@@ -1,8 +1,8 @@
 #include "agent/store/online/worker.h"
 
+#include "agent/store/namespace/state.h"
 #include "agent/store/online/prepare.h"
 #include "agent/store/online/space.h"
-#include "agent/store/state.h"
 #include "common/clock.h"
 #include "common/log.h"
 

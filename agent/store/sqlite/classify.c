@@ -1,9 +1,8 @@
 #include "agent/store/sqlite/classify.h"
 
-#include "agent/store/schema.h"
+#include "agent/store/base/table_hash.h"
 #include "agent/store/sqlite/connection.h"
 #include "agent/store/sqlite/needs.h"
-#include "agent/store/lock/relations.h"
 #include "common/mysql/analyze.h"
 #include "common/mysql/temporary.h"
 #include "common/sql_token.h"
@@ -73,7 +72,7 @@ static void note_object(struct classify *k, const char *name)
 
 static void note_change(struct statement_tables *r, const char *table)
 {
-	uint64_t hash = relations_hash(table);
+	uint64_t hash = table_hash(table);
 
 	if (statement_tables_include(r, 0, hash))
 		return;
@@ -216,7 +215,7 @@ static int authorize_row(struct connection *c, int action, const char *table, co
 		k->stats = true;
 	else if (strcasecmp(table, "sqlite_sequence") == 0)
 		k->sequence = true;
-	else if (action == SQLITE_INSERT && c->schema && schema_autoincrements(c->schema, table))
+	else if (action == SQLITE_INSERT && c->schema && c->autoincrements(c->schema, table))
 		k->sequence = k->numbers = true;
 	return SQLITE_OK;
 }

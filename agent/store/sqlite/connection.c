@@ -1,9 +1,9 @@
 #include "agent/store/sqlite/connection.h"
 
-#include "agent/store/fs/fsdb.h"
-#include "agent/store/sqlite/classify.h"
-#include "agent/store/sqlite/errors.h"
+#include "agent/store/base/errors.h"
+#include "agent/store/functions/collation.h"
 #include "agent/store/functions/functions.h"
+#include "agent/store/sqlite/classify.h"
 #include "agent/store/sqlite/gather.h"
 #include "agent/store/sqlite/meter.h"
 #include "agent/store/sqlite/pages.h"
@@ -12,7 +12,6 @@
 #include "common/clock.h"
 #include "common/sqlite/stored_schema.h"
 #include "common/thread_priority.h"
-#include "agent/store/functions/collation/collation.h"
 
 #include <pthread.h>
 #include <stdio.h>
@@ -219,7 +218,8 @@ void connection_close(struct connection *c)
 	if (!c->db)
 		return;
 	statement_cache_done(&c->cache);
-	fsdb_free(c->fsdb);
+	if (c->fsdb)
+		c->free_fsdb(c->fsdb);
 	c->fsdb = NULL;
 	functions_end_spelling(c->db);
 	sqlite3_close_v2(c->db);

@@ -8,6 +8,7 @@
 #ifndef DROVER_AGENT_STORE_SQLITE_CONNECTION_H
 #define DROVER_AGENT_STORE_SQLITE_CONNECTION_H
 
+#include "agent/store/base/values.h"
 #include "agent/store/sqlite/statement.h"
 
 struct classify;
@@ -31,8 +32,10 @@ struct connection_options {
 struct connection {
 	sqlite3 *db;
 	struct statement_cache cache;
-	struct fsdb *fsdb;	     /* statements for file operations; NULL: none yet */
+	struct fsdb *fsdb; /* statements for file operations; NULL: none yet */
+	void (*free_fsdb)(struct fsdb *db);
 	const struct schema *schema; /* writers: for the authorizer; else NULL */
+	bool (*autoincrements)(const struct schema *s, const char *table);
 	bool internal;
 	struct classify *collect; /* the statement being prepared, or NULL */
 	int refusal_code;	  /* why the authorizer refused; 0: it did not */
@@ -95,56 +98,6 @@ static inline void connection_start_clock(struct connection *c)
 bool connection_should_stop(struct connection *c);
 /* Between statements that share a time limit: fails as one that was interrupted would. */
 int connection_check_time(struct connection *c, struct err *e);
-
-/* The bytes that SQLite returned for text or a blob. SQLite gives NULL for an empty one, which must
- * not reach memcpy(). */
-static inline struct slice connection_bytes(const void *p, int size_bytes)
-{
-	return slice_of(p ? p : "", (size_t)size_bytes);
-}
-
-/* Converts a SQLite value; text and blobs are borrowed. */
-static inline struct value connection_value(sqlite3_value *v)
-{
-	switch (sqlite3_value_type(v)) {
-	case SQLITE_INTEGER:
-		return value_int(sqlite3_value_int64(v));
-	case SQLITE_FLOAT:
-		return value_real(sqlite3_value_double(v));
-	case SQLITE_TEXT: {
-		/* Not sqlite3_value_text(), which copies the text to add a NUL. */
-		const void *p = sqlite3_value_blob(v);
-		return value_text(connection_bytes(p, sqlite3_value_bytes(v)));
-	}
-	case SQLITE_BLOB: {
-		const void *p = sqlite3_value_blob(v);
-		return value_blob(connection_bytes(p, sqlite3_value_bytes(v)));
-	}
-	default:
-		return value_null();
-	}
-}
-
-/* The same for a column of a result. */
-static inline struct value connection_column(sqlite3_stmt *stmt, int at)
-{
-	const void *p;
-
-	switch (sqlite3_column_type(stmt, at)) {
-	case SQLITE_INTEGER:
-		return value_int(sqlite3_column_int64(stmt, at));
-	case SQLITE_FLOAT:
-		return value_real(sqlite3_column_double(stmt, at));
-	case SQLITE_TEXT:
-		p = sqlite3_column_blob(stmt, at);
-		return value_text(connection_bytes(p, sqlite3_column_bytes(stmt, at)));
-	case SQLITE_BLOB:
-		p = sqlite3_column_blob(stmt, at);
-		return value_blob(connection_bytes(p, sqlite3_column_bytes(stmt, at)));
-	default:
-		return value_null();
-	}
-}
 
 int connection_bind(sqlite3_stmt *stmt, int at, const struct value *v);
 

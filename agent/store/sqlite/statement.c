@@ -1,12 +1,11 @@
 #include "agent/store/sqlite/statement.h"
 
-#include "agent/store/increment.h"
+#include "agent/store/functions/optimizations.h"
 #include "agent/store/sqlite/classify.h"
 #include "agent/store/sqlite/connection.h"
+#include "agent/store/sqlite/increment.h"
 #include "agent/store/sqlite/literals.h"
 #include "agent/store/sqlite/meter.h"
-#include "agent/store/sqlite/optimizations.h"
-#include "agent/store/transaction/footprint.h"
 #include "common/sql_token.h"
 
 #include <stdlib.h>
@@ -37,7 +36,8 @@ static void statement_free(struct statement *st)
 {
 	if (st->is_long)
 		optimizations_set(sqlite3_db_handle(st->stmt), false);
-	footprint_free(st->footprint);
+	if (st->footprint)
+		st->free_footprint(st->footprint);
 	sqlite3_finalize(st->stmt);
 	free(st->object);
 	free(st->inserts);

@@ -32,7 +32,7 @@ enum statement_kind {
 	STATEMENT_ROLLBACK_TO,
 };
 
-/* Tables by relations_hash(). */
+/* Tables by table_hash(). */
 #define STATEMENT_TABLES_MAX 8
 struct statement_tables {
 	uint64_t tables[STATEMENT_TABLES_MAX];
@@ -72,8 +72,9 @@ struct statement {
 			 and does not read that table; or NULL */
 	char *inserts;			 /* WRITE: the first table that it inserts into; or NULL */
 	struct statement_tables changes; /* by rows or by definition */
-	struct footprint *footprint;	 /* transaction/footprint.h; NULL: not needed so far */
-	char *text;			 /* only if cached */
+	struct footprint *footprint;	 /* footprint/footprint.h; NULL: not needed so far */
+	void (*free_footprint)(struct footprint *f);
+	char *text; /* only if cached */
 	size_t text_n;
 	uint64_t hash;
 	struct statement *chain, *newer, *older;

@@ -1,8 +1,8 @@
 #include "agent/store/sqlite/vfs.h"
 
+#include "agent/store/base/errors.h"
 #include "agent/store/functions/queue.h"
 #include "agent/store/sqlite/connection.h"
-#include "agent/store/sqlite/errors.h"
 #include "agent/store/sqlite/prefetch.h"
 #include "agent/store/sqlite/spill.h"
 

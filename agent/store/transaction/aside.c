@@ -1,13 +1,13 @@
 #include "agent/store/transaction/aside.h"
 
-#include "agent/store/define/planned.h"
-#include "agent/store/execute.h"
-#include "agent/store/state.h"
+#include "agent/store/namespace/state.h"
+#include "agent/store/run/attempt.h"
+#include "agent/store/run/retry.h"
 #include "agent/store/transaction/aside_state.h"
 #include "agent/store/transaction/claims.h"
 #include "agent/store/transaction/guards.h"
-#include "agent/store/transaction/partial.h"
 #include "agent/store/transaction/inspect.h"
+#include "agent/store/transaction/partial.h"
 #include "agent/store/transaction/steps.h"
 #include "agent/store/transaction/validate.h"
 #include "common/mark.h"
@@ -140,7 +140,7 @@ static int pin(struct aside *a, struct namespace *ns, const struct sql_request *
 
 	a->o = s->o;
 	if (!a->step)
-		a->o.statement_ms_max = execute_ms_max(&s->o, q);
+		a->o.statement_ms_max = attempt_ms_max(&s->o, q);
 	a->ns = ns->id;
 	a->since = ns->transactions.history.newest;
 	if (!a->vfs && s->vfs && !(a->vfs = strdup(s->vfs)))
@@ -226,7 +226,7 @@ static void begin(struct namespace *ns, struct store_request *r)
 		code = pin(a, ns, r->sql, &e);
 	if (!code)
 		code = take_along(a, t, &e);
-	r->lent = code == 0;
+	r->too_slow = code == 0;
 	if (!code)
 		return;
 	detach(t);
@@ -248,7 +248,7 @@ int aside_begin(struct namespace *ns, struct store_request *const *requests, siz
 		/* A step may already have been told that its transaction has ended. */
 		if (!aside_is_wanted(r) || (store_is_step(r->sql) && r->status < 0))
 			continue;
-		r->wrote = r->settled = r->changed = r->needs_flush = r->lent = false;
+		r->wrote = r->settled = r->changed = r->needs_flush = r->too_slow = false;
 		r->duplicate_of = 0;
 		r->status = 0;
 		if (aside_is_doing(ns, r))
@@ -352,7 +352,7 @@ static bool takes_effect(struct transaction *t, struct store_request *r)
 	struct aside *a = r->aside;
 	bool changed = has_written(t, a);
 
-	if (a->too_large && !a->step && execute_may_be_large(t->ns, r))
+	if (a->too_large && !a->step && attempt_may_be_large(t->ns, r))
 		r->large = a->unfit = true;
 	if (a->unfit) {
 		detach(t);
@@ -448,8 +448,7 @@ int aside_take_step(struct transaction *t, struct store_request *r, struct err *
 			code = steps_abort(t, r, e);
 	} else {
 		locks_undo(&t->owner, t->rows);
-		r->results_n = 0;
-		buf_clear(&r->results);
+		request_clear_results(r);
 	}
 	free(suspects.rows);
 	transact_is_back(t);

@@ -1,33 +1,12 @@
-#include "agent/store/execute.h"
-#include "agent/store/state.h"
-#include "agent/store/transaction/aside_state.h"
-#include "agent/store/transaction/overlay.h"
-#include "common/clock.h"
+#include "agent/store/namespace/state.h"
+#include "agent/store/run/attempt.h"
+#include "agent/store/run/retry.h"
+#include "agent/store/sqlite/overlay.h"
 #include "agent/store/transaction/aside.h"
+#include "agent/store/transaction/aside_state.h"
+#include "common/clock.h"
 
 #include <stdlib.h>
-
-/* Initialises a store with one namespace, whose file is the overlay. */
-static void init_store(struct store *s, const struct aside *a, const struct overlay *o)
-{
-	static char nowhere[] = "aside";
-
-	*s = (struct store){
-		.o = a->o, .dir = nowhere, .vfs = (char *)overlay_vfs(o), .aside = true};
-	s->o.busy_ms_max = s->o.online_rows = 0;
-	state_init_locks(s);
-}
-
-static int prepare(struct namespace *ns, struct err *e)
-{
-	int code = namespace_open(ns, e);
-
-	if (!code)
-		code = connection_exec(&ns->connection, "PRAGMA journal_mode=MEMORY", e);
-	if (!code)
-		code = namespace_set_mode(ns, MODE_EXECUTE, e);
-	return code ? code : schema_load(&ns->schema, e);
-}
 
 /* Applies what the transaction has written before. */
 static int apply_own(struct aside *a, struct namespace *ns, struct err *e)
@@ -61,25 +40,14 @@ static void capture_into(struct aside *a, struct namespace *ns)
 
 static int run(struct aside *a, struct namespace *ns, struct store_request *r)
 {
-	struct run run = {.c = &ns->connection,
-			  .ns = ns,
-			  .transaction = &a->guards,
-			  .r = r,
-			  .rows_max = sql_rows_max(r->sql, a->o.rows_max),
-			  .step = a->step};
+	struct run run = attempt_of(ns, r);
 
+	run.transaction = &a->guards;
+	run.step = a->step;
 	a->guards.ns = ns;
 	capture_into(a, ns);
-	run.start = capture_mark(&ns->capture);
-	sqlite3_set_last_insert_rowid(ns->connection.db, 0);
 	ns->connection.over = &a->over;
-	ns->connection.internal = false;
-	int code = run_request(&run);
-	ns->connection.internal = true;
-	if (!code)
-		code = r->status = execute_check(&run, &r->err);
-	if (!code)
-		code = r->status = capture_check(&ns->capture, &r->err);
+	int code = attempt_run(&run);
 	a->too_large = code == ERR_DISK_FULL || (code == ERR_LIMIT && ns->capture.failed == code);
 	a->rows = ns->capture.records;
 	a->changes = run.changes;
@@ -104,16 +72,14 @@ void store_aside_run(struct store_request *r, uint64_t left_ms)
 	struct aside *a = r->aside;
 	struct overlay *o = NULL;
 	struct namespace ns;
-	struct store s;
 
 	left_ms -= left_ms / 10;
 	if (!a->o.statement_ms_max || left_ms < a->o.statement_ms_max)
 		a->o.statement_ms_max = left_ms > 0 ? (uint32_t)left_ms : 1;
 	a->status = overlay_new(&o, pinned_frames(a->pinned), a->vfs, &a->err);
 	if (!a->status) {
-		init_store(&s, a, o);
-		namespace_init(&ns, &s, a->ns);
-		a->status = prepare(&ns, &a->err);
+		struct store s = {.o = a->o, .aside = true};
+		a->status = state_open_private(&s, &ns, a->ns, overlay_vfs(o), &a->err);
 		if (!a->status)
 			a->status = apply_own(a, &ns, &a->err);
 		if (!a->status && (a->status = run(a, &ns, r)))

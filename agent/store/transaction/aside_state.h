@@ -2,7 +2,7 @@
 #ifndef DROVER_AGENT_STORE_TRANSACTION_ASIDE_STATE_H
 #define DROVER_AGENT_STORE_TRANSACTION_ASIDE_STATE_H
 
-#include "agent/store/pinned.h"
+#include "agent/store/sqlite/pinned.h"
 #include "agent/store/transaction/aside.h"
 
 enum aside_state {

@@ -1,9 +1,9 @@
 #include "agent/store/transaction/attached.h"
 
-#include "agent/store/namespace.h"
+#include "agent/store/namespace/namespace.h"
+#include "agent/store/namespace/state.h"
+#include "agent/store/sqlite/overlay.h"
 #include "agent/store/sqlite/replacing.h"
-#include "agent/store/state.h"
-#include "agent/store/transaction/overlay.h"
 
 #include <stdio.h>
 

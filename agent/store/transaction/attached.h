@@ -14,7 +14,7 @@
 #ifndef DROVER_AGENT_STORE_TRANSACTION_ATTACHED_H
 #define DROVER_AGENT_STORE_TRANSACTION_ATTACHED_H
 
-#include "agent/store/reader.h"
+#include "agent/store/run/reader.h"
 
 struct attached {
 	unsigned n;

@@ -1,9 +1,9 @@
 #include "agent/store/transaction/claims.h"
 
 #include "agent/store/functions/functions.h"
-#include "agent/store/lock/held.h"
+#include "agent/store/namespace/state.h"
+#include "agent/store/schema/held.h"
 #include "agent/store/sqlite/meter.h"
-#include "agent/store/state.h"
 #include "agent/store/transaction/duplicates.h"
 #include "agent/store/transaction/guards.h"
 #include "agent/store/transaction/partial.h"
@@ -57,7 +57,7 @@ static bool is_unlocked(void *ctx, const char *name, int64_t rowid)
 {
 	const struct claim *k = ctx;
 	struct value key = value_int(rowid);
-	struct lock_request q = {.name = relations_hash_value(&key, relations_hash(name)),
+	struct lock_request q = {.name = relations_hash_value(&key, table_hash(name)),
 				 .mode = is_exclusive(k, FINDER_SOURCE) ? LOCK_EXCLUSIVE
 									: LOCK_SHARED};
 
@@ -335,8 +335,7 @@ static int after(struct claim *k, int status, bool has_rows, struct err *e)
 		if (refused)
 			add_all_tables(k, WRITE_SET_SHARES_TABLE);
 		else if (f->chooses && (tally->changed || tally->same))
-			write_set_table(k->set, WRITE_SET_SHARES_TABLE,
-					relations_hash(k->st->inserts));
+			write_set_table(k->set, WRITE_SET_SHARES_TABLE, table_hash(k->st->inserts));
 	}
 	if (!code && refused)
 		code = probe_write(k->run, k->st, &own);
@@ -351,7 +350,7 @@ static int after(struct claim *k, int status, bool has_rows, struct err *e)
 	return code ? code : status;
 }
 
-int claims_run(struct run *run, struct statement *st, struct rd params, claims_execute *execute,
+int claims_run(struct run *run, struct statement *st, struct rd params, run_step *execute,
 	       struct err *e)
 {
 	struct namespace *ns = run->ns;

@@ -24,8 +24,7 @@
 
 /* Runs a query or write by calling execute(). `params` are bound to it. ERR_LOCKED and ERR_CONFLICT
  * as in claims_refuse(). */
-typedef int claims_execute(struct run *run, struct statement *st, struct err *e);
-int claims_run(struct run *run, struct statement *st, struct rd params, claims_execute *execute,
+int claims_run(struct run *run, struct statement *st, struct rd params, run_step *execute,
 	       struct err *e);
 /* Call before a schema change. `tables` are those that it changes. */
 int claims_define(struct run *run, struct slice sql, const struct statement_tables *tables,
@@ -34,6 +33,8 @@ int claims_define(struct run *run, struct slice sql, const struct statement_tabl
 /* Checks that the locks of a write set are available. `t` is NULL outside of transactions. */
 int claims_admit(struct namespace *ns, struct transaction *t, struct store_request *r,
 		 const struct write_set *set, struct err *e);
+/* The same for the table locks that a client has just made (schema/held.h). */
+int claims_admit_table_locks(struct namespace *ns, uint64_t client, struct err *e);
 /* Queues the request for a lock and returns ERR_LOCKED; or ERR_CONFLICT, for a deadlock. */
 int claims_refuse(struct namespace *ns, struct transaction *t, struct store_request *r,
 		  const struct lock_request *wanted, struct err *e);

@@ -1,8 +1,8 @@
 /* Requests that do not get their locks. */
 #include "agent/store/transaction/claims.h"
 
-#include "agent/store/lock/held.h"
-#include "agent/store/state.h"
+#include "agent/store/namespace/state.h"
+#include "agent/store/schema/held.h"
 #include "agent/store/transaction/inspect.h"
 #include "agent/store/transaction/validate.h"
 #include "common/mark.h"
@@ -77,7 +77,7 @@ int claims_admit(struct namespace *ns, struct transaction *t, struct store_reque
 	}
 	if (waits_blocked_set(&ns->transactions.locks, who, set, &wanted))
 		return claims_refuse(ns, t, r, &wanted, e);
-	return held_check(&ns->schema, set, r->sql->client, e);
+	return write_set_check_held(set, &ns->schema, r->sql->client, e);
 }
 
 /* A new foreign key must not refer to rows that an open transaction has deleted. */
@@ -91,7 +91,7 @@ static void keep_parents(struct write_set *set, struct slice sql, bool in_string
 			keep_parents(set, slice_of(t.text.p + 1, t.text.n - 2), false);
 		if (token_is_word(t, "REFERENCES") &&
 		    token_name(token_peek(sql, at), true, name, sizeof name))
-			write_set_table(set, WRITE_SET_KEEPS_KEYS, relations_hash(name));
+			write_set_table(set, WRITE_SET_KEEPS_KEYS, table_hash(name));
 	}
 }
 
@@ -128,4 +128,28 @@ void claims_tried(struct store *s, struct store_request *r)
 {
 	if (r->waiter && r->status != ERR_BUSY && (r->status != ERR_LOCKED || r->waiter->woken))
 		store_wait_end(s, r);
+}
+
+int claims_admit_table_locks(struct namespace *ns, uint64_t client, struct err *e)
+{
+	const struct locks *l = &ns->transactions.locks;
+	struct schema *s = &ns->schema;
+	int code = schema_load(s, e);
+
+	for (uint32_t i = 0; i < s->held_n && !code; i++) {
+		const struct held *h = &s->held[i];
+		if (h->client != client)
+			continue;
+		if (!h->all && !listing_find(&s->listing, LISTED_TABLE | LISTED_VIEW, h->name))
+			return err_because(e, ERR_SQL, REASON_NO_TABLE, h->name,
+					   "no such table: %s", h->name);
+		for (uint32_t k = 0; k < s->held_n; k++)
+			if (s->held[k].client != client && s->held[k].table == h->table &&
+			    (s->held[k].alone || h->alone))
+				return held_refuse(h, e);
+		if (l->everything || locks_next(l, h->table, NULL))
+			return err_set(e, ERR_LOCKED, "an open transaction holds rows of table %s",
+				       h->name);
+	}
+	return code;
 }

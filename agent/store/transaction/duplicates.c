@@ -1,5 +1,6 @@
-#include "agent/store/transaction/duplicates_state.h"
+#include "agent/store/transaction/duplicates.h"
 
+#include "agent/store/footprint/duplicate_forms.h"
 #include "agent/store/functions/functions.h"
 #include "agent/store/functions/warned.h"
 
@@ -46,10 +47,10 @@ static bool on_duplicate(void *ctx, const char *table_name, bool whole_row, sqli
 {
 	struct duplicates *d = ctx;
 	struct namespace *ns = d->run->ns;
-	uint64_t table = relations_hash(table_name), row = table;
+	uint64_t table = table_hash(table_name), row = table;
 
 	for (int i = 0; i < key_n; i++) {
-		struct value v = connection_value(key[i]);
+		struct value v = value_of_sqlite(key[i]);
 		row = relations_hash_value(&v, row);
 	}
 	d->found = true;
@@ -70,7 +71,7 @@ static void bind_params(sqlite3_stmt *stmt, struct rd params)
 	}
 }
 
-int duplicates_execute(struct duplicates *d, claims_execute *execute, struct err *e)
+int duplicates_execute(struct duplicates *d, run_step *execute, struct err *e)
 {
 	struct statement *st = d->st;
 	struct footprint *f = st->footprint;
@@ -143,7 +144,7 @@ static int find_for_insert(struct duplicates *d, int constraint, struct err *e)
 {
 	struct schema *s = &d->run->ns->schema;
 	const struct footprint *f = d->st->footprint;
-	uint64_t table = relations_hash(d->st->inserts);
+	uint64_t table = table_hash(d->st->inserts);
 	struct write_set changes = {0};
 	int code = 0;
 

@@ -23,8 +23,8 @@
 #ifndef DROVER_AGENT_STORE_TRANSACTION_DUPLICATES_H
 #define DROVER_AGENT_STORE_TRANSACTION_DUPLICATES_H
 
+#include "agent/store/footprint/footprint.h"
 #include "agent/store/transaction/claims.h"
-#include "agent/store/transaction/footprint.h"
 
 /* The search for one statement's duplicates. The caller fills the first four fields. */
 struct duplicates {
@@ -39,12 +39,9 @@ struct duplicates {
 };
 
 /* Runs the write by calling execute(), and adds the duplicates that it reports to the write set. */
-int duplicates_execute(struct duplicates *d, claims_execute *execute, struct err *e);
+int duplicates_execute(struct duplicates *d, run_step *execute, struct err *e);
 /* Adds the others, after it has succeeded or `failed` with ERR_SQL. `targets_n`: the rows that an
  * UPDATE has matched, or UINT64_MAX. Errors come from the connection. */
 int duplicates_find(struct duplicates *d, bool failed, uint64_t targets_n, struct err *e);
-
-/* Adds what a trigger may skip to the footprint. false: no memory. */
-bool duplicates_read_trigger(struct footprint *f, struct slice sql);
 
 #endif

@@ -1,7 +1,6 @@
 #include "agent/store/transaction/frozen_state.h"
 
-#include "agent/store/define/planned.h"
-#include "agent/store/reader.h"
+#include "agent/store/run/reader.h"
 #include "agent/store/sqlite/vfs.h"
 #include "agent/store/transaction/attached.h"
 #include "common/clock.h"

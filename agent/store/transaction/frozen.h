@@ -16,7 +16,8 @@
 #ifndef DROVER_AGENT_STORE_TRANSACTION_FROZEN_H
 #define DROVER_AGENT_STORE_TRANSACTION_FROZEN_H
 
-#include "agent/store/store.h"
+#include "agent/store/base/options.h"
+#include "agent/store/base/request.h"
 
 #define FROZEN_SPARE_MAX 32
 

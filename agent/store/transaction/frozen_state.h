@@ -2,9 +2,9 @@
 #ifndef DROVER_AGENT_STORE_TRANSACTION_FROZEN_STATE_H
 #define DROVER_AGENT_STORE_TRANSACTION_FROZEN_STATE_H
 
-#include "agent/store/state.h"
+#include "agent/store/namespace/state.h"
+#include "agent/store/sqlite/overlay.h"
 #include "agent/store/transaction/frozen.h"
-#include "agent/store/transaction/overlay.h"
 
 struct frozen {
 	/* Guarded by the list's lock. */

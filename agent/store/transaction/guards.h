@@ -13,7 +13,7 @@
 #ifndef DROVER_AGENT_STORE_TRANSACTION_GUARDS_H
 #define DROVER_AGENT_STORE_TRANSACTION_GUARDS_H
 
-#include "agent/store/transaction/footprint.h"
+#include "agent/store/footprint/footprint.h"
 #include "agent/store/transaction/transact.h"
 
 #define GUARDS_MAX 256 /* of a transaction */

@@ -1,6 +1,6 @@
 #include "agent/store/transaction/inspect.h"
 
-#include "agent/store/state.h"
+#include "agent/store/namespace/state.h"
 #include "agent/store/transaction/transact.h"
 #include "common/clock.h"
 #include "common/utf8.h"

@@ -10,8 +10,9 @@
 #ifndef DROVER_AGENT_STORE_TRANSACTION_INSPECT_H
 #define DROVER_AGENT_STORE_TRANSACTION_INSPECT_H
 
+#include "agent/store/base/options.h"
+#include "agent/store/base/request.h"
 #include "agent/store/lock/waits.h"
-#include "agent/store/store.h"
 
 #include <jansson.h>
 

@@ -1,8 +1,7 @@
 #include "agent/store/transaction/lend.h"
 
-#include "agent/store/define/planned.h"
-#include "agent/store/reader.h"
-#include "agent/store/state.h"
+#include "agent/store/namespace/state.h"
+#include "agent/store/run/reader.h"
 #include "common/clock.h"
 
 #include <ctype.h>

@@ -27,7 +27,7 @@ static bool meets_own(const struct transaction *t, const struct write_set *set, 
 		    (own && removes && own->modes & LOCK_SHARED))
 			return true; /* its own rows refer to the key */
 		if (own && own->written && own->object != LOCK_TABLE &&
-		    tables & relations_bit(item->table))
+		    tables & table_bit(item->table))
 			return true;
 	}
 	return set->all;
@@ -58,12 +58,12 @@ static uint64_t tables_needed(struct run *run, const struct statement *st)
 		return UINT64_MAX;
 	for (uint32_t i = 0; i < target->relations->keys_n; i++)
 		if (target->relations->keys[i].foreign)
-			parents |= relations_bit(target->relations->keys[i].table);
+			parents |= table_bit(target->relations->keys[i].table);
 	/* It may be inserting a row that it has deleted. */
 	uint64_t table = target->relations->table;
 	bool removed = locks_find(&run->ns->transactions.locks, write_set_keys_of(table),
 				  &run->transaction->owner);
-	return (parents & run->transaction->keyed_tables) | (removed ? relations_bit(table) : 0);
+	return (parents & run->transaction->keyed_tables) | (removed ? table_bit(table) : 0);
 }
 
 int partial_before(struct run *run, const struct statement *st, struct err *e)

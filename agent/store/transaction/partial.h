@@ -14,14 +14,14 @@
 #ifndef DROVER_AGENT_STORE_TRANSACTION_PARTIAL_H
 #define DROVER_AGENT_STORE_TRANSACTION_PARTIAL_H
 
-#include "agent/store/transaction/footprint.h"
+#include "agent/store/footprint/footprint.h"
 #include "agent/store/transaction/transact.h"
 
 /* Above this, even skipping the records of other tables takes too long for every step. */
 #define PARTIAL_RECORDS_MAX 1000
 
 bool partial_is_worthwhile(const struct transaction *t);
-/* Adds the tables that the transaction's rows in these may refer to. Sets as in relations_bit(). */
+/* Adds the tables that the transaction's rows in these may refer to. Sets as in table_bit(). */
 uint64_t partial_with_parents(const struct transaction *t, uint64_t tables);
 
 /* Around each statement of a step; `exact`: its write set lists all that it depends on. Both may

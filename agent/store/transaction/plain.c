@@ -1,7 +1,6 @@
 #include "agent/store/transaction/plain.h"
 
-#include "agent/store/define/planned.h"
-#include "agent/store/transaction/footprint.h"
+#include "agent/store/footprint/footprint.h"
 #include "agent/store/transaction/partial.h"
 #include "agent/store/transaction/steps.h"
 #include "agent/store/transaction/view.h"

@@ -1,7 +1,7 @@
 #include "agent/store/transaction/probe.h"
 
 #include "agent/store/functions/warned.h"
-#include "agent/store/state.h"
+#include "agent/store/namespace/state.h"
 #include "agent/store/transaction/claims.h"
 #include "agent/store/transaction/partial.h"
 
@@ -33,7 +33,7 @@ static void add_writers(struct others *o, const struct run *run, uint64_t table,
 {
 	const struct locks *l = &run->ns->transactions.locks;
 
-	o->tables |= relations_bit(table);
+	o->tables |= table_bit(table);
 	for (const struct lock *k = NULL; (k = locks_next(l, table, k));) {
 		struct transaction *t = (struct transaction *)k->owner;
 		size_t at = 0;

@@ -11,7 +11,7 @@
 #ifndef DROVER_AGENT_STORE_TRANSACTION_PROBE_H
 #define DROVER_AGENT_STORE_TRANSACTION_PROBE_H
 
-#include "agent/store/transaction/footprint.h"
+#include "agent/store/footprint/footprint.h"
 #include "agent/store/transaction/transact.h"
 
 #define PROBE_RECORDS_MAX 2000

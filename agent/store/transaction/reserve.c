@@ -1,6 +1,7 @@
 #include "agent/store/transaction/reserve.h"
 
-#include "agent/store/transaction/footprint.h"
+#include "agent/store/footprint/footprint.h"
+#include "agent/store/run/numbering.h"
 #include "agent/store/transaction/guards.h"
 
 #include <string.h>
@@ -103,7 +104,7 @@ int reserve_numbers(struct run *run, struct statement *st, struct err *e)
 	int code = st->inserts ? skip_numbers(run, st->inserts, e) : 0;
 
 	for (size_t i = 0; by_triggers && by_triggers->n && i < s->autoincrement_n && !code; i++)
-		if (footprint_lists(by_triggers, relations_hash(s->autoincrement[i])))
+		if (footprint_lists(by_triggers, table_hash(s->autoincrement[i])))
 			code = skip_numbers(run, s->autoincrement[i], e);
 	return code;
 }

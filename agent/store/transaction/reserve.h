@@ -20,7 +20,7 @@
 #ifndef DROVER_AGENT_STORE_TRANSACTION_RESERVE_H
 #define DROVER_AGENT_STORE_TRANSACTION_RESERVE_H
 
-#include "agent/store/run.h"
+#include "agent/store/run/run.h"
 
 /* Around a request. */
 void reserve_begin(struct run *run);

@@ -1,15 +1,15 @@
 #include "agent/store/transaction/steps.h"
 
-#include "agent/store/define/planned.h"
-#include "agent/store/execute.h"
-#include "agent/store/state.h"
+#include "agent/store/namespace/state.h"
+#include "agent/store/run/attempt.h"
+#include "agent/store/run/retry.h"
+#include "agent/store/schema/held.h"
 #include "agent/store/transaction/aside.h"
-#include "agent/store/lock/held.h"
 #include "agent/store/transaction/claims.h"
 #include "agent/store/transaction/early.h"
 #include "agent/store/transaction/guards.h"
-#include "agent/store/transaction/partial.h"
 #include "agent/store/transaction/inspect.h"
+#include "agent/store/transaction/partial.h"
 #include "agent/store/transaction/plain.h"
 #include "agent/store/transaction/reserve.h"
 #include "agent/store/transaction/validate.h"
@@ -28,7 +28,7 @@
 static void reset(struct store_request *r)
 {
 	r->status = 0;
-	r->wrote = r->settled = r->changed = r->needs_flush = r->lent = r->early = false;
+	r->wrote = r->settled = r->changed = r->needs_flush = r->too_slow = r->early = false;
 	r->duplicate_of = r->resumed_us = 0;
 	r->results_n = 0;
 	r->statement = 0;
@@ -73,8 +73,7 @@ int steps_abort(struct transaction *t, struct store_request *r, struct err *e)
 {
 	struct namespace *ns = t->ns;
 
-	r->results_n = 0;
-	buf_clear(&r->results);
+	request_clear_results(r);
 	/* The client's next try should see the commit that it has lost to. */
 	r->settled = t->level == ISOLATION_NATIVE;
 	ns->broken |= ns->in_transaction && sqlite3_get_autocommit(ns->connection.db);
@@ -156,7 +155,7 @@ static void read_one(struct store_request *r, struct transaction *t)
 	} else if (writes) {
 		r->status = FOR_WRITER;
 	} else if (r->status == ERR_TIMEOUT && t->loan) {
-		r->lent = true;
+		r->too_slow = true;
 	} else {
 		r->settled = true;
 		t->answered |= r->status == 0;
@@ -264,16 +263,12 @@ static int settle(struct transaction *t, struct run *run, struct suspects *ret_s
 {
 	struct namespace *ns = t->ns;
 	struct transactions *x = &ns->transactions;
-	int code = execute_check(run, e);
 
-	if (!code)
-		code = capture_check(&ns->capture, e);
-	if (!code && x->write_set.virtual)
-		code = err_set(e, ERR_UNSUPPORTED,
+	if (x->write_set.virtual)
+		return err_set(e, ERR_UNSUPPORTED,
 			       "full-text and R-tree tables cannot be written in an interactive "
 			       "transaction; send BEGIN … COMMIT as one request");
-	if (!code)
-		code = steps_admit(run, e);
+	int code = steps_admit(run, e);
 	if (!code)
 		code = validate_find_suspects(t, &x->write_set, ret_suspects, e);
 	/* Schema changes may be part of the records only if these are applied to the state on which
@@ -340,12 +335,10 @@ static int undo(struct transaction *t, struct run *run, bool first, struct err *
 
 	if (r->status == ERR_SQL && (run->refused || t->level == ISOLATION_SERIALIZABLE))
 		lock_refusal(t, run);
-	r->results_n = 0;
-	buf_clear(&r->results);
 	r->settled = r->status == ERR_LOCKED;
 	if (r->status != ERR_LOCKED && !run->needs_all)
 		locks_undo(&t->owner, t->rows);
-	int code = execute_undo(t->ns, run, slice_of(NULL, 0), e);
+	int code = attempt_undo(run, slice_of(NULL, 0), e);
 	if (!code && too_long) {
 		aside_want(r, first);
 	} else if (!code && first && r->status == ERR_LOCKED) {
@@ -360,21 +353,18 @@ static int write_one(struct transaction *t, struct store_request *r, bool first,
 		     bool *ret_needs_all, struct err *e)
 {
 	struct namespace *ns = t->ns;
-	struct run run = {.c = &ns->connection, .ns = ns, .transaction = t, .r = r, .step = true};
+	struct run run = attempt_of(ns, r);
 	struct suspects suspects = {0};
 	uint32_t guards_n = t->guards_n;
 
-	run.rows_max = sql_rows_max(r->sql, ns->store->o.rows_max);
+	run.transaction = t;
+	run.step = true;
 	go_on(t, now_us);
 	steps_watch(&run);
-	run.start = capture_mark(&ns->capture);
-	sqlite3_set_last_insert_rowid(ns->connection.db, 0);
 	ns->connection.statement_ms_max = ns->store->o.statement_ms_max;
 	connection_limit(&ns->connection,
 			 r->aside || (r->sql->flags & SQL_LOCK) ? 0 : ns->store->o.busy_ms_max);
-	ns->connection.internal = false;
-	int code = run_request(&run);
-	ns->connection.internal = true;
+	int code = attempt_run(&run);
 	if (!code)
 		code = r->status = settle(t, &run, &suspects, &r->err);
 	if (!code)

@@ -1,20 +1,20 @@
 #include "agent/store/transaction/transact.h"
 
-#include "agent/store/state.h"
+#include "agent/store/namespace/state.h"
+#include "agent/store/snapshot/snapshot.h"
 #include "agent/store/transaction/aside.h"
 #include "agent/store/transaction/frozen.h"
 #include "agent/store/transaction/guards.h"
 #include "agent/store/transaction/lend.h"
 #include "agent/store/transaction/view.h"
 #include "common/clock.h"
-#include "agent/store/snapshot.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
-#define KEPT_MS 2 /* interval of checks whether a checkpoint still delays snapshots */
+#define CHECKPOINT_MS 2 /* interval of checks whether a checkpoint still delays snapshots */
 #define LEFT_MS \
 	50 /* interval of checks whether an aside write was abandoned, or a sender is gone */
 #define OVER_MS 60000 /* how long an ended transaction is kept, so that its client can be told */
@@ -281,20 +281,13 @@ int transact_find(struct namespace *ns, const struct sql_request *q, struct tran
 	return 0;
 }
 
-void transact_lost(struct namespace *ns)
-{
-	if (ns->transactions.live)
-		atomic_fetch_add(&ns->store->transactions_parked, 1);
-	ns->transactions.live = NULL;
-}
-
 int transact_park(struct namespace *ns, struct err *e)
 {
 	struct transaction *t = ns->transactions.live;
 
 	if (!t)
 		return 0;
-	transact_lost(ns);
+	namespace_lose_live(ns);
 	ns->capture.mode = CAPTURE_OFF;
 	sequences_forget(&ns->sequences);
 	int code = namespace_undo(ns, SQL_TRANSACTION_ROLLBACK_TO, SQL_TRANSACTION_RELEASE,
@@ -357,7 +350,7 @@ int transact_resume_tables(struct transaction *t, uint64_t tables, struct err *e
 		return 0;
 	/* The rest of SQLite's transaction is lost too, but it is in the log. */
 	if (sqlite3_get_autocommit(ns->connection.db)) {
-		transact_lost(ns);
+		namespace_lose_live(ns);
 		ns->broken = true;
 		return code == ERR_CONFLICT
 			       ? err_set(e, ERR_NOMEM, "SQLite rolled back more than requested")
@@ -447,15 +440,15 @@ int transact_control(struct run *run, struct statement *st, struct err *e)
 
 /* If a transaction waits for a checkpoint, it can be tried again when that has ended, as if a
  * transaction had ended. */
-static bool still_kept(struct transaction *t)
+static bool still_awaits_checkpoint(struct transaction *t)
 {
 	struct store *s = t->ns->store;
 
 	pthread_mutex_lock(&s->lock);
-	t->kept = t->ns->calm;
+	t->awaits_checkpoint = t->ns->calm;
 	pthread_mutex_unlock(&s->lock);
-	s->transactions_ended += !t->kept;
-	return t->kept;
+	s->transactions_ended += !t->awaits_checkpoint;
+	return t->awaits_checkpoint;
 }
 
 void transact_abort(struct transaction *t, const char *why)
@@ -487,8 +480,9 @@ uint64_t store_transactions_expire(struct store *s, uint64_t now_ms)
 			continue;
 		}
 		transact_is_back(t);
-		if (t->ns && t->kept && still_kept(t) && now_ms + KEPT_MS < next_ms)
-			next_ms = now_ms + KEPT_MS;
+		if (t->ns && t->awaits_checkpoint && still_awaits_checkpoint(t) &&
+		    now_ms + CHECKPOINT_MS < next_ms)
+			next_ms = now_ms + CHECKPOINT_MS;
 		if (t->ns && t->owner.waiter)
 			t->used_ms = now_ms;
 		uint64_t idle_ms = t->ns ? s->o.transactions.idle_ms : OVER_MS;

@@ -18,7 +18,7 @@
 #ifndef DROVER_AGENT_STORE_TRANSACTION_TRANSACT_H
 #define DROVER_AGENT_STORE_TRANSACTION_TRANSACT_H
 
-#include "agent/store/run.h"
+#include "agent/store/run/run.h"
 #include "agent/store/transaction/transaction.h"
 #include "common/proto/isolation.h"
 
@@ -46,8 +46,8 @@ struct transaction {
 	struct reader_view *view; /* its snapshot; NULL: none, or put off (view.h) */
 	struct loan *loan;	  /* lets other threads read it (lend.h) */
 	struct aside *aside;	  /* its last write runs there; or NULL */
-	bool kept;	/* waits until a checkpoint allows snapshots (namespace_view_begins) */
-	uint64_t begun; /* version when it began: a snapshot must not be older */
+	bool awaits_checkpoint;	  /* namespace_view_begins() has refused its snapshot */
+	uint64_t begun;		  /* version when it began: a snapshot must not be older */
 	uint64_t since; /* the stamp (lock/history.h) of its snapshot, or else of its first write */
 	bool dated;	/* it has one of these; until then `since` is the stamp of its beginning */
 	uint64_t defined;   /* the newest entry that changed definitions, in its snapshot */
@@ -113,8 +113,6 @@ void transact_forget(struct store *s); /* frees transactions that have ended */
 int transact_resume(struct transaction *t, struct err *e);
 /* Takes the live transaction's writes out of SQLite. An error leaves the namespace broken. */
 int transact_park(struct namespace *ns, struct err *e);
-/* Marks the live transaction as parked, because SQLite has rolled back everything, or will. */
-void transact_lost(struct namespace *ns);
 /* As transact_resume(), but applies only the records of these tables (partial.h). */
 int transact_resume_tables(struct transaction *t, uint64_t tables, struct err *e);
 /* As transact_resume(), but always applies the records anew, and calls reached() before each and

@@ -58,7 +58,8 @@
 #ifndef DROVER_AGENT_STORE_TRANSACTION_TRANSACTION_H
 #define DROVER_AGENT_STORE_TRANSACTION_TRANSACTION_H
 
-#include "agent/store/store.h"
+#include "agent/store/base/options.h"
+#include "agent/store/base/request.h"
 
 /* FIRST, NEXT or ROLLBACK, which never create a log entry. */
 static inline bool store_is_step(const struct sql_request *q)

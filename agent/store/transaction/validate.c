@@ -109,7 +109,7 @@ static int by_row(const void *a, const void *b)
 	return (x->row > y->row) - (x->row < y->row);
 }
 
-/* How many of the transaction's reads precede its newest sight of the row under a lock. */
+/* How many of the transaction's reads precede its newest read of the row under a lock. */
 static uint32_t superseded_reads(const struct transaction *t, const struct write_set_item *row)
 {
 	const struct locks *l = &t->ns->transactions.locks;

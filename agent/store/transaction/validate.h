@@ -17,7 +17,7 @@
 
 #define VALIDATE_MS_MAX 1000
 /* A table name that stands for all views. Logged queries contain their text, not their names. */
-#define VALIDATE_VIEWS relations_hash("drover_views")
+#define VALIDATE_VIEWS table_hash("drover_views")
 
 /* Rows that a step overwrites, and that others may have changed since the snapshot. */
 struct suspects {

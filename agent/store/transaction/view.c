@@ -1,8 +1,7 @@
 #include "agent/store/transaction/view.h"
 
-#include "agent/store/define/planned.h"
-#include "agent/store/reader.h"
-#include "agent/store/state.h"
+#include "agent/store/namespace/state.h"
+#include "agent/store/run/reader.h"
 #include "agent/store/transaction/lend.h"
 #include "common/mark.h"
 
@@ -15,7 +14,6 @@ int view_recover(struct namespace *ns, struct err *e)
 {
 	if (!ns->in_transaction || !sqlite3_get_autocommit(ns->connection.db))
 		return 0;
-	transact_lost(ns);
 	int code = namespace_replay(ns, slice_of(NULL, 0), e);
 	if (!code)
 		code = schema_load(&ns->schema, e);
@@ -64,8 +62,8 @@ static int take_snapshot(struct transaction *t, struct err *e)
 	}
 	if (code)
 		return code;
-	t->kept = !namespace_view_begins(ns);
-	if (t->kept)
+	t->awaits_checkpoint = !namespace_view_begins(ns);
+	if (t->awaits_checkpoint)
 		return err_set(e, ERR_LOCKED, "a checkpoint is waiting for read transactions");
 	return open_snapshot(t, e);
 }

@@ -2,8 +2,8 @@
 
 #include "common/clock.h"
 #include "console/cli/command.h"
-#include "console/control/control.h"
 #include "console/cluster/logs/log_older.h"
+#include "console/control/control.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -300,7 +300,7 @@ static bool next_of_all(struct log_merge *m, bool following, struct log_record *
 	return true;
 }
 
-/* Every node logs a copy of "user 'NAME' ... [NODE ID]" (agent/request/events.h). */
+/* Every node logs a copy of "user 'NAME' ... [NODE ID]" (agent/request/base/events.h). */
 static bool is_repeated(struct log_merge *m, const struct log_record *r)
 {
 	const char *id = strrchr(r->text, ' ');

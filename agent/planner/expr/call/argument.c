@@ -1,9 +1,9 @@
 #include "agent/planner/expr/call/argument.h"
 
+#include "agent/planner/context/param.h"
 #include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/clock.h"
 #include "common/mysql/number.h"
-#include "agent/planner/context/param.h"
 
 #include <string.h>
 
@@ -33,7 +33,7 @@ bool argument_known(struct emit *m, const struct ast *x, int64_t *ret)
 		*ret = -number_read_int(x->first->text);
 		return true;
 	}
-	m->d->fleeting |= x->kind == AST_PARAM || x->kind == AST_VARIABLE;
+	m->d->uncacheable |= x->kind == AST_PARAM || x->kind == AST_VARIABLE;
 	if (x->kind == AST_INTEGER || x->kind == AST_TEXT)
 		v = value_text(x->text);
 	else if (x->kind == AST_PARAM && x->number < s->params_n)

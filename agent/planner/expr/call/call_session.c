@@ -115,7 +115,7 @@ bool call_session(struct emit *m, const struct ast *x, struct typed *ret)
 		*ret = whole_of(m, s->found_rows, false);
 	else
 		return false;
-	m->d->fleeting = true;
+	m->d->uncacheable = true;
 	if (x->first)
 		call_wrong_count(m, x);
 	return true;

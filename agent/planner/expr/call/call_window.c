@@ -54,7 +54,7 @@ static struct typed own_call(struct emit *m, const struct ast *x, const struct o
 }
 
 /* Chooses the variant of one of drover's aggregates that evaluates its argument only once, if that
- * can have another value the next time: agent/store/functions/aggregate/aggregate.c. */
+ * can have another value the next time: agent/store/functions/aggregate.c. */
 static struct typed once(struct emit *m, const struct ast *x, struct typed t)
 {
 	struct slice sql = term_print(m, t.term);

@@ -1,0 +1,76 @@
+#include "agent/mysql/session/blockers.h"
+
+#include "agent/mysql/session/answer.h"
+#include "agent/mysql/session/session.h"
+#include "common/proto/isolation.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static void ask(struct mysql_session *s, struct slice sql,
+		void (*then)(struct mysql_session *s, const struct sql_answer *a))
+{
+	prerequisite_send(
+		s, &(struct prerequisite_request){.database = "main", .sql = sql, .then = then});
+}
+
+/* Empty if there is none. */
+static struct slice first_text(const struct sql_answer *a)
+{
+	struct sql_result_cursor cursor;
+	struct sql_result r;
+
+	sql_result_cursor_init(&cursor, a);
+	if (a->status || sql_result_next(&cursor, &r) != 1 || r.kind != SQL_ROWS || !r.rows_n)
+		return slice_str("");
+	struct value v = value_get(&r.values);
+	return v.type == VALUE_TEXT ? v.s : slice_str("");
+}
+
+static void listed(struct mysql_session *s, const struct sql_answer *a)
+{
+	struct run *run = &s->run;
+
+	if (a->status) {
+		answer_fail(s, a);
+	} else if (!results_keep(&run->results, run->d.tree->at, &(struct my_type){0},
+				 value_text(first_text(a)))) {
+		query_fail(s, ERR_NOMEM, "out of memory for a table of information_schema");
+	} else {
+		run->at.p = run->at.end - run->left;
+		run->again = run->repeats = true;
+	}
+}
+
+void blockers_list(struct mysql_session *s, struct slice query)
+{
+	ask(s, query, listed);
+}
+
+static void named(struct mysql_session *s, const struct sql_answer *a)
+{
+	struct slice who = first_text(a);
+	struct err e;
+
+	err_set(&e, ERR_LOCKED, "%s%.*s", s->aborted.text, (int)who.n, (const char *)who.p);
+	query_fail_err(s, &e);
+}
+
+void blockers_fail(struct mysql_session *s, const struct err *e)
+{
+	char sql[256];
+
+	s->aborted = *e;
+	if (e->detail.reason != REASON_BLOCKED ||
+	    (s->run.flags & SQL_WAITS && s->run.wait_ms == 0)) {
+		query_fail_err(s, e);
+		return;
+	}
+	snprintf(sql, sizeof sql,
+		 "SELECT ' of user ' || quote(user) || "
+		 "' (' || ifnull('session ' || session, protocol) || ' on ' || node || ')' "
+		 "FROM system.transactions WHERE user NOTNULL AND id = %llu",
+		 (unsigned long long)e->detail.id);
+	ask(s, slice_str(sql), named);
+}

@@ -1,0 +1,66 @@
+/* Removes the temporary tables (temporary.h) that no session has any more.
+ *
+ * A node looks for them where one of its sessions has dropped some or has ended, and from time to
+ * time in each database, for those of nodes that have died. To tell these from the living, a node
+ * whose sessions have temporary tables holds a named lock (advisory.h) with its process in the
+ * name: it is renewed as long as the node lives and reaches the leader, and when it is not, the
+ * sessions end before others may remove their tables.
+ *
+ * Bounds: one request at a time; of a database CLEANUP_NAMES_BYTES_MAX of names.
+ *
+ * Threads: the MySQL server's.
+ */
+#ifndef DROVER_AGENT_MYSQL_SESSION_TEMPORARY_CLEANUP_H
+#define DROVER_AGENT_MYSQL_SESSION_TEMPORARY_CLEANUP_H
+
+#include "agent/mysql/session/advisory.h"
+
+#define CLEANUP_LOOK_MS 2000 /* between two databases that nobody has noted */
+#define CLEANUP_SUSPECT_MS (LOCKS_DEAD_MS + 10000)
+#define CLEANUP_AGAIN_MS 500  /* before another attempt */
+#define CLEANUP_DROPS_MAX 128 /* in a request */
+#define CLEANUP_NAMES_BYTES_MAX (1u << 20)
+
+struct shared;
+
+enum temporary_cleanup_step {
+	CLEANUP_IDLE,
+	CLEANUP_LISTS, /* reads which tables there are */
+	CLEANUP_SEES,  /* whether another process still has its tables */
+	CLEANUP_DROPS,
+};
+
+struct temporary_cleanup {
+	struct shared *shared;
+	struct buf noted; /* databases to look at, each ended by a NUL */
+	uint64_t looked_ms, lived_ms;
+	uint64_t begin_ms;		 /* not before */
+	size_t next;			 /* of all databases */
+	char suspect[SQL_NAMESPACE_MAX]; /* looked at before the others, for a while since */
+	uint64_t suspect_ms;
+
+	enum temporary_cleanup_step step;
+	char database[SQL_NAMESPACE_MAX];
+	bool in_turn;	  /* nothing points to this database: an older state of it will do */
+	struct buf names; /* the tables, each ended by a NUL */
+	size_t at;
+	char process[17]; /* the last one that was looked at */
+	bool lives;
+	struct buf drops; /* the same, those that are to go */
+	bool again;	  /* some cannot go yet */
+
+	struct server_request server_request;
+	struct buf answer; /* written before server_request.answered is set */
+};
+
+void temporary_cleanup_init(struct temporary_cleanup *all, struct shared *shared);
+/* Call it once a second at least. */
+void temporary_cleanup_turn(struct temporary_cleanup *all, uint64_t now_ms);
+/* A session has dropped tables in this database, or has ended. */
+void temporary_cleanup_note(struct temporary_cleanup *all, const char *database);
+/* A client has waited in vain for a lock in this database, whose holder may be dead. */
+void temporary_cleanup_suspect(struct temporary_cleanup *all, const char *database);
+/* How many tables the node's sessions have. */
+uint32_t temporary_cleanup_tables(const struct temporary_cleanup *all);
+
+#endif

@@ -1,0 +1,117 @@
+/* The local API: how protocols that the agent itself speaks (MySQL, HTTP) send requests to their
+ * node.
+ *
+ * A request is encoded as in common/proto/sql.h, and is answered with a sql_answer, as an RPC of
+ * the same content would be. The same service routes it, so a node that cannot serve it returns
+ * ERR_NOT_LEADER inside the answer. The protocol has authenticated the user, and passes name and
+ * role.
+ *
+ * Threads: any may send requests. `done` is called exactly once for each, on a thread of the node
+ * (or on the caller's, inside local_sql, when the request fails at once). It must not block, and
+ * the answer is valid only during the call.
+ */
+#ifndef DROVER_AGENT_REQUEST_BASE_LOCAL_API_H
+#define DROVER_AGENT_REQUEST_BASE_LOCAL_API_H
+
+#include "agent/members/features.h"
+#include "agent/members/users.h"
+#include "agent/request/base/neighbours.h"
+#include "common/client.h"
+#include "common/proto/change.h"
+
+#define LOCAL_GROUPS_MAX 33
+
+struct service;
+struct sessions;
+
+struct local_request {
+	const char *user; /* the account (common/proto/account.h); borrowed until `done` is called,
+			     like the body */
+	enum link_role role; /* ADMIN, WRITER or READER */
+	struct slice body;   /* an encoded sql_request */
+	uint32_t timeout_ms; /* 0: the node's default */
+	bool here;	     /* a short read may be executed, and `done` called, inside local_sql */
+	/* A read for the node's own upkeep. It sees what SQLite has committed, which may be
+	 * flush_ms old, and never makes a busy store commit for it. */
+	bool in_passing;
+	bool own_copy; /* a stale read that waits for min_index, and does not see offline writes */
+	/* NULL, or the node to which the request is first forwarded, or 0 for the leader. If it is
+	 * forwarded, this is set to the node that has responded. */
+	uint32_t *node;
+	/* If it reads no table, the answer's index may be only the one that it waited for. SQLite
+	 * then does not have to parse a changed schema for it. */
+	bool needs_no_index;
+	/* Hidden tables that the protocol itself has put into the statements: the user's own
+	 * per-user tables (per_user/route.h), and the temporary tables whose names have this
+	 * prefix, if not NULL. */
+	bool own_tables;
+	const char *temporary;
+	/* The protocol has checked the privileges for these statements, which are its own or a
+	 * translation that does more than the client's statement. */
+	bool authorized;
+	bool defines_shards; /* it is sent by agent/request/per_user/define.h */
+	/* NULL, or set to true by any thread when the answer is no longer wanted: the request then
+	 * ends at once on this node. */
+	const atomic_bool *stop;
+	rpc_done *done; /* status 0: the body is a sql_answer; else an ERR_* and its text */
+	void *ctx;
+};
+
+/* *r belongs to the caller and must not change until `done` is called. A session read sees all that
+ * any client of this API was told before, since people write on one connection and read on another.
+ */
+void local_sql(struct service *svc, const struct local_request *r);
+/* Ends a snapshot (SQL_SNAPSHOT) at once, if this node holds it. */
+void local_snapshot_end(struct service *svc, uint64_t group, uint64_t client, uint64_t number);
+
+/* Returns a cluster client, for requests that this node answers with ERR_NOT_LEADER. It uses this
+ * node's identity, so check the user's rights first. */
+int local_client(struct service *svc, struct client **ret_client, struct err *e);
+
+/* What the protocols share: users and sessions. */
+struct users *local_users(struct service *svc);
+int local_login_check(struct service *svc, struct slice name, struct slice password,
+		      struct login *ret_login, struct err *e); /* as users_check */
+bool local_login_remembers(struct service *svc, struct slice name, struct slice password);
+bool local_login_find(struct service *svc, struct slice name, struct login *ret_login);
+bool local_token_key(struct service *svc, uint8_t *ret_key); /* users_token_key */
+struct sessions *local_sessions(struct service *svc);
+const char *local_role_name(enum link_role role); /* "admin"; 0: "none" */
+
+/* Id and group of a namespace; false: there is none of this name. An empty name means "main". */
+bool local_namespace(struct service *svc, struct slice name, uint64_t *ret_id, uint32_t *ret_group);
+bool local_namespace_name(struct service *svc, uint64_t id, char *ret_name); /* SQL_NAMESPACE_MAX */
+/* Its USER_SHARDS (common/proto/user_shard.h); 0 also for a shard itself. */
+unsigned local_user_shards(struct service *svc, struct slice namespace);
+/* Appends its options, as namespace_options_put() does. */
+void local_namespace_options(struct service *svc, struct slice namespace, struct buf *b);
+/* As users_privileges. An empty name means "main". */
+uint32_t local_privileges(struct service *svc, const char *account, struct slice namespace,
+			  enum link_role role);
+/* The newest entry that this node has applied and that changed definitions in the namespace, or may
+ * have. 0: there was none since its start, or no such namespace is known. Cheap. */
+uint64_t local_defined(struct service *svc, struct slice namespace);
+/* The changes of its definitions after entry `since`, as journal_read()
+ * (agent/store/namespace/journal.h) returns them. */
+bool local_changed_definitions(struct service *svc, uint32_t group, uint64_t id, uint64_t since,
+			       struct buf *ret_changes, uint64_t *ret_index);
+/* Index of the newest entry that this node has applied. */
+uint64_t local_applied(struct service *svc, uint32_t group);
+/* Passes committed entries from `from` on, at most a megabyte, to take(). *ret_next: where to
+ * continue. ERR_NOT_FOUND: the log begins later, at *ret_next. Old entries are read from disk. */
+int local_log(struct service *svc, uint32_t group, uint64_t from,
+	      int (*take)(void *ctx, const struct log_entry *entry, struct err *e), void *ctx,
+	      uint64_t *ret_next, struct err *e);
+
+/* Does every member understand the feature? (features.h) */
+bool local_feature_on(const struct service *svc, enum feature feature);
+/* Or may that be known soon? false also if a member is too old for it. */
+bool local_feature_awaited(struct service *svc, enum feature feature);
+/* All metrics, as text. */
+void local_metrics(struct service *svc, struct buf *b);
+
+/* Appends the names of all namespaces to *ret_names, each ended by a NUL. User shards come
+ * last. */
+int local_namespaces(struct service *svc, struct buf *ret_names, struct err *e);
+
+#endif

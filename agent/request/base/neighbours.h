@@ -1,0 +1,57 @@
+/* Neighbours: asks the other members for their status every other second, by RPC_STATUS.
+ *
+ * A node cannot detect by itself that its clock is wrong, nor how far the cluster has got while the
+ * links between peers are cut or slow. Agents of every version answer; what an older one does not
+ * report stays unknown.
+ *
+ * Threads: neighbours_ask: one (that of live_stats.h); the others: any. Answers arrive on the hub's
+ * threads. It exists until the process ends.
+ */
+#ifndef DROVER_AGENT_REQUEST_BASE_NEIGHBOURS_H
+#define DROVER_AGENT_REQUEST_BASE_NEIGHBOURS_H
+
+#include "common/buf.h"
+#include "common/config/conf.h"
+#include "common/err.h"
+#include "common/rpc.h"
+
+#include <jansson.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct member_row;
+struct neighbours;
+struct service;
+
+int neighbours_new(struct neighbours **ret_neighbours, struct service *svc, struct err *e);
+/* Asks the members that are due; call it about once a second. */
+void neighbours_ask(struct neighbours *nb);
+/* Sends a request to the same members, and ignores their responses. nb may be NULL. */
+void neighbours_send(struct neighbours *nb, unsigned method, struct slice body);
+/* As rpc_start(), to any member: also a replica, or this node. Connects on demand. */
+int neighbours_call(struct neighbours *nb, const struct member_row *to, unsigned method,
+		    struct slice body, uint32_t timeout_ms, rpc_done *done, void *ctx,
+		    struct err *e);
+
+struct neighbour {
+	uint32_t id;
+	/* How far its wall clock is ahead of this node's, with an error of up to `unsure_us`. */
+	int64_t clock_ahead_us;
+	uint64_t unsure_us;
+	/* Number of problems that stop it, and of those that degrade the cluster. */
+	unsigned stops, warns;
+	/* If it belongs to another cluster: its incarnation id, and the only field besides `id`. */
+	uint64_t foreign;
+	/* For people who look at the cluster. */
+	uint64_t lag_entries; /* of the group that is worst off */
+	double lag_ms, writes_per_s, reads_per_s;
+	char http[CONF_ADDRESS_MAX]; /* "": it serves none */
+};
+/* What is in a node's status, this one's own for example, of all this but the clock. */
+void neighbour_read(const json_t *status, struct neighbour *ret_neighbour);
+
+#define NEIGHBOURS_MAX 16
+/* Members that answered recently; ret_list has room for NEIGHBOURS_MAX. nb NULL: none. */
+size_t neighbours_list(struct neighbours *nb, struct neighbour *ret_list);
+
+#endif

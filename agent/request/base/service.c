@@ -1,0 +1,128 @@
+#include "agent/request/base/service.h"
+
+#include "agent/request/base/local_api.h"
+#include "common/clock.h"
+#include "common/mark.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+#define FEATURE_WAIT_MS 5000
+#define FEATURE_LOOK_MS 10
+
+struct slice job_body(const struct job *job)
+{
+	return job->local ? job->local->body : rpc_call_body(job->call);
+}
+
+enum link_role job_role(const struct job *job)
+{
+	return job->local ? job->local->role : rpc_call_peer(job->call)->role;
+}
+
+const char *job_user(const struct job *job)
+{
+	return job->local ? job->local->user : rpc_call_peer(job->call)->name;
+}
+
+uint32_t job_privileges(const struct job *job)
+{
+	return local_privileges(job->service, job_user(job), job->sql.namespace, job_role(job));
+}
+
+void job_fail_finally(struct job *job, int status, const char *text)
+{
+	struct err e;
+
+	err_set(&e, status, "%s", text);
+	service_hooks.fail_finally(job, &e);
+}
+
+bool service_may_write(const struct job *job)
+{
+	/* namespaces_run() has checked CREATE and DROP NAMESPACE. */
+	return job->create_or_drop || job_privileges(job) & PRIVILEGES_WRITING;
+}
+
+void service_resolve(struct job *take_job, void (*again)(struct job *take_job))
+{
+	take_job->next = JOB_TO_RESOLVE;
+	take_job->again = again;
+	take_job->group = META_GROUP;
+	loop_read(take_job->service->loop, take_job->group, &take_job->read);
+}
+
+bool service_find(struct job *job, struct slice name, void (*again)(struct job *take_job),
+		  struct namespace_list_row *ret_row)
+{
+	struct err e;
+
+	if (namespace_list_find(job->service->namespace_list, name, ret_row))
+		return true;
+	if (job->resolved) {
+		namespace_list_missing(name, &e);
+		job_fail_err(job, &e);
+	} else {
+		MARK(namespace_looked_up_again);
+		service_resolve(job, again);
+	}
+	return false;
+}
+
+void service_saw(struct service *svc, uint64_t group, uint64_t index)
+{
+	if (group < svc->groups_n)
+		shard_saw(svc->shards->of[group], index);
+}
+
+void service_add_metrics(struct service *svc, struct metrics_source source)
+{
+	unsigned at = atomic_load(&svc->metrics_n);
+
+	if (at == METRICS_SOURCES_MAX)
+		return;
+	svc->metrics[at] = source;
+	atomic_store(&svc->metrics_n, at + 1);
+}
+
+int service_await_feature(const struct job *job, enum feature feature, const char *what,
+			  struct err *e)
+{
+	struct features *f = job->service->features;
+	uint64_t since_ms = job->arrived_us / 1000;
+
+	while (!features_on(f, feature)) {
+		int rc = features_missing(f, feature, what, e);
+		uint64_t now_ms = clock_mono_ms();
+		/* Half of the time is left for executing it. */
+		if (rc != ERR_BUSY || now_ms >= since_ms + FEATURE_WAIT_MS ||
+		    2 * now_ms >= since_ms + job->deadline_ms)
+			return rc;
+		usleep(FEATURE_LOOK_MS * 1000);
+	}
+	return 0;
+}
+
+void service_write_meta(struct job *take_job, uint32_t flags)
+{
+	take_job->sql.mode = SQL_WRITE;
+	take_job->sql.flags = flags;
+	take_job->sql.denied = 0;
+	take_job->sql.namespace = slice_str("");
+	take_job->group = META_GROUP;
+	take_job->ns = META_NS;
+	if (job_rewrite(take_job))
+		shard_submit(take_job->service->shards->of[META_GROUP], take_job);
+}
+
+void job_reply_json(struct job *take_job, json_t *take_json)
+{
+	char *text = json_dumps(take_json, JSON_COMPACT | JSON_REAL_PRECISION(6));
+
+	if (text)
+		job_reply(take_job, slice_str(text));
+	else
+		job_fail(take_job, ERR_NOMEM, "no memory for the response");
+	free(text);
+	json_decref(take_json);
+}

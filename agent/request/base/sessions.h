@@ -1,0 +1,68 @@
+/* The connections to this node over HTTP and MySQL, and the statements that they are running.
+ *
+ * A protocol opens a session for each connection, reports its user and its statements, and closes
+ * it. An admin may end a session (KILL SESSION id, drover sessions): this calls `kill`, which must
+ * end the connection and not block. A statement that runs on this node ends at once (local_api.h),
+ * a forwarded one within a second. The same happens when the session's user is dropped, gets
+ * another password or role, or loses a right (revoke.h).
+ *
+ * Threads: any; one at a time for each session.
+ */
+#ifndef DROVER_AGENT_REQUEST_BASE_SESSIONS_H
+#define DROVER_AGENT_REQUEST_BASE_SESSIONS_H
+
+#include "common/buf.h"
+#include "common/proto/isolation.h"
+
+#include <jansson.h>
+#include <stdatomic.h>
+
+#define SESSION_STATEMENT_MAX 200 /* bytes of a statement that are shown */
+
+struct sessions;
+struct session;
+struct users;
+
+struct sessions *sessions_list_new(void); /* NULL: no memory */
+/* NULL: no memory; all other functions accept NULL as session. */
+struct session *session_open(struct sessions *s, const char *protocol, const char *host,
+			     void (*kill)(void *ctx), void *ctx);
+/* The client claims to be `user` and will authenticate next; users NULL: it need not. */
+void session_claim(struct session *s, struct users *users, const char *user);
+/* The client has authenticated. false: its password or rights have changed meanwhile, and it must
+ * log in again. */
+bool session_admit(struct session *s, struct users *users);
+/* The connection has no user until the next login. */
+void session_leave(struct session *s);
+/* Sets the client id of its requests. MySQL adds its connection id, and a flag that stays valid
+ * until the session is closed; HTTP passes 0 and NULL. */
+void session_identify(struct session *s, uint64_t client, uint32_t connection,
+		      const atomic_bool *in_transaction);
+/* Call before setting that flag. */
+void session_begin_transaction(struct session *s, enum isolation level, bool read_only);
+void session_begin(struct session *s, struct slice statement);
+bool session_runs(struct session *s);
+void session_end(struct session *s); /* the statement has ended */
+/* Copies what may be shown of the last statement, and a NUL, into SESSION_STATEMENT_MAX + 1 bytes.
+ */
+void session_statement(struct session *s, char *ret_text);
+/* After it returns, `kill` is not called any more. */
+void session_close(struct session *s);
+
+/* How many bytes of a statement others may see: no passwords, and not too many. */
+size_t session_shown(const char *text, size_t n);
+
+/* false: there is no session with this id. */
+bool sessions_kill(struct sessions *s, uint64_t id);
+/* The same for the active session with this id in system.transactions. */
+bool sessions_kill_transaction(struct sessions *s, json_int_t id);
+/* Ends the sessions of users who have lost a right or their login since they logged in. */
+void sessions_judge(struct sessions *s, struct users *users);
+/* [{"id":1,"protocol":"http","user":"alice","host":"…","seconds":3.2,"statement":"SELECT …" or
+ * null, "running_ms":12 or null,"statements":7}] */
+json_t *sessions_json(struct sessions *s);
+/* Rows of system.transactions for the sessions that are in a transaction, which have an
+ * "isolation", or run a statement. */
+json_t *sessions_active_json(struct sessions *s);
+
+#endif

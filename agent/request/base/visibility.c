@@ -1,0 +1,162 @@
+#include "agent/request/base/visibility.h"
+
+#include "agent/request/base/service.h"
+#include "agent/sql/private.h"
+#include "agent/stream/filter.h"
+#include "common/mysql/temporary.h"
+#include "common/proto/record.h"
+
+#include <sodium.h>
+#include <string.h>
+
+bool visibility_all(enum link_role role)
+{
+	return role == LINK_ROLE_ADMIN || role == LINK_ROLE_NODE;
+}
+
+bool visibility_role(const struct visibility *s, enum link_role *ret_role)
+{
+	struct login now;
+
+	*ret_role = s->role;
+	if (!s->version) /* links with a key are checked again when the user changes (trust.h) */
+		return true;
+	if (!users_login(s->service->users, slice_str(s->user), &now) || now.version != s->version)
+		return false;
+	*ret_role = now.role;
+	return true;
+}
+
+bool visibility_namespace(const struct visibility *s, struct slice name)
+{
+	enum link_role role;
+
+	return visibility_role(s, &role) &&
+	       users_privileges(s->service->users, s->user, name, role) & PRIVILEGE_SELECT;
+}
+
+bool visibility_table(const struct visibility *s, uint32_t group, struct slice table)
+{
+	/* These tables of group 0, without SQLite's own. */
+	if (group == META_GROUP)
+		return slice_eq(table, slice_str("namespaces")) ||
+		       slice_eq(table, slice_str("members"));
+	return !private_is_others(s->user, table) && !temporary_is(table);
+}
+
+/* --- a log entry --- */
+
+struct looking {
+	const struct visibility *visibility;
+	uint32_t group;
+};
+
+static bool sees_table(void *ctx, struct slice name)
+{
+	const struct looking *l = ctx;
+
+	return visibility_table(l->visibility, l->group, name);
+}
+
+static bool hides_table(void *ctx, struct slice name)
+{
+	return !sees_table(ctx, name);
+}
+
+static enum filter_outcome sees_text(void *ctx, struct slice sql, struct buf *own,
+				     struct slice *ret_sql)
+{
+	(void)own;
+	*ret_sql = sql;
+	return private_named(sql, hides_table, ctx) || temporary_is_defined(sql) ||
+			       private_temporary(sql, NULL)
+		       ? FILTER_NOTHING
+		       : FILTER_WHOLE;
+}
+
+static uint64_t other_name(void *ctx, uint64_t client)
+{
+	uint8_t hash[crypto_generichash_BYTES_MIN];
+	uint64_t name;
+
+	(void)ctx;
+	crypto_generichash(hash, sizeof hash, (const uint8_t *)&client, sizeof client, NULL, 0);
+	memcpy(&name, hash, sizeof name);
+	return name ? name : 1;
+}
+
+static bool sees_namespace(const struct visibility *s, uint32_t group, uint64_t id)
+{
+	char name[SQL_NAMESPACE_MAX];
+
+	if (group == META_GROUP)
+		return true;
+	/* A dropped namespace has no grants any more. */
+	if (!namespace_list_name(s->service->namespace_list, id, name, sizeof name))
+		name[0] = 0;
+	return visibility_namespace(s, slice_str(name));
+}
+
+/* Rewrites the entry if the user may see only a part of it; it is empty if nothing is left. */
+static int look(const struct visibility *s, uint32_t group, struct log_entry *entry,
+		struct buf *scratch, struct err *e)
+{
+	struct looking l = {.visibility = s, .group = group};
+	const struct filter_rule rule = {
+		.table = sees_table, .text = sees_text, .client = other_name, .ctx = &l};
+	enum filter_outcome outcome = FILTER_NOTHING;
+	struct record_head head;
+	int rc = 0;
+
+	if (!record_head_decode(entry->payload, &head))
+		return err_set(e, ERR_CORRUPT, "entry %llu cannot be decoded",
+			       (unsigned long long)entry->index);
+	if (head.form != RECORD_FORM_BATCH)
+		return 0;
+	if (sees_namespace(s, group, head.namespace))
+		rc = filter_by_rule(&rule, entry->payload, scratch, &outcome, e);
+	if (rc == 0)
+		entry->payload = outcome == FILTER_NOTHING ? slice_of("", 0) : buf_slice(scratch);
+	return rc;
+}
+
+static int mask_secrets(struct log_entry *entry, struct buf *scratch, struct err *e)
+{
+	struct record_iter it;
+	struct record_value v;
+	struct record r;
+
+	if (!record_iter_init(&it, entry->payload))
+		return 0;
+	buf_clear(scratch);
+	buf_append(scratch, entry->payload.p, entry->payload.n);
+	if (!buf_ok(scratch))
+		return err_set(e, ERR_NOMEM, "no memory to read the log");
+	while (record_next(&it, &r) == 1) {
+		while (record_value_next(&it, &v)) {
+			if (v.value.type == VALUE_TEXT &&
+			    slice_begins(v.value.s, VISIBILITY_SECRET) &&
+			    slice_eq(r.table->name, slice_str("secrets")))
+				memset(scratch->data + (v.value.s.p - entry->payload.p), '*',
+				       v.value.s.n);
+		}
+	}
+	entry->payload = buf_slice(scratch);
+	return 0;
+}
+
+int visibility_entry(const struct visibility *s, uint32_t group, struct log_entry *entry,
+		     struct buf *scratch, struct err *e)
+{
+	enum link_role role;
+
+	if (entry->kind != LOG_ENTRY_DATA || entry->payload.n == 0)
+		return 0;
+	if (!visibility_role(s, &role)) {
+		entry->payload = slice_of("", 0);
+		return 0;
+	}
+	if (role == LINK_ROLE_ADMIN && group == META_GROUP)
+		return mask_secrets(entry, scratch, e);
+	return visibility_all(role) ? 0 : look(s, group, entry, scratch, e);
+}

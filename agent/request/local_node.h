@@ -1,0 +1,28 @@
+/* The part of the local API (base/local_api.h) that concerns the whole node. Threads: any. */
+#ifndef DROVER_AGENT_REQUEST_LOCAL_NODE_H
+#define DROVER_AGENT_REQUEST_LOCAL_NODE_H
+
+#include "agent/request/base/local_api.h"
+
+struct local_health {
+	uint64_t uptime_ms;
+	uint32_t groups, groups_led; /* groups with a leader that this node knows */
+	uint32_t leaders[LOCAL_GROUPS_MAX];
+	uint32_t nodes_n, missing_n; /* members; those that this node should hear and does not */
+	struct {
+		uint32_t id;
+		char name[LINK_NAME_MAX];
+		bool up;
+		bool replica; /* which only its source hears */
+	} nodes[CLIENT_NODES_MAX];
+};
+void local_health(struct service *svc, struct local_health *ret_health);
+/* How a member does, this node too. false: it has not told lately. */
+bool local_member(struct service *svc, uint32_t id, struct neighbour *ret_member);
+
+/* Call it after reads with `here`, when there are no more requests for now. */
+void local_rest(struct service *svc);
+/* Would a transaction in this namespace run at this replica (offline/offline.h)? */
+bool local_is_offline(struct service *svc, struct slice namespace);
+
+#endif

@@ -1,0 +1,61 @@
+/* Private to the pool: pool.c has the queue and the threads, pool_read.c the reading. */
+#ifndef DROVER_AGENT_REQUEST_READ_POOL_STATE_H
+#define DROVER_AGENT_REQUEST_READ_POOL_STATE_H
+
+#include "agent/request/read/pool.h"
+#include "agent/request/read/result_stream.h"
+#include "agent/store/run/reader.h"
+
+#include <pthread.h>
+
+#define WORKERS_MAX 64 /* that are not streaming */
+#define PLACES (WORKERS_MAX + POOL_STREAMS_MAX)
+#define READS_TOGETHER 64
+#define HERE_MS_MAX 1 /* time limit of a read on the caller's thread */
+
+struct worker {
+	struct pool *pool;
+	struct reader *reader; /* NULL: the worker is not in use */
+	pthread_t thread;
+	bool running;
+	bool ended;		     /* its thread has finished */
+	uint64_t user;		     /* hash of the user whose job it runs; 0: none */
+	uint64_t streams_for;	     /* the same instead, while it streams a result */
+	uint64_t moves;		     /* moves of stores that it has noticed */
+	bool moved;		     /* it still has to close files in old folders */
+	char *dirs[CORE_GROUPS_MAX]; /* the groups' folders when last used; NULL: never */
+};
+
+struct pool {
+	struct service *service;
+	struct reader_options options;
+	pthread_mutex_t lock;
+	pthread_cond_t filled;
+	struct job_list jobs;
+	unsigned idle;
+	uint64_t taken; /* number of jobs taken so far */
+	uint64_t moves; /* number of stores that moved to another folder */
+	bool stop;
+	unsigned readers;	       /* number of permanent workers */
+	struct worker workers[PLACES]; /* the permanent ones first; the foreman adds others */
+	unsigned busy;		       /* workers with a job */
+	unsigned streaming;	       /* workers that are not counted in `busy` */
+	struct result_streams streams;
+	pthread_t foreman;
+	pthread_cond_t crowded;
+	bool foreman_runs, foreman_waits;
+	/* For pool_read_here: a worker without a thread, used by one caller at a time. */
+	pthread_mutex_t here_lock;
+	struct worker here;
+	uint64_t here_ns, here_index; /* its read transaction includes at least this entry, */
+	uint64_t here_flushed;	      /* and everything that the shard had flushed when it began */
+	uint64_t here_again_us;
+	long here_blocks; /* blocks read from disk so far */
+};
+
+/* n > 1 only for reads that share a transaction. */
+void pool_work(struct worker *w, struct job **jobs, size_t n);
+/* If a store has moved since the last call, checks the folders of all groups and returns true. */
+bool pool_follow_moves(struct worker *w);
+
+#endif

@@ -1,0 +1,24 @@
+/* Searches a group's committed log entries from the newest to the oldest, as far as the user may
+ * see them (base/visibility.h).
+ *
+ * The query is {"group":1,"before":900,"table":"shop.orders","key":"id=7","op":"delete","since":…,
+ * "until":…,"words":["ord"],"limit":10}. Each word must be part of "namespace.table op". Times are
+ * prefixes of a timestamp, as in common/log_search.h.
+ *
+ * The result is {"changes":[…],"searched":1234,"oldest":"2026-…","before":17,"complete":false},
+ * with lines of the change feed, the newest first. A search stops after a second or a few megabytes
+ * of results; the caller continues it with the result's `before`.
+ *
+ * Threads: a worker of the pool.
+ */
+#ifndef DROVER_AGENT_REQUEST_REPORT_CHANGE_SEARCH_H
+#define DROVER_AGENT_REQUEST_REPORT_CHANGE_SEARCH_H
+
+#include "agent/request/base/visibility.h"
+
+#include <jansson.h>
+
+int change_search(const struct visibility *who, const json_t *query, json_t **ret_result,
+		  struct err *e);
+
+#endif

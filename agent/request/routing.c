@@ -1,0 +1,467 @@
+#include "agent/request/routing.h"
+
+#include "agent/request/admin/command.h"
+#include "agent/request/admin/namespaces.h"
+#include "agent/request/base/local_api.h"
+#include "agent/request/file_limits.h"
+#include "agent/request/offline/conflict_requests.h"
+#include "agent/request/offline/offline.h"
+#include "agent/request/per_user/route.h"
+#include "agent/request/read/cross_read.h"
+#include "agent/request/read/pool.h"
+#include "agent/shard/shard_options.h"
+#include "agent/store/transaction/frozen.h"
+#include "agent/store/transaction/lend.h"
+#include "agent/stream/own_filters.h"
+#include "common/clock.h"
+#include "common/mark.h"
+#include "common/mysql/zone_notes.h"
+#include "common/proto/fs.h"
+#include "common/sql_token.h"
+
+#include <sodium.h>
+#include <string.h>
+
+/* Users who may only read can hold shared file locks, which are writes. The store refuses their
+ * other file operations, by sql.denied (agent/store/fs/session.h). */
+static bool admit_reader(struct job *job)
+{
+	const char *user = job_user(job);
+	struct sql_cursor cursor;
+	struct sql_statement s;
+	uint8_t key[crypto_generichash_KEYBYTES_MIN] = {0}, hash[crypto_generichash_BYTES_MIN];
+
+	sql_cursor_init(&cursor, &job->sql);
+	if (job->local || job->sql.flags || job->sql.statements_n != 1 ||
+	    sql_cursor_next(&cursor, &s) != 1 || !slice_eq(s.text, slice_str(FS_STATEMENT)) ||
+	    !features_on(job->service->features, FEATURE_FS_SHARING))
+		return false;
+	/* With a writer's client id, a reader could make that writer's next request look like a
+	 * repetition. */
+	memcpy(key, &job->sql.client, sizeof job->sql.client);
+	crypto_generichash(hash, sizeof hash, (const uint8_t *)user, strlen(user), key, sizeof key);
+	if (job->sql.client)
+		memcpy(&job->sql.client, hash, sizeof job->sql.client);
+	return true;
+}
+
+/* During a handover the shard keeps requests until it can name the next leader. */
+static bool shard_takes(const struct job *job)
+{
+	struct core_view v;
+
+	service_view(job->service, job->group, &v);
+	return v.role == RAFT_LEADER || loop_handing_over(job->service->loop) >> job->group & 1;
+}
+
+void service_write(struct job *take_job)
+{
+	if (!service_may_write(take_job) && !admit_reader(take_job)) {
+		job_fail(take_job, ERR_AUTH, "user '%s' may only read", job_user(take_job));
+		return;
+	}
+	if (offline_takes_write(take_job))
+		return;
+	if (!shard_takes(take_job))
+		job_fail_not_leader(take_job);
+	else
+		shard_submit(take_job->service->shards->of[take_job->group], take_job);
+}
+
+static bool is_readable(const struct job *job)
+{
+	struct shard *shard = job->service->shards->of[job->group];
+
+	return store_readable(shard_store(shard), job->ns, shard_index_needed(shard, job)) &&
+	       !shard_snapshot_must_wait(shard, job);
+}
+
+/* A job whose namespace was looked up again is on a thread with other work, so it goes to the
+ * pool. */
+static void read_now(struct job *job)
+{
+	if (job->resolved || !pool_read_here(job->service->pool, job))
+		pool_submit(job);
+}
+
+/* Runs the read now if everything it must see is visible; else the shard holds it. */
+static void read_at(struct job *job)
+{
+	bool waits = shard_read_comes(job->service->shards->of[job->group], job->arrived_us);
+
+	if (!waits && is_readable(job))
+		read_now(job);
+	else
+		shard_wait(job->service->shards->of[job->group], job);
+}
+
+/* For a read that has caught up with its data group. If that group's log tells of a DROP NAMESPACE
+ * that this node did not know when it routed the read, the name may mean another namespace. */
+static bool name_may_be_outdated(const struct job *job)
+{
+	const struct service *svc = job->service;
+
+	return job->linearizable && !job->resolved &&
+	       (!shard_options_are_current(svc->shards->of[job->group]) ||
+		namespace_list_dropped(svc->namespace_list, job->ns));
+}
+
+static void confirmed(struct job_list *jobs)
+{
+	struct job_list ready;
+
+	job_list_init(&ready);
+	for (struct job *job; (job = job_list_take(jobs));) {
+		if (job->next == JOB_TO_RESOLVE)
+			shard_wait(job->service->shards->of[META_GROUP], job);
+		else if (job->next == JOB_TO_ANSWER)
+			job_reply_sql(job, job->index);
+		else if (is_readable(job) && !name_may_be_outdated(job))
+			job_list_add(&ready, job);
+		else
+			shard_wait(job->service->shards->of[job->group], job);
+	}
+	if (ready.first)
+		pool_submit_list(ready.first->service->pool, ready.first, ready.n);
+}
+
+static void not_confirmed(struct job *job)
+{
+	struct service *svc = job->service;
+
+	if (clock_mono_ms() >= job->deadline_ms)
+		job_fail(job, ERR_NO_QUORUM,
+			 "no majority of the voters confirmed the read before its deadline");
+	else if (!svc->replica && !loop_ready(svc->loop))
+		job_fail(job, ERR_NOT_LEADER, SERVICE_REJOINING);
+	else
+		job_fail_not_leader(job);
+}
+
+void service_reads(struct core_read *list, uint64_t index)
+{
+	struct job_list jobs;
+
+	job_list_init(&jobs);
+	while (list) {
+		struct job *job = job_of_read(list);
+		list = list->next;
+		job->index = index;
+		if (index != 0)
+			job_list_add(&jobs, job);
+		else
+			not_confirmed(job);
+	}
+	confirmed(&jobs);
+}
+
+void service_ready(struct job *take_job)
+{
+	if (take_job->next == JOB_TO_RESOLVE) {
+		take_job->next = JOB_TO_POOL;
+		take_job->resolved = true;
+		take_job->again(take_job);
+	} else if (name_may_be_outdated(take_job)) {
+		service_resolve(take_job, service_route);
+	} else {
+		pool_submit(take_job);
+	}
+}
+
+/* A native client sends the index of the group in which it last found the namespace. If that was
+ * dropped and created again in another group, waiting for the index could take for ever. */
+static bool is_beyond_leaders_log(const struct job *job)
+{
+	struct core_view v;
+
+	if (job->local || job->index <= shard_applied(job->service->shards->of[job->group]))
+		return false;
+	service_view(job->service, job->group, &v);
+	return v.role == RAFT_LEADER && job->index > v.last_index;
+}
+
+static void route_read(struct job *job)
+{
+	if (job->local && job->local->in_passing) {
+		pool_submit(job);
+		return;
+	}
+	switch (job->sql.level) {
+	case SQL_STALE:
+		if (job->local && job->local->own_copy)
+			job->index = job->sql.min_index;
+		read_at(job);
+		break;
+	case SQL_SESSION:
+		job->index = job->sql.min_index;
+		if (job->local && shard_seen(job->service->shards->of[job->group]) > job->index)
+			job->index = shard_seen(job->service->shards->of[job->group]);
+		if (is_beyond_leaders_log(job))
+			loop_read(job->service->loop, job->group, &job->read);
+		else
+			read_at(job);
+		break;
+	case SQL_LINEARIZABLE:
+		job->linearizable = true;
+		loop_read(job->service->loop, job->group, &job->read);
+		break;
+	}
+}
+
+/* Another node asks only the leader, so that all steps reach the same one. */
+static bool may_hold_snapshot(const struct job *job, bool leads)
+{
+	const struct service *svc = job->service;
+
+	if (job_role(job) == LINK_ROLE_NODE)
+		return leads;
+	return !svc->replica || (job->local && strcmp(svc->conf->replica_tables, "*") == 0);
+}
+
+/* A replica cannot confirm a commit index. Its session has just learnt one from the leader. */
+static void route_snapshot(struct job *job)
+{
+	struct store *store = shard_store(job->service->shards->of[job->group]);
+	bool first = job->sql.step == SQL_STEP_FIRST;
+
+	job->sql.mode = SQL_READ;
+	job->sql.level = job->service->replica ? SQL_SESSION : SQL_LINEARIZABLE;
+	if (first || !store_frozen_exists(store, &job->sql)) {
+		struct core_view v;
+		service_view(job->service, job->group, &v);
+		if (first ? !may_hold_snapshot(job, v.role == RAFT_LEADER)
+			  : v.role != RAFT_LEADER) {
+			job_fail_not_leader(job);
+			return;
+		}
+	}
+	if (first) {
+		/* Otherwise its session would take it at the leader, and lose it at the next move.
+		 */
+		if (job->local)
+			job->read.retry_until_ms =
+				clock_mono_ms() + job->service->conf->election_ms;
+		route_read(job);
+	} else if (job->sql.step == SQL_STEP_NEXT) {
+		read_now(job);
+	} else {
+		store_frozen_end(store, job->sql.client, job->sql.transaction);
+		job_reply_sql(job, 0);
+	}
+}
+
+/* All other steps of a transaction run on the leader, where only the shard writes. Users who may
+ * only read can only read in it. */
+static void route_step(struct job *job)
+{
+	if (!service_may_write(job)) {
+		if (job->sql.flags & SQL_LOCK) {
+			job_fail(
+				job, ERR_AUTH,
+				"user '%s' may only read, and a locking SELECT would block writers",
+				job_user(job));
+			return;
+		}
+		job->sql.mode = SQL_READ;
+	}
+	if (!shard_takes(job))
+		job_fail_not_leader(job);
+	else if (store_transaction_lends(shard_store(job->service->shards->of[job->group]), job->ns,
+					 &job->sql))
+		read_now(job);
+	else
+		shard_submit(job->service->shards->of[job->group], job);
+}
+
+/* Does the request only have SELECTs without FROM? Clients ask that way for versions and variables,
+ * before they have chosen a namespace. */
+static bool reads_nothing(const struct job *job)
+{
+	struct sql_cursor cursor;
+	struct sql_statement s;
+
+	sql_cursor_init(&cursor, &job->sql);
+	while (sql_cursor_next(&cursor, &s) == 1) {
+		size_t at = 0;
+		struct token t = token_next(s.text, &at);
+		if (!token_is_word(t, "select"))
+			return false;
+		for (; t.kind != TOKEN_END; t = token_next(s.text, &at)) {
+			if (token_is_word(t, "from"))
+				return false;
+		}
+	}
+	return true;
+}
+
+void service_route(struct job *job)
+{
+	struct namespace_list_row row;
+
+	if (service_find(job, job->sql.namespace, service_route, &row))
+		service_route_to(job, &row);
+}
+
+void service_route_to(struct job *job, const struct namespace_list_row *row)
+{
+	job->next = JOB_TO_POOL; /* it may have had an answer before it was rewritten */
+	job->ns = row->id;
+	job->group = row->group;
+	if (job->sql.attached.n && !cross_read_admit(job))
+		return;
+	if (!own_filters_pass(job->service->conf, slice_str(row->name))) {
+		job_fail_not_leader(job);
+		return;
+	}
+	uint32_t privileges = job_privileges(job);
+	if (!job->local || !job->local->authorized)
+		job->sql.denied |= PRIVILEGES_OF_SQL & ~privileges;
+	if (!privileges && !reads_nothing(job))
+		job_fail(job, ERR_AUTH, "user '%s' has no privileges on namespace %s",
+			 job_user(job), row->name);
+	else if (!per_user_admit(job, row))
+		job_fail(job, ERR_AUTH, "%s is a user shard; use the namespace %.*s instead",
+			 row->name, (int)strcspn(row->name, "~"), row->name);
+	else if (!(privileges & PRIVILEGE_DROP_NAMESPACE) && file_limits_are_changed_by(&job->sql))
+		job_fail(job, ERR_AUTH,
+			 "user '%s' may not change the quota or the trash of %s; that needs the "
+			 "role writer or admin",
+			 job_user(job), row->name);
+	else if (offline_takes(job, row))
+		return;
+	else if (job->sql.step != SQL_STEP_NONE && job->sql.flags & SQL_SNAPSHOT)
+		route_snapshot(job);
+	else if (job->sql.step != SQL_STEP_NONE)
+		route_step(job);
+	else if (job->sql.mode == SQL_WRITE)
+		service_write(job);
+	else
+		route_read(job);
+}
+
+static void route_named(struct job *job)
+{
+	struct err e;
+	int rc = namespaces_are_named(&job->sql) ? namespaces_resolve(job, &e) : 0;
+
+	if (rc < 0) {
+		job_fail_err(job, &e);
+	} else if (rc > 0) {
+		service_resolve(job, route_named);
+	} else {
+		per_user_route(job);
+	}
+}
+
+/* An older node would ignore the rules in the entry, and use its own zone files. */
+static int check_zones(const struct job *job, struct err *e)
+{
+	struct features *features = job->service->features;
+	struct sql_cursor cursor;
+	struct sql_statement s;
+
+	if (!(job->sql.flags & SQL_DEFINE) || features_on(features, FEATURE_ZONE_RULES))
+		return 0;
+	sql_cursor_init(&cursor, &job->sql);
+	while (sql_cursor_next(&cursor, &s) == 1)
+		if (zone_notes_uses(s.text))
+			return features_missing(features, FEATURE_ZONE_RULES,
+						"schema changes in a named time zone", e);
+	return 0;
+}
+
+/* An older node could not apply such a definition, which a restore may bring. */
+static int check_table_format(const struct job *job, struct err *e)
+{
+	static const char note[] = "/*my1 format=2 ";
+	struct features *features = job->service->features;
+	struct sql_cursor cursor;
+	struct sql_statement s;
+
+	if (features_on(features, FEATURE_MYSQL_FORMAT_2))
+		return 0;
+	sql_cursor_init(&cursor, &job->sql);
+	while (sql_cursor_next(&cursor, &s) == 1)
+		if (slice_continues_nocase(s.text, "CREATE") &&
+		    (memmem(s.text.p, s.text.n, note, strlen(note)) ||
+		     memmem(s.text.p, s.text.n, "COLLATE my2_", 12)))
+			return features_missing(features, FEATURE_MYSQL_FORMAT_2,
+						"MySQL tables of format 2", e);
+	return 0;
+}
+
+static int check_files(struct features *f, const struct sql_statement *q, struct err *e)
+{
+	if (features_on(f, FEATURE_FS_SHARING))
+		return 0;
+	if (!features_on(f, FEATURE_FS))
+		return features_missing(f, FEATURE_FS, "file systems", e);
+	struct rd params = q->params;
+	struct value ops = q->params_n == 1 ? value_get(&params) : value_null();
+	if (ops.type == VALUE_BLOB && fs_needs_level_3(ops.s))
+		return features_missing(f, FEATURE_FS_SHARING, "these file operations", e);
+	return 0;
+}
+
+static bool begins_with_format(struct sql_statement q)
+{
+	struct value ops = q.params_n == 1 ? value_get(&q.params) : value_null();
+	struct rd r = rd_of(ops.type == VALUE_BLOB ? ops.s : slice_str(""));
+	struct fs_op op;
+
+	return fs_op_next(&r, &op) && op.verb == FS_FORMAT;
+}
+
+void service_sql(struct job *job)
+{
+	struct sql_cursor cursor;
+	struct sql_statement first = {0};
+	struct namespace_statement ns = {.verb = NAMESPACE_NONE};
+	struct err e;
+	int rc = 0;
+
+	if (!sql_request_decode(job_body(job), &job->sql)) {
+		job_fail(job, ERR_PROTOCOL, "the SQL request is malformed");
+		return;
+	}
+	job->reads_detail = job->sql.reads_detail;
+	if (job->call && job_role(job) != LINK_ROLE_NODE)
+		job->request.user = job_user(job);
+	/* The statements in a context bypass the checks of privileges. */
+	if (job->sql.flags & SQL_CONTEXT && !job->local && job_role(job) != LINK_ROLE_NODE &&
+	    job_role(job) != LINK_ROLE_ADMIN) {
+		job_fail(job, ERR_AUTH, "only nodes and admins may send a transaction's context");
+		return;
+	}
+	if (job_body(job).n - job->sql.context.n > job->service->conf->request_bytes) {
+		job_fail(job, ERR_LIMIT, "the request exceeds the setting request_mb; split it");
+		return;
+	}
+	/* Only a request with a single statement can be a namespace statement. */
+	sql_cursor_init(&cursor, &job->sql);
+	if (job->sql.statements_n == 1 && sql_cursor_next(&cursor, &first) == 1)
+		rc = namespace_parse(first.text, &ns, &e);
+	if (rc == 0 && slice_eq(first.text, slice_str(FS_STATEMENT))) {
+		rc = check_files(job->service->features, &first, &e);
+		job->formats = begins_with_format(first);
+	}
+	if (rc == 0)
+		rc = check_zones(job, &e);
+	if (rc == 0)
+		rc = check_table_format(job, &e);
+	if (rc < 0)
+		job_fail_err(job, &e);
+	else if (ns.verb != NAMESPACE_NONE && job->sql.step != SQL_STEP_NONE)
+		job_fail(
+			job, ERR_UNSUPPORTED,
+			"CREATE, ALTER, DROP and SHOW NAMESPACES are not allowed in a transaction");
+	else if (ns.verb != NAMESPACE_NONE)
+		namespaces_run(job, &ns);
+	else if (job->sql.statements_n == 1 && conflict_requests_begin(job, &first))
+		return;
+	else if (job->sql.statements_n == 1 && job->sql.step == SQL_STEP_NONE &&
+		 command_begin(job, &first))
+		;
+	else
+		route_named(job);
+}

@@ -1,0 +1,127 @@
+#include "agent/store/commit.h"
+
+#include "agent/store/namespace/state.h"
+#include "agent/store/transaction/aside.h"
+#include "agent/store/transaction/steps.h"
+#include "agent/store/transaction/transact.h"
+#include "agent/store/transaction/validate.h"
+#include "common/mark.h"
+
+/* Adds a transaction's records to the entry: unchanged, if nobody else has written since they were
+ * captured and their format is current; otherwise as the changes that they make to the current
+ * state. */
+static int put_records(struct run *run, struct transaction *t, struct err *e)
+{
+	struct namespace *ns = run->ns;
+	bool whole = t->first == ns->transactions.version && !t->other_format;
+	int code;
+
+	if (whole) {
+		code = transact_resume(t, e);
+		if (!code)
+			capture_items(&ns->capture,
+				      slice_of(t->records.data + t->items_at,
+					       t->records.len - t->items_at),
+				      t->rows);
+		return code;
+	}
+	/* Nobody can have written since the schema was changed; if somebody has, it is lost. */
+	if (ns->transactions.locks.everything == &t->owner)
+		return err_set(e, ERR_CONFLICT,
+			       t->other_format ? "FEED_ROWS was changed during a transaction with "
+						 "schema changes; run it again"
+					       : "a write conflicts with its schema changes");
+	MARK(transaction_done_again_at_commit);
+	code = transact_park(ns, e);
+	if (!code)
+		code = run_write_ready(run, e);
+	if (!code && ns->schema.autoincrement_n)
+		code = sequences_before(&ns->sequences, run->c, e);
+	return code ? code : transact_apply(t, 0, CAPTURE_ROWS, e);
+}
+
+static int commit_records(struct batch *b, struct run *run, struct transaction *t, struct err *e)
+{
+	struct namespace *ns = b->ns;
+	struct store_request *r = run->r;
+	int code, lost = 0;
+
+	ns->capture.write_set = NULL; /* its rows are locked */
+	run->defines = ns->transactions.locks.everything == &t->owner;
+	execute_begin(b, run);
+	code = r->status = put_records(run, t, &r->err);
+	if (!code)
+		code = r->status = execute_conclude(b, run, &r->err);
+	if (!code) {
+		lost = execute_keep(b, run, e);
+		if (!lost && ns->transactions.live == t)
+			lost = namespace_run_watched(ns, SQL_TRANSACTION_RELEASE, e);
+		if (lost)
+			ns->broken = true;
+		else
+			transact_end(t, true, NULL);
+		return lost;
+	}
+	r->status = execute_refuse_full(b, run);
+	lost = attempt_undo(run, execute_before(b, run), e);
+	if (!lost)
+		lost = transact_park(ns, e);
+	if (!lost && (r->status == ERR_IO || r->status == ERR_CORRUPT)) {
+		*e = r->err;
+		return r->status;
+	}
+	if (!lost && r->status != ERR_BUSY)
+		steps_fail(t, r);
+	return lost;
+}
+
+int commit_step(struct batch *b, struct store_request *r, struct err *e)
+{
+	struct namespace *ns = b->ns;
+	struct run run = attempt_of(ns, r);
+	struct transaction *t;
+
+	r->status = transact_find(ns, r->sql, &t, &r->err);
+	r->settled = true;
+	if (r->status)
+		return steps_lost(ns, r, e);
+	buf_clear(&r->results);
+	if (transact_is_away(t, NULL)) {
+		r->status = err_set(&r->err, ERR_REFUSED, "its last statement is still running");
+		return 0;
+	}
+	r->status = validate_take_reads(t, r->sql, &r->err);
+	if (!r->status)
+		r->status = validate_commit(t, &r->err);
+	if (r->status)
+		return steps_abort(t, r, e);
+	if (t->records.len > t->items_at) {
+		r->settled = false;
+		sql_result_done(&r->results, t->changes, t->last_rowid);
+		r->results_n = 1;
+		return commit_records(b, &run, t, e);
+	}
+	/* Its reads were checked against commits that may still be lost. */
+	r->settled = t->level != ISOLATION_SERIALIZABLE || t->reads_n == 0;
+	int code = ns->transactions.live == t ? transact_park(ns, e) : 0;
+	if (!code)
+		transact_end(t, false, NULL);
+	sql_result_done(&r->results, 0, 0);
+	r->results_n = 1;
+	return code;
+}
+
+int commit_aside(struct batch *b, struct store_request *r, struct err *e)
+{
+	struct namespace *ns = b->ns;
+	struct run run = attempt_of(ns, r);
+	struct transaction *t;
+
+	aside_take(ns, r, &t);
+	if (!t)
+		return 0;
+	int code = commit_records(b, &run, t, e);
+	if (!code)
+		aside_settle(ns, r);
+	return code;
+}

@@ -1,0 +1,16 @@
+/* Adds records to the current batch's entry that were written outside of the batch: those of a
+ * transaction over several requests (transaction.h), and of a write that ran aside (aside.h).
+ *
+ * Threads: the store's.
+ */
+#ifndef DROVER_AGENT_STORE_COMMIT_H
+#define DROVER_AGENT_STORE_COMMIT_H
+
+#include "agent/store/execute.h"
+
+/* Executes a COMMIT. The request gets its own status; a returned error concerns the whole batch. */
+int commit_step(struct batch *b, struct store_request *r, struct err *e);
+/* Commits a request that has run aside (aside_is_back). */
+int commit_aside(struct batch *b, struct store_request *r, struct err *e);
+
+#endif

@@ -1,0 +1,133 @@
+/* Reads a statement's bytecode. */
+#include "agent/store/footprint/footprint_state.h"
+
+#include "agent/store/footprint/duplicate_forms.h"
+#include "agent/store/sqlite/program.h"
+
+#include <string.h>
+
+#define TRIGGER_COMMENT "-- TRIGGER "
+/* MySQL's ON UPDATE CURRENT_TIMESTAMP, which uses only its own row. */
+#define TOUCH_SUFFIX ".touch"
+
+struct reading {
+	const struct schema *schema;
+	struct footprint *footprint;
+	struct program program;
+	uint64_t cursors;	   /* a bit for each that is open on a table or index of the file */
+	struct table_list *locked; /* for the tables that the current trigger reads; or NULL */
+	bool begun, in_trigger, failed;
+};
+
+static bool is_any(const char *opcode, const char *const *names)
+{
+	while (*names && strcmp(*names, opcode) != 0)
+		names++;
+	return *names;
+}
+
+static void add_table(struct reading *r, const struct schema_object *o)
+{
+	if (!r->footprint)
+		return;
+	r->failed |= !footprint_list_add(&r->footprint->tables, o->table);
+	if (r->in_trigger)
+		r->failed |= !footprint_list_add(&r->footprint->trigger_tables, o->table);
+}
+
+static void open_cursor(struct reading *r, uint64_t cursor, int64_t root, bool writes)
+{
+	for (size_t i = 0; i < r->schema->objects_n; i++) {
+		const struct schema_object *o = &r->schema->objects[i];
+		if (o->root != root || strcmp(o->name, "sqlite_sequence") == 0)
+			continue;
+		r->cursors |= cursor;
+		r->program.uses_index |= o->index;
+		add_table(r, o);
+		if (r->locked && !writes)
+			r->failed |= !footprint_list_add(r->locked, o->table);
+	}
+}
+
+static void read_trigger(struct reading *r, const char *trigger)
+{
+	sqlite3_stmt *stmt = NULL;
+	struct err ignored;
+
+	if (connection_prepare(r->schema->connection,
+			       "SELECT instr(upper(sql), 'FOR UPDATE;'), instr(upper(sql), 'SHARE "
+			       "MODE;'), sql FROM sqlite_schema WHERE type='trigger' AND name=?1",
+			       &stmt, &ignored)) {
+		r->failed = true;
+		return;
+	}
+	sqlite3_bind_text(stmt, 1, trigger, -1, SQLITE_STATIC);
+	if (sqlite3_step(stmt) == SQLITE_ROW) {
+		r->failed |= !duplicates_read_trigger(r->footprint, value_of_column(stmt, 2).s);
+		r->locked = sqlite3_column_int(stmt, 0)	  ? &r->footprint->trigger_locks
+			    : sqlite3_column_int(stmt, 1) ? &r->footprint->trigger_shares
+							  : NULL;
+	}
+	r->failed |= sqlite3_finalize(stmt) != SQLITE_OK;
+}
+
+/* Triggers and the actions of foreign keys follow the main program. */
+static void begin_subprogram(struct reading *r, const char *comment)
+{
+	size_t n = strlen(comment);
+	bool trigger = n > strlen(TRIGGER_COMMENT);
+	bool touch = trigger && strcmp(comment + n - strlen(TOUCH_SUFFIX), TOUCH_SUFFIX) == 0;
+
+	r->cursors = 0;
+	r->in_trigger = trigger && !touch;
+	r->program.scans |= !touch;
+	r->locked = NULL;
+	if (r->in_trigger && r->footprint)
+		read_trigger(r, comment + strlen(TRIGGER_COMMENT));
+}
+
+static void read_instruction(struct reading *r, const struct instruction *in)
+{
+	static const char *const opens[] = {"OpenRead", "OpenWrite", "ReopenIdx", NULL};
+	static const char *const loops[] = {"Next", "Prev", "Rewind", "Last", "Count", NULL};
+	const char *opcode = in->opcode;
+	uint64_t cursor = (uint64_t)1 << ((unsigned)in->p1 % 64);
+
+	if (is_any(opcode, opens))
+		open_cursor(r, cursor, (uint32_t)in->p2, strcmp(opcode, "OpenWrite") == 0);
+	/* A finder's loop over the values of IN makes several lookups, of which some may miss. */
+	if (is_any(opcode, loops) && (r->cursors & cursor || !r->footprint))
+		r->program.scans = true;
+	r->program.scans |= strcmp(opcode, "RowSetTest") == 0;		   /* so does OR */
+	r->program.scans |= !r->footprint && strcmp(opcode, "Yield") == 0; /* and a list of rows */
+	r->program.aggregates |= strncmp(opcode, "Agg", 3) == 0 || strcmp(opcode, "Count") == 0;
+	if (strcmp(opcode, "VOpen") != 0)
+		return;
+	r->program.scans = true;
+	for (size_t i = 0; i < r->schema->objects_n; i++)
+		if (r->schema->objects[i].shadow)
+			add_table(r, &r->schema->objects[i]);
+}
+
+static int visit(void *reading, const struct instruction *in, struct err *e)
+{
+	struct reading *r = reading;
+
+	if (r->begun && in->address == 0)
+		begin_subprogram(r, in->p4);
+	r->begun = true;
+	read_instruction(r, in);
+	return r->failed ? err_set(e, ERR_NOMEM, "no memory for a statement's tables") : 0;
+}
+
+int footprint_explain(struct schema *s, sqlite3_stmt *stmt, struct footprint *f,
+		      struct program *ret_program, struct err *e)
+{
+	struct reading r = {.schema = s, .footprint = f};
+	int code = schema_load_objects(s, e);
+
+	if (!code)
+		code = program_each(s->connection, sqlite3_sql(stmt), visit, &r, e);
+	*ret_program = r.program;
+	return code;
+}

@@ -1,0 +1,11 @@
+/* MySQL's JSON functions and JSON_TABLE, by MariaDB's rules. */
+#ifndef DROVER_AGENT_STORE_FUNCTIONS_JSON_H
+#define DROVER_AGENT_STORE_FUNCTIONS_JSON_H
+
+#include "agent/store/functions/functions.h"
+
+int functions_register_json(sqlite3 *db, struct err *e);
+int functions_register_json_change(sqlite3 *db, struct err *e);
+int functions_register_json_table(sqlite3 *db, struct err *e);
+
+#endif

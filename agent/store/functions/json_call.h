@@ -1,0 +1,29 @@
+/* A call of one of MySQL's JSON functions: reads its arguments, and returns its result.
+ *
+ * What is no JSON, or a path that leads nowhere, makes NULL. JSON as an argument of another JSON
+ * function is known by its subtype; other texts are strings. Threads: as the connection's. */
+#ifndef DROVER_AGENT_STORE_FUNCTIONS_JSON_CALL_H
+#define DROVER_AGENT_STORE_FUNCTIONS_JSON_CALL_H
+
+#include "agent/store/functions/argument.h"
+#include "common/mysql/json_path.h"
+
+#define JSON_CALL_BYTES_MAX (256 << 20) /* of a tree */
+
+struct json_call {
+	sqlite3_context *c;
+	struct json_tree tree;
+	struct json_node *root;
+};
+
+/* Reads the document in values[at]. false: the result is NULL, or an error was returned; nothing is
+ * to be ended. */
+bool json_call_begin(struct json_call *j, sqlite3_context *c, sqlite3_value **values, int at);
+/* Returns the node as JSON, NULL without one, and ends the call. */
+void json_call_finish(struct json_call *j, struct json_node *result);
+
+/* The node that a value makes; NULL: no memory, which json_call_finish tells. */
+struct json_node *json_call_node(struct json_tree *t, sqlite3_value *v);
+bool json_call_path(sqlite3_value *v, struct json_path *ret);
+
+#endif

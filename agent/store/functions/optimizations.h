@@ -1,0 +1,16 @@
+/* Turns off those of SQLite's optimizations that give wrong results or take too long. SQLite keeps
+ * one mask of them for each connection, so nothing else may set it.
+ *
+ * Threads: the connection's.
+ */
+#ifndef DROVER_AGENT_STORE_FUNCTIONS_OPTIMIZATIONS_H
+#define DROVER_AGENT_STORE_FUNCTIONS_OPTIMIZATIONS_H
+
+#include <sqlite3.h>
+#include <stdbool.h>
+
+/* `is_long` must last while a long statement runs, since SQLite compiles it again if it finds a
+ * newer schema. */
+void optimizations_set(sqlite3 *db, bool is_long);
+
+#endif

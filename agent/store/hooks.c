@@ -1,0 +1,107 @@
+/* Connects the features to the layers below them, which do not know them by name. */
+#include "agent/store/fs/run_files.h"
+#include "agent/store/merge/branch.h"
+#include "agent/store/merge/keys.h"
+#include "agent/store/merge/merge.h"
+#include "agent/store/online/request.h"
+#include "agent/store/online/space.h"
+#include "agent/store/run/define.h"
+#include "agent/store/run/false_ties.h"
+#include "agent/store/run/numbering.h"
+#include "agent/store/run/reader.h"
+#include "agent/store/run/statistics.h"
+#include "agent/store/snapshot/snapshot.h"
+#include "agent/store/transaction/claims.h"
+#include "agent/store/transaction/partial.h"
+#include "agent/store/transaction/reserve.h"
+
+static void on_row(void *ctx, int operation, const char *db, const char *name, sqlite3_int64 rowid)
+{
+	struct namespace *ns = ctx;
+	uint64_t table = table_hash(name);
+
+	(void)db;
+	statistics_count(&ns->statistics, table);
+	if (operation != SQLITE_DELETE)
+		word_watch_row(&ns->words, table, rowid);
+}
+
+static int opened(struct namespace *ns, struct err *e)
+{
+	sqlite3_update_hook(ns->connection.db, on_row, ns);
+	ns->applier.before_text = online_before_drop;
+	ns->applier.before_text_ctx = ns;
+	ns->capture.reserve = reserve_note;
+	return false_ties_register(&ns->connection, e) ? e->code : online_open(ns, e);
+}
+
+static void closing(struct namespace *ns)
+{
+	while (ns->transactions.spare_n)
+		reader_view_free(ns->transactions.spare[--ns->transactions.spare_n]);
+}
+
+static void before_commit(struct namespace *ns)
+{
+	if (ns->changed)
+		space_watch(ns);
+	statistics_commit(ns, ns->defined != ns->defined_flushed);
+}
+
+static void wal_restarted(struct namespace *ns, sqlite3 *db)
+{
+	if (space_wal_is_long(db))
+		online_tidy(ns);
+}
+
+const struct namespace_hooks namespace_hooks = {
+	.opened = opened,
+	.closing = closing,
+	.stop_worker = online_stop,
+	.before_write = state_before_write,
+	.before_commit = before_commit,
+	.wal_restarted = wal_restarted,
+	.park = transact_park,
+	.end_transactions = transact_end_all,
+	.forget_numbers = numbering_forget,
+};
+
+/* The nodes have done it before the request gets here with CHANGE_PREPARED: online/request.h. */
+static bool passes_vacuum(struct run *run, const struct sql_statement *q)
+{
+	if (run->r->statement > 0 || run->step || !script_is_vacuum(q->text))
+		return false;
+	if (!run->ns)
+		return run->writes = true;
+	if (run->r->change == CHANGE_PREPARED)
+		run_put_done(run, 0, 0);
+	return run->r->change == CHANGE_PREPARED;
+}
+
+static int dispatch(struct run *run, const struct sql_statement *q, struct err *e)
+{
+	if (passes_vacuum(run, q))
+		return 0;
+	if (define_asked(run))
+		return run_sql(run, q, e);
+	if (!merge_is(run, q->text))
+		return files_is(q->text) ? files_run(run, q, e) : run_sql(run, q, e);
+	int code = merge_run(run, q, e);
+	if (!code)
+		run_put_done(run, run->changes, 0);
+	return code;
+}
+
+const struct run_hooks run_hooks = {
+	.dispatch = dispatch,
+	.claims_run = claims_run,
+	.claims_define = claims_define,
+	.partial_refuse = partial_refuse,
+	.reserve_numbers = reserve_numbers,
+	.reserve_insert = reserve_insert,
+	.reserve_settle = reserve_settle,
+	.transact_control = transact_control,
+	.branch_admit = branch_admit,
+	.keys_skip = keys_skip,
+	.online_query = online_query,
+};

@@ -1,0 +1,65 @@
+/* What the layers above keep in a namespace, and the events in its life that they take part in.
+ *
+ * Threads: the store's, unless noted.
+ */
+#ifndef DROVER_AGENT_STORE_NAMESPACE_FEATURES_H
+#define DROVER_AGENT_STORE_NAMESPACE_FEATURES_H
+
+#include "agent/store/namespace/turn.h"
+#include "common/err.h"
+
+#include <sqlite3.h>
+#include <stdatomic.h>
+
+#define MERGE_STATEMENTS_MAX 24
+
+struct namespace;
+
+/* Filled in by agent/store/hooks.c. */
+extern const struct namespace_hooks {
+	int (*opened)(struct namespace *ns, struct err *e);
+	void (*closing)(struct namespace *ns); /* also if it is not open */
+	void (*stop_worker)(struct namespace *ns);
+	void (*before_write)(struct namespace *ns);
+	void (*before_commit)(struct namespace *ns);
+	void (*wal_restarted)(struct namespace *ns, sqlite3 *db); /* on the thread of `db` */
+	int (*park)(struct namespace *ns, struct err *e);	  /* transact_park() */
+	void (*end_transactions)(struct namespace *ns, const char *why);
+	void (*forget_numbers)(struct namespace *ns); /* numbering_forget() */
+} namespace_hooks;
+
+/* online/online.h */
+struct online {
+	struct turn turn;
+	pthread_mutex_t lock;	       /* guards the following */
+	struct change *_Atomic change; /* the current one, or NULL */
+	bool is_untidy;
+	pthread_t worker;
+	bool joinable, works;
+	/* Not guarded: */
+	atomic_bool closing;
+	struct copy *_Atomic offer;   /* compact.h */
+	atomic_uint_fast64_t deleted; /* space.h: rows so far */
+	atomic_bool has_gaps;
+	uint64_t deleted_seen; /* when the worker was last woken, as is free_pages */
+	int64_t free_pages;
+};
+
+/* run/statistics.h */
+struct statistics {
+	struct table_changes *tables; /* a hash table, with an entry for each changed table */
+	uint32_t slots_n, tables_n;
+	uint64_t changes, changes_swept; /* rows of all tables: so far, and at the last sweep */
+	int64_t next;			 /* of a sweep: its rowid in sqlite_schema; 0: none is on */
+	bool redefined;			 /* since the last sweep began */
+	atomic_bool wanted;
+	_Atomic uint64_t pause_until_us;
+};
+
+/* run/numbering.h */
+struct numbering {
+	struct numbering_row *rows;
+	size_t rows_n;
+};
+
+#endif

@@ -1,0 +1,151 @@
+#include "agent/store/run/each_row.h"
+
+#include "agent/store/functions/queue.h"
+#include "agent/store/functions/warned.h"
+#include "agent/store/functions/zones.h"
+#include "common/mysql/each_row.h"
+#include "common/sql_token.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+struct script {
+	struct run *run;
+	const struct sql_statement *q;
+	struct slice *statements;
+	size_t n;
+	struct tally sum;
+	int64_t extra; /* for the rows that count twice */
+	int64_t told;  /* tally.h */
+};
+
+bool each_row_is(struct slice text)
+{
+	return text.n >= sizeof EACH_ROW_MARK &&
+	       memcmp(text.p, EACH_ROW_MARK, sizeof EACH_ROW_MARK - 1) == 0;
+}
+
+/* Apart, the statements are found in the cache. */
+static int split(struct script *s, struct err *e)
+{
+	struct slice text = s->q->text;
+	size_t at = 0, room = 0;
+
+	for (struct token t; (t = token_next(text, &at)).kind != TOKEN_END;) {
+		const uint8_t *from = t.text.p;
+		while (t.kind != TOKEN_END && !token_is_char(t, ';'))
+			t = token_next(text, &at);
+		if (s->n == room) {
+			struct slice *more =
+				realloc(s->statements, (room += room + 8) * sizeof *more);
+			if (!more)
+				return err_set(e, ERR_NOMEM, "no memory for a script");
+			s->statements = more;
+		}
+		s->statements[s->n++] = slice_of(from, (size_t)(text.p + at - from));
+	}
+	return 0;
+}
+
+static void count(struct script *s)
+{
+	const struct tally *t = &s->run->ns->capture.tally;
+	int64_t told = sqlite3_last_insert_rowid(s->run->c->db);
+
+	if (told && told != t->last_id)
+		s->told = told;
+	s->extra += queue_counted() > 1 ? t->changed : 0;
+	tally_append(&s->sum, t);
+}
+
+/* Makes a warning of the statement's error if it has asked for that. With OR FAIL or RAISE(FAIL),
+ * SQLite would keep rows whose records must be dropped. */
+static bool ignore(struct run *run, const struct statement *st, struct capture_mark mark,
+		   const struct err *e)
+{
+	struct capture *k = &run->ns->capture;
+	unsigned number = queue_ignored(&e->detail);
+	bool keeps = (st->keeps || run->ns->schema.keeps) && k->records != mark.records;
+
+	if (!number || keeps || run->needs_all)
+		return false;
+	capture_cut(k, mark);
+	warned_add(number, "%s", e->text);
+	queue_skip();
+	return true;
+}
+
+/* A statement of the script takes the parameters up to the last that it uses. */
+static void keep_params(struct sql_statement *q, uint32_t n)
+{
+	struct rd rest = q->params;
+
+	if (n >= q->params_n)
+		return;
+	for (uint32_t i = 0; i < n; i++)
+		value_get(&rest);
+	q->params = rd_of(slice_of(q->params.p, rd_left(&q->params) - rd_left(&rest)));
+	q->params_n = n;
+}
+
+static int run_one(struct script *s, struct slice text, struct err *e)
+{
+	struct run *run = s->run;
+	struct sql_statement given = *s->q;
+	struct statement_script one;
+	struct capture_mark mark = capture_mark(&run->ns->capture);
+	struct statement *st = NULL;
+	int32_t offset;
+
+	statement_script_init(&one, text);
+	one.verbatim = true;
+	queue_forget_counted();
+	int code = statement_next(run->c, &one, &st, &offset, e);
+	if (!code && (!st || st->kind > STATEMENT_WRITE))
+		code = err_set(e, ERR_INVALID,
+			       "a script for each row can only read and write rows");
+	if (!code) {
+		keep_params(&given, st->params_n);
+		code = run_prepared(run, st, &given, e);
+	}
+	if (!code && st->kind == STATEMENT_WRITE && queue_counted())
+		count(s);
+	else if (code == ERR_SQL && st && ignore(run, st, mark, e))
+		code = 0;
+	statement_release(st);
+	statement_script_done(&one);
+	return code;
+}
+
+static int run_row(struct script *s, struct err *e)
+{
+	int code = 0;
+
+	for (size_t i = 0; i < s->n && !code && !queue_is_skipped(); i++)
+		code = run_one(s, s->statements[i], e);
+	return code ? code : connection_check_time(s->run->c, e);
+}
+
+int each_row_run(struct run *run, const struct sql_statement *q, struct err *e)
+{
+	struct script s = {.run = run, .q = q, .told = run->inserted};
+	uint32_t flags = run->r->sql->flags;
+
+	if (!queue_is_open())
+		return err_set(e, ERR_INVALID, "no rows have been queued for the script");
+	int code = run_write_ready(run, e);
+	if (!code)
+		code = split(&s, e);
+	connection_start_clock(run->c);
+	zones_begin(q->text, ZONES_WRITE);
+	run->each_row = true;
+	while (!code && queue_next())
+		code = run_row(&s, e);
+	run->each_row = false;
+	queue_end();
+	free(s.statements);
+	run->changed = tally_changes(&s.sum, NULL, flags) + s.extra;
+	run->inserted = tally_id(&s.sum, s.told, flags);
+	warned_tally(s.sum.inserted, s.sum.changed, s.sum.same);
+	return code;
+}

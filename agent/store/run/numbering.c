@@ -1,0 +1,238 @@
+#include "agent/store/run/numbering.h"
+
+#include "agent/store/run/run.h"
+#include "common/sql_token.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#define TABLES_MAX 1024 /* whose numbers are remembered */
+
+static void clear(struct numbering *n)
+{
+	while (n->rows_n)
+		free(n->rows[--n->rows_n].table);
+	free(n->rows);
+	n->rows = NULL;
+}
+
+void numbering_forget(struct namespace *ns)
+{
+	clear(&ns->numbering);
+}
+
+static struct numbering_row *find(const struct numbering *n, const char *table)
+{
+	for (size_t i = 0; i < n->rows_n; i++)
+		if (strcasecmp(n->rows[i].table, table) == 0)
+			return &n->rows[i];
+	return NULL;
+}
+
+/* Without memory for it, the numbers are given again. */
+static void remember(struct numbering *n, const char *table, int64_t used)
+{
+	struct numbering_row *row = find(n, table);
+
+	if (row) {
+		row->used = used > row->used ? used : row->used;
+		return;
+	}
+	if (n->rows_n == TABLES_MAX)
+		clear(n);
+	struct numbering_row *more = realloc(n->rows, (n->rows_n + 1) * sizeof *more);
+	if (!more)
+		return;
+	n->rows = more;
+	more[n->rows_n].used = used;
+	more[n->rows_n].table = strdup(table);
+	n->rows_n += more[n->rows_n].table != NULL;
+}
+
+static void drop(struct numbering *n, struct numbering_row *row)
+{
+	free(row->table);
+	*row = n->rows[--n->rows_n];
+}
+
+/* The counter when the request began. */
+static int64_t counter(const struct sequences *q, const char *table)
+{
+	for (size_t i = 0; i < q->rows_n; i++)
+		if (strcasecmp(q->rows[i].table, table) == 0)
+			return q->rows[i].value;
+	return 0;
+}
+
+static int set_counter(struct connection *c, const char *sql, const char *table, int64_t to,
+		       struct err *e)
+{
+	struct value name = value_text(slice_str(table)), value = value_int(to);
+	sqlite3_stmt *stmt = NULL;
+	int code = connection_prepare(c, sql, &stmt, e);
+
+	if (code)
+		return code;
+	connection_bind(stmt, 1, &name);
+	connection_bind(stmt, 2, &value);
+	code = connection_finish(c, stmt, e);
+	sqlite3_finalize(stmt);
+	return code;
+}
+
+/* `least`: it stays larger if it is. */
+static int move_counter(struct connection *c, const char *table, int64_t to, bool least,
+			struct err *e)
+{
+	bool internal = c->internal;
+
+	c->internal = true;
+	int code = set_counter(c,
+			       least ? "UPDATE main.sqlite_sequence SET seq=max(seq,?2) "
+				       "WHERE name=?1 COLLATE NOCASE"
+				     : "UPDATE main.sqlite_sequence SET seq=?2 "
+				       "WHERE name=?1 COLLATE NOCASE",
+			       table, to, e);
+	if (!code && sqlite3_changes(c->db) == 0)
+		code = set_counter(c,
+				   "INSERT INTO main.sqlite_sequence(name,seq) SELECT name,?2 FROM "
+				   "main.sqlite_schema WHERE type='table' AND name=?1 COLLATE "
+				   "NOCASE",
+				   table, to, e);
+	c->internal = internal;
+	return code;
+}
+
+/* Of an INSERT … VALUES; 0: it takes its rows from a query. */
+static int64_t rows_given(const char *text)
+{
+	const char *named = strstr(text, "WITH ` rows`("); /* see planner/rules/rules_inline.c */
+	const char *list = named ? strstr(named, "MATERIALIZED (VALUES") : NULL;
+	struct slice sql = slice_str(list ? strchr(list, '(') + 1 : text);
+	size_t at = 0;
+	int64_t rows = 0;
+	int depth = 0;
+	bool values = false;
+
+	for (;;) {
+		struct slice w = token_next(sql, &at).text;
+		bool opens = w.n == 1 && *w.p == '(', closes = w.n == 1 && *w.p == ')';
+		if (w.n == 0 || (values && w.n > 1))
+			return rows;
+		if (depth == 0 && w.n == 6 && strncasecmp((const char *)w.p, "VALUES", 6) == 0)
+			values = true;
+		else if (depth == 0 && (w.n == 6 || w.n == 4) &&
+			 (strncasecmp((const char *)w.p, "SELECT", w.n) == 0 ||
+			  strncasecmp((const char *)w.p, "WITH", w.n) == 0))
+			return 0;
+		rows += values && opens;
+		/* The rest of a row. */
+		for (depth += opens; depth > 0 && w.n;) {
+			w = token_next(sql, &at).text;
+			depth += w.n == 1 && *w.p == '(';
+			depth -= w.n == 1 && *w.p == ')';
+		}
+		if (closes)
+			return rows;
+	}
+}
+
+/* How many numbers InnoDB takes for so many rows of a query. */
+static int64_t taken(int64_t rows)
+{
+	int64_t n = 1;
+
+	while (n < rows)
+		n = 2 * n + 1;
+	return n;
+}
+
+static bool is_numbered(const struct run *run, const struct statement *st)
+{
+	uint32_t flags = run->r->sql->flags;
+
+	return flags & SQL_COUNT_CHANGED && flags & SQL_FIRST_ID && st->sequence && st->inserts &&
+	       schema_autoincrements(&run->ns->schema, st->inserts);
+}
+
+int numbering_before(struct run *run, const struct statement *st, struct err *e)
+{
+	struct numbering *n = &run->ns->numbering;
+
+	if (st->sequence && !st->inserts)
+		clear(n); /* a client sets the counters himself */
+	struct numbering_row *row = n->rows_n && is_numbered(run, st) ? find(n, st->inserts) : NULL;
+	if (!row)
+		return 0;
+	if (row->used > counter(&run->ns->sequences, row->table))
+		return move_counter(run->c, row->table, row->used, true, e);
+	if (!run->step)
+		drop(n, row);
+	return 0;
+}
+
+int numbering_skip(struct run *run, const char *table, int64_t used, struct err *e)
+{
+	return used > counter(&run->ns->sequences, table)
+		       ? move_counter(run->c, table, used, true, e)
+		       : 0;
+}
+
+/* Did it fail at a key that has nothing to do with the number itself? */
+static bool met_key(int code)
+{
+	return code == SQLITE_CONSTRAINT_UNIQUE || code == SQLITE_CONSTRAINT_FOREIGNKEY;
+}
+
+static int64_t counter_before(const struct run *run, const struct statement *st)
+{
+	const struct numbering_row *row = find(&run->ns->numbering, st->inserts);
+	int64_t value = counter(&run->ns->sequences, st->inserts);
+
+	return row && row->used > value ? row->used : value;
+}
+
+static int64_t behind(int64_t number, int64_t more)
+{
+	return number < INT64_MAX - more ? number + more : INT64_MAX;
+}
+
+/* The last number that a statement has taken, if that is not the one of its last row; else 0. */
+static int64_t last_taken(const struct run *run, const struct statement *st)
+{
+	const struct tally *t = &run->ns->capture.tally;
+	const char *sql = sqlite3_sql(st->stmt);
+	bool left_out = t->changed || t->same || strncasecmp(sql, "INSERT OR IGNORE", 16) == 0;
+
+	if (run->each_row || (!left_out && (t->inserted < 2 || taken(t->inserted) == t->inserted)))
+		return 0;
+	int64_t rows = rows_given(sql);
+	if (rows == 0)
+		return t->inserted ? behind(t->first_id, taken(t->inserted) - 1)
+				   : behind(counter_before(run, st), 1);
+	return left_out ? behind(counter_before(run, st), rows) : 0;
+}
+
+int numbering_after(struct run *run, const struct statement *st, int code, struct err *e)
+{
+	struct numbering *n = &run->ns->numbering;
+	const struct tally *t = &run->ns->capture.tally;
+
+	if (!is_numbered(run, st) || (code && !met_key(run->refusal)))
+		return code;
+	if (code) {
+		int64_t rows = rows_given(sqlite3_sql(st->stmt));
+		remember(n, st->inserts,
+			 behind(counter_before(run, st), rows ? rows : taken(t->inserted + 1)));
+		return code;
+	}
+	int64_t last = last_taken(run, st);
+	if (last)
+		code = move_counter(run->c, st->inserts, last, t->inserted, e);
+	else if (t->inserted)
+		last = t->last_id;
+	if (run->step && last)
+		remember(n, st->inserts, last);
+	return code;
+}

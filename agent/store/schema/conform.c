@@ -1,0 +1,262 @@
+#include "agent/store/schema/conform.h"
+
+#include "agent/planner/schema/table.h"
+#include "agent/store/schema/absent.h"
+#include "agent/store/sqlite/connection.h"
+#include "common/mysql/stored.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define BYTES_MAX (1u << 30)
+
+struct conform_types {
+	struct ast_memory memory;
+	struct my_table table; /* without columns if SQLite's rules apply */
+	bool *converts;	       /* by column: some write has needed it */
+};
+
+struct noted {
+	const struct schema_table *table;
+	int64_t rowid;
+};
+
+void conform_init(struct conform *c)
+{
+	buf_init(&c->rows, BYTES_MAX);
+}
+
+void conform_done(struct conform *c)
+{
+	buf_done(&c->rows);
+}
+
+void conform_types_free(struct conform_types *types)
+{
+	if (types)
+		ast_release(&types->memory);
+	free(types);
+}
+
+static int no_memory(struct err *e)
+{
+	return err_set(e, ERR_NOMEM, "no memory to convert values to their columns' types");
+}
+
+static struct slice keep(struct conform_types *types, sqlite3_stmt *stmt, int column)
+{
+	return ast_keep(&types->memory, value_of_column(stmt, column).s);
+}
+
+/* Each row has the table's definition, its number of columns and the name of one. */
+static int read_definition(struct connection *c, sqlite3_stmt *stmt, struct slice name,
+			   struct conform_types *types, struct err *e)
+{
+	struct slice sql = {0}, *names = NULL;
+	size_t n = 0;
+	int rc;
+
+	while ((rc = sqlite3_step(stmt)) == SQLITE_ROW) {
+		if (!names) {
+			size_t all = (size_t)sqlite3_column_int(stmt, 1);
+			sql = keep(types, stmt, 0);
+			names = ast_allocate(&types->memory, all * sizeof *names);
+			types->converts = ast_allocate(&types->memory, all);
+			if (types->converts)
+				memset(types->converts, 0, all);
+		}
+		if (!sql.p || !names || !types->converts || !(names[n++] = keep(types, stmt, 2)).p)
+			return no_memory(e);
+	}
+	if (rc != SQLITE_DONE)
+		return connection_error(c, e);
+	rc = n ? my_table_of_note(sql, name, names, n, &types->memory, &types->table, e) : 0;
+	if (rc != 1 || types->table.legacy)
+		types->table.columns_n = 0;
+	return rc < 0 ? rc : 0;
+}
+
+static int load(struct connection *c, struct schema_table *t, struct err *e)
+{
+	struct conform_types *types = calloc(1, sizeof *types);
+	bool internal = c->internal;
+	sqlite3_stmt *stmt = NULL;
+
+	if (!types)
+		return no_memory(e);
+	int code = connection_prepare(c,
+				      "SELECT sql, count(*) OVER (), c.name "
+				      "FROM sqlite_schema s, pragma_table_xinfo(?1) c "
+				      "WHERE s.type='table' AND s.name=?1 AND instr(sql,'/*my1 ') "
+				      "ORDER BY cid",
+				      &stmt, e);
+	c->internal = true;
+	if (!code && sqlite3_bind_text(stmt, 1, t->name, -1, SQLITE_STATIC) != SQLITE_OK)
+		code = no_memory(e);
+	if (!code)
+		code = read_definition(c, stmt, slice_str(t->name), types, e);
+	sqlite3_finalize(stmt);
+	c->internal = internal;
+	if (code)
+		conform_types_free(types);
+	else
+		t->types = types;
+	return code;
+}
+
+int conform_is_computed(struct schema *s, struct schema_table *t, struct slice column, bool *ret_is,
+			struct err *e)
+{
+	int code = t->types ? 0 : load(s->connection, t, e);
+
+	if (code)
+		return code;
+	const struct my_table *table = &t->types->table;
+	uint32_t at = my_table_column(table, column);
+	*ret_is = at < table->columns_n &&
+		  table->columns[at].flags & (MY_STORED | MY_VIRTUAL | MY_NOW_ON_UPDATE);
+	return 0;
+}
+
+int conform_compares(struct schema *s, const char *table, const char *column,
+		     struct conform_comparison *ret_how, struct err *e)
+{
+	const struct listed *row =
+		s->collates ? listing_find(&s->listing, LISTED_TABLE, table) : NULL;
+	struct schema_table *t = NULL;
+	const char *declared = NULL;
+
+	/* Most keys are integers, for which the definition need not be read. */
+	if (row && !(row->flags & LISTED_VIRTUAL))
+		sqlite3_table_column_metadata(s->connection->db, "main", table, column, &declared,
+					      NULL, NULL, NULL, NULL);
+	int code = declared && (!strstr(declared, "INT") || strstr(declared, "TEXT"))
+			   ? schema_table(s, row->name, &t, e)
+			   : 0;
+	if (code || (t && !t->types && (code = load(s->connection, t, e))))
+		return code;
+	*ret_how = (struct conform_comparison){0};
+	uint32_t at = t ? my_table_column(&t->types->table, slice_str(column)) : UINT32_MAX;
+	if (at == UINT32_MAX)
+		return 0;
+	struct my_type type = t->types->table.columns[at].type;
+	enum weights weights = my_type_weights(type);
+	ret_how->weights = weights % WEIGHTS_PAD > WEIGHTS_CODE_POINTS ? weights : WEIGHTS_NONE;
+	ret_how->pads = weights >= WEIGHTS_PAD;
+	ret_how->spills = my_type_spills(type);
+	return 0;
+}
+
+/* SQLite stores a whole real as an integer, or the reverse, as the column's affinity has it. */
+static bool is_same(struct value a, struct value b)
+{
+	if (a.type == VALUE_REAL && b.type == VALUE_INT)
+		return is_same(b, a);
+	if (a.type == VALUE_INT && b.type == VALUE_REAL)
+		return fabs(b.r) < 0x1p53 && (double)a.i == b.r;
+	return value_eq(&a, &b);
+}
+
+static bool conforms(const struct my_type *type, struct value v)
+{
+	struct stored_fault fault;
+	struct buf room;
+
+	buf_init(&room, BYTES_MAX);
+	bool same = is_same(v, stored_again(type, v, &room, &fault)) && !fault.number;
+	buf_done(&room);
+	return same;
+}
+
+int conform_note(struct conform *c, struct schema *s, struct schema_table *t, int op, int64_t rowid,
+		 struct err *e)
+{
+	int code = t->types ? 0 : load(s->connection, t, e);
+	sqlite3 *db = s->connection->db;
+	bool any = false;
+
+	for (uint32_t i = 0; !code && i < t->types->table.columns_n; i++) {
+		const struct my_type *type = &t->types->table.columns[i].type;
+		sqlite3_value *old = NULL, *new;
+		if (op == SQLITE_INSERT && i + 1 == t->types->table.columns_n &&
+		    sqlite3_preupdate_new(db, (int)i, &new) == SQLITE_OK && absent_is(new))
+			any = t->types->converts[i] = true;
+		/* It takes any string, and a column that SQLite has added appears as one. */
+		if (type->base == MY_LONGTEXT)
+			continue;
+		if (sqlite3_preupdate_new(db, (int)i, &new) != SQLITE_OK ||
+		    (op == SQLITE_UPDATE && sqlite3_preupdate_old(db, (int)i, &old) != SQLITE_OK))
+			return no_memory(e);
+		struct value v = value_of_sqlite(new);
+		if (!(old && is_same(value_of_sqlite(old), v)) && !conforms(type, v))
+			any = t->types->converts[i] = true;
+	}
+	if (any)
+		buf_append(&c->rows, &(struct noted){t, rowid}, sizeof(struct noted));
+	return code ? code : buf_ok(&c->rows) ? 0 : no_memory(e);
+}
+
+static int prepare(struct connection *c, const struct schema_table *t, sqlite3_stmt **ret_stmt,
+		   struct err *e)
+{
+	sqlite3_str *sql = sqlite3_str_new(NULL);
+	const char *between = " SET ";
+	struct buf type;
+
+	buf_init(&type, BYTES_MAX);
+	sqlite3_str_appendf(sql, "UPDATE \"%w\"", t->name);
+	for (uint32_t i = 0; i < t->types->table.columns_n; i++) {
+		const struct my_column *column = &t->types->table.columns[i];
+		int n = (int)column->name.n;
+		const char *name = (const char *)column->name.p;
+		if (!t->types->converts[i])
+			continue;
+		buf_clear(&type);
+		stored_column_print(&(struct stored_column){.type = column->type, .again = true},
+				    &type);
+		sqlite3_str_appendf(sql, "%s\"%.*w\"=my_store(\"%.*w\",%.*Q,'`%q`.`%.*q`',1)",
+				    between, n, name, n, name, (int)type.len,
+				    (const char *)type.data, t->name, n, name);
+		between = ",";
+	}
+	sqlite3_str_appendf(sql, " WHERE _rowid_=?1 AND my_local('%q.correcting',0,1) IS NULL",
+			    t->name);
+	char *text = sqlite3_str_finish(sql);
+	int code = text && buf_ok(&type) ? connection_prepare(c, text, ret_stmt, e) : no_memory(e);
+	sqlite3_free(text);
+	buf_done(&type);
+	return code;
+}
+
+static int by_table(const void *a, const void *b)
+{
+	const struct noted *x = a, *y = b;
+
+	return x->table != y->table ? strcmp(x->table->name, y->table->name)
+				    : (x->rowid > y->rowid) - (x->rowid < y->rowid);
+}
+
+int conform_run(struct conform *c, struct connection *connection, struct err *e)
+{
+	struct noted *rows = (struct noted *)c->rows.data;
+	size_t n = c->rows.len / sizeof *rows;
+	sqlite3_stmt *stmt = NULL;
+	int code = 0;
+
+	if (n)
+		qsort(rows, n, sizeof *rows, by_table);
+	for (size_t i = 0; i < n && !code; i++) {
+		if (i == 0 || rows[i].table != rows[i - 1].table) {
+			sqlite3_finalize(stmt);
+			stmt = NULL;
+			code = prepare(connection, rows[i].table, &stmt, e);
+		}
+		if (!code)
+			code = sqlite3_bind_int64(stmt, 1, rows[i].rowid) == SQLITE_OK
+				       ? connection_finish(connection, stmt, e)
+				       : connection_error(connection, e);
+	}
+	sqlite3_finalize(stmt);
+	return code;
+}

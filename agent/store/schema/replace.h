@@ -1,0 +1,34 @@
+/* Checks a statement that replaces a table's text in sqlite_schema (define.h): the new text must be
+ * as SQLite would have stored it, and say of the stored rows what the old one says. So it keeps the
+ * table's name, the columns with their order, affinity, collation and primary key, and the UNIQUE
+ * constraints, and what generated columns are made of. It may change declared types, comments,
+ * defaults, checks and foreign keys, and allow NULL, or forbid it if there is none. It may add
+ * columns at the end, as SQLite's ADD COLUMN could.
+ *
+ * Rows are not checked otherwise: a new CHECK counts for later changes only.
+ *
+ * Threads: the connection's.
+ */
+#ifndef DROVER_AGENT_STORE_SCHEMA_REPLACE_H
+#define DROVER_AGENT_STORE_SCHEMA_REPLACE_H
+
+#include "agent/store/sqlite/connection.h"
+
+/* What all nodes are to execute. It starts as zeros; call replacement_done() also after a failure.
+ */
+struct replacement {
+	char *table;
+	char *first;	    /* NULL, or a statement on the rows that must come before */
+	char *sql;	    /* NULL: there is nothing to do */
+	bool has_read_rows; /* for the check */
+};
+void replacement_done(struct replacement *r);
+
+/* `trusted`: DEFINITION_SAME_DEFAULTS is believed. */
+int replace_table(struct connection *c, struct slice text, bool trusted, struct replacement *r,
+		  struct err *e);
+/* Translates DEFINITION_RENAME_INDEX. */
+int replace_index_name(struct connection *c, struct slice text, struct replacement *r,
+		       struct err *e);
+
+#endif
