@@ -19,9 +19,37 @@ bool slice_begins(struct slice s, const char *prefix)
 	return s.n >= strlen(prefix) && memcmp(s.p, prefix, strlen(prefix)) == 0;
 }
 
+bool slice_begins_nocase(struct slice s, const char *prefix)
+{
+	return s.n >= strlen(prefix) && slice_is(slice_of(s.p, strlen(prefix)), prefix);
+}
+
 bool slice_continues_nocase(struct slice s, const char *prefix)
 {
-	return s.n > strlen(prefix) && strncasecmp((const char *)s.p, prefix, strlen(prefix)) == 0;
+	return s.n > strlen(prefix) && slice_begins_nocase(s, prefix);
+}
+
+bool slice_is(struct slice s, const char *word)
+{
+	return slice_eq_nocase(s, slice_str(word));
+}
+
+bool slice_ends(struct slice s, const char *suffix)
+{
+	return s.n >= strlen(suffix) && slice_begins(slice_from(s, s.n - strlen(suffix)), suffix);
+}
+
+bool slice_has(struct slice s, const char *part)
+{
+	return s.n && memmem(s.p, s.n, part, strlen(part));
+}
+
+bool slice_take(struct slice *s, const char *prefix)
+{
+	bool begins = slice_begins(*s, prefix);
+
+	*s = slice_from(*s, begins ? strlen(prefix) : 0);
+	return begins;
 }
 
 bool slice_is_ascii(struct slice s)

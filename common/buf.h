@@ -50,6 +50,11 @@ static inline struct slice slice_from(struct slice s, size_t n)
 bool slice_eq(struct slice a, struct slice b);
 bool slice_begins(struct slice s, const char *prefix);
 bool slice_continues_nocase(struct slice s, const char *prefix); /* and has more after it */
+bool slice_begins_nocase(struct slice s, const char *prefix);
+bool slice_is(struct slice s, const char *word); /* in any case */
+bool slice_ends(struct slice s, const char *suffix);
+bool slice_has(struct slice s, const char *part);
+bool slice_take(struct slice *s, const char *prefix); /* removes it, if *s begins with it */
 bool slice_is_ascii(struct slice s);
 /* The number of bytes before the first `quote` or backslash. */
 size_t slice_before_quote(struct slice s, uint8_t quote);

@@ -161,3 +161,47 @@ bool token_name(struct token t, bool strings, char *ret_name, size_t size)
 	ret_name[n] = 0;
 	return true;
 }
+
+bool token_take(struct slice sql, size_t *at, const char *pattern)
+{
+	size_t after = *at;
+
+	for (size_t n; *pattern; pattern += n + (pattern[n] != 0)) {
+		struct token t = token_next(sql, &after);
+		n = (size_t)(strchrnul(pattern, ' ') - pattern);
+		if (*pattern == '_' && n == 1 ? t.kind == TOKEN_END
+					      : !slice_eq_nocase(t.text, slice_of(pattern, n)))
+			return false;
+	}
+	*at = after;
+	return true;
+}
+
+bool token_seek(struct slice sql, size_t *at, const char *pattern)
+{
+	while (!token_take(sql, at, pattern))
+		if (token_next(sql, at).kind == TOKEN_END)
+			return false;
+	return true;
+}
+
+bool token_follows(struct slice sql, size_t at, const char *pattern)
+{
+	return token_take(sql, &at, pattern);
+}
+
+bool token_occurs(struct slice sql, const char *pattern)
+{
+	return token_seek(sql, &(size_t){0}, pattern);
+}
+
+uint32_t token_take_rows(struct slice sql, size_t *at)
+{
+	uint32_t n = 0;
+	struct token t;
+
+	for (; token_take(sql, at, n ? ", (" : "("); n++)
+		for (int depth = 1; depth > 0 && (t = token_next(sql, at)).kind != TOKEN_END;)
+			depth += token_is_char(t, '(') - token_is_char(t, ')');
+	return n;
+}

@@ -48,4 +48,15 @@ static inline bool token_is_char(struct token t, char c)
  * accept a string too. */
 bool token_name(struct token t, bool strings, char *ret_name, size_t size);
 
+/* A pattern is words, numbers and characters with single spaces between them, such as "IF NOT
+ * EXISTS". An underscore stands for any token. These move *at past it if it comes next; past its
+ * next occurrence, if there is one. */
+bool token_take(struct slice sql, size_t *at, const char *pattern);
+bool token_seek(struct slice sql, size_t *at, const char *pattern);
+bool token_follows(struct slice sql, size_t at, const char *pattern);
+bool token_occurs(struct slice sql, const char *pattern);
+
+/* Moves *at past (…), (…) as after VALUES, and returns their number. */
+uint32_t token_take_rows(struct slice sql, size_t *at);
+
 #endif

@@ -1,7 +1,7 @@
 #include "agent/http/request.h"
 
 #include "agent/sql/batch.h"
-#include "agent/sql/conflict_statement.h"
+#include "agent/sql/command.h"
 #include "common/json_read.h"
 #include "common/sql_token.h"
 
@@ -141,26 +141,11 @@ static struct token verb_after_with(struct slice text, size_t *at)
 	return t;
 }
 
-/* Does the query name system.TABLE, outside of strings and comments? */
-static bool names_system(struct slice text)
-{
-	struct token t;
-
-	if (!memmem(text.p, text.n, "system.", 7) && !memmem(text.p, text.n, "SYSTEM.", 7))
-		return false;
-	for (size_t at = 0; (t = token_next(text, &at)).kind != TOKEN_END;)
-		if (token_is_word(t, "system") && token_is_char(token_peek(text, at), '.'))
-			return true;
-	return false;
-}
-
 static void look_at(struct slice text, struct http_statement *s)
 {
 	static const char *const changing[] = {"INSERT", "UPDATE", "DELETE", "REPLACE", NULL};
 	static const char *const defining[] = {"CREATE", "ALTER", "DROP", NULL};
-	static const char *const ours[] = {"CLUSTER", "GRANT", "REVOKE", "FLUSH",
-					   "SHOW",    "KILL",  NULL};
-	static const char *const objects[] = {"USER", "NAMESPACE", NULL};
+	struct command command;
 	size_t at = 0;
 	struct token verb = token_next(text, &at);
 
@@ -171,11 +156,8 @@ static void look_at(struct slice text, struct http_statement *s)
 	copy_upper(token_next(text, &at), s->object, sizeof s->object);
 	if (strcmp(s->object, "TEMP") == 0 || strcmp(s->object, "UNIQUE") == 0)
 		copy_upper(token_next(text, &at), s->object, sizeof s->object);
-	bool defines = one_of(s->verb, defining);
-	s->writes = defines || one_of(s->verb, changing);
-	s->own = one_of(s->verb, ours) || conflict_statement_is(text) ||
-		 (defines && one_of(s->object, objects)) ||
-		 (strcmp(s->verb, "SELECT") == 0 && names_system(text));
+	s->writes = one_of(s->verb, defining) || one_of(s->verb, changing);
+	s->own = command_parse(text, &command, NULL) || command.verb != COMMAND_NONE;
 }
 
 static int grow(struct http_request *r, uint32_t *max, struct err *e)

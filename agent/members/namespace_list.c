@@ -3,7 +3,6 @@
 #include "common/mark.h"
 #include "common/proto/user_shard.h"
 
-#include <ctype.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
@@ -208,125 +207,6 @@ int namespace_list_list(struct namespace_list *c, struct namespace_list_row **re
 	}
 	pthread_mutex_unlock(&c->lock);
 	return copy ? 0 : ERR_NOMEM;
-}
-
-/* Takes the next word of sql: letters, digits, _ and -, or a quoted name. Skips white space and
- * comments that reach to the end of the line. */
-static struct slice next_word(struct rd *r)
-{
-	while (r->p < r->end) {
-		if (isspace(*r->p)) {
-			r->p++;
-		} else if (rd_left(r) >= 2 && r->p[0] == '-' && r->p[1] == '-') {
-			while (r->p < r->end && *r->p != '\n')
-				r->p++;
-		} else {
-			break;
-		}
-	}
-	const uint8_t *from = r->p;
-	if (r->p < r->end && (*r->p == '"' || *r->p == '`')) {
-		uint8_t quote = *r->p++;
-		while (r->p < r->end && *r->p != quote)
-			r->p++;
-		struct slice inner = {from + 1, (size_t)(r->p - from - 1)};
-		if (r->p < r->end)
-			r->p++;
-		return inner;
-	}
-	while (r->p < r->end && (isalnum(*r->p) || *r->p == '_' || *r->p == '-'))
-		r->p++;
-	return (struct slice){from, (size_t)(r->p - from)};
-}
-
-static bool is_word(struct slice s, const char *word)
-{
-	return s.n == strlen(word) && strncasecmp((const char *)s.p, word, s.n) == 0;
-}
-
-static bool at_end(struct rd *r)
-{
-	while (r->p < r->end && (isspace(*r->p) || *r->p == ';'))
-		r->p++;
-	return r->p == r->end;
-}
-
-static int parse_options(struct rd *r, struct namespace_statement *s, struct err *e)
-{
-	struct rd after = *r;
-	struct slice word = next_word(&after);
-	bool alters = s->verb == NAMESPACE_ALTER;
-	size_t at = 0;
-
-	if (!is_word(word, "with") && !(alters && is_word(word, "set")))
-		return alters ? err_set(e, ERR_INVALID,
-					"expected WITH and options after the namespace name")
-			      : 0;
-	int rc = namespace_options_parse(slice_of(after.p, rd_left(&after)), &at, &s->options, e);
-	r->p = after.p + at;
-	return rc;
-}
-
-static int parse_name(struct rd *r, struct slice name, struct namespace_statement *s, struct err *e)
-{
-	bool sound = name.n > 0 && name.n < sizeof s->name && isalpha(name.p[0]);
-
-	for (size_t i = 0; sound && i < name.n; i++)
-		sound = isalnum(name.p[i]) || name.p[i] == '_' || name.p[i] == '-';
-	if (!sound)
-		return err_set(e, ERR_INVALID,
-			       "a namespace name must be 1 to %zu letters, digits, _ or -, "
-			       "starting with a letter",
-			       sizeof s->name - 1);
-	/* Dropping a namespace always drops its tables, so CASCADE changes nothing. */
-	struct rd behind = *r;
-	if (s->verb == NAMESPACE_DROP && is_word(next_word(&behind), "cascade"))
-		*r = behind;
-	int rc = s->verb == NAMESPACE_DROP ? 0 : parse_options(r, s, e);
-	if (rc < 0)
-		return rc;
-	if (!at_end(r))
-		return err_set(e, ERR_INVALID, "unexpected text after the %s",
-			       s->options.given ? "options" : "namespace name");
-	memcpy(s->name, name.p, name.n);
-	s->name[name.n] = 0;
-	return 0;
-}
-
-int namespace_parse(struct slice sql, struct namespace_statement *ret_statement, struct err *e)
-{
-	struct namespace_statement s = {.verb = NAMESPACE_NONE};
-	struct rd r = rd_of(sql);
-	struct slice verb = next_word(&r), what = next_word(&r), word;
-	int rc = 0;
-
-	if (is_word(verb, "show") && is_word(what, "namespaces")) {
-		s.verb = NAMESPACE_SHOW;
-		if (!at_end(&r))
-			return err_set(e, ERR_INVALID, "unexpected text after SHOW NAMESPACES");
-	} else if (is_word(verb, "alter") && is_word(what, "namespace")) {
-		s.verb = NAMESPACE_ALTER;
-		rc = parse_name(&r, next_word(&r), &s, e);
-	} else if ((is_word(verb, "create") || is_word(verb, "drop")) &&
-		   is_word(what, "namespace")) {
-		s.verb = is_word(verb, "create") ? NAMESPACE_CREATE : NAMESPACE_DROP;
-		word = next_word(&r);
-		if (is_word(word, "if")) {
-			word = next_word(&r);
-			if (s.verb == NAMESPACE_CREATE && is_word(word, "not"))
-				word = next_word(&r);
-			else if (s.verb == NAMESPACE_CREATE)
-				return err_set(e, ERR_INVALID, "expected IF NOT EXISTS");
-			if (!is_word(word, "exists"))
-				return err_set(e, ERR_INVALID, "expected EXISTS after IF");
-			s.if_clause = true;
-			word = next_word(&r);
-		}
-		rc = parse_name(&r, word, &s, e);
-	}
-	if (rc == 0)
-		*ret_statement = s;
-	return rc;
 }
 
 int namespace_list_missing(struct slice name, struct err *e)

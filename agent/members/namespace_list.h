@@ -10,8 +10,8 @@
 #define DROVER_AGENT_MEMBERS_NAMESPACE_LIST_H
 
 #include "agent/members/member_list.h"
-#include "agent/members/namespace_options.h"
 #include "agent/members/users.h"
+#include "agent/sql/namespace_options.h"
 #include "common/buf.h"
 #include "common/err.h"
 #include "common/proto/sql.h"
@@ -72,25 +72,6 @@ bool namespace_list_dropped(struct namespace_list *c, uint64_t id);
 /* A copy, for listings; the caller frees *ret_rows. */
 int namespace_list_list(struct namespace_list *c, struct namespace_list_row **ret_rows,
 			size_t *ret_n);
-
-/* CREATE NAMESPACE [IF NOT EXISTS] name [WITH (options)]; ALTER NAMESPACE name WITH|SET (options);
- * DROP NAMESPACE [IF EXISTS] name [CASCADE]; SHOW NAMESPACES. */
-enum namespace_verb {
-	NAMESPACE_NONE,
-	NAMESPACE_CREATE,
-	NAMESPACE_ALTER,
-	NAMESPACE_DROP,
-	NAMESPACE_SHOW
-};
-struct namespace_statement {
-	enum namespace_verb verb;
-	bool if_clause;
-	char name[SQL_NAMESPACE_MAX];
-	struct namespace_options options;
-};
-/* 0 with verb NONE: the statement is other SQL. ERR_INVALID: a namespace statement that is
- * malformed; names are letters, digits, _ and -, beginning with a letter. */
-int namespace_parse(struct slice sql, struct namespace_statement *ret_statement, struct err *e);
 
 /* The error for a name that is not in the list: ERR_NOT_FOUND. */
 int namespace_list_missing(struct slice name, struct err *e);

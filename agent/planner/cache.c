@@ -57,6 +57,12 @@ static bool copy_plan(struct plan *to, const struct plan *from)
 	buf_append(&to->sql, from->sql.data, from->sql.len);
 	copy_text(&c, &to->target);
 	copy_text(&c, &to->digest);
+	to->descriptors =
+		copy_bytes(&c, from->descriptors, from->descriptors_n * sizeof *from->descriptors);
+	for (unsigned i = 0; to->descriptors && i < to->descriptors_n; i++) {
+		copy_text(&c, &to->descriptors[i].notes);
+		copy_text(&c, &to->descriptors[i].hints);
+	}
 	to->columns = copy_bytes(&c, from->columns, from->columns_n * sizeof *from->columns);
 	for (uint32_t i = 0; to->columns && i < to->columns_n; i++) {
 		copy_text(&c, &to->columns[i].name);

@@ -231,10 +231,21 @@ void emit_end_statement(struct emit *m)
 	}
 	if (m->fires)
 		rules_put_settings(m);
-	if (d->statements_n == PLAN_STATEMENTS_MAX)
+	if (d->statements_n == PLAN_STATEMENTS_MAX) {
 		m->rc = err_set(m->e, ERR_LIMIT, "the statement has too many parts");
-	else
-		d->ends[d->statements_n++] = m->out->len;
+		return;
+	}
+	struct sql_descriptor *all = emit_memory(m, (d->statements_n + 1) * sizeof *all);
+	if (!all)
+		return;
+	for (unsigned i = 0; i < d->descriptors_n && i < d->statements_n; i++)
+		all[i] = d->descriptors[i];
+	m->next.kind = m->each_row ? SQL_KIND_EACH_ROW : SQL_KIND_SQLITE;
+	all[d->statements_n] = m->next;
+	m->next = (struct sql_descriptor){0};
+	d->ends[d->statements_n++] = m->out->len;
+	d->descriptors = all;
+	d->descriptors_n = d->statements_n;
 }
 
 void *emit_memory(struct emit *m, size_t size_bytes)

@@ -66,11 +66,12 @@ struct emit {
 	enum plain plain;
 	/* In a trigger: the columns of NEW and OLD may be named. */
 	const struct my_table *row;
-	bool unborn;	 /* … and queries of that table do not see NEW, though it is written */
-			 /* rules/rules.h */
-	bool stored;	 /* the output goes into a trigger or a default, which all sessions share */
-	bool each_row;	 /* the statement has become a script: dml/each_row.h */
-	bool has_hidden; /* a table with a key on an expression has been named */
+	bool unborn; /* … and queries of that table do not see NEW, though it is written */
+	/* rules/rules.h */
+	bool stored;   /* the output goes into a trigger or a default, which all sessions share */
+	bool each_row; /* the statement has become a script: dml/each_row.h */
+	struct sql_descriptor next;    /* of the statement that is being written */
+	bool has_hidden;	       /* a table with a key on an expression has been named */
 	uint16_t collation;	       /* of literals; 0: the session's */
 	struct scope_table *locals;    /* a trigger's variables, NEW and OLD */
 	struct slice missing_function; /* that a trigger calls */

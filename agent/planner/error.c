@@ -46,21 +46,13 @@ static bool raises(struct slice sql, struct slice message, char quote)
 	return found;
 }
 
-/* Was the trigger written in SQLite's dialect, and not by the planner? */
-static bool is_in_sqlite_dialect(const struct catalog *c, const struct catalog_trigger *trigger)
-{
-	const struct catalog_table *t = catalog_table(c, trigger->table);
-
-	return !trigger_has_note(trigger) && !(t && define_is_touch(&t->table, trigger->name));
-}
-
 static bool is_raised(const struct catalog *c, struct slice message)
 {
 	/* A trigger that imitates this one exactly cannot be told from a foreign key. */
 	if (slice_eq(message, slice_str(SQLITE_SAYS_FOREIGN_KEY)))
 		return false;
 	for (const struct catalog_trigger *t = c->triggers; t < c->triggers + c->triggers_n; t++)
-		if (is_in_sqlite_dialect(c, t) &&
+		if (!t->is_rule && !marks_trigger_note(t->sql).p && /* it is in SQLite's dialect */
 		    (raises(t->sql, message, '\'') || raises(t->sql, message, '"')))
 			return true;
 	return false;

@@ -74,11 +74,20 @@ void plan_clear(struct plan *d)
 	d->memory = memory;
 }
 
+void plan_end_statement(struct plan *d)
+{
+	d->sql.failed |= d->statements_n == PLAN_STATEMENTS_MAX;
+	d->statements_n -= d->statements_n == PLAN_STATEMENTS_MAX;
+	if (d->descriptors_n > d->statements_n)
+		d->descriptors_n = d->statements_n;
+	d->params_of[d->statements_n] = 0;
+	d->ends[d->statements_n++] = d->sql.len;
+}
+
 void plan_add(struct plan *d, struct slice sql)
 {
 	buf_append(&d->sql, sql.p, sql.n);
-	d->params_of[d->statements_n] = 0;
-	d->ends[d->statements_n++] = d->sql.len;
+	plan_end_statement(d);
 }
 
 struct slice plan_statement(const struct plan *d, unsigned i)

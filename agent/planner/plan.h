@@ -47,6 +47,7 @@ struct plan_session {
 	bool functions, reads_here;
 	bool format_2;		 /* FEATURE_MYSQL_FORMAT_2 */
 	bool reports_duplicates; /* FEATURE_DUPLICATE_LOCKS */
+	bool typed;		 /* FEATURE_TYPED_REQUESTS */
 	/* Of the functions in the statement that the session answers (calls.h), in their order.
 	 * `describes`: the statement is not to run, and they may have any value. */
 	const struct value *answers;
@@ -195,7 +196,6 @@ struct plan {
 	unsigned skips;
 	unsigned lifts; /* the statement, from 1, that gives keys their values, which an UPDATE
 			   before it has changed and counted; 0: none (dml/update_shift.c) */
-	bool has_zone;	/* the session's time zone travels with it, for triggers */
 	bool parents;	/* a foreign key that fails is another table's */
 	bool counts;	/* rows are counted as MySQL does (SQL_COUNT_CHANGED) */
 	bool defines;	/* each node carries the statements out itself (SQL_DEFINE) */
@@ -225,12 +225,15 @@ struct plan {
 	struct buf sql;	 /* the translated statements, one after another */
 	uint32_t ends[PLAN_STATEMENTS_MAX];
 	unsigned statements_n;
+	struct sql_descriptor *descriptors; /* in `memory`, of the first so many statements: */
+	unsigned descriptors_n;
 	uint16_t params_of[PLAN_STATEMENTS_MAX]; /* each takes so many of the first parameters */
 	uint32_t params_n;			 /* of the client's statement */
 	const struct value
 		*values; /* in `memory`, if the parameters are lifted literals (expr/lift.h) */
 	struct table_set tables; /* that it reads or writes, apart from triggers and foreign keys */
 	struct slice target;	 /* the table that it writes; empty if there may be several */
+	bool on_rows;		 /* it queries or changes rows, or explains that */
 	bool changes_schema;	 /* so it commits an open transaction first */
 	struct slice digest;	 /* the normalized statement, if the plan comes from the cache */
 	char database[SQL_NAMESPACE_MAX]; /* to run in, or to use; "": the session's */
@@ -281,7 +284,9 @@ static inline uint64_t plan_param_bit(uint64_t number)
 void plan_init(struct plan *d);
 void plan_done(struct plan *d);
 void plan_clear(struct plan *d); /* for the next statement */
-/* Appends a statement without parameters. There must be space for it. */
+/* Ends the statement at the end of `sql`, or appends one. It has no parameters and no descriptor.
+ * Without space for it, `sql` fails. */
+void plan_end_statement(struct plan *d);
 void plan_add(struct plan *d, struct slice sql);
 struct slice plan_statement(const struct plan *d, unsigned i);
 /* The number of an attached database, from 1; 0: it is not attached. */

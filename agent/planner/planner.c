@@ -143,7 +143,7 @@ static void explain(struct emit *m, const struct ast *x)
 	d->explains = !format;
 }
 
-/* What IF EXISTS and IF NOT EXISTS pass over in silence. */
+/* Notes for the errors that IF [NOT] EXISTS suppresses. */
 static void note_existence(struct emit *m, const struct ast *x)
 {
 	bool drops = x->kind == AST_DROP_OBJECTS && x->flags & AST_F_IF_EXISTS && !m->d->notes &&
@@ -356,6 +356,7 @@ static int run(struct emit *m, const struct planner *p, struct ast *x)
 	if (!m->c->session->functions && emit_ok(m))
 		suit_release(m);
 	d->changes_schema = (d->kind == PLAN_WRITE || d->kind == PLAN_DATABASE) && !is_on_rows(x);
+	d->on_rows = assigns || x->kind == AST_EXPLAIN;
 	d->tables.any |= !assigns;
 	d->uncacheable |= !(is_on_rows(x) || x->kind == AST_BEGIN || x->kind == AST_END) ||
 			  d->names_n || d->notes;

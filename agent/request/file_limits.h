@@ -1,4 +1,4 @@
-/* Connects the limits of file systems (agent/store/fs/quota.h) with requests and with the watch on
+/* Connects the limits of file systems (agent/store/fs/quota.h)  with the watch on
  * the nodes' disks (agent/chunks/pressure.h).
  *
  * Threads: any.
@@ -6,11 +6,7 @@
 #ifndef DROVER_AGENT_REQUEST_FILE_LIMITS_H
 #define DROVER_AGENT_REQUEST_FILE_LIMITS_H
 
-#include "common/proto/sql.h"
-
-/* Whether the request changes a quota or a trash. Both protect a file system from those who write
- * to it, so this needs more than a grant on its namespace. */
-bool file_limits_are_changed_by(const struct sql_request *sql);
+#include <stdbool.h>
 
 /* Whether this node has executed a file operation that writes since the last call. */
 bool file_limits_were_consulted(void);

@@ -1,10 +1,6 @@
 #include "agent/request/routing.h"
 
-#include "agent/request/admin/command.h"
-#include "agent/request/admin/namespaces.h"
 #include "agent/request/base/local_api.h"
-#include "agent/request/file_limits.h"
-#include "agent/request/offline/conflict_requests.h"
 #include "agent/request/offline/offline.h"
 #include "agent/request/per_user/route.h"
 #include "agent/request/read/cross_read.h"
@@ -15,7 +11,6 @@
 #include "agent/stream/own_filters.h"
 #include "common/clock.h"
 #include "common/mark.h"
-#include "common/mysql/zone_notes.h"
 #include "common/proto/fs.h"
 #include "common/sql_token.h"
 
@@ -27,13 +22,9 @@
 static bool admit_reader(struct job *job)
 {
 	const char *user = job_user(job);
-	struct sql_cursor cursor;
-	struct sql_statement s;
 	uint8_t key[crypto_generichash_KEYBYTES_MIN] = {0}, hash[crypto_generichash_BYTES_MIN];
 
-	sql_cursor_init(&cursor, &job->sql);
-	if (job->local || job->sql.flags || job->sql.statements_n != 1 ||
-	    sql_cursor_next(&cursor, &s) != 1 || !slice_eq(s.text, slice_str(FS_STATEMENT)) ||
+	if (job->local || job->sql.flags || !job->files.p ||
 	    !features_on(job->service->features, FEATURE_FS_SHARING))
 		return false;
 	/* With a writer's client id, a reader could make that writer's next request look like a
@@ -322,7 +313,8 @@ void service_route_to(struct job *job, const struct namespace_list_row *row)
 	else if (!per_user_admit(job, row))
 		job_fail(job, ERR_AUTH, "%s is a user shard; use the namespace %.*s instead",
 			 row->name, (int)strcspn(row->name, "~"), row->name);
-	else if (!(privileges & PRIVILEGE_DROP_NAMESPACE) && file_limits_are_changed_by(&job->sql))
+	else if (!(privileges & PRIVILEGE_DROP_NAMESPACE) && job->files.n &&
+		 fs_needs_admin(job->files))
 		job_fail(job, ERR_AUTH,
 			 "user '%s' may not change the quota or the trash of %s; that needs the "
 			 "role writer or admin",
@@ -337,131 +329,4 @@ void service_route_to(struct job *job, const struct namespace_list_row *row)
 		service_write(job);
 	else
 		route_read(job);
-}
-
-static void route_named(struct job *job)
-{
-	struct err e;
-	int rc = namespaces_are_named(&job->sql) ? namespaces_resolve(job, &e) : 0;
-
-	if (rc < 0) {
-		job_fail_err(job, &e);
-	} else if (rc > 0) {
-		service_resolve(job, route_named);
-	} else {
-		per_user_route(job);
-	}
-}
-
-/* An older node would ignore the rules in the entry, and use its own zone files. */
-static int check_zones(const struct job *job, struct err *e)
-{
-	struct features *features = job->service->features;
-	struct sql_cursor cursor;
-	struct sql_statement s;
-
-	if (!(job->sql.flags & SQL_DEFINE) || features_on(features, FEATURE_ZONE_RULES))
-		return 0;
-	sql_cursor_init(&cursor, &job->sql);
-	while (sql_cursor_next(&cursor, &s) == 1)
-		if (zone_notes_uses(s.text))
-			return features_missing(features, FEATURE_ZONE_RULES,
-						"schema changes in a named time zone", e);
-	return 0;
-}
-
-/* An older node could not apply such a definition, which a restore may bring. */
-static int check_table_format(const struct job *job, struct err *e)
-{
-	static const char note[] = "/*my1 format=2 ";
-	struct features *features = job->service->features;
-	struct sql_cursor cursor;
-	struct sql_statement s;
-
-	if (features_on(features, FEATURE_MYSQL_FORMAT_2))
-		return 0;
-	sql_cursor_init(&cursor, &job->sql);
-	while (sql_cursor_next(&cursor, &s) == 1)
-		if (slice_continues_nocase(s.text, "CREATE") &&
-		    (memmem(s.text.p, s.text.n, note, strlen(note)) ||
-		     memmem(s.text.p, s.text.n, "COLLATE my2_", 12)))
-			return features_missing(features, FEATURE_MYSQL_FORMAT_2,
-						"MySQL tables of format 2", e);
-	return 0;
-}
-
-static int check_files(struct features *f, const struct sql_statement *q, struct err *e)
-{
-	if (features_on(f, FEATURE_FS_SHARING))
-		return 0;
-	if (!features_on(f, FEATURE_FS))
-		return features_missing(f, FEATURE_FS, "file systems", e);
-	struct rd params = q->params;
-	struct value ops = q->params_n == 1 ? value_get(&params) : value_null();
-	if (ops.type == VALUE_BLOB && fs_needs_level_3(ops.s))
-		return features_missing(f, FEATURE_FS_SHARING, "these file operations", e);
-	return 0;
-}
-
-static bool begins_with_format(struct sql_statement q)
-{
-	struct value ops = q.params_n == 1 ? value_get(&q.params) : value_null();
-	struct rd r = rd_of(ops.type == VALUE_BLOB ? ops.s : slice_str(""));
-	struct fs_op op;
-
-	return fs_op_next(&r, &op) && op.verb == FS_FORMAT;
-}
-
-void service_sql(struct job *job)
-{
-	struct sql_cursor cursor;
-	struct sql_statement first = {0};
-	struct namespace_statement ns = {.verb = NAMESPACE_NONE};
-	struct err e;
-	int rc = 0;
-
-	if (!sql_request_decode(job_body(job), &job->sql)) {
-		job_fail(job, ERR_PROTOCOL, "the SQL request is malformed");
-		return;
-	}
-	job->reads_detail = job->sql.reads_detail;
-	if (job->call && job_role(job) != LINK_ROLE_NODE)
-		job->request.user = job_user(job);
-	/* The statements in a context bypass the checks of privileges. */
-	if (job->sql.flags & SQL_CONTEXT && !job->local && job_role(job) != LINK_ROLE_NODE &&
-	    job_role(job) != LINK_ROLE_ADMIN) {
-		job_fail(job, ERR_AUTH, "only nodes and admins may send a transaction's context");
-		return;
-	}
-	if (job_body(job).n - job->sql.context.n > job->service->conf->request_bytes) {
-		job_fail(job, ERR_LIMIT, "the request exceeds the setting request_mb; split it");
-		return;
-	}
-	/* Only a request with a single statement can be a namespace statement. */
-	sql_cursor_init(&cursor, &job->sql);
-	if (job->sql.statements_n == 1 && sql_cursor_next(&cursor, &first) == 1)
-		rc = namespace_parse(first.text, &ns, &e);
-	if (rc == 0 && slice_eq(first.text, slice_str(FS_STATEMENT))) {
-		rc = check_files(job->service->features, &first, &e);
-		job->formats = begins_with_format(first);
-	}
-	if (rc == 0)
-		rc = check_zones(job, &e);
-	if (rc == 0)
-		rc = check_table_format(job, &e);
-	if (rc < 0)
-		job_fail_err(job, &e);
-	else if (ns.verb != NAMESPACE_NONE && job->sql.step != SQL_STEP_NONE)
-		job_fail(
-			job, ERR_UNSUPPORTED,
-			"CREATE, ALTER, DROP and SHOW NAMESPACES are not allowed in a transaction");
-	else if (ns.verb != NAMESPACE_NONE)
-		namespaces_run(job, &ns);
-	else if (job->sql.statements_n == 1 && conflict_requests_begin(job, &first))
-		return;
-	else if (job->sql.statements_n == 1 && job->sql.step == SQL_STEP_NONE &&
-		 command_begin(job, &first))
-		;
-	else
-		route_named(job);
 }

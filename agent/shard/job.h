@@ -80,8 +80,9 @@ struct job {
 	 * for next, and for which version. */
 	uint32_t options_group;
 	uint64_t options_version;
-	bool drops;   /* it is such a DROP */
-	bool formats; /* the request creates a file system */
+	bool drops;	    /* it is such a DROP */
+	struct slice files; /* its file operations; .p NULL: it is another request */
+	bool formats;	    /* the request creates a file system */
 	struct store_request request;
 	bool alone;		  /* a long read: a reader does not combine it with others */
 	uint64_t locked_until_ms; /* end of its wait for an open transaction; 0: it did not wait */

@@ -68,12 +68,9 @@ static int put_param(struct batch *b, struct slice text, struct buf *out, struct
 /* Whether the statement that begins with these words ends only after END. */
 static bool is_trigger(struct slice sql, size_t at)
 {
-	if (!token_is_word(token_next(sql, &at), "create"))
-		return false;
-	struct token t = token_next(sql, &at);
-	if (token_is_word(t, "temp") || token_is_word(t, "temporary"))
-		t = token_next(sql, &at);
-	return token_is_word(t, "trigger");
+	return token_follows(sql, at, "CREATE TRIGGER") ||
+	       token_follows(sql, at, "CREATE TEMP TRIGGER") ||
+	       token_follows(sql, at, "CREATE TEMPORARY TRIGGER");
 }
 
 int batch_next(struct batch *b, struct buf *text, struct err *e)

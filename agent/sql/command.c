@@ -24,24 +24,9 @@ static struct token next(struct reading *r)
 	return token_next(r->sql, &r->at);
 }
 
-static bool take(struct reading *r, const char *word)
+static bool take(struct reading *r, const char *pattern)
 {
-	size_t at = r->at;
-
-	if (!token_is_word(token_next(r->sql, &at), word))
-		return false;
-	r->at = at;
-	return true;
-}
-
-static bool take_char(struct reading *r, char c)
-{
-	size_t at = r->at;
-
-	if (!token_is_char(token_next(r->sql, &at), c))
-		return false;
-	r->at = at;
-	return true;
+	return token_take(r->sql, &r->at, pattern);
 }
 
 static int expected(struct reading *r, const char *what)
@@ -62,14 +47,14 @@ static int unsupported(struct reading *r, const char *what, const char *instead)
 
 static int finish(struct reading *r)
 {
-	take_char(r, ';');
+	take(r, ";");
 	return token_peek(r->sql, r->at).kind == TOKEN_END ? 0 : expected(r, "end of statement");
 }
 
 /* The end of a statement on an account, where MySQL has more clauses. */
 static int finish_account(struct reading *r)
 {
-	if (take_char(r, ','))
+	if (take(r, ","))
 		return unsupported(r, "a list of accounts", "use one statement for each");
 	if (take(r, "require"))
 		return unsupported(r, "REQUIRE",
@@ -171,7 +156,7 @@ static int take_privilege(struct reading *r)
 				      (int)t.text.n, (const char *)t.text.p);
 	snprintf(listed, sizeof listed, ",%s,", name);
 	c->has_privileges = true;
-	if (take_char(r, '('))
+	if (take(r, "("))
 		return unsupported(r, "a column privilege", "privileges apply to whole namespaces");
 	if (strcasestr(",ALL,ALL PRIVILEGES,", listed))
 		c->privileges |= PRIVILEGES_ALL;
@@ -211,14 +196,14 @@ static int user_clauses(struct reading *r)
 {
 	int rc = 0;
 
-	while (rc == 0 && token_peek(r->sql, r->at).kind != TOKEN_END && !take_char(r, ';')) {
+	while (rc == 0 && token_peek(r->sql, r->at).kind != TOKEN_END && !take(r, ";")) {
 		size_t at = r->at;
 		take(r, "with");
 		take(r, "set");
 		if (take(r, "identified")) {
 			rc = take(r, "by") ? take_password(r) : expected(r, "BY");
 		} else if (take(r, "password")) {
-			take_char(r, '=');
+			take(r, "=");
 			r->c->password_is_hash = take(r, "hash");
 			rc = take_password(r);
 		} else if (take(r, "role")) {
@@ -270,14 +255,14 @@ static int take_place(struct reading *r)
 		return expected(r, "ON and a namespace");
 	if (take(r, "table") || take(r, "procedure") || take(r, "function"))
 		return err_set(r->e, ERR_INVALID, WHOLE_NAMESPACES);
-	if (take_char(r, '*'))
+	if (take(r, "*"))
 		snprintf(c->namespace, sizeof c->namespace, "*");
 	else if (!token_name(next(r), false, c->namespace, sizeof c->namespace) ||
 		 strcmp(c->namespace, "*") == 0)
 		return err_set(r->e, ERR_INVALID, "expected a namespace name, or * for all");
 	unescape(c->namespace);
-	c->bare = !take_char(r, '.');
-	if (!c->bare && !take_char(r, '*'))
+	c->bare = !take(r, ".");
+	if (!c->bare && !take(r, "*"))
 		return err_set(r->e, ERR_INVALID, WHOLE_NAMESPACES);
 	return 0;
 }
@@ -292,7 +277,7 @@ static int parse_grant(struct reading *r, enum command_verb verb)
 	if ((grants || !token_is_word(token_peek(r->sql, r->at), "on")) && take_role(r) != 0) {
 		do
 			rc = take_privilege(r);
-		while (rc == 0 && take_char(r, ','));
+		while (rc == 0 && take(r, ","));
 	}
 	if (rc)
 		return rc;
@@ -318,7 +303,7 @@ static int parse_show_grants(struct reading *r)
 		return finish(r);
 	if (!take(r, "current_user"))
 		rc = take_user(r);
-	else if (take_char(r, '(') && !take_char(r, ')'))
+	else if (take(r, "(") && !take(r, ")"))
 		rc = expected(r, ")");
 	return rc ? rc : finish(r);
 }
@@ -453,8 +438,8 @@ static int parse_flush(struct reading *r)
 				       "for a consistent copy, use 'drover backup'");
 		next(r);
 		r->c->tables = slice_of(r->sql.p + from, r->at - from);
-		take_char(r, '.');
-		take_char(r, ',');
+		take(r, ".");
+		take(r, ",");
 	}
 	return finish(r);
 }
@@ -470,57 +455,46 @@ static int parse_kill(struct reading *r)
 }
 
 /* Whether a name from `system` is used as a table. */
-static bool reads_system(struct reading r)
+static bool reads_system(struct slice sql)
 {
-	if (!memmem(r.sql.p, r.sql.n, "ystem", 5) && !memmem(r.sql.p, r.sql.n, "YSTEM", 5))
-		return false;
-	for (struct token t = next(&r); t.kind != TOKEN_END; t = next(&r)) {
-		bool here = token_is_word(t, "from") || token_is_word(t, "join") ||
-			    token_is_char(t, ',');
-		if (here && take(&r, "system") && take_char(&r, '.'))
-			return true;
-	}
-	return false;
+	return (slice_has(sql, "ystem") || slice_has(sql, "YSTEM")) &&
+	       (token_occurs(sql, "FROM system .") || token_occurs(sql, "JOIN system .") ||
+		token_occurs(sql, ", system ."));
 }
 
 int command_parse(struct slice sql, struct command *ret_command, struct err *e)
 {
+	static const char *const writes[] = {"INSERT", "UPDATE", "DELETE", NULL};
 	struct reading r = {.sql = sql, .c = ret_command, .e = e};
-	struct token first = next(&r);
+	struct token first = token_peek(sql, 0);
+	bool queries = token_is_word(first, "SELECT") || token_is_word(first, "WITH");
 
-	*ret_command = (struct command){.verb = COMMAND_NONE};
-	if (first.kind != TOKEN_WORD)
+	*r.c = (struct command){.verb = queries && reads_system(sql) ? COMMAND_SYSTEM
+								     : COMMAND_NONE};
+	if (queries || token_is_any(first, writes))
 		return 0;
-	switch (first.text.p[0] | 0x20) {
-	case 's':
-	case 'w':
-		if (token_is_word(first, "show") && take(&r, "grants"))
-			return parse_show_grants(&r);
-		if ((token_is_word(first, "select") || token_is_word(first, "with")) &&
-		    reads_system(r))
-			ret_command->verb = COMMAND_SYSTEM;
-		return 0;
-	case 'c':
-		if (token_is_word(first, "create") && take(&r, "user"))
-			return parse_user(&r, COMMAND_CREATE_USER);
-		return token_is_word(first, "cluster") ? parse_cluster(&r) : 0;
-	case 'a':
-		return token_is_word(first, "alter") && take(&r, "user")
-			       ? parse_user(&r, COMMAND_ALTER_USER)
-			       : 0;
-	case 'd':
-		return token_is_word(first, "drop") && take(&r, "user")
-			       ? parse_user(&r, COMMAND_DROP_USER)
-			       : 0;
-	case 'g':
-		return token_is_word(first, "grant") ? parse_grant(&r, COMMAND_GRANT) : 0;
-	case 'r':
-		return token_is_word(first, "revoke") ? parse_grant(&r, COMMAND_REVOKE) : 0;
-	case 'k':
-		return token_is_word(first, "kill") ? parse_kill(&r) : 0;
-	case 'f':
-		return token_is_word(first, "flush") ? parse_flush(&r) : 0;
-	default:
-		return 0;
-	}
+	if (take(&r, "show grants"))
+		return parse_show_grants(&r);
+	if (take(&r, "create user"))
+		return parse_user(&r, COMMAND_CREATE_USER);
+	if (take(&r, "alter user"))
+		return parse_user(&r, COMMAND_ALTER_USER);
+	if (take(&r, "drop user"))
+		return parse_user(&r, COMMAND_DROP_USER);
+	if (take(&r, "cluster"))
+		return parse_cluster(&r);
+	if (take(&r, "grant") || take(&r, "revoke"))
+		return parse_grant(&r,
+				   token_is_word(first, "grant") ? COMMAND_GRANT : COMMAND_REVOKE);
+	if (take(&r, "kill"))
+		return parse_kill(&r);
+	if (take(&r, "flush"))
+		return parse_flush(&r);
+	int rc = namespace_parse(sql, &r.c->on_namespace, e);
+	if (!r.c->on_namespace.verb)
+		rc = conflict_statement_parse(sql, &r.c->on_conflict, e);
+	r.c->verb = r.c->on_namespace.verb  ? COMMAND_NAMESPACE
+		    : r.c->on_conflict.verb ? COMMAND_CONFLICT
+					    : COMMAND_NONE;
+	return rc;
 }

@@ -20,8 +20,8 @@
  *   KILL [SESSION] id
  *   SELECT … FROM system.users …           any SELECT that names a table of `system`
  *
- * (CREATE, DROP and SHOW NAMESPACE: agent/members/namespace_list.h.) The service parses every
- * request of one statement with this module, so that RPC, HTTP and MySQL support the same
+ * There are also those of command_namespace.h and command_conflict.h. The service parses every
+ * request of one statement without a descriptor here, so that RPC, HTTP and MySQL support the same
  * statements. A role is admin, writer, reader or none; an account is name or name@host
  * (common/proto/account.h). MySQL's other clauses are refused, since nothing would enforce them.
  *
@@ -30,6 +30,8 @@
 #ifndef DROVER_AGENT_SQL_COMMAND_H
 #define DROVER_AGENT_SQL_COMMAND_H
 
+#include "agent/sql/command_conflict.h"
+#include "agent/sql/command_namespace.h"
 #include "common/err.h"
 #include "common/link.h"
 #include "common/proto/account.h"
@@ -55,6 +57,8 @@ enum command_verb {
 	COMMAND_CLUSTER_LOCK,
 	COMMAND_KILL,
 	COMMAND_SYSTEM,
+	COMMAND_NAMESPACE,
+	COMMAND_CONFLICT,
 };
 
 enum command_lock { LOCK_TAKE, LOCK_GIVE, LOCK_SEE, LOCK_RENEW, LOCK_LIST, LOCK_CLEAR };
@@ -84,6 +88,8 @@ struct command {
 	uint64_t transaction;	/* CLUSTER KILL */
 	enum command_lock lock; /* CLUSTER LOCK */
 	struct slice tables;	/* FLUSH: "a, shop.b", in the statement's text */
+	struct namespace_statement on_namespace;
+	struct conflict_statement on_conflict;
 };
 
 /* Cheap for other SQL. ERR_INVALID: the statement is drover's own, but malformed. ERR_UNSUPPORTED:

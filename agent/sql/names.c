@@ -44,16 +44,6 @@ static void leave_out(struct reading *r, const uint8_t *from, const uint8_t *to)
 	r->kept = (size_t)(to - r->sql.p);
 }
 
-static bool take_char(struct reading *r, char c)
-{
-	size_t at = r->at;
-
-	if (!token_is_char(token_next(r->sql, &at), c))
-		return false;
-	r->at = at;
-	return true;
-}
-
 /* Whether the table already has an alias. */
 static bool has_alias(const struct reading *r)
 {
@@ -217,11 +207,12 @@ static int with(struct reading *r, struct token with)
 	size_t before = r->at;
 	char type[16] = "";
 
-	if (!take_char(r, '('))
+	if (!token_take(r->sql, &r->at, "("))
 		return 0;
-	if (!token_is_word(token_next(r->sql, &r->at), "type") || !take_char(r, '=') ||
+	if (!token_is_word(token_next(r->sql, &r->at), "type") ||
+	    !token_take(r->sql, &r->at, "=") ||
 	    !token_name(token_next(r->sql, &r->at), true, type, sizeof type) ||
-	    !take_char(r, ')')) {
+	    !token_take(r->sql, &r->at, ")")) {
 		r->at = before;
 		return 0;
 	}
@@ -457,7 +448,7 @@ bool names_dropped(struct slice sql, char *ret_name, size_t size)
 	struct token t = token_next(sql, &r.at);
 	if (token_is_word(t, "if") && token_is_word(token_next(sql, &r.at), "exists"))
 		t = token_next(sql, &r.at);
-	take_char(&r, ';');
+	token_take(r.sql, &r.at, ";");
 	return token_name(t, true, ret_name, size) && token_next(sql, &r.at).kind == TOKEN_END;
 }
 

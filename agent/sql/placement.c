@@ -75,18 +75,6 @@ static bool next_statement(struct walk *w, struct statement *s)
 	return true;
 }
 
-/* Does it have this keyword, followed by `second` unless that is NULL? */
-static bool has_words(struct slice sql, const char *first, const char *second)
-{
-	struct token t;
-
-	for (size_t at = 0; (t = token_next(sql, &at)).kind != TOKEN_END;)
-		if (token_is_word(t, first) &&
-		    (!second || token_is_word(token_peek(sql, at), second)))
-			return true;
-	return false;
-}
-
 static bool is_definition(void *ctx, struct slice table)
 {
 	(void)ctx;
@@ -250,7 +238,7 @@ static int check_in_shard(const struct placement *p, const struct statement *s, 
 		return refuse_both(p, "the new shared table or view", slice_str(s->name), e);
 	if (object_of(s, &trigger, name) && parent_has(p, false, slice_str(name)))
 		return refuse_both(p, "the shared index or trigger", slice_str(name), e);
-	if (token_is_word(s->verb, "alter") && has_words(s->sql, "rename", "to"))
+	if (token_is_word(s->verb, "alter") && token_occurs(s->sql, "rename to"))
 		return err_set(e, ERR_UNSUPPORTED,
 			       "'%s' is a per-user table, which cannot be renamed", p->cause);
 	return 0;
@@ -286,11 +274,11 @@ int placement_check_parent(const struct placement *p, struct err *e)
 				       "with user shards, '%.128s' needs the definition of its "
 				       "per-user table; create that in an earlier request",
 				       s.name);
-		if (token_is_word(s.verb, "alter") && has_words(s.sql, "rename", "to") &&
+		if (token_is_word(s.verb, "alter") && token_occurs(s.sql, "rename to") &&
 		    private_named(s.sql, NULL, NULL))
 			return err_set(e, ERR_UNSUPPORTED,
 				       "with user shards, a per-user table cannot be renamed");
-		if (changes_definition(&s) && has_words(s.sql, "references", NULL))
+		if (changes_definition(&s) && token_occurs(s.sql, "references"))
 			return err_set(
 				e, ERR_UNSUPPORTED,
 				"with user shards, a per-user table is stored apart from the "

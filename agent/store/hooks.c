@@ -6,6 +6,7 @@
 #include "agent/store/online/request.h"
 #include "agent/store/online/space.h"
 #include "agent/store/run/define.h"
+#include "agent/store/run/each_row.h"
 #include "agent/store/run/false_ties.h"
 #include "agent/store/run/numbering.h"
 #include "agent/store/run/reader.h"
@@ -14,6 +15,8 @@
 #include "agent/store/transaction/claims.h"
 #include "agent/store/transaction/partial.h"
 #include "agent/store/transaction/reserve.h"
+#include "common/proto/fs.h"
+#include "common/proto/legacy.h"
 
 static void on_row(void *ctx, int operation, const char *db, const char *name, sqlite3_int64 rowid)
 {
@@ -66,29 +69,59 @@ const struct namespace_hooks namespace_hooks = {
 	.forget_numbers = numbering_forget,
 };
 
-/* The nodes have done it before the request gets here with CHANGE_PREPARED: online/request.h. */
-static bool passes_vacuum(struct run *run, const struct sql_statement *q)
+/* For a statement that came without a descriptor. */
+static enum sql_kind kind_of(const struct run *run, const struct sql_statement *q)
 {
-	if (run->r->statement > 0 || run->step || !script_is_vacuum(q->text))
-		return false;
-	if (!run->ns)
-		return run->writes = true;
-	if (run->r->change == CHANGE_PREPARED)
-		run_put_done(run, 0, 0);
-	return run->r->change == CHANGE_PREPARED;
+	const struct store_request *r = run->r;
+
+	if (r->statement == 0 && !run->step && (!run->ns || r->change == CHANGE_PREPARED) &&
+	    script_is_vacuum(q->text))
+		return SQL_KIND_VACUUM;
+	if (define_asked(run))
+		return SQL_KIND_DEFINITION;
+	if (r->privileges_of && run->ns && slice_eq(q->text, slice_str(MERGE_STATEMENT)))
+		return SQL_KIND_MERGE;
+	return slice_eq(q->text, slice_str(FS_STATEMENT)) ? SQL_KIND_FILES : q->descriptor.kind;
 }
 
-static int dispatch(struct run *run, const struct sql_statement *q, struct err *e)
+static int run_kind(struct run *run, const struct sql_statement *q, struct err *e)
 {
-	if (passes_vacuum(run, q))
-		return 0;
-	if (define_asked(run))
-		return run_sql(run, q, e);
-	if (!merge_is(run, q->text))
-		return files_is(q->text) ? files_run(run, q, e) : run_sql(run, q, e);
-	int code = merge_run(run, q, e);
+	int code = 0;
+
+	switch (q->descriptor.kind) {
+	case SQL_KIND_EACH_ROW:
+		return each_row_run(run, q, e);
+	case SQL_KIND_DEFINITION:
+		return run_definition(run, q, e);
+	case SQL_KIND_FILES:
+		return files_run(run, q, e);
+	case SQL_KIND_MERGE:
+		code = merge_run(run, q, e);
+		break;
+	case SQL_KIND_VACUUM: /* the nodes have done it by now: online/request.h */
+		run->writes = !run->ns;
+		break;
+	default:
+		return run_sqlite(run, q, e);
+	}
 	if (!code)
 		run_put_done(run, run->changes, 0);
+	return code;
+}
+
+static int dispatch(struct run *run, const struct sql_statement *given, struct err *e)
+{
+	struct sql_statement q = *given;
+	struct buf space;
+
+	if (q.descriptor.kind)
+		return run_kind(run, &q, e);
+	buf_init(&space, 2 * (size_t)SQL_REQUEST_BYTES_MAX);
+	legacy_statement_read(&q, run->r->sql->flags, run->ns ? NULL : &space);
+	q.descriptor.kind = kind_of(run, &q);
+	int code = run_kind(run, &q, e);
+	run->last = space.len ? NULL : run->last;
+	buf_done(&space);
 	return code;
 }
 

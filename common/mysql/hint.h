@@ -1,11 +1,15 @@
-/* The marks that the MySQL planner (agent/planner/query/hint.h) leaves in a query for the store
+/* The hints of the MySQL planner (agent/planner/query/hint.h) for the store
  * (agent/store/hints/hints.h).
  *
- * A mark is a pair of comments around a piece of SQL. Marks do not nest. The first comment has the
- * mark's kind, the quoted names of a table and of its alias, and arguments.
+ * A hint concerns a piece of the query. Hints do not nest. While the planner assembles the text, a
+ * hint is a pair of comments around that piece. The first has the hint's kind and its arguments,
+ * which begin with the quoted names of a table and of its alias. They are then moved to the
+ * descriptor.
  */
 #ifndef DROVER_COMMON_MYSQL_HINT_H
 #define DROVER_COMMON_MYSQL_HINT_H
+
+#include "common/proto/wire.h"
 
 /* Around a condition that compares a column with constants. Four numbers: one that the marks of a
  * SELECT share; a bit for each key that would search by this condition; the rows at which the
@@ -26,5 +30,25 @@
 #define HINT_NAME_MAX 260 /* bytes of a name, with its NUL */
 #define HINT_MARKS_MAX 32 /* in a statement; further ones are ignored */
 #define HINT_KEYS_MAX 8	  /* of a SELECT */
+
+struct hint {
+	enum hint_kind {
+		HINTED_KEY,
+		HINTED_DENSE,
+		HINTED_FEW,
+		HINTED_MANY,
+		HINTED_WORDS,
+		HINT_KINDS
+	} kind;
+	struct slice arguments;
+	size_t from, to; /* in the text */
+};
+
+extern const char *const hint_openings[HINT_KINDS];
+
+/* Appends the query without these comments to *text, and their encoded hints to *hints. */
+void hint_extract(struct slice sql, struct buf *text, struct buf *hints);
+/* Reads the hint after *h, which is zero at first. false: there is none that lies within `text`. */
+bool hint_next(struct rd *hints, struct slice text, struct hint *h);
 
 #endif

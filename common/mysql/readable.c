@@ -6,20 +6,14 @@
 #include <string.h>
 #include <strings.h>
 
-static bool begins(struct slice declared, const char *with)
-{
-	size_t n = strlen(with);
-
-	return declared.n >= n && strncasecmp((const char *)declared.p, with, n) == 0;
-}
-
 /* my_type_keyed and my_type_spills */
 static bool read_decimal(struct slice declared, struct slice text, struct decimal *ret)
 {
-	size_t n = begins(declared, "DECIMAL") ? decimal_read_key(text, ret) : 0;
+	size_t n = slice_begins_nocase(declared, "DECIMAL") ? decimal_read_key(text, ret) : 0;
 
-	return n && slice_eq(slice_of(text.p + n, text.n - n),
-			     slice_str(begins(declared, "DECIMAL TEXT") ? "" : MY_SPILLED));
+	return n &&
+	       slice_eq(slice_of(text.p + n, text.n - n),
+			slice_str(slice_begins_nocase(declared, "DECIMAL TEXT") ? "" : MY_SPILLED));
 }
 
 struct value readable_number(struct slice declared, struct value v, char *ret_room)
@@ -28,7 +22,7 @@ struct value readable_number(struct slice declared, struct value v, char *ret_ro
 	uint64_t large;
 
 	if (v.type == VALUE_BLOB && number_read_large(v.s, &large) &&
-	    (begins(declared, "BIGINT") || begins(declared, "BIT")))
+	    (slice_begins_nocase(declared, "BIGINT") || slice_begins_nocase(declared, "BIT")))
 		d = decimal_of_unsigned(large);
 	else if (v.type != VALUE_TEXT || !read_decimal(declared, v.s, &d))
 		return v;

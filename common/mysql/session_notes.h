@@ -1,8 +1,9 @@
 /* The settings of a MySQL session that travel with a write, for the triggers that it fires.
  *
- * They are in a comment on the statement's last line, or before the rules of zone_notes.h: the word
- * "session" and NAME=VALUE pairs, both in hexadecimal. Statements of other protocols have none, so
- * every setting has a default. Stored triggers read them with my_setting(name).
+ * They are in the descriptor's notes, or at the end of a statement without one: a comment before
+ * the rules of zone_notes.h, with the word "session" and NAME=VALUE pairs, both in hexadecimal.
+ * Statements of other protocols have none, so every setting has a default. Stored triggers read
+ * them with my_setting(name).
  *
  * Threads: pure.
  */

@@ -65,11 +65,6 @@ static struct slice word(struct reader *r)
 	return slice_of(from, (size_t)(r->p - from));
 }
 
-static bool is(struct slice w, const char *text)
-{
-	return w.n == strlen(text) && strncasecmp((const char *)w.p, text, w.n) == 0;
-}
-
 static uint32_t number(struct reader *r)
 {
 	uint64_t v = 0;
@@ -129,29 +124,29 @@ static void lengths(struct reader *r, struct stored_column *c)
 static bool options(struct reader *r, struct stored_column *c)
 {
 	for (struct slice w = word(r); w.n > 0; w = word(r)) {
-		if (is(w, "unsigned"))
+		if (slice_is(w, "unsigned"))
 			c->type.is_unsigned = true;
-		else if (is(w, "ignore"))
+		else if (slice_is(w, "ignore"))
 			c->ignores = true;
-		else if (is(w, "alone"))
+		else if (slice_is(w, "alone"))
 			c->alone = true;
-		else if (is(w, "required"))
+		else if (slice_is(w, "required"))
 			c->required = true;
-		else if (is(w, "nozero"))
+		else if (slice_is(w, "nozero"))
 			c->unwanted |= STORED_NO_ZERO_DATE;
-		else if (is(w, "nozeroin"))
+		else if (slice_is(w, "nozeroin"))
 			c->unwanted |= STORED_NO_ZERO_IN_DATE;
-		else if (is(w, "exact"))
+		else if (slice_is(w, "exact"))
 			c->type.legacy = false;
-		else if (is(w, "even"))
+		else if (slice_is(w, "even"))
 			c->even = true;
-		else if (is(w, "again"))
+		else if (slice_is(w, "again"))
 			c->again = true;
-		else if (is(w, "ci"))
+		else if (slice_is(w, "ci"))
 			c->type.collation = COLLATION_GENERAL_CI;
-		else if (is(w, "collate") && symbol(r, ' '))
+		else if (slice_is(w, "collate") && symbol(r, ' '))
 			c->type.collation = (uint16_t)number(r);
-		else if (!is(w, "zerofill"))
+		else if (!slice_is(w, "zerofill"))
 			return false;
 	}
 	return r->p == r->end;
@@ -169,7 +164,7 @@ struct stored_column *stored_column_new(struct slice text)
 	struct reader r = {text.p, text.p + text.n, (uint8_t *)&c->values[values_max]};
 	struct slice w = word(&r);
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
-		if (is(w, names[i].text))
+		if (slice_is(w, names[i].text))
 			c->type.base = (uint8_t)names[i].base;
 	c->type.legacy = true;
 	c->type.values = c->values;

@@ -1,6 +1,7 @@
 #include "common/mysql/temporary.h"
 
 #include "common/mysql/analyze.h"
+#include "common/mysql/marks.h"
 #include "common/proto/merge.h"
 
 #include <string.h>
@@ -23,8 +24,7 @@ bool temporary_is_defined(struct slice sql)
 		ANALYZE_DELETE,
 		ANALYZE_INSERT,
 	};
-	static const char mark[] = "/* as written */ ";
-	size_t n = slice_begins(sql, mark) ? sizeof mark - 1 : 0;
+	size_t n = slice_begins(sql, MARK_AS_WRITTEN) ? strlen(MARK_AS_WRITTEN) : 0;
 
 	if (slice_eq(sql, slice_str(ANALYZE_CREATE)) || slice_eq(sql, slice_str(ANALYZE_LOAD)))
 		return true;

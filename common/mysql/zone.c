@@ -213,15 +213,10 @@ static struct zone *fixed(int32_t offset)
 	return z;
 }
 
-static bool is_word(struct slice name, const char *word)
-{
-	return name.n == strlen(word) && strncasecmp((const char *)name.p, word, name.n) == 0;
-}
-
 bool zone_needs_file(struct slice name)
 {
-	return name.n && name.p[0] != '+' && name.p[0] != '-' && !is_word(name, "SYSTEM") &&
-	       !is_word(name, "UTC");
+	return name.n && name.p[0] != '+' && name.p[0] != '-' && !slice_is(name, "SYSTEM") &&
+	       !slice_is(name, "UTC");
 }
 
 struct zone *zone_find(struct slice name)

@@ -107,13 +107,18 @@ static void note_session(struct slice sql, struct buf *notes)
 
 void zone_notes_add(struct slice sql, struct buf *out)
 {
+	zone_notes_add_for(sql, sql, out);
+}
+
+void zone_notes_add_for(struct slice statement, struct slice sql, struct buf *out)
+{
 	struct slice old = notes_of(sql);
 	struct buf notes;
 
 	buf_init(&notes, out->max);
 	if (old.n)
 		buf_append(&notes, old.p, old.n);
-	scan(sql, &notes);
+	scan(statement, &notes);
 	note_session(sql, &notes);
 	if (notes.len > old.n && old.p)
 		sql.n -= strlen(OPEN) + old.n + strlen(CLOSE);

@@ -1,10 +1,11 @@
 /* Time zone rules that travel with a statement, so that its result does not depend on the zone
  * files of the node that executes it.
  *
- * The rules are in a comment on the last line of the statement's text. The comment consists of the
- * word "zones" and one NAME=RULES (zone_write) for each named zone that the statement passes to
- * my_shift_tz() or my_convert_tz(). Being part of the text, it reaches the leader, the log, the
- * change feed and a restore unchanged. Releases before 0.3.0 ignore it.
+ * The rules are a comment on the last line of the descriptor's notes, or of a statement that has no
+ * descriptor. The comment consists of the word "zones" and one NAME=RULES (zone_write) for each
+ * named zone that the statement passes to my_shift_tz() or my_convert_tz(). As part of the text, it
+ * reaches the leader, the log, the change feed and a restore unchanged. Releases before 0.3.0
+ * ignore it.
  *
  * Threads: any.
  */
@@ -24,6 +25,8 @@ unsigned zone_notes_uses(struct slice sql);
 /* Appends the statement to *out, with this host's rules for the zones that it names and does not
  * carry yet. A zone that this host lacks is left out. */
 void zone_notes_add(struct slice sql, struct buf *out);
+/* The same, but appends only `sql`, the notes of a descriptor, with the rules for `statement`. */
+void zone_notes_add_for(struct slice statement, struct slice sql, struct buf *out);
 
 /* Returns the rules that the statement carries for a zone; .p is NULL if there are none. */
 struct slice zone_notes_find(struct slice sql, struct slice name);

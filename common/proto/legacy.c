@@ -1,6 +1,8 @@
 #include "common/proto/legacy.h"
 
+#include "common/mysql/hint.h"
 #include "common/proto/fs.h"
+#include "common/sql_token.h"
 #include "common/sqlite/message.h"
 
 #include <inttypes.h>
@@ -10,6 +12,7 @@
 
 #define BLOCKED_BY "; blocked by transaction "
 #define DUPLICATE_VALUE " = "
+#define EACH_ROW "/*drover:each row*/"
 
 /* drover's own messages. With `after`, the object or the id stands between the two texts. */
 static const struct wording {
@@ -132,6 +135,60 @@ const char *legacy_error_print(const struct err *e, char ret_text[LEGACY_ERROR_B
 	else
 		condition_print(e, ret_text);
 	return ret_text;
+}
+
+void legacy_statement_print(const struct sql_statement *s, struct buf *text)
+{
+	const struct sql_descriptor *d = &s->descriptor;
+	struct rd hints = rd_of(d->hints);
+	size_t at = 0;
+
+	buf_put_text(text, d->kind == SQL_KIND_EACH_ROW ? EACH_ROW : "");
+	for (struct hint h = {0}; d->hints.n && hint_next(&hints, s->text, &h); at = h.to) {
+		buf_append(text, s->text.p + at, h.from - at);
+		buf_put_text(text, hint_openings[h.kind]);
+		buf_append(text, h.arguments.p, h.arguments.n);
+		buf_put_text(text, "*/");
+		buf_append(text, s->text.p + h.from, h.to - h.from);
+		buf_put_text(text, HINT_END);
+	}
+	buf_append(text, s->text.p + at, s->text.n - at);
+	buf_append(text, d->notes.p, d->notes.n);
+}
+
+/* Of INSERT … VALUES, and of their planner's INSERT … WITH ` rows`(…) AS (VALUES …) SELECT. */
+static uint32_t count_rows(struct slice sql)
+{
+	size_t at = 0;
+
+	if (!token_take(sql, &at, "INSERT") && !token_take(sql, &at, "REPLACE"))
+		return 0;
+	for (struct token t; !token_is_word(t = token_next(sql, &at), "VALUES");)
+		if (t.kind == TOKEN_END || token_is_word(t, "SELECT") ||
+		    (token_is_word(t, "WITH") && !slice_is(token_peek(sql, at).text, "` rows`")))
+			return 0;
+	return token_take_rows(sql, &at);
+}
+
+void legacy_statement_read(struct sql_statement *s, uint32_t flags, struct buf *space)
+{
+	struct sql_descriptor *d = &s->descriptor;
+	struct buf hints;
+
+	d->kind = slice_begins(s->text, EACH_ROW) ? SQL_KIND_EACH_ROW : SQL_KIND_SQLITE;
+	d->notes = s->text; /* they are read from its end */
+	d->rows_n = flags & SQL_COUNT_CHANGED ? count_rows(s->text) : 0;
+	if (!space || !slice_has(s->text, HINT_END))
+		return;
+	buf_init(&hints, space->max);
+	hint_extract(s->text, space, &hints);
+	size_t text_n = space->len;
+	buf_append(space, hints.data, hints.len);
+	if (buf_ok(space) && buf_ok(&hints)) {
+		s->text = slice_of(space->data, text_n);
+		d->hints = slice_from(buf_slice(space), text_n);
+	}
+	buf_done(&hints);
 }
 
 bool legacy_rejects_flags(struct slice first_statement)

@@ -4,6 +4,8 @@
  * their errors is recovered here, and the messages that they get begin as they expect, however ours
  * are worded. Programs that use HTTP or the command line get the same messages.
  *
+ * Their statements have no descriptor. Its facts are comments in the text.
+ *
  * The texts in this module are part of a released protocol, and never change.
  *
  * Threads: pure.
@@ -20,6 +22,17 @@ void legacy_error_read(struct sql_answer *a);
 #define LEGACY_ERROR_BYTES_MAX (CONDITION_BYTES_MAX + 512)
 /* Writes and returns the message for a reader that gets no detail. */
 const char *legacy_error_print(const struct err *e, char ret_text[LEGACY_ERROR_BYTES_MAX]);
+
+/* Appends a statement's text with the comments that stand for its descriptor. */
+void legacy_statement_print(const struct sql_statement *s, struct buf *text);
+/* The reverse: fills the descriptor. `flags` are the request's. Hints are read only if `space` is
+ * given, into which *s may then point. */
+void legacy_statement_read(struct sql_statement *s, uint32_t flags, struct buf *space);
+
+/* They lack my_note(sql) and my_is_rule(sql), for a trigger's row of sqlite_schema. */
+#define LEGACY_TRIGGER_NOTE \
+	"iif(instr(sql,' BEGIN /*my1 '),substr(sql,instr(sql,' BEGIN /*my1 ')+7),'')"
+#define LEGACY_IS_RULE "name LIKE '%.touch'"
 
 /* They ignore unknown flags, except in a request that begins with this statement. */
 bool legacy_rejects_flags(struct slice first_statement);

@@ -9,6 +9,7 @@
 /* Requests with a step and a transaction have a version of their own. An agent that does not know
  * steps then refuses them, instead of executing each as a transaction. */
 #define REQUEST_VERSION_STEP 2
+#define DESCRIBED 32768u /* added to the number of parameters: a descriptor follows */
 #define ANSWER_VERSION 1
 #define ANSWER_WITH_WAIT 2
 #define ANSWER_PART 3
@@ -78,14 +79,24 @@ void sql_request_add(struct sql_writer *w, struct slice text, const struct value
 	w->n++;
 }
 
-void sql_request_put(struct buf *b, struct slice text, uint32_t params_n, struct rd params)
+void sql_request_put(struct buf *b, const struct sql_statement *s, struct slice text)
 {
+	const struct sql_descriptor *d = &s->descriptor;
+
 	wire_varint(b, text.n + 1);
 	buf_append(b, text.p, text.n);
-	wire_varint(b, params_n);
-	if (params_n > 0) {
-		wire_u32(b, (uint32_t)rd_left(&params));
-		buf_append(b, params.p, rd_left(&params));
+	wire_varint(b, s->params_n | (d->kind ? DESCRIBED : 0));
+	if (d->kind) {
+		wire_u8(b, d->kind);
+		wire_u8(b, d->resolved);
+		wire_varint(b, d->rows_n);
+		wire_bytes(b, d->notes);
+		/* They have positions in the text. */
+		wire_bytes(b, d->hints.n && slice_eq(text, s->text) ? d->hints : slice_str(""));
+	}
+	if (s->params_n > 0) {
+		wire_u32(b, (uint32_t)rd_left(&s->params));
+		buf_append(b, s->params.p, rd_left(&s->params));
 	}
 }
 
@@ -184,6 +195,16 @@ int sql_cursor_next(struct sql_cursor *c, struct sql_statement *ret_statement)
 	else
 		s.text = rd_take(&c->rd, (size_t)(n - 1));
 	uint64_t params_n = rd_varint(&c->rd);
+	if (params_n & DESCRIBED) {
+		params_n -= DESCRIBED;
+		s.descriptor.kind = rd_u8(&c->rd);
+		s.descriptor.resolved = rd_u8(&c->rd);
+		s.descriptor.rows_n = (uint32_t)rd_varint(&c->rd);
+		s.descriptor.notes = rd_bytes(&c->rd);
+		s.descriptor.hints = rd_bytes(&c->rd);
+		if (s.descriptor.kind != SQL_KIND_SQLITE && s.descriptor.kind != SQL_KIND_EACH_ROW)
+			return -1;
+	}
 	if (params_n > SQL_PARAMS_MAX)
 		return -1;
 	if (params_n > 0)

@@ -131,12 +131,6 @@ static bool is_named(struct token t, const char *name)
 	return token_name(t, true, text, sizeof text) && strcasecmp(text, name) == 0;
 }
 
-static bool begins(struct slice text, const char *prefix)
-{
-	return text.n >= strlen(prefix) &&
-	       strncasecmp((const char *)text.p, prefix, strlen(prefix)) == 0;
-}
-
 /* --- calls --- */
 
 /* Whether an expression may follow the token. Elsewhere, a name before a parenthesis is that of a
@@ -218,7 +212,7 @@ static void scan_modifier(struct scan *s, struct slice text, bool first)
 
 	/* Only 'subsec' can also stand for the current time. */
 	for (size_t i = 0; i < (first ? 1 : COUNT(modifiers)); i++)
-		if (begins(text, modifiers[i].text))
+		if (slice_begins_nocase(text, modifiers[i].text))
 			report(s, since(modifiers[i].since), "the date modifier '%s'",
 			       modifiers[i].text);
 	if (first || text.n == 0 || (text.p[0] != '+' && text.p[0] != '-'))
@@ -360,14 +354,6 @@ static void skip_name(struct slice sql, size_t *at)
 	}
 }
 
-static bool take(struct slice sql, size_t *at, const char *word)
-{
-	if (!token_is_word(token_peek(sql, *at), word))
-		return false;
-	token_next(sql, at);
-	return true;
-}
-
 static bool is_rowid(struct token t)
 {
 	return is_named(t, "rowid") || is_named(t, "_rowid_") || is_named(t, "oid");
@@ -382,13 +368,13 @@ static void scan_alter(struct scan *s, size_t at)
 
 	if (token_is_word(verb, "ALTER"))
 		report(s, since(53), "%s", "ALTER TABLE ... ALTER COLUMN");
-	else if (take(s->sql, &at, "CONSTRAINT") || take(s->sql, &at, "CHECK"))
+	else if (token_take(s->sql, &at, "CONSTRAINT") || token_take(s->sql, &at, "CHECK"))
 		report(s, since(53), "ALTER TABLE ... %s CONSTRAINT",
 		       token_is_word(verb, "ADD") ? "ADD" : "DROP");
-	else if (!renames || !take(s->sql, &at, "TO")) {
-		take(s->sql, &at, "COLUMN");
+	else if (!renames || !token_take(s->sql, &at, "TO")) {
+		token_take(s->sql, &at, "COLUMN");
 		if (is_rowid(token_next(s->sql, &at)) ||
-		    (renames && take(s->sql, &at, "TO") && is_rowid(token_next(s->sql, &at))))
+		    (renames && token_take(s->sql, &at, "TO") && is_rowid(token_next(s->sql, &at))))
 			report(s, (struct sqlite_need){.until = SQLITE_3(54)}, "%s",
 			       "ALTER TABLE of a column named rowid, oid or _rowid_");
 	}
@@ -397,7 +383,7 @@ static void scan_alter(struct scan *s, size_t at)
 static bool contains(struct slice text, const char *word)
 {
 	for (size_t i = 0; i < text.n; i++)
-		if (begins(slice_of(text.p + i, text.n - i), word))
+		if (slice_begins_nocase(slice_of(text.p + i, text.n - i), word))
 			return true;
 	return false;
 }
@@ -469,7 +455,7 @@ static bool is_plain_alter(struct slice sql, size_t at)
 	skip_name(sql, &at);
 	if (!token_is_any(token_next(sql, &at), verbs))
 		return false;
-	take(sql, &at, "COLUMN");
+	token_take(sql, &at, "COLUMN");
 	return !token_is_any(token_next(sql, &at), others);
 }
 

@@ -1,8 +1,8 @@
 #include "console/backup/layout.h"
 
+#include "common/sql_token.h"
 #include "common/sqlite/message.h"
 #include "common/sqlite/sql_derived.h"
-#include "common/sql_token.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -357,13 +357,7 @@ static int read_parents(sqlite3 *db, struct layout *l, struct err *e)
 
 static bool has_counter(struct slice sql)
 {
-	size_t at = 0;
-
-	for (struct token t; (t = token_next(sql, &at)).kind != TOKEN_END;) {
-		if (token_is_word(t, "AUTOINCREMENT"))
-			return true;
-	}
-	return false;
+	return token_occurs(sql, "AUTOINCREMENT");
 }
 
 int layout_read(sqlite3 *db, struct layout *ret_layout, struct err *e)

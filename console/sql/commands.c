@@ -1,6 +1,6 @@
 #include "console/sql/commands.h"
 
-#include "common/mysql/own_views.h"
+#include "common/mysql/marks.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -111,8 +111,8 @@ static int run_help(struct shell *s, const char *argument, struct err *e);
 
 #define LISTED                                                                               \
 	"type IN ('table', 'view') AND name NOT LIKE 'sqlite\\_%' ESCAPE '\\' AND name NOT " \
-	"LIKE 'drover\\_%' ESCAPE '\\' AND " NO_OWN_VIEW
-#define TABLES "SELECT name, type FROM sqlite_schema WHERE " LISTED " ORDER BY name"
+	"LIKE 'drover\\_%' ESCAPE '\\' AND " MARKS_NO_OWN_VIEW
+#define TABLES "SELECT name, type FROM sqlite_schema m WHERE " LISTED " ORDER BY name"
 /* Makes a query fail for a table that does not exist, instead of returning no rows. */
 #define OF_TABLE "(1 OR EXISTS(SELECT 1 FROM %i))"
 #define MADE_OF                                                                                 \

@@ -3,6 +3,7 @@
 #include "agent/node/registration.h"
 #include "agent/request/base/local_api.h"
 #include "agent/request/base/service.h"
+#include "agent/request/calls.h"
 #include "agent/store/merge/merge.h"
 #include "tests/sim/agent_world.h"
 

@@ -1,6 +1,7 @@
 #include "tests/unit/online_rig.h"
 
 #include "agent/store/namespace/state.h"
+#include "agent/store/online/online.h"
 #include "agent/store/online/script.h"
 
 #include <setjmp.h>

@@ -1,4 +1,4 @@
-#include "agent/sql/conflict_statement.h"
+#include "agent/sql/command_conflict.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

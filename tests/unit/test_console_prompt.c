@@ -25,7 +25,7 @@ static int lent;
 static void lend(bool on)
 {
 	lent += on ? 1 : -1;
-	assert_in_range(too_slow, 0, 1);
+	assert_in_range(lent, 0, 1);
 }
 
 static void open_ui(bool read_only, bool replay)
@@ -443,7 +443,7 @@ static void a_shell_gets_the_terminal(void **state)
 {
 	(void)state;
 	type_line("shell n1");
-	assert_int_equal(too_slow, 0);
+	assert_int_equal(lent, 0);
 	assert_string_equal(fake_drover_calls(), "shell -c x.ini n1\n");
 	assert_true(shows("back in the console"));
 	type_line("sql");

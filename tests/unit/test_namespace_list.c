@@ -1,6 +1,8 @@
 /* Namespaces: their statements and their table. */
 #include "agent/members/namespace_list.h"
 
+#include "agent/sql/command_namespace.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -232,16 +232,10 @@ static void rewind_leader(struct world *w)
 	w->rewinds++;
 }
 
-static void checkpointer_new(struct world *w, struct node *n)
-{
-	struct err e = {0};
-}
-
 /* A process that ends without an orderly flush. */
 static void restart(struct world *w, struct node *n)
 {
 	rig_reopen(&w->g, &n->store, n->dir);
-	checkpointer_new(w, n);
 	n->applied = store_applied(n->store);
 	assert_true(store_replay_from(n->store) == n->applied + 1);
 	w->restarts++;
@@ -378,8 +372,6 @@ static void a_round(struct world *w)
 	w->batches = 0;
 	w->nodes[0] = (struct node){.store = g->leader, .dir = g->leader_dir};
 	w->nodes[1] = (struct node){.store = g->follower, .dir = g->follower_dir};
-	checkpointer_new(w, &w->nodes[0]);
-	checkpointer_new(w, &w->nodes[1]);
 	while (g->log_n == 0)
 		execute(w);
 	w->damaged = false;

@@ -1,5 +1,4 @@
 /* Scripts that run once for each queued row, also those that no planner would write. */
-#include "common/mysql/each_row.h"
 #include "tests/unit/store_rig.h"
 
 #include <setjmp.h>
@@ -33,6 +32,8 @@ static int tear_down(void **state)
 	free(*state);
 	return 0;
 }
+
+#define EACH_ROW_MARK "/*drover:each row*/" /* as release 0.3.0 sends it */
 
 static int run_script(struct rig *g, const char *script)
 {

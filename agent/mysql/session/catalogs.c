@@ -198,7 +198,7 @@ static void add_first_use(struct plan *d, struct slice table)
 	buf_printf(&d->sql, "SELECT 1 FROM ");
 	my_name_print(table, &d->sql);
 	buf_printf(&d->sql, " WHERE 0");
-	d->ends[d->statements_n++] = d->sql.len;
+	plan_end_statement(d);
 }
 
 static bool has_all_tables(const struct mysql_session *s)

@@ -10,17 +10,6 @@ struct step {
 	const char *type; /* NULL: it reads no table */
 };
 
-/* Takes `word` from the front of the text. */
-static bool take_word(struct slice *text, const char *word)
-{
-	size_t n = strlen(word);
-
-	if (text->n < n || memcmp(text->p, word, n) != 0)
-		return false;
-	*text = slice_of(text->p + n, text->n - n);
-	return true;
-}
-
 /* The text up to `end`, or all of it. */
 static struct slice take_until(struct slice *text, const char *end)
 {
@@ -31,34 +20,29 @@ static struct slice take_until(struct slice *text, const char *end)
 	return part;
 }
 
-static bool has(struct slice text, const char *what)
-{
-	return memmem(text.p, text.n, what, strlen(what)) != NULL;
-}
-
 static struct step step_of(struct slice detail)
 {
 	struct step s = {.table = {0}};
-	bool searches = take_word(&detail, "SEARCH ");
+	bool searches = slice_take(&detail, "SEARCH ");
 
-	if ((!searches && !take_word(&detail, "SCAN ")) || take_word(&detail, "CONSTANT ROW"))
+	if ((!searches && !slice_take(&detail, "SCAN ")) || slice_take(&detail, "CONSTANT ROW"))
 		return s;
-	if (take_word(&detail,
-		      " walk VIRTUAL TABLE")) /* through a key: agent/planner/query/range.h */
+	if (slice_take(&detail,
+		       " walk VIRTUAL TABLE")) /* through a key: agent/planner/query/range.h */
 		return (struct step){.type = "range"};
 	s.table = take_until(&detail, " USING ");
 	s.type = searches ? "ref" : "ALL";
-	if (!take_word(&detail, " USING "))
+	if (!slice_take(&detail, " USING "))
 		return s;
-	if (take_word(&detail, "INTEGER PRIMARY KEY")) {
+	if (slice_take(&detail, "INTEGER PRIMARY KEY")) {
 		s.key = slice_str("PRIMARY");
-		s.type = has(detail, "=?") ? "eq_ref" : "range";
+		s.type = slice_has(detail, "=?") ? "eq_ref" : "range";
 		return s;
 	}
-	take_word(&detail, "AUTOMATIC ");
-	take_word(&detail, "PARTIAL ");
-	take_word(&detail, "COVERING ");
-	if (take_word(&detail, "INDEX ")) {
+	slice_take(&detail, "AUTOMATIC ");
+	slice_take(&detail, "PARTIAL ");
+	slice_take(&detail, "COVERING ");
+	if (slice_take(&detail, "INDEX ")) {
 		s.key = take_until(&detail, " (");
 		/* Indexes are stored as table.index. */
 		const uint8_t *dot = s.key.n ? memrchr(s.key.p, '.', s.key.n) : NULL;
@@ -67,7 +51,7 @@ static struct step step_of(struct slice detail)
 	}
 	if (!searches)
 		s.type = "index";
-	else if (has(detail, ">?") || has(detail, "<?"))
+	else if (slice_has(detail, ">?") || slice_has(detail, "<?"))
 		s.type = "range";
 	return s;
 }
@@ -121,13 +105,14 @@ static uint64_t lookup_rows(struct rd values, uint64_t rows_n)
 	bool found = false;
 	uint64_t n = 1;
 
-	if (!has(first.detail, " SUBQUERY "))
+	if (!slice_has(first.detail, " SUBQUERY "))
 		return 0;
 	for (; n < rows_n; n++) {
 		row = take_row(&values);
 		if (row.parent < first.id)
 			break;
-		found |= row.parent == first.id && has(row.detail, "SCAN json_each VIRTUAL TABLE");
+		found |= row.parent == first.id &&
+			 slice_has(row.detail, "SCAN json_each VIRTUAL TABLE");
 	}
 	return found ? n : 0;
 }

@@ -81,25 +81,23 @@ static void lift(struct lifted *l, struct slice text)
 	buf_append(&l->text, text.p + copied, text.n - copied);
 }
 
-void large_literals_add(struct sql_writer *w, struct slice text, const struct value *params,
-			uint32_t params_n)
+void large_literals_put(struct buf *b, const struct sql_statement *s, struct slice text)
 {
-	struct lifted l = {.params_n = params_n};
+	struct lifted l = {.params_n = s->params_n};
 
 	if (has_unnumbered(text)) {
-		sql_request_add(w, text, params, params_n);
+		sql_request_put(b, s, text);
 		return;
 	}
-	buf_init(&l.text, w->b->max);
-	buf_init(&l.params, w->b->max);
-	for (uint32_t i = 0; i < params_n; i++)
-		value_put(&l.params, &params[i]);
+	buf_init(&l.text, b->max);
+	buf_init(&l.params, b->max);
+	buf_append(&l.params, s->params.p, rd_left(&s->params));
 	if ((l.slots = calloc(SLOTS, sizeof *l.slots)))
 		lift(&l, text);
-	w->b->failed |= !l.slots || !buf_ok(&l.text) || !buf_ok(&l.params);
-	sql_request_put(w->b, buf_slice(&l.text), l.params_n, rd_of(buf_slice(&l.params)));
-	w->last = slice_str(""); /* the next statement is no repetition of this text */
-	w->n++;
+	b->failed |= !l.slots || !buf_ok(&l.text) || !buf_ok(&l.params);
+	struct sql_statement lifted = {s->text, l.params_n, rd_of(buf_slice(&l.params)),
+				       s->descriptor};
+	sql_request_put(b, &lifted, buf_slice(&l.text));
 	free(l.slots);
 	buf_done(&l.text);
 	buf_done(&l.params);

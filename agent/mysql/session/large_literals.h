@@ -13,9 +13,8 @@
 
 #define LARGE_LITERAL_BYTES 1024 /* of text, at least */
 
-/* As sql_request_add, for a statement on rows. The new parameters follow the given ones. A
+/* As sql_request_put(), for a statement on rows. The new parameters follow the given ones. A
  * statement with unnumbered parameters is added as it is. */
-void large_literals_add(struct sql_writer *w, struct slice text, const struct value *params,
-			uint32_t params_n);
+void large_literals_put(struct buf *b, const struct sql_statement *s, struct slice text);
 
 #endif

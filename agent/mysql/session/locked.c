@@ -8,15 +8,6 @@
 #include <stdio.h>
 #include <string.h>
 
-static void put_statement(struct plan *d, const char *text, size_t n)
-{
-	buf_append(&d->sql, text, n);
-	if (d->statements_n == PLAN_STATEMENTS_MAX)
-		d->sql.failed = true;
-	else
-		d->ends[d->statements_n++] = d->sql.len;
-}
-
 /* Begins run.d, with the statements that end the locks, if there are any. */
 static void unlock(struct mysql_session *s)
 {
@@ -32,7 +23,7 @@ static void unlock(struct mysql_session *s)
 	d->tree = NULL;
 	d->schema = 0;
 	for (; at < end; at += strlen(at) + 1)
-		put_statement(d, at, strlen(at));
+		plan_add(d, slice_str(at));
 	if (l->database[0])
 		snprintf(s->run.database, sizeof s->run.database, "%s", l->database);
 	buf_clear(&l->names);
@@ -94,7 +85,7 @@ static void lock(struct mysql_session *s, const struct ast *x)
 		if (n++ % LOCKED_IN_TABLE_MAX == 0) {
 			if (n > 1) {
 				buf_append(&sql, ")", 1);
-				put_statement(d, (const char *)sql.data, sql.len);
+				plan_add(d, buf_slice(&sql));
 			}
 			snprintf(name, sizeof name, "%s%06x_" TEMPORARY_LOCK, own->prefix,
 				 (own->made_n + tables_n++) & 0xffffff);
@@ -110,7 +101,7 @@ static void lock(struct mysql_session *s, const struct ast *x)
 	}
 	buf_append(&sql, ")", 1);
 	if (n > 0)
-		put_statement(d, (const char *)sql.data, sql.len);
+		plan_add(d, buf_slice(&sql));
 	d->sql.failed |=
 		!buf_ok(&sql) || !buf_ok(&l->names) || !buf_ok(&l->unlocks) || n > LOCKED_MAX;
 	s->temporaries.made_n += tables_n;

@@ -1,10 +1,10 @@
 #include "agent/mysql/session/plans.h"
 
 #include "agent/mysql/session/session.h"
+#include "agent/planner/finish.h"
 #include "agent/planner/translate/fallback.h"
 #include "agent/sql/normalize.h"
 #include "common/allowance.h"
-#include "common/mysql/zone_notes.h"
 
 #include <string.h>
 #include <strings.h>
@@ -37,35 +37,6 @@ static const struct catalog *watch(void *ctx, const char *database)
 							!plan_source(w->d, slice_str(database)));
 	}
 	return found;
-}
-
-/* Appends this node's rules to the statements that use named time zones. The session's writes and
- * reads then agree, whichever node executes them. Definitions that are stored as text get none. */
-static int carry_zones(struct plan *d, struct err *e)
-{
-	struct buf sql;
-	size_t from = 0;
-
-	if (!d->sql.len || (!d->has_zone && !memmem(d->sql.data, d->sql.len, "_tz(", 4)))
-		return 1;
-	buf_init(&sql, PLAN_SQL_BYTES_MAX);
-	for (unsigned i = 0; i < d->statements_n; i++) {
-		struct slice one = slice_of(d->sql.data + from, d->ends[i] - from);
-		struct lexer l = lexer_of(one, true);
-		struct lexeme verb = lexer_next(&l);
-		if (lexeme_in(&verb, "CREATE ALTER"))
-			buf_append(&sql, one.p, one.n);
-		else
-			zone_notes_add(one, &sql);
-		from = d->ends[i];
-		d->ends[i] = sql.len;
-	}
-	buf_done(&d->sql);
-	d->sql = sql;
-	if (buf_ok(&sql))
-		return 1;
-	d->statements_n = 0;
-	return err_set(e, ERR_LIMIT, "the statement is too large");
 }
 
 /* Anything unusual, from an error to a warning, is left to a planning with all literals in place.
@@ -103,7 +74,7 @@ static int translate(struct plan *d, struct lexer *l, struct plan_context *c, st
 	if (rc == PLAN_NOT || rc < 0)
 		rc = fallback_next(d, l, c, rc, e);
 	l->p += end;
-	return rc == 1 ? carry_zones(d, e) : rc;
+	return rc == 1 && finish_descriptors(d, e) ? ERR_LIMIT : rc;
 }
 
 bool plans_need_newest(const struct mysql_session *s)

@@ -7,6 +7,7 @@
 #include "agent/mysql/session/time_limit.h"
 #include "agent/mysql/session/transaction.h"
 #include "agent/request/base/sessions.h"
+#include "common/proto/legacy.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -137,26 +138,41 @@ static void identify(struct mysql_session *s)
 	}
 }
 
-static void put_statements(struct mysql_session *s, struct sql_writer *w)
+/* Returns their number. */
+static uint32_t put_params(const struct run *run, unsigned statement, struct buf *b)
 {
-	const struct run *run = &s->run;
-	const struct plan *d = &run->d;
-	const struct value *values = run->purpose == FOR_CALL ? run->call.params : d->values;
-	uint32_t sent_n = !values && run->prepared ? run->prepared->params_n : 0;
-	struct value *sent = sent_n ? calloc(sent_n, sizeof *sent) : NULL;
+	const struct value *values = run->purpose == FOR_CALL ? run->call.params : run->d.values;
+	uint32_t n = run->purpose == FOR_CALL ? run->call.params_n : run->d.params_of[statement];
+	uint32_t sent_n = run->prepared ? run->prepared->params_n : 0;
+
+	n = values || n < sent_n ? n : sent_n;
+	for (uint32_t i = 0; i < n; i++)
+		value_put(b, values ? &values[i] : &run->prepared->params[i].value);
+	return n;
+}
+
+static void put_statement(struct mysql_session *s, unsigned i)
+{
+	const struct plan *d = &s->run.d;
 	/* Definitions cannot have parameters. */
 	bool large = d->sql.len > s->shared->conf->request_bytes / 2 && !transaction_defines(d);
+	struct sql_statement one = {.text = plan_statement(d, i)};
+	struct buf params, legacy;
 
-	for (uint32_t i = 0; sent && i < sent_n; i++)
-		sent[i] = run->prepared->params[i].value;
-	w->b->failed |= sent_n && !sent;
-	for (unsigned i = 0; i < statements_of(run) && buf_ok(w->b); i++) {
-		uint32_t n = run->purpose == FOR_CALL ? run->call.params_n : d->params_of[i];
-		(large ? large_literals_add : sql_request_add)(w, plan_statement(d, i),
-							       values ? values : sent,
-							       values || n < sent_n ? n : sent_n);
+	buf_init(&params, s->run.body.max);
+	buf_init(&legacy, PLAN_SQL_BYTES_MAX);
+	if (i < d->descriptors_n)
+		one.descriptor = d->descriptors[i];
+	if (one.descriptor.kind && !local_feature_on(s->shared->service, FEATURE_TYPED_REQUESTS)) {
+		legacy_statement_print(&one, &legacy);
+		one = (struct sql_statement){.text = buf_slice(&legacy)};
 	}
-	free(sent);
+	one.params_n = put_params(&s->run, i, &params);
+	one.params = rd_of(buf_slice(&params));
+	s->run.body.failed |= !buf_ok(&params) || !buf_ok(&legacy);
+	(large ? large_literals_put : sql_request_put)(&s->run.body, &one, one.text);
+	buf_done(&params);
+	buf_done(&legacy);
 }
 
 void submit_query(struct mysql_session *s, uint32_t flags)
@@ -204,7 +220,8 @@ void submit_query(struct mysql_session *s, uint32_t flags)
 		run->purpose == FOR_QUERY && !s->procedure && run->d.kind != PLAN_DATABASE;
 	run->node = read_views_holder(s);
 	sql_request_begin(&w, &run->body, &head, statements_n);
-	put_statements(s, &w);
+	for (unsigned i = 0; i < statements_n && buf_ok(&run->body); i++)
+		put_statement(s, i);
 	if (!buf_ok(&run->body) || (flags & SQL_CONTEXT && !buf_ok(&run->context)) ||
 	    !buf_ok(&run->attached)) {
 		query_fail(s, ERR_LIMIT,

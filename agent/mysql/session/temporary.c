@@ -263,10 +263,9 @@ bool temporaries_defined(struct mysql_session *s, uint64_t index)
 	if (t->rows.len == 0)
 		return false;
 	buf_clear(&d->sql);
-	buf_append(&d->sql, t->rows.data, t->rows.len);
+	d->statements_n = 0;
+	plan_add(d, buf_slice(&t->rows));
 	buf_clear(&t->rows);
-	d->ends[0] = d->sql.len;
-	d->statements_n = 1;
 	d->defines = d->changes_schema = false;
 	d->params_of[0] = t->rows_params_n;
 	d->temporary = TEMPORARY_FILLED;

@@ -2,8 +2,6 @@
 
 #include <string.h>
 
-#define TOUCH_SUFFIX ".touch" /* the trigger for ON UPDATE CURRENT_TIMESTAMP */
-
 static bool is_known(const struct written *w, const struct plan *d, const struct catalog *c)
 {
 	return !d->tables.any && c && !c->partial && !d->temporary && !d->per_user &&
@@ -12,12 +10,8 @@ static bool is_known(const struct written *w, const struct plan *d, const struct
 
 static bool has_trigger(const struct catalog *c, struct slice table)
 {
-	const size_t n = strlen(TOUCH_SUFFIX);
-
 	for (const struct catalog_trigger *t = c->triggers; t < c->triggers + c->triggers_n; t++)
-		if (my_name_eq(t->table, table) &&
-		    (t->name.n < table.n + n || t->name.p[table.n] != '.' ||
-		     memcmp(t->name.p + t->name.n - n, TOUCH_SUFFIX, n) != 0))
+		if (my_name_eq(t->table, table) && !t->is_rule)
 			return true;
 	return false;
 }

@@ -160,7 +160,7 @@ static void restore_dependents(struct emit *m, const struct alteration *a)
 	}
 	for (uint32_t i = 0; i < a->catalog->triggers_n; i++) {
 		const struct catalog_trigger *t = &a->catalog->triggers[i];
-		if (!my_name_eq(t->table, a->was->name) || define_is_touch(a->was, t->name))
+		if (!my_name_eq(t->table, a->was->name) || define_is_touch(a->was, t))
 			continue;
 		emit_slice(m, t->sql);
 		emit_end_statement(m);

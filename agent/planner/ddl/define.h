@@ -71,7 +71,7 @@ void define_drop_indexes(struct emit *m, const struct my_table *t);
 void define_touches(struct emit *m, const struct my_table *t, bool if_not_exists);
 /* Continues a condition in an UPDATE trigger: the client has changed the row. */
 void define_if_changed(struct emit *m, const struct my_table *t);
-bool define_is_touch(const struct my_table *t, struct slice name);
+bool define_is_touch(const struct my_table *t, const struct catalog_trigger *trigger);
 void define_drop_touches(struct emit *m, const struct my_table *t);
 /* Completes a new or altered table for its format. `was` and `from` are as in alter.h, or NULL if
  * it is new. */

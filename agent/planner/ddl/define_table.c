@@ -207,7 +207,7 @@ static void define_touch(struct emit *m, const struct my_table *t, const struct 
 
 	emit_put(m, "CREATE TRIGGER ");
 	emit_put(m, if_not_exists ? "IF NOT EXISTS " : "");
-	emit_name(m, define_joined(m, t->name, c->name, ".touch"));
+	emit_name(m, define_joined(m, t->name, c->name, MARK_RULE));
 	emit_put(m, " AFTER UPDATE ON ");
 	emit_name(m, t->name);
 	emit_put(m, " WHEN NEW.");
@@ -237,14 +237,12 @@ void define_touches(struct emit *m, const struct my_table *t, bool if_not_exists
 			define_touch(m, t, &t->columns[i], if_not_exists);
 }
 
-bool define_is_touch(const struct my_table *t, struct slice name)
+bool define_is_touch(const struct my_table *t, const struct catalog_trigger *trigger)
 {
-	static const char end[] = ".touch";
-	size_t n = sizeof end - 1;
+	struct slice name = trigger->name;
 
-	return name.n > t->name.n + n && name.p[t->name.n] == '.' &&
-	       my_name_eq(slice_of(name.p, t->name.n), t->name) &&
-	       memcmp(name.p + name.n - n, end, n) == 0;
+	return trigger->is_rule && slice_ends(name, MARK_RULE) && name.n > t->name.n &&
+	       name.p[t->name.n] == '.' && my_name_eq(slice_of(name.p, t->name.n), t->name);
 }
 
 void define_drop_touches(struct emit *m, const struct my_table *t)
@@ -255,7 +253,7 @@ void define_drop_touches(struct emit *m, const struct my_table *t)
 		if (!(t->columns[i].flags & MY_NOW_ON_UPDATE))
 			continue;
 		emit_put(m, "DROP TRIGGER IF EXISTS ");
-		emit_name(m, define_joined(m, t->name, t->columns[i].name, ".touch"));
+		emit_name(m, define_joined(m, t->name, t->columns[i].name, MARK_RULE));
 		emit_end_statement(m);
 	}
 }

@@ -105,7 +105,7 @@ void plan_create_routine(struct emit *m, const struct ast *x)
 	}
 	emit_put(m, "CREATE VIEW ");
 	put_view(m, (enum word)x->word, x->text);
-	emit_put(m, " AS SELECT " DEFINITION_MARK);
+	emit_put(m, " AS SELECT " MARK_ROUTINE);
 	buf_init(&text, PLAN_SQL_BYTES_MAX);
 	print(m, x, &text);
 	const struct definition made = {.word = W_FUNCTION,

@@ -13,9 +13,6 @@
 #include <stdio.h>
 #include <string.h>
 
-static const char note[] = "/*my1 ";
-/* Follows it in format 2: the creator's collation, a space, and the sql_mode. */
-static const char settings[] = "*/ /*my2 ";
 /* Those that a trigger of release 0.2.0 takes from the session that reads it. */
 #define PARSER_MODES                                                               \
 	(MODE_ANSI_QUOTES | MODE_NO_BACKSLASH_ESCAPES | MODE_HIGH_NOT_PRECEDENCE | \
@@ -29,27 +26,10 @@ static enum word word_behind(struct slice *text)
 	static const enum word words[] = {W_BEFORE, W_AFTER, W_INSERT, W_UPDATE, W_DELETE};
 
 	for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
-		size_t n = strlen(word_text(words[i]));
-		if (text->n > n && memcmp(text->p, word_text(words[i]), n) == 0) {
-			*text = slice_of(text->p + n + 1, text->n - n - 1);
+		if (slice_take(text, word_text(words[i])) && slice_take(text, " "))
 			return words[i];
-		}
 	}
 	return 0;
-}
-
-/* %25 is a %, %2f a /: put_note. */
-static struct slice decoded(struct emit *m, struct slice text)
-{
-	uint8_t *to = emit_memory(m, text.n + 1);
-	size_t n = 0;
-
-	for (size_t i = 0; to && i < text.n; i++) {
-		bool coded = text.p[i] == '%' && i + 2 < text.n;
-		to[n++] = !coded ? text.p[i] : text.p[i + 2] == '5' ? '%' : '/';
-		i += coded ? 2 : 0;
-	}
-	return slice_of(to, n);
 }
 
 /* The body's text behind CREATE TRIGGER, so that it parses by itself. */
@@ -70,9 +50,7 @@ static const struct ast *parse_body_of(struct emit *m, struct slice text, struct
 
 static void read_settings(struct slice text, struct trigger *to)
 {
-	const uint8_t *end = memchr(text.p, '*', text.n);
-	size_t n = end ? (size_t)(end - text.p) : 0;
-	const uint8_t *space = memchr(text.p, ' ', n);
+	const uint8_t *end = text.p + text.n, *space = memchr(text.p, ' ', text.n);
 	const struct my_collation *c =
 		space ? collation_named(slice_of(text.p, (size_t)(space - text.p))) : NULL;
 
@@ -81,38 +59,24 @@ static void read_settings(struct slice text, struct trigger *to)
 	to->modes = space ? sql_mode_read(slice_of(space + 1, (size_t)(end - space - 1)), NULL) : 0;
 }
 
-static void put_settings(struct emit *m, const struct trigger *trigger)
-{
-	emit_printf(m, "%s%s ", settings, collation_of(trigger->collation)->name);
-	sql_mode_write(trigger->modes, m->out);
-}
-
-bool trigger_has_note(const struct catalog_trigger *trigger)
-{
-	return memmem(trigger->sql.p, trigger->sql.n, note, sizeof note - 1) != NULL;
-}
-
 bool trigger_read(struct emit *m, const struct catalog_trigger *from, struct trigger *ret)
 {
-	const uint8_t *at = memmem(from->sql.p, from->sql.n, note, sizeof note - 1);
-	const uint8_t *end =
-		at ? memmem(at, (size_t)(from->sql.p + from->sql.n - at), "*/", 2) : NULL;
+	struct slice text = marks_trigger_note(from->sql),
+		     settings = marks_trigger_settings(from->sql);
+	uint8_t *space = text.p ? emit_memory(m, text.n + 1) : NULL;
 
-	if (!end)
+	if (!space)
 		return false;
-	at += sizeof note - 1;
-	struct slice text = slice_of(at, (size_t)(end - at));
 	unsigned modes = m->modes;
 	*ret = (struct trigger){.name = from->name,
 				.modes = (m->c->session->variables->modes & PARSER_MODES) |
 					 OLDER_MODES};
-	struct slice rest = slice_of(end, (size_t)(from->sql.p + from->sql.n - end));
-	if (slice_continues_nocase(rest, settings))
-		read_settings(slice_of(end + strlen(settings), rest.n - strlen(settings)), ret);
+	if (settings.p)
+		read_settings(settings, ret);
 	ret->time = word_behind(&text);
 	ret->event = word_behind(&text);
 	m->modes = sql_mode_of_parser(ret->modes);
-	ret->body = parse_body_of(m, decoded(m, text), &ret->sql);
+	ret->body = parse_body_of(m, marks_unescape(text, space), &ret->sql);
 	m->modes = modes;
 	ret->sets = ret->body && ret->time == W_BEFORE && trigger_sets(NULL, ret->body, NULL);
 	return ret->time && ret->event && ret->body;
@@ -186,23 +150,15 @@ static bool *stored_before(const struct making *a, const struct trigger *trigger
 	return columns;
 }
 
-/* MySQL's text as a comment, in the form of a table's (agent/planner/schema/table_note.c): for
- * SHOW, and for dumps. */
+/* MySQL's text, for SHOW and for dumps. */
 static void put_note(struct emit *m, const struct trigger *trigger)
 {
-	const uint8_t *p = trigger->sql.p + trigger->body->at;
-
-	emit_printf(m, "%s%s %s ", note, word_text(trigger->time), word_text(trigger->event));
-	for (size_t i = 0; i < trigger->body->n; i++) {
-		if (p[i] == '%')
-			emit_put(m, "%25");
-		else if (p[i] == '/' && i && p[i - 1] == '*')
-			emit_put(m, "%2f");
-		else
-			emit_slice(m, slice_of(&p[i], 1));
+	emit_printf(m, MARK_NOTE "%s %s ", word_text(trigger->time), word_text(trigger->event));
+	marks_escape(slice_of(trigger->sql.p + trigger->body->at, trigger->body->n), m->out);
+	if (trigger->compiled) {
+		emit_printf(m, MARK_SETTINGS "%s ", collation_of(trigger->collation)->name);
+		sql_mode_write(trigger->modes, m->out);
 	}
-	if (trigger->compiled)
-		put_settings(m, trigger);
 	emit_put(m, "*/ ");
 }
 
@@ -622,6 +578,10 @@ void plan_create_trigger(struct emit *m, const struct ast *x)
 				    .collation = m->c->session->variables->collation,
 				    .sets = trigger_sets(NULL, body, NULL)};
 	check(m, &new, a.t, body);
+	if (memchr(m->sql.p + body->at, 0, body->n)) /* older releases could not read the note */
+		emit_fail(m, 1235, "42000",
+			  "This version of drover doesn't yet support 'a zero byte in a trigger'; "
+			  "write it as \\0");
 	if (!(x->flags & AST_F_IF_NOT_EXISTS) || !is_there(c, new.name))
 		add_others(&a, a.t->name, new.name);
 	const struct trigger *placed = place(&a, &new, ast_find(x, AST_PLACE));

@@ -40,8 +40,6 @@ struct trigger {
 	unsigned modes; /* sql_mode */
 };
 
-/* Has the trigger MySQL's text in it? */
-bool trigger_has_note(const struct catalog_trigger *trigger);
 /* Reads a trigger's definition by MySQL's text in it. false: it has none. */
 bool trigger_read(struct emit *m, const struct catalog_trigger *from, struct trigger *ret);
 /* Marks the columns that it sets. NULL: only asks whether there are some. */

@@ -3,7 +3,6 @@
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/rules/cascade.h"
 #include "agent/planner/rules/rules.h"
-#include "common/mysql/each_row.h"
 
 /* The registers for what an INSERT has found: the rowid, and then a value for each column. */
 #define FOUND "' found'"
@@ -142,7 +141,6 @@ static void fill(struct emit *m, const struct queue *q, const struct term *with,
 			  q->width, with, q->steps, from));
 	emit_end_statement(m);
 	m->each_row = true;
-	emit_put(m, EACH_ROW_MARK);
 }
 
 /* The statement for another table of a join may follow. */

@@ -110,9 +110,11 @@ static void delete_first(struct emit *m, const struct insert *in, size_t start, 
 	if (!emit_ok(m) || !buf_ok(m->out))
 		return;
 	struct slice insert = emit_keep(m, slice_of(m->out->data + start, m->out->len - start));
+	struct sql_descriptor descriptor = m->next;
 	buf_cut(m->out, start);
 	replace_put_delete(m, in, slice_of(insert.p + (rows - start), insert.n - (rows - start)));
 	emit_slice(m, insert);
+	m->next = descriptor;
 }
 
 /* Without mysql_defaults, an integer primary key numbers a row even if it is not AUTO_INCREMENT, as

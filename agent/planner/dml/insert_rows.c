@@ -151,6 +151,7 @@ void insert_put_row(struct emit *m, struct insert *in, const struct ast *values,
 	size_t last = 0;
 	uint32_t i = 0;
 
+	m->next.rows_n += !m->stored;
 	if (in->spelled)
 		memset(in->spelled, 0, in->table->columns_n * sizeof *in->spelled);
 	if (names)

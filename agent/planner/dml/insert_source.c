@@ -117,9 +117,8 @@ bool insert_is_in_step(struct emit *m, const struct insert *in, struct slice que
 
 	for (uint32_t i = 0; c && i < c->triggers_n; i++)
 		if (my_name_eq(c->triggers[i].table, in->table->name) &&
-		    (trigger_read(m, &c->triggers[i], &trigger)
-			     ? trigger.event == W_INSERT
-			     : !define_is_touch(in->table, c->triggers[i].name)))
+		    (trigger_read(m, &c->triggers[i], &trigger) ? trigger.event == W_INSERT
+								: !c->triggers[i].is_rule))
 			return false;
 	/* What SQLite's own views read is not known. */
 	for (uint32_t i = 0; c && i < c->tables_n; i++)

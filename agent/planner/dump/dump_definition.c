@@ -47,12 +47,8 @@ static void checksum(struct slice create, bool is_view, char *ret_text)
 /* A dump lists the triggers of tables itself, but not those of views, nor those for ON UPDATE. */
 static bool belongs_to(const struct catalog_trigger *trigger, const struct catalog_table *t)
 {
-	static const char end[] = ".touch";
-	struct slice name = trigger->name;
-	size_t n = sizeof end - 1;
-
 	return !t->ours && my_name_eq(trigger->table, t->table.name) &&
-	       (t->table.is_view || (name.n > n && memcmp(name.p + name.n - n, end, n) == 0));
+	       (t->table.is_view || trigger->is_rule);
 }
 
 /* The table's statements in SQLite's dialect; returns their number. NULL: no memory. */

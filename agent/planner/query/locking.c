@@ -10,7 +10,7 @@ const char *locking_note(struct emit *m, const struct ast *x)
 	int64_t s = 0;
 
 	if (lock && m->row) /* a trigger: agent/store/footprint/footprint.h */
-		return lock->word == W_SHARE ? "/*LOCK IN SHARE MODE;*/" : "/*FOR UPDATE;*/";
+		return lock->word == W_SHARE ? MARK_SHARES : MARK_LOCKS;
 	if (!lock || (whole && whole->kind == AST_CREATE_VIEW))
 		return "";
 	d->shares = lock->word == W_SHARE && (d->shares || !d->locks);

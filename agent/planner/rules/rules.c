@@ -88,7 +88,6 @@ void rules_put_settings(struct emit *m)
 	add(&pairs, "planned INSERT", m->planned_insert);
 	add(&pairs, "planned UPDATE", m->planned_update);
 	add(&pairs, "time_zone", clock_zone(m));
-	m->d->has_zone = clock_zone(m).n;
 	add(&pairs, "timestamp", clock_stopped(m, 6));
 	if (m->statement->flags & AST_F_IGNORE && !m->each_row)
 		add(&pairs, "ignore", slice_str("1"));
@@ -107,7 +106,9 @@ void rules_put_settings(struct emit *m)
 		session_notes_add(&pairs, assigned_name(m, i), slice_str(number));
 	}
 
+	size_t at = m->out->len;
 	session_notes_put(buf_slice(&pairs), m->out);
+	m->next.notes = emit_take(m, at);
 	m->out->failed |= !buf_ok(&pairs);
 	buf_done(&pairs);
 }

@@ -35,7 +35,7 @@ bool rules_next_check(const struct my_table *t, uint32_t *at, struct my_check *r
 void rules_put_failure(struct emit *m, const struct my_check *check);
 /* From now on, the program's generated columns stand for their expressions. */
 void rules_expand(struct program *p);
-/* Appends the session's settings to a statement that may fire triggers. */
+/* Puts the session's settings into the descriptor of a statement that may fire triggers. */
 void rules_put_settings(struct emit *m);
 
 /* --- rules_fired.c --- */

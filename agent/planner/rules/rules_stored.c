@@ -1,5 +1,5 @@
-/* The SQLite triggers that enforce a table's rules. Their names end with ".touch", which hides them
- * from clients and tells the store that they concern only the row itself. */
+/* The SQLite triggers that enforce a table's rules. Their names end with MARK_RULE, which hides
+ * them from clients and tells the store that they concern only the row itself. */
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/dml/stored.h"
 #include "agent/planner/expr/call/call.h"
@@ -269,7 +269,7 @@ void rules_create(struct emit *m, const struct my_table *t, bool if_not_exists)
 		if (!body.n)
 			continue;
 		emit_put(m, if_not_exists ? "CREATE TRIGGER IF NOT EXISTS " : "CREATE TRIGGER ");
-		emit_name(m, define_joined(m, t->name, slice_str(r->name), ".touch"));
+		emit_name(m, define_joined(m, t->name, slice_str(r->name), MARK_RULE));
 		emit_printf(m, " %s %s ON ", word_text(r->time), word_text(r->event));
 		emit_name(m, t->name);
 		emit_put(m, " WHEN ");
@@ -301,14 +301,15 @@ void rules_drop(struct emit *m, const struct my_table *t)
 		m->c->ctx, m->d->database[0] ? m->d->database : m->c->session->database);
 
 	for (const struct rule *r = rules; r < rules + sizeof rules / sizeof rules[0]; r++) {
-		struct slice end = define_joined(m, slice_str(""), slice_str(r->name), ".touch");
+		struct slice end = define_joined(m, slice_str(""), slice_str(r->name), MARK_RULE);
 		if (may_need(t, r))
-			drop(m, define_joined(m, t->name, slice_str(r->name), ".touch"));
+			drop(m, define_joined(m, t->name, slice_str(r->name), MARK_RULE));
 		/* They keep their names if SQLite's own ALTER TABLE renames the table. */
 		for (uint32_t i = 0; c && i < c->triggers_n; i++) {
 			struct slice name = c->triggers[i].name;
-			if (my_name_eq(c->triggers[i].table, t->name) &&
-			    !define_is_touch(t, name) && memmem(name.p, name.n, end.p, end.n))
+			if (my_name_eq(c->triggers[i].table, t->name) && c->triggers[i].is_rule &&
+			    !define_is_touch(t, &c->triggers[i]) &&
+			    memmem(name.p, name.n, end.p, end.n))
 				drop(m, name);
 		}
 	}

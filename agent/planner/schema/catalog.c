@@ -70,11 +70,6 @@ void catalog_set_default(struct catalog *c, uint16_t collation)
 	set_collations(c);
 }
 
-static bool contains(struct slice sql, const char *text)
-{
-	return sql.n && memmem(sql.p, sql.n, text, strlen(text));
-}
-
 static int no_memory(struct err *e)
 {
 	return err_set(e, ERR_NOMEM, "no memory for the table definitions");
@@ -94,8 +89,8 @@ static int add_trigger(struct catalog *c, const struct part *p, struct err *e)
 	if (!more)
 		return no_memory(e);
 	c->triggers = more;
-	more[c->triggers_n++] =
-		(struct catalog_trigger){p->t.table.name, p->names[0], p->t.sql, p->rowid};
+	more[c->triggers_n++] = (struct catalog_trigger){p->t.table.name, p->names[0], p->t.sql,
+							 p->rowid, marks_is_rule(p->t.sql)};
 	return 0;
 }
 
@@ -211,11 +206,11 @@ static bool tells_cascades(const struct catalog *c)
 	bool asks = false;
 
 	for (const struct catalog_trigger *t = c->triggers; t < c->triggers + c->triggers_n; t++) {
-		bool calls = contains(t->sql, "my_is_direct(");
+		bool calls = slice_has(t->sql, "my_is_direct(");
 		char name[300];
 		snprintf(name, sizeof name, " `%.*s`,'", (int)t->table.n, (const char *)t->table.p);
-		if ((!contains(t->name, ".touch") && !contains(t->sql, "/*my2 ")) ||
-		    (calls && !contains(t->sql, name)))
+		if ((!t->is_rule && !marks_trigger_settings(t->sql).p) ||
+		    (calls && !slice_has(t->sql, name)))
 			return false;
 		asks |= calls;
 	}
@@ -226,14 +221,12 @@ static bool tells_cascades(const struct catalog *c)
  * `table.column.touch` alone, where the table may have had another name. */
 static void take_touch(struct catalog *c, const struct catalog_trigger *trigger)
 {
-	static const char end[] = ".touch";
 	const struct catalog_table *found = catalog_table(c, trigger->table);
-	size_t n = sizeof end - 1;
 	struct slice name = trigger->name;
 
-	if (!found || found->ours || name.n <= n || memcmp(name.p + name.n - n, end, n) != 0)
+	if (!found || found->ours || !trigger->is_rule || !slice_ends(name, MARK_RULE))
 		return;
-	name.n -= n;
+	name.n -= strlen(MARK_RULE);
 	for (uint32_t i = 0; i < found->table.columns_n; i++) {
 		struct my_column *column = &found->table.columns[i];
 		size_t at = name.n > column->name.n ? name.n - column->name.n : 0;
@@ -247,8 +240,8 @@ static void summarize_triggers(struct catalog *c)
 {
 	c->reads_user = c->reads_variables = false;
 	for (const struct catalog_trigger *t = c->triggers; t < c->triggers + c->triggers_n; t++) {
-		c->reads_user |= contains(t->sql, "my_setting('user");
-		c->reads_variables |= contains(t->sql, "my_variable('");
+		c->reads_user |= slice_has(t->sql, "my_setting('user");
+		c->reads_variables |= slice_has(t->sql, "my_variable('");
 	}
 	c->tells_cascades = tells_cascades(c);
 }
@@ -335,12 +328,6 @@ int catalog_new(struct catalog **ret_catalog, const char *database, const struct
 
 /* --- updates --- */
 
-/* As SQLite compares names. */
-static bool is_same(struct slice a, struct slice b)
-{
-	return a.n == b.n && strncasecmp((const char *)a.p, (const char *)b.p, a.n) == 0;
-}
-
 static void take_out(void *array, uint32_t *n, uint32_t at, size_t size)
 {
 	--*n;
@@ -358,21 +345,21 @@ static void remove_table(struct catalog *c, struct slice name)
 		take_out(c->tables, &c->tables_n, (uint32_t)(t - c->tables), sizeof *t);
 	}
 	for (uint32_t i = c->triggers_n; i-- > 0;)
-		if (is_same(c->triggers[i].table, name)) {
+		if (slice_eq_nocase(c->triggers[i].table, name)) {
 			c->replaced_bytes += c->triggers[i].sql.n;
 			take_out(c->triggers, &c->triggers_n, i, sizeof *c->triggers);
 		}
 	for (uint32_t i = c->indexes_n; i-- > 0;)
-		if (is_same(c->indexes[i].table, name)) {
+		if (slice_eq_nocase(c->indexes[i].table, name)) {
 			c->replaced_bytes += c->indexes[i].sql.n;
 			take_out(c->indexes, &c->indexes_n, i, sizeof *c->indexes);
 		}
 	for (uint32_t i = c->routines_n; i-- > 0;)
-		if (is_same(c->routines[i].view, name)) {
+		if (slice_eq_nocase(c->routines[i].view, name)) {
 			c->replaced_bytes += c->routines[i].sql.n;
 			take_out(c->routines, &c->routines_n, i, sizeof *c->routines);
 		}
-	if (is_same(name, slice_str(CATALOG_DEFAULTS))) {
+	if (slice_eq_nocase(name, slice_str(CATALOG_DEFAULTS))) {
 		c->collation = COLLATION_UTF8MB4_BIN;
 		c->has_collation = false;
 	}

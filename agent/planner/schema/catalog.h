@@ -12,8 +12,8 @@
 
 #include "agent/planner/schema/definition.h"
 #include "agent/planner/schema/table.h"
-#include "common/proto/sql.h"
 #include "common/proto/merge.h"
+#include "common/proto/sql.h"
 
 struct catalog_table {
 	struct my_table table;
@@ -33,6 +33,7 @@ struct catalog_table {
 struct catalog_trigger {
 	struct slice name, table, sql;
 	int64_t rowid; /* in sqlite_schema */
+	bool is_rule;  /* marks_is_rule() */
 };
 
 /* An index that was made in SQLite's SQL. MySQL's definition of its table does not list it.
@@ -76,7 +77,7 @@ struct catalog {
 #define CATALOG_CLIENTS                                                                          \
 	" m.name NOT LIKE 'sqlite\\_%' ESCAPE '\\' AND m.name NOT LIKE 'drover\\_%' ESCAPE '\\'" \
 	" AND m.name NOT LIKE '%" MERGE_OWNER "'"
-#define CATALOG_OLDER " WHERE m.type='table' AND instr(m.sql,'/*my1 ')=0 AND"
+#define CATALOG_OLDER " WHERE m.type='table' AND NOT " MARKS_HAS_NOTE " AND"
 #define CATALOG_COLUMNS 10
 #define CATALOG_BEGIN                                                                          \
 	"SELECT type,name,sql,a,b,c,d,e,f,g FROM (SELECT m.rowid*(m.type='trigger') o,0 p,"    \
@@ -85,7 +86,7 @@ struct catalog {
 	"iif(m.type='trigger',m.tbl_name,x.name) a,mysql_type(x.type)||"                       \
 	"iif(column_collation(m.name,x.name)='utf8mb4_bin','',' COLLATE utf8mb4_general_ci') " \
 	"b,x.hidden c,x.\"notnull\" d,x.dflt_value e,x.pk f,iif(m.type='trigger',m.rowid,"     \
-	"iif(instr(m.sql,'/*my1 '),0,"                                                         \
+	"iif(" MARKS_HAS_NOTE ",0,"                                                            \
 	"(m.sql LIKE '%AUTOINCREMENT%')+(SELECT 2*wr FROM pragma_table_list(m.name))+4*"       \
 	"(m.rootpage=0))) g FROM sqlite_schema m LEFT JOIN pragma_table_xinfo(iif(m.type="     \
 	"'table',m.name,'')) x WHERE m.type IN ('table','view','trigger') AND"

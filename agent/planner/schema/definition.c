@@ -19,25 +19,16 @@ static struct slice text_at(const uint8_t **at, const uint8_t *end, struct ast_m
 	return slice_of(to, n);
 }
 
-static bool begins(struct slice text, const char *word)
-{
-	return text.n > strlen(word) && memcmp(text.p, word, strlen(word)) == 0;
-}
-
 bool definition_read(struct slice view, struct slice sql, struct ast_memory *memory,
 		     struct definition *ret)
 {
-	static const char mark[] = " AS SELECT " DEFINITION_MARK;
-	bool procedure = begins(view, "PROCEDURE "), function = begins(view, "FUNCTION ");
-	const uint8_t *at =
-		procedure || function ? memmem(sql.p, sql.n, mark, sizeof mark - 1) : NULL;
-	const uint8_t *end = sql.n ? sql.p + sql.n : NULL;
+	bool procedure = slice_take(&view, "PROCEDURE ");
+	struct slice rest = marks_routine(sql);
 
-	if (!at)
+	if (!rest.p || !(procedure || slice_take(&view, "FUNCTION ")))
 		return false;
-	size_t word = strlen(procedure ? "PROCEDURE " : "FUNCTION ");
-	*ret = (struct definition){.word = procedure ? W_PROCEDURE : W_FUNCTION,
-				   .name = slice_of(view.p + word, view.n - word)};
+	const uint8_t *at = rest.p, *end = rest.p + rest.n;
+	*ret = (struct definition){.word = procedure ? W_PROCEDURE : W_FUNCTION, .name = view};
 	ret->sql = text_at(&at, end, memory);
 	ret->modes = text_at(&at, end, memory);
 	ret->created = text_at(&at, end, memory);

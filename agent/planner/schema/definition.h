@@ -10,7 +10,7 @@
 #define DROVER_AGENT_PLANNER_SCHEMA_DEFINITION_H
 
 #include "agent/planner/parse/tree.h"
-#include "common/mysql/own_views.h"
+#include "common/mysql/marks.h"
 
 struct definition {
 	enum word word; /* PROCEDURE, FUNCTION */

@@ -8,21 +8,12 @@
 
 #define NAME_BYTES_MAX 1024
 
-static bool take_word(struct slice sql, size_t *at, const char *word)
-{
-	bool is = token_is_word(token_peek(sql, *at), word);
-
-	if (is)
-		token_next(sql, at);
-	return is;
-}
-
 bool sqlite_text_is_first_release(struct slice table)
 {
 	size_t at = 0;
 	unsigned depth = 0;
 
-	if (!take_word(table, &at, "CREATE") || !take_word(table, &at, "TABLE"))
+	if (!token_take(table, &at, "CREATE") || !token_take(table, &at, "TABLE"))
 		return false;
 	struct token t = token_next(table, &at);
 	if (t.kind != TOKEN_QUOTED || t.text.p[0] == '[')
@@ -101,9 +92,9 @@ const char *sqlite_text_unusual_rule(struct slice sql)
 	size_t at = 0;
 	unsigned depth = 0;
 
-	take_word(sql, &at, "CREATE");
-	bool index = !take_word(sql, &at, "TABLE");
-	if (index && !take_word(sql, &at, "UNIQUE"))
+	token_take(sql, &at, "CREATE");
+	bool index = !token_take(sql, &at, "TABLE");
+	if (index && !token_take(sql, &at, "UNIQUE"))
 		return NULL;
 	for (; (t = token_next(sql, &at)).kind != TOKEN_END; last = t) {
 		struct token next = token_peek(sql, at);
@@ -160,20 +151,20 @@ static void skip_references(struct slice sql, size_t *at)
 	token_next(sql, at);
 	skip_parentheses(sql, at);
 	for (;;) {
-		if (take_word(sql, at, "ON")) {
+		if (token_take(sql, at, "ON")) {
 			token_next(sql, at);
-			if (!take_word(sql, at, "SET"))
-				take_word(sql, at, "NO");
-		} else if (!take_word(sql, at, "MATCH")) {
+			if (!token_take(sql, at, "SET"))
+				token_take(sql, at, "NO");
+		} else if (!token_take(sql, at, "MATCH")) {
 			break;
 		}
 		token_next(sql, at);
 	}
 	size_t ahead = *at;
-	take_word(sql, &ahead, "NOT");
-	if (!take_word(sql, &ahead, "DEFERRABLE"))
+	token_take(sql, &ahead, "NOT");
+	if (!token_take(sql, &ahead, "DEFERRABLE"))
 		return;
-	if (take_word(sql, &ahead, "INITIALLY"))
+	if (token_take(sql, &ahead, "INITIALLY"))
 		token_next(sql, &ahead);
 	*at = ahead;
 }
@@ -246,10 +237,10 @@ bool sqlite_text_put_copy(struct slice sql, const struct sqlite_copy *copy, stru
 {
 	size_t at = 0;
 
-	if (!take_word(sql, &at, "CREATE"))
+	if (!token_take(sql, &at, "CREATE"))
 		return false;
-	if (!take_word(sql, &at, "UNIQUE"))
-		take_word(sql, &at, "VIRTUAL");
+	if (!token_take(sql, &at, "UNIQUE"))
+		token_take(sql, &at, "VIRTUAL");
 	struct token kind = token_next(sql, &at);
 	bool is_view = token_is_word(kind, "VIEW"),
 	     dependent = token_is_word(kind, "INDEX") || token_is_word(kind, "TRIGGER");

@@ -5,13 +5,12 @@
  */
 #include "agent/planner/parse/parse.h"
 #include "agent/planner/schema/draft.h"
+#include "common/mysql/marks.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define NOTE_BEGIN "/*my1 "
-#define FORMAT_2 "format=2 "
 #define ADDED_FROM "#added=" /* a line that the parser takes for a comment */
 #define NOTE_BYTES_MAX (16u << 20)
 
@@ -28,64 +27,13 @@ void my_table_note(const struct my_table *t, struct buf *b)
 
 	buf_init(&text, NOTE_BYTES_MAX);
 	my_table_print_stored(t, &text);
-	buf_printf(b, NOTE_BEGIN "%s", t->legacy ? "" : FORMAT_2);
+	buf_printf(b, MARK_NOTE "%s", t->legacy ? "" : MARK_FORMAT_2);
 	if (t->added_from)
 		buf_printf(b, ADDED_FROM "%u\n", t->added_from);
-	for (size_t i = 0; i < text.len; i++) {
-		uint8_t c = text.data[i];
-		if (c == 0 || c == '%' || (c == '/' && text.data[i - 1] == '*'))
-			buf_printf(b, "%%%02x", c);
-		else
-			buf_append(b, &c, 1);
-	}
+	marks_escape(buf_slice(&text), b);
 	buf_printf(b, "*/");
 	b->failed |= text.failed;
 	buf_done(&text);
-}
-
-/* The comment's text. SQLite's begins with CREATE TABLE, the name, which may be quoted, and the
- * first parenthesis. */
-static struct slice find(struct slice s)
-{
-	size_t n = strlen(NOTE_BEGIN), i = 0;
-
-	for (; i < s.n && s.p[i] != '('; i++) {
-		uint8_t end = s.p[i] == '[' ? ']' : s.p[i];
-		if (end != '"' && end != '`' && end != '\'' && end != ']')
-			continue;
-		do {
-			i++;
-		} while (i < s.n && s.p[i] != end);
-	}
-	i++;
-	if (i >= s.n || s.n - i < n || memcmp(s.p + i, NOTE_BEGIN, n) != 0)
-		return (struct slice){0};
-	i += n;
-	const uint8_t *end = memmem(s.p + i, s.n - i, "*/", 2);
-	return end ? slice_of(s.p + i, (size_t)(end - s.p) - i) : (struct slice){0};
-}
-
-static int digit(uint8_t c)
-{
-	return c >= '0' && c <= '9' ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : 0;
-}
-
-static struct slice unescape(struct slice s, struct ast_memory *memory)
-{
-	uint8_t *text = ast_allocate(memory, s.n + 1);
-	size_t n = 0;
-
-	if (!text)
-		return (struct slice){0};
-	for (size_t i = 0; i < s.n; i++) {
-		if (s.p[i] == '%' && s.n - i > 2) {
-			text[n++] = (uint8_t)(digit(s.p[i + 1]) << 4 | digit(s.p[i + 2]));
-			i += 2;
-		} else {
-			text[n++] = s.p[i];
-		}
-	}
-	return slice_of(text, n);
 }
 
 static bool listed(const struct slice *names, size_t n, struct slice name)
@@ -191,18 +139,19 @@ int my_table_of_note(struct slice sqlite, struct slice name, const struct slice 
 		     struct ast_memory *memory, struct my_table *ret_table, struct err *e)
 {
 	static const struct parse_options options = {.version = 80036};
-	struct slice text = find(sqlite);
+	struct slice text = marks_table_note(sqlite);
 	struct ast *create = NULL;
 	struct my_table t;
 	size_t at = 0;
 
 	if (!text.p)
 		return 0;
-	bool legacy = !slice_continues_nocase(text, FORMAT_2);
-	at = legacy ? 0 : strlen(FORMAT_2);
-	text = unescape(text, memory);
-	if (!text.p)
+	bool legacy = !slice_continues_nocase(text, MARK_FORMAT_2);
+	at = legacy ? 0 : strlen(MARK_FORMAT_2);
+	uint8_t *space = ast_allocate(memory, text.n + 1);
+	if (!space)
 		return err_set(e, ERR_NOMEM, "no memory for a table's definition");
+	text = marks_unescape(text, space);
 	const char *first = (const char *)text.p + at;
 	uint32_t added_from = slice_begins(slice_of(first, text.n - at), ADDED_FROM)
 				      ? (uint32_t)strtoul(first + strlen(ADDED_FROM), NULL, 10)

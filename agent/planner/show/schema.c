@@ -7,6 +7,7 @@
 #include "agent/planner/per_user.h"
 #include "agent/planner/show/mysql_database.h"
 #include "agent/planner/user_shards.h"
+#include "common/proto/legacy.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -190,9 +191,12 @@ static void put_triggers(struct emit *m, const struct catalog *c)
 	const struct catalog *shard;
 
 	m->d->uncacheable = true;
-	emit_put(
-		m,
-		"(SELECT name,tbl_name,sql,rowid AS rowid FROM sqlite_schema WHERE type='trigger'");
+	bool typed = s->typed && !is_stored(m);
+	emit_printf(m,
+		    "(SELECT name,tbl_name,sql,%s AS note,rowid AS rowid FROM sqlite_schema WHERE "
+		    "type='trigger' AND NOT %s",
+		    typed ? "my_note(sql)" : LEGACY_TRIGGER_NOTE,
+		    typed ? "my_is_rule(sql)" : LEGACY_IS_RULE);
 	if (!s->admin && !is_stored(m)) {
 		emit_printf(m, " AND (tbl_name NOT GLOB '*@?*' OR substr(tbl_name,-length(");
 		emit_text(m, user);
@@ -203,7 +207,8 @@ static void put_triggers(struct emit *m, const struct catalog *c)
 	for (unsigned at = 0; !is_stored(m) && (shard = user_shards_next(m, c, &at));) {
 		for (uint32_t i = 0; i < shard->triggers_n; i++) {
 			const struct catalog_trigger *t = &shard->triggers[i];
-			if (!user_shards_holds(c, t->table) || per_user_hides(m, t->table))
+			if (t->is_rule || !user_shards_holds(c, t->table) ||
+			    per_user_hides(m, t->table))
 				continue;
 			emit_put(m, between);
 			emit_text(m, t->name);
@@ -211,6 +216,8 @@ static void put_triggers(struct emit *m, const struct catalog *c)
 			emit_text(m, t->table);
 			emit_put(m, ",");
 			emit_text(m, t->sql);
+			emit_put(m, ",");
+			emit_text(m, marks_from_trigger_note(t->sql));
 			emit_printf(m, ",%lld)", (long long)t->rowid);
 			between = ",(";
 		}

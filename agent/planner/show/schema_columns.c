@@ -11,17 +11,13 @@
 
 /* Triggers have MySQL's text in a comment (ddl/trigger.c), which begins with BEFORE INSERT or
  * the like; older ones have none. */
-#define NOTE_AT "instr(m.sql,'/*my1 ')"
-#define NOTE                                                                                   \
-	"replace(replace(substr(m.sql," NOTE_AT "+6,instr(substr(m.sql," NOTE_AT "),'*/')-7)," \
-	"'%2f','/'),'%25','%')"
+#define NOTE "replace(replace(substr(note,7,instr(note,'*/')-7),'%2f','/'),'%25','%')"
 
 /* The collation, a space, the sql_mode and an asterisk. A dump sets that mode before it creates the
  * trigger, so one in SQLite's dialect gets the mode in which its text is taken as it is. */
-#define SETTINGS                                                                      \
-	"iif(instr(m.sql,'*/ /*my2 '),substr(m.sql,instr(m.sql,'*/ /*my2 ')+9),"      \
-	"iif(" NOTE_AT                                                                \
-	",'utf8mb4_bin PIPES_AS_CONCAT,STRICT_TRANS_TABLES,NO_ENGINE_SUBSTITUTION*'," \
+#define SETTINGS                                                                                   \
+	"iif(substr(note,instr(note,'*/'),9)='" MARK_SETTINGS "',substr(note,instr(note,'*/')+9)," \
+	"iif(note<>'','utf8mb4_bin PIPES_AS_CONCAT,STRICT_TRANS_TABLES,NO_ENGINE_SUBSTITUTION*',"  \
 	"'utf8mb4_bin ANSI_QUOTES,NO_BACKSLASH_ESCAPES,SQLITE*'))"
 
 #define TRIGGERS                                                                                  \
@@ -34,9 +30,8 @@
 	"ACTION_REFERENCE_NEW_ROW,substr(s,instr(s,' ')+1,instr(s,'*')-instr(s,' ')-1) AS "       \
 	"SQL_MODE,'' AS DEFINER,'utf8mb4' AS CHARACTER_SET_CLIENT,substr(s,1,instr(s,' ')-1) AS " \
 	"COLLATION_CONNECTION,$c AS DATABASE_COLLATION FROM (SELECT m.name,m.tbl_name,"           \
-	"m.rowid r,m.sql," SETTINGS " s,CASE WHEN " NOTE_AT " THEN " NOTE                         \
-	" ELSE '' END n FROM $t m WHERE "                                                         \
-	"m.name NOT LIKE '%.touch') ORDER BY tbl_name,instr('INSERT UPDATE "                      \
+	"m.rowid r,m.sql," SETTINGS " s,CASE WHEN note<>'' THEN " NOTE                            \
+	" ELSE '' END n FROM $t m) ORDER BY tbl_name,instr('INSERT UPDATE "                       \
 	"DELETE',substr(n,instr(n,' ')+1,6)),n LIKE 'AFTER%',r DESC"
 
 static const struct schema_source tables[] = {

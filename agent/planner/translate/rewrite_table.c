@@ -2,6 +2,8 @@
  * become indexes, and ON UPDATE CURRENT_TIMESTAMP a trigger, as catalog_older.c reads them. */
 #include "agent/planner/translate/rewrite.h"
 
+#include "common/mysql/marks.h"
+
 #include <string.h>
 #include <strings.h>
 
@@ -166,7 +168,7 @@ static void add_touch(struct rewrite *r, const struct table *t, const char *colu
 		" AFTER UPDATE ON $ WHEN NEW.# IS OLD.# AND NEW.# IS NOT CURRENT_TIMESTAMP "
 		"BEGIN UPDATE $ SET # = CURRENT_TIMESTAMP WHERE _rowid_ = NEW._rowid_; END";
 
-	put_joined(r, t, "CREATE TRIGGER", column, ".touch");
+	put_joined(r, t, "CREATE TRIGGER", column, MARK_RULE);
 	for (size_t i = 0; i < sizeof pattern; i++) {
 		if (pattern[i] == '$' || pattern[i] == '#')
 			buf_put_quoted(&r->more, '`',

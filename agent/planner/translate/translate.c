@@ -1,7 +1,6 @@
 #include "agent/planner/translate/translate.h"
 
 #include "agent/sql/command.h"
-#include "agent/sql/conflict_statement.h"
 #include "agent/sql/names.h"
 
 #include <ctype.h>
@@ -359,13 +358,7 @@ static bool take_command(struct copy *t)
 		to = at.tok.text.p + at.tok.text.n;
 	struct slice text = slice_of(from, (size_t)(to - from));
 	int rc = at.rc ? 0 : command_parse(text, &c, t->e);
-	bool space = lexeme_in(&t->tok, "CREATE ALTER DROP SHOW");
-	if (rc == 0 && space) {
-		struct lexeme next = lexer_peek(&t->l);
-		space = lexeme_in(&next, "NAMESPACE NAMESPACES");
-	}
-	bool conflicts = !at.rc && conflict_statement_is(text);
-	if (rc == 0 && (at.rc || (c.verb == COMMAND_NONE && !space && !conflicts)))
+	if (rc == 0 && (at.rc || c.verb == COMMAND_NONE))
 		return false;
 	if (rc == 0 && c.has_privileges && c.bare && t->c->database[0])
 		rc = err_set(
@@ -375,7 +368,7 @@ static bool take_command(struct copy *t)
 		     c.verb == COMMAND_CLUSTER_LIST || c.verb == COMMAND_CLUSTER_STATUS;
 	*t = at;
 	t->rc = rc;
-	t->d->kind = reads ? PLAN_READ : conflicts ? PLAN_WRITE : PLAN_DATABASE;
+	t->d->kind = reads ? PLAN_READ : c.verb == COMMAND_CONFLICT ? PLAN_WRITE : PLAN_DATABASE;
 	t->d->moves_leader = c.verb == COMMAND_CLUSTER_TRANSFER;
 	buf_append(&t->d->sql, text.p, text.n);
 	return true;

@@ -495,27 +495,20 @@ static void flush(struct job *job)
 		service_hooks.route(job);
 }
 
-bool command_begin(struct job *take_job, const struct sql_statement *s)
+void command_begin(struct job *take_job, struct command *c, const struct sql_statement *s)
 {
 	struct job *job = take_job;
-	struct command c;
 	struct err e;
-	int rc = command_parse(s->text, &c, &e);
+	int rc = c->password_is_param ? take_password(c, s, &e) : 0;
 
-	if (rc == 0 && c.verb == COMMAND_NONE)
-		return false;
-	if (rc == 0 && c.password_is_param)
-		rc = take_password(&c, s, &e);
-	if (rc == 0) {
-		job->command = malloc(sizeof c);
-		rc = job->command ? 0 : err_set(&e, ERR_NOMEM, "no memory for the request");
-	}
+	if (rc == 0 && !(job->command = malloc(sizeof *c)))
+		rc = err_set(&e, ERR_NOMEM, "no memory for the request");
 	if (rc) {
 		job_fail_err(job, &e);
-		return true;
+		return;
 	}
-	*job->command = c;
-	sodium_memzero(&c, sizeof c);
+	*job->command = *c;
+	sodium_memzero(c, sizeof *c);
 	job->group = META_GROUP;
 	if (!may(job))
 		job_fail(job, ERR_AUTH, "'%s' is not an admin", job_user(job));
@@ -531,5 +524,4 @@ bool command_begin(struct job *take_job, const struct sql_statement *s)
 		snapshot_copies_make(job);
 	else
 		pool_submit(job);
-	return true;
 }

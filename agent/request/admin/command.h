@@ -13,8 +13,8 @@
 #include "agent/shard/job.h"
 #include "agent/sql/command.h"
 
-/* false: the statement is no command, and the caller keeps the job. */
-bool command_begin(struct job *take_job, const struct sql_statement *s);
+/* Wipes *c, which may have a password. */
+void command_begin(struct job *take_job, struct command *c, const struct sql_statement *s);
 void command_work(struct job *take_job, system_read *read, void *reader);
 /* Call it when the command's write has ended. true: it was computed from outdated privileges
  * (grants.h), and the job was taken to try again. Otherwise an error now fits the command. */

@@ -196,7 +196,8 @@ bool namespaces_are_named(const struct sql_request *q)
 
 	sql_cursor_init(&cursor, q);
 	while (sql_cursor_next(&cursor, &s) == 1) {
-		if (names_may_change(s.text, plain) || private_may_be_temporary(s.text))
+		if (!s.descriptor.resolved &&
+		    (names_may_change(s.text, plain) || private_may_be_temporary(s.text)))
 			return true;
 	}
 	return false;
@@ -244,7 +245,7 @@ int namespaces_resolve(struct job *job, struct err *e)
 		rc = check_hidden(job, s.text, &any, e);
 		if (rc == 0)
 			rc = names_resolve(s.text, is_namespace, &known, any, namespace, &texts, e);
-		sql_request_put(&body, buf_slice(&texts), s.params_n, s.params);
+		sql_request_put(&body, &s, buf_slice(&texts));
 	}
 	if (rc == 0 && more < 0)
 		rc = err_set(e, ERR_PROTOCOL, "the SQL request is malformed");

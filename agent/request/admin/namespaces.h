@@ -8,6 +8,7 @@
 
 #include "agent/members/namespace_list.h"
 #include "agent/shard/job.h"
+#include "agent/sql/command_namespace.h"
 
 void namespaces_run(struct job *take_job, const struct namespace_statement *s);
 

@@ -3,7 +3,6 @@
 #include "agent/request/base/local_api.h"
 #include "agent/request/base/service.h"
 #include "agent/request/offline/offline.h"
-#include "agent/sql/conflict_statement.h"
 #include "agent/store/merge/merge.h"
 #include "agent/stream/own_filters.h"
 #include "common/clock.h"
@@ -112,23 +111,15 @@ static int admit(struct job *job, const struct conflict_statement *c, struct err
 	return 0;
 }
 
-bool conflict_requests_begin(struct job *job, const struct sql_statement *s)
+void conflict_requests_begin(struct job *take_job, const struct conflict_statement *c)
 {
-	struct conflict_statement c;
 	struct err e;
-	bool from_node = job_role(job) == LINK_ROLE_NODE && job->sql.step == SQL_STEP_NONE &&
-			 slice_eq(s->text, slice_str(MERGE_STATEMENT));
-	int rc = conflict_statement_parse(s->text, &c, &e);
 
-	if (!from_node && rc == 0 && c.verb == CONFLICT_NONE)
-		return false;
-	if (!from_node && (rc < 0 || admit(job, &c, &e) < 0)) {
-		job_fail_err(job, &e);
-		return true;
-	}
-	job->request.privileges_of = privileges_of;
-	service_hooks.route(job);
-	return true;
+	take_job->request.privileges_of = privileges_of;
+	if (c && admit(take_job, c, &e) < 0)
+		job_fail_err(take_job, &e);
+	else
+		service_hooks.route(take_job);
 }
 
 /* --- system tables --- */

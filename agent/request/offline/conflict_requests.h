@@ -1,4 +1,4 @@
-/* Requests about conflicts, on any node: the statements of agent/sql/conflict_statement.h, the
+/* Requests about conflicts, on any node: the statements of agent/sql/command_conflict.h, the
  * merges that replicas send, and the rows of system.conflicts and system.conflict_policies.
  *
  * A statement becomes a request of agent/store/merge/merge.h on the node where its user is known,
@@ -13,9 +13,10 @@
 
 #include "agent/request/base/service.h"
 #include "agent/shard/job.h"
+#include "agent/sql/command_conflict.h"
 
-/* Call it for a request of one statement. true: it is such a request, and the job was taken. */
-bool conflict_requests_begin(struct job *job, const struct sql_statement *s);
+/* Routes a statement on conflicts, or with NULL a node's merge. */
+void conflict_requests_begin(struct job *take_job, const struct conflict_statement *c);
 
 bool conflict_requests_has_account(struct service *svc, struct slice user);
 /* What the account may do in the namespace; 0 if there is none. */

@@ -159,15 +159,6 @@ static bool refuses_attached(struct job *job)
 	return false;
 }
 
-static bool is_files(const struct sql_request *q)
-{
-	struct sql_cursor cursor;
-	struct sql_statement s;
-
-	sql_cursor_init(&cursor, q);
-	return sql_cursor_next(&cursor, &s) == 1 && slice_eq(s.text, slice_str(FS_STATEMENT));
-}
-
 bool offline_takes(struct job *job, const struct namespace_list_row *row)
 {
 	struct sql_request *q = &job->sql;
@@ -178,7 +169,7 @@ bool offline_takes(struct job *job, const struct namespace_list_row *row)
 		return false;
 	if (q->attached.n)
 		return refuses_attached(job);
-	if (!(row->options.given & 1u << OPTION_CONFLICTS) || is_files(q) ||
+	if (!(row->options.given & 1u << OPTION_CONFLICTS) || job->files.p ||
 	    (q->step != SQL_STEP_NONE && !may_queue) ||
 	    (q->step == SQL_STEP_NONE && q->mode == SQL_READ && q->level == SQL_LINEARIZABLE &&
 	     !(q->flags & SQL_FRESH)))

@@ -431,7 +431,7 @@ static int encode(const struct route *r, struct buf *body, struct err *e)
 		else if (s.text.p != last)
 			rc = put_stored_names(r, s.text, &text, e);
 		body->failed |= !buf_ok(&text);
-		sql_request_put(body, buf_slice(&text), s.params_n, s.params);
+		sql_request_put(body, &s, buf_slice(&text));
 	}
 	buf_done(&text);
 	return rc;

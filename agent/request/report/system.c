@@ -11,7 +11,7 @@
 #include "agent/store/sqlite/meter.h"
 #include "agent/stream/own_filters.h"
 #include "common/clock.h"
-#include "common/mysql/own_views.h"
+#include "common/mysql/marks.h"
 #include "common/proto/user_shard.h"
 #include "common/sql_token.h"
 
@@ -74,9 +74,9 @@ static bool add_tables(struct asking *a, const struct namespace_list_row *ns, js
 {
 	static const char query[] =
 		"SELECT rtrim(name, '@'), iif(instr(name, '@'), 'user table', type), sql "
-		"FROM sqlite_schema WHERE instr(name, '@') IN (0, length(name)) "
+		"FROM sqlite_schema m WHERE instr(name, '@') IN (0, length(name)) "
 		"AND type IN ('table', 'view') AND name NOT LIKE 'sqlite~_%' ESCAPE '~' "
-		"AND name NOT LIKE 'drover~_%' ESCAPE '~' AND " NO_OWN_VIEW " ORDER BY name";
+		"AND name NOT LIKE 'drover~_%' ESCAPE '~' AND " MARKS_NO_OWN_VIEW " ORDER BY name";
 	struct sql_result_cursor cursor;
 	struct sql_result r;
 	struct buf b;

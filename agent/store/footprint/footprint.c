@@ -51,33 +51,52 @@ bool footprint_is_point(const struct footprint *f)
 	       (only->point && (f->query || (only->role == FINDER_TARGET && only->keys.n == 1)));
 }
 
-/* For INSERT … VALUES, and the planner's INSERT … WITH ` rows` AS (VALUES …) SELECT. */
+/* Of an INSERT … VALUES that has nothing else. */
 static uint32_t count_given(struct slice sql)
 {
 	size_t at = 0;
-	uint32_t n = 0;
-	struct token t;
 
-	while (!token_is_word(t = token_next(sql, &at), "VALUES"))
-		if (t.kind == TOKEN_END || token_is_word(t, "SELECT") ||
-		    (token_is_word(t, "WITH") &&
-		     !slice_eq(token_peek(sql, at).text, slice_str("` rows`"))))
+	for (struct token t; !token_is_word(t = token_next(sql, &at), "VALUES");)
+		if (t.kind == TOKEN_END || token_is_word(t, "SELECT") || token_is_word(t, "WITH"))
 			return 0;
-	for (int depth = 0; depth >= 0 && (t = token_next(sql, &at)).kind != TOKEN_END;) {
-		if (depth == 0 && t.kind == TOKEN_WORD)
-			return 0;
-		n += depth == 0 && token_is_char(t, '(');
-		depth += token_is_char(t, '(') - token_is_char(t, ')');
-	}
-	return n;
+	uint32_t n = token_take_rows(sql, &at);
+	return token_peek(sql, at).kind == TOKEN_WORD ? 0 : n;
+}
+
+bool footprint_may_have_skipped(const struct footprint *f, uint32_t described_n, int64_t written_n)
+{
+	uint32_t given_n = described_n && !f->upserts ? described_n : f->given_n;
+
+	return f->ignores && (!given_n || written_n != given_n);
+}
+
+enum volatility footprint_volatility(struct token name)
+{
+	static const char *const clocks[] = {"CURRENT_TIMESTAMP",
+					     "CURRENT_DATE",
+					     "CURRENT_TIME",
+					     "my_now",
+					     "my_sysdate",
+					     "now",
+					     "curdate",
+					     "curtime",
+					     "unix_timestamp",
+					     "unixepoch",
+					     NULL};
+	static const char *const others[] = {
+		"random",	   "randomblob",    "rand",	  "my_rand",
+		"my_random_bytes", "uuid",	    "uuid_short", "my_variable",
+		"my_keep",	   "my_kept",	    "my_last_id", "last_insert_rowid",
+		"changes",	   "total_changes", "my_queue",	  NULL};
+
+	return token_is_any(name, clocks)   ? VOLATILE_TIME
+	       : token_is_any(name, others) ? VOLATILE_ALWAYS
+					    : VOLATILE_NOT;
 }
 
 /* Returns whether the statement has a query or condition. */
 static bool read_words(struct footprint *f, const struct statement *st)
 {
-	static const char *const clocks[] = {
-		"CURRENT_TIMESTAMP", "CURRENT_DATE", "CURRENT_TIME",   "my_now",    "now",
-		"curdate",	     "curtime",	     "unix_timestamp", "unixepoch", NULL};
 	static const char *const reads[] = {"SELECT", "IN", "UPDATE", "DELETE", NULL};
 	struct slice sql = slice_str(sqlite3_sql(st->stmt));
 	bool queries = false, upsert = false;
@@ -94,7 +113,7 @@ static bool read_words(struct footprint *f, const struct statement *st)
 		f->or_ignore |=
 			token_is_word(t, "OR") && token_is_word(token_peek(sql, at), "IGNORE");
 		f->skips_locked |= token_is_word(t, "my_unlocked");
-		f->timed |= token_is_any(t, clocks);
+		f->timed |= footprint_volatility(t) == VOLATILE_TIME;
 	}
 	if (f->ignores && !upsert && token_is_word(token_peek(sql, 0), "INSERT"))
 		f->given_n = count_given(sql);
@@ -146,12 +165,7 @@ static int find_ignoring_constraint(struct schema *s, struct statement *st, stru
 		return code;
 	while ((rc = sqlite3_step(tables)) == SQLITE_ROW) {
 		uint64_t table = table_hash_slice(value_of_column(tables, 0).s);
-		struct slice sql = value_of_column(tables, 1).s;
-		bool ignores = false;
-		size_t at = 0;
-		for (struct token t; (t = token_next(sql, &at)).kind != TOKEN_END;)
-			ignores |= token_is_word(t, "CONFLICT") &&
-				   token_is_word(token_peek(sql, at), "IGNORE");
+		bool ignores = token_occurs(value_of_column(tables, 1).s, "CONFLICT IGNORE");
 		f->table_ignores |= ignores && table == st->changes.tables[0];
 		if (ignores && !footprint_list_add(&f->trigger_ignores, table))
 			code = err_set(e, ERR_NOMEM, "no memory for a statement's tables");

@@ -5,8 +5,7 @@
  * returns the keys of the rows. Where that is not possible (views, conditions with side effects,
  * deeply correlated subqueries), the tables count as read in full.
  *
- * A trigger has a locking clause if its text has "FOR UPDATE;" or "SHARE MODE;". The planner puts
- * these into comments, and older triggers have them in their copy of MySQL's text.
+ * A trigger's locking clauses are marks in its text (common/mysql/marks.h).
  *
  * A footprint is computed when it is first needed, and freed with its statement.
  *
@@ -86,6 +85,8 @@ int footprint_tables(struct schema *s, struct statement *st, struct err *e);
 /* Whether it only looks up rows by unique keys, and returns or changes them. */
 bool footprint_is_point(const struct footprint *f);
 
+/* Whether an INSERT that has written so many rows may have left out others. */
+bool footprint_may_have_skipped(const struct footprint *f, uint32_t described_n, int64_t written_n);
 bool footprint_lists(const struct table_list *list, uint64_t table);
 bool footprint_list_add(struct table_list *list, uint64_t table); /* false: no memory */
 

@@ -2,13 +2,13 @@
 #include "agent/store/footprint/footprint_state.h"
 
 #include "agent/store/footprint/duplicate_forms.h"
+#include "agent/store/sqlite/own_sql.h"
 #include "agent/store/sqlite/program.h"
+#include "common/mysql/marks.h"
 
 #include <string.h>
 
 #define TRIGGER_COMMENT "-- TRIGGER "
-/* MySQL's ON UPDATE CURRENT_TIMESTAMP, which uses only its own row. */
-#define TOUCH_SUFFIX ".touch"
 
 struct reading {
 	const struct schema *schema;
@@ -49,41 +49,32 @@ static void open_cursor(struct reading *r, uint64_t cursor, int64_t root, bool w
 	}
 }
 
-static void read_trigger(struct reading *r, const char *trigger)
-{
-	sqlite3_stmt *stmt = NULL;
-	struct err ignored;
-
-	if (connection_prepare(r->schema->connection,
-			       "SELECT instr(upper(sql), 'FOR UPDATE;'), instr(upper(sql), 'SHARE "
-			       "MODE;'), sql FROM sqlite_schema WHERE type='trigger' AND name=?1",
-			       &stmt, &ignored)) {
-		r->failed = true;
-		return;
-	}
-	sqlite3_bind_text(stmt, 1, trigger, -1, SQLITE_STATIC);
-	if (sqlite3_step(stmt) == SQLITE_ROW) {
-		r->failed |= !duplicates_read_trigger(r->footprint, value_of_column(stmt, 2).s);
-		r->locked = sqlite3_column_int(stmt, 0)	  ? &r->footprint->trigger_locks
-			    : sqlite3_column_int(stmt, 1) ? &r->footprint->trigger_shares
-							  : NULL;
-	}
-	r->failed |= sqlite3_finalize(stmt) != SQLITE_OK;
-}
-
 /* Triggers and the actions of foreign keys follow the main program. */
 static void begin_subprogram(struct reading *r, const char *comment)
 {
-	size_t n = strlen(comment);
-	bool trigger = n > strlen(TRIGGER_COMMENT);
-	bool touch = trigger && strcmp(comment + n - strlen(TOUCH_SUFFIX), TOUCH_SUFFIX) == 0;
+	struct footprint *f = r->footprint;
+	char *text = NULL;
+	struct err ignored;
 
+	if (strlen(comment) > strlen(TRIGGER_COMMENT))
+		r->failed |=
+			own_sql_string(
+				r->schema->connection, &text, &ignored,
+				"SELECT sql FROM sqlite_schema WHERE type='trigger' AND name=%Q",
+				comment + strlen(TRIGGER_COMMENT)) != 0;
+	struct slice sql = slice_str(text ? text : "");
+	bool is_rule = marks_is_rule(sql);
 	r->cursors = 0;
-	r->in_trigger = trigger && !touch;
-	r->program.scans |= !touch;
+	r->in_trigger = text && !is_rule;
+	r->program.scans |= !is_rule;
 	r->locked = NULL;
-	if (r->in_trigger && r->footprint)
-		read_trigger(r, comment + strlen(TRIGGER_COMMENT));
+	if (r->in_trigger && f) {
+		r->failed |= !duplicates_read_trigger(f, sql);
+		r->locked = marks_trigger_has(sql, MARK_LOCKS)	  ? &f->trigger_locks
+			    : marks_trigger_has(sql, MARK_SHARES) ? &f->trigger_shares
+								  : NULL;
+	}
+	sqlite3_free(text);
 }
 
 static void read_instruction(struct reading *r, const struct instruction *in)

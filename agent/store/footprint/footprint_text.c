@@ -220,10 +220,6 @@ static bool read_cores(struct rewriting *w)
 /* Double quotes are replaced: around an unknown name they would silently make a string. */
 static void put(struct rewriting *w, struct buf *b, const char *before, struct span s)
 {
-	static const char *const unrepeatable[] = {
-		"random",     "randomblob",	   "rand",	  "my_rand",  "my_random_bytes",
-		"uuid",	      "uuid_short",	   "my_variable", "my_keep",  "my_kept",
-		"my_last_id", "last_insert_rowid", "changes",	  "my_queue", NULL};
 	char name[NAME_BYTES];
 
 	if (s.from < s.to)
@@ -231,7 +227,7 @@ static void put(struct rewriting *w, struct buf *b, const char *before, struct s
 	for (uint32_t at = s.from; at < s.to; at++) {
 		struct token t = w->words[at].token, last = w->words[at - 1].token;
 		w->unfit |= (w->ctes_stay && is_cte(w, at)) ||
-			    (is_char(w, at + 1, '(') && is_any(w, at, unrepeatable));
+			    (is_char(w, at + 1, '(') && footprint_volatility(t) == VOLATILE_ALWAYS);
 		if (at > s.from && last.text.p + last.text.n != t.text.p)
 			buf_put_text(b, " ");
 		if (t.kind == TOKEN_PARAM)

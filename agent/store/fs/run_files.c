@@ -82,11 +82,6 @@ static verb *const verbs[] = {
 	[FS_COMPACT] = compaction_replace,
 };
 
-bool files_is(struct slice text)
-{
-	return slice_eq(text, slice_of(FS_STATEMENT, sizeof FS_STATEMENT - 1));
-}
-
 /* --- FS_FORMAT --- */
 
 static int make_tables(struct run *run, struct err *e)

@@ -14,8 +14,6 @@
 
 #include "agent/store/run/run.h"
 
-/* Whether the statement is FS_STATEMENT. */
-bool files_is(struct slice text);
 /* Adds one result. ERR_NOT_FOUND: the namespace is no file system; ERR_INVALID; ERR_LIMIT. */
 int files_run(struct run *run, const struct sql_statement *q, struct err *e);
 

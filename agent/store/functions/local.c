@@ -45,7 +45,7 @@ void local_forget_registers(void)
 
 uint64_t local_wall_us(void)
 {
-	if (!began_us || !statement.n)
+	if (!began_us || !statement.p)
 		began_us = clock_wall_us();
 	return began_us;
 }

@@ -17,7 +17,8 @@
 
 #include <sqlite3.h>
 
-/* `sql` is borrowed until the next call. An empty one frees all memory. */
+/* `sql` ends with the statement's notes, and is borrowed until the next call. .p NULL: there is no
+ * statement, and all memory is freed. */
 void local_begin(struct slice sql);
 void local_forget_registers(void);
 /* The time since 1970, which stands still within a statement. */

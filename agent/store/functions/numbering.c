@@ -13,7 +13,7 @@ struct numbers {
 static const char triggers[] =
 	"SELECT coalesce((SELECT seq FROM main.sqlite_sequence WHERE name=?1 COLLATE NOCASE),0),"
 	"EXISTS(SELECT 1 FROM main.sqlite_schema WHERE type='trigger' AND tbl_name=?1 COLLATE "
-	"NOCASE AND name NOT LIKE '%.touch')";
+	"NOCASE AND NOT my_is_rule(sql))";
 
 static void begin(struct numbers *numbers, sqlite3 *db, sqlite3_value *table)
 {

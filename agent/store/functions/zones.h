@@ -1,6 +1,6 @@
 /* The time zones of the statement that this thread executes.
  *
- * A zone's rules come from the statement's text (common/mysql/zone_notes.h), or else from this
+ * A zone's rules come from the statement's notes (common/mysql/zone_notes.h), or else from this
  * host's zone files. They stay the same until the statement ends.
  *
  * Threads: the state is thread-local.

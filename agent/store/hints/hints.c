@@ -100,8 +100,10 @@ static bool put_text(const struct marked *m, struct buf *text)
 	bool changed = false;
 	size_t at = 0;
 
-	for (const struct mark *k = m->marks; k < m->marks + m->n; at = k++->to) {
-		buf_append(text, sql.p + at, k->from - at);
+	for (const struct mark *k = m->marks; k < m->marks + m->n; k++) {
+		size_t from = (size_t)(k->inside.p - sql.p);
+		buf_append(text, sql.p + at, from - at);
+		at = from + k->inside.n;
 		changed |= put_mark(k, text);
 	}
 	buf_append(text, sql.p + at, sql.n - at);
@@ -126,17 +128,12 @@ static bool rewrite(struct marked *m, struct hinted *h)
 		return false;
 	race_run(m);
 	for (struct mark *k = m->marks; k < m->marks + m->n; k++) {
-		if (k->kind == MARK_DENSE)
+		if (k->kind == HINTED_DENSE)
 			k->dropped = is_dense(m, k);
-		if (k->kind == MARK_WORDS)
+		if (k->kind == HINTED_WORDS)
 			find_words(m, k, h);
 	}
 	return put_text(m, &h->text) && buf_ok(&h->text) && buf_ok(&h->params);
-}
-
-bool hints_are_in(struct slice sql)
-{
-	return sql.n && memmem(sql.p, sql.n, HINT_END, strlen(HINT_END));
 }
 
 bool hints_apply(struct connection *c, const struct sql_statement *q, uint32_t denied,

@@ -9,9 +9,9 @@
  *   - many: the key of an ENUM gives the order if the other keys find many rows.
  *   - words: MATCH is tried only on the rows that a full-text index names (word_index.h).
  *
- * Marks are comments, so a query is right without this: on the writer, on older nodes, and whenever
- * anything fails here. Any client can write marks. They are ignored for tables that the client
- * might not be allowed to read, and what is run for them is checked like its own statements.
+ * A query is right without this: on the writer, and whenever anything fails here. Any client can
+ * write hints in the form of release 0.3.0. They are ignored for tables that the client might not
+ * be allowed to read, and what is run for them is checked like its own statements.
  *
  * Threads: the connection's.
  */
@@ -26,8 +26,6 @@ struct hinted {
 	struct buf text, params;
 };
 
-/* May the text have marks? Cheap. */
-bool hints_are_in(struct slice sql);
 /* false: the query stays as it is, and *ret needs no hints_done(). */
 bool hints_apply(struct connection *c, const struct sql_statement *q, uint32_t denied,
 		 struct hinted *ret);

@@ -6,54 +6,22 @@
 #include <string.h>
 #include <strings.h>
 
-static bool read_opening(struct slice comment, struct mark *k)
-{
-	static const char *const kinds[] = {[MARK_KEY] = HINT_KEY,
-					    [MARK_DENSE] = HINT_DENSE,
-					    [MARK_FEW] = HINT_FEW,
-					    [MARK_MANY] = HINT_MANY,
-					    [MARK_WORDS] = HINT_WORDS};
-	size_t kind = 0;
-
-	while (kind < sizeof kinds / sizeof kinds[0] && !slice_begins(comment, kinds[kind]))
-		kind++;
-	if (kind == sizeof kinds / sizeof kinds[0] || comment.n < strlen(kinds[kind]) + 2)
-		return false;
-	size_t at = strlen(kinds[kind]);
-	comment.n -= 2;
-	struct token table = token_next(comment, &at), alias = token_next(comment, &at);
-	*k = (struct mark){.kind = kind,
-			   .alias = alias.text,
-			   .arguments = slice_of(comment.p + at, comment.n - at)};
-	return alias.kind == TOKEN_QUOTED && token_name(table, false, k->table, sizeof k->table) &&
-	       !strchr(k->table, '@') && strncasecmp(k->table, "drover_", 7) != 0;
-}
-
 void mark_find(struct marked *m)
 {
-	struct slice sql = m->q->text;
-	bool open = false;
+	struct rd hints = rd_of(m->q->descriptor.hints);
 
-	m->n = 0;
-	for (size_t at = 0, end; at < sql.n && m->n < HINT_MARKS_MAX; at = end) {
+	for (struct hint h = {0}; m->n < HINT_MARKS_MAX && hint_next(&hints, m->q->text, &h);) {
 		struct mark *k = &m->marks[m->n];
-		uint8_t c = sql.p[at];
-		end = c == '\'' || c == '`' || c == '"' || c == '[' ? token_skip_quoted(sql, at)
-		      : c == '/' || c == '-'			    ? token_skip_comment(sql, at)
-								    : at;
-		end += end == at;
-		if (c != '/' || end == at + 1)
-			continue;
-		struct slice comment = slice_of(sql.p + at, end - at);
-		if (open && slice_eq(comment, slice_str(HINT_END))) {
-			k->inside.n = (size_t)(comment.p - k->inside.p);
-			k->to = end;
-			m->n++;
-			open = false;
-		} else if ((open = read_opening(comment, k))) {
-			k->from = at;
-			k->inside.p = sql.p + end;
-		}
+		size_t at = 0;
+		struct token table = token_next(h.arguments, &at),
+			     alias = token_next(h.arguments, &at);
+		*k = (struct mark){.kind = h.kind,
+				   .alias = alias.text,
+				   .arguments = slice_from(h.arguments, at),
+				   .inside = slice_of(m->q->text.p + h.from, h.to - h.from)};
+		m->n += alias.kind == TOKEN_QUOTED &&
+			token_name(table, false, k->table, sizeof k->table) &&
+			!strchr(k->table, '@') && strncasecmp(k->table, "drover_", 7) != 0;
 	}
 }
 

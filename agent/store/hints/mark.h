@@ -1,4 +1,4 @@
-/* The marks in a query's text (common/mysql/hint.h), and queries made of its parts.
+/* The marked pieces of a query (common/mysql/hint.h), and queries made of its parts.
  *
  * Threads: the connection's.
  */
@@ -9,16 +9,15 @@
 #include "common/mysql/hint.h"
 
 struct mark {
-	enum { MARK_KEY, MARK_DENSE, MARK_FEW, MARK_MANY, MARK_WORDS } kind;
+	enum hint_kind kind;
 	char table[HINT_NAME_MAX];
 	struct slice alias;	/* quoted */
-	struct slice arguments; /* the rest of the opening comment */
-	struct slice inside;	/* between the comments */
-	size_t from, to;	/* in the text, with both comments */
+	struct slice arguments; /* after the alias */
+	struct slice inside;	/* the piece of the query's text */
 	/* What was decided. */
-	double likelihood; /* MARK_KEY; 0: not known */
-	bool dropped;	   /* MARK_DENSE, MARK_FEW, MARK_MANY */
-	uint32_t param;	   /* MARK_WORDS: has the rowids; 0: none */
+	double likelihood; /* HINTED_KEY; 0: not known */
+	bool dropped;	   /* HINTED_DENSE, HINTED_FEW, HINTED_MANY */
+	uint32_t param;	   /* HINTED_WORDS: has the rowids; 0: none */
 };
 
 struct marked {
@@ -29,7 +28,7 @@ struct marked {
 	unsigned n;
 };
 
-/* Fills `marks` from q's text. Marks on tables that clients may not name freely are left out. */
+/* Fills `marks` from q's hints. Marks on tables that clients may not name freely are left out. */
 void mark_find(struct marked *m);
 
 /* Runs a query as the client, with the parameters of the marked one. Calls row(), unless it is

@@ -99,9 +99,9 @@ static bool run_rounds(const struct marked *m, struct runner *runners)
 static void tell(struct marked *m, int64_t query, const struct runner *r, bool won)
 {
 	for (struct mark *k = m->marks; k < m->marks + m->n; k++) {
-		if (k->kind == MARK_FEW && r->rows && numbers_of(k).query == query)
+		if (k->kind == HINTED_FEW && r->rows && numbers_of(k).query == query)
 			k->dropped |= r->rows < (double)estimate_rows(m, k->table, NULL);
-		if (k->kind == MARK_MANY && numbers_of(k).query == query)
+		if (k->kind == HINTED_MANY && numbers_of(k).query == query)
 			k->dropped = !won;
 	}
 }
@@ -114,7 +114,7 @@ static void run_one(struct marked *m, unsigned first, bool *seen)
 
 	for (unsigned i = first; i < m->n; i++) {
 		struct numbers n = numbers_of(&m->marks[i]);
-		if (m->marks[i].kind != MARK_KEY || n.query != race.query)
+		if (m->marks[i].kind != HINTED_KEY || n.query != race.query)
 			continue;
 		seen[i] = true;
 		for (unsigned key = 0; key < HINT_KEYS_MAX; key++)
@@ -142,6 +142,6 @@ void race_run(struct marked *m)
 	bool seen[HINT_MARKS_MAX] = {0};
 
 	for (unsigned i = 0; i < m->n; i++)
-		if (m->marks[i].kind == MARK_KEY && !seen[i])
+		if (m->marks[i].kind == HINTED_KEY && !seen[i])
 			run_one(m, i, seen);
 }

@@ -15,7 +15,7 @@
 
 #define RACE_ROWS_MAX 16384
 
-/* Sets `likelihood` in the marks of keys, and `dropped` in those of MARK_FEW and MARK_MANY. */
+/* Sets `likelihood` in the marks of keys, and `dropped` in those of HINTED_FEW and HINTED_MANY. */
 void race_run(struct marked *m);
 
 #endif

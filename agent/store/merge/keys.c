@@ -6,6 +6,7 @@
 #include "agent/store/schema/text.h"
 #include "agent/store/sqlite/own_sql.h"
 #include "agent/store/transaction/claims.h"
+#include "common/mysql/marks.h"
 #include "common/proto/merge.h"
 #include "common/sql_token.h"
 
@@ -17,10 +18,10 @@
 
 /* Tables whose rowid is a column, and has no counter. */
 #define UNCOUNTED                                                                                 \
-	"SELECT name, sql FROM sqlite_schema s WHERE type = 'table' AND name = ifnull(%Q, name) " \
-	"AND name NOT GLOB 'drover_*' AND NOT instr(sql, '/*my1 ') AND (SELECT type FROM "        \
-	"pragma_table_list(s.name)) = 'table' AND EXISTS(SELECT 1 FROM pragma_table_xinfo("       \
-	"s.name) WHERE pk) AND NOT EXISTS(SELECT 1 FROM pragma_index_list(s.name) WHERE origin "  \
+	"SELECT name, sql FROM sqlite_schema m WHERE type = 'table' AND name = ifnull(%Q, name) " \
+	"AND name NOT GLOB 'drover_*' AND NOT " MARKS_HAS_NOTE " AND (SELECT type FROM "          \
+	"pragma_table_list(m.name)) = 'table' AND EXISTS(SELECT 1 FROM pragma_table_xinfo("       \
+	"m.name) WHERE pk) AND NOT EXISTS(SELECT 1 FROM pragma_index_list(m.name) WHERE origin "  \
 	"= 'pk')"
 
 static int64_t first_of(uint32_t node)

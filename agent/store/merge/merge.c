@@ -37,11 +37,6 @@ struct merging {
 	uint32_t privileges;
 };
 
-bool merge_is(const struct run *run, struct slice text)
-{
-	return run->r->privileges_of && run->ns && slice_eq(text, slice_str(MERGE_STATEMENT));
-}
-
 static void next_transaction(struct merging *g, struct sender next)
 {
 	struct run *run = g->m.run;

@@ -46,7 +46,6 @@ static inline uint64_t merge_bytes_max(uint64_t entry_bytes_max)
 
 struct run;
 
-bool merge_is(const struct run *run, struct slice text);
 int merge_run(struct run *run, const struct sql_statement *q, struct err *e);
 /* Call it when the request is kept: remembers the clients of the transactions before its last one,
  * and counts those in *ordinal. */

@@ -130,15 +130,6 @@ int policy_set(struct targets *all, struct slice table, struct slice column, str
 			     NULL, e);
 }
 
-static bool take_word(struct slice sql, size_t *at, const char *word)
-{
-	bool is = token_is_word(token_peek(sql, *at), word);
-
-	if (is)
-		token_next(sql, at);
-	return is;
-}
-
 static bool take_name(struct slice sql, size_t *at, char *ret_name)
 {
 	struct token t = token_next(sql, at);
@@ -156,15 +147,15 @@ int policies_follow(struct namespace *ns, struct slice sql, struct err *e)
 	char table[NAME_BYTES_MAX], first[NAME_BYTES_MAX], second[NAME_BYTES_MAX] = "";
 	size_t at = 0;
 
-	if (!take_word(sql, &at, "alter") || !take_word(sql, &at, "table") ||
-	    !take_name(sql, &at, table) || !take_word(sql, &at, "rename") ||
+	if (!token_take(sql, &at, "alter") || !token_take(sql, &at, "table") ||
+	    !take_name(sql, &at, table) || !token_take(sql, &at, "rename") ||
 	    !merge_tables_have(ns, MERGE_POLICIES))
 		return 0;
-	bool whole = take_word(sql, &at, "to");
+	bool whole = token_take(sql, &at, "to");
 	if (!whole)
-		take_word(sql, &at, "column");
+		token_take(sql, &at, "column");
 	if (!take_name(sql, &at, first) ||
-	    (!whole && !(take_word(sql, &at, "to") && take_name(sql, &at, second))))
+	    (!whole && !(token_take(sql, &at, "to") && take_name(sql, &at, second))))
 		return 0;
 
 	const struct value params[] = {value_text(slice_str(table)), value_text(slice_str(first)),

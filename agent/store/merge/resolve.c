@@ -100,7 +100,7 @@ static int copy_rules(struct resolver *m, const struct target *s, struct err *e)
 	char *creates = NULL, *drops = NULL;
 	static const char query[] =
 		"SELECT group_concat(%s, ';') FROM main.sqlite_schema WHERE type "
-		"= 'trigger' AND tbl_name = %Q AND name GLOB '*.touch'";
+		"= 'trigger' AND tbl_name = %Q AND my_is_rule(sql)";
 
 	int code =
 		own_sql_string(c, &creates, e, query, "'CREATE TEMP' || substr(sql, 7)", s->name);

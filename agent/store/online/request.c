@@ -36,11 +36,9 @@ static bool may_be_online(const struct namespace *ns, const struct store_request
 
 static bool begins_with_vacuum(const struct sql_request *q)
 {
-	struct sql_cursor cursor;
-	struct sql_statement first;
+	struct sql_statement first = sql_first_statement(q);
 
-	sql_cursor_init(&cursor, q);
-	return sql_cursor_next(&cursor, &first) == 1 && script_is_vacuum(first.text);
+	return first.text.n && !first.descriptor.kind && script_is_vacuum(first.text);
 }
 
 static void clear_script(struct store_request *r)

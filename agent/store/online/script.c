@@ -16,20 +16,12 @@ static bool is_common(struct slice text)
 	return first == 'i' || first == 'u' || first == 'r' || first == 's';
 }
 
-static bool skip(struct slice text, size_t *at, const char *word)
-{
-	if (!token_is_word(token_peek(text, *at), word))
-		return false;
-	token_next(text, at);
-	return true;
-}
-
 /* [IF [NOT] EXISTS] [schema.]name */
 static void take_name(struct slice text, size_t *at, char *ret_name)
 {
-	if (skip(text, at, "IF")) {
-		skip(text, at, "NOT");
-		skip(text, at, "EXISTS");
+	if (token_take(text, at, "IF")) {
+		token_take(text, at, "NOT");
+		token_take(text, at, "EXISTS");
 	}
 	struct token name = token_next(text, at);
 	if (token_is_char(token_peek(text, *at), '.')) {
@@ -42,17 +34,17 @@ static void take_name(struct slice text, size_t *at, char *ret_name)
 
 static enum script_kind kind_of_object(struct slice text, size_t at, bool drops, char *ret_name)
 {
-	if (skip(text, &at, "TRIGGER") || skip(text, &at, "VIEW"))
+	if (token_take(text, &at, "TRIGGER") || token_take(text, &at, "VIEW"))
 		return SCRIPT_UNRELATED;
-	if (skip(text, &at, "TABLE")) {
+	if (token_take(text, &at, "TABLE")) {
 		take_name(text, &at, ret_name);
 		return drops ? SCRIPT_DROP_TABLE : SCRIPT_CREATE_TABLE;
 	}
-	skip(text, &at, "UNIQUE");
-	if (!skip(text, &at, "INDEX"))
+	token_take(text, &at, "UNIQUE");
+	if (!token_take(text, &at, "INDEX"))
 		return SCRIPT_UNKNOWN;
 	take_name(text, &at, ret_name);
-	if (skip(text, &at, "ON"))
+	if (token_take(text, &at, "ON"))
 		take_name(text, &at, ret_name);
 	return drops ? SCRIPT_DROP_INDEX : SCRIPT_CREATE_INDEX;
 }
@@ -80,9 +72,9 @@ bool script_is_vacuum(struct slice text)
 {
 	size_t at = 0;
 
-	if (is_common(text) || !skip(text, &at, "VACUUM"))
+	if (is_common(text) || !token_take(text, &at, "VACUUM"))
 		return false;
-	skip(text, &at, "main");
+	token_take(text, &at, "main");
 	struct token t = token_next(text, &at);
 	return (token_is_char(t, ';') ? token_next(text, &at) : t).kind == TOKEN_END;
 }
@@ -102,14 +94,14 @@ enum script_kind script_kind_of(struct slice text, char ret_name[SCRIPT_NAME_MAX
 		return SCRIPT_CHECK;
 	if (token_is_word(verb, "CREATE") || token_is_word(verb, "DROP"))
 		return kind_of_object(text, at, token_is_word(verb, "DROP"), ret_name);
-	if (token_is_word(verb, "ALTER") && skip(text, &at, "TABLE")) {
+	if (token_is_word(verb, "ALTER") && token_take(text, &at, "TABLE")) {
 		take_name(text, &at, ret_name);
-		return skip(text, &at, "DROP") ? SCRIPT_DROP_COLUMN : SCRIPT_ALTER_TABLE;
+		return token_take(text, &at, "DROP") ? SCRIPT_DROP_COLUMN : SCRIPT_ALTER_TABLE;
 	}
 
-	if (token_is_word(verb, "INSERT") && skip(text, &at, "INTO"))
+	if (token_is_word(verb, "INSERT") && token_take(text, &at, "INTO"))
 		kind = SCRIPT_INSERT;
-	else if (token_is_word(verb, "DELETE") && skip(text, &at, "FROM"))
+	else if (token_is_word(verb, "DELETE") && token_take(text, &at, "FROM"))
 		kind = SCRIPT_DELETE;
 	else if (token_is_word(verb, "UPDATE"))
 		kind = SCRIPT_UPDATE;
@@ -119,22 +111,13 @@ enum script_kind script_kind_of(struct slice text, char ret_name[SCRIPT_NAME_MAX
 	return strcasecmp(ret_name, "sqlite_sequence") == 0 ? SCRIPT_SEQUENCE : kind;
 }
 
-static bool combines_rows(struct slice text)
-{
-	size_t at = 0;
-
-	for (struct token t; (t = token_next(text, &at)).kind != TOKEN_END;)
-		if (token_is_word(t, "OVER") || token_is_word(t, "GROUP"))
-			return true;
-	return false;
-}
-
 static bool is_by_row(enum script_kind kind, struct slice text)
 {
 	if (kind == SCRIPT_INSERT)
-		return slice_begins(text, DEFINITION_BY_ROW) && !combines_rows(text);
+		return slice_begins(text, DEFINITION_BY_ROW) &&
+		       !(token_occurs(text, "OVER") || token_occurs(text, "GROUP"));
 	if (kind == SCRIPT_UPDATE || kind == SCRIPT_CHECK)
-		return !combines_rows(text);
+		return !(token_occurs(text, "OVER") || token_occurs(text, "GROUP"));
 	return kind != SCRIPT_DELETE;
 }
 

@@ -56,8 +56,8 @@ void define_send(struct run *run, const struct statement *st)
 		capture_text(&run->ns->capture, slice_str(text));
 		return;
 	}
-	buf_init(&marked, strlen(text) + sizeof DEFINE_MARK);
-	buf_append(&marked, DEFINE_MARK, sizeof DEFINE_MARK - 1);
+	buf_init(&marked, strlen(text) + sizeof MARK_AS_WRITTEN);
+	buf_append(&marked, MARK_AS_WRITTEN, sizeof MARK_AS_WRITTEN - 1);
 	buf_append(&marked, text, strlen(text));
 	if (buf_ok(&marked))
 		capture_text(&run->ns->capture, buf_slice(&marked));
@@ -66,22 +66,13 @@ void define_send(struct run *run, const struct statement *st)
 	buf_done(&marked);
 }
 
-/* Whether the text begins with these words; `second` may be NULL. */
-static bool has_words(const char *text, const char *first, const char *second)
-{
-	struct slice sql = slice_str(text);
-	size_t at = 0;
-
-	return token_is_word(token_next(sql, &at), first) &&
-	       (!second || token_is_word(token_next(sql, &at), second));
-}
-
 static int run_schema_text(struct run *run, struct statement *st, struct err *e)
 {
 	const char *text = sqlite3_sql(st->stmt);
 
-	if (st->select || has_words(text, "CREATE", "VIRTUAL") ||
-	    has_words(text, "ANALYZE", NULL) || has_words(text, "REINDEX", NULL))
+	if (st->select || token_follows(slice_str(text), 0, "CREATE VIRTUAL") ||
+	    token_follows(slice_str(text), 0, "ANALYZE") ||
+	    token_follows(slice_str(text), 0, "REINDEX"))
 		return err_set(e, ERR_UNSUPPORTED,
 			       "CREATE TABLE … AS, virtual tables, ANALYZE and REINDEX are not "
 			       "allowed in a schema change");
@@ -156,9 +147,9 @@ int define_check_references(struct run *run, sqlite3_stmt *pragma, struct err *e
 
 static int read_rows(struct run *run, struct statement *st, struct err *e)
 {
-	if (has_words(sqlite3_sql(st->stmt), "SELECT", "count"))
+	if (token_follows(slice_str(sqlite3_sql(st->stmt)), 0, "SELECT count"))
 		return count_rows(run, st, e);
-	if (!has_words(sqlite3_sql(st->stmt), "PRAGMA", "foreign_key_check"))
+	if (!token_follows(slice_str(sqlite3_sql(st->stmt)), 0, "PRAGMA foreign_key_check"))
 		return err_set(e, ERR_UNSUPPORTED, "a schema change cannot contain a query");
 	return define_check_references(run, st->stmt, e);
 }
@@ -171,8 +162,8 @@ int define_run(struct run *run, struct statement *st, struct err *e)
 	if (st->params_n)
 		return err_set(e, ERR_INVALID, "schema changes cannot have parameters");
 	/* DROP … IF EXISTS, CREATE … IF NOT EXISTS: there is nothing to do. */
-	if (st->kind != STATEMENT_SCHEMA &&
-	    (has_words(text, "DROP", NULL) || has_words(text, "CREATE", NULL)))
+	if (st->kind != STATEMENT_SCHEMA && (token_follows(slice_str(text), 0, "DROP") ||
+					     token_follows(slice_str(text), 0, "CREATE")))
 		return 0;
 	switch (st->kind) {
 	case STATEMENT_SCHEMA:

@@ -3,7 +3,6 @@
 #include "agent/store/functions/queue.h"
 #include "agent/store/functions/warned.h"
 #include "agent/store/functions/zones.h"
-#include "common/mysql/each_row.h"
 #include "common/sql_token.h"
 
 #include <stdlib.h>
@@ -18,12 +17,6 @@ struct script {
 	int64_t extra; /* for the rows that count twice */
 	int64_t told;  /* tally.h */
 };
-
-bool each_row_is(struct slice text)
-{
-	return text.n >= sizeof EACH_ROW_MARK &&
-	       memcmp(text.p, EACH_ROW_MARK, sizeof EACH_ROW_MARK - 1) == 0;
-}
 
 /* Apart, the statements are found in the cache. */
 static int split(struct script *s, struct err *e)
@@ -106,6 +99,7 @@ static int run_one(struct script *s, struct slice text, struct err *e)
 			       "a script for each row can only read and write rows");
 	if (!code) {
 		keep_params(&given, st->params_n);
+		given.descriptor.rows_n = 1;
 		code = run_prepared(run, st, &given, e);
 	}
 	if (!code && st->kind == STATEMENT_WRITE && queue_counted())
@@ -131,13 +125,16 @@ int each_row_run(struct run *run, const struct sql_statement *q, struct err *e)
 	struct script s = {.run = run, .q = q, .told = run->inserted};
 	uint32_t flags = run->r->sql->flags;
 
+	run->last = NULL; /* the script's statements may displace it from the cache */
+	if ((run->writes = !run->ns))
+		return 0;
 	if (!queue_is_open())
 		return err_set(e, ERR_INVALID, "no rows have been queued for the script");
 	int code = run_write_ready(run, e);
 	if (!code)
 		code = split(&s, e);
 	connection_start_clock(run->c);
-	zones_begin(q->text, ZONES_WRITE);
+	zones_begin(q->descriptor.notes, ZONES_WRITE);
 	run->each_row = true;
 	while (!code && queue_next())
 		code = run_row(&s, e);
@@ -147,5 +144,7 @@ int each_row_run(struct run *run, const struct sql_statement *q, struct err *e)
 	run->changed = tally_changes(&s.sum, NULL, flags) + s.extra;
 	run->inserted = tally_id(&s.sum, s.told, flags);
 	warned_tally(s.sum.inserted, s.sum.changed, s.sum.same);
+	if (!code)
+		run_put_done(run, run->changed, run->inserted);
 	return code;
 }

@@ -15,8 +15,7 @@
 
 #include "agent/store/run/run.h"
 
-bool each_row_is(struct slice text);
-/* Sets run->changed and run->inserted. */
+/* Adds the script's one result. A reader leaves it to the writer. */
 int each_row_run(struct run *run, const struct sql_statement *q, struct err *e);
 
 #endif

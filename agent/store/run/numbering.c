@@ -104,40 +104,6 @@ static int move_counter(struct connection *c, const char *table, int64_t to, boo
 	return code;
 }
 
-/* Of an INSERT … VALUES; 0: it takes its rows from a query. */
-static int64_t rows_given(const char *text)
-{
-	const char *named = strstr(text, "WITH ` rows`("); /* see planner/rules/rules_inline.c */
-	const char *list = named ? strstr(named, "MATERIALIZED (VALUES") : NULL;
-	struct slice sql = slice_str(list ? strchr(list, '(') + 1 : text);
-	size_t at = 0;
-	int64_t rows = 0;
-	int depth = 0;
-	bool values = false;
-
-	for (;;) {
-		struct slice w = token_next(sql, &at).text;
-		bool opens = w.n == 1 && *w.p == '(', closes = w.n == 1 && *w.p == ')';
-		if (w.n == 0 || (values && w.n > 1))
-			return rows;
-		if (depth == 0 && w.n == 6 && strncasecmp((const char *)w.p, "VALUES", 6) == 0)
-			values = true;
-		else if (depth == 0 && (w.n == 6 || w.n == 4) &&
-			 (strncasecmp((const char *)w.p, "SELECT", w.n) == 0 ||
-			  strncasecmp((const char *)w.p, "WITH", w.n) == 0))
-			return 0;
-		rows += values && opens;
-		/* The rest of a row. */
-		for (depth += opens; depth > 0 && w.n;) {
-			w = token_next(sql, &at).text;
-			depth += w.n == 1 && *w.p == '(';
-			depth -= w.n == 1 && *w.p == ')';
-		}
-		if (closes)
-			return rows;
-	}
-}
-
 /* How many numbers InnoDB takes for so many rows of a query. */
 static int64_t taken(int64_t rows)
 {
@@ -207,7 +173,7 @@ static int64_t last_taken(const struct run *run, const struct statement *st)
 
 	if (run->each_row || (!left_out && (t->inserted < 2 || taken(t->inserted) == t->inserted)))
 		return 0;
-	int64_t rows = rows_given(sql);
+	int64_t rows = run->given_n;
 	if (rows == 0)
 		return t->inserted ? behind(t->first_id, taken(t->inserted) - 1)
 				   : behind(counter_before(run, st), 1);
@@ -222,7 +188,7 @@ int numbering_after(struct run *run, const struct statement *st, int code, struc
 	if (!is_numbered(run, st) || (code && !met_key(run->refusal)))
 		return code;
 	if (code) {
-		int64_t rows = rows_given(sqlite3_sql(st->stmt));
+		int64_t rows = run->given_n;
 		remember(n, st->inserts,
 			 behind(counter_before(run, st), rows ? rows : taken(t->inserted + 1)));
 		return code;

@@ -8,11 +8,6 @@
 #include <string.h>
 #include <strings.h>
 
-static bool same(struct slice word, const char *name)
-{
-	return word.n == strlen(name) && strncasecmp((const char *)word.p, name, word.n) == 0;
-}
-
 static int refuse_function(const char *name, struct err *e)
 {
 	return err_set(e, ERR_UNSUPPORTED,
@@ -67,7 +62,7 @@ static bool is_rowid(const struct record_table *t, struct slice name)
 
 	if (slice_eq(name, t->rowid_name))
 		return true;
-	if (!same(name, "rowid") && !same(name, "_rowid_") && !same(name, "oid"))
+	if (!slice_is(name, "rowid") && !slice_is(name, "_rowid_") && !slice_is(name, "oid"))
 		return false;
 	for (uint32_t i = 0; i < t->columns_n; i++) {
 		struct slice column = rd_bytes(&columns);
@@ -97,11 +92,11 @@ static int check_rowid(struct run *run, struct slice sql, size_t at, struct slic
 			: err_set(e, ERR_NOMEM, "no memory to check a schema change");
 
 	sqlite3_free(name);
-	if (code || (t && !t->rowid) || same(table, "sqlite_sequence"))
+	if (code || (t && !t->rowid) || slice_is(table, "sqlite_sequence"))
 		return code;
 	if (t && !t->refusal && record_table_decode(buf_slice(&t->definition), &def) &&
-	    same(word, "("))
-		while ((word = token_next(sql, &at).text).n && !same(word, ")"))
+	    slice_is(word, "("))
+		while ((word = token_next(sql, &at).text).n && !slice_is(word, ")"))
 			if (is_rowid(&def, unquoted(word)))
 				return 0;
 	return err_set(e, ERR_UNSUPPORTED,
@@ -121,18 +116,18 @@ int repeatable_check(struct run *run, const struct statement *st, struct err *e)
 	if (st->columns_n)
 		return err_set(e, ERR_UNSUPPORTED, "a schema change cannot return rows");
 	word = token_next(sql, &at).text;
-	bool inserts = same(word, "INSERT");
-	if (!inserts && !same(word, "UPDATE") && !same(word, "DELETE"))
+	bool inserts = slice_is(word, "INSERT");
+	if (!inserts && !slice_is(word, "UPDATE") && !slice_is(word, "DELETE"))
 		return err_set(e, ERR_UNSUPPORTED,
 			       "only INSERT, UPDATE and DELETE can modify rows in a schema change");
 	word = token_next(sql, &at).text;
-	bool skips = same(word, "OR");
+	bool skips = slice_is(word, "OR");
 	if (inserts && !skips) {
 		word = token_next(sql, &at).text;
 		code = check_rowid(run, sql, at, unquoted(word), e);
 	}
 	while (!code && !skips && (word = token_next(sql, &at).text).n)
-		skips = same(word, "CONFLICT");
+		skips = slice_is(word, "CONFLICT");
 	return code || !skips
 		       ? code
 		       : err_set(e, ERR_UNSUPPORTED, "a schema change cannot skip or replace rows");

@@ -7,7 +7,6 @@
 #include "agent/store/namespace/state.h"
 #include "agent/store/run/define.h"
 #include "agent/store/run/duplicate.h"
-#include "agent/store/run/each_row.h"
 #include "agent/store/run/false_ties.h"
 #include "agent/store/run/foreign.h"
 #include "agent/store/run/numbering.h"
@@ -393,6 +392,7 @@ int run_prepared(struct run *run, struct statement *st, const struct sql_stateme
 {
 	int code;
 
+	run->given_n = q->descriptor.rows_n;
 	if (run->r->sql->denied && (code = needs_check(st, run->r->sql->denied, e)))
 		return code;
 	if (run->ns && run->ns->store->offline_node && (code = run_hooks.branch_admit(run, st, e)))
@@ -450,7 +450,7 @@ int run_prepared(struct run *run, struct statement *st, const struct sql_stateme
 static int run_statement(struct run *run, struct statement *st, const struct sql_statement *q,
 			 struct err *e)
 {
-	zones_begin(q->text, st->kind == STATEMENT_READ ? ZONES_READ : ZONES_WRITE);
+	zones_begin(q->descriptor.notes, st->kind == STATEMENT_READ ? ZONES_READ : ZONES_WRITE);
 	int code = run_prepared(run, st, q, e);
 	if (!code && meter_ended(run->c))
 		return connection_error(run->c, e);
@@ -515,8 +515,7 @@ static int run_text(struct run *run, const struct sql_statement *q, int32_t *ret
 }
 
 /* Statements that each node carries out itself; a reader leaves them to the writer. */
-static int run_definition(struct run *run, const struct sql_statement *q, int32_t *ret_offset,
-			  struct err *e)
+int run_definition(struct run *run, const struct sql_statement *q, struct err *e)
 {
 	/* They bypass triggers and foreign keys, and may replace the text of a table. */
 	int code = needs_refuse(PRIVILEGES_OF_SQL, run->r->sql->denied, e);
@@ -528,35 +527,22 @@ static int run_definition(struct run *run, const struct sql_statement *q, int32_
 		return 0;
 	}
 	if (!define_edits_schema(q->text))
-		return run_text(run, q, ret_offset, e);
+		return run_text(run, q, &run->r->offset, e);
 	code = define_run_edit(run, q->text, e);
 	if (!code)
 		run_put_done(run, 0, 0);
 	return code;
 }
 
-static int run_each_row(struct run *run, const struct sql_statement *q, struct err *e)
-{
-	if (!run->ns) {
-		run->writes = true;
-		return 0;
-	}
-	run->last = NULL; /* the script's statements may displace it from the cache */
-	int code = each_row_run(run, q, e);
-	if (!code)
-		run_put_done(run, run->changed, run->inserted);
-	return code;
-}
-
-static int run_query(struct run *run, const struct sql_statement *q, struct err *e)
+int run_sqlite(struct run *run, const struct sql_statement *q, struct err *e)
 {
 	struct hinted hinted;
 
-	if (run->ns || !hints_are_in(q->text))
+	if (run->ns || !q->descriptor.hints.n)
 		return run_text(run, q, &run->r->offset, e);
 	run->last = NULL; /* other statements may displace it from the cache */
 	connection_start_clock(run->c);
-	zones_begin(q->text, ZONES_READ);
+	zones_begin(q->descriptor.notes, ZONES_READ);
 	if (!hints_apply(run->c, q, run->r->sql->denied, &hinted))
 		return run_text(run, q, &run->r->offset, e);
 	int code = run_text(run, &hinted.statement, &run->r->offset, e);
@@ -564,13 +550,6 @@ static int run_query(struct run *run, const struct sql_statement *q, struct err 
 	zones_end();
 	hints_done(&hinted);
 	return code;
-}
-
-int run_sql(struct run *run, const struct sql_statement *q, struct err *e)
-{
-	if (define_asked(run))
-		return run_definition(run, q, &run->r->offset, e);
-	return each_row_is(q->text) ? run_each_row(run, q, e) : run_query(run, q, e);
 }
 
 int run_request(struct run *run)

@@ -60,6 +60,7 @@ struct run {
 	uint32_t savepoints_n;
 	int64_t changes, last_rowid; /* sums */
 	int64_t changed, inserted;   /* by the last writing statement: rows, and its last rowid */
+	uint32_t given_n;	     /* sql_descriptor.rows_n of the current statement */
 	int refusal;		     /* SQLite's extended code, if that statement has failed */
 	char inserts[128];	     /* in a branch: the table of the last statement that inserts */
 	struct slice last_text;	     /* the statement just run, if it is cached */
@@ -89,8 +90,9 @@ extern const struct run_hooks {
 /* Fills r's results, or r->status, err, statement and offset. Returns r->status. */
 int run_request(struct run *run);
 void run_done(struct run *run);
-/* For dispatch(): runs a statement that is SQL; adds the result of one without rows. */
-int run_sql(struct run *run, const struct sql_statement *q, struct err *e);
+/* For dispatch(): these run a statement of their kind, and add the result of one without rows. */
+int run_sqlite(struct run *run, const struct sql_statement *q, struct err *e);
+int run_definition(struct run *run, const struct sql_statement *q, struct err *e);
 void run_put_done(struct run *run, int64_t changes, int64_t last_rowid);
 
 /* Opens the transaction and the savepoint. Call it before the request's first change. */

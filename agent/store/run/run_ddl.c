@@ -88,10 +88,7 @@ static int check_drop(struct run *run, struct slice sql, struct err *e)
 	char name[256];
 	size_t at = 0;
 
-	if (!token_is_word(token_next(sql, &at), "drop") ||
-	    !token_is_word(token_next(sql, &at), "table") ||
-	    !token_is_word(token_next(sql, &at), "if") ||
-	    !token_is_word(token_next(sql, &at), "exists") ||
+	if (!token_take(sql, &at, "DROP TABLE IF EXISTS") ||
 	    !token_name(token_next(sql, &at), true, name, sizeof name - 1))
 		return 0;
 	size_t n = strlen(name);

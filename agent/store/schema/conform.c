@@ -3,6 +3,7 @@
 #include "agent/planner/schema/table.h"
 #include "agent/store/schema/absent.h"
 #include "agent/store/sqlite/connection.h"
+#include "common/mysql/marks.h"
 #include "common/mysql/stored.h"
 
 #include <math.h>
@@ -87,9 +88,9 @@ static int load(struct connection *c, struct schema_table *t, struct err *e)
 		return no_memory(e);
 	int code = connection_prepare(c,
 				      "SELECT sql, count(*) OVER (), c.name "
-				      "FROM sqlite_schema s, pragma_table_xinfo(?1) c "
-				      "WHERE s.type='table' AND s.name=?1 AND instr(sql,'/*my1 ') "
-				      "ORDER BY cid",
+				      "FROM sqlite_schema m, pragma_table_xinfo(?1) c "
+				      "WHERE m.type='table' AND m.name=?1 AND " MARKS_HAS_NOTE
+				      " ORDER BY cid",
 				      &stmt, e);
 	c->internal = true;
 	if (!code && sqlite3_bind_text(stmt, 1, t->name, -1, SQLITE_STATIC) != SQLITE_OK)

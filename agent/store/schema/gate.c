@@ -49,13 +49,9 @@ static int admit_others(const struct sqlite_gate *gate, struct connection *c, st
 	struct sqlite_need all = {.since = own.version - own.version % 1000,
 				  .options = own.options};
 	struct err ignored;
-	size_t at = 0;
 
-	if (gate->admit(gate->ctx, &all, &ignored) == 0)
+	if (gate->admit(gate->ctx, &all, &ignored) == 0 || token_occurs(sql, "ADD"))
 		return 0;
-	for (struct token t; (t = token_next(sql, &at)).kind != TOKEN_END;)
-		if (token_is_word(t, "ADD"))
-			return 0;
 	bool before = c->internal;
 	c->internal = true;
 	int code = stored_schema_scan(c->db, admit_function, (void *)gate, e);

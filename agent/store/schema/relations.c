@@ -62,19 +62,14 @@ static const char *text_at(sqlite3_stmt *stmt, int column)
 	return text ? text : "";
 }
 
-static bool is_named(struct slice name, const char *wanted)
-{
-	return name.n == strlen(wanted) && strncasecmp((const char *)name.p, wanted, name.n) == 0;
-}
-
 int relations_column(const struct record_table *def, const char *name)
 {
 	struct rd columns = def->columns;
 
 	for (uint32_t i = 0; i < def->columns_n; i++)
-		if (is_named(rd_bytes(&columns), name))
+		if (slice_is(rd_bytes(&columns), name))
 			return (int)i;
-	return def->keys_n == 0 && is_named(def->rowid_name, name) ? RELATIONS_ROWID
+	return def->keys_n == 0 && slice_is(def->rowid_name, name) ? RELATIONS_ROWID
 								   : RELATIONS_NO_COLUMN;
 }
 

@@ -36,16 +36,6 @@ static bool take_string(struct slice *text, char **ret_string)
 	return true;
 }
 
-static bool take_words(struct slice *text, const char *words)
-{
-	size_t n = strlen(words);
-
-	if (text->n < n || memcmp(text->p, words, n) != 0)
-		return false;
-	*text = slice_of(text->p + n, text->n - n);
-	return true;
-}
-
 /* What rows and indexes rest on. ?1: the table; ?2: how many columns it had. */
 static const char *const shape_sql[] = {
 	"SELECT min(ncol, ?2), wr, strict FROM pragma_table_list WHERE schema='main' AND name=?1",
@@ -330,8 +320,8 @@ int replace_table(struct connection *c, struct slice text, bool trusted, struct 
 	text.n -= same_defaults ? strlen(DEFINITION_SAME_DEFAULTS) : 0;
 	struct slice at = text;
 	c->internal = true;
-	if (!take_words(&at, DEFINE_REPLACE) || !take_string(&at, &sql) ||
-	    !take_words(&at, DEFINE_REPLACE_WHERE) || !take_string(&at, &r->table) || at.n) {
+	if (!slice_take(&at, DEFINE_REPLACE) || !take_string(&at, &sql) ||
+	    !slice_take(&at, DEFINE_REPLACE_WHERE) || !take_string(&at, &r->table) || at.n) {
 		code = err_set(e, ERR_INVALID,
 			       "expected UPDATE sqlite_schema SET sql = '…' WHERE type = 'table' "
 			       "AND name = '…'");

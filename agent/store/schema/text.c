@@ -12,9 +12,7 @@ bool define_replaces(struct slice text)
 
 bool define_keeps_defaults(struct slice text)
 {
-	size_t n = strlen(DEFINITION_SAME_DEFAULTS);
-
-	return text.n > n && memcmp(text.p + text.n - n, DEFINITION_SAME_DEFAULTS, n) == 0;
+	return slice_ends(text, DEFINITION_SAME_DEFAULTS);
 }
 
 int define_unlock_schema(struct connection *c)
@@ -35,7 +33,7 @@ void define_lock_schema(struct connection *c, int defensive)
 
 struct define_settings define_settings_begin(struct connection *c, struct slice text)
 {
-	struct define_settings s = {.renames = slice_begins(text, DEFINE_MARK),
+	struct define_settings s = {.renames = slice_begins(text, MARK_AS_WRITTEN),
 				    .replaces = define_replaces(text)};
 
 	zones_begin(text, ZONES_APPLY);

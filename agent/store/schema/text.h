@@ -1,7 +1,7 @@
 /* Texts of definitions that each node carries out itself, and what SQLite has to be told for them.
  *
  * Most are ordinary statements. Two kinds need settings that are off otherwise:
- *   - ALTER TABLE after DEFINE_MARK: a table takes the place of another one. What other tables,
+ *   - ALTER TABLE after MARK_AS_WRITTEN: a table takes the place of another one. What other tables,
  *     views and triggers say stays as it is written, since they mean the name.
  *   - DEFINE_REPLACE: the text of a table, or the text and name of an index, is replaced in
  *     sqlite_schema. The rows stay as they are.
@@ -14,8 +14,8 @@
 #define DROVER_AGENT_STORE_SCHEMA_TEXT_H
 
 #include "agent/store/sqlite/connection.h"
+#include "common/mysql/marks.h"
 
-#define DEFINE_MARK "/* as written */ "
 #define DEFINE_REPLACE "UPDATE sqlite_schema SET sql = "
 #define DEFINE_REPLACE_WHERE " WHERE type = 'table' AND name = "
 

@@ -317,7 +317,7 @@ static int after(struct claim *k, int status, bool has_rows, struct err *e)
 {
 	const struct footprint *f = k->footprint;
 	const struct tally *tally = &k->run->ns->capture.tally;
-	bool skipped = f->ignores && (!f->given_n || k->run->changed != f->given_n);
+	bool skipped = footprint_may_have_skipped(f, k->run->given_n, k->run->changed);
 	bool writes = k->st->kind == STATEMENT_WRITE, refused = writes && (status || skipped);
 	struct err own;
 

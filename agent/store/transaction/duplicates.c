@@ -160,7 +160,7 @@ static int find_for_insert(struct duplicates *d, int constraint, struct err *e)
 				 changes.items[i].name);
 	write_set_done(&changes);
 	bool skipped =
-		f->ignores && (!f->given_n || d->run->ns->capture.tally.inserted != f->given_n);
+		footprint_may_have_skipped(f, d->run->given_n, d->run->ns->capture.tally.inserted);
 	if (is_unique(constraint) ? !d->found || f->upserts
 				  : skipped && (!d->reports || f->table_ignores))
 		keep_keys(d, table);

@@ -3,6 +3,7 @@
 #include "agent/store/namespace/state.h"
 #include "agent/store/run/reader.h"
 #include "common/clock.h"
+#include "common/sql_token.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -115,20 +116,9 @@ static struct loan *find(struct store *s, uint64_t ns, const struct sql_request 
  * transaction that has only read. */
 static bool is_savepoint(const struct sql_request *q)
 {
-	static const char *const words[] = {"SAVEPOINT", "RELEASE", "ROLLBACK"};
-	struct sql_cursor cursor;
-	struct sql_statement first;
+	static const char *const words[] = {"SAVEPOINT", "RELEASE", "ROLLBACK", NULL};
 
-	sql_cursor_init(&cursor, q);
-	if (sql_cursor_next(&cursor, &first) != 1)
-		return false;
-	while (first.text.n && isspace(*first.text.p))
-		first.text = slice_of(first.text.p + 1, first.text.n - 1);
-	for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
-		if (first.text.n > strlen(words[i]) &&
-		    strncasecmp((const char *)first.text.p, words[i], strlen(words[i])) == 0)
-			return true;
-	return false;
+	return token_is_any(token_peek(sql_first_statement(q).text, 0), words);
 }
 
 bool store_transaction_lends(struct store *s, uint64_t ns, const struct sql_request *q)

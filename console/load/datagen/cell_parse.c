@@ -32,11 +32,6 @@ static int no_memory(struct err *e)
 	return err_set(e, ERR_NOMEM, "out of memory for a value");
 }
 
-static bool is_word(struct slice text, const char *word)
-{
-	return text.n == strlen(word) && strncasecmp((const char *)text.p, word, text.n) == 0;
-}
-
 static bool parse_bool(struct slice text, int64_t *ret_value)
 {
 	static const char *const words[] = {"true", "t", "1", "false", "f", "0"};
@@ -47,7 +42,7 @@ static bool parse_bool(struct slice text, int64_t *ret_value)
 		return true;
 	}
 	for (int i = 0; i < 6; i++) {
-		if (is_word(text, words[i])) {
+		if (slice_is(text, words[i])) {
 			*ret_value = i < 3;
 			return true;
 		}
@@ -242,7 +237,7 @@ static int parse_braced_part(struct parts *p, struct slice text, size_t *at)
 		to[n++] = c;
 	}
 	struct slice part = {to, n};
-	if (!quoted && is_word(part, "NULL"))
+	if (!quoted && slice_is(part, "NULL"))
 		part.p = NULL;
 	return add_part(p, part);
 }

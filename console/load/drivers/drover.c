@@ -1,5 +1,6 @@
 #include "console/load/drivers/drover.h"
 
+#include "common/mysql/marks.h"
 #include "console/load/drivers/address.h"
 #include "console/load/drivers/drover_link.h"
 #include "console/load/drivers/mysql/mysql.h"
@@ -317,7 +318,7 @@ static int read_fraction(struct drover *d, const struct data_table *t, uint32_t 
 	statement(d, "SELECT substr(p.type, -2, 1)"
 		     " FROM sqlite_master m, pragma_table_info(m.name) p"
 		     " WHERE m.name = ? COLLATE NOCASE AND p.name = ? COLLATE NOCASE"
-		     " AND instr(m.sql, '/*my1 ') AND upper(p.type) GLOB '*TIME*([1-6])'");
+		     " AND " MARKS_HAS_NOTE " AND upper(p.type) GLOB '*TIME*([1-6])'");
 	d->values[d->values_n++] = value_text(slice_str(t->name));
 	d->values[d->values_n++] = value_text(slice_str(t->columns[column].name));
 	rc = run(d, false, &a, e);

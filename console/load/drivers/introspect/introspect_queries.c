@@ -1,6 +1,8 @@
 /* The catalog queries of each database. introspect_found.h says what their rows hold. */
 #include "console/load/drivers/introspect/introspect_found.h"
 
+#include "common/mysql/marks.h"
+
 /* clang-format off */
 
 /* --- MySQL and MariaDB --- */
@@ -157,7 +159,7 @@ static const char pg_others[] =
 	" WHERE m.type = 'table' AND m.name NOT LIKE 'sqlite!_%' ESCAPE '!'" \
 	" AND m.name NOT LIKE 'drover!_%' ESCAPE '!'"
 #define DROVER_WITH \
-	"WITH t AS (SELECT m.name, m.sql, instr(m.sql, '/*my1 ') > 0 AS my FROM " \
+	"WITH t AS (SELECT m.name, m.sql, " MARKS_HAS_NOTE " AS my FROM " \
 	DROVER_USER_TABLES " AND l.type = 'table') "
 
 static const char drover_tables[] =

@@ -1,4 +1,4 @@
-#include "agent/sql/conflict_statement.h"
+#include "agent/sql/command_conflict.h"
 
 #include "common/sql_token.h"
 
@@ -14,13 +14,7 @@ struct reading {
 
 static bool take(struct reading *r, const char *word)
 {
-	struct token t = token_peek(r->sql, r->at);
-	bool is = isalpha((unsigned char)word[0]) ? token_is_word(t, word)
-						  : token_is_char(t, word[0]);
-
-	if (is)
-		token_next(r->sql, &r->at);
-	return is;
+	return token_take(r->sql, &r->at, word);
 }
 
 static bool take_name(struct reading *r, bool strings, char *ret_name, size_t size)
@@ -99,12 +93,4 @@ int conflict_statement_parse(struct slice sql, struct conflict_statement *ret, s
 	if (ret->verb != CONFLICT_NONE)
 		return parse_conflict(&r, ret, e);
 	return token_is_word(first, "alter") && take(&r, "table") ? parse_alter(&r, ret, e) : 0;
-}
-
-bool conflict_statement_is(struct slice sql)
-{
-	struct conflict_statement c;
-
-	conflict_statement_parse(sql, &c, NULL);
-	return c.verb != CONFLICT_NONE;
 }

@@ -6,8 +6,8 @@
  *
  * Threads: pure.
  */
-#ifndef DROVER_AGENT_MEMBERS_NAMESPACE_OPTIONS_H
-#define DROVER_AGENT_MEMBERS_NAMESPACE_OPTIONS_H
+#ifndef DROVER_AGENT_SQL_NAMESPACE_OPTIONS_H
+#define DROVER_AGENT_SQL_NAMESPACE_OPTIONS_H
 
 #include "common/buf.h"
 #include "common/err.h"

@@ -1,4 +1,4 @@
-/* The statements about the conflicts of offline writes.
+/* The statements about the conflicts of offline writes, for command_parse().
  *
  *   ALTER TABLE name [ALTER [COLUMN] name] SET (CONFLICTS = 'policy')
  *   ALTER TABLE name [ALTER [COLUMN] name] RESET (CONFLICTS)
@@ -8,8 +8,8 @@
  *
  * Threads: pure.
  */
-#ifndef DROVER_AGENT_SQL_CONFLICT_STATEMENT_H
-#define DROVER_AGENT_SQL_CONFLICT_STATEMENT_H
+#ifndef DROVER_AGENT_SQL_COMMAND_CONFLICT_H
+#define DROVER_AGENT_SQL_COMMAND_CONFLICT_H
 
 #include "common/err.h"
 #include "common/proto/sql.h"
@@ -26,6 +26,5 @@ struct conflict_statement {
 
 /* 0 with CONFLICT_NONE: it is other SQL. ERR_INVALID: it is such a statement, but malformed. */
 int conflict_statement_parse(struct slice sql, struct conflict_statement *ret, struct err *e);
-bool conflict_statement_is(struct slice sql); /* also if it is malformed */
 
 #endif

@@ -1,4 +1,4 @@
-#include "agent/members/namespace_options.h"
+#include "agent/sql/namespace_options.h"
 
 #include "common/sql_token.h"
 

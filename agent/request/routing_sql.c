@@ -1,0 +1,138 @@
+/* Checks a new SQL request, and finds out what kind it is. */
+#include "agent/request/routing.h"
+
+#include "agent/request/admin/command.h"
+#include "agent/request/admin/namespaces.h"
+#include "agent/request/offline/conflict_requests.h"
+#include "agent/request/per_user/route.h"
+#include "agent/store/merge/merge.h"
+#include "common/mysql/marks.h"
+#include "common/mysql/zone_notes.h"
+#include "common/proto/fs.h"
+#include "common/sql_token.h"
+
+static void route_named(struct job *job)
+{
+	struct err e;
+	int rc = namespaces_are_named(&job->sql) ? namespaces_resolve(job, &e) : 0;
+
+	if (rc < 0) {
+		job_fail_err(job, &e);
+	} else if (rc > 0) {
+		service_resolve(job, route_named);
+	} else {
+		per_user_route(job);
+	}
+}
+
+static bool needs_format_2(struct slice sql)
+{
+	size_t at = 0;
+
+	if (!token_take(sql, &at, "CREATE"))
+		return false;
+	while (token_seek(sql, &at, "COLLATE"))
+		if (slice_begins(token_peek(sql, at).text, "my2_"))
+			return true;
+	return slice_begins(marks_table_note(sql), MARK_FORMAT_2);
+}
+
+static int check_statements(const struct job *job, struct err *e)
+{
+	struct features *f = job->service->features;
+	/* An older node would ignore the rules in the entry, and use its own zone files. */
+	bool no_zones = job->sql.flags & SQL_DEFINE && !features_on(f, FEATURE_ZONE_RULES);
+	/* An older node could not apply such a definition, which a restore may bring. */
+	bool no_format_2 = !features_on(f, FEATURE_MYSQL_FORMAT_2);
+	struct sql_cursor cursor;
+	struct sql_statement s;
+
+	sql_cursor_init(&cursor, &job->sql);
+	while (sql_cursor_next(&cursor, &s) == 1) {
+		if (s.descriptor.kind && job->request.user)
+			return err_set(e, ERR_AUTH, "only nodes may send a statement's descriptor");
+		if (no_zones && zone_notes_uses(s.text))
+			return features_missing(f, FEATURE_ZONE_RULES,
+						"schema changes in a named time zone", e);
+		if (no_format_2 && needs_format_2(s.text))
+			return features_missing(f, FEATURE_MYSQL_FORMAT_2,
+						"MySQL tables of format 2", e);
+	}
+	return 0;
+}
+
+static int decode(struct job *job, struct err *e)
+{
+	if (!sql_request_decode(job_body(job), &job->sql))
+		return err_set(e, ERR_PROTOCOL, "the SQL request is malformed");
+	job->reads_detail = job->sql.reads_detail;
+	if (job->call && job_role(job) != LINK_ROLE_NODE)
+		job->request.user = job_user(job);
+	/* The statements in a context bypass the checks of privileges. */
+	if (job->sql.flags & SQL_CONTEXT && job->request.user && job_role(job) != LINK_ROLE_ADMIN)
+		return err_set(e, ERR_AUTH,
+			       "only nodes and admins may send a transaction's context");
+	if (job_body(job).n - job->sql.context.n > job->service->conf->request_bytes)
+		return err_set(e, ERR_LIMIT,
+			       "the request exceeds the setting request_mb; split it");
+	return check_statements(job, e);
+}
+
+static int take_files(struct job *job, struct sql_statement q, struct err *e)
+{
+	struct features *f = job->service->features;
+	struct value ops = q.params_n == 1 ? value_get(&q.params) : value_null();
+	struct rd r = rd_of(job->files = ops.type == VALUE_BLOB ? ops.s : slice_str(""));
+	struct fs_op op;
+
+	job->formats = fs_op_next(&r, &op) && op.verb == FS_FORMAT;
+	if (!features_on(f, FEATURE_FS))
+		return features_missing(f, FEATURE_FS, "file systems", e);
+	if (!features_on(f, FEATURE_FS_SHARING) && fs_needs_level_3(job->files))
+		return features_missing(f, FEATURE_FS_SHARING, "these file operations", e);
+	return 0;
+}
+
+/* For a request of one statement without a descriptor. In a transaction, SQLite is left to reject
+ * most of drover's own statements. */
+static void route_text(struct job *job, const struct sql_statement *s)
+{
+	bool step = job->sql.step != SQL_STEP_NONE;
+	struct command c = {.verb = COMMAND_NONE};
+	struct err e;
+	int rc = slice_eq(s->text, slice_str(FS_STATEMENT)) ? take_files(job, *s, &e)
+							    : command_parse(s->text, &c, &e);
+
+	if (rc < 0)
+		job_fail_err(job, &e);
+	else if (c.verb == COMMAND_NAMESPACE && step)
+		job_fail(
+			job, ERR_UNSUPPORTED,
+			"CREATE, ALTER, DROP and SHOW NAMESPACES are not allowed in a transaction");
+	else if (c.verb == COMMAND_NAMESPACE)
+		namespaces_run(job, &c.on_namespace);
+	else if (c.verb == COMMAND_CONFLICT)
+		conflict_requests_begin(job, &c.on_conflict);
+	else if (c.verb != COMMAND_NONE && !step)
+		command_begin(job, &c, s);
+	else if (!step && job_role(job) == LINK_ROLE_NODE &&
+		 slice_eq(s->text, slice_str(MERGE_STATEMENT)))
+		conflict_requests_begin(job, NULL);
+	else
+		route_named(job);
+}
+
+void service_sql(struct job *job)
+{
+	struct err e;
+
+	if (decode(job, &e)) {
+		job_fail_err(job, &e);
+		return;
+	}
+	struct sql_statement first = sql_first_statement(&job->sql);
+	if (job->sql.statements_n == 1 && !first.descriptor.kind)
+		route_text(job, &first);
+	else
+		route_named(job);
+}
