@@ -195,6 +195,13 @@ void buf_put_hex(struct buf *b, struct slice s)
 	b->len += 2 * s.n;
 }
 
+int hex_digit(int c)
+{
+	return c >= '0' && c <= '9'			? c - '0'
+	       : (c | 0x20) >= 'a' && (c | 0x20) <= 'f' ? (c | 0x20) - 'a' + 10
+							: -1;
+}
+
 void buf_put_quoted(struct buf *b, char quote, struct slice s)
 {
 	buf_append(b, &quote, 1);
@@ -265,4 +272,12 @@ void slice_copy(struct slice s, char *ret_text, size_t size)
 bool slice_eq_nocase(struct slice a, struct slice b)
 {
 	return a.n == b.n && (!a.n || strncasecmp((const char *)a.p, (const char *)b.p, a.n) == 0);
+}
+
+int slice_compare(struct slice a, struct slice b)
+{
+	size_t least = a.n < b.n ? a.n : b.n;
+	int order = least ? memcmp(a.p, b.p, least) : 0;
+
+	return order ? order : (a.n > b.n) - (a.n < b.n);
 }

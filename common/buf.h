@@ -48,6 +48,7 @@ static inline struct slice slice_from(struct slice s, size_t n)
 }
 
 bool slice_eq(struct slice a, struct slice b);
+int slice_compare(struct slice a, struct slice b); /* as strcmp() */
 bool slice_begins(struct slice s, const char *prefix);
 bool slice_continues_nocase(struct slice s, const char *prefix); /* and has more after it */
 bool slice_begins_nocase(struct slice s, const char *prefix);
@@ -98,6 +99,7 @@ void buf_printf(struct buf *b, const char *fmt, ...) __attribute__((format(print
 void buf_vprintf(struct buf *b, const char *fmt, va_list ap);
 /* Appends two hexadecimal digits for each byte. */
 void buf_put_hex(struct buf *b, struct slice s);
+int hex_digit(int c); /* its value; -1: it is none */
 /* Appends an SQL string or name: `s` between two of `quote`, which is doubled inside. */
 void buf_put_quoted(struct buf *b, char quote, struct slice s);
 

@@ -87,20 +87,12 @@ struct client_identity {
 };
 
 struct client_request {
-	/* NULL: the caller's own identity. Otherwise the identity with which the request was
-	 * already sent, by somebody who counts sequences themselves. */
-	const struct client_identity *as;
 	const char *namespace; /* NULL: "main" */
 	enum sql_mode mode;
 	enum sql_level level;
-	uint32_t flags;	       /* SQL_BRIEF */
-	uint64_t schema;       /* of SQL_SCHEMA */
-	uint32_t limit_ms;     /* of SQL_LIMITED */
-	uint32_t wait_ms;      /* of SQL_WAITS */
-	struct slice context;  /* of SQL_CONTEXT */
-	struct slice attached; /* as in sql_request */
-	uint32_t denied;       /* as in sql_request */
-	uint32_t timeout_ms;   /* 0: the client's */
+	uint32_t flags;	     /* SQL_BRIEF */
+	uint32_t limit_ms;   /* of SQL_LIMITED */
+	uint32_t timeout_ms; /* 0: the client's */
 	uint32_t max_rows;
 	/* Not 0: only this node, no redirect. Writes still go to the leader, but with SQL_OFFLINE
 	 * only after this node has declined them. */

@@ -1,5 +1,7 @@
 #include "common/disk.h"
 
+#include "common/array.h"
+
 #include <assert.h>
 #include <dirent.h>
 #include <errno.h>
@@ -344,11 +346,8 @@ struct doomed {
 static int keep_name(void *ctx, const char *name, struct err *e)
 {
 	struct doomed *all = ctx;
-	char **more = realloc(all->names, (all->n + 1) * sizeof *more);
-	char *copy = more ? strdup(name) : NULL;
+	char *copy = ARRAY_GROW(all->names, all->n) ? strdup(name) : NULL;
 
-	if (more)
-		all->names = more;
 	if (!copy)
 		return err_set(e, ERR_NOMEM, "no memory to list a directory");
 	all->names[all->n++] = copy;

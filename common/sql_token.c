@@ -198,10 +198,21 @@ bool token_occurs(struct slice sql, const char *pattern)
 uint32_t token_take_rows(struct slice sql, size_t *at)
 {
 	uint32_t n = 0;
-	struct token t;
 
 	for (; token_take(sql, at, n ? ", (" : "("); n++)
-		for (int depth = 1; depth > 0 && (t = token_next(sql, at)).kind != TOKEN_END;)
-			depth += token_is_char(t, '(') - token_is_char(t, ')');
+		token_take_group(sql, at);
 	return n;
+}
+
+/* Returns the text up to the parenthesis that closes the one before *at, and moves past it. */
+struct slice token_take_group(struct slice sql, size_t *at)
+{
+	size_t from = *at, depth = 1;
+	struct token t;
+
+	while (depth && (t = token_next(sql, at)).kind != TOKEN_END) {
+		depth += token_is_char(t, '(');
+		depth -= token_is_char(t, ')');
+	}
+	return slice_of(sql.p + from, *at - from);
 }

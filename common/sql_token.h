@@ -56,6 +56,9 @@ bool token_seek(struct slice sql, size_t *at, const char *pattern);
 bool token_follows(struct slice sql, size_t at, const char *pattern);
 bool token_occurs(struct slice sql, const char *pattern);
 
+/* After an opening parenthesis: moves *at past the closing one, and returns the text up to there.
+ */
+struct slice token_take_group(struct slice sql, size_t *at);
 /* Moves *at past (…), (…) as after VALUES, and returns their number. */
 uint32_t token_take_rows(struct slice sql, size_t *at);
 

@@ -116,3 +116,14 @@ bool thread_priority_is_low(void)
 {
 	return is_low;
 }
+
+int thread_spawn(pthread_t *ret_thread, const char *name, void *(*run)(void *ctx), void *ctx,
+		 struct err *e)
+{
+	pthread_t thread;
+	int sys = thread_start(ret_thread ? ret_thread : &thread, name, run, ctx);
+
+	if (!sys && !ret_thread)
+		pthread_detach(thread);
+	return sys ? err_sys(e, ERR_IO, sys, "cannot start the thread '%s'", name) : 0;
+}

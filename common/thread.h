@@ -9,6 +9,8 @@
 #ifndef DROVER_COMMON_THREAD_H
 #define DROVER_COMMON_THREAD_H
 
+#include "common/err.h"
+
 #include <pthread.h>
 #include <signal.h>
 
@@ -18,6 +20,10 @@
 
 /* Like pthread_create(): returns 0 or an errno. A longer name is cut. */
 int thread_start(pthread_t *ret_thread, const char *name, void *(*run)(void *ctx), void *ctx);
+
+/* The same with ERR_IO. If ret_thread is NULL, the thread is detached. */
+int thread_spawn(pthread_t *ret_thread, const char *name, void *(*run)(void *ctx), void *ctx,
+		 struct err *e);
 
 /* Gives the calling thread the mask described above, for the threads that a library is about to
  * start. Restore *ret_before afterwards. */

@@ -6,7 +6,6 @@
 #include "common/json.h"
 #include "common/latch.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #define TIMEOUT_MS 5000
@@ -128,13 +127,11 @@ static int run_sql(struct service *svc, const char *sql, const struct value *par
 static int decode_target(struct slice results, json_t **ret_target, struct err *e)
 {
 	struct sql_answer answer = {.results = results, .results_n = 1};
-	struct sql_result_cursor cursor;
 	struct sql_result result;
 	size_t skip = strlen(VISIBILITY_SECRET);
 
-	sql_result_cursor_init(&cursor, &answer);
 	*ret_target = NULL;
-	if (sql_result_next(&cursor, &result) == 1) {
+	if (sql_first_result(&answer, &result)) {
 		struct value v = result.rows_n ? value_get(&result.values) : value_null();
 		if (v.type == VALUE_TEXT && v.s.n > skip)
 			*ret_target = json_loadb((const char *)v.s.p + skip, v.s.n - skip, 0, NULL);

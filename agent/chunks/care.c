@@ -319,13 +319,7 @@ static void *run_scrub(void *arg)
 static int start_thread(void *(*body)(void *arg), struct chunk_care *c, const char *name,
 			struct err *e)
 {
-	pthread_t thread;
-	int rc = thread_start(&thread, name, body, c);
-
-	if (rc != 0)
-		return err_sys(e, ERR_IO, rc, "cannot start the chunk maintenance thread");
-	pthread_detach(thread);
-	return 0;
+	return thread_spawn(NULL, name, body, c, e);
 }
 
 int chunk_care_run(struct chunk_care **ret_care, struct service *service,

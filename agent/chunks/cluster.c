@@ -137,11 +137,9 @@ int chunk_asker_init(struct chunk_asker *a, struct chunk_cluster *c, struct err 
 
 static int find_result(struct sql_answer *answer, struct sql_result *ret_result, struct err *e)
 {
-	struct sql_result_cursor cursor;
 
-	sql_result_cursor_init(&cursor, answer);
-	if (sql_result_next(&cursor, ret_result) == 1 && ret_result->kind == SQL_ROWS &&
-	    ret_result->columns_n == 1 && !ret_result->truncated)
+	if (sql_first_rows(answer, ret_result) && ret_result->columns_n == 1 &&
+	    !ret_result->truncated)
 		return 0;
 	return err_set(e, ERR_PROTOCOL, "the response is malformed");
 }

@@ -1,5 +1,7 @@
 #include "agent/chunks/folder_state.h"
 
+#include "common/array.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,14 +14,8 @@ static int collect(void *ctx, const char *name, struct err *e)
 		return 0;
 	if (all->n == all->max)
 		return 1;
-	if (all->n == all->room) {
-		size_t room = all->room ? 2 * all->room : 64;
-		void *more = realloc(all->list, room * sizeof *all->list);
-		if (!more)
-			return err_set(e, ERR_NOMEM, "no memory to scan a directory");
-		all->list = more;
-		all->room = room;
-	}
+	if (!ARRAY_GROW(all->list, all->n))
+		return err_set(e, ERR_NOMEM, "no memory to scan a directory");
 	strcpy(all->list[all->n++], name);
 	return 0;
 }

@@ -4,6 +4,7 @@
 #include "agent/chunks/compact.h"
 #include "agent/request/base/service.h"
 #include "agent/request/leaving.h"
+#include "common/array.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/thread.h"
@@ -48,7 +49,7 @@ struct chunk_leader {
 	uint64_t recount_ms;  /* changes are not counted before this time */
 	pthread_mutex_t lock; /* guards what `tell` reads; the thread itself reads without it */
 	struct led *led;
-	size_t led_n, led_room;
+	size_t led_n;
 };
 
 static bool is_led(struct service *svc, uint32_t group)
@@ -65,14 +66,8 @@ static struct led *find(struct chunk_leader *l, const struct namespace_list_row 
 		if (l->led[i].row.id == row->id)
 			return &l->led[i];
 	}
-	if (l->led_n == l->led_room) {
-		size_t room = l->led_room ? 2 * l->led_room : 8;
-		struct led *more = realloc(l->led, room * sizeof *more);
-		if (!more)
-			return NULL;
-		l->led = more;
-		l->led_room = room;
-	}
+	if (!ARRAY_GROW(l->led, l->led_n))
+		return NULL;
 	l->led[l->led_n] = (struct led){.row = *row, .plain_at = UINT64_MAX};
 	return &l->led[l->led_n++];
 }
@@ -390,7 +385,6 @@ int chunk_leader_run(struct chunk_leader **ret_leader, struct service *service,
 {
 	struct chunk_leader *l = calloc(1, sizeof *l);
 	uint64_t round_ms = (uint64_t)service->conf->files_away_s * 100;
-	pthread_t thread;
 
 	if (!l)
 		return err_set(e, ERR_NOMEM, "no memory for file maintenance");
@@ -403,9 +397,5 @@ int chunk_leader_run(struct chunk_leader **ret_leader, struct service *service,
 	if (rc < 0)
 		return rc;
 	*ret_leader = l;
-	rc = thread_start(&thread, "chunk-heal", run, l);
-	if (rc != 0)
-		return err_sys(e, ERR_IO, rc, "cannot start the file maintenance thread");
-	pthread_detach(thread);
-	return 0;
+	return thread_spawn(NULL, "chunk-heal", run, l, e);
 }

@@ -1,25 +1,21 @@
 #include "agent/chunks/owners.h"
 
+#include "common/array.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 
 struct names {
 	char (*list)[SQL_NAMESPACE_MAX];
-	size_t n, room;
+	size_t n;
 };
 
 static int add_name(void *ctx, const char *name, struct err *e)
 {
 	struct names *all = ctx;
 
-	if (all->n == all->room) {
-		size_t room = all->room ? 2 * all->room : 16;
-		void *more = realloc(all->list, room * sizeof *all->list);
-		if (!more)
-			return err_set(e, ERR_NOMEM, "no memory for the list of namespaces");
-		all->list = more;
-		all->room = room;
-	}
+	if (!ARRAY_GROW(all->list, all->n))
+		return err_set(e, ERR_NOMEM, "no memory for the list of namespaces");
 	snprintf(all->list[all->n++], SQL_NAMESPACE_MAX, "%s", name);
 	return 0;
 }

@@ -69,12 +69,7 @@ static void *run(void *arg)
 
 int pressure_run(struct service *service, struct chunk_cluster *cluster, struct err *e)
 {
-	pthread_t thread;
 
 	pressure = (struct pressure){.service = service, .cluster = cluster};
-	int rc = thread_start(&thread, "chunk-space", run, &pressure);
-	if (rc != 0)
-		return err_sys(e, ERR_IO, rc, "cannot start the disk space thread");
-	pthread_detach(thread);
-	return 0;
+	return thread_spawn(NULL, "chunk-space", run, &pressure, e);
 }

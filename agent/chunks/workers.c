@@ -59,11 +59,8 @@ int chunk_workers_new(struct chunk_workers **ret_workers, const struct chunk_wor
 	pthread_cond_init(&w->filled, NULL);
 	*ret_workers = w;
 	for (unsigned i = 0; i < o->threads; i++) {
-		pthread_t thread;
-		int rc = thread_start(&thread, o->name, run, w);
-		if (rc != 0)
-			return err_sys(e, ERR_IO, rc, "cannot start a chunk thread");
-		pthread_detach(thread);
+		if (thread_spawn(NULL, o->name, run, w, e))
+			return ERR_IO;
 	}
 	return 0;
 }

@@ -1,8 +1,8 @@
 #include "agent/consensus/fetch.h"
 
+#include "agent/base/fatal.h"
 #include "agent/base/mailbox.h"
 #include "common/log.h"
-#include "agent/base/fatal.h"
 #include "common/thread.h"
 
 #include <pthread.h>
@@ -136,12 +136,8 @@ int fetcher_new(struct fetcher **ret_fetcher, const struct loop_options *o, stru
 
 int fetcher_run(struct fetcher *f, struct err *e)
 {
-	int rc = thread_start(&f->thread, "fetch", run, f);
-
-	if (rc != 0)
-		return err_sys(e, ERR_IO, rc, "cannot start the log reader thread");
-	f->running = true;
-	return 0;
+	f->running = thread_spawn(&f->thread, "fetch", run, f, e) == 0;
+	return f->running ? 0 : ERR_IO;
 }
 
 void fetcher_stop(struct fetcher *f)

@@ -313,11 +313,8 @@ static void read_end(struct exchange *x, struct slice namespace)
 {
 	struct sql_request head = {
 		.namespace = namespace, .mode = SQL_READ, .level = SQL_LINEARIZABLE};
-	struct sql_writer w;
 
-	buf_clear(&x->body);
-	sql_request_begin(&w, &x->body, &head, 1);
-	sql_request_add(&w, slice_str("SELECT 1"), NULL, 0);
+	sql_request_of(&x->body, &head, slice_str("SELECT 1"));
 	x->end_read = (struct local_request){.user = x->user.account,
 					     .role = x->user.role,
 					     .body = buf_slice(&x->body),

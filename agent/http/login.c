@@ -53,8 +53,8 @@ static void *check(void *arg)
 			s->checks_last = &s->checks;
 		s->checks_n--;
 		pthread_mutex_unlock(&s->check_lock);
-		x->check_rc = local_login_check(s->service, slice_str(x->account),
-						slice_str(x->password), &x->user, NULL);
+		x->check_rc = users_check(local_users(s->service), slice_str(x->account),
+					  slice_str(x->password), &x->user, NULL);
 		exchange_resume(x);
 	}
 	return NULL;
@@ -79,8 +79,8 @@ static void check_password(struct exchange *x, exchange_step *then)
 	struct slice name = slice_str(x->account), password = slice_str(x->password);
 
 	x->next_step = then;
-	if (local_login_remembers(s->service, name, password)) {
-		x->check_rc = local_login_check(s->service, name, password, &x->user, NULL);
+	if (users_remembers(local_users(s->service), name, password)) {
+		x->check_rc = users_check(local_users(s->service), name, password, &x->user, NULL);
 		return;
 	}
 	pthread_mutex_lock(&s->check_lock);
@@ -138,7 +138,7 @@ static bool make_token(struct exchange *x, const char *kind, long for_s, char **
 	json_t *claims = json_pack("{ss ss ss sI sI sI}", "iss", x->server->conf->cluster_id, "sub",
 				   x->user.name, "use", kind, "ver", (json_int_t)x->user.version,
 				   "iat", now_s, "exp", now_s + for_s);
-	bool ok = claims && local_token_key(x->server->service, key);
+	bool ok = claims && users_token_key(local_users(x->server->service), key);
 
 	*ret_token = ok ? token_sign(claims, (struct slice){key, sizeof key}) : NULL;
 	json_decref(claims);
@@ -152,7 +152,7 @@ static bool take_token(struct exchange *x, const char *token, const char *kind)
 	uint8_t key[LOGIN_TOKEN_KEY_BYTES];
 	const char *issuer, *use, *subject;
 	json_int_t version = 0, expires_s = 0;
-	json_t *claims = local_token_key(x->server->service, key)
+	json_t *claims = users_token_key(local_users(x->server->service), key)
 				 ? token_verify(token, (struct slice){key, sizeof key})
 				 : NULL;
 	bool ok = claims &&
@@ -173,7 +173,7 @@ static bool take_token(struct exchange *x, const char *token, const char *kind)
 		deny(x, "TOKEN_EXPIRED",
 		     "the token has expired; get a new one with POST /v1/api/auth/refresh or "
 		     "/v1/api/auth/login");
-	} else if (!local_login_find(x->server->service, slice_str(x->account), &x->user) ||
+	} else if (!users_login(local_users(x->server->service), slice_str(x->account), &x->user) ||
 		   (json_int_t)x->user.version != version) {
 		deny(x, "INVALID_CREDENTIALS", CHANGED);
 	}

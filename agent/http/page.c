@@ -9,7 +9,6 @@
 #include <inttypes.h>
 #include <math.h>
 #include <sodium.h>
-#include <stdlib.h>
 #include <string.h>
 
 static const char style[] =

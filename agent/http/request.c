@@ -2,6 +2,7 @@
 
 #include "agent/sql/batch.h"
 #include "agent/sql/command.h"
+#include "common/array.h"
 #include "common/json_read.h"
 #include "common/sql_token.h"
 
@@ -81,7 +82,6 @@ static int take_param(struct http_request *r, struct json_reader *json, enum jso
 static int take_params(struct http_request *r, struct json_reader *json, enum json_read what,
 		       struct err *e)
 {
-	uint32_t max = 0;
 
 	if (what == JSON_READ_NULL)
 		return 0;
@@ -91,13 +91,8 @@ static int take_params(struct http_request *r, struct json_reader *json, enum js
 		if (r->values_n == SQL_PARAMS_MAX)
 			return err_set(e, ERR_LIMIT, "params has more than %d values",
 				       SQL_PARAMS_MAX);
-		if (r->values_n == max) {
-			max = max ? 2 * max : 8;
-			struct value *more = realloc(r->values, max * sizeof *more);
-			if (!more)
-				return err_set(e, ERR_NOMEM, "no memory for parameters");
-			r->values = more;
-		}
+		if (!ARRAY_GROW(r->values, r->values_n))
+			return err_set(e, ERR_NOMEM, "no memory for parameters");
 		int rc = take_param(r, json, what, &r->values[r->values_n], e);
 		if (rc)
 			return rc;
@@ -160,27 +155,21 @@ static void look_at(struct slice text, struct http_statement *s)
 	s->own = command_parse(text, &command, NULL) || command.verb != COMMAND_NONE;
 }
 
-static int grow(struct http_request *r, uint32_t *max, struct err *e)
+static int grow(struct http_request *r, struct err *e)
 {
-	uint32_t more = *max ? 2 * *max : 1;
 
 	if (r->statements_n == HTTP_STATEMENTS_MAX)
 		return err_set(e, ERR_LIMIT, "at most %d statements per request",
 			       HTTP_STATEMENTS_MAX);
-	if (r->statements_n < *max)
-		return 0;
-	struct http_statement *statements = realloc(r->statements, more * sizeof *statements);
-	if (!statements)
+	if (!ARRAY_GROW(r->statements, r->statements_n))
 		return err_set(e, ERR_NOMEM, "no memory for the statements");
-	r->statements = statements;
-	*max = more;
 	return 0;
 }
 
 static int take_statements(struct http_request *r, struct slice sql, struct err *e)
 {
 	struct batch b;
-	uint32_t max = 0, params_n = 0;
+	uint32_t params_n = 0;
 	int rc = batch_init(&b, sql, r->values_n, e);
 
 	if (rc)
@@ -190,7 +179,7 @@ static int take_statements(struct http_request *r, struct slice sql, struct err 
 		rc = batch_next(&b, &r->texts, e);
 		if (rc != 1)
 			break;
-		rc = grow(r, &max, e);
+		rc = grow(r, e);
 		if (rc)
 			break;
 		struct http_statement *s = &r->statements[r->statements_n++];

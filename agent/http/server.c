@@ -8,12 +8,10 @@
 #include "agent/http/pages.h"
 #include "agent/request/base/service.h"
 #include "common/clock.h"
-#include "common/log.h"
 #include "common/thread.h"
 
 #include <errno.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #define KEEPER_MS 50

@@ -196,12 +196,10 @@ static const char question[] =
 /* *ret_since: the state machine remembers all requests after that entry. */
 static bool is_abandoned(const struct sql_answer *a, uint64_t *ret_since)
 {
-	struct sql_result_cursor cursor;
 	struct sql_result r;
 
-	sql_result_cursor_init(&cursor, a);
-	if (a->results_n != 3 || sql_result_next(&cursor, &r) != 1 || r.kind != SQL_ROWS ||
-	    r.columns_n != 2 || r.rows_n != 1 || !slice_eq(rd_bytes(&r.names), slice_str(GIVEN_UP)))
+	if (a->results_n != 3 || !sql_first_rows(a, &r) || r.columns_n != 2 || r.rows_n != 1 ||
+	    !slice_eq(rd_bytes(&r.names), slice_str(GIVEN_UP)))
 		return false;
 	struct value outcome = value_get(&r.values);
 	if (outcome.type != VALUE_TEXT || !slice_eq(outcome.s, slice_str("not done")))

@@ -69,7 +69,6 @@ static int take_answer(struct http_stream *t, struct sql_answer *ret_answer,
 		       struct sql_result *ret_rows, struct err *e)
 {
 	char text[LEGACY_ERROR_BYTES_MAX];
-	struct sql_result_cursor cursor;
 
 	t->fresh = false;
 	*ret_answer = sql_answer_of(t->status, buf_slice(&t->answer));
@@ -82,8 +81,7 @@ static int take_answer(struct http_stream *t, struct sql_answer *ret_answer,
 	if (sql_answer_error(ret_answer, e))
 		return err_quote(e, e->code == ERR_INVALID ? ERR_SQL : e->code,
 				 slice_str(legacy_error_print(e, text)));
-	sql_result_cursor_init(&cursor, ret_answer);
-	if (sql_result_next(&cursor, ret_rows) != 1 || ret_rows->kind != SQL_ROWS)
+	if (!sql_first_rows(ret_answer, ret_rows))
 		return err_set(e, ERR_INVALID, "only the rows of a query can be streamed");
 	return 0;
 }

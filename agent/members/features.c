@@ -1,17 +1,16 @@
 #include "agent/members/features.h"
 
+#include "agent/base/fatal.h"
 #include "agent/base/problems.h"
 #include "agent/members/announcement.h"
 #include "agent/members/features_note.h"
 #include "agent/members/identity.h"
-#include "agent/store/derived/libraries.h"
 #include "agent/members/member_list.h"
 #include "agent/members/sqlite_versions.h"
 #include "agent/net/peers.h"
+#include "agent/store/derived/libraries.h"
 #include "common/log.h"
 #include "common/proto/value.h"
-#include "agent/base/fatal.h"
-#include "common/clock.h"
 #include "common/version.h"
 
 #include <pthread.h>

@@ -32,12 +32,10 @@ static void on_answer(void *ctx, int status, struct slice body)
 static void ask(struct analyze *a, struct service *svc)
 {
 	struct sql_request head = {.mode = SQL_WRITE, .namespace = slice_str(a->name)};
-	struct sql_writer w;
 
 	buf_done(&a->body);
 	buf_init(&a->body, BODY_BYTES_MAX);
-	sql_request_begin(&w, &a->body, &head, 1);
-	sql_request_add(&w, slice_str(ANALYZE_STALE), NULL, 0);
+	sql_request_of(&a->body, &head, slice_str(ANALYZE_STALE));
 	if (!buf_ok(&a->body))
 		return;
 	a->request = (struct local_request){.user = svc->conf->name,

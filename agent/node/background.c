@@ -187,12 +187,8 @@ int background_new(struct background **ret_background, struct node *node, struct
 
 int background_run(struct background *b, struct err *e)
 {
-	int rc = thread_start(&b->thread, "background", run, b);
-
-	if (rc != 0)
-		return err_sys(e, ERR_IO, rc, "cannot start the background thread");
-	b->running = true;
-	return 0;
+	b->running = thread_spawn(&b->thread, "background", run, b, e) == 0;
+	return b->running ? 0 : ERR_IO;
 }
 
 void background_stop(struct background *b)

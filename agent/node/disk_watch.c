@@ -102,11 +102,5 @@ static void *watch(void *arg)
 
 int disk_watch_run(struct service *svc, struct err *e)
 {
-	pthread_t thread;
-	int rc = thread_start(&thread, "disk-watch", watch, svc);
-
-	if (rc != 0)
-		return err_sys(e, ERR_IO, rc, "cannot start the disk monitor thread");
-	pthread_detach(thread);
-	return 0;
+	return thread_spawn(NULL, "disk-watch", watch, svc, e);
 }

@@ -2,7 +2,6 @@
 
 #include "agent/base/fatal.h"
 #include "agent/consensus/recover.h"
-#include "agent/consensus/rejoin.h"
 #include "agent/members/identity.h"
 #include "agent/members/preferences.h"
 #include "agent/node/background.h"
@@ -28,7 +27,6 @@
 #include "common/allowance.h"
 #include "common/clock.h"
 #include "common/log.h"
-#include "common/mark.h"
 
 #include <errno.h>
 #include <glob.h>

@@ -37,11 +37,5 @@ static void *watch(void *arg)
 
 int revoke_run(struct node *n, struct err *e)
 {
-	pthread_t thread;
-	int rc = thread_start(&thread, "revoke", watch, n);
-
-	if (rc)
-		return err_sys(e, ERR_IO, rc, "cannot start the revocation thread");
-	pthread_detach(thread);
-	return 0;
+	return thread_spawn(NULL, "revoke", watch, n, e);
 }

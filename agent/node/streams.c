@@ -5,9 +5,6 @@
 #include "agent/members/identity.h"
 #include "agent/node/node.h"
 #include "agent/snapshot/source.h"
-#include "agent/store/snapshot/keep.h"
-#include "agent/stream/filter.h"
-#include "common/clock.h"
 #include "common/mark.h"
 #include "common/proto/user_shard.h"
 

@@ -16,8 +16,7 @@ static void take_database(struct emit *m, struct slice name)
 			  (const char *)name.p);
 		return;
 	}
-	memcpy(d->database, name.p, name.n);
-	d->database[name.n] = 0;
+	slice_copy(name, d->database, sizeof d->database);
 }
 
 void plan_use(struct emit *m, const struct ast *x)
@@ -134,8 +133,7 @@ void plan_maintain(struct emit *m, const struct ast *x)
 		emit_put(m, " AS Msg_text");
 		if (known)
 			continue;
-		emit_put(m, " UNION ALL SELECT ");
-		emit_text(m, slice_str(name));
+		EMIT(m, " UNION ALL SELECT $t", slice_str(name));
 		emit_printf(m, ",'%s','status','Operation failed'", what);
 	}
 	emit_end_statement(m);

@@ -156,7 +156,7 @@ static void quoted(struct emit *m, struct slice text, char quote)
 		emit_slice(m, slice_of(text.p, n));
 		if (at)
 			emit_slice(m, slice_of(&quote, 1));
-		text = slice_of(text.p + n, text.n - n);
+		text = slice_from(text, n);
 	}
 	emit_slice(m, slice_of(&quote, 1));
 }
@@ -217,6 +217,15 @@ void emit_turn(struct emit *m, size_t at, size_t middle)
 	uint8_t *p = m->out->data;
 	memcpy(p + m->out->len, p + at, n);
 	memmove(p + at, p + middle, m->out->len - at);
+}
+
+void emit_form(struct emit *m, const char *form, const struct slice *parts)
+{
+	for (const char *at; (at = strchr(form, '$')); form = at + 2) {
+		emit_slice(m, slice_of(form, (size_t)(at - form)));
+		(at[1] == 'n' ? emit_name : at[1] == 't' ? emit_text : emit_slice)(m, *parts++);
+	}
+	emit_put(m, form);
 }
 
 void emit_end_statement(struct emit *m)
@@ -428,17 +437,6 @@ static bool is_of_sqlite(struct slice name)
 	       (name.n > 7 && strncasecmp((const char *)name.p, "drover_", 7) == 0);
 }
 
-/* In SQLite a query of WITH may name a later one, or itself without RECURSIVE. */
-static bool names_query(const struct ast *x, struct slice name)
-{
-	if (x && x->kind == AST_CTE && my_name_eq(x->text, name))
-		return true;
-	for (x = x ? x->first : NULL; x; x = x->next)
-		if (names_query(x, name))
-			return true;
-	return false;
-}
-
 /* The statement that reports the table as missing must run in the table's database. */
 static void note_missing(struct emit *m, const struct catalog *c, struct slice table)
 {
@@ -458,7 +456,8 @@ const struct catalog_table *emit_table(struct emit *m, const struct ast *table)
 		return NULL;
 	if (t)
 		t = emit_known(m, c, t);
-	if (c && !t && !is_of_sqlite(table->text) && !names_query(m->statement, table->text))
+	if (c && !t && !is_of_sqlite(table->text) &&
+	    !ast_has_named(m->statement, AST_CTE, table->text))
 		note_missing(m, c, table->text);
 	if (c && (!t || !t->table.columns_n))
 		emit_uncovered_at(m, table);

@@ -133,9 +133,12 @@ void emit_warning(struct emit *m, unsigned number, const char *fmt, ...)
 void emit_put(struct emit *m, const char *text);
 void emit_printf(struct emit *m, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 void emit_slice(struct emit *m, struct slice text);
-void emit_name(struct emit *m, struct slice name);	       /* `quoted` */
-void emit_text(struct emit *m, struct slice text);	       /* 'quoted' */
-void emit_blob(struct emit *m, struct slice bytes);	       /* x'00' */
+void emit_name(struct emit *m, struct slice name);  /* `quoted` */
+void emit_text(struct emit *m, struct slice text);  /* 'quoted' */
+void emit_blob(struct emit *m, struct slice bytes); /* x'00' */
+/* Writes `form`, in which $n stands for a quoted name, $t for a string and $s for SQL. */
+#define EMIT(m, form, ...) emit_form(m, form, (const struct slice[]){__VA_ARGS__})
+void emit_form(struct emit *m, const char *form, const struct slice *parts);
 void emit_insert(struct emit *m, size_t at, const char *text); /* before what follows `at` */
 void emit_wrap(struct emit *m, size_t at, const char *before, const char *after);
 /* What follows `middle` comes before what stands between `at` and there. */

@@ -1,7 +1,5 @@
 #include "agent/planner/error.h"
 
-#include "agent/planner/ddl/define.h"
-#include "agent/planner/ddl/trigger.h"
 #include "agent/planner/parse/parse.h"
 #include "common/mysql/number.h"
 #include "common/mysql/prefix.h"
@@ -66,7 +64,7 @@ static bool limits_counter(const struct catalog *c, struct slice check)
 
 	for (uint32_t i = 0; i < c->tables_n; i++) {
 		const struct my_table *t = &c->tables[i].table;
-		uint32_t column = my_table_column(t, slice_of(check.p + n, check.n - n));
+		uint32_t column = my_table_column(t, slice_from(check, n));
 		found |= column != UINT32_MAX && t->columns[column].flags & MY_AUTO_INCREMENT;
 		for (uint32_t k = 0; k < t->checks_n; k++)
 			if (my_name_eq(t->checks[k].name, check))
@@ -103,9 +101,9 @@ static bool has_columns(const struct my_table *t, const struct my_key *key, stru
 		size_t n = t->name.n + 1 + name.n;
 		if (names.n < n || !my_name_eq(slice_of(names.p + n - name.n, name.n), name))
 			return false;
-		names = slice_of(names.p + n, names.n - n);
+		names = slice_from(names, n);
 		if (names.n > 2 && i + 1 < key->parts_n)
-			names = slice_of(names.p + 2, names.n - 2);
+			names = slice_from(names, 2);
 	}
 	return names.n == 0;
 }
@@ -150,7 +148,7 @@ static void name_duplicate(struct err *e, const struct catalog *c)
 				 (size_t)snprintf(text, sizeof text, "%.*f", type->scale, number));
 	}
 	if (type && my_type_whole(*type) && value.n < 40) {
-		snprintf(text, sizeof text, "%.*s", (int)value.n, (const char *)value.p);
+		slice_copy(value, text, sizeof text);
 		long long number = strtoll(text, NULL, 10);
 		if (number < -(PLAN_DEPTH / 2))
 			value = slice_of(text, (size_t)snprintf(text, sizeof text, "%lld",

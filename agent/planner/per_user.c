@@ -215,8 +215,7 @@ static bool check_drop(struct emit *m, const struct catalog *c, const struct ast
 	if (x->first->next)
 		reject(m, c, x, "needs a DROP TABLE statement of its own");
 	m->d->per_user = true;
-	emit_put(m, "DROP TABLE ");
-	emit_name(m, x->first->text);
+	EMIT(m, "DROP TABLE $n", x->first->text);
 	emit_end_statement(m);
 	return false;
 }

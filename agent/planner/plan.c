@@ -1,19 +1,8 @@
 #include "agent/planner/plan.h"
 
-#include "agent/planner/parse/parse.h"
-#include "agent/planner/schema/table.h"
-
 #include <string.h>
-
-/* FNV-1a. The names are as a catalog spells them. */
-static uint64_t hash_of(struct slice name)
-{
-	uint64_t hash = 14695981039346656037u;
-
-	for (size_t i = 0; i < name.n; i++)
-		hash = (hash ^ name.p[i]) * 1099511628211u;
-	return hash;
-}
+#define XXH_INLINE_ALL
+#include <xxhash.h>
 
 static bool has_hash(const struct table_set *set, uint64_t hash)
 {
@@ -25,7 +14,7 @@ static bool has_hash(const struct table_set *set, uint64_t hash)
 
 bool table_set_has(const struct table_set *set, struct slice name)
 {
-	return has_hash(set, hash_of(name));
+	return has_hash(set, XXH3_64bits(name.p, name.n));
 }
 
 void table_set_add(struct table_set *set, struct slice name)
@@ -35,7 +24,7 @@ void table_set_add(struct table_set *set, struct slice name)
 	if (set->n == TABLE_SET_MAX)
 		set->any = true;
 	else
-		set->hashes[set->n++] = hash_of(name);
+		set->hashes[set->n++] = XXH3_64bits(name.p, name.n);
 }
 
 bool table_set_meets(const struct table_set *a, const struct table_set *b)

@@ -160,7 +160,7 @@ struct plan_attached {
 	uint64_t schema;
 };
 
-/* Tables by the hashes of their names. */
+/* Tables by the hashes of their names, as a catalog spells them. */
 #define TABLE_SET_MAX 32
 struct table_set {
 	bool any; /* it may have every table */

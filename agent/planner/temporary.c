@@ -4,7 +4,6 @@
 #include "common/proto/user_shard.h"
 
 #include <stdio.h>
-#include <string.h>
 #include <strings.h>
 
 /* The queries of WITH, whose names hide tables. */
@@ -19,8 +18,7 @@ static const char *database_of(struct emit *m, const struct ast *table, char *re
 
 	if (!database)
 		return m->c->session->database;
-	snprintf(ret_name, SQL_NAMESPACE_MAX, "%.*s", (int)database->text.n,
-		 (const char *)database->text.p);
+	slice_copy(database->text, ret_name, SQL_NAMESPACE_MAX);
 	return ret_name;
 }
 

@@ -154,7 +154,7 @@ static void check_table(struct emit *m, const struct ast *x, bool defines)
 	}
 	if (!owner.n || !in.n || in.n >= sizeof database)
 		return;
-	snprintf(database, sizeof database, "%.*s", (int)in.n, (const char *)in.p);
+	slice_copy(in, database, sizeof database);
 	const struct catalog *c = peek(m, database);
 	if (c && c->user_shards && user_shards_holds(c, x->text))
 		user_shards_choose(m, c, owner, x->text);

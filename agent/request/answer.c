@@ -109,11 +109,9 @@ static void word_namespace_error(struct job *job)
 static void discount_version(struct store_request *r)
 {
 	struct sql_answer a = {.results_n = r->results_n, .results = buf_slice(&r->results)};
-	struct sql_result_cursor cursor;
 	struct sql_result sums;
 
-	sql_result_cursor_init(&cursor, &a);
-	if (sql_result_next(&cursor, &sums) != 1 || sums.changes == 0)
+	if (!sql_first_result(&a, &sums) || sums.changes == 0)
 		return;
 	buf_clear(&r->results);
 	sql_result_done(&r->results, sums.changes - 1, 0);

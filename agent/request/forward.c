@@ -255,8 +255,7 @@ static void pass_on(struct service *svc, struct job *take_job, int status, const
 		job->offline.may_queue = false;
 	}
 	q.denied = denied_of(job);
-	snprintf(namespace, sizeof namespace, "%.*s", (int)q.namespace.n,
-		 q.namespace.n ? (const char *)q.namespace.p : "");
+	slice_copy(q.namespace, namespace, sizeof namespace);
 	struct client_request r = {
 		.namespace = namespace[0] ? namespace : NULL,
 		/* A request that began as a write was allowed to write then. */
@@ -336,10 +335,6 @@ int forward_start(struct service *svc, struct err *e)
 int forward_watch(struct service *svc, struct err *e)
 {
 	struct forward *f = svc->forward;
-	int rc = thread_start(&f->watcher, "forward", watch, f);
-
-	if (rc != 0)
-		return err_sys(e, ERR_IO, rc, "cannot start a thread");
-	f->watches = true;
-	return 0;
+	f->watches = thread_spawn(&f->watcher, "forward", watch, f, e) == 0;
+	return f->watches ? 0 : ERR_IO;
 }

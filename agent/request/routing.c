@@ -7,10 +7,8 @@
 #include "agent/request/read/pool.h"
 #include "agent/shard/shard_options.h"
 #include "agent/store/transaction/frozen.h"
-#include "agent/store/transaction/lend.h"
 #include "agent/stream/own_filters.h"
 #include "common/clock.h"
-#include "common/mark.h"
 #include "common/proto/fs.h"
 #include "common/sql_token.h"
 

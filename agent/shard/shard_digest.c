@@ -245,7 +245,6 @@ bool shard_digest_waits(const struct shard *s)
 /* Starts a thread, or leaves the work to shard_digest_step. */
 static int start(struct shard *s, struct digest_work *w, struct err *e)
 {
-	pthread_t thread;
 
 	if (!s->strand.running) {
 		struct digest_work **at = &s->digesting;
@@ -254,11 +253,7 @@ static int start(struct shard *s, struct digest_work *w, struct err *e)
 		*at = w;
 		return 0;
 	}
-	int rc = thread_start(&thread, "digest", run, w);
-	if (rc != 0)
-		return err_sys(e, ERR_IO, rc, "cannot start a thread");
-	pthread_detach(thread);
-	return 0;
+	return thread_spawn(NULL, "digest", run, w, e);
 }
 
 int shard_digest_begin(struct shard *s, uint64_t index, struct err *e)

@@ -5,7 +5,6 @@
 #include "agent/store/transaction/claims.h"
 #include "agent/store/transaction/transaction.h"
 #include "common/clock.h"
-#include "common/log.h"
 #include "common/mark.h"
 #include "common/proto/record.h"
 

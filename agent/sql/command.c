@@ -327,8 +327,7 @@ static bool take_id(struct reading *r, uint64_t *ret_id)
 	struct token t = next(r);
 	char digits[24], *end;
 
-	snprintf(digits, sizeof digits, "%.*s", (int)t.text.n,
-		 t.text.n ? (const char *)t.text.p : "");
+	slice_copy(t.text, digits, sizeof digits);
 	*ret_id = strtoull(digits, &end, 10);
 	return t.text.n > 0 && (size_t)(end - digits) == t.text.n;
 }

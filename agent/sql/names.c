@@ -72,7 +72,6 @@ static void put_own(struct reading *r, struct token t, const char *name, const c
 /* Why the user's own table cannot be put in this place; NULL: it can. */
 static const char *own_refusal(const struct reading *r)
 {
-	size_t at = r->at;
 
 	if (r->drop)
 		return "must be dropped in a separate request";
@@ -80,8 +79,7 @@ static const char *own_refusal(const struct reading *r)
 		return "a view or the body of a trigger cannot use";
 	if (token_is_word(r->by, "references"))
 		return "a foreign key cannot reference";
-	if (token_is_word(r->by, "table") && token_is_word(token_next(r->sql, &at), "rename") &&
-	    token_is_word(token_next(r->sql, &at), "to"))
+	if (token_is_word(r->by, "table") && token_follows(r->sql, r->at, "RENAME TO"))
 		return "cannot be renamed";
 	return NULL;
 }

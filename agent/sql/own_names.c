@@ -72,7 +72,7 @@ static bool find_stored(const struct own_names *o, const struct sql_object *p, c
 		is_others |= same;
 		if (own && (is_joined(stored, given, '@', slice_str(o->user)) ||
 			    (!trigger && is_joined(stored, table, '.', given)))) {
-			snprintf(ret_stored, size, "%.*s", (int)stored.n, (const char *)stored.p);
+			slice_copy(stored, ret_stored, size);
 			renamed = true;
 		}
 	}
@@ -96,8 +96,7 @@ struct slice own_names_table(const struct own_names *o, bool trigger, const char
 	for (uint64_t i = 0; i < o->stored.rows_n; i++) {
 		bool is_trigger = value_get(&values).i;
 		struct slice its = value_get(&values).s, table = value_get(&values).s;
-		if (is_trigger == trigger && its.n == strlen(name) &&
-		    strncasecmp((const char *)its.p, name, its.n) == 0)
+		if (is_trigger == trigger && slice_is(its, name))
 			return table;
 	}
 	return slice_str("");

@@ -7,7 +7,6 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
 
 #define NAME(s) (int)((s).n < 128 ? (s).n : 128), (const char *)(s).p
 

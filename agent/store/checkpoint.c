@@ -5,7 +5,6 @@
 #include "common/mark.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #define FRAME_BYTES (4096 + 24)
 #define RESET_WAIT_MS 500 /* maximum delay of the writer's next transaction */

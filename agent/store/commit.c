@@ -1,6 +1,5 @@
 #include "agent/store/commit.h"
 
-#include "agent/store/namespace/state.h"
 #include "agent/store/transaction/aside.h"
 #include "agent/store/transaction/steps.h"
 #include "agent/store/transaction/transact.h"

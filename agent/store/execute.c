@@ -13,9 +13,6 @@
 #include "agent/store/transaction/steps.h"
 #include "agent/store/transaction/transact.h"
 #include "agent/store/transaction/view.h"
-#include "common/mark.h"
-
-#include <string.h>
 
 #define POSTPONED 1	 /* a request is to run again after the others of its batch */
 #define POSTPONED_MAX 64 /* of one batch */

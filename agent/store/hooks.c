@@ -9,7 +9,6 @@
 #include "agent/store/run/each_row.h"
 #include "agent/store/run/false_ties.h"
 #include "agent/store/run/numbering.h"
-#include "agent/store/run/reader.h"
 #include "agent/store/run/statistics.h"
 #include "agent/store/snapshot/snapshot.h"
 #include "agent/store/transaction/claims.h"
@@ -38,12 +37,6 @@ static int opened(struct namespace *ns, struct err *e)
 	return false_ties_register(&ns->connection, e) ? e->code : online_open(ns, e);
 }
 
-static void closing(struct namespace *ns)
-{
-	while (ns->transactions.spare_n)
-		reader_view_free(ns->transactions.spare[--ns->transactions.spare_n]);
-}
-
 static void before_commit(struct namespace *ns)
 {
 	if (ns->changed)
@@ -59,7 +52,6 @@ static void wal_restarted(struct namespace *ns, sqlite3 *db)
 
 const struct namespace_hooks namespace_hooks = {
 	.opened = opened,
-	.closing = closing,
 	.stop_worker = online_stop,
 	.before_write = state_before_write,
 	.before_commit = before_commit,

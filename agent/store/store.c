@@ -7,8 +7,8 @@
 #include "agent/store/rows/large_write.h"
 #include "agent/store/run/reader.h"
 #include "agent/store/transaction/frozen.h"
-#include "agent/store/transaction/lend.h"
 #include "agent/store/transaction/transact.h"
+#include "common/array.h"
 #include "common/clock.h"
 #include "common/mark.h"
 #include "common/proto/record.h"
@@ -98,6 +98,8 @@ void store_free(struct store *s)
 	if (!s)
 		return;
 	assert(!s->snapshots);
+	for (size_t i = 0; i < s->namespaces_n; i++)
+		transact_end_all(s->namespaces[i], "its namespace was closed");
 	frozen_list_free(s->frozen);
 	for (size_t i = 0; i < s->namespaces_n; i++) {
 		namespace_done(s->namespaces[i]);
@@ -105,7 +107,6 @@ void store_free(struct store *s)
 	}
 	large_write_free(s->large);
 	transact_forget(s);
-	lend_wait(s);
 	reader_free(s->reader);
 	journal_clear(&s->journal, 0);
 	group_meta_close(&s->meta);
@@ -240,20 +241,6 @@ bool store_is_unfinished(struct store *s)
 	return s->unfinished != NULL;
 }
 
-static void push_speculative(struct store *s, struct namespace *ns, uint64_t index)
-{
-	if (s->speculative_n == s->speculative_cap) {
-		size_t cap = s->speculative_cap ? s->speculative_cap * 2 : 64;
-		struct speculative *more = realloc(s->speculative, cap * sizeof *more);
-		/* Sixteen bytes per uncommitted entry; without them the store cannot continue. */
-		if (!more)
-			abort();
-		s->speculative = more;
-		s->speculative_cap = cap;
-	}
-	s->speculative[s->speculative_n++] = (struct speculative){.ns = ns, .index = index};
-}
-
 void store_proposed(struct store *s, uint64_t index, uint64_t term)
 {
 	struct namespace *ns = s->unproposed;
@@ -263,7 +250,10 @@ void store_proposed(struct store *s, uint64_t index, uint64_t term)
 	assert(index > ns->applied);
 	s->unproposed = NULL;
 	forget_parts(s);
-	push_speculative(s, ns, index);
+	/* A few bytes per uncommitted entry; without them the store cannot continue. */
+	if (!ARRAY_GROW(s->speculative, s->speculative_n))
+		abort();
+	s->speculative[s->speculative_n++] = (struct speculative){.ns = ns, .index = index};
 	if (ns->defined == NAMESPACE_UNPROPOSED) {
 		ns->defined = index;
 		s->speculative[s->speculative_n - 1].defines = true;

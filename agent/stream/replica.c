@@ -479,11 +479,8 @@ void replica_begin(struct replica *r)
 int replica_run(struct replica *r, struct err *e)
 {
 	replica_begin(r);
-	int rc = thread_start(&r->thread, "replica", run, r);
-	if (rc != 0)
-		return err_sys(e, ERR_IO, rc, "cannot start the replica's thread");
-	r->running = true;
-	return 0;
+	r->running = thread_spawn(&r->thread, "replica", run, r, e) == 0;
+	return r->running ? 0 : ERR_IO;
 }
 
 void replica_stop(struct replica *r)

@@ -543,12 +543,8 @@ int stream_source_new(struct stream_source **ret_source, const struct stream_sou
 
 int stream_source_run(struct stream_source *s, struct err *e)
 {
-	int rc = thread_start(&s->thread, "stream", run, s);
-
-	if (rc != 0)
-		return err_sys(e, ERR_IO, rc, "cannot start the streaming thread");
-	s->running = true;
-	return 0;
+	s->running = thread_spawn(&s->thread, "stream", run, s, e) == 0;
+	return s->running ? 0 : ERR_IO;
 }
 
 void stream_source_stop(struct stream_source *s)

@@ -26,11 +26,9 @@ static uint64_t *seen_index(struct caller *k, uint64_t group)
 
 static bool has_no_rows(const struct sql_answer *a)
 {
-	struct sql_result_cursor cursor;
 	struct sql_result r;
 
-	sql_result_cursor_init(&cursor, a);
-	return sql_result_next(&cursor, &r) == 1 && r.kind == SQL_DONE;
+	return sql_first_result(a, &r) && r.kind == SQL_DONE;
 }
 
 /* Records the index that this answer has seen, for the next session read. */
@@ -472,12 +470,7 @@ static int encode(struct caller *k, const struct client_request *r, struct slice
 		.mode = r->mode,
 		.level = r->level,
 		.flags = r->flags,
-		.schema = r->schema,
 		.limit_ms = r->limit_ms,
-		.wait_ms = r->wait_ms,
-		.context = r->context,
-		.attached = r->attached,
-		.denied = r->denied,
 		.timeout_ms = k->timeout_ms,
 		.max_rows = r->max_rows,
 		.step = r->step,
@@ -485,17 +478,13 @@ static int encode(struct caller *k, const struct client_request *r, struct slice
 	};
 	struct sql_writer w;
 
-	if (r->as) {
-		head.client = r->as->client;
-		head.sequence = r->as->sequence;
-		head.transaction = r->as->transaction;
-	} else if (r->step != SQL_STEP_NONE) {
+	if (r->step != SQL_STEP_NONE) {
 		head.client = k->id;
 		head.transaction = k->transaction += r->step == SQL_STEP_FIRST;
 		head.flags |= k->shard[0] ? SQL_REDIRECTED : 0;
 	}
-	if (!r->as && (r->step == SQL_STEP_NONE ? r->mode != SQL_READ && !r->no_sequence
-						: r->step == SQL_STEP_COMMIT)) {
+	if (r->step == SQL_STEP_NONE ? r->mode != SQL_READ && !r->no_sequence
+				     : r->step == SQL_STEP_COMMIT) {
 		head.client = k->id;
 		head.sequence = ++k->sequence;
 	}
@@ -549,7 +538,7 @@ static int prepare(struct caller *k, const struct client_request *r, struct err 
 		return err_set(e, ERR_INVALID, "a namespace name must have 1 to %d bytes",
 			       SQL_NAMESPACE_MAX - 1);
 	bool ends = r->step == SQL_STEP_COMMIT || r->step == SQL_STEP_ROLLBACK;
-	if (r->step > SQL_STEP_FIRST && !k->in_transaction && !r->as && !r->passed_on)
+	if (r->step > SQL_STEP_FIRST && !k->in_transaction && !r->passed_on)
 		return err_set(e, ERR_CONFLICT, "no transaction is open: begin it again");
 	if (r->passed_on)
 		;
@@ -575,7 +564,7 @@ static int prepare(struct caller *k, const struct client_request *r, struct err 
 		return err_set(e, ERR_LIMIT, "too many namespaces, or no memory");
 	k->mode = r->mode;
 	k->step = r->step;
-	k->as_other = r->as || r->passed_on;
+	k->as_other = r->passed_on;
 	k->queuing_node = r->flags & SQL_OFFLINE ? r->node : 0;
 	k->pinned = r->node &&
 		    (r->flags & SQL_OFFLINE || (r->mode != SQL_WRITE && r->step == SQL_STEP_NONE));

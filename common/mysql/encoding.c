@@ -109,7 +109,7 @@ void encoding_read(const char *encoding, struct slice bytes, struct buf *to)
 	if (odd) { /* MySQL puts zeros in front: CHAR(74 USING utf16) */
 		memcpy(first + unit - odd, bytes.p, odd);
 		convert("UTF-8", encoding, slice_of(first, unit), to);
-		bytes = slice_of(bytes.p + odd, bytes.n - odd);
+		bytes = slice_from(bytes, odd);
 	}
 	if (slice_is_ascii(bytes) && unit == 1)
 		buf_append(to, bytes.p, bytes.n);

@@ -67,7 +67,7 @@ static size_t run_of(struct slice text, bool letters)
 			at++;
 		if (at == text.n || text.p[at] < 0x80)
 			break;
-		n = first(slice_of(text.p + at, text.n - at), &letter);
+		n = first(slice_from(text, at), &letter);
 		if (letter != letters)
 			break;
 	}
@@ -76,7 +76,7 @@ static size_t run_of(struct slice text, bool letters)
 
 static struct slice after(struct slice text, size_t n)
 {
-	return n ? slice_of(text.p + n, text.n - n) : text;
+	return n ? slice_from(text, n) : text;
 }
 
 /* Takes the next word of *text; false: there is none. */

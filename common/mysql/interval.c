@@ -122,7 +122,7 @@ bool interval_read(struct slice text, const char *unit, struct interval *ret)
 		return false;
 	i.clock = u->last >= HOUR;
 	while (text.n > 0 && isspace(*text.p))
-		text = slice_of(text.p + 1, text.n - 1);
+		text = slice_from(text, 1);
 	bool negative = text.n > 0 && *text.p == '-';
 	if (u->first == u->last) {
 		if (!read_single(text, u, &i))

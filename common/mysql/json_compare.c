@@ -105,12 +105,8 @@ bool json_overlap(const struct json_node *a, const struct json_node *b)
 
 static int by_key(const void *a, const void *b)
 {
-	struct slice x = (*(struct json_node *const *)a)->key;
-	struct slice y = (*(struct json_node *const *)b)->key;
-	size_t n = x.n < y.n ? x.n : y.n;
-	int order = n ? memcmp(x.p, y.p, n) : 0;
-
-	return order ? order : (x.n > y.n) - (x.n < y.n);
+	return slice_compare((*(struct json_node *const *)a)->key,
+			     (*(struct json_node *const *)b)->key);
 }
 
 static bool sort_keys(struct json_node *object)

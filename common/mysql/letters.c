@@ -192,8 +192,8 @@ bool letters_alike(struct slice a, struct slice b)
 	uint32_t x, y;
 
 	for (size_t at = 0, n; at < a.n && a.n == b.n; at += n) {
-		n = utf8_next(slice_of(a.p + at, a.n - at), &x);
-		if (!n || utf8_next(slice_of(b.p + at, b.n - at), &y) != n || lower(x) != lower(y))
+		n = utf8_next(slice_from(a, at), &x);
+		if (!n || utf8_next(slice_from(b, at), &y) != n || lower(x) != lower(y))
 			return false;
 	}
 	return a.n == b.n;
@@ -243,7 +243,7 @@ static void convert(struct slice text, struct buf *b, uint32_t (*to)(uint32_t))
 		else
 			put(b, other);
 		n = n ? n : 1;
-		text = slice_of(text.p + n, text.n - n);
+		text = slice_from(text, n);
 	}
 }
 
@@ -315,7 +315,7 @@ void letters_fold_plain(enum letters_order order, struct slice text, struct buf 
 		const char *as = n > 1 ? plain(order, c, room) : "";
 		n = n ? n : 1;
 		buf_append(b, *as ? (const void *)as : text.p, *as ? strlen(as) : n);
-		text = slice_of(text.p + n, text.n - n);
+		text = slice_from(text, n);
 	}
 }
 
@@ -352,8 +352,8 @@ int letters_compare_by(enum letters_order order, struct slice a, struct slice b)
 	/* What begins with the same ASCII needs no tables. */
 	while (i < n && (a.p[i] | b.p[i]) < 0x80 && upper_ascii(a.p[i]) == upper_ascii(b.p[i]))
 		i++;
-	a = slice_of(a.p + i, a.n - i);
-	b = slice_of(b.p + i, b.n - i);
+	a = slice_from(a, i);
+	b = slice_from(b, i);
 	while (a.n > 0 || b.n > 0 || after_a || after_b) {
 		uint32_t x = next_weight(order, pads, &a, &after_a),
 			 y = next_weight(order, pads, &b, &after_b);

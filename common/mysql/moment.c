@@ -1,6 +1,7 @@
 #include "common/mysql/moment.h"
 
-#include <stdio.h>
+#include "common/gregorian.h"
+
 #include <string.h>
 
 #define DAYS_MAX 3652424 /* 9999-12-31 */
@@ -14,19 +15,11 @@ int moment_month_days(int year, int month)
 	return days[month - 1] + (month == 2 && leap);
 }
 
-/* Days before a year's first of March, with years that begin there. */
-static int64_t days_before_march(int64_t year)
-{
-	return year * 365 + year / 4 - year / 100 + year / 400;
-}
-
 static int64_t days_of(int year, int month, int day)
 {
-	int shifted = month > 2 ? month - 3 : month + 9;
-
 	if (year == 0 && month <= 2)
 		return (month - 1) * 31 + day; /* which is no leap year here */
-	return days_before_march(month > 2 ? year : year - 1) + (153 * shifted + 2) / 5 + day + 59;
+	return gregorian_days(year, month, day) + MOMENT_EPOCH_DAYS;
 }
 
 int64_t moment_days(const struct moment *m)
@@ -36,18 +29,10 @@ int64_t moment_days(const struct moment *m)
 
 struct moment moment_of_days(int64_t days)
 {
-	struct moment m = {.date = true};
-
 	if (days < YEAR_ONE_DAYS || days > DAYS_MAX)
-		return m;
-	int64_t since = days - 60, year = since * 400 / 146097 + 1; /* since 0000-03-01 */
-	while (days_before_march(year) > since)
-		year--;
-	int rest = (int)(since - days_before_march(year)), month = (5 * rest + 2) / 153;
-	m.day = rest - (153 * month + 2) / 5 + 1;
-	m.month = month < 10 ? month + 3 : month - 9;
-	m.year = (int)year + (m.month <= 2);
-	return m;
+		return (struct moment){.date = true};
+	struct gregorian d = gregorian_of(days - MOMENT_EPOCH_DAYS);
+	return (struct moment){.date = true, .year = (int)d.year, .month = d.month, .day = d.day};
 }
 
 static int64_t clock_us(const struct moment *m)

@@ -9,6 +9,7 @@
 
 #include "common/buf.h"
 
+#define MOMENT_EPOCH_DAYS 719528 /* of 1970-01-01, as moment_days() counts */
 #define MOMENT_SECOND_US 1000000ll
 #define MOMENT_DAY_US (86400 * MOMENT_SECOND_US)
 #define MOMENT_HOURS_MAX 838

@@ -427,7 +427,7 @@ size_t moment_format_oracle(const struct moment *m, struct slice format, struct 
 			quoted = !quoted;
 		else if (quoted || (c < 0x80 && !isalnum(c)))
 			buf_append(b, &c, c != '|' || quoted); /* a bar only separates elements */
-		else if (!(n = put_element(m, slice_of(format.p + at, format.n - at), b)))
+		else if (!(n = put_element(m, slice_from(format, at), b)))
 			return at;
 	}
 	return format.n;

@@ -53,7 +53,7 @@ static double real_of(struct slice text)
 	char copy[READ_MAX + 1];
 
 	while (text.n > 0 && is_blank(*text.p))
-		text = slice_of(text.p + 1, text.n - 1);
+		text = slice_from(text, 1);
 	size_t n = number_length(text);
 	char *all = n > READ_MAX ? malloc(n + 1) : copy;
 	if (n == 0 || !all)
@@ -85,7 +85,7 @@ int64_t number_read_int(struct slice text)
 	while (at < text.n && is_blank(text.p[at]))
 		at++;
 	bool negative;
-	uint64_t v = number_from_base(slice_of(text.p + at, text.n - at), 10, &negative);
+	uint64_t v = number_from_base(slice_from(text, at), 10, &negative);
 	if (negative)
 		return v > (uint64_t)INT64_MAX ? INT64_MIN : -(int64_t)v;
 	return (int64_t)v;

@@ -3,16 +3,13 @@
 #include "common/mysql/number.h"
 #include "common/mysql/type.h"
 
-#include <string.h>
-#include <strings.h>
-
 /* my_type_keyed and my_type_spills */
 static bool read_decimal(struct slice declared, struct slice text, struct decimal *ret)
 {
 	size_t n = slice_begins_nocase(declared, "DECIMAL") ? decimal_read_key(text, ret) : 0;
 
 	return n &&
-	       slice_eq(slice_of(text.p + n, text.n - n),
+	       slice_eq(slice_from(text, n),
 			slice_str(slice_begins_nocase(declared, "DECIMAL TEXT") ? "" : MY_SPILLED));
 }
 

@@ -6,20 +6,12 @@
 #define CLOSE " */"
 #define NAME_BYTES_MAX 1024
 
-static const char digits[] = "0123456789abcdef";
-
-static void put_hex(struct buf *b, struct slice text)
-{
-	for (size_t i = 0; i < text.n; i++)
-		buf_append(b, (char[]){digits[text.p[i] >> 4], digits[text.p[i] & 15]}, 2);
-}
-
 void session_notes_add(struct buf *pairs, struct slice name, struct slice value)
 {
 	buf_append(pairs, " ", 1);
-	put_hex(pairs, name);
+	buf_put_hex(pairs, name);
 	buf_append(pairs, "=", 1);
-	put_hex(pairs, value);
+	buf_put_hex(pairs, value);
 }
 
 void session_notes_put(struct slice pairs, struct buf *sql)
@@ -49,7 +41,6 @@ static struct slice pairs_of(struct slice sql)
 bool session_notes_find(struct slice sql, struct slice name, struct buf *out)
 {
 	struct slice pairs = pairs_of(sql);
-	const char *high, *low;
 	struct buf key;
 
 	if (!pairs.n)
@@ -57,10 +48,9 @@ bool session_notes_find(struct slice sql, struct slice name, struct buf *out)
 	buf_init(&key, NAME_BYTES_MAX);
 	session_notes_add(&key, name, slice_str(""));
 	const char *at = buf_ok(&key) ? memmem(pairs.p, pairs.n, key.data, key.len) : NULL;
-	for (size_t i = key.len;
-	     at && (high = memchr(digits, at[i], 16)) && (low = memchr(digits, at[i + 1], 16));
-	     i += 2)
-		buf_append(out, &(uint8_t){(uint8_t)((high - digits) << 4 | (low - digits))}, 1);
+	for (size_t i = key.len; at && hex_digit(at[i]) >= 0 && hex_digit(at[i + 1]) >= 0; i += 2)
+		buf_append(out, &(uint8_t){(uint8_t)(hex_digit(at[i]) << 4 | hex_digit(at[i + 1]))},
+			   1);
 	buf_done(&key);
 	return at;
 }

@@ -22,7 +22,7 @@ static bool is_blank(uint8_t c)
 static struct slice digits_of(struct slice text, const char *kind, struct stored_fault *f)
 {
 	while (text.n > 0 && is_blank(*text.p))
-		text = slice_of(text.p + 1, text.n - 1);
+		text = slice_from(text, 1);
 	size_t n = number_length(text), rest = n;
 	while (rest < text.n && is_blank(text.p[rest]))
 		rest++;

@@ -129,8 +129,7 @@ static size_t taken(enum stored_letters letters, struct slice text)
 	for (; at < text.n; at += n) {
 		n = 1;
 		if (text.p[at] >= 0x80 &&
-		    (!(n = utf8_next(slice_of(text.p + at, text.n - at), &c)) ||
-		     !has_letter(letters, c)))
+		    (!(n = utf8_next(slice_from(text, at), &c)) || !has_letter(letters, c)))
 			break;
 	}
 	return at;
@@ -150,11 +149,11 @@ static struct slice replaced(enum stored_letters letters, struct slice text, str
 
 	buf_clear(room);
 	for (size_t n; (n = taken(letters, text)) < text.n;) {
-		size_t wrong = utf8_next(slice_of(text.p + n, text.n - n), &c);
+		size_t wrong = utf8_next(slice_from(text, n), &c);
 		buf_append(room, text.p, n);
 		buf_append(room, "?", 1);
 		n += wrong ? wrong : 1;
-		text = slice_of(text.p + n, text.n - n);
+		text = slice_from(text, n);
 	}
 	buf_append(room, text.p, text.n);
 	return buf_slice(room);

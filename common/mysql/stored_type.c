@@ -2,8 +2,6 @@
 #include "common/mysql/stored.h"
 
 #include <stdlib.h>
-#include <string.h>
-#include <strings.h>
 
 struct reader {
 	const uint8_t *p, *end;

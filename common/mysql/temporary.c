@@ -50,7 +50,7 @@ bool temporary_locks(struct slice sql)
 struct slice temporary_shown(struct slice name)
 {
 	return temporary_is(name) && name.n > TEMPORARY_NAME_AT
-		       ? slice_of(name.p + TEMPORARY_NAME_AT, name.n - TEMPORARY_NAME_AT)
+		       ? slice_from(name, TEMPORARY_NAME_AT)
 		       : name;
 }
 

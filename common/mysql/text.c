@@ -22,7 +22,7 @@ static size_t first(struct slice s, bool bytes)
 
 static struct slice behind(struct slice s, size_t n)
 {
-	return slice_of(s.p + n, s.n - n);
+	return slice_from(s, n);
 }
 
 /* The bytes of the first `chars` characters. */

@@ -111,7 +111,7 @@ static uint32_t next(struct scanner *s)
 		size_t n = c < 0x80 ? 1 : utf8_next(s->text, &c);
 		load(s, n ? c : CODE_POINTS + *s->text.p);
 		n += !n;
-		s->text = slice_of(s->text.p + n, s->text.n - n);
+		s->text = slice_from(s->text, n);
 	}
 
 	return --s->left ? FIRST + (uint32_t)*s->expansion++ : s->last;

@@ -12,7 +12,6 @@
 #define FOLDER "/usr/share/zoneinfo/"
 #define FILE_MAX 65536
 #define HEADER_BYTES 44
-#define EPOCH_DAYS 719528 /* of 1970-01-01, as moment_days counts */
 
 /* "The last Sunday of March at 2": how summer time begins and ends after the last transition. */
 struct switch_day {
@@ -105,7 +104,7 @@ static int64_t second_of(const struct switch_day *s, int year)
 
 	while (day > moment_month_days(year, s->month))
 		day -= 7;
-	return (moment_days(&m) - EPOCH_DAYS + day - 1) * 86400 + s->second;
+	return (moment_days(&m) - MOMENT_EPOCH_DAYS + day - 1) * 86400 + s->second;
 }
 
 static int32_t offset_by_rule(const struct zone *z, int64_t utc)
@@ -113,7 +112,7 @@ static int32_t offset_by_rule(const struct zone *z, int64_t utc)
 	if (!z->has_summer)
 		return z->standard;
 	int64_t local = utc + z->standard;
-	int year = moment_of_days(local / 86400 + EPOCH_DAYS).year;
+	int year = moment_of_days(local / 86400 + MOMENT_EPOCH_DAYS).year;
 	int64_t begin = second_of(&z->begin, year) - z->standard;
 	int64_t end = second_of(&z->end, year) - z->summer;
 	bool summer = begin < end ? utc >= begin && utc < end : utc >= begin || utc < end;

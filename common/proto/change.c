@@ -146,8 +146,7 @@ static struct slice name_of(const struct record *r)
 static bool is_wanted_table(const struct change_walk *p, struct slice name)
 {
 	return !temporary_is(name) && !merge_is_bookkeeping(name) &&
-	       (!p->o.table || (name.n == strlen(p->o.table) &&
-				strncasecmp((const char *)name.p, p->o.table, name.n) == 0));
+	       (!p->o.table || (slice_is(name, p->o.table)));
 }
 
 /* A schema change is always reported, because the record does not say which table it concerns. */

@@ -108,8 +108,7 @@ bool privileges_load(struct slice text, uint32_t *ret_set)
 	uint32_t set = 0;
 
 	for (const struct named_set *p = roles; p->name; p++) {
-		if (text.n == strlen(p->name) &&
-		    strncasecmp((const char *)text.p, p->name, text.n) == 0) {
+		if (slice_is(text, p->name)) {
 			*ret_set = p->set;
 			return true;
 		}

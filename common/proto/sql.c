@@ -100,6 +100,15 @@ void sql_request_put(struct buf *b, const struct sql_statement *s, struct slice 
 	}
 }
 
+void sql_request_of(struct buf *b, const struct sql_request *head, struct slice text)
+{
+	struct sql_writer w;
+
+	buf_clear(b);
+	sql_request_begin(&w, b, head, 1);
+	sql_request_add(&w, text, NULL, 0);
+}
+
 bool sql_request_decode(struct slice in, struct sql_request *ret_request)
 {
 	struct rd r = rd_of(in);
@@ -464,4 +473,15 @@ int sql_result_next(struct sql_result_cursor *c, struct sql_result *ret_result)
 	c->left--;
 	*ret_result = res;
 	return 1;
+}
+
+bool sql_first_result(const struct sql_answer *a, struct sql_result *ret_result)
+{
+	return sql_result_next(&(struct sql_result_cursor){rd_of(a->results), a->results_n},
+			       ret_result) == 1;
+}
+
+bool sql_first_rows(const struct sql_answer *a, struct sql_result *ret_rows)
+{
+	return sql_first_result(a, ret_rows) && ret_rows->kind == SQL_ROWS;
 }

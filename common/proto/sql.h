@@ -149,6 +149,9 @@ void sql_request_begin(struct sql_writer *w, struct buf *b, const struct sql_req
 void sql_request_add(struct sql_writer *w, struct slice text, const struct value *params,
 		     uint32_t params_n);
 
+/* Replaces *b by a request of one statement without parameters. */
+void sql_request_of(struct buf *b, const struct sql_request *head, struct slice text);
+
 /* false: not a valid request. Checks only the head; statements are checked as they are read. */
 bool sql_request_decode(struct slice in, struct sql_request *ret_request);
 
@@ -266,6 +269,9 @@ struct sql_result_cursor {
 void sql_result_cursor_init(struct sql_result_cursor *c, const struct sql_answer *a);
 /* Returns 1, 0, -1 like sql_cursor_next. */
 int sql_result_next(struct sql_result_cursor *c, struct sql_result *ret_result);
+/* false: the response has none. The second requires it to be SQL_ROWS. */
+bool sql_first_result(const struct sql_answer *a, struct sql_result *ret_result);
+bool sql_first_rows(const struct sql_answer *a, struct sql_result *ret_rows);
 
 /* The timeout for a write with this limit_ms. It may be executed twice before it is replicated. */
 static inline uint32_t sql_timeout_for(uint32_t limit_ms, uint32_t timeout_ms)

@@ -49,7 +49,7 @@ bool user_shard_within(struct slice namespace, const char *parent)
 {
 	struct slice name = user_shard_parent(namespace);
 
-	return name.n == strlen(parent) && strncasecmp((const char *)name.p, parent, name.n) == 0;
+	return slice_is(name, parent);
 }
 
 int user_shard_feed(const char *namespace, unsigned shards_n, const char *shard, const char *option,

@@ -169,13 +169,8 @@ static enum callee callee_of(const struct scan *s)
 /* Whether the parenthesis that just ended held the columns of a common table expression. */
 static bool names_columns(const struct scan *s)
 {
-	size_t at = s->at;
-
-	if (!token_is_word(token_next(s->sql, &at), "AS"))
-		return false;
-	struct token t = token_next(s->sql, &at);
-	return token_is_char(t, '(') || token_is_word(t, "NOT") ||
-	       (token_is_word(t, "MATERIALIZED") && token_is_char(token_peek(s->sql, at), '('));
+	return token_follows(s->sql, s->at, "AS (") || token_follows(s->sql, s->at, "AS NOT") ||
+	       token_follows(s->sql, s->at, "AS MATERIALIZED (");
 }
 
 static void end_call(struct scan *s, const struct level *l)
@@ -383,7 +378,7 @@ static void scan_alter(struct scan *s, size_t at)
 static bool contains(struct slice text, const char *word)
 {
 	for (size_t i = 0; i < text.n; i++)
-		if (slice_begins_nocase(slice_of(text.p + i, text.n - i), word))
+		if (slice_begins_nocase(slice_from(text, i), word))
 			return true;
 	return false;
 }

@@ -187,7 +187,7 @@ bool nesting_is_deep(struct slice sql)
 		if (t.kind == TOKEN_WORD)
 			s.operand = take_word(&s, t, before);
 		else if (t.kind == TOKEN_OTHER && strchr("(),;.+-*/%|&<>=!~", t.text.p[0]))
-			s.operand = take_character(&s, t, slice_of(sql.p + at, sql.n - at));
+			s.operand = take_character(&s, t, slice_from(sql, at));
 		else
 			s.operand = true;
 		s.name = s.operand && t.kind != TOKEN_OTHER;

@@ -14,15 +14,13 @@ int ask_rows(struct caller *k, const char *namespace, const struct client_statem
 		.statements = statement,
 		.statements_n = 1,
 	};
-	struct sql_result_cursor cursor;
 	struct sql_answer answer;
 
 	buf_clear(body);
 	int rc = client_wait(k, &r, body, &answer, e);
 	if (rc)
 		return rc;
-	sql_result_cursor_init(&cursor, &answer);
-	if (sql_result_next(&cursor, ret_rows) != 1 || ret_rows->kind != SQL_ROWS)
+	if (!sql_first_rows(&answer, ret_rows))
 		return err_set(e, ERR_PROTOCOL, "malformed response");
 	return ret_rows->truncated ? err_set(e, ERR_LIMIT,
 					     "limits.rows is too low for a restore; raise it with "

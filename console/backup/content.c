@@ -93,11 +93,9 @@ static int take_rows(struct reading *r, const struct sql_answer *a, uint64_t *re
 		     struct err *e)
 {
 	size_t width = layout_width(r->t);
-	struct sql_result_cursor c;
 	struct sql_result page;
 
-	sql_result_cursor_init(&c, a);
-	if (sql_result_next(&c, &page) != 1 || page.kind != SQL_ROWS || page.columns_n != width)
+	if (!sql_first_rows(a, &page) || page.columns_n != width)
 		return err_set(e, ERR_PROTOCOL, "cannot decode a page of table %s", r->t->name);
 	struct slice row = {0};
 	int rc = 0;

@@ -66,16 +66,10 @@ static void on_answer(void *ctx, const struct sql_answer *answer)
 /* Returns false after ^C. */
 static bool wait_for_answer(struct asker *a)
 {
-	struct timespec at;
 
 	pthread_mutex_lock(&a->lock);
-	while (!a->came && !cli_interrupted()) {
-		clock_gettime(CLOCK_MONOTONIC, &at);
-		at.tv_nsec += LOOK_MS * 1000000;
-		at.tv_sec += at.tv_nsec / 1000000000;
-		at.tv_nsec %= 1000000000;
-		pthread_cond_timedwait(&a->came_cond, &a->lock, &at);
-	}
+	while (!a->came && !cli_interrupted())
+		cond_wait_us(&a->came_cond, &a->lock, LOOK_MS * 1000);
 	bool came = a->came;
 	pthread_mutex_unlock(&a->lock);
 	return came;
@@ -132,7 +126,6 @@ int asker_read(struct asker *a, const struct conf_node *node, enum sql_level lev
 				   .node = node->id,
 				   .statements = &st,
 				   .statements_n = 1};
-	struct sql_result_cursor cursor;
 	struct sql_answer answer;
 	struct sql_result result;
 	struct value v = {0};
@@ -140,8 +133,7 @@ int asker_read(struct asker *a, const struct conf_node *node, enum sql_level lev
 
 	if (rc)
 		return rc;
-	sql_result_cursor_init(&cursor, &answer);
-	if (sql_result_next(&cursor, &result) == 1 && result.kind == SQL_ROWS && result.rows_n > 0)
+	if (sql_first_rows(&answer, &result) && result.rows_n > 0)
 		v = value_get(&result.values);
 	if (put_value(&v, ret_text, size) >= size)
 		return err_set(e, ERR_LIMIT, "the response is longer than expected");

@@ -1,6 +1,7 @@
 #include "console/check/protocol_client.h"
 
 #include "common/clock.h"
+#include "common/json.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -100,13 +101,17 @@ static int take_more(struct protocol_client *d, struct err *e)
 
 static int ask_http(struct protocol_client *d, const char *sql, struct err *e)
 {
-	char request[SQL_MAX + 256];
+	char request[6 * SQL_MAX + 256];
+	struct buf text;
 	const char *body, *length, *code;
 
+	buf_init(&text, 6 * SQL_MAX);
+	json_put_text(&text, slice_str(sql));
 	int n = snprintf(request, sizeof request,
 			 "POST /v1/api/sql HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: "
-			 "application/json\r\nContent-Length: %zu\r\n\r\n{\"sql\":\"%s\"}",
-			 strlen(sql) + strlen("{\"sql\":\"\"}"), sql);
+			 "application/json\r\nContent-Length: %zu\r\n\r\n{\"sql\":%s}",
+			 text.len + strlen("{\"sql\":}"), buf_str(&text));
+	buf_done(&text);
 	d->got = 0;
 	int rc = put(d, request, (size_t)n, e);
 	do {

@@ -6,6 +6,8 @@
  * everything else not done, now or later. Only if no answer arrives, the client itself reports an
  * unknown outcome.
  *
+ * Unlike console/stress/channel.h it needs no client library, and neither does `drover check`.
+ *
  * No user name is needed, as for all clients on a cluster's own machine. A lost connection is made
  * again for the next statement.
  *
@@ -26,7 +28,7 @@ int protocol_client_new(struct protocol_client **ret_client, enum protocol_kind 
 			struct err *e);
 void protocol_client_free(struct protocol_client *d);
 
-/* `sql` must return no rows and contain no quotation marks except '. Waits for at most
+/* `sql` must return no rows. Waits for at most
  * timeout_ms. */
 int protocol_client_run(struct protocol_client *d, const char *sql, uint32_t timeout_ms,
 			struct err *e);

@@ -1,10 +1,10 @@
 /* drover fs create, list, drop: file systems as a whole. */
 #include "common/clock.h"
 #include "common/utf8.h"
+#include "console/cli/cli.h"
 #include "console/cluster/reach.h"
 #include "console/commands/fs_space.h"
 #include "console/sql/query.h"
-#include "console/cli/cli.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -30,7 +30,6 @@ static int format(struct cli *cli, const char *name, uint32_t copies, struct err
 		.length = copies,
 		.number = (trash_ms + HOUR_MS - 1) / HOUR_MS,
 	};
-	struct sql_result_cursor cursor;
 	struct sql_result rows;
 	struct fs_reply reply;
 	struct sql_answer answer;
@@ -54,10 +53,8 @@ static int format(struct cli *cli, const char *name, uint32_t copies, struct err
 	if (settings.length)
 		rc = fs_space_explain(rc, e);
 	if (!rc) {
-		sql_result_cursor_init(&cursor, &answer);
-		struct value v = sql_result_next(&cursor, &rows) == 1 && rows.kind == SQL_ROWS
-					 ? value_get(&rows.values)
-					 : value_null();
+		struct value v =
+			sql_first_rows(&answer, &rows) ? value_get(&rows.values) : value_null();
 		struct rd replies = rd_of(v.type == VALUE_BLOB ? v.s : (struct slice){0});
 		if (!fs_reply_next(&replies, &reply))
 			rc = err_set(e, ERR_PROTOCOL, "cannot decode the cluster's response");

@@ -1,7 +1,7 @@
 #include "console/feed/feed_line.h"
 
-#include "common/proto/incarnation.h"
 #include "common/json.h"
+#include "common/proto/incarnation.h"
 #include "console/feed/moment.h"
 
 #include <math.h>
@@ -106,11 +106,6 @@ void feed_line_done(struct feed_line *l)
 {
 	json_decref(l->document);
 	l->document = NULL;
-}
-
-static int hex_digit(char c)
-{
-	return c >= '0' && c <= '9' ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
 }
 
 int feed_hex(const json_t *json, struct buf *scratch, struct slice *ret_bytes, struct err *e)

@@ -106,13 +106,10 @@ static int add_volume(struct drain *d, struct value name, struct err *e)
 
 static int add_volumes(struct drain *d, struct sql_answer *answer, struct err *e)
 {
-	struct sql_result_cursor cursor;
 	struct sql_result rows;
 	int rc = 0;
 
-	sql_result_cursor_init(&cursor, answer);
-	if (sql_result_next(&cursor, &rows) != 1 || rows.kind != SQL_ROWS || rows.columns_n != 1 ||
-	    rows.truncated)
+	if (!sql_first_rows(answer, &rows) || rows.columns_n != 1 || rows.truncated)
 		return err_set(e, ERR_PROTOCOL, "the list of namespaces is malformed");
 	d->result.volumes = calloc(rows.rows_n + 1, sizeof *d->result.volumes);
 	if (!d->result.volumes)

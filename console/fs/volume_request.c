@@ -74,12 +74,9 @@ static int request_new(struct volume_request **ret_request, struct volume *v,
 /* The blob with the replies, which is the only value of the answer. */
 static bool find_replies(const struct sql_answer *a, struct slice *ret_blob)
 {
-	struct sql_result_cursor c;
 	struct sql_result result;
 
-	sql_result_cursor_init(&c, a);
-	if (sql_result_next(&c, &result) != 1 || result.kind != SQL_ROWS || result.columns_n != 1 ||
-	    result.rows_n != 1)
+	if (!sql_first_rows(a, &result) || result.columns_n != 1 || result.rows_n != 1)
 		return false;
 	struct value v = value_get(&result.values);
 	if (!rd_ok(&result.values) || v.type != VALUE_BLOB)

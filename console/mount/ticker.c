@@ -52,13 +52,7 @@ static void look_at_all(struct mount *m, bool pressed, bool hurry)
 
 static void wait(struct mount *m, uint32_t ms)
 {
-	struct timespec until;
-
-	clock_gettime(CLOCK_MONOTONIC, &until);
-	until.tv_nsec += (long)(ms % 1000) * 1000000;
-	until.tv_sec += ms / 1000 + until.tv_nsec / 1000000000;
-	until.tv_nsec %= 1000000000;
-	pthread_cond_timedwait(&m->tick, &m->table_lock, &until);
+	cond_wait_us(&m->tick, &m->table_lock, ms * 1000ull);
 }
 
 static void *run(void *ctx)

@@ -1,7 +1,7 @@
 #include "console/sql/query.h"
 
-#include "console/cluster/reach.h"
 #include "console/cli/cli.h"
+#include "console/cluster/reach.h"
 
 static json_t *value_json(const struct value *v)
 {
@@ -19,13 +19,11 @@ static json_t *value_json(const struct value *v)
 
 static json_t *rows_json(const struct sql_answer *a)
 {
-	struct sql_result_cursor cursor;
 	struct sql_result r;
 	json_t *rows = json_array();
 	char name[128];
 
-	sql_result_cursor_init(&cursor, a);
-	if (sql_result_next(&cursor, &r) != 1 || r.kind != SQL_ROWS)
+	if (!sql_first_rows(a, &r))
 		return rows;
 	for (uint64_t i = 0; i < r.rows_n && rd_ok(&r.values); i++) {
 		json_t *row = json_object();

@@ -1,5 +1,6 @@
 #include "console/sql/shell.h"
 
+#include "common/array.h"
 #include "common/clock.h"
 #include "common/proto/legacy.h"
 #include "common/utf8.h"
@@ -74,14 +75,8 @@ static int collect(struct shell *s, const struct script_statement *st, struct er
 			       "a transaction is limited to %d statements; split it up ('drover "
 			       "restore FILE' loads a SQLite file of any size)",
 			       SHELL_STATEMENTS_MAX);
-	if (s->items_n == s->items_max) {
-		size_t max = s->items_max ? 2 * s->items_max : 64;
-		struct shell_item *items = realloc(s->items, max * sizeof *items);
-		if (!items)
-			return err_set(e, ERR_NOMEM, "no memory for the transaction");
-		s->items = items;
-		s->items_max = max;
-	}
+	if (!ARRAY_GROW(s->items, s->items_n))
+		return err_set(e, ERR_NOMEM, "no memory for the transaction");
 	size_t from = s->texts.len;
 	buf_append(&s->texts, st->text.p, st->text.n);
 	if (!buf_ok(&s->texts)) {
@@ -203,12 +198,9 @@ static int print_answer(struct shell *s, const struct sql_answer *answer, uint64
 static int print_one_part(struct shell *s, const struct sql_answer *answer,
 			  struct print_parts *parts, uint32_t *columns_n, struct err *e)
 {
-	struct sql_result_cursor cursor;
 	struct sql_result result;
 
-	sql_result_cursor_init(&cursor, answer);
-	if (sql_result_next(&cursor, &result) != 1 || result.kind != SQL_ROWS ||
-	    (*columns_n && result.columns_n != *columns_n))
+	if (!sql_first_rows(answer, &result) || (*columns_n && result.columns_n != *columns_n))
 		return err_set(e, ERR_PROTOCOL, "cannot decode the agent's response");
 	*columns_n = result.columns_n;
 	int rc = print_part(&s->print, &result, parts, !answer->stream.id, e);

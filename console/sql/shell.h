@@ -66,7 +66,6 @@ struct shell {
 	struct buf texts;    /* the collected statements, back to back */
 	struct shell_item *items;
 	size_t items_n;
-	size_t items_max;
 	size_t done_to; /* offset in the script of the first statement that has not been executed */
 	bool done_some;
 	struct buf body;

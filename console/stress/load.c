@@ -22,14 +22,7 @@
 
 static void wait_us(struct load *l, uint64_t us)
 {
-	struct timespec at;
-
-	clock_gettime(CLOCK_MONOTONIC, &at);
-	at.tv_sec += (time_t)(us / 1000000);
-	at.tv_nsec += (long)(us % 1000000) * 1000;
-	at.tv_sec += at.tv_nsec / 1000000000;
-	at.tv_nsec %= 1000000000;
-	pthread_cond_timedwait(&l->change, &l->lock, &at);
+	cond_wait_us(&l->change, &l->lock, us);
 }
 
 static int check_options(const struct load_options *o, struct err *e)

@@ -1,6 +1,6 @@
 /* Creates the tables of a load, and compares them with the ledger at the end. */
-#include "console/stress/load.h"
 #include "common/clock.h"
+#include "console/stress/load.h"
 #include "console/stress/worker.h"
 
 #include <assert.h>
@@ -197,11 +197,8 @@ static int check_row(struct load *l, bool earlier, struct rd *values, int64_t *r
 static int first_result(const struct sql_answer *answer, uint32_t columns,
 			struct sql_result *ret_result, struct err *e)
 {
-	struct sql_result_cursor cursor;
 
-	sql_result_cursor_init(&cursor, answer);
-	if (sql_result_next(&cursor, ret_result) != 1 || ret_result->kind != SQL_ROWS ||
-	    ret_result->columns_n != columns)
+	if (!sql_first_rows(answer, ret_result) || ret_result->columns_n != columns)
 		return err_set(e, ERR_PROTOCOL, "the result has unexpected columns");
 	return 0;
 }

@@ -242,12 +242,10 @@ static void check_read_key(struct worker *w, int64_t n, const struct value *valu
 /* Checks a row (n, value) or (count). No row counts as 0. */
 static void check_read(struct worker *w, const struct sql_answer *answer)
 {
-	struct sql_result_cursor cursor;
 	struct sql_result r;
 	struct value first = value_int(0), second = value_null();
 
-	sql_result_cursor_init(&cursor, answer);
-	if (sql_result_next(&cursor, &r) != 1 || r.kind != SQL_ROWS || r.rows_n > 1) {
+	if (!sql_first_rows(answer, &r) || r.rows_n > 1) {
 		load_violation(w->load, "the result of reading key %" PRIu64 " is not one row",
 			       w->read_key);
 		return;

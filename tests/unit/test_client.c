@@ -416,13 +416,11 @@ static void what_somebody_else_has_tried_before_never_ends_as_not_done(void **st
 	static const enum behaviour final[] = {SAY_TIMEOUT, SAY_CONFLICT, RPC_REFUSED, NONSENSE};
 	static const enum behaviour again[] = {SAY_BUSY, SAY_NO_QUORUM, SAY_NOT_LEADER, SAY_UNKNOWN,
 					       DROP};
-	const struct client_identity as = {.client = 77, .sequence = 5};
 	struct client_request r = write_request(), q = read_request(SQL_LINEARIZABLE);
 
 	(void)state;
 	fake_start();
 	client_open(true, 1);
-	r.as = &as;
 	r.maybe_done = q.maybe_done = true;
 	for (unsigned i = 0; i < sizeof final / sizeof *final; i++) {
 		fake_script(1, 1, &final[i]);

@@ -20,8 +20,7 @@ struct seen {
 	char hexes[TABLES_MAX][33];
 };
 
-static void digest(struct store_bench *b, uint64_t ns, const char *const *only, size_t n,
-		   struct seen *ret)
+static void digest(struct store_bench *b, uint64_t ns, struct seen *ret)
 {
 	struct reader_options o = {.statements_max = 8, .connections_max = 1};
 	struct reader *r;
@@ -33,8 +32,7 @@ static void digest(struct store_bench *b, uint64_t ns, const char *const *only, 
 	memset(ret, 0, sizeof *ret);
 	bench_flush(b);
 	assert_int_equal(reader_new(&r, &o, &e), 0);
-	int code = only ? reader_snapshot_open_tables(r, b->dir, ns, only, n, &s, &applied, &e)
-			: reader_snapshot_open(r, b->dir, ns, &s, &applied, &e);
+	int code = reader_snapshot_open(r, b->dir, ns, &s, &applied, &e);
 	if (code)
 		fail_msg("%s", e.text);
 	while ((more = reader_snapshot_digest(s, 0, ret->hex, &e)) == 1)
@@ -68,13 +66,13 @@ static void each_table_has_its_own(void **state)
 	bench_put(b, 1, "CREATE TABLE c(x)");
 	bench_put(b, 1, "INSERT INTO b(y) VALUES(1),(2)");
 	bench_put(b, 1, "INSERT INTO a VALUES('k','v')");
-	digest(b, 1, NULL, 0, &before);
+	digest(b, 1, &before);
 	assert_int_equal(before.n, 3);
 	assert_string_equal(before.names[0], "a");
 	assert_string_equal(before.names[1], "b");
 	assert_string_equal(before.names[2], "c");
 	bench_put(b, 1, "UPDATE a SET y='w'");
-	digest(b, 1, NULL, 0, &after);
+	digest(b, 1, &after);
 	assert_string_not_equal(before.hex, after.hex);
 	assert_string_not_equal(of(&before, "a"), of(&after, "a"));
 	assert_string_equal(of(&before, "b"), of(&after, "b"));
@@ -84,7 +82,6 @@ static void each_table_has_its_own(void **state)
 /* The same rows in a namespace that has other tables too, and other clients' writes. */
 static void a_table_is_equal_to_its_like_elsewhere(void **state)
 {
-	static const char *const only[] = {"T1", "f", "f_content", "missing"};
 	struct store_bench *b = *state;
 	struct seen all, some, other;
 
@@ -95,19 +92,13 @@ static void a_table_is_equal_to_its_like_elsewhere(void **state)
 	bench_put(b, 1, "CREATE TABLE t2(x)");
 	bench_put(b, 1, "INSERT INTO t2 VALUES(1)");
 	bench_put(b, 1, "CREATE INDEX i ON t1(y)");
-	digest(b, 1, NULL, 0, &all);
-	digest(b, 2, NULL, 0, &some);
+	digest(b, 1, &all);
+	digest(b, 2, &some);
 	assert_string_not_equal(all.hex, some.hex);
 	assert_string_equal(of(&all, "t1"), of(&some, "t1"));
-	/* And the digest over a choice of tables is equal as a whole. */
-	digest(b, 1, only, 4, &all);
-	assert_int_equal(all.n, 1);
-	digest(b, 2, only, 4, &other);
-	assert_string_equal(all.hex, other.hex);
-	assert_string_equal(all.hexes[0], of(&some, "t1"));
 	bench_put(b, 2, "UPDATE t1 SET y='b' WHERE x=1");
-	digest(b, 2, only, 4, &other);
-	assert_string_not_equal(all.hex, other.hex);
+	digest(b, 2, &other);
+	assert_string_not_equal(of(&all, "t1"), of(&other, "t1"));
 }
 
 static void rows_of_one_table_are_not_taken_for_anothers(void **state)
@@ -121,26 +112,22 @@ static void rows_of_one_table_are_not_taken_for_anothers(void **state)
 		bench_put(b, ns, "CREATE TABLE t2(x INTEGER PRIMARY KEY)");
 	bench_put(b, 1, "INSERT INTO t1 VALUES(1)");
 	bench_put(b, 2, "INSERT INTO t2 VALUES(1)");
-	digest(b, 1, NULL, 0, &one);
-	digest(b, 2, NULL, 0, &two);
+	digest(b, 1, &one);
+	digest(b, 2, &two);
 	assert_string_not_equal(one.hex, two.hex);
 	assert_string_equal(of(&one, "t1"), of(&two, "t2"));
 }
 
 static void full_text_tables_show_by_their_shadows(void **state)
 {
-	static const char *const only[] = {"f_content"};
 	struct store_bench *b = *state;
-	struct seen all, some;
+	struct seen all;
 
 	bench_put(b, 1, "CREATE VIRTUAL TABLE f USING fts5(x)");
 	bench_put(b, 1, "INSERT INTO f VALUES('heron')");
-	digest(b, 1, NULL, 0, &all);
+	digest(b, 1, &all);
 	assert_string_equal(of(&all, "f"), "");
 	assert_int_equal(strlen(of(&all, "f_content")), 32);
-	digest(b, 1, only, 1, &some);
-	assert_int_equal(some.n, 1);
-	assert_string_equal(of(&some, "f_content"), of(&all, "f_content"));
 }
 
 int main(void)

@@ -1,5 +1,5 @@
 /* Snapshots of open transactions that other threads read, and checkpoints that want them to end. */
-#include "agent/store/transaction/lend.h"
+#include "agent/store/transaction/frozen.h"
 #include "agent/store/transaction/transact.h"
 #include "agent/store/transaction/transaction.h"
 #include "tests/unit/store_rig.h"

@@ -31,8 +31,8 @@ static void the_hash_is_stable_and_even(void **state)
 		assert_in_range(users[shard], 200, 300);
 }
 
-/* The shard in which Bob's request runs; 0: the parent. `missing`: NULL if it has not run yet. */
-static int place(const char *sql, const char *missing)
+/* The shard in which Bob's request runs; 0: the parent. `own`: a per-user table that it uses. */
+static int place(const char *sql, const char *own)
 {
 	static const char *const names[] = {"by_tag", "notes@", "tags", "sqlite_sequence"};
 	struct sql_request q = {0};
@@ -53,8 +53,8 @@ static int place(const char *sql, const char *missing)
 	}
 	placement_init(&p, &q, "bob", 3);
 	p.parent = (struct sql_result){.rows_n = 4, .values = rd_of(buf_slice(&rows))};
-	if (missing)
-		placement_add_own(&p, missing);
+	if (own)
+		placement_add_own(&p, own);
 	placement_add_tables(&p);
 	int rc = p.shard ? placement_check_shard(&p, &e) : placement_check_parent(&p, &e);
 	buf_done(&body);
@@ -98,7 +98,7 @@ static void what_a_shard_would_accept_with_another_effect_is_rejected(void **sta
 		if (place(sql, "notes") != REJECTED)
 			fail_msg("accepted: %s", sql);
 	}
-	assert_int_equal(place("SELECT * FROM \"notes@eve\", notes", NULL), REJECTED);
+	assert_int_equal(place("SELECT * FROM \"notes@eve\", notes", "notes"), REJECTED);
 	assert_int_equal(place("CREATE TABLE \"unknown@amy\"(a)", NULL), REJECTED);
 	assert_int_equal(place("ALTER TABLE \"notes@\" RENAME TO \"other@\"", NULL), REJECTED);
 }

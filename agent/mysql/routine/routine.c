@@ -338,7 +338,7 @@ void routine_done(struct routines *r, uint64_t affected, uint64_t last_id)
 	r->last_id = last_id;
 	r->wants = WANTS_NOTHING;
 	if (!w->old && warnings_first(w, &number, &told)) {
-		snprintf(text, sizeof text, "%.*s", (int)told.n, (const char *)told.p);
+		slice_copy(told, text, sizeof text);
 		if (routine_handle(r, number, "01000", text))
 			return;
 	}

@@ -120,7 +120,7 @@ static void raise(struct routines *r, const struct ast *x, unsigned number, stru
 	if (!number)
 		number = !by.n ? now->number : warning ? 1642 : none ? 1643 : 1644;
 	if (text.p)
-		snprintf(message, sizeof message, "%.*s", (int)text.n, (const char *)text.p);
+		slice_copy(text, message, sizeof message);
 	else if (x->word == W_RESIGNAL)
 		snprintf(message, sizeof message, "%s", now->text);
 	else
@@ -216,7 +216,7 @@ static const struct raised *warning_of(const struct routines *r, const struct as
 	    !warnings_at(r->warnings, (uint64_t)place.i - 1, &ret->number, &state, &text))
 		return NULL;
 	snprintf(ret->state, sizeof ret->state, "%s", state);
-	snprintf(ret->text, sizeof ret->text, "%.*s", (int)text.n, (const char *)text.p);
+	slice_copy(text, ret->text, sizeof ret->text);
 	return ret;
 }
 

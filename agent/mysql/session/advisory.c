@@ -152,7 +152,7 @@ bool advisory_is_dead(struct advisory *all, const char *name, struct slice row, 
 {
 	char text[LOCK_ROW_MAX], holder[LOCK_ROW_MAX];
 
-	snprintf(text, sizeof text, "%.*s", (int)row.n, (const char *)row.p);
+	slice_copy(row, text, sizeof text);
 	for (const struct advisory_lock *l = all->first; l; l = l->next) {
 		put_row(all, l->session, holder);
 		if (strcmp(l->name, name) == 0 && strncmp(text, holder, LOCK_HOLDER_BYTES) == 0)

@@ -11,7 +11,6 @@
 #include "agent/planner/dump/dump_rows.h"
 #include "agent/planner/error.h"
 #include "agent/planner/translate/fallback.h"
-#include "common/mysql/number.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -135,7 +134,7 @@ static int64_t returned_id(const struct sql_result *r, bool first)
 	return id;
 }
 
-/* Who drops the database that he uses has none from then on. */
+/* Dropping the current database deselects it. */
 static void forget_database(struct mysql_session *s)
 {
 	const struct plan *d = &s->run.d;

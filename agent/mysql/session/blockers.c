@@ -2,11 +2,8 @@
 
 #include "agent/mysql/session/answer.h"
 #include "agent/mysql/session/session.h"
-#include "common/proto/isolation.h"
 
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 static void ask(struct mysql_session *s, struct slice sql,
 		void (*then)(struct mysql_session *s, const struct sql_answer *a))
@@ -18,11 +15,9 @@ static void ask(struct mysql_session *s, struct slice sql,
 /* Empty if there is none. */
 static struct slice first_text(const struct sql_answer *a)
 {
-	struct sql_result_cursor cursor;
 	struct sql_result r;
 
-	sql_result_cursor_init(&cursor, a);
-	if (a->status || sql_result_next(&cursor, &r) != 1 || r.kind != SQL_ROWS || !r.rows_n)
+	if (a->status || !sql_first_rows(a, &r) || !r.rows_n)
 		return slice_str("");
 	struct value v = value_get(&r.values);
 	return v.type == VALUE_TEXT ? v.s : slice_str("");

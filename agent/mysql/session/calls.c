@@ -225,7 +225,7 @@ static void taken(struct mysql_session *s, struct slice row)
 		advisory_got(all, advisory_of(all, s, k->name), k->asked_ms);
 		answer(s, value_int(1));
 	} else if (advisory_is_dead(all, k->name, row, clock_mono_ms())) {
-		snprintf(k->dead, sizeof k->dead, "%.*s", (int)row.n, (const char *)row.p);
+		slice_copy(row, k->dead, sizeof k->dead);
 		take(s);
 	} else {
 		try_later(s);

@@ -228,8 +228,7 @@ void catalogs_read(struct mysql_session *s)
 	run->purpose = FOR_CATALOG;
 	run->prepared = NULL;
 	snprintf(run->database, sizeof run->database, "%s", run->d.database);
-	snprintf(first_use, sizeof first_use, "%.*s", (int)run->d.first_use.n,
-		 run->d.first_use.n ? (const char *)run->d.first_use.p : "");
+	slice_copy(run->d.first_use, first_use, sizeof first_use);
 	plan_clear(&run->d);
 	query_replace(s, CATALOG_SQL);
 	ask(&s->shared->catalogs, s->shared->service, run->database, &run->waits_namespace,

@@ -69,7 +69,7 @@ static void put_step(struct buf *to, struct slice detail)
 	struct value id = value_int(1);
 	char extra[1024];
 
-	snprintf(extra, sizeof extra, "%.*s", (int)detail.n, (const char *)detail.p);
+	slice_copy(detail, extra, sizeof extra);
 	temporary_show(extra);
 
 	value_put(to, &id);

@@ -29,11 +29,6 @@ static bool has_unnumbered(struct slice text)
 	return false;
 }
 
-static unsigned digit_of(uint8_t hex)
-{
-	return hex <= '9' ? hex - (unsigned)'0' : (hex | 0x20u) - 'a' + 10;
-}
-
 /* `literal` is x'…' or '…'. */
 static void put_value(struct buf *params, struct slice literal)
 {
@@ -44,7 +39,7 @@ static void put_value(struct buf *params, struct slice literal)
 
 	params->failed |= !bytes;
 	for (; bytes && p < end; p += 1 + (blob || *p == '\''))
-		bytes[n++] = blob ? (uint8_t)(digit_of(p[0]) << 4 | digit_of(p[1])) : *p;
+		bytes[n++] = blob ? (uint8_t)(hex_digit(p[0]) << 4 | hex_digit(p[1])) : *p;
 	value_put(params,
 		  &(struct value){.type = blob ? VALUE_BLOB : VALUE_TEXT, .s = slice_of(bytes, n)});
 	free(bytes);

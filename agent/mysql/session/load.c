@@ -245,7 +245,7 @@ static bool find_catalog(struct mysql_session *s, const struct ast *table,
 	*ret_catalog = NULL;
 	if (!text.n)
 		return true;
-	snprintf(name, sizeof name, "%.*s", (int)text.n, (const char *)text.p);
+	slice_copy(text, name, sizeof name);
 	*ret_catalog = catalogs_for_plan(s, name);
 	if (!*ret_catalog)
 		memcpy(s->run.d.database, name, sizeof name);

@@ -1,5 +1,7 @@
 #include "agent/mysql/session/load_file.h"
 
+#include "agent/planner/parse/lexer.h"
+
 #include <string.h>
 
 enum after { AFTER_FIELD, AFTER_LINE, AFTER_NOTHING };
@@ -42,26 +44,6 @@ static bool at_mark(const struct load_file *f, size_t at, const char *mark)
 	size_t n = strlen(mark);
 
 	return n > 0 && f->text.len - at >= n && memcmp(f->text.data + at, mark, n) == 0;
-}
-
-static char unescaped(char c)
-{
-	switch (c) {
-	case '0':
-		return 0;
-	case 'b':
-		return '\b';
-	case 'n':
-		return '\n';
-	case 'r':
-		return '\r';
-	case 't':
-		return '\t';
-	case 'Z':
-		return 26;
-	default:
-		return c;
-	}
 }
 
 /* Does a field end here, and what follows? The marks are skipped. */
@@ -112,7 +94,7 @@ static bool take_field(struct load_file *f, size_t *at, enum after *ret_after)
 		/* If the quote is also the escape, it escapes only itself. */
 		if (o->escaped && p[i] == o->escaped && i + 1 < end &&
 		    (o->escaped != o->enclosed || p[i + 1] == o->escaped)) {
-			char c = unescaped(p[i + 1]);
+			char c = (char)my_lexer_unescape((uint8_t)p[i + 1]);
 			field->is_null |= p[i + 1] == 'N' && f->letters.len == field->at;
 			buf_append(&f->letters, &c, 1);
 			i += 2;

@@ -121,8 +121,7 @@ static bool choose_database(struct mysql_session *s, const struct ast *x)
 			continue;
 		if (name[0] && !my_name_eq(slice_str(name), database))
 			return false;
-		snprintf(name, SQL_NAMESPACE_MAX, "%.*s", (int)database.n,
-			 (const char *)database.p);
+		slice_copy(database, name, SQL_NAMESPACE_MAX);
 	}
 	if (user_shard_number(s->run.d.database)) /* the planner has found them all there */
 		memcpy(name, s->run.d.database, SQL_NAMESPACE_MAX);

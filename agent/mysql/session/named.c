@@ -123,7 +123,7 @@ void named_prepare(struct mysql_session *s, const struct ast *x)
 			     x->text.n ? (const char *)x->text.p : "");
 		return;
 	}
-	snprintf(name, sizeof name, "%.*s", (int)x->text.n, (const char *)x->text.p);
+	slice_copy(x->text, name, sizeof name);
 	if (old)
 		prepared_remove(s, old->id);
 	p = prepared_keep(s, statement_of(s, x));

@@ -430,8 +430,7 @@ void procedure_call(struct mysql_session *s, const struct ast *x)
 	char database[SQL_NAMESPACE_MAX];
 
 	if (qualifier)
-		snprintf(database, sizeof database, "%.*s", (int)qualifier->text.n,
-			 (const char *)qualifier->text.p);
+		slice_copy(qualifier->text, database, sizeof database);
 	else
 		snprintf(database, sizeof database, "%s", query_database(s));
 	const struct catalog *catalog = planning_keep(s, catalogs_for_plan(s, database));

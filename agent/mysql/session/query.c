@@ -352,7 +352,7 @@ static uint64_t whole(const struct ast *x, uint64_t otherwise)
 
 	if (!x || x->kind != AST_INTEGER || x->text.n >= sizeof text)
 		return otherwise;
-	snprintf(text, sizeof text, "%.*s", (int)x->text.n, (const char *)x->text.p);
+	slice_copy(x->text, text, sizeof text);
 	return strtoull(text, NULL, 10);
 }
 

@@ -113,8 +113,7 @@ static void take(struct mysql_session *s, struct read_view *p,
 static void lose(struct read_view *p, const struct sql_answer *a)
 {
 	p->state = READ_VIEW_LOST;
-	snprintf(p->why, sizeof p->why, "%.*s", (int)a->message.n,
-		 a->message.n ? (const char *)a->message.p : "");
+	slice_copy(a->message, p->why, sizeof p->why);
 }
 
 int read_views_stepped(struct mysql_session *s, const struct sql_answer *a)

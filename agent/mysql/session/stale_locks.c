@@ -53,12 +53,10 @@ static uint64_t since(const struct stale_locks *all, const struct stale_locks_pr
 static void note(struct stale_locks *all, const struct sql_answer *a, uint64_t now_ms)
 {
 	struct stale_locks_process now[STALE_LOCKS_PROCESSES_MAX];
-	struct sql_result_cursor cursor;
 	struct sql_result r;
 	uint32_t n = 0;
 
-	sql_result_cursor_init(&cursor, a);
-	if (sql_result_next(&cursor, &r) != 1 || r.kind != SQL_ROWS || r.columns_n != 2)
+	if (!sql_first_rows(a, &r) || r.columns_n != 2)
 		return;
 	for (uint64_t i = 0; i < r.rows_n && n < STALE_LOCKS_PROCESSES_MAX; i++) {
 		struct stale_locks_process *p = &now[n];

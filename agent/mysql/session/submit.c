@@ -1,6 +1,5 @@
 #include "agent/mysql/session/submit.h"
 
-#include "agent/mysql/session/access.h"
 #include "agent/mysql/session/large_literals.h"
 #include "agent/mysql/session/prepared.h"
 #include "agent/mysql/session/session.h"
@@ -8,9 +7,6 @@
 #include "agent/mysql/session/transaction.h"
 #include "agent/request/base/sessions.h"
 #include "common/proto/legacy.h"
-
-#include <stdlib.h>
-#include <string.h>
 
 #define HERE_BYTES_MAX 65536 /* of a request that may run on the server's thread */
 

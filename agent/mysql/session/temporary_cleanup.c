@@ -176,11 +176,9 @@ static void judge(struct temporary_cleanup *all)
 
 static void take_names(struct temporary_cleanup *all, const struct sql_answer *a)
 {
-	struct sql_result_cursor cursor;
 	struct sql_result r;
 
-	sql_result_cursor_init(&cursor, a);
-	if (sql_result_next(&cursor, &r) != 1 || r.kind != SQL_ROWS || r.columns_n != 1)
+	if (!sql_first_rows(a, &r) || r.columns_n != 1)
 		return;
 	for (uint64_t i = 0; i < r.rows_n; i++) {
 		struct value v = value_get(&r.values);
@@ -209,12 +207,10 @@ static uint64_t tables_hash(const struct temporary_cleanup *all)
 static bool lives(struct temporary_cleanup *all, const struct sql_answer *a, uint64_t now_ms)
 {
 	struct slice row = {0};
-	struct sql_result_cursor cursor;
 	struct sql_result r;
 	char name[LOCK_NAME_MAX], tables[LOCK_ROW_MAX];
 
-	sql_result_cursor_init(&cursor, a);
-	if (sql_result_next(&cursor, &r) == 1 && r.kind == SQL_ROWS && r.rows_n == 1) {
+	if (sql_first_rows(a, &r) && r.rows_n == 1) {
 		struct value v = value_get(&r.values);
 		row = v.type == VALUE_TEXT ? v.s : row;
 	}

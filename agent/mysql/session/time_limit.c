@@ -5,7 +5,6 @@
 #include "agent/mysql/session/transaction.h"
 
 #include <ctype.h>
-#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
@@ -35,7 +34,7 @@ static uint32_t hinted_ms(const struct run *run)
 	while (!skip(&text, "MAX_EXECUTION_TIME")) {
 		if (text.n == 0 || skip(&text, "*/"))
 			return 0;
-		text = slice_of(text.p + 1, text.n - 1);
+		text = slice_from(text, 1);
 	}
 	if (!skip(&text, "("))
 		return 0;

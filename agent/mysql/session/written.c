@@ -1,7 +1,5 @@
 #include "agent/mysql/session/written.h"
 
-#include <string.h>
-
 static bool is_known(const struct written *w, const struct plan *d, const struct catalog *c)
 {
 	return !d->tables.any && c && !c->partial && !d->temporary && !d->per_user &&

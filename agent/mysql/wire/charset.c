@@ -89,10 +89,10 @@ void charset_read(const char *encoding, struct slice text, struct buf *to)
 	while (text.n > 0) {
 		size_t quote = binary_literal(text);
 		encoding_read(encoding, slice_of(text.p, quote), to);
-		text = slice_of(text.p + quote, text.n - quote);
+		text = slice_from(text, quote);
 		size_t end = text.n ? literal_end(text) : 0;
 		buf_append(to, text.p, end);
-		text = slice_of(text.p + end, text.n - end);
+		text = slice_from(text, end);
 	}
 }
 
@@ -159,7 +159,7 @@ static void write_name(const char *encoding, struct slice name, struct buf *to)
 			buf_append(to, name.p, n);
 		if (n < name.n)
 			buf_printf(to, "\\x%02X", name.p[n++]);
-		name = slice_of(name.p + n, name.n - n);
+		name = slice_from(name, n);
 	}
 }
 

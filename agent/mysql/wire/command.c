@@ -175,7 +175,7 @@ static void fetch(struct mysql_conn *c, struct rd r)
 
 static void dispatch(struct mysql_conn *c, struct slice payload)
 {
-	struct slice rest = slice_of(payload.p + 1, payload.n - 1);
+	struct slice rest = slice_from(payload, 1);
 	struct rd r = rd_of(rest);
 
 	switch (payload.p[0]) {

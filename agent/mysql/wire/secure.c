@@ -1,8 +1,8 @@
 #include "agent/mysql/wire/secure.h"
 
+#include "common/log.h"
 #include "common/thread.h"
 #include "common/tls/cert_key.h"
-#include "common/log.h"
 
 #include <errno.h>
 #include <mbedtls/net_sockets.h>
@@ -285,11 +285,8 @@ int secure_port_new(struct secure_port **ret_port, const struct agent_conf *conf
 	snprintf(p->paths[3], sizeof p->paths[3], "%s", conf->secret);
 	stamp(p, p->stamps);
 	int rc = credentials_new(&p->now, p, e);
-	if (rc == 0) {
-		int failed = thread_start(&thread, "mysql-tls", run, p);
-		if (failed)
-			rc = err_sys(e, ERR_IO, failed, "cannot start a thread for TLS");
-	}
+	if (rc == 0)
+		rc = thread_spawn(&thread, "mysql-tls", run, p, e);
 	if (rc)
 		return rc; /* the process exits */
 	pthread_detach(thread);

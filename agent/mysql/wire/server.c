@@ -93,11 +93,8 @@ int mysql_server_new(struct mysql_server **ret_server, const struct mysql_option
 		rc = listen_tcp("mysql", o->conf->mysql, &s->listener, e);
 	if (rc == 0)
 		rc = watch(s, e);
-	for (int i = 0; i < 2 && rc == 0; i++) {
-		int failed = thread_start(&s->threads[i], "mysql", serve_run, s);
-		if (failed)
-			rc = err_sys(e, ERR_IO, failed, "cannot start the MySQL server's threads");
-	}
+	for (int i = 0; i < 2 && rc == 0; i++)
+		rc = thread_spawn(&s->threads[i], "mysql", serve_run, s, e);
 	if (rc < 0)
 		return rc; /* the process exits */
 	service_add_metrics(o->service, (struct metrics_source){put_metrics, s});

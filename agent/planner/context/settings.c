@@ -300,7 +300,7 @@ static int take_whole(const struct setting *s, const struct value *v, struct sli
 	if (v->type != VALUE_INT && !(text.n > 18 && text.n < sizeof copy))
 		return my_refuse(e, 1232, "42000", "Incorrect argument type to variable '%s'",
 				 s->name);
-	snprintf(copy, sizeof copy, "%.*s", (int)text.n, (const char *)text.p);
+	slice_copy(text, copy, sizeof copy);
 	unsigned long long least = strtoull(s->values, &end, 10), most = strtoull(end, NULL, 10),
 			   n = copy[0] == '-' ? 0 : strtoull(copy, &end, 10);
 	if (copy[0] != '-' && *end)

@@ -58,7 +58,7 @@ static bool plain_name(struct slice name, char *ret_name)
 static bool is_global(struct slice name)
 {
 	while (name.n > 0 && *name.p == '@')
-		name = slice_of(name.p + 1, name.n - 1);
+		name = slice_from(name, 1);
 	return name.n > 7 && (strncasecmp((const char *)name.p, "global.", 7) == 0 ||
 			      strncasecmp((const char *)name.p, "persist", 7) == 0);
 }

@@ -103,12 +103,7 @@ static void rename_columns(struct emit *m, const struct alteration *a)
 		struct slice was = a->was->columns[i].name, now = a->now.columns[i].name;
 		if (slice_eq(was, now))
 			continue;
-		emit_put(m, "ALTER TABLE ");
-		emit_name(m, a->was->name);
-		emit_put(m, " RENAME COLUMN ");
-		emit_name(m, was);
-		emit_put(m, " TO ");
-		emit_name(m, now);
+		EMIT(m, "ALTER TABLE $n RENAME COLUMN $n TO $n", a->was->name, was, now);
 		emit_end_statement(m);
 	}
 }
@@ -119,8 +114,7 @@ void alter_text(struct emit *m, const struct my_table *t, struct slice old, bool
 
 	buf_init(&text, PLAN_SQL_BYTES_MAX);
 	m->out = &text;
-	emit_put(m, "CREATE TABLE ");
-	emit_name(m, t->name);
+	EMIT(m, "CREATE TABLE $n", t->name);
 	define_columns(m, t);
 	m->out = out;
 	if (!buf_ok(&text) && !m->rc)
@@ -128,8 +122,7 @@ void alter_text(struct emit *m, const struct my_table *t, struct slice old, bool
 	if (!slice_eq(buf_slice(&text), old)) {
 		emit_put(m, "UPDATE sqlite_schema SET sql = ");
 		emit_text(m, buf_slice(&text));
-		emit_put(m, " WHERE type = 'table' AND name = ");
-		emit_text(m, t->name);
+		EMIT(m, " WHERE type = 'table' AND name = $t", t->name);
 		emit_put(m, same_defaults && !emit_is_legacy(m) ? DEFINITION_SAME_DEFAULTS : "");
 		emit_end_statement(m);
 	}
@@ -177,16 +170,11 @@ static void set_next(struct emit *m, const struct my_table *t, const struct ast 
 		asked |= o->kind == AST_OPTION && o->word == W_AUTO_INCREMENT;
 	if (!asked || numbered == UINT32_MAX || !t->auto_increment)
 		return;
-	emit_put(m, "DELETE FROM sqlite_sequence WHERE name = ");
-	emit_text(m, t->name);
+	EMIT(m, "DELETE FROM sqlite_sequence WHERE name = $t", t->name);
 	emit_end_statement(m);
-	emit_put(m, "INSERT INTO sqlite_sequence(name,seq) SELECT ");
-	emit_text(m, t->name);
+	EMIT(m, "INSERT INTO sqlite_sequence(name,seq) SELECT $t", t->name);
 	emit_printf(m, ",max(%llu,ifnull((SELECT ", (unsigned long long)t->auto_increment - 1);
-	emit_name(m, t->columns[numbered].name);
-	emit_put(m, " FROM ");
-	emit_name(m, t->name);
-	emit_put(m, " ORDER BY 1 DESC LIMIT 1),0))");
+	EMIT(m, "$n FROM $n ORDER BY 1 DESC LIMIT 1),0))", t->columns[numbered].name, t->name);
 	emit_end_statement(m);
 }
 
@@ -236,8 +224,7 @@ static void refuse_converting_added(struct emit *m, const struct alteration *a)
 
 static void count_rows(struct emit *m, const struct my_table *t)
 {
-	emit_put(m, "SELECT count(*) FROM ");
-	emit_name(m, t->name);
+	EMIT(m, "SELECT count(*) FROM $n", t->name);
 	emit_end_statement(m);
 }
 
@@ -413,8 +400,7 @@ static bool drop_unlisted(struct emit *m, const struct alteration *a, const stru
 	const struct catalog_index *index = per_user_index(a->catalog, a->was->name, action->text);
 	if (!index || my_table_key(a->was, action->text))
 		return false;
-	emit_put(m, "DROP INDEX ");
-	emit_name(m, index->name);
+	EMIT(m, "DROP INDEX $n", index->name);
 	emit_end_statement(m);
 	return true;
 }

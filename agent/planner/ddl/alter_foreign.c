@@ -153,9 +153,7 @@ static bool refers_to_recollated(const struct alteration *a, const struct my_tab
 
 static void put_check(struct emit *m, struct slice table)
 {
-	emit_put(m, "PRAGMA foreign_key_check(");
-	emit_name(m, table);
-	emit_put(m, ")");
+	EMIT(m, "PRAGMA foreign_key_check($n)", table);
 	emit_end_statement(m);
 }
 

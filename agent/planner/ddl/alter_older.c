@@ -79,8 +79,7 @@ static void refuse(struct emit *m, const char *what)
 
 static void begin(struct emit *m, const struct alteration *a, const char *action)
 {
-	emit_put(m, "ALTER TABLE ");
-	emit_name(m, a->was->name);
+	EMIT(m, "ALTER TABLE $n", a->was->name);
 	emit_put(m, action);
 }
 
@@ -172,9 +171,7 @@ static void change_columns(struct emit *m, const struct alteration *a)
 		if (slice_eq(was->name, now->name))
 			continue;
 		begin(m, a, " RENAME COLUMN ");
-		emit_name(m, was->name);
-		emit_put(m, " TO ");
-		emit_name(m, now->name);
+		EMIT(m, "$n TO $n", was->name, now->name);
 		emit_end_statement(m);
 	}
 }

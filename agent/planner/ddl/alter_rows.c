@@ -288,8 +288,7 @@ static void copy(struct emit *m, const struct alteration *a, struct scope *old, 
 		return;
 	compute_row(m, a, ours, &row);
 	emit_put(m, keeps_rowids(m, a) && !temporary_is(to) ? DEFINITION_BY_ROW : "");
-	emit_put(m, "INSERT INTO ");
-	emit_name(m, to);
+	EMIT(m, "INSERT INTO $n", to);
 	if (theirs && ours) {
 		emit_printf(m, "(%s", theirs);
 		between = ",";
@@ -314,8 +313,7 @@ static void copy(struct emit *m, const struct alteration *a, struct scope *old, 
 		emit_slice(m, slice_of(row.values[i].p + 1, row.values[i].n - 2));
 		between = ",";
 	}
-	emit_put(m, " FROM ");
-	emit_name(m, a->was->name);
+	EMIT(m, " FROM $n", a->was->name);
 	if (ours && !a->old->keyed)
 		emit_printf(m, " ORDER BY %s", ours);
 	emit_end_statement(m);
@@ -326,13 +324,9 @@ static void keep_numbers(struct emit *m, const struct alteration *a, struct slic
 {
 	if (my_table_numbered(a->was) == UINT32_MAX || my_table_numbered(&a->now) == UINT32_MAX)
 		return;
-	emit_put(m, "DELETE FROM sqlite_sequence WHERE name = ");
-	emit_text(m, to);
+	EMIT(m, "DELETE FROM sqlite_sequence WHERE name = $t", to);
 	emit_end_statement(m);
-	emit_put(m, "UPDATE sqlite_sequence SET name = ");
-	emit_text(m, to);
-	emit_put(m, " WHERE name = ");
-	emit_text(m, a->was->name);
+	EMIT(m, "UPDATE sqlite_sequence SET name = $t WHERE name = $t", to, a->was->name);
 	emit_end_statement(m);
 }
 
@@ -342,8 +336,7 @@ void alter_rows(struct emit *m, const struct alteration *a)
 	const struct scope *before = m->scope;
 	struct scope old = {.tables = scope_of_table(m, a->old, (struct slice){0})};
 
-	emit_put(m, "CREATE TABLE ");
-	emit_name(m, to);
+	EMIT(m, "CREATE TABLE $n", to);
 	define_columns(m, &a->now);
 	emit_end_statement(m);
 	if (my_table_numbered(a->was) == UINT32_MAX)
@@ -352,13 +345,9 @@ void alter_rows(struct emit *m, const struct alteration *a)
 	copy(m, a, &old, to);
 	m->scope = before;
 	keep_numbers(m, a, to);
-	emit_put(m, "DROP TABLE ");
-	emit_name(m, a->was->name);
+	EMIT(m, "DROP TABLE $n", a->was->name);
 	emit_end_statement(m);
-	emit_put(m, "ALTER TABLE ");
-	emit_name(m, to);
-	emit_put(m, " RENAME TO ");
-	emit_name(m, a->was->name);
+	EMIT(m, "ALTER TABLE $n RENAME TO $n", to, a->was->name);
 	emit_end_statement(m);
 }
 
@@ -438,15 +427,13 @@ void alter_drop_duplicates(struct emit *m, const struct alteration *a, const str
 	if (!rowid || !is_of_old(a, key))
 		return;
 	m->scope = &old;
-	emit_put(m, "DELETE FROM ");
-	emit_name(m, a->was->name);
+	EMIT(m, "DELETE FROM $n", a->was->name);
 	emit_printf(m, " WHERE %s IN (SELECT r FROM (SELECT %s AS r,row_number() OVER (", rowid,
 		    rowid);
 	emit_put(m, "PARTITION BY ");
 	put_key_parts(m, a, key, ",");
 	put_order(m, a->was, rowid);
-	emit_put(m, ") AS n FROM ");
-	emit_name(m, a->was->name);
+	EMIT(m, ") AS n FROM $n", a->was->name);
 	put_without_nulls(m, a, key);
 	emit_put(m, ") WHERE n>1)");
 	emit_end_statement(m);

@@ -37,17 +37,6 @@ static bool like(struct emit *m, const struct ast *x, struct slice name, struct 
 	return emit_ok(m);
 }
 
-/* The table would be gone before its rows are read. */
-static bool reads(const struct ast *x, struct slice table)
-{
-	if (x->kind == AST_TABLE && my_name_eq(x->text, table))
-		return true;
-	for (const struct ast *child = x->first; child; child = child->next)
-		if (reads(child, table))
-			return true;
-	return false;
-}
-
 void plan_create_table(struct emit *m, const struct ast *x)
 {
 	const struct ast *name = ast_find(x, AST_TABLE), *other = ast_find(x, AST_LIKE_TABLE);
@@ -71,7 +60,7 @@ void plan_create_table(struct emit *m, const struct ast *x)
 	}
 	const struct catalog_table *old = catalog_table(c, name->text);
 	if (old && x->flags & AST_F_OR_REPLACE) {
-		if (ast_find_query(x) && reads(ast_find_query(x), name->text))
+		if (ast_has_named(ast_find_query(x), AST_TABLE, name->text))
 			emit_fail(m, 1093, "HY000",
 				  "Table '%.*s' is specified twice, both as a target for 'CREATE' "
 				  "and as a separate source for data",

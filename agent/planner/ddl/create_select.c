@@ -154,17 +154,11 @@ static void make_table(struct emit *m, const struct ast *x, const struct catalog
 /* SQLite's NUMERIC counts as a DOUBLE, but also holds integers that a double does not. */
 static void put_exact_double(struct emit *m, struct slice name)
 {
-	emit_put(m, "CASE WHEN typeof(");
-	emit_name(m, name);
-	emit_put(m, ")='integer' AND ");
-	emit_name(m, name);
-	emit_put(m, "<>");
-	emit_name(m, name);
+	EMIT(m, "CASE WHEN typeof($n)='integer' AND $n<>$n", name, name, name);
 	emit_put(m, "*1.0 THEN my_fail('" CONDITION(
 			    1264, "22003") "An integer is too large for a DOUBLE column; "
 					   "select it with a CAST') ELSE ");
-	emit_name(m, name);
-	emit_put(m, " END");
+	EMIT(m, "$n END", name);
 }
 
 static void put_lossless(struct emit *m, struct typed v, const struct my_table *t,
@@ -241,8 +235,7 @@ static void put_rows(struct emit *m, const struct ast *create, const struct my_t
 	for (uint32_t i = 0; i < t->columns_n; i++) {
 		if (!lacks_value(columns, t, i))
 			continue;
-		emit_put(m, ",");
-		emit_name(m, t->columns[i].name);
+		EMIT(m, ",$n", t->columns[i].name);
 	}
 	for (uint32_t i = 0; i < columns->n; i++) {
 		emit_put(m, i ? "," : ") SELECT ");
@@ -257,9 +250,7 @@ static void put_rows(struct emit *m, const struct ast *create, const struct my_t
 			emit_fail(m, 1364, "HY000", "Field '%.*s' doesn't have a default value",
 				  (int)c->name.n, (const char *)c->name.p);
 	}
-	emit_put(m, " FROM (");
-	emit_slice(m, query);
-	emit_put(m, ")");
+	EMIT(m, " FROM ($s)", query);
 }
 
 void define_filled(struct emit *m, const struct ast *x, const struct catalog *c, bool fills)

@@ -41,10 +41,8 @@ static void put_values(struct emit *m, const struct my_column *c)
 	emit_name(m, c->name);
 	/* Without strict sql_mode, '' stands for what is no value. */
 	emit_put(m, " IN (''");
-	for (uint32_t i = 0; i < c->type.values_n; i++) {
-		emit_put(m, ",");
-		emit_text(m, c->type.values[i]);
-	}
+	for (uint32_t i = 0; i < c->type.values_n; i++)
+		EMIT(m, ",$t", c->type.values[i]);
 	emit_put(m, "))");
 }
 
@@ -248,10 +246,7 @@ static void put_form(struct emit *m, size_t at, struct my_type t)
 	} else if (is_integer(t)) { /* round() would lose digits of a large one */
 		struct slice x = emit_keep(m, slice_of(m->out->data + at, m->out->len - at));
 		emit_wrap(m, at, "CASE typeof(", ") WHEN 'real' THEN round(");
-		emit_slice(m, x);
-		emit_put(m, ") ELSE ");
-		emit_slice(m, x);
-		emit_put(m, " END");
+		EMIT(m, "$s) ELSE $s END", x, x);
 	}
 }
 

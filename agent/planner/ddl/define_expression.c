@@ -137,11 +137,8 @@ void define_check(struct emit *m, const struct my_table *t, struct slice name,
 	size_t at = m->out->len;
 
 	emit_put(m, before);
-	if (name.n) {
-		emit_put(m, "CONSTRAINT ");
-		emit_name(m, name);
-		emit_put(m, " ");
-	}
+	if (name.n)
+		EMIT(m, "CONSTRAINT $n ", name);
 	emit_put(m, "CHECK(");
 	if (t->legacy ? define_expression(m, t, expression, true)
 		      : rules_put_plain(m, t, expression))

@@ -87,9 +87,7 @@ static void begin(struct emit *m, const struct index *x, bool unique, const char
 {
 	emit_put(m, unique ? "CREATE UNIQUE INDEX " : "CREATE INDEX ");
 	emit_put(m, x->if_not_exists ? "IF NOT EXISTS " : "");
-	emit_name(m, define_joined(m, x->t->name, x->key->name, suffix));
-	emit_put(m, " ON ");
-	emit_name(m, x->t->name);
+	EMIT(m, "$n ON $n", define_joined(m, x->t->name, x->key->name, suffix), x->t->name);
 }
 
 /* By weights or with padding, a short value can equal the prefix of a long one. */
@@ -174,8 +172,8 @@ void define_drop_index(struct emit *m, const struct my_table *t, const struct my
 	for (size_t i = 0; i < SUFFIXES_N; i++) {
 		if (!suffixes[i])
 			continue;
-		emit_put(m, "DROP INDEX IF EXISTS ");
-		emit_name(m, define_joined(m, t->name, key->name, suffixes[i]));
+		EMIT(m, "DROP INDEX IF EXISTS $n",
+		     define_joined(m, t->name, key->name, suffixes[i]));
 		emit_end_statement(m);
 	}
 }
@@ -183,9 +181,7 @@ void define_drop_index(struct emit *m, const struct my_table *t, const struct my
 static void put_rename(struct emit *m, struct slice was, struct slice now)
 {
 	emit_put(m, DEFINITION_RENAME_INDEX);
-	emit_name(m, was);
-	emit_put(m, " RENAME TO ");
-	emit_name(m, now);
+	EMIT(m, "$n RENAME TO $n", was, now);
 	emit_end_statement(m);
 }
 

@@ -32,9 +32,7 @@ static void put_foreign(struct emit *m, const struct my_table *t, const struct m
 	const char *deletes = action_text(f->on_delete), *updates = action_text(f->on_update);
 
 	if (f->name.n) {
-		emit_put(m, ",CONSTRAINT ");
-		emit_name(m, f->name);
-		emit_put(m, " FOREIGN KEY");
+		EMIT(m, ",CONSTRAINT $n FOREIGN KEY", f->name);
 	} else {
 		emit_put(m, ",FOREIGN KEY");
 	}
@@ -42,8 +40,7 @@ static void put_foreign(struct emit *m, const struct my_table *t, const struct m
 		emit_put(m, i ? "," : "(");
 		emit_name(m, t->columns[f->columns[i]].name);
 	}
-	emit_put(m, ") REFERENCES ");
-	emit_name(m, f->table);
+	EMIT(m, ") REFERENCES $n", f->table);
 	for (uint32_t i = 0; i < f->columns_n; i++) {
 		emit_put(m, i ? "," : "(");
 		emit_name(m, f->to[i]);
@@ -64,10 +61,8 @@ static void put_end(struct emit *m, const struct my_column *c)
 	/* Tables of the release are no MySQL's, and their numbers have 64 bits. */
 	if (m->plain == PLAIN_RELEASED || c->type.base >= sizeof bits || !bits[c->type.base])
 		return;
-	emit_put(m, " CONSTRAINT ");
-	emit_name(m, define_joined(m, slice_str("auto_increment"), c->name, ""));
-	emit_put(m, " CHECK(");
-	emit_name(m, c->name);
+	EMIT(m, " CONSTRAINT $n CHECK($n",
+	     define_joined(m, slice_str("auto_increment"), c->name, ""), c->name);
 	emit_printf(m, "<=%lld)", (1ll << (bits[c->type.base] - !c->type.is_unsigned)) - 1);
 }
 
@@ -103,8 +98,7 @@ void define_columns(struct emit *m, const struct my_table *t)
 		const struct my_column *c = &t->columns[i];
 		emit_put(m, i ? "," : "");
 		if (i == rowid) {
-			emit_name(m, c->name);
-			emit_put(m, " INTEGER PRIMARY KEY");
+			EMIT(m, "$n INTEGER PRIMARY KEY", c->name);
 			emit_put(m, c->flags & MY_AUTO_INCREMENT ? " AUTOINCREMENT" : "");
 			emit_put(m, c->flags & MY_NOT_NULL ? " NOT NULL" : "");
 			put_end(m, c);
@@ -159,8 +153,7 @@ void define_duplicates(struct emit *m, size_t at, const struct my_key *key, stru
 					 "'''||substr(my_concat_ws('-',",
 		  "),1,64)||''' for key '''||");
 	emit_text(m, key->kind == MY_PRIMARY ? slice_str("PRIMARY") : key->name);
-	emit_put(m, "||'''' AS told FROM ");
-	emit_name(m, table);
+	EMIT(m, "||'''' AS told FROM $n", table);
 }
 
 static bool counts(const struct my_table *t, const struct my_column *c)
@@ -207,23 +200,13 @@ static void define_touch(struct emit *m, const struct my_table *t, const struct 
 
 	emit_put(m, "CREATE TRIGGER ");
 	emit_put(m, if_not_exists ? "IF NOT EXISTS " : "");
-	emit_name(m, define_joined(m, t->name, c->name, MARK_RULE));
-	emit_put(m, " AFTER UPDATE ON ");
-	emit_name(m, t->name);
-	emit_put(m, " WHEN NEW.");
-	emit_name(m, c->name);
-	emit_put(m, " IS OLD.");
-	emit_name(m, c->name);
-	emit_put(m, " AND NEW.");
-	emit_name(m, c->name);
+	EMIT(m, "$n AFTER UPDATE ON $n WHEN NEW.$n IS OLD.$n AND NEW.$n",
+	     define_joined(m, t->name, c->name, MARK_RULE), t->name, c->name, c->name, c->name);
 	emit_printf(m, " IS NOT %s", now);
 	/* The release could then drop none of these columns. */
 	if (m->plain != PLAIN_RELEASED)
 		define_if_changed(m, t);
-	emit_put(m, " BEGIN UPDATE ");
-	emit_name(m, t->name);
-	emit_put(m, " SET ");
-	emit_name(m, c->name);
+	EMIT(m, " BEGIN UPDATE $n SET $n", t->name, c->name);
 	emit_printf(m, " = %s WHERE _rowid_ = NEW._rowid_; END", now);
 	emit_end_statement(m);
 }
@@ -252,8 +235,8 @@ void define_drop_touches(struct emit *m, const struct my_table *t)
 	for (uint32_t i = 0; i < t->columns_n && t->legacy; i++) {
 		if (!(t->columns[i].flags & MY_NOW_ON_UPDATE))
 			continue;
-		emit_put(m, "DROP TRIGGER IF EXISTS ");
-		emit_name(m, define_joined(m, t->name, t->columns[i].name, MARK_RULE));
+		EMIT(m, "DROP TRIGGER IF EXISTS $n",
+		     define_joined(m, t->name, t->columns[i].name, MARK_RULE));
 		emit_end_statement(m);
 	}
 }
@@ -303,12 +286,10 @@ void define_first_number(struct emit *m, const struct my_table *t, struct slice 
 {
 	if (t->auto_increment <= 1 || my_table_numbered(t) == UINT32_MAX)
 		return;
-	emit_put(m, "INSERT INTO sqlite_sequence(name,seq) SELECT ");
-	emit_text(m, name);
+	EMIT(m, "INSERT INTO sqlite_sequence(name,seq) SELECT $t", name);
 	emit_printf(m, ",%llu WHERE NOT EXISTS(SELECT 1 FROM sqlite_sequence WHERE name = ",
 		    (unsigned long long)t->auto_increment - 1);
-	emit_text(m, name);
-	emit_put(m, ")");
+	EMIT(m, "$t)", name);
 	emit_end_statement(m);
 }
 

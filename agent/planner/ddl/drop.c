@@ -63,8 +63,7 @@ static void guard(struct emit *m, const struct my_table *child, const struct my_
 	emit_put(m, m->d->defines ? " WHERE " : " WHERE CASE WHEN ");
 	for (uint32_t i = 0; i < key->columns_n; i++) {
 		emit_put(m, i ? " AND " : "");
-		emit_name(m, child->columns[key->columns[i]].name);
-		emit_put(m, " IS NOT NULL");
+		EMIT(m, "$n IS NOT NULL", child->columns[key->columns[i]].name);
 	}
 	if (!m->d->defines) {
 		emit_put(m, " THEN my_fail(");
@@ -274,7 +273,6 @@ void plan_truncate(struct emit *m, const struct ast *x)
 	drop(m, "DELETE FROM ", t->table.name);
 	if (my_table_numbered(&t->table) == UINT32_MAX)
 		return;
-	emit_put(m, "DELETE FROM sqlite_sequence WHERE name = ");
-	emit_text(m, t->table.name);
+	EMIT(m, "DELETE FROM sqlite_sequence WHERE name = $t", t->table.name);
 	emit_end_statement(m);
 }

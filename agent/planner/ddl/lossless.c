@@ -59,9 +59,7 @@ void lossless_check(struct emit *m, size_t at, const struct term *value, const s
 				   : my_type_moment(to->type) ? moment_fits
 							      : string_fits)(m, value, to->type);
 
-	emit_put(m, " of column '");
-	emit_slice(m, to->name);
-	emit_put(m, "' would change as ");
+	EMIT(m, " of column '$s' would change as ", to->name);
 	my_type_print(to->type, m->out);
 	emit_printf(m, "; %s", advice);
 	const struct term *message =

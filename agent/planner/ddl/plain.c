@@ -155,11 +155,8 @@ static bool put_stored(struct plain_text *p, const struct ast *x, bool by_now)
 	emit_put(p->m, keeps ? "nullif(" : "");
 	emit_put(p->m, by_now ? "(SELECT " : "NEW.");
 	emit_name(p->m, name);
-	if (by_now) {
-		emit_put(p->m, " FROM ");
-		emit_name(p->m, x->first->text);
-		emit_put(p->m, " WHERE _rowid_=NEW._rowid_)");
-	}
+	if (by_now)
+		EMIT(p->m, " FROM $n WHERE _rowid_=NEW._rowid_)", x->first->text);
 	emit_put(p->m, keeps ? ",x'')" : "");
 	return true;
 }
@@ -258,10 +255,8 @@ static bool put_aggregate(struct plain_text *p, const struct ast *x, bool *ret_o
 		else
 			*ret_ok = put(p, a);
 	}
-	if (separator && !(x->flags & AST_F_DISTINCT)) {
-		emit_put(p->m, ",");
-		emit_text(p->m, separator->text);
-	}
+	if (separator && !(x->flags & AST_F_DISTINCT))
+		EMIT(p->m, ",$t", separator->text);
 	emit_put(p->m, ")");
 	return true;
 }
@@ -392,8 +387,7 @@ static bool put_other(struct plain_text *p, const struct ast *x)
 		c = collation_named(x->text);
 		return fill(p, c && c->folds ? "%1 COLLATE NOCASE" : "%1 COLLATE BINARY", x->first);
 	case AST_INSERTED:
-		emit_put(p->m, "excluded.");
-		emit_name(p->m, x->first->text);
+		EMIT(p->m, "excluded.$n", x->first->text);
 		return true;
 	case AST_BITS:
 		for (size_t i = 0; i < x->text.n; i++)

@@ -73,10 +73,7 @@ static bool renames_indexes(const struct emit *m, const struct my_table *t)
 /* `t` is NULL if the table is not known here. */
 static void put_rename(struct emit *m, const struct my_table *t, struct slice was, struct slice now)
 {
-	emit_put(m, "ALTER TABLE ");
-	emit_name(m, was);
-	emit_put(m, " RENAME TO ");
-	emit_name(m, now);
+	EMIT(m, "ALTER TABLE $n RENAME TO $n", was, now);
 	emit_end_statement(m);
 	if (t && !follows_sqlite(t) && renames_indexes(m, t))
 		define_rename_indexes(m, t, was, now);
@@ -112,8 +109,7 @@ static void drop_named(struct emit *m, const struct renaming *r)
 			continue;
 		was.name = r->were[i];
 		if (was.is_view) {
-			emit_put(m, "DROP VIEW ");
-			emit_name(m, was.name);
+			EMIT(m, "DROP VIEW $n", was.name);
 			emit_end_statement(m);
 			continue;
 		}
@@ -134,9 +130,8 @@ static void put_view(struct emit *m, const struct catalog_table *old, struct sli
 		emit_uncovered(m);
 		return;
 	}
-	emit_put(m, "CREATE VIEW ");
-	emit_name(m, name);
-	emit_slice(m, slice_of(old->sql.p + n, old->sql.n - n));
+	EMIT(m, "CREATE VIEW $n", name);
+	emit_slice(m, slice_from(old->sql, n));
 	emit_end_statement(m);
 }
 

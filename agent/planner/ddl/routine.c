@@ -3,7 +3,6 @@
 #include "agent/planner/ddl/trigger.h"
 #include "agent/planner/routine/code.h"
 
-#include <stdio.h>
 #include <string.h>
 #include <time.h>
 
@@ -114,8 +113,7 @@ void plan_create_routine(struct emit *m, const struct ast *x)
 					.modes = m->c->session->variables->modes_text};
 	emit_text(m, made.sql);
 	buf_done(&text);
-	emit_put(m, " AS definition,");
-	emit_text(m, m->c->session->variables->modes_text);
+	EMIT(m, " AS definition,$t", m->c->session->variables->modes_text);
 	strftime(now, sizeof now, "%Y-%m-%d %H:%M:%S", gmtime_r(&s, &tm));
 	emit_printf(m, " AS sql_mode,'%s' AS created", now);
 	emit_end_statement(m);
@@ -193,12 +191,9 @@ void show_routine(struct emit *m, enum word word, const struct ast *name)
 			  NAME(name->text));
 		return;
 	}
-	emit_put(m, "SELECT ");
-	emit_text(m, d->name);
+	EMIT(m, "SELECT $t", d->name);
 	emit_printf(m, " AS `%s`,", title);
-	emit_text(m, d->modes);
-	emit_put(m, " AS sql_mode,");
-	emit_text(m, d->sql);
+	EMIT(m, "$t AS sql_mode,$t", d->modes, d->sql);
 	emit_printf(m,
 		    " AS `Create %s`,'utf8mb4' AS character_set_client,'utf8mb4_bin' AS "
 		    "collation_connection,'%s' AS `Database Collation`",

@@ -1,16 +1,13 @@
 #include "agent/planner/ddl/trigger.h"
 
 #include "agent/planner/ddl/define.h"
-#include "agent/planner/dml/stored.h"
 #include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/typed.h"
-#include "agent/planner/parse/parse.h"
 #include "agent/planner/per_user.h"
 #include "agent/planner/rules/cascade.h"
 #include "agent/planner/rules/rules.h"
 #include "common/mysql/temporary.h"
 
-#include <stdio.h>
 #include <string.h>
 
 /* Those that a trigger of release 0.2.0 takes from the session that reads it. */
@@ -189,11 +186,8 @@ static void see_row(struct program *p, const struct trigger *trigger, const bool
 	for (uint32_t i = 0; i < t->columns_n; i++) {
 		size_t at = m->out->len;
 		if (stored && stored[i]) {
-			emit_put(m, "(SELECT ");
-			emit_name(m, t->columns[i].name);
-			emit_put(m, " FROM ");
-			emit_name(m, t->name);
-			emit_put(m, " WHERE _rowid_=NEW._rowid_)");
+			EMIT(m, "(SELECT $n FROM $n WHERE _rowid_=NEW._rowid_)", t->columns[i].name,
+			     t->name);
 		} else {
 			emit_slice(m, p->row.columns[i].as);
 		}
@@ -259,9 +253,8 @@ static void put_condition(const struct making *a, const struct trigger *trigger)
 	const char *between = "WHEN ";
 
 	if (a->sets && a->t->legacy && trigger->event == W_UPDATE) {
-		emit_put(m, "WHEN NOT EXISTS(SELECT 1 FROM sqlite_sequence WHERE name=");
-		emit_text(m, define_joined(m, a->t->name, slice_str(""), "#set"));
-		emit_put(m, ")");
+		EMIT(m, "WHEN NOT EXISTS(SELECT 1 FROM sqlite_sequence WHERE name=$t)",
+		     define_joined(m, a->t->name, slice_str(""), "#set"));
 		between = " AND ";
 	}
 	if (!emit_is_legacy(m) && trigger->event == W_UPDATE) {
@@ -305,8 +298,7 @@ static void put_trigger(const struct making *a, const struct trigger *given, boo
 	emit_put(m, if_not_exists ? "CREATE TRIGGER IF NOT EXISTS " : "CREATE TRIGGER ");
 	emit_name(m, trigger.name);
 	emit_printf(m, " %s %s ON ", before ? "BEFORE" : "AFTER", word_text(trigger.event));
-	emit_name(m, a->t->name);
-	emit_put(m, " FOR EACH ROW ");
+	EMIT(m, "$n FOR EACH ROW ", a->t->name);
 	put_condition(a, &trigger);
 	emit_put(m, " BEGIN ");
 	put_note(m, &trigger);
@@ -322,8 +314,7 @@ static void put_trigger(const struct making *a, const struct trigger *given, boo
 
 static void put_drop(struct emit *m, struct slice name)
 {
-	emit_put(m, "DROP TRIGGER IF EXISTS ");
-	emit_name(m, name);
+	EMIT(m, "DROP TRIGGER IF EXISTS $n", name);
 	emit_end_statement(m);
 }
 

@@ -227,9 +227,7 @@ static struct slice keep(struct body *b, struct slice text)
 	snprintf(number, sizeof number, "#%u", b->kept_n++);
 	struct slice end = slice_str(number);
 	struct slice name = TEXT(m, &b->trigger->name, &end);
-	emit_put(m, "INSERT INTO sqlite_sequence(name,seq) SELECT ");
-	emit_text(m, name);
-	emit_put(m, ",");
+	EMIT(m, "INSERT INTO sqlite_sequence(name,seq) SELECT $t,", name);
 	put_expression(b, text);
 	emit_put(m, "; ");
 	return TEXT(m, S(TRIGGER_KEPT "('"), &name, S("')"));
@@ -349,7 +347,7 @@ static void put_select(struct body *b, const struct ast *x, struct slice when)
 		struct slice rest = resolved_without(b, x, left_out, 2);
 		if (rest.n < 6)
 			return;
-		rest = slice_of(rest.p + 6, rest.n - 6);
+		rest = slice_from(rest, 6);
 		value = TEXT(b->m, S("(SELECT "), &value, S(" "), &rest, S(")"));
 		if (!always)
 			value = TEXT(b->m, S("CASE WHEN EXISTS(SELECT 1 "), &rest, S(") THEN "),
@@ -520,22 +518,16 @@ static void put_new(struct body *b)
 	struct emit *m = b->m;
 	const char *between = " SET ";
 
-	emit_put(m, "INSERT INTO sqlite_sequence(name,seq) VALUES(");
-	emit_text(m, mark);
-	emit_put(m, ",0); UPDATE ");
-	emit_name(m, b->t->name);
+	EMIT(m, "INSERT INTO sqlite_sequence(name,seq) VALUES($t,0); UPDATE $n", mark, b->t->name);
 	for (uint32_t i = 0; i < b->locals_n && emit_ok(m); i++) {
 		if (b->locals[i].name.p)
 			continue;
 		emit_put(m, between);
-		emit_name(m, b->t->columns[b->locals[i].column].name);
-		emit_put(m, "=");
+		EMIT(m, "$n=", b->t->columns[b->locals[i].column].name);
 		put_new_value(b, &b->locals[i]);
 		between = ",";
 	}
-	emit_put(m, " WHERE _rowid_=NEW._rowid_; DELETE FROM sqlite_sequence WHERE name=");
-	emit_text(m, mark);
-	emit_put(m, "; ");
+	EMIT(m, " WHERE _rowid_=NEW._rowid_; DELETE FROM sqlite_sequence WHERE name=$t; ", mark);
 }
 
 void trigger_put_body(struct emit *m, const struct catalog *c, const struct my_table *t,

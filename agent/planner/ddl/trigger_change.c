@@ -102,8 +102,7 @@ bool trigger_put_stored(struct emit *m, const struct my_table *t, const struct m
 	if (from && from->type.base == type.base && from->type.scale == type.scale &&
 	    from->type.length == type.length) {
 		emit_slice(m, ast_find(x, AST_QUALIFIER)->text);
-		emit_put(m, ".");
-		emit_name(m, from->name);
+		EMIT(m, ".$n", from->name);
 		return true;
 	}
 	if (my_type_keyed(type))
@@ -136,8 +135,7 @@ static bool put_assignments(struct emit *m, const struct my_table *t, const stru
 {
 	for (const struct ast *a = first; a; a = a->next) {
 		emit_put(m, a == first ? " SET " : ",");
-		emit_name(m, a->first->text);
-		emit_put(m, "=");
+		EMIT(m, "$n=", a->first->text);
 		if (!put_value(m, t, a->first, 0, a->first->next))
 			return false;
 	}
@@ -192,9 +190,7 @@ static struct scope_table *changed_table(struct emit *m, const struct my_table *
 	m->out = &name;
 	for (uint32_t i = 0; i < s->columns_n; i++) {
 		buf_clear(&name);
-		emit_name(m, t->name);
-		emit_put(m, ".");
-		emit_name(m, s->columns[i].name);
+		EMIT(m, "$n.$n", t->name, s->columns[i].name);
 		columns[i] = s->columns[i];
 		columns[i].as = emit_keep(m, buf_slice(&name));
 	}

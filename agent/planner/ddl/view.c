@@ -9,8 +9,6 @@
 #include "agent/planner/expr/typed.h"
 #include "agent/planner/query/select.h"
 
-#include <string.h>
-
 #define VIEWS_ALL_MAX 1000 /* in a statement: views that name others twice double at each level */
 
 static bool is_taken(const struct my_column *columns, uint32_t n, struct slice name)
@@ -308,16 +306,6 @@ const struct catalog_table *view_as_now(struct emit *m, const struct catalog *c,
 	return emit_ok(&inner) ? view_as_selected(m, c, view, &selected) : view;
 }
 
-static bool has_variable(const struct ast *x)
-{
-	if (x->kind == AST_VARIABLE || x->kind == AST_SYSTEM || x->kind == AST_PARAM)
-		return true;
-	for (x = x->first; x; x = x->next)
-		if (has_variable(x))
-			return true;
-	return false;
-}
-
 static void create(struct emit *m, const struct ast *x, const struct ast *query)
 {
 	const struct ast *name = ast_find(x, AST_TABLE);
@@ -332,7 +320,8 @@ static void create(struct emit *m, const struct ast *x, const struct ast *query)
 			  (int)name->text.n, (const char *)name->text.p);
 		return;
 	}
-	if (has_variable(query)) {
+	if (ast_has(query, AST_VARIABLE) || ast_has(query, AST_SYSTEM) ||
+	    ast_has(query, AST_PARAM)) {
 		emit_fail(m, 1351, "HY000", "View's SELECT contains a variable or parameter");
 		return;
 	}
@@ -359,8 +348,7 @@ static void create(struct emit *m, const struct ast *x, const struct ast *query)
 	emit_put(m, x->flags & AST_F_IF_NOT_EXISTS ? "CREATE VIEW IF NOT EXISTS " : "CREATE VIEW ");
 	emit_name(m, name->text);
 	struct my_table view = put_columns(m, c, x, query, text, &columns);
-	emit_put(m, " AS ");
-	emit_slice(m, sql);
+	EMIT(m, " AS $s", sql);
 	emit_end_statement(m);
 	if (emit_ok(m) && !(old && x->flags & AST_F_IF_NOT_EXISTS))
 		trigger_refresh(m, c, &view, TABLE_CREATED);

@@ -70,15 +70,6 @@ static void drop_database(struct emit *m, const struct ast *x, struct slice data
 		drop_database(m, x, database);
 }
 
-static bool has_with(const struct ast *x)
-{
-	bool has = x->kind == AST_WITH;
-
-	for (x = x->first; x && !has; x = x->next)
-		has = has_with(x);
-	return has;
-}
-
 void view_names_begin(struct emit *m, const struct ast *query, const char *database)
 {
 	m->view_names = emit_memory(m, sizeof *m->view_names);
@@ -86,7 +77,7 @@ void view_names_begin(struct emit *m, const struct ast *query, const char *datab
 		return;
 	*m->view_names = (struct view_names){.sql = m->sql.p, .query = query};
 	keep_some(m, query, false);
-	if (!has_with(query)) /* which could hide a table */
+	if (!ast_has(query, AST_WITH)) /* which could hide a table */
 		drop_database(m, query, slice_str(database));
 }
 

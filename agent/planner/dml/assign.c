@@ -166,17 +166,11 @@ bool changed_touch(struct emit *m, const struct changed *c, const struct scope_c
 	for (uint32_t i = 0; i < t->columns_n; i++) {
 		if (!c->values[i].p)
 			continue;
-		emit_put(m, " WHEN ");
-		emit_slice(m, c->values[i]);
-		emit_put(m, " COLLATE BINARY IS NOT ");
-		emit_slice(m, old[i].as);
-		emit_put(m, " THEN 1");
+		EMIT(m, " WHEN $s COLLATE BINARY IS NOT $s THEN 1", c->values[i], old[i].as);
 	}
 	emit_put(m, " WHEN 1 THEN 0 END,");
 	stored_now(m, &t->columns[column]);
-	emit_put(m, ",");
-	emit_slice(m, old[column].as);
-	emit_put(m, ")");
+	EMIT(m, ",$s)", old[column].as);
 	return true;
 }
 
@@ -189,17 +183,14 @@ void changed_put(struct emit *m, const struct changed *c)
 		if (!v.p)
 			continue;
 		emit_put(m, between);
-		emit_name(m, c->table->columns[i].name);
-		emit_put(m, "=");
+		EMIT(m, "$n=", c->table->columns[i].name);
 		emit_slice(m, slice_of(v.p + 1, v.n - 2)); /* without parentheses */
 		between = ",";
 	}
 	for (uint32_t i = 0; i < c->table->columns_n && !*between && emit_ok(m); i++) {
 		if (c->table->columns[i].flags & (MY_STORED | MY_VIRTUAL))
 			continue;
-		emit_name(m, c->table->columns[i].name);
-		emit_put(m, "=");
-		emit_name(m, c->table->columns[i].name);
+		EMIT(m, "$n=$n", c->table->columns[i].name, c->table->columns[i].name);
 		between = ",";
 	}
 }

@@ -70,12 +70,7 @@ static void put_check(struct checking *c, struct slice name, struct slice expres
 	emit_truth(m, x);
 	m->sql = outer;
 	emit_put(m, ",'" CONDITION(4025, "23000") "CONSTRAINT `'||");
-	emit_text(m, name);
-	emit_put(m, "||'` failed for `'||");
-	emit_text(m, slice_str(database));
-	emit_put(m, "||'`.`'||");
-	emit_text(m, c->t->name);
-	emit_put(m, "||'`')");
+	EMIT(m, "$t||'` failed for `'||$t||'`.`'||$t||'`')", name, slice_str(database), c->t->name);
 }
 
 static bool look(struct checking *c)

@@ -45,8 +45,7 @@ static void put_parents(struct emit *m, const struct catalog *c, const struct in
 		emit_put(m, " AND (");
 		for (uint32_t k = 0; k < f->columns_n; k++)
 			emit_printf(m, "column%u IS NULL OR ", insert_place_of(in, f->columns[k]));
-		emit_put(m, "EXISTS(SELECT 1 FROM ");
-		emit_name(m, f->table);
+		EMIT(m, "EXISTS(SELECT 1 FROM $n", f->table);
 		for (uint32_t k = 0; k < f->columns_n; k++) {
 			emit_put(m, k ? " AND " : " WHERE ");
 			emit_name(m, f->to[k]);
@@ -159,8 +158,7 @@ static void put_own_policy(struct emit *m, const struct insert *in, size_t sourc
 	}
 	if (reports) {
 		emit_put(m, ignores ? " WHERE my_duplicate(" : " WHERE NOT my_duplicate(");
-		emit_text(m, in->table->name);
-		emit_put(m, ",1,_rowid_)");
+		EMIT(m, "$t,1,_rowid_)", in->table->name);
 	}
 }
 
@@ -192,8 +190,7 @@ static void put_statement(struct emit *m, const struct catalog *c, struct insert
 	if (m->guard.n) {
 		/* LIMIT 0 evaluates nothing. */
 		emit_wrap(m, source, "SELECT * FROM (", ") WHERE 1 LIMIT iif(");
-		emit_slice(m, m->guard);
-		emit_put(m, ",-1,0)");
+		EMIT(m, "$s,-1,0)", m->guard);
 	}
 	size_t length = m->out->len - source;
 	if (in->deletes)

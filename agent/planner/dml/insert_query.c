@@ -109,8 +109,7 @@ void insert_put_query(struct emit *m, struct insert *in, const struct ast *query
 	if (!all && !in->each_row)
 		carry = insert_carry(m, in, &c);
 	/* Without WHERE, ON CONFLICT would be read as a part of a join. */
-	emit_put(m, " FROM ` new` WHERE 1");
-	emit_slice(m, carry);
+	EMIT(m, " FROM ` new` WHERE 1$s", carry);
 	if (carry.n && !in_step)
 		emit_fail(m, 1235, "42000",
 			  "This version of drover doesn't yet support 'columns in ON DUPLICATE KEY "

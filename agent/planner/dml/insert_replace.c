@@ -75,19 +75,15 @@ void replace_put_delete(struct emit *m, const struct insert *in, struct slice ro
 	const char *between = "";
 
 	m->d->parents = true;
-	emit_put(m, "DELETE FROM ");
-	emit_name(m, t->name);
-	emit_put(m, " WHERE _rowid_ IN (");
+	EMIT(m, "DELETE FROM $n WHERE _rowid_ IN (", t->name);
 	insert_name_rows(m, in);
-	emit_slice(m, rows);
-	emit_put(m, ") ");
+	EMIT(m, "$s) ", rows);
 	for (uint32_t i = 0; i < t->keys_n; i++) {
 		if (!is_met(in, &t->keys[i]))
 			continue;
 		emit_put(m, between);
-		emit_put(m, "SELECT ` old`._rowid_ FROM ` rows` CROSS JOIN ");
-		emit_name(m, t->name);
-		emit_put(m, " AS ` old` WHERE ");
+		EMIT(m, "SELECT ` old`._rowid_ FROM ` rows` CROSS JOIN $n AS ` old` WHERE ",
+		     t->name);
 		for (uint32_t k = 0; k < t->keys[i].parts_n; k++) {
 			uint32_t column = t->keys[i].parts[k].column;
 			uint32_t place = insert_place_of(in, column);

@@ -74,8 +74,7 @@ void insert_put_late(struct emit *m, struct insert *in)
 static void put_number(struct emit *m, const struct insert *in, uint32_t row)
 {
 	emit_printf(m, "my_number(%u,", row - in->before);
-	emit_text(m, in->table->name);
-	emit_put(m, ")");
+	EMIT(m, "$t)", in->table->name);
 }
 
 static void put_one(struct emit *m, struct insert *in, const struct ast *x, uint32_t at,
@@ -195,7 +194,7 @@ void insert_put_row(struct emit *m, struct insert *in, const struct ast *values,
 	m->scope = NULL;
 	if (*between == '(' && in->defaults.n) {
 		emit_put(m, between);
-		emit_slice(m, slice_of(in->defaults.p + 1, in->defaults.n - 1));
+		emit_slice(m, slice_from(in->defaults, 1));
 	} else {
 		emit_slice(m, in->defaults);
 	}
@@ -209,12 +208,7 @@ void insert_put_row(struct emit *m, struct insert *in, const struct ast *values,
 
 static bool has_query(const struct ast *x)
 {
-	if (x->kind == AST_SUBQUERY || x->kind == AST_EXISTS || x->kind == AST_ANY)
-		return true;
-	for (const struct ast *child = x->first; child; child = child->next)
-		if (has_query(child))
-			return true;
-	return false;
+	return ast_has(x, AST_SUBQUERY) || ast_has(x, AST_EXISTS) || ast_has(x, AST_ANY);
 }
 
 static bool calculates(const struct ast *row)

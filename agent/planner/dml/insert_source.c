@@ -4,7 +4,6 @@
  * columns are selected as well, and put into places of my_variable() just before their row is
  * inserted. Where that cannot be, those that are inserted are found in that row. A statement that
  * runs row by row queues them with the row. */
-#include "agent/planner/ddl/define.h"
 #include "agent/planner/ddl/trigger.h"
 #include "agent/planner/dml/insert.h"
 #include "agent/planner/expr/variable.h"
@@ -137,8 +136,7 @@ static struct scope_column carried(struct emit *m, const struct insert *in,
 
 	/* It names the row, or SQLite would calculate a subquery with it only once. */
 	emit_printf(m, "my_variable(%u+0*length(typeof(", place);
-	emit_slice(m, row);
-	emit_put(m, ")))");
+	EMIT(m, "$s)))", row);
 	if (my_type_keyed(c.type) || my_type_spills(c.type))
 		emit_wrap(m, at, "my_exact(", ")");
 	c.as = emit_take(m, at);

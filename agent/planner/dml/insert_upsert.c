@@ -131,12 +131,10 @@ void upsert_put_conflicts(struct emit *m, const struct my_table *t, struct slice
 			continue;
 		emit_put(m, " ON CONFLICT");
 		define_parts(m, t, &t->keys[i], define_is_collated(t, &t->keys[i]));
-		emit_put(m, " DO UPDATE SET ");
-		emit_slice(m, assignments);
+		EMIT(m, " DO UPDATE SET $s", assignments);
 		left--;
 	}
-	emit_put(m, " ON CONFLICT DO UPDATE SET ");
-	emit_slice(m, assignments);
+	EMIT(m, " ON CONFLICT DO UPDATE SET $s", assignments);
 }
 
 void upsert_put(struct emit *m, const struct insert *in)

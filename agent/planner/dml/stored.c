@@ -5,7 +5,6 @@
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/lift.h"
 #include "agent/planner/expr/storage_class.h"
-#include "agent/planner/parse/parse.h"
 #include "common/mysql/number.h"
 #include "common/mysql/stored.h"
 

@@ -34,8 +34,7 @@ static struct slice put_table(struct emit *m, const struct my_table *t, const st
 	emit_name(m, t->name);
 	if (!alias)
 		return t->name;
-	emit_put(m, " AS ");
-	emit_name(m, alias->text);
+	EMIT(m, " AS $n", alias->text);
 	return alias->text;
 }
 
@@ -48,8 +47,7 @@ void update_put_guard(struct emit *m, size_t at)
 	emit_put(m, condition.n ? "(SELECT " : " WHERE (SELECT ");
 	emit_slice(m, m->guard);
 	emit_put(m, condition.n ? ") AND (" : "");
-	emit_slice(m, condition);
-	emit_put(m, ")");
+	EMIT(m, "$s)", condition);
 }
 
 /* [WHERE] [ORDER] [LIMIT]. SQLite wants a LIMIT behind an ORDER BY. */
@@ -76,9 +74,7 @@ void update_put_touched(struct emit *m, struct changed *row)
 
 	for (uint32_t i = 0; touches && i < t->columns_n; i++) {
 		size_t at = m->out->len;
-		emit_name(m, row->scope.name);
-		emit_put(m, ".");
-		emit_name(m, t->columns[i].name);
+		EMIT(m, "$n.$n", row->scope.name, t->columns[i].name);
 		changed_take(m, &old, i, at);
 	}
 	for (uint32_t i = 0; touches && i < t->columns_n; i++) {
@@ -129,15 +125,12 @@ static void update_in_order(struct emit *m, const struct ast *x, const struct ca
 	const char *between = "";
 
 	emit_put(m, x->flags & AST_F_IGNORE ? "UPDATE OR IGNORE " : "UPDATE ");
-	emit_name(m, t->table.name);
-	emit_put(m, " SET ");
+	EMIT(m, "$n SET ", t->table.name);
 	for (uint32_t i = 0; i < t->table.columns_n; i++) {
 		if (!row->values[i].p)
 			continue;
 		emit_put(m, between);
-		emit_name(m, t->table.columns[i].name);
-		emit_put(m, "=` new`.");
-		emit_name(m, t->table.columns[i].name);
+		EMIT(m, "$n=` new`.$n", t->table.columns[i].name, t->table.columns[i].name);
 		between = ",";
 	}
 	emit_put(m, " FROM (WITH ` rows` AS MATERIALIZED (SELECT _rowid_ AS ` row`,* FROM ");
@@ -148,16 +141,12 @@ static void update_in_order(struct emit *m, const struct ast *x, const struct ca
 	for (uint32_t i = 0; i < t->table.columns_n; i++) {
 		if (!row->values[i].p)
 			continue;
-		emit_put(m, ",");
-		emit_slice(m, row->values[i]);
-		emit_put(m, " AS ");
-		emit_name(m, t->table.columns[i].name);
+		EMIT(m, ",$s AS $n", row->values[i], t->table.columns[i].name);
 	}
-	emit_put(m, " FROM ` rows` AS ");
-	emit_name(m, name);
-	emit_put(m, ") SELECT * FROM ` values`) AS ` new` WHERE ");
-	emit_name(m, t->table.name);
-	emit_put(m, "._rowid_=` new`.` row`");
+	EMIT(m,
+	     " FROM ` rows` AS $n) SELECT * FROM ` values`) AS ` new` WHERE $n._rowid_=` new`.` "
+	     "row`",
+	     name, t->table.name);
 	emit_end_statement(m);
 }
 
@@ -172,8 +161,7 @@ static struct slice rows_of(struct emit *m, const struct ast *x, const struct ca
 	scope->tables = scope_of_table(m, t, name);
 	m->scope = scope;
 	put_conditions(m, x, scope);
-	emit_put(m, ") AS ");
-	emit_name(m, name);
+	EMIT(m, ") AS $n", name);
 	return emit_take(m, at);
 }
 

@@ -218,8 +218,7 @@ static void update_one(struct emit *m, const struct ast *x, struct slice name)
 		if (!emit_ok(m))
 			return;
 		size_t at = m->out->len;
-		emit_put(m, "` new`.");
-		emit_name(m, table->columns[i].name);
+		EMIT(m, "` new`.$n", table->columns[i].name);
 		changed_take(m, &row, i, at);
 		emit_put(m, ",");
 		at = m->out->len;
@@ -240,9 +239,7 @@ static void update_one(struct emit *m, const struct ast *x, struct slice name)
 		each_row_update(m, x, &row, "` new`.` row`", emit_take(m, start));
 		return;
 	}
-	emit_put(m, " WHERE ");
-	emit_name(m, table->name);
-	emit_put(m, "._rowid_=` new`.` row`");
+	EMIT(m, " WHERE $n._rowid_=` new`.` row`", table->name);
 	uint32_t key = define_rowid(table);
 	if (base.checked && key != UINT32_MAX && row.values[key].p) /* the row gets another rowid */
 		emit_term(m, TERM(m, " AND my_keep(%,%)", VIEW_LIST, row.values[key]));
@@ -250,8 +247,7 @@ static void update_one(struct emit *m, const struct ast *x, struct slice name)
 		emit_printf(m, " AND my_keep(%d,` new`.` row`)", VIEW_LIST);
 	middle = m->out->len;
 	emit_put(m, x->flags & AST_F_IGNORE ? "UPDATE OR IGNORE " : "UPDATE ");
-	emit_name(m, table->name);
-	emit_put(m, " SET ");
+	EMIT(m, "$n SET ", table->name);
 	update_put_touched(m, &row);
 	emit_put(m, " FROM ");
 	emit_turn(m, start, middle);
@@ -334,8 +330,7 @@ static unsigned update_kept(struct emit *m, const struct ast *x, struct scope *s
 	}
 	emit_put(m,
 		 " FROM json_each(" KEPT ")) WHERE ` row` NOT NULL GROUP BY 1) AS ` new` WHERE ");
-	emit_name(m, table->name);
-	emit_put(m, "._rowid_=` new`.` row`");
+	EMIT(m, "$n._rowid_=` new`.` row`", table->name);
 	size_t end = m->out->len;
 	emit_put(m, " SET ");
 	update_put_touched(m, &changed);
@@ -381,15 +376,13 @@ static void update_together(struct emit *m, const struct ast *x, const struct ta
 	}
 	emit_insert(m, start, " WHERE _rowid_=iif(" KEPT ",(SELECT json_group_array(json_array(");
 	size_t at = m->out->len;
-	emit_put(m, "DELETE FROM ");
-	emit_name(m, first->name);
+	EMIT(m, "DELETE FROM $n", first->name);
 	emit_turn(m, start, at);
 	emit_put(m, "))) IS NULL,NULL,NULL)");
 	emit_end_statement(m);
 	for (unsigned i = 0, k = 0; i < targets->n && emit_ok(m); i++)
 		k = update_kept(m, x, &scope, tables[i], k);
-	emit_put(m, "DELETE FROM ");
-	emit_name(m, first->name);
+	EMIT(m, "DELETE FROM $n", first->name);
 	emit_put(m, " WHERE _rowid_=" KEPT ",NULL)");
 	emit_end_statement(m);
 	m->scope = NULL;
@@ -555,8 +548,7 @@ void joined_delete(struct emit *m, const struct ast *x)
 	put_rowid(m, t.tables[0]);
 	for (unsigned i = 1; i < t.n; i++)
 		emit_put(m, ",NULL)");
-	emit_slice(m, from);
-	emit_put(m, ")");
+	EMIT(m, "$s)", from);
 	emit_end_statement(m);
 	for (unsigned i = 1; i < t.n; i++) {
 		begin_delete(m, t.tables[i]);

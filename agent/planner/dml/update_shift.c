@@ -55,9 +55,7 @@ uint32_t shift_column(const struct changed *c, const struct ast *update)
 
 static void put_old(struct emit *m, const struct changed *c, uint32_t column)
 {
-	emit_name(m, c->scope.name);
-	emit_put(m, ".");
-	emit_name(m, c->table->columns[column].name);
+	EMIT(m, "$n.$n", c->scope.name, c->table->columns[column].name);
 }
 
 /* A BIGINT UNSIGNED may be stored as eight bytes, which get another one in front meanwhile. */
@@ -72,13 +70,8 @@ static void put_below(struct emit *m, const struct changed *c, uint32_t column)
 {
 	struct slice value = c->values[column];
 
-	if (may_be_bytes(c, column)) {
-		emit_put(m, "iif(typeof(");
-		emit_slice(m, value);
-		emit_put(m, ")='blob',CAST(x'00'||");
-		emit_slice(m, value);
-		emit_put(m, " AS BLOB),");
-	}
+	if (may_be_bytes(c, column))
+		EMIT(m, "iif(typeof($s)='blob',CAST(x'00'||$s AS BLOB),", value, value);
 	emit_slice(m, value);
 	emit_put(m, may_be_bytes(c, column) ? "-" DEPTH ")" : "-" DEPTH);
 }
@@ -88,15 +81,11 @@ void shift_begin(struct emit *m, struct changed *c, uint32_t column)
 	bool rowid = define_rowid(c->table) == column;
 	bool time = my_type_moment(c->table->columns[column].type);
 
-	emit_put(m, "DELETE FROM ");
-	emit_name(m, c->table->name);
-	emit_put(m, " WHERE _rowid_=my_keep(1)");
+	EMIT(m, "DELETE FROM $n WHERE _rowid_=my_keep(1)", c->table->name);
 	emit_end_statement(m);
 	size_t at = m->out->len;
 	if (!time) {
-		emit_put(m, "iif(");
-		emit_slice(m, c->values[column]);
-		emit_put(m, " IS ");
+		EMIT(m, "iif($s IS ", c->values[column]);
 		put_old(m, c, column);
 		emit_put(m, ",");
 		put_old(m, c, column);
@@ -107,8 +96,7 @@ void shift_begin(struct emit *m, struct changed *c, uint32_t column)
 		emit_slice(m, c->values[column]);
 		emit_put(m, "-" DEPTH);
 	} else {
-		emit_name(m, c->scope.name);
-		emit_put(m, "._rowid_");
+		EMIT(m, "$n._rowid_", c->scope.name);
 	}
 	emit_put(m, "),");
 	if (time)
@@ -121,20 +109,14 @@ void shift_begin(struct emit *m, struct changed *c, uint32_t column)
 
 void shift_end(struct emit *m, const struct changed *c, uint32_t column)
 {
-	emit_put(m, "UPDATE ");
-	emit_name(m, c->table->name);
-	emit_put(m, " SET ");
-	emit_name(m, c->table->columns[column].name);
+	EMIT(m, "UPDATE $n SET $n", c->table->name, c->table->columns[column].name);
 	bool time = my_type_moment(c->table->columns[column].type);
 	emit_put(m, time ? "=rtrim(" : "=(");
 	if (may_be_bytes(c, column)) {
-		emit_put(m, "iif(typeof(");
-		emit_name(m, c->table->columns[column].name);
-		emit_put(m, ")='blob',substr(");
-		emit_name(m, c->table->columns[column].name);
+		EMIT(m, "iif(typeof($n)='blob',substr($n", c->table->columns[column].name,
+		     c->table->columns[column].name);
 		emit_put(m, ",2)," DEPTH "+");
-		emit_name(m, c->table->columns[column].name);
-		emit_put(m, ")");
+		EMIT(m, "$n)", c->table->columns[column].name);
 	} else {
 		emit_put(m, time ? "" : DEPTH "+");
 		emit_name(m, c->table->columns[column].name);

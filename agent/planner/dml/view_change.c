@@ -1,9 +1,7 @@
 #include "agent/planner/dml/view_change.h"
 
-#include "agent/planner/ddl/define.h"
 #include "agent/planner/ddl/view.h"
 #include "agent/planner/ddl/view_text.h"
-#include "agent/planner/dml/assign.h"
 #include "agent/planner/query/select.h"
 
 #include <string.h>
@@ -207,8 +205,7 @@ void view_forget(struct emit *m, const struct my_table *table)
 {
 	if (!m->checked)
 		return;
-	emit_put(m, "DELETE FROM ");
-	emit_name(m, table->name);
+	EMIT(m, "DELETE FROM $n", table->name);
 	emit_printf(m, " WHERE _rowid_=my_keep(%d)", VIEW_LIST);
 	emit_end_statement(m);
 }
@@ -221,8 +218,7 @@ void view_check(struct emit *m)
 
 	if (!view || !emit_ok(m) || !view_base(m, emit_catalog(m, &name), view, &base))
 		return;
-	emit_put(m, "DELETE FROM ");
-	emit_name(m, base.table->name);
+	EMIT(m, "DELETE FROM $n", base.table->name);
 	emit_printf(
 		m,
 		" WHERE _rowid_ IN (SELECT value FROM json_each(my_kept(%d))) AND _rowid_ NOT IN (",

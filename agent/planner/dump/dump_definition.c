@@ -127,9 +127,7 @@ struct slice dump_definition_of_view(struct emit *m, const struct catalog_table 
 	if (sqlite_text_lexes_alike(view->sql) &&
 	    parse_statement(view->sql, &options, &end, m->memory, &x, &ignored) == 1)
 		return view->sql;
-	emit_put(m, "CREATE VIEW ");
-	emit_name(m, view->table.name);
-	emit_put(m, " AS SELECT `a query in the dialect of SQLite`");
+	EMIT(m, "CREATE VIEW $n AS SELECT `a query in the dialect of SQLite`", view->table.name);
 	return emit_take(m, at);
 }
 
@@ -140,7 +138,7 @@ static struct slice comment_of(struct slice sql, const struct ast *x)
 {
 	if (x->kind != AST_CREATE_TABLE && x->kind != AST_CREATE_VIEW)
 		return (struct slice){0};
-	struct lexer l = lexer_of(slice_of(sql.p + x->at, sql.n - x->at), false);
+	struct lexer l = lexer_of(slice_from(sql, x->at), false);
 
 	for (const uint8_t *gap = l.p; gap <= sql.p + x->at + x->n; gap = l.p) {
 		struct lexeme t = lexer_next(&l);
@@ -216,8 +214,7 @@ static bool keeps_old(struct emit *m, const struct catalog *c, const struct ast 
 		define_drop(m, c, old->table.name);
 		return false;
 	}
-	emit_put(m, "DROP VIEW ");
-	emit_name(m, old->table.name);
+	EMIT(m, "DROP VIEW $n", old->table.name);
 	emit_end_statement(m);
 	return false;
 }

@@ -11,8 +11,6 @@
 
 #include <string.h>
 
-#define EPOCH_DAYS 719528 /* of 1970-01-01 */
-
 /* Names of zones need no quotes inside; anything else is no zone. */
 struct slice clock_zone(const struct emit *m)
 {
@@ -55,12 +53,12 @@ struct typed clock_utc(struct emit *m, struct typed t)
 
 void clock_to_utc(const struct emit *m, struct moment *v)
 {
-	struct zone *z = moment_days(v) < EPOCH_DAYS ? NULL : zone_find(clock_zone(m));
+	struct zone *z = moment_days(v) < MOMENT_EPOCH_DAYS ? NULL : zone_find(clock_zone(m));
 	int digits = v->digits;
 
 	if (!z)
 		return;
-	int64_t second = (moment_us(v) - EPOCH_DAYS * MOMENT_DAY_US) / MOMENT_SECOND_US;
+	int64_t second = (moment_us(v) - MOMENT_EPOCH_DAYS * MOMENT_DAY_US) / MOMENT_SECOND_US;
 	*v = moment_of_us(moment_us(v) +
 			  ((emit_is_legacy(m) ? zone_to_utc : zone_skip_gap)(z, second) - second) *
 				  MOMENT_SECOND_US);
@@ -93,7 +91,8 @@ struct slice clock_stopped(struct emit *m, int digits)
 
 	if (at <= 0)
 		return slice_str("");
-	struct moment v = moment_of_us((int64_t)(at * 1e6 + 0.5) + EPOCH_DAYS * MOMENT_DAY_US);
+	struct moment v =
+		moment_of_us((int64_t)(at * 1e6 + 0.5) + MOMENT_EPOCH_DAYS * MOMENT_DAY_US);
 	v.digits = digits;
 	return emit_keep(m, slice_of(text, moment_text(&v, text)));
 }

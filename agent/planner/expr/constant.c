@@ -13,7 +13,7 @@
 static struct slice without_zeros(struct slice digits)
 {
 	while (digits.n > 1 && *digits.p == '0' && digits.p[1] >= '0' && digits.p[1] <= '9')
-		digits = slice_of(digits.p + 1, digits.n - 1);
+		digits = slice_from(digits, 1);
 	return digits;
 }
 

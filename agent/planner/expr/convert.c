@@ -236,7 +236,7 @@ void convert_warn_text(struct emit *m, struct slice text)
 	struct slice s = text;
 
 	while (s.n > 0 && s.p[0] == ' ')
-		s = slice_of(s.p + 1, s.n - 1);
+		s = slice_from(s, 1);
 	size_t n = number_length(s), end = n;
 	while (end < s.n && s.p[end] == ' ')
 		end++;

@@ -74,13 +74,8 @@ static bool as_result(struct emit *m, const struct ast *x, struct typed *ret)
 /* Does a body change rows, or may it? */
 static bool function_changes(const struct ast *x)
 {
-	if (x->kind == AST_INSERT || x->kind == AST_UPDATE || x->kind == AST_DELETE ||
-	    x->kind == AST_INVOKE)
-		return true;
-	for (const struct ast *child = x->first; child; child = child->next)
-		if (function_changes(child))
-			return true;
-	return false;
+	return ast_has(x, AST_INSERT) || ast_has(x, AST_UPDATE) || ast_has(x, AST_DELETE) ||
+	       ast_has(x, AST_INVOKE);
 }
 
 static bool has_rows(const struct emit *m)
@@ -191,7 +186,7 @@ bool function_call(struct emit *m, const struct ast *x, struct typed *ret)
 
 	if (!in.n || in.n >= sizeof database || m->plain || (m->stored && !m->locals))
 		return false;
-	snprintf(database, sizeof database, "%.*s", (int)in.n, (const char *)in.p);
+	slice_copy(in, database, sizeof database);
 	uint64_t schema = m->d->schema;
 	const struct catalog *c =
 		m->defined && my_name_eq(in, own) ? m->defined : m->c->catalog(m->c->ctx, database);

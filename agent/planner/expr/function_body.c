@@ -120,15 +120,6 @@ static const struct known *end_block(struct turning *a, const struct known *name
 	return names;
 }
 
-static bool has_cte(const struct ast *x, struct slice name)
-{
-	bool any = x->kind == AST_CTE && my_name_eq(x->text, name);
-
-	for (const struct ast *child = x->first; child && !any; child = child->next)
-		any = has_cte(child, name);
-	return any;
-}
-
 static struct ast *use(struct turning *a, const struct known *k)
 {
 	struct ast *new, *row;
@@ -178,7 +169,7 @@ static struct ast *copy(struct turning *a, const struct ast *x, const struct kno
 	new->n = x->kind == AST_CALL ? 0 : a->call->n; /* it is not in the client's text */
 	if (x->kind == AST_COLUMN)
 		new->flags |= AST_F_LOCAL; /* it is no variable of a calling trigger */
-	if (x->kind == AST_TABLE && a->m->ctes && !has_cte(a->create, x->text))
+	if (x->kind == AST_TABLE && a->m->ctes && !ast_has_named(a->create, AST_CTE, x->text))
 		new->flags |= AST_F_LOCAL; /* it is no query of the caller's WITH */
 	last = &new->first;
 	for (const struct ast *child = x->first; child; child = child->next) {

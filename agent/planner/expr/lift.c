@@ -5,7 +5,6 @@
 #include "agent/planner/expr/compare.h"
 #include "agent/planner/expr/constant.h"
 #include "agent/planner/expr/resolve.h"
-#include "agent/planner/expr/scope.h"
 #include "common/mysql/moment.h"
 #include "common/mysql/number.h"
 #include "common/mysql/stored.h"

@@ -151,8 +151,7 @@ static const struct catalog *with_variables(struct emit *m, const struct ast *x)
 		table = table->first;
 	const struct ast *of = table ? ast_find(table, AST_QUALIFIER) : NULL;
 	if (of)
-		snprintf(database, sizeof database, "%.*s", (int)of->text.n,
-			 (const char *)of->text.p);
+		slice_copy(of->text, database, sizeof database);
 	const char *name = of ? database : m->c->session->database;
 	const struct catalog *c =
 		table && name[0] && !emit_is_legacy(m) ? m->c->catalog(m->c->ctx, name) : NULL;

@@ -371,7 +371,7 @@ struct slice my_token_content(const struct my_lexer *s, const struct my_token *t
 	return text;
 }
 
-static uint8_t meant(uint8_t c)
+uint8_t my_lexer_unescape(uint8_t c)
 {
 	switch (c) {
 	case '0':
@@ -405,7 +405,7 @@ size_t my_token_unescape(const struct my_lexer *s, const struct my_token *t, uin
 			p++;
 			if (*p == '%' || *p == '_')
 				*to++ = '\\';
-			*to++ = meant(*p);
+			*to++ = my_lexer_unescape(*p);
 		} else {
 			*to++ = *p;
 		}

@@ -29,4 +29,7 @@ struct slice my_token_content(const struct my_lexer *s, const struct my_token *t
 			      bool *ret_escaped);
 size_t my_token_unescape(const struct my_lexer *s, const struct my_token *t, uint8_t *ret_text);
 
+/* The byte that a backslash and `c` stand for. */
+uint8_t my_lexer_unescape(uint8_t c);
+
 #endif

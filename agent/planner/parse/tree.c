@@ -97,6 +97,24 @@ void ast_clear(struct ast_memory *m)
 	}
 }
 
+bool ast_has(const struct ast *tree, enum ast_kind kind)
+{
+	bool has = tree && tree->kind == kind;
+
+	for (const struct ast *x = tree ? tree->first : NULL; x && !has; x = x->next)
+		has = ast_has(x, kind);
+	return has;
+}
+
+bool ast_has_named(const struct ast *tree, enum ast_kind kind, struct slice name)
+{
+	bool has = tree && tree->kind == kind && slice_eq_nocase(tree->text, name);
+
+	for (const struct ast *x = tree ? tree->first : NULL; x && !has; x = x->next)
+		has = ast_has_named(x, kind, name);
+	return has;
+}
+
 struct ast *ast_find(const struct ast *parent, enum ast_kind kind)
 {
 	struct ast *n = parent->first;

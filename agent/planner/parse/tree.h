@@ -309,6 +309,9 @@ void ast_release(struct ast_memory *m);
 /* The same, but keeps the memory of a short statement for the next one. */
 void ast_clear(struct ast_memory *m);
 
+/* Whether the tree, which may be NULL, has a node of this kind; with this name, in any case. */
+bool ast_has(const struct ast *tree, enum ast_kind kind);
+bool ast_has_named(const struct ast *tree, enum ast_kind kind, struct slice name);
 /* The first child of this kind, or NULL. */
 struct ast *ast_find(const struct ast *parent, enum ast_kind kind);
 uint32_t ast_count(const struct ast *parent); /* of its children */

@@ -1,7 +1,6 @@
 #include "agent/planner/query/locking.h"
 
 #include "agent/planner/expr/call/argument.h"
-#include "agent/planner/query/select.h"
 
 const char *locking_note(struct emit *m, const struct ast *x)
 {

@@ -1,7 +1,6 @@
 #include "agent/planner/query/queries.h"
 
 #include "agent/planner/dml/view_change.h"
-#include "agent/planner/expr/call/argument.h"
 #include "agent/planner/expr/function.h"
 #include "agent/planner/query/locking.h"
 #include "agent/planner/query/select.h"

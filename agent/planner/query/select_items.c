@@ -14,7 +14,7 @@
 static struct slice without_leading_space(struct slice name)
 {
 	while (name.n && *name.p <= ' ')
-		name = slice_of(name.p + 1, name.n - 1);
+		name = slice_from(name, 1);
 	return name;
 }
 

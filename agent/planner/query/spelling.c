@@ -65,10 +65,7 @@ void spelling_index(struct emit *m, const struct my_table *t, const struct my_co
 	const char *name = quoted(m, c);
 
 	emit_put(m, if_not_exists ? "CREATE INDEX IF NOT EXISTS " : "CREATE INDEX ");
-	emit_name(m, define_joined(m, t->name, c->name, SPELLING_SUFFIX));
-	emit_put(m, " ON ");
-	emit_name(m, t->name);
-	emit_put(m, "(");
+	EMIT(m, "$n ON $n(", define_joined(m, t->name, c->name, SPELLING_SUFFIX), t->name);
 	spelling_put_number((enum letters_order)order_of(c), name, m->out);
 	emit_printf(m, ",%s) WHERE ", name);
 	spelling_put_is_other(name, m->out);
@@ -77,8 +74,7 @@ void spelling_index(struct emit *m, const struct my_table *t, const struct my_co
 
 void spelling_drop_index(struct emit *m, const struct my_table *t, const struct my_column *c)
 {
-	emit_put(m, "DROP INDEX IF EXISTS ");
-	emit_name(m, define_joined(m, t->name, c->name, SPELLING_SUFFIX));
+	EMIT(m, "DROP INDEX IF EXISTS $n", define_joined(m, t->name, c->name, SPELLING_SUFFIX));
 	emit_end_statement(m);
 }
 
@@ -317,14 +313,10 @@ void spelling_check_rows(struct emit *m, const struct my_table *t, const struct 
 	put_parts(m, t, key, true);
 	define_duplicates(m, at, key, t->name);
 	emit_put(m, " WHERE ");
-	for (uint32_t i = 0; i < key->parts_n; i++) {
-		emit_name(m, t->columns[key->parts[i].column].name);
-		emit_put(m, " IS NOT NULL AND ");
-	}
+	for (uint32_t i = 0; i < key->parts_n; i++)
+		EMIT(m, "$n IS NOT NULL AND ", t->columns[key->parts[i].column].name);
 	/* Of plain texts, the key itself finds the duplicates. */
-	emit_put(m, "EXISTS(SELECT 1 FROM ");
-	emit_name(m, t->name);
-	emit_put(m, " WHERE ");
+	EMIT(m, "EXISTS(SELECT 1 FROM $n WHERE ", t->name);
 	for (uint32_t i = 0; i < key->parts_n; i++) {
 		const struct my_column *c = &t->columns[key->parts[i].column];
 		if (!is_text(c))

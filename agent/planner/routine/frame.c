@@ -70,19 +70,11 @@ struct slice frame_text(const struct frame *f, const struct ast *x)
 	return slice_of(f->sql.p + x->at, x->n);
 }
 
-static bool names_table(const struct ast *x, struct slice name)
-{
-	bool found = x->kind == AST_TABLE && my_name_eq(x->text, name);
-
-	for (x = x->first; x && !found; x = x->next)
-		found = names_table(x, name);
-	return found;
-}
-
 static bool writes_table(const struct ast *x, struct slice name)
 {
 	if (x->kind == AST_INSERT || x->kind == AST_UPDATE || x->kind == AST_DELETE)
-		return names_table(ast_find(x, x->kind == AST_INSERT ? AST_TABLE : AST_FROM), name);
+		return ast_has_named(ast_find(x, x->kind == AST_INSERT ? AST_TABLE : AST_FROM),
+				     AST_TABLE, name);
 	for (x = x->first; x; x = x->next)
 		if (writes_table(x, name))
 			return true;

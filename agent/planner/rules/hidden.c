@@ -2,7 +2,6 @@
 
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/expr/resolve.h"
-#include "agent/planner/rules/program.h"
 #include "common/mysql/collation.h"
 
 #include <string.h>

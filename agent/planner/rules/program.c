@@ -7,14 +7,11 @@
 #include "agent/planner/dml/view_change.h"
 #include "agent/planner/expr/compare.h"
 #include "agent/planner/expr/resolve.h"
-#include "agent/planner/expr/function.h"
 #include "agent/planner/query/queries.h"
 #include "agent/planner/rules/cascade.h"
 #include "agent/planner/schema/type_read.h"
 #include "common/mysql/collation.h"
 #include "common/mysql/session_notes.h"
-
-#include <string.h>
 
 struct guard {
 	const struct guard *outer;
@@ -40,8 +37,7 @@ static void refuse(struct emit *m, const char *what)
 
 static void put_register(const struct program *p, unsigned number, char end)
 {
-	emit_put(p->m, "my_local(");
-	emit_text(p->m, p->frame);
+	EMIT(p->m, "my_local($t", p->frame);
 	emit_printf(p->m, ",%u%c", number, end);
 }
 
@@ -109,10 +105,8 @@ static bool init_row(struct emit *m, struct changed *c, const struct my_table *t
 		return false;
 	for (uint32_t i = 0; i < t->columns_n; i++) {
 		size_t at = m->out->len;
-		if (sql.n) {
-			emit_name(m, sql);
-			emit_put(m, ".");
-		}
+		if (sql.n)
+			EMIT(m, "$n.", sql);
 
 		emit_name(m, t->columns[i].name);
 		c->columns[i].as = emit_take(m, at);

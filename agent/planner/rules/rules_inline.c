@@ -13,8 +13,7 @@ void rules_insert(struct emit *m, const struct insert *in, size_t at)
 		return;
 	insert_name_rows(m, in);
 	emit_insert(m, m->out->len - 1, "MATERIALIZED ");
-	emit_slice(m, rows);
-	emit_put(m, ") ");
+	EMIT(m, "$s) ", rows);
 	size_t items = m->out->len;
 	emit_put(m, " FROM ` rows` WHERE CASE");
 	steps_take_row(&p, in, "column%");
@@ -36,9 +35,7 @@ void rules_update(struct emit *m, const struct changed *c)
 	if (!program_init(&p, m, t, slice_str(" "), c->scope.name, c->scope.name))
 		return;
 	/* It names the row, or SQLite would evaluate it only once. */
-	emit_put(m, " WHERE CASE WHEN typeof(");
-	emit_slice(m, p.old.columns[0].as);
-	emit_put(m, ")='' THEN 0");
+	EMIT(m, " WHERE CASE WHEN typeof($s)='' THEN 0", p.old.columns[0].as);
 	if (steps_update(&p, c->values, c->nullable))
 		steps_check(&p);
 	emit_put(m, " ELSE 1 END)");

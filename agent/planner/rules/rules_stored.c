@@ -3,7 +3,6 @@
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/dml/stored.h"
 #include "agent/planner/expr/call/call.h"
-#include "agent/planner/expr/function.h"
 #include "agent/planner/rules/cascade.h"
 #include "agent/planner/rules/rules.h"
 #include "common/mysql/collation.h"
@@ -61,8 +60,7 @@ void rules_put_unplanned(struct emit *m, const struct my_table *t, enum word eve
 /* The register that is set while a row of the table is corrected. */
 static void put_mark(struct emit *m, const struct my_table *t, const char *rest)
 {
-	emit_put(m, "my_local(");
-	emit_text(m, define_joined(m, t->name, slice_str("correcting"), ""));
+	EMIT(m, "my_local($t", define_joined(m, t->name, slice_str("correcting"), ""));
 	emit_put(m, rest);
 }
 
@@ -98,9 +96,7 @@ static void put_update(struct emit *m, const struct my_table *t, const struct sl
 	for (uint32_t i = 0; i < t->columns_n && !t->legacy; i++)
 		if (t->columns[i].flags & GENERATED)
 			row.row.values[i] = row.row.columns[i].as;
-	emit_put(m, "UPDATE ");
-	emit_name(m, t->name);
-	emit_put(m, " SET ");
+	EMIT(m, "UPDATE $n SET ", t->name);
 	changed_put(m, &row.row);
 }
 
@@ -160,18 +156,13 @@ static void put_touches(struct program *p)
 		size_t at = m->out->len;
 		if (!(t->columns[i].flags & MY_NOW_ON_UPDATE))
 			continue;
-		emit_put(m, "iif(");
-		emit_name(m, t->columns[i].name);
-		emit_put(m, " IS ");
-		emit_slice(m, p->old.columns[i].as);
+		EMIT(m, "iif($n IS $s", t->columns[i].name, p->old.columns[i].as);
 		define_if_changed(m, t);
 		if (cascade_reaches(t, W_UPDATE))
 			emit_term(m, TERM(m, " AND %", cascade_is_direct(m, t, W_UPDATE)));
 		emit_put(m, ",");
 		stored_now(m, &t->columns[i]);
-		emit_put(m, ",");
-		emit_name(m, t->columns[i].name);
-		emit_put(m, ")");
+		EMIT(m, ",$n)", t->columns[i].name);
 		changed_take(m, &p->row, i, at);
 	}
 }
@@ -271,8 +262,7 @@ void rules_create(struct emit *m, const struct my_table *t, bool if_not_exists)
 		emit_put(m, if_not_exists ? "CREATE TRIGGER IF NOT EXISTS " : "CREATE TRIGGER ");
 		emit_name(m, define_joined(m, t->name, slice_str(r->name), MARK_RULE));
 		emit_printf(m, " %s %s ON ", word_text(r->time), word_text(r->event));
-		emit_name(m, t->name);
-		emit_put(m, " WHEN ");
+		EMIT(m, "$n WHEN ", t->name);
 		if (r->columns && r->event == W_INSERT && uses_number(m, t))
 			emit_put(m, "1 OR ");
 		rules_put_unplanned(m, t, r->event);
@@ -281,17 +271,14 @@ void rules_create(struct emit *m, const struct my_table *t, bool if_not_exists)
 			rules_put_uncorrected(m, t);
 		}
 
-		emit_put(m, " BEGIN ");
-		emit_slice(m, body);
-		emit_put(m, "END");
+		EMIT(m, " BEGIN $sEND", body);
 		emit_end_statement(m);
 	}
 }
 
 static void drop(struct emit *m, struct slice name)
 {
-	emit_put(m, "DROP TRIGGER IF EXISTS ");
-	emit_name(m, name);
+	EMIT(m, "DROP TRIGGER IF EXISTS $n", name);
 	emit_end_statement(m);
 }
 
@@ -332,9 +319,7 @@ void rules_validate(struct emit *m, const struct my_table *t, bool generates)
 	for (uint32_t i = 0; rules_next_check(t, &i, &c);) {
 		emit_put(m, "SELECT count(my_fail(");
 		rules_put_failure(m, &c);
-		emit_put(m, ")) FROM ");
-		emit_name(m, t->name);
-		emit_put(m, " WHERE NOT ");
+		EMIT(m, ")) FROM $n WHERE NOT ", t->name);
 		rules_put(&p, c.expression, NULL);
 		emit_end_statement(m);
 	}

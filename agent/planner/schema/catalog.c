@@ -2,6 +2,7 @@
 
 #include "agent/planner/schema/catalog_added.h"
 #include "agent/planner/schema/catalog_older.h"
+#include "common/array.h"
 #include "common/mysql/temporary.h"
 
 #include <assert.h>
@@ -75,45 +76,29 @@ static int no_memory(struct err *e)
 	return err_set(e, ERR_NOMEM, "no memory for the table definitions");
 }
 
-/* Makes room for one more element. An array always has room up to the next power of two, also after
- * elements were removed. NULL: no memory. */
-static void *grow(void *array, uint32_t n, size_t size)
-{
-	return n & (n - 1) ? array : realloc(array, (n ? 2 * (size_t)n : 1) * size);
-}
-
 static int add_trigger(struct catalog *c, const struct part *p, struct err *e)
 {
-	struct catalog_trigger *more = grow(c->triggers, c->triggers_n, sizeof *more);
-
-	if (!more)
+	if (!ARRAY_GROW(c->triggers, c->triggers_n))
 		return no_memory(e);
-	c->triggers = more;
-	more[c->triggers_n++] = (struct catalog_trigger){p->t.table.name, p->names[0], p->t.sql,
-							 p->rowid, marks_is_rule(p->t.sql)};
+	c->triggers[c->triggers_n++] = (struct catalog_trigger){
+		p->t.table.name, p->names[0], p->t.sql, p->rowid, marks_is_rule(p->t.sql)};
 	return 0;
 }
 
 static int add_index(struct catalog *c, const struct part *p, struct err *e)
 {
-	struct catalog_index *more = grow(c->indexes, c->indexes_n, sizeof *more);
-
-	if (!more)
+	if (!ARRAY_GROW(c->indexes, c->indexes_n))
 		return no_memory(e);
-	c->indexes = more;
-	more[c->indexes_n++] = (struct catalog_index){p->t.table.name, p->names[0], p->t.sql};
+	c->indexes[c->indexes_n++] = (struct catalog_index){p->t.table.name, p->names[0], p->t.sql};
 	return 0;
 }
 
 static int add_routine(struct catalog *c, struct definition *d, struct slice view, struct err *e)
 {
-	struct definition *more = grow(c->routines, c->routines_n, sizeof *more);
-
-	if (!more)
+	if (!ARRAY_GROW(c->routines, c->routines_n))
 		return no_memory(e);
-	c->routines = more;
 	d->view = view;
-	more[c->routines_n++] = *d;
+	c->routines[c->routines_n++] = *d;
 	return 0;
 }
 
@@ -149,11 +134,9 @@ static int add(struct catalog *c, const struct part *p, struct err *e)
 	my_table_set_legacy(&t.table, !t.ours || t.table.legacy);
 	t.table.name = name;
 	t.table.is_view = view;
-	struct catalog_table *more = grow(c->tables, c->tables_n, sizeof *more);
-	if (!more)
+	if (!ARRAY_GROW(c->tables, c->tables_n))
 		return no_memory(e);
-	c->tables = more;
-	more[c->tables_n++] = t;
+	c->tables[c->tables_n++] = t;
 	return 0;
 }
 
@@ -230,8 +213,7 @@ static void take_touch(struct catalog *c, const struct catalog_trigger *trigger)
 	for (uint32_t i = 0; i < found->table.columns_n; i++) {
 		struct my_column *column = &found->table.columns[i];
 		size_t at = name.n > column->name.n ? name.n - column->name.n : 0;
-		if (at && name.p[at - 1] == '.' &&
-		    my_name_eq(slice_of(name.p + at, name.n - at), column->name))
+		if (at && name.p[at - 1] == '.' && my_name_eq(slice_from(name, at), column->name))
 			column->flags |= MY_NOW_ON_UPDATE;
 	}
 }
@@ -293,7 +275,6 @@ int catalog_new(struct catalog **ret_catalog, const char *database, const struct
 		struct err *e)
 {
 	struct catalog *c = calloc(1, sizeof *c);
-	struct sql_result_cursor cursor;
 	struct sql_result r;
 
 	if (!c)
@@ -302,11 +283,9 @@ int catalog_new(struct catalog **ret_catalog, const char *database, const struct
 	c->collation = COLLATION_UTF8MB4_BIN;
 	c->group = answer->group;
 	c->index = answer->index;
-	c->tables = grow(NULL, 0, sizeof *c->tables);
-	sql_result_cursor_init(&cursor, answer);
+	c->tables = malloc(sizeof *c->tables);
 	int rc = !c->tables ? no_memory(e)
-		 : sql_result_next(&cursor, &r) == 1 && r.kind == SQL_ROWS &&
-				 r.columns_n == CATALOG_COLUMNS
+		 : sql_first_rows(answer, &r) && r.columns_n == CATALOG_COLUMNS
 			 ? take_rows(c, r.values, r.rows_n, e)
 			 : err_set(e, ERR_PROTOCOL, "the table definitions cannot be read");
 	if (rc == 0) {
@@ -365,13 +344,6 @@ static void remove_table(struct catalog *c, struct slice name)
 	}
 }
 
-static int by_bytes(struct slice a, struct slice b)
-{
-	int order = memcmp(a.p, b.p, a.n < b.n ? a.n : b.n);
-
-	return order ? order : (a.n > b.n) - (a.n < b.n);
-}
-
 static int by_rowid(const void *a, const void *b)
 {
 	const struct catalog_trigger *x = a, *y = b;
@@ -383,14 +355,14 @@ static int by_index_name(const void *a, const void *b)
 {
 	const struct catalog_index *x = a, *y = b;
 
-	return by_bytes(x->name, y->name);
+	return slice_compare(x->name, y->name);
 }
 
 static int by_view(const void *a, const void *b)
 {
 	const struct definition *x = a, *y = b;
 
-	return by_bytes(x->view, y->view);
+	return slice_compare(x->view, y->view);
 }
 
 /* Sorts an array whose first `sorted` elements are in order. */

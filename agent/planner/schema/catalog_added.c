@@ -46,12 +46,9 @@ static bool is_planners(struct slice definition)
 
 static bool ignores_case(struct slice definition)
 {
-	struct token t;
+	size_t at = 0;
 
-	for (size_t at = 0; (t = token_next(definition, &at)).kind != TOKEN_END;)
-		if (token_is_word(t, "COLLATE"))
-			return token_is_word(token_peek(definition, at), "NOCASE");
-	return false;
+	return token_seek(definition, &at, "COLLATE") && token_follows(definition, at, "NOCASE");
 }
 
 void catalog_added_find(struct catalog_table *t)

@@ -219,7 +219,7 @@ static bool as_member(struct draft *d, struct slice text, struct my_type t, stru
 			return false;
 		members |= 1ull << i;
 		n += comma != NULL;
-		text = slice_of(text.p + n, text.n - n);
+		text = slice_from(text, n);
 	}
 	buf_init(&b, 1u << 20);
 	for (uint32_t i = 0; i < t.values_n; i++) {

@@ -82,8 +82,7 @@ static bool is_name(struct token t, struct slice name)
 {
 	char text[NAME_BYTES_MAX];
 
-	return token_name(t, true, text, sizeof text) && strlen(text) == name.n &&
-	       strncasecmp(text, (const char *)name.p, name.n) == 0;
+	return token_name(t, true, text, sizeof text) && slice_is(name, text);
 }
 
 const char *sqlite_text_unusual_rule(struct slice sql)

@@ -178,11 +178,8 @@ static void sort_keys(struct my_table *t)
 
 static int by_name(const void *a, const void *b)
 {
-	struct slice x = ((const struct my_foreign *)a)->name,
-		     y = ((const struct my_foreign *)b)->name;
-	int order = memcmp(x.p, y.p, x.n < y.n ? x.n : y.n);
-
-	return order ? order : (x.n > y.n) - (x.n < y.n);
+	return slice_compare(((const struct my_foreign *)a)->name,
+			     ((const struct my_foreign *)b)->name);
 }
 
 /* The number behind "t_ibfk_", or 0. */

@@ -199,10 +199,7 @@ static void put_triggers(struct emit *m, const struct catalog *c)
 		    typed ? "my_is_rule(sql)" : LEGACY_IS_RULE);
 	if (!s->admin && !is_stored(m)) {
 		emit_printf(m, " AND (tbl_name NOT GLOB '*@?*' OR substr(tbl_name,-length(");
-		emit_text(m, user);
-		emit_put(m, ")-1) COLLATE NOCASE='@'||");
-		emit_text(m, user);
-		emit_put(m, ")");
+		EMIT(m, "$t)-1) COLLATE NOCASE='@'||$t)", user, user);
 	}
 	for (unsigned at = 0; !is_stored(m) && (shard = user_shards_next(m, c, &at));) {
 		for (uint32_t i = 0; i < shard->triggers_n; i++) {
@@ -211,12 +208,7 @@ static void put_triggers(struct emit *m, const struct catalog *c)
 			    per_user_hides(m, t->table))
 				continue;
 			emit_put(m, between);
-			emit_text(m, t->name);
-			emit_put(m, ",");
-			emit_text(m, t->table);
-			emit_put(m, ",");
-			emit_text(m, t->sql);
-			emit_put(m, ",");
+			EMIT(m, "$t,$t,$t,", t->name, t->table, t->sql);
 			emit_text(m, marks_from_trigger_note(t->sql));
 			emit_printf(m, ",%lld)", (long long)t->rowid);
 			between = ",(";
@@ -442,7 +434,6 @@ bool plan_schema_table(struct emit *m, struct slice name, struct slice alias,
 	if (where)
 		schema_find_wish(&r, where->first, &wish);
 	schema_write(&r);
-	emit_put(m, " AS ");
-	emit_name(m, r.scope->name);
+	EMIT(m, " AS $n", r.scope->name);
 	return true;
 }

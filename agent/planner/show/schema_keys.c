@@ -1,7 +1,6 @@
 /* The rows about keys and constraints. */
 #include "agent/planner/show/schema.h"
 
-#include "agent/planner/parse/lexer.h"
 #include "agent/planner/query/spelling.h"
 #include "agent/planner/schema/catalog_older.h"
 

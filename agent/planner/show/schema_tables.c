@@ -18,11 +18,8 @@ static void put_count(struct schema_rows *r, const struct catalog_table *t)
 		emit_put(m, "0");
 		return;
 	}
-	emit_put(m, "coalesce((SELECT max(_rowid_) FROM ");
-	emit_name(m, t->table.name);
-	emit_put(m, ")-(SELECT min(_rowid_) FROM ");
-	emit_name(m, t->table.name);
-	emit_put(m, ")+1,0)");
+	EMIT(m, "coalesce((SELECT max(_rowid_) FROM $n)-(SELECT min(_rowid_) FROM $n)+1,0)",
+	     t->table.name, t->table.name);
 	m->d->names_tables = true;
 }
 
@@ -44,8 +41,8 @@ static void put_auto_increment(struct schema_rows *r, const struct catalog_table
 			emit_printf(r->m, "%llu", (unsigned long long)first);
 			return;
 		}
-		emit_put(r->m, "max(coalesce((SELECT seq+1 FROM sqlite_sequence WHERE name=");
-		emit_text(r->m, t->table.name);
+		EMIT(r->m, "max(coalesce((SELECT seq+1 FROM sqlite_sequence WHERE name=$t",
+		     t->table.name);
 		emit_printf(r->m, "),1),%llu)", (unsigned long long)first);
 		r->m->d->names_tables = true;
 	}

@@ -127,9 +127,7 @@ static void put_columns(struct schema_rows *r, const char *spec, struct scope_ta
 						    .flags = c->flags};
 		r->wanted |= 1ull << from;
 		emit_put(r->m, i ? "," : "SELECT ");
-		emit_name(r->m, c->name);
-		emit_put(r->m, " AS ");
-		emit_name(r->m, columns[i].name);
+		EMIT(r->m, "$n AS $n", c->name, columns[i].name);
 		spec += end + (spec[end] == '|');
 	}
 	shown->columns = columns;
@@ -145,11 +143,7 @@ static void put_filter(struct emit *m, const struct ast *x, struct slice column,
 	struct scope scope = {.tables = shown, .clause = "where clause"};
 
 	if (like) {
-		emit_put(m, " WHERE ");
-		emit_name(m, column);
-		emit_put(m, " LIKE ");
-		emit_text(m, like->first->text);
-		emit_put(m, " ESCAPE '\\'");
+		EMIT(m, " WHERE $n LIKE $t ESCAPE '\\'", column, like->first->text);
 	} else if (where) {
 		emit_put(m, " WHERE ");
 		m->scope = &scope;
@@ -240,10 +234,10 @@ static void show_tables(struct emit *m, const struct ast *x)
 static void show_of_sqlite(struct emit *m, struct slice name)
 {
 	m->uncovered = false;
-	emit_put(m, "SELECT name AS Field,'longtext' AS Type,'YES' AS `Null`,'' AS `Key`,NULL AS "
-		    "`Default`,'' AS Extra FROM pragma_table_info(");
-	emit_text(m, name);
-	emit_put(m, ")");
+	EMIT(m,
+	     "SELECT name AS Field,'longtext' AS Type,'YES' AS `Null`,'' AS `Key`,NULL AS "
+	     "`Default`,'' AS Extra FROM pragma_table_info($t)",
+	     name);
 	emit_end_statement(m);
 }
 

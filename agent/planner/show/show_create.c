@@ -41,8 +41,7 @@ static void unquote(const struct emit *m, struct buf *text)
 /* One row, with the object's name and its definition. */
 static void put_row(struct emit *m, const char *what, struct slice name, const struct buf *text)
 {
-	emit_put(m, "SELECT ");
-	emit_text(m, name);
+	EMIT(m, "SELECT $t", name);
 	emit_printf(m, " AS `%s`,", what);
 	emit_text(m, buf_slice(text));
 	emit_printf(m, " AS `Create %s`", what);
@@ -58,10 +57,7 @@ static bool show_sqlite_view(struct emit *m, const struct ast *name)
 		return false;
 	struct slice text = dump_definition_of_view(m, t);
 
-	emit_put(m, "SELECT ");
-	emit_text(m, t->table.name);
-	emit_put(m, " AS `View`,");
-	emit_text(m, text);
+	EMIT(m, "SELECT $t AS `View`,$t", t->table.name, text);
 	dump_definition_show(m, c, t, text);
 	emit_put(m, " AS `Create View`,'utf8mb4' AS character_set_client,'utf8mb4_bin' AS "
 		    "collation_connection");
@@ -94,10 +90,10 @@ static void show_view(struct emit *m, const struct catalog_table *c)
 /* The number that the next row gets is known when the statement runs. */
 static void put_next_id(struct emit *m, const struct my_table *t)
 {
-	emit_put(m,
-		 "||coalesce((SELECT 'AUTO_INCREMENT='||n||' ' FROM (SELECT max(coalesce((SELECT "
-		 "seq+1 FROM sqlite_sequence WHERE name=");
-	emit_text(m, t->name);
+	EMIT(m,
+	     "||coalesce((SELECT 'AUTO_INCREMENT='||n||' ' FROM (SELECT max(coalesce((SELECT seq+1 "
+	     "FROM sqlite_sequence WHERE name=$t",
+	     t->name);
 	emit_printf(m, "),1),%llu) n) WHERE n>1),'')||", (unsigned long long)t->auto_increment);
 }
 
@@ -121,9 +117,7 @@ static void show_table(struct emit *m, const struct catalog *c, const struct cat
 	/* They differ where the number belongs. */
 	while (n < text.len && n < other.len && text.data[n] == other.data[n])
 		n++;
-	emit_put(m, "SELECT ");
-	emit_text(m, plain.name);
-	emit_put(m, " AS `Table`,");
+	EMIT(m, "SELECT $t AS `Table`,", plain.name);
 	size_t from = temporary_is(t->name) ? sizeof "CREATE" - 1 : 0;
 	emit_put(m, from ? "'CREATE TEMPORARY'||" : "");
 	emit_text(m, slice_of(text.data + from, n - from));
@@ -165,9 +159,7 @@ static void show_trigger(struct emit *m, const struct ast *name)
 		    "AS collation_connection,DATABASE_COLLATION AS `Database Collation`,CREATED AS "
 		    "Created FROM ");
 	schema_write(&r);
-	emit_put(m, " WHERE TRIGGER_NAME=");
-	emit_text(m, stored);
-	emit_put(m, " COLLATE NOCASE");
+	EMIT(m, " WHERE TRIGGER_NAME=$t COLLATE NOCASE", stored);
 	emit_end_statement(m);
 }
 

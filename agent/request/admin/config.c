@@ -6,7 +6,6 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define TIMEOUT_MS 10000
 #define BYTES_MAX 16384

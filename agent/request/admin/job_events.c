@@ -77,7 +77,6 @@ static bool first_file_operation_succeeded(struct sql_result *result)
 static void put_sql(const struct job *job, struct slice body, struct buf *text)
 {
 	const struct command *c = job->command;
-	struct sql_result_cursor cursor;
 	struct sql_answer answer;
 	struct sql_result result;
 
@@ -87,8 +86,7 @@ static void put_sql(const struct job *job, struct slice body, struct buf *text)
 		buf_printf(text, "may have dropped namespace %s", job->name);
 	if (answer.status != 0)
 		return;
-	sql_result_cursor_init(&cursor, &answer);
-	if (sql_result_next(&cursor, &result) != 1)
+	if (!sql_first_result(&answer, &result))
 		return;
 	/* With IF EXISTS and IF NOT EXISTS, a statement can succeed without doing anything. */
 	bool changed = result.kind == SQL_DONE && result.changes > 0;

@@ -53,7 +53,7 @@ void events_call(struct service *svc, struct rpc_call *take_call)
 		rpc_reply(take_call, ERR_INVALID, slice_str("the event is empty or too long"));
 		return;
 	}
-	snprintf(line, sizeof line, "%.*s", (int)text.n, (const char *)text.p);
+	slice_copy(text, line, sizeof line);
 	if (who->role == LINK_ROLE_NODE)
 		log_action(line);
 	else

@@ -4,11 +4,8 @@
 #include "agent/request/base/service.h"
 #include "agent/store/namespace/journal.h"
 #include "agent/store/transaction/frozen.h"
-#include "common/clock.h"
 
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define LOG_ENTRIES_AT_ONCE 256
 #define LOG_BYTES_AT_ONCE (1u << 20)
@@ -46,27 +43,6 @@ struct users *local_users(struct service *svc)
 struct sessions *local_sessions(struct service *svc)
 {
 	return svc->sessions;
-}
-
-int local_login_check(struct service *svc, struct slice name, struct slice password,
-		      struct login *ret_login, struct err *e)
-{
-	return users_check(svc->users, name, password, ret_login, e);
-}
-
-bool local_login_remembers(struct service *svc, struct slice name, struct slice password)
-{
-	return users_remembers(svc->users, name, password);
-}
-
-bool local_login_find(struct service *svc, struct slice name, struct login *ret_login)
-{
-	return users_login(svc->users, name, ret_login);
-}
-
-bool local_token_key(struct service *svc, uint8_t *ret_key)
-{
-	return users_token_key(svc->users, ret_key);
 }
 
 bool local_feature_on(const struct service *svc, enum feature feature)

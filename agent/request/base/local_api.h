@@ -70,11 +70,6 @@ int local_client(struct service *svc, struct client **ret_client, struct err *e)
 
 /* What the protocols share: users and sessions. */
 struct users *local_users(struct service *svc);
-int local_login_check(struct service *svc, struct slice name, struct slice password,
-		      struct login *ret_login, struct err *e); /* as users_check */
-bool local_login_remembers(struct service *svc, struct slice name, struct slice password);
-bool local_login_find(struct service *svc, struct slice name, struct login *ret_login);
-bool local_token_key(struct service *svc, uint8_t *ret_key); /* users_token_key */
 struct sessions *local_sessions(struct service *svc);
 const char *local_role_name(enum link_role role); /* "admin"; 0: "none" */
 

@@ -4,7 +4,6 @@
 #include "agent/members/preferences.h"
 #include "agent/request/base/service.h"
 #include "agent/sql/command.h"
-#include "common/clock.h"
 
 #include <stdlib.h>
 #include <unistd.h>

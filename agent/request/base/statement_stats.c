@@ -161,8 +161,7 @@ static struct entry *add_entry(struct statement_stats *s, uint64_t id, const str
 	e->id = id;
 	e->protocol = x->protocol;
 	snprintf(e->account, sizeof e->account, "%s", x->account);
-	snprintf(e->namespace, sizeof e->namespace, "%.*s", (int)x->namespace.n,
-		 (const char *)x->namespace.p);
+	slice_copy(x->namespace, e->namespace, sizeof e->namespace);
 	memcpy(e->text, x->text.p, x->text.n);
 	s->n++;
 	return *slot_of(s, id) = e;

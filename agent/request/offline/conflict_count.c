@@ -24,14 +24,11 @@ struct counted {
 static void on_answer(void *ctx, int status, struct slice body)
 {
 	struct counted *c = ctx;
-	struct sql_result_cursor cursor;
 	struct sql_answer a;
 	struct sql_result r;
 
 	if (status == 0 && sql_answer_decode(body, &a)) {
-		sql_result_cursor_init(&cursor, &a);
-		bool counted =
-			a.status == 0 && sql_result_next(&cursor, &r) == 1 && r.kind == SQL_ROWS;
+		bool counted = a.status == 0 && sql_first_rows(&a, &r);
 		if (counted || a.status == ERR_SQL)
 			atomic_store(&c->n, counted ? (uint64_t)value_get(&r.values).i : 0);
 	}
@@ -44,15 +41,12 @@ static void ask(struct service *svc, struct counted *c, const struct namespace_l
 	uint64_t applied = shard_applied(shard);
 	struct sql_request head = {
 		.namespace = slice_str(row->name), .mode = SQL_READ, .level = SQL_STALE};
-	struct sql_writer w;
 
 	if (atomic_load(&c->pending) || c->index == applied)
 		return;
 	c->index = store_readable(shard_store(shard), row->id, applied) ? applied : 0;
-	buf_clear(&c->body);
-	sql_request_begin(&w, &c->body, &head, 1);
-	sql_request_add(&w, slice_str("SELECT count(DISTINCT id) FROM \"" MERGE_CONFLICTS "\""),
-			NULL, 0);
+	sql_request_of(&c->body, &head,
+		       slice_str("SELECT count(DISTINCT id) FROM \"" MERGE_CONFLICTS "\""));
 	c->request = (struct local_request){.user = svc->conf->name,
 					    .role = LINK_ROLE_NODE,
 					    .body = buf_slice(&c->body),

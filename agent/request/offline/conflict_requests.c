@@ -22,7 +22,7 @@ static bool find_account(struct service *svc, struct slice user, char ret_name[A
 	struct conf_user keyed;
 	struct login login;
 
-	snprintf(ret_name, ACCOUNT_MAX, "%.*s", (int)user.n, (const char *)user.p);
+	slice_copy(user, ret_name, ACCOUNT_MAX);
 	if (users_login(svc->users, user, &login))
 		*ret_role = login.role;
 	else if (users_find(svc->users, ret_name, &keyed))
@@ -165,7 +165,6 @@ static void add_row(struct listing *l, const char *namespace, struct sql_result 
 static int add_rows(struct listing *l, const struct namespace_list_row *ns)
 {
 	struct sql_answer answer = {.results_n = 1};
-	struct sql_result_cursor cursor;
 	struct sql_result r = {.rows_n = 1};
 	struct buf sql, page;
 	struct err e;
@@ -178,8 +177,7 @@ static int add_rows(struct listing *l, const struct namespace_list_row *ns)
 		buf_printf(&sql, "%s rowid > %" PRId64 " ORDER BY rowid LIMIT 32", l->query, after);
 		rc = l->who->read(l->who->reader, ns->group, ns->id, buf_str(&sql), &page, &e);
 		answer.results = buf_slice(&page);
-		sql_result_cursor_init(&cursor, &answer);
-		if (rc == 0 && sql_result_next(&cursor, &r) != 1)
+		if (rc == 0 && !sql_first_result(&answer, &r))
 			rc = ERR_PROTOCOL;
 		for (uint64_t i = 0; rc == 0 && i < r.rows_n; i++)
 			add_row(l, ns->name, &r, &after);

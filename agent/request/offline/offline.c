@@ -7,7 +7,6 @@
 #include "agent/request/offline/conflict_count.h"
 #include "common/clock.h"
 #include "common/mark.h"
-#include "common/proto/fs.h"
 #include "common/thread.h"
 
 #include <inttypes.h>
@@ -390,12 +389,8 @@ static void *run_thread(void *arg)
 
 int offline_run(struct offline *o, struct err *e)
 {
-	int rc = thread_start(&o->thread, "offline", run_thread, o);
-
-	if (rc != 0)
-		return err_sys(e, ERR_IO, rc, "cannot start a thread");
-	o->runs = true;
-	return 0;
+	o->runs = thread_spawn(&o->thread, "offline", run_thread, o, e) == 0;
+	return o->runs ? 0 : ERR_IO;
 }
 
 /* The backlogs stay listed, so that no later request passes their queues. */

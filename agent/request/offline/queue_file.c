@@ -65,7 +65,7 @@ static void put_frame(struct buf *b, uint64_t offset, struct slice body)
 /* The body of the frame at this offset; empty if there is no valid one. */
 static struct slice frame_at(struct slice file, size_t offset)
 {
-	struct rd r = rd_of(slice_of(file.p + offset, file.n - offset));
+	struct rd r = rd_of(slice_from(file, offset));
 	uint32_t n = rd_u32(&r), crc = rd_u32(&r);
 	struct slice body = rd_take(&r, n);
 
@@ -80,7 +80,7 @@ static bool has_frame_after(struct slice file, size_t offset)
 	struct queued t;
 
 	while (++offset + FRAME_HEAD_BYTES < file.n) {
-		struct rd r = rd_of(slice_of(file.p + offset, file.n - offset));
+		struct rd r = rd_of(slice_from(file, offset));
 		uint32_t n = rd_u32(&r);
 		rd_u32(&r);
 		struct rd body = rd_of(rd_take(&r, n));

@@ -19,14 +19,12 @@ static void on_answer(void *ctx, const struct sql_answer *a)
 	struct sender *s = ctx;
 	void (*wake)(void *ctx) = s->wake;
 	void *wake_ctx = s->ctx;
-	struct sql_result_cursor cursor;
 	struct sql_result result;
 
 	s->outcome.code = 0;
-	sql_result_cursor_init(&cursor, a);
 	if (a->status) {
 		sql_answer_error(a, &s->outcome);
-	} else if (sql_result_next(&cursor, &result) != 1 || result.kind != SQL_DONE) {
+	} else if (!sql_first_result(a, &result) || result.kind != SQL_DONE) {
 		err_set(&s->outcome, ERR_PROTOCOL, "the leader's response is malformed");
 	} else {
 		s->position = (uint64_t)result.changes;
@@ -43,7 +41,7 @@ static void move_to(struct sender *s, struct slice queue, uint64_t position)
 
 	if (position < s->merged)
 		s->merged = s->merged_len = 0;
-	struct rd r = rd_of(slice_of(queue.p + s->merged_len, queue.n - s->merged_len));
+	struct rd r = rd_of(slice_from(queue, s->merged_len));
 	while (s->merged < position && queued_next(&r, &t)) {
 		s->merged = t.number;
 		s->merged_len = queue.n - rd_left(&r);

@@ -21,12 +21,9 @@ void lookup_send(struct lookup *l, const struct sql_request *head, struct slice 
 {
 	struct sql_request all = *head;
 	uint64_t now_ms = clock_mono_ms();
-	struct sql_writer w;
 
 	all.max_rows = SQL_ALL_ROWS;
-	buf_clear(&l->body);
-	sql_request_begin(&w, &l->body, &all, 1);
-	sql_request_add(&w, sql, NULL, 0);
+	sql_request_of(&l->body, &all, sql);
 	l->request = (struct local_request){.user = l->service->conf->name,
 					    .role = LINK_ROLE_NODE,
 					    .body = buf_slice(&l->body),
@@ -47,7 +44,6 @@ void lookup_send(struct lookup *l, const struct sql_request *head, struct slice 
 int lookup_take(struct lookup *l, int status, struct slice body, struct sql_result *ret_rows,
 		uint64_t *ret_index, struct err *e)
 {
-	struct sql_result_cursor cursor;
 
 	buf_clear(&l->answer);
 	buf_append(&l->answer, body.p, body.n);
@@ -56,8 +52,7 @@ int lookup_take(struct lookup *l, int status, struct slice body, struct sql_resu
 	struct sql_answer a = sql_answer_of(status, buf_slice(&l->answer));
 	if (a.status)
 		return sql_answer_error(&a, e);
-	sql_result_cursor_init(&cursor, &a);
-	if (sql_result_next(&cursor, ret_rows) != 1)
+	if (!sql_first_result(&a, ret_rows))
 		return err_set(e, ERR_PROTOCOL, "a response has no result");
 	*ret_index = a.index;
 	return 0;

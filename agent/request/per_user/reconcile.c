@@ -9,7 +9,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 /* The definitions, each followed by its indexes. Then the users' tables, and the mark of a restore
  * (console/backup/restore.h), both without SQL. */

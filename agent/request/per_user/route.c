@@ -10,7 +10,6 @@
 #include "common/proto/legacy.h"
 #include "common/proto/user_shard.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

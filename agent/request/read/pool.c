@@ -72,14 +72,14 @@ static uint64_t user_of(const struct job *job)
 }
 
 /* A user with many long reads in progress has to wait, and other users go first. */
-static bool has_his_share(const struct pool *p, const struct job *job)
+static bool has_full_share(const struct pool *p, const struct job *job)
 {
 	uint64_t user = user_of(job);
-	unsigned his = 0;
+	unsigned n = 0;
 
 	for (unsigned i = 0; i < PLACES; i++)
-		his += p->workers[i].user == user;
-	return his >= WORKERS_MAX / 2;
+		n += p->workers[i].user == user;
+	return n >= WORKERS_MAX / 2;
 }
 
 /* Takes the first job that may run now; the others keep their order. */
@@ -92,7 +92,7 @@ static struct job *take_first(struct pool *p)
 		return job_list_take(&p->jobs);
 	job_list_init(&rest);
 	for (struct job *job; (job = job_list_take(&p->jobs));) {
-		if (!found && !has_his_share(p, job))
+		if (!found && !has_full_share(p, job))
 			found = job;
 		else
 			job_list_add(&rest, job);
@@ -111,17 +111,10 @@ static bool is_extra(const struct worker *w)
 static bool wait_for_job(struct worker *w)
 {
 	struct pool *p = w->pool;
-	struct timespec until;
-	int rc = 0;
 
 	p->idle++;
-	if (is_extra(w)) {
-		clock_gettime(CLOCK_MONOTONIC, &until);
-		until.tv_sec += IDLE_S;
-		rc = pthread_cond_timedwait(&p->filled, &p->lock, &until);
-	} else {
-		pthread_cond_wait(&p->filled, &p->lock);
-	}
+	int rc = is_extra(w) ? cond_wait_us(&p->filled, &p->lock, IDLE_S * 1000000)
+			     : pthread_cond_wait(&p->filled, &p->lock);
 	p->idle--;
 	return rc != ETIMEDOUT;
 }

@@ -5,8 +5,6 @@
 #include "agent/request/read/cross_read.h"
 #include "agent/store/transaction/aside.h"
 #include "agent/store/transaction/frozen.h"
-#include "agent/store/transaction/lend.h"
-#include "agent/store/transaction/transaction.h"
 #include "common/clock.h"
 #include "common/mark.h"
 
@@ -319,7 +317,6 @@ static int read_one(void *reader, uint32_t group, uint64_t ns, const char *sql, 
 	struct worker *w = reader;
 	struct sql_request q = {0};
 	struct store_request r = {.sql = &q, .results = *results, .offset = -1};
-	struct sql_writer writer;
 	char dir[CONF_PATH_MAX + 64];
 	struct buf b;
 	uint64_t applied;
@@ -327,9 +324,8 @@ static int read_one(void *reader, uint32_t group, uint64_t ns, const char *sql, 
 
 	update_limits(w);
 	buf_init(&b, 65536);
-	sql_request_begin(&writer, &b,
-			  &(struct sql_request){.mode = SQL_READ, .max_rows = SQL_ALL_ROWS}, 1);
-	sql_request_add(&writer, slice_str(sql), NULL, 0);
+	sql_request_of(&b, &(struct sql_request){.mode = SQL_READ, .max_rows = SQL_ALL_ROWS},
+		       slice_str(sql));
 	int rc = sql_request_decode(buf_slice(&b), &q) ? folder(w, group, dir, sizeof dir, e)
 						       : err_set(e, ERR_NOMEM, "no memory");
 	if (rc == 0)

@@ -58,16 +58,10 @@ static int check_waiting(const struct result_stream *rs, bool last, struct err *
 /* The caller holds the lock. After an error, a fetch may be waiting or not. */
 static int wait_for_fetch(struct result_stream *rs, bool last, struct err *e)
 {
-	struct timespec until;
 	int code;
 
-	while (!(code = check_waiting(rs, last, e)) && !rs->wanted) {
-		clock_gettime(CLOCK_MONOTONIC, &until);
-		until.tv_nsec += LOOK_MS * 1000000L;
-		until.tv_sec += until.tv_nsec / 1000000000;
-		until.tv_nsec %= 1000000000;
-		pthread_cond_timedwait(&rs->fetched, &streams_of(rs)->lock, &until);
-	}
+	while (!(code = check_waiting(rs, last, e)) && !rs->wanted)
+		cond_wait_us(&rs->fetched, &streams_of(rs)->lock, LOOK_MS * 1000);
 	return code;
 }
 

@@ -77,12 +77,10 @@ static void add_steps(struct slice results, json_t *lines)
 {
 	const struct sql_answer answer = {.results_n = 1, .results = results};
 	int64_t parents[PLAN_DEPTH_MAX];
-	struct sql_result_cursor cursor;
 	struct sql_result r;
 	int depth = 0;
 
-	sql_result_cursor_init(&cursor, &answer);
-	if (sql_result_next(&cursor, &r) != 1 || r.kind != SQL_ROWS || r.columns_n != 4)
+	if (!sql_first_rows(&answer, &r) || r.columns_n != 4)
 		return;
 	for (uint64_t i = 0; i < r.rows_n; i++) {
 		int64_t id = value_get(&r.values).i, parent = value_get(&r.values).i;

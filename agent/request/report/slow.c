@@ -11,8 +11,6 @@ void slow_look(const struct job *job)
 	static struct log_limit limit;
 	const struct store_request *r = &job->request;
 	uint64_t slow_us = (uint64_t)job->service->conf->slow_ms * 1000, left_out;
-	struct sql_cursor cursor;
-	struct sql_statement first = {0};
 	char more[48] = "";
 
 	if (slow_us == 0 || r->took_us < slow_us || (!job->local && !job->call))
@@ -20,8 +18,7 @@ void slow_look(const struct job *job)
 	atomic_fetch_add(&job->service->slow, 1);
 	if (!log_allowed_every(&limit, TOLD_MS, &left_out))
 		return;
-	sql_cursor_init(&cursor, &job->sql);
-	sql_cursor_next(&cursor, &first);
+	struct sql_statement first = sql_first_statement(&job->sql);
 	size_t shown = session_shown((const char *)first.text.p, first.text.n);
 	if (left_out)
 		snprintf(more, sizeof more, " (%llu similar suppressed)",

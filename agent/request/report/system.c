@@ -77,15 +77,13 @@ static bool add_tables(struct asking *a, const struct namespace_list_row *ns, js
 		"FROM sqlite_schema m WHERE instr(name, '@') IN (0, length(name)) "
 		"AND type IN ('table', 'view') AND name NOT LIKE 'sqlite~_%' ESCAPE '~' "
 		"AND name NOT LIKE 'drover~_%' ESCAPE '~' AND " MARKS_NO_OWN_VIEW " ORDER BY name";
-	struct sql_result_cursor cursor;
 	struct sql_result r;
 	struct buf b;
 
 	buf_init(&b, SCHEMA_BYTES_MAX);
 	int rc = a->who->read(a->who->reader, ns->group, ns->id, query, &b, NULL);
 	struct sql_answer answer = {.results_n = 1, .results = buf_slice(&b)};
-	sql_result_cursor_init(&cursor, &answer);
-	bool complete = rc == 0 && sql_result_next(&cursor, &r) == 1 && !r.truncated;
+	bool complete = rc == 0 && sql_first_result(&answer, &r) && !r.truncated;
 	for (uint64_t i = 0; complete && i < r.rows_n; i++)
 		json_array_append_new(list, table_row(ns->name, &r.values));
 	buf_done(&b);

@@ -3,7 +3,6 @@
 #include "agent/members/namespace_list.h"
 #include "agent/request/base/local_api.h"
 #include "agent/request/base/service.h"
-#include "agent/request/base/visibility.h"
 #include "agent/shard/shard.h"
 #include "agent/sql/private.h"
 #include "agent/stream/own_filters.h"
@@ -45,7 +44,6 @@ static struct value ask(sqlite3_context *c, const char *namespace, const char *s
 {
 	struct sizes *s = sqlite3_user_data(c);
 	struct slice name = slice_str(namespace);
-	struct sql_result_cursor cursor;
 	struct sql_result r;
 	struct err e;
 	uint64_t id;
@@ -61,10 +59,11 @@ static struct value ask(sqlite3_context *c, const char *namespace, const char *s
 		return value_null();
 	}
 
-	sql_result_cursor_init(
-		&cursor, &(struct sql_answer){.results_n = 1, .results = buf_slice(&s->results)});
-	return sql_result_next(&cursor, &r) == 1 && r.rows_n == 1 ? value_get(&r.values)
-								  : value_null();
+	return sql_first_result(
+		       &(struct sql_answer){.results_n = 1, .results = buf_slice(&s->results)},
+		       &r) && r.rows_n == 1
+		       ? value_get(&r.values)
+		       : value_null();
 }
 
 static const char *text_of(sqlite3_value *v)

@@ -3,12 +3,11 @@
 #include "agent/store/schema/suspend.h"
 #include "agent/store/schema/text.h"
 #include "agent/store/sqlite/own_sql.h"
-#include "common/proto/record.h"
+#include "common/array.h"
 #include "common/sqlite/sql_derived.h"
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define XXH_INLINE_ALL
 #include <xxhash.h>
@@ -61,7 +60,6 @@ static int add_if_derived(struct rebuild *r, sqlite3_stmt *row, struct err *e)
 				   .table = own_sql_text(row, 1),
 				   .is_table = sqlite3_column_int(row, 3),
 				   .suspended = sql_derived_is_suspended(sql)};
-	struct rebuild_object *more = NULL;
 
 	buf_init(&o.declared, TEXT_BYTES_MAX);
 	sql_derived_put_declared(&o.declared, sql);
@@ -70,14 +68,11 @@ static int add_if_derived(struct rebuild *r, sqlite3_stmt *row, struct err *e)
 		complete &&
 		(o.suspended || (o.is_table ? suspend_has_generated(sql)
 					    : sql_derived_index_depends(r->c->db, o.table, sql)));
-	if (derived)
-		more = realloc(r->objects, (r->n + 1) * sizeof *more);
-	if (!more) {
+	if (!derived || !ARRAY_GROW(r->objects, r->n)) {
 		object_done(&o);
 		return complete && !derived ? 0 : no_memory(e);
 	}
-	r->objects = more;
-	more[r->n++] = o;
+	r->objects[r->n++] = o;
 	return 0;
 }
 

@@ -19,11 +19,8 @@ static void advance(struct copy *c)
 	c->token = token_next(c->sql, &c->at);
 	if (token_is_char(c->token, ';'))
 		c->token.kind = TOKEN_END;
-	for (int depth = token_is_char(c->token, '('); depth > 0;) {
-		struct token t = token_next(c->sql, &c->at);
-		depth += token_is_char(t, '(') - token_is_char(t, ')');
-		depth *= t.kind != TOKEN_END;
-	}
+	if (token_is_char(c->token, '('))
+		token_take_group(c->sql, &c->at);
 }
 
 static bool is(const struct copy *c, const char *word)
@@ -150,12 +147,8 @@ static void put_any_key(sqlite3_str *out, const struct target *t)
 
 static bool is_at_clause(const struct copy *c)
 {
-	size_t at = c->at;
-
-	if (!is(c, "ON") || !token_is_word(token_next(c->sql, &at), "CONFLICT"))
-		return false;
-	struct token next = token_next(c->sql, &at);
-	return token_is_char(next, '(') || token_is_word(next, "DO");
+	return is(c, "ON") && (token_follows(c->sql, c->at, "CONFLICT (") ||
+			       token_follows(c->sql, c->at, "CONFLICT DO"));
 }
 
 static bool is_at_end(const struct copy *c)

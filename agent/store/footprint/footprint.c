@@ -2,6 +2,8 @@
 
 #include "agent/store/functions/warned.h"
 #include "agent/store/schema/relations.h"
+#include "agent/store/sqlite/own_sql.h"
+#include "common/array.h"
 #include "common/sql_token.h"
 
 #include <stdlib.h>
@@ -18,10 +20,8 @@ bool footprint_list_add(struct table_list *list, uint64_t table)
 {
 	if (footprint_lists(list, table))
 		return true;
-	uint64_t *more = realloc(list->tables, (list->n + 1) * sizeof *more);
-	if (!more)
+	if (!ARRAY_GROW(list->tables, list->n))
 		return false;
-	list->tables = more;
 	list->bits |= table_bit(table);
 	list->tables[list->n++] = table;
 	return true;
@@ -153,7 +153,6 @@ static int find_ignoring_constraint(struct schema *s, struct statement *st, stru
 {
 	struct footprint *f = st->footprint;
 	sqlite3_stmt *tables = NULL;
-	int rc;
 
 	if (!(s->listing.flags & LISTED_IGNORE) || st->kind != STATEMENT_WRITE || !st->changes.n)
 		return 0;
@@ -163,7 +162,7 @@ static int find_ignoring_constraint(struct schema *s, struct statement *st, stru
 				      &tables, e);
 	if (code)
 		return code;
-	while ((rc = sqlite3_step(tables)) == SQLITE_ROW) {
+	while (own_sql_next(s->connection, tables, &code, e)) {
 		uint64_t table = table_hash_slice(value_of_column(tables, 0).s);
 		bool ignores = token_occurs(value_of_column(tables, 1).s, "CONFLICT IGNORE");
 		f->table_ignores |= ignores && table == st->changes.tables[0];
@@ -171,8 +170,6 @@ static int find_ignoring_constraint(struct schema *s, struct statement *st, stru
 			code = err_set(e, ERR_NOMEM, "no memory for a statement's tables");
 	}
 	f->ignores = f->table_ignores;
-	if (rc != SQLITE_DONE)
-		code = connection_error(s->connection, e);
 	sqlite3_finalize(tables);
 	return code;
 }

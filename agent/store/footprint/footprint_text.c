@@ -7,8 +7,6 @@
 #include "common/sql_token.h"
 
 #include <stdlib.h>
-#include <string.h>
-#include <strings.h>
 
 #define WORDS_MAX 200000
 #define CORES_MAX 64

@@ -5,7 +5,6 @@
 
 #include <errno.h>
 #include <stdio.h>
-#include <string.h>
 
 #define S_NS 1000000000LL
 #define HOUR_NS (3600 * S_NS)

@@ -9,7 +9,6 @@
 #include "agent/store/fs/quota.h"
 #include "agent/store/fs/session.h"
 #include "agent/store/fs/tree.h"
-#include "agent/store/run/attempt.h"
 #include "agent/store/run/retry.h"
 #include "agent/store/schema/fs_format.h"
 #include "agent/store/sqlite/needs.h"
@@ -18,7 +17,6 @@
 
 #include <errno.h>
 #include <stdlib.h>
-#include <string.h>
 
 typedef int verb(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply);
 

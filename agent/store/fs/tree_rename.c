@@ -1,4 +1,3 @@
-#include "agent/store/fs/session.h"
 #include "agent/store/fs/tree.h"
 
 #include <errno.h>

@@ -367,11 +367,11 @@ static bool add(sqlite3 *db, const struct aggregate *a, bool once)
 
 int functions_register_aggregate(sqlite3 *db, struct err *e)
 {
-	static const struct function_row tuples[] = {{"my_tuple", -1, tuple, NULL, false}};
+	static const struct function_row tuples[] = {{"my_tuple", -1, tuple, NULL, false}, {0}};
 
 	for (size_t i = 0; i < sizeof aggregates / sizeof aggregates[0]; i++)
 		if (!add(db, &aggregates[i], false) ||
 		    (aggregates[i].inverse && !add(db, &aggregates[i], true)))
 			return err_set(e, ERR_NOMEM, "no memory for SQL functions");
-	return functions_add(db, tuples, 1, e);
+	return functions_add(db, tuples, e);
 }

@@ -9,6 +9,7 @@
 #include "agent/store/functions/json_call.h"
 #include "agent/store/functions/warned.h"
 #include "common/allowance.h"
+#include "common/array.h"
 #include "common/mysql/letters.h"
 #include "common/mysql/weights.h"
 
@@ -30,7 +31,7 @@ struct item {
 struct group {
 	struct buf text;
 	struct item *items;
-	uint32_t n, cap, joined_n;
+	uint32_t n, joined_n;
 	char how[KEYS_MAX + 2], separator[256];
 	size_t separator_n, held_bytes;
 	uint64_t skip, most; /* LIMIT */
@@ -76,15 +77,9 @@ static void begin(struct group *g, sqlite3_context *c, sqlite3_value **values)
 
 static void keep(struct group *g, struct slice text, int n, sqlite3_value **values)
 {
-	if (g->n == g->cap) {
-		uint32_t cap = g->cap ? 2 * g->cap : 16;
-		struct item *items = realloc(g->items, cap * sizeof *items);
-		if (!items) {
-			g->failed = true;
-			return;
-		}
-		g->items = items;
-		g->cap = cap;
+	if (!ARRAY_GROW(g->items, g->n)) {
+		g->failed = true;
+		return;
 	}
 	struct item *item = &g->items[g->n];
 	*item = (struct item){.at = g->text.len, .n = text.n, .number = g->n};
@@ -135,18 +130,11 @@ static void concat_step(sqlite3_context *c, int n, sqlite3_value **values)
 		buf_append(&g->text, text.p, text.n);
 	}
 	buf_done(&json);
-	g->failed |= !allowance_resize(&g->held_bytes, g->text.cap + g->cap * sizeof *g->items);
+	g->failed |= !allowance_resize(&g->held_bytes,
+				       g->text.cap + 2 * (size_t)g->n * sizeof *g->items);
 }
 
 /* --- sorting --- */
-
-static int compare_bytes(struct slice a, struct slice b)
-{
-	size_t least = a.n < b.n ? a.n : b.n;
-	int order = least ? memcmp(a.p, b.p, least) : 0;
-
-	return order ? order : (a.n > b.n) - (a.n < b.n);
-}
 
 /* NULL is the least, then come numbers, then texts. */
 static int compare_values(sqlite3_value *a, sqlite3_value *b)
@@ -158,7 +146,7 @@ static int compare_values(sqlite3_value *a, sqlite3_value *b)
 	if (x_class != y_class || x_class == 0)
 		return x_class - y_class;
 	if (x_class == 2)
-		return compare_bytes(argument_text(a, NULL), argument_text(b, NULL));
+		return slice_compare(argument_text(a, NULL), argument_text(b, NULL));
 	int64_t i = sqlite3_value_int64(a), k = sqlite3_value_int64(b);
 	if (x == SQLITE_INTEGER && y == SQLITE_INTEGER)
 		return (i > k) - (i < k);
@@ -185,7 +173,7 @@ static int compare_texts(const struct group *g, const struct item *x, const stru
 
 	if (g->how[0] < 'a')
 		return weights_compare((enum weights)(g->how[0] - 'A'), a, b);
-	return g->how[0] == 'f' ? letters_compare(a, b) : compare_bytes(a, b);
+	return g->how[0] == 'f' ? letters_compare(a, b) : slice_compare(a, b);
 }
 
 static int by_text(const void *a, const void *b, void *group)

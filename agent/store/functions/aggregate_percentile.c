@@ -8,7 +8,6 @@
 #include "common/proto/value.h"
 
 #include <math.h>
-#include <stdio.h>
 
 struct percentile {
 	struct buf values; /* as value_put writes them; none is NULL */

@@ -6,7 +6,6 @@
 #include <malloc.h>
 #include <math.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define SHORT_BYTES 256
 

@@ -8,8 +8,7 @@
 #include <string.h>
 #include <strings.h>
 
-#define EPOCH_DAYS 719528 /* of 1970-01-01 */
-#define EPOCH_US (EPOCH_DAYS * MOMENT_DAY_US)
+#define EPOCH_US (MOMENT_EPOCH_DAYS * MOMENT_DAY_US)
 #define UNIX_MOST 32536771199ll /* in the year 3001 */
 
 /* Digits of a fraction that came as a number; texts have six. */
@@ -397,7 +396,7 @@ static void in_zone(sqlite3_context *c, int n, sqlite3_value **values)
 	result_moment(c, &local);
 }
 
-static const struct function_row rows[] = {
+const struct function_row calendar_functions[] = {
 	{"my_date_add", 3, date_add, "add", false},
 	{"my_date_add", 4, date_add, "add", false},
 	{"my_date_sub", 3, date_add, "sub", false},
@@ -426,9 +425,5 @@ static const struct function_row rows[] = {
 	{"my_zone_reach", 3, zone_reach, NULL, false},
 	{"my_shift_tz", 3, convert_tz, "stays", false},
 	{"my_shift_tz", 4, convert_tz, "stays", false},
+	{0},
 };
-
-int functions_register_calendar(sqlite3 *db, struct err *e)
-{
-	return functions_add(db, rows, sizeof rows / sizeof rows[0], e);
-}

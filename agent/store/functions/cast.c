@@ -78,8 +78,7 @@ static void number(sqlite3_context *c, int n, sqlite3_value **values)
 
 	(void)n;
 	if (is_plain_text(values[0])) {
-		size_t at = blanks_at(text, 0),
-		       used = number_length(slice_of(text.p + at, text.n - at));
+		size_t at = blanks_at(text, 0), used = number_length(slice_from(text, at));
 		if (refused(c, sqlite3_user_data(c) != NULL, text, "DECIMAL", used ? at + used : 0))
 			return;
 	}
@@ -178,8 +177,7 @@ static void mark_double(sqlite3_context *c, int n, sqlite3_value **values)
 		return;
 	if (is_plain_text(values[0])) {
 		struct slice text = argument_text(values[0], room);
-		size_t at = blanks_at(text, 0),
-		       used = number_length(slice_of(text.p + at, text.n - at));
+		size_t at = blanks_at(text, 0), used = number_length(slice_from(text, at));
 		if (refused(c, n > 1, text, "DOUBLE", used ? at + used : 0))
 			return;
 	}
@@ -357,7 +355,7 @@ static void cast_year(sqlite3_context *c, int n, sqlite3_value **values)
 		sqlite3_result_int64(c, year);
 }
 
-static const struct function_row rows[] = {
+const struct function_row cast_functions[] = {
 	{"my_digits", 1, digits, NULL, false},
 	{"my_digits", 2, digits, NULL, false},
 	{"my_bytes", 2, bytes, NULL, false},
@@ -380,9 +378,5 @@ static const struct function_row rows[] = {
 	{"my_as_year", 1, cast_year, NULL, false},
 	{"my_as_decimal", 3, cast_decimal, NULL, false},
 	{"my_as_decimal", 4, cast_decimal, NULL, false},
+	{0},
 };
-
-int functions_register_cast(sqlite3 *db, struct err *e)
-{
-	return functions_add(db, rows, sizeof rows / sizeof rows[0], e);
-}

@@ -2,11 +2,12 @@
 #ifndef DROVER_AGENT_STORE_FUNCTIONS_COLLATION_H
 #define DROVER_AGENT_STORE_FUNCTIONS_COLLATION_H
 
+#include "agent/store/functions/functions.h"
 #include "common/err.h"
 
 #include <sqlite3.h>
 
-int functions_register_collated(sqlite3 *db, struct err *e);
+extern const struct function_row collated_functions[];
 
 /* Texts as a table's column spells them, for collations that ignore accents: my_spelling and
  * my_spellings. They have statements of their own, which functions_end_spelling ends: without it

@@ -3,7 +3,6 @@
  * their own on the same connection, which keeps the last ones. */
 #include "agent/store/functions/argument.h"
 #include "agent/store/functions/collation.h"
-#include "agent/store/functions/functions.h"
 #include "common/mysql/json_tree.h"
 #include "common/mysql/letters.h"
 #include "common/mysql/spelling.h"

@@ -107,7 +107,7 @@ static void locate(sqlite3_context *c, int n, sqlite3_value **values)
 	if (!w)
 		return;
 	for (size_t at = 0; from > 0 && at + what.n <= text.n; place++) {
-		struct slice rest = slice_of(text.p + at, text.n - at);
+		struct slice rest = slice_from(text, at);
 		if (place >= from && is_at(w, rest, what)) {
 			sqlite3_result_int64(c, place);
 			return;
@@ -137,19 +137,15 @@ static void choose(sqlite3_context *c, int n, sqlite3_value **values)
 	sqlite3_result_value(c, values[best]);
 }
 
-int functions_register_collated(sqlite3 *db, struct err *e)
-{
-	static const struct function_row rows[] = {
-		{"my_sort_key", 2, sort_key, NULL, false},
-		{"my_least_by", -1, choose, "least", false},
-		{"my_greatest_by", -1, choose, NULL, false},
-		{"my_like_by", 3, like, NULL, false},
-		{"my_like_by", 4, like, NULL, false},
-		{"my_locate_by", 3, locate, NULL, false},
-		{"my_locate_by", 4, locate, NULL, false},
-		{"my_instr_by", 3, locate, "text first", false},
-		{"my_find_in_set_by", 3, find_in_set, NULL, false},
-	};
-
-	return functions_add(db, rows, sizeof rows / sizeof rows[0], e);
-}
+const struct function_row collated_functions[] = {
+	{"my_sort_key", 2, sort_key, NULL, false},
+	{"my_least_by", -1, choose, "least", false},
+	{"my_greatest_by", -1, choose, NULL, false},
+	{"my_like_by", 3, like, NULL, false},
+	{"my_like_by", 4, like, NULL, false},
+	{"my_locate_by", 3, locate, NULL, false},
+	{"my_locate_by", 4, locate, NULL, false},
+	{"my_instr_by", 3, locate, "text first", false},
+	{"my_find_in_set_by", 3, find_in_set, NULL, false},
+	{0},
+};

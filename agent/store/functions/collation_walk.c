@@ -285,6 +285,7 @@ static const struct function_row rows[] = {
 	{"my_span_to", 2, span, "most", false},
 	{"my_like_start", 1, like_start, NULL, false},
 	{"my_like_start", 2, like_start, NULL, false},
+	{0},
 };
 
 int functions_register_walk(sqlite3 *db, struct err *e)
@@ -302,5 +303,5 @@ int functions_register_walk(sqlite3 *db, struct err *e)
 
 	if (sqlite3_create_module(db, " walk", &module, NULL))
 		return err_set(e, ERR_NOMEM, "no memory for SQL functions");
-	return functions_add(db, rows, sizeof rows / sizeof rows[0], e);
+	return functions_add(db, rows, e);
 }

@@ -3,8 +3,6 @@
 #include "agent/store/functions/functions.h"
 #include "common/dump_value.h"
 
-#include <stdio.h>
-
 static void dumped(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	int type = sqlite3_value_type(values[0]);
@@ -26,9 +24,4 @@ static void dumped(sqlite3_context *c, int n, sqlite3_value **values)
 		     (int)(column.n < 64 ? column.n : 64), (const char *)column.p);
 }
 
-int functions_register_dumped(sqlite3 *db, struct err *e)
-{
-	static const struct function_row row = {"my_dumped", 3, dumped, NULL, false};
-
-	return functions_add(db, &row, 1, e);
-}
+const struct function_row dumped_functions[] = {{"my_dumped", 3, dumped, NULL, false}, {0}};

@@ -1,10 +1,8 @@
 #include "agent/store/functions/functions.h"
 
 #include "agent/store/functions/argument.h"
-#include "agent/store/functions/sizes.h"
 #include "common/mysql/text.h"
 
-#include <ctype.h>
 #include <math.h>
 #include <regex.h>
 #include <sodium.h>
@@ -15,9 +13,9 @@
 #include <strings.h>
 #include <time.h>
 
-int functions_add(sqlite3 *db, const struct function_row *rows, size_t n, struct err *e)
+int functions_add(sqlite3 *db, const struct function_row *rows, struct err *e)
 {
-	for (size_t i = 0; i < n; i++) {
+	for (size_t i = 0; rows[i].name; i++) {
 		int flags = SQLITE_UTF8 | SQLITE_INNOCUOUS | SQLITE_SUBTYPE |
 			    SQLITE_RESULT_SUBTYPE | (rows[i].changes ? 0 : SQLITE_DETERMINISTIC);
 		void *word = (void *)(uintptr_t)rows[i].word;
@@ -420,7 +418,7 @@ static void compare(sqlite3_context *c, int n, sqlite3_value **values)
 	sqlite3_result_int(c, (order > 0) - (order < 0));
 }
 
-static const struct function_row rows[] = {
+const struct function_row released_functions[] = {
 	{"concat", -1, concat, NULL, false},
 	{"concat_ws", -1, concat_ws, NULL, false},
 	{"text_left", 2, left_part, NULL, false},
@@ -448,17 +446,5 @@ static const struct function_row rows[] = {
 	{"rand", 1, random_number, NULL, true},
 	{"uuid", 0, uuid, NULL, true},
 	{"uuid_short", 0, uuid_short, NULL, true},
+	{0},
 };
-
-int functions_register(sqlite3 *db, struct err *e)
-{
-	int rc = functions_add(db, rows, sizeof rows / sizeof rows[0], e);
-
-	if (rc == 0)
-		rc = functions_register_time(db, e);
-	if (rc == 0)
-		rc = functions_register_schema(db, e);
-	if (rc == 0)
-		rc = sizes_register(db, e);
-	return rc ? rc : functions_register_my(db, e);
-}

@@ -26,9 +26,11 @@
 #define SQLITE_RESULT_SUBTYPE 0x001000000 /* the library may be newer than its header */
 #endif
 
+/* Also registers the collations my_ci, my_unicode_ci and my_swedish_ci, which ignore case and
+ * accents (common/mysql/letters.h), and my_bin (text_compare). */
 int functions_register(sqlite3 *db, struct err *e);
 
-/* One function in the tables of the source files. */
+/* One function in the tables of the source files, which end with a row without a name. */
 struct function_row {
 	const char *name;
 	int arguments; /* -1: any number */
@@ -36,25 +38,24 @@ struct function_row {
 	const char *word; /* tells apart functions that share an implementation */
 	bool changes;	  /* not deterministic */
 };
-int functions_add(sqlite3 *db, const struct function_row *rows, size_t n, struct err *e);
-int functions_register_time(sqlite3 *db, struct err *e);
-int functions_register_schema(sqlite3 *db, struct err *e);
+int functions_add(sqlite3 *db, const struct function_row *rows, struct err *e);
+extern const struct function_row released_functions[];
+extern const struct function_row time_functions[];
+extern const struct function_row schema_functions[];
 
-/* The `my_` functions, and the collations my_ci, my_unicode_ci and my_swedish_ci, which ignore case
- * and accents (common/mysql/letters.h), and my_bin (text_compare). */
-int functions_register_my(sqlite3 *db, struct err *e);
-int functions_register_number(sqlite3 *db, struct err *e);
-int functions_register_cast(sqlite3 *db, struct err *e);
-int functions_register_math(sqlite3 *db, struct err *e);
-int functions_register_text(sqlite3 *db, struct err *e);
-int functions_register_list(sqlite3 *db, struct err *e);
-int functions_register_pattern(sqlite3 *db, struct err *e);
-int functions_register_match(sqlite3 *db, struct err *e);
-int functions_register_hash(sqlite3 *db, struct err *e);
-int functions_register_moment(sqlite3 *db, struct err *e);
-int functions_register_calendar(sqlite3 *db, struct err *e);
-int functions_register_identifier(sqlite3 *db, struct err *e);
-int functions_register_sformat(sqlite3 *db, struct err *e);
+/* The `my_` functions. */
+extern const struct function_row number_functions[];
+extern const struct function_row cast_functions[];
+extern const struct function_row math_functions[];
+extern const struct function_row text_functions[];
+extern const struct function_row list_functions[];
+extern const struct function_row pattern_functions[];
+extern const struct function_row match_functions[];
+extern const struct function_row hash_functions[];
+extern const struct function_row moment_functions[];
+extern const struct function_row calendar_functions[];
+extern const struct function_row identifier_functions[];
+extern const struct function_row sformat_functions[];
 /* my_unlocked(table, rowid) is what `ask` says, in the calling thread; without one, 1. */
 typedef bool functions_is_unlocked(void *ctx, const char *table, int64_t rowid);
 void functions_ask_locks(functions_is_unlocked *ask, void *ctx);
@@ -63,7 +64,7 @@ void functions_ask_locks(functions_is_unlocked *ask, void *ctx);
 typedef bool functions_duplicate(void *ctx, const char *table, bool whole_row, sqlite3_value **key,
 				 int key_n);
 void functions_watch_duplicates(functions_duplicate *watch, void *ctx);
-int functions_register_lock(sqlite3 *db, struct err *e);
+extern const struct function_row lock_functions[];
 /* my_store(value, type, column, row): the value as a column of that type stores
  * it, or MySQL's error. `type`: 'int(10) unsigned', 'varchar(20)',
  * 'enum(''a'',''b'') ci' as common/mysql/stored.h has it; with `ignore` behind
@@ -71,13 +72,13 @@ int functions_register_lock(sqlite3 *db, struct err *e);
  * ''. `column`: '`main`.`t`.`a`', and `row`, from 1, are told in errors; 0: the
  * rows are counted.
  */
-int functions_register_store(sqlite3 *db, struct err *e);
+extern const struct function_row store_functions[];
 /* Beside it, my_check(value, condition, message): the value, or the error if the condition is
  * false.
  */
 /* my_dumped(value, classes, column): the value, or an error if a dump would not restore it
  * (common/dump_value.h). */
-int functions_register_dumped(sqlite3 *db, struct err *e);
+extern const struct function_row dumped_functions[];
 /* my_keep(list, rowid) is true and remembers the row for a later statement of
  * the request, where my_kept(list) is '[1,2]', once. my_keep(list) forgets what
  * a failed request has left, and is NULL. There are eight lists.

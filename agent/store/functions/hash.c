@@ -8,7 +8,6 @@
 #include <ctype.h>
 #include <mbedtls/aes.h>
 #include <mbedtls/md.h>
-#include <stdlib.h>
 #include <string.h>
 #include <zlib.h>
 
@@ -466,7 +465,7 @@ static void random_bytes(sqlite3_context *c, int n, sqlite3_value **values)
 	result_slice(c, slice_of(bytes, (size_t)size), true);
 }
 
-static const struct function_row rows[] = {
+const struct function_row hash_functions[] = {
 	{"my_md5", 1, md5, NULL, false},
 	{"my_sha1", 1, sha_1, NULL, false},
 	{"my_sha2", 2, sha_2, NULL, false},
@@ -493,9 +492,5 @@ static const struct function_row rows[] = {
 	{"my_is_ipv4_compat", 1, holds_ipv4, NULL, false},
 	{"my_is_ipv4_mapped", 1, holds_ipv4, "mapped", false},
 	{"my_random_bytes", 1, random_bytes, NULL, true},
+	{0},
 };
-
-int functions_register_hash(sqlite3 *db, struct err *e)
-{
-	return functions_add(db, rows, sizeof rows / sizeof rows[0], e);
-}

@@ -5,7 +5,6 @@
 
 #include <arpa/inet.h>
 #include <ctype.h>
-#include <stdio.h>
 #include <string.h>
 
 #define UUID_BYTES 16
@@ -17,11 +16,6 @@ static const uint8_t swapped[UUID_BYTES] = {6, 7, 4, 5, 0, 1, 2, 3, 8, 9, 10, 11
 static bool dash_before(size_t byte)
 {
 	return byte == 4 || byte == 6 || byte == 8 || byte == 10;
-}
-
-static unsigned digit(uint8_t c)
-{
-	return (unsigned)(isdigit(c) ? c - '0' : tolower(c) - 'a' + 10);
 }
 
 /* 32 digits, with all four dashes or none; with them also in braces. */
@@ -37,7 +31,7 @@ static bool read_uuid(struct slice text, uint8_t *ret_bytes)
 			return false;
 		if (!isxdigit(p[0]) || !isxdigit(p[1]))
 			return false;
-		ret_bytes[i] = (uint8_t)(digit(p[0]) << 4 | digit(p[1]));
+		ret_bytes[i] = (uint8_t)(hex_digit(p[0]) << 4 | hex_digit(p[1]));
 	}
 	return true;
 }
@@ -143,14 +137,14 @@ static void as_address(sqlite3_context *c, int n, sqlite3_value **values)
 		result_slice(c, slice_str(text), false);
 }
 
-static const struct function_row rows[] = {
-	{"my_uuid_to_bin", 1, to_bytes, NULL, false}, {"my_uuid_to_bin", 2, to_bytes, NULL, false},
-	{"my_bin_to_uuid", 1, to_text, NULL, false},  {"my_bin_to_uuid", 2, to_text, NULL, false},
-	{"my_is_uuid", 1, is_uuid, NULL, false},      {"my_as_uuid", 1, as_uuid, NULL, false},
-	{"my_as_inet4", 1, as_address, NULL, false},  {"my_as_inet6", 1, as_address, "6", false},
+const struct function_row identifier_functions[] = {
+	{"my_uuid_to_bin", 1, to_bytes, NULL, false},
+	{"my_uuid_to_bin", 2, to_bytes, NULL, false},
+	{"my_bin_to_uuid", 1, to_text, NULL, false},
+	{"my_bin_to_uuid", 2, to_text, NULL, false},
+	{"my_is_uuid", 1, is_uuid, NULL, false},
+	{"my_as_uuid", 1, as_uuid, NULL, false},
+	{"my_as_inet4", 1, as_address, NULL, false},
+	{"my_as_inet6", 1, as_address, "6", false},
+	{0},
 };
-
-int functions_register_identifier(sqlite3 *db, struct err *e)
-{
-	return functions_add(db, rows, sizeof rows / sizeof rows[0], e);
-}

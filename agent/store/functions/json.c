@@ -4,6 +4,7 @@
 #include "agent/store/functions/argument.h"
 #include "agent/store/functions/json_call.h"
 #include "agent/store/functions/many.h"
+#include "common/array.h"
 #include "common/mysql/condition.h"
 #include "common/mysql/json_canonical.h"
 #include "common/mysql/json_compare.h"
@@ -12,7 +13,6 @@
 #include "common/utf8.h"
 
 #include <math.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -128,7 +128,7 @@ static void as_json(sqlite3_context *c, int n, sqlite3_value **values)
 
 struct found {
 	struct json_node **nodes;
-	size_t n, room, path_from; /* path_from: where those of this path begin */
+	size_t n, path_from; /* path_from: where those of this path begin */
 	bool failed;
 };
 
@@ -139,15 +139,9 @@ static bool collect(void *ctx, struct json_node *node)
 
 	if (f->n > f->path_from && f->nodes[f->n - 1] == node)
 		return true;
-	if (f->n == f->room) {
-		size_t room = f->room ? 2 * f->room : 16;
-		struct json_node **nodes = realloc(f->nodes, room * sizeof *nodes);
-		if (!nodes) {
-			f->failed = true;
-			return false;
-		}
-		f->nodes = nodes;
-		f->room = room;
+	if (!ARRAY_GROW(f->nodes, f->n)) {
+		f->failed = true;
+		return false;
 	}
 	f->nodes[f->n++] = node;
 	return true;
@@ -677,11 +671,12 @@ static const struct function_row rows[] = {
 	{"my_json_detailed", 2, layout, "detailed", false},
 	{"my_json_pretty", 1, layout, "pretty", false},
 	{"my_json_normalize", 1, layout, "normalize", false},
+	{0},
 };
 
 int functions_register_json(sqlite3 *db, struct err *e)
 {
 	if (sqlite3_create_collation(db, "my_json", SQLITE_UTF8, NULL, collate) != SQLITE_OK)
 		return err_set(e, ERR_NOMEM, "no memory for collations");
-	return functions_add(db, rows, sizeof rows / sizeof rows[0], e);
+	return functions_add(db, rows, e);
 }

@@ -5,7 +5,7 @@
 #include "agent/store/functions/functions.h"
 
 int functions_register_json(sqlite3 *db, struct err *e);
-int functions_register_json_change(sqlite3 *db, struct err *e);
-int functions_register_json_table(sqlite3 *db, struct err *e);
+extern const struct function_row json_change_functions[];
+extern const struct function_row json_table_functions[];
 
 #endif

@@ -130,16 +130,12 @@ static void add_to_array(sqlite3_context *c, int n, sqlite3_value **values)
 	json_call_finish(&j, j.root);
 }
 
-static const struct function_row rows[] = {
+const struct function_row json_change_functions[] = {
 	{"my_json_set", -1, set, "set", false},
 	{"my_json_insert", -1, set, "insert", false},
 	{"my_json_replace", -1, set, "replace", false},
 	{"my_json_remove", -1, remove_nodes, NULL, false},
 	{"my_json_array_append", -1, add_to_array, NULL, false},
 	{"my_json_array_insert", -1, add_to_array, "insert", false},
+	{0},
 };
-
-int functions_register_json_change(sqlite3 *db, struct err *e)
-{
-	return functions_add(db, rows, sizeof rows / sizeof rows[0], e);
-}

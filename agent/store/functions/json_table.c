@@ -15,6 +15,7 @@
 #include "agent/store/functions/functions.h"
 #include "agent/store/functions/json.h"
 #include "agent/store/functions/json_call.h"
+#include "common/array.h"
 #include "common/mysql/stored.h"
 
 #include <stdio.h>
@@ -35,7 +36,7 @@ struct table {
 
 struct found {
 	struct json_node **nodes;
-	uint32_t n, room;
+	uint32_t n;
 	bool failed;
 };
 
@@ -43,16 +44,9 @@ static bool take(void *ctx, struct json_node *node)
 {
 	struct found *f = ctx;
 
-	if (f->n == f->room) {
-		uint32_t room = f->room ? 2 * f->room : 16;
-		struct json_node **nodes =
-			room > FOUND_MAX ? NULL : realloc(f->nodes, room * sizeof *nodes);
-		if (!nodes) {
-			f->failed = true;
-			return false;
-		}
-		f->nodes = nodes;
-		f->room = room;
+	if (f->n == FOUND_MAX || !ARRAY_GROW(f->nodes, f->n)) {
+		f->failed = true;
+		return false;
 	}
 	f->nodes[f->n++] = node;
 	return true;
@@ -326,11 +320,7 @@ out:
 	json_tree_done(&document.tree);
 }
 
-static const struct function_row rows[] = {
+const struct function_row json_table_functions[] = {
 	{"my_json_table", 3, json_table, NULL, false},
+	{0},
 };
-
-int functions_register_json_table(sqlite3 *db, struct err *e)
-{
-	return functions_add(db, rows, sizeof rows / sizeof rows[0], e);
-}

@@ -222,7 +222,7 @@ static void format(sqlite3_context *c, int n, sqlite3_value **values)
 	result_text(c, &b);
 }
 
-static const struct function_row rows[] = {
+const struct function_row list_functions[] = {
 	{"my_field", -1, field, NULL, false},
 	{"my_find_in_set", 2, find_in_set, NULL, false},
 	{"my_elt", -1, elt, NULL, false},
@@ -233,9 +233,5 @@ static const struct function_row rows[] = {
 	{"my_export_set", 5, export_set, NULL, false},
 	{"my_format", 2, format, NULL, false},
 	{"my_format", 3, format, NULL, false},
+	{0},
 };
-
-int functions_register_list(sqlite3 *db, struct err *e)
-{
-	return functions_add(db, rows, sizeof rows / sizeof rows[0], e);
-}

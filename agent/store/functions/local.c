@@ -147,13 +147,8 @@ static void is_direct(sqlite3_context *c, int n, sqlite3_value **values)
 	buf_done(&b);
 }
 
-int local_register_functions(sqlite3 *db, struct err *e)
-{
-	static const struct function_row rows[] = {
-		{"my_local", 2, local, NULL, true},	{"my_local", 3, local, NULL, true},
-		{"my_found", 3, found, NULL, true},	{"my_is_direct", 2, is_direct, NULL, true},
-		{"my_setting", 1, setting, NULL, true},
-	};
-
-	return functions_add(db, rows, sizeof rows / sizeof rows[0], e);
-}
+const struct function_row local_functions[] = {
+	{"my_local", 2, local, NULL, true},	{"my_local", 3, local, NULL, true},
+	{"my_found", 3, found, NULL, true},	{"my_is_direct", 2, is_direct, NULL, true},
+	{"my_setting", 1, setting, NULL, true}, {0},
+};

@@ -12,6 +12,7 @@
 #ifndef DROVER_AGENT_STORE_FUNCTIONS_LOCAL_H
 #define DROVER_AGENT_STORE_FUNCTIONS_LOCAL_H
 
+#include "agent/store/functions/functions.h"
 #include "common/buf.h"
 #include "common/err.h"
 
@@ -27,6 +28,6 @@ uint64_t local_wall_us(void);
 int local_number(struct slice name);
 /* NULL: beyond the bounds, or no memory. */
 sqlite3_value **local_register(struct slice frame, unsigned i);
-int local_register_functions(sqlite3 *db, struct err *e);
+extern const struct function_row local_functions[];
 
 #endif

@@ -1,5 +1,4 @@
 /* my_unlocked() and my_duplicate(), by which statements talk to the row locks: functions.h. */
-#include "agent/store/functions/argument.h"
 #include "agent/store/functions/functions.h"
 
 static _Thread_local struct {
@@ -46,10 +45,5 @@ static void duplicate(sqlite3_context *c, int n, sqlite3_value **values)
 		sqlite3_result_int(c, 0);
 }
 
-int functions_register_lock(sqlite3 *db, struct err *e)
-{
-	static const struct function_row rows[] = {{"my_unlocked", 2, unlocked, NULL, true},
-						   {"my_duplicate", -1, duplicate, NULL, true}};
-
-	return functions_add(db, rows, sizeof rows / sizeof *rows, e);
-}
+const struct function_row lock_functions[] = {
+	{"my_unlocked", 2, unlocked, NULL, true}, {"my_duplicate", -1, duplicate, NULL, true}, {0}};

@@ -76,12 +76,7 @@ static void gather(sqlite3_context *c, int n, sqlite3_value **arguments)
 		sqlite3_result_error_nomem(c);
 }
 
-int many_register(sqlite3 *db, struct err *e)
-{
-	static const struct function_row row = {"my_many", -1, gather, NULL, false};
-
-	return functions_add(db, &row, 1, e);
-}
+const struct function_row many_functions[] = {{"my_many", -1, gather, NULL, false}, {0}};
 
 bool many_spread(sqlite3_context *c, int n, sqlite3_value **values,
 		 void (*function)(sqlite3_context *c, int n, sqlite3_value **values))

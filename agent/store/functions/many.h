@@ -10,6 +10,7 @@
 #ifndef DROVER_AGENT_STORE_FUNCTIONS_MANY_H
 #define DROVER_AGENT_STORE_FUNCTIONS_MANY_H
 
+#include "agent/store/functions/functions.h"
 #include "common/err.h"
 
 #include <sqlite3.h>
@@ -17,7 +18,7 @@
 
 #define MANY_MAX 16384
 
-int many_register(sqlite3 *db, struct err *e);
+extern const struct function_row many_functions[];
 
 /* The first thing that such a function does. true: it was given my_many(…), and has been called
  * again with the values. */

@@ -30,9 +30,4 @@ static void match(sqlite3_context *c, int n, sqlite3_value **values)
 	sqlite3_result_double(c, fulltext_score(words, boolean, mode > 'Z', texts, texts_n));
 }
 
-int functions_register_match(sqlite3 *db, struct err *e)
-{
-	static const struct function_row rows[] = {{"my_match", -1, match, NULL, false}};
-
-	return functions_add(db, rows, 1, e);
-}
+const struct function_row match_functions[] = {{"my_match", -1, match, NULL, false}, {0}};

@@ -354,7 +354,7 @@ static void exclusive_or(sqlite3_context *c, int n, sqlite3_value **values)
 					      (argument_double(values[1]) != 0));
 }
 
-static const struct function_row rows[] = {
+const struct function_row math_functions[] = {
 	{"my_sqrt", 1, real_function, "sqrt", false},
 	{"my_exp", 1, real_function, "exp", false},
 	{"my_sin", 1, real_function, "sin", false},
@@ -399,9 +399,5 @@ static const struct function_row rows[] = {
 	{"my_least_ci", -1, choose, "<c", false},
 	{"my_interval", -1, place, NULL, false},
 	{"my_xor", 2, exclusive_or, NULL, false},
+	{0},
 };
-
-int functions_register_math(sqlite3 *db, struct err *e)
-{
-	return functions_add(db, rows, sizeof rows / sizeof rows[0], e);
-}

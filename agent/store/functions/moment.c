@@ -8,19 +8,17 @@
 #include "common/mysql/stored.h"
 #include "common/mysql/text.h"
 
-#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
-#define EPOCH_DAYS 719528 /* of 1970-01-01 */
-#define SHOWN_MAX 128	  /* of a text in an error */
+#define SHOWN_MAX 128 /* of a text in an error */
 
 /* my_now(digits): SQLite's own CURRENT_TIMESTAMP has no fraction. my_sysdate(digits) goes on
  * during a statement. */
 static void now(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	uint64_t us = sqlite3_user_data(c) ? clock_wall_us() : queue_wall_us();
-	struct moment m = moment_of_us((int64_t)us + EPOCH_DAYS * MOMENT_DAY_US);
+	struct moment m = moment_of_us((int64_t)us + MOMENT_EPOCH_DAYS * MOMENT_DAY_US);
 
 	(void)n;
 	m.digits = sqlite3_value_int(values[0]);
@@ -361,7 +359,7 @@ static void to_char(sqlite3_context *c, int n, sqlite3_value **values)
 		return;
 	}
 	buf_done(&b);
-	struct slice rest = text_left(slice_of(text.p + good, text.n - good), 8, false);
+	struct slice rest = text_left(slice_from(text, good), 8, false);
 	result_error(c, 3047, "HY000",
 		     "Invalid argument error: date format not recognized at %.*s in "
 		     "function to_char.",
@@ -465,7 +463,7 @@ static void get_format(sqlite3_context *c, int n, sqlite3_value **values)
 			result_slice(c, slice_str(formats[i].format), false);
 }
 
-static const struct function_row rows[] = {
+const struct function_row moment_functions[] = {
 	{"my_sysdate", 1, now, "", true},
 	{"my_or_zero", 1, or_zero, NULL, false},
 	{"my_now", 1, now, NULL, true},
@@ -510,9 +508,5 @@ static const struct function_row rows[] = {
 	{"my_nonzero", 3, nonzero, NULL, false},
 	{"my_sure_date", 1, sure, NULL, false},
 	{"my_get_format", 2, get_format, NULL, false},
+	{0},
 };
-
-int functions_register_moment(sqlite3 *db, struct err *e)
-{
-	return functions_add(db, rows, sizeof rows / sizeof rows[0], e);
-}

@@ -4,8 +4,6 @@
 #include "agent/store/functions/warned.h"
 
 #include <math.h>
-#include <stdio.h>
-#include <string.h>
 
 #define MORE_DIGITS 4 /* behind the point of a quotient: div_precision_increment */
 #define LEAST_SCALE 2 /* of a real from a column, which lost its zeros at the end */
@@ -294,7 +292,7 @@ static void absolute(sqlite3_context *c, int n, sqlite3_value **values)
 	}
 }
 
-static const struct function_row rows[] = {
+const struct function_row number_functions[] = {
 	{"my_add", 2, calculate, "+", false},	    {"my_add", 3, calculate, "+", false},
 	{"my_total", -1, total, NULL, false},	    {"my_subtract", 2, calculate, "-", false},
 	{"my_subtract", 3, calculate, "-", false},  {"my_multiply", 2, calculate, "*", false},
@@ -304,10 +302,5 @@ static const struct function_row rows[] = {
 	{"my_mod", 2, modulo, NULL, false},	    {"my_round", 1, round_number, NULL, false},
 	{"my_round", 2, round_number, NULL, false}, {"my_truncate", 2, round_number, "cut", false},
 	{"my_ceil", 1, whole_number, "up", false},  {"my_floor", 1, whole_number, NULL, false},
-	{"my_abs", 1, absolute, NULL, false},
+	{"my_abs", 1, absolute, NULL, false},	    {0},
 };
-
-int functions_register_number(sqlite3 *db, struct err *e)
-{
-	return functions_add(db, rows, sizeof rows / sizeof rows[0], e);
-}

@@ -1,5 +1,4 @@
 /* Numbers for the rows of one INSERT of which some may stay out: functions.h. */
-#include "agent/store/functions/argument.h"
 #include "agent/store/functions/functions.h"
 
 #include <stdlib.h>

@@ -5,8 +5,6 @@
 #include "common/mysql/text.h"
 #include "common/utf8.h"
 
-#include <string.h>
-
 /* my_like(text, pattern[, escape]), and my_like_ci, for which case and accents do not matter */
 static void like(sqlite3_context *c, int n, sqlite3_value **values)
 {
@@ -151,7 +149,7 @@ static void replace(sqlite3_context *c, int n, sqlite3_value **values)
 	result_text(c, &b);
 }
 
-static const struct function_row rows[] = {
+const struct function_row pattern_functions[] = {
 	{"my_like", 2, like, NULL, false},
 	{"my_like", 3, like, NULL, false},
 	{"my_like_ci", 2, like, "fold", false},
@@ -160,9 +158,5 @@ static const struct function_row rows[] = {
 	{"my_regexp_instr", -1, find, "place", false},
 	{"my_regexp_substr", -1, find, NULL, false},
 	{"my_regexp_replace", -1, replace, NULL, false},
+	{0},
 };
-
-int functions_register_pattern(sqlite3 *db, struct err *e)
-{
-	return functions_add(db, rows, sizeof rows / sizeof rows[0], e);
-}

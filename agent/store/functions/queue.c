@@ -164,13 +164,8 @@ static void counted(sqlite3_context *c, int n, sqlite3_value **values)
 	sqlite3_result_int(c, 1);
 }
 
-int queue_register_functions(sqlite3 *db, struct err *e)
-{
-	static const struct function_row rows[] = {
-		{"my_queue_begin", 1, begin, NULL, true}, {"my_queue", 1, append, NULL, true},
-		{"my_queued", 1, queued, NULL, true},	  {"my_skip", 0, skip, NULL, true},
-		{"my_counted", -1, counted, NULL, true},
-	};
-
-	return functions_add(db, rows, sizeof rows / sizeof rows[0], e);
-}
+const struct function_row queue_functions[] = {
+	{"my_queue_begin", 1, begin, NULL, true}, {"my_queue", 1, append, NULL, true},
+	{"my_queued", 1, queued, NULL, true},	  {"my_skip", 0, skip, NULL, true},
+	{"my_counted", -1, counted, NULL, true},  {0},
+};

@@ -19,6 +19,7 @@
 #ifndef DROVER_AGENT_STORE_FUNCTIONS_QUEUE_H
 #define DROVER_AGENT_STORE_FUNCTIONS_QUEUE_H
 
+#include "agent/store/functions/functions.h"
 #include "common/err.h"
 
 #include <sqlite3.h>
@@ -44,6 +45,6 @@ void queue_end(void);
 /* The time for SQL functions, since 1970. */
 uint64_t queue_wall_us(void);
 
-int queue_register_functions(sqlite3 *db, struct err *e);
+extern const struct function_row queue_functions[];
 
 #endif

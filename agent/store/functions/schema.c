@@ -140,7 +140,7 @@ static void read_marks(sqlite3_context *c, int n, sqlite3_value **values)
 				    SQLITE_TRANSIENT);
 }
 
-static const struct function_row rows[] = {
+const struct function_row schema_functions[] = {
 	{"my_is_rule", 1, read_marks, "rule", true},
 	{"my_note", 1, read_marks, NULL, true},
 	{"auto_increment", 2, next_number, NULL, true},
@@ -150,9 +150,5 @@ static const struct function_row rows[] = {
 	{"type_length", 1, type_number, "length", false},
 	{"type_precision", 1, type_number, "precision", false},
 	{"type_scale", 1, type_number, "scale", false},
+	{0},
 };
-
-int functions_register_schema(sqlite3 *db, struct err *e)
-{
-	return functions_add(db, rows, sizeof rows / sizeof rows[0], e);
-}

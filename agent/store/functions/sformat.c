@@ -204,9 +204,4 @@ static void sformat(sqlite3_context *c, int n, sqlite3_value **values)
 		buf_done(&b);
 }
 
-int functions_register_sformat(sqlite3 *db, struct err *e)
-{
-	static const struct function_row rows[] = {{"my_sformat", -1, sformat, NULL, false}};
-
-	return functions_add(db, rows, 1, e);
-}
+const struct function_row sformat_functions[] = {{"my_sformat", -1, sformat, NULL, false}, {0}};

@@ -197,14 +197,8 @@ static void check(sqlite3_context *c, int n, sqlite3_value **values)
 	sqlite3_result_error(c, (const char *)message.p, (int)message.n);
 }
 
-static const struct function_row rows[] = {
-	{"my_check", 3, check, NULL, false},
-	{"my_last_id", 1, last_id, NULL, true},
+const struct function_row store_functions[] = {
+	{"my_check", 3, check, NULL, false}, {"my_last_id", 1, last_id, NULL, true},
 	{"my_if_fits", 4, store, "", false}, /* the value as it is, or NULL instead of an error */
-	{"my_store", 4, store, NULL, false},
+	{"my_store", 4, store, NULL, false}, {0},
 };
-
-int functions_register_store(sqlite3 *db, struct err *e)
-{
-	return functions_add(db, rows, sizeof rows / sizeof rows[0], e);
-}

@@ -406,7 +406,7 @@ static void compare(sqlite3_context *c, int n, sqlite3_value **values)
 	sqlite3_result_int(c, order);
 }
 
-static const struct function_row rows[] = {
+const struct function_row text_functions[] = {
 	{"my_concat", -1, concat, NULL, false},
 	{"my_concat_ws", -1, concat_ws, NULL, false},
 	{"my_fold", 1, fold, NULL, false},
@@ -452,9 +452,5 @@ static const struct function_row rows[] = {
 	{"my_ord", 1, code, "all", false},
 	{"my_char", -1, chars, NULL, false},
 	{"my_strcmp", 2, compare, NULL, false},
+	{0},
 };
-
-int functions_register_text(sqlite3 *db, struct err *e)
-{
-	return functions_add(db, rows, sizeof rows / sizeof rows[0], e);
-}

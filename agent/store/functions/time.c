@@ -1,10 +1,10 @@
 /* MySQL's date and time functions: functions.h. */
 #include "agent/store/functions/functions.h"
 #include "common/clock.h"
+#include "common/gregorian.h"
 
 #include <ctype.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -24,30 +24,14 @@ struct civil {
 	int year_day; /* from 1 */
 };
 
-/* Converts days since 1970 to a Gregorian date and back (Howard Hinnant's "chrono-Compatible
- * Low-Level Date Algorithms"). */
-static int64_t days_of(int64_t year, int month, int day)
-{
-	year -= month <= 2;
-	int64_t era = (year >= 0 ? year : year - 399) / 400;
-	int64_t of_era = year - era * 400;
-	int64_t of_year = (153 * (month + (month > 2 ? -3 : 9)) + 2) / 5 + day - 1;
-
-	return era * 146097 + of_era * 365 + of_era / 4 - of_era / 100 + of_year - 719468;
-}
-
 static struct civil civil_of(int64_t us)
 {
 	int64_t days = us / DAY_US - (us % DAY_US < 0), rest = us - days * DAY_US;
-	int64_t z = days + 719468, era = (z >= 0 ? z : z - 146096) / 146097;
-	int64_t day_of_era = z - era * 146097;
-	int64_t year_of_era =
-		(day_of_era - day_of_era / 1460 + day_of_era / 36524 - day_of_era / 146096) / 365;
-	int64_t day = day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
-	int64_t month = (5 * day + 2) / 153;
+	struct gregorian date = gregorian_of(days);
 	struct civil v = {
-		.month = (int)(month < 10 ? month + 3 : month - 9),
-		.day = (int)(day - (153 * month + 2) / 5 + 1),
+		.year = date.year,
+		.month = date.month,
+		.day = date.day,
 		.hour = (int)(rest / (3600 * SECOND_US)),
 		.minute = (int)(rest / (60 * SECOND_US) % 60),
 		.second = (int)(rest / SECOND_US % 60),
@@ -55,8 +39,7 @@ static struct civil civil_of(int64_t us)
 		.weekday = (int)(((days + 4) % 7 + 7) % 7),
 	};
 
-	v.year = year_of_era + era * 400 + (v.month <= 2);
-	v.year_day = (int)(days - days_of(v.year, 1, 1)) + 1;
+	v.year_day = (int)(days - gregorian_days(v.year, 1, 1)) + 1;
 	return v;
 }
 
@@ -89,7 +72,7 @@ static bool parse(sqlite3_value *v, struct moment *ret)
 	}
 	if (month < 1 || month > 12 || day < 1 || day > 31)
 		return false;
-	ret->us = days_of(year, month, day) * DAY_US +
+	ret->us = gregorian_days(year, month, day) * DAY_US +
 		  ((hour * 60ll + minute) * 60 + second) * SECOND_US + micros;
 	return true;
 }
@@ -155,11 +138,11 @@ static int iso_week(const struct civil *v, int64_t *ret_year)
 	int64_t year = v->year;
 
 	if (week < 1) {
-		struct civil last = civil_of((days_of(v->year, 1, 1) - 1) * DAY_US);
+		struct civil last = civil_of((gregorian_days(v->year, 1, 1) - 1) * DAY_US);
 		return iso_week(&last, ret_year);
 	}
 	if (week == 53) {
-		int64_t days = days_of(v->year + 1, 1, 1);
+		int64_t days = gregorian_days(v->year + 1, 1, 1);
 		int first = (int)(((days + 4) % 7 + 7) % 7); /* of the next year */
 		if (first >= 1 && first <= 4) {
 			week = 1;
@@ -311,8 +294,9 @@ static int64_t unit_us(const char *unit, int *ret_months)
 
 static int days_in_month(int64_t year, int month)
 {
-	return (int)((month == 12 ? days_of(year + 1, 1, 1) : days_of(year, month + 1, 1)) -
-		     days_of(year, month, 1));
+	return (int)((month == 12 ? gregorian_days(year + 1, 1, 1)
+				  : gregorian_days(year, month + 1, 1)) -
+		     gregorian_days(year, month, 1));
 }
 
 static void shift(sqlite3_context *c, sqlite3_value *moment, sqlite3_value *number,
@@ -334,8 +318,8 @@ static void shift(sqlite3_context *c, sqlite3_value *moment, sqlite3_value *numb
 		if (month < 0 || year > 9999)
 			return;
 		last = days_in_month(year, of_year);
-		int64_t rest = m.us - days_of(v.year, v.month, v.day) * DAY_US;
-		m.us = days_of(year, of_year, v.day < last ? v.day : last) * DAY_US + rest;
+		int64_t rest = m.us - gregorian_days(v.year, v.month, v.day) * DAY_US;
+		m.us = gregorian_days(year, of_year, v.day < last ? v.day : last) * DAY_US + rest;
 	} else {
 		if (count * (double)us > 3e17 || count * (double)us < -3e17)
 			return;
@@ -376,8 +360,9 @@ static void timestampdiff(sqlite3_context *c, int n, sqlite3_value **values)
 	bool back = b.us < a.us;
 	struct civil from = civil_of(back ? b.us : a.us), to = civil_of(back ? a.us : b.us);
 	int64_t whole = (to.year - from.year) * 12 + to.month - from.month;
-	int64_t from_rest = (back ? b.us : a.us) - days_of(from.year, from.month, 1) * DAY_US;
-	int64_t to_rest = (back ? a.us : b.us) - days_of(to.year, to.month, 1) * DAY_US;
+	int64_t from_rest =
+		(back ? b.us : a.us) - gregorian_days(from.year, from.month, 1) * DAY_US;
+	int64_t to_rest = (back ? a.us : b.us) - gregorian_days(to.year, to.month, 1) * DAY_US;
 	whole -= to_rest < from_rest;
 	sqlite3_result_int64(c, (back ? -whole : whole) / months);
 }
@@ -447,12 +432,12 @@ static void last_day(sqlite3_context *c, int n, sqlite3_value **values)
 	if (!parse(values[0], &m))
 		return;
 	struct civil v = civil_of(m.us);
-	m.us = days_of(v.year, v.month, days_in_month(v.year, v.month)) * DAY_US;
+	m.us = gregorian_days(v.year, v.month, days_in_month(v.year, v.month)) * DAY_US;
 	m.date_only = true;
 	answer(c, m);
 }
 
-static const struct function_row rows[] = {
+const struct function_row time_functions[] = {
 	{"now", 0, now, "moment", true},
 	{"now", 1, now, "moment", true},
 	{"curdate", 0, now, "date", true},
@@ -485,9 +470,5 @@ static const struct function_row rows[] = {
 	{"dayname", 1, name_of, "day", false},
 	{"monthname", 1, name_of, "month", false},
 	{"last_day", 1, last_day, NULL, false},
+	{0},
 };
-
-int functions_register_time(sqlite3 *db, struct err *e)
-{
-	return functions_add(db, rows, sizeof rows / sizeof rows[0], e);
-}

@@ -220,7 +220,7 @@ static size_t character_at(struct slice text, size_t at)
 {
 	uint32_t c;
 
-	return at < text.n && text.p[at] ? utf8_next(slice_of(text.p + at, text.n - at), &c) : 0;
+	return at < text.n && text.p[at] ? utf8_next(slice_from(text, at), &c) : 0;
 }
 
 /* How long the beginning is by which the row belongs to a branch of the one that is split. */

@@ -113,10 +113,5 @@ static void tally(sqlite3_context *c, int n, sqlite3_value **values)
 	sqlite3_result_int64(c, told.tally[(uint64_t)sqlite3_value_int64(values[0]) % 3]);
 }
 
-int functions_register_warned(sqlite3 *db, struct err *e)
-{
-	static const struct function_row rows[] = {{"my_warned", -1, warned, NULL, true},
-						   {"my_tally", 1, tally, NULL, true}};
-
-	return functions_add(db, rows, sizeof rows / sizeof rows[0], e);
-}
+const struct function_row warned_functions[] = {
+	{"my_warned", -1, warned, NULL, true}, {"my_tally", 1, tally, NULL, true}, {0}};

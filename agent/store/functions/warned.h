@@ -8,6 +8,7 @@
 #ifndef DROVER_AGENT_STORE_FUNCTIONS_WARNED_H
 #define DROVER_AGENT_STORE_FUNCTIONS_WARNED_H
 
+#include "agent/store/functions/functions.h"
 #include "common/err.h"
 
 #include <sqlite3.h>
@@ -37,6 +38,6 @@ void warned_note(unsigned number, const char *fmt, ...) __attribute__((format(pr
 /* What the last statement that wrote has done with rows. my_tally(0), (1) and (2) return these. */
 void warned_tally(int64_t inserted, int64_t changed, int64_t same);
 
-int functions_register_warned(sqlite3 *db, struct err *e);
+extern const struct function_row warned_functions[];
 
 #endif

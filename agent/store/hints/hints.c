@@ -6,8 +6,6 @@
 #include "common/proto/privileges.h"
 #include "common/sql_token.h"
 
-#include <string.h>
-
 #define DENSE_ROWS 32 /* for each value: from there on, searching is cheaper than reading on */
 #define MARK_BYTES_MAX (HINT_NAME_MAX + 128) /* by which the text grows for a mark */
 

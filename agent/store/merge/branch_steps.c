@@ -1,14 +1,12 @@
 /* A branch's requests and interactive transactions: where each runs, and what it must wait for. */
 #include "agent/store/merge/branch_state.h"
 
-#include "agent/store/run/attempt.h"
 #include "agent/store/run/retry.h"
 #include "agent/store/sqlite/own_sql.h"
 #include "common/clock.h"
 #include "common/proto/isolation.h"
 #include "common/sql_token.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
 
@@ -18,11 +16,6 @@
 #define READS_BYTES_MAX (1u << 20) /* beyond that, any commit of another is a conflict */
 #define NAME_BYTES_MAX 256
 
-struct branch_savepoint {
-	char *name;
-	size_t changes_len;
-};
-
 struct branch_transaction {
 	struct branch_transaction *next;
 	uint64_t client, number;
@@ -31,15 +24,8 @@ struct branch_transaction {
 	uint64_t version;	 /* of the state in which its reads hold */
 	struct buf reads;	 /* for each: the hash of its result, and the request */
 	int64_t changes, last_rowid;
-	struct branch_savepoint savepoints[RUN_SAVEPOINTS_MAX];
-	uint32_t savepoints_n;
+	struct savepoints savepoints; /* by the length of the branch's changes */
 };
-
-static void forget_savepoints(struct branch_transaction *t, uint32_t keep)
-{
-	while (t->savepoints_n > keep)
-		free(t->savepoints[--t->savepoints_n].name);
-}
 
 static void end(struct branch *b, struct branch_transaction *t)
 {
@@ -51,7 +37,7 @@ static void end(struct branch *b, struct branch_transaction *t)
 		at = &(*at)->next;
 	*at = t->next;
 	b->transactions_n--;
-	forget_savepoints(t, 0);
+	savepoints_keep(&t->savepoints, 0);
 	buf_done(&t->reads);
 	presence_hold(&t->sender, NULL);
 	free(t);
@@ -186,12 +172,10 @@ enum control { NO_CONTROL, SET, RELEASE, ROLL_BACK };
 
 static enum control control_of(const struct sql_request *q, char *ret_name)
 {
-	struct sql_cursor cursor;
-	struct sql_statement s;
+	struct sql_statement s = sql_first_statement(q);
 	size_t at = 0;
 
-	sql_cursor_init(&cursor, q);
-	if (q->statements_n != 1 || sql_cursor_next(&cursor, &s) != 1)
+	if (q->statements_n != 1 || !s.text.n)
 		return NO_CONTROL;
 	struct token t = token_next(s.text, &at), last = t;
 	enum control control = token_is_word(t, "savepoint")  ? SET
@@ -208,39 +192,29 @@ static enum control control_of(const struct sql_request *q, char *ret_name)
 static int set_savepoint(struct branch *b, struct branch_transaction *t, const char *name,
 			 struct err *e)
 {
-	if (t->savepoints_n == RUN_SAVEPOINTS_MAX)
-		return err_set(e, ERR_LIMIT, "more than %d savepoints", RUN_SAVEPOINTS_MAX);
-	char *copy = strdup(name);
-	int code = copy ? own_sql_run(&b->ns.connection, e, "SAVEPOINT drover_%u", t->savepoints_n)
-			: err_set(e, ERR_NOMEM, "no memory for a savepoint");
-	if (code)
-		free(copy);
-	else
-		t->savepoints[t->savepoints_n++] = (struct branch_savepoint){copy, b->changes.len};
+	uint32_t n = t->savepoints.n;
+	int code = savepoints_add(&t->savepoints, name,
+				  (struct capture_mark){.len = b->changes.len}, e);
+
+	if (!code && (code = own_sql_run(&b->ns.connection, e, "SAVEPOINT drover_%u", n)))
+		savepoints_keep(&t->savepoints, n);
 	return code;
 }
 
 static int run_savepoint(struct branch *b, struct branch_transaction *t, enum control control,
 			 const char *name, struct err *e)
 {
-	uint32_t n = t->savepoints_n;
-
 	if (control == SET)
 		return set_savepoint(b, t, name, e);
-	while (n > 0 && strcasecmp(t->savepoints[n - 1].name, name) != 0)
-		n--;
-	if (n == 0)
-		return err_because(e, ERR_SQL, REASON_NO_SAVEPOINT, name, "no such savepoint: %s",
-				   name);
-	int code = own_sql_run(&b->ns.connection, e, "%s drover_%u",
-			       control == RELEASE ? "RELEASE" : "ROLLBACK TO", n - 1);
-	if (code)
-		return code;
+	int at = savepoints_find(&t->savepoints, name, e);
+	if (at < 0 || own_sql_run(&b->ns.connection, e, "%s drover_%d",
+				  control == RELEASE ? "RELEASE" : "ROLLBACK TO", at))
+		return e->code;
 	if (control == ROLL_BACK) {
-		buf_cut(&b->changes, t->savepoints[n - 1].changes_len);
+		buf_cut(&b->changes, t->savepoints.marks[at].len);
 		sequences_forget(&b->ns.sequences);
 	}
-	forget_savepoints(t, control == RELEASE ? n - 1 : n);
+	savepoints_keep(&t->savepoints, (uint32_t)at + (control == ROLL_BACK));
 	return 0;
 }
 

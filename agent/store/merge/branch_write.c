@@ -4,9 +4,7 @@
 #include "agent/store/merge/versions.h"
 #include "agent/store/run/attempt.h"
 #include "agent/store/run/retry.h"
-#include "agent/store/schema/relations.h"
 #include "common/clock.h"
-#include "common/proto/merge.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,7 +2,6 @@
 
 #include "agent/store/namespace/state.h"
 #include "agent/store/run/numbering.h"
-#include "agent/store/schema/relations.h"
 #include "agent/store/schema/text.h"
 #include "agent/store/sqlite/own_sql.h"
 #include "agent/store/transaction/claims.h"

@@ -132,13 +132,8 @@ int policy_set(struct targets *all, struct slice table, struct slice column, str
 
 static bool take_name(struct slice sql, size_t *at, char *ret_name)
 {
-	struct token t = token_next(sql, at);
-
-	if (token_is_char(token_peek(sql, *at), '.')) {
-		token_next(sql, at);
-		t = token_next(sql, at);
-	}
-	return token_name(t, true, ret_name, NAME_BYTES_MAX);
+	token_take(sql, at, "_ .");
+	return token_name(token_next(sql, at), true, ret_name, NAME_BYTES_MAX);
 }
 
 /* A table's policies are copied, not moved: a rebuilt table may take its old name again. */

@@ -1,6 +1,7 @@
 #include "agent/store/merge/tables.h"
 
 #include "agent/store/run/run.h"
+#include "agent/store/sqlite/own_sql.h"
 #include "common/proto/merge.h"
 
 #define VERSIONS "`" MERGE_PREFIX "versions`"
@@ -127,19 +128,14 @@ int merge_tables_create(struct run *run, bool all, struct err *e)
 int merge_statement_run(struct connection *c, sqlite3_stmt *stmt, const struct value *params,
 			int64_t *ret_row, struct err *e)
 {
-	bool internal = c->internal;
 	int rc = SQLITE_OK;
 
 	for (int i = 0; i < sqlite3_bind_parameter_count(stmt) && rc == SQLITE_OK; i++)
 		rc = connection_bind(stmt, i + 1, &params[i]);
-	c->internal = true;
-	if (rc == SQLITE_OK)
-		rc = sqlite3_step(stmt);
-	for (int i = 0; rc == SQLITE_ROW && ret_row && i < sqlite3_column_count(stmt); i++)
+	int code = rc == SQLITE_OK ? own_sql_step(c, stmt, e) : connection_error(c, e);
+	for (int i = 0; code == 1 && ret_row && i < sqlite3_column_count(stmt); i++)
 		ret_row[i] = sqlite3_column_int64(stmt, i);
-	int code = rc == SQLITE_ROW ? 1 : rc == SQLITE_DONE ? 0 : connection_error(c, e);
 	sqlite3_reset(stmt);
-	c->internal = internal;
 	return code;
 }
 

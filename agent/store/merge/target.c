@@ -4,6 +4,7 @@
 #include "agent/store/schema/conform.h"
 #include "agent/store/schema/relations.h"
 #include "agent/store/sqlite/own_sql.h"
+#include "common/array.h"
 #include "common/mysql/temporary.h"
 #include "common/proto/merge.h"
 
@@ -57,7 +58,7 @@ void targets_done(struct targets *all)
 
 static bool is_name(const char *text, struct slice name)
 {
-	return strlen(text) == name.n && strncasecmp(text, (const char *)name.p, name.n) == 0;
+	return slice_is(name, text);
 }
 
 int target_column(const struct target *s, struct slice name)
@@ -291,12 +292,9 @@ static int read_links(struct linking *k, struct target_link **links, uint32_t *n
 	int code = own_sql_prepare(k->c, &rows, e, LINKS, k->is_parent ? "f.\"table\"" : "m.name",
 				   k->s->name);
 
-	while (!code && (code = own_sql_step(k->c, rows, e)) == 1) {
-		struct target_link *more = realloc(*links, (*n + 1) * sizeof *more);
-		if (more)
-			*links = more;
-		code = more ? read_link(k, &more[(*n)++], rows, e) : no_memory(e);
-	}
+	while (own_sql_next(k->c, rows, &code, e))
+		code = ARRAY_GROW(*links, *n) ? read_link(k, &(*links)[(*n)++], rows, e)
+					      : no_memory(e);
 	sqlite3_finalize(rows);
 	return code;
 }

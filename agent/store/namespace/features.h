@@ -18,7 +18,6 @@ struct namespace;
 /* Filled in by agent/store/hooks.c. */
 extern const struct namespace_hooks {
 	int (*opened)(struct namespace *ns, struct err *e);
-	void (*closing)(struct namespace *ns); /* also if it is not open */
 	void (*stop_worker)(struct namespace *ns);
 	void (*before_write)(struct namespace *ns);
 	void (*before_commit)(struct namespace *ns);

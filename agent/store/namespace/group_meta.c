@@ -1,5 +1,8 @@
 #include "agent/store/namespace/group_meta.h"
 
+#include "agent/store/sqlite/own_sql.h"
+#include "common/array.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -7,22 +10,13 @@
 static int read_dropped(struct group_meta *m, struct err *e)
 {
 	sqlite3_stmt *stmt = NULL;
-	int rc, code = connection_prepare(m->connection, "SELECT id FROM dropped ORDER BY id",
-					  &stmt, e);
+	int code = own_sql_prepare(m->connection, &stmt, e, "SELECT id FROM dropped ORDER BY id");
 
-	if (code)
-		return code;
-	while (!code && (rc = sqlite3_step(stmt)) == SQLITE_ROW) {
-		uint64_t *more = realloc(m->dropped, (m->dropped_n + 1) * sizeof *more);
-		if (!more) {
+	while (own_sql_next(m->connection, stmt, &code, e))
+		if (ARRAY_GROW(m->dropped, m->dropped_n))
+			m->dropped[m->dropped_n++] = (uint64_t)sqlite3_column_int64(stmt, 0);
+		else
 			code = err_set(e, ERR_NOMEM, "no memory for dropped namespaces");
-			break;
-		}
-		m->dropped = more;
-		more[m->dropped_n++] = (uint64_t)sqlite3_column_int64(stmt, 0);
-	}
-	if (!code && rc != SQLITE_DONE)
-		code = connection_error(m->connection, e);
 	sqlite3_finalize(stmt);
 	return code;
 }
@@ -122,25 +116,20 @@ static size_t place_of(const struct group_meta *m, uint64_t ns)
 
 int group_meta_drop(struct group_meta *m, uint64_t ns, struct err *e)
 {
-	char sql[96];
 	int code = 0;
 
 	pthread_mutex_lock(&m->lock);
 	size_t at = place_of(m, ns);
 	if (at < m->dropped_n && m->dropped[at] == ns)
 		goto out;
-	uint64_t *more = realloc(m->dropped, (m->dropped_n + 1) * sizeof *more);
-	if (!more) {
-		code = err_set(e, ERR_NOMEM, "no memory for dropped namespaces");
-		goto out;
-	}
-	m->dropped = more;
-	snprintf(sql, sizeof sql, "INSERT OR IGNORE INTO dropped VALUES(%lld)", (long long)ns);
-	code = connection_exec(m->connection, sql, e);
+	code = ARRAY_GROW(m->dropped, m->dropped_n)
+		       ? own_sql_run(m->connection, e, "INSERT OR IGNORE INTO dropped VALUES(%lld)",
+				     (long long)ns)
+		       : err_set(e, ERR_NOMEM, "no memory for dropped namespaces");
 	if (code)
 		goto out;
-	memmove(more + at + 1, more + at, (m->dropped_n - at) * sizeof *more);
-	more[at] = ns;
+	memmove(m->dropped + at + 1, m->dropped + at, (m->dropped_n - at) * sizeof *m->dropped);
+	m->dropped[at] = ns;
 	m->dropped_n++;
 out:
 	pthread_mutex_unlock(&m->lock);

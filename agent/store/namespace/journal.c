@@ -2,7 +2,7 @@
 
 #include "agent/planner/schema/catalog.h"
 #include "agent/store/namespace/state.h"
-#include "agent/store/schema/relations.h"
+#include "agent/store/sqlite/own_sql.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -41,21 +41,16 @@ static int put_rows(struct connection *c, const char *sql, struct buf *values, u
 		    struct err *e)
 {
 	sqlite3_stmt *stmt = NULL;
-	bool before = c->internal;
-	int rc = SQLITE_DONE, code = connection_prepare(c, sql, &stmt, e);
+	int code = connection_prepare(c, sql, &stmt, e);
 
-	c->internal = true;
-	while (!code && (rc = sqlite3_step(stmt)) == SQLITE_ROW) {
+	while (own_sql_next(c, stmt, &code, e)) {
 		for (int i = 0; i < CATALOG_COLUMNS; i++) {
 			struct value v = value_of_column(stmt, i);
 			value_put(values, &v);
 		}
 		++*ret_n;
 	}
-	if (!code && rc != SQLITE_DONE)
-		code = connection_error(c, e);
 	sqlite3_finalize(stmt);
-	c->internal = before;
 	return code;
 }
 

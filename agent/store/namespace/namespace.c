@@ -36,7 +36,6 @@ static const char *const sql_texts[SQL_N] = {
 	[SQL_REMEMBER] = DEDUP_REMEMBER,
 	[SQL_FORGET] = DEDUP_FORGET,
 	[SQL_META] = "UPDATE drover_meta SET applied=?1, term=?2, hlc=?3 WHERE id=1",
-	[SQL_SCHEMA_VERSION] = "PRAGMA schema_version",
 	[SQL_PAGE_COUNT] = "PRAGMA page_count",
 	[SQL_FREE_PAGES] = "PRAGMA freelist_count",
 };
@@ -60,7 +59,6 @@ void namespace_init(struct namespace *ns, struct store *s, uint64_t id)
 void namespace_done(struct namespace *ns)
 {
 	namespace_hooks.stop_worker(ns);
-	namespace_hooks.end_transactions(ns, "its namespace was closed");
 	namespace_close(ns);
 	locks_done(&ns->transactions.locks);
 	history_restart(&ns->transactions.history, 0);
@@ -287,7 +285,6 @@ static void forget_retained(struct namespace *ns)
 
 void namespace_close(struct namespace *ns)
 {
-	namespace_hooks.closing(ns);
 	if (!ns->open)
 		return;
 	namespace_lose_live(ns);

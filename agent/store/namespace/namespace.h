@@ -59,7 +59,6 @@ enum namespace_sql {
 	SQL_META,
 	SQL_REMEMBER, /* for dedup_flush */
 	SQL_FORGET,
-	SQL_SCHEMA_VERSION,
 	SQL_PAGE_COUNT,
 	SQL_FREE_PAGES,
 	SQL_N
@@ -70,8 +69,6 @@ struct retained {
 	size_t n;
 	uint8_t bytes[];
 };
-
-#define VIEWS_SPARE_MAX 16
 
 /* A namespace's open transactions (transact.h). */
 struct transactions {
@@ -87,8 +84,6 @@ struct transactions {
 	struct history history;
 	uint64_t history_index;	    /* the newest entry that it knows of; UINT64_MAX: it is void */
 	struct write_set write_set; /* of the current request */
-	struct reader_view *spare[VIEWS_SPARE_MAX]; /* reused for the next snapshots */
-	unsigned spare_n;
 };
 
 struct namespace
@@ -149,7 +144,7 @@ struct namespace
 };
 
 void namespace_init(struct namespace *ns, struct store *s, uint64_t id);
-void namespace_done(struct namespace *ns);
+void namespace_done(struct namespace *ns); /* its transactions have ended */
 /* Writes the path of the namespace's file to ret_path. */
 void namespace_path(const char *dir, uint64_t id, char *ret_path, size_t size);
 bool namespace_of_name(const char *name, uint64_t *ret_id); /* false: another file */

@@ -1,6 +1,7 @@
 #include "agent/store/namespace/state.h"
 
 #include "agent/store/sqlite/vfs.h"
+#include "common/array.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -46,17 +47,7 @@ int state_obtain(struct store *s, uint64_t id, struct namespace **ret_ns, struct
 	ns = find_locked(s, id);
 	if (ns)
 		goto out;
-	if (s->namespaces_n == s->namespaces_cap) {
-		size_t cap = s->namespaces_cap ? s->namespaces_cap * 2 : 16;
-		struct namespace **more = realloc(s->namespaces, cap * sizeof *more);
-		if (!more) {
-			code = err_set(e, ERR_NOMEM, "no memory for a namespace");
-			goto out;
-		}
-		s->namespaces = more;
-		s->namespaces_cap = cap;
-	}
-	ns = malloc(sizeof *ns);
+	ns = ARRAY_GROW(s->namespaces, s->namespaces_n) ? malloc(sizeof *ns) : NULL;
 	if (!ns) {
 		code = err_set(e, ERR_NOMEM, "no memory for a namespace");
 		goto out;
@@ -136,8 +127,6 @@ void state_init_locks(struct store *s)
 	pthread_cond_init(&s->gate, NULL);
 	pthread_mutex_init(&s->checkpointing, NULL);
 	pthread_mutex_init(&s->pinning, NULL);
-	pthread_mutex_init(&s->lending, NULL);
-	pthread_cond_init(&s->returned, NULL);
 }
 
 void state_done_locks(struct store *s)
@@ -146,8 +135,6 @@ void state_done_locks(struct store *s)
 	pthread_cond_destroy(&s->gate);
 	pthread_mutex_destroy(&s->checkpointing);
 	pthread_mutex_destroy(&s->pinning);
-	pthread_mutex_destroy(&s->lending);
-	pthread_cond_destroy(&s->returned);
 }
 
 int state_open_private(struct store *s, struct namespace *ns, uint64_t id, const char *vfs,

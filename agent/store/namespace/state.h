@@ -39,7 +39,7 @@ struct store {
 	struct large_write *large;    /* its parts, if it has several */
 	struct namespace *unfinished; /* store_is_unfinished() */
 	struct speculative *speculative;
-	size_t speculative_n, speculative_cap;
+	size_t speculative_n;
 	/* transact.c: open transactions, and ended ones whose client has not been told. */
 	struct transaction *transactions;
 	unsigned transactions_n;
@@ -48,16 +48,11 @@ struct store {
 	struct reader *reader; /* of transactions' snapshots */
 	struct frozen_list *frozen;
 	atomic_uint transactions_open, transactions_parked;
-	/* lend.c: */
-	pthread_mutex_t lending; /* guards the following, and what is in loans */
-	pthread_cond_t returned;
-	struct loan *loans;
-	unsigned lent_n; /* how many other threads read at the moment */
 	/* Shared with other threads, under `lock`. */
 	pthread_mutex_t lock;
 	pthread_cond_t gate;
 	struct namespace **namespaces; /* by id */
-	size_t namespaces_n, namespaces_cap;
+	size_t namespaces_n;
 	uint64_t applied, durable;
 	struct store_stats stats;
 	struct journal journal;

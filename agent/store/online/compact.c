@@ -10,7 +10,6 @@
 #include "common/clock.h"
 #include "common/log.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>

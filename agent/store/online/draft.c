@@ -4,8 +4,6 @@
 #include "agent/store/sqlite/own_sql.h"
 #include "common/clock.h"
 
-#include <string.h>
-
 #define SCRATCH_CACHE_KIB (32u << 10)
 #define STOP_OPS 1000
 #define ENTRIES_PER_CLOCK 64

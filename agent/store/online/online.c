@@ -138,8 +138,7 @@ void store_online_ask(struct store *s, uint64_t id, struct slice script, enum on
 
 static bool is_table(const struct change *c, struct slice name)
 {
-	return strlen(c->script.table) == name.n &&
-	       strncasecmp(c->script.table, (const char *)name.p, name.n) == 0;
+	return slice_is(name, c->script.table);
 }
 
 static void note_row(struct change *c, const struct record *rec)

@@ -253,7 +253,7 @@ static bool find_in_text(struct slice text, char *table)
 	char name[SCRIPT_NAME_MAX];
 
 	for (size_t at = 0; token_peek(text, at).kind != TOKEN_END;) {
-		enum script_kind kind = script_kind_of(slice_of(text.p + at, text.n - at), name);
+		enum script_kind kind = script_kind_of(slice_from(text, at), name);
 		if (kind == SCRIPT_CREATE_INDEX || kind == SCRIPT_DROP_COLUMN)
 			strcpy(table, name);
 		else if (kind != SCRIPT_DROP_INDEX)

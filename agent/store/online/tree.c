@@ -2,12 +2,12 @@
 
 #include "agent/store/schema/text.h"
 #include "agent/store/sqlite/own_sql.h"
+#include "common/array.h"
 #include "common/clock.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define ENTRIES_PER_CLOCK 64
 
@@ -28,11 +28,8 @@
 
 static int add_tree(struct trees *t, sqlite3_stmt *row, struct err *e)
 {
-	struct tree *more = realloc(t->of, (t->n + 1) * sizeof *more);
-
-	if (!more)
+	if (!ARRAY_GROW(t->of, t->n))
 		return err_set(e, ERR_NOMEM, "no memory for a list of indexes");
-	t->of = more;
 	struct tree *tree = &t->of[t->n++];
 	*tree = (struct tree){.name = own_sql_text(row, 0),
 			      .layout = own_sql_text(row, 1),

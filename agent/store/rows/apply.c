@@ -6,6 +6,7 @@
 #include "agent/store/schema/listing.h"
 #include "agent/store/schema/relations.h"
 #include "agent/store/schema/text.h"
+#include "agent/store/sqlite/own_sql.h"
 #include "agent/store/sqlite/prefetch.h"
 #include "common/mysql/temporary.h"
 
@@ -283,13 +284,9 @@ static int make(struct applier *a, struct apply_table *t, uint8_t kind, const ui
 		append_where(str, &t->def);
 		break;
 	}
-	char *sql = sqlite3_str_finish(str);
-	if (!sql)
-		return err_set(e, ERR_NOMEM, "no memory for a statement");
-	int code = connection_prepare(a->connection, sql, ret_stmt, e);
-	sqlite3_free(sql);
+	int code = own_sql_prepare_built(a->connection, str, ret_stmt, e);
 	if (code)
-		return mismatch(a, &t->def, e);
+		return code == ERR_NOMEM ? code : mismatch(a, &t->def, e);
 	a->statements_n++;
 	return 0;
 }

@@ -12,7 +12,6 @@
 
 #include <assert.h>
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define ROW_TOO_LARGE "a row is larger than one log entry can hold"

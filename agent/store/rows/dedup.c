@@ -1,5 +1,8 @@
 #include "agent/store/rows/dedup.h"
 
+#include "agent/store/sqlite/own_sql.h"
+#include "common/array.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -32,7 +35,6 @@ void dedup_done(struct dedup *s)
 	s->slots = NULL;
 	s->gone = NULL;
 	s->slots_n = 0;
-	s->gone_cap = 0;
 }
 
 /* Client ids are normally random; sequential ones are spread well too. */
@@ -96,14 +98,8 @@ static int forget_oldest(struct dedup *s, struct err *e)
 	struct dedup_entry *k = s->oldest;
 	struct dedup_entry **at = &s->slots[slot_of(s, k->client)];
 
-	if (s->gone_n == s->gone_cap) {
-		size_t cap = s->gone_cap ? s->gone_cap * 2 : 64;
-		uint64_t *gone = realloc(s->gone, cap * sizeof *gone);
-		if (!gone)
-			return err_set(e, ERR_NOMEM, "no memory for client sessions");
-		s->gone = gone;
-		s->gone_cap = cap;
-	}
+	if (!ARRAY_GROW(s->gone, s->gone_n))
+		return err_set(e, ERR_NOMEM, "no memory for client sessions");
 	s->gone[s->gone_n++] = k->client;
 	while (*at != k)
 		at = &(*at)->chain;
@@ -183,8 +179,7 @@ void dedup_proposed(struct dedup *s, uint64_t index)
 int dedup_load(struct dedup *s, struct connection *c, struct err *e)
 {
 	sqlite3_stmt *stmt = NULL;
-	bool before = c->internal;
-	int rc, code;
+	int code;
 
 	if (s->loaded)
 		return 0;
@@ -193,15 +188,8 @@ int dedup_load(struct dedup *s, struct connection *c, struct err *e)
 				  "SELECT client, sequence, idx, ordinal, answer FROM "
 				  "drover_sessions ORDER BY idx, ordinal",
 				  &stmt, e);
-	if (code)
-		return code;
-	c->internal = true;
-	while (!code && (rc = sqlite3_step(stmt)) != SQLITE_DONE) {
+	while (own_sql_next(c, stmt, &code, e)) {
 		struct dedup_entry *k = NULL;
-		if (rc != SQLITE_ROW) {
-			code = connection_error(c, e);
-			break;
-		}
 		code = add(s, (uint64_t)sqlite3_column_int64(stmt, 0), &k, e);
 		if (code)
 			break;
@@ -212,7 +200,6 @@ int dedup_load(struct dedup *s, struct connection *c, struct err *e)
 		code = set_answer(k, slice_of(p, (size_t)sqlite3_column_bytes(stmt, 4)), e);
 	}
 	sqlite3_finalize(stmt);
-	c->internal = before;
 	if (code)
 		dedup_forget(s);
 	else

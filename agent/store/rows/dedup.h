@@ -30,7 +30,7 @@ struct dedup {
 	uint32_t slots_n, used, max;
 	struct dedup_entry *newest, *oldest;
 	uint64_t *gone; /* clients whose rows the next flush deletes */
-	size_t gone_n, gone_cap;
+	size_t gone_n;
 	size_t dirty_n;
 	bool loaded;
 };

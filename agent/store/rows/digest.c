@@ -1,6 +1,8 @@
 #include "agent/store/rows/digest.h"
 
 #include "agent/store/schema/schema.h"
+#include "agent/store/sqlite/own_sql.h"
+#include "common/array.h"
 #include "common/clock.h"
 #include "common/proto/record.h"
 #include "common/sqlite/sql_derived.h"
@@ -48,29 +50,18 @@ static const char *const fixed_parts[] = {
 static int list_tables(struct digest *d, struct err *e)
 {
 	sqlite3_stmt *stmt = NULL;
-	int rc, code = connection_prepare(d->c,
-					  "SELECT name FROM sqlite_schema WHERE type='table' AND "
-					  "rootpage>0 AND name NOT LIKE 'drover\\_%' ESCAPE '\\' "
-					  "ORDER BY name DESC",
-					  &stmt, e);
+	int code = connection_prepare(d->c,
+				      "SELECT name FROM sqlite_schema WHERE type='table' AND "
+				      "rootpage>0 AND name NOT LIKE 'drover\\_%' ESCAPE '\\' "
+				      "ORDER BY name DESC",
+				      &stmt, e);
 
-	if (code)
-		return code;
-	while (!code && (rc = sqlite3_step(stmt)) != SQLITE_DONE) {
-		if (rc != SQLITE_ROW) {
-			code = connection_error(d->c, e);
-			break;
-		}
-		char **more = realloc(d->tables, (d->tables_n + 1) * sizeof *more);
-		char *name = strdup((const char *)sqlite3_column_text(stmt, 0));
-		if (more)
-			d->tables = more;
-		if (more && name)
-			d->tables[d->tables_n++] = name;
+	while (own_sql_next(d->c, stmt, &code, e)) {
+		const char *name = (const char *)sqlite3_column_text(stmt, 0);
+		if (ARRAY_GROW(d->tables, d->tables_n) && (d->tables[d->tables_n] = strdup(name)))
+			d->tables_n++;
 		else
 			code = err_set(e, ERR_NOMEM, "no memory for a digest");
-		if (!more)
-			free(name);
 	}
 	sqlite3_finalize(stmt);
 	return code;
@@ -120,28 +111,6 @@ void digest_free(struct digest *d)
 	XXH3_freeState(d->of_table);
 	XXH3_freeState(d->of_generated);
 	free(d);
-}
-
-static bool is_among(const char *name, const char *const *tables, size_t n)
-{
-	for (size_t i = 0; i < n; i++)
-		if (sqlite3_stricmp(name, tables[i]) == 0)
-			return true;
-	return false;
-}
-
-void digest_only(struct digest *d, const char *const *tables, size_t n)
-{
-	size_t kept = 0;
-
-	for (size_t i = 0; i < d->tables_n; i++) {
-		if (is_among(d->tables[i], tables, n))
-			d->tables[kept++] = d->tables[i];
-		else
-			free(d->tables[i]);
-	}
-	d->tables_n = kept;
-	d->part = FIXED_PARTS;
 }
 
 const struct digest_table *digest_tables(const struct digest *d, size_t *ret_n)

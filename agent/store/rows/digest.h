@@ -21,9 +21,6 @@ struct digest;
 
 int digest_new(struct digest **ret_digest, struct connection *c, struct err *e);
 void digest_free(struct digest *d);
-/* Call before the first step: limits the digest to tables of these names (compared as SQL does). It
- * then covers only their names and digests. */
-void digest_only(struct digest *d, const char *const *tables, size_t n);
 /* Returns 1 if there is more to do, 0 when done, with ret_hex (33 bytes) set, or an error. */
 int digest_step(struct digest *d, uint32_t slice_ms, char *ret_hex, struct err *e);
 

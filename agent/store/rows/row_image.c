@@ -1,6 +1,7 @@
 #include "agent/store/rows/row_image.h"
 
 #include "agent/store/schema/absent.h"
+#include "agent/store/sqlite/own_sql.h"
 #include "common/proto/record.h"
 
 #include <assert.h>
@@ -50,10 +51,7 @@ static int prepare_reread(struct connection *c, struct schema_table *t, struct e
 						     : record_table_column(&def, t->keys[i]));
 		sqlite3_str_appendall(str, "=?");
 	}
-	char *sql = sqlite3_str_finish(str);
-	int code = sql ? connection_prepare(c, sql, &t->reread, e) : unreadable(t, e);
-	sqlite3_free(sql);
-	return code;
+	return own_sql_prepare_built(c, str, &t->reread, e);
 }
 
 /* The hook is called before the table's own B-tree changes, so the row is still there. */

@@ -1,5 +1,8 @@
 #include "agent/store/rows/sequence.h"
 
+#include "agent/store/sqlite/own_sql.h"
+#include "common/array.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -35,14 +38,10 @@ static int row_add(struct sequence_row **rows, size_t *n, sqlite3_stmt *stmt, st
 	    sqlite3_column_type(stmt, 1) != SQLITE_INTEGER)
 		return unsound(e);
 	const char *table = (const char *)sqlite3_column_text(stmt, 0);
-	struct sequence_row *more =
-		*n & (*n - 1) ? *rows : realloc(*rows, (*n ? 2 * *n : 1) * sizeof *more);
-	if (more)
-		*rows = more;
-	char *name = more && table ? strdup(table) : NULL;
+	char *name = ARRAY_GROW(*rows, *n) && table ? strdup(table) : NULL;
 	if (!name)
 		return err_set(e, ERR_NOMEM, "no memory for sqlite_sequence");
-	more[(*n)++] = (struct sequence_row){name, sqlite3_column_int64(stmt, 1)};
+	(*rows)[(*n)++] = (struct sequence_row){name, sqlite3_column_int64(stmt, 1)};
 	return 0;
 }
 
@@ -68,19 +67,14 @@ static int read_rows(struct sequences *q, struct connection *c, struct sequence_
 {
 	struct sequence_row *rows = NULL;
 	size_t n = 0;
-	bool before = c->internal;
-	int rc, code = 0;
+	int code = 0;
 
 	if (!q->read)
 		code = connection_prepare(c, "SELECT name, seq FROM main.sqlite_sequence", &q->read,
 					  e);
-	if (code)
-		return code;
-	c->internal = true;
-	while (!code && (rc = sqlite3_step(q->read)) != SQLITE_DONE)
-		code = rc == SQLITE_ROW ? row_add(&rows, &n, q->read, e) : connection_error(c, e);
+	while (own_sql_next(c, q->read, &code, e))
+		code = row_add(&rows, &n, q->read, e);
 	sqlite3_reset(q->read);
-	c->internal = before;
 	if (!code && !is_ascending(rows, n)) {
 		qsort(rows, n, sizeof *rows, by_name);
 		code = is_ascending(rows, n) ? 0 : unsound(e);

@@ -3,10 +3,10 @@
 #include "agent/store/functions/queue.h"
 #include "agent/store/functions/warned.h"
 #include "agent/store/functions/zones.h"
+#include "common/array.h"
 #include "common/sql_token.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 struct script {
 	struct run *run;
@@ -22,19 +22,14 @@ struct script {
 static int split(struct script *s, struct err *e)
 {
 	struct slice text = s->q->text;
-	size_t at = 0, room = 0;
+	size_t at = 0;
 
 	for (struct token t; (t = token_next(text, &at)).kind != TOKEN_END;) {
 		const uint8_t *from = t.text.p;
 		while (t.kind != TOKEN_END && !token_is_char(t, ';'))
 			t = token_next(text, &at);
-		if (s->n == room) {
-			struct slice *more =
-				realloc(s->statements, (room += room + 8) * sizeof *more);
-			if (!more)
-				return err_set(e, ERR_NOMEM, "no memory for a script");
-			s->statements = more;
-		}
+		if (!ARRAY_GROW(s->statements, s->n))
+			return err_set(e, ERR_NOMEM, "no memory for a script");
 		s->statements[s->n++] = slice_of(from, (size_t)(text.p + at - from));
 	}
 	return 0;

@@ -1,7 +1,7 @@
 #include "agent/store/run/false_ties.h"
 
 #include "agent/store/footprint/footprint.h"
-#include "agent/store/schema/relations.h"
+#include "agent/store/sqlite/own_sql.h"
 #include "common/proto/wire.h"
 
 #include <string.h>
@@ -50,10 +50,9 @@ void false_ties_begin(void)
 
 static int check_column(struct connection *c, const char *table, const char *column, struct err *e)
 {
-	char *sql = sqlite3_mprintf("SELECT 1 FROM \"%w\" WHERE \"%w\" = ?1", table, column);
 	sqlite3_stmt *stmt = NULL;
-	int code = sql ? connection_prepare(c, sql, &stmt, e)
-		       : err_set(e, ERR_NOMEM, "no memory to check a unique key");
+	int code = own_sql_prepare(c, &stmt, e, "SELECT 1 FROM \"%w\" WHERE \"%w\" = ?1", table,
+				   column);
 	int rc = buf_ok(&ties) ? SQLITE_DONE : SQLITE_ROW;
 
 	for (struct rd r = rd_of(buf_slice(&ties)); !code && rc == SQLITE_DONE && rd_left(&r);) {
@@ -70,7 +69,6 @@ static int check_column(struct connection *c, const char *table, const char *col
 	else if (!code && rc != SQLITE_DONE)
 		code = connection_error(c, e);
 	sqlite3_finalize(stmt);
-	sqlite3_free(sql);
 	return code;
 }
 
@@ -78,17 +76,15 @@ static int check_keys(struct connection *c, const struct statement *st, struct e
 {
 	sqlite3_stmt *columns = NULL;
 	bool internal = c->internal;
-	int rc = SQLITE_DONE, code = connection_prepare(c, COLLATED_UNIQUE_COLUMNS, &columns, e);
+	int code = connection_prepare(c, COLLATED_UNIQUE_COLUMNS, &columns, e);
 
 	c->internal = true;
-	while (!code && (rc = sqlite3_step(columns)) == SQLITE_ROW) {
+	while (own_sql_next(c, columns, &code, e)) {
 		const char *table = (const char *)sqlite3_column_text(columns, 0);
 		if (table && statement_tables_include(&st->changes, 0, table_hash(table)))
 			code = check_column(c, table, (const char *)sqlite3_column_text(columns, 1),
 					    e);
 	}
-	if (!code && rc != SQLITE_DONE)
-		code = connection_error(c, e);
 	sqlite3_finalize(columns);
 	c->internal = internal;
 	return code;

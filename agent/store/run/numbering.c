@@ -1,7 +1,8 @@
 #include "agent/store/run/numbering.h"
 
 #include "agent/store/run/run.h"
-#include "common/sql_token.h"
+#include "agent/store/sqlite/own_sql.h"
+#include "common/array.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -41,13 +42,8 @@ static void remember(struct numbering *n, const char *table, int64_t used)
 	}
 	if (n->rows_n == TABLES_MAX)
 		clear(n);
-	struct numbering_row *more = realloc(n->rows, (n->rows_n + 1) * sizeof *more);
-	if (!more)
-		return;
-	n->rows = more;
-	more[n->rows_n].used = used;
-	more[n->rows_n].table = strdup(table);
-	n->rows_n += more[n->rows_n].table != NULL;
+	if (ARRAY_GROW(n->rows, n->rows_n) && (n->rows[n->rows_n].table = strdup(table)))
+		n->rows[n->rows_n++].used = used;
 }
 
 static void drop(struct numbering *n, struct numbering_row *row)
@@ -65,43 +61,20 @@ static int64_t counter(const struct sequences *q, const char *table)
 	return 0;
 }
 
-static int set_counter(struct connection *c, const char *sql, const char *table, int64_t to,
-		       struct err *e)
-{
-	struct value name = value_text(slice_str(table)), value = value_int(to);
-	sqlite3_stmt *stmt = NULL;
-	int code = connection_prepare(c, sql, &stmt, e);
-
-	if (code)
-		return code;
-	connection_bind(stmt, 1, &name);
-	connection_bind(stmt, 2, &value);
-	code = connection_finish(c, stmt, e);
-	sqlite3_finalize(stmt);
-	return code;
-}
-
 /* `least`: it stays larger if it is. */
 static int move_counter(struct connection *c, const char *table, int64_t to, bool least,
 			struct err *e)
 {
-	bool internal = c->internal;
+	int code = own_sql_run(
+		c, e, "UPDATE main.sqlite_sequence SET seq=%s%lld) WHERE name=%Q COLLATE NOCASE",
+		least ? "max(seq," : "(", (long long)to, table);
 
-	c->internal = true;
-	int code = set_counter(c,
-			       least ? "UPDATE main.sqlite_sequence SET seq=max(seq,?2) "
-				       "WHERE name=?1 COLLATE NOCASE"
-				     : "UPDATE main.sqlite_sequence SET seq=?2 "
-				       "WHERE name=?1 COLLATE NOCASE",
-			       table, to, e);
-	if (!code && sqlite3_changes(c->db) == 0)
-		code = set_counter(c,
-				   "INSERT INTO main.sqlite_sequence(name,seq) SELECT name,?2 FROM "
-				   "main.sqlite_schema WHERE type='table' AND name=?1 COLLATE "
-				   "NOCASE",
-				   table, to, e);
-	c->internal = internal;
-	return code;
+	if (code || sqlite3_changes(c->db))
+		return code;
+	return own_sql_run(c, e,
+			   "INSERT INTO main.sqlite_sequence(name,seq) SELECT name,%lld FROM "
+			   "main.sqlite_schema WHERE type='table' AND name=%Q COLLATE NOCASE",
+			   (long long)to, table);
 }
 
 /* How many numbers InnoDB takes for so many rows of a query. */

@@ -70,19 +70,6 @@ static int check_expression(const struct store *s, struct slice sql, struct err 
 		       name, zones ? "" : MIXED);
 }
 
-/* Returns the text up to the parenthesis that closes the one before *at, and moves past it. */
-static struct slice take_group(struct slice sql, size_t *at)
-{
-	size_t from = *at, depth = 1;
-	struct token t;
-
-	while (depth && (t = token_next(sql, at)).kind != TOKEN_END) {
-		depth += token_is_char(t, '(');
-		depth -= token_is_char(t, ')');
-	}
-	return slice_of(sql.p + from, *at - from);
-}
-
 int portable_check_schema(const struct store *s, struct slice sql, struct err *e)
 {
 	size_t at = 0;
@@ -96,9 +83,9 @@ int portable_check_schema(const struct store *s, struct slice sql, struct err *e
 		if (token_is_word(t, "SELECT")) /* CREATE TABLE ... AS is replicated as rows */
 			return 0;
 		if (index && token_is_char(t, '('))
-			return check_expression(s, slice_of(sql.p + at, sql.n - at), e);
+			return check_expression(s, slice_from(sql, at), e);
 		if (token_is_word(before, "AS") && token_is_char(t, '('))
-			code = check_expression(s, take_group(sql, &at), e);
+			code = check_expression(s, token_take_group(sql, &at), e);
 	}
 	return code;
 }

@@ -5,6 +5,7 @@
 #include "agent/store/run/parts.h"
 #include "agent/store/run/run.h"
 #include "agent/store/sqlite/frames.h"
+#include "agent/store/sqlite/own_sql.h"
 #include "agent/store/sqlite/vfs.h"
 
 #include <stdatomic.h>
@@ -46,7 +47,7 @@ struct reader_view {
 };
 
 struct reader_snapshot {
-	struct reader_link *link; /* of its own */
+	struct reader_view *view;
 	struct digest *digest;
 };
 
@@ -245,10 +246,10 @@ static int link_applied(struct reader_link *k, uint64_t *ret_applied, struct err
 		*ret_applied = k->seen;
 		return 0;
 	}
-	if (sqlite3_step(k->applied) == SQLITE_ROW)
+	if (own_sql_next(&k->c, k->applied, &code, e))
 		*ret_applied = (uint64_t)sqlite3_column_int64(k->applied, 0);
-	else
-		code = connection_error(&k->c, e);
+	else if (!code)
+		code = err_set(e, ERR_CORRUPT, "drover_meta is empty");
 	sqlite3_reset(k->applied);
 	/* The query itself may have opened the transaction and seen a newer file. */
 	sqlite3_file_control(k->c.db, "main", SQLITE_FCNTL_DATA_VERSION, &version);
@@ -546,46 +547,25 @@ int reader_snapshot_open(struct reader *r, const char *dir, uint64_t ns,
 			 struct reader_snapshot **ret_snapshot, uint64_t *ret_applied,
 			 struct err *e)
 {
-	char path[PATH_BYTES];
 	struct reader_snapshot *s = calloc(1, sizeof *s);
 	struct err local = {0};
-	int code;
 
 	e = e ? e : &local;
 	if (!s)
 		return err_set(e, ERR_NOMEM, "no memory for a snapshot");
-	namespace_path(dir, ns, path, sizeof path);
-	code = link_open(r, path, &s->link, e);
-	if (!code && !s->link)
-		code = err_set(e, ERR_NOT_FOUND, "namespace %llu has no file here",
-			       (unsigned long long)ns);
-	if (!code) {
+	int code = reader_view_open(r, dir, ns, &s->view, e);
+	if (!code && !(code = reader_view_begin(s->view, e))) {
 		/* A digest may take longer than the time limit for statements. */
-		sqlite3_progress_handler(s->link->c.db, 0, NULL, NULL);
-		code = connection_finish(&s->link->c, s->link->begin, e);
-		if (!code) /* this also opens the transaction, since nothing is cached yet */
-			code = link_applied(s->link, ret_applied, e);
+		sqlite3_progress_handler(s->view->link->c.db, 0, NULL, NULL);
+		*ret_applied = s->view->link->seen;
+		code = digest_new(&s->digest, &s->view->link->c, e);
 	}
-	if (!code)
-		code = digest_new(&s->digest, &s->link->c, e);
 	if (code) {
 		reader_snapshot_free(s);
 		return code;
 	}
 	*ret_snapshot = s;
 	return 0;
-}
-
-int reader_snapshot_open_tables(struct reader *r, const char *dir, uint64_t ns,
-				const char *const *tables, size_t n,
-				struct reader_snapshot **ret_snapshot, uint64_t *ret_applied,
-				struct err *e)
-{
-	int code = reader_snapshot_open(r, dir, ns, ret_snapshot, ret_applied, e);
-
-	if (!code)
-		digest_only((*ret_snapshot)->digest, tables, n);
-	return code;
 }
 
 const struct digest_table *reader_snapshot_tables(const struct reader_snapshot *s, size_t *ret_n)
@@ -606,8 +586,6 @@ void reader_snapshot_free(struct reader_snapshot *s)
 	if (!s)
 		return;
 	digest_free(s->digest);
-	if (s->link)
-		link_end(s->link);
-	link_free(s->link);
+	reader_view_free(s->view);
 	free(s);
 }

@@ -88,11 +88,6 @@ struct reader_snapshot;
 int reader_snapshot_open(struct reader *r, const char *dir, uint64_t ns,
 			 struct reader_snapshot **ret_snapshot, uint64_t *ret_applied,
 			 struct err *e);
-/* The same for only the tables of these n names, which are borrowed for the call. */
-int reader_snapshot_open_tables(struct reader *r, const char *dir, uint64_t ns,
-				const char *const *tables, size_t n,
-				struct reader_snapshot **ret_snapshot, uint64_t *ret_applied,
-				struct err *e);
 /* Computes the digest (digest.h) in time slices, so that the caller can do other work in between.
  * Returns 1 if there is more to do, 0 when ret_hex (33 bytes) is set. */
 int reader_snapshot_digest(struct reader_snapshot *s, uint32_t slice_ms, char *ret_hex,

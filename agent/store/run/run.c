@@ -16,7 +16,6 @@
 #include "agent/store/schema/automerge.h"
 #include "agent/store/schema/conform.h"
 #include "agent/store/schema/gate.h"
-#include "agent/store/schema/text.h"
 #include "agent/store/sqlite/meter.h"
 #include "agent/store/sqlite/needs.h"
 #include "agent/store/sqlite/prefetch.h"
@@ -615,9 +614,7 @@ int run_request(struct run *run)
 
 void run_done(struct run *run)
 {
-	for (uint32_t i = 0; i < run->savepoints_n; i++)
-		free(run->savepoints[i].name);
-	run->savepoints_n = 0;
+	savepoints_keep(&run->savepoints, 0);
 	buf_done(&run->merged);
 	if (run->ns && run->r->sql->flags & SQL_NO_FOREIGN_KEYS)
 		sqlite3_db_config(run->c->db, SQLITE_DBCONFIG_ENABLE_FKEY, 1, NULL);

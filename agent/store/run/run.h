@@ -20,13 +20,7 @@
 #include "agent/store/base/options.h"
 #include "agent/store/base/request.h"
 #include "agent/store/namespace/namespace.h"
-
-#define RUN_SAVEPOINTS_MAX 64
-
-struct run_savepoint {
-	char *name;
-	struct capture_mark mark;
-};
+#include "agent/store/run/savepoints.h"
 
 struct run {
 	struct connection *c;
@@ -56,8 +50,7 @@ struct run {
 	size_t cut;	 /* length of the records after ROLLBACK TO in a step; 0: there was none */
 	uint64_t cut_rows;
 	struct capture_mark start, block_mark;
-	struct run_savepoint savepoints[RUN_SAVEPOINTS_MAX];
-	uint32_t savepoints_n;
+	struct savepoints savepoints;
 	int64_t changes, last_rowid; /* sums */
 	int64_t changed, inserted;   /* by the last writing statement: rows, and its last rowid */
 	uint32_t given_n;	     /* sql_descriptor.rows_n of the current statement */

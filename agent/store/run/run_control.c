@@ -37,15 +37,9 @@ static int open_block(struct run *run, bool implicit, struct err *e)
 	return 0;
 }
 
-static void forget_savepoints(struct run *run, uint32_t keep)
-{
-	while (run->savepoints_n > keep)
-		free(run->savepoints[--run->savepoints_n].name);
-}
-
 static int close_block(struct run *run, struct err *e)
 {
-	forget_savepoints(run, 0);
+	savepoints_keep(&run->savepoints, 0);
 	run->block = false;
 	return for_real(run) ? exec_captured(run, "RELEASE drover_block", e) : 0;
 }
@@ -64,7 +58,7 @@ static int roll_back(struct run *run, struct err *e)
 {
 	int code = 0;
 
-	forget_savepoints(run, 0);
+	savepoints_keep(&run->savepoints, 0);
 	run->block = false;
 	if (for_real(run)) {
 		code = connection_exec(run->c, "ROLLBACK TO drover_block", e);
@@ -78,70 +72,33 @@ static int roll_back(struct run *run, struct err *e)
 
 static int savepoint(struct run *run, struct statement *st, struct err *e)
 {
-	struct run_savepoint *p = &run->savepoints[run->savepoints_n];
+	struct capture_mark mark = {0};
 	int code = run->block ? 0 : open_block(run, true, e);
 
-	if (code)
-		return code;
-	if (run->savepoints_n == RUN_SAVEPOINTS_MAX)
-		return err_set(e, ERR_LIMIT, "more than %d savepoints", RUN_SAVEPOINTS_MAX);
 	/* Changes of sqlite_sequence must precede the mark, or a rollback to it loses them. */
-	if (for_real(run)) {
+	if (!code && for_real(run)) {
 		code = sequences_after(&run->ns->sequences, &run->ns->capture, e);
 		if (!code)
 			code = run_step_all(run, st->stmt, CAPTURE_ROWS, e);
-		if (code)
-			return code;
+		mark = capture_mark(&run->ns->capture);
 	}
-	p->name = strdup(st->object ? st->object : "");
-	if (!p->name)
-		return err_set(e, ERR_NOMEM, "no memory for a savepoint");
-	if (for_real(run))
-		p->mark = capture_mark(&run->ns->capture);
-	run->savepoints_n++;
-	return 0;
+	return code ? code
+		    : savepoints_add(&run->savepoints, st->object ? st->object : "", mark, e);
 }
 
-/* The newest savepoint of this name. */
-static int find_savepoint(struct run *run, struct statement *st, uint32_t *ret_at, struct err *e)
+/* RELEASE and ROLLBACK TO. */
+static int return_to(struct run *run, struct statement *st, struct err *e)
 {
-	const char *name = st->object ? st->object : "";
+	bool undoes = st->kind == STATEMENT_ROLLBACK_TO;
+	int at = savepoints_find(&run->savepoints, st->object ? st->object : "", e);
 
-	for (uint32_t i = run->savepoints_n; i-- > 0;) {
-		if (strcasecmp(run->savepoints[i].name, name) == 0) {
-			*ret_at = i;
-			return 0;
-		}
-	}
-	return err_because(e, ERR_SQL, REASON_NO_SAVEPOINT, name, "no such savepoint: %s", name);
-}
-
-static int release(struct run *run, struct statement *st, struct err *e)
-{
-	uint32_t at = 0;
-	int code = find_savepoint(run, st, &at, e);
-
-	if (!code && for_real(run))
-		code = run_step_all(run, st->stmt, CAPTURE_ROWS, e);
-	if (code)
-		return code;
-	forget_savepoints(run, at);
-	return at == 0 && run->implicit ? close_block(run, e) : 0;
-}
-
-static int roll_back_to(struct run *run, struct statement *st, struct err *e)
-{
-	uint32_t at = 0;
-	int code = find_savepoint(run, st, &at, e);
-
-	if (!code && for_real(run)) {
-		code = run_step_all(run, st->stmt, CAPTURE_OFF, e);
-		if (!code)
-			taken_back(run, run->savepoints[at].mark);
-	}
-	if (!code)
-		forget_savepoints(run, at + 1);
-	return code;
+	if (at < 0 ||
+	    (for_real(run) && run_step_all(run, st->stmt, undoes ? CAPTURE_OFF : CAPTURE_ROWS, e)))
+		return e->code;
+	if (undoes && for_real(run))
+		taken_back(run, run->savepoints.marks[at]);
+	savepoints_keep(&run->savepoints, (uint32_t)at + undoes);
+	return !undoes && at == 0 && run->implicit ? close_block(run, e) : 0;
 }
 
 int run_control(struct run *run, struct statement *st, struct err *e)
@@ -168,9 +125,7 @@ int run_control(struct run *run, struct statement *st, struct err *e)
 		return roll_back(run, e);
 	case STATEMENT_SAVEPOINT:
 		return savepoint(run, st, e);
-	case STATEMENT_RELEASE:
-		return release(run, st, e);
 	default:
-		return roll_back_to(run, st, e);
+		return return_to(run, st, e);
 	}
 }

@@ -2,6 +2,7 @@
 #include "agent/store/run/define.h"
 #include "agent/store/schema/references.h"
 #include "agent/store/sqlite/increment.h"
+#include "agent/store/sqlite/own_sql.h"
 #include "common/proto/merge.h"
 #include "common/sql_object.h"
 
@@ -14,25 +15,16 @@
  * depend on the time or on random numbers. */
 static int send_created(struct run *run, const char *table, struct err *e)
 {
-	struct connection *c = run->c;
-	sqlite3_stmt *stmt = NULL;
-	struct value name = value_text(slice_str(table));
-	bool before = c->internal;
-	int code = connection_prepare(
-		c, "SELECT sql FROM sqlite_schema WHERE type='table' AND name=?1", &stmt, e);
+	char *sql = NULL;
+	int code = own_sql_string(run->c, &sql, e,
+				  "SELECT sql FROM sqlite_schema WHERE type='table' AND name=%Q",
+				  table);
 
-	if (code)
-		return code;
-	c->internal = true;
-	connection_bind(stmt, 1, &name);
-	if (sqlite3_step(stmt) == SQLITE_ROW)
-		capture_text(&run->ns->capture,
-			     slice_str((const char *)sqlite3_column_text(stmt, 0)));
-	else
-		code = connection_error(c, e);
-	sqlite3_finalize(stmt);
-	c->internal = before;
-	return code ? code : capture_table_rows(&run->ns->capture, table, e);
+	if (!sql)
+		return code ? code : err_set(e, ERR_SQL, "table %s was not created", table);
+	capture_text(&run->ns->capture, slice_str(sql));
+	sqlite3_free(sql);
+	return capture_table_rows(&run->ns->capture, table, e);
 }
 
 /* Checks that the table's rows can be captured from now on. */
@@ -140,19 +132,7 @@ int run_check_idle(struct run *run, const struct statement *st, struct err *e)
 
 static int schema_version(struct run *run, int64_t *ret_version, struct err *e)
 {
-	struct connection *c = run->c;
-	sqlite3_stmt *stmt = run->ns->sql[SQL_SCHEMA_VERSION];
-	bool before = c->internal;
-	int code = 0;
-
-	c->internal = true;
-	if (sqlite3_step(stmt) == SQLITE_ROW)
-		*ret_version = sqlite3_column_int64(stmt, 0);
-	else
-		code = connection_error(c, e);
-	sqlite3_reset(stmt);
-	c->internal = before;
-	return code;
+	return connection_int(run->c, "PRAGMA schema_version", 0, ret_version, e);
 }
 
 static int send(struct run *run, struct statement *st, struct err *e)

@@ -2,7 +2,6 @@
 
 #include "agent/store/namespace/state.h"
 #include "agent/store/run/run.h"
-#include "agent/store/schema/relations.h"
 #include "agent/store/sqlite/classify.h"
 #include "agent/store/sqlite/own_sql.h"
 #include "agent/store/sqlite/sample.h"
@@ -11,7 +10,6 @@
 #include "common/proto/record.h"
 #include "common/sql_token.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -273,7 +271,9 @@ static int gather(struct gathering *g, const char *name, int64_t known_rows, str
 /* Lists the tables from rowid ?1 on as strings: their rowid, their known rows and their name. */
 static int list_tables(struct gathering *g, int64_t from, struct buf *list, struct err *e)
 {
-	char *sql = sqlite3_mprintf(
+	sqlite3_stmt *stmt = NULL;
+	int code = own_sql_prepare(
+		g->run->c, &stmt, e,
 		"WITH s AS MATERIALIZED (%s), n AS MATERIALIZED (SELECT tbl,max(0+stat) n FROM s "
 		"GROUP BY 1), v AS MATERIALIZED (SELECT name||'_' v FROM sqlite_schema WHERE "
 		"type='table' AND rootpage=0) "
@@ -287,19 +287,14 @@ static int list_tables(struct gathering *g, int64_t from, struct buf *list, stru
 		"instr(name,v)=1) ORDER BY 1",
 		g->exists ? "SELECT * FROM sqlite_stat1" : "SELECT '' tbl,'' idx,0 stat",
 		(long long)from);
-	sqlite3_stmt *stmt = NULL;
-	int code = sql ? connection_prepare(g->run->c, sql, &stmt, e)
-		       : err_set(e, ERR_NOMEM, "no memory for statistics");
 
-	while (!code && sqlite3_step(stmt) == SQLITE_ROW) {
+	while (own_sql_next(g->run->c, stmt, &code, e)) {
 		for (int i = 0; i < 3; i++) {
 			buf_printf(list, "%s", sqlite3_column_text(stmt, i));
 			buf_append(list, "", 1);
 		}
 	}
-	if (sqlite3_finalize(stmt) != SQLITE_OK)
-		code = connection_error(g->run->c, e);
-	sqlite3_free(sql);
+	sqlite3_finalize(stmt);
 	return code || buf_ok(list) ? code : err_set(e, ERR_NOMEM, "no memory for statistics");
 }
 

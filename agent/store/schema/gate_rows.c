@@ -2,6 +2,7 @@
 
 #include "agent/store/schema/relations.h"
 #include "agent/store/sqlite/connection.h"
+#include "agent/store/sqlite/own_sql.h"
 #include "common/proto/record.h"
 #include "common/sql_object.h"
 #include "common/sqlite/dialect.h"
@@ -73,8 +74,7 @@ static bool is_column(struct token t, struct slice column)
 {
 	char name[SQL_OBJECT_NAME_BYTES];
 
-	return token_name(t, false, name, sizeof name) && strlen(name) == column.n &&
-	       strncasecmp(name, (const char *)column.p, column.n) == 0;
+	return token_name(t, false, name, sizeof name) && slice_is(column, name);
 }
 
 static enum use use_in(struct slice sql, struct slice column)
@@ -98,7 +98,7 @@ static enum use use_in(struct slice sql, struct slice column)
 		if (!operand)
 			continue;
 		size_t next = token_skip_space(sql, at);
-		if (slice_begins(slice_of(sql.p + next, sql.n - next), "->"))
+		if (slice_begins(slice_from(sql, next), "->"))
 			return USE_DOCUMENT;
 		l->seen |= l->first == USE_NONE;
 		use = l->first > use ? l->first : use;
@@ -322,21 +322,15 @@ static int admit_column(const struct sqlite_gate *gate, struct connection *c,
 {
 	struct record_table names;
 	sqlite3_stmt *stmt = NULL;
-	int rc = SQLITE_DONE;
 
 	if (!record_table_decode(buf_slice(&t->definition), &names))
 		return 0;
 	struct slice name = record_table_column(&names, i);
-	char *sql =
-		sqlite3_mprintf("SELECT \"%.*w\" FROM main.\"%w\"", (int)name.n, name.p, t->name);
-	int code = sql ? connection_prepare(c, sql, &stmt, e)
-		       : err_set(e, ERR_NOMEM, "no memory for a statement");
-	sqlite3_free(sql);
-	while (!code && (rc = sqlite3_step(stmt)) == SQLITE_ROW)
+	int code = own_sql_prepare(c, &stmt, e, "SELECT \"%.*w\" FROM main.\"%w\"", (int)name.n,
+				   name.p, t->name);
+	while (own_sql_next(c, stmt, &code, e))
 		code = admit_value(gate, c, g, g->uses[i],
 				   value_of_sqlite(sqlite3_column_value(stmt, 0)), e);
-	if (!code && rc != SQLITE_DONE)
-		code = connection_error(c, e);
 	sqlite3_finalize(stmt);
 	return code == ERR_UNSUPPORTED ? err_wrap(e, "a row of table %s", t->name) : code;
 }

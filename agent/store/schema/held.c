@@ -2,6 +2,8 @@
 
 #include "agent/store/schema/relations.h"
 #include "agent/store/sqlite/connection.h"
+#include "agent/store/sqlite/own_sql.h"
+#include "common/array.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -32,15 +34,10 @@ static bool names(struct slice sql, const char *table)
 /* `kind`: 'r', 'w' or 'a'. */
 static int add(struct schema *s, char kind, const char *table, uint64_t client, struct err *e)
 {
-	struct held *more = realloc(s->held, (s->held_n + 1) * sizeof *more);
-	char *name = *table ? strdup(table) : NULL;
+	char *name = *table && ARRAY_GROW(s->held, s->held_n) ? strdup(table) : NULL;
 
-	if (more)
-		s->held = more;
-	if (!more || !name) {
-		free(name);
+	if (!name)
 		return err_set(e, ERR_NOMEM, "no memory for locked tables");
-	}
 	s->held[s->held_n++] = (struct held){.name = name,
 					     .table = table_hash(name),
 					     .client = client,
@@ -135,24 +132,18 @@ static int extend_all(struct schema *s, struct err *e)
 
 static int add_listed(struct schema *s, const char *table, struct err *e)
 {
-	char *sql = sqlite3_mprintf(COLUMNS, table);
 	sqlite3_stmt *stmt = NULL;
 	uint64_t client = 0;
-	int rc = SQLITE_DONE;
-	int code = sql ? connection_prepare(s->connection, sql, &stmt, e)
-		       : err_set(e, ERR_NOMEM, "no memory for locked tables");
+	int code = own_sql_prepare(s->connection, &stmt, e, COLUMNS, table);
 
-	while (!code && (rc = sqlite3_step(stmt)) == SQLITE_ROW) {
+	while (own_sql_next(s->connection, stmt, &code, e)) {
 		const char *name = text_at(stmt, 1);
 		if (sqlite3_column_int(stmt, 0) == 0)
 			client = strtoull(name, NULL, 16);
 		else
 			code = add(s, name[0], strlen(name) > 2 ? name + 2 : "", client, e);
 	}
-	if (!code && rc != SQLITE_DONE)
-		code = connection_error(s->connection, e);
 	sqlite3_finalize(stmt);
-	sqlite3_free(sql);
 	return code;
 }
 

@@ -3,6 +3,8 @@
 #include "agent/store/schema/fs_format.h"
 #include "agent/store/schema/relations.h"
 #include "agent/store/sqlite/connection.h"
+#include "agent/store/sqlite/own_sql.h"
+#include "common/array.h"
 #include "common/mysql/temporary.h"
 #include "common/proto/merge.h"
 #include "common/sql_token.h"
@@ -71,13 +73,6 @@ static bool begins(const char *text, const char *prefix)
 	return strncasecmp(text, prefix, strlen(prefix)) == 0;
 }
 
-static bool ends(const char *text, const char *suffix)
-{
-	size_t n = strlen(text), k = strlen(suffix);
-
-	return n >= k && strcmp(text + n - k, suffix) == 0;
-}
-
 static bool is_clients(const char *name)
 {
 	return !begins(name, "sqlite_") && !begins(name, "drover_");
@@ -105,8 +100,9 @@ static uint32_t flags_of_name(const char *name, bool table)
 				!begins(name, MERGE_PREFIX)
 			? LISTED_RESERVED
 			: 0) |
-	       (table && temporary && ends(name, TEMPORARY_LOCK) ? LISTED_LOCKS : 0) |
-	       (table && ends(name, "@") ? LISTED_PER_USER : 0);
+	       (table && temporary && slice_ends(slice_str(name), TEMPORARY_LOCK) ? LISTED_LOCKS
+										  : 0) |
+	       (table && slice_ends(slice_str(name), "@") ? LISTED_PER_USER : 0);
 }
 
 static uint32_t flags_of_text(const char *lower, bool table)
@@ -224,11 +220,11 @@ static int read_rows(struct listing *l, struct connection *c, int64_t from, stru
 {
 	sqlite3_stmt *stmt = NULL;
 	size_t at = 0;
-	int rc = SQLITE_DONE, code = connection_prepare(c, ROWS, &stmt, e);
+	int code = connection_prepare(c, ROWS, &stmt, e);
 
 	if (!code)
 		sqlite3_bind_int64(stmt, 1, from);
-	while (!code && (rc = sqlite3_step(stmt)) == SQLITE_ROW) {
+	while (own_sql_next(c, stmt, &code, e)) {
 		int64_t rowid = sqlite3_column_int64(stmt, ROWID);
 		while (at < old_n && old[at].rowid < rowid)
 			discard(l, &old[at++]);
@@ -242,8 +238,6 @@ static int read_rows(struct listing *l, struct connection *c, int64_t from, stru
 		else
 			code = no_memory(e);
 	}
-	if (!code && rc != SQLITE_DONE)
-		code = connection_error(c, e);
 	sqlite3_finalize(stmt);
 	while (at < old_n)
 		discard(l, &old[at++]);
@@ -365,18 +359,14 @@ static int read_parents(struct listed *row, struct connection *c, struct err *e)
 	uint64_t *parents = malloc(sizeof *parents);
 	sqlite3_stmt *stmt = NULL;
 	uint32_t n = 0;
-	int rc = SQLITE_DONE;
 	int code = sql && parents ? connection_prepare(c, sql, &stmt, e) : no_memory(e);
 
-	while (!code && (rc = sqlite3_step(stmt)) == SQLITE_ROW) {
-		uint64_t *more = realloc(parents, (n + 1) * sizeof *more);
-		if (more)
-			(parents = more)[n++] = table_hash(text_at(stmt, 2));
+	while (own_sql_next(c, stmt, &code, e)) {
+		if (ARRAY_GROW(parents, n))
+			parents[n++] = table_hash(text_at(stmt, 2));
 		else
 			code = no_memory(e);
 	}
-	if (!code && rc != SQLITE_DONE)
-		code = connection_error(c, e);
 	sqlite3_finalize(stmt);
 	sqlite3_free(sql);
 	if (code) {

@@ -3,9 +3,9 @@
 #include "agent/store/schema/conform.h"
 #include "agent/store/schema/relations.h"
 #include "agent/store/sqlite/own_sql.h"
+#include "common/array.h"
 
 #include <stdlib.h>
-#include <string.h>
 #include <strings.h>
 
 /* One row for each column of each foreign key. */
@@ -87,14 +87,12 @@ static int add_reference(struct reference **list, const char *child, sqlite3_stm
 
 static int add_part(struct loading *g, struct reference *ref, bool is_parent, struct err *e)
 {
-	struct reference_part *more = realloc(ref->parts, (ref->parts_n + 1) * sizeof *more);
 	const char *fallback = (const char *)sqlite3_column_text(g->parts, 6), *declared = NULL;
 	struct conform_comparison how;
 
-	if (!more)
+	if (!ARRAY_GROW(ref->parts, ref->parts_n))
 		return no_memory(e);
-	ref->parts = more;
-	struct reference_part *p = &more[ref->parts_n++];
+	struct reference_part *p = &ref->parts[ref->parts_n++];
 	*p = (struct reference_part){.from = own_sql_text(g->parts, 4),
 				     .to = own_sql_text(g->parts, 5),
 				     .fallback =

@@ -2,6 +2,8 @@
 
 #include "agent/store/schema/conform.h"
 #include "agent/store/sqlite/connection.h"
+#include "agent/store/sqlite/own_sql.h"
+#include "common/array.h"
 #include "common/mysql/weights.h"
 #include "common/proto/record.h"
 #include "common/sql_token.h"
@@ -77,10 +79,8 @@ int relations_column(const struct record_table *def, const char *name)
 static struct relation_key *last_key(struct relations *r, bool begins)
 {
 	if (begins || !r->keys_n) {
-		struct relation_key *more = realloc(r->keys, (r->keys_n + 1) * sizeof *more);
-		if (!more)
+		if (!ARRAY_GROW(r->keys, r->keys_n))
 			return NULL;
-		r->keys = more;
 		r->keys[r->keys_n++] = (struct relation_key){.table = r->table};
 	}
 	return &r->keys[r->keys_n - 1];
@@ -92,10 +92,8 @@ static bool add_part(struct relation_key *key, int column, const char *name)
 		key->incomplete = true;
 		return true;
 	}
-	struct relation_part *more = realloc(key->parts, (key->parts_n + 1) * sizeof *more);
-	if (!more)
+	if (!ARRAY_GROW(key->parts, key->parts_n))
 		return false;
-	key->parts = more;
 	key->parts[key->parts_n++] = (struct relation_part){column, table_hash(name)};
 	return true;
 }
@@ -111,9 +109,7 @@ static bool add_computed(const struct loading *l, struct relation_key *key, stru
 	char name[256];
 
 	sqlite3_str_appendf(sql, "WITH \"%w\" AS(SELECT 0", l->table->name);
-	do
-		t = token_next(index, &at);
-	while (t.kind != TOKEN_END && !token_is_char(t, '('));
+	token_seek(index, &at, "(");
 	size_t from = at;
 	for (int depth = 1; (t = token_next(index, &at)).kind != TOKEN_END; from = at) {
 		if (token_name(t, false, name, sizeof name) &&
@@ -127,10 +123,8 @@ static bool add_computed(const struct loading *l, struct relation_key *key, stru
 			sqlite3_str_append(query, (const char *)index.p + from, (int)(at - from));
 	}
 	sqlite3_str_appendf(sql, ")SELECT %z", sqlite3_str_finish(query));
-	char *text = sqlite3_str_finish(sql);
 	key->folds = true;
-	key->incomplete = !text || connection_prepare(l->c, text, &key->compute, NULL) != 0;
-	sqlite3_free(text);
+	key->incomplete = own_sql_prepare_built(l->c, sql, &key->compute, NULL) != 0;
 	return ok;
 }
 
@@ -244,17 +238,15 @@ static int ask(struct loading *l, const char *sql, bool (*take)(struct loading *
 {
 	struct value name = value_text(slice_str(l->table->name));
 	sqlite3_stmt *stmt = NULL;
-	int rc = SQLITE_DONE, code = connection_prepare(l->c, sql, &stmt, e);
+	int code = connection_prepare(l->c, sql, &stmt, e);
 
 	if (code)
 		return code;
 	connection_bind(stmt, 1, &name);
-	while (!code && (rc = sqlite3_step(stmt)) == SQLITE_ROW)
+	while (own_sql_next(l->c, stmt, &code, e))
 		if (!take(l, stmt))
 			code = err_set(e, ERR_NOMEM, "no memory for the keys of %s",
 				       l->table->name);
-	if (!code && rc != SQLITE_DONE)
-		code = connection_error(l->c, e);
 	sqlite3_finalize(stmt);
 	return code;
 }

@@ -74,20 +74,18 @@ static int put_shape(struct connection *c, const char *table, int64_t n, struct 
 {
 	for (size_t i = 0; i < sizeof shape_sql / sizeof shape_sql[0]; i++) {
 		sqlite3_stmt *stmt = NULL;
-		int rc, code = connection_prepare(c, shape_sql[i], &stmt, e);
+		int code = connection_prepare(c, shape_sql[i], &stmt, e);
 		if (code)
 			return code;
 		sqlite3_bind_text(stmt, 1, table, -1, SQLITE_STATIC);
 		if (sqlite3_bind_parameter_count(stmt) > 1)
 			sqlite3_bind_int64(stmt, 2, n);
-		while ((rc = sqlite3_step(stmt)) == SQLITE_ROW)
+		while (own_sql_next(c, stmt, &code, e))
 			for (int k = 0; k < sqlite3_column_count(stmt); k++) {
 				const void *text = sqlite3_column_text(stmt, k);
 				buf_append(shape, text ? text : "",
 					   (size_t)sqlite3_column_bytes(stmt, k) + 1);
 			}
-		if (rc != SQLITE_DONE)
-			code = connection_error(c, e);
 		sqlite3_finalize(stmt);
 		if (code)
 			return code;
@@ -119,17 +117,14 @@ static void put_generated(const char *sql, struct buf *shape)
 static int put_old_generated(struct connection *c, const char *table, struct buf *shape,
 			     struct err *e)
 {
-	sqlite3_stmt *stmt = NULL;
-	int code = connection_prepare(
-		c, "SELECT sql FROM sqlite_schema WHERE type='table' AND name=?1", &stmt, e);
+	char *sql = NULL;
+	int code = own_sql_string(
+		c, &sql, e, "SELECT sql FROM sqlite_schema WHERE type='table' AND name=%Q", table);
 
-	if (code)
-		return code;
-	sqlite3_bind_text(stmt, 1, table, -1, SQLITE_STATIC);
-	if (sqlite3_step(stmt) == SQLITE_ROW)
-		put_generated((const char *)sqlite3_column_text(stmt, 0), shape);
-	sqlite3_finalize(stmt);
-	return 0;
+	if (sql)
+		put_generated(sql, shape);
+	sqlite3_free(sql);
+	return code;
 }
 
 /* Creates the table in an empty database, and only if the text is what that stores. */

@@ -8,6 +8,8 @@
 #include "agent/store/schema/relations.h"
 #include "agent/store/schema/suspended_keys.h"
 #include "agent/store/sqlite/connection.h"
+#include "agent/store/sqlite/own_sql.h"
+#include "common/array.h"
 #include "common/proto/record.h"
 
 #include <ctype.h>
@@ -184,13 +186,7 @@ int schema_load(struct schema *s, struct err *e)
 static int pragma_prepare(struct schema *s, const char *pragma, const char *name,
 			  sqlite3_stmt **ret_stmt, struct err *e)
 {
-	char *sql = sqlite3_mprintf("PRAGMA main.%s(%Q)", pragma, name);
-
-	if (!sql)
-		return err_set(e, ERR_NOMEM, "no memory for a table description");
-	int code = connection_prepare(s->connection, sql, ret_stmt, e);
-	sqlite3_free(sql);
-	return code;
+	return own_sql_prepare(s->connection, ret_stmt, e, "PRAGMA main.%s(%Q)", pragma, name);
 }
 
 static void declared_free(struct declared *d, size_t n)
@@ -222,17 +218,14 @@ static int read_columns(struct schema *s, const char *name, struct declared **re
 	struct declared *d = NULL;
 	size_t n = 0;
 	sqlite3_stmt *stmt;
-	int rc, code = pragma_prepare(s, "table_xinfo", name, &stmt, e);
+	int code = pragma_prepare(s, "table_xinfo", name, &stmt, e);
 
 	if (code)
 		return code;
-	while ((rc = sqlite3_step(stmt)) == SQLITE_ROW) {
-		struct declared *more = realloc(d, (n + 1) * sizeof *d);
-		char *column = strdup((const char *)sqlite3_column_text(stmt, 1));
-		if (more)
-			d = more;
-		if (!more || !column) {
-			free(column);
+	while (own_sql_next(s->connection, stmt, &code, e)) {
+		char *column = ARRAY_GROW(d, n) ? strdup((const char *)sqlite3_column_text(stmt, 1))
+						: NULL;
+		if (!column) {
 			code = err_set(e, ERR_NOMEM, "no memory for the columns of %s", name);
 			break;
 		}
@@ -249,8 +242,6 @@ static int read_columns(struct schema *s, const char *name, struct declared **re
 				sqlite3_mprintf("%s DEFAULT (%s)", sqlite3_column_text(stmt, 2),
 						sqlite3_column_text(stmt, 4));
 	}
-	if (!code && rc != SQLITE_DONE)
-		code = connection_error(s->connection, e);
 	sqlite3_finalize(stmt);
 	if (code) {
 		declared_free(d, n);
@@ -266,16 +257,14 @@ static int find_key_index(struct schema *s, const char *name, char **ret_index, 
 {
 	sqlite3_stmt *stmt;
 	char *index = NULL;
-	int rc, code = pragma_prepare(s, "index_list", name, &stmt, e);
+	int code = pragma_prepare(s, "index_list", name, &stmt, e);
 
 	if (code)
 		return code;
-	while ((rc = sqlite3_step(stmt)) == SQLITE_ROW) {
+	while (own_sql_next(s->connection, stmt, &code, e)) {
 		if (strcmp((const char *)sqlite3_column_text(stmt, 3), "pk") == 0 && !index)
 			index = strdup((const char *)sqlite3_column_text(stmt, 1));
 	}
-	if (rc != SQLITE_DONE)
-		code = connection_error(s->connection, e);
 	sqlite3_finalize(stmt);
 	if (code)
 		free(index);
@@ -292,7 +281,7 @@ static int find_naming(struct schema *s, const char *name, const struct declared
 {
 	sqlite3_stmt *stmt;
 	char *index = NULL;
-	int rc, code = find_key_index(s, name, &index, e);
+	int code = find_key_index(s, name, &index, e);
 
 	if (code)
 		return code;
@@ -309,11 +298,9 @@ static int find_naming(struct schema *s, const char *name, const struct declared
 	if (code)
 		return code;
 	*ret_rowid = false;
-	while ((rc = sqlite3_step(stmt)) == SQLITE_ROW)
+	while (own_sql_next(s->connection, stmt, &code, e))
 		if (sqlite3_column_int(stmt, 1) == -1)
 			*ret_rowid = true;
-	if (rc != SQLITE_DONE)
-		code = connection_error(s->connection, e);
 	sqlite3_finalize(stmt);
 	return code;
 }

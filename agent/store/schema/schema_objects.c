@@ -3,6 +3,8 @@
 
 #include "agent/store/schema/relations.h"
 #include "agent/store/sqlite/connection.h"
+#include "agent/store/sqlite/own_sql.h"
+#include "common/array.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -24,38 +26,28 @@ void schema_forget_objects(struct schema *s)
 static int add(struct schema *s, sqlite3_stmt *row, struct err *e)
 {
 	const char *text = (const char *)sqlite3_column_text(row, 0);
-	char *name = text ? strdup(text) : NULL;
-	struct schema_object *more =
-		name ? realloc(s->objects, (s->objects_n + 1) * sizeof *more) : NULL;
+	char *name = text && ARRAY_GROW(s->objects, s->objects_n) ? strdup(text) : NULL;
 
-	if (!more) {
-		free(name);
+	if (!name)
 		return err_set(e, ERR_NOMEM, "no memory for table names");
-	}
-	s->objects = more;
-	more[s->objects_n++] = (struct schema_object){.name = name,
-						      .table = table_hash(name),
-						      .root = sqlite3_column_int64(row, 1),
-						      .index = sqlite3_column_int(row, 2),
-						      .shadow = sqlite3_column_int(row, 3)};
+	s->objects[s->objects_n++] = (struct schema_object){.name = name,
+							    .table = table_hash(name),
+							    .root = sqlite3_column_int64(row, 1),
+							    .index = sqlite3_column_int(row, 2),
+							    .shadow = sqlite3_column_int(row, 3)};
 	return 0;
 }
 
 int schema_load_objects(struct schema *s, struct err *e)
 {
-	struct connection *c = s->connection;
-	bool before = c->internal;
 	sqlite3_stmt *stmt = NULL;
-	int rc;
 
 	if (s->objects)
 		return 0;
-	c->internal = true;
-	int code = connection_prepare(c, OBJECTS, &stmt, e);
-	while (!code && (rc = sqlite3_step(stmt)) != SQLITE_DONE)
-		code = rc == SQLITE_ROW ? add(s, stmt, e) : connection_error(c, e);
+	int code = connection_prepare(s->connection, OBJECTS, &stmt, e);
+	while (own_sql_next(s->connection, stmt, &code, e))
+		code = add(s, stmt, e);
 	sqlite3_finalize(stmt);
-	c->internal = before;
 	if (code)
 		schema_forget_objects(s);
 	return code;

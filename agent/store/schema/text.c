@@ -3,8 +3,6 @@
 #include "agent/store/functions/zones.h"
 #include "common/proto/define.h"
 
-#include <string.h>
-
 bool define_replaces(struct slice text)
 {
 	return slice_begins(text, DEFINE_REPLACE);

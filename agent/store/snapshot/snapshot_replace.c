@@ -1,6 +1,7 @@
 /* Creates a store from a snapshot: prepares the folder and moves the store to it. */
 #include "agent/store/namespace/state.h"
 #include "agent/store/snapshot/snapshot.h"
+#include "common/array.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -76,10 +77,8 @@ static int note_stray(void *ctx, const char *name, struct err *e)
 
 	if (!is_stray(all->m, name) || strlen(name) >= sizeof all->names[0])
 		return 0;
-	void *more = realloc(all->names, (all->n + 1) * sizeof all->names[0]);
-	if (!more)
+	if (!ARRAY_GROW(all->names, all->n))
 		return err_set(e, ERR_NOMEM, "no memory to list a directory");
-	all->names = more;
 	strcpy(all->names[all->n++], name);
 	return 0;
 }
@@ -141,11 +140,9 @@ static int note_file(void *ctx, const char *name, struct err *e)
 
 	if (!namespace_of_name(name, &id))
 		return 0;
-	uint64_t *more = realloc(all->ids, (all->n + 1) * sizeof *more);
-	if (!more)
+	if (!ARRAY_GROW(all->ids, all->n))
 		return err_set(e, ERR_NOMEM, "no memory for a namespace");
-	all->ids = more;
-	more[all->n++] = id;
+	all->ids[all->n++] = id;
 	/* Done now, so that nothing can fail later. Without a file it is empty and not listed. */
 	return state_obtain(all->s, id, &ns, e);
 }

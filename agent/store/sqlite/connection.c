@@ -6,6 +6,7 @@
 #include "agent/store/sqlite/classify.h"
 #include "agent/store/sqlite/gather.h"
 #include "agent/store/sqlite/meter.h"
+#include "agent/store/sqlite/own_sql.h"
 #include "agent/store/sqlite/pages.h"
 #include "agent/store/sqlite/replacing.h"
 #include "agent/store/sqlite/spill.h"
@@ -291,38 +292,24 @@ int connection_prepare(struct connection *c, const char *sql, sqlite3_stmt **ret
 
 int connection_finish(struct connection *c, sqlite3_stmt *stmt, struct err *e)
 {
-	bool before = c->internal;
-	int rc, code = 0;
+	int code = 0;
 
-	c->internal = true;
-	while ((rc = sqlite3_step(stmt)) == SQLITE_ROW)
+	while (own_sql_next(c, stmt, &code, e))
 		;
-	if (rc != SQLITE_DONE)
-		code = connection_error(c, e);
 	sqlite3_reset(stmt);
-	c->internal = before;
 	return code;
 }
 
 int connection_int(struct connection *c, const char *sql, int64_t none, int64_t *ret_value,
 		   struct err *e)
 {
-	bool before = c->internal;
 	sqlite3_stmt *stmt = NULL;
 	int code = connection_prepare(c, sql, &stmt, e);
+	bool found = own_sql_next(c, stmt, &code, e);
 
-	if (code)
-		return code;
-	c->internal = true;
-	int rc = sqlite3_step(stmt);
-	if (rc == SQLITE_ROW)
-		*ret_value = sqlite3_column_int64(stmt, 0);
-	else if (rc == SQLITE_DONE)
-		*ret_value = none;
-	else
-		code = connection_error(c, e);
+	if (!code)
+		*ret_value = found ? sqlite3_column_int64(stmt, 0) : none;
 	sqlite3_finalize(stmt);
-	c->internal = before;
 	return code;
 }
 
@@ -351,8 +338,7 @@ void connection_append_name(sqlite3_str *sql, struct slice name)
 	static const char *const bare[] = {"rowid", "_rowid_", "oid"};
 
 	for (size_t i = 0; i < sizeof bare / sizeof bare[0]; i++)
-		if (name.n == strlen(bare[i]) &&
-		    sqlite3_strnicmp((const char *)name.p, bare[i], (int)name.n) == 0) {
+		if (slice_is(name, bare[i])) {
 			sqlite3_str_appendall(sql, bare[i]);
 			return;
 		}

@@ -20,17 +20,7 @@ static void next(struct reading *r)
 
 static bool is(const struct reading *r, const char *word)
 {
-	return r->token.n == strlen(word) &&
-	       strncasecmp((const char *)r->token.p, word, r->token.n) == 0;
-}
-
-static bool take(struct reading *r, const char *word)
-{
-	bool here = is(r, word);
-
-	if (here)
-		next(r);
-	return here;
+	return slice_is(r->token, word);
 }
 
 static bool is_one_of(const struct reading *r, const char *const *words)
@@ -106,15 +96,13 @@ static void read_column(struct reading *r)
 /* Moves past the table's name and the opening parenthesis. */
 static bool find_columns(struct reading *r)
 {
+	bool creates = token_take(r->text, &r->at, "CREATE TABLE");
+
+	token_take(r->text, &r->at, "IF NOT EXISTS");
+	token_take(r->text, &r->at, "_ .");
+	creates = creates && token_take(r->text, &r->at, "_ (");
 	next(r);
-	if (!take(r, "create") || !take(r, "table"))
-		return false;
-	if (take(r, "if") && !(take(r, "not") && take(r, "exists")))
-		return false;
-	next(r);
-	if (take(r, "."))
-		next(r);
-	return take(r, "(");
+	return creates;
 }
 
 bool increment_reword(struct slice text, struct buf *out)
@@ -133,7 +121,8 @@ bool increment_reword(struct slice text, struct buf *out)
 			depth += is(&r, "(");
 			depth -= is(&r, ")");
 		}
-		take(&r, ",");
+		if (is(&r, ","))
+			next(&r);
 	}
 	if (r.kept == 0)
 		return false;

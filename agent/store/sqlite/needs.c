@@ -3,7 +3,6 @@
 #include "common/proto/privileges.h"
 #include "common/sql_token.h"
 
-#include <string.h>
 #include <strings.h>
 
 #define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})

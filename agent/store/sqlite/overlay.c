@@ -1,5 +1,7 @@
 #include "agent/store/sqlite/overlay.h"
 
+#include "agent/store/sqlite/spill.h"
+
 #include <sqlite3.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -153,44 +155,9 @@ static int on_size(sqlite3_file *f, sqlite3_int64 *ret_size)
 	return SQLITE_OK;
 }
 
-static int on_sync(sqlite3_file *f, int flags)
-{
-	(void)f;
-	(void)flags;
-	return SQLITE_OK;
-}
-
-static int on_lock(sqlite3_file *f, int level)
-{
-	(void)f;
-	(void)level;
-	return SQLITE_OK;
-}
-
-static int on_check_lock(sqlite3_file *f, int *ret_locked)
-{
-	(void)f;
-	*ret_locked = 0;
-	return SQLITE_OK;
-}
-
-static int on_control(sqlite3_file *f, int op, void *arg)
-{
-	(void)f;
-	(void)op;
-	(void)arg;
-	return SQLITE_NOTFOUND;
-}
-
 static int on_sector(sqlite3_file *f)
 {
 	return (int)of(f)->page_bytes;
-}
-
-static int on_traits(sqlite3_file *f)
-{
-	(void)f;
-	return 0;
 }
 
 static const sqlite3_io_methods methods = {
@@ -199,14 +166,14 @@ static const sqlite3_io_methods methods = {
 	.xRead = on_read,
 	.xWrite = on_write,
 	.xTruncate = on_truncate,
-	.xSync = on_sync,
+	.xSync = private_file_ignore,
 	.xFileSize = on_size,
-	.xLock = on_lock,
-	.xUnlock = on_lock,
-	.xCheckReservedLock = on_check_lock,
-	.xFileControl = on_control,
+	.xLock = private_file_ignore,
+	.xUnlock = private_file_ignore,
+	.xCheckReservedLock = private_file_is_reserved,
+	.xFileControl = private_file_control,
 	.xSectorSize = on_sector,
-	.xDeviceCharacteristics = on_traits,
+	.xDeviceCharacteristics = private_file_property,
 };
 
 static int on_open(sqlite3_vfs *v, const char *name, sqlite3_file *f, int flags, int *ret_flags)
@@ -278,13 +245,9 @@ int overlay_new(struct overlay **ret, const struct frames *below, const char *vf
 	o->page_bytes = below->page_bytes;
 	overlay_renew(o);
 	o->scratch = malloc(o->page_bytes);
-	if (!o->real || !o->scratch) {
-		free(o->scratch);
-		free(o);
-		return err_set(e, ERR_NOMEM, "no memory for a private state");
-	}
-	make_vfs(o);
-	if (sqlite3_vfs_register(&o->vfs, 0) != SQLITE_OK) {
+	if (o->real)
+		make_vfs(o);
+	if (!o->real || !o->scratch || sqlite3_vfs_register(&o->vfs, 0) != SQLITE_OK) {
 		free(o->scratch);
 		free(o);
 		return err_set(e, ERR_NOMEM, "no memory for a private state");

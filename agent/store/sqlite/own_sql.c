@@ -84,6 +84,15 @@ int own_sql_step(struct connection *c, sqlite3_stmt *stmt, struct err *e)
 	return rc == SQLITE_ROW ? 1 : rc == SQLITE_DONE ? 0 : connection_error(c, e);
 }
 
+bool own_sql_next(struct connection *c, sqlite3_stmt *stmt, int *code, struct err *e)
+{
+	if (*code)
+		return false;
+	int got = own_sql_step(c, stmt, e);
+	*code = got < 0 ? got : 0;
+	return got == 1;
+}
+
 char *own_sql_text(sqlite3_stmt *row, int column)
 {
 	const unsigned char *text = sqlite3_column_text(row, column);

@@ -19,6 +19,8 @@ int own_sql_prepare_built(struct connection *c, sqlite3_str *take_sql, sqlite3_s
 
 /* 1: a row; 0: the end. */
 int own_sql_step(struct connection *c, sqlite3_stmt *stmt, struct err *e);
+/* For a loop over rows, which ends when *code is set: here, in its body, or before. */
+bool own_sql_next(struct connection *c, sqlite3_stmt *stmt, int *code, struct err *e);
 /* A copy for sqlite3_free(); NULL for NULL, or without memory. */
 char *own_sql_text(sqlite3_stmt *row, int column);
 

@@ -2,6 +2,7 @@
 
 #include "agent/store/sqlite/meter.h"
 #include "agent/store/sqlite/release.h"
+#include "common/array.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -22,7 +23,7 @@ struct spill {
 	int64_t size_bytes;
 	/* NULL: the block is on disk, at the same offset as in the temporary file. */
 	uint8_t **blocks;
-	size_t blocks_n, blocks_cap, on_disk_n;
+	size_t blocks_n, on_disk_n;
 	size_t unwritten_bytes; /* since write_out() */
 };
 
@@ -90,14 +91,8 @@ static bool add_block(struct spill *f)
 {
 	uint8_t *block = NULL;
 
-	if (f->blocks_n == f->blocks_cap) {
-		size_t cap = f->blocks_cap ? 2 * f->blocks_cap : 16;
-		uint8_t **more = realloc(f->blocks, cap * sizeof *more);
-		if (!more)
-			return false;
-		f->blocks = more;
-		f->blocks_cap = cap;
-	}
+	if (!ARRAY_GROW(f->blocks, f->blocks_n))
+		return false;
 	bool fits = spill_fits_in_memory((f->blocks_n - f->on_disk_n) * BLOCK_BYTES);
 	if (!fits && disk_has_space(f)) {
 		f->on_disk_n++;
@@ -231,22 +226,21 @@ static int on_size(sqlite3_file *file, sqlite3_int64 *ret_bytes)
 	return SQLITE_OK;
 }
 
-/* Syncs and locks: nobody else sees the file, and it need not survive. */
-static int on_nothing(sqlite3_file *file, int argument)
+int private_file_ignore(sqlite3_file *file, int argument)
 {
 	(void)file;
 	(void)argument;
 	return SQLITE_OK;
 }
 
-static int on_is_reserved(sqlite3_file *file, int *ret_reserved)
+int private_file_is_reserved(sqlite3_file *file, int *ret_reserved)
 {
 	(void)file;
 	*ret_reserved = 0;
 	return SQLITE_OK;
 }
 
-static int on_control(sqlite3_file *file, int operation, void *argument)
+int private_file_control(sqlite3_file *file, int operation, void *argument)
 {
 	(void)file;
 	(void)operation;
@@ -255,7 +249,7 @@ static int on_control(sqlite3_file *file, int operation, void *argument)
 }
 
 /* The sector size and the device's properties: SQLite's defaults. */
-static int on_property(sqlite3_file *file)
+int private_file_property(sqlite3_file *file)
 {
 	(void)file;
 	return 0;
@@ -269,14 +263,14 @@ void spill_open(sqlite3_file *file)
 		.xRead = on_read,
 		.xWrite = on_write,
 		.xTruncate = on_truncate,
-		.xSync = on_nothing,
+		.xSync = private_file_ignore,
 		.xFileSize = on_size,
-		.xLock = on_nothing,
-		.xUnlock = on_nothing,
-		.xCheckReservedLock = on_is_reserved,
-		.xFileControl = on_control,
-		.xSectorSize = on_property,
-		.xDeviceCharacteristics = on_property,
+		.xLock = private_file_ignore,
+		.xUnlock = private_file_ignore,
+		.xCheckReservedLock = private_file_is_reserved,
+		.xFileControl = private_file_control,
+		.xSectorSize = private_file_property,
+		.xDeviceCharacteristics = private_file_property,
 	};
 
 	*(struct spill *)file = (struct spill){.base.pMethods = &methods, .fd = -1};

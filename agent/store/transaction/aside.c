@@ -2,7 +2,6 @@
 
 #include "agent/store/namespace/state.h"
 #include "agent/store/run/attempt.h"
-#include "agent/store/run/retry.h"
 #include "agent/store/transaction/aside_state.h"
 #include "agent/store/transaction/claims.h"
 #include "agent/store/transaction/guards.h"

@@ -1,12 +1,9 @@
 #include "agent/store/namespace/state.h"
 #include "agent/store/run/attempt.h"
-#include "agent/store/run/retry.h"
 #include "agent/store/sqlite/overlay.h"
 #include "agent/store/transaction/aside.h"
 #include "agent/store/transaction/aside_state.h"
 #include "common/clock.h"
-
-#include <stdlib.h>
 
 /* Applies what the transaction has written before. */
 static int apply_own(struct aside *a, struct namespace *ns, struct err *e)

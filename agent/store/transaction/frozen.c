@@ -5,6 +5,7 @@
 #include "agent/store/transaction/attached.h"
 #include "common/clock.h"
 #include "common/proto/isolation.h"
+#include "common/sql_token.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -16,8 +17,9 @@ struct frozen_list {
 	struct store *store;
 	_Atomic uint32_t open_max, idle_ms, total_ms;
 	pthread_mutex_t lock;
-	struct frozen *first; /* open snapshots and spare connections */
-	uint32_t n, open_n;
+	pthread_cond_t returned;
+	struct frozen *first;	     /* open snapshots and spare connections */
+	uint32_t n, open_n, owned_n; /* the owned ones do not count as open */
 };
 
 int frozen_list_new(struct frozen_list **ret, struct store *s, struct err *e)
@@ -28,6 +30,7 @@ int frozen_list_new(struct frozen_list **ret, struct store *s, struct err *e)
 		return err_set(e, ERR_NOMEM, "no memory for a store");
 	l->store = s;
 	pthread_mutex_init(&l->lock, NULL);
+	pthread_cond_init(&l->returned, NULL);
 	frozen_set_limits(l, &s->o);
 	*ret = l;
 	return 0;
@@ -50,7 +53,7 @@ static void thaw(struct frozen *f)
 	f->counted = NULL;
 }
 
-/* The functions from here to give_back() need the list's lock. */
+/* The functions from here to take_open() need the list's lock. */
 static void discard(struct frozen_list *l, struct frozen *f)
 {
 	struct frozen **at = &l->first;
@@ -68,12 +71,14 @@ static void discard(struct frozen_list *l, struct frozen *f)
 /* If a thread has it, that thread calls this again. */
 static void end(struct frozen_list *l, struct frozen *f)
 {
-	l->open_n -= f->client != 0;
+	l->open_n -= f->client && !f->owned;
+	l->owned_n -= f->owned;
+	f->owned = false;
 	f->client = 0;
 	if (f->busy)
 		return;
 	thaw(f);
-	if (l->n - l->open_n > FROZEN_SPARE_MAX || store_vfs_crowded())
+	if (l->n - l->open_n - l->owned_n > FROZEN_SPARE_MAX || store_vfs_crowded())
 		discard(l, f);
 }
 
@@ -81,14 +86,15 @@ static struct frozen *find(const struct frozen_list *l, uint64_t client)
 {
 	struct frozen *f = l->first;
 
-	while (f && f->client != client)
+	while (f && (f->client != client || f->owned))
 		f = f->next;
 	return f;
 }
 
 static bool is_expired(const struct frozen_list *l, const struct frozen *f, uint64_t now_ms)
 {
-	return !f->busy && (now_ms > f->used_ms + l->idle_ms || now_ms > f->begun_ms + l->total_ms);
+	return !f->busy && !f->owned &&
+	       (now_ms > f->used_ms + l->idle_ms || now_ms > f->begun_ms + l->total_ms);
 }
 
 static struct frozen *obtain_spare(struct frozen_list *l, uint64_t ns, const char *dir)
@@ -152,22 +158,32 @@ static int take_open(struct frozen_list *l, uint64_t ns, const struct sql_reques
 	return 0;
 }
 
-static void give_back(struct frozen_list *l, struct frozen *f, bool lost)
+static void release(struct frozen_list *l, struct frozen *f, bool lost)
 {
+	pthread_mutex_lock(&l->lock);
 	f->busy = false;
 	f->used_ms = clock_mono_ms();
 	if (lost || !f->client)
 		end(l, f);
+	pthread_cond_signal(&l->returned);
+	pthread_mutex_unlock(&l->lock);
 }
 
 void frozen_list_free(struct frozen_list *l)
 {
 	if (!l)
 		return;
+	pthread_mutex_lock(&l->lock);
 	while (l->first) {
+		if (l->first->busy) {
+			pthread_cond_wait(&l->returned, &l->lock);
+			continue;
+		}
 		thaw(l->first);
 		discard(l, l->first);
 	}
+	pthread_mutex_unlock(&l->lock);
+	pthread_cond_destroy(&l->returned);
 	pthread_mutex_destroy(&l->lock);
 	free(l);
 }
@@ -194,7 +210,7 @@ uint32_t frozen_count(struct frozen_list *l)
 	pthread_mutex_lock(&l->lock);
 	uint64_t now_ms = clock_mono_ms();
 	for (const struct frozen *f = l->first; f; f = f->next)
-		n += f->client && !is_expired(l, f, now_ms);
+		n += f->client && !f->owned && !is_expired(l, f, now_ms);
 	pthread_mutex_unlock(&l->lock);
 	return n;
 }
@@ -317,9 +333,7 @@ bool store_frozen_read(struct store *s, uint64_t ns, struct store_request *r, ui
 		r->results_n = 0;
 	}
 	*ret_index = f->index;
-	pthread_mutex_lock(&l->lock);
-	give_back(l, f, code != 0);
-	pthread_mutex_unlock(&l->lock);
+	release(l, f, code != 0);
 	return !ms_max || r->status != ERR_TIMEOUT;
 }
 
@@ -361,9 +375,102 @@ uint64_t store_frozen_read_attached(struct store *s, const struct attached *a,
 	}
 	pthread_mutex_unlock(&l->lock);
 	uint64_t index = r->status ? 0 : read_attached(s, a, all, r);
-	pthread_mutex_lock(&l->lock);
 	while (n > 0)
-		give_back(l, all[--n], false);
-	pthread_mutex_unlock(&l->lock);
+		release(l, all[--n], false);
 	return index;
+}
+
+/* --- native transactions --- */
+
+int frozen_own(struct namespace *ns, uint64_t client, uint64_t number, struct frozen **ret,
+	       struct err *e)
+{
+	struct store *s = ns->store;
+	struct frozen_list *l = s->frozen;
+
+	pthread_mutex_lock(&l->lock);
+	struct frozen *f = obtain_spare(l, ns->id, s->dir);
+	if (f) {
+		f->busy = f->owned = true;
+		f->client = client;
+		f->number = number;
+		l->owned_n++;
+	}
+	pthread_mutex_unlock(&l->lock);
+	if (!f) {
+		namespace_view_ends(ns);
+		return err_set(e, ERR_NOMEM, "no memory for a transaction's snapshot");
+	}
+	f->counted = ns;
+	f->defined = ns->defined_flushed;
+	int code = f->view ? 0 : reader_view_open(s->reader, f->dir, f->ns, &f->view, e);
+	if (!code && !(code = reader_view_begin(f->view, e)))
+		*ret = f;
+	release(l, f, code != 0);
+	return code;
+}
+
+void frozen_disown(struct frozen_list *l, struct frozen *f)
+{
+	pthread_mutex_lock(&l->lock);
+	f->used_ms = clock_mono_ms();
+	end(l, f);
+	pthread_mutex_unlock(&l->lock);
+}
+
+uint64_t frozen_used_ms(struct frozen_list *l, const struct frozen *f)
+{
+	pthread_mutex_lock(&l->lock);
+	uint64_t used_ms = f->used_ms;
+	pthread_mutex_unlock(&l->lock);
+	return used_ms;
+}
+
+static struct frozen *find_owned(struct frozen_list *l, uint64_t ns, const struct sql_request *q,
+				 bool takes)
+{
+	pthread_mutex_lock(&l->lock);
+	struct frozen *f = l->first;
+	while (f && !(f->client == q->client && f->owned && !f->busy &&
+		      f->number == q->transaction && f->ns == ns))
+		f = f->next;
+	if (f && (f->busy = takes))
+		f->used_ms = clock_mono_ms();
+	pthread_mutex_unlock(&l->lock);
+	return f;
+}
+
+int frozen_read_owned(struct frozen_list *l, uint64_t ns, struct store_request *r, uint32_t ms_max,
+		      bool *ret_writes, struct err *e)
+{
+	struct frozen *f = find_owned(l, ns, r->sql, true);
+
+	if (!f)
+		return err_set(e, ERR_REFUSED, "its last statement is still running");
+	r->status = planned_check(r->sql, f->defined, &r->err);
+	int code = r->status ? 0 : reader_view_execute(f->view, r, ms_max, ret_writes, e);
+	release(l, f, false);
+	return code;
+}
+
+bool store_transaction_lends(struct store *s, uint64_t ns, const struct sql_request *q)
+{
+	/* These need the store's thread, which knows their effect in a transaction that has only
+	 * read. */
+	static const char *const controls[] = {"SAVEPOINT", "RELEASE", "ROLLBACK", NULL};
+
+	return q->step == SQL_STEP_NEXT && q->mode != SQL_WRITE && q->statements_n &&
+	       !(q->flags & SQL_LOCK) && isolation_of(q) == ISOLATION_NATIVE &&
+	       !token_is_any(token_peek(sql_first_statement(q).text, 0), controls) &&
+	       find_owned(s->frozen, ns, q, false);
+}
+
+bool store_transaction_read(struct store *s, uint64_t ns, struct store_request *r, uint32_t ms_max)
+{
+	bool writes = false;
+	struct err e;
+
+	/* If the snapshot itself has failed, the store's thread will find that too. */
+	return !frozen_read_owned(s->frozen, ns, r, ms_max, &writes, &e) && !writes &&
+	       !(ms_max && r->status == ERR_TIMEOUT);
 }

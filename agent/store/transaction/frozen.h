@@ -1,4 +1,5 @@
-/* The snapshots of isolated transactions (SQL_SNAPSHOT): frozen states of a namespace, on any node.
+/* The snapshots of transactions: frozen states of a namespace. An isolated transaction
+ * (SQL_SNAPSHOT) has one on any node.
  *
  * A snapshot is a read transaction on a connection of its own, so it needs neither the store's
  * thread nor leadership. Its first step freezes what SQLite has committed; the caller waits until
@@ -10,6 +11,10 @@
  * A snapshot ends with ROLLBACK, with the client's next one, or by the time limits of transactions.
  * Its steps then get ERR_CONFLICT. Bounds: transactions.open_max snapshots, and FROZEN_SPARE_MAX
  * idle connections for reuse.
+ *
+ * A native transaction owns its snapshot (view.h), which then has no limits of its own. Any thread
+ * may read it until the transaction writes or ends. If one is doing so at that moment, it ends the
+ * snapshot when it has finished.
  *
  * Threads: any.
  */
@@ -24,7 +29,7 @@
 struct frozen_list;
 
 int frozen_list_new(struct frozen_list **ret, struct store *s, struct err *e);
-void frozen_list_free(struct frozen_list *l); /* no step may be running; NULL is fine */
+void frozen_list_free(struct frozen_list *l); /* waits for running steps; NULL is fine */
 void frozen_set_limits(struct frozen_list *l, const struct store_options *o);
 /* Ends the snapshots whose time is up, and closes connections that are no longer used. */
 void frozen_expire(struct frozen_list *l);
@@ -47,5 +52,25 @@ uint64_t store_frozen_read_attached(struct store *s, const struct attached *a,
  * since it was last used does not count against total_ms either. */
 void store_frozen_keep(struct store *s, uint64_t client, uint64_t number, bool ageless);
 void store_frozen_end(struct store *s, uint64_t client, uint64_t number);
+
+/* For the store's thread. Takes a snapshot of what SQLite has committed, which the namespace has
+ * already counted among its views. */
+struct frozen;
+struct namespace;
+int frozen_own(struct namespace *ns, uint64_t client, uint64_t number, struct frozen **ret,
+	       struct err *e);
+void frozen_disown(struct frozen_list *l, struct frozen *f);
+uint64_t frozen_used_ms(struct frozen_list *l, const struct frozen *f); /* by any thread */
+/* As reader_view_execute(), on the snapshot that the step's transaction owns. ERR_REFUSED: another
+ * thread is reading it, or there is none. */
+int frozen_read_owned(struct frozen_list *l, uint64_t ns, struct store_request *r, uint32_t ms_max,
+		      bool *ret_writes, struct err *e);
+
+/* Whether this step only reads such a snapshot, so that the store's thread is not needed. */
+bool store_transaction_lends(struct store *s, uint64_t ns, const struct sql_request *q);
+/* Responds to such a step as store_execute() would. false: the step needs store_execute(), because
+ * it would write, the transaction has moved on, or ms_max (0: the limit of any statement) was too
+ * short. */
+bool store_transaction_read(struct store *s, uint64_t ns, struct store_request *r, uint32_t ms_max);
 
 #endif

@@ -1,7 +1,5 @@
 #include "agent/store/transaction/frozen_state.h"
 
-#include <string.h>
-
 #define STATEMENTS_MAX 128
 
 void frozen_close_overlay(struct frozen *f)

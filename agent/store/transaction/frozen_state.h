@@ -11,6 +11,7 @@ struct frozen {
 	struct frozen *next;
 	uint64_t client, number; /* client 0: it has ended */
 	bool busy;		 /* a thread has it */
+	bool owned;		 /* by a native transaction */
 	uint64_t begun_ms, used_ms;
 	uint64_t ns;
 	char *dir;

@@ -3,7 +3,6 @@
 #include "agent/store/transaction/claims.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #define QUERY_BYTES_MAX 65536
 #define WRITER_ITEMS_MAX 1024

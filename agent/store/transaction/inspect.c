@@ -26,18 +26,13 @@ uint64_t inspect_client(const struct store_request *r)
 
 static void note(struct transaction_origin *o, const struct store_request *r)
 {
-	struct sql_cursor cursor;
-	struct sql_statement first;
-
 	o->client = inspect_client(r);
 	if (!r->user)
 		return;
 	if (!o->user[0])
 		snprintf(o->user, sizeof o->user, "%s", r->user);
-	sql_cursor_init(&cursor, r->sql);
-	if (sql_cursor_next(&cursor, &first) == 1)
-		snprintf(o->statement, sizeof o->statement, "%.*s", (int)first.text.n,
-			 (const char *)first.text.p);
+	if (r->sql->statements_n)
+		slice_copy(sql_first_statement(r->sql).text, o->statement, sizeof o->statement);
 }
 
 void inspect_note(struct transaction *t, const struct store_request *r)

@@ -1,7 +1,6 @@
 #include "agent/store/transaction/probe.h"
 
 #include "agent/store/functions/warned.h"
-#include "agent/store/namespace/state.h"
 #include "agent/store/transaction/claims.h"
 #include "agent/store/transaction/partial.h"
 

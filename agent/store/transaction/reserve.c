@@ -2,6 +2,7 @@
 
 #include "agent/store/footprint/footprint.h"
 #include "agent/store/run/numbering.h"
+#include "agent/store/sqlite/own_sql.h"
 #include "agent/store/transaction/guards.h"
 
 #include <string.h>
@@ -130,7 +131,6 @@ static int make_place(struct schema *s, struct schema_table *t, struct record_ta
 	struct value name = value_text(slice_str(t->name));
 	sqlite3_str *into = sqlite3_str_new(NULL), *values = sqlite3_str_new(NULL);
 	sqlite3_stmt *columns = NULL;
-	int rc = SQLITE_DONE;
 	int code = connection_prepare(s->connection,
 				      "SELECT name, type FROM pragma_table_xinfo(?1) WHERE "
 				      "\"notnull\" AND hidden=0 AND dflt_value IS NULL",
@@ -138,7 +138,7 @@ static int make_place(struct schema *s, struct schema_table *t, struct record_ta
 
 	if (!code)
 		connection_bind(columns, 1, &name);
-	while (!code && (rc = sqlite3_step(columns)) == SQLITE_ROW) {
+	while (own_sql_next(s->connection, columns, &code, e)) {
 		struct slice column = slice_str((const char *)sqlite3_column_text(columns, 0));
 		if (slice_eq(column, def->rowid_name))
 			continue;
@@ -147,8 +147,6 @@ static int make_place(struct schema *s, struct schema_table *t, struct record_ta
 		sqlite3_str_appendf(values, ",%s",
 				    unlikely((const char *)sqlite3_column_text(columns, 1)));
 	}
-	if (!code && rc != SQLITE_DONE)
-		code = connection_error(s->connection, e);
 	sqlite3_finalize(columns);
 	char *names = sqlite3_str_finish(into), *list = sqlite3_str_finish(values);
 	sqlite3_str *sql = sqlite3_str_new(NULL);
@@ -176,11 +174,7 @@ static int make_remove(struct schema *s, struct schema_table *t, struct record_t
 	sqlite3_str_appendf(sql, "DELETE FROM main.\"%w\" WHERE ", t->name);
 	connection_append_name(sql, def->rowid_name);
 	sqlite3_str_appendall(sql, "=?1");
-	char *text = sqlite3_str_finish(sql);
-	int code = text ? connection_prepare(s->connection, text, &t->relations->remove, e)
-			: err_set(e, ERR_NOMEM, "no memory for a statement");
-	sqlite3_free(text);
-	return code;
+	return own_sql_prepare_built(s->connection, sql, &t->relations->remove, e);
 }
 
 /* Returns the table if open transactions may have rows above its last one; else NULL. */

@@ -2,8 +2,6 @@
 
 #include "agent/store/namespace/state.h"
 #include "agent/store/run/attempt.h"
-#include "agent/store/run/retry.h"
-#include "agent/store/schema/held.h"
 #include "agent/store/transaction/aside.h"
 #include "agent/store/transaction/claims.h"
 #include "agent/store/transaction/early.h"
@@ -15,10 +13,8 @@
 #include "agent/store/transaction/validate.h"
 #include "agent/store/transaction/view.h"
 #include "common/clock.h"
-#include "common/mark.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 /* The status of requests that are left for the writer in this batch, until they are answered. */
 #define FOR_WRITER 1
@@ -99,16 +95,14 @@ static enum place place_of(struct transaction *t, struct store_request *r)
 	const struct sql_request *q = r->sql;
 	struct statement_script script;
 	struct statement *st = NULL;
-	struct sql_cursor cursor;
-	struct sql_statement first;
+	struct sql_statement first = sql_first_statement(q);
 	struct err ignored;
 	int32_t offset;
 	enum place place = t->dated ? ON_SNAPSHOT : ON_WRITER;
 
 	if (q->mode == SQL_WRITE || (q->flags & SQL_LOCK) || t->level != ISOLATION_NATIVE)
 		return ON_WRITER;
-	sql_cursor_init(&cursor, q);
-	if (sql_cursor_next(&cursor, &first) != 1)
+	if (!first.text.p)
 		return ON_WRITER;
 	statement_script_init(&script, first.text);
 	ns->connection.internal = false;
@@ -154,7 +148,7 @@ static void read_one(struct store_request *r, struct transaction *t)
 			steps_fail(t, r);
 	} else if (writes) {
 		r->status = FOR_WRITER;
-	} else if (r->status == ERR_TIMEOUT && t->loan) {
+	} else if (r->status == ERR_TIMEOUT && t->view) {
 		r->too_slow = true;
 	} else {
 		r->settled = true;

@@ -5,7 +5,6 @@
 #include "agent/store/transaction/aside.h"
 #include "agent/store/transaction/frozen.h"
 #include "agent/store/transaction/guards.h"
-#include "agent/store/transaction/lend.h"
 #include "agent/store/transaction/view.h"
 #include "common/clock.h"
 
@@ -30,25 +29,10 @@ static void unlink_one(struct store *s, struct transaction *t)
 	free(t);
 }
 
-static void forget_savepoints(struct transaction *t, uint32_t keep)
-{
-	while (t->savepoints_n > keep)
-		free(t->savepoints[--t->savepoints_n].name);
-}
-
 static int set_savepoint(struct transaction *t, const char *name, struct err *e)
 {
-	struct transaction_savepoint *p = &t->savepoints[t->savepoints_n];
-
-	if (t->savepoints_n == RUN_SAVEPOINTS_MAX)
-		return err_set(e, ERR_LIMIT, "more than %d savepoints", RUN_SAVEPOINTS_MAX);
-	p->name = strdup(name);
-	if (!p->name)
-		return err_set(e, ERR_NOMEM, "no memory for a savepoint");
-	p->len = t->records.len;
-	p->rows = t->rows;
-	t->savepoints_n++;
-	return 0;
+	return savepoints_add(&t->savepoints, name,
+			      (struct capture_mark){.len = t->records.len, .records = t->rows}, e);
 }
 
 /* Updates the stamp up to which no open transaction asks for changes. */
@@ -136,7 +120,7 @@ void transact_end(struct transaction *t, bool committed, const char *why)
 		ns->capture.out = NULL;
 	s->transactions_bytes -= t->counted_bytes;
 	s->transactions_ended++;
-	forget_savepoints(t, 0);
+	savepoints_keep(&t->savepoints, 0);
 	buf_done(&t->records);
 	guards_cut(t, 0);
 	buf_done(&t->read_log);
@@ -384,29 +368,17 @@ int transact_retrace(struct transaction *t, uint64_t from, applier_reached *reac
 	return code;
 }
 
-static int find_savepoint(const struct transaction *t, const char *name, uint32_t *ret_at,
-			  struct err *e)
-{
-	for (uint32_t i = t->savepoints_n; i-- > 0;) {
-		if (strcasecmp(t->savepoints[i].name, name) == 0) {
-			*ret_at = i;
-			return 0;
-		}
-	}
-	return err_because(e, ERR_SQL, REASON_NO_SAVEPOINT, name, "no such savepoint: %s", name);
-}
-
 int transact_savepoint(struct transaction *t, const struct statement *st, struct err *e)
 {
 	const char *name = st->object ? st->object : "";
-	uint32_t at = 0;
 
 	if (st->kind == STATEMENT_SAVEPOINT)
 		return set_savepoint(t, name, e);
-	int code = find_savepoint(t, name, &at, e);
-	if (!code)
-		forget_savepoints(t, st->kind == STATEMENT_ROLLBACK_TO ? at + 1 : at);
-	return code;
+	int at = savepoints_find(&t->savepoints, name, e);
+	if (at < 0)
+		return at;
+	savepoints_keep(&t->savepoints, (uint32_t)at + (st->kind == STATEMENT_ROLLBACK_TO));
+	return 0;
 }
 
 int transact_control(struct run *run, struct statement *st, struct err *e)
@@ -430,10 +402,10 @@ int transact_control(struct run *run, struct statement *st, struct err *e)
 	run->controlled = true;
 	int code = transact_savepoint(t, st, e);
 	if (!code && st->kind == STATEMENT_ROLLBACK_TO) {
-		const struct transaction_savepoint *p = &t->savepoints[t->savepoints_n - 1];
+		const struct capture_mark *p = &t->savepoints.marks[t->savepoints.n - 1];
 		/* One that was set before the first write precedes the records' head. */
 		run->cut = p->len ? p->len : t->items_at;
-		run->cut_rows = p->rows;
+		run->cut_rows = p->records;
 	}
 	return code;
 }
@@ -486,7 +458,8 @@ uint64_t store_transactions_expire(struct store *s, uint64_t now_ms)
 		if (t->ns && t->owner.waiter)
 			t->used_ms = now_ms;
 		uint64_t idle_ms = t->ns ? s->o.transactions.idle_ms : OVER_MS;
-		uint64_t due_ms = lend_used_ms(t) + idle_ms;
+		uint64_t read_ms = t->view ? frozen_used_ms(s->frozen, t->view) : 0;
+		uint64_t due_ms = (read_ms > t->used_ms ? read_ms : t->used_ms) + idle_ms;
 		bool idle = now_ms >= due_ms;
 		if (t->ns && t->begun_ms + s->o.transactions.total_ms < due_ms)
 			due_ms = t->begun_ms + s->o.transactions.total_ms;

@@ -25,12 +25,6 @@
 /* By how much the record that exceeds the limit may exceed it. */
 #define TRANSACT_SPARE_BYTES 4096
 
-struct transaction_savepoint {
-	char *name;
-	size_t len;
-	uint64_t rows;
-};
-
 /* For inspect.h. */
 struct transaction_origin {
 	uint64_t client;
@@ -43,17 +37,15 @@ struct transaction {
 	enum isolation level;
 	struct namespace *ns; /* NULL: it has ended */
 	struct transaction *next;
-	struct reader_view *view; /* its snapshot; NULL: none, or put off (view.h) */
-	struct loan *loan;	  /* lets other threads read it (lend.h) */
-	struct aside *aside;	  /* its last write runs there; or NULL */
-	bool awaits_checkpoint;	  /* namespace_view_begins() has refused its snapshot */
-	uint64_t begun;		  /* version when it began: a snapshot must not be older */
+	struct frozen *view;	/* its snapshot; NULL: none, or put off (view.h) */
+	struct aside *aside;	/* its last write runs there; or NULL */
+	bool awaits_checkpoint; /* namespace_view_begins() has refused its snapshot */
+	uint64_t begun;		/* version when it began: a snapshot must not be older */
 	uint64_t since; /* the stamp (lock/history.h) of its snapshot, or else of its first write */
 	bool dated;	/* it has one of these; until then `since` is the stamp of its beginning */
-	uint64_t defined;   /* the newest entry that changed definitions, in its snapshot */
-	bool wrote;	    /* it uses the writer from now on */
-	bool answered;	    /* a step was executed */
-	uint64_t first;	    /* version at its first write */
+	bool wrote;	/* it uses the writer from now on */
+	bool answered;	/* a step was executed */
+	uint64_t first; /* version at its first write */
 	struct buf records; /* head, BEGIN, items; no END */
 	size_t items_at;
 	uint64_t rows;
@@ -61,8 +53,7 @@ struct transaction {
 	bool related;	      /* write_set_relates() holds for them */
 	size_t counted_bytes; /* bytes of `records` that are included in the store's sum */
 	int64_t changes, last_rowid;
-	struct transaction_savepoint savepoints[RUN_SAVEPOINTS_MAX];
-	uint32_t savepoints_n;
+	struct savepoints savepoints;
 	/* partial.h */
 	uint64_t changed_tables, keyed_tables, parent_tables; /* of all its write sets */
 	uint64_t missing;	 /* while it is live: tables whose records are not all applied */

@@ -2,10 +2,10 @@
 
 #include "agent/store/transaction/guards.h"
 #include "agent/store/transaction/view.h"
+#include "common/array.h"
 #include "common/clock.h"
 
 #include <stdlib.h>
-#include <string.h>
 #include <strings.h>
 
 struct logged_read {
@@ -35,12 +35,8 @@ struct validation {
 
 static int add_read(struct transaction *t, size_t offset, uint64_t snapshot, struct err *e)
 {
-	if ((t->reads_n & (t->reads_n + 1)) == 0) {
-		struct logged_read *more = realloc(t->reads, 2 * (t->reads_n + 1) * sizeof *more);
-		if (!more)
-			return err_set(e, ERR_CONFLICT, "no memory for its reads");
-		t->reads = more;
-	}
+	if (!ARRAY_GROW(t->reads, t->reads_n))
+		return err_set(e, ERR_CONFLICT, "no memory for its reads");
 	t->reads[t->reads_n++] = (struct logged_read){.offset = offset, .records = t->rows};
 	transact_date(t, snapshot);
 	return 0;

@@ -2,7 +2,7 @@
 
 #include "agent/store/namespace/state.h"
 #include "agent/store/run/reader.h"
-#include "agent/store/transaction/lend.h"
+#include "agent/store/transaction/frozen.h"
 #include "common/mark.h"
 
 void view_run_here(struct namespace *ns, struct store_request *r, uint32_t ms_max, bool *ret_writes)
@@ -26,27 +26,14 @@ static int open_snapshot(struct transaction *t, struct err *e)
 {
 	struct namespace *ns = t->ns;
 	struct transactions *x = &ns->transactions;
-	struct store *s = ns->store;
-	int code = 0;
+	int code = frozen_own(ns, t->client, t->number, &t->view, e);
 
-	if (x->spare_n)
-		t->view = x->spare[--x->spare_n];
-	else
-		code = reader_view_open(s->reader, s->dir, ns->id, &t->view, e);
-	if (!code)
-		code = reader_view_begin(t->view, e);
-	if (code) {
-		reader_view_free(t->view);
-		t->view = NULL;
-		namespace_view_ends(ns);
+	if (code)
 		return code;
-	}
 	if (x->put_off == t)
 		x->put_off = NULL;
 	t->since = ns->flushed;
-	t->defined = ns->defined_flushed;
 	t->dated = true;
-	lend_begin(t);
 	return 0;
 }
 
@@ -85,9 +72,8 @@ static int read_on_writer(struct transaction *t, struct store_request *r, bool *
 	ns->transactions.put_off = t;
 	t->begun = ns->transactions.version;
 	t->since = ns->transactions.history.newest;
-	t->defined = ns->defined;
 	t->dated = true;
-	r->status = planned_check(r->sql, t->defined, &r->err);
+	r->status = planned_check(r->sql, ns->defined, &r->err);
 	*ret_done = true;
 	if (r->status)
 		return 0;
@@ -107,15 +93,9 @@ int view_read(struct transaction *t, struct store_request *r, bool *ret_writes, 
 		return code;
 	if (!t->view)
 		code = take_snapshot(t, e);
-	else if (!lend_take(t))
-		code = err_set(e, ERR_REFUSED, "its last statement is still running");
-	if (code)
-		return code;
-	r->status = planned_check(r->sql, t->defined, &r->err);
-	if (!r->status)
-		code = reader_view_execute(t->view, r, t->loan ? VIEW_QUERY_MS : 0, ret_writes, e);
-	lend_return(t);
-	return code;
+	return code ? code
+		    : frozen_read_owned(t->ns->store->frozen, t->ns->id, r, VIEW_QUERY_MS,
+					ret_writes, e);
 }
 
 static bool all_belong_to(const struct transaction *t, struct store_request *const *requests,
@@ -143,28 +123,16 @@ int view_secure(struct namespace *ns, struct store_request *const *requests, siz
 	namespace_view_begins_soon(ns);
 	if (open_snapshot(t, &why))
 		transact_end(t, false, "no memory or file descriptor to keep its read snapshot");
-	else
-		lend_return(t);
 	return 0;
 }
 
-/* Keeps the connection for the next snapshot, if there is room. */
 void view_end(struct transaction *t)
 {
 	struct transactions *x = &t->ns->transactions;
 
 	if (x->put_off == t)
 		x->put_off = NULL;
-	if (!t->view)
-		return;
-	struct reader_view *view = lend_end(t);
-	namespace_view_ends(t->ns);
+	if (t->view)
+		frozen_disown(t->ns->store->frozen, t->view);
 	t->view = NULL;
-	if (!view)
-		return; /* the thread that reads it ends it */
-	reader_view_end(view);
-	if (x->spare_n < VIEWS_SPARE_MAX)
-		x->spare[x->spare_n++] = view;
-	else
-		reader_view_free(view);
 }

@@ -25,7 +25,7 @@ int view_recover(struct namespace *ns, struct err *e);
 
 /* Runs a step's queries as reader_execute() does; the first ones fix what the transaction sees.
  * r->status is ERR_TIMEOUT if they take too long for the store's thread and another can borrow the
- * snapshot (lend.h).
+ * snapshot (frozen.h).
  *
  * ERR_BUSY: data that the snapshot must include is not committed in SQLite yet, and cannot be at
  * the moment. ERR_LOCKED: a checkpoint needs a moment without readers. ERR_CONFLICT: the snapshot

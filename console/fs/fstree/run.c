@@ -148,18 +148,6 @@ static void tell_progress(struct fstree_run *r)
 	fstree_fail(r, &stopped);
 }
 
-/* The lock is held. */
-static void wait_a_little(struct fstree_inbox *in)
-{
-	struct timespec until;
-
-	clock_gettime(CLOCK_MONOTONIC, &until);
-	until.tv_nsec += FSTREE_PROGRESS_MS * 1000000L;
-	until.tv_sec += until.tv_nsec / 1000000000L;
-	until.tv_nsec %= 1000000000L;
-	pthread_cond_timedwait(&in->came, &in->lock, &until);
-}
-
 void fstree_receive(struct fstree_run *r, bool wait)
 {
 	struct fstree_inbox *in = r->inbox;
@@ -168,7 +156,7 @@ void fstree_receive(struct fstree_run *r, bool wait)
 	tell_progress(r);
 	pthread_mutex_lock(&in->lock);
 	while (!(list = take_all(in)) && wait && fstree_ok(r)) {
-		wait_a_little(in);
+		cond_wait_us(&in->came, &in->lock, FSTREE_PROGRESS_MS * 1000);
 		pthread_mutex_unlock(&in->lock);
 		tell_progress(r);
 		pthread_mutex_lock(&in->lock);
@@ -185,7 +173,7 @@ void fstree_linger(struct fstree_run *r, const bool *waits)
 		pthread_mutex_lock(&in->lock);
 		struct fstree_letter *list = take_all(in);
 		if (!list)
-			wait_a_little(in);
+			cond_wait_us(&in->came, &in->lock, FSTREE_PROGRESS_MS * 1000);
 		pthread_mutex_unlock(&in->lock);
 		hand_over(list, r);
 	}

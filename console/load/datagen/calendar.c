@@ -1,29 +1,16 @@
 #include "console/load/datagen/calendar.h"
 
+#include "common/gregorian.h"
+
 #include <string.h>
-
-/* Days between 1970-01-01 and a date. Years begin in March here, so that the leap day is the last
- * one, and 400 years are 146097 days. */
-static int64_t days_of(int year, int month, int day)
-{
-	int64_t y = month > 2 ? year : year - 1;
-	int64_t era = y / 400, of_era = y % 400;
-	int64_t of_year = (153 * (month > 2 ? month - 3 : month + 9) + 2) / 5 + day - 1;
-
-	return era * 146097 + of_era * 365 + of_era / 4 - of_era / 100 + of_year - 719468;
-}
 
 static void date_of(int64_t days, unsigned *ret_year, unsigned *ret_month, unsigned *ret_day)
 {
-	uint32_t n = (uint32_t)(days + 719468); /* since 0000-03-01 */
-	uint32_t era = n / 146097, of_era = n % 146097;
-	uint32_t year = (of_era - of_era / 1460 + of_era / 36524 - of_era / 146096) / 365;
-	uint32_t of_year = of_era - (365 * year + year / 4 - year / 100);
-	uint32_t month = (5 * of_year + 2) / 153;
+	struct gregorian date = gregorian_of(days);
 
-	*ret_day = of_year - (153 * month + 2) / 5 + 1;
-	*ret_month = month < 10 ? month + 3 : month - 9;
-	*ret_year = era * 400 + year + (month >= 10);
+	*ret_day = (unsigned)date.day;
+	*ret_month = (unsigned)date.month;
+	*ret_year = (unsigned)date.year;
 }
 
 static char *put_two(char *to, unsigned n)
@@ -103,7 +90,7 @@ static bool read_date(struct slice *s, int64_t *ret_us)
 		return false;
 	if (month == 2 && day == 29 && (year % 4 != 0 || (year % 100 == 0 && year % 400 != 0)))
 		return false;
-	*ret_us = days_of(year, month, day) * DAY_US;
+	*ret_us = gregorian_days(year, month, day) * DAY_US;
 	return true;
 }
 

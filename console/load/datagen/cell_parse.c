@@ -50,20 +50,12 @@ static bool parse_bool(struct slice text, int64_t *ret_value)
 	return false;
 }
 
-static int digit_of(uint8_t c)
-{
-	if (c >= '0' && c <= '9')
-		return c - '0';
-	c |= 0x20;
-	return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
-
 static bool parse_hex(struct slice text, uint8_t *to)
 {
 	if (text.n % 2)
 		return false;
 	for (size_t i = 0; i < text.n; i += 2) {
-		int high = digit_of(text.p[i]), low = digit_of(text.p[i + 1]);
+		int high = hex_digit(text.p[i]), low = hex_digit(text.p[i + 1]);
 		if (high < 0 || low < 0)
 			return false;
 		*to++ = (uint8_t)(high << 4 | low);

@@ -36,14 +36,6 @@ static int refuse_part(const struct parser *p, const char *part, const char *wha
 		       what, p->form->example);
 }
 
-static int hex_digit(char c)
-{
-	if (c >= '0' && c <= '9')
-		return c - '0';
-	c = (char)(c | 0x20);
-	return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
-
 static int decode(const struct parser *p, struct part from, char *ret, size_t size,
 		  const char *name)
 {

@@ -145,12 +145,10 @@ static int make_statements(struct native *n, const struct drover_statement *s, s
 static int read_answer(struct native *n, const struct sql_answer *a, struct drover_answer *ret,
 		       struct err *e)
 {
-	struct sql_result_cursor cursor;
 	struct sql_result r;
 
-	sql_result_cursor_init(&cursor, a);
 	*ret = (struct drover_answer){0};
-	if (sql_result_next(&cursor, &r) != 1)
+	if (!sql_first_result(a, &r))
 		return a->results_n ? err_set(e, ERR_PROTOCOL, "malformed response") : 0;
 	if (r.kind == SQL_DONE) {
 		ret->changes = r.changes;

@@ -1,7 +1,6 @@
 /* Functions over windows. SQLite has them, too. */
 #include "agent/planner/expr/alike.h"
 #include "agent/planner/expr/call/call.h"
-#include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/function.h"
 #include "common/mysql/interval.h"
 
@@ -64,7 +63,7 @@ static struct typed once(struct emit *m, const struct ast *x, struct typed t)
 	    !(m->assigned_n || function_is_random(x) ||
 	      memmem(sql.p, sql.n, "SELECT ", strlen("SELECT "))))
 		return t;
-	return VALUE(m, t, "my_once_%", slice_of(sql.p + prefix, sql.n - prefix));
+	return VALUE(m, t, "my_once_%", slice_from(sql, prefix));
 }
 
 static struct typed call(struct emit *m, const struct ast *x)
