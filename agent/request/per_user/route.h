@@ -31,8 +31,8 @@
  *   - Clients keep one log position and one leader for a namespace, so they are told only the
  *     parent's. A moved request is forwarded instead of redirected, and its session reads are
  *     linearizable.
- *   - A transaction's first step is not moved. It fails with REASON_USER_SHARD, and the client
- * sends all steps to that shard.
+ *   - A transaction's first step is not moved. It fails with REASON_USER_SHARD, and the
+ *     client sends all steps to that shard.
  *
  * Threads: any.
  */

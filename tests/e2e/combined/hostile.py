@@ -15,11 +15,8 @@ PUNCTUATION = ["'", '"', "`", "\\", ";", "?", "$1", "%", ",", "(", "é", "Ångst
 VALUES_ONLY = ["\0", "a\0b", "\n/* session", "\n/* zones", "\t", "\r\n", "\\N", "\x1a", "🐑", "e\u0301"]
 
 IN_NAMES = MARKERS + SUFFIXES + PREFIXES + MESSAGES + PUNCTUATION
-# A known limit: a marker in a trigger's name is taken for drover's own. And mariadb-dump puts that name into
-# a comment, which it must not end.
-IN_TRIGGER_NAMES = SUFFIXES + PREFIXES + MESSAGES + PUNCTUATION
-# Likewise, this marker in a column's name makes a SQLite table look like a MySQL table.
-IN_SQLITE_COLUMN_NAMES = [piece for piece in IN_NAMES if not piece.startswith("/*my1 ")]
+# mariadb-dump puts a trigger's name into a comment, which it must neither nest nor end.
+IN_TRIGGER_NAMES = [piece for piece in IN_NAMES if "/*" not in piece and "*/" not in piece]
 
 
 def text(rng):

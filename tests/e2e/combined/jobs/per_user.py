@@ -41,3 +41,11 @@ def with_a_shared_table(job):
     own.changes.update(shared.changes)
     job.session.run("SELECT 1 FROM notes LIMIT 1")  # creates it, which a transaction cannot
     job.write(own, *statements)
+
+
+@operation(errors.TRANSACTION, protocol=[NATIVE])
+def in_a_native_transaction(job):
+    own, shared = Draft(job, "notes@admin"), Draft(job)
+    statements = own.any("notes"), shared.any(ENTRIES)
+    own.changes.update(shared.changes)
+    job.write(own, *statements)

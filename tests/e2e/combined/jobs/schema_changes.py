@@ -2,7 +2,7 @@
 import errors
 import objects
 from draft import Draft
-from hostile import IN_NAMES, IN_SQLITE_COLUMN_NAMES, quote
+from hostile import IN_NAMES, quote
 from job import operation
 from schema import CHILD, ENTRIES, ITEMS, TABLES
 from sessions import HTTP, NATIVE, TEXT, THREE
@@ -47,7 +47,7 @@ def replace_index(job, table, choices):
 def replace_column(job, table, definitions):
     for name in objects.owned(job, "columns", table):
         objects.drop(job, "columns", table, name, f"ALTER TABLE {table} DROP COLUMN {quote(name)}")
-    name = objects.new_name(job, IN_SQLITE_COLUMN_NAMES if table == ITEMS else IN_NAMES)
+    name = objects.new_name(job, IN_NAMES)
     objects.add(job, "columns", table, name,
                 f"ALTER TABLE {table} ADD COLUMN {quote(name)} {job.rng.choice(definitions)}")
 
