@@ -1,6 +1,6 @@
-/* What a session's last statement had to say, beside its answer: SHOW WARNINGS, SHOW ERRORS.
+/* The diagnostics of a session's last statement: SHOW WARNINGS, SHOW ERRORS.
  *
- * It stays until a statement uses tables or says something itself. Bounds: WARNINGS_MAX of them,
+ * They remain until a statement uses tables or raises its own. Bounds: WARNINGS_MAX of them,
  * WARNINGS_BYTES_MAX of text; further ones are only counted.
  *
  * Threads: the session's.
@@ -19,9 +19,9 @@ enum warning_level { WARNING_NOTE, WARNING_WARNING, WARNING_ERROR };
 struct warnings {
 	struct buf kept;
 	uint32_t n, errors_n;
-	char error_state[6]; /* the SQLSTATE of the last error */
-	bool old; /* of the statement before: the next one that is added takes their place */
-	uint64_t rows_before; /* LOAD DATA: "at row 1" means the row behind these */
+	char error_state[6];  /* the SQLSTATE of the last error */
+	bool old;	      /* from an earlier statement: the next one added replaces them */
+	uint64_t rows_before; /* LOAD DATA: "at row 1" means the row after these */
 };
 
 void warnings_init(struct warnings *w);
@@ -35,14 +35,14 @@ static inline uint16_t warnings_current(const struct warnings *w)
 	return w->old ? 0 : (uint16_t)w->n;
 }
 
-/* Takes what SQL functions had to tell: the result of the statement that asks for it
+/* Adds the warnings raised by SQL functions, given the result of the query that collects them
  * (agent/store/functions/warned.h). */
 void warnings_take(struct warnings *w, const struct sql_result *r);
 
-/* The first one that is no note; false: there is none. The text is valid until the next change. */
+/* The first that is not a note; false: there is none. The text is valid until the next change. */
 bool warnings_first(const struct warnings *w, unsigned *ret_number, struct slice *ret_text);
 
-/* The one at a place, from 0; false: it is not kept. *ret_state lives as long as the text. */
+/* The warning at a 0-based index; false: not stored. *ret_state lives as long as the text. */
 bool warnings_at(const struct warnings *w, uint64_t place, unsigned *ret_number,
 		 const char **ret_state, struct slice *ret_text);
 

@@ -88,7 +88,7 @@ static void reply_answer(struct job *job, struct sql_answer *a)
 }
 
 /* CREATE and DROP NAMESPACE are executed as writes to a table that the client did not name, so
- * their errors need other words. */
+ * their errors are reworded. */
 static void word_namespace_error(struct job *job)
 {
 	struct store_request *r = &job->request;

@@ -1,7 +1,7 @@
 /* How a request's job ends: an answer to the client, by RPC or by the local API, or
  * forwarding to another node.
  *
- * Other parts end a job with the functions of shard/job.h.
+ * Other modules end a job with the functions of shard/job.h.
  *
  * Threads: any.
  */

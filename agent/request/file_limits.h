@@ -1,5 +1,5 @@
-/* Connects the limits of file systems (agent/store/fs/quota.h)  with the watch on
- * the nodes' disks (agent/chunks/pressure.h).
+/* Connects the limits of file systems (agent/store/fs/quota.h) with the monitoring of the nodes'
+ * disks (agent/chunks/pressure.h).
  *
  * Threads: any.
  */

@@ -43,7 +43,7 @@ void local_health(struct service *svc, struct local_health *h)
 		if (rows[i].role == MEMBER_REMOVED)
 			continue;
 		bool replica = rows[i].role == MEMBER_REPLICA;
-		/* A replica has links to its source alone, but it asks the others, too. */
+		/* A replica is linked only to its source, but also polls the other members. */
 		bool up = rows[i].id == svc->conf->id || peers_up(svc->peers, rows[i].id) ||
 			  (svc->replica && told_lately(svc, rows[i].id, &told));
 		h->nodes[h->nodes_n].id = rows[i].id;

@@ -8,16 +8,16 @@ struct local_health {
 	uint64_t uptime_ms;
 	uint32_t groups, groups_led; /* groups with a leader that this node knows */
 	uint32_t leaders[LOCAL_GROUPS_MAX];
-	uint32_t nodes_n, missing_n; /* members; those that this node should hear and does not */
+	uint32_t nodes_n, missing_n; /* members; those that should be reachable but are not */
 	struct {
 		uint32_t id;
 		char name[LINK_NAME_MAX];
 		bool up;
-		bool replica; /* which only its source hears */
+		bool replica; /* a replica is connected only to its source */
 	} nodes[CLIENT_NODES_MAX];
 };
 void local_health(struct service *svc, struct local_health *ret_health);
-/* How a member does, this node too. false: it has not told lately. */
+/* The status of a member, which may be this node. false: it has not reported recently. */
 bool local_member(struct service *svc, uint32_t id, struct neighbour *ret_member);
 
 /* Call it after reads with `here`, when there are no more requests for now. */

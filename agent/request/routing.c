@@ -84,7 +84,7 @@ static void read_at(struct job *job)
 		shard_wait(job->service->shards->of[job->group], job);
 }
 
-/* For a read that has caught up with its data group. If that group's log tells of a DROP NAMESPACE
+/* For a read that has caught up with its data group. If that group's log contains a DROP NAMESPACE
  * that this node did not know when it routed the read, the name may mean another namespace. */
 static bool name_may_be_outdated(const struct job *job)
 {

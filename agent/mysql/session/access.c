@@ -21,7 +21,7 @@ const char *access_database(void *session, size_t i)
 		for (size_t k = 0; (name = shared_database(s->shared, k)); k++)
 			if (access_privileges(session, name) && i-- == 0)
 				break;
-	return name && user_shard_number(name) ? NULL : name; /* those come last */
+	return name && user_shard_number(name) ? NULL : name; /* user shards are listed last */
 }
 
 void access_options(void *session, const char *database, struct buf *b)

@@ -100,7 +100,7 @@ void advisory_drop(struct advisory *all, struct advisory_lock *take_lock, bool d
 	*at = take_lock->next;
 	all->n--;
 	all->dirty |= !deleted;
-	/* A renewal that is under way may not find it. */
+	/* A renewal in progress may not find this lock's row. */
 	if (all->expected > 0 && take_lock->times > 0)
 		all->expected--;
 	free(take_lock);
@@ -212,7 +212,7 @@ static void end_sessions(struct advisory *all, const char *why)
 
 void advisory_process_lock(const char *process, char *ret_name)
 {
-	/* Those of GET_LOCK have no capitals. */
+	/* Names from GET_LOCK are lower case, so this cannot collide with one. */
 	snprintf(ret_name, LOCK_NAME_MAX, "Process %.16s", process);
 }
 

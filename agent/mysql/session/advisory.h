@@ -1,28 +1,28 @@
-/* GET_LOCK and its kin: named locks that hold for the whole cluster.
+/* GET_LOCK and related functions: named locks that apply to the whole cluster.
  *
- * A lock is a row of group 0, in its table `secrets`: its name, and who has it. So there is one
+ * A lock is a row of group 0, in its table `secrets`: its name, and its holder. So there is one
  * holder at a time, whichever node leads, and a change of leader changes nothing. The row names the
  * node's process, the connection, and a number that the node raises every LOCKS_RENEW_MS for all of
  * its locks with one write; without locks it writes nothing.
  *
- *   - When a session ends, the next renewal deletes what it had: it leaves the node's own rows only
+ *   - When a session ends, the next renewal deletes its locks: it keeps the node's own rows only
  *     if their locks are still listed.
- *   - When a node dies, its numbers stand still. Whoever asks for such a lock and has seen the same
- *     number for LOCKS_DEAD_MS, by his own clock, takes it; the row must still be the same.
+ *   - When a node dies, its numbers stop changing. A waiter for such a lock that has seen the same
+ *     number for LOCKS_DEAD_MS, by its own clock, takes it; the row must still be the same.
  *     stale_locks.h removes those that nobody asks for.
  *   - A node that could not renew for LOCKS_LOST_MS ends the connections that have locks, before
- *     anyone else may take them: its clients then know that they have lost them, as when a server
- *     of MySQL's ends. The same happens if a renewal finds fewer rows than there are locks.
+ *     anyone else may take them: its clients then know that they have lost them, as when a MySQL
+ *     server stops. The same happens if a renewal finds fewer rows than there are locks.
  *
  * A node whose sessions have temporary tables (temporary_cleanup.h) holds one more lock, by which
- * others see that it lives. No session has that one, and GET_LOCK cannot name it.
+ * others see that it is alive. No session owns that one, and GET_LOCK cannot name it.
  *
- * What is not promised: an order among those who wait, since they ask again and again; the error
- * for deadlocks (they end by the callers' timeouts); and that a process which was halted for longer
- * than LOCKS_DEAD_MS notices it before its clients' next statement.
+ * Not guaranteed: an order among waiters, since they poll; an error for deadlocks (they end by the
+ * callers' timeouts); and that a process which was halted for longer than LOCKS_DEAD_MS notices it
+ * before its clients' next statement.
  *
- * Bounds: LOCKS_MAX locks of a node's sessions, held or waited for; LOCKS_ROWS_MAX in the cluster.
- * Names are compared without regard to the case of A to Z.
+ * Bounds: LOCKS_MAX locks of a node's sessions, held or waited for; 4096 in the cluster. Names are
+ * compared without regard to the case of A to Z.
  *
  * Threads: the MySQL server's.
  */
@@ -46,11 +46,11 @@ struct shared;
 struct advisory_lock {
 	struct advisory_lock *next;
 	struct mysql_session *session; /* NULL: the node's own */
-	uint32_t times; /* as often it has to be released; 0: the session waits for it */
+	uint32_t times;		       /* recursion count; 0: the session is waiting for it */
 	char name[LOCK_NAME_MAX];
 };
 
-/* Another node's lock, as it was seen first. */
+/* Another node's lock, as first observed. */
 struct advisory_seen {
 	char name[LOCK_NAME_MAX], row[LOCK_ROW_MAX];
 	uint64_t since_ms;
@@ -61,14 +61,14 @@ struct advisory {
 	struct advisory_lock *first;
 	uint32_t n;
 	uint64_t process, number;
-	uint64_t renewed_ms; /* when the last renewal began that was successful */
-	uint64_t asked_ms;   /* when the last one began */
-	uint32_t expected;   /* rows that it should find */
-	bool asks;	     /* it is under way, */
-	bool takes;	     /* or the request for the node's own lock, which it has wanted */
-	uint64_t wanted_ms;  /* since then */
-	bool dirty;	     /* there may be rows that nobody here has */
-	uint64_t used_ms;    /* when a lock was last wanted; 0: never */
+	uint64_t renewed_ms;		      /* start of the last successful renewal */
+	uint64_t asked_ms;		      /* when the last one began */
+	uint32_t expected;		      /* rows that it should find */
+	bool asks;			      /* a renewal is in progress */
+	bool takes;			      /* the node's own lock is being requested */
+	uint64_t wanted_ms;		      /* since when that lock has been needed */
+	bool dirty;			      /* there may be rows of locks no longer held here */
+	uint64_t used_ms;		      /* when a lock was last wanted; 0: never */
 	struct server_request server_request; /* its answer: */
 	bool failed;
 	uint64_t found;
@@ -78,28 +78,28 @@ struct advisory {
 };
 
 void advisory_init(struct advisory *all, struct shared *shared);
-/* Call it once a second at least: renews, and ends sessions whose locks may be lost. */
+/* Call at least once a second: renews locks, and ends sessions whose locks may be lost. */
 void advisory_turn(struct advisory *all, uint64_t now_ms);
 
 /* The session's lock of this name, held or waited for. */
 struct advisory_lock *advisory_of(const struct advisory *all, const struct mysql_session *s,
 				  const char *name);
-/* Who has it here; NULL: no session of this node. */
+/* The lock of this name that a session of this node holds; NULL: there is none. */
 struct advisory_lock *advisory_held(const struct advisory *all, const char *name);
-/* The session is going to wait for it. NULL: there are too many. */
+/* Registers the session as a waiter for the lock. NULL: there are too many locks. */
 struct advisory_lock *advisory_want(struct advisory *all, struct mysql_session *s,
 				    const char *name);
 /* The session's row was written, by a request that began at asked_ms. */
 void advisory_got(struct advisory *all, struct advisory_lock *lock, uint64_t asked_ms);
 /* `deleted`: there is no row any more. */
 void advisory_drop(struct advisory *all, struct advisory_lock *take_lock, bool deleted);
-/* All of the session's. */
+/* Drops all of the session's locks. */
 void advisory_leave(struct advisory *all, const struct mysql_session *s);
 
-/* Takes the node's own lock, or gives it back. If others may think that the node is dead, its
- * sessions with temporary tables end. */
+/* Acquires or releases the node's own lock. If others may think that the node is dead, its sessions
+ * with temporary tables end. */
 void advisory_live(struct advisory *all, bool lives, uint64_t now_ms);
-/* Its name, of the process that is written so. ret_name: LOCK_NAME_MAX. */
+/* The name of that lock for the given process id. ret_name: LOCK_NAME_MAX bytes. */
 void advisory_process_lock(const char *process, char *ret_name);
 
 /* The row's value for a session that takes a lock now. Each has a greater number than all before,

@@ -92,7 +92,7 @@ void answer_begin_again(struct mysql_session *s)
 		query_step(s);
 }
 
-/* The statement was written for definitions that have changed since. */
+/* The statement was planned with a schema that has changed since. */
 static void plan_again(struct mysql_session *s, const struct sql_answer *a)
 {
 	struct run *run = &s->run;
@@ -256,7 +256,7 @@ static bool met_unnamed_duplicate(const struct run *run, const struct sql_answer
 	       a->detail.reason == REASON_DUPLICATE;
 }
 
-/* The place of the deferred call that the statement has reached, or 0. */
+/* The position of the deferred call that the statement has reached, or 0. */
 static uint32_t needed_call(const struct run *run, const struct sql_answer *a)
 {
 	unsigned number = a->detail.number;
@@ -343,7 +343,7 @@ void answer_take(struct mysql_session *s)
 	}
 }
 
-/* Definitions and statements that wait for others need more than the connection. */
+/* DDL and statements that wait for others need more than the connection's own state. */
 static bool ends_here(const struct mysql_session *s)
 {
 	const struct run *run = &s->run;

@@ -1,4 +1,4 @@
-/* Takes over the values that a SET has asked for. */
+/* Applies the values that were evaluated for a SET. */
 #include "agent/mysql/session/answer.h"
 #include "agent/mysql/session/named.h"
 #include "agent/mysql/session/session.h"
@@ -70,7 +70,7 @@ static bool is_last_id(const char *name)
 	return strcasecmp(name, "@@last_insert_id") == 0 || strcasecmp(name, "@@identity") == 0;
 }
 
-/* Tools set these unasked, so they are accepted. `modes`: those that were on before. */
+/* Tools set these automatically, so they are accepted. `modes`: those that were on before. */
 static void warn_of_no_effect(struct mysql_session *s, const char *name, unsigned modes)
 {
 	unsigned added = strcasecmp(name, "@@sql_mode") == 0 ? s->variables.modes & ~modes : 0;

@@ -219,7 +219,7 @@ bool atomic_call_undoes(struct mysql_session *s, unsigned depth, unsigned number
 	snprintf(u->state, sizeof u->state, "%s", state);
 	snprintf(u->text, sizeof u->text, "%s", text);
 	s->run.again = false;
-	atomic_store(&s->stop, false); /* it was about the statement */
+	atomic_store(&s->stop, false); /* the stop applied only to the statement */
 	if (u->own)
 		return end(s, SQL_STEP_ROLLBACK, report);
 	ask(s, "ROLLBACK TO", rolled_back);

@@ -32,7 +32,7 @@ typedef void atomic_call_then(struct mysql_session *s, const struct sql_answer *
 struct atomic_call {
 	bool on;
 	bool own;	      /* it has begun the transaction */
-	bool committed_early; /* one of the client's current statement was */
+	bool committed_early; /* a unit of the client's current statement was committed early */
 	bool loads;	      /* it is that of LOAD DATA */
 	unsigned depth;	      /* routines around the calling statement */
 	uint64_t savepoint;   /* 0: the transaction's start */

@@ -13,9 +13,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PAUSE_MS 20	  /* before the first repetition; then twice as long, up to */
+#define PAUSE_MS 20	  /* before the first retry; it then doubles, up to */
 #define PAUSE_MS_MAX 400  /* … this */
-#define SLEEP_MS_MAX 1000 /* then it looks whether the client is still there */
+#define SLEEP_MS_MAX 1000 /* interval of checks that the client is still connected */
 
 /* --- arguments --- */
 
@@ -74,11 +74,11 @@ static uint64_t until(double s)
 {
 	uint64_t now_ms = clock_mono_ms();
 
-	/* A negative time means for ever, and a year is as good. */
+	/* A negative timeout, or one of more than about a year, means no limit. */
 	return s < 0 || s > 3.2e7 ? UINT64_MAX : now_ms + (uint64_t)(s * 1000);
 }
 
-/* MySQL has 64 characters, and does not tell A from a. */
+/* As in MySQL, names have up to 64 characters and are case-insensitive. */
 static bool lock_name(struct mysql_session *s, const struct ast *x)
 {
 	struct value v = value_null();
@@ -149,7 +149,7 @@ static void sleep_until(struct mysql_session *s, uint64_t wake_ms)
 		s->shared->wake_ms = s->wake_ms;
 }
 
-/* The statement begins again, and finds the answer. */
+/* Records the call's result, and restarts the statement, which then uses it. */
 static void answer(struct mysql_session *s, struct value v)
 {
 	struct run *run = &s->run;
@@ -189,7 +189,7 @@ static void try_later(struct mysql_session *s)
 
 static void try_now(struct mysql_session *s)
 {
-	/* Whoever waits for a session of this node need not ask the cluster. */
+	/* If a session of this node holds the lock, wait without querying the cluster. */
 	if (advisory_held(&s->shared->advisory, s->run.call.name))
 		try_later(s);
 	else
@@ -212,7 +212,7 @@ static void get_lock(struct mysql_session *s)
 	}
 }
 
-/* The row that there is now: the session's own, or another's. */
+/* Handles the lock's current row, which is this session's or another's. */
 static void taken(struct mysql_session *s, struct slice row)
 {
 	struct advisory *all = &s->shared->advisory;
@@ -359,7 +359,7 @@ void calls_begin(struct mysql_session *s, const struct ast *call)
 	}
 }
 
-/* While the cluster looks for a leader, whoever waits for a lock goes on waiting. */
+/* A lock wait continues while the cluster has no leader. */
 static bool may_pass(int status)
 {
 	return status == ERR_NOT_LEADER || status == ERR_NO_QUORUM || status == ERR_UNREACHABLE ||

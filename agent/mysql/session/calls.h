@@ -1,11 +1,11 @@
-/* Functions that the session answers itself, before their statement runs, since they may have to
+/* Functions that the session evaluates itself, before their statement runs, since they may have to
  * wait: GET_LOCK, RELEASE_LOCK, RELEASE_ALL_LOCKS, IS_FREE_LOCK, IS_USED_LOCK (advisory.h) and
  * SLEEP.
  *
- * The planner finds their calls in the text's order and leaves the first one without an answer to
- * the session. With its answer the statement is planned again, and so on; at last they all stand in
- * it as plain values. So they are called once for a statement, not for each row, and their
- * arguments are literals, parameters or @variables.
+ * The planner finds their calls in textual order and passes the first unevaluated one to the
+ * session. The statement is planned again with its result, until all calls have been replaced by
+ * constants. So they are called once for a statement, not for each row, and their arguments are
+ * literals, parameters or @variables.
  *
  * Threads: the MySQL server's.
  */
@@ -17,12 +17,12 @@
 #include "agent/planner/parse/tree.h"
 #include "common/proto/value.h"
 
-/* The call that is being answered. */
+/* The call that is being evaluated. */
 struct call {
 	enum call_what what;
 	char name[LOCK_NAME_MAX];
 	uint64_t until_ms; /* UINT64_MAX: for ever */
-	bool too_long;	   /* SLEEP ends at until_ms because the statement may take no longer */
+	bool too_long;	   /* until_ms is the statement's time limit, which cuts SLEEP short */
 	uint32_t pause_ms;
 	uint64_t asked_ms;
 	char row[LOCK_ROW_MAX], dead[LOCK_ROW_MAX];
@@ -34,7 +34,7 @@ struct call {
 struct mysql_session;
 void calls_begin(struct mysql_session *s, const struct ast *call);
 void calls_answered(struct mysql_session *s, const struct sql_answer *a);
-/* The time that it wanted to wait is over, or the connection is. */
+/* Call when the wait has expired or the connection has closed. */
 void calls_wake(struct mysql_session *s);
 
 #endif

@@ -37,7 +37,7 @@ static struct catalogs_row *obtain(struct catalogs *all, const char *database)
 	return row;
 }
 
-/* The newest definition that was answered to a client; another database of the same name may be in
+/* The newest schema change acknowledged to a client; another database of the same name may be in
  * another group, with other indexes. */
 static uint64_t answered(const struct catalogs_row *row, uint64_t group)
 {

@@ -1,7 +1,7 @@
 /* The table definitions that statements are planned with (catalog.h): reads and caches them.
  *
- * One is good until a newer definition has been applied on this node, or answered to one of this
- * server's clients, or until the database's name means another one. They stay as long as the
+ * A catalog is valid until a schema change is applied on this node or acknowledged to one of this
+ * server's clients, or until its name refers to another database. The cache lasts as long as the
  * process.
  *
  * An outdated one is updated table by table from the store's journal
@@ -16,14 +16,14 @@
 
 #include "agent/planner/schema/catalog.h"
 
-#define CATALOGS_MAX 64 /* the one that was read first makes room */
+#define CATALOGS_MAX 64 /* the oldest is evicted first */
 
 struct mysql_session;
 struct service;
 
 struct catalogs_row {
 	char database[SQL_NAMESPACE_MAX];
-	uint64_t answered; /* the newest definition that a client was told of, in */
+	uint64_t answered; /* last DDL entry acknowledged to a client, in `group` */
 	uint64_t group;
 	struct catalog *catalog; /* NULL: not read yet */
 	bool lags;		 /* the journal did not reach an entry that a session must see */
@@ -37,12 +37,12 @@ struct catalogs {
 /* The answer shows that run.database has newer definitions. */
 void catalogs_defined(struct mysql_session *s, const struct sql_answer *a);
 
-/* The cached one, with the session's temporary tables; NULL: there is none. */
+/* The cached catalog, with the session's temporary tables; NULL: there is none. */
 struct catalog *catalogs_known(struct mysql_session *s, const char *database);
-/* The one that the session's statement is planned with; NULL: it has to be read. This is a callback
- * of plan_context. */
+/* The catalog that the session's statement is planned with; NULL: it has to be read. This is a
+ * callback of plan_context. */
 const struct catalog *catalogs_for_plan(void *session, const char *database);
-/* Requests the one of run.d.database. The statement begins again after catalogs_take(). */
+/* Requests the catalog of run.d.database. The statement restarts after catalogs_take(). */
 void catalogs_read(struct mysql_session *s);
 int catalogs_take(struct mysql_session *s, const struct sql_answer *a, struct err *e);
 /* A replica with a table filter lacks triggers, temporary tables and other tables' foreign keys. So

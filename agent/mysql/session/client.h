@@ -33,8 +33,8 @@ struct result {
 	bool binary;			 /* in the format of prepared statements */
 	bool in_call;			 /* of a stored procedure */
 	bool more;			 /* another response follows */
-	/* Of a result in parts: it has had one, and another follows (or an error). For a part,
-	 * `result` returns 1 or an error. */
+	/* For a streamed result: a part has preceded; another part (or an error) follows. For a
+	 * part, `result` returns 1 or an error. */
 	bool continued, continues;
 };
 
@@ -54,13 +54,13 @@ struct session_client {
 	/* The rollback that session_rolls_back() began is complete. */
 	void (*repeat_command)(struct mysql_session *s);
 
-	/* Of responses that the client has not read yet. */
+	/* Bytes of responses that the client has not read yet. */
 	size_t (*unsent_bytes)(struct mysql_session *s);
 	/* Has the client disconnected? If so, the session is `lost`. Unless despite_input, a client
 	 * whose last commands are still unread counts as connected. */
 	bool (*hung_up)(struct mysql_session *s, bool despite_input);
 
-	/* Whoever uses what sessions share holds this lock. The server's thread always does. */
+	/* This lock guards the state that sessions share. The server's thread always holds it. */
 	void (*lock_server)(struct mysql_session *s);
 	void (*unlock_server)(struct mysql_session *s);
 

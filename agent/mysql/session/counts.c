@@ -28,8 +28,8 @@ static void warn_skipped(struct mysql_session *s, uint64_t changes)
 		warnings_add(&s->warnings, WARNING_WARNING, d->skips, slice_str(text));
 }
 
-/* An upsert's duplicates are the rows that it has changed, with VALUES also found; those of REPLACE
- * are gone. */
+/* An upsert's duplicates are the rows that it changed and, with VALUES, also those that it only
+ * matched. Those of REPLACE are the rows that it deleted. */
 static void tell_tallied(struct mysql_session *s, uint64_t changes, struct rd told)
 {
 	bool found = s->counts_found;
@@ -86,7 +86,7 @@ static uint64_t guess(struct mysql_session *s, uint64_t changes, uint64_t last_r
 	return id;
 }
 
-/* Did the client leave the number to the table? */
+/* Did the client let the table generate the id? */
 static bool is_numbered(const struct run *run)
 {
 	const struct mysql_prepared *p = run->prepared;

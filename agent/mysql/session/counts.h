@@ -8,7 +8,7 @@ struct mysql_session;
 
 /* For the request. `found`: the client counts rows that an UPDATE found. */
 uint32_t counts_flags(const struct plan *d, bool found);
-/* The id that an OK tells, from the answer; LAST_INSERT_ID() is set if it is to change. */
+/* The insert id for the OK packet, from the response. Updates LAST_INSERT_ID() if necessary. */
 uint64_t counts_id(struct mysql_session *s, uint64_t changes, int64_t last_rowid);
 /* Prepares the text of the next OK. `same`: the rows that an UPDATE left as they were. `told`: the
  * row of my_warned(). */

@@ -1,6 +1,6 @@
 /* Error 4025 names the table, and errors 1451 and 1452 the constraint, as far as it is known:
- * SQLite does not tell which one failed, so it must be the only one that the statement can have
- * met.
+ * SQLite does not report which one failed, so it is named only if the statement could have violated
+ * no other.
  *
  * Threads: the MySQL server's.
  */

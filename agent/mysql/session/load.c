@@ -26,7 +26,7 @@ struct load_part {
 	bool ends;    /* the value is complete */
 };
 
-/* What a field's column needs beside its text. */
+/* How a field's target column affects its conversion. */
 enum target {
 	TARGET_BYTES = 1,     /* the field is not converted from the file's character set */
 	TARGET_DEFAULTED = 2, /* if the row is too short, it gets '' and not NULL */
@@ -50,7 +50,7 @@ struct load {
 	uint64_t rows, finished; /* read from the file; of these, in batches that have succeeded */
 	uint64_t stored, first_id;
 	int status;	      /* load_note_status() */
-	uint32_t fields_n;    /* that a row is to have */
+	uint32_t fields_n;    /* expected in each row */
 	struct buf sql, rest; /* the batch; the client's next statements */
 	unsigned error;	      /* 0: none */
 	char state[6], text[ERR_TEXT_MAX];
@@ -138,7 +138,7 @@ static void read_statement(const struct reading *r, const struct ast *x)
 			 *database = ast_find(table, AST_QUALIFIER);
 	struct load *l = r->l;
 
-	/* The client cannot be stopped, so MySQL passes over rows that it cannot take. */
+	/* The client's upload cannot be stopped, so MySQL skips rows that it cannot store. */
 	buf_printf(&l->head, x->flags & AST_F_REPLACE ? "REPLACE INTO " : "INSERT IGNORE INTO ");
 	if (database) {
 		my_name_print(database->text, &l->head);
@@ -437,7 +437,7 @@ static void warn_row(struct mysql_session *s, uint64_t row)
 	warnings_add(&s->warnings, WARNING_WARNING, few ? 1261 : 1262, slice_str(text));
 }
 
-/* Appends to the error what stays of a load outside a transaction. */
+/* Appends to the error how many rows of a load outside a transaction remain committed. */
 static void report_kept(struct load *l)
 {
 	uint64_t kept = l->replaces ? l->finished : l->stored; /* a replaced row counts twice */

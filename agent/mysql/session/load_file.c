@@ -68,7 +68,7 @@ static bool ends(const struct load_file *f, size_t *at, enum after *ret_after)
 	return false;
 }
 
-/* false: its end, or a mark's, has not come yet. */
+/* false: the end of the field, or of a delimiter, has not arrived yet. */
 static bool take_field(struct load_file *f, size_t *at, enum after *ret_after)
 {
 	const struct load_format *o = &f->format;
@@ -86,7 +86,7 @@ static bool take_field(struct load_file *f, size_t *at, enum after *ret_after)
 		size_t next = i;
 		if (!enclosed && ends(f, &next, ret_after))
 			break;
-		if (i == end) { /* without a closing quote, the opening one is a letter */
+		if (i == end) { /* without a closing quote, the opening one is data */
 			field->at--;
 			*ret_after = AFTER_NOTHING;
 			break;
@@ -147,8 +147,8 @@ static int take_row(struct load_file *f)
 	f->fields_n = 0;
 	if (!f->whole && f->text.len - at < f->enough)
 		return 0;
-	/* An incomplete row is read from its beginning each time, so it has to grow by a quarter
-	 * before. */
+	/* An incomplete row is parsed from its start each time, so retry only after it has grown by
+	 * a quarter. */
 	f->enough = (f->text.len - at) / 4 * 5;
 	if (!find_start(f, &at))
 		return 0;

@@ -1,7 +1,7 @@
-/* The lines of a file that a client sends for LOAD DATA LOCAL, as MySQL reads them.
+/* Parses the lines of a file that a client sends for LOAD DATA LOCAL, as MySQL reads them.
  *
- * The text comes in portions; a row is taken when its end has come. Nothing else is known here: no
- * types, no tables. Pure. */
+ * The text arrives in chunks; a row is returned once it is complete. The parser knows nothing of
+ * types or tables, and does no I/O. */
 #ifndef DROVER_AGENT_MYSQL_SESSION_LOAD_FILE_H
 #define DROVER_AGENT_MYSQL_SESSION_LOAD_FILE_H
 
@@ -23,10 +23,10 @@ struct load_field {
 
 struct load_file {
 	struct load_format format;
-	struct buf text; /* what has come and was not taken */
+	struct buf text; /* received but not yet parsed */
 	size_t at;
-	size_t enough; /* less than this has no end of a row, or is not worth another look */
-	bool whole;    /* nothing more comes */
+	size_t enough; /* shorter text has no complete row, or is not worth rescanning */
+	bool whole;    /* the whole file has arrived */
 	uint64_t skip; /* IGNORE n LINES: also those without the STARTING BY mark count */
 	struct buf letters;
 	struct load_field fields[LOAD_FIELDS_MAX];
@@ -38,8 +38,7 @@ void load_file_done(struct load_file *f);
 void load_file_add(struct load_file *f, struct slice text);
 /* Goes back to the first line. No text may have been added since a row was taken. */
 void load_file_rewind(struct load_file *f, uint64_t skip);
-/* 1: a row was taken; 0: there is none yet, or at last none any more; -1: it has too many fields.
- */
+/* 1: a row was parsed; 0: no complete row yet, or end of file; -1: it has too many fields. */
 int load_file_next(struct load_file *f);
 
 #endif

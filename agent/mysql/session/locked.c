@@ -31,7 +31,7 @@ static void unlock(struct mysql_session *s)
 	l->database[0] = 0;
 }
 
-/* The word behind a table: READ, WRITE. */
+/* Checks the lock type after a table's name: READ or WRITE. */
 static bool writes(const struct ast *table)
 {
 	return table->next && table->next->kind == AST_UNIT && table->next->word == W_WRITE;

@@ -1,15 +1,15 @@
 /* LOCK TABLES and UNLOCK TABLES. FLUSH TABLES with a list and a lock is LOCK TABLES ... READ;
  * without a list it is read_lock.h.
  *
- * The locks are replicated (agent/store/schema/held.h): others' writes to these tables wait
- * for lock_wait_ms, whichever node they are sent to, and then get 1205. So do queries that lock
- * rows, for a WRITE lock. Others' plain reads go on, as MySQL's do not: they see what is committed.
- * The session itself may use only the tables that it has locked (1100), and write to those with a
- * WRITE lock (1099); the planner sees to that.
+ * The locks are replicated (agent/store/schema/held.h): others' writes to these tables wait for
+ * lock_wait_ms, whichever node they are sent to, and then get 1205. So do queries that lock rows,
+ * for a WRITE lock. Others' plain reads are not blocked, unlike in MySQL: they see what is
+ * committed. The session itself may use only the tables that it has locked (1100), and write to
+ * those with a WRITE lock (1099); the planner enforces that.
  *
- * Locks end with UNLOCK TABLES, the next LOCK TABLES, START TRANSACTION and the session. The last
- * two leave it to temporary_cleanup.h, like a dead node. A user who may only read gets 1044, since
- * the lock would block writers.
+ * Locks end with UNLOCK TABLES, the next LOCK TABLES, START TRANSACTION and the session. In the
+ * last two cases, and for a dead node, temporary_cleanup.h releases them. A user who may only read
+ * gets 1044, since the lock would block writers.
  *
  * Bounds: LOCKED_MAX tables at once, all in one database.
  *
@@ -25,7 +25,7 @@
 
 struct mysql_session;
 void locked_run(struct mysql_session *s, const struct ast *x); /* LOCK_TABLES or UNLOCK */
-/* The locks end soon, without a request for it. */
+/* Releases the locks soon, in the background; the session sends no request. */
 void locked_leave(struct mysql_session *s);
 
 #endif

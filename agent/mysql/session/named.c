@@ -9,7 +9,7 @@
 #include <string.h>
 #include <strings.h>
 
-#define IMMEDIATE "\xff" /* no UTF-8 */
+#define IMMEDIATE "\xff" /* not valid UTF-8 */
 
 static struct mysql_prepared *find(const struct mysql_session *s, struct slice name)
 {
@@ -33,7 +33,7 @@ static struct mysql_prepared *find_or_refuse(struct mysql_session *s, struct sli
 	return p;
 }
 
-/* Statements that cannot be inside of one. */
+/* Some statements are not allowed as prepared statements. */
 static bool may_be_prepared(const struct plan *d)
 {
 	return !d->tree || (d->tree->kind != AST_PREPARE && d->tree->kind != AST_EXECUTE &&
@@ -74,7 +74,7 @@ void named_evaluated(struct mysql_session *s, const struct sql_result *r)
 	struct run *run = &s->run;
 	struct rd values = r->values;
 
-	run->results.n = 0; /* those of functions have served */
+	run->results.n = 0; /* the function results have been used */
 	for (uint32_t i = 0; i < r->columns_n; i++) {
 		if (results_keep(&run->results, RESULTS_EVALUATED, &unknown, value_get(&values)))
 			continue;
@@ -103,7 +103,7 @@ static struct value value_of(const struct mysql_session *s, const struct ast *x,
 	return x->kind == AST_TEXT ? value_text(x->text) : value_null();
 }
 
-/* What is no text is no statement either. */
+/* A value that is not a string is not a valid statement. */
 static struct slice statement_of(const struct mysql_session *s, const struct ast *x)
 {
 	struct value v = value_of(s, x->first, 0);
@@ -159,7 +159,7 @@ static void keep_text(struct buf *to, struct slice *text)
 }
 
 /* The variables may change before the statement ends: a function that it calls may do so. Their
- * names go with the tree of EXECUTE. */
+ * names are freed with the tree of EXECUTE. */
 static bool keep_values(struct run *run, const struct mysql_prepared *p)
 {
 	struct buf *to = &run->texts;

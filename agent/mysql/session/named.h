@@ -1,7 +1,7 @@
 /* Prepared statements with a name: PREPARE, EXECUTE, DEALLOCATE PREPARE.
  *
- * Their text takes the place of the client's while it is translated. What has to be done again, as
- * when the tables' definitions were missing, begins with the client's statement. */
+ * The prepared text replaces the client's during translation. A retry, for example after missing
+ * table definitions have been read, starts from the client's statement. */
 #ifndef DROVER_AGENT_MYSQL_SESSION_NAMED_H
 #define DROVER_AGENT_MYSQL_SESSION_NAMED_H
 

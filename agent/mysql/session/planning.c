@@ -17,7 +17,7 @@
 struct planning {
 	struct catalog *catalogs; /* copies */
 	struct variables globals, *shared_globals;
-	/* Of the databases, each with a NUL, and the place of the one that was asked for last. */
+	/* Database names, each ended by a NUL, and the position of the last one requested. */
 	struct buf names;
 	size_t names_at, names_i;
 	bool has_names;

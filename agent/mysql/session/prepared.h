@@ -13,7 +13,7 @@
 
 struct mysql_prepared {
 	struct mysql_prepared *next;
-	char name[64 * 4 + 1];		  /* of PREPARE; "": the protocol's, which has an id */
+	char name[64 * 4 + 1];		  /* from PREPARE; "": binary protocol, found by id */
 	char database[SQL_NAMESPACE_MAX]; /* the session's when it was prepared */
 	uint32_t id, params_n;
 	struct param *params;

@@ -39,7 +39,7 @@ struct procedure {
 	struct suspended *top; /* one for each frame */
 	uint64_t steps;
 	uint64_t asked_ms;  /* when the last statement was sent */
-	uint64_t looked_ms; /* whether the client is still there */
+	uint64_t looked_ms; /* last check that the client is still connected */
 	uint64_t until_ms;  /* UINT64_MAX: for ever */
 };
 
@@ -184,7 +184,7 @@ static void end_procedure(struct mysql_session *s)
 	query_succeed(s, affected, last_id);
 }
 
-/* The statement that has called the function begins again, and finds its value. */
+/* Restarts the calling statement, which then uses the function's return value. */
 static void end_function(struct mysql_session *s)
 {
 	struct suspended *caller = s->procedure->top;

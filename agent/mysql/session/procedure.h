@@ -34,17 +34,17 @@ void procedure_call(struct mysql_session *s, const struct ast *x);
 void procedure_block(struct mysql_session *s, const struct ast *x);
 /* Runs the next step. */
 void procedure_next(struct mysql_session *s);
-/* Whose variables the current statement may name; NULL: nobody's. */
+/* The frame whose variables the current statement may use; NULL: none. */
 const struct frame *procedure_frame(const struct procedure *p);
-/* How many routines are around the current statement. */
+/* The routine nesting depth of the current statement. */
 unsigned procedure_depth(const struct procedure *p);
-/* That of the innermost function's statements; 0: there is none. */
+/* The depth of the innermost function's statements; 0: there is none. */
 unsigned procedure_function_depth(const struct procedure *p);
 /* Is one of them a function? *ret_depth is then that of the outermost one's caller. */
 bool procedure_in_function(const struct procedure *p, unsigned *ret_depth);
 void procedure_free(struct mysql_session *s);
 
-/* What became of the current statement. */
+/* Reports the outcome of the current statement. */
 void procedure_done(struct mysql_session *s, uint64_t affected, uint64_t last_id);
 /* false: the rows are for the client; call procedure_sent() when they are on their way. */
 bool procedure_rows(struct mysql_session *s, const struct sql_result *rows);

@@ -38,7 +38,7 @@ void query_choose_database(struct mysql_session *s)
 	struct run *run = &s->run;
 	const char *name = run->d.database[0] ? run->d.database : query_database(s);
 
-	/* What information_schema tells is asked for in any database. */
+	/* A query on information_schema can run in any database. */
 	if (!name[0] || strcasecmp(name, "information_schema") == 0 ||
 	    (strcasecmp(name, "mysql") == 0 && !run->d.names_tables && run->d.kind != PLAN_WRITE &&
 	     !shared_has_database(s->shared, name))) {
@@ -167,7 +167,7 @@ void query_succeed(struct mysql_session *s, uint64_t affected, uint64_t last_id)
 	s->client->ok(s, affected, last_id, s->run.again);
 }
 
-/* A client's syntax error is told as MySQL does. */
+/* Reports a client's syntax error in MySQL's format. */
 static void place_error(const struct mysql_session *s, struct err *error)
 {
 	const struct run *run = &s->run;
@@ -331,7 +331,7 @@ void query_run_sql(struct mysql_session *s)
 		submit_statement(s);
 }
 
-/* A statement that uses no tables says something only if it fails. */
+/* A statement that uses no tables replaces the diagnostics only if it fails. */
 static void begin_warnings(struct mysql_session *s)
 {
 	const struct plan *d = &s->run.d;
@@ -339,7 +339,7 @@ static void begin_warnings(struct mysql_session *s)
 	bool asks = d->kind == PLAN_READ || d->kind == PLAN_SET || d->kind == PLAN_WARNINGS ||
 		    d->kind == PLAN_SESSION;
 
-	/* LOAD DATA has several, and says everything at its end. */
+	/* LOAD DATA runs several statements, and reports all warnings at its end. */
 	if (!s->load && (d->names_tables || !asks))
 		warnings_clear(w);
 	for (const struct plan_note *n = d->notes; n; n = n->next)

@@ -91,7 +91,7 @@ static void lock_next(struct mysql_session *s, const struct sql_answer *a)
 							    .then = lock_next});
 }
 
-/* false: the client has been told why not. */
+/* false: an error has been sent to the client. */
 static bool list_databases(struct mysql_session *s)
 {
 	struct read_lock *l = &s->read_lock;

@@ -30,7 +30,7 @@ void read_lock_done(struct read_lock *l);
 void read_lock_run(struct mysql_session *s);
 /* Releases it soon, without waiting. */
 void read_lock_leave(struct mysql_session *s);
-/* true: the session's own lock forbids run.d, and the client has been told. */
+/* true: the session's own lock forbids run.d, and the client has been sent the error. */
 bool read_lock_refuses(struct mysql_session *s);
 
 #endif

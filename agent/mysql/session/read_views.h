@@ -55,7 +55,7 @@ struct read_view {
 	bool unlogged;		 /* the read log is full */
 	struct catalog *catalog; /* NULL: not read yet */
 	bool has_savepoint;	 /* s0, which stands for all that were set before the promotion */
-	char why[200];		 /* it was lost */
+	char why[200];		 /* the reason why it was lost */
 };
 
 struct read_views {

@@ -152,7 +152,7 @@ void result_parts_end(struct mysql_session *s)
 	if (s->lost)
 		return;
 	if (e.code)
-		atomic_store(&s->stop, false); /* it was the session's own */
+		atomic_store(&s->stop, false); /* the session set it itself */
 	if (a.status && !e.code) {
 		answer_fail(s, &a);
 		return;

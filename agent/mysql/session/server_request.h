@@ -1,7 +1,7 @@
 /* A request that the MySQL server sends to its node for itself, not for a client.
  *
- * Its owner has one under way at a time. `done` runs on any thread; it keeps what it needs of the
- * answer, and then sets `answered`, for which the owner looks.
+ * Its owner has one in progress at a time. `done` runs on any thread; it copies what it needs from
+ * the response, and then sets `answered`, which the owner polls.
  *
  * Threads: the MySQL server's.
  */

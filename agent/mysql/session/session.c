@@ -81,7 +81,7 @@ bool session_abandon(struct mysql_session *s)
 	}
 	if (!s->open && !s->tried && !s->read_views.first)
 		return false;
-	atomic_store(&s->stop, false); /* it was about the client's statements */
+	atomic_store(&s->stop, false); /* it applied only to the client's statements */
 	if (read_views_release(s, SQL_STEP_ROLLBACK)) {
 		s->run.purpose = FOR_NOBODY;
 		return session_is_busy(s);

@@ -103,7 +103,7 @@ struct mysql_session {
 	enum isolation next_level;   /* 0: not set */
 	uint64_t transaction_number; /* identity.transaction when it began */
 	struct read_log read_log;
-	bool answered_early; /* its last step was (agent/store/transaction/early.h) */
+	bool answered_early; /* true of its last step (agent/store/transaction/early.h) */
 	struct err aborted;  /* the statement's error, during a prerequisite */
 	char transaction_database[SQL_NAMESPACE_MAX];
 	char serial_shard[SQL_NAMESPACE_MAX]; /* transaction_check_shard() */

@@ -12,10 +12,10 @@
 #include "agent/planner/cache.h"
 #include "common/config/conf.h"
 
-/* What all clients have asked, sent and got so far. */
+/* Cumulative request and traffic counters of all clients. */
 struct traffic {
 	atomic_uint_fast64_t questions, received_bytes, sent_bytes;
-	/* Logins, and clients that left without a word or had to. */
+	/* Denied logins, and connections that either side dropped without an orderly close. */
 	atomic_uint_fast64_t denied, aborted;
 };
 
@@ -25,7 +25,7 @@ struct shared {
 	const struct session_client *client;
 	struct mysql_session *first;
 	atomic_uint sessions_n;
-	unsigned sessions_most; /* at once, so far */
+	unsigned sessions_most; /* peak number of concurrent sessions */
 	uint32_t last_id;
 	uint64_t started_ms;
 	_Atomic uint64_t

@@ -27,7 +27,7 @@ void stale_locks_init(struct stale_locks *all, struct service *service,
 	buf_init(&all->answer, ANSWER_BYTES_MAX);
 }
 
-/* --- who is dead --- */
+/* --- detecting dead processes --- */
 
 static bool take_text(struct rd *row, char *ret_text)
 {
@@ -49,7 +49,7 @@ static uint64_t since(const struct stale_locks *all, const struct stale_locks_pr
 	return now_ms;
 }
 
-/* Takes note of what CLUSTER LOCK LIST has answered: which process has which number. */
+/* Records the result of CLUSTER LOCK LIST: the renewal number of each process. */
 static void note(struct stale_locks *all, const struct sql_answer *a, uint64_t now_ms)
 {
 	struct stale_locks_process now[STALE_LOCKS_PROCESSES_MAX];

@@ -68,7 +68,7 @@ static enum sql_mode mode_of(const struct mysql_session *s)
 {
 	enum plan_kind kind = s->run.d.kind;
 
-	/* What is only described must not be carried out. */
+	/* A statement that is only being described must not be executed. */
 	if (s->run.purpose == FOR_PREPARED || s->run.flags & SQL_PLAIN || attached_of(&s->run) ||
 	    !query_may_write(s))
 		return SQL_READ;
@@ -150,7 +150,7 @@ static uint32_t put_params(const struct run *run, unsigned statement, struct buf
 static void put_statement(struct mysql_session *s, unsigned i)
 {
 	const struct plan *d = &s->run.d;
-	/* Definitions cannot have parameters. */
+	/* DDL statements cannot have parameters. */
 	bool large = d->sql.len > s->shared->conf->request_bytes / 2 && !transaction_defines(d);
 	struct sql_statement one = {.text = plan_statement(d, i)};
 	struct buf params, legacy;
@@ -230,7 +230,7 @@ void submit_query(struct mysql_session *s, uint32_t flags)
 		.role = s->role,
 		.body = buf_slice(&run->body),
 		.timeout_ms = time_limit_with_locks(s),
-		/* For the catalog, SQLite has to read all definitions: that is no short read. */
+		/* For the catalog, SQLite must read the whole schema, which is not a short read. */
 		.here = run->d.kind == PLAN_READ && !s->planning &&
 			run->body.len <= HERE_BYTES_MAX &&
 			(run->purpose != FOR_CATALOG || run->waits_changes),

@@ -24,7 +24,7 @@ void temporaries_leave(struct mysql_session *s)
 	temporaries_done(t);
 }
 
-/* --- what there is --- */
+/* --- the session's tables --- */
 
 bool temporaries_live(const struct mysql_session *s)
 {
@@ -47,7 +47,7 @@ bool temporaries_dropped(const struct temporaries *t, struct slice stored)
 	return g != NULL;
 }
 
-/* Without memory it stays until the session ends. */
+/* If memory runs out, the table stays until the session ends. */
 static void drop(struct temporaries *t, const struct temporary_database *in, struct slice stored)
 {
 	struct temporary_gone *g = malloc(sizeof *g + stored.n);
@@ -90,7 +90,7 @@ bool temporaries_ask(struct mysql_session *s)
 
 	if (!in || !in->stale || !catalogs_known(s, s->run.database))
 		return false;
-	/* '`' comes behind '_'. */
+	/* '`' sorts after '_'. */
 	snprintf(sql, sizeof sql, "%s m.name >= '%s' AND m.name < '%.*s`'%s", CATALOG_BEGIN,
 		 t->prefix, (int)strlen(t->prefix) - 1, t->prefix, CATALOG_END);
 	query_replace(s, sql);
@@ -195,7 +195,7 @@ static void take_drops(struct mysql_session *s)
 	buf_cut(&d->sql, kept);
 }
 
-/* In a transaction the rows of CREATE … SELECT come as a step of it. */
+/* In a transaction, the rows of CREATE … SELECT are inserted as one of its steps. */
 static void take_rows(struct mysql_session *s)
 {
 	struct plan *d = &s->run.d;
@@ -277,7 +277,7 @@ void temporaries_drop(struct mysql_session *s, const char *database, struct slic
 {
 	struct temporary_database *in = temporaries_in(&s->temporaries, database);
 
-	/* A definition whose outcome is unknown may still come, so it is not forgotten. */
+	/* DDL with an unknown outcome may still be applied, so the table is not forgotten. */
 	drop_named(&s->temporaries, NULL, sql);
 	if (in)
 		in->stale = true;

@@ -53,7 +53,7 @@ void temporary_cleanup_note(struct temporary_cleanup *all, const char *database)
 
 	while (at < end && strcmp(at, database) != 0)
 		at += strlen(at) + 1;
-	/* Without memory its turn comes later. */
+	/* If memory runs out, a routine check reaches the database later. */
 	if (at == end)
 		buf_append(&all->noted, database, strlen(database) + 1);
 }
@@ -92,7 +92,7 @@ static void see(struct temporary_cleanup *all)
 	server_request_lock(&all->server_request, "CLUSTER LOCK SEE", &value, 1);
 }
 
-/* Writes DROP TABLE for as many as a request takes, and takes them from the list. */
+/* Writes DROP TABLE for as many tables as fit in a request, and removes them from the list. */
 static void drop(struct temporary_cleanup *all)
 {
 	struct sql_request head = {.namespace = slice_str(all->database),
@@ -121,9 +121,9 @@ static void drop(struct temporary_cleanup *all)
 		free(statements[--n]);
 }
 
-/* --- which ones --- */
+/* --- choosing the tables to drop --- */
 
-/* Has one of this node's sessions left it? */
+/* Has one of this node's sessions abandoned the table? */
 static bool is_left(struct temporary_cleanup *all, const char *name)
 {
 	uint32_t id = (uint32_t)strtoul(name + TEMPORARY_CONNECTION_AT, NULL, 16);
@@ -142,7 +142,7 @@ static bool is_left(struct temporary_cleanup *all, const char *name)
 	return !waits;
 }
 
-/* Judges the tables from `at` on, until it has to ask about a process. */
+/* Decides which tables to drop, from `at` on, until it must query whether a process is alive. */
 static void judge(struct temporary_cleanup *all)
 {
 	uint64_t own = all->shared->advisory.process;
@@ -189,7 +189,7 @@ static void take_names(struct temporary_cleanup *all, const struct sql_answer *a
 		buf_clear(&all->names);
 }
 
-/* Of the names of the tables that the process has in this database. */
+/* A hash of the names of the tables that the process has in this database. */
 static uint64_t tables_hash(const struct temporary_cleanup *all)
 {
 	uint64_t hash = 0;
@@ -215,8 +215,8 @@ static bool lives(struct temporary_cleanup *all, const struct sql_answer *a, uin
 		row = v.type == VALUE_TEXT ? v.s : row;
 	}
 	advisory_process_lock(all->process, name);
-	/* A living process has no lock either while its tables are new, again and again. It is dead
-	 * only if the same ones are there all the time. */
+	/* A live process also has no lock while its tables are new, which can happen repeatedly. It
+	 * counts as dead only if its set of tables stays the same throughout. */
 	if (!row.p) {
 		size_t n = strlen(name);
 		snprintf(name + n, sizeof name - n, " %s", all->database);
@@ -276,7 +276,7 @@ static bool choose(struct temporary_cleanup *all, uint64_t now_ms)
 	return name != NULL;
 }
 
-/* Does a session of this node have any? */
+/* Does a session of this node have temporary tables? */
 static bool any(const struct temporary_cleanup *all)
 {
 	const struct mysql_session *s = all->shared->first;

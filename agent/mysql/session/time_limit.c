@@ -10,7 +10,7 @@
 
 #define TRANSIT_MS 1000 /* for a request to reach the leader */
 
-/* Moves *text behind the word, if that comes next. */
+/* Moves *text past the word, if that comes next. */
 static bool skip(struct slice *text, const char *word)
 {
 	size_t n = strlen(word);
@@ -53,7 +53,7 @@ uint32_t time_limit_ms(const struct mysql_session *s)
 	return s->run.d.has_settings ? s->run.d.timeout_ms : s->variables.timeout_ms;
 }
 
-/* Else the leader may still be of a release that could not read the request. */
+/* If false, the leader may still run a release that cannot decode the request. */
 static bool is_understood(const struct mysql_session *s)
 {
 	return local_feature_on(s->shared->service, FEATURE_MYSQL_FUNCTIONS);

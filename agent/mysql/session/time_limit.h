@@ -1,5 +1,5 @@
 /* How long a query may take: max_statement_time, max_execution_time, and the hint
- * MAX_EXECUTION_TIME(ms) behind SELECT, by which drivers limit a single one.
+ * MAX_EXECUTION_TIME(ms) after SELECT, by which drivers limit a single query.
  *
  * Threads: the session's.
  */
@@ -21,7 +21,7 @@ bool time_limit_of_locks(const struct mysql_session *s, uint32_t *ret_ms);
 /* The request's timeout, if the node's is too short for that wait or for a write's limit; else 0.
  */
 uint32_t time_limit_with_locks(const struct mysql_session *s);
-/* Ends the statement with the error of the server whose setting it has exceeded. */
+/* Fails the statement with MySQL's or MariaDB's error, depending on which limit it exceeded. */
 void time_limit_refuse(struct mysql_session *s);
 
 #endif

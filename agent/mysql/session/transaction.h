@@ -24,15 +24,15 @@ bool transaction_ends_first(struct mysql_session *s);
 bool transaction_forbids(const struct mysql_session *s);
 /* The flags for the isolation level of the request that is being sent. May fill run.context. */
 uint32_t transaction_flags(struct mysql_session *s);
-/* Does the statement change definitions? */
+/* Does the statement change the schema? */
 bool transaction_defines(const struct plan *d);
 void transaction_begin(struct mysql_session *s);
-/* Begins one for the current statement, if autocommit is off and it needs one. */
+/* Begins a transaction for the current statement, if autocommit is off and it needs one. */
 void transaction_begin_implicitly(struct mysql_session *s);
 /* Call it before each statement. At a replica that queues writes, a transaction runs there, as a
  * native one (agent/store/merge/branch.h). */
 void transaction_choose_place(struct mysql_session *s);
-/* Begins one for atomic_call.h. */
+/* Begins a transaction for atomic_call.h. */
 void transaction_begin_for_call(struct mysql_session *s);
 /* Call before error 1213, which promises a rollback. true: that is in progress, and the error
  * follows. */
@@ -48,7 +48,7 @@ void transaction_savepoint_done(struct mysql_session *s); /* run.d has been carr
 /* Forgets the savepoints of a function (procedure_function_depth). */
 void transaction_leave_function(struct mysql_session *s, unsigned depth);
 void transaction_free_savepoints(struct mysql_session *s);
-/* A SERIALIZABLE transaction stays in the first user shard, or namespace with such, that it uses.
+/* A SERIALIZABLE transaction stays in the first user shard, or sharded namespace, that it uses.
  * Call it before run.d is sent. ERR_UNSUPPORTED. */
 int transaction_check_shard(struct mysql_session *s, struct err *e);
 

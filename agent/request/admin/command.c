@@ -21,7 +21,7 @@
 #include <string.h>
 #include <strings.h>
 
-#define TRIES_MAX 200 /* of a GRANT or REVOKE that meets others for the same account */
+#define TRIES_MAX 200 /* of a GRANT or REVOKE that races with others for the same account */
 
 /* Makes the request fail if the condition holds; command_written gives the reason. */
 #define FAIL_IF(condition) "CASE WHEN " condition " THEN precondition_failed() ELSE ?2 END"

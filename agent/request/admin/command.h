@@ -17,7 +17,7 @@
 void command_begin(struct job *take_job, struct command *c, const struct sql_statement *s);
 void command_work(struct job *take_job, system_read *read, void *reader);
 /* Call it when the command's write has ended. true: it was computed from outdated privileges
- * (grants.h), and the job was taken to try again. Otherwise an error now fits the command. */
+ * (grants.h), and the job was taken to try again. Otherwise errors are reworded for the command. */
 bool command_written(struct job *job);
 /* Turns the JSON answer of another part into an SQL answer. */
 void command_reply_json(struct job *take_job, struct slice json);

@@ -83,7 +83,7 @@ static struct held changed(const struct command *c, struct held h)
 	return h;
 }
 
-/* The role that an older leader would store for the statement; false: that is not what it says. */
+/* The role that an older leader would store for the statement; false: it would be incorrect. */
 static bool rounded(const struct command *c, uint32_t before, enum link_role *ret_role)
 {
 	bool reads = !(before & PRIVILEGES_WRITING);

@@ -341,7 +341,7 @@ static bool may(const struct job *job, struct err *e)
 	}
 	if (job->kind == JOB_JOIN ? who->role == LINK_ROLE_JOIN : who->role == LINK_ROLE_ADMIN)
 		return true;
-	/* A node may say where it is, and leave (console/kubernetes/pod_leave.h). */
+	/* A node may update its own address, and leave (console/kubernetes/pod_leave.h). */
 	if (job->kind == JOB_MEMBER && (r->op == MEMBER_ADDRESS || r->op == MEMBER_REMOVE) &&
 	    who->role == LINK_ROLE_NODE && who->node_id == r->id)
 		return true;
@@ -374,7 +374,7 @@ static bool may_join(struct job *job)
 	return false;
 }
 
-/* Could the change lose contents of files? A join that is taken back never had any. */
+/* Could the change lose contents of files? A join that is rolled back never had any. */
 static bool endangers_files(const struct job *job)
 {
 	const struct member_request *r = job->member;

@@ -217,7 +217,7 @@ static enum member_verdict check_role(const struct member_view *v, const struct 
 }
 
 /* Every other node must be connected. One that is away would refuse links with the new key when it
- * returns, and could not learn of it if the node that has the key is the one to tell. The requester
+ * returns, and could not learn of it if only the node with that key could send it. The requester
  * can try again later. */
 static enum member_verdict check_key(const struct member_view *v, const struct member_row *row,
 				     const struct member_request *r, struct err *e)

@@ -57,9 +57,8 @@ struct local_request {
 	void *ctx;
 };
 
-/* *r belongs to the caller and must not change until `done` is called. A session read sees all that
- * any client of this API was told before, since people write on one connection and read on another.
- */
+/* *r is borrowed and must not change until `done`. A session read sees all that was returned
+ * earlier to any client of this API, as users may write and read on different connections. */
 void local_sql(struct service *svc, const struct local_request *r);
 /* Ends a snapshot (SQL_SNAPSHOT) at once, if this node holds it. */
 void local_snapshot_end(struct service *svc, uint64_t group, uint64_t client, uint64_t number);
@@ -100,7 +99,7 @@ int local_log(struct service *svc, uint32_t group, uint64_t from,
 
 /* Does every member understand the feature? (features.h) */
 bool local_feature_on(const struct service *svc, enum feature feature);
-/* Or may that be known soon? false also if a member is too old for it. */
+/* Is it unknown yet, but may be enabled soon? false if a member is too old for it. */
 bool local_feature_awaited(struct service *svc, enum feature feature);
 /* All metrics, as text. */
 void local_metrics(struct service *svc, struct buf *b);

@@ -42,12 +42,12 @@ struct neighbour {
 	unsigned stops, warns;
 	/* If it belongs to another cluster: its incarnation id, and the only field besides `id`. */
 	uint64_t foreign;
-	/* For people who look at the cluster. */
-	uint64_t lag_entries; /* of the group that is worst off */
+	/* For display in cluster overviews. */
+	uint64_t lag_entries; /* of the group with the largest lag */
 	double lag_ms, writes_per_s, reads_per_s;
 	char http[CONF_ADDRESS_MAX]; /* "": it serves none */
 };
-/* What is in a node's status, this one's own for example, of all this but the clock. */
+/* Extracts these fields, except the clock, from a node's status, which may be this node's own. */
 void neighbour_read(const json_t *status, struct neighbour *ret_neighbour);
 
 #define NEIGHBOURS_MAX 16

@@ -74,8 +74,8 @@ struct service_backup {
 	void *ctx;
 };
 
-/* Everything that requests are served from: the rooms below, and parts that only requests use. The
- * node makes it; all of it exists until the process ends. */
+/* Everything that requests are served from: the lower layers, and modules that only requests use.
+ * The node creates it; all of it exists until the process ends. */
 struct service {
 	const struct agent_conf *conf;
 	const struct environment *env;
@@ -179,7 +179,7 @@ uint32_t job_privileges(const struct job *job);
 /* Like job_fail, but never forwards the request to another node (forward.h). */
 void job_fail_finally(struct job *job, int status, const char *text);
 
-/* How the parts of agent/request pass a job back to its top. Filled in by calls.c. */
+/* Callbacks that return a job to the top layer of agent/request. Filled in by calls.c. */
 extern const struct service_hooks {
 	const struct job_ports *ports; /* for job_new() */
 	/* The functions of routing.h. */

@@ -15,8 +15,8 @@
 #include <string.h>
 
 #define LOOK_US 2000	  /* while jobs wait for the store */
-#define HOLD_US 1000000	  /* a write waits so long for the end of the queue */
-#define REBASE_US 1000000 /* an unasked rebase is at least so far from the last one */
+#define HOLD_US 1000000	  /* longest wait of a write for the queue to drain */
+#define REBASE_US 1000000 /* minimum interval before an unrequested rebase */
 #define IDLE_US 5000000	  /* then a branch without a queue is given up */
 #define DIR_BYTES (CONF_PATH_MAX + 64)
 
@@ -157,7 +157,7 @@ static void follow_base(struct backlog *b)
 		refresh(b, b->wanted > b->index ? b->wanted : applied, &e);
 }
 
-/* What the job must see. A replica that is cut off has to do with what it has received. */
+/* What the job must see. A replica that is cut off can only use what it has received. */
 static uint64_t index_needed(const struct backlog *b, const struct job *job, enum reach reach)
 {
 	struct shard *shard = shard_of(b);
@@ -193,7 +193,7 @@ void backlog_refuse(struct job *take_job, int status, const char *text)
 	job_fail_finally(take_job, ERR_UNKNOWN_OUTCOME, unknown);
 }
 
-/* Lets it take the usual way, which leads to the leader. */
+/* Routes the job normally, to the leader. */
 static void pass(struct job *job)
 {
 	job->offline.passed = true;

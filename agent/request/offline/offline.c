@@ -16,7 +16,7 @@
 #define LOOK_US 50000	 /* on a replica */
 #define REPORT_US 500000 /* problems and conflicts */
 #define HOLDS_MS 1500
-#define TAKEN_BACK_MS 2000 /* a job that comes back from forwarding gets at least so long */
+#define TAKEN_BACK_MS 2000 /* minimum time for a job that returns from forwarding */
 
 struct totals {
 	uint64_t queued, bytes, oldest_us;

@@ -29,7 +29,7 @@ struct sender {
 	size_t merged_len;    /* … where it ends in the queue */
 	uint64_t index;	      /* … and the log index up to which that is committed */
 	uint64_t sent_us;     /* when the pending batch was sent; 0: there is none */
-	uint64_t next_us;     /* no batch is sent before */
+	uint64_t next_us;     /* earliest time for the next batch */
 	uint64_t progress_us; /* of the last answer */
 	size_t answered_len;  /* … and the queue's length then */
 	struct err failure;   /* of the last batch; code 0: none */

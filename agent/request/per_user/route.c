@@ -23,7 +23,7 @@ struct route {
 	char user[LINK_NAME_MAX]; /* without a host */
 	bool repeats;		  /* job->sql has failed for a missing table */
 	bool stale;		  /* it is a stale query, which must not wait for the cluster */
-	bool current;		  /* directories must be */
+	bool current;		  /* up-to-date directories are required */
 	bool created, reconciled;
 
 	struct namespace_list_row addressed;

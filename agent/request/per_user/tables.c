@@ -28,7 +28,7 @@ static void put_target(struct buf *b, const char *table, struct slice sql)
 }
 
 /* A definition has indexes after it was restored from a MySQL dump, in which UNIQUE keys become
- * such. */
+ * indexes. */
 static void put_index(struct buf *b, const char *own, size_t definition_n, struct slice name,
 		      struct slice sql)
 {

@@ -23,7 +23,7 @@ void pool_stop(struct pool *p);
 void pool_step(struct pool *p, unsigned worker);
 bool pool_waits(struct pool *p);
 
-/* Any thread: a store has moved to another folder (store_replace). All readers, idle ones too,
+/* Any thread: a store has moved to another directory (store_replace). All readers, idle ones too,
  * close their files in the old one. */
 void pool_moved(struct pool *p);
 

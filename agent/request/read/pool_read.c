@@ -20,8 +20,8 @@ static struct store *store_of(const struct job *job)
 	return shard_store(job->service->shards->of[job->group]);
 }
 
-/* The folder of the group's store. It moves when a snapshot is installed; then this reader closes
- * its files in the old one. */
+/* The directory of the group's store. It moves when a snapshot is installed; then this reader
+ * closes its files in the old one. */
 static int folder(struct worker *w, uint32_t group, char *ret_dir, size_t size, struct err *e)
 {
 	int rc = store_dir(shard_store(w->pool->service->shards->of[group]), ret_dir, size, e);
@@ -76,7 +76,7 @@ static bool may_be_behind(const struct job *job)
 	       service_may_write(job);
 }
 
-/* The definitions that the reads may have met are known only now. */
+/* Which schema the reads may have seen is known only after they have run. */
 static void refuse_outdated(struct job **jobs, size_t n)
 {
 	uint64_t defined = store_defined(store_of(jobs[0]), jobs[0]->ns);
@@ -93,7 +93,7 @@ static void refuse_outdated(struct job **jobs, size_t n)
 	}
 }
 
-/* For a result_stream: rows must not leave before refuse_outdated() would have its say. */
+/* For a result_stream: makes the check of refuse_outdated() before any rows are sent. */
 static int check_planned(struct job *job, struct err *e)
 {
 	return planned_check(&job->sql, store_defined(store_of(job), job->ns), e);
@@ -117,8 +117,8 @@ static void update_snapshot_limits(const struct job *job)
 	store_set_read_limits(store_of(job), &o);
 }
 
-/* When a store moves, its old folder is removed, and a namespace without a file reads as empty. So
- * a result counts only if the store did not move during the read. */
+/* When a store moves, its old directory is removed, and a namespace without a file reads as empty.
+ * So a result counts only if the store did not move during the read. */
 static int read_there(struct worker *w, struct job **jobs, size_t n, bool *ret_writes,
 		      uint64_t *ret_applied, struct err *e)
 {

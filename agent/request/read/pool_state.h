@@ -22,8 +22,8 @@ struct worker {
 	uint64_t user;		     /* hash of the user whose job it runs; 0: none */
 	uint64_t streams_for;	     /* the same instead, while it streams a result */
 	uint64_t moves;		     /* moves of stores that it has noticed */
-	bool moved;		     /* it still has to close files in old folders */
-	char *dirs[CORE_GROUPS_MAX]; /* the groups' folders when last used; NULL: never */
+	bool moved;		     /* it must still close files in old directories */
+	char *dirs[CORE_GROUPS_MAX]; /* each group's directory at last use; NULL: unused */
 };
 
 struct pool {
@@ -34,7 +34,7 @@ struct pool {
 	struct job_list jobs;
 	unsigned idle;
 	uint64_t taken; /* number of jobs taken so far */
-	uint64_t moves; /* number of stores that moved to another folder */
+	uint64_t moves; /* number of stores that changed directory */
 	bool stop;
 	unsigned readers;	       /* number of permanent workers */
 	struct worker workers[PLACES]; /* the permanent ones first; the foreman adds others */
@@ -55,7 +55,7 @@ struct pool {
 
 /* n > 1 only for reads that share a transaction. */
 void pool_work(struct worker *w, struct job **jobs, size_t n);
-/* If a store has moved since the last call, checks the folders of all groups and returns true. */
+/* If a store has moved since the last call, checks all groups' directories and returns true. */
 bool pool_follow_moves(struct worker *w);
 
 #endif

@@ -68,8 +68,8 @@ static uint64_t snapshot_index(struct service *svc, uint32_t g, const struct wal
 	return newest > cut ? newest : cut;
 }
 
-/* On the leader: how far the other members are, by their acknowledgements. Only the leader knows
- * this of members that hear nobody. */
+/* On the leader: the progress of the other members, from their acknowledgements. Only the leader
+ * knows this of members that receive no messages. */
 static json_t *followers_json(const struct lag_scene *s, uint32_t g, const struct core_view *v)
 {
 	json_t *list = json_array();
@@ -255,7 +255,7 @@ static json_t *log_json(struct service *svc)
 			 "sync_us_p99", (json_int_t)ws.sync_us_p99);
 }
 
-/* Of a service that listens on every address of the machine, the one at which clients know it. */
+/* For a service that listens on all interfaces, returns the address that clients use. */
 static json_t *service_address(const struct agent_conf *conf, const char *address)
 {
 	const char *rpc = agent_conf_rpc(conf);

@@ -26,7 +26,7 @@ json_t *status_object(struct service *svc, enum status_part part);
 /* Appends the status as JSON. */
 void status_json(struct service *svc, enum status_part part, struct buf *b);
 
-/* The incarnation that clients are told: none until a recovery has started its new one. */
+/* The incarnation reported to clients: none until a recovery has started its new one. */
 struct incarnation status_incarnation(struct service *svc);
 /* Answers a former member (members/trust.c): RPC_STATUS with {"removed":true,"incarnation":…},
  * everything else with ERR_AUTH. */
