@@ -260,7 +260,7 @@ static int run_round(struct store *s, uint64_t restart_bytes, struct err *e)
 		if (code && dropped(s, r.changed[i]))
 			code = 0;
 	}
-	/* Sync the folder first: a synced file whose name is not synced would be lost in a power
+	/* Sync the directory first: a synced file whose name is not synced would be lost in a power
 	 * failure, and the log would not be applied to it again. */
 	if (!code && r.safe > store_durable(s)) {
 		code = s->disk->sync_dir(s->disk->ctx, s->dir, e);

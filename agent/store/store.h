@@ -40,8 +40,7 @@
  * store_readable(), store_applied(), store_durable(), store_is_dropped(), store_mark_dropped(),
  * store_namespaces(), store_dir() and store_stats(), and functions marked so below. Readers
  * (reader.h) have connections of their own and need no lock. Copies of the whole state, and moving
- * to another folder: snapshot.h.
- */
+ * to another directory: snapshot.h. */
 #ifndef DROVER_AGENT_STORE_STORE_H
 #define DROVER_AGENT_STORE_STORE_H
 

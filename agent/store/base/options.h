@@ -10,11 +10,11 @@
 
 struct store;
 
-/* What work beside the writer (online/online.h) needs of the node. Any thread. */
+/* Node callbacks for work that runs alongside the writer (online/online.h). Any thread. */
 typedef int store_take_entry(void *ctx, uint64_t index, uint64_t term, struct slice payload,
 			     struct err *e);
 struct store_node {
-	void (*flush)(void *ctx); /* has store_flush() called soon */
+	void (*flush)(void *ctx); /* schedules a store_flush() */
 	/* Calls take() for the data entries in this range of committed entries. */
 	int (*read_log)(void *ctx, uint64_t from, uint64_t to, store_take_entry *take,
 			void *take_ctx, struct err *e);
@@ -23,9 +23,9 @@ struct store_node {
 };
 
 struct store_options {
-	const char *dir; /* exists */
+	const char *dir; /* must exist */
 	uint32_t group;
-	const struct disk *disk;  /* lists and syncs the folder; NULL: the system's disk */
+	const struct disk *disk;  /* lists and syncs the directory; NULL: the system's disk */
 	const char *vfs;	  /* sqlite3_vfs name; NULL: the default. The simulator has one. */
 	const char *first_schema; /* NULL, or SQL that is run when namespace `first_schema_ns` is
 				     created: the same on every node, part of the state before entry
@@ -49,7 +49,7 @@ struct store_options {
 	uint32_t write_ms_max;	  /* a request may raise statement_ms_max up to here for a write */
 	struct store_node node;	  /* all NULL: nothing is done beside the writer */
 	uint32_t online_rows; /* from this size on a table is changed beside the writer; 0: never */
-	uint64_t compact_bytes; /* less unused space is not returned unasked; 0: none is */
+	uint64_t compact_bytes; /* least unused space to reclaim automatically; 0: never */
 	bool whole_rows;	/* store_set_whole_rows() */
 	/* Transactions over several requests (transaction.h); 0: the default. */
 	struct {

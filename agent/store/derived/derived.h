@@ -18,14 +18,13 @@
  * expression fail. No row is refused or removed for that. Instead the node suspends as little as it
  * can of the index or column, in its own file (suspend.h), and logs what to do. Queries stay right,
  * except that a generated column is NULL where it cannot be computed. As a leader the node still
- * refuses new duplicates (duplicates.h). Digests and restores use the definition as it was
- * declared. REINDEX and every start try to end the suspension.
+ * refuses new duplicates (schema/suspended_keys.h). Digests and restores use the definition as it
+ * was declared. REINDEX and every start try to end the suspension.
  *
  * The callers must forget what they know of the schema after any function here that may have
  * changed it. After an error they must roll back.
  *
- * Threads: the connection's.
- */
+ * Threads: the connection's. */
 #ifndef DROVER_AGENT_STORE_DERIVED_DERIVED_H
 #define DROVER_AGENT_STORE_DERIVED_DERIVED_H
 

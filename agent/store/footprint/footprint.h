@@ -27,7 +27,7 @@ struct table_list {
 	uint64_t bits; /* table_bit() of each */
 };
 
-/* The last columns of a finder's result: so many for a row of each table. */
+/* The last columns of a finder's result: how many identify a row of each table. */
 struct finder_keys {
 	uint64_t tables[FINDER_TABLES_MAX];
 	uint16_t columns[FINDER_TABLES_MAX];
@@ -58,7 +58,7 @@ struct footprint {
 	bool query;
 	bool plain_insert; /* INSERT … VALUES without triggers: it succeeds in full or fails */
 	bool ignores;	   /* it may skip rows because of keys */
-	uint32_t given_n;  /* … of so many in its VALUES; 0: the number is not known */
+	uint32_t given_n;  /* … out of this many in VALUES; 0: the number is not known */
 	bool or_ignore, table_ignores; /* … by OR IGNORE; by a constraint's ON CONFLICT IGNORE */
 	bool upserts;
 	sqlite3_stmt *reporting; /* duplicates.h: the form that runs if it `ignores`; or NULL */
@@ -85,7 +85,7 @@ int footprint_tables(struct schema *s, struct statement *st, struct err *e);
 /* Whether it only looks up rows by unique keys, and returns or changes them. */
 bool footprint_is_point(const struct footprint *f);
 
-/* Whether an INSERT that has written so many rows may have left out others. */
+/* Whether an INSERT that has written this many rows may have left out others. */
 bool footprint_may_have_skipped(const struct footprint *f, uint32_t described_n, int64_t written_n);
 bool footprint_lists(const struct table_list *list, uint64_t table);
 bool footprint_list_add(struct table_list *list, uint64_t table); /* false: no memory */

@@ -16,7 +16,7 @@
 
 struct word {
 	struct token token;
-	uint32_t after; /* the next word; for "(", the one behind its ")" */
+	uint32_t after; /* the next word; for "(", the one after its ")" */
 	int param;	/* a parameter's number */
 };
 

@@ -69,7 +69,7 @@ int attribute_x_get(struct fsdb_work *w, const struct fs_op *op, struct fs_reply
 	return 0;
 }
 
-/* Each name with a NUL behind it, as listxattr(2) returns them. */
+/* Each name followed by a NUL, as listxattr(2) returns them. */
 static int names(struct fsdb_work *w, uint64_t ino)
 {
 	sqlite3_stmt *stmt;

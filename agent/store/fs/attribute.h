@@ -1,10 +1,9 @@
-/* Attributes of inodes, and extended ones.
+/* Inode attributes and extended attributes.
  *
- * Who may change what is decided by the kernel of the client's machine. FS_SET of an owner or group
- * clears setuid, and setgid of what its group may execute, unless it sets the mode too.
+ * The client's kernel checks permissions. FS_SET of an owner or group clears setuid, and setgid if
+ * the file is group-executable, unless it also sets the mode.
  *
- * Threads and errors as in fsdb.h.
- */
+ * Threads and errors as in fsdb.h. */
 #ifndef DROVER_AGENT_STORE_FS_ATTRIBUTE_H
 #define DROVER_AGENT_STORE_FS_ATTRIBUTE_H
 

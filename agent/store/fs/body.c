@@ -14,7 +14,7 @@ struct piece {
 	uint64_t offset, length, session, number, chunk_offset;
 };
 
-/* `delta` more pieces are in the chunk than before. */
+/* Adds `delta` to the chunk's reference count. */
 static int refer(struct fsdb_work *w, uint64_t ino, const struct piece *p, int delta)
 {
 	if (delta == 0)
@@ -70,7 +70,7 @@ static int read_pieces(struct fsdb_work *w, uint64_t ino, uint64_t from, uint64_
 	return got < 0 ? got : 0;
 }
 
-/* Makes a hole of a file without FS_INLINE; *left counts down, and at 0 it stops early. */
+/* Punches a hole in a file without FS_INLINE; *left counts down, and at 0 it stops early. */
 static int clear(struct fsdb_work *w, struct inode *i, uint64_t from, uint64_t to, unsigned *left)
 {
 	struct piece pieces[AT_ONCE];

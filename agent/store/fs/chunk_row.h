@@ -1,6 +1,6 @@
-/* Rows of fs_chunk: which chunks are in use, who has them, and which may be deleted.
+/* Rows of fs_chunk: which chunks are in use, where they are stored, and which may be deleted.
  *
- * A chunk may be deleted when no piece can name it any more:
+ * A chunk may be deleted when no piece can refer to it any more:
  *   - it has been without pieces for trash_hours. Meanwhile it may be named again, afterwards not
  *     (chunk_row_may_name), and a minute lies between the two, since clocks differ;
  *   - or it was never named, and its session has ended, so that it never will be. After a restore
@@ -30,14 +30,14 @@ void chunk_copies_read(struct slice text, struct chunk_copies *ret_copies);
  * or without a copy, or other bytes than the chunk's; ENODATA: the chunk may be deleted already;
  * EHOSTDOWN: a new chunk whose copies are all on nodes that are leaving or removed (holders.h). */
 int chunk_row_may_name(struct fsdb_work *w, uint64_t session, const struct fs_piece *p);
-/* One piece more refers to its chunk. */
+/* Increments the reference count of a piece's chunk. */
 int chunk_row_name(struct fsdb_work *w, const struct fs_piece *p);
 
-/* Gives up chunks, a list of ids, that exceeded the quota; naming them fails with EDQUOT. */
+/* Abandons chunks (a list of ids) that exceeded the quota; using them fails with EDQUOT. */
 int chunk_row_refuse(struct fsdb_work *w, struct slice ids);
-/* Once an hour, deletes the rows of given up chunks that are no longer needed. */
+/* Once an hour, deletes the rows of abandoned chunks that are no longer needed. */
 int chunk_row_sweep(struct fsdb_work *w);
-/* Chunks that were unused at this time can no longer be named. */
+/* Chunks that were unused at this time can no longer be referenced. */
 int chunk_row_expired_ns(struct fsdb_work *w, int64_t *ret_ns);
 
 /* FS_CHUNKS, FS_CHUNKS_KNOWN, FS_GIVE_UP, FS_COPY, FS_FORGET. */

@@ -5,20 +5,20 @@
  * (console/backup/restore_files.h), and until then all operations are refused.
  *
  *   fs_super    settings and counters, by enum fsdb_key
- *   fs_inode    one row for each file, folder, link …; their attributes. `parent`: of folders
- *   fs_dentry   the tree: which name in which folder is which inode
+ *   fs_inode    one row for each file, directory, link …; attributes. `parent`: of directories
+ *   fs_dentry   the tree: which name in which directory is which inode
  *   fs_inline   contents that are in the metadata
  *   fs_piece    which bytes of a file are in which chunk. Pieces never overlap. Session 0: they are
  *               the same bytes of the file's fs_inline, which was there before it grew
  *   fs_chunk    every chunk that was ever named: how many pieces refer to it, since when none does,
  *               and the nodes that have a copy: "1 3 -2", where -2 has a damaged one
- *   fs_session  who has mounted the file system
+ *   fs_session  the clients that have mounted the file system
  *   fs_held     removed files that a session has open. Session 0: nobody has, and their pieces are
- *               being deleted bit by bit (FS_EXPIRE)
- *   fs_lock     advisory locks, and who waits for one (lock.h)
+ *               being deleted incrementally (FS_EXPIRE)
+ *   fs_lock     advisory locks, and their waiters (lock.h)
  *   fs_xattr    extended attributes
  *
- * Times are in ns since 1970, by the clock of the node that led at the time. Contents that a file
+ * Times are in ns since 1970, by the clock of the leader at the time. Contents that a file
  * no longer has leave fs_chunk's row with `refs` 0, and the agents delete the copies later.
  *
  * Functions that carry out operations return 0, an errno above 0 with nothing changed, or a
@@ -33,7 +33,7 @@
 #include "common/proto/fs.h"
 
 #define FSDB_SIZE_MAX INT64_MAX /* of a file: SQLite's largest integer */
-#define FSDB_LINKS_MAX 65000	/* names of a file, as in ext4 */
+#define FSDB_LINKS_MAX 65000	/* hard links per file, as in ext4 */
 
 enum fsdb_key {
 	FSDB_FORMAT = 1, /* of these tables: 1 */
@@ -43,7 +43,7 @@ enum fsdb_key {
 	FSDB_NEXT_INODE = 5,
 	FSDB_LAST_SESSION = 6,
 	FSDB_WATCHED = 7,   /* when FS_EXPIRE last looked at the sessions */
-	FSDB_RESUMED = 8,   /* since when it does so without a gap */
+	FSDB_RESUMED = 8,   /* since when it has done so without a gap */
 	FSDB_QUOTA = 9,	    /* in bytes; 0: none */
 	FSDB_USED = 10,	    /* quota.h */
 	FSDB_PURGED = 11,   /* the trash period has ended for chunks that were unused by then */
@@ -119,13 +119,13 @@ enum fsdb_sql {
 /* Prepared when first needed, and kept for the connection's life. */
 struct fsdb {
 	sqlite3_stmt *stmts[FSDB_SQL_N];
-	struct fs_info info; /* counted before (info.h) */
+	struct fs_info info; /* cached totals (info.h) */
 	uint64_t info_until_us;
 	int64_t swept_ns; /* chunk_row_sweep */
 };
 void fsdb_free(struct fsdb *db); /* for connection_close */
 
-/* ERR_NOT_FOUND: the namespace is no file system. */
+/* ERR_NOT_FOUND: the namespace is not a file system. */
 int fsdb_missing(struct err *e);
 
 /* What quota.c knows during a request. */
@@ -145,7 +145,7 @@ struct fsdb_work {
 	uint64_t session;	       /* is known to be alive; 0: none yet */
 	uint64_t write_session;	       /* of the request's last FS_WRITE; 0: none */
 	uint64_t next_inode;	       /* as in fs_super; 0: not read yet */
-	uint32_t pieces;	       /* named by the request so far */
+	uint32_t pieces;	       /* referenced by the request so far */
 	struct fsdb_quota quota;
 	struct buf *data; /* of the reply that is being made; cleared before each operation */
 	size_t target_n;  /* fsdb_inode_get */

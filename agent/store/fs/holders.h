@@ -1,11 +1,10 @@
 /* Which nodes may hold copies of chunks. The metadata name nodes by id, and the store knows nothing
- * of the cluster's members, so the agent supplies a function that tells.
+ * of the cluster's members, so the agent supplies a function for that.
  *
- * Only the node that runs an operation asks; the others apply the resulting rows. The answers need
- * therefore not be the same on all nodes.
+ * Only the node that runs an operation calls it; the others apply the resulting rows. The answers
+ * need therefore not be the same on all nodes.
  *
- * Threads: any. One function for the whole process; without one every node is a member.
- */
+ * Threads: any. One function for the whole process; without one every node is a member. */
 #ifndef DROVER_AGENT_STORE_FS_HOLDERS_H
 #define DROVER_AGENT_STORE_FS_HOLDERS_H
 

@@ -1,11 +1,10 @@
 /* FS_INFO: how much a file system holds.
  *
- * Its sums come from all rows. A connection that has counted them uses them again for INFO_REST
- * times as long as that took, so that df costs at most a small part of a reader's time: a million
- * files are counted every few seconds, and a small file system each time.
+ * The totals need a scan of all rows. A connection caches them for INFO_REST times as long as the
+ * scan took, so that df costs at most a small part of a reader's time: a million files are counted
+ * every few seconds, and a small file system each time.
  *
- * Threads and errors as in fsdb.h.
- */
+ * Threads and errors as in fsdb.h. */
 #ifndef DROVER_AGENT_STORE_FS_INFO_H
 #define DROVER_AGENT_STORE_FS_INFO_H
 

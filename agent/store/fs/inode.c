@@ -103,7 +103,7 @@ int fsdb_inode_number(struct fsdb_work *w, uint64_t wanted, uint64_t *ret_ino)
 	return fsdb_super_set(w, FSDB_NEXT_INODE, (int64_t)++w->next_inode);
 }
 
-/* Deletes an inode without names. What has many pieces is only marked, for fsdb_inode_bury. */
+/* Deletes an unlinked inode. One with many pieces is only marked, for fsdb_inode_bury. */
 static int end(struct fsdb_work *w, struct inode *i)
 {
 	bool all = true;

@@ -1,7 +1,6 @@
-/* Rows of fs_inode, and the end of an inode that nothing needs any more.
+/* Rows of fs_inode, and the deletion of unreferenced inodes.
  *
- * Threads and errors as in fsdb.h.
- */
+ * Threads and errors as in fsdb.h. */
 #ifndef DROVER_AGENT_STORE_FS_INODE_H
 #define DROVER_AGENT_STORE_FS_INODE_H
 
@@ -11,7 +10,7 @@
 
 /* In fs_inode.flags, beside FS_INLINE. */
 #define INODE_XATTRS (1u << 30) /* it has had extended attributes */
-#define INODE_DEAD (1u << 31)	/* nobody can find it; its pieces are being deleted */
+#define INODE_DEAD (1u << 31)	/* unreachable; its pieces are being deleted */
 
 struct inode {
 	struct fs_attr a; /* its flags are those of the row */
@@ -21,7 +20,7 @@ struct inode {
 void fsdb_inode_read(sqlite3_stmt *stmt, int at, struct inode *ret_inode);
 /* ENOENT. If it is a symbolic link, its target is in w->target until the next fsdb_inode_get. */
 int fsdb_inode_get(struct fsdb_work *w, uint64_t ino, struct inode *ret_inode);
-/* The same for a folder; ENOTDIR. */
+/* The same for a directory; ENOTDIR. */
 int fsdb_inode_get_folder(struct fsdb_work *w, uint64_t ino, struct inode *ret_inode);
 int fsdb_inode_add(struct fsdb_work *w, const struct inode *i, struct slice target);
 int fsdb_inode_set(struct fsdb_work *w, const struct inode *i);
@@ -29,15 +28,15 @@ int fsdb_inode_set(struct fsdb_work *w, const struct inode *i);
 /* An unused number: `wanted`, which must come from FS_NUMBERS_TAKE (EINVAL), or the next if 0. */
 int fsdb_inode_number(struct fsdb_work *w, uint64_t wanted, uint64_t *ret_ino);
 
-/* One name less. Without any left the inode ends, unless a session holds it: `holder`, if not 0,
- * or another. */
+/* Removes one link. After the last one the inode is deleted, unless a session holds it open:
+ * `holder`, if not 0, or another. */
 int fsdb_inode_unlink(struct fsdb_work *w, struct inode *i, uint64_t holder);
-/* `session` does not hold it any more. */
+/* Releases the hold of `session` on the inode. */
 int fsdb_inode_let_go(struct fsdb_work *w, uint64_t ino, uint64_t session);
 /* Deletes some more of the inodes that were too large to be deleted at once. */
 int fsdb_inode_bury(struct fsdb_work *w);
 
-/* The attributes as a reply has them. */
+/* The attributes in the format of a reply. */
 struct fs_attr fsdb_inode_attr(const struct inode *i);
 
 static inline void fsdb_inode_touch(struct inode *i, int64_t now_ns)

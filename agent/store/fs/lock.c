@@ -29,7 +29,7 @@ static int get_range(const struct fs_op *op, struct range *ret)
 	return 0;
 }
 
-/* Begins with the first lock that touches the range, of whomever; as fsdb_ask. */
+/* Finds the first lock of any owner that overlaps the range; returns as fsdb_ask. */
 static int first_lock(struct fsdb_work *w, const struct fs_op *op, const struct range *r,
 		      sqlite3_stmt **ret_stmt)
 {

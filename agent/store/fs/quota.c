@@ -91,7 +91,7 @@ static int64_t length(struct row r, int column)
 	return r.get(r.db, column, &v) == SQLITE_OK ? sqlite3_value_bytes(v) : 0;
 }
 
-/* The numbers of the columns are those of format.h. */
+/* Column numbers follow schema/fs_format.h. */
 static int64_t cost(const struct fsdb_quota *q, const char *table, struct row r)
 {
 	if (strcmp(table, "fs_inode") == 0)

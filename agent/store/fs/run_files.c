@@ -224,7 +224,7 @@ static int run_op(struct run *run, struct fsdb_work *w, const struct fs_op *op, 
 	*error = code;
 	if (code < 0)
 		return code;
-	/* FS_WALK tells the folder in which a name is missing. */
+	/* FS_WALK reports the directory in which a name is missing. */
 	if (code)
 		reply = (struct fs_reply){.error = code, .number = reply.number};
 	else

@@ -5,16 +5,15 @@
  * replicas and backups need nothing new.
  *
  * A request never leaves the writer for a run aside: it is limited in what it may do (FS_OPS_MAX,
- * BODY_PIECES_MAX), and larger files are deleted bit by bit.
+ * BODY_PIECES_MAX), and larger files are deleted incrementally.
  *
- * Threads: the connection's.
- */
+ * Threads: the connection's. */
 #ifndef DROVER_AGENT_STORE_FS_RUN_FILES_H
 #define DROVER_AGENT_STORE_FS_RUN_FILES_H
 
 #include "agent/store/run/run.h"
 
-/* Adds one result. ERR_NOT_FOUND: the namespace is no file system; ERR_INVALID; ERR_LIMIT. */
+/* Adds one result. ERR_NOT_FOUND: the namespace is not a file system; ERR_INVALID; ERR_LIMIT. */
 int files_run(struct run *run, const struct sql_statement *q, struct err *e);
 
 #endif

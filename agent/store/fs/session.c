@@ -131,8 +131,8 @@ int fsdb_session_release(struct fsdb_work *w, const struct fs_op *op, struct fs_
 	return code ? code : fsdb_inode_let_go(w, op->ino, op->session);
 }
 
-/* A cluster that was away could not hear the sessions, so their silence counts from when it came
- * back. *ret_limit: who was not seen since then has ended. */
+/* Sessions cannot reach a cluster that is down, so their timeout counts from when it came back.
+ * *ret_limit: sessions not seen since this time have expired. */
 static int watch(struct fsdb_work *w, int64_t *ret_limit)
 {
 	int64_t watched = 0, resumed = 0;

@@ -4,7 +4,7 @@
 
 #include <errno.h>
 
-/* Returns an existing file to somebody who wanted to make one. */
+/* Responds to a create request with the existing file. */
 static int answer_existing(struct fsdb_work *w, const struct fs_op *op, uint64_t ino,
 			   struct fs_reply *reply)
 {
@@ -37,7 +37,7 @@ static int check_make(const struct fs_op *op)
 	}
 }
 
-/* In a folder with setgid, everything gets its group. */
+/* New entries of a setgid directory inherit its group. */
 static void inherit(const struct inode *folder, struct inode *i)
 {
 	if (!(folder->a.mode & S_ISGID))

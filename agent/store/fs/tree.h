@@ -1,9 +1,8 @@
-/* Names: finding them, listing folders, and changing the tree.
+/* Name lookup, directory listing, and changes to the tree.
  *
- * Errors and their order are Linux's. A folder's times and generation change with its entries.
+ * Errors and their order are Linux's. A directory's times and generation change with its entries.
  *
- * Threads and errors as in fsdb.h.
- */
+ * Threads and errors as in fsdb.h. */
 #ifndef DROVER_AGENT_STORE_FS_TREE_H
 #define DROVER_AGENT_STORE_FS_TREE_H
 
@@ -22,11 +21,11 @@ int tree_link(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *repl
 int tree_remove(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply);
 int tree_rename(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply);
 
-/* The entry `name` of a folder: ENOENT, ENAMETOOLONG. For "." and "..", see tree_is_dots. */
+/* The entry `name` of a directory: ENOENT, ENAMETOOLONG. For "." and "..", see tree_is_dots. */
 int tree_entry(struct fsdb_work *w, uint64_t folder, struct slice name, uint64_t *ret_ino);
 /* Whether a name is "." (1) or ".." (2). */
 int tree_is_dots(struct slice name);
-/* A name for a new entry: ENOENT "", EINVAL, ENAMETOOLONG. */
+/* Validates the name of a new entry: ENOENT for "", EINVAL, ENAMETOOLONG. */
 int tree_check_name(struct slice name);
 
 #endif

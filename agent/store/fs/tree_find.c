@@ -48,7 +48,7 @@ static void answer(struct fsdb_work *w, const struct inode *i, struct fs_reply *
 	buf_append(w->data, w->target, w->target_n);
 }
 
-/* Goes from a folder to its entry, which may be "." or "..". */
+/* Goes from a directory to its entry, which may be "." or "..". */
 static int step(struct fsdb_work *w, struct inode *i, struct slice name)
 {
 	int dots = tree_is_dots(name);
@@ -85,7 +85,7 @@ int tree_stat(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *repl
 	return code;
 }
 
-/* What is left of a path, after targets of links were put before it. */
+/* The unresolved rest of a path, with symbolic link targets prepended. */
 struct path {
 	char text[FS_PATH_MAX * 2];
 	size_t at, n;
@@ -111,7 +111,7 @@ static bool is_last(const struct path *p)
 	return at == p->n;
 }
 
-/* Replaces the link that was just read by its target, and *i by the folder it starts from. */
+/* Replaces the link that was just read by its target, and *i by the directory it starts from. */
 static int follow(struct fsdb_work *w, struct path *p, const struct inode *folder, struct inode *i)
 {
 	size_t rest = p->n - p->at;

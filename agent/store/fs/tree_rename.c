@@ -2,16 +2,16 @@
 
 #include <errno.h>
 
-#define DEPTH_MAX 100000 /* only damaged tables have deeper folders */
+#define DEPTH_MAX 100000 /* only damaged tables have deeper directories */
 
 struct move {
-	struct inode from, to; /* the folders; if `same`, only `from` counts */
+	struct inode from, to; /* the directories; if `same`, only `from` counts */
 	bool same;
 	struct inode i, old; /* what is moved, and what has the new name */
 	bool replaces;
 };
 
-/* Whether `ino` is the folder `below` or one above it. */
+/* Whether `ino` is the directory `below` or one of its ancestors. */
 static int is_above(struct fsdb_work *w, uint64_t ino, uint64_t below)
 {
 	struct inode i;
@@ -84,7 +84,7 @@ static int check(struct fsdb_work *w, const struct fs_op *op, const struct move 
 	return any > 0 ? ENOTEMPTY : any;
 }
 
-/* Tells a moved inode its folder, and the time. */
+/* Updates a moved inode's parent directory and timestamp. */
 static int settle(struct fsdb_work *w, struct inode *i, uint64_t folder)
 {
 	if (S_ISDIR(i->a.mode))
@@ -100,7 +100,7 @@ static int put_entry(struct fsdb_work *w, enum fsdb_sql how, uint64_t folder, st
 		       WITH(num(folder), bytes(name), num(i->a.ino), num(i->a.mode & S_IFMT)));
 }
 
-/* The folders' own rows. `from` and `to`: by how many subfolders they change. */
+/* Updates the directories' own rows. `from` and `to`: the change in their subdirectory counts. */
 static int settle_folders(struct fsdb_work *w, struct move *m, int from, int to)
 {
 	struct inode *other = m->same ? &m->from : &m->to;

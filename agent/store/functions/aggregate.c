@@ -6,8 +6,8 @@
 #include <math.h>
 #include <string.h>
 
-#define MORE_DIGITS 4 /* of an average, behind the point, unless my_avg is told of more */
-#define LEAST_SCALE 2 /* see ../number.c */
+#define MORE_DIGITS 4 /* extra decimal places of an average, unless my_avg is given more */
+#define LEAST_SCALE 2 /* see number.c */
 #define SCALE_MAX 15
 #define EXACT_MAX 1e15 /* a real's digits, without the point */
 #define TOTAL_MAX 1e36 /* of a sum's digits */
@@ -20,7 +20,7 @@ typedef __int128 wide __attribute__((aligned(8)));
 
 struct sum {
 	int64_t n;
-	wide total; /* with `scale` digits behind the point, unless `real` */
+	wide total; /* with `scale` digits after the point, unless `real` */
 	int scale;
 	bool real, reals; /* `reals`: not all values were integers */
 	int more_digits;
@@ -78,7 +78,7 @@ static void spill(struct sum *s, double total)
 	s->total = 0;
 }
 
-/* Finds how many digits a real has behind its point; the sum gets as many. */
+/* Finds a real's number of decimal places, and gives the sum as many. */
 static void count_decimal(struct sum *s, double v)
 {
 	int scale = s->scale;
@@ -107,7 +107,7 @@ static void count_integer(struct sum *s, wide v)
 	s->total += v * (int64_t)powers[s->scale];
 }
 
-/* Is it a decimal as text, or a large integer? Then the sum takes it. */
+/* Adds the value to the sum if it is a decimal string or a large integer. */
 static bool count_exact(struct sum *s, sqlite3_value *v, bool leaves)
 {
 	uint64_t large;

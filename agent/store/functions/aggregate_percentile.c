@@ -53,7 +53,7 @@ static void step(sqlite3_context *c, int n, sqlite3_value **values)
 	}
 }
 
-/* SQLite wants to be told how a row leaves the window, though none leaves this one. */
+/* SQLite requires an inverse function, although no row ever leaves this window. */
 static void inverse(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	(void)n;
@@ -61,8 +61,8 @@ static void inverse(sqlite3_context *c, int n, sqlite3_value **values)
 	sqlite3_result_error(c, "a percentile's window must be a whole partition", -1);
 }
 
-/* `between`: a place between two values lies as far between them; else it is the first value up to
- * which that share of them is reached. */
+/* `between`: interpolates linearly between two values; otherwise returns the first value at which
+ * the cumulative share is reached. */
 static struct value find(const struct percentile *p, bool between)
 {
 	double place = p->share * (double)(p->n - 1), part = place - floor(place);

@@ -110,8 +110,8 @@ bool argument_is_exact(sqlite3_value *v)
 	return sqlite3_value_type(v) == SQLITE_TEXT && sqlite3_value_subtype(v) & SUBTYPE_SCALE;
 }
 
-/* "2024-01-05 10:11:12", as columns have dates and times, is 20240105101112 where one calculates.
- */
+/* In a numeric context, a date and time in column format, "2024-01-05 10:11:12", is
+ * 20240105101112. */
 static bool read_moment(struct slice text, struct decimal *ret)
 {
 	struct moment m;
@@ -180,7 +180,7 @@ bool argument_date(sqlite3_value *v, struct moment *ret)
 	return true;
 }
 
-/* A date alone is the midnight that it begins with. */
+/* A date without a time means midnight at its start. */
 static bool is_plain_date(struct slice s)
 {
 	return s.n == 10 && s.p[4] == '-' && s.p[7] == '-';
@@ -241,7 +241,7 @@ static void finish(sqlite3_context *c, struct buf *b, bool binary)
 		sqlite3_result_text64(c, b->data ? (char *)b->data : "", b->len,
 				      b->data ? free_result : SQLITE_STATIC, SQLITE_UTF8);
 	if (buf_ok(b))
-		b->data = NULL; /* it is SQLite's now */
+		b->data = NULL; /* SQLite owns it now */
 	buf_done(b);
 }
 

@@ -1,10 +1,10 @@
 /* Arguments and results of our SQL functions, converted by MySQL's rules: 1.0 is the text "1", the
  * text "12abc" the number 12, and 2.5 the integer 3.
  *
- * SQLite has no decimals: they are its integers and reals, where these are exact, which is up to 15
- * digits, and texts of digits beyond. A real is seen as the decimal that it was written as. How
- * many digits MySQL would show behind the point goes from function to function as the value's
- * subtype. Whole numbers from 2^63 on are eight bytes (number_read_large).
+ * SQLite has no decimals: they are stored as integers or reals while those are exact (up to 15
+ * digits), else as strings of digits. A real is seen as the decimal that it was written as. The
+ * scale that MySQL would display is passed between functions as the value's subtype. Integers from
+ * 2^63 on are eight bytes (number_read_large).
  *
  * Threads: as the connection's. */
 #ifndef DROVER_AGENT_STORE_FUNCTIONS_ARGUMENT_H
@@ -23,12 +23,11 @@
 #define SUBTYPE_DOUBLE 'E'
 #define SUBTYPE_ZERO_WARNS 'W' /* from my_divisor: a division by it gives a warning, */
 #define SUBTYPE_ZERO_FAILS 'F' /* or an error */
-#define SUBTYPE_SCALE 0x80     /* and the number of digits */
+#define SUBTYPE_SCALE 0x80     /* plus the number of digits */
 
 bool argument_null(sqlite3_value *v);
 bool argument_any_null(int n, sqlite3_value **values);
-/* For functions of any number of arguments, which a client may call with too few: sets the error.
- */
+/* For variadic functions: sets the error if the client passed too few arguments. */
 bool argument_missing(sqlite3_context *c, int n, int least);
 
 /* The text of a number is written to ret_room, of NUMBER_TEXT_MAX bytes. */
@@ -36,16 +35,16 @@ struct slice argument_text(sqlite3_value *v, char *ret_room);
 bool argument_is_binary(sqlite3_value *v);
 int64_t argument_int(sqlite3_value *v);
 double argument_double(sqlite3_value *v);
-/* Is it a decimal as text, since it has more digits than a real? */
+/* Whether it is a decimal stored as a string because it has too many digits for a real. */
 bool argument_is_exact(sqlite3_value *v);
-/* Is it a whole number from 2^63 on? */
+/* Whether it is an integer of 2^63 or more. */
 bool argument_large(sqlite3_value *v, uint64_t *ret);
-/* The bits of a whole number, with a sign or without. */
+/* The bits of a signed or unsigned integer. */
 uint64_t argument_bits(sqlite3_value *v);
-/* false: it is a text that is no date, or a real with too many digits; calculate with
- * argument_double. */
+/* false: the value is a string that is not a date, or a real with too many digits; use
+ * argument_double instead. */
 bool argument_decimal(sqlite3_value *v, struct decimal *ret);
-/* Digits behind the point that the value has by its subtype, else those of `d`. */
+/* The value's scale according to its subtype, or else the scale of `d`. */
 unsigned argument_scale(sqlite3_value *v, const struct decimal *d);
 
 /* false: no such date or time, or NULL. */
@@ -53,15 +52,15 @@ bool argument_date(sqlite3_value *v, struct moment *ret); /* has a date */
 bool argument_time(sqlite3_value *v, struct moment *ret); /* has none */
 bool argument_any(sqlite3_value *v, struct moment *ret);
 
-/* A buffer for a result: its bound is the connection's for a value. */
+/* Initializes a result buffer, bounded by the connection's maximum value length. */
 void result_init(sqlite3_context *c, struct buf *b);
-/* Hands the text over and ends the buffer; an error if it does not fit. */
+/* Returns the string to SQLite and releases the buffer; an error if it does not fit. */
 void result_text(sqlite3_context *c, struct buf *b);
 void result_blob(sqlite3_context *c, struct buf *b);
 void result_slice(sqlite3_context *c, struct slice text, bool binary);
 void result_moment(sqlite3_context *c, const struct moment *m);
-/* As a number, if SQLite's have all its digits, else as text; the scale is its subtype.
- * result_exact gives the text in any case. */
+/* Returns a number if SQLite can represent all its digits, else a string; the subtype holds the
+ * scale. result_exact always returns a string. */
 void result_decimal(sqlite3_context *c, const struct decimal *d, unsigned scale);
 void result_exact(sqlite3_context *c, const struct decimal *d, unsigned scale);
 void result_unsigned(sqlite3_context *c, uint64_t v);

@@ -85,7 +85,7 @@ static void datediff(sqlite3_context *c, int n, sqlite3_value **values)
 		sqlite3_result_int64(c, moment_days(&a) - moment_days(&b));
 }
 
-/* Where a time is wanted, 101112 is one. */
+/* Where a time is expected, 101112 is read as a time. */
 static bool argument_clock(sqlite3_value *v, struct moment *ret)
 {
 	int type = sqlite3_value_type(v);
@@ -314,7 +314,7 @@ static const struct zone *zone_of(sqlite3_context *c, sqlite3_value *v, bool *re
 	return NULL;
 }
 
-/* my_shift_tz leaves what is no date as it is: 0000-00-00. It converts times outside the range of
+/* my_shift_tz leaves an invalid date unchanged: 0000-00-00. It converts times outside the range of
  * TIMESTAMP and moves skipped times forward only with a fourth argument, because release 0.2.0 did
  * not. */
 static void convert_tz(sqlite3_context *c, int n, sqlite3_value **values)

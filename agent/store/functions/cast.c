@@ -1,5 +1,5 @@
-/* Numbers in other forms, by MySQL's rules: casts, texts of digits, keys that sort: functions.h,
- * argument.h. Texts that are no numbers are told (warned.h). */
+/* Numeric conversions by MySQL's rules: casts, digit strings and sort keys (functions.h,
+ * argument.h). Non-numeric strings raise a warning (warned.h). */
 #include "agent/store/functions/argument.h"
 #include "agent/store/functions/functions.h"
 #include "agent/store/functions/warned.h"
@@ -21,8 +21,8 @@ static size_t blanks_at(struct slice text, size_t at)
 	return n;
 }
 
-/* A text is worth the number that it begins with, `used` bytes; more behind it is told, or refused
- * if the function's last argument says so: true. */
+/* A string's value is its numeric prefix of `used` bytes. Trailing characters raise a warning, or
+ * an error if the function's last argument asks for it; then this returns true. */
 static bool refused(sqlite3_context *c, bool refuses, struct slice text, const char *kind,
 		    size_t used)
 {
@@ -44,8 +44,8 @@ static bool is_plain_text(sqlite3_value *v)
 	return sqlite3_value_type(v) == SQLITE_TEXT && !argument_is_exact(v);
 }
 
-/* One of SQLite's numbers that is on the same side as `d` of each decimal of up to 15 digits. A
- * whole number of 64 bits stays exact. */
+/* Returns a SQLite number that compares like `d` with every decimal of up to 15 digits. A 64-bit
+ * integer stays exact. */
 static void result_comparable(sqlite3_context *c, const struct decimal *d)
 {
 	struct decimal near, whole;
@@ -66,8 +66,8 @@ static void result_comparable(sqlite3_context *c, const struct decimal *d)
 	result_double(c, side ? nextafter(v, side * HUGE_VAL) : v);
 }
 
-/* my_number(x): the number that a text is worth, for comparisons; my_sure_number(x) refuses a text
- * that is none */
+/* my_number(x): the numeric value of a string, for comparisons; my_sure_number(x) rejects a
+ * non-numeric string */
 static void number(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	int type = sqlite3_value_type(values[0]);
@@ -105,7 +105,7 @@ static void exact(sqlite3_context *c, int n, sqlite3_value **values)
 		result_decimal(c, &d, d.scale);
 }
 
-/* Any number, or the one that a text begins with. */
+/* Converts any number, or a string's numeric prefix. */
 static struct decimal decimal_of(sqlite3_value *v)
 {
 	char room[NUMBER_TEXT_MAX];
@@ -130,7 +130,7 @@ static void key(sqlite3_context *c, int n, sqlite3_value **values)
 	result_slice(c, slice_of(text, length), false);
 }
 
-/* my_order(x): what sorts and compares as MySQL's numbers do, whatever they are here */
+/* my_order(x): a key that sorts and compares like MySQL's numbers, however x is stored */
 static void order(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	char text[DECIMAL_TEXT_MAX + NUMBER_TEXT_MAX];
@@ -161,7 +161,7 @@ static void cast_float(sqlite3_context *c, int n, sqlite3_value **values)
 	result_double(c, number_of_text(slice_of(text, (size_t)length)));
 }
 
-/* my_single(x): what a FLOAT holds of it */
+/* my_single(x): x at the precision of a FLOAT */
 static void single(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	if (!argument_any_null(n, values))
@@ -309,8 +309,8 @@ static void cast_decimal(sqlite3_context *c, int n, sqlite3_value **values)
 	result_decimal(c, &r, r.scale);
 }
 
-/* my_digits(x[, width]): the text of a whole number that may be a large one, or with zeros before
- * it */
+/* my_digits(x[, width]): an integer, possibly a large one, as a string, optionally padded with
+ * leading zeros */
 static void digits(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	char room[NUMBER_DIGITS_MAX], text[UINT8_MAX + 1];
@@ -331,7 +331,7 @@ static void digits(sqlite3_context *c, int n, sqlite3_value **values)
 	result_slice(c, slice_of(text, width), false);
 }
 
-/* my_bytes(x, n): the text that the bits of a BIT are */
+/* my_bytes(x, n): a BIT value as a byte string */
 static void bytes(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	uint8_t text[NUMBER_LARGE_BYTES];
@@ -343,7 +343,7 @@ static void bytes(sqlite3_context *c, int n, sqlite3_value **values)
 	result_slice(c, slice_of(text + sizeof text - length, (size_t)length), true);
 }
 
-/* my_as_year: two digits mean 1970 to 2069, and what no YEAR holds is NULL. */
+/* my_as_year: two digits mean 1970 to 2069, and a value out of range is NULL. */
 static void cast_year(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	if (argument_any_null(n, values))

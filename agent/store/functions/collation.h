@@ -9,17 +9,17 @@
 
 extern const struct function_row collated_functions[];
 
-/* Texts as a table's column spells them, for collations that ignore accents: my_spelling and
- * my_spellings. They have statements of their own, which functions_end_spelling ends: without it
- * the connection cannot be closed. The functions must not run any more. */
+/* my_spelling and my_spellings return strings as a table's column spells them, for collations that
+ * ignore accents. functions_end_spelling finalizes their prepared statements, and is required
+ * before the connection can be closed. The functions must not run after it. */
 int functions_register_spelling(sqlite3 *db, struct err *e);
 void functions_end_spelling(sqlite3 *db);
 /* The table ` walk`(table, column, order, way, least, most[, wanted]) has the rows of walk.h, as
  * `id` and `value`; `way` is 'up', 'down' or 'rest'. `taken` is the id, too, and counts the rows
- * for which it is read: behind `wanted` of them come only those that are equal to the last one.
- * If too many are not taken before, the ids of all rows follow instead, without values.
- * my_span_from(order, least) and my_span_to(order, most) are walk_span's.
- * my_like_start(pattern[, escape]) is what all texts that match begin with. */
+ * for which it is read: after `wanted` of them, only rows that tie with the last one follow. If too
+ * many are not taken before, the ids of all rows follow instead, without values.
+ * my_span_from(order, least) and my_span_to(order, most) wrap walk_span. my_like_start(pattern[,
+ * escape]) is the prefix of all matching strings. */
 int functions_register_walk(sqlite3 *db, struct err *e);
 
 #endif

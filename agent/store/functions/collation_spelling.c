@@ -12,7 +12,7 @@
 
 #define SEARCHES_MAX 64
 #define SQL_BYTES_MAX 65536
-#define NUMBER 20 /* the parameter for spelling_number, behind those of a key's 16 columns */
+#define NUMBER 20 /* the parameter for spelling_number, after those of a key's 16 columns */
 #define KEY_BYTES_MAX 1024 /* names of the table and of a key's columns */
 
 enum { TABLE, COLUMN, ORDER, TEXT, FIRST }; /* arguments that all functions begin with */
@@ -49,8 +49,8 @@ static const char *collation(int order)
 	return name ? name : "BINARY";
 }
 
-/* Behind the first arguments stand the row's own number, and the key's other columns: name, order,
- * value. */
+/* The common arguments are followed by the row's own number and the key's other columns: name,
+ * order, value. */
 static sqlite3_stmt *prepare(sqlite3_context *c, int n, sqlite3_value **values, enum how how)
 {
 	sqlite3 *db = sqlite3_context_db_handle(c);
@@ -161,7 +161,7 @@ static bool find(sqlite3_context *c, int n, sqlite3_value **values, struct slice
 	return rc != SQLITE_DONE;
 }
 
-/* The text as plain texts that are equal to it are found by NOCASE. false: it is plain itself. */
+/* Folds a string so that NOCASE finds the plain strings equal to it. false: already plain. */
 static bool fold(int order, struct slice text, struct buf *b)
 {
 	size_t n = text.n;
@@ -175,9 +175,9 @@ static bool fold(int order, struct slice text, struct buf *b)
 	return !plain || n < text.n;
 }
 
-/* my_spelling(table, column, order, text): as the table has it, or as NOCASE finds it. Behind these
- * arguments, of a row that is written, the others of prepare(); then it is the text itself if no
- * other row has it. */
+/* my_spelling(table, column, order, text): the string as the table spells it, or as NOCASE finds
+ * it. For a row being written, the further arguments of prepare() follow; the result is then the
+ * string itself if no other row has it. */
 static void spelling(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	char room[NUMBER_TEXT_MAX];
@@ -254,11 +254,11 @@ void functions_end_spelling(sqlite3 *db)
 int functions_register_spelling(sqlite3 *db, struct err *e)
 {
 	struct searches *s = calloc(1, sizeof *s);
-	/* No view may call them: searching that view would call them again, without an end. */
+	/* No view may call them: searching that view would recurse forever. */
 	int flags = SQLITE_UTF8 | SQLITE_DIRECTONLY;
 
-	/* The first one frees the searches, also when it cannot be made. What it finds for a row
-	 * that is written depends on the rows before it. */
+	/* The first function frees the searches, even if registering it fails. Its result for a row
+	 * being written depends on the preceding rows. */
 	if (!s ||
 	    sqlite3_create_function_v2(db, "my_spelling", -1, flags, s, spelling, NULL, NULL,
 				       searches_free) ||

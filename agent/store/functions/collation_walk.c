@@ -8,13 +8,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Rows cost some ten times as much in the order of a key as in the table's own. So a walk is given
- * up when so many, and this share of the table, were tried in vain. */
+/* Reading rows in key order costs about ten times as much as in table order. So a walk is abandoned
+ * after this many rows, and this share of the table, were read without a match. */
 #define VAIN_ROWS_MIN 256
 #define VAIN_SHARE 32
 
 enum { ID, VALUE, TAKEN, COLUMNS_N };
-enum { TABLE, COLUMN, ORDER, WAY, LEAST, MOST, WANTED, ARGUMENTS_N }; /* the columns behind them */
+enum { TABLE, COLUMN, ORDER, WAY, LEAST, MOST, WANTED, ARGUMENTS_N }; /* the columns after them */
 
 struct table {
 	sqlite3_vtab base;
@@ -32,7 +32,7 @@ struct cursor {
 	struct buf last;
 	int64_t vain, vain_max;
 	char *table;
-	sqlite3_stmt *all; /* the walk was given up for this */
+	sqlite3_stmt *all; /* the full scan that replaced the walk */
 };
 
 static int table_connect(sqlite3 *db, void *ctx, int n, const char *const *words,
@@ -44,7 +44,7 @@ static int table_connect(sqlite3 *db, void *ctx, int n, const char *const *words
 					 "d HIDDEN,e HIDDEN,f HIDDEN,g HIDDEN)");
 	if (rc)
 		return rc;
-	/* No view may name it: walking through that view would have no end. */
+	/* No view may name it: walking through that view would recurse forever. */
 	sqlite3_vtab_config(db, SQLITE_VTAB_DIRECTONLY);
 	struct table *t = calloc(1, sizeof *t);
 	if (!t)
@@ -89,7 +89,7 @@ static int cursor_open(sqlite3_vtab *t, sqlite3_vtab_cursor **ret_cursor)
 	return SQLITE_OK;
 }
 
-/* The walk ends, with this code of SQLite's. */
+/* Ends the walk with this SQLite result code. */
 static int end(struct cursor *c, int rc)
 {
 	struct table *t = (struct table *)c->base.pVtab;
@@ -180,7 +180,7 @@ static int cursor_next(sqlite3_vtab_cursor *base)
 	return rc ? end(c, rc) : next_row(c);
 }
 
-/* As SQLite makes it for a comparison with a column of texts. .p NULL: it is NULL. */
+/* Converts as SQLite does for a comparison with a text column. .p NULL: the value is NULL. */
 static struct slice text_of(sqlite3_value *v)
 {
 	const void *p = sqlite3_value_text(v);

@@ -320,8 +320,8 @@ static void uuid(sqlite3_context *c, int n, sqlite3_value **values)
 	sqlite3_result_text(c, text, 36, SQLITE_TRANSIENT);
 }
 
-/* Microseconds and a random part, since all nodes make them: no two are the same, and a node's
- * rise. 63 bits last until 2041. */
+/* Microseconds plus a random part, since all nodes generate them: values are unique, and increase
+ * on each node. 63 bits last until 2041. */
 static void uuid_short(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	static atomic_uint_fast64_t last;

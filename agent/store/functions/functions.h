@@ -1,17 +1,15 @@
-/* The SQL functions of every connection of the store, beside SQLite's own.
+/* The SQL functions of every connection of the store, in addition to SQLite's own.
  *
- * Those whose names begin with `my_` do what MySQL's functions and operators do
- * (argument.h); agent/mysql puts them into the statements of MySQL's clients.
- * The others are older, for all clients: functions that MySQL has and SQLite
- * lacks.
+ * Those whose names begin with `my_` do what MySQL's functions and operators do (argument.h);
+ * agent/planner puts them into the statements of MySQL's clients. The others are older, for all
+ * clients: functions that MySQL has and SQLite lacks.
  *
  * Other nodes may be older and open the same tables: stored definitions may use them only in
  * defaults and triggers, from feature level 3 on. So a function and its arguments must never be
  * removed. They may return the time or random values, because drover replicates rows, not
  * statements. Times are UTC, like SQLite's own CURRENT_TIMESTAMP.
  *
- * Threads: as the connection's.
- */
+ * Threads: as the connection's. */
 #ifndef DROVER_AGENT_STORE_FUNCTIONS_FUNCTIONS_H
 #define DROVER_AGENT_STORE_FUNCTIONS_FUNCTIONS_H
 
@@ -35,7 +33,7 @@ struct function_row {
 	const char *name;
 	int arguments; /* -1: any number */
 	void (*call)(sqlite3_context *c, int n, sqlite3_value **values);
-	const char *word; /* tells apart functions that share an implementation */
+	const char *word; /* distinguishes functions that share an implementation */
 	bool changes;	  /* not deterministic */
 };
 int functions_add(sqlite3 *db, const struct function_row *rows, struct err *e);
@@ -56,7 +54,7 @@ extern const struct function_row moment_functions[];
 extern const struct function_row calendar_functions[];
 extern const struct function_row identifier_functions[];
 extern const struct function_row sformat_functions[];
-/* my_unlocked(table, rowid) is what `ask` says, in the calling thread; without one, 1. */
+/* my_unlocked(table, rowid) returns the result of this thread's `ask`, or 1 if none is set. */
 typedef bool functions_is_unlocked(void *ctx, const char *table, int64_t rowid);
 void functions_ask_locks(functions_is_unlocked *ask, void *ctx);
 /* my_duplicate(table, whole_row, key…) is 0, and reports the row with this rowid or primary key to
@@ -65,17 +63,13 @@ typedef bool functions_duplicate(void *ctx, const char *table, bool whole_row, s
 				 int key_n);
 void functions_watch_duplicates(functions_duplicate *watch, void *ctx);
 extern const struct function_row lock_functions[];
-/* my_store(value, type, column, row): the value as a column of that type stores
- * it, or MySQL's error. `type`: 'int(10) unsigned', 'varchar(20)',
- * 'enum(''a'',''b'') ci' as common/mysql/stored.h has it; with `ignore` behind
- * it, values are cut to the nearest, with `required` NULL becomes 0 or
- * ''. `column`: '`main`.`t`.`a`', and `row`, from 1, are told in errors; 0: the
- * rows are counted.
- */
+/* my_store(value, type, column, row): the value as a column of that type stores it, or MySQL's
+ * error. `type`: 'int(10) unsigned', 'varchar(20)', 'enum(''a'',''b'') ci' as common/mysql/stored.h
+ * defines it; with `ignore` appended, values are clamped to the nearest valid one; with `required`
+ * NULL becomes 0 or ''. `column`: '`main`.`t`.`a`', and `row`, from 1, appear in errors; 0: the
+ * rows are counted. */
 extern const struct function_row store_functions[];
-/* Beside it, my_check(value, condition, message): the value, or the error if the condition is
- * false.
- */
+/* Also my_check(value, condition, message): the value, or the error if the condition is false. */
 /* my_dumped(value, classes, column): the value, or an error if a dump would not restore it
  * (common/dump_value.h). */
 extern const struct function_row dumped_functions[];
@@ -89,14 +83,13 @@ int functions_register_keep(sqlite3 *db, struct err *e);
  * INSERT … VALUES. A row that was ignored, or changed another one, leaves its number to the next.
  * NULL if the table has triggers: SQLite then numbers the rows. */
 int functions_register_numbering(sqlite3 *db, struct err *e);
-/* my_variable(place, value) gives one of so many places a value, and is that value;
- * my_variable(place) is the last one. A request begins by filling the places that it uses. Triggers
- * give the name of a setting (local.h) that has the place; without one, the variable lasts for the
- * statement. */
+/* my_variable(place, value) sets one of this many slots and returns the value; my_variable(place)
+ * reads the slot. A request begins by filling the slots that it uses. Triggers give the name of a
+ * setting (local.h) that holds the slot; without one, the variable lasts for the statement. */
 #define VARIABLES_ASSIGNED_MAX 32
 int functions_register_variable(sqlite3 *db, struct err *e);
 /* For a statement that may be run again. From the mark on, this thread remembers the old values of
- * the places, until variable_keep(). variable_undo() puts them back. */
+ * the slots, until variable_keep(). variable_undo() restores them. */
 void variable_mark(void);
 void variable_undo(void);
 void variable_keep(void);

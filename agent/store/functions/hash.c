@@ -69,7 +69,7 @@ static void sha_2(sqlite3_context *c, int n, sqlite3_value **values)
 	put_hex(c, hash, (size_t)bits / 8);
 }
 
-/* The form in which mysql_native_password keeps them */
+/* The password hash of mysql_native_password */
 static void password(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	static const char digits[] = "0123456789ABCDEF";
@@ -91,7 +91,7 @@ static void password(sqlite3_context *c, int n, sqlite3_value **values)
 	result_slice(c, slice_of(text, sizeof text), false);
 }
 
-/* The form in which MySQL 3.23 kept them; blanks and tabs do not count. */
+/* The password hash of MySQL 3.23; spaces and tabs are ignored. */
 static void old_password(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	uint32_t first = 1345345333, second = 0x12345671, sum = 7;
@@ -390,7 +390,7 @@ static void number_to_inet(sqlite3_context *c, int n, sqlite3_value **values)
 		result_slice(c, slice_str(text), false);
 }
 
-/* The bytes of an address; 0: it is none of that kind. */
+/* The bytes of an address; 0: not an address of that kind. */
 static size_t address_bytes(sqlite3_value *v, int family, uint8_t *ret_bytes)
 {
 	char room[NUMBER_TEXT_MAX], text[INET6_ADDRSTRLEN];

@@ -17,7 +17,7 @@
 #include <string.h>
 #include <strings.h>
 
-/* --- making --- */
+/* --- construction --- */
 
 /* my_json_array(a, b …) and my_json_object(key, value …) */
 static void make(sqlite3_context *c, int n, sqlite3_value **values)
@@ -94,7 +94,7 @@ static void unquote(sqlite3_context *c, int n, sqlite3_value **values)
 		put_unquoted(c, argument_text(values[0], room));
 }
 
-/* my_json_number(x): what is read as a number for it: a string's content, 1 for true. With a second
+/* my_json_number(x): the value in a numeric context: a string's content, 1 for true. With a second
  * argument, a number is rounded to an integer. */
 static void as_number(sqlite3_context *c, int n, sqlite3_value **values)
 {
@@ -124,7 +124,7 @@ static void as_json(sqlite3_context *c, int n, sqlite3_value **values)
 	sqlite3_result_subtype(c, SUBTYPE_JSON);
 }
 
-/* --- looking --- */
+/* --- lookup --- */
 
 struct found {
 	struct json_node **nodes;

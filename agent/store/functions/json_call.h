@@ -1,7 +1,7 @@
 /* A call of one of MySQL's JSON functions: reads its arguments, and returns its result.
  *
- * What is no JSON, or a path that leads nowhere, makes NULL. JSON as an argument of another JSON
- * function is known by its subtype; other texts are strings. Threads: as the connection's. */
+ * Invalid JSON, or a path without a match, yields NULL. JSON as an argument of another JSON
+ * function is recognized by its subtype; other texts are strings. Threads: as the connection's. */
 #ifndef DROVER_AGENT_STORE_FUNCTIONS_JSON_CALL_H
 #define DROVER_AGENT_STORE_FUNCTIONS_JSON_CALL_H
 
@@ -16,13 +16,13 @@ struct json_call {
 	struct json_node *root;
 };
 
-/* Reads the document in values[at]. false: the result is NULL, or an error was returned; nothing is
- * to be ended. */
+/* Reads the document in values[at]. false: the result is NULL, or an error was returned; no cleanup
+ * is needed. */
 bool json_call_begin(struct json_call *j, sqlite3_context *c, sqlite3_value **values, int at);
 /* Returns the node as JSON, NULL without one, and ends the call. */
 void json_call_finish(struct json_call *j, struct json_node *result);
 
-/* The node that a value makes; NULL: no memory, which json_call_finish tells. */
+/* Converts a value to a node. NULL: out of memory, which json_call_finish reports. */
 struct json_node *json_call_node(struct json_tree *t, sqlite3_value *v);
 bool json_call_path(sqlite3_value *v, struct json_path *ret);
 

@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-/* An array with both takes the node's place. */
+/* Replaces the node with an array of both values. */
 static void wrap(struct json_call *j, struct json_node *node, struct json_node *with)
 {
 	struct json_node *array = json_tree_node(&j->tree, JSON_NODE_ARRAY, slice_of("", 0));

@@ -11,7 +11,7 @@
  * is for stored_column_new.
  *   ["+", path, columns…]            NESTED PATH
  *
- * The columns of nested paths stand behind each other, in the order of the text. */
+ * The columns of nested paths follow each other, in the order of the text. */
 #include "agent/store/functions/functions.h"
 #include "agent/store/functions/json.h"
 #include "agent/store/functions/json_call.h"

@@ -87,7 +87,7 @@ int functions_register_keep(sqlite3 *db, struct err *e)
 
 	for (size_t i = 0; k && i < LISTS_MAX; i++)
 		buf_init(&k->lists[i], LIST_BYTES_MAX);
-	/* The first one frees the lists, also when it cannot be made. */
+	/* The first function frees the lists, even if registering it fails. */
 	if (!k ||
 	    sqlite3_create_function_v2(db, "my_keep", 1, flags, k, keep, NULL, NULL, kept_free) ||
 	    sqlite3_create_function_v2(db, "my_keep", 2, flags, k, keep, NULL, NULL, NULL) ||

@@ -198,7 +198,7 @@ static void format(sqlite3_context *c, int n, sqlite3_value **values)
 	}
 	int64_t digits = argument_int(values[1]);
 	digits = digits < 0 ? 0 : digits > DECIMAL_SCALE_MAX ? DECIMAL_SCALE_MAX : digits;
-	/* Of a double, halves go to the even number. */
+	/* Doubles round half to even. */
 	double scaled = argument_double(values[0]) * pow(10, (double)digits);
 	if (sqlite3_value_subtype(values[0]) == SUBTYPE_DOUBLE && fabs(scaled) < 1e15) {
 		d = decimal_of_int((int64_t)nearbyint(scaled));

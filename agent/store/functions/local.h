@@ -22,7 +22,7 @@
  * statement, and all memory is freed. */
 void local_begin(struct slice sql);
 void local_forget_registers(void);
-/* The time since 1970, which stands still within a statement. */
+/* The time since 1970, which is constant within a statement. */
 uint64_t local_wall_us(void);
 /* A setting as a number, or -1. */
 int local_number(struct slice name);

@@ -68,7 +68,7 @@ static void gather(sqlite3_context *c, int n, sqlite3_value **arguments)
 	}
 	struct many *all = calloc(1, sizeof *all + (size_t)total * sizeof(sqlite3_value *));
 	bool ok = all != NULL;
-	if (ok) /* it is SQLite's to free from here on */
+	if (ok) /* SQLite owns it from here on */
 		sqlite3_result_pointer(c, all, kind, many_free);
 	for (int i = 0; i < n && ok; i++)
 		ok = take(all, &arguments[i]);

@@ -20,8 +20,8 @@
 
 extern const struct function_row many_functions[];
 
-/* The first thing that such a function does. true: it was given my_many(…), and has been called
- * again with the values. */
+/* Such a function must call this first. true: it was given my_many(…), and has been called again
+ * with the values. */
 bool many_spread(sqlite3_context *c, int n, sqlite3_value **values,
 		 void (*function)(sqlite3_context *c, int n, sqlite3_value **values));
 

@@ -293,8 +293,8 @@ static int compare_numbers(sqlite3_value *a, sqlite3_value *b)
 	return (x > y) - (x < y);
 }
 
-/* my_greatest, my_least: as numbers if one of them is a number, else by their bytes; with _time
- * behind the name as times, with _ci without regard to case, and with _bytes even if eight of them
+/* my_greatest, my_least: as numbers if one of them is a number, else by their bytes; with the
+ * suffix _time as times, with _ci without regard to case, and with _bytes even if eight of them
  * look like a large integer */
 static void choose(sqlite3_context *c, int n, sqlite3_value **values)
 {

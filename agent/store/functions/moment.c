@@ -13,7 +13,7 @@
 
 #define SHOWN_MAX 128 /* of a text in an error */
 
-/* my_now(digits): SQLite's own CURRENT_TIMESTAMP has no fraction. my_sysdate(digits) goes on
+/* my_now(digits): SQLite's own CURRENT_TIMESTAMP has no fraction. my_sysdate(digits) advances
  * during a statement. */
 static void now(sqlite3_context *c, int n, sqlite3_value **values)
 {
@@ -81,7 +81,7 @@ static void form(sqlite3_context *c, int n, sqlite3_value **values)
 	result_moment(c, &m);
 }
 
-/* my_dated(x): x, or 0000-00-00 if it is no date */
+/* my_dated(x): x, or 0000-00-00 if it is not a date */
 static void dated(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	struct moment m;
@@ -136,7 +136,7 @@ static void fit(sqlite3_context *c, int n, sqlite3_value **values)
 	result_moment(c, &m);
 }
 
-/* my_or_zero(x): what is no date is 0000-00-00. */
+/* my_or_zero(x): an invalid date becomes 0000-00-00. */
 static void or_zero(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	struct moment m;
@@ -315,7 +315,7 @@ static void name(sqlite3_context *c, int n, sqlite3_value **values)
 		     false);
 }
 
-/* --- DATE_FORMAT and its kin --- */
+/* --- DATE_FORMAT and related functions --- */
 
 static void format(sqlite3_context *c, int n, sqlite3_value **values)
 {
@@ -399,7 +399,7 @@ static void uncut(sqlite3_context *c, int n, sqlite3_value **values)
 }
 
 /* my_nonzero(x, unwanted[, refuses]): x, or NULL if it is a date with zeros that sql_mode forbids
- * (stored.h) */
+ * (common/mysql/stored.h) */
 static void nonzero(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	int unwanted = sqlite3_value_int(values[1]);

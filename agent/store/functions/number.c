@@ -5,10 +5,10 @@
 
 #include <math.h>
 
-#define MORE_DIGITS 4 /* behind the point of a quotient: div_precision_increment */
+#define MORE_DIGITS 4 /* extra decimal places of a quotient: div_precision_increment */
 #define LEAST_SCALE 2 /* of a real from a column, which lost its zeros at the end */
 
-/* `what` tells the result's type and the expression: "s`a` + 1" has a sign, "u`a` + 1" none. */
+/* `what` gives the result's type and the expression: "s`a` + 1" is signed, "u`a` + 1" unsigned. */
 static void out_of_range(sqlite3_context *c, const char *what)
 {
 	result_error(c, 1690, "22003", "BIGINT%s value is out of range in '%s'",
@@ -17,7 +17,7 @@ static void out_of_range(sqlite3_context *c, const char *what)
 
 static void result_whole(sqlite3_context *c, __int128 v, bool over, const char *what)
 {
-	/* Of a parameter nothing is known before. */
+	/* A parameter's type is not known in advance. */
 	bool is_unsigned = *what == 'u' || (!*what && v > INT64_MAX);
 
 	if (over || v < (is_unsigned ? 0 : INT64_MIN) ||
@@ -29,7 +29,7 @@ static void result_whole(sqlite3_context *c, __int128 v, bool over, const char *
 		sqlite3_result_int64(c, (int64_t)v);
 }
 
-/* false: 2.0 of a decimal with digits behind the point is none, either. */
+/* Also false for a decimal with decimal places, such as 2.0. */
 static bool is_whole(sqlite3_value *v, __int128 *ret)
 {
 	uint64_t large;

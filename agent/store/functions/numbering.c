@@ -1,4 +1,4 @@
-/* Numbers for the rows of one INSERT of which some may stay out: functions.h. */
+/* Auto-increment values for an INSERT that may skip some of its rows: functions.h. */
 #include "agent/store/functions/functions.h"
 
 #include <stdlib.h>
@@ -27,7 +27,7 @@ static void begin(struct numbers *numbers, sqlite3 *db, sqlite3_value *table)
 	sqlite3_finalize(stmt);
 }
 
-/* my_number(row, table): a row that stayed out leaves its number to the next one. */
+/* my_number(row, table): a skipped row leaves its number to the next one. */
 static void number(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	struct numbers *numbers = sqlite3_user_data(c);

@@ -6,8 +6,8 @@
 /* With statistics, it may step through an index for IN instead of searching. Before 3.41.2 that can
  * give wrong rows. */
 #define SEEK_SCAN 0x00020000
-/* SQLite 3.40 puts a Bloom filter before the indexes that it makes for a join. It takes texts of
- * other lengths for different, and so misses 'the' for 'thé'. Newer versions have mended that. */
+/* SQLite 3.40 puts a Bloom filter before the indexes that it makes for a join. It treats strings of
+ * different lengths as unequal, and so misses 'the' for 'thé'. Newer versions have fixed that. */
 #define BLOOM_FILTER 0x00080000
 /* Only some builds have sqlite_stat4, which ANALYZE would create on those nodes alone. */
 #define STAT4 0x00000800

@@ -81,7 +81,7 @@ static void matches(sqlite3_context *c, int n, sqlite3_value **values)
 		sqlite3_result_int(c, rc);
 }
 
-/* What MySQL 8's further arguments say. */
+/* MySQL 8's optional arguments. */
 struct search {
 	struct pattern *pattern;
 	struct slice text;
@@ -90,7 +90,7 @@ struct search {
 	char room[NUMBER_TEXT_MAX];
 };
 
-/* `place`: the argument that tells where to begin; the occurrence follows it. false: the result has
+/* `place`: the argument with the start position; the occurrence follows it. false: the result has
  * been returned. */
 static bool search_begin(sqlite3_context *c, int n, sqlite3_value **values, int place,
 			 struct search *s)

@@ -10,9 +10,9 @@
  *                          The statement is the client's and not a trigger's, and a row that it
  *                          updates counts n times. An error like one of SQLite's messages only
  *                          undoes this statement, gives that warning and skips the row.
- * my_counted is true; the others, but for my_queued, are NULL.
+ * my_counted is true; the others, except my_queued, are NULL.
  *
- * The clock stands still from my_queue_begin to queue_end, as it does within one statement.
+ * The clock is frozen from my_queue_begin to queue_end, as it does within one statement.
  *
  * Bounds: QUEUE_BYTES_MAX; beyond it my_queue fails. Threads: each has its own queue.
  */

@@ -37,7 +37,7 @@ static int take_count(const char **at)
 	return n;
 }
 
-/* From behind the place to behind the brace. */
+/* Parses from after the argument position through the closing brace. */
 static bool take_field(const char **at, struct field *ret)
 {
 	struct field f = {.fill = slice_str(" "), .width = -1, .precision = -1};
@@ -76,7 +76,7 @@ static void put_digits(struct buf *b, uint64_t v, char type)
 		buf_append(b, v >> bit & 1 ? "1" : "0", 1);
 }
 
-/* With as few digits as tell it from all other doubles. */
+/* Uses the fewest digits that distinguish it from all other doubles. */
 static void put_shortest(struct buf *b, double v)
 {
 	char text[NUMBER_TEXT_MAX];
@@ -106,8 +106,8 @@ static void put_real(struct buf *b, double v, const struct field *f)
 		b->data[i] = (uint8_t)toupper(b->data[i]);
 }
 
-/* Without its filling. *ret_lead: how many bytes come before zeros in front. false: the field is
- * not for such a value. */
+/* Writes the value without padding. *ret_lead: the number of bytes before any leading zeros. false:
+ * the field does not suit such a value. */
 static bool put_value(struct buf *b, sqlite3_value *v, const struct field *f, size_t *ret_lead)
 {
 	bool whole = sqlite3_value_type(v) == SQLITE_INTEGER;

@@ -9,7 +9,7 @@
 #include <math.h>
 #include <stdlib.h>
 
-/* What is kept of a call from row to row. */
+/* The state of a call that is cached between rows. */
 struct target {
 	struct stored_column *column;
 	uint64_t rows;
@@ -172,7 +172,7 @@ static void store(sqlite3_context *c, int n, sqlite3_value **values)
 	free(once.column);
 }
 
-/* my_last_id(x): the id that the client is told of the statement. */
+/* my_last_id(x): sets the statement's id as reported to the client. */
 static void last_id(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	int64_t id = argument_int(values[0]);

@@ -11,9 +11,9 @@
 #include <string.h>
 
 #define PACKET_BYTES \
-	16777216 /* max_allowed_packet: longer results of REPEAT and its kin are NULL */
+	16777216 /* max_allowed_packet: longer results of REPEAT and the like are NULL */
 
-/* A result that was made of binary values stays binary if it is no text. */
+/* A result built from binary values stays binary unless it is valid text. */
 static bool stays_binary(int n, sqlite3_value **values, struct slice made)
 {
 	for (int i = 0; i < n; i++)
@@ -95,7 +95,7 @@ static void encode(sqlite3_context *c, int n, sqlite3_value **values)
 		result_blob(c, &b);
 }
 
-/* my_as_char(x[, length]), my_as_binary(x[, length]): cut, or filled up with zeros */
+/* my_as_char(x[, length]), my_as_binary(x[, length]): truncated, or padded with zeros */
 static void as_text(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	bool binary = sqlite3_user_data(c) != NULL;
@@ -314,7 +314,7 @@ static void pad(sqlite3_context *c, int n, sqlite3_value **values)
 	if (wanted < 0 || wanted > PACKET_BYTES)
 		return;
 	result_init(c, &b);
-	/* With nothing to fill up with, the result is empty. */
+	/* With an empty pad string, the result is empty. */
 	text_pad(argument_text(values[0], room), wanted,
 		 n > 2 ? argument_text(values[2], other) : slice_str(" "), left,
 		 argument_is_binary(values[0]), &b);
@@ -399,7 +399,7 @@ static void compare(sqlite3_context *c, int n, sqlite3_value **values)
 	struct slice a = argument_text(values[0], room), b = argument_text(values[1], other);
 	size_t least = a.n < b.n ? a.n : b.n;
 	int order = text_compare(a, b);
-	/* Bytes are not filled up. */
+	/* Binary strings are not padded. */
 	if ((argument_is_binary(values[0]) || argument_is_binary(values[1])) &&
 	    slice_eq(slice_of(a.p, least), slice_of(b.p, least)))
 		order = (a.n > b.n) - (a.n < b.n);

@@ -102,7 +102,7 @@ int functions_register_variable(sqlite3 *db, struct err *e)
 	struct assigned *a = calloc(1, sizeof *a);
 	int flags = SQLITE_UTF8 | SQLITE_INNOCUOUS | SQLITE_SUBTYPE | SQLITE_RESULT_SUBTYPE;
 
-	/* The first one frees the values, also when it cannot be made. */
+	/* The first function frees the values, even if registering it fails. */
 	if (!a ||
 	    sqlite3_create_function_v2(db, "my_variable", 1, flags, a, variable, NULL, NULL,
 				       assigned_free) ||

@@ -15,8 +15,8 @@ struct part {
 	enum { ROW, EQUAL, BRANCH } kind; /* EQUAL: a branch whose texts are all the same */
 	int type;			  /* of its values */
 	int64_t rowid;
-	struct slice first, last; /* in the index; each has a NUL behind it */
-	size_t shared_n;	  /* bytes that all its texts begin with */
+	struct slice first, last; /* in the index; both NUL-terminated */
+	size_t shared_n;	  /* length of its strings' common prefix */
 	uint8_t bytes[];
 };
 
@@ -46,7 +46,7 @@ static int nocase(struct slice a, struct slice b)
 	return by ? by : (a.n > b.n) - (a.n < b.n);
 }
 
-/* Makes of a beginning the first text behind all that have it. NOCASE sees capitals as small. */
+/* Turns a prefix into the first string after all that have it. NOCASE folds to lower case. */
 static void pass_beginning(struct buf *b)
 {
 	if (!buf_ok(b) || b->len == 0)
@@ -214,8 +214,8 @@ static struct part *pop(struct walk *w)
 
 /* --- branches --- */
 
-/* The bytes of the character at this place. 0: there is none that a branch could go by, since
- * NOCASE does not look behind a NUL, and half a character may also begin a whole one. */
+/* The length of the character at this offset. 0: it cannot define a branch, since NOCASE stops at a
+ * NUL, and a partial character may also be the start of a complete one. */
 static size_t character_at(struct slice text, size_t at)
 {
 	uint32_t c;
@@ -223,7 +223,7 @@ static size_t character_at(struct slice text, size_t at)
 	return at < text.n && text.p[at] ? utf8_next(slice_from(text, at), &c) : 0;
 }
 
-/* How long the beginning is by which the row belongs to a branch of the one that is split. */
+/* The length of the prefix that assigns the row to a sub-branch of the branch being split. */
 static size_t branch_of(const struct walk_row *row, size_t shared_n)
 {
 	size_t n = character_at(row->value, shared_n);
@@ -232,7 +232,7 @@ static size_t branch_of(const struct walk_row *row, size_t shared_n)
 									   : NO_BRANCH;
 }
 
-/* Sets w->behind. A branch that `ends` has no more than its beginning. */
+/* Sets w->behind. A branch that `ends` contains only its prefix. */
 static void find_behind(struct walk *w, struct slice beginning, bool ends)
 {
 	buf_clear(&w->behind);
@@ -252,7 +252,7 @@ static bool is_wanted(const struct walk *w, struct slice beginning)
 			 (struct letters_place){beginning, LETTERS_BEFORE});
 }
 
-/* From this row to w->behind, with all that its texts have in common. */
+/* Pushes the branch from this row to w->behind, with its longest common prefix. */
 static void push_branch(struct walk *w, const struct part *row)
 {
 	struct walk_row first = {row->rowid, row->type, row->first}, last;
@@ -274,8 +274,8 @@ static void push_branch(struct walk *w, const struct part *row)
 		push(w, p);
 }
 
-/* Takes the branch that begins with *row, by so many bytes, and leaves there the row behind it.
- * false: there is none. */
+/* Takes the branch that starts at *row, with the given prefix length, and sets *row to the row
+ * after it. false: there is none. */
 static bool take_branch(struct walk *w, struct walk_row *row, size_t n, bool ends)
 {
 	struct slice beginning = slice_of(row->value.p, n);
@@ -328,7 +328,7 @@ static void split(struct walk *w, const struct part *branch)
 
 /* --- rows --- */
 
-/* Begins to read the part's rows as the index has them, if that is an order that will do. */
+/* Starts reading the part's rows in index order, if that order is acceptable. */
 static sqlite3_stmt *read_whole(struct walk *w, const struct part *p)
 {
 	if (p->type == SQLITE_NULL)

@@ -83,7 +83,7 @@ void warned_note(unsigned number, const char *fmt, ...)
 	va_end(ap);
 }
 
-/* my_warned(…): what it is given does not matter */
+/* my_warned(…): the arguments are ignored */
 static void warned(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	struct buf b;

@@ -1,10 +1,8 @@
-/* What MySQL's functions have to tell beside their results: that a text is no number, that a value
- * was cut. The statement `SELECT my_warned()`, the last one of a request, returns it for SHOW
- * WARNINGS: how many there are, then level, number and text of the first ones
- * (common/proto/wire.h); NULL if there is nothing.
+/* Warnings raised by MySQL's functions, such as a non-numeric string or a truncated value. `SELECT
+ * my_warned()`, the last statement of a request, returns them for SHOW WARNINGS: their count, then
+ * level, number and message of the first ones (common/proto/wire.h); NULL if there are none.
  *
- * It is kept for the thread that runs the request. Bounds: WARNED_MAX of them, WARNED_BYTES_MAX.
- */
+ * They are kept by the thread that runs the request. Bounds: WARNED_MAX, WARNED_BYTES_MAX. */
 #ifndef DROVER_AGENT_STORE_FUNCTIONS_WARNED_H
 #define DROVER_AGENT_STORE_FUNCTIONS_WARNED_H
 
@@ -19,7 +17,7 @@
 #define WARNED_MAX 64
 #define WARNED_BYTES_MAX 16384
 
-/* A request begins. */
+/* Clears the warnings at the start of a request. */
 void warned_forget(void);
 /* Drops warnings while the store repeats a statement for its own purposes. */
 void warned_mute(bool muted);
@@ -35,7 +33,7 @@ void warned_add(unsigned number, const char *fmt, ...) __attribute__((format(pri
 /* The same as a note: nothing is wrong. */
 void warned_note(unsigned number, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
-/* What the last statement that wrote has done with rows. my_tally(0), (1) and (2) return these. */
+/* The row counts of the last write statement. my_tally(0), (1) and (2) return these. */
 void warned_tally(int64_t inserted, int64_t changed, int64_t same);
 
 extern const struct function_row warned_functions[];

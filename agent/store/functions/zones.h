@@ -10,7 +10,7 @@
 
 #include "common/mysql/zone.h"
 
-/* What executes determines whether an unknown zone is an error. */
+/* The kind of statement determines whether an unknown zone is an error. */
 enum zones_mode {
 	ZONES_APPLY, /* a log entry: never, because entries of 0.2.0 carry no rules and must apply
 		      */

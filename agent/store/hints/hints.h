@@ -1,4 +1,4 @@
-/* Decides, when a query runs, what its plan could not: that depends on the query's values and on
+/* Makes the planning decisions at run time that depend on the query's values and on
  * the table's rows. The MySQL planner marks the places (common/mysql/hint.h), and the marked query
  * is rewritten here into one with the same result:
  *
@@ -9,7 +9,7 @@
  *   - many: the key of an ENUM gives the order if the other keys find many rows.
  *   - words: MATCH is tried only on the rows that a full-text index names (word_index.h).
  *
- * A query is right without this: on the writer, and whenever anything fails here. Any client can
+ * A query is correct without this: on the writer, and whenever anything fails here. Any client can
  * write hints in the form of release 0.3.0. They are ignored for tables that the client might not
  * be allowed to read, and what is run for them is checked like its own statements.
  *

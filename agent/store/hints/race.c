@@ -21,7 +21,7 @@ struct runner {
 	struct mark *last; /* of its conditions; NULL: there is no such key */
 	struct buf sql;	   /* without the number after OFFSET */
 	double table_rows, rows_max;
-	double rows; /* it has no more; 0: not known */
+	double rows; /* upper bound; 0: not known */
 };
 
 static struct numbers numbers_of(const struct mark *k)
@@ -56,7 +56,7 @@ static void add_condition(struct marked *m, struct runner *r, struct mark *k, in
 	r->last = k;
 }
 
-/* As mark_query: has it more than so many rows? */
+/* Whether the key finds more than this many rows; returns as mark_query. */
 static int has_more(const struct marked *m, struct runner *r, double rows)
 {
 	size_t len = r->sql.len;
@@ -95,7 +95,7 @@ static bool run_rounds(const struct marked *m, struct runner *runners)
 	return won;
 }
 
-/* `r` has taken part in the race, which someone may have `won`. */
+/* `r` has taken part in the race, which some key may have `won`. */
 static void tell(struct marked *m, int64_t query, const struct runner *r, bool won)
 {
 	for (struct mark *k = m->marks; k < m->marks + m->n; k++) {

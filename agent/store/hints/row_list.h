@@ -16,7 +16,7 @@ struct row_list {
 
 void row_list_done(struct row_list *r);
 void row_list_add(struct row_list *r, int64_t rowid);
-/* Sorts them, and keeps each one once. */
+/* Sorts the list and removes duplicates. */
 void row_list_sort(struct row_list *r);
 /* Keeps those that `other` has, too. Both are sorted. */
 void row_list_intersect(struct row_list *r, const struct row_list *other);

@@ -13,7 +13,7 @@
 #define REST_TIMES 4	    /* an index is not built again for so many times its building time, */
 #define REST_FREE_MS 100    /* unless that was less than this */
 #define TOO_LARGE_MS 600000 /* nor for so long after it did not fit */
-#define CHECK_ROWS 256	    /* between two looks at the clock */
+#define CHECK_ROWS 256	    /* rows between clock checks */
 #define PAST_STATES 1024
 #define FEW_ROWS 100 /* candidates that are quick to try, however small the table is */
 

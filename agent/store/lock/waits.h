@@ -32,7 +32,7 @@ struct waiter {
 	char table[65];
 };
 
-/* Who asks. Both may be NULL. */
+/* The requester. Both may be NULL. */
 struct asker {
 	struct lock_owner *owner;
 	struct waiter *waiter;

@@ -22,7 +22,7 @@ enum write_set_kind {
 	WRITE_SET_LOCKS_ROW, /* FOR UPDATE */
 	WRITE_SET_SHARES_ROW,
 	WRITE_SET_KEY,	  /* a value of a unique key was added or removed */
-	WRITE_SET_PARENT, /* this value of the table's key must neither come nor go */
+	WRITE_SET_PARENT, /* this value of the table's key must not be added or removed */
 	/* The others concern a whole table. */
 	WRITE_SET_REMOVES_KEYS, /* some values of its unique keys were removed */
 	WRITE_SET_KEEPS_KEYS,	/* none may be removed */

@@ -1,5 +1,5 @@
-/* The list of what has lost in a merge: an offline transaction, or a row of the cluster that one
- * has overwritten.
+/* The list of merge conflicts: a rejected offline transaction, or a row of the cluster that one has
+ * overwritten.
  *
  * A conflict has one line for each changed row, with three versions as JSON: the one that the
  * replica saw (base), the one that it wrote (offline), and the cluster's. Its first line also holds
@@ -9,8 +9,7 @@
  * Bounds: a conflict must fit into a log entry. Beyond an eighth of that, further rows get no line,
  * but are still retried.
  *
- * Threads: the store's.
- */
+ * Threads: the store's. */
 #ifndef DROVER_AGENT_STORE_MERGE_CONFLICTS_H
 #define DROVER_AGENT_STORE_MERGE_CONFLICTS_H
 

@@ -5,12 +5,11 @@
  * 10^7 on. Before an insert, the table's counter is raised to the writer's next range, unless it is
  * in one with enough keys left for any statement.
  *
- * Only AUTOINCREMENT has a counter; otherwise SQLite continues after the largest key, in whoever's
- * range that is. So a plain INTEGER PRIMARY KEY gets AUTOINCREMENT: in a replica's branch at once,
- * and at the cluster when a key of a replica's range arrives.
+ * Only AUTOINCREMENT has a counter; otherwise SQLite continues after the largest key, whichever
+ * range that is in. So a plain INTEGER PRIMARY KEY gets AUTOINCREMENT: in a replica's branch at
+ * once, and at the cluster when a key of a replica's range arrives.
  *
- * Threads: the store's.
- */
+ * Threads: the store's. */
 #ifndef DROVER_AGENT_STORE_MERGE_KEYS_H
 #define DROVER_AGENT_STORE_MERGE_KEYS_H
 

@@ -3,7 +3,7 @@
  *   versions   when each column, or row, was last written (versions.h)
  *   queues     for each queue of a replica, the number of the last transaction that was merged
  *   taints     the rows of transactions that conflicted, to find those that depend on them
- *   conflicts  what has lost (conflicts.h)
+ *   conflicts  the losing side of each conflict (conflicts.h)
  *   policies   by table and column
  *
  * They are created when first needed. Their rows are captured and replicated like any others.

@@ -1,7 +1,6 @@
-/* What the layers above keep in a namespace, and the events in its life that they take part in.
+/* The per-namespace state of higher layers, and their hooks into a namespace's life cycle.
  *
- * Threads: the store's, unless noted.
- */
+ * Threads: the store's, unless noted. */
 #ifndef DROVER_AGENT_STORE_NAMESPACE_FEATURES_H
 #define DROVER_AGENT_STORE_NAMESPACE_FEATURES_H
 

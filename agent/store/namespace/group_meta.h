@@ -26,11 +26,11 @@ bool group_meta_is_dropped(struct group_meta *m, uint64_t ns);
 /* A copy of the dropped ids, ascending; the caller frees. */
 int group_meta_dropped(struct group_meta *m, uint64_t **ret_ids, size_t *ret_n, struct err *e);
 
-/* Creates group.db in a folder that is to become a store's folder, or completes an interrupted
- * creation. ERR_EXISTS: the file exists and records a higher durable index. */
+/* Creates group.db in a directory that is to become a store's directory, or completes an
+ * interrupted creation. ERR_EXISTS: the file exists and records a higher durable index. */
 int group_meta_adopt(const char *dir, const char *vfs, uint32_t group, uint64_t durable,
 		     const uint64_t *dropped, size_t dropped_n, struct err *e);
-/* Switches to the group.db of another folder, after writing the dropped ids known here to it. On
+/* Switches to the group.db of another directory, after writing the dropped ids known here to it. On
  * failure nothing has changed. */
 int group_meta_move(struct group_meta *m, const char *dir, const char *vfs, uint32_t group,
 		    uint64_t *ret_durable, struct err *e);

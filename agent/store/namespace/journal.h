@@ -9,11 +9,10 @@
  * Invariant: every entry above `floor` that is applied and has changed definitions has a record. A
  * record may say that the changes are unknown: the first after the namespace was opened, or one
  * with too many tables. The oldest records are dropped above JOURNAL_BYTES_MAX, and all of them
- * when entries are rolled back or a snapshot is installed; each of these raises `floor`. Whoever
- * needs a missing or unknown record reads the whole catalog.
+ * when entries are rolled back or a snapshot is installed; each of these raises `floor`. A caller
+ * that needs a missing or unknown record reads the whole catalog.
  *
- * Threads: the store's, except for journal_read(). The store's lock guards the journal.
- */
+ * Threads: the store's, except for journal_read(). The store's lock guards the journal. */
 #ifndef DROVER_AGENT_STORE_NAMESPACE_JOURNAL_H
 #define DROVER_AGENT_STORE_NAMESPACE_JOURNAL_H
 

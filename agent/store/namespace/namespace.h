@@ -74,7 +74,7 @@ struct retained {
 struct transactions {
 	unsigned open_n;
 	unsigned aside_n; /* of these, the ones with a write that runs aside (aside.h) */
-	uint64_t age;	  /* rises when none has rows any more: what is known of those is void */
+	uint64_t age;	  /* incremented when none has rows left, to invalidate cached row data */
 	struct transaction *live; /* has its writes in SQLite, on top of all others; or NULL */
 	uint64_t version;	  /* counts requests and entries that changed something */
 	uint64_t flushed;	  /* the version that is committed in SQLite */
@@ -123,7 +123,7 @@ struct namespace
 	size_t retained_bytes;
 	bool not_retained;	 /* some batch could not be retained */
 	uint64_t rows, since_us; /* unflushed */
-	uint64_t pages;		 /* no more than so many have changed since the last flush */
+	uint64_t pages;		 /* upper bound on pages changed since the last flush */
 	uint64_t used;		 /* time of last use on the store's use counter; the least recently
 				    used is closed */
 	/* Shared. */

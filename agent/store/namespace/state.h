@@ -59,7 +59,7 @@ struct store {
 	/* Any thread: store_defined(), by the namespace's id. */
 	atomic_uint_fast64_t defined[DEFINED_SLOTS];
 	atomic_bool per_user[DEFINED_SLOTS]; /* store_may_have_per_user() */
-	/* Held during a checkpoint round, and while the store moves to another folder. */
+	/* Held during a checkpoint round, and while the store moves to another directory. */
 	pthread_mutex_t checkpointing;
 	/* Guards the open snapshots and what they hold; taken before `lock`. */
 	pthread_mutex_t pinning;
@@ -86,9 +86,9 @@ void state_dirty(struct store *s, struct namespace *ns, uint64_t index);
  * state_release_log(), the log is kept after that index, or after `index` if that is lower. */
 uint64_t state_keep_log(struct namespace *ns, uint64_t index);
 void state_release_log(struct namespace *ns);
-/* state_files.c: puts a copy with the same contents in the place of the namespace's file, which has
- * no open transaction. The caller holds `checkpointing`. If it fails after *ret_begun was set, the
- * store must not be used any more; store_open() finishes it. */
+/* state_files.c: replaces the namespace's file, which has no open transaction, with a copy of the
+ * same contents. The caller holds `checkpointing`. If it fails after *ret_begun was set, the store
+ * must not be used any more; store_open() finishes it. */
 #define FILES_COPY_SUFFIX ".copy" /* of the copy's name */
 int files_replace(struct namespace *ns, const char *copy, bool *ret_begun, struct err *e);
 /* state_files.c: finds the namespaces by their files, and removes the remains of dropped ones. */

@@ -78,7 +78,7 @@ int files_replace(struct namespace *ns, const char *copy, bool *ret_begun, struc
 	code = finish_replacing(s, ns->id, e);
 	replacing_end();
 	pthread_mutex_lock(&s->lock);
-	ns->flushes++; /* so the next checkpoint syncs the folder, and notes the size */
+	ns->flushes++; /* so the next checkpoint syncs the directory, and notes the size */
 	ns->wal_bytes = 0;
 	pthread_mutex_unlock(&s->lock);
 	s->node.replaced(s->node.ctx);

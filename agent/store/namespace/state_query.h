@@ -19,7 +19,7 @@ uint64_t store_defined(struct store *s, uint64_t ns);
 bool store_may_have_per_user(struct store *s, uint64_t ns);
 /* Writes at most `max` ids of namespaces that have files; returns how many there are. */
 size_t store_namespaces(struct store *s, uint64_t *ret_ids, size_t max);
-/* The store's current folder: the one given to store_open, or to the last store_replace
+/* The store's current directory: the one given to store_open, or to the last store_replace
  * (snapshot.h). Any thread; call it before each use. ERR_LIMIT: the path does not fit. */
 int store_dir(struct store *s, char *ret_dir, size_t size, struct err *e);
 

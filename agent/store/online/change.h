@@ -11,8 +11,8 @@
 #define CHANGE_ROWS_MAX 96
 #define CHANGE_STEP_US 10000
 
-/* Sizes the steps of catching up. They take fewer rows while those have to be read from the disk.
- * What every step costs, however small, does not count: smaller steps would only fall behind. */
+/* Sizes the catch-up steps. They take fewer rows while those have to be read from the disk. The
+ * fixed cost of a step is not counted, because smaller steps would only fall behind. */
 struct change_pace {
 	size_t more_rows;     /* beyond the minimum */
 	uint64_t quickest_us; /* of all steps so far; 0: there was none */
@@ -28,7 +28,7 @@ struct change {
 	bool taken; /* by the worker, which then frees it */
 	struct online_progress progress;
 	struct rowids stale; /* rows whose version in the draft may be outdated */
-	/* The worker's. Once it has been ready, they belong to whoever has the turn. */
+	/* Owned by the worker; once the change has been ready, by the thread with the turn. */
 	struct rowids missing; /* rows that were removed from the draft, to be added again */
 	struct change_pace removing, adding;
 	struct draft draft;

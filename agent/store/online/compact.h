@@ -19,9 +19,9 @@
 
 #include "agent/store/online/worker.h"
 
-/* The worker's. `used_bytes` is an estimate of the copy's size. */
+/* Runs on the worker. `used_bytes` is an estimate of the copy's size. */
 int compact_file(struct worker *w, uint64_t used_bytes, struct err *e);
-/* The store's: call it when the namespace has no open transaction. ERR_IO: the process must end. */
+/* Store's thread, while the namespace has no open transaction. ERR_IO: the process must end. */
 int compact_finish(struct namespace *ns, struct err *e);
 
 #endif

@@ -28,7 +28,7 @@ struct draft {
 	struct trees trees;
 	uint64_t rows;	      /* of the source table, as far as it has been read */
 	uint64_t stored;      /* entries of all trees that draft_store() has copied */
-	size_t storing;	      /* the tree that it is at */
+	size_t storing;	      /* the tree being copied */
 	sqlite3_stmt *cursor; /* in that tree */
 	struct connection scratch, converter, indexer;
 };

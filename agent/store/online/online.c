@@ -156,8 +156,8 @@ static void note_row(struct change *c, const struct record *rec)
 	}
 }
 
-/* What this misses, a change of the text by renaming another table or an index, is found by
- * online_take(). */
+/* This misses definitions that change when another table or an index is renamed; online_take()
+ * detects those. */
 static bool invalidates(const struct change *c, struct slice text)
 {
 	char name[SCRIPT_NAME_MAX];

@@ -77,7 +77,7 @@ int online_open(struct namespace *ns, struct err *e);
 /* Ends the worker, whose file is going away. */
 void online_stop(struct namespace *ns);
 
-/* Has hidden tables removed and unused space returned, after the open transaction has ended. */
+/* Schedules removal of hidden tables and space reclamation for after the open transaction. */
 void online_tidy(struct namespace *ns);
 /* Call it for each entry that is executed or applied. */
 void online_note(struct namespace *ns, struct slice payload);

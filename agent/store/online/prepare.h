@@ -1,7 +1,6 @@
-/* The worker's way from a script to a draft that is ready.
+/* Turns a script into a ready draft.
  *
- * Threads: the worker's.
- */
+ * Threads: the worker's. */
 #ifndef DROVER_AGENT_STORE_ONLINE_PREPARE_H
 #define DROVER_AGENT_STORE_ONLINE_PREPARE_H
 

@@ -15,7 +15,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define BEHIND_ROWS_MAX 5000 /* that the leader catches up with while it holds the writer */
+#define BEHIND_ROWS_MAX 5000 /* most rows the leader catches up on while holding the writer */
 
 static int set_busy(struct store_request *r, enum store_change next)
 {

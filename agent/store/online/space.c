@@ -12,7 +12,7 @@
 #define PAGE_BYTES 4096
 #define WASTE_PERCENT 30
 #define REQUESTED_PERCENT 8 /* SQLite does not fill pages completely */
-#define DELETED_PER_PAGE 2  /* so many rows have to go before the file is read */
+#define DELETED_PER_PAGE 2  /* deleted rows per page before the file is scanned */
 #define QUIET_US 2000000    /* without deletions */
 #define QUIET_WAIT_MAX_US 20000000
 #define STOP_OPS 100

@@ -15,14 +15,14 @@
 
 #include "agent/store/online/worker.h"
 
-/* The store's: call it before a commit. */
+/* Store's thread: call it before a commit. */
 void space_watch(struct namespace *ns);
-/* The worker's. `requested`: at once, and for a small gain too. */
+/* Runs on the worker. `requested`: starts at once, even for a small gain. */
 int space_reclaim(struct worker *w, bool requested, struct err *e);
 
 /* Whether the file of the connection's WAL is larger than it should stay. */
 bool space_wal_is_long(sqlite3 *db);
-/* The worker's. */
+/* Runs on the worker. */
 int space_shorten_wal(struct worker *w, struct err *e);
 
 #endif

@@ -1,4 +1,4 @@
-/* Makes schema statements quick by taking a table's rows away from them.
+/* Speeds up schema statements by running them on a temporarily emptied table.
  *
  * swap_begin() moves the B-trees of the table and its indexes to hidden tables, so the statements
  * that follow find an empty table. swap_end() gives the resulting table the B-trees of a draft, or
@@ -7,8 +7,7 @@
  *
  * Afterwards the caller forgets what it knows of the schema, and has the hidden tables removed.
  *
- * Threads: the connection's.
- */
+ * Threads: the connection's. */
 #ifndef DROVER_AGENT_STORE_ONLINE_SWAP_H
 #define DROVER_AGENT_STORE_ONLINE_SWAP_H
 
@@ -18,7 +17,7 @@
 int swap_begin(struct connection *c, const char *table, struct trees *old, struct err *e);
 int swap_end(struct connection *c, const struct trees *old, const struct draft *d, struct err *e);
 
-/* Whether a table or index has so many rows, or as many bytes as such rows usually take. */
+/* Whether a table or index has this many rows, or as many bytes as such rows usually take. */
 int swap_is_large(struct connection *c, const char *table, uint32_t rows, bool *ret_large,
 		  struct err *e);
 /* Call it before a statement. If that drops or empties a large table, or drops its index, moves the

@@ -6,7 +6,7 @@
 
 #define WORKER_TURN_US 20000
 #define WORKER_IDLE_US 20000
-#define WORKER_SPARE_BYTES (256u << 20) /* of the disk stay free */
+#define WORKER_SPARE_BYTES (256u << 20) /* disk space to leave free */
 
 struct worker {
 	struct namespace *ns;

@@ -35,14 +35,14 @@ struct applier {
 	 * (derived/derived.h). The connection must be able to roll back to a savepoint. */
 	bool forces;
 	/* Set by the owner for one run. */
-	uint64_t skip;	      /* so many records are left out */
+	uint64_t skip;	      /* number of records to skip */
 	uint64_t skip_tables; /* … and the rows of these tables: table_bit() */
 	applier_reached *reached;
 	void *reached_ctx;
 	/* Called before each schema statement; or NULL. */
 	int (*before_text)(void *ctx, struct slice text, struct err *e);
 	void *before_text_ctx;
-	const struct sqlite_gate *gate; /* learns what those need (schema/gate.h); or NULL */
+	const struct sqlite_gate *gate; /* told of their requirements (schema/gate.h); or NULL */
 	uint64_t deleted;		/* rows; the owner resets it */
 	bool cold;			/* the last entry needed pages from the disk */
 	struct record_iter iter;

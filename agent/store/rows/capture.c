@@ -253,7 +253,7 @@ static void put_key(struct capture *k, sqlite3 *db, struct schema_table *t, int6
 	}
 }
 
-/* What SQLite asks of an INSERT only: schema.h. */
+/* Type checks that SQLite makes only for an INSERT: see schema.h. */
 static void check_types(struct capture *k, sqlite3 *db, const struct schema_table *t)
 {
 	for (uint32_t i = 0; i < t->typed_n; i++) {

@@ -62,7 +62,7 @@ struct capture {
 	uint64_t hlc_us; /* of the payload's first transaction */
 	uint64_t batch;	 /* counts payloads, to recognise old table numbers */
 	uint64_t request;
-	uint64_t client;  /* whose it is; 0: not known */
+	uint64_t client;  /* the writing client; 0: unknown */
 	bool locks;	  /* it makes or ends locks of tables (schema/held.h) */
 	uint64_t records; /* of this payload */
 	uint64_t stray;

@@ -1,5 +1,5 @@
-/* Counts the rows that a statement changes itself, not by triggers or foreign keys, for clients who
- * want to know it as MySQL tells it (SQL_COUNT_CHANGED). Threads: the store's. */
+/* Counts the rows that a statement changes itself, not by triggers or foreign keys, for clients
+ * that want MySQL's affected-row count (SQL_COUNT_CHANGED). Threads: the store's. */
 #ifndef DROVER_AGENT_STORE_ROWS_TALLY_H
 #define DROVER_AGENT_STORE_ROWS_TALLY_H
 
@@ -20,7 +20,7 @@ void tally_append(struct tally *sum, const struct tally *t);
 
 /* `flags`: SQL_COUNT_… of the request. `sql`: the statement. */
 int64_t tally_changes(const struct tally *t, const char *sql, uint32_t flags);
-/* The answer's last_rowid. `told`: SQLite's, which was 0 before. */
+/* The response's last_rowid. `told`: the value from SQLite, which was 0 beforehand. */
 int64_t tally_id(const struct tally *t, int64_t told, uint32_t flags);
 
 #endif

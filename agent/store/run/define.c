@@ -121,7 +121,7 @@ static int run_rows(struct run *run, struct statement *st, struct err *e)
 	return code ? code : capture_check(&run->ns->capture, e);
 }
 
-/* SELECT count(*) FROM t: what the client is told. */
+/* SELECT count(*) FROM t: the row count reported to the client. */
 static int count_rows(struct run *run, struct statement *st, struct err *e)
 {
 	int rc = sqlite3_step(st->stmt);

@@ -1,4 +1,4 @@
-/* Requests with SQL_DEFINE: definitions that each node carries out itself. Their log entry has the
+/* Requests with SQL_DEFINE: schema changes that each node executes itself. Their log entry has the
  * statements' texts and no rows, so that changing a large table makes a small entry.
  *
  * Allowed are, each statement in a text of its own and without parameters:
@@ -11,13 +11,13 @@
  *     CONFLICT or RETURNING, and no virtual tables. Nor may they depend on the host (portable.h):
  *     the entry carries the rules of named time zones (common/mysql/zone_notes.h);
  *   - PRAGMA foreign_key_check(TABLE): the request fails if a row of that table has no parent;
- *   - SELECT count(…) FROM …: so many rows are told as changed, and no others;
+ *   - SELECT count(…) FROM …: only this count is reported as the number of changed rows;
  *   - UPDATE sqlite_schema SET sql = 'TEXT' WHERE type = 'table' AND name = 'NAME', written exactly
  *     so: replaces a table's text where its rows may stay as they are (replace.h);
  *   - ALTER INDEX … RENAME TO (common/proto/define.h).
  *
  * Meanwhile foreign keys are neither checked nor cascaded, triggers do not fire, and ALTER TABLE …
- * RENAME leaves what others say about either name. So a table is changed by SQLite's own twelve
+ * RENAME does not edit references to either name. So a table is changed by SQLite's own twelve
  * steps (lang_altertable.html): create the new one, copy the rows, drop the old one, rename.
  *
  * The request is atomic like any other. It cannot be a step of a longer transaction.
@@ -30,11 +30,11 @@
 #include "agent/store/run/run.h"
 
 bool define_asked(const struct run *run);
-/* Around the request; the end also after a failure. */
+/* Call these around the request; call the second also after a failure. */
 int define_begin(struct run *run, struct err *e);
 void define_end(struct run *run);
 
-/* One statement; run->changed is what the client is told. */
+/* Runs one statement; run->changed is the row count reported to the client. */
 int define_run(struct run *run, struct statement *st, struct err *e);
 /* Runs a prepared PRAGMA foreign_key_check(TABLE). ERR_SQL: a row has no parent. */
 int define_check_references(struct run *run, sqlite3_stmt *pragma, struct err *e);

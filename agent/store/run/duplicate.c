@@ -8,7 +8,7 @@
 #include <strings.h>
 
 #define COLUMNS_MAX 16 /* MySQL's keys have no more */
-#define TYPE_MAX 24    /* what readable_number wants to see of a type */
+#define TYPE_MAX 24    /* how much of a type name readable_number needs */
 
 struct search {
 	char table[256];
@@ -74,7 +74,7 @@ static void put(struct search *s, const char *text, size_t n)
 	s->text[s->len] = 0;
 }
 
-/* Bytes that are no letters are told as \\xFF. */
+/* Bytes that are not letters are shown as \\xFF. */
 static void put_value(struct search *s, const char *declared, sqlite3_value *v)
 {
 	char hex[5], room[DECIMAL_TEXT_MAX];
@@ -120,7 +120,7 @@ static void on_row(void *ctx, sqlite3 *db, int op, const char *db_name, const ch
 	}
 }
 
-/* The statement with its parameters as one that replaces. NULL: it is no such statement. */
+/* Rewrites the statement, with its parameters, to replace rows. NULL: not possible for it. */
 static char *replacing(struct statement *st)
 {
 	static const char *const begins[] = {"INSERT INTO ", "UPDATE "};
@@ -135,8 +135,8 @@ static char *replacing(struct statement *st)
 	return made;
 }
 
-/* Of "index 't.k.prefix'" SQLite names no columns. They are those of the key's other index, or of
- * the primary key. */
+/* For "index 't.k.prefix'", SQLite's error names no columns. They are those of the key's other
+ * index, or of the primary key. */
 static void name_columns(struct run *run, struct err *e)
 {
 	static const char begin[] = "index '", end[] = PREFIX_SUFFIX "'";

@@ -1,11 +1,11 @@
-/* Tells which value a UNIQUE constraint refused, for clients that want to know (SQL_COUNT_CHANGED).
+/* Reports which value a UNIQUE constraint refused, for clients that want to know
+ * (SQL_COUNT_CHANGED).
  *
- * SQLite names the columns only. So the statement runs once more, now replacing the rows in its
- * way: the row that it puts in the place of the first one that it deletes has the value. All of
- * this is undone. It costs as much as the statement itself, and nothing if no constraint fails.
+ * SQLite names the columns only. So the statement runs once more, now replacing the conflicting
+ * rows: the row that replaces the first deleted one has the value. All of this is undone. It costs
+ * as much as the statement itself, and nothing if no constraint fails.
  *
- * Threads: the store's.
- */
+ * Threads: the store's. */
 #ifndef DROVER_AGENT_STORE_RUN_DUPLICATE_H
 #define DROVER_AGENT_STORE_RUN_DUPLICATE_H
 

@@ -18,7 +18,7 @@ struct script {
 	int64_t told;  /* tally.h */
 };
 
-/* Apart, the statements are found in the cache. */
+/* Splits the script, so that its statements can be found in the cache. */
 static int split(struct script *s, struct err *e)
 {
 	struct slice text = s->q->text;
@@ -46,7 +46,7 @@ static void count(struct script *s)
 	tally_append(&s->sum, t);
 }
 
-/* Makes a warning of the statement's error if it has asked for that. With OR FAIL or RAISE(FAIL),
+/* Turns the statement's error into a warning if it has asked for that. With OR FAIL or RAISE(FAIL),
  * SQLite would keep rows whose records must be dropped. */
 static bool ignore(struct run *run, const struct statement *st, struct capture_mark mark,
 		   const struct err *e)

@@ -11,7 +11,7 @@
 
 #define CHECKS_BYTES_MAX (64u << 20)
 #define BYTES_MAX (1u << 30)
-#define LOOK_EVERY 64 /* statements between looks at the clock */
+#define LOOK_EVERY 64 /* statements between clock checks */
 
 /* In `checks` and `actions`, followed by the statement's parameters. */
 struct note {
@@ -323,7 +323,7 @@ static struct note next_note(struct rd *r, struct rd *ret_values)
 	return note;
 }
 
-/* A row is a violation. */
+/* A result row means a violation. */
 static int run_note(struct foreign *f, struct note note, struct rd values, struct err *e)
 {
 	struct run *run = f->run;
@@ -510,7 +510,7 @@ int foreign_write(struct run *run, struct statement *st, run_step *step, struct 
 
 	if (!applies(run))
 		return step(run, st, e);
-	/* Rows that full-text tables still owe must not be taken back with a first attempt. */
+	/* Pending writes of full-text tables must not be rolled back with a first attempt. */
 	int code = run_flush_virtual(run, e);
 	if (code || (code = begin(run, e)))
 		return code;

@@ -31,7 +31,7 @@ static struct numbering_row *find(const struct numbering *n, const char *table)
 	return NULL;
 }
 
-/* Without memory for it, the numbers are given again. */
+/* If memory runs out, the numbers are reused. */
 static void remember(struct numbering *n, const char *table, int64_t used)
 {
 	struct numbering_row *row = find(n, table);
@@ -61,7 +61,7 @@ static int64_t counter(const struct sequences *q, const char *table)
 	return 0;
 }
 
-/* `least`: it stays larger if it is. */
+/* `least`: never lowers the counter. */
 static int move_counter(struct connection *c, const char *table, int64_t to, bool least,
 			struct err *e)
 {
@@ -77,7 +77,7 @@ static int move_counter(struct connection *c, const char *table, int64_t to, boo
 			   (long long)to, table);
 }
 
-/* How many numbers InnoDB takes for so many rows of a query. */
+/* How many values InnoDB reserves for this many rows of a query. */
 static int64_t taken(int64_t rows)
 {
 	int64_t n = 1;
@@ -100,7 +100,7 @@ int numbering_before(struct run *run, const struct statement *st, struct err *e)
 	struct numbering *n = &run->ns->numbering;
 
 	if (st->sequence && !st->inserts)
-		clear(n); /* a client sets the counters himself */
+		clear(n); /* the client sets the counters itself */
 	struct numbering_row *row = n->rows_n && is_numbered(run, st) ? find(n, st->inserts) : NULL;
 	if (!row)
 		return 0;
@@ -118,7 +118,7 @@ int numbering_skip(struct run *run, const char *table, int64_t used, struct err 
 		       : 0;
 }
 
-/* Did it fail at a key that has nothing to do with the number itself? */
+/* Whether it violated a key that is unrelated to the auto-increment value. */
 static bool met_key(int code)
 {
 	return code == SQLITE_CONSTRAINT_UNIQUE || code == SQLITE_CONSTRAINT_FOREIGNKEY;

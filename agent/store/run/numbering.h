@@ -1,14 +1,13 @@
-/* Leaves out the numbers of AUTO_INCREMENT that InnoDB leaves out, for MySQL's clients
- * (SQL_COUNT_CHANGED): those of an INSERT that met a key or a foreign key, those of a transaction
- * that was rolled back, and some behind INSERT … SELECT, which takes 1, 2, 4, 8 … at a time.
+/* Skips the AUTO_INCREMENT values that InnoDB skips, for MySQL's clients (SQL_COUNT_CHANGED): those
+ * of an INSERT that violated a key or a foreign key, those of a rolled-back transaction, and some
+ * after INSERT … SELECT, which reserves 1, 2, 4, 8 … at a time.
  *
- * SQLite forgets what such a statement has used, so it is remembered here, and the table's counter
- * in sqlite_sequence is raised to it before the next INSERT. The counter is what all nodes agree on
- * (sequence.h). What is remembered is this node's own: another leader, and this one after a
- * definition, gives the numbers again, which no row has ever had.
+ * SQLite forgets the values such a statement has used, so they are remembered here, and the table's
+ * counter in sqlite_sequence is raised before the next INSERT. The counter is replicated
+ * (sequence.h); the remembered values are local. Another leader, or this one after a schema change,
+ * assigns them again; no row has ever had them.
  *
- * Threads: the store's.
- */
+ * Threads: the store's. */
 #ifndef DROVER_AGENT_STORE_RUN_NUMBERING_H
 #define DROVER_AGENT_STORE_RUN_NUMBERING_H
 
@@ -24,8 +23,8 @@ struct numbering_row {
 };
 
 void numbering_forget(struct namespace *ns);
-/* Around a writing statement, which is not reset yet. `code`: how it ended; it is returned again.
- */
+/* Call these around a write statement, before it is reset. `code` is the statement's status, and is
+ * passed through. */
 int numbering_before(struct run *run, const struct statement *st, struct err *e);
 int numbering_after(struct run *run, const struct statement *st, int code, struct err *e);
 /* Before a writing statement: makes a table's next number larger than `used`. */

@@ -25,7 +25,7 @@ struct reader_link {
 	bool known;	  /* false: not queried yet */
 };
 
-/* Side by side, because each request looks for its namespace among them. */
+/* Stored contiguously, because each request looks for its namespace among them. */
 struct slot {
 	uint64_t ns, used;
 	struct reader_link *link;

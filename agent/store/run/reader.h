@@ -30,11 +30,11 @@ struct reader_options {
 
 struct reader;
 int reader_new(struct reader **ret_reader, const struct reader_options *o, struct err *e);
-/* One with a store's limits, for its snapshots. */
+/* Creates a reader with a store's limits, for its snapshots. */
 int reader_new_for(struct reader **ret_reader, const struct store_options *o, struct err *e);
 void reader_free(struct reader *r);
 
-/* Runs a request on namespace `ns` in folder `dir` (the store's). Sets r->status etc. as
+/* Runs a request on namespace `ns` in directory `dir` (the store's). Sets r->status etc. as
  * store_execute does. If a statement is not read-only, sets *ret_writes and does nothing: the
  * request belongs to the leader's writer (with SQL_READ it fails with ERR_REFUSED instead).
  * *ret_applied is the newest entry of this namespace that this read saw; the file knows nothing of
@@ -71,7 +71,7 @@ struct reader_view;
 int reader_view_open(struct reader *r, const char *dir, uint64_t ns, struct reader_view **ret_view,
 		     struct err *e);
 int reader_view_begin(struct reader_view *v, struct err *e); /* sees what is committed now */
-/* The same, while another thread may commit. Also tells the newest entry and the pages that it
+/* The same, while another thread may commit. Also returns the newest entry and the pages that it
  * sees. */
 struct frames;
 int reader_view_locate(struct reader_view *v, uint64_t *ret_applied, struct frames *ret_frames,
@@ -99,7 +99,7 @@ void reader_snapshot_free(struct reader_snapshot *s);
 
 /* Closes connections to a dropped namespace. */
 void reader_forget(struct reader *r, const char *dir, uint64_t ns);
-/* Closes all connections into a folder that the store no longer uses. */
+/* Closes all connections into a directory that the store no longer uses. */
 void reader_forget_dir(struct reader *r, const char *dir);
 /* Closes the connections to files that were replaced, whose space is not free until then. */
 void reader_forget_replaced(struct reader *r);

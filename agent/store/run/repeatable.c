@@ -80,7 +80,7 @@ static struct slice unquoted(struct slice token)
 }
 
 /* Without a rowid of its own a row gets the next number, and so depends on the order in which rows
- * are read. `at` is behind the table's name. */
+ * are read. `at` is after the table's name. */
 static int check_rowid(struct run *run, struct slice sql, size_t at, struct slice table,
 		       struct err *e)
 {

@@ -1,8 +1,7 @@
-/* Checks that a statement on rows does the same on every node (define.h). It looks at the program
- * that SQLite has made of it, which also shows the functions of defaults and of triggers.
+/* Checks that a DML statement has the same effect on every node (define.h). It inspects the
+ * statement's bytecode, which also shows the functions of defaults and of triggers.
  *
- * Threads: the store's.
- */
+ * Threads: the store's. */
 #ifndef DROVER_AGENT_STORE_RUN_REPEATABLE_H
 #define DROVER_AGENT_STORE_RUN_REPEATABLE_H
 

@@ -20,7 +20,7 @@ void retry_remember_unchanged(struct dedup *memory, const struct store_request *
 #define RETRY_BYTES_MAX 4096 /* bytes of results remembered for a retry */
 /* true: the request was answered from memory, or must not be executed any more. */
 bool retry_respond(struct namespace *ns, struct store_request *r);
-/* Replaces the content of *b by what a retry of the request is answered with. */
+/* Replaces the content of *b with the response for a retry of the request. */
 void retry_put_response(const struct run *run, struct buf *b);
 
 #endif

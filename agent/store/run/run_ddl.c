@@ -92,7 +92,7 @@ static int check_drop(struct run *run, struct slice sql, struct err *e)
 		       : err_because(e, ERR_SQL, REASON_NO_TABLE, name, "no such table: %s", name);
 }
 
-/* Whose table it is, from the @ on; "": it is shared. */
+/* The owner suffix of a table's name, from the @ on; "": the table is shared. */
 static const char *owner_of(const char *table)
 {
 	const char *at = strrchr(table, '@');

@@ -16,7 +16,7 @@
 #define NAME_BYTES 1024
 #define ROWS_BYTES_MAX (1u << 20)
 #define TABLES_MAX 65536	 /* that are counted; then all counts begin again */
-#define STEP_PAUSE_TIMES 20	 /* the pause after a step, by the time that it took */
+#define STEP_PAUSE_TIMES 20	 /* the pause after a step, as a multiple of its duration */
 #define SWEEP_PAUSE_TIMES 100	 /* the same after the last step */
 #define SWEEP_PAUSE_US 2000000u	 /* at least */
 #define PAUSE_MAX_US 10000000u	 /* also after a request that was never run */
@@ -35,7 +35,7 @@ struct gathering {
 	struct run *run;
 	struct statistics *s;
 	bool stale_only;
-	bool exists; /* sqlite_stat1 does */
+	bool exists; /* sqlite_stat1 exists */
 	bool began;  /* it has written something */
 	struct buf rows;
 };

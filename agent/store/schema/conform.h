@@ -7,14 +7,13 @@
  * statement an UPDATE converts these values, or fails with MySQL's error. That UPDATE is replicated
  * like the statement's own changes, and fires no MySQL trigger (agent/planner/rules/rules.h).
  *
- * The same UPDATE completes a row that was copied without its last columns (../absent.h), since the
+ * The same UPDATE completes a row that was copied without its last columns (absent.h), since the
  * table's definition does not say that it has such rows (my_table.added_from).
  *
- * Invariant: when a statement has succeeded, each value that it wrote is in its stored form.
- * Bound: 1 GiB of noted rows.
+ * Invariant: when a statement has succeeded, each value that it wrote is in its stored form. Bound:
+ * 1 GiB of noted rows.
  *
- * Threads: the writer's.
- */
+ * Threads: the writer's. */
 #ifndef DROVER_AGENT_STORE_SCHEMA_CONFORM_H
 #define DROVER_AGENT_STORE_SCHEMA_CONFORM_H
 

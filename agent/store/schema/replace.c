@@ -36,7 +36,7 @@ static bool take_string(struct slice *text, char **ret_string)
 	return true;
 }
 
-/* What rows and indexes rest on. ?1: the table; ?2: how many columns it had. */
+/* Properties that rows and indexes depend on. ?1: the table; ?2: how many columns it had. */
 static const char *const shape_sql[] = {
 	"SELECT min(ncol, ?2), wr, strict FROM pragma_table_list WHERE schema='main' AND name=?1",
 	"SELECT name, pk, hidden, CASE WHEN type LIKE '%int%' THEN 'integer' WHEN type LIKE "

@@ -1,14 +1,13 @@
 /* Checks a statement that replaces a table's text in sqlite_schema (define.h): the new text must be
- * as SQLite would have stored it, and say of the stored rows what the old one says. So it keeps the
+ * as SQLite would have stored it, and describe the stored rows as the old one does. So it keeps the
  * table's name, the columns with their order, affinity, collation and primary key, and the UNIQUE
- * constraints, and what generated columns are made of. It may change declared types, comments,
+ * constraints, and the expressions of generated columns. It may change declared types, comments,
  * defaults, checks and foreign keys, and allow NULL, or forbid it if there is none. It may add
  * columns at the end, as SQLite's ADD COLUMN could.
  *
  * Rows are not checked otherwise: a new CHECK counts for later changes only.
  *
- * Threads: the connection's.
- */
+ * Threads: the connection's. */
 #ifndef DROVER_AGENT_STORE_SCHEMA_REPLACE_H
 #define DROVER_AGENT_STORE_SCHEMA_REPLACE_H
 

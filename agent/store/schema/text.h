@@ -1,4 +1,4 @@
-/* Texts of definitions that each node carries out itself, and what SQLite has to be told for them.
+/* Schema statements that each node executes itself, and the SQLite settings that they need.
  *
  * Most are ordinary statements. Two kinds need settings that are off otherwise:
  *   - ALTER TABLE after MARK_AS_WRITTEN: a table takes the place of another one. What other tables,

@@ -1,7 +1,7 @@
-/* The description of a snapshot: the file "manifest" in its folder, and the same bytes on the wire.
+/* Describes a snapshot: the file "manifest" in its directory, and the same bytes on the wire.
  *
- * A snapshot folder is complete if and only if it has a manifest. The manifest is written last:
- * under another name, synced, renamed, and then the folder is synced. A folder without one was left
+ * A snapshot directory is complete if and only if it has a manifest. The manifest is written last:
+ * under another name, synced, renamed, and then the directory is synced. One without it was left
  * by a crash and may be removed.
  *
  * The format is one line of JSON. Its last member "sum" is the XXH3-128 of all bytes before it, so
@@ -69,7 +69,7 @@ int manifest_decode(struct manifest *ret, struct slice bytes, struct err *e);
 
 /* Writes the file as described above, replacing an existing one. */
 int manifest_save(const struct manifest *m, const struct disk *d, const char *dir, struct err *e);
-/* ERR_NOT_FOUND: the folder holds no complete snapshot; ERR_CORRUPT. */
+/* ERR_NOT_FOUND: the directory holds no complete snapshot; ERR_CORRUPT. */
 int manifest_load(struct manifest *ret, const struct disk *d, const char *dir, struct err *e);
 
 /* Reads all files and checks their sizes and digests. ERR_CORRUPT names the first that differs,
@@ -81,7 +81,7 @@ int manifest_verify(const struct manifest *m, const struct disk *d, const char *
 int manifest_verify_file(const struct manifest_file *f, const struct disk *d, const char *dir,
 			 bool (*stop)(void *ctx), void *ctx, struct err *e);
 
-/* "ns-<id>.db", as in a store's folder. */
+/* "ns-<id>.db", as in a store's directory. */
 void manifest_file_name(uint64_t ns, char ret_name[MANIFEST_FILE_NAME_MAX]);
 uint64_t manifest_bytes(const struct manifest *m); /* of all files */
 /* NULL if the snapshot has no file of this namespace. */

@@ -24,7 +24,7 @@ struct row {
 struct store_snapshot {
 	struct store *store;
 	struct store_snapshot *next;
-	char *dir; /* the store's folder when the snapshot began */
+	char *dir; /* the store's directory when the snapshot began */
 	uint64_t index;
 	struct row *rows;
 	size_t n;

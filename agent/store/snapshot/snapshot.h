@@ -41,20 +41,19 @@ struct store_snapshot;
 int store_snapshot_begin(struct store *s, struct store_snapshot **ret, struct err *e);
 uint64_t store_snapshot_index(const struct store_snapshot *p);
 
-/* Any one thread, once, while the writer goes on: creates the folder `dir` (whose parent exists)
+/* Any one thread, once, while the writer goes on: creates the directory `dir` (whose parent exists)
  * and copies all namespaces into it as SQLite files ns-<id>.db. Each is complete without -wal, in
- * WAL journal mode, and synced. The folder is synced too, but not its name in its parent. Fills
+ * WAL journal mode, and synced. The directory is synced too, but not its name in its parent. Fills
  * *ret with group, index, files, dropped ids, time and id; the caller adds term and configuration
  * before manifest_save().
  *
  * Omits namespaces that no entry has changed, and dropped ones (they are among the dropped ids).
  *
  * `stop` is called between pieces of 1 MiB; if it returns true, the call ends with ERR_CLOSED.
- * ERR_EXISTS: the folder exists already. ERR_CLOSED: the store has moved to another folder
+ * ERR_EXISTS: the directory exists already. ERR_CLOSED: the store has moved to another directory
  * (store_replace); begin a new snapshot. ERR_DISK_FULL, ERR_IO, ERR_NOMEM; ERR_CORRUPT: the file
- * itself is damaged. On failure the written files are removed as far as possible; a folder without
- * a manifest counts as incomplete anyway.
- */
+ * itself is damaged. On failure the written files are removed as far as possible; a directory
+ * without a manifest counts as incomplete anyway. */
 int store_snapshot_write(struct store_snapshot *p, const char *dir, struct manifest *ret,
 			 bool (*stop)(void *ctx), void *ctx, struct err *e);
 struct store_snapshot_progress {
@@ -65,29 +64,27 @@ void store_snapshot_progress(struct store_snapshot *p, struct store_snapshot_pro
 /* Ends the read transactions. Any thread; NULL is fine. */
 void store_snapshot_free(struct store_snapshot *p);
 
-/* Turns a verified snapshot folder (manifest_verify) into a store's folder, in place: adds group.db
- * with durable = m->index and the dropped ids, removes files that are not in the manifest, and
- * makes sure that every file is in WAL mode. May be repeated after a crash. Of `o` only group, disk
- * and vfs are used. Only files of the manifest become namespaces, so a caller that fetched part of
- * a snapshot passes a manifest of that part.
+/* Turns a verified snapshot directory (manifest_verify) into a store's directory, in place: adds
+ * group.db with durable = m->index and the dropped ids, removes files that are not in the manifest,
+ * and makes sure that every file is in WAL mode. May be repeated after a crash. Of `o` only group,
+ * disk and vfs are used. Only files of the manifest become namespaces, so a caller that fetched
+ * part of a snapshot passes a manifest of that part.
  *
  * ERR_CORRUPT: a file is missing, has another size or is no SQLite file, or the group differs.
- * ERR_EXISTS: the folder is already a store's folder and has newer entries than the snapshot.
- * Nobody else may use the folder during the call.
- */
+ * ERR_EXISTS: the directory is already a store's directory and has newer entries than the snapshot.
+ * Nobody else may use the directory during the call. */
 int store_snapshot_adopt(const char *dir, const struct store_options *o, const struct manifest *m,
 			 struct err *e);
 
-/* Store's thread: moves the store to another, adopted folder, as if it had been opened there.
+/* Store's thread: moves the store to another, adopted directory, as if it had been opened there.
  * store_applied() and store_durable() become the snapshot's index. Nothing may be speculative
  * (ERR_BUSY); unflushed changes are discarded. The ids of dropped namespaces known here are copied
- * first. Waits for a running checkpoint. On failure the store stays in its old folder.
+ * first. Waits for a running checkpoint. On failure the store stays in its old directory.
  *
  * Other threads may call the store before, during and after this. Readers call store_dir() before
  * each use and so switch by themselves; reader_forget_dir() closes their old connections. The
- * caller removes the old folder; SQLite connections that still have its files open can go on
- * reading them.
- */
+ * caller removes the old directory; SQLite connections that still have its files open can go on
+ * reading them. */
 int store_replace(struct store *s, const char *dir, struct err *e);
 
 /* For the store itself. */
@@ -98,7 +95,7 @@ void state_before_write(struct namespace *ns);
 /* Keeps the namespace's WAL from restarting while a long read needs the file's current state. */
 void state_pin(struct namespace *ns);
 void state_unpin(struct namespace *ns);
-/* The store is moving to another folder: fails snapshots that have not secured all their data. */
+/* The store is changing directory: fails snapshots that have not secured all their data. */
 void state_leave_snapshots(struct store *s);
 
 #endif

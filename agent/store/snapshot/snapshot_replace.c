@@ -1,4 +1,4 @@
-/* Creates a store from a snapshot: prepares the folder and moves the store to it. */
+/* Creates a store from a snapshot: prepares the directory and moves the store to it. */
 #include "agent/store/namespace/state.h"
 #include "agent/store/snapshot/snapshot.h"
 #include "common/array.h"
@@ -113,7 +113,7 @@ int store_snapshot_adopt(const char *dir, const struct store_options *o, const s
 	if (m->group != o->group)
 		return err_set(e, ERR_CORRUPT, "the snapshot in %s is for group %u, not %u", dir,
 			       m->group, o->group);
-	/* This comes first, because group.db distinguishes a store's folder from a snapshot. */
+	/* This comes first, because group.db distinguishes a store's directory from a snapshot. */
 	code = group_meta_adopt(dir, o->vfs, o->group, m->index, m->dropped, m->dropped_n, e);
 	if (!code)
 		code = remove_strays(dir, d, m, e);
@@ -182,7 +182,7 @@ static void take_file(struct namespace *ns, const struct found *all)
 	ns->flushes = 1; /* the next checkpoint then checks its size */
 }
 
-/* Leaves the old folder as it is; the contents of its WALs are no longer needed in its files. */
+/* Leaves the old directory as it is; the contents of its WALs are no longer needed in its files. */
 static void close_old(struct namespace *ns)
 {
 	namespace_hooks.stop_worker(ns);

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <strings.h>
 
-/* A text without its quotes, of which doubled ones stand for one. */
+/* Writes a string literal's value: strips the quotes and unescapes doubled ones. */
 static void put_text(struct buf *values, struct slice quoted)
 {
 	struct slice s = slice_of(quoted.p + 1, quoted.n - 2);
@@ -96,11 +96,11 @@ static bool excludes(const struct token *t, bool reads)
 struct place {
 	int depth,
 		call;  /* `call`: the depth of the outermost call of a built-in function; 0: none */
-	bool searches; /* behind FROM or WHERE, where SQLite looks for indexes */
+	bool searches; /* after FROM or WHERE, where SQLite looks for indexes */
 	struct token before;
 };
 
-/* Is the word before a parenthesis a function's name that an index may have, too? */
+/* Whether the word before a parenthesis names a function that an index may use. */
 static bool calls(const struct token *before)
 {
 	static const char *const others[] = {"IN", "AND", "OR",	    "NOT",  "WHERE",  "ON",

@@ -3,13 +3,13 @@
  * needs longer to prepare most of them than to run them.
  *
  * Only where a parameter means the same as the literal. Not taken are
- *   - what SQLite tells or compares by its text: columns of a result, and all that follows ORDER;
+ *   - what SQLite reports or compares by its text: columns of a result, and all that follows ORDER;
  *     statements with GROUP, HAVING, OVER, set operations, RETURNING or further SELECTs;
  *   - blobs, and numbers other than 64-bit integers and, before FROM and WHERE, positive decimals;
- *   - behind FROM and WHERE, what an index may be made of: arguments of built-in functions, and
- *     operands of + or ->. SQLite uses the index only where the same literal stands. Functions
+ *   - after FROM and WHERE, possible index expressions: arguments of built-in functions, and
+ *     operands of + or ->. SQLite uses the index only where the same literal occurs. Functions
  *     whose names begin with my_ are in no definition.
- * Where a literal must stand, as in a type's length, the new text cannot be prepared; the caller
+ * Where a literal is needed, as in a type's length, the new text cannot be prepared; the caller
  * then uses the old one.
  *
  * Threads: pure.

@@ -59,7 +59,7 @@ bool needs_select(const char *table)
 	return true;
 }
 
-/* Of all verbs from here on. They are reserved words, except for REPLACE. */
+/* The privileges of all remaining verbs. Verbs are reserved words, except for REPLACE. */
 static uint32_t of_verbs(struct scan s)
 {
 	struct token before = {0};

@@ -13,7 +13,7 @@
 #define LINE_BYTES 64u	       /* of the processor's cache */
 #define CHAINS_LEAST 16u
 #define TEMPORARY_STEP_PAGES 64u
-/* What was fetched within so many is taken to be in the processor's cache. */
+/* A page used within this many fetches is assumed to be in the processor's cache. */
 #define LATELY_FETCHES 4096u
 
 /* SQLite's own data on the page follow it, and then the page's bytes. */
@@ -217,7 +217,7 @@ static void grow_temporary(struct cache *c)
 		c->max += TEMPORARY_STEP_PAGES;
 }
 
-/* `must`: else SQLite had better write a changed page out first, which unpins it. */
+/* Without `must`, it is better that SQLite first writes out a dirty page, which unpins it. */
 static struct page *add(struct cache *c, uint32_t key, bool must)
 {
 	if (c->temporary)
@@ -282,7 +282,7 @@ static void on_rekey(sqlite3_pcache *cache, sqlite3_pcache_page *page, unsigned 
 	enter(c, p, to);
 }
 
-/* Discards the pages from `first` on, pinned ones too. SQLite says so at each commit. */
+/* Discards the pages from `first` on, pinned ones too. SQLite calls this at each commit. */
 static void on_truncate(sqlite3_pcache *cache, unsigned first)
 {
 	struct cache *c = (struct cache *)cache;

@@ -6,14 +6,13 @@
  * that was not used lately is fetched into the processor's cache at once. A reader's cache, which
  * SQLite empties after each commit of the writer, keeps its memory for the next pages.
  *
- * The rules are those of SQLite's own: the page that was unpinned longest ago makes room, and a
+ * The rules are those of SQLite's own: the page that was unpinned longest ago is evicted, and a
  * cache is above its size only while more pages than that are pinned. A cache of a file takes
  * memory as it needs it, and gives it back when its connection is closed.
  *
  * Interface: https://www.sqlite.org/c3ref/pcache_methods2.html
  *
- * Threads: a cache is its connection's; caches share nothing.
- */
+ * Threads: a cache is its connection's; caches share nothing. */
 #ifndef DROVER_AGENT_STORE_SQLITE_PAGES_H
 #define DROVER_AGENT_STORE_SQLITE_PAGES_H
 

@@ -31,8 +31,8 @@ struct pinned_copy {
 
 const struct frames *pinned_frames(const struct pinned *p);
 
-/* Writes the copy and syncs it, but not its name in the folder. ERR_CLOSED: stopped. ERR_CORRUPT:
- * the result is not a complete SQLite file. */
+/* Writes the copy and syncs it, but not its name in the directory. ERR_CLOSED: stopped.
+ * ERR_CORRUPT: the result is not a complete SQLite file. */
 int pinned_copy(struct pinned *p, struct pinned_copy *c, struct err *e);
 
 #endif

@@ -13,7 +13,7 @@
 
 #define STEP_BYTES (4 << 20)
 #define SMALL_BYTES (4 * STEP_BYTES)
-#define PAUSE_TIMES 2 /* as long as a step has taken */
+#define PAUSE_TIMES 2 /* the pause, as a multiple of a step's duration */
 #define LOOK_US 50000
 
 /* The kernel grants this lease only to the sole user of a file. */

@@ -17,7 +17,7 @@
 void replacing_begin(void);
 void replacing_end(void);
 
-/* Around opening a file and reading from it for the first time. Returns `seen` for the next. */
+/* Call around opening a file and its first read. Returns `seen` for replacing_has_hit(). */
 uint64_t replacing_hold(void);
 void replacing_release(void);
 

@@ -18,7 +18,7 @@
 #define LARGE_GROUP_ROWS 32768 /* the same for LARGE_GROUPS of those that have more */
 #define LARGE_GROUPS 3
 #define UNNUMBERED_ROWS 262144 /* that are counted of a table without rowids */
-#define UNNUMBERED_SPAN 4096   /* its samples are among so many first rows */
+#define UNNUMBERED_SPAN 4096   /* its samples come from this many leading rows */
 #define PARTS_MAX 16
 #define VALUES_MIN 8
 

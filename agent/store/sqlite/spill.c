@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #define BLOCK_BYTES (64 << 10)
-#define CHECK_EVERY_BLOCKS 256 /* the free space */
+#define CHECK_EVERY_BLOCKS 256 /* between checks of the free space */
 #define WRITE_OUT_BYTES (2u << 20)
 
 struct spill {

@@ -35,7 +35,7 @@ bool spill_fits_in_memory(size_t held_bytes);
 void spill_open(sqlite3_file *file);
 size_t spill_file_bytes(void);
 
-/* The methods of a file that nobody else sees, and that need not survive. */
+/* File methods for a private file that need not be durable. */
 int private_file_ignore(sqlite3_file *file, int argument); /* syncs and locks */
 int private_file_is_reserved(sqlite3_file *file, int *ret_reserved);
 int private_file_control(sqlite3_file *file, int operation, void *argument);

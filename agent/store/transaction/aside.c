@@ -399,7 +399,7 @@ void aside_take(struct namespace *ns, struct store_request *r, struct transactio
 	if (!t) {
 		try_again(r);
 	} else if (takes_effect(t, r)) {
-		if (t->records.len == 0) /* else the last entry had no room for it */
+		if (t->records.len == 0) /* else the last entry had no space for it */
 			take_records(t, r->aside);
 		*ret = t;
 	}

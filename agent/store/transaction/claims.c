@@ -9,7 +9,7 @@
 #include "agent/store/transaction/partial.h"
 #include "agent/store/transaction/probe.h"
 
-/* Instructions of SQLite's, a few milliseconds. Other writers and COMMIT run a guard again. */
+/* In SQLite instructions, a few milliseconds. Other writers and COMMIT run a guard again. */
 #define GUARD_STEPS_MAX 100000
 #define ASIDE_FINDERS_MS 50
 

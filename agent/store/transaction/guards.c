@@ -8,7 +8,7 @@
 #define WRITER_ITEMS_MAX 1024
 #define WRITER_GUARDS_MAX 64
 
-/* Those that have guards on a table share a lock of this name, so that writers can find them. */
+/* Transactions with guards on a table share a lock of this name, so that writers can find them. */
 static uint64_t guarded(uint64_t table)
 {
 	return table + 3;

@@ -125,7 +125,7 @@ static int run_here(struct survey *s, struct store_request *r, struct err *e)
 	return code ? code : r->status == ERR_TIMEOUT ? ERR_TIMEOUT : 0;
 }
 
-/* Tells the client's node to read its snapshot, which has the rows of so many records. */
+/* Tells the client's node to read its snapshot, which has the rows of this many records. */
 static int send_back(const struct survey *s, uint64_t records, struct store_request *r,
 		     struct err *e)
 {

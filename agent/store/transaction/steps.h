@@ -30,7 +30,7 @@ void steps_fail(struct transaction *t, struct store_request *r);
 /* The same for one that may be live. Returns an error if the failure concerns the whole batch. */
 int steps_abort(struct transaction *t, struct store_request *r, struct err *e);
 
-/* Checks whether the transaction's records may grow to so many bytes (ERR_LIMIT). The second
+/* Checks whether the transaction's records may grow to this many bytes (ERR_LIMIT). The second
  * function records that they have. */
 int steps_admit_bytes(struct transaction *t, size_t bytes, struct err *e);
 void steps_count_bytes(struct transaction *t);

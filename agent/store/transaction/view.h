@@ -1,13 +1,12 @@
 /* The snapshot that a native transaction reads until its first write (transaction.h).
  *
  * A snapshot is a reader's connection, and sees only what SQLite has committed. A client that sends
- * one transaction after the other would so pay for a commit of SQLite with each, and read through a
- * cache that this commit has just emptied. Therefore the only open transaction of a namespace puts
- * its snapshot off: it reads on the writer, which has the same state until somebody else comes. The
- * snapshot is taken then, before the other's request runs.
+ * one transaction after the other would thus pay for a commit of SQLite with each, and read through
+ * a cache that this commit has just emptied. Therefore the only open transaction of a namespace
+ * defers its snapshot: it reads on the writer, which has the same state until another client
+ * arrives. The snapshot is taken then, before the other's request runs.
  *
- * Threads: the store's.
- */
+ * Threads: the store's. */
 #ifndef DROVER_AGENT_STORE_TRANSACTION_VIEW_H
 #define DROVER_AGENT_STORE_TRANSACTION_VIEW_H
 
