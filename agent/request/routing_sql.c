@@ -65,9 +65,12 @@ static int decode(struct job *job, struct err *e)
 {
 	if (!sql_request_decode(job_body(job), &job->sql))
 		return err_set(e, ERR_PROTOCOL, "the SQL request is malformed");
-	job->reads_detail = job->sql.reads_detail;
 	if (job->call && job_role(job) != LINK_ROLE_NODE)
 		job->request.user = job_user(job);
+	/* A node of 0.3.0 forwards its client's flag, but cannot decode that response. */
+	job->reads_detail =
+		job->sql.reads_detail &&
+		(job->request.user || features_on(job->service->features, FEATURE_TYPED_REQUESTS));
 	/* The statements in a context bypass the checks of privileges. */
 	if (job->sql.flags & SQL_CONTEXT && job->request.user && job_role(job) != LINK_ROLE_ADMIN)
 		return err_set(e, ERR_AUTH,

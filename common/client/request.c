@@ -98,6 +98,7 @@ static void abandon_transaction(struct caller *k)
 		return;
 	struct sql_request head = {.namespace = step.namespace,
 				   .mode = step.mode,
+				   .flags = step.flags & SQL_REDIRECTED,
 				   .timeout_ms = c->timeout_ms,
 				   .client = step.client,
 				   .step = SQL_STEP_ROLLBACK,

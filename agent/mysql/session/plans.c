@@ -49,7 +49,7 @@ static int plan_lifted(struct plan *d, struct slice sql, size_t *ret_end, struct
 	for (int round = 0; l && round < LIFTING_ROUNDS; round++) {
 		int rc = plan_next(d, sql, ret_end, c, e);
 		bool settled = lift_settle(l), usual = rc == PLAN_DONE && plan_cache_accepts(d);
-		if (!l->any || rc == PLAN_WAITS ||
+		if (!l->any || (rc == PLAN_WAITS && !d->uncacheable) ||
 		    (settled && usual && lift_bind(l->lifts, l->shape, d)))
 			return rc;
 		*ret_end = 0;

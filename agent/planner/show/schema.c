@@ -4,6 +4,7 @@
 #include "agent/planner/context/param.h"
 #include "agent/planner/ddl/view.h"
 #include "agent/planner/expr/call/call.h"
+#include "agent/planner/expr/lift.h"
 #include "agent/planner/per_user.h"
 #include "agent/planner/show/mysql_database.h"
 #include "agent/planner/user_shards.h"
@@ -433,7 +434,9 @@ bool plan_schema_table(struct emit *m, struct slice name, struct slice alias,
 	r.wanted = m->select ? named_in(r.scope, m->select) : UINT64_MAX;
 	if (where)
 		schema_find_wish(&r, where->first, &wish);
-	schema_write(&r);
+	/* With lifted literals the filter is unknown, and the statement is planned again anyway. */
+	if (!m->c->lifting || !m->c->lifting->any)
+		schema_write(&r);
 	EMIT(m, " AS $n", r.scope->name);
 	return true;
 }

@@ -18,7 +18,6 @@ static bool is_text(sqlite3_value *v)
 	return type == SQLITE_TEXT || type == SQLITE_BLOB;
 }
 
-/* my_field(x, a, b …): compares numbers unless all are texts */
 static struct slice without_blanks(struct slice s)
 {
 	while (s.n > 0 && s.p[s.n - 1] == ' ')
@@ -26,6 +25,7 @@ static struct slice without_blanks(struct slice s)
 	return s;
 }
 
+/* my_field(x, a, b …): compares numbers unless all are texts */
 static void field(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	char room[NUMBER_TEXT_MAX], other[NUMBER_TEXT_MAX];

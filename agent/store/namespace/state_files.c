@@ -121,7 +121,7 @@ static int found_file(void *ctx, const char *found, struct err *e)
 	return code;
 }
 
-/* The process died after marking the namespace as dropped and before deleting it. */
+/* Also deletes the files of a namespace that was marked as dropped just before a crash. */
 int state_scan(struct store *s, struct err *e)
 {
 	int code = s->disk->list(s->disk->ctx, s->dir, found_file, s, e);
