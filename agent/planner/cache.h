@@ -58,7 +58,7 @@ enum plan_cache_result {
 enum plan_cache_result plan_cache_find(struct plan_cache *cache, struct slice sql,
 				       const struct plan_context *c, struct plan *d);
 
-/* Does the plan mean the same next time? */
+/* Can the plan be reused for later statements? */
 bool plan_cache_accepts(const struct plan *d);
 void plan_cache_add(struct plan_cache *cache, const struct plan *d, const struct plan_session *s,
 		    const struct plan_origin *origin);

@@ -21,7 +21,7 @@ struct plan_columns {
 enum plain {
 	PLAIN_NONE,	/* ours, as functions.h has them */
 	PLAIN_SQLITE,	/* SQLite's own only: for what is stored */
-	PLAIN_RELEASED, /* also those of release 0.1.0, of which some nodes are still */
+	PLAIN_RELEASED, /* also those of 0.1.0, which some nodes still run */
 };
 
 struct emit {
@@ -38,19 +38,19 @@ struct emit {
 	bool uncovered;
 	const struct ast *cause;       /* the table or function that is not covered, or NULL */
 	struct slice missing;	       /* a table that this node does not know, and so uncovered */
-	bool waits;		       /* for the tables of d->database */
+	bool waits;		       /* waiting for the catalog of d->database */
 	unsigned modes;		       /* enum parse_mode, by sql_mode */
 	unsigned names;		       /* made up so far */
-	unsigned views;		       /* around what is being written */
+	unsigned views;		       /* current nesting depth of views */
 	unsigned views_n;	       /* written so far */
 	struct view_names *view_names; /* while the query of a new view is resolved */
 	bool types_only;	       /* of a view's columns: its SQL is not used */
-	unsigned guarded;   /* AND and OR around, whose left sides may decide without this */
-	unsigned presorted; /* queries so far that sort before they assign variables */
-	bool older;	    /* a table with SQLite's rules has been named */
-	bool beside; /* the scope's functions of groups stand in a subquery: query/select_outer.c */
+	unsigned guarded;	       /* enclosing ANDs and ORs, which may short-circuit this */
+	unsigned presorted;	       /* queries so far that sort before they assign variables */
+	bool older;		       /* a table with SQLite's rules has been named */
+	bool beside; /* the scope's aggregates are in a subquery: query/select_outer.c */
 	/* The SELECT whose FROM is being written (select_resolve sets it, and puts the outer one
-	 * back): information_schema's tables hold only what its WHERE can want. */
+	 * back): information_schema's tables hold only what its WHERE can match. */
 	const struct ast *select;
 	/* Views in FROM also have the rowids of their tables, as ` row`: their rows are to change.
 	 */
@@ -59,10 +59,10 @@ struct emit {
 		*checked; /* a view whose WITH CHECK OPTION the changed rows must keep */
 	bool confined;	  /* to the tables that the session has locked */
 	bool lax;	  /* values that do not fit into a column are cut, not refused */
-	bool strict;	  /* rows change, and texts that are no numbers are refused: 1292 */
-	bool alone;	  /* a single row is inserted, whose NULLs are refused even so */
-	bool by_row; /* … or refused, by each row that is found: without any, nothing is wrong */
-	bool warns;  /* functions in it may have to tell something: my_warned() */
+	bool strict;	  /* a write that rejects non-numeric strings as numbers: 1292 */
+	bool alone;	  /* a single-row INSERT, which rejects NULLs even if lax */
+	bool by_row;	  /* … or rejected per matched row, so no rows means no error */
+	bool warns;	  /* its functions may raise warnings: my_warned() */
 	enum plain plain;
 	/* In a trigger: the columns of NEW and OLD may be named. */
 	const struct my_table *row;
@@ -80,10 +80,10 @@ struct emit {
 	const struct catalog *defined; /* the database as the statement will leave it, or NULL */
 	struct slice planned_insert,
 		planned_update; /* the table whose rules the statement applies */
-	/* Behind ON DUPLICATE KEY UPDATE: the row that was to be inserted. */
+	/* In ON DUPLICATE KEY UPDATE: the row that was to be inserted. */
 	const struct scope_table *inserted;
 	const struct ast *wanted;  /* a function that the session has to call first: function.c */
-	unsigned inlined;	   /* functions around what is being written */
+	unsigned inlined;	   /* current nesting depth of inlined functions */
 	struct assigned *assigned; /* the user variables that the statement assigns:
 				      expr/variable_assigned.c */
 	uint32_t assigned_n;
@@ -124,10 +124,10 @@ void emit_unsupported(struct emit *m, enum reason reason, const char *what, ...)
 /* Writes the argument with which my_fail() or RAISE() raises *e. */
 void emit_condition(struct emit *m, const struct err *e);
 
-/* For SHOW WARNINGS: IF EXISTS, and nothing does. */
+/* Adds a note for SHOW WARNINGS, as when IF EXISTS finds nothing. */
 void emit_note(struct emit *m, unsigned number, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
-/* A value that was cut, or a default that was missing: SHOW WARNINGS, too. */
+/* Adds a warning for SHOW WARNINGS: a truncated value or a missing default. */
 void emit_warning(struct emit *m, unsigned number, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
 void emit_put(struct emit *m, const char *text);
@@ -141,17 +141,17 @@ void emit_blob(struct emit *m, struct slice bytes); /* x'00' */
 void emit_form(struct emit *m, const char *form, const struct slice *parts);
 void emit_insert(struct emit *m, size_t at, const char *text); /* before what follows `at` */
 void emit_wrap(struct emit *m, size_t at, const char *before, const char *after);
-/* What follows `middle` comes before what stands between `at` and there. */
+/* Swaps two parts of the output: from `at` to `middle`, and from `middle` to the end. */
 void emit_turn(struct emit *m, size_t at, size_t middle);
 /* The statement in the output is complete; another one follows. */
 void emit_end_statement(struct emit *m);
-/* Memory of the statement; NULL: there is none, which is in rc then. Zeroed. */
+/* Allocates zeroed memory for the statement. On failure, sets rc and returns NULL. */
 void *emit_memory(struct emit *m, size_t size_bytes);
 struct slice emit_keep(struct emit *m, struct slice text); /* a copy there */
-/* Moves what was written from `at` on out of the output, and there. */
+/* Moves the output from `at` on into the statement's memory. */
 struct slice emit_take(struct emit *m, size_t at);
 
-/* The tables of the database that a name is in; NULL: an error, uncovered, or they are awaited. It
+/* The tables of the database that a name is in; NULL: an error, uncovered, or not loaded yet. It
  * sets the statement's database. */
 const struct catalog *emit_catalog(struct emit *m, const struct ast *name);
 

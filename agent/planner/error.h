@@ -23,9 +23,9 @@ void mysql_error_of(struct err *e, const struct plan *d, const char *database,
  * check with the name of one of drover's. This corrects such an ERR_SQL. */
 void mysql_error_attribute(struct err *e, const struct catalog *c);
 
-/* For a syntax error (1064) in the statement at the beginning of `sql`: the text becomes MySQL's,
- * with the place, if the statement is none of MySQL's either. Otherwise, and for a text of more
- * than ERROR_PLACE_BYTES_MAX, it stays. `modes`: of parse.h. */
+/* For a syntax error (1064) in the statement at the beginning of `sql`: uses MySQL's message, with
+ * the position, if the statement is invalid in MySQL too. Otherwise, and for a text of more than
+ * ERROR_PLACE_BYTES_MAX, the error is unchanged. `modes`: of parse.h. */
 #define ERROR_PLACE_BYTES_MAX (1u << 20)
 void mysql_error_place(struct slice sql, unsigned modes, struct err *e);
 

@@ -1,8 +1,7 @@
-/* What is read from a plan's SQL once it is complete. Parts of it are written, moved and dropped
- * while it is planned, so only the result tells what is left.
+/* Properties derived from a plan's SQL once it is complete. Parts of it are written, moved and
+ * dropped while it is planned, so only the result shows what is left.
  *
- * Threads: pure.
- */
+ * Threads: pure. */
 #ifndef DROVER_AGENT_PLANNER_FINISH_H
 #define DROVER_AGENT_PLANNER_FINISH_H
 

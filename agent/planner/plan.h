@@ -42,14 +42,14 @@ struct plan_session {
 	int64_t found_rows;
 	const struct variables *variables;
 	struct plan_status status;
-	/* Every node knows our functions of MySQL (FEATURE_MYSQL_FUNCTIONS), or at least this one
-	 * does, which answers the reads outside of transactions. Without them SQLite's answer. */
+	/* Every node has our MySQL functions (FEATURE_MYSQL_FUNCTIONS), or at least this one, which
+	 * serves reads outside transactions. Otherwise SQLite's functions are used. */
 	bool functions, reads_here;
 	bool format_2;		 /* FEATURE_MYSQL_FORMAT_2 */
 	bool reports_duplicates; /* FEATURE_DUPLICATE_LOCKS */
 	bool typed;		 /* FEATURE_TYPED_REQUESTS */
-	/* Of the functions in the statement that the session answers (calls.h), in their order.
-	 * `describes`: the statement is not to run, and they may have any value. */
+	/* Results of the functions that the session evaluates (calls.h), in statement order.
+	 * `describes`: the statement will not run, so they may have any value. */
 	const struct value *answers;
 	uint32_t answers_n;
 	bool describes;
@@ -90,7 +90,7 @@ enum plan_kind {
 	PLAN_DATABASE, /* CREATE, DROP or list databases; runs in none */
 };
 
-#define PLAN_LENGTH_MAX 16777216 /* of a text of which only the values will tell, as in MariaDB */
+#define PLAN_LENGTH_MAX 16777216 /* for a string of unknown length, as in MariaDB */
 
 /* A result's column as the planner (planner.h) describes it to the client. */
 struct plan_column {
@@ -102,7 +102,7 @@ struct plan_column {
 	bool quotient;	/* of a query in FROM: it has more digits than it shows */
 	bool fraction;	/* of a query in FROM: typed.fraction */
 	bool computed;	/* by a view, subquery or UNION, so it may not fit its type */
-	bool coercible; /* a literal's text: what it is compared with decides about the collation */
+	bool coercible; /* a string literal: the other operand decides the collation */
 	bool dumped;	/* a dump must be able to tell reals from integers: dump/dump_rows.h */
 };
 
@@ -113,24 +113,23 @@ struct plan_assigned {
 	struct my_type type;
 };
 
-/* Which id a client is told of an INSERT. */
+/* Which id is reported to the client after an INSERT. */
 enum plan_ids {
 	IDS_GUESSED, /* the first of as many as there are new rows, whatever the table */
 	IDS_NONE,
-	IDS_NUMBERED, /* the same, since the table numbers its rows and the statement leaves it to
-			 it */
+	IDS_NUMBERED, /* the same, when the table generates the ids */
 	IDS_GIVEN,    /* the last row's */
 	IDS_TOLD,     /* what LAST_INSERT_ID(x) was given */
 	IDS_PARAM,    /* as the parameter `id_param` says: NULL and 0 number the row */
 };
 
-/* What an OK says in words, too: mysql_info(), and changedRows in npm's clients. */
+/* The info string of an OK packet: mysql_info(), and changedRows in npm's clients. */
 enum plan_info {
 	INFO_NONE,
 	INFO_FOUND,   /* an UPDATE: rows found, and changed */
 	INFO_GIVEN,   /* an INSERT of `records` rows */
 	INFO_TAKEN,   /* … of a query's rows; ALTER TABLE: of those that were copied */
-	INFO_TALLIED, /* … of rows that may meet others: my_tally() stands behind my_warned() */
+	INFO_TALLIED, /* … of rows that may conflict: my_tally() follows my_warned() */
 };
 
 /* What a statement does with temporary tables (context/temporary_tables.h). */
@@ -143,7 +142,7 @@ enum plan_temporary {
 	TEMPORARY_LOCKED,  /* LOCK TABLES, which makes hidden tables, too (locked.h) */
 };
 
-/* Something to be told beside the answer: SHOW WARNINGS. */
+/* A message that accompanies the result, for SHOW WARNINGS. */
 struct plan_note {
 	struct plan_note *next;
 	unsigned number;
@@ -151,7 +150,7 @@ struct plan_note {
 	bool warning; /* a value was changed */
 };
 
-/* So far below its value a key is until then. */
+/* The offset by which an UPDATE temporarily lowers new key values (dml/update_shift.c). */
 #define PLAN_DEPTH 4611686018427387904
 
 /* A further database that a query reads: source i + 1 of its request (common/proto/sql.h). */
@@ -192,16 +191,16 @@ struct plan {
 	unsigned numbers_from; /* the statement, from 1, with the first numbered row; 0: any */
 	enum plan_info info;
 	uint32_t records;
-	/* INSERT IGNORE of `records` rows: the warning for each one that stays out; 0: none. */
+	/* INSERT IGNORE of `records` rows: the warning for each skipped row; 0: none. */
 	unsigned skips;
 	unsigned lifts; /* the statement, from 1, that gives keys their values, which an UPDATE
 			   before it has changed and counted; 0: none (dml/update_shift.c) */
-	bool parents;	/* a foreign key that fails is another table's */
+	bool parents;	/* a failing foreign key belongs to another table */
 	bool counts;	/* rows are counted as MySQL does (SQL_COUNT_CHANGED) */
 	bool defines;	/* each node carries the statements out itself (SQL_DEFINE) */
 	/* If it fails at a unique key, it can be planned again to name value and key. */
 	bool hides_duplicate;
-	/* The places of the calls of stored functions that it may not need (routine/results.h). */
+	/* The offsets of the calls of stored functions that it may not need (routine/results.h). */
 	uint32_t *deferred;
 	unsigned deferred_n;
 	enum plan_temporary temporary;
@@ -210,16 +209,16 @@ struct plan {
 	/* If p is set: the session's DUMP_ROWS_VARIABLE after success (dump/dump_rows.h). */
 	struct slice restores;
 	struct slice first_use; /* PLAN_WAITS: the per-user table to create for the caller */
-	/* It has what was true only while it was planned, as LAST_INSERT_ID(), or is no statement
-	 * on rows. */
+	/* The plan has a value that was valid only during planning, such as LAST_INSERT_ID(), or
+	 * does not query or change rows. */
 	bool uncacheable;
 	/* The privileges that planning has required, and where (agent/planner/authorize.h).
 	 * `authorized`: the store need not check `sql` again. */
 	uint32_t needs;
 	char needs_in[SQL_NAMESPACE_MAX];
 	bool authorized;
-	/* Those that it takes for texts, for numbers, for operands of exact arithmetic, and for
-	 * anything but text with a zero byte, by plan_param_bit. */
+	/* The parameters assumed to be strings, numbers, operands of exact arithmetic, and anything
+	 * but text with a zero byte, by plan_param_bit. */
 	uint64_t text_params, number_params, sum_params, zero_free_params;
 	uint64_t schema; /* the entry whose definitions it was planned with; 0: none */
 	struct buf sql;	 /* the translated statements, one after another */
@@ -227,7 +226,7 @@ struct plan {
 	unsigned statements_n;
 	struct sql_descriptor *descriptors; /* in `memory`, of the first so many statements: */
 	unsigned descriptors_n;
-	uint16_t params_of[PLAN_STATEMENTS_MAX]; /* each takes so many of the first parameters */
+	uint16_t params_of[PLAN_STATEMENTS_MAX]; /* how many leading parameters each takes */
 	uint32_t params_n;			 /* of the client's statement */
 	const struct value
 		*values; /* in `memory`, if the parameters are lifted literals (expr/lift.h) */
@@ -252,7 +251,7 @@ struct plan {
 	bool only_query;
 	bool evaluates; /* PLAN_SET: the row has the values that PREPARE or EXECUTE waits for */
 	bool full;	/* SHOW FULL PROCESSLIST */
-	bool waits;	/* for locks as long as it says itself: */
+	bool waits;	/* it sets its own lock wait timeout: */
 	uint32_t wait_s;
 	/* SET STATEMENT … FOR: these hold instead of the session's. */
 	bool has_settings, foreign_key_checks;
@@ -265,12 +264,12 @@ struct plan {
 	/* SET, SELECT … INTO: the variables' names, each ended by a NUL */
 	struct buf names;
 	uint32_t names_n;
-	bool explains;	  /* SQLite's plan is told as MySQL's: explain.h */
+	bool explains;	  /* SQLite's plan is shown as MySQL's: explain.h */
 	bool finds_rows;  /* the last statement's only value is for FOUND_ROWS() */
-	unsigned warned;  /* which of `sql`, from 1, tells warnings; 0: none */
+	unsigned warned;  /* which of `sql`, from 1, returns warnings; 0: none */
 	bool returns_ids; /* rows mean changed ones; the second value is the rowid */
-	/* What the statement assigns while it runs: the first of `sql` gives
-	 * them the session's values, the last one tells their new ones. */
+	/* What the statement assigns while it runs: the first of `sql` gives them the session's
+	 * values, the last one returns their new ones. */
 	struct plan_assigned *assigned;
 	uint32_t assigned_n;
 };

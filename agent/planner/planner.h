@@ -28,7 +28,7 @@ struct plan_context {
 
 enum plan_result {
 	PLAN_NOT = 0,	/* not covered; nothing was taken, and *e says why */
-	PLAN_DONE = 1,	/* *d has the statement, and *at is behind it and its semicolon */
+	PLAN_DONE = 1,	/* *d has the statement, and *at is past it and its semicolon */
 	PLAN_WAITS = 2, /* read the tables of d->database, then try again */
 };
 

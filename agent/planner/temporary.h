@@ -12,7 +12,7 @@ void temporary_resolve(struct emit *m, struct ast *x);
 void temporary_resolve_body(struct emit *m, struct ast *routine);
 /* Does a text that does not parse name one? */
 bool temporary_is_named(const struct temporaries *t, struct slice sql);
-/* Tells the client the names that it gave. */
+/* Restores the client's table names in the result metadata and the error message. */
 void temporary_tell(struct emit *m);
 
 #endif

@@ -44,10 +44,10 @@ void user_shards_refuse(struct emit *m, struct slice table);
  * in a shard defines or locks. */
 void user_shards_check(struct emit *m, const struct ast *x);
 
-/* The catalog of one of c's shards; NULL: it is awaited. */
+/* The catalog of one of c's shards; NULL: it is not loaded yet. */
 const struct catalog *user_shards_catalog(struct emit *m, const struct catalog *c, unsigned shard);
 /* For listings: the catalog of the next shard after *at (0 at first) in which the caller may see
- * tables. NULL: there are no more, or it is awaited. */
+ * tables. NULL: there are no more, or it is not loaded yet. */
 const struct catalog *user_shards_next(struct emit *m, const struct catalog *c, unsigned *at);
 /* Is it a user's table whose definition the parent has? */
 bool user_shards_holds(const struct catalog *parent, struct slice table);

@@ -8,7 +8,7 @@
 
 struct locked {
 	char database[SQL_NAMESPACE_MAX]; /* "": nothing is locked */
-	struct buf names;   /* "r" or "w" and how the statement calls the table, ended by a NUL */
+	struct buf names;		  /* per table: "r" or "w", its name or alias, and a NUL */
 	struct buf unlocks; /* the statements that end the locks, each ended by a NUL */
 };
 

@@ -1,10 +1,9 @@
 /* The system variables: their defaults, and the values that they may have.
  *
- * A setting that is accepted has its effect, or has none in MySQL's answers either, as a buffer's
- * size. What would change answers and does not here is refused by its name (1235).
+ * A setting that is accepted takes effect, or does not affect MySQL's results either, like a buffer
+ * size. One that should change results but is not implemented is rejected by name (1235).
  *
- * Pure.
- */
+ * Pure. */
 #ifndef DROVER_AGENT_PLANNER_CONTEXT_SETTINGS_H
 #define DROVER_AGENT_PLANNER_CONTEXT_SETTINGS_H
 
@@ -16,7 +15,7 @@
 enum setting_kind {
 	SETTING_FIXED, /* read-only */
 	SETTING_SWITCH,
-	SETTING_WHOLE, /* `values`: the least and the greatest one */
+	SETTING_WHOLE, /* `values`: the minimum and maximum */
 	SETTING_REAL,
 	SETTING_WORD, /* one of `values`, or its position */
 	SETTING_TEXT,

@@ -26,8 +26,8 @@ struct temporary_gone {
 
 struct temporaries {
 	char prefix[TEMPORARY_NUMBER_AT + 1]; /* of the stored names */
-	uint32_t made_n;		      /* or renamed so far; the next one's number */
-	uint32_t from_n;		      /* all those before are gone */
+	uint32_t made_n;		      /* tables created or renamed; the next one's number */
+	uint32_t from_n;		      /* all lower-numbered tables are gone */
 	uint64_t made_in;		      /* the transaction in which the newest was made */
 	struct temporary_database *first;
 	struct temporary_gone *gone;
@@ -42,7 +42,7 @@ void temporaries_done(struct temporaries *t);
 bool temporaries_any(const struct temporaries *t);
 /* NULL: the session has had none in that database. */
 struct temporary_database *temporaries_in(const struct temporaries *t, const char *database);
-/* The table that the session calls so; NULL: none. */
+/* Looks a table up by the name that the session uses; NULL if not found. */
 const struct catalog_table *temporaries_find(const struct temporary_database *in,
 					     struct slice name);
 uint32_t temporaries_count(const struct temporaries *t);

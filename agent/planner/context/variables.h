@@ -57,8 +57,8 @@ struct variables {
 	struct variable *items;
 	uint32_t n, cap;
 	struct variables *global; /* what SET GLOBAL has set; NULL: there is no such thing */
-	/* What is told and not set: @@warning_count, @@error_count, @@pseudo_thread_id,
-	 * @@last_insert_id, @@in_transaction, @@hostname (NULL: not known). */
+	/* Read-only values: @@warning_count, @@error_count, @@pseudo_thread_id, @@last_insert_id,
+	 * @@in_transaction, @@hostname (NULL: not known). */
 	uint32_t warnings_n, errors_n, connection;
 	uint64_t last_id;
 	bool in_transaction;
@@ -81,18 +81,18 @@ struct variables {
 	unsigned modes; /* enum my_mode */
 	struct slice modes_text;
 	struct slice zone; /* time_zone; empty if it is UTC */
-	/* By which literals compare: collation_connection if it was named, and the default if it
-	 * only came with a character set. */
+	/* The collation of literals: collation_connection if it was set explicitly, or the default
+	 * if it was only implied by a character set. */
 	uint16_t collation;
 	uint16_t named_collation; /* 0: none was named */
-	/* All system variables that were set, with their values: where it is the same, statements
-	 * mean the same (plans.h). */
+	/* All system variables that were set, with their values: if this is equal, statements have
+	 * the same meaning (agent/mysql/session/plans.h). */
 	struct buf settings;
 };
 
 void variables_init(struct variables *v);
 void variables_done(struct variables *v);
-/* A session begins with what is set for all. */
+/* Initializes a session's variables from the global values. */
 void variables_begin(struct variables *v, struct variables *global);
 /* Applies to the variables that were not set. Cheap if nothing has changed. */
 void variables_follow(struct variables *v, struct node_defaults defaults);
@@ -114,7 +114,7 @@ int variables_set(struct variables *v, struct slice name, const struct value *va
 uint16_t variables_default_collation(const struct variables *v);
 /* The collation that a character set implies; NULL: there is no such set. */
 const struct my_collation *variables_charset(const struct variables *v, struct slice charset);
-/* The collation that a login has set is its driver's choice: `collation` becomes the default. */
+/* Resets `collation` to the default, since the one set at login is only the driver's choice. */
 void variables_disown_collation(struct variables *v);
 
 /* A user's variable without its @; NULL: it was never set. */

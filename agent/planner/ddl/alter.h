@@ -1,10 +1,9 @@
-/* ALTER TABLE: the table as it was and as it is to be, and what lies between them.
+/* ALTER TABLE: the old and new definitions of a table, and the conversion between them.
  *
- * Two ways lead there, both one operation that every node carries out itself (SQL_DEFINE). Where
- * the stored rows already are what the new definition says, only SQLite's text of the table is
- * replaced. Else a new table is made, filled with the converted rows, and put into the old one's
- * place. On a large table the store does both beside the writer (agent/store/online/online.h).
- */
+ * There are two methods, each one operation that every node executes itself (SQL_DEFINE). Where the
+ * stored rows already match the new definition, only SQLite's text of the table is replaced.
+ * Otherwise a new table is created, filled with the converted rows, and replaces the old one. On a
+ * large table the store does both concurrently with the writer (agent/store/online/online.h). */
 #ifndef DROVER_AGENT_PLANNER_DDL_ALTER_H
 #define DROVER_AGENT_PLANNER_DDL_ALTER_H
 
@@ -19,7 +18,7 @@ struct alteration {
 	const struct ast *sorted;   /* the statement, if its ORDER BY sorts the rows */
 };
 
-/* Does the statement ask for the table to be made anew? */
+/* Does the statement request a rebuild of the table? */
 bool alter_adopts(const struct ast *alter);
 /* Makes a->now a definition of MySQL's, if the old one was SQLite's. */
 void alter_adopt(struct emit *m, struct alteration *a);
@@ -37,19 +36,19 @@ uint32_t alter_added_from(const struct alteration *a);
 bool alter_keeps_missing(const struct alteration *a);
 /* Do the values of all generated columns stay? They may depend on the time zone of their writer. */
 bool alter_keeps_generated(const struct alteration *a);
-/* Is each value of the one type a value of the other, in the same form? */
+/* Is every value of one type also a value of the other, in the same format? */
 bool alter_keeps_value(struct my_type was, struct my_type now);
-/* Makes the table anew, with its rows but without its indexes and triggers. */
+/* Rebuilds the table, with its rows but without its indexes and triggers. */
 void alter_rows(struct emit *m, const struct alteration *a);
 /* Ends the statement with MySQL's error if two old rows will be the same in a unique key. */
 void alter_name_duplicate(struct emit *m, const struct alteration *a, const struct my_key *key);
 /* Of the old rows that will be the same in a unique key, removes all but the first one. */
 void alter_drop_duplicates(struct emit *m, const struct alteration *a, const struct my_key *key);
-/* Replaces SQLite's text of a table, if it is another one than `old`. `same_defaults`: as
+/* Replaces SQLite's text of a table, if it differs from `old`. `same_defaults`: as
  * alter_keeps_missing(). */
 void alter_text(struct emit *m, const struct my_table *t, struct slice old, bool same_defaults);
-/* Refuses changes of columns that foreign keys need. With `writes`, it tells other tables the new
- * names instead. */
+/* Refuses changes of columns that foreign keys need. With `writes`, it updates the names in other
+ * tables instead. */
 void alter_foreigns(struct emit *m, const struct alteration *a, bool writes);
 bool alter_had_foreign(const struct alteration *a, const struct my_foreign *now);
 /* Checks the existing rows against new foreign keys, and against those that compare differently. */

@@ -24,8 +24,8 @@ void define_column(struct emit *m, const struct my_table *t, const struct my_col
 void define_refuse_added(struct emit *m, const struct my_column *c);
 /* Does SQLite's text use nothing but SQLite's own functions? */
 bool define_is_plain(struct slice sql);
-/* Parses a client's text that was kept: a statement, or an expression. The tree has its places in
- * *ret_sql. NULL: it does not parse. */
+/* Parses a client's stored statement or expression. The tree's offsets refer to *ret_sql. Returns
+ * NULL if it does not parse. */
 const struct ast *define_parse(struct emit *m, struct slice text, struct slice *ret_sql);
 const struct ast *define_parse_expression(struct emit *m, struct slice text, struct slice *ret_sql);
 /* Like define_plain (plain.h), for a query. */
@@ -53,7 +53,7 @@ bool define_is_collated(const struct my_table *t, const struct my_key *key);
 /* The columns of the plain or of the collated index, in parentheses. */
 void define_parts(struct emit *m, const struct my_table *t, const struct my_key *key,
 		  bool collated);
-/* Makes the column's stored value, written since `at`, a text for an error. */
+/* Converts the column's stored value, written since `at`, to a string for an error message. */
 void define_show(struct emit *m, size_t at, const struct my_column *c);
 /* Makes the values written since `at` the beginning of a statement that fails with MySQL's error of
  * a duplicate in the key, if it finds a row of the table. Its WHERE and a parenthesis follow. */
@@ -82,11 +82,11 @@ void define_format(struct emit *m, struct my_table *t, const struct my_table *wa
 void define_note(struct emit *m, const struct my_table *t);
 /* Makes the table `name` begin at t's AUTO_INCREMENT option, unless it has a counter. */
 void define_first_number(struct emit *m, const struct my_table *t, struct slice name);
-/* The table and, if it is to be whole, all that belongs to it, in several statements. */
+/* Writes the table and, if requested, all its dependent objects, in several statements. */
 void define_table(struct emit *m, const struct my_table *t, bool if_not_exists, bool whole);
 
-/* Is there such a table? If not, a statement is written at which the leader finds out, and tells.
- */
+/* Does the table exist? If not, writes a statement that makes the leader check and report the
+ * error. */
 bool define_finds(struct emit *m, const struct ast *name);
 
 /* Has the table a unique key of the columns that the foreign key refers to? */

@@ -7,11 +7,11 @@
 #include "agent/planner/emit.h"
 
 /* Writes an expression with SQLite's own functions. It may name columns of `t`; NULL: those that
- * the statement knows there. false: it cannot be said so, and nothing was written. */
+ * the statement knows there. false: it cannot be expressed that way, and nothing was written. */
 bool define_plain(struct emit *m, const struct my_table *t, const struct ast *x);
 /* For that: the operator x, if it compares a BIGINT UNSIGNED or a wide DECIMAL with literals. */
 bool define_plain_compare(struct emit *m, const struct my_table *t, const struct ast *x);
-/* The same as define_plain for what becomes a text: a DECIMAL has all its digits. */
+/* Like define_plain, for a value used as a string: a DECIMAL has all its digits. */
 bool define_plain_shown(struct emit *m, const struct ast *x);
 
 #endif

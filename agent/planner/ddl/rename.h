@@ -6,7 +6,7 @@
 #include "agent/planner/ddl/alter.h"
 
 void plan_rename(struct emit *m, const struct ast *x);
-/* Renames a table that has become a->now by now. */
+/* Renames a table whose definition is already a->now. */
 void alter_name(struct emit *m, const struct alteration *a, struct slice to);
 
 #endif

@@ -8,18 +8,17 @@
  * when MySQL would, and kept in a row of sqlite_sequence until the trigger ends: that table takes
  * any value, and logs and locks nothing that is gone at the end of a statement (sequence.h).
  *
- * SET NEW.a changes the row behind the change. Meanwhile a row `TABLE#set` in sqlite_sequence tells
- * the table's other triggers that this is no UPDATE of a client's. They read what the row has by
- * now, and so have to fire later: SQLite begins with the newest trigger. So a table's triggers are
- * made again, in order, when one is added to those that set something.
- */
+ * SET NEW.a changes the row after the write. Meanwhile a row `TABLE#set` in sqlite_sequence tells
+ * the table's other triggers that this is not a client's UPDATE. They read the row's current
+ * values, and so have to fire later: SQLite begins with the newest trigger. So a table's triggers
+ * are recreated, in order, when one is added to those that set something. */
 #ifndef DROVER_AGENT_PLANNER_DDL_TRIGGER_H
 #define DROVER_AGENT_PLANNER_DDL_TRIGGER_H
 
 #include "agent/planner/emit.h"
 
-/* What stands in a body for a value that was kept, TRIGGER_KEPT('name'), for a column that a
- * BEFORE trigger has set, TRIGGER_STORED('table', 'column'), and for one that may still be NULL,
+/* Placeholders in a body: for a saved value, TRIGGER_KEPT('name'), for a column that a BEFORE
+ * trigger has set, TRIGGER_STORED('table', 'column'), and for one that may still be NULL,
  * TRIGGER_GIVEN('column'). */
 #define TRIGGER_KEPT "DROVER_KEPT"
 #define TRIGGER_STORED "DROVER_STORED"
@@ -32,7 +31,7 @@ struct trigger {
 	struct slice name;
 	enum word time, event;	/* BEFORE, AFTER; INSERT, UPDATE, DELETE */
 	const struct ast *body; /* a statement */
-	struct slice sql;	/* the text that its places are in */
+	struct slice sql;	/* the text that its offsets refer to */
 	bool sets;		/* it has SET NEW.a */
 	/* Format 2: it is a program (rules/program.h) with these settings of its creator. */
 	bool compiled;
@@ -67,7 +66,7 @@ void trigger_put_body(struct emit *m, const struct catalog *c, const struct my_t
 		      const struct trigger *trigger, const bool *stored);
 
 /* For the body: an expression of MySQL's in SQLite's SQL, and an INSERT, UPDATE or DELETE that
- * happens if `when` is true or empty. false: it cannot be said so. */
+ * happens if `when` is true or empty. false: it cannot be expressed. */
 bool trigger_put_expression(struct emit *m, struct slice text);
 /* A value as the column stores it, as far as SQLite's functions can. */
 bool trigger_put_stored(struct emit *m, const struct my_table *t, const struct my_column *column,

@@ -1,5 +1,5 @@
-/* CREATE VIEW and ALTER VIEW, and views in FROM. MySQL's clients get what the view's own text means
- * to them; SQLite's definition serves all others, as far as its functions go. */
+/* CREATE VIEW and ALTER VIEW, and views in FROM. MySQL's clients get the original text with MySQL's
+ * semantics; SQLite's definition serves all others, as far as its functions go. */
 #ifndef DROVER_AGENT_PLANNER_DDL_VIEW_H
 #define DROVER_AGENT_PLANNER_DDL_VIEW_H
 
@@ -20,8 +20,8 @@ const struct catalog_table *view_as_selected(struct emit *m, const struct catalo
 /* The same without a query. A table, or a view that is no longer valid, is returned as it is. */
 const struct catalog_table *view_as_now(struct emit *m, const struct catalog *c,
 					const struct catalog_table *view);
-/* The table itself, or a view without MySQL's definition with the columns that its query has as far
- * as it is MySQL's SQL, too; they are MY_FREE. */
+/* Returns the table unchanged. A view without a MySQL definition gets the columns of its query, if
+ * that is also valid in MySQL; they are MY_FREE. */
 const struct catalog_table *emit_known(struct emit *m, const struct catalog *c,
 				       const struct catalog_table *t);
 

@@ -4,8 +4,8 @@
 
 #include "agent/planner/expr/scope.h"
 
-/* A table whose columns can get other meanings while a statement is written:
- * `a` in SET b = a is what a was set to before. */
+/* A table whose columns can be rebound while a statement is written: `a` in SET b = a is what a was
+ * set to before. */
 struct changed {
 	const struct my_table *table;
 	struct scope_table scope;
@@ -16,12 +16,11 @@ struct changed {
 
 /* false: no memory. `alias`: by which the statement calls it. */
 bool changed_init(struct emit *m, struct changed *c, const struct my_table *t, struct slice alias);
-/* Takes what was written from `at` on as the column's value, and out of the
- * output. */
+/* Removes the output from `at` on and makes it the column's value. */
 void changed_take(struct emit *m, struct changed *c, uint32_t column, size_t at);
 /* Makes the expression from `at` on keep its value for a row, however often it is written. */
 struct changed_once {
-	uint32_t slot;		/* tells it from the statement's others */
+	uint32_t slot;		/* unique within the statement */
 	const struct term *row; /* has another value for the next row */
 	struct slice after; /* another such expression, which is evaluated first; may be empty */
 };

@@ -1,9 +1,8 @@
 /* Plans INSERT and REPLACE.
  *
- * A row's values stand in the order of `columns`: first those that the statement lists, then those
+ * A row's values are in the order of `columns`: first those that the statement lists, then those
  * whose defaults SQLite's definition of the table does not have, last those whose defaults name
- * other columns, so that these are known by then.
- */
+ * other columns, so that these are known by then. */
 #ifndef DROVER_AGENT_PLANNER_DML_INSERT_H
 #define DROVER_AGENT_PLANNER_DML_INSERT_H
 
@@ -21,7 +20,7 @@ struct insert {
 				 default here */
 	uint32_t listed_n, columns_n;
 	uint32_t numbered;	    /* in `columns`: UINT32_MAX if the statement leaves it out */
-	struct slice defaults;	    /* the values behind those of the statement: ",1,'a'" */
+	struct slice defaults;	    /* the values after those of the statement: ",1,'a'" */
 	uint32_t late_n;	    /* the last of `columns`: their defaults name other columns */
 	const bool *given;	    /* columns that a trigger sets; NULL: none */
 	bool checks;		    /* enforce.c */
@@ -30,10 +29,10 @@ struct insert {
 	bool each_row;		    /* each_row.h */
 	bool wrapped;		    /* its rows go through another query */
 	bool deletes;		    /* insert_replace.c */
-	bool closes_up;		    /* rows that stay out leave their numbers to the next ones */
+	bool closes_up;		    /* skipped rows leave their ids to the next ones */
 	uint32_t before;	    /* rows in the statements before this one */
 	struct scope_table *source; /* of its query: what ON DUPLICATE KEY UPDATE may name */
-	uint32_t named_n;	    /* columns of the query behind the listed ones, for the same */
+	uint32_t named_n;	    /* columns of the query after the listed ones, for the same */
 	struct changed row;	    /* for values that name columns; row.table NULL: not made yet */
 	struct slice *spelled;	    /* a row's values, for spelling.h; NULL: it has no such keys */
 };
@@ -64,15 +63,15 @@ void insert_name_rows(struct emit *m, const struct insert *in);
 /* --- insert_rows.c --- */
 void insert_put_rows(struct emit *m, struct insert *in, const struct ast *rows);
 void insert_put_row(struct emit *m, struct insert *in, const struct ast *values, uint32_t row);
-/* InnoDB numbers the rows that it keeps without a gap, and leaves the gap behind them. SQLite does
- * not, so they get their numbers one by one. */
+/* InnoDB numbers the inserted rows consecutively and leaves the gap after them. SQLite does not, so
+ * the ids are assigned row by row. */
 bool insert_closes_up(const struct emit *m, const struct insert *in, const struct ast *rows,
 		      bool checks);
-/* Before its own value, a column has its default. */
+/* Starts a row: each column has its default until it is assigned. */
 void insert_begin_row(struct emit *m, struct insert *in);
 /* Writes the defaults that name other columns, for a row whose values are in in->row. */
 void insert_put_late(struct emit *m, struct insert *in);
-/* The row's values again, as unique keys want them. Returns where the last one begins. */
+/* Rewrites the row's values as unique keys spell them. Returns the offset of the last one. */
 size_t insert_put_spelled(struct emit *m, struct insert *in, size_t start, const char *between);
 
 /* --- insert_query.c --- */
@@ -82,28 +81,28 @@ void insert_put_query(struct emit *m, struct insert *in, const struct ast *query
 /* --- insert_source.c --- */
 /* Adds the columns of its tables that ON DUPLICATE KEY UPDATE names to the query's items. */
 void insert_select_named(struct emit *m, struct insert *in, const struct ast *query);
-/* From now on the name of a query's column means `as`, unless it has a meaning already. */
+/* Binds the name of a query's column to `as`, unless it is already bound. */
 void insert_add_source(struct emit *m, struct insert *in, const struct plan_column *from,
 		       struct scope_column as);
 /* Does SQLite insert each row of the query, in its SQL, before it takes the next one? Not if that
  * reads the table, or if there is a trigger. */
 bool insert_is_in_step(struct emit *m, const struct insert *in, struct slice query);
-/* Gives the added columns a meaning, if they have none. Returns what keeps their values for the
- * row, to stand behind the WHERE of ` new`; empty: none needs it. */
+/* Binds the added columns that are still unbound. Returns SQL that saves their values for the row,
+ * to follow the WHERE of ` new`; empty if none needs it. */
 struct slice insert_carry(struct emit *m, struct insert *in, const struct plan_columns *all);
-/* The same if it runs row by row. Returns the items to stand behind the row's own. */
+/* The same if it runs row by row. Returns the items to append to the row's own. */
 struct slice insert_queue_named(struct emit *m, struct insert *in, const struct plan_columns *all);
 
 /* --- insert_replace.c --- */
 /* Would a foreign key keep rows of the table from being deleted? */
 bool replace_is_restricted(const struct catalog *c, const struct my_table *t);
-/* Does a DELETE of its own stand before the statement? */
+/* Is a separate DELETE run before the statement? */
 bool replace_deletes(struct emit *m, const struct catalog *c, const struct insert *in);
 /* `rows`: VALUES (…), or the query. */
 void replace_put_delete(struct emit *m, const struct insert *in, struct slice rows);
 
 /* --- insert_upsert.c --- */
-/* An INSERTED node: VALUES(a) behind ON DUPLICATE KEY UPDATE. */
+/* An INSERTED node: VALUES(a) after ON DUPLICATE KEY UPDATE. */
 struct typed upsert_inserted(struct emit *m, const struct ast *x);
 void upsert_put(struct emit *m, const struct insert *in);
 /* Resolves the assignments into *row, whose `nullable` stays. */

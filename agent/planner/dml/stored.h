@@ -14,9 +14,8 @@ bool emit_default(struct emit *m, const struct my_table *t, const struct my_colu
 /* The same as a value; it is an error if there is none. */
 struct typed stored_default(struct emit *m, const struct my_table *t,
 			    const struct my_column *column);
-/* The AUTO_INCREMENT column's value: NULL, and 0 unless sql_mode says
- * otherwise, become SQLite's next number. Returns which id the client is told.
- */
+/* The AUTO_INCREMENT column's value: NULL, and 0 unless sql_mode says otherwise, become SQLite's
+ * next number. Returns which id is reported to the client. */
 enum plan_ids stored_numbered(struct emit *m, const struct ast *x, const struct my_table *t,
 			      const struct my_column *column, uint32_t row);
 /* The same as a term, which converts also a literal only when the statement runs. */

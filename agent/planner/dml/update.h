@@ -20,7 +20,7 @@ void joined_delete(struct emit *m, const struct ast *x);
 /* --- update_shift.c: columns that get their values in two steps --- */
 /* UINT32_MAX: there is none. */
 uint32_t shift_column(const struct changed *c, const struct ast *update);
-/* Before the UPDATE, whose value for the column it changes, and behind it. */
+/* Call these before and after the UPDATE. The first changes its value for the column. */
 void shift_begin(struct emit *m, struct changed *c, uint32_t column);
 void shift_end(struct emit *m, const struct changed *c, uint32_t column);
 

@@ -10,14 +10,14 @@ struct moment;
 
 /* Empty: UTC. */
 struct slice clock_zone(const struct emit *m);
-/* May it be another one than UTC? What is stored has the zone of each write. */
+/* Can the time zone differ from UTC? Stored SQL uses the zone of each write. */
 bool clock_has_zone(const struct emit *m);
 /* Is it a fixed offset from UTC, so that it keeps the order of times? */
 bool clock_is_fixed(const struct emit *m);
 /* A time in UTC from which on, or with `before` up to which, all local times are later or earlier
  * than those on the other side of `utc`. It is `utc` itself unless the offset changes nearby. */
 const struct term *clock_reach(struct emit *m, const struct term *utc, bool before);
-/* The time at which the clock stands, in UTC. Empty: it runs. */
+/* The time at which the clock is stopped, in UTC. Empty if it is running. */
 struct slice clock_stopped(struct emit *m, int digits);
 /* The current time in UTC. */
 const struct term *clock_now(struct emit *m, int digits);
@@ -25,7 +25,7 @@ const struct term *clock_now(struct emit *m, int digits);
 struct typed clock_local(struct emit *m, struct typed t);
 struct typed clock_utc(struct emit *m, struct typed t);
 void clock_to_utc(const struct emit *m, struct moment *v);
-/* Does the column keep another time than the session's clock shows? */
+/* Does the column's stored time differ from the session's local time? */
 bool clock_shifts(const struct emit *m, const struct my_column *to);
 /* Converts a value to a date or time type, with that type's digits of the second. */
 const struct term *clock_as(struct emit *m, struct typed t, struct my_type to);

@@ -1,11 +1,10 @@
-/* By which collation two texts are compared, and how SQLite is told.
+/* Chooses the collation for comparing two strings, and expresses it in SQLite's SQL.
  *
  * Strings compare by their weights (common/mysql/weights.h), or by SQLite's BINARY or RTRIM if the
  * collation is binary. Their indexes have the same collation (ddl/define_key.c).
  *
  * Legacy strings keep the rules of release 0.2.0: three approximate orders, which indexes serve
- * through query/spelling.h, and trailing spaces that count in an indexed binary column.
- */
+ * through query/spelling.h, and trailing spaces that count in an indexed binary column. */
 #ifndef DROVER_AGENT_PLANNER_EXPR_COLLATE_H
 #define DROVER_AGENT_PLANNER_EXPR_COLLATE_H
 
@@ -14,18 +13,18 @@
 #define COLLATE_TIMES " COLLATE my_times"	/* for the order of TIME values */
 #define COLLATE_DECIMALS " COLLATE my2_decimal" /* for my_type_spills */
 
-/* What a text is that takes its collation from no other: a literal, DAYNAME(x). */
+/* The properties of a string that inherits no collation: a literal, DAYNAME(x). */
 struct typed collate_text(const struct emit *m);
 /* The same of a TEXT, which may stand for a routine's variable: then its word is the collation. */
 struct typed collate_literal(const struct emit *m, const struct ast *x);
 /* x COLLATE name */
 struct typed collate_resolve(struct emit *m, const struct ast *x);
-/* What SQLite has to be told for a comparison of two texts: " COLLATE my_ci", or "". */
+/* The clause that SQLite needs to compare two strings: " COLLATE my_ci", or "". */
 const char *collate_of(struct typed a, struct typed b);
 /* The same for <, > and BETWEEN. */
 const char *collate_of_range(struct typed a, struct typed b);
 bool collate_folds(struct typed a, struct typed b);
-/* MySQL's error 1267 if neither collation goes before the other. */
+/* Raises MySQL's error 1267 if neither collation takes precedence. */
 void collate_mix(struct emit *m, struct typed a, struct typed b, const char *operation);
 /* Are they compared by the column's own collation? */
 bool collate_is_of(struct typed column, struct typed other);
@@ -41,7 +40,7 @@ struct typed collate_decode(struct emit *m, struct typed bytes, struct typed tex
 
 /* The character set of a string type, if its bytes are not those of UTF-8; else NULL. */
 const char *collate_charset(struct my_type t);
-/* Which collation a text has that is made of several. */
+/* Derives the collation of a string that is built from several others. */
 void collate_join(struct typed *all, struct typed part);
 
 /* LOCATE, FIELD, REGEXP_SUBSTR … follow the collation of `texts`. Either converts the arguments, or

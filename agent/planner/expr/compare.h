@@ -12,7 +12,7 @@
 struct typed compare_resolve(struct emit *m, const struct ast *x);
 /* What follows WHERE. */
 struct typed compare_where(struct emit *m, const struct ast *x);
-/* SQLite's "=" for S_EQ …; NULL: it compares nothing. */
+/* SQLite's "=" for S_EQ …; NULL: it is not a comparison. */
 const char *compare_sign(unsigned word);
 /* (a = b); `word` is the operator. */
 struct typed compare_pair(struct emit *m, unsigned word, struct typed a, struct typed b);
@@ -45,8 +45,8 @@ unsigned compare_way(struct typed a, struct typed b);
 uint8_t compare_common_way(unsigned ways);
 /* Converts a number, date or time for comparisons with values of any type. */
 struct typed compare_with_any(struct emit *m, struct typed t);
-/* Is it a column of dates and times? Of two, the other one gets the form of that which holds more.
- */
+/* Is it a date or time column? If both sides are, the less precise is converted to the format of
+ * the other. */
 bool compare_holds_moments(struct typed t);
 bool compare_holds_more(struct typed t, struct typed with);
 /* Converts the right side of a comparison whose left one is `with`. */

@@ -25,7 +25,7 @@ struct typed convert_to_sorted(struct emit *m, struct typed t);
 struct typed convert_unquote(struct emit *m, struct typed t);
 struct typed convert_unquote_whole(struct emit *m, struct typed t);
 /* For a column of another kind: a date or an ENUM becomes a number, a number the string that it
- * shows, and a time today's. */
+ * shows, and a TIME gets today's date. */
 struct typed convert_for_column(struct emit *m, struct typed t, const struct my_type *column);
 /* Warns if the string, which is compared with a number, is not one. */
 void convert_warn_text(struct emit *m, struct slice text);

@@ -1,8 +1,8 @@
 /* Calls of stored functions.
  *
- * One whose body is a single RETURN takes the place of its call, wherever that stands. The session
- * calls others before the statement runs (routine/results.h). Where they would be called for each
- * row of a table, those that only read and choose become an expression, too. */
+ * One whose body is a single RETURN is inlined wherever it is called. The session calls others
+ * before the statement runs (routine/results.h). Where they would be called for each row of a
+ * table, those that only read and branch become an expression, too. */
 #ifndef DROVER_AGENT_PLANNER_EXPR_FUNCTION_H
 #define DROVER_AGENT_PLANNER_EXPR_FUNCTION_H
 
@@ -17,8 +17,8 @@ bool function_is_random(const struct ast *x);
 /* Is an aggregate or a window's function of the caller's query among the arguments? */
 bool function_gets_groups(const struct ast *call);
 /* The call's value as an expression in the client's statement, with the arguments in it. NULL: the
- * body does more than read and choose (loops, changes), or its end may be reached, or it
- * reads and gets groups. */
+ * body does more than read and branch (loops, writes), or its end may be reached, or it reads and
+ * has aggregate or window arguments. */
 struct ast *function_expression(struct emit *m, const struct ast *call, const struct ast *create,
 				bool strict);
 

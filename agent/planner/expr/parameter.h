@@ -1,8 +1,8 @@
 /* The parameters of a prepared statement as values.
  *
  * A plan mostly serves values of any type. In what a query returns, the type that the client has
- * sent decides about the result's: ? / ? of doubles has all its digits, and bytes stay bytes. Such
- * a query is planned for each execution, and so is one that compares a text or a number with a
+ * sent determines the result's type: ? / ? of doubles has all its digits, and bytes stay bytes.
+ * Such a query is planned for each execution, and so is one that compares a text or a number with a
  * parameter that is something else, or a number that SQLite does not hold exactly. */
 #ifndef DROVER_AGENT_PLANNER_EXPR_PARAMETER_H
 #define DROVER_AGENT_PLANNER_EXPR_PARAMETER_H
@@ -10,11 +10,11 @@
 #include "agent/planner/expr/resolve.h"
 
 struct typed parameter_resolve(struct emit *m, const struct ast *x);
-/* What `t` is in a comparison with `with`, if it is a parameter. */
+/* Resolves `t` for a comparison with `with`, if it is a parameter. */
 struct typed parameter_beside(struct emit *m, struct typed t, struct typed with);
 /* The same among the results of IF, CASE and COALESCE. A string that is no number stays one. */
 struct typed parameter_chosen(struct emit *m, struct typed t, struct typed with);
-/* The same in GREATEST and LEAST, where its time is not lost beside a date. */
+/* The same in GREATEST and LEAST, where its time is not lost when compared with a date. */
 struct typed parameter_compared(struct emit *m, struct typed t, struct typed with);
 /* The same in arithmetic, for the operand x. A string beside an exact number is a decimal, where a
  * literal would be a double. */

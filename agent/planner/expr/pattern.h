@@ -6,8 +6,8 @@
 
 struct typed pattern_resolve(struct emit *m, const struct ast *x);
 struct typed pattern_regexp_like(struct emit *m, const struct ast *x);
-/* REGEXP_INSTR, _SUBSTR and _REPLACE with a match type as their last argument; false: it is none.
- */
+/* REGEXP_INSTR, _SUBSTR and _REPLACE with a match type as their last argument; false: it is not
+ * such a call. */
 bool pattern_regexp_told(struct emit *m, const struct ast *x, struct typed *ret);
 
 #endif

@@ -41,13 +41,13 @@ struct scope_seen {
 struct scope {
 	const struct scope *outer; /* of the query around this one */
 	struct scope_table *tables;
-	/* With USING and NATURAL JOIN not all columns are seen, and in another order. NULL: all. */
+	/* With USING and NATURAL JOIN not all columns are visible, and order differs. NULL: all. */
 	const struct scope_seen *seen;
 	uint32_t seen_n;
 	const struct scope_item *items;
 	uint32_t items_n;
-	bool items_first; /* in ORDER BY and HAVING an item's name wins over a column's */
-	bool listing;	  /* the items are being written: only subqueries know those before them */
+	bool items_first;	   /* in ORDER BY and HAVING an item's name wins over a column's */
+	bool listing;		   /* writing the items: only subqueries see the earlier items */
 	const struct ast *list;	   /* ITEMS, whose own expressions do not know the items' names */
 	const struct ast *having;  /* in aggregates there, a column hides an item */
 	const struct ast *order;   /* likewise */
@@ -57,14 +57,14 @@ struct scope {
 	const struct scope_hint *hints; /* for its parts: query/hint.h */
 	const char *clause;		/* "where clause", for errors; NULL: "field list" */
 	/* A SELECT with groups, in which columns outside of aggregates are not as they are in the
-	 * tables: with `firsts`, those that are no keys mean the group's first row, and keys behind
+	 * tables: with `firsts`, those that are not keys mean the group's first row, and keys after
 	 * the first `keys_n` are NULL (WITH ROLLUP). */
 	const struct ast *grouped;
 	uint32_t keys_n;
 	bool firsts;
 };
 
-/* Finds a COLUMN node's column. NULL: the error is told, or it is an item's name, in *ret_item. */
+/* Finds a COLUMN node's column. NULL: an error was set, or it is an item's name, in *ret_item. */
 const struct scope_column *scope_find(struct emit *m, const struct ast *column,
 				      const struct scope_table **ret_table,
 				      const struct scope_item **ret_item);
@@ -101,9 +101,9 @@ bool scope_is_aggregate(const struct ast *call);
 bool scope_in_aggregate(const struct ast *whole, const struct ast *x);
 /* Without regard to case, as columns are. */
 bool scope_same_name(struct slice a, struct slice b);
-/* May a statement call the table so? Temporary and per-user tables are stored under other names. */
+/* Does the name refer to the table? Temporary and per-user tables are stored under other names. */
 bool scope_same_table(struct slice stored, struct slice called);
-/* Does x, or a part of it, name a column so? */
+/* Does x, or a part of it, refer to a column of this name? */
 bool scope_uses_name(const struct ast *x, struct slice name);
 
 #endif

@@ -1,4 +1,4 @@
-/* Functions whose result has as many digits of the second as their arguments. */
+/* Functions whose result has as many fractional-second digits as their arguments. */
 #ifndef DROVER_AGENT_PLANNER_EXPR_TIMES_H
 #define DROVER_AGENT_PLANNER_EXPR_TIMES_H
 

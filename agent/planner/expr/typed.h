@@ -15,12 +15,12 @@ struct typed {
 	bool param;    /* a parameter itself */
 	bool plain;    /* a literal, parameter or column, without a function around it */
 	bool digits;   /* a literal with more digits than SQLite's numbers have */
-	bool marked;   /* a function's result, which tells functions itself that it is a DOUBLE */
+	bool marked;   /* a function's result, marked as a DOUBLE for other functions */
 	bool quotient; /* with more digits than it shows */
-	bool settled;  /* what it is compared with has only those that it shows, too */
+	bool settled;  /* the other operand is also rounded to its displayed digits */
 	bool hex;      /* 0x41: a string, or a number where one belongs */
 	bool loose;    /* a user variable's decimal, which calculates with all digits it may have */
-	bool dated;    /* a string that date arithmetic gave: as a number it is a date's */
+	bool dated;    /* a string from date arithmetic: converts to a number like a date */
 	bool fraction; /* of unknown type, but computed with a decimal fraction */
 	bool keyed;    /* a decimal column as it is stored: my_type_keyed */
 	bool utc;      /* a TIMESTAMP as it is stored, while the session's zone is another */
@@ -92,16 +92,16 @@ bool operands_not_null(struct operands all);
 
 #define DIGITS_MAX 65 /* of a DECIMAL */
 #define SCALE_MAX 38
-#define TYPED_SMALL 0x1p52 /* below it, reals have all whole numbers and their halves */
+#define TYPED_SMALL 0x1p52 /* below it, doubles hold all multiples of 0.5 exactly */
 
 /* These make the properties of a value, without a term. */
 struct typed typed_of(enum my_base base);
 struct typed typed_truth(bool not_null);		       /* of a condition */
 struct typed typed_constant(enum my_base base, size_t length); /* a literal */
-/* An integer of so many characters: an INT if it has few. */
+/* An integer type of this display length: INT if it is short. */
 struct typed typed_whole(uint32_t length, bool is_unsigned);
 /* The result of a calculation with parameters, or with columns that have SQLite's rules: a number
- * of which only the value tells the type. */
+ * whose type is known only at run time. */
 struct typed typed_any_number(void);
 /* The value of such a column that is declared as a number: one of SQLite's, as a rule. */
 struct typed typed_declared_number(void);

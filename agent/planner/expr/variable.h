@@ -7,9 +7,9 @@
 struct typed variable_resolve(struct emit *m, const struct ast *x);
 
 /* --- variable_assigned.c --- */
-#define ASSIGNED_MAX 32 /* places that my_variable has */
+#define ASSIGNED_MAX 32 /* slots of my_variable */
 
-/* Around the statement: what tells the session of its variables. */
+/* Call these around the statement: they report its variables to the session. */
 void assigned_begin(struct emit *m, const struct ast *statement);
 void assigned_end(struct emit *m);
 /* Does the tree assign any? Then it must be evaluated once, and in the order of the rows. */

@@ -36,9 +36,9 @@ struct parse_options {
 	bool interruptible;	  /* ERR_LIMIT when the allowance ends (common/allowance.h) */
 };
 
-/* Parses the statement that begins at *at and moves *at behind it and its semicolon. Returns 1, or
- * 0 if there is none; ERR_INVALID with MySQL's text, which tells the place; ERR_LIMIT; ERR_NOMEM.
- * The tree is in `memory`, and needs `sql`, until ast_release. */
+/* Parses the statement that begins at *at and moves *at past it and its semicolon. Returns 1, or 0
+ * if there is none; ERR_INVALID with MySQL's message, which gives the position; ERR_LIMIT;
+ * ERR_NOMEM. The tree is in `memory`, and needs `sql`, until ast_release. */
 int parse_statement(struct slice sql, const struct parse_options *o, size_t *at,
 		    struct ast_memory *memory, struct ast **ret_statement, struct err *e);
 

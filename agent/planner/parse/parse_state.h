@@ -20,7 +20,7 @@ struct parser {
 	struct err *e;
 	int rc;
 	unsigned depth;
-	unsigned queries; /* that the current one is in, with itself */
+	unsigned queries; /* query nesting depth, including this one */
 	uint32_t params_n;
 	bool interval;	     /* an INTERVAL may stand alone here */
 	bool body;	     /* in a trigger's or routine's body */
@@ -34,7 +34,7 @@ bool parse_take_if(struct parser *p, enum word word);
 /* Takes both words, if the current one is the first; the second one must follow. */
 bool parse_take_both(struct parser *p, enum word first, enum word second);
 void parse_expect(struct parser *p, enum word word);
-enum word parse_peek(const struct parser *p); /* the word behind the current one */
+enum word parse_peek(const struct parser *p); /* the word after the current one */
 /* The current token is wrong: MySQL's error 1064. */
 void parse_wrong(struct parser *p);
 void parse_too_much(struct parser *p, const char *what);
@@ -93,11 +93,11 @@ enum word parse_unit(struct parser *p);
 /* --- parse_select.c --- */
 bool parse_at_query(const struct parser *p); /* SELECT, WITH, VALUES, TABLE */
 struct ast *parse_query(struct parser *p);
-/* Goes on behind a query that was in parentheses: UNION, ORDER BY, LIMIT … */
+/* Continues after a query that was in parentheses: UNION, ORDER BY, LIMIT … */
 struct ast *parse_query_rest(struct parser *p, struct ast *query);
 bool parse_at_query_rest(const struct parser *p);
 struct ast *parse_items(struct parser *p, enum ast_kind kind);
-struct ast *parse_where(struct parser *p); /* NULL: there is none; so the next two */
+struct ast *parse_where(struct parser *p); /* NULL if absent; likewise the next two */
 struct ast *parse_order(struct parser *p);
 struct ast *parse_limit(struct parser *p);
 struct ast *parse_file_format(struct parser *p); /* NULL: there is none */
@@ -145,7 +145,7 @@ struct ast *parse_truncate(struct parser *p);
 unsigned parse_if_exists(struct parser *p); /* IF [NOT] EXISTS, as a flag */
 struct ast *parse_create_trigger(struct parser *p, unsigned flags, struct ast *definer);
 struct ast *parse_body(struct parser *p);	/* a statement inside of a trigger or routine */
-bool parse_at_compound(const struct parser *p); /* such a one that may stand alone, too */
+bool parse_at_compound(const struct parser *p); /* one that is also valid by itself */
 
 /* --- parse_routine.c --- */
 /* At PROCEDURE or FUNCTION. */
@@ -155,7 +155,7 @@ struct ast *parse_diagnostics(struct parser *p); /* at GET */
 
 /* --- parse_session.c, parse_set.c, parse_show.c --- */
 struct ast *parse_session(struct parser *p);	/* BEGIN, COMMIT, USE, KILL … */
-struct ast *parse_deallocate(struct parser *p); /* at PREPARE, behind DROP, too */
+struct ast *parse_deallocate(struct parser *p); /* at PREPARE, also after DROP */
 struct ast *parse_set(struct parser *p);
 struct ast *parse_characteristic(struct parser *p); /* of a transaction */
 struct ast *parse_show(struct parser *p);

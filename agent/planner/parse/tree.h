@@ -25,7 +25,7 @@
 #define AST_NODES_MAX (2u << 20) /* 96 MiB */
 
 /* [x]: may be missing; x…: any number of them. `query` is SELECT, VALUES, TABLE_QUERY or COMPOUND,
- * `x` an expression. Flags are named behind a +. */
+ * `x` an expression. Flags are named after a +. */
 #define AST_KINDS(X)                                                                                 \
 	/* --- expressions --- */                                                                    \
 	X(INTEGER) /* text: digits, of any number */                                                 \
@@ -65,9 +65,9 @@
 	X(COLLATE)  /* text: the collation; x */                                                     \
 	X(MATCH)    /* word: BOOLEAN, NATURAL, 0; +EXPANSION; LIST of columns, x */                  \
 	X(DEFAULT)  /* [COLUMN] */                                                                   \
-	X(INSERTED) /* VALUES(a) behind ON DUPLICATE KEY UPDATE. COLUMN */                           \
+	X(INSERTED) /* VALUES(a) in ON DUPLICATE KEY UPDATE. COLUMN */                               \
 	/* text: its name as written; [QUALIFIER], x…, [STAR], then [ORDER], [SEPARATOR], [LIMIT], \
-	 * [USING]; +DISTINCT. Special syntax is told as plain arguments: EXTRACT(UNIT, x),          \
+	 * [USING]; +DISTINCT. Special syntax is kept as plain arguments: EXTRACT(UNIT, x),          \
 	 * POSITION(what, where), TRIM(x, [what]) with word: BOTH, LEADING, TRAILING. */             \
 	X(CALL)                                                                                      \
 	X(SEPARATOR)  /* text */                                                                     \
@@ -293,7 +293,7 @@ struct ast {
 	struct ast *next;  /* of the same parent */
 };
 
-/* What trees are made in. Zeroed at first; ast_release frees all trees at once. */
+/* The arena for trees. Initially zeroed; ast_release frees all trees at once. */
 struct ast_memory {
 	struct ast_chunk *chunks;
 	uint8_t *p, *end;

@@ -1,8 +1,8 @@
 /* MySQL's keywords, for words.h, and what each may be:
  *
- * RESERVED: no name without quotes. FUNCTION: reserved, but a function before "(". ALONE: a
- * function without "(", too. ENDS: a name, but no alias without AS. UNIT: of an INTERVAL. 0: a name
- * as any other. */
+ * RESERVED: a name only if quoted. FUNCTION: reserved, but a function before "(". ALONE: a function
+ * without "(", too. ENDS: a name, but not an alias without AS. UNIT: of an INTERVAL. 0: an ordinary
+ * name. */
 #ifndef DROVER_AGENT_PLANNER_PARSE_WORD_TABLE_H
 #define DROVER_AGENT_PLANNER_PARSE_WORD_TABLE_H
 

@@ -13,9 +13,9 @@
 #include <stdint.h>
 
 enum word {
-	/* Parts of a text that are no words. */
+	/* Tokens that are not keywords. */
 	S_END = 1,
-	S_BAD,	    /* what begins here does not end, or is no part of SQL */
+	S_BAD,	    /* an unterminated or invalid token */
 	S_NAME,	    /* no keyword */
 	S_QUOTED,   /* `name` */
 	S_TEXT,	    /* 'text' */

@@ -1,6 +1,5 @@
-/* What a SELECT's WHERE, ON and ORDER BY offer to the keys of its tables: the ground for hint.h and
- * narrow.h. Nothing here writes SQL or reports an error that resolving would not.
- */
+/* What a SELECT's WHERE, ON and ORDER BY let the indexes of its tables do: the basis for hint.h and
+ * narrow.h. Nothing here writes SQL or reports an error that resolving would not. */
 #ifndef DROVER_AGENT_PLANNER_QUERY_BOUNDS_H
 #define DROVER_AGENT_PLANNER_QUERY_BOUNDS_H
 
@@ -21,13 +20,13 @@ struct bound {
 	const struct ast *x;
 	struct base on; /* if an index on this column can search by it, and the rest is constant */
 	enum { BOUND_EQUAL, BOUND_LIST, BOUND_RANGE } kind;
-	bool joins; /* it stands in the ON of an inner join */
+	bool joins; /* it is in the ON of an inner join */
 };
 
 struct bounds {
 	struct bound of[BOUNDS_MAX];
 	uint32_t n;
-	bool more; /* conditions than BOUNDS_MAX */
+	bool more; /* there are more than BOUNDS_MAX conditions */
 };
 
 /* How far a key can search by the bounds. */

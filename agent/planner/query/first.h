@@ -1,16 +1,15 @@
 /* Lets the key of a column whose collation ignores accents (spelling.h) find the first rows in its
  * order: ORDER BY a LIMIT n, MIN(a), MAX(a).
  *
- * The statement sorts by the collation as ever, but only the rows that come in question. Its WHERE
- * moves into a subquery, which tries it on one row after the other, in the order of a walk
+ * The statement sorts by the collation as usual, but only the candidate rows. Its WHERE moves into
+ * a subquery, which tries it on one row after the other, in the order of a walk
  * (agent/store/functions/walk.h), until it has enough:
  *
  *     WHERE t.rowid IN (SELECT … FROM ` walk`(…) CROSS JOIN t ON … WHERE … LIMIT n)
  *
  * So it stays a statement on its table, whose rows can be locked or changed. Other tables may be
  * joined by LEFT JOIN, which loses no row, if WHERE does not name them. Where WHERE has a key of
- * its own, that one is used.
- */
+ * its own, that one is used. */
 #ifndef DROVER_AGENT_PLANNER_QUERY_FIRST_H
 #define DROVER_AGENT_PLANNER_QUERY_FIRST_H
 
@@ -38,7 +37,7 @@ const struct term *first_order_end(struct emit *m, const struct first *f);
 /* Of a SELECT, once its items are resolved. */
 struct select;
 struct first first_of_select(struct select *s);
-/* What a key of ORDER BY means: an item's name or place goes before a column. */
+/* Resolves an ORDER BY key: an item's name or position takes precedence over a column. */
 const struct ast *first_meant(const struct select *s, const struct ast *by);
 /* Windows see all rows, and so may the aggregates that subqueries or SQLite have. */
 bool first_sees_all(const struct ast *x);

@@ -4,23 +4,23 @@
 
 #include "agent/planner/expr/scope.h"
 
-/* What the surroundings want of a query. */
+/* What the enclosing statement requires of a query. */
 struct wish {
 	bool named;		 /* SQLite has to know the columns by their names */
-	const struct ast *names; /* NAMES: others than the query's own */
+	const struct ast *names; /* NAMES that replace the query's own */
 	/* Collects the SELECTs of a UNION, whose items get the types of its columns at the end. */
 	struct select **united;
 	const struct term *lead;	 /* a hidden first column, with its comma */
 	const struct plan_column *first; /* in a recursive query: the first part's columns */
 	uint32_t first_n;
 	bool compared; /* a UNION, EXCEPT or INTERSECT looks for equal rows */
-	/* MySQL makes one query of it and the one around it, which then sees all digits. */
+	/* MySQL merges it into the outer query, which then sees all digits. */
 	bool merged;
 	bool apart;	/* a derived table, CTE or view, not a part of an expression */
 	bool bare;	/* only its items, for RETURNING */
 	bool only;	/* its one item fails if there are several rows */
 	bool unlimited; /* without its LIMIT: all rows are counted */
-	/* One part of GROUP BY … WITH ROLLUP: with so many keys, and without the clauses behind. */
+	/* One part of GROUP BY … WITH ROLLUP: with this many keys and no later clauses. */
 	bool rolled;
 	uint32_t keys_n;
 };

@@ -1,15 +1,14 @@
 /* Lets the key of a column whose collation ignores accents (spelling.h) find ranges: a > 'x',
  * BETWEEN, LIKE 'x%'.
  *
- * The comparisons stay as they are, by the collation, which no index has. Beside them stands a
- * condition that is true for all their rows and that the key serves:
+ * The comparisons stay as they are, by the collation, which no index has. A condition is added that
+ * is true for all their rows and that the key serves:
  *
  *     a >= from AND a < to OR a IN (SELECT value FROM ` walk`(…))
  *
- * The span has the texts of ASCII; the walk (agent/store/functions/walk.h) finds those that stand
- * elsewhere in the key, as "Émile" does behind "zoe". SQLite lists all of these as soon as it needs
- * one, so the condition is left out where another key is likely to find fewer rows.
- */
+ * The range covers ASCII strings; the walk (agent/store/functions/walk.h) finds those that sort
+ * elsewhere in the key, as "Émile" does after "zoe". SQLite lists all of these as soon as it needs
+ * one, so the condition is left out where another key is likely to find fewer rows. */
 #ifndef DROVER_AGENT_PLANNER_QUERY_RANGE_H
 #define DROVER_AGENT_PLANNER_QUERY_RANGE_H
 

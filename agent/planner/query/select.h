@@ -19,7 +19,7 @@ struct select {
 	struct term *list;	 /* the items */
 	struct term *extra;	 /* hidden columns after them, each after a comma */
 	bool by_texts; /* a key of GROUP BY has another order as SQLite's text: an ENUM, a TIME */
-	bool apart;    /* ORDER BY stands in a query without the items */
+	bool apart;    /* ORDER BY is in a query without the items */
 	struct first first;
 	struct select *next; /* in wish.united */
 };
@@ -32,8 +32,8 @@ struct slice select_name(const struct emit *m, const struct ast *x);
 bool select_is_column(const struct ast *item, struct slice alias, struct slice name);
 bool select_merges(const struct ast *x); /* `merged` */
 bool select_has_window(const struct ast *x);
-bool select_aggregates(const struct ast *x);	  /* has it functions of groups? */
-bool select_is_grouped(const struct ast *select); /* GROUP BY, or functions of groups */
+bool select_aggregates(const struct ast *x);	  /* does it contain aggregates? */
+bool select_is_grouped(const struct ast *select); /* GROUP BY, or aggregates */
 
 /* --- select_items.c --- */
 void select_items(struct select *s);
@@ -48,15 +48,15 @@ void select_add_key(struct select *s, const struct ast *x, const struct term *ke
  * many. outer_hide_keys removes them from the finished query. */
 uint32_t outer_keys(struct select *s);
 const struct term *outer_hide_keys(struct select *s, const struct term *query, uint32_t keys_n);
-/* Does a subquery's clause call it for the groups of a query around? */
+/* Does this call in a subquery's clause aggregate over an outer query? */
 bool outer_is_aggregate(const struct emit *m, const struct ast *call);
 /* Like select_is_grouped(), but such aggregates in HAVING make no groups. */
 bool outer_is_grouped(const struct select *s);
 /* Extends the FROM clause of a subquery that has random values, or variables that the statement
  * assigns, so that SQLite evaluates it again for each outer row. */
 const struct term *outer_again(struct select *s, const struct term *from);
-/* What follows COUNT(*), SUM(1) …: SQLite tells by the columns that a call names whose rows are
- * meant. */
+/* A suffix for COUNT(*), SUM(1) …: SQLite decides which query an aggregate belongs to by the
+ * columns that it names. */
 const struct term *outer_tie(struct emit *m);
 
 /* --- select_sorted.c: for a SELECT that assigns variables --- */
@@ -81,7 +81,7 @@ uint32_t rollup_place(const struct scope *s, const struct ast *x);
 struct typed rollup_total(struct emit *m, struct typed key); /* its NULL */
 /* Adds the hidden keys by which the parts are put together. */
 void rollup_keys(struct select *s);
-/* GROUPING(a, b) has a bit for each key that the row is a sum over */
+/* GROUPING(a, b) has a bit for each key that the row aggregates over */
 struct typed rollup_grouping(struct emit *m, const struct ast *x);
 
 /* --- select_sort.c: each clause begins with a space, and is NULL if its node is --- */

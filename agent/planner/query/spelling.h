@@ -7,9 +7,9 @@
  * INSERT without columns, over HTTP and in sqlite3, would meet a column that nobody made. Instead:
  *
  *   - A text of ASCII without a blank at its end is plain. Equal plain texts are equal by NOCASE,
- *     too, so the key finds them: by the searched text, folded to ASCII (my_folded).
+ *     too, so the key finds them: by the searched text, folded to ASCII (my_spelling).
  *   - The others are in a small index beside the keys, table.column.letters, which SQLite's own
- *     functions define. So whoever writes a row keeps it up, and in a table of plain texts it is
+ *     functions define. So every writer maintains it, and in a table of plain texts it is
  *     empty. It sorts texts by a number that equal ones have in common.
  *   - a = 'x' becomes a comparison by the key with x as the table spells it, which my_spelling
  * finds in the small index (agent/store/functions/functions.h). A few microseconds more.

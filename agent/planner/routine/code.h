@@ -1,14 +1,13 @@
 /* A routine's body as a list of steps, which agent/mysql/routine carries out in order.
  *
- * IF, CASE and loops are jumps. Variables, cursors and handlers know between which steps they are
- * there: so blocks need no steps of their own, and a name means the one that was declared last of
- * those that are there. Trees and names point into the memory and the text that it was made from.
+ * IF, CASE and loops are jumps. Variables, cursors and handlers record the steps where they are in
+ * scope, so blocks need no steps of their own, and a name means the latest declaration in scope.
+ * Trees and names point into the memory and the text that it was made from.
  *
  * What MySQL refuses when a routine is created is refused here: labels, names and their order.
  * Bounds: CODE_STEPS_MAX steps, CODE_NAMES_MAX declarations.
  *
- * Pure.
- */
+ * Pure. */
 #ifndef DROVER_AGENT_PLANNER_ROUTINE_CODE_H
 #define DROVER_AGENT_PLANNER_ROUTINE_CODE_H
 
@@ -21,8 +20,8 @@
 
 enum code_kind {
 	CODE_RUN,    /* x: a statement */
-	CODE_SET,    /* names[to] = x; NULL without */
-	CODE_ASSIGN, /* x: an ASSIGN of SET, to what is no variable of the routine */
+	CODE_SET,    /* names[to] = x, or NULL if there is no x */
+	CODE_ASSIGN, /* x: an ASSIGN of SET whose target is not a routine variable */
 	CODE_JUMP,   /* to */
 	CODE_UNLESS, /* … if x is not true; with `with`: if x is not equal to it */
 	CODE_OPEN,   /* names[to] */
@@ -30,19 +29,19 @@ enum code_kind {
 	CODE_CLOSE,
 	CODE_FORGET,   /* the same, if it is open */
 	CODE_COUNT,    /* FOR, the LOOP x: names[name] gets its next value */
-	CODE_BEYOND,   /* to, if names[name] is beyond the bound in the name before it */
-	CODE_NEXT,     /* the record names[name] is its cursor's next row; to, if there is none */
+	CODE_BEYOND,   /* jump to `to` if names[name] is past the bound in the previous name */
+	CODE_NEXT,     /* fetch the next row into the record names[name]; if none, jump to `to` */
 	CODE_SIGNAL,   /* x; also RESIGNAL */
 	CODE_DIAGNOSE, /* x: a DIAGNOSTICS */
 	CODE_RETURN,   /* x */
 	CODE_NO_CASE,
-	CODE_RESUME, /* the end of a handler; to: behind its block, or CODE_NONE to go on */
+	CODE_RESUME, /* the end of a handler; to: after its block, or CODE_NONE to go on */
 };
 
 struct code_step {
 	enum code_kind kind;
 	uint32_t to, name;
-	uint32_t after; /* where a CONTINUE handler goes on: behind the IF, CASE or loop */
+	uint32_t after; /* where a CONTINUE handler resumes: after the IF, CASE or loop */
 	const struct ast *x, *with;
 	bool leaves; /* while it is being made: `to` is a label */
 };
@@ -52,7 +51,7 @@ enum code_what { CODE_VARIABLE, CODE_CURSOR, CODE_CONDITION, CODE_RECORD };
 struct code_name {
 	enum code_what what;
 	struct slice name;
-	uint32_t from, end;  /* it is there from the step `from` on, up to before `end` */
+	uint32_t from, end;  /* in scope from step `from` to `end`, exclusive */
 	struct my_type type; /* of a variable */
 	uint32_t cursor;     /* of a record */
 	const struct ast *x; /* a cursor's query; what a condition's name stands for */
@@ -60,7 +59,7 @@ struct code_name {
 
 struct code_handler {
 	const struct ast *x;	/* its DECLARE */
-	uint32_t from, end;	/* the steps whose errors it takes */
+	uint32_t from, end;	/* the steps whose errors it handles */
 	uint32_t first, behind; /* its own steps */
 };
 
@@ -76,7 +75,7 @@ struct code {
 int code_new(struct code *ret_code, const struct ast *create, const char *database,
 	     uint16_t collation, struct ast_memory *memory, struct err *e);
 
-/* What a name means at a step; CODE_NONE: nothing. */
+/* Resolves a name at a step; CODE_NONE: not found. */
 uint32_t code_find(const struct code *c, enum code_what what, struct slice name, uint32_t step);
 
 /* Does a SELECT put its row into variables? NULL: no. */

@@ -1,7 +1,7 @@
 /* Private to code.c and code_declare.c: a routine's code while it is being made.
  *
- * The first error stays in `rc`. Behind it steps and names are written to a place where they are
- * lost, so that no caller has to ask. */
+ * The first error stays in `rc`. After it, new steps and names are discarded, so that callers need
+ * not check for errors. */
 #ifndef DROVER_AGENT_PLANNER_ROUTINE_CODE_STATE_H
 #define DROVER_AGENT_PLANNER_ROUTINE_CODE_STATE_H
 
@@ -34,13 +34,13 @@ struct making {
 
 /* code.c */
 struct code_step *making_add(struct making *a, enum code_kind kind, const struct ast *x);
-/* `n`: so many there are of something that CODE_NAMES_MAX bounds. */
+/* `n`: the current count of something that CODE_NAMES_MAX limits. */
 bool making_has_room(struct making *a, uint32_t n);
 void making_body(struct making *a, const struct ast *x);
 
 /* code_declare.c */
 uint32_t making_find(const struct making *a, enum code_what what, struct slice name);
-/* Refuse a NAME, or those in a list, that is no variable. */
+/* Reject a NAME, or any in a list, that is not a variable. */
 void making_check_name(struct making *a, const struct ast *x);
 void making_check_names(struct making *a, const struct ast *list);
 void making_check_state(struct making *a, struct slice state);
@@ -48,7 +48,7 @@ struct code_name *making_declare(struct making *a, enum code_what what, struct s
 				 uint32_t first);
 void making_read_type(struct making *a, const struct ast *type, struct slice name,
 		      struct my_type *ret);
-/* Those at the beginning of a block. Returns the statement behind them. */
+/* Compiles the declarations at the start of a block. Returns the statement after them. */
 const struct ast *making_declarations(struct making *a, const struct ast *x);
 
 #endif

@@ -1,5 +1,5 @@
 /* One call of a procedure or function in progress: its steps, the values of its variables, its open
- * cursors, and what the caller had that it must have again.
+ * cursors, and the caller's state to restore.
  *
  * In a statement, a variable is a literal of its type (frame_put): so the planner needs to know
  * nothing of routines, and an expression has the type that MySQL gives it.
@@ -8,8 +8,7 @@
  * not those at OPEN. The text of PREPARE and EXECUTE IMMEDIATE is not written in the routine, so it
  * sees none, and neither do the arguments of a call in it.
  *
- * Threads: the MySQL server's.
- */
+ * Threads: the MySQL server's. */
 #ifndef DROVER_AGENT_PLANNER_ROUTINE_FRAME_H
 #define DROVER_AGENT_PLANNER_ROUTINE_FRAME_H
 
@@ -33,7 +32,7 @@ struct local {
 	struct buf text;
 };
 
-/* A result that is read row by row, and what keeps its bytes. */
+/* A result that is read row by row, and the owner of its memory. */
 struct opened {
 	struct buf answer;
 	size_t held_bytes;
@@ -84,7 +83,7 @@ int frame_new(struct frame **ret_frame, const struct definition *d, struct err *
 void frame_free(struct frame *f); /* its cursors must be closed */
 
 /* Converts a value of type `from` (NULL: not known) to the variable's. *ret_fault: ERR_REFUSED,
- * with MySQL's error; what is stored then is the nearest value, for who is not strict. */
+ * with MySQL's error; what is stored then is the nearest value, for non-strict callers. */
 int frame_set(struct frame *f, uint32_t local, struct value v, const struct my_type *from,
 	      struct err *ret_fault);
 

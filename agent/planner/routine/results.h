@@ -1,9 +1,9 @@
 /* What stored functions have returned to the statement that calls them.
  *
- * A function with more than one RETURN in its body is called before the statement runs (calls.h has
- * the like): the planner finds a call without a result and leaves it to the session, and the
- * statement is planned again with its value, until it has all. Each is known by its place in the
- * text. Bounds: RESULTS_MAX of a statement.
+ * A function with more than one RETURN in its body is called before the statement runs (calls.h
+ * works similarly): the planner finds a call without a result and leaves it to the session, and the
+ * statement is planned again with its value, until it has all. Each is identified by its offset in
+ * the text. Bounds: RESULTS_MAX of a statement.
  *
  * A call in a branch of a statement without rows is deferred: the statement runs without its value,
  * and if it takes that branch, fails with the SQLSTATE RESULTS_NEEDED. The error's number is the

@@ -1,12 +1,11 @@
 /* The definitions of a database's tables, as this node knows them.
  *
- * They are read with one query on this node's own data, and are good as long as no newer definition
- * has been applied here or answered to one of this node's clients. Then catalog_update() replaces
- * those of the tables that have changed. A statement that was resolved
+ * They are read with one query on this node's own data, and are valid as long as no newer
+ * definition has been applied here or acknowledged to one of this node's clients. Then
+ * catalog_update() replaces those of the tables that have changed. A statement that was resolved
  * against older ones than the leader has is refused there and resolved again (SQL_SCHEMA).
  *
- * Threads: the MySQL server's.
- */
+ * Threads: the MySQL server's. */
 #ifndef DROVER_AGENT_PLANNER_SCHEMA_CATALOG_H
 #define DROVER_AGENT_PLANNER_SCHEMA_CATALOG_H
 
@@ -23,11 +22,11 @@ struct catalog_table {
 	bool ours;
 	struct slice sql; /* SQLite's text */
 	/* Of those that are not ours: */
-	bool numbers;	    /* the primary key is the number of SQLite's rows */
+	bool numbers;	    /* the primary key is SQLite's rowid */
 	bool keyed;	    /* WITHOUT ROWID */
 	bool is_virtual;    /* CREATE VIRTUAL TABLE */
 	bool first_release; /* its columns are MY_FIRST_RELEASE */
-	const char *lacks;  /* something that MySQL's definition has no words for; NULL: nothing */
+	const char *lacks;  /* a feature that MySQL's DDL cannot express, or NULL */
 };
 
 struct catalog_trigger {
@@ -48,7 +47,7 @@ struct catalog {
 	size_t read_bytes, replaced_bytes; /* SQL that was read into it; of that, no longer used */
 	char database[SQL_NAMESPACE_MAX];
 	uint64_t namespace;	      /* the database's id when it was asked for; 0: not known */
-	uint64_t group, index;	      /* it tells what was true at this entry */
+	uint64_t group, index;	      /* it is current as of this log entry */
 	struct catalog_table *tables; /* and views, sorted by name */
 	uint32_t tables_n;
 	struct catalog_trigger *triggers; /* the oldest first */
@@ -60,14 +59,14 @@ struct catalog {
 	uint16_t collation;		  /* of tables that are made without one */
 	bool has_collation;		  /* the database has stored it */
 	bool reads_user, reads_variables; /* a trigger has USER() or CONNECTION_ID(); or @a */
-	bool tells_cascades;  /* triggers need to know them, and can (rules/cascade.h) */
-	unsigned user_shards; /* how many the database has; its owner sets this */
-	bool partial;	      /* an agent before 0.3.0 has cut the answer short */
+	bool tells_cascades;		  /* triggers must and can detect them (rules/cascade.h) */
+	unsigned user_shards;		  /* how many the database has; its owner sets this */
+	bool partial;			  /* an agent before 0.3.0 truncated the result */
 	/* Those of the session that plans a statement (context/temporary_tables.h), or NULL. */
 	const struct catalog *temporary;
 	struct catalog *original;  /* of a copy; else NULL */
 	struct catalog *next_copy; /* for the owner of a copy */
-	uint32_t copies_n;	   /* each keeps it from being freed once */
+	uint32_t copies_n;	   /* each copy holds one reference */
 };
 
 /* The query whose answer makes a catalog: a row for each column of the tables, and for those
@@ -116,7 +115,7 @@ struct catalog_defaults {
 /* The statement that makes the view. */
 struct catalog_defaults catalog_defaults(uint16_t collation);
 
-/* `answer`: to CATALOG_SQL. */
+/* `answer`: the result of CATALOG_SQL. */
 int catalog_new(struct catalog **ret_catalog, const char *database, const struct sql_answer *answer,
 		struct err *e);
 /* Applies a series of changes, each encoded (common/proto/wire.h) as the number and the names of

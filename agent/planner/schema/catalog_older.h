@@ -1,10 +1,9 @@
 /* Definitions for tables that have none of MySQL's: those made over HTTP, with drover sql, or by
- * releases that kept none. SQLite's schema tells their columns, keys, checks and foreign keys,
- * which are put in MySQL's words here.
+ * releases that kept none. SQLite's schema gives their columns, keys, checks and foreign keys,
+ * which are translated to MySQL's syntax here.
  *
  * They say what was declared, not what is stored: under SQLite's rules a DATETIME may hold any
- * text. So the columns are MY_FREE, except for an ENUM's, whose values a check keeps. Pure.
- */
+ * text. So the columns are MY_FREE, except for an ENUM's, whose values a check enforces. Pure. */
 #ifndef DROVER_AGENT_PLANNER_SCHEMA_CATALOG_OLDER_H
 #define DROVER_AGENT_PLANNER_SCHEMA_CATALOG_OLDER_H
 

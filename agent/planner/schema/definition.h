@@ -1,11 +1,10 @@
-/* How procedures and functions are kept: each is a view in its database's file, which nobody sees
- * as such through MySQL. So they are replicated, copied and backed up as all definitions are, and
- * nodes of an older version have nothing to learn: they see a view of one row.
+/* How procedures and functions are stored: each is a view in its database's file, hidden from MySQL
+ * clients. So they are replicated, copied and backed up as all definitions are, and nodes of an
+ * older version need no changes: they see a view of one row.
  *
  *   CREATE VIEW `PROCEDURE p` AS SELECT …'CREATE PROCEDURE …' AS definition, '…' AS sql_mode, …
  *
- * The text is the client's; code.h makes steps of it when it is called. Pure.
- */
+ * The text is the client's; code.h compiles it when it is called. Pure. */
 #ifndef DROVER_AGENT_PLANNER_SCHEMA_DEFINITION_H
 #define DROVER_AGENT_PLANNER_SCHEMA_DEFINITION_H
 
@@ -22,7 +21,7 @@ struct definition {
 	uint16_t collation;   /* its database's */
 };
 
-/* Reads a view's name and SQL. false: it is one. */
+/* Reads a view's name and SQL. false: it is an ordinary view, not a routine. */
 bool definition_read(struct slice view, struct slice sql, struct ast_memory *memory,
 		     struct definition *ret);
 

@@ -1,9 +1,8 @@
 /* A table while CREATE or ALTER TABLE makes it. Private to this directory.
  *
- * Columns keep their places in `t` until draft_finish, so that keys can tell them by number;
- * `order` has those that are there, in their order. The first error stays in rc and *e; all later
- * calls do nothing.
- */
+ * Columns keep their places in `t` until draft_finish, so that keys can refer to them by number;
+ * `order` lists the remaining ones, in their order. The first error stays in rc and *e; all later
+ * calls do nothing. */
 #ifndef DROVER_AGENT_PLANNER_SCHEMA_DRAFT_H
 #define DROVER_AGENT_PLANNER_SCHEMA_DRAFT_H
 
@@ -30,7 +29,7 @@ struct draft {
 	bool charset_given;	    /* for the table, by this statement */
 	const struct my_table *old; /* NULL: there is none */
 	uint32_t old_n;		    /* the first columns of t are the old ones */
-	/* While its expressions are read again: names in them are this table's, not today's. */
+	/* While expressions are reparsed: the old table, whose column names they use. */
 	const struct my_table *renamed;
 	uint32_t columns_room, keys_room, foreigns_room, checks_room;
 };
@@ -46,10 +45,10 @@ struct slice draft_renamed(const struct draft *d, struct slice name);
 void draft_check_name(struct draft *d, struct slice name);
 void draft_check_column_name(struct draft *d, struct slice name);
 void draft_check_key_name(struct draft *d, struct slice name);
-/* Begins with a table that there is, which stays as it is. */
+/* Starts from a copy of an existing table, which is not modified. */
 void draft_copy(struct draft *d, const struct my_table *old);
 struct slice draft_keep(struct draft *d, struct slice text); /* a copy */
-/* All return a zeroed one, or NULL. */
+/* Each returns a zeroed new element, or NULL. */
 struct my_column *draft_add_column(struct draft *d, uint32_t at);
 struct my_key *draft_add_key(struct draft *d);
 struct my_foreign *draft_add_foreign(struct draft *d);
@@ -70,7 +69,7 @@ void draft_check_columns(struct draft *d, const struct ast *x, const char *claus
 /* --- draft_column.c --- */
 /* Reads a COLUMN_DEF without the keys that it asks for. */
 void draft_read_column(struct draft *d, const struct ast *def, struct my_column *ret);
-/* What its attributes must not be together. */
+/* Rejects invalid combinations of column attributes. */
 void draft_check_column(struct draft *d, const struct my_column *c);
 
 /* --- draft_value.c --- */
@@ -85,7 +84,7 @@ void draft_fit_part(struct draft *d, struct my_key *key, struct my_part *part);
 void draft_read_key(struct draft *d, const struct ast *key);
 /* A column keeps one check without a name. Its others become checks of the table. */
 bool draft_is_own_check(const struct draft *d, const struct ast *def, const struct ast *option);
-/* PRIMARY KEY, UNIQUE, REFERENCES and such behind a column. */
+/* PRIMARY KEY, UNIQUE, REFERENCES and the like in a column definition. */
 void draft_read_column_keys(struct draft *d, const struct ast *def);
 void draft_read_foreign(struct draft *d, const struct ast *foreign);
 void draft_read_check(struct draft *d, const struct ast *check);

@@ -1,21 +1,19 @@
 /* A table's definition as MySQL has it: made from CREATE TABLE, changed by ALTER TABLE, printed as
  * SHOW CREATE TABLE does.
  *
- * The printed text is also the stored form: it stands as a comment in SQLite's own definition of
- * the table (my_table_note), so that it lives, moves and dies with the table, backups open in
+ * The printed text is also the stored form: it is a comment in SQLite's own definition of the table
+ * (my_table_note), so that it is created, renamed and dropped with the table, backups open in
  * sqlite3, and older nodes need not know of it. Tables without such a comment are not ours: they
- * were made in SQLite's SQL, or before there were comments.
- * Tables have one of two formats. Format 1 is that of release 0.2.0, here called legacy: collations
- * are approximated, decimals of 16 to 20 digits are rounded, and SQLite evaluates the table's
- * expressions. A table keeps its format until ALTER TABLE … FORCE converts it.
+ * were made in SQLite's SQL, or before there were comments. Tables have one of two formats. Format
+ * 1 is that of release 0.2.0, here called legacy: collations are approximated, decimals of 16 to 20
+ * digits are rounded, and SQLite evaluates the table's expressions. A table keeps its format until
+ * ALTER TABLE … FORCE converts it.
  *
- *
- * Expressions (defaults, generated columns, checks) are MySQL's text, written anew, so that it
- * means the same in every sql_mode: `a` + 1, concat('a','b').
+ * Expressions (defaults, generated columns, checks) are MySQL's text, normalized, so that it means
+ * the same in every sql_mode: `a` + 1, concat('a','b').
  *
  * Everything lives in the memory that it was made in; slices may also point into the statement.
- * Errors are MySQL's: see common/mysql/condition.h. Pure.
- */
+ * Errors are MySQL's: see common/mysql/condition.h. Pure. */
 #ifndef DROVER_AGENT_PLANNER_SCHEMA_TABLE_H
 #define DROVER_AGENT_PLANNER_SCHEMA_TABLE_H
 
@@ -98,7 +96,7 @@ struct my_foreign {
 	uint32_t columns_n;
 	struct slice database, table;	     /* database.p NULL: the table's own */
 	struct slice *to;		     /* columns_n names */
-	enum my_action on_delete, on_update; /* MY_RESTRICT: nothing was said */
+	enum my_action on_delete, on_update; /* MY_RESTRICT: not specified */
 	bool to_primary; /* of a SQLite table: it names no columns, and the catalog fills in `to` */
 };
 
@@ -129,18 +127,18 @@ struct my_table {
 	bool is_view; /* then it has a name and columns only */
 };
 
-/* From CREATE_TABLE, without LIKE and SELECT. `sql`: the statement's text, which the tree's places
- * are in. `collation`: of the database. */
+/* From CREATE_TABLE, without LIKE and SELECT. `sql`: the statement's text, which the tree's offsets
+ * refer to. `collation`: of the database. */
 int my_table_create(const struct ast *create, struct slice sql, uint16_t collation,
 		    struct ast_memory *memory, struct my_table *ret_table, struct err *e);
-/* The same with SELECT, whose columns are in *selected. They stand behind the others, and where the
- * statement defines one of them itself, they are as it says. */
+/* The same with SELECT, whose columns are in *selected. They follow the others, and where the
+ * statement defines one of them itself, that definition applies. */
 int my_table_create_filled(const struct ast *create, struct slice sql, uint16_t collation,
 			   const struct my_table *selected, struct ast_memory *memory,
 			   struct my_table *ret_table, struct err *e);
 /* The AST_COLUMN_DEF of that name in a CREATE TABLE, or NULL. */
 const struct ast *my_table_declaration(const struct ast *create, struct slice name);
-/* What CREATE_DATABASE or ALTER_DATABASE says of tables without a character set; 0: nothing. */
+/* The default collation that CREATE_DATABASE or ALTER_DATABASE gives tables; 0: none. */
 int my_database_collation(const struct ast *define, uint16_t *ret_collation, struct err *e);
 /* The table as ALTER_TABLE, CREATE_INDEX or DROP_INDEX leaves it; `old` stays as it is. *ret_from
  * has for each new column its place in the old table, or UINT32_MAX. A renaming of the table is in
@@ -148,13 +146,13 @@ int my_database_collation(const struct ast *define, uint16_t *ret_collation, str
 int my_table_alter(const struct my_table *old, const struct ast *alter, struct slice sql,
 		   struct ast_memory *memory, struct my_table *ret_table, uint32_t **ret_from,
 		   struct err *e);
-/* For who builds a table by hand: names its keys as MySQL does, and sets the columns' flags. */
+/* For a table built by hand: names its keys as MySQL does, and sets the columns' flags. */
 int my_table_finish(struct my_table *t, struct ast_memory *memory, struct err *e);
 
 /* UINT32_MAX: there is none. Names of columns and keys match regardless of case. */
 uint32_t my_table_column(const struct my_table *t, struct slice name);
 const struct my_key *my_table_key(const struct my_table *t, struct slice name);
-/* Can a column be called so? */
+/* Is this a valid column name? */
 bool my_name_is_valid(struct slice name);
 /* The key by which InnoDB would sort the rows: the primary key, or else the first unique key of
  * whole NOT NULL columns. NULL: there is none. */
@@ -165,7 +163,7 @@ uint32_t my_table_numbered(const struct my_table *t);
 #define MY_CHECK_NAME_MAX 520
 void my_check_name(const struct my_table *t, const struct my_column *c, char *ret_name);
 
-/* A column's default value as SHOW CREATE TABLE has it behind DEFAULT. */
+/* A column's default value as SHOW CREATE TABLE prints it after DEFAULT. */
 void my_default_print(const struct my_column *c, struct buf *b);
 /* Is it shown as 0xFF, because its bytes may not be UTF-8? */
 bool my_default_is_hex(const struct my_column *c);
@@ -174,13 +172,13 @@ void my_foreign_print(const struct my_table *t, const struct my_foreign *f, stru
 /* "CREATE TABLE `t` (…) ENGINE=InnoDB …" as MariaDB's SHOW CREATE TABLE. */
 void my_table_print(const struct my_table *t, struct buf *b);
 
-/* The comment for SQLite's definition, to stand behind its first parenthesis. It begins with "my1
- * ", the number of its form, and nothing in it ends a comment. */
+/* The comment for SQLite's definition, to follow its first parenthesis. It begins with "my1 ", its
+ * format version, and nothing in it ends a comment. */
 void my_table_note(const struct my_table *t, struct buf *b);
 /* Finds it in SQLite's text of a table and reads it. Returns 1; 0: there is none that can be read,
- * so the table is not ours; ERR_NOMEM. `name`: the
- * table's name today. Columns that SQLite's ALTER TABLE has renamed, added or dropped since are
- * told by `names`, those that the table has now; NULL: not known. */
+ * so the table is not ours; ERR_NOMEM. `name`: the table's current name. Columns that SQLite's
+ * ALTER TABLE has renamed, added or dropped since are detected from `names`, those that the table
+ * has now; NULL: not known. */
 int my_table_of_note(struct slice sqlite, struct slice name, const struct slice *names, size_t n,
 		     struct ast_memory *memory, struct my_table *ret_table, struct err *e);
 

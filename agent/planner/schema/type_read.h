@@ -5,9 +5,9 @@
 #include "agent/planner/parse/tree.h"
 #include "common/mysql/type.h"
 
-/* Reads a TYPE node. `collation`: of the table, for texts without their own. `name`: of the column
- * or, in a CAST, the value's text: MySQL's errors tell it ("Too big precision specified
- * for 'a'. Maximum is 65"). */
+/* Reads a TYPE node. `collation`: of the table, for strings without their own. `name`: of the
+ * column or, in a CAST, the value's text: MySQL's errors quote it ("Too big precision specified for
+ * 'a'. Maximum is 65"). */
 int my_type_read(const struct ast *type, uint16_t collation, struct slice name,
 		 struct ast_memory *memory, struct my_type *ret_type, struct err *e);
 /* `word`: that of a TYPE node. */

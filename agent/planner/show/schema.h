@@ -2,8 +2,7 @@
  *
  * Their rows are written into the statement, as SELECT … UNION ALL VALUES (…), (…): from the
  * databases' definitions (catalog.h) and from the session. Only the columns that the query names
- * are written, and only the tables that its WHERE can want.
- */
+ * are written, and only the tables that its WHERE can match. */
 #ifndef DROVER_AGENT_PLANNER_SHOW_SCHEMA_H
 #define DROVER_AGENT_PLANNER_SHOW_SCHEMA_H
 
@@ -33,7 +32,7 @@ struct schema_source {
 	const char *select;
 };
 
-/* Which databases and tables a query can want. */
+/* The databases and tables that a query can match. */
 struct schema_wish {
 	const struct ast *database, *table; /* conditions; NULL: all of them */
 	const char *one_database;	    /* SHOW's; NULL without */
@@ -66,7 +65,7 @@ struct scope_table *schema_scope(struct emit *m, const struct schema_source *t, 
 /* --- schema_rows.c: a row's values, in the order of the columns; missing ones are NULL --- */
 void schema_row(struct schema_rows *r); /* begins the next one */
 void schema_end(struct schema_rows *r);
-/* Moves on to the next column. false: nobody wants it. */
+/* Moves on to the next column. false: the query does not use it. */
 bool schema_next(struct schema_rows *r);
 void schema_skip(struct schema_rows *r, unsigned columns);  /* they are NULL */
 void schema_text(struct schema_rows *r, struct slice text); /* .p NULL: NULL */
@@ -80,11 +79,11 @@ void schema_write(struct schema_rows *r);
 void schema_find_wish(const struct schema_rows *r, const struct ast *x, struct schema_wish *wish);
 /* May the session be asked to query a system table? */
 bool schema_may_query(const struct schema_rows *r);
-/* Can the query want this database? */
+/* Can the query match this database? */
 bool schema_admits(const struct schema_rows *r, const char *database);
 /* The same for a table or variable. */
 bool schema_admits_name(const struct schema_rows *r, struct slice name);
-/* Of the database's tables that are made without one; NULL: it is awaited. */
+/* The database's default collation for tables; NULL: it is not loaded yet. */
 const struct my_collation *schema_collation(struct emit *m, const char *database);
 /* Does the statement run in the database whose tables are written, or can it? */
 bool schema_runs_there(struct schema_rows *r);
@@ -97,7 +96,7 @@ void schema_sizes_end(struct schema_rows *r);
 void schema_count_rows(struct schema_rows *r, const struct catalog_table *t);
 void schema_tables(struct schema_rows *r, const struct catalog_table *t);
 void schema_columns(struct schema_rows *r, const struct catalog_table *t);
-/* A type's lengths, precision and names, as COLUMNS has them behind DATA_TYPE. */
+/* A type's lengths, precision and names, as COLUMNS has them after DATA_TYPE. */
 void schema_type(struct schema_rows *r, struct my_type t);
 void schema_views(struct schema_rows *r, const struct catalog_table *t);
 void schema_partitions(struct schema_rows *r, const struct catalog_table *t);

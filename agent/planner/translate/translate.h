@@ -12,8 +12,8 @@
 #include "agent/planner/plan.h"
 #include "agent/planner/parse/lexeme.h"
 
-/* Copies the next statement and moves *l behind it and its semicolon. Returns 1; 0: there is
- * none; ERR_UNSUPPORTED, ERR_INVALID (the text cannot be parsed), ERR_NOT_FOUND (a variable),
+/* Copies the next statement and moves *l past it and its semicolon. Returns 1; 0: there is none;
+ * ERR_UNSUPPORTED, ERR_INVALID (the text cannot be parsed), ERR_NOT_FOUND (a variable),
  * ERR_LIMIT. */
 int translate_next(struct plan *d, struct lexer *l, const struct plan_session *c, struct err *e);
 

@@ -1,13 +1,13 @@
 /* Arguments that a function takes as a count, as seconds or as a date.
  *
- * Our functions see SQLite's values, in which an ENUM and a TIME are texts like any other. What
- * only the type tells is settled here. */
+ * Our functions see SQLite's values, in which an ENUM and a TIME are ordinary strings. Conversions
+ * that depend on the type are done here. */
 #ifndef DROVER_AGENT_PLANNER_EXPR_CALL_ARGUMENT_H
 #define DROVER_AGENT_PLANNER_EXPR_CALL_ARGUMENT_H
 
 #include "agent/planner/expr/resolve.h"
 
-/* A count, a place in a text, or so many units of time. */
+/* A count, a position in a string, or a number of time units. */
 struct typed argument_amount(struct emit *m, const struct ast *x);
 /* The value of a count that is known before the statement runs: a literal, a parameter or a user's
  * variable. false: it is not. */
@@ -19,8 +19,8 @@ bool argument_counts(const struct ast *call, unsigned place);
 struct typed argument_moment(struct emit *m, const struct ast *x);
 struct typed argument_year(struct emit *m, struct typed t);
 
-/* How many digits of the second x has, as a date or time, or else as a number of seconds. -1: only
- * its value will tell. */
+/* The fractional-second digits of x, as a date or time, or else as a number of seconds. -1: it
+ * depends on the value. */
 int argument_digits(const struct ast *x, struct typed t, bool of_moment);
 /* Gives a time that many. */
 struct typed argument_show_digits(struct emit *m, struct typed t, int digits);

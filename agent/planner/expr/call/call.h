@@ -30,7 +30,7 @@ struct typed call_length(struct emit *m, const struct ast *x, struct operands ar
 /* --- call_many.c --- */
 /* The arguments of a function that knows agent/store/functions/many.h. */
 const struct term *call_many(struct emit *m, struct operands arguments);
-/* Many REPLACEs inside of each other as one, with all their pairs; NULL: it is no such chain. */
+/* Merges many nested REPLACE calls into one with all their pairs; NULL if not such a chain. */
 const struct ast *call_many_replaces(struct emit *m, const struct ast *x);
 
 /* --- call_match.c --- */
