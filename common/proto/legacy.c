@@ -128,12 +128,14 @@ const char *legacy_error_print(const struct err *e, char ret_text[LEGACY_ERROR_B
 			 d->object, d->value);
 	else if (d->reason == REASON_BLOCKED && read.detail.id != d->id)
 		snprintf(ret_text, LEGACY_ERROR_BYTES_MAX, "%s" BLOCKED_BY "%s", e->text, id);
-	else if (w->code && !d->number && read.detail.reason != d->reason)
+	else if (!w->code || d->number || read.detail.reason == d->reason)
+		condition_print(e, ret_text);
+	else if (w->after && !w->after[0]) /* they take the rest of the message for the object */
+		snprintf(ret_text, LEGACY_ERROR_BYTES_MAX, "%s%s", w->before, d->object);
+	else
 		snprintf(ret_text, LEGACY_ERROR_BYTES_MAX, "%s%s%s: %s", w->before,
 			 d->reason == REASON_TIME_LIMIT ? id : d->object, w->after ? w->after : "",
 			 e->text);
-	else
-		condition_print(e, ret_text);
 	return ret_text;
 }
 

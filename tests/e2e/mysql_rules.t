@@ -44,6 +44,8 @@ curl -s -o "$WORK/response" "http://127.0.0.1:$((base + 2))/v1/api/sql" \
 is "$(m main -e 'SELECT loud FROM item WHERE id = 20')" ŒUF 'a write over HTTP gets generated values'
 is "$(m main -e "SET time_zone = 'Asia/Tokyo', timestamp = 1700000000; INSERT INTO visits (id) VALUES (30);
 	SELECT seen FROM visits WHERE id = 30")" '2023-11-15 07:13:20' 'a trigger uses a named time zone'
+like "$(m main -e "CREATE TABLE stamped(k INT, t TIMESTAMP ON UPDATE CURRENT_TIMESTAMP);
+	DROP TRIGGER \`stamped.after update.touch\`")" 'ERROR 1360.*part of its table' "a rule's trigger cannot be dropped"
 
 cases=$ROOT/tests/e2e/clients/foreign.txt
 is "$(/usr/bin/python3 "$ROOT/tests/e2e/clients/recorded.py" "$port" "$cases" related 2>&1 | diff "$cases" -)" '' \

@@ -34,4 +34,9 @@ for workload in oltp_read_write "$ROOT/tests/bench/tpcc.lua"; do
 	holds "over 99 % of its statements are hits ($hits hits, $misses misses)" [ "$hits" -gt $((99 * misses)) ]
 done
 run_is 0 'the tables are consistent' bench "$ROOT/tests/bench/tpcc.lua" check
+
+m "CREATE DATABASE other; CREATE USER ann IDENTIFIED BY 'pw'; GRANT SELECT ON other.* TO ann"
+is "$(m 'SELECT id FROM main.sbtest1 WHERE id = 1')" 1 'the catalog and a plan are cached'
+like "$(mariadb --no-defaults --protocol=tcp -h 127.0.0.1 -P $((base + 3)) -u ann -ppw other \
+	-e 'SELECT id FROM main.sbtest1 WHERE id = 1' 2>&1)" 'ERROR 1142' 'a user without privileges is refused'
 finish

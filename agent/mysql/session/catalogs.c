@@ -238,7 +238,9 @@ void catalogs_read(struct mysql_session *s)
 	const struct read_view *snapshot = read_views_for_plan(s, run->database);
 	run->snapshot_client = snapshot ? snapshot->client : 0;
 	run->step = snapshot ? SQL_STEP_NEXT : SQL_STEP_NONE;
-	run->waits_changes = !run->waits_temporary && !snapshot && update_shared(s);
+	/* A user without privileges must send the real query, which is refused. */
+	run->waits_changes = !run->waits_temporary && !snapshot &&
+			     access_privileges(s, run->database) && update_shared(s);
 	if (run->waits_changes)
 		query_replace(s, "SELECT 1");
 	if (first_use[0])

@@ -153,8 +153,12 @@ static void drop_triggers(struct emit *m, const struct ast *x)
 	if (!c)
 		return;
 	struct slice name = per_user_trigger(m, c, x->first->text, false);
-	for (uint32_t i = 0; i < c->triggers_n; i++)
-		known |= my_name_eq(c->triggers[i].name, name);
+	for (uint32_t i = 0; i < c->triggers_n && !known; i++) {
+		known = my_name_eq(c->triggers[i].name, name);
+		if (known && c->triggers[i].is_rule)
+			emit_fail(m, 1360, "HY000",
+				  "That trigger is part of its table; use ALTER TABLE");
+	}
 	if (!known && x->flags & AST_F_IF_EXISTS)
 		emit_note(m, 1360, "Trigger does not exist");
 	drop(m, x->flags & AST_F_IF_EXISTS ? "DROP TRIGGER IF EXISTS " : "DROP TRIGGER ", name);
