@@ -20,6 +20,7 @@ static inline bool array_grow(void *pointer, size_t n, size_t element_bytes)
 	if (n & (n - 1))
 		return true;
 	memcpy(&array, pointer, sizeof array);
+	/* cppcheck-suppress memleakOnRealloc ; *pointer still has the old array */
 	if (!(array = realloc(array, (n ? 2 * n : 1) * element_bytes)))
 		return false;
 	memcpy(pointer, &array, sizeof array);

@@ -93,8 +93,7 @@ bool marks_is_rule(struct slice sql)
 
 bool marks_trigger_has(struct slice sql, const char *lock)
 {
-	struct slice note =
-		marks_trigger_settings(sql).p ? (struct slice){0} : marks_trigger_note(sql);
+	struct slice note = marks_trigger_settings(sql).p ? slice_str("") : marks_trigger_note(sql);
 	const char *clause = strcmp(lock, MARK_LOCKS) == 0 ? "FOR UPDATE;" : "SHARE MODE;";
 
 	/* A trigger of release 0.2.0 has the clause only in MySQL's text. */

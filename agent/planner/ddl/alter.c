@@ -113,6 +113,7 @@ void alter_text(struct emit *m, const struct my_table *t, struct slice old, bool
 	struct buf *out = m->out, text;
 
 	buf_init(&text, PLAN_SQL_BYTES_MAX);
+	/* cppcheck-suppress autoVariables ; it is put back below */
 	m->out = &text;
 	EMIT(m, "CREATE TABLE $n", t->name);
 	define_columns(m, t);

@@ -426,6 +426,7 @@ void alter_drop_duplicates(struct emit *m, const struct alteration *a, const str
 
 	if (!rowid || !is_of_old(a, key))
 		return;
+	/* cppcheck-suppress autoVariables ; it is put back below */
 	m->scope = &old;
 	EMIT(m, "DELETE FROM $n", a->was->name);
 	emit_printf(m, " WHERE %s IN (SELECT r FROM (SELECT %s AS r,row_number() OVER (", rowid,
