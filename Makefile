@@ -324,7 +324,8 @@ $(TORTURE_BIN): $(call obj,$(TORTURE_SRC)) $(LIBS)
 # For whoever did not say -j.
 ALL_CORES = $(if $(findstring jobserver,$(MAKEFLAGS)),,-j$(shell nproc))
 
-progs: all single $(PROG_BIN) $(GO_BIN) $(TORTURE_BIN) $(B)/e2e/droverd-scrambled
+progs: all single $(PROG_BIN) $(GO_BIN) $(TORTURE_BIN) $(B)/e2e/droverd-scrambled \
+	$(B)/e2e/droverd-checked
 
 peers: $(PEER_BIN)
 
@@ -360,6 +361,12 @@ $(B)/e2e/droverd-scrambled: common/err.c $(call obj,agent/main.c) $(AGENT_LIB) $
 	@mkdir -p $(@D)
 	$(call say,LINK  $@)
 	$(Q)$(CC) $(ALL_CFLAGS) -DDROVER_SCRAMBLE $(ALL_LDFLAGS) -o $@ $^ $(ALL_LDLIBS)
+
+# An agent that checks the planner's descriptors.
+$(B)/e2e/droverd-checked: $(call obj,tests/e2e/agents/checked.c agent/main.c) $(AGENT_LIB) $(COMMON_LIB)
+	@mkdir -p $(@D)
+	$(call say,LINK  $@)
+	$(Q)$(CC) $(ALL_LDFLAGS) -Wl,--wrap=claims_run -o $@ $^ $(ALL_LDLIBS)
 
 # Other versions of SQLite, for the tests of clusters whose nodes differ.
 sqlite-%:
@@ -479,12 +486,12 @@ bench: deps
 	@$(MAKE) $(ALL_CORES) --no-print-directory progs peers
 	@B=$(B) scripts/bench $(BENCH)
 
-ALL_C := $(foreach d,common agent console,$(call below,$(d),*.[ch])) $(wildcard tests/*/*.[ch])
+ALL_C := $(foreach d,common agent console,$(call below,$(d),*.[ch])) $(wildcard tests/*/*.[ch] tests/e2e/agents/*.c)
 SCRIPTS = $(wildcard scripts/* scripts/*/* tests/data/*/make tests/data/*/contents.sh console/control/*.sh \
 	tests/e2e/*.t tests/e2e/*.sh tests/bench/*.sh tests/sim/*.t tests/portable/*.t .ci/run)
 SHELL_SCRIPTS = $(shell grep -slE '^\#!.*(bash|/sh)' $(SCRIPTS))
 # The C tests of release 0.2.0 are older than their check.
-CPPCHECK_TESTS = $(filter-out $(shell git ls-tree -r --name-only 687728aa tests),$(wildcard tests/*/*.c))
+CPPCHECK_TESTS = $(filter-out $(shell git ls-tree -r --name-only 687728aa tests),$(wildcard tests/*/*.c tests/e2e/agents/*.c))
 
 # With SINCE=COMMIT the two slow linters skip the files that are the same as in that commit.
 UNCHANGED = $(if $(SINCE),$(filter-out $(shell git diff --name-only $(SINCE)),$(shell git ls-tree -r --name-only $(SINCE))))

@@ -4,6 +4,7 @@
 #include "agent/store/run/statistics.h"
 #include "common/log.h"
 #include "common/mysql/analyze.h"
+#include "common/proto/legacy.h"
 
 #define BODY_BYTES_MAX 1024
 
@@ -32,10 +33,17 @@ static void on_answer(void *ctx, int status, struct slice body)
 static void ask(struct analyze *a, struct service *svc)
 {
 	struct sql_request head = {.mode = SQL_WRITE, .namespace = slice_str(a->name)};
+	struct sql_statement sweep = {
+		.text = slice_str(ANALYZE_LOAD),
+		.descriptor = {.kind = SQL_KIND_SQLITE, .traits = TRAIT_SWEEPS}};
+	struct sql_writer w;
 
 	buf_done(&a->body);
 	buf_init(&a->body, BODY_BYTES_MAX);
-	sql_request_of(&a->body, &head, slice_str(ANALYZE_STALE));
+	if (!features_on(svc->features, FEATURE_TYPED_REQUESTS))
+		sweep = (struct sql_statement){.text = slice_str(LEGACY_ANALYZE_SWEEPS)};
+	sql_request_begin(&w, &a->body, &head, 1);
+	sql_request_put(&a->body, &sweep, sweep.text);
 	if (!buf_ok(&a->body))
 		return;
 	a->request = (struct local_request){.user = svc->conf->name,

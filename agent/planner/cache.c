@@ -62,6 +62,7 @@ static bool copy_plan(struct plan *to, const struct plan *from)
 	for (unsigned i = 0; to->descriptors && i < to->descriptors_n; i++) {
 		copy_text(&c, &to->descriptors[i].notes);
 		copy_text(&c, &to->descriptors[i].hints);
+		copy_text(&c, &to->descriptors[i].access);
 	}
 	to->columns = copy_bytes(&c, from->columns, from->columns_n * sizeof *from->columns);
 	for (uint32_t i = 0; to->columns && i < to->columns_n; i++) {

@@ -1,7 +1,6 @@
 #include "agent/planner/control.h"
 
 #include "agent/planner/per_user.h"
-#include "common/mysql/analyze.h"
 #include "common/mysql/number.h"
 
 #include <stdio.h>
@@ -75,8 +74,8 @@ static void analyze_tables(struct emit *m, const struct ast *x)
 		if (!table || table->table.is_view)
 			continue;
 		m->d->kind = PLAN_WRITE;
-		emit_put(m, ANALYZE_SAMPLED " ");
-		emit_name(m, table->table.name);
+		m->next.traits = TRAIT_SAMPLES;
+		EMIT(m, "ANALYZE $n", table->table.name);
 		emit_end_statement(m);
 	}
 }
@@ -89,6 +88,7 @@ static void optimize_tables(struct emit *m, const struct ast *x)
 		if (m->d->kind == PLAN_WRITE || !c || !per_user_table(m, c, t->text))
 			continue;
 		m->d->kind = PLAN_WRITE;
+		m->next.kind = SQL_KIND_VACUUM;
 		emit_put(m, "VACUUM");
 		emit_end_statement(m);
 	}

@@ -249,7 +249,8 @@ void emit_end_statement(struct emit *m)
 		return;
 	for (unsigned i = 0; i < d->descriptors_n && i < d->statements_n; i++)
 		all[i] = d->descriptors[i];
-	m->next.kind = m->each_row ? SQL_KIND_EACH_ROW : SQL_KIND_SQLITE;
+	if (!m->next.kind)
+		m->next.kind = m->each_row ? SQL_KIND_EACH_ROW : SQL_KIND_SQLITE;
 	all[d->statements_n] = m->next;
 	m->next = (struct sql_descriptor){0};
 	d->ends[d->statements_n++] = m->out->len;
@@ -463,6 +464,7 @@ const struct catalog_table *emit_table(struct emit *m, const struct ast *table)
 		emit_uncovered_at(m, table);
 	if (t)
 		table_set_add(&m->d->tables, t->table.name);
+	m->tables_n++;
 	m->d->tables.any |= t && (!t->ours || t->table.is_view); /* it may read others */
 	return t && emit_ok(m) ? t : NULL;
 }

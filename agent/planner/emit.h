@@ -71,6 +71,8 @@ struct emit {
 	bool stored;   /* the output goes into a trigger or a default, which all sessions share */
 	bool each_row; /* the statement has become a script: dml/each_row.h */
 	struct sql_descriptor next;    /* of the statement that is being written */
+	unsigned tables_n;	       /* how often a table or view has been named */
+	bool undescribed;	       /* it has a part that access.h cannot describe */
 	bool has_hidden;	       /* a table with a key on an expression has been named */
 	uint16_t collation;	       /* of literals; 0: the session's */
 	struct scope_table *locals;    /* a trigger's variables, NEW and OLD */

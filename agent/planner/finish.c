@@ -5,7 +5,6 @@
 #include "common/mysql/hint.h"
 #include "common/mysql/number.h"
 #include "common/mysql/zone_notes.h"
-#include "common/proto/legacy.h"
 #include "common/sql_token.h"
 
 #include <string.h>
@@ -51,61 +50,57 @@ static struct slice keep(struct plan *d, struct buf *b)
 	return copy;
 }
 
-/* A cheap check. */
+/* The first test is only a shortcut. Definitions are stored as text, which must not have the rules
+ * of zones. */
 static bool may_use_zones(struct slice text, struct slice notes)
 {
-	return notes.n || slice_has(text, "_tz(") || slice_has(text, "my_in_zone(");
+	return (notes.n || slice_has(text, "_tz(") || slice_has(text, "my_in_zone(")) &&
+	       !token_follows(text, 0, "CREATE") && !token_follows(text, 0, "ALTER");
 }
 
 static void describe(struct plan *d, struct slice text, struct sql_descriptor *to,
 		     struct buf *scratch)
 {
-	hint_extract(text, &d->sql, scratch);
+	if (to->kind)
+		hint_extract(text, &d->sql, scratch);
+	else
+		buf_append(&d->sql, text.p, text.n);
 	to->hints = keep(d, scratch);
+	if (to->hints.n) /* its finder has them too */
+		to->access = (struct slice){0};
 	if (may_use_zones(text, to->notes)) {
 		zone_notes_add_for(text, to->notes, scratch);
 		to->notes = keep(d, scratch);
 	}
-	to->resolved = !names_may_change(text, d->schema) && !private_may_be_temporary(text);
-}
-
-/* Definitions are stored as text, which must not have the rules of zones. */
-static void put_as_text(struct plan *d, const struct sql_statement *s, struct buf *scratch)
-{
-	legacy_statement_print(s, scratch);
-	if (token_follows(s->text, 0, "CREATE") || token_follows(s->text, 0, "ALTER") ||
-	    !may_use_zones(s->text, s->descriptor.notes))
-		buf_append(&d->sql, scratch->data, scratch->len);
-	else
-		zone_notes_add(buf_slice(scratch), &d->sql);
-	d->sql.failed |= !buf_ok(scratch);
-	buf_clear(scratch);
+	if (d->on_rows && !names_may_change(text, d->schema) && !private_may_be_temporary(text))
+		to->traits |= TRAIT_RESOLVED;
+	/* Any other statement may be one of drover's own, which come without a descriptor. */
+	if (!d->on_rows && to->kind <= SQL_KIND_SQLITE)
+		to->kind = to->traits || to->notes.n ? SQL_KIND_SQLITE : SQL_KIND_UNKNOWN;
 }
 
 int finish_descriptors(struct plan *d, struct err *e)
 {
-	bool on_rows = d->on_rows && d->descriptors_n >= d->statements_n;
 	struct buf old = d->sql, scratch;
-	size_t from = 0;
+	size_t from = 0, bytes = d->statements_n * sizeof *d->descriptors;
 
 	if (!d->statements_n)
 		return 0;
+	if (d->descriptors_n < d->statements_n) { /* it was translated token by token */
+		if (!(d->descriptors = ast_allocate(&d->memory, bytes)))
+			return err_set(e, ERR_LIMIT, "the statement is too large");
+		memset(d->descriptors, 0, bytes);
+	}
 	buf_init(&d->sql, old.max);
 	buf_init(&scratch, old.max);
 	for (unsigned i = 0; i < d->statements_n; i++) {
-		struct sql_statement s = {.text = slice_of(old.data + from, d->ends[i] - from)};
-		if (i < d->descriptors_n)
-			s.descriptor = d->descriptors[i];
-		if (on_rows)
-			describe(d, s.text, &d->descriptors[i], &scratch);
-		else
-			put_as_text(d, &s, &scratch);
+		describe(d, slice_of(old.data + from, d->ends[i] - from), &d->descriptors[i],
+			 &scratch);
 		from = d->ends[i];
 		d->ends[i] = d->sql.len;
 	}
 	buf_done(&old);
 	buf_done(&scratch);
-	d->statements_n = buf_ok(&d->sql) ? d->statements_n : 0;
-	d->descriptors_n = on_rows ? d->statements_n : 0;
+	d->descriptors_n = d->statements_n = buf_ok(&d->sql) ? d->statements_n : 0;
 	return d->statements_n ? 0 : err_set(e, ERR_LIMIT, "the statement is too large");
 }

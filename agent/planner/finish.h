@@ -14,8 +14,7 @@ void finish_params(struct plan *d);
 bool finish_calls_ours(const struct plan *d);
 
 /* Completes the descriptors with hints and time zones. The rules of the zones are this node's, so a
- * session's writes and reads agree, whichever node executes them. Statements other than those on
- * rows get no descriptor, since their text may be stored. ERR_LIMIT. */
+ * session's writes and reads agree, whichever node executes them. ERR_LIMIT. */
 int finish_descriptors(struct plan *d, struct err *e);
 
 #endif

@@ -64,14 +64,9 @@ const struct namespace_hooks namespace_hooks = {
 /* For a statement that came without a descriptor. */
 static enum sql_kind kind_of(const struct run *run, const struct sql_statement *q)
 {
-	const struct store_request *r = run->r;
-
-	if (r->statement == 0 && !run->step && (!run->ns || r->change == CHANGE_PREPARED) &&
-	    script_is_vacuum(q->text))
+	if (script_is_vacuum(q->text))
 		return SQL_KIND_VACUUM;
-	if (define_asked(run))
-		return SQL_KIND_DEFINITION;
-	if (r->privileges_of && run->ns && slice_eq(q->text, slice_str(MERGE_STATEMENT)))
+	if (run->r->privileges_of && run->ns && slice_eq(q->text, slice_str(MERGE_STATEMENT)))
 		return SQL_KIND_MERGE;
 	return slice_eq(q->text, slice_str(FS_STATEMENT)) ? SQL_KIND_FILES : q->descriptor.kind;
 }
@@ -80,18 +75,21 @@ static int run_kind(struct run *run, const struct sql_statement *q, struct err *
 {
 	int code = 0;
 
+	if (define_asked(run))
+		return run_definition(run, q, e);
 	switch (q->descriptor.kind) {
 	case SQL_KIND_EACH_ROW:
 		return each_row_run(run, q, e);
-	case SQL_KIND_DEFINITION:
-		return run_definition(run, q, e);
 	case SQL_KIND_FILES:
 		return files_run(run, q, e);
 	case SQL_KIND_MERGE:
 		code = merge_run(run, q, e);
 		break;
-	case SQL_KIND_VACUUM: /* the nodes have done it by now: online/request.h */
-		run->writes = !run->ns;
+	case SQL_KIND_VACUUM:
+		if (run->r->statement || run->step ||
+		    (run->ns && run->r->change != CHANGE_PREPARED))
+			return run_sqlite(run, q, e); /* which rejects it */
+		run->writes = !run->ns; /* or the nodes have done it by now: online/request.h */
 		break;
 	default:
 		return run_sqlite(run, q, e);

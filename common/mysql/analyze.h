@@ -1,12 +1,7 @@
-/* The statements by which statistics are requested and replicated
- * (agent/store/run/statistics.h). All are valid in SQLite, so older releases accept them. */
+/* The statements by which statistics are replicated (agent/store/run/statistics.h).
+ * All are valid in SQLite, so older releases accept them. */
 #ifndef DROVER_COMMON_MYSQL_ANALYZE_H
 #define DROVER_COMMON_MYSQL_ANALYZE_H
-
-/* Requests. Samples the table whose name follows; without one, all tables. */
-#define ANALYZE_SAMPLED "ANALYZE /* sampled */"
-/* One step of a sweep over the tables that have changed. */
-#define ANALYZE_STALE "ANALYZE /* stale */ sqlite_schema"
 
 /* In the log: the first one creates sqlite_stat1, the next two begin changes of its rows, and the
  * fourth loads them on the writer. The view changes the schema version, so that all other

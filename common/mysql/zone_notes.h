@@ -1,11 +1,10 @@
 /* Time zone rules that travel with a statement, so that its result does not depend on the zone
  * files of the node that executes it.
  *
- * The rules are a comment on the last line of the descriptor's notes, or of a statement that has no
- * descriptor. The comment consists of the word "zones" and one NAME=RULES (zone_write) for each
- * named zone that the statement passes to my_shift_tz() or my_convert_tz(). As part of the text, it
- * reaches the leader, the log, the change feed and a restore unchanged. Releases before 0.3.0
- * ignore it.
+ * The rules are a comment on the last line of the descriptor's notes, or of a statement in the log
+ * or from an older node. The comment consists of the word "zones" and one NAME=RULES (zone_write)
+ * for each named zone that the statement passes to my_shift_tz() or my_convert_tz(). From the log,
+ * it reaches the change feed and a restore unchanged. Releases before 0.3.0 ignore it.
  *
  * Threads: any.
  */

@@ -2,11 +2,8 @@
 #ifndef DROVER_COMMON_PROTO_DEFINE_H
 #define DROVER_COMMON_PROTO_DEFINE_H
 
-/* Precedes an INSERT … SELECT that makes each new row from one old row, and keeps its rowid. */
+/* Precedes a statement with TRAIT_BY_ROW (descriptor.h) in the log. */
 #define DEFINITION_BY_ROW "/* by row */ "
-
-/* Follows a statement that replaces a table's text: no row lacks a column whose default changes. */
-#define DEFINITION_SAME_DEFAULTS " /* rows keep their values */"
 
 /* ALTER INDEX old RENAME TO new, which does nothing if there is no such index. */
 #define DEFINITION_RENAME_INDEX "ALTER INDEX "

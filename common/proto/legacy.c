@@ -1,6 +1,7 @@
 #include "common/proto/legacy.h"
 
 #include "common/mysql/hint.h"
+#include "common/proto/define.h"
 #include "common/proto/fs.h"
 #include "common/sql_token.h"
 #include "common/sqlite/message.h"
@@ -13,6 +14,7 @@
 #define BLOCKED_BY "; blocked by transaction "
 #define DUPLICATE_VALUE " = "
 #define EACH_ROW "/*drover:each row*/"
+#define SAME_DEFAULTS " /* rows keep their values */"
 
 /* drover's own messages. With `after`, the object or the id stands between the two texts. */
 static const struct wording {
@@ -146,6 +148,11 @@ void legacy_statement_print(const struct sql_statement *s, struct buf *text)
 	size_t at = 0;
 
 	buf_put_text(text, d->kind == SQL_KIND_EACH_ROW ? EACH_ROW : "");
+	buf_put_text(text, d->traits & TRAIT_BY_ROW ? DEFINITION_BY_ROW : "");
+	if (d->traits & TRAIT_SAMPLES) {
+		buf_put_text(text, LEGACY_ANALYZE_SAMPLES);
+		at = strlen("ANALYZE");
+	}
 	for (struct hint h = {0}; d->hints.n && hint_next(&hints, s->text, &h); at = h.to) {
 		buf_append(text, s->text.p + at, h.from - at);
 		buf_put_text(text, hint_openings[h.kind]);
@@ -155,7 +162,9 @@ void legacy_statement_print(const struct sql_statement *s, struct buf *text)
 		buf_put_text(text, HINT_END);
 	}
 	buf_append(text, s->text.p + at, s->text.n - at);
-	buf_append(text, d->notes.p, d->notes.n);
+	buf_put_text(text, d->traits & TRAIT_SAME_DEFAULTS ? SAME_DEFAULTS : "");
+	if (d->notes.p != s->text.p) /* as after legacy_statement_read() */
+		buf_append(text, d->notes.p, d->notes.n);
 }
 
 /* Of INSERT … VALUES, and of their planner's INSERT … WITH ` rows`(…) AS (VALUES …) SELECT. */
@@ -180,6 +189,14 @@ void legacy_statement_read(struct sql_statement *s, uint32_t flags, struct buf *
 	d->kind = slice_begins(s->text, EACH_ROW) ? SQL_KIND_EACH_ROW : SQL_KIND_SQLITE;
 	d->notes = s->text; /* they are read from its end */
 	d->rows_n = flags & SQL_COUNT_CHANGED ? count_rows(s->text) : 0;
+	if (flags & SQL_DEFINE && slice_ends(s->text, SAME_DEFAULTS)) {
+		d->traits = TRAIT_SAME_DEFAULTS;
+		s->text.n -= strlen(SAME_DEFAULTS);
+	} else if (slice_begins(s->text, "ANALYZE")) {
+		d->traits = slice_is(s->text, LEGACY_ANALYZE_SWEEPS)	    ? TRAIT_SWEEPS
+			    : slice_begins(s->text, LEGACY_ANALYZE_SAMPLES) ? TRAIT_SAMPLES
+									    : 0;
+	}
 	if (!space || !slice_has(s->text, HINT_END))
 		return;
 	buf_init(&hints, space->max);

@@ -29,6 +29,11 @@ void legacy_statement_print(const struct sql_statement *s, struct buf *text);
  * given, into which *s may then point. */
 void legacy_statement_read(struct sql_statement *s, uint32_t flags, struct buf *space);
 
+/* Statements with TRAIT_SWEEPS and TRAIT_SAMPLES. A table's name may follow the second one, which
+ * is also for clients, since they cannot send a descriptor. */
+#define LEGACY_ANALYZE_SWEEPS "ANALYZE /* stale */ sqlite_schema"
+#define LEGACY_ANALYZE_SAMPLES "ANALYZE /* sampled */"
+
 /* They lack my_note(sql) and my_is_rule(sql), for a trigger's row of sqlite_schema. */
 #define LEGACY_TRIGGER_NOTE \
 	"iif(instr(sql,' BEGIN /*my1 '),substr(sql,instr(sql,' BEGIN /*my1 ')+7),'')"

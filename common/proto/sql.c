@@ -87,12 +87,14 @@ void sql_request_put(struct buf *b, const struct sql_statement *s, struct slice 
 	buf_append(b, text.p, text.n);
 	wire_varint(b, s->params_n | (d->kind ? DESCRIBED : 0));
 	if (d->kind) {
+		bool same = (d->hints.n || d->access.n) && slice_eq(text, s->text);
 		wire_u8(b, d->kind);
-		wire_u8(b, d->resolved);
+		wire_varint(b, d->traits);
 		wire_varint(b, d->rows_n);
 		wire_bytes(b, d->notes);
-		/* They have positions in the text. */
-		wire_bytes(b, d->hints.n && slice_eq(text, s->text) ? d->hints : slice_str(""));
+		/* These depend on the text's positions, names and parameters. */
+		wire_bytes(b, same ? d->hints : slice_str(""));
+		wire_bytes(b, same ? d->access : slice_str(""));
 	}
 	if (s->params_n > 0) {
 		wire_u32(b, (uint32_t)rd_left(&s->params));
@@ -207,11 +209,12 @@ int sql_cursor_next(struct sql_cursor *c, struct sql_statement *ret_statement)
 	if (params_n & DESCRIBED) {
 		params_n -= DESCRIBED;
 		s.descriptor.kind = rd_u8(&c->rd);
-		s.descriptor.resolved = rd_u8(&c->rd);
+		s.descriptor.traits = (uint32_t)rd_varint(&c->rd);
 		s.descriptor.rows_n = (uint32_t)rd_varint(&c->rd);
 		s.descriptor.notes = rd_bytes(&c->rd);
 		s.descriptor.hints = rd_bytes(&c->rd);
-		if (s.descriptor.kind != SQL_KIND_SQLITE && s.descriptor.kind != SQL_KIND_EACH_ROW)
+		s.descriptor.access = rd_bytes(&c->rd);
+		if (s.descriptor.kind < SQL_KIND_SQLITE || s.descriptor.kind > SQL_KIND_VACUUM)
 			return -1;
 	}
 	if (params_n > SQL_PARAMS_MAX)

@@ -13,6 +13,7 @@
 #define DROVER_COMMON_PROTO_SQL_H
 
 #include "common/err.h"
+#include "common/proto/descriptor.h"
 #include "common/proto/value.h"
 
 #define SQL_NAMESPACE_MAX 64 /* bytes of a namespace's name, NUL included */
@@ -154,26 +155,6 @@ void sql_request_of(struct buf *b, const struct sql_request *head, struct slice 
 
 /* false: not a valid request. Checks only the head; statements are checked as they are read. */
 bool sql_request_decode(struct slice in, struct sql_request *ret_request);
-
-enum sql_kind {
-	SQL_KIND_UNKNOWN,  /* it has no descriptor */
-	SQL_KIND_SQLITE,   /* SQL for SQLite, and not one of drover's own statements */
-	SQL_KIND_EACH_ROW, /* a script of agent/store/run/each_row.h */
-	/* These are never sent; the store finds them out. */
-	SQL_KIND_DEFINITION,
-	SQL_KIND_VACUUM,
-	SQL_KIND_FILES,
-	SQL_KIND_MERGE,
-};
-
-/* What the MySQL planner knows of a statement. Only nodes may send it, from feature level 4 on. */
-struct sql_descriptor {
-	enum sql_kind kind;
-	bool resolved;	    /* it names no namespace and no hidden table */
-	uint32_t rows_n;    /* of an INSERT … VALUES; 0: it is none */
-	struct slice notes; /* common/mysql/session_notes.h and zone_notes.h */
-	struct slice hints; /* common/mysql/hint.h */
-};
 
 struct sql_statement {
 	struct slice text;

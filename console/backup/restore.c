@@ -1,7 +1,7 @@
 #include "console/backup/restore.h"
 
 #include "common/clock.h"
-#include "common/mysql/analyze.h"
+#include "common/proto/legacy.h"
 #include "common/proto/user_shard.h"
 #include "common/sql_token.h"
 #include "common/sqlite/sql_derived.h"
@@ -346,7 +346,7 @@ static int fill_all(struct restore *r, struct restore_result *ret_result, struct
 	if (!rc)
 		rc = set_number(r, "application_id", r->l->application_id, e);
 	if (!rc && r->l->analyzed)
-		rc = run_one(r, "statistics", "", ANALYZE_SAMPLED, e);
+		rc = run_one(r, "statistics", "", LEGACY_ANALYZE_SAMPLES, e);
 	if (!rc)
 		rc = make_objects(r, LAYOUT_VIEW, "view", e);
 	if (!rc)

@@ -91,6 +91,30 @@ static int ask(struct user *u, enum sql_step step, const char *fmt, ...)
 
 #define END ";" /* goes with no statement */
 
+/* A false descriptor would let a statement go without its locks. */
+static void client_sends_descriptor(void)
+{
+	struct sql_statement s = {.text = slice_str("SELECT 1"),
+				  .descriptor.kind = SQL_KIND_SQLITE};
+	struct sql_request q = {.namespace = slice_str("main")};
+	struct client_request r = {.passed_on = &q, .timeout_ms = PATIENCE_MS};
+	struct sql_answer answer;
+	struct sql_writer w;
+	struct buf request;
+	struct user u;
+
+	user_open(&u);
+	buf_init(&request, SQL_REQUEST_BYTES_MAX);
+	sql_request_begin(&w, &request, &q, 1);
+	sql_request_put(&request, &s, s.text);
+	int rc = sql_request_decode(buf_slice(&request), &q)
+			 ? client_wait(u.caller, &r, &u.body, &answer, &u.e)
+			 : ERR_INVALID;
+	fact(rc == ERR_AUTH, "a client may not send a descriptor: %s", u.e.text);
+	buf_done(&request);
+	user_close(&u);
+}
+
 static void two_clients(void)
 {
 	struct user a, b, c;
@@ -271,6 +295,7 @@ int main(int argc, char **argv)
 	if (!rc)
 		rc = testbed_client(testbed, 2, &client, &e);
 	if (!rc) {
+		client_sends_descriptor();
 		two_clients();
 		bank(argc > 1 ? (unsigned)atoi(argv[1]) : 3);
 	} else {

@@ -159,6 +159,9 @@ static void put_statement(struct mysql_session *s, unsigned i)
 	buf_init(&legacy, PLAN_SQL_BYTES_MAX);
 	if (i < d->descriptors_n)
 		one.descriptor = d->descriptors[i];
+	/* Plain reads lock nothing, and the space in their transaction's log is limited. */
+	if (d->kind != PLAN_WRITE && !(s->run.flags & SQL_LOCK))
+		one.descriptor.access = (struct slice){0};
 	if (one.descriptor.kind && !local_feature_on(s->shared->service, FEATURE_TYPED_REQUESTS)) {
 		legacy_statement_print(&one, &legacy);
 		one = (struct sql_statement){.text = buf_slice(&legacy)};

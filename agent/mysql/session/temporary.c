@@ -189,9 +189,10 @@ static void take_drops(struct mysql_session *s)
 		memmove(d->sql.data + kept, sql.p, sql.n);
 		kept += sql.n;
 		d->params_of[n] = d->params_of[i];
+		d->descriptors[n] = d->descriptors[i];
 		d->ends[n++] = kept;
 	}
-	d->statements_n = n;
+	d->descriptors_n = d->statements_n = n;
 	buf_cut(&d->sql, kept);
 }
 
@@ -263,8 +264,10 @@ bool temporaries_defined(struct mysql_session *s, uint64_t index)
 	if (t->rows.len == 0)
 		return false;
 	buf_clear(&d->sql);
+	d->descriptors += d->statements_n; /* that of the statement which take_rows() took */
 	d->statements_n = 0;
 	plan_add(d, buf_slice(&t->rows));
+	d->descriptors_n = 1;
 	buf_clear(&t->rows);
 	d->defines = d->changes_schema = false;
 	d->params_of[0] = t->rows_params_n;

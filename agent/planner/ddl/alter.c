@@ -9,7 +9,6 @@
 #include "agent/planner/query/spelling.h"
 #include "agent/planner/rules/rules.h"
 #include "agent/planner/schema/catalog_added.h"
-#include "common/proto/define.h"
 
 #include <string.h>
 
@@ -124,7 +123,7 @@ void alter_text(struct emit *m, const struct my_table *t, struct slice old, bool
 		emit_put(m, "UPDATE sqlite_schema SET sql = ");
 		emit_text(m, buf_slice(&text));
 		EMIT(m, " WHERE type = 'table' AND name = $t", t->name);
-		emit_put(m, same_defaults && !emit_is_legacy(m) ? DEFINITION_SAME_DEFAULTS : "");
+		m->next.traits = same_defaults && !emit_is_legacy(m) ? TRAIT_SAME_DEFAULTS : 0;
 		emit_end_statement(m);
 	}
 	buf_done(&text);

@@ -11,7 +11,6 @@
 #include "common/clock.h"
 #include "common/mysql/moment.h"
 #include "common/mysql/stored.h"
-#include "common/proto/define.h"
 
 #include <sodium.h>
 
@@ -287,7 +286,7 @@ static void copy(struct emit *m, const struct alteration *a, struct scope *old, 
 	if (!changed_init(m, &row, &a->now, a->now.name))
 		return;
 	compute_row(m, a, ours, &row);
-	emit_put(m, keeps_rowids(m, a) && !temporary_is(to) ? DEFINITION_BY_ROW : "");
+	m->next.traits = keeps_rowids(m, a) && !temporary_is(to) ? TRAIT_BY_ROW : 0;
 	EMIT(m, "INSERT INTO $n", to);
 	if (theirs && ours) {
 		emit_printf(m, "(%s", theirs);

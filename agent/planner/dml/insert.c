@@ -1,5 +1,6 @@
 #include "agent/planner/dml/insert.h"
 
+#include "agent/planner/access.h"
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/ddl/trigger.h"
 #include "agent/planner/dml/each_row.h"
@@ -172,7 +173,8 @@ static bool runs_triggers(struct emit *m, const struct insert *in)
 			    (!f.writes && insert_has_one_row(in) && in->x->word != W_REPLACE));
 }
 
-static void put_statement(struct emit *m, const struct catalog *c, struct insert *in, bool ours)
+static void put_statement(struct emit *m, const struct catalog *c, struct insert *in,
+			  const struct catalog_table *t)
 {
 	const struct ast *x = in->x, *rows = ast_find(x, AST_ROWS);
 	bool checks = x->flags & AST_F_IGNORE && in->table->foreigns_n &&
@@ -199,9 +201,12 @@ static void put_statement(struct emit *m, const struct catalog *c, struct insert
 		rules_insert(m, in, m->out->len - length);
 	if (ast_find(x, AST_UPSERT))
 		upsert_put(m, in);
-	else if (m->stored && ours && x->word != W_REPLACE && skip_reason(in) == 1062)
+	else if (m->stored && t->ours && x->word != W_REPLACE && skip_reason(in) == 1062)
 		put_own_policy(m, in, source);
 	returning_put(m, x, ast_find(x, AST_TABLE));
+	if (x == m->statement && !in->rules && x->word != W_REPLACE && !(x->flags & AST_F_IGNORE) &&
+	    !ast_find(x, AST_UPSERT) && !ast_find_query(x))
+		access_describe_insert(m, t);
 	emit_end_statement(m);
 }
 
@@ -247,5 +252,5 @@ void plan_insert(struct emit *m, const struct ast *x)
 	if (in.each_row)
 		put_script(m, &in);
 	else
-		put_statement(m, c, &in, t->ours);
+		put_statement(m, c, &in, t);
 }

@@ -1,5 +1,6 @@
 #include "agent/planner/dml/update.h"
 
+#include "agent/planner/access.h"
 #include "agent/planner/dml/each_row.h"
 #include "agent/planner/dml/enforce.h"
 #include "agent/planner/dml/returning.h"
@@ -51,18 +52,34 @@ void update_put_guard(struct emit *m, size_t at)
 }
 
 /* [WHERE] [ORDER] [LIMIT]. SQLite wants a LIMIT behind an ORDER BY. */
-static void put_conditions(struct emit *m, const struct ast *x, struct scope *scope)
+static struct scan put_conditions(struct emit *m, const struct ast *x, struct scope *scope)
 {
 	const struct ast *where = ast_find(x, AST_WHERE);
 
 	scope->clause = "where clause";
 	struct first first = first_of_change(m, scope, x);
-	emit_put(m, where || first.key.table ? " WHERE " : "");
+	const struct term *test = first_where(m, scope, &first, where);
+	emit_put(m, test ? " WHERE " : "");
 	size_t at = m->out->len;
-	emit_term(m, first_where(m, scope, &first, where));
+	emit_term(m, test);
 	update_put_guard(m, at);
-	emit_term(m, sort_change(m, scope, x));
+	const struct term *order = sort_change(m, scope, x);
+	emit_term(m, order);
 	emit_put(m, ast_find(x, AST_ORDER) && !ast_find(x, AST_LIMIT) ? " LIMIT -1" : "");
+	return (struct scan){
+		.scope = scope, .where = test ? TERM(m, " WHERE %", test) : NULL, .order = order};
+}
+
+/* For a statement that SQLite runs as the client wrote it. */
+static void describe(struct emit *m, const struct ast *x, struct scan *scan)
+{
+	const struct scope_table *t = scan->scope->tables;
+
+	if (!emit_ok(m) || x != m->statement || x->flags & AST_F_IGNORE)
+		return;
+	scan->from =
+		TERM(m, " FROM % AS %", term_name(m, t->stored->table.name), term_name(m, t->name));
+	access_describe_scan(m, scan);
 }
 
 void update_put_touched(struct emit *m, struct changed *row)
@@ -221,8 +238,10 @@ static void write_update(struct emit *m, const struct ast *x)
 		update_put_touched(m, &row);
 	/* Conditions see the row as it was. */
 	scope.tables = scope_of_table(m, t, name);
-	put_conditions(m, x, &scope);
+	struct scan scan = put_conditions(m, x, &scope);
 	m->scope = NULL;
+	if (shifted == UINT32_MAX)
+		describe(m, x, &scan);
 	emit_end_statement(m);
 	if (shifted != UINT32_MAX)
 		shift_end(m, &row, shifted);
@@ -248,9 +267,10 @@ static void write_delete(struct emit *m, const struct ast *x)
 	emit_put(m, "DELETE FROM ");
 	scope.tables = scope_of_table(m, t, put_table(m, &t->table, from->first));
 	m->scope = &scope;
-	put_conditions(m, x, &scope);
+	struct scan scan = put_conditions(m, x, &scope);
 	m->scope = NULL;
 	returning_put(m, x, ast_find(x, AST_FROM)->first);
+	describe(m, x, &scan);
 	emit_end_statement(m);
 }
 

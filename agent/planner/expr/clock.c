@@ -102,6 +102,7 @@ const struct term *clock_now(struct emit *m, int digits)
 	const struct term *now =
 		digits ? TERM(m, "my_now(%)", digits) : term_word(m, "CURRENT_TIMESTAMP");
 
+	m->next.traits |= TRAIT_TIMED;
 	if (m->stored)
 		return TERM(m, "ifnull(substr(my_setting('timestamp'),1,%),%)",
 			    digits ? 20 + digits : 19, now);
@@ -121,6 +122,7 @@ static struct typed now(struct emit *m, const struct ast *x)
 			  (int)x->text.n, (const char *)x->text.p);
 		return t;
 	}
+	m->next.traits |= TRAIT_TIMED;
 	t.not_null = true;
 	t.type.scale = (uint8_t)digits;
 	t.utc = !call_is(x, "UTC_DATE UTC_TIME UTC_TIMESTAMP") && clock_has_zone(m);

@@ -64,6 +64,7 @@ struct scope_table *scope_of_table(struct emit *m, const struct catalog_table *t
 	const char *database = m->d->database[0] ? m->d->database : m->c->session->database;
 	*s = (struct scope_table){.name = alias.n ? alias : table->name,
 				  .database = slice_str(database),
+				  .stored = t,
 				  .columns = columns,
 				  .columns_n = table->columns_n};
 	return s;

@@ -19,7 +19,8 @@ struct scope_table {
 	struct scope_table *next;
 	struct slice name; /* by which the statement calls it: the alias, if it has one */
 	struct slice database;
-	struct slice as; /* its alias in SQLite, if that is not `name` */
+	struct slice as;		    /* its alias in SQLite, if that is not `name` */
+	const struct catalog_table *stored; /* NULL: it is a query */
 	const struct scope_column *columns;
 	uint32_t columns_n;
 };

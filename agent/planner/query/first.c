@@ -235,6 +235,7 @@ const struct term *first_where(struct emit *m, struct scope *scope, const struct
 	if (!f->key.table)
 		return where ? range_where(m, scope, where->first) : NULL;
 
+	m->undescribed = true;
 	scope->where = where ? where->first : NULL;
 	const struct term *test = where ? compare_where(m, where->first).term : NULL;
 	if (f->up && f->down)

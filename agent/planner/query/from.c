@@ -325,8 +325,10 @@ static struct part operand(struct from *f, const struct ast *x, bool apart, bool
 	f->optional += optional;
 	struct part p = part_of(f, x);
 	f->optional -= optional;
-	if (apart && x->kind == AST_JOIN)
+	if (apart && x->kind == AST_JOIN) {
 		p.term = TERM(f->m, "(%)", p.term);
+		f->m->undescribed = true; /* SQLite hides the rowids of its tables */
+	}
 	return p;
 }
 

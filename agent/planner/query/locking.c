@@ -41,27 +41,6 @@ static bool is_chosen(const struct ast *lock, struct slice name)
 	return !of;
 }
 
-/* Finds the table among those that a FROM clause joins. NULL: it is a query or a view. */
-static const struct catalog_table *stored_table(struct emit *m, const struct ast *from,
-						const struct scope_table *t)
-{
-	const struct my_table *origin = t->columns_n ? t->columns->table : NULL;
-	const struct catalog_table *found = NULL;
-
-	for (const struct ast *x = from->first; x && origin && !found; x = x->next) {
-		const struct ast *alias = ast_find(x, AST_ALIAS);
-		if (x->kind == AST_TABLE && my_name_eq(alias ? alias->text : x->text, t->name)) {
-			const struct catalog *c = emit_catalog(m, x);
-			found = c && my_name_eq(x->text, origin->name)
-					? catalog_table(c, origin->name)
-					: NULL;
-		} else if (!ast_is_query(x)) {
-			found = stored_table(m, x, t);
-		}
-	}
-	return found && !found->table.is_view ? found : NULL;
-}
-
 const struct term *locking_unlocked(struct emit *m, const struct ast *x, const struct scope *scope)
 {
 	struct term *tests = term_list(m, "");
@@ -69,8 +48,8 @@ const struct term *locking_unlocked(struct emit *m, const struct ast *x, const s
 	for (const struct scope_table *t = scope->tables; t; t = t->next) {
 		if (!is_chosen(ast_find(x, AST_LOCK), t->name))
 			continue;
-		const struct catalog_table *stored = stored_table(m, ast_find(x, AST_FROM), t);
-		if (!stored || stored->keyed) {
+		const struct catalog_table *stored = t->stored;
+		if (!stored || stored->table.is_view || stored->keyed) {
 			emit_warning(m, 1235,
 				     "SKIP LOCKED is not supported for '%.*s'; the query waits for "
 				     "its locked rows",

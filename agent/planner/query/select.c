@@ -1,5 +1,6 @@
 #include "agent/planner/query/select.h"
 
+#include "agent/planner/access.h"
 #include "agent/planner/dml/view_change.h"
 #include "agent/planner/expr/call/call.h"
 #include "agent/planner/query/clustered.h"
@@ -117,7 +118,9 @@ static const struct term *searched(struct select *s, const struct ast *where, bo
 	if (from_warns)
 		return test;
 	const struct term *narrow = narrow_groups(s, b, test);
-	return both(m, test, narrow ? narrow : narrow_order(s, b, test));
+	narrow = narrow ? narrow : narrow_order(s, b, test);
+	m->undescribed |= narrow != NULL;
+	return both(m, test, narrow);
 }
 
 /* Without groups, `having` is a second condition, which knows the items' names. */
@@ -212,7 +215,7 @@ static const struct term *clauses_of(struct select *s)
 	struct emit *m = s->m;
 	struct term *all = term_list(m, "");
 
-	term_add(m, all, where_of(s, grouped ? NULL : having));
+	term_add(m, all, s->where = where_of(s, grouped ? NULL : having));
 	term_add(m, all, sort_group(s, ast_find(s->x, AST_GROUP)));
 	full_group_check(s);
 	see_groups(s);
@@ -220,7 +223,7 @@ static const struct term *clauses_of(struct select *s)
 	if (grouped)
 		term_add(m, all, TERM(m, " HAVING %", having_of(s, having)));
 	term_add(m, all, windows_of(s));
-	term_add(m, all, order_of(s));
+	term_add(m, all, s->order = order_of(s));
 	return all;
 }
 
@@ -256,6 +259,23 @@ static void add_row(struct select *s)
 		      term_name(s->m, t->name)));
 }
 
+/* For a SELECT that is the whole statement. */
+static void describe(struct select *s)
+{
+	const struct ast *x = s->x;
+	struct scan scan = {.scope = &s->scope, .from = s->from, .where = s->where};
+
+	if (s->wish.rolled || sort_has_ties(s) || ast_find(x, AST_HAVING))
+		return;
+	if (ast_find(x, AST_LIMIT) && !s->wish.unlimited && !(x->flags & AST_F_DISTINCT) &&
+	    !select_is_grouped(x)) {
+		scan.items = TERM(s->m, "%%", s->list, s->extra);
+		scan.order = s->order;
+	}
+	if (!scan.order || !(first_sees_all(x) || ast_find(x, AST_WINDOW)))
+		access_describe_scan(s->m, &scan);
+}
+
 static const struct term *resolve_parts(struct select *s)
 {
 	const struct ast *tables = ast_find(s->x, AST_FROM);
@@ -287,6 +307,8 @@ static const struct term *resolve_parts(struct select *s)
 		     s->wish.lead, s->list, s->extra, rest);
 	if (!emit_ok(m) || sorted)
 		return query;
+	if (s->x == m->statement)
+		describe(s);
 	if (sort_has_ties(s))
 		query = sort_ties(s, query);
 	return keys_n ? outer_hide_keys(s, query, keys_n) : query;

@@ -15,9 +15,10 @@ struct select {
 	struct typed *values;	/* and after it */
 	struct plan_column *columns;
 	uint32_t n, room;
-	const struct term *from; /* " FROM …" */
-	struct term *list;	 /* the items */
-	struct term *extra;	 /* hidden columns after them, each after a comma */
+	const struct term *from, *where; /* " FROM …", " WHERE …" */
+	const struct term *order;	 /* with LIMIT */
+	struct term *list;		 /* the items */
+	struct term *extra;		 /* hidden columns after them, each after a comma */
 	bool by_texts; /* a key of GROUP BY has another order as SQLite's text: an ENUM, a TIME */
 	bool apart;    /* ORDER BY is in a query without the items */
 	struct first first;

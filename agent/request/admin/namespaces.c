@@ -196,7 +196,7 @@ bool namespaces_are_named(const struct sql_request *q)
 
 	sql_cursor_init(&cursor, q);
 	while (sql_cursor_next(&cursor, &s) == 1) {
-		if (!s.descriptor.resolved &&
+		if (!(s.descriptor.traits & TRAIT_RESOLVED) &&
 		    (names_may_change(s.text, plain) || private_may_be_temporary(s.text)))
 			return true;
 	}

@@ -123,15 +123,14 @@ static bool read_words(struct footprint *f, const struct statement *st)
 
 int footprint_tables(struct schema *s, struct statement *st, struct err *e)
 {
-	int code = footprint_of(s, st, e);
 	struct footprint *f = st->footprint;
 	bool before = s->connection->internal;
 	struct program program;
 
-	if (code || f->explained)
-		return code;
+	if (f->explained)
+		return 0;
 	s->connection->internal = true;
-	code = footprint_explain(s, st->stmt, f, &program, e);
+	int code = footprint_explain(s, st->stmt, f, &program, e);
 	s->connection->internal = before;
 	f->scans = program.scans;
 	f->explained = code == 0;
@@ -174,32 +173,37 @@ static int find_ignoring_constraint(struct schema *s, struct statement *st, stru
 	return code;
 }
 
-static int analyse(struct schema *s, struct statement *st, struct err *e)
+static int analyse(struct schema *s, struct statement *st, const struct sql_descriptor *d,
+		   struct err *e)
 {
 	struct footprint *f = st->footprint;
 	struct schema_table *target = NULL;
 	int code = find_ignoring_constraint(s, st, e);
-	bool queries = read_words(f, st);
 
-	if (!code && st->inserts)
+	f->query = st->kind == STATEMENT_READ;
+	int described = code || !d->access.n ? code : footprint_read_access(s, d, f, e);
+	if (described < 0)
+		return described;
+	bool queries = described ? f->finders_n : read_words(f, st);
+	if (st->inserts)
 		code = schema_table(s, st->inserts, &target, e);
 	if (!code && target)
 		code = relations_load(s, target, e);
 	if (code)
 		return code;
-	f->query = st->kind == STATEMENT_READ;
 	f->chooses &= target && count_unique_keys(target) > 1;
 	f->plain_insert = target && !queries && !f->ignores && !st->replaces &&
 			  !(target->relations->triggers >> SQLITE_INSERT & 1);
 	/* EXPLAIN and PRAGMA read no rows. */
-	f->explained = sqlite3_stmt_isexplain(st->stmt) || (!queries && !target);
+	f->explained |= sqlite3_stmt_isexplain(st->stmt) || (!queries && !target);
 	if (f->plain_insert || f->explained)
 		return 0;
 	code = footprint_tables(s, st, e);
-	return code || !queries ? code : footprint_rewrite(s, st->stmt, f, e);
+	return code || described || !queries ? code : footprint_rewrite(s, st->stmt, f, e);
 }
 
-int footprint_of(struct schema *s, struct statement *st, struct err *e)
+int footprint_of(struct schema *s, struct statement *st, const struct sql_descriptor *d,
+		 struct err *e)
 {
 	bool before = s->connection->internal;
 
@@ -210,7 +214,7 @@ int footprint_of(struct schema *s, struct statement *st, struct err *e)
 	if (!st->footprint)
 		return err_set(e, ERR_NOMEM, "no memory for a statement's tables");
 	s->connection->internal = true;
-	int code = analyse(s, st, e);
+	int code = analyse(s, st, d, e);
 	s->connection->internal = before;
 	if (code) {
 		footprint_free(st->footprint);
@@ -273,7 +277,7 @@ static int each_in_text(struct schema *s, const struct sql_statement *q, footpri
 		struct rd params =
 			script.literals_n ? rd_of(buf_slice(&script.literals)) : q->params;
 		code = st->kind == STATEMENT_READ
-			       ? footprint_of(s, st, e)
+			       ? footprint_of(s, st, &(struct sql_descriptor){0}, e)
 			       : err_set(e, ERR_REFUSED,
 					 "the request is read-only, but would write");
 		if (!code)

@@ -1,9 +1,10 @@
 /* Which tables and rows a prepared statement reads. SQLite has no hook for reads.
  *
- * The tables come from the statement's bytecode. For the rows, each SELECT in its text, and the
- * UPDATE or DELETE itself, is rewritten into a finder: a query with the same FROM and WHERE that
- * returns the keys of the rows. Where that is not possible (views, conditions with side effects,
- * deeply correlated subqueries), the tables count as read in full.
+ * A finder is a query with the FROM and WHERE of a SELECT, UPDATE or DELETE, which returns the keys
+ * of its rows. For most planned statements, the descriptor has the tables and the finder. For all
+ * others, the tables come from the bytecode, and each part of the text is rewritten into a finder.
+ * Where that is not possible (views, conditions with side effects, deeply correlated subqueries),
+ * the tables count as read in full. What triggers and cascades add always comes from the bytecode.
  *
  * A trigger's locking clauses are marks in its text (common/mysql/marks.h).
  *
@@ -80,7 +81,9 @@ struct footprint {
 };
 
 /* Sets st->footprint, for a query or a write. */
-int footprint_of(struct schema *s, struct statement *st, struct err *e);
+int footprint_of(struct schema *s, struct statement *st, const struct sql_descriptor *d,
+		 struct err *e);
+/* Completes it. */
 int footprint_tables(struct schema *s, struct statement *st, struct err *e);
 /* Whether it only looks up rows by unique keys, and returns or changes them. */
 bool footprint_is_point(const struct footprint *f);

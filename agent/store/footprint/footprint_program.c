@@ -122,3 +122,21 @@ int footprint_explain(struct schema *s, sqlite3_stmt *stmt, struct footprint *f,
 	*ret_program = r.program;
 	return code;
 }
+
+int footprint_prepare_finder(struct schema *s, const char *sql, bool limits, struct finder *f,
+			     struct err *e)
+{
+	struct program program;
+	int code = connection_prepare(s->connection, sql, &f->stmt, e);
+
+	if (!code)
+		code = footprint_explain(s, f->stmt, NULL, &program, e);
+	if (code || (limits && program.aggregates)) {
+		sqlite3_finalize(f->stmt);
+		f->stmt = NULL;
+		return code == ERR_SQL ? 0 : code;
+	}
+	f->point = !program.scans;
+	f->by_rowid = !program.uses_index;
+	return 0;
+}

@@ -310,8 +310,6 @@ static void put_condition(struct rewriting *w, struct span where)
 static int try_finder(struct rewriting *w, const struct core *c, bool limits,
 		      const struct core *outer, struct finder *f, struct err *e)
 {
-	struct program program;
-
 	buf_clear(&w->sql);
 	w->unfit = false;
 	put_ctes_for(w, outer ? outer->all : c->all);
@@ -334,20 +332,10 @@ static int try_finder(struct rewriting *w, const struct core *c, bool limits,
 	if (!buf_ok(&w->sql) || !buf_ok(&w->key_columns))
 		return err_set(e, ERR_NOMEM, "no memory to find a statement's rows");
 	int code =
-		w->unfit ? ERR_SQL
-			 : connection_prepare(w->schema->connection, buf_str(&w->sql), &f->stmt, e);
-	if (!code)
-		code = footprint_explain(w->schema, f->stmt, NULL, &program, e);
-	if (code || (limits && program.aggregates)) {
-		sqlite3_finalize(f->stmt);
-		f->stmt = NULL;
-		return code == ERR_SQL ? 0 : code;
-	}
-	f->point = !program.scans;
-	f->by_rowid = !program.uses_index;
-	f->unfiltered =
-		!limits && !c->where.to && f->keys.n == 1 && c->tables.to - c->tables.from <= 3;
-	return 0;
+		w->unfit ? 0 : footprint_prepare_finder(w->schema, buf_str(&w->sql), limits, f, e);
+	f->unfiltered = f->stmt && !limits && !c->where.to && f->keys.n == 1 &&
+			c->tables.to - c->tables.from <= 3;
+	return code;
 }
 
 static void add_equalities(const struct rewriting *w, struct span s, struct finder *f, int depth);

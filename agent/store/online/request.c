@@ -23,7 +23,7 @@ static int set_busy(struct store_request *r, enum store_change next)
 	return r->status = err_set(&r->err, ERR_BUSY, "the schema change is deferred");
 }
 
-/* The marks in a definition (common/proto/define.h) are believed only from the planner. */
+/* The traits of a definition (common/proto/descriptor.h) are believed only from the planner. */
 static bool may_be_online(const struct namespace *ns, const struct store_request *r,
 			  char *ret_table)
 {
@@ -36,7 +36,8 @@ static bool begins_with_vacuum(const struct sql_request *q)
 {
 	struct sql_statement first = sql_first_statement(q);
 
-	return first.text.n && !first.descriptor.kind && script_is_vacuum(first.text);
+	return first.descriptor.kind ? first.descriptor.kind == SQL_KIND_VACUUM
+				     : first.text.n && script_is_vacuum(first.text);
 }
 
 static void clear_script(struct store_request *r)

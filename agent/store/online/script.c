@@ -2,6 +2,7 @@
 
 #include "agent/store/schema/text.h"
 #include "common/proto/define.h"
+#include "common/proto/legacy.h"
 #include "common/proto/record.h"
 #include "common/sql_token.h"
 
@@ -233,6 +234,8 @@ static bool find_in_definition(const struct sql_request *q, char *ret_name)
 
 	sql_cursor_init(&cursor, q);
 	while (sql_cursor_next(&cursor, &s) == 1) {
+		if (!s.descriptor.kind)
+			legacy_statement_read(&s, q->flags, NULL);
 		enum script_kind kind = script_kind_of(s.text, name);
 		if (kind == SCRIPT_CREATE_INDEX || kind == SCRIPT_DROP_COLUMN ||
 		    kind == SCRIPT_DROP_TABLE) {
@@ -240,7 +243,8 @@ static bool find_in_definition(const struct sql_request *q, char *ret_name)
 			return kind != SCRIPT_DROP_TABLE || inserts;
 		}
 		/* The store may have to write a default into rows that lack the column. */
-		if (kind == SCRIPT_REPLACE && !ret_name[0] && !define_keeps_defaults(s.text))
+		if (kind == SCRIPT_REPLACE && !ret_name[0] &&
+		    !(s.descriptor.traits & TRAIT_SAME_DEFAULTS))
 			strcpy(ret_name, name);
 		inserts |= kind == SCRIPT_INSERT;
 	}

@@ -2,8 +2,6 @@
 
 #include "common/proto/sql.h"
 
-#include <strings.h>
-
 void tally_row(struct tally *t, sqlite3 *db, int op, int64_t rowid, bool same)
 {
 	if (sqlite3_preupdate_depth(db) > 0)
@@ -32,11 +30,8 @@ void tally_append(struct tally *sum, const struct tally *t)
 	sum->deleted += t->deleted;
 }
 
-int64_t tally_changes(const struct tally *t, const char *sql, uint32_t flags)
+int64_t tally_changes(const struct tally *t, bool inserts, uint32_t flags)
 {
-	bool inserts =
-		sql && (strncasecmp(sql, "INSERT", 6) == 0 || strncasecmp(sql, "REPLACE", 7) == 0);
-
 	return t->inserted + t->deleted + t->changed * (inserts ? 2 : 1) +
 	       (flags & SQL_COUNT_FOUND ? t->same : 0);
 }

@@ -18,8 +18,8 @@ void tally_row(struct tally *t, sqlite3 *db, int op, int64_t rowid, bool same);
 /* Adds the rows of a later statement. */
 void tally_append(struct tally *sum, const struct tally *t);
 
-/* `flags`: SQL_COUNT_… of the request. `sql`: the statement. */
-int64_t tally_changes(const struct tally *t, const char *sql, uint32_t flags);
+/* `flags`: SQL_COUNT_… of the request. `inserts`: it is an INSERT or REPLACE. */
+int64_t tally_changes(const struct tally *t, bool inserts, uint32_t flags);
 /* The response's last_rowid. `told`: the value from SQLite, which was 0 beforehand. */
 int64_t tally_id(const struct tally *t, int64_t told, uint32_t flags);
 

@@ -200,13 +200,15 @@ bool define_edits_schema(struct slice text)
 	return define_replaces(text) || slice_begins(text, DEFINITION_RENAME_INDEX);
 }
 
-int define_run_edit(struct run *run, struct slice text, struct err *e)
+int define_run_edit(struct run *run, const struct sql_statement *q, struct err *e)
 {
+	bool same_defaults = q->descriptor.traits & TRAIT_SAME_DEFAULTS && !run->r->user;
+	struct slice text = q->text;
 	struct replacement r = {0};
 	int code = run_write_ready(run, e);
 
 	if (!code && define_replaces(text))
-		code = replace_table(run->c, text, !run->r->user, &r, e);
+		code = replace_table(run->c, text, same_defaults, &r, e);
 	else if (!code)
 		code = replace_index_name(run->c, text, &r, e);
 	if (!code && r.sql && define_replaces(text))

@@ -40,7 +40,7 @@ int define_run(struct run *run, struct statement *st, struct err *e);
 int define_check_references(struct run *run, sqlite3_stmt *pragma, struct err *e);
 /* Whether the text is one of the two that are not passed to SQLite as they are. */
 bool define_edits_schema(struct slice text);
-int define_run_edit(struct run *run, struct slice text, struct err *e);
+int define_run_edit(struct run *run, const struct sql_statement *q, struct err *e);
 /* Writes a schema statement that was run to the entry. */
 void define_send(struct run *run, const struct statement *st);
 

@@ -136,7 +136,7 @@ int each_row_run(struct run *run, const struct sql_statement *q, struct err *e)
 	run->each_row = false;
 	queue_end();
 	free(s.statements);
-	run->changed = tally_changes(&s.sum, NULL, flags) + s.extra;
+	run->changed = tally_changes(&s.sum, false, flags) + s.extra;
 	run->inserted = tally_id(&s.sum, s.told, flags);
 	warned_tally(s.sum.inserted, s.sum.changed, s.sum.same);
 	if (!code)

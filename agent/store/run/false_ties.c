@@ -97,7 +97,7 @@ static int check_write(struct run *run, struct statement *st, bool failed, struc
 				       run->refusal == SQLITE_CONSTRAINT_PRIMARYKEY
 			       ? check_keys(run->c, st, e)
 			       : 0;
-	int code = footprint_of(&run->ns->schema, st, e);
+	int code = footprint_of(&run->ns->schema, st, &run->descriptor, e);
 	if (code)
 		return code;
 	const struct footprint *f = st->footprint;

@@ -141,12 +141,11 @@ static int64_t behind(int64_t number, int64_t more)
 static int64_t last_taken(const struct run *run, const struct statement *st)
 {
 	const struct tally *t = &run->ns->capture.tally;
-	const char *sql = sqlite3_sql(st->stmt);
-	bool left_out = t->changed || t->same || strncasecmp(sql, "INSERT OR IGNORE", 16) == 0;
+	bool left_out = t->changed || t->same || st->inserts_or_ignores;
 
 	if (run->each_row || (!left_out && (t->inserted < 2 || taken(t->inserted) == t->inserted)))
 		return 0;
-	int64_t rows = run->given_n;
+	int64_t rows = run->descriptor.rows_n;
 	if (rows == 0)
 		return t->inserted ? behind(t->first_id, taken(t->inserted) - 1)
 				   : behind(counter_before(run, st), 1);
@@ -161,7 +160,7 @@ int numbering_after(struct run *run, const struct statement *st, int code, struc
 	if (!is_numbered(run, st) || (code && !met_key(run->refusal)))
 		return code;
 	if (code) {
-		int64_t rows = run->given_n;
+		int64_t rows = run->descriptor.rows_n;
 		remember(n, st->inserts,
 			 behind(counter_before(run, st), rows ? rows : taken(t->inserted + 1)));
 		return code;

@@ -21,6 +21,7 @@
 #include "agent/store/sqlite/prefetch.h"
 #include "common/clock.h"
 #include "common/mysql/temporary.h"
+#include "common/proto/legacy.h"
 #include "common/proto/privileges.h"
 
 #include <stdlib.h>
@@ -275,7 +276,7 @@ int run_write_step(struct run *run, struct statement *st, struct err *e)
 
 	k->mode = CAPTURE_OFF;
 	if (flags & SQL_COUNT_CHANGED) {
-		run->changed = tally_changes(&k->tally, sqlite3_sql(st->stmt), flags);
+		run->changed = tally_changes(&k->tally, st->is_insert, flags);
 		run->inserted = tally_id(&k->tally, run->inserted, flags);
 		warned_tally(k->tally.inserted, k->tally.changed, k->tally.same);
 	}
@@ -391,7 +392,7 @@ int run_prepared(struct run *run, struct statement *st, const struct sql_stateme
 {
 	int code;
 
-	run->given_n = q->descriptor.rows_n;
+	run->descriptor = q->descriptor;
 	if (run->r->sql->denied && (code = needs_check(st, run->r->sql->denied, e)))
 		return code;
 	if (run->ns && run->ns->store->offline_node && (code = run_hooks.branch_admit(run, st, e)))
@@ -484,7 +485,8 @@ static int run_text(struct run *run, const struct sql_statement *q, int32_t *ret
 	}
 	run->last = NULL;
 	statement_script_init(&script, q->text);
-	script.verbatim = define_asked(run); /* its text goes into the log */
+	/* A definition's text goes into the log, and a finder shares its statement's parameters. */
+	script.verbatim = define_asked(run) || q->descriptor.access.n;
 	while (!(code = statement_next(run->c, &script, &st, ret_offset, e)) && st) {
 		struct sql_statement given = *q;
 		if (script.literals_n) {
@@ -513,6 +515,22 @@ static int run_text(struct run *run, const struct sql_statement *q, int32_t *ret
 	return code;
 }
 
+/* Other nodes get the statement as text from the log, which has no place for a descriptor. */
+static int run_as_logged(struct run *run, const struct sql_statement *q, struct err *e)
+{
+	struct sql_statement logged = *q;
+	struct buf text;
+
+	buf_init(&text, SQL_REQUEST_BYTES_MAX);
+	legacy_statement_print(q, &text);
+	logged.text = buf_slice(&text);
+	int code = buf_ok(&text) ? run_text(run, &logged, &run->r->offset, e)
+				 : err_set(e, ERR_NOMEM, "no memory for a schema change");
+	run->last = NULL;
+	buf_done(&text);
+	return code;
+}
+
 /* Statements that each node carries out itself; a reader leaves them to the writer. */
 int run_definition(struct run *run, const struct sql_statement *q, struct err *e)
 {
@@ -526,8 +544,8 @@ int run_definition(struct run *run, const struct sql_statement *q, struct err *e
 		return 0;
 	}
 	if (!define_edits_schema(q->text))
-		return run_text(run, q, &run->r->offset, e);
-	code = define_run_edit(run, q->text, e);
+		return run_as_logged(run, q, e);
+	code = define_run_edit(run, q, e);
 	if (!code)
 		run_put_done(run, 0, 0);
 	return code;

@@ -29,6 +29,7 @@ struct run {
 	struct online_run *online;	 /* online/request.h; or NULL */
 	struct foreign *foreign;	 /* foreign.h; or NULL */
 	struct store_request *r;
+	struct sql_descriptor descriptor; /* of the current statement */
 	uint64_t rows_max;
 	bool writes;	      /* a reader met a statement that writes; nothing was done */
 	bool began;	      /* the savepoint is open */
@@ -53,7 +54,6 @@ struct run {
 	struct savepoints savepoints;
 	int64_t changes, last_rowid; /* sums */
 	int64_t changed, inserted;   /* by the last writing statement: rows, and its last rowid */
-	uint32_t given_n;	     /* sql_descriptor.rows_n of the current statement */
 	int refusal;		     /* SQLite's extended code, if that statement has failed */
 	char inserts[128];	     /* in a branch: the table of the last statement that inserts */
 	struct slice last_text;	     /* the statement just run, if it is cached */

@@ -361,7 +361,7 @@ static int run_sampled(struct run *run, struct slice sql, struct err *e)
 {
 	struct gathering g = {.run = run, .s = &run->ns->statistics};
 	struct token table = token_peek(sql, strlen("ANALYZE"));
-	bool internal = run->c->internal, stale = slice_eq(sql, slice_str(ANALYZE_STALE));
+	bool internal = run->c->internal, stale = run->descriptor.traits & TRAIT_SWEEPS;
 	uint64_t began_us = clock_mono_us();
 	char name[NAME_BYTES];
 	int64_t next = 0;
@@ -412,10 +412,8 @@ static int send_figures(struct gathering *g, struct err *e)
 
 int statistics_run(struct run *run, struct statement *st, struct err *e)
 {
-	struct slice sql = slice_str(sqlite3_sql(st->stmt));
-
-	if (slice_eq(sql, slice_str(ANALYZE_STALE)) || slice_begins(sql, ANALYZE_SAMPLED))
-		return run_sampled(run, sql, e);
+	if (run->descriptor.traits & (TRAIT_SAMPLES | TRAIT_SWEEPS))
+		return run_sampled(run, slice_str(sqlite3_sql(st->stmt)), e);
 	struct gathering g = {.run = run};
 	int code = run_schema(run, st, e);
 	if (!code)

@@ -302,17 +302,16 @@ static int no_memory(struct err *e)
 	return err_set(e, ERR_NOMEM, "no memory for a schema change");
 }
 
-int replace_table(struct connection *c, struct slice text, bool trusted, struct replacement *r,
-		  struct err *e)
+int replace_table(struct connection *c, struct slice text, bool same_defaults,
+		  struct replacement *r, struct err *e)
 {
 	struct connection_options o = {.path = ":memory:", .existing = true, .statements_max = 8};
 	struct connection apart;
-	bool before = c->internal, same_defaults = define_keeps_defaults(text);
+	bool before = c->internal;
 	char *sql = NULL;
 	int64_t columns = 0;
 	int code;
 
-	text.n -= same_defaults ? strlen(DEFINITION_SAME_DEFAULTS) : 0;
 	struct slice at = text;
 	c->internal = true;
 	if (!slice_take(&at, DEFINE_REPLACE) || !take_string(&at, &sql) ||
@@ -331,7 +330,7 @@ int replace_table(struct connection *c, struct slice text, bool trusted, struct 
 	if (!code)
 		code = compare(c, &apart, r->table, columns, sql, e);
 	if (!code)
-		code = compare_columns(c, &apart, same_defaults && trusted, r, e);
+		code = compare_columns(c, &apart, same_defaults, r, e);
 	connection_close(&apart);
 	/* What fails there says nothing about this node's disk. */
 	if (code == ERR_CORRUPT || code == ERR_IO)

@@ -23,9 +23,9 @@ struct replacement {
 };
 void replacement_done(struct replacement *r);
 
-/* `trusted`: DEFINITION_SAME_DEFAULTS is believed. */
-int replace_table(struct connection *c, struct slice text, bool trusted, struct replacement *r,
-		  struct err *e);
+/* `same_defaults`: no row lacks a column whose default changes. */
+int replace_table(struct connection *c, struct slice text, bool same_defaults,
+		  struct replacement *r, struct err *e);
 /* Translates DEFINITION_RENAME_INDEX. */
 int replace_index_name(struct connection *c, struct slice text, struct replacement *r,
 		       struct err *e);

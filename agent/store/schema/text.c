@@ -1,16 +1,10 @@
 #include "agent/store/schema/text.h"
 
 #include "agent/store/functions/zones.h"
-#include "common/proto/define.h"
 
 bool define_replaces(struct slice text)
 {
 	return slice_begins(text, DEFINE_REPLACE);
-}
-
-bool define_keeps_defaults(struct slice text)
-{
-	return slice_ends(text, DEFINITION_SAME_DEFAULTS);
 }
 
 int define_unlock_schema(struct connection *c)

@@ -20,7 +20,6 @@
 #define DEFINE_REPLACE_WHERE " WHERE type = 'table' AND name = "
 
 bool define_replaces(struct slice text);
-bool define_keeps_defaults(struct slice text); /* it ends with DEFINITION_SAME_DEFAULTS */
 
 /* Allows writes to sqlite_schema. Pass the result to define_lock_schema(). */
 int define_unlock_schema(struct connection *c);

@@ -3,7 +3,6 @@
 #include "agent/store/base/table_hash.h"
 #include "agent/store/sqlite/connection.h"
 #include "agent/store/sqlite/needs.h"
-#include "common/mysql/analyze.h"
 #include "common/mysql/temporary.h"
 #include "common/sql_token.h"
 
@@ -393,7 +392,7 @@ int classify_statement(struct classify *k, struct statement *st, const char *tex
 	}
 	if (k->transaction >= 0) {
 		st->kind = (enum statement_kind)k->transaction;
-	} else if (k->schema || slice_eq(slice_of(text, n), slice_str(ANALYZE_STALE))) {
+	} else if (k->schema || token_follows(slice_of(text, n), 0, "ANALYZE")) {
 		st->kind = STATEMENT_SCHEMA;
 		st->select = k->create_table && k->select;
 		st->drop = k->drop_table;
@@ -410,6 +409,9 @@ int classify_statement(struct classify *k, struct statement *st, const char *tex
 		st->idle = may_define(text, n);
 		st->sequence = k->sequence;
 		st->numbers = k->numbers;
+		st->is_insert = token_follows(slice_of(text, n), 0, "INSERT") ||
+				token_follows(slice_of(text, n), 0, "REPLACE");
+		st->inserts_or_ignores = token_follows(slice_of(text, n), 0, "INSERT OR IGNORE");
 		st->inserts = k->inserts;
 		k->inserts = NULL;
 		if (!k->more && st->inserts)

@@ -58,8 +58,9 @@ struct statement {
 	bool numbers;  /* … by an insert into a table with AUTOINCREMENT */
 	bool keeps;    /* contains the word FAIL: an error may leave earlier rows changed */
 	bool replaces; /* contains the word REPLACE: it may delete conflicting rows */
-	bool select;   /* SCHEMA: CREATE TABLE … AS SELECT */
-	bool drop;     /* SCHEMA: drops the table `object` */
+	bool is_insert, inserts_or_ignores; /* it begins with INSERT or REPLACE; INSERT OR IGNORE */
+	bool select;			    /* SCHEMA: CREATE TABLE … AS SELECT */
+	bool drop;			    /* SCHEMA: drops the table `object` */
 	bool alter;
 	bool always; /* SCHEMA: has an effect even if the schema stays the same: ANALYZE, REINDEX */
 	bool cached;

@@ -317,7 +317,7 @@ static int after(struct claim *k, int status, bool has_rows, struct err *e)
 {
 	const struct footprint *f = k->footprint;
 	const struct tally *tally = &k->run->ns->capture.tally;
-	bool skipped = footprint_may_have_skipped(f, k->run->given_n, k->run->changed);
+	bool skipped = footprint_may_have_skipped(f, k->run->descriptor.rows_n, k->run->changed);
 	bool writes = k->st->kind == STATEMENT_WRITE, refused = writes && (status || skipped);
 	struct err own;
 
@@ -360,7 +360,7 @@ int claims_run(struct run *run, struct statement *st, struct rd params, run_step
 	if (!ns || (!run->step && !ns->store->aside &&
 		    (!ns->transactions.locks.n || !(writes || locking))))
 		return execute(run, st, e);
-	int code = footprint_of(&ns->schema, st, e);
+	int code = footprint_of(&ns->schema, st, &run->descriptor, e);
 	if (!code)
 		code = partial_before(run, st, e);
 	if (code)

@@ -159,8 +159,8 @@ static int find_for_insert(struct duplicates *d, int constraint, struct err *e)
 			add_lock(d, WRITE_SET_PARENT, changes.items[i].table,
 				 changes.items[i].name);
 	write_set_done(&changes);
-	bool skipped =
-		footprint_may_have_skipped(f, d->run->given_n, d->run->ns->capture.tally.inserted);
+	bool skipped = footprint_may_have_skipped(f, d->run->descriptor.rows_n,
+						  d->run->ns->capture.tally.inserted);
 	if (is_unique(constraint) ? !d->found || f->upserts
 				  : skipped && (!d->reports || f->table_ignores))
 		keep_keys(d, table);

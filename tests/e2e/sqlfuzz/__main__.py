@@ -82,6 +82,7 @@ def options():
     parser.add_argument('--seed', type=int, default=1, help='of the first case')
     parser.add_argument('--skip', help='a file whose lines begin with seeds to leave out')
     parser.add_argument('--no-plan-cache', action='store_true', help="turn drover's off")
+    parser.add_argument('--locking', action='store_true', help="drover's queries lock their rows")
     parser.add_argument('--statements', type=int, default=3000)
     parser.add_argument('--show', nargs='+', default=WRONG, help='the verdicts to print (oracles.py)')
     parser.add_argument('--reduce', type=int, default=20, help='how many findings to reduce')
@@ -99,6 +100,8 @@ def main():
     servers = Server(o.drover, o.database), reference
     if o.no_plan_cache:
         servers[0].require('SET drover_plan_cache = OFF')
+    if o.locking:
+        servers[0].lock = ' FOR UPDATE'
     counts = collections.Counter()
     shown = itertools.count()
     kind = GENERATORS[o.generator]

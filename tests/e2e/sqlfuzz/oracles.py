@@ -28,6 +28,7 @@ RESET = ['DROP VIEW IF EXISTS v, w', 'DROP FUNCTION IF EXISTS total_of',
 class Server:
     def __init__(self, port, database):
         self.client = Client(port)
+        self.lock = ''  # a clause that follows each query
         self.require(f'CREATE DATABASE IF NOT EXISTS {database} COLLATE utf8mb4_bin', f'USE {database}')
 
     def require(self, *statements):
@@ -40,7 +41,7 @@ class Server:
 
     def run(self, step, tree, plain=False):
         parameters = [] if step.prepared else None
-        sql = render(tree, parameters)
+        sql = render(tree, parameters) + (self.lock if step.reads else '')
         result = self.client.run(re.sub(r'\bt\d\b', r'plain_\g<0>', sql) if plain else sql, parameters)
         return result if step.kind == 'sorted' else result._replace(rows=sorted(result.rows, key=repr))
 

@@ -304,6 +304,7 @@ bool call_of_sqlite(struct emit *m, const struct ast *x, struct typed *ret)
 		const struct sqlite_call *c = &sqlite_calls[i];
 		if (n < c->least || (c->most >= 0 && n > c->most) || !call_is(x, c->names))
 			continue;
+		m->undescribed = true; /* some are random, or read the clock */
 		*ret = VALUE(m, typed_of(MY_UNKNOWN), "%(%%)", x->text,
 			     x->flags & AST_F_DISTINCT ? "DISTINCT " : "",
 			     call_arguments(m, x, resolve_value));
@@ -450,6 +451,8 @@ struct typed call_resolve(struct emit *m, const struct ast *x)
 			emit_uncovered_at(m, x);
 		return t;
 	}
+	m->undescribed |= call_is(x, "RAND RANDOM_BYTES UUID UUID_SHORT SYS_GUID") ||
+			  (x->first && call_is(x, "LAST_INSERT_ID"));
 	if ((!is_now(x) && times_call(m, x, &t)) || call_special(m, x, &t) ||
 	    clock_call(m, x, &t) || group_call(m, x, &t) || call_session(m, x, &t) ||
 	    call_rare(m, x, &t) || pattern_regexp_told(m, x, &t))
