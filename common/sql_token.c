@@ -162,6 +162,37 @@ bool token_name(struct token t, bool strings, char *ret_name, size_t size)
 	return true;
 }
 
+bool token_is_name(struct token t, bool strings, struct slice name)
+{
+	char text[1024];
+
+	return token_name(t, strings, text, sizeof text) && slice_is(name, text);
+}
+
+bool token_is_blob(struct slice sql, struct token t)
+{
+	size_t at = (size_t)(t.text.p - sql.p);
+
+	return t.kind == TOKEN_STRING && at > 0 && (sql.p[at - 1] | 0x20) == 'x' &&
+	       (at == 1 || !is_name_byte(sql.p[at - 2]));
+}
+
+struct slice token_content(struct slice sql, struct token t, uint8_t *space)
+{
+	const uint8_t *p = t.text.p + 1, *end = t.text.p + t.text.n, *quote;
+	uint8_t close = t.text.p[0] == '[' ? ']' : t.text.p[0], *to = space;
+
+	for (bool blob = token_is_blob(sql, t); blob && end - p > 2; p += 2)
+		*to++ = (uint8_t)(hex_digit(p[0]) << 4 | hex_digit(p[1]));
+	for (; (quote = memchr(p, close, (size_t)(end - p))); p = quote + 2) {
+		to = mempcpy(to, p, (size_t)(quote - p));
+		if (quote + 1 == end)
+			return slice_of(space, (size_t)(to - space));
+		*to++ = close;
+	}
+	return (struct slice){0};
+}
+
 bool token_take(struct slice sql, size_t *at, const char *pattern)
 {
 	size_t after = *at;
@@ -195,6 +226,20 @@ bool token_occurs(struct slice sql, const char *pattern)
 	return token_seek(sql, &(size_t){0}, pattern);
 }
 
+bool token_seek_text(struct slice sql, size_t *at, struct slice text)
+{
+	if (*at == sql.n || !memmem(sql.p + *at, sql.n - *at, text.p, text.n))
+		return false;
+	for (struct token t; (t = token_next(sql, at)).kind != TOKEN_END;) {
+		size_t from = *at - t.text.n;
+		if (sql.n - from >= text.n && memcmp(t.text.p, text.p, text.n) == 0) {
+			*at = from + text.n;
+			return true;
+		}
+	}
+	return false;
+}
+
 uint32_t token_take_rows(struct slice sql, size_t *at)
 {
 	uint32_t n = 0;
@@ -214,5 +259,16 @@ struct slice token_take_group(struct slice sql, size_t *at)
 		depth += token_is_char(t, '(');
 		depth -= token_is_char(t, ')');
 	}
+	return slice_of(sql.p + from, *at - from);
+}
+
+struct slice token_take_item(struct slice sql, size_t *at)
+{
+	size_t from = *at;
+
+	for (struct token t; (t = token_peek(sql, *at)).kind != TOKEN_END &&
+			     !token_is_char(t, ',') && !token_is_char(t, ')');)
+		if (token_is_char(token_next(sql, at), '('))
+			token_take_group(sql, at);
 	return slice_of(sql.p + from, *at - from);
 }

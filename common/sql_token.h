@@ -47,6 +47,12 @@ static inline bool token_is_char(struct token t, char c)
 /* Copies a word or the content of quotes. false: the token is neither, or too long. `strings`:
  * accept a string too. */
 bool token_name(struct token t, bool strings, char *ret_name, size_t size);
+bool token_is_name(struct token t, bool strings, struct slice name); /* whatever its case */
+/* Whether a string token of `sql` is the digits of x'…'. */
+bool token_is_blob(struct slice sql, struct token t);
+/* Writes the content of a string, blob or quoted name of `sql` into space for t.text.n bytes. .p is
+ * NULL if the quote is not closed. */
+struct slice token_content(struct slice sql, struct token t, uint8_t *space);
 
 /* A pattern is words, numbers and characters with single spaces between them, such as "IF NOT
  * EXISTS". An underscore stands for any token. These move *at past it if it comes next; past its
@@ -55,10 +61,14 @@ bool token_take(struct slice sql, size_t *at, const char *pattern);
 bool token_seek(struct slice sql, size_t *at, const char *pattern);
 bool token_follows(struct slice sql, size_t at, const char *pattern);
 bool token_occurs(struct slice sql, const char *pattern);
+/* Finds exact text that begins with a token, and so is not inside a string, name or comment. */
+bool token_seek_text(struct slice sql, size_t *at, struct slice text);
 
 /* After an opening parenthesis: moves *at past the closing one, and returns the text up to there.
  */
 struct slice token_take_group(struct slice sql, size_t *at);
+/* The same up to the comma or parenthesis that ends an item of a list, without that. */
+struct slice token_take_item(struct slice sql, size_t *at);
 /* Moves *at past (…), (…) as after VALUES, and returns their number. */
 uint32_t token_take_rows(struct slice sql, size_t *at);
 

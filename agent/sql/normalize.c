@@ -1,15 +1,18 @@
 #include "agent/sql/normalize.h"
 
-#include <string.h>
-#include <strings.h>
+#include "agent/planner/parse/lexer.h"
+#include "common/sql_token.h"
+
+#include <ctype.h>
 
 struct normalizer {
-	const uint8_t *at, *end;
-	unsigned syntax;
+	struct slice sql;
+	size_t at; /* after the current token */
 	char *text;
 	size_t n;
 	bool blank;	   /* white space precedes the next token */
 	bool operand;	   /* the last token ended one, so a sign is an operator */
+	bool number;	   /* the last token began or continued one */
 	bool secret;	   /* a password may follow, in any kind of quotes */
 	struct slice word; /* the last token, if it was a word */
 	unsigned depth;
@@ -19,24 +22,37 @@ struct normalizer {
 	size_t row, last_row, last_row_n; /* places in `text` */
 };
 
-static bool is_digit(uint8_t c)
-{
-	return c >= '0' && c <= '9';
-}
-
-static bool is_letter(uint8_t c)
-{
-	return ((c | 0x20) >= 'a' && (c | 0x20) <= 'z') || c == '_' || c == '$' || c >= 0x80;
-}
-
 static bool is(struct slice word, const char *keyword)
 {
-	return word.n == strlen(keyword) && strncasecmp((const char *)word.p, keyword, word.n) == 0;
+	return word.n == strlen(keyword) && slice_is(word, keyword);
 }
 
-static uint8_t peek(const struct normalizer *z, size_t ahead)
+/* MySQL's next token, in the terms of SQLite's lexer. That also means that the prefix of @a, x'00'
+ * or .5 is a token of its own. */
+static struct token next_of_mysql(struct my_lexer *l)
 {
-	return ahead < (size_t)(z->end - z->at) ? z->at[ahead] : 0;
+	struct my_token t = my_lexer_next(l);
+	struct slice text = slice_of(l->begin + t.at, t.n);
+
+	if (t.word == S_END || slice_begins(text, "/*"))
+		return (struct token){TOKEN_END, text};
+	uint8_t c = text.p[0];
+	if (c == '@' || c == '.' || (isalpha(c) && text.n > 1 && text.p[1] == '\'')) {
+		text.n = 1;
+		l->p = text.p + 1;
+	}
+	if (c == '`' || (c == '"' && l->o->modes & PARSE_ANSI_QUOTES))
+		return (struct token){TOKEN_QUOTED, text};
+	if (c == '\'' || c == '"')
+		return (struct token){TOKEN_STRING, text};
+	bool word = isalpha(c) || (t.word == S_NAME && !isdigit(c));
+	return (struct token){word ? TOKEN_WORD : c == '?' ? TOKEN_PARAM : TOKEN_OTHER, text};
+}
+
+/* The byte directly after the current token; 0 at the end. */
+static uint8_t next_byte(const struct normalizer *z)
+{
+	return z->at < z->sql.n ? z->sql.p[z->at] : 0;
 }
 
 static void put(struct normalizer *z, const void *text, size_t n)
@@ -57,75 +73,12 @@ static void put_value(struct normalizer *z)
 	z->operand = true;
 }
 
-static void skip_past(struct normalizer *z, const char *end)
+static void take_word(struct normalizer *z, struct slice word)
 {
-	const uint8_t *found = memmem(z->at, (size_t)(z->end - z->at), end, strlen(end));
-
-	z->at = found ? found + strlen(end) : z->end;
-}
-
-static void skip_name(struct normalizer *z)
-{
-	while (z->at < z->end && (is_letter(*z->at) || is_digit(*z->at)))
-		z->at++;
-}
-
-static void skip_quoted(struct normalizer *z, bool escapes)
-{
-	uint8_t quote = *z->at == '[' ? ']' : *z->at;
-
-	z->at++;
-	z->at += slice_before_quote(slice_of(z->at, (size_t)(z->end - z->at)), quote);
-	while (z->at < z->end) {
-		uint8_t c = *z->at++;
-		if (c == quote && peek(z, 0) != quote)
-			return;
-		if ((c == quote || (c == '\\' && escapes)) && z->at < z->end)
-			z->at++;
-	}
-}
-
-static void skip_number(struct normalizer *z)
-{
-	do {
-		z->at++;
-		skip_name(z);
-	} while (peek(z, 0) == '.' ||
-		 ((z->at[-1] | 0x20) == 'e' && (peek(z, 0) == '-' || peek(z, 0) == '+')));
-}
-
-/* MySQL executes the text in comments that begin with an exclamation mark. */
-static bool skip_comment(struct normalizer *z)
-{
-	bool mysql = z->syntax & NORMALIZE_MYSQL;
-	uint8_t c = *z->at, next = peek(z, 1);
-
-	if ((c == '-' && next == '-' && (!mysql || peek(z, 2) <= ' ')) || (c == '#' && mysql)) {
-		skip_past(z, "\n");
-	} else if (c == '/' && next == '*' && peek(z, 2) == '!' && mysql) {
-		for (z->at += 3; is_digit(peek(z, 0));)
-			z->at++;
-	} else if (c == '/' && next == '*') {
-		z->at += 2;
-		skip_past(z, "*/");
-	} else if (c == '*' && next == '/' && peek(z, 2) != '*') {
-		z->at += 2;
-	} else {
-		return false;
-	}
-
-	return true;
-}
-
-static void take_word(struct normalizer *z)
-{
-	const uint8_t *from = z->at;
 	bool password = z->secret && (is(z->word, "password") || is(z->word, "by"));
 
-	skip_name(z);
-	struct slice word = {from, (size_t)(z->at - from)};
 	/* x'00', b'01', N'text', _utf8'text' */
-	if (peek(z, 0) == '\'' && (word.n == 1 || *from == '_'))
+	if (next_byte(z) == '\'' && (word.n == 1 || word.p[0] == '_'))
 		return;
 	/* A password without quotes is a syntax error, but still a password. */
 	if (password && !is(word, "for") && !is(word, "password")) {
@@ -145,18 +98,9 @@ static void take_word(struct normalizer *z)
 		z->only_values && (is(word, "null") || is(word, "true") || is(word, "false"));
 }
 
-static void take_quoted(struct normalizer *z)
+static void take_name(struct normalizer *z, struct slice quoted)
 {
-	const uint8_t *from = z->at;
-	bool string = *from == '\'' || (*from == '"' && z->syntax & NORMALIZE_DOUBLE_QUOTES);
-
-	skip_quoted(z, string && z->syntax & NORMALIZE_BACKSLASH);
-	if (string || z->secret) {
-		put_value(z);
-		return;
-	}
-
-	put(z, from, (size_t)(z->at - from));
+	put(z, quoted.p, quoted.n);
 	z->operand = true;
 	z->only_values = false;
 }
@@ -194,16 +138,16 @@ static void close_parenthesis(struct normalizer *z)
 	}
 }
 
-static void take_symbol(struct normalizer *z)
+static void take_symbol(struct normalizer *z, struct slice symbol)
 {
-	const uint8_t *c = z->at++;
+	const uint8_t *c = symbol.p;
 
 	if (*c == '(') {
 		open_parenthesis(z);
 	} else if (*c == ')') {
 		close_parenthesis(z);
 	} else {
-		put(z, c, 1);
+		put(z, c, symbol.n);
 		z->only_values &= *c == ',';
 		if (*c != ',' && z->depth < z->list_depth)
 			z->list_depth = 0;
@@ -223,54 +167,48 @@ static bool expects_operand(const struct normalizer *z)
 	return !z->operand;
 }
 
-static bool at_number(const struct normalizer *z)
+static void take(struct normalizer *z, struct token t)
 {
-	uint8_t c = *z->at;
+	uint8_t c = t.text.p[0];
 
-	return is_digit(c) ||
-	       ((c == '-' || c == '.') && is_digit(peek(z, 1)) && expects_operand(z));
+	/* A sign, a point or a suffix can be a token of its own: -.5, 1_000, ?1 */
+	if (z->number && !z->blank && (t.kind == TOKEN_WORD || isdigit(c) || c == '.'))
+		return;
+	z->number = isdigit(c) || c == '?' ||
+		    ((c == '-' || c == '.') && t.text.n == 1 && isdigit(next_byte(z)) &&
+		     expects_operand(z));
+	if (z->number || t.kind == TOKEN_STRING || (t.kind == TOKEN_PARAM && t.text.n > 1) ||
+	    (t.kind == TOKEN_QUOTED && z->secret))
+		put_value(z);
+	else if (t.kind == TOKEN_WORD)
+		take_word(z, t.text);
+	else if (t.kind == TOKEN_QUOTED)
+		take_name(z, t.text);
+	else
+		take_symbol(z, t.text);
 }
 
-static bool at_parameter(const struct normalizer *z)
-{
-	uint8_t c = *z->at;
-
-	return c == '?' || (!(z->syntax & NORMALIZE_MYSQL) && (c == ':' || c == '$' || c == '@') &&
-			    (is_letter(peek(z, 1)) || is_digit(peek(z, 1))));
-}
-
-size_t normalize(struct slice sql, unsigned syntax, char *ret_text)
+size_t normalize(struct slice sql, unsigned modes, char *ret_text)
 {
 	if (sql.n == 0)
 		return 0;
-	struct normalizer z = {
-		.at = sql.p, .end = sql.p + sql.n, .syntax = syntax, .text = ret_text};
+	/* Executable comments count as text, whatever their version. */
+	const struct parse_options o = {.modes = modes, .version = UINT32_MAX};
+	struct my_lexer mysql = my_lexer_of(sql, &o);
+	struct normalizer z = {.sql = sql, .text = ret_text};
 
 	/* A full text can become shorter again while a list is open. */
-	while (z.at < z.end && (z.n < NORMALIZE_BYTES_MAX || z.list_depth)) {
-		uint8_t c = *z.at;
-		if (c == ';' && z.n > 0)
+	while (z.n < NORMALIZE_BYTES_MAX || z.list_depth) {
+		struct token t =
+			modes == NORMALIZE_SQLITE ? token_peek(sql, z.at) : next_of_mysql(&mysql);
+		if (t.kind == TOKEN_END || (token_is_char(t, ';') && z.n > 0))
 			break;
-		if (c <= ' ' || c == ';') {
-			z.at++;
+		z.blank |= t.text.p > sql.p + z.at;
+		z.at = (size_t)(t.text.p - sql.p) + t.text.n;
+		if (t.text.p[0] <= ' ' || token_is_char(t, ';'))
 			z.blank = true;
-		} else if (at_parameter(&z)) {
-			z.at++;
-			skip_name(&z);
-			put_value(&z);
-		} else if (is_letter(c)) {
-			take_word(&z);
-		} else if (at_number(&z)) {
-			skip_number(&z);
-			put_value(&z);
-		} else if (c == '\'' || c == '"' || c == '`' ||
-			   (c == '[' && !(syntax & NORMALIZE_MYSQL))) {
-			take_quoted(&z);
-		} else if (skip_comment(&z)) {
-			z.blank = true;
-		} else {
-			take_symbol(&z);
-		}
+		else
+			take(&z, t);
 	}
 
 	return z.n;

@@ -16,15 +16,10 @@
 
 #define NORMALIZE_BYTES_MAX 1024
 
-enum normalize_syntax {
-	NORMALIZE_SQLITE = 0,
-	NORMALIZE_MYSQL = 1,	     /* its comments, and variables instead of named parameters */
-	NORMALIZE_BACKSLASH = 2,     /* a backslash escapes a quote */
-	NORMALIZE_DOUBLE_QUOTES = 4, /* "text" is a string */
-};
+#define NORMALIZE_SQLITE (~0u) /* instead of MySQL's modes */
 
 /* Normalizes up to the first semicolon into NORMALIZE_BYTES_MAX bytes, without a NUL, and returns
- * the length. A longer result is truncated. */
-size_t normalize(struct slice sql, unsigned syntax, char *ret_text);
+ * the length. A longer result is truncated. `modes`: as in agent/planner/parse/parse.h. */
+size_t normalize(struct slice sql, unsigned modes, char *ret_text);
 
 #endif

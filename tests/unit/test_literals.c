@@ -52,6 +52,7 @@ static const struct example examples[] = {
 	{"CREATE TABLE t(a DEFAULT 5)", NULL, NULL},
 	{"PRAGMA user_version=5", NULL, NULL},
 	{"UPDATE t SET a='", NULL, NULL},
+	{"UPDATE t SET a='b''", NULL, NULL},
 	{"", NULL, NULL},
 };
 

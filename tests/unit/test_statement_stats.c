@@ -12,7 +12,7 @@
 
 #include <cmocka.h>
 
-#define MYSQL (NORMALIZE_MYSQL | NORMALIZE_BACKSLASH | NORMALIZE_DOUBLE_QUOTES)
+#define MYSQL 0 /* its default modes */
 #define PICK(list) ((list)[prng_below(&dice, sizeof(list) / sizeof((list)[0]))])
 
 static struct prng dice;
@@ -91,9 +91,21 @@ static void passwords_and_unfinished_strings_are_removed(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < 2 * sizeof texts / sizeof texts[0]; i++)
-		assert_null(strstr(normalized(texts[i / 2], i % 2 ? MYSQL : 0), "hush"));
-	assert_string_equal(normalized("SELECT \"a b\", 'x\\', :v, k-1", 0),
+		assert_null(
+			strstr(normalized(texts[i / 2], i % 2 ? MYSQL : NORMALIZE_SQLITE), "hush"));
+	assert_string_equal(normalized("SELECT \"a b\", 'x\\', :v, k-1", NORMALIZE_SQLITE),
 			    "SELECT \"a b\", ?, ?, k-?");
+}
+
+static void a_value_may_consist_of_several_tokens(void **state)
+{
+	(void)state;
+	assert_string_equal(normalized("SELECT 1_000, -1.5, a -.5, x'00', ?12", NORMALIZE_SQLITE),
+			    "SELECT ?, ?, a -?, ?, ?");
+	assert_string_equal(normalized("GRANT ALL ON *.* TO u@10.0.0.1, 'v'@'%', @a", MYSQL),
+			    "GRANT ALL ON *.* TO u@?, ?@?, @a");
+	assert_string_equal(normalized("SELECT /*!999999 x'zz', */ N'a' <=> ?1", MYSQL),
+			    "SELECT ?, ? <=> ?");
 }
 
 static void any_text_stays_within_the_limit(void **state)
@@ -109,8 +121,8 @@ static void any_text_stays_within_the_limit(void **state)
 		buf_clear(&b);
 		for (uint32_t n = prng_below(&dice, 2000); n > 0; n--)
 			buf_put_text(&b, PICK(parts));
-		assert_true(strlen(normalized(buf_str(&b), prng_below(&dice, 8))) <=
-			    NORMALIZE_BYTES_MAX);
+		unsigned modes = i % 2 ? NORMALIZE_SQLITE : prng_below(&dice, 8);
+		assert_true(strlen(normalized(buf_str(&b), modes)) <= NORMALIZE_BYTES_MAX);
 	}
 
 	buf_done(&b);
@@ -165,6 +177,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(all_executions_of_a_statement_have_one_text),
 		cmocka_unit_test(passwords_and_unfinished_strings_are_removed),
+		cmocka_unit_test(a_value_may_consist_of_several_tokens),
 		cmocka_unit_test(any_text_stays_within_the_limit),
 		cmocka_unit_test(sums_survive_eviction_and_merging),
 	};

@@ -29,48 +29,43 @@ static bool has_unnumbered(struct slice text)
 	return false;
 }
 
-/* `literal` is x'…' or '…'. */
-static void put_value(struct buf *params, struct slice literal)
+static void put_value(struct buf *params, struct slice text, struct token t)
 {
-	bool blob = literal.p[0] != '\'';
-	const uint8_t *p = literal.p + 1 + blob, *end = literal.p + literal.n - 1;
-	uint8_t *bytes = malloc((size_t)(end - p) / (1 + blob) + 1);
-	size_t n = 0;
+	uint8_t *space = malloc(t.text.n);
+	struct slice bytes = space ? token_content(text, t, space) : (struct slice){0};
+	struct value v = token_is_blob(text, t) ? value_blob(bytes) : value_text(bytes);
 
-	params->failed |= !bytes;
-	for (; bytes && p < end; p += 1 + (blob || *p == '\''))
-		bytes[n++] = blob ? (uint8_t)(hex_digit(p[0]) << 4 | hex_digit(p[1])) : *p;
-	value_put(params,
-		  &(struct value){.type = blob ? VALUE_BLOB : VALUE_TEXT, .s = slice_of(bytes, n)});
-	free(bytes);
+	params->failed |= !bytes.p;
+	value_put(params, &v);
+	free(space);
 }
 
-static void put_parameter(struct lifted *l, struct slice literal)
+/* Writes the text from `from` up to the string or blob, and then its parameter. */
+static void put_parameter(struct lifted *l, struct slice text, size_t from, struct token t)
 {
+	bool blob = token_is_blob(text, t);
+	struct slice literal = slice_of(t.text.p - blob, t.text.n + blob);
 	size_t at = XXH3_64bits(literal.p, literal.n) % SLOTS;
 
 	while (l->slots[at].number && !slice_eq(l->slots[at].literal, literal))
 		at = (at + 1) % SLOTS;
 	if (!l->slots[at].number) {
 		l->slots[at] = (struct slot){literal, ++l->params_n};
-		put_value(&l->params, literal);
+		put_value(&l->params, text, t);
 	}
+	buf_append(&l->text, text.p + from, (size_t)(literal.p - text.p) - from);
 	buf_printf(&l->text, " ?%u ", l->slots[at].number);
 }
 
 static void lift(struct lifted *l, struct slice text)
 {
-	struct token before = {.kind = TOKEN_END}, t;
 	size_t at = 0, copied = 0;
 
-	for (; (t = token_next(text, &at)).kind != TOKEN_END; before = t) {
+	for (struct token t; (t = token_next(text, &at)).kind != TOKEN_END;) {
 		if (t.kind != TOKEN_STRING || t.text.n < LARGE_LITERAL_BYTES ||
 		    l->params_n == SQL_PARAMS_MAX)
 			continue;
-		bool blob = token_is_word(before, "x") && before.text.p + 1 == t.text.p;
-		size_t from = (size_t)(t.text.p - text.p) - blob;
-		buf_append(&l->text, text.p + copied, from - copied);
-		put_parameter(l, slice_of(text.p + from, at - from));
+		put_parameter(l, text, copied, t);
 		copied = at;
 	}
 	buf_append(&l->text, text.p + copied, text.n - copied);

@@ -7,12 +7,6 @@
 #include "agent/request/base/statement_stats.h"
 #include "common/clock.h"
 
-static unsigned syntax_of(const struct variables *v)
-{
-	return NORMALIZE_MYSQL | (v->modes & MODE_NO_BACKSLASH_ESCAPES ? 0 : NORMALIZE_BACKSLASH) |
-	       (v->modes & MODE_ANSI_QUOTES ? 0 : NORMALIZE_DOUBLE_QUOTES);
-}
-
 void query_timing_begin(struct mysql_session *s)
 {
 	struct query_timing *t = &s->run.timing;
@@ -28,7 +22,7 @@ void query_timing_begin(struct mysql_session *s)
 
 struct slice query_timing_digest(const struct mysql_session *s, struct slice sql, char *space)
 {
-	return slice_of(space, normalize(sql, syntax_of(&s->variables), space));
+	return slice_of(space, normalize(sql, sql_mode_of_parser(s->variables.modes), space));
 }
 
 void query_timing_planned(struct mysql_session *s, struct slice sql)

@@ -3,45 +3,28 @@
 #include "agent/mysql/session/prepared.h"
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/transaction.h"
-
-#include <ctype.h>
-#include <string.h>
-#include <strings.h>
+#include "agent/planner/parse/lexer.h"
+#include "common/mysql/number.h"
 
 #define TRANSIT_MS 1000 /* for a request to reach the leader */
 
-/* Moves *text past the word, if that comes next. */
-static bool skip(struct slice *text, const char *word)
-{
-	size_t n = strlen(word);
-
-	while (text->n > 0 && isspace(*text->p))
-		*text = slice_of(text->p + 1, text->n - 1);
-	if (text->n < n || strncasecmp((const char *)text->p, word, n) != 0)
-		return false;
-	*text = slice_of(text->p + n, text->n - n);
-	return true;
-}
-
 static uint32_t hinted_ms(const struct run *run)
 {
+	static const struct parse_options o = {.version = LEXER_VERSION};
 	struct slice text = run->prepared ? slice_of(run->prepared->text, run->prepared->text_n)
 					  : slice_of(run->at.end - run->left, run->left);
-	uint64_t ms = 0;
+	struct my_lexer l = my_lexer_of(text, &o);
 
-	if (!skip(&text, "SELECT") || !skip(&text, "/*+"))
+	if (my_lexer_next(&l).word != W_SELECT || !(text = my_lexer_comment(&l, "/*+")).p)
 		return 0;
-	while (!skip(&text, "MAX_EXECUTION_TIME")) {
-		if (text.n == 0 || skip(&text, "*/"))
-			return 0;
-		text = slice_from(text, 1);
-	}
-	if (!skip(&text, "("))
-		return 0;
-	skip(&text, "");
-	for (size_t i = 0; i < text.n && isdigit(text.p[i]) && ms <= UINT32_MAX; i++)
-		ms = ms * 10 + (uint64_t)(text.p[i] - '0');
-	return ms <= UINT32_MAX ? (uint32_t)ms : 0;
+	l = my_lexer_of(text, &o);
+	for (struct my_token t; (t = my_lexer_next(&l)).word != S_END;)
+		if (slice_is(slice_of(text.p + t.at, t.n), "MAX_EXECUTION_TIME") &&
+		    my_lexer_next(&l).word == S_OPEN && (t = my_lexer_next(&l)).word == S_INTEGER) {
+			uint64_t ms = (uint64_t)number_read_int(slice_of(text.p + t.at, t.n));
+			return ms <= UINT32_MAX ? (uint32_t)ms : 0;
+		}
+	return 0;
 }
 
 uint32_t time_limit_ms(const struct mysql_session *s)

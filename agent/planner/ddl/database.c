@@ -1,5 +1,6 @@
 #include "agent/planner/ddl/database.h"
 
+#include "agent/planner/parse/lexer.h"
 #include "agent/planner/show/schema.h"
 
 #include <string.h>
@@ -88,16 +89,16 @@ void database_put_options(const struct emit *m, const char *database, struct buf
 /* What database_put_options() has written into this statement, from the parenthesis on. */
 static struct slice options_in(const struct emit *m, const struct ast *x)
 {
-	const uint8_t *from = m->sql.p + x->at, *end = m->sql.p + m->sql.n;
-	const uint8_t *next = memchr(from + x->n, ';', (size_t)(end - from) - x->n);
+	const struct parse_options o = {.modes = m->modes, .version = LEXER_VERSION};
+	struct my_lexer l = my_lexer_of(slice_from(m->sql, x->at), &o);
+	struct slice options;
 
-	end = next ? next : end;
-	from = memmem(from, (size_t)(end - from), OPTIONS_COMMENT, strlen(OPTIONS_COMMENT));
-	end = from ? memmem(from, (size_t)(end - from), "*/", 2) : NULL;
-	if (!end)
-		return slice_str("");
-	from += strlen(OPTIONS_COMMENT);
-	return slice_of(from, (size_t)(end - from));
+	while (!(options = my_lexer_comment(&l, OPTIONS_COMMENT)).p) {
+		enum word word = my_lexer_next(&l).word;
+		if (word == S_END || word == S_SEMICOLON)
+			return slice_str("");
+	}
+	return options;
 }
 
 void plan_create_database(struct emit *m, const struct ast *x)

@@ -5,8 +5,8 @@
 #include "agent/planner/parse/parse.h"
 #include "agent/planner/query/queries.h"
 #include "agent/planner/rules/rules.h"
+#include "common/sql_token.h"
 
-#include <ctype.h>
 #include <string.h>
 #include <strings.h>
 
@@ -37,26 +37,14 @@ static bool is_known(const uint8_t *word, size_t n)
 
 bool define_is_plain(struct slice sql)
 {
-	const uint8_t *p = sql.p, *end = sql.p + sql.n;
+	size_t at = 0;
 
-	while (p < end) {
-		const uint8_t *begin = p;
-		if (*p == '\'' || *p == '`' || *p == '"') {
-			for (p++; p < end && *p != *begin;)
-				p++;
-			p += p < end;
-			continue;
-		}
-		while (p < end && (isalnum(*p) || *p == '_' || *p >= 0x80))
-			p++;
-		size_t n = (size_t)(p - begin);
-		if (n == 0)
-			p++;
-		else if (slice_continues_nocase(slice_of(begin, n), "my_") ||
-			 slice_continues_nocase(slice_of(begin, n), "my2_") ||
-			 (p < end && *p == '(' && !isdigit(*begin) && !is_known(begin, n)))
+	for (struct token t; (t = token_next(sql, &at)).kind != TOKEN_END;)
+		if (t.kind == TOKEN_WORD &&
+		    (slice_continues_nocase(t.text, "my_") ||
+		     slice_continues_nocase(t.text, "my2_") ||
+		     (slice_begins(slice_from(sql, at), "(") && !is_known(t.text.p, t.text.n))))
 			return false;
-	}
 	return true;
 }
 

@@ -4,13 +4,14 @@
 #include "agent/planner/ddl/drop.h"
 #include "agent/planner/ddl/trigger.h"
 #include "agent/planner/dump/dump_rows.h"
+#include "agent/planner/parse/lexer.h"
 #include "agent/planner/parse/parse.h"
 #include "agent/planner/schema/sqlite_text.h"
 #include "common/mysql/number.h"
+#include "common/sql_token.h"
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 #include <xxhash.h>
 
 #define OPENS "/*!999999 SQLITE "
@@ -138,20 +139,14 @@ static struct slice comment_of(struct slice sql, const struct ast *x)
 {
 	if (x->kind != AST_CREATE_TABLE && x->kind != AST_CREATE_VIEW)
 		return (struct slice){0};
-	struct lexer l = lexer_of(slice_from(sql, x->at), false);
+	const struct parse_options o = {.version = LEXER_VERSION};
+	struct my_lexer l = my_lexer_of(slice_from(sql, x->at), &o);
+	struct slice comment = {0};
 
-	for (const uint8_t *gap = l.p; gap <= sql.p + x->at + x->n; gap = l.p) {
-		struct lexeme t = lexer_next(&l);
-		const uint8_t *begin = memmem(gap, (size_t)(t.text.p - gap), OPENS, strlen(OPENS));
-		const uint8_t *end =
-			begin ? memmem(begin, (size_t)(t.text.p - begin), "*/", 2) : NULL;
-		if (end)
-			return slice_of(begin + strlen(OPENS),
-					(size_t)(end - begin) - strlen(OPENS));
-		if (t.kind == LEXEME_END)
+	while (l.p <= sql.p + x->at + x->n && !(comment = my_lexer_comment(&l, OPENS)).p)
+		if (my_lexer_next(&l).word == S_END)
 			break;
-	}
-	return (struct slice){0};
+	return comment;
 }
 
 bool dump_definition_is_in(struct slice sql, const struct ast *x)
@@ -166,19 +161,12 @@ static struct slice take_field(struct emit *m, struct lexer *l, const char *word
 	struct lexeme name = lexer_next(&ahead), t = lexer_next(&ahead);
 	uint8_t *text =
 		lexeme_is(&name, word) && t.kind == LEXEME_TEXT ? emit_memory(m, t.text.n) : NULL;
-	size_t n = 0;
-	bool negative;
 
 	if (!text)
 		return (struct slice){0};
-	for (const uint8_t *p = t.text.p + 1, *end = t.text.p + t.text.n - 1; p < end; p++) {
-		bool encoded = *p == '%' && end - p > 2;
-		text[n++] =
-			encoded ? (uint8_t)number_from_base(slice_of(p + 1, 2), 16, &negative) : *p;
-		p += encoded ? 2 : *p == '\'';
-	}
 	*l = ahead;
-	return slice_of(text, n);
+	return marks_unescape(token_content(t.text, (struct token){TOKEN_STRING, t.text}, text),
+			      text);
 }
 
 static void refuse_damaged(struct emit *m)

@@ -3,7 +3,6 @@
 #include "agent/planner/parse/lexer.h"
 
 #include <string.h>
-#include <strings.h>
 
 struct lexer lexer_of(struct slice sql, bool plain_backslash)
 {
@@ -72,14 +71,9 @@ struct lexeme lexer_peek(const struct lexer *l)
 	return lexer_next(&copy);
 }
 
-static bool same(struct slice s, const char *word, size_t n)
-{
-	return s.n == n && strncasecmp((const char *)s.p, word, n) == 0;
-}
-
 bool lexeme_is(const struct lexeme *t, const char *word)
 {
-	return t->kind == LEXEME_WORD && same(t->text, word, strlen(word));
+	return t->kind == LEXEME_WORD && slice_is(t->text, word);
 }
 
 bool lexeme_is_symbol(const struct lexeme *t, const char *symbol)
@@ -93,7 +87,7 @@ bool lexeme_in(const struct lexeme *t, const char *words)
 		return false;
 	while (*words) {
 		size_t n = strcspn(words, " ");
-		if (same(t->text, words, n))
+		if (slice_eq_nocase(t->text, slice_of(words, n)))
 			return true;
 		words += n + (words[n] == ' ');
 	}

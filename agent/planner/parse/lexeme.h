@@ -10,9 +10,7 @@
 #ifndef DROVER_AGENT_PLANNER_PARSE_LEXEME_H
 #define DROVER_AGENT_PLANNER_PARSE_LEXEME_H
 
-#include "common/buf.h"
-
-#define LEXER_VERSION 80036 /* announced in the greeting: 8.0.36 */
+#include "agent/planner/parse/parse.h"
 
 enum lexeme_kind {
 	LEXEME_END,

@@ -96,8 +96,8 @@ static bool enter_comment(struct my_lexer *s)
 	return true;
 }
 
-/* Returns false at a comment without end. */
-static bool skip_space(struct my_lexer *s)
+/* Returns false at a comment without end, or one that begins with `stop` unless that is NULL. */
+static bool skip_space(struct my_lexer *s, const char *stop)
 {
 	for (;;) {
 		uint8_t c = ahead(s, 0), next = ahead(s, 1);
@@ -109,7 +109,8 @@ static bool skip_space(struct my_lexer *s)
 			const uint8_t *end = memchr(s->p, '\n', (size_t)(s->end - s->p));
 			s->p = end ? end + 1 : s->end;
 		} else if (c == '/' && next == '*') {
-			if (!enter_comment(s))
+			struct slice rest = slice_of(s->p, (size_t)(s->end - s->p));
+			if ((stop && slice_begins(rest, stop)) || !enter_comment(s))
 				return false;
 		} else if (s->executable && c == '*' && next == '/') {
 			s->executable = false;
@@ -118,6 +119,24 @@ static bool skip_space(struct my_lexer *s)
 			return true;
 		}
 	}
+}
+
+struct my_lexer my_lexer_of(struct slice sql, const struct parse_options *o)
+{
+	words_prepare();
+	return (struct my_lexer){.begin = sql.p, .p = sql.p, .end = sql.p + sql.n, .o = o};
+}
+
+struct slice my_lexer_comment(const struct my_lexer *s, const char *opening)
+{
+	struct my_lexer at = *s;
+	bool stopped = !skip_space(&at, opening);
+	const uint8_t *begin = at.p;
+
+	if (!stopped || !slice_begins(slice_of(begin, (size_t)(at.end - begin)), opening) ||
+	    !skip_comment(&at))
+		return (struct slice){0};
+	return slice_from(slice_of(begin, (size_t)(at.p - 2 - begin)), strlen(opening));
 }
 
 static bool escapes(const struct my_lexer *s, uint8_t quote)
@@ -308,7 +327,7 @@ struct my_token my_lexer_next(struct my_lexer *s)
 {
 	struct my_token t = {.word = S_BAD, .at = 0};
 
-	if (!skip_space(s)) {
+	if (!skip_space(s, NULL)) {
 		t.at = (uint32_t)(s->p - s->begin);
 		t.n = (uint32_t)(s->end - s->p);
 		s->p = s->end;

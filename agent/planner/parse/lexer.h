@@ -1,4 +1,4 @@
-/* Splits the text of MySQL's SQL into tokens. Private to this directory.
+/* Splits the text of MySQL's SQL into tokens.
  *
  * One pass without memory of its own: it is only a position, and a copy of it looks ahead.
  * Comments are skipped; executable ones are read as text where their version is not above the
@@ -21,7 +21,11 @@ struct my_token {
 	uint32_t at, n;
 };
 
+struct my_lexer my_lexer_of(struct slice sql, const struct parse_options *o);
 struct my_token my_lexer_next(struct my_lexer *s);
+/* The rest of the comment before the next token that begins with `opening`. .p is NULL if there is
+ * none. */
+struct slice my_lexer_comment(const struct my_lexer *s, const char *opening);
 
 /* Its text without quotes. *ret_escaped: it has escapes or doubled quotes, which my_token_unescape
  * writes out, into a place that is as long as the text. */

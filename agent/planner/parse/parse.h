@@ -17,6 +17,7 @@
 
 #define PARSE_BYTES_MAX (1u << 30)
 #define PARSE_DEPTH_MAX 200
+#define LEXER_VERSION 80036 /* announced in the greeting: 8.0.36 */
 
 /* What the text means depends on these parts of sql_mode. */
 enum parse_mode {

@@ -1,7 +1,6 @@
 #include "agent/planner/parse/shape.h"
 
 #include "agent/planner/parse/lexer.h"
-#include "agent/planner/parse/lexeme.h"
 
 #include <string.h>
 
@@ -21,10 +20,9 @@ static struct slice value_of(const struct my_lexer *lexer, const struct my_token
 bool shape_scan(struct shape *shape, struct slice sql, unsigned modes)
 {
 	const struct parse_options o = {.modes = modes, .version = LEXER_VERSION};
-	struct my_lexer lexer = {.begin = sql.p, .p = sql.p, .end = sql.p + sql.n, .o = &o};
+	struct my_lexer lexer = my_lexer_of(sql, &o);
 	uint8_t *key = shape->key_space, *values = shape->value_space;
 
-	words_prepare();
 	struct my_token t = my_lexer_next(&lexer);
 	size_t copied = t.at, end = t.at;
 	shape->literals_n = 0;

@@ -1,11 +1,11 @@
 /* A statement's shape: its text without the values of its numbers and strings. One pass of the
- *lexer gives the shape and those literals.
+ * lexer gives the shape and those literals.
  *
  *	SELECT a FROM t WHERE b = 5 AND c = 'x'
  *	SELECT a FROM t WHERE b = <integer> AND c = <string>
  *
  * Statements of one shape have the same tokens, spacing and inner comments, since a column's name
- *can contain all of these. Comments before and after the statement are left out.
+ * can contain all of these. Comments before and after the statement are left out.
  *
  * Threads: pure.
  */

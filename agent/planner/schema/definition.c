@@ -1,22 +1,16 @@
 #include "agent/planner/schema/definition.h"
 
-#include <string.h>
+#include "common/sql_token.h"
 
-/* 'it''s', which *at is moved behind. */
-static struct slice text_at(const uint8_t **at, const uint8_t *end, struct ast_memory *memory)
+/* The content of the next string or blob, which *at is moved past. */
+static struct slice next_string(struct slice sql, size_t *at, struct ast_memory *memory)
 {
-	const uint8_t *p = memchr(*at, '\'', (size_t)(end - *at));
-	uint8_t *to = p ? ast_allocate(memory, (size_t)(end - p)) : NULL;
-	size_t n = 0;
+	struct token t = token_next(sql, at);
 
-	if (!to)
-		return slice_str("");
-	for (p++; p < end && (*p != '\'' || (p + 1 < end && p[1] == '\'')); p++) {
-		to[n++] = *p;
-		p += *p == '\'';
-	}
-	*at = p < end ? p + 1 : end;
-	return slice_of(to, n);
+	while (t.kind != TOKEN_STRING && t.kind != TOKEN_END)
+		t = token_next(sql, at);
+	uint8_t *space = t.text.n ? ast_allocate(memory, t.text.n) : NULL;
+	return space ? token_content(sql, t, space) : slice_str("");
 }
 
 bool definition_read(struct slice view, struct slice sql, struct ast_memory *memory,
@@ -27,10 +21,10 @@ bool definition_read(struct slice view, struct slice sql, struct ast_memory *mem
 
 	if (!rest.p || !(procedure || slice_take(&view, "FUNCTION ")))
 		return false;
-	const uint8_t *at = rest.p, *end = rest.p + rest.n;
+	size_t at = 0;
 	*ret = (struct definition){.word = procedure ? W_PROCEDURE : W_FUNCTION, .name = view};
-	ret->sql = text_at(&at, end, memory);
-	ret->modes = text_at(&at, end, memory);
-	ret->created = text_at(&at, end, memory);
+	ret->sql = next_string(rest, &at, memory);
+	ret->modes = next_string(rest, &at, memory);
+	ret->created = next_string(rest, &at, memory);
 	return true;
 }

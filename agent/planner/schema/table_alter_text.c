@@ -22,7 +22,7 @@ static void look_for_columns(const struct draft *d, const struct ast *x, struct 
 static bool read_again(struct draft *d, struct slice *text, const char *clause, struct slice of,
 		       bool enclosed, struct slice *ret_gone)
 {
-	static const struct parse_options options = {.version = 80036};
+	static const struct parse_options options = {.version = LEXER_VERSION};
 	uint8_t *sql = draft_memory(d, text->n + 3);
 	struct slice gone = {0}, before = d->sql;
 	struct ast *statement = NULL;

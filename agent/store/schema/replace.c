@@ -16,22 +16,15 @@
 /* Takes the string in quotes at *text; false: there is none. The caller frees it. */
 static bool take_string(struct slice *text, char **ret_string)
 {
-	char *s = text->n && text->p[0] == '\'' ? malloc(text->n) : NULL;
-	size_t n = 0, at = 1;
+	size_t at = 0;
+	struct token t = token_next(*text, &at);
+	char *s = t.kind == TOKEN_STRING ? calloc(1, t.text.n) : NULL;
 
-	if (!s)
-		return false;
-	while (at < text->n &&
-	       (text->p[at] != '\'' || (at + 1 < text->n && text->p[at + 1] == '\''))) {
-		at += text->p[at] == '\'';
-		s[n++] = (char)text->p[at++];
-	}
-	s[n] = 0;
-	if (at == text->n) {
+	if (!s || !token_content(*text, t, (uint8_t *)s).p) {
 		free(s);
 		return false;
 	}
-	*text = slice_of(text->p + at + 1, text->n - at - 1);
+	*text = slice_from(*text, at);
 	*ret_string = s;
 	return true;
 }
@@ -96,21 +89,12 @@ static int put_shape(struct connection *c, const char *table, int64_t n, struct 
 /* The expressions of generated columns, whose values are stored or indexed: what follows AS. */
 static void put_generated(const char *sql, struct buf *shape)
 {
-	struct slice text = slice_str(sql), word;
-	size_t at = 0, depth = 0, from = 0;
-	bool as = false;
+	struct slice text = slice_str(sql);
 
-	while ((word = token_next(text, &at).text).n) {
-		bool opens = word.p[0] == '(';
-		if (opens && as && depth == 1)
-			from = depth + 1;
-		depth += opens;
-		if (from)
+	for (size_t at = 0; token_seek(text, &at, "AS (");) {
+		struct slice expression = token_take_group(text, &at), word;
+		for (size_t k = 0; (word = token_next(expression, &k).text).n;)
 			buf_append(shape, word.p, word.n);
-		depth -= word.p[0] == ')' && depth;
-		if (depth < from)
-			from = 0;
-		as = word.n == 2 && strncasecmp((const char *)word.p, "AS", 2) == 0;
 	}
 }
 

@@ -8,25 +8,14 @@
 #include <string.h>
 #include <strings.h>
 
-/* Writes a string literal's value: strips the quotes and unescapes doubled ones. */
-static void put_text(struct buf *values, struct slice quoted)
+static bool take_string(struct slice sql, struct token t, struct buf *values)
 {
-	struct slice s = slice_of(quoted.p + 1, quoted.n - 2);
-	struct buf plain;
+	uint8_t space[LITERALS_TEXT_MAX];
+	struct value v = value_text(token_content(sql, t, space));
 
-	if (!memchr(s.p, '\'', s.n)) {
-		struct value v = value_text(s);
+	if (v.s.p)
 		value_put(values, &v);
-		return;
-	}
-	buf_init(&plain, s.n + 1);
-	for (size_t i = 0; i < s.n; i += s.p[i] == '\'' ? 2 : 1)
-		buf_append(&plain, s.p + i, 1);
-	struct value v = value_text(buf_slice(&plain));
-	value_put(values, &v);
-	if (!buf_ok(&plain))
-		values->failed = true;
-	buf_done(&plain);
+	return v.s.p != NULL;
 }
 
 static bool is_literal(const struct token *t)
@@ -43,21 +32,14 @@ static bool is_decimal(struct slice s)
 	return points == 1;
 }
 
-/* Writes the token's value, if it is a literal that can be a parameter. `before`: the byte before
- * it. */
-static bool take(const struct token *t, uint8_t before, struct buf *values)
+/* Writes the token's value, if it is a literal that can be a parameter. */
+static bool take(struct slice sql, const struct token *t, struct buf *values)
 {
 	char digits[24], *end;
 
-	if (t->kind == TOKEN_STRING) {
-		/* x'00' is a blob. An unterminated text has no closing quote. */
-		if (before == 'x' || before == 'X' || t->text.n < 2 ||
-		    t->text.p[t->text.n - 1] != '\'')
-			return false;
-		put_text(values, t->text);
-		return true;
-	}
-	if (before == '.' || t->text.n >= sizeof digits)
+	if (t->kind == TOKEN_STRING)
+		return !token_is_blob(sql, *t) && take_string(sql, *t, values);
+	if (t->text.p[-1] == '.' || t->text.n >= sizeof digits)
 		return false;
 	if (is_decimal(t->text)) {
 		struct value text = value_text(t->text);
@@ -173,7 +155,7 @@ uint32_t literals_take(struct slice sql, struct buf *text, struct buf *values)
 		} else if (takes && is_literal(&t) && !may_be_indexed(&place, sql, at) &&
 			   !(is_decimal(t.text) &&
 			     (place.searches || token_is_char(place.before, '-'))) &&
-			   take(&t, sql.p[from - 1], values)) {
+			   take(sql, &t, values)) {
 			if (++n > LITERALS_MAX)
 				return 0;
 			buf_append(text, sql.p + copied, from - copied);

@@ -109,6 +109,9 @@ def limited():
     fails(c, 3024, 'SELECT /*+ MAX_EXECUTION_TIME(20) */ ' + endless)
     fails(c, 3024, 'select /*+ BKA(t) max_execution_time( 20 ) */ 1, SLEEP(60)')
     assert value(c, 'SELECT /*+ BKA(t) */ SLEEP(0.01) /* MAX_EXECUTION_TIME(1) */') == 0
+    assert value(c, "SELECT /*+ QB_NAME(`MAX_EXECUTION_TIME(1)`) */ SLEEP(0.01)") == 0
+    assert value(c, 'SELECT -- /*+ MAX_EXECUTION_TIME(1) */\n SLEEP(0.01)') == 0
+    fails(c, 3024, '/* driver */ SELECT /*+ MAX_EXECUTION_TIME(20) */ SLEEP(60)')
     rows(c, 'SET max_statement_time = 0.02')
     fails(c, 1969, 'SELECT SLEEP(60)')
     # The node's own limit would end it with 3024.
