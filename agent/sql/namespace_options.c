@@ -4,7 +4,6 @@
 
 #include <ctype.h>
 #include <jansson.h>
-#include <strings.h>
 
 static const struct option {
 	const char *name;
@@ -31,10 +30,8 @@ static int parse_number(const struct option *o, struct token t, uint8_t *ret_val
 
 static int parse_word(const struct option *o, struct token t, uint8_t *ret_value, struct err *e)
 {
-	char word[16];
-
-	for (uint8_t i = 0; i < 2 && token_name(t, true, word, sizeof word); i++) {
-		if (strcasecmp(word, o->words[i]) == 0) {
+	for (uint8_t i = 0; i < 2; i++) {
+		if (token_is_name(t, true, slice_str(o->words[i]))) {
 			*ret_value = i;
 			return 0;
 		}

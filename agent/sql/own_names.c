@@ -46,9 +46,8 @@ static bool is_on_table(const struct own_names *o, struct slice sql, const struc
 static bool is_joined(struct slice stored, struct slice first, char between, struct slice second)
 {
 	return stored.n == first.n + 1 + second.n && stored.p[first.n] == between &&
-	       strncasecmp((const char *)stored.p, (const char *)first.p, first.n) == 0 &&
-	       strncasecmp((const char *)stored.p + first.n + 1, (const char *)second.p,
-			   second.n) == 0;
+	       slice_eq_nocase(slice_of(stored.p, first.n), first) &&
+	       slice_eq_nocase(slice_from(stored, first.n + 1), second);
 }
 
 /* false: the name stays. */
@@ -63,8 +62,7 @@ static bool find_stored(const struct own_names *o, const struct sql_object *p, c
 		bool trigger = value_get(&values).i;
 		struct slice stored = value_get(&values).s, table = value_get(&values).s;
 		bool own = !private_is_others(o->user, table);
-		bool same = stored.n == given.n &&
-			    strncasecmp((const char *)stored.p, name, given.n) == 0;
+		bool same = slice_eq_nocase(stored, given);
 		if (trigger != p->trigger)
 			continue;
 		if (same && own)

@@ -126,9 +126,7 @@ static struct sqlite_need syntax(unsigned minor)
 
 static bool is_named(struct token t, const char *name)
 {
-	char text[NAME_BYTES];
-
-	return token_name(t, true, text, sizeof text) && strcasecmp(text, name) == 0;
+	return token_is_name(t, true, slice_str(name));
 }
 
 /* --- calls --- */
@@ -402,8 +400,7 @@ static void scan_virtual(struct scan *s, size_t at)
 {
 	struct token t, before = {0};
 
-	while ((t = token_next(s->sql, &at)).kind != TOKEN_END && !token_is_word(t, "USING"))
-		;
+	token_seek(s->sql, &at, "USING");
 	t = token_next(s->sql, &at);
 	if (is_named(t, "geopoly"))
 		report(s, (struct sqlite_need){.options = SQLITE_WITH_GEOPOLY}, "%s",
@@ -483,28 +480,15 @@ bool dialect_is_plain(struct slice sql)
 
 bool dialect_next_evaluated(struct slice sql, size_t *at, struct slice *ret_part)
 {
-	size_t head = 0, depth = 0, from = 0;
-	struct token t, before = {0};
-
-	token_next(sql, &head);
-	t = token_next(sql, &head);
-	bool index = token_is_word(t, "INDEX") || token_is_word(t, "UNIQUE");
-	if (!index && !token_is_word(t, "TABLE"))
-		return false;
-	for (; (t = token_next(sql, at)).kind != TOKEN_END; before = t) {
-		bool opens = token_is_char(t, '(');
-		if (opens && index) {
-			*ret_part = slice_of(sql.p + *at, sql.n - *at);
-			*at = sql.n;
-			return true;
-		}
-		if (opens && !depth && token_is_word(before, "AS"))
-			from = *at;
-		depth += from && opens;
-		if (from && token_is_char(t, ')') && --depth == 0) {
-			*ret_part = slice_of(sql.p + from, *at - from - 1);
-			return true;
-		}
+	if (token_follows(sql, 0, "_ INDEX") || token_follows(sql, 0, "_ UNIQUE")) {
+		if (!token_seek(sql, at, "("))
+			return false;
+		*ret_part = slice_from(sql, *at);
+		*at = sql.n;
+		return true;
 	}
-	return false;
+	if (!token_follows(sql, 0, "_ TABLE") || !token_seek(sql, at, "AS ("))
+		return false;
+	*ret_part = token_take_item(sql, at);
+	return token_take(sql, at, ")");
 }

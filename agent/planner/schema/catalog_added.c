@@ -20,22 +20,6 @@ bool catalog_added_is_number(const struct my_column *c)
 	return false;
 }
 
-/* Takes a column and the comma after it. Returns what follows its name. */
-static struct slice take_column(struct slice sql, size_t *at)
-{
-	struct token t = token_next(sql, at);
-	size_t from = *at, end = *at, depth = 0;
-
-	while ((t = token_next(sql, at)).kind != TOKEN_END) {
-		if (!depth && (token_is_char(t, ',') || token_is_char(t, ')')))
-			break;
-		depth += token_is_char(t, '(');
-		depth -= token_is_char(t, ')');
-		end = *at;
-	}
-	return slice_of(sql.p + from, end - from);
-}
-
 /* What define_column() writes for a plain LONGTEXT. */
 static bool is_planners(struct slice definition)
 {
@@ -54,18 +38,15 @@ static bool ignores_case(struct slice definition)
 void catalog_added_find(struct catalog_table *t)
 {
 	uint32_t n = t->table.columns_n;
-	struct token token;
 	size_t at = 0;
 
 	while (n && !catalog_added_is_plain(&t->table.columns[n - 1]))
 		n--;
 	if (!n)
 		return;
-	do
-		token = token_next(t->sql, &at);
-	while (token.kind != TOKEN_END && !token_is_char(token, '('));
-	for (uint32_t i = 0; i < n && at < t->sql.n; i++) {
-		struct slice definition = take_column(t->sql, &at);
+	token_seek(t->sql, &at, "(");
+	for (uint32_t i = 0; i < n && token_take(t->sql, &at, i ? ", _" : "_"); i++) {
+		struct slice definition = token_take_item(t->sql, &at); /* after the name */
 		struct my_column *c = &t->table.columns[i];
 
 		if (!catalog_added_is_plain(c) || is_planners(definition))

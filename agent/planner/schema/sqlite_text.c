@@ -11,21 +11,15 @@
 bool sqlite_text_is_first_release(struct slice table)
 {
 	size_t at = 0;
-	unsigned depth = 0;
 
-	if (!token_take(table, &at, "CREATE") || !token_take(table, &at, "TABLE"))
+	if (!token_take(table, &at, "CREATE TABLE"))
 		return false;
 	struct token t = token_next(table, &at);
-	if (t.kind != TOKEN_QUOTED || t.text.p[0] == '[')
+	if (t.kind != TOKEN_QUOTED || t.text.p[0] == '[' || !token_take(table, &at, "("))
 		return false;
-	while ((t = token_next(table, &at)).kind != TOKEN_END) {
-		depth += token_is_char(t, '(');
-		depth -= token_is_char(t, ')');
-		if (depth == 1 && token_is_char(t, ','))
-			return t.text.p[-1] == ' ' && at < table.n && table.p[at] == ' ' &&
-			       !memchr(table.p, '\n', at);
-	}
-	return false;
+	token_take_item(table, &at);
+	return token_take(table, &at, ",") && slice_begins(slice_from(table, at - 2), " , ") &&
+	       !memchr(table.p, '\n', at);
 }
 
 /* --- differences from MySQL --- */
@@ -78,13 +72,6 @@ bool sqlite_text_put_condition(struct slice condition, struct buf *out)
 	return true;
 }
 
-static bool is_name(struct token t, struct slice name)
-{
-	char text[NAME_BYTES_MAX];
-
-	return token_name(t, true, text, sizeof text) && slice_is(name, text);
-}
-
 const char *sqlite_text_unusual_rule(struct slice sql)
 {
 	struct token t, last = {0};
@@ -101,8 +88,9 @@ const char *sqlite_text_unusual_rule(struct slice sql)
 		depth -= token_is_char(t, ')');
 		if (token_is_word(t, "COLLATE") && (index || depth > 1))
 			return "COLLATE in a unique key or a CHECK";
-		if (token_is_word(t, "COLLATE") && !is_name(next, slice_str("BINARY")) &&
-		    !is_name(next, slice_str("NOCASE")))
+		if (token_is_word(t, "COLLATE") &&
+		    !token_is_name(next, true, slice_str("BINARY")) &&
+		    !token_is_name(next, true, slice_str("NOCASE")))
 			return "a collation other than BINARY and NOCASE";
 		if (token_is_word(last, "ON") && token_is_word(t, "CONFLICT") &&
 		    !token_is_word(next, "ABORT"))
@@ -117,31 +105,23 @@ bool sqlite_text_is_column(struct slice definition)
 {
 	struct buf b;
 	size_t at = 0;
-	int depth = 1;
 
 	/* An open quote or comment would hide this parenthesis. */
 	buf_init(&b, definition.n + 2);
 	buf_append(&b, definition.p, definition.n);
 	buf_append(&b, ")", 1);
-	while (depth > 0) {
-		struct token t = token_next(buf_slice(&b), &at);
-		if (t.kind == TOKEN_END || token_is_char(t, ';') ||
-		    (depth == 1 && token_is_char(t, ',')))
-			break;
-		depth += token_is_char(t, '(') - token_is_char(t, ')');
-	}
+	token_take_item(buf_slice(&b), &at);
+	bool whole = token_take(buf_slice(&b), &at, ")") && at == definition.n + 1;
 	buf_done(&b);
-	return depth == 0 && at == definition.n + 1;
+	return whole && !token_occurs(definition, ";");
 }
 
 /* --- copies --- */
 
 static void skip_parentheses(struct slice sql, size_t *at)
 {
-	if (!token_is_char(token_peek(sql, *at), '('))
-		return;
-	for (struct token t = token_next(sql, at); t.kind != TOKEN_END && !token_is_char(t, ')');)
-		t = token_next(sql, at);
+	if (token_take(sql, at, "("))
+		token_take_group(sql, at);
 }
 
 /* *at is after REFERENCES. */
@@ -219,7 +199,7 @@ static void put_body(struct slice sql, size_t at, const struct sqlite_copy *copy
 
 	for (; (t = token_next(sql, &at)).kind != TOKEN_END; last = t) {
 		size_t begin = at - t.text.n;
-		bool names = renames && is_name(t, copy->from) &&
+		bool names = renames && token_is_name(t, true, copy->from) &&
 			     (token_is_word(last, "ON") || token_is_word(last, "UPDATE") ||
 			      token_is_char(token_peek(sql, at), '.'));
 		if (!names && !(copy->drops_foreign_keys && take_foreign_key(sql, t, &at)))
@@ -248,7 +228,7 @@ bool sqlite_text_put_copy(struct slice sql, const struct sqlite_copy *copy, stru
 	buf_append(out, sql.p, at);
 	buf_put_text(out, copy->if_not_exists ? " IF NOT EXISTS " : " ");
 	struct token name = token_next(sql, &at);
-	if (dependent ? slice_eq(copy->from, copy->to) : is_name(name, copy->to))
+	if (dependent ? slice_eq(copy->from, copy->to) : token_is_name(name, true, copy->to))
 		buf_append(out, name.text.p, name.text.n);
 	else if (!dependent)
 		buf_put_quoted(out, '`', copy->to);

@@ -18,11 +18,9 @@ static bool belongs_to(struct slice stored, const char *name)
 /* Appends a table's name, and what follows that in CREATE TABLE or CREATE INDEX. */
 static void put_target(struct buf *b, const char *table, struct slice sql)
 {
-	struct token t;
 	size_t at = 0;
 
-	while ((t = token_next(sql, &at)).kind != TOKEN_END && !token_is_char(t, '('))
-		;
+	token_seek(sql, &at, "(");
 	buf_put_quoted(b, '"', slice_str(table));
 	buf_append(b, sql.p + at - 1, sql.n - at + 1);
 }

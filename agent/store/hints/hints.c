@@ -35,23 +35,16 @@ static bool read_search(const struct marked *m, const struct mark *k, struct buf
 	struct buf sql;
 	size_t at = 0;
 
-	while ((t = token_next(k->inside, &at)).kind != TOKEN_END && !token_is_word(t, "my_match"))
-		;
-	token_next(k->inside, &at);
+	token_seek(k->inside, &at, "my_match (");
 	t = token_next(k->inside, &at);
 	if (t.kind != TOKEN_STRING || t.text.n != 3 ||
 	    !token_is_char(token_next(k->inside, &at), ','))
 		return false;
 	*ret_boolean = (t.text.p[1] | 0x20) == 'b';
-	size_t from = at;
-	for (int depth = 0; (t = token_next(k->inside, &at)).kind != TOKEN_END;) {
-		if (depth == 0 && token_is_char(t, ','))
-			break;
-		depth += token_is_char(t, '(') - token_is_char(t, ')');
-	}
+	struct slice search = token_take_item(k->inside, &at);
 	buf_init(&sql, k->inside.n + 16);
 	buf_put_text(&sql, "SELECT ");
-	buf_append(&sql, k->inside.p + from, t.kind == TOKEN_END ? 0 : at - 1 - from);
+	buf_append(&sql, search.p, search.n);
 	bool ok = buf_ok(&sql) && mark_query(m, buf_slice(&sql), take_words, words) == 1;
 	buf_done(&sql);
 	return ok && buf_ok(words) && words->len;

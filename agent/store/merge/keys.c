@@ -65,18 +65,14 @@ static size_t place_of_word(struct slice sql)
 	size_t at = 0;
 	struct token t;
 
-	while ((t = token_next(sql, &at)).kind != TOKEN_END && !token_is_word(t, "primary"))
-		;
-	token_next(sql, &at);
-	if (token_is_char(token_peek(sql, at), '(')) {
+	token_seek(sql, &at, "PRIMARY KEY");
+	if (token_follows(sql, at, "(")) {
 		while ((t = token_peek(sql, at)).kind != TOKEN_END && !token_is_char(t, ')') &&
 		       !token_is_word(t, "autoincrement"))
 			token_next(sql, &at);
 	} else {
-		if (token_is_word(token_peek(sql, at), "asc"))
-			token_next(sql, &at);
-		for (int n = token_is_word(token_peek(sql, at), "on") ? 3 : 0; n > 0; n--)
-			token_next(sql, &at);
+		token_take(sql, &at, "ASC");
+		token_take(sql, &at, "ON CONFLICT _");
 	}
 	return token_is_word(token_peek(sql, at), "autoincrement") ? 0 : at;
 }

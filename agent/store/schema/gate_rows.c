@@ -70,13 +70,6 @@ static struct level level_of(struct token callee)
 			      false};
 }
 
-static bool is_column(struct token t, struct slice column)
-{
-	char name[SQL_OBJECT_NAME_BYTES];
-
-	return token_name(t, false, name, sizeof name) && slice_is(column, name);
-}
-
 static enum use use_in(struct slice sql, struct slice column)
 {
 	struct level levels[LEVELS_MAX] = {{0}}, *l = levels;
@@ -84,7 +77,8 @@ static enum use use_in(struct slice sql, struct slice column)
 	enum use use = USE_NONE;
 
 	for (size_t at = 0; (t = token_next(sql, &at)).kind != TOKEN_END; before = t) {
-		bool operand = is_column(t, column); /* the operand that ends here contains it */
+		bool operand = token_is_name(t, false,
+					     column); /* the operand that ends here contains it */
 		if (token_is_char(t, '(')) {
 			if (++l == levels + LEVELS_MAX)
 				return USE_DOCUMENT;
@@ -339,17 +333,12 @@ static int admit_column(const struct sqlite_gate *gate, struct connection *c,
 static bool find_table(struct slice sql, char *ret_name, size_t size)
 {
 	size_t at = 0;
-	struct token t = token_next(sql, &at);
-	const char *before = token_is_word(t, "ALTER") ? "TABLE" : "ON";
 
-	if (token_is_word(t, "CREATE") && token_is_word(token_peek(sql, at), "TABLE"))
+	if (token_follows(sql, 0, "CREATE TABLE"))
 		return false;
-	while (t.kind != TOKEN_END && !token_is_word(t, before))
-		t = token_next(sql, &at);
-	t = token_next(sql, &at);
-	if (token_is_char(token_next(sql, &at), '.'))
-		t = token_next(sql, &at);
-	return token_name(t, true, ret_name, size);
+	token_seek(sql, &at, token_follows(sql, 0, "ALTER") ? "TABLE" : "ON");
+	token_take(sql, &at, "_ .");
+	return token_name(token_next(sql, &at), true, ret_name, size);
 }
 
 /* Whether all members parse JSON as this library does, so that no row can fail. */

@@ -110,16 +110,15 @@ bool increment_reword(struct slice text, struct buf *out)
 	static const char *const constraints[] = {"constraint", "primary", "unique",
 						  "check",	"foreign", NULL};
 	struct reading r = {.text = text, .out = out};
-	unsigned depth = 0;
 
 	if (!find_columns(&r))
 		return false;
 	while (r.token.n && !is(&r, ")")) {
-		if (!is_one_of(&r, constraints))
+		if (is_one_of(&r, constraints)) {
+			token_take_item(text, &r.at);
+			next(&r);
+		} else {
 			read_column(&r);
-		for (; r.token.n && (depth || (!is(&r, ",") && !is(&r, ")"))); next(&r)) {
-			depth += is(&r, "(");
-			depth -= is(&r, ")");
 		}
 		if (is(&r, ","))
 			next(&r);
