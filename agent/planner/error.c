@@ -1,10 +1,12 @@
 #include "agent/planner/error.h"
 
 #include "agent/planner/parse/parse.h"
+#include "agent/planner/schema/catalog_older.h"
+#include "common/mysql/marks.h"
 #include "common/mysql/number.h"
-#include "common/mysql/prefix.h"
 #include "common/mysql/text.h"
 #include "common/proto/legacy.h"
+#include "common/sql_token.h"
 #include "common/sqlite/message.h"
 
 #include <inttypes.h>
@@ -16,30 +18,21 @@
 
 /* --- messages that a user's definitions choose --- */
 
-/* Does the text before `at` end with "ABORT," or "FAIL,"? */
-static bool follows_raise(struct slice sql, const uint8_t *at)
+static bool raises(struct slice sql, struct slice message)
 {
-	size_t n = (size_t)(at - sql.p);
-
-	while (n > 0 && (sql.p[n - 1] <= ' ' || sql.p[n - 1] == ','))
-		n--;
-	return (n > 5 && my_name_eq(slice_of(sql.p + n - 5, 5), slice_str("ABORT"))) ||
-	       (n > 4 && my_name_eq(slice_of(sql.p + n - 4, 4), slice_str("FAIL")));
-}
-
-static bool raises(struct slice sql, struct slice message, char quote)
-{
-	const uint8_t *at = sql.p, *end = sql.p + sql.n;
+	bool found = false;
 	struct buf literal;
 
 	buf_init(&literal, 2 * ERR_TEXT_MAX + 2);
-	buf_put_quoted(&literal, quote, message);
-	/* A message of the greatest length may have been cut. */
-	size_t n = literal.len - (message.n >= ERR_TEXT_MAX - 1);
-	while (buf_ok(&literal) && (at = memmem(at, (size_t)(end - at), literal.data, n)) &&
-	       !follows_raise(sql, at))
-		at++;
-	bool found = buf_ok(&literal) && at;
+	for (size_t at = 0; !found && token_seek(sql, &at, "RAISE ( _ ,");) {
+		struct slice text = token_next(sql, &at).text;
+		buf_clear(&literal);
+		buf_put_quoted(&literal, slice_begins(text, "\"") ? '"' : '\'', message);
+		/* A message of the greatest length may have been cut. */
+		if (message.n >= ERR_TEXT_MAX - 1 && text.n >= literal.len)
+			text.n = --literal.len;
+		found = buf_ok(&literal) && slice_eq(text, buf_slice(&literal));
+	}
 	buf_done(&literal);
 	return found;
 }
@@ -51,7 +44,7 @@ static bool is_raised(const struct catalog *c, struct slice message)
 		return false;
 	for (const struct catalog_trigger *t = c->triggers; t < c->triggers + c->triggers_n; t++)
 		if (!t->is_rule && !marks_trigger_note(t->sql).p && /* it is in SQLite's dialect */
-		    (raises(t->sql, message, '\'') || raises(t->sql, message, '"')))
+		    raises(t->sql, message))
 			return true;
 	return false;
 }
@@ -108,37 +101,49 @@ static bool has_columns(const struct my_table *t, const struct my_key *key, stru
 	return names.n == 0;
 }
 
-/* The key that has failed; NULL: it is not known. */
-static const struct my_key *failed_key(const struct my_table *t, struct slice names)
+/* The key that has failed, by its columns or by `table.key`; NULL: it is not known. */
+static const struct my_key *failed_key(const struct my_table *t, struct slice names, bool by_index)
 {
+	if (by_index)
+		return my_table_key(t, slice_from(names, t->name.n + 1));
 	for (uint32_t i = 0; i < t->keys_n; i++)
 		if (t->keys[i].kind <= MY_UNIQUE && has_columns(t, &t->keys[i], names))
 			return &t->keys[i];
 	return NULL;
 }
 
+/* Finds the table and key that SQLite names as "t.a, t.b" or "index 'i'". Returns the key's name,
+ * which is a guess if *ret_key is NULL. */
+static struct slice find_key(const struct catalog *c, struct slice names,
+			     const struct catalog_table **ret_table, const struct my_key **ret_key)
+{
+	bool by_index = slice_ends(names, "'") && slice_take(&names, "index '");
+
+	names.n -= by_index;
+	const struct catalog_index *users = by_index && c ? catalog_index(c, names) : NULL;
+	if (users && (*ret_table = catalog_table(c, users->table)))
+		return catalog_older_key_name(&(*ret_table)->table, names);
+	names = by_index ? marks_key_of_index(names) : names;
+	/* Any dot may end the table's name. */
+	for (size_t n = 0; c && n < names.n; n++)
+		if (names.p[n] == '.' && (*ret_table = catalog_table(c, slice_of(names.p, n))) &&
+		    (*ret_key = failed_key(&(*ret_table)->table, names, by_index)))
+			return (*ret_key)->name;
+	const uint8_t *dot = memchr(names.p, '.', names.n);
+	struct slice name = slice_from(names, dot ? (size_t)(dot + 1 - names.p) : 0);
+	const uint8_t *comma = memchr(name.p, ',', name.n);
+	if (comma) /* a key without a name has that of its first column */
+		name.n = (size_t)(comma - name.p);
+	/* Only the primary key is a part of the table that ALTER TABLE makes. */
+	return slice_begins(name, "new.") ? slice_str("PRIMARY") : name;
+}
+
 static void name_duplicate(struct err *e, const struct catalog *c)
 {
-	struct slice names = slice_str(e->detail.object), value = slice_str(e->detail.value);
-	const uint8_t *dot = memchr(names.p, '.', names.n);
-
-	if (!dot)
-		return;
-	const struct catalog_table *t =
-		c ? catalog_table(c, slice_of(names.p, (size_t)(dot - names.p))) : NULL;
-	const struct my_key *key = t ? failed_key(&t->table, names) : NULL;
-	struct slice name = slice_of(dot + 1, names.n - (size_t)(dot + 1 - names.p));
-	const uint8_t *comma = memchr(name.p, ',', name.n);
-	if (key)
-		name = key->name;
-	else if (comma) /* a key without a name has that of its first column */
-		name.n = (size_t)(comma - name.p);
-	const uint8_t *suffix = memmem(name.p, name.n, PREFIX_SUFFIX "'", sizeof PREFIX_SUFFIX);
-	if (suffix) /* index 't.k.prefix' */
-		name.n = (size_t)(suffix - name.p);
-	/* Only the primary key is a part of the table that ALTER TABLE makes. */
-	if (name.n > 4 && memcmp(name.p, "new.", 4) == 0)
-		name = slice_str("PRIMARY");
+	const struct catalog_table *t = NULL;
+	const struct my_key *key = NULL;
+	struct slice name = find_key(c, slice_str(e->detail.object), &t, &key),
+		     value = slice_str(e->detail.value);
 	char text[64];
 	const struct my_type *type =
 		key && key->parts_n == 1 ? &t->table.columns[key->parts[0].column].type : NULL;

@@ -123,12 +123,9 @@ static int take_role(struct reading *r)
 		{"reader", LINK_ROLE_READER},
 		{"none", 0},
 	};
-	char name[16];
 
-	if (!token_name(token_peek(r->sql, r->at), true, name, sizeof name))
-		name[0] = 0;
 	for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
-		if (strcasecmp(name, words[i].word) == 0) {
+		if (token_is_name(token_peek(r->sql, r->at), true, slice_str(words[i].word))) {
 			next(r);
 			r->c->role = words[i].role;
 			r->c->has_role = true;
@@ -456,7 +453,13 @@ static int parse_kill(struct reading *r)
 /* Whether a name from `system` is used as a table. */
 static bool reads_system(struct slice sql)
 {
-	return (slice_has(sql, "ystem") || slice_has(sql, "YSTEM")) &&
+	size_t at = 0;
+
+	/* Most queries lack the word, and need no lexing. */
+	while (at < sql.n &&
+	       ((sql.p[at] | 0x20) != 'y' || !slice_begins_nocase(slice_from(sql, at), "ystem")))
+		at++;
+	return at < sql.n &&
 	       (token_occurs(sql, "FROM system .") || token_occurs(sql, "JOIN system .") ||
 		token_occurs(sql, ", system ."));
 }

@@ -33,8 +33,7 @@ struct reading {
 bool names_may_change(struct slice sql, bool plain)
 {
 	return (!plain && memchr(sql.p, '.', sql.n)) || memchr(sql.p, '@', sql.n) ||
-	       (sql.n > 6 && (sql.p[0] | 0x20) == 'c' &&
-		(memmem(sql.p, sql.n, "TYPE", 4) || memmem(sql.p, sql.n, "type", 4)));
+	       (token_is_word(token_peek(sql, 0), "CREATE") && token_occurs(sql, "( TYPE ="));
 }
 
 /* Copies the text up to `from` and skips the part from there to `to`. */
@@ -107,21 +106,16 @@ static bool is_query_name(struct slice sql, const char *name)
 	static const char *const before_name[] = {"with", "recursive", NULL};
 	static const char *const hints[] = {"not", "materialized", NULL};
 	struct token t, before = {0};
-	char other[NAMES_TABLE_BYTES];
 
 	for (size_t at = 0; (t = token_next(sql, &at)).kind != TOKEN_END; before = t) {
 		if (!(token_is_any(before, before_name) || token_is_char(before, ',')) ||
-		    !token_name(t, false, other, sizeof other) || strcasecmp(name, other) != 0)
+		    !token_is_name(t, false, slice_str(name)))
 			continue;
 		size_t ahead = at;
-		struct token next = token_next(sql, &ahead);
-		if (token_is_char(next, '(')) {
-			while (next.kind != TOKEN_END && !token_is_char(next, ')'))
-				next = token_next(sql, &ahead);
-			next = token_next(sql, &ahead);
-		}
-		if (token_is_word(next, "as") && (token_is_char(token_peek(sql, ahead), '(') ||
-						  token_is_any(token_peek(sql, ahead), hints)))
+		if (token_take(sql, &ahead, "("))
+			token_take_group(sql, &ahead);
+		if (token_take(sql, &ahead, "AS") &&
+		    (token_follows(sql, ahead, "(") || token_is_any(token_peek(sql, ahead), hints)))
 			return true;
 	}
 	return false;
@@ -205,10 +199,7 @@ static int with(struct reading *r, struct token with)
 	size_t before = r->at;
 	char type[16] = "";
 
-	if (!token_take(r->sql, &r->at, "("))
-		return 0;
-	if (!token_is_word(token_next(r->sql, &r->at), "type") ||
-	    !token_take(r->sql, &r->at, "=") ||
+	if (!token_take(r->sql, &r->at, "( TYPE =") ||
 	    !token_name(token_next(r->sql, &r->at), true, type, sizeof type) ||
 	    !token_take(r->sql, &r->at, ")")) {
 		r->at = before;
@@ -438,16 +429,13 @@ bool names_may_write(struct slice sql)
 
 bool names_dropped(struct slice sql, char *ret_name, size_t size)
 {
-	struct reading r = {.sql = sql};
+	size_t at = 0;
 
-	if (!token_is_word(token_next(sql, &r.at), "drop") ||
-	    !token_is_word(token_next(sql, &r.at), "table"))
+	if (!token_take(sql, &at, "DROP TABLE IF EXISTS") && !token_take(sql, &at, "DROP TABLE"))
 		return false;
-	struct token t = token_next(sql, &r.at);
-	if (token_is_word(t, "if") && token_is_word(token_next(sql, &r.at), "exists"))
-		t = token_next(sql, &r.at);
-	token_take(r.sql, &r.at, ";");
-	return token_name(t, true, ret_name, size) && token_next(sql, &r.at).kind == TOKEN_END;
+	struct token t = token_next(sql, &at);
+	token_take(sql, &at, ";");
+	return token_name(t, true, ret_name, size) && token_next(sql, &at).kind == TOKEN_END;
 }
 
 int names_own(struct slice sql, const char *table, const char *user, struct buf *out, struct err *e)

@@ -1,7 +1,10 @@
 #include "common/mysql/marks.h"
 
+#include "common/mysql/number.h"
 #include "common/sql_token.h"
 
+#include <ctype.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 void marks_escape(struct slice text, struct buf *b)
@@ -76,18 +79,40 @@ struct slice marks_routine(struct slice sql)
 	return is_view && slice_take(&rest, " " MARK_ROUTINE) ? rest : (struct slice){0};
 }
 
-/* The last form is ON UPDATE CURRENT_TIMESTAMP in a table that is not of format 2. */
+struct slice marks_trigger_failure(struct slice sql)
+{
+	size_t at = 0;
+
+	if (!token_seek(sql, &at, "BEGIN") || !token_take(sql, &at, "SELECT RAISE ( ABORT ,"))
+		return (struct slice){0};
+	struct slice text = token_next(sql, &at).text;
+	return token_follows(sql, at, ") ; END") ? text : (struct slice){0};
+}
+
+/* Moves *at to the condition, if the trigger's name and head are those of a rule. */
+static bool take_rule_head(struct slice sql, size_t *at)
+{
+	return token_take(sql, at, "CREATE TRIGGER") &&
+	       slice_has(token_next(sql, at).text, MARK_RULE) &&
+	       token_take(sql, at, "_ _ ON _ WHEN");
+}
+
+bool marks_is_format_2_rule(struct slice sql)
+{
+	size_t at = 0;
+
+	return take_rule_head(sql, &at) && (token_follows(sql, at, "my_setting (") ||
+					    token_follows(sql, at, "1 OR my_setting ("));
+}
+
+/* The second form is ON UPDATE CURRENT_TIMESTAMP in a table that is not of format 2. */
 bool marks_is_rule(struct slice sql)
 {
 	size_t at = 0;
 
-	if (!token_take(sql, &at, "CREATE TRIGGER") ||
-	    !slice_has(token_next(sql, &at).text, MARK_RULE) ||
-	    !token_take(sql, &at, "_ _ ON _ WHEN"))
-		return false;
-	token_take(sql, &at, "1 OR");
-	return token_follows(sql, at, "my_setting (") ||
-	       (token_take(sql, &at, "NEW . _ IS OLD . _ AND NEW . _ IS NOT") &&
+	return marks_is_format_2_rule(sql) ||
+	       (take_rule_head(sql, &at) &&
+		token_take(sql, &at, "NEW . _ IS OLD . _ AND NEW . _ IS NOT") &&
 		token_seek(sql, &at, "WHERE _ = NEW . _ ; END"));
 }
 
@@ -104,4 +129,99 @@ bool marks_trigger_has(struct slice sql, const char *lock)
 		if (slice_has(slice_of(sql.p + at, token_skip_space(sql, at) - at), lock))
 			return true;
 	return false;
+}
+
+bool marks_is_letters(struct slice sql)
+{
+	size_t at = 0;
+
+	return token_take(sql, &at, "CREATE INDEX") &&
+	       slice_has(token_next(sql, &at).text, MARK_LETTERS) &&
+	       token_seek(sql, &at, "WHERE length ( rtrim ( _ ) ) < length ( CAST (");
+}
+
+bool marks_is_suspended(struct slice sql)
+{
+	return slice_begins(sql, SUSPENDED_VERB) && slice_has(sql, SUSPENDED_CLOSE);
+}
+
+/* The comment, blank or token at *at. */
+static struct slice take_piece(struct slice sql, size_t *at)
+{
+	size_t from = *at;
+
+	*at = token_skip_comment(sql, from);
+	if (*at == from && isspace(sql.p[from]))
+		++*at;
+	else if (*at == from)
+		token_next(sql, at);
+	return slice_of(sql.p + from, *at - from);
+}
+
+bool marks_imitates_suspension(struct slice sql)
+{
+	for (size_t at = 0; at < sql.n;) {
+		struct slice piece = take_piece(sql, &at);
+		if (slice_begins(piece, SUSPENDED_OPEN) || slice_begins(piece, SUSPENDED_COMMA))
+			return true;
+	}
+	return false;
+}
+
+void marks_put_declared(struct buf *b, struct slice sql)
+{
+	size_t at = strlen(SUSPENDED_VERB), open_n = strlen(SUSPENDED_OPEN);
+	bool added = false;
+
+	if (!marks_is_suspended(sql)) {
+		buf_append(b, sql.p, sql.n);
+		return;
+	}
+	buf_put_text(b, "CREATE");
+	while (at < sql.n) {
+		struct slice piece = take_piece(sql, &at);
+		if (added) {
+			added = !slice_eq(piece, slice_str(SUSPENDED_CLOSE));
+		} else if (slice_eq(piece, slice_str(SUSPENDED_COMMA))) {
+			buf_cut(b, b->len - buf_ok(b));
+			added = true;
+		} else if (slice_begins(piece, SUSPENDED_OPEN) && piece.n >= open_n + 2) {
+			buf_append(b, piece.p + open_n, piece.n - open_n - 2);
+			added = true;
+		} else {
+			buf_append(b, piece.p, piece.n);
+		}
+	}
+}
+
+bool marks_take_format(struct slice *note, uint32_t *ret_added_from)
+{
+	bool format_2 = slice_take(note, MARK_FORMAT_2);
+	size_t at = 0;
+
+	*ret_added_from = 0;
+	if (slice_take(note, MARK_ADDED))
+		*ret_added_from = (uint32_t)number_read_int(token_next(*note, &at).text);
+	*note = slice_from(*note, at);
+	return format_2;
+}
+
+/* The query itself begins with a token, so this comment cannot be the user's. */
+bool marks_take_view_settings(struct slice *query, unsigned *ret_modes, uint16_t *ret_collation)
+{
+	char head[48];
+	int n = 0;
+
+	slice_copy(*query, head, sizeof head);
+	sscanf(head, MARK_VIEW_SETTINGS "%n", ret_modes, ret_collation, &n);
+	*query = slice_from(*query, (size_t)n);
+	return n > 0;
+}
+
+struct slice marks_key_of_index(struct slice name)
+{
+	name.n -= slice_ends(name, MARK_PREFIX)	    ? strlen(MARK_PREFIX)
+		  : slice_ends(name, MARK_COLLATED) ? strlen(MARK_COLLATED)
+						    : 0;
+	return name;
 }

@@ -1,4 +1,4 @@
-/* The marks in stored definitions, for what MySQL has and SQLite has no place for.
+/* The marks in stored definitions, for what SQLite has no place for. Most hold MySQL's definitions.
  *
  * They are data of released versions, and never change. A mark counts only in its one place in the
  * statement, so that no name, string or other comment can pass for one.
@@ -14,7 +14,13 @@
  * after a trigger's BEGIN. There a second one may follow, with its collation and sql_mode. */
 #define MARK_NOTE "/*my1 "
 #define MARK_FORMAT_2 "format=2 " /* begins a table's note */
+#define MARK_ADDED "#added="	  /* may follow: a line that the parser takes for a comment */
 #define MARK_SETTINGS "*/ /*my2 "
+/* May begin a view's query in its note (agent/planner/ddl/view_text.h). */
+#define MARK_VIEW_SETTINGS "/*modes %u collation %hu*/"
+/* With an error's text and "); ", the whole body of a trigger that cannot be compiled at present.
+ */
+#define MARK_BROKEN "SELECT RAISE(ABORT,"
 /* Comments in place of a locking clause in a trigger. */
 #define MARK_LOCKS "/*FOR UPDATE;*/"
 #define MARK_SHARES "/*LOCK IN SHARE MODE;*/"
@@ -27,9 +33,32 @@
 /* Begins an ALTER TABLE in the log: agent/store/schema/text.h. */
 #define MARK_AS_WRITTEN "/* as written */ "
 
+/* These end the names of the indexes beside `table.key` (agent/planner/ddl/define_key.c), and of
+ * `table.column.letters` (agent/planner/query/spelling.h). */
+#define MARK_COLLATED ".collated"
+#define MARK_COUNT ".count"
+#define MARK_LETTERS ".letters"
+/* A unique key on the beginnings of values, UNIQUE (a(10)), has two of SQLite's indexes. The one on
+ * whole values serves searches and finds the duplicates among short ones. The other one,
+ * table.key.prefix, has the beginnings of the values that reach the length, and so is mostly empty.
+ */
+#define MARK_PREFIX ".prefix"
+
+/* A node that cannot maintain derived data (common/sqlite/sql_derived.h) suspends it by editing the
+ * definition in its own sqlite_schema. The edits are made in place, so that they survive ALTER
+ * TABLE, and can be undone:
+ *   - The text begins with "create" in lower case. SQLite stores every statement with "CREATE".
+ *   - An edit is the comment SUSPENDED_OPEN, which holds the words that were removed, then the
+ *     words that were added, then the comment SUSPENDED_CLOSE. SUSPENDED_COMMA opens an edit that
+ *     has also added the comma before it. */
+#define SUSPENDED_VERB "create"
+#define SUSPENDED_OPEN "/*drover suspends:"
+#define SUSPENDED_COMMA "/*drover adds*/"
+#define SUSPENDED_CLOSE "/*drover ends*/"
+
 /* Appends the text of a note. Zero bytes, percent signs and ends of comments are written as %xx. */
 void marks_escape(struct slice text, struct buf *b);
-/* The reverse, into space for text.n bytes. */
+/* The reverse, into space for text.n bytes, which may be the text itself. */
 struct slice marks_unescape(struct slice text, uint8_t *space);
 
 /* These read a CREATE statement. A slice's .p is NULL if it has no such mark. */
@@ -38,8 +67,22 @@ struct slice marks_trigger_note(struct slice sql);
 struct slice marks_trigger_settings(struct slice sql);
 struct slice marks_from_trigger_note(struct slice sql); /* to the end; "" without one */
 struct slice marks_routine(struct slice sql);		/* what follows the mark */
+struct slice marks_trigger_failure(struct slice sql);	/* the string after MARK_BROKEN */
 bool marks_is_rule(struct slice sql);
+bool marks_is_format_2_rule(struct slice sql);
+bool marks_is_letters(struct slice sql);
+bool marks_is_suspended(struct slice sql);
+bool marks_imitates_suspension(struct slice sql); /* a comment in it would be read as an edit */
 bool marks_trigger_has(struct slice sql, const char *lock); /* MARK_LOCKS or MARK_SHARES */
+
+/* Appends a definition as it was declared. One that is not suspended is appended unchanged. */
+void marks_put_declared(struct buf *b, struct slice sql);
+/* Takes MARK_FORMAT_2 and MARK_ADDED from the start of a table's note. false: it lacks the first.
+ */
+bool marks_take_format(struct slice *note, uint32_t *ret_added_from);
+bool marks_take_view_settings(struct slice *query, unsigned *ret_modes, uint16_t *ret_collation);
+/* `table.key`, for the name of a unique index that the planner has made. */
+struct slice marks_key_of_index(struct slice name);
 
 /* Conditions on a row `m` of sqlite_schema, in SQL that every release can run: it has a table's
  * note; the row is no view that drover has made for itself, which lists of tables leave out. */

@@ -3,6 +3,7 @@
 #include "common/mysql/analyze.h"
 #include "common/mysql/marks.h"
 #include "common/proto/merge.h"
+#include "common/sql_token.h"
 
 #include <string.h>
 #include <strings.h>
@@ -11,6 +12,11 @@ bool temporary_is(struct slice name)
 {
 	return name.n >= TEMPORARY_PROCESS_AT &&
 	       strncasecmp((const char *)name.p, TEMPORARY_PREFIX, TEMPORARY_PROCESS_AT) == 0;
+}
+
+bool temporary_is_lock(struct slice name)
+{
+	return temporary_is(name) && slice_eq(temporary_shown(name), slice_str(TEMPORARY_LOCK));
 }
 
 bool temporary_is_defined(struct slice sql)
@@ -42,9 +48,12 @@ bool temporary_is_defined(struct slice sql)
 
 bool temporary_locks(struct slice sql)
 {
-	static const char end[] = "_" TEMPORARY_LOCK "`";
+	size_t at = 0;
 
-	return temporary_is_defined(sql) && memmem(sql.p, sql.n, end, sizeof end - 1);
+	token_seek(sql, &at, "TABLE");
+	token_take(sql, &at, "IF EXISTS");
+	struct token t = token_next(sql, &at);
+	return t.text.n > 2 && temporary_is_lock(slice_of(t.text.p + 1, t.text.n - 2));
 }
 
 struct slice temporary_shown(struct slice name)

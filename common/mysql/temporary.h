@@ -27,6 +27,7 @@
 
 /* Is the table, or what belongs to it, one of them? Regardless of case. */
 bool temporary_is(struct slice name);
+bool temporary_is_lock(struct slice name);
 /* Does a definition (agent/store/run/define.h) concern nothing else? Also true for the
  * statements that replicate statistics (analyze.h) or create a merge's bookkeeping, which are to
  * disturb no client either. */

@@ -14,44 +14,6 @@
 #define EXACT_DIGITS_MAX 15
 #define EXACT_SCALE_MAX 4
 
-bool sql_derived_is_suspended(struct slice sql)
-{
-	return slice_begins(sql, SUSPENDED_VERB) &&
-	       memmem(sql.p, sql.n, SUSPENDED_CLOSE, strlen(SUSPENDED_CLOSE));
-}
-
-void sql_derived_put_declared(struct buf *b, struct slice sql)
-{
-	size_t at = strlen(SUSPENDED_VERB), open_n = strlen(SUSPENDED_OPEN);
-	bool added = false;
-
-	if (!sql_derived_is_suspended(sql)) {
-		buf_append(b, sql.p, sql.n);
-		return;
-	}
-	buf_put_text(b, "CREATE");
-	while (at < sql.n) {
-		size_t end = token_skip_comment(sql, at);
-		if (end == at && isspace(sql.p[at]))
-			end++;
-		else if (end == at)
-			token_next(sql, &end);
-		struct slice piece = slice_of(sql.p + at, end - at);
-		at = end;
-		if (added) {
-			added = !slice_eq(piece, slice_str(SUSPENDED_CLOSE));
-		} else if (slice_eq(piece, slice_str(SUSPENDED_COMMA))) {
-			buf_cut(b, b->len - buf_ok(b));
-			added = true;
-		} else if (slice_begins(piece, SUSPENDED_OPEN) && piece.n >= open_n + 2) {
-			buf_append(b, piece.p + open_n, piece.n - open_n - 2);
-			added = true;
-		} else {
-			buf_append(b, piece.p, piece.n);
-		}
-	}
-}
-
 enum column_kind { NO_COLUMN, TEXT_COLUMN, OTHER_COLUMN, DERIVED_COLUMN };
 
 /* Rows that are older than their column take its default from the definition, as this library reads
@@ -182,9 +144,7 @@ static bool terms_depend(struct slice columns, struct slice sql)
 	struct token t;
 	size_t at = 0;
 
-	do
-		t = token_next(sql, &at);
-	while (t.kind != TOKEN_END && !token_is_char(t, '('));
+	token_seek(sql, &at, "(");
 	for (bool in_key = true; (t = token_next(sql, &at)).kind != TOKEN_END;) {
 		if (in_key && !term.depth && (token_is_char(t, ',') || token_is_char(t, ')'))) {
 			if (term_depends(&term))

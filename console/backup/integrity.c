@@ -1,5 +1,6 @@
 #include "console/backup/integrity.h"
 
+#include "common/mysql/marks.h"
 #include "common/sqlite/message.h"
 #include "common/sqlite/sql_derived.h"
 #include "console/backup/local_agent.h"
@@ -131,7 +132,7 @@ int integrity_check(sqlite3 *db, const char *pragma, const char *what, struct er
 	"(SELECT m.name, f.id, f.seq, f.\"table\", f.\"from\", f.\"to\", (SELECT x.coll FROM "    \
 	"pragma_index_list(f.\"table\") l, pragma_index_xinfo(l.name) x WHERE l.\"unique\" AND "  \
 	"NOT l.partial AND x.name = f.\"to\" COLLATE NOCASE AND upper(x.coll) NOT IN ('BINARY', " \
-	"'NOCASE', 'RTRIM') AND l.name GLOB '*.collated') AS coll FROM sqlite_schema m, "         \
+	"'NOCASE', 'RTRIM') AND l.name GLOB '*" MARK_COLLATED "') AS coll FROM sqlite_schema m, " \
 	"pragma_foreign_key_list(m.name) f WHERE m.type = 'table' AND NOT (SELECT wr FROM "       \
 	"pragma_table_list(m.name))) WINDOW k AS (PARTITION BY "                                  \
 	"name, id)) WHERE collated ORDER BY name, id, seq"

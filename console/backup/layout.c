@@ -1,8 +1,8 @@
 #include "console/backup/layout.h"
 
+#include "common/mysql/marks.h"
 #include "common/sql_token.h"
 #include "common/sqlite/message.h"
-#include "common/sqlite/sql_derived.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -30,7 +30,7 @@ static char *declared(const char *sql)
 	struct buf b;
 
 	buf_init(&b, strlen(sql) + 16);
-	sql_derived_put_declared(&b, slice_str(sql));
+	marks_put_declared(&b, slice_str(sql));
 	const char *text = buf_str(&b);
 	char *copy = buf_ok(&b) ? strdup(text) : NULL;
 	buf_done(&b);
@@ -182,17 +182,11 @@ static int find_key(sqlite3 *db, struct layout_table *t, bool without_rowid, str
 /* Finds content='' or content="" among the arguments of a full-text table. */
 static bool is_contentless(struct slice sql, size_t at)
 {
-	struct token t;
-
-	while ((t = token_next(sql, &at)).kind != TOKEN_END) {
-		if (!token_is_word(t, "content") || !token_is_char(token_peek(sql, at), '='))
-			continue;
-		token_next(sql, &at);
-		t = token_next(sql, &at);
-		return ((t.kind == TOKEN_STRING || t.kind == TOKEN_QUOTED) && t.text.n == 2) ||
-		       token_is_char(t, ',') || token_is_char(t, ')');
-	}
-	return false;
+	if (!token_seek(sql, &at, "content ="))
+		return false;
+	struct token t = token_next(sql, &at);
+	return ((t.kind == TOKEN_STRING || t.kind == TOKEN_QUOTED) && t.text.n == 2) ||
+	       token_is_char(t, ',') || token_is_char(t, ')');
 }
 
 /* Determines the module of a virtual table, and whether its content can be read and inserted
@@ -201,13 +195,10 @@ static int look_at_virtual(struct layout_table *t, struct err *e)
 {
 	static const char *const empty[] = {"fts5vocab", "fts4aux", "fts3tokenize"};
 	struct slice sql = slice_str(t->sql);
-	struct token module;
 	size_t at = 0;
 
-	do
-		module = token_next(sql, &at);
-	while (module.kind != TOKEN_END && !token_is_word(module, "USING"));
-	module = token_next(sql, &at);
+	token_seek(sql, &at, "USING");
+	struct token module = token_next(sql, &at);
 	t->filled = true;
 	t->fts5 = token_is_word(module, "fts5");
 	for (size_t i = 0; i < sizeof empty / sizeof empty[0]; i++) {

@@ -128,12 +128,8 @@ static void put_unchecked(struct buf *b, struct slice sql)
 {
 	size_t at = 0, done = 0;
 
-	for (struct token t; (t = token_next(sql, &at)).kind != TOKEN_END;) {
-		if (token_is_word(t, "CHECK") && token_is_char(token_next(sql, &at), '(')) {
-			buf_printf(b, "%.*s1 OR ", (int)(at - done), (const char *)sql.p + done);
-			done = at;
-		}
-	}
+	for (; token_seek(sql, &at, "CHECK ("); done = at)
+		buf_printf(b, "%.*s1 OR ", (int)(at - done), (const char *)sql.p + done);
 	buf_append(b, sql.p + done, sql.n - done);
 }
 

@@ -1,9 +1,9 @@
 #include "console/backup/target.h"
 
 #include "common/clock.h"
+#include "common/mysql/marks.h"
 #include "common/proto/user_shard.h"
 #include "common/rpc.h"
-#include "common/sqlite/sql_derived.h"
 #include "common/sqlite/stored_schema.h"
 #include "console/backup/ask.h"
 #include "console/backup/restore.h"

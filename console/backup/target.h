@@ -19,7 +19,7 @@ struct target {
 
 /* Finds out what exists now. Asks the leader, so the answer is up to date. */
 int target_look(struct client *c, const char *namespace, struct target *ret_target, struct err *e);
-/* Prints a warning if the cluster has suspended indexes (common/sqlite/sql_derived.h). */
+/* Prints a warning if the cluster has suspended indexes (common/mysql/marks.h). */
 int target_warn_suspended(const struct target *t, struct err *e);
 /* Its USER_SHARDS, or those of its parent; it must exist. */
 int target_user_shards(const struct target *t, unsigned *ret_n, struct err *e);

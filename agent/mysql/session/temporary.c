@@ -4,6 +4,7 @@
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/temporary_cleanup.h"
 #include "agent/mysql/session/transaction.h"
+#include "common/sql_object.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -129,7 +130,7 @@ void temporaries_take(struct temporaries *t, struct catalog *take_catalog)
 			drop(t, d, c->tables[i].table.name);
 	for (uint32_t i = 0; i < c->tables_n; i++)
 		if (!temporaries_dropped(t, c->tables[i].table.name) &&
-		    !slice_eq(temporary_shown(c->tables[i].table.name), slice_str(TEMPORARY_LOCK)))
+		    !temporary_is_lock(c->tables[i].table.name))
 			c->tables[kept++] = c->tables[i];
 	c->tables_n = kept;
 	catalog_free(d->tables);
@@ -155,18 +156,12 @@ bool temporaries_note(struct mysql_session *s)
 /* The table whose name is the first one in the text. */
 static void drop_named(struct temporaries *t, const struct temporary_database *in, struct slice sql)
 {
-	const uint8_t *from = memchr(sql.p, '`', sql.n), *end = sql.p + sql.n;
-	struct buf name;
+	char name[SQL_OBJECT_NAME_BYTES];
+	size_t at = 0;
 
-	buf_init(&name, sql.n);
-	for (const uint8_t *p = from ? from + 1 : end; p < end; p++) {
-		if (*p == '`' && (++p == end || *p != '`'))
-			break;
-		buf_append(&name, p, 1);
-	}
-	if (buf_ok(&name))
-		drop(t, in, buf_slice(&name));
-	buf_done(&name);
+	if (token_seek_text(sql, &at, slice_str("`")) &&
+	    token_name(token_peek(sql, at - 1), false, name, sizeof name))
+		drop(t, in, slice_str(name));
 }
 
 /* Takes the DROPs of temporary tables out of the statement. */

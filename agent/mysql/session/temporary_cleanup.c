@@ -137,7 +137,7 @@ static bool is_left(struct temporary_cleanup *all, const char *name)
 		return false;
 	/* The open transaction may have rows in it, unless it is a lock. */
 	bool waits = (s->client->on_other_thread(s) || session_is_busy(s) || s->open) &&
-		     strcmp(name + TEMPORARY_NAME_AT, TEMPORARY_LOCK) != 0;
+		     !temporary_is_lock(slice_str(name));
 	all->again |= waits;
 	return !waits;
 }

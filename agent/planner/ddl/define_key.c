@@ -12,11 +12,8 @@
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/query/spelling.h"
 #include "common/mysql/collation.h"
-#include "common/mysql/prefix.h"
+#include "common/mysql/marks.h"
 #include "common/proto/define.h"
-
-#define COLLATED_SUFFIX ".collated"
-#define COUNT_SUFFIX ".count"
 
 static bool is_collated(const struct my_column *c)
 {
@@ -48,7 +45,7 @@ void define_parts(struct emit *m, const struct my_table *t, const struct my_key 
 
 struct needs {
 	bool strings, decimals; /* that SQLite orders differently */
-	bool prefix;		/* common/mysql/prefix.h */
+	bool prefix;		/* MARK_PREFIX */
 };
 
 static struct needs needs_of(const struct my_table *t, const struct my_key *key)
@@ -96,7 +93,7 @@ static void put_prefix(struct emit *m, const struct index *x)
 	const struct my_key *key = x->key;
 	const char *between = ") WHERE length(CAST(";
 
-	begin(m, x, true, PREFIX_SUFFIX);
+	begin(m, x, true, MARK_PREFIX);
 	for (uint32_t i = 0; i < key->parts_n; i++) {
 		const struct my_column *c = &x->t->columns[key->parts[i].column];
 		emit_put(m, i ? "," : "(");
@@ -131,7 +128,7 @@ void define_index(struct emit *m, const struct my_table *t, const struct my_key 
 	struct needs n = needs_of(t, key);
 
 	if (n.strings || n.decimals) {
-		begin(m, &x, n.strings && my_key_is_unique(key), COLLATED_SUFFIX);
+		begin(m, &x, n.strings && my_key_is_unique(key), MARK_COLLATED);
 		define_parts(m, t, key, true);
 		emit_end_statement(m);
 	}
@@ -141,7 +138,7 @@ void define_index(struct emit *m, const struct my_table *t, const struct my_key 
 		define_parts(m, t, key, false);
 		emit_end_statement(m);
 	} else if (n.strings || n.decimals) {
-		begin(m, &x, false, COUNT_SUFFIX);
+		begin(m, &x, false, MARK_COUNT);
 		emit_put(m, "(0)");
 		emit_end_statement(m);
 	}
@@ -159,9 +156,9 @@ static void list_suffixes(const struct my_table *t, const struct my_key *key,
 	struct needs n = needs_of(t, key);
 	bool collated = n.strings || n.decimals;
 
-	ret_suffixes[0] = collated ? COLLATED_SUFFIX : NULL;
-	ret_suffixes[1] = define_has_index(key) ? "" : collated ? COUNT_SUFFIX : NULL;
-	ret_suffixes[2] = n.prefix ? PREFIX_SUFFIX : NULL;
+	ret_suffixes[0] = collated ? MARK_COLLATED : NULL;
+	ret_suffixes[1] = define_has_index(key) ? "" : collated ? MARK_COUNT : NULL;
+	ret_suffixes[2] = n.prefix ? MARK_PREFIX : NULL;
 }
 
 void define_drop_index(struct emit *m, const struct my_table *t, const struct my_key *key)
@@ -204,12 +201,15 @@ void define_rename_indexes(struct emit *m, const struct my_table *t, struct slic
 		define_rename_index(m, t, &t->keys[i], was, now, t->keys[i].name);
 	for (uint32_t i = 0; i < t->columns_n; i++)
 		if (spelling_has_index(t, &t->columns[i]))
-			put_rename(m, define_joined(m, was, t->columns[i].name, SPELLING_SUFFIX),
-				   define_joined(m, now, t->columns[i].name, SPELLING_SUFFIX));
+			put_rename(m, define_joined(m, was, t->columns[i].name, MARK_LETTERS),
+				   define_joined(m, now, t->columns[i].name, MARK_LETTERS));
 }
 
 void define_indexes(struct emit *m, const struct my_table *t, bool if_not_exists)
 {
+	/* Keys such as `k` and `k.collated` must fail, not share an index. */
+	for (uint32_t i = 0; i < t->keys_n; i++)
+		if_not_exists &= !slice_has(t->keys[i].name, ".");
 	for (uint32_t i = 0; i < t->keys_n; i++)
 		define_index(m, t, &t->keys[i], if_not_exists);
 	for (uint32_t i = 0; i < t->columns_n; i++)

@@ -238,7 +238,7 @@ static void put_compiled(const struct making *a, const struct trigger *trigger, 
 		emit_note(m, 1105, "Trigger '%.*s' fails until this is resolved: %s",
 			  (int)trigger->name.n, (const char *)trigger->name.p, m->e->text);
 		buf_cut(m->out, at);
-		emit_put(m, "SELECT RAISE(ABORT,");
+		emit_put(m, MARK_BROKEN);
 		emit_condition(m, m->e);
 		emit_put(m, "); ");
 		return;

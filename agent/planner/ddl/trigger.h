@@ -23,9 +23,6 @@
 #define TRIGGER_KEPT "DROVER_KEPT"
 #define TRIGGER_STORED "DROVER_STORED"
 #define TRIGGER_GIVEN "DROVER_GIVEN"
-/* Follows MySQL's text in a trigger whose body cannot be compiled at present. The error's
- * text and "); END" end it. */
-#define TRIGGER_BROKEN "*/ SELECT RAISE(ABORT,"
 
 struct trigger {
 	struct slice name;

@@ -4,28 +4,18 @@
 #include "agent/planner/dml/view_change.h"
 #include "agent/planner/parse/lexer.h"
 
-#include <stdio.h>
 #include <string.h>
 
-#define SETTINGS "/*modes %u collation %hu*/"
 #define DEFAULT_MODES PARSE_PIPES_AS_CONCAT
-#define DUMPED "/*!50001 CREATE "
+#define DUMPED "/*!50001 " /* before CREATE */
 
 struct view_text view_text_of(const struct my_table *view)
 {
-	struct slice all = view->comment;
-	struct view_text t = {0};
-	char head[48] = "";
-	int n = 0;
+	struct view_text t = {.sql = view->comment};
 
-	if (slice_begins(all, "/*")) {
-		memcpy(head, all.p, all.n < sizeof head ? all.n : sizeof head - 1);
-		sscanf(head, SETTINGS "%n", &t.modes, &t.collation, &n);
-	}
-	if (n == 0 || !collation_of(t.collation))
-		return (struct view_text){all, DEFAULT_MODES, COLLATION_UTF8MB4_BIN};
-	t.sql = slice_of(all.p + n, all.n - (size_t)n);
-	return t;
+	if (marks_take_view_settings(&t.sql, &t.modes, &t.collation) && collation_of(t.collation))
+		return t;
+	return (struct view_text){view->comment, DEFAULT_MODES, COLLATION_UTF8MB4_BIN};
 }
 
 void view_text_put_settings(struct emit *m)
@@ -35,7 +25,7 @@ void view_text_put_settings(struct emit *m)
 
 	if (m->modes != DEFAULT_MODES || collation != COLLATION_UTF8MB4_BIN ||
 	    memchr(m->sql.p, '"', m->sql.n) || memchr(m->sql.p, '\\', m->sql.n))
-		emit_printf(m, SETTINGS, m->modes, collation);
+		emit_printf(m, MARK_VIEW_SETTINGS, m->modes, collation);
 }
 
 const struct ast *view_text_parse(struct emit *m, const struct my_table *view,
@@ -66,7 +56,7 @@ void view_text_print(const struct my_table *view, struct buf *out)
 {
 	struct view_text v = view_text_of(view);
 	struct parse_options o = {.modes = v.modes, .version = LEXER_VERSION};
-	struct my_lexer l = {.begin = v.sql.p, .p = v.sql.p, .end = v.sql.p + v.sql.n, .o = &o};
+	struct my_lexer l = my_lexer_of(v.sql, &o);
 	size_t at = 0;
 
 	for (struct my_token t; (t = my_lexer_next(&l)).word != S_END && t.word != S_BAD;
@@ -91,7 +81,7 @@ const struct ast *view_text_restore(struct emit *m, const struct ast *create)
 	const struct ast *query = ast_find_query(create);
 	struct slice sql;
 
-	if (!memmem(m->sql.p, query->at, DUMPED, strlen(DUMPED)))
+	if (!slice_ends(slice_of(m->sql.p, create->at), DUMPED))
 		return query;
 	m->modes |= DEFAULT_MODES;
 	const struct ast *again = define_parse(m, slice_of(m->sql.p + query->at, query->n), &sql);

@@ -27,7 +27,7 @@
 
 #include "agent/planner/expr/typed.h"
 
-#define SPELLING_SUFFIX ".letters" /* of the names of the indexes */
+#define SPELLING_SUFFIX MARK_LETTERS
 
 /* Does the column have an index of other spellings? */
 bool spelling_has_index(const struct my_table *t, const struct my_column *c);

@@ -2,8 +2,7 @@
 #include "agent/planner/ddl/trigger.h"
 #include "agent/planner/rules/rules.h"
 #include "common/mysql/collation.h"
-
-#include <string.h>
+#include "common/sql_token.h"
 
 /* Not if SQLite's own ALTER TABLE has renamed the table since. */
 static bool is_replaceable(struct emit *m, const struct my_table *t,
@@ -15,7 +14,7 @@ static bool is_replaceable(struct emit *m, const struct my_table *t,
 		return false;
 	rules_put_unplanned(m, t, event);
 	struct slice condition = emit_take(m, at);
-	return condition.n && memmem(trigger->sql.p, trigger->sql.n, condition.p, condition.n);
+	return condition.n && token_seek_text(trigger->sql, &(size_t){0}, condition);
 }
 
 bool rules_apply(struct emit *m, const struct my_table *t, enum word event)

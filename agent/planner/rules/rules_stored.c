@@ -7,8 +7,6 @@
 #include "agent/planner/rules/rules.h"
 #include "common/mysql/collation.h"
 
-#include <string.h>
-
 #define GENERATED (MY_STORED | MY_VIRTUAL)
 
 struct emit rules_enter(struct emit *m, struct plan *scratch)
@@ -288,18 +286,19 @@ void rules_drop(struct emit *m, const struct my_table *t)
 		m->c->ctx, m->d->database[0] ? m->d->database : m->c->session->database);
 
 	for (const struct rule *r = rules; r < rules + sizeof rules / sizeof rules[0]; r++) {
-		struct slice end = define_joined(m, slice_str(""), slice_str(r->name), MARK_RULE);
-		if (may_need(t, r))
-			drop(m, define_joined(m, t->name, slice_str(r->name), MARK_RULE));
-		/* They keep their names if SQLite's own ALTER TABLE renames the table. */
-		for (uint32_t i = 0; c && i < c->triggers_n; i++) {
-			struct slice name = c->triggers[i].name;
-			if (my_name_eq(c->triggers[i].table, t->name) && c->triggers[i].is_rule &&
-			    !define_is_touch(t, &c->triggers[i]) &&
-			    memmem(name.p, name.n, end.p, end.n))
-				drop(m, name);
-		}
+		struct slice name = define_joined(m, t->name, slice_str(r->name), MARK_RULE);
+		bool users = false; /* a rule without a body has no trigger, so its name is free */
+		for (uint32_t i = 0; c && i < c->triggers_n; i++)
+			users |= !c->triggers[i].is_rule && my_name_eq(c->triggers[i].name, name);
+		if (may_need(t, r) && !users)
+			drop(m, name);
 	}
+	/* They keep their names if SQLite's own ALTER TABLE renames the table. */
+	for (uint32_t i = 0; c && i < c->triggers_n; i++)
+		if (my_name_eq(c->triggers[i].table, t->name) &&
+		    !define_is_touch(t, &c->triggers[i]) &&
+		    marks_is_format_2_rule(c->triggers[i].sql))
+			drop(m, c->triggers[i].name);
 }
 
 void rules_validate(struct emit *m, const struct my_table *t, bool generates)

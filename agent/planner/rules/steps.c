@@ -56,14 +56,12 @@ static void compile(struct program *p, const struct trigger *trigger)
 /* A trigger that could not be compiled fails only when it fires. Returns false for any other. */
 static bool fail_as_stored(struct program *p, struct slice sql)
 {
-	const size_t before = sizeof TRIGGER_BROKEN - 1, after = strlen("; END");
-	const uint8_t *found = memmem(sql.p, sql.n, TRIGGER_BROKEN, before);
-	size_t at = p->m->out->len, n = found ? (size_t)(sql.p + sql.n - found) : 0;
+	struct slice failure = marks_trigger_failure(sql);
+	size_t at = p->m->out->len;
 
-	if (n <= before + after)
+	if (!failure.p)
 		return false;
-	emit_put(p->m, "my_fail(");
-	emit_slice(p->m, slice_of(found + before, n - before - after));
+	EMIT(p->m, "my_fail($s)", failure);
 	program_step(p, at);
 	return true;
 }

@@ -4,6 +4,7 @@
 #include "agent/planner/schema/catalog_older.h"
 #include "common/array.h"
 #include "common/mysql/temporary.h"
+#include "common/sql_object.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -46,11 +47,11 @@ struct catalog_defaults catalog_defaults(uint16_t collation)
 
 static void take_defaults(struct catalog *c, struct slice sql)
 {
-	const uint8_t *begin = memchr(sql.p, '\'', sql.n);
-	size_t n = begin ? sql.n - (size_t)(begin + 1 - sql.p) : 0;
-	const uint8_t *end = n ? memchr(begin + 1, '\'', n) : NULL;
-	const struct my_collation *found =
-		end ? collation_named(slice_of(begin + 1, (size_t)(end - begin - 1))) : NULL;
+	char name[64];
+	size_t at = 0;
+	bool named = token_seek(sql, &at, "SELECT") &&
+		     token_name(token_next(sql, &at), true, name, sizeof name);
+	const struct my_collation *found = named ? collation_named(slice_str(name)) : NULL;
 
 	if (found)
 		c->collation = found->id;
@@ -183,17 +184,27 @@ void catalog_sort(struct catalog *c)
 	qsort(c->tables, c->tables_n, sizeof *c->tables, by_name);
 }
 
+/* Whether the next token is a string like 'UPDATE `t`,' with this table: rules/cascade.h. */
+static bool names_change_of(struct slice sql, size_t at, struct slice table)
+{
+	char change[2 * SQL_OBJECT_NAME_BYTES];
+	size_t name_at = 0;
+
+	return token_name(token_next(sql, &at), true, change, sizeof change) &&
+	       token_take(slice_str(change), &name_at, "_") &&
+	       token_is_name(token_peek(slice_str(change), name_at), false, table);
+}
+
 /* A trigger still asks for its table's old name after SQLite's own ALTER TABLE has renamed it. */
 static bool tells_cascades(const struct catalog *c)
 {
 	bool asks = false;
 
 	for (const struct catalog_trigger *t = c->triggers; t < c->triggers + c->triggers_n; t++) {
-		bool calls = slice_has(t->sql, "my_is_direct(");
-		char name[300];
-		snprintf(name, sizeof name, " `%.*s`,'", (int)t->table.n, (const char *)t->table.p);
+		size_t at = 0;
+		bool calls = token_seek_text(t->sql, &at, slice_str("my_is_direct("));
 		if ((!t->is_rule && !marks_trigger_settings(t->sql).p) ||
-		    (calls && !slice_has(t->sql, name)))
+		    (calls && !names_change_of(t->sql, at, t->table)))
 			return false;
 		asks |= calls;
 	}
@@ -222,8 +233,10 @@ static void summarize_triggers(struct catalog *c)
 {
 	c->reads_user = c->reads_variables = false;
 	for (const struct catalog_trigger *t = c->triggers; t < c->triggers + c->triggers_n; t++) {
-		c->reads_user |= slice_has(t->sql, "my_setting('user");
-		c->reads_variables |= slice_has(t->sql, "my_variable('");
+		c->reads_user |=
+			token_seek_text(t->sql, &(size_t){0}, slice_str("my_setting('user"));
+		c->reads_variables |=
+			token_seek_text(t->sql, &(size_t){0}, slice_str("my_variable('"));
 	}
 	c->tells_cascades = tells_cascades(c);
 }

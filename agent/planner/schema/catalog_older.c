@@ -1,8 +1,8 @@
 #include "agent/planner/schema/catalog_older.h"
 
 #include "agent/planner/parse/parse.h"
-#include "agent/planner/parse/lexeme.h"
 #include "agent/planner/schema/sqlite_text.h"
+#include "common/sql_token.h"
 
 #include <string.h>
 
@@ -28,6 +28,14 @@ static struct row read_row(struct rd *rows)
 	return r;
 }
 
+/* After an opening parenthesis: the text before the closing one. */
+static struct slice take_inside(struct slice sql, size_t *at)
+{
+	struct slice text = token_take_group(sql, at);
+
+	return slice_of(text.p, text.n - slice_ends(text, ")"));
+}
+
 /* --- columns --- */
 
 /* What an ENUM becomes in SQLite: CHECK( `a` IN ('x','y') ) in the release, now without blanks and
@@ -35,26 +43,20 @@ static struct row read_row(struct rd *rows)
 static struct slice choices(struct slice sql, struct slice name)
 {
 	static const char *const forms[][2] = {{"CHECK( `", "` IN ("}, {"CHECK(`", "` IN ('',"}};
-	const uint8_t *at = NULL;
-	size_t begin = 0;
+	bool found = false;
+	size_t at = 0;
 	struct buf b;
 
 	buf_init(&b, TEXT_BYTES_MAX);
-	for (size_t i = 0; i < 2 && !at; i++) {
+	for (size_t i = 0; i < 2 && !found; i++) {
 		buf_clear(&b);
 		buf_printf(&b, "%s%.*s%s", forms[i][0], (int)name.n, (const char *)name.p,
 			   forms[i][1]);
-		at = sql.n && buf_ok(&b) ? memmem(sql.p, sql.n, b.data, b.len) : NULL;
-		begin = at ? (size_t)(at - sql.p) + b.len : sql.n;
+		at = 0;
+		found = buf_ok(&b) && token_seek_text(sql, &at, buf_slice(&b));
 	}
 	buf_done(&b);
-	bool quoted = false;
-	for (size_t end = begin; end < sql.n; end++) {
-		quoted ^= sql.p[end] == '\'';
-		if (sql.p[end] == ')' && !quoted)
-			return slice_of(sql.p + begin, end - begin);
-	}
-	return (struct slice){0};
+	return found ? take_inside(sql, &at) : (struct slice){0};
 }
 
 /* The type that SQLite's own rules make of a declaration that MySQL does not know. */
@@ -92,7 +94,7 @@ static struct slice widened(struct slice type)
 static int define(struct slice name, struct slice type, const char *type_word, struct slice value,
 		  struct ast_memory *memory, struct my_column *ret_column)
 {
-	static const struct parse_options options = {.version = 80036,
+	static const struct parse_options options = {.version = LEXER_VERSION,
 						     .modes = PARSE_NO_BACKSLASH_ESCAPES};
 	struct ast *create = NULL;
 	struct my_table t;
@@ -303,7 +305,7 @@ static void fit_keys(struct catalog_table *c)
 
 static bool parses(struct slice expression, struct ast_memory *memory)
 {
-	static const struct parse_options options = {.version = 80036,
+	static const struct parse_options options = {.version = LEXER_VERSION,
 						     .modes = PARSE_NO_BACKSLASH_ESCAPES};
 	struct ast *x = NULL;
 	struct err ignored;
@@ -337,11 +339,11 @@ static struct slice as_in_mysql(struct slice expression, struct ast_memory *memo
 /* "a IN (…)" of an ENUM, which its type says already. */
 static bool is_of_enum(const struct my_table *t, struct slice expression)
 {
-	struct lexer l = lexer_of(expression, true);
-	struct lexeme name = lexer_next(&l), in = lexer_next(&l);
 	char text[SQL_NAMESPACE_MAX];
+	size_t at = 0;
 
-	if (!lexeme_is(&in, "IN") || !lexeme_names(&name) || !lexeme_copy(&name, text, sizeof text))
+	if (!token_name(token_next(expression, &at), false, text, sizeof text) ||
+	    !token_follows(expression, at, "IN"))
 		return false;
 	uint32_t i = my_table_column(t, slice_str(text));
 	return i != UINT32_MAX && t->columns[i].type.base == MY_ENUM;
@@ -351,26 +353,11 @@ static bool is_of_enum(const struct my_table *t, struct slice expression)
 static void add_checks(struct catalog_table *c, struct ast_memory *memory)
 {
 	struct my_table *t = &c->table;
-	struct lexer l = lexer_of(c->sql, true);
-	struct lexeme tok = lexer_next(&l);
 
 	t->checks = ast_allocate(memory, CHECKS_MAX * sizeof *t->checks);
-	for (; t->checks && tok.kind != LEXEME_END && tok.kind != LEXEME_BAD;
-	     tok = lexer_next(&l)) {
-		struct lexeme open = lexer_peek(&l);
-		unsigned depth = 1;
-		if (!lexeme_is(&tok, "CHECK") || !lexeme_is_symbol(&open, "("))
-			continue;
-		lexer_next(&l);
-		const uint8_t *begin = open.text.p + 1;
-		for (tok = lexer_next(&l); depth && tok.kind != LEXEME_END; tok = lexer_next(&l)) {
-			depth += lexeme_is_symbol(&tok, "(");
-			depth -= lexeme_is_symbol(&tok, ")");
-			if (!depth)
-				break;
-		}
-		struct slice text = slice_of(begin, (size_t)(tok.text.p - begin));
-		if (depth || is_of_enum(t, text))
+	for (size_t at = 0; t->checks && token_seek(c->sql, &at, "CHECK (");) {
+		struct slice text = take_inside(c->sql, &at);
+		if (is_of_enum(t, text))
 			continue;
 		if (!c->first_release)
 			text = as_in_mysql(text, memory);

@@ -8,10 +8,8 @@
 #include "common/mysql/marks.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-#define ADDED_FROM "#added=" /* a line that the parser takes for a comment */
 #define NOTE_BYTES_MAX (16u << 20)
 
 void my_table_set_legacy(struct my_table *t, bool legacy)
@@ -29,7 +27,7 @@ void my_table_note(const struct my_table *t, struct buf *b)
 	my_table_print_stored(t, &text);
 	buf_printf(b, MARK_NOTE "%s", t->legacy ? "" : MARK_FORMAT_2);
 	if (t->added_from)
-		buf_printf(b, ADDED_FROM "%u\n", t->added_from);
+		buf_printf(b, MARK_ADDED "%u\n", t->added_from);
 	marks_escape(buf_slice(&text), b);
 	buf_printf(b, "*/");
 	b->failed |= text.failed;
@@ -138,24 +136,20 @@ static int create_view(struct ast *create, struct slice text, struct ast_memory 
 int my_table_of_note(struct slice sqlite, struct slice name, const struct slice *names, size_t n,
 		     struct ast_memory *memory, struct my_table *ret_table, struct err *e)
 {
-	static const struct parse_options options = {.version = 80036};
+	static const struct parse_options options = {.version = LEXER_VERSION};
 	struct slice text = marks_table_note(sqlite);
 	struct ast *create = NULL;
 	struct my_table t;
+	uint32_t added_from;
 	size_t at = 0;
 
 	if (!text.p)
 		return 0;
-	bool legacy = !slice_continues_nocase(text, MARK_FORMAT_2);
-	at = legacy ? 0 : strlen(MARK_FORMAT_2);
+	bool legacy = !marks_take_format(&text, &added_from);
 	uint8_t *space = ast_allocate(memory, text.n + 1);
 	if (!space)
 		return err_set(e, ERR_NOMEM, "no memory for a table's definition");
 	text = marks_unescape(text, space);
-	const char *first = (const char *)text.p + at;
-	uint32_t added_from = slice_begins(slice_of(first, text.n - at), ADDED_FROM)
-				      ? (uint32_t)strtoul(first + strlen(ADDED_FROM), NULL, 10)
-				      : 0;
 	int rc = parse_statement(text, &options, &at, memory, &create, e);
 	if (rc == 1 && create->kind == AST_CREATE_TABLE && slice_begins(sqlite, "CREATE VIEW"))
 		rc = create_view(create, text, memory, &t, e);

@@ -1,8 +1,8 @@
 /* The rows about keys and constraints. */
 #include "agent/planner/show/schema.h"
 
-#include "agent/planner/query/spelling.h"
 #include "agent/planner/schema/catalog_older.h"
+#include "common/sql_token.h"
 
 #include <stdio.h>
 
@@ -56,24 +56,13 @@ static void put_unusual_index(struct schema_rows *r, const struct catalog_table 
 {
 	struct my_part part = {.column = UINT32_MAX};
 	struct my_key key = {.name = name, .parts = &part, .parts_n = 1};
-	struct lexer l = lexer_of(sql, true);
+	size_t at = 0;
 
-	key.kind = slice_begins(sql, "CREATE UNIQUE") ? MY_UNIQUE : MY_KEY;
-	for (struct lexeme at = lexer_next(&l); at.kind != LEXEME_END; at = lexer_next(&l)) {
-		if (!part.expression.p && lexeme_is_symbol(&at, "("))
-			part.expression = slice_of(at.text.p, sql.n - (size_t)(at.text.p - sql.p));
-		if (lexeme_is(&at, "WHERE"))
-			key.kind = MY_KEY;
-	}
+	key.kind = slice_begins(sql, "CREATE UNIQUE") && !token_occurs(sql, "WHERE") ? MY_UNIQUE
+										     : MY_KEY;
+	if (token_seek(sql, &at, "("))
+		part.expression = slice_from(sql, at - 1);
 	put_key(r, t, &key);
-}
-
-static bool is_spelling_index(struct slice name)
-{
-	struct slice suffix = slice_str(SPELLING_SUFFIX);
-
-	return name.n > suffix.n &&
-	       slice_eq(slice_of(name.p + name.n - suffix.n, suffix.n), suffix);
 }
 
 void schema_statistics(struct schema_rows *r, const struct catalog_table *t)
@@ -84,7 +73,7 @@ void schema_statistics(struct schema_rows *r, const struct catalog_table *t)
 		const struct catalog_index *index = &r->catalog->indexes[i];
 		struct slice name = catalog_older_key_name(&t->table, index->name);
 		if (my_name_eq(index->table, t->table.name) && !my_table_key(&t->table, name) &&
-		    !is_spelling_index(index->name))
+		    !marks_is_letters(index->sql))
 			put_unusual_index(r, t, name, index->sql);
 	}
 }

@@ -9,6 +9,7 @@
 #include "agent/store/sqlite/own_sql.h"
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/mysql/marks.h"
 #include "common/sql_object.h"
 #include "common/sqlite/sql_derived.h"
 

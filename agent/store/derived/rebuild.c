@@ -4,6 +4,7 @@
 #include "agent/store/schema/text.h"
 #include "agent/store/sqlite/own_sql.h"
 #include "common/array.h"
+#include "common/mysql/marks.h"
 #include "common/sqlite/sql_derived.h"
 
 #include <stdio.h>
@@ -59,10 +60,10 @@ static int add_if_derived(struct rebuild *r, sqlite3_stmt *row, struct err *e)
 	struct rebuild_object o = {.name = own_sql_text(row, 0),
 				   .table = own_sql_text(row, 1),
 				   .is_table = sqlite3_column_int(row, 3),
-				   .suspended = sql_derived_is_suspended(sql)};
+				   .suspended = marks_is_suspended(sql)};
 
 	buf_init(&o.declared, TEXT_BYTES_MAX);
-	sql_derived_put_declared(&o.declared, sql);
+	marks_put_declared(&o.declared, sql);
 	bool complete = o.name && o.table && buf_ok(&o.declared);
 	bool derived =
 		complete &&
@@ -149,7 +150,7 @@ static int set_definition(struct connection *c, struct rebuild_object *o, unsign
 	if (!code && key_before != key_after)
 		code = err_set(e, ERR_SQL, "its UNIQUE constraint cannot be suspended");
 	if (!code)
-		o->suspended = sql_derived_is_suspended(buf_slice(&sql));
+		o->suspended = marks_is_suspended(buf_slice(&sql));
 	buf_done(&sql);
 	return code;
 }

@@ -4,8 +4,8 @@
 #include "agent/store/sqlite/own_sql.h"
 #include "common/array.h"
 #include "common/clock.h"
+#include "common/mysql/marks.h"
 #include "common/proto/record.h"
-#include "common/sqlite/sql_derived.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -193,7 +193,7 @@ static void put_definition(struct buf *b, struct value sql)
 	struct buf declared;
 
 	buf_init(&declared, ROW_BYTES_MAX);
-	sql_derived_put_declared(&declared, sql.s);
+	marks_put_declared(&declared, sql.s);
 	sql.s = buf_slice(&declared);
 	value_put(b, &sql);
 	b->failed |= !buf_ok(&declared);

@@ -1,6 +1,7 @@
 #include "agent/store/run/duplicate.h"
 
-#include "common/mysql/prefix.h"
+#include "agent/store/sqlite/own_sql.h"
+#include "common/mysql/marks.h"
 #include "common/mysql/readable.h"
 
 #include <stdio.h>
@@ -21,47 +22,56 @@ struct search {
 	size_t len;
 };
 
-/* "t.a, t.b": false if the names are unusual. */
-static bool read_columns(struct run *run, const char *names, struct search *s)
+static bool add_column(struct run *run, const char *column, struct search *s)
 {
 	static const char sql[] =
 		"SELECT count(*) << 16 | count(*) FILTER (WHERE x.hidden <> 2) FROM "
 		"pragma_table_xinfo(%Q) x, pragma_table_xinfo(%Q) c WHERE c.name = %Q AND "
 		"x.cid < c.cid";
-	const char *dot = strchr(names, '.');
-	char column[256];
+	const char *type = NULL;
+	int64_t place = 0;
 
-	if (!dot || (size_t)(dot - names) >= sizeof s->table)
+	if (sqlite3_table_column_metadata(run->c->db, "main", s->table, column, &type, NULL, NULL,
+					  NULL, NULL) ||
+	    own_sql_int(run->c, &place, NULL, sql, s->table, s->table, column))
 		return false;
-	memcpy(s->table, names, (size_t)(dot - names));
-	for (const char *at = names; at && s->n < COLUMNS_MAX; at = strstr(at, ", ")) {
-		at += *at == ',' ? 2 : 0;
-		at += strlen(s->table) + 1;
-		const char *end = strstr(at, ", ");
-		size_t n = end ? (size_t)(end - at) : strlen(at);
-		int64_t place = -1;
-		if (n >= sizeof column)
-			return false;
-		memcpy(column, at, n);
-		column[n] = 0;
-		char *text = sqlite3_mprintf(sql, s->table, s->table, column);
-		int rc = text ? connection_int(run->c, text, -1, &place, NULL) : ERR_NOMEM;
-		sqlite3_free(text);
-		const char *type = NULL;
-		if (rc || place < 0 ||
-		    sqlite3_table_column_metadata(run->c->db, "main", s->table, column, &type, NULL,
-						  NULL, NULL, NULL))
-			return false;
-		snprintf(s->types[s->n], TYPE_MAX, "%s", type ? type : "");
-		s->declared[s->n] = (uint16_t)(place >> 16);
-		s->stored[s->n++] = (uint16_t)place;
-	}
+	snprintf(s->types[s->n], TYPE_MAX, "%s", type ? type : "");
+	s->declared[s->n] = (uint16_t)(place >> 16);
+	s->stored[s->n++] = (uint16_t)place;
+	return true;
+}
+
+/* Reads "t.a, t.b" on the assumption that the table's name has `table_n` bytes. */
+static bool read_columns(struct run *run, const char *names, size_t table_n, struct search *s)
+{
+	char column[256], separator[sizeof s->table + 3];
 	struct schema_table *t = NULL;
 	struct err ignored;
+
+	slice_copy(slice_of(names, table_n), s->table, sizeof s->table);
 	if (schema_table(&run->ns->schema, s->table, &t, &ignored) || !t)
 		return false;
 	s->has_rowid = t->rowid;
-	return s->n > 0;
+	s->n = 0;
+	snprintf(separator, sizeof separator, ", %s.", s->table);
+	for (const char *at = names + table_n + 1, *end; at && s->n < COLUMNS_MAX;
+	     at = end ? end + strlen(separator) : NULL) {
+		end = strstr(at, separator);
+		slice_copy(end ? slice_of(at, (size_t)(end - at)) : slice_str(at), column,
+			   sizeof column);
+		if (!add_column(run, column, s))
+			return false;
+	}
+	return true;
+}
+
+/* Any dot may end the table's name. */
+static bool find_columns(struct run *run, const char *names, struct search *s)
+{
+	for (const char *dot = names; (dot = strchr(dot, '.')); dot++)
+		if (read_columns(run, names, (size_t)(dot - names), s))
+			return true;
+	return false;
 }
 
 static void put(struct search *s, const char *text, size_t n)
@@ -139,27 +149,22 @@ static char *replacing(struct statement *st)
  * index, or of the primary key. */
 static void name_columns(struct run *run, struct err *e)
 {
-	static const char begin[] = "index '", end[] = PREFIX_SUFFIX "'";
 	static const char sql[] =
-		"SELECT group_concat(m.tbl_name||'.'||i.name,', ') FROM sqlite_schema m,"
-		"pragma_index_list(m.tbl_name) l,pragma_index_info(l.name) i WHERE "
-		"m.name=?1||'" PREFIX_SUFFIX "' AND (l.name=?1 OR l.origin<>'c' AND "
-		"?1=m.tbl_name||'.PRIMARY')";
-	size_t n = strlen(e->detail.object), around = sizeof begin + sizeof end - 2;
-	bool internal = run->c->internal;
-	sqlite3_stmt *stmt = NULL;
+		"SELECT group_concat(m.name||'.'||i.name,', ') FROM sqlite_schema x,"
+		"sqlite_schema m,pragma_index_list(m.name) l,pragma_index_info(l.name) i "
+		"WHERE x.name=%Q AND m.name=x.tbl_name AND " MARKS_HAS_NOTE
+		" AND (l.name=%Q OR l.origin<>'c' AND %Q=m.name||'.PRIMARY')";
+	char index[sizeof e->detail.object], key[sizeof index], *columns = NULL;
+	struct slice name = slice_str(e->detail.object);
 
-	if (n <= around || strncmp(e->detail.object, begin, sizeof begin - 1) != 0 ||
-	    strcmp(e->detail.object + n - (sizeof end - 1), end) != 0)
+	if (!slice_take(&name, "index '") || !slice_ends(name, "'"))
 		return;
-	run->c->internal = true;
-	if (sqlite3_prepare_v2(run->c->db, sql, -1, &stmt, NULL) == SQLITE_OK &&
-	    sqlite3_bind_text(stmt, 1, e->detail.object + sizeof begin - 1, (int)(n - around),
-			      SQLITE_TRANSIENT) == SQLITE_OK &&
-	    sqlite3_step(stmt) == SQLITE_ROW && sqlite3_column_text(stmt, 0))
-		err_about(e, value_of_column(stmt, 0).s);
-	sqlite3_finalize(stmt);
-	run->c->internal = internal;
+	name.n--;
+	slice_copy(name, index, sizeof index);
+	slice_copy(marks_key_of_index(name), key, sizeof key);
+	if (!own_sql_string(run->c, &columns, NULL, sql, index, key, key) && columns)
+		err_about(e, slice_str(columns));
+	sqlite3_free(columns);
 }
 
 void duplicate_tell(struct run *run, struct statement *st, struct err *e)
@@ -172,7 +177,7 @@ void duplicate_tell(struct run *run, struct statement *st, struct err *e)
 		return;
 	sqlite3_reset(st->stmt);
 	name_columns(run, e);
-	if (read_columns(run, e->detail.object, &s) &&
+	if (find_columns(run, e->detail.object, &s) &&
 	    !connection_exec(c, "SAVEPOINT drover_duplicate", NULL)) {
 		sqlite3_preupdate_hook(c->db, on_row, &s);
 		connection_exec(c, sql, NULL);

@@ -3,10 +3,10 @@
 #include "agent/store/schema/references.h"
 #include "agent/store/sqlite/increment.h"
 #include "agent/store/sqlite/own_sql.h"
+#include "common/mysql/marks.h"
 #include "common/proto/merge.h"
 #include "common/sql_object.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -177,21 +177,44 @@ static int reword(struct run *run, struct statement *st, struct err *e)
 /* The last name of an ALTER TABLE. check_names() does not count hidden tables. */
 static int check_new_name(struct slice sql, struct err *e)
 {
-	char name[SQL_OBJECT_NAME_BYTES] = "";
 	struct token last = {0};
 	size_t at = 0;
 
 	for (struct token t;
 	     (t = token_next(sql, &at)).kind != TOKEN_END && !token_is_char(t, ';');)
 		last = t;
-	size_t quote = last.kind == TOKEN_QUOTED || last.kind == TOKEN_STRING;
-	if (last.text.n > quote)
-		snprintf(name, sizeof name, "%.*s", (int)(last.text.n - quote),
-			 last.text.p + quote);
-	return strncasecmp(name, TREE_PREFIX, strlen(TREE_PREFIX)) == 0 ||
-			       strncasecmp(name, MERGE_PREFIX, strlen(MERGE_PREFIX)) == 0
+	struct slice name =
+		slice_from(last.text, last.kind == TOKEN_QUOTED || last.kind == TOKEN_STRING);
+	return slice_begins_nocase(name, TREE_PREFIX) || slice_begins_nocase(name, MERGE_PREFIX)
 		       ? err_set(e, ERR_REFUSED, "names that start with drover_ are reserved")
 		       : 0;
+}
+
+/* Protects the marks in definitions, except from the planner and from a restore. The triggers of
+ * older tables may be dropped, since SQLite's own DROP COLUMN needs that. */
+static int check_marks(struct run *run, struct slice sql, struct err *e)
+{
+	char name[SQL_OBJECT_NAME_BYTES], *stored = NULL;
+	struct sql_object o;
+
+	if (run->r->sql->flags & (SQL_BRIEF | SQL_DEFINE))
+		return 0;
+	if (marks_imitates_suspension(sql))
+		return err_set(e, ERR_REFUSED,
+			       "the comments " SUSPENDED_OPEN " and " SUSPENDED_COMMA
+			       " are reserved");
+	if (!sql_object_of(sql, 0, &o) || o.creates || !o.trigger ||
+	    !token_name(o.name, true, name, sizeof name))
+		return 0;
+	int code = own_sql_string(
+		run->c, &stored, e,
+		"SELECT sql FROM sqlite_schema WHERE type='trigger' AND name=%Q COLLATE NOCASE",
+		name);
+	if (stored && marks_is_format_2_rule(slice_str(stored)))
+		code = err_set(e, ERR_REFUSED,
+			       "trigger %s is part of its table; use ALTER TABLE over MySQL", name);
+	sqlite3_free(stored);
+	return code;
 }
 
 static int before_drop(struct run *run, const struct statement *st, struct err *e)
@@ -247,6 +270,8 @@ int run_schema(struct run *run, struct statement *st, struct err *e)
 		code = reword(run, st, e);
 	if (!code && st->alter)
 		code = check_new_name(slice_str(sqlite3_sql(st->stmt)), e);
+	if (!code)
+		code = check_marks(run, slice_str(sqlite3_sql(st->stmt)), e);
 	if (!code)
 		code = before_drop(run, st, e);
 	if (code)

@@ -5,10 +5,10 @@
 #include "agent/store/sqlite/connection.h"
 #include "agent/store/sqlite/own_sql.h"
 #include "common/array.h"
+#include "common/mysql/marks.h"
 #include "common/mysql/temporary.h"
 #include "common/proto/merge.h"
 #include "common/sql_token.h"
-#include "common/sqlite/sql_derived.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -100,8 +100,7 @@ static uint32_t flags_of_name(const char *name, bool table)
 				!begins(name, MERGE_PREFIX)
 			? LISTED_RESERVED
 			: 0) |
-	       (table && temporary && slice_ends(slice_str(name), TEMPORARY_LOCK) ? LISTED_LOCKS
-										  : 0) |
+	       (table && temporary_is_lock(slice_str(name)) ? LISTED_LOCKS : 0) |
 	       (table && slice_ends(slice_str(name), "@") ? LISTED_PER_USER : 0);
 }
 
@@ -165,7 +164,7 @@ static bool row_read(sqlite3_stmt *stmt, struct listed *ret_row)
 		.flags = kind | flags_of_name(name, kind == LISTED_TABLE) |
 			 flags_of_text(lower, kind == LISTED_TABLE) |
 			 (strcmp(sql, FSDB_VIEW) == 0 ? LISTED_FILES : 0) |
-			 (sql_derived_is_suspended(slice_str(sql)) ? LISTED_SUSPENDED : 0),
+			 (marks_is_suspended(slice_str(sql)) ? LISTED_SUSPENDED : 0),
 		.name_hash = table_hash(name),
 		.table_hash = table_hash(table),
 		.content = content_of(stmt),

@@ -1,7 +1,7 @@
 #include "agent/store/schema/suspend.h"
 
+#include "common/mysql/marks.h"
 #include "common/sql_token.h"
-#include "common/sqlite/sql_derived.h"
 
 #include <string.h>
 #include <strings.h>
@@ -25,13 +25,10 @@ static const uint8_t *end_of(struct slice s)
 static struct token take(struct slice *s)
 {
 	size_t at = 0;
-	struct token first = token_next(*s, &at), t;
+	struct token first = token_next(*s, &at);
 
-	for (int depth = token_is_char(first, '(');
-	     depth && (t = token_next(*s, &at)).kind != TOKEN_END;) {
-		depth += token_is_char(t, '(') - token_is_char(t, ')');
-		first.text = between(first.text.p, end_of(t.text));
-	}
+	if (token_is_char(first, '('))
+		first.text.n += token_take_group(*s, &at).n;
 	*s = slice_of(s->p + at, s->n - at);
 	return first;
 }

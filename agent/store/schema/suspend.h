@@ -1,5 +1,5 @@
 /* Edits the definition of an index or table so that SQLite accepts rows that it would refuse.
- * common/sqlite/sql_derived.h describes the form of the edits, and undoes them.
+ * common/mysql/marks.h describes the form of the edits, and undoes them.
  *
  * All functions take a definition as it was declared. Their output is sticky as in buf.h.
  *

@@ -3,8 +3,8 @@
 #include "agent/store/schema/schema.h"
 #include "agent/store/schema/suspend.h"
 #include "agent/store/sqlite/own_sql.h"
+#include "common/mysql/marks.h"
 #include "common/proto/record.h"
-#include "common/sqlite/sql_derived.h"
 
 #include <string.h>
 
@@ -63,7 +63,7 @@ int duplicates_prepare(struct connection *c, struct schema_table *t, struct err 
 	buf_init(&declared, SQL_REQUEST_BYTES_MAX);
 	while (code >= 0 && (code = own_sql_step(c, objects, e)) == 1) {
 		buf_clear(&declared);
-		sql_derived_put_declared(&declared, value_of_column(objects, 1).s);
+		marks_put_declared(&declared, value_of_column(objects, 1).s);
 		q.name = (const char *)sqlite3_column_text(objects, 0);
 		if (row && buf_ok(&declared))
 			suspend_unique_keys(buf_slice(&declared), put_lookup, &q);

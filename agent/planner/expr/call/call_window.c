@@ -3,6 +3,7 @@
 #include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/function.h"
 #include "common/mysql/interval.h"
+#include "common/sql_token.h"
 
 #include <string.h>
 
@@ -60,8 +61,7 @@ static struct typed once(struct emit *m, const struct ast *x, struct typed t)
 	const size_t prefix = strlen("my_");
 
 	if (!slice_begins(sql, "my_") || emit_is_legacy(m) ||
-	    !(m->assigned_n || function_is_random(x) ||
-	      memmem(sql.p, sql.n, "SELECT ", strlen("SELECT "))))
+	    !(m->assigned_n || function_is_random(x) || token_occurs(sql, "SELECT")))
 		return t;
 	return VALUE(m, t, "my_once_%", slice_from(sql, prefix));
 }

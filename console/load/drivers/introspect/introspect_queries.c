@@ -189,7 +189,7 @@ static const char drover_indexes[] =
 	"  iif(i.partial, 'is partial', ''), iif(x.\"desc\", 'descending order', ''),"
 	"  (SELECT sql FROM sqlite_schema WHERE name = i.name), x.seqno"
 	"  FROM t JOIN pragma_index_list(t.name) i JOIN pragma_index_xinfo(i.name) x"
-	"  WHERE x.key AND i.origin <> 'pk' AND NOT (my AND i.name GLOB '*.*.collated')"
+	"  WHERE x.key AND i.origin <> 'pk' AND NOT (my AND i.name GLOB '*.*" MARK_COLLATED "')"
 	" ORDER BY 2, 8";
 
 static const char drover_foreigns[] =
