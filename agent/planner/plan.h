@@ -253,6 +253,7 @@ struct plan {
 	bool full;	/* SHOW FULL PROCESSLIST */
 	bool waits;	/* it sets its own lock wait timeout: */
 	uint32_t wait_s;
+	uint32_t hinted_ms; /* MAX_EXECUTION_TIME; 0: none */
 	/* SET STATEMENT … FOR: these hold instead of the session's. */
 	bool has_settings, foreign_key_checks;
 	uint32_t timeout_ms, write_ms;

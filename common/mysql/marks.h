@@ -32,6 +32,8 @@
 #define CATALOG_DEFAULTS "drover database"
 /* Begins an ALTER TABLE in the log: agent/store/schema/text.h. */
 #define MARK_AS_WRITTEN "/* as written */ "
+/* Begins a statement with TRAIT_BY_ROW (common/proto/descriptor.h) in the log. */
+#define MARK_BY_ROW "/* by row */ "
 
 /* These end the names of the indexes beside `table.key` (agent/planner/ddl/define_key.c), and of
  * `table.column.letters` (agent/planner/query/spelling.h). */

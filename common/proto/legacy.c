@@ -1,7 +1,7 @@
 #include "common/proto/legacy.h"
 
 #include "common/mysql/hint.h"
-#include "common/proto/define.h"
+#include "common/mysql/marks.h"
 #include "common/proto/fs.h"
 #include "common/sql_token.h"
 #include "common/sqlite/message.h"
@@ -148,7 +148,7 @@ void legacy_statement_print(const struct sql_statement *s, struct buf *text)
 	size_t at = 0;
 
 	buf_put_text(text, d->kind == SQL_KIND_EACH_ROW ? EACH_ROW : "");
-	buf_put_text(text, d->traits & TRAIT_BY_ROW ? DEFINITION_BY_ROW : "");
+	buf_put_text(text, d->traits & TRAIT_BY_ROW ? MARK_BY_ROW : "");
 	if (d->traits & TRAIT_SAMPLES) {
 		buf_put_text(text, LEGACY_ANALYZE_SAMPLES);
 		at = strlen("ANALYZE");

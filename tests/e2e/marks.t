@@ -84,6 +84,12 @@ CREATE TABLE IF NOT EXISTS u(a VARCHAR(9), b INT, UNIQUE k(a), UNIQUE `k.collate
 END
 )" '^1061 ' 'IF NOT EXISTS does not let two keys share an index'
 
+like "$(m <<'END'
+CREATE TABLE x(a INT, KEY `y.z`(a));
+CREATE TABLE IF NOT EXISTS `x.y`(a INT, UNIQUE z(a));
+END
+)" '^1061 ' 'nor two tables'
+
 run_is 0 'a system table is found in any case' d sql -e 'SELECT count(*) FROM SysTem.tables'
 run_is 0 "and so is a table's type" d sql -e "CREATE TABLE own(a) WITH (Type = 'USER')"
 

@@ -1,6 +1,7 @@
 #include "agent/mysql/session/plans.h"
 
 #include "agent/mysql/session/session.h"
+#include "agent/mysql/session/time_limit.h"
 #include "agent/planner/finish.h"
 #include "agent/planner/translate/fallback.h"
 #include "agent/sql/normalize.h"
@@ -137,6 +138,7 @@ int plans_next(struct plan_cache *cache, struct plan *d, struct lexer *l,
 	struct watch w = {.c = &own, .d = d};
 	own.lifting = found == PLAN_CACHE_MISS ? &cache->lifting : NULL;
 	int rc = translate_watched(d, l, &w, e);
+	d->hinted_ms = time_limit_hinted_ms(sql);
 	if (rc == 1 && own.lifting && allowance_spend(0) && !w.several && plan_cache_accepts(d) &&
 	    l->p == sql.p + cache->shape.end) {
 		lift_settle(own.lifting);

@@ -1,6 +1,5 @@
 #include "agent/mysql/session/time_limit.h"
 
-#include "agent/mysql/session/prepared.h"
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/transaction.h"
 #include "agent/planner/parse/lexer.h"
@@ -8,11 +7,9 @@
 
 #define TRANSIT_MS 1000 /* for a request to reach the leader */
 
-static uint32_t hinted_ms(const struct run *run)
+uint32_t time_limit_hinted_ms(struct slice text)
 {
 	static const struct parse_options o = {.version = LEXER_VERSION};
-	struct slice text = run->prepared ? slice_of(run->prepared->text, run->prepared->text_n)
-					  : slice_of(run->at.end - run->left, run->left);
 	struct my_lexer l = my_lexer_of(text, &o);
 
 	if (my_lexer_next(&l).word != W_SELECT || !(text = my_lexer_comment(&l, "/*+")).p)
@@ -29,7 +26,7 @@ static uint32_t hinted_ms(const struct run *run)
 
 uint32_t time_limit_ms(const struct mysql_session *s)
 {
-	uint32_t ms = s->procedure || s->load ? 0 : hinted_ms(&s->run);
+	uint32_t ms = s->procedure || s->load ? 0 : s->run.d.hinted_ms;
 
 	if (ms)
 		return ms;

@@ -6,10 +6,11 @@
 #ifndef DROVER_AGENT_MYSQL_SESSION_TIME_LIMIT_H
 #define DROVER_AGENT_MYSQL_SESSION_TIME_LIMIT_H
 
-#include <stdbool.h>
-#include <stdint.h>
+#include "common/buf.h"
 
 struct mysql_session;
+/* Reads the hint of the first statement, for its plan; 0: there is none. */
+uint32_t time_limit_hinted_ms(struct slice text);
 /* Of the current statement; 0: there is none. */
 uint32_t time_limit_ms(const struct mysql_session *s);
 /* The same for the request that is about to be sent: a query, or a write, to which only

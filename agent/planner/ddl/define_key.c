@@ -13,7 +13,6 @@
 #include "agent/planner/query/spelling.h"
 #include "common/mysql/collation.h"
 #include "common/mysql/marks.h"
-#include "common/proto/define.h"
 
 static bool is_collated(const struct my_column *c)
 {
@@ -177,7 +176,7 @@ void define_drop_index(struct emit *m, const struct my_table *t, const struct my
 
 static void put_rename(struct emit *m, struct slice was, struct slice now)
 {
-	emit_put(m, DEFINITION_RENAME_INDEX);
+	emit_put(m, "ALTER INDEX ");
 	EMIT(m, "$n RENAME TO $n", was, now);
 	emit_end_statement(m);
 }
@@ -207,7 +206,8 @@ void define_rename_indexes(struct emit *m, const struct my_table *t, struct slic
 
 void define_indexes(struct emit *m, const struct my_table *t, bool if_not_exists)
 {
-	/* Keys such as `k` and `k.collated` must fail, not share an index. */
+	/* With dots, two keys can have the same index name. They must fail, not share an index. */
+	if_not_exists &= !slice_has(t->name, ".");
 	for (uint32_t i = 0; i < t->keys_n; i++)
 		if_not_exists &= !slice_has(t->keys[i].name, ".");
 	for (uint32_t i = 0; i < t->keys_n; i++)

@@ -65,7 +65,7 @@ void spelling_index(struct emit *m, const struct my_table *t, const struct my_co
 	const char *name = quoted(m, c);
 
 	emit_put(m, if_not_exists ? "CREATE INDEX IF NOT EXISTS " : "CREATE INDEX ");
-	EMIT(m, "$n ON $n(", define_joined(m, t->name, c->name, SPELLING_SUFFIX), t->name);
+	EMIT(m, "$n ON $n(", define_joined(m, t->name, c->name, MARK_LETTERS), t->name);
 	spelling_put_number((enum letters_order)order_of(c), name, m->out);
 	emit_printf(m, ",%s) WHERE ", name);
 	spelling_put_is_other(name, m->out);
@@ -74,7 +74,7 @@ void spelling_index(struct emit *m, const struct my_table *t, const struct my_co
 
 void spelling_drop_index(struct emit *m, const struct my_table *t, const struct my_column *c)
 {
-	EMIT(m, "DROP INDEX IF EXISTS $n", define_joined(m, t->name, c->name, SPELLING_SUFFIX));
+	EMIT(m, "DROP INDEX IF EXISTS $n", define_joined(m, t->name, c->name, MARK_LETTERS));
 	emit_end_statement(m);
 }
 

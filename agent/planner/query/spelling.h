@@ -27,8 +27,6 @@
 
 #include "agent/planner/expr/typed.h"
 
-#define SPELLING_SUFFIX MARK_LETTERS
-
 /* Does the column have an index of other spellings? */
 bool spelling_has_index(const struct my_table *t, const struct my_column *c);
 void spelling_index(struct emit *m, const struct my_table *t, const struct my_column *c,

@@ -1,7 +1,6 @@
 #include "agent/store/online/script.h"
 
 #include "agent/store/schema/text.h"
-#include "common/proto/define.h"
 #include "common/proto/legacy.h"
 #include "common/proto/record.h"
 #include "common/sql_token.h"
@@ -115,7 +114,7 @@ enum script_kind script_kind_of(struct slice text, char ret_name[SCRIPT_NAME_MAX
 static bool is_by_row(enum script_kind kind, struct slice text)
 {
 	if (kind == SCRIPT_INSERT)
-		return slice_begins(text, DEFINITION_BY_ROW) &&
+		return slice_begins(text, MARK_BY_ROW) &&
 		       !(token_occurs(text, "OVER") || token_occurs(text, "GROUP"));
 	if (kind == SCRIPT_UPDATE || kind == SCRIPT_CHECK)
 		return !(token_occurs(text, "OVER") || token_occurs(text, "GROUP"));

@@ -11,7 +11,6 @@
 #include "agent/store/schema/text.h"
 #include "common/mysql/condition.h"
 #include "common/mysql/zone_notes.h"
-#include "common/proto/define.h"
 #include "common/sql_token.h"
 
 #include <string.h>
@@ -197,7 +196,7 @@ static int carry_out(struct run *run, const char *text, struct err *e)
 
 bool define_edits_schema(struct slice text)
 {
-	return define_replaces(text) || slice_begins(text, DEFINITION_RENAME_INDEX);
+	return define_replaces(text) || slice_begins(text, DEFINE_RENAME_INDEX);
 }
 
 int define_run_edit(struct run *run, const struct sql_statement *q, struct err *e)

@@ -14,7 +14,7 @@
  *   - SELECT count(…) FROM …: only this count is reported as the number of changed rows;
  *   - UPDATE sqlite_schema SET sql = 'TEXT' WHERE type = 'table' AND name = 'NAME', written exactly
  *     so: replaces a table's text where its rows may stay as they are (replace.h);
- *   - ALTER INDEX … RENAME TO (common/proto/define.h).
+ *   - ALTER INDEX old RENAME TO new, which does nothing if there is no such index.
  *
  * Meanwhile foreign keys are neither checked nor cascaded, triggers do not fire, and ALTER TABLE …
  * RENAME does not edit references to either name. So a table is changed by SQLite's own twelve

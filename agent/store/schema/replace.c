@@ -3,7 +3,6 @@
 #include "agent/store/schema/text.h"
 #include "agent/store/sqlite/classify.h"
 #include "agent/store/sqlite/own_sql.h"
-#include "common/proto/define.h"
 #include "common/sql_token.h"
 
 #include <stdlib.h>
@@ -352,7 +351,7 @@ int replace_index_name(struct connection *c, struct slice text, struct replaceme
 		       struct err *e)
 {
 	char old[NAME_SIZE], new[NAME_SIZE];
-	size_t at = strlen(DEFINITION_RENAME_INDEX);
+	size_t at = strlen(DEFINE_RENAME_INDEX);
 	sqlite3_stmt *stmt = NULL;
 
 	if (!token_name(token_next(text, &at), false, old, sizeof old) ||

@@ -26,7 +26,7 @@ void replacement_done(struct replacement *r);
 /* `same_defaults`: no row lacks a column whose default changes. */
 int replace_table(struct connection *c, struct slice text, bool same_defaults,
 		  struct replacement *r, struct err *e);
-/* Translates DEFINITION_RENAME_INDEX. */
+/* Translates DEFINE_RENAME_INDEX. */
 int replace_index_name(struct connection *c, struct slice text, struct replacement *r,
 		       struct err *e);
 

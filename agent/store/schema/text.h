@@ -16,6 +16,7 @@
 #include "agent/store/sqlite/connection.h"
 #include "common/mysql/marks.h"
 
+#define DEFINE_RENAME_INDEX "ALTER INDEX "
 #define DEFINE_REPLACE "UPDATE sqlite_schema SET sql = "
 #define DEFINE_REPLACE_WHERE " WHERE type = 'table' AND name = "
 
