@@ -1,7 +1,8 @@
-/* Arrays that grow by one element at a time, and are released with free().
+/* Growing arrays, which begin as NULL and are released with free().
  *
- * Such an array has space up to the next power of two, so its length is all that has to be kept. It
- * begins as NULL; elements may be removed.
+ * One that grows only with ARRAY_GROW has space up to the next power of two, so its length is all
+ * that has to be kept; elements may be removed. ARRAY_RESERVE keeps a capacity, for an array that
+ * grows by several elements at once, or is often emptied and filled again.
  */
 #ifndef DROVER_COMMON_ARRAY_H
 #define DROVER_COMMON_ARRAY_H
@@ -24,6 +25,25 @@ static inline bool array_grow(void *pointer, size_t n, size_t element_bytes)
 	if (!(array = realloc(array, (n ? 2 * n : 1) * element_bytes)))
 		return false;
 	memcpy(pointer, &array, sizeof array);
+	return true;
+}
+
+/* Makes space for n elements; `capacity` is a size_t. false: no memory, and nothing has changed. */
+#define ARRAY_RESERVE(array, capacity, n) array_reserve(&(array), &(capacity), (n), sizeof *(array))
+
+static inline bool array_reserve(void *pointer, size_t *capacity, size_t n, size_t element_bytes)
+{
+	size_t larger = 2 * *capacity > n ? 2 * *capacity : n;
+	void *array;
+
+	if (n <= *capacity)
+		return true;
+	memcpy(&array, pointer, sizeof array);
+	/* cppcheck-suppress memleakOnRealloc ; as above */
+	if (!(array = reallocarray(array, larger, element_bytes)))
+		return false;
+	memcpy(pointer, &array, sizeof array);
+	*capacity = larger;
 	return true;
 }
 

@@ -1,5 +1,6 @@
 /* How much of the disk each volume takes, and how much it may. */
 #include "agent/chunks/folder_state.h"
+#include "common/array.h"
 
 #include <stdlib.h>
 
@@ -12,12 +13,10 @@ static struct chunk_usage *find(struct chunk_folder *f, uint64_t volume, bool ad
 		if (f->usage[i].volume == volume)
 			return &f->usage[i];
 	}
-	struct chunk_usage *more = add ? realloc(f->usage, (f->usage_n + 1) * sizeof *more) : NULL;
-	if (!more)
+	if (!add || !ARRAY_GROW(f->usage, f->usage_n))
 		return NULL;
-	f->usage = more;
-	more[f->usage_n] = (struct chunk_usage){.volume = volume};
-	return &more[f->usage_n++];
+	f->usage[f->usage_n] = (struct chunk_usage){.volume = volume};
+	return &f->usage[f->usage_n++];
 }
 
 void chunk_usage_change(struct chunk_folder *f, uint64_t volume, bool in_trash, int sign,

@@ -1,6 +1,7 @@
 #include "agent/members/users_state.h"
 
 #include "agent/members/roles.h"
+#include "common/array.h"
 #include "common/proto/user_shard.h"
 
 #include <stdio.h>
@@ -49,17 +50,6 @@ void users_begin(struct users *u)
 	content_done(&u->next);
 }
 
-static void *room(void *rows, size_t n, size_t *max, size_t size)
-{
-	if (n < *max)
-		return rows;
-	size_t more = *max ? 2 * *max : 16;
-	void *grown = realloc(rows, more * size);
-	if (grown)
-		*max = more;
-	return grown;
-}
-
 static bool copy_name(char *to, size_t size, const struct value *v)
 {
 	if (v->type != VALUE_TEXT || v->s.n == 0 || v->s.n >= size)
@@ -100,10 +90,8 @@ static int add_user(struct content *c, const struct value *v)
 	/* Changes with the password, so that old tokens are no longer valid. */
 	crypto_generichash((uint8_t *)&row.login.version, 8, v[3].s.p, v[3].s.n, NULL, 0);
 	row.login.version = (row.login.version + row.login.role) & INT64_MAX;
-	struct row *rows = room(c->rows, c->rows_n, &c->rows_max, sizeof row);
-	if (!rows)
+	if (!ARRAY_RESERVE(c->rows, c->rows_max, c->rows_n + 1))
 		return ERR_NOMEM;
-	c->rows = rows;
 	c->rows[c->rows_n++] = row;
 	return 0;
 }
@@ -133,10 +121,8 @@ static int add_grant(struct content *c, const struct value *v)
 	if (!privileges_load(v[2].s, &g.set) || !copy_name(g.user, sizeof g.user, &v[1]) ||
 	    !copy_name(g.namespace, sizeof g.namespace, &v[4]))
 		return ERR_CORRUPT;
-	struct grant *grants = room(c->grants, c->grants_n, &c->grants_max, sizeof g);
-	if (!grants)
+	if (!ARRAY_RESERVE(c->grants, c->grants_max, c->grants_n + 1))
 		return ERR_NOMEM;
-	c->grants = grants;
 	c->grants[c->grants_n++] = g;
 	return 0;
 }

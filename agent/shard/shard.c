@@ -5,6 +5,7 @@
 #include "agent/store/transaction/frozen.h"
 #include "agent/store/transaction/transaction.h"
 #include "agent/wal/decided.h"
+#include "common/array.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/mark.h"
@@ -296,14 +297,11 @@ static void serve_waiting(struct shard *s)
 /* To be tried again. Dropping needs disk space too, even if it frees much more. */
 static void drop_later(struct shard *s, uint64_t ns)
 {
-	uint64_t *more = realloc(s->drops, (s->drops_n + 1) * sizeof *more);
-
-	if (!more) {
+	if (!ARRAY_GROW(s->drops, s->drops_n)) {
 		log_warn("store", "%s: files of a dropped namespace remain until the next start",
 			 s->name);
 		return;
 	}
-	s->drops = more;
 	s->drops[s->drops_n++] = ns;
 	s->drops_again_ms = clock_mono_ms() + STALL_MS;
 }

@@ -1,5 +1,6 @@
 #include "common/proto/change.h"
 
+#include "common/array.h"
 #include "common/mysql/temporary.h"
 #include "common/proto/merge.h"
 
@@ -76,14 +77,8 @@ static int collect_values(struct change_walk *p, struct change_line *l, struct e
 
 	l->values_n = 0;
 	while (record_value_next(&p->iter, &v)) {
-		if (l->values_n == p->values_max) {
-			size_t max = p->values_max ? 2 * p->values_max : 32;
-			struct record_value *values = realloc(p->values, max * sizeof *values);
-			if (!values)
-				return err_set(e, ERR_NOMEM, "no memory to read the log");
-			p->values = values;
-			p->values_max = max;
-		}
+		if (!ARRAY_RESERVE(p->values, p->values_max, l->values_n + 1))
+			return err_set(e, ERR_NOMEM, "no memory to read the log");
 		if (is_secret(l, &v))
 			v.value = value_text(slice_str("(hidden)"));
 		p->values[l->values_n++] = v;
@@ -100,13 +95,8 @@ static int collect_rows(struct change_walk *p, struct change_line *l, struct err
 	if (!rd_ok(&p->iter.rd))
 		return err_set(e, ERR_PROTOCOL, "entry %" PRIu64 " cannot be decoded",
 			       l->entry->index);
-	if (2 * n >= p->rows_max) {
-		struct value *rows = realloc(p->rows, (2 * n + 1) * sizeof *rows);
-		if (!rows)
-			return err_set(e, ERR_NOMEM, "no memory to read the log");
-		p->rows = rows;
-		p->rows_max = 2 * n + 1;
-	}
+	if (!ARRAY_RESERVE(p->rows, p->rows_max, 2 * n + 1))
+		return err_set(e, ERR_NOMEM, "no memory to read the log");
 	record_whole_rows(r, l->values, l->values_n, p->rows, p->rows + n);
 	/* The record's key finds the row, but may have 1.0 for 1, or the reverse. */
 	for (size_t i = 0; i < l->values_n && p->values[i].key; i++)
@@ -207,15 +197,9 @@ static int count_changes(struct change_walk *p, struct slice payload, struct err
 	if (!record_iter_init(&p->iter, payload))
 		return 0;
 	while (record_next(&p->iter, &r) == 1) {
-		if (r.kind == RECORD_BEGIN && p->left_n == p->left_max) {
-			size_t max = p->left_max ? 2 * p->left_max : 64;
-			uint64_t *left = realloc(p->left, max * sizeof *left);
-			if (!left)
-				return err_set(e, ERR_NOMEM, "no memory to read the log");
-			p->left = left;
-			p->left_max = max;
-		}
 		if (r.kind == RECORD_BEGIN) {
+			if (!ARRAY_RESERVE(p->left, p->left_max, p->left_n + 1))
+				return err_set(e, ERR_NOMEM, "no memory to read the log");
 			p->left[p->left_n++] = 0;
 		} else if (p->left_n > 0 && op_of(&r) && is_wanted(p, &r)) {
 			p->left[p->left_n - 1]++;

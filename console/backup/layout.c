@@ -1,5 +1,6 @@
 #include "console/backup/layout.h"
 
+#include "common/array.h"
 #include "common/mysql/marks.h"
 #include "common/sql_token.h"
 #include "common/sqlite/message.h"
@@ -13,15 +14,6 @@
 static int no_memory(struct err *e)
 {
 	return err_set(e, ERR_NOMEM, "no memory for the tables' definitions");
-}
-
-/* Makes room for one more element, which is zeroed. */
-static void *grow(void *array, size_t n, size_t size)
-{
-	/* The capacity doubles whenever n is a power of two. */
-	if (n & (n - 1))
-		return array;
-	return realloc(array, (n ? 2 * n : 1) * size);
 }
 
 /* Undoes the edits of a node that had suspended the table or index. NULL: no memory. */
@@ -51,11 +43,8 @@ static bool is_ours(const char *name)
 
 static int add_column(struct layout_table *t, const char *name, struct err *e)
 {
-	char **columns = grow(t->columns, t->columns_n, sizeof *columns);
-
-	if (!columns)
+	if (!ARRAY_GROW(t->columns, t->columns_n))
 		return no_memory(e);
-	t->columns = columns;
 	t->columns[t->columns_n] = strdup(name);
 	return t->columns[t->columns_n++] ? 0 : no_memory(e);
 }
@@ -223,11 +212,8 @@ static int look_at_virtual(struct layout_table *t, struct err *e)
 static int add_table(sqlite3 *db, struct layout *l, const char *name, const char *sql,
 		     const char *type, bool without_rowid, struct err *e)
 {
-	struct layout_table *tables = grow(l->tables, l->tables_n, sizeof *tables);
-
-	if (!tables)
+	if (!ARRAY_GROW(l->tables, l->tables_n))
 		return no_memory(e);
-	l->tables = tables;
 	struct layout_table *t = &l->tables[l->tables_n++];
 	*t = (struct layout_table){.name = strdup(name), .sql = declared(sql), .filled = true};
 	if (!t->name || !t->sql)
@@ -289,12 +275,10 @@ static int read_objects(sqlite3 *db, struct layout *l, struct err *e)
 		if (is_ours((const char *)sqlite3_column_text(stmt, 1)) ||
 		    is_ours((const char *)sqlite3_column_text(stmt, 2)))
 			continue;
-		struct layout_object *objects = grow(l->objects, l->objects_n, sizeof *objects);
-		if (!objects) {
+		if (!ARRAY_GROW(l->objects, l->objects_n)) {
 			rc = no_memory(e);
 			break;
 		}
-		l->objects = objects;
 		struct layout_object *o = &l->objects[l->objects_n++];
 		*o = (struct layout_object){
 			.name = text_of(stmt, 1),
@@ -322,10 +306,8 @@ static int add_parent(struct layout *l, struct layout_table *t, const char *name
 		if (t->parents[i] == parent)
 			return 0;
 	}
-	size_t *parents = grow(t->parents, t->parents_n, sizeof *parents);
-	if (!parents)
+	if (!ARRAY_GROW(t->parents, t->parents_n))
 		return no_memory(e);
-	t->parents = parents;
 	t->parents[t->parents_n++] = parent;
 	return 0;
 }

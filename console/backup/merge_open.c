@@ -1,6 +1,7 @@
 /* Reads and compares the tables' definitions in the file and in the namespace. */
 #include "console/backup/merge.h"
 
+#include "common/array.h"
 #include "common/proto/merge.h"
 #include "common/sql_token.h"
 #include "console/backup/ask.h"
@@ -15,11 +16,8 @@
 
 int texts_add(struct texts *t, const char *text, size_t n, struct err *e)
 {
-	char **at = realloc(t->at, (t->n + 1) * sizeof *at);
+	char *copy = ARRAY_GROW(t->at, t->n) ? strndup(text, n) : NULL;
 
-	if (at)
-		t->at = at;
-	char *copy = at ? strndup(text, n) : NULL;
 	if (!copy)
 		return err_set(e, ERR_NOMEM, "no memory for the tables' definitions");
 	t->at[t->n++] = copy;
@@ -189,14 +187,12 @@ static int take_reference(void *ctx, const struct value *v, struct err *e)
 	struct merge_table *t = ctx;
 
 	if (v[0].i == 0) {
-		struct merge_reference *r =
-			realloc(t->references, (t->references_n + 1) * sizeof *r);
-		if (r)
-			t->references = r;
-		char *parent = r ? strndup((const char *)v[1].s.p, v[1].s.n) : NULL;
+		char *parent = ARRAY_GROW(t->references, t->references_n)
+				       ? strndup((const char *)v[1].s.p, v[1].s.n)
+				       : NULL;
 		if (!parent)
 			return err_set(e, ERR_NOMEM, "no memory for the tables' definitions");
-		r[t->references_n++] = (struct merge_reference){.parent = parent};
+		t->references[t->references_n++] = (struct merge_reference){.parent = parent};
 	}
 	struct merge_reference *last = &t->references[t->references_n - 1];
 	int rc = add_value(&last->from, &v[2], e);

@@ -1,5 +1,6 @@
 #include "console/backup/newer.h"
 
+#include "common/array.h"
 #include "common/json.h"
 #include "console/feed/namespaces.h"
 
@@ -30,13 +31,11 @@ static struct candidate *find(struct search *s, uint64_t id, const char *name)
 	while (i > 0 && s->all[i - 1].id != id)
 		i--;
 	if (i == 0) {
-		struct candidate *all = realloc(s->all, (s->n + 1) * sizeof *all);
-		if (!all)
+		if (!ARRAY_GROW(s->all, s->n))
 			return NULL;
-		s->all = all;
-		all[s->n] = (struct candidate){
+		s->all[s->n] = (struct candidate){
 			.id = id, .since_us = UINT64_MAX, .dropped_us = UINT64_MAX};
-		snprintf(all[s->n].name, sizeof all->name, "#%" PRIu64, id);
+		snprintf(s->all[s->n].name, sizeof s->all->name, "#%" PRIu64, id);
 		i = ++s->n;
 	}
 	if (name && name[0] && name[0] != '#')

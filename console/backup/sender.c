@@ -1,5 +1,7 @@
 #include "console/backup/sender.h"
 
+#include "common/array.h"
+
 #include <assert.h>
 #include <pthread.h>
 #include <stdlib.h>
@@ -188,32 +190,12 @@ static int send(struct sender *s, struct err *e)
 	return rc;
 }
 
-static void *room(void *array, size_t n, size_t *max, size_t size)
-{
-	if (n <= *max)
-		return array;
-	size_t more = *max ? *max : 64;
-	while (more < n)
-		more *= 2;
-	void *grown = realloc(array, more * size);
-	if (grown)
-		*max = more;
-	return grown;
-}
-
 static int append(struct sender *s, struct slice text, const struct value *params,
 		  uint32_t params_n, struct err *e)
 {
-	struct client_statement *statements =
-		room(s->statements, s->statements_n + 1, &s->statements_max, sizeof *statements);
-	if (!statements)
+	if (!ARRAY_RESERVE(s->statements, s->statements_max, s->statements_n + 1) ||
+	    !ARRAY_RESERVE(s->values, s->values_max, s->values_n + params_n + 1))
 		return err_set(e, ERR_NOMEM, "no memory to send statements");
-	s->statements = statements;
-	struct value *values =
-		room(s->values, s->values_n + params_n + 1, &s->values_max, sizeof *values);
-	if (!values)
-		return err_set(e, ERR_NOMEM, "no memory to send statements");
-	s->values = values;
 	for (uint32_t i = 0; i < params_n; i++) {
 		s->values[s->values_n + i] = params[i];
 		if (params[i].type >= VALUE_TEXT)

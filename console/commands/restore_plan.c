@@ -1,5 +1,6 @@
 #include "console/commands/restore_plan.h"
 
+#include "common/array.h"
 #include "common/proto/user_shard.h"
 #include "console/backup/integrity.h"
 #include "console/backup/meta.h"
@@ -35,12 +36,9 @@ static char *join(const char *dir, const char *name)
 /* `file` is in the directory, or empty if p->path is the file. */
 static int add_item(struct restore_plan *p, const char *file, struct err *e)
 {
-	struct restore_item *items = realloc(p->items, (p->items_n + 1) * sizeof *items);
-
-	if (!items)
+	if (!ARRAY_GROW(p->items, p->items_n))
 		return err_set(e, ERR_NOMEM, "out of memory");
-	p->items = items;
-	struct restore_item *r = &items[p->items_n++];
+	struct restore_item *r = &p->items[p->items_n++];
 	*r = (struct restore_item){
 		.cli = p->cli,
 		.path = join(p->path, file),

@@ -1,5 +1,6 @@
 #include "console/history/history.h"
 
+#include "common/array.h"
 #include "console/history/operation.h"
 
 #include <stdlib.h>
@@ -54,19 +55,8 @@ struct history_value history_text(const char *text)
 
 int history_reserve(void *array_pointer, size_t *room, size_t n, size_t size, struct err *e)
 {
-	size_t more = *room ? *room : 64;
-	void *array, *larger;
-
-	if (n <= *room)
-		return 0;
-	while (more < n)
-		more *= 2;
-	memcpy(&array, array_pointer, sizeof array);
-	larger = realloc(array, more * size);
-	if (!larger)
-		return err_set(e, ERR_NOMEM, "no memory for %zu elements of a history", more);
-	memcpy(array_pointer, &larger, sizeof larger);
-	*room = more;
+	if (!array_reserve(array_pointer, room, n, size))
+		return err_set(e, ERR_NOMEM, "no memory for %zu elements of a history", n);
 	return 0;
 }
 

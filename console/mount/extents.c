@@ -1,5 +1,6 @@
 #include "console/mount/extents.h"
 
+#include "common/array.h"
 #include "console/fs/content.h"
 #include "console/mount/mount.h"
 
@@ -108,15 +109,7 @@ size_t extents_find(const struct extents *x, uint64_t offset)
 
 bool extents_reserve(struct extents *x, size_t more)
 {
-	if (x->room - x->n >= more)
-		return true;
-	size_t room = x->room * 2 > x->n + more ? x->room * 2 : x->n + more;
-	struct extent *all = realloc(x->all, room * sizeof *all);
-	if (!all)
-		return false;
-	x->all = all;
-	x->room = room;
-	return true;
+	return ARRAY_RESERVE(x->all, x->room, x->n + more);
 }
 
 static void insert(struct extents *x, size_t at, const struct extent *new)

@@ -13,6 +13,7 @@
  */
 #include "console/mount/operations.h"
 
+#include "common/array.h"
 #include "common/clock.h"
 #include "console/mount/ask.h"
 #include "console/mount/folders.h"
@@ -45,7 +46,7 @@ struct listing {
 	uint64_t ino, parent; /* parent 0: not known yet */
 	uint32_t refs;	      /* the handle, and the request on its way */
 	struct page *pages;   /* the last one may not have been read yet */
-	size_t n, room;
+	size_t n;
 	size_t bytes;
 	size_t asking; /* SIZE_MAX: none */
 	uint64_t asked_us;
@@ -90,14 +91,8 @@ static void unref(struct listing *l)
 
 static bool add_page(struct listing *l, uint64_t first, struct slice before)
 {
-	if (l->n == l->room) {
-		size_t room = l->room ? l->room * 2 : 4;
-		struct page *pages = realloc(l->pages, room * sizeof *pages);
-		if (!pages)
-			return false;
-		l->pages = pages;
-		l->room = room;
-	}
+	if (!ARRAY_GROW(l->pages, l->n))
+		return false;
 	char *name = before.n ? strndup((const char *)before.p, before.n) : NULL;
 	if (before.n && !name)
 		return false;
@@ -123,7 +118,6 @@ static int take_page(struct listing *l, struct page *p, const struct fs_reply *r
 	bool newest = p == &l->pages[l->n - 1];
 	struct rd rd = rd_of(r->data);
 	struct fs_entry entry = {0};
-	size_t room = 0;
 	uint32_t n = 0;
 
 	buf_init(&p->data, r->data.n + 1);
@@ -132,13 +126,8 @@ static int take_page(struct listing *l, struct page *p, const struct fs_reply *r
 		uint32_t place = (uint32_t)(rd.p - r->data.p);
 		if (!fs_entry_next(&rd, &entry) || is_behind(l, p, entry.name))
 			break;
-		if (n == room) {
-			room = room ? room * 2 : 64;
-			uint32_t *places = realloc(p->places, room * sizeof *places);
-			if (!places)
-				return ENOMEM;
-			p->places = places;
-		}
+		if (!ARRAY_GROW(p->places, n))
+			return ENOMEM;
 		p->places[n++] = place;
 	}
 	if (!p->places)

@@ -1,5 +1,6 @@
 #include "console/rebuild/databases.h"
 
+#include "common/array.h"
 #include "common/proto/user_shard.h"
 #include "console/backup/integrity.h"
 #include "console/backup/layout.h"
@@ -102,11 +103,9 @@ int databases_add(struct databases *d, const char *path, bool check, struct err 
 
 	if (rc <= 0)
 		return rc;
-	struct database *more = realloc(d->at, (d->n + 1) * sizeof *more);
-	if (!more)
+	if (!ARRAY_GROW(d->at, d->n))
 		return err_set(e, ERR_NOMEM, "out of memory");
 	f.id = strcasecmp(f.stamp.namespace, "main") == 0 ? 1 : 2 + d->besides_main++;
-	d->at = more;
 	d->at[d->n++] = f;
 	return 0;
 }

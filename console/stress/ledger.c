@@ -1,5 +1,6 @@
 #include "console/stress/ledger.h"
 
+#include "common/array.h"
 #include "console/load/versions.h"
 
 #include <assert.h>
@@ -109,29 +110,12 @@ void ledger_acknowledged(struct ledger *l, const struct ledger_write *w)
 		versions_set(l->keys, w->keys[i], w->n);
 }
 
-/* Makes room for `more` elements; false: no memory. */
-static bool grow(void **array, size_t *max, size_t n, size_t more, size_t size)
-{
-	size_t wanted = *max ? *max : 64;
-
-	while (wanted < n + more)
-		wanted *= 2;
-	if (wanted == *max)
-		return true;
-	void *bigger = realloc(*array, wanted * size);
-	if (!bigger)
-		return false;
-	*array = bigger;
-	*max = wanted;
-	return true;
-}
-
 static bool unknown_add(struct ledger *l, const struct ledger_write *w)
 {
 	if (l->rows_n + w->keys_n > LEDGER_UNKNOWN_MAX || l->writes_n >= LEDGER_UNKNOWN_MAX)
 		return false;
-	if (!grow((void **)&l->rows, &l->rows_max, l->rows_n, w->keys_n, sizeof *l->rows) ||
-	    !grow((void **)&l->writes, &l->writes_max, l->writes_n, 1, sizeof *l->writes))
+	if (!ARRAY_RESERVE(l->rows, l->rows_max, l->rows_n + w->keys_n) ||
+	    !ARRAY_RESERVE(l->writes, l->writes_max, l->writes_n + 1))
 		return false;
 	for (uint32_t i = 0; i < w->keys_n; i++)
 		l->rows[l->rows_n++] = (struct unknown_row){

@@ -1,5 +1,6 @@
 #include "console/ui/page.h"
 
+#include "common/array.h"
 #include "common/json.h"
 #include "console/ui/drawing/list.h"
 #include "console/ui/drawing/wrap.h"
@@ -145,14 +146,8 @@ static void cut_lines(struct open_page *o, int width, const char *filter)
 			shown = passes(o, (const char *)line.p);
 		if (!shown)
 			continue;
-		if (o->lines_n == o->lines_max) {
-			size_t max = o->lines_max ? 2 * o->lines_max : 64;
-			struct slice *more = reallocarray(o->lines, max, sizeof *more);
-			if (!more)
-				return;
-			o->lines = more;
-			o->lines_max = max;
-		}
+		if (!ARRAY_RESERVE(o->lines, o->lines_max, o->lines_n + 1))
+			return;
 		o->lines[o->lines_n++] = line;
 	}
 }

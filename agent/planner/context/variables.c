@@ -1,6 +1,7 @@
 #include "agent/planner/context/variables.h"
 
 #include "agent/planner/context/settings.h"
+#include "common/array.h"
 #include "common/mysql/decimal.h"
 #include "common/mysql/number.h"
 
@@ -208,15 +209,8 @@ bool variables_on(const struct variables *v, const char *name)
 
 static struct variable *add(struct variables *v, const char *name)
 {
-	if (v->n == v->cap) {
-		uint32_t cap = v->cap ? v->cap * 2 : 8;
-		struct variable *items =
-			v->n < VARIABLES_MAX ? realloc(v->items, cap * sizeof *items) : NULL;
-		if (!items)
-			return NULL;
-		v->items = items;
-		v->cap = cap;
-	}
+	if (v->n >= VARIABLES_MAX || !ARRAY_GROW(v->items, v->n))
+		return NULL;
 	struct variable *one = &v->items[v->n++];
 	snprintf(one->name, sizeof one->name, "%s", name);
 	buf_init(&one->text, VARIABLE_BYTES_MAX);
@@ -477,7 +471,7 @@ int variables_copy(struct variables *to, const struct variables *from, struct er
 
 	*to = *from;
 	to->items = NULL;
-	to->n = to->cap = 0;
+	to->n = 0;
 	to->settings = settings;
 	for (uint32_t i = 0; i < from->n; i++) {
 		const struct variable *one = &from->items[i];

@@ -55,7 +55,7 @@ struct variable {
 
 struct variables {
 	struct variable *items;
-	uint32_t n, cap;
+	uint32_t n;
 	struct variables *global; /* what SET GLOBAL has set; NULL: there is no such thing */
 	/* Read-only values: @@warning_count, @@error_count, @@pseudo_thread_id, @@last_insert_id,
 	 * @@in_transaction, @@hostname (NULL: not known). */

@@ -1,5 +1,6 @@
 #include "agent/store/functions/walk.h"
 
+#include "common/array.h"
 #include "common/utf8.h"
 
 #include <stdlib.h>
@@ -175,16 +176,8 @@ static void push(struct walk *w, struct part *take_part)
 {
 	struct part *p = take_part;
 
-	if (p && w->heap_n == w->heap_cap) {
-		size_t cap = w->heap_cap ? 2 * w->heap_cap : 128;
-		struct part **heap = reallocarray(w->heap, cap, sizeof *heap);
-		if (heap) {
-			w->heap = heap;
-			w->heap_cap = cap;
-		} else {
-			w->rc = SQLITE_NOMEM;
-		}
-	}
+	if (p && !ARRAY_RESERVE(w->heap, w->heap_cap, w->heap_n + 1))
+		w->rc = SQLITE_NOMEM;
 	if (!p || w->rc ||
 	    (rank(p) == 1 &&
 	     !is_within(w, place_of(p, LETTERS_BEHIND), place_of(p, LETTERS_BEFORE)))) {

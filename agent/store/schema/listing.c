@@ -199,19 +199,6 @@ static void discard(struct listing *l, struct listed *row)
 	row_done(row);
 }
 
-static bool reserve(struct listing *l)
-{
-	if (l->n < l->cap)
-		return true;
-	size_t cap = l->cap ? 2 * l->cap : 8;
-	struct listed *more = realloc(l->rows, cap * sizeof *more);
-	if (!more)
-		return false;
-	l->rows = more;
-	l->cap = cap;
-	return true;
-}
-
 /* Appends the rows from rowid `from` on. It consumes `old`, their earlier state, and takes the
  * unchanged ones from there. */
 static int read_rows(struct listing *l, struct connection *c, int64_t from, struct listed *old,
@@ -227,7 +214,7 @@ static int read_rows(struct listing *l, struct connection *c, int64_t from, stru
 		int64_t rowid = sqlite3_column_int64(stmt, ROWID);
 		while (at < old_n && old[at].rowid < rowid)
 			discard(l, &old[at++]);
-		if (!reserve(l))
+		if (!ARRAY_RESERVE(l->rows, l->cap, l->n + 1))
 			code = no_memory(e);
 		else if (at < old_n && old[at].rowid == rowid &&
 			 old[at].content == content_of(stmt))

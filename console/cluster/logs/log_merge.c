@@ -1,5 +1,6 @@
 #include "console/cluster/logs/log_merge.h"
 
+#include "common/array.h"
 #include "common/clock.h"
 #include "console/cli/command.h"
 #include "console/cluster/logs/log_older.h"
@@ -36,7 +37,7 @@ struct source {
 
 struct log_merge {
 	struct log_filter filter;
-	size_t n, room;
+	size_t n;
 	struct source **sources;
 	struct source *last; /* source of the last record */
 	json_t *event_ids;   /* set of the administrative events returned so far */
@@ -91,21 +92,6 @@ static off_t offset_of_last(int fd, uint64_t n)
 	return 0;
 }
 
-static bool make_room(struct log_merge *m)
-{
-	size_t room = m->room ? 2 * m->room : 16;
-	struct source **more;
-
-	if (m->n < m->room)
-		return true;
-	more = realloc(m->sources, room * sizeof *more);
-	if (!more)
-		return false;
-	m->sources = more;
-	m->room = room;
-	return true;
-}
-
 int log_merge_add_older(struct log_merge *m, const struct conf_node *node, int take_fd,
 			uint64_t last_lines, off_t from, struct err *e)
 {
@@ -122,7 +108,7 @@ int log_merge_add_older(struct log_merge *m, const struct conf_node *node, int t
 int log_merge_add(struct log_merge *m, const struct conf_node *node, int take_fd,
 		  uint64_t last_lines, struct err *e)
 {
-	struct source *s = make_room(m) ? malloc(sizeof *s) : NULL;
+	struct source *s = ARRAY_GROW(m->sources, m->n) ? malloc(sizeof *s) : NULL;
 
 	if (!s) {
 		close(take_fd);

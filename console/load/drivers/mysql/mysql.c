@@ -1,5 +1,6 @@
 #include "console/load/drivers/mysql/mysql.h"
 
+#include "common/array.h"
 #include "console/load/drivers/mysql/mysql_batch.h"
 #include "console/load/drivers/mysql/mysql_link.h"
 #include "console/load/drivers/mysql/mysql_scan.h"
@@ -182,12 +183,10 @@ static struct mysql_table *find_table(struct mysql *m, const struct data_table *
 		if (m->tables[i].table == t)
 			return &m->tables[i];
 	}
-	struct mysql_table *more = realloc(m->tables, (m->tables_n + 1) * sizeof *more);
-	if (!more) {
+	if (!ARRAY_GROW(m->tables, m->tables_n)) {
 		err_set(e, ERR_NOMEM, "no memory for a table");
 		return NULL;
 	}
-	m->tables = more;
 	m->tables[m->tables_n] = (struct mysql_table){.table = t};
 	return &m->tables[m->tables_n++];
 }

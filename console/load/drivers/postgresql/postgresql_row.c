@@ -1,6 +1,7 @@
 /* Single rows of PostgreSQL's tables, by prepared statements. */
 #include "console/load/drivers/postgresql/postgresql_state.h"
 
+#include "common/array.h"
 #include "console/load/drivers/postgresql/libpq.h"
 #include "console/load/drivers/postgresql/postgresql_text.h"
 #include "console/load/drivers/sql_text.h"
@@ -53,7 +54,6 @@ static int prepare_put(struct postgresql *p, const struct data_table *t, const c
 static int find_prepared(struct postgresql *p, const struct data_table *t, bool put,
 			 char ret_name[32], struct err *e)
 {
-	struct prepared *found = NULL;
 	size_t i;
 
 	if (!p->link.connection)
@@ -61,14 +61,12 @@ static int find_prepared(struct postgresql *p, const struct data_table *t, bool 
 	for (i = 0; i < p->prepared_n && p->prepared[i].table != t; i++)
 		;
 	if (i == p->prepared_n) {
-		found = realloc(p->prepared, (i + 1) * sizeof *found);
-		if (!found)
+		if (!ARRAY_GROW(p->prepared, i))
 			return err_set(e, ERR_NOMEM, "no memory for a statement");
-		p->prepared = found;
 		p->prepared[i] = (struct prepared){.table = t};
 		p->prepared_n++;
 	}
-	found = &p->prepared[i];
+	struct prepared *found = &p->prepared[i];
 	snprintf(ret_name, 32, "%s%zu", put ? "put" : "get", i);
 	if (put ? found->put : found->get)
 		return 0;
