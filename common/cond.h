@@ -3,6 +3,8 @@
 #ifndef DROVER_COMMON_COND_H
 #define DROVER_COMMON_COND_H
 
+#include "common/clock.h"
+
 #include <pthread.h>
 #include <stdint.h>
 #include <time.h>
@@ -17,15 +19,26 @@ static inline void cond_init_monotonic(pthread_cond_t *cond)
 	pthread_condattr_destroy(&attr);
 }
 
-/* Waits on such a condition for at most so long. Returns as pthread_cond_timedwait() does. */
+/* Waits on such a condition until a time of clock_mono_us(). Returns as pthread_cond_timedwait()
+ * does. */
+static inline int cond_wait_until_us(pthread_cond_t *cond, pthread_mutex_t *lock, uint64_t until_us)
+{
+	struct timespec at = {(time_t)(until_us / 1000000), (long)(until_us % 1000000) * 1000};
+
+	return pthread_cond_timedwait(cond, lock, &at);
+}
+
+/* The same with a time of clock_mono_ms(), which may be UINT64_MAX. */
+static inline int cond_wait_until_ms(pthread_cond_t *cond, pthread_mutex_t *lock, uint64_t until_ms)
+{
+	return cond_wait_until_us(cond, lock,
+				  until_ms < UINT64_MAX / 1000 ? until_ms * 1000 : UINT64_MAX);
+}
+
+/* The same for at most so long. */
 static inline int cond_wait_us(pthread_cond_t *cond, pthread_mutex_t *lock, uint64_t wait_us)
 {
-	struct timespec at;
-
-	clock_gettime(CLOCK_MONOTONIC, &at);
-	uint64_t ns = (uint64_t)at.tv_nsec + wait_us * 1000;
-	at = (struct timespec){at.tv_sec + (time_t)(ns / 1000000000), (long)(ns % 1000000000)};
-	return pthread_cond_timedwait(cond, lock, &at);
+	return cond_wait_until_us(cond, lock, clock_mono_us() + wait_us);
 }
 
 #endif

@@ -242,12 +242,9 @@ static void do_duty(struct chunk_care *c, int (*duty)(struct chunk_care *c, stru
 
 static void wait_for_doubts(struct chunk_care *c, uint64_t due_ms)
 {
-	uint64_t until_us = clock_mono_us() + 500000;
-	struct timespec until = {(time_t)(until_us / 1000000), (long)(until_us % 1000000) * 1000};
-
 	pthread_mutex_lock(&c->lock);
 	if (c->doubts_n == 0 || clock_mono_ms() < due_ms)
-		pthread_cond_timedwait(&c->doubted, &c->lock, &until);
+		cond_wait_us(&c->doubted, &c->lock, 500000);
 	pthread_mutex_unlock(&c->lock);
 }
 

@@ -134,9 +134,7 @@ static void *run(void *arg)
 		}
 		if (o->first->at_ms < until_ms)
 			until_ms = o->first->at_ms;
-		struct timespec until = {(time_t)(until_ms / 1000),
-					 (long)(until_ms % 1000) * 1000000};
-		pthread_cond_timedwait(&o->wake, &o->lock, &until);
+		cond_wait_until_ms(&o->wake, &o->lock, until_ms);
 	}
 	pthread_mutex_unlock(&o->lock);
 	return NULL;

@@ -141,9 +141,7 @@ static void *run(void *arg)
 	thread_priority_lower();
 	pthread_mutex_lock(&b->lock);
 	while (!b->stop) {
-		struct timespec until = {(time_t)(next_us / 1000000u),
-					 (long)(next_us % 1000000u) * 1000};
-		if (pthread_cond_timedwait(&b->wake, &b->lock, &until) != ETIMEDOUT)
+		if (cond_wait_until_us(&b->wake, &b->lock, next_us) != ETIMEDOUT)
 			continue;
 		pthread_mutex_unlock(&b->lock);
 		if (clock_mono_us() >= round_us) {

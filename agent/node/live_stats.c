@@ -83,9 +83,7 @@ static void *run(void *arg)
 
 	pthread_mutex_lock(&p->lock);
 	while (!p->stop) {
-		struct timespec until = {(time_t)(next_us / 1000000u),
-					 (long)(next_us % 1000000u) * 1000};
-		if (pthread_cond_timedwait(&p->wake, &p->lock, &until) != ETIMEDOUT)
+		if (cond_wait_until_us(&p->wake, &p->lock, next_us) != ETIMEDOUT)
 			continue;
 		pthread_mutex_unlock(&p->lock);
 		/* Do not catch up on intervals that were missed while the process was stopped. */

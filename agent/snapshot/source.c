@@ -1,6 +1,7 @@
 #include "agent/snapshot/source_state.h"
 
 #include "common/clock.h"
+#include "common/cond.h"
 #include "common/log.h"
 #include "common/mark.h"
 #include "common/thread.h"
@@ -351,11 +352,9 @@ static void *run_answers(void *arg)
 		if (snapshot_source_step(s))
 			continue;
 		uint64_t until_us = clock_mono_us() + SWEEP_MS * 1000u;
-		struct timespec until = {(time_t)(until_us / 1000000u),
-					 (long)(until_us % 1000000u) * 1000};
 		pthread_mutex_lock(&s->lock);
 		if (!s->asks && !s->stop)
-			pthread_cond_timedwait(&s->ask_there, &s->lock, &until);
+			cond_wait_until_us(&s->ask_there, &s->lock, until_us);
 		pthread_mutex_unlock(&s->lock);
 	}
 	while (snapshot_source_step(s))

@@ -390,10 +390,8 @@ static void *run(void *arg)
 
 	pthread_mutex_lock(&r->lock);
 	while (!r->stop) {
-		struct timespec until = {(time_t)(wake_ms / 1000),
-					 (long)(wake_ms % 1000) * 1000000};
 		if (!has_mail(r))
-			pthread_cond_timedwait(&r->wake, &r->lock, &until);
+			cond_wait_until_ms(&r->wake, &r->lock, wake_ms);
 		wake_ms = round_of(r);
 	}
 	pthread_mutex_unlock(&r->lock);

@@ -428,13 +428,11 @@ static uint64_t serve(struct stream_source *s)
 
 static void sleep_until(struct stream_source *s, uint64_t us)
 {
-	struct timespec until = {(time_t)(us / 1000000u), (long)(us % 1000000u) * 1000};
-
 	s->sleeping = true;
 	if (us >= UINT64_MAX / 1000000u)
 		pthread_cond_wait(&s->wake, &s->lock);
 	else
-		pthread_cond_timedwait(&s->wake, &s->lock, &until);
+		cond_wait_until_us(&s->wake, &s->lock, us);
 	s->sleeping = false;
 }
 

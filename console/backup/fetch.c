@@ -1,5 +1,6 @@
 #include "console/backup/fetch.h"
 
+#include "common/cond.h"
 #include "common/json.h"
 #include "common/clock.h"
 #include "common/proto/snapshot_wire.h"
@@ -374,18 +375,13 @@ static unsigned count_in(struct fetch *f, enum slot_state state)
 /* Waits for an answer, but only briefly. */
 static void wait_a_little(struct fetch *f)
 {
-	struct timespec at;
 	unsigned answered_n = 0;
 
-	clock_gettime(CLOCK_REALTIME, &at);
-	at.tv_nsec += WAIT_MS * 1000000;
-	at.tv_sec += at.tv_nsec / 1000000000;
-	at.tv_nsec %= 1000000000;
 	pthread_mutex_lock(&f->lock);
 	for (unsigned i = 0; i < WINDOW; i++)
 		answered_n += f->slots[i].state == SLOT_ANSWERED;
 	if (answered_n == 0)
-		pthread_cond_timedwait(&f->answered, &f->lock, &at);
+		cond_wait_us(&f->answered, &f->lock, WAIT_MS * 1000);
 	pthread_mutex_unlock(&f->lock);
 }
 
@@ -500,7 +496,7 @@ int fetch_namespace(const struct fetch_options *o, struct fetched *ret_fetched, 
 	if (f.fd < 0)
 		return err_sys(e, ERR_IO, errno, "%s", o->path);
 	pthread_mutex_init(&f.lock, NULL);
-	pthread_cond_init(&f.answered, NULL);
+	cond_init_monotonic(&f.answered);
 	buf_init(&f.raw, SNAPSHOT_CHUNK_BYTES_MAX);
 	for (unsigned i = 0; i < WINDOW; i++) {
 		f.slots[i].f = &f;

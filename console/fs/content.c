@@ -254,8 +254,7 @@ int content_space(struct content *c, struct content_space *ret_space, struct err
 	content_nodes_refresh(c);
 	pthread_mutex_lock(&c->lock);
 	uint64_t until_us = c->space_us + (c->space_known ? SPACE_NEWER_US : SPACE_FIRST_US);
-	struct timespec until = {(time_t)(until_us / 1000000), (long)(until_us % 1000000) * 1000};
-	while (c->space_pending && pthread_cond_timedwait(&c->changed, &c->lock, &until) == 0)
+	while (c->space_pending && cond_wait_until_us(&c->changed, &c->lock, until_us) == 0)
 		;
 	for (unsigned i = 0; i < c->nodes_n; i++) {
 		const struct chunk_space *node = &c->nodes[i].space;

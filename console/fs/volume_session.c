@@ -254,22 +254,15 @@ static void leave_over(void *ctx, int status, const struct fs_reply *replies, si
 
 void volume_leave(struct volume *v, uint32_t wait_ms)
 {
-	struct timespec until;
+	uint64_t until_us = clock_mono_us() + wait_ms * 1000ull;
 
-	clock_gettime(CLOCK_MONOTONIC, &until);
-	until.tv_sec += wait_ms / 1000;
-	until.tv_nsec += wait_ms % 1000 * 1000000L;
-	if (until.tv_nsec >= 1000000000L) {
-		until.tv_sec++;
-		until.tv_nsec -= 1000000000L;
-	}
 	pthread_mutex_lock(&v->lock);
 	struct fs_op op = {.verb = FS_LEAVE, .session = v->session};
 	pthread_mutex_unlock(&v->lock);
 	if (!op.session || volume_start(v, &op, 1, 0, leave_over, v, NULL))
 		return;
 	pthread_mutex_lock(&v->lock);
-	while (v->session && pthread_cond_timedwait(&v->changed, &v->lock, &until) == 0)
+	while (v->session && cond_wait_until_us(&v->changed, &v->lock, until_us) == 0)
 		;
 	pthread_mutex_unlock(&v->lock);
 }

@@ -335,9 +335,7 @@ static void *run(void *ctx)
 		struct lock *k;
 		pthread_mutex_lock(&l->lock);
 		while (!(k = take_due(l, &due_ms))) {
-			struct timespec until = {(time_t)(due_ms / 1000),
-						 (long)(due_ms % 1000) * 1000000};
-			pthread_cond_timedwait(&l->cond, &l->lock, &until);
+			cond_wait_until_ms(&l->cond, &l->lock, due_ms);
 		}
 		pthread_mutex_unlock(&l->lock);
 		retry(k);

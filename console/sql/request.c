@@ -117,26 +117,14 @@ static void on_answer(void *ctx, const struct sql_answer *answer)
 	pthread_mutex_unlock(&p->lock);
 }
 
-static void deadline_after(unsigned ms, struct timespec *ret_at)
-{
-	clock_gettime(CLOCK_MONOTONIC, ret_at);
-	ret_at->tv_nsec += (long)ms * 1000000;
-	ret_at->tv_sec += ret_at->tv_nsec / 1000000000;
-	ret_at->tv_nsec %= 1000000000;
-}
-
 /* Returns true when the answer has arrived. */
 static bool wait_for_answer(struct pending *p, bool (*interrupted)(void), bool may_leave)
 {
 	bool done;
 
 	pthread_mutex_lock(&p->lock);
-	while (!p->done && !(may_leave && interrupted())) {
-		struct timespec at;
-
-		deadline_after(LOOK_MS, &at);
-		pthread_cond_timedwait(&p->done_cond, &p->lock, &at);
-	}
+	while (!p->done && !(may_leave && interrupted()))
+		cond_wait_us(&p->done_cond, &p->lock, LOOK_MS * 1000);
 	done = p->done;
 	pthread_mutex_unlock(&p->lock);
 	return done;

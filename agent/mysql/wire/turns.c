@@ -12,14 +12,6 @@ void turns_init(struct turns *t)
 	cond_init_monotonic(&t->wake);
 }
 
-static void sleep_for(struct turns *t, uint64_t now_ms)
-{
-	uint64_t until_ms = now_ms + TURNS_AWAY_MS;
-	struct timespec until = {(time_t)(until_ms / 1000), (long)(until_ms % 1000) * 1000000};
-
-	pthread_cond_timedwait(&t->wake, &t->lock, &until);
-}
-
 bool turns_wait(struct turns *t)
 {
 	uint64_t seen_ms = clock_mono_ms();
@@ -35,7 +27,7 @@ bool turns_wait(struct turns *t)
 		if (away_ms && away_ms + TURNS_AWAY_MS <= now_ms) {
 			got = atomic_compare_exchange_strong(&t->away_ms, &away_ms, 0);
 		} else if (now_ms < seen_ms + WATCH_MS) {
-			sleep_for(t, now_ms);
+			cond_wait_until_ms(&t->wake, &t->lock, now_ms + TURNS_AWAY_MS);
 		} else {
 			atomic_store(&t->watched, false);
 			/* Whoever leaves after this sees that nobody watches. */

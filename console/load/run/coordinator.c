@@ -500,13 +500,11 @@ const char *coordinator_address(const struct coordinator *c)
 bool coordinator_wait(struct coordinator *c, uint32_t timeout_ms)
 {
 	uint64_t until_us = clock_mono_us() + timeout_ms * 1000ull;
-	struct timespec until = {.tv_sec = (time_t)(until_us / 1000000),
-				 .tv_nsec = (long)(until_us % 1000000) * 1000};
 	int failed = 0;
 
 	pthread_mutex_lock(&c->lock);
 	while (!roll_ended(&c->roll) && !failed)
-		failed = pthread_cond_timedwait(&c->changed, &c->lock, &until);
+		failed = cond_wait_until_us(&c->changed, &c->lock, until_us);
 	bool ended = roll_ended(&c->roll);
 	pthread_mutex_unlock(&c->lock);
 	return ended;

@@ -349,11 +349,7 @@ void join_free(struct join *j)
 /* Sleeps for a moment or until something has changed. Under the lock. */
 static void wait_changed(struct join *j, uint64_t at_most_us)
 {
-	uint64_t until_us = clock_mono_us() + (at_most_us < 100000 ? at_most_us : 100000);
-	struct timespec until = {.tv_sec = (time_t)(until_us / 1000000),
-				 .tv_nsec = (long)(until_us % 1000000) * 1000};
-
-	pthread_cond_timedwait(&j->changed, &j->lock, &until);
+	cond_wait_us(&j->changed, &j->lock, at_most_us < 100000 ? at_most_us : 100000);
 }
 
 /* Why it is of no use to wait any longer; 0: it is. Under the lock. */
