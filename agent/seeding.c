@@ -8,6 +8,7 @@
 #include "agent/store/namespace/namespace.h"
 #include "agent/store/store.h"
 #include "common/durable.h"
+#include "common/file.h"
 #include "common/proto/seed.h"
 #include "common/sqlite/stored_schema.h"
 
@@ -30,14 +31,6 @@ struct seeding {
 	char partial[DIR_SIZE], complete[DIR_SIZE];
 };
 
-static bool has(const char *dir, const char *name)
-{
-	char path[PATH_SIZE];
-
-	snprintf(path, sizeof path, "%s/%s", dir, name);
-	return access(path, F_OK) == 0;
-}
-
 static int find_history(void *ctx, const char *name, struct err *e)
 {
 	(void)ctx, (void)e;
@@ -47,7 +40,7 @@ static int find_history(void *ctx, const char *name, struct err *e)
 static int check(const struct seeding *s, struct err *e)
 {
 	const char *data = s->conf->data;
-	bool founder = has(data, "founding") || has(data, SEED_PARTIAL);
+	bool founder = file_exists_in(data, "founding") || file_exists_in(data, SEED_PARTIAL);
 	int rc = founder ? s->disk->list(s->disk->ctx, data, find_history, NULL, e) : 1;
 
 	return rc <= 0 ? rc : err_set(e, ERR_EXISTS, "%s has already been used", data);
@@ -215,7 +208,7 @@ static int prepare(const struct seeding *s, struct err *e)
 	struct buf schema;
 	int rc = 0;
 
-	if (!has(s->partial, SEED_LIST))
+	if (!file_exists_in(s->partial, SEED_LIST))
 		return err_set(e, ERR_NOT_FOUND, "%s/" SEED_LIST " is missing", s->partial);
 	for (uint32_t g = 0; g <= s->conf->shards && rc == 0; g++) {
 		group_path(s, g, path);
@@ -236,7 +229,7 @@ static int prepare(const struct seeding *s, struct err *e)
 
 static int commit(const struct seeding *s, struct err *e)
 {
-	if (!has(s->partial, "group-0") || has(s->partial, SEED_LIST))
+	if (!file_exists_in(s->partial, "group-0") || file_exists_in(s->partial, SEED_LIST))
 		return err_set(e, ERR_REFUSED, "%s is incomplete", s->partial);
 	int rc = flag_file_make(s->conf, s->disk, "founding", e);
 	return rc ? rc : durable_rename(s->partial, s->complete, e);
@@ -270,7 +263,7 @@ int seeding_run(const struct agent_conf *conf, const char *step)
 	else if (strcmp(step, "prepare") == 0)
 		rc = change(&s, prepare, &e);
 	else if (strcmp(step, "commit") == 0)
-		rc = has(conf->data, SEED_PARTIAL) ? change(&s, commit, &e) : 0;
+		rc = file_exists_in(conf->data, SEED_PARTIAL) ? change(&s, commit, &e) : 0;
 	else
 		rc = err_set(&e, ERR_INVALID, "seed has no step '%s'; use drover restore", step);
 	if (rc < 0)

@@ -4,6 +4,7 @@
 #include "agent/repository/stored_state.h"
 #include "agent/request/base/events.h"
 #include "common/clock.h"
+#include "common/file.h"
 #include "common/thread.h"
 
 #include <limits.h>
@@ -60,14 +61,6 @@ static int check_same_key(const struct call *c, struct err *e)
 	return rc;
 }
 
-static bool has_file(const char *dir, const char *name)
-{
-	char path[PATH_MAX + 16];
-
-	snprintf(path, sizeof path, "%s/%s", dir, name);
-	return access(path, F_OK) == 0;
-}
-
 /* Emptying or replacing a node would delete a repository in its data directory. This looks for the
  * files of any node, because several may share a host. */
 static int check_location(const json_t *target, struct err *e)
@@ -81,7 +74,8 @@ static int check_location(const json_t *target, struct err *e)
 			return 0;
 	}
 	for (; (slash = strrchr(dir, '/')); *slash = 0) {
-		if (has_file(dir, "lock") && has_file(dir, "log") && has_file(dir, "features"))
+		if (file_exists_in(dir, "lock") && file_exists_in(dir, "log") &&
+		    file_exists_in(dir, "features"))
 			return err_set(e, ERR_REFUSED,
 				       "%s is a node's data directory, so a backup in it would be "
 				       "lost with the node; choose another directory",

@@ -2,6 +2,7 @@
 
 #include "agent/store/snapshot/manifest.h"
 #include "common/disk.h"
+#include "common/file.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -229,14 +230,6 @@ static int check_part(const void *ctx, const char *path, const char *name, struc
 	return foreign ? refuse(path, "another cluster", &l, own, e) : 0;
 }
 
-static bool has_flag(const struct agent_conf *conf, const char *name)
-{
-	char path[PATH_ROOM];
-
-	snprintf(path, sizeof path, "%s/%s", conf->data, name);
-	return access(path, F_OK) == 0;
-}
-
 int identity_files_check(const struct agent_conf *conf, struct identity_label *ret_label,
 			 struct err *e)
 {
@@ -249,8 +242,8 @@ int identity_files_check(const struct agent_conf *conf, struct identity_label *r
 		own = expected;
 	/* A node without data belongs to whichever incarnation it copies from, or founds. */
 	bool empty = each_entry(conf->data, find_history, NULL, e) == 0;
-	own.founder = empty && has_flag(conf, "founding");
-	if (own.founder || (empty && has_flag(conf, "joining"))) {
+	own.founder = empty && file_exists_in(conf->data, "founding");
+	if (own.founder || (empty && file_exists_in(conf->data, "joining"))) {
 		/* An earlier start may have announced its token already. */
 		if (read_label(conf->data, IDENTITY_FILE, &found, NULL) < 0 || !found.founder ||
 		    found.token != own.token)

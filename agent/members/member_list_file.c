@@ -3,6 +3,7 @@
 #include "agent/members/member_list.h"
 
 #include "common/durable.h"
+#include "common/file.h"
 #include "common/log.h"
 #include "common/version.h"
 
@@ -19,22 +20,14 @@ static void path_of(const struct agent_conf *conf, char *ret_path, size_t size)
 	snprintf(ret_path, size, "%s/members", conf->dir);
 }
 
-/* A cluster that is being founded again has no former members. */
-static bool is_founding(const struct agent_conf *conf)
-{
-	char path[CONF_PATH_MAX + 32];
-
-	snprintf(path, sizeof path, "%s/founding", conf->data);
-	return access(path, F_OK) == 0;
-}
-
 void member_list_load(struct member_list *r, const struct agent_conf *conf)
 {
 	char path[CONF_PATH_MAX + 32], cluster[CONF_ID_MAX] = "";
 	struct buf b;
 
 	path_of(conf, path, sizeof path);
-	if (is_founding(conf)) {
+	/* A cluster that is being founded again has no former members. */
+	if (file_exists_in(conf->data, "founding")) {
 		unlink(path);
 		return;
 	}
@@ -42,9 +35,7 @@ void member_list_load(struct member_list *r, const struct agent_conf *conf)
 	if (!f)
 		return;
 	buf_init(&b, FILE_BYTES_MAX);
-	uint8_t *to = buf_reserve(&b, FILE_BYTES_MAX);
-	if (to)
-		b.len = fread(to, 1, FILE_BYTES_MAX, f);
+	file_read_stream(f, &b);
 	fclose(f);
 	struct rd rd = rd_of(buf_slice(&b));
 	struct slice magic = rd_take(&rd, strlen(MAGIC));

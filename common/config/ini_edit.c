@@ -1,6 +1,7 @@
 #include "common/config/ini_edit.h"
 
 #include "common/durable.h"
+#include "common/file.h"
 #include "common/owner.h"
 
 #include <assert.h>
@@ -16,14 +17,10 @@
 int ini_edit_read(const char *path, struct buf *b, struct err *e)
 {
 	FILE *f = fopen(path, "re");
-	char part[4096];
-	size_t n;
 
 	if (!f)
 		return err_sys(e, ERR_IO, errno, "%s", path);
-	while ((n = fread(part, 1, sizeof part, f)) > 0)
-		buf_append(b, part, n);
-	bool bad = ferror(f);
+	bool bad = file_read_stream(f, b) != 0;
 	fclose(f);
 	if (bad || !buf_ok(b))
 		return err_set(e, ERR_IO, "%s cannot be read", path);

@@ -1,5 +1,7 @@
 #include "console/cli/home.h"
 
+#include "common/file.h"
+
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
@@ -34,15 +36,5 @@ bool home_state(const char *name, char *ret_path, size_t size)
 
 bool home_make_folder(const char *path)
 {
-	char folder[PATH_MAX];
-
-	if (snprintf(folder, sizeof folder, "%s", path) >= (int)sizeof folder)
-		return false;
-	for (char *p = strchr(folder + 1, '/'); p; p = strchr(p + 1, '/')) {
-		*p = 0;
-		if (mkdir(folder, 0700) != 0 && errno != EEXIST)
-			return false;
-		*p = '/';
-	}
-	return true;
+	return file_make_parents(path, 0700) == 0;
 }

@@ -1,5 +1,6 @@
 #include "console/cluster/make_cluster.h"
 
+#include "common/file.h"
 #include "common/tls/cert.h"
 #include "common/durable.h"
 #include "console/cluster/compose.h"
@@ -128,17 +129,9 @@ static void remove_made(const struct cluster_conf *c)
 /* Also makes the parent folders. */
 static int make_folder(const char *path, mode_t mode, struct err *e)
 {
-	char parent[CONF_PATH_MAX];
-	const char *slash = strrchr(path, '/');
+	int sys = file_make_directory(path, mode);
 
-	if (mkdir(path, mode) == 0 || errno == EEXIST)
-		return 0;
-	if (errno == ENOENT && slash && slash != path) {
-		snprintf(parent, sizeof parent, "%.*s", (int)(slash - path), path);
-		if (make_folder(parent, 0777, NULL) == 0 && mkdir(path, mode) == 0)
-			return 0;
-	}
-	return err_sys(e, ERR_IO, errno, "cannot create directory %s", path);
+	return sys ? err_sys(e, ERR_IO, sys, "cannot create directory %s", path) : 0;
 }
 
 int make_cluster_key(const char *path, uint8_t *ret_public, struct err *e)

@@ -1,3 +1,4 @@
+#include "common/file.h"
 #include "console/cluster/cluster_edit.h"
 #include "console/cluster/lifecycle.h"
 #include "console/cluster/logs/log_removed.h"
@@ -74,14 +75,6 @@ static int check_lock(const char *data, struct err *e)
 	return 0;
 }
 
-static bool has(const char *folder, const char *name)
-{
-	char path[CONF_PATH_MAX + 16];
-
-	snprintf(path, sizeof path, "%s/%s", folder, name);
-	return access(path, F_OK) == 0;
-}
-
 /* Whether the folder contains nothing. */
 static bool is_empty(const char *path)
 {
@@ -109,7 +102,7 @@ static int check_data(const struct conf_node *node, const char *data, struct err
 			       node->name);
 	if (lstat(data, &st))
 		return errno == ENOENT ? 0 : err_sys(e, ERR_IO, errno, "%s", data);
-	if (has(data, "lock") || has(data, "founding") || is_empty(data))
+	if (file_exists_in(data, "lock") || file_exists_in(data, "founding") || is_empty(data))
 		return 0;
 	return err_set(
 		e, ERR_REFUSED,

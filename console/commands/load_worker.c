@@ -1,4 +1,5 @@
 /* drover load worker */
+#include "common/file.h"
 #include "console/load/drivers/address.h"
 #include "console/load/run/mix_flags.h"
 #include "console/load/run/target.h"
@@ -7,6 +8,7 @@
 #include "console/cli/cli.h"
 
 #include <errno.h>
+#include <libgen.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -72,19 +74,6 @@ static int read_sizes(struct load_worker *w, struct err *e)
 	return rc;
 }
 
-/* Makes the folders above a file. */
-static int make_folders(char *path, struct err *e)
-{
-	for (char *slash = strchr(path + 1, '/'); slash; slash = strchr(slash + 1, '/')) {
-		*slash = 0;
-		int failed = mkdir(path, 0777) < 0 && errno != EEXIST ? errno : 0;
-		if (failed)
-			return err_sys(e, ERR_IO, failed, "cannot create directory %s", path);
-		*slash = '/';
-	}
-	return 0;
-}
-
 /* Where the result goes; the folder is made now, before hours of work. */
 static int read_paths(struct load_worker *w, struct err *e)
 {
@@ -96,7 +85,8 @@ static int read_paths(struct load_worker *w, struct err *e)
 	if (n >= (int)sizeof w->metrics || n == 0)
 		return err_set(e, ERR_INVALID, "--metrics-output must be a file path");
 	w->options.metrics = w->metrics;
-	return make_folders(w->metrics, e);
+	int sys = file_make_parents(w->metrics, 0777);
+	return sys ? err_sys(e, ERR_IO, sys, "cannot create directory %s", dirname(w->metrics)) : 0;
 }
 
 static int read_mix(struct load_worker *w, struct err *e)

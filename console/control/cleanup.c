@@ -1,5 +1,7 @@
 #include "console/control/cleanup.h"
 
+#include "common/file.h"
+
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -21,14 +23,9 @@ static int orders = -1; /* the pipe to the child process */
 static bool command_line_names(pid_t pid, const char *folder)
 {
 	char path[64], text[4096];
-	int fd;
 
 	snprintf(path, sizeof path, "/proc/%d/cmdline", (int)pid);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
-		return false;
-	ssize_t n = read(fd, text, sizeof text);
-	close(fd);
+	ssize_t n = file_read_text(path, text, sizeof text);
 	return n > 0 && memmem(text, (size_t)n, folder, strlen(folder)) != NULL;
 }
 

@@ -1,5 +1,6 @@
 #include "console/control/local.h"
 
+#include "common/file.h"
 #include "console/control/journal.h"
 
 #include <errno.h>
@@ -19,26 +20,12 @@
 
 extern char **environ;
 
-/* Reads up to size - 1 bytes of a small file and adds a NUL. Returns -1 if it cannot be read. */
-static ssize_t read_small(const char *path, char *ret_text, size_t size)
-{
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-
-	if (fd < 0)
-		return -1;
-	ssize_t n = read(fd, ret_text, size - 1);
-	close(fd);
-	if (n >= 0)
-		ret_text[n] = 0;
-	return n;
-}
-
 static pid_t read_pid_file(const struct conf_node *node)
 {
 	char path[PATH_ROOM], text[32], *end;
 
 	control_path(node, CONTROL_PID_FILE, path, sizeof path);
-	if (read_small(path, text, sizeof text) <= 0)
+	if (file_read_text(path, text, sizeof text) <= 0)
 		return 0;
 	long pid = strtol(text, &end, 10);
 	return end != text && pid > 1 && pid <= INT_MAX ? (pid_t)pid : 0;
@@ -63,7 +50,7 @@ static char process_state(pid_t pid)
 	char path[64], text[512];
 
 	snprintf(path, sizeof path, "/proc/%d/stat", (int)pid);
-	if (read_small(path, text, sizeof text) <= 0)
+	if (file_read_text(path, text, sizeof text) <= 0)
 		return 0;
 	/* The program's name is in parentheses and may itself contain parentheses. */
 	char *at = strrchr(text, ')');
@@ -95,7 +82,7 @@ static bool is_agent_of(pid_t pid, const struct conf_node *node)
 	char joined[sizeof cwd + sizeof text];
 
 	snprintf(path, sizeof path, "/proc/%d/cmdline", (int)pid);
-	ssize_t n = read_small(path, text, sizeof text);
+	ssize_t n = file_read_text(path, text, sizeof text);
 	if (n <= 0)
 		return false;
 	snprintf(path, sizeof path, "/proc/%d/cwd", (int)pid);

@@ -1,6 +1,7 @@
 #include "console/control/ports.h"
 
 #include "common/config/conf.h"
+#include "common/file.h"
 
 #include <arpa/inet.h>
 #include <ctype.h>
@@ -104,10 +105,7 @@ static void command_of(const char *pid, char ret_command[COMMAND_MAX])
 	char path[300];
 
 	snprintf(path, sizeof path, "/proc/%s/cmdline", pid);
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	ssize_t n = fd < 0 ? 0 : read(fd, ret_command, COMMAND_MAX - 1);
-	if (fd >= 0)
-		close(fd);
+	ssize_t n = file_read_text(path, ret_command, COMMAND_MAX);
 	while (n > 0 && !ret_command[n - 1])
 		n--;
 	for (ssize_t i = 0; i < n; i++) {

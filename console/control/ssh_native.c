@@ -1,5 +1,6 @@
 /* The implementation with libssh2: see ssh_link.h. */
 #include "common/clock.h"
+#include "common/file.h"
 #include "console/control/known_hosts.h"
 #include "console/control/ssh_link.h"
 
@@ -120,19 +121,10 @@ static int connect_to(const struct ssh_settings *s, int *ret_fd, struct err *e)
 
 static void read_known(const char *path, const struct ssh_settings *s, struct known_keys *keys)
 {
-	FILE *f = fopen(path, "re");
 	struct buf text;
-	size_t n = 0;
 
-	if (!f)
-		return;
 	buf_init(&text, KNOWN_BYTES_MAX);
-	do {
-		uint8_t *at = buf_reserve(&text, 65536);
-		n = at ? fread(at, 1, 65536, f) : 0;
-		text.len += n;
-	} while (n > 0);
-	fclose(f);
+	file_read(path, &text);
 	known_hosts_find(buf_slice(&text), s->known_as, s->known_port, keys);
 	buf_done(&text);
 }
@@ -254,12 +246,9 @@ static bool is_rsa_file(const char *path)
 	static const char oid[] = "\x2a\x86\x48\x86\xf7\x0d\x01\x01\x01";
 	char text[1024];
 	unsigned char data[sizeof text] = {0};
-	FILE *f = fopen(path, "re");
 
-	if (!f)
+	if (file_read_text(path, text, sizeof text) < 0)
 		return false;
-	text[fread(text, 1, sizeof text - 1, f)] = 0;
-	fclose(f);
 	const char *body = strchr(text, '\n');
 	if (!body || strncmp(text, "-----BEGIN RSA", 14) == 0)
 		return body != NULL;

@@ -1,5 +1,6 @@
 #include "console/kubernetes/make_kubernetes.h"
 
+#include "common/file.h"
 #include "common/tls/cert.h"
 #include "common/durable.h"
 #include "console/cluster/make_node.h"
@@ -226,12 +227,9 @@ static void put_text(FILE *f, const char *name, const char *text)
 static int put_file(FILE *f, const char *name, const char *path, struct err *e)
 {
 	char text[CERT_PEM_MAX + 1];
-	FILE *from = fopen(path, "re");
 
-	if (!from)
+	if (file_read_text(path, text, sizeof text) < 0)
 		return err_sys(e, ERR_IO, errno, "%s", path);
-	text[fread(text, 1, CERT_PEM_MAX, from)] = 0;
-	fclose(from);
 	put_text(f, name, text);
 	explicit_bzero(text, sizeof text);
 	return 0;

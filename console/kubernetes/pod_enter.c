@@ -1,5 +1,6 @@
 #include "console/kubernetes/pod_enter.h"
 
+#include "common/file.h"
 #include "common/tls/cert.h"
 #include "common/node_folder.h"
 #include "console/cluster/make_cluster.h"
@@ -21,14 +22,6 @@
 static void path_to(const struct pod *p, const char *name, char ret_path[PATH_ROOM])
 {
 	snprintf(ret_path, PATH_ROOM, "%s/%s", p->dir, name);
-}
-
-static bool has(const struct pod *p, const char *name)
-{
-	char path[PATH_ROOM];
-
-	path_to(p, name, path);
-	return access(path, F_OK) == 0;
 }
 
 /* The volume itself may hold more, such as lost+found. */
@@ -87,7 +80,7 @@ static int look(struct pod *p, bool *ret_there, struct err *e)
 	char path[PATH_ROOM];
 	int rc = 0;
 
-	*ret_there = has(p, "agent.ini") && !has(p, POD_LEFT_FILE);
+	*ret_there = file_exists_in(p->dir, "agent.ini") && !file_exists_in(p->dir, POD_LEFT_FILE);
 	if (!*ret_there)
 		return 0;
 	if (check_authority(p, e))
@@ -280,7 +273,7 @@ int pod_enter(struct pod *p, char *ret_text, size_t size, struct err *e)
 		snprintf(ret_text, size, "using the existing node on the volume");
 		return pod_files_renew(p, e);
 	}
-	if (has(p, "agent.ini"))
+	if (file_exists_in(p->dir, "agent.ini"))
 		clear(p);
 	if (p->ordinal < founders_n && !is_removed(p, c->nodes[p->ordinal].id))
 		return found(p, &c->nodes[p->ordinal], ret_text, size, e);

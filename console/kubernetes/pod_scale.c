@@ -1,5 +1,6 @@
 #include "console/kubernetes/pod_scale.h"
 
+#include "common/file.h"
 #include "common/libcurl.h"
 
 #include <jansson.h>
@@ -15,15 +16,10 @@ static int authorize(void **ret_headers, struct err *e)
 {
 	static const char begin[] = "Authorization: Bearer ";
 	char header[sizeof begin + TOKEN_MAX];
-	FILE *f = fopen(POD_ACCOUNT "/token", "re");
 	size_t n = strlen(begin);
 
 	memcpy(header, begin, n);
-	if (f) {
-		n += fread(header + n, 1, TOKEN_MAX, f);
-		fclose(f);
-	}
-	header[n] = 0;
+	file_read_text(POD_ACCOUNT "/token", header + n, sizeof header - n);
 	header[strcspn(header, "\r\n")] = 0;
 	*ret_headers = header[strlen(begin)] ? curl.slist_append(NULL, header) : NULL;
 	explicit_bzero(header, sizeof header);

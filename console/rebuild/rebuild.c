@@ -2,6 +2,7 @@
 
 #include "common/clock.h"
 #include "common/durable.h"
+#include "common/file.h"
 #include "console/cli/cli.h"
 #include "console/cluster/admin_lock.h"
 #include "console/cluster/deploy.h"
@@ -101,14 +102,8 @@ static const char *marker_path(const struct rebuild *r, char ret_path[PATH_MAX])
 static bool read_marker(const struct rebuild *r, char ret_id[ID_SIZE])
 {
 	char path[PATH_MAX];
-	FILE *f = fopen(marker_path(r, path), "re");
 
-	ret_id[0] = 0;
-	if (!f)
-		return false;
-	ret_id[fread(ret_id, 1, ID_SIZE - 1, f)] = 0;
-	fclose(f);
-	return true;
+	return file_read_text(marker_path(r, path), ret_id, ID_SIZE) >= 0;
 }
 
 static int write_marker(const struct rebuild *r, const char *id, struct err *e)

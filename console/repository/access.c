@@ -2,6 +2,7 @@
 
 #include "common/durable.h"
 #include "common/encoding.h"
+#include "common/file.h"
 #include "console/cli/cli.h"
 
 #include <errno.h>
@@ -23,18 +24,10 @@ static const struct {
 		   {"AWS_SESSION_TOKEN", "session_token"}};
 #define CREDENTIALS_N (sizeof credentials / sizeof credentials[0])
 
-static bool has_entry(const char *dir, const char *name)
-{
-	char path[PATH_MAX];
-
-	snprintf(path, sizeof path, "%s/%s", dir, name);
-	return access(path, F_OK) == 0;
-}
-
 bool access_is_repository(const char *word)
 {
-	return strstr(word, "://") || has_entry(word, "repository") ||
-	       has_entry(word, "state-copy");
+	return strstr(word, "://") || file_exists_in(word, "repository") ||
+	       file_exists_in(word, "state-copy");
 }
 
 static const char *variable(const char *name)
@@ -47,18 +40,13 @@ static const char *variable(const char *name)
 /* The caller frees *ret_text, which is UTF-8 without a byte order mark. */
 static int read_text(const char *path, char **ret_text, struct err *e)
 {
-	FILE *f = fopen(path, "re");
-	char block[4096];
 	struct buf b;
 
-	if (!f)
-		return err_sys(e, errno == ENOENT ? ERR_NOT_FOUND : ERR_IO, errno, "cannot read %s",
-			       path);
 	buf_init(&b, FILE_BYTES_MAX);
-	for (size_t n; buf_ok(&b) && (n = fread(block, 1, sizeof block, f));)
-		buf_append(&b, block, n);
-	int rc = ferror(f) ? err_sys(e, ERR_IO, errno, "cannot read %s", path) : 0;
-	fclose(f);
+	int sys = file_read(path, &b);
+	int rc = sys ? err_sys(e, sys == ENOENT ? ERR_NOT_FOUND : ERR_IO, sys, "cannot read %s",
+			       path)
+		     : 0;
 	if (!rc && !buf_ok(&b))
 		rc = err_set(e, ERR_INVALID, "%s is larger than 512 KiB", path);
 	if (!rc)

@@ -1,6 +1,7 @@
 #include "console/sql/script.h"
 
 #include "common/encoding.h"
+#include "common/file.h"
 #include "common/sql_token.h"
 
 #include <assert.h>
@@ -44,13 +45,10 @@ static void end_old_lines(struct buf *text)
 
 static int read_all(FILE *f, const char *name, struct buf *text, struct err *e)
 {
-	char part[65536];
-	size_t n;
+	int sys = file_read_stream(f, text);
 
-	while ((n = fread(part, 1, sizeof part, f)) > 0)
-		buf_append(text, part, n);
-	if (ferror(f))
-		return err_sys(e, ERR_IO, errno, "%s", name);
+	if (sys)
+		return err_sys(e, ERR_IO, sys, "%s", name);
 	if (!buf_ok(text))
 		return err_set(e, ERR_LIMIT, "%s is larger than %u MiB; split it", name,
 			       SCRIPT_BYTES_MAX >> 20);

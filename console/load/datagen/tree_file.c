@@ -2,6 +2,7 @@
 #include "console/load/datagen/tree.h"
 
 #include "common/encoding.h"
+#include "common/file.h"
 #include "common/utf8.h"
 
 #include <errno.h>
@@ -49,29 +50,18 @@ int tree_decode(struct tree **ret_tree, struct pool *pool, struct slice text, co
 int tree_read(struct tree **ret_tree, struct pool *pool, const char *path, const char *what,
 	      struct err *e)
 {
-	FILE *f = fopen(path, "re");
 	struct buf text;
-	size_t n = 1;
+	int rc;
 
-	if (!f)
-		return err_sys(e, errno == ENOENT ? ERR_NOT_FOUND : ERR_IO, errno,
-			       "cannot read the %s %s", what, path);
-	buf_init(&text, TREE_BYTES_MAX + 1);
-	while (n > 0 && text.len <= TREE_BYTES_MAX) {
-		size_t room = TREE_BYTES_MAX + 1 - text.len;
-		room = room < 65536 ? room : 65536;
-		uint8_t *to = buf_reserve(&text, room);
-		n = to ? fread(to, 1, room, f) : 0;
-		text.len += n;
-	}
-	int rc = 0;
-	if (ferror(f))
-		rc = err_sys(e, ERR_IO, errno, "cannot read the %s %s", what, path);
-	else if (!buf_ok(&text) || text.len > TREE_BYTES_MAX)
+	buf_init(&text, TREE_BYTES_MAX);
+	int sys = file_read(path, &text);
+	if (sys)
+		rc = err_sys(e, sys == ENOENT ? ERR_NOT_FOUND : ERR_IO, sys,
+			     "cannot read the %s %s", what, path);
+	else if (!buf_ok(&text))
 		rc = err_set(e, ERR_LIMIT, "%s is larger than %u MiB, the limit for a %s", path,
 			     TREE_BYTES_MAX >> 20, what);
-	fclose(f);
-	if (!rc)
+	else
 		rc = tree_decode(ret_tree, pool, buf_slice(&text), path, e);
 	buf_done(&text);
 	return rc;

@@ -1,6 +1,7 @@
 #include "console/load/deploy/plan_files.h"
 
 #include "common/durable.h"
+#include "common/file.h"
 #include "console/control/engine.h"
 #include "console/load/deploy/write.h"
 
@@ -46,12 +47,7 @@ static bool peek(const struct files *f, const char *name, char *ret_text, size_t
 	char path[PATH_ROOM];
 
 	path_of(f, name, path);
-	FILE *from = fopen(path, "re");
-	if (!from)
-		return false;
-	ret_text[fread(ret_text, 1, size - 1, from)] = 0;
-	fclose(from);
-	return true;
+	return file_read_text(path, ret_text, size) >= 0;
 }
 
 static bool is_marked(const struct files *f, const char *name)

@@ -2,12 +2,14 @@
 
 #include "common/clock.h"
 #include "common/durable.h"
+#include "common/file.h"
 #include "common/json.h"
 #include "console/load/result/aggregate.h"
 
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
@@ -17,21 +19,11 @@
 /* Makes it with its parents. */
 static int make_folder(const char *dir, struct err *e)
 {
-	char path[4096];
-
-	if (snprintf(path, sizeof path, "%s", dir) >= (int)sizeof path || !dir[0])
+	if (strlen(dir) >= PATH_MAX || !dir[0])
 		return err_set(e, ERR_INVALID, "'%.100s' cannot be used as the results directory",
 			       dir);
-	for (char *p = path + 1; *p; p++) {
-		if (*p != '/')
-			continue;
-		*p = 0;
-		mkdir(path, 0777);
-		*p = '/';
-	}
-	if (mkdir(path, 0777) && errno != EEXIST)
-		return err_sys(e, ERR_IO, errno, "cannot create the results directory %s", dir);
-	return 0;
+	int sys = file_make_directory(dir, 0777);
+	return sys ? err_sys(e, ERR_IO, sys, "cannot create the results directory %s", dir) : 0;
 }
 
 /* worker-1.json, worker-1.log …, run.json and report.html: nothing else in the folder is touched.

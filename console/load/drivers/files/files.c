@@ -1,5 +1,6 @@
 #include "console/load/drivers/files/files.h"
 
+#include "common/file.h"
 #include "console/load/drivers/files/files_part.h"
 #include "console/load/drivers/files/files_reader.h"
 
@@ -44,19 +45,9 @@ static int open_folder(struct files *f, struct err *e)
 
 static int make_folder(struct files *f, struct err *e)
 {
-	for (char *end = f->path + 1;; end++) {
-		if (*end && *end != '/')
-			continue;
-		char c = *end;
-		*end = 0;
-		int rc = mkdir(f->path, 0777);
-		int code = errno;
-		*end = c;
-		if (rc < 0 && code != EEXIST && (code != EROFS || !c))
-			return err_sys(e, ERR_IO, code, "cannot create directory %s", f->path);
-		if (!c)
-			return 0;
-	}
+	int sys = file_make_directory(f->path, 0777);
+
+	return sys ? err_sys(e, ERR_IO, sys, "cannot create directory %s", f->path) : 0;
 }
 
 int files_open(struct source **ret_source, const struct source_kind *kind,
