@@ -21,6 +21,24 @@ const char *json_field_text(const json_t *object, const char *key)
 	return text ? text : "";
 }
 
+bool json_field_copy(const json_t *object, const char *key, char *ret_text, size_t size)
+{
+	const char *text = json_string_value(json_object_get(object, key));
+
+	if (!text || strlen(text) >= size)
+		return false;
+	strcpy(ret_text, text);
+	return true;
+}
+
+const json_t *json_find(const json_t *array, const char *key, int64_t value)
+{
+	for (size_t i = 0; i < json_array_size(array); i++)
+		if (json_field_int(json_array_get(array, i), key) == value)
+			return json_array_get(array, i);
+	return NULL;
+}
+
 uint64_t json_field_count(const json_t *object, const char *key)
 {
 	int64_t number = json_field_int(object, key);

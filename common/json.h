@@ -16,6 +16,10 @@ uint64_t json_field_count(const json_t *object, const char *key); /* never negat
 uint32_t json_field_count32(const json_t *object, const char *key);
 double json_field_real(const json_t *object, const char *key);
 const char *json_field_text(const json_t *object, const char *key);
+/* false: there is no such string, or it does not fit. */
+bool json_field_copy(const json_t *object, const char *key, char *ret_text, size_t size);
+/* The first object in an array that has this integer field, or NULL. */
+const json_t *json_find(const json_t *array, const char *key, int64_t value);
 
 /* A new string; what is not UTF-8 is repaired. NULL: no memory. */
 json_t *json_text(struct slice text);

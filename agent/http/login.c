@@ -205,16 +205,6 @@ static void give_tokens(struct exchange *x)
 
 /* --- login and refresh --- */
 
-static bool take_text(const json_t *root, const char *key, char *ret_text, size_t size)
-{
-	const char *text = json_string_value(json_object_get(root, key));
-
-	if (!text || strlen(text) >= size)
-		return false;
-	strcpy(ret_text, text);
-	return true;
-}
-
 static void logged_in(struct exchange *x)
 {
 	explicit_bzero(x->password, sizeof x->password);
@@ -228,9 +218,9 @@ void http_login(struct exchange *x)
 {
 	json_t *root = json_loadb(x->body.len ? (const char *)x->body.data : "", x->body.len,
 				  JSON_REJECT_DUPLICATES, NULL);
-	bool ok = (take_text(root, "user", x->name, sizeof x->name) ||
-		   take_text(root, "username", x->name, sizeof x->name)) &&
-		  take_text(root, "password", x->password, sizeof x->password);
+	bool ok = (json_field_copy(root, "user", x->name, sizeof x->name) ||
+		   json_field_copy(root, "username", x->name, sizeof x->name)) &&
+		  json_field_copy(root, "password", x->password, sizeof x->password);
 
 	json_decref(root);
 	if (!ok) {

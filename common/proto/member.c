@@ -1,6 +1,7 @@
 #include "common/proto/member.h"
 
 #include "common/crc32c.h"
+#include "common/json.h"
 #include "common/version.h"
 
 #include <ctype.h>
@@ -120,16 +121,6 @@ int member_request_decode(struct member_request *ret_request, struct slice body,
 	return rc;
 }
 
-static bool take_text(const json_t *o, const char *key, char *ret_text, size_t size)
-{
-	const char *text = json_string_value(json_object_get(o, key));
-
-	if (!text || strlen(text) >= size)
-		return false;
-	strcpy(ret_text, text);
-	return true;
-}
-
 static bool take_key(const json_t *o, uint8_t *ret_key)
 {
 	const char *hex = json_string_value(json_object_get(o, "key"));
@@ -161,9 +152,9 @@ static bool take_node(const json_t *o, struct conf_node *node)
 	if (id < 1 || id > UINT16_MAX || !take_word(o, "role", roles, 3, &role))
 		return false;
 	node->role = (enum conf_role)role;
-	return take_text(o, "name", node->name, sizeof node->name) &&
-	       take_text(o, "peer", node->peer, sizeof node->peer) &&
-	       take_text(o, "rpc", node->rpc, sizeof node->rpc) && take_key(o, node->key);
+	return json_field_copy(o, "name", node->name, sizeof node->name) &&
+	       json_field_copy(o, "peer", node->peer, sizeof node->peer) &&
+	       json_field_copy(o, "rpc", node->rpc, sizeof node->rpc) && take_key(o, node->key);
 }
 
 static bool take_user(const json_t *o, struct conf_user *user)
@@ -174,7 +165,7 @@ static bool take_user(const json_t *o, struct conf_user *user)
 	if (!take_word(o, "role", roles, 3, &role))
 		return false;
 	user->role = (enum link_role)(LINK_ROLE_ADMIN + role);
-	return take_text(o, "name", user->name, sizeof user->name) && take_key(o, user->key);
+	return json_field_copy(o, "name", user->name, sizeof user->name) && take_key(o, user->key);
 }
 
 static bool take_all(const json_t *root, struct agent_conf *conf)
@@ -186,8 +177,8 @@ static bool take_all(const json_t *root, struct agent_conf *conf)
 	bool ok = id >= 1 && id <= UINT16_MAX && shards >= 1 && shards <= 32 &&
 		  json_array_size(nodes) <= CONF_NODES_MAX &&
 		  json_array_size(users) <= CONF_USERS_MAX &&
-		  take_text(root, "name", conf->name, sizeof conf->name) &&
-		  take_text(root, "cluster_id", conf->cluster_id, sizeof conf->cluster_id);
+		  json_field_copy(root, "name", conf->name, sizeof conf->name) &&
+		  json_field_copy(root, "cluster_id", conf->cluster_id, sizeof conf->cluster_id);
 
 	conf->id = (uint32_t)id;
 	conf->shards = (uint32_t)shards;

@@ -4,6 +4,7 @@
 #include "common/json.h"
 #include "common/clock.h"
 #include "common/proto/snapshot_wire.h"
+#include "console/cluster/cluster.h"
 #include "console/cluster/node_status.h"
 
 #include <errno.h>
@@ -23,8 +24,7 @@
 #define PAUSE_MS 100
 #define WAIT_MS 200
 #define PENDING_MS 2000 /* between status requests while the copy is not ready */
-#define STATUS_BYTES_MAX (16u << 20)
-#define COPIES_MAX 5 /* maximum number of new starts for one file */
+#define COPIES_MAX 5	/* maximum number of new starts for one file */
 #define READ_BYTES (1u << 20)
 
 enum slot_state { SLOT_FREE, SLOT_ASKED, SLOT_ANSWERED };
@@ -135,16 +135,13 @@ static int check_patience(const struct fetch *f, struct err *e)
 static void watch_pending(struct fetch *f)
 {
 	uint64_t now_ms = clock_mono_ms();
-	struct buf body;
 
 	if (f->applied >= f->o->min_index)
 		f->heard_ms = now_ms;
 	if (now_ms < f->heard_ms + PENDING_MS || now_ms < f->status_ms + PENDING_MS)
 		return;
 	f->status_ms = now_ms;
-	buf_init(&body, STATUS_BYTES_MAX);
-	client_rpc(f->o->client, f->o->node, RPC_STATUS, slice_str(""), ANSWER_MS, &body, NULL);
-	json_t *status = json_loads(buf_str(&body), 0, NULL);
+	json_t *status = cluster_get_json(f->o->client, f->o->node, RPC_STATUS, ANSWER_MS);
 	struct node_status *said = status ? calloc(1, sizeof *said) : NULL;
 	if (said)
 		node_status_take(said, status);
@@ -159,7 +156,6 @@ static void watch_pending(struct fetch *f)
 		f->o->min_index);
 	free(said);
 	json_decref(status);
-	buf_done(&body);
 }
 
 /* Sends one OPEN. *ret_there false: the copy is not ready, so ask again later. */

@@ -8,6 +8,7 @@
 #include "console/backup/ask.h"
 #include "console/backup/restore.h"
 #include "console/backup/sender.h"
+#include "console/cluster/cluster.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,7 +20,6 @@
 #define SEEN_MS 10000 /* after this time all nodes know a new namespace */
 #define PAUSE_MS 50
 #define STATUS_MS 5000
-#define STATUS_BYTES_MAX (1u << 20)
 #define SQL_BYTES_MAX (64u << 20)
 
 #define NOT_OURS \
@@ -220,16 +220,10 @@ static int check_members(void *members, const struct sqlite_need *need, struct e
 
 int target_check_sqlite(struct client *client, sqlite3 *db, struct err *e)
 {
-	struct buf body;
-
-	buf_init(&body, STATUS_BYTES_MAX);
-	json_t *status = client_rpc(client, 0, RPC_STATUS, slice_str(""), STATUS_MS, &body, NULL)
-				 ? NULL
-				 : json_loads(buf_str(&body), 0, NULL);
+	json_t *status = cluster_get_json(client, 0, RPC_STATUS, STATUS_MS);
 	json_t *members = json_object_get(json_object_get(status, "sqlite"), "members");
 	int rc = members ? stored_schema_scan(db, check_members, members, e) : 0;
 
 	json_decref(status);
-	buf_done(&body);
 	return rc;
 }

@@ -69,14 +69,7 @@ const struct group_status *node_group(const struct cluster_node *node, unsigned 
 
 const json_t *cluster_group(const struct cluster_node *node, unsigned group)
 {
-	const json_t *groups = json_object_get(node->status, "groups");
-
-	for (size_t i = 0; i < json_array_size(groups); i++) {
-		const json_t *at = json_array_get(groups, i);
-		if (json_field_int(at, "group") == group)
-			return at;
-	}
-	return NULL;
+	return json_find(json_object_get(node->status, "groups"), "group", group);
 }
 
 const char *cluster_node_name(const struct cluster_view *view, int64_t id)
@@ -173,6 +166,26 @@ static void publish(const struct conf_node *node, json_t *status)
 			json_object_set_new(addresses, keys[i],
 					    json_sprintf("%.*s%s", host_n, node->rpc, port));
 	}
+}
+
+int cluster_call_json(struct client *c, uint32_t node, unsigned method, struct slice request,
+		      uint32_t timeout_ms, json_t **ret_json, struct err *e)
+{
+	struct buf response;
+
+	buf_init(&response, SQL_ANSWER_BYTES_MAX);
+	int rc = client_rpc(c, node, method, request, timeout_ms, &response, e);
+	*ret_json = rc ? NULL : json_loadb((const char *)response.data, response.len, 0, NULL);
+	buf_done(&response);
+	return rc;
+}
+
+json_t *cluster_get_json(struct client *c, uint32_t node, unsigned method, uint32_t timeout_ms)
+{
+	json_t *json;
+
+	cluster_call_json(c, node, method, slice_str(""), timeout_ms, &json, NULL);
+	return json;
 }
 
 int cluster_ask_nodes(struct cli *cli, const struct conf_node *const *nodes, size_t n,

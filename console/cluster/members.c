@@ -122,14 +122,7 @@ int members_learn(struct cli *cli, const json_t *members, bool *ret_more, struct
 
 const json_t *members_find(const json_t *list, uint32_t id)
 {
-	const json_t *members = json_object_get(list, "members");
-
-	for (size_t i = 0; i < json_array_size(members); i++) {
-		const json_t *m = json_array_get(members, i);
-		if (json_field_int(m, "id") == id)
-			return m;
-	}
-	return NULL;
+	return json_find(json_object_get(list, "members"), "id", id);
 }
 
 const json_t *members_named(const json_t *list, const char *word)
@@ -269,17 +262,12 @@ void members_complete(struct cli *cli)
 static uint32_t meta_leader(struct cli *cli)
 {
 	uint32_t id = 0;
-	struct buf b;
 
 	for (uint32_t i = 0; i < cli->conf->nodes_n && id == 0; i++) {
-		buf_init(&b, 1u << 20);
-		if (client_rpc(cli->client, cli->conf->nodes[i].id, RPC_GROUPS, slice_str(""),
-			       ASK_MS, &b, NULL) == 0) {
-			json_t *groups = json_loadb((const char *)b.data, b.len, 0, NULL);
-			id = (uint32_t)json_field_int(json_array_get(groups, 0), "leader_id");
-			json_decref(groups);
-		}
-		buf_done(&b);
+		json_t *groups =
+			cluster_get_json(cli->client, cli->conf->nodes[i].id, RPC_GROUPS, ASK_MS);
+		id = (uint32_t)json_field_int(json_array_get(groups, 0), "leader_id");
+		json_decref(groups);
 	}
 	return id;
 }
@@ -294,7 +282,7 @@ int members_change(struct cli *cli, const struct member_request *r, json_t **ret
 		   struct err *e)
 {
 	uint64_t until_ms = clock_mono_ms() + CHANGE_MS;
-	struct buf request, b;
+	struct buf request;
 	bool told = false;
 	int rc = cli_connect(cli);
 
@@ -303,17 +291,15 @@ int members_change(struct cli *cli, const struct member_request *r, json_t **ret
 		return rc;
 	}
 	buf_init(&request, MEMBER_REQUEST_BYTES_MAX);
-	buf_init(&b, 4u << 20);
 	member_request_encode(&request, r);
 	for (;;) {
 		uint32_t leader = meta_leader(cli);
 		json_t *list = NULL;
-		buf_clear(&b);
 		/* The leader may be a member that cluster.ini lacks. */
 		if (leader && !node_of(cli->conf, leader) && members_list(cli, &list, e) == 0)
 			json_decref(list);
-		rc = leader ? client_rpc(cli->client, leader, RPC_MEMBER, buf_slice(&request),
-					 CHANGE_MS / 3, &b, e)
+		rc = leader ? cluster_call_json(cli->client, leader, RPC_MEMBER,
+						buf_slice(&request), CHANGE_MS / 3, ret_answer, e)
 			    : err_set(e, ERR_NO_QUORUM,
 				      "no leader for group meta, which stores the membership");
 		bool gone = rc == ERR_NOT_FOUND && r->op != MEMBER_ADD && leader &&
@@ -326,25 +312,11 @@ int members_change(struct cli *cli, const struct member_request *r, json_t **ret
 				       e->text) > 0;
 		cli_sleep_ms(LOOK_MS);
 	}
-	if (rc == 0)
-		*ret_answer = json_loadb((const char *)b.data, b.len, 0, NULL);
 	buf_done(&request);
-	buf_done(&b);
 	return rc;
 }
 
 /* --- progress --- */
-
-static const json_t *standing(const json_t *group, uint32_t id)
-{
-	const json_t *members = json_object_get(group, "members");
-
-	for (size_t i = 0; i < json_array_size(members); i++) {
-		if (json_field_int(json_array_get(members, i), "id") == id)
-			return json_array_get(members, i);
-	}
-	return NULL;
-}
 
 void members_progress(const json_t *list, uint32_t id, const char *wanted,
 		      struct member_progress *ret_progress)
@@ -355,7 +327,7 @@ void members_progress(const json_t *list, uint32_t id, const char *wanted,
 	p.groups = (unsigned)json_array_size(groups);
 	for (unsigned g = 0; g < p.groups; g++) {
 		const json_t *group = json_array_get(groups, g);
-		const json_t *at = standing(group, id);
+		const json_t *at = members_find(group, id);
 		bool settled = leads(group) && json_is_true(json_object_get(group, "settled"));
 		p.known &= leads(group);
 		if (strcmp(wanted, "removed") == 0) {

@@ -7,14 +7,7 @@
 /* Finds the entry about a node in one of the lists of `holder`. */
 static const json_t *about(const json_t *holder, const char *key, uint32_t id)
 {
-	const json_t *list = json_object_get(holder, key);
-
-	for (size_t i = 0; i < json_array_size(list); i++) {
-		const json_t *at = json_array_get(list, i);
-		if (json_field_int(at, "id") == id)
-			return at;
-	}
-	return NULL;
+	return json_find(json_object_get(holder, key), "id", id);
 }
 
 static void settle(const struct cluster_node *node, struct group_status *at,

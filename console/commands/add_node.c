@@ -3,6 +3,7 @@
 #include "common/clock.h"
 #include "common/rpc.h"
 #include "common/sqlite/requirement.h"
+#include "console/cluster/cluster.h"
 #include "console/cluster/settings.h"
 #include "console/control/cleanup.h"
 #include "console/cluster/admin_lock.h"
@@ -25,7 +26,6 @@
 #define HEAR_MS 30000 /* time for the first answer to a leader */
 #define LOOK_MS 200
 #define STATUS_MS 5000
-#define STATUS_BYTES_MAX (1u << 20)
 
 static const char *const roles[] = {"voter", "learner", "replica"};
 
@@ -155,14 +155,7 @@ static int start(struct adding *a, struct err *e)
 /* NULL: the node did not respond. */
 static json_t *status_of(const struct adding *a, uint32_t id)
 {
-	struct buf body;
-
-	buf_init(&body, STATUS_BYTES_MAX);
-	int rc = client_rpc(a->plan.cli->client, id, RPC_STATUS, slice_str(""), STATUS_MS, &body,
-			    NULL);
-	json_t *status = rc ? NULL : json_loads(buf_str(&body), 0, NULL);
-	buf_done(&body);
-	return status;
+	return cluster_get_json(a->plan.cli->client, id, RPC_STATUS, STATUS_MS);
 }
 
 /* The new agent cannot check its SQLite library at its start, because the members do not talk to it

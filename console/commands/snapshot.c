@@ -8,8 +8,6 @@
 
 #include <inttypes.h>
 
-#define ANSWER_BYTES (64u << 10)
-
 struct snapshot_run {
 	struct cli *cli;
 	struct table *table;
@@ -37,26 +35,21 @@ static int copy_group(struct snapshot_run *run, const struct conf_node *node, ui
 		      struct err *e)
 {
 	uint32_t timeout_ms = (uint32_t)cli_duration_ms(run->cli, "timeout");
-	struct buf request, answer;
-	json_t *list = NULL;
+	struct buf request;
+	json_t *list;
 
 	progress_step(&run->progress, "%s: copying group %u of 0 to %u ...", node->name, group,
 		      run->cli->conf->shards);
 	buf_init(&request, 16);
-	buf_init(&answer, ANSWER_BYTES);
 	wire_varint(&request, group);
-	int rc = client_rpc(run->cli->client, node->id, RPC_SNAPSHOT, buf_slice(&request),
-			    timeout_ms, &answer, e);
-	if (rc == 0) {
-		list = json_loadb((const char *)answer.data, answer.len, 0, NULL);
-		if (!json_is_array(list))
-			rc = err_set(e, ERR_PROTOCOL, "the response is not a JSON array");
-	}
+	int rc = cluster_call_json(run->cli->client, node->id, RPC_SNAPSHOT, buf_slice(&request),
+				   timeout_ms, &list, e);
+	if (rc == 0 && !json_is_array(list))
+		rc = err_set(e, ERR_PROTOCOL, "the response is not a JSON array");
 	for (size_t i = 0; rc == 0 && i < json_array_size(list); i++)
 		add(run, node, json_array_get(list, i));
 	json_decref(list);
 	buf_done(&request);
-	buf_done(&answer);
 	progress_end(&run->progress);
 	return rc < 0 ? err_wrap(e, "%s, group %u", node->name, group) : rc;
 }

@@ -19,15 +19,9 @@ static const struct flag flags[] = {
 static json_t *ask_groups(struct cli *cli)
 {
 	json_t *groups = NULL;
-	struct buf b;
 
-	for (uint32_t i = 0; i < cli->conf->nodes_n && !groups; i++) {
-		buf_init(&b, 1u << 20);
-		if (client_rpc(cli->client, cli->conf->nodes[i].id, RPC_GROUPS, slice_str(""),
-			       ASK_MS, &b, NULL) == 0)
-			groups = json_loadb((const char *)b.data, b.len, 0, NULL);
-		buf_done(&b);
-	}
+	for (uint32_t i = 0; i < cli->conf->nodes_n && !groups; i++)
+		groups = cluster_get_json(cli->client, cli->conf->nodes[i].id, RPC_GROUPS, ASK_MS);
 	return groups;
 }
 

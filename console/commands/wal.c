@@ -21,16 +21,14 @@
 #define LAST_SHOWN "20"
 #define FOLLOW_MS 1000
 #define STATUS_MS 1000
-#define POSITION_MS 1000 /* a feed without new changes reports its position this often */
-#define SYNC_MS 1000	 /* between syncs of a feed that goes into a file */
-#define NAMESPACES_BYTES (1u << 20)
+#define POSITION_MS 1000    /* a feed without new changes reports its position this often */
+#define SYNC_MS 1000	    /* between syncs of a feed that goes into a file */
 #define RENEW_MS 5000	    /* a feed of all nodes without new entries checks the members */
 #define LOOKED_AT_ONCE 1000 /* number of entries read at once, if few are to be shown */
 
 struct wal_run {
 	struct cli *cli;
 	struct log_reader reader;
-	struct buf list;
 	json_t *namespaces; /* the answer to RPC_NAMESPACES */
 	uint64_t unknown;   /* an id that it lacks, which is not asked for again */
 	struct change_options options;
@@ -54,11 +52,11 @@ static const char *namespace_name(void *ctx, uint64_t id)
 	name = namespaces_name(run->namespaces, id);
 	if (name || id == run->unknown)
 		return name;
-	buf_clear(&run->list);
-	if (client_rpc(run->cli->client, log_reader_node(&run->reader)->id, RPC_NAMESPACES,
-		       (struct slice){0}, 5000, &run->list, NULL) == 0) {
+	json_t *list = cluster_get_json(run->cli->client, log_reader_node(&run->reader)->id,
+					RPC_NAMESPACES, 5000);
+	if (list) {
 		json_decref(run->namespaces);
-		run->namespaces = json_loadb((const char *)run->list.data, run->list.len, 0, NULL);
+		run->namespaces = list;
 	}
 	name = namespaces_name(run->namespaces, id);
 	if (!name)
@@ -438,7 +436,6 @@ static int run_wal(struct cli *cli)
 
 	if (rc)
 		return cli_fail(cli, &cli->err);
-	buf_init(&run.list, NAMESPACES_BYTES);
 	run.options.out = stdout;
 	run.options.form = (enum print_form)cli->output;
 	run.options.scope.name = namespace_name;
@@ -455,7 +452,6 @@ static int run_wal(struct cli *cli)
 		rc = sync_output(&e);
 	change_printer_free(run.printer);
 	json_decref(run.namespaces);
-	buf_done(&run.list);
 	log_reader_done(&run.reader);
 	if (rc)
 		return cli_fail(cli, &e);

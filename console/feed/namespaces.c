@@ -1,18 +1,16 @@
 #include "console/feed/namespaces.h"
 
+#include "console/cluster/cluster.h"
+
 #include <strings.h>
 
-#define ANSWER_BYTES (1u << 20)
 #define ANSWER_MS 3000
 
 int namespaces_ask_node(struct client *c, uint32_t node, json_t **ret_list, struct err *e)
 {
-	struct buf body;
+	json_t *list;
+	int rc = cluster_call_json(c, node, RPC_NAMESPACES, slice_str(""), ANSWER_MS, &list, e);
 
-	buf_init(&body, ANSWER_BYTES);
-	int rc = client_rpc(c, node, RPC_NAMESPACES, (struct slice){0}, ANSWER_MS, &body, e);
-	json_t *list = rc ? NULL : json_loadb((const char *)body.data, body.len, 0, NULL);
-	buf_done(&body);
 	if (!json_is_array(list)) {
 		json_decref(list);
 		return rc ? rc : err_set(e, ERR_PROTOCOL, "cannot decode the list of namespaces");
@@ -46,10 +44,5 @@ const json_t *namespaces_find(const json_t *list, const char *name, struct err *
 
 const char *namespaces_name(const json_t *list, uint64_t id)
 {
-	for (size_t i = 0; i < json_array_size(list); i++) {
-		const json_t *at = json_array_get(list, i);
-		if ((uint64_t)json_integer_value(json_object_get(at, "id")) == id)
-			return json_string_value(json_object_get(at, "name"));
-	}
-	return NULL;
+	return json_string_value(json_object_get(json_find(list, "id", (int64_t)id), "name"));
 }

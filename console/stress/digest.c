@@ -1,6 +1,7 @@
 #include "console/stress/digest.h"
 
 #include "common/clock.h"
+#include "console/cluster/cluster.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -27,21 +28,10 @@ static uint32_t left_ms(uint64_t deadline_ms, uint32_t most)
  * answer. */
 static uint32_t leader_told_by(struct client *c, uint32_t node, uint32_t group, uint32_t timeout_ms)
 {
-	struct buf body;
-	uint32_t leader = 0;
+	json_t *groups = cluster_get_json(c, node, RPC_GROUPS, timeout_ms);
+	uint32_t leader = (uint32_t)json_field_int(json_find(groups, "group", group), "leader_id");
 
-	buf_init(&body, 1u << 20);
-	if (client_rpc(c, node, RPC_GROUPS, (struct slice){0}, timeout_ms, &body, NULL) == 0) {
-		json_t *list = json_loadb((const char *)body.data, body.len, 0, NULL);
-		for (size_t i = 0; i < json_array_size(list); i++) {
-			const json_t *at = json_array_get(list, i);
-			if (json_integer_value(json_object_get(at, "group")) == group)
-				leader = (uint32_t)json_integer_value(
-					json_object_get(at, "leader_id"));
-		}
-		json_decref(list);
-	}
-	buf_done(&body);
+	json_decref(groups);
 	return leader;
 }
 
@@ -103,17 +93,14 @@ static int digest_once(struct client *c, uint32_t group, uint64_t index, uint32_
 {
 	uint8_t bytes[40];
 	struct buf request = {.data = bytes, .cap = sizeof bytes, .max = sizeof bytes};
-	struct buf body;
-	int rc;
+	json_t *root;
 
 	wire_varint(&request, group);
 	wire_varint(&request, index);
 	wire_varint(&request, wait_ms);
-	buf_init(&body, 4u << 20);
-	rc = client_rpc(c, row->node->id, RPC_DIGEST, buf_slice(&request), wait_ms + NODE_MS, &body,
-			e);
+	int rc = cluster_call_json(c, row->node->id, RPC_DIGEST, buf_slice(&request),
+				   wait_ms + NODE_MS, &root, e);
 	if (rc == 0) {
-		json_t *root = json_loadb((const char *)body.data, body.len, 0, NULL);
 		row->namespaces = json_incref(json_object_get(root, "namespaces"));
 		row->tables = json_incref(json_object_get(root, "tables"));
 		row->generated = json_incref(json_object_get(root, "generated"));
@@ -127,7 +114,6 @@ static int digest_once(struct client *c, uint32_t group, uint64_t index, uint32_
 		}
 		json_decref(root);
 	}
-	buf_done(&body);
 	return rc;
 }
 

@@ -1,6 +1,8 @@
 #include "console/stress/hosts.h"
+
 #include "common/host.h"
 #include "console/cli/cli.h"
+#include "console/cluster/cluster.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -106,21 +108,18 @@ static int ask(struct cli *cli, const char *address, struct known *k, uint32_t *
 	       struct err *e)
 {
 	const struct client_node node = {.address = address};
-	struct buf b;
+	json_t *status;
 	int rc = cli_connect_to(cli, &node, 1, 1);
 
 	if (rc) {
 		*e = cli->err;
 		return rc;
 	}
-	buf_init(&b, 4u << 20);
-	rc = client_rpc(cli->client, 0, RPC_STATUS, slice_str(""), ASK_MS, &b, e);
-	json_t *status = rc ? NULL : json_loadb((const char *)b.data, b.len, 0, NULL);
+	rc = cluster_call_json(cli->client, 0, RPC_STATUS, slice_str(""), ASK_MS, &status, e);
 	*ret_id = (uint32_t)json_field_int(status, "id");
 	if (rc == 0 && *ret_id == 0)
 		rc = err_set(e, ERR_PROTOCOL, "its response is not a status");
 	json_decref(status);
-	buf_done(&b);
 	if (rc == 0)
 		learn(k, *ret_id, address);
 	return rc;

@@ -5,6 +5,7 @@
 #include "common/client.h"
 #include "common/json.h"
 #include "console/cli/cli.h"
+#include "console/cluster/cluster.h"
 
 #include <pthread.h>
 #include <stdio.h>
@@ -111,17 +112,11 @@ static int native_open(struct drover_link **ret_link, const struct source_option
 
 static void native_version(struct drover_link *l, char *ret_text, size_t size)
 {
-	struct native *n = (struct native *)l;
-	json_t *status = NULL;
-	struct buf b;
+	const struct native *n = (struct native *)l;
+	json_t *status = cluster_get_json(shared.cli.client, 0, RPC_STATUS, n->timeout_ms);
 
-	buf_init(&b, 1u << 20);
-	if (client_rpc(shared.cli.client, 0, RPC_STATUS, slice_str(""), n->timeout_ms, &b, NULL) ==
-	    0)
-		status = json_loadb((const char *)b.data, b.len, 0, NULL);
 	snprintf(ret_text, size, "drover %s", json_field_text(status, "version"));
 	json_decref(status);
-	buf_done(&b);
 }
 
 static int make_statements(struct native *n, const struct drover_statement *s, struct err *e)
