@@ -1,6 +1,7 @@
 #include "console/cluster/status_upkeep.h"
 
 #include "common/clock.h"
+#include "common/json.h"
 #include "common/sqlite/need.h"
 #include "common/tls/cert.h"
 #include "console/text/output.h"
@@ -97,10 +98,7 @@ static uint32_t sqlite_of(const struct cluster_view *view, const struct cluster_
 	for (uint32_t i = 0; i < view->n && !version && !node->status; i++) {
 		const json_t *members = json_object_get(
 			json_object_get(view->nodes[i].status, "sqlite"), "members");
-		for (size_t k = 0; k < json_array_size(members); k++)
-			if (json_field_int(json_array_get(members, k), "id") == node->conf->id)
-				version =
-					sqlite_library_of_json(json_array_get(members, k)).version;
+		version = sqlite_library_of_json(json_find(members, "id", node->conf->id)).version;
 	}
 	return version;
 }

@@ -27,16 +27,17 @@ struct session {
 
 static int call_node(struct session *c, uint32_t node, const json_t *request, struct err *e)
 {
-	struct buf body, response;
+	struct buf body;
+	json_t *response;
 
 	buf_init(&body, BODY_BYTES_MAX);
-	buf_init(&response, BODY_BYTES_MAX);
 	json_put(&body, request);
-	int rc = client_rpc(c->cli->client, node, RPC_BACKUP, buf_slice(&body),
-			    json_object_get(request, "target") ? TARGET_MS : ASK_MS, &response, e);
+	int rc = cluster_call_json(c->cli->client, node, RPC_BACKUP, buf_slice(&body),
+				   json_object_get(request, "target") ? TARGET_MS : ASK_MS,
+				   &response, e);
 	if (!rc) {
 		json_decref(c->status);
-		c->status = json_loads(buf_str(&response), 0, NULL);
+		c->status = response;
 		if (!json_object_get(c->status, "enabled"))
 			rc = err_set(e, ERR_BUSY, "the node is still starting");
 	}
@@ -44,7 +45,6 @@ static int call_node(struct session *c, uint32_t node, const json_t *request, st
 		err_set(e, rc,
 			"continuous backup needs drover 0.3.0 on every node; upgrade the cluster "
 			"first");
-	buf_done(&response);
 	buf_done(&body);
 	return rc;
 }

@@ -8,8 +8,8 @@
 #include "console/cli/cli.h"
 
 #include <errno.h>
-#include <libgen.h>
 #include <inttypes.h>
+#include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>

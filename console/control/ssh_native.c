@@ -124,8 +124,8 @@ static void read_known(const char *path, const struct ssh_settings *s, struct kn
 	struct buf text;
 
 	buf_init(&text, KNOWN_BYTES_MAX);
-	file_read(path, &text);
-	known_hosts_find(buf_slice(&text), s->known_as, s->known_port, keys);
+	if (file_read(path, &text) == 0 && text.len)
+		known_hosts_find(buf_slice(&text), s->known_as, s->known_port, keys);
 	buf_done(&text);
 }
 
