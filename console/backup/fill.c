@@ -1,5 +1,7 @@
 #include "console/backup/fill.h"
 
+#include "common/sqlite/column.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -57,8 +59,7 @@ static struct value stored_value(const struct pipe *p, int column)
 				   ? sqlite3_column_decltype(p->select, column)
 				   : NULL;
 
-	if (type && !strcasestr(type, "INT") &&
-	    (strcasestr(type, "TEXT") || strcasestr(type, "CHAR") || strcasestr(type, "CLOB")))
+	if (column_affinity(type) == AFFINITY_TEXT)
 		return value_text(slice_str(v.i ? "1" : "0"));
 	return v;
 }

@@ -3,6 +3,7 @@
 #include "common/array.h"
 #include "common/mysql/marks.h"
 #include "common/sql_token.h"
+#include "common/sqlite/column.h"
 #include "common/sqlite/message.h"
 
 #include <stdlib.h>
@@ -112,9 +113,8 @@ static int set_keys(struct layout_table *t, const struct key_column *found, size
  * generated). */
 static int read_columns(sqlite3 *db, struct layout_table *t, struct key_column *keys,
 			size_t keys_max, size_t *ret_keys_n, bool *ret_integer,
-			bool (*ret_taken)[3], struct err *e)
+			bool (*ret_taken)[ROWID_NAMES_N], struct err *e)
 {
-	static const char *const names[] = {"rowid", "_rowid_", "oid"};
 	sqlite3_stmt *stmt = NULL;
 	int rc = prepare_pragma(db, "table_xinfo", t->name, &stmt, e), more;
 
@@ -127,8 +127,8 @@ static int read_columns(sqlite3 *db, struct layout_table *t, struct key_column *
 			rc = more < 0 ? more : db_error(db, e);
 			break;
 		}
-		for (size_t i = 0; i < 3; i++)
-			(*ret_taken)[i] |= strcasecmp(name, names[i]) == 0;
+		for (size_t i = 0; i < ROWID_NAMES_N; i++)
+			(*ret_taken)[i] |= strcasecmp(name, rowid_names[i]) == 0;
 		if (hidden >= 2 || (hidden == 1 && !is_hidden_extra(t, name)))
 			continue;
 		if (key && *ret_keys_n < keys_max) {
@@ -143,9 +143,8 @@ static int read_columns(sqlite3 *db, struct layout_table *t, struct key_column *
 
 static int find_key(sqlite3 *db, struct layout_table *t, bool without_rowid, struct err *e)
 {
-	static const char *const names[] = {"rowid", "_rowid_", "oid"};
 	struct key_column *keys = calloc(2048, sizeof *keys);
-	bool integer = false, indexed = true, taken[3] = {false, false, false};
+	bool integer = false, indexed = true, taken[ROWID_NAMES_N] = {false};
 	size_t n = 0;
 	int rc = keys ? read_columns(db, t, keys, 2048, &n, &integer, &taken, e) : no_memory(e);
 
@@ -154,9 +153,9 @@ static int find_key(sqlite3 *db, struct layout_table *t, bool without_rowid, str
 	if (!rc && (without_rowid || !indexed)) {
 		rc = set_keys(t, keys, n, e);
 	} else if (!rc) {
-		for (size_t i = 0; i < 3 && !t->rowid; i++) {
+		for (size_t i = 0; i < ROWID_NAMES_N && !t->rowid; i++) {
 			if (!taken[i])
-				t->rowid = names[i];
+				t->rowid = rowid_names[i];
 		}
 		if (!t->rowid)
 			rc = err_set(e, ERR_UNSUPPORTED,

@@ -1,6 +1,7 @@
 /* Compares a table's rows in the file with those in the namespace. */
 #include "console/backup/merge.h"
 
+#include "common/sqlite/column.h"
 #include "console/backup/ask.h"
 #include "console/backup/merge_rules.h"
 
@@ -282,7 +283,6 @@ static int skip_rowid(void *ctx, struct slice row, struct err *e)
 int merge_each_live(const struct merge *m, const struct merge_table *t, content_take *take,
 		    void *ctx, struct err *e)
 {
-	static const char *const names[] = {"rowid", "_rowid_", "oid"};
 	struct layout_table l = {
 		.name = t->name,
 		.columns = t->columns.at,
@@ -294,10 +294,10 @@ int merge_each_live(const struct merge *m, const struct merge_table *t, content_
 	if (t->keys_n)
 		return content_each(m->o.client, m->o.namespace, &l, m->o.interrupted, take, ctx,
 				    e);
-	for (size_t i = 0; i < 3 && !l.rowid; i++) {
-		if (texts_find(&t->columns, names[i]) == t->columns.n &&
-		    texts_find(&t->added, names[i]) == t->added.n)
-			l.rowid = names[i];
+	for (size_t i = 0; i < ROWID_NAMES_N && !l.rowid; i++) {
+		if (texts_find(&t->columns, rowid_names[i]) == t->columns.n &&
+		    texts_find(&t->added, rowid_names[i]) == t->added.n)
+			l.rowid = rowid_names[i];
 	}
 	if (!l.rowid)
 		return err_set(e, ERR_UNSUPPORTED,

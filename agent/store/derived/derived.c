@@ -11,6 +11,7 @@
 #include "common/log.h"
 #include "common/mysql/marks.h"
 #include "common/sql_object.h"
+#include "common/sqlite/need.h"
 #include "common/sqlite/sql_derived.h"
 
 #include <float.h>
@@ -54,12 +55,11 @@ static int rebuild(struct rebuild *r, struct connection *c, enum rebuild_scope s
 
 static void log_rebuilt(const struct rebuild *r, uint64_t namespace, int64_t version, uint64_t ms)
 {
-	char before[64] = "an unknown version";
+	char before[128] = "an unknown version";
 	size_t n = 0;
 
 	if (version)
-		snprintf(before, sizeof before, "%d.%d.%d%s", (int)(version / 1000000),
-			 (int)(version / 1000 % 1000), (int)(version % 1000),
+		snprintf(before, sizeof before, "%s%s", sqlite_version_text((uint32_t)version).text,
 			 version == sqlite3_libversion_number() ? " with other libraries" : "");
 	for (const struct rebuild_object *o = r->objects; o < r->objects + r->n; o++) {
 		if (!o->rebuilt)

@@ -56,15 +56,10 @@ void targets_done(struct targets *all)
 	}
 }
 
-static bool is_name(const char *text, struct slice name)
-{
-	return slice_is(name, text);
-}
-
 int target_column(const struct target *s, struct slice name)
 {
 	for (uint32_t i = 0; i < s->columns_n; i++)
-		if (is_name(s->columns[i].name, name))
+		if (slice_is(name, s->columns[i].name))
 			return (int)i;
 	return -1;
 }
@@ -139,7 +134,7 @@ int targets_find(struct targets *all, struct slice table, struct target **ret_ta
 	struct schema_table *t = NULL;
 	struct target *s = all->first;
 
-	while (s && !is_name(s->name, table))
+	while (s && !slice_is(table, s->name))
 		s = s->next;
 	*ret_target = s;
 	if (s)

@@ -1,6 +1,7 @@
 #include "agent/store/online/table_shape.h"
 
 #include "agent/store/sqlite/own_sql.h"
+#include "common/sqlite/column.h"
 
 enum { HIDDEN_VIRTUAL = 2 };
 enum { NAME, TYPE, HIDDEN, IS_ROWID };
@@ -14,16 +15,15 @@ enum { NAME, TYPE, HIDDEN, IS_ROWID };
 
 static int find_rowid(struct table_shape *s, struct connection *c, struct err *e)
 {
-	static const char *const names[] = {"rowid", "_rowid_", "oid"};
 	int code = 0;
 
-	for (size_t i = 0; i < sizeof names / sizeof names[0] && !s->rowid && !code; i++) {
+	for (size_t i = 0; i < ROWID_NAMES_N && !s->rowid && !code; i++) {
 		int64_t taken = 0;
 		code = own_sql_int(
 			c, &taken, e,
 			"SELECT 1 FROM pragma_table_xinfo(%Q) WHERE name = %Q COLLATE NOCASE",
-			s->name, names[i]);
-		s->rowid = taken ? NULL : names[i];
+			s->name, rowid_names[i]);
+		s->rowid = taken ? NULL : rowid_names[i];
 	}
 	return code;
 }

@@ -3,6 +3,7 @@
 #include "agent/store/sqlite/program.h"
 #include "common/proto/record.h"
 #include "common/sql_token.h"
+#include "common/sqlite/column.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -62,14 +63,11 @@ static bool is_rowid(const struct record_table *t, struct slice name)
 
 	if (slice_eq(name, t->rowid_name))
 		return true;
-	if (!slice_is(name, "rowid") && !slice_is(name, "_rowid_") && !slice_is(name, "oid"))
+	if (!column_rowid_name(name))
 		return false;
-	for (uint32_t i = 0; i < t->columns_n; i++) {
-		struct slice column = rd_bytes(&columns);
-		if (column.n == name.n &&
-		    strncasecmp((const char *)column.p, (const char *)name.p, name.n) == 0)
+	for (uint32_t i = 0; i < t->columns_n; i++)
+		if (slice_eq_nocase(rd_bytes(&columns), name))
 			return false;
-	}
 	return true;
 }
 

@@ -3,6 +3,7 @@
 #include "agent/store/schema/text.h"
 #include "agent/store/sqlite/own_sql.h"
 #include "common/sql_token.h"
+#include "common/sqlite/column.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -14,9 +15,7 @@ static bool is_alias(struct token t)
 {
 	char name[16];
 
-	return token_name(t, true, name, sizeof name) &&
-	       (!strcasecmp(name, "rowid") || !strcasecmp(name, "oid") ||
-		!strcasecmp(name, "_rowid_"));
+	return token_name(t, true, name, sizeof name) && column_rowid_name(slice_str(name));
 }
 
 struct slice alias_find(struct slice text)

@@ -216,10 +216,9 @@ static void put_exists(sqlite3_str *sql, const struct reference *ref, enum terms
 static void put_identity(sqlite3_str *sql, struct record_table def, uint32_t parameter)
 {
 	for (uint32_t i = 0; i < (def.keys_n ? def.keys_n : 1); i++) {
-		struct slice name = def.rowid_name;
-		struct rd columns = def.columns;
-		for (uint64_t n = def.keys_n ? rd_varint(&def.keys) + 1 : 0; n > 0; n--)
-			name = rd_bytes(&columns);
+		struct slice name =
+			def.keys_n ? record_table_column(&def, (uint32_t)rd_varint(&def.keys))
+				   : def.rowid_name;
 		sqlite3_str_appendall(sql, parameter ? " AND c." : i ? ", c." : "c.");
 		connection_append_name(sql, name);
 		if (parameter)

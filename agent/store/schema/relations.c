@@ -7,6 +7,7 @@
 #include "common/mysql/weights.h"
 #include "common/proto/record.h"
 #include "common/sql_token.h"
+#include "common/sqlite/column.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -205,7 +206,6 @@ static bool add_referenced(struct loading *l)
 
 static bool on_trigger(struct loading *l, sqlite3_stmt *row)
 {
-	static const char *const rowids[] = {"rowid", "_rowid_", "oid"};
 	struct slice sql = slice_str(text_at(row, 0));
 	size_t at = 0;
 	char name[16];
@@ -218,8 +218,7 @@ static bool on_trigger(struct loading *l, sqlite3_stmt *row)
 			     : token_is_word(t, "DELETE") ? SQLITE_DELETE
 							  : 0;
 		if (op == SQLITE_INSERT && token_name(t, false, name, sizeof name))
-			for (size_t i = 0; i < sizeof rowids / sizeof *rowids; i++)
-				l->r->rowid_seen |= strcasecmp(name, rowids[i]) == 0;
+			l->r->rowid_seen |= column_rowid_name(slice_str(name)) != NULL;
 	}
 	l->r->triggers |= 1u << op;
 	return op != 0;

@@ -11,6 +11,7 @@
 #include "agent/store/sqlite/own_sql.h"
 #include "common/array.h"
 #include "common/proto/record.h"
+#include "common/sqlite/column.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -198,15 +199,6 @@ static void declared_free(struct declared *d, size_t n)
 	free(d);
 }
 
-/* SQLite's rules for a declared type. */
-static bool is_real(const char *type)
-{
-	if (!type || strcasestr(type, "INT") || strcasestr(type, "CHAR") ||
-	    strcasestr(type, "CLOB") || strcasestr(type, "TEXT") || strcasestr(type, "BLOB"))
-		return false;
-	return strcasestr(type, "REAL") || strcasestr(type, "FLOA") || strcasestr(type, "DOUB");
-}
-
 static char first_letter(const char *type)
 {
 	return type ? (char)toupper((unsigned char)*type) : 0;
@@ -231,7 +223,8 @@ static int read_columns(struct schema *s, const char *name, struct declared **re
 		}
 		d[n++] = (struct declared){
 			.name = column,
-			.real = is_real((const char *)sqlite3_column_text(stmt, 2)),
+			.real = column_affinity((const char *)sqlite3_column_text(stmt, 2)) ==
+				AFFINITY_REAL,
 			.has_default = sqlite3_column_type(stmt, 4) != SQLITE_NULL,
 			.pk = sqlite3_column_int(stmt, 5),
 			.hidden = sqlite3_column_int(stmt, 6),
@@ -307,16 +300,14 @@ static int find_naming(struct schema *s, const char *name, const struct declared
 
 static const char *rowid_name(const struct declared *d, size_t n, int alias)
 {
-	static const char *const names[] = {"rowid", "_rowid_", "oid"};
-
 	if (alias >= 0)
 		return d[alias].name;
-	for (size_t k = 0; k < 3; k++) {
+	for (size_t k = 0; k < ROWID_NAMES_N; k++) {
 		bool taken = false;
 		for (size_t i = 0; i < n; i++)
-			taken |= strcasecmp(d[i].name, names[k]) == 0;
+			taken |= strcasecmp(d[i].name, rowid_names[k]) == 0;
 		if (!taken)
-			return names[k];
+			return rowid_names[k];
 	}
 	return NULL;
 }

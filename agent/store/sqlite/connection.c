@@ -11,6 +11,7 @@
 #include "agent/store/sqlite/replacing.h"
 #include "agent/store/sqlite/spill.h"
 #include "common/clock.h"
+#include "common/sqlite/column.h"
 #include "common/sqlite/stored_schema.h"
 #include "common/thread_priority.h"
 
@@ -335,12 +336,10 @@ int connection_bind(sqlite3_stmt *stmt, int at, const struct value *v)
 
 void connection_append_name(sqlite3_str *sql, struct slice name)
 {
-	static const char *const bare[] = {"rowid", "_rowid_", "oid"};
+	const char *bare = column_rowid_name(name);
 
-	for (size_t i = 0; i < sizeof bare / sizeof bare[0]; i++)
-		if (slice_is(name, bare[i])) {
-			sqlite3_str_appendall(sql, bare[i]);
-			return;
-		}
-	sqlite3_str_appendf(sql, "\"%.*w\"", (int)name.n, (const char *)name.p);
+	if (bare)
+		sqlite3_str_appendall(sql, bare);
+	else
+		sqlite3_str_appendf(sql, "\"%.*w\"", (int)name.n, (const char *)name.p);
 }

@@ -4,6 +4,7 @@
 #include "agent/store/run/numbering.h"
 #include "agent/store/sqlite/own_sql.h"
 #include "agent/store/transaction/guards.h"
+#include "common/sqlite/column.h"
 
 #include <string.h>
 
@@ -115,13 +116,12 @@ int reserve_numbers(struct run *run, struct statement *st, struct err *e)
 /* A value that probably no other row has, of the type that a STRICT table requires. */
 static const char *unlikely(const char *type)
 {
-	if (strcasestr(type, "INT"))
-		return "abs(random()/2)";
-	if (strcasestr(type, "CHAR") || strcasestr(type, "TEXT") || strcasestr(type, "CLOB"))
-		return "hex(randomblob(16))";
-	if (strcasestr(type, "REAL") || strcasestr(type, "FLOA") || strcasestr(type, "DOUB"))
-		return "abs(random())/3.0";
-	return "randomblob(16)";
+	enum affinity affinity = column_affinity(type);
+
+	return affinity == AFFINITY_INTEGER ? "abs(random()/2)"
+	       : affinity == AFFINITY_TEXT  ? "hex(randomblob(16))"
+	       : affinity == AFFINITY_REAL  ? "abs(random())/3.0"
+					    : "randomblob(16)";
 }
 
 /* "INSERT INTO t(id, a) SELECT ?1, … WHERE nothing as large is there". */
