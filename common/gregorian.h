@@ -5,12 +5,21 @@
 #ifndef DROVER_COMMON_GREGORIAN_H
 #define DROVER_COMMON_GREGORIAN_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct gregorian {
 	int64_t year;
 	int month, day;
 };
+
+static inline int gregorian_month_days(int year, int month)
+{
+	static const int days[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
+	bool leap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
+
+	return days[month - 1] + (month == 2 && leap);
+}
 
 static inline int64_t gregorian_days(int64_t year, int month, int day)
 {

@@ -1,5 +1,6 @@
 #include "common/mysql/interval.h"
 
+#include "common/gregorian.h"
 #include "common/mysql/number.h"
 
 #include <ctype.h>
@@ -163,7 +164,7 @@ bool interval_add(const struct moment *m, const struct interval *by, struct mome
 			return false;
 		sum.year = (int)(month / 12);
 		sum.month = (int)(month % 12) + 1;
-		int last = moment_month_days(sum.year, sum.month);
+		int last = gregorian_month_days(sum.year, sum.month);
 		sum.day = m->day < last ? m->day : last;
 	} else {
 		int64_t us = moment_us(m) + by->us;

@@ -7,14 +7,6 @@
 #define DAYS_MAX 3652424 /* 9999-12-31 */
 #define YEAR_ONE_DAYS 366
 
-int moment_month_days(int year, int month)
-{
-	static const int days[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
-	bool leap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
-
-	return days[month - 1] + (month == 2 && leap);
-}
-
 static int64_t days_of(int year, int month, int day)
 {
 	if (year == 0 && month <= 2)

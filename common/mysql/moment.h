@@ -63,7 +63,6 @@ int64_t moment_us(const struct moment *m);
 struct moment moment_of_us(int64_t us);	     /* a date and time */
 struct moment moment_time_of_us(int64_t us); /* a time, cut to the longest */
 
-int moment_month_days(int year, int month);
 int moment_weekday(const struct moment *m);  /* 0: Sunday */
 int moment_year_day(const struct moment *m); /* from 1 */
 /* The week by one of MySQL's eight modes, and the year that it belongs to. With `whole`, days

@@ -1,5 +1,7 @@
 #include "common/mysql/moment_format.h"
 
+#include "common/gregorian.h"
+
 #include <ctype.h>
 #include <string.h>
 #include <strings.h>
@@ -362,7 +364,7 @@ bool moment_scan(struct slice text, struct slice format, struct moment *ret)
 		}
 	}
 	s.m.date |= !s.m.time;
-	if (!settle(&s) || (s.m.month && s.m.day > moment_month_days(s.m.year, s.m.month)))
+	if (!settle(&s) || (s.m.month && s.m.day > gregorian_month_days(s.m.year, s.m.month)))
 		return false;
 	*ret = s.m;
 	return true;

@@ -1,4 +1,5 @@
 /* Reads dates and times from texts and numbers: moment.h. */
+#include "common/gregorian.h"
 #include "common/mysql/moment.h"
 
 #include <ctype.h>
@@ -60,8 +61,8 @@ static int full_year(int two_digits)
 static bool is_sound(const struct moment *m)
 {
 	return m->month <= 12 && m->day <= 31 && m->year <= 9999 &&
-	       (m->month == 0 || m->day <= moment_month_days(m->year, m->month)) && m->hour < 24 &&
-	       m->minute < 60 && m->second < 60;
+	       (m->month == 0 || m->day <= gregorian_month_days(m->year, m->month)) &&
+	       m->hour < 24 && m->minute < 60 && m->second < 60;
 }
 
 /* 20240105, 240105101112, 20240105T101112.5 */

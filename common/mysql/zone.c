@@ -1,5 +1,6 @@
 #include "common/mysql/zone.h"
 
+#include "common/gregorian.h"
 #include "common/mysql/moment.h"
 
 #include <ctype.h>
@@ -102,7 +103,7 @@ static int64_t second_of(const struct switch_day *s, int year)
 	struct moment m = {.date = true, .year = year, .month = s->month, .day = 1};
 	int day = 1 + (s->weekday - moment_weekday(&m) + 7) % 7 + (s->week - 1) * 7;
 
-	while (day > moment_month_days(year, s->month))
+	while (day > gregorian_month_days(year, s->month))
 		day -= 7;
 	return (moment_days(&m) - MOMENT_EPOCH_DAYS + day - 1) * 86400 + s->second;
 }

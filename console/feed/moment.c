@@ -1,5 +1,7 @@
 #include "console/feed/moment.h"
 
+#include "common/gregorian.h"
+
 #include <ctype.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -32,14 +34,10 @@ static bool take(const char **at, char c)
 
 static bool date(const char **at, struct tm *tm)
 {
-	static const int days[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
 	int year, month, day;
 
 	if (!digits(at, 4, 1970, 9999, &year) || !take(at, '-') || !digits(at, 2, 1, 12, &month) ||
-	    !take(at, '-') || !digits(at, 2, 1, 31, &day))
-		return false;
-	bool leap = (year % 4 == 0 && year % 100 != 0) || year % 400 == 0;
-	if (day > days[month - 1] + (month == 2 && leap))
+	    !take(at, '-') || !digits(at, 2, 1, gregorian_month_days(year, month), &day))
 		return false;
 	*tm = (struct tm){.tm_year = year - 1900, .tm_mon = month - 1, .tm_mday = day};
 	return true;

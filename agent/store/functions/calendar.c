@@ -2,6 +2,7 @@
 #include "agent/store/functions/argument.h"
 #include "agent/store/functions/functions.h"
 #include "agent/store/functions/zones.h"
+#include "common/gregorian.h"
 #include "common/mysql/interval.h"
 
 #include <math.h>
@@ -158,7 +159,7 @@ static void of_date(sqlite3_context *c, int n, sqlite3_value **values)
 	if (!argument_date(values[0], &m))
 		return;
 	if (strcmp(which, "last") == 0 && m.month > 0) {
-		m.day = moment_month_days(m.year, m.month);
+		m.day = gregorian_month_days(m.year, m.month);
 		m.time = false;
 		result_moment(c, &m);
 	} else if (strcmp(which, "last") != 0 && moment_days(&m) >= 0) {

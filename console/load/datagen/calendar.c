@@ -4,15 +4,6 @@
 
 #include <string.h>
 
-static void date_of(int64_t days, unsigned *ret_year, unsigned *ret_month, unsigned *ret_day)
-{
-	struct gregorian date = gregorian_of(days);
-
-	*ret_day = (unsigned)date.day;
-	*ret_month = (unsigned)date.month;
-	*ret_year = (unsigned)date.year;
-}
-
 static char *put_two(char *to, unsigned n)
 {
 	to[0] = (char)('0' + n / 10 % 10);
@@ -23,15 +14,14 @@ static char *put_two(char *to, unsigned n)
 char *calendar_put_date(char *to, int64_t us)
 {
 	int64_t days = us / DAY_US - (us % DAY_US < 0);
-	unsigned year, month, day;
+	struct gregorian date = gregorian_of(days);
 
-	date_of(days, &year, &month, &day);
-	to = put_two(to, year / 100);
-	to = put_two(to, year);
+	to = put_two(to, (unsigned)date.year / 100);
+	to = put_two(to, (unsigned)date.year);
 	*to++ = '-';
-	to = put_two(to, month);
+	to = put_two(to, (unsigned)date.month);
 	*to++ = '-';
-	return put_two(to, day);
+	return put_two(to, (unsigned)date.day);
 }
 
 char *calendar_put_time(char *to, int64_t us)
@@ -80,15 +70,13 @@ static bool sign(struct slice *s, const char *any_of)
 
 static bool read_date(struct slice *s, int64_t *ret_us)
 {
-	static const int last[] = {31, 29, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
 	int year, month, day;
 
 	if (!digits(s, 4, &year) || !sign(s, "-") || !digits(s, 2, &month) || !sign(s, "-") ||
 	    !digits(s, 2, &day))
 		return false;
-	if (year < 1 || month < 1 || month > 12 || day < 1 || day > last[month - 1])
-		return false;
-	if (month == 2 && day == 29 && (year % 4 != 0 || (year % 100 == 0 && year % 400 != 0)))
+	if (year < 1 || month < 1 || month > 12 || day < 1 ||
+	    day > gregorian_month_days(year, month))
 		return false;
 	*ret_us = gregorian_days(year, month, day) * DAY_US;
 	return true;
