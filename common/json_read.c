@@ -49,13 +49,10 @@ static bool read_hex4(struct json_reader *r, uint32_t *ret_unit)
 	uint32_t unit = 0;
 
 	for (int i = 0; i < 4; i++, r->at++) {
-		uint8_t c = byte_at(r), letter = c | 0x20;
-		if (c >= '0' && c <= '9')
-			unit = unit << 4 | (c - '0');
-		else if (letter >= 'a' && letter <= 'f')
-			unit = unit << 4 | (letter - 'a' + 10);
-		else
+		int digit = hex_digit(byte_at(r));
+		if (digit < 0)
 			return false;
+		unit = unit << 4 | (uint32_t)digit;
 	}
 	*ret_unit = unit;
 	return true;
@@ -84,8 +81,7 @@ static bool read_unicode(struct json_reader *r, uint32_t *ret_char)
 static bool read_escape(struct json_reader *r)
 {
 	static const char names[] = "\"\\/bfnrt", bytes[] = "\"\\/\b\f\n\r\t";
-	static const uint8_t leads[] = {0, 0, 0xc0, 0xe0, 0xf0};
-	uint8_t c = byte_at(r), out[4];
+	uint8_t c = byte_at(r);
 	const char *name = c ? strchr(names, c) : NULL;
 	uint32_t u;
 
@@ -96,11 +92,7 @@ static bool read_escape(struct json_reader *r)
 	}
 	if (c != 'u' || !read_unicode(r, &u))
 		return false;
-	size_t n = u < 0x80 ? 1 : u < 0x800 ? 2 : u < 0x10000 ? 3 : 4;
-	for (size_t i = n - 1; i > 0; i--, u >>= 6)
-		out[i] = (uint8_t)(0x80 | (u & 0x3f));
-	out[0] = (uint8_t)(leads[n] | u);
-	buf_append(r->decoded, out, n);
+	utf8_put(r->decoded, u);
 	return true;
 }
 

@@ -43,6 +43,18 @@ size_t utf8_sound(struct slice s)
 	return sound;
 }
 
+void utf8_put(struct buf *b, uint32_t c)
+{
+	uint8_t p[4];
+	size_t n = c < 0x80 ? 1 : c < 0x800 ? 2 : c < 0x10000 ? 3 : 4;
+	static const uint8_t marks[] = {0, 0, 0xc0, 0xe0, 0xf0};
+
+	for (size_t i = n - 1; i > 0; i--, c >>= 6)
+		p[i] = (uint8_t)(0x80 | (c & 0x3f));
+	p[0] = (uint8_t)(marks[n] | c);
+	buf_append(b, p, n);
+}
+
 void utf8_repair(struct buf *b, struct slice s)
 {
 	while (s.n > 0) {

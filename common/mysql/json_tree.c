@@ -1,6 +1,7 @@
 #include "common/mysql/json_tree.h"
 
 #include "common/allowance.h"
+#include "common/utf8.h"
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
@@ -353,18 +354,6 @@ void json_node_put(const struct json_node *node, enum json_style style, unsigned
 
 /* --- strings --- */
 
-static void put_char(struct buf *b, uint32_t c)
-{
-	uint8_t p[4];
-	size_t n = c < 0x80 ? 1 : c < 0x800 ? 2 : c < 0x10000 ? 3 : 4;
-	static const uint8_t marks[] = {0, 0, 0xc0, 0xe0, 0xf0};
-
-	for (size_t i = n - 1; i > 0; i--, c >>= 6)
-		p[i] = (uint8_t)(0x80 | (c & 0x3f));
-	p[0] = (uint8_t)(marks[n] | c);
-	buf_append(b, p, n);
-}
-
 static bool hex4(const uint8_t *p, const uint8_t *end, uint32_t *ret)
 {
 	uint32_t v = 0;
@@ -374,7 +363,7 @@ static bool hex4(const uint8_t *p, const uint8_t *end, uint32_t *ret)
 	for (int i = 0; i < 4; i++) {
 		if (!isxdigit(p[i]))
 			return false;
-		v = v << 4 | (uint32_t)(isdigit(p[i]) ? p[i] - '0' : (p[i] | 0x20) - 'a' + 10);
+		v = v << 4 | (uint32_t)hex_digit(p[i]);
 	}
 	*ret = v;
 	return true;
@@ -397,7 +386,7 @@ void json_unescape(struct slice quoted, struct buf *b)
 				c = 0x10000 + ((c & 0x3ff) << 10 | (low & 0x3ff));
 				p += 6;
 			}
-			put_char(b, c);
+			utf8_put(b, c);
 		} else if (*p && (at = strchr(from, *p))) {
 			buf_append(b, to + (at - from), 1);
 		} else {

@@ -215,22 +215,6 @@ uint32_t letters_fold(uint32_t c)
 	return upper(c);
 }
 
-static void put(struct buf *b, uint32_t c)
-{
-	uint8_t bytes[3] = {(uint8_t)c};
-	size_t n = c < 0x80 ? 1 : c < 0x800 ? 2 : 3;
-
-	if (n == 2) {
-		bytes[0] = (uint8_t)(0xc0 | c >> 6);
-		bytes[1] = (uint8_t)(0x80 | (c & 0x3f));
-	} else if (n == 3) {
-		bytes[0] = (uint8_t)(0xe0 | c >> 12);
-		bytes[1] = (uint8_t)(0x80 | (c >> 6 & 0x3f));
-		bytes[2] = (uint8_t)(0x80 | (c & 0x3f));
-	}
-	buf_append(b, bytes, n);
-}
-
 static void convert(struct slice text, struct buf *b, uint32_t (*to)(uint32_t))
 {
 	uint32_t c;
@@ -241,7 +225,7 @@ static void convert(struct slice text, struct buf *b, uint32_t (*to)(uint32_t))
 		if (n == 0 || other == c)
 			buf_append(b, text.p, n ? n : 1);
 		else
-			put(b, other);
+			utf8_put(b, other);
 		n = n ? n : 1;
 		text = slice_from(text, n);
 	}

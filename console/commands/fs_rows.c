@@ -15,23 +15,16 @@ void fs_rows_begin(struct fs_rows *r, const struct cli *cli, const struct column
 		r->table = table_new(columns, columns_n);
 }
 
-static bool ends_with(const char *text, const char *end)
-{
-	size_t n = strlen(text), m = strlen(end);
-
-	return n >= m && strcmp(text + n - m, end) == 0;
-}
-
 static void put_number(struct buf *b, const char *key, int64_t n)
 {
 	char text[40];
 	time_t at = (time_t)(n / 1000000);
 	struct tm tm;
 
-	if (ends_with(key, "bytes")) {
+	if (slice_ends(slice_str(key), "bytes")) {
 		fs_size_text((uint64_t)n, text, sizeof text);
 		buf_printf(b, "%s", text);
-	} else if (ends_with(key, "_us") && localtime_r(&at, &tm)) {
+	} else if (slice_ends(slice_str(key), "_us") && localtime_r(&at, &tm)) {
 		strftime(text, sizeof text, "%Y-%m-%d %H:%M", &tm);
 		buf_printf(b, "%s", text);
 	} else {

@@ -238,18 +238,13 @@ static int wrong(const struct setting *s, struct slice text, struct err *e)
 			 text.n ? (const char *)text.p : "");
 }
 
-static bool is_word(struct slice text, const char *word, size_t n)
-{
-	return text.n == n && strncasecmp((const char *)text.p, word, n) == 0;
-}
-
 /* The word of `list` that `text` is; 0: none. */
 static size_t find_word(const char *list, struct slice text, const char **ret_word)
 {
 	for (; *list; list += strspn(list, " ,")) {
 		size_t n = strcspn(list, " ,");
 		*ret_word = list;
-		if (is_word(text, list, n))
+		if (slice_eq_nocase(text, slice_of(list, n)))
 			return n;
 		list += n;
 	}
@@ -273,7 +268,7 @@ unsigned setting_position(const struct setting *s, struct slice text)
 	size_t n;
 	unsigned i = 0;
 
-	while ((n = word_at(s->values, i, &word)) && !is_word(text, word, n))
+	while ((n = word_at(s->values, i, &word)) && !slice_eq_nocase(text, slice_of(word, n)))
 		i++;
 	return i;
 }
@@ -325,7 +320,7 @@ static int take_modes(const struct setting *s, const struct value *v, struct sli
 
 static int take_zone(const struct setting *s, struct slice text, struct buf *to, struct err *e)
 {
-	bool is_system = is_word(text, "SYSTEM", 6);
+	bool is_system = slice_is(text, "SYSTEM");
 	struct zone *zone = is_system ? NULL : zone_find(text);
 
 	(void)s;
@@ -340,7 +335,7 @@ static int take_zone(const struct setting *s, struct slice text, struct buf *to,
 static int take_charset(const struct setting *s, struct slice text, struct buf *to, struct err *e)
 {
 	const struct my_collation *c =
-		collation_of_charset(is_word(text, "utf8", 4) ? slice_str("utf8mb3") : text, false);
+		collation_of_charset(slice_is(text, "utf8") ? slice_str("utf8mb3") : text, false);
 
 	if (!c)
 		return my_refuse(e, 1115, "42000", "Unknown character set: '%.*s'",
@@ -387,7 +382,7 @@ static int take_text(const struct setting *s, const struct value *v, struct slic
 		buf_append(to, word, n);
 		return n ? 0 : wrong(s, text, e);
 	case SETTING_ONLY:
-		if (!is_word(text, s->fallback, strlen(s->fallback)) &&
+		if (!slice_is(text, s->fallback) &&
 		    !(v->type == VALUE_INT && is_number_of(s->fallback, v->i)))
 			return my_refuse(e, 1235, "42000",
 					 "This version of drover doesn't yet support %s "

@@ -333,7 +333,7 @@ static void unhex(sqlite3_context *c, int n, sqlite3_value **values)
 			buf_done(&b);
 			return;
 		}
-		byte = (uint8_t)(byte << 4 | (isdigit(d) ? d - '0' : (d | 0x20) - 'a' + 10));
+		byte = (uint8_t)(byte << 4 | hex_digit(d));
 		if ((text.n - i) % 2 == 1) {
 			buf_append(&b, &byte, 1);
 			byte = 0;

@@ -52,18 +52,12 @@ bool uuid_read(struct slice text, uint8_t *ret_id)
 	if (text.n > 2 && text.p[0] == '{' && text.p[text.n - 1] == '}')
 		text = slice_of(text.p + 1, text.n - 2);
 	for (size_t i = 0; i < text.n; i++) {
-		uint8_t c = text.p[i], digit;
-		if (c == '-' && n % 4 == 0)
+		int digit = hex_digit(text.p[i]);
+		if (text.p[i] == '-' && n % 4 == 0)
 			continue;
-		if (c >= '0' && c <= '9')
-			digit = c - '0';
-		else if ((c | 0x20) >= 'a' && (c | 0x20) <= 'f')
-			digit = (c | 0x20) - 'a' + 10;
-		else
+		if (digit < 0 || n == 32)
 			return false;
-		if (n == 32)
-			return false;
-		ret_id[n / 2] = n % 2 ? ret_id[n / 2] | digit : (uint8_t)(digit << 4);
+		ret_id[n / 2] = (uint8_t)(n % 2 ? ret_id[n / 2] | digit : digit << 4);
 		n++;
 	}
 	return n == 32;
