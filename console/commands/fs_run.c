@@ -260,3 +260,45 @@ const char *fs_type_name(uint32_t mode)
 		return "device";
 	}
 }
+
+int fs_run_info(struct fs_run *r, uint32_t flags, struct fs_info *ret_info, struct err *e)
+{
+	const struct fs_op op = {.verb = FS_INFO, .flags = flags};
+	struct fs_reply reply;
+	int rc = fs_run_ask(r, &op, &reply, e);
+
+	if (!rc && !fs_info_get(reply.data, ret_info))
+		rc = err_set(e, ERR_PROTOCOL, "cannot decode the response for %s",
+			     volume_name(r->volume));
+	return rc;
+}
+
+int fs_run_list(struct cli *cli, const struct column *columns, size_t columns_n,
+		int (*each)(void *listing, const char *name, struct err *e))
+{
+	struct fs_listing l;
+	struct err e = {0};
+
+	fs_run_init(&l.run, cli);
+	fs_rows_begin(&l.rows, cli, columns, columns_n);
+	int rc = fs_run_each(&l.run, each, &l, &e);
+	fs_rows_end(&l.rows, rc != 0);
+	if (rc)
+		l.run.code = cli_fail(cli, &e);
+	else if (!l.rows.n && cli->output == OUTPUT_TABLE)
+		fprintf(stderr, "No file system exists yet; 'drover fs create NAME' creates one\n");
+	return fs_run_done(&l.run);
+}
+
+int fs_run_one(struct cli *cli, int (*run)(struct fs_run *r, const char *name, struct err *e))
+{
+	char name[SQL_NAMESPACE_MAX];
+	struct err e = {0};
+	struct fs_run r;
+	int rc = place_volume(cli->argv[0], name, &e);
+
+	fs_run_init(&r, cli);
+	if (rc || run(&r, name, &e))
+		r.code = cli_fail(cli, &e);
+	return fs_run_done(&r);
+}

@@ -38,12 +38,28 @@ int fs_run_use(struct fs_run *r, const char *volume, struct err *e);
  * are. */
 int fs_run_each(struct fs_run *r, int (*each)(void *ctx, const char *name, struct err *e),
 		void *ctx, struct err *e);
+
+/* What `each` gets from fs_run_list. */
+struct fs_listing {
+	struct fs_run run;
+	struct fs_rows rows;
+};
+
+/* Whole commands, which return the exit code. The first prints the rows that `each` adds for the
+ * file systems of fs_run_each; the second is for the one that the first argument names. */
+int fs_run_list(struct cli *cli, const struct column *columns, size_t columns_n,
+		int (*each)(void *listing, const char *name, struct err *e));
+int fs_run_one(struct cli *cli, int (*run)(struct fs_run *r, const char *name, struct err *e));
+
 /* Leaves the file system that is in use. */
 void fs_run_leave(struct fs_run *r);
 
 /* Sends one operation, whose reply is valid until the next one. An errno in the reply is returned
  * as an error, with sys_errno set; *ret_reply is filled then too. Reads see the newest state. */
 int fs_run_ask(struct fs_run *r, const struct fs_op *op, struct fs_reply *ret_reply, struct err *e);
+
+/* The same for FS_INFO. */
+int fs_run_info(struct fs_run *r, uint32_t flags, struct fs_info *ret_info, struct err *e);
 
 /* Fills *e with an errno, and what there is to say about it. */
 int fs_run_errno(struct err *e, int number, const char *hint);

@@ -65,18 +65,6 @@ int fs_space_explain(int rc, struct err *e)
 					       "or later; upgrade all nodes first");
 }
 
-static int read_info(struct fs_run *r, uint32_t flags, struct fs_info *ret_info, struct err *e)
-{
-	const struct fs_op op = {.verb = FS_INFO, .flags = flags};
-	struct fs_reply reply;
-	int rc = fs_run_ask(r, &op, &reply, e);
-
-	if (!rc && !fs_info_get(reply.data, ret_info))
-		rc = err_set(e, ERR_PROTOCOL, "cannot decode the response for %s",
-			     volume_name(r->volume));
-	return rc;
-}
-
 /* Without a quota, its fields are left out. */
 static void add_quota(json_t *row, const struct fs_info *i)
 {
@@ -106,7 +94,7 @@ static int set(struct fs_run *r, const char *name, struct err *e)
 	if (!rc && op.has)
 		rc = fs_space_explain(fs_run_ask(r, &op, &reply, e), e);
 	if (!rc)
-		rc = read_info(r, FS_SETTINGS, &i, e);
+		rc = fs_run_info(r, FS_SETTINGS, &i, e);
 	if (rc)
 		return rc;
 	json_t *row = json_pack("{s:s,s:I,s:I}", "name", name, "copies", whole(i.copies),
@@ -120,23 +108,9 @@ static int set(struct fs_run *r, const char *name, struct err *e)
 	return 0;
 }
 
-static int run_on_one(struct cli *cli,
-		      int (*run)(struct fs_run *r, const char *name, struct err *e))
-{
-	char name[SQL_NAMESPACE_MAX];
-	struct err e = {0};
-	struct fs_run r;
-	int rc = place_volume(cli->argv[0], name, &e);
-
-	fs_run_init(&r, cli);
-	if (rc || run(&r, name, &e))
-		r.code = cli_fail(cli, &e);
-	return fs_run_done(&r);
-}
-
 static int run_set(struct cli *cli)
 {
-	return run_on_one(cli, set);
+	return fs_run_one(cli, set);
 }
 
 static const struct flag set_flags[] = {
@@ -164,7 +138,7 @@ const struct command command_fs_set = {
 int fs_space_measure(struct fs_run *r, struct fs_space *ret_space, struct err *e)
 {
 	struct fs_space s;
-	int rc = read_info(r, 0, &s.info, e);
+	int rc = fs_run_info(r, 0, &s.info, e);
 
 	if (!rc)
 		rc = content_space(r->content, &s.nodes, e);
@@ -176,14 +150,9 @@ int fs_space_measure(struct fs_run *r, struct fs_space *ret_space, struct err *e
 	return 0;
 }
 
-struct listing {
-	struct fs_run run;
-	struct fs_rows rows;
-};
-
 static int add_usage(void *ctx, const char *name, struct err *e)
 {
-	struct listing *l = ctx;
+	struct fs_listing *l = ctx;
 	struct fs_space s;
 	char share[16];
 	int rc = fs_space_measure(&l->run, &s, e);
@@ -229,18 +198,8 @@ static int run_df(struct cli *cli)
 		{"metadata_bytes", "METADATA", ALIGN_RIGHT},
 		{"quota_bytes", "QUOTA", ALIGN_RIGHT},
 	};
-	struct listing l;
-	struct err e = {0};
 
-	fs_run_init(&l.run, cli);
-	fs_rows_begin(&l.rows, cli, columns, sizeof columns / sizeof columns[0]);
-	int rc = fs_run_each(&l.run, add_usage, &l, &e);
-	fs_rows_end(&l.rows, rc != 0);
-	if (rc)
-		l.run.code = cli_fail(cli, &e);
-	else if (!l.rows.n && cli->output == OUTPUT_TABLE)
-		fprintf(stderr, "No file system exists yet; 'drover fs create NAME' creates one\n");
-	return fs_run_done(&l.run);
+	return fs_run_list(cli, columns, sizeof columns / sizeof columns[0], add_usage);
 }
 
 const struct command command_fs_df = {
@@ -350,7 +309,7 @@ static int purge(struct fs_run *r, const char *name, struct err *e)
 
 static int run_purge(struct cli *cli)
 {
-	return run_on_one(cli, purge);
+	return fs_run_one(cli, purge);
 }
 
 const struct command command_fs_purge = {

@@ -201,15 +201,9 @@ static int read_mounts(struct fs_run *r, json_t **ret_mounts, struct err *e)
 
 static int look(struct fs_run *r, const char *name, struct fs_info *ret_info, struct err *e)
 {
-	const struct fs_op op = {.verb = FS_INFO};
-	struct fs_reply reply;
 	int rc = fs_run_use(r, name, e);
 
-	if (!rc)
-		rc = fs_run_ask(r, &op, &reply, e);
-	if (!rc && !fs_info_get(reply.data, ret_info))
-		rc = err_set(e, ERR_PROTOCOL, "cannot decode the response for %s", name);
-	return rc;
+	return rc ? rc : fs_run_info(r, 0, ret_info, e);
 }
 
 static json_int_t whole(uint64_t n)
@@ -217,14 +211,9 @@ static json_int_t whole(uint64_t n)
 	return (json_int_t)n;
 }
 
-struct listing {
-	struct fs_run run;
-	struct fs_rows rows;
-};
-
 static int list_one(void *ctx, const char *name, struct err *e)
 {
-	struct listing *l = ctx;
+	struct fs_listing *l = ctx;
 	struct fs_run *r = &l->run;
 	struct fs_info i;
 	json_t *mounts = NULL;
@@ -251,18 +240,8 @@ static int run_list(struct cli *cli)
 		{"missing", "MISSING", ALIGN_RIGHT},  {"lost", "LOST", ALIGN_RIGHT},
 		{"mounts", "MOUNTED ON", ALIGN_LEFT},
 	};
-	struct listing l;
-	struct err e = {0};
 
-	fs_run_init(&l.run, cli);
-	fs_rows_begin(&l.rows, cli, columns, sizeof columns / sizeof columns[0]);
-	int rc = fs_run_each(&l.run, list_one, &l, &e);
-	fs_rows_end(&l.rows, rc != 0);
-	if (rc)
-		l.run.code = cli_fail(cli, &e);
-	else if (!l.rows.n && cli->output == OUTPUT_TABLE)
-		fprintf(stderr, "No file system exists yet; 'drover fs create NAME' creates one\n");
-	return fs_run_done(&l.run);
+	return fs_run_list(cli, columns, sizeof columns / sizeof columns[0], list_one);
 }
 
 const struct command command_fs_list = {
@@ -306,7 +285,7 @@ static int ask_drop(struct cli *cli, const char *name, const struct fs_info *i,
 	return -1;
 }
 
-static int drop(struct cli *cli, struct fs_run *r, const char *name, struct err *e)
+static int drop(struct fs_run *r, const char *name, struct err *e)
 {
 	json_t *mounts = NULL;
 	struct fs_info info;
@@ -317,13 +296,13 @@ static int drop(struct cli *cli, struct fs_run *r, const char *name, struct err 
 		rc = read_mounts(r, &mounts, e);
 	if (rc)
 		return rc;
-	r->code = ask_drop(cli, name, &info, mounts);
+	r->code = ask_drop(r->cli, name, &info, mounts);
 	json_decref(mounts);
 	if (r->code >= 0)
 		return 0;
 	r->code = EXIT_DONE;
 	fs_run_leave(r);
-	rc = change_namespace(cli, "DROP", name, e);
+	rc = change_namespace(r->cli, "DROP", name, e);
 	if (rc)
 		return rc;
 	fprintf(stderr, "%s: dropped\n", name);
@@ -333,17 +312,7 @@ static int drop(struct cli *cli, struct fs_run *r, const char *name, struct err 
 
 static int run_drop(struct cli *cli)
 {
-	char name[SQL_NAMESPACE_MAX];
-	struct err e = {0};
-	struct fs_run r;
-	int rc = place_volume(cli->argv[0], name, &e);
-
-	fs_run_init(&r, cli);
-	if (!rc)
-		rc = drop(cli, &r, name, &e);
-	if (rc)
-		r.code = cli_fail(cli, &e);
-	return fs_run_done(&r);
+	return fs_run_one(cli, drop);
 }
 
 const struct command command_fs_drop = {
