@@ -147,8 +147,8 @@ static void order_add(struct snapshots *s, const struct snapshots_mail *m, uint6
 		 core_group_name(m->group, name, sizeof name), m->peer);
 }
 
-static void send_three(struct snapshots *s, uint32_t peer, uint8_t type, uint32_t group,
-		       uint64_t term, uint64_t index)
+void snapshots_send(struct snapshots *s, uint32_t peer, uint8_t type, uint32_t group, uint64_t term,
+		    uint64_t index)
 {
 	struct buf b;
 
@@ -176,8 +176,8 @@ static void orders_step(struct snapshots *s, uint64_t now)
 			order_end(s, o, 0);
 		} else if (now >= o->offer_ms) {
 			o->offer_ms = now + OFFER_AGAIN_MS;
-			send_three(s, o->peer, PEER_SNAPSHOT_OFFER, o->group, o->term,
-				   o->min_index);
+			snapshots_send(s, o->peer, PEER_SNAPSHOT_OFFER, o->group, o->term,
+				       o->min_index);
 		}
 		if (o->used && o->offer_ms < s->next_ms)
 			s->next_ms = o->offer_ms;

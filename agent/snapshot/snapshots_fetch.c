@@ -20,15 +20,7 @@ static void send(void *ctx, struct slice body)
 
 static void done(struct fetch *f, uint64_t index)
 {
-	struct buf b;
-
-	buf_init(&b, 64);
-	wire_varint(&b, f->group);
-	wire_varint(&b, f->leader_term);
-	wire_varint(&b, index);
-	if (buf_ok(&b))
-		peers_send_snapshot(f->s->o.peers, f->from, PEER_SNAPSHOT_DONE, buf_slice(&b));
-	buf_done(&b);
+	snapshots_send(f->s, f->from, PEER_SNAPSHOT_DONE, f->group, f->leader_term, index);
 }
 
 static void end(struct fetch *f)

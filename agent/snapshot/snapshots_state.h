@@ -86,4 +86,8 @@ void fetch_taken(struct snapshots *s, uint32_t group, bool wanted, bool have);
 void fetch_installed(struct snapshots *s, uint32_t group, uint64_t index);
 void fetches_step(struct snapshots *s, uint64_t now_ms);
 
+/* Sends a message that consists of a group, a term and an index. */
+void snapshots_send(struct snapshots *s, uint32_t peer, uint8_t type, uint32_t group, uint64_t term,
+		    uint64_t index);
+
 #endif

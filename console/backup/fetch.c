@@ -58,12 +58,6 @@ struct fetch {
 	pthread_cond_t answered;
 };
 
-static void pause_ms(unsigned ms)
-{
-	nanosleep(&(struct timespec){.tv_sec = ms / 1000, .tv_nsec = (long)(ms % 1000) * 1000000},
-		  NULL);
-}
-
 int fetch_manifest_parse(struct slice json, uint64_t ns, struct fetch_manifest *ret_manifest,
 			 struct err *e)
 {
@@ -219,7 +213,7 @@ static int open_copy(struct fetch *f, struct err *e)
 	while (!rc && !there) {
 		rc = open_once(f, &body, &there, e);
 		if (!rc && !there)
-			pause_ms(PAUSE_MS);
+			usleep(PAUSE_MS * 1000);
 	}
 	buf_done(&body);
 	return rc;
@@ -422,7 +416,7 @@ static int pull(struct fetch *f, struct err *e)
 	}
 	/* Requests in flight still refer to their slots. */
 	while (count_in(f, SLOT_ASKED) > 0)
-		pause_ms(1);
+		usleep(1000);
 	for (unsigned i = 0; i < WINDOW; i++)
 		f->slots[i].state = SLOT_FREE;
 	return rc;

@@ -60,20 +60,6 @@ void cli_sleep_ms(uint64_t ms)
 		nanosleep(&left, NULL);
 }
 
-static int output_by_name(const char *name, enum output *ret_output, struct err *e)
-{
-	static const char *const names[] = {"table", "json", "tsv"};
-
-	for (size_t i = 0; i < 3; i++) {
-		if (strcmp(name, names[i]) == 0) {
-			*ret_output = (enum output)i;
-			return 0;
-		}
-	}
-	return err_set(e, ERR_INVALID, "DROVER_OUTPUT is '%s'; it must be table, json or tsv",
-		       name);
-}
-
 static int load_own_settings(struct console_conf *ret_conf, struct err *e)
 {
 	char path[CONF_PATH_MAX];
@@ -106,7 +92,10 @@ int cli_init(struct cli *cli, struct err *e)
 		return rc;
 	cli->color = choose_color(&cli->own);
 	cli->output = (enum output)cli->own.output;
-	return output && output[0] ? output_by_name(output, &cli->output, e) : 0;
+	if (output && output[0] && !output_parse(output, &cli->output))
+		return err_set(e, ERR_INVALID,
+			       "DROVER_OUTPUT is '%s'; it must be table, json or tsv", output);
+	return 0;
 }
 
 /* Reports that the file does not exist. For a relative path the message includes the current

@@ -176,15 +176,9 @@ static int check_value(const struct command *c, const struct flag *flag, const c
 
 static int set_output(struct cli *cli, const char *text, struct err *e)
 {
-	static const char *const names[] = {"table", "json", "tsv"};
-
-	for (size_t i = 0; i < 3; i++) {
-		if (strcmp(text, names[i]) == 0) {
-			cli->output = (enum output)i;
-			return 0;
-		}
-	}
-	return err_set(e, ERR_INVALID, "-o takes table, json or tsv, not '%s'", text);
+	if (!output_parse(text, &cli->output))
+		return err_set(e, ERR_INVALID, "-o takes table, json or tsv, not '%s'", text);
+	return 0;
 }
 
 /* The tables for getopt_long, made from the rows. */

@@ -222,8 +222,7 @@ bool keys_role_parse(const char *text, enum link_role *ret_role)
 
 /* --- rotation --- */
 
-/* Reuses a key that an interrupted rotation has left, because the cluster may know it already. */
-static int next_key(const char *path, uint8_t *ret_key, struct err *e)
+int keys_load_or_make(const char *path, uint8_t *ret_key, struct err *e)
 {
 	uint8_t secret[LINK_SECRET_BYTES];
 	int rc = key_load(path, secret, ret_key, e);
@@ -341,7 +340,7 @@ int keys_rotate(struct cli *cli, struct keys_owner *o, struct err *e)
 			e, ERR_REFUSED, errno,
 			"a new key needs a new certificate, but the CA key %s cannot be read",
 			cli->conf->tls.ca_key);
-	rc = next_key(next, key, e);
+	rc = keys_load_or_make(next, key, e);
 	if (rc == 0)
 		rc = tell_cluster(cli, o, key, e);
 	if (rc)

@@ -39,4 +39,8 @@ int keys_set_user(struct cli *cli, const char *name, enum link_role role, const 
 int keys_drop_user(struct cli *cli, const char *name, struct err *e);
 bool keys_role_parse(const char *text, enum link_role *ret_role);
 
+/* Returns the public key for the secret one at `path`, which is created if there is none. A key
+ * that an interrupted attempt has left is reused, because the cluster may know it already. */
+int keys_load_or_make(const char *path, uint8_t *ret_key, struct err *e);
+
 #endif

@@ -5,6 +5,7 @@
 #include "console/cli/cli.h"
 #include "console/cli/event.h"
 #include "console/cluster/members.h"
+#include "console/text/text.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -141,16 +142,10 @@ bool life_loses_quorum(const struct cluster_conf *conf, const struct node_set *s
 
 void life_names(const struct node_set *set, char *ret_text, size_t size)
 {
-	size_t at = 0;
+	struct text t = text_in(ret_text, size);
 
-	ret_text[0] = 0;
-	for (uint32_t i = 0; i < set->n; i++) {
-		int n = snprintf(ret_text + at, size - at, "%s%s", i ? ", " : "",
-				 set->nodes[i]->name);
-		if (n < 0 || (size_t)n >= size - at)
-			return;
-		at += (size_t)n;
-	}
+	for (uint32_t i = 0; i < set->n; i++)
+		text_put(&t, "%s%s", i ? ", " : "", set->nodes[i]->name);
 }
 
 /* Looks only at local processes, which takes no time. */

@@ -104,20 +104,12 @@ static int write_ini(const struct cluster_conf *conf, const struct keys_owner *o
 
 static int make_files(struct cli *cli, const struct keys_owner *o, uint8_t *ret_key, struct err *e)
 {
-	uint8_t secret[LINK_SECRET_BYTES];
 	char keys[CONF_PATH_MAX + 8];
 
 	snprintf(keys, sizeof keys, "%s/keys", cli->conf->dir);
 	if (mkdir(keys, 0700) < 0 && errno != EEXIST)
 		return err_sys(e, ERR_IO, errno, "%s", keys);
-	/* An existing key is kept, because an earlier attempt may have failed after this step. */
-	int rc = key_load(o->key, secret, ret_key, e);
-	if (rc == ERR_NOT_FOUND) {
-		rc = key_generate(secret, ret_key, e);
-		if (rc == 0)
-			rc = key_save(o->key, secret, e);
-	}
-	explicit_bzero(secret, sizeof secret);
+	int rc = keys_load_or_make(o->key, ret_key, e);
 	if (rc == 0 && conf_tls_on(&cli->conf->tls))
 		rc = keys_issue(cli, o, CERT_S, e);
 	return rc;

@@ -3,6 +3,7 @@
 #include "console/backup/filters.h"
 #include "console/cluster/cluster.h"
 #include "console/feed/namespaces.h"
+#include "console/text/text.h"
 
 #include <string.h>
 
@@ -55,8 +56,9 @@ int wal_tell_filters(struct cli *cli, const struct log_reader *r, struct err *e)
  * line. */
 void wal_tell_namespaces(struct cli *cli, uint32_t group)
 {
-	char names[200] = "";
-	size_t at = 0, n = 0;
+	char names[200];
+	struct text t = text_in(names, sizeof names);
+	size_t n = 0;
 	json_t *list = NULL;
 
 	if (cli->output != OUTPUT_TABLE || group == 0 || cli_given(cli, "namespace") ||
@@ -64,12 +66,8 @@ void wal_tell_namespaces(struct cli *cli, uint32_t group)
 		return;
 	for (size_t i = 0; i < json_array_size(list); i++) {
 		const json_t *ns = json_array_get(list, i);
-		if (json_field_int(ns, "group") != (int64_t)group)
-			continue;
-		if (at < sizeof names)
-			at += (size_t)snprintf(names + at, sizeof names - at, "%s%s", n ? ", " : "",
-					       json_field_text(ns, "name"));
-		n++;
+		if (json_field_int(ns, "group") == (int64_t)group)
+			text_put(&t, "%s%s", n++ ? ", " : "", json_field_text(ns, "name"));
 	}
 	if (n > 1)
 		fprintf(stderr, "drover wal: changes of all %zu namespaces (%s); -d shows one\n", n,

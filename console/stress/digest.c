@@ -6,16 +6,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
+#include <unistd.h>
 #include <xxhash.h>
 
 #define PAUSE_MS 50
 #define NODE_MS 3000 /* maximum wait for a node that does not answer at all */
-
-static void pause_ms(unsigned ms)
-{
-	nanosleep(&(struct timespec){.tv_nsec = (long)ms * 1000000}, NULL);
-}
 
 static uint32_t left_ms(uint64_t deadline_ms, uint32_t most)
 {
@@ -84,7 +79,7 @@ static int put_barrier(struct client *c, const struct conf_node *const *nodes, u
 			return err_set(e, ERR_NO_QUORUM,
 				       "group %u has no leader to commit a mark%s%.300s", group,
 				       why.text[0] ? ": " : "", why.text);
-		pause_ms(PAUSE_MS);
+		usleep(PAUSE_MS * 1000);
 	}
 }
 
@@ -135,7 +130,7 @@ static void digest_of(struct client *c, struct digest_group *g, struct digest_no
 			rpc_conn_nudge(client_conn(c, row->node->id));
 		if ((interrupted && interrupted()) || clock_mono_ms() >= deadline_ms)
 			break;
-		pause_ms(PAUSE_MS);
+		usleep(PAUSE_MS * 1000);
 	}
 	row->code = rc;
 	if (rc)

@@ -26,6 +26,19 @@ static const char *const tints[] = {
 	[TINT_NODE + 5] = "\033[94m",
 };
 
+bool output_parse(const char *name, enum output *ret_output)
+{
+	static const char *const names[] = {"table", "json", "tsv"};
+
+	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+		if (strcmp(name, names[i]) == 0) {
+			*ret_output = (enum output)i;
+			return true;
+		}
+	}
+	return false;
+}
+
 enum tint tint_of_node(uint32_t id)
 {
 	return (enum tint)(TINT_NODE + (id + TINT_NODES - 1) % TINT_NODES);

@@ -16,6 +16,8 @@
 #include <stdio.h>
 
 enum output { OUTPUT_TABLE, OUTPUT_JSON, OUTPUT_TSV };
+/* false: it is not "table", "json" or "tsv". */
+bool output_parse(const char *name, enum output *ret_output);
 
 enum tint { TINT_PLAIN, TINT_GOOD, TINT_WARN, TINT_BAD, TINT_DIM, TINT_HEAD, TINT_NODE };
 /* TINT_NODE + k: one of a few colours that distinguish nodes. */
