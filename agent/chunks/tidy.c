@@ -105,7 +105,6 @@ static int act(struct tidy *t, const struct chunk_id *id, enum fs_chunk_state ve
 		int rc = chunk_folder_check(t->folder, id, &length, e);
 		if (rc < 0 && rc != ERR_CORRUPT)
 			return rc == ERR_NOT_FOUND ? 0 : rc;
-		t->strays++;
 		news_add(news, t, id->session, id->number, rc ? FS_COPY_BAD : FS_COPY_GOOD);
 	}
 	return 0;

@@ -26,7 +26,7 @@ struct tidy {
 	uint32_t node; /* this one */
 	struct chunk_owners owners;
 	/* What was done, for the log and the status. */
-	uint64_t removed, strays, absent, extra;
+	uint64_t removed, absent, extra;
 	uint64_t bad; /* copies of this node that the metadata call damaged */
 };
 

@@ -87,11 +87,6 @@ void sync_hurry(struct sync *s, uint64_t now_ms)
 		s->due_ms = now_ms + SYNC_PAUSE_MIN_MS;
 }
 
-uint64_t sync_deadline_ms(const struct sync *s)
-{
-	return s->state == SYNC_DISCONNECTED ? s->due_ms : s->heard_ms + SYNC_SILENCE_MS;
-}
-
 const char *sync_state_name(enum sync_state state)
 {
 	static const char *const names[] = {"disconnected", "connecting", "syncing", "synced"};

@@ -50,7 +50,6 @@ void sync_refused(struct sync *s, uint64_t now_ms);
 /* Shortens the current pause to SYNC_PAUSE_MIN_MS. */
 void sync_hurry(struct sync *s, uint64_t now_ms);
 bool sync_gave_up(const struct sync *s);
-uint64_t sync_deadline_ms(const struct sync *s);
 const char *sync_state_name(enum sync_state state);
 
 #endif

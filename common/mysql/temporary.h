@@ -23,7 +23,6 @@
 /* The name, behind all that, of a table that stands for locks
  * (agent/store/schema/held.h). No client can give it. */
 #define TEMPORARY_LOCK " lock"
-#define TEMPORARY_LOCK_LENGTH "5"
 
 /* Is the table, or what belongs to it, one of them? Regardless of case. */
 bool temporary_is(struct slice name);

@@ -184,19 +184,6 @@ void partition_describe(const struct partition *p, const struct cluster_conf *co
 	}
 }
 
-bool partition_words_need_view(int argc, char *const *argv, const char *one_way)
-{
-	static const char *const words[] = {"leader", "followers", "random"};
-	bool need = false;
-
-	for (int i = 0; i < argc + (one_way != NULL); i++) {
-		const char *text = i < argc ? argv[i] : one_way;
-		for (size_t w = 0; w < sizeof words / sizeof words[0]; w++)
-			need |= strstr(text, words[w]) != NULL;
-	}
-	return need;
-}
-
 struct parsing {
 	const struct cluster_conf *conf;
 	const struct cluster_view *view;

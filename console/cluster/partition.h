@@ -50,7 +50,6 @@ uint64_t partition_can_lead(const struct partition *p, uint64_t voters, uint64_t
 /* Parses the command line: SPEC, or no words and one_way = "A:B". The sets in it are node words,
  * separated by commas. view may be NULL if no word needs it; for seed see cluster_resolve.
  * ERR_INVALID. */
-bool partition_words_need_view(int argc, char *const *argv, const char *one_way);
 int partition_parse(struct partition *ret, const struct cluster_conf *conf,
 		    const struct cluster_view *view, int argc, char *const *argv,
 		    const char *one_way, uint64_t seed, struct err *e);

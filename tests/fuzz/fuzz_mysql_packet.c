@@ -29,7 +29,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		at += (size_t)took;
 		if (whole) {
 			decode(buf_slice(&in.payload));
-			packet_in_clear(&in);
+			packet_in_done(&in);
+			packet_in_init(&in, 4096);
 		}
 	}
 	packet_in_done(&in);

@@ -98,7 +98,8 @@ static void too_large_and_misnumbered_packets_are_refused_at_their_head(void **s
 	packet_in_init(&in, 65535);
 	assert_int_equal(packet_feed(&in, 0, large, sizeof large, &whole), ERR_LIMIT);
 	assert_null(in.payload.data);
-	packet_in_clear(&in);
+	packet_in_done(&in);
+	packet_in_init(&in, 65535);
 	assert_int_equal(packet_feed(&in, 0, late, sizeof late, &whole), ERR_PROTOCOL);
 	packet_in_done(&in);
 }

@@ -185,14 +185,10 @@ static void roles_stand_for_nodes(void **state)
 	struct cluster_view *view;
 	struct err e = {0};
 	char text[200];
-	char word[] = "1,leader/2", *words[] = {word};
 
 	(void)state;
 	have(3);
 	view = led_by(3);
-	assert_true(partition_words_need_view(1, words, NULL));
-	assert_true(partition_words_need_view(0, NULL, "followers:1"));
-	assert_false(partition_words_need_view(0, NULL, "minority:1"));
 	assert_int_equal(parse("isolate leader", NULL, view, &e), 0);
 	partition_describe(&p, &conf, text, sizeof text);
 	assert_string_equal(text, "n1, n2 / n3");

@@ -102,11 +102,9 @@ static void frames_make_it_syncing_and_synced_and_silence_ends_it(void **state)
 	assert_int_equal(s.state, SYNC_SYNCED);
 	sync_heard(&s, false, 700);
 	assert_int_equal(s.state, SYNC_SYNCING);
-	assert_int_equal(sync_deadline_ms(&s), 700 + SYNC_SILENCE_MS);
 	assert_true(sync_silent(&s, 700 + SYNC_SILENCE_MS));
 	sync_lost(&s, 5000);
 	assert_int_equal(s.state, SYNC_DISCONNECTED);
-	assert_int_equal(sync_deadline_ms(&s), s.due_ms);
 }
 
 static void a_source_that_cannot_be_right_is_left_for_a_minute(void **state)

@@ -13,14 +13,6 @@ void packet_in_done(struct packet_in *p)
 	buf_done(&p->payload);
 }
 
-void packet_in_clear(struct packet_in *p)
-{
-	size_t max = p->payload.max;
-
-	buf_done(&p->payload);
-	packet_in_init(p, max);
-}
-
 /* The frame's header is complete: checks that this frame may come now. */
 static int begin_frame(struct packet_in *p, int expected)
 {

@@ -86,8 +86,6 @@ struct packet_in {
 };
 void packet_in_init(struct packet_in *p, size_t payload_max);
 void packet_in_done(struct packet_in *p);
-/* Prepares for the next packet, and frees memory. */
-void packet_in_clear(struct packet_in *p);
 /* Takes bytes up to the end of one packet; *ret_complete: it is complete. Returns how many it took.
  * ERR_LIMIT: the payload would exceed its limit (no memory was allocated for it); ERR_PROTOCOL:
  * wrong frame number; ERR_NOMEM. `expected`: the number of the first frame, or PACKET_ANY_NUMBER

@@ -23,7 +23,7 @@ void dedup_forget(struct dedup *s)
 		memset(s->slots, 0, s->slots_n * sizeof *s->slots);
 	s->oldest = NULL;
 	s->used = 0;
-	s->gone_n = s->dirty_n = 0;
+	s->gone_n = 0;
 	s->loaded = false;
 }
 
@@ -106,7 +106,6 @@ static int forget_oldest(struct dedup *s, struct err *e)
 	*at = k->chain;
 	unlink_order(s, k);
 	s->used--;
-	s->dirty_n -= k->dirty;
 	free(k->answer);
 	free(k);
 	return 0;
@@ -161,8 +160,6 @@ int dedup_put(struct dedup *s, uint64_t client, uint64_t sequence, uint64_t inde
 	k->sequence = sequence;
 	k->index = index;
 	k->ordinal = ordinal;
-	if (!k->dirty)
-		s->dirty_n++;
 	k->dirty = true;
 	while (s->used > s->max)
 		if ((code = forget_oldest(s, e)))
@@ -246,7 +243,7 @@ int dedup_flush(struct dedup *s, struct connection *c, sqlite3_stmt *put, sqlite
 	if (!code) {
 		for (struct dedup_entry *k = s->newest; k && k->dirty; k = k->older)
 			k->dirty = false;
-		s->dirty_n = s->gone_n = 0;
+		s->gone_n = 0;
 	}
 	return code;
 }

@@ -31,7 +31,6 @@ struct dedup {
 	struct dedup_entry *newest, *oldest;
 	uint64_t *gone; /* clients whose rows the next flush deletes */
 	size_t gone_n;
-	size_t dirty_n;
 	bool loaded;
 };
 
