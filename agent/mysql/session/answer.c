@@ -290,6 +290,87 @@ static void fail_statement(struct mysql_session *s, const struct sql_answer *a)
 		query_fail_err(s, fallback_was_rejected(d, &e) ? d->refusal : &e);
 }
 
+/* What an answer means for the statement. */
+enum outcome {
+	/* The statement is planned again from its text, and then sent again: */
+	OUTCOME_OUTDATED,	   /* with newer definitions; at most QUERY_TRIES_MAX times */
+	OUTCOME_CATALOG,	   /* with the definitions that the planner has waited for */
+	OUTCOME_NEEDS_CALL,	   /* after the stored function that it has reached has run */
+	OUTCOME_UNNAMED_DUPLICATE, /* in a form whose error names the duplicate */
+	/* The statement has its result: */
+	OUTCOME_NOT_DESCRIBED, /* COM_STMT_PREPARE of a statement that writes: no columns */
+	OUTCOME_FAILED,
+	OUTCOME_SCHEMA_CHANGED,
+	OUTCOME_SUCCEEDED,
+	/* A COMMIT or ROLLBACK has succeeded, and run.after follows: */
+	OUTCOME_TRANSACTION_ENDED,
+};
+
+/* `for_catalog`: the request was for definitions, and run.purpose is that of the statement. */
+static enum outcome outcome_of(const struct run *run, const struct sql_answer *a, bool for_catalog)
+{
+	if (a->status == ERR_OUTDATED)
+		return OUTCOME_OUTDATED;
+	if (needed_call(run, a))
+		return OUTCOME_NEEDS_CALL;
+	if (met_unnamed_duplicate(run, a))
+		return OUTCOME_UNNAMED_DUPLICATE;
+	if (a->status && a->status != ERR_SQL && run->purpose == FOR_PREPARED &&
+	    run->d.kind == PLAN_AUTO)
+		return OUTCOME_NOT_DESCRIBED;
+	if (a->status)
+		return OUTCOME_FAILED;
+	if (for_catalog)
+		return OUTCOME_CATALOG;
+	if (run->purpose == FOR_END)
+		return OUTCOME_TRANSACTION_ENDED;
+	return transaction_defines(&run->d) ? OUTCOME_SCHEMA_CHANGED : OUTCOME_SUCCEEDED;
+}
+
+static void continue_statement(struct mysql_session *s, const struct sql_answer *a,
+			       enum outcome outcome)
+{
+	struct run *run = &s->run;
+
+	switch (outcome) {
+	case OUTCOME_OUTDATED:
+		plan_again(s, a);
+		break;
+	case OUTCOME_CATALOG:
+		take_catalog(s, a);
+		break;
+	case OUTCOME_NEEDS_CALL:
+		run->results.needed = needed_call(run, a);
+		answer_begin_again(s);
+		break;
+	case OUTCOME_UNNAMED_DUPLICATE:
+		run->seeks_duplicate = true;
+		answer_begin_again(s);
+		break;
+	case OUTCOME_NOT_DESCRIBED:
+		prepared_described(s, NULL);
+		break;
+	case OUTCOME_FAILED:
+		fail_statement(s, a);
+		break;
+	case OUTCOME_SCHEMA_CHANGED:
+		if (run->d.temporary < TEMPORARY_CHANGED)
+			catalogs_defined(s, a);
+		if (!temporaries_defined(s, a->index))
+			put_results(s, a);
+		break;
+	case OUTCOME_SUCCEEDED:
+		if (!atomic_call_commits(s, put_results))
+			put_results(s, a);
+		break;
+	case OUTCOME_TRANSACTION_ENDED:
+		transaction_ended(s);
+		break;
+	}
+}
+
+/* Session functions (calls.h), plain reads and prerequisites send requests of their own, and handle
+ * those answers themselves. Every other answer has an outcome. */
 void answer_take(struct mysql_session *s)
 {
 	struct run *run = &s->run;
@@ -307,40 +388,17 @@ void answer_take(struct mysql_session *s)
 		a.status = transaction_stepped(s, &a);
 	if (run->purpose == FOR_NOBODY || (run->flags & SQL_PLAIN && plain_reads_go_on(s, &a)))
 		return;
-	bool has_catalog = run->purpose == FOR_CATALOG && a.status == 0;
-	if (run->purpose == FOR_CATALOG) {
+	bool for_catalog = run->purpose == FOR_CATALOG;
+	if (for_catalog) {
 		run->purpose = run->waits;
 		run->prepared = run->waits_prepared;
 	}
 	if (a.status && run->d.falls_back && run->d.notes)
 		warnings_clear(&s->warnings); /* the warning says that it was executed */
-	if (run->purpose == FOR_PREREQUISITE) {
+	if (run->purpose == FOR_PREREQUISITE)
 		prerequisite_answered(s, &a);
-	} else if (a.status == ERR_OUTDATED) {
-		plan_again(s, &a);
-	} else if (needed_call(run, &a)) {
-		run->results.needed = needed_call(run, &a);
-		answer_begin_again(s);
-	} else if (met_unnamed_duplicate(run, &a)) {
-		run->seeks_duplicate = true;
-		answer_begin_again(s);
-	} else if (a.status && a.status != ERR_SQL && run->purpose == FOR_PREPARED &&
-		   run->d.kind == PLAN_AUTO) {
-		prepared_described(s, NULL); /* it writes */
-	} else if (a.status) {
-		fail_statement(s, &a);
-	} else if (has_catalog) {
-		take_catalog(s, &a);
-	} else if (run->purpose == FOR_END) {
-		transaction_ended(s);
-	} else {
-		bool defines = transaction_defines(&run->d);
-		if (defines && run->d.temporary < TEMPORARY_CHANGED)
-			catalogs_defined(s, &a);
-		if (defines ? !temporaries_defined(s, a.index)
-			    : !atomic_call_commits(s, put_results))
-			put_results(s, &a);
-	}
+	else
+		continue_statement(s, &a, outcome_of(run, &a, for_catalog));
 }
 
 /* DDL and statements that wait for others need more than the connection's own state. */
