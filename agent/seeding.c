@@ -19,7 +19,6 @@
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #define DIR_SIZE (CONF_PATH_MAX + 32)
 #define PATH_SIZE (DIR_SIZE + 64)

@@ -10,7 +10,6 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #define CALLS_MAX 4 /* that may block */
 #define STATUS_BYTES_MAX 65536

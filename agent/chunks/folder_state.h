@@ -62,7 +62,7 @@ void chunk_usage_change(struct chunk_folder *f, uint64_t volume, bool in_trash, 
 /* Names in a folder, collected first because a listing must not change the folder. */
 struct chunk_names {
 	char (*list)[64];
-	size_t n, room, max;
+	size_t n, max;
 };
 /* At most `max`; none if the folder does not exist. The caller frees ret_names->list, also after a
  * failure. */

@@ -2,8 +2,6 @@
 #include "agent/chunks/folder_state.h"
 #include "common/array.h"
 
-#include <stdlib.h>
-
 #define SHORT_BYTES_MIN (32ull << 20) /* clients consider a node full at half of this */
 
 /* The lock is held. NULL: there is no memory for another volume, which is then not counted. */

@@ -9,7 +9,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #define PART_FILE "." IDENTITY_FILE
 #define PATH_ROOM (CONF_PATH_MAX + 320)

@@ -11,8 +11,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define REPLICAS_SHOWN_MAX 64
-
 static struct incarnation incarnation(void *ctx)
 {
 	struct node *n = ctx;

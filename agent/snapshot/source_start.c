@@ -12,7 +12,6 @@
 #define LEFT_MAX 256
 
 struct left {
-	struct snapshot_source *s;
 	unsigned n;
 	char names[LEFT_MAX][64];
 };
@@ -62,7 +61,6 @@ static int look_at_left(struct snapshot_source *s, struct err *e)
 
 	if (!l)
 		return err_set(e, ERR_NOMEM, "no memory for leftover snapshots");
-	l->s = s;
 	snprintf(dir, sizeof dir, "%s/snapshots", s->data);
 	int rc = s->o.disk->list(s->o.disk->ctx, dir, note, l, e);
 	for (unsigned i = 0; i < l->n && rc == 0; i++) {

@@ -236,7 +236,6 @@ static bool take_item(struct rd *r, struct stream_items *i, uint64_t first, uint
 						      .data = k ? blob_ref(data) : data};
 	if (commit_us)
 		i->newest_commit_us = commit_us;
-	i->payload_bytes += payload.n;
 	return true;
 }
 

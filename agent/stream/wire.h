@@ -127,7 +127,6 @@ struct stream_items {
 	struct wal_entry *entries;
 	size_t n;
 	uint64_t newest_commit_us; /* of the last entry with a time; 0: none has one */
-	uint64_t payload_bytes;
 };
 /* ERR_PROTOCOL, ERR_NOMEM. After success the caller must call stream_items_done(). */
 int stream_items(struct stream_items *ret, const struct stream_batch *b, struct err *e);

@@ -3,7 +3,6 @@
 #include "common/sqlite/column.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #define TELL_ROWS 1000
 #define SQL_BYTES_MAX (4u << 20)

@@ -31,7 +31,6 @@ struct look {
 	struct buf sql;
 	size_t sql_rows; /* number of rows for which `sql` was written */
 	struct value *params;
-	uint64_t done;
 };
 
 static struct slice row_at(const struct look *l, size_t i)
@@ -180,7 +179,6 @@ static int finish_batch(struct look *l, struct err *e)
 		rc = ask(l, 0, l->n, e);
 	for (size_t i = 0; i < l->n && !rc; i++)
 		rc = pass_row(l, l->state[i], row_at(l, i), l->unfit[i], e);
-	l->done += l->n;
 	l->n = 0;
 	buf_clear(&l->rows);
 	if (!rc && l->m->o.interrupted && l->m->o.interrupted())

@@ -12,8 +12,6 @@
 #include <string.h>
 #include <strings.h>
 
-#define SQL_BYTES_MAX (4u << 20)
-
 int texts_add(struct texts *t, const char *text, size_t n, struct err *e)
 {
 	char *copy = ARRAY_GROW(t->at, t->n) ? strndup(text, n) : NULL;

@@ -2,11 +2,8 @@
 
 #include "common/file.h"
 
-#include <errno.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 
 static bool find(const char *variable, const char *below_home, const char *name, char *ret_path,

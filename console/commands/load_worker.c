@@ -7,7 +7,6 @@
 #include "console/load/workload/sql_workload.h"
 #include "console/cli/cli.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <libgen.h>
 #include <stdlib.h>

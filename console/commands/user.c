@@ -205,8 +205,7 @@ static int change(struct cli *cli, const char *fmt, const char *account, const c
 
 /* On a terminal the password is typed twice and not shown. Otherwise it is the first line of
  * standard input. */
-static int ask_password(struct cli *cli, const char *name, char *ret_password, size_t size,
-			struct err *e)
+static int ask_password(const char *name, char *ret_password, size_t size, struct err *e)
 {
 	char again[PASSWORD_MAX + 2];
 
@@ -226,7 +225,6 @@ static int ask_password(struct cli *cli, const char *name, char *ret_password, s
 		if (rc)
 			return rc;
 	}
-	(void)cli;
 	size_t n = strcspn(ret_password, "\r\n");
 	if (n == 0 || n > PASSWORD_MAX)
 		return err_set(e, ERR_INVALID, "a password must have 1 to %d bytes", PASSWORD_MAX);
@@ -238,7 +236,7 @@ static int set_password(struct cli *cli, const char *fmt, const char *name, cons
 			struct err *e)
 {
 	char password[PASSWORD_MAX + 2];
-	int rc = ask_password(cli, name, password, sizeof password, e);
+	int rc = ask_password(name, password, sizeof password, e);
 
 	if (rc == 0)
 		rc = change(cli, fmt, name, password, e);

@@ -7,7 +7,6 @@
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 /* How long content_space waits for the nodes: without any figures, and with older ones. */
 #define SPACE_FIRST_US 2000000

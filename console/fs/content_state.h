@@ -85,7 +85,7 @@ struct content {
 	struct prng random;
 	struct content_jobs running[2], waiting[2]; /* [0] loads, [1] stores */
 	struct content_node nodes[PLACEMENT_NODES_MAX];
-	unsigned nodes_n, members_n;
+	unsigned nodes_n;
 	bool space_known;
 	bool space_wanted;	 /* a job needs newer figures before it fails */
 	uint64_t space_heard_us; /* when the current figures were requested */

@@ -10,7 +10,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #define LEVELS "READ-UNCOMMITTED READ-COMMITTED REPEATABLE-READ SERIALIZABLE"
 #define SIZE "0 18446744073709551615"
@@ -318,12 +317,11 @@ static int take_modes(const struct setting *s, const struct value *v, struct sli
 	return 0;
 }
 
-static int take_zone(const struct setting *s, struct slice text, struct buf *to, struct err *e)
+static int take_zone(struct slice text, struct buf *to, struct err *e)
 {
 	bool is_system = slice_is(text, "SYSTEM");
 	struct zone *zone = is_system ? NULL : zone_find(text);
 
-	(void)s;
 	if (!is_system && !zone)
 		return my_refuse(e, 1298, "HY000", "Unknown or incorrect time zone: '%.*s'",
 				 (int)(text.n < 100 ? text.n : 100), (const char *)text.p);
@@ -393,7 +391,7 @@ static int take_text(const struct setting *s, const struct value *v, struct slic
 	case SETTING_MODES:
 		return take_modes(s, v, text, to, e);
 	case SETTING_ZONE:
-		return take_zone(s, text, to, e);
+		return take_zone(text, to, e);
 	case SETTING_CHARSET:
 		return take_charset(s, text, to, e);
 	case SETTING_COLLATION:

@@ -7,7 +7,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <strings.h>
 
 #define SLICE(s) (int)(s).n, (const char *)(s).p
 

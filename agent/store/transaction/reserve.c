@@ -6,8 +6,6 @@
 #include "agent/store/transaction/guards.h"
 #include "common/sqlite/column.h"
 
-#include <string.h>
-
 /* 0: none. The upper half of the range is left alone, so that nothing overflows. */
 static int64_t reserved(const struct capture *k, const struct relations *r)
 {

@@ -6,7 +6,6 @@
 #include "common/utf8.h"
 
 #include <errno.h>
-#include <stdio.h>
 
 /* Makes UTF-8 of what other programs save, or says how to. */
 static int decode(struct buf *text, const char *path, struct err *e)

@@ -407,7 +407,6 @@ const struct source_kind source_kafka = {
 	.name = "kafka",
 	.text = "Kafka",
 	.address = "kafka://127.0.0.1:9092",
-	.package = "librdkafka1",
 	.check = kafka_check,
 	.open = kafka_open,
 	.close = kafka_close,

@@ -500,7 +500,6 @@ const struct source_kind source_mongodb = {
 	.other = "mongo",
 	.text = "MongoDB",
 	.address = "mongodb://127.0.0.1:27017/loadtest",
-	.package = "libmongoc-1.0-0",
 	.traits = SOURCE_SINGLE_ROWS,
 	.check = mongodb_check,
 	.open = mongodb_open,

@@ -409,7 +409,6 @@ const struct source_kind source_neo4j = {
 	.name = "neo4j",
 	.text = "Neo4j",
 	.address = "http://neo4j:password@127.0.0.1:7474/neo4j",
-	.package = LIBCURL_PACKAGE,
 	.traits = SOURCE_SINGLE_ROWS,
 	.check = neo4j_check,
 	.open = neo4j_open,

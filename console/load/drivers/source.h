@@ -70,7 +70,6 @@ struct source_kind {
 	const char *other;   /* another name for it, or NULL */
 	const char *text;    /* "PostgreSQL", as people write it */
 	const char *address; /* an example of an address, for messages and the manual */
-	const char *package; /* Debian's package with the client library; NULL: needs none */
 	unsigned traits;
 
 	/* Whether a table can be stored there, and written in batches of this size; before anything

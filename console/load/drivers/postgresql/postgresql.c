@@ -441,7 +441,6 @@ const struct source_kind source_postgresql = {
 	.other = "postgres",
 	.text = "PostgreSQL",
 	.address = "postgresql://postgres@127.0.0.1:5432/loadtest",
-	.package = LIBPQ_PACKAGE,
 	.traits = SOURCE_SINGLE_ROWS | SOURCE_ANY_KEY,
 	.sql = run_sql,
 	.dialect = SQL_OF_POSTGRESQL,

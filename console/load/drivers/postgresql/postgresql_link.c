@@ -82,7 +82,6 @@ static int server_error(struct pg_link *l, void *result, struct err *e)
 	const char *detail = libpq.result_field(result, LIBPQ_DETAIL);
 	struct err said = {0};
 
-	l->copying = false;
 	if (!state) { /* libpq's own: the connection is lost */
 		int rc = lose(l, ERR_CLOSED, libpq.result_error(result), e);
 		libpq.clear(result);
@@ -164,10 +163,8 @@ int pg_finish(struct pg_link *l, int sent, void **ret_result, struct err *e)
 		}
 		libpq.clear(last);
 		last = result;
-		if (status == LIBPQ_COPY_IN || status == LIBPQ_COPY_OUT) {
-			l->copying = status == LIBPQ_COPY_IN;
+		if (status == LIBPQ_COPY_IN || status == LIBPQ_COPY_OUT)
 			break;
-		}
 	}
 	if (rc == 0 && failed.code) {
 		rc = failed.code;
@@ -206,7 +203,6 @@ int pg_copy_end(struct pg_link *l, struct err *e)
 	uint64_t end_ms = clock_mono_ms() + l->timeout_ms;
 	int sent;
 
-	l->copying = false;
 	while ((sent = libpq.copy_end(l->connection, NULL)) == 0) {
 		int rc = flush(l, end_ms, e);
 		if (rc)
@@ -371,5 +367,4 @@ void pg_disconnect(struct pg_link *l)
 	if (l->connection)
 		libpq.finish(l->connection);
 	l->connection = NULL;
-	l->copying = false;
 }

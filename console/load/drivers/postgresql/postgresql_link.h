@@ -14,7 +14,6 @@ struct pg_link {
 	uint32_t timeout_ms;
 	char version[32];     /* of the server; stays when the connection is lost */
 	char database[256];   /* also stays */
-	bool copying;	      /* the server waits for rows */
 	char sqlstate[6];     /* of the last error; "" if it was not the server's */
 	uint64_t failed_line; /* of a COPY, from 1; 0: not known */
 };

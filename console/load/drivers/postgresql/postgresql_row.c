@@ -7,7 +7,6 @@
 #include "console/load/drivers/sql_text.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define PARAMETERS_MAX (SCHEMA_COLUMNS_MAX + SCHEMA_KEY_MAX)
