@@ -3,9 +3,9 @@
 #include "agent/http/server.h"
 #include "agent/mysql/wire/server.h"
 #include "agent/node/node.h"
+#include "common/file.h"
 #include "common/listen.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fts.h>
 #include <libgen.h>
@@ -61,53 +61,8 @@ static int agent_pid(const struct agent_conf *conf)
 	char path[CONF_PATH_MAX + 16], text[16];
 
 	snprintf(path, sizeof path, "%s/droverd.pid", conf->dir);
-	FILE *f = fopen(path, "re");
-	if (!f)
-		return 0;
-	int pid = fgets(text, sizeof text, f) ? atoi(text) : 0;
-	fclose(f);
-	return pid;
-}
-
-/* Also true if the process exists but cannot be examined. */
-static bool has_socket(int pid, unsigned long inode)
-{
-	char path[32], wanted[48];
-	bool found = false;
-
-	snprintf(path, sizeof path, "/proc/%d/fd", pid);
-	snprintf(wanted, sizeof wanted, "socket:[%lu]", inode);
-	DIR *d = opendir(path);
-	if (!d)
-		return errno == EACCES;
-	for (const struct dirent *at; !found && (at = readdir(d));) {
-		char target[sizeof wanted] = "";
-		found = readlinkat(dirfd(d), at->d_name, target, sizeof target - 1) < 0
-				? errno == EACCES
-				: strcmp(target, wanted) == 0;
-	}
-	closedir(d);
-	return found;
-}
-
-static bool listens_in(const char *table, int pid, unsigned port)
-{
-	FILE *f = fopen(table, "re");
-	char line[256];
-	bool found = false;
-
-	if (!f)
-		return false;
-	while (!found && fgets(line, sizeof line, f)) {
-		unsigned long inode;
-		unsigned local;
-		/* proc_net(5); the state 0A is LISTEN. */
-		found = sscanf(line, "%*s %*[^:]:%x %*s 0A %*s %*s %*s %*s %*s %lu", &local,
-			       &inode) == 2 &&
-			local == port && has_socket(pid, inode);
-	}
-	fclose(f);
-	return found;
+	file_read_text(path, text, sizeof text);
+	return atoi(text);
 }
 
 static bool overlap(const char *a, const char *b)
@@ -138,8 +93,8 @@ static int check_listeners(const struct agent_conf *conf, bool isolated, struct 
 		int rc = isolated ? 0 : listen_tcp(keys[i], address, &fd, e);
 		if (rc == 0)
 			continue;
-		if (!listens_in("/proc/net/tcp", pid, port) &&
-		    !listens_in("/proc/net/tcp6", pid, port))
+		struct listen_socket found;
+		if (!pid || !listen_find(port, pid, &found))
 			return rc;
 		/* The running agent will release the port, but the host may be wrong too. */
 		snprintf(any_port, sizeof any_port, "%.*s:0",

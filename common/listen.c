@@ -2,6 +2,7 @@
 
 #include "common/config/conf.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <netdb.h>
 #include <stdio.h>
@@ -72,4 +73,49 @@ bool listen_is_local(const char *address)
 		return false;
 	close(fd);
 	return true;
+}
+
+bool listen_is_held_by(const struct listen_socket *s, int pid, bool if_hidden)
+{
+	char path[32], wanted[48];
+	bool found = false;
+
+	snprintf(path, sizeof path, "/proc/%d/fd", pid);
+	snprintf(wanted, sizeof wanted, "socket:[%lu]", s->inode);
+	DIR *d = opendir(path);
+	if (!d)
+		return if_hidden && errno == EACCES;
+	for (const struct dirent *at; !found && (at = readdir(d));) {
+		char target[sizeof wanted] = "";
+		found = readlinkat(dirfd(d), at->d_name, target, sizeof target - 1) < 0
+				? if_hidden && errno == EACCES
+				: strcmp(target, wanted) == 0;
+	}
+	closedir(d);
+	return found;
+}
+
+static bool find_in(const char *table, unsigned port, int pid, struct listen_socket *s)
+{
+	FILE *f = fopen(table, "re");
+	char line[512];
+	bool found = false;
+
+	if (!f)
+		return false;
+	while (!found && fgets(line, sizeof line, f)) {
+		unsigned local;
+		/* proc_net(5); the state 0A is LISTEN. */
+		found = sscanf(line, "%*s %*[^:]:%x %*s 0A %*s %*s %*s %u %*s %lu", &local, &s->uid,
+			       &s->inode) == 3 &&
+			local == port && (!pid || listen_is_held_by(s, pid, true));
+	}
+	fclose(f);
+	return found;
+}
+
+bool listen_find(unsigned port, int pid, struct listen_socket *ret_socket)
+{
+	return find_in("/proc/net/tcp", port, pid, ret_socket) ||
+	       find_in("/proc/net/tcp6", port, pid, ret_socket);
 }

@@ -1,4 +1,4 @@
-/* A listening TCP socket for an address of agent.ini.
+/* A listening TCP socket for an address of agent.ini, and the search for a port's listener.
  *
  * The port belongs to this process alone: a second process that tries to use it is refused,
  * whichever user it belongs to. Old connections that are not quite closed do not delay a new start.
@@ -19,5 +19,16 @@
 int listen_tcp(const char *key, const char *address, int *ret_fd, struct err *e);
 /* Whether the host of this address is one of this machine's now. */
 bool listen_is_local(const char *address);
+
+struct listen_socket {
+	unsigned long inode;
+	unsigned uid;
+};
+
+/* Finds a socket on this machine that listens on a TCP port. Unless `pid` is 0, that process must
+ * hold it, or be one that cannot be examined. */
+bool listen_find(unsigned port, int pid, struct listen_socket *ret_socket);
+/* Returns `if_hidden` for a process that exists but cannot be examined. */
+bool listen_is_held_by(const struct listen_socket *s, int pid, bool if_hidden);
 
 #endif

@@ -2,6 +2,7 @@
 
 #include "common/config/conf.h"
 #include "common/file.h"
+#include "common/listen.h"
 
 #include <arpa/inet.h>
 #include <ctype.h>
@@ -16,7 +17,6 @@
 #include <unistd.h>
 
 #define COMMAND_MAX 160
-#define LISTENS 0x0a /* the kernel's TCP_LISTEN */
 
 bool address_in_use(const char *address)
 {
@@ -55,49 +55,6 @@ uint16_t port_free_from(uint16_t first)
 	return 0;
 }
 
-/* Looks in the kernel's table of connections. */
-static bool find_listener(const char *table, unsigned port, unsigned long *ret_inode,
-			  uid_t *ret_uid)
-{
-	char line[512];
-	bool found = false;
-	FILE *f = fopen(table, "re");
-
-	while (f && !found && fgets(line, sizeof line, f)) {
-		unsigned at, state, uid;
-		found = sscanf(line,
-			       " %*d: %*[0-9A-Fa-f]:%x %*[0-9A-Fa-f]:%*x %x %*x:%*x %*x:%*x %*x %u "
-			       "%*d %lu",
-			       &at, &state, &uid, ret_inode) == 4 &&
-			at == port && state == LISTENS;
-		if (found)
-			*ret_uid = uid;
-	}
-	if (f)
-		fclose(f);
-	return found;
-}
-
-static bool has_socket(const char *pid, unsigned long inode)
-{
-	char folder[300], path[600], link[64], want[64];
-	const struct dirent *entry;
-	bool found = false;
-
-	snprintf(folder, sizeof folder, "/proc/%s/fd", pid);
-	snprintf(want, sizeof want, "socket:[%lu]", inode);
-	DIR *fds = opendir(folder);
-	while (fds && !found && (entry = readdir(fds))) {
-		snprintf(path, sizeof path, "%s/%s", folder, entry->d_name);
-		ssize_t n = readlink(path, link, sizeof link - 1);
-		link[n > 0 ? n : 0] = 0;
-		found = strcmp(link, want) == 0;
-	}
-	if (fds)
-		closedir(fds);
-	return found;
-}
-
 /* Returns the command line of the process, truncated. */
 static void command_of(const char *pid, char ret_command[COMMAND_MAX])
 {
@@ -119,19 +76,18 @@ void port_holder(const char *address, char *ret_text, size_t size)
 	unsigned port = conf_address_port(address);
 	char command[COMMAND_MAX];
 	const struct dirent *entry;
-	unsigned long inode;
-	uid_t uid;
+	struct listen_socket s;
 
 	snprintf(ret_text, size, "another process");
-	if (!find_listener("/proc/net/tcp", port, &inode, &uid) &&
-	    !find_listener("/proc/net/tcp6", port, &inode, &uid))
+	if (!listen_find(port, 0, &s))
 		return;
-	const struct passwd *owner = getpwuid(uid);
-	if (owner && uid != geteuid())
+	const struct passwd *owner = getpwuid(s.uid);
+	if (owner && s.uid != geteuid())
 		snprintf(ret_text, size, "a process of user %s", owner->pw_name);
 	DIR *all = opendir("/proc");
 	while (all && (entry = readdir(all))) {
-		if (!isdigit((unsigned char)entry->d_name[0]) || !has_socket(entry->d_name, inode))
+		if (!isdigit((unsigned char)entry->d_name[0]) ||
+		    !listen_is_held_by(&s, atoi(entry->d_name), false))
 			continue;
 		command_of(entry->d_name, command);
 		snprintf(ret_text, size, "process %s (%s)", entry->d_name, command);
