@@ -1,5 +1,6 @@
 #include "common/file.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -12,6 +13,19 @@ bool file_exists_in(const char *dir, const char *name)
 
 	return snprintf(path, sizeof path, "%s/%s", dir, name) < PATH_MAX &&
 	       access(path, F_OK) == 0;
+}
+
+int file_has_entries(const char *dir)
+{
+	DIR *d = opendir(dir);
+	bool found = false;
+
+	if (!d)
+		return -1;
+	for (const struct dirent *at; !found && (at = readdir(d));)
+		found = strcmp(at->d_name, ".") != 0 && strcmp(at->d_name, "..") != 0;
+	closedir(d);
+	return found;
 }
 
 ssize_t file_read_text(const char *path, char *ret_text, size_t size)

@@ -12,6 +12,8 @@
 #include <sys/types.h>
 
 bool file_exists_in(const char *dir, const char *name);
+/* 1 or 0; -1: the directory cannot be read. */
+int file_has_entries(const char *dir);
 
 /* Reads up to size - 1 bytes, adds a NUL and returns their number; a read error ends the text. -1
  * with errno: the file cannot be opened, and the text is empty. */

@@ -1,9 +1,9 @@
 #include "common/node_folder.h"
 
 #include "common/durable.h"
+#include "common/file.h"
 #include "common/owner.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -21,19 +21,6 @@ int node_folder_make(const char *dir, struct err *e)
 	return err_sys(e, ERR_IO, errno, "cannot create the directory %s", dir);
 }
 
-static bool is_empty(const char *dir)
-{
-	DIR *d = opendir(dir);
-	bool empty = true;
-
-	if (!d)
-		return true;
-	for (struct dirent *at; (at = readdir(d));)
-		empty &= strcmp(at->d_name, ".") == 0 || strcmp(at->d_name, "..") == 0;
-	closedir(d);
-	return empty;
-}
-
 int node_folder_check(const char *dir, struct err *e)
 {
 	char path[PATH_ROOM];
@@ -45,7 +32,7 @@ int node_folder_check(const char *dir, struct err *e)
 			"%s already exists: the node has been added; run it with 'droverd -c %s'",
 			path, path);
 	snprintf(path, sizeof path, "%s/data", dir);
-	if (!is_empty(path))
+	if (file_has_entries(path) > 0)
 		return err_set(
 			e, ERR_EXISTS,
 			"%s is not empty: a new node must start without data; move the files away",

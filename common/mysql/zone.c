@@ -1,14 +1,13 @@
 #include "common/mysql/zone.h"
 
+#include "common/file.h"
 #include "common/gregorian.h"
 #include "common/mysql/moment.h"
 
 #include <ctype.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <unistd.h>
 
 #define FOLDER "/usr/share/zoneinfo/"
 #define FILE_MAX 65536
@@ -193,13 +192,10 @@ static struct zone *decode(const uint8_t *p, size_t n)
 
 static struct zone *read_file(const char *path)
 {
-	uint8_t *data = malloc(FILE_MAX);
-	int fd = data ? open(path, O_RDONLY | O_CLOEXEC) : -1;
-	ssize_t n = fd >= 0 ? read(fd, data, FILE_MAX) : 0;
-	struct zone *z = n > 0 ? decode(data, (size_t)n) : NULL;
+	char *data = malloc(FILE_MAX + 1);
+	ssize_t n = data ? file_read_text(path, data, FILE_MAX + 1) : 0;
+	struct zone *z = n > 0 ? decode((const uint8_t *)data, (size_t)n) : NULL;
 
-	if (fd >= 0)
-		close(fd);
 	free(data);
 	return z;
 }

@@ -7,7 +7,6 @@
 #include "console/cluster/logs/log_older.h"
 #include "console/cli/cli.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
@@ -75,19 +74,6 @@ static int check_lock(const char *data, struct err *e)
 	return 0;
 }
 
-/* Whether the folder contains nothing. */
-static bool is_empty(const char *path)
-{
-	DIR *dir = opendir(path);
-	unsigned n = 0;
-
-	while (dir && n < 3 && readdir(dir))
-		n++;
-	if (dir)
-		closedir(dir);
-	return dir && n < 3;
-}
-
 /* `data` in agent.ini can be any path. This allows removal only if an agent has used the folder,
  * and never if it contains the node's own folder. */
 static int check_data(const struct conf_node *node, const char *data, struct err *e)
@@ -102,7 +88,8 @@ static int check_data(const struct conf_node *node, const char *data, struct err
 			       node->name);
 	if (lstat(data, &st))
 		return errno == ENOENT ? 0 : err_sys(e, ERR_IO, errno, "%s", data);
-	if (file_exists_in(data, "lock") || file_exists_in(data, "founding") || is_empty(data))
+	if (file_exists_in(data, "lock") || file_exists_in(data, "founding") ||
+	    file_has_entries(data) == 0)
 		return 0;
 	return err_set(
 		e, ERR_REFUSED,
