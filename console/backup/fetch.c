@@ -1,10 +1,9 @@
 #include "console/backup/fetch.h"
 
+#include "common/client_json.h"
 #include "common/cond.h"
-#include "common/json.h"
 #include "common/clock.h"
 #include "common/proto/snapshot_wire.h"
-#include "console/cluster/cluster.h"
 #include "console/cluster/node_status.h"
 
 #include <errno.h>
@@ -134,7 +133,7 @@ static void watch_pending(struct fetch *f)
 	if (now_ms < f->heard_ms + PENDING_MS || now_ms < f->status_ms + PENDING_MS)
 		return;
 	f->status_ms = now_ms;
-	json_t *status = cluster_get_json(f->o->client, f->o->node, RPC_STATUS, ANSWER_MS);
+	json_t *status = client_get_json(f->o->client, f->o->node, RPC_STATUS, ANSWER_MS);
 	struct node_status *said = status ? calloc(1, sizeof *said) : NULL;
 	if (said)
 		node_status_take(said, status);

@@ -1,5 +1,6 @@
 #include "console/backup/target.h"
 
+#include "common/client_json.h"
 #include "common/clock.h"
 #include "common/mysql/marks.h"
 #include "common/proto/user_shard.h"
@@ -8,7 +9,6 @@
 #include "console/backup/ask.h"
 #include "console/backup/restore.h"
 #include "console/backup/sender.h"
-#include "console/cluster/cluster.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -220,7 +220,7 @@ static int check_members(void *members, const struct sqlite_need *need, struct e
 
 int target_check_sqlite(struct client *client, sqlite3 *db, struct err *e)
 {
-	json_t *status = cluster_get_json(client, 0, RPC_STATUS, STATUS_MS);
+	json_t *status = client_get_json(client, 0, RPC_STATUS, STATUS_MS);
 	json_t *members = json_object_get(json_object_get(status, "sqlite"), "members");
 	int rc = members ? stored_schema_scan(db, check_members, members, e) : 0;
 

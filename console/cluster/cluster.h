@@ -66,13 +66,6 @@ struct cluster_call {
 int cluster_call_all(struct cli *cli, unsigned method, struct cluster_call *calls, size_t n,
 		     uint32_t timeout_ms, struct err *e);
 
-/* Calls a method of one node; 0: of any. *ret_json is NULL after a failure, and if the response is
- * not JSON. */
-int cluster_call_json(struct client *c, uint32_t node, unsigned method, struct slice request,
-		      uint32_t timeout_ms, json_t **ret_json, struct err *e);
-/* The same for a method without arguments, if the reason for a failure does not matter. */
-json_t *cluster_get_json(struct client *c, uint32_t node, unsigned method, uint32_t timeout_ms);
-
 /* Asks only nodes[0..n) for RPC_STATUS, without examining their processes. ret_status[i] is the
  * answer, or NULL with the reason in ret_why[i]. */
 int cluster_ask_nodes(struct cli *cli, const struct conf_node *const *nodes, size_t n,

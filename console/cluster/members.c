@@ -1,5 +1,6 @@
 #include "console/cluster/members.h"
 
+#include "common/client_json.h"
 #include "common/clock.h"
 #include "console/cluster/cluster_edit.h"
 #include "console/text/output.h"
@@ -265,7 +266,7 @@ static uint32_t meta_leader(struct cli *cli)
 
 	for (uint32_t i = 0; i < cli->conf->nodes_n && id == 0; i++) {
 		json_t *groups =
-			cluster_get_json(cli->client, cli->conf->nodes[i].id, RPC_GROUPS, ASK_MS);
+			client_get_json(cli->client, cli->conf->nodes[i].id, RPC_GROUPS, ASK_MS);
 		id = (uint32_t)json_field_int(json_array_get(groups, 0), "leader_id");
 		json_decref(groups);
 	}
@@ -298,8 +299,8 @@ int members_change(struct cli *cli, const struct member_request *r, json_t **ret
 		/* The leader may be a member that cluster.ini lacks. */
 		if (leader && !node_of(cli->conf, leader) && members_list(cli, &list, e) == 0)
 			json_decref(list);
-		rc = leader ? cluster_call_json(cli->client, leader, RPC_MEMBER,
-						buf_slice(&request), CHANGE_MS / 3, ret_answer, e)
+		rc = leader ? client_call_json(cli->client, leader, RPC_MEMBER, buf_slice(&request),
+					       CHANGE_MS / 3, ret_answer, e)
 			    : err_set(e, ERR_NO_QUORUM,
 				      "no leader for group meta, which stores the membership");
 		bool gone = rc == ERR_NOT_FOUND && r->op != MEMBER_ADD && leader &&

@@ -1,9 +1,9 @@
 #include "console/commands/add_node.h"
 
+#include "common/client_json.h"
 #include "common/clock.h"
 #include "common/rpc.h"
 #include "common/sqlite/requirement.h"
-#include "console/cluster/cluster.h"
 #include "console/cluster/settings.h"
 #include "console/control/cleanup.h"
 #include "console/cluster/admin_lock.h"
@@ -155,7 +155,7 @@ static int start(struct adding *a, struct err *e)
 /* NULL: the node did not respond. */
 static json_t *status_of(const struct adding *a, uint32_t id)
 {
-	return cluster_get_json(a->plan.cli->client, id, RPC_STATUS, STATUS_MS);
+	return client_get_json(a->plan.cli->client, id, RPC_STATUS, STATUS_MS);
 }
 
 /* The new agent cannot check its SQLite library at its start, because the members do not talk to it

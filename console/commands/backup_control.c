@@ -1,6 +1,6 @@
 /* drover backup enable, disable, now and status */
+#include "common/client_json.h"
 #include "common/clock.h"
-#include "common/json.h"
 #include "console/cli/cli.h"
 #include "console/cluster/cluster.h"
 #include "console/repository/access.h"
@@ -32,9 +32,9 @@ static int call_node(struct session *c, uint32_t node, const json_t *request, st
 
 	buf_init(&body, BODY_BYTES_MAX);
 	json_put(&body, request);
-	int rc = cluster_call_json(c->cli->client, node, RPC_BACKUP, buf_slice(&body),
-				   json_object_get(request, "target") ? TARGET_MS : ASK_MS,
-				   &response, e);
+	int rc = client_call_json(c->cli->client, node, RPC_BACKUP, buf_slice(&body),
+				  json_object_get(request, "target") ? TARGET_MS : ASK_MS,
+				  &response, e);
 	if (!rc) {
 		json_decref(c->status);
 		c->status = response;

@@ -1,4 +1,5 @@
 /* drover snapshot */
+#include "common/client_json.h"
 #include "common/proto/wire.h"
 #include "console/cluster/cluster.h"
 #include "console/text/output.h"
@@ -42,8 +43,8 @@ static int copy_group(struct snapshot_run *run, const struct conf_node *node, ui
 		      run->cli->conf->shards);
 	buf_init(&request, 16);
 	wire_varint(&request, group);
-	int rc = cluster_call_json(run->cli->client, node->id, RPC_SNAPSHOT, buf_slice(&request),
-				   timeout_ms, &list, e);
+	int rc = client_call_json(run->cli->client, node->id, RPC_SNAPSHOT, buf_slice(&request),
+				  timeout_ms, &list, e);
 	if (rc == 0 && !json_is_array(list))
 		rc = err_set(e, ERR_PROTOCOL, "the response is not a JSON array");
 	for (size_t i = 0; rc == 0 && i < json_array_size(list); i++)

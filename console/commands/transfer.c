@@ -1,3 +1,4 @@
+#include "common/client_json.h"
 #include "common/clock.h"
 #include "common/proto/wire.h"
 #include "console/cluster/cluster.h"
@@ -21,7 +22,7 @@ static json_t *ask_groups(struct cli *cli)
 	json_t *groups = NULL;
 
 	for (uint32_t i = 0; i < cli->conf->nodes_n && !groups; i++)
-		groups = cluster_get_json(cli->client, cli->conf->nodes[i].id, RPC_GROUPS, ASK_MS);
+		groups = client_get_json(cli->client, cli->conf->nodes[i].id, RPC_GROUPS, ASK_MS);
 	return groups;
 }
 

@@ -1,7 +1,7 @@
 /* drover wal */
+#include "common/client_json.h"
 #include "common/clock.h"
 #include "common/durable.h"
-#include "common/json.h"
 #include "common/proto/incarnation.h"
 #include "common/proto/user_shard.h"
 #include "console/cluster/cluster.h"
@@ -52,8 +52,8 @@ static const char *namespace_name(void *ctx, uint64_t id)
 	name = namespaces_name(run->namespaces, id);
 	if (name || id == run->unknown)
 		return name;
-	json_t *list = cluster_get_json(run->cli->client, log_reader_node(&run->reader)->id,
-					RPC_NAMESPACES, 5000);
+	json_t *list = client_get_json(run->cli->client, log_reader_node(&run->reader)->id,
+				       RPC_NAMESPACES, 5000);
 	if (list) {
 		json_decref(run->namespaces);
 		run->namespaces = list;

@@ -1,6 +1,6 @@
 #include "console/feed/namespaces.h"
 
-#include "console/cluster/cluster.h"
+#include "common/client_json.h"
 
 #include <strings.h>
 
@@ -9,7 +9,7 @@
 int namespaces_ask_node(struct client *c, uint32_t node, json_t **ret_list, struct err *e)
 {
 	json_t *list;
-	int rc = cluster_call_json(c, node, RPC_NAMESPACES, slice_str(""), ANSWER_MS, &list, e);
+	int rc = client_call_json(c, node, RPC_NAMESPACES, slice_str(""), ANSWER_MS, &list, e);
 
 	if (!json_is_array(list)) {
 		json_decref(list);

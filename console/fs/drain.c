@@ -1,7 +1,7 @@
 #include "console/fs/drain_state.h"
 
+#include "common/client_json.h"
 #include "common/clock.h"
-#include "common/json.h"
 #include "common/proto/member.h"
 
 #include <stdio.h>
@@ -60,21 +60,17 @@ static void forget_volumes(struct drain_result *r)
 static bool may_have_files(const struct drain *d)
 {
 	bool asked = false, may = false;
-	struct buf body;
 
-	buf_init(&body, ANSWER_BYTES_MAX);
 	for (unsigned i = 0; i < d->nodes_n && !may; i++) {
-		buf_clear(&body);
-		if (client_rpc(d->o.client, d->ids[i], RPC_STATUS, slice_str(""), ASK_MS, &body,
-			       NULL))
+		json_t *status;
+		if (client_call_json(d->o.client, d->ids[i], RPC_STATUS, slice_str(""), ASK_MS,
+				     &status, NULL))
 			continue;
-		json_t *status = json_loadb((const char *)body.data, body.len, 0, NULL);
 		may = json_field_int(json_object_get(status, "features"), "level") >=
 		      LEVEL_WITH_FILES;
 		asked = true;
 		json_decref(status);
 	}
-	buf_done(&body);
 	return may || !asked;
 }
 

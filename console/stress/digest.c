@@ -1,7 +1,7 @@
 #include "console/stress/digest.h"
 
+#include "common/client_json.h"
 #include "common/clock.h"
-#include "console/cluster/cluster.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,7 +23,7 @@ static uint32_t left_ms(uint64_t deadline_ms, uint32_t most)
  * answer. */
 static uint32_t leader_told_by(struct client *c, uint32_t node, uint32_t group, uint32_t timeout_ms)
 {
-	json_t *groups = cluster_get_json(c, node, RPC_GROUPS, timeout_ms);
+	json_t *groups = client_get_json(c, node, RPC_GROUPS, timeout_ms);
 	uint32_t leader = (uint32_t)json_field_int(json_find(groups, "group", group), "leader_id");
 
 	json_decref(groups);
@@ -93,8 +93,8 @@ static int digest_once(struct client *c, uint32_t group, uint64_t index, uint32_
 	wire_varint(&request, group);
 	wire_varint(&request, index);
 	wire_varint(&request, wait_ms);
-	int rc = cluster_call_json(c, row->node->id, RPC_DIGEST, buf_slice(&request),
-				   wait_ms + NODE_MS, &root, e);
+	int rc = client_call_json(c, row->node->id, RPC_DIGEST, buf_slice(&request),
+				  wait_ms + NODE_MS, &root, e);
 	if (rc == 0) {
 		row->namespaces = json_incref(json_object_get(root, "namespaces"));
 		row->tables = json_incref(json_object_get(root, "tables"));

@@ -1,8 +1,8 @@
 #include "console/stress/hosts.h"
 
+#include "common/client_json.h"
 #include "common/host.h"
 #include "console/cli/cli.h"
-#include "console/cluster/cluster.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -115,7 +115,7 @@ static int ask(struct cli *cli, const char *address, struct known *k, uint32_t *
 		*e = cli->err;
 		return rc;
 	}
-	rc = cluster_call_json(cli->client, 0, RPC_STATUS, slice_str(""), ASK_MS, &status, e);
+	rc = client_call_json(cli->client, 0, RPC_STATUS, slice_str(""), ASK_MS, &status, e);
 	*ret_id = (uint32_t)json_field_int(status, "id");
 	if (rc == 0 && *ret_id == 0)
 		rc = err_set(e, ERR_PROTOCOL, "its response is not a status");

@@ -3,9 +3,8 @@
 #include "console/load/drivers/drover_link.h"
 
 #include "common/client.h"
-#include "common/json.h"
+#include "common/client_json.h"
 #include "console/cli/cli.h"
-#include "console/cluster/cluster.h"
 
 #include <pthread.h>
 #include <stdio.h>
@@ -113,7 +112,7 @@ static int native_open(struct drover_link **ret_link, const struct source_option
 static void native_version(struct drover_link *l, char *ret_text, size_t size)
 {
 	const struct native *n = (struct native *)l;
-	json_t *status = cluster_get_json(shared.cli.client, 0, RPC_STATUS, n->timeout_ms);
+	json_t *status = client_get_json(shared.cli.client, 0, RPC_STATUS, n->timeout_ms);
 
 	snprintf(ret_text, size, "drover %s", json_field_text(status, "version"));
 	json_decref(status);
