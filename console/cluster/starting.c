@@ -7,6 +7,7 @@
 #include "console/cluster/standing.h"
 #include "console/control/engine.h"
 #include "console/cli/cli.h"
+#include "console/text/text.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -78,13 +79,9 @@ static void log_tail(const struct conf_node *node, const struct control_started 
 		if (start[-1] == '\n' && start < text + n && ++lines == TAIL_LINES)
 			break;
 	}
-	size_t at = 0;
-	for (char *line = strtok(start, "\n"); line; line = strtok(NULL, "\n")) {
-		int took = snprintf(ret_text + at, size - at, "\n    %s", line);
-		if (took < 0 || (size_t)took >= size - at)
-			return;
-		at += (size_t)took;
-	}
+	struct text t = text_in(ret_text, size);
+	for (char *line = strtok(start, "\n"); line; line = strtok(NULL, "\n"))
+		text_put(&t, "\n    %s", line);
 }
 
 /* A killed agent keeps its files and ports until its last write to the disk has returned. */

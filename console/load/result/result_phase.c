@@ -1,5 +1,7 @@
 #include "console/load/result/result_phase.h"
 
+#include "common/array.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -142,17 +144,13 @@ static void add_intervals(struct result_phase *p, const struct result_phase *fro
 
 struct result_kind *result_phase_kind(struct result_phase *p, const char *name)
 {
-	struct result_kind *kinds;
-
 	for (size_t i = 0; i < p->kinds_n; i++) {
 		if (strcmp(p->kinds[i].name, name) == 0)
 			return &p->kinds[i];
 	}
-	if (p->kinds_n == RESULT_KINDS_MAX ||
-	    !(kinds = realloc(p->kinds, (p->kinds_n + 1) * sizeof *kinds)))
+	if (p->kinds_n == RESULT_KINDS_MAX || !ARRAY_GROW(p->kinds, p->kinds_n))
 		return NULL;
-	p->kinds = kinds;
-	struct result_kind *k = memset(&kinds[p->kinds_n++], 0, sizeof *k);
+	struct result_kind *k = memset(&p->kinds[p->kinds_n++], 0, sizeof *k);
 	snprintf(k->name, sizeof k->name, "%s", name);
 	return k;
 }
