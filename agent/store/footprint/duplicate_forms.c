@@ -93,12 +93,9 @@ struct target {
 
 static void put_column(sqlite3_str *out, const struct target *t, int column)
 {
-	struct rd names = t->def.columns;
-	struct slice name = t->def.rowid_name;
-
-	for (int i = 0; i <= column; i++)
-		name = rd_bytes(&names);
-	connection_append_name(out, name);
+	connection_append_name(out, column == RELATIONS_ROWID
+					    ? t->def.rowid_name
+					    : record_table_column(&t->def, (uint32_t)column));
 }
 
 static void put_report(sqlite3_str *out, const struct target *t, bool whole_row)
