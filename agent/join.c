@@ -138,17 +138,27 @@ static bool trust(void *ctx, struct link_identity *claimed, enum link_purpose pu
 	return claimed->kind == LINK_NODE && purpose == LINK_RPC;
 }
 
+static void note_reason(void *reason, struct rpc_conn *conn, bool up, const struct err *why)
+{
+	(void)conn;
+	if (!up)
+		*(enum reason *)reason = why->detail.reason;
+}
+
 static int call(struct hub *hub, const char *address, unsigned method, struct slice body,
 		struct buf *ret_body, struct err *e)
 {
 	struct rpc_conn *conn;
-	int rc = rpc_conn_new(&conn, hub, address, NULL, NULL, NULL, e);
+	enum reason reason = REASON_NONE;
+	int rc = rpc_conn_new(&conn, hub, address, NULL, note_reason, &reason, e);
 
 	if (rc)
 		return rc;
 	buf_clear(ret_body);
 	rc = rpc_wait(conn, method, body, ASK_MS, ret_body, e);
 	rpc_conn_free(conn);
+	if (rc && e)
+		e->detail.reason = reason;
 	return rc;
 }
 
@@ -418,7 +428,7 @@ static int ask_cluster(struct joining *j, struct err *e)
 
 	buf_init(&body, 1u << 20);
 	int rc = ask(j, &j->request, &body, e);
-	if (rc == ERR_AUTH || (rc == ERR_UNREACHABLE && strstr(e->text, "does not know our key")))
+	if (rc == ERR_AUTH || (rc && e->detail.reason == REASON_UNTRUSTED))
 		err_wrap(e, "the cluster rejected this join token: it is invalid, expired or from "
 			    "another cluster; create a new one (drover member token)");
 	if (rc == 0) {

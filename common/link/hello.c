@@ -183,7 +183,8 @@ int hello_take_verdict(struct hello *h, const uint8_t *in, struct err *e)
 		h->step = HELLO_OVER;
 		return 0;
 	case HELLO_UNTRUSTED:
-		return err_set(e, ERR_AUTH, "it does not know our key, or does not allow this");
+		return err_because(e, ERR_AUTH, REASON_UNTRUSTED, NULL,
+				   "it does not know our key, or does not allow this");
 	case HELLO_NO_PURPOSE:
 		return err_set(e, ERR_AUTH, "it does not serve this kind of link at that address");
 	case HELLO_NOT_YOU:

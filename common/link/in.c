@@ -236,7 +236,8 @@ static bool take_hello(struct link *l)
 	}
 	if (rc) {
 		atomic_fetch_add(&l->hub->refused_hello, 1);
-		link_fail(l, rc, "%s", e.text);
+		err_wrap(&e, "%s", l->address);
+		link_close_why(l, &e);
 		return false;
 	}
 	open_link(l);

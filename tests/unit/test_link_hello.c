@@ -230,6 +230,7 @@ static void an_unknown_key_is_told_so_and_refused(void **state)
 	strcpy(distrusted, "n2");
 	assert_int_equal(dial(&o, LINK_RPC, NULL, &why), ERR_AUTH);
 	assert_non_null(strstr(why.text, "does not know our key"));
+	assert_int_equal(why.detail.reason, REASON_UNTRUSTED);
 	assert_int_equal(stats().refused_trust, 1);
 	assert_int_equal(at_server.opened, 0);
 	assert_a_friend_gets_in();
