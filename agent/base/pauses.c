@@ -1,6 +1,7 @@
 #include "agent/base/pauses.h"
 
 #include "common/log.h"
+#include "common/proto/legacy.h"
 
 #include <signal.h>
 #include <stdatomic.h>
@@ -55,8 +56,7 @@ static void tell(uint64_t gap_ms, bool waited, bool stopped)
 	if (!log_allowed(&limit, &left_out))
 		return;
 	if (stopped)
-		log_warn("event", "this process was stopped for %.1f s (SIGSTOP, or a debugger)",
-			 gap_s);
+		log_warn("event", LEGACY_LOG_PAUSE " for %.1f s (SIGSTOP, or a debugger)", gap_s);
 	else if (waited)
 		log_warn(
 			"event",

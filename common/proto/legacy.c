@@ -214,3 +214,144 @@ bool legacy_rejects_flags(struct slice first_statement)
 {
 	return slice_eq(first_statement, slice_str(FS_STATEMENT));
 }
+
+bool legacy_is_stopping(int status, struct slice text)
+{
+	return status == ERR_BUSY && slice_eq(text, slice_str("this node is stopping"));
+}
+
+bool legacy_lacks_method(const struct err *e)
+{
+	return e->code == ERR_UNSUPPORTED && strstr(e->text, "the method");
+}
+
+bool legacy_lacks_placement(const struct err *e)
+{
+	return e->code == ERR_INVALID && strstr(e->text, "STEPDOWN");
+}
+
+/* Could the text begin with the output of this format? A leading %s stands for one word only, so
+ * that the same words in the middle of another message do not match. */
+static bool begins_like(const char *text, const char *format, bool leading)
+{
+	size_t n = strcspn(format, "%");
+
+	if (strncmp(text, format, n) != 0)
+		return false;
+	if (!format[n])
+		return true;
+	for (text += n; !begins_like(text, format + n + strlen("%s"), false); text++)
+		if (!*text || (leading && n == 0 && *text == ' '))
+			return false;
+	return true;
+}
+
+enum legacy_event legacy_event_read(struct slice part, const char *text)
+{
+	/* The first match applies. */
+	static const struct {
+		const char *part, *format;
+		enum legacy_event event;
+	} lines[] = {
+		{"fault", LEGACY_LOG_HEALED, LEGACY_EVENT_FAULT_ENDED},
+		{"fault", LEGACY_LOG_CUT_EXPIRED, LEGACY_EVENT_FAULT_ENDED},
+		{"fault", "%s%s" LEGACY_LOG_FAULT_ENDED, LEGACY_EVENT_FAULT_ENDED},
+		{"fault", "", LEGACY_EVENT_FAULT},
+		{"event", LEGACY_LOG_USER "%s' " LEGACY_LOG_TRANSFER, LEGACY_EVENT_TRANSFER},
+		{"event", LEGACY_LOG_USER, LEGACY_EVENT_ACTION},
+		{"event", LEGACY_LOG_HANDOVER, LEGACY_EVENT_LEAD_ENDED},
+		{"event", LEGACY_LOG_LEAD_LOST, LEGACY_EVENT_LEAD_ENDED},
+		{"event", LEGACY_LOG_RESOLVED, LEGACY_EVENT_RESOLVED},
+		{"event", LEGACY_LOG_DISK_FREE, LEGACY_EVENT_RESOLVED},
+		{"event", LEGACY_LOG_DISKS_FREE, LEGACY_EVENT_RESOLVED},
+		{"event", "there is room on the disk of ",
+		 LEGACY_EVENT_RESOLVED}, /* before 0.3.0 */
+		{"event", LEGACY_LOG_START, LEGACY_EVENT_START},
+		{"event", LEGACY_LOG_STOP, LEGACY_EVENT_STOP},
+		{"event", LEGACY_LOG_PAUSE, LEGACY_EVENT_PAUSE},
+		{"event", LEGACY_LOG_BASE_COPY, LEGACY_EVENT_BASE_COPY},
+		{"event", "", LEGACY_EVENT_OTHER},
+	};
+
+	for (size_t i = 0; i < sizeof lines / sizeof *lines; i++)
+		if (slice_eq(part, slice_str(lines[i].part)) &&
+		    begins_like(text, lines[i].format, true))
+			return lines[i].event;
+	return LEGACY_EVENT_NONE;
+}
+
+#define LEADS "%s leads %s from term %" PRIu64 " on: "
+#define WAITED " has a leader in term %" PRIu64 ", %" PRIu64 " ms after losing "
+#define OUTAGE "; no writes for "
+#define SHARD "shard-%" PRIu32
+
+/* The previous leader's name stands between `before` and `after`. Releases differ in `rest`. */
+static const struct cause {
+	const char *before, *after, *rest;
+} causes[LEGACY_CAUSE_LONG_WAIT] = {
+	[LEGACY_CAUSE_UNKNOWN] = {"", "no leader", " since this node started"},
+	[LEGACY_CAUSE_REELECTED] = {"", "no other node", " took over"},
+	[LEGACY_CAUSE_KILLED] = {"the process of ", " ended",
+				 " without handing over (killed or crashed)"},
+	[LEGACY_CAUSE_HOST_LOST] = {"the host of ", " cannot", " be reached any more"},
+	[LEGACY_CAUSE_HANDED_OVER] = {"", " handed it over", ""},
+	[LEGACY_CAUSE_SILENT] = {"", " was silent", " (stopped, overloaded or partitioned)"},
+	[LEGACY_CAUSE_STEPPED_DOWN] = {"", " stepped down", ""},
+};
+
+void legacy_election_print(const struct legacy_election *l, const char *leader, struct buf *text)
+{
+	char group[32] = "meta";
+
+	if (l->group)
+		snprintf(group, sizeof group, SHARD, l->group);
+	if (l->cause == LEGACY_CAUSE_LONG_WAIT) {
+		buf_printf(text, "%s" WAITED "%s", group, l->term, l->outage_ms, l->from);
+		return;
+	}
+	const struct cause *c = &causes[l->cause];
+	buf_printf(text, LEADS "%s%s%s", leader, group, l->term, c->before,
+		   l->cause > LEGACY_CAUSE_REELECTED ? l->from : "", c->after);
+	if (l->cause == LEGACY_CAUSE_SILENT)
+		buf_printf(text, " for %.1f s", l->silent_s);
+	buf_put_text(text, c->rest);
+	if (l->has_outage)
+		buf_printf(text, OUTAGE "%" PRIu64 " ms", l->outage_ms);
+}
+
+static void read_cause(const char *why, struct legacy_election *l)
+{
+	l->has_outage = strstr(why, OUTAGE);
+	l->outage_ms = number_after(why, OUTAGE);
+	for (enum legacy_cause i = 0; i < LEGACY_CAUSE_LONG_WAIT; i++) {
+		if (!slice_begins(slice_str(why), causes[i].before))
+			continue;
+		const char *at = why + strlen(causes[i].before), *end = strstr(at, causes[i].after);
+		if (!end)
+			continue;
+		slice_copy(slice_of(at, (size_t)(end - at)), l->from, sizeof l->from);
+		l->cause = i;
+		return;
+	}
+}
+
+bool legacy_election_read(const char *text, struct legacy_election *ret_election)
+{
+	struct legacy_election l = {0};
+	char group[32];
+	int n = 0;
+
+	if (sscanf(text, "%*s leads %31s from term %" SCNu64 " on: %n", group, &l.term, &n) == 2 &&
+	    n) {
+		read_cause(text + n, &l);
+	} else if (sscanf(text, "%31s" WAITED "%n", group, &l.term, &l.outage_ms, &n) == 3 && n) {
+		l.cause = LEGACY_CAUSE_LONG_WAIT;
+		l.has_outage = true;
+		slice_copy(slice_str(text + n), l.from, sizeof l.from);
+	} else {
+		return false;
+	}
+	sscanf(group, SHARD, &l.group);
+	*ret_election = l;
+	return true;
+}

@@ -46,4 +46,74 @@ bool legacy_rejects_flags(struct slice first_statement);
 #define LEGACY_FAILURE "abs(-9223372036854775808)"
 #define LEGACY_FAILURE_REASON REASON_INTEGER_RANGE
 
+/* Their RPC failures have no detail. Is it that of a node that is stopping? */
+bool legacy_is_stopping(int status, struct slice text);
+/* Does the error say that the node is too old for the RPC method, or for CLUSTER SET or PIN? */
+bool legacy_lacks_method(const struct err *e);
+bool legacy_lacks_placement(const struct err *e);
+
+/* Consoles of all releases find events in the lines of log files, journals and recordings, so one
+ * text must serve old and new readers. These formats begin such lines; the rest may be reworded. */
+#define LEGACY_LOG_START "%s starts"
+#define LEGACY_LOG_STOP "%s: stopping"
+#define LEGACY_LOG_PAUSE "this process was stopped"
+#define LEGACY_LOG_RESOLVED "no longer: "
+#define LEGACY_LOG_DISK_FREE "the disk of %s has free space again"
+#define LEGACY_LOG_DISKS_FREE "the nodes' disks have space for file systems again"
+#define LEGACY_LOG_BASE_COPY "uploaded a base copy"
+#define LEGACY_LOG_HANDOVER "%s hands %s over to "
+#define LEGACY_LOG_LEAD_LOST "%s leads %s no longer: "
+#define LEGACY_LOG_HEALED "'%s' healed "
+#define LEGACY_LOG_CUT_EXPIRED "the network cut by "
+#define LEGACY_LOG_FAULT_ENDED " ended: " /* after the fault's description */
+/* An administrative event: this, the user's name, a quote and the action. */
+#define LEGACY_LOG_USER "user '"
+#define LEGACY_LOG_TRANSFER "started a leadership transfer"
+#define LEGACY_LOG_BACKUP "backed up "
+
+enum legacy_event {
+	LEGACY_EVENT_NONE,
+	LEGACY_EVENT_START,
+	LEGACY_EVENT_STOP,
+	LEGACY_EVENT_PAUSE,
+	LEGACY_EVENT_RESOLVED,
+	LEGACY_EVENT_BASE_COPY,
+	LEGACY_EVENT_LEAD_ENDED,
+	LEGACY_EVENT_FAULT,
+	LEGACY_EVENT_FAULT_ENDED,
+	LEGACY_EVENT_ACTION,
+	LEGACY_EVENT_TRANSFER,
+	LEGACY_EVENT_OTHER, /* a problem, or an election */
+	LEGACY_EVENTS
+};
+/* `part` and `text` are those of a log line (common/log.h). */
+enum legacy_event legacy_event_read(struct slice part, const char *text);
+
+/* What happened to the previous leader. */
+enum legacy_cause {
+	LEGACY_CAUSE_UNKNOWN, /* the new one has known no leader since it started */
+	LEGACY_CAUSE_REELECTED,
+	LEGACY_CAUSE_KILLED,
+	LEGACY_CAUSE_HOST_LOST,
+	LEGACY_CAUSE_HANDED_OVER,
+	LEGACY_CAUSE_SILENT,
+	LEGACY_CAUSE_STEPPED_DOWN,
+	LEGACY_CAUSE_LONG_WAIT, /* logged by a follower instead of the new leader */
+	LEGACY_CAUSES
+};
+
+/* The log line about a group's new leader. */
+struct legacy_election {
+	uint32_t group;
+	uint64_t term;
+	enum legacy_cause cause;
+	char from[96];	    /* the previous leader's name; "" if the cause names none */
+	uint64_t outage_ms; /* the time without writes */
+	bool has_outage;
+	double silent_s; /* with LEGACY_CAUSE_SILENT; it is not read */
+};
+void legacy_election_print(const struct legacy_election *l, const char *leader, struct buf *text);
+/* false: the line is about something else. */
+bool legacy_election_read(const char *text, struct legacy_election *ret_election);
+
 #endif

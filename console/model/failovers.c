@@ -4,10 +4,10 @@
  * says why it was held and for how long writes stopped. Elections that replace the same leader
  * within FAILOVER_US are one failover, whose text is rewritten as more becomes known.
  */
+#include "common/proto/legacy.h"
 #include "console/model/model_state.h"
 #include "console/text/text.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -147,71 +147,46 @@ static uint32_t id_of(const struct model *m, const char *name)
 
 /* A follower's wait counts only if the new leader knows of no earlier one, since the follower may
  * just have been cut off. */
-static bool read_wait(struct model *m, const struct log_line *line)
+static void add_wait(struct model *m, const struct takeover *t)
 {
-	struct takeover t = {.at_us = line->at_us};
-	unsigned long long term, waited_ms;
-	int n = 0;
+	struct failover *f = find(m, t);
 
-	if (sscanf(line->text, "%*s has a leader in term %llu, %llu ms after losing %n", &term,
-		   &waited_ms, &n) != 2 ||
-	    n == 0 ||
-	    (sscanf(line->text, "shard-%u", &t.group) == 1 && t.group >= STATUS_GROUPS_MAX))
-		return false;
-	t.term = term;
-	struct failover *f = find(m, &t);
-	if (f && f->terms[t.group] == term && !f->outage_ms && !f->cause &&
-	    line->at_us < f->event.at_us + FAILOVER_US) {
-		f->from = id_of(m, line->text + n);
-		f->cause = no_quorum;
-		/* The follower may have heard of the election late. */
-		uint64_t late_ms =
-			line->at_us > f->event.at_us ? (line->at_us - f->event.at_us) / 1000 : 0;
-		f->outage_ms = waited_ms > late_ms ? waited_ms - late_ms : 0;
-		describe(m, f);
-	}
-	return true;
+	if (!f || f->terms[t->group] != t->term || f->outage_ms || f->cause ||
+	    t->at_us >= f->event.at_us + FAILOVER_US)
+		return;
+	f->from = t->from;
+	f->cause = no_quorum;
+	/* The follower may have heard of the election late. */
+	uint64_t late_ms = t->at_us > f->event.at_us ? (t->at_us - f->event.at_us) / 1000 : 0;
+	f->outage_ms = t->outage_ms > late_ms ? t->outage_ms - late_ms : 0;
+	describe(m, f);
 }
 
-/* The line is written by agent/consensus/elections.c. */
 bool failovers_read(struct model *m, const struct log_line *line)
 {
-	static const struct {
-		const char *before, *after; /* the old leader's name */
-		const char *cause;
-	} reasons[] = {
-		{"the process of ", " ended", "killed"}, {"the host of ", " cannot", "host lost"},
-		{"", " handed it over", handed_over},	 {"", " was silent", silent},
-		{"", " stepped down", "stepped down"},
+	static const char *const causes[LEGACY_CAUSES] = {
+		[LEGACY_CAUSE_KILLED] = "killed",
+		[LEGACY_CAUSE_HOST_LOST] = "host lost",
+		[LEGACY_CAUSE_HANDED_OVER] = handed_over,
+		[LEGACY_CAUSE_SILENT] = silent,
+		[LEGACY_CAUSE_STEPPED_DOWN] = "stepped down",
 	};
+	struct legacy_election l;
 
-	struct takeover t = {.at_us = line->at_us, .leader = line->node};
-	char group[32], name[LINK_NAME_MAX];
-	unsigned long long term;
-	int n = 0;
-
-	if (sscanf(line->text, "%*s leads %31s from term %llu on: %n", group, &term, &n) != 2 ||
-	    n == 0)
-		return read_wait(m, line);
-	const char *why = line->text + n, *outage = strstr(why, "; no writes for ");
-	if (sscanf(group, "shard-%u", &t.group) == 1 && t.group >= STATUS_GROUPS_MAX)
+	if (!legacy_election_read(line->text, &l) || l.group >= STATUS_GROUPS_MAX)
 		return false;
-	t.term = term;
-	t.outage_ms = outage ? strtoull(outage + strlen("; no writes for "), NULL, 10) : 0;
-	t.from = strstr(why, "no other node") ? line->node : 0;
-	for (size_t i = 0; i < sizeof reasons / sizeof reasons[0] && !t.from; i++) {
-		if (!slice_begins(slice_str(why), reasons[i].before))
-			continue;
-		const char *at = why + strlen(reasons[i].before),
-			   *end = strstr(at, reasons[i].after);
-		if (!end)
-			continue;
-		snprintf(name, sizeof name, "%.*s", (int)(end - at), at);
-		t.from = id_of(m, name);
-		t.cause = reasons[i].cause;
-	}
-
-	failovers_add(m, &t);
+	struct takeover t = {.at_us = line->at_us,
+			     .term = l.term,
+			     .group = l.group,
+			     .leader = line->node,
+			     .cause = causes[l.cause],
+			     .outage_ms = l.outage_ms};
+	if (l.cause != LEGACY_CAUSE_UNKNOWN)
+		t.from = l.cause == LEGACY_CAUSE_REELECTED ? line->node : id_of(m, l.from);
+	if (l.cause == LEGACY_CAUSE_LONG_WAIT)
+		add_wait(m, &t);
+	else
+		failovers_add(m, &t);
 	return true;
 }
 

@@ -1,43 +1,28 @@
 /* Finds events in the agents' log lines. A line may arrive twice, and at any time. */
 #include "console/model/model_state.h"
 
+#include "common/proto/legacy.h"
+
 #include <stdio.h>
 #include <string.h>
 
 #define COPIES_US 5000000u /* between the nodes' copies of an administrative event */
 #define TEXT_MAX 400
 
-/* The first rule whose text is in a line applies. */
 static const struct rule {
-	const char *part, *text;
 	enum event_kind kind;
-	enum { ALWAYS, BEFORE_OPENING, /* after that, the samples show it */ NEVER } shown;
-} rules[] = {
-	{"fault", " healed ", EVENT_HEALED, BEFORE_OPENING},
-	{"fault", " has expired", EVENT_HEALED, BEFORE_OPENING},
-	{"fault", " ended: ", EVENT_HEALED, BEFORE_OPENING},
-	{"fault", "", EVENT_FAULT, BEFORE_OPENING},
-	{"event", "' started a leadership transfer", EVENT_COMMAND, NEVER},
-	{"event", "user '", EVENT_COMMAND, ALWAYS},
-	{"event", " over to ", EVENT_LEADER, NEVER},
-	{"event", " no longer: ", EVENT_LEADER, NEVER},
-	{"event", "no longer: ", EVENT_HEALED, ALWAYS},
-	{"event", " starts", EVENT_UP, BEFORE_OPENING},
-	{"event", ": stopping", EVENT_DOWN, BEFORE_OPENING},
-	{"event", "this process was stopped", EVENT_PAUSED, BEFORE_OPENING},
-	{"event", " again", EVENT_HEALED, ALWAYS},
-	{"event", "uploaded a base copy", EVENT_SNAPSHOT, ALWAYS},
-	{"event", "", EVENT_PROBLEM, ALWAYS},
+	enum { NEVER, BEFORE_OPENING, /* after that, the samples show it */ ALWAYS } shown;
+} rules[LEGACY_EVENTS] = {
+	[LEGACY_EVENT_START] = {EVENT_UP, BEFORE_OPENING},
+	[LEGACY_EVENT_STOP] = {EVENT_DOWN, BEFORE_OPENING},
+	[LEGACY_EVENT_PAUSE] = {EVENT_PAUSED, BEFORE_OPENING},
+	[LEGACY_EVENT_FAULT] = {EVENT_FAULT, BEFORE_OPENING},
+	[LEGACY_EVENT_FAULT_ENDED] = {EVENT_HEALED, BEFORE_OPENING},
+	[LEGACY_EVENT_RESOLVED] = {EVENT_HEALED, ALWAYS},
+	[LEGACY_EVENT_BASE_COPY] = {EVENT_SNAPSHOT, ALWAYS},
+	[LEGACY_EVENT_ACTION] = {EVENT_COMMAND, ALWAYS},
+	[LEGACY_EVENT_OTHER] = {EVENT_PROBLEM, ALWAYS},
 };
-
-static const struct rule *rule_for(const struct log_line *line)
-{
-	for (const struct rule *r = rules; r < rules + sizeof rules / sizeof rules[0]; r++)
-		if (slice_eq(slice_of(line->part, line->part_n), slice_str(r->part)) &&
-		    strstr(line->text, r->text))
-			return r;
-	return NULL;
-}
 
 static bool is_known(const struct model *m, const struct event *what, const char *text)
 {
@@ -52,11 +37,12 @@ static bool is_known(const struct model *m, const struct event *what, const char
 
 void logged_events_take(struct model *m, const struct log_line *line)
 {
-	const struct rule *r = rule_for(line);
+	const struct rule *r =
+		&rules[legacy_event_read(slice_of(line->part, line->part_n), line->text)];
 	const char *name = model_node_name(m, line->node);
 	char text[TEXT_MAX];
 
-	if (!r || r->shown == NEVER || (r->shown == BEFORE_OPENING && line->at_us >= m->opened_us))
+	if (r->shown == NEVER || (r->shown == BEFORE_OPENING && line->at_us >= m->opened_us))
 		return;
 	if (line->at_us < m->begin_us)
 		m->begin_us = line->at_us;
@@ -66,8 +52,6 @@ void logged_events_take(struct model *m, const struct log_line *line)
 			     .kind = r->kind,
 			     .node = r->kind == EVENT_COMMAND ? 0 : line->node,
 			     .group = -1};
-	if (r->kind == EVENT_HEALED && line->level > LOG_INFO && r->shown == ALWAYS)
-		what.kind = EVENT_PROBLEM;
 	if (!what.node || r->kind == EVENT_UP)
 		snprintf(text, sizeof text, "%s", line->text);
 	else
