@@ -171,7 +171,4 @@ typedef void rpc_feed_item(void *ctx, const char *topic, uint64_t number, struct
 int rpc_subscribe(struct rpc_conn *c, const char *topic, rpc_feed_item *item, void *ctx,
 		  struct err *e);
 
-/* With ERR_BUSY: the call was not executed, and should go to another node. */
-#define RPC_STOPPING "this node is stopping"
-
 #endif

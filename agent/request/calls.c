@@ -216,7 +216,9 @@ void service_call(void *ctx, struct rpc_call *call)
 	/* Open transactions may finish while leadership is handed over. */
 	if (atomic_load(svc->stopping) && method != RPC_STATUS &&
 	    !(method == RPC_SQL && loop_handing_over(svc->loop))) {
-		rpc_reply(call, ERR_BUSY, slice_str(RPC_STOPPING));
+		/* Unlike ERR_BUSY, this sends an SQL client to another node at once. */
+		rpc_reply(call, method == RPC_SQL ? ERR_UNREACHABLE : ERR_BUSY,
+			  slice_str("this node is stopping"));
 		return;
 	}
 	if (method < sizeof without_job / sizeof *without_job && without_job[method]) {

@@ -2,6 +2,7 @@
 
 #include "common/clock.h"
 #include "common/proto/legacy.h"
+#include "common/proto/legacy.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -217,11 +218,8 @@ static enum next after_failure(struct caller *k, int status, struct slice text)
 		atomic_fetch_add_explicit(&c->resends, 1, memory_order_relaxed);
 		if (status == ERR_UNKNOWN_OUTCOME)
 			return NEXT_LATER;
-	} else if (status == ERR_BUSY) {
-		if (!slice_eq(text, slice_str(RPC_STOPPING)))
-			return NEXT_LATER;
-	} else if (status != ERR_UNREACHABLE) {
-		return NEXT_GIVE_UP;
+	} else if (status != ERR_UNREACHABLE && !legacy_is_stopping(status, text)) {
+		return status == ERR_BUSY ? NEXT_LATER : NEXT_GIVE_UP;
 	}
 	route_forget(k);
 	return !k->pinned && k->hops++ < atomic_load(&c->nodes_n) ? NEXT_NOW : NEXT_LATER;

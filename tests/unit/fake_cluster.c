@@ -140,7 +140,15 @@ static void behave(struct fake_node *n, struct rpc_call *c, const struct sql_req
 		answer_status(c, ERR_TIMEOUT);
 		break;
 	case SAY_STOPPING:
-		rpc_reply(c, ERR_BUSY, slice_str(RPC_STOPPING));
+		rpc_reply(c, ERR_UNREACHABLE, slice_str("any words"));
+		break;
+	case SAY_STOPPING_AS_TEXT:
+		rpc_reply(c, ERR_BUSY, slice_str("this node is stopping"));
+		break;
+	case SAY_USER_SHARD:
+		a.status = ERR_SQL;
+		a.detail = (struct err_detail){.reason = REASON_USER_SHARD, .object = "main~1"};
+		answer_with(c, &a);
 		break;
 	case RPC_REFUSED:
 		rpc_reply(c, ERR_AUTH, slice_str("you may not"));
@@ -182,7 +190,7 @@ static void handle(void *ctx, struct rpc_call *c)
 	if (rpc_call_method(c) == RPC_STATUS && fake.tells_members) {
 		answer_members(c);
 	} else if (rpc_call_method(c) != RPC_SQL && n->always == SAY_STOPPING) {
-		rpc_reply(c, ERR_BUSY, slice_str(RPC_STOPPING));
+		rpc_reply(c, ERR_BUSY, slice_str("any words"));
 	} else if (rpc_call_method(c) != RPC_SQL) {
 		rpc_reply(c, 0, slice_str(n->options.self.name));
 	} else if (!sql_request_decode(rpc_call_body(c), &q)) {

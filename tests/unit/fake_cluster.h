@@ -31,6 +31,8 @@ enum behaviour {
 	RPC_REFUSED, /* the RPC itself fails */
 	RPC_UNKNOWN,
 	SAY_STOPPING,
+	SAY_STOPPING_AS_TEXT, /* as releases up to 0.3.0 do */
+	SAY_USER_SHARD,	      /* the transaction must begin in main~1 */
 };
 
 struct executed {

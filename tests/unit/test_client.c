@@ -174,6 +174,27 @@ static void a_step_without_an_answer_is_rolled_back_everywhere(void **state)
 	fake_stop();
 }
 
+/* Without the flag, nodes let only admins address a shard. */
+static void an_abandoned_transaction_is_rolled_back_in_its_user_shard(void **state)
+{
+	struct client_request r = write_request();
+
+	(void)state;
+	fake_start();
+	fake_lead(3);
+	fake_script(1, 2, (const enum behaviour[]){SAY_USER_SHARD, RPC_UNKNOWN});
+	client_open(true, 1);
+	r.step = SQL_STEP_FIRST;
+	assert_int_equal(run(&r), ERR_CONFLICT);
+	for (unsigned ms = 0; ms < FIXTURE_WAIT_MS && !fake_requests(3); ms++)
+		fixture_sleep_ms(1);
+	assert_int_equal(fake_last().step, SQL_STEP_ROLLBACK);
+	assert_true(fake_last().flags & SQL_REDIRECTED);
+	client_close();
+	fake_stop();
+	assert_string_equal(fake.last_namespace, "main~1");
+}
+
 static void a_hint_to_nowhere_is_ignored(void **state)
 {
 	const enum behaviour wrong[] = {WRONG_HINT, WRONG_HINT};
@@ -335,19 +356,25 @@ static void at_the_deadline_the_last_failure_is_told_if_nothing_was_done(void **
 	fake_stop();
 }
 
-static void a_leader_that_stops_is_not_asked_again(void **state)
+static void stop_the_leader(enum behaviour how)
 {
-	(void)state;
 	fake_start();
 	client_open(true, 1);
 	assert_int_equal(run_write(), 0);
 	unsigned before = fake_requests(1);
-	fake_always(1, SAY_STOPPING);
+	fake_always(1, how);
 	fake_lead(2);
 	assert_int_equal(run_write(), 0);
 	assert_int_equal(fake_requests(1), before + 1);
 	client_close();
 	fake_stop();
+}
+
+static void a_leader_that_stops_is_not_asked_again(void **state)
+{
+	(void)state;
+	stop_the_leader(SAY_STOPPING);
+	stop_the_leader(SAY_STOPPING_AS_TEXT);
 }
 
 static void answers_about_the_statement_are_final(void **state)
@@ -705,6 +732,7 @@ int main(void)
 		cmocka_unit_test(a_write_finds_the_leader_and_remembers_it),
 		cmocka_unit_test(a_hint_by_id_is_followed_though_only_addresses_were_given),
 		cmocka_unit_test(a_step_without_an_answer_is_rolled_back_everywhere),
+		cmocka_unit_test(an_abandoned_transaction_is_rolled_back_in_its_user_shard),
 		cmocka_unit_test(a_hint_to_nowhere_is_ignored),
 		cmocka_unit_test(what_was_certainly_not_done_is_sent_again),
 		cmocka_unit_test(an_unknown_outcome_is_asked_for_again_with_the_same_sequence),
