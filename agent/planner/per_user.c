@@ -111,10 +111,13 @@ struct slice per_user_trigger(struct emit *m, const struct catalog *c, struct sl
 	const struct plan_session *s = m->c->session;
 	size_t size = name.n + strlen(s->user) + 2;
 	char *text = emit_memory(m, size);
+	const struct catalog *parent = user_shards_parent(m, c);
 	bool renamed = false;
 
 	if (!text)
 		return name;
+	if (creates && parent && table_of_trigger(parent, name).n)
+		emit_fail(m, 1359, "HY000", "Trigger already exists on a shared table");
 	if (c->user_shards && !creates && !table_of_trigger(c, name).n)
 		seek_trigger(m, c, name);
 	snprintf(text, size, "%.*s@%.*s", (int)name.n, (const char *)name.p,

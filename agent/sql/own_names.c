@@ -1,5 +1,6 @@
 #include "agent/sql/own_names.h"
 
+#include "agent/sql/names.h"
 #include "agent/sql/private.h"
 #include "common/sql_object.h"
 
@@ -100,29 +101,113 @@ struct slice own_names_table(const struct own_names *o, bool trigger, const char
 	return slice_str("");
 }
 
+struct scan {
+	struct slice sql;
+	size_t from, at;		 /* before and after `t` */
+	struct token t, before, earlier; /* the last three */
+	struct token verb;
+	bool unaliased;	     /* SQLite knows a table only by its stored name here */
+	size_t subquery_end; /* of the last outermost subquery there, */
+	bool subquery_hides; /* which may give the table's name to something else */
+};
+
+static bool next(struct scan *s)
+{
+	s->earlier = s->before;
+	s->before = s->t;
+	s->from = s->at;
+	s->t = token_next(s->sql, &s->at);
+	if (s->before.kind == TOKEN_END || token_is_char(s->before, ';')) {
+		s->verb = s->t;
+		s->unaliased = token_is_word(s->t, "alter") ||
+			       token_follows(s->sql, s->at, "INDEX") ||
+			       token_follows(s->sql, s->at, "UNIQUE INDEX");
+	}
+	s->unaliased |= token_is_word(s->t, "returning");
+	return s->t.kind != TOKEN_END;
+}
+
+/* Is the token the table in PRAGMA table_info(t), pragma_table_info('t') or the like? */
+static bool is_pragma_table(const struct scan *s)
+{
+	static const char *const pragmas[] = {
+		"table_info",	   "table_xinfo",      "table_list",
+		"index_list",	   "foreign_key_list", "foreign_key_check",
+		"integrity_check", "quick_check",      NULL};
+	struct token pragma = s->earlier;
+
+	if (s->t.kind == TOKEN_STRING && slice_continues_nocase(pragma.text, "pragma_"))
+		pragma.text = slice_from(pragma.text, strlen("pragma_"));
+	else if (!token_is_word(s->verb, "pragma"))
+		return false;
+	return token_is_any(pragma, pragmas) && !token_follows(s->sql, s->at, "|");
+}
+
+static bool is_named(struct token t, bool strings, const char *table)
+{
+	char name[SQL_OBJECT_NAME_BYTES];
+
+	return token_name(t, strings, name, sizeof name) && strcasecmp(name, table) == 0;
+}
+
+/* Is it the table in `table.column`, where the alias that names_own() adds does not apply? */
+static bool is_qualifier(struct scan *s, const char *table)
+{
+	if (s->unaliased && s->at > s->subquery_end && token_is_char(s->before, '(') &&
+	    (token_is_word(s->t, "select") || token_is_word(s->t, "with"))) {
+		s->subquery_end = s->at;
+		struct scan inner = {.sql = token_take_group(s->sql, &s->subquery_end)};
+		for (s->subquery_hides = false; !s->subquery_hides && next(&inner);)
+			s->subquery_hides = is_named(inner.t, true, table) &&
+					    !token_follows(inner.sql, inner.at, ".");
+	}
+	return s->unaliased && !(s->at < s->subquery_end && s->subquery_hides) &&
+	       is_named(s->t, false, table) && token_follows(s->sql, s->at, ".");
+}
+
 void own_names_put(const struct own_names *o, struct slice sql, struct buf *out)
 {
 	char name[SQL_OBJECT_NAME_BYTES], stored[2 * SQL_OBJECT_NAME_BYTES];
-	struct token t, before = {0};
 	size_t kept = 0;
-	struct sql_object p;
 
-	for (size_t at = 0, from = 0; (t = token_next(sql, &at)).kind != TOKEN_END;
-	     before = t, from = at) {
+	for (struct scan s = {.sql = sql}; next(&s);) {
+		struct sql_object p = {.name = s.t, .after = s.at};
 		bool named = false;
-		if (before.kind == TOKEN_END || token_is_char(before, ';')) {
-			named = sql_object_of(sql, from, &p) &&
+		if (s.t.text.p == s.verb.text.p)
+			named = sql_object_of(sql, s.from, &p) &&
 				(!p.creates || is_on_table(o, sql, &p));
-		} else if (token_is_word(before, "indexed") && token_is_word(t, "by")) {
-			p = (struct sql_object){0};
-			named = sql_object_name(sql, at, &p);
-		}
-		if (!named || !token_name(p.name, true, name, sizeof name) ||
-		    !find_stored(o, &p, name, stored, sizeof stored))
+		else if (token_is_word(s.before, "indexed") && token_is_word(s.t, "by"))
+			named = sql_object_name(sql, s.at, &p);
+		if (o->table[0] && (is_pragma_table(&s) ? is_named(s.t, true, o->table)
+							: is_qualifier(&s, o->table)))
+			snprintf(stored, sizeof stored, "%s@%s", o->table, o->owner);
+		else if (!named || !token_name(p.name, true, name, sizeof name) ||
+			 !find_stored(o, &p, name, stored, sizeof stored))
 			continue;
 		buf_append(out, sql.p + kept, (size_t)(p.name.text.p - sql.p) - kept);
-		buf_put_quoted(out, '"', slice_str(stored));
-		kept = at = p.after;
+		buf_put_quoted(out, p.name.kind == TOKEN_STRING ? '\'' : '"', slice_str(stored));
+		kept = s.at = p.after;
 	}
 	buf_append(out, sql.p + kept, sql.n - kept);
+}
+
+void own_names_tables(struct slice sql, own_names_take *used, own_names_take *stored, void *ctx)
+{
+	char name[NAMES_TABLE_BYTES];
+
+	names_used(sql, used, ctx);
+	for (struct scan s = {.sql = sql}; next(&s);) {
+		bool references = token_is_word(s.before, "references");
+		if ((references || is_pragma_table(&s)) && token_name(s.t, true, name, sizeof name))
+			(references ? stored : used)(ctx, name);
+		if (!token_is_word(s.before, "create"))
+			continue;
+		bool view = token_is_word(s.t, "view");
+		if (!view && !(token_is_word(s.t, "trigger") && token_seek(sql, &s.at, "ON _")))
+			continue;
+		size_t body = s.at;
+		token_seek(sql, &s.at, view ? ";" : "; END");
+		names_used(slice_of(sql.p + body, s.at - body), stored, ctx);
+		s.t = (struct token){0};
+	}
 }

@@ -5,6 +5,8 @@
  * that MySQL's syntax has created is `notes@bob.i`. The MySQL planner applies the same rule to
  * triggers (agent/planner/per_user.h).
  *
+ * This module also finds and replaces the table's own name in the places that names.h leaves out.
+ *
  * Invariant: a name never leads to an object on another user's table, except in an admin's DROP or
  * REINDEX where the admin has no such object.
  *
@@ -19,21 +21,31 @@
 	"SELECT type = 'trigger', name, tbl_name FROM sqlite_schema WHERE type IN ('index', " \
 	"'trigger') AND sql NOT NULL AND tbl_name GLOB '*@?*'"
 
+/* A request with one of these flags is from a restore or a dump, which must load whatever earlier
+ * releases have accepted. */
+#define OWN_NAMES_RESTORING (SQL_BRIEF | SQL_NO_FOREIGN_KEYS | SQL_DEFINE)
+
 struct own_names {
 	const char *user; /* without a host */
 	bool admin;
 	const char *table;	  /* a per-user table, on which CREATE is rewritten; or "" */
+	const char *owner;	  /* what follows the @ in its stored name */
 	struct sql_result stored; /* of OWN_NAMES_SQL */
 };
 
 /* A cheap check: does the text have a DROP INDEX, DROP TRIGGER or REINDEX with a name? Unlike the
  * other statements with such a name, these do not fail for a missing table. */
 bool own_names_stand_alone(struct slice sql);
-/* false: own_names_put() certainly changes nothing in the text. */
+/* false: the text certainly names no index or trigger. */
 bool own_names_may_occur(struct slice sql);
 /* The table of the user's index or trigger that was given this name; empty if there is none. */
 struct slice own_names_table(const struct own_names *o, bool trigger, const char *name);
 /* Appends the text with the stored names. Doing so twice changes nothing more. */
 void own_names_put(const struct own_names *o, struct slice sql, struct buf *out);
+
+/* Calls used() as names_used() does, and for the table of a PRAGMA. Calls stored() for each table
+ * in a new view, foreign key or trigger body. */
+typedef void own_names_take(void *ctx, const char *name);
+void own_names_tables(struct slice sql, own_names_take *used, own_names_take *stored, void *ctx);
 
 #endif

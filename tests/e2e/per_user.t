@@ -117,6 +117,12 @@ for node in "$lead" "$far"; do
 		while read -r text; do
 			like "$(web "$user" "$text")" 'per-user table' "$at, $user, HTTP: $text"
 		done <<-EOF
+			CREATE VIEW v AS SELECT * FROM tags JOIN main.Notes
+			CREATE TRIGGER t AFTER INSERT ON tags BEGIN SELECT 1; DELETE FROM notes; END
+			CREATE TRIGGER t AFTER INSERT ON tags WHEN (SELECT 1 FROM notes) BEGIN SELECT 1; END
+			CREATE TABLE c(id REFERENCES notes(id))
+			ALTER TABLE tags ADD COLUMN note REFERENCES notes
+			CREATE TABLE c(id REFERENCES c(id)) WITH (TYPE = 'USER')
 			SELECT * FROM notes; CREATE VIEW v AS SELECT * FROM notes
 			SELECT * FROM notes; CREATE TRIGGER t AFTER INSERT ON tags BEGIN SELECT 1; UPDATE tags SET tag = (SELECT body FROM notes); END
 			SELECT * FROM notes; CREATE TABLE c(id REFERENCES notes(id))

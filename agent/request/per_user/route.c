@@ -7,6 +7,7 @@
 #include "agent/sql/names.h"
 #include "agent/sql/own_names.h"
 #include "agent/sql/placement.h"
+#include "agent/sql/private.h"
 #include "common/proto/legacy.h"
 #include "common/proto/user_shard.h"
 
@@ -36,6 +37,10 @@ struct route {
 	char tables[PER_USER_TABLES_MAX][NAMES_TABLE_BYTES];
 	unsigned tables_n;
 	bool too_many;
+	struct slice defined[PER_USER_TABLES_MAX]; /* the first definitions that it names */
+	unsigned defined_n;
+	bool stores;			 /* it stores a table's name in the schema, */
+	char misused[NAMES_TABLE_BYTES]; /* such as this per-user one */
 	struct placement placement;
 	unsigned searches_n;
 	struct lookup creation;
@@ -145,20 +150,55 @@ static void note_table(void *ctx, const char *name)
 		strcpy(r->tables[r->tables_n++], name);
 }
 
+static bool note_definition(void *ctx, struct slice table)
+{
+	struct route *r = ctx;
+
+	if (table.p[table.n - 1] == '@')
+		r->defined[r->defined_n++] = slice_of(table.p, table.n - 1);
+	return r->defined_n == PER_USER_TABLES_MAX;
+}
+
+static void note_stored(void *ctx, const char *name)
+{
+	struct route *r = ctx;
+	bool per_user = directory_has(r->parent, name, "");
+
+	if (r->job->asked.flags & OWN_NAMES_RESTORING)
+		return;
+	for (unsigned i = 0; i < r->defined_n; i++)
+		per_user |= slice_is(r->defined[i], name);
+	r->stores = true;
+	if (per_user)
+		strcpy(r->misused, name);
+}
+
 static int find_tables(struct route *r, struct err *e)
 {
 	struct sql_cursor cursor;
 	struct sql_statement s;
 
-	r->tables_n = 0;
+	r->tables_n = r->defined_n = 0;
+	r->misused[0] = 0;
 	sql_cursor_init(&cursor, &r->job->asked);
-	for (const uint8_t *last = NULL; sql_cursor_next(&cursor, &s) == 1; last = s.text.p)
-		if (s.text.p != last && r->parent->tables_n)
-			names_used(s.text, note_table, r);
+	for (const uint8_t *last = NULL; sql_cursor_next(&cursor, &s) == 1; last = s.text.p) {
+		if (s.text.p != last && r->defined_n < PER_USER_TABLES_MAX)
+			private_named(s.text, note_definition, r);
+		if (s.text.p != last && (r->parent->tables_n || r->defined_n))
+			own_names_tables(s.text, note_table, note_stored, r);
+	}
 	return r->too_many ? err_set(e, ERR_LIMIT,
 				     "a request can use at most %d per-user tables; split it",
 				     PER_USER_TABLES_MAX)
 			   : 0;
+}
+
+static int reject_misuse(const char *table, int code, struct err *e)
+{
+	return err_set(e, code,
+		       "'%s' is a per-user table, which views, the bodies of triggers and foreign "
+		       "keys cannot use; name it in the statement itself",
+		       table);
 }
 
 static bool is_drop(const struct route *r)
@@ -177,8 +217,8 @@ static bool needs_current(const struct route *r)
 
 	if (r->stale || q->step > SQL_STEP_FIRST)
 		return false;
-	if (r->tables_n)
-		return r->shards_n || is_drop(r) || has_text(q, own_names_may_occur);
+	if (r->tables_n || r->stores)
+		return r->stores || r->shards_n || is_drop(r) || has_text(q, own_names_may_occur);
 	return r->shards_n ? placement_matters(q) : has_text(q, own_names_stand_alone);
 }
 
@@ -372,12 +412,12 @@ static int put_stored_names(const struct route *r, struct slice sql, struct buf 
 	buf_init(&named, SQL_REQUEST_BYTES_MAX);
 	for (unsigned i = 0; i < r->tables_n && rc == 0 && buf_ok(text); i++) {
 		names.table = r->tables[i];
+		names.owner = r->job->empty_tables >> i & 1 ? "" : r->user;
 		buf_clear(&named);
 		own_names_put(&names, buf_slice(text), &named);
 		buf_clear(text);
 		text->failed = !buf_ok(&named);
-		rc = names_own(buf_slice(&named), names.table,
-			       r->job->empty_tables >> i & 1 ? "" : r->user, text, e);
+		rc = names_own(buf_slice(&named), names.table, names.owner, text, e);
 	}
 	buf_done(&named);
 	return rc;
@@ -485,6 +525,8 @@ static int resolve(struct route *r, struct err *e)
 		refresh(r);
 		return WAITS;
 	}
+	if (r->misused[0])
+		return reject_misuse(r->misused, ERR_UNSUPPORTED, e);
 	if (needs_placing(r) && (rc = place(r, e)))
 		return rc;
 	if (!r->home && !user_shard_number(r->home_name))
@@ -507,10 +549,7 @@ static void report_failure(struct route *r)
 	const struct err_detail missed = e->detail;
 
 	if (directory_has(r->parent, missed.object, ""))
-		err_set(e, ERR_SQL,
-			"'%s' is a per-user table, which views, the bodies of triggers and foreign "
-			"keys cannot use; name it in the statement itself",
-			missed.object);
+		reject_misuse(missed.object, ERR_SQL, e);
 	r->job->tries = TRIES_MAX;
 	job_reply_sql(route_free(r), 0);
 }
@@ -577,7 +616,7 @@ static bool may_matter(const struct job *job, const struct namespace_list_row *r
 	return !is_planned(job) &&
 	       (store_may_have_per_user(shard_store(job->service->shards->of[row->group]),
 					row->id) ||
-		has_text(&job->asked, own_names_stand_alone));
+		placement_matters(&job->asked));
 }
 
 void per_user_route(struct job *job)

@@ -6,12 +6,12 @@ import subprocess
 import sys
 import threading
 
-from cluster import Cluster, attempt, check, eventually
+from cluster import Cluster, attempt, check, check_error, eventually
 
 cluster = Cluster(*sys.argv[1:4])
 
 
-def typed(namespace, *lines):
+def typed(namespace, *lines, pattern=r"<\d+>|(?<=drover sql: )[^:\r]*"):
     """Types at a terminal, where each statement is a step. Returns results like <1>, and errors."""
     keyboard, terminal = pty.openpty()
     os.write(keyboard, "".join(f"{line};\n" for line in lines).encode() + b".quit\n")
@@ -25,7 +25,7 @@ def typed(namespace, *lines):
     except OSError:  # the terminal has no more output
         os.close(keyboard)
     assert done.returncode >= 0
-    return re.findall(r"<\d+>|(?<=drover sql: )[^:\r]*", shown.decode())
+    return re.findall(pattern, shown.decode())
 
 
 def count(table):
@@ -53,6 +53,48 @@ check("a transaction stays in its shard, or outside",
 
 def ann(sql, namespace):
     return cluster.http(sql, namespace, "ann", "ann-pass-1", 1, {"X-Drover-Read": "linearizable"})
+
+
+def bob(sql, namespace):
+    return cluster.http(sql, namespace, "bob", "bob-pass-1", 1, {"X-Drover-Read": "linearizable"})
+
+
+for namespace in "plain", "sharded":
+    for user in ann, bob:
+        user("ALTER TABLE second ADD COLUMN b CHECK (second.b > 0)", namespace)
+        user("CREATE INDEX part ON second(n) WHERE second.b > 1", namespace)
+    check(f"{namespace}: RETURNING can qualify columns with the table's name",
+          [bob(sql, namespace) for sql in (
+              "INSERT INTO second VALUES(1, 2), (3, 4) RETURNING second.b",
+              'UPDATE second SET b = 5 WHERE n = 1 RETURNING (SELECT "Second".b + 1), 1',
+              "UPDATE second SET b = 6 WHERE n = 1 RETURNING (SELECT min(second.b) FROM second), second.b",
+              "DELETE FROM second WHERE n = 3 RETURNING (SELECT second.b FROM (SELECT 9 b) second)")],
+          [[("2",), ("4",)], [("6", "1")], [("4", "6")], [("9",)]])
+check("PRAGMA describes the user's own table",
+      [[row[1] for row in bob(sql, "plain")] for sql in (
+          "PRAGMA table_info(second)", "PRAGMA main.table_xinfo = 'third'", "PRAGMA index_list([second])",
+          "SELECT * FROM pragma_table_info('second')")],
+      [["n", "b"], ["n"], ["part@bob"], ["n", "b"]])
+
+# --- definitions that use a per-user table ---
+
+cluster.native("CREATE NAMESPACE old")
+check_error("a view cannot use a per-user table of the same request",
+            attempt(ann, "CREATE TABLE n(a) WITH (TYPE = 'USER'); CREATE VIEW v AS SELECT * FROM n", "old"),
+            "per-user table")
+ann("CREATE TABLE n(a) WITH (TYPE = 'USER')", "old")
+check("but can have a WITH query of that name",
+      ann("CREATE VIEW w AS WITH n AS (SELECT 7) SELECT * FROM n; SELECT * FROM w", "old"), [("7",)])
+OLD = ("CREATE TABLE c(a INT REFERENCES n(a)); CREATE VIEW v AS SELECT * FROM n;"
+       "CREATE TRIGGER g AFTER DELETE ON c BEGIN DELETE FROM n; END")
+check_error("the native protocol rejects such definitions too", attempt(cluster.native, OLD, "old"),
+            "per-user table")
+cluster.native(f"PRAGMA foreign_keys=OFF; {OLD}", "old")
+cluster.backup("old", f"{sys.argv[4]}/old.db")
+cluster.run("restore", f"{sys.argv[4]}/old.db", "-d", "restored")
+check("a dump and a backup that have them are loaded",
+      cluster.native("SELECT name FROM sqlite_schema WHERE tbl_name IN ('c', 'v') ORDER BY 1", "restored"),
+      [("c",), ("g",), ("v",)])
 
 
 def write(namespace, outcomes):

@@ -119,6 +119,10 @@ def statements():
     http("bob", "DROP INDEX i")
     sql("DROP INDEX IF EXISTS i", "app")
     rejected("an admin drops a user's index", "no such index", http, "eve", "DROP INDEX i")
+    sql("CREATE TRIGGER taken AFTER DELETE ON tags BEGIN SELECT 1; END", "app")
+    rejected("a user's trigger cannot take a shared one's name over MySQL", "1359", bob,
+             "CREATE TRIGGER taken BEFORE INSERT ON notes FOR EACH ROW SET NEW.body = 1")
+    sql("DROP TRIGGER taken", "app")
     rejected("a definition has no foreign key", "foreign key", sql,
              "CREATE TABLE kids(tag REFERENCES tags(tag)) WITH (TYPE = 'USER')", "app")
     rejected("nor gets a user's table one", "cannot span user shards", http, "bob",
