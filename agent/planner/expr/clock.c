@@ -217,7 +217,7 @@ static struct typed from_unix(struct emit *m, const struct ast *x)
 		t.term = TERM(m, "my_shift_tz(%,'+00:00',%%)", t, zone(m),
 			      emit_is_legacy(m) ? "" : ",1");
 	return format ? VALUE(m, collate_text(m), "my_date_format(%,%)", t,
-			      resolve_argument(m, format))
+			      resolve_shown(m, format))
 		      : t;
 }
 
