@@ -35,6 +35,10 @@ for workload in oltp_read_write "$ROOT/tests/bench/tpcc.lua"; do
 done
 run_is 0 'the tables are consistent' bench "$ROOT/tests/bench/tpcc.lua" check
 
+m 'CREATE DATABASE d1; CREATE DATABASE d2; CREATE TABLE d1.a(x INT); CREATE TABLE d1.b(y INT); CREATE TABLE d2.a(z INT)'
+is "$(m "$(printf "SELECT COLUMN_NAME FROM information_schema.COLUMNS WHERE TABLE_SCHEMA = '%s' AND TABLE_NAME = '%s';" \
+	d1 a d1 b d2 a d2 b d1 a d2 a)" | xargs)" 'x y z x z' 'each filter on information_schema gives its own rows'
+
 m "CREATE DATABASE other; CREATE USER ann IDENTIFIED BY 'pw'; GRANT SELECT ON other.* TO ann"
 is "$(m 'SELECT id FROM main.sbtest1 WHERE id = 1')" 1 'the catalog and a plan are cached'
 like "$(mariadb --no-defaults --protocol=tcp -h 127.0.0.1 -P $((base + 3)) -u ann -ppw other \

@@ -79,6 +79,10 @@ start_load app amy bob # they are in different shards
 still_serves 'an old leader' 3
 lead 3
 still_serves 'a new leader' 1
+# A request for a user shard is forwarded, not redirected. The new client asks for the detail of errors,
+# which the old replica could not decode.
+run_is 1 "an old replica forwards a new client's write" d sql 4 -d app -e 'INSERT INTO "notes@amy" VALUES (0), (0)'
+like "$err" 'UNIQUE constraint failed: notes@amy' "and returns the new leader's error"
 sell_offline 'an old replica'
 is_merged 'by a new leader'
 restart_with "$OLD" 3
