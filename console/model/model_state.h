@@ -80,6 +80,8 @@ struct model {
 };
 
 /* --- samples.c --- */
+/* Returns the number of samples up to and including at_us. */
+size_t samples_until(const struct track *t, uint64_t at_us);
 /* Returns the newest sample, or NULL. */
 const struct sample *track_last(const struct track *t);
 /* Fills m->draft with the newest sample, or an empty one, for at_us. */

@@ -320,8 +320,7 @@ void samples_age(struct model *m, uint64_t now_us)
 
 /* --- finding --- */
 
-/* Returns the number of samples up to and including at_us. */
-static size_t samples_until(const struct track *t, uint64_t at_us)
+size_t samples_until(const struct track *t, uint64_t at_us)
 {
 	size_t low = 0, high = t->n;
 

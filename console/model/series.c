@@ -108,21 +108,6 @@ static bool is_rate(enum metric metric)
 	return metric == METRIC_WRITES || metric == METRIC_READS || metric == METRIC_NETWORK;
 }
 
-/* Returns the number of samples before at_us. */
-static size_t before(const struct track *t, uint64_t at_us)
-{
-	size_t low = 0, high = t->n;
-
-	while (low < high) {
-		size_t middle = low + (high - low) / 2;
-		if (t->samples[middle]->at_us < at_us)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
-}
-
 /* Returns the maximum or the mean of the samples [from, to). */
 static double piece(const struct track *t, size_t from, size_t to, enum metric metric, int group)
 {
@@ -145,7 +130,7 @@ void model_series(const struct model *m, size_t i, enum metric metric, int group
 {
 	assert(i < m->n && from_us <= to_us);
 	const struct track *t = m->tracks[i];
-	size_t at = before(t, from_us);
+	size_t at = from_us ? samples_until(t, from_us - 1) : 0;
 
 	for (size_t k = 0; k < n; k++) {
 		uint64_t begin_us = from_us + (uint64_t)((double)(to_us - from_us) * k / n);
