@@ -4,6 +4,7 @@
 #include "agent/request/base/service.h"
 #include "agent/request/file_limits.h"
 #include "common/log.h"
+#include "common/proto/legacy.h"
 #include "common/thread.h"
 
 #include <pthread.h>
@@ -62,7 +63,7 @@ static void *run(void *arg)
 					  "only operations that need no space; remove files, or "
 					  "run 'drover fs purge'");
 		else
-			log_info("event", "the nodes' disks have space for file systems again");
+			log_info("event", LEGACY_LOG_DISKS_FREE);
 	}
 	return NULL;
 }

@@ -3,6 +3,7 @@
 #include "agent/base/pauses.h"
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/proto/legacy.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -72,7 +73,7 @@ void election_handing(const struct loop_options *o, uint32_t group, struct elect
 	e->handing_to = m->to;
 	e->handing_term = m->term;
 	put_handing_why(o, e, why, sizeof why);
-	log_info("event", "%s hands %s over to %s: %s", o->conf->name,
+	log_info("event", LEGACY_LOG_HANDOVER "%s: %s", o->conf->name,
 		 core_group_name(group, name, sizeof name), name_of(o, m->to).text, why);
 }
 
@@ -107,7 +108,7 @@ static void tell_end_of_lead(const struct loop_options *o, const char *group,
 	else
 		snprintf(why, sizeof why, "it heard no majority of the voters%s%s",
 			 silent[0] ? "; unreachable: " : "", silent);
-	log_warn("event", "%s leads %s no longer: %s", o->conf->name, group, why);
+	log_warn("event", LEGACY_LOG_LEAD_LOST "%s", o->conf->name, group, why);
 }
 
 /* --- the new leader --- */
@@ -126,73 +127,65 @@ static void look_at_leader(const struct loop_options *o, struct election *e)
 	}
 }
 
-/* Returns whether it is worth a warning. */
-static bool put_why(const struct loop_options *o, const struct election *e, uint64_t term,
-		    char *why, size_t size)
+static enum legacy_cause cause_of(const struct loop_options *o, const struct election *e,
+				  uint64_t term)
 {
-	struct named before = name_of(o, e->led_by);
 	struct peer_state now;
 	enum peer_end end = e->end;
 
-	if (e->handed_by && e->handed_term + 1 == term) {
-		snprintf(why, size, "%s handed it over", name_of(o, e->handed_by).text);
-		return false;
-	}
-	if (e->led_by == 0) {
-		snprintf(why, size, "no leader since this node started");
-		return false;
-	}
-	if (e->led_by == o->conf->id) {
-		snprintf(why, size, "no other node took over");
-		return true;
-	}
+	if (e->handed_by && e->handed_term + 1 == term)
+		return LEGACY_CAUSE_HANDED_OVER;
+	if (e->led_by == 0 || e->led_by == o->conf->id)
+		return e->led_by ? LEGACY_CAUSE_REELECTED : LEGACY_CAUSE_UNKNOWN;
 	/* A closed connection is retried at once, and the result says more. */
 	if (find_peer(o, e->led_by, &now) && now.end != PEER_END_NOT)
 		end = now.end;
-	double silent_s = (double)(e->silent_ms + clock_mono_ms() - e->since_ms) / 1e3;
 	if (end == PEER_END_CLOSED || end == PEER_END_REFUSED)
-		snprintf(why, size,
-			 "the process of %s ended without handing over (killed or crashed)",
-			 before.text);
-	else if (end == PEER_END_UNREACHABLE)
-		snprintf(why, size, "the host of %s cannot be reached any more", before.text);
-	else if (e->silent_ms >= o->conf->election_ms / 2)
-		snprintf(why, size, "%s was silent for %.1f s (stopped, overloaded or partitioned)",
-			 before.text, silent_s);
-	else
-		snprintf(why, size, "%s stepped down", before.text);
-	return true;
+		return LEGACY_CAUSE_KILLED;
+	if (end == PEER_END_UNREACHABLE)
+		return LEGACY_CAUSE_HOST_LOST;
+	return e->silent_ms >= o->conf->election_ms / 2 ? LEGACY_CAUSE_SILENT
+							: LEGACY_CAUSE_STEPPED_DOWN;
 }
 
-/* console/model/failovers.c reads this line. */
+static void log_election(const struct loop_options *o, const struct election *e,
+			 struct legacy_election l)
+{
+	bool handed = l.cause == LEGACY_CAUSE_HANDED_OVER;
+	bool usual = handed || l.cause == LEGACY_CAUSE_UNKNOWN || l.cause == LEGACY_CAUSE_LONG_WAIT;
+	struct buf text;
+
+	snprintf(l.from, sizeof l.from, "%s", name_of(o, handed ? e->handed_by : e->led_by).text);
+	buf_init(&text, 2 * WHY_BYTES);
+	legacy_election_print(&l, o->conf->name, &text);
+	log_line(usual ? LOG_INFO : LOG_WARN, "event", "%s", buf_str(&text));
+	buf_done(&text);
+}
+
 static void tell_lead(const struct loop_options *o, uint32_t group, const struct election *e,
 		      uint64_t term)
 {
-	char name[32], why[WHY_BYTES], outage[48] = "";
-	bool matters = put_why(o, e, term, why, sizeof why);
-	/* A leader steps down one election timeout after it last heard a majority. */
-	uint64_t outage_ms = pace_silent_ms(o->pace, group) +
-			     (e->led_by == o->conf->id ? o->conf->election_ms : 0);
+	struct legacy_election l = {.group = group,
+				    .term = term,
+				    .cause = cause_of(o, e, term),
+				    .has_outage = e->led_by};
 
-	if (e->led_by)
-		snprintf(outage, sizeof outage, "; no writes for %llu ms",
-			 (unsigned long long)outage_ms);
-	log_line(matters ? LOG_WARN : LOG_INFO, "event", "%s leads %s from term %llu on: %s%s",
-		 o->conf->name, core_group_name(group, name, sizeof name), (unsigned long long)term,
-		 why, outage);
+	/* A leader steps down one election timeout after it last heard a majority. */
+	l.outage_ms = pace_silent_ms(o->pace, group) +
+		      (e->led_by == o->conf->id ? o->conf->election_ms : 0);
+	l.silent_s = (double)(e->silent_ms + clock_mono_ms() - e->since_ms) / 1e3;
+	log_election(o, e, l);
 }
 
-/* A new leader that was down itself cannot know how long the outage was. console/model/failovers.c
- * reads this line too. */
-static void tell_long_wait(const struct loop_options *o, const char *group,
-			   const struct election *e, uint64_t term)
+/* A new leader that was down itself cannot know how long the outage was. */
+static void tell_long_wait(const struct loop_options *o, uint32_t group, const struct election *e,
+			   uint64_t term)
 {
-	uint64_t waited_ms = clock_mono_ms() - e->leaderless_ms;
+	struct legacy_election l = {.group = group, .term = term, .cause = LEGACY_CAUSE_LONG_WAIT};
 
-	if (e->leaderless_ms && waited_ms > 4ull * o->conf->election_ms)
-		log_info("event", "%s has a leader in term %llu, %llu ms after losing %s", group,
-			 (unsigned long long)term, (unsigned long long)waited_ms,
-			 name_of(o, e->led_by).text);
+	l.outage_ms = clock_mono_ms() - e->leaderless_ms;
+	if (e->leaderless_ms && l.outage_ms > 4ull * o->conf->election_ms)
+		log_election(o, e, l);
 }
 
 void election_handed(struct election *e, const struct raft_message *m)
@@ -217,7 +210,7 @@ raft_id election_changed(const struct loop_options *o, uint32_t group, struct el
 	if (role == RAFT_LEADER && e->role != RAFT_LEADER)
 		tell_lead(o, group, e, term);
 	if (leader && role != RAFT_LEADER)
-		tell_long_wait(o, name, e, term);
+		tell_long_wait(o, group, e, term);
 	if (leader)
 		e->leaderless_ms = 0;
 	else if (before && !e->leaderless_ms)

@@ -1,6 +1,7 @@
 /* drover backup enable, disable, now and status */
 #include "common/client_json.h"
 #include "common/clock.h"
+#include "common/proto/legacy.h"
 #include "console/cli/cli.h"
 #include "console/cluster/cluster.h"
 #include "console/repository/access.h"
@@ -41,7 +42,7 @@ static int call_node(struct session *c, uint32_t node, const json_t *request, st
 		if (!json_object_get(c->status, "enabled"))
 			rc = err_set(e, ERR_BUSY, "the node is still starting");
 	}
-	if (rc == ERR_UNSUPPORTED && strstr(e->text, "the method"))
+	if (rc && legacy_lacks_method(e))
 		err_set(e, rc,
 			"continuous backup needs drover 0.3.0 on every node; upgrade the cluster "
 			"first");

@@ -1,5 +1,6 @@
 #include "console/cluster/placement/leaders.h"
 
+#include "common/proto/legacy.h"
 #include "common/proto/member.h"
 #include "console/cli/cli.h"
 #include "console/text/output.h"
@@ -20,8 +21,7 @@ static int execute(struct cli *cli, struct buf *take_sql, struct err *e)
 	buf_init(&body, 4096);
 	if (rc == 0)
 		rc = client_wait(caller, &r, &body, &answer, e);
-	/* The error of a release that cannot parse the statement. */
-	if (rc == ERR_INVALID && strstr(e->text, "STEPDOWN"))
+	if (rc && legacy_lacks_placement(e))
 		rc = err_set(e, ERR_UNSUPPORTED,
 			     "priorities, zones and pins need drover 0.3.0 or later on every node; "
 			     "see 'drover upgrade'");
