@@ -137,15 +137,10 @@ static void add(struct placement *p, unsigned shard, struct slice name)
 {
 	if (p->shard && shard != p->shard)
 		snprintf(p->other, sizeof p->other, "%.*s", NAME(name));
-	if (p->shard)
-		return;
-	p->shard = shard;
-	snprintf(p->cause, sizeof p->cause, "%.*s", NAME(name));
-}
-
-void placement_begin_in(struct placement *p, unsigned shard, const char *name)
-{
-	add(p, shard, slice_str(name));
+	else if (!p->cause[0])
+		snprintf(p->cause, sizeof p->cause, "%.*s", NAME(name));
+	if (!p->shard)
+		p->shard = shard;
 }
 
 void placement_add_own(struct placement *p, const char *table)
@@ -205,11 +200,11 @@ struct check {
 static int refuse_both(const struct placement *p, const char *what, struct slice name,
 		       struct err *e)
 {
-	return err_set(
-		e, ERR_UNSUPPORTED,
-		"a transaction cannot span user shards: '%s' belongs to a per-user table, and "
-		"is stored apart from %s '%.*s'; use them in separate requests",
-		p->cause, what, NAME(name));
+	return err_set(e, ERR_UNSUPPORTED,
+		       "a transaction cannot span user shards: %s%s%s is stored apart from %s "
+		       "'%.*s'; use them separately",
+		       p->cause[0] ? "'" : "the per-user table that it began with", p->cause,
+		       p->cause[0] ? "' belongs to a per-user table, and" : "", what, NAME(name));
 }
 
 static bool refuses_table(void *ctx, struct slice table)
@@ -229,14 +224,25 @@ static int check_in_shard(const struct placement *p, const struct statement *s, 
 {
 	static const char *const of_file[] = {"pragma", "vacuum", NULL};
 	char name[SQL_OBJECT_NAME_BYTES];
-	bool trigger;
+	struct sql_object o;
+	/* Then it is the PRAGMA that names the per-user table. */
+	bool alone = p->cause[0] && p->request->statements_n == 1 &&
+		     s->sql.n == sql_first_statement(p->request).text.n;
 
-	if (token_is_any(s->verb, of_file) || changes_definition(s))
+	if ((token_is_any(s->verb, of_file) && !alone) || changes_definition(s))
 		return refuse_both(p, "what is changed or read by the statement", s->verb.text, e);
 	if (s->creates_table && !is_defined(p, slice_str(s->name)))
 		return refuse_both(p, "the new shared table or view", slice_str(s->name), e);
-	if (object_of(s, &trigger, name) && parent_has(p, false, slice_str(name)))
+	bool taken = sql_object_of(s->sql, 0, &o) && token_name(o.name, true, name, sizeof name) &&
+		     parent_has(p, false, slice_str(name));
+	if (taken && !o.creates)
 		return refuse_both(p, "the shared index or trigger", slice_str(name), e);
+	if (taken && !(p->request->flags & OWN_NAMES_RESTORING))
+		return err_because(e, ERR_SQL,
+				   o.trigger ? REASON_TRIGGER_EXISTS : REASON_INDEX_EXISTS, name,
+				   "an index or trigger %s already exists on a shared table; "
+				   "choose another name",
+				   name);
 	if (token_is_word(s->verb, "alter") && token_occurs(s->sql, "rename to"))
 		return err_set(e, ERR_UNSUPPORTED,
 			       "'%s' is a per-user table, which cannot be renamed", p->cause);
@@ -247,7 +253,7 @@ int placement_check_shard(const struct placement *p, struct err *e)
 {
 	struct statement s;
 
-	if (strcmp(p->other, p->cause) == 0)
+	if (p->other[0] && strcmp(p->other, p->cause) == 0)
 		return err_set(e, ERR_UNSUPPORTED,
 			       "several user shards have an index or trigger '%s'; send the "
 			       "request to one of them (see system.namespaces)",
@@ -259,7 +265,7 @@ int placement_check_shard(const struct placement *p, struct err *e)
 			return ERR_UNSUPPORTED;
 	for (struct walk w = walk_of(p->request); next_statement(&w, &s);)
 		if (check_in_shard(p, &s, e))
-			return ERR_UNSUPPORTED;
+			return e->code;
 	return 0;
 }
 

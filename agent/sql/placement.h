@@ -25,7 +25,7 @@ struct placement {
 	/* Set by placement_init: */
 	bool names_objects; /* a DROP INDEX, DROP TRIGGER or REINDEX */
 	bool changes_definition, creates_definition;
-	/* Set by placement_add_*: */
+	/* Set by placement_add_*. For a transaction that is in a shard, the caller sets `shard`. */
 	unsigned shard;			  /* 0: the request stays in the parent */
 	char cause[PLACEMENT_NAME_BYTES]; /* what it needs in that shard, */
 	char other[PLACEMENT_NAME_BYTES]; /* and in another one; "": nothing */
@@ -37,8 +37,6 @@ bool placement_matters(const struct sql_request *q);
 /* The request and the user's name are borrowed. */
 void placement_init(struct placement *p, const struct sql_request *q, const char *user,
 		    unsigned shards_n);
-/* For a step of a transaction that is in this shard already. */
-void placement_begin_in(struct placement *p, unsigned shard, const char *name);
 /* Adds a per-user table by the name that clients use. */
 void placement_add_own(struct placement *p, const char *table);
 /* Adds the users' tables that the request names, such as notes@ann. */

@@ -253,8 +253,7 @@ static int place(struct route *r, struct err *e)
 	if (!p->request) {
 		placement_init(p, q, r->user, r->shards_n);
 		p->parent = r->parent->names;
-		if (addressed)
-			placement_begin_in(p, addressed, r->addressed.name);
+		p->shard = addressed;
 		for (unsigned i = 0; i < r->tables_n; i++)
 			placement_add_own(p, r->tables[i]);
 		placement_add_tables(p);

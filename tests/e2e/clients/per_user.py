@@ -49,6 +49,10 @@ SPANS = "a transaction cannot span user shards"
 check("a transaction stays in its shard, or outside",
       typed("sharded", "BEGIN", count("first"), "CREATE TABLE lost(n)", count("shared"), "COMMIT",
             "BEGIN", count("shared"), count("first"), "COMMIT"), ["<0>", SPANS, SPANS, "<0>", SPANS])
+check("the error names tables, not the shard",
+      typed("sharded", "BEGIN", count("first"), count("second, shared"), count("shared"), "COMMIT",
+            pattern=r"span user shards: (.*) is stored apart"),
+      ["'second' belongs to a per-user table, and", "the per-user table that it began with"])
 
 
 def ann(sql, namespace):

@@ -127,6 +127,15 @@ def statements():
              "CREATE TABLE kids(tag REFERENCES tags(tag)) WITH (TYPE = 'USER')", "app")
     rejected("nor gets a user's table one", "cannot span user shards", http, "bob",
              "ALTER TABLE notes ADD COLUMN tag REFERENCES tags(tag)")
+    sql("CREATE INDEX taken ON tags(tag)", "app")
+    for text in "INDEX taken ON notes(body)", "INDEX IF NOT EXISTS Taken ON notes(body)":
+        rejected(f"a user cannot create {text}", "already exists on a shared table", http, "bob",
+                 f"CREATE {text}")
+    sql("DROP INDEX taken", "app")
+    check("PRAGMA describes the user's table", [row[1] for row in http("bob", "PRAGMA table_info(notes)")],
+          ["id", "body"])
+    rejected("but no other goes to the shard with it", "cannot span user shards", http, "bob",
+             "PRAGMA table_info(notes); PRAGMA user_version")
     rejected("a user cannot name a shard", "is a user shard", http, "bob", "SELECT 1", "app~2")
     rejected("nor read another's table", "1142", bob, "SELECT * FROM `notes@amy`")
     bob("CREATE FUNCTION twice(n INT) RETURNS INT RETURN n * 2")
