@@ -345,6 +345,8 @@ static struct typed argument(struct emit *m, const struct ast *x, const struct c
 			t = typed_with(typed_whole(21, true), convert_to_number(m, t).term);
 		return call_is(x, "CONV") ? convert_to_text(m, t) : convert_to_argument(m, t);
 	}
+	if (place == 1 && call_is(x, "DATE_FORMAT TIME_FORMAT"))
+		return resolve_shown(m, a);
 
 	struct typed t = argument_counts(x, place)   ? argument_amount(m, a)
 			 : c->arguments == AS_TEXT   ? resolve_shown(m, a)
@@ -356,6 +358,8 @@ static struct typed argument(struct emit *m, const struct ast *x, const struct c
 	if (t.type.base == MY_JSON && t.column && c->base == MY_JSON && c->arguments != AS_JSON &&
 	    !t.type.legacy)
 		return convert_to_json(m, t);
+	if (typed_is_large(t) && call_is(x, "JSON_UNQUOTE"))
+		return convert_to_text(m, t);
 	if (slice_begins(slice_str(c->name), "JSON_"))
 		return call_json_argument(m, x, place, t);
 	if (m->strict && !emit_is_legacy(m) && call_is(x, "LN LOG LOG2 LOG10"))
