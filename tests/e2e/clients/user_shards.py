@@ -153,6 +153,12 @@ def statements():
     rejected("but not at SERIALIZABLE", "cannot span user shards",
              lambda: [bob(text) for text in ("BEGIN", "SELECT * FROM tags", "DELETE FROM notes")])
     bob("ROLLBACK")
+    check("drover's own statements affect no rows, and a database counts as one",
+          [(root(text), root("SELECT ROW_COUNT()"))[1] for text in (
+              "CREATE USER joe IDENTIFIED BY 'joe-pass-1'", "GRANT SELECT ON app.* TO joe", "DROP USER joe",
+              "CREATE NAMESPACE few WITH (USER_SHARDS = 2)", "DROP DATABASE few", "CREATE DATABASE few",
+              "DROP NAMESPACE few")],
+          [[(n,)] for n in (0, 0, 0, 0, 1, 1, 0)])
     prepared = Wire(cluster.base_port + 7)
     prepared.do("INSERT INTO app.notes VALUES(1, 'prepared')")
     prepared.execute("SELECT body FROM app.notes")
