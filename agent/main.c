@@ -24,7 +24,7 @@
 #include "agent/systemd.h"
 #include "common/durable.h"
 #include "common/log.h"
-#include "common/proto/legacy.h"
+#include "common/proto/event_line.h"
 #include "common/version.h"
 
 #include <errno.h>
@@ -88,12 +88,12 @@ static void tell_start(const struct agent_conf *conf, const char *pid_path)
 {
 	if (access(pid_path, F_OK) == 0)
 		log_warn("event",
-			 LEGACY_LOG_START
+			 EVENT_LINE_START
 			 "; its last run did not end in order: it was killed or crashed, "
 			 "or the host went down",
 			 conf->name);
 	else
-		log_info("event", LEGACY_LOG_START, conf->name);
+		log_info("event", EVENT_LINE_START, conf->name);
 }
 
 static int write_pid(const struct agent_conf *conf, char *ret_path, size_t size, struct err *e)
@@ -292,7 +292,7 @@ static int serve(struct agent_conf *conf)
 	sigdelset(&set, SIGPIPE);
 	while (sigwait(&set, &got) == 0 && got == SIGHUP)
 		reload(node, conf->path);
-	log_info("event", LEGACY_LOG_STOP, got == SIGTERM ? "SIGTERM" : "SIGINT");
+	log_info("event", EVENT_LINE_STOP, got == SIGTERM ? "SIGTERM" : "SIGINT");
 	http_server_stop(http);
 	mysql_server_stop(mysql);
 	comparison_stop(comparison);

@@ -3,7 +3,7 @@
 
 #include "common/clock.h"
 #include "common/log.h"
-#include "common/proto/legacy.h"
+#include "common/proto/event_line.h"
 #include "common/thread.h"
 
 #include <errno.h>
@@ -121,7 +121,7 @@ static void add_base(struct shipper *s, struct inventory_base *b)
 	inventory_add_base(&s->inventory, b);
 	s->copy_due_ms = 0;
 	log_info("event",
-		 LEGACY_LOG_BASE_COPY " to the backup: %" PRIu64 " bytes of databases and %" PRIu64
+		 EVENT_LINE_BASE_COPY " to the backup: %" PRIu64 " bytes of databases and %" PRIu64
 				      " file chunks",
 		 b->bytes, b->chunks - s->task.copy->contents.missing);
 }

@@ -1,7 +1,7 @@
 #include "agent/base/pauses.h"
 
 #include "common/log.h"
-#include "common/proto/legacy.h"
+#include "common/proto/event_line.h"
 
 #include <signal.h>
 #include <stdatomic.h>
@@ -56,7 +56,7 @@ static void tell(uint64_t gap_ms, bool waited, bool stopped)
 	if (!log_allowed(&limit, &left_out))
 		return;
 	if (stopped)
-		log_warn("event", LEGACY_LOG_PAUSE " for %.1f s (SIGSTOP, or a debugger)", gap_s);
+		log_warn("event", EVENT_LINE_PAUSE " for %.1f s (SIGSTOP, or a debugger)", gap_s);
 	else if (waited)
 		log_warn(
 			"event",

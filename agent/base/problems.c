@@ -2,7 +2,7 @@
 
 #include "common/clock.h"
 #include "common/log.h"
-#include "common/proto/legacy.h"
+#include "common/proto/event_line.h"
 
 #include <pthread.h>
 #include <stdarg.h>
@@ -94,7 +94,7 @@ static void tell(const struct problem *problem, bool over)
 	if (problem->kind == PROBLEM_DISK_FULL)
 		return;
 	if (over)
-		log_info("event", LEGACY_LOG_RESOLVED "%s", problem->detail);
+		log_info("event", EVENT_LINE_RESOLVED "%s", problem->detail);
 	else
 		log_line(levels[kinds[problem->kind].grade], "event", "%s; %s", problem->detail,
 			 problem->remedy);

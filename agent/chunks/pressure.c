@@ -4,7 +4,7 @@
 #include "agent/request/base/service.h"
 #include "agent/request/file_limits.h"
 #include "common/log.h"
-#include "common/proto/legacy.h"
+#include "common/proto/event_line.h"
 #include "common/thread.h"
 
 #include <pthread.h>
@@ -63,7 +63,7 @@ static void *run(void *arg)
 					  "only operations that need no space; remove files, or "
 					  "run 'drover fs purge'");
 		else
-			log_info("event", LEGACY_LOG_DISKS_FREE);
+			log_info("event", EVENT_LINE_DISKS_FREE);
 	}
 	return NULL;
 }

@@ -3,7 +3,7 @@
 #include "agent/base/pauses.h"
 #include "common/clock.h"
 #include "common/log.h"
-#include "common/proto/legacy.h"
+#include "common/proto/event_line.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -73,7 +73,7 @@ void election_handing(const struct loop_options *o, uint32_t group, struct elect
 	e->handing_to = m->to;
 	e->handing_term = m->term;
 	put_handing_why(o, e, why, sizeof why);
-	log_info("event", LEGACY_LOG_HANDOVER "%s: %s", o->conf->name,
+	log_info("event", EVENT_LINE_HANDOVER "%s: %s", o->conf->name,
 		 core_group_name(group, name, sizeof name), name_of(o, m->to).text, why);
 }
 
@@ -108,7 +108,7 @@ static void tell_end_of_lead(const struct loop_options *o, const char *group,
 	else
 		snprintf(why, sizeof why, "it heard no majority of the voters%s%s",
 			 silent[0] ? "; unreachable: " : "", silent);
-	log_warn("event", LEGACY_LOG_LEAD_LOST "%s", o->conf->name, group, why);
+	log_warn("event", EVENT_LINE_LEAD_LOST "%s", o->conf->name, group, why);
 }
 
 /* --- the new leader --- */
@@ -127,37 +127,36 @@ static void look_at_leader(const struct loop_options *o, struct election *e)
 	}
 }
 
-static enum legacy_cause cause_of(const struct loop_options *o, const struct election *e,
-				  uint64_t term)
+static enum election_cause cause_of(const struct loop_options *o, const struct election *e,
+				    uint64_t term)
 {
 	struct peer_state now;
 	enum peer_end end = e->end;
 
 	if (e->handed_by && e->handed_term + 1 == term)
-		return LEGACY_CAUSE_HANDED_OVER;
+		return ELECTION_HANDED_OVER;
 	if (e->led_by == 0 || e->led_by == o->conf->id)
-		return e->led_by ? LEGACY_CAUSE_REELECTED : LEGACY_CAUSE_UNKNOWN;
+		return e->led_by ? ELECTION_REELECTED : ELECTION_UNKNOWN;
 	/* A closed connection is retried at once, and the result says more. */
 	if (find_peer(o, e->led_by, &now) && now.end != PEER_END_NOT)
 		end = now.end;
 	if (end == PEER_END_CLOSED || end == PEER_END_REFUSED)
-		return LEGACY_CAUSE_KILLED;
+		return ELECTION_KILLED;
 	if (end == PEER_END_UNREACHABLE)
-		return LEGACY_CAUSE_HOST_LOST;
-	return e->silent_ms >= o->conf->election_ms / 2 ? LEGACY_CAUSE_SILENT
-							: LEGACY_CAUSE_STEPPED_DOWN;
+		return ELECTION_HOST_LOST;
+	return e->silent_ms >= o->conf->election_ms / 2 ? ELECTION_SILENT : ELECTION_STEPPED_DOWN;
 }
 
 static void log_election(const struct loop_options *o, const struct election *e,
-			 struct legacy_election l)
+			 struct election_line l)
 {
-	bool handed = l.cause == LEGACY_CAUSE_HANDED_OVER;
-	bool usual = handed || l.cause == LEGACY_CAUSE_UNKNOWN || l.cause == LEGACY_CAUSE_LONG_WAIT;
+	bool handed = l.cause == ELECTION_HANDED_OVER;
+	bool usual = handed || l.cause == ELECTION_UNKNOWN || l.cause == ELECTION_LONG_WAIT;
 	struct buf text;
 
 	snprintf(l.from, sizeof l.from, "%s", name_of(o, handed ? e->handed_by : e->led_by).text);
 	buf_init(&text, 2 * WHY_BYTES);
-	legacy_election_print(&l, o->conf->name, &text);
+	event_line_print_election(&l, o->conf->name, &text);
 	log_line(usual ? LOG_INFO : LOG_WARN, "event", "%s", buf_str(&text));
 	buf_done(&text);
 }
@@ -165,10 +164,10 @@ static void log_election(const struct loop_options *o, const struct election *e,
 static void tell_lead(const struct loop_options *o, uint32_t group, const struct election *e,
 		      uint64_t term)
 {
-	struct legacy_election l = {.group = group,
-				    .term = term,
-				    .cause = cause_of(o, e, term),
-				    .has_outage = e->led_by};
+	struct election_line l = {.group = group,
+				  .term = term,
+				  .cause = cause_of(o, e, term),
+				  .has_outage = e->led_by};
 
 	/* A leader steps down one election timeout after it last heard a majority. */
 	l.outage_ms = pace_silent_ms(o->pace, group) +
@@ -181,7 +180,7 @@ static void tell_lead(const struct loop_options *o, uint32_t group, const struct
 static void tell_long_wait(const struct loop_options *o, uint32_t group, const struct election *e,
 			   uint64_t term)
 {
-	struct legacy_election l = {.group = group, .term = term, .cause = LEGACY_CAUSE_LONG_WAIT};
+	struct election_line l = {.group = group, .term = term, .cause = ELECTION_LONG_WAIT};
 
 	l.outage_ms = clock_mono_ms() - e->leaderless_ms;
 	if (e->leaderless_ms && l.outage_ms > 4ull * o->conf->election_ms)

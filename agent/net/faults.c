@@ -3,7 +3,7 @@
 #include "common/clock.h"
 #include "common/link.h"
 #include "common/log.h"
-#include "common/proto/legacy.h"
+#include "common/proto/event_line.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -169,17 +169,17 @@ static void say_gone(const struct rule *r, const char *by)
 
 	if (r->r.fault.kind != FAULT_CUT) {
 		fault_describe(&r->r.fault, text, sizeof text);
-		log_warn("fault", "%s%s%s" LEGACY_LOG_FAULT_ENDED "%s%s; triggered %llu times",
+		log_warn("fault", "%s%s%s" EVENT_LINE_FAULT_ENDED "%s%s; triggered %llu times",
 			 text, r->peer.id ? ", to " : "", r->peer.name,
 			 by ? "cleared by " : "expired", by ? by : "", count);
 		return;
 	}
 	if (by)
-		log_warn("fault", LEGACY_LOG_HEALED "the network %s %s; %llu messages were lost",
+		log_warn("fault", EVENT_LINE_HEALED "the network %s %s; %llu messages were lost",
 			 by, arrow(r->r.way), r->peer.name, lost);
 	else
 		log_warn("fault",
-			 LEGACY_LOG_CUT_EXPIRED "'%s' %s %s has expired; %llu messages were lost",
+			 EVENT_LINE_CUT_EXPIRED "'%s' %s %s has expired; %llu messages were lost",
 			 r->by, arrow(r->r.way), r->peer.name, lost);
 }
 
@@ -266,7 +266,7 @@ int faults_set(struct faults *f, const struct fault_request *r, const char *by, 
 		uint32_t before = f->n;
 		remove_cuts(f);
 		if (f->n < before && r->faults_n == 0)
-			log_warn("fault", LEGACY_LOG_HEALED "all network cuts on this node", by);
+			log_warn("fault", EVENT_LINE_HEALED "all network cuts on this node", by);
 	}
 	for (uint32_t i = 0; rc == 0 && i < r->faults_n; i++) {
 		const struct fault *fault = &r->faults[i];

@@ -2,7 +2,7 @@
 
 #include "agent/request/base/service.h"
 #include "common/log.h"
-#include "common/proto/legacy.h"
+#include "common/proto/event_line.h"
 #include "common/thread.h"
 
 #include <pthread.h>
@@ -79,7 +79,7 @@ static void tell_room(struct service *svc, bool low, uint64_t left)
 			  "hands over leadership; it resumes when space is freed",
 			  svc->conf->data, (unsigned long long)(left >> 10));
 	else
-		log_info("event", LEGACY_LOG_DISK_FREE ": accepting writes", svc->conf->data);
+		log_info("event", EVENT_LINE_DISK_FREE ": accepting writes", svc->conf->data);
 }
 
 static void *watch(void *arg)

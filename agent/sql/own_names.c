@@ -143,13 +143,6 @@ static bool is_pragma_table(const struct scan *s)
 	return token_is_any(pragma, pragmas) && !token_follows(s->sql, s->at, "|");
 }
 
-static bool is_named(struct token t, bool strings, const char *table)
-{
-	char name[SQL_OBJECT_NAME_BYTES];
-
-	return token_name(t, strings, name, sizeof name) && strcasecmp(name, table) == 0;
-}
-
 /* Is it the table in `table.column`, where the alias that names_own() adds does not apply? */
 static bool is_qualifier(struct scan *s, const char *table)
 {
@@ -158,11 +151,11 @@ static bool is_qualifier(struct scan *s, const char *table)
 		s->subquery_end = s->at;
 		struct scan inner = {.sql = token_take_group(s->sql, &s->subquery_end)};
 		for (s->subquery_hides = false; !s->subquery_hides && next(&inner);)
-			s->subquery_hides = is_named(inner.t, true, table) &&
+			s->subquery_hides = token_is_name(inner.t, true, slice_str(table)) &&
 					    !token_follows(inner.sql, inner.at, ".");
 	}
 	return s->unaliased && !(s->at < s->subquery_end && s->subquery_hides) &&
-	       is_named(s->t, false, table) && token_follows(s->sql, s->at, ".");
+	       token_is_name(s->t, false, slice_str(table)) && token_follows(s->sql, s->at, ".");
 }
 
 void own_names_put(const struct own_names *o, struct slice sql, struct buf *out)
@@ -178,8 +171,9 @@ void own_names_put(const struct own_names *o, struct slice sql, struct buf *out)
 				(!p.creates || is_on_table(o, sql, &p));
 		else if (token_is_word(s.before, "indexed") && token_is_word(s.t, "by"))
 			named = sql_object_name(sql, s.at, &p);
-		if (o->table[0] && (is_pragma_table(&s) ? is_named(s.t, true, o->table)
-							: is_qualifier(&s, o->table)))
+		if (o->table[0] &&
+		    (is_pragma_table(&s) ? token_is_name(s.t, true, slice_str(o->table))
+					 : is_qualifier(&s, o->table)))
 			snprintf(stored, sizeof stored, "%s@%s", o->table, o->owner);
 		else if (!named || !token_name(p.name, true, name, sizeof name) ||
 			 !find_stored(o, &p, name, stored, sizeof stored))

@@ -2,7 +2,6 @@
 
 #include "common/clock.h"
 #include "common/proto/legacy.h"
-#include "common/proto/legacy.h"
 
 #include <sodium.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* drover backup */
 #include "common/clock.h"
 #include "common/proto/incarnation.h"
-#include "common/proto/legacy.h"
+#include "common/proto/event_line.h"
 #include "common/proto/user_shard.h"
 #include "common/word_distance.h"
 #include "console/backup/contents.h"
@@ -391,7 +391,7 @@ static int save_directory(struct saving *all, const json_t *list, struct err *e)
 		return rc;
 	for (size_t i = 0; i < json_array_size(list); i++)
 		print_saved(&all[i]);
-	event_record(all->cli, LEGACY_LOG_BACKUP "the cluster to %s", dir);
+	event_record(all->cli, EVENT_LINE_BACKUP "the cluster to %s", dir);
 	return 0;
 }
 
@@ -446,7 +446,7 @@ static int save_named(struct cli *cli, const struct cluster_view *view, const js
 	if (save(&s, &e))
 		return cli_fail(cli, &e);
 	print_saved(&s);
-	event_record(cli, LEGACY_LOG_BACKUP "namespace %s to %s", s.stamp.namespace, path);
+	event_record(cli, EVENT_LINE_BACKUP "namespace %s to %s", s.stamp.namespace, path);
 	return EXIT_DONE;
 }
 

@@ -4,7 +4,7 @@
  * says why it was held and for how long writes stopped. Elections that replace the same leader
  * within FAILOVER_US are one failover, whose text is rewritten as more becomes known.
  */
-#include "common/proto/legacy.h"
+#include "common/proto/event_line.h"
 #include "console/model/model_state.h"
 #include "console/text/text.h"
 
@@ -164,16 +164,16 @@ static void add_wait(struct model *m, const struct takeover *t)
 
 bool failovers_read(struct model *m, const struct log_line *line)
 {
-	static const char *const causes[LEGACY_CAUSES] = {
-		[LEGACY_CAUSE_KILLED] = "killed",
-		[LEGACY_CAUSE_HOST_LOST] = "host lost",
-		[LEGACY_CAUSE_HANDED_OVER] = handed_over,
-		[LEGACY_CAUSE_SILENT] = silent,
-		[LEGACY_CAUSE_STEPPED_DOWN] = "stepped down",
+	static const char *const causes[ELECTION_CAUSES] = {
+		[ELECTION_KILLED] = "killed",
+		[ELECTION_HOST_LOST] = "host lost",
+		[ELECTION_HANDED_OVER] = handed_over,
+		[ELECTION_SILENT] = silent,
+		[ELECTION_STEPPED_DOWN] = "stepped down",
 	};
-	struct legacy_election l;
+	struct election_line l;
 
-	if (!legacy_election_read(line->text, &l) || l.group >= STATUS_GROUPS_MAX)
+	if (!event_line_read_election(line->text, &l) || l.group >= STATUS_GROUPS_MAX)
 		return false;
 	struct takeover t = {.at_us = line->at_us,
 			     .term = l.term,
@@ -181,9 +181,9 @@ bool failovers_read(struct model *m, const struct log_line *line)
 			     .leader = line->node,
 			     .cause = causes[l.cause],
 			     .outage_ms = l.outage_ms};
-	if (l.cause != LEGACY_CAUSE_UNKNOWN)
-		t.from = l.cause == LEGACY_CAUSE_REELECTED ? line->node : id_of(m, l.from);
-	if (l.cause == LEGACY_CAUSE_LONG_WAIT)
+	if (l.cause != ELECTION_UNKNOWN)
+		t.from = l.cause == ELECTION_REELECTED ? line->node : id_of(m, l.from);
+	if (l.cause == ELECTION_LONG_WAIT)
 		add_wait(m, &t);
 	else
 		failovers_add(m, &t);

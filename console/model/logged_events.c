@@ -1,7 +1,7 @@
 /* Finds events in the agents' log lines. A line may arrive twice, and at any time. */
 #include "console/model/model_state.h"
 
-#include "common/proto/legacy.h"
+#include "common/proto/event_line.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -12,16 +12,16 @@
 static const struct rule {
 	enum event_kind kind;
 	enum { NEVER, BEFORE_OPENING, /* after that, the samples show it */ ALWAYS } shown;
-} rules[LEGACY_EVENTS] = {
-	[LEGACY_EVENT_START] = {EVENT_UP, BEFORE_OPENING},
-	[LEGACY_EVENT_STOP] = {EVENT_DOWN, BEFORE_OPENING},
-	[LEGACY_EVENT_PAUSE] = {EVENT_PAUSED, BEFORE_OPENING},
-	[LEGACY_EVENT_FAULT] = {EVENT_FAULT, BEFORE_OPENING},
-	[LEGACY_EVENT_FAULT_ENDED] = {EVENT_HEALED, BEFORE_OPENING},
-	[LEGACY_EVENT_RESOLVED] = {EVENT_HEALED, ALWAYS},
-	[LEGACY_EVENT_BASE_COPY] = {EVENT_SNAPSHOT, ALWAYS},
-	[LEGACY_EVENT_ACTION] = {EVENT_COMMAND, ALWAYS},
-	[LEGACY_EVENT_OTHER] = {EVENT_PROBLEM, ALWAYS},
+} rules[LOGGED_KINDS] = {
+	[LOGGED_START] = {EVENT_UP, BEFORE_OPENING},
+	[LOGGED_STOP] = {EVENT_DOWN, BEFORE_OPENING},
+	[LOGGED_PAUSE] = {EVENT_PAUSED, BEFORE_OPENING},
+	[LOGGED_FAULT] = {EVENT_FAULT, BEFORE_OPENING},
+	[LOGGED_FAULT_ENDED] = {EVENT_HEALED, BEFORE_OPENING},
+	[LOGGED_RESOLVED] = {EVENT_HEALED, ALWAYS},
+	[LOGGED_BASE_COPY] = {EVENT_SNAPSHOT, ALWAYS},
+	[LOGGED_ACTION] = {EVENT_COMMAND, ALWAYS},
+	[LOGGED_OTHER] = {EVENT_PROBLEM, ALWAYS},
 };
 
 static bool is_known(const struct model *m, const struct event *what, const char *text)
@@ -38,7 +38,7 @@ static bool is_known(const struct model *m, const struct event *what, const char
 void logged_events_take(struct model *m, const struct log_line *line)
 {
 	const struct rule *r =
-		&rules[legacy_event_read(slice_of(line->part, line->part_n), line->text)];
+		&rules[event_line_kind(slice_of(line->part, line->part_n), line->text)];
 	const char *name = model_node_name(m, line->node);
 	char text[TEXT_MAX];
 

@@ -2,7 +2,7 @@
 
 #include "common/clock.h"
 #include "common/json.h"
-#include "common/proto/legacy.h"
+#include "common/proto/event_line.h"
 #include "console/cluster/cluster.h"
 #include "console/cluster/status_upkeep.h"
 #include "console/feed/moment.h"
@@ -109,10 +109,10 @@ static json_t *continuous_backup(const struct cluster_view *view, const struct c
 static json_t *logged_backup(struct cli *cli, const struct node_set *up, bool *ret_searched)
 {
 	json_t *query = json_pack("{s:s,s:b,s:[s],s:i}", "what", "log", "events", true, "words",
-				  "' " LEGACY_LOG_BACKUP, "limit", 1);
+				  "' " EVENT_LINE_BACKUP, "limit", 1);
 	json_t *result = search_logs(cli, query, up, NULL), *backup = NULL;
 	const json_t *last = json_array_get(json_object_get(result, "matches"), 0);
-	const char *text = strstr(json_field_text(last, "text"), LEGACY_LOG_BACKUP);
+	const char *text = strstr(json_field_text(last, "text"), EVENT_LINE_BACKUP);
 	uint64_t at_us, now_us = clock_wall_us();
 
 	if (text && strrchr(text, '[') &&

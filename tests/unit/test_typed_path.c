@@ -1,6 +1,7 @@
 /* Facts pass as fields, and text cannot imitate them: common/mysql/marks.h, and the errors and
  * descriptors of common/proto/sql.h with their form for 0.3.0. */
 #include "common/mysql/marks.h"
+#include "common/proto/event_line.h"
 #include "common/proto/legacy.h"
 
 #include <setjmp.h>
@@ -89,7 +90,7 @@ static void a_statement_keeps_its_kind_in_both_formats(void **state)
 
 static void an_election_is_logged_as_released_consoles_read_it(void **state)
 {
-	static const char *const lines[LEGACY_CAUSES] = {
+	static const char *const lines[ELECTION_CAUSES] = {
 		"n2 leads shard-3 from term 4 on: no leader since this node started",
 		"n2 leads shard-3 from term 4 on: no other node took over; no writes for 90 ms",
 		"n2 leads shard-3 from term 4 on: the process of n1 ended without handing over "
@@ -102,28 +103,29 @@ static void an_election_is_logged_as_released_consoles_read_it(void **state)
 		"n2 leads shard-3 from term 4 on: n1 stepped down; no writes for 90 ms",
 		"shard-3 has a leader in term 4, 90 ms after losing n1",
 	};
-	struct legacy_election sent = {.group = 3,
-				       .term = 4,
-				       .from = "n1",
-				       .outage_ms = 90,
-				       .silent_s = 0.5},
-			       read;
+	struct election_line sent = {.group = 3,
+				     .term = 4,
+				     .from = "n1",
+				     .outage_ms = 90,
+				     .silent_s = 0.5},
+			     read;
 	struct buf b;
 
 	(void)state;
 	buf_init(&b, 1000);
-	for (; sent.cause < LEGACY_CAUSES; sent.cause++) {
-		sent.has_outage = sent.cause != LEGACY_CAUSE_UNKNOWN;
+	for (; sent.cause < ELECTION_CAUSES; sent.cause++) {
+		sent.has_outage = sent.cause != ELECTION_UNKNOWN;
 		buf_clear(&b);
-		legacy_election_print(&sent, "n2", &b);
+		event_line_print_election(&sent, "n2", &b);
 		assert_string_equal(buf_str(&b), lines[sent.cause]);
-		assert_true(legacy_election_read(lines[sent.cause], &read));
+		assert_true(event_line_read_election(lines[sent.cause], &read));
 		assert_int_equal(read.cause, sent.cause);
 		assert_true(read.group == 3 && read.term == 4);
 		assert_int_equal(read.outage_ms, sent.has_outage ? 90 : 0);
-		assert_string_equal(read.from, sent.cause > LEGACY_CAUSE_REELECTED ? "n1" : "");
+		assert_string_equal(read.from, sent.cause > ELECTION_REELECTED ? "n1" : "");
 	}
-	assert_false(legacy_election_read("n2 leads meta no longer: it heard no majority", &read));
+	assert_false(
+		event_line_read_election("n2 leads meta no longer: it heard no majority", &read));
 	buf_done(&b);
 }
 
@@ -131,32 +133,30 @@ static void only_the_beginning_of_a_log_line_decides_its_event(void **state)
 {
 	static const struct {
 		const char *part, *text;
-		enum legacy_event event;
+		enum logged_kind event;
 	} lines[] = {
-		{"event", "n1 starts; its last run did not end in order", LEGACY_EVENT_START},
-		{"event", "SIGTERM: stopping", LEGACY_EVENT_STOP},
-		{"event", "this process was stopped for 1.0 s", LEGACY_EVENT_PAUSE},
-		{"event", "no longer: n2 is slow", LEGACY_EVENT_RESOLVED},
-		{"event", "the disk of /a b has free space again", LEGACY_EVENT_RESOLVED},
-		{"event", "uploaded a base copy to the backup", LEGACY_EVENT_BASE_COPY},
-		{"event", "n1 hands meta over to n2: why", LEGACY_EVENT_LEAD_ENDED},
-		{"event", "n1 leads meta no longer: why", LEGACY_EVENT_LEAD_ENDED},
-		{"event", "user 'a' started a leadership transfer of meta", LEGACY_EVENT_TRANSFER},
-		{"event", "user 'a' dropped namespace b", LEGACY_EVENT_ACTION},
-		{"fault", "'a' cut the network to n2 for 1.0 s", LEGACY_EVENT_FAULT},
-		{"fault", "'a' healed the network to n2", LEGACY_EVENT_FAULT_ENDED},
-		{"fault", "the network cut by 'a' to n2 has expired", LEGACY_EVENT_FAULT_ENDED},
-		{"fault", "a slow disk ended: expired", LEGACY_EVENT_FAULT_ENDED},
-		{"raft", "n1 starts", LEGACY_EVENT_NONE},
-		{"event", "n2 is behind; it starts again", LEGACY_EVENT_OTHER},
-		{"event", "the key of user 'a' is old; switch over to a new one",
-		 LEGACY_EVENT_OTHER},
+		{"event", "n1 starts; its last run did not end in order", LOGGED_START},
+		{"event", "SIGTERM: stopping", LOGGED_STOP},
+		{"event", "this process was stopped for 1.0 s", LOGGED_PAUSE},
+		{"event", "no longer: n2 is slow", LOGGED_RESOLVED},
+		{"event", "the disk of /a b has free space again", LOGGED_RESOLVED},
+		{"event", "uploaded a base copy to the backup", LOGGED_BASE_COPY},
+		{"event", "n1 hands meta over to n2: why", LOGGED_LEAD_ENDED},
+		{"event", "n1 leads meta no longer: why", LOGGED_LEAD_ENDED},
+		{"event", "user 'a' started a leadership transfer of meta", LOGGED_TRANSFER},
+		{"event", "user 'a' dropped namespace b", LOGGED_ACTION},
+		{"fault", "'a' cut the network to n2 for 1.0 s", LOGGED_FAULT},
+		{"fault", "'a' healed the network to n2", LOGGED_FAULT_ENDED},
+		{"fault", "the network cut by 'a' to n2 has expired", LOGGED_FAULT_ENDED},
+		{"fault", "a slow disk ended: expired", LOGGED_FAULT_ENDED},
+		{"raft", "n1 starts", LOGGED_NONE},
+		{"event", "n2 is behind; it starts again", LOGGED_OTHER},
+		{"event", "the key of user 'a' is old; switch over to a new one", LOGGED_OTHER},
 	};
 
 	(void)state;
 	for (size_t i = 0; i < sizeof lines / sizeof *lines; i++)
-		assert_int_equal(legacy_event_read(S(lines[i].part), lines[i].text),
-				 lines[i].event);
+		assert_int_equal(event_line_kind(S(lines[i].part), lines[i].text), lines[i].event);
 }
 
 int main(void)

@@ -240,8 +240,7 @@ static void put_results(struct mysql_session *s, const struct sql_answer *a)
 	forget_database(s);
 	if (!remember_classes(s))
 		return;
-	/* The rows that drover's own statements write are not the client's. A database counts once.
-	 */
+	/* The rows that drover's statements write are not the client's. A database counts once. */
 	if (s->run.d.kind == PLAN_DATABASE)
 		changes = changes && s->run.d.database[0];
 	changes += s->run.d.collation && s->run.d.kind == PLAN_WRITE;

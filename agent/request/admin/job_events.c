@@ -6,7 +6,7 @@
 #include "agent/request/base/service.h"
 #include "agent/sql/command.h"
 #include "common/proto/fs.h"
-#include "common/proto/legacy.h"
+#include "common/proto/event_line.h"
 #include "common/proto/privileges.h"
 
 /* Only the start: the leaders log the handover itself. */
@@ -17,7 +17,7 @@ static void put_transfer(const struct job *job, struct buf *text)
 
 	if (job->kind == JOB_TRANSFER && job->target == job->service->conf->id)
 		return; /* it leads already */
-	buf_printf(text, LEGACY_LOG_TRANSFER " of %s",
+	buf_printf(text, EVENT_LINE_TRANSFER " of %s",
 		   core_group_name(job->group, group, sizeof group));
 	if (member_list_find(job->service->members, job->target, &row))
 		buf_printf(text, " to %s", row.name);

@@ -3,7 +3,7 @@
 #include "agent/request/base/neighbours.h"
 #include "agent/request/base/service.h"
 #include "common/log.h"
-#include "common/proto/legacy.h"
+#include "common/proto/event_line.h"
 
 #include <sodium.h>
 #include <stdarg.h>
@@ -16,7 +16,7 @@ void events_record_once(struct service *svc, const char *user, uint64_t client, 
 {
 	uint64_t key[2] = {client, sequence}, id[2];
 	char line[LINE_BYTES];
-	size_t n = (size_t)snprintf(line, sizeof line, LEGACY_LOG_USER "%.200s' %.*s", user,
+	size_t n = (size_t)snprintf(line, sizeof line, EVENT_LINE_USER "%.200s' %.*s", user,
 				    EVENT_TEXT_MAX, text);
 
 	/* The log's escapes would make the line longer, and could push the id out of it. */

@@ -2,7 +2,7 @@
 
 #include "common/array.h"
 #include "common/clock.h"
-#include "common/proto/legacy.h"
+#include "common/proto/event_line.h"
 #include "console/cli/command.h"
 #include "console/cluster/logs/log_older.h"
 #include "console/control/control.h"
@@ -292,7 +292,7 @@ static bool is_repeated(struct log_merge *m, const struct log_record *r)
 {
 	const char *id = strrchr(r->text, ' ');
 
-	if (!slice_begins(slice_str(r->part), "event " LEGACY_LOG_USER) || !id ||
+	if (!slice_begins(slice_str(r->part), "event " EVENT_LINE_USER) || !id ||
 	    strspn(id + 1, "0123456789abcdef") != EVENT_ID_BYTES)
 		return false;
 	if (json_object_get(m->event_ids, id))
