@@ -98,7 +98,7 @@ static bool is_known(const struct known *k, const struct ast *table)
 {
 	if (ast_find(table, AST_QUALIFIER))
 		return false;
-	while (k && !scope_same_name(k->name, table->text))
+	while (k && !slice_eq_nocase(k->name, table->text))
 		k = k->before;
 	return k != NULL;
 }
@@ -130,7 +130,7 @@ static bool is_alias(const struct ast *x, struct slice name)
 	const struct ast *alias =
 		x->kind == AST_TABLE || x->kind == AST_DERIVED ? ast_find(x, AST_ALIAS) : NULL;
 
-	if (alias && scope_same_name(alias->text, name))
+	if (alias && slice_eq_nocase(alias->text, name))
 		return true;
 	for (const struct ast *child = x->first; child; child = child->next)
 		if (is_alias(child, name))

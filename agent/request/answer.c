@@ -30,8 +30,8 @@ static void reply(struct job *job, int status, struct slice body)
 		sql_answer_encode_legacy(&legacy, &a);
 		body = buf_slice(&legacy);
 	}
-	if (status == 0 &&
-	    (job->command || job->create_or_drop || job->formats || job->kind == JOB_TRANSFER))
+	if (status == 0 && (job->command || job->change.create_or_drop || job->formats ||
+			    job->kind == JOB_TRANSFER))
 		job_events_record(job, body);
 	if (parts_begun(&job->request))
 		result_stream_finish(job, status, body);
@@ -95,10 +95,10 @@ static void word_namespace_error(struct job *job)
 
 	if (r->status == ERR_SQL && r->err.detail.reason == REASON_DUPLICATE)
 		r->status =
-			err_because(&r->err, ERR_EXISTS, REASON_NAMESPACE_EXISTS, job->name,
+			err_because(&r->err, ERR_EXISTS, REASON_NAMESPACE_EXISTS, job->change.name,
 				    "namespace '%s' already exists; use CREATE NAMESPACE IF NOT "
 				    "EXISTS to ignore this",
-				    job->name);
+				    job->change.name);
 	else if (r->status == ERR_SQL && r->err.detail.reason == REASON_PRECONDITION)
 		r->status =
 			err_set(&r->err, ERR_LIMIT, "the cluster is at its limit of %d namespaces",
@@ -125,13 +125,13 @@ static void reply_sql(struct job *job, uint64_t index)
 		member_done(job);
 		return;
 	}
-	if (job->options_group && r->status == 0) {
+	if (job->change.options_group && r->status == 0) {
 		shard_options_await(job->service->shards, job, index);
 		return;
 	}
-	if (job->drops && r->status == 0)
+	if (job->change.drops && r->status == 0)
 		discount_version(r);
-	if (job->create_or_drop)
+	if (job->change.create_or_drop)
 		word_namespace_error(job);
 	if (job->command && command_written(job))
 		return;
@@ -210,7 +210,7 @@ static bool pass_on(struct job *job, int status, const char *text)
 	bool undone = status == ERR_NOT_LEADER || status == ERR_STALE ||
 		      (status == ERR_NO_QUORUM && job->sql.step == SQL_STEP_NONE);
 
-	if (!way || !(job->local || job->parent_group) || job->kind != JOB_SQL ||
+	if (!way || !(job->local || job->per_user.parent_group) || job->kind != JOB_SQL ||
 	    atomic_load(job->service->stopping) ||
 	    !(undone || (status == ERR_UNKNOWN_OUTCOME && job->sql.sequence)))
 		return false;

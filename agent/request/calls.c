@@ -51,9 +51,9 @@ static void call_at_index(struct job *job, bool wait_in_body)
 	job->group = (uint32_t)rd_varint(&r);
 	job->index = rd_varint(&r);
 	if (job->kind == JOB_WAL) {
-		job->from = job->index;
-		job->count = rd_varint(&r);
-		job->bytes_max = rd_varint(&r);
+		job->wal.from = job->index;
+		job->wal.count = rd_varint(&r);
+		job->wal.bytes_max = rd_varint(&r);
 	}
 	uint64_t wait_ms = wait_in_body ? rd_varint(&r) : 0;
 	if (!rd_end(&r) || job->group >= job->service->groups_n) {

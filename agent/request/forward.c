@@ -157,7 +157,7 @@ void forward_recall(struct service *svc, bool (*wanted)(const struct job *job))
 static bool changes_lookups(const struct job *job, const struct sql_answer *answer)
 {
 	return answer->group == META_GROUP &&
-	       (job->create_or_drop ||
+	       (job->change.create_or_drop ||
 		(job->command && job->command->verb != COMMAND_CLUSTER_LOCK));
 }
 
@@ -210,8 +210,8 @@ static uint32_t denied_of(const struct job *job)
 {
 	uint32_t privileges = job_privileges(job);
 	bool is_role = !privileges || privileges == privileges_effective(PRIVILEGES_READER);
-	bool checked =
-		job->command || job->create_or_drop || (job->local && job->local->authorized);
+	bool checked = job->command || job->change.create_or_drop ||
+		       (job->local && job->local->authorized);
 
 	if (is_role && !features_on(job->service->features, FEATURE_PRIVILEGES))
 		return 0;

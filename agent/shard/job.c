@@ -96,7 +96,7 @@ void job_free(struct job *job)
 	free(job->member);
 	free(job->command);
 	buf_done(&job->own);
-	buf_done(&job->resolved_body);
+	buf_done(&job->per_user.body);
 	buf_done(&job->request.results);
 	free(job);
 }

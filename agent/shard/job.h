@@ -74,13 +74,16 @@ struct job {
 	bool reads_detail;	  /* as in the request that arrived */
 	struct buf own;		  /* holds a rewritten request; sql points into it */
 	struct sql_writer writer; /* into `own` */
-	bool create_or_drop; /* rewritten CREATE or DROP NAMESPACE: errors are translated back */
-	char name[SQL_NAMESPACE_MAX]; /* of that namespace */
-	/* ALTER or DROP NAMESPACE, until it is in effect (shard_options.h): the group that it waits
-	 * for next, and for which version. */
-	uint32_t options_group;
-	uint64_t options_version;
-	bool drops;	    /* it is such a DROP */
+	/* CREATE, ALTER and DROP NAMESPACE: */
+	struct {
+		bool create_or_drop; /* it was rewritten, so errors are translated back */
+		char name[SQL_NAMESPACE_MAX];
+		/* Until an ALTER or DROP is in effect (shard_options.h): the group that it waits
+		 * for next, and for which version. */
+		uint32_t options_group;
+		uint64_t options_version;
+		bool drops; /* it is such a DROP */
+	} change;
 	struct slice files; /* its file operations; .p NULL: it is another request */
 	bool formats;	    /* the request creates a file system */
 	struct store_request request;
@@ -89,25 +92,27 @@ struct job {
 	uint64_t locked_since_us,
 		lock_wait_us;	  /* start of the current wait; sum of those that ended */
 	struct presence *watched; /* job_watch_sender() */
-	/* WAL: */
-	uint64_t from, count, bytes_max;
+	struct {
+		uint64_t from, count, bytes_max;
+	} wal;
 	/* TRANSFER: */
 	uint32_t target;
 	/* MEMBER, JOIN: owned */
 	struct member_request *member;
 	/* SQL that is one of drover's own statements (command.h): owned */
 	struct command *command;
-	/* The request before its per-user tables were resolved; `sql` may then be in resolved_body.
-	 */
+	/* The request before its per-user tables were resolved (agent/request/per_user/route.h). */
 	struct sql_request asked;
-	struct buf resolved_body;
-	uint32_t
-		empty_tables; /* a bit for each of them that is newer than the data that it reads */
-	unsigned tries;	      /* how often it has begun again */
-	/* It has moved to a user shard, and its answer gives this position instead of the shard's
-	 * (agent/request/per_user/route.h). Group 0: it has not. */
-	uint32_t parent_group;
-	uint64_t parent_index;
+	struct {
+		struct buf body; /* `sql` may point into it */
+		uint32_t
+			empty_tables; /* a bit for each that is newer than the data that it reads */
+		unsigned tries;	      /* how often it has begun again */
+		/* It has moved to a user shard, and its answer gives this position instead of the
+		 * shard's. Group 0: it has not. */
+		uint32_t parent_group;
+		uint64_t parent_index;
+	} per_user;
 	bool rewritten; /* it is forwarded as `sql` has it, not as it arrived */
 	/* At a replica (agent/request/offline/offline.h): */
 	struct {
@@ -165,9 +170,9 @@ void job_read(struct job *take_job);
 /* Call it last before an answer is encoded for the client. */
 static inline void job_put_position(const struct job *job, struct sql_answer *a)
 {
-	if (job->parent_group) {
-		a->group = job->parent_group;
-		a->index = job->parent_index;
+	if (job->per_user.parent_group) {
+		a->group = job->per_user.parent_group;
+		a->index = job->per_user.parent_index;
 	}
 }
 

@@ -122,34 +122,34 @@ static void fail_late_writes(struct shard *s)
 
 static void pass_on(struct shards *all, struct job *job)
 {
-	if (job->options_group < all->groups_n) {
-		shard_post(all->of[job->options_group],
+	if (job->change.options_group < all->groups_n) {
+		shard_post(all->of[job->change.options_group],
 			   &(struct shard_mail){.kind = SHARD_OPTIONS, .job = job});
 		return;
 	}
-	job->options_group = 0;
+	job->change.options_group = 0;
 	job_reply_sql(job, job->index);
 }
 
 void shard_options_await(struct shards *all, struct job *take_job, uint64_t index)
 {
 	take_job->index = index;
-	take_job->options_version = atomic_load(&all->options_version);
+	take_job->change.options_version = atomic_load(&all->options_version);
 	pass_on(all, take_job);
 }
 
 static void give_up(struct shard *s, struct job *job)
 {
-	if (job->drops)
+	if (job->change.drops)
 		job_fail(job, ERR_UNKNOWN_OUTCOME,
 			 "namespace %s is dropped, but %s has not confirmed that; repeat the "
 			 "statement with IF EXISTS before you use the name again",
-			 job->name, s->name);
+			 job->change.name, s->name);
 	else
 		job_fail(job, ERR_UNKNOWN_OUTCOME,
 			 "the options of namespace %s are stored, but %s has not confirmed that "
 			 "they are in effect; repeat the statement when it has a leader",
-			 job->name, s->name);
+			 job->change.name, s->name);
 }
 
 void shard_options_stop(struct shard *s)
@@ -164,8 +164,8 @@ static void serve_waiting(struct shard *s)
 
 	for (size_t n = o->waiting.n; n > 0; n--) {
 		struct job *job = job_list_take(&o->waiting);
-		if (job->options_version <= o->marked) {
-			job->options_group++;
+		if (job->change.options_version <= o->marked) {
+			job->change.options_group++;
 			pass_on(s->all, job);
 		} else if (clock_mono_ms() >= job->deadline_ms) {
 			give_up(s, job);

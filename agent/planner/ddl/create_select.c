@@ -208,7 +208,7 @@ static void put_value(struct emit *m, const struct ast *create, const struct my_
 static bool selects(const struct plan_columns *columns, struct slice name)
 {
 	for (uint32_t i = 0; i < columns->n; i++)
-		if (scope_same_name(columns->columns[i].name, name))
+		if (slice_eq_nocase(columns->columns[i].name, name))
 			return true;
 	return false;
 }

@@ -112,7 +112,7 @@ static bool needs_once(const struct emit *m, const struct ast *assignments, cons
 		needs |= later && (variables || function_is_random(a)) &&
 			 scope_uses_name(other, a->first->text);
 		needs |= other != a && !later && assigned_within(other) &&
-			 scope_same_name(other->first->text, a->first->text);
+			 slice_eq_nocase(other->first->text, a->first->text);
 		later |= other == a;
 	}
 	return needs;

@@ -32,7 +32,7 @@ static bool checks_references(const struct emit *m)
 static bool refers_to_itself(const struct emit *m, const struct my_table *t, bool cascading)
 {
 	for (uint32_t i = 0; i < t->foreigns_n && checks_references(m); i++)
-		if (scope_same_name(t->foreigns[i].table, t->name) &&
+		if (slice_eq_nocase(t->foreigns[i].table, t->name) &&
 		    (!cascading || t->foreigns[i].on_delete == MY_CASCADE))
 			return true;
 	return false;

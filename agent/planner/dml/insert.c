@@ -38,7 +38,7 @@ static void put_parents(struct emit *m, const struct catalog *c, const struct in
 	emit_put(m, ") SELECT * FROM ` rows` WHERE 1");
 	for (uint32_t i = 0; i < t->foreigns_n; i++) {
 		const struct my_foreign *f = &t->foreigns[i];
-		bool whole = !scope_same_name(f->table, t->name);
+		bool whole = !slice_eq_nocase(f->table, t->name);
 		for (uint32_t k = 0; k < f->columns_n; k++)
 			whole &= insert_place_of(in, f->columns[k]) > 0;
 		if (!whole)

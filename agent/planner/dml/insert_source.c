@@ -16,7 +16,7 @@ static bool is_in_from(const struct ast *x, struct slice name)
 	const struct ast *alias = ast_find(x, AST_ALIAS);
 
 	if (x->kind == AST_TABLE || x->kind == AST_DERIVED || x->kind == AST_JSON_TABLE)
-		return scope_same_name(alias ? alias->text : temporary_shown(x->text), name);
+		return slice_eq_nocase(alias ? alias->text : temporary_shown(x->text), name);
 	for (const struct ast *child = x->first; child; child = child->next)
 		if (child->kind != AST_ON && is_in_from(child, name))
 			return true;

@@ -131,7 +131,7 @@ static bool names_changed(struct emit *m, const struct ast *x, const struct ast 
 		return false;
 	if (x->kind == AST_COLUMN && table_of(m, x, scope) == t)
 		for (const struct ast *a = set->first; a; a = a->next)
-			if (scope_same_name(a->first->text, x->text) &&
+			if (slice_eq_nocase(a->first->text, x->text) &&
 			    table_of(m, a->first, scope) == t)
 				return true;
 	for (const struct ast *child = x->first; child; child = child->next)
@@ -192,7 +192,7 @@ static void update_one(struct emit *m, const struct ast *x, struct slice name)
 
 	put_from(m, x, &scope);
 	struct scope_table *t = scope.tables;
-	while (t && !scope_same_name(t->name, name))
+	while (t && !slice_eq_nocase(t->name, name))
 		t = t->next;
 	if (!t || !emit_ok(m))
 		return;
@@ -265,7 +265,7 @@ static struct scope_table *table_called(const struct scope *scope, struct slice 
 {
 	struct scope_table *t = scope->tables;
 
-	while (t && !scope_same_name(t->name, name))
+	while (t && !slice_eq_nocase(t->name, name))
 		t = t->next;
 	return t;
 }
@@ -468,7 +468,7 @@ static void take_targets(struct emit *m, const struct ast *x, struct scope *scop
 static bool refers(const struct my_table *t, const struct my_table *to)
 {
 	for (uint32_t i = 0; i < t->foreigns_n; i++)
-		if (t != to && scope_same_name(t->foreigns[i].table, to->name))
+		if (t != to && slice_eq_nocase(t->foreigns[i].table, to->name))
 			return true;
 	return false;
 }

@@ -27,7 +27,7 @@ static bool is_key(const struct my_table *t, uint32_t column)
 static bool moves(const struct ast *update, struct slice name)
 {
 	for (const struct ast *a = ast_find(update, AST_SET)->first; a; a = a->next)
-		if (scope_same_name(a->first->text, name) && scope_uses_name(a->first->next, name))
+		if (slice_eq_nocase(a->first->text, name) && scope_uses_name(a->first->next, name))
 			return true;
 	return false;
 }
@@ -40,7 +40,7 @@ uint32_t shift_column(const struct changed *c, const struct ast *update)
 		uint32_t i = my_table_column(t, a->first->text);
 		const struct ast *x = a->first->next;
 		if (i != UINT32_MAX && t->columns[i].flags & MY_NOW_ON_UPDATE &&
-		    x->kind == AST_COLUMN && scope_same_name(x->text, a->first->text))
+		    x->kind == AST_COLUMN && slice_eq_nocase(x->text, a->first->text))
 			return i;
 	}
 	if (!ast_find(update, AST_ORDER) || update->flags & AST_F_IGNORE)

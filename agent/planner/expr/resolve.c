@@ -46,7 +46,7 @@ static void refuse_capture(struct emit *m, const struct scope_item *item, const 
 	for (const struct scope *s = m->scope; own && s && s->tables != item->scope->tables;
 	     s = s->outer)
 		for (const struct scope_table *t = s->tables; t; t = t->next)
-			if (scope_same_name(t->name, own->name))
+			if (slice_eq_nocase(t->name, own->name))
 				emit_fail(m, 1235, "42000",
 					  "This version of drover doesn't yet support 'an outer "
 					  "alias in a subquery on the same table': give '%.*s' an "

@@ -3,18 +3,12 @@
 #include "agent/planner/query/select.h"
 
 #include <string.h>
-#include <strings.h>
 
 #define SHORT_LIST 32
 
-bool scope_same_name(struct slice a, struct slice b)
-{
-	return a.n == b.n && (!a.n || strncasecmp((const char *)a.p, (const char *)b.p, a.n) == 0);
-}
-
 bool scope_uses_name(const struct ast *x, struct slice name)
 {
-	if (x->kind == AST_COLUMN && scope_same_name(x->text, name))
+	if (x->kind == AST_COLUMN && slice_eq_nocase(x->text, name))
 		return true;
 	for (const struct ast *child = x->first; child; child = child->next)
 		if (scope_uses_name(child, name))
@@ -130,7 +124,7 @@ bool scope_same_table(struct slice stored, struct slice called)
 {
 	if (stored.n > called.n + 1 && stored.p[called.n] == '@')
 		stored.n = called.n;
-	return scope_same_name(temporary_shown(stored), temporary_shown(called));
+	return slice_eq_nocase(temporary_shown(stored), temporary_shown(called));
 }
 
 static bool is_table(const struct scope_table *t, const struct ast *qualifier)
@@ -138,7 +132,7 @@ static bool is_table(const struct scope_table *t, const struct ast *qualifier)
 	const struct ast *database = ast_find(qualifier, AST_QUALIFIER);
 
 	return scope_same_table(t->name, qualifier->text) &&
-	       (!database || scope_same_name(t->database, database->text));
+	       (!database || slice_eq_nocase(t->database, database->text));
 }
 
 /* Places in the text tell whether `x` is a part of `whole`. */
@@ -173,10 +167,10 @@ bool scope_is_aggregate(const struct ast *call)
 	};
 
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
-		if (scope_same_name(call->text, slice_str(names[i])))
+		if (slice_eq_nocase(call->text, slice_str(names[i])))
 			return true;
 	/* SQLite's; with other arguments it may be a stored function. */
-	return scope_same_name(call->text, slice_str("TOTAL")) && call->first && !call->first->next;
+	return slice_eq_nocase(call->text, slice_str("TOTAL")) && call->first && !call->first->next;
 }
 
 /* The calls of a stored function's body have no place in the text: all of it stands where the
@@ -259,7 +253,7 @@ static const struct scope_item *find_item(struct emit *m, const struct scope *s,
 			continue;
 		/* As in MySQL, the first expression wins, and the same column twice is one. */
 		if (found && item->x && item->x->kind == AST_COLUMN &&
-		    !scope_same_name(found->x->text, item->x->text))
+		    !slice_eq_nocase(found->x->text, item->x->text))
 			ambiguous(m, s, column);
 		found = item;
 		if (!item->x || item->x->kind != AST_COLUMN)
@@ -323,7 +317,7 @@ const struct scope_column *scope_column(struct emit *m, const struct scope *s,
 					const struct ast *column,
 					const struct scope_table **ret_table)
 {
-	const struct scope_column *found = find_column(m, s, column, scope_same_name, ret_table);
+	const struct scope_column *found = find_column(m, s, column, slice_eq_nocase, ret_table);
 
 	return found ? found : find_column(m, s, column, letters_alike, ret_table);
 }
@@ -332,7 +326,7 @@ bool scope_has(const struct scope *s, const struct ast *column)
 {
 	for (const struct scope_table *t = s->tables; t; t = t->next)
 		for (uint32_t i = 0; i < t->columns_n; i++)
-			if (scope_same_name(t->columns[i].name, column->text))
+			if (slice_eq_nocase(t->columns[i].name, column->text))
 				return true;
 	return false;
 }
@@ -346,7 +340,7 @@ static uint32_t key_of(struct emit *m, const struct scope *s, const struct scope
 
 	for (const struct ast *by = group ? group->first : NULL; by; by = by->next, i++) {
 		const struct ast *key = rollup_key(s, by);
-		if (key->kind == AST_COLUMN && scope_same_name(key->text, c->name) &&
+		if (key->kind == AST_COLUMN && slice_eq_nocase(key->text, c->name) &&
 		    scope_column(m, s, key, &table) == c)
 			return i;
 	}
@@ -380,8 +374,8 @@ static const struct scope_column *row_number(struct emit *m, const struct ast *c
 	const struct ast *qualifier = ast_find(column, AST_QUALIFIER);
 	const struct scope_table *t = m->scope ? m->scope->tables : NULL;
 
-	if (!scope_same_name(column->text, slice_str("rowid")) &&
-	    !scope_same_name(column->text, slice_str("_rowid_")))
+	if (!slice_eq_nocase(column->text, slice_str("rowid")) &&
+	    !slice_eq_nocase(column->text, slice_str("_rowid_")))
 		return NULL;
 	while (t && (!t->columns_n || !t->columns[0].table || t->columns[0].table->is_view ||
 		     (qualifier && !is_table(t, qualifier))))
@@ -405,11 +399,11 @@ static bool is_hidden(struct emit *m, const struct scope *s, const struct ast *c
 		return false;
 	for (uint32_t i = 0; i < s->items_n; i++)
 		if (s->items[i].x && s->items[i].x->kind == AST_COLUMN &&
-		    scope_same_name(s->items[i].x->text, found->name) &&
+		    slice_eq_nocase(s->items[i].x->text, found->name) &&
 		    scope_column(m, s, s->items[i].x, &table) == found)
 			return false;
 	for (const struct ast *by = s->keys ? s->keys->first : NULL; by; by = by->next)
-		if (by->first->kind == AST_COLUMN && scope_same_name(by->first->text, found->name))
+		if (by->first->kind == AST_COLUMN && slice_eq_nocase(by->first->text, found->name))
 			return false;
 	return true;
 }
@@ -420,12 +414,12 @@ static bool is_having_key(const struct scope *s, const struct ast *column)
 	if (!s->keys || !contains(s->having, column) || !scope_has(s, column))
 		return false;
 	for (uint32_t i = 0; i < s->items_n; i++)
-		if (scope_same_name(s->items[i].name, column->text) &&
+		if (slice_eq_nocase(s->items[i].name, column->text) &&
 		    s->items[i].x->kind == AST_COLUMN &&
-		    scope_same_name(s->items[i].x->text, column->text))
+		    slice_eq_nocase(s->items[i].x->text, column->text))
 			return false; /* which also tells the table */
 	for (const struct ast *by = s->keys->first; by; by = by->next)
-		if (by->first->kind == AST_COLUMN && scope_same_name(by->first->text, column->text))
+		if (by->first->kind == AST_COLUMN && slice_eq_nocase(by->first->text, column->text))
 			return true;
 	return false;
 }
@@ -450,10 +444,10 @@ const struct scope_column *scope_local(const struct emit *m, const struct ast *n
 	bool is_outside = m->views || name->flags & AST_F_LOCAL;
 
 	for (const struct scope_table *t = is_outside ? NULL : m->locals; t; t = t->next) {
-		if (!scope_same_name(t->name, name->first ? name->first->text : slice_str("")))
+		if (!slice_eq_nocase(t->name, name->first ? name->first->text : slice_str("")))
 			continue;
 		for (uint32_t i = 0; i < t->columns_n; i++) {
-			if (scope_same_name(t->columns[i].name, name->text)) {
+			if (slice_eq_nocase(t->columns[i].name, name->text)) {
 				*ret_table = t;
 				return &t->columns[i];
 			}

@@ -100,8 +100,6 @@ bool scope_has(const struct scope *s, const struct ast *column);
 bool scope_is_aggregate(const struct ast *call);
 /* Is `x` inside an aggregate that is a part of `whole`? */
 bool scope_in_aggregate(const struct ast *whole, const struct ast *x);
-/* Without regard to case, as columns are. */
-bool scope_same_name(struct slice a, struct slice b);
 /* Does the name refer to the table? Temporary and per-user tables are stored under other names. */
 bool scope_same_table(struct slice stored, struct slice called);
 /* Does x, or a part of it, refer to a column of this name? */

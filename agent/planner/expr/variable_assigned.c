@@ -62,7 +62,7 @@ static uint32_t place_of(const struct emit *m, const struct ast *x)
 {
 	for (uint32_t i = 0; i < m->assigned_n; i++)
 		if (m->assigned[i].variable->kind == x->kind &&
-		    scope_same_name(m->assigned[i].variable->text, x->text))
+		    slice_eq_nocase(m->assigned[i].variable->text, x->text))
 			return i;
 	return UINT32_MAX;
 }
@@ -128,7 +128,7 @@ static void find_fired(struct emit *m, const struct catalog *c, const struct ast
 		const struct catalog_table *t = catalog_table(c, x->text);
 		for (uint32_t i = 0; t && i < c->triggers_n; i++) {
 			if (seen[i] ||
-			    !(t->table.is_view || scope_same_name(c->triggers[i].table, x->text)))
+			    !(t->table.is_view || slice_eq_nocase(c->triggers[i].table, x->text)))
 				continue;
 			seen[i] = true;
 			if (trigger_read(m, &c->triggers[i], &trigger))

@@ -15,7 +15,7 @@ static bool names_others(struct emit *m, const struct ast *x)
 {
 	const struct scope_table *first = m->scope->tables;
 
-	if (x->kind == AST_COLUMN && x->first && scope_same_name(x->first->text, first->name))
+	if (x->kind == AST_COLUMN && x->first && slice_eq_nocase(x->first->text, first->name))
 		return false;
 	if (x->kind == AST_COLUMN)
 		return x->first || scope_has(&(struct scope){.tables = first->next}, x);
@@ -96,7 +96,7 @@ const struct ast *first_meant(const struct select *s, const struct ast *by)
 	for (uint32_t i = 0; i < s->n; i++)
 		if (by->kind == AST_INTEGER ? number_read_int(by->text) == i + 1
 					    : by->kind == AST_COLUMN && !by->first &&
-						      scope_same_name(by->text, s->items[i].name))
+						      slice_eq_nocase(by->text, s->items[i].name))
 			return s->items[i].x;
 	return by;
 }

@@ -47,7 +47,7 @@ static void make_optional(struct from *f, struct scope_table *t)
 
 static bool are_in_two_databases(const struct scope_table *a, const struct scope_table *b)
 {
-	return a->database.n && b->database.n && !scope_same_name(a->as, b->as);
+	return a->database.n && b->database.n && !slice_eq_nocase(a->as, b->as);
 }
 
 static struct part add(struct from *f, struct scope_table *t, const struct term *term)
@@ -57,7 +57,7 @@ static struct part add(struct from *f, struct scope_table *t, const struct term 
 	if (!t || !emit_ok(f->m))
 		return p;
 	for (const struct scope_table *other = f->scope->tables; other; other = other->next)
-		if (scope_same_name(other->name, t->name) && !are_in_two_databases(other, t))
+		if (slice_eq_nocase(other->name, t->name) && !are_in_two_databases(other, t))
 			emit_fail(f->m, 1066, "42000", "Not unique table/alias: '%.*s'",
 				  (int)t->name.n, (const char *)t->name.p);
 	if (f->optional)
@@ -120,7 +120,7 @@ static struct part stored(struct from *f, const struct ast *x, struct slice alia
 	unsigned source = m->d->attached_n ? plan_source(m->d, database_of(m, x)) : 0;
 	bool expands = t->table.is_view && t->ours;
 	/* A BEFORE INSERT trigger that fires when its row is there must not see it (trigger.h). */
-	bool unborn = !expands && m->unborn && scope_same_name(m->row->name, t->table.name);
+	bool unborn = !expands && m->unborn && slice_eq_nocase(m->row->name, t->table.name);
 	const struct term *term = term_name(m, t->table.name);
 	if (t->ours && !expands)
 		check_hints(m, x, &t->table);
@@ -159,9 +159,9 @@ static struct part table(struct from *f, const struct ast *x)
 	bool is_stored = ast_find(x, AST_QUALIFIER) || x->flags & AST_F_LOCAL;
 
 	for (const struct scope_cte *c = m->ctes; c && !is_stored; c = c->next)
-		if (scope_same_name(c->name, x->text))
+		if (slice_eq_nocase(c->name, x->text))
 			return cte(f, c, alias);
-	if (scope_same_name(database_of(m, x), slice_str("information_schema"))) {
+	if (slice_eq_nocase(database_of(m, x), slice_str("information_schema"))) {
 		struct scope_table *t = NULL;
 		size_t at = m->out->len;
 		if (m->types_only) /* it would add statements, and ask for this view again */
@@ -220,7 +220,7 @@ static struct scope_seen *find(struct from *f, const struct part *p, struct slic
 	struct scope_seen *found = NULL;
 
 	for (uint32_t i = 0; i < p->seen_n; i++) {
-		if (!scope_same_name(p->seen[i].column->name, name))
+		if (!slice_eq_nocase(p->seen[i].column->name, name))
 			continue;
 		if (found)
 			emit_fail(f->m, 1052, "23000", "Column '%.*s' in from clause is ambiguous",
@@ -236,7 +236,7 @@ static struct scope_seen *find(struct from *f, const struct part *p, struct slic
 static bool is_named(const struct ast *using, struct slice name)
 {
 	for (const struct ast *x = using ? using->first : NULL; x; x = x->next)
-		if (scope_same_name(x->text, name))
+		if (slice_eq_nocase(x->text, name))
 			return true;
 	return false;
 }
@@ -247,7 +247,7 @@ static void see_others(struct scope_seen *seen, uint32_t common, uint32_t *n, co
 	for (uint32_t i = 0; i < p->seen_n; i++) {
 		bool merged = false;
 		for (uint32_t k = 0; k < common && !merged; k++)
-			merged = scope_same_name(seen[k].column->name, p->seen[i].column->name);
+			merged = slice_eq_nocase(seen[k].column->name, p->seen[i].column->name);
 		if (!merged)
 			seen[(*n)++] = p->seen[i];
 	}

@@ -29,7 +29,7 @@ const struct term *queries_resolve_apart(struct emit *m, const struct ast *x,
 		query = queries_once(m, query);
 	for (uint32_t i = 0; i < ret_columns->n && emit_ok(m); i++)
 		for (uint32_t k = 0; k < i; k++)
-			if (scope_same_name(ret_columns->columns[i].name,
+			if (slice_eq_nocase(ret_columns->columns[i].name,
 					    ret_columns->columns[k].name))
 				emit_fail(m, 1060, "42S21", "Duplicate column name '%.*s'",
 					  (int)ret_columns->columns[i].name.n,
@@ -52,7 +52,7 @@ const struct term *queries_rename(struct emit *m, const char *form, uint32_t fir
 unsigned queries_uses(const struct ast *x, struct slice name)
 {
 	unsigned n = x->kind == AST_TABLE && !ast_find(x, AST_QUALIFIER) &&
-		     scope_same_name(x->text, name);
+		     slice_eq_nocase(x->text, name);
 
 	for (x = x->first; x; x = x->next)
 		n += queries_uses(x, name);

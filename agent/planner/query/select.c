@@ -59,8 +59,8 @@ static bool wants_firsts(const struct ast *x)
 		return true;
 	if (x->kind == AST_SUBQUERY || x->kind == AST_OVER)
 		return false;
-	if (x->kind == AST_CALL && (scope_same_name(x->text, slice_str("MIN")) ||
-				    scope_same_name(x->text, slice_str("MAX"))))
+	if (x->kind == AST_CALL && (slice_eq_nocase(x->text, slice_str("MIN")) ||
+				    slice_eq_nocase(x->text, slice_str("MAX"))))
 		return true;
 	for (const struct ast *child = x->first; child; child = child->next)
 		if (wants_firsts(child))
@@ -162,7 +162,7 @@ static unsigned window_depth(const struct ast *first, const struct ast *window)
 	     window && depth < BASES_MAX && (base = ast_find(window, AST_BASE)); depth++) {
 		window = first;
 		while (window &&
-		       !(window->kind == AST_WINDOW && scope_same_name(window->text, base->text)))
+		       !(window->kind == AST_WINDOW && slice_eq_nocase(window->text, base->text)))
 			window = window->next;
 	}
 	return depth;

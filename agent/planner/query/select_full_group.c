@@ -8,7 +8,7 @@ bool full_group_is_same(const struct ast *a, const struct ast *b)
 	if (a->kind != b->kind || a->word != b->word || a->flags != b->flags ||
 	    a->height != b->height)
 		return false;
-	if (a->kind == AST_PARAM ? a->number != b->number : !scope_same_name(a->text, b->text))
+	if (a->kind == AST_PARAM ? a->number != b->number : !slice_eq_nocase(a->text, b->text))
 		return false;
 	for (a = a->first, b = b->first; a && b; a = a->next, b = b->next)
 		if (!full_group_is_same(a, b))
@@ -168,7 +168,7 @@ static bool joins_by(const struct ast *join, struct slice column)
 	const struct ast *using = ast_find(join, AST_USING);
 
 	for (const struct ast *x = using ? using->first : NULL; x; x = x->next)
-		if (scope_same_name(x->text, column))
+		if (slice_eq_nocase(x->text, column))
 			return true;
 	return join->flags & AST_F_NATURAL;
 }

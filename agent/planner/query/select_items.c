@@ -62,8 +62,8 @@ struct slice select_name(const struct emit *m, const struct ast *x)
 
 bool select_is_column(const struct ast *item, struct slice alias, struct slice name)
 {
-	return item && item->kind == AST_COLUMN && scope_same_name(item->text, name) &&
-	       scope_same_name(alias, name);
+	return item && item->kind == AST_COLUMN && slice_eq_nocase(item->text, name) &&
+	       slice_eq_nocase(alias, name);
 }
 
 /* What the client is told of a value. */
@@ -266,7 +266,7 @@ static struct typed add_to_list(struct select *s, uint32_t i, const struct my_ty
 
 	/* SQLite names a column after itself; everything else needs an alias. */
 	bool has_name = t.term == s->resolved[i].term && t.column && t.plain &&
-			scope_same_name(name, t.column->name);
+			slice_eq_nocase(name, t.column->name);
 	const struct term *alias = s->wish.rolled ? TERM(m, " AS `%`", i + 1)
 				   : s->wish.named && !has_name
 					   ? TERM(m, " AS %", term_name(m, name))
@@ -311,7 +311,7 @@ static uint32_t key_place(const struct select *s, struct slice name)
 		const struct ast *key = by->first;
 		if (key->kind == AST_INTEGER ? number_read_int(key->text) == s->n + 1
 					     : key->kind == AST_COLUMN && !key->first &&
-						       scope_same_name(key->text, name) &&
+						       slice_eq_nocase(key->text, name) &&
 						       !scope_has(&s->scope, key))
 			return i;
 	}
@@ -358,7 +358,7 @@ static void add_star(struct select *s, const struct ast *x)
 		if (of && !scope_same_table(t->name, of->text))
 			continue;
 		if (of && of->first && s->m->d->attached_n &&
-		    !scope_same_name(t->database, of->first->text))
+		    !slice_eq_nocase(t->database, of->first->text))
 			continue;
 		found = true;
 		for (uint32_t i = 0; i < t->columns_n; i++)

@@ -12,7 +12,7 @@ static bool has_column(const struct scope *s, const struct ast *column)
 
 	for (const struct scope_table *t = s->tables; of && t; t = t->next)
 		if (scope_same_table(t->name, of->text) &&
-		    (!of->first || scope_same_name(t->database, of->first->text)))
+		    (!of->first || slice_eq_nocase(t->database, of->first->text)))
 			return true;
 	return !of && scope_has(s, column);
 }
@@ -99,7 +99,7 @@ const struct term *outer_again(struct select *s, const struct term *from)
 static bool is_item(const struct select *s, const struct ast *column)
 {
 	for (uint32_t i = 0; i < s->n && !column->first; i++)
-		if (scope_same_name(s->items[i].name, column->text))
+		if (slice_eq_nocase(s->items[i].name, column->text))
 			return true;
 	return false;
 }

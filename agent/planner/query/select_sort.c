@@ -58,7 +58,7 @@ const struct ast *sort_written(const struct select *s, const struct ast *x)
 	int64_t at = x->kind == AST_INTEGER ? number_read_int(x->text) - 1 : -1;
 
 	for (uint32_t i = 0; i < s->n && x->kind == AST_COLUMN && !x->first && at < 0; i++)
-		if (scope_same_name(s->items[i].name, x->text))
+		if (slice_eq_nocase(s->items[i].name, x->text))
 			at = i;
 	return at >= 0 && at < s->n && s->items[at].x && sorts_apart(s, (uint32_t)at)
 		       ? s->items[at].x
@@ -73,7 +73,7 @@ static const struct term *by_united(struct select *s, uint32_t i)
 	unsigned repeated = 0;
 
 	for (uint32_t k = 0; k < i; k++)
-		repeated += scope_same_name(s->items[k].name, name);
+		repeated += slice_eq_nocase(s->items[k].name, name);
 	if (repeated)
 		name = term_print(m, TERM(m, "%:%", name, repeated));
 	return convert_to_sorted(m, (struct typed){.term = term_name(m, name),

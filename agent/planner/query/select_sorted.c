@@ -52,7 +52,7 @@ bool sorted_first(const struct select *s)
 	for (const struct ast *by = order->first; by; by = by->next)
 		for (uint32_t i = 0; i < s->n; i++)
 			if (by->first->kind == AST_COLUMN && !by->first->first &&
-			    scope_same_name(by->first->text, s->items[i].name) &&
+			    slice_eq_nocase(by->first->text, s->items[i].name) &&
 			    assigned_within(s->items[i].x))
 				return false;
 	return true;

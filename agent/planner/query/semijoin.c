@@ -77,7 +77,7 @@ static const struct term *of_in(struct semijoin *j, struct select *s, const stru
 
 	if (!by.column || by.table != outer.table || !are_alike(inner, outer) ||
 	    !is_indexed(inner) || searched_by(b, BOUND_RANGE).column || ast_find(s->x, AST_LIMIT) ||
-	    scope_same_name(inner.table->name, outer.table->name))
+	    slice_eq_nocase(inner.table->name, outer.table->name))
 		return NULL;
 	return hint_unless_dense(m, by, TERM(m, "%=%", key_of(m, inner), key_of(m, outer)));
 }

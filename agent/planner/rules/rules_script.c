@@ -13,7 +13,7 @@ static const struct term *is_orphan(struct program *p, const struct my_foreign *
 	const struct my_table *t = p->row.table;
 	struct term *given = term_list(m, " AND "), *parent = term_list(m, " AND "),
 		    *itself = term_list(m, " AND ");
-	bool own = scope_same_name(f->table, t->name), changes = false;
+	bool own = slice_eq_nocase(f->table, t->name), changes = false;
 
 	for (uint32_t k = 0; k < f->columns_n; k++) {
 		struct slice value = p->row.columns[f->columns[k]].as;

@@ -27,7 +27,7 @@ static uint64_t named_in(const struct scope_table *s, const struct ast *x)
 		return all;
 	for (uint32_t i = 0; (x->kind == AST_COLUMN || x->kind == AST_NAME) && i < s->columns_n;
 	     i++)
-		named |= (uint64_t)scope_same_name(x->text, s->columns[i].name) << i;
+		named |= (uint64_t)slice_eq_nocase(x->text, s->columns[i].name) << i;
 	for (const struct ast *child = x->first; child; child = child->next)
 		named |= named_in(s, child);
 	return named;
@@ -38,12 +38,12 @@ static bool is_column(const struct schema_rows *r, const struct ast *x, const ch
 	const struct ast *table = x->kind == AST_COLUMN ? ast_find(x, AST_QUALIFIER) : NULL;
 	bool known = false;
 
-	if (x->kind != AST_COLUMN || (table && !scope_same_name(table->text, r->scope->name)))
+	if (x->kind != AST_COLUMN || (table && !slice_eq_nocase(table->text, r->scope->name)))
 		return false;
 	for (uint32_t i = 0; i < r->scope->columns_n; i++)
-		known |= scope_same_name(x->text, r->scope->columns[i].name);
+		known |= slice_eq_nocase(x->text, r->scope->columns[i].name);
 	for (; known && *names; names += strcspn(names, " "), names += *names == ' ') {
-		if (scope_same_name(x->text, slice_of(names, strcspn(names, " "))))
+		if (slice_eq_nocase(x->text, slice_of(names, strcspn(names, " "))))
 			return true;
 	}
 	return false;
@@ -141,7 +141,7 @@ static bool admits(const struct emit *m, const struct ast *condition, struct sli
 		value = value->first;
 	for (; value; value = value->next) {
 		struct slice text;
-		if (known_text(m, value, &text) && scope_same_name(name, text))
+		if (known_text(m, value, &text) && slice_eq_nocase(name, text))
 			return true;
 	}
 	return false;
@@ -150,7 +150,7 @@ static bool admits(const struct emit *m, const struct ast *condition, struct sli
 bool schema_admits_name(const struct schema_rows *r, struct slice name)
 {
 	return admits(r->m, r->wish->table, name) &&
-	       (!r->wish->one_table.p || scope_same_name(r->wish->one_table, name));
+	       (!r->wish->one_table.p || slice_eq_nocase(r->wish->one_table, name));
 }
 
 /* --- selects on SQLite's schema --- */

@@ -256,7 +256,7 @@ static const char *database_of(const struct schema_source *t)
 const struct schema_source *schema_source_named(struct slice name)
 {
 	for (size_t i = 0; i < sizeof tables / sizeof tables[0]; i++) {
-		if (scope_same_name(slice_str(tables[i].name), name))
+		if (slice_eq_nocase(slice_str(tables[i].name), name))
 			return &tables[i];
 	}
 	return NULL;

@@ -171,7 +171,7 @@ static struct slice referred(const struct schema_rows *r, const struct my_foreig
 		const struct my_key *key = &to->table.keys[i];
 		uint32_t k = 0;
 		while (k < f->columns_n && k < key->parts_n && key->parts[k].column != UINT32_MAX &&
-		       scope_same_name(to->table.columns[key->parts[k].column].name, f->to[k]))
+		       slice_eq_nocase(to->table.columns[key->parts[k].column].name, f->to[k]))
 			k++;
 		if (k == f->columns_n)
 			return key->name;

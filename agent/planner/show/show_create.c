@@ -170,7 +170,7 @@ static void show_schema(struct emit *m, struct slice name, bool if_not_exists)
 	struct buf text;
 	size_t i = 0;
 
-	while ((known = s->databases(s->ctx, i)) && !scope_same_name(slice_str(known), name))
+	while ((known = s->databases(s->ctx, i)) && !slice_eq_nocase(slice_str(known), name))
 		i++;
 	if (!known) {
 		emit_fail(m, 1049, "42000", "Unknown database '%.*s'", (int)name.n,

@@ -252,7 +252,7 @@ bool command_written(struct job *job)
 					c->user);
 		return false;
 	}
-	if (++job->tries == TRIES_MAX) {
+	if (++job->per_user.tries == TRIES_MAX) {
 		r->status = err_set(&r->err, ERR_CONFLICT,
 				    "the privileges of '%s' keep changing; try again", c->user);
 		return false;
@@ -481,13 +481,13 @@ static void flush(struct job *job)
 	struct buf sql;
 
 	buf_init(&sql, SQL_REQUEST_BYTES_MAX);
-	put_flush(job->command->tables, &sql, job->name);
+	put_flush(job->command->tables, &sql, job->change.name);
 	free(job->command);
 	job->command = NULL;
 	job->sql.mode = SQL_READ;
 	job->sql.level = SQL_LINEARIZABLE;
-	if (job->name[0])
-		job->sql.namespace = slice_str(job->name);
+	if (job->change.name[0])
+		job->sql.namespace = slice_str(job->change.name);
 	sql_request_add(&job->writer, buf_slice(&sql), NULL, 0);
 	job->own.failed |= sql.failed;
 	buf_done(&sql);

@@ -83,8 +83,8 @@ static void put_sql(const struct job *job, struct slice body, struct buf *text)
 
 	if (!sql_answer_decode(body, &answer))
 		return;
-	if (answer.status == ERR_UNKNOWN_OUTCOME && job->drops)
-		buf_printf(text, "may have dropped namespace %s", job->name);
+	if (answer.status == ERR_UNKNOWN_OUTCOME && job->change.drops)
+		buf_printf(text, "may have dropped namespace %s", job->change.name);
 	if (answer.status != 0)
 		return;
 	if (!sql_first_result(&answer, &result))
@@ -101,7 +101,7 @@ static void put_sql(const struct job *job, struct slice body, struct buf *text)
 		buf_printf(text, "ended transaction %llu", (unsigned long long)c->transaction);
 	else if (c && changed)
 		put_user_change(c, text);
-	else if (job->create_or_drop && changed)
+	else if (job->change.create_or_drop && changed)
 		put_namespace(job, text);
 	else if (job->formats && first_file_operation_succeeded(&result))
 		buf_printf(text, "created file system %.*s", (int)job->sql.namespace.n,

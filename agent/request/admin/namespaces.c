@@ -65,8 +65,8 @@ static void write_list(struct job *job, const struct namespace_statement *s,
 {
 	if (!rewrite(job, s, texts))
 		return;
-	job->create_or_drop = true;
-	job->options_group = s->verb == NAMESPACE_ALTER || job->drops;
+	job->change.create_or_drop = true;
+	job->change.options_group = s->verb == NAMESPACE_ALTER || job->change.drops;
 	service_hooks.write(job);
 }
 
@@ -138,13 +138,14 @@ static void alter(struct job *job, const struct namespace_statement *s)
 static void drop(struct job *job, const struct namespace_statement *s)
 {
 	/* Without the marks, a data group's leader could go on accepting writes for it. */
-	job->drops = features_on(job->service->features, FEATURE_NAMESPACE_OPTIONS);
+	job->change.drops = features_on(job->service->features, FEATURE_NAMESPACE_OPTIONS);
 	if (strcasecmp(s->name, "main") == 0)
 		job_fail(job, ERR_REFUSED, "namespace 'main' cannot be dropped");
 	else if (s->if_clause || exists(job, s->name))
-		write_list(job, s,
-			   (const char *[TEXTS_MAX]){DROP_OPTIONS, "DELETE" OF_NAME,
-						     job->drops ? SHARD_OPTIONS_COUNT : NULL});
+		write_list(
+			job, s,
+			(const char *[TEXTS_MAX]){DROP_OPTIONS, "DELETE" OF_NAME,
+						  job->change.drops ? SHARD_OPTIONS_COUNT : NULL});
 }
 
 void namespaces_run(struct job *job, const struct namespace_statement *s)
@@ -152,7 +153,7 @@ void namespaces_run(struct job *job, const struct namespace_statement *s)
 	struct features *features = job->service->features;
 	struct err e;
 
-	snprintf(job->name, sizeof job->name, "%s", s->name);
+	snprintf(job->change.name, sizeof job->change.name, "%s", s->name);
 	if (!may(job, s)) {
 		job_fail(job, ERR_AUTH,
 			 "user '%s' may not %s namespace %s: that needs the privilege "

@@ -41,7 +41,7 @@ void job_fail_finally(struct job *job, int status, const char *text)
 bool service_may_write(const struct job *job)
 {
 	/* namespaces_run() has checked CREATE and DROP NAMESPACE. */
-	return job->create_or_drop || job_privileges(job) & PRIVILEGES_WRITING;
+	return job->change.create_or_drop || job_privileges(job) & PRIVILEGES_WRITING;
 }
 
 void service_resolve(struct job *take_job, void (*again)(struct job *take_job))

@@ -327,7 +327,7 @@ static int create(struct route *r, const char *table, struct err *e)
 	bool typed = features_on(job->service->features, FEATURE_TYPED_REQUESTS);
 	struct buf sql;
 
-	if (++job->tries > TRIES_MAX)
+	if (++job->per_user.tries > TRIES_MAX)
 		return err_set(e, ERR_BUSY,
 			       "the per-user table '%s' is being changed or restored; try again",
 			       table);
@@ -383,7 +383,7 @@ static int provide_tables(struct route *r, struct err *e)
 		bool too_new = was_missed(r, table) &&
 			       (r->stale || (q->step == SQL_STEP_NEXT && is_query(q)));
 		if ((too_new || (!exists && r->stale)) && may_read_definition(r, table))
-			r->job->empty_tables |= 1u << i;
+			r->job->per_user.empty_tables |= 1u << i;
 		else if (!exists)
 			return create(r, table, e);
 	}
@@ -411,7 +411,7 @@ static int put_stored_names(const struct route *r, struct slice sql, struct buf 
 	buf_init(&named, SQL_REQUEST_BYTES_MAX);
 	for (unsigned i = 0; i < r->tables_n && rc == 0 && buf_ok(text); i++) {
 		names.table = r->tables[i];
-		names.owner = r->job->empty_tables >> i & 1 ? "" : r->user;
+		names.owner = r->job->per_user.empty_tables >> i & 1 ? "" : r->user;
 		buf_clear(&named);
 		own_names_put(&names, buf_slice(text), &named);
 		buf_clear(text);
@@ -436,7 +436,7 @@ static struct sql_request head_of(const struct route *r)
 		head.level = SQL_SESSION; /* this node may not have the table yet */
 	if (r->tables_n && r->current && head.min_index < r->home->index)
 		head.min_index = r->home->index;
-	if (r->job->empty_tables)
+	if (r->job->per_user.empty_tables)
 		head.mode = SQL_READ;
 	else if (r->repeats && head.step != SQL_STEP_NONE && !is_query(&head))
 		head.mode = SQL_WRITE; /* or it would be compiled for the snapshot again */
@@ -488,7 +488,7 @@ static int rewrite(struct route *r, struct err *e)
 	if (rc == 0 && changes && !(buf_ok(&body) && sql_request_decode(buf_slice(&body), &q)))
 		rc = err_set(e, ERR_LIMIT,
 			     "with the stored names of its tables, the request is too large");
-	if (rc == 0 && r->repeats && !r->created && (job->tries > 1 || !r->tables_n) &&
+	if (rc == 0 && r->repeats && !r->created && (job->per_user.tries > 1 || !r->tables_n) &&
 	    slice_eq(q.namespace, job->sql.namespace) &&
 	    slice_eq(q.statements, job->sql.statements))
 		rc = STANDS;
@@ -496,12 +496,12 @@ static int rewrite(struct route *r, struct err *e)
 		buf_done(&body);
 		return rc;
 	}
-	buf_done(&job->resolved_body);
-	job->resolved_body = body;
+	buf_done(&job->per_user.body);
+	job->per_user.body = body;
 	job->sql = q;
 	job->rewritten |= changes;
-	job->parent_group = moves(r) ? r->addressed.group : 0;
-	job->parent_index = r->parent->index;
+	job->per_user.parent_group = moves(r) ? r->addressed.group : 0;
+	job->per_user.parent_index = r->parent->index;
 	return 0;
 }
 
@@ -549,7 +549,7 @@ static void report_failure(struct route *r)
 
 	if (directory_has(r->parent, missed.object, ""))
 		reject_misuse(missed.object, ERR_SQL, e);
-	r->job->tries = TRIES_MAX;
+	r->job->per_user.tries = TRIES_MAX;
 	job_reply_sql(route_free(r), 0);
 }
 
@@ -637,7 +637,7 @@ bool per_user_retry(struct job *job)
 	const struct store_request *r = &job->request;
 
 	if (r->status != ERR_SQL || r->err.detail.reason != REASON_NO_TABLE || is_exempt(job) ||
-	    is_planned(job) || ++job->tries > TRIES_MAX)
+	    is_planned(job) || ++job->per_user.tries > TRIES_MAX)
 		return false;
 	begin(job, true);
 	return true;
@@ -647,7 +647,7 @@ bool per_user_admit(const struct job *job, const struct namespace_list_row *row)
 {
 	const struct local_request *local = job->local;
 
-	return !user_shard_number(row->name) || job->parent_group ||
+	return !user_shard_number(row->name) || job->per_user.parent_group ||
 	       (job->sql.step != SQL_STEP_NONE && (local || job->sql.flags & SQL_REDIRECTED)) ||
 	       job_role(job) == LINK_ROLE_ADMIN || job_role(job) == LINK_ROLE_NODE ||
 	       (local && (local->own_tables || local->authorized));

@@ -441,15 +441,17 @@ void status_answer_wal(struct service *svc, struct job *take_job)
 	service_view(svc, take_job->group, &v);
 	wal_group(svc->wal, take_job->group, &ws);
 	uint64_t commit = v.commit,
-		 from = take_job->from < ws.first_index ? ws.first_index : take_job->from;
-	uint64_t want = take_job->count < WAL_ENTRIES_MAX ? take_job->count : WAL_ENTRIES_MAX;
+		 from = take_job->wal.from < ws.first_index ? ws.first_index : take_job->wal.from;
+	uint64_t want =
+		take_job->wal.count < WAL_ENTRIES_MAX ? take_job->wal.count : WAL_ENTRIES_MAX;
 	if (from > commit)
 		want = 0;
 	else if (want > commit - from + 1)
 		want = commit - from + 1;
 	const struct wal_span span = {
 		take_job->group, from, (size_t)want,
-		take_job->bytes_max < WAL_BYTES_MAX ? take_job->bytes_max : WAL_BYTES_MAX, commit};
+		take_job->wal.bytes_max < WAL_BYTES_MAX ? take_job->wal.bytes_max : WAL_BYTES_MAX,
+		commit};
 	entries = calloc(want + 1, sizeof *entries);
 	buf_init(&b, SQL_ANSWER_BYTES_MAX);
 	if (!entries)
