@@ -76,8 +76,8 @@ struct job {
 	struct sql_writer writer; /* into `own` */
 	/* CREATE, ALTER and DROP NAMESPACE: */
 	struct {
-		bool create_or_drop; /* it was rewritten, so errors are translated back */
-		char name[SQL_NAMESPACE_MAX];
+		bool create_or_drop;	      /* it was rewritten, so errors are translated back */
+		char name[SQL_NAMESPACE_MAX]; /* also that of a FLUSH */
 		/* Until an ALTER or DROP is in effect (shard_options.h): the group that it waits
 		 * for next, and for which version. */
 		uint32_t options_group;
@@ -95,6 +95,7 @@ struct job {
 	struct {
 		uint64_t from, count, bytes_max;
 	} wal;
+	uint64_t last_sized; /* system.tables: the last namespace that it has waited for */
 	/* TRANSFER: */
 	uint32_t target;
 	/* MEMBER, JOIN: owned */
@@ -104,15 +105,14 @@ struct job {
 	/* The request before its per-user tables were resolved (agent/request/per_user/route.h). */
 	struct sql_request asked;
 	struct {
-		struct buf body; /* `sql` may point into it */
-		uint32_t
-			empty_tables; /* a bit for each that is newer than the data that it reads */
-		unsigned tries;	      /* how often it has begun again */
+		struct buf body;       /* `sql` may point into it */
+		uint32_t empty_tables; /* a bit for each that is newer than its snapshot */
 		/* It has moved to a user shard, and its answer gives this position instead of the
 		 * shard's. Group 0: it has not. */
 		uint32_t parent_group;
 		uint64_t parent_index;
 	} per_user;
+	unsigned tries; /* how often it has begun again */
 	bool rewritten; /* it is forwarded as `sql` has it, not as it arrived */
 	/* At a replica (agent/request/offline/offline.h): */
 	struct {

@@ -167,10 +167,10 @@ bool scope_is_aggregate(const struct ast *call)
 	};
 
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
-		if (slice_eq_nocase(call->text, slice_str(names[i])))
+		if (slice_is(call->text, names[i]))
 			return true;
 	/* SQLite's; with other arguments it may be a stored function. */
-	return slice_eq_nocase(call->text, slice_str("TOTAL")) && call->first && !call->first->next;
+	return slice_is(call->text, "TOTAL") && call->first && !call->first->next;
 }
 
 /* The calls of a stored function's body have no place in the text: all of it stands where the
@@ -374,8 +374,7 @@ static const struct scope_column *row_number(struct emit *m, const struct ast *c
 	const struct ast *qualifier = ast_find(column, AST_QUALIFIER);
 	const struct scope_table *t = m->scope ? m->scope->tables : NULL;
 
-	if (!slice_eq_nocase(column->text, slice_str("rowid")) &&
-	    !slice_eq_nocase(column->text, slice_str("_rowid_")))
+	if (!slice_is(column->text, "rowid") && !slice_is(column->text, "_rowid_"))
 		return NULL;
 	while (t && (!t->columns_n || !t->columns[0].table || t->columns[0].table->is_view ||
 		     (qualifier && !is_table(t, qualifier))))

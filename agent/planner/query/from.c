@@ -161,7 +161,7 @@ static struct part table(struct from *f, const struct ast *x)
 	for (const struct scope_cte *c = m->ctes; c && !is_stored; c = c->next)
 		if (slice_eq_nocase(c->name, x->text))
 			return cte(f, c, alias);
-	if (slice_eq_nocase(database_of(m, x), slice_str("information_schema"))) {
+	if (slice_is(database_of(m, x), "information_schema")) {
 		struct scope_table *t = NULL;
 		size_t at = m->out->len;
 		if (m->types_only) /* it would add statements, and ask for this view again */

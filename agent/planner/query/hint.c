@@ -239,7 +239,7 @@ static bool is_given(const struct ast *x)
 {
 	if (x->kind != AST_CALL)
 		return x->kind == AST_TEXT || x->kind == AST_PARAM || x->kind == AST_VARIABLE;
-	if (!slice_eq_nocase(x->text, slice_str("CONCAT")))
+	if (!slice_is(x->text, "CONCAT"))
 		return false;
 	for (x = x->first; x; x = x->next)
 		if (!is_given(x))

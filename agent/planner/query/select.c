@@ -59,8 +59,7 @@ static bool wants_firsts(const struct ast *x)
 		return true;
 	if (x->kind == AST_SUBQUERY || x->kind == AST_OVER)
 		return false;
-	if (x->kind == AST_CALL && (slice_eq_nocase(x->text, slice_str("MIN")) ||
-				    slice_eq_nocase(x->text, slice_str("MAX"))))
+	if (x->kind == AST_CALL && (slice_is(x->text, "MIN") || slice_is(x->text, "MAX")))
 		return true;
 	for (const struct ast *child = x->first; child; child = child->next)
 		if (wants_firsts(child))

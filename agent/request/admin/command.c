@@ -252,7 +252,7 @@ bool command_written(struct job *job)
 					c->user);
 		return false;
 	}
-	if (++job->per_user.tries == TRIES_MAX) {
+	if (++job->tries == TRIES_MAX) {
 		r->status = err_set(&r->err, ERR_CONFLICT,
 				    "the privileges of '%s' keep changing; try again", c->user);
 		return false;

@@ -327,7 +327,7 @@ static int create(struct route *r, const char *table, struct err *e)
 	bool typed = features_on(job->service->features, FEATURE_TYPED_REQUESTS);
 	struct buf sql;
 
-	if (++job->per_user.tries > TRIES_MAX)
+	if (++job->tries > TRIES_MAX)
 		return err_set(e, ERR_BUSY,
 			       "the per-user table '%s' is being changed or restored; try again",
 			       table);
@@ -488,7 +488,7 @@ static int rewrite(struct route *r, struct err *e)
 	if (rc == 0 && changes && !(buf_ok(&body) && sql_request_decode(buf_slice(&body), &q)))
 		rc = err_set(e, ERR_LIMIT,
 			     "with the stored names of its tables, the request is too large");
-	if (rc == 0 && r->repeats && !r->created && (job->per_user.tries > 1 || !r->tables_n) &&
+	if (rc == 0 && r->repeats && !r->created && (job->tries > 1 || !r->tables_n) &&
 	    slice_eq(q.namespace, job->sql.namespace) &&
 	    slice_eq(q.statements, job->sql.statements))
 		rc = STANDS;
@@ -549,7 +549,7 @@ static void report_failure(struct route *r)
 
 	if (directory_has(r->parent, missed.object, ""))
 		reject_misuse(missed.object, ERR_SQL, e);
-	r->job->per_user.tries = TRIES_MAX;
+	r->job->tries = TRIES_MAX;
 	job_reply_sql(route_free(r), 0);
 }
 
@@ -637,7 +637,7 @@ bool per_user_retry(struct job *job)
 	const struct store_request *r = &job->request;
 
 	if (r->status != ERR_SQL || r->err.detail.reason != REASON_NO_TABLE || is_exempt(job) ||
-	    is_planned(job) || ++job->per_user.tries > TRIES_MAX)
+	    is_planned(job) || ++job->tries > TRIES_MAX)
 		return false;
 	begin(job, true);
 	return true;

@@ -194,7 +194,6 @@ int table_sizes_define(sqlite3 *db, struct service *svc, const struct system_ask
 	return rc ? rc : sqlite3_exec(db, view, NULL, NULL, NULL);
 }
 
-/* job->wal.from is the id of the last namespace that it has waited for. */
 bool table_sizes_wait(struct job *job)
 {
 	struct namespace_list_row *rows, next = {.id = UINT64_MAX};
@@ -207,7 +206,7 @@ bool table_sizes_wait(struct job *job)
 		struct shard *s = shards[rows[i].group];
 		uint64_t index =
 			shard_seen(s) > shard_applied(s) ? shard_seen(s) : shard_applied(s);
-		if (rows[i].id > job->wal.from && rows[i].id < next.id &&
+		if (rows[i].id > job->last_sized && rows[i].id < next.id &&
 		    !store_readable(shard_store(s), rows[i].id, index)) {
 			next = rows[i];
 			job->index = index;
@@ -217,7 +216,7 @@ bool table_sizes_wait(struct job *job)
 	free(rows);
 	if (next.id == UINT64_MAX)
 		return false;
-	job->wal.from = job->ns = next.id;
+	job->last_sized = job->ns = next.id;
 	job->group = next.group;
 	shard_read_comes(shards[next.group], clock_mono_us());
 	shard_wait(shards[next.group], job);

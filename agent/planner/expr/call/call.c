@@ -333,7 +333,7 @@ static const char of_dates[] =
 static bool is_now(const struct ast *x)
 {
 	return call_is(x, "DATE TIME") && x->first && x->first->kind == AST_TEXT &&
-	       !x->first->next && slice_eq_nocase(x->first->text, slice_str("now"));
+	       !x->first->next && slice_is(x->first->text, "now");
 }
 
 static struct typed argument(struct emit *m, const struct ast *x, const struct call *c,
