@@ -248,7 +248,7 @@ $(B)/drover-mount: $(call obj,$(MOUNT_SRC)) $(CONSOLE_LIB) $(COMMON_LIB)
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $^ $(ALL_LDLIBS) $(LDLIBS_CONSOLE) $(LDLIBS_MOUNT)
 
 # So that unit tests can let memory run out: tests/unit/alloc_failure.h.
-WRAP_ALLOC := -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
+WRAP_ALLOC := -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=reallocarray
 
 # An archive, so that a test gets only those of the tests' common parts that it asks for.
 TEST_LIB := $(B)/libtest.a
@@ -308,7 +308,7 @@ $(SIM_LIB): $(patsubst %.c,$(B)/simobj/%.o,$(MARKED_SRC)) $(call obj,$(filter-ou
 	$(Q)$(AR) rcs $@ $^
 
 # Simulated processes' memory is known, so that a crash can free it (tests/sim/agent_memory.h).
-SIM_WRAP := -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=free,--wrap=strdup \
+SIM_WRAP := $(WRAP_ALLOC) -Wl,--wrap=free,--wrap=strdup \
 	-Wl,--wrap=ZSTD_createCCtx,--wrap=ZSTD_freeCCtx
 $(SIM_BIN): $(patsubst %.c,$(B)/simobj/%.o,$(SIM_SRC) tests/unit/disk_faulty.c tests/unit/disk_names.c) $(SIM_LIB)
 	@mkdir -p $(@D)

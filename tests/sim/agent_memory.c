@@ -15,6 +15,7 @@ void __real_free(void *p);
 void *__wrap_malloc(size_t n);
 void *__wrap_calloc(size_t n, size_t size);
 void *__wrap_realloc(void *p, size_t n);
+void *__wrap_reallocarray(void *p, size_t n, size_t size);
 void __wrap_free(void *p);
 char *__wrap_strdup(const char *s);
 ZSTD_CCtx *__real_ZSTD_createCCtx(void);
@@ -105,6 +106,11 @@ void *__wrap_calloc(size_t n, size_t size)
 	if (in_force)
 		note(in_force, p);
 	return p;
+}
+
+void *__wrap_reallocarray(void *p, size_t n, size_t size)
+{
+	return size && n > SIZE_MAX / size ? NULL : __wrap_realloc(p, n * size);
 }
 
 void *__wrap_realloc(void *p, size_t n)

@@ -16,6 +16,7 @@ void *__real_realloc(void *p, size_t n);
 void *__wrap_malloc(size_t n);
 void *__wrap_calloc(size_t n, size_t size);
 void *__wrap_realloc(void *p, size_t n);
+void *__wrap_reallocarray(void *p, size_t n, size_t size);
 
 void alloc_failure_at(unsigned after)
 {
@@ -57,6 +58,11 @@ void *__wrap_malloc(size_t n)
 void *__wrap_calloc(size_t n, size_t size)
 {
 	return fails_now() ? NULL : __real_calloc(n, size);
+}
+
+void *__wrap_reallocarray(void *p, size_t n, size_t size)
+{
+	return size && n > SIZE_MAX / size ? NULL : __wrap_realloc(p, n * size);
 }
 
 void *__wrap_realloc(void *p, size_t n)
