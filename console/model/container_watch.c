@@ -48,11 +48,9 @@ static size_t take_wanted(struct container_watch *w, struct conf_node *ret_nodes
 static void pause_after(struct container_watch *w, uint64_t asked_ms)
 {
 	uint64_t pause_ms = asked_ms * SHARE > PAUSE_MS ? asked_ms * SHARE : PAUSE_MS;
-	struct timespec until;
+	uint64_t until_ms = clock_mono_ms() + pause_ms;
 
-	clock_gettime(CLOCK_MONOTONIC, &until);
-	until.tv_sec += (time_t)(pause_ms / 1000);
-	while (!w->ends && pthread_cond_timedwait(&w->changed, &w->lock, &until) == 0)
+	while (!w->ends && cond_wait_until_ms(&w->changed, &w->lock, until_ms) == 0)
 		;
 }
 

@@ -96,16 +96,14 @@ static void look(struct load_watch *w)
 static void *run(void *ctx)
 {
 	struct load_watch *w = ctx;
-	struct timespec until;
 
 	pthread_mutex_lock(&w->lock);
 	while (!w->ends) {
 		pthread_mutex_unlock(&w->lock);
 		look(w);
-		clock_gettime(CLOCK_MONOTONIC, &until);
-		until.tv_sec += PAUSE_MS / 1000;
+		uint64_t until_ms = clock_mono_ms() + PAUSE_MS;
 		pthread_mutex_lock(&w->lock);
-		while (!w->ends && pthread_cond_timedwait(&w->changed, &w->lock, &until) == 0)
+		while (!w->ends && cond_wait_until_ms(&w->changed, &w->lock, until_ms) == 0)
 			;
 	}
 	pthread_mutex_unlock(&w->lock);

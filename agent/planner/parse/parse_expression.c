@@ -1,75 +1,14 @@
-/* Expressions by precedence, as in MySQL's manual, "Operator Precedence". */
+/* Expressions by precedence. */
 #include "agent/planner/parse/parse_state.h"
-
-enum level {
-	NO_OPERATOR,
-	OR,
-	XOR,
-	AND,
-	NOT,
-	COMPARISON,
-	PREDICATE, /* IN, LIKE, BETWEEN …: a = b IN (c) is a = (b IN (c)) */
-	BIT_OR,
-	BIT_AND,
-	SHIFT,
-	SUM,
-	PRODUCT,
-	POWER,
-	CONCAT,
-	SIGN,
-};
+#include "agent/planner/parse/precedence.h"
 
 static struct ast *operand(struct parser *p, enum level least);
 
 static enum level level_of(const struct parser *p)
 {
-	switch (p->tok.word) {
-	case W_OR:
-		return OR;
-	case S_PIPES:
+	if (p->tok.word == S_PIPES)
 		return p->s.o->modes & PARSE_PIPES_AS_CONCAT ? CONCAT : OR;
-	case W_XOR:
-		return XOR;
-	case W_AND:
-		return AND;
-	case S_EQ:
-	case S_NULL_SAFE:
-	case S_NE:
-	case S_LT:
-	case S_LE:
-	case S_GT:
-	case S_GE:
-	case W_IS:
-		return COMPARISON;
-	case W_NOT:
-	case W_IN:
-	case W_LIKE:
-	case W_BETWEEN:
-	case W_REGEXP:
-	case W_RLIKE:
-	case W_SOUNDS:
-	case W_MEMBER:
-		return PREDICATE;
-	case S_OR:
-		return BIT_OR;
-	case S_AND:
-		return BIT_AND;
-	case S_LEFT:
-	case S_RIGHT:
-		return SHIFT;
-	case S_PLUS:
-	case S_MINUS:
-		return SUM;
-	case S_STAR:
-	case S_SLASH:
-	case W_DIV:
-	case W_MOD:
-		return PRODUCT;
-	case S_XOR:
-		return POWER;
-	default:
-		return NO_OPERATOR;
-	}
+	return precedence_of(p->tok.word);
 }
 
 static struct ast *query_in_parentheses(struct parser *p, enum ast_kind kind)

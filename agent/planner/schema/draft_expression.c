@@ -1,29 +1,12 @@
 /* Expressions of defaults, generated columns, checks and keys, as text that means the same in every
  * sql_mode: names in `…`, texts in '…', || as concat() or OR, -> as json_extract(). The form is
  * MariaDB's. */
+#include "agent/planner/parse/precedence.h"
 #include "agent/planner/schema/draft.h"
 
 #include <ctype.h>
 
 #define EXPRESSION_BYTES_MAX (1u << 20)
-
-/* As in parse/parse_expression.c. */
-enum level {
-	OR,
-	XOR,
-	AND,
-	NOT,
-	COMPARISON,
-	PREDICATE,
-	BIT_OR,
-	BIT_AND,
-	SHIFT,
-	SUM,
-	PRODUCT,
-	POWER,
-	SIGN,
-	ALONE,
-};
 
 struct printing {
 	struct draft *d;
@@ -46,50 +29,15 @@ static void put_lower(struct printing *p, struct slice s)
 
 static enum level level_of(const struct ast *x)
 {
-	if (x->kind != AST_OP)
+	enum word w = x->word;
+
+	if (x->kind != AST_OP || w == S_CONCAT || w == S_ARROW || w == S_ARROW_TEXT)
 		return ALONE;
-	switch (x->word) {
-	case W_OR:
-		return OR;
-	case W_XOR:
-		return XOR;
-	case W_AND:
-		return AND;
-	case W_NOT:
-		return NOT;
-	case W_IN:
-	case W_LIKE:
-	case W_BETWEEN:
-	case W_REGEXP:
-	case W_MEMBER:
-		return PREDICATE;
-	case S_OR:
-		return BIT_OR;
-	case S_AND:
-		return BIT_AND;
-	case S_LEFT:
-	case S_RIGHT:
-		return SHIFT;
-	case S_PLUS:
-	case S_MINUS:
-		return x->first->next ? SUM : SIGN;
-	case S_STAR:
-	case S_SLASH:
-	case W_DIV:
-	case W_MOD:
-		return PRODUCT;
-	case S_XOR:
-		return POWER;
-	case S_TILDE:
-	case W_BINARY:
+	if (w == S_TILDE || w == W_BINARY || (precedence_of(w) == SUM && !x->first->next))
 		return SIGN;
-	case S_CONCAT:
-	case S_ARROW:
-	case S_ARROW_TEXT:
-		return ALONE;
-	default:
+	if (w == W_SOUNDS || precedence_of(w) == NO_OPERATOR)
 		return COMPARISON;
-	}
+	return w == W_NOT ? NOT : precedence_of(w);
 }
 
 static const char *symbol(enum word word)
