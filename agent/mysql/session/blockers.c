@@ -57,9 +57,12 @@ void blockers_fail(struct mysql_session *s, const struct err *e)
 	char sql[256];
 
 	s->aborted = *e;
-	if (e->detail.reason != REASON_BLOCKED ||
+	if (s->run.limit_ms && s->run.wait_ms == s->run.limit_ms)
+		s->aborted.detail =
+			(struct err_detail){.reason = REASON_TIME_LIMIT, .id = s->run.limit_ms};
+	if (s->aborted.detail.reason != REASON_BLOCKED ||
 	    (s->run.flags & SQL_WAITS && s->run.wait_ms == 0)) {
-		query_fail_err(s, e);
+		query_fail_err(s, &s->aborted);
 		return;
 	}
 	snprintf(sql, sizeof sql,

@@ -7,12 +7,27 @@
 
 #define TRANSIT_MS 1000 /* for a request to reach the leader */
 
+/* Moves past the query's own first SELECT, which may follow parentheses or a WITH clause. */
+static bool take_select(struct my_lexer *l)
+{
+	enum word w = my_lexer_next(l).word;
+
+	while (w == S_OPEN)
+		w = my_lexer_next(l).word;
+	if (w != W_WITH)
+		return w == W_SELECT;
+	for (int depth = 0; w != S_END && w != S_SEMICOLON && (depth || w != W_SELECT);
+	     w = my_lexer_next(l).word)
+		depth += (w == S_OPEN) - (w == S_CLOSE);
+	return w == W_SELECT;
+}
+
 uint32_t time_limit_hinted_ms(struct slice text)
 {
 	static const struct parse_options o = {.version = LEXER_VERSION};
 	struct my_lexer l = my_lexer_of(text, &o);
 
-	if (my_lexer_next(&l).word != W_SELECT || !(text = my_lexer_comment(&l, "/*+")).p)
+	if (!take_select(&l) || !(text = my_lexer_comment(&l, "/*+")).p)
 		return 0;
 	l = my_lexer_of(text, &o);
 	for (struct my_token t; (t = my_lexer_next(&l)).word != S_END;)
@@ -62,6 +77,8 @@ bool time_limit_of_locks(const struct mysql_session *s, uint32_t *ret_ms)
 		*ret_ms = waits.table_ms;
 	else
 		*ret_ms = waits.row_ms;
+	if (s->run.limit_ms && s->run.limit_ms < *ret_ms)
+		*ret_ms = s->run.limit_ms;
 	return is_understood(s);
 }
 

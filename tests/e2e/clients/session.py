@@ -102,6 +102,24 @@ def ends_itself():
     assert value(connect(), 'SELECT a FROM released') == 1
 
 
+@shows('a wait for a lock ends at the time limit, and the transaction continues')
+def limited_wait():
+    holder = connect()
+    for sql in ('CREATE TABLE awaited (id INT PRIMARY KEY, a INT)', 'INSERT INTO awaited VALUES (1, 0)',
+                'BEGIN', 'UPDATE awaited SET a = 1 WHERE id = 1'):
+        rows(holder, sql)
+    locking = 'SELECT /*+ MAX_EXECUTION_TIME({}) */ a FROM awaited WHERE id = 1 FOR UPDATE'
+    for node in range(len(PORTS)):
+        c = connect(node, autocommit=False)
+        rows(c, 'INSERT INTO awaited VALUES (%s, 0)', node + 2)
+        fails(c, 3024, locking.format(50))
+        fails(c, 1205, locking.format(60000) + ' NOWAIT')
+        fails(c, 1969, 'SET STATEMENT max_statement_time = 0.05 FOR UPDATE awaited SET a = 2 WHERE id = 1')
+        rows(c, 'COMMIT')
+    rows(holder, 'COMMIT')
+    assert rows(holder, 'SELECT a FROM awaited ORDER BY id FOR SHARE') == [[1], [0], [0], [0]]
+
+
 @shows('a query ends at its time limit')
 def limited():
     c = connect()
@@ -112,6 +130,9 @@ def limited():
     assert value(c, "SELECT /*+ QB_NAME(`MAX_EXECUTION_TIME(1)`) */ SLEEP(0.01)") == 0
     assert value(c, 'SELECT -- /*+ MAX_EXECUTION_TIME(1) */\n SLEEP(0.01)') == 0
     fails(c, 3024, '/* driver */ SELECT /*+ MAX_EXECUTION_TIME(20) */ SLEEP(60)')
+    fails(c, 3024, '((SELECT /*+ MAX_EXECUTION_TIME(20) */ ' + endless + '))')
+    fails(c, 3024, 'WITH w(a) AS (SELECT 1) SELECT /*+ MAX_EXECUTION_TIME(20) */ SLEEP(60) FROM w')
+    assert value(c, 'WITH w AS (SELECT /*+ MAX_EXECUTION_TIME(1) */ 1) SELECT SLEEP(0.01)') == 0
     rows(c, 'SET max_statement_time = 0.02')
     fails(c, 1969, 'SELECT SLEEP(60)')
     # The node's own limit would end it with 3024.
