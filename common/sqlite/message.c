@@ -129,6 +129,10 @@ void sqlite_message_read(const char *message, struct err_detail *detail)
 
 	detail->reason = classify(message, &object);
 	slice_copy(object, detail->object, sizeof detail->object);
+	/* SQLite doubles the apostrophes in an index's name. */
+	if (detail->reason == REASON_DUPLICATE && slice_begins(object, "index '"))
+		for (char *at = detail->object + strlen("index '"); (at = strstr(at, "''")); at++)
+			memmove(at, at + 1, strlen(at));
 }
 
 enum reason sqlite_message_reason(const char *message)

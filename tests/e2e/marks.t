@@ -34,6 +34,12 @@ SELECT count(*) FROM log;
 END
 )" 0 'nor does it make cascades fire triggers'
 
+is "$(m <<'END'
+CREATE TABLE `o'x`(s VARCHAR(9), UNIQUE `a''b'`(s(3)));
+INSERT INTO `o'x` VALUES ('abcd'), ('abce');
+END
+)" "1062 Duplicate entry 'abc' for key 'a''b''" 'a failed key may have apostrophes in its name'
+
 is "$(m <<<'CREATE TABLE checked(a INT CHECK (a > 0))')" '' 'a table has a check without a trigger'
 must_write "CREATE TRIGGER [checked.before insert.touch] AFTER INSERT ON checked
 	BEGIN INSERT INTO log VALUES ('fired'); END"
