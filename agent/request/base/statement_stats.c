@@ -10,6 +10,7 @@
 #include <xxhash.h>
 
 #define SLOTS 4096
+#define RECENT_TEXTS 8
 #define STEPS 8				  /* buckets for each power of two */
 #define BUCKETS (30 * STEPS)		  /* up to 71 minutes */
 #define ID_MASK ((UINT64_C(1) << 53) - 1) /* exact in every JSON reader */
@@ -190,6 +191,24 @@ void statement_stats_add(struct statement_stats *s, const struct execution *x)
 	pthread_mutex_unlock(&s->lock);
 }
 
+/* Clients with parameters repeat a few texts, and normalizing one costs almost as much as running
+ * it. The key is a hash, because a text may be long or contain a password. */
+static struct slice normalize_cached(struct slice sql)
+{
+	static _Thread_local struct recent {
+		uint64_t hash;
+		size_t n;
+		char text[NORMALIZE_BYTES_MAX];
+	} recent[RECENT_TEXTS];
+	uint64_t hash = XXH3_64bits(sql.p, sql.n);
+	struct recent *r = &recent[hash % RECENT_TEXTS];
+
+	if (r->hash != hash)
+		r->n = normalize(sql, NORMALIZE_SQLITE, r->text);
+	r->hash = hash;
+	return slice_of(r->text, r->n);
+}
+
 /* Joins the distinct statements of a request. Returns the length. */
 static size_t normalize_all(const struct sql_request *q, char *ret_text)
 {
@@ -202,10 +221,10 @@ static size_t normalize_all(const struct sql_request *q, char *ret_text)
 	for (; n < NORMALIZE_BYTES_MAX && sql_cursor_next(&cursor, &s) == 1; last = s.text.p) {
 		if (s.text.p == last)
 			continue;
-		size_t more = normalize(s.text, NORMALIZE_SQLITE, ret_text + n);
-		memcpy(ret_text + n + more, "; ", 2);
-		if (!memmem(ret_text, n, ret_text + n, more + 2))
-			n += more + 2;
+		struct slice more = normalize_cached(s.text);
+		memcpy(mempcpy(ret_text + n, more.p, more.n), "; ", 2);
+		if (!memmem(ret_text, n, ret_text + n, more.n + 2))
+			n += more.n + 2;
 	}
 
 	return n > NORMALIZE_BYTES_MAX + 2 ? NORMALIZE_BYTES_MAX : n ? n - 2 : 0;
