@@ -2,18 +2,10 @@
 
 bool sql_object_name(struct slice sql, size_t at, struct sql_object *o)
 {
-	static const char *const conditions[] = {"not", "exists", NULL};
-
+	if (!token_take(sql, &at, "IF EXISTS"))
+		token_take(sql, &at, "IF NOT EXISTS");
+	token_take(sql, &at, "_ .");
 	o->name = token_next(sql, &at);
-	if (token_is_word(o->name, "if") && token_is_any(token_peek(sql, at), conditions)) {
-		if (token_is_word(token_next(sql, &at), "not"))
-			token_next(sql, &at);
-		o->name = token_next(sql, &at);
-	}
-	if (token_is_char(token_peek(sql, at), '.')) {
-		token_next(sql, &at);
-		o->name = token_next(sql, &at);
-	}
 	o->after = at;
 	return o->name.kind == TOKEN_WORD || o->name.kind == TOKEN_QUOTED ||
 	       o->name.kind == TOKEN_STRING;
@@ -26,13 +18,17 @@ bool sql_object_of(struct slice sql, size_t at, struct sql_object *ret_object)
 	*ret_object = (struct sql_object){.creates = token_is_word(verb, "create")};
 	if (token_is_word(verb, "reindex"))
 		return sql_object_name(sql, at, ret_object);
+	if (token_is_word(verb, "pragma")) {
+		token_take(sql, &at, "_ .");
+		return (token_take(sql, &at, "index_info _") ||
+			token_take(sql, &at, "index_xinfo _")) &&
+		       sql_object_name(sql, at, ret_object);
+	}
 	if (!ret_object->creates && !token_is_word(verb, "drop"))
 		return false;
-	struct token what = token_next(sql, &at);
-	if (token_is_word(what, "unique"))
-		what = token_next(sql, &at);
-	ret_object->trigger = token_is_word(what, "trigger");
-	return (ret_object->trigger || token_is_word(what, "index")) &&
+	token_take(sql, &at, "UNIQUE");
+	ret_object->trigger = token_take(sql, &at, "TRIGGER");
+	return (ret_object->trigger || token_take(sql, &at, "INDEX")) &&
 	       sql_object_name(sql, at, ret_object);
 }
 
@@ -41,9 +37,6 @@ bool sql_object_table(struct slice sql, const struct sql_object *o, char *ret_ta
 	struct sql_object on;
 	size_t at = o->after;
 
-	for (struct token t; (t = token_next(sql, &at)).kind != TOKEN_END;)
-		if (token_is_word(t, "on"))
-			return sql_object_name(sql, at, &on) &&
-			       token_name(on.name, true, ret_table, size);
-	return false;
+	return token_seek(sql, &at, "ON") && sql_object_name(sql, at, &on) &&
+	       token_name(on.name, true, ret_table, size);
 }

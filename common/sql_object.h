@@ -1,4 +1,4 @@
-/* Finds the index or trigger that a statement in SQLite's SQL creates, drops or rebuilds.
+/* Finds the index or trigger that a statement in SQLite's SQL is about.
  *
  * Threads: pure.
  */
@@ -15,7 +15,8 @@ struct sql_object {
 	size_t after; /* the name */
 };
 
-/* Is the statement that begins at `at` a CREATE or DROP of an index or trigger, or REINDEX name? */
+/* Is the statement that begins at `at` a CREATE or DROP of an index or trigger, REINDEX name, or
+ * PRAGMA index_info(name)? */
 bool sql_object_of(struct slice sql, size_t at, struct sql_object *ret_object);
 /* Reads [IF [NOT] EXISTS] [schema.]name into `name` and `after`. */
 bool sql_object_name(struct slice sql, size_t at, struct sql_object *o);

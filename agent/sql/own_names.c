@@ -12,16 +12,12 @@ bool own_names_stand_alone(struct slice sql)
 {
 	bool several = sql.n > 1 && memchr(sql.p, ';', sql.n - 1);
 	struct sql_object p;
-	struct token t;
 	size_t at = 0;
 
 	do {
 		if (sql_object_of(sql, at, &p) && !p.creates)
 			return true;
-		do
-			t = several ? token_next(sql, &at) : (struct token){0};
-		while (t.kind != TOKEN_END && !token_is_char(t, ';'));
-	} while (t.kind != TOKEN_END);
+	} while (several && token_seek(sql, &at, ";"));
 	return false;
 }
 
@@ -127,8 +123,8 @@ static bool next(struct scan *s)
 	return s->t.kind != TOKEN_END;
 }
 
-/* Is the token the table in PRAGMA table_info(t), pragma_table_info('t') or the like? */
-static bool is_pragma_table(const struct scan *s)
+/* Is the token the table in ANALYZE t, PRAGMA table_info(t), pragma_table_info('t') and so on? */
+static bool is_subject(const struct scan *s)
 {
 	static const char *const pragmas[] = {
 		"table_info",	   "table_xinfo",      "table_list",
@@ -136,6 +132,8 @@ static bool is_pragma_table(const struct scan *s)
 		"integrity_check", "quick_check",      NULL};
 	struct token pragma = s->earlier;
 
+	if (token_is_word(s->verb, "analyze") || token_is_word(s->verb, "reindex"))
+		return s->t.text.p != s->verb.text.p && !token_follows(s->sql, s->at, ".");
 	if (s->t.kind == TOKEN_STRING && slice_continues_nocase(pragma.text, "pragma_"))
 		pragma.text = slice_from(pragma.text, strlen("pragma_"));
 	else if (!token_is_word(s->verb, "pragma"))
@@ -171,9 +169,8 @@ void own_names_put(const struct own_names *o, struct slice sql, struct buf *out)
 				(!p.creates || is_on_table(o, sql, &p));
 		else if (token_is_word(s.before, "indexed") && token_is_word(s.t, "by"))
 			named = sql_object_name(sql, s.at, &p);
-		if (o->table[0] &&
-		    (is_pragma_table(&s) ? token_is_name(s.t, true, slice_str(o->table))
-					 : is_qualifier(&s, o->table)))
+		if (o->table[0] && (is_subject(&s) ? token_is_name(s.t, true, slice_str(o->table))
+						   : is_qualifier(&s, o->table)))
 			snprintf(stored, sizeof stored, "%s@%s", o->table, o->owner);
 		else if (!named || !token_name(p.name, true, name, sizeof name) ||
 			 !find_stored(o, &p, name, stored, sizeof stored))
@@ -192,7 +189,7 @@ void own_names_tables(struct slice sql, own_names_take *used, own_names_take *st
 	names_used(sql, used, ctx);
 	for (struct scan s = {.sql = sql}; next(&s);) {
 		bool references = token_is_word(s.before, "references");
-		if ((references || is_pragma_table(&s)) && token_name(s.t, true, name, sizeof name))
+		if ((references || is_subject(&s)) && token_name(s.t, true, name, sizeof name))
 			(references ? stored : used)(ctx, name);
 		if (!token_is_word(s.before, "create"))
 			continue;

@@ -33,18 +33,18 @@ struct own_names {
 	struct sql_result stored; /* of OWN_NAMES_SQL */
 };
 
-/* A cheap check: does the text have a DROP INDEX, DROP TRIGGER or REINDEX with a name? Unlike the
- * other statements with such a name, these do not fail for a missing table. */
+/* A cheap check: does the text have a DROP INDEX, DROP TRIGGER, REINDEX or PRAGMA index_info with a
+ * name? Unlike the other statements with such a name, these do not fail for a missing table. */
 bool own_names_stand_alone(struct slice sql);
-/* false: the text certainly names no index or trigger. */
+/* false: the text certainly names no index or trigger, except in a PRAGMA. */
 bool own_names_may_occur(struct slice sql);
 /* The table of the user's index or trigger that was given this name; empty if there is none. */
 struct slice own_names_table(const struct own_names *o, bool trigger, const char *name);
 /* Appends the text with the stored names. Doing so twice changes nothing more. */
 void own_names_put(const struct own_names *o, struct slice sql, struct buf *out);
 
-/* Calls used() as names_used() does, and for the table of a PRAGMA. Calls stored() for each table
- * in a new view, foreign key or trigger body. */
+/* Calls used() as names_used() does, and for the table of a PRAGMA, ANALYZE or REINDEX. Calls
+ * stored() for each table in a new view, foreign key or trigger body. */
 typedef void own_names_take(void *ctx, const char *name);
 void own_names_tables(struct slice sql, own_names_take *used, own_names_take *stored, void *ctx);
 

@@ -52,19 +52,16 @@ static bool next_statement(struct walk *w, struct statement *s)
 	static const char *const skipped[] = {"temp", "temporary", "virtual", NULL};
 	static const char *const kinds[] = {"table", "view", NULL};
 	struct sql_object created;
-	struct token t;
 	size_t at = 0;
 
 	if (w->at >= w->text.n && !next_text(w))
 		return false;
 	size_t from = w->at;
-	do
-		t = token_next(w->text, &w->at);
-	while (t.kind != TOKEN_END && !token_is_char(t, ';'));
-	w->at = t.kind == TOKEN_END ? w->text.n : w->at;
+	if (!token_seek(w->text, &w->at, ";"))
+		w->at = w->text.n;
 	s->sql = slice_of(w->text.p + from, w->at - from);
 	s->verb = token_next(s->sql, &at);
-	t = token_next(s->sql, &at);
+	struct token t = token_next(s->sql, &at);
 	if (token_is_any(t, skipped))
 		t = token_next(s->sql, &at);
 	s->creates_table = token_is_word(s->verb, "create") && token_is_any(t, kinds);
@@ -163,7 +160,7 @@ void placement_add_tables(struct placement *p)
 		private_named(w.text, add_table, p);
 }
 
-/* The index or trigger that the statement drops or rebuilds. */
+/* The index or trigger that the statement drops, rebuilds or describes. */
 static bool object_of(const struct statement *s, bool *ret_trigger,
 		      char ret_name[SQL_OBJECT_NAME_BYTES])
 {

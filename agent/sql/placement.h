@@ -23,7 +23,7 @@ struct placement {
 	unsigned shards_n, own_shard;
 	struct sql_result parent; /* the caller sets it to the parent's rows of PLACEMENT_SQL */
 	/* Set by placement_init: */
-	bool names_objects; /* a DROP INDEX, DROP TRIGGER or REINDEX */
+	bool names_objects; /* as in own_names_stand_alone() */
 	bool changes_definition, creates_definition;
 	/* Set by placement_add_*. For a transaction that is in a shard, the caller sets `shard`. */
 	unsigned shard;			  /* 0: the request stays in the parent */

@@ -219,6 +219,9 @@ static bool needs_current(const struct route *r)
 		return false;
 	if (r->tables_n || r->stores)
 		return r->stores || r->shards_n || is_drop(r) || has_text(q, own_names_may_occur);
+	/* PRAGMA index_info only reads, so it must not always need the leader. */
+	if (has_text(q, own_names_stand_alone) && !has_text(q, own_names_may_occur))
+		return r->parent->tables_n && q->level != SQL_STALE;
 	return r->shards_n ? placement_matters(q) : has_text(q, own_names_stand_alone);
 }
 

@@ -337,8 +337,8 @@ static int run_setting(struct run *run, struct statement *st, struct err *e)
 	return code;
 }
 
-/* SQLite applies this pragma when it is prepared, not when it is run, so running a cached statement
- * would have no effect. */
+/* SQLite applies this pragma when it is prepared, not when it is run, so it is prepared again
+ * once the transaction has begun. */
 static int run_defer(struct run *run, struct statement *st, struct err *e)
 {
 	char *sql = sqlite3_mprintf("PRAGMA defer_foreign_keys=%Q", st->object);

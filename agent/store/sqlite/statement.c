@@ -139,7 +139,8 @@ void statement_script_done(struct statement_script *s)
 	buf_done(&s->literals);
 }
 
-bool statement_blank(struct slice sql)
+/* The first token after any empty statements. */
+static struct token first_token(struct slice sql)
 {
 	size_t at = 0;
 	struct token t;
@@ -147,7 +148,12 @@ bool statement_blank(struct slice sql)
 	do
 		t = token_next(sql, &at);
 	while (token_is_char(t, ';'));
-	return t.kind == TOKEN_END;
+	return t;
+}
+
+bool statement_blank(struct slice sql)
+{
+	return first_token(sql).kind == TOKEN_END;
 }
 
 /* SQLite rejects `INT NOT NULL AUTO_INCREMENT` as a syntax error in any table, so it is translated
@@ -173,15 +179,16 @@ static int prepare_reworded(struct connection *c, struct slice text, sqlite3_stm
 /* Is the first statement longer than FACTORED_TEXT_MAX? */
 static bool begins_long(struct slice sql)
 {
-	size_t at = 0;
-	struct token t;
+	return sql.n > FACTORED_TEXT_MAX && !token_occurs(slice_of(sql.p, FACTORED_TEXT_MAX), ";");
+}
 
-	if (sql.n <= FACTORED_TEXT_MAX)
-		return false;
-	do
-		t = token_next(slice_of(sql.p, FACTORED_TEXT_MAX), &at);
-	while (t.kind != TOKEN_END && !token_is_char(t, ';'));
-	return t.kind == TOKEN_END;
+/* A statement notices a newer schema when its program runs. EXPLAIN never runs it, and PRAGMA
+ * index_list and others have an empty one if the old schema lacks their object. */
+static bool ignores_schema_changes(struct slice sql)
+{
+	struct token verb = first_token(sql);
+
+	return token_is_word(verb, "EXPLAIN") || token_is_word(verb, "PRAGMA");
 }
 
 /* Prepares the statement at s->at. *ret_statement is NULL if only blanks are left. */
@@ -199,8 +206,7 @@ static int prepare_at(struct connection *c, struct statement_script *s,
 		return err_set(e, ERR_UNSUPPORTED,
 			       "VACUUM must be the first statement of a request, outside of a "
 			       "transaction, and without INTO; use drover backup for a copy");
-	/* EXPLAIN never runs its program, which is what would notice a newer schema. */
-	if (strncasecmp(text, "EXPLAIN", 7) == 0)
+	if (ignores_schema_changes(slice_of(text, left)))
 		connection_exec(c, "SELECT 1 FROM sqlite_schema LIMIT 1", NULL);
 	classify_init(&k);
 	bool is_long = begins_long(slice_of(text, left));
@@ -279,7 +285,7 @@ static int prepare_next(struct connection *c, struct statement_script *s, uint64
 	}
 	if (!st || statement_blank(slice_of(s->copy + s->at, s->text.n - s->at))) {
 		s->ended = true;
-		if (st && whole && s->base == 0 && !sqlite3_stmt_isexplain(st->stmt)) {
+		if (st && whole && s->base == 0 && !ignores_schema_changes(s->text)) {
 			st->text = s->copy;
 			st->text_n = s->text.n;
 			st->hash = hash;

@@ -79,6 +79,23 @@ check("PRAGMA describes the user's own table",
           "PRAGMA table_info(second)", "PRAGMA main.table_xinfo = 'third'", "PRAGMA index_list([second])",
           "SELECT * FROM pragma_table_info('second')")],
       [["n", "b"], ["n"], ["part@bob"], ["n", "b"]])
+for namespace in "plain", "sharded":
+    ann("CREATE INDEX described ON second(n)", namespace)
+    bob("CREATE INDEX described ON second(b)", namespace)
+    check(f"{namespace}: PRAGMA describes the user's own index",
+          [user(sql, namespace)[0][2] for user in (ann, bob)
+           for sql in ("PRAGMA index_info(described)", "PRAGMA main.index_xinfo = 'described'")],
+          ["n", "n", "b", "b"])
+    check(f"{namespace}: ANALYZE and REINDEX find the user's table",
+          [attempt(bob, sql, namespace) for sql in ("ANALYZE second", "REINDEX second")], [[], []])
+for pragma in "index_info(fresh_a)", "index_list(fresh)", "foreign_key_list(fresh)":
+    counts = []
+    for _ in range(4):
+        counts.append(len(bob(f" PRAGMA {pragma}", "main")))
+        bob("CREATE TABLE fresh(a REFERENCES fresh); CREATE INDEX fresh_a ON fresh(a)", "main")
+        counts.append(len(bob(f" PRAGMA {pragma}", "main")))
+        bob("DROP TABLE fresh", "main")
+    check(f"PRAGMA {pragma} sees the latest schema change", counts, [0, 1] * 4)
 
 # --- definitions that use a per-user table ---
 

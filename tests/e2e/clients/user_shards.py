@@ -114,6 +114,7 @@ def statements():
                  "ALTER TABLE app.`notes@amy` RENAME TO `x@amy`")
     for user in "bob", "eve":
         http(user, "CREATE INDEX i ON notes(body)")
+    check("PRAGMA describes the user's index", http("bob", "PRAGMA index_info(i)"), [("0", "1", "body")])
     rejected("an index name in two shards is ambiguous", "several user shards", sql,
              "DROP INDEX IF EXISTS i", "app")
     http("bob", "DROP INDEX i")
