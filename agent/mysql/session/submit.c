@@ -64,7 +64,18 @@ static uint64_t put_attached(struct mysql_session *s)
 	return newest;
 }
 
-static enum sql_mode mode_of(const struct mysql_session *s)
+/* Only requests with SQL_READ share a read transaction. SQL_AUTO lets the leader repeat a query
+ * that has failed on outdated data, which a linearizable one never sees. At a replica it also
+ * lets the query see offline writes. */
+static bool is_confirmed_query(const struct mysql_session *s, enum sql_level level)
+{
+	const struct run *run = &s->run;
+
+	return level == SQL_LINEARIZABLE && run->purpose == FOR_QUERY && run->d.kind == PLAN_READ &&
+	       run->d.schema && !run->d.falls_back && !s->variables.defaults.replica;
+}
+
+static enum sql_mode mode_of(const struct mysql_session *s, enum sql_level level)
 {
 	enum plan_kind kind = s->run.d.kind;
 
@@ -78,6 +89,8 @@ static enum sql_mode mode_of(const struct mysql_session *s)
 	if (s->run.d.temporary && s->run.step != SQL_STEP_NONE &&
 	    s->temporaries.made_in == s->identity.transaction)
 		return SQL_WRITE;
+	if (is_confirmed_query(s, level))
+		return SQL_READ;
 	return kind == PLAN_WRITE || kind == PLAN_DATABASE ? SQL_WRITE : SQL_AUTO;
 }
 
@@ -194,10 +207,11 @@ void submit_query(struct mysql_session *s, uint32_t flags)
 	run->flags = flags |= transaction_flags(s);
 	uint64_t schema = put_attached(s);
 	schema = run->d.schema > schema ? run->d.schema : schema;
+	enum sql_level level = level_of(s);
 	struct sql_request head = {
 		.namespace = slice_str(run->database),
-		.mode = mode_of(s),
-		.level = level_of(s),
+		.mode = mode_of(s, level),
+		.level = level,
 		.flags = flags,
 		.limit_ms = run->limit_ms,
 		.wait_ms = run->wait_ms,
