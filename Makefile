@@ -280,7 +280,7 @@ $(PROG_BIN) $(DQLITE_BIN): $(B)/%: $(B)/obj/tests/%.o $(LIBS)
 $(filter $(B)/bench/%,$(PROG_BIN)) $(DQLITE_BIN): $(B)/obj/tests/unit/figure.o
 $(B)/bench/bench_console $(B)/bench/bench_observe: $(B)/obj/tests/unit/model_kit.o
 $(B)/e2e/connector_c $(B)/bench/bench_tables $(B)/bench/bench_online: ALL_LDLIBS += -lmariadb
-$(B)/bench/bench_placement $(B)/bench/bench_unlock: ALL_LDLIBS += -lmariadb
+$(addprefix $(B)/bench/bench_,placement unlock bulk lag): ALL_LDLIBS += -lmariadb
 $(DQLITE_BIN): ALL_LDLIBS += -ldqlite
 
 # With the libraries as Debian has them, and nothing from elsewhere.
@@ -362,11 +362,14 @@ $(B)/e2e/droverd-scrambled: common/err.c $(call obj,agent/main.c) $(AGENT_LIB) $
 	$(call say,LINK  $@)
 	$(Q)$(CC) $(ALL_CFLAGS) -DDROVER_SCRAMBLE $(ALL_LDFLAGS) -o $@ $^ $(ALL_LDLIBS)
 
-# An agent that checks the planner's descriptors.
-$(B)/e2e/droverd-checked: $(call obj,tests/e2e/agents/checked.c agent/main.c) $(AGENT_LIB) $(COMMON_LIB)
+# Agents that check the planner's descriptors, and that measure the writer's time.
+WRAP_checked := claims_run
+WRAP_timed := strand_start
+$(B)/e2e/droverd-checked $(B)/e2e/droverd-timed: $(B)/e2e/droverd-%: $(B)/obj/tests/e2e/agents/%.o \
+		$(call obj,agent/main.c) $(AGENT_LIB) $(COMMON_LIB)
 	@mkdir -p $(@D)
 	$(call say,LINK  $@)
-	$(Q)$(CC) $(ALL_LDFLAGS) -Wl,--wrap=claims_run -o $@ $^ $(ALL_LDLIBS)
+	$(Q)$(CC) $(ALL_LDFLAGS) -Wl,--wrap=$(WRAP_$*) -o $@ $^ $(ALL_LDLIBS)
 
 # Other versions of SQLite, for the tests of clusters whose nodes differ.
 sqlite-%:
@@ -483,7 +486,8 @@ scale: deps
 
 bench: DEBS += $(DEBS_BENCH)
 bench: deps
-	@$(MAKE) $(ALL_CORES) --no-print-directory progs peers
+	@$(MAKE) $(ALL_CORES) --no-print-directory progs peers $(B)/e2e/droverd-timed
+	-@$(MAKE) -s build/mysql-server/bin/mysqld # without it, only the comparisons with MySQL fail
 	@B=$(B) scripts/bench $(BENCH)
 
 ALL_C := $(foreach d,common agent console,$(call below,$(d),*.[ch])) $(wildcard tests/*/*.[ch] tests/e2e/agents/*.c)

@@ -30,8 +30,9 @@ static inline double process_s(int pid)
 
 /* Returns the processor time used by the cluster's agents. On a machine with other work it says
  * more than elapsed time. */
-static inline double agents_s(const struct bench *b)
+static inline double agents_s(const void *bench)
 {
+	const struct bench *b = bench;
 	double all_s = 0;
 
 	for (uint32_t id = 1; id <= b->testbed->nodes; id++) {
@@ -47,20 +48,26 @@ static inline double agents_s(const struct bench *b)
 	return all_s;
 }
 
-/* Waits until the agents are idle and the disk has written everything, but not for ever; at least
- * for so long. */
-static inline void agents_rest(const struct bench *b, uint32_t at_least_ms)
+/* Waits until the processor time that used_s() returns stops growing, for at most AGENTS_REST_MS,
+ * and until the disk has written everything. */
+static inline void processes_rest(double (*used_s)(const void *), const void *ctx,
+				  uint32_t at_least_ms)
 {
 	uint64_t start_ms = clock_mono_ms(), passed_ms;
 	double before_s;
 
 	do {
-		before_s = agents_s(b);
+		before_s = used_s(ctx);
 		cli_sleep_ms(AGENTS_LOOK_MS);
 		passed_ms = clock_mono_ms() - start_ms;
-	} while ((passed_ms < at_least_ms || agents_s(b) - before_s > AGENTS_IDLE_S) &&
+	} while ((passed_ms < at_least_ms || used_s(ctx) - before_s > AGENTS_IDLE_S) &&
 		 passed_ms < AGENTS_REST_MS && !cli_interrupted());
 	sync();
+}
+
+static inline void agents_rest(const struct bench *b, uint32_t at_least_ms)
+{
+	processes_rest(agents_s, b, at_least_ms);
 }
 
 #endif

@@ -20,6 +20,8 @@
 #include <unistd.h>
 
 #define BENCH_NODES 3
+#define BENCH_DIRECTORY_SIZE 64
+#define BENCH_MYSQL_DEFAULTS "[transactions]\nmysql_defaults = yes\n"
 
 struct bench {
 	const struct command command; /* names the temporary folder and the messages */
@@ -27,6 +29,7 @@ struct bench {
 	unsigned seconds; /* for runs of a fixed length */
 	int argc;	  /* requested figures; none: all */
 	char **argv;
+	bool single_node; /* for the next cluster */
 	struct testbed *testbed;
 	struct client *client;
 	struct err err;
@@ -41,13 +44,32 @@ static inline bool bench_wants(const struct bench *b, const char *figure)
 	return b->argc == 0;
 }
 
+/* A size, multiplied by BENCH_SCALE for trial runs. */
+static inline unsigned bench_scaled(unsigned size)
+{
+	const char *scale = getenv("BENCH_SCALE");
+	double scaled = scale && *scale ? size * atof(scale) : size;
+
+	return scaled < 1 ? 1 : (unsigned)scaled;
+}
+
+/* Creates a directory that is removed when the program ends. */
+static inline int bench_directory(char ret_path[BENCH_DIRECTORY_SIZE], struct err *e)
+{
+	snprintf(ret_path, BENCH_DIRECTORY_SIZE, "/tmp/drover-bench.XXXXXX");
+	if (!mkdtemp(ret_path))
+		return err_sys(e, ERR_IO, errno, "cannot create a temporary directory");
+	cleanup_watch(ret_path);
+	return 0;
+}
+
 /* Starts a new cluster with a leader, and a client with this many connections to each node.
  * `replicas` are added to the three nodes. `settings`: lines for every agent.ini, or NULL. */
 static inline int bench_open_with(struct bench *b, uint32_t connections, uint32_t replicas,
 				  const char *settings)
 {
 	struct testbed_options o = {.command = &b->command,
-				    .nodes = BENCH_NODES,
+				    .nodes = b->single_node ? 1 : BENCH_NODES,
 				    .replicas = replicas,
 				    .shards = 1,
 				    .settings = settings};

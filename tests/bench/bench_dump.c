@@ -23,11 +23,7 @@ struct server {
 
 static int ask(struct bench *b, const struct server *s, const char *sql)
 {
-	char line[1024], text[512];
-
-	snprintf(line, sizeof line, "mariadb " MARIADB_CLIENT "%u -e \"%s\" 2>&1", s->port, sql);
-	return cli_interrupted() ? err_set(&b->err, ERR_REFUSED, "interrupted")
-				 : galera_shell(line, text, sizeof text, &b->err);
+	return mariadb_query(s->port, sql, NULL, &b->err);
 }
 
 static int fill(struct bench *b, const struct server *s, uint64_t rows)

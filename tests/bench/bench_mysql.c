@@ -1,240 +1,309 @@
-/* Compares sysbench's workloads on drover and on MariaDB with Galera: three nodes each on the same
- * machine, one after the other in each pair of runs. Also counts the round trips of a read-only
- * transaction at a follower. */
-#include "tests/bench/agents.h"
-#include "tests/bench/sysbench.h"
-#include "console/cli/cli.h"
+/* Compares sysbench's workloads on drover, on MariaDB with Galera and on MySQL with Group
+ * Replication, with three nodes each. Also measures the writer's time per statement, and counts the
+ * round trips of a read-only transaction at a follower. */
+#include "tests/bench/contenders.h"
 
 #include <math.h>
 
 #define CLIENTS 16
 #define DELAY_MS 40 /* in each direction */
+#define TPCC "tests/bench/tpcc.lua"
+#define LEASE "lease_ms = 150"
 
-/* The names of its figures are the workload's, "<name>_drover", "<name>_galera" and the same with
- * "_cpu". */
+/* Tables and drover's settings. Consecutive workloads with the same setup share their data. */
+struct setup {
+	const char *method, *settings;
+	const char *alter; /* runs after sysbench's `prepare` */
+	bool only_galera;
+	bool contended; /* its script has a `check` command, and retries are reported */
+	double retried_percent;
+};
+
+#define METHOD_APPLICATION \
+	"mysql_defaults, not prepared, 200,000 rows with an ON UPDATE CURRENT_TIMESTAMP column"
+
+static const struct setup standard = {
+	.method = "drover's default settings, 200,000 rows, prepared unless there is one client",
+	.only_galera = true};
+static const struct setup application = {.method = METHOD_APPLICATION,
+					 .settings = BENCH_MYSQL_DEFAULTS,
+					 .alter = SYSBENCH_ADD_TIMESTAMP};
+static const struct setup leased = {.method = METHOD_APPLICATION ", " LEASE,
+				    .settings = BENCH_MYSQL_DEFAULTS "[raft]\n" LEASE "\n",
+				    .alter = SYSBENCH_ADD_TIMESTAMP};
+static const struct setup counter = {
+	.method = "drover's default settings, not prepared, data verified",
+	.only_galera = true,
+	.contended = true};
+static const struct setup warehouses = {
+	.method = "mysql_defaults, not prepared, 2 warehouses, data verified",
+	.settings = BENCH_MYSQL_DEFAULTS,
+	.contended = true,
+	.retried_percent = 2};
+
+/* The guarantees of reads. drover's follow from its settings. */
+struct reads {
+	const char *method;
+	bool peers_confirm;
+};
+
+static const struct reads unconfirmed = {"no side confirms its reads with other nodes", false};
+static const struct reads confirmed = {"reads see all earlier commits on every side", true};
+static const struct reads drover_stronger = {
+	"drover's reads are linearizable, while the peers do not confirm theirs", false};
+
+/* By contender and peers_confirm. The first of each is the peer's default. */
+static const char *const read_settings[SIDES_MAX][2] = {
+	[GALERA] = {"wsrep_sync_wait = 0", "wsrep_sync_wait = 1"},
+	[GROUP_REPLICATION] = {"group_replication_consistency = 'BEFORE_ON_PRIMARY_FAILOVER'",
+			       "group_replication_consistency = 'BEFORE'"},
+};
+
 struct workload {
 	const char *name, *what, *options;
 	unsigned threads;
-	double goal;  /* times the rate of Galera */
-	double per_s; /* the goal of the rate itself; 0: none */
+	const struct setup *setup;
+	const struct reads *reads;
+	double goal, cpu_goal; /* times Galera's rate and processor time; 0: none */
+	double per_s;	       /* the goal of the rate itself */
 };
 
 static const struct workload workloads[] = {
-	{"sysbench_point_select", "sysbench point_select, Galera's times", "oltp_point_select",
-	 CLIENTS, 1.5, 0},
-	{"sysbench_read_write", "sysbench read_write, Galera's times", "oltp_read_write", CLIENTS,
-	 2, 0},
-	{"sysbench_write_only", "sysbench write_only, Galera's times", "oltp_write_only", CLIENTS,
-	 3, 0},
-	{"sysbench_insert", "sysbench insert, Galera's times", "oltp_insert", CLIENTS, 4, 0},
-	{"mysql_one_client", "one client's transactions, Galera's times",
-	 "--db-ps-mode=disable --range_selects=off --point_selects=3 --index_updates=1 "
-	 "--non_index_updates=1 --delete_inserts=0 oltp_read_write",
-	 1, 1, 800},
-};
-#define WORKLOADS (sizeof workloads / sizeof workloads[0])
-
-#define METHOD                                                                                  \
-	"200,000 rows, 16 threads (one client: BEGIN, 3 reads and 2 updates of a row, COMMIT, " \
-	"not prepared) at one node of three (drover's leader), a warm-up each, then pairs of "  \
-	"runs one after the other; Galera with innodb_flush_log_at_trx_commit=1"
-
-/* A script whose transactions contend for rows. It has its own tables and a `check` command. */
-struct contention {
-	const char *name, *what, *script;
-	unsigned threads;
-	double goal; /* times the rate of Galera */
-	double retried_percent;
-	const char *settings;
-};
-
-static const struct contention contentions[] = {
-	{"hot_row", "one hot row, 32 clients, Galera's times", "tests/bench/hot_row.lua", 32, 2, 0,
-	 NULL},
-	{"tpcc", "TPC-C-like mix, 2 warehouses, 16 clients, Galera's times", "tests/bench/tpcc.lua",
-	 CLIENTS, 1.2, 2, "[transactions]\nmysql_defaults = yes\n"},
-};
-#define CONTENTIONS (sizeof contentions / sizeof contentions[0])
-
-#define METHOD_CONTENTION                                                                         \
-	"all clients at one node of three (drover's leader), not prepared, a warm-up each, then " \
-	"alternating runs, data verified; Galera with innodb_flush_log_at_trx_commit=1"
-
-/* A value of both clusters, and the ratio of the two. */
-struct comparison {
-	char names[3][64];
-	struct figure ratio, each[2];
+	{"sysbench_point_select", "prepared point_select", "oltp_point_select", CLIENTS, &standard,
+	 &unconfirmed, .goal = 1.5, .cpu_goal = 0.5},
+	{"sysbench_read_write", "prepared read_write", "oltp_read_write", CLIENTS, &standard,
+	 &drover_stronger, .goal = 2, .cpu_goal = 0.5},
+	{"sysbench_write_only", "prepared write_only", "oltp_write_only", CLIENTS, &standard,
+	 &drover_stronger, .goal = 3, .cpu_goal = 0.5},
+	{"sysbench_insert", "sysbench insert", "oltp_insert", CLIENTS, &standard, &unconfirmed,
+	 .goal = 4, .cpu_goal = 0.5},
+	{"mysql_one_client", "3 reads and 2 updates, one client",
+	 SYSBENCH_TEXT "--range_selects=off --point_selects=3 --index_updates=1 "
+		       "--non_index_updates=1 --delete_inserts=0 oltp_read_write",
+	 1, &standard, &drover_stronger, .goal = 1, .cpu_goal = 0.5, .per_s = 800},
+	{"hot_row", "one hot row, 32 clients", "tests/bench/hot_row.lua", 32, &counter,
+	 &drover_stronger, .goal = 2},
+	{"app_point_select", "linearizable point_select", SYSBENCH_TEXT "oltp_point_select",
+	 CLIENTS, &application, &confirmed, .goal = 1.25},
+	{"app_read_write", "read_write, 16 clients", SYSBENCH_TEXT "oltp_read_write", CLIENTS,
+	 &application, &drover_stronger, .goal = 1.1},
+	{"app_read_write_confirmed", "read_write, peers confirm reads",
+	 SYSBENCH_TEXT "oltp_read_write", CLIENTS, &application, &confirmed, .goal = 1.1},
+	{"app_write_only", "write_only, 16 clients", SYSBENCH_TEXT "oltp_write_only", CLIENTS,
+	 &application, &drover_stronger, .goal = 2},
+	{"app_one_client", "read_write, one client", SYSBENCH_TEXT "oltp_read_write", 1,
+	 &application, &drover_stronger, .goal = 1.1},
+	{"tpcc", "TPC-C-like mix, foreign keys checked", TPCC, CLIENTS, &warehouses,
+	 &drover_stronger, .goal = 1.2},
+	{"tpcc_unchecked", "TPC-C-like mix, foreign_key_checks = 0",
+	 "--foreign_key_checks=off " TPCC, CLIENTS, &warehouses, &drover_stronger, .goal = 1.2},
+	{"app_point_select_lease", "point_select with a lease", SYSBENCH_TEXT "oltp_point_select",
+	 CLIENTS, &leased, &drover_stronger, .goal = 2},
 };
 
-static void comparison_begin(struct comparison *c, const char *name, const char *what,
-			     const char *unit)
+static unsigned sides_of(const struct setup *s)
 {
-	static const char *const whose[] = {"drover", "galera"};
+	const char *wanted = getenv("BENCH_GROUP_REPLICATION");
 
-	memset(c, 0, sizeof *c);
-	snprintf(c->names[2], sizeof c->names[2], "%s", name);
-	c->ratio = (struct figure){
-		.name = c->names[2],
-		.what = what,
-		.unit = "times",
-		.reference = "MariaDB 10.11 with Galera, in the same run",
-		.method = METHOD,
-	};
-	for (int i = 0; i < 2; i++) {
-		snprintf(c->names[i], sizeof c->names[i], "%.50s_%s", name, whose[i]);
-		c->each[i] = (struct figure){
-			.name = c->names[i],
-			.what = i ? "  MariaDB with Galera" : "  drover",
-			.unit = unit,
-			.no_goal = true,
-			.method = "the same runs",
-		};
-	}
+	return s->only_galera || (wanted && strcmp(wanted, "no") == 0) ? 2 : 3;
 }
 
-static void comparison_add(struct comparison *c, const double values[2])
+static int call(const struct contender *c, const struct workload *w, const char *command,
+		struct sysbench_counts *ret_counts)
 {
-	figure_add(&c->each[0], values[0]);
-	figure_add(&c->each[1], values[1]);
-	figure_add(&c->ratio, values[0] / values[1]);
+	const struct sysbench load = {w->options, w->threads, c->bench->seconds};
+
+	return sysbench_call(&load, c->port, command, ret_counts, &c->bench->err);
 }
 
-static void comparison_tell(const struct comparison *c)
+/* Loads the tables into a new drover cluster, or into a peer's new database. */
+static int prepare(struct contender *c, const struct workload *w)
 {
-	bench_tell(&c->ratio);
-	bench_tell(&c->each[0]);
-	bench_tell(&c->each[1]);
-}
-
-static double galera_s(const struct galera *g)
-{
-	double all_s = 0;
-
-	for (unsigned i = 0; i < BENCH_NODES; i++)
-		all_s += process_s(g->nodes[i].pid);
-	return all_s;
-}
-
-/* Runs the workload on one cluster and then on the other. */
-static int run_pair(struct bench *b, const struct galera *g, const struct sysbench *load,
-		    struct sysbench_counts ret_counts[2], double ret_cpu_us[2])
-{
-	unsigned ports[2] = {0, g->nodes[0].sql};
-	int rc = sysbench_leader(b, &ports[0]);
-
-	for (int i = 0; i < 2 && !rc; i++) {
-		double before_s = i ? galera_s(g) : agents_s(b);
-		rc = sysbench_call(load, ports[i], "run", &ret_counts[i], &b->err);
-		if (rc)
-			break;
-		double used_s = (i ? galera_s(g) : agents_s(b)) - before_s;
-		ret_cpu_us[i] = used_s * 1e6 / ret_counts[i].statements;
-	}
-	if (!rc && cli_interrupted())
-		rc = err_set(&b->err, ERR_REFUSED, "interrupted");
-	return rc;
-}
-
-static int compare(struct bench *b, const struct workload *w, const struct galera *g)
-{
-	static struct comparison rate, cpu;
-	struct sysbench load = {w->options, w->threads, b->seconds};
-	char cpu_name[64];
 	int rc = 0;
 
-	snprintf(cpu_name, sizeof cpu_name, "%s_cpu", w->name);
-	comparison_begin(&rate, w->name, w->what, "transactions/s");
-	comparison_begin(&cpu, cpu_name, "  processor time of a statement, Galera's times", "us");
-	rate.ratio.goal = w->goal;
-	rate.each[0].goal = w->per_s;
-	rate.each[0].no_goal = w->per_s == 0;
-	cpu.ratio.goal = 0.5;
-	cpu.ratio.at_most = cpu.each[0].at_most = cpu.each[1].at_most = true;
-	for (unsigned run = 0; run <= b->runs && !rc; run++) {
-		struct sysbench_counts counts[2];
-		double cpu_us[2];
-		rc = run_pair(b, g, &load, counts, cpu_us);
-		if (!rc && run > 0) {
-			comparison_add(&rate, (double[]){counts[0].per_s, counts[1].per_s});
-			comparison_add(&cpu, cpu_us);
-		}
+	if (c->kind == DROVER) {
+		bench_close(c->bench);
+		rc = bench_open_with(c->bench, 1, 0, w->setup->settings);
 	}
-	if (rc)
+	if (!rc)
+		rc = contender_enter(c);
+	if (!rc && c->kind != DROVER)
+		rc = contender_sql(c, "DROP DATABASE IF EXISTS main; CREATE DATABASE main");
+	if (!rc)
+		rc = call(c, w, "prepare", NULL);
+	if (!rc && w->setup->alter)
+		rc = contender_sql(c, w->setup->alter);
+	return rc ? rc : contender_leave(c);
+}
+
+/* *ret_cpu_us: per statement, on all nodes. */
+static int run_once(struct contender *c, const struct workload *w,
+		    struct sysbench_counts *ret_counts, double *ret_cpu_us)
+{
+	char sql[128];
+	int rc = contender_enter(c);
+
+	if (!rc && c->kind != DROVER) {
+		snprintf(sql, sizeof sql, "SET GLOBAL %s",
+			 read_settings[c->kind][w->reads->peers_confirm]);
+		rc = contender_sql(c, sql);
+	}
+	double before_s = contender_s(c);
+	if (rc || (rc = call(c, w, "run", ret_counts)) || (rc = contender_leave(c)))
 		return rc;
-	comparison_tell(&rate);
-	comparison_tell(&cpu);
+	*ret_cpu_us = (contender_s(c) - before_s) * 1e6 / ret_counts->statements;
 	return 0;
 }
 
-/* Starts a new drover cluster, and Galera unless it is running, and loads the tables into both. */
-static int prepare(struct bench *b, struct galera *g, const struct sysbench *load,
-		   const char *settings)
+static int check(struct contender *c, const struct workload *w, double transactions)
 {
-	unsigned port = 0;
-	int rc = g->dir[0] ? 0 : galera_start(g, &b->err);
+	char command[64];
+	int rc = contender_enter(c);
 
-	bench_close(b);
+	snprintf(command, sizeof command, "--events=%.0f check", transactions);
 	if (!rc)
-		rc = bench_open_with(b, 1, 0, settings);
-	if (!rc)
-		rc = sysbench_leader(b, &port);
-	if (!rc)
-		rc = sysbench_call(load, port, "prepare", NULL, &b->err);
-	return rc ? rc : sysbench_call(load, g->nodes[0].sql, "prepare", NULL, &b->err);
+		rc = call(c, w, command, NULL);
+	return rc ? rc : contender_leave(c);
 }
 
-static int check(struct bench *b, const struct galera *g, const struct sysbench *load,
-		 const double transactions[2])
+/* Over all runs, since a median would hide rare errors. */
+static void print_retries(const struct contender *all, const struct workload *w,
+			  const struct sysbench_counts *totals)
 {
-	unsigned ports[2] = {0, g->nodes[0].sql};
-	int rc = sysbench_leader(b, &ports[0]);
+	char name[64];
+	struct comparison retried = {.name = name,
+				     .unit = "% retried",
+				     .own_goal = w->setup->retried_percent,
+				     .at_most = true};
 
-	for (int i = 0; i < 2 && !rc; i++) {
-		char command[64];
-		snprintf(command, sizeof command, "--events=%.0f check", transactions[i]);
-		rc = sysbench_call(load, ports[i], command, NULL, &b->err);
+	snprintf(name, sizeof name, "%s_retried", w->name);
+	for (unsigned i = 0; i < sides_of(w->setup); i++) {
+		comparison_add(&retried, i, contender_side(&all[i]),
+			       100 * totals[i].retries /
+				       (totals[i].retries + totals[i].transactions));
+		comparison_print_side(&retried, i, i == DROVER);
 	}
+}
+
+static int compare(const struct bench *b, struct contender *all, const struct workload *w)
+{
+	char cpu_name[64], method[640];
+	struct comparison rate = {w->name, w->what,	    "transactions/s",
+				  method,  .goal = w->goal, .own_goal = w->per_s};
+	struct comparison cpu = {
+		cpu_name,	"  processor time per statement", "us", method, .goal = w->cpu_goal,
+		.at_most = true};
+	struct sysbench_counts totals[SIDES_MAX] = {0};
+	unsigned n = sides_of(w->setup);
+
+	snprintf(cpu_name, sizeof cpu_name, "%s_cpu", w->name);
+	snprintf(method, sizeof method,
+		 "%s; %u clients at the leader or first of three nodes, which sync every commit; "
+		 "a warm-up, then alternating runs of %u s; %s (%s; %s)",
+		 w->setup->method, w->threads, b->seconds, w->reads->method,
+		 read_settings[GALERA][w->reads->peers_confirm],
+		 read_settings[GROUP_REPLICATION][w->reads->peers_confirm]);
+	for (unsigned run = 0; run <= b->runs; run++) {
+		for (unsigned turn = 0; turn < n; turn++) {
+			unsigned i = comparison_turn(run, turn, n);
+			struct sysbench_counts counts = {0};
+			double cpu_us = 0;
+			int rc = run_once(&all[i], w, &counts, &cpu_us);
+			if (rc)
+				return rc;
+			totals[i].transactions += counts.transactions;
+			totals[i].retries += counts.retries;
+			if (run == 0)
+				continue;
+			comparison_add(&rate, i, contender_side(&all[i]), counts.per_s);
+			comparison_add(&cpu, i, contender_side(&all[i]), cpu_us);
+		}
+	}
+	for (unsigned i = 0; i < n && w->setup->contended; i++) {
+		int rc = check(&all[i], w, totals[i].transactions);
+		if (rc)
+			return rc;
+	}
+	comparison_print(&rate);
+	comparison_print(&cpu);
+	if (w->setup->contended)
+		print_retries(all, w, totals);
+	return 0;
+}
+
+static int compare_workloads(struct bench *b)
+{
+	struct contender all[SIDES_MAX] = {
+		{DROVER, .bench = b}, {GALERA, .bench = b}, {GROUP_REPLICATION, .bench = b}};
+	const struct setup *loaded = NULL;
+	int rc = 0;
+
+	for (size_t k = 0; k < sizeof workloads / sizeof *workloads && !rc; k++) {
+		const struct workload *w = &workloads[k];
+		if (!bench_wants(b, w->name))
+			continue;
+		for (unsigned i = 0; w->setup != loaded && i < sides_of(w->setup) && !rc; i++)
+			rc = prepare(&all[i], w);
+		loaded = w->setup;
+		if (!rc)
+			rc = compare(b, all, w);
+	}
+	for (unsigned i = 0; i < SIDES_MAX; i++)
+		contender_done(&all[i]);
 	return rc;
 }
 
-static int compare_contention(struct bench *b, const struct contention *c, struct galera *g)
+/* Reads the leader's sum, which tests/e2e/agents/timed.c keeps. */
+static int writer_ns(const struct contender *c, const char *dir, uint64_t *ret_ns)
 {
-	static struct comparison rate, retried;
-	const struct sysbench load = {c->script, c->threads, b->seconds};
-	double transactions[2] = {0}, retries[2] = {0};
-	char retried_name[64];
-	int rc = prepare(b, g, &load, c->settings);
+	char path[BENCH_DIRECTORY_SIZE + 16];
 
-	snprintf(retried_name, sizeof retried_name, "%s_retried", c->name);
-	comparison_begin(&rate, c->name, c->what, "transactions/s");
-	comparison_begin(&retried, retried_name, NULL, "% retried");
-	rate.ratio.goal = c->goal;
-	rate.ratio.method = METHOD_CONTENTION;
-	retried.each[0].goal = c->retried_percent;
-	retried.each[0].no_goal = false;
-	for (unsigned run = 0; run <= b->runs && !rc; run++) {
-		struct sysbench_counts counts[2];
-		double cpu_us[2];
-		rc = run_pair(b, g, &load, counts, cpu_us);
-		for (int i = 0; i < 2 && !rc; i++) {
-			transactions[i] += counts[i].transactions;
-			retries[i] += counts[i].retries;
-		}
-		if (!rc && run > 0)
-			comparison_add(&rate, (double[]){counts[0].per_s, counts[1].per_s});
-	}
-	if (!rc)
-		rc = check(b, g, &load, transactions);
+	snprintf(path, sizeof path, "%s/%d", dir, c->pids[c->first]);
+	FILE *f = fopen(path, "re");
+	bool found = f && fread(ret_ns, sizeof *ret_ns, 1, f) == 1;
+	if (f)
+		fclose(f);
+	return found ? 0 : err_set(&c->bench->err, ERR_IO, "the agent has not written %s", path);
+}
+
+/* It replaces DROVER_AGENT, so it must come last. */
+static int tpcc_serial(struct bench *b)
+{
+	const struct workload w = {.options = TPCC, .threads = CLIENTS, .setup = &warehouses};
+	struct figure f = {
+		.name = "tpcc_serial",
+		.what = "serial time per statement of the TPC-C-like mix",
+		.unit = "us",
+		.goal = 50,
+		.at_most = true,
+		.method = "the load of tpcc; processor time of the leader's writer, on whichever "
+			  "thread it runs, divided by all statements of the clients",
+	};
+	struct contender c = {DROVER, .bench = b};
+	const char *agent = getenv("DROVER_TIMED_AGENT");
+	char dir[BENCH_DIRECTORY_SIZE];
+
+	if (!agent)
+		return err_set(&b->err, ERR_NOT_FOUND,
+			       "set DROVER_TIMED_AGENT to the path of droverd-timed");
+	int rc = bench_directory(dir, &b->err);
 	if (rc)
 		return rc;
-	comparison_tell(&rate);
-	/* Over all runs, since a median would hide rare errors. */
-	for (int i = 0; i < 2; i++) {
-		retried.each[i].at_most = true;
-		figure_add(&retried.each[i], 100 * retries[i] / (retries[i] + transactions[i]));
-		bench_tell(&retried.each[i]);
+	setenv("DROVER_AGENT", agent, 1);
+	setenv("DROVER_TIMED_DIR", dir, 1);
+	rc = prepare(&c, &w);
+	for (unsigned run = 0; run <= b->runs && !rc; run++) {
+		struct sysbench_counts counts = {0};
+		uint64_t before_ns = 0, after_ns = 0;
+		if ((rc = contender_enter(&c)) || (rc = writer_ns(&c, dir, &before_ns)) ||
+		    (rc = call(&c, &w, "run", &counts)) || (rc = writer_ns(&c, dir, &after_ns)))
+			break;
+		if (run > 0)
+			figure_add(&f, (double)(after_ns - before_ns) / 1000 / counts.statements);
 	}
-	return 0;
+	if (!rc)
+		bench_tell(&f);
+	return rc;
 }
 
 /* Runs the load at a follower, without and then with a delay on its link to the leader. */
@@ -295,22 +364,12 @@ static int follower_round_trips(struct bench *b)
 
 static int run(struct bench *b)
 {
-	const struct sysbench oltp = {"oltp_read_write", CLIENTS, b->seconds};
-	struct galera g = {0};
-	bool any = false;
+	int rc = compare_workloads(b);
 
-	for (size_t i = 0; i < WORKLOADS; i++)
-		any |= bench_wants(b, workloads[i].name);
-	int rc = any ? prepare(b, &g, &oltp, NULL) : 0;
-	for (size_t i = 0; i < WORKLOADS && !rc; i++)
-		if (bench_wants(b, workloads[i].name))
-			rc = compare(b, &workloads[i], &g);
-	for (size_t i = 0; i < CONTENTIONS && !rc; i++)
-		if (bench_wants(b, contentions[i].name))
-			rc = compare_contention(b, &contentions[i], &g);
-	galera_stop(&g);
 	if (!rc && bench_wants(b, "follower_round_trips"))
 		rc = follower_round_trips(b);
+	if (!rc && bench_wants(b, "tpcc_serial"))
+		rc = tpcc_serial(b);
 	return rc;
 }
 

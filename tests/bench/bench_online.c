@@ -3,20 +3,17 @@
  * ROWS, if set, is the table's size. */
 #include "tests/bench/agents.h"
 #include "tests/bench/mariadb.h"
+#include "tests/bench/mysql_client.h"
 #include "tests/bench/node_figures.h"
 
 #include <inttypes.h>
-#include <mariadb/mysql.h>
 #include <math.h>
-#include <pthread.h>
 
 #define ROWS 2000000
 #define FIRST_ROWS 1000
 #define BATCH_ROWS 128000
-#define PAUSE_US 5000
 #define SETTLE_MS 3000 /* writes are watched for so long after the old table has been removed */
 #define SPACE_MS 60000
-#define ER_LOCK_DEADLOCK 1213
 #define METHOD                                                                                   \
 	"rows of an integer key, an indexed random integer and 40 random characters; two MySQL " \
 	"clients update one row every 5 ms, one in that table and one in another"
@@ -28,32 +25,6 @@ struct server {
 };
 
 enum { DROVER, MARIADB, SERVERS };
-
-static int connect_to(unsigned port, MYSQL **ret_mysql, struct err *e)
-{
-	*ret_mysql = mysql_init(NULL);
-	if (*ret_mysql &&
-	    mysql_real_connect(*ret_mysql, "127.0.0.1", "root", "", "main", port, NULL, 0) &&
-	    !mysql_query(*ret_mysql,
-			 "SET max_statement_time = 600, innodb_lock_wait_timeout = 600"))
-		return 0;
-	return err_set(e, ERR_IO, "cannot connect to port %u", port);
-}
-
-/* *ret_value, unless NULL, gets the first value of the result. */
-static int ask(MYSQL *mysql, const char *sql, double *ret_value, struct err *e)
-{
-	if (cli_interrupted())
-		return err_set(e, ERR_REFUSED, "interrupted");
-	if (mysql_query(mysql, sql))
-		return err_set(e, ERR_SQL, "%.60s: %s", sql, mysql_error(mysql));
-	MYSQL_RES *result = mysql_store_result(mysql);
-	MYSQL_ROW row = result ? mysql_fetch_row(result) : NULL;
-	if (ret_value)
-		*ret_value = row && row[0] ? atof(row[0]) : 0;
-	mysql_free_result(result);
-	return 0;
-}
 
 /* The index comes last, which is quicker. */
 static int fill(struct bench *b, MYSQL *mysql, uint64_t rows)
@@ -82,56 +53,19 @@ static int fill(struct bench *b, MYSQL *mysql, uint64_t rows)
 
 /* --- small writes --- */
 
-struct writer {
-	const char *table;
-	uint64_t rows, longest_us;
-	MYSQL *mysql;
-	atomic_bool stop;
-	pthread_t thread;
-	int rc;
-	struct err err;
-};
-
-static void *write_rows(void *writer)
-{
-	struct writer *w = writer;
-	char sql[100];
-
-	while (!w->rc && !atomic_load(&w->stop)) {
-		snprintf(sql, sizeof sql, "UPDATE %s SET n = n + 1 WHERE id = %" PRIu64, w->table,
-			 (uint64_t)random() % w->rows + 1);
-		uint64_t began_us = clock_mono_us();
-		do
-			w->rc = ask(w->mysql, sql, NULL, &w->err);
-		while (w->rc && mysql_errno(w->mysql) == ER_LOCK_DEADLOCK);
-		uint64_t took_us = clock_mono_us() - began_us;
-		w->longest_us = took_us > w->longest_us ? took_us : w->longest_us;
-		usleep(PAUSE_US);
-	}
-	return NULL;
-}
-
 static void start_writers(struct writer *two, unsigned port, uint64_t rows)
 {
 	two[0] = (struct writer){.table = "big", .rows = rows};
 	two[1] = (struct writer){.table = "small", .rows = 1};
-	for (struct writer *w = two; w < two + 2; w++) {
-		w->rc = connect_to(port, &w->mysql, &w->err);
-		if (pthread_create(&w->thread, NULL, write_rows, w))
-			abort();
-	}
+	writer_start(&two[0], port);
+	writer_start(&two[1], port);
 }
 
 /* Unless `rc` is an error, adds the longest wait to the figure. */
 static int stop_writers(struct bench *b, struct writer *two, int rc, struct figure *wait)
 {
-	for (struct writer *w = two; w < two + 2; w++) {
-		atomic_store(&w->stop, true);
-		pthread_join(w->thread, NULL);
-		mysql_close(w->mysql);
-		if (!rc && (rc = w->rc))
-			b->err = w->err;
-	}
+	rc = writer_stop(&two[0], rc, &b->err);
+	rc = writer_stop(&two[1], rc, &b->err);
 	if (!rc)
 		figure_add(wait, fmax((double)two[0].longest_us, (double)two[1].longest_us) / 1000);
 	return rc;

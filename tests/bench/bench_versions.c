@@ -1,6 +1,7 @@
 /* Compares writes and transactions with those of another version, whose drover and droverd are in
  * the folder DROVER_BASELINE: a cluster each, measured in turns. */
 #include "tests/bench/agents.h"
+#include "tests/bench/comparison.h"
 #include "tests/bench/sysbench.h"
 
 #define CALLERS 256
@@ -38,9 +39,9 @@ static const struct work works[WORKS] = {
 };
 
 /* A figure is this version's value divided by the other's. */
-struct comparison {
-	struct figure figure;
-	const char *unit; /* of both values */
+struct ratio {
+	const char *name, *what, *unit, *method;
+	double goal;
 	unsigned work;
 	bool of_cpu; /* not of writes/s */
 };
@@ -58,69 +59,23 @@ struct comparison {
 	"; user and system time of the three agents, also in the background while the other " \
 	"version has its turn, without the callers'"
 
-static struct comparison comparisons[] = {
-	{{.name = "writes_ratio",
-	  .what = "writes/s of 256 callers, to those of the version in DROVER_BASELINE",
-	  .goal = 0.95,
-	  .method = METHOD},
-	 "writes/s",
-	 WORK_MANY,
-	 false},
-	{{.name = "one_caller_ratio",
-	  .what = "writes/s of one caller, the inverse of its latency, to the baseline's",
-	  .goal = 0.95,
-	  .method = METHOD},
-	 "writes/s",
-	 WORK_ONE,
-	 false},
-	{{.name = "write_cpu_many",
-	  .what = "agents' processor time a write, 256 callers, to the baseline's",
-	  .goal = 0.5,
-	  .at_most = true,
-	  .method = METHOD OF_CPU},
-	 "us",
-	 WORK_MANY,
-	 true},
-	{{.name = "write_cpu_one",
-	  .what = "agents' processor time a write, one caller, to the baseline's",
-	  .goal = 0.5,
-	  .at_most = true,
-	  .method = METHOD OF_CPU},
-	 "us",
-	 WORK_ONE,
-	 true},
-	{{.name = "mysql_insert_cpu",
-	  .what = "agents' processor time of a MySQL client's insert, to the baseline's",
-	  .goal = 1,
-	  .at_most = true,
-	  .method = METHOD_MYSQL OF_CPU},
-	 "us",
-	 WORK_INSERT,
-	 true},
-	{{.name = "mysql_update_cpu",
-	  .what = "agents' processor time of a MySQL client's update, to the baseline's",
-	  .goal = 1,
-	  .at_most = true,
-	  .method = METHOD_MYSQL OF_CPU},
-	 "us",
-	 WORK_UPDATE,
-	 true},
-	{{.name = "read_write_ratio",
-	  .what = "sysbench read_write, to the baseline's rate",
-	  .goal = 0.95,
-	  .method = METHOD_TRANSACTIONS},
-	 "transactions/s",
-	 WORK_READ_WRITE,
-	 false},
-	{{.name = "write_only_ratio",
-	  .what = "sysbench write_only, to the baseline's rate",
-	  .goal = 0.95,
-	  .method = METHOD_TRANSACTIONS},
-	 "transactions/s",
-	 WORK_WRITE_ONLY,
-	 false},
+static const struct ratio ratios[] = {
+	{"writes_ratio", "writes of 256 callers", "writes/s", METHOD, 1, WORK_MANY, false},
+	{"one_caller_ratio", "writes of one caller", "writes/s", METHOD, 1, WORK_ONE, false},
+	{"write_cpu_many", "processor time per write, 256 callers", "us", METHOD OF_CPU, 0.5,
+	 WORK_MANY, true},
+	{"write_cpu_one", "processor time per write, one caller", "us", METHOD OF_CPU, 0.5,
+	 WORK_ONE, true},
+	{"mysql_insert_cpu", "processor time per MySQL insert", "us", METHOD_MYSQL OF_CPU, 1,
+	 WORK_INSERT, true},
+	{"mysql_update_cpu", "processor time per MySQL update", "us", METHOD_MYSQL OF_CPU, 1,
+	 WORK_UPDATE, true},
+	{"read_write_ratio", "sysbench read_write", "transactions/s", METHOD_TRANSACTIONS, 0.95,
+	 WORK_READ_WRITE, false},
+	{"write_only_ratio", "sysbench write_only", "transactions/s", METHOD_TRANSACTIONS, 0.95,
+	 WORK_WRITE_ONLY, false},
 };
-#define COMPARISONS (sizeof comparisons / sizeof comparisons[0])
+#define RATIOS (sizeof ratios / sizeof ratios[0])
 
 /* Selects the agent for clusters that are started from now on. */
 static int use_agent(const char *folder, struct err *e)
@@ -138,7 +93,7 @@ static int version_open(struct version *v)
 {
 	int rc = bench_open(&v->bench, CONNECTIONS);
 
-	return rc ? rc : bench_fill(&v->bench, CALLERS, KEYS, VALUE_BYTES, &v->load);
+	return rc ? rc : bench_fill(&v->bench, CALLERS, bench_scaled(KEYS), VALUE_BYTES, &v->load);
 }
 
 static void version_close(struct version *v)
@@ -197,30 +152,16 @@ static int run_pair(struct version versions[2], const struct work *w, unsigned f
 	return 0;
 }
 
-static void tell(struct comparison *c, unsigned runs, struct cost costs[][2])
+static void tell(const struct ratio *r, unsigned runs, struct cost costs[][2])
 {
-	char names[2][64];
-	struct figure each[2] = {{.what = "  this version"}, {.what = "  the other one"}};
+	static const struct side sides[] = {{"now", "this version"}, {"then", "the baseline"}};
+	struct comparison c = {r->name, r->what, r->unit, r->method, r->goal, .at_most = r->of_cpu};
 
-	for (unsigned i = 0; i < runs; i++) {
-		double values[2];
-		for (int k = 0; k < 2; k++) {
-			values[k] = c->of_cpu ? costs[i][k].cpu_us : costs[i][k].per_s;
-			figure_add(&each[k], values[k]);
-		}
-		figure_add(&c->figure, values[0] / values[1]);
-	}
-	c->figure.unit = "times";
-	bench_tell(&c->figure);
-	for (int k = 0; k < 2; k++) {
-		snprintf(names[k], sizeof names[k], "%s_%s", c->figure.name, k ? "then" : "now");
-		each[k].name = names[k];
-		each[k].unit = c->unit;
-		each[k].at_most = c->of_cpu;
-		each[k].no_goal = true;
-		each[k].method = "the same runs";
-		bench_tell(&each[k]);
-	}
+	for (unsigned i = 0; i < runs; i++)
+		for (unsigned k = 0; k < 2; k++)
+			comparison_add(&c, k, &sides[k],
+				       r->of_cpu ? costs[i][k].cpu_us : costs[i][k].per_s);
+	comparison_print(&c);
 }
 
 /* sysbench's table on both. */
@@ -250,16 +191,16 @@ static int compare(struct bench *b, struct version versions[2], unsigned work)
 	bool any = false;
 	int rc = 0;
 
-	for (size_t i = 0; i < COMPARISONS; i++)
-		any |= comparisons[i].work == work && bench_wants(b, comparisons[i].figure.name);
+	for (size_t i = 0; i < RATIOS; i++)
+		any |= ratios[i].work == work && bench_wants(b, ratios[i].name);
 	if (any && works[work].sysbench)
 		rc = prepare(b, versions, &works[work]);
 	/* The first pair only warms the caches. */
 	for (unsigned i = 0; any && !rc && i <= b->runs; i++)
 		rc = run_pair(versions, &works[work], i % 2, costs[i], &b->err);
-	for (size_t i = 0; any && !rc && i < COMPARISONS; i++) {
-		if (comparisons[i].work == work && bench_wants(b, comparisons[i].figure.name))
-			tell(&comparisons[i], b->runs, costs + 1);
+	for (size_t i = 0; any && !rc && i < RATIOS; i++) {
+		if (ratios[i].work == work && bench_wants(b, ratios[i].name))
+			tell(&ratios[i], b->runs, costs + 1);
 	}
 	return rc;
 }
@@ -292,8 +233,8 @@ static int run(struct bench *b)
 	const char *baseline = getenv("DROVER_BASELINE");
 	bool any = false;
 
-	for (size_t i = 0; i < COMPARISONS; i++)
-		any |= bench_wants(b, comparisons[i].figure.name);
+	for (size_t i = 0; i < RATIOS; i++)
+		any |= bench_wants(b, ratios[i].name);
 	if (!any)
 		return 0;
 	if (!baseline || !*baseline) {

@@ -22,7 +22,7 @@ struct galera_node {
 };
 
 struct galera {
-	char dir[64];
+	char dir[BENCH_DIRECTORY_SIZE];
 	const char *user; /* instead of root, which cannot copy a node's data */
 	struct galera_node nodes[BENCH_NODES];
 };
@@ -83,7 +83,12 @@ static inline int galera_spawn(struct galera *g, unsigned i, struct err *e)
 		OPTION("--wsrep-new-cluster");
 #undef OPTION
 	argv[argc] = NULL;
-	int rc = posix_spawn(&g->nodes[i].pid, GALERA_SERVER, NULL, NULL, argv, environ);
+	/* Its warnings at startup would appear among the figures. */
+	posix_spawn_file_actions_t actions;
+	posix_spawn_file_actions_init(&actions);
+	posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
+	int rc = posix_spawn(&g->nodes[i].pid, GALERA_SERVER, &actions, NULL, argv, environ);
+	posix_spawn_file_actions_destroy(&actions);
 	if (rc)
 		return err_sys(e, ERR_IO, rc, "cannot start " GALERA_SERVER);
 	snprintf(path, sizeof path, "%s/node%u/droverd.pid", g->dir, i + 1);
@@ -126,10 +131,8 @@ static inline int galera_start(struct galera *g, struct err *e)
 			       "the peer is missing: MariaDB with Galera is not installed "
 			       "('make bench' installs mariadb-server and galera-4)");
 	g->user = geteuid() == 0 && p ? "mysql" : getpwuid(geteuid())->pw_name;
-	snprintf(g->dir, sizeof g->dir, "/tmp/drover-galera.XXXXXX");
-	if (!mkdtemp(g->dir))
-		return err_sys(e, ERR_IO, errno, "no temporary folder");
-	cleanup_watch(g->dir);
+	if ((rc = bench_directory(g->dir, e)))
+		return rc;
 	snprintf(line, sizeof line,
 		 "cd %s && mkdir -p node1/data node2/data node3/data && "
 		 "{ [ $(id -u) != 0 ] || chown -R %s . ; } && mariadb-install-db --no-defaults "

@@ -2,9 +2,14 @@
 #ifndef DROVER_TESTS_BENCH_SYSBENCH_H
 #define DROVER_TESTS_BENCH_SYSBENCH_H
 
-#include "tests/bench/galera.h"
+#include "tests/bench/mariadb.h"
 
-#define SYSBENCH_OLTP_TABLE "--tables=1 --table-size=200000"
+#define SYSBENCH_ROWS 200000
+#define SYSBENCH_TEXT "--db-ps-mode=disable "
+/* FORCE stores the column in every row, as if the table had always had it. */
+#define SYSBENCH_ADD_TIMESTAMP                                               \
+	"ALTER TABLE main.sbtest1 ADD COLUMN updated_at TIMESTAMP NOT NULL " \
+	"DEFAULT CURRENT_TIMESTAMP ON UPDATE CURRENT_TIMESTAMP, FORCE"
 
 struct sysbench {
 	const char *workload; /* and its options */
@@ -21,13 +26,15 @@ static inline int sysbench_call(const struct sysbench *s, unsigned port, const c
 				struct sysbench_counts *ret_counts, struct err *e)
 {
 	static char text[65536];
-	char line[512];
+	char line[512], table[64] = "";
 
+	if (strstr(s->workload, "oltp_"))
+		snprintf(table, sizeof table, "--tables=1 --table-size=%u",
+			 bench_scaled(SYSBENCH_ROWS));
 	snprintf(line, sizeof line,
 		 "sysbench --db-driver=mysql --mysql-host=127.0.0.1 --mysql-port=%u "
 		 "--mysql-user=root --mysql-db=main --threads=%u --time=%u %s %s %s 2>&1",
-		 port, s->threads, s->seconds,
-		 strstr(s->workload, "oltp_") ? SYSBENCH_OLTP_TABLE : "", s->workload, command);
+		 port, s->threads, s->seconds, table, s->workload, command);
 	int rc = galera_shell(line, text, sizeof text, e);
 	if (rc || !ret_counts)
 		return rc;

@@ -6,6 +6,8 @@ local CUSTOMERS, NAMES, DELIVERED = 300, 100, 210 -- per district; initially one
 local random = sysbench.rand.uniform
 local con, home
 
+sysbench.cmdline.options = {foreign_key_checks = {"Check foreign keys", true}}
+
 local schema = {
    [[warehouse (w INT PRIMARY KEY, address VARCHAR(80), tax DECIMAL(4,4), ytd DECIMAL(12,2))]],
    [[district (w INT, d INT, address VARCHAR(80), tax DECIMAL(4,4), ytd DECIMAL(12,2), next_o INT,
@@ -35,6 +37,9 @@ local schema = {
 function thread_init(thread)
    con = sysbench.sql.driver():connect()
    home = thread % WAREHOUSES + 1
+   if not sysbench.opt.foreign_key_checks then
+      con:query("SET foreign_key_checks = 0")
+   end
 end
 
 -- Returns the first column of each row.
