@@ -325,7 +325,7 @@ $(TORTURE_BIN): $(call obj,$(TORTURE_SRC)) $(LIBS)
 ALL_CORES = $(if $(findstring jobserver,$(MAKEFLAGS)),,-j$(shell nproc))
 
 progs: all single $(PROG_BIN) $(GO_BIN) $(TORTURE_BIN) $(B)/e2e/droverd-scrambled \
-	$(B)/e2e/droverd-checked
+	$(B)/e2e/droverd-checked $(B)/e2e/droverd-counting
 
 peers: $(PEER_BIN)
 
@@ -370,6 +370,13 @@ $(B)/e2e/droverd-checked $(B)/e2e/droverd-timed: $(B)/e2e/droverd-%: $(B)/obj/te
 	@mkdir -p $(@D)
 	$(call say,LINK  $@)
 	$(Q)$(CC) $(ALL_LDFLAGS) -Wl,--wrap=$(WRAP_$*) -o $@ $^ $(ALL_LDLIBS)
+
+# An agent that logs what SQLite compiles.
+$(B)/e2e/droverd-counting: $(call obj,tests/e2e/agents/counting.c agent/main.c) $(AGENT_LIB) $(COMMON_LIB)
+	@mkdir -p $(@D)
+	$(call say,LINK  $@)
+	$(Q)$(CC) $(ALL_LDFLAGS) -Wl,--wrap=sqlite3_prepare_v2,--wrap=sqlite3_prepare_v3 \
+		-Wl,--wrap=sqlite3_exec,--wrap=sqlite3_step -o $@ $^ $(ALL_LDLIBS)
 
 # Other versions of SQLite, for the tests of clusters whose nodes differ.
 sqlite-%:

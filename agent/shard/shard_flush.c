@@ -68,7 +68,7 @@ static uint64_t cost_us(const struct shard *s)
 
 static uint64_t lazy_us(const struct shard *s, const struct store_pending *p)
 {
-	uint64_t us = (uint64_t)s->all->conf->flush_ms * 1000;
+	uint64_t us = p->urgent ? 0 : (uint64_t)s->all->conf->flush_ms * 1000;
 
 	return p->heavy && us > HEAVY_US ? HEAVY_US : us;
 }

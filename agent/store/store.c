@@ -460,6 +460,7 @@ void store_pending(struct store *s, struct store_pending *ret_pending)
 		const struct namespace *ns = s->namespaces[i];
 		p.rows += ns->rows;
 		p.heavy |= is_heavy(ns);
+		p.urgent |= namespace_wants_flush(ns);
 		if (ns->since_us && (!p.since_us || ns->since_us < p.since_us))
 			p.since_us = ns->since_us;
 	}

@@ -50,7 +50,8 @@ int keys_skip(struct run *run, struct err *e)
 	const struct sequences *q = &run->ns->sequences;
 	int code = 0;
 
-	for (const struct sequence_row *row = q->rows; row < q->rows + q->rows_n && !code; row++)
+	for (const struct sequence_row *row = q->known.rows;
+	     row < q->known.rows + q->known.n && !code; row++)
 		if (strcmp(row->table, MERGE_CONFLICTS) != 0)
 			code = numbering_skip(
 				run, row->table,

@@ -120,7 +120,7 @@ static int copy_rules(struct resolver *m, const struct target *s, struct err *e)
 int resolver_begin(struct resolver *m, struct err *e)
 {
 	struct namespace *ns = m->run->ns;
-	int code = sequences_before(&ns->sequences, m->run->c, e);
+	int code = sequences_before(&ns->sequences, m->run->c, &STATEMENT_TABLES_ALL, e);
 
 	/* Also if the insert conflicts: its key may be on a receipt, and is never given again. */
 	for (struct target *s = m->targets.first; s && !code; s = s->next) {

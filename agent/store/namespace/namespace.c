@@ -48,7 +48,6 @@ void namespace_init(struct namespace *ns, struct store *s, uint64_t id)
 	ns->dirty_from = ns->log_kept = UINT64_MAX;
 	turn_init(&ns->online.turn);
 	pthread_mutex_init(&ns->online.lock, NULL);
-	ns->had_foreign_keys = 1;
 	ns->retained_end = &ns->retained;
 	dedup_init(&ns->dedup, s->o.sessions_max);
 	dedup_init(&ns->unchanged, UNCHANGED_CLIENTS_MAX);
@@ -295,7 +294,7 @@ void namespace_close(struct namespace *ns)
 		ns->sql[i] = NULL;
 	}
 	applier_done(&ns->applier);
-	sequences_done(&ns->sequences);
+	sequences_forget(&ns->sequences);
 	for (int i = 0; i < MERGE_STATEMENTS_MAX; i++) {
 		sqlite3_finalize(ns->merge_sql[i]);
 		ns->merge_sql[i] = NULL;
@@ -357,6 +356,7 @@ int namespace_undo(struct namespace *ns, enum namespace_sql rollback, enum names
 {
 	int code = namespace_run(ns, rollback, e);
 
+	ns->reloads += ns->schema_is_new && !schema_changed;
 	if (!code && schema_changed) {
 		namespace_schema_changed(ns);
 		code = schema_load(&ns->schema, e);
@@ -382,18 +382,22 @@ static int set_flags(struct namespace *ns, enum namespace_mode mode, struct err 
 	return applier_set_rules(&ns->connection, execute, e);
 }
 
-void namespace_quiet(struct namespace *ns, bool quiet)
+static unsigned rules_of(const struct namespace *ns)
 {
 	/* A transaction that has locked everything may bring schema changes that are not in the
 	 * schema yet. */
-	if (!ns->schema.triggers && !ns->schema.references && !ns->transactions.locks.everything)
-		return;
-	sqlite3_db_config(ns->connection.db, SQLITE_DBCONFIG_ENABLE_TRIGGER, !quiet, NULL);
+	bool any = ns->transactions.locks.everything;
+
+	return (any || ns->schema.triggers ? QUIET_TRIGGERS : 0) |
+	       (any || ns->schema.references ? QUIET_FOREIGN_KEYS : 0);
+}
+
+void namespace_quiet(struct namespace *ns, bool quiet)
+{
 	if (quiet)
-		sqlite3_db_config(ns->connection.db, SQLITE_DBCONFIG_ENABLE_FKEY, -1,
-				  &ns->had_foreign_keys);
-	sqlite3_db_config(ns->connection.db, SQLITE_DBCONFIG_ENABLE_FKEY,
-			  !quiet && ns->had_foreign_keys, NULL);
+		quiet_switch(&ns->applier.quiet, rules_of(ns));
+	else
+		quiet_end(&ns->applier.quiet);
 }
 
 int namespace_apply_open(struct namespace *ns, struct buf *out, size_t start, bool quiet,
@@ -404,14 +408,12 @@ int namespace_apply_open(struct namespace *ns, struct buf *out, size_t start, bo
 	struct applied done;
 
 	record_put_end(out, slice_of(&none, 1));
-	if (quiet)
-		namespace_quiet(ns, true);
+	quiet_begin(&ns->applier.quiet, quiet ? rules_of(ns) : 0);
 	int code = buf_ok(out) ? applier_run(&ns->applier,
 					     slice_of(out->data + start, out->len - start), 0, NULL,
 					     &done, e)
 			       : err_set(e, ERR_NOMEM, "no memory for a transaction's records");
-	if (quiet)
-		namespace_quiet(ns, false);
+	quiet_end(&ns->applier.quiet);
 	buf_cut(out, len);
 	out->failed = false;
 	return code;
@@ -539,6 +541,17 @@ static int write_meta(struct namespace *ns, struct err *e)
 	return namespace_run(ns, SQL_META, e);
 }
 
+static bool quiet_is_wanted(const struct namespace *ns)
+{
+	return ns->mode == MODE_EXECUTE && ns->schema.loaded && !ns->store->offline_node &&
+	       quiet_is_due(&ns->applier.quiet, ns->applier.statements_n + ns->schema.listing.n);
+}
+
+bool namespace_wants_flush(const struct namespace *ns)
+{
+	return ns->in_transaction && (ns->reloads > 0 || quiet_is_wanted(ns));
+}
+
 int namespace_flush(struct namespace *ns, struct err *e)
 {
 	struct store *s = ns->store;
@@ -588,7 +601,12 @@ int namespace_flush(struct namespace *ns, struct err *e)
 		s->stats.flushes++;
 	}
 	pthread_mutex_unlock(&s->lock);
-	ns->changed = false;
+	ns->changed = ns->schema_is_new = false;
+	ns->reloads = 0;
+	if (quiet_is_wanted(ns) && applier_prepare_quiet(&ns->applier, e)) {
+		ns->broken = true;
+		return e->code;
+	}
 	turn_writer_ends(&ns->online.turn);
 	return 0;
 }

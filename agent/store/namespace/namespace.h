@@ -107,7 +107,10 @@ struct namespace
 	struct online online;
 	sqlite3_stmt *sql[SQL_N];
 	enum namespace_mode mode;
-	int had_foreign_keys; /* before namespace_quiet() */
+	/* SQLite's transaction has a schema change. Until it ends, SQLite reads the whole schema
+	 * again after each rollback to a savepoint; `reloads` counts those. */
+	bool schema_is_new;
+	unsigned reloads;
 	bool in_transaction;
 	bool broken;		/* an entry is half applied, or unflushed entries are lost: call
 				   store_rewind() first */
@@ -156,8 +159,8 @@ int namespace_run(struct namespace *ns, enum namespace_sql which, struct err *e)
 int namespace_run_watched(struct namespace *ns, enum namespace_sql which, struct err *e);
 
 int namespace_set_mode(struct namespace *ns, enum namespace_mode mode, struct err *e);
-/* Turns triggers and foreign keys off, and back, while records are applied between clients'
- * statements. SQLite then prepares all statements again, unless the schema has neither. */
+/* Turns triggers and foreign keys off, and back, for the store's own statements between
+ * clients'. SQLite then prepares all statements again, unless the schema has neither. */
 void namespace_quiet(struct namespace *ns, bool quiet);
 /* Applies the records in `out` from byte `start` on, whose last transaction lacks its END. */
 int namespace_apply_open(struct namespace *ns, struct buf *out, size_t start, bool quiet,
@@ -183,6 +186,8 @@ void namespace_schema_changed_by(struct namespace *ns, unsigned change);
 int namespace_undo(struct namespace *ns, enum namespace_sql rollback, enum namespace_sql release,
 		   bool schema_changed, struct err *e);
 
+/* Whether statements are being compiled again and again, and a flush would end that. */
+bool namespace_wants_flush(const struct namespace *ns);
 int namespace_flush(struct namespace *ns, struct err *e);
 /* Rolls back the open transaction and forgets everything read from it. */
 void namespace_rollback(struct namespace *ns);

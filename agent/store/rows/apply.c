@@ -46,7 +46,7 @@ struct apply_table {
 int applier_set_rules(struct connection *c, bool on, struct err *e)
 {
 	sqlite3_db_config(c->db, SQLITE_DBCONFIG_ENABLE_TRIGGER, on, NULL);
-	sqlite3_db_config(c->db, SQLITE_DBCONFIG_ENABLE_FKEY, on, NULL);
+	connection_set_foreign_keys(c, on);
 	sqlite3_db_config(c->db, SQLITE_DBCONFIG_DEFENSIVE, on, NULL);
 	return connection_exec(c,
 			       on ? "PRAGMA ignore_check_constraints=OFF"
@@ -57,7 +57,7 @@ int applier_set_rules(struct connection *c, bool on, struct err *e)
 int applier_init(struct applier *a, struct connection *c, uint32_t statements_max, struct err *e)
 {
 	memset(a, 0, sizeof *a);
-	a->connection = c;
+	a->connection = a->quiet.connection = c;
 	a->statements_max = statements_max < 64 ? 64 : statements_max;
 	a->slots = calloc(SLOTS, sizeof *a->slots);
 	if (!a->slots)
@@ -103,6 +103,38 @@ void applier_done(struct applier *a)
 	a->slots = NULL;
 }
 
+static bool recompile(struct applier *a, sqlite3_stmt **stmt)
+{
+	sqlite3_stmt *old = *stmt;
+
+	if (old && connection_prepare(a->connection, sqlite3_sql(old), stmt, NULL))
+		return false;
+	sqlite3_finalize(old);
+	return true;
+}
+
+static void recompile_all(void *applier)
+{
+	struct applier *a = applier;
+	bool ok = true;
+
+	for (uint32_t i = 0; i < SLOTS; i++) {
+		for (struct apply_table *t = a->slots[i]; t && ok; t = t->chain) {
+			ok = recompile(a, &t->insert) && recompile(a, &t->insert_group) &&
+			     recompile(a, &t->delete);
+			for (uint32_t k = 0; k < t->masked_n && ok; k++)
+				ok = recompile(a, &t->masked[k].stmt);
+		}
+	}
+	if (!ok) /* a table has been dropped or altered */
+		applier_forget(a);
+}
+
+int applier_prepare_quiet(struct applier *a, struct err *e)
+{
+	return quiet_prepare(&a->quiet, recompile_all, a, e);
+}
+
 /* The error for a record that SQLite refuses: this node's data differs from the log, unless disk or
  * memory failed. */
 static int as_mismatch(int code, const struct record_table *def, struct err *e)
@@ -135,7 +167,7 @@ static bool can_force(struct applier *a)
 static int step_row(struct applier *a, const struct record_table *def, sqlite3_stmt *stmt,
 		    int *ret_changes, struct err *e)
 {
-	int rc = sqlite3_step(stmt);
+	int rc = quiet_step(&a->quiet, stmt);
 
 	sqlite3_reset(stmt);
 	*ret_changes = sqlite3_changes(a->connection->db);
@@ -284,6 +316,7 @@ static int make(struct applier *a, struct apply_table *t, uint8_t kind, const ui
 		append_where(str, &t->def);
 		break;
 	}
+	quiet_fall_back(&a->quiet);
 	int code = own_sql_prepare_built(a->connection, str, ret_stmt, e);
 	if (code)
 		return code == ERR_NOMEM ? code : mismatch(a, &t->def, e);
@@ -481,6 +514,7 @@ static int apply_record(struct applier *a, const struct record *rec, struct err 
 		return a->numbered[rec->table_number]->bit & a->skip_tables ? 0
 									    : apply_row(a, rec, e);
 	case RECORD_TEXT:
+		quiet_fall_back(&a->quiet);
 		return apply_text(a, rec->text, e);
 	case RECORD_SEQUENCE:
 		return apply_sequence(a, rec, e);
@@ -520,7 +554,7 @@ static int group_flush(struct applier *a, struct group *g, struct err *e)
 	int changes, code = 0;
 
 	if (g->rows == GROUP_ROWS && !(code = group_bind(a, g, 0, GROUP_ROWS, &stmt, e))) {
-		int rc = sqlite3_step(stmt);
+		int rc = quiet_step(&a->quiet, stmt);
 		sqlite3_reset(stmt);
 		done = (uint32_t)sqlite3_changes(a->connection->db);
 		if (rc != SQLITE_DONE && !can_force(a))

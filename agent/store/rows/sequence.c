@@ -6,24 +6,19 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void rows_free(struct sequence_row *rows, size_t n)
+static void rows_done(struct sequence_rows *r)
 {
-	for (size_t i = 0; i < n; i++)
-		free(rows[i].table);
-	free(rows);
+	for (size_t i = 0; i < r->n; i++)
+		free(r->rows[i].table);
+	free(r->rows);
+	*r = (struct sequence_rows){0};
 }
 
 void sequences_forget(struct sequences *q)
 {
-	rows_free(q->rows, q->rows_n);
-	*q = (struct sequences){.read = q->read};
-}
-
-void sequences_done(struct sequences *q)
-{
-	sqlite3_finalize(q->read);
-	q->read = NULL;
-	sequences_forget(q);
+	rows_done(&q->known);
+	q->tables.n = 0;
+	q->used = false;
 }
 
 static int unsound(struct err *e)
@@ -32,16 +27,16 @@ static int unsound(struct err *e)
 		       "sqlite_sequence must hold one row with an integer for each table");
 }
 
-static int row_add(struct sequence_row **rows, size_t *n, sqlite3_stmt *stmt, struct err *e)
+static int row_add(struct sequence_rows *r, sqlite3_stmt *stmt, struct err *e)
 {
 	if (sqlite3_column_type(stmt, 0) != SQLITE_TEXT ||
 	    sqlite3_column_type(stmt, 1) != SQLITE_INTEGER)
 		return unsound(e);
 	const char *table = (const char *)sqlite3_column_text(stmt, 0);
-	char *name = ARRAY_GROW(*rows, *n) && table ? strdup(table) : NULL;
+	char *name = ARRAY_GROW(r->rows, r->n) && table ? strdup(table) : NULL;
 	if (!name)
 		return err_set(e, ERR_NOMEM, "no memory for sqlite_sequence");
-	(*rows)[(*n)++] = (struct sequence_row){name, sqlite3_column_int64(stmt, 1)};
+	r->rows[r->n++] = (struct sequence_row){name, sqlite3_column_int64(stmt, 1)};
 	return 0;
 }
 
@@ -52,52 +47,90 @@ static int by_name(const void *a, const void *b)
 	return strcmp(x->table, y->table);
 }
 
-static bool is_ascending(const struct sequence_row *rows, size_t n)
+static bool is_ascending(const struct sequence_rows *r)
 {
-	for (size_t i = 1; i < n; i++)
-		if (by_name(&rows[i - 1], &rows[i]) >= 0)
+	for (size_t i = 1; i < r->n; i++)
+		if (by_name(&r->rows[i - 1], &r->rows[i]) >= 0)
 			return false;
 	return true;
 }
 
-/* Every insert into a numbered table reads them, so the statement is kept, and does without ORDER
- * BY, for which SQLite makes a sorter each time. */
-static int read_rows(struct sequences *q, struct connection *c, struct sequence_row **ret_rows,
-		     size_t *ret_n, struct err *e)
+static const char *name_in(sqlite3_stmt *row)
 {
-	struct sequence_row *rows = NULL;
-	size_t n = 0;
-	int code = 0;
+	const unsigned char *name =
+		sqlite3_column_type(row, 0) == SQLITE_TEXT ? sqlite3_column_text(row, 0) : NULL;
 
-	if (!q->read)
-		code = connection_prepare(c, "SELECT name, seq FROM main.sqlite_sequence", &q->read,
-					  e);
-	while (own_sql_next(c, q->read, &code, e))
-		code = row_add(&rows, &n, q->read, e);
-	sqlite3_reset(q->read);
-	if (!code && !is_ascending(rows, n)) {
-		qsort(rows, n, sizeof *rows, by_name);
-		code = is_ascending(rows, n) ? 0 : unsound(e);
-	}
-	if (code) {
-		rows_free(rows, n);
-		return code;
-	}
-	*ret_rows = rows;
-	*ret_n = n;
-	return 0;
+	return name ? (const char *)name : "";
 }
 
-int sequences_before(struct sequences *q, struct connection *c, struct err *e)
+/* Adds the table's row, and the table to *have, if the row is where it was last seen. */
+static int look_up(const struct sequences *q, struct connection *c, uint64_t table,
+		   struct statement_tables *have, struct sequence_rows *r, struct err *e)
 {
-	if (!q->known) {
-		int code = read_rows(q, c, &q->rows, &q->rows_n, e);
-		if (code)
-			return code;
-		q->known = true;
+	sqlite3_stmt *row = NULL;
+	int code = own_sql_kept(c, "SELECT name, seq FROM main.sqlite_sequence WHERE rowid=?", &row,
+				e);
+
+	if (!code)
+		sqlite3_bind_int64(row, 1, q->rowids[table % SEQUENCE_HINTS]);
+	if (own_sql_next(c, row, &code, e) && table_hash(name_in(row)) == table &&
+	    schema_table_in_use(c->schema, name_in(row))) {
+		statement_tables_add(have, table);
+		code = row_add(r, row, e);
+	}
+	sqlite3_reset(row);
+	return code;
+}
+
+static int scan(struct sequences *q, struct connection *c, const struct statement_tables *have,
+		struct sequence_rows *r, struct err *e)
+{
+	sqlite3_stmt *row = NULL;
+	int code = own_sql_kept(c, "SELECT name, seq, rowid FROM main.sqlite_sequence", &row, e);
+
+	while (own_sql_next(c, row, &code, e)) {
+		uint64_t table = table_hash(name_in(row));
+		if (statement_tables_include(have, 0, table) ||
+		    !statement_tables_include(&q->tables, 0, table))
+			continue;
+		q->rowids[table % SEQUENCE_HINTS] = (uint32_t)sqlite3_column_int64(row, 2);
+		code = row_add(r, row, e);
+	}
+	sqlite3_reset(row);
+	return code;
+}
+
+/* Completes *r, which has the rows of the tables in `have`, with the others of q->tables. */
+static int read_rows(struct sequences *q, struct connection *c, struct statement_tables have,
+		     struct sequence_rows *r, struct err *e)
+{
+	int code = 0;
+
+	for (uint32_t i = have.n; q->tables.n <= STATEMENT_TABLES_MAX && i < q->tables.n && !code;
+	     i++)
+		code = look_up(q, c, q->tables.tables[i], &have, r, e);
+	if (!code && have.n < q->tables.n)
+		code = scan(q, c, &have, r, e);
+	if (code || is_ascending(r))
+		return code;
+	qsort(r->rows, r->n, sizeof *r->rows, by_name);
+	return is_ascending(r) ? 0 : unsound(e);
+}
+
+int sequences_before(struct sequences *q, struct connection *c,
+		     const struct statement_tables *tables, struct err *e)
+{
+	struct statement_tables have = q->tables;
+
+	statement_tables_merge(&q->watched, tables);
+	statement_tables_merge(&q->tables, tables);
+	if (!q->used && q->tables.n > tables->n) { /* the last request's would be read in vain */
+		rows_done(&q->known);
+		q->tables = *tables;
+		have.n = 0;
 	}
 	q->used = true;
-	return 0;
+	return have.n == q->tables.n ? 0 : read_rows(q, c, have, &q->known, e);
 }
 
 /* The value in a follower's sqlite_sequence after this request's inserts; false: no row. */
@@ -130,10 +163,10 @@ static void send_row(struct capture *k, const struct sequence_row *old,
 		write_set_table(k->write_set, WRITE_SET_USES, table_hash(table));
 }
 
-static bool has_row(const struct sequence_row *rows, size_t n, const char *table)
+static bool has_row(const struct sequence_rows *r, const char *table)
 {
-	for (size_t i = 0; i < n; i++)
-		if (strcmp(rows[i].table, table) == 0)
+	for (size_t i = 0; i < r->n; i++)
+		if (strcmp(r->rows[i].table, table) == 0)
 			return true;
 	return false;
 }
@@ -141,39 +174,43 @@ static bool has_row(const struct sequence_row *rows, size_t n, const char *table
 /* For tables whose row in sqlite_sequence was created by an insert and then deleted: followers
  * would create it and keep it, so the deletion must be sent. */
 static void send_vanished(struct capture *k, const struct sequences *q,
-			  const struct sequence_row *rows, size_t n)
+			  const struct sequence_rows *now)
 {
 	const struct schema *s = k->schema;
 
 	for (size_t i = 0; i < s->autoincrement_n; i++) {
 		const struct schema_table *t = schema_table_in_use(s, s->autoincrement[i]);
-		if (t && t->inserted_request == k->request &&
-		    !has_row(q->rows, q->rows_n, t->name) && !has_row(rows, n, t->name))
+		if (t && t->inserted_request == k->request && !has_row(&q->known, t->name) &&
+		    !has_row(now, t->name))
 			send_row(k, &(struct sequence_row){.table = t->name}, NULL);
 	}
 }
 
 int sequences_after(struct sequences *q, struct capture *k, struct err *e)
 {
-	struct sequence_row *rows = NULL;
-	size_t n = 0, i = 0, j = 0;
+	struct sequence_rows now = {0}, *old = &q->known;
+	size_t i = 0, j = 0;
 
 	if (!q->used)
 		return 0;
-	int code = read_rows(q, k->connection, &rows, &n, e);
-	if (code)
+	int code = read_rows(q, k->connection, (struct statement_tables){0}, &now, e);
+	if (code) {
+		rows_done(&now);
 		return code;
-	while (i < q->rows_n || j < n) {
-		int order = i == q->rows_n ? 1
-			    : j == n	   ? -1
-					   : strcmp(q->rows[i].table, rows[j].table);
-		send_row(k, order <= 0 ? &q->rows[i] : NULL, order >= 0 ? &rows[j] : NULL);
+	}
+	while (i < old->n || j < now.n) {
+		int order = i == old->n	 ? 1
+			    : j == now.n ? -1
+					 : by_name(&old->rows[i], &now.rows[j]);
+		send_row(k, order <= 0 ? &old->rows[i] : NULL, order >= 0 ? &now.rows[j] : NULL);
 		i += order <= 0;
 		j += order >= 0;
 	}
-	send_vanished(k, q, rows, n);
-	rows_free(q->rows, q->rows_n);
-	*q = (struct sequences){.known = true, .rows = rows, .rows_n = n, .read = q->read};
+	if (q->tables.n > STATEMENT_TABLES_MAX)
+		send_vanished(k, q, &now);
+	rows_done(old);
+	*old = now;
+	q->used = false;
 	k->request++; /* the inserts up to here are processed */
 	return 0;
 }

@@ -2,7 +2,7 @@
  * sqlite_sequence, and an ignored insert or a client's own write changes that table without
  * changing a row of the numbered table.
  *
- * So the table is read before and after. A request that may have changed it ends by sending each
+ * So the rows that a request may change are read before and after. It ends by sending each
  * value that differs from the one a follower computes when it inserts the same rows: the larger of
  * the old value and the largest rowid inserted.
  */
@@ -11,25 +11,33 @@
 
 #include "agent/store/rows/capture.h"
 
+#define SEQUENCE_HINTS 256
+
 struct sequence_row {
 	char *table;
 	int64_t value;
 };
 
-struct sequences {
-	bool known;		   /* rows match what followers have */
-	bool used;		   /* the current request may have changed some */
+struct sequence_rows {
 	struct sequence_row *rows; /* by name */
-	size_t rows_n;
-	sqlite3_stmt *read; /* of the connection; made when it is first needed */
+	size_t n;
 };
 
-void sequences_done(struct sequences *q); /* before the connection is closed */
+struct sequences {
+	struct statement_tables tables; /* whose rows are known, as followers have them */
+	struct sequence_rows known;
+	bool used; /* the current request may have changed some */
+	/* Collects the tables of sequences_before(); the owner resets it. */
+	struct statement_tables watched;
+	uint32_t rowids[SEQUENCE_HINTS]; /* by table_hash(): where its row was last seen */
+};
+
 /* Call this when changes since the last sequences_after() were undone, or the table may have
  * changed in another way. */
 void sequences_forget(struct sequences *q);
-/* Call before a statement that may change the table. */
-int sequences_before(struct sequences *q, struct connection *c, struct err *e);
+/* Call before a statement that may change the counters of these tables. */
+int sequences_before(struct sequences *q, struct connection *c,
+		     const struct statement_tables *tables, struct err *e);
 /* Sends the changes since then. */
 int sequences_after(struct sequences *q, struct capture *k, struct err *e);
 

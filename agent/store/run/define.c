@@ -30,7 +30,7 @@ int define_begin(struct run *run, struct err *e)
 	if (run->ns->schema.files)
 		return err_because(e, ERR_REFUSED, REASON_FILE_SYSTEM, NULL,
 				   "this namespace is a file system: its tables cannot be changed");
-	sqlite3_db_config(db, SQLITE_DBCONFIG_ENABLE_FKEY, 0, NULL);
+	connection_set_foreign_keys(run->c, false);
 	sqlite3_db_config(db, SQLITE_DBCONFIG_ENABLE_TRIGGER, 0, NULL);
 	sqlite3_db_config(db, SQLITE_DBCONFIG_LEGACY_ALTER_TABLE, 1, NULL);
 	connection_limit(run->c, 0); /* it cannot run aside */
@@ -41,7 +41,7 @@ void define_end(struct run *run)
 {
 	sqlite3 *db = run->c->db;
 
-	sqlite3_db_config(db, SQLITE_DBCONFIG_ENABLE_FKEY, 1, NULL);
+	connection_set_foreign_keys(run->c, true);
 	sqlite3_db_config(db, SQLITE_DBCONFIG_ENABLE_TRIGGER, 1, NULL);
 	sqlite3_db_config(db, SQLITE_DBCONFIG_LEGACY_ALTER_TABLE, 0, NULL);
 }

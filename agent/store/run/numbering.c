@@ -55,9 +55,9 @@ static void drop(struct numbering *n, struct numbering_row *row)
 /* The counter when the request began. */
 static int64_t counter(const struct sequences *q, const char *table)
 {
-	for (size_t i = 0; i < q->rows_n; i++)
-		if (strcasecmp(q->rows[i].table, table) == 0)
-			return q->rows[i].value;
+	for (size_t i = 0; i < q->known.n; i++)
+		if (strcasecmp(q->known.rows[i].table, table) == 0)
+			return q->known.rows[i].value;
 	return 0;
 }
 
@@ -65,9 +65,12 @@ static int64_t counter(const struct sequences *q, const char *table)
 static int move_counter(struct connection *c, const char *table, int64_t to, bool least,
 			struct err *e)
 {
-	int code = own_sql_run(
-		c, e, "UPDATE main.sqlite_sequence SET seq=%s%lld) WHERE name=%Q COLLATE NOCASE",
-		least ? "max(seq," : "(", (long long)to, table);
+	const struct value params[] = {value_text(slice_str(table)), value_int(to),
+				       value_int(least)};
+	int code = own_sql_run_kept(c,
+				    "UPDATE main.sqlite_sequence SET seq=iif(?3,max(seq,?2),?2) "
+				    "WHERE name=?1 COLLATE NOCASE",
+				    params, e);
 
 	if (code || sqlite3_changes(c->db))
 		return code;

@@ -18,6 +18,7 @@
 #include "agent/store/schema/gate.h"
 #include "agent/store/sqlite/meter.h"
 #include "agent/store/sqlite/needs.h"
+#include "agent/store/sqlite/own_sql.h"
 #include "agent/store/sqlite/prefetch.h"
 #include "common/clock.h"
 #include "common/mysql/temporary.h"
@@ -72,9 +73,9 @@ static int flush_virtual_once(struct run *run, struct err *e)
 	struct capture *k = &run->ns->capture;
 
 	k->mode = CAPTURE_ROWS;
-	int code = connection_exec(run->c, "SAVEPOINT drover_flush", e);
+	int code = own_sql_run_kept(run->c, "SAVEPOINT drover_flush", NULL, e);
 	if (!code)
-		code = connection_exec(run->c, "RELEASE drover_flush", e);
+		code = own_sql_run_kept(run->c, "RELEASE drover_flush", NULL, e);
 	if (!code)
 		code = automerge_run(&run->ns->schema, e);
 	k->mode = CAPTURE_OFF;
@@ -104,7 +105,7 @@ int run_flush_virtual(struct run *run, struct err *e)
 
 void run_schema_changed(struct run *run, struct slice sql)
 {
-	run->schema_changed = run->clear_cache = true;
+	run->schema_changed = run->clear_cache = run->ns->schema_is_new = true;
 	run->defines |= !temporary_is_defined(sql);
 	capture_forget_tables(&run->ns->capture);
 	foreign_schema_changed(run->foreign);
@@ -291,7 +292,9 @@ static int run_write(struct run *run, struct statement *st, struct err *e)
 	if (!code && st->idle)
 		code = run_check_idle(run, st, e);
 	if (!code && st->sequence)
-		code = sequences_before(&ns->sequences, run->c, e);
+		code = sequences_before(&ns->sequences, run->c,
+					ns->store->merges ? &STATEMENT_TABLES_ALL : &st->counters,
+					e);
 	if (!code)
 		code = numbering_before(run, st, e);
 	if (!code && st->numbers && ns->store->merges)
@@ -590,8 +593,8 @@ int run_request(struct run *run)
 	r->offset = -1;
 	request_clear_results(r);
 	warned_forget();
-	if (run->ns && r->sql->flags & SQL_NO_FOREIGN_KEYS)
-		sqlite3_db_config(run->c->db, SQLITE_DBCONFIG_ENABLE_FKEY, 0, NULL);
+	if (run->ns)
+		connection_set_foreign_keys(run->c, !(r->sql->flags & SQL_NO_FOREIGN_KEYS));
 	if (run->ns && define_asked(run))
 		code = define_begin(run, e);
 	sql_cursor_init(&cursor, r->sql);
@@ -634,8 +637,6 @@ void run_done(struct run *run)
 {
 	savepoints_keep(&run->savepoints, 0);
 	buf_done(&run->merged);
-	if (run->ns && run->r->sql->flags & SQL_NO_FOREIGN_KEYS)
-		sqlite3_db_config(run->c->db, SQLITE_DBCONFIG_ENABLE_FKEY, 1, NULL);
 	if (run->ns && define_asked(run))
 		define_end(run);
 	if (run->deferred)

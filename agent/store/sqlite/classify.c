@@ -69,17 +69,6 @@ static void note_object(struct classify *k, const char *name)
 		k->object = strdup(name);
 }
 
-static void note_change(struct statement_tables *r, const char *table)
-{
-	uint64_t hash = table_hash(table);
-
-	if (statement_tables_include(r, 0, hash))
-		return;
-	if (r->n < STATEMENT_TABLES_MAX)
-		r->tables[r->n] = hash;
-	r->n++;
-}
-
 static int authorize_pragma(struct connection *c, const char *name, const char *argument)
 {
 	/* Pragmas that only query, with or without an argument. */
@@ -159,10 +148,11 @@ static int authorize_schema(struct connection *c, int action, const char *a, con
 	/* For indexes, triggers and ALTER TABLE, the second argument is the table. Nobody uses a
 	 * new table, and CREATE TABLE IF NOT EXISTS must not wait for those who use an old one. */
 	if (action != SQLITE_ANALYZE && action != SQLITE_REINDEX && action != SQLITE_CREATE_TABLE)
-		note_change(&k->changes,
-			    b && action != SQLITE_CREATE_VTABLE && action != SQLITE_DROP_VTABLE
-				    ? b
-				    : a);
+		statement_tables_add(&k->changes,
+				     table_hash(b && action != SQLITE_CREATE_VTABLE &&
+								action != SQLITE_DROP_VTABLE
+							? b
+							: a));
 	switch (action) {
 	case SQLITE_CREATE_TABLE:
 		/* Creating the first AUTOINCREMENT table also creates sqlite_sequence. */
@@ -209,13 +199,16 @@ static int authorize_row(struct connection *c, int action, const char *table, co
 	if (!k)
 		return SQLITE_OK;
 	note_insert(k, action, table, within);
-	note_change(&k->changes, table);
-	if (strncasecmp(table, "sqlite_stat", 11) == 0)
+	statement_tables_add(&k->changes, table_hash(table));
+	if (strncasecmp(table, "sqlite_stat", 11) == 0) {
 		k->stats = true;
-	else if (strcasecmp(table, "sqlite_sequence") == 0)
+	} else if (strcasecmp(table, "sqlite_sequence") == 0) {
 		k->sequence = true;
-	else if (action == SQLITE_INSERT && c->schema && c->autoincrements(c->schema, table))
+		k->counters = STATEMENT_TABLES_ALL;
+	} else if (action == SQLITE_INSERT && c->schema && c->autoincrements(c->schema, table)) {
 		k->sequence = k->numbers = true;
+		statement_tables_add(&k->counters, table_hash(table));
+	}
 	return SQLITE_OK;
 }
 
@@ -273,6 +266,10 @@ int classify_authorize(void *ctx, int action, const char *a, const char *b, cons
 	 * between nodes, so it must not be in the statistics. */
 	if (action == SQLITE_ANALYZE && classify_reserved(a))
 		return SQLITE_IGNORE;
+	if (c->compiles_no_write &&
+	    (action == SQLITE_INSERT || action == SQLITE_UPDATE || action == SQLITE_DELETE) &&
+	    strncmp(a, "sqlite_", 7) != 0)
+		return SQLITE_DENY;
 	if (c->internal)
 		return SQLITE_OK;
 	switch (action) {
@@ -299,7 +296,8 @@ int classify_authorize(void *ctx, int action, const char *a, const char *b, cons
 	case SQLITE_DELETE:
 		return authorize_row(c, action, a, within);
 	case SQLITE_FUNCTION:
-		if (strcasecmp(b, "load_extension") == 0 || strcasecmp(b, "fts3_tokenizer") == 0)
+		if (strcasecmp(b, "load_extension") == 0 || strcasecmp(b, "fts3_tokenizer") == 0 ||
+		    (!within && strcasecmp(b, CLASSIFY_FIRES) == 0))
 			return deny(c, ERR_UNSUPPORTED, "%s() is not supported", b);
 		return SQLITE_OK;
 	case SQLITE_PRAGMA:
@@ -409,6 +407,7 @@ int classify_statement(struct classify *k, struct statement *st, const char *tex
 		st->idle = may_define(text, n);
 		st->sequence = k->sequence;
 		st->numbers = k->numbers;
+		st->counters = k->counters;
 		st->is_insert = token_follows(slice_of(text, n), 0, "INSERT") ||
 				token_follows(slice_of(text, n), 0, "REPLACE");
 		st->inserts_or_ignores = token_follows(slice_of(text, n), 0, "INSERT OR IGNORE");

@@ -17,12 +17,14 @@
 
 #include "agent/store/sqlite/statement.h"
 
+#define CLASSIFY_FIRES "drover_fires" /* the function in the conditions of rows/quiet.h */
+
 /* What the authorizer reported while one statement was prepared. */
 struct classify {
 	bool schema, create_table, select, drop_table, alter, always, stats, sequence, numbers;
 	bool setting, defer, reads_rows;
 	char *inserts; /* the first table that rows are inserted into; freed as `object` is */
-	struct statement_tables changes;
+	struct statement_tables changes, counters;
 	bool more;	 /* the statement does more than that, or reads the table */
 	int transaction; /* a STATEMENT_* of transaction control, or -1 */
 	char *object;	 /* freed by whichever code takes it */

@@ -50,6 +50,12 @@ static uint64_t cpu_us(void)
 	return (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_nsec / 1000;
 }
 
+void connection_set_foreign_keys(struct connection *c, bool on)
+{
+	sqlite3_db_config(c->db, SQLITE_DBCONFIG_ENABLE_FKEY, on, NULL);
+	c->cache.no_foreign_keys = !on;
+}
+
 void connection_limit(struct connection *c, uint32_t busy_ms_max)
 {
 	c->busy_ms_max = busy_ms_max;
@@ -220,6 +226,8 @@ void connection_close(struct connection *c)
 	if (!c->db)
 		return;
 	statement_cache_done(&c->cache);
+	for (size_t i = 0; i < CONNECTION_KEPT_MAX; i++)
+		sqlite3_finalize(c->kept[i].stmt);
 	if (c->fsdb)
 		c->free_fsdb(c->fsdb);
 	c->fsdb = NULL;

@@ -11,6 +11,8 @@
 #include "agent/store/base/values.h"
 #include "agent/store/sqlite/statement.h"
 
+#define CONNECTION_KEPT_MAX 32
+
 struct classify;
 struct fsdb;
 struct schema;
@@ -32,11 +34,16 @@ struct connection_options {
 struct connection {
 	sqlite3 *db;
 	struct statement_cache cache;
-	struct fsdb *fsdb; /* statements for file operations; NULL: none yet */
+	struct {
+		const char *sql;
+		sqlite3_stmt *stmt;
+	} kept[CONNECTION_KEPT_MAX]; /* own_sql_kept() */
+	struct fsdb *fsdb;	     /* statements for file operations; NULL: none yet */
 	void (*free_fsdb)(struct fsdb *db);
 	const struct schema *schema; /* writers: for the authorizer; else NULL */
 	bool (*autoincrements)(const struct schema *s, const char *table);
 	bool internal;
+	bool compiles_no_write;	  /* the authorizer refuses changes of rows (rows/quiet.h) */
 	struct classify *collect; /* the statement being prepared, or NULL */
 	int refusal_code;	  /* why the authorizer refused; 0: it did not */
 	char refusal[256];
@@ -80,6 +87,10 @@ int connection_int(struct connection *c, const char *sql, int64_t none, int64_t 
 /* Appends a column's name, quoted. The three names of rowid stay bare, because SQLite could take
  * them for strings when quoted. */
 void connection_append_name(sqlite3_str *sql, struct slice name);
+
+/* A change expires all prepared statements, so the setting stays until a request needs the other.
+ */
+void connection_set_foreign_keys(struct connection *c, bool on);
 
 /* Call when a client's request begins. It may occupy the writer for busy_ms_max. */
 void connection_limit(struct connection *c, uint32_t busy_ms_max);

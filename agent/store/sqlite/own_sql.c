@@ -1,5 +1,6 @@
 #include "agent/store/sqlite/own_sql.h"
 
+#include <assert.h>
 #include <stdarg.h>
 
 static int no_memory(struct err *e)
@@ -72,6 +73,33 @@ int own_sql_prepare_built(struct connection *c, sqlite3_str *take_sql, sqlite3_s
 			  struct err *e)
 {
 	return prepare(c, sqlite3_str_finish(take_sql), ret_stmt, e);
+}
+
+int own_sql_kept(struct connection *c, const char *literal, sqlite3_stmt **ret_stmt, struct err *e)
+{
+	size_t i = 0;
+
+	while (i < CONNECTION_KEPT_MAX && c->kept[i].sql && c->kept[i].sql != literal)
+		i++;
+	assert(i < CONNECTION_KEPT_MAX);
+	int code = c->kept[i].sql ? 0 : connection_prepare(c, literal, &c->kept[i].stmt, e);
+	if (code)
+		return code;
+	c->kept[i].sql = literal;
+	*ret_stmt = c->kept[i].stmt;
+	return 0;
+}
+
+int own_sql_run_kept(struct connection *c, const char *literal, const struct value *params,
+		     struct err *e)
+{
+	sqlite3_stmt *stmt = NULL;
+	int code = own_sql_kept(c, literal, &stmt, e);
+
+	for (int i = 0; !code && params && i < sqlite3_bind_parameter_count(stmt); i++)
+		if (connection_bind(stmt, i + 1, &params[i]) != SQLITE_OK)
+			code = connection_error(c, e);
+	return code ? code : connection_finish(c, stmt, e);
 }
 
 int own_sql_step(struct connection *c, sqlite3_stmt *stmt, struct err *e)

@@ -17,6 +17,13 @@ int own_sql_prepare(struct connection *c, sqlite3_stmt **ret_stmt, struct err *e
 int own_sql_prepare_built(struct connection *c, sqlite3_str *take_sql, sqlite3_stmt **ret_stmt,
 			  struct err *e);
 
+/* For frequent statements, which the connection compiles once and keeps. `literal` must be a string
+ * literal, since its address identifies it. The caller resets the statement. */
+int own_sql_kept(struct connection *c, const char *literal, sqlite3_stmt **ret_stmt, struct err *e);
+/* Runs such a statement to its end. `params` has a value for each parameter. */
+int own_sql_run_kept(struct connection *c, const char *literal, const struct value *params,
+		     struct err *e);
+
 /* 1: a row; 0: the end. */
 int own_sql_step(struct connection *c, sqlite3_stmt *stmt, struct err *e);
 /* For a loop over rows, which ends when *code is set: here, in its body, or before. */

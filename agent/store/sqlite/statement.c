@@ -17,6 +17,24 @@
 #define CACHED_TEXT_MAX 16384 /* longer texts are rarely sent twice */
 #define FACTORED_TEXT_MAX 65536
 
+void statement_tables_add(struct statement_tables *set, uint64_t table)
+{
+	if (statement_tables_include(set, 0, table))
+		return;
+	if (set->n < STATEMENT_TABLES_MAX)
+		set->tables[set->n] = table;
+	set->n++;
+}
+
+void statement_tables_merge(struct statement_tables *set, const struct statement_tables *more)
+{
+	if (more->n > STATEMENT_TABLES_MAX)
+		*set = *more;
+	else
+		for (uint32_t i = 0; i < more->n; i++)
+			statement_tables_add(set, more->tables[i]);
+}
+
 int statement_cache_init(struct statement_cache *cache, uint32_t max, struct err *e)
 {
 	uint32_t slots = 64;
@@ -93,6 +111,11 @@ static void cache_add(struct statement_cache *cache, struct statement *st)
 	st->cached = true;
 	lru_push(cache, st);
 	cache->used++;
+}
+
+static uint64_t cache_hash(const struct statement_cache *cache, struct slice text)
+{
+	return XXH3_64bits(text.p, text.n) + cache->no_foreign_keys;
 }
 
 static struct statement *cache_find(struct statement_cache *cache, struct slice text, uint64_t hash)
@@ -309,7 +332,7 @@ static struct statement *next_plain(struct connection *c, struct statement_scrip
 	if (!s->literals_n)
 		return NULL;
 	s->text = buf_slice(&s->plain);
-	uint64_t hash = XXH3_64bits(s->text.p, s->text.n);
+	uint64_t hash = cache_hash(&c->cache, s->text);
 	st = cache_find(&c->cache, s->text, hash);
 	if (st)
 		s->ended = true;
@@ -335,7 +358,7 @@ static int find_next(struct connection *c, struct statement_script *s,
 
 	*ret_offset = -1;
 	if (!s->copy && !s->ended && s->text.n <= CACHED_TEXT_MAX) {
-		hash = XXH3_64bits(s->text.p, s->text.n);
+		hash = cache_hash(&c->cache, s->text);
 		st = cache_find(&c->cache, s->text, hash);
 		if (st)
 			s->ended = true;

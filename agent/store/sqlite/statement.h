@@ -38,6 +38,7 @@ struct statement_tables {
 	uint64_t tables[STATEMENT_TABLES_MAX];
 	uint32_t n; /* STATEMENT_TABLES_MAX + 1: all tables */
 };
+#define STATEMENT_TABLES_ALL ((struct statement_tables){.n = STATEMENT_TABLES_MAX + 1})
 
 /* Whether the table may be among them, not counting the first `skipped`. */
 static inline bool statement_tables_include(const struct statement_tables *set, uint32_t skipped,
@@ -48,6 +49,9 @@ static inline bool statement_tables_include(const struct statement_tables *set, 
 			return true;
 	return set->n > STATEMENT_TABLES_MAX;
 }
+
+void statement_tables_add(struct statement_tables *set, uint64_t table);
+void statement_tables_merge(struct statement_tables *set, const struct statement_tables *more);
 
 struct statement {
 	sqlite3_stmt *stmt;
@@ -71,9 +75,10 @@ struct statement {
 	char *object; /* SCHEMA: the table created, altered or dropped; SAVEPOINT…: its name; DEFER:
 			 the value; WRITE: the table that it inserts into, if it does nothing else
 			 and does not read that table; or NULL */
-	char *inserts;			 /* WRITE: the first table that it inserts into; or NULL */
-	struct statement_tables changes; /* by rows or by definition */
-	struct footprint *footprint;	 /* footprint/footprint.h; NULL: not needed so far */
+	char *inserts;			  /* WRITE: the first table that it inserts into; or NULL */
+	struct statement_tables changes;  /* by rows or by definition */
+	struct statement_tables counters; /* whose row in sqlite_sequence it may change */
+	struct footprint *footprint;	  /* footprint/footprint.h; NULL: not needed so far */
 	void (*free_footprint)(struct footprint *f);
 	char *text; /* only if cached */
 	size_t text_n;
@@ -85,6 +90,9 @@ struct statement_cache {
 	struct statement **slots;
 	uint32_t slots_n, used, max;
 	struct statement *newest, *oldest;
+	/* Set by the owner. Without foreign keys, the same text has another program and footprint.
+	 */
+	bool no_foreign_keys;
 };
 
 int statement_cache_init(struct statement_cache *cache, uint32_t max, struct err *e);

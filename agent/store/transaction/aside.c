@@ -388,6 +388,7 @@ static void take_records(struct transaction *t, struct aside *a)
 	t->items_at = a->items_at;
 	t->rows = a->rows;
 	t->related = true;
+	t->counters = STATEMENT_TABLES_ALL;
 	buf_init(&a->records, 0);
 }
 

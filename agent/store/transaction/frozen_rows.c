@@ -1,5 +1,7 @@
 #include "agent/store/transaction/frozen_state.h"
 
+#include "agent/store/sqlite/own_sql.h"
+
 #define STATEMENTS_MAX 128
 
 void frozen_close_overlay(struct frozen *f)
@@ -13,8 +15,9 @@ void frozen_close_overlay(struct frozen *f)
 /* The connection stays open, since opening one parses the whole schema. */
 void frozen_drop_rows(struct frozen *f)
 {
-	if (f->has_rows && (f->has_definitions || connection_exec(&f->own, "ROLLBACK", NULL) ||
-			    overlay_has_pages(f->overlay)))
+	if (f->has_rows &&
+	    (f->has_definitions || own_sql_run_kept(&f->own, "ROLLBACK", NULL, NULL) ||
+	     overlay_has_pages(f->overlay)))
 		frozen_close_overlay(f);
 	f->has_rows = false;
 }
@@ -45,7 +48,7 @@ static int begin(struct frozen *f, const char *vfs, struct err *e)
 	else if (!code)
 		code = open_overlay(f, vfs, e);
 	if (!code)
-		code = connection_exec(&f->own, "BEGIN", e);
+		code = own_sql_run_kept(&f->own, "BEGIN", NULL, e);
 	if (code)
 		frozen_close_overlay(f);
 	f->has_rows = code == 0;

@@ -98,14 +98,17 @@ static int skip_numbers(struct run *run, const char *table, struct err *e)
 
 int reserve_numbers(struct run *run, struct statement *st, struct err *e)
 {
-	const struct schema *s = &run->ns->schema;
+	const struct listing *l = &run->ns->schema.listing;
 	const struct table_list *by_triggers =
 		st->footprint ? &st->footprint->trigger_tables : NULL;
 	int code = st->inserts ? skip_numbers(run, st->inserts, e) : 0;
 
-	for (size_t i = 0; by_triggers && by_triggers->n && i < s->autoincrement_n && !code; i++)
-		if (footprint_lists(by_triggers, table_hash(s->autoincrement[i])))
-			code = skip_numbers(run, s->autoincrement[i], e);
+	for (size_t i = 0; by_triggers && by_triggers->n && i < l->n && !code; i++) {
+		const struct listed *t = &l->rows[i];
+		if (t->flags & LISTED_AUTOINCREMENT && footprint_lists(by_triggers, t->name_hash) &&
+		    statement_tables_include(&st->counters, 0, t->name_hash))
+			code = skip_numbers(run, t->name, e);
+	}
 	return code;
 }
 

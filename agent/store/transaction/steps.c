@@ -218,6 +218,7 @@ static void go_on(struct transaction *t, uint64_t now_us)
 		capture_begin(k, now_us, 0, 0);
 		t->items_at = t->records.len;
 	}
+	t->ns->sequences.watched.n = 0;
 	k->request++;
 	k->records = t->rows;
 }
@@ -274,6 +275,7 @@ static int settle(struct transaction *t, struct run *run, struct suspects *ret_s
 	if (code)
 		return code;
 	t->related |= run_relates(run);
+	statement_tables_merge(&t->counters, &ns->sequences.watched);
 	partial_note(t, &x->write_set, ns->capture.records);
 	if (!run->files)
 		early_decide(t, &x->write_set, run->r);

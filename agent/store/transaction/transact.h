@@ -53,6 +53,7 @@ struct transaction {
 	bool related;	      /* write_set_relates() holds for them */
 	size_t counted_bytes; /* bytes of `records` that are included in the store's sum */
 	int64_t changes, last_rowid;
+	struct statement_tables counters; /* that its records may change (rows/sequence.h) */
 	struct savepoints savepoints;
 	/* partial.h */
 	uint64_t changed_tables, keyed_tables, parent_tables; /* of all its write sets */
