@@ -472,6 +472,8 @@ long: deps
 	@$(MAKE) --no-print-directory SAN=thread THOROUGH=1 test TESTS="unit sim"
 	@$(MAKE) --no-print-directory SAN=thread check-e2e E2E="basics kill members replica check_faults \
 		check_faults_end mysql online_schema space large_writes streams per_user"
+	@MYSQL_LOOPS=8 E2E_PATIENCE=4 $(MAKE) --no-print-directory SAN=thread check-e2e \
+		E2E="mysql_loops mysql_locks mysql_tls isolation"
 	@scripts/portable all
 	@for suite in bookworm trixie; do \
 		scripts/debian-root $$suite && DIST_SUITE=$$suite $(MAKE) --no-print-directory test TESTS=dist || exit 1; \

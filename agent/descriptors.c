@@ -1,8 +1,10 @@
 #include "agent/descriptors.h"
 
 #include "agent/store/sqlite/vfs.h"
+#include "common/file.h"
 #include "common/log.h"
 
+#include <sched.h>
 #include <sys/resource.h>
 
 /* For eventfds, the log's files, the internals of NNG and libmicrohttpd, and files that are open
@@ -15,7 +17,9 @@
 #define PEERS_LEAST 4u /* members may be added later */
 /* group.db, and three files for each of the writer's two namespaces. */
 #define A_GROUP 9u
-#define A_READER 4u /* two namespaces, each a database and its WAL */
+#define A_READER 4u	   /* two namespaces, each a database and its WAL */
+#define A_LOOP 2u	   /* of MySQL, besides its reader; OWN includes the first */
+#define PROCESSORS_MAX 32u /* that get threads by default */
 #define DATABASES_LEAST 32u
 #define CLIENTS_LEAST 32u
 #define DATABASES_MOST 65536u
@@ -31,7 +35,37 @@ static unsigned own_need(const struct agent_conf *conf)
 	unsigned groups = conf->shards + 1;
 
 	return OWN + A_LINK * A_PEER * peers_of(conf) + groups * A_GROUP +
-	       groups * (conf->readers + 1) * A_READER;
+	       groups * (conf->readers + conf->mysql_loops) * A_READER +
+	       (conf->mysql_loops - 1) * A_LOOP;
+}
+
+/* A container sees all processors of its host, but may have a quota. */
+static unsigned count_processors(void)
+{
+	unsigned long long n = PROCESSORS_MAX, quota_us, period_us;
+	cpu_set_t allowed;
+	char text[64];
+
+	if (sched_getaffinity(0, sizeof allowed, &allowed) == 0 &&
+	    (unsigned)CPU_COUNT(&allowed) < n)
+		n = (unsigned)CPU_COUNT(&allowed);
+	file_read_text("/sys/fs/cgroup/cpu.max", text, sizeof text);
+	if (sscanf(text, "%llu %llu", &quota_us, &period_us) == 2 && quota_us < n * period_us)
+		n = (quota_us + period_us - 1) / period_us;
+	return (unsigned)n;
+}
+
+/* The loops leave a quarter of the processors to the writer, consensus and the log. */
+static void choose_threads(struct agent_conf *conf, uint64_t limit)
+{
+	uint32_t readers = conf->readers, loops = conf->mysql_loops;
+
+	for (unsigned n = count_processors();; n--) {
+		conf->readers = readers ? readers : n > 2 ? n : 2;
+		conf->mysql_loops = loops ? loops : n > 2 ? n * 3 / 4 : 1;
+		if (n <= 2 || own_need(conf) <= limit / 8)
+			return;
+	}
 }
 
 uint64_t descriptors_raise_limit(void)
@@ -55,9 +89,10 @@ static uint32_t part(uint32_t wanted, uint64_t all, uint64_t there)
 
 int descriptors_share(struct agent_conf *conf, struct err *e)
 {
-	uint64_t limit = descriptors_raise_limit(), own = own_need(conf);
-	uint64_t least = own + DATABASES_LEAST + CLIENTS_LEAST;
+	uint64_t limit = descriptors_raise_limit();
 
+	choose_threads(conf, limit);
+	uint64_t own = own_need(conf), least = own + DATABASES_LEAST + CLIENTS_LEAST;
 	if (limit < least)
 		return err_set(e, ERR_LIMIT,
 			       "the open file limit is %llu, but at least %llu is required: raise "

@@ -16,7 +16,8 @@
 
 #include "common/config/conf.h"
 
-/* Lowers connections, http_connections and mysql_connections to what is available, and logs it.
+/* Chooses readers and mysql_loops, where they are 0, for the processors and descriptors available.
+ * Lowers connections, http_connections and mysql_connections to what is available, and logs it.
  * ERR_LIMIT: too few; the message says what to do. */
 int descriptors_share(struct agent_conf *conf, struct err *e);
 /* Raises the soft limit to the hard one, and returns the limit in force. */

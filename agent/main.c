@@ -145,7 +145,8 @@ static int start_mysql(struct mysql_server **ret_server, struct node *node,
 		return 0;
 	int rc = mysql_server_new(ret_server, &o, e);
 	if (rc == 0)
-		log_info("main", "serving MySQL clients on %s", conf->mysql);
+		log_info("main", "serving MySQL clients on %s (event loops: %u)", conf->mysql,
+			 conf->mysql_loops);
 	return rc;
 }
 

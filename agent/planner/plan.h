@@ -23,8 +23,8 @@ struct plan_status {
 	uint64_t uptime_s, questions, slow, received_bytes, sent_bytes, denied, aborted;
 	uint64_t opened_tables, plan_hits, plan_misses;
 	unsigned connections, connections_all, connections_most;
-	/* These two are too costly for every statement: count() sets them, unless it is NULL. */
 	unsigned running, open_tables;
+	/* The figures are too costly for every statement: this sets them, unless it is NULL. */
 	void (*count)(struct plan_status *status);
 	const void *server;
 };

@@ -2,7 +2,6 @@
 
 #include "agent/request/base/service.h"
 #include "agent/request/offline/offline.h"
-#include "agent/request/read/pool.h"
 #include "agent/request/report/status.h"
 #include "common/clock.h"
 
@@ -69,11 +68,6 @@ bool local_member(struct service *svc, uint32_t id, struct neighbour *ret_member
 	neighbour_read(own, ret_member);
 	json_decref(own);
 	return own != NULL;
-}
-
-void local_rest(struct service *svc)
-{
-	pool_rest_here(svc->pool);
 }
 
 bool local_is_offline(struct service *svc, struct slice namespace)

@@ -20,8 +20,6 @@ void local_health(struct service *svc, struct local_health *ret_health);
 /* The status of a member, which may be this node. false: it has not reported recently. */
 bool local_member(struct service *svc, uint32_t id, struct neighbour *ret_member);
 
-/* Call it after reads with `here`, when there are no more requests for now. */
-void local_rest(struct service *svc);
 /* Would a transaction in this namespace run at this replica (offline/offline.h)? */
 bool local_is_offline(struct service *svc, struct slice namespace);
 

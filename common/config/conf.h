@@ -147,7 +147,7 @@ struct agent_conf {
 	/* [store] */
 	uint32_t cache_kib; /* cache_mb, 256: writer's page cache per namespace, used as needed */
 	uint32_t reader_cache_kib;	   /* reader_cache_mb, 4 */
-	uint32_t readers;		   /* 2 reader threads */
+	uint32_t readers;		   /* threads; 0 until descriptors_share() has chosen */
 	_Atomic uint32_t flush_ms;	   /* 1000: maximum delay of a lazy commit */
 	_Atomic uint32_t verify_every_ms;  /* a day between comparisons of data; 0: none */
 	_Atomic uint32_t flush_rows;	   /* 200000 */
@@ -181,6 +181,7 @@ struct agent_conf {
 	uint32_t connections;	       /* 1024 */
 	uint32_t http_connections;     /* 1024 */
 	uint32_t mysql_connections;    /* 4096 */
+	uint32_t mysql_loops;	       /* 0 until descriptors_share() has chosen */
 	uint32_t queued_requests;      /* 8192 requests waiting per group */
 	uint32_t silence_ms;	       /* 10000: a silent link is closed after this */
 	/* [transactions], those over several requests */

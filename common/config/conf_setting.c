@@ -36,6 +36,7 @@ static const char *why_per_node(const struct conf_key *row)
 		{"sessions",
 		 "it must not differ between running nodes, even during a rolling restart"},
 		{"segment_mb", "a node without disk space for a segment could not start"},
+		{"mysql_loops", "a node whose open file limit is too low for it could not start"},
 		{"readers", "a node whose open file limit is too low for it could not start"},
 	};
 

@@ -4,6 +4,7 @@
 #   SEED=7          chooses the operations and faults, but not their timing
 #   DURATION=600    repeats rounds on the same cluster for that many seconds (default: one round)
 #   THOROUGH=1      four fresh seeds of 150 s each; SEEDS sets their number
+#   MYSQL_LOOPS=8   event loops of each node (default: 1, 2, 4 or 8, by the seed)
 #   AGENT=FILE      another droverd than the one with sanitizers
 #   JOBS_ONLY=a,b   only these modules of tests/e2e/combined/jobs, to narrow down a failure
 #
@@ -18,7 +19,8 @@ export ASAN_OPTIONS=${ASAN_OPTIONS:-exitcode=99:max_free_fill_size=65536}
 first=${SEED:-$DEFAULT_SEED}
 spare=$(free_base) || give_up 'no free ports'
 for ((seed = first; seed < first + ${SEEDS:-1} && !failed; seed++)); do
-	STATISTICS=yes start_cluster "seed$seed" --nodes 3 --replicas 1 --mysql-defaults
+	MYSQL_LOOPS=${MYSQL_LOOPS:-$((1 << (seed + 1) % 4))} STATISTICS=yes \
+		start_cluster "seed$seed" --nodes 3 --replicas 1 --mysql-defaults
 	for node in 1 2 3 4; do
 		wait_for 60 log_has "$node" 'feature level [3-9]'
 	done

@@ -4,7 +4,7 @@
 # that runs from the test's folder is ended and the folder removed when it exits, however it does.
 # Nothing here depends on how fast the machine is: what takes time is waited for, up to a deadline
 # that only a hang passes. DROVER names the program under test, E2E_KEEP=1 keeps the folder,
-# E2E_PATIENCE=3 makes every deadline three times as long.
+# E2E_PATIENCE=3 makes every deadline three times as long, and MYSQL_LOOPS=8 sets mysql_loops.
 #
 # shellcheck shell=bash
 set -u
@@ -321,6 +321,8 @@ make_cluster() { # NAME [FLAG...]
 	[ "$code" = 0 ] || give_up 'drover init makes a cluster'
 	find "$C" -name agent.ini -exec sed -i "s/^#segment_mb = .*/segment_mb = $SEGMENT_MB/" {} +
 	[ "$STATISTICS" = yes ] || find "$C" -name agent.ini -exec sed -i "s/^#statistics = .*/statistics = no/" {} +
+	[ -z "${MYSQL_LOOPS:-}" ] ||
+		find "$C" -name agent.ini -exec sed -i "s/^#mysql_loops = .*/mysql_loops = $MYSQL_LOOPS/" {} +
 }
 
 # Makes and starts one.

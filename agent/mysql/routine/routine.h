@@ -7,7 +7,7 @@
  *
  * Bounds: ROUTINE_DEPTH_MAX nested calls. Their bodies and variables count against budget.h.
  *
- * Threads: the MySQL server's.
+ * Threads: the session's loop.
  */
 #ifndef DROVER_AGENT_MYSQL_ROUTINE_ROUTINE_H
 #define DROVER_AGENT_MYSQL_ROUTINE_ROUTINE_H

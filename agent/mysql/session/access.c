@@ -16,9 +16,9 @@ const char *access_database(void *session, size_t i)
 	const char *name;
 
 	if (access_privileges(session, USERS_EVERYWHERE))
-		name = shared_database(s->shared, i);
+		name = shared_database(s->loop, i);
 	else
-		for (size_t k = 0; (name = shared_database(s->shared, k)); k++)
+		for (size_t k = 0; (name = shared_database(s->loop, k)); k++)
 			if (access_privileges(session, name) && i-- == 0)
 				break;
 	return name && user_shard_number(name) ? NULL : name; /* user shards are listed last */

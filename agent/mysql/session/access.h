@@ -3,7 +3,7 @@
  * Privileges are looked up for every statement, so a GRANT applies to open connections at once.
  * `session` is a mysql_session: these are also callbacks of plan_session.
  *
- * Threads: the one that has the connection; access_database: the MySQL server's.
+ * Threads: the one that has the connection; access_database: the session's loop.
  */
 #ifndef DROVER_AGENT_MYSQL_SESSION_ACCESS_H
 #define DROVER_AGENT_MYSQL_SESSION_ACCESS_H

@@ -28,11 +28,13 @@ static void on_answer(void *ctx, int status, struct slice body)
 			all->found = r.kind == SQL_ROWS ? r.rows_n : (uint64_t)r.changes;
 	}
 	atomic_store(&all->server_request.answered, true);
+	all->shared->client->wake(all->shared);
 }
 
 void advisory_init(struct advisory *all, struct shared *shared)
 {
 	*all = (struct advisory){.shared = shared};
+	pthread_mutex_init(&all->lock, NULL);
 	randombytes_buf(&all->process, sizeof all->process);
 	buf_init(&all->names, NAMES_BYTES_MAX);
 	server_request_init(&all->server_request, shared->service, NAMES_BYTES_MAX + 1024,
@@ -41,26 +43,38 @@ void advisory_init(struct advisory *all, struct shared *shared)
 
 /* --- the sessions' locks --- */
 
-struct advisory_lock *advisory_of(const struct advisory *all, const struct mysql_session *s,
+/* The static functions need the lock, except for end_sessions() and its callback. */
+static struct advisory_lock *find(const struct advisory *all, const struct mysql_session *s,
 				  const char *name)
 {
 	struct advisory_lock *l = all->first;
 
-	while (l && (l->session != s || strcmp(l->name, name) != 0))
+	while (l && (l->session != s || (name && strcmp(l->name, name) != 0)))
 		l = l->next;
 	return l;
 }
 
-struct advisory_lock *advisory_held(const struct advisory *all, const char *name)
+struct advisory_lock *advisory_of(struct advisory *all, const struct mysql_session *s,
+				  const char *name)
 {
-	struct advisory_lock *l = all->first;
-
-	while (l && (l->times == 0 || strcmp(l->name, name) != 0))
-		l = l->next;
+	pthread_mutex_lock(&all->lock);
+	struct advisory_lock *l = find(all, s, name);
+	pthread_mutex_unlock(&all->lock);
 	return l;
 }
 
-struct advisory_lock *advisory_want(struct advisory *all, struct mysql_session *s, const char *name)
+bool advisory_held(struct advisory *all, const char *name)
+{
+	bool held = false;
+
+	pthread_mutex_lock(&all->lock);
+	for (const struct advisory_lock *l = all->first; l && !held; l = l->next)
+		held = l->times > 0 && strcmp(l->name, name) == 0;
+	pthread_mutex_unlock(&all->lock);
+	return held;
+}
+
+static struct advisory_lock *add(struct advisory *all, struct mysql_session *s, const char *name)
 {
 	struct advisory_lock *l = all->n < LOCKS_MAX ? calloc(1, sizeof *l) : NULL;
 
@@ -75,6 +89,14 @@ struct advisory_lock *advisory_want(struct advisory *all, struct mysql_session *
 	return l;
 }
 
+struct advisory_lock *advisory_want(struct advisory *all, struct mysql_session *s, const char *name)
+{
+	pthread_mutex_lock(&all->lock);
+	struct advisory_lock *l = add(all, s, name);
+	pthread_mutex_unlock(&all->lock);
+	return l;
+}
+
 static bool any_held(const struct advisory *all)
 {
 	const struct advisory_lock *l = all->first;
@@ -84,14 +106,29 @@ static bool any_held(const struct advisory *all)
 	return l != NULL;
 }
 
-void advisory_got(struct advisory *all, struct advisory_lock *lock, uint64_t asked_ms)
+static void hold(struct advisory *all, struct advisory_lock *lock, uint64_t asked_ms)
 {
 	if (!any_held(all))
 		all->renewed_ms = asked_ms;
 	lock->times = 1;
 }
 
-void advisory_drop(struct advisory *all, struct advisory_lock *take_lock, bool deleted)
+void advisory_got(struct advisory *all, struct advisory_lock *lock, uint64_t asked_ms)
+{
+	pthread_mutex_lock(&all->lock);
+	hold(all, lock, asked_ms);
+	pthread_mutex_unlock(&all->lock);
+}
+
+void advisory_releasing(struct advisory *all, struct advisory_lock *lock, bool releasing)
+{
+	pthread_mutex_lock(&all->lock);
+	lock->releasing = releasing;
+	lock->expected &= !releasing;
+	pthread_mutex_unlock(&all->lock);
+}
+
+static void drop(struct advisory *all, struct advisory_lock *take_lock, bool deleted)
 {
 	struct advisory_lock **at = &all->first;
 
@@ -100,21 +137,32 @@ void advisory_drop(struct advisory *all, struct advisory_lock *take_lock, bool d
 	*at = take_lock->next;
 	all->n--;
 	all->dirty |= !deleted;
-	/* A renewal in progress may not find this lock's row. */
-	if (all->expected > 0 && take_lock->times > 0)
-		all->expected--;
 	free(take_lock);
+	if (!deleted)
+		all->shared->client->wake(all->shared);
+}
+
+void advisory_drop(struct advisory *all, struct advisory_lock *take_lock, bool deleted)
+{
+	pthread_mutex_lock(&all->lock);
+	drop(all, take_lock, deleted);
+	pthread_mutex_unlock(&all->lock);
 }
 
 void advisory_leave(struct advisory *all, const struct mysql_session *s)
 {
-	struct advisory_lock *next;
+	pthread_mutex_lock(&all->lock);
+	for (struct advisory_lock *l; (l = find(all, s, NULL));)
+		drop(all, l, false);
+	pthread_mutex_unlock(&all->lock);
+}
 
-	for (struct advisory_lock *l = all->first; l; l = next) {
-		next = l->next;
-		if (l->session == s)
-			advisory_drop(all, l, false);
-	}
+bool advisory_is_idle(struct advisory *all)
+{
+	pthread_mutex_lock(&all->lock);
+	bool idle = !all->first && !all->dirty && !all->asks;
+	pthread_mutex_unlock(&all->lock);
+	return idle;
 }
 
 /* --- rows --- */
@@ -127,8 +175,10 @@ static void put_row(const struct advisory *all, const struct mysql_session *s, c
 
 void advisory_row(struct advisory *all, const struct mysql_session *s, char *ret_row)
 {
+	pthread_mutex_lock(&all->lock);
 	all->number++;
 	put_row(all, s, ret_row);
+	pthread_mutex_unlock(&all->lock);
 }
 
 static const char *holder_process(const struct advisory *all, char *ret_text)
@@ -148,7 +198,7 @@ static struct advisory_seen *seen_of(struct advisory *all, const char *name)
 	return s;
 }
 
-bool advisory_is_dead(struct advisory *all, const char *name, struct slice row, uint64_t now_ms)
+static bool is_dead(struct advisory *all, const char *name, struct slice row, uint64_t now_ms)
 {
 	char text[LOCK_ROW_MAX], holder[LOCK_ROW_MAX];
 
@@ -165,7 +215,15 @@ bool advisory_is_dead(struct advisory *all, const char *name, struct slice row, 
 		memcpy(s->row, text, sizeof text);
 		s->since_ms = now_ms;
 	}
-	return now_ms - s->since_ms > LOCKS_DEAD_MS;
+	return now_ms > s->since_ms + LOCKS_DEAD_MS;
+}
+
+bool advisory_is_dead(struct advisory *all, const char *name, struct slice row, uint64_t now_ms)
+{
+	pthread_mutex_lock(&all->lock);
+	bool dead = is_dead(all, name, row, now_ms);
+	pthread_mutex_unlock(&all->lock);
+	return dead;
 }
 
 /* --- renewal --- */
@@ -178,6 +236,7 @@ static void ask(struct advisory *all, const char *sql, const struct value *value
 	server_request_lock(&all->server_request, sql, values, 3);
 }
 
+/* It is sent with the lock held, so it precedes the request for any lock that it does not list. */
 static void renew(struct advisory *all, uint64_t now_ms)
 {
 	char process[LOCK_ROW_MAX], number[17];
@@ -185,11 +244,10 @@ static void renew(struct advisory *all, uint64_t now_ms)
 	snprintf(number, sizeof number, "%016" PRIx64, ++all->number);
 	buf_clear(&all->names);
 	buf_append(&all->names, ",", 1);
-	all->expected = 0;
-	for (const struct advisory_lock *l = all->first; l; l = l->next) {
+	for (struct advisory_lock *l = all->first; l; l = l->next) {
 		buf_put_hex(&all->names, slice_str(l->name));
 		buf_append(&all->names, ",", 1);
-		all->expected += l->times > 0;
+		l->expected = l->times > 0 && !l->releasing;
 	}
 	struct value values[] = {value_text(slice_str(holder_process(all, process))),
 				 value_text(slice_str(number)), value_text(buf_slice(&all->names))};
@@ -197,15 +255,32 @@ static void renew(struct advisory *all, uint64_t now_ms)
 	ask(all, "CLUSTER LOCK RENEW", values, now_ms);
 }
 
+static uint32_t count_expected(const struct advisory *all)
+{
+	uint32_t n = 0;
+
+	for (const struct advisory_lock *l = all->first; l; l = l->next)
+		n += l->expected;
+	return n;
+}
+
+static void end_if_holder(struct mysql_session *s, void *advisory)
+{
+	struct advisory *all = advisory;
+	bool holds = temporaries_live(s);
+
+	pthread_mutex_lock(&all->lock);
+	for (const struct advisory_lock *l = all->first; l && !holds; l = l->next)
+		holds = l->session == s && l->times > 0;
+	pthread_mutex_unlock(&all->lock);
+	if (holds)
+		s->client->kill(s);
+}
+
 static void end_sessions(struct advisory *all, const char *why)
 {
 	log_warn("mysql", "closing the connections that hold locks or temporary tables: %s", why);
-	for (struct advisory_lock *l = all->first; l; l = l->next)
-		if (l->times > 0 && l->session)
-			all->shared->client->kill(l->session);
-	for (struct mysql_session *s = all->shared->first; s; s = s->next)
-		if (temporaries_live(s))
-			all->shared->client->kill(s);
+	shared_visit(all->shared, NULL, end_if_holder, all);
 }
 
 /* --- the node's own lock --- */
@@ -220,65 +295,75 @@ static void take_own(struct advisory *all, struct advisory_lock *own, uint64_t n
 {
 	char row[LOCK_ROW_MAX];
 
-	advisory_row(all, NULL, row);
+	all->number++;
+	put_row(all, NULL, row);
 	struct value values[] = {value_text(slice_str(own->name)), value_text(slice_str(row)),
 				 value_text(slice_str(""))};
 	all->takes = true;
 	ask(all, "CLUSTER LOCK TAKE", values, now_ms);
 }
 
-static struct advisory_lock *own_lock(const struct advisory *all)
-{
-	struct advisory_lock *l = all->first;
-
-	while (l && l->session)
-		l = l->next;
-	return l;
-}
-
 void advisory_live(struct advisory *all, bool lives, uint64_t now_ms)
 {
-	struct advisory_lock *own = own_lock(all);
 	char process[LOCK_ROW_MAX], name[LOCK_NAME_MAX];
+	bool lost = false;
 
+	pthread_mutex_lock(&all->lock);
+	struct advisory_lock *own = find(all, NULL, NULL);
 	if (own && !lives && !all->takes) {
-		advisory_drop(all, own, false);
+		drop(all, own, false);
 	} else if (!own && lives) {
 		advisory_process_lock(holder_process(all, process), name);
-		advisory_want(all, NULL, name);
+		add(all, NULL, name);
 		all->wanted_ms = now_ms;
 	} else if (own && own->times == 0 && now_ms - all->wanted_ms > LOCKS_LOST_MS) {
-		end_sessions(all, "no leader has registered them");
+		lost = true;
 		all->wanted_ms = now_ms;
 	}
+	pthread_mutex_unlock(&all->lock);
+	if (lost)
+		end_sessions(all, "no leader has registered them");
 }
 
-void advisory_turn(struct advisory *all, uint64_t now_ms)
+/* Returns why the locks are lost, or NULL. */
+static const char *take_turn(struct advisory *all, uint64_t now_ms)
 {
-	struct advisory_lock *own = all->first ? own_lock(all) : NULL;
+	struct advisory_lock *own = find(all, NULL, NULL);
+	bool answered = atomic_load(&all->server_request.answered);
+	const char *lost = NULL;
 
-	if (all->takes && atomic_load(&all->server_request.answered)) {
+	if (all->takes && answered) {
 		all->asks = all->takes = false;
 		if (own && !all->failed && all->found == 1)
-			advisory_got(all, own, all->asked_ms);
+			hold(all, own, all->asked_ms);
 	}
-	if (all->asks && atomic_load(&all->server_request.answered)) {
+	if (all->asks && answered) {
 		all->asks = false;
 		all->dirty |= all->failed;
 		if (!all->failed)
 			all->renewed_ms = all->asked_ms;
-		if (!all->failed && all->found < all->expected)
-			end_sessions(all, "other sessions have taken the locks");
+		if (!all->failed && all->found < count_expected(all))
+			lost = "other sessions have taken the locks";
 	}
 	if (!all->first && !all->dirty)
-		return;
+		return lost;
 	if (own && own->times == 0 && !all->asks && now_ms - all->asked_ms > TAKE_MS)
 		take_own(all, own, now_ms);
-	if (now_ms - all->renewed_ms > LOCKS_LOST_MS && any_held(all)) {
-		end_sessions(all, "they could not be renewed in time");
+	if (now_ms > all->renewed_ms + LOCKS_LOST_MS && any_held(all)) {
+		lost = "they could not be renewed in time";
 		all->renewed_ms = now_ms; /* once */
 	}
-	if (!all->asks && (all->dirty ? now_ms - all->asked_ms > (all->failed ? 1000 : 0)
+	if (!all->asks && (all->dirty ? !all->failed || now_ms - all->asked_ms > 1000
 				      : now_ms - all->asked_ms > LOCKS_RENEW_MS))
 		renew(all, now_ms);
+	return lost;
+}
+
+void advisory_turn(struct advisory *all, uint64_t now_ms)
+{
+	pthread_mutex_lock(&all->lock);
+	const char *lost = take_turn(all, now_ms);
+	pthread_mutex_unlock(&all->lock);
+	if (lost)
+		end_sessions(all, lost);
 }

@@ -24,12 +24,15 @@
  * Bounds: LOCKS_MAX locks of a node's sessions, held or waited for; 4096 in the cluster. Names are
  * compared without regard to the case of A to Z.
  *
- * Threads: the MySQL server's.
+ * Threads: any, but only its own session uses a struct advisory_lock. advisory_turn() and
+ * advisory_live() are for the server's main thread, without the lock of a loop.
  */
 #ifndef DROVER_AGENT_MYSQL_SESSION_ADVISORY_H
 #define DROVER_AGENT_MYSQL_SESSION_ADVISORY_H
 
 #include "agent/mysql/session/server_request.h"
+
+#include <pthread.h>
 
 #define LOCKS_MAX 1024
 #define LOCKS_RENEW_MS 3000
@@ -46,7 +49,9 @@ struct shared;
 struct advisory_lock {
 	struct advisory_lock *next;
 	struct mysql_session *session; /* NULL: the node's own */
-	uint32_t times;		       /* recursion count; 0: the session is waiting for it */
+	_Atomic uint32_t times;	       /* recursion count; 0: the session is waiting for it */
+	bool releasing;		       /* a request may be deleting its row */
+	bool expected;		       /* the latest renewal must find its row */
 	char name[LOCK_NAME_MAX];
 };
 
@@ -58,17 +63,18 @@ struct advisory_seen {
 
 struct advisory {
 	struct shared *shared;
+	uint64_t process;
+	_Atomic uint64_t used_ms; /* when a lock was last wanted; 0: never */
+	pthread_mutex_t lock;	  /* guards the rest */
 	struct advisory_lock *first;
 	uint32_t n;
-	uint64_t process, number;
+	uint64_t number;
 	uint64_t renewed_ms;		      /* start of the last successful renewal */
 	uint64_t asked_ms;		      /* when the last one began */
-	uint32_t expected;		      /* rows that it should find */
 	bool asks;			      /* a renewal is in progress */
 	bool takes;			      /* the node's own lock is being requested */
 	uint64_t wanted_ms;		      /* since when that lock has been needed */
 	bool dirty;			      /* there may be rows of locks no longer held here */
-	uint64_t used_ms;		      /* when a lock was last wanted; 0: never */
 	struct server_request server_request; /* its answer: */
 	bool failed;
 	uint64_t found;
@@ -80,17 +86,22 @@ struct advisory {
 void advisory_init(struct advisory *all, struct shared *shared);
 /* Call at least once a second: renews locks, and ends sessions whose locks may be lost. */
 void advisory_turn(struct advisory *all, uint64_t now_ms);
+/* Are there no locks, and no rows left to delete? */
+bool advisory_is_idle(struct advisory *all);
 
-/* The session's lock of this name, held or waited for. */
-struct advisory_lock *advisory_of(const struct advisory *all, const struct mysql_session *s,
+/* The session's lock of this name, held or waited for. `name` NULL: any of its locks. */
+struct advisory_lock *advisory_of(struct advisory *all, const struct mysql_session *s,
 				  const char *name);
-/* The lock of this name that a session of this node holds; NULL: there is none. */
-struct advisory_lock *advisory_held(const struct advisory *all, const char *name);
+/* Does a session of this node hold it? */
+bool advisory_held(struct advisory *all, const char *name);
 /* Registers the session as a waiter for the lock. NULL: there are too many locks. */
 struct advisory_lock *advisory_want(struct advisory *all, struct mysql_session *s,
 				    const char *name);
 /* The session's row was written, by a request that began at asked_ms. */
 void advisory_got(struct advisory *all, struct advisory_lock *lock, uint64_t asked_ms);
+/* Call it with true before a request that deletes the row, and with false if that has failed. A
+ * renewal may miss the row before the session has its response. */
+void advisory_releasing(struct advisory *all, struct advisory_lock *lock, bool releasing);
 /* `deleted`: there is no row any more. */
 void advisory_drop(struct advisory *all, struct advisory_lock *take_lock, bool deleted);
 /* Drops all of the session's locks. */

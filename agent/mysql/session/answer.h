@@ -9,7 +9,7 @@
 
 struct mysql_session;
 
-/* Continues with the answer in run.answer. On the server's thread. */
+/* Continues with the answer in run.answer. On the loop's thread. */
 void answer_take(struct mysql_session *s);
 /* The same on the thread that has the answer. false: nothing was done, since the statement needs
  * shared state, has failed, or is not the last one. */

@@ -23,12 +23,17 @@ static bool set_next(struct mysql_session *s, const char *name, const struct val
 	return true;
 }
 
+static bool is_global(const char *name)
+{
+	return strncmp(name, "@@global.", 9) == 0;
+}
+
 /* `name` as SET has it: "@@autocommit", "@mine". Those of SET GLOBAL are not the session's. */
 static void track_variable(struct track *t, const char *name)
 {
 	const struct setting *s;
 
-	if (name[0] != '@' || strncmp(name, "@@global.", 9) == 0)
+	if (name[0] != '@' || is_global(name))
 		return;
 	t->any = true;
 	for (size_t i = 0; name[1] == '@' && (s = setting_at(i)); i++)
@@ -103,7 +108,7 @@ static int check_settings(const struct mysql_session *s, const struct sql_result
 	for (uint32_t i = 0; i < d->names_n && i < r->columns_n && r->rows_n && !rc;
 	     i++, name += strlen(name) + 1) {
 		struct value v = value_get(&values);
-		if (strncmp(name, "@@global.", 9) == 0 && s->role != LINK_ROLE_ADMIN)
+		if (is_global(name) && s->role != LINK_ROLE_ADMIN)
 			rc = my_refuse(e, 1227, "42000",
 				       "Access denied; you need (at least one of) the "
 				       "SUPER privilege(s) for this operation");
@@ -155,6 +160,8 @@ void answer_set(struct mysql_session *s, const struct sql_result *r)
 					      type_of(&run->d, i), &e);
 		else if (is_last_id(name) && v.type == VALUE_INT)
 			s->last_id = (uint64_t)v.i;
+		else if (is_global(name))
+			rc = shared_set_global(s->loop, slice_str(name), &v, &e);
 		else if (!set_next(s, name, &v))
 			rc = variables_set(&s->variables, slice_str(name), &v, &e);
 		warn_of_no_effect(s, name, modes);

@@ -16,7 +16,7 @@
  * schema change commits it early too. If the statement then fails, its error says so.
  * Functions have no units below feature level 3.
  *
- * Threads: the MySQL server's.
+ * Threads: the session's loop.
  */
 #ifndef DROVER_AGENT_MYSQL_SESSION_ATOMIC_CALL_H
 #define DROVER_AGENT_MYSQL_SESSION_ATOMIC_CALL_H

@@ -1,6 +1,6 @@
 /* Looks up other transactions in the system tables, with the rights of the session's user.
  *
- * Threads: the MySQL server's.
+ * Threads: the session's loop.
  */
 #ifndef DROVER_AGENT_MYSQL_SESSION_BLOCKERS_H
 #define DROVER_AGENT_MYSQL_SESSION_BLOCKERS_H

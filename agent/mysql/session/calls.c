@@ -126,8 +126,9 @@ static void take(struct mysql_session *s)
 	ask(s, "CLUSTER LOCK TAKE", 3);
 }
 
-static void give(struct mysql_session *s)
+static void give(struct mysql_session *s, struct advisory_lock *lock)
 {
+	advisory_releasing(&s->shared->advisory, lock, true);
 	advisory_row(&s->shared->advisory, s, s->run.call.row);
 	s->run.call.row[LOCK_HOLDER_BYTES] = 0;
 	ask(s, "CLUSTER LOCK GIVE", 2);
@@ -145,8 +146,8 @@ static void sleep_until(struct mysql_session *s, uint64_t wake_ms)
 	s->run.purpose = FOR_CALL;
 	s->state = SESSION_SLEEPS;
 	s->wake_ms = wake_ms > now_ms + SLEEP_MS_MAX ? now_ms + SLEEP_MS_MAX : wake_ms;
-	if (s->wake_ms < s->shared->wake_ms)
-		s->shared->wake_ms = s->wake_ms;
+	if (s->wake_ms < s->loop->wake_ms)
+		s->loop->wake_ms = s->wake_ms;
 }
 
 /* Records the call's result, and restarts the statement, which then uses it. */
@@ -169,6 +170,8 @@ static void stop_waiting(struct mysql_session *s)
 
 	if (lock && lock->times == 0)
 		advisory_drop(all, lock, false);
+	else if (lock)
+		advisory_releasing(all, lock, false);
 }
 
 static void try_later(struct mysql_session *s)
@@ -238,17 +241,15 @@ static void release_next(struct mysql_session *s)
 {
 	struct advisory *all = &s->shared->advisory;
 	struct call *k = &s->run.call;
-	struct advisory_lock *lock = all->first;
+	struct advisory_lock *lock = advisory_of(all, s, NULL);
 
-	while (lock && lock->session != s)
-		lock = lock->next;
 	if (!lock) {
 		answer(s, value_int(k->released));
 		return;
 	}
 	k->released += lock->times;
 	snprintf(k->name, sizeof k->name, "%s", lock->name);
-	give(s);
+	give(s, lock);
 }
 
 static void release(struct mysql_session *s)
@@ -261,7 +262,7 @@ static void release(struct mysql_session *s)
 		lock->times--;
 		answer(s, value_int(1));
 	} else {
-		give(s);
+		give(s, lock);
 	}
 }
 

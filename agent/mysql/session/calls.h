@@ -7,7 +7,7 @@
  * constants. So they are called once for a statement, not for each row, and their arguments are
  * literals, parameters or @variables.
  *
- * Threads: the MySQL server's.
+ * Threads: the session's loop.
  */
 #ifndef DROVER_AGENT_MYSQL_SESSION_CALLS_H
 #define DROVER_AGENT_MYSQL_SESSION_CALLS_H

@@ -37,38 +37,56 @@ static struct catalogs_row *obtain(struct catalogs *all, const char *database)
 	return row;
 }
 
-/* The newest schema change acknowledged to a client; another database of the same name may be in
- * another group, with other indexes. */
-static uint64_t answered(const struct catalogs_row *row, uint64_t group)
+/* all->n: there is none. */
+static unsigned find_change(const struct schema_changes *all, const char *database)
 {
-	return row->group == group ? row->answered : 0;
+	unsigned i = 0;
+
+	while (i < all->n && strcasecmp(all->rows[i].database, database) != 0)
+		i++;
+	return i;
 }
 
-static struct catalog *catalogs_find(struct catalogs *all, struct service *svc,
+/* The newest schema change acknowledged to a client; another database of the same name may be in
+ * another group, with other indexes. */
+static uint64_t answered(struct shared_loop *l, const char *database, uint64_t group)
+{
+	if (l->changes_version != l->shared->changes_version) {
+		pthread_mutex_lock(&l->shared->lock);
+		l->changes = l->shared->changes;
+		l->changes_version = l->shared->changes_version;
+		pthread_mutex_unlock(&l->shared->lock);
+	}
+	unsigned i = find_change(&l->changes, database);
+	return i < l->changes.n && l->changes.rows[i].group == group ? l->changes.rows[i].index : 0;
+}
+
+static struct catalog *catalogs_find(struct catalogs *all, struct shared_loop *l,
 				     const char *database)
 {
+	struct service *svc = l->shared->service;
 	struct catalogs_row *row = find(all, database);
 	struct catalog *c = row ? row->catalog : NULL;
 	uint64_t id = 0;
 	uint32_t group;
 
-	if (!c || c->index < answered(row, c->group))
+	if (!c || c->index < answered(l, database, c->group))
 		return NULL;
 	local_namespace(svc, slice_str(database), &id, &group);
 	return id == c->namespace && c->index >= local_defined(svc, slice_str(database)) ? c : NULL;
 }
 
 /* The answer that a catalog is read from must include entry ret_index. */
-static void ask(struct catalogs *all, struct service *svc, const char *database,
-		uint64_t *ret_namespace, uint64_t *ret_index)
+static void ask(struct shared_loop *l, const char *database, uint64_t *ret_namespace,
+		uint64_t *ret_index)
 {
-	struct catalogs_row *row = find(all, database);
+	struct service *svc = l->shared->service;
 	uint64_t defined = local_defined(svc, slice_str(database)), told = 0;
 	uint32_t group = 0;
 
 	*ret_namespace = 0;
-	if (local_namespace(svc, slice_str(database), ret_namespace, &group) && row)
-		told = answered(row, group);
+	if (local_namespace(svc, slice_str(database), ret_namespace, &group))
+		told = answered(l, database, group);
 	*ret_index = defined > told ? defined : told;
 }
 
@@ -81,14 +99,21 @@ static void keep(struct catalogs *all, struct catalog *take_catalog)
 	row->lags = false;
 }
 
-static void note_defined(struct catalogs *all, const char *database, uint64_t group, uint64_t index)
+static void note_change(struct schema_changes *all, const char *database, uint64_t group,
+			uint64_t index)
 {
-	struct catalogs_row *row = obtain(all, database);
+	unsigned i = find_change(all, database);
 
-	if (row->group != group || row->answered < index) {
-		row->group = group;
-		row->answered = index;
-	}
+	if (i < all->n && all->rows[i].group == group && all->rows[i].index >= index)
+		return;
+	if (i == CATALOGS_MAX)
+		i = 0;
+	else if (i == all->n)
+		all->n++;
+	memmove(&all->rows[i], &all->rows[i + 1], (all->n - 1 - i) * sizeof all->rows[0]);
+	struct schema_change *newest = &all->rows[all->n - 1];
+	*newest = (struct schema_change){.group = group, .index = index};
+	snprintf(newest->database, sizeof newest->database, "%s", database);
 }
 
 /* Brings the catalog to the newest entry that this node has applied. false: it must be read. */
@@ -121,9 +146,10 @@ static bool update(struct catalogs_row *row, struct service *svc)
 
 void catalogs_defined(struct mysql_session *s, const struct sql_answer *a)
 {
-	note_defined(&s->shared->catalogs, s->run.database, a->group, a->index);
-	if (catalogs_are_filtered(s))
-		note_defined(&s->shared->whole_catalogs, s->run.database, a->group, a->index);
+	pthread_mutex_lock(&s->shared->lock);
+	note_change(&s->shared->changes, s->run.database, a->group, a->index);
+	s->shared->changes_version++;
+	pthread_mutex_unlock(&s->shared->lock);
 }
 
 bool catalogs_are_filtered(const struct mysql_session *s)
@@ -152,21 +178,21 @@ void catalogs_choose(struct mysql_session *s)
 
 static struct catalogs *cache_of(const struct mysql_session *s)
 {
-	return s->run.plans_whole ? &s->shared->whole_catalogs : &s->shared->catalogs;
+	return s->run.plans_whole ? &s->loop->whole_catalogs : &s->loop->catalogs;
 }
 
 uint64_t catalogs_newest(const struct mysql_session *s, const char *database)
 {
 	uint64_t namespace, index;
 
-	ask(&s->shared->catalogs, s->shared->service, database, &namespace, &index);
+	ask(s->loop, database, &namespace, &index);
 	return index;
 }
 
-/* All sessions share it, so it has the temporary tables of the one that has asked last. */
+/* A loop's sessions share it, so it has the temporary tables of the one that has asked last. */
 struct catalog *catalogs_known(struct mysql_session *s, const char *database)
 {
-	struct catalog *found = catalogs_find(cache_of(s), s->shared->service, database);
+	struct catalog *found = catalogs_find(cache_of(s), s->loop, database);
 	const struct temporary_database *own = temporaries_in(&s->temporaries, database);
 
 	if (found)
@@ -210,7 +236,7 @@ static bool has_all_tables(const struct mysql_session *s)
 static bool update_shared(struct mysql_session *s)
 {
 	return has_all_tables(s) &&
-	       update(find(&s->shared->catalogs, s->run.database), s->shared->service);
+	       update(find(&s->loop->catalogs, s->run.database), s->shared->service);
 }
 
 void catalogs_read(struct mysql_session *s)
@@ -231,8 +257,7 @@ void catalogs_read(struct mysql_session *s)
 	slice_copy(run->d.first_use, first_use, sizeof first_use);
 	plan_clear(&run->d);
 	query_replace(s, CATALOG_SQL);
-	ask(&s->shared->catalogs, s->shared->service, run->database, &run->waits_namespace,
-	    &run->least);
+	ask(s->loop, run->database, &run->waits_namespace, &run->least);
 	run->waits_temporary = temporaries_ask(s);
 	run->plans_newest |= first_use[0] != 0; /* no snapshot has the table that this creates */
 	const struct read_view *snapshot = read_views_for_plan(s, run->database);
@@ -252,12 +277,12 @@ void catalogs_read(struct mysql_session *s)
 /* If the journal does not reach the answer's entry, the statement's next try reads the catalog. */
 static void take_changes(struct mysql_session *s, const struct sql_answer *a)
 {
-	struct catalogs_row *row = obtain(&s->shared->catalogs, s->run.database);
+	struct catalogs_row *row = obtain(&s->loop->catalogs, s->run.database);
 
 	if (update_shared(s) && row->catalog->group == a->group && row->catalog->index >= a->index)
 		return;
 	row->lags = true;
-	note_defined(&s->shared->catalogs, s->run.database, a->group, a->index);
+	catalogs_defined(s, a);
 }
 
 int catalogs_take(struct mysql_session *s, const struct sql_answer *a, struct err *e)
@@ -272,7 +297,7 @@ int catalogs_take(struct mysql_session *s, const struct sql_answer *a, struct er
 	int rc = catalog_new(&catalog, run->database, a, e);
 	if (rc < 0)
 		return rc;
-	s->shared->opened_tables += catalog->tables_n;
+	s->loop->counters.opened_tables += catalog->tables_n;
 	catalog->namespace = run->waits_namespace;
 	catalog->user_shards = local_user_shards(s->shared->service, slice_str(run->database));
 	struct read_view *snapshot = read_views_for_plan(s, run->database);

@@ -1,15 +1,15 @@
 /* The table definitions that statements are planned with (catalog.h): reads and caches them.
  *
  * A catalog is valid until a schema change is applied on this node or acknowledged to one of this
- * server's clients, or until its name refers to another database. The cache lasts as long as the
- * process.
+ * server's clients, or until its name refers to another database. Each event loop has its own
+ * cache, since planning writes to a catalog.
  *
  * An outdated one is updated table by table from the store's journal
  * (agent/store/namespace/journal.h), after an empty query has waited for the entries that the
  * session must see. It is read whole only if the journal lacks a change, or this node may lack some
  * tables.
  *
- * Threads: the MySQL server's.
+ * Threads: the session's loop.
  */
 #ifndef DROVER_AGENT_MYSQL_SESSION_CATALOGS_H
 #define DROVER_AGENT_MYSQL_SESSION_CATALOGS_H
@@ -23,14 +23,22 @@ struct service;
 
 struct catalogs_row {
 	char database[SQL_NAMESPACE_MAX];
-	uint64_t answered; /* last DDL entry acknowledged to a client, in `group` */
-	uint64_t group;
 	struct catalog *catalog; /* NULL: not read yet */
 	bool lags;		 /* the journal did not reach an entry that a session must see */
 };
 
 struct catalogs {
 	struct catalogs_row rows[CATALOGS_MAX];
+	unsigned n;
+};
+
+/* The last DDL entry of each database that was acknowledged to a client of any loop. This node may
+ * not have applied it yet. The least recently changed database is evicted first. */
+struct schema_changes {
+	struct schema_change {
+		char database[SQL_NAMESPACE_MAX];
+		uint64_t group, index;
+	} rows[CATALOGS_MAX];
 	unsigned n;
 };
 

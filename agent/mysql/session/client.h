@@ -60,11 +60,7 @@ struct session_client {
 	 * whose last commands are still unread counts as connected. */
 	bool (*hung_up)(struct mysql_session *s, bool despite_input);
 
-	/* This lock guards the state that sessions share. The server's thread always holds it. */
-	void (*lock_server)(struct mysql_session *s);
-	void (*unlock_server)(struct mysql_session *s);
-
-	/* These two take any session, whichever thread owns it. */
+	/* These two take any session, whichever thread owns it. They need its loop's lock. */
 	bool (*on_other_thread)(struct mysql_session *s);
 	void (*kill)(struct mysql_session *s);
 

@@ -2,7 +2,7 @@
  * SQLite does not report which one failed, so it is named only if the statement could have violated
  * no other.
  *
- * Threads: the MySQL server's.
+ * Threads: the session's loop.
  */
 #ifndef DROVER_AGENT_MYSQL_SESSION_FOREIGN_H
 #define DROVER_AGENT_MYSQL_SESSION_FOREIGN_H

@@ -13,7 +13,7 @@
  *
  * Bounds: LOCKED_MAX tables at once, all in one database.
  *
- * Threads: the MySQL server's.
+ * Threads: the session's loop.
  */
 #ifndef DROVER_AGENT_MYSQL_SESSION_LOCKED_H
 #define DROVER_AGENT_MYSQL_SESSION_LOCKED_H

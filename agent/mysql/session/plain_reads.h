@@ -12,7 +12,7 @@
  * anything may have been read. A streamed result has no hash, so it counts as changed if one of its
  * tables has.
  *
- * Threads: the MySQL server's; plain_reads_log() the one that has the connection.
+ * Threads: the session's loop; plain_reads_log() the one that has the connection.
  */
 #ifndef DROVER_AGENT_MYSQL_SESSION_PLAIN_READS_H
 #define DROVER_AGENT_MYSQL_SESSION_PLAIN_READS_H

@@ -69,7 +69,7 @@ void planning_detach(struct mysql_session *s)
 	buf_init(&p->names, NAMES_BYTES_MAX);
 	p->has_names = false;
 	s->state = SESSION_MOVES; /* others see that it is busy */
-	s->client->unlock_server(s);
+	shared_unlock(s->loop);
 }
 
 void planning_attach(struct mysql_session *s)
@@ -78,7 +78,7 @@ void planning_attach(struct mysql_session *s)
 
 	if (!p)
 		return;
-	s->client->lock_server(s);
+	shared_lock(s->loop);
 	s->state = SESSION_IDLE;
 	s->variables.global = p->shared_globals;
 	variables_done(&p->globals);
@@ -95,9 +95,9 @@ static const struct catalog *copied_catalog(void *session, const char *database)
 			s->run.d.schema = c->index;
 			return c;
 		}
-	s->client->lock_server(s);
+	shared_lock(s->loop);
 	const struct catalog *c = planning_keep(s, catalogs_for_plan(s, database));
-	s->client->unlock_server(s);
+	shared_unlock(s->loop);
 	return c;
 }
 
@@ -108,10 +108,10 @@ static const char *copied_database(void *session, size_t i)
 	const char *name;
 
 	if (!p->has_names) {
-		s->client->lock_server(s);
+		shared_lock(s->loop);
 		for (size_t k = 0; (name = access_database(s, k)); k++)
 			buf_append(&p->names, name, strlen(name) + 1);
-		s->client->unlock_server(s);
+		shared_unlock(s->loop);
 	}
 	if (!p->has_names || i < p->names_i)
 		p->names_at = p->names_i = 0;
@@ -141,9 +141,9 @@ static bool is_unwanted(struct allowance *a)
 
 	if (now_us - l->checked_us > HANGUP_CHECK_US) {
 		l->checked_us = now_us;
-		s->client->lock_server(s);
+		shared_lock(s->loop);
 		s->client->hung_up(s, true);
-		s->client->unlock_server(s);
+		shared_unlock(s->loop);
 	}
 	return s->lost || atomic_load(&s->stop) ||
 	       now_us - l->began_us > (uint64_t)s->shared->conf->statement_ms * 1000;
@@ -189,7 +189,6 @@ static int plan_detached(struct mysql_session *s, const struct plan_context *sha
 	struct plan_context c = *shared;
 
 	session.status.count(&session.status);
-	session.status.count = NULL;
 	session.databases = copied_database;
 	c.session = &session;
 	c.catalog = copied_catalog;
@@ -206,6 +205,12 @@ static int plan_detached(struct mysql_session *s, const struct plan_context *sha
 	return rc;
 }
 
+static void publish_counts(struct shared_loop *l)
+{
+	atomic_store_explicit(&l->counters.plan_hits, l->plans.hits, memory_order_relaxed);
+	atomic_store_explicit(&l->counters.plan_misses, l->plans.misses, memory_order_relaxed);
+}
+
 int planning_next(struct mysql_session *s, struct plan_context *c, struct err *e)
 {
 	struct limits l = {.allowance.should_stop = is_slow, .s = s};
@@ -213,7 +218,8 @@ int planning_next(struct mysql_session *s, struct plan_context *c, struct err *e
 	if (s->planning)
 		return plan_detached(s, c, e);
 	if (!is_long(&s->run.at)) {
-		int rc = plan_within(&l, &s->shared->plans, c, e);
+		int rc = plan_within(&l, &s->loop->plans, c, e);
+		publish_counts(s->loop);
 		if (l.allowance.state != ALLOWANCE_STOPPED)
 			return rc;
 	}

@@ -1,9 +1,9 @@
 /* Decides where a statement is planned, and bounds its time and memory (common/allowance.h).
  *
- * Most statements are planned on the server's thread, in microseconds. One that is longer than
+ * Most statements are planned on the loop's thread, in microseconds. One that is longer than
  * PLANNING_TEXT_BYTES, or has taken PLANNING_INLINE_US, is dropped there and the session *moves*
  * (SESSION_MOVES): the wire layer calls planning_continue() on another thread, which begins the
- * statement again. That thread holds the server's lock like the server's own, except while it is
+ * statement again. That thread holds the loop's lock like the loop's own, except while it is
  * *detached*, which it is for the planning itself. Planning there ends at KILL, a disconnection or
  * limits.statement_ms.
  *
@@ -34,7 +34,7 @@ void planning_wait(struct mysql_session *s);
 bool planning_moves_first(struct mysql_session *s);
 /* The same for a planned statement that has to parse `text`; it begins again. */
 bool planning_moves_for(struct mysql_session *s, struct slice text);
-/* For a session that has moved: goes on until it has to wait. The caller holds the server's lock.
+/* For a session that has moved: goes on until it has to wait. The caller holds the loop's lock.
  */
 void planning_continue(struct mysql_session *s);
 

@@ -1,7 +1,7 @@
 /* Prepared statements. Their text is kept and planned at each execution, since the plan may depend
  * on the session. The store caches SQLite's prepared statements by their text.
  *
- * Threads: the MySQL server's.
+ * Threads: the session's loop.
  */
 #ifndef DROVER_AGENT_MYSQL_SESSION_PREPARED_H
 #define DROVER_AGENT_MYSQL_SESSION_PREPARED_H

@@ -4,7 +4,7 @@
  * is passed on. The request goes the same way as the session's others, to the leader if necessary.
  * If the connection is lost meanwhile, `then` is not called.
  *
- * Threads: the MySQL server's.
+ * Threads: the session's loop.
  */
 #ifndef DROVER_AGENT_MYSQL_SESSION_PREREQUISITE_H
 #define DROVER_AGENT_MYSQL_SESSION_PREREQUISITE_H

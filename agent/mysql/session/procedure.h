@@ -13,7 +13,7 @@
  * within PROCEDURE_LOOK_MS. Steps that send no request yield to other clients after
  * PROCEDURE_ALONE_MS.
  *
- * Threads: the MySQL server's.
+ * Threads: the session's loop.
  */
 #ifndef DROVER_AGENT_MYSQL_SESSION_PROCEDURE_H
 #define DROVER_AGENT_MYSQL_SESSION_PROCEDURE_H

@@ -29,10 +29,41 @@ static void put_info(struct buf *b, struct session *listed, bool full)
 	buf_printf(b, ",1,%d),''))", full ? SESSION_STATEMENT_MAX : 100);
 }
 
+struct listing {
+	const struct mysql_session *asker;
+	struct buf *sql;
+	const char *between;
+};
+
+static void put_row(struct mysql_session *at, void *listing)
+{
+	struct listing *l = listing;
+	const struct mysql_session *s = l->asker;
+	struct buf *b = l->sql;
+	char name[USER_MAX + 64];
+	bool runs = at == s || s->client->on_other_thread(at) || at->state != SESSION_IDLE;
+
+	if ((!runs && at->lost) || !concerns(s, at))
+		return;
+	snprintf(name, sizeof name, "%s", at->user);
+	name[strcspn(name, "@")] = 0;
+	buf_printf(b, "%s(%u,", l->between, at->id);
+	buf_put_quoted(b, '\'', slice_str(name));
+	buf_append(b, ",", 1);
+	buf_put_quoted(b, '\'', slice_str(at->host));
+	buf_append(b, ",", 1);
+	if (at->database[0])
+		buf_put_quoted(b, '\'', slice_str(at->database));
+	else
+		buf_printf(b, "NULL");
+	buf_printf(b, ",'%s',%" PRIu64 ",'',", runs ? "Query" : "Sleep",
+		   session_waited_ms(at, clock_mono_ms()) / 1000);
+	put_info(b, runs ? at->listed : NULL, s->run.d.full);
+	l->between = ",";
+}
+
 void processes_list(struct mysql_session *s)
 {
-	uint64_t now_ms = clock_mono_ms();
-	const char *between = "";
 	struct buf b;
 
 	session_begin(s->listed, query_text(s));
@@ -41,61 +72,56 @@ void processes_list(struct mysql_session *s)
 		   "SELECT column1 AS Id, column2 AS User, column3 AS Host, column4 AS db, "
 		   "column5 AS Command, column6 AS Time, column7 AS State, column8 AS Info FROM "
 		   "(VALUES ");
-	for (struct mysql_session *at = s->shared->first; at; at = at->next) {
-		char name[USER_MAX + 64];
-		bool runs = at == s || s->client->on_other_thread(at) || at->state != SESSION_IDLE;
-		if ((!runs && at->lost) || !concerns(s, at))
-			continue;
-		snprintf(name, sizeof name, "%s", at->user);
-		name[strcspn(name, "@")] = 0;
-		buf_printf(&b, "%s(%u,", between, at->id);
-		buf_put_quoted(&b, '\'', slice_str(name));
-		buf_append(&b, ",", 1);
-		buf_put_quoted(&b, '\'', slice_str(at->host));
-		buf_append(&b, ",", 1);
-		if (at->database[0])
-			buf_put_quoted(&b, '\'', slice_str(at->database));
-		else
-			buf_printf(&b, "NULL");
-		buf_printf(&b, ",'%s',%" PRIu64 ",'',", runs ? "Query" : "Sleep",
-			   session_waited_ms(at, now_ms) / 1000);
-		put_info(&b, runs ? at->listed : NULL, s->run.d.full);
-		between = ",";
-	}
-	buf_printf(&b, ")");
+	shared_visit(s->shared, s->loop, put_row, &(struct listing){s, &b, ""});
+	buf_printf(&b, ") ORDER BY 1 DESC");
 	query_replace(s, buf_str(&b));
 	buf_done(&b);
 	submit_query(s, 0);
 }
 
+struct killing {
+	const struct mysql_session *asker;
+	bool found, allowed;
+};
+
+static void kill_if_named(struct mysql_session *at, void *killing)
+{
+	struct killing *k = killing;
+	const struct plan *d = &k->asker->run.d;
+
+	if (at->id != d->id)
+		return;
+	k->found = true;
+	k->allowed = concerns(k->asker, at);
+	if (!k->allowed)
+		return;
+	if (!d->only_query)
+		at->client->kill(at);
+	else if (at->client->on_other_thread(at))
+		atomic_store(&at->stop, true); /* its next command clears that */
+	else
+		atomic_store(&at->stop, at->state != SESSION_IDLE || at->procedure || at->load);
+}
+
 void processes_kill(struct mysql_session *s)
 {
-	for (struct mysql_session *at = s->shared->first; at; at = at->next) {
-		if (at->id != s->run.d.id)
-			continue;
-		if (at == s && s->run.d.only_query) {
-			query_refuse(s, 1317, "70100", "Query execution was interrupted");
-			return;
-		}
-		if (at == s) {
-			s->closing = true;
-			query_refuse(s, 1927, "70100", "Connection was killed");
-			return;
-		}
-		if (!concerns(s, at)) {
-			query_refuse(s, 1095, "HY000", "You are not owner of thread %u", at->id);
-			return;
-		}
-		if (s->run.d.only_query && s->client->on_other_thread(at)) {
-			atomic_store(&at->stop, true); /* its next command clears that */
-		} else if (s->run.d.only_query) {
-			atomic_store(&at->stop,
-				     at->state != SESSION_IDLE || at->procedure || at->load);
-		} else {
-			s->client->kill(at);
-		}
-		query_succeed(s, 0, 0);
+	unsigned long long id = s->run.d.id;
+	struct killing k = {.asker = s};
+
+	if (id == s->id && s->run.d.only_query) {
+		query_refuse(s, 1317, "70100", "Query execution was interrupted");
 		return;
 	}
-	query_refuse(s, 1094, "HY000", "Unknown thread id: %llu", (unsigned long long)s->run.d.id);
+	if (id == s->id) {
+		s->closing = true;
+		query_refuse(s, 1927, "70100", "Connection was killed");
+		return;
+	}
+	shared_visit(s->shared, s->loop, kill_if_named, &k);
+	if (!k.found)
+		query_refuse(s, 1094, "HY000", "Unknown thread id: %llu", id);
+	else if (!k.allowed)
+		query_refuse(s, 1095, "HY000", "You are not owner of thread %llu", id);
+	else
+		query_succeed(s, 0, 0);
 }

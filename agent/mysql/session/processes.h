@@ -1,6 +1,6 @@
 /* SHOW PROCESSLIST and KILL. Only admins may see and end other users' sessions, as in MySQL.
  *
- * Threads: the MySQL server's.
+ * Threads: the session's loop.
  */
 #ifndef DROVER_AGENT_MYSQL_SESSION_PROCESSES_H
 #define DROVER_AGENT_MYSQL_SESSION_PROCESSES_H

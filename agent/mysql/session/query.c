@@ -41,7 +41,7 @@ void query_choose_database(struct mysql_session *s)
 	/* A query on information_schema can run in any database. */
 	if (!name[0] || strcasecmp(name, "information_schema") == 0 ||
 	    (strcasecmp(name, "mysql") == 0 && !run->d.names_tables && run->d.kind != PLAN_WRITE &&
-	     !shared_has_database(s->shared, name))) {
+	     !shared_has_database(s->loop, name))) {
 		bool elsewhere = run->d.kind == PLAN_READ && run->d.authorized &&
 				 !access_privileges(s, "main");
 		name = elsewhere ? access_database(s, 0) : NULL;
@@ -105,6 +105,7 @@ int query_translate(struct mysql_session *s, struct err *e)
 		context.params = run->prepared->params;
 		context.params_n = run->prepared->params_n;
 	}
+	shared_follow_globals(s->loop);
 	shared_status(s, &context.status);
 	s->variables.warnings_n = s->warnings.n;
 	s->variables.errors_n = s->warnings.errors_n;

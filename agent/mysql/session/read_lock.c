@@ -97,7 +97,7 @@ static bool list_databases(struct mysql_session *s)
 	struct read_lock *l = &s->read_lock;
 	const char *name;
 
-	for (size_t i = 0; (name = shared_database(s->shared, i)); i++) {
+	for (size_t i = 0; (name = shared_database(s->loop, i)); i++) {
 		if (!(access_privileges(s, name) & PRIVILEGE_LOCK_TABLES)) {
 			query_refuse(
 				s, 1227, "42000",

@@ -8,7 +8,7 @@
  *
  * It needs the privilege LOCK TABLES in every database, and FEATURE_READ_LOCK.
  *
- * Threads: the MySQL server's.
+ * Threads: the session's loop.
  */
 #ifndef DROVER_AGENT_MYSQL_SESSION_READ_LOCK_H
 #define DROVER_AGENT_MYSQL_SESSION_READ_LOCK_H

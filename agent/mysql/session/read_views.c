@@ -181,11 +181,11 @@ void read_views_begin(struct mysql_session *s)
 		query_succeed(s, 0, 0);
 		return;
 	}
-	if (shared_has_database(s->shared, s->database) && access_privileges(s, s->database)) {
+	if (shared_has_database(s->loop, s->database) && access_privileges(s, s->database)) {
 		ok = add(s, s->database) != NULL;
 		n++;
 	}
-	for (size_t i = 0; ok && (name = shared_database(s->shared, i)); i++)
+	for (size_t i = 0; ok && (name = shared_database(s->loop, i)); i++)
 		if (!read_views_find(s, name) && access_privileges(s, name) &&
 		    ++n <= READ_VIEWS_AT_START_MAX)
 			ok = add(s, name) != NULL;

@@ -21,7 +21,7 @@
  * Bounds: the statement takes READ_VIEWS_AT_START_MAX snapshots, the current database's first, and
  * warns if there are more databases. The others get theirs when they are first used.
  *
- * Threads: the MySQL server's; read_views_stepped() the one that has the connection.
+ * Threads: the session's loop; read_views_stepped() the one that has the connection.
  */
 #ifndef DROVER_AGENT_MYSQL_SESSION_READ_VIEWS_H
 #define DROVER_AGENT_MYSQL_SESSION_READ_VIEWS_H

@@ -37,7 +37,7 @@ uint32_t result_parts_flags(const struct mysql_session *s, uint32_t flags);
 void result_parts_note(struct mysql_session *s, int status, struct slice body);
 /* Passes on the part in run.answer. The session then sends, or submits. */
 void result_parts_take(struct mysql_session *s);
-/* Ends the statement with the last answer, which is in run.answer. On the server's thread. */
+/* Ends the statement with the last answer, which is in run.answer. On the loop's thread. */
 void result_parts_end(struct mysql_session *s);
 /* Makes the session submit a fetch; call when the client has all rows so far, or is lost. */
 void result_parts_fetch(struct mysql_session *s);

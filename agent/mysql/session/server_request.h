@@ -3,7 +3,7 @@
  * Its owner has one in progress at a time. `done` runs on any thread; it copies what it needs from
  * the response, and then sets `answered`, which the owner polls.
  *
- * Threads: the MySQL server's.
+ * Threads: the MySQL server's main thread.
  */
 #ifndef DROVER_AGENT_MYSQL_SESSION_SERVER_REQUEST_H
 #define DROVER_AGENT_MYSQL_SESSION_SERVER_REQUEST_H

@@ -46,19 +46,24 @@ static void login_done(struct mysql_session *s)
 	atomic_call_done(&s->atomic);
 }
 
-void session_init(struct mysql_session *s, struct shared *shared, const char *host)
+void session_init(struct mysql_session *s, struct shared_loop *loop, const char *host)
 {
+	struct shared *shared = loop->shared;
+	unsigned sessions_n = ++shared->sessions_n;
+
+	s->loop = loop;
 	s->shared = shared;
 	s->client = shared->client;
 	s->id = ++shared->last_id;
 	s->cipher = "";
 	snprintf(s->host, sizeof s->host, "%s", host);
-	s->next = shared->first;
+	s->next = loop->first;
 	if (s->next)
 		s->next->previous = s;
-	shared->first = s;
-	if (++shared->sessions_n > shared->sessions_most)
-		shared->sessions_most = shared->sessions_n;
+	loop->first = s;
+	loop->sessions_n++;
+	if (sessions_n > shared->sessions_most)
+		shared->sessions_most = sessions_n;
 	login_init(s);
 	temporaries_init(&s->temporaries, shared->advisory.process, s->id);
 	plan_init(&s->run.d);
@@ -97,9 +102,10 @@ bool session_abandon(struct mysql_session *s)
 void session_done(struct mysql_session *s)
 {
 	buf_done(&s->run.timing.text);
-	*(s->previous ? &s->previous->next : &s->shared->first) = s->next;
+	*(s->previous ? &s->previous->next : &s->loop->first) = s->next;
 	if (s->next)
 		s->next->previous = s->previous;
+	s->loop->sessions_n--;
 	s->shared->sessions_n--;
 	load_free(s->load);
 	procedure_free(s);
@@ -145,7 +151,7 @@ void session_follow_settings(struct mysql_session *s)
 		.replica = svc->replica != NULL,
 	};
 
-	variables_follow(&s->shared->variables, defaults);
+	variables_follow(&s->loop->globals, defaults);
 	if (!s->in_transaction)
 		variables_follow(&s->variables, defaults);
 }
@@ -182,7 +188,7 @@ void session_use(struct mysql_session *s, const char *database)
 {
 	struct run *run = &s->run;
 
-	if (shared_has_database(s->shared, database) ||
+	if (shared_has_database(s->loop, database) ||
 	    strcasecmp(database, "information_schema") == 0 || strcasecmp(database, "mysql") == 0) {
 		snprintf(s->database, sizeof s->database, "%s", database);
 		s->track.any = s->track.database = true;
@@ -271,9 +277,13 @@ void session_submit(struct mysql_session *s, rpc_done *done, void *ctx)
 		local_sql(s->shared->service, &s->run.local);
 }
 
-bool session_answered(struct mysql_session *s, int status, struct slice body)
+void session_answered(struct mysql_session *s, int status, struct slice body)
 {
 	submit_keep_answer(s, status, body);
+}
+
+bool session_respond(struct mysql_session *s)
+{
 	if (!session_streams(s))
 		return !s->parts.first_id && answer_take_here(s);
 	result_parts_take(s);

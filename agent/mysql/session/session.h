@@ -13,7 +13,7 @@
  *   SESSION_YIELDS    call it after the other clients have had their turn
  *   SESSION_MOVES     call session_continue() on a thread that may take long
  *
- * Threads: one owns a session at a time. That is the server's thread, except that from
+ * Threads: one owns a session at a time. That is the loop's thread, except that from
  * session_submit() on it is whichever thread gets the answer, until that gives it back.
  */
 #ifndef DROVER_AGENT_MYSQL_SESSION_SESSION_H
@@ -55,6 +55,7 @@ struct track {
 struct mysql_session {
 	struct mysql_session *next, *previous;
 	struct shared *shared;
+	struct shared_loop *loop;
 	const struct session_client *client;
 	uint32_t id;
 	enum session_state state;
@@ -119,8 +120,8 @@ struct mysql_session {
 	struct track track;
 };
 
-/* *s must be all zero. It joins shared->first and gets the next id. */
-void session_init(struct mysql_session *s, struct shared *shared, const char *host);
+/* *s must be all zero. It joins the loop, whose lock the caller holds, and gets the next id. */
+void session_init(struct mysql_session *s, struct shared_loop *loop, const char *host);
 /* Call it when the session is lost and not busy. true: its query is being cancelled or its
  * transaction rolled back; call it again after that. */
 bool session_abandon(struct mysql_session *s);
@@ -147,12 +148,13 @@ void session_error(struct mysql_session *s, unsigned number, const char *state, 
 
 /* Sends the request to the node. `done` may run on any thread, even before this returns. */
 void session_submit(struct mysql_session *s, rpc_done *done, void *ctx);
-/* Takes the answer, on the thread that has it. true: that has completed the statement, or a part
- * of its result; false: call
- * session_resume() on the server's thread. */
-bool session_answered(struct mysql_session *s, int status, struct slice body);
+/* Keeps a copy of the answer, on the thread that has it. */
+void session_answered(struct mysql_session *s, int status, struct slice body);
+/* May follow on the same thread, without the loop's lock. true: it has completed the statement, or
+ * a part of its result; false: call session_resume() on the loop's thread. */
+bool session_respond(struct mysql_session *s);
 void session_resume(struct mysql_session *s);
-/* Goes on after SESSION_MOVES. The caller holds the server's lock (client.h). */
+/* Goes on after SESSION_MOVES. The caller holds the loop's lock (shared.h). */
 void session_continue(struct mysql_session *s);
 /* Keeps the list of sessions right for statements that wait without a request, such as SLEEP(). */
 void session_update_list(struct mysql_session *s);

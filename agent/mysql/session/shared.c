@@ -2,6 +2,7 @@
 
 #include "agent/mysql/session/session.h"
 #include "agent/request/base/service.h"
+#include "agent/request/base/sessions.h"
 #include "common/clock.h"
 
 #include <sodium.h>
@@ -36,15 +37,54 @@ void shared_init(struct shared *s, struct service *service, const struct agent_c
 	s->conf = conf;
 	s->client = client;
 	s->started_ms = clock_mono_ms();
-	s->wake_ms = UINT64_MAX;
+	pthread_mutex_init(&s->lock, NULL);
 	advisory_init(&s->advisory, s);
 	stale_locks_init(&s->stale_locks, service, &s->advisory);
 	temporary_cleanup_init(&s->cleanup, s);
-	variables_init(&s->variables);
-	s->variables.hostname = conf->name;
+	variables_init(&s->globals);
+	s->globals.hostname = conf->name;
 	describe_node(conf, &s->node);
-	s->variables.node = &s->node;
-	buf_init(&s->names, NAMES_BYTES_MAX);
+	s->globals.node = &s->node;
+	s->globals_version = 1;
+}
+
+void shared_add_loop(struct shared *s, struct shared_loop *l)
+{
+	l->shared = s;
+	l->next = s->loops;
+	s->loops = l;
+	l->wake_ms = UINT64_MAX;
+	pthread_mutex_init(&l->gate, NULL);
+	pthread_mutex_init(&l->lock, NULL);
+	buf_init(&l->names, NAMES_BYTES_MAX);
+	shared_follow_globals(l);
+}
+
+void shared_lock(struct shared_loop *l)
+{
+	pthread_mutex_lock(&l->gate);
+	pthread_mutex_lock(&l->lock);
+	pthread_mutex_unlock(&l->gate);
+}
+
+void shared_unlock(struct shared_loop *l)
+{
+	pthread_mutex_unlock(&l->lock);
+}
+
+void shared_visit(struct shared *s, struct shared_loop *held,
+		  void (*visit)(struct mysql_session *session, void *ctx), void *ctx)
+{
+	if (held)
+		shared_unlock(held);
+	for (struct shared_loop *l = s->loops; l; l = l->next) {
+		shared_lock(l);
+		for (struct mysql_session *session = l->first; session; session = session->next)
+			visit(session, ctx);
+		shared_unlock(l);
+	}
+	if (held)
+		shared_lock(held);
 }
 
 void shared_turn(struct shared *s, uint64_t now_ms)
@@ -57,66 +97,106 @@ void shared_turn(struct shared *s, uint64_t now_ms)
 bool shared_leave(struct shared *s, uint64_t now_ms)
 {
 	advisory_live(&s->advisory, false, now_ms);
-	return !s->advisory.first && !s->advisory.dirty && !s->advisory.asks &&
-	       s->cleanup.step == CLEANUP_IDLE && s->cleanup.noted.len == 0;
+	return advisory_is_idle(&s->advisory) && temporary_cleanup_is_idle(&s->cleanup);
 }
 
-const char *shared_database(struct shared *s, size_t i)
+void shared_follow_globals(struct shared_loop *l)
+{
+	struct shared *s = l->shared;
+	uint64_t version = s->globals_version;
+	struct variables copy;
+	struct err ignored;
+
+	if (version == l->globals_version)
+		return;
+	variables_init(&copy);
+	pthread_mutex_lock(&s->lock);
+	int rc = variables_copy(&copy, &s->globals, &ignored);
+	pthread_mutex_unlock(&s->lock);
+	if (rc < 0) {
+		variables_done(&copy);
+		return;
+	}
+	variables_follow(&copy, l->globals.defaults);
+	variables_done(&l->globals);
+	l->globals = copy;
+	l->globals_version = version;
+}
+
+int shared_set_global(struct shared_loop *l, struct slice name, const struct value *value,
+		      struct err *e)
+{
+	struct shared *s = l->shared;
+
+	pthread_mutex_lock(&s->lock);
+	variables_follow(&s->globals, l->globals.defaults);
+	int rc = variables_set(&s->globals, name, value, e);
+	s->globals_version++;
+	pthread_mutex_unlock(&s->lock);
+	shared_follow_globals(l);
+	return rc;
+}
+
+const char *shared_database(struct shared_loop *l, size_t i)
 {
 	if (i == 0) {
-		buf_clear(&s->names);
-		s->names_at = s->names_i = 0;
-		if (local_namespaces(s->service, &s->names, NULL) < 0)
+		buf_clear(&l->names);
+		l->names_at = l->names_i = 0;
+		if (local_namespaces(l->shared->service, &l->names, NULL) < 0)
 			return NULL;
 	}
-	for (; s->names_i < i && s->names_at < s->names.len; s->names_i++)
-		s->names_at += strlen((const char *)s->names.data + s->names_at) + 1;
-	return s->names_at < s->names.len ? (const char *)s->names.data + s->names_at : NULL;
+	for (; l->names_i < i && l->names_at < l->names.len; l->names_i++)
+		l->names_at += strlen((const char *)l->names.data + l->names_at) + 1;
+	return l->names_at < l->names.len ? (const char *)l->names.data + l->names_at : NULL;
 }
 
-bool shared_has_database(struct shared *s, const char *name)
+bool shared_has_database(struct shared_loop *l, const char *name)
 {
 	const char *known;
 
-	for (size_t i = 0; (known = shared_database(s, i)); i++)
+	for (size_t i = 0; (known = shared_database(l, i)); i++)
 		if (strcasecmp(known, name) == 0)
 			return true;
 	return false;
 }
 
+void shared_add_counters(const struct shared *s, struct plan_status *status)
+{
+	for (const struct shared_loop *l = s->loops; l; l = l->next) {
+		status->questions += l->counters.questions;
+		status->received_bytes += l->counters.received_bytes;
+		status->sent_bytes += l->counters.sent_bytes;
+		status->denied += l->counters.denied;
+		status->aborted += l->counters.aborted;
+		status->opened_tables += l->counters.opened_tables;
+		status->plan_hits += l->counters.plan_hits;
+		status->plan_misses += l->counters.plan_misses;
+	}
+}
+
+/* The planner calls this while it uses the loop's catalogs, which rules out shared_visit(). */
 static void count(struct plan_status *status)
 {
 	const struct mysql_session *asker = status->server;
+	const struct catalogs *catalogs = &asker->loop->catalogs;
 	const struct shared *s = asker->shared;
 
-	status->running = 0;
-	for (struct mysql_session *one = s->first; one; one = one->next)
-		status->running +=
-			one == asker || one->client->on_other_thread(one) || session_is_busy(one);
-	for (unsigned i = 0; i < s->catalogs.n; i++)
-		if (s->catalogs.rows[i].catalog)
-			status->open_tables += s->catalogs.rows[i].catalog->tables_n;
+	*status = (struct plan_status){
+		.uptime_s = (clock_mono_ms() - s->started_ms) / 1000 + 1, /* tools divide by it */
+		.slow = s->service->slow,
+		.connections = s->sessions_n,
+		.connections_all = s->last_id,
+		.connections_most = s->sessions_most,
+		.running = sessions_running(local_sessions(s->service), "mysql") +
+			   !session_runs(asker->listed),
+	};
+	shared_add_counters(s, status);
+	for (unsigned i = 0; i < catalogs->n; i++)
+		if (catalogs->rows[i].catalog)
+			status->open_tables += catalogs->rows[i].catalog->tables_n;
 }
 
 void shared_status(const struct mysql_session *asker, struct plan_status *ret_status)
 {
-	const struct shared *s = asker->shared;
-
-	*ret_status = (struct plan_status){
-		.uptime_s = (clock_mono_ms() - s->started_ms) / 1000 + 1, /* tools divide by it */
-		.questions = s->traffic.questions,
-		.received_bytes = s->traffic.received_bytes,
-		.sent_bytes = s->traffic.sent_bytes,
-		.denied = s->traffic.denied,
-		.aborted = s->traffic.aborted,
-		.connections_all = s->last_id,
-		.connections_most = s->sessions_most,
-		.opened_tables = s->opened_tables,
-		.plan_hits = s->plans.hits,
-		.plan_misses = s->plans.misses,
-		.count = count,
-		.server = asker,
-		.slow = s->service->slow,
-		.connections = s->sessions_n,
-	};
+	*ret_status = (struct plan_status){.count = count, .server = asker};
 }

@@ -114,7 +114,7 @@ void stale_locks_turn(struct stale_locks *all, uint64_t now_ms)
 	if ((dead = find_dead(all, now_ms))) {
 		clear(all, dead);
 	} else if (all->advisory->used_ms &&
-		   now_ms - all->advisory->used_ms < STALE_LOCKS_USED_MS) {
+		   now_ms < all->advisory->used_ms + STALE_LOCKS_USED_MS) {
 		all->looked_ms = now_ms;
 		all->lists = true;
 		server_request_lock(&all->server_request, "CLUSTER LOCK LIST", NULL, 0);

@@ -12,7 +12,7 @@
  *
  * Bounds: one request at a time; STALE_LOCKS_PROCESSES_MAX processes are watched.
  *
- * Threads: the MySQL server's.
+ * Threads: the MySQL server's main thread.
  */
 #ifndef DROVER_AGENT_MYSQL_SESSION_STALE_LOCKS_H
 #define DROVER_AGENT_MYSQL_SESSION_STALE_LOCKS_H

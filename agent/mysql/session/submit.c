@@ -8,7 +8,7 @@
 #include "agent/request/base/sessions.h"
 #include "common/proto/legacy.h"
 
-#define HERE_BYTES_MAX 65536 /* of a request that may run on the server's thread */
+#define HERE_BYTES_MAX 65536 /* of a request that may run on the loop's thread */
 
 #define SMALL_BYTES 4096
 
@@ -187,6 +187,15 @@ static void put_statement(struct mysql_session *s, unsigned i)
 	buf_done(&legacy);
 }
 
+/* For the catalog, SQLite must read the whole schema. */
+static bool may_be_short_read(const struct mysql_session *s)
+{
+	const struct run *run = &s->run;
+
+	return run->d.kind == PLAN_READ && !s->planning && run->body.len <= HERE_BYTES_MAX &&
+	       (run->purpose != FOR_CATALOG || run->waits_changes);
+}
+
 void submit_query(struct mysql_session *s, uint32_t flags)
 {
 	struct run *run = &s->run;
@@ -247,10 +256,7 @@ void submit_query(struct mysql_session *s, uint32_t flags)
 		.role = s->role,
 		.body = buf_slice(&run->body),
 		.timeout_ms = time_limit_with_locks(s),
-		/* For the catalog, SQLite must read the whole schema, which is not a short read. */
-		.here = run->d.kind == PLAN_READ && !s->planning &&
-			run->body.len <= HERE_BYTES_MAX &&
-			(run->purpose != FOR_CATALOG || run->waits_changes),
+		.here = may_be_short_read(s) ? s->loop->reader : NULL,
 		.needs_no_index = !run->d.schema && !run->d.names_tables,
 		.own_tables = run->d.per_user,
 		.temporary = run->d.temporary ? s->temporaries.prefix : NULL,

@@ -209,6 +209,19 @@ static void take_rows(struct mysql_session *s)
 	d->defines = true;
 }
 
+static void add_tables(struct mysql_session *s, void *sum)
+{
+	*(uint32_t *)sum += temporaries_count(&s->temporaries);
+}
+
+static uint32_t count_node_tables(struct mysql_session *s)
+{
+	uint32_t n = 0;
+
+	shared_visit(s->shared, s->loop, add_tables, &n);
+	return n;
+}
+
 bool temporaries_run(struct mysql_session *s)
 {
 	struct temporaries *t = &s->temporaries;
@@ -228,7 +241,7 @@ bool temporaries_run(struct mysql_session *s)
 	if (d->temporary != TEMPORARY_MADE)
 		return false;
 	if (!temporaries_note(s) || temporaries_count(t) >= TEMPORARIES_MAX ||
-	    temporary_cleanup_tables(&s->shared->cleanup) >= TEMPORARIES_NODE_MAX) {
+	    count_node_tables(s) >= TEMPORARIES_NODE_MAX) {
 		query_refuse(s, 1005, "HY000",
 			     "Can't create a temporary table: the limit is %d per session and %d "
 			     "per node",

@@ -17,7 +17,7 @@
  *
  * Bounds: TEMPORARIES_MAX tables of a session, TEMPORARIES_NODE_MAX of all sessions of a node.
  *
- * Threads: the MySQL server's.
+ * Threads: the session's loop.
  */
 #ifndef DROVER_AGENT_MYSQL_SESSION_TEMPORARY_H
 #define DROVER_AGENT_MYSQL_SESSION_TEMPORARY_H

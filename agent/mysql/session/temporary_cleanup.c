@@ -29,6 +29,7 @@ static void on_answer(void *ctx, int status, struct slice body)
 void temporary_cleanup_init(struct temporary_cleanup *all, struct shared *shared)
 {
 	*all = (struct temporary_cleanup){.shared = shared};
+	pthread_mutex_init(&all->lock, NULL);
 	buf_init(&all->noted, CLEANUP_NAMES_BYTES_MAX);
 	buf_init(&all->names, CLEANUP_NAMES_BYTES_MAX);
 	buf_init(&all->drops, CLEANUP_NAMES_BYTES_MAX);
@@ -37,31 +38,34 @@ void temporary_cleanup_init(struct temporary_cleanup *all, struct shared *shared
 			    REQUEST_MS, on_answer, all);
 }
 
-uint32_t temporary_cleanup_tables(const struct temporary_cleanup *all)
+bool temporary_cleanup_is_idle(struct temporary_cleanup *all)
 {
-	uint32_t n = 0;
-
-	for (const struct mysql_session *s = all->shared->first; s; s = s->next)
-		n += temporaries_count(&s->temporaries);
-	return n;
+	pthread_mutex_lock(&all->lock);
+	bool idle = all->step == CLEANUP_IDLE && all->noted.len == 0;
+	pthread_mutex_unlock(&all->lock);
+	return idle;
 }
 
 void temporary_cleanup_note(struct temporary_cleanup *all, const char *database)
 {
+	pthread_mutex_lock(&all->lock);
 	const char *at = (const char *)all->noted.data;
 	const char *end = at + all->noted.len;
-
 	while (at < end && strcmp(at, database) != 0)
 		at += strlen(at) + 1;
 	/* If memory runs out, a routine check reaches the database later. */
 	if (at == end)
 		buf_append(&all->noted, database, strlen(database) + 1);
+	pthread_mutex_unlock(&all->lock);
+	all->shared->client->wake(all->shared);
 }
 
 void temporary_cleanup_suspect(struct temporary_cleanup *all, const char *database)
 {
+	pthread_mutex_lock(&all->lock);
 	snprintf(all->suspect, sizeof all->suspect, "%s", database);
 	all->suspect_ms = clock_mono_ms();
+	pthread_mutex_unlock(&all->lock);
 }
 
 /* --- requests --- */
@@ -123,23 +127,34 @@ static void drop(struct temporary_cleanup *all)
 
 /* --- choosing the tables to drop --- */
 
+struct ownership {
+	struct slice table;
+	uint32_t session_id;
+	bool owned, waits;
+};
+
+static void check_owner(struct mysql_session *s, void *ownership)
+{
+	struct ownership *o = ownership;
+
+	if (s->id != o->session_id)
+		return;
+	o->owned = !temporaries_dropped(&s->temporaries, o->table);
+	/* The open transaction may have rows in it, unless it is a lock. */
+	o->waits = !o->owned && !temporary_is_lock(o->table) &&
+		   (s->client->on_other_thread(s) || session_is_busy(s) || s->open);
+}
+
 /* Has one of this node's sessions abandoned the table? */
 static bool is_left(struct temporary_cleanup *all, const char *name)
 {
-	uint32_t id = (uint32_t)strtoul(name + TEMPORARY_CONNECTION_AT, NULL, 16);
-	struct mysql_session *s = all->shared->first;
+	struct ownership o = {.table = slice_str(name),
+			      .session_id =
+				      (uint32_t)strtoul(name + TEMPORARY_CONNECTION_AT, NULL, 16)};
 
-	while (s && s->id != id)
-		s = s->next;
-	if (!s)
-		return true;
-	if (!temporaries_dropped(&s->temporaries, slice_str(name)))
-		return false;
-	/* The open transaction may have rows in it, unless it is a lock. */
-	bool waits = (s->client->on_other_thread(s) || session_is_busy(s) || s->open) &&
-		     !temporary_is_lock(slice_str(name));
-	all->again |= waits;
-	return !waits;
+	shared_visit(all->shared, NULL, check_owner, &o);
+	all->again |= o.waits;
+	return !o.owned && !o.waits;
 }
 
 /* Decides which tables to drop, from `at` on, until it must query whether a process is alive. */
@@ -248,7 +263,25 @@ static void take_answer(struct temporary_cleanup *all, uint64_t now_ms)
 	}
 }
 
-/* The next database; false: none is due. */
+static bool choose_in_turn(struct temporary_cleanup *all)
+{
+	struct buf names;
+	size_t at = 0;
+
+	buf_init(&names, CLEANUP_NAMES_BYTES_MAX);
+	if (local_namespaces(all->shared->service, &names, NULL) < 0)
+		buf_clear(&names);
+	for (size_t i = 0; i < all->next && at < names.len; i++)
+		at += strlen((const char *)names.data + at) + 1;
+	bool found = at < names.len;
+	all->next = found ? all->next + 1 : 0;
+	if (found)
+		snprintf(all->database, sizeof all->database, "%s", (const char *)names.data + at);
+	buf_done(&names);
+	return found;
+}
+
+/* The next database; false: none is due. The caller holds the lock. */
 static bool choose(struct temporary_cleanup *all, uint64_t now_ms)
 {
 	all->in_turn = false;
@@ -262,40 +295,35 @@ static bool choose(struct temporary_cleanup *all, uint64_t now_ms)
 	if (now_ms - all->looked_ms < CLEANUP_LOOK_MS)
 		return false;
 	all->looked_ms = now_ms;
-	if (all->suspect[0] && now_ms - all->suspect_ms < CLEANUP_SUSPECT_MS) {
+	if (all->suspect[0] && now_ms < all->suspect_ms + CLEANUP_SUSPECT_MS) {
 		memcpy(all->database, all->suspect, sizeof all->database);
 		return true;
 	}
 	all->in_turn = true;
-	const char *name = shared_database(all->shared, 0);
-	for (size_t i = 1; name && i <= all->next; i++)
-		name = shared_database(all->shared, i);
-	all->next = name ? all->next + 1 : 0;
-	if (name)
-		snprintf(all->database, sizeof all->database, "%s", name);
-	return name != NULL;
+	return choose_in_turn(all);
 }
 
-/* Does a session of this node have temporary tables? */
-static bool any(const struct temporary_cleanup *all)
+static void find_live(struct mysql_session *s, void *any)
 {
-	const struct mysql_session *s = all->shared->first;
-
-	while (s && !temporaries_live(s))
-		s = s->next;
-	return s != NULL;
+	*(bool *)any |= temporaries_live(s);
 }
 
 void temporary_cleanup_turn(struct temporary_cleanup *all, uint64_t now_ms)
 {
 	if (now_ms - all->lived_ms >= 1000) {
+		bool any = false;
 		all->lived_ms = now_ms;
-		advisory_live(&all->shared->advisory, any(all), now_ms);
+		shared_visit(all->shared, NULL, find_live, &any);
+		advisory_live(&all->shared->advisory, any, now_ms);
 	}
 	if (all->step != CLEANUP_IDLE && atomic_load(&all->server_request.answered))
 		take_answer(all, now_ms);
-	if (all->step == CLEANUP_IDLE &&
-	    local_feature_on(all->server_request.service, FEATURE_MYSQL_FUNCTIONS) &&
-	    choose(all, now_ms))
+	if (all->step != CLEANUP_IDLE ||
+	    !local_feature_on(all->shared->service, FEATURE_MYSQL_FUNCTIONS))
+		return;
+	pthread_mutex_lock(&all->lock);
+	bool due = choose(all, now_ms);
+	pthread_mutex_unlock(&all->lock);
+	if (due)
 		list(all);
 }

@@ -8,7 +8,8 @@
  *
  * Bounds: one request at a time; CLEANUP_NAMES_BYTES_MAX of table names per database.
  *
- * Threads: the MySQL server's.
+ * Threads: the MySQL server's main thread, without the lock of a loop; any for
+ * temporary_cleanup_note() and temporary_cleanup_suspect().
  */
 #ifndef DROVER_AGENT_MYSQL_SESSION_TEMPORARY_CLEANUP_H
 #define DROVER_AGENT_MYSQL_SESSION_TEMPORARY_CLEANUP_H
@@ -32,10 +33,12 @@ enum temporary_cleanup_step {
 
 struct temporary_cleanup {
 	struct shared *shared;
-	struct buf noted; /* databases to look at, each ended by a NUL */
 	uint64_t looked_ms, lived_ms;
-	uint64_t begin_ms;		 /* earliest start of the next check */
-	size_t next;			 /* position in the list of all databases */
+	uint64_t begin_ms; /* earliest start of the next check */
+	size_t next;	   /* position in the list of all databases */
+
+	pthread_mutex_t lock;		 /* guards these three */
+	struct buf noted;		 /* databases to look at, each ended by a NUL */
 	char suspect[SQL_NAMESPACE_MAX]; /* checked first, for a while after suspect_ms */
 	uint64_t suspect_ms;
 
@@ -60,7 +63,7 @@ void temporary_cleanup_turn(struct temporary_cleanup *all, uint64_t now_ms);
 void temporary_cleanup_note(struct temporary_cleanup *all, const char *database);
 /* A client's lock wait has timed out in this database; the holder may be dead. */
 void temporary_cleanup_suspect(struct temporary_cleanup *all, const char *database);
-/* How many tables the node's sessions have. */
-uint32_t temporary_cleanup_tables(const struct temporary_cleanup *all);
+/* Is no check due or in progress? */
+bool temporary_cleanup_is_idle(struct temporary_cleanup *all);
 
 #endif

@@ -4,7 +4,7 @@
  * The list has the targets of the statements and the tables that foreign keys cascade to. After a
  * trigger, a schema change or a statement without a clear target, any table may have been written.
  *
- * Threads: the MySQL server's.
+ * Threads: the session's loop.
  */
 #ifndef DROVER_AGENT_MYSQL_SESSION_WRITTEN_H
 #define DROVER_AGENT_MYSQL_SESSION_WRITTEN_H

@@ -42,8 +42,18 @@ static void refuse(int fd)
 	close(fd);
 }
 
-static struct mysql_conn *add_client(struct mysql_server *s, int fd,
-				     const struct sockaddr_storage *from)
+/* The first of them, so that clients that come one after the other find warm caches. */
+static struct mysql_loop *least_used_loop(struct mysql_server *s)
+{
+	struct mysql_loop *least = s->loops;
+
+	for (unsigned i = 1; i < s->loops_n; i++)
+		if (s->loops[i].shared.sessions_n < least->shared.sessions_n)
+			least = &s->loops[i];
+	return least;
+}
+
+static void add_client(struct mysql_server *s, int fd, const struct sockaddr_storage *from)
 {
 	static struct log_limit limit;
 	uint64_t left_out;
@@ -58,38 +68,27 @@ static struct mysql_conn *add_client(struct mysql_server *s, int fd,
 				 "the setting mysql_connections (%llu similar suppressed)",
 				 s->shared.sessions_n, (unsigned long long)left_out);
 		refuse(fd);
-		return NULL;
+		return;
 	}
 	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
 	setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
 	setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &dead_ms, sizeof dead_ms);
 	describe(from, host, sizeof host, &loopback);
-	struct mysql_conn *c = conn_new(s, fd, host, loopback);
+	struct mysql_loop *l = least_used_loop(s);
+	shared_lock(&l->shared);
+	struct mysql_conn *c = conn_new(l, fd, host, loopback);
 	struct epoll_event event = {.events = EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET,
 				    .data.ptr = c};
-	if (!c || epoll_ctl(s->epoll, EPOLL_CTL_ADD, fd, &event) < 0) {
+	if (!c || epoll_ctl(l->epoll, EPOLL_CTL_ADD, fd, &event) < 0) {
 		conn_free(c);
 		close(fd);
-		return NULL;
+	} else {
+		login_greet(c); /* the loop sends it at the first event */
 	}
-	login_greet(c);
-	return c;
+	shared_unlock(&l->shared);
 }
 
-static void hear(struct mysql_server *s, bool listens)
-{
-	struct epoll_event event = {.events = listens ? EPOLLIN : 0, .data.ptr = s};
-
-	s->deaf = !listens;
-	epoll_ctl(s->epoll, EPOLL_CTL_MOD, s->listener, &event);
-}
-
-void accept_listen_again(struct mysql_server *s)
-{
-	hear(s, true);
-}
-
-bool accept_client(struct mysql_server *s, struct mysql_conn **ret_conn)
+bool accept_client(struct mysql_server *s)
 {
 	struct sockaddr_storage from = {0};
 	socklen_t n = sizeof from;
@@ -97,9 +96,9 @@ bool accept_client(struct mysql_server *s, struct mysql_conn **ret_conn)
 
 	if (fd < 0 && (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM)) {
 		log_warn("mysql", "temporarily unable to accept clients: %s", strerror(errno));
-		hear(s, false);
 		return false;
 	}
-	*ret_conn = fd >= 0 ? add_client(s, fd, &from) : NULL;
-	return fd >= 0 || errno == EINTR || errno == ECONNABORTED;
+	if (fd >= 0)
+		add_client(s, fd, &from);
+	return true;
 }

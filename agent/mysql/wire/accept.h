@@ -1,13 +1,14 @@
-/* Accepts new clients, up to mysql_connections; others get error 1040. */
+/* Accepts new clients, up to mysql_connections; others get error 1040. A client goes to the event
+ * loop with the fewest connections, and stays there.
+ *
+ * Threads: the server's main thread.
+ */
 #ifndef DROVER_AGENT_MYSQL_WIRE_ACCEPT_H
 #define DROVER_AGENT_MYSQL_WIRE_ACCEPT_H
 
 #include "agent/mysql/wire/server_state.h"
 
-/* false: no client is waiting. Otherwise *ret_conn has been greeted, or is NULL if it was refused.
- */
-bool accept_client(struct mysql_server *s, struct mysql_conn **ret_conn);
-/* After a time without a free descriptor. */
-void accept_listen_again(struct mysql_server *s);
+/* Accepts one, if any is waiting. false: descriptors or memory are lacking; try again later. */
+bool accept_client(struct mysql_server *s);
 
 #endif

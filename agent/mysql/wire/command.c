@@ -250,7 +250,7 @@ void command_take(struct mysql_conn *c)
 	} else if (payload.n == 0) {
 		session_error(&c->session, 1047, "08S01", "Unknown command");
 	} else {
-		atomic_fetch_add(&c->session.shared->traffic.questions, 1);
+		atomic_fetch_add(&c->session.loop->counters.questions, 1);
 		session_new_command(&c->session);
 		dispatch(c, payload);
 	}

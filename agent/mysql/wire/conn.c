@@ -25,17 +25,19 @@ static void end_connection(void *ctx)
 	shutdown(c->fd, SHUT_RDWR);
 }
 
-struct mysql_conn *conn_new(struct mysql_server *s, int fd, const char *host, bool loopback)
+struct mysql_conn *conn_new(struct mysql_loop *l, int fd, const char *host, bool loopback)
 {
+	struct mysql_server *s = l->server;
 	struct mysql_conn *c = calloc(1, sizeof *c);
 	uint64_t request_bytes = s->o.conf->request_bytes;
 
 	if (!c)
 		return NULL;
 	c->server = s;
+	c->loop = l;
 	c->fd = fd;
 	c->loopback = loopback;
-	session_init(&c->session, &s->shared, host);
+	session_init(&c->session, &l->shared, host);
 	c->session.since_ms = c->login_since_ms = clock_mono_ms();
 	c->session.listed =
 		session_open(local_sessions(s->o.service), "mysql", host, end_connection, c);
@@ -69,14 +71,15 @@ void conn_free(struct mysql_conn *c)
 
 void conn_drop(struct mysql_conn *c)
 {
-	if (c->session.lost)
-		return;
 	c->session.lost = true;
+	if (c->fd < 0 || atomic_load(&c->away))
+		return;
 	if (!c->session.closing)
-		atomic_fetch_add(&c->server->shared.traffic.aborted, 1);
+		atomic_fetch_add(&c->session.loop->counters.aborted, 1);
 	session_close(c->session.listed);
 	c->session.listed = NULL;
 	close(c->fd);
+	c->fd = -1;
 }
 
 bool conn_peer_closed(const struct mysql_conn *c)
@@ -136,7 +139,7 @@ static ssize_t put(struct mysql_conn *c, const uint8_t *p, size_t n)
 	ssize_t sent = c->secure ? secure_send(c->secure, p, n) : send(c->fd, p, n, MSG_NOSIGNAL);
 
 	if (sent > 0)
-		atomic_fetch_add(&c->server->shared.traffic.sent_bytes, (uint64_t)sent);
+		atomic_fetch_add(&c->session.loop->counters.sent_bytes, (uint64_t)sent);
 	return sent;
 }
 
@@ -266,7 +269,7 @@ void conn_shaken(struct mysql_conn *c)
 /* Nothing more is read while a command is running or its answer has not been fetched. */
 static bool listens(const struct mysql_conn *c)
 {
-	bool waits = c->phase == PHASE_READY && !c->server->ready;
+	bool waits = c->phase == PHASE_READY && !c->loop->ready;
 
 	return !c->session.lost && !c->session.closing && c->session.state == SESSION_IDLE &&
 	       !c->shaking && c->out.len == 0 && !waits;
@@ -321,7 +324,7 @@ static void drain(struct mysql_conn *c, uint8_t *scratch, size_t size)
 
 int conn_read(struct mysql_conn *c)
 {
-	uint8_t *scratch = c->server->scratch;
+	uint8_t *scratch = c->loop->scratch;
 	int rc = 0;
 
 	if (c->drains && !c->session.lost)
@@ -338,7 +341,7 @@ int conn_read(struct mysql_conn *c)
 		ssize_t n = take(c, scratch, PORTION_BYTES, &more);
 		if (n > 0) {
 			struct slice input = slice_of(scratch, (size_t)n);
-			atomic_fetch_add(&c->server->shared.traffic.received_bytes, input.n);
+			atomic_fetch_add(&c->session.loop->counters.received_bytes, input.n);
 			c->readable = more || c->input_ends;
 			rc = feed(c, &input);
 			buf_append(&c->rest, input.p, input.n);

@@ -28,7 +28,8 @@ enum phase {
 
 struct mysql_conn {
 	struct mysql_server *server;
-	int fd;
+	struct mysql_loop *loop;
+	int fd; /* -1: closed */
 	bool loopback;
 	struct secure *secure;	       /* NULL: not encrypted */
 	struct compressed *compressed; /* NULL: the client does not want it */
@@ -39,6 +40,7 @@ struct mysql_conn {
 	bool patient;		       /* the socket's timeout follows net_write_timeout */
 	bool drains;		       /* closing, all is written: further input is discarded */
 	atomic_uint away;	       /* CONN_AWAY, and the socket's events since then */
+	bool alone;		       /* no other client was active at its latest request */
 	bool queries;  /* its latest request only reads, so a disconnection may cancel it */
 	bool answered; /* the thread that had the answer has written the response */
 	struct mysql_conn *done_next;
@@ -79,9 +81,10 @@ static inline struct mysql_conn *conn_of(struct mysql_session *s)
 }
 
 /* NULL: no memory. */
-struct mysql_conn *conn_new(struct mysql_server *s, int fd, const char *host, bool loopback);
+struct mysql_conn *conn_new(struct mysql_loop *l, int fd, const char *host, bool loopback);
 void conn_free(struct mysql_conn *c);
-/* Closes the socket; the session is `lost`. */
+/* Closes the socket; the session is `lost`. While the connection is away, other threads may use
+ * its socket and session.listed, so the loop must call this again when it is back. */
 void conn_drop(struct mysql_conn *c);
 /* Has the client closed its side? Any thread. */
 bool conn_peer_closed(const struct mysql_conn *c);

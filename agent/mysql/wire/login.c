@@ -31,7 +31,7 @@ static void deny(struct mysql_conn *c, const char *name, bool password)
 
 	snprintf(text, sizeof text, "Access denied for user '%.80s'@'%.64s' (using password: %s)",
 		 name, c->session.host, password ? "YES" : "NO");
-	atomic_fetch_add(&c->server->shared.traffic.denied, 1);
+	atomic_fetch_add(&c->session.loop->counters.denied, 1);
 	session_error(&c->session, 1045, "28000", text);
 	c->session.closing = true;
 }
@@ -162,7 +162,8 @@ void login_choose_charsets(struct mysql_session *s)
 void login_variables(struct mysql_conn *c)
 {
 	session_follow_settings(&c->session);
-	variables_begin(&c->session.variables, &c->server->shared.variables);
+	shared_follow_globals(c->session.loop);
+	variables_begin(&c->session.variables, &c->session.loop->globals);
 	charset_login(&c->session.variables, c->collation);
 	login_choose_charsets(&c->session);
 }

@@ -2,23 +2,12 @@
 
 #include "common/thread.h"
 
-void planners_init(struct planners *p, void (*work)(struct mysql_conn *c))
+void planners_init(struct planners *p, struct shared_loop *loop, void (*work)(struct mysql_conn *c))
 {
-	*p = (struct planners){.work = work, .last = &p->first};
-	pthread_mutex_init(&p->gate, NULL);
-	pthread_mutex_init(&p->lock, NULL);
-}
+	unsigned share = PLANNERS_MAX / loop->shared->conf->mysql_loops;
 
-void planners_lock(struct planners *p)
-{
-	pthread_mutex_lock(&p->gate);
-	pthread_mutex_lock(&p->lock);
-	pthread_mutex_unlock(&p->gate);
-}
-
-void planners_unlock(struct planners *p)
-{
-	pthread_mutex_unlock(&p->lock);
+	*p = (struct planners){.loop = loop, .work = work, .last = &p->first};
+	p->threads_max = share > PLANNERS_MIN ? share : PLANNERS_MIN;
 }
 
 static void *run(void *planners)
@@ -26,14 +15,14 @@ static void *run(void *planners)
 	struct planners *p = planners;
 	struct mysql_conn *c;
 
-	planners_lock(p);
+	shared_lock(p->loop);
 	while ((c = p->first)) {
 		if (!(p->first = c->done_next))
 			p->last = &p->first;
 		p->work(c);
 	}
 	p->threads_n--;
-	planners_unlock(p);
+	shared_unlock(p->loop);
 	return NULL;
 }
 
@@ -41,7 +30,7 @@ bool planners_add(struct planners *p, struct mysql_conn *c)
 {
 	pthread_t thread;
 
-	if (p->threads_n < PLANNERS_MAX && thread_start(&thread, "mysql-plan", run, p) == 0) {
+	if (p->threads_n < p->threads_max && thread_start(&thread, "mysql-plan", run, p) == 0) {
 		pthread_detach(thread);
 		p->threads_n++;
 	}

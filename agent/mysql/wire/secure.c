@@ -9,6 +9,7 @@
 #include <mbedtls/ssl.h>
 #include <pthread.h>
 #include <sodium.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,7 +23,7 @@
 #define FAILURES_TOLD 3 /* failures before a warning: key and certificate change one by one */
 
 struct credentials {
-	unsigned refs;
+	atomic_uint refs;
 	mbedtls_x509_crt chain;
 	mbedtls_pk_context key;
 	mbedtls_ssl_config config;
@@ -37,7 +38,7 @@ struct secure_port {
 	struct timespec stamps[FILES];
 	unsigned failures;
 	struct credentials *now;
-	pthread_mutex_t lock; /* guards the queue, which holds each session at most once */
+	pthread_mutex_t lock; /* guards `now`, and the queue, which has no session twice */
 	pthread_cond_t filled;
 	struct secure *first, **last;
 };
@@ -190,8 +191,10 @@ void secure_port_look(struct secure_port *p)
 	if (credentials_new(&next, p, &e) == 0) {
 		memcpy(p->stamps, stamps, sizeof stamps);
 		p->failures = 0;
+		pthread_mutex_lock(&p->lock);
 		unref(p->now);
 		p->now = next;
+		pthread_mutex_unlock(&p->lock);
 		log_info("mysql", "reloaded the TLS key and certificate");
 	} else if (++p->failures == FAILURES_TOLD) {
 		log_warn("mysql", "keeping the previous TLS certificate: %s", e.text);
@@ -348,8 +351,10 @@ struct secure *secure_new(struct secure_port *p, int fd, struct slice ahead)
 		return NULL;
 	s->port = p;
 	s->fd = fd;
+	pthread_mutex_lock(&p->lock);
 	s->credentials = p->now;
 	s->credentials->refs++;
+	pthread_mutex_unlock(&p->lock);
 	buf_init(&s->raw, READ_BYTES + ahead.n);
 	buf_append(&s->raw, ahead.p, ahead.n);
 	mbedtls_ssl_init(&s->ssl);

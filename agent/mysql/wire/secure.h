@@ -27,7 +27,7 @@ struct secure;
 int secure_port_new(struct secure_port **ret_port, const struct agent_conf *conf, struct err *e);
 /* Was the certificate read from a file? */
 bool secure_port_certified(const struct secure_port *p);
-/* Reads files that have changed. Only on the thread that makes and frees sessions. */
+/* Reads files that have changed. Always on the same thread. */
 void secure_port_look(struct secure_port *p);
 /* On the same thread: when the mysql.crt in use expires; 0: none is in use. */
 uint64_t secure_port_until_s(const struct secure_port *p);

@@ -1,25 +1,24 @@
 #include "agent/mysql/wire/serve.h"
 
-#include "agent/mysql/wire/accept.h"
 #include "agent/mysql/wire/command.h"
 #include "agent/mysql/wire/cursor.h"
 #include "agent/mysql/wire/login.h"
 #include "agent/mysql/wire/reply.h"
 #include "agent/request/base/service.h"
 #include "agent/request/base/sessions.h"
-#include "agent/request/local_node.h"
+#include "agent/request/read/pool_here.h"
 #include "common/clock.h"
 #include "common/strand.h"
+#include "common/thread.h"
 
+#include <errno.h>
 #include <limits.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/epoll.h>
-#include <unistd.h>
+#include <sys/eventfd.h>
 
 #define SWEEP_MS 1000
-#define AGREE_MS 3000
-#define AGREE_STEP_MS 20
 #define ABANDONED_MS 500 /* a query that runs for longer ends when its client disconnects */
 #define LOGIN_MS 10000
 #define DRAIN_MS 2000
@@ -29,48 +28,55 @@
 #define CALM_EVENTS 4 /* at once; when there are more, this thread has enough to do */
 #define REST_MS 2000  /* idle connections then free their buffers */
 
-/* The connection whose request this thread is passing to the node. */
-static _Thread_local struct mysql_conn *passing;
+/* The loop whose round this thread is running. */
+static _Thread_local struct mysql_loop *serving;
 
-void serve_wake(struct mysql_server *s)
+void serve_wake(void *loop)
 {
-	uint64_t one = 1;
+	struct mysql_loop *l = loop;
 
-	/* The write fails only if the eventfd is already set. */
-	if (write(s->wake, &one, sizeof one) < 0)
-		return;
+	if (!atomic_exchange(&l->woken, true) && atomic_load(&l->polls))
+		eventfd_write(l->wake, 1);
 }
 
-/* Any thread: gives the connection to the server's thread, which goes on in take_answers(). */
+/* Any thread: gives the connection to its loop, which goes on in take_returned(). */
 static void hand_back(void *conn)
 {
 	struct mysql_conn *c = conn;
-	struct mysql_server *s = c->server;
+	struct mysql_loop *l = c->loop;
+	struct mysql_conn *first = atomic_load(&l->returned);
 
-	pthread_mutex_lock(&s->lock);
-	bool first = !s->done;
-	c->done_next = s->done;
-	s->done = c;
-	pthread_mutex_unlock(&s->lock);
-	if (first)
-		serve_wake(s);
+	do
+		c->done_next = first;
+	while (!atomic_compare_exchange_weak(&l->returned, &first, c));
+	serve_wake(l);
+}
+
+/* Is it the node's only active client? The loops write these fields at most once a millisecond. */
+static bool is_alone(struct mysql_conn *c)
+{
+	struct mysql_server *s = c->server;
+	uint64_t now_ms = c->session.since_ms;
+
+	if (s->latest_id != c->session.id && s->others_ms < now_ms) {
+		s->latest_id = c->session.id;
+		s->others_ms = now_ms;
+	}
+	return now_ms >= s->others_ms + ALONE_MS;
 }
 
 /* This thread does the node's work for a request itself, if it has the time: else it goes on with
  * the others' requests, and the node's threads are woken. */
 static void gather_if_calm(struct mysql_conn *c)
 {
-	struct mysql_server *s = c->server;
+	struct mysql_loop *l = c->loop;
 
-	if (s->latest != c)
-		s->others_ms = c->session.since_ms;
-	s->latest = c;
-	s->alone = c->session.since_ms >= s->others_ms + ALONE_MS;
+	l->alone = c->alone = is_alone(c);
 	/* Others may be waiting for a transaction's locks, so its step starts at once. */
-	if (s->gathers || s->events_n > CALM_EVENTS || (c->session.open && !s->alone) ||
-	    !turns_has_stand_in(&s->turns))
+	if (l->gathers || l->events_n > CALM_EVENTS || (c->session.open && !l->alone) ||
+	    !turns_has_stand_in(&l->turns))
 		return;
-	s->gathers = true;
+	l->gathers = true;
 	strand_gather();
 }
 
@@ -104,12 +110,12 @@ static void write_answer(struct mysql_conn *c)
 
 /* Waking a client costs more than its answer, and much more if its processor has gone to sleep
  * since the last one woke: so this thread's answers leave together. */
-static void write_unsent(struct mysql_server *s)
+static void write_unsent(struct mysql_loop *l)
 {
-	struct mysql_conn *next = s->unsent;
+	struct mysql_conn *next = l->unsent;
 
-	s->unsent = NULL;
-	s->unsent_end = &s->unsent;
+	l->unsent = NULL;
+	l->unsent_end = &l->unsent;
 	for (struct mysql_conn *c = next; c; c = next) {
 		next = c->done_next;
 		write_answer(c);
@@ -120,18 +126,20 @@ static void write_unsent(struct mysql_server *s)
 static void on_answer(void *conn, int status, struct slice body)
 {
 	struct mysql_conn *c = conn;
-	struct mysql_server *s = c->server;
+	struct mysql_loop *l = c->loop;
+	bool may_respond = serving == l || body.n > PORTION_BYTES || c->alone;
 
-	if (!session_answered(&c->session, status, body)) {
+	session_answered(&c->session, status, body);
+	if (!may_respond || !session_respond(&c->session)) {
 		hand_back(c);
-	} else if (passing != c) {
+	} else if (serving != l) {
 		write_answer(c);
 	} else {
-		if (!s->unsent)
-			s->unsent_ms = clock_mono_ms();
+		if (!l->unsent)
+			l->unsent_ms = clock_mono_ms();
 		c->done_next = NULL;
-		*s->unsent_end = c;
-		s->unsent_end = &c->done_next;
+		*l->unsent_end = c;
+		l->unsent_end = &c->done_next;
 	}
 }
 
@@ -146,9 +154,7 @@ static void submit(struct mysql_conn *c)
 	note_request(c);
 	atomic_store(&c->away, CONN_AWAY);
 	gather_if_calm(c);
-	passing = c;
 	session_submit(&c->session, on_answer, c);
-	passing = NULL;
 }
 
 /* The connection comes back in the next round. */
@@ -162,7 +168,7 @@ static void yield(struct mysql_conn *c)
 static void move(struct mysql_conn *c)
 {
 	atomic_store(&c->away, CONN_AWAY);
-	if (planners_add(&c->server->planners, c))
+	if (planners_add(&c->loop->planners, c))
 		return;
 	c->answered = true;
 	hand_back(c);
@@ -200,7 +206,7 @@ static void take_events(struct mysql_conn *c, uint32_t events)
 	c->readable |= (events & ~(uint32_t)EPOLLOUT) != 0 || (events && c->shaking);
 	c->writable |= (events & EPOLLOUT) != 0;
 	c->input_ends |= (events & EPOLLRDHUP) != 0;
-	if (events & (EPOLLHUP | EPOLLERR))
+	if (events & (EPOLLHUP | EPOLLERR) || c->session.lost)
 		conn_drop(c);
 }
 
@@ -215,53 +221,68 @@ static bool take_back(struct mysql_conn *c, uint32_t events)
 
 void serve_kill(struct mysql_session *session)
 {
+	struct mysql_conn *c = conn_of(session);
+
 	atomic_store(&session->stop, true);
-	/* If no other thread has the connection, the sweep closes it. */
-	take_back(conn_of(session), EPOLLHUP);
+	if (!take_back(c, EPOLLHUP))
+		return;
+	c->loop->swept_ms = 0; /* the sweep ends the session */
+	serve_wake(c->loop);
 }
 
-void serve_moved(struct mysql_conn *c)
+/* For planners.h: goes on with a connection whose session has moved. */
+static void serve_moved(struct mysql_conn *c)
 {
-	struct mysql_server *s = c->server;
+	struct mysql_loop *l = c->loop;
 	struct mysql_session *session = &c->session;
 
 	session_continue(session);
 	if (session->state == SESSION_SUBMITS) { /* the node, too, reads all of the statement */
 		note_request(c);
-		planners_unlock(&s->planners);
+		shared_unlock(&l->shared);
 		session_submit(session, on_answer, c);
-		planners_lock(&s->planners);
-	} else if (session->state == SESSION_SLEEPS) { /* it belongs to the server until it wakes */
+		shared_lock(&l->shared);
+	} else if (session->state == SESSION_SLEEPS) { /* it belongs to the loop until it wakes */
 		take_events(c, atomic_exchange(&c->away, 0) & ~CONN_AWAY);
 		serve(c);
-		serve_wake(s);
+		serve_wake(l);
 	} else {
 		c->answered = true;
 		hand_back(c);
 	}
 }
 
-static void take_answers(struct mysql_server *s)
+static void resume(struct mysql_conn *c)
 {
-	pthread_mutex_lock(&s->lock);
-	struct mysql_conn *c = s->done;
-	s->done = NULL;
-	pthread_mutex_unlock(&s->lock);
-	while (c) {
-		struct mysql_conn *next = c->done_next;
-		bool answered = c->answered;
-		c->answered = false;
-		take_events(c, atomic_exchange(&c->away, 0) & ~CONN_AWAY);
-		c->session.since_ms = clock_mono_ms();
-		if (c->shaking)
-			conn_shaken(c);
-		else if (!answered)
-			session_resume(&c->session);
-		/* The statement may go on with another request. */
-		if (c->session.state != SESSION_SUBMITS && !session_streams(&c->session))
-			session_end(c->session.listed);
-		serve(c);
-		c = next;
+	bool answered = c->answered;
+
+	c->answered = false;
+	take_events(c, atomic_exchange(&c->away, 0) & ~CONN_AWAY);
+	c->session.since_ms = clock_mono_ms();
+	if (c->shaking)
+		conn_shaken(c);
+	else if (!answered)
+		session_resume(&c->session);
+	/* The statement may go on with another request. */
+	if (c->session.state != SESSION_SUBMITS && !session_streams(&c->session))
+		session_end(c->session.listed);
+	serve(c);
+}
+
+static void take_returned(struct mysql_loop *l)
+{
+	struct mysql_conn *oldest = NULL, *next;
+
+	for (struct mysql_conn *c = atomic_exchange(&l->returned, NULL); c; c = next) {
+		next = c->done_next;
+		c->done_next = oldest;
+		oldest = c;
+	}
+	for (struct mysql_conn *c = oldest; c; c = next) {
+		next = c->done_next;
+		shared_lock(&l->shared);
+		resume(c);
+		shared_unlock(&l->shared);
 	}
 }
 
@@ -287,19 +308,11 @@ static bool on_other_thread(struct mysql_session *session)
 	return atomic_load(&conn_of(session)->away);
 }
 
-static void lock_server(struct mysql_session *session)
-{
-	planners_lock(&conn_of(session)->server->planners);
-}
-
-static void unlock_server(struct mysql_session *session)
-{
-	planners_unlock(&conn_of(session)->server->planners);
-}
-
 static void wake(struct shared *shared)
 {
-	serve_wake((struct mysql_server *)((char *)shared - offsetof(struct mysql_server, shared)));
+	struct mysql_server *s = (void *)((char *)shared - offsetof(struct mysql_server, shared));
+
+	eventfd_write(s->wake, 1);
 }
 
 /* The kernel also gives up on a client that is alive but takes no data, so it must wait as long as
@@ -326,8 +339,6 @@ const struct session_client serve_client = {
 	.repeat_command = command_repeat,
 	.unsent_bytes = unsent_bytes,
 	.hung_up = conn_hung_up,
-	.lock_server = lock_server,
-	.unlock_server = unlock_server,
 	.on_other_thread = on_other_thread,
 	.kill = serve_kill,
 	.wake = wake,
@@ -367,17 +378,13 @@ static void cancel_if_abandoned(struct mysql_conn *c, uint64_t now_ms)
 		atomic_store(&s->stop, true);
 }
 
-static void sweep(struct mysql_server *s, uint64_t now_ms)
+static void sweep(struct mysql_loop *l, uint64_t now_ms)
 {
 	static struct log_limit limit;
 	uint64_t left_out;
 	struct mysql_session *next;
 
-	if (s->deaf)
-		accept_listen_again(s);
-	secure_port_look(s->secure);
-	atomic_store(&s->shared.service->mysql_until_s, secure_port_until_s(s->secure));
-	for (struct mysql_session *at = s->shared.first; at; at = next) {
+	for (struct mysql_session *at = l->shared.first; at; at = next) {
 		struct mysql_conn *c = conn_of(at);
 		next = at->next;
 		cancel_if_abandoned(c, now_ms);
@@ -401,14 +408,14 @@ static void sweep(struct mysql_server *s, uint64_t now_ms)
 	}
 }
 
-static void wake_sleepers(struct mysql_server *s, uint64_t now_ms)
+static void wake_sleepers(struct mysql_loop *l, uint64_t now_ms)
 {
 	struct mysql_session *next;
 
-	if (now_ms < s->shared.wake_ms)
+	if (now_ms < l->shared.wake_ms)
 		return;
-	s->shared.wake_ms = UINT64_MAX;
-	for (struct mysql_session *at = s->shared.first; at; at = next) {
+	l->shared.wake_ms = UINT64_MAX;
+	for (struct mysql_session *at = l->shared.first; at; at = next) {
 		struct mysql_conn *c = conn_of(at);
 		next = at->next;
 		if (atomic_load(&c->away) || at->state != SESSION_SLEEPS)
@@ -416,18 +423,18 @@ static void wake_sleepers(struct mysql_server *s, uint64_t now_ms)
 		if (at->wake_ms <= now_ms) {
 			session_resume(at);
 			serve(c);
-		} else if (at->wake_ms < s->shared.wake_ms) {
-			s->shared.wake_ms = at->wake_ms;
+		} else if (at->wake_ms < l->shared.wake_ms) {
+			l->shared.wake_ms = at->wake_ms;
 		}
 	}
 }
 
-static int pause_of(const struct mysql_server *s)
+static int pause_of(const struct mysql_loop *l)
 {
-	uint64_t now_ms = clock_mono_ms(), wake_ms = s->shared.wake_ms;
+	uint64_t now_ms = clock_mono_ms(), wake_ms = l->shared.wake_ms;
 
-	if (!s->ready)
-		return AGREE_STEP_MS;
+	if (atomic_load(&l->woken))
+		return 0;
 	if (wake_ms >= now_ms + SWEEP_MS)
 		return SWEEP_MS;
 	return wake_ms > now_ms ? (int)(wake_ms - now_ms) : 0;
@@ -435,12 +442,12 @@ static int pause_of(const struct mysql_server *s)
 
 /* Ends all sessions: their transactions and locks would be in other nodes' clients' way until these
  * have waited long enough to take this node for dead. */
-static void leave(struct mysql_server *s, uint64_t now_ms)
+static void leave(struct mysql_loop *l, uint64_t now_ms)
 {
 	struct mysql_session *next;
 	bool any = false;
 
-	for (struct mysql_session *at = s->shared.first; at; at = next) {
+	for (struct mysql_session *at = l->shared.first; at; at = next) {
 		struct mysql_conn *c = conn_of(at);
 		next = at->next;
 		any |= c->phase == PHASE_READY;
@@ -449,99 +456,139 @@ static void leave(struct mysql_server *s, uint64_t now_ms)
 		if (atomic_load(&c->away))
 			continue;
 		if (at->state == SESSION_SLEEPS)
-			s->shared.wake_ms = at->wake_ms = now_ms;
+			l->shared.wake_ms = at->wake_ms = now_ms;
 		serve(c);
 	}
-	atomic_store(&s->left, !any && shared_leave(&s->shared, now_ms));
+	atomic_store(&l->left, !any);
 }
 
 /* Takes the commands that have waited. */
-static void get_ready(struct mysql_server *s)
+static void get_ready(struct mysql_loop *l)
 {
 	struct mysql_session *next;
 
-	s->ready = clock_mono_ms() - s->shared.started_ms > AGREE_MS ||
-		   !local_feature_awaited(s->o.service, FEATURE_MYSQL_FUNCTIONS);
-	for (struct mysql_session *at = s->ready ? s->shared.first : NULL; at; at = next) {
+	l->ready = true;
+	for (struct mysql_session *at = l->shared.first; at; at = next) {
 		next = at->next;
 		if (!on_other_thread(at))
 			serve(conn_of(at));
 	}
 }
 
-static void accept_clients(struct mysql_server *s)
-{
-	struct mysql_conn *c;
-
-	for (int i = 0; i < SERVER_EVENTS_MAX && accept_client(s, &c); i++)
-		if (c)
-			serve(c);
-}
-
-static void take_round(struct mysql_server *s)
+static void poll_connections(struct mysql_loop *l)
 {
 	struct epoll_event events[SERVER_EVENTS_MAX];
-	int n = awake_wait(&s->awake, s->epoll, events, SERVER_EVENTS_MAX, pause_of(s));
-	bool answered = false;
 
-	planners_lock(&s->planners);
-	s->events_n = n;
-	for (int i = 0; i < n; i++) {
+	atomic_store(&l->polls, true); /* before pause_of() looks at `woken` */
+	l->events_n = awake_wait(&l->awake, l->epoll, events, SERVER_EVENTS_MAX, pause_of(l));
+	atomic_store(&l->polls, false);
+	for (int i = 0; i < l->events_n; i++) {
 		struct mysql_conn *c = events[i].data.ptr;
-		if (events[i].data.ptr == s)
-			accept_clients(s);
-		else if (!events[i].data.ptr)
-			answered = true;
-		else if (take_back(c, events[i].events))
+		if (!c)
+			continue;
+		shared_lock(&l->shared);
+		if (take_back(c, events[i].events))
 			serve(c);
-		if (s->unsent && clock_mono_ms() != s->unsent_ms)
-			write_unsent(s);
+		shared_unlock(&l->shared);
+		if (l->unsent && clock_mono_ms() != l->unsent_ms)
+			write_unsent(l);
 	}
-	write_unsent(s);
-	/* Last, since this may free connections that events refer to. */
-	if (answered)
-		take_answers(s);
-	if (!s->ready)
-		get_ready(s);
-	local_rest(s->o.service);
+	write_unsent(l);
+}
+
+static void check_sessions(struct mysql_loop *l)
+{
 	uint64_t now_ms = clock_mono_ms();
-	if (atomic_load(&s->leaves))
-		leave(s, now_ms);
-	wake_sleepers(s, now_ms);
-	shared_turn(&s->shared, now_ms);
-	if (now_ms - s->swept_ms >= SWEEP_MS) {
-		s->swept_ms = now_ms;
-		sweep(s, now_ms);
+
+	shared_lock(&l->shared);
+	if (!l->ready && l->server->ready)
+		get_ready(l);
+	if (l->server->leaves)
+		leave(l, now_ms);
+	wake_sleepers(l, now_ms);
+	if (now_ms - l->swept_ms >= SWEEP_MS) {
+		l->swept_ms = now_ms;
+		sweep(l, now_ms);
 	}
-	write_unsent(s); /* else what came since would wait for the next event */
-	planners_unlock(&s->planners);
+	shared_unlock(&l->shared);
+}
+
+static void take_round(struct mysql_loop *l)
+{
+	serving = l;
+	/* Waiting responses go first, but never twice in a row. */
+	l->polled = !l->polled || !atomic_load(&l->woken);
+	if (l->polled)
+		poll_connections(l);
+	/* After the events, since this may free connections that they refer to. */
+	if (atomic_exchange(&l->woken, false)) {
+		take_returned(l);
+		pool_here_run(l->shared.reader);
+	}
+	check_sessions(l);
+	write_unsent(l);
+	pool_here_rest(l->shared.reader);
+	serving = NULL;
 }
 
 /* Does the work that strand_gather has noted: for a client alone all of it, else what does not wait
  * for the disk. Returns whether it is still this thread's turn. */
-static bool help(struct mysql_server *s)
+static bool help(struct mysql_loop *l)
 {
-	bool alone = s->alone;
-	s->gathers = false;
-	uint64_t left_ms = turns_leave(&s->turns);
+	bool alone = l->alone;
+	l->gathers = false;
+	uint64_t left_ms = turns_leave(&l->turns);
 	if (alone)
 		strand_help(true);
 	else
 		strand_help_briefly();
-	return turns_return(&s->turns, left_ms);
+	return turns_return(&l->turns, left_ms);
 }
 
-void *serve_run(void *arg)
+static void *run(void *arg)
 {
-	struct mysql_server *s = arg;
+	struct mysql_loop *l = arg;
 
-	while (turns_wait(&s->turns)) {
+	while (turns_wait(&l->turns)) {
 		bool mine = true;
-		while (mine && !atomic_load(&s->stop)) {
-			take_round(s);
-			if (s->gathers)
-				mine = help(s);
+		while (mine && !atomic_load(&l->server->stop)) {
+			take_round(l);
+			if (l->gathers)
+				mine = help(l);
 		}
 	}
 	return NULL;
+}
+
+int serve_init(struct mysql_loop *l, struct mysql_server *s, struct err *e)
+{
+	/* Edge-triggered: each write is reported once, so the eventfd need not be read. It can take
+	 * 2^64 writes. */
+	struct epoll_event wakes = {.events = EPOLLIN | EPOLLET, .data.ptr = NULL};
+
+	l->server = s;
+	l->unsent_end = &l->unsent;
+	shared_add_loop(&s->shared, &l->shared);
+	turns_init(&l->turns);
+	planners_init(&l->planners, &l->shared, serve_moved);
+	l->epoll = epoll_create1(EPOLL_CLOEXEC);
+	l->wake = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
+	if (l->epoll < 0 || l->wake < 0 || epoll_ctl(l->epoll, EPOLL_CTL_ADD, l->wake, &wakes) < 0)
+		return err_sys(e, ERR_IO, errno, "cannot watch connections");
+	return pool_here_new(&l->shared.reader, s->o.service->pool, serve_wake, l, e);
+}
+
+int serve_start(struct mysql_loop *l, struct err *e)
+{
+	int rc = thread_spawn(&l->threads[0], "mysql", run, l, e);
+
+	return rc ? rc : thread_spawn(&l->threads[1], "mysql", run, l, e);
+}
+
+void serve_join(struct mysql_loop *l)
+{
+	serve_wake(l);
+	turns_stop(&l->turns);
+	for (int i = 0; i < 2; i++)
+		pthread_join(l->threads[i], NULL);
 }

@@ -1,14 +1,18 @@
-/* The event loop. It alone drives connections and sessions, and moves them between threads:
+/* An event loop. It alone drives its connections and sessions, and moves them between threads:
  *
  *   conn_read -> command_take -> session_submit -> (node) -> session_answered -> conn_write
  *
- * A connection belongs to the server's thread until its request is submitted (`away`); then it
- * belongs to the thread that answers. Short reads run on the server's thread (local_api.h: `here`).
- * Most responses are written by the thread that has the answer, since waking another thread costs
- * more; errors, definitions, and what other statements follow go back to the server's thread.
- * Socket events in the meantime are stored in `away`, so that the thread that gives the connection
- * back sees whether there is more to do. A request forwarded to another node leaves its connection
- * with the server. A statement that takes long to plan takes it to a thread of planners.h.
+ * A connection belongs to its loop until its request is submitted (`away`). The thread that has the
+ * answer copies it and returns the connection, and the loop encodes and sends the response, so that
+ * the writer does not. That thread itself sends only a large result, which would delay the loop's
+ * other clients, and the responses of a lone client, which would wait for the loop to wake.
+ *
+ * Short reads run on the loop (agent/request/read/pool_here.h). A statement that takes long to plan
+ * takes its connection to a thread of planners.h. Socket events in the meantime are stored in
+ * `away`.
+ *
+ * The loop takes its lock (agent/mysql/session/shared.h) for one connection at a time, and to check
+ * their timeouts. Other threads need it only to add a client, to plan, and for shared_visit().
  */
 #ifndef DROVER_AGENT_MYSQL_WIRE_SERVE_H
 #define DROVER_AGENT_MYSQL_WIRE_SERVE_H
@@ -17,11 +21,13 @@
 
 extern const struct session_client serve_client;
 
-void *serve_run(void *server);		 /* one of its two threads */
-void serve_wake(struct mysql_server *s); /* any thread */
-/* For planners.h: goes on with a connection whose session has moved. */
-void serve_moved(struct mysql_conn *c);
-/* Ends the session's connection, whichever thread has it. */
+/* *l must be all zero. After a failure the process should end. */
+int serve_init(struct mysql_loop *l, struct mysql_server *s, struct err *e);
+int serve_start(struct mysql_loop *l, struct err *e);
+/* Waits for the loop's threads to end. Set server.stop first. */
+void serve_join(struct mysql_loop *l);
+void serve_wake(void *loop); /* any thread */
+/* Ends the session's connection, whichever thread has it. The caller holds its loop's lock. */
 void serve_kill(struct mysql_session *session);
 
 #endif

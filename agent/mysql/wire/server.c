@@ -1,5 +1,6 @@
 #include "agent/mysql/wire/server.h"
 
+#include "agent/mysql/wire/accept.h"
 #include "agent/mysql/wire/serve.h"
 #include "agent/request/base/metrics_text.h"
 #include "agent/request/base/service.h"
@@ -8,23 +9,29 @@
 #include "common/thread.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <stdlib.h>
-#include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
 #define LEAVE_MS 1000 /* for the end of all sessions, before the server stops */
 #define LEAVE_STEP_MS 5
+#define AGREE_MS 3000
+#define AGREE_STEP_MS 20
+#define TURN_MS 500
+#define CHECK_MS 1000 /* for new certificates, and for free descriptors */
 
 /* A metrics_source. */
 static void put_metrics(void *server, struct buf *b)
 {
 	struct mysql_server *s = server;
+	struct plan_status sums = {0};
 
+	shared_add_counters(&s->shared, &sums);
 	metrics_one(b, "drover_mysql_connections", "gauge", "Open connections of MySQL clients.",
 		    (double)s->shared.sessions_n);
 	metrics_one(b, "drover_mysql_commands_total", "counter",
-		    "Commands received from MySQL clients.", (double)s->shared.traffic.questions);
+		    "Commands received from MySQL clients.", (double)sums.questions);
 	metrics_one(b, "drover_mysql_held_bytes", "gauge",
 		    "Bytes of results that MySQL clients have not fetched.",
 		    (double)budget_used_bytes());
@@ -47,20 +54,83 @@ static int check_reach(const struct mysql_server *s, struct err *e)
 		conf->mysql, conf->dir);
 }
 
-static int watch(struct mysql_server *s, struct err *e)
+static void wake_loops(struct mysql_server *s)
 {
-	struct epoll_event clients = {.events = EPOLLIN, .data.ptr = s};
-	/* Edge-triggered: each write is reported once, so the eventfd need not be read. It can take
-	 * 2^64 writes. */
-	struct epoll_event answers = {.events = EPOLLIN | EPOLLET, .data.ptr = NULL};
+	for (unsigned i = 0; i < s->loops_n; i++)
+		serve_wake(&s->loops[i]);
+}
 
-	s->epoll = epoll_create1(EPOLL_CLOEXEC);
+static void get_ready(struct mysql_server *s, uint64_t now_ms)
+{
+	if (now_ms - s->shared.started_ms <= AGREE_MS &&
+	    local_feature_awaited(s->o.service, FEATURE_MYSQL_FUNCTIONS))
+		return;
+	s->ready = true;
+	wake_loops(s);
+}
+
+static void leave(struct mysql_server *s)
+{
+	uint64_t now_ms, end_ms = clock_mono_ms() + LEAVE_MS;
+
+	while ((now_ms = clock_mono_ms()) < end_ms) {
+		bool left = true;
+		for (unsigned i = 0; i < s->loops_n; i++)
+			left &= s->loops[i].left;
+		if (left && shared_leave(&s->shared, now_ms))
+			return;
+		shared_turn(&s->shared, now_ms);
+		wake_loops(s);
+		usleep(LEAVE_STEP_MS * 1000);
+	}
+}
+
+static void *run(void *server)
+{
+	struct mysql_server *s = server;
+	struct pollfd fds[] = {{.fd = s->wake, .events = POLLIN}, {.events = POLLIN}};
+	struct pollfd *wake = &fds[0], *clients = &fds[1];
+	uint64_t check_ms = 0;
+	eventfd_t wakes_n;
+
+	while (!s->leaves) {
+		uint64_t now_ms = clock_mono_ms();
+		if (!s->ready)
+			get_ready(s, now_ms);
+		if (now_ms >= check_ms) {
+			check_ms = now_ms + CHECK_MS;
+			clients->fd = s->listener;
+			secure_port_look(s->secure);
+			atomic_store(&s->o.service->mysql_until_s, secure_port_until_s(s->secure));
+		}
+		shared_turn(&s->shared, now_ms);
+		if (poll(fds, 2, s->ready ? TURN_MS : AGREE_STEP_MS) <= 0)
+			continue;
+		if (wake->revents)
+			eventfd_read(s->wake, &wakes_n);
+		if (clients->revents && !accept_client(s))
+			clients->fd = -1;
+	}
+	leave(s);
+	return NULL;
+}
+
+static int start(struct mysql_server *s, struct err *e)
+{
+	int rc = 0;
+
+	s->loops_n = s->o.conf->mysql_loops;
+	s->loops = calloc(s->loops_n, sizeof *s->loops);
+	if (!s->loops)
+		return err_set(e, ERR_NOMEM, "no memory for the MySQL server; lower mysql_loops");
 	s->wake = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
-	if (s->epoll < 0 || s->wake < 0 ||
-	    epoll_ctl(s->epoll, EPOLL_CTL_ADD, s->listener, &clients) < 0 ||
-	    epoll_ctl(s->epoll, EPOLL_CTL_ADD, s->wake, &answers) < 0)
+	if (s->wake < 0)
 		return err_sys(e, ERR_IO, errno, "cannot watch connections");
-	return 0;
+	for (unsigned i = 0; i < s->loops_n && rc == 0; i++)
+		rc = serve_init(&s->loops[i], s, e);
+	for (unsigned i = 0; i < s->loops_n && rc == 0; i++)
+		rc = serve_start(&s->loops[i], e);
+	return rc ? rc : thread_spawn(&s->thread, "mysql-main", run, s, e);
 }
 
 int mysql_server_check(const struct agent_conf *conf, struct err *e)
@@ -79,22 +149,14 @@ int mysql_server_new(struct mysql_server **ret_server, const struct mysql_option
 	if (!s)
 		return err_set(e, ERR_NOMEM, "no memory for the MySQL server");
 	s->o = *o;
-	s->listener = s->epoll = s->wake = -1;
-	s->swept_ms = clock_mono_ms();
-	s->unsent_end = &s->unsent;
 	shared_init(&s->shared, o->service, o->conf, &serve_client);
-	pthread_mutex_init(&s->lock, NULL);
-	turns_init(&s->turns);
-	planners_init(&s->planners, serve_moved);
 	int rc = secure_port_new(&s->secure, o->conf, e);
 	if (rc == 0)
 		rc = check_reach(s, e);
 	if (rc == 0)
 		rc = listen_tcp("mysql", o->conf->mysql, &s->listener, e);
 	if (rc == 0)
-		rc = watch(s, e);
-	for (int i = 0; i < 2 && rc == 0; i++)
-		rc = thread_spawn(&s->threads[i], "mysql", serve_run, s, e);
+		rc = start(s, e);
 	if (rc < 0)
 		return rc; /* the process exits */
 	service_add_metrics(o->service, (struct metrics_source){put_metrics, s});
@@ -106,19 +168,16 @@ void mysql_server_stop(struct mysql_server *s)
 {
 	if (!s)
 		return;
-	uint64_t end_ms = clock_mono_ms() + LEAVE_MS;
-	atomic_store(&s->leaves, true);
-	while (!atomic_load(&s->left) && clock_mono_ms() < end_ms) {
-		serve_wake(s);
-		usleep(LEAVE_STEP_MS * 1000);
+	s->leaves = true;
+	eventfd_write(s->wake, 1);
+	pthread_join(s->thread, NULL);
+	s->stop = true;
+	for (unsigned i = 0; i < s->loops_n; i++)
+		serve_join(&s->loops[i]);
+	for (struct shared_loop *l = s->shared.loops; l; l = l->next) {
+		shared_lock(l); /* for good, to halt its planners: the process ends */
+		for (struct mysql_session *at = l->first; at; at = at->next)
+			serve_kill(at);
 	}
-	atomic_store(&s->stop, true);
-	serve_wake(s);
-	turns_stop(&s->turns);
-	for (int i = 0; i < 2; i++)
-		pthread_join(s->threads[i], NULL);
-	planners_lock(&s->planners); /* for good: the process ends */
-	for (struct mysql_session *at = s->shared.first; at; at = at->next)
-		serve_kill(at);
 	close(s->listener);
 }

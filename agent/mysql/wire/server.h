@@ -1,9 +1,9 @@
 /* The MySQL server: serves clients of the MySQL protocol on any node (drover-mysql(7)).
  *
- * One thread at a time serves all connections with epoll (turns.h). It reads packets, translates
- * SQL (plan.h) and passes it to the node (agent/request/base/local_api.h); requests that need the
- * leader are forwarded to it over common/client. Answers arrive on other threads, which only store
- * them and wake this one.
+ * Its main thread accepts clients, gives each to one of conf->mysql_loops event loops (serve.h),
+ * and does the periodic work for locks, temporary tables and certificates. A loop reads packets,
+ * translates SQL (plan.h) and passes it to the node (agent/request/base/local_api.h); requests that
+ * need the leader are forwarded to it over common/client.
  *
  * Bounds: the number of connections, the size of a packet, the time for a login, a packet and a
  * result, and the bytes of answers that clients have not fetched. A client that exceeds one is

@@ -1,5 +1,4 @@
-/* The MySQL server's own state. Only for the thread whose turn it is (turns.h), except where noted.
- */
+/* The state of the MySQL server and of its event loops. */
 #ifndef DROVER_AGENT_MYSQL_WIRE_SERVER_STATE_H
 #define DROVER_AGENT_MYSQL_WIRE_SERVER_STATE_H
 
@@ -13,36 +12,51 @@
 #define SERVER_EVENTS_MAX 256
 #define SERVER_WRITE_MS 60000 /* at least, for a client that acknowledges nothing */
 
-struct mysql_server {
-	struct mysql_options o;
-	struct shared shared; /* has the list of sessions, and so of connections */
-	struct secure_port *secure;
-	int listener, epoll, wake;
+/* Only for the thread whose turn it is (turns.h), except where noted. */
+struct mysql_loop {
+	struct mysql_server *server;
+	struct shared_loop
+		shared; /* has the loop's lock and its sessions, and so its connections */
+	struct planners planners;
+	int epoll, wake;
 	struct turns turns;
-	struct planners
-		planners; /* has the lock on `shared` and the connections that are not away */
 	pthread_t threads[2];
-	atomic_bool stop;
-	atomic_bool leaves, left; /* before that: its sessions end, and have ended */
-	/* May clients' commands be read? In a new cluster they wait until its members agree on what
-	 * they understand, at most AGREE_MS: a table that is made before has no definition of
-	 * MySQL's. */
-	bool ready;
-	bool deaf; /* no descriptor was free for the next client: try again later */
-	uint64_t swept_ms;
-	int events_n;		   /* of this round */
-	struct mysql_conn *latest; /* the connection with the newest request, */
-	uint64_t others_ms;	   /* when another one had the newest, */
-	bool alone;		   /* and whether that is long ago */
+	bool ready;	   /* it has seen server.ready; changed with the loop's lock */
+	atomic_bool left;  /* it has seen server.leaves, and its sessions have ended */
+	uint64_t swept_ms; /* guarded by the loop's lock */
+	bool polled;	   /* the last round has called epoll_wait(), */
+	int events_n;	   /* and got this many events */
+	bool alone;	   /* of the connection with the newest request */
 	struct awake awake;
 	bool gathers; /* since strand_gather: this thread does what it notes */
-	pthread_mutex_t lock;
-	struct mysql_conn *done; /* connections whose answer has arrived */
 	/* Those that the thread with the turn has answered, and since when it keeps the answers
 	 * back; still away. */
 	struct mysql_conn *unsent, **unsent_end;
 	uint64_t unsent_ms;
 	uint8_t scratch[PORTION_BYTES]; /* for a single read */
+
+	/* Any thread. */
+	struct mysql_conn *_Atomic returned; /* by other threads; the latest comes first */
+	atomic_bool woken;		     /* there may be such connections, or queued reads */
+	atomic_bool polls;		     /* it needs the eventfd `wake` to notice that */
+};
+
+struct mysql_server {
+	struct mysql_options o;
+	struct shared shared;
+	struct secure_port *secure;
+	struct mysql_loop *loops;
+	unsigned loops_n;
+	pthread_t thread; /* the main one */
+	int listener, wake;
+	_Atomic uint32_t latest_id; /* the session with the newest request, */
+	_Atomic uint64_t others_ms; /* and when another one had the newest */
+	/* May clients' commands be read? In a new cluster they wait until its members agree on what
+	 * they understand, at most AGREE_MS: a table that is made before has no definition of
+	 * MySQL's. */
+	atomic_bool ready;
+	atomic_bool leaves; /* the sessions are to end */
+	atomic_bool stop;   /* the loops are to end */
 };
 
 #endif

@@ -186,25 +186,25 @@ void schema_status(struct schema_rows *r)
 
 	if (counted.count)
 		counted.count(&counted);
-	put_status(r, "Aborted_clients", s->status.aborted);
-	put_status(r, "Aborted_connects", s->status.denied);
-	put_status(r, "Bytes_received", s->status.received_bytes);
-	put_status(r, "Bytes_sent", s->status.sent_bytes);
-	put_status(r, "Connections", s->status.connections_all);
-	put_status(r, "Max_used_connections", s->status.connections_most);
+	put_status(r, "Aborted_clients", counted.aborted);
+	put_status(r, "Aborted_connects", counted.denied);
+	put_status(r, "Bytes_received", counted.received_bytes);
+	put_status(r, "Bytes_sent", counted.sent_bytes);
+	put_status(r, "Connections", counted.connections_all);
+	put_status(r, "Max_used_connections", counted.connections_most);
 	put_status(r, "Open_tables", counted.open_tables);
-	put_status(r, "Opened_tables", s->status.opened_tables);
-	put_status(r, "Plan_cache_hits", s->status.plan_hits);
-	put_status(r, "Plan_cache_misses", s->status.plan_misses);
-	put_status(r, "Queries", s->status.questions);
-	put_status(r, "Questions", s->status.questions);
-	put_status(r, "Slow_queries", s->status.slow);
+	put_status(r, "Opened_tables", counted.opened_tables);
+	put_status(r, "Plan_cache_hits", counted.plan_hits);
+	put_status(r, "Plan_cache_misses", counted.plan_misses);
+	put_status(r, "Queries", counted.questions);
+	put_status(r, "Questions", counted.questions);
+	put_status(r, "Slow_queries", counted.slow);
 	schema_row(r);
 	schema_word(r, "Ssl_cipher");
 	schema_word(r, s->cipher);
-	put_status(r, "Threads_connected", s->status.connections);
+	put_status(r, "Threads_connected", counted.connections);
 	put_status(r, "Threads_running", counted.running);
-	put_status(r, "Uptime", s->status.uptime_s);
+	put_status(r, "Uptime", counted.uptime_s);
 }
 
 /* 'name'@'host' of name@host */

@@ -21,6 +21,7 @@
 
 #define LOCAL_GROUPS_MAX 33
 
+struct local_reader;
 struct service;
 struct sessions;
 
@@ -30,7 +31,9 @@ struct local_request {
 	enum link_role role; /* ADMIN, WRITER or READER */
 	struct slice body;   /* an encoded sql_request */
 	uint32_t timeout_ms; /* 0: the node's default */
-	bool here;	     /* a short read may be executed, and `done` called, inside local_sql */
+	/* NULL, or the caller's reader (agent/request/read/pool_here.h). A short read may then be
+	 * executed, and `done` called, inside local_sql() or pool_here_run(). */
+	struct local_reader *here;
 	/* A read for the node's own upkeep. It sees what SQLite has committed, which may be
 	 * flush_ms old, and never makes a busy store commit for it. */
 	bool in_passing;

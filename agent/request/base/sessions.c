@@ -188,6 +188,17 @@ void session_close(struct session *s)
 	free(s);
 }
 
+unsigned sessions_running(struct sessions *list, const char *protocol)
+{
+	unsigned n = 0;
+
+	pthread_mutex_lock(&list->lock);
+	for (struct session *s = list->first; s; s = s->next)
+		n += strcmp(s->protocol, protocol) == 0 && session_runs(s);
+	pthread_mutex_unlock(&list->lock);
+	return n;
+}
+
 bool sessions_kill(struct sessions *list, uint64_t id)
 {
 	pthread_mutex_lock(&list->lock);

@@ -52,6 +52,8 @@ void session_close(struct session *s);
 /* How many bytes of a statement others may see: no passwords, and not too many. */
 size_t session_shown(const char *text, size_t n);
 
+/* The number of sessions of this protocol that are running a statement. */
+unsigned sessions_running(struct sessions *s, const char *protocol);
 /* false: there is no session with this id. */
 bool sessions_kill(struct sessions *s, uint64_t id);
 /* The same for the active session with this id in system.transactions. */

@@ -103,7 +103,7 @@ static void execute(void *ctx, const struct reconciled *result)
 	d->request.body = buf_slice(&d->body);
 	d->request.timeout_ms =
 		now_ms < job->deadline_ms ? (uint32_t)(job->deadline_ms - now_ms) : 1;
-	d->request.here = false;
+	d->request.here = NULL;
 	d->request.own_tables = d->request.defines_shards = true;
 	d->request.done = executed;
 	d->request.ctx = d;

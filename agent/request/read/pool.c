@@ -20,7 +20,7 @@
 
 static _Thread_local struct worker *self; /* NULL: not a thread of the pool */
 
-void pool_submit_list(struct pool *p, struct job *take_list, size_t n)
+void pool_enqueue(struct pool *p, struct job *take_list, size_t n)
 {
 	struct job_list refused;
 
@@ -47,6 +47,21 @@ void pool_submit_list(struct pool *p, struct job *take_list, size_t n)
 		job_fail(job, ERR_BUSY,
 			 stop ? "this node is stopping"
 			      : "too many reads are waiting on this node; try again");
+}
+
+void pool_submit_list(struct pool *p, struct job *take_list, size_t n)
+{
+	struct job_list rest;
+
+	job_list_init(&rest);
+	for (size_t i = 0; i < n; i++) {
+		struct job *job = take_list;
+		take_list = (struct job *)job->mail.next;
+		if (!pool_here_takes(job))
+			job_list_add(&rest, job);
+	}
+	if (rest.first)
+		pool_enqueue(p, rest.first, rest.n);
 }
 
 void pool_submit(struct job *take_job)
@@ -199,13 +214,10 @@ void pool_moved(struct pool *p)
 	p->moves++;
 	pthread_mutex_unlock(&p->lock);
 	pthread_cond_broadcast(&p->filled);
-	pthread_mutex_lock(&p->here_lock);
-	p->here.moved = true;
-	pool_follow_moves(&p->here);
-	pthread_mutex_unlock(&p->here_lock);
+	pool_here_moved(p);
 }
 
-static void worker_done(struct worker *w)
+void pool_worker_done(struct worker *w)
 {
 	reader_free(w->reader);
 	w->reader = NULL;
@@ -232,7 +244,7 @@ static void *run(void *arg)
 			pool_work(w, jobs, n);
 	}
 	if (!more && is_extra(w))
-		worker_done(w);
+		pool_worker_done(w);
 	pthread_mutex_lock(&p->lock);
 	let_go(w);
 	w->ended = true;
@@ -265,7 +277,6 @@ int pool_new(struct pool **ret_pool, struct service *svc, struct err *e)
 {
 	const struct agent_conf *conf = svc->conf;
 	struct pool *p = calloc(1, sizeof *p);
-	struct reader_options here;
 	int rc = 0;
 
 	if (!p)
@@ -285,20 +296,12 @@ int pool_new(struct pool **ret_pool, struct service *svc, struct err *e)
 	pthread_mutex_init(&p->lock, NULL);
 	cond_init_monotonic(&p->filled);
 	pthread_cond_init(&p->crowded, NULL);
-	pthread_mutex_init(&p->here_lock, NULL);
 	job_list_init(&p->jobs);
 	result_streams_init(&p->streams);
 	for (unsigned i = 0; i < PLACES; i++)
 		p->workers[i].pool = p;
 	for (unsigned i = 0; i < p->readers && rc == 0; i++)
 		rc = reader_new(&p->workers[i].reader, &p->options, e);
-	p->here.pool = p;
-	here = p->options;
-	here.statement_ms_max = HERE_MS_MAX;
-	here.low_priority_ms = 0;
-	here.holds = true;
-	if (rc == 0)
-		rc = reader_new(&p->here.reader, &here, e);
 	*ret_pool = p;
 	return rc;
 }
@@ -421,9 +424,6 @@ void pool_stop(struct pool *p)
 	/* Answers the remaining jobs, or all if there are no threads. */
 	run(&p->workers[0]);
 	for (unsigned i = 0; i < PLACES; i++)
-		worker_done(&p->workers[i]);
-	pthread_mutex_lock(&p->here_lock);
-	worker_done(&p->here);
-	p->here_again_us = UINT64_MAX;
-	pthread_mutex_unlock(&p->here_lock);
+		pool_worker_done(&p->workers[i]);
+	pool_here_stop(p);
 }

@@ -28,11 +28,9 @@ bool pool_waits(struct pool *p);
 void pool_moved(struct pool *p);
 
 void pool_submit(struct job *take_job); /* any thread */
-/* Executes and answers a short read on the caller's thread, where that is allowed (local_api.h):
- * waking another thread would cost more than the read. false: use pool_submit. */
+/* Executes and answers a short read on the caller's thread, if it has a reader (pool_here.h).
+ * false: use pool_submit. */
 bool pool_read_here(struct pool *p, struct job *job);
-/* Call it after such reads, before their thread waits for anything. */
-void pool_rest_here(struct pool *p);
 /* Submits many jobs at once: a list linked by mail.next. */
 void pool_submit_list(struct pool *p, struct job *take_list, size_t n);
 

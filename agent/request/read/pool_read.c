@@ -10,10 +10,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <sys/resource.h>
-
-#define HERE_SLOW_US 10000   /* if a read took longer than this */
-#define HERE_PAUSE_US 500000 /* and waited for the disk, the pool reads for this time */
 
 static struct store *store_of(const struct job *job)
 {
@@ -104,8 +100,7 @@ static void update_limits(struct worker *w)
 {
 	const struct agent_conf *conf = w->pool->service->conf;
 
-	reader_set_limits(w->reader, w == &w->pool->here ? HERE_MS_MAX : conf->statement_ms,
-			  conf->rows);
+	reader_set_limits(w->reader, w->here ? HERE_MS_MAX : conf->statement_ms, conf->rows);
 }
 
 /* Snapshots are read with the store's limits, which an idle shard does not update. */
@@ -164,7 +159,7 @@ static size_t run_again(struct job **jobs, size_t n)
 }
 
 /* The reads saw everything up to `applied`, */
-static void answer_reads(struct job **jobs, size_t n, uint64_t applied)
+void pool_answer_reads(struct job **jobs, size_t n, uint64_t applied)
 {
 	atomic_fetch_add(&jobs[0]->service->reads, n);
 	for (size_t i = 0; i < n; i++)
@@ -194,7 +189,7 @@ static void run_reads(struct worker *w, struct job **jobs, size_t n)
 	}
 	link_hold();
 	if (rc == 0)
-		answer_reads(jobs, n, applied);
+		pool_answer_reads(jobs, n, applied);
 	for (size_t i = 0; i < n && rc < 0; i++)
 		job_fail_err(jobs[i], &e);
 	link_release();
@@ -234,7 +229,7 @@ static void execute_step(struct job *job)
 	if (job->request.aside) {
 		store_aside_run(&job->request, left_ms(job));
 	} else if (read_step(job, 0, &stream)) {
-		answer_reads(&job, 1, 0);
+		pool_answer_reads(&job, 1, 0);
 		return;
 	}
 	job_works(job, false);
@@ -244,70 +239,18 @@ static void execute_step(struct job *job)
 		shard_submit(job->service->shards->of[job->group], job);
 }
 
-/* Consecutive reads share a read transaction until there is newer data. */
-static bool read_here(struct pool *p, struct job *job, uint64_t *ret_applied)
+bool pool_try_read(struct worker *w, struct job *job, uint64_t *ret_applied)
 {
-	uint64_t flushed = shard_flushed(job->service->shards->of[job->group]);
 	struct result_stream stream;
 	bool writes = false;
 	struct err e;
 
-	if (job->ns != p->here_ns || job->index > p->here_index || flushed != p->here_flushed) {
-		reader_rest(p->here.reader);
-		p->here_ns = job->ns;
-		p->here_index = job->index;
-		p->here_flushed = flushed;
-	}
+	if (job->sql.step != SQL_STEP_NONE)
+		return read_step(job, HERE_MS_MAX, &stream);
 	result_stream_attach(&stream, job, false, NULL);
-	int rc = read_there(&p->here, &job, 1, &writes, ret_applied, &e);
+	int rc = read_there(w, &job, 1, &writes, ret_applied, &e);
 	result_stream_detach(job);
 	return rc == 0 && !writes && job->request.status == 0;
-}
-
-void pool_rest_here(struct pool *p)
-{
-	pthread_mutex_lock(&p->here_lock);
-	if (p->here.reader)
-		reader_rest(p->here.reader);
-	p->here_index = 0;
-	pthread_mutex_unlock(&p->here_lock);
-}
-
-/* A thread that only waited for a processor is no slower than the pool's would be. */
-static bool waited_for_disk(struct pool *p)
-{
-	struct rusage usage;
-
-	if (getrusage(RUSAGE_THREAD, &usage) < 0)
-		return true;
-	bool more = usage.ru_inblock != p->here_blocks;
-	p->here_blocks = usage.ru_inblock;
-	return more;
-}
-
-bool pool_read_here(struct pool *p, struct job *job)
-{
-	uint64_t applied = 0, began_us = clock_mono_us();
-	struct result_stream stream;
-	bool done = false;
-
-	if (!job->local || !job->local->here || job->command || job->sql.attached.n ||
-	    p->service->conf->statement_ms <= HERE_MS_MAX ||
-	    pthread_mutex_trylock(&p->here_lock) != 0)
-		return false;
-	if (began_us >= p->here_again_us) {
-		if (job->sql.step != SQL_STEP_NONE)
-			done = read_step(job, HERE_MS_MAX, &stream);
-		else
-			done = read_here(p, job, &applied);
-		uint64_t now_us = clock_mono_us();
-		if (now_us - began_us > HERE_SLOW_US && waited_for_disk(p))
-			p->here_again_us = now_us + HERE_PAUSE_US;
-	}
-	pthread_mutex_unlock(&p->here_lock);
-	if (done)
-		answer_reads(&job, 1, applied);
-	return done;
 }
 
 /* A system_read. */

@@ -1,4 +1,5 @@
-/* Private to the pool: pool.c has the queue and the threads, pool_read.c the reading. */
+/* Private to the pool: pool.c has the queue and the threads, pool_read.c the reading, and
+ * pool_here.c the readers of event loops. */
 #ifndef DROVER_AGENT_REQUEST_READ_POOL_STATE_H
 #define DROVER_AGENT_REQUEST_READ_POOL_STATE_H
 
@@ -18,6 +19,7 @@ struct worker {
 	struct reader *reader; /* NULL: the worker is not in use */
 	pthread_t thread;
 	bool running;
+	bool here;		     /* it belongs to an event loop, and has no thread */
 	bool ended;		     /* its thread has finished */
 	uint64_t user;		     /* hash of the user whose job it runs; 0: none */
 	uint64_t streams_for;	     /* the same instead, while it streams a result */
@@ -44,18 +46,24 @@ struct pool {
 	pthread_t foreman;
 	pthread_cond_t crowded;
 	bool foreman_runs, foreman_waits;
-	/* For pool_read_here: a worker without a thread, used by one caller at a time. */
-	pthread_mutex_t here_lock;
-	struct worker here;
-	uint64_t here_ns, here_index; /* its read transaction includes at least this entry, */
-	uint64_t here_flushed;	      /* and everything that the shard had flushed when it began */
-	uint64_t here_again_us;
-	long here_blocks; /* blocks read from disk so far */
+	struct local_reader *_Atomic local_readers; /* a list that only grows */
 };
 
 /* n > 1 only for reads that share a transaction. */
 void pool_work(struct worker *w, struct job **jobs, size_t n);
 /* If a store has moved since the last call, checks all groups' directories and returns true. */
 bool pool_follow_moves(struct worker *w);
+void pool_worker_done(struct worker *w);
+/* As pool_submit_list(), but always for the pool's threads. */
+void pool_enqueue(struct pool *p, struct job *take_list, size_t n);
+/* Runs a read within HERE_MS_MAX. false: it has failed, or needs a thread of the pool. */
+bool pool_try_read(struct worker *w, struct job *job, uint64_t *ret_applied);
+void pool_answer_reads(struct job **jobs, size_t n, uint64_t applied);
+
+/* true: the job is queued for its event loop. */
+bool pool_here_takes(struct job *job);
+/* The parts of pool_moved() and pool_stop() for these readers. */
+void pool_here_moved(struct pool *p);
+void pool_here_stop(struct pool *p);
 
 #endif

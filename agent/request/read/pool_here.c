@@ -1,0 +1,197 @@
+#include "agent/request/read/pool_here.h"
+
+#include "agent/request/base/local_api.h"
+#include "agent/request/base/service.h"
+#include "agent/request/read/pool_state.h"
+#include "common/clock.h"
+
+#include <stdlib.h>
+#include <sys/resource.h>
+#include <xxhash.h>
+
+#define SLOW_US 10000	/* if a read took longer than this */
+#define PAUSE_US 500000 /* and waited for the disk, the pool reads for this time */
+#define QUEUE_US 4000	/* for one pool_here_run() */
+#define TEXTS 1024
+#define SKIPS 8 /* reads of a text that are not tried after one took too long */
+
+struct local_reader {
+	struct local_reader *next;
+	void (*wake)(void *ctx);
+	void *ctx;
+	pthread_mutex_t queue_lock;
+	struct job_list queue;
+
+	/* Guards the rest. Other threads need it when a store moves, or to route a request again.
+	 */
+	pthread_mutex_t lock;
+	struct worker worker;
+	uint64_t ns, index; /* its read transaction includes at least this entry, */
+	uint64_t flushed;   /* and everything that the shard had flushed when it began */
+	uint64_t paused_until_us;
+	long blocks;	      /* read from disk so far */
+	uint8_t skips[TEXTS]; /* by the hash of a request's first statement */
+};
+
+int pool_here_new(struct local_reader **ret_reader, struct pool *p, void (*wake)(void *ctx),
+		  void *ctx, struct err *e)
+{
+	struct local_reader *r = malloc(sizeof *r);
+	struct reader_options o = p->options;
+
+	if (!r)
+		return err_set(e, ERR_NOMEM, "no memory for a reader");
+	*r = (struct local_reader){.wake = wake, .ctx = ctx, .worker = {.pool = p, .here = true}};
+	o.statement_ms_max = HERE_MS_MAX;
+	o.low_priority_ms = 0;
+	o.holds = true;
+	int rc = reader_new(&r->worker.reader, &o, e);
+	if (rc < 0) {
+		free(r);
+		return rc;
+	}
+	pthread_mutex_init(&r->queue_lock, NULL);
+	pthread_mutex_init(&r->lock, NULL);
+	job_list_init(&r->queue);
+	pthread_mutex_lock(&p->lock);
+	r->next = p->local_readers;
+	p->local_readers = r;
+	pthread_mutex_unlock(&p->lock);
+	*ret_reader = r;
+	return 0;
+}
+
+/* NULL: the job needs a thread of the pool. */
+static struct local_reader *reader_of(const struct pool *p, const struct job *job)
+{
+	if (!job->local || job->kind != JOB_SQL || job->command || job->alone ||
+	    job->request.aside || job->sql.attached.n ||
+	    p->service->conf->statement_ms <= HERE_MS_MAX)
+		return NULL;
+	return job->local->here;
+}
+
+static void end_outdated_transaction(struct local_reader *r, const struct job *job)
+{
+	uint64_t flushed = shard_flushed(job->service->shards->of[job->group]);
+
+	if (job->ns == r->ns && job->index <= r->index && flushed == r->flushed)
+		return;
+	reader_rest(r->worker.reader);
+	r->ns = job->ns;
+	r->index = job->index;
+	r->flushed = flushed;
+}
+
+/* A thread that only waited for a processor is no slower than the pool's would be. */
+static bool waited_for_disk(struct local_reader *r)
+{
+	struct rusage usage;
+
+	if (getrusage(RUSAGE_THREAD, &usage) < 0)
+		return true;
+	bool more = usage.ru_inblock != r->blocks;
+	r->blocks = usage.ru_inblock;
+	return more;
+}
+
+static bool try_read(struct local_reader *r, struct job *job, uint64_t *ret_applied)
+{
+	struct slice text = sql_first_statement(&job->sql).text;
+	uint8_t *skips = &r->skips[XXH3_64bits(text.p, text.n) % TEXTS];
+	uint64_t began_us = clock_mono_us();
+
+	if (began_us < r->paused_until_us)
+		return false;
+	if (*skips > 0) {
+		--*skips;
+		return false;
+	}
+	if (job->sql.step == SQL_STEP_NONE)
+		end_outdated_transaction(r, job);
+	bool done = pool_try_read(&r->worker, job, ret_applied);
+	if (job->request.status == ERR_TIMEOUT)
+		*skips = SKIPS;
+	uint64_t now_us = clock_mono_us();
+	if (now_us - began_us > SLOW_US && waited_for_disk(r))
+		r->paused_until_us = now_us + PAUSE_US;
+	return done;
+}
+
+bool pool_read_here(struct pool *p, struct job *job)
+{
+	struct local_reader *r = reader_of(p, job);
+	uint64_t applied = 0;
+
+	if (!r || pthread_mutex_trylock(&r->lock) != 0)
+		return false;
+	bool done = try_read(r, job, &applied);
+	pthread_mutex_unlock(&r->lock);
+	if (done)
+		pool_answer_reads(&job, 1, applied);
+	else
+		job->alone = true;
+	return done;
+}
+
+bool pool_here_takes(struct job *job)
+{
+	struct local_reader *r = reader_of(job->service->pool, job);
+
+	if (!r)
+		return false;
+	pthread_mutex_lock(&r->queue_lock);
+	bool first = !r->queue.first;
+	job_list_add(&r->queue, job);
+	pthread_mutex_unlock(&r->queue_lock);
+	if (first)
+		r->wake(r->ctx);
+	return true;
+}
+
+void pool_here_run(struct local_reader *r)
+{
+	struct pool *p = r->worker.pool;
+	uint64_t until_us = clock_mono_us() + QUEUE_US;
+	struct job_list rest;
+
+	pthread_mutex_lock(&r->queue_lock);
+	struct job_list jobs = r->queue;
+	job_list_init(&r->queue);
+	pthread_mutex_unlock(&r->queue_lock);
+	job_list_init(&rest);
+	for (struct job *job; (job = job_list_take(&jobs));)
+		if (clock_mono_us() > until_us || !pool_read_here(p, job))
+			job_list_add(&rest, job);
+	if (rest.first)
+		pool_enqueue(p, rest.first, rest.n);
+}
+
+void pool_here_rest(struct local_reader *r)
+{
+	pthread_mutex_lock(&r->lock);
+	if (r->worker.reader)
+		reader_rest(r->worker.reader);
+	r->index = 0;
+	pthread_mutex_unlock(&r->lock);
+}
+
+void pool_here_moved(struct pool *p)
+{
+	for (struct local_reader *r = p->local_readers; r; r = r->next) {
+		pthread_mutex_lock(&r->lock);
+		r->worker.moved = r->worker.reader != NULL;
+		pool_follow_moves(&r->worker);
+		pthread_mutex_unlock(&r->lock);
+	}
+}
+
+void pool_here_stop(struct pool *p)
+{
+	for (struct local_reader *r = p->local_readers; r; r = r->next) {
+		pthread_mutex_lock(&r->lock);
+		pool_worker_done(&r->worker);
+		r->paused_until_us = UINT64_MAX;
+		pthread_mutex_unlock(&r->lock);
+	}
+}
