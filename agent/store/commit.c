@@ -1,10 +1,28 @@
 #include "agent/store/commit.h"
 
+#include "agent/store/namespace/state.h"
+#include "agent/store/rows/large_write.h"
 #include "agent/store/transaction/aside.h"
 #include "agent/store/transaction/steps.h"
 #include "agent/store/transaction/transact.h"
 #include "agent/store/transaction/validate.h"
 #include "common/mark.h"
+
+static int copy_records(struct transaction *t, struct err *e)
+{
+	struct capture *k = &t->ns->capture;
+
+	for (uint32_t i = 0; i < large_write_count(t->parts) && !capture_check(k, e); i++) {
+		struct slice part = large_write_read(t->parts, i);
+		if (large_write_status(t->parts, e))
+			return e->code = ERR_CONFLICT;
+		part.n -= CAPTURE_PART_END_BYTES;
+		capture_items(k, slice_from(part, t->items_at), 0);
+		capture_end_full_part(k);
+	}
+	capture_items(k, slice_from(buf_slice(&t->records), t->items_at), t->rows);
+	return 0;
+}
 
 /* Adds a transaction's records to the entry: unchanged, if nobody else has written since they were
  * captured and their format is current; otherwise as the changes that they make to the current
@@ -17,12 +35,7 @@ static int put_records(struct run *run, struct transaction *t, struct err *e)
 
 	if (whole) {
 		code = transact_resume(t, e);
-		if (!code)
-			capture_items(&ns->capture,
-				      slice_of(t->records.data + t->items_at,
-					       t->records.len - t->items_at),
-				      t->rows);
-		return code;
+		return code ? code : copy_records(t, e);
 	}
 	/* Nobody can have written since the schema was changed; if somebody has, it is lost. */
 	if (ns->transactions.locks.everything == &t->owner)
@@ -48,9 +61,13 @@ static int commit_records(struct batch *b, struct run *run, struct transaction *
 	ns->capture.write_set = NULL; /* its rows are locked */
 	run->defines = ns->transactions.locks.everything == &t->owner;
 	execute_begin(b, run);
-	code = r->status = put_records(run, t, &r->err);
+	code = r->status = r->large ? execute_begin_parts(b, &r->err) : 0;
+	if (!code)
+		code = r->status = put_records(run, t, &r->err);
 	if (!code)
 		code = r->status = execute_conclude(b, run, &r->err);
+	if (!code)
+		code = r->status = execute_conclude_parts(b, &r->err);
 	if (!code) {
 		lost = execute_keep(b, run, e);
 		if (!lost && ns->transactions.live == t)
@@ -89,12 +106,14 @@ int commit_step(struct batch *b, struct store_request *r, struct err *e)
 		r->status = err_set(&r->err, ERR_REFUSED, "its last statement is still running");
 		return 0;
 	}
+	if (transact_bytes(t) > ns->store->o.entry_bytes_max && execute_defer_as_large(b, r))
+		return 0;
 	r->status = validate_take_reads(t, r->sql, &r->err);
 	if (!r->status)
 		r->status = validate_commit(t, &r->err);
 	if (r->status)
 		return steps_abort(t, r, e);
-	if (t->records.len > t->items_at) {
+	if (transact_bytes(t) > 0) {
 		r->settled = false;
 		sql_result_done(&r->results, t->changes, t->last_rowid);
 		r->results_n = 1;

@@ -81,15 +81,25 @@ int execute_keep(struct batch *b, struct run *run, struct err *e)
 	return code;
 }
 
+bool execute_defer_as_large(struct batch *b, struct store_request *r)
+{
+	if (!attempt_may_be_large(b->ns, r))
+		return false;
+	r->large = true;
+	r->status = err_set(&r->err, ERR_BUSY, "deferred to log entries of its own");
+	return true;
+}
+
 /* A request that did not fit after others may fit into an entry of its own. */
 int execute_refuse_full(struct batch *b, struct run *run)
 {
 	struct store_request *r = run->r;
 
-	if (r->status == ERR_LIMIT && b->ns->capture.failed == ERR_LIMIT &&
-	    run->start.len > b->ns->capture.start)
+	if (r->status != ERR_LIMIT || b->ns->capture.failed != ERR_LIMIT)
+		return r->status;
+	if (run->start.len > b->ns->capture.start)
 		return err_set(&r->err, ERR_BUSY, "the log entry is full; deferred to the next");
-	return r->status;
+	return execute_defer_as_large(b, r) ? ERR_BUSY : ERR_LIMIT;
 }
 
 struct slice execute_before(const struct batch *b, const struct run *run)
@@ -99,21 +109,25 @@ struct slice execute_before(const struct batch *b, const struct run *run)
 	return slice_of(b->payload->data + start, run->start.len - start);
 }
 
-static int begin_large(struct run *run, struct err *e)
+int execute_begin_parts(struct batch *b, struct err *e)
+{
+	const struct store_options *o = &b->ns->store->o;
+
+	b->ns->capture.large = large_write_new(o->write_bytes_max, o->entry_bytes_max);
+	return b->ns->capture.large ? 0 : err_set(e, ERR_NOMEM, "no memory for a large request");
+}
+
+static int begin_large(struct batch *b, struct run *run, struct err *e)
 {
 	struct capture *k = &run->ns->capture;
-	const struct store_options *o = &run->ns->store->o;
 
 	k->shifts = 0;
 	k->write_set->all = k->write_set->overflowed = true;
 	int code = claims_admit(run->ns, NULL, run->r, k->write_set, e);
-	if (!code && !(k->large = large_write_new(o->write_bytes_max, o->entry_bytes_max)))
-		code = err_set(e, ERR_NOMEM, "no memory for a large request");
-	return code;
+	return code ? code : execute_begin_parts(b, e);
 }
 
-/* Leaves part 0 in the payload, and the parts with the store. */
-static int conclude_large(struct batch *b, struct err *e)
+int execute_conclude_parts(struct batch *b, struct err *e)
 {
 	struct capture *k = &b->ns->capture;
 	struct buf *out = k->out;
@@ -150,14 +164,14 @@ static int run_and_conclude(struct batch *b, struct run *run)
 	/* A query that runs aside cannot wait for locks. */
 	bool may_wait = r->sql->flags & SQL_LOCK && ns->transactions.locks.n;
 	connection_limit(&ns->connection, r->aside || r->large || may_wait ? 0 : s->o.busy_ms_max);
-	if (r->large && (r->status = begin_large(run, &r->err)))
+	if (r->large && (r->status = begin_large(b, run, &r->err)))
 		return r->status;
 	ns->connection.internal = false;
 	int code = run->online ? online_run(run) : run_request(run);
 	ns->connection.internal = true;
 	if (!code)
 		code = r->status = execute_conclude(b, run, &r->err);
-	return code ? code : (r->status = conclude_large(b, &r->err));
+	return code ? code : (r->status = execute_conclude_parts(b, &r->err));
 }
 
 static int keep_request(struct batch *b, struct run *run, struct err *e)
@@ -184,11 +198,6 @@ static int undo_request(struct batch *b, struct run *run, struct err *e)
 	bool too_long = ns->connection.busy_too_long;
 
 	r->status = execute_refuse_full(b, run);
-	if (r->status == ERR_LIMIT && ns->capture.failed == ERR_LIMIT &&
-	    attempt_may_be_large(ns, r)) {
-		r->large = true;
-		r->status = err_set(&r->err, ERR_BUSY, "deferred to log entries of its own");
-	}
 	int code = attempt_undo(run, execute_before(b, run), e);
 	run_done(run);
 	if (!code && too_long && !r->large) {
@@ -267,8 +276,6 @@ static int execute_request(struct batch *b, struct store_request *r, bool may_po
 		code = keep_request(b, &run, e);
 	else
 		code = run.prefetching ? postpone_request(b, &run, e) : undo_request(b, &run, e);
-	large_write_free(ns->capture.large);
-	ns->capture.large = NULL;
 	ns->connection.statement_ms_max = ns->store->o.statement_ms_max;
 	return code;
 }
@@ -291,6 +298,8 @@ static int execute_entry(struct batch *b, struct store_request *const *requests,
 		if (store_is_step(r->sql) || aside_is_wanted(r))
 			continue;
 		code = execute_request(b, r, first_try && (i < n || postponed_n > 0), e);
+		large_write_free(ns->capture.large);
+		ns->capture.large = NULL;
 		if (code == POSTPONED) {
 			postponed[postponed_n++] = r;
 			code = 0;

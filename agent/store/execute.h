@@ -40,8 +40,13 @@ int execute_conclude(struct batch *b, struct run *run, struct err *e);
 /* Keeps the request: it is answered as part of the entry. An error leaves the namespace broken. */
 int execute_keep(struct batch *b, struct run *run, struct err *e);
 /* The status of a request that failed for lack of space. ERR_BUSY: it would have fitted without the
- * requests before it. */
+ * requests before it, or is to be logged in parts. */
 int execute_refuse_full(struct batch *b, struct run *run);
+/* Makes the next try log the request in parts, if that is possible and not yet the case. */
+bool execute_defer_as_large(struct batch *b, struct store_request *r);
+/* Around that try. Afterwards the payload is part 0, and the store has all parts. */
+int execute_begin_parts(struct batch *b, struct err *e);
+int execute_conclude_parts(struct batch *b, struct err *e);
 /* The part of the entry that precedes this request. */
 struct slice execute_before(const struct batch *b, const struct run *run);
 

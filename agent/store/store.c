@@ -18,6 +18,7 @@
 #include <string.h>
 
 #define PAGE_BYTES 4096
+#define SPARED_ROWS 1000
 
 static void set_default(uint32_t *option, uint32_t value)
 {
@@ -167,7 +168,7 @@ static void change_format(struct store *s, struct namespace *ns)
 {
 	capture_set_whole(&ns->capture, s->o.whole_rows);
 	for (struct transaction *t = s->transactions; t; t = t->next)
-		t->other_format |= t->ns == ns && (t->aside || t->records.len > t->items_at);
+		t->other_format |= t->ns == ns && (t->aside || transact_bytes(t) > 0);
 }
 
 int store_execute(struct store *s, uint64_t id, struct store_request *const *requests, size_t n,
@@ -217,7 +218,7 @@ static void forget_parts(struct store *s)
 
 uint32_t store_parts(struct store *s)
 {
-	return s->large ? large_write_count(s->large) : 0;
+	return large_write_count(s->large);
 }
 
 void store_parts_begin(struct store *s, uint64_t first)
@@ -422,6 +423,15 @@ int store_apply(struct store *s, uint64_t index, uint64_t term, struct slice pay
 	return 0;
 }
 
+/* Whether a flush would only make a long transaction apply its records again. */
+static bool is_spared(struct namespace *ns)
+{
+	const struct transaction *t = ns->transactions.live;
+
+	return t && t->rows > SPARED_ROWS && !ns->changed && !ns->broken && !ns->online.offer &&
+	       !namespace_wants_flush(ns) && !turn_writer_is_awaited(&ns->online.turn);
+}
+
 int store_flush(struct store *s, uint64_t id, struct err *e)
 {
 	struct err local = {0};
@@ -435,6 +445,8 @@ int store_flush(struct store *s, uint64_t id, struct err *e)
 		if (ns->speculative || ns == s->unfinished)
 			code = err_set(e, ERR_BUSY, "namespace %llu has uncommitted batches",
 				       (unsigned long long)ns->id);
+		else if (is_spared(ns))
+			ns->since_us = 0;
 		else if (!(failed = namespace_flush(ns, e)) && !ns->broken)
 			failed = compact_finish(ns, e);
 	}

@@ -281,6 +281,7 @@ static bool promote(struct mysql_session *s, struct read_view *p)
 		return true;
 	}
 	p->state = READ_VIEW_PROMOTED;
+	s->opened_ms = clock_mono_ms();
 	s->open = true;
 	s->transaction_client = p->client;
 	memcpy(s->transaction_database, p->database, sizeof p->database);

@@ -106,6 +106,7 @@ struct mysql_session {
 	struct read_log read_log;
 	bool answered_early; /* true of its last step (agent/store/transaction/early.h) */
 	struct err aborted;  /* the statement's error, during a prerequisite */
+	uint64_t opened_ms;  /* when the open transaction first went to the leader */
 	char transaction_database[SQL_NAMESPACE_MAX];
 	char serial_shard[SQL_NAMESPACE_MAX]; /* transaction_check_shard() */
 	uint64_t transaction_client;	      /* of the open transaction */

@@ -3,6 +3,7 @@
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/transaction.h"
 #include "agent/planner/parse/lexer.h"
+#include "common/clock.h"
 #include "common/mysql/number.h"
 
 #define TRANSIT_MS 1000 /* for a request to reach the leader */
@@ -91,6 +92,9 @@ uint32_t time_limit_with_locks(const struct mysql_session *s)
 	uint32_t own_ms = s->shared->conf->request_ms;
 	uint32_t ms = may_wait && needed_ms > own_ms ? needed_ms + TRANSIT_MS : 0;
 
+	/* The leader may have to apply the transaction's earlier changes again, and to log them. */
+	if (s->open && (run->step == SQL_STEP_NEXT || run->step == SQL_STEP_COMMIT))
+		ms = sql_timeout_for((uint32_t)(clock_mono_ms() - s->opened_ms), ms ? ms : own_ms);
 	if (run->limit_ms && run->d.kind == PLAN_WRITE)
 		return sql_timeout_for(run->limit_ms, ms ? ms : own_ms);
 	return ms;

@@ -5,6 +5,7 @@
 #include "agent/mysql/session/submit.h"
 #include "agent/request/base/sessions.h"
 #include "agent/request/local_node.h"
+#include "common/clock.h"
 #include "common/proto/user_shard.h"
 
 #include <inttypes.h>
@@ -166,6 +167,7 @@ int transaction_step(struct mysql_session *s, bool plain, enum sql_step *ret_ste
 	if (!s->open) {
 		s->read_log.sent = 0;
 		s->identity.transaction++;
+		s->opened_ms = clock_mono_ms();
 		s->transaction_client = s->identity.client;
 		memcpy(s->transaction_database, s->run.database, sizeof s->run.database);
 		*ret_step = SQL_STEP_FIRST;

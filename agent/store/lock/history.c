@@ -196,6 +196,8 @@ static bool row_was_used(const struct history *h, const struct write_set_item *r
 
 bool history_overwrites(const struct history *h, const struct write_set_item *row, uint64_t since)
 {
+	if (row->kind == WRITE_SET_WRITES_TABLE)
+		return history_table_changed(h, row->table, since);
 	return row->kind <= WRITE_SET_SAME_ROW && row_was_used(h, row, since);
 }
 

@@ -73,6 +73,7 @@ int locks_each_needed(const struct write_set *t,
 		[WRITE_SET_REMOVES_KEYS] = {LOCK_TABLE, LOCK_INTENT_EXCLUSIVE, true},
 		[WRITE_SET_KEEPS_KEYS] = {LOCK_TABLE, LOCK_SHARED, false},
 		[WRITE_SET_USES] = {LOCK_TABLE, LOCK_INTENT_EXCLUSIVE, false},
+		[WRITE_SET_WRITES_TABLE] = {LOCK_TABLE, LOCK_EXCLUSIVE, true},
 		[WRITE_SET_LOCKS_TABLE] = {LOCK_TABLE, LOCK_EXCLUSIVE, false},
 		[WRITE_SET_SHARES_TABLE] = {LOCK_TABLE, LOCK_SHARED, false},
 		[WRITE_SET_DEFINES] = {LOCK_TABLE, LOCK_EXCLUSIVE, true},
@@ -161,6 +162,8 @@ int locks_take_one(struct locks *l, const struct lock_request *q, struct lock_ow
 	if (q->mode & (LOCK_SHARED | LOCK_EXCLUSIVE) && k->at.reads < now.reads)
 		k->at.reads = now.reads;
 	k->written |= q->writes;
+	if (k->written && me->written_below <= k->at.records)
+		me->written_below = k->at.records + 1ull;
 	k->modes |= (uint8_t)q->mode;
 	if (q->object == LOCK_NAMESPACE && q->mode == LOCK_EXCLUSIVE)
 		l->everything = me;
@@ -189,6 +192,9 @@ int locks_take(struct locks *l, const struct write_set *t, struct lock_owner *me
 
 void locks_undo(struct lock_owner *me, uint64_t records)
 {
+	if (me->written_below <= records)
+		return;
+	me->written_below = records;
 	for (struct lock *k = me->locks; k; k = k->next_owned)
 		if (k->at.records >= records)
 			k->written = false;
@@ -208,26 +214,44 @@ static void remember(struct history *h, const struct lock *k)
 	}
 }
 
+/* `owned` points to the lock in its owner's list. */
+static void release_one(struct locks *l, struct lock **owned)
+{
+	struct lock *k = *owned, **at = slot_of(l, k->name);
+
+	while (*at != k)
+		at = &(*at)->next;
+	*at = k->next;
+	*owned = k->next_owned;
+	k->owner->rows_n -= k->object == LOCK_ROW;
+	l->rows_n -= k->object == LOCK_ROW;
+	l->n--;
+	free(k);
+}
+
+void locks_keep_tables(struct locks *l, struct lock_owner *me, bool shared_too)
+{
+	me->by_table = true;
+	for (struct lock **at = &me->locks, *k; (k = *at);) {
+		if ((k->object == LOCK_ROW || k->object == LOCK_KEY) &&
+		    (shared_too || k->modes & LOCK_EXCLUSIVE))
+			release_one(l, at);
+		else
+			at = &k->next_owned;
+	}
+}
+
 void locks_release(struct locks *l, struct lock_owner *me, struct history *history)
 {
 	while (me->locks) {
-		struct lock *k = me->locks, **at = slot_of(l, k->name);
 		if (history)
-			remember(history, k);
-		while (*at != k)
-			at = &(*at)->next;
-		*at = k->next;
-		me->locks = k->next_owned;
-		l->n--;
-		free(k);
+			remember(history, me->locks);
+		release_one(l, &me->locks);
 	}
-	l->rows_n -= me->rows_n;
-	me->rows_n = 0;
-	if (l->everything == me) {
+	if (history && (l->everything == me || me->by_table))
+		history_add_everything(history);
+	if (l->everything == me)
 		l->everything = NULL;
-		if (history)
-			history_add_everything(history);
-	}
 	if (l->n == 0 && l->slots_n > SLOTS_MIN)
 		locks_done(l);
 }

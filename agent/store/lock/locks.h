@@ -54,6 +54,8 @@ struct lock {
 struct lock_owner {
 	struct lock *locks;
 	size_t rows_n;
+	uint64_t written_below; /* at.records of its written locks is less than this */
+	bool by_table;		/* locks_keep_tables() */
 	/* For waits.c. */
 	struct lock_request waits_for;
 	struct waiter *waiter; /* its place in the queue, or NULL */
@@ -90,6 +92,9 @@ int locks_take_one(struct locks *l, const struct lock_request *q, struct lock_ow
 		   struct lock_moment now, struct err *e);
 /* The owner has undone all but its first `records`. It keeps the locks. */
 void locks_undo(struct lock_owner *me, uint64_t records);
+/* The owner has locked whole tables, and will lock no more rows or keys. Releases its exclusive
+ * locks on those, and optionally the shared ones. */
+void locks_keep_tables(struct locks *l, struct lock_owner *me, bool shared_too);
 /* Releases all locks of `me`. If it has committed, its changes are added to `history`; else pass
  * NULL. */
 void locks_release(struct locks *l, struct lock_owner *me, struct history *history);

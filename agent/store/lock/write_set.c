@@ -15,7 +15,7 @@ void write_set_clear(struct write_set *t)
 	if (t->step)
 		t->sketch = (struct sketch){0};
 	t->n = t->rows_n = t->reads_n = 0;
-	t->alone = t->step = false;
+	t->alone = t->step = t->by_table = false;
 	t->all = t->overflowed = t->defines = t->virtual = t->fires = t->removes_parents = false;
 	t->changed_tables = t->keyed_tables = t->parent_tables = 0;
 	t->failed = 0;
@@ -48,8 +48,28 @@ static bool make_room(struct write_set *t)
 	return true;
 }
 
+static enum write_set_kind table_kind(enum write_set_kind kind)
+{
+	switch (kind) {
+	case WRITE_SET_LOCKS_ROW:
+		return WRITE_SET_LOCKS_TABLE;
+	case WRITE_SET_SHARES_ROW:
+		return WRITE_SET_SHARES_TABLE;
+	case WRITE_SET_PARENT:
+		return WRITE_SET_KEEPS_KEYS;
+	default:
+		return WRITE_SET_WRITES_TABLE;
+	}
+}
+
 void write_set_add(struct write_set *t, enum write_set_kind kind, uint64_t table, uint64_t name)
 {
+	if (t->step && (t->rows_n == WRITE_SET_MAX || t->n == ITEMS_MAX))
+		write_set_by_table(t);
+	if (t->by_table && kind <= WRITE_SET_PARENT) {
+		write_set_table(t, table_kind(kind), table);
+		return;
+	}
 	if (!make_room(t)) {
 		t->all = t->overflowed = true;
 		return;
@@ -62,7 +82,7 @@ void write_set_add(struct write_set *t, enum write_set_kind kind, uint64_t table
 /* For items that the rows of one statement tend to repeat. */
 static void add_once(struct write_set *t, enum write_set_kind kind, uint64_t table, uint64_t name)
 {
-	for (size_t i = t->n; i-- > 0 && t->n - i <= NEAR;)
+	for (size_t i = t->n; i-- > 0 && (t->by_table || t->n - i <= NEAR);)
 		if (t->items[i].name == name && t->items[i].kind == kind)
 			return;
 	write_set_add(t, kind, table, name);
@@ -73,6 +93,16 @@ void write_set_table(struct write_set *t, enum write_set_kind kind, uint64_t tab
 	bool keys = kind == WRITE_SET_REMOVES_KEYS || kind == WRITE_SET_KEEPS_KEYS;
 
 	add_once(t, kind, table, keys ? write_set_keys_of(table) : table);
+}
+
+void write_set_by_table(struct write_set *t)
+{
+	size_t n = t->n;
+
+	t->by_table = true;
+	t->n = t->rows_n = t->reads_n = 0;
+	for (size_t i = 0; i < n; i++)
+		add_once(t, t->items[i].kind, t->items[i].table, t->items[i].name);
 }
 
 static uint64_t name_of(struct hook_row *row)
@@ -172,6 +202,8 @@ static enum write_set_kind lock_after_failure(enum write_set_kind kind, bool rem
 		return by_table ? WRITE_SET_LOCKS_TABLE : WRITE_SET_LOCKS_ROW;
 	case WRITE_SET_SHARES_ROW:
 		return by_table ? WRITE_SET_SHARES_TABLE : kind;
+	case WRITE_SET_WRITES_TABLE:
+		return WRITE_SET_LOCKS_TABLE;
 	case WRITE_SET_KEY:
 		return removes_parents ? kind : WRITE_SET_READS;
 	case WRITE_SET_PARENT:
@@ -220,7 +252,7 @@ int write_set_check_held(const struct write_set *t, const struct schema *s, uint
 		return err_set(e, ERR_LOCKED, "another client has locked tables");
 	for (size_t i = 0; i < t->n && s->held_n; i++) {
 		/* Rows of the same table are usually adjacent. */
-		if (t->items[i].kind > WRITE_SET_SAME_ROW || t->items[i].table == table)
+		if (!write_set_writes(&t->items[i]) || t->items[i].table == table)
 			continue;
 		table = t->items[i].table;
 		for (uint32_t k = 0; k < s->held_n; k++)

@@ -2,7 +2,8 @@
  *
  * The capture's hook adds the changes; transaction/claims.h adds the rest. Rows whose change the
  * request itself undoes (ROLLBACK TO a savepoint) stay in the set. Above WRITE_SET_MAX rows, or
- * without memory, the request counts as one that changes everything.
+ * without memory, the request counts as one that changes everything. A transaction's step with so
+ * many rows lists their tables instead.
  *
  * Threads: the store's.
  */
@@ -27,6 +28,7 @@ enum write_set_kind {
 	WRITE_SET_REMOVES_KEYS, /* some values of its unique keys were removed */
 	WRITE_SET_KEEPS_KEYS,	/* none may be removed */
 	WRITE_SET_USES,		/* its AUTOINCREMENT counter has changed */
+	WRITE_SET_WRITES_TABLE, /* rows were changed, and the set does not list which */
 	WRITE_SET_LOCKS_TABLE,
 	WRITE_SET_SHARES_TABLE,
 	WRITE_SET_DEFINES, /* its definition has changed, and perhaps every row */
@@ -50,6 +52,7 @@ struct write_set {
 
 	bool all;	      /* it counts as changing everything */
 	bool overflowed;      /* … because items are missing */
+	bool by_table;	      /* write_set_by_table() */
 	bool defines;	      /* the schema has changed */
 	bool virtual;	      /* some rows belong to a full-text or R-tree table */
 	bool fires;	      /* triggers may have run */
@@ -72,6 +75,8 @@ void write_set_change(struct write_set *t, struct hook_row *before, struct hook_
 		      bool same);
 void write_set_add(struct write_set *t, enum write_set_kind kind, uint64_t table, uint64_t name);
 void write_set_table(struct write_set *t, enum write_set_kind kind, uint64_t table);
+/* Replaces its rows and keys with their tables, and also those that are added later. */
+void write_set_by_table(struct write_set *t);
 
 /* The request has failed. Leaves the locks on what may have caused that: the rows that it has
  * found, the parent keys that it has used, and the keys of parents that it could not remove.
@@ -83,6 +88,12 @@ void write_set_fail(struct write_set *t);
  * so if they act on other rows, or if a row may come before the one that it refers to. `late`:
  * foreign keys are not checked after each statement. */
 bool write_set_relates(const struct write_set *t, bool late);
+
+/* Whether the item stands for rows that a statement has written. */
+static inline bool write_set_writes(const struct write_set_item *item)
+{
+	return item->kind <= WRITE_SET_SAME_ROW || item->kind == WRITE_SET_WRITES_TABLE;
+}
 
 /* The name that stands for all values of a table's unique keys. */
 static inline uint64_t write_set_keys_of(uint64_t table)

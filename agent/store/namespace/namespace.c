@@ -3,6 +3,7 @@
 #include "agent/store/namespace/state.h"
 #include "agent/store/schema/automerge.h"
 #include "agent/store/schema/gate.h"
+#include "common/clock.h"
 #include "common/log.h"
 #include "common/mark.h"
 #include "common/sqlite/stored_schema.h"
@@ -400,6 +401,15 @@ void namespace_quiet(struct namespace *ns, bool quiet)
 		quiet_end(&ns->applier.quiet);
 }
 
+int namespace_apply(struct namespace *ns, struct slice payload, bool quiet,
+		    struct applied *ret_applied, struct err *e)
+{
+	quiet_begin(&ns->applier.quiet, quiet ? rules_of(ns) : 0);
+	int code = applier_run(&ns->applier, payload, 0, NULL, ret_applied, e);
+	quiet_end(&ns->applier.quiet);
+	return code;
+}
+
 int namespace_apply_open(struct namespace *ns, struct buf *out, size_t start, bool quiet,
 			 struct err *e)
 {
@@ -408,12 +418,9 @@ int namespace_apply_open(struct namespace *ns, struct buf *out, size_t start, bo
 	struct applied done;
 
 	record_put_end(out, slice_of(&none, 1));
-	quiet_begin(&ns->applier.quiet, quiet ? rules_of(ns) : 0);
-	int code = buf_ok(out) ? applier_run(&ns->applier,
-					     slice_of(out->data + start, out->len - start), 0, NULL,
-					     &done, e)
-			       : err_set(e, ERR_NOMEM, "no memory for a transaction's records");
-	quiet_end(&ns->applier.quiet);
+	int code = buf_ok(out)
+			   ? namespace_apply(ns, slice_from(buf_slice(out), start), quiet, &done, e)
+			   : err_set(e, ERR_NOMEM, "no memory for a transaction's records");
 	buf_cut(out, len);
 	out->failed = false;
 	return code;
@@ -735,7 +742,10 @@ int namespace_replay(struct namespace *ns, struct slice batch, struct err *e)
 
 void namespace_lose_live(struct namespace *ns)
 {
-	if (ns->transactions.live)
-		atomic_fetch_add(&ns->store->transactions_parked, 1);
+	if (!ns->transactions.live)
+		return;
+	atomic_fetch_add(&ns->store->transactions_parked, 1);
+	if (!ns->since_us) /* store_flush() has spared it */
+		ns->since_us = clock_mono_us();
 	ns->transactions.live = NULL;
 }

@@ -162,7 +162,10 @@ int namespace_set_mode(struct namespace *ns, enum namespace_mode mode, struct er
 /* Turns triggers and foreign keys off, and back, for the store's own statements between
  * clients'. SQLite then prepares all statements again, unless the schema has neither. */
 void namespace_quiet(struct namespace *ns, bool quiet);
-/* Applies the records in `out` from byte `start` on, whose last transaction lacks its END. */
+/* Applies records between clients' statements. `quiet`: triggers or foreign keys would act. */
+int namespace_apply(struct namespace *ns, struct slice payload, bool quiet,
+		    struct applied *ret_applied, struct err *e);
+/* The same for the records in `out` from byte `start` on, whose last transaction lacks its END. */
 int namespace_apply_open(struct namespace *ns, struct buf *out, size_t start, bool quiet,
 			 struct err *e);
 /* Opens the transaction if it is not open. */

@@ -39,6 +39,14 @@ void turn_writer_ends(struct turn *t)
 	pthread_mutex_unlock(&t->lock);
 }
 
+bool turn_writer_is_awaited(struct turn *t)
+{
+	pthread_mutex_lock(&t->lock);
+	bool wanted = t->wanted;
+	pthread_mutex_unlock(&t->lock);
+	return wanted;
+}
+
 static void wait_briefly(struct turn *t)
 {
 	struct timespec until;

@@ -29,6 +29,7 @@ void turn_done(struct turn *t);
  * the last call. */
 bool turn_writer_begins(struct turn *t);
 void turn_writer_ends(struct turn *t);
+bool turn_writer_is_awaited(struct turn *t);
 
 /* Calls ask() from time to time, which is to make the writer commit. false: *stop was set, and
  * turn_end() must not follow. */

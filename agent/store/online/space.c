@@ -36,18 +36,27 @@ void space_watch(struct namespace *ns)
 {
 	struct online *o = &ns->online;
 	uint64_t least_bytes = atomic_load(&ns->store->compact_bytes);
-	int64_t pages = least_bytes ? step_int(ns, SQL_PAGE_COUNT) : 0;
 
 	atomic_fetch_add(&o->deleted, ns->capture.deleted + ns->applier.deleted);
 	ns->capture.deleted = ns->applier.deleted = 0;
-	if (!least_bytes || (uint64_t)pages * PAGE_BYTES < least_bytes)
+	if (!least_bytes)
 		return;
 	int64_t unused = step_int(ns, SQL_FREE_PAGES);
-	uint64_t deleted = atomic_load(&o->deleted);
+	uint64_t deleted = atomic_load(&o->deleted), least_pages = least_bytes / PAGE_BYTES;
+
+	if (unused < o->free_pages)
+		o->free_pages = unused;
+	/* SQLite compiles PRAGMA page_count each time, so first try with the smallest file. */
+	if ((uint64_t)(unused - o->free_pages) < least_pages / 10 &&
+	    deleted - o->deleted_seen < least_pages * DELETED_PER_PAGE)
+		return;
+	int64_t pages = step_int(ns, SQL_PAGE_COUNT);
+	if ((uint64_t)pages * PAGE_BYTES < least_bytes)
+		return;
 	bool freed = unused >= pages / 4 && unused >= o->free_pages + pages / 10;
 	bool thinned = deleted - o->deleted_seen >= (uint64_t)pages * DELETED_PER_PAGE;
 
-	if (freed || unused < o->free_pages)
+	if (freed)
 		o->free_pages = unused;
 	if (thinned) {
 		o->deleted_seen = deleted;

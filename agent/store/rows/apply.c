@@ -653,7 +653,7 @@ int applier_run(struct applier *a, struct slice payload, uint64_t index, struct 
 		struct applied *ret_applied, struct err *e)
 {
 	struct connection *c = a->connection;
-	struct applied done = {0};
+	struct applied done = {.rows = a->before};
 	struct record rec;
 	struct group group;
 	uint64_t client = 0, sequence = 0;

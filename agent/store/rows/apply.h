@@ -36,7 +36,8 @@ struct applier {
 	 * (derived/derived.h). The connection must be able to roll back to a savepoint. */
 	bool forces;
 	/* Set by the owner for one run. */
-	uint64_t skip;	      /* number of records to skip */
+	uint64_t before; /* records in earlier payloads, which `skip` and reached() count too */
+	uint64_t skip;	 /* number of records to skip */
 	uint64_t skip_tables; /* … and the rows of these tables: table_bit() */
 	applier_reached *reached;
 	void *reached_ctx;

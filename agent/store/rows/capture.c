@@ -19,8 +19,6 @@
 	"the row before and after the change is larger than one log entry can hold; make the " \
 	"row smaller, or use ALTER NAMESPACE to set FEED_ROWS = 'CHANGED'"
 #define ENTRY_TOO_LARGE "the request changes more than one log entry can hold"
-#define IN_TRANSACTION \
-	ENTRY_TOO_LARGE "; change fewer rows at a time, or run it outside of a transaction"
 
 void capture_init(struct capture *k, struct connection *c, struct schema *schema)
 {
@@ -74,23 +72,31 @@ static const char *too_large(const struct capture *k)
 {
 	if (k->large)
 		return k->whole ? ROWS_TOO_LARGE : ROW_TOO_LARGE;
-	return k->write_set && k->write_set->step ? IN_TRANSACTION : ENTRY_TOO_LARGE;
+	return ENTRY_TOO_LARGE;
+}
+
+void capture_end_full_part(struct capture *k)
+{
+	struct buf *b = k->out;
+	size_t len = b->len;
+
+	if (!k->large || k->failed || !buf_ok(b) || !large_write_is_full(k->large, len - k->start))
+		return;
+	record_put_end(b, slice_of("", 1)); /* RECORD_ANSWER_NONE */
+	if (!buf_ok(b))
+		return;
+	assert(b->len == len + CAPTURE_PART_END_BYTES);
+	k->failed = large_write_add(k->large, slice_from(buf_slice(b), k->start), &k->err);
+	buf_cut(b, k->failed ? len : k->items_at);
+	number_anew(k);
 }
 
 /* Call it after each row. `table` is for the error message. */
 static void watch_size(struct capture *k, const char *table)
 {
-	struct buf *b = k->out;
-
-	if (!buf_ok(b) || b->len > k->len_max) {
+	if (!buf_ok(k->out) || k->out->len > k->len_max)
 		fail(k, ERR_LIMIT, too_large(k), table);
-	} else if (k->large && !k->failed && large_write_is_full(k->large, b->len - k->start)) {
-		record_put_end(b, slice_of("", 1)); /* RECORD_ANSWER_NONE */
-		k->failed = large_write_add(
-			k->large, slice_of(b->data + k->start, b->len - k->start), &k->err);
-		buf_cut(b, k->items_at);
-		number_anew(k);
-	}
+	capture_end_full_part(k);
 }
 
 static void put_rowid(struct buf *b, int64_t rowid)
@@ -520,7 +526,7 @@ void capture_end(struct capture *k, struct slice answer)
 struct capture_mark capture_mark(const struct capture *k)
 {
 	return (struct capture_mark){k->out->len, k->records, k->numbers_n,
-				     k->large ? large_write_count(k->large) : 0};
+				     large_write_count(k->large)};
 }
 
 void capture_cut(struct capture *k, struct capture_mark mark)
@@ -530,7 +536,7 @@ void capture_cut(struct capture *k, struct capture_mark mark)
 		k->numbered[number] = NULL;
 	}
 	k->out->failed = false;
-	if (k->large && mark.part < large_write_count(k->large)) {
+	if (mark.part < large_write_count(k->large)) {
 		buf_cut(k->out, k->start);
 		large_write_take_back(k->large, mark.part, k->out);
 		number_anew(k);

@@ -118,6 +118,9 @@ void capture_text(struct capture *k, struct slice sql);
 /* Adds items copied from another payload, with the definitions of all tables that they name. */
 void capture_items(struct capture *k, struct slice items, uint64_t records);
 void capture_end(struct capture *k, struct slice answer);
+/* Moves the payload to `large` if it is large enough for a part, with an END of this size. */
+#define CAPTURE_PART_END_BYTES 2
+void capture_end_full_part(struct capture *k);
 
 struct capture_mark {
 	size_t len;

@@ -61,12 +61,17 @@ void large_write_free(struct large_write *l)
 
 uint32_t large_write_count(const struct large_write *l)
 {
-	return (uint32_t)(l->ends.len / sizeof(uint64_t));
+	return l ? (uint32_t)(l->ends.len / sizeof(uint64_t)) : 0;
 }
 
 static uint64_t start_of(const struct large_write *l, uint32_t number)
 {
 	return number ? ((const uint64_t *)(const void *)l->ends.data)[number - 1] : 0;
+}
+
+uint64_t large_write_bytes(const struct large_write *l)
+{
+	return start_of(l, large_write_count(l));
 }
 
 bool large_write_is_full(const struct large_write *l, size_t payload_bytes)
@@ -80,31 +85,31 @@ static void fail(struct large_write *l, int code, const char *text)
 		err_set(&l->err, code, "%s", text);
 }
 
-static int status(const struct large_write *l, struct err *e)
+int large_write_status(const struct large_write *l, struct err *e)
 {
-	if (l->err.code)
-		*e = l->err;
+	if (!l || !l->err.code)
+		return 0;
+	*e = l->err;
 	return l->err.code;
 }
 
 int large_write_add(struct large_write *l, struct slice payload, struct err *e)
 {
-	uint64_t start = start_of(l, large_write_count(l)), end = start + payload.n;
+	uint64_t start = large_write_bytes(l), end = start + payload.n;
 
 	if (end > l->bytes_max)
 		return err_set(e, ERR_LIMIT,
-			       "the request changes more than %llu MiB; change fewer rows at a "
+			       "the transaction changes more than %llu MiB; change fewer rows at a "
 			       "time, or raise the setting limits.write_mb",
 			       (unsigned long long)(l->bytes_max >> 20));
 	buf_append(&l->ends, &end, sizeof end);
 	if (!buf_ok(&l->ends) ||
 	    l->file->pMethods->xWrite(l->file, payload.p, (int)payload.n, (int64_t)start))
 		fail(l, ERR_LIMIT, "there is no space for the request's changes");
-	return status(l, e);
+	return large_write_status(l, e);
 }
 
-/* Valid until the next call; empty after a failure. */
-static struct slice read_part(struct large_write *l, uint32_t number)
+struct slice large_write_read(struct large_write *l, uint32_t number)
 {
 	uint64_t start = start_of(l, number);
 	size_t n = (size_t)(start_of(l, number + 1) - start);
@@ -120,7 +125,7 @@ static struct slice read_part(struct large_write *l, uint32_t number)
 
 void large_write_take_back(struct large_write *l, uint32_t number, struct buf *out)
 {
-	struct slice part = read_part(l, number);
+	struct slice part = large_write_read(l, number);
 
 	buf_append(out, part.p, part.n);
 	buf_cut(&l->ends, number * sizeof(uint64_t));
@@ -150,7 +155,7 @@ static void survey(struct large_write *l, uint32_t number)
 	struct record_iter it;
 	struct record r;
 
-	if (!record_iter_init(&it, read_part(l, number)))
+	if (!record_iter_init(&it, large_write_read(l, number)))
 		return;
 	while (record_next(&it, &r) == 1) {
 		if (r.kind == RECORD_TEXT)
@@ -183,19 +188,19 @@ int large_write_seal(struct large_write *l, struct err *e)
 	for (uint32_t i = 0; i < large_write_count(l); i++)
 		if (start_of(l, i + 1) - start_of(l, i) + head_bytes > l->entry_bytes_max)
 			fail(l, ERR_LIMIT, "a row is larger than one log entry can hold");
-	return status(l, e);
+	return large_write_status(l, e);
 }
 
 int large_write_put(struct large_write *l, uint32_t number, uint64_t first, struct buf *out,
 		    struct err *e)
 {
-	struct slice part = read_part(l, number);
+	struct slice part = large_write_read(l, number);
 	struct record_head head;
 	struct buf later;
 
 	if (!record_head_decode(part, &head)) {
 		fail(l, ERR_IO, "the temporary file of the request's changes is damaged");
-		return status(l, e);
+		return large_write_status(l, e);
 	}
 	buf_init(&later, l->entry_bytes_max);
 	put_later(l, number, &later);
@@ -205,5 +210,5 @@ int large_write_put(struct large_write *l, uint32_t number, uint64_t first, stru
 	if (!buf_ok(out) || !buf_ok(&later))
 		fail(l, ERR_NOMEM, "no memory for a log entry");
 	buf_done(&later);
-	return status(l, e);
+	return large_write_status(l, e);
 }

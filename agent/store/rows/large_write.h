@@ -6,7 +6,8 @@
  * of its tables. The parts are in a temporary file (sqlite/spill.h), so memory is bounded.
  *
  * Such a request counts as changing everything: it begins when no open transaction has locks in
- * the namespace. Only its first part may have schema statements.
+ * the namespace. Only its first part may have schema statements. A transaction's COMMIT has its
+ * locks instead, and its steps keep their records in the same way (transaction/large.h).
  *
  * Failures are sticky, and reported by large_write_seal() at the latest.
  *
@@ -24,7 +25,13 @@ struct large_write;
 struct large_write *large_write_new(uint64_t bytes_max, uint64_t entry_bytes_max);
 void large_write_free(struct large_write *l);
 
+/* These three accept NULL. */
 uint32_t large_write_count(const struct large_write *l);
+uint64_t large_write_bytes(const struct large_write *l);
+int large_write_status(const struct large_write *l, struct err *e);
+
+/* A part as it was added. Valid until the next call; empty after a failure. */
+struct slice large_write_read(struct large_write *l, uint32_t number);
 bool large_write_is_full(const struct large_write *l, size_t payload_bytes);
 int large_write_add(struct large_write *l, struct slice payload, struct err *e);
 /* Appends this part to *out as it was added, and removes it and all later ones. */

@@ -48,8 +48,8 @@ struct run {
 	bool merges;	   /* it is a request of merge/merge.h, */
 	struct buf merged; /* … and has ended these transactions before its last one */
 	bool controlled; /* a step set a savepoint or rolled back to one; it may do nothing else */
-	size_t cut;	 /* length of the records after ROLLBACK TO in a step; 0: there was none */
-	uint64_t cut_rows;
+	struct capture_mark
+		cut; /* the records after ROLLBACK TO in a step; len 0: there was none */
 	struct capture_mark start, block_mark;
 	struct savepoints savepoints;
 	int64_t changes, last_rowid; /* sums */

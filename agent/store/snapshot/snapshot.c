@@ -58,11 +58,23 @@ static int list_rows(struct store *s, struct store_snapshot *p, struct err *e)
 	return 0;
 }
 
+/* store_flush() spares a long transaction if its namespace has no other changes. A failure leaves
+ * the namespace broken. */
+static void flush_spared(struct store *s)
+{
+	struct err ignored;
+
+	for (size_t i = 0; i < s->namespaces_n; i++)
+		if (s->namespaces[i]->transactions.live && !s->namespaces[i]->changed)
+			namespace_flush(s->namespaces[i], &ignored);
+}
+
 int store_snapshot_begin(struct store *s, struct store_snapshot **ret, struct err *e)
 {
 	struct store_snapshot *p = calloc(1, sizeof *p);
 	int code = 0;
 
+	flush_spared(s);
 	if (p) {
 		p->store = s;
 		p->dir = strdup(s->dir);

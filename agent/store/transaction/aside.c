@@ -6,6 +6,7 @@
 #include "agent/store/transaction/claims.h"
 #include "agent/store/transaction/guards.h"
 #include "agent/store/transaction/inspect.h"
+#include "agent/store/transaction/large.h"
 #include "agent/store/transaction/partial.h"
 #include "agent/store/transaction/steps.h"
 #include "agent/store/transaction/validate.h"
@@ -120,8 +121,8 @@ static int lock_tables(struct transaction *t, struct store_request *r, struct er
 
 	for (size_t i = 0; i < used->n; i++)
 		write_set_table(&tables,
-				used->items[i].kind <= WRITE_SET_SAME_ROW ? WRITE_SET_LOCKS_TABLE
-									  : WRITE_SET_SHARES_TABLE,
+				write_set_writes(&used->items[i]) ? WRITE_SET_LOCKS_TABLE
+								  : WRITE_SET_SHARES_TABLE,
 				used->items[i].table);
 	/* Outside of transactions, `t` does not outlast a refusal. */
 	int code = claims_admit(t->ns, r->aside->step ? t : NULL, r, &tables, e);
@@ -138,8 +139,7 @@ static int pin(struct aside *a, struct namespace *ns, const struct sql_request *
 	char path[STORE_PATH_MAX];
 
 	a->o = s->o;
-	if (!a->step)
-		a->o.statement_ms_max = attempt_ms_max(&s->o, q);
+	a->o.statement_ms_max = attempt_ms_max(&s->o, q);
 	a->ns = ns->id;
 	a->since = ns->transactions.history.newest;
 	if (!a->vfs && s->vfs && !(a->vfs = strdup(s->vfs)))
@@ -218,7 +218,7 @@ static void begin(struct namespace *ns, struct store_request *r)
 	if (find_or_make(ns, r, &t))
 		return;
 	/* The schema may have changed since the try on the writer, which then reports that. */
-	int code = planned_check(r->sql, ns->defined, &e);
+	int code = t->parts ? ERR_LIMIT : planned_check(r->sql, ns->defined, &e);
 	if (!code && a->tries)
 		code = lock_tables(t, r, &e);
 	if (!code)
@@ -351,7 +351,9 @@ static bool takes_effect(struct transaction *t, struct store_request *r)
 	struct aside *a = r->aside;
 	bool changed = has_written(t, a);
 
-	if (a->too_large && !a->step && attempt_may_be_large(t->ns, r))
+	if (a->step && (a->too_large || a->records.len > large_records_max(t, r)))
+		a->unfit |= large_begin(t, r);
+	else if (a->too_large && attempt_may_be_large(t->ns, r))
 		r->large = a->unfit = true;
 	if (a->unfit) {
 		detach(t);
@@ -434,8 +436,9 @@ int aside_take_step(struct transaction *t, struct store_request *r, struct err *
 	if (!r->status)
 		r->status = validate_find_suspects(t, &a->write_set, &suspects, &r->err);
 	if (!r->status)
-		r->status = locks_take(&t->ns->transactions.locks, &a->write_set, &t->owner,
-				       (struct lock_moment){.records = (uint32_t)t->rows}, &r->err);
+		r->status = large_take_locks(t, r, &a->write_set,
+					     (struct lock_moment){.records = (uint32_t)t->rows},
+					     &r->err);
 	if (!r->status) {
 		take_records(t, a);
 		t->changes += a->changes;

@@ -4,7 +4,7 @@
  */
 static uint64_t only_row(const struct transaction *t, const struct write_set *set)
 {
-	if (set->n == 0 || set->all || t->level == ISOLATION_NATIVE)
+	if (set->n == 0 || set->all || t->owner.by_table || t->level == ISOLATION_NATIVE)
 		return 0;
 	uint64_t row = set->items[0].name;
 	for (size_t i = 0; i < set->n; i++)

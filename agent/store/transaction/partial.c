@@ -5,7 +5,8 @@ bool partial_is_worthwhile(const struct transaction *t)
 	const struct transactions *x = &t->ns->transactions;
 
 	return t->rows > 0 && (x->live != t || t->missing) && !x->locks.everything &&
-	       !t->ns->schema.deferrable && !t->ns->schema.files && t->level != ISOLATION_NATIVE;
+	       !t->owner.by_table && !t->ns->schema.deferrable && !t->ns->schema.files &&
+	       t->level != ISOLATION_NATIVE;
 }
 
 uint64_t partial_with_parents(const struct transaction *t, uint64_t tables)
@@ -30,7 +31,7 @@ static bool meets_own(const struct transaction *t, const struct write_set *set, 
 		    tables & table_bit(item->table))
 			return true;
 	}
-	return set->all;
+	return set->all || set->by_table || t->owner.by_table;
 }
 
 int partial_refuse(struct run *run, struct err *e)
@@ -74,7 +75,7 @@ int partial_before(struct run *run, const struct statement *st, struct err *e)
 
 	if (!tables)
 		return 0;
-	if (run->began || t->rows > PARTIAL_RECORDS_MAX ||
+	if (run->began || t->parts || t->rows > PARTIAL_RECORDS_MAX ||
 	    transact_apply(t, ~tables, CAPTURE_OFF, e))
 		return partial_refuse(run, e);
 	t->missing &= ~tables;

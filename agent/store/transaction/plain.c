@@ -100,7 +100,7 @@ static int run_here(struct survey *s, struct store_request *r, struct err *e)
 	struct namespace *ns = t->ns;
 	bool patient =
 		t->level != ISOLATION_READ_COMMITTED &&
-		(ns->defined > s->snapshot || (s->own && t->records.len > ISOLATION_ROWS_BYTES));
+		(ns->defined > s->snapshot || (s->own && transact_bytes(t) > ISOLATION_ROWS_BYTES));
 	bool writes;
 	int code = 0;
 

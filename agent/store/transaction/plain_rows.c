@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define RECORDS_BYTES_MAX (64u << 20) /* they are all applied again for each piece */
+
 struct rows_writer {
 	struct namespace *ns;
 	uint64_t from, done; /* records */
@@ -192,7 +194,8 @@ int plain_put_rows(struct transaction *t, uint64_t from, bool own, struct store_
 	buf_init(&w.text, SQL_REQUEST_BYTES_MAX);
 	buf_init(&w.last_text, SQL_REQUEST_BYTES_MAX);
 	int code = put_temporaries(&w, t, r->sql->statements, e);
-	if (!code && own && from < t->rows)
+	w.failed |= own && from < t->rows && transact_bytes(t) > RECORDS_BYTES_MAX;
+	if (!code && !w.failed && own && from < t->rows)
 		code = put_records(&w, t, e);
 	if (w.failed || !buf_ok(&w.out))
 		r->status = err_set(&r->err, ERR_LIMIT,

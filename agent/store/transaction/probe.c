@@ -38,7 +38,7 @@ static void add_writers(struct others *o, const struct run *run, uint64_t table,
 		size_t at = 0;
 		while (at < o->n && o->list[at] != t)
 			at++;
-		if (!k->written || t == run->transaction || k->owner == l->everything ||
+		if (!k->written || t == run->transaction || k->owner == l->everything || t->parts ||
 		    at < o->n || o->n == OTHERS_MAX || o->records + t->rows > PROBE_RECORDS_MAX ||
 		    (f && !may_match(t, f, params)))
 			continue;

@@ -70,9 +70,8 @@ int reserve_settle(struct run *run, struct err *e)
 	if (!k->shifted)
 		return 0;
 	k->shifted = false;
-	if (run->transaction &&
-	    !guards_concern(run)) { /* its next step applies the records anyway */
-		run->transaction->missing = UINT64_MAX;
+	if (run->transaction && (k->large || !guards_concern(run))) {
+		run->transaction->missing = UINT64_MAX; /* its next step applies the records */
 		return 0;
 	}
 	int code = capture_check(k, e);

@@ -1,12 +1,14 @@
 #include "agent/store/transaction/steps.h"
 
 #include "agent/store/namespace/state.h"
+#include "agent/store/rows/large_write.h"
 #include "agent/store/run/attempt.h"
 #include "agent/store/transaction/aside.h"
 #include "agent/store/transaction/claims.h"
 #include "agent/store/transaction/early.h"
 #include "agent/store/transaction/guards.h"
 #include "agent/store/transaction/inspect.h"
+#include "agent/store/transaction/large.h"
 #include "agent/store/transaction/partial.h"
 #include "agent/store/transaction/plain.h"
 #include "agent/store/transaction/reserve.h"
@@ -20,6 +22,7 @@
 #define FOR_WRITER 1
 /* A transaction with fewer changes is applied again about as fast as a statement runs. */
 #define LARGE_BYTES 4096
+#define APPLIED_ROWS_PER_MS 200
 
 static void reset(struct store_request *r)
 {
@@ -207,7 +210,7 @@ int steps_read(struct namespace *ns, struct store_request *const *requests, size
 }
 
 /* Appends to the records of the transaction's last step. */
-static void go_on(struct transaction *t, uint64_t now_us)
+static void go_on(struct transaction *t, const struct store_request *r, uint64_t now_us)
 {
 	struct capture *k = &t->ns->capture;
 
@@ -221,13 +224,18 @@ static void go_on(struct transaction *t, uint64_t now_us)
 	t->ns->sequences.watched.n = 0;
 	k->request++;
 	k->records = t->rows;
+	k->items_at = t->items_at;
+	k->len_max = large_records_max(t, r);
+	k->large = t->parts;
+	capture_end_full_part(k);
 }
 
 int steps_admit_bytes(struct transaction *t, size_t bytes, struct err *e)
 {
 	const struct store *s = t->ns->store;
 
-	if (s->transactions_bytes - t->counted_bytes + bytes <= s->o.transactions.bytes_max)
+	if (s->transactions_bytes - t->counted_bytes + bytes + large_memory_bytes(t) <=
+	    s->o.transactions.bytes_max)
 		return 0;
 	return err_set(e, ERR_LIMIT,
 		       "open transactions hold %llu MiB of changes, the limit "
@@ -237,8 +245,10 @@ int steps_admit_bytes(struct transaction *t, size_t bytes, struct err *e)
 
 void steps_count_bytes(struct transaction *t)
 {
-	t->ns->store->transactions_bytes += t->records.len - t->counted_bytes;
-	t->counted_bytes = t->records.len;
+	size_t bytes = t->records.len + large_memory_bytes(t);
+
+	t->ns->store->transactions_bytes += bytes - t->counted_bytes;
+	t->counted_bytes = bytes;
 }
 
 static int take_locks(struct transaction *t, const struct run *run, uint32_t old_guards_n,
@@ -248,7 +258,7 @@ static int take_locks(struct transaction *t, const struct run *run, uint32_t old
 	/* Only a locking read shows the client the newest version of its rows. */
 	bool shows = run->r->sql->flags & SQL_LOCK && !run->began && !run->r->status;
 	struct lock_moment now = {(uint32_t)t->rows, shows ? t->reads_n : 0};
-	int code = locks_take(&x->locks, &x->write_set, &t->owner, now, e);
+	int code = large_take_locks(t, run->r, &x->write_set, now, e);
 
 	return code ? code : guards_lock(t, old_guards_n, e);
 }
@@ -306,15 +316,16 @@ static int keep(struct transaction *t, struct run *run, struct err *e)
 	struct namespace *ns = t->ns;
 	int code = run->began ? namespace_run_watched(ns, SQL_RELEASE, e) : 0;
 
-	if (!code && run->cut) {
+	if (!code && run->cut.len && run->cut.records < t->rows) {
 		/* After a rollback to a savepoint: the other records are applied again when
 		 * needed. */
 		code = transact_park(ns, e);
-		buf_cut(&t->records, run->cut);
-		ns->capture.records = run->cut_rows;
+		capture_cut(&ns->capture, run->cut);
 		ns->capture.out = NULL;
-		locks_undo(&t->owner, run->cut_rows);
-		validate_undo(t, run->cut_rows);
+	}
+	if (run->cut.len) {
+		locks_undo(&t->owner, run->cut.records);
+		validate_undo(t, run->cut.records);
 	}
 	t->rows = ns->capture.records;
 	t->changes += run->changes;
@@ -345,8 +356,19 @@ static int undo(struct transaction *t, struct run *run, bool first, struct err *
 	return code;
 }
 
+/* Running aside begins with applying all of the transaction's records, so it pays only for a step
+ * that takes longer than that. */
+static uint32_t busy_ms_max(const struct transaction *t, const struct store_request *r)
+{
+	uint32_t ms = t->ns->store->o.busy_ms_max;
+
+	if (!ms || r->aside || r->sql->flags & SQL_LOCK || t->parts)
+		return 0;
+	return ms + (uint32_t)(t->rows / APPLIED_ROWS_PER_MS);
+}
+
 static int write_one(struct transaction *t, struct store_request *r, bool first, uint64_t now_us,
-		     bool *ret_needs_all, struct err *e)
+		     bool *ret_again, struct err *e)
 {
 	struct namespace *ns = t->ns;
 	struct run run = attempt_of(ns, r);
@@ -355,12 +377,13 @@ static int write_one(struct transaction *t, struct store_request *r, bool first,
 
 	run.transaction = t;
 	run.step = true;
-	go_on(t, now_us);
+	go_on(t, r, now_us);
 	steps_watch(&run);
-	ns->connection.statement_ms_max = ns->store->o.statement_ms_max;
-	connection_limit(&ns->connection,
-			 r->aside || (r->sql->flags & SQL_LOCK) ? 0 : ns->store->o.busy_ms_max);
+	ns->connection.statement_ms_max = attempt_ms_max(&ns->store->o, r->sql);
+	connection_limit(&ns->connection, busy_ms_max(t, r));
 	int code = attempt_run(&run);
+	bool full = code == ERR_LIMIT && ns->capture.failed == code;
+	ns->connection.statement_ms_max = ns->store->o.statement_ms_max;
 	if (!code)
 		code = r->status = settle(t, &run, &suspects, &r->err);
 	if (!code)
@@ -374,11 +397,17 @@ static int write_one(struct transaction *t, struct store_request *r, bool first,
 	}
 	run_done(&run);
 	ns->capture.write_set = NULL;
+	ns->capture.large = NULL;
+	t->used_ms = clock_mono_ms();
+	*ret_again = run.needs_all || (full && r->status == ERR_LIMIT && large_begin(t, r));
+	if (large_write_status(t->parts, &r->err)) { /* its earlier records are lost too */
+		r->status = r->err.code = ERR_CONFLICT;
+		*ret_again = false;
+	}
 	if (!code && !r->status && (r->status = validate_suspects(t, &suspects, &r->err)) &&
 	    r->status != ERR_CONFLICT)
 		code = steps_abort(t, r, e);
 	free(suspects.rows);
-	*ret_needs_all = run.needs_all;
 	return code;
 }
 
@@ -386,7 +415,7 @@ int steps_resume(struct transaction *t, struct store_request *r, struct err *e)
 {
 	struct store *s = t->ns->store;
 
-	if ((t->ns->transactions.live == t && !t->missing) || t->records.len < LARGE_BYTES)
+	if ((t->ns->transactions.live == t && !t->missing) || transact_bytes(t) < LARGE_BYTES)
 		return transact_resume(t, e);
 	uint64_t began_us = clock_mono_us();
 	int code = transact_resume(t, e);

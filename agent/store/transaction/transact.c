@@ -1,6 +1,7 @@
 #include "agent/store/transaction/transact.h"
 
 #include "agent/store/namespace/state.h"
+#include "agent/store/rows/large_write.h"
 #include "agent/store/snapshot/snapshot.h"
 #include "agent/store/transaction/aside.h"
 #include "agent/store/transaction/frozen.h"
@@ -32,7 +33,10 @@ static void unlink_one(struct store *s, struct transaction *t)
 static int set_savepoint(struct transaction *t, const char *name, struct err *e)
 {
 	return savepoints_add(&t->savepoints, name,
-			      (struct capture_mark){.len = t->records.len, .records = t->rows}, e);
+			      (struct capture_mark){.len = t->records.len,
+						    .records = t->rows,
+						    .part = large_write_count(t->parts)},
+			      e);
 }
 
 /* Updates the stamp up to which no open transaction asks for changes. */
@@ -44,6 +48,11 @@ static void set_oldest(struct store *s, struct namespace *ns)
 		if (t->ns == ns && t->since < oldest)
 			oldest = t->since;
 	ns->transactions.history.oldest = oldest;
+}
+
+uint64_t transact_bytes(const struct transaction *t)
+{
+	return large_write_bytes(t->parts) + t->records.len - t->items_at;
 }
 
 void transact_date(struct transaction *t, uint64_t snapshot)
@@ -63,7 +72,7 @@ static void begin_to_write(struct transaction *t)
 
 	if (!t->wrote)
 		atomic_fetch_add(&t->ns->store->transactions_parked, 1);
-	if (t->records.len == t->items_at)
+	if (transact_bytes(t) == 0)
 		t->first = x->version;
 	if (!t->dated)
 		t->since = x->history.newest;
@@ -122,6 +131,8 @@ void transact_end(struct transaction *t, bool committed, const char *why)
 	s->transactions_ended++;
 	savepoints_keep(&t->savepoints, 0);
 	buf_done(&t->records);
+	large_write_free(t->parts);
+	t->parts = NULL;
 	guards_cut(t, 0);
 	buf_done(&t->read_log);
 	free(t->reads);
@@ -281,17 +292,40 @@ int transact_park(struct namespace *ns, struct err *e)
 	return code;
 }
 
+static int apply_all_parts(struct transaction *t, struct err *e)
+{
+	struct applier *a = &t->ns->applier;
+	struct applied done = {0};
+	unsigned schema_changed = 0;
+	int code = 0;
+
+	for (uint32_t i = 0; i < large_write_count(t->parts) && !code; i++) {
+		struct slice part = large_write_read(t->parts, i);
+		if (large_write_status(t->parts, e))
+			code = e->code = ERR_CONFLICT;
+		else
+			code = namespace_apply(t->ns, part, t->related, &done, e);
+		schema_changed |= a->schema_changed;
+		a->before = done.rows;
+	}
+	if (!code)
+		code = namespace_apply_open(t->ns, &t->records, 0, t->related, e);
+	a->schema_changed |= schema_changed;
+	a->before = 0;
+	return code;
+}
+
 int transact_apply(struct transaction *t, uint64_t skip_tables, enum capture_mode mode,
 		   struct err *e)
 {
 	struct namespace *ns = t->ns;
 
-	if (t->records.len == t->items_at || skip_tables == UINT64_MAX)
+	if (transact_bytes(t) == 0 || skip_tables == UINT64_MAX)
 		return 0;
 	ns->capture.mode = mode;
 	ns->applier.skip_tables = skip_tables;
 	ns->applier.grows = ns->transactions.version != t->first;
-	int code = namespace_apply_open(ns, &t->records, 0, t->related, e);
+	int code = apply_all_parts(t, e);
 	ns->applier.grows = false;
 	ns->applier.skip_tables = 0;
 	ns->capture.mode = CAPTURE_OFF;
@@ -402,10 +436,9 @@ int transact_control(struct run *run, struct statement *st, struct err *e)
 	run->controlled = true;
 	int code = transact_savepoint(t, st, e);
 	if (!code && st->kind == STATEMENT_ROLLBACK_TO) {
-		const struct capture_mark *p = &t->savepoints.marks[t->savepoints.n - 1];
-		/* One that was set before the first write precedes the records' head. */
-		run->cut = p->len ? p->len : t->items_at;
-		run->cut_rows = p->records;
+		run->cut = t->savepoints.marks[t->savepoints.n - 1];
+		if (!run->cut.len) /* it was set before the records had their head */
+			run->cut.len = t->items_at;
 	}
 	return code;
 }

@@ -48,6 +48,7 @@ struct transaction {
 	uint64_t first; /* version at its first write */
 	struct buf records; /* head, BEGIN, items; no END */
 	size_t items_at;
+	struct large_write *parts; /* the records before those (large.h); or NULL */
 	uint64_t rows;
 	bool other_format;    /* some may be from before FEED_ROWS was changed */
 	bool related;	      /* write_set_relates() holds for them */
@@ -78,6 +79,8 @@ struct transaction {
  * ERR_LIMIT: too many are open. Another error may leave the namespace broken (steps_lost). */
 int transact_find(struct namespace *ns, const struct sql_request *q, struct transaction **ret,
 		  struct err *e);
+/* The size of all its records. */
+uint64_t transact_bytes(const struct transaction *t);
 /* Its reads come from a snapshot with this stamp. */
 void transact_date(struct transaction *t, uint64_t snapshot);
 /* Begins a transaction whose first write runs aside on the current state. ERR_LIMIT, ERR_NOMEM. */

@@ -111,7 +111,7 @@ static uint32_t superseded_reads(const struct transaction *t, const struct write
 	const struct locks *l = &t->ns->transactions.locks;
 	const struct lock *own = locks_find(l, row->name, &t->owner);
 	const struct lock *table = locks_find(l, row->table, &t->owner);
-	uint32_t n = !own ? 0 : own->written ? t->reads_n : own->at.reads;
+	uint32_t n = !own || own == table ? 0 : own->written ? t->reads_n : own->at.reads;
 
 	return table && table->at.reads > n ? table->at.reads : n;
 }
@@ -122,7 +122,7 @@ static int check_native(const struct transaction *t, const struct write_set *set
 
 	for (size_t i = 0; i < set->n; i++)
 		if (history_overwrites(&x->history, &set->items[i], t->since) &&
-		    !locks_find(&x->locks, set->items[i].name, &t->owner))
+		    (set->by_table || !locks_find(&x->locks, set->items[i].name, &t->owner)))
 			return err_set(e, ERR_CONFLICT,
 				       "another writer has changed the same row since this "
 				       "transaction began");
@@ -133,7 +133,7 @@ int validate_find_suspects(struct transaction *t, const struct write_set *set,
 			   struct suspects *ret_suspects, struct err *e)
 {
 	const struct history *h = &t->ns->transactions.history;
-	struct suspects s = {0};
+	struct suspects s = {.by_table = set->by_table};
 
 	*ret_suspects = s;
 	if (h->newest <= t->since)
@@ -142,12 +142,14 @@ int validate_find_suspects(struct transaction *t, const struct write_set *set,
 		return check_native(t, set, e);
 	for (size_t i = 0; i < set->n && t->reads_n; i++) {
 		const struct write_set_item *item = &set->items[i];
-		if (item->kind != WRITE_SET_ROW && item->kind != WRITE_SET_SAME_ROW)
+		if (!write_set_writes(item) || item->kind == WRITE_SET_NEW_ROW)
 			continue;
 		enum history_verdict verdict = history_of_row(h, item->table, item->name, t->since);
+		if (s.by_table && history_overwrites(h, item, t->since))
+			verdict = HISTORY_UNKNOWN;
 		if (verdict == HISTORY_UNCHANGED || superseded_reads(t, item) == t->reads_n)
 			continue;
-		if (!s.rows && !(s.rows = malloc(set->rows_n * sizeof *s.rows)))
+		if (!s.rows && !(s.rows = malloc(set->n * sizeof *s.rows)))
 			return err_set(e, ERR_NOMEM, "no memory to check a transaction's reads");
 		s.rows[s.n++] = (struct suspect){item->name, item->table, superseded_reads(t, item),
 						 verdict == HISTORY_CHANGED};
@@ -215,7 +217,7 @@ static int find_suspects(void *ctx, const struct footprint *f, struct rd params,
 		else
 			v->met_suspect = has_suspect(v, one->keys.tables, one->keys.n, true);
 	}
-	v->needs_result |= !saw_one_row(v, f);
+	v->needs_result |= v->suspects->by_table || !saw_one_row(v, f);
 	return code;
 }
 

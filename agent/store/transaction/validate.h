@@ -23,6 +23,7 @@
 struct suspects {
 	struct suspect *rows;
 	size_t n;
+	bool by_table; /* each stands for any row of its table */
 };
 
 /* Takes the new entries of the read log from a step. */

@@ -77,10 +77,6 @@ def failures():
     check_error("an error in the last row fails the statement",
                 attempt(run_sql, f"UPDATE t SET pad = REPEAT('e', 200), round = IF(id = {ROWS}, NULL, 9)"),
                 "1048")
-    run_sql("BEGIN")
-    check_error("in a transaction the error says what to do", attempt(run_sql, update(9)),
-                "outside of a transaction")
-    run_sql("ROLLBACK")
     check_error("a row must fit into an entry",
                 attempt(cluster.native, "INSERT INTO other VALUES(zeroblob(300000))"),
                 "a row is larger than one log entry")
@@ -88,11 +84,36 @@ def failures():
     check_error("a statement without end is rejected at the limit",
                 attempt(cluster.native, f"{numbers(10 ** 15)} INSERT INTO other SELECT zeroblob(500) FROM n"),
                 r"more than 1 MiB.*limits\.write_mb")
+    run_sql("BEGIN")
+    run_sql(update(8))
+    check_error("so is one in a transaction", attempt(run_sql, update(9)), r"limits\.write_mb")
+    check("which keeps its earlier changes", run_sql(STATE), [(ROWS, 8, 8)])
+    run_sql("ROLLBACK")
     cluster.run("config", "unset", "write_mb")
     check("none of them has written anything", changes(feed(before + 1)), [])
     cluster.http(f"{update(3)}; SAVEPOINT s; {update(9)}; ROLLBACK TO s; INSERT INTO other VALUES(1)".join(
         ("BEGIN; ", "; COMMIT")), "main", *LOGIN)
     all_have("a rollback to a savepoint undoes several entries' worth", 3)
+
+
+def transactions():
+    run_sql, other = cluster.mysql("main", node=shard()["id"] % 3 + 1), cluster.mysql("main")
+    for round_, name in (6, "alone"), (7, "beside another writer"):
+        first = shard()["committed"] + 1
+        run_sql("BEGIN")
+        run_sql(STATE)
+        for part in range(8):
+            run_sql(f"{update(round_)} WHERE id % 8 = {part}")
+            if round_ == 7:
+                other("INSERT INTO other VALUES(100)")
+            if part == 4:
+                for sql in "SAVEPOINT s", update(9), "ROLLBACK TO s":
+                    run_sql(sql)
+        check(f"a large transaction sees its changes {name}", run_sql(STATE), [(ROWS, round_, round_)])
+        check("others do not", other(f"SELECT COUNT(*) FROM t WHERE round >= {round_}"), [(0,)])
+        run_sql("COMMIT")
+        all_have("its COMMIT reaches voters and replicas", round_)
+        check("and the feed", sum(line["table"] == "t" for line in changes(feed(first))), ROWS)
 
 
 def time_limits():
@@ -172,7 +193,8 @@ def continuous_backup():
 cluster.native(f"CREATE USER {LOGIN[0]} PASSWORD '{LOGIN[1]}' ROLE admin; CREATE TABLE other(x)")
 cluster.mysql("main")("CREATE TABLE t(id INT PRIMARY KEY AUTO_INCREMENT, round INT NOT NULL, pad TEXT)")
 cluster.run("backup", "enable", DIRECTORY / "repository")
-for case in (atomic_for_readers, failures, time_limits, feed_and_restore, leader_dies, continuous_backup):
+for case in (atomic_for_readers, failures, transactions, time_limits, feed_and_restore, leader_dies,
+             continuous_backup):
     case()
 check("all nodes have the same rows",
       eventually(lambda: json.loads(cluster.run("verify", "-o", "json"))["ok"], True), True)
