@@ -409,6 +409,15 @@ int core_reads_begin(struct core *c, struct core_now t, struct err *e)
 	return 0;
 }
 
+bool core_confirming(const struct core *c, uint32_t group)
+{
+	for (unsigned i = 0; i < READS_RUNNING_MAX; i++) {
+		if (c->groups[group].running[i].id == 0)
+			return false;
+	}
+	return true;
+}
+
 int core_transfer(struct core *c, struct core_now t, uint32_t group, raft_id target,
 		  enum raft_refusal *ret_refused, struct err *e)
 {

@@ -115,6 +115,9 @@ int core_propose(struct core *c, struct core_now t, uint32_t group, struct blob 
 /* Collects the read. Collected reads share one confirmation, which core_reads_begin or core_tick
  * starts. */
 void core_read(struct core *c, uint32_t group, struct core_read *read);
+/* Whether a confirmation is in progress, so that further reads would only be collected. It ends by
+ * the deadline of core_tick at the latest. */
+bool core_confirming(const struct core *c, uint32_t group);
 /* Starts confirming the collected reads; call it when no more input is waiting. */
 int core_reads_begin(struct core *c, struct core_now t, struct err *e);
 int core_transfer(struct core *c, struct core_now t, uint32_t group, raft_id target,

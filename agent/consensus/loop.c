@@ -178,11 +178,6 @@ static int rejoin_mail(struct loop *l, struct loop_mail *m, struct err *e)
 		l->adopted += (unsigned)m->rows_n;
 		if (l->adopted >= l->o.groups_n)
 			rc = start_core(l, e);
-	} else if (m->kind == LOOP_READ) {
-		if (!agent_conf_is_replica(l->o.conf))
-			MARK(read_while_rejoining);
-		m->read->next = NULL;
-		port_reads(l, m->group, m->read, 0);
 	} else if (m->kind == LOOP_TRANSFER) {
 		m->done(m->done_ctx, RAFT_REFUSED_NOT_LEADER, NULL);
 	} else if (m->kind == LOOP_PROPOSE) {
@@ -258,9 +253,6 @@ static int core_mail(struct loop *l, struct loop_mail *m, struct err *e)
 		blob_unref(m->data);
 		return rc;
 	}
-	case LOOP_READ:
-		core_read(l->core, m->group, m->read);
-		return 0;
 	case LOOP_TRANSFER:
 		transfer(l, m);
 		return 0;
@@ -361,6 +353,47 @@ static uint64_t send_notices(struct loop *l)
 	return next_us;
 }
 
+static void take_reads(struct loop *l, uint32_t group)
+{
+	if (!atomic_load(&l->reads[group]))
+		return;
+	struct core_read *list = atomic_exchange(&l->reads[group], NULL);
+	if (!l->core) {
+		if (!agent_conf_is_replica(l->o.conf))
+			MARK(read_while_rejoining);
+		port_reads(l, group, list, 0);
+		return;
+	}
+	for (struct core_read *next; list; list = next) {
+		next = list->next;
+		core_read(l->core, group, list);
+	}
+}
+
+/* Whether there are reads whose confirmation could begin. */
+static bool reads_wait(struct loop *l)
+{
+	for (uint32_t g = 0; g < l->o.groups_n; g++) {
+		if (atomic_load(&l->reads[g]) && !(atomic_load(&l->confirming) >> g & 1))
+			return true;
+	}
+	return false;
+}
+
+/* A read that arrived just before its group's bit was cleared has not called the strand. */
+static void show_confirming(struct loop *l)
+{
+	uint64_t groups = 0;
+
+	for (uint32_t g = 0; l->core && g < l->o.groups_n; g++)
+		groups |= (uint64_t)core_confirming(l->core, g) << g;
+	if (groups == atomic_load(&l->confirming))
+		return;
+	atomic_store(&l->confirming, groups);
+	if (reads_wait(l))
+		strand_call(&l->strand);
+}
+
 /* Handles the mail that waits; returns the monotonic time in us of the next round. */
 static uint64_t run(void *ctx)
 {
@@ -382,6 +415,8 @@ static uint64_t run(void *ctx)
 	}
 	if (offered)
 		mailbox_taken(&l->box, offered);
+	for (uint32_t g = 0; g < l->o.groups_n; g++)
+		take_reads(l, g);
 	if (l->core && core_reads_begin(l->core, now(l), &e) < 0)
 		agent_fatal("raft", &e);
 	uint64_t wake_us = tick(l, &e) * 1000, notice_us = send_notices(l);
@@ -389,6 +424,7 @@ static uint64_t run(void *ctx)
 		cork_release(&l->cork, &l->o);
 	if (l->cork.due_us && l->cork.due_us < wake_us)
 		wake_us = l->cork.due_us;
+	show_confirming(l);
 	link_release();
 	return wake_us < notice_us ? wake_us : notice_us;
 }
@@ -410,7 +446,7 @@ uint64_t loop_step(struct loop *l)
 
 bool loop_waits(struct loop *l)
 {
-	return mailbox_waits(&l->box);
+	return mailbox_waits(&l->box) || reads_wait(l);
 }
 
 struct fetcher *loop_fetcher(struct loop *l)

@@ -65,10 +65,13 @@ void loop_propose(struct loop *l, uint32_t group, struct blob *take_data, bool m
 
 void loop_read(struct loop *l, uint32_t group, struct core_read *read)
 {
-	struct loop_mail *m = loop_mail_new(LOOP_READ, group);
+	struct core_read *newest = atomic_load(&l->reads[group]);
 
-	m->read = read;
-	loop_post(l, m);
+	do
+		read->next = newest;
+	while (!atomic_compare_exchange_weak(&l->reads[group], &newest, read));
+	if (!newest && !(atomic_load(&l->confirming) >> group & 1))
+		strand_call(&l->strand);
 }
 
 void loop_transfer(struct loop *l, uint32_t group, raft_id target, const char *by,

@@ -23,7 +23,6 @@ enum loop_mail_kind {
 	LOOP_RECEIVE,
 	LOOP_PERSISTED,
 	LOOP_PROPOSE,
-	LOOP_READ,
 	LOOP_TRANSFER,
 	LOOP_DRAINED,
 	LOOP_SENT,
@@ -49,7 +48,6 @@ struct loop_mail {
 			void *token;
 			bool more;
 		};
-		struct core_read *read;
 		struct {
 			raft_id target;
 			char by[LINK_NAME_MAX];
@@ -82,6 +80,10 @@ struct loop {
 	_Atomic(struct core *) shown; /* `core` for other threads, once it exists */
 	atomic_bool asking_shown;     /* rejoin.asking for other threads */
 	struct mailbox box;
+	_Atomic(struct core_read *) reads[CORE_GROUPS_MAX]; /* from loop_read, newest first */
+	/* A bit for each group with a confirmation in progress. Its end runs the loop, so further
+	 * reads need not. */
+	atomic_uint_fast64_t confirming;
 	struct strand strand;
 	struct fetcher *fetcher;
 	struct core_options core_options;
