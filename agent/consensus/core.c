@@ -63,6 +63,7 @@ void core_publish(struct core *c, struct group *g, uint64_t now_ms, bool changed
 	v->commit = raft_commit(&g->raft);
 	v->synced = g->synced;
 	v->ready = raft_ready(&g->raft);
+	v->lease_obstacle = raft_lease_obstacle(&g->raft);
 	if (changed)
 		v->since_ms = now_ms;
 	v->config_index = config->index;
@@ -120,7 +121,7 @@ static int stage(struct core *c, uint32_t group, const struct raft_update *up,
 		}
 	}
 	buf_init(&meta, CONFIGS_BYTES_MAX);
-	if (g->configs_staged != g->raft.config_changes) {
+	if (g->configs_staged != g->raft.config_changes || up->promise_changed) {
 		configs_of(&g->raft, &remembered);
 		configs_put(&meta, &remembered);
 		job.meta = buf_slice(&meta);
@@ -270,6 +271,7 @@ int core_step(struct core *c, uint32_t group, struct raft_event ev, const struct
 	if (ret_refused)
 		*ret_refused = up->refused;
 	for (;;) {
+		core_publish_lease(g);
 		g->deadline_ms = up->deadline_ms;
 		if (up->persist_id != 0) {
 			int rc = stage(c, group, up, in, in_first, e);
@@ -302,7 +304,8 @@ int core_step(struct core *c, uint32_t group, struct raft_event ev, const struct
 
 struct raft_event core_event(struct core_now t, enum raft_event_kind kind)
 {
-	return (struct raft_event){.kind = kind, .now_ms = t.now_ms, .random = t.random};
+	return (struct raft_event){
+		.kind = kind, .now_ms = t.now_ms, .boot_ms = t.boot_ms, .random = t.random};
 }
 
 int core_receive(struct core *c, struct core_now t, uint32_t group, const struct raft_message *m,
@@ -570,6 +573,7 @@ static int group_init(struct core *c, uint32_t id, uint64_t applied, struct core
 		runs[i] = (struct raft_run){.first = ws.runs[i].first, .term = ws.runs[i].term};
 	struct raft_restore from = {
 		.hard = {.term = ws.term, .vote = ws.vote},
+		.promise_ms = members.promise_ms,
 		.config = members.base,
 		.configs = members.after.configs,
 		.configs_n = members.after.n,
@@ -608,7 +612,7 @@ int core_new(struct core **ret_core, const struct core_options *o, const uint64_
 	for (uint32_t i = 0; i < o->groups_n; i++) {
 		/* Different random bits, so that the groups of one node do not time out
 		 * together. */
-		struct core_now own = {t.now_ms, t.random ^ (i * 0x9e3779b97f4a7c15u)};
+		struct core_now own = {t.now_ms, t.random ^ (i * 0x9e3779b97f4a7c15u), t.boot_ms};
 		int rc = group_init(c, i, applied[i], own, e);
 		if (rc < 0) {
 			core_free(c);

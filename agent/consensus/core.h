@@ -41,6 +41,7 @@ struct core_view {
 	uint64_t synced;
 	bool ready;	   /* is leader and has committed an entry of its own term */
 	uint64_t since_ms; /* monotonic time of the last change of role, term or leader */
+	enum raft_lease_obstacle lease_obstacle;
 	unsigned members_n;
 	raft_id members[RAFT_PEERS_MAX];
 	enum raft_member_role roles[RAFT_PEERS_MAX];
@@ -96,6 +97,7 @@ struct core_options {
 struct core_now {
 	uint64_t now_ms;
 	uint64_t random;
+	uint64_t boot_ms; /* the time for leases, which includes suspension */
 };
 
 /* applied[g]: the index that group g's store has durably applied. ERR_CORRUPT: log and store
@@ -150,6 +152,13 @@ int core_applied(struct core *c, struct core_now t, uint32_t group, uint64_t ind
  * a later index. */
 bool core_snapshot_about(struct core *c, uint32_t group, uint64_t index, uint64_t *ret_term,
 			 struct raft_config *ret_config);
+
+/* The leader lease (agent/raft/lease.h): core_lease.c. */
+/* As raft_set_lease, for all groups. */
+void core_set_lease(struct core *c, uint32_t lease_ms);
+/* Returns a read index for the reads that had arrived at `boot_ms`, or 0 if this node has no lease
+ * for that time. Any thread; it takes no lock and writes nothing. */
+uint64_t core_lease_index(const struct core *c, uint32_t group, uint64_t boot_ms);
 
 /* Call it again at *ret_deadline_ms at the latest. */
 int core_tick(struct core *c, struct core_now t, uint64_t *ret_deadline_ms, struct err *e);

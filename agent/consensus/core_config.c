@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#define RECORD_FORM 1
+enum { FORM_MEMBERS = 1, FORM_WITH_PROMISE };
 
 void config_put(struct buf *b, const struct raft_config *config)
 {
@@ -48,20 +48,23 @@ bool config_decode(struct slice payload, struct raft_config *ret_config)
 
 void configs_put(struct buf *b, const struct config_list *list)
 {
-	wire_u8(b, RECORD_FORM);
+	wire_u8(b, list->promise_ms ? FORM_WITH_PROMISE : FORM_MEMBERS);
 	wire_varint(b, list->n);
 	for (unsigned i = 0; i < list->n; i++) {
 		wire_varint(b, list->configs[i].index);
 		config_put(b, &list->configs[i]);
 	}
+	if (list->promise_ms)
+		wire_varint(b, list->promise_ms);
 }
 
 bool configs_get(struct slice record, struct config_list *ret_list)
 {
 	struct rd rd = rd_of(record);
 	struct config_list list = {0};
+	uint8_t form = rd_u8(&rd);
 
-	if (rd_u8(&rd) != RECORD_FORM)
+	if (form != FORM_MEMBERS && form != FORM_WITH_PROMISE)
 		return false;
 	uint64_t n = rd_count(&rd, 4);
 	if (n == 0 || n > RAFT_CONFIGS_MAX)
@@ -74,8 +77,10 @@ bool configs_get(struct slice record, struct config_list *ret_list)
 		c->index = index;
 		list.n++;
 	}
-	if (!rd_end(&rd))
+	uint64_t promise_ms = form == FORM_WITH_PROMISE ? rd_varint(&rd) : 0;
+	if (!rd_end(&rd) || promise_ms > RAFT_LEASE_MS_MAX)
 		return false;
+	list.promise_ms = (uint32_t)promise_ms;
 	*ret_list = list;
 	return true;
 }
@@ -85,6 +90,7 @@ void configs_of(const struct raft *r, struct config_list *ret_list)
 	memcpy(ret_list->configs, r->past, r->past_n * sizeof r->past[0]);
 	ret_list->configs[r->past_n] = r->config;
 	ret_list->n = r->past_n + 1;
+	ret_list->promise_ms = r->promise.recorded_ms;
 }
 
 int config_start(struct config_start *ret_start, struct slice record,
@@ -110,6 +116,7 @@ int config_start(struct config_start *ret_start, struct slice record,
 			       "the membership record in the log refers to missing entries");
 	while (first + 1 < list.n && list.configs[first + 1].index <= snapshot_index)
 		first++;
+	s.promise_ms = list.promise_ms;
 	s.base = list.configs[first];
 	after = first + 1;
 	if (s.base.index > snapshot_index) {

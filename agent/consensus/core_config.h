@@ -14,6 +14,8 @@
  *   - compaction does not touch the record: the configuration at the log's start is the newest one
  *     at or before it.
  *
+ * The record also holds raft_update.promise_ms, and is staged whenever that changes.
+ *
  * A record that cannot be read, or has no configuration at or before the log's start, is
  * ERR_CORRUPT. A log without a record is new, or older than such records: its configuration is that
  * of agent.ini.
@@ -28,7 +30,7 @@
 
 /* Maximum size of one configuration: a count, then id and role of each member. */
 #define CONFIG_BYTES_MAX (1 + RAFT_PEERS_MAX * (10 + 1))
-#define CONFIGS_BYTES_MAX (2 + RAFT_CONFIGS_MAX * (10 + CONFIG_BYTES_MAX))
+#define CONFIGS_BYTES_MAX (12 + RAFT_CONFIGS_MAX * (10 + CONFIG_BYTES_MAX))
 
 /* Payload of a CONFIG entry: varint n, then n times {varint id, u8 role}. It does not contain the
  * index, which is the entry's. */
@@ -43,9 +45,11 @@ bool config_decode(struct slice payload, struct raft_config *ret_config);
 struct config_list {
 	unsigned n;
 	struct raft_config configs[RAFT_CONFIGS_MAX];
+	uint32_t promise_ms; /* in a meta record */
 };
 
-/* The meta record: u8 form (1), varint n, then n times {varint index, payload}. */
+/* The meta record: u8 form (1), varint n, then n times {varint index, payload}. Form 2 ends
+ * with varint promise_ms, and is written only if that is not 0. */
 void configs_put(struct buf *b, const struct config_list *list);
 bool configs_get(struct slice record, struct config_list *ret_list);
 /* All configurations that this Raft remembers. */
@@ -55,6 +59,7 @@ void configs_of(const struct raft *r, struct config_list *ret_list);
 struct config_start {
 	struct raft_config base;  /* raft_restore.config */
 	struct config_list after; /* raft_restore.configs */
+	uint32_t promise_ms;	  /* raft_restore.promise_ms */
 	bool stale;		  /* the record names entries that the log lacks: stage it again */
 };
 /* `record` is the meta record of a log that holds snapshot_index + 1 .. last_index; `founding` is

@@ -1,6 +1,6 @@
 /* Private to the core: shared by core.c, core_config.c (membership), core_snapshot.c (snapshots and
- * compaction) and core_room.c (full disk). Only for the thread of the core's caller, except the
- * views. */
+ * compaction), core_lease.c and core_room.c (full disk). Only for the thread of the core's caller,
+ * except the views and leases. */
 #ifndef DROVER_AGENT_CONSENSUS_CORE_STATE_H
 #define DROVER_AGENT_CONSENSUS_CORE_STATE_H
 
@@ -8,6 +8,7 @@
 #include "agent/raft/raft_state.h"
 
 #include <pthread.h>
+#include <stdatomic.h>
 
 #define RUNS_MAX 4096
 #define ENTRIES_PER_APPEND 512
@@ -40,7 +41,8 @@ struct group {
 	raft_id aside_to;
 	uint64_t aside_at_ms;
 	uint32_t aside_wait_ms;
-	struct core_view view; /* under core.lock */
+	struct core_view view;			      /* under core.lock */
+	_Atomic uint64_t lease_until_ms, lease_index; /* for core_lease_index */
 };
 
 struct core {
@@ -63,6 +65,9 @@ int core_own_entry(struct group *g, const struct raft_update *up, struct wal_ent
 		   struct err *e);
 /* Updates the group's view after a change; `changed`: role, term or leader changed. */
 void core_publish(struct core *c, struct group *g, uint64_t now_ms, bool changed);
+/* Call it after each step, before any of its effects: nobody may learn of a commit, a vote or a
+ * transfer while readers still see the lease as it was before. (core_lease.c) */
+void core_publish_lease(struct group *g);
 struct raft_event core_event(struct core_now t, enum raft_event_kind kind);
 /* On a full disk, hands leadership to another voter when the next attempt is due. (core_room.c) */
 int core_make_way(struct core *c, struct core_now t, uint32_t group, struct err *e);

@@ -2,6 +2,7 @@
 
 #include "agent/base/pauses.h"
 #include "agent/consensus/fetch.h"
+#include "agent/members/features.h"
 #include "agent/members/namespace_list.h"
 #include "common/clock.h"
 #include "common/log.h"
@@ -20,7 +21,7 @@
 
 static struct core_now now(struct loop *l)
 {
-	return (struct core_now){clock_mono_ms(), prng_next(&l->random)};
+	return (struct core_now){clock_mono_ms(), prng_next(&l->random), clock_boot_ms()};
 }
 
 bool loop_ready(struct loop *l)
@@ -50,6 +51,35 @@ void loop_view(struct loop *l, uint32_t group, struct core_view *ret_view)
 	memset(ret_view, 0, sizeof *ret_view);
 	if (core)
 		core_view(core, group, ret_view);
+}
+
+uint64_t loop_lease_index(struct loop *l, uint32_t group)
+{
+	const struct core *core = atomic_load(&l->shown);
+
+	return core && l->o.conf->lease_ms ? core_lease_index(core, group, clock_boot_ms()) : 0;
+}
+
+const char *loop_lease_state(struct loop *l, uint32_t group)
+{
+	static const char *const reasons[] = {
+		[RAFT_LEASE_POSSIBLE] = "not granted",
+		[RAFT_LEASE_OFF] = "not granted", /* it has only just been turned on */
+		[RAFT_LEASE_NOT_LEADER] = "not leader",
+		[RAFT_LEASE_NOT_READY] = "new leader",
+		[RAFT_LEASE_TRANSFERRING] = "transfer",
+		[RAFT_LEASE_CHANGING] = "membership change",
+	};
+	struct core_view v;
+
+	if (l->o.conf->lease_ms == 0)
+		return "off";
+	if (!features_on(l->o.features, FEATURE_LEASE))
+		return "needs upgrade";
+	if (loop_lease_index(l, group))
+		return "held";
+	loop_view(l, group, &v);
+	return reasons[v.role == RAFT_LEADER ? v.lease_obstacle : RAFT_LEASE_NOT_LEADER];
 }
 
 static void tell(struct loop *l, uint32_t group, const struct raft_message *m, bool sent)
@@ -325,6 +355,8 @@ static uint64_t tick(struct loop *l, struct err *e)
 	}
 	if (l->core) {
 		struct core_now t = now(l);
+		if (features_on(l->o.features, FEATURE_LEASE))
+			core_set_lease(l->core, l->o.conf->lease_ms);
 		int rc = core_tick(l->core, t, &deadline, e);
 		if (rc == 0) {
 			balancer_run(l->balancer, t, &deadline);

@@ -128,6 +128,12 @@ void loop_step_aside(struct loop *l, uint32_t group);
  * once. */
 void loop_retire(struct loop *l);
 
+/* With a leader lease (agent/raft/lease.h), returns at once the index that loop_read would give; 0:
+ * this node has none now. Any thread; it takes no lock. */
+uint64_t loop_lease_index(struct loop *l, uint32_t group);
+/* For the status: "held", or why not. */
+const char *loop_lease_state(struct loop *l, uint32_t group);
+
 /* For any group; all zero while the node is still rejoining. */
 void loop_view(struct loop *l, uint32_t group, struct core_view *ret_view);
 bool loop_ready(struct loop *l);	      /* false: rejoining */

@@ -87,6 +87,7 @@ static int look(struct recover *r, uint32_t group, struct err *e)
 	uint64_t snapshot = ws.first_index > 1 ? ws.first_index - 1 : 0;
 	if (config_start(&start, ws.meta, &founding, snapshot, ws.last_index, e) < 0)
 		return err_wrap(e, "group %s", core_group_name(group, name, sizeof name));
+	list->promise_ms = start.promise_ms;
 	list->configs[list->n++] = start.base;
 	for (unsigned i = 0; i < start.after.n; i++) {
 		if (list->n == RAFT_CONFIGS_MAX)

@@ -40,6 +40,7 @@ static const unsigned levels[FEATURES_END] = {
 	[FEATURE_SQLITE_VERSIONS] = 4,
 	[FEATURE_DUPLICATE_LOCKS] = 4,
 	[FEATURE_TYPED_REQUESTS] = 4,
+	[FEATURE_LEASE] = 4,
 };
 
 struct features {

@@ -84,6 +84,8 @@ enum feature {
 	FEATURE_DUPLICATE_LOCKS,
 	/* Requests need none of the texts of common/proto/legacy.h. */
 	FEATURE_TYPED_REQUESTS,
+	/* Leaders may request leases (agent/raft/lease.h). */
+	FEATURE_LEASE,
 	FEATURES_END
 };
 

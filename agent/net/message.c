@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-enum { FLAG_GRANTED = 1, FLAG_TRANSFER = 2, FLAG_WILLING = 4, FLAG_MANUAL = 8 };
+enum { FLAG_GRANTED = 1, FLAG_TRANSFER = 2, FLAG_WILLING = 4, FLAG_MANUAL = 8, FLAG_LEASE = 16 };
 
 static void put_append(struct buf *b, const struct raft_message *m, const struct wal_entry *entries,
 		       size_t n)
@@ -32,13 +32,20 @@ static void put_append(struct buf *b, const struct raft_message *m, const struct
 void message_put(struct buf *b, uint32_t group, const struct raft_message *m,
 		 const struct wal_entry *entries, size_t n)
 {
+	bool lease = m->lease_ms || m->lease_until_ms;
+
 	wire_varint(b, group);
 	wire_u8(b, (uint8_t)m->kind);
 	wire_u8(b, (uint8_t)((m->granted ? FLAG_GRANTED : 0) | (m->transfer ? FLAG_TRANSFER : 0) |
-			     (m->willing ? FLAG_WILLING : 0) | (m->manual ? FLAG_MANUAL : 0)));
+			     (m->willing ? FLAG_WILLING : 0) | (m->manual ? FLAG_MANUAL : 0) |
+			     (lease ? FLAG_LEASE : 0)));
 	wire_varint(b, m->from);
 	wire_varint(b, m->to);
 	wire_varint(b, m->term);
+	if (lease) {
+		wire_varint(b, m->lease_ms);
+		wire_varint(b, m->lease_until_ms);
+	}
 	switch (m->kind) {
 	case RAFT_PRE_VOTE:
 	case RAFT_VOTE:
@@ -152,13 +159,16 @@ int message_get(struct message *ret_message, struct slice body, struct err *e)
 	uint8_t kind = rd_u8(&r), flags = rd_u8(&r);
 	uint64_t from = rd_varint(&r), to = rd_varint(&r);
 	q->term = rd_varint(&r);
+	uint64_t lease_ms = flags & FLAG_LEASE ? rd_varint(&r) : 0;
+	q->lease_until_ms = flags & FLAG_LEASE ? rd_varint(&r) : 0;
 	if (!rd_ok(&r) || group >= WAL_GROUPS_MAX || kind == 0 || kind >= RAFT_MESSAGE_KINDS ||
-	    from > UINT16_MAX || to > UINT16_MAX)
+	    from > UINT16_MAX || to > UINT16_MAX || lease_ms > RAFT_LEASE_MS_MAX)
 		return err_set(e, ERR_PROTOCOL, "malformed message header");
 	m.group = (uint32_t)group;
 	q->kind = (enum raft_message_kind)kind;
 	q->from = (raft_id)from;
 	q->to = (raft_id)to;
+	q->lease_ms = (uint32_t)lease_ms;
 	q->granted = flags & FLAG_GRANTED;
 	q->transfer = flags & FLAG_TRANSFER;
 	q->willing = flags & FLAG_WILLING;

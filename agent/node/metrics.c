@@ -24,12 +24,22 @@ struct group_view {
 	struct store_stats store;
 	struct store_transactions transactions;
 	uint64_t applied, durable;
+	bool has_lease;
+	uint64_t lease_reads;
 	struct lag lag;
 };
 
 static double is_leader(const struct group_view *g)
 {
 	return g->core.role == RAFT_LEADER;
+}
+static double has_lease(const struct group_view *g)
+{
+	return g->has_lease;
+}
+static double lease_reads(const struct group_view *g)
+{
+	return (double)g->lease_reads;
 }
 static double leader_id(const struct group_view *g)
 {
@@ -128,6 +138,10 @@ static const struct {
 	{"drover_raft_is_leader", "gauge", "1 if this node leads the group.", is_leader},
 	{"drover_raft_leader_id", "gauge", "Id of the leader known to this node; 0 if none.",
 	 leader_id},
+	{"drover_raft_has_lease", "gauge", "1 if this node holds the group's leader lease.",
+	 has_lease},
+	{"drover_raft_lease_reads_total", "counter", "Linearizable reads confirmed by the lease.",
+	 lease_reads},
 	{"drover_raft_term", "gauge", "The group's term.", term},
 	{"drover_raft_members", "gauge", "Members in the group's configuration.", members},
 	{"drover_raft_first_index", "gauge", "Index of the first entry in the log.", first_index},
@@ -211,6 +225,8 @@ static void put_groups(struct service *svc, struct buf *b)
 			 core_group_name(g, name, sizeof name));
 		wal_group(svc->wal, g, &v->log);
 		service_view(svc, g, &v->core);
+		v->has_lease = loop_lease_index(svc->loop, g) != 0;
+		v->lease_reads = svc->lease_reads[g];
 		store_stats(shard_store(svc->shards->of[g]), &v->store);
 		store_transactions_count(shard_store(svc->shards->of[g]), &v->transactions);
 		v->applied = shard_applied(svc->shards->of[g]);

@@ -2,6 +2,7 @@
 
 #include "agent/raft/raft_config.h"
 #include "agent/raft/lead.h"
+#include "agent/raft/lease.h"
 #include "agent/raft/outbox.h"
 #include "agent/raft/persist.h"
 #include "agent/raft/quorum.h"
@@ -59,6 +60,7 @@ static void campaign_ask(struct raft *r, const struct raft_event *ev, struct raf
 		m->prev_index = r->log.last;
 		m->prev_term = raft_runs_last_term(&r->log);
 		m->transfer = r->campaign_transfer;
+		m->lease_until_ms = m->transfer ? r->campaign_given_up_ms : 0;
 		m->round = r->campaign;
 	}
 	r->resend_ms = ev->now_ms + r->options.heartbeat_ms;
@@ -126,6 +128,11 @@ static bool may_campaign(const struct raft *r)
 	return raft_config_may_lead(r) && !r->abstain && !r->retired;
 }
 
+static bool promised(const struct raft *r, const struct raft_event *ev)
+{
+	return ev->now_ms < raft_lease_promised_ms(r);
+}
+
 /* For nodes that cannot become leader: they only note that there is none, and end the reads that
  * wait for it. */
 static void leader_lost(struct raft *r, struct raft_update *up)
@@ -141,6 +148,11 @@ void raft_election_tick(struct raft *r, const struct raft_event *ev, struct raft
 		return;
 	if (!may_campaign(r)) {
 		leader_lost(r, up);
+	} else if (promised(r, ev)) {
+		/* The voters' promises end together, but their campaigns should not begin so. */
+		MARK(campaign_waits_for_a_lease);
+		r->election_ms =
+			raft_lease_promised_ms(r) + ev->random % (r->options.election_min_ms / 2);
 	} else if (ev->now_ms >= r->election_ms) {
 		campaign_pre_vote(r, ev, up);
 	} else {
@@ -151,8 +163,10 @@ void raft_election_tick(struct raft *r, const struct raft_event *ev, struct raft
 
 void raft_election_transfer(struct raft *r, const struct raft_event *ev, struct raft_update *up)
 {
-	if (may_campaign(r)) {
+	raft_lease_release(r, ev->message->term, ev->message->lease_until_ms);
+	if (may_campaign(r) && !promised(r, ev)) {
 		MARK(campaign_by_transfer);
+		r->campaign_given_up_ms = ev->message->lease_until_ms;
 		campaign_vote(r, ev, up, true);
 	}
 }
@@ -225,6 +239,8 @@ static void receive_pre_vote(struct raft *r, const struct raft_event *ev, struct
 	bool grant = !r->abstain && m->term > r->hard.term && up_to_date(r, m) &&
 		     !leader_lives(r, ev->now_ms);
 
+	if (grant && promised(r, ev))
+		return; /* after a refusal, the candidate would not ask again in this campaign */
 	if (!grant && !raft_persist_hard_durable(r)) {
 		MARK(pre_vote_refusal_unsaid);
 		return;
@@ -307,7 +323,12 @@ void raft_election_receive(struct raft *r, const struct raft_event *ev, struct r
 		receive_pre_vote(r, ev, up);
 		break;
 	case RAFT_VOTE:
-		receive_vote(r, ev, up);
+		if (m->transfer)
+			raft_lease_release(r, m->term - 1, m->lease_until_ms);
+		if (promised(r, ev))
+			MARK(vote_ignored_for_a_lease);
+		else
+			receive_vote(r, ev, up);
 		break;
 	case RAFT_PRE_VOTE_REPLY:
 		if (!m->granted && m->term > r->hard.term)

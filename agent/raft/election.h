@@ -3,7 +3,8 @@
  * follower -> pre-candidate -> candidate -> leader. A pre-candidate asks whether a majority would
  * vote for it, without raising its term (9.6), so a node that returns from a partition disturbs
  * nobody. A node that hears from a leader grants neither pre-votes nor votes (4.2.3), except in a
- * transfer or after its own link to that leader was reported broken.
+ * transfer or after its own link to that leader was reported broken. A lease binds it even
+ * then (lease.h).
  *
  * Vote requests and granted votes are sent only after term and vote are durable: the step that
  * reports this sends them (raft_election_durable).

@@ -2,6 +2,7 @@
 
 #include "agent/raft/raft_config.h"
 #include "agent/raft/election.h"
+#include "agent/raft/lease.h"
 #include "agent/raft/outbox.h"
 #include "agent/raft/persist.h"
 #include "agent/raft/read.h"
@@ -49,6 +50,7 @@ static void reply(struct raft *r, struct raft_update *up)
 	m->match = f->acked;
 	m->prev_index = f->verified;
 	m->round = f->round;
+	m->lease_until_ms = r->promise.granted_ms;
 }
 
 static void reply_refused(struct raft *r, struct raft_update *up)
@@ -200,6 +202,7 @@ void raft_follow_append(struct raft *r, const struct raft_event *ev, struct raft
 	r->leader = m->from;
 	f->heard_ms = ev->now_ms;
 	f->link_down = false;
+	raft_lease_grant(r, ev);
 	if (m->round > f->round)
 		f->round = m->round;
 

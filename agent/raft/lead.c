@@ -2,6 +2,7 @@
 
 #include "agent/raft/raft_config.h"
 #include "agent/raft/election.h"
+#include "agent/raft/lease.h"
 #include "agent/raft/outbox.h"
 #include "agent/raft/peer.h"
 #include "agent/raft/quorum.h"
@@ -25,6 +26,8 @@ void raft_lead_begin(struct raft *r, const struct raft_event *ev, struct raft_up
 	r->leader = r->options.id;
 	r->round = 0;
 	r->read_round = 0;
+	r->lease_requested_ms = 0;
+	r->lease_given_up_ms = 0;
 	r->transfer_to = 0;
 	for (unsigned i = 0; i < r->config.n; i++)
 		raft_peer_begin(r, &r->peers[i], ev->now_ms);
@@ -65,6 +68,7 @@ void raft_lead_change(struct raft *r, const struct raft_event *ev, struct raft_u
 		up->refused = raft_config_change(r, ev, &config);
 	if (up->refused != RAFT_REFUSED_NOT)
 		return;
+	raft_lease_give_up(r);
 	append(r, up, 1);
 	config.index = r->log.last;
 	raft_config_append(r, &config, ev->now_ms);
@@ -90,6 +94,7 @@ static raft_id best_target(const struct raft *r)
 
 static void transfer_begin(struct raft *r, raft_id to, uint64_t now_ms)
 {
+	raft_lease_give_up(r);
 	r->transfer_to = to;
 	r->transfer_ms = now_ms + r->options.election_min_ms;
 	r->transfer_asked = false;
@@ -188,7 +193,8 @@ static void transfer_ask(struct raft *r, struct raft_update *up, uint64_t now_ms
 		return;
 	if (r->transfer_ms < now_ms + r->options.election_min_ms)
 		MARK(transfer_waited_for_its_target);
-	raft_outbox_add(r, up, RAFT_TIMEOUT_NOW, r->transfer_to);
+	raft_outbox_add(r, up, RAFT_TIMEOUT_NOW, r->transfer_to)->lease_until_ms =
+		r->lease_given_up_ms;
 	r->transfer_asked = true;
 }
 
@@ -201,6 +207,7 @@ void raft_lead_flush(struct raft *r, const struct raft_event *ev, struct raft_up
 	for (unsigned i = 0; i < r->config.n; i++)
 		if (r->peers[i].id != r->options.id)
 			raft_peer_send(r, &r->peers[i], up, ev->now_ms);
+	raft_lease_request(r, ev, up);
 	transfer_ask(r, up, ev->now_ms);
 	if (leaving(r) && r->transfer_asked) {
 		MARK(leader_leaves);

@@ -58,6 +58,7 @@ void raft_peer_begin(const struct raft *r, struct raft_peer *p, uint64_t now_ms)
 	p->since_round = 0;
 	p->forgot = 0;
 	p->round = 0;
+	p->lease_until_ms = 0;
 	p->heard_ms = now_ms;
 	p->progress_ms = now_ms;
 	p->commit_told = 0;
@@ -70,6 +71,7 @@ void raft_peer_begin(const struct raft *r, struct raft_peer *p, uint64_t now_ms)
 void raft_peer_forget(const struct raft *r, struct raft_peer *p)
 {
 	p->match = 0;
+	p->lease_until_ms = 0;
 	p->since_round = r->round + 1;
 }
 
@@ -139,13 +141,16 @@ static void refused(const struct raft *r, struct raft_peer *p, const struct raft
 void raft_peer_reply(const struct raft *r, struct raft_peer *p, const struct raft_message *m,
 		     uint64_t now_ms)
 {
-	if (m->round > r->round || m->prev_index > r->log.last)
+	if (m->round > r->round || m->prev_index > r->log.last ||
+	    m->lease_until_ms > r->lease_requested_ms)
 		return;
 	if (m->granted ? m->match > m->prev_index : m->hint_index >= m->prev_index)
 		return;
 	p->heard_ms = now_ms;
 	if (m->round > p->round)
 		p->round = m->round;
+	if (m->round >= p->since_round && m->lease_until_ms > p->lease_until_ms)
+		p->lease_until_ms = m->lease_until_ms;
 	if (m->granted)
 		accepted(r, p, m, now_ms);
 	else

@@ -76,6 +76,16 @@ uint64_t raft_quorum_heard_ms(const struct raft *r, uint64_t now_ms)
 	return majority(r, values);
 }
 
+uint64_t raft_quorum_lease_ms(const struct raft *r)
+{
+	uint64_t values[RAFT_PEERS_MAX];
+
+	for (unsigned i = 0; i < r->config.n; i++)
+		values[i] = r->peers[i].id == r->options.id ? r->lease_requested_ms
+							    : r->peers[i].lease_until_ms;
+	return majority(r, values);
+}
+
 bool raft_quorum_granted(const struct raft *r)
 {
 	unsigned yes = 0;

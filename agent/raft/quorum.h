@@ -23,4 +23,7 @@ uint64_t raft_quorum_heard_ms(const struct raft *r, uint64_t now_ms);
 bool raft_quorum_granted(const struct raft *r);
 bool raft_quorum_refused(const struct raft *r);
 
+/* The latest end of a lease that a majority has granted. */
+uint64_t raft_quorum_lease_ms(const struct raft *r);
+
 #endif

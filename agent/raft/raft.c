@@ -4,6 +4,7 @@
 #include "agent/raft/election.h"
 #include "agent/raft/follow.h"
 #include "agent/raft/lead.h"
+#include "agent/raft/lease.h"
 #include "agent/raft/peer.h"
 #include "agent/raft/persist.h"
 #include "agent/raft/quorum.h"
@@ -33,6 +34,8 @@ bool raft_init(struct raft *r, const struct raft_options *o, const struct raft_r
 		return false;
 	r->hard = from->hard;
 	r->hard_durable = from->hard;
+	r->promise.recorded_ms = from->promise_ms;
+	r->promise.durable_ms = from->promise_ms;
 
 	r->log.runs = runs;
 	r->log.cap = runs_cap;
@@ -53,6 +56,7 @@ static void start(struct raft *r, const struct raft_event *ev)
 	r->started = true;
 	r->read_base = ev->random >> 1;
 	r->read_seq = r->read_base;
+	raft_lease_start(r, ev->now_ms);
 	raft_election_rewind(r, ev);
 	/* With a single voter there is nobody to wait for. */
 	if (raft_voters(r) == 1 && raft_votes(r, r->options.id))
@@ -71,6 +75,7 @@ static void tick(struct raft *r, const struct raft_event *ev, struct raft_update
 
 static void persisted(struct raft *r, const struct raft_event *ev, struct raft_update *up)
 {
+	raft_lease_persisted(r, ev->persist_id);
 	if (raft_persist_done(r, ev->persist_id))
 		raft_election_durable(r, ev, up);
 	raft_follow_persisted(r, up);
@@ -105,7 +110,7 @@ static bool message_sound(struct raft *r, const struct raft_event *ev)
 
 	if (m->to != r->options.id || !sender_sound(r, m))
 		return false;
-	if (m->term == 0 || m->term >= UINT64_MAX / 2)
+	if (m->term == 0 || m->term >= UINT64_MAX / 2 || m->lease_ms > RAFT_LEASE_MS_MAX)
 		return false;
 	return m->kind != RAFT_APPEND ||
 	       (raft_follow_sound(m) &&
@@ -281,6 +286,7 @@ void raft_step(struct raft *r, const struct raft_event *ev, struct raft_update *
 	raft_id leader = r->leader;
 	uint64_t commit = commit_here(r);
 	uint64_t config_changes = r->config_changes;
+	uint32_t promise_ms = r->promise.recorded_ms;
 
 	update_clear(up);
 	if (!r->started)
@@ -291,10 +297,15 @@ void raft_step(struct raft *r, const struct raft_event *ev, struct raft_update *
 
 	up->hard = r->hard;
 	up->hard_changed = r->hard.term != hard.term || r->hard.vote != hard.vote;
-	if (up->hard_changed || up->append_last != 0 || up->reset_index != 0) {
+	up->promise_ms = r->promise.recorded_ms;
+	up->promise_changed = up->promise_ms != promise_ms;
+	if (up->hard_changed || up->promise_changed || up->append_last != 0 ||
+	    up->reset_index != 0) {
 		up->persist_id = raft_persist_next(r);
 		if (up->hard_changed)
 			r->hard_persist_id = up->persist_id;
+		if (up->promise_changed)
+			r->promise.persist_id = up->persist_id;
 	}
 	up->config_changed = r->config_changes != config_changes;
 	if (up->config_changed)
@@ -309,6 +320,35 @@ void raft_step(struct raft *r, const struct raft_event *ev, struct raft_update *
 void raft_retire(struct raft *r)
 {
 	r->retired = true;
+}
+
+void raft_set_lease(struct raft *r, uint32_t lease_ms)
+{
+	assert(lease_ms <= RAFT_LEASE_MS_MAX);
+	r->lease_ms = lease_ms;
+}
+
+enum raft_lease_obstacle raft_lease_obstacle(const struct raft *r)
+{
+	if (r->lease_ms == 0)
+		return RAFT_LEASE_OFF;
+	if (r->role != RAFT_LEADER)
+		return RAFT_LEASE_NOT_LEADER;
+	if (!raft_ready(r))
+		return RAFT_LEASE_NOT_READY;
+	if (r->transfer_to != 0)
+		return RAFT_LEASE_TRANSFERRING;
+	return r->config.index > r->commit ? RAFT_LEASE_CHANGING : RAFT_LEASE_POSSIBLE;
+}
+
+uint64_t raft_lease_until_ms(const struct raft *r)
+{
+	uint64_t until_ms;
+
+	if (raft_lease_obstacle(r) != RAFT_LEASE_POSSIBLE)
+		return 0;
+	until_ms = raft_quorum_lease_ms(r);
+	return until_ms > r->lease_given_up_ms ? until_ms : 0;
 }
 
 enum raft_role raft_role(const struct raft *r)

@@ -31,7 +31,8 @@
  *   - a snapshot carries the configuration committed at its index, no later one;
  *   - a read is confirmed only by a leader that has committed an entry of its term, after a
  *     heartbeat round that began after the read arrived; read ids are fresh and void when the term
- *     changes.
+ *     changes;
+ *   - while a leader has a lease, no later term has a leader (lease.h).
  *
  * Threads: none; one caller at a time.
  */
@@ -48,6 +49,7 @@
 #define RAFT_APPEND_RUNS_MAX 16 /* changes of term inside one append message */
 #define RAFT_INFLIGHT_MAX 64	/* appends on their way to one peer */
 #define RAFT_CONFIGS_MAX 8	/* configurations remembered: see raft_config_at */
+#define RAFT_LEASE_MS_MAX 10000
 
 /* Node ids are 1..65535; 0 is "none". */
 typedef uint32_t raft_id;
@@ -145,7 +147,12 @@ struct raft_message {
 	 * identifies its process. The leader must then discard what the node acknowledged
 	 * before. */
 	uint64_t read_index;
-	bool granted;  /* *_VOTE_REPLY, APPEND_REPLY, READ_REPLY */
+	/* A time on the leader's clock (lease.h); 0: none. APPEND: the end of the requested lease.
+	 * APPEND_REPLY: the latest granted. TIMEOUT_NOW, VOTE of a transfer: the latest given up.
+	 */
+	uint64_t lease_until_ms;
+	uint32_t lease_ms; /* APPEND: how long a grant binds the follower */
+	bool granted;	   /* *_VOTE_REPLY, APPEND_REPLY, READ_REPLY */
 	bool transfer; /* VOTE: part of a transfer, so the receiver ignores its current leader */
 	/* For the callers at both ends (agent/consensus/balancer.h); Raft ignores them. */
 	bool willing; /* APPEND_REPLY: the sender is fit to lead */
@@ -210,8 +217,9 @@ enum raft_event_kind {
 
 struct raft_event {
 	enum raft_event_kind kind;
-	uint64_t now_ms;		    /* monotonic; in every event; never goes back */
-	uint64_t random;		    /* a new, uniformly distributed number in every event */
+	uint64_t now_ms;  /* monotonic; in every event; never goes back */
+	uint64_t boot_ms; /* the same, on a clock that also runs during suspension */
+	uint64_t random;  /* a new, uniformly distributed number in every event */
 	const struct raft_message *message; /* RECEIVE */
 	const struct raft_config *configs;  /* RECEIVE, SNAPSHOT_RECEIVED (one) */
 	uint32_t configs_n;
@@ -251,7 +259,8 @@ struct raft_read_done {
 	uint64_t index;
 };
 
-/* What the caller must do, in this order: persist (hard state, reset or truncation, entries, as one
+/* What the caller must do, in this order: publish raft_lease_until_ms and raft_commit, if it
+ * serves reads by them; persist (hard state, reset or truncation, promise, entries, as one
  * unit); send the messages (at once, since none depends on what this update persists); apply
  * entries up to commit; release reads; call again at deadline_ms at the latest. */
 struct raft_update {
@@ -260,6 +269,8 @@ struct raft_update {
 	uint64_t persist_id;
 	bool hard_changed;
 	struct raft_hard_state hard;
+	bool promise_changed;
+	uint32_t promise_ms; /* for raft_restore */
 	/* SNAPSHOT_RECEIVED only. Not 0: the whole log is void, and a new one begins after this
 	 * entry, the snapshot's last. After PERSISTED, `commit` reaches this index; the caller then
 	 * installs the snapshot as its state machine and reports that with APPLIED. If it crashes
@@ -321,6 +332,7 @@ struct raft; /* its fields: raft_state.h, for tests and simulators */
 /* The state that recovery found; runs describe entries first_index..last_index. */
 struct raft_restore {
 	struct raft_hard_state hard;
+	uint32_t promise_ms;	   /* the longest lease that this node may have granted */
 	struct raft_config config; /* of the snapshot, else the node's initial one */
 	/* The configurations of the log's CONFIG entries after the snapshot, in log order,
 	 * committed or not. */
@@ -353,7 +365,24 @@ void raft_step(struct raft *r, const struct raft_event *ev, struct raft_update *
 /* Call before this node shuts down: it still votes, but no longer campaigns or becomes leader. */
 void raft_retire(struct raft *r);
 
+/* The length of the leases that this node requests as leader from now on; 0, the default: none. */
+void raft_set_lease(struct raft *r, uint32_t lease_ms);
+
+/* Why a node requests no lease. */
+enum raft_lease_obstacle {
+	RAFT_LEASE_POSSIBLE,
+	RAFT_LEASE_OFF,
+	RAFT_LEASE_NOT_LEADER,
+	RAFT_LEASE_NOT_READY, /* see raft_ready */
+	RAFT_LEASE_TRANSFERRING,
+	RAFT_LEASE_CHANGING, /* the configuration is not committed */
+};
+
 /* Queries. */
+enum raft_lease_obstacle raft_lease_obstacle(const struct raft *r);
+/* Before this time (as raft_event.boot_ms), raft_commit covers all that any leader has committed.
+ * 0: there is no lease. Any step may lower it. */
+uint64_t raft_lease_until_ms(const struct raft *r);
 /* The configuration in force: the newest in the log, committed or not. */
 const struct raft_config *raft_config_in_force(const struct raft *r);
 /* The configuration for a snapshot made at `index`: the newest at or before it. NULL if entry

@@ -6,7 +6,8 @@
  *
  * Fields are grouped by the module that changes them: the log and what of it is durable (runs.h,
  * persist.h), the configurations (raft_config.h), the election (election.h), the follower's view of
- * its leader (follow.h), the leader's view of its peers (lead.h, peer.h), and reads (read.h).
+ * its leader (follow.h), the leader's view of its peers (lead.h, peer.h), reads (read.h) and
+ * the lease (lease.h).
  */
 #ifndef DROVER_AGENT_RAFT_RAFT_STATE_H
 #define DROVER_AGENT_RAFT_RAFT_STATE_H
@@ -52,6 +53,7 @@ struct raft_peer {
 	uint64_t match_round; /* the round when match was last raised */
 	uint64_t next;	      /* the first entry not yet sent */
 	uint64_t round;	      /* the newest round it answered */
+	uint64_t lease_until_ms; /* the latest that it has granted */
 	uint64_t heard_ms;
 	uint64_t progress_ms; /* when match rose, or the first unanswered append left */
 	uint64_t commit_told;
@@ -105,6 +107,17 @@ struct raft_following {
 	uint64_t hint_term;
 };
 
+/* The promise not to vote that comes with granting a lease. It outlasts a change of term. */
+struct raft_promise {
+	uint64_t term;		   /* of the leader to which it was made */
+	uint64_t granted_ms;	   /* the latest lease_until_ms, on that leader's clock */
+	uint64_t end_ms;	   /* on this node's clock */
+	uint64_t inherited_end_ms; /* of what an earlier process may have promised */
+	uint32_t recorded_ms;	   /* the newest raft_update.promise_ms */
+	uint32_t durable_ms;	   /* the least that a restart could find */
+	uint64_t persist_id;	   /* the update that carried recorded_ms */
+};
+
 /* A read requested by this node's caller. */
 struct raft_read {
 	uint64_t read_id;
@@ -152,7 +165,8 @@ struct raft {
 	uint64_t resend_ms;   /* campaign: when to repeat unanswered requests */
 	bool campaign_asked;  /* CANDIDATE: its own vote is durable and VOTE was sent */
 	bool campaign_transfer;
-	uint64_t campaign; /* random; answers echo it */
+	uint64_t campaign_given_up_ms; /* lease_until_ms of the TIMEOUT_NOW */
+	uint64_t campaign;	       /* random; answers echo it */
 	/* Vote requests that may be answered once term and vote are durable. */
 	struct raft_vote_owed vote_owed[RAFT_PEERS_MAX];
 	unsigned vote_owed_n;
@@ -167,6 +181,12 @@ struct raft {
 	raft_id transfer_to; /* 0: none */
 	uint64_t transfer_ms;
 	bool transfer_asked; /* TIMEOUT_NOW was sent since the last heartbeat */
+
+	/* Lease. */
+	uint32_t lease_ms;	     /* raft_set_lease */
+	uint64_t lease_requested_ms; /* leader: the latest lease_until_ms of this term */
+	uint64_t lease_given_up_ms;  /* leader: grants up to here do not count */
+	struct raft_promise promise;
 
 	/* Reads. */
 	struct raft_read reads[RAFT_READS_MAX];

@@ -5,6 +5,7 @@
 #include "agent/request/per_user/route.h"
 #include "agent/request/read/cross_read.h"
 #include "agent/request/read/pool.h"
+#include "agent/request/read/read_lease.h"
 #include "agent/shard/shard_options.h"
 #include "agent/store/transaction/frozen.h"
 #include "agent/stream/own_filters.h"
@@ -169,6 +170,17 @@ static bool is_beyond_leaders_log(const struct job *job)
 	return v.role == RAFT_LEADER && job->index > v.last_index;
 }
 
+static void read_linearizable(struct job *job)
+{
+	job->linearizable = true;
+	if (!read_lease_begin(job))
+		loop_read(job->service->loop, job->group, &job->read);
+	else if (is_readable(job) && !name_may_be_outdated(job))
+		read_now(job);
+	else
+		shard_wait(job->service->shards->of[job->group], job);
+}
+
 static void route_read(struct job *job)
 {
 	if (job->local && job->local->in_passing) {
@@ -191,8 +203,7 @@ static void route_read(struct job *job)
 			read_at(job);
 		break;
 	case SQL_LINEARIZABLE:
-		job->linearizable = true;
-		loop_read(job->service->loop, job->group, &job->read);
+		read_linearizable(job);
 		break;
 	}
 }

@@ -35,6 +35,9 @@ enum job_next {
 	JOB_TO_ANSWER,	/* its results are complete: reply */
 };
 
+/* See agent/request/read/read_lease.h. */
+enum job_lease { JOB_LEASE_NONE, JOB_LEASE_UNCHECKED, JOB_LEASE_ENDED };
+
 struct job;
 struct command;
 struct service;
@@ -57,6 +60,7 @@ struct job {
 	struct core_read read;
 	enum job_kind kind;
 	enum job_next next;
+	enum job_lease lease;
 	/* Who gets the answer. Both NULL: the node's own job, without an answer. */
 	struct rpc_call *call;
 	const struct local_request *local;

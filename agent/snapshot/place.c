@@ -136,7 +136,7 @@ static int restore_members(const struct snapshot_home *h, uint32_t group, const 
 			   struct err *e)
 {
 	struct wal_synced rows[WAL_GROUPS_MAX];
-	struct config_list list = {.n = 1};
+	struct config_list list = {.n = 1}, before;
 	struct raft_config *c = &list.configs[0];
 	struct wal_group_state ws;
 	struct buf b;
@@ -150,6 +150,8 @@ static int restore_members(const struct snapshot_home *h, uint32_t group, const 
 	/* A replica's snapshots have no configuration. */
 	if (c->n == 0 || config_record_follows(ws.meta, c, m->index, ws.last_index))
 		return 0;
+	if (ws.meta.p && configs_get(ws.meta, &before))
+		list.promise_ms = before.promise_ms;
 	buf_init(&b, CONFIGS_BYTES_MAX);
 	configs_put(&b, &list);
 	struct wal_job job = {.group = group, .meta = buf_slice(&b)};

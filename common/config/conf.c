@@ -283,6 +283,11 @@ int agent_conf_check_raft(const struct agent_conf *c, struct err *e)
 		return err_set(e, ERR_CONFIG,
 			       "[raft]: election_ms = %u must be at least twice heartbeat_ms = %u",
 			       c->election_ms, c->heartbeat_ms);
+	if (c->lease_ms && c->lease_ms < 2 * c->heartbeat_ms)
+		return err_set(
+			e, ERR_CONFIG,
+			"[raft]: lease_ms = %u must be 0 or at least twice heartbeat_ms = %u",
+			(unsigned)c->lease_ms, c->heartbeat_ms);
 	if (c->append_bytes > c->inflight_bytes)
 		return err_set(e, ERR_CONFIG, "[raft]: append_kb exceeds inflight_mb");
 	return 0;

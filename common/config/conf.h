@@ -130,6 +130,7 @@ struct agent_conf {
 	/* [raft] */
 	uint32_t heartbeat_ms;		    /* 50 */
 	uint32_t election_ms;		    /* 300: timeouts are between this and twice this */
+	_Atomic uint32_t lease_ms;	    /* 0: leaders have no lease */
 	uint32_t inflight_messages;	    /* 32 */
 	uint64_t inflight_bytes;	    /* inflight_mb, 32 */
 	uint64_t append_bytes;		    /* append_kb, 1024: bytes in one append message */

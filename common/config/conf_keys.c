@@ -154,6 +154,10 @@ static const struct conf_key keys[] = {
 	NUMBER(A, "raft", "election_ms", agent_conf, election_ms, 20, 60000, 1, "300",
 	       "A voter starts an election after one to two times this long without a leader. At "
 	       "least twice heartbeat_ms."),
+	NUMBER(A, "raft", "lease_ms", agent_conf, lease_ms, 0, 10000, 1, "0",
+	       "Leader lease: linearizable reads at the leader rely on clocks instead of a round "
+	       "trip, "
+	       "and failover takes at least this long. 0: none; else at least twice heartbeat_ms."),
 	NUMBER(A, "raft", "inflight_messages", agent_conf, inflight_messages, 1, 64, 1, "32",
 	       "AppendEntries messages in flight to one peer."),
 	NUMBER(A, "raft", "inflight_mb", agent_conf, inflight_bytes, 1, 1024, MIB, "32",

@@ -358,6 +358,20 @@ static void print_backup(const struct cluster_view *view, FILE *f, const char *e
 	fputs(eol, f);
 }
 
+/* A line for each data group whose leader is set to use a lease. */
+static void print_leases(const struct cluster_view *view, FILE *f, const char *eol)
+{
+	for (unsigned g = 1; g <= view->conf->shards; g++) {
+		const struct cluster_node *leader = cluster_leader(view, g);
+		const json_t *at = leader ? cluster_group(leader, g) : NULL;
+		const char *state = json_field_text(at, "lease");
+		if (state[0] && strcmp(state, "off") != 0)
+			fprintf(f, "lease of %s on %s: %s, %lld reads%s",
+				json_field_text(at, "name"), leader->conf->name, state,
+				(long long)json_field_int(at, "lease_reads"), eol);
+	}
+}
+
 static void print_verdict(const struct cluster_view *view, FILE *f, bool color, const char *eol)
 {
 	static const enum tint tints[] = {TINT_GOOD, TINT_WARN, TINT_BAD};
@@ -422,6 +436,7 @@ void status_print(const struct cli *cli, const struct cluster_view *view, bool g
 	status_replicas_print(view, groups, f, cli->color, eol);
 	print_incarnation(view, f, eol);
 	leaders_print(view, f, eol);
+	print_leases(view, f, eol);
 	print_backup(view, f, eol);
 	status_upkeep_print(view, f, eol);
 	if (!wide && !groups)

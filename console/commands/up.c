@@ -1,6 +1,7 @@
 #include "console/cluster/far_host.h"
 #include "console/cluster/lifecycle.h"
 #include "console/cluster/make_cluster.h"
+#include "console/cluster/settings.h"
 #include "console/control/ports.h"
 #include "console/cluster/status_view.h"
 #include "console/commands/deploy.h"
@@ -29,6 +30,8 @@ static const struct flag flags[] = {
 	 "for a new cluster: as in 'drover init' (default: free ports)"},
 	{"mysql-defaults", 0, FLAG_BOOL, NULL, NULL,
 	 "for a new cluster: as in 'drover init'; recommended for MySQL applications"},
+	{"lease-ms", 0, FLAG_NUMBER, "N", NULL,
+	 "store the setting lease_ms: faster linearizable reads that rely on clocks; 0: off"},
 	{"timeout", 't', FLAG_DURATION, "TIME", "30s", "time limit for each step"},
 	{0},
 };
@@ -76,6 +79,36 @@ static int choose_ports(struct make_options *o, struct err *e)
 	return 0;
 }
 
+static json_t *lease_setting(struct cli *cli)
+{
+	return json_pack("{s:o}", "raft.lease_ms",
+			 json_sprintf("%lld", (long long)cli_number(cli, "lease-ms")));
+}
+
+/* For a new cluster, whose other settings are the defaults. */
+static int check_lease(struct cli *cli, struct err *e)
+{
+	json_t *values = lease_setting(cli);
+	int rc = conf_setting_check(NULL, values, e);
+
+	json_decref(values);
+	return rc ? (e->code = ERR_INVALID) : 0;
+}
+
+/* Returns the exit code. */
+static int store_lease(struct cli *cli)
+{
+	json_t *changes = lease_setting(cli);
+	struct err e = {0};
+	int rc = settings_store(cli, changes, &e);
+
+	json_decref(changes);
+	if (rc == 0)
+		return EXIT_DONE;
+	err_wrap(&e, "the nodes are running, but --lease-ms failed");
+	return cli_fail(cli, &e);
+}
+
 static int make_new(struct cli *cli, const char *path, struct err *e)
 {
 	char dir[CONF_PATH_MAX];
@@ -91,7 +124,9 @@ static int make_new(struct cli *cli, const char *path, struct err *e)
 	if (strcmp(slash ? slash + 1 : path, "cluster.ini") != 0)
 		return err_set(e, ERR_NOT_FOUND, "%s: no such file", path);
 	snprintf(dir, sizeof dir, "%.*s", slash ? (int)(slash - path) : 1, slash ? path : ".");
-	int rc = choose_ports(&o, e);
+	int rc = check_lease(cli, e);
+	if (rc == 0)
+		rc = choose_ports(&o, e);
 	if (rc)
 		return rc;
 	cli->conf = malloc(sizeof *cli->conf);
@@ -424,6 +459,9 @@ static int run_up(struct cli *cli)
 		return EXIT_INTERRUPTED;
 	if (code && !any_runs)
 		return code;
+	int stored = cli_given(cli, "lease-ms") ? store_lease(cli) : EXIT_DONE;
+	if (stored)
+		return stored;
 	/* If a node failed to start, the cluster cannot become healthy, so its current state is
 	 * shown. */
 	int shown = wait_and_show(cli, code || !complete ? 2000 : timeout_ms);

@@ -300,6 +300,7 @@ void check_node(struct process *p)
 		check_leader(p, g, &v, &ws);
 		if (v.commit > w->checks->groups[g].commit)
 			w->checks->groups[g].commit = v.commit;
+		lease_check(w, g, w->checks->groups[g].commit);
 		if (v.commit > p->seen[g].commit)
 			compare_log(p, g, v.commit);
 		p->seen[g].term = v.term;

@@ -27,6 +27,15 @@ uint64_t clock_mono_ms(void)
 	return clock_mono_us() / 1000u;
 }
 
+uint64_t clock_boot_ms(void)
+{
+	const struct process *p = world ? world->at_work : NULL;
+
+	if (!p || !p->boot_rate)
+		return clock_mono_ms();
+	return (world->now_us + p->spent_us) * p->boot_rate / 1024 / 1000u;
+}
+
 uint64_t clock_wall_us(void)
 {
 	if (!world)

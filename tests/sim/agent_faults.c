@@ -433,9 +433,14 @@ static void one_fault(struct world *w, enum trouble trouble)
 		agent_counters[COUNT_PAUSES]++;
 		p->paused_until_us = w->now_us + world_between(w, 1000, 2000000);
 		world_trace(w, "node %u is paused", p->id);
+		if (w->leases && world_chance(w, 500))
+			lease_suspend(p);
 		break;
 	case TROUBLE_RATE:
-		process_set_rate(p, world_between(w, 768, 1536));
+		if (w->leases)
+			lease_draw(p);
+		else
+			process_set_rate(p, world_between(w, 768, 1536));
 		break;
 	case TROUBLE_WALL:
 		p->wall_offset_us = (int64_t)world_random(w, 7200000000) - 3600000000;

@@ -24,8 +24,10 @@ static const char *const effect_names[EFFECTS] = {
 
 uint64_t process_mono_us(const struct process *p)
 {
-	return p->mono_base_us + (p->world->now_us - p->true_base_us) * p->rate / 1024 +
-	       p->spent_us;
+	uint64_t now_us = p->world->now_us;
+	uint64_t passed_us = now_us > p->true_base_us ? now_us - p->true_base_us : 0;
+
+	return p->mono_base_us + passed_us * p->rate / 1024 + p->spent_us;
 }
 
 uint64_t process_true_us(const struct process *p, uint64_t mono_us)
@@ -129,8 +131,10 @@ bool process_enter(struct process *p, void (*what)(struct process *p, void *arg)
 	memory_enter(NULL);
 	vfs_faulty_select(NULL);
 	w->at_work = NULL;
-	if (ok)
+	if (ok) {
+		lease_check_reads(p);
 		return true;
+	}
 	if (p->crashed)
 		process_crash(p, p->armed_kind);
 	else if (!w->failure[0])
@@ -555,6 +559,8 @@ void process_init(struct process *p, struct world *w, uint32_t id)
 	p->late = world_chance(w, 500);
 	p->chunk_bytes = world_between(w, 600, 3000);
 	make_conf(p);
+	if (w->leases)
+		lease_draw(p);
 	replica_configure(p);
 	disk_init(p);
 	p->vfs = (struct vfs_process){.disk = &p->disk,

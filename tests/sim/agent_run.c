@@ -24,6 +24,7 @@
 #define PLACED_US 60000000 /* a node that has failed often is trusted late */
 #define STAY_US 2000000
 #define OFFLINE_WRITES 0x0ff11e
+#define LEASES 0x1ea5e
 #define LOG_NONE ((enum log_level)(LOG_ERROR + 1))
 
 /* Uses separate random numbers, so that worlds without such a part, including those of
@@ -76,6 +77,7 @@ static void begin(struct world *w, uint64_t seed, bool trace)
 		placer_init(w);
 	if (has(seed, OFFLINE_WRITES, 800) && seed % 4)
 		tills_init(w);
+	w->leases = has(seed, LEASES, 400) && seed % 4;
 	for (unsigned i = 0; i < w->all_n; i++)
 		process_init(&w->nodes[i], w, i + 1);
 	w->weather = (struct weather){.delay_us = 100, .spread_us = 100};
@@ -302,6 +304,7 @@ static const char *const counter_names[] = {"elections",
 					    "refusals",
 					    "partitions",
 					    "pauses",
+					    "reads by a lease",
 					    "transfers",
 					    "members changed",
 					    "disk faults",

@@ -112,9 +112,11 @@ struct process {
 	bool late;     /* its loop sometimes handles its mail late */
 	unsigned slow; /* steps and syncs take 1 << slow times as long */
 
-	/* Clocks: mono = mono_base + (now - true_base) * rate / 1024. */
+	/* Clocks: mono = mono_base + (now - true_base) * rate / 1024. It stands still before
+	 * true_base. */
 	uint64_t true_base_us, mono_base_us;
 	uint64_t rate;
+	uint64_t boot_rate; /* of the clock for leases, which starts with the world */
 	int64_t wall_offset_us;
 	uint64_t spent_us; /* by the current step */
 
@@ -198,7 +200,8 @@ struct world {
 	struct scribes *scribes;   /* NULL: no file operations */
 	struct definer *definer;   /* NULL: no definitions that each node carries out */
 	struct placer *placer;	   /* NULL: the balancer has its defaults */
-	struct tills *tills;	   /* NULL: no offline writes */
+	bool leases;
+	struct tills *tills; /* NULL: no offline writes */
 	struct checks *checks;
 	bool calm;	    /* no more faults */
 	bool spoils;	    /* copies of snapshots are disturbed, */
@@ -367,6 +370,12 @@ void definer_done(struct world *w);
 void definer_stop(struct world *w);
 bool definer_idle(const struct world *w);
 
+/* agent_lease.c */
+void lease_draw(struct process *p);    /* another lease_ms, and another rate for its clock */
+void lease_suspend(struct process *p); /* turns its pause into a suspension */
+void lease_check(struct world *w, uint32_t group, uint64_t commit);
+void lease_check_reads(struct process *p); /* whenever its code has run */
+
 /* agent_placer.c */
 void placer_init(struct world *w);
 void placer_begin(struct world *w);
@@ -433,6 +442,7 @@ enum counter {
 	COUNT_REFUSALS,
 	COUNT_PARTITIONS,
 	COUNT_PAUSES,
+	COUNT_LEASE_READS,
 	COUNT_TRANSFERS,
 	COUNT_CHANGES,
 	COUNT_DISK_FAULTS,

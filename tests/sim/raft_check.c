@@ -72,7 +72,7 @@ static void check_updates_own_rules(struct sim *s, const struct sim_node *n,
 				    const struct raft_event *ev, const struct raft_update *up)
 {
 	bool persists = up->hard_changed || up->append_last != 0 || up->truncate_from != 0 ||
-			up->reset_index != 0;
+			up->reset_index != 0 || up->promise_changed;
 
 	if (persists != (up->persist_id != 0))
 		sim_fail(s, n, "an update's persist id does not go with its content");

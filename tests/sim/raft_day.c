@@ -16,6 +16,7 @@ static const char *const counter_names[SIM_COUNTERS + 1] = {
 	[SIM_COMMITTED] = "entries committed",
 	[SIM_READS] = "reads confirmed",
 	[SIM_READS_VOID] = "reads void",
+	[SIM_LEASES] = "leases checked",
 	[SIM_LOST_ENTRIES] = "entries lost in crashes",
 	[SIM_PARTIAL_JOBS] = "updates written in part",
 	[SIM_TRUNCATIONS] = "truncations",
@@ -60,6 +61,7 @@ static const uint64_t counters_least[SIM_COUNTERS] = {
 	[SIM_COMMITTED] = 50000,
 	[SIM_READS] = 10000,
 	[SIM_READS_VOID] = 1000,
+	[SIM_LEASES] = 100000,
 	[SIM_LOST_ENTRIES] = 2000,
 	[SIM_PARTIAL_JOBS] = 500,
 	[SIM_TRUNCATIONS] = 200,
@@ -281,6 +283,7 @@ static void run(uint64_t seed, bool trace, struct sim_result *ret_result)
 	s->prng.state = seed * 0xd1342543de82ef95u + 1;
 	s->now_us = 1000000 + sim_below(s, 1000000);
 	draw_weather(s);
+	sim_lease_weather(s);
 	draw_cluster(s);
 	sim_schedule(s, SIM_CLIENT, 0, 100000);
 	sim_schedule(s, SIM_CHAOS, 0, 500000);

@@ -66,6 +66,8 @@ static void job_apply(struct sim *s, struct sim_node *n, const struct sim_job *j
 	}
 	if (done >= 2 && job->truncate_from != 0)
 		d->last = job->truncate_from - 1;
+	if (done >= 2 && job->promise_changed)
+		d->promise_ms = job->promise_ms;
 	if (done > 2) {
 		assert(job->first == d->last + 1);
 		memcpy(&d->log[job->first], &d->staged[job->entries_at],
@@ -146,6 +148,7 @@ void sim_disk_wipe(struct sim *s, struct sim_node *n)
 
 	assert(!n->up);
 	d->hard = (struct raft_hard_state){0};
+	d->promise_ms = 0;
 	d->first = 1;
 	d->last = 0;
 	d->snapshot = (struct sim_snapshot){0};

@@ -72,6 +72,7 @@ void sim_node_run(struct sim *s, struct sim_node *n)
 	struct sim_disk *d = &n->disk;
 	struct raft_restore restore = {
 		.hard = d->hard,
+		.promise_ms = d->promise_ms,
 		.config = d->snapshot.index ? d->snapshot.config : n->made_with,
 		.configs = configs,
 		.configs_n = sim_configs_after(s, d, configs),
@@ -87,6 +88,8 @@ void sim_node_run(struct sim *s, struct sim_node *n)
 	restore.applied = d->applied;
 	options.id = n->id;
 	options.abstain = d->rejoining;
+	if (s->weather.leases) /* a lease must not depend on it */
+		options.election_min_ms = options.heartbeat_ms * (5 + (uint32_t)sim_below(s, 6));
 	if (!raft_init(&n->raft, &options, &restore, n->runs, SIM_RUNS_MAX)) {
 		sim_fail(s, n,
 			 "cannot start from what it left on disk: term %lu, log %lu to %lu, "
@@ -94,6 +97,8 @@ void sim_node_run(struct sim *s, struct sim_node *n)
 			 d->hard.term, d->first, d->last, d->snapshot.index, d->applied);
 		return;
 	}
+	if (s->weather.leases)
+		sim_lease_set(s, n);
 	n->seen_commit = raft_commit(&n->raft);
 	n->may_apply = n->seen_commit;
 	n->seen_hard = d->hard;
@@ -203,6 +208,8 @@ static bool stage(struct sim *s, struct sim_node *n, const struct raft_update *u
 		.persist_id = up->persist_id,
 		.hard_changed = up->hard_changed,
 		.hard = up->hard,
+		.promise_changed = up->promise_changed,
+		.promise_ms = up->promise_ms,
 		.truncate_from = up->truncate_from,
 		.first = up->append_first,
 		.last = up->append_last,
@@ -315,6 +322,7 @@ enum raft_refusal sim_node_step(struct sim *s, struct sim_node *n, struct raft_e
 	enum raft_refusal refused;
 
 	ev->now_ms = sim_clock_us(s, n) / 1000;
+	ev->boot_ms = sim_boot_ms(s, n);
 	ev->random = sim_prng_next(&s->prng);
 	raft_step(&n->raft, ev, up);
 	refused = up->refused;
@@ -322,6 +330,8 @@ enum raft_refusal sim_node_step(struct sim *s, struct sim_node *n, struct raft_e
 	if (sim_failed(s))
 		return refused;
 	sim_check_step(s, n, ev, up);
+	if (s->weather.leases)
+		sim_check_leases(s);
 	sim_deadline(s, n, up->deadline_ms);
 	if (up->config_changed)
 		forget_strangers(s, n);

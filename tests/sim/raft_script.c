@@ -130,7 +130,9 @@ static void clock_fault(struct sim *s, struct sim_node *n, enum sim_fault f)
 	uint64_t drift = s->weather.drift_ppm;
 
 	hit(s, f, n);
-	if (f == SIM_F_CLOCK_JUMP)
+	if (f == SIM_F_CLOCK_JUMP && s->weather.leases) /* which assume steady monotonic clocks */
+		n->suspended_us += sim_mostly(s, 1000000, 20000000);
+	else if (f == SIM_F_CLOCK_JUMP)
 		sim_clock_set(s, n, sim_mostly(s, 1000000, 20000000), n->clock.ppm);
 	else
 		sim_clock_set(s, n, 0, 1000000 - drift + sim_below(s, 2 * drift + 1));
@@ -255,6 +257,8 @@ void sim_chaos(struct sim *s)
 
 	if (s->healed)
 		return;
+	if (s->weather.leases && sim_runs(n) && sim_chance(s, 200))
+		sim_lease_set(s, n);
 	for (; at >= s->weather.weight[f]; f++)
 		at -= s->weather.weight[f];
 	if (!befall_network(s, f) && !n->healed)

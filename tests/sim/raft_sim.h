@@ -19,6 +19,7 @@
  *   raft_live.c     liveness of a healthy majority and of a healthy cluster
  *   raft_check.c    rules for one step
  *   raft_global.c   rules for all nodes together: logs, commits, leaders
+ *   raft_lease.c    leases: their settings and their rule
  *   raft_trace.c    the run in words
  *
  * This header is private to those files. A node is identified by its position in sim.nodes; its id
@@ -63,6 +64,8 @@ struct sim_job {
 	uint64_t persist_id;
 	bool hard_changed;
 	struct raft_hard_state hard;
+	bool promise_changed;
+	uint32_t promise_ms;
 	struct sim_snapshot reset; /* index not 0: the log restarts after this snapshot */
 	uint64_t truncate_from;
 	uint64_t first;
@@ -72,6 +75,7 @@ struct sim_job {
 
 struct sim_disk {
 	struct raft_hard_state hard;
+	uint32_t promise_ms;
 	struct sim_entry log[SIM_LOG_MAX];
 	uint64_t first; /* earlier entries were compacted away */
 	uint64_t last;
@@ -108,6 +112,7 @@ struct sim_node {
 	bool retired; /* raft_retire was called */
 	unsigned life;
 	struct sim_clock clock;
+	uint64_t suspended_us;	 /* how far the clock for leases is ahead of that */
 	uint64_t still_until_us; /* the process is paused until then */
 	uint64_t deadline_ms;	 /* by its clock */
 	uint64_t deadline_us;
@@ -240,6 +245,7 @@ struct sim_weather {
 	unsigned slow; /* takes up to slow_us instead of net_us */
 	unsigned keep; /* a copy is kept for replay */
 	bool ordered;  /* links preserve order */
+	bool leases;
 	unsigned trim;
 	unsigned send_fails;
 	unsigned lose_link_news; /* a crash or cut is not reported as UNREACHABLE */
@@ -284,6 +290,7 @@ enum sim_counter {
 	SIM_COMMITTED,
 	SIM_READS,
 	SIM_READS_VOID,
+	SIM_LEASES,
 	SIM_LOST_ENTRIES,
 	SIM_PARTIAL_JOBS,
 	SIM_TRUNCATIONS,
@@ -444,6 +451,12 @@ void sim_next_change(struct sim *s);
 void sim_client(struct sim *s);
 bool sim_propose(struct sim *s, struct sim_node *n, uint32_t count); /* whether accepted */
 void sim_read(struct sim *s, struct sim_node *n);
+
+/* raft_lease.c. All but the first and sim_boot_ms are only for runs with weather.leases. */
+void sim_lease_weather(struct sim *s);
+void sim_lease_set(struct sim *s, struct sim_node *n); /* draws another length, or none */
+uint64_t sim_boot_ms(const struct sim *s, const struct sim_node *n);
+void sim_check_leases(struct sim *s);
 
 /* raft_live.c */
 void sim_live(struct sim *s);

@@ -67,6 +67,7 @@ void lone_start_from(struct lone *l, const struct raft_restore *from)
 void lone_step(struct lone *l, struct raft_event ev)
 {
 	ev.now_ms = l->now_ms;
+	ev.boot_ms = l->now_ms + l->suspended_ms;
 	ev.random = l->random;
 	raft_step(&l->r, &ev, &l->up);
 }

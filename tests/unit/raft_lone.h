@@ -18,6 +18,7 @@ struct lone {
 	struct raft_run runs[LONE_RUNS_MAX];
 	struct raft_update up; /* of the last step */
 	uint64_t now_ms;
+	uint64_t suspended_ms; /* how far boot_ms is ahead of it */
 	uint64_t random;
 };
 

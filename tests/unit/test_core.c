@@ -48,15 +48,18 @@ static uint64_t draw(void *ctx)
 
 static struct core_now t(void)
 {
-	return (struct core_now){now_ms, draw(NULL)};
+	return (struct core_now){now_ms, draw(NULL), now_ms};
 }
 
 static bool port_send(void *ctx, uint32_t group, const struct raft_message *m,
 		      const struct wal_entry *entries, size_t n)
 {
 	struct letter *l = &queue[queue_n];
+	const struct member *from = ctx;
+	uint64_t leased = from->core ? core_lease_index(from->core, group, now_ms) : 0;
 
-	(void)ctx;
+	/* Readers must know of a commit or a transfer before any other node does. */
+	assert_true(leased == 0 || (leased >= m->commit && m->kind != RAFT_TIMEOUT_NOW));
 	assert_true(queue_n < QUEUE);
 	*l = (struct letter){.group = group, .m = *m};
 	if (n > 0) {
@@ -497,6 +500,58 @@ static void a_store_ahead_of_its_log_is_refused_with_the_remedy(void **state)
 	assert_non_null(strstr(e.text, "remove the whole data directory"));
 }
 
+static struct member *wait_lease(uint32_t lease_ms)
+{
+	struct member *leader = wait_leader(1);
+
+	core_set_lease(leader->core, lease_ms);
+	for (unsigned i = 0; i < 20; i++)
+		round_trip();
+	assert_int_equal(core_lease_index(leader->core, 1, now_ms), leader->commit[1]);
+	return leader;
+}
+
+static void a_transfer_does_not_wait_for_the_lease(void **state)
+{
+	struct member *leader = wait_lease(5000);
+	uint64_t index = propose(leader, 1, "x");
+	struct err e;
+
+	(void)state;
+	for (unsigned i = 0; i < 10; i++)
+		round_trip();
+	assert_int_equal(core_lease_index(leader->core, 1, now_ms), index);
+	assert_int_equal(core_lease_index(leader->core, 1, now_ms + 4000), 0);
+	assert_int_equal(core_transfer(leader->core, t(), 1, 0, NULL, &e), 0);
+	for (unsigned i = 0; i < 10; i++)
+		round_trip();
+	assert_non_null(leader_of(1));
+	assert_ptr_not_equal(leader_of(1), leader);
+}
+
+/* Returns the simulated time until there is a leader again. */
+static uint64_t restart_all_ms(void)
+{
+	uint64_t began_ms = now_ms;
+
+	for (unsigned i = 0; i < NODES; i++)
+		stop(&members[i]);
+	deliver();
+	for (unsigned i = 0; i < NODES; i++)
+		start(&members[i]);
+	wait_leader(1);
+	return now_ms - began_ms;
+}
+
+static void a_start_waits_for_the_lease_in_the_log_until_that_is_off(void **state)
+{
+	(void)state;
+	wait_lease(5000);
+	assert_true(restart_all_ms() > 5000);
+	round_trip();
+	assert_true(restart_all_ms() < 5000);
+}
+
 int main(void)
 {
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -509,6 +564,8 @@ int main(void)
 		T(a_read_is_confirmed_on_leader_and_follower_at_the_commit_index),
 		T(a_read_without_a_majority_is_let_go_at_its_deadline),
 		T(an_emptied_node_gives_no_vote_before_it_has_caught_up),
+		T(a_transfer_does_not_wait_for_the_lease),
+		T(a_start_waits_for_the_lease_in_the_log_until_that_is_off),
 		T(a_store_ahead_of_its_log_is_refused_with_the_remedy),
 	};
 	return cmocka_run_group_tests_name("core", tests, NULL, NULL);

@@ -243,7 +243,7 @@ static void on_reads(void *ctx, uint32_t group, struct core_read *list, uint64_t
 
 static struct core_now at(struct lone *l)
 {
-	return (struct core_now){l->now_ms, draw(l)};
+	return (struct core_now){l->now_ms, draw(l), l->now_ms};
 }
 
 static void begin(struct lone *l, const char *founding)

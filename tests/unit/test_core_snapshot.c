@@ -29,7 +29,7 @@ static uint64_t draw(void *ctx)
 
 static struct core_now t(void)
 {
-	return (struct core_now){now_ms, draw(NULL)};
+	return (struct core_now){now_ms, draw(NULL), now_ms};
 }
 
 static bool port_send(void *ctx, uint32_t group, const struct raft_message *m,

@@ -65,6 +65,30 @@ static void an_append_arrives_with_its_entries_and_their_terms(void **state)
 	buf_done(&b);
 }
 
+static void a_lease_is_sent_only_if_there_is_one(void **state)
+{
+	struct raft_message m = {.kind = RAFT_TIMEOUT_NOW, .from = 1, .to = 3, .term = 9};
+	struct message got;
+	struct buf b;
+	struct err e;
+
+	(void)state;
+	encode(&b, &m, NULL, 0);
+	assert_true(slice_eq(buf_slice(&b), slice_of("\2\11\0\1\3\11", 6))); /* as in 0.1.0 */
+	buf_done(&b);
+	m.lease_ms = RAFT_LEASE_MS_MAX;
+	m.lease_until_ms = UINT64_C(1) << 40;
+	encode(&b, &m, NULL, 0);
+	assert_int_equal(message_get(&got, buf_slice(&b), &e), 0);
+	assert_int_equal(got.raft.lease_ms, m.lease_ms);
+	assert_int_equal(got.raft.lease_until_ms, m.lease_until_ms);
+	buf_done(&b);
+	m.lease_ms++;
+	encode(&b, &m, NULL, 0);
+	assert_int_equal(message_get(&got, buf_slice(&b), &e), ERR_PROTOCOL);
+	buf_done(&b);
+}
+
 static void an_append_sent_in_part_says_only_the_terms_of_that_part(void **state)
 {
 	struct wal_entry entries[3];
@@ -134,6 +158,7 @@ static void a_message_cut_anywhere_is_refused(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_lease_is_sent_only_if_there_is_one),
 		cmocka_unit_test(an_append_arrives_with_its_entries_and_their_terms),
 		cmocka_unit_test(an_append_sent_in_part_says_only_the_terms_of_that_part),
 		cmocka_unit_test(every_kind_comes_back_as_it_went),

@@ -2,6 +2,7 @@
 
 #include "agent/request/base/local_api.h"
 #include "agent/request/base/service.h"
+#include "agent/request/read/read_lease.h"
 #include "agent/request/read/result_stream.h"
 #include "agent/store/transaction/attached.h"
 #include "agent/store/transaction/frozen.h"
@@ -149,5 +150,5 @@ void cross_read_run(struct job *take_job, struct reader *reader)
 	if (rc)
 		job_fail_err(job, &e);
 	else
-		job_reply_sql(job, job->index);
+		read_lease_reply(job, job->index);
 }

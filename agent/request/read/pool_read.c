@@ -3,6 +3,7 @@
 #include "agent/request/base/local_api.h"
 #include "agent/request/base/service.h"
 #include "agent/request/read/cross_read.h"
+#include "agent/request/read/read_lease.h"
 #include "agent/store/transaction/aside.h"
 #include "agent/store/transaction/frozen.h"
 #include "common/clock.h"
@@ -164,7 +165,7 @@ void pool_answer_reads(struct job **jobs, size_t n, uint64_t applied)
 	atomic_fetch_add(&jobs[0]->service->reads, n);
 	for (size_t i = 0; i < n; i++)
 		/* and at least what they waited for, even if the namespace had no changes. */
-		job_reply_sql(jobs[i], applied > jobs[i]->index ? applied : jobs[i]->index);
+		read_lease_reply(jobs[i], applied > jobs[i]->index ? applied : jobs[i]->index);
 }
 
 static void run_reads(struct worker *w, struct job **jobs, size_t n)

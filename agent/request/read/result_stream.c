@@ -3,6 +3,7 @@
 #include "agent/request/base/local_api.h"
 #include "agent/request/base/service.h"
 #include "agent/request/read/pool.h"
+#include "agent/request/read/read_lease.h"
 #include "common/clock.h"
 #include "common/cond.h"
 
@@ -81,6 +82,8 @@ static int begin(struct result_stream *rs, struct err *e)
 
 	if (code)
 		return code;
+	if (!read_lease_check(job)) /* read_lease_reply repeats the read */
+		return err_set(e, ERR_NO_QUORUM, "the leader lease has ended");
 	if (!pool_stream_begins(job->service->pool)) {
 		if (rs->parts.due_bytes == conf->answer_bytes)
 			return err_set(e, ERR_LIMIT,

@@ -118,6 +118,8 @@ static json_t *group_json(const struct lag_scene *s, uint32_t g)
 		(int)(open.open + open.snapshots), "transaction_snapshots", (int)open.snapshots,
 		"parked_transactions", (int)open.parked);
 	json_object_set_new(group, "pinned_id", placement_pin_json(svc, g));
+	json_object_set_new(group, "lease", json_string(loop_lease_state(svc->loop, g)));
+	json_object_set_new(group, "lease_reads", json_integer((json_int_t)svc->lease_reads[g]));
 	if (v.role == RAFT_LEADER)
 		json_object_set_new(group, "followers", followers_json(s, g, &v));
 	return group;
