@@ -92,7 +92,7 @@ static int write_index(const struct contender *peer, const struct scripts *s)
 	return 0;
 }
 
-#define METHOD "; mysql_defaults, utf8mb4, alternating runs, each until the nodes are idle"
+#define METHOD "; mysql_defaults, utf8mb4, alternating runs, including the next 10 s"
 
 static const struct task tasks[] = {
 	{"dump_load", "loading a dump, processor time per row",
@@ -143,7 +143,7 @@ static int execute(const struct contender *c, const char *path)
 		 "--skip-print-query-on-error bulk <%s 2>&1",
 		 c->port, path);
 	int rc = galera_shell(line, text, sizeof text, &c->bench->err);
-	processes_rest(contender_s, c, 0);
+	processes_rest(contender_s, c, bench_scaled(AGENTS_CHECKPOINT_MS));
 	return rc;
 }
 
