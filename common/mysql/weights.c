@@ -1,5 +1,6 @@
 #include "common/mysql/weights.h"
 
+#include "common/mysql/weights_prefix.h"
 #include "common/utf8.h"
 
 #include <string.h>
@@ -212,4 +213,19 @@ void weights_key(enum weights w, struct slice text, struct buf *key)
 
 		put_weight(key, pad, 1);
 	}
+}
+
+uint64_t weights_prefix(enum weights w, struct slice text)
+{
+	struct scanner s = {.level = rules[w % WEIGHTS_PAD].levels, .text = text};
+	uint64_t prefix = 0;
+
+	for (int shift = 48; shift >= 0; shift -= 16) {
+		uint64_t weight = next(&s);
+		/* Large weights look alike here, so the ones after them must not decide. */
+		if (weight >= UINT16_MAX)
+			return prefix | (uint64_t)UINT16_MAX << shift;
+		prefix |= (weight == END ? padding(w, s.level) : weight) << shift;
+	}
+	return prefix;
 }

@@ -2,11 +2,9 @@
 
 #include "agent/store/schema/text.h"
 #include "agent/store/sqlite/own_sql.h"
-#include "common/clock.h"
 
 #define SCRATCH_CACHE_KIB (32u << 10)
 #define STOP_OPS 1000
-#define ENTRIES_PER_CLOCK 64
 
 static int open_private(struct connection *c, const char *path, const char *vfs, struct err *e)
 {
@@ -29,8 +27,26 @@ static int run_text(struct connection *c, struct slice text, struct err *e)
 	return define_settings_end(c, &settings, code, e);
 }
 
+/* Returns 1 if the index is left out of the temporary database. A check might need it there. */
+static int read_key(struct draft *d, const char *index, struct err *e)
+{
+	index_key_done(&d->key);
+	if (d->script->copies || d->script->has_checks || !index[0])
+		return 0;
+	return index_key_read(&d->key, &d->indexer, index, d->result.rowid, e);
+}
+
+static int create_index(struct draft *d, struct connection *c, struct slice text, struct err *e)
+{
+	char name[SCRIPT_NAME_MAX];
+
+	script_index_of(text, name);
+	int code = c == &d->scratch ? read_key(d, name, e) : 0;
+	return code == 0 ? run_text(c, text, e) : code < 0 ? code : 0;
+}
+
 /* The old rows need not satisfy the old table's checks, but the new ones must. */
-static int run_script(const struct draft *d, struct connection *c, struct err *e)
+static int run_script(struct draft *d, struct connection *c, struct err *e)
 {
 	char name[SCRIPT_NAME_MAX];
 	int code = connection_exec(c, "PRAGMA ignore_check_constraints=OFF", e);
@@ -40,7 +56,9 @@ static int run_script(const struct draft *d, struct connection *c, struct err *e
 	for (struct rd r = rd_of(d->script->statements); !code && rd_left(&r);) {
 		struct slice text = rd_bytes(&r);
 		enum script_kind kind = script_kind_of(text, name);
-		if (d->script->copies || kind == SCRIPT_CREATE_INDEX || kind == SCRIPT_CHECK)
+		if (kind == SCRIPT_CREATE_INDEX)
+			code = create_index(d, c, text, e);
+		else if (d->script->copies || kind == SCRIPT_CHECK)
 			code = run_text(c, text, e);
 	}
 	return code ? code : connection_exec(c, "PRAGMA ignore_check_constraints=ON", e);
@@ -86,9 +104,18 @@ int draft_init(struct draft *d, const struct script *script, struct connection *
 	return code ? code : connection_exec(&d->converter, "ROLLBACK", e);
 }
 
-void draft_done(struct draft *d)
+static void close_tree(struct draft *d)
 {
 	sqlite3_finalize(d->cursor);
+	sorter_free(d->sorter);
+	index_key_done(&d->key);
+	d->cursor = NULL;
+	d->sorter = NULL;
+}
+
+void draft_done(struct draft *d)
+{
+	close_tree(d);
 	connection_close(&d->scratch);
 	connection_close(&d->converter);
 	connection_close(&d->indexer);
@@ -113,7 +140,7 @@ static int pass_all(struct connection *from_c, sqlite3_stmt *from, struct connec
 }
 
 struct rows {
-	const int64_t *rowids; /* NULL: all */
+	const int64_t *rowids;
 	size_t n;
 };
 
@@ -121,12 +148,10 @@ static int copy_rows(const struct table_shape *s, struct connection *from, struc
 		     struct rows rows, uint64_t *copied, struct err *e)
 {
 	sqlite3_stmt *select = NULL, *insert = NULL;
-	int code = table_shape_select(s, from, s->columns, rows.rowids != NULL, &select, e);
+	int code = table_shape_select(s, from, s->columns, true, &select, e);
 
 	if (!code)
 		code = table_shape_insert(s, to, &insert, e);
-	if (!code && !rows.rowids)
-		code = pass_all(from, select, to, insert, copied, e);
 	for (size_t i = 0; i < rows.n && !code; i++) {
 		sqlite3_bind_int64(select, 1, rows.rowids[i]);
 		code = pass_all(from, select, to, insert, copied, e);
@@ -134,6 +159,21 @@ static int copy_rows(const struct table_shape *s, struct connection *from, struc
 	sqlite3_finalize(select);
 	sqlite3_finalize(insert);
 	return code;
+}
+
+static int copy_table(struct draft *d, struct err *e)
+{
+	const struct table_shape *s = &d->source;
+	sqlite3_stmt *select = NULL;
+	int code = table_shape_select(s, d->file, s->columns, false, &select, e);
+
+	if (code)
+		return code;
+	struct row_source rows = append_source_of(d->file, select);
+	code = append_rows(&d->scratch, sqlite3_mprintf("\"%w\"(%s)", s->name, s->columns), &rows,
+			   UINT64_MAX, &d->rows, e);
+	sqlite3_finalize(select);
+	return code < 0 ? code : 0;
 }
 
 int draft_build(struct draft *d, const struct draft_watch *watch, struct err *e)
@@ -146,17 +186,18 @@ int draft_build(struct draft *d, const struct draft_watch *watch, struct err *e)
 				   d->source.table);
 	}
 	if (!code)
-		code = copy_rows(&d->source, d->file, &d->scratch, (struct rows){0}, &d->rows, e);
+		code = copy_table(d, e);
 	watch->has_read(watch->ctx);
 	if (!code)
+		code = open_private(&d->indexer, ":memory:", NULL, e);
+	if (!code)
+		code = own_sql_run(&d->indexer, e, "%s\n;%s", d->result.table,
+				   d->result.indexes ? d->result.indexes : "");
+	if (!code)
 		code = run_script(d, &d->scratch, e);
-	if (code)
-		return code;
-	sqlite3_progress_handler(d->scratch.db, 0, NULL, NULL);
-	code = open_private(&d->indexer, ":memory:", NULL, e);
-	return code ? code
-		    : own_sql_run(&d->indexer, e, "%s\n;%s", d->result.table,
-				  d->result.indexes ? d->result.indexes : "");
+	if (d->scratch.db)
+		sqlite3_progress_handler(d->scratch.db, 0, NULL, NULL);
+	return code;
 }
 
 /* A table is read through its columns, since a record may lack those that were added later. */
@@ -167,37 +208,44 @@ static int select_entries(const struct draft *d, struct connection *c, const str
 			: table_shape_select(&d->result, c, d->result.stored, false, ret_stmt, e);
 }
 
-/* Returns 1 when the tree is complete. */
-static int store_tree(struct draft *d, struct tree *t, uint64_t until_us, struct err *e)
+static int sort_entries(struct draft *d, const struct draft_watch *watch, struct err *e)
 {
-	sqlite3_stmt *insert = NULL;
-	int more = 1, code = 0;
+	int code = table_shape_select(&d->result, &d->scratch, d->key.values, false, &d->cursor, e);
 
-	if (!d->cursor && !(code = tree_add_hidden(d->file, t, e)))
+	if (code)
+		return code;
+	struct row_source entries = append_source_of(&d->scratch, d->cursor);
+	sqlite3_progress_handler(d->scratch.db, STOP_OPS, watch->stop, watch->ctx);
+	code = sorter_new(&d->sorter, &d->scratch, &d->key, &entries, e);
+	sqlite3_progress_handler(d->scratch.db, 0, NULL, NULL);
+	return code;
+}
+
+int draft_next_tree(struct draft *d, const struct draft_watch *watch, struct err *e)
+{
+	close_tree(d);
+	if (d->storing == d->trees.n)
+		return 0;
+	const struct tree *t = &d->trees.of[d->storing];
+	int code = read_key(d, t->name, e);
+	if (code == 1)
+		code = sort_entries(d, watch, e);
+	else if (code == 0)
 		code = select_entries(d, &d->scratch, t, &d->cursor, e);
-	if (!code)
-		code = tree_prepare(d->file, t, t->hidden, TREE_INSERT, &insert, e);
-	while (!code && (more = own_sql_step(&d->scratch, d->cursor, e)) == 1) {
-		code = tree_pass(d->cursor, d->file, insert, e);
-		if (++d->stored % ENTRIES_PER_CLOCK == 0 && clock_mono_us() >= until_us)
-			break;
-	}
-	sqlite3_finalize(insert);
-	if (code || more)
-		return more < 0 ? more : code;
-	sqlite3_finalize(d->cursor);
-	d->cursor = NULL;
-	return 1;
+	return code ? code : 1;
 }
 
 int draft_store(struct draft *d, uint64_t until_us, struct err *e)
 {
-	for (; d->storing < d->trees.n; d->storing++) {
-		int code = store_tree(d, &d->trees.of[d->storing], until_us, e);
-		if (code != 1)
-			return code;
-	}
-	return 1;
+	struct tree *t = &d->trees.of[d->storing];
+	struct row_source entries =
+		d->sorter ? sorter_output(d->sorter) : append_source_of(&d->scratch, d->cursor);
+	int code = t->hidden[0] ? 0 : tree_add_hidden(d->file, t, e);
+
+	if (!code)
+		code = tree_append(d->file, t, &entries, until_us, &d->stored, e);
+	d->storing += code == 1;
+	return code;
 }
 
 /* Inserts or deletes, in the hidden tables, the entries that these rows of the temporary database

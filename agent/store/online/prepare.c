@@ -40,18 +40,24 @@ static int check_disk(struct worker *w, struct err *e)
 		       w->change->script.table);
 }
 
+static int should_stop(void *worker)
+{
+	struct worker *w = worker;
+	struct err e;
+
+	if (check_disk(w, &e) == 0)
+		return worker_is_over(w);
+	change_fail(w->ns, w->change, ONLINE_FAILED, &e);
+	return 1;
+}
+
 static int watch_build(void *building)
 {
 	struct building *b = building;
-	struct err e;
 
-	if (check_disk(b->w, &e)) {
-		change_fail(b->w->ns, b->w->change, ONLINE_FAILED, &e);
-		return 1;
-	}
 	worker_report(b->w, ONLINE_READING,
 		      between(0, READ_PERCENT, b->w->change->draft.rows, (uint64_t)b->rows));
-	return worker_is_over(b->w);
+	return should_stop(b->w);
 }
 
 static void end_snapshot(void *building)
@@ -132,11 +138,12 @@ static void follow(struct worker *w)
 
 int prepare_draft(struct worker *w, struct err *e)
 {
+	const struct draft_watch watch = {.stop = should_stop, .ctx = w};
 	int code = build(w, e);
 
 	if (!code) /* first, so that its pages are used again */
 		code = worker_collect(w, e);
-	if (!code)
+	while (!code && (code = draft_next_tree(&w->change->draft, &watch, e)) == 1)
 		code = worker_repeat(w, store, &w->change->draft, e);
 	if (!code)
 		follow(w);

@@ -49,6 +49,16 @@ static enum script_kind kind_of_object(struct slice text, size_t at, bool drops,
 	return drops ? SCRIPT_DROP_INDEX : SCRIPT_CREATE_INDEX;
 }
 
+void script_index_of(struct slice text, char ret_name[SCRIPT_NAME_MAX])
+{
+	size_t at = 0;
+
+	token_take(text, &at, "CREATE");
+	token_take(text, &at, "UNIQUE");
+	token_take(text, &at, "INDEX");
+	take_name(text, &at, ret_name);
+}
+
 /* … WHERE type = 'table' AND name = 'NAME' */
 static enum script_kind kind_of_replacement(struct slice text, char *ret_name)
 {
@@ -144,6 +154,7 @@ bool script_decode(struct script *s, struct slice encoded)
 		if (kind == SCRIPT_UNKNOWN)
 			return false;
 		s->vacuums |= kind == SCRIPT_VACUUM;
+		s->has_checks |= kind == SCRIPT_CHECK;
 		s->copies |= copies(kind);
 		s->builds |= kind == SCRIPT_CREATE_INDEX || kind == SCRIPT_DROP_COLUMN ||
 			     kind == SCRIPT_INSERT || kind == SCRIPT_UPDATE;

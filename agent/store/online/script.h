@@ -35,6 +35,8 @@ enum script_kind {
 
 /* *ret_name: the table that the statement concerns, or the index that it drops; "" if none. */
 enum script_kind script_kind_of(struct slice text, char ret_name[SCRIPT_NAME_MAX]);
+/* The name of the index that a SCRIPT_CREATE_INDEX creates; "" if it is too long. */
+void script_index_of(struct slice text, char ret_name[SCRIPT_NAME_MAX]);
 
 struct script {
 	char table[SCRIPT_NAME_MAX];
@@ -42,7 +44,8 @@ struct script {
 	bool vacuums;		 /* it has no table */
 	bool builds;		 /* it has something to prepare */
 	bool copies;		 /* false: it only adds indexes to the rows as they are */
-	bool keeps_indexes;	 /* it copies, and uses the table's old indexes */
+	bool has_checks;
+	bool keeps_indexes; /* it copies, and uses the table's old indexes */
 	/* Each resulting row depends only on the old row with the same rowid. Only then can rows
 	 * that change during the preparation be converted again. */
 	bool by_row;

@@ -177,6 +177,18 @@ int tree_prepare(struct connection *c, const struct tree *t, const char *name,
 	return own_sql_prepare_built(c, sql, ret_stmt, e);
 }
 
+int tree_append(struct connection *c, const struct tree *t, const struct row_source *entries,
+		uint64_t until_us, uint64_t *count, struct err *e)
+{
+	int code = t->index ? add_imposter(c, t, t->hidden, e) : 0;
+
+	if (code)
+		return code;
+	char *target = t->index ? sqlite3_mprintf("drover_as_%s", t->hidden)
+				: sqlite3_mprintf("%s(rowid,%s", t->hidden, t->layout + 1);
+	return append_rows(c, target, entries, until_us, count, e);
+}
+
 int tree_pass(sqlite3_stmt *from, struct connection *c, sqlite3_stmt *to, struct err *e)
 {
 	int n = sqlite3_bind_parameter_count(to);

@@ -15,6 +15,7 @@
 #ifndef DROVER_AGENT_STORE_ONLINE_TREE_H
 #define DROVER_AGENT_STORE_ONLINE_TREE_H
 
+#include "agent/store/online/append.h"
 #include "agent/store/schema/listing.h"
 #include "agent/store/sqlite/connection.h"
 
@@ -53,6 +54,10 @@ enum tree_access { TREE_SELECT, TREE_INSERT, TREE_DELETE };
  * rowid. The statement is valid until the schema changes. */
 int tree_prepare(struct connection *c, const struct tree *t, const char *name,
 		 enum tree_access access, sqlite3_stmt **ret_stmt, struct err *e);
+
+/* Inserts entries into the hidden table, like append_rows(). */
+int tree_append(struct connection *c, const struct tree *t, const struct row_source *entries,
+		uint64_t until_us, uint64_t *count, struct err *e);
 
 /* Executes `to` with the current row of `from` as its parameters. */
 int tree_pass(sqlite3_stmt *from, struct connection *c, sqlite3_stmt *to, struct err *e);
