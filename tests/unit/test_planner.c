@@ -11,6 +11,7 @@
 #include <stdarg.h>
 
 #include <cmocka.h>
+#include <stdio.h>
 #include <string.h>
 
 /* What the last statement became and returned. */
@@ -264,6 +265,46 @@ static void show_reports_the_mysql_definitions(void **state)
 	       "PRIMARY,id;by_name,name;");
 }
 
+/* Checks the result, and returns whether the plan has a row for the table customer. */
+static bool lists_customer(void **state, const char *condition, const char *result)
+{
+	char sql[300];
+
+	snprintf(sql, sizeof sql,
+		 "SELECT DISTINCT table_name FROM information_schema.tables WHERE %s", condition);
+	EXPECT(sql, result);
+	return slice_has(plan_statement(&plan, 0), "customer");
+}
+
+static void information_schema_has_only_rows_that_can_match(void **state)
+{
+	static const char *const narrow[] = {
+		"table_name COLLATE utf8mb4_bin IN ('x', 'sale')",
+		"table_name = 'SÁLE ' COLLATE utf8mb4_general_ci",
+		"'sale' = BINARY table_name",
+		"CAST(table_name AS BINARY) <=> 'sale'",
+		"CONVERT(table_name USING utf8mb4) LIKE BINARY 'sa%'",
+		"UPPER(table_name) = UPPER('sale')",
+		"table_name = 'x' OR (table_schema = 'main' AND table_name = 'sale')",
+		"table_name = 'sale' AND table_name LIKE '%'",
+	};
+	static const char *const wide[] = {
+		"table_name = 'x' OR LENGTH(table_name) = 4",
+		"table_name IN ('x', CONCAT('sa', 'le'))",
+		"CAST(table_name AS CHAR(2)) = 'sa'",
+		"BINARY table_name NOT LIKE 'c%'",
+		"'sale' LIKE table_name",
+		"table_schema = 'x' OR table_name = 'sale'",
+	};
+
+	for (size_t i = 0; i < sizeof narrow / sizeof *narrow; i++)
+		if (lists_customer(state, narrow[i], "sale;"))
+			fail_msg("not narrowed: %s", narrow[i]);
+	for (size_t i = 0; i < sizeof wide / sizeof *wide; i++)
+		assert_true(lists_customer(state, wide[i], "sale;"));
+	assert_false(lists_customer(state, "TABLE_SCHEMA COLLATE utf8_bin IN ('x')", ""));
+}
+
 static uint32_t may_only_select(void *ctx, const char *database)
 {
 	(void)ctx;
@@ -367,6 +408,7 @@ int main(void)
 		TEST(definitions_are_created_altered_and_dropped),
 		TEST(bad_definitions_get_mysql_errors),
 		TEST(show_reports_the_mysql_definitions),
+		TEST(information_schema_has_only_rows_that_can_match),
 		TEST(the_session_state_is_an_input),
 		TEST(what_needs_io_is_left_to_the_caller),
 		TEST(a_range_is_counted_only_if_another_key_could_give_the_order),

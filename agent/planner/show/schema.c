@@ -1,16 +1,13 @@
 /* Writes information_schema's tables as subqueries. */
 #include "agent/planner/show/schema.h"
 
-#include "agent/planner/context/param.h"
 #include "agent/planner/ddl/view.h"
-#include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/lift.h"
 #include "agent/planner/per_user.h"
 #include "agent/planner/show/mysql_database.h"
 #include "agent/planner/user_shards.h"
 #include "common/proto/legacy.h"
 
-#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -33,134 +30,21 @@ static uint64_t named_in(const struct scope_table *s, const struct ast *x)
 	return named;
 }
 
-static bool is_column(const struct schema_rows *r, const struct ast *x, const char *names)
-{
-	const struct ast *table = x->kind == AST_COLUMN ? ast_find(x, AST_QUALIFIER) : NULL;
-	bool known = false;
-
-	if (x->kind != AST_COLUMN || (table && !slice_eq_nocase(table->text, r->scope->name)))
-		return false;
-	for (uint32_t i = 0; i < r->scope->columns_n; i++)
-		known |= slice_eq_nocase(x->text, r->scope->columns[i].name);
-	for (; known && *names; names += strcspn(names, " "), names += *names == ' ') {
-		if (slice_eq_nocase(x->text, slice_of(names, strcspn(names, " "))))
-			return true;
-	}
-	return false;
-}
-
-/* The value of a string, a parameter or DATABASE(). false: it is not known while planning. A
- * statement that is only described needs no rows, so its parameters count as empty. */
-static bool known_text(const struct emit *m, const struct ast *x, struct slice *ret_text)
-{
-	const struct plan_session *s = m->c->session;
-
-	if (x->kind == AST_TEXT)
-		*ret_text = x->text;
-	else if (x->kind == AST_PARAM && s->describes)
-		*ret_text = slice_str("");
-	else if (x->kind == AST_PARAM && x->number < s->params_n &&
-		 s->params[x->number].value.type == VALUE_TEXT)
-		*ret_text = s->params[x->number].value.s;
-	else if (x->kind == AST_CALL && !x->first && call_is(x, "DATABASE SCHEMA"))
-		*ret_text = slice_str(s->database);
-	else
-		return false;
-	return true;
-}
-
-/* Is it column = 'text', column LIKE 'text' or column IN ('text', …), whatever the text? */
-static bool is_condition(const struct schema_rows *r, const struct ast *x, const char *names)
-{
-	const struct ast *value = x->first ? x->first->next : NULL;
-	struct slice text;
-
-	if (x->kind != AST_OP || x->flags & AST_F_NOT || !value || !is_column(r, x->first, names))
-		return false;
-	if (x->word == W_LIKE)
-		return value->kind == AST_TEXT && !value->next;
-	if (x->word == S_EQ)
-		return known_text(r->m, value, &text);
-	if (x->word != W_IN || value->kind != AST_LIST)
-		return false;
-	for (value = value->first; value; value = value->next) {
-		if (!known_text(r->m, value, &text))
-			return false;
-	}
-	return true;
-}
-
-void schema_find_wish(const struct schema_rows *r, const struct ast *x, struct schema_wish *wish)
-{
-	if (x->kind == AST_OP && x->word == W_AND && !(x->flags & AST_F_NOT)) {
-		for (x = x->first; x; x = x->next)
-			schema_find_wish(r, x, wish);
-	} else if (is_condition(r, x,
-				"TABLE_SCHEMA CONSTRAINT_SCHEMA INDEX_SCHEMA TRIGGER_SCHEMA "
-				"EVENT_OBJECT_SCHEMA ROUTINE_SCHEMA SPECIFIC_SCHEMA "
-				"SCHEMA_NAME Db")) {
-		wish->database = x;
-	} else if (is_condition(r, x, "TABLE_NAME EVENT_OBJECT_TABLE")) {
-		wish->table = x;
-	}
-}
-
-/* Can the name be LIKE the pattern? Only the ASCII before the first % is compared, and only up to a
- * backslash unless that `escapes`. A per-user table is shown without the part from its @ on. */
-static bool may_be_like(struct slice name, struct slice pattern, bool escapes)
-{
-	size_t n = 0;
-
-	for (size_t at = 0; at < pattern.n; at++, n++) {
-		bool any = pattern.p[at] == '_';
-		if (pattern.p[at] == '%' ||
-		    (pattern.p[at] == '\\' && (!escapes || ++at == pattern.n)))
-			return true;
-		if (pattern.p[at] >= 0x80 || (n < name.n && name.p[n] >= 0x80))
-			return true;
-		if (n == name.n || (!any && tolower(pattern.p[at]) != tolower(name.p[n])))
-			return false;
-	}
-	return n == name.n || name.p[n] == '@' || name.p[n] >= 0x80;
-}
-
-/* Can `name` meet the condition? */
-static bool admits(const struct emit *m, const struct ast *condition, struct slice name)
-{
-	if (!condition)
-		return true;
-	/* AST_LIKE is the clause of SHOW. */
-	const struct ast *value =
-		condition->kind == AST_LIKE ? condition->first : condition->first->next;
-	if (condition->kind == AST_LIKE || condition->word == W_LIKE)
-		return may_be_like(
-			name, value->text,
-			condition->kind == AST_LIKE ||
-				!(m->c->session->variables->modes & MODE_NO_BACKSLASH_ESCAPES));
-	if (condition->word == W_IN)
-		value = value->first;
-	for (; value; value = value->next) {
-		struct slice text;
-		if (known_text(m, value, &text) && slice_eq_nocase(name, text))
-			return true;
-	}
-	return false;
-}
-
-bool schema_admits_name(const struct schema_rows *r, struct slice name)
-{
-	return admits(r->m, r->wish->table, name) &&
-	       (!r->wish->one_table.p || slice_eq_nocase(r->wish->one_table, name));
-}
-
 /* --- selects on SQLite's schema --- */
+
+/* A query on several databases stays in the session's, if that is one of them. */
+static bool prefers_own(const struct schema_rows *r, const char *own, const char *there)
+{
+	return own[0] && strcasecmp(own, there) != 0 && schema_admits(r, own);
+}
 
 bool schema_runs_there(struct schema_rows *r)
 {
 	struct plan *d = r->m->d;
 	const char *own = r->m->c->session->database, *there = r->catalog->database;
 
-	if ((r->wish->database || r->wish->one_database) && !d->database[0] && !d->needs_database)
+	if (!d->database[0] && !d->needs_database &&
+	    (r->wish->one_database || (r->wish->database && !prefers_own(r, own, there))))
 		snprintf(d->database, sizeof d->database, "%s", there);
 	return strcasecmp(d->database[0] ? d->database : own[0] ? own : "main", there) == 0;
 }
@@ -308,11 +192,6 @@ bool schema_may_query(const struct schema_rows *r)
 	return !is_stored(r->m) && !s->describes && s->results;
 }
 
-bool schema_admits(const struct schema_rows *r, const char *database)
-{
-	return admits(r->m, r->wish->database, slice_str(database));
-}
-
 const struct my_collation *schema_collation(struct emit *m, const char *database)
 {
 	uint64_t schema = m->d->schema;
@@ -352,7 +231,7 @@ static void put_catalogs(struct schema_rows *r)
 	const char *name;
 
 	for (size_t i = 0; emit_ok(m) && (name = s->databases(s->ctx, i)); i++) {
-		if (!admits(m, r->wish->database, slice_str(name)))
+		if (!schema_admits(r, name))
 			continue;
 		if (++n <= DATABASES_MAX)
 			put_catalog(r, name);

@@ -35,6 +35,7 @@ struct schema_source {
 /* The databases and tables that a query can match. */
 struct schema_wish {
 	const struct ast *database, *table; /* conditions; NULL: all of them */
+	const struct scope_table *scope;    /* has the columns that they name */
 	const char *one_database;	    /* SHOW's; NULL without */
 	struct slice one_table;		    /* .p NULL without */
 	enum word routine;		    /* SHOW's: PROCEDURE, FUNCTION; 0 without */
@@ -72,17 +73,19 @@ void schema_text(struct schema_rows *r, struct slice text); /* .p NULL: NULL */
 void schema_word(struct schema_rows *r, const char *text);
 void schema_number(struct schema_rows *r, uint64_t number);
 
-/* --- schema.c --- */
-/* Writes the table's rows in parentheses. */
-void schema_write(struct schema_rows *r);
+/* --- schema_filter.c --- */
 /* Narrows *wish by a condition on the columns of r->scope. */
 void schema_find_wish(const struct schema_rows *r, const struct ast *x, struct schema_wish *wish);
-/* May the session be asked to query a system table? */
-bool schema_may_query(const struct schema_rows *r);
 /* Can the query match this database? */
 bool schema_admits(const struct schema_rows *r, const char *database);
 /* The same for a table or variable. */
 bool schema_admits_name(const struct schema_rows *r, struct slice name);
+
+/* --- schema.c --- */
+/* Writes the table's rows in parentheses. */
+void schema_write(struct schema_rows *r);
+/* May the session be asked to query a system table? */
+bool schema_may_query(const struct schema_rows *r);
 /* The database's default collation for tables; NULL: it is not loaded yet. */
 const struct my_collation *schema_collation(struct emit *m, const char *database);
 /* Does the statement run in the database whose tables are written, or can it? */
