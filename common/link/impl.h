@@ -101,6 +101,7 @@ struct link {
 	int fd;		/* direct.c: the link's own, for the stream's socket; -1: NNG's aios */
 	uint64_t place; /* readers.c */
 	struct hub_timer deadline; /* for the dial, then for the hello */
+	bool extended;		   /* its hello has been given more time; the timer's thread */
 	struct hello *hello;	   /* NULL when complete */
 	struct frame_in in;
 
@@ -147,6 +148,8 @@ struct listener {
 	struct listener *prev, *next;
 };
 
+#define HUB_EXTENSIONS_MAX 128
+
 struct hub {
 	char cluster_id[HELLO_CLUSTER_MAX];
 	struct link_identity self; /* its key and the secret: lock */
@@ -164,6 +167,7 @@ struct hub {
 	struct hub_timers timers;
 	struct hub_timer tick;
 	uint64_t tick_us;
+	uint64_t extensions_us[HUB_EXTENSIONS_MAX]; /* when they end; in.c, on the timer's thread */
 	pthread_t reaper;
 	bool reaping;
 

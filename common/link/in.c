@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define EXTENDED_HELLO 5 /* times the usual limit */
 #define REFUSED_LINGER_US 1000000
 #define FRAMES_BETWEEN_RELEASES                                          \
 	64 /* what a callback sends in answer waits no longer than these \
@@ -63,6 +64,34 @@ void link_start_hello(struct link *l)
 		receive_next(l);
 }
 
+/* Unauthenticated connections may hold at most an eighth of the links for the longer time. */
+static bool reserve_extension(struct hub *h, uint64_t now_us, uint64_t until_us)
+{
+	for (uint32_t i = 0; i < HUB_EXTENSIONS_MAX && i < h->links_max / 8; i++) {
+		if (h->extensions_us[i] <= now_us) {
+			h->extensions_us[i] = until_us;
+			return true;
+		}
+	}
+	return false;
+}
+
+/* A TLS handshake needs processor time at both ends. If a busy machine abandoned it, the next one
+ * would be just as slow, and nodes would never connect. An RPC client can try another node. */
+static bool extend_hello(struct link *l)
+{
+	struct hub *h = l->hub;
+	uint64_t now_us = clock_mono_us();
+	uint64_t until_us = now_us + (uint64_t)h->hello_ms * (EXTENDED_HELLO - 1) * 1000;
+
+	if (!h->tls || l->extended)
+		return false;
+	l->extended = l->accepted ? reserve_extension(h, now_us, until_us) : l->purpose != LINK_RPC;
+	if (l->extended)
+		hub_timer_set(&h->timers, &l->deadline, until_us);
+	return l->extended;
+}
+
 void link_late(void *arg)
 {
 	struct link *l = arg;
@@ -71,11 +100,11 @@ void link_late(void *arg)
 
 	if (state == LINK_DIALING) {
 		link_fail(l, ERR_TIMEOUT, "no connection within %u ms", l->hub->dial_ms);
-	} else if (state < LINK_OPEN) {
+	} else if (state < LINK_OPEN && !(state == LINK_HELLO && extend_hello(l))) {
 		if (state == LINK_HELLO)
 			atomic_fetch_add(&l->hub->refused_hello, 1);
 		link_fail(l, ERR_TIMEOUT, "the handshake did not finish within %u ms",
-			  l->hub->hello_ms);
+			  l->hub->hello_ms * (l->extended ? EXTENDED_HELLO : 1));
 	}
 }
 
@@ -155,7 +184,8 @@ static void give_verdict(struct link *l)
 
 	if (v == HELLO_WELCOME) {
 		l->peer = *peer;
-		l->purpose = l->hello->purpose;
+		if (l->accepted) /* a dialer has it already, and its timer may be reading it */
+			l->purpose = l->hello->purpose;
 		link_send_raw(l, &byte, 1, LINK_HELLO);
 		return;
 	}

@@ -352,8 +352,9 @@ static int check(struct credentials *c, struct err *e)
 			       "drover cert issue");
 	if (mbedtls_x509_crt_verify(&c->own, &c->authorities, NULL, NULL, &flags, NULL, NULL) != 0)
 		return err_set(e, ERR_AUTH, "our certificate would be refused: %s", refusal(flags));
-	if (mbed_key_try_signing(&c->key) != 0)
+	if (mbed_key_prepare_signing(&c->key) != 0)
 		return err_set(e, ERR_INVALID, "the TLS key cannot sign");
+	mbed_remember_signatures(&c->authorities);
 	return 0;
 }
 

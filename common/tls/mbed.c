@@ -7,6 +7,12 @@
 #include <psa/crypto.h>
 #endif
 
+#if !MBED_V3
+#include <mbedtls/pk_internal.h>
+#include <pthread.h>
+#include <string.h>
+#endif
+
 #define CURVE MBEDTLS_ECP_DP_SECP256R1
 
 int mbed_random(void *ctx, unsigned char *to, size_t n)
@@ -44,7 +50,12 @@ bool mbed_key_matches(const mbedtls_x509_crt *crt, const mbedtls_pk_context *key
 	return mbedtls_pk_check_pair(&crt->pk, key, mbed_random, NULL) == 0;
 }
 
-int mbed_key_try_signing(mbedtls_pk_context *key)
+void mbed_remember_signatures(mbedtls_x509_crt *authorities)
+{
+	(void)authorities;
+}
+
+int mbed_key_prepare_signing(mbedtls_pk_context *key)
 {
 	uint8_t hash[32] = {0}, signature[MBEDTLS_PK_SIGNATURE_MAX_SIZE];
 	size_t n;
@@ -119,11 +130,81 @@ bool mbed_key_matches(const mbedtls_x509_crt *crt, const mbedtls_pk_context *key
 	return mbedtls_pk_check_pair(&crt->pk, key) == 0;
 }
 
-int mbed_key_try_signing(mbedtls_pk_context *key)
+/* Digests of the key, hash and signature of successful verifications, by their first byte. */
+static uint8_t verified[256][crypto_generichash_BYTES];
+static pthread_mutex_t verified_lock = PTHREAD_MUTEX_INITIALIZER;
+
+static void digest_part(crypto_generichash_state *state, const void *p, size_t n)
+{
+	crypto_generichash_update(state, (const void *)&n, sizeof n);
+	crypto_generichash_update(state, p, n);
+}
+
+static int verify_once(void *key, mbedtls_md_type_t algorithm, const uint8_t *hash, size_t hash_n,
+		       const uint8_t *signature, size_t signature_n)
+{
+	const mbedtls_ecp_keypair *pair = key;
+	uint8_t point[MBEDTLS_ECP_MAX_PT_LEN], digest[sizeof verified[0]];
+	crypto_generichash_state state;
+	size_t point_n;
+	int rv = mbedtls_ecp_point_write_binary(&pair->grp, &pair->Q, MBEDTLS_ECP_PF_UNCOMPRESSED,
+						&point_n, point, sizeof point);
+
+	if (rv)
+		return rv;
+	crypto_generichash_init(&state, NULL, 0, sizeof digest);
+	digest_part(&state, &pair->grp.id, sizeof pair->grp.id);
+	digest_part(&state, point, point_n);
+	digest_part(&state, hash, hash_n);
+	digest_part(&state, signature, signature_n);
+	crypto_generichash_final(&state, digest, sizeof digest);
+	pthread_mutex_lock(&verified_lock);
+	bool known = memcmp(verified[digest[0]], digest, sizeof digest) == 0;
+	pthread_mutex_unlock(&verified_lock);
+	if (known)
+		return 0;
+	rv = mbedtls_pk_info_from_type(MBEDTLS_PK_ECKEY)
+		     ->verify_func(key, algorithm, hash, hash_n, signature, signature_n);
+	if (rv)
+		return rv;
+	pthread_mutex_lock(&verified_lock);
+	memcpy(verified[digest[0]], digest, sizeof digest);
+	pthread_mutex_unlock(&verified_lock);
+	return 0;
+}
+
+static mbedtls_pk_info_t caching_methods;
+
+/* An ECKEY signs with a copy of itself, and so loses its table of the base point's multiples each
+ * time. An ECDSA key has the same structure, and keeps the table. */
+static void make_caching_methods(void)
+{
+	caching_methods = *mbedtls_pk_info_from_type(MBEDTLS_PK_ECKEY);
+	caching_methods.sign_func = mbedtls_pk_info_from_type(MBEDTLS_PK_ECDSA)->sign_func;
+	caching_methods.verify_func = verify_once;
+}
+
+static void use_caching_methods(mbedtls_pk_context *key)
+{
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+
+	pthread_once(&once, make_caching_methods);
+	if (mbedtls_pk_get_type(key) == MBEDTLS_PK_ECKEY)
+		key->pk_info = &caching_methods;
+}
+
+void mbed_remember_signatures(mbedtls_x509_crt *authorities)
+{
+	for (; authorities; authorities = authorities->next)
+		use_caching_methods(&authorities->pk);
+}
+
+int mbed_key_prepare_signing(mbedtls_pk_context *key)
 {
 	uint8_t hash[32] = {0}, signature[MBEDTLS_PK_SIGNATURE_MAX_SIZE];
 	size_t n;
 
+	use_caching_methods(key);
 	return mbedtls_pk_sign(key, MBEDTLS_MD_SHA256, hash, sizeof hash, signature, &n,
 			       mbed_random, NULL);
 }

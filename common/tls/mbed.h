@@ -46,8 +46,13 @@ int mbed_key_point(const mbedtls_pk_context *key, uint8_t *ret_point, size_t siz
 /* Reads a secret key that has no password. */
 int mbed_key_load(mbedtls_pk_context *key, const char *path);
 bool mbed_key_matches(const mbedtls_x509_crt *crt, const mbedtls_pk_context *key);
-/* Signs a dummy hash and discards the signature. */
-int mbed_key_try_signing(mbedtls_pk_context *key);
+/* Checks that the key can sign, and precomputes what its signatures share. Call it after
+ * mbed_key_matches(), and before other threads use the key. */
+int mbed_key_prepare_signing(mbedtls_pk_context *key);
+/* Makes the authorities' keys remember which signatures were valid, so that a known certificate
+ * needs no arithmetic. Its dates and everything else are still checked each time. It has no effect
+ * with version 3, which hides a key's methods. */
+void mbed_remember_signatures(mbedtls_x509_crt *authorities);
 
 int mbed_cert_set_serial(mbedtls_x509write_cert *crt, uint8_t *serial, size_t n);
 bool mbed_cert_is_authority(const mbedtls_x509_crt *crt);

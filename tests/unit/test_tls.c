@@ -1,7 +1,10 @@
 /* Links over mutual TLS: who gets in, and who is told why not. */
+#include "common/link/impl.h"
+#include "common/tls/mbed.h"
 #include "tests/unit/tls_kit.h"
 
 #include <errno.h>
+#include <netinet/in.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdatomic.h>
@@ -408,6 +411,121 @@ static void certificates_tell_whose_they_are_and_how_long(void **state)
 	assert_int_equal(cert_read("garbage", &info, NULL), ERR_INVALID);
 }
 
+static void parse(mbedtls_x509_crt *crt, const char *pem)
+{
+	mbedtls_x509_crt_init(crt);
+	assert_int_equal(mbedtls_x509_crt_parse(crt, (const uint8_t *)pem, strlen(pem) + 1), 0);
+}
+
+static void a_remembered_signature_vouches_for_nothing_else(void **state)
+{
+	struct tls_kit kits[2];
+	struct hub_options o;
+	char pem[CERT_PEM_MAX];
+	mbedtls_x509_crt authorities[2], crt;
+	uint32_t flags;
+
+	(void)state;
+	for (int i = 0; i < 2; i++) {
+		tls_kit_init(&kits[i]);
+		parse(&authorities[i], kits[i].authority);
+		mbed_remember_signatures(&authorities[i]);
+	}
+	fixture_options(&o, LINK_USER, 2);
+	tls_kit_issue(&kits[0], &o, 3600, pem);
+	parse(&crt, pem);
+#define VERIFIES() (mbedtls_x509_crt_verify(&crt, authorities, NULL, NULL, &flags, NULL, NULL) == 0)
+	/* The last bytes of the signed part and of the signature. */
+	uint8_t *bytes[] = {crt.tbs.p + crt.tbs.len - 1, crt.raw.p + crt.raw.len - 1};
+	for (int i = 0; i < 4; i++) {
+		assert_true(VERIFIES());
+		*bytes[i % 2] ^= 1;
+		assert_false(VERIFIES());
+		*bytes[i % 2] ^= 1;
+	}
+	/* An authority of the same name, with another key. */
+	mbedtls_pk_context key = authorities[0].pk;
+	authorities[0].pk = authorities[1].pk;
+	assert_false(VERIFIES());
+	authorities[0].pk = key;
+	crt.valid_to.year = 2000;
+	assert_false(VERIFIES());
+#undef VERIFIES
+	mbedtls_x509_crt_free(&crt);
+	mbedtls_x509_crt_free(&authorities[0]);
+	mbedtls_x509_crt_free(&authorities[1]);
+}
+
+static struct hub *impatient_hub(void)
+{
+	struct tls_kit kit;
+	struct hub_options o;
+	char pem[CERT_PEM_MAX];
+	struct hub *hub;
+
+	tls_kit_init(&kit);
+	fixture_options(&o, LINK_NODE, 1);
+	tls_kit_issue(&kit, &o, 3600, pem);
+	o.authority = kit.authority;
+	o.certificate = pem;
+	o.hello_ms = 50;
+	o.links_max = 16;
+	assert_int_equal(hub_new(&hub, &o, &(struct err){0}), 0);
+	return hub;
+}
+
+static void a_peer_waits_longer_for_a_handshake_than_a_client(void **state)
+{
+	struct sockaddr_in at = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+	int silent = socket(AF_INET, SOCK_STREAM, 0);
+	struct hub *hub = impatient_hub();
+	struct recorder r[2];
+	char address[64];
+
+	(void)state;
+	at.sin_port = htons(fixture_free_port());
+	assert_false(bind(silent, (void *)&at, sizeof at) || listen(silent, 2));
+	fixture_address(ntohs(at.sin_port), address, sizeof address);
+	for (int i = 0; i < 2; i++) {
+		struct link *l;
+		recorder_init(&r[i]);
+		struct link_events ev = recorder_events(&r[i]);
+		assert_int_equal(link_dial(hub, address, i ? LINK_FAST : LINK_RPC, NULL, &ev, &l,
+					   &(struct err){0}),
+				 0);
+		link_unref(l);
+		assert_true(recorder_wait(&r[i], &r[i].closed, 1));
+		assert_non_null(strstr(r[i].why.text, i ? "within 250 ms" : "within 50 ms"));
+	}
+	hub_free(hub);
+	recorder_done(&r[0]);
+	recorder_done(&r[1]);
+	close(silent);
+}
+
+static void a_listener_extends_few_handshakes_and_ends_all(void **state)
+{
+	struct server s;
+	struct hub_stats stats;
+	int fds[4];
+	char bytes[64];
+
+	(void)state;
+	server_start(&s, impatient_hub());
+	for (int i = 0; i < 4; i++)
+		fds[i] = fixture_connect(listener_port(s.listener));
+	for (int i = 0; i < 4; i++) {
+		while (read(fds[i], bytes, sizeof bytes) > 0)
+			;
+		close(fds[i]);
+	}
+	hub_stats(s.hub, &stats);
+	assert_int_equal(stats.refused_hello, 4);
+	assert_int_not_equal(s.hub->extensions_us[0], 0);
+	assert_int_equal(s.hub->extensions_us[2], 0);
+	server_end(&s);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -423,6 +541,9 @@ int main(void)
 		cmocka_unit_test(garbage_is_closed),
 		cmocka_unit_test(an_oversized_handshake_is_closed),
 		cmocka_unit_test(a_dialer_without_a_certificate_is_refused),
+		cmocka_unit_test(a_remembered_signature_vouches_for_nothing_else),
+		cmocka_unit_test(a_peer_waits_longer_for_a_handshake_than_a_client),
+		cmocka_unit_test(a_listener_extends_few_handshakes_and_ends_all),
 	};
 
 	link_exit(cmocka_run_group_tests(tests, NULL, NULL));
