@@ -8,7 +8,7 @@
 static bool is_complete(const struct emit *m, unsigned tables_n)
 {
 	return emit_ok(m) && tables_n == m->tables_n && !m->undescribed && !m->assigned_n &&
-	       m->c->lifting && !m->stored && !m->ctes && !m->d->attached_n;
+	       (m->c->lifting || m->d->values) && !m->stored && !m->ctes && !m->d->attached_n;
 }
 
 static bool has_rowid(const struct catalog_table *t)

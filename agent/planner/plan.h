@@ -228,13 +228,13 @@ struct plan {
 	unsigned descriptors_n;
 	uint16_t params_of[PLAN_STATEMENTS_MAX]; /* how many leading parameters each takes */
 	uint32_t params_n;			 /* of the client's statement */
-	const struct value
-		*values; /* in `memory`, if the parameters are lifted literals (expr/lift.h) */
+	/* In `memory`, if the parameters are lifted literals (expr/lift.h) or packed rows. */
+	const struct value *values;
 	struct table_set tables; /* that it reads or writes, apart from triggers and foreign keys */
 	struct slice target;	 /* the table that it writes; empty if there may be several */
 	bool on_rows;		 /* it queries or changes rows, or explains that */
 	bool changes_schema;	 /* so it commits an open transaction first */
-	struct slice digest;	 /* the normalized statement, if the plan comes from the cache */
+	struct slice digest;	 /* the normalized statement, if it is known already */
 	char database[SQL_NAMESPACE_MAX]; /* to run in, or to use; "": the session's */
 	bool needs_database;		  /* it names tables without a database */
 	bool names_tables;		  /* it uses data, and so belongs to a transaction */

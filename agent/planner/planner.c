@@ -374,7 +374,7 @@ static int run(struct emit *m, const struct planner *p, struct ast *x)
 	if (m->rc)
 		return m->rc;
 	note_existence(m, x);
-	if (plan_params(x) || (m->c->lifting && m->c->lifting->any))
+	if (d->values || plan_params(x) || (m->c->lifting && m->c->lifting->any))
 		finish_params(d);
 	return PLAN_DONE;
 }
@@ -448,6 +448,7 @@ static int plan_tree(struct plan *d, struct slice sql, unsigned modes, struct as
 		d->uncacheable = true;
 		rc = PLAN_DONE;
 	} else if (p) {
+		d->params_n = params_n;
 		keep_safe(&m, x);
 		if (!s->functions && !(s->reads_here && ast_is_query(x)))
 			m.plain = PLAIN_RELEASED;

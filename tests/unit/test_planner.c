@@ -396,6 +396,93 @@ static void a_range_is_counted_only_if_another_key_could_give_the_order(void **s
 	assert_false(counts_rows(*state, "SELECT * FROM t WHERE id BETWEEN 1 AND 9"));
 }
 
+static struct session *with_all_features(void **state)
+{
+	struct session *s = *state;
+
+	s->context.format_2 = s->context.typed = true;
+	return s;
+}
+
+static bool is_packed(struct session *s, const char *sql)
+{
+	struct err e;
+
+	assert_int_equal(plan_in(context_of(s), sql, &e), PLAN_DONE);
+	return plan.values;
+}
+
+static void the_sql_of_an_insert_does_not_depend_on_its_literal_rows(void **state)
+{
+	struct session *s = with_all_features(state);
+	char first[1024];
+
+	RUN("CREATE TABLE t (i INT, d DECIMAL(6,2), f DOUBLE, at TIMESTAMP NULL, s TEXT, b BLOB, "
+	    "flag BIT)");
+	assert_true(
+		is_packed(s, "INSERT INTO t VALUES (1,1,1,NULL,'','',0), (2,2,2,NULL,'','',0)"));
+	slice_copy(plan_statement(&plan, 0), first, sizeof first);
+	assert_true(is_packed(s, "INSERT INTO t VALUES (NULL,NULL,NULL,NULL,NULL,NULL,NULL),"
+				 "(-1,-1.25,-1e-9,'2024-02-29 01:02:03','it\\'s\\n',0x00ff,b'1'),"
+				 "('7','0.5',.5,20240229,5,_binary '\\0',_binary '\\0')"));
+	assert_true(slice_eq(plan_statement(&plan, 0), slice_str(first)));
+	assert_int_equal(plan.descriptors[0].rows_n, 3);
+	assert_true(plan.descriptors[0].traits & TRAIT_BULK);
+	assert_true(
+		is_packed(s, "INSERT INTO t (i,d,at) VALUES (1,DEFAULT,NOW()), (2,DEFAULT,NOW())"));
+	assert_false(is_packed(s, "INSERT INTO t (i) VALUES (1), (0+0)"));
+
+	RUN("CREATE TRIGGER b BEFORE INSERT ON t FOR EACH ROW SET NEW.s = MD5(NEW.i)");
+	assert_true(is_packed(s, "INSERT INTO t (i) VALUES (1), (2)"));
+	assert_false(plan.descriptors[0].traits & TRAIT_BULK);
+	s->context.typed = false;
+	assert_false(is_packed(s, "INSERT INTO t (i) VALUES (1), (2)"));
+}
+
+static void malformed_packed_rows_are_an_error(void **state)
+{
+	static const char *const arguments[] = {"x'00',0", "x'00',1018",  "x'000000',2",
+						"x'09',1", "x'0305ff',1", "x'',1",
+						"NULL,1",  "x'00'"};
+	sqlite3 *db = ((struct session *)*state)->db;
+	char sql[64];
+
+	assert_int_equal(sqlite3_exec(db, "SELECT * FROM ` packed`(x'0000',2)", NULL, NULL, NULL),
+			 SQLITE_OK);
+	for (size_t i = 0; i < sizeof arguments / sizeof *arguments; i++) {
+		snprintf(sql, sizeof sql, "SELECT * FROM ` packed`(%s)", arguments[i]);
+		assert_int_equal(sqlite3_exec(db, sql, NULL, NULL, NULL), SQLITE_ERROR);
+	}
+}
+
+/* How often the statement's SQL calls one of drover's functions. */
+static unsigned calls_in(struct session *s, const char *sql)
+{
+	unsigned n = 0;
+	struct err e;
+
+	assert_int_equal(plan_in(context_of(s), sql, &e), PLAN_DONE);
+	for (const char *at = buf_str(&plan.sql); (at = strstr(at, "my_")); at++)
+		n++;
+	return n;
+}
+
+static void a_before_trigger_adds_no_calls_for_columns_that_it_does_not_name(void **state)
+{
+	struct session *s = with_all_features(state);
+
+	RUN("CREATE TABLE narrow (a TEXT, b TEXT)");
+	RUN("CREATE TABLE wide (a TEXT, b TEXT, c INT NOT NULL, d TEXT NOT NULL, e INT DEFAULT 1)");
+	RUN("CREATE TRIGGER ni BEFORE INSERT ON narrow FOR EACH ROW SET NEW.b = UPPER(NEW.a)");
+	RUN("CREATE TRIGGER wi BEFORE INSERT ON wide FOR EACH ROW SET NEW.b = UPPER(NEW.a)");
+	RUN("CREATE TRIGGER nu BEFORE UPDATE ON narrow FOR EACH ROW SET NEW.b = UPPER(NEW.a)");
+	RUN("CREATE TRIGGER wu BEFORE UPDATE ON wide FOR EACH ROW SET NEW.b = UPPER(NEW.a)");
+	assert_int_equal(calls_in(s, "INSERT INTO wide (a, c, d) VALUES ('x', 1, 'y')"),
+			 calls_in(s, "INSERT INTO narrow (a) VALUES ('x')"));
+	assert_int_equal(calls_in(s, "UPDATE wide SET a = 'x', c = 1, d = 'y'"),
+			 calls_in(s, "UPDATE narrow SET a = 'x'"));
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, open_shop, close_shop)
@@ -412,6 +499,9 @@ int main(void)
 		TEST(the_session_state_is_an_input),
 		TEST(what_needs_io_is_left_to_the_caller),
 		TEST(a_range_is_counted_only_if_another_key_could_give_the_order),
+		TEST(the_sql_of_an_insert_does_not_depend_on_its_literal_rows),
+		TEST(malformed_packed_rows_are_an_error),
+		TEST(a_before_trigger_adds_no_calls_for_columns_that_it_does_not_name),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

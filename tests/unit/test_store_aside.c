@@ -336,6 +336,27 @@ static void definitions_and_full_text_go_to_the_writer(void **state)
 	rig_close(&g);
 }
 
+static void a_bulk_insert_runs_only_once(void **state)
+{
+	static struct rig g;
+	const struct sql_statement bulk = {
+		.text = slice_str("INSERT INTO other VALUES(1, " LONG ")"),
+		.descriptor = {.kind = SQL_KIND_SQLITE, .traits = TRAIT_BULK}};
+	struct write w;
+
+	(void)state;
+	open_rig(&g);
+	write_init(&w, &g, "");
+	buf_cut(&w.message, w.message.len - w.sql.statements.n);
+	sql_request_put(&w.message, &bulk, bulk.text);
+	assert_true(sql_request_decode(buf_slice(&w.message), &w.sql));
+	assert_int_equal(turn(&w), 0);
+	assert_true(w.request.wrote);
+	rig_same(&g);
+	write_done(&w);
+	rig_close(&g);
+}
+
 static void an_error_is_its_answer(void **state)
 {
 	static struct rig g;
@@ -675,6 +696,7 @@ int main(void)
 		cmocka_unit_test(a_key_taken_meanwhile_is_seen),
 		cmocka_unit_test(foreign_keys_hold),
 		cmocka_unit_test(definitions_and_full_text_go_to_the_writer),
+		cmocka_unit_test(a_bulk_insert_runs_only_once),
 		cmocka_unit_test(an_error_is_its_answer),
 		cmocka_unit_test(one_whose_rows_are_slow_to_find_succeeds),
 		cmocka_unit_test(one_that_is_given_up_leaves_nothing),

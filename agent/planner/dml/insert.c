@@ -31,6 +31,12 @@ bool insert_has_one_row(const struct insert *in)
 }
 
 /* With IGNORE, rows without their parents are left out. */
+static bool skips_orphans(const struct emit *m, const struct insert *in)
+{
+	return in->x->flags & AST_F_IGNORE && in->table->foreigns_n &&
+	       (m->stored || m->c->session->variables->foreign_key_checks);
+}
+
 static void put_parents(struct emit *m, const struct catalog *c, const struct insert *in)
 {
 	const struct my_table *t = in->table;
@@ -173,12 +179,23 @@ static bool runs_triggers(struct emit *m, const struct insert *in)
 			    (!f.writes && insert_has_one_row(in) && in->x->word != W_REPLACE));
 }
 
+/* Does the statement do little more than store its rows? */
+static bool is_bulk(const struct catalog *c, const struct insert *in)
+{
+	if (!in->packed || in->rules || in->late_n || in->x->word == W_REPLACE ||
+	    ast_find(in->x, AST_UPSERT) || ast_find(in->x, AST_RETURNING))
+		return false;
+	for (uint32_t i = 0; i < c->triggers_n; i++)
+		if (!c->triggers[i].is_rule && my_name_eq(c->triggers[i].table, in->table->name))
+			return false;
+	return true;
+}
+
 static void put_statement(struct emit *m, const struct catalog *c, struct insert *in,
 			  const struct catalog_table *t)
 {
 	const struct ast *x = in->x, *rows = ast_find(x, AST_ROWS);
-	bool checks = x->flags & AST_F_IGNORE && in->table->foreigns_n &&
-		      (m->stored || m->c->session->variables->foreign_key_checks);
+	bool checks = skips_orphans(m, in);
 	in->closes_up = insert_closes_up(m, in, rows, checks);
 	in->deletes = replace_deletes(m, c, in);
 	size_t start = m->out->len;
@@ -207,6 +224,8 @@ static void put_statement(struct emit *m, const struct catalog *c, struct insert
 	if (x == m->statement && !in->rules && x->word != W_REPLACE && !(x->flags & AST_F_IGNORE) &&
 	    !ast_find(x, AST_UPSERT) && !ast_find_query(x))
 		access_describe_insert(m, t);
+	if (!m->checked && is_bulk(c, in))
+		m->next.traits |= TRAIT_BULK;
 	emit_end_statement(m);
 }
 
@@ -242,6 +261,8 @@ void plan_insert(struct emit *m, const struct ast *x)
 	in.rules = in.each_row || rules_apply(m, in.table, W_INSERT);
 	in.runs_triggers = in.rules && runs_triggers(m, &in);
 	in.wrapped = in.rules || m->stored;
+	if (in.rules && !in.each_row && insert_has_one_row(&in) && !skips_orphans(m, &in))
+		in.only_row = emit_memory(m, in.table->columns_n * sizeof *in.only_row);
 	insert_choose_columns(m, &in);
 	if (spelling_checks(in.table))
 		in.spelled = emit_memory(m, in.table->columns_n * sizeof *in.spelled);

@@ -35,6 +35,8 @@ struct insert {
 	uint32_t named_n;	    /* columns of the query after the listed ones, for the same */
 	struct changed row;	    /* for values that name columns; row.table NULL: not made yet */
 	struct slice *spelled;	    /* a row's values, for spelling.h; NULL: it has no such keys */
+	struct slice *packed; /* by listed column, the SQL that reads its packed values; or NULL */
+	struct slice *only_row; /* by column, its values for the rules; NULL: they read a query */
 };
 
 void plan_insert(struct emit *m, const struct ast *x);
@@ -67,12 +69,21 @@ void insert_put_row(struct emit *m, struct insert *in, const struct ast *values,
  * the ids are assigned row by row. */
 bool insert_closes_up(const struct emit *m, const struct insert *in, const struct ast *rows,
 		      bool checks);
+/* Copies the output from `at` on to in->only_row, if there is one. */
+void insert_keep_value(struct emit *m, struct insert *in, uint32_t column, size_t at);
 /* Starts a row: each column has its default until it is assigned. */
 void insert_begin_row(struct emit *m, struct insert *in);
 /* Writes the defaults that name other columns, for a row whose values are in in->row. */
 void insert_put_late(struct emit *m, struct insert *in);
 /* Rewrites the row's values as unique keys spell them. Returns the offset of the last one. */
 size_t insert_put_spelled(struct emit *m, struct insert *in, size_t start, const char *between);
+
+/* --- insert_packed.c --- */
+
+/* Writes a query that returns the rows from the plan's only parameter. The INSERT stays one SQLite
+ * statement, and its values, errors and warnings are those of VALUES. A column must have literals
+ * in all rows, or DEFAULT in all, or NOW() in all. false: nothing was written. */
+bool insert_put_packed(struct emit *m, struct insert *in, const struct ast *rows);
 
 /* --- insert_query.c --- */
 /* INSERT … SELECT: its columns become those of a table ` new`. */

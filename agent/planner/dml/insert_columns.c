@@ -118,13 +118,11 @@ bool insert_is_given(const struct insert *in, uint32_t column)
 	return in->given && in->given[column] && trigger_keeps_null(&c);
 }
 
-static void add_default(struct emit *m, struct insert *in, uint32_t column)
+static void put_default(struct emit *m, const struct insert *in, uint32_t column)
 {
 	const struct my_column *c = &in->table->columns[column];
 	bool lax = m->lax;
 
-	emit_put(m, ",");
-	in->columns[in->columns_n++] = column;
 	if (insert_is_given(in, column) && trigger_keeps_null(c)) {
 		emit_put(m, "x''");
 		return;
@@ -138,6 +136,16 @@ static void add_default(struct emit *m, struct insert *in, uint32_t column)
 		emit_warning(m, 1364, "Field '%.*s' doesn't have a default value", (int)c->name.n,
 			     (const char *)c->name.p);
 	m->lax = lax;
+}
+
+static void add_default(struct emit *m, struct insert *in, uint32_t column)
+{
+	emit_put(m, ",");
+	size_t at = m->out->len;
+
+	in->columns[in->columns_n++] = column;
+	put_default(m, in, column);
+	insert_keep_value(m, in, column, at);
 }
 
 /* SQLite numbers the rows by an integer key, whatever its default is. */

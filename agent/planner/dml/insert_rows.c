@@ -20,6 +20,12 @@ static bool has_random_default(struct emit *m, const struct my_column *c)
 	return x && function_is_random(x);
 }
 
+void insert_keep_value(struct emit *m, struct insert *in, uint32_t column, size_t at)
+{
+	if (in->only_row && emit_ok(m) && buf_ok(m->out))
+		in->only_row[column] = emit_keep(m, slice_from(buf_slice(m->out), at));
+}
+
 void insert_begin_row(struct emit *m, struct insert *in)
 {
 	const struct scope scope = {.tables = &in->row.scope};
@@ -64,6 +70,7 @@ void insert_put_late(struct emit *m, struct insert *in)
 		emit_default(m, in->table, &in->table->columns[column]);
 		changed_take(m, &in->row, column, at);
 		emit_slice(m, in->row.values[column]);
+		insert_keep_value(m, in, column, at);
 		last = at;
 	}
 	if (in->checks && last)
@@ -73,7 +80,10 @@ void insert_put_late(struct emit *m, struct insert *in)
 
 static void put_number(struct emit *m, const struct insert *in, uint32_t row)
 {
-	emit_printf(m, "my_number(%u,", row - in->before);
+	if (in->packed)
+		emit_put(m, "my_number(_rowid_,");
+	else
+		emit_printf(m, "my_number(%u,", row - in->before);
 	EMIT(m, "$t)", in->table->name);
 }
 
@@ -82,8 +92,10 @@ static void put_one(struct emit *m, struct insert *in, const struct ast *x, uint
 {
 	const struct my_column *c = &in->table->columns[in->columns[at]];
 
-	if (in->classes.n && !in->closes_up &&
-	    dump_rows_put(m, x, c, in->classes.p[in->columns[at]])) {
+	if (in->packed && in->packed[at].p) {
+		emit_slice(m, in->packed[at]);
+	} else if (in->classes.n && !in->closes_up &&
+		   dump_rows_put(m, x, c, in->classes.p[in->columns[at]])) {
 		m->d->ids = at == in->numbered && row == 1 ? IDS_GIVEN : m->d->ids;
 	} else if (at == in->numbered && in->closes_up) {
 		put_number(m, in, row);
@@ -184,6 +196,7 @@ void insert_put_row(struct emit *m, struct insert *in, const struct ast *values,
 		if (in->spelled && emit_ok(m) && buf_ok(m->out))
 			in->spelled[column] =
 				emit_keep(m, slice_of(m->out->data + at, m->out->len - at));
+		insert_keep_value(m, in, column, at);
 		last = at;
 	}
 	if (in->spelled && *between == ',')
@@ -269,6 +282,8 @@ void insert_put_rows(struct emit *m, struct insert *in, const struct ast *rows)
 		 first_numbered = first_numbered_row(m, in, rows);
 
 	in->classes = dump_rows_loading(m, in->table);
+	if (first_numbered <= 1 && insert_put_packed(m, in, rows))
+		return;
 	emit_put(m, "VALUES");
 	for (const struct ast *r = rows->first; r && emit_ok(m); r = r->next, row++) {
 		/* () stands for defaults only. */

@@ -148,6 +148,11 @@ static bool literal_value(struct emit *m, const struct ast *x, const struct my_t
 	case AST_BITS:
 		*ret = bits_value(m, x, t);
 		return t->legacy || !collate_charset(*t);
+	case AST_INTRODUCED:
+		*ret = x->first->kind == AST_TEXT ? value_blob(x->first->text)
+						  : bits_value(m, x->first, t);
+		return my_name_eq(x->text, slice_str("binary")) &&
+		       (my_type_binary(*t) || t->base == MY_BIT);
 	case AST_INTEGER:
 	case AST_DECIMAL:
 	case AST_FLOAT:
@@ -233,36 +238,48 @@ static struct my_type stored_as(const struct emit *m, struct my_type t)
 	return t;
 }
 
-static void put_literal(struct emit *m, struct value in, bool number, const struct my_table *t,
-			const struct my_column *column, uint32_t row)
+/* The result may point into *space. */
+static struct value convert_literal(struct emit *m, struct value in, bool number,
+				    const struct my_table *t, const struct my_column *column,
+				    uint32_t row, struct buf *space)
 {
 	struct stored_fault fault = {0};
 	struct value v = in;
-	struct buf room;
 
-	if (in.type == VALUE_NULL && is_stamp(m, column)) {
-		emit_put(m, define_now(column->type));
-		return;
-	}
-	buf_init(&room, ROOM_BYTES_MAX);
 	if (in.type != VALUE_NULL) {
 		struct my_type type = stored_as(m, column->type);
-		v = stored_value(&type, in, number, &room, &fault);
+		v = stored_value(&type, in, number, space, &fault);
 		v = stored_wanted(&column->type, v, clock_unwanted(m), &fault);
 	} else if (column->flags & MY_NOT_NULL && !(column->flags & MY_AUTO_INCREMENT)) {
 		stored_wrong(&fault, 1048, NULL);
-		v = stored_for_null(&column->type, &room);
+		v = stored_for_null(&column->type, space);
 	}
 	bool refuses = !m->lax || fault.number == 3140 || (fault.number == 1048 && m->alone);
 	if (fault.cut || (fault.number && !refuses))
 		warn(m, fault, in, t, column, row);
 	if (fault.number && refuses)
 		refuse(m, fault, in, t, column, row);
-	else if (!buf_ok(&room))
+	else if (!buf_ok(space))
 		m->rc = m->rc ? m->rc : err_set(m->e, ERR_LIMIT, "a value is too large");
 	else
-		put_value(m, &v);
-	buf_done(&room);
+		return v;
+	return value_null();
+}
+
+static void put_literal(struct emit *m, struct value in, bool number, const struct my_table *t,
+			const struct my_column *column, uint32_t row)
+{
+	struct buf space;
+
+	if (in.type == VALUE_NULL && is_stamp(m, column)) {
+		emit_put(m, define_now(column->type));
+		return;
+	}
+	buf_init(&space, ROOM_BYTES_MAX);
+	struct value v = convert_literal(m, in, number, t, column, row, &space);
+
+	put_value(m, &v);
+	buf_done(&space);
 }
 
 /* --- what is known later --- */
@@ -433,11 +450,35 @@ static void put_default(struct emit *m, const struct ast *name, const struct my_
 			  v.keyed && my_type_spills(v.type) ? term_first_operand(v.term) : v.term);
 }
 
+/* Is it a literal that can be converted before the statement runs? */
+static bool is_convertible(struct emit *m, const struct ast *x, const struct my_column *column,
+			   struct value *ret, bool *ret_number)
+{
+	return literal_value(m, x, &column->type, ret, ret_number) && !clock_moves(m, x) &&
+	       (ret->type == VALUE_NULL || !clock_shifts(m, column)) &&
+	       !is_late(m, *ret, *ret_number, column);
+}
+
+bool stored_literal(struct emit *m, const struct ast *x, const struct my_table *t,
+		    const struct my_column *column, uint32_t row, struct buf *space,
+		    struct value *ret)
+{
+	struct value v;
+	bool number;
+
+	if (!is_convertible(m, x, column, &v, &number) ||
+	    (v.type == VALUE_NULL && is_stamp(m, column)))
+		return false;
+	buf_clear(space);
+	*ret = convert_literal(m, v, number, t, column, row, space);
+	return true;
+}
+
 void emit_stored(struct emit *m, const struct ast *x, const struct my_table *t,
 		 const struct my_column *column, uint32_t row)
 {
 	struct value v;
-	bool number, shifts = clock_shifts(m, column);
+	bool number;
 
 	if (x->kind == AST_DEFAULT) {
 		put_default(m, x->first, t, column, row);
@@ -445,8 +486,7 @@ void emit_stored(struct emit *m, const struct ast *x, const struct my_table *t,
 		lift_stored(m, x, column, stored_as(m, column->type));
 	} else if (column->flags & MY_FREE) {
 		put_free(m, x, column);
-	} else if (literal_value(m, x, &column->type, &v, &number) && !clock_moves(m, x) &&
-		   (!shifts || v.type == VALUE_NULL) && !is_late(m, v, number, column)) {
+	} else if (is_convertible(m, x, column, &v, &number)) {
 		put_literal(m, v, number, t, column, row);
 	} else {
 		emit_term(m, stored_resolve(m, x, t, column, row));

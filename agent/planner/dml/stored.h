@@ -9,6 +9,11 @@
  * when the statement runs. `row`: from 1, for the errors; 0: there are many. */
 void emit_stored(struct emit *m, const struct ast *x, const struct my_table *t,
 		 const struct my_column *column, uint32_t row);
+/* The value that emit_stored() would write, with the same errors and warnings. It may point into
+ * *space. false: it is known only when the statement runs. The column must not be MY_FREE. */
+bool stored_literal(struct emit *m, const struct ast *x, const struct my_table *t,
+		    const struct my_column *column, uint32_t row, struct buf *space,
+		    struct value *ret);
 /* The column's default value, as stored; false: it has none. */
 bool emit_default(struct emit *m, const struct my_table *t, const struct my_column *column);
 /* The same as a value; it is an error if there is none. */

@@ -11,17 +11,20 @@ void rules_insert(struct emit *m, const struct insert *in, size_t at)
 
 	if (!program_init(&p, m, t, none, none, none))
 		return;
-	insert_name_rows(m, in);
-	emit_insert(m, m->out->len - 1, "MATERIALIZED ");
-	EMIT(m, "$s) ", rows);
+	if (!in->only_row) {
+		insert_name_rows(m, in);
+		emit_insert(m, m->out->len - 1, "MATERIALIZED ");
+		EMIT(m, "$s) ", rows);
+	}
 	size_t items = m->out->len;
-	emit_put(m, " FROM ` rows` WHERE CASE");
+	emit_put(m, in->only_row ? "" : " FROM ` rows`");
+	emit_put(m, " WHERE CASE WHEN 0 THEN 0");
 	steps_take_row(&p, in, "column%");
 	if (steps_insert(&p, in))
 		steps_check(&p);
 	emit_put(m, " ELSE 1 END");
 	size_t middle = m->out->len;
-	steps_put_registers(&p);
+	steps_put_values(&p);
 	emit_turn(m, items, middle);
 }
 
@@ -49,6 +52,6 @@ void rules_update(struct emit *m, const struct changed *c)
 	}
 
 	emit_put(m, ")=(");
-	steps_put_registers(&p);
+	steps_put_values(&p);
 	emit_turn(m, start, middle);
 }

@@ -71,7 +71,7 @@ struct slice rules_script_insert(struct emit *m, const struct insert *in)
 
 	size_t at = m->out->len;
 	insert_begin(m, in);
-	steps_put_registers(&p);
+	steps_put_values(&p);
 	emit_put(m, " WHERE my_counted(1)");
 	return emit_take(m, at);
 }

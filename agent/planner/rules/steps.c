@@ -1,9 +1,11 @@
 #include "agent/planner/rules/steps.h"
 
+#include "agent/planner/ddl/define.h"
 #include "agent/planner/ddl/trigger.h"
 #include "agent/planner/dml/insert.h"
 #include "agent/planner/dml/stored.h"
 #include "common/mysql/collation.h"
+#include "common/sql_token.h"
 
 #include <string.h>
 
@@ -105,7 +107,7 @@ void steps_check(struct program *p)
 	}
 }
 
-void steps_put_registers(struct program *p)
+void steps_put_values(struct program *p)
 {
 	const char *between = "SELECT ";
 
@@ -127,6 +129,17 @@ static void wrap(struct program *p, uint32_t column, const char *before, const c
 	program_set(p, column, at);
 }
 
+/* Is it a string, a number or a lifted literal? Other parameters are within a conversion. */
+static bool is_literal(struct slice sql)
+{
+	size_t at = 0;
+
+	for (struct token t; (t = token_next(sql, &at)).kind != TOKEN_END;)
+		if (t.kind == TOKEN_WORD || t.kind == TOKEN_QUOTED)
+			return false;
+	return true;
+}
+
 /* A trigger may have left NULL in a column that must not have it. */
 static void require(struct program *p, const bool *columns)
 {
@@ -134,10 +147,14 @@ static void require(struct program *p, const bool *columns)
 
 	for (uint32_t i = 0; columns && i < t->columns_n; i++) {
 		size_t at = p->m->out->len;
-		if (!columns[i] || !(t->columns[i].flags & MY_NOT_NULL) || !p->row.values[i].p)
+		if (!columns[i] || !(t->columns[i].flags & MY_NOT_NULL) || !p->row.values[i].p ||
+		    is_literal(p->row.values[i]))
 			continue;
 		emit_name(p->m, t->columns[i].name);
-		rules_put(p, emit_take(p->m, at), &t->columns[i]);
+		struct slice name = emit_take(p->m, at);
+		EMIT(p->m, "ifnull($s,", p->row.values[i]); /* other values are converted already */
+		rules_put(p, name, &t->columns[i]);
+		emit_put(p->m, ")");
 		program_set(p, i, at);
 	}
 }
@@ -160,19 +177,94 @@ static void run_insert_triggers(struct program *p, const struct insert *in)
 	require(p, in->given);
 }
 
+static void mark_names(const struct my_table *t, const struct ast *x, bool *named)
+{
+	uint32_t column = x->kind == AST_COLUMN ? my_table_column(t, x->text) : UINT32_MAX;
+
+	if (column != UINT32_MAX)
+		named[column] = true;
+	for (x = x->first; x; x = x->next)
+		mark_names(t, x, named);
+}
+
+static void mark_expression(struct program *p, struct slice text, bool *named)
+{
+	unsigned modes = p->m->modes;
+	struct slice sql;
+
+	p->m->modes = 0; /* as in rules_put() */
+	const struct ast *x = text.p ? define_parse_expression(p->m, text, &sql) : NULL;
+
+	p->m->modes = modes;
+	if (x)
+		mark_names(p->row.table, x, named);
+}
+
+/* The columns that a rule or BEFORE trigger may read or set. NULL: no memory. */
+static bool *named_columns(struct program *p, enum word event)
+{
+	const struct my_table *t = p->row.table;
+	const struct catalog *c = p->m->fires;
+	bool *named = emit_memory(p->m, t->columns_n);
+	struct trigger trigger;
+	struct my_check check;
+
+	if (!named)
+		return NULL;
+	for (uint32_t i = 0; i < t->columns_n; i++)
+		mark_expression(p, t->columns[i].generated, named);
+	for (uint32_t i = 0; rules_next_check(t, &i, &check);)
+		mark_expression(p, check.expression, named);
+	for (uint32_t i = 0; c && i < c->triggers_n; i++)
+		if (read_before(p, &c->triggers[i], event, &trigger))
+			mark_names(t, trigger.body, named);
+	return named;
+}
+
+/* Without a call or a query, it does not matter when a value is evaluated, or how often. */
+static bool is_inert(struct slice sql)
+{
+	size_t at = 0;
+
+	for (struct token t; (t = token_next(sql, &at)).kind != TOKEN_END;)
+		if (token_is_word(t, "SELECT") ||
+		    (t.kind == TOKEN_WORD && token_is_char(token_peek(sql, at), '(')))
+			return false;
+	return true;
+}
+
+/* Gives a column the value from `at` on, in a register only if it needs one. */
+static void assign(struct program *p, uint32_t column, size_t at, bool is_read)
+{
+	if (p->script || !emit_ok(p->m) || is_read ||
+	    !is_inert(slice_from(buf_slice(p->m->out), at)))
+		program_set(p, column, at);
+	else
+		changed_take(p->m, &p->row, column, at);
+}
+
 void steps_take_row(struct program *p, const struct insert *in, const char *form)
 {
 	const struct my_table *t = in->table;
+	const bool *named = named_columns(p, W_INSERT);
 
-	for (uint32_t i = 0; i < t->columns_n; i++) {
+	for (uint32_t i = 0, place = 1; named && i < in->columns_n; i++) {
+		uint32_t column = in->columns[i];
 		size_t at = p->m->out->len;
-		if (!insert_writes(in, i) || t->columns[i].generated.p)
+		if (insert_is_generated(&t->columns[column]))
 			continue;
-		if (insert_place_of(in, i))
-			emit_term(p->m, term_series(p->m, form, insert_place_of(in, i), 1));
+		if (in->only_row)
+			emit_slice(p->m, in->only_row[column]);
 		else
-			emit_default(p->m, t, &t->columns[i]);
-		program_set(p, i, at);
+			emit_term(p->m, term_series(p->m, form, place++, 1));
+		assign(p, column, at, named[column]);
+	}
+	for (uint32_t i = 0; named && i < t->columns_n; i++) {
+		size_t at = p->m->out->len;
+		if (p->row.values[i].p || !insert_writes(in, i) || t->columns[i].generated.p)
+			continue;
+		emit_default(p->m, t, &t->columns[i]);
+		assign(p, i, at, named[i]);
 	}
 }
 
@@ -188,16 +280,18 @@ bool steps_update(struct program *p, const struct slice *values, bool nullable)
 {
 	const struct my_table *t = p->row.table;
 	bool *sets = emit_memory(p->m, t->columns_n);
+	const bool *named = named_columns(p, W_UPDATE);
 	struct my_check first;
 
-	if (!sets)
+	if (!sets || !named)
 		return false;
 	for (uint32_t i = 0; i < t->columns_n; i++) {
 		size_t at = p->m->out->len;
 		if (!values[i].p)
 			continue;
 		emit_slice(p->m, values[i]);
-		program_set(p, i, at);
+		/* require() must warn of a NULL for each row, so it must not see a constant. */
+		assign(p, i, at, named[i] || !is_literal(values[i]));
 	}
 
 	/* Within an UPDATE, only a stored trigger can skip a row, and SQLite would evaluate a

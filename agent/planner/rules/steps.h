@@ -5,7 +5,8 @@
 
 #include "agent/planner/rules/rules.h"
 
-/* Gives the registers the values of a new row. `form` has % for a value's place, from 1. */
+/* Gives the program the values of a new row. `form` has % for a value's place, from 1. Outside of
+ * scripts, a plain value that no rule names gets no register, so it costs nothing. */
 void steps_take_row(struct program *p, const struct insert *in, const char *form);
 /* Both run the BEFORE triggers and compute the generated columns. They return whether the program
  * has the triggers and should check the row; otherwise stored triggers do both. */
@@ -14,7 +15,7 @@ bool steps_insert(struct program *p, const struct insert *in);
 bool steps_update(struct program *p, const struct slice *values, bool nullable);
 /* With IGNORE, a row that fails is left out. */
 void steps_check(struct program *p);
-/* SELECT and the registers of the columns that have one. */
-void steps_put_registers(struct program *p);
+/* SELECT and the values of the columns that have one. */
+void steps_put_values(struct program *p);
 
 #endif

@@ -359,3 +359,21 @@ void result_wrong_arguments(sqlite3_context *c, const char *function)
 		    "wrong number of arguments to function %s", function);
 	errors_raise(c, &e);
 }
+
+void result_value(sqlite3_context *c, const struct value *v)
+{
+	switch (v->type) {
+	case VALUE_NULL:
+		sqlite3_result_null(c);
+		break;
+	case VALUE_INT:
+		sqlite3_result_int64(c, v->i);
+		break;
+	case VALUE_REAL:
+		sqlite3_result_double(c, v->r);
+		break;
+	default:
+		result_slice(c, slice_of(v->s.n ? (const void *)v->s.p : "", v->s.n),
+			     v->type == VALUE_BLOB);
+	}
+}

@@ -15,6 +15,7 @@
 #include "common/mysql/decimal.h"
 #include "common/mysql/moment.h"
 #include "common/mysql/number.h"
+#include "common/proto/value.h"
 
 #include <sqlite3.h>
 
@@ -58,6 +59,7 @@ void result_init(sqlite3_context *c, struct buf *b);
 void result_text(sqlite3_context *c, struct buf *b);
 void result_blob(sqlite3_context *c, struct buf *b);
 void result_slice(sqlite3_context *c, struct slice text, bool binary);
+void result_value(sqlite3_context *c, const struct value *v);
 void result_moment(sqlite3_context *c, const struct moment *m);
 /* Returns a number if SQLite can represent all its digits, else a string; the subtype holds the
  * scale. result_exact always returns a string. */

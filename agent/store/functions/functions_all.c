@@ -5,6 +5,7 @@
 #include "agent/store/functions/local.h"
 #include "agent/store/functions/many.h"
 #include "agent/store/functions/optimizations.h"
+#include "agent/store/functions/packed.h"
 #include "agent/store/functions/queue.h"
 #include "agent/store/functions/sizes.h"
 #include "agent/store/functions/warned.h"
@@ -36,6 +37,7 @@ int functions_register(sqlite3 *db, struct err *e)
 								      functions_register_numbering,
 								      functions_register_spelling,
 								      functions_register_walk,
+								      packed_register,
 								      functions_register_percentile,
 								      sqlite_collations_register,
 								      NULL};

@@ -133,15 +133,8 @@ static void queued(sqlite3_context *c, int n, sqlite3_value **values)
 	int i = sqlite3_value_int(values[0]);
 
 	(void)n;
-	if (!queue.at || i < 0 || i >= queue.width)
-		return;
-	const struct value *v = &queue.row[i];
-	if (v->type == VALUE_INT)
-		sqlite3_result_int64(c, v->i);
-	else if (v->type == VALUE_REAL)
-		sqlite3_result_double(c, v->r);
-	else if (v->type != VALUE_NULL)
-		result_slice(c, v->s, v->type == VALUE_BLOB);
+	if (queue.at && i >= 0 && i < queue.width)
+		result_value(c, &queue.row[i]);
 }
 
 static void skip(sqlite3_context *c, int n, sqlite3_value **values)

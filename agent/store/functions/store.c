@@ -70,24 +70,6 @@ static struct value value_of(sqlite3_value *v, const struct my_type *t, struct b
 	}
 }
 
-static void answer(sqlite3_context *c, struct value v)
-{
-	switch (v.type) {
-	case VALUE_NULL:
-		sqlite3_result_null(c);
-		break;
-	case VALUE_INT:
-		sqlite3_result_int64(c, v.i);
-		break;
-	case VALUE_REAL:
-		sqlite3_result_double(c, v.r);
-		break;
-	default:
-		result_slice(c, slice_of(v.s.n ? (const void *)v.s.p : "", v.s.n),
-			     v.type == VALUE_BLOB);
-	}
-}
-
 static void convert(sqlite3_context *c, struct target *t, sqlite3_value **values)
 {
 	struct stored_fault fault = {0};
@@ -149,7 +131,7 @@ static void convert(sqlite3_context *c, struct target *t, sqlite3_value **values
 	} else if (!buf_ok(&room) || !buf_ok(&shown)) {
 		sqlite3_result_error_toobig(c);
 	} else {
-		answer(c, v);
+		result_value(c, &v);
 	}
 out:
 	buf_done(&room);

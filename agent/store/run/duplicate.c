@@ -130,19 +130,35 @@ static void on_row(void *ctx, sqlite3 *db, int op, const char *db_name, const ch
 	}
 }
 
-/* Rewrites the statement, with its parameters, to replace rows. NULL: not possible for it. */
+/* Rewrites the statement to replace rows. NULL: not possible for it. */
 static char *replacing(struct statement *st)
 {
 	static const char *const begins[] = {"INSERT INTO ", "UPDATE "};
-	char *sql = sqlite3_expanded_sql(st->stmt), *made = NULL;
+	const char *sql = sqlite3_sql(st->stmt);
+	char *made = NULL;
 
-	for (size_t i = 0; sql && !made && i < 2; i++) {
+	for (size_t i = 0; !made && i < 2; i++) {
 		size_t n = strcspn(begins[i], " ");
 		if (strncmp(sql, begins[i], strlen(begins[i])) == 0)
 			made = sqlite3_mprintf("%.*s OR REPLACE%s", (int)n, sql, sql + n);
 	}
-	sqlite3_free(sql);
 	return made;
+}
+
+static void run_with_params(struct run *run, const char *sql)
+{
+	struct rd params = run->params;
+	sqlite3_stmt *stmt;
+	struct err ignored;
+
+	if (connection_prepare(run->c, sql, &stmt, &ignored))
+		return;
+	for (int i = 1; i <= sqlite3_bind_parameter_count(stmt); i++) {
+		struct value v = value_get(&params);
+		connection_bind(stmt, i, &v);
+	}
+	connection_finish(run->c, stmt, &ignored);
+	sqlite3_finalize(stmt);
 }
 
 /* For "index 't.k.prefix'", SQLite's error names no columns. They are those of the key's other
@@ -180,7 +196,7 @@ void duplicate_tell(struct run *run, struct statement *st, struct err *e)
 	if (find_columns(run, e->detail.object, &s) &&
 	    !connection_exec(c, "SAVEPOINT drover_duplicate", NULL)) {
 		sqlite3_preupdate_hook(c->db, on_row, &s);
-		connection_exec(c, sql, NULL);
+		run_with_params(run, sql);
 		capture_hook(&run->ns->capture, true);
 		connection_exec(c, "ROLLBACK TO drover_duplicate", NULL);
 		connection_exec(c, "RELEASE drover_duplicate", NULL);

@@ -396,6 +396,9 @@ int run_prepared(struct run *run, struct statement *st, const struct sql_stateme
 	int code;
 
 	run->descriptor = q->descriptor;
+	run->params = q->params;
+	if (run->ns && q->descriptor.traits & TRAIT_BULK)
+		connection_limit(run->c, 0);
 	if (run->r->sql->denied && (code = needs_check(st, run->r->sql->denied, e)))
 		return code;
 	if (run->ns && run->ns->store->offline_node && (code = run_hooks.branch_admit(run, st, e)))

@@ -30,6 +30,7 @@ struct run {
 	struct foreign *foreign;	 /* foreign.h; or NULL */
 	struct store_request *r;
 	struct sql_descriptor descriptor; /* of the current statement */
+	struct rd params;		  /* likewise */
 	uint64_t rows_max;
 	bool writes;	      /* a reader met a statement that writes; nothing was done */
 	bool began;	      /* the savepoint is open */
