@@ -203,6 +203,13 @@ enum plan_cache_result plan_cache_find(struct plan_cache *cache, struct slice sq
 	return PLAN_CACHE_MISS;
 }
 
+bool plan_cache_tries_again(const struct plan_cache *cache)
+{
+	const struct plan_cache_entry *entry = cache->entry;
+
+	return entry && !entry->plans && entry->credit >= 0 && entry->credit < CREDIT_MAX - 1;
+}
+
 /* --- adding --- */
 
 bool plan_cache_accepts(const struct plan *d)

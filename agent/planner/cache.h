@@ -58,6 +58,8 @@ enum plan_cache_result {
 enum plan_cache_result plan_cache_find(struct plan_cache *cache, struct slice sql,
 				       const struct plan_context *c, struct plan *d);
 
+/* After PLAN_CACHE_MISS: has the shape been planned before, without getting a cached plan? */
+bool plan_cache_tries_again(const struct plan_cache *cache);
 /* Can the plan be reused for later statements? */
 bool plan_cache_accepts(const struct plan *d);
 void plan_cache_add(struct plan_cache *cache, const struct plan *d, const struct plan_session *s,

@@ -16,6 +16,13 @@ tpcc() { # COMMAND SEED
 		--mysql-db=main --threads=4 --rand-seed="$2" --events=500 --time=0 "$ROOT/tests/bench/tpcc.lua" "$1" \
 		>"$WORK/sysbench" && awk '$1 == "queries:" { print $2 }' "$WORK/sysbench"
 }
+wide() { # SEED
+	local id
+	for id in $(seq "${1}000" "${1}039"); do
+		echo "INSERT INTO wide (id, c1) VALUES ('$id', 'a$id'); UPDATE wide SET c2 = 'b$id' WHERE id = $id;"
+	done >"$WORK/wide.sql"
+	m "BEGIN; $(cat "$WORK/wide.sql") COMMIT" && echo 80
+}
 seed=0
 stays_compiled() { # WHAT WORKLOAD...
 	local what=$1 before n
@@ -48,6 +55,13 @@ run_is 0 'a table is altered' m 'ALTER TABLE payment ADD note TEXT'
 stays_compiled 'after a schema change' turns 1
 must sql "SELECT count(*) FROM sqlite_schema WHERE sql LIKE '%drover_fires%'"
 like "$out" '\b0\b' 'the stored triggers are unchanged'
+
+body=$(seq 40 | sed "s/.*/IF NEW.c& = '' THEN SET NEW.c& = CONCAT('x', NEW.id); END IF;/")
+run_is 0 'a wide table gets long triggers' m "DELIMITER //
+	CREATE TABLE wide (id INT PRIMARY KEY $(seq -f ", c%g VARCHAR(20) NOT NULL DEFAULT ''" 40))//
+	CREATE TRIGGER filled BEFORE INSERT ON wide FOR EACH ROW BEGIN $body END//
+	CREATE TRIGGER refilled BEFORE UPDATE ON wide FOR EACH ROW BEGIN $body END"
+stays_compiled 'long BEFORE triggers' wide
 
 run_is 0 'the TPC-C-like tables are filled' tpcc prepare 1
 stays_compiled 'TPC-C-like' tpcc run

@@ -26,6 +26,7 @@ struct planning {
 struct limits {
 	struct allowance allowance; /* must be first */
 	struct mysql_session *s;
+	const struct plan_cache *cache;
 	uint64_t began_us, checked_us; /* 0: the clock has not been read yet */
 };
 
@@ -130,7 +131,8 @@ static bool is_slow(struct allowance *a)
 
 	if (!l->began_us)
 		l->began_us = now_us;
-	return now_us - l->began_us > PLANNING_INLINE_US;
+	return now_us - l->began_us >
+	       (plan_cache_tries_again(l->cache) ? PLANNING_REPEATED_US : PLANNING_INLINE_US);
 }
 
 static bool is_unwanted(struct allowance *a)
@@ -171,6 +173,7 @@ static int plan_within(struct limits *l, struct plan_cache *cache, const struct 
 	struct run *run = &l->s->run;
 	struct lexer at = run->at;
 
+	l->cache = cache;
 	allowance_begin(&l->allowance);
 	int rc = plans_next(cache, &run->d, &run->at, c, e);
 	allowance_done(&l->allowance);

@@ -20,6 +20,9 @@
 
 #define PLANNING_TEXT_BYTES 32768
 #define PLANNING_INLINE_US 2000
+#define PLANNING_REPEATED_US                                                \
+	10000 /* for a shape that recurs, or its plan would never be cached \
+	       */
 
 struct mysql_session;
 

@@ -130,6 +130,8 @@ int plans_next(struct plan_cache *cache, struct plan *d, struct lexer *l,
 					       : PLAN_CACHE_SKIP;
 	char digest[NORMALIZE_BYTES_MAX];
 
+	if (cache && found == PLAN_CACHE_SKIP)
+		cache->entry = NULL;
 	if (found == PLAN_CACHE_HIT) {
 		l->p += cache->shape.end;
 		return 1;

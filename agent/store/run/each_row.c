@@ -86,7 +86,7 @@ static int run_one(struct script *s, struct slice text, struct err *e)
 	int32_t offset;
 
 	statement_script_init(&one, text);
-	one.verbatim = true;
+	one.verbatim = one.reused = true;
 	queue_forget_counted();
 	int code = statement_next(run->c, &one, &st, &offset, e);
 	if (!code && (!st || st->kind > STATEMENT_WRITE))

@@ -493,6 +493,7 @@ static int run_text(struct run *run, const struct sql_statement *q, int32_t *ret
 	statement_script_init(&script, q->text);
 	/* A definition's text goes into the log, and a finder shares its statement's parameters. */
 	script.verbatim = define_asked(run) || q->descriptor.access.n;
+	script.reused = q->params_n > 0;
 	while (!(code = statement_next(run->c, &script, &st, ret_offset, e)) && st) {
 		struct sql_statement given = *q;
 		if (script.literals_n) {

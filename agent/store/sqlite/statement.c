@@ -14,7 +14,7 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-#define CACHED_TEXT_MAX 16384 /* longer texts are rarely sent twice */
+#define CACHED_TEXT_MAX 16384 /* longer texts are rarely sent twice, unless they are `reused` */
 #define FACTORED_TEXT_MAX 65536
 
 void statement_tables_add(struct statement_tables *set, uint64_t table)
@@ -87,6 +87,17 @@ static void lru_push(struct statement_cache *cache, struct statement *st)
 	cache->newest = st;
 }
 
+/* A long statement takes several places, so that the cache's memory has the same bound. */
+static uint32_t places_of(const struct statement *st)
+{
+	return (uint32_t)((st->text_n + CACHED_TEXT_MAX - 1) / CACHED_TEXT_MAX);
+}
+
+static bool is_cacheable(const struct statement_script *s)
+{
+	return s->text.n <= (s->reused ? FACTORED_TEXT_MAX : CACHED_TEXT_MAX);
+}
+
 static void cache_drop(struct statement_cache *cache, struct statement *st)
 {
 	struct statement **at = &cache->slots[st->hash & (cache->slots_n - 1)];
@@ -95,7 +106,7 @@ static void cache_drop(struct statement_cache *cache, struct statement *st)
 		at = &(*at)->chain;
 	*at = st->chain;
 	lru_unlink(cache, st);
-	cache->used--;
+	cache->used -= places_of(st);
 	statement_free(st);
 }
 
@@ -103,14 +114,14 @@ static void cache_add(struct statement_cache *cache, struct statement *st)
 {
 	struct statement **slot = &cache->slots[st->hash & (cache->slots_n - 1)];
 
-	if (cache->used == cache->max)
+	while (cache->used + places_of(st) > cache->max)
 		cache_drop(cache, cache->oldest);
 	slot = &cache->slots[st->hash & (cache->slots_n - 1)];
 	st->chain = *slot;
 	*slot = st;
 	st->cached = true;
 	lru_push(cache, st);
-	cache->used++;
+	cache->used += places_of(st);
 }
 
 static uint64_t cache_hash(const struct statement_cache *cache, struct slice text)
@@ -238,8 +249,7 @@ static int prepare_at(struct connection *c, struct statement_script *s,
 	c->collect = &k;
 	c->refusal_code = 0;
 	int rc = sqlite3_prepare_v3(c->db, text, (int)left + 1,
-				    left <= CACHED_TEXT_MAX ? SQLITE_PREPARE_PERSISTENT : 0, &stmt,
-				    &tail);
+				    is_cacheable(s) ? SQLITE_PREPARE_PERSISTENT : 0, &stmt, &tail);
 	if (rc == SQLITE_ERROR && c->refusal_code == 0 && strcasestr(text, "auto_increment"))
 		rc = prepare_reworded(c, slice_of(text, left), &stmt, &tail);
 	c->collect = NULL;
@@ -296,7 +306,7 @@ static int script_start(struct statement_script *s, struct err *e)
 static int prepare_next(struct connection *c, struct statement_script *s, uint64_t hash,
 			struct statement **ret_statement, int32_t *ret_offset, struct err *e)
 {
-	bool first = !s->copy, whole = first && s->text.n <= CACHED_TEXT_MAX;
+	bool first = !s->copy, whole = first && is_cacheable(s);
 	struct statement *st = NULL;
 
 	if (first && script_start(s, e))
@@ -357,7 +367,7 @@ static int find_next(struct connection *c, struct statement_script *s,
 	uint64_t hash = 0;
 
 	*ret_offset = -1;
-	if (!s->copy && !s->ended && s->text.n <= CACHED_TEXT_MAX) {
+	if (!s->copy && !s->ended && is_cacheable(s)) {
 		hash = cache_hash(&c->cache, s->text);
 		st = cache_find(&c->cache, s->text, hash);
 		if (st)

@@ -108,6 +108,7 @@ struct statement_script {
 	size_t base; /* where the current statement starts */
 	bool ended;
 	bool verbatim; /* set by the caller: literals stay in the text */
+	bool reused; /* likewise: its values are parameters, so even a long text will come again */
 	/* literals.h: the parameters of the text's only statement; 0: it has those of the request
 	 */
 	uint32_t literals_n;
