@@ -182,6 +182,12 @@ void strand_help_briefly(void)
 	help(BRIEF_ONES);
 }
 
+void strand_help_quickly(void)
+{
+	assert(noted.gathers);
+	help(QUICK_ONES);
+}
+
 /* The lock is held, but not meanwhile. May return early. */
 static void sleep_until(struct strand *s, uint64_t until_us)
 {

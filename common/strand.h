@@ -67,6 +67,8 @@ void strand_help(bool may_stay);
 /* For a thread that others wait for, too: leaves strands that wait for the disk to their threads.
  */
 void strand_help_briefly(void);
+/* For a busy thread: runs only the quick ones. */
+void strand_help_quickly(void);
 /* Wakes the threads of the strands that this thread has noted. */
 void strand_pass_on(void);
 

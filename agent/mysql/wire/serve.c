@@ -4,6 +4,7 @@
 #include "agent/mysql/wire/cursor.h"
 #include "agent/mysql/wire/login.h"
 #include "agent/mysql/wire/reply.h"
+#include "agent/mysql/wire/timeouts.h"
 #include "agent/request/base/service.h"
 #include "agent/request/base/sessions.h"
 #include "agent/request/read/pool_here.h"
@@ -12,21 +13,14 @@
 #include "common/thread.h"
 
 #include <errno.h>
-#include <limits.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 
 #define SWEEP_MS 1000
 #define ABANDONED_MS 500 /* a query that runs for longer ends when its client disconnects */
-#define LOGIN_MS 10000
-#define DRAIN_MS 2000
-#define PACKET_MS 30000 /* plus one second for each of: */
-#define PACKET_BYTES_PER_S 16384
-#define ALONE_MS 5    /* since another client's request */
-#define CALM_EVENTS 4 /* at once; when there are more, this thread has enough to do */
-#define REST_MS 2000  /* idle connections then free their buffers */
+#define ALONE_MS 5	 /* since another client's request */
+#define CALM_EVENTS 4	 /* at once; when there are more, this thread has enough to do */
+#define REST_MS 2000	 /* idle connections then free their buffers */
 
 /* The loop whose round this thread is running. */
 static _Thread_local struct mysql_loop *serving;
@@ -65,19 +59,23 @@ static bool is_alone(struct mysql_conn *c)
 	return now_ms >= s->others_ms + ALONE_MS;
 }
 
-/* This thread does the node's work for a request itself, if it has the time: else it goes on with
- * the others' requests, and the node's threads are woken. */
-static void gather_if_calm(struct mysql_conn *c)
+/* Decides whether this thread does the node's work for the request, after the round. It does if it
+ * has the time. Even a busy one starts the heartbeats that confirm its queries, so that they all
+ * share them. false: the node's threads are to be woken now. */
+static bool gather(struct mysql_conn *c)
 {
 	struct mysql_loop *l = c->loop;
+	bool busy = l->events_n > CALM_EVENTS;
 
 	l->alone = c->alone = is_alone(c);
 	/* Others may be waiting for a transaction's locks, so its step starts at once. */
-	if (l->gathers || l->events_n > CALM_EVENTS || (c->session.open && !l->alone) ||
-	    !turns_has_stand_in(&l->turns))
-		return;
+	if ((busy && (!c->queries || c->session.in_transaction)) ||
+	    (c->session.open && !l->alone) || !turns_has_stand_in(&l->turns))
+		return false;
+	if (!l->gathers)
+		strand_gather();
 	l->gathers = true;
-	strand_gather();
+	return true;
 }
 
 /* Writes responses, and the further portions of a result, until the socket takes no more. */
@@ -153,8 +151,10 @@ static void submit(struct mysql_conn *c)
 {
 	note_request(c);
 	atomic_store(&c->away, CONN_AWAY);
-	gather_if_calm(c);
+	bool gathered = gather(c);
 	session_submit(&c->session, on_answer, c);
+	if (!gathered)
+		strand_pass_on();
 }
 
 /* The connection comes back in the next round. */
@@ -286,16 +286,6 @@ static void take_returned(struct mysql_loop *l)
 	}
 }
 
-/* The value of a variable that counts seconds. */
-static uint64_t limit_ms(const struct mysql_conn *c, const char *variable)
-{
-	struct value limit_s;
-	bool set = variables_get(&c->session.variables, slice_str(variable), &limit_s) &&
-		   limit_s.type == VALUE_INT && limit_s.i > 0;
-
-	return set ? (uint64_t)limit_s.i * 1000 : UINT64_MAX;
-}
-
 /* --- what sessions may ask of the server --- */
 
 static size_t unsent_bytes(struct mysql_session *session)
@@ -315,18 +305,10 @@ static void wake(struct shared *shared)
 	eventfd_write(s->wake, 1);
 }
 
-/* The kernel also gives up on a client that is alive but takes no data, so it must wait as long as
- * net_write_timeout allows. */
 static void variables_changed(struct mysql_session *session)
 {
-	struct mysql_conn *c = conn_of(session);
-	uint64_t ms = limit_ms(c, "net_write_timeout");
-	int dead_ms = ms < SERVER_WRITE_MS ? SERVER_WRITE_MS : ms > INT_MAX ? INT_MAX : (int)ms;
-
 	login_choose_charsets(session);
-	if (!session->lost && (dead_ms > SERVER_WRITE_MS || c->patient))
-		setsockopt(c->fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &dead_ms, sizeof dead_ms);
-	c->patient = dead_ms > SERVER_WRITE_MS;
+	timeouts_update_socket(conn_of(session));
 }
 
 const struct session_client serve_client = {
@@ -345,28 +327,6 @@ const struct session_client serve_client = {
 };
 
 /* --- timeouts and the event loop --- */
-
-static const char *overdue(const struct mysql_conn *c, uint64_t now_ms)
-{
-	uint64_t waited_ms = session_waited_ms(&c->session, now_ms);
-	uint64_t packet_ms = PACKET_MS + c->in.payload.len * 1000 / PACKET_BYTES_PER_S;
-
-	if (session_is_busy(&c->session) || c->session.lost)
-		return NULL;
-	if (c->phase != PHASE_READY && !c->drains)
-		return now_ms - c->login_since_ms > LOGIN_MS ? "login timed out" : NULL;
-	if (c->out.len > 0)
-		return waited_ms > limit_ms(c, "net_write_timeout")
-			       ? "the client is not reading its results (net_write_timeout)"
-			       : NULL;
-	if (c->drains)
-		return waited_ms > DRAIN_MS ? "the client did not disconnect after an error" : NULL;
-	if (c->packet_since_ms && now_ms - c->packet_since_ms > packet_ms)
-		return "timed out receiving a packet";
-	if (waited_ms > limit_ms(c, "wait_timeout"))
-		return "idle for longer than wait_timeout";
-	return NULL;
-}
 
 /* Nobody reads the socket during a request. As in MySQL, a write goes on without its client. */
 static void cancel_if_abandoned(struct mysql_conn *c, uint64_t now_ms)
@@ -390,7 +350,7 @@ static void sweep(struct mysql_loop *l, uint64_t now_ms)
 		cancel_if_abandoned(c, now_ms);
 		if (atomic_load(&c->away))
 			continue;
-		const char *why = overdue(c, now_ms);
+		const char *why = timeouts_exceeded(c, now_ms);
 		if (at->lost) {
 			serve(c);
 		} else if (why) {
@@ -532,14 +492,18 @@ static void take_round(struct mysql_loop *l)
 }
 
 /* Does the work that strand_gather has noted: for a client alone all of it, else what does not wait
- * for the disk. Returns whether it is still this thread's turn. */
+ * for the disk, and only consensus if the loop is busy. Returns whether it is still this thread's
+ * turn. */
 static bool help(struct mysql_loop *l)
 {
-	bool alone = l->alone;
+	bool alone = l->alone, busy = l->events_n > CALM_EVENTS;
+
 	l->gathers = false;
 	uint64_t left_ms = turns_leave(&l->turns);
 	if (alone)
 		strand_help(true);
+	else if (busy)
+		strand_help_quickly();
 	else
 		strand_help_briefly();
 	return turns_return(&l->turns, left_ms);
