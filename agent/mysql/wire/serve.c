@@ -125,7 +125,8 @@ static void on_answer(void *conn, int status, struct slice body)
 {
 	struct mysql_conn *c = conn;
 	struct mysql_loop *l = c->loop;
-	bool may_respond = serving == l || body.n > PORTION_BYTES || c->alone;
+	bool may_respond =
+		serving == l || pool_is_reader_thread() || body.n > PORTION_BYTES || c->alone;
 
 	session_answered(&c->session, status, body);
 	if (!may_respond || !session_respond(&c->session)) {

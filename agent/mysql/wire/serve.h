@@ -6,6 +6,7 @@
  * answer copies it and returns the connection, and the loop encodes and sends the response, so that
  * the writer does not. That thread itself sends only a large result, which would delay the loop's
  * other clients, and the responses of a lone client, which would wait for the loop to wake.
+ * Reader threads, of which there are many, send their results too.
  *
  * Short reads run on the loop (agent/request/read/pool_here.h). A statement that takes long to plan
  * takes its connection to a thread of planners.h. Socket events in the meantime are stored in

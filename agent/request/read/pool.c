@@ -1,6 +1,7 @@
 #include "agent/request/read/pool_state.h"
 
 #include "agent/request/base/service.h"
+#include "agent/request/read/pool_here.h"
 #include "common/cond.h"
 #include "common/thread.h"
 #include "common/thread_priority.h"
@@ -19,6 +20,11 @@
 #define EXTRA_CONNECTIONS 64
 
 static _Thread_local struct worker *self; /* NULL: not a thread of the pool */
+
+bool pool_is_reader_thread(void)
+{
+	return self != NULL;
+}
 
 void pool_enqueue(struct pool *p, struct job *take_list, size_t n)
 {

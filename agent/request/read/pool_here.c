@@ -13,7 +13,14 @@
 #define PAUSE_US 500000 /* and waited for the disk, the pool reads for this time */
 #define QUEUE_US 4000	/* for one pool_here_run() */
 #define TEXTS 1024
-#define SKIPS 8 /* reads of a text that are not tried after one took too long */
+#define LONG_US 250 /* a queued read that takes longer is worth another thread */
+#define STRIKES_MAX 8
+
+/* A text whose reads were too long several times in a row is tried ever more rarely. */
+struct backoff {
+	uint8_t strikes;
+	_Atomic uint8_t skips; /* needs no lock; a lost update does no harm */
+};
 
 struct local_reader {
 	struct local_reader *next;
@@ -29,8 +36,8 @@ struct local_reader {
 	uint64_t ns, index; /* its read transaction includes at least this entry, */
 	uint64_t flushed;   /* and everything that the shard had flushed when it began */
 	uint64_t paused_until_us;
-	long blocks;	      /* read from disk so far */
-	uint8_t skips[TEXTS]; /* by the hash of a request's first statement */
+	long blocks;		     /* read from disk so far */
+	struct backoff texts[TEXTS]; /* by the hash of a request's first statement */
 };
 
 int pool_here_new(struct local_reader **ret_reader, struct pool *p, void (*wake)(void *ctx),
@@ -95,37 +102,57 @@ static bool waited_for_disk(struct local_reader *r)
 	return more;
 }
 
-static bool try_read(struct local_reader *r, struct job *job, uint64_t *ret_applied)
+static struct backoff *backoff_of(struct local_reader *r, const struct job *job)
 {
 	struct slice text = sql_first_statement(&job->sql).text;
-	uint8_t *skips = &r->skips[XXH3_64bits(text.p, text.n) % TEXTS];
+
+	return &r->texts[XXH3_64bits(text.p, text.n) % TEXTS];
+}
+
+static bool take_skip(struct backoff *b)
+{
+	uint8_t skips = b->skips;
+
+	if (skips > 0)
+		b->skips = skips - 1;
+	return skips > 0;
+}
+
+/* The first strike has no effect, since the read may have been compiled or preempted. */
+static void note_length(struct backoff *b, bool too_long)
+{
+	if (!too_long && b->strikes == 0)
+		return;
+	b->strikes = too_long ? b->strikes + (b->strikes < STRIKES_MAX) : 0;
+	b->skips = too_long ? (1u << b->strikes) - 2 : 0;
+}
+
+static bool try_read(struct local_reader *r, struct job *job, bool queued, uint64_t *ret_applied)
+{
+	struct backoff *b = backoff_of(r, job);
 	uint64_t began_us = clock_mono_us();
 
-	if (began_us < r->paused_until_us)
+	if (began_us < r->paused_until_us || take_skip(b))
 		return false;
-	if (*skips > 0) {
-		--*skips;
-		return false;
-	}
 	if (job->sql.step == SQL_STEP_NONE)
 		end_outdated_transaction(r, job);
 	bool done = pool_try_read(&r->worker, job, ret_applied);
-	if (job->request.status == ERR_TIMEOUT)
-		*skips = SKIPS;
 	uint64_t now_us = clock_mono_us();
+	note_length(b,
+		    job->request.status == ERR_TIMEOUT || (queued && now_us - began_us > LONG_US));
 	if (now_us - began_us > SLOW_US && waited_for_disk(r))
 		r->paused_until_us = now_us + PAUSE_US;
 	return done;
 }
 
-bool pool_read_here(struct pool *p, struct job *job)
+static bool read_and_answer(struct pool *p, struct job *job, bool queued)
 {
 	struct local_reader *r = reader_of(p, job);
 	uint64_t applied = 0;
 
 	if (!r || pthread_mutex_trylock(&r->lock) != 0)
 		return false;
-	bool done = try_read(r, job, &applied);
+	bool done = try_read(r, job, queued, &applied);
 	pthread_mutex_unlock(&r->lock);
 	if (done)
 		pool_answer_reads(&job, 1, applied);
@@ -134,12 +161,21 @@ bool pool_read_here(struct pool *p, struct job *job)
 	return done;
 }
 
+bool pool_read_here(struct pool *p, struct job *job)
+{
+	return read_and_answer(p, job, false);
+}
+
 bool pool_here_takes(struct job *job)
 {
 	struct local_reader *r = reader_of(job->service->pool, job);
 
 	if (!r)
 		return false;
+	if (take_skip(backoff_of(r, job))) {
+		job->alone = true;
+		return false;
+	}
 	pthread_mutex_lock(&r->queue_lock);
 	bool first = !r->queue.first;
 	job_list_add(&r->queue, job);
@@ -161,7 +197,7 @@ void pool_here_run(struct local_reader *r)
 	pthread_mutex_unlock(&r->queue_lock);
 	job_list_init(&rest);
 	for (struct job *job; (job = job_list_take(&jobs));)
-		if (clock_mono_us() > until_us || !pool_read_here(p, job))
+		if (clock_mono_us() > until_us || !read_and_answer(p, job, true))
 			job_list_add(&rest, job);
 	if (rest.first)
 		pool_enqueue(p, rest.first, rest.n);

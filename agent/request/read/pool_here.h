@@ -5,8 +5,8 @@
  * local_sql(). Otherwise, as when the leader must confirm it, it is queued for the loop once its
  * data is visible. Consecutive reads share a read transaction until one needs newer data.
  *
- * The pool's threads take over a read that fails or needs more than a millisecond, and then the
- * next few with the same text. They also take what is still queued after a few milliseconds, and
+ * The pool's threads take over a read that fails or needs more than a millisecond, and most reads
+ * of a text that is often slow. They also take what is still queued after a few milliseconds, and
  * all reads for a while after one has waited for the disk.
  *
  * Bounds: the queue has only the loop's own requests. A reader lasts as long as the pool.
@@ -16,6 +16,8 @@
 #define DROVER_AGENT_REQUEST_READ_POOL_HERE_H
 
 #include "common/err.h"
+
+#include <stdbool.h>
 
 struct local_reader;
 struct pool;
@@ -27,5 +29,7 @@ int pool_here_new(struct local_reader **ret_reader, struct pool *p, void (*wake)
 void pool_here_run(struct local_reader *r);
 /* Ends the read transaction. Call it before the thread waits for anything. */
 void pool_here_rest(struct local_reader *r);
+/* Is the calling thread one of the pool's? */
+bool pool_is_reader_thread(void);
 
 #endif
