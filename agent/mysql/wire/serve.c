@@ -278,6 +278,7 @@ static void take_returned(struct mysql_loop *l)
 		next = c->done_next;
 		c->done_next = oldest;
 		oldest = c;
+		l->events_n++;
 	}
 	for (struct mysql_conn *c = oldest; c; c = next) {
 		next = c->done_next;
@@ -477,8 +478,8 @@ static void check_sessions(struct mysql_loop *l)
 static void take_round(struct mysql_loop *l)
 {
 	serving = l;
-	/* Waiting responses go first, but never twice in a row. */
-	l->polled = !l->polled || !atomic_load(&l->woken);
+	/* A lone client's waiting response goes first, but never twice in a row. */
+	l->polled = !l->alone || !l->polled || !atomic_load(&l->woken);
 	if (l->polled)
 		poll_connections(l);
 	/* After the events, since this may free connections that they refer to. */

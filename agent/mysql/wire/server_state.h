@@ -24,8 +24,8 @@ struct mysql_loop {
 	bool ready;	   /* it has seen server.ready; changed with the loop's lock */
 	atomic_bool left;  /* it has seen server.leaves, and its sessions have ended */
 	uint64_t swept_ms; /* guarded by the loop's lock */
-	bool polled;	   /* the last round has called epoll_wait(), */
-	int events_n;	   /* and got this many events */
+	bool polled;	   /* the last round has called epoll_wait() */
+	int events_n;	   /* since then, including returned connections */
 	bool alone;	   /* of the connection with the newest request */
 	struct awake awake;
 	bool gathers; /* since strand_gather: this thread does what it notes */
