@@ -84,7 +84,9 @@ static void the_isolation_level_follows_every_way_to_set_it(void **state)
 	variables_init(&v);
 	variables_begin(&v, &global);
 	for (size_t i = 0; i < sizeof sets / sizeof sets[0]; i++) {
-		variables_set(&v, slice_str(sets[i].name), &sets[i].value, &e);
+		struct slice name = slice_str(sets[i].name);
+		variables_set(slice_begins(name, "@@global.") ? &global : &v, name, &sets[i].value,
+			      &e);
 		assert_int_equal(v.isolation, sets[i].level);
 	}
 	variables_done(&v);

@@ -493,13 +493,17 @@ int variables_set(struct variables *v, struct slice name, const struct value *va
 
 	if (!plain_name(name, plain) || (plain[0] != '@' && !(s = setting_find(plain))))
 		return my_refuse(e, 1193, "HY000", "Unknown system variable '%s'", plain);
-	struct variables *scope = v->global && is_global(name) ? v->global : v;
+	/* SET GLOBAL acts on the global variables themselves, after a check of privileges. So this
+	 * scope is part of a quoted name. */
+	if (s && v->global && is_global(name))
+		return my_refuse(e, 1193, "HY000", "Unknown system variable; use SET GLOBAL %s",
+				 plain);
 	if (s && value->type == VALUE_NULL &&
 	    (s->kind == SETTING_SWITCH || s->kind == SETTING_WHOLE || s->kind == SETTING_WORD ||
 	     s->kind == SETTING_MODES))
-		return reset(scope, plain, e);
+		return reset(v, plain, e);
 	if (s && value->type == VALUE_NULL && s->kind == SETTING_COLLATION)
-		return take(scope, plain, slice_str(default_of(v, s)), e);
+		return take(v, plain, slice_str(default_of(v, s)), e);
 	buf_init(&text, VARIABLE_BYTES_MAX);
 	if (!s) {
 		put_text(&text, value);
@@ -507,7 +511,7 @@ int variables_set(struct variables *v, struct slice name, const struct value *va
 	} else {
 		rc = setting_take(s, value, &text, e);
 		if (rc == 0)
-			rc = take(scope, plain, buf_slice(&text), e);
+			rc = take(v, plain, buf_slice(&text), e);
 	}
 	buf_done(&text);
 	return rc;

@@ -46,6 +46,8 @@ def global_variables():
     for i, session in enumerate(sessions[:3]):
         session(f"SET GLOBAL wait_timeout = {1000 + i}")
         check_all(f"SET GLOBAL on loop {i} reaches all", "SELECT @@global.wait_timeout", 1000 + i)
+    for sql in "SET `GLOBAL.wait_timeout` = 5", "SET STATEMENT `persist.wait_timeout` = 5 FOR SELECT 1":
+        check_error(f"a quoted name has no scope: {sql}", attempt(first, sql), "1193")
     for session in sessions:
         session("SET wait_timeout = DEFAULT")
     check_all("DEFAULT is the global value", "SELECT @@wait_timeout", 1002)
