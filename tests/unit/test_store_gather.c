@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sqlite3.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 struct files {
@@ -168,6 +169,21 @@ static void a_wal_that_starts_over_is_whole(void **state)
 	}
 }
 
+static void a_commit_writes_its_last_block_completely(void **state)
+{
+	struct files *f = *state;
+	struct stat st;
+	char wal[100];
+
+	snprintf(wal, sizeof wal, "%s-wal", f->path);
+	for (int i = 1; i <= 5; i++) {
+		run(&f->c, "INSERT INTO t(n, b) VALUES(1, randomblob(3000))");
+		assert_int_equal(stat(wal, &st), 0);
+		assert_int_equal(st.st_size % 4096, 0);
+		is_there_after_a_crash(f, i, i);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -178,6 +194,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(a_commit_that_cannot_be_written_fails, set_up,
 						tear_down),
 		cmocka_unit_test_setup_teardown(a_wal_that_starts_over_is_whole, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(a_commit_writes_its_last_block_completely, set_up,
+						tear_down),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

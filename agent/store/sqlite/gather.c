@@ -11,6 +11,7 @@
 
 /* For larger blocks malloc() would call the system each time. */
 #define GATHERED_BYTES (64u << 10)
+#define BLOCK_BYTES 4096u
 #define FRAME_HEAD_BYTES 24
 #define NAME_BYTES 64
 #define AROUND_MAX 4
@@ -58,8 +59,12 @@ static int write_gathered(sqlite3_file *f, struct gather *g)
 {
 	int rc = SQLITE_OK;
 
-	if (g->n)
-		rc = g->real->xWrite(f, g->bytes, (int)g->n, g->end - (sqlite3_int64)g->n);
+	if (g->n) {
+		size_t padding = (size_t)-g->end % BLOCK_BYTES;
+		memset(g->bytes + g->n, 0, padding);
+		rc = g->real->xWrite(f, g->bytes, (int)(g->n + padding),
+				     g->end - (sqlite3_int64)g->n);
+	}
 	if (rc)
 		g->end = -1;
 	free(g->bytes);
@@ -101,7 +106,7 @@ static int gather(sqlite3_file *f, struct gather *g, const void *from, int n, sq
 		rc = write_gathered(f, g);
 	if (rc)
 		return rc;
-	if (!g->bytes && !(g->bytes = malloc(GATHERED_BYTES)))
+	if (!g->bytes && !(g->bytes = malloc(GATHERED_BYTES + BLOCK_BYTES)))
 		return write_through(f, g, from, n, at);
 	memcpy(g->bytes + g->n, from, (size_t)n);
 	g->n += (size_t)n;

@@ -6,6 +6,10 @@
  * yet. Any other operation on the file first writes the collected data. A failed write is reported
  * by a later call, at the latest by the one for the commit's last page.
  *
+ * A write is filled with zeros to the end of its last block. Otherwise the kernel would first read
+ * that block when a WAL is reused, and the commit would wait for the disk. Only appended frames are
+ * collected, so nothing valid follows them.
+ *
  * Files: https://www.sqlite.org/fileformat2.html#walformat
  *
  * Threads: any; a file belongs to its connection's.
