@@ -56,7 +56,7 @@ enum sql_flag {
 #define SQL_FIRST_ID 256u
 #define SQL_COUNT_SAME 512u
 /* A statement that runs for limit_ms ends with ERR_TIMEOUT, as after the agent's own limit. For a
- * write outside of transactions it may be longer than that, up to the setting limits.write_ms. */
+ * write it may be longer than that, up to the setting limits.write_ms. */
 #define SQL_LIMITED 1024u
 /* It waits wait_ms for locked rows, instead of the agent's lock_wait_ms. */
 #define SQL_WAITS 2048u

@@ -20,9 +20,8 @@
 
 #define PLANNING_TEXT_BYTES 32768
 #define PLANNING_INLINE_US 2000
-#define PLANNING_REPEATED_US                                                \
-	10000 /* for a shape that recurs, or its plan would never be cached \
-	       */
+/* Instead, for a shape that recurs, whose plan would otherwise never be cached. */
+#define PLANNING_REPEATED_US 10000
 
 struct mysql_session;
 
