@@ -90,6 +90,7 @@ static void note(struct emit *m, bool warning, unsigned number, const char *text
 
 	for (; *last; last = &(*last)->next)
 		n++;
+	m->d->notes_omitted += n == NOTES_MAX;
 	if (n == NOTES_MAX || !(new = emit_memory(m, sizeof *new)))
 		return;
 	new->number = number;

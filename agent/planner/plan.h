@@ -182,6 +182,7 @@ struct plan {
 	struct ast_memory memory;
 	const struct ast *tree; /* PLAN_SESSION; it points into the text */
 	struct plan_note *notes;
+	uint32_t notes_omitted; /* further ones, which are only counted */
 	/* The planner's error, if SQLite tries the statement anyway (translate/fallback.h). */
 	const struct err *refusal;
 	const struct err *if_missing; /* of a stand-in: emit_stand_in() */

@@ -26,4 +26,10 @@ is "$(m "$insert (10000,1,NOW(6),0); SELECT ROW_COUNT(), COUNT(DISTINCT at) FROM
 	'foreign keys are checked at the end, and all rows have the same time'
 is "$(m "SELECT COUNT(*) FROM t WHERE x IN ($(rows 1 9999 | grep -o '[01]\.[0-9]*' | paste -sd,))")" 9999 \
 	'each stored double equals its literal'
+
+m 'CREATE TABLE letters (v CHAR(1))'
+for last in "'a'" "LOWER('A')"; do
+	is "$(m "INSERT IGNORE INTO letters VALUES $(printf "('v%d')," {1..600}) ($last); SELECT @@warning_count")" 600 \
+		"all warnings are counted if the last value is $last"
+done
 finish

@@ -345,6 +345,7 @@ static void begin_warnings(struct mysql_session *s)
 		warnings_clear(w);
 	for (const struct plan_note *n = d->notes; n; n = n->next)
 		warnings_add(w, n->warning ? WARNING_WARNING : WARNING_NOTE, n->number, n->text);
+	w->n += d->notes_omitted;
 }
 
 static uint64_t whole(const struct ast *x, uint64_t otherwise)

@@ -194,6 +194,7 @@ bool insert_put_packed(struct emit *m, struct insert *in, const struct ast *rows
 {
 	struct packing p = {.m = m, .in = in};
 	struct plan_note **new_notes = &m->d->notes;
+	uint32_t omitted = m->d->notes_omitted;
 
 	if (!may_pack(m, in) || !choose_fields(&p, rows->first))
 		return false;
@@ -203,10 +204,12 @@ bool insert_put_packed(struct emit *m, struct insert *in, const struct ast *rows
 	buf_init(&p.space, PLAN_SQL_BYTES_MAX);
 	bool packed = pack_rows(&p, rows);
 
-	if (packed)
+	if (packed) {
 		put_query(&p, rows);
-	else if (emit_ok(m))
+	} else if (emit_ok(m)) {
 		*new_notes = NULL;
+		m->d->notes_omitted = omitted;
+	}
 	buf_done(&p.rows);
 	buf_done(&p.space);
 	return packed;
