@@ -7,6 +7,7 @@
 #include "agent/store/sqlite/own_sql.h"
 #include "common/clock.h"
 
+#include <stdlib.h>
 #include <unistd.h>
 
 #define PAGE_BYTES 4096
@@ -46,10 +47,11 @@ void space_watch(struct namespace *ns)
 
 	if (unused < o->free_pages)
 		o->free_pages = unused;
-	/* SQLite compiles PRAGMA page_count each time, so first try with the smallest file. */
-	if ((uint64_t)(unused - o->free_pages) < least_pages / 10 &&
-	    deleted - o->deleted_seen < least_pages * DELETED_PER_PAGE)
+	/* SQLite compiles PRAGMA page_count each time, so wait for a noticeable change. */
+	int64_t waste = unused + (int64_t)deleted;
+	if ((uint64_t)llabs(waste - o->waste_seen) < least_pages / 16)
 		return;
+	o->waste_seen = waste;
 	int64_t pages = step_int(ns, SQL_PAGE_COUNT);
 	if ((uint64_t)pages * PAGE_BYTES < least_bytes)
 		return;
