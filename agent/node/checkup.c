@@ -151,7 +151,12 @@ static void look_at_silence(struct service *svc, const struct lag_scene *s, uint
 		return;
 	}
 	name_unheard(svc, s, unheard, sizeof unheard);
-	if (unheard[0])
+	if (!svc->replica && silent_ms < svc->conf->lease_ms)
+		snprintf(advice, sizeof advice,
+			 "wait: the last leader's lease delays the election by up to %u ms "
+			 "(lease_ms)",
+			 (unsigned)svc->conf->lease_ms);
+	else if (unheard[0])
 		snprintf(advice, sizeof advice,
 			 "check that %s %s running and reachable from this host ('drover member "
 			 "list')",

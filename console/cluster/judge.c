@@ -362,6 +362,9 @@ static void put_spare(struct text *t, const struct cluster_view *view)
 {
 	unsigned spare = voters_spare(view);
 
+	for (unsigned group = 0; group <= view->conf->shards; group++)
+		if (!cluster_leader(view, group))
+			return;
 	if (spare)
 		text_put(t, "; still available, %u more may fail", spare);
 	else

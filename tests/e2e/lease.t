@@ -4,11 +4,6 @@
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-lease_is() { # NODE STATE
-	run d status -o json
-	[ "$(j "\$G{$1}{lease}")" = "$2" ]
-}
-
 n1_has_lease() {
 	run d transfer n1
 	lease_is 1 held
@@ -48,4 +43,15 @@ must heal
 
 must config unset lease_ms
 holds 'it is turned off without a restart' until_true 60 lease_is 1 off
+
+lease_is_blamed() {
+	run d status
+	[[ $out = *'lease delays the election'* ]]
+}
+must config set lease_ms=10000
+must_write 'UPDATE t SET v = 0'
+verify_ok 'the voters have heard of a longer lease'
+wait_for 60 n1_has_lease
+must kill n1 --yes
+holds 'the status says why no leader is elected' until_true 60 lease_is_blamed
 finish

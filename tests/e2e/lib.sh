@@ -381,6 +381,11 @@ has_leader() {
 	[ -n "$id" ] && [ "$id" != "${1:-}" ]
 }
 
+lease_is() { # NODE STATE
+	run d status -o json
+	[ "$(j "\$G{$1}{lease}")" = "$2" ]
+}
+
 # Waits until a node leads, other than the one given.
 wait_leader() { # [NOT]
 	until_true 60 has_leader "${1:-}"

@@ -50,6 +50,11 @@ holds 'and those of the leader' until_true 60 \
 holds 'it is not ready' until_true 60 answers "$one" /health/ready 503 '"no_leader".*drover heal'
 holds 'but alive' answers "$one" /health/alive 200
 run_is 3 'the cluster is degraded' d status
+is_available() { # once all groups have leaders again
+	run d status
+	[[ $out = *'still available'* ]]
+}
+wait_for 60 is_available
 like "$out" "the network is partitioned .* n$one: no leader; still available, but no more may fail" 'and has nobody to spare'
 run_is 0 'it is healed' d heal
 wait_health healthy || give_up 'the cluster becomes healthy'

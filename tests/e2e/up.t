@@ -46,7 +46,7 @@ listen "$port"
 up two
 is "$code" 1 'somebody else has a port now'
 like "$err" "127.0.0.1:$port is in use by process ${children[-1]} \(perl.*stop that, or give n1 another port" 'who, and what to do'
-like "$out" 'n1 is down; still available' 'the other nodes are started'
+like "$out" 'degraded: n1 is down;' 'the other nodes are started'
 kill "${children[-1]}"
 
 rm -r two/node3

@@ -93,15 +93,19 @@ sell_offline 'before the replica is upgraded'
 must kill 4 --yes
 run_is 0 'the replica is upgraded with its queue' d start 4
 is_merged 'by an old leader'
+set_key 1 raft lease_ms 1000
 restart_with "$NEW" 1
 restart_with "$NEW" 2
 lead 1
 still_serves 'one old follower' 3
 holds 'the feature level waits for the last member' level_is 3
+holds 'and so does the leader lease' lease_is 1 'needs upgrade'
 restart_with "$NEW" 3
 for n in 1 2 3 4; do
 	holds "node $n raises the feature level" until_true 60 log_has $n 'feature level [4-9] now'
 done
+lead 1
+holds 'the leader gets its lease' until_true 60 lease_is 1 held
 still_serves 'all new' 2
 
 stop_load

@@ -6,9 +6,8 @@
 
 #define LEASES 0x1ea5e
 #define ROUNDING_MS 1
-#define DRIFT_PPM_MAX                                                              \
-	111111 /* the slowest clock then has four fifths of the fastest one's rate \
-		*/
+/* The slowest clock then has four fifths of the fastest one's rate. */
+#define DRIFT_PPM_MAX 111111
 
 void sim_lease_weather(struct sim *s)
 {

@@ -85,6 +85,8 @@ static void a_group_without_a_leader_is_degraded(void **state)
 	judge(f, HEALTH_DEGRADED, "all nodes are up; group 2 (shard-2) currently has no leader");
 	assert_null(cluster_leader(&f->view, 2));
 	assert_non_null(cluster_leader(&f->view, 1));
+	take_down(f, 3, NODE_DOWN);
+	judge(f, HEALTH_DEGRADED, "n3 is down; group 2 (shard-2) currently has no leader");
 	fake_free(f);
 }
 
