@@ -227,7 +227,7 @@ static const struct conf_key keys[] = {
 	NUMBER(A, "limits", "write_ms", agent_conf, write_ms, 0, 86400000, 1, "600000",
 	       "Time limit to which a client may raise that of a write."),
 	NUMBER(A, "limits", "write_mb", agent_conf, write_bytes, 0, 1048576, MIB, "4096",
-	       "Most changes of a write or a transaction, MiB; 0: one log entry."),
+	       "Most changes of a write or a transaction, MiB; one log entry is always allowed."),
 	NUMBER(A, "limits", "busy_ms", agent_conf, busy_ms, 0, 3600000, 1, "50",
 	       "A write that blocks others for longer continues alongside them; 0: never."),
 	NUMBER(A, "limits", "slow_ms", agent_conf, slow_ms, 0, 3600000, 1, "1000",

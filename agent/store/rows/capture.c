@@ -18,7 +18,9 @@
 #define ROWS_TOO_LARGE                                                                         \
 	"the row before and after the change is larger than one log entry can hold; make the " \
 	"row smaller, or use ALTER NAMESPACE to set FEED_ROWS = 'CHANGED'"
-#define ENTRY_TOO_LARGE "the request changes more than one log entry can hold"
+#define ENTRY_TOO_LARGE                                                                          \
+	"the request changes more than one log entry can hold; change fewer rows at a time, or " \
+	"see limits.write_mb"
 
 void capture_init(struct capture *k, struct connection *c, struct schema *schema)
 {
