@@ -123,7 +123,7 @@ struct store_pending {
 	uint64_t rows;
 	uint64_t since_us; /* monotonic clock of the oldest unflushed change; 0: nothing */
 	bool heavy;	   /* a flush may write more than STORE_HEAVY_PAGES */
-	bool urgent;	   /* writes are slower until the next flush */
+	bool urgent;	   /* requests are slower until the next flush */
 };
 #define STORE_HEAVY_PAGES 60000 /* 240 MiB: about half a second */
 void store_pending(struct store *s, struct store_pending *ret_pending);

@@ -510,6 +510,16 @@ int namespace_begin(struct namespace *ns, struct err *e)
 	return code;
 }
 
+bool namespace_view_must_wait(struct namespace *ns, bool urgent)
+{
+	pthread_mutex_lock(&ns->store->lock);
+	bool waits = urgent ? ns->gate : ns->calm;
+	if (ns->gate)
+		ns->gate_awaited = true;
+	pthread_mutex_unlock(&ns->store->lock);
+	return waits;
+}
+
 bool namespace_view_begins(struct namespace *ns)
 {
 	pthread_mutex_lock(&ns->store->lock);
@@ -556,7 +566,7 @@ static bool quiet_is_wanted(const struct namespace *ns)
 
 bool namespace_wants_flush(const struct namespace *ns)
 {
-	return ns->in_transaction && (ns->reloads > 0 || quiet_is_wanted(ns));
+	return ns->in_transaction && (ns->reloads > 0 || ns->gate_awaited || quiet_is_wanted(ns));
 }
 
 int namespace_flush(struct namespace *ns, struct err *e)

@@ -142,6 +142,7 @@ struct namespace
 	 * checkpoint waits for the last of them to end. */
 	unsigned views;
 	bool calm;
+	atomic_bool gate_awaited; /* by a snapshot; read without the lock */
 	int reset_frames; /* for the checkpointer: WAL length, in frames, from which it tries again
 			     to restart the WAL */
 };
@@ -189,7 +190,8 @@ void namespace_schema_changed_by(struct namespace *ns, unsigned change);
 int namespace_undo(struct namespace *ns, enum namespace_sql rollback, enum namespace_sql release,
 		   bool schema_changed, struct err *e);
 
-/* Whether statements are being compiled again and again, and a flush would end that. */
+/* Whether statements are being compiled again and again, or snapshots wait for a checkpoint that
+ * waits for the writer, and a flush would end that. */
 bool namespace_wants_flush(const struct namespace *ns);
 int namespace_flush(struct namespace *ns, struct err *e);
 /* Rolls back the open transaction and forgets everything read from it. */
@@ -203,6 +205,9 @@ void namespace_retain(struct namespace *ns, struct slice payload);
  * payload that is being written, if it has transactions already. */
 int namespace_replay(struct namespace *ns, struct slice batch, struct err *e);
 
+/* Whether a new snapshot has to wait for a checkpoint. An `urgent` one waits only while the WAL is
+ * being restarted. Any thread. */
+bool namespace_view_must_wait(struct namespace *ns, bool urgent);
 /* Asks for a snapshot for a transaction. true: namespace_view_ends() must follow. false: try again
  * later, because a checkpoint needs a moment without snapshots. */
 bool namespace_view_begins(struct namespace *ns);

@@ -248,12 +248,9 @@ void store_frozen_end(struct store *s, uint64_t client, uint64_t number)
 
 bool store_frozen_must_wait(struct store *s, uint64_t id, bool urgent)
 {
-	const struct namespace *ns = state_find(s, id);
+	struct namespace *ns = state_find(s, id);
 
-	pthread_mutex_lock(&s->lock);
-	bool waits = ns && (urgent ? ns->gate : ns->calm);
-	pthread_mutex_unlock(&s->lock);
-	return waits;
+	return ns && namespace_view_must_wait(ns, urgent);
 }
 
 /* --- steps --- */

@@ -447,12 +447,8 @@ int transact_control(struct run *run, struct statement *st, struct err *e)
  * transaction had ended. */
 static bool still_awaits_checkpoint(struct transaction *t)
 {
-	struct store *s = t->ns->store;
-
-	pthread_mutex_lock(&s->lock);
-	t->awaits_checkpoint = t->ns->calm;
-	pthread_mutex_unlock(&s->lock);
-	s->transactions_ended += !t->awaits_checkpoint;
+	t->awaits_checkpoint = namespace_view_must_wait(t->ns, false);
+	t->ns->store->transactions_ended += !t->awaits_checkpoint;
 	return t->awaits_checkpoint;
 }
 
