@@ -362,11 +362,10 @@ $(B)/e2e/droverd-scrambled: common/err.c $(call obj,agent/main.c) $(AGENT_LIB) $
 	$(call say,LINK  $@)
 	$(Q)$(CC) $(ALL_CFLAGS) -DDROVER_SCRAMBLE $(ALL_LDFLAGS) -o $@ $^ $(ALL_LDLIBS)
 
-# Agents that check the planner's descriptors, and that measure the writer's and all serial time.
+# Agents that check the planner's descriptors, and that measure serial time.
 WRAP_checked := claims_run
-WRAP_timed := strand_start
 WRAP_serial := strand_start
-$(B)/e2e/droverd-checked $(B)/e2e/droverd-timed $(B)/e2e/droverd-serial: $(B)/e2e/droverd-%: $(B)/obj/tests/e2e/agents/%.o \
+$(B)/e2e/droverd-checked $(B)/e2e/droverd-serial: $(B)/e2e/droverd-%: $(B)/obj/tests/e2e/agents/%.o \
 		$(call obj,agent/main.c) $(AGENT_LIB) $(COMMON_LIB)
 	@mkdir -p $(@D)
 	$(call say,LINK  $@)
@@ -496,7 +495,7 @@ scale: deps
 
 bench: DEBS += $(DEBS_BENCH)
 bench: deps
-	@$(MAKE) $(ALL_CORES) --no-print-directory progs peers $(B)/e2e/droverd-timed $(B)/e2e/droverd-serial
+	@$(MAKE) $(ALL_CORES) --no-print-directory progs peers $(B)/e2e/droverd-serial
 	-@$(MAKE) -s build/mysql-server/bin/mysqld # without it, only the comparisons with MySQL fail
 	@B=$(B) scripts/bench $(BENCH)
 

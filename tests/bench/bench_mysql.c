@@ -2,6 +2,7 @@
  * Replication, with three nodes each. Also measures the writer's time per statement, and counts the
  * round trips of a read-only transaction at a follower. */
 #include "tests/bench/contenders.h"
+#include "tests/bench/serial_time.h"
 
 #include <math.h>
 
@@ -253,19 +254,6 @@ static int compare_workloads(struct bench *b)
 	return rc;
 }
 
-/* Reads the leader's sum, which tests/e2e/agents/timed.c keeps. */
-static int writer_ns(const struct contender *c, const char *dir, uint64_t *ret_ns)
-{
-	char path[BENCH_DIRECTORY_SIZE + 16];
-
-	snprintf(path, sizeof path, "%s/%d", dir, c->pids[c->first]);
-	FILE *f = fopen(path, "re");
-	bool found = f && fread(ret_ns, sizeof *ret_ns, 1, f) == 1;
-	if (f)
-		fclose(f);
-	return found ? 0 : err_set(&c->bench->err, ERR_IO, "the agent has not written %s", path);
-}
-
 /* It replaces DROVER_AGENT, so it must come last. */
 static int tpcc_serial(struct bench *b)
 {
@@ -280,26 +268,21 @@ static int tpcc_serial(struct bench *b)
 			  "thread it runs, divided by all statements of the clients",
 	};
 	struct contender c = {DROVER, .bench = b};
-	const char *agent = getenv("DROVER_TIMED_AGENT");
-	char dir[BENCH_DIRECTORY_SIZE];
+	int rc = serial_time_enable(&b->err);
 
-	if (!agent)
-		return err_set(&b->err, ERR_NOT_FOUND,
-			       "set DROVER_TIMED_AGENT to the path of droverd-timed");
-	int rc = bench_directory(dir, &b->err);
-	if (rc)
-		return rc;
-	setenv("DROVER_AGENT", agent, 1);
-	setenv("DROVER_TIMED_DIR", dir, 1);
-	rc = prepare(&c, &w);
+	if (!rc)
+		rc = prepare(&c, &w);
 	for (unsigned run = 0; run <= b->runs && !rc; run++) {
 		struct sysbench_counts counts = {0};
-		uint64_t before_ns = 0, after_ns = 0;
-		if ((rc = contender_enter(&c)) || (rc = writer_ns(&c, dir, &before_ns)) ||
-		    (rc = call(&c, &w, "run", &counts)) || (rc = writer_ns(&c, dir, &after_ns)))
+		struct serial_time before, after;
+		if ((rc = contender_enter(&c)) ||
+		    (rc = serial_time_read(c.pids[c.first], &before, &b->err)) ||
+		    (rc = call(&c, &w, "run", &counts)) ||
+		    (rc = serial_time_read(c.pids[c.first], &after, &b->err)))
 			break;
 		if (run > 0)
-			figure_add(&f, (double)(after_ns - before_ns) / 1000 / counts.statements);
+			figure_add(&f, (double)(after.writer_ns - before.writer_ns) / 1000 /
+					       counts.statements);
 	}
 	if (!rc)
 		bench_tell(&f);

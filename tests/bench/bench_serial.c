@@ -10,6 +10,7 @@
  * falls as the rate rises, and a small machine projects too low a ceiling for such reads. */
 #include "common/file.h"
 #include "tests/bench/contenders.h"
+#include "tests/bench/serial_time.h"
 
 #include <dirent.h>
 
@@ -54,23 +55,22 @@ static uint64_t other_threads_ns(int pid)
 	return sum_ns;
 }
 
-static int read_parts(const struct contender *c, const char *dir, uint64_t *ret_ns)
+static int read_parts(const struct contender *c, uint64_t *ret_ns)
 {
-	char path[BENCH_DIRECTORY_SIZE + 16];
+	struct serial_time t;
+	int rc = serial_time_read(c->pids[c->first], &t, &c->bench->err);
 
-	snprintf(path, sizeof path, "%s/%d", dir, c->pids[c->first]);
-	FILE *f = fopen(path, "re");
-	bool found = f && fread(ret_ns, sizeof *ret_ns, 2, f) == 2;
-	if (f)
-		fclose(f);
+	if (rc)
+		return rc;
+	ret_ns[STRANDS] = t.strands_ns;
+	ret_ns[LOCKS] = t.locks_ns;
 	ret_ns[OTHER_THREADS] = other_threads_ns(c->pids[c->first]);
-	if (!found || !ret_ns[OTHER_THREADS])
-		return err_set(&c->bench->err, ERR_IO, "cannot read %s or the agent's schedstat",
-			       path);
+	if (!ret_ns[OTHER_THREADS])
+		return err_set(&c->bench->err, ERR_IO, "cannot read the agent's schedstat");
 	return 0;
 }
 
-static int run_once(struct contender *c, const char *dir, const struct variant *v, double *ret_us)
+static int run_once(struct contender *c, const struct variant *v, double *ret_us)
 {
 	const struct sysbench load = {SYSBENCH_TEXT "oltp_point_select", v->clients,
 				      c->bench->seconds};
@@ -81,16 +81,16 @@ static int run_once(struct contender *c, const char *dir, const struct variant *
 
 	snprintf(set, sizeof set, "SET GLOBAL drover_read_consistency = %s", v->consistency);
 	if ((rc = contender_enter(c)) || (rc = contender_sql(c, set)) ||
-	    (rc = read_parts(c, dir, before_ns)) ||
+	    (rc = read_parts(c, before_ns)) ||
 	    (rc = sysbench_call(&load, c->port, "run", &counts, &c->bench->err)) ||
-	    (rc = read_parts(c, dir, after_ns)))
+	    (rc = read_parts(c, after_ns)))
 		return rc;
 	for (int i = 0; i < PARTS; i++)
 		ret_us[i] = (double)(after_ns[i] - before_ns[i]) / 1000 / counts.statements;
 	return 0;
 }
 
-static int measure(struct contender *c, const char *dir, const struct variant *v)
+static int measure(struct contender *c, const struct variant *v)
 {
 	char what[96], name[64];
 	struct figure serial = {.name = v->name,
@@ -109,7 +109,7 @@ static int measure(struct contender *c, const char *dir, const struct variant *v
 	snprintf(name, sizeof name, "%s_ceiling", v->name);
 	for (unsigned run = 0; run < c->bench->runs; run++) {
 		double us[PARTS] = {0};
-		int rc = run_once(c, dir, v, us);
+		int rc = run_once(c, v, us);
 		if (rc)
 			return rc;
 		fprintf(stderr,
@@ -124,21 +124,13 @@ static int measure(struct contender *c, const char *dir, const struct variant *v
 	return 0;
 }
 
-static int prepare(struct contender *c, char *ret_dir)
+static int prepare(struct contender *c)
 {
 	const struct sysbench table = {"oltp_point_select", 1, 0};
-	const char *agent = getenv("DROVER_SERIAL_AGENT");
 	struct bench *b = c->bench;
+	int rc = serial_time_enable(&b->err);
 
-	if (!agent)
-		return err_set(&b->err, ERR_NOT_FOUND,
-			       "set DROVER_SERIAL_AGENT to the path of droverd-serial");
-	int rc = bench_directory(ret_dir, &b->err);
-	if (rc)
-		return rc;
-	setenv("DROVER_AGENT", agent, 1);
-	setenv("DROVER_TIMED_DIR", ret_dir, 1);
-	if ((rc = bench_open_with(b, 1, 0, SETTINGS)) || (rc = contender_enter(c)) ||
+	if (rc || (rc = bench_open_with(b, 1, 0, SETTINGS)) || (rc = contender_enter(c)) ||
 	    (rc = sysbench_call(&table, c->port, "prepare", NULL, &b->err)))
 		return rc;
 	agents_rest(b, AGENTS_CHECKPOINT_MS);
@@ -157,17 +149,16 @@ static int enable_lease(struct bench *b)
 static int run(struct bench *b)
 {
 	struct contender c = {DROVER, .bench = b};
-	char dir[BENCH_DIRECTORY_SIZE];
 	int rc = 0;
 
 	for (size_t i = 0; i < sizeof variants / sizeof variants[0] && !rc; i++) {
 		if (!bench_wants(b, variants[i].name))
 			continue;
-		rc = b->testbed ? 0 : prepare(&c, dir);
+		rc = b->testbed ? 0 : prepare(&c);
 		if (!rc && variants[i].leased)
 			rc = enable_lease(b);
 		if (!rc)
-			rc = measure(&c, dir, &variants[i]);
+			rc = measure(&c, &variants[i]);
 	}
 	return rc;
 }

@@ -5,9 +5,10 @@
  * One in SAMPLE holds is timed. It counts with its elapsed time, or with the thread's processor
  * time if that is less, as after a preemption. The time to read the clock is not subtracted.
  *
- * The sums are two uint64_t of nanoseconds, strands first, in the file $DROVER_TIMED_DIR/PID. */
+ * It also adds up the processor time of the writer, for the benchmark tpcc_serial. */
 #include "common/prng.h"
 #include "common/strand.h"
+#include "tests/e2e/agents/serial.h"
 
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -30,11 +31,10 @@ int __wrap_strand_start(struct strand *s, const char *name, struct err *e);
 struct work {
 	uint64_t (*run)(void *ctx);
 	void *ctx;
+	bool writer;
 };
 
-static struct {
-	_Atomic uint64_t strands_ns, locks_ns;
-} * sums;
+static struct serial_time *sums;
 static _Atomic uint32_t users[MUTEXES]; /* a bit for each thread of a loop */
 static atomic_uint loop_threads_n;
 
@@ -56,9 +56,9 @@ static uint64_t read_ns(clockid_t clock)
 }
 
 /* After a failure, the benchmark reports the missing file. */
-static void map_sums(void)
+__attribute__((constructor)) static void map_sums(void)
 {
-	const char *dir = getenv("DROVER_TIMED_DIR");
+	const char *dir = getenv("DROVER_SERIAL_DIR");
 	char path[PATH_MAX];
 
 	if (!dir)
@@ -75,7 +75,6 @@ static void map_sums(void)
 
 static void identify_thread(void)
 {
-	static pthread_once_t mapped = PTHREAD_ONCE_INIT;
 	char name[16] = "";
 
 	self.known = true;
@@ -84,7 +83,6 @@ static void identify_thread(void)
 		self.bit = 1u << loop_threads_n++ % 32;
 	else if (strcmp(name, "reader") != 0)
 		return;
-	pthread_once(&mapped, map_sums);
 	self.measured = sums != NULL;
 }
 
@@ -136,14 +134,17 @@ int pthread_mutex_unlock(pthread_mutex_t *m)
 static uint64_t run_timed(void *work)
 {
 	const struct work *w = work;
+	bool measured = self.measured;
 
-	if (!self.measured)
+	if (!measured && !w->writer)
 		return w->run(w->ctx);
 	uint64_t began_ns = read_ns(CLOCK_THREAD_CPUTIME_ID);
 	self.measured = false; /* its locks would count twice */
 	uint64_t due_us = w->run(w->ctx);
-	self.measured = true;
-	sums->strands_ns += read_ns(CLOCK_THREAD_CPUTIME_ID) - began_ns;
+	uint64_t used_ns = read_ns(CLOCK_THREAD_CPUTIME_ID) - began_ns;
+	self.measured = measured;
+	sums->strands_ns += measured ? used_ns : 0;
+	sums->writer_ns += w->writer ? used_ns : 0;
 	return due_us;
 }
 
@@ -153,7 +154,7 @@ int __wrap_strand_start(struct strand *s, const char *name, struct err *e)
 
 	if (!w)
 		return err_set(e, ERR_NOMEM, "no memory");
-	*w = (struct work){s->run, s->ctx};
+	*w = (struct work){s->run, s->ctx, sums && strcmp(name, "shard-1") == 0};
 	s->run = run_timed;
 	s->ctx = w;
 	return __real_strand_start(s, name, e);
