@@ -8,6 +8,7 @@
 
 #define FRAME_BYTES (4096 + 24)
 #define RESET_WAIT_MS 500 /* maximum delay of the writer's next transaction */
+#define LATE_WAIT_MS 20	  /* the same, if a snapshot has begun meanwhile */
 #define CALM_MS 200	  /* maximum delay of transactions that want a snapshot */
 /* passes over the WAL before the writer is held, to move what it wrote during the last pass */
 #define PASSES_MAX 12
@@ -132,25 +133,46 @@ static void set_calm(struct namespace *ns, bool calm)
 	pthread_mutex_unlock(&ns->store->lock);
 }
 
+static bool has_snapshots(const struct namespace *ns)
+{
+	pthread_mutex_lock(&ns->store->lock);
+	bool any = ns->views > 0;
+	pthread_mutex_unlock(&ns->store->lock);
+	return any;
+}
+
+/* Through the VFS, which has the simulator's clock. */
+static void sleep_one_ms(const struct namespace *ns)
+{
+	sqlite3_vfs *vfs = sqlite3_vfs_find(ns->store->vfs);
+
+	vfs->xSleep(vfs, 1000);
+}
+
 /* Open transactions that read a snapshot prevent the WAL from restarting, and they can end only
  * while the writer works. So before the writer is held, new snapshots wait until the last of them
  * has written or ended. false: one takes too long. */
 static bool calm_down(struct namespace *ns)
 {
-	struct store *s = ns->store;
-	sqlite3_vfs *vfs = sqlite3_vfs_find(s->vfs);
-	int waited_us = 0;
-	bool any;
-
 	set_calm(ns, true);
-	do {
-		pthread_mutex_lock(&s->lock);
-		any = ns->views > 0;
-		pthread_mutex_unlock(&s->lock);
-		if (any)
-			waited_us += vfs->xSleep(vfs, 1000);
-	} while (any && waited_us < CALM_MS * 1000);
-	return !any;
+	for (int waited_ms = 0; has_snapshots(ns); waited_ms++) {
+		if (waited_ms == CALM_MS)
+			return false;
+		sleep_one_ms(ns);
+	}
+	return true;
+}
+
+/* SQLite's busy handler. A snapshot that was admitted just before the gate closed may begin after
+ * it. If its transaction needs the writer, waiting for it only stalls all clients. */
+static int on_busy(void *ctx, int waited_ms)
+{
+	struct namespace *ns = ctx;
+
+	if (waited_ms >= (has_snapshots(ns) ? LATE_WAIT_MS : RESET_WAIT_MS))
+		return false;
+	sleep_one_ms(ns);
+	return true;
 }
 
 /* The WAL has grown long: holds the writer between two transactions, empties the WAL and restarts
@@ -167,6 +189,7 @@ static int reset_wal(struct namespace *ns, struct connection *c, int frames, str
 		return code;
 	}
 	MARK(checkpoint_starts_the_wal_over);
+	sqlite3_busy_handler(c->db, on_busy, ns);
 	int rc = sqlite3_wal_checkpoint_v2(c->db, "main", SQLITE_CHECKPOINT_RESTART, &frames,
 					   &moved);
 	code = rc == SQLITE_OK || rc == SQLITE_BUSY ? 0 : checkpoint_failed(c, e);

@@ -360,46 +360,6 @@ static void the_wal_starts_over_beside_transactions_that_read(void **state)
 	rig_close(&g);
 }
 
-static bool flush_is_urgent(struct rig *g)
-{
-	struct store_pending p;
-
-	store_pending(g->leader, &p);
-	return p.urgent;
-}
-
-/* The restart of the WAL waits for the writer's open transaction, and the snapshot for the restart.
- */
-static void a_snapshot_that_waits_for_a_checkpoint_asks_for_a_flush(void **state)
-{
-	static struct rig g;
-	struct checkpoints c = {0};
-	bool urgent = false;
-	struct err e;
-
-	(void)state;
-	open_rig(&g);
-	rig_must(&g, "CREATE TABLE big(v)");
-	rig_must(&g, "INSERT INTO big VALUES(zeroblob(700000))");
-	rig_must(&g, "INSERT INTO big VALUES(zeroblob(700000))");
-	assert_int_equal(store_flush(g.leader, 0, &e), 0);
-	rig_must(&g, "INSERT INTO big VALUES(1)");
-	assert_false(flush_is_urgent(&g));
-	c.store = g.leader;
-	pthread_create(&c.thread, NULL, run_checkpoints, &c);
-	for (unsigned i = 0; i < TRIES_MAX && !urgent; i++) {
-		urgent = store_frozen_must_wait(g.leader, RIG_NS, true) && flush_is_urgent(&g);
-		usleep(100);
-	}
-	assert_int_equal(store_flush(g.leader, 0, &e), 0);
-	atomic_store(&c.stop, true);
-	pthread_join(c.thread, NULL);
-	assert_true(urgent);
-	rig_must(&g, "INSERT INTO big VALUES(2)");
-	assert_false(flush_is_urgent(&g));
-	rig_close(&g);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -411,7 +371,6 @@ int main(void)
 		cmocka_unit_test(the_only_transaction_gets_its_snapshot_when_another_client_comes),
 		cmocka_unit_test(a_read_that_fails_on_the_writer_loses_no_entry),
 		cmocka_unit_test(the_wal_starts_over_beside_transactions_that_read),
-		cmocka_unit_test(a_snapshot_that_waits_for_a_checkpoint_asks_for_a_flush),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
