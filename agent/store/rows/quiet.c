@@ -4,6 +4,7 @@
 #include "agent/store/schema/text.h"
 #include "agent/store/sqlite/classify.h"
 #include "agent/store/sqlite/own_sql.h"
+#include "common/log.h"
 #include "common/sql_token.h"
 
 #define SWITCH_COMPILATIONS 8 /* that typically follow the use of a switch */
@@ -152,6 +153,17 @@ static bool set_foreign_keys_without_expiry(struct quiet *q, bool on)
 	return set_switch(q, QUIET_FOREIGN_KEYS, -1) == on;
 }
 
+static void report_failure(void)
+{
+	static atomic_bool reported;
+
+	if (!atomic_exchange(&reported, true))
+		log_info("store",
+			 "could not keep statements prepared with SQLite %s; concurrent "
+			 "transactions on tables with triggers or foreign keys may be slower",
+			 sqlite3_libversion());
+}
+
 int quiet_prepare(struct quiet *q, void (*compile)(void *ctx), void *ctx, struct err *e)
 {
 	struct connection *c = q->connection;
@@ -174,5 +186,7 @@ int quiet_prepare(struct quiet *q, void (*compile)(void *ctx), void *ctx, struct
 	}
 	sqlite3_finalize(witness);
 	set_switch(q, QUIET_FOREIGN_KEYS, checks);
+	if (!q->ready)
+		report_failure();
 	return code;
 }
