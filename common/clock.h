@@ -13,6 +13,12 @@ uint64_t clock_wall_us(void); /* since 1970-01-01 UTC */
  * continues from where it was; if it is set ahead by more than a second, this one follows. */
 uint64_t clock_steady_us(void);
 
+/* now - since, or 0 if `since` is later: another thread may have set it after `now` was read. */
+static inline uint64_t clock_elapsed(uint64_t since, uint64_t now)
+{
+	return now > since ? now - since : 0;
+}
+
 /* Shifts this process's wall clock by so much, for fault injection; 0: no shift. The monotonic
  * clock, on which correctness depends, cannot be shifted. */
 void clock_bend_wall(int64_t by_us);

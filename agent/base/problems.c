@@ -183,7 +183,7 @@ size_t problems_list(struct problems *p, struct problem *ret_list)
 	lapse(p, now_ms);
 	size_t n = p->n;
 	for (size_t i = 0; i < n; i++) {
-		uint64_t for_us = (now_ms - p->held[i].since_ms) * 1000;
+		uint64_t for_us = clock_elapsed(p->held[i].since_ms, now_ms) * 1000;
 		ret_list[i] = p->held[i].problem;
 		ret_list[i].since_us = wall_us > for_us ? wall_us - for_us : 0;
 	}

@@ -483,8 +483,7 @@ void http_drop_slow(struct http_server *s)
 							  : UINT64_MAX;
 		if (c->stop && atomic_load(&c->ended))
 			atomic_store(c->stop, true);
-		if (now_ms < atomic_load(&c->since_ms) ||
-		    now_ms - atomic_load(&c->since_ms) <= most)
+		if (clock_elapsed(atomic_load(&c->since_ms), now_ms) <= most)
 			continue;
 		shutdown(c->fd, SHUT_RDWR);
 		http_conn_enter(c, HTTP_RUNNING); /* so that it is logged once */

@@ -32,6 +32,7 @@
 #include "agent/mysql/session/temporary.h"
 #include "agent/mysql/warnings.h"
 #include "agent/planner/context/settings.h"
+#include "common/clock.h"
 
 #define SESSION_INFO_MAX 128
 #define USER_MAX 81 /* MySQL's names have up to 80 bytes */
@@ -172,13 +173,10 @@ static inline bool session_streams(const struct mysql_session *s)
 	return s->parts.stream.id != 0;
 }
 
-/* How long one side has waited for the other. Another thread may have set since_ms after now_ms was
- * read; then it is 0. */
+/* How long one side has waited for the other. */
 static inline uint64_t session_waited_ms(const struct mysql_session *s, uint64_t now_ms)
 {
-	uint64_t since_ms = s->since_ms;
-
-	return now_ms > since_ms ? now_ms - since_ms : 0;
+	return clock_elapsed(s->since_ms, now_ms);
 }
 
 #endif

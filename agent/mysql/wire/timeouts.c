@@ -1,6 +1,7 @@
 #include "agent/mysql/wire/timeouts.h"
 
 #include "agent/mysql/wire/server_state.h"
+#include "common/clock.h"
 
 #include <limits.h>
 #include <netinet/in.h>
@@ -41,14 +42,15 @@ const char *timeouts_exceeded(const struct mysql_conn *c, uint64_t now_ms)
 	if (session_is_busy(&c->session) || c->session.lost)
 		return NULL;
 	if (c->phase != PHASE_READY && !c->drains)
-		return now_ms - c->login_since_ms > LOGIN_MS ? "login timed out" : NULL;
+		return clock_elapsed(c->login_since_ms, now_ms) > LOGIN_MS ? "login timed out"
+									   : NULL;
 	if (c->out.len > 0)
 		return waited_ms > limit_ms(c, "net_write_timeout")
 			       ? "the client is not reading its results (net_write_timeout)"
 			       : NULL;
 	if (c->drains)
 		return waited_ms > DRAIN_MS ? "the client did not disconnect after an error" : NULL;
-	if (c->packet_since_ms && now_ms - c->packet_since_ms > packet_ms)
+	if (c->packet_since_ms && clock_elapsed(c->packet_since_ms, now_ms) > packet_ms)
 		return "timed out receiving a packet";
 	if (waited_ms > limit_ms(c, "wait_timeout"))
 		return "idle for longer than wait_timeout";
