@@ -78,7 +78,7 @@ static void a_waiting_snapshot_makes_the_writer_flush(void **state)
 
 static void begin_snapshot(void)
 {
-	struct sql_request q = {.client = 1, .transaction = 1, .step = SQL_STEP_FIRST};
+	static const struct sql_request q = {.client = 1, .transaction = 1, .step = SQL_STEP_FIRST};
 	struct store_request r = {.sql = &q};
 	uint64_t index;
 

@@ -6,9 +6,10 @@
  * time if that is less, as after a preemption. The time to read the clock is not subtracted.
  *
  * It also adds up the processor time of the writer, for the benchmark tpcc_serial. */
+#include "tests/e2e/agents/serial.h"
+
 #include "common/prng.h"
 #include "common/strand.h"
-#include "tests/e2e/agents/serial.h"
 
 #include <dlfcn.h>
 #include <fcntl.h>
