@@ -41,6 +41,7 @@ static const unsigned levels[FEATURES_END] = {
 	[FEATURE_DUPLICATE_LOCKS] = 4,
 	[FEATURE_TYPED_REQUESTS] = 4,
 	[FEATURE_LEASE] = 4,
+	[FEATURE_PROXY] = 4,
 };
 
 struct features {

@@ -86,6 +86,8 @@ enum feature {
 	FEATURE_TYPED_REQUESTS,
 	/* Leaders may request leases (agent/raft/lease.h). */
 	FEATURE_LEASE,
+	/* Users may have the role proxy, and clients can be fenced (SQL_FENCE). */
+	FEATURE_PROXY,
 	FEATURES_END
 };
 

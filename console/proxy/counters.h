@@ -1,0 +1,25 @@
+/* What a proxy counts, for its metrics and `drover status`.
+ *
+ * Threads: the event loop writes them, and any thread may read them.
+ */
+#ifndef DROVER_CONSOLE_PROXY_COUNTERS_H
+#define DROVER_CONSOLE_PROXY_COUNTERS_H
+
+#include <stdatomic.h>
+#include <stdint.h>
+
+struct proxy_counters {
+	atomic_bool draining;
+	_Atomic uint64_t clients; /* connected now */
+	_Atomic uint64_t waiting; /* of these, the ones that have no node now */
+
+	_Atomic uint64_t accepted, refused; /* connections */
+	_Atomic uint64_t commands;
+	_Atomic uint64_t moves;	    /* of an idle session to a better node */
+	_Atomic uint64_t failovers; /* of a session whose node has failed */
+	_Atomic uint64_t repeated;  /* commands that were sent again after a failover */
+	_Atomic uint64_t failed;    /* commands that the proxy itself ended with 1105 or 1290 */
+	_Atomic uint64_t lost;	    /* connections closed because their session could not move */
+};
+
+#endif

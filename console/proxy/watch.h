@@ -1,0 +1,74 @@
+/* The proxy's view of the cluster: its members, their health, and the leaders.
+ *
+ * Every voter and learner is asked every WATCH_POLL_MS over its own RPC link, and every
+ * WATCH_URGENT_MS while a group has no leader. The members are saved in a file, so that the proxy
+ * still finds the cluster when none of the nodes in cluster.ini is left.
+ *
+ * The view is only advice. A wrong one costs time or an open transaction, but never a write.
+ *
+ * Threads: any.
+ */
+#ifndef DROVER_CONSOLE_PROXY_WATCH_H
+#define DROVER_CONSOLE_PROXY_WATCH_H
+
+#include "common/config/conf.h"
+
+#define WATCH_POLL_MS 100
+#define WATCH_URGENT_MS 20
+#define WATCH_SILENT_MS 1000
+#define WATCH_GROUPS_MAX 33
+#define WATCH_PRINT_BYTES 32
+
+/* From the best to the worst. */
+enum watch_state {
+	WATCH_READY,
+	WATCH_BEHIND,	  /* it lags far behind a leader */
+	WATCH_LEADERLESS, /* it knows no leader for some group: cut off, or in an election */
+	WATCH_STOPPING,	  /* it is about to stop, or to be removed */
+	WATCH_SILENT,	  /* no response for WATCH_SILENT_MS in which the proxy itself has run */
+	WATCH_DOWN,	  /* no link, or it does not serve MySQL clients */
+};
+
+struct watch_node {
+	uint32_t id;
+	char name[LINK_NAME_MAX];
+	char mysql[CONF_ADDRESS_MAX]; /* host:port, as this machine reaches it */
+	enum watch_state state;
+	uint64_t since_ms; /* monotonic time at which it entered that state */
+	uint32_t leads;	   /* bit g - 1: it leads data group g, and no node reports a later term */
+	bool legacy;	   /* it runs release 0.3.0 or older, which knows nothing of proxies */
+	bool tls;	   /* the cluster has TLS, or the node would refuse a plain connection */
+	uint8_t print[WATCH_PRINT_BYTES]; /* SHA-256 of its MySQL certificate; not if legacy */
+};
+
+struct watch_view {
+	uint64_t incarnation; /* log indexes of different ones cannot be compared; 0: unknown */
+	uint32_t request_ms, mysql_connections; /* the nodes' settings, or their defaults */
+	uint64_t request_bytes;
+	uint32_t nodes_n;
+	struct watch_node nodes[CONF_NODES_MAX];
+};
+
+struct proxy_counters;
+struct watch;
+
+/* All of it must outlive the watch. */
+struct watch_options {
+	const struct cluster_conf *conf;
+	const char *members_path;
+	/* Reported to the nodes, for `drover status`. */
+	const char *listen;
+	const struct proxy_counters *counters;
+};
+
+/* Returns once each node has responded or failed, or after WATCH_SILENT_MS. A cluster that is down
+ * is no error; one that refuses the key is (ERR_AUTH). The watch lasts until the process ends. */
+int watch_start(struct watch **ret_watch, const struct watch_options *o, struct err *e);
+/* An eventfd that is written whenever the view changes. */
+int watch_fd(const struct watch *w);
+void watch_read(struct watch *w, struct watch_view *ret_view);
+/* The proxy's current secret key, of LINK_SECRET_BYTES. */
+void watch_secret(struct watch *w, uint8_t *ret_secret);
+const char *watch_state_name(enum watch_state state);
+
+#endif
