@@ -73,7 +73,8 @@ enum link_role {
 	LINK_ROLE_ADMIN,
 	LINK_ROLE_WRITER,
 	LINK_ROLE_READER,
-	LINK_ROLE_JOIN, /* the holder of a join token: may only ask to become a member */
+	LINK_ROLE_JOIN,	 /* the holder of a join token: may only ask to become a member */
+	LINK_ROLE_PROXY, /* a user with a key: may only read members and health */
 };
 
 struct link_identity {

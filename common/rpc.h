@@ -64,6 +64,7 @@ enum rpc_method {
 	RPC_OBSERVE = 24,  /* JSON -> JSON: history, searches (agent/request/report/observe.h) */
 	RPC_FETCH = 25,	   /* u64 sql_stream.id, u8 cancel -> the next sql_answer */
 	RPC_PREPARE = 26,  /* a schema change: agent/request/admin/change.h */
+	RPC_HEALTH = 27,   /* common/proto/health.h */
 };
 
 struct rpc_server;
