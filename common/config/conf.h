@@ -47,6 +47,7 @@ struct conf_tls {
 	char ca[CONF_PATH_MAX];
 	char cert[CONF_PATH_MAX];
 	char ca_key[CONF_PATH_MAX]; /* if it exists, certificates can be issued */
+	char names[CONF_LIST_MAX];  /* further DNS names and IP addresses in nodes' certificates */
 };
 
 /* [node N] of cluster.ini and [peer N] of agent.ini. */
@@ -119,10 +120,11 @@ struct agent_conf {
 	/* [listen] */
 	char peer[CONF_ADDRESS_MAX];
 	char rpc[CONF_ADDRESS_MAX];
-	char http[CONF_ADDRESS_MAX];  /* the HTTP API; "off" */
-	char mysql[CONF_ADDRESS_MAX]; /* for clients of the MySQL protocol; "off" */
-	bool anonymous_loopback;      /* no: MySQL and HTTP clients here need a password too */
-	bool insecure;		      /* listen beyond loopback without TLS; default no */
+	char http[CONF_ADDRESS_MAX];	  /* the HTTP API; "off" */
+	char mysql[CONF_ADDRESS_MAX];	  /* for clients of the MySQL protocol; "off" */
+	char mysql_socket[CONF_PATH_MAX]; /* a Unix socket for them; "": none */
+	bool anonymous_loopback;	  /* no: MySQL and HTTP clients here need a password too */
+	bool insecure;			  /* listen beyond loopback without TLS; default no */
 	struct conf_tls tls;
 	/* [log] */
 	enum log_level log_level;	 /* default info */
