@@ -20,6 +20,7 @@
 #include <stdio.h>
 
 #define CONF_NODES_MAX 64
+#define CONF_PROXIES_MAX 32
 #define CONF_USERS_MAX 256
 #define CONF_PATH_MAX 1024
 #define CONF_ADDRESS_MAX 128
@@ -73,6 +74,17 @@ struct conf_node {
 	bool removed; /* not from the file: the cluster reports that it is no longer a member */
 };
 
+/* [proxy NAME] of cluster.ini. NAME is also the user as whom the proxy connects. */
+struct conf_proxy {
+	/* Where it runs: name, control, ssh, sudo, dir, image and network. The id is 0. */
+	struct conf_node host;
+	char listen[CONF_ADDRESS_MAX];	/* "off" */
+	char metrics[CONF_ADDRESS_MAX]; /* "off" */
+	char socket[CONF_TEXT_MAX];	/* "": none */
+	bool insecure;			/* it may listen beyond loopback */
+	uint32_t drain_ms;
+};
+
 struct cluster_conf {
 	char path[CONF_PATH_MAX]; /* the file itself */
 	char dir[CONF_PATH_MAX];  /* its folder */
@@ -84,6 +96,8 @@ struct cluster_conf {
 	struct conf_tls tls;	      /* that user's certificate */
 	uint32_t nodes_n;
 	struct conf_node nodes[CONF_NODES_MAX]; /* by rising id */
+	uint32_t proxies_n;
+	struct conf_proxy proxies[CONF_PROXIES_MAX];
 };
 
 struct conf_user {
