@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #define LISTENERS 4
+#define RUNTIME_DIRECTORIES "/run/droverd/" /* of droverd@.service */
 #define FILES_DEPTH 2 /* the log and the databases, but not the chunks, which may be millions */
 
 /* The directory must be writable, or its parent if a start would create it. */
@@ -105,6 +106,21 @@ static int check_listeners(const struct agent_conf *conf, bool isolated, struct 
 	return 0;
 }
 
+/* systemd creates a unit's runtime directory only when it starts the unit. */
+static int check_socket(const struct agent_conf *conf, struct err *e)
+{
+	char path[CONF_PATH_MAX];
+	int rc = listen_unix_check("mysql_socket", conf->mysql_socket, agent_pid(conf), e);
+
+	memcpy(path, conf->mysql_socket, sizeof path);
+	const char *dir = dirname(path);
+	if (rc || access(dir, W_OK | X_OK) == 0 ||
+	    (errno == ENOENT &&
+	     strncmp(dir, RUNTIME_DIRECTORIES, strlen(RUNTIME_DIRECTORIES)) == 0))
+		return rc;
+	return err_sys(e, ERR_IO, errno, "cannot create mysql_socket in the directory %s", dir);
+}
+
 int check_start(const struct agent_conf *conf, struct err *e)
 {
 	bool isolated = getenv("DROVER_CHECK_ISOLATED");
@@ -115,6 +131,8 @@ int check_start(const struct agent_conf *conf, struct err *e)
 	int rc = node_check(conf, e);
 	if (rc == 0 && conf_address_is_on(conf->mysql))
 		rc = mysql_server_check(conf, e);
+	if (rc == 0 && conf->mysql_socket[0] && !isolated)
+		rc = check_socket(conf, e);
 	if (rc == 0 && conf_address_is_on(conf->http))
 		rc = http_server_check(conf, e);
 	return rc ? rc : check_listeners(conf, isolated, e);

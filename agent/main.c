@@ -147,6 +147,9 @@ static int start_mysql(struct mysql_server **ret_server, struct node *node,
 	if (rc == 0)
 		log_info("main", "serving MySQL clients on %s (event loops: %u)", conf->mysql,
 			 conf->mysql_loops);
+	if (rc == 0 && conf->mysql_socket[0])
+		log_info("main", "listening for MySQL clients on the socket %s",
+			 conf->mysql_socket);
 	return rc;
 }
 

@@ -4,13 +4,21 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <netdb.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 #define BACKLOG 1024
+
+static const char *origin(const char *key)
+{
+	return key[0] == '-' ? "" : " in agent.ini";
+}
 
 /* Returns an errno; 0: it listens. */
 static int try_address(const struct addrinfo *a, int *ret_fd)
@@ -34,18 +42,19 @@ int listen_tcp(const char *key, const char *address, int *ret_fd, struct err *e)
 {
 	struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE}, *found;
 	char host[CONF_ADDRESS_MAX];
+	const char *equals = key[0] == '-' ? " " : " = ";
 	int failed = EADDRNOTAVAIL;
 
 	snprintf(host, sizeof host, "%s", address);
 	char *colon = strrchr(host, ':');
 	if (!colon)
-		return err_set(e, ERR_CONFIG, "%s = %s is not host:port", key, address);
+		return err_set(e, ERR_CONFIG, "%s%s%s is not host:port", key, equals, address);
 	*colon = 0;
 	char *name = host[0] == '[' ? host + 1 : host;
 	name[strcspn(name, "]")] = 0;
 	int rv = getaddrinfo(strcmp(name, "*") == 0 ? NULL : name, colon + 1, &hints, &found);
 	if (rv)
-		return err_set(e, ERR_CONFIG, "%s = %s: %s", key, address, gai_strerror(rv));
+		return err_set(e, ERR_CONFIG, "%s%s%s: %s", key, equals, address, gai_strerror(rv));
 	/* A name may have addresses of a family that this machine does not support. */
 	for (const struct addrinfo *a = found;
 	     a && (failed == EADDRNOTAVAIL || failed == EAFNOSUPPORT); a = a->ai_next)
@@ -53,12 +62,93 @@ int listen_tcp(const char *key, const char *address, int *ret_fd, struct err *e)
 	freeaddrinfo(found);
 	if (failed == EADDRINUSE)
 		return err_set(e, ERR_IO,
-			       "cannot listen on %s (%s in agent.ini): %s; 'ss -ltnp' shows which "
+			       "cannot listen on %s (%s%s): %s; 'ss -ltnp' shows which "
 			       "process uses port %s; stop it or choose another port",
-			       address, key, strerror(failed), colon + 1);
+			       address, key, origin(key), strerror(failed), colon + 1);
 	if (failed)
-		return err_sys(e, ERR_IO, failed, "cannot listen on %s (%s in agent.ini)", address,
-			       key);
+		return err_sys(e, ERR_IO, failed, "cannot listen on %s (%s%s)", address, key,
+			       origin(key));
+	return 0;
+}
+
+static struct sockaddr_un unix_address(const char *path)
+{
+	struct sockaddr_un a = {.sun_family = AF_UNIX};
+
+	memcpy(a.sun_path, path, strnlen(path, sizeof a.sun_path - 1));
+	return a;
+}
+
+static int unix_failed(const char *key, const char *path, int error, struct err *e)
+{
+	const char *why = strerror(error);
+
+	if (error == EADDRINUSE)
+		why = "another process listens there ('ss -lxp' shows which); stop it or choose "
+		      "another path";
+	else if (error == ENOTSOCK)
+		why = "the file exists and is not a socket; remove it or choose another path";
+	else if (error == ENOENT)
+		why = "its directory does not exist; create it or choose another path";
+	else if (error == EROFS)
+		why = "its directory is read-only; under systemd, use the unit's RuntimeDirectory";
+	return err_set(e, ERR_IO, "cannot listen on %s (%s%s): %s", path, key, origin(key), why);
+}
+
+/* Returns an errno; 0: nobody listens there, or only the process `pid`. */
+static int probe_unix(const struct sockaddr_un *a, int pid)
+{
+	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0), error = 0;
+	struct ucred peer;
+	socklen_t n = sizeof peer;
+
+	if (fd < 0)
+		return errno;
+	if (connect(fd, (const struct sockaddr *)a, sizeof *a) != 0)
+		error = errno == EAGAIN ? EADDRINUSE : errno;
+	else if (!pid || getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &n) != 0 || peer.pid != pid)
+		error = EADDRINUSE;
+	close(fd);
+	return error == ECONNREFUSED || error == ENOENT ? 0 : error;
+}
+
+int listen_unix_check(const char *key, const char *path, int pid, struct err *e)
+{
+	const struct sockaddr_un a = unix_address(path);
+	struct stat st;
+	int error;
+
+	if (!path[0] || strlen(path) >= sizeof a.sun_path)
+		return err_set(e, ERR_CONFIG,
+			       "%s%s: the path of a Unix socket must have 1 to %zu bytes, but this "
+			       "one has %zu: %s",
+			       key, origin(key), sizeof a.sun_path - 1, strlen(path), path);
+	if (lstat(path, &st) != 0)
+		error = errno == ENOENT ? 0 : errno;
+	else
+		error = S_ISSOCK(st.st_mode) ? probe_unix(&a, pid) : ENOTSOCK;
+	return error ? unix_failed(key, path, error, e) : 0;
+}
+
+int listen_unix(const char *key, const char *path, int *ret_fd, struct err *e)
+{
+	struct sockaddr_un a = unix_address(path);
+	const struct addrinfo info = {
+		.ai_family = AF_UNIX, .ai_addr = (struct sockaddr *)&a, .ai_addrlen = sizeof a};
+	int fd = -1, rc = listen_unix_check(key, path, 0, e);
+
+	if (rc)
+		return rc;
+	int error = unlink(path) == 0 || errno == ENOENT ? try_address(&info, &fd) : errno;
+	if (error)
+		return unix_failed(key, path, error, e);
+	if (fchmodat(AT_FDCWD, path, 0666, AT_SYMLINK_NOFOLLOW) != 0) {
+		rc = unix_failed(key, path, errno, e);
+		unlink(path);
+		close(fd);
+		return rc;
+	}
+	*ret_fd = fd;
 	return 0;
 }
 

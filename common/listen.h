@@ -1,4 +1,5 @@
-/* A listening TCP socket for an address of agent.ini, and the search for a port's listener.
+/* Listening TCP and Unix sockets, and the search for a port's listener. `key` names the setting in
+ * messages: a key of agent.ini, or a flag such as "--listen".
  *
  * The port belongs to this process alone: a second process that tries to use it is refused,
  * whichever user it belongs to. Old connections that are not quite closed do not delay a new start.
@@ -14,9 +15,16 @@
 
 #include <stdbool.h>
 
-/* address is host:port, [v6]:port or *:port; `key` is its name in agent.ini, for messages. The
- * socket is non-blocking, and `[::]` and `*` accept IPv4 too. ERR_CONFIG, ERR_IO. */
+/* address is host:port, [v6]:port or *:port. The socket is non-blocking, and `[::]` and `*` accept
+ * IPv4 too. ERR_CONFIG, ERR_IO. */
 int listen_tcp(const char *key, const char *address, int *ret_fd, struct err *e);
+/* A non-blocking socket to which every user may connect who can reach its directory. A socket file
+ * that nobody listens on is replaced; the caller removes the new one when it stops. ERR_CONFIG: the
+ * path is empty or too long. ERR_IO, also for a socket in use and for any other kind of file. */
+int listen_unix(const char *key, const char *path, int *ret_fd, struct err *e);
+/* Fails as listen_unix() would because of the path or an existing file, but changes nothing. The
+ * process `pid`, unless 0, may be listening there. */
+int listen_unix_check(const char *key, const char *path, int pid, struct err *e);
 /* Whether the host of this address is one of this machine's now. */
 bool listen_is_local(const char *address);
 

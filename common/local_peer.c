@@ -54,6 +54,25 @@ static int address_of(const struct sockaddr_storage *a, uint32_t *ret_words, uin
 	return AF_INET;
 }
 
+bool local_peer_is_unix(int fd)
+{
+	int family;
+	socklen_t n = sizeof family;
+
+	return getsockopt(fd, SOL_SOCKET, SO_DOMAIN, &family, &n) == 0 && family == AF_UNIX;
+}
+
+static bool unix_owner(int fd, uid_t *ret_uid)
+{
+	struct ucred peer;
+	socklen_t n = sizeof peer;
+
+	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &n) != 0)
+		return false;
+	*ret_uid = peer.uid;
+	return true;
+}
+
 /* --- by sock_diag(7) --- */
 
 /* For a socket that its process has closed, older kernels report root as owner, but no inode. */
@@ -104,7 +123,7 @@ bool local_peer_owner(int fd, uid_t *ret_uid)
 	struct ends ends;
 
 	if (!find_ends(fd, &ends))
-		return false;
+		return local_peer_is_unix(fd) && unix_owner(fd, ret_uid);
 	const struct inet_diag_msg *m = ask_kernel(&ends, answer, sizeof answer);
 	if (!m)
 		return !atomic_load(&answers) && local_peer_owner_listed(fd, ret_uid);

@@ -1,4 +1,4 @@
-/* Finds out which account's process is at the other end of a loopback connection, and whether it
+/* Finds out which account's process is at the other end of a local connection, and whether it
  * counts as a person on this machine.
  *
  * A proxy's connections also come from loopback, and nothing in their data identifies them: nginx
@@ -23,8 +23,9 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-/* fd is a TCP connection over loopback. */
+/* fd is a TCP connection over loopback, or a Unix socket. */
 bool local_peer_is_person(int fd);
+bool local_peer_is_unix(int fd);
 
 /* Returns the socket's owner, from the kernel's answer about this one socket or, if it gives none,
  * from its list of all sockets. false: not known; the process may have closed it. */

@@ -200,6 +200,9 @@ static int check_listen(struct parse *p, const struct agent_conf *c)
 	p->line = parse_section_line(p, "listen", 0);
 	if (strcmp(c->peer, c->rpc) == 0)
 		return parse_error(p, "[listen]: peer and rpc are both %s", c->rpc);
+	if (c->mysql_socket[0] && !conf_address_is_on(c->mysql))
+		return parse_error(p, "[listen]: mysql_socket needs mysql too; set mysql to an "
+				      "address such as 127.0.0.1:3306");
 	if (c->insecure || conf_tls_on(&c->tls))
 		return 0;
 	const char *far = !conf_address_is_loopback(c->peer)  ? c->peer

@@ -138,6 +138,8 @@ static const struct conf_key keys[] = {
 		      "Listen address for the HTTP API, health checks and metrics."),
 	MAYBE_ADDRESS(A, "listen", "mysql", agent_conf, mysql,
 		      "Listen address for MySQL clients, which may use TLS."),
+	PATH(A, "listen", "mysql_socket", agent_conf, mysql_socket, "off",
+	     "Unix socket for MySQL clients on this host, in addition to mysql."),
 	CHOICE(A, "listen", "anonymous_loopback", agent_conf, anonymous_loopback, "no|yes", 0, "no",
 	       "yes: local HTTP and MySQL clients are admins without a password."),
 	CHOICE(A, "listen", "insecure", agent_conf, insecure, "no|yes", 0, "no",

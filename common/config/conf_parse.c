@@ -294,6 +294,9 @@ static int store(struct parse *p, const struct conf_key *row, void *field, const
 		return conf_word_is_name(value) ? store_text(p, row, field, value)
 						: bad_value(p, row, value);
 	case CONF_PATH:
+		if (row->fallback && strcmp(row->fallback, "off") == 0 &&
+		    strcasecmp(value, "off") == 0)
+			return store_text(p, row, field, "");
 		return store_path(p, row, field, value);
 	case CONF_PLACE:
 		return store_plain(p, row, field, value);

@@ -25,6 +25,7 @@ static void describe_node(const struct agent_conf *conf, struct node_variables *
 	snprintf(ret_node->server_uuid, sizeof ret_node->server_uuid, "%.8s-%.4s-8%.3s-8%.3s-%012x",
 		 hex, hex + 8, hex + 12, hex + 15, conf->id);
 	snprintf(ret_node->port, sizeof ret_node->port, "%s", port ? port + 1 : "0");
+	snprintf(ret_node->socket, sizeof ret_node->socket, "%.107s", conf->mysql_socket);
 	snprintf(ret_node->server_id, sizeof ret_node->server_id, "%u", conf->id);
 	snprintf(ret_node->max_connections, sizeof ret_node->max_connections, "%u",
 		 conf->mysql_connections);

@@ -22,9 +22,10 @@ static void describe(const struct sockaddr_storage *from, char *ret_host, size_t
 	snprintf(ret_host, size, "?");
 	if (from->ss_family == AF_INET)
 		inet_ntop(AF_INET, &v4->sin_addr, ret_host, (socklen_t)size);
-	else
+	else if (from->ss_family == AF_INET6)
 		inet_ntop(AF_INET6, &v6->sin6_addr, ret_host, (socklen_t)size);
-	*ret_loopback = host_address_is_loopback((const struct sockaddr *)from);
+	*ret_loopback = from->ss_family == AF_UNIX ||
+			host_address_is_loopback((const struct sockaddr *)from);
 	if (*ret_loopback)
 		snprintf(ret_host, size, "localhost");
 }
@@ -88,11 +89,11 @@ static void add_client(struct mysql_server *s, int fd, const struct sockaddr_sto
 	shared_unlock(&l->shared);
 }
 
-bool accept_client(struct mysql_server *s)
+bool accept_client(struct mysql_server *s, int listener)
 {
 	struct sockaddr_storage from = {0};
 	socklen_t n = sizeof from;
-	int fd = accept4(s->listener, (struct sockaddr *)&from, &n, SOCK_NONBLOCK | SOCK_CLOEXEC);
+	int fd = accept4(listener, (struct sockaddr *)&from, &n, SOCK_NONBLOCK | SOCK_CLOEXEC);
 
 	if (fd < 0 && (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM)) {
 		log_warn("mysql", "temporarily unable to accept clients: %s", strerror(errno));

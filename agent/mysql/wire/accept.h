@@ -9,6 +9,6 @@
 #include "agent/mysql/wire/server_state.h"
 
 /* Accepts one, if any is waiting. false: descriptors or memory are lacking; try again later. */
-bool accept_client(struct mysql_server *s);
+bool accept_client(struct mysql_server *s, int listener);
 
 #endif

@@ -72,7 +72,7 @@ static void admit(struct mysql_conn *c, const char *name, enum link_role role, b
  * password. */
 static void ask_password(struct mysql_conn *c)
 {
-	if (!c->secure) {
+	if (!c->secure && !local_peer_is_unix(c->fd)) {
 		session_error(&c->session, 1045, "28000",
 			      "Access denied: this client sends its password in clear text, which "
 			      "requires TLS");
@@ -146,9 +146,11 @@ static void choose_account(struct mysql_conn *c, const char *name)
 	char address[64];
 
 	/* c->session.host is "localhost" for every loopback address. */
-	if (getpeername(c->fd, (struct sockaddr *)&from, &n) != 0 ||
-	    getnameinfo((struct sockaddr *)&from, n, address, sizeof address, NULL, 0,
-			NI_NUMERICHOST) != 0)
+	if (local_peer_is_unix(c->fd))
+		snprintf(address, sizeof address, "127.0.0.1");
+	else if (getpeername(c->fd, (struct sockaddr *)&from, &n) != 0 ||
+		 getnameinfo((struct sockaddr *)&from, n, address, sizeof address, NULL, 0,
+			     NI_NUMERICHOST) != 0)
 		address[0] = 0;
 	c->name_is_taken = users_match(users, name, address, c->session.account);
 	session_claim(c->session.listed, users, c->session.account[0] ? c->session.account : name);

@@ -88,7 +88,8 @@ static void leave(struct mysql_server *s)
 static void *run(void *server)
 {
 	struct mysql_server *s = server;
-	struct pollfd fds[] = {{.fd = s->wake, .events = POLLIN}, {.events = POLLIN}};
+	struct pollfd fds[] = {
+		{.fd = s->wake, .events = POLLIN}, {.events = POLLIN}, {.events = POLLIN}};
 	struct pollfd *wake = &fds[0], *clients = &fds[1];
 	uint64_t check_ms = 0;
 	eventfd_t wakes_n;
@@ -99,17 +100,19 @@ static void *run(void *server)
 			get_ready(s, now_ms);
 		if (now_ms >= check_ms) {
 			check_ms = now_ms + CHECK_MS;
-			clients->fd = s->listener;
+			clients[0].fd = s->listener;
+			clients[1].fd = s->unix_listener;
 			secure_port_look(s->secure);
 			atomic_store(&s->o.service->mysql_until_s, secure_port_until_s(s->secure));
 		}
 		shared_turn(&s->shared, now_ms);
-		if (poll(fds, 2, s->ready ? TURN_MS : AGREE_STEP_MS) <= 0)
+		if (poll(fds, 3, s->ready ? TURN_MS : AGREE_STEP_MS) <= 0)
 			continue;
 		if (wake->revents)
 			eventfd_read(s->wake, &wakes_n);
-		if (clients->revents && !accept_client(s))
-			clients->fd = -1;
+		for (int i = 0; i < 2; i++)
+			if (clients[i].revents && !accept_client(s, clients[i].fd))
+				clients[i].fd = -1;
 	}
 	leave(s);
 	return NULL;
@@ -149,12 +152,15 @@ int mysql_server_new(struct mysql_server **ret_server, const struct mysql_option
 	if (!s)
 		return err_set(e, ERR_NOMEM, "no memory for the MySQL server");
 	s->o = *o;
+	s->unix_listener = -1;
 	shared_init(&s->shared, o->service, o->conf, &serve_client);
 	int rc = secure_port_new(&s->secure, o->conf, e);
 	if (rc == 0)
 		rc = check_reach(s, e);
 	if (rc == 0)
 		rc = listen_tcp("mysql", o->conf->mysql, &s->listener, e);
+	if (rc == 0 && o->conf->mysql_socket[0])
+		rc = listen_unix("mysql_socket", o->conf->mysql_socket, &s->unix_listener, e);
 	if (rc == 0)
 		rc = start(s, e);
 	if (rc < 0)
@@ -180,4 +186,8 @@ void mysql_server_stop(struct mysql_server *s)
 			serve_kill(at);
 	}
 	close(s->listener);
+	if (s->unix_listener >= 0) {
+		unlink(s->o.conf->mysql_socket);
+		close(s->unix_listener);
+	}
 }

@@ -24,7 +24,7 @@ struct mysql_options {
 	struct auth_users users; /* find NULL: there are no users */
 };
 
-/* Listens on conf->mysql and serves clients. */
+/* Listens on conf->mysql and conf->mysql_socket, and serves clients. */
 int mysql_server_new(struct mysql_server **ret_server, const struct mysql_options *o,
 		     struct err *e);
 /* Call it before the node stops: closes the connections, gives the sessions a second to roll their

@@ -49,6 +49,7 @@ struct mysql_server {
 	unsigned loops_n;
 	pthread_t thread; /* the main one */
 	int listener, wake;
+	int unix_listener;	    /* -1: none */
 	_Atomic uint32_t latest_id; /* the session with the newest request, */
 	_Atomic uint64_t others_ms; /* and when another one had the newest */
 	/* May clients' commands be read? In a new cluster they wait until its members agree on what

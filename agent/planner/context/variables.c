@@ -102,6 +102,7 @@ static const char *node_value(const struct variables *v, const struct setting *s
 {
 	const char *const values[][2] = {
 		{"port", v->node->port},
+		{"socket", v->node->socket},
 		{"server_id", v->node->server_id},
 		{"server_uuid", v->node->server_uuid},
 		{"max_connections", v->node->max_connections},

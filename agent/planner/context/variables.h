@@ -42,6 +42,7 @@ struct node_defaults {
 
 /* The values of the read-only variables that describe the node. */
 struct node_variables {
+	char socket[108];
 	char port[8], server_id[12], server_uuid[37], max_connections[12];
 };
 
