@@ -92,6 +92,19 @@ enum sql_flag {
 /* Only on the wire, for `reads_detail`. Agents up to 0.3.0 ignore it. */
 #define SQL_DETAIL (1u << 22)
 
+/* Only for nodes, from feature level 4 on, and without statements. SQL_FENCE bars `client` from the
+ * namespace (agent/store/fence.h). With SQL_META it bars it from group 0; SQL_META alone waits
+ * until the node has the latest users and namespaces. */
+#define SQL_FENCE (1u << 28)
+#define SQL_META (1u << 29)
+/* Added to the last sequence number of a client that has been fenced. */
+#define SQL_FENCED (0x7fe7ull << 48)
+
+static inline bool sql_is_fenced(uint64_t sequence)
+{
+	return sequence >> 48 == SQL_FENCED >> 48;
+}
+
 enum sql_step {
 	SQL_STEP_NONE = 0,  /* the request is not part of a longer transaction */
 	SQL_STEP_FIRST = 1, /* begins a transaction; may contain its first statements */
