@@ -36,7 +36,7 @@ static const char *const sql_texts[SQL_N] = {
 	[SQL_STATEMENT_ROLLBACK_TO] = "ROLLBACK TO drover_statement",
 	[SQL_REMEMBER] = DEDUP_REMEMBER,
 	[SQL_FORGET] = DEDUP_FORGET,
-	[SQL_META] = "UPDATE drover_meta SET applied=?1, term=?2, hlc=?3 WHERE id=1",
+	[SQL_SET_META] = "UPDATE drover_meta SET applied=?1, term=?2, hlc=?3 WHERE id=1",
 	[SQL_PAGE_COUNT] = "PRAGMA page_count",
 	[SQL_FREE_PAGES] = "PRAGMA freelist_count",
 };
@@ -550,12 +550,12 @@ void namespace_view_ends(struct namespace *ns)
 
 static int write_meta(struct namespace *ns, struct err *e)
 {
-	sqlite3_stmt *stmt = ns->sql[SQL_META];
+	sqlite3_stmt *stmt = ns->sql[SQL_SET_META];
 
 	sqlite3_bind_int64(stmt, 1, (int64_t)ns->applied);
 	sqlite3_bind_int64(stmt, 2, (int64_t)ns->term);
 	sqlite3_bind_int64(stmt, 3, (int64_t)ns->hlc_us);
-	return namespace_run(ns, SQL_META, e);
+	return namespace_run(ns, SQL_SET_META, e);
 }
 
 static bool quiet_is_wanted(const struct namespace *ns)

@@ -56,7 +56,7 @@ enum namespace_sql {
 	SQL_STATEMENT, /* a savepoint around one statement: run/foreign.h */
 	SQL_STATEMENT_RELEASE,
 	SQL_STATEMENT_ROLLBACK_TO,
-	SQL_META,
+	SQL_SET_META,
 	SQL_REMEMBER, /* for dedup_flush */
 	SQL_FORGET,
 	SQL_PAGE_COUNT,
