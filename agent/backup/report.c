@@ -1,6 +1,6 @@
 #include "agent/backup/report.h"
 
-#include "agent/request/base/metrics_text.h"
+#include "common/metrics_text.h"
 #include "common/clock.h"
 
 #include <inttypes.h>

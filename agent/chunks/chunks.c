@@ -7,7 +7,7 @@
 #include "agent/chunks/leader.h"
 #include "agent/chunks/pressure.h"
 #include "agent/chunks/workers.h"
-#include "agent/request/base/metrics_text.h"
+#include "common/metrics_text.h"
 #include "agent/request/base/service.h"
 #include "agent/request/leaving.h"
 

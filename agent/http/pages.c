@@ -1,6 +1,6 @@
 #include "agent/http/pages.h"
 
-#include "agent/request/base/metrics_text.h"
+#include "common/metrics_text.h"
 #include "agent/request/local_node.h"
 #include "agent/request/report/health.h"
 #include "common/clock.h"

@@ -11,6 +11,7 @@
 #define READER (WRITER | BIT(LINK_ROLE_READER))
 #define NODE BIT(LINK_ROLE_NODE)
 #define JOIN BIT(LINK_ROLE_JOIN)
+#define PROXY BIT(LINK_ROLE_PROXY)
 
 static const unsigned methods[] = {
 	[RPC_SQL] = READER | NODE,
@@ -40,6 +41,7 @@ static const unsigned methods[] = {
 	[RPC_OBSERVE] = READER,
 	[RPC_CHUNK] = READER | NODE,
 	[RPC_BACKUP] = READER | NODE, /* all but its status is for admins */
+	[RPC_HEALTH] = READER | PROXY,
 };
 
 const char *roles_name(enum link_role role)
@@ -47,17 +49,17 @@ const char *roles_name(enum link_role role)
 	static const char *const names[] = {
 		[LINK_ROLE_NODE] = "node",     [LINK_ROLE_ADMIN] = "admin",
 		[LINK_ROLE_WRITER] = "writer", [LINK_ROLE_READER] = "reader",
-		[LINK_ROLE_JOIN] = "join",
+		[LINK_ROLE_JOIN] = "join",     [LINK_ROLE_PROXY] = "proxy",
 	};
 
-	return role >= LINK_ROLE_NODE && role <= LINK_ROLE_JOIN ? names[role] : "none";
+	return role >= LINK_ROLE_NODE && role <= LINK_ROLE_PROXY ? names[role] : "none";
 }
 
 enum link_role roles_parse(struct slice name, bool *ret_known)
 {
-	for (int r = 0; r <= LINK_ROLE_READER; r++) {
+	for (int r = 0; r <= LINK_ROLE_PROXY; r++) {
 		const char *word = roles_name((enum link_role)r);
-		if (r != LINK_ROLE_NODE && name.n == strlen(word) &&
+		if (r != LINK_ROLE_NODE && r != LINK_ROLE_JOIN && name.n == strlen(word) &&
 		    strncasecmp((const char *)name.p, word, name.n) == 0) {
 			*ret_known = true;
 			return (enum link_role)r;

@@ -78,6 +78,8 @@ static int add_user(struct content *c, const struct value *v)
 	if (c->rows_n == USERS_MAX)
 		return 0;
 	row.login.role = roles_parse(v[2].s, &known);
+	if (row.login.role == LINK_ROLE_PROXY) /* its password has raced with the change of role */
+		return 0;
 	if (!known || !copy_name(row.login.account, sizeof row.login.account, &v[1]) ||
 	    v[3].s.n != LOGIN_SECRET_BYTES || v[3].s.p[0] != SECRET_VERSION)
 		return ERR_CORRUPT;
@@ -330,7 +332,7 @@ uint32_t users_privileges(struct users *u, const char *account, struct slice nam
 {
 	uint32_t set = roles_privileges(role);
 
-	if (set == PRIVILEGES_ALL || !atomic_load(&u->any_grants))
+	if (set == PRIVILEGES_ALL || role == LINK_ROLE_PROXY || !atomic_load(&u->any_grants))
 		return privileges_effective(set);
 	namespace = user_shard_parent(namespace);
 	pthread_mutex_lock(&u->lock);

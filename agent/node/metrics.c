@@ -3,7 +3,7 @@
 #include "agent/consensus/balancer.h"
 #include "agent/members/preferences.h"
 #include "agent/node/metrics_host.h"
-#include "agent/request/base/metrics_text.h"
+#include "common/metrics_text.h"
 #include "agent/request/base/service.h"
 #include "agent/request/offline/offline.h"
 #include "agent/request/read/pool.h"

@@ -1,7 +1,7 @@
 #include "agent/node/metrics_host.h"
 
 #include "agent/base/pauses.h"
-#include "agent/request/base/metrics_text.h"
+#include "common/metrics_text.h"
 #include "agent/request/base/service.h"
 #include "agent/request/report/certificates.h"
 #include "common/clock.h"

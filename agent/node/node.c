@@ -24,6 +24,7 @@
 #include "agent/store/sqlite/spill.h"
 #include "agent/store/sqlite/vfs.h"
 #include "agent/stream/own_filters.h"
+#include "agent/request/report/proxies.h"
 #include "common/allowance.h"
 #include "common/clock.h"
 #include "common/log.h"
@@ -304,12 +305,14 @@ static int open_knowledge(struct node *n, struct err *e)
 	svc->directories = directories_new();
 	svc->statements = statement_stats_new();
 	svc->history = status_history_new();
+	svc->proxies = proxies_new();
 	svc->log_tail = log_tail_new();
 	svc->problems = problems_new();
 	svc->pace = pace_new(svc->groups_n);
 	svc->preferences = preferences_new();
-	if (rc == 0 && (!svc->sessions || !svc->directories || !svc->log_tail || !svc->problems ||
-			!svc->pace || !svc->statements || !svc->history || !svc->preferences))
+	if (rc == 0 &&
+	    (!svc->sessions || !svc->directories || !svc->log_tail || !svc->problems ||
+	     !svc->pace || !svc->statements || !svc->history || !svc->proxies || !svc->preferences))
 		rc = err_set(e, ERR_NOMEM, "no memory for the node");
 	if (rc < 0)
 		return rc;

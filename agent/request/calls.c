@@ -15,6 +15,7 @@
 #include "agent/request/read/result_stream.h"
 #include "agent/request/report/certificates.h"
 #include "agent/request/report/observe.h"
+#include "agent/request/report/proxies.h"
 #include "agent/request/report/status.h"
 #include "agent/request/routing.h"
 #include "common/clock.h"
@@ -156,6 +157,9 @@ static bool may_call(struct rpc_call *call)
 	}
 	if (who->role == LINK_ROLE_JOIN)
 		snprintf(text, sizeof text, "a join token can only be used to join");
+	else if (who->role == LINK_ROLE_PROXY)
+		snprintf(text, sizeof text,
+			 "'%s' has the role proxy, which can only run 'drover proxy'", who->name);
 	else
 		snprintf(text, sizeof text, "'%s' has the role %s, but this request is only for %s",
 			 who->name, roles_name(who->role),
@@ -190,6 +194,8 @@ void service_call(void *ctx, struct rpc_call *call)
 		[RPC_ACTIVITY] = activity_call,	  [RPC_CONFIG] = config_call,
 		[RPC_BACKUP] = call_backup,	  [RPC_CHUNK] = call_chunk,
 	};
+	static void (*const while_stopping[])(struct service * svc, struct rpc_call * take_call) = {
+		[RPC_EVENT] = events_call, [RPC_FAULT] = call_fault, [RPC_HEALTH] = proxies_call};
 	struct service *svc = ctx;
 	unsigned method = rpc_call_method(call);
 
@@ -199,12 +205,8 @@ void service_call(void *ctx, struct rpc_call *call)
 	}
 	if (!may_call(call))
 		return;
-	if (method == RPC_EVENT) {
-		events_call(svc, call);
-		return;
-	}
-	if (method == RPC_FAULT) {
-		call_fault(svc, call);
+	if (method < sizeof while_stopping / sizeof *while_stopping && while_stopping[method]) {
+		while_stopping[method](svc, call);
 		return;
 	}
 	if (method == RPC_SNAPSHOT_OPEN || method == RPC_SNAPSHOT_READ) {

@@ -60,7 +60,7 @@ static int check_user(const struct member_request *r, struct err *e)
 			       "with a letter, and do not use '" MEMBER_JOIN_USER "'",
 			       r->name);
 	if (r->op == MEMBER_USER_SET && r->user_role < LINK_ROLE_ADMIN)
-		return err_set(e, ERR_INVALID, "the role must be admin, writer or reader");
+		return err_set(e, ERR_INVALID, "the role must be admin, writer, reader or proxy");
 	return 0;
 }
 
@@ -103,8 +103,9 @@ int member_request_decode(struct member_request *ret_request, struct slice body,
 	uint64_t for_s = rd_varint(&rd);
 	uint8_t user_role = rd_u8(&rd);
 	bool sound = op != MEMBER_SQLITE || member_sqlite_take(&rd, &r.sqlite);
-	if (!sound || !rd_end(&rd) || user_role > LINK_ROLE_READER || op < MEMBER_LIST ||
-	    op >= MEMBER_OPS_END || id > UINT16_MAX || role > CONF_REPLICA || for_s > UINT32_MAX)
+	if (!sound || !rd_end(&rd) || user_role > LINK_ROLE_PROXY || user_role == LINK_ROLE_JOIN ||
+	    op < MEMBER_LIST || op >= MEMBER_OPS_END || id > UINT16_MAX || role > CONF_REPLICA ||
+	    for_s > UINT32_MAX)
 		return err_set(e, ERR_PROTOCOL, "malformed membership request");
 	r.op = (enum member_op)op;
 	r.id = (uint32_t)id;
@@ -186,8 +187,12 @@ static bool take_all(const json_t *root, struct agent_conf *conf)
 	conf->peers_n = conf->users_n = 0;
 	for (size_t i = 0; i < json_array_size(nodes) && ok; i++)
 		ok = take_node(json_array_get(nodes, i), &conf->peers[conf->peers_n++]);
-	for (size_t i = 0; i < json_array_size(users) && ok; i++)
-		ok = take_user(json_array_get(users, i), &conf->users[conf->users_n++]);
+	for (size_t i = 0; i < json_array_size(users) && ok; i++) {
+		const json_t *user = json_array_get(users, i);
+		/* agent.ini has no such role; the node learns these users from the log. */
+		if (strcmp(json_field_text(user, "role"), "proxy") != 0)
+			ok = take_user(user, &conf->users[conf->users_n++]);
+	}
 	return ok;
 }
 

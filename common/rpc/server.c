@@ -309,7 +309,8 @@ static void on_subscribe(struct rpc_server *sv, struct session *s, struct slice 
 {
 	char topic[RPC_TOPIC_MAX];
 
-	if (link_peer(s->link)->role == LINK_ROLE_JOIN || !rpc_subscribe_decode(frame, topic)) {
+	if (link_peer(s->link)->role == LINK_ROLE_JOIN ||
+	    link_peer(s->link)->role == LINK_ROLE_PROXY || !rpc_subscribe_decode(frame, topic)) {
 		link_close(s->link);
 		return;
 	}

@@ -95,7 +95,8 @@ bool cert_meets(const char *pem, const struct cert_demand *d)
 
 	mbedtls_x509_crt_init(&crt);
 	bool meets = parse(&crt, pem) && cert_describe(&crt, &info, NULL) == 0 &&
-		     info.kind == LINK_NODE && memcmp(info.key, d->key, LINK_KEY_BYTES) == 0 &&
+		     info.kind == (d->user ? LINK_USER : LINK_NODE) &&
+		     memcmp(info.key, d->key, LINK_KEY_BYTES) == 0 &&
 		     (!d->at_s || (info.from_s <= d->at_s && d->at_s < info.until_s)) &&
 		     (!d->hosts || cert_names_hosts(&crt, d->hosts)) &&
 		     is_signed_by(&crt, d->authorities);
@@ -140,6 +141,7 @@ int cert_renewals_pick(const char *cert_path, const struct cert_demand *d, uint6
 	}
 	free(text);
 	if (best_s == after_s)
-		return err_set(e, ERR_NOT_FOUND, "%s has no newer certificate for this node", path);
+		return err_set(e, ERR_NOT_FOUND, "%s has no newer certificate for this %s", path,
+			       d->user ? "user" : "node");
 	return 0;
 }

@@ -36,6 +36,7 @@ struct cert_demand {
 	const uint8_t *key;	  /* it is for the node with this identity */
 	const char *const *hosts; /* it names these, as in cert_request; NULL: any */
 	uint64_t at_s;		  /* it is valid at this wall time; 0: at any */
+	bool user;		  /* the identity is a user, such as a proxy */
 };
 /* Whether the first certificate in the text meets the demand. */
 bool cert_meets(const char *pem, const struct cert_demand *d);

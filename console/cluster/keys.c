@@ -196,7 +196,13 @@ int keys_set_user(struct cli *cli, const char *name, enum link_role role, const 
 
 	snprintf(r.name, sizeof r.name, "%s", name);
 	memcpy(r.key, key, sizeof r.key);
-	return change(cli, &r, e);
+	int rc = change(cli, &r, e);
+	/* Older releases cannot decode the role. */
+	if (rc == ERR_PROTOCOL && role == LINK_ROLE_PROXY)
+		return err_set(e, ERR_UNSUPPORTED,
+			       "the role proxy needs feature level 4; upgrade all nodes, or use "
+			       "the role reader until then");
+	return rc;
 }
 
 int keys_drop_user(struct cli *cli, const char *name, struct err *e)
@@ -209,11 +215,14 @@ int keys_drop_user(struct cli *cli, const char *name, struct err *e)
 
 bool keys_role_parse(const char *text, enum link_role *ret_role)
 {
-	static const char *const names[] = {"admin", "writer", "reader"};
+	static const char *const names[] = {[LINK_ROLE_ADMIN] = "admin",
+					    [LINK_ROLE_WRITER] = "writer",
+					    [LINK_ROLE_READER] = "reader",
+					    [LINK_ROLE_PROXY] = "proxy"};
 
-	for (int i = 0; i < 3; i++) {
-		if (strcmp(text, names[i]) == 0) {
-			*ret_role = (enum link_role)(LINK_ROLE_ADMIN + i);
+	for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+		if (names[i] && strcmp(text, names[i]) == 0) {
+			*ret_role = (enum link_role)i;
 			return true;
 		}
 	}

@@ -6,6 +6,7 @@
 #include "console/cluster/placement/leaders.h"
 #include "console/cluster/problems.h"
 #include "console/cluster/settings.h"
+#include "console/cluster/status_proxies.h"
 #include "console/cluster/status_replicas.h"
 #include "console/cluster/status_upkeep.h"
 #include "console/text/output.h"
@@ -394,6 +395,7 @@ static void print_verdict(const struct cluster_view *view, FILE *f, bool color, 
 				(long long)json_integer_value(days), node->conf->name,
 				tint_off(color, TINT_WARN), eol);
 	}
+	status_proxies_warn(view, f, color, eol);
 	absent_print(view, f, eol);
 }
 
@@ -403,10 +405,13 @@ void status_print(const struct cli *cli, const struct cluster_view *view, bool g
 	struct table *t;
 
 	if (cli->output == OUTPUT_JSON) {
-		json_t *root = cluster_json(view);
+		json_t *root = cluster_json(view), *proxies = status_proxies_json(view);
 		json_object_set_new(root, "user_certificate",
 				    status_upkeep_user_certificate(view->conf));
 		json_object_set_new(root, "sqlite", status_upkeep_sqlite(view));
+		if (json_array_size(proxies) > 0)
+			json_object_set(root, "proxies", proxies);
+		json_decref(proxies);
 		output_json(f, root);
 		return;
 	}
@@ -434,6 +439,7 @@ void status_print(const struct cli *cli, const struct cluster_view *view, bool g
 		return;
 	}
 	status_replicas_print(view, groups, f, cli->color, eol);
+	status_proxies_print(view, f, cli->color, eol);
 	print_incarnation(view, f, eol);
 	leaders_print(view, f, eol);
 	print_leases(view, f, eol);

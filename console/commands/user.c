@@ -16,7 +16,7 @@
 #define PASSWORD_MAX 256 /* bytes */
 
 static const struct flag flags[] = {
-	{"role", 'r', FLAG_TEXT, "ROLE", "reader", "add: admin, writer or reader"},
+	{"role", 'r', FLAG_TEXT, "ROLE", "reader", "add: admin, writer, reader or proxy"},
 	{"password", 'p', FLAG_BOOL, NULL, NULL,
 	 "add: use a password instead of a key, read from the terminal or stdin"},
 	{0},
@@ -139,7 +139,8 @@ static int user_add(struct cli *cli, const char *name, struct err *e)
 	bool made = false;
 
 	if (!keys_role_parse(role_text, &role))
-		return err_set(e, ERR_INVALID, "--role must be admin, writer or reader, not '%s'",
+		return err_set(e, ERR_INVALID,
+			       "--role must be admin, writer, reader or proxy, not '%s'",
 			       role_text);
 	int rc = keys_find(cli, name, &o, e);
 	if (rc == 0 && o.node)
@@ -173,7 +174,8 @@ static int user_add(struct cli *cli, const char *name, struct err *e)
 		rc = keys_set_user(cli, name, role, key, e);
 	/* If the cluster may have accepted the key, it is kept for the next attempt. These errors
 	 * mean that it has not. */
-	if (made && (rc == ERR_AUTH || rc == ERR_REFUSED || rc == ERR_LIMIT)) {
+	if (made &&
+	    (rc == ERR_AUTH || rc == ERR_REFUSED || rc == ERR_LIMIT || rc == ERR_UNSUPPORTED)) {
 		unlink(o.key);
 		unlink(o.cert);
 		unlink(path);
@@ -253,7 +255,7 @@ static bool is_grantable(const char *text)
 	char first[32];
 
 	snprintf(first, sizeof first, "%.*s", (int)strcspn(text, ","), text);
-	return keys_role_parse(text, &role) ||
+	return (keys_role_parse(text, &role) && role != LINK_ROLE_PROXY) ||
 	       ((privileges_named(first) || strcasecmp(first, "all") == 0) && strlen(text) < 300 &&
 		!strpbrk(text, "%;'\"`*/-"));
 }
@@ -362,8 +364,10 @@ static int run_user(struct cli *cli)
 	if (cli->argc != verbs[i].arguments && !(i == 3 && cli->argc == 4))
 		return cli_usage(cli, "usage: user %s %s", what, verbs[i].usage);
 	if (i == 0 && cli_flag(cli, "password") && !create_format(cli))
-		return cli_usage(cli, "--role must be admin, writer, reader or none, not '%s'",
-				 cli_text(cli, "role"));
+		return cli_usage(
+			cli,
+			"with --password, --role must be admin, writer, reader or none, not '%s'",
+			cli_text(cli, "role"));
 	if (i == 0 && cli_flag(cli, "password"))
 		rc = set_password(cli, create_format(cli), cli->argv[1], "added", &e);
 	else if (i == 0)
@@ -392,7 +396,8 @@ const struct command command_user = {
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_DESTRUCTIVE,
 	.help = "manage users, roles and grants",
 	.details = "A reader can read everything, a writer can also change data, and an admin can "
-		   "also change the cluster. 'add' creates a key readable only by you, or changes "
+		   "also change the cluster. The role proxy can only run 'drover proxy'. "
+		   "'add' creates a key readable only by you, or changes "
 		   "an existing user's role. HTTP and MySQL need passwords, set by 'add "
 		   "--password' and 'passwd'. 'grant' gives a role, or privileges such as "
 		   "'select,insert', in one namespace. A user with a password may be NAME@HOST. "

@@ -22,7 +22,7 @@
 /* From the best to the worst. */
 enum watch_state {
 	WATCH_READY,
-	WATCH_BEHIND,	  /* it lags far behind a leader */
+	WATCH_BEHIND,	  /* it lags far behind a leader, or a problem stops it */
 	WATCH_LEADERLESS, /* it knows no leader for some group: cut off, or in an election */
 	WATCH_STOPPING,	  /* it is about to stop, or to be removed */
 	WATCH_SILENT,	  /* no response for WATCH_SILENT_MS in which the proxy itself has run */
@@ -32,7 +32,7 @@ enum watch_state {
 struct watch_node {
 	uint32_t id;
 	char name[LINK_NAME_MAX];
-	char mysql[CONF_ADDRESS_MAX]; /* host:port, as this machine reaches it */
+	char mysql[CONF_ADDRESS_MAX]; /* numeric, as this machine reaches it; "": unknown */
 	enum watch_state state;
 	uint64_t since_ms; /* monotonic time at which it entered that state */
 	uint32_t leads;	   /* bit g - 1: it leads data group g, and no node reports a later term */
@@ -64,11 +64,16 @@ struct watch_options {
 /* Returns once each node has responded or failed, or after WATCH_SILENT_MS. A cluster that is down
  * is no error; one that refuses the key is (ERR_AUTH). The watch lasts until the process ends. */
 int watch_start(struct watch **ret_watch, const struct watch_options *o, struct err *e);
-/* An eventfd that is written whenever the view changes. */
+/* A non-blocking eventfd that is written whenever the view changes. */
 int watch_fd(const struct watch *w);
 void watch_read(struct watch *w, struct watch_view *ret_view);
 /* The proxy's current secret key, of LINK_SECRET_BYTES. */
 void watch_secret(struct watch *w, uint8_t *ret_secret);
+/* When the proxy's certificate expires; 0: it has none. */
+uint64_t watch_certificate_until_s(const struct watch *w);
+/* Call it before the process ends, or `drover status` will show the proxy as silent. It waits a
+ * moment for the nodes. */
+void watch_leave(struct watch *w);
 const char *watch_state_name(enum watch_state state);
 
 #endif

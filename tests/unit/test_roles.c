@@ -7,11 +7,11 @@
 #include <string.h>
 #include <cmocka.h>
 
-#define METHODS 28 /* one more than there are, so that a new one is not forgotten here */
+#define METHODS 29 /* one more than there are, so that a new one is not forgotten here */
 
 static void every_method_is_for_its_roles_and_no_others(void **state)
 {
-	/* a: admin, w: writer, r: reader, n: node, j: join. */
+	/* a: admin, w: writer, r: reader, n: node, j: join, p: proxy. */
 	static const char *const may[METHODS] = {
 		[RPC_SQL] = "awrn",   [RPC_STATUS] = "awrn",	  [RPC_WAL] = "awrn",
 		[RPC_BARRIER] = "an", [RPC_DIGEST] = "awrn",	  [RPC_TRANSFER] = "a",
@@ -21,17 +21,17 @@ static void every_method_is_for_its_roles_and_no_others(void **state)
 		[RPC_CERT] = "awrnj", [RPC_CERT_SET] = "a",	  [RPC_CHUNK] = "awrn",
 		[RPC_EVENT] = "an",   [RPC_BACKUP] = "awrn",	  [RPC_CONFIG] = "a",
 		[RPC_ACTIVITY] = "n", [RPC_OBSERVE] = "awr",	  [RPC_FETCH] = "awrn",
-		[RPC_PREPARE] = "n",
+		[RPC_PREPARE] = "n",  [RPC_HEALTH] = "awrp",
 	};
 	static const char letters[] = {
 		[LINK_ROLE_NODE] = 'n',	  [LINK_ROLE_ADMIN] = 'a', [LINK_ROLE_WRITER] = 'w',
-		[LINK_ROLE_READER] = 'r', [LINK_ROLE_JOIN] = 'j',
+		[LINK_ROLE_READER] = 'r', [LINK_ROLE_JOIN] = 'j',  [LINK_ROLE_PROXY] = 'p',
 	};
 
 	(void)state;
 	for (unsigned method = 0; method < METHODS + 3; method++) {
 		const char *want = method < METHODS && may[method] ? may[method] : "";
-		for (int role = LINK_ROLE_NODE; role <= LINK_ROLE_JOIN; role++) {
+		for (int role = LINK_ROLE_NODE; role <= LINK_ROLE_PROXY; role++) {
 			bool got = roles_may_call((enum link_role)role, method);
 			if (got != (strchr(want, letters[role]) != NULL))
 				fail_msg("method %u, role %s: %s", method,
@@ -41,7 +41,7 @@ static void every_method_is_for_its_roles_and_no_others(void **state)
 	}
 }
 
-static void the_log_is_for_admins_and_other_feeds_for_all_but_joiners(void **state)
+static void the_log_is_for_admins_and_other_feeds_for_all_but_joiners_and_proxies(void **state)
 {
 	(void)state;
 	assert_true(roles_may_watch(LINK_ROLE_ADMIN, "log"));
@@ -50,13 +50,15 @@ static void the_log_is_for_admins_and_other_feeds_for_all_but_joiners(void **sta
 	assert_true(roles_may_watch(LINK_ROLE_READER, "stats"));
 	assert_true(roles_may_watch(LINK_ROLE_READER, "events"));
 	assert_false(roles_may_watch(LINK_ROLE_JOIN, "stats"));
+	assert_false(roles_may_watch(LINK_ROLE_PROXY, "stats"));
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(every_method_is_for_its_roles_and_no_others),
-		cmocka_unit_test(the_log_is_for_admins_and_other_feeds_for_all_but_joiners),
+		cmocka_unit_test(
+			the_log_is_for_admins_and_other_feeds_for_all_but_joiners_and_proxies),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

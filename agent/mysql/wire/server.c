@@ -2,7 +2,7 @@
 
 #include "agent/mysql/wire/accept.h"
 #include "agent/mysql/wire/serve.h"
-#include "agent/request/base/metrics_text.h"
+#include "common/metrics_text.h"
 #include "agent/request/base/service.h"
 #include "common/clock.h"
 #include "common/listen.h"

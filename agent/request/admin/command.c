@@ -148,6 +148,11 @@ static int check_user(struct job *job, struct err *e)
 	bool there = find_user(job->service, c->user, &role);
 	bool has_password = users_login(job->service->users, slice_str(c->user), &login);
 
+	if (role == LINK_ROLE_PROXY && c->verb != COMMAND_DROP_USER && c->verb != COMMAND_REVOKE)
+		return err_set(e, ERR_REFUSED,
+			       "'%s' has the role proxy, which allows no password or privileges; "
+			       "use another name for the application's account",
+			       c->user);
 	if (c->verb == COMMAND_CREATE_USER && has_password)
 		return c->if_clause;
 	if ((c->verb == COMMAND_CREATE_USER || (c->verb == COMMAND_ALTER_USER && c->has_role)) &&

@@ -36,6 +36,7 @@ json_t *user_changes_list(struct service *svc)
 	"CONFLICT(name) DO UPDATE SET role = excluded.role, key = excluded.key, since_us " \
 	"= excluded.since_us"
 #define DROP "UPDATE users SET role = 'dropped', since_us = ?2 WHERE name = ?1"
+#define DROP_PASSWORD "UPDATE users SET secret = NULL WHERE name = ?1"
 #define DROP_GRANTS "DELETE FROM grants WHERE user = ?1"
 /* Makes the request fail if no admin would be left. */
 #define GUARD                                                                            \
@@ -51,6 +52,21 @@ static void put_user(struct job *job, const char *text, const struct conf_user *
 	job_add(job, text, v);
 }
 
+static int check_proxy(struct service *svc, const char *name, struct err *e)
+{
+	struct login login;
+
+	if (!features_on(svc->features, FEATURE_PROXY))
+		return features_missing(svc->features, FEATURE_PROXY, "users with the role proxy",
+					e);
+	if (users_login(svc->users, slice_str(name), &login))
+		return err_set(e, ERR_REFUSED,
+			       "'%s' has a password, which the role proxy does not allow; use "
+			       "another name for the proxy",
+			       name);
+	return 0;
+}
+
 static int add_statements(struct job *job, struct err *e)
 {
 	const struct member_request *r = job->member;
@@ -58,6 +74,7 @@ static int add_statements(struct job *job, struct err *e)
 	uint64_t now_us = clock_wall_us();
 	struct value v[] = {value_text(slice_str(r->name)), value_int((int64_t)now_us)};
 	bool there = users_find(job->service->users, r->name, &before);
+	bool proxy = r->op == MEMBER_USER_SET && r->user_role == LINK_ROLE_PROXY;
 	int rc = 0;
 
 	size_t n = rows ? users_list(job->service->users, rows) : 0;
@@ -68,6 +85,8 @@ static int add_statements(struct job *job, struct err *e)
 				 "there is no user '%s' (drover user list)", r->name);
 	else if (r->op == MEMBER_USER_SET && !there && n >= CONF_USERS_MAX)
 		rc = err_set(e, ERR_LIMIT, "the cluster is at its limit of %zu users", n);
+	else if (proxy)
+		rc = check_proxy(job->service, r->name, e);
 	if (rc == 0) {
 		struct conf_user user = {.role = r->user_role};
 		memcpy(user.name, r->name, sizeof user.name);
@@ -78,6 +97,10 @@ static int add_statements(struct job *job, struct err *e)
 			put_user(job, SET, &user, now_us);
 		} else {
 			job_add(job, DROP, v);
+			job_add(job, DROP_GRANTS, v);
+		}
+		if (proxy) {
+			job_add(job, DROP_PASSWORD, v);
 			job_add(job, DROP_GRANTS, v);
 		}
 		job_add(job, GUARD, v);

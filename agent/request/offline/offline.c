@@ -1,7 +1,7 @@
 #include "agent/request/offline/offline.h"
 
 #include "agent/request/base/local_api.h"
-#include "agent/request/base/metrics_text.h"
+#include "common/metrics_text.h"
 #include "agent/request/base/service.h"
 #include "agent/request/offline/backlog.h"
 #include "agent/request/offline/conflict_count.h"

@@ -1,6 +1,6 @@
 #include "agent/request/report/comparison_result.h"
 
-#include "agent/request/base/metrics_text.h"
+#include "common/metrics_text.h"
 #include "agent/request/base/service.h"
 #include "common/log.h"
 

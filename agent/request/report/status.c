@@ -11,6 +11,7 @@
 #include "agent/request/report/comparison_result.h"
 #include "agent/request/report/health.h"
 #include "agent/request/report/lag.h"
+#include "agent/request/report/proxies.h"
 #include "agent/request/report/replication.h"
 #include "agent/store/transaction/transact.h"
 #include "agent/store/transaction/transaction.h"
@@ -339,6 +340,7 @@ static void add_rest(struct service *svc, const struct hub_stats *hs, json_t *ro
 	if (svc->env->settings)
 		json_object_set_new(root, "settings", settings_status(svc->env->settings));
 	add_members(svc, root);
+	proxies_add_status(svc, root);
 }
 
 json_t *status_object(struct service *svc, enum status_part part)

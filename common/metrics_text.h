@@ -2,8 +2,8 @@
  *
  * Threads: no state.
  */
-#ifndef DROVER_AGENT_REQUEST_BASE_METRICS_TEXT_H
-#define DROVER_AGENT_REQUEST_BASE_METRICS_TEXT_H
+#ifndef DROVER_COMMON_METRICS_TEXT_H
+#define DROVER_COMMON_METRICS_TEXT_H
 
 #include "common/buf.h"
 

@@ -1,4 +1,4 @@
-#include "agent/request/base/metrics_text.h"
+#include "common/metrics_text.h"
 
 #include <math.h>
 #include <stdio.h>

@@ -1,0 +1,144 @@
+#include "console/cluster/status_proxies.h"
+
+#include "common/json.h"
+#include "common/proto/health.h"
+#include "common/tls/cert.h"
+#include "console/text/output.h"
+
+#define SILENT_MS (3 * HEALTH_REPORT_MS)
+
+static bool is(const json_t *report, const char *flag)
+{
+	return json_is_true(json_object_get(report, flag));
+}
+
+static int compare_field(const json_t *a, const json_t *b, const char *key)
+{
+	return strcmp(json_field_text(a, key), json_field_text(b, key));
+}
+
+static int compare_places(const json_t *a, const json_t *b)
+{
+	int order = compare_field(a, b, "name");
+
+	if (!order)
+		order = compare_field(a, b, "host");
+	return order ? order : compare_field(a, b, "listen");
+}
+
+/* A node that was frozen receives old reports late, so the proxy's own clock orders them. */
+static void merge(json_t *list, json_t *report)
+{
+	size_t i = 0;
+
+	for (const json_t *at; (at = json_array_get(list, i)) && compare_places(at, report) <= 0;
+	     i++) {
+		if (compare_places(at, report) || compare_field(at, report, "instance"))
+			continue;
+		if (is(report, "stopped") ||
+		    json_field_int(report, "uptime_ms") > json_field_int(at, "uptime_ms"))
+			json_array_set(list, i, report);
+		return;
+	}
+	json_array_insert(list, i, report);
+}
+
+/* Whether another process in the same place has started later. */
+static bool is_replaced(const json_t *list, const json_t *report)
+{
+	for (size_t i = 0; i < json_array_size(list); i++) {
+		const json_t *other = json_array_get(list, i);
+		if (compare_places(other, report) == 0 &&
+		    json_field_count(other, "age_ms") + json_field_count(other, "uptime_ms") <
+			    json_field_count(report, "age_ms") +
+				    json_field_count(report, "uptime_ms"))
+			return true;
+	}
+	return false;
+}
+
+json_t *status_proxies_json(const struct cluster_view *view)
+{
+	json_t *all = json_array(), *shown = json_array();
+
+	for (uint32_t n = 0; n < view->n; n++) {
+		const json_t *reports = json_object_get(view->nodes[n].status, "proxies");
+		for (size_t i = 0; i < json_array_size(reports); i++)
+			merge(all, json_array_get(reports, i));
+	}
+	for (size_t i = 0; i < json_array_size(all); i++) {
+		const json_t *r = json_array_get(all, i);
+		bool silent = json_field_int(r, "age_ms") > SILENT_MS;
+		if (is(r, "stopped") || (silent && (is(r, "draining") || is_replaced(all, r))))
+			continue;
+		json_t *row = json_deep_copy(r);
+		json_object_del(row, "stopped");
+		json_object_set_new(row, "state",
+				    json_string(silent		    ? "silent"
+						: is(r, "draining") ? "draining"
+								    : "up"));
+		json_array_append_new(shown, row);
+	}
+	json_decref(all);
+	return shown;
+}
+
+void status_proxies_print(const struct cluster_view *view, FILE *f, bool color, const char *eol)
+{
+	static const struct column columns[] = {
+		{"name", "PROXY", ALIGN_LEFT},	     {"state", "STATE", ALIGN_LEFT},
+		{"host", "HOST", ALIGN_LEFT},	     {"version", "VERSION", ALIGN_LEFT},
+		{"clients", "CLIENTS", ALIGN_RIGHT}, {"listen", "ADDRESS", ALIGN_LEFT},
+	};
+	json_t *list = status_proxies_json(view);
+	struct table *t =
+		json_array_size(list) ? table_new(columns, sizeof columns / sizeof *columns) : NULL;
+
+	for (size_t i = 0; t && i < json_array_size(list); i++) {
+		const json_t *r = json_array_get(list, i);
+		const char *state = json_field_text(r, "state");
+		table_cell(t, TINT_PLAIN, "%s", json_field_text(r, "name"));
+		table_cell(t, strcmp(state, "up") == 0 ? TINT_GOOD : TINT_WARN, "%s", state);
+		table_cell(t, TINT_PLAIN, "%s", json_field_text(r, "host"));
+		table_cell(t, TINT_PLAIN, "%s", json_field_text(r, "version"));
+		if (json_field_int(r, "age_ms") > SILENT_MS)
+			table_cell(t, TINT_DIM, "-");
+		else
+			table_cell(t, TINT_PLAIN, "%lld", (long long)json_field_int(r, "clients"));
+		table_cell(t, TINT_PLAIN, "%s", json_field_text(r, "listen"));
+	}
+	if (t)
+		table_print(t, f, OUTPUT_TABLE, color, eol);
+	table_free(t);
+	json_decref(list);
+}
+
+void status_proxies_warn(const struct cluster_view *view, FILE *f, bool color, const char *eol)
+{
+	const char *on = tint_on(color, TINT_WARN), *off = tint_off(color, TINT_WARN);
+	json_t *list = status_proxies_json(view);
+	char age[32];
+
+	for (size_t i = 0; i < json_array_size(list); i++) {
+		const json_t *r = json_array_get(list, i);
+		const char *name = json_field_text(r, "name");
+		const struct cert_info cert = {.until_s =
+						       json_field_count(r, "certificate_until_s")};
+		long long days = cert_days_left(&cert);
+		output_uptime((double)json_field_int(r, "age_ms") / 1000, age, sizeof age);
+		if (json_field_int(r, "age_ms") > SILENT_MS)
+			fprintf(f,
+				"%sproxy %s has not reported for %s: check its process and log on "
+				"%s%s%s",
+				on, name, age, json_field_text(r, "host"), off, eol);
+		if (!cert.until_s || days >= CERT_WARN_DAYS || is(r, "draining"))
+			continue;
+		fprintf(f, "%sthe certificate of proxy %s ", on, name);
+		if (days < 0)
+			fputs("has expired", f);
+		else
+			fprintf(f, "expires in %lld days", days);
+		fprintf(f, ": drover cert renew %s%s%s", name, off, eol);
+	}
+	json_decref(list);
+}

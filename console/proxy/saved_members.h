@@ -1,0 +1,17 @@
+/* The file in which a proxy remembers the members: health_members_json() with the cluster's id.
+ *
+ * Threads: any. Several processes may share the file, as a proxy and its successor do.
+ */
+#ifndef DROVER_CONSOLE_PROXY_SAVED_MEMBERS_H
+#define DROVER_CONSOLE_PROXY_SAVED_MEMBERS_H
+
+#include "common/proto/health.h"
+
+/* ERR_NOT_FOUND, ERR_IO; ERR_CORRUPT, also for a file of another cluster. */
+int saved_members_read(const char *path, const char *cluster_id, struct health_members *ret_members,
+		       struct err *e);
+/* Replaces the file atomically. */
+int saved_members_write(const char *path, const char *cluster_id, const struct health_members *m,
+			struct err *e);
+
+#endif
