@@ -5,6 +5,9 @@
 #     - job_name: drover          # the rules require this name
 #       static_configs:
 #         - targets: ['10.0.0.1:8001', '10.0.0.2:8001', '10.0.0.3:8001']
+#     - job_name: drover-proxy    # if there are proxies
+#       static_configs:
+#         - targets: ['10.0.0.9:9306']
 #
 # Each alert has a summary, a description of its effect, and a command to run first, in the
 # directory that contains cluster.ini.
@@ -257,3 +260,21 @@ groups:
             This is normal during an upgrade, but the upgrade seems to have stalled. New features stay
             disabled until all nodes support them.
           command: drover status; drover upgrade --rolling all
+
+      - alert: DroverProxyDown
+        expr: up{job="drover-proxy"} == 0 or drover_proxy_usable_nodes{job="drover-proxy"} == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: The proxy at {{ $labels.instance }} is not responding, or has no usable node
+          description: Its applications cannot reach the database. Its log has the state of each node.
+          command: drover status
+
+      - alert: DroverProxyCertificateEnds
+        expr: (drover_proxy_certificate_expiry_timestamp_seconds{job="drover-proxy"} - time()) / 86400 < 30
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: The certificate of the proxy at {{ $labels.instance }} expires in {{ $value | printf "%.0f" }} days
+          description: The proxy could not renew it, and will then be unable to connect to the nodes.
+          command: drover status; drover cert renew NAME

@@ -36,14 +36,14 @@ is "$(perl -ne '
 	print "a name of ours: $name\n" unless $name =~ /^drover_/' "$WORK/metrics")" '' \
 	'every metric is well formed and has HELP and TYPE'
 
-# Every metric in the alerts, the dashboard and the manual exists. Replicas have metrics of their own.
+# Every metric in the alerts, the dashboard and the manual exists. Replicas and proxies have their own.
 sed -n 's/^# HELP //p' "$WORK/metrics" | sort >"$WORK/helped"
 cut -d' ' -f1 "$WORK/helped" >"$WORK/names"
-perl -ne 'print "$1 $2\n" if /^- `(drover_(?!replica_)\w+)[^`]*`: (.*)/' \
+perl -ne 'print "$1 $2\n" if /^- `(drover_(?!replica_|proxy_)\w+)[^`]*`: (.*)/' \
 	"$ROOT/docs/operations/monitoring.md" | sort >"$WORK/told"
 is "$(diff "$WORK/helped" "$WORK/told")" '' 'the monitoring page has each metric with its help, and no other'
 is "$(grep -oh 'drover_[a-z0-9_]*' "$ROOT/ini/watch/alerts.yml" "$ROOT/ini/watch/dashboard.json" |
-	sort -u | comm -23 - "$WORK/names")" '' 'the alerts and the dashboard ask for no other'
+	grep -v ^drover_proxy_ | sort -u | comm -23 - "$WORK/names")" '' 'the alerts and the dashboard ask for no other'
 
 not() {
 	! "$@"

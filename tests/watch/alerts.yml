@@ -144,3 +144,18 @@ tests:
           - {labels: '{alertname="DroverRequestsFail", severity="warning"}', value: 1}
           - {labels: '{alertname="DroverSlowStatements", severity="warning"}', value: 1}
           - {labels: '{alertname="DroverVersionsDiffer", severity="warning"}', value: 1}
+
+  - name: proxies
+    interval: 1m
+    input_series:
+      - {series: 'up{job="drover-proxy",instance="a"}', values: '0x200'}
+      - {series: 'drover_proxy_usable_nodes{job="drover-proxy",instance="b"}', values: '0x200'}
+      - {series: 'drover_proxy_usable_nodes{job="drover-proxy",instance="c"}', values: '1x200'}
+      - {series: 'drover_proxy_certificate_expiry_timestamp_seconds{job="drover-proxy",instance="b"}', values: '1e6x200'}
+      - {series: 'drover_proxy_certificate_expiry_timestamp_seconds{job="drover-proxy",instance="c"}', values: '1e7x200'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 2h
+        exp_samples:
+          - {labels: '{alertname="DroverProxyDown"}', value: 2}
+          - {labels: '{alertname="DroverProxyCertificateEnds"}', value: 1}
