@@ -55,33 +55,49 @@ static int read_files(const struct credentials *c, struct files *f, struct err *
 	return rc ? rc : cert_read(f->certificate, &f->info, e);
 }
 
-/* Replaces the certificate's file, or warns. */
-static bool renew(const struct cluster_conf *conf, const struct files *f)
+static int issue(const struct cluster_conf *conf, const struct files *f, char *ret_pem)
+{
+	struct cert_request r = {.kind = LINK_USER, .for_s = CERT_S};
+	uint8_t authority[LINK_SECRET_BYTES], key[LINK_KEY_BYTES];
+	int rc = key_load(conf->tls.ca_key, authority, key, NULL);
+
+	memcpy(r.name, conf->user, sizeof r.name);
+	memcpy(r.key, f->key, sizeof r.key);
+	if (rc == 0)
+		rc = cert_tls_key(f->secret, r.tls_key, NULL);
+	if (rc == 0)
+		rc = cert_issue(conf->id, authority, &r, ret_pem, NULL);
+	explicit_bzero(authority, sizeof authority);
+	return rc;
+}
+
+/* Replaces the certificate in *f, or warns. Its file may be read-only, as in Kubernetes. */
+static void renew(const struct cluster_conf *conf, struct files *f)
 {
 	static struct log_limit warned;
 	const struct cert_demand d = {.authorities = f->authority,
 				      .key = f->key,
 				      .at_s = clock_wall_us() / 1000000,
 				      .user = true};
-	struct cert_request r = {.kind = LINK_USER, .for_s = CERT_S};
 	char pem[CERT_PEM_MAX];
 	uint64_t left_out;
 	struct err e;
 
-	memcpy(r.name, conf->user, sizeof r.name);
-	if (cert_issue_file(conf->id, conf->tls.ca_key, &r, conf->user_key, conf->tls.cert, &e) ==
-		    0 ||
-	    (cert_renewals_pick(conf->tls.cert, &d, f->info.until_s, pem, &e) == 0 &&
-	     cert_save(conf->tls.cert, pem, &e) == 0)) {
-		log_info("proxy", "renewed the certificate");
-		return true;
+	if ((issue(conf, f, pem) || !cert_meets(pem, &d)) &&
+	    cert_renewals_pick(conf->tls.cert, &d, f->info.until_s, pem, &e)) {
+		if (log_allowed_every(&warned, WARN_MS, &left_out))
+			log_warn("proxy",
+				 "the certificate has %lld days left and cannot be renewed here "
+				 "(%s); run 'drover cert renew %s'",
+				 (long long)cert_days_left(&f->info), e.text, conf->user);
+		return;
 	}
-	if (log_allowed_every(&warned, WARN_MS, &left_out))
-		log_warn("proxy",
-			 "the certificate has %lld days left and cannot be renewed here (%s); run "
-			 "'drover cert renew %s'",
-			 (long long)cert_days_left(&f->info), e.text, conf->user);
-	return false;
+	memcpy(f->certificate, pem, sizeof pem);
+	f->info.until_s = cert_until_s(pem);
+	if (cert_save(conf->tls.cert, pem, &e))
+		log_info("proxy", "renewed the certificate, but only in memory: %s", e.text);
+	else
+		log_info("proxy", "renewed the certificate");
 }
 
 static bool trust_nobody(void *ctx, struct link_identity *claimed, enum link_purpose purpose)
@@ -120,8 +136,8 @@ static int load(struct credentials *c, struct err *e)
 	int rc = read_files(c, &f, e);
 
 	c->retry_ms = clock_mono_ms() + RETRY_MS;
-	if (rc == 0 && is_due(f.info.until_s) && renew(c->conf, &f))
-		rc = read_files(c, &f, e);
+	if (rc == 0 && is_due(f.info.until_s))
+		renew(c->conf, &f);
 	if (rc == 0)
 		rc = use(c, &f, e);
 	if (rc == 0) {
