@@ -190,6 +190,15 @@ static void say_hosts(const struct trust *t, struct cert_request *r, struct memb
 	}
 }
 
+/* What this node signs gets the further names of its own certificate. ret_names: CERT_NAMES_MAX. */
+static void inherit_names(const struct trust *t, struct cert_request *r, char *ret_names)
+{
+	char pem[CERT_CHAIN_MAX];
+
+	cert_read_names(cert_load(t->o.conf->tls.cert, pem, NULL) ? "" : pem, ret_names);
+	r->names = ret_names;
+}
+
 static int sign_own(const struct trust *t)
 {
 	const struct agent_conf *conf = t->o.conf;
@@ -200,9 +209,11 @@ static int sign_own(const struct trust *t)
 					   conf->http,
 					   conf->mysql}};
 	struct member_row self;
+	char names[CERT_NAMES_MAX];
 
 	memcpy(r.name, conf->name, sizeof r.name);
 	say_hosts(t, &r, &self);
+	inherit_names(t, &r, names);
 	return cert_issue_file(conf->cluster_id, conf->tls.ca_key, &r, conf->secret, conf->tls.cert,
 			       NULL);
 }
@@ -461,6 +472,7 @@ int trust_issue(struct trust *t, const struct link_identity *who, struct slice r
 	uint8_t authority[LINK_SECRET_BYTES], key[LINK_KEY_BYTES];
 	struct member_row row;
 	struct cert_request r;
+	char names[CERT_NAMES_MAX];
 	int rc = cert_ask_decode(&r, request, e);
 
 	/* Check this first: a joining node uses the error to find a member that can sign
@@ -473,6 +485,7 @@ int trust_issue(struct trust *t, const struct link_identity *who, struct slice r
 	if (rc == 0) {
 		r.for_s = CERT_S;
 		say_hosts(t, &r, &row);
+		inherit_names(t, &r, names);
 		rc = cert_issue(t->o.conf->cluster_id, authority, &r, ret_pem, e);
 	}
 	sodium_memzero(authority, sizeof authority);

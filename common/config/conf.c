@@ -3,6 +3,7 @@
 #include "common/config/conf_parse.h"
 #include "common/config/conf_setting.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <libgen.h>
 #include <limits.h>
@@ -176,11 +177,46 @@ static int check_place(struct parse *p, struct conf_node *node)
 	return 0;
 }
 
+static bool is_certificate_name(const char *name)
+{
+	static const char letters[] =
+		"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_";
+	struct in6_addr address;
+
+	if (inet_pton(AF_INET, name, &address) == 1 || inet_pton(AF_INET6, name, &address) == 1)
+		return true;
+	for (const char *label = name + (strncmp(name, "*.", 2) ? 0 : 2);;) {
+		size_t n = strspn(label, letters);
+		if (n == 0 || n > 63 || (label[n] && label[n] != '.'))
+			return false;
+		if (!label[n])
+			return strspn(label, "0123456789") < n;
+		label += n + 1;
+	}
+}
+
+static int check_certificate_names(struct parse *p, const char *names)
+{
+	char name[CONF_LIST_MAX];
+
+	p->line = parse_section_line(p, "tls", 0);
+	while (conf_list_next(&names, name, sizeof name))
+		if (!is_certificate_name(name))
+			return parse_error(
+				p,
+				"[tls]: names: '%s' is neither a DNS name nor an IP address; "
+				"separate names with commas, and leave out ports",
+				name);
+	return 0;
+}
+
 static int check_cluster(struct parse *p)
 {
 	struct cluster_conf *c = p->conf;
 	bool known = c->nodes_n == 0;
 
+	if (check_certificate_names(p, c->tls.names))
+		return ERR_CONFIG;
 	qsort(c->nodes, c->nodes_n, sizeof c->nodes[0], by_id);
 	for (uint32_t i = 0; i < c->nodes_n; i++) {
 		int rc = check_place(p, &c->nodes[i]);

@@ -91,6 +91,10 @@ static const struct conf_key keys[] = {
 	PATH(C, "cluster", "user_key", cluster_conf, user_key, "keys/admin.key",
 	     "That user's secret key, readable by its owner only."),
 	TLS(C, cluster_conf, "keys/admin.crt", "keys/ca.crt", "keys/ca.key"),
+	TEXT(C, "tls", "names", cluster_conf, tls.names,
+	     "comma-separated DNS names and IP addresses", "none",
+	     "Further names in every node's certificate, such as a load balancer's; 'drover cert "
+	     "renew all' applies them."),
 	NAME(C, "node *", "name", conf_node, name, "n<ID>", "Node name."),
 	CHOICE(C, "node *", "role", conf_node, role, "voter|learner|replica", CONF_VOTER, "voter",
 	       "Only voters elect leaders and commit; at most 9 nodes are voters."),

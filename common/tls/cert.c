@@ -2,6 +2,7 @@
 
 #include "common/tls/cert_key.h"
 #include "common/clock.h"
+#include "common/config/conf.h"
 #include "common/durable.h"
 
 #include <arpa/inet.h>
@@ -107,6 +108,7 @@ struct draft {
 	bool authority;
 	uint64_t start_s, for_s;
 	const char *const *hosts; /* NULL: none */
+	const char *names;
 };
 
 /* RFC 5280, 4.2.1.6: [2] a DNS name, [7] the bytes of an address. mbedTLS writes backwards. */
@@ -148,8 +150,9 @@ static size_t add_host(char (*names)[HOST_MAX + 1], size_t n, const char *addres
 	return n + 1;
 }
 
-static int put_hosts(mbedtls_x509write_cert *crt, const char *const *addresses)
+static int put_hosts(mbedtls_x509write_cert *crt, const char *const *addresses, const char *further)
 {
+	char name[CONF_LIST_MAX];
 	char hosts[3 + CERT_HOSTS][HOST_MAX + 1] = {"localhost", "127.0.0.1", "::1"};
 	uint8_t names[NAMES_MAX], *p = names + sizeof names;
 	size_t hosts_n = 3;
@@ -159,6 +162,8 @@ static int put_hosts(mbedtls_x509write_cert *crt, const char *const *addresses)
 		hosts_n = add_host(hosts, hosts_n, addresses[i]);
 	while (hosts_n > 0 && rv >= 0)
 		rv = put_host(&p, names, hosts[--hosts_n]);
+	while (further && rv >= 0 && conf_list_next(&further, name, sizeof name))
+		rv = put_host(&p, names, name);
 	size_t n = (size_t)(names + sizeof names - p);
 	if (rv >= 0)
 		rv = mbedtls_asn1_write_len(&p, names, n);
@@ -172,19 +177,48 @@ static int put_hosts(mbedtls_x509write_cert *crt, const char *const *addresses)
 						   0, p, (size_t)(names + sizeof names - p));
 }
 
-bool cert_names_hosts(const mbedtls_x509_crt *crt, const char *const *addresses)
+static bool names_host(const mbedtls_x509_crt *crt, const char *host)
 {
-	char host[1][HOST_MAX + 1];
-	uint8_t name[HOST_MAX + 8];
+	uint8_t name[CONF_LIST_MAX + 8], *end = name + sizeof name, *p = end;
 
-	for (size_t i = 0; i < CERT_HOSTS; i++) {
-		uint8_t *end = name + sizeof name, *p = end;
-		if (add_host(host, 0, addresses[i]) &&
-		    (put_host(&p, name, host[0]) < 0 ||
-		     !memmem(crt->v3_ext.p, crt->v3_ext.len, p, (size_t)(end - p))))
+	return put_host(&p, name, host) >= 0 &&
+	       memmem(crt->v3_ext.p, crt->v3_ext.len, p, (size_t)(end - p));
+}
+
+bool cert_names_hosts(const mbedtls_x509_crt *crt, const char *const *addresses, const char *names)
+{
+	char host[1][HOST_MAX + 1], name[CONF_LIST_MAX];
+
+	for (size_t i = 0; addresses && i < CERT_HOSTS; i++)
+		if (add_host(host, 0, addresses[i]) && !names_host(crt, host[0]))
 			return false;
-	}
+	while (names && conf_list_next(&names, name, sizeof name))
+		if (!names_host(crt, name))
+			return false;
 	return true;
+}
+
+void cert_read_names(const char *pem, char *ret_names)
+{
+	char names[CERT_NAMES_MAX] = "", name[CONF_LIST_MAX];
+	mbedtls_x509_crt crt;
+	size_t n = 0;
+
+	ret_names[0] = 0;
+	mbedtls_x509_crt_init(&crt);
+	bool valid = mbedtls_x509_crt_parse(&crt, (const unsigned char *)pem, strlen(pem) + 1) == 0;
+	for (const mbedtls_x509_sequence *at = &crt.subject_alt_names;
+	     valid && at && at->buf.p && n < sizeof names; at = at->next) {
+		const mbedtls_x509_buf *b = &at->buf;
+		if (b->tag == (MBEDTLS_ASN1_CONTEXT_SPECIFIC | 7) && (b->len == 4 || b->len == 16))
+			inet_ntop(b->len == 4 ? AF_INET : AF_INET6, b->p, name, sizeof name);
+		else
+			snprintf(name, sizeof name, "%.*s", (int)b->len, (const char *)b->p);
+		if (strcmp(name, "localhost") == 0)
+			memcpy(ret_names, names, n + 1);
+		n += (size_t)snprintf(names + n, sizeof names - n, "%s%s", n ? "," : "", name);
+	}
+	mbedtls_x509_crt_free(&crt);
 }
 
 static int write_pem(const struct draft *d, char *ret_pem, struct err *e)
@@ -223,7 +257,7 @@ static int write_pem(const struct draft *d, char *ret_pem, struct err *e)
 	if (!rv)
 		rv = mbedtls_x509write_crt_set_authority_key_identifier(&crt);
 	if (!rv && d->hosts)
-		rv = put_hosts(&crt, d->hosts);
+		rv = put_hosts(&crt, d->hosts, d->names);
 	if (!rv)
 		rv = mbedtls_x509write_crt_pem(&crt, (unsigned char *)ret_pem, CERT_PEM_MAX,
 					       mbed_random, NULL);
@@ -340,7 +374,8 @@ int cert_issue_at(const char *cluster_id, const uint8_t *authority_secret,
 				  .issuer_key = &authority,
 				  .start_s = start_s,
 				  .for_s = r->for_s,
-				  .hosts = r->kind == LINK_NODE ? r->hosts : NULL};
+				  .hosts = r->kind == LINK_NODE ? r->hosts : NULL,
+				  .names = r->names};
 		rc = write_pem(&d, ret_pem, e);
 	}
 	mbedtls_pk_free(&own);

@@ -50,6 +50,9 @@ struct cert_request {
 	 * dialed. The signer decides what is in here, never the requester. Loopback names are
 	 * always included. */
 	const char *hosts[CERT_HOSTS];
+	/* Further DNS names and IP addresses that all nodes share, comma-separated; or NULL. They
+	 * come before the loopback names, which tells them from the node's own. */
+	const char *names;
 };
 /* cluster_id and secret are the authority's. */
 int cert_issue(const char *cluster_id, const uint8_t *authority_secret,
@@ -76,6 +79,9 @@ struct cert_info {
 int cert_read(const char *pem, struct cert_info *ret_info, struct err *e);
 /* Reads the public TLS key of the first certificate in the text. ERR_INVALID. */
 int cert_read_tls_key(const char *pem, uint8_t *ret_tls_key, struct err *e);
+/* Reads its cert_request.names; "" if it has none or cannot be parsed. */
+#define CERT_NAMES_MAX 512
+void cert_read_names(const char *pem, char *ret_names);
 /* When the first certificate in the text expires, whoever issued it; 0: it cannot be parsed. */
 uint64_t cert_until_s(const char *pem);
 /* Days until it expires, rounded down; negative: it has expired. */

@@ -98,7 +98,7 @@ bool cert_meets(const char *pem, const struct cert_demand *d)
 		     info.kind == (d->user ? LINK_USER : LINK_NODE) &&
 		     memcmp(info.key, d->key, LINK_KEY_BYTES) == 0 &&
 		     (!d->at_s || (info.from_s <= d->at_s && d->at_s < info.until_s)) &&
-		     (!d->hosts || cert_names_hosts(&crt, d->hosts)) &&
+		     cert_names_hosts(&crt, d->hosts, d->names) &&
 		     is_signed_by(&crt, d->authorities);
 	mbedtls_x509_crt_free(&crt);
 	return meets;

@@ -35,6 +35,7 @@ struct cert_demand {
 	const char *authorities;  /* one of them has signed it */
 	const uint8_t *key;	  /* it is for the node with this identity */
 	const char *const *hosts; /* it names these, as in cert_request; NULL: any */
+	const char *names;	  /* and these */
 	uint64_t at_s;		  /* it is valid at this wall time; 0: at any */
 	bool user;		  /* the identity is a user, such as a proxy */
 };

@@ -63,6 +63,7 @@ static void read_local(struct job *j)
 	snprintf(path, sizeof path, "%.1000s/node%u/" CONTROL_INI_FILE, j->conf->dir, j->node->id);
 	bool has_folder = agent_conf_load(path, &j->agent, NULL) == 0;
 	make_node_request(j->node, has_folder ? &j->agent : NULL, &j->hosts, &j->request);
+	j->request.names = j->conf->tls.names;
 	if (!has_folder)
 		return;
 	j->has_key = key_load(j->agent.secret, secret, j->request.key, NULL) == 0 &&
@@ -106,6 +107,7 @@ static struct cert_demand demand_of(const struct job *j)
 	return (struct cert_demand){.authorities = j->ca,
 				    .key = j->request.key,
 				    .hosts = j->request.hosts,
+				    .names = j->request.names,
 				    .at_s = clock_wall_us() / 1000000};
 }
 
@@ -231,6 +233,7 @@ static const char *best_certificate(const struct job *j)
 	struct cert_demand d = demand_of(j);
 
 	d.hosts = NULL;
+	d.names = NULL;
 	d.at_s = 0;
 	if (!cert_meets(j->host.cert, &d))
 		return !host.n || cert_meets(j->local.cert, &d) ? j->local.cert : j->host.cert;

@@ -2,6 +2,7 @@
 
 #include "common/clock.h"
 #include "common/durable.h"
+#include "common/tls/cert_renewal.h"
 #include "console/cluster/cluster_edit.h"
 #include "console/cluster/far_certificates.h"
 #include "console/cluster/make_node.h"
@@ -85,6 +86,21 @@ static int issue_far(struct cli *cli, const struct keys_owner *o, uint64_t for_s
 	return sent;
 }
 
+/* A member signs only the further names that its own certificate has. */
+static int check_names(const struct cluster_conf *conf, const uint8_t *key, const char *pem,
+		       struct err *e)
+{
+	char ca[CERT_CHAIN_MAX];
+	const struct cert_demand d = {.authorities = ca, .key = key, .names = conf->tls.names};
+	int rc = cert_load(conf->tls.ca, ca, e);
+
+	if (rc || cert_meets(pem, &d))
+		return rc;
+	return err_set(e, ERR_REFUSED,
+		       "new names in [tls] need the CA key %s; run this on a machine that has it",
+		       conf->tls.ca_key);
+}
+
 /* For a machine without the authority's key: a member that has the key signs. */
 static int issue_by_member(struct cli *cli, const struct keys_owner *o, struct err *e)
 {
@@ -114,6 +130,8 @@ static int issue_by_member(struct cli *cli, const struct keys_owner *o, struct e
 				ASK_MS, &b, e);
 	}
 	snprintf(pem, sizeof pem, "%.*s", (int)b.len, (const char *)b.data);
+	if (rc == 0 && o->node && cli->conf->tls.names[0])
+		rc = check_names(cli->conf, r.key, pem, e);
 	if (rc == 0)
 		rc = cert_save(o->cert, pem, e);
 	buf_done(&request);

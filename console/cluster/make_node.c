@@ -150,6 +150,7 @@ int make_node_certificate(const struct cluster_conf *c, const struct conf_node *
 	snprintf(path, sizeof path, "%s/agent.ini", node->dir);
 	make_node_request(node, a && agent_conf_load(path, a, NULL) == 0 ? a : NULL, &hosts, &r);
 	r.for_s = for_s;
+	r.names = c->tls.names;
 	int rc = cert_load(c->tls.ca, pem, e);
 	snprintf(path, sizeof path, "%s/ca.crt", node->dir);
 	if (rc == 0)

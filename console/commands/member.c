@@ -384,6 +384,7 @@ static int certify_node(struct cli *cli, struct member_token *token, struct err 
 	r.for_s = end_s > now_s + CERT_S ? end_s - now_s : CERT_S;
 	r.hosts[0] = cli_text(cli, "peer");
 	r.hosts[1] = cli_text(cli, "rpc");
+	r.names = conf->tls.names;
 	snprintf(r.name, sizeof r.name, "joined");
 	rc = key_load(conf->tls.ca_key, authority, key, e);
 	if (rc == 0)

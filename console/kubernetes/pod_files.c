@@ -43,7 +43,8 @@ int pod_files_certify(const struct pod *p, const char *node_name, struct err *e)
 {
 	static const char *const domains[] = {"", ".svc", ".svc.cluster.local"};
 	const struct cluster_conf *c = p->cli->conf;
-	struct cert_request r = {.kind = LINK_NODE, .for_s = CERT_S, .hosts = {p->peer}};
+	struct cert_request r = {
+		.kind = LINK_NODE, .for_s = CERT_S, .hosts = {p->peer}, .names = c->tls.names};
 	char names[CERT_HOSTS][3 * POD_NAME_MAX], key[PATH_ROOM], cert[PATH_ROOM];
 	size_t n = 1;
 

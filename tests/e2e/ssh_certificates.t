@@ -45,8 +45,12 @@ run timeout 30 openssl s_client -starttls mysql -connect "127.0.0.3:$((base + 3)
 is "$code" 0 'a MySQL client can verify chain and address'
 is "$(cd "$FAR/node1" && echo ./*.key)" ./node.key "the host has no key but the node's"
 
+sed -i 's/^#names = .*/names = db.example.com/' "$C/cluster.ini"
+must deploy n1 --no-systemd
+holds 'deploy adds a further name' is_good 1 -verify_hostname db.example.com
+
 run_is 0 'a node gets a certificate for a day' d cert renew n1 --for 24h
-holds 'and renews it by itself, with its addresses' until_true 60 is_good 1 -verify_ip 127.0.0.3
+holds 'and renews it by itself, with its addresses' until_true 60 is_good 1 -verify_ip 127.0.0.3 -verify_hostname db.example.com
 before=$(certificates 1)
 run_is 0 'deploy is repeated' d deploy n1 --no-systemd
 is "$(certificates 1)" "$before" 'the renewed certificate stays'
@@ -82,7 +86,7 @@ cp "$C/cluster.ini" "$WORK/cluster.ini"
 sed -i 's/^control = ssh/control = none/; /^ssh = /d' "$C/cluster.ini"
 run_is 0 'without ssh the agent is sent its renewals' d cert renew n2
 run_is 0 'and a certificate for a day' d cert renew n2 --for 24h
-holds 'which it renews' until_true 60 is_good 2
+holds 'which it renews' until_true 60 is_good 2 -verify_hostname db.example.com
 cp "$WORK/cluster.ini" "$C/cluster.ini"
 
 # --- a host that is down, and a new authority ---
