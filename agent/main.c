@@ -210,6 +210,8 @@ static int check(const char *path, struct agent_conf *conf)
 	       conf->cluster_id);
 	/* console/control/agent.sh reads this line. */
 	printf("data directory: %s\n", conf->data);
+	if (conf->mysql_socket[0])
+		printf("MySQL socket: %s\n", conf->mysql_socket);
 	return 0;
 }
 

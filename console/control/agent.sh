@@ -82,6 +82,16 @@ check_sandbox() { # UNIT DATA
 	}
 }
 
+check_socket() { # UNIT PATH
+	runtime=$(systemctl show -p RuntimeDirectory --value -- "$1")
+	[ "${2%/*}" != "/run/$runtime" ] || return 0
+	check_sandbox "$1" "${2%/*}" >/dev/null && return
+	advice="set mysql_socket = /run/$runtime/mysql.sock"
+	[ "$runtime" ] || advice="update the unit with 'drover deploy'"
+	echo "the sandbox of $1 cannot create $2; $advice"
+	return 1
+}
+
 # Fails, saying why, if this program would not start. Agents before 0.3.0 name no data directory.
 check_agent() { # PROGRAM
 	said=$(as_owner "$1" --check -c agent.ini 2>&1) || {
@@ -89,7 +99,10 @@ check_agent() { # PROGRAM
 		return 1
 	}
 	data=$(printf '%s\n' "$said" | sed -n 's/^data directory: //p')
-	[ ! -s droverd.unit ] || check_sandbox "$(cat droverd.unit)" "${data:-data}"
+	socket=$(printf '%s\n' "$said" | sed -n 's/^MySQL socket: //p')
+	[ -s droverd.unit ] || return 0
+	check_sandbox "$(cat droverd.unit)" "${data:-data}" || return
+	[ -z "$socket" ] || check_socket "$(cat droverd.unit)" "$socket"
 }
 
 # Returns as soon as there is a process: the caller has its own time limit for readiness.

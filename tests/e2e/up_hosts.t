@@ -91,12 +91,20 @@ run d restart n1 --rolling
 like "$code $err" '^1 .*n1 would not start again.*cannot read and write .*ns-1.db' "root's database file prevents a restart"
 on_host 1 'chown -R drover /var/lib/drover/prod-n1'
 
+on_host 2 'sed -i "s|^#mysql_socket = .*|mysql_socket = /tmp/mysql.sock|" /var/lib/drover/prod-n2/agent.ini'
+run d restart n2 --rolling
+like "$code $err" '^1 .*sandbox .* set mysql_socket = /run/droverd/prod-n2/mysql.sock' 'so does a socket outside the sandbox'
+on_host 2 'sed -i "s|/tmp/mysql.sock|/run/droverd/prod-n2/mysql.sock|" /var/lib/drover/prod-n2/agent.ini'
+
 on_host 1 'install -d -o drover /srv/d@ü; sed -i "s|^#data = .*|data = \"/srv/d@ü\" # moved|" /var/lib/drover/prod-n1/agent.ini'
 run d restart all --rolling
 like "$code $err" '^1 .*nothing was restarted.* the sandbox .* cannot write to /srv/d@ü' 'so does a data directory outside the sandbox'
 DROVER_AGENT=$WORK/next run d upgrade all --rolling
 like "$code $err" '^1 .*n1 was not changed.* the sandbox' 'which prevents an upgrade too'
 is "$(d shell all -- cat droverd.pid | sort)" "$pids" 'all agents keep running'
+run_is 0 "a node restarts with a socket in its unit's runtime directory" d restart n2 --rolling
+holds 'which other users can reach' until_true 60 on_host 2 \
+	'setpriv --reuid 33 --regid 33 --clear-groups test -w /run/droverd/prod-n2/mysql.sock'
 
 on_host 1 'systemctl stop droverd@prod-n1; cd /var/lib/drover/prod-n1; sed -i "/^data = /d" agent.ini; chown -R 777 .'
 run d start n1
