@@ -55,6 +55,14 @@ static enum raft_refusal check(const struct loop *l, uint32_t group, const struc
 	return h->state == HANDOVER_IDLE || replaces ? RAFT_REFUSED_NOT : RAFT_REFUSED_TRANSFERRING;
 }
 
+/* New transactions wait meanwhile, and must not time out. */
+static uint32_t grace_ms_of(const struct loop *l, enum handover_kind kind)
+{
+	uint32_t ms = kind == HANDOVER_LEAVING ? l->o.conf->request_ms / 2 : 0;
+
+	return ms < LOOP_GRACE_MAX_MS ? ms : LOOP_GRACE_MAX_MS;
+}
+
 enum raft_refusal handover_begin(struct loop *l, struct core_now t, uint32_t group,
 				 const struct handover_request *r)
 {
@@ -65,13 +73,14 @@ enum raft_refusal handover_begin(struct loop *l, struct core_now t, uint32_t gro
 	enum raft_refusal refused = check(l, group, &v, r);
 	if (refused != RAFT_REFUSED_NOT)
 		return refused;
+	uint32_t grace_ms = grace_ms_of(l, r->kind);
 	*h = (struct handover){.state = HANDOVER_DRAINING,
 			       .request = *r,
 			       .term = v.term,
 			       .serial = h->serial + 1,
-			       .deadline_ms = t.now_ms + r->drain_ms};
+			       .deadline_ms = t.now_ms + grace_ms + r->drain_ms};
 	atomic_fetch_or(&l->handing_over, UINT64_C(1) << group);
-	l->o.ports.drain(l->o.ports.ctx, group, h->serial, r->kind != HANDOVER_AUTOMATIC);
+	l->o.ports.drain(l->o.ports.ctx, group, h->serial, r->kind != HANDOVER_AUTOMATIC, grace_ms);
 	return RAFT_REFUSED_NOT;
 }
 

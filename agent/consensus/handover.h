@@ -9,10 +9,11 @@
  *      transfer has failed, it executes them.
  *
  * An automatic handover is called off if the shard does not drain in time. Any other kind goes
- * ahead, which aborts the transactions that are still open.
+ * ahead, which aborts the transactions that are still open. A node that leaves first gives them a
+ * grace period, in which only new transactions wait.
  *
- * Invariant: every drain is followed by a release, within the drain's limit and two election
- * timeouts. A group has one handover at a time.
+ * Invariant: every drain is followed by a release, within the grace period, the drain's limit and
+ * two election timeouts. A group has one handover at a time.
  *
  * Errors come from the core, and the caller ends the process. Threads: the loop's.
  */

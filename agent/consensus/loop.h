@@ -19,6 +19,8 @@
 
 /* The longest that requests wait for the work in progress to end before a handover. */
 #define LOOP_DRAIN_MAX_MS 250
+/* Before that, a node that leaves waits up to this long for open transactions. */
+#define LOOP_GRACE_MAX_MS 3000
 
 struct loop;
 struct features;
@@ -52,8 +54,9 @@ struct loop_ports {
 	/* Describes work outside of the shard that a change of leader would interrupt; or NULL. */
 	const char *(*long_work)(void *ctx, uint32_t group);
 	/* Steps 1 and 3 of handover.h. A drain is answered with loop_drained, unless it is released
-	 * first. forced: leadership moves whether or not the group becomes quiet. */
-	void (*drain)(void *ctx, uint32_t group, uint64_t serial, bool forced);
+	 * first. forced: leadership moves whether or not the group becomes quiet. For grace_ms,
+	 * open transactions of any age may continue. */
+	void (*drain)(void *ctx, uint32_t group, uint64_t serial, bool forced, uint32_t grace_ms);
 	void (*release)(void *ctx, uint32_t group);
 	/* Asks for an empty entry if the group is idle (balancer.h). */
 	void (*probe)(void *ctx, uint32_t group);

@@ -63,10 +63,20 @@ void loop_propose(struct loop *l, uint32_t group, struct blob *take_data, bool m
 	loop_post(l, m);
 }
 
+static bool is_long_leaderless(struct loop *l, uint32_t group)
+{
+	struct core_view v;
+
+	loop_view(l, group, &v);
+	return !v.leader && pace_silent_ms(l->o.pace, group) > l->o.conf->request_ms;
+}
+
 void loop_read(struct loop *l, uint32_t group, struct core_read *read)
 {
 	struct core_read *newest = atomic_load(&l->reads[group]);
 
+	if (read->retry_until_ms && is_long_leaderless(l, group))
+		read->retry_until_ms = 0;
 	do
 		read->next = newest;
 	while (!atomic_compare_exchange_weak(&l->reads[group], &newest, read));

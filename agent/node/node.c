@@ -23,6 +23,7 @@
 #include "agent/request/read/pool.h"
 #include "agent/store/sqlite/spill.h"
 #include "agent/store/sqlite/vfs.h"
+#include "agent/store/transaction/transact.h"
 #include "agent/stream/own_filters.h"
 #include "agent/request/report/proxies.h"
 #include "common/allowance.h"
@@ -488,12 +489,26 @@ void node_end(struct node *n)
 	identity_save(n->identity);
 }
 
+static bool has_transactions(struct node *n)
+{
+	for (uint32_t g = 0; g < n->service.groups_n; g++) {
+		struct store_transactions count;
+		store_transactions_count(shard_store(n->shards.of[g]), &count);
+		if (count.open > 0)
+			return true;
+	}
+	return false;
+}
+
 void node_stop(struct node *n)
 {
+	uint64_t grace_until = clock_mono_ms() + LOOP_GRACE_MAX_MS;
 	uint64_t until = clock_mono_ms() + HAND_OVER_MS;
 
 	node_retire(n);
 	for (uint64_t again = 0; node_leads(n) && clock_mono_ms() < until; usleep(10000)) {
+		if (clock_mono_ms() < grace_until && has_transactions(n))
+			until = clock_mono_ms() + HAND_OVER_MS;
 		if (clock_mono_ms() >= again) {
 			node_retire(n);
 			again = clock_mono_ms() + 2ull * n->service.conf->election_ms;

@@ -234,9 +234,9 @@ static const char *long_work(void *ctx, uint32_t group)
 	return change_is_preparing(svc, group) ? "a schema change is in progress" : NULL;
 }
 
-static void drain(void *ctx, uint32_t group, uint64_t serial, bool forced)
+static void drain(void *ctx, uint32_t group, uint64_t serial, bool forced, uint32_t grace_ms)
 {
-	shard_drain(((struct node *)ctx)->shards.of[group], serial, forced);
+	shard_drain(((struct node *)ctx)->shards.of[group], serial, forced, grace_ms);
 }
 
 static void release(void *ctx, uint32_t group)

@@ -4,9 +4,11 @@
 #include "agent/request/answer.h"
 #include "agent/request/base/local_api.h"
 #include "agent/request/base/service.h"
+#include "agent/request/leader_watch.h"
 #include "agent/request/offline/offline.h"
+#include "agent/request/outdated.h"
 #include "agent/request/per_user/route.h"
-#include "common/client.h"
+#include "common/client/relay.h"
 #include "common/clock.h"
 #include "common/thread.h"
 
@@ -24,6 +26,7 @@ struct relay {
 	struct caller *caller;
 	struct job *job; /* guarded by the lock; NULL: none */
 	bool writes;	 /* it writes, or may write */
+	uint32_t group;
 	bool given_up;
 	bool sent;     /* the job may be recalled */
 	uint64_t uses; /* counts the jobs */
@@ -38,7 +41,6 @@ struct forward {
 	bool stopped;
 	pthread_t watcher;
 	bool watches;
-	pthread_cond_t begun;
 };
 
 void forward_stop(struct service *svc)
@@ -50,7 +52,6 @@ void forward_stop(struct service *svc)
 	pthread_mutex_lock(&f->lock);
 	f->stopped = true;
 	struct client *c = f->client;
-	pthread_cond_signal(&f->begun);
 	pthread_mutex_unlock(&f->lock);
 	if (f->watches)
 		pthread_join(f->watcher, NULL);
@@ -106,6 +107,7 @@ static int take_relay(struct forward *f, struct job *job, struct relay **ret_rel
 	if (rc == 0) {
 		p->forward = f;
 		p->job = job;
+		p->group = job->group;
 		p->given_up = p->sent = false;
 		*ret_use = ++p->uses;
 	}
@@ -161,16 +163,47 @@ static bool changes_lookups(const struct job *job, const struct sql_answer *answ
 		(job->command && job->command->verb != COMMAND_CLUSTER_LOCK));
 }
 
+static void fail_leaderless(struct job *job, bool maybe_done)
+{
+	const struct sql_request *q = &job->sql;
+	/* The protocols give a sequence number to everything that may write. */
+	bool is_query = q->mode == SQL_READ || (job->local && q->mode == SQL_AUTO && !q->sequence);
+
+	if (q->step == SQL_STEP_NEXT)
+		job_fail_finally(
+			job, ERR_CONFLICT,
+			"the transaction was aborted and had no effect; " SHARD_NO_QUORUM_TEXT);
+	else if (maybe_done && !is_query)
+		job_fail_finally(job, ERR_UNKNOWN_OUTCOME,
+				 "the request was sent and may have been executed; "
+				 "then: " SHARD_NO_QUORUM_TEXT);
+	else if (job->command && job->command->verb == COMMAND_CLUSTER_LOCK)
+		job_fail_finally(job, ERR_STALE,
+				 SHARD_NO_QUORUM_TEXT); /* GET_LOCK retries ERR_NO_QUORUM */
+	else
+		job_fail_finally(job, ERR_NO_QUORUM, SHARD_NO_QUORUM_TEXT);
+}
+
 static void on_answer(void *ctx, const struct sql_answer *answer)
 {
 	struct relay *p = ctx;
 	bool done = answer->status == 0 && p->writes;
 	uint32_t node = caller_last_node(p->caller);
+	bool unanswered = caller_was_unanswered(p->caller);
+	uint64_t outdated_index = caller_outdated_index(p->caller, p->group);
 	struct job *job = give_back(p);
 	struct buf b;
 
 	if (!job || offline_takes_back(job, answer->status))
 		return;
+	if (outdated_index) {
+		outdated_settle(job, outdated_index);
+		return;
+	}
+	if (unanswered && leader_watch_state(job->service, job->group) != SHARD_LEADER_KNOWN) {
+		fail_leaderless(job, answer->status == ERR_UNKNOWN_OUTCOME);
+		return;
+	}
 	if (job->local && job->local->node)
 		*job->local->node = node;
 	if ((job->request.status = sql_answer_error(answer, &job->request.err))) {
@@ -218,12 +251,24 @@ static uint32_t denied_of(const struct job *job)
 	return job->sql.denied | (checked ? 0 : PRIVILEGES_OF_SQL & ~privileges);
 }
 
-/* A service_pass_on. */
-static void pass_on(struct service *svc, struct job *take_job, int status, const char *why)
+/* A step is sent only once, so it must not go to a former leader that is about to exit. */
+static uint32_t first_node_of(const struct job *job)
+{
+	struct core_view v;
+
+	if (job->local && job->local->node && *job->local->node)
+		return *job->local->node;
+	if (job->sql.step == SQL_STEP_NONE || job->service->replica)
+		return 0;
+	service_view(job->service, job->group, &v);
+	return v.leader;
+}
+
+static void send_on(struct service *svc, struct job *take_job, bool maybe_done, int status,
+		    const char *why)
 {
 	struct forward *f = svc->forward;
 	struct job *job = take_job;
-	bool maybe_done = status == ERR_UNKNOWN_OUTCOME || job->offline.forwarded;
 	uint64_t now_ms = clock_mono_ms();
 	struct relay *p;
 	struct sql_request q;
@@ -250,10 +295,10 @@ static void pass_on(struct service *svc, struct job *take_job, int status, const
 	uint64_t seen = shard_seen(svc->shards->of[job->group]);
 	if (q.mode != SQL_WRITE && !job->command && job->group != META_GROUP && seen > q.min_index)
 		q.min_index = seen;
-	if (q.step != SQL_STEP_NONE) {
+	if (q.step != SQL_STEP_NONE)
 		q.min_index = 0; /* the leader has everything */
-		job->offline.may_queue = false;
-	}
+	if (job->sql.schema > q.schema)
+		q.schema = job->sql.schema; /* outdated.h */
 	q.denied = denied_of(job);
 	slice_copy(q.namespace, namespace, sizeof namespace);
 	struct client_request r = {
@@ -264,16 +309,12 @@ static void pass_on(struct service *svc, struct job *take_job, int status, const
 		.timeout_ms = (uint32_t)(job->deadline_ms - now_ms),
 		.maybe_done = maybe_done,
 		.step = q.step,
-		.first_node = job->local && job->local->node ? *job->local->node : 0,
+		.first_node = first_node_of(job),
 		.passed_on = &q,
 	};
 	p->writes = r.mode != SQL_READ;
 	atomic_fetch_add(&svc->passed_on, 1);
-	if (atomic_fetch_add(&svc->passing_on, 1) == 0) {
-		pthread_mutex_lock(&f->lock);
-		pthread_cond_signal(&f->begun);
-		pthread_mutex_unlock(&f->lock);
-	}
+	atomic_fetch_add(&svc->passing_on, 1);
 	bool may_recall = job->offline.may_queue;
 	rc = client_start(p->caller, &r, on_answer, p, &e);
 	if (rc) {
@@ -284,6 +325,22 @@ static void pass_on(struct service *svc, struct job *take_job, int status, const
 		p->sent |= p->uses == use;
 		pthread_mutex_unlock(&f->lock);
 	}
+}
+
+/* A service_pass_on. */
+static void pass_on(struct service *svc, struct job *take_job, int status, const char *why)
+{
+	struct job *job = take_job;
+	bool maybe_done = status == ERR_UNKNOWN_OUTCOME || job->offline.forwarded;
+
+	job->offline.may_queue &= job->sql.step == SQL_STEP_NONE;
+	/* A transaction may hold locks at a leader, so it is tried until the watcher's next look.
+	 */
+	if (job->sql.step > SQL_STEP_FIRST ||
+	    leader_watch_state(svc, job->group) != SHARD_LEADER_LOST)
+		send_on(svc, job, maybe_done, status, why);
+	else if (!offline_takes_back(job, maybe_done ? ERR_UNKNOWN_OUTCOME : ERR_NO_QUORUM))
+		fail_leaderless(job, maybe_done);
 }
 
 /* The caller holds the lock. */
@@ -297,22 +354,33 @@ static void give_up_unwanted(struct forward *f)
 	}
 }
 
+/* The caller holds the lock. */
+static void expire_leaderless(struct forward *f)
+{
+	for (struct relay *p = f->all; p; p = p->next_made)
+		if (p->job && leader_watch_state(f->service, p->group) == SHARD_LEADER_LOST)
+			caller_expire(p->caller);
+}
+
 /* `stop` is a plain flag, so it must be polled. */
 static void *watch(void *arg)
 {
 	struct forward *f = arg;
+	struct leader_watch leaders = {0};
+	struct err e;
 
 	pthread_mutex_lock(&f->lock);
 	while (!f->stopped) {
-		if (atomic_load(&f->service->passing_on) == 0) {
-			pthread_cond_wait(&f->begun, &f->lock);
-			continue;
+		bool isolated = leader_watch_lacks_source(f->service) && make_client(f, &e) == 0 &&
+				!client_is_connected(f->client);
+		leader_watch_update(&leaders, f->service, isolated);
+		if (atomic_load(&f->service->passing_on)) {
+			give_up_unwanted(f);
+			expire_leaderless(f);
 		}
 		pthread_mutex_unlock(&f->lock);
 		usleep(LOOK_MS * 1000);
 		pthread_mutex_lock(&f->lock);
-		if (!f->stopped)
-			give_up_unwanted(f);
 	}
 	pthread_mutex_unlock(&f->lock);
 	return NULL;
@@ -326,7 +394,6 @@ int forward_start(struct service *svc, struct err *e)
 		return err_set(e, ERR_NOMEM, "no memory to forward requests");
 	f->service = svc;
 	pthread_mutex_init(&f->lock, NULL);
-	pthread_cond_init(&f->begun, NULL);
 	svc->forward = f;
 	atomic_store(&svc->pass_on, pass_on);
 	return 0;

@@ -18,6 +18,10 @@
  * If the requester no longer waits (local_request.stop), the request is also ended on the other
  * node, a moment later (forward_watch).
  *
+ * Once this node has known no leader of a group for request_ms (leader_watch.h), that group's
+ * requests fail at once with ERR_NO_QUORUM, and so do those in progress. The exceptions are a write
+ * that may have been executed, and a later step of a transaction, which gets ERR_CONFLICT.
+ *
  * Bounds: FORWARD_MAX requests at a time; more get ERR_BUSY.
  *
  * Threads: any.
@@ -34,7 +38,7 @@ struct forward;
 /* Enables forwarding. The program calls it, not the node: a simulated node has no cluster
  * client. */
 int forward_start(struct service *svc, struct err *e);
-/* Starts the thread that cancels forwarded requests whose requester no longer waits. */
+/* Starts the thread that ends requests whose requester no longer waits, or that have no leader. */
 int forward_watch(struct service *svc, struct err *e);
 /* Fails the requests in progress. */
 void forward_stop(struct service *svc);

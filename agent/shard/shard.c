@@ -241,6 +241,25 @@ static void give_up_recovery_if_due(struct shard *s, uint64_t now_ms)
 		atomic_store(&s->seen_before_start, s->commit);
 }
 
+void shard_set_leader_state(struct shard *s, enum shard_leader state)
+{
+	atomic_store(&s->leader_state, state);
+}
+
+enum shard_leader shard_leader_state(struct shard *s)
+{
+	return atomic_load(&s->leader_state);
+}
+
+static bool lacks_quorum(struct shard *s, const struct job *job, uint64_t now_ms)
+{
+	enum shard_leader state = shard_leader_state(s);
+
+	return job->kind == JOB_SQL && job->index > s->commit && job->index > s->applied &&
+	       (state == SHARD_LEADER_LOST ||
+		(state == SHARD_LEADER_AWAITED && now_ms >= job->deadline_ms));
+}
+
 /* Passes on the jobs whose index is applied and visible. */
 static void serve_waiting(struct shard *s)
 {
@@ -277,6 +296,8 @@ static void serve_waiting(struct shard *s)
 				 "the disk of node %s is full: it cannot apply the entries that "
 				 "this read needs; free some space in %s",
 				 s->all->conf->name, s->all->conf->data);
+		else if (lacks_quorum(s, job, now))
+			job_fail(job, ERR_NO_QUORUM, SHARD_NO_QUORUM_TEXT);
 		else if (!sweep || now < job->deadline_ms)
 			job_list_add(&still, job);
 		else if (job->kind == JOB_WAL || job->kind == JOB_DIGEST)
@@ -385,7 +406,7 @@ static void handle(struct shard *s, struct shard_mail *m)
 			job_list_add(&s->options.waiting, m->job);
 		break;
 	case SHARD_DRAIN:
-		shard_drain_begin(s, m->index, m->forced);
+		shard_drain_begin(s, m->index, m->forced, m->grace_ms);
 		break;
 	case SHARD_RELEASE:
 		s->drain = (struct shard_drain){0};

@@ -104,8 +104,21 @@ void shard_role(struct shard *s, bool leader, uint64_t term);
 void shard_proposed(struct shard *s, void *token, uint64_t index, uint64_t term);
 void shard_flush_soon(struct shard *s);
 void shard_drop(struct shard *s, uint64_t ns);
+
+/* What this node knows of the group's leader. It decides the fate of a read that needs an entry
+ * which has not arrived here. */
+enum shard_leader {
+	SHARD_LEADER_KNOWN,   /* ERR_TIMEOUT at its deadline */
+	SHARD_LEADER_AWAITED, /* ERR_NO_QUORUM at its deadline */
+	SHARD_LEADER_LOST,    /* ERR_NO_QUORUM at once */
+};
+#define SHARD_NO_QUORUM_TEXT \
+	"no quorum: this node knows no leader; try another node, or see 'drover status'"
+void shard_set_leader_state(struct shard *s, enum shard_leader state);
+enum shard_leader shard_leader_state(struct shard *s);
+
 /* The loop's ports of the same names. */
-void shard_drain(struct shard *s, uint64_t serial, bool forced);
+void shard_drain(struct shard *s, uint64_t serial, bool forced, uint32_t grace_ms);
 void shard_release(struct shard *s);
 void shard_probe(struct shard *s);
 

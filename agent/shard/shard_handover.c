@@ -1,17 +1,20 @@
 /* The shard's part in handing over leadership (agent/consensus/handover.h).
  *
- * While transactions are open, only new transactions wait. When none is left, nothing begins any
- * more, and the loop is told as soon as the last entry is committed. The loop watches the time, and
- * always ends this with a release.
+ * While transactions are open, only new transactions wait. When none is left, or the grace period
+ * is over, nothing begins any more, and the loop is told as soon as the last entry is committed.
+ * The loop watches the time, and always ends this with a release.
  */
 #include "agent/shard/shard_state.h"
 
 #include "agent/store/transaction/transact.h"
 #include "common/clock.h"
 
-void shard_drain(struct shard *s, uint64_t serial, bool forced)
+void shard_drain(struct shard *s, uint64_t serial, bool forced, uint32_t grace_ms)
 {
-	shard_post(s, &(struct shard_mail){.kind = SHARD_DRAIN, .index = serial, .forced = forced});
+	shard_post(s, &(struct shard_mail){.kind = SHARD_DRAIN,
+					   .index = serial,
+					   .forced = forced,
+					   .grace_ms = grace_ms});
 }
 
 void shard_release(struct shard *s)
@@ -39,13 +42,18 @@ static bool has_transactions(const struct shard *s)
 	return count.open > 0;
 }
 
-void shard_drain_begin(struct shard *s, uint64_t serial, bool forced)
+void shard_drain_begin(struct shard *s, uint64_t serial, bool forced, uint32_t grace_ms)
 {
+	uint64_t now_us = clock_mono_us();
+
 	if (!forced && has_long_work(s))
 		loop_drained(s->all->loop, s->group, serial, false);
 	else
 		s->drain = (struct shard_drain){
-			.serial = serial, .since_us = clock_mono_us(), .closed = has_long_work(s)};
+			.serial = serial,
+			.since_us = now_us,
+			.grace_until_us = grace_ms ? now_us + grace_ms * UINT64_C(1000) : 0,
+			.closed = !grace_ms && has_long_work(s)};
 }
 
 bool shard_drain_holds(const struct shard *s, const struct job *job)
@@ -66,7 +74,8 @@ void shard_drain_step(struct shard *s)
 
 	if (d->serial == 0 || d->reported)
 		return;
-	d->closed |= !has_transactions(s);
+	d->closed |=
+		!has_transactions(s) || (d->grace_until_us && clock_mono_us() >= d->grace_until_us);
 	d->reported = d->closed && shard_idle(s);
 	if (d->reported)
 		loop_drained(s->all->loop, s->group, d->serial, true);

@@ -37,11 +37,12 @@ struct shard_mail {
 	enum shard_mail_kind kind;
 	struct job *job;
 	void *token;
-	uint64_t index; /* COMMIT, PROPOSED; DROP: the namespace; DRAIN: its serial */
-	uint64_t term;	/* ROLE, PROPOSED */
-	uint64_t at_us; /* COMMIT: when it was posted */
-	bool leader;	/* ROLE */
-	bool forced;	/* DRAIN */
+	uint64_t index;	   /* COMMIT, PROPOSED; DROP: the namespace; DRAIN: its serial */
+	uint64_t term;	   /* ROLE, PROPOSED */
+	uint64_t at_us;	   /* COMMIT: when it was posted */
+	bool leader;	   /* ROLE */
+	bool forced;	   /* DRAIN */
+	uint32_t grace_ms; /* DRAIN */
 	struct shard_install *install;
 };
 
@@ -96,8 +97,9 @@ struct shard_large {
 struct shard_drain {
 	uint64_t serial; /* 0: it is not */
 	uint64_t since_us;
-	bool closed;   /* no request begins any more */
-	bool reported; /* the loop knows that nothing is in progress */
+	uint64_t grace_until_us; /* 0: there is no grace period */
+	bool closed;		 /* no request begins any more */
+	bool reported;		 /* the loop knows that nothing is in progress */
 };
 
 struct shard {
@@ -164,7 +166,8 @@ struct shard {
 	struct store_request **requests; /* of the current batch; conf->batch_requests of them */
 	struct buf payload;
 
-	atomic_uint_fast64_t seen;		/* shard_saw */
+	atomic_uint_fast64_t seen; /* shard_saw */
+	_Atomic enum shard_leader leader_state;
 	atomic_uint_fast64_t seen_before_start; /* shard_index_needed */
 	uint64_t recovery_until_ms;		/* from then on it is at most `commit` */
 	atomic_uint_fast64_t commit_shown;
@@ -211,7 +214,7 @@ void shard_propose_empty(struct shard *s);
 uint64_t shard_large_step(struct shard *s);
 
 /* shard_handover.c */
-void shard_drain_begin(struct shard *s, uint64_t serial, bool forced);
+void shard_drain_begin(struct shard *s, uint64_t serial, bool forced, uint32_t grace_ms);
 bool shard_drain_holds(const struct shard *s, const struct job *job); /* must it stay queued? */
 void shard_drain_step(struct shard *s); /* tells the loop once nothing is in progress */
 void shard_probe_step(struct shard *s);

@@ -97,6 +97,9 @@ struct caller {
 	uint64_t full_us; /* when a node first reported that it has no space; 0: none has */
 	int last_status;  /* status of the last failure */
 	char last_text[ERR_TEXT_MAX];
+	atomic_bool expired; /* these three are for relay.h */
+	bool unanswered;
+	struct seen outdated;
 	client_done *done;
 	void *ctx;
 	struct hub_timer retry;
@@ -127,6 +130,7 @@ void discovery_ask(struct client *c, unsigned node, unsigned slot);
 
 /* request.c */
 void request_retry(void *ctx); /* the timer's */
+rpc_done request_done;
 void request_try(struct caller *k);
 
 #endif

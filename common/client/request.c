@@ -121,6 +121,7 @@ static void finish_failed(struct caller *k, int status, const char *text)
 	struct sql_answer a = {.status = status, .offset = -1};
 	char message[ERR_TEXT_MAX + 100];
 
+	k->unanswered = true;
 	if (k->step != SQL_STEP_NONE && k->step != SQL_STEP_COMMIT) {
 		abandon_transaction(k);
 		a.status = ERR_CONFLICT;
@@ -180,6 +181,11 @@ static bool is_too_late_to_try(const struct caller *k)
 	       clock_mono_us() + needs_ms * 1000 > k->deadline_us;
 }
 
+static bool is_late(const struct caller *k)
+{
+	return atomic_load(&k->expired) || clock_mono_us() >= k->deadline_us;
+}
+
 void request_retry(void *ctx)
 {
 	struct caller *k = ctx;
@@ -188,7 +194,7 @@ void request_retry(void *ctx)
 		finish_failed(k, ERR_CLOSED, "the client is being closed");
 	else if (k->given_up)
 		finish_failed(k, k->last_status, k->last_text);
-	else if (clock_mono_us() >= k->deadline_us)
+	else if (is_late(k))
 		finish_late(k);
 	else if (is_too_late_to_try(k))
 		later(k);
@@ -332,13 +338,13 @@ static void go_on(struct caller *k, enum next next)
 		later(k);
 	else if (next == NEXT_GIVE_UP)
 		finish_failed(k, k->last_status, k->last_text);
-	else if (clock_mono_us() >= k->deadline_us)
+	else if (is_late(k))
 		finish_late(k);
 	else
 		request_try(k);
 }
 
-static void on_done(void *ctx, int status, struct slice body)
+void request_done(void *ctx, int status, struct slice body)
 {
 	struct caller *k = ctx;
 	struct sql_answer a;
@@ -368,6 +374,8 @@ static void on_done(void *ctx, int status, struct slice body)
 		   !(k->step == SQL_STEP_COMMIT && a.status == ERR_CONFLICT)) {
 		/* This try has failed, but an earlier one without an answer may still succeed. */
 		note(k, a.status, a.message);
+		if (a.status == ERR_OUTDATED)
+			k->outdated = (struct seen){a.group, a.index};
 		finish_failed(k, a.status, k->last_text);
 	} else {
 		finish(k, &a);
@@ -402,7 +410,7 @@ bool caller_give_up(struct caller *k)
 	for (unsigned i = 0; c && atomic_load(&k->busy) && i < atomic_load(&c->nodes_n); i++) {
 		struct rpc_conn *conn = atomic_load(&c->nodes[i].conns[k->slot]);
 		if (conn)
-			told |= rpc_give_up(conn, on_done, k);
+			told |= rpc_give_up(conn, request_done, k);
 	}
 	return told;
 }
@@ -416,15 +424,15 @@ static int send_to(struct caller *k, struct rpc_conn *conn, struct err *e)
 
 	if (!k->queuing_node || k->queuing_node == caller_last_node(k) ||
 	    !sql_request_decode(body, &q))
-		return rpc_start_long(conn, RPC_SQL, &body, 1, try_ms(k), left_ms(k), on_done, k,
-				      e);
+		return rpc_start_long(conn, RPC_SQL, &body, 1, try_ms(k), left_ms(k), request_done,
+				      k, e);
 	/* The search for a leader also reaches other replicas, which must not queue the write. */
 	q.flags &= ~SQL_OFFLINE;
 	buf_init(&head, SQL_REQUEST_BYTES_MAX);
 	sql_request_begin(&w, &head, &q, q.statements_n);
 	struct slice parts[] = {buf_slice(&head), q.statements};
 	int rc = buf_ok(&head) ? rpc_start_long(conn, RPC_SQL, parts, 2, try_ms(k), left_ms(k),
-						on_done, k, e)
+						request_done, k, e)
 			       : err_set(e, ERR_NOMEM, "no memory for the request");
 	buf_done(&head);
 	return rc;
@@ -575,7 +583,9 @@ static int prepare(struct caller *k, const struct client_request *r, struct err 
 	k->resendable = r->step == SQL_STEP_NONE ? r->mode == SQL_READ || !r->no_sequence
 						 : r->step == SQL_STEP_COMMIT;
 	k->maybe_done = r->maybe_done && r->mode != SQL_READ;
-	k->given_up = false;
+	k->given_up = k->unanswered = false;
+	k->outdated.index = 0;
+	atomic_store(&k->expired, false);
 	k->turn = k->hops = 0;
 	k->timeout_ms = r->timeout_ms ? r->timeout_ms : c->timeout_ms;
 	k->backoff_ms = c->retry_min_ms;

@@ -357,6 +357,21 @@ void rpc_conn_stop(struct rpc_conn *c)
 	pthread_mutex_unlock(&c->lock);
 }
 
+void rpc_conn_expire(struct rpc_conn *c, rpc_done *done, const void *ctx, uint32_t left_ms)
+{
+	uint64_t due_us = clock_mono_us() + (uint64_t)left_ms * 1000;
+
+	pthread_mutex_lock(&c->lock);
+	struct pending *p = pending_find(&c->table, done, ctx);
+	for (struct pending *at = c->waiting; at && !p; at = at->next)
+		p = at->done == done && at->ctx == ctx ? at : NULL;
+	if (p) {
+		p->working_us = p->due_us = due_us < p->due_us ? due_us : p->due_us;
+		conn_due(c, p->due_us);
+	}
+	pthread_mutex_unlock(&c->lock);
+}
+
 void rpc_conn_free(struct rpc_conn *c)
 {
 	if (!c)

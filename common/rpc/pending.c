@@ -92,10 +92,10 @@ struct pending *pending_take(struct pending_table *t, uint64_t id)
 	return p;
 }
 
-const struct pending *pending_find(const struct pending_table *t, rpc_done *done, const void *ctx)
+struct pending *pending_find(const struct pending_table *t, rpc_done *done, const void *ctx)
 {
 	for (size_t i = 0; i < t->buckets_n; i++) {
-		const struct pending *p = t->buckets[i];
+		struct pending *p = t->buckets[i];
 		while (p && (p->done != done || p->ctx != ctx))
 			p = p->next;
 		if (p)

@@ -36,7 +36,7 @@ void pending_release(struct pending_table *t, struct pending *p);
 bool pending_put(struct pending_table *t, struct pending *p); /* false: no memory, or PENDING_MAX */
 struct pending *pending_take(struct pending_table *t, uint64_t id); /* NULL: unknown */
 /* A request with this callback and context; NULL: there is none. Searches the whole table. */
-const struct pending *pending_find(const struct pending_table *t, rpc_done *done, const void *ctx);
+struct pending *pending_find(const struct pending_table *t, rpc_done *done, const void *ctx);
 /* Removes all requests that are due at now_us (UINT64_MAX: all) and returns them as a list;
  * *ret_next_us is when the next of the others is due. */
 struct pending *pending_take_due(struct pending_table *t, uint64_t now_us, uint64_t *ret_next_us);

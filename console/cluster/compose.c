@@ -51,6 +51,7 @@ static void put_service(struct buf *b, const struct conf_node *node)
 		   "    user: \"%u:%u\"\n"
 		   "%s"
 		   "    restart: unless-stopped\n"
+		   "    stop_grace_period: 30s\n"
 		   "    security_opt: [no-new-privileges, label=disable]\n"
 		   "    environment:\n"
 		   "      DROVER_LOG_FILE: " CONTROL_LOG_FILE "\n"

@@ -223,6 +223,7 @@ static void add_run(struct words *w, const struct conf_node *node, const struct 
 		add_made(w, "--mac-address=%s", container_mac(node, mac));
 	}
 	add(w, "--restart=unless-stopped");
+	add(w, "--stop-timeout=30"); /* an orderly stop can exceed the default of 10 s */
 	if (user.keep_id)
 		add(w, "--userns=keep-id");
 	add_made(w, "--user=%u:%u", user.uid, user.gid);

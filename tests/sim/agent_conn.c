@@ -160,6 +160,11 @@ bool rpc_conn_peer(const struct rpc_conn *c, struct link_identity *ret_peer)
 	return true;
 }
 
+void rpc_conn_expire(struct rpc_conn *c, rpc_done *done, const void *ctx, uint32_t left_ms)
+{
+	(void)c, (void)done, (void)ctx, (void)left_ms;
+}
+
 void rpc_conn_nudge(struct rpc_conn *c)
 {
 	(void)c;

@@ -234,7 +234,8 @@ static void execute_step(struct job *job)
 		return;
 	}
 	job_works(job, false);
-	if (atomic_load(job->service->stopping)) /* the shards may have ended */
+	/* After the handover, the shards may have ended. */
+	if (atomic_load(job->service->stopping) && !loop_handing_over(job->service->loop))
 		job_fail_not_leader(job);
 	else
 		shard_submit(job->service->shards->of[job->group], job);

@@ -1,0 +1,25 @@
+/* Settles a forwarded write that a leader has refused with ERR_OUTDATED after an earlier attempt
+ * got no response.
+ *
+ * The refusal shows that the write has not been executed so far, but not that it never will be. A
+ * node that has restarted does not know when the schema last changed, and refuses every plan from
+ * before its start. A later leader may still accept the delayed first copy, so the write must not
+ * simply be planned again under a new sequence number. Instead this node, which made the plan,
+ * catches up with the refusal and consults its own history:
+ *
+ *   - The schema has not changed. The same request is sent again with the newer index, and its
+ *     sequence number lets only one copy take effect.
+ *   - It has changed. Every leader refuses every copy from now on, so the result is ERR_OUTDATED.
+ *   - The history is incomplete, as after a snapshot. The outcome remains unknown.
+ *
+ * Threads: any.
+ */
+#ifndef DROVER_AGENT_REQUEST_OUTDATED_H
+#define DROVER_AGENT_REQUEST_OUTDATED_H
+
+#include "agent/shard/job.h"
+
+/* `index` is that of the refusal, in the job's group. */
+void outdated_settle(struct job *take_job, uint64_t index);
+
+#endif
