@@ -7,7 +7,7 @@
 #ifndef DROVER_AGENT_MYSQL_WIRE_AUTH_H
 #define DROVER_AGENT_MYSQL_WIRE_AUTH_H
 
-#include "agent/mysql/wire/packet.h"
+#include "common/mysql/packet.h"
 #include "common/link.h"
 
 #define AUTH_NATIVE "mysql_native_password"

@@ -2,7 +2,7 @@
 #ifndef DROVER_AGENT_MYSQL_WIRE_PARAMS_H
 #define DROVER_AGENT_MYSQL_WIRE_PARAMS_H
 
-#include "agent/mysql/wire/packet.h"
+#include "common/mysql/packet.h"
 #include "agent/planner/context/param.h"
 
 /* *r must be at the bitmap of NULLs. The values point into the packet, or into the params. false:

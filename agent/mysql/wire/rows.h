@@ -14,7 +14,7 @@
 
 #include "agent/mysql/wire/charset.h"
 #include "agent/planner/plan.h"
-#include "agent/mysql/wire/packet.h"
+#include "common/mysql/packet.h"
 #include "common/proto/sql.h"
 
 /* How values are shown. */

@@ -1,6 +1,6 @@
 #include "agent/mysql/wire/track.h"
 
-#include "agent/mysql/wire/packet.h"
+#include "common/mysql/packet.h"
 
 enum change { CHANGE_VARIABLE, CHANGE_DATABASE, CHANGE_ANY };
 

@@ -9,8 +9,8 @@
  *
  * Described in MySQL's "Client/Server Protocol" and MariaDB's knowledge base under the same name.
  */
-#ifndef DROVER_AGENT_MYSQL_WIRE_PACKET_H
-#define DROVER_AGENT_MYSQL_WIRE_PACKET_H
+#ifndef DROVER_COMMON_MYSQL_PACKET_H
+#define DROVER_COMMON_MYSQL_PACKET_H
 
 #include "common/err.h"
 #include "common/mysql/packet_type.h"

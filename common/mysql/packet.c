@@ -1,4 +1,4 @@
-#include "agent/mysql/wire/packet.h"
+#include "common/mysql/packet.h"
 
 #include <string.h>
 
