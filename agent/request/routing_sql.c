@@ -125,6 +125,28 @@ static void route_text(struct job *job, const struct sql_statement *s)
 		route_named(job);
 }
 
+static void reply_caught_up(struct job *job)
+{
+	job_reply_sql(job, job->index);
+}
+
+static void route_fence(struct job *job)
+{
+	const struct sql_request *q = &job->sql;
+
+	if (job->request.user || q->statements_n || q->step != SQL_STEP_NONE) {
+		job_fail(job, ERR_AUTH, "only nodes may fence a client");
+	} else if (!(q->flags & SQL_FENCE)) {
+		service_resolve(job, reply_caught_up);
+	} else if (q->flags & SQL_META) {
+		job->group = META_GROUP;
+		job->ns = META_NS;
+		service_write(job);
+	} else {
+		service_route(job);
+	}
+}
+
 void service_sql(struct job *job)
 {
 	struct err e;
@@ -134,7 +156,9 @@ void service_sql(struct job *job)
 		return;
 	}
 	struct sql_statement first = sql_first_statement(&job->sql);
-	if (job->sql.statements_n == 1 && !first.descriptor.kind)
+	if (job->sql.flags & (SQL_FENCE | SQL_META))
+		route_fence(job);
+	else if (job->sql.statements_n == 1 && !first.descriptor.kind)
 		route_text(job, &first);
 	else
 		route_named(job);

@@ -393,8 +393,11 @@ static int parse_cluster(struct reading *r)
 	} else if (take(r, "status")) {
 		c->verb = COMMAND_CLUSTER_STATUS;
 	} else if (take(r, "kill")) {
-		c->verb = COMMAND_CLUSTER_KILL;
-		if (!take(r, "transaction") || !take_id(r, &c->transaction))
+		c->only_query = take(r, "query");
+		bool proxied = c->only_query || take(r, "connection");
+		c->verb = proxied ? COMMAND_KILL_PROXIED : COMMAND_CLUSTER_KILL;
+		if (proxied ? !take_id(r, &c->session)
+			    : !take(r, "transaction") || !take_id(r, &c->transaction))
 			return err_set(r->e, ERR_INVALID,
 				       "expected TRANSACTION and an id (see system.transactions)");
 	} else if (take(r, "snapshot")) {

@@ -17,6 +17,7 @@
  *   CLUSTER LOCK TAKE | GIVE | SEE | RENEW | LIST | CLEAR   for the agents themselves:
  *                                          agent/request/admin/lock_rows.h
  *   CLUSTER KILL TRANSACTION id
+ *   CLUSTER KILL CONNECTION | QUERY id     of a proxy's client, on whichever node it is
  *   KILL [SESSION] id
  *   SELECT … FROM system.users …           any SELECT that names a table of `system`
  *
@@ -50,6 +51,7 @@ enum command_verb {
 	COMMAND_CLUSTER_LIST,
 	COMMAND_CLUSTER_STATUS,
 	COMMAND_CLUSTER_KILL,
+	COMMAND_KILL_PROXIED,
 	COMMAND_CLUSTER_SNAPSHOT,
 	COMMAND_CLUSTER_TRANSFER, /* node 0: to the most up-to-date node */
 	COMMAND_CLUSTER_SET,
@@ -84,7 +86,8 @@ struct command {
 	char zone[MEMBER_ZONE_MAX];
 	bool all_groups; /* PIN */
 	uint64_t group;
-	uint64_t session;	/* KILL */
+	uint64_t session;	/* KILL, KILL_PROXIED */
+	bool only_query;	/* KILL_PROXIED */
 	uint64_t transaction;	/* CLUSTER KILL */
 	enum command_lock lock; /* CLUSTER LOCK */
 	struct slice tables;	/* FLUSH: "a, shop.b", in the statement's text */

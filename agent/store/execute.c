@@ -1,5 +1,6 @@
 #include "agent/store/execute.h"
 
+#include "agent/store/fence.h"
 #include "agent/store/commit.h"
 #include "agent/store/merge/merge.h"
 #include "agent/store/merge/versions.h"
@@ -17,7 +18,7 @@
 #define POSTPONED 1	 /* a request is to run again after the others of its batch */
 #define POSTPONED_MAX 64 /* of one batch */
 
-void execute_begin(struct batch *b, struct run *run)
+void execute_begin_as(struct batch *b, struct run *run, uint64_t sequence)
 {
 	struct namespace *ns = b->ns;
 	struct store *s = ns->store;
@@ -25,7 +26,12 @@ void execute_begin(struct batch *b, struct run *run)
 	versions_watch(ns);
 	run->start = capture_mark(&ns->capture);
 	ns->hlc_us = s->hlc_us = b->now_us > s->hlc_us ? b->now_us : s->hlc_us + 1;
-	capture_begin(&ns->capture, s->hlc_us, run->r->sql->client, run->r->sql->sequence);
+	capture_begin(&ns->capture, s->hlc_us, run->r->sql->client, sequence);
+}
+
+void execute_begin(struct batch *b, struct run *run)
+{
+	execute_begin_as(b, run, run->r->sql->sequence);
 }
 
 int execute_conclude(struct batch *b, struct run *run, struct err *e)
@@ -249,12 +255,15 @@ static int execute_request(struct batch *b, struct store_request *r, bool may_po
 	r->duplicate_of = 0;
 	r->results_n = 0;
 	r->settled = r->changed = r->needs_flush = false;
-	if (retry_respond(ns, r))
+	bool fences = r->sql->flags & SQL_FENCE;
+	if (!fences && retry_respond(ns, r))
 		return 0;
 	if (b->closed || (r->large && b->payload->len > ns->capture.start)) {
 		r->status = err_set(&r->err, ERR_BUSY, "deferred to the next log entry");
 		return 0;
 	}
+	if (fences)
+		return fence_execute(b, r, e);
 	if (r->sql->step == SQL_STEP_COMMIT)
 		return commit_step(b, r, e);
 	if (aside_is_back(r))

@@ -33,8 +33,9 @@ struct batch {
 int execute_batch(struct namespace *ns, struct store_request *const *requests, size_t n,
 		  uint64_t now_us, struct buf *payload, struct err *e);
 
-/* For commit.c: begins a transaction in the entry. */
+/* Begins a transaction in the entry, with the request's sequence number or another. */
 void execute_begin(struct batch *b, struct run *run);
+void execute_begin_as(struct batch *b, struct run *run, uint64_t sequence);
 /* Does everything that can still fail in a request whose statements succeeded. */
 int execute_conclude(struct batch *b, struct run *run, struct err *e);
 /* Keeps the request: it is answered as part of the entry. An error leaves the namespace broken. */

@@ -170,7 +170,7 @@ bool advisory_is_idle(struct advisory *all)
 static void put_row(const struct advisory *all, const struct mysql_session *s, char *ret_row)
 {
 	snprintf(ret_row, LOCK_ROW_MAX, "%016" PRIx64 " %010" PRIu32 " %016" PRIx64, all->process,
-		 s ? s->id : 0, all->number);
+		 s ? s->connection : 0, all->number);
 }
 
 void advisory_row(struct advisory *all, const struct mysql_session *s, char *ret_row)

@@ -1,5 +1,6 @@
 #include "agent/mysql/session/answer.h"
 
+#include "agent/mysql/session/failover.h"
 #include "agent/mysql/session/blockers.h"
 #include "agent/mysql/session/counts.h"
 #include "agent/mysql/session/explain.h"
@@ -379,6 +380,8 @@ void answer_take(struct mysql_session *s)
 	struct run *run = &s->run;
 	struct sql_answer a = sql_answer_of(run->status, buf_slice(&run->answer.bytes));
 
+	if (s->failover && failover_takes_answer(s, &a))
+		return;
 	run->timing.lock_wait_us += a.lock_wait_us;
 	if (a.queued)
 		warnings_add(&s->warnings, WARNING_WARNING, 1105,
@@ -409,6 +412,8 @@ static bool ends_here(const struct mysql_session *s)
 {
 	const struct run *run = &s->run;
 
+	if (sql_is_fenced(run->identity.sequence))
+		return false;
 	if (run->purpose == FOR_END)
 		return run->after == AFTER_OK && !run->d.release;
 	return run->purpose == FOR_QUERY && !transaction_defines(&run->d) &&

@@ -80,7 +80,8 @@ static int translate(struct plan *d, struct lexer *l, struct plan_context *c, st
 
 bool plans_need_newest(const struct mysql_session *s)
 {
-	return (s->variables.read_consistency == SQL_LINEARIZABLE || s->run.plans_whole) &&
+	return (s->variables.read_consistency == SQL_LINEARIZABLE || s->run.plans_whole ||
+		s->failover) &&
 	       s->run.tries == 0 && !(read_views_active(s) && s->read_views.consistent);
 }
 
@@ -96,7 +97,8 @@ static bool is_checked(const struct plan *d, const struct watch *w)
 }
 
 /* An error such as "no such table" comes from this node's definitions alone, so a linearizable
- * session reads them again first. Calls of routines have a cheaper check in procedure.c. */
+ * or a proxy's session reads them again first. Calls of routines have a cheaper check in
+ * procedure.c. */
 static int translate_watched(struct plan *d, struct lexer *l, struct watch *w, struct err *e)
 {
 	struct plan_context watched = *w->c;

@@ -1,5 +1,6 @@
 #include "agent/mysql/session/prepared.h"
 
+#include "agent/mysql/session/saved.h"
 #include "agent/mysql/session/planning.h"
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/submit.h"
@@ -19,6 +20,7 @@ static void free_long_data(struct mysql_prepared *p)
 		p->params[i].long_data = NULL;
 	}
 	p->long_bytes = 0;
+	p->has_long_data = false;
 }
 
 void prepared_reset(struct mysql_session *s, struct mysql_prepared *p)
@@ -29,6 +31,8 @@ void prepared_reset(struct mysql_session *s, struct mysql_prepared *p)
 
 static void free_one(struct mysql_session *s, struct mysql_prepared *p)
 {
+	if (s->saved)
+		saved_forget(s->saved, p);
 	prepared_reset(s, p);
 	free(p->params);
 	free(p);
@@ -63,6 +67,7 @@ struct mysql_prepared *prepared_find(struct mysql_session *s, uint32_t id)
 		*at = p->next;
 		p->next = s->prepared;
 		s->prepared = p;
+		p->used = true;
 	}
 	return p;
 }
@@ -116,11 +121,30 @@ void prepared_failed(struct mysql_session *s)
 	prepared_remove(s, p->id);
 }
 
-struct mysql_prepared *prepared_keep(struct mysql_session *s, struct slice sql)
+struct mysql_prepared *prepared_add(struct mysql_session *s, uint32_t id, struct slice sql)
 {
 	bool fits = s->prepared_n < PREPARED_MAX &&
 		    s->prepared_bytes + sql.n <= s->shared->conf->request_bytes;
 	struct mysql_prepared *p = fits ? calloc(1, sizeof *p + sql.n + 1) : NULL;
+
+	if (!p)
+		return NULL;
+	if (sql.n)
+		memcpy(p->text, sql.p, sql.n);
+	p->text_n = sql.n;
+	memcpy(p->database, s->database, sizeof p->database);
+	p->id = id;
+	p->used = p->changed = true;
+	p->next = s->prepared;
+	s->prepared = p;
+	s->prepared_n++;
+	s->prepared_bytes += sql.n;
+	return p;
+}
+
+struct mysql_prepared *prepared_keep(struct mysql_session *s, struct slice sql)
+{
+	struct mysql_prepared *p = prepared_add(s, s->prepared_ids + 1, sql);
 
 	if (!p) {
 		query_refuse(s, 1461, "42000",
@@ -129,15 +153,7 @@ struct mysql_prepared *prepared_keep(struct mysql_session *s, struct slice sql)
 			     PREPARED_MAX);
 		return NULL;
 	}
-	if (sql.n)
-		memcpy(p->text, sql.p, sql.n);
-	p->text_n = sql.n;
-	memcpy(p->database, s->database, sizeof p->database);
-	p->id = ++s->prepared_ids;
-	p->next = s->prepared;
-	s->prepared = p;
-	s->prepared_n++;
-	s->prepared_bytes += sql.n;
+	s->prepared_ids++;
 	return p;
 }
 
@@ -199,9 +215,9 @@ void prepared_go_on(struct mysql_session *s)
 void prepared_begin(struct mysql_session *s, struct mysql_prepared *p)
 {
 	s->client->close_cursor(p);
-	if (p->executed)
+	if (!p->has_long_data)
 		free_long_data(p);
-	p->executed = true;
+	p->has_long_data = false;
 }
 
 void prepared_execute(struct mysql_session *s, struct mysql_prepared *p, bool cursor)
@@ -217,9 +233,9 @@ bool prepared_long_data(struct mysql_session *s, struct mysql_prepared *p, uint1
 {
 	uint64_t most = s->shared->conf->request_bytes;
 
-	if (p->executed)
+	if (!p->has_long_data)
 		free_long_data(p);
-	p->executed = false;
+	p->has_long_data = true;
 	if (!p->params[at].long_data) {
 		p->params[at].long_data = calloc(1, sizeof *p->params[at].long_data);
 		if (!p->params[at].long_data)

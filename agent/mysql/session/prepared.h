@@ -18,8 +18,12 @@ struct mysql_prepared {
 	uint32_t id, params_n;
 	struct param *params;
 	size_t long_bytes;
-	bool executed;	       /* since long data arrived */
+	bool has_long_data;    /* for its next execution */
 	struct cursor *cursor; /* belongs to the wire layer */
+	bool has_rows;	       /* the client has not fetched the cursor's end */
+	/* For saved.h: what has happened since it last looked, and what it has noted. */
+	bool used, changed;
+	bool saved, unfinished;
 	size_t text_n;
 	char text[];
 };
@@ -39,6 +43,8 @@ bool prepared_long_data(struct mysql_session *s, struct mysql_prepared *p, uint1
 void prepared_reset(struct mysql_session *s, struct mysql_prepared *p);
 void prepared_remove(struct mysql_session *s, uint32_t id);
 
+/* NULL: the session has too many. */
+struct mysql_prepared *prepared_add(struct mysql_session *s, uint32_t id, struct slice sql);
 /* The steps of preparing. NULL: the session has too many, and the statement has been refused. */
 struct mysql_prepared *prepared_keep(struct mysql_session *s, struct slice sql);
 void prepared_go_on(struct mysql_session *s);			   /* its tables are known now */

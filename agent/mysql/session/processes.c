@@ -1,5 +1,6 @@
 #include "agent/mysql/session/processes.h"
 
+#include "common/proto/relay.h"
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/submit.h"
 #include "agent/request/base/sessions.h"
@@ -43,11 +44,11 @@ static void put_row(struct mysql_session *at, void *listing)
 	char name[USER_MAX + 64];
 	bool runs = at == s || s->client->on_other_thread(at) || at->state != SESSION_IDLE;
 
-	if ((!runs && at->lost) || !concerns(s, at))
+	if (!at->connection || (!runs && at->lost) || !concerns(s, at))
 		return;
 	snprintf(name, sizeof name, "%s", at->user);
 	name[strcspn(name, "@")] = 0;
-	buf_printf(b, "%s(%u,", l->between, at->id);
+	buf_printf(b, "%s(%u,", l->between, at->connection);
 	buf_put_quoted(b, '\'', slice_str(name));
 	buf_append(b, ",", 1);
 	buf_put_quoted(b, '\'', slice_str(at->host));
@@ -89,7 +90,7 @@ static void kill_if_named(struct mysql_session *at, void *killing)
 	struct killing *k = killing;
 	const struct plan *d = &k->asker->run.d;
 
-	if (at->id != d->id)
+	if (!at->connection || at->connection != d->id)
 		return;
 	k->found = true;
 	k->allowed = concerns(k->asker, at);
@@ -103,22 +104,35 @@ static void kill_if_named(struct mysql_session *at, void *killing)
 		atomic_store(&at->stop, at->state != SESSION_IDLE || at->procedure || at->load);
 }
 
+/* A proxy's session may be on any node. */
+static void kill_elsewhere(struct mysql_session *s)
+{
+	char sql[64];
+
+	snprintf(sql, sizeof sql, "CLUSTER KILL %s %" PRIu64,
+		 s->run.d.only_query ? "QUERY" : "CONNECTION", s->run.d.id);
+	query_replace(s, sql);
+	submit_query(s, 0);
+}
+
 void processes_kill(struct mysql_session *s)
 {
 	unsigned long long id = s->run.d.id;
 	struct killing k = {.asker = s};
 
-	if (id == s->id && s->run.d.only_query) {
+	if (id == s->connection && s->run.d.only_query) {
 		query_refuse(s, 1317, "70100", "Query execution was interrupted");
 		return;
 	}
-	if (id == s->id) {
+	if (id == s->connection) {
 		s->closing = true;
 		query_refuse(s, 1927, "70100", "Connection was killed");
 		return;
 	}
 	shared_visit(s->shared, s->loop, kill_if_named, &k);
-	if (!k.found)
+	if (!k.found && id / RELAY_ID_FIRST == 1)
+		kill_elsewhere(s);
+	else if (!k.found)
 		query_refuse(s, 1094, "HY000", "Unknown thread id: %llu", id);
 	else if (!k.allowed)
 		query_refuse(s, 1095, "HY000", "You are not owner of thread %llu", id);

@@ -1,5 +1,6 @@
 #include "agent/mysql/session/query.h"
 
+#include "agent/mysql/session/failover.h"
 #include "agent/mysql/session/access.h"
 #include "agent/mysql/session/blockers.h"
 #include "agent/mysql/session/counts.h"
@@ -78,7 +79,7 @@ int query_translate(struct mysql_session *s, struct err *e)
 		.account = s->account,
 		.admin = s->role == LINK_ROLE_ADMIN,
 		.cipher = s->cipher,
-		.connection = s->id,
+		.connection = s->connection,
 		.last_id = s->last_id,
 		.changes = s->changes,
 		.found_rows = s->found_rows,
@@ -109,7 +110,7 @@ int query_translate(struct mysql_session *s, struct err *e)
 	shared_status(s, &context.status);
 	s->variables.warnings_n = s->warnings.n;
 	s->variables.errors_n = s->warnings.errors_n;
-	s->variables.connection = s->id;
+	s->variables.connection = s->connection;
 	s->variables.last_id = s->last_id;
 	s->variables.in_transaction = s->in_transaction;
 	s->variables.hostname = s->shared->conf->name;
@@ -434,7 +435,8 @@ void query_run(struct mysql_session *s)
 
 	run->step = SQL_STEP_NONE;
 	run->reads_latest = false;
-	if (transaction_ends_first(s) || atomic_call_begins(s))
+	if ((s->failover && failover_refuses_statement(s)) || transaction_ends_first(s) ||
+	    atomic_call_begins(s))
 		return;
 	begin_warnings(s);
 	switch (run->d.kind) {
@@ -580,6 +582,8 @@ void query_go_on(struct mysql_session *s)
 
 void query_start(struct mysql_session *s, struct slice text)
 {
+	if (s->failover && failover_refuses_command(s))
+		return;
 	s->run.at = lexer_of(text, false);
 	s->run.again = true;
 	query_go_on(s);

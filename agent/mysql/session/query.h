@@ -29,6 +29,7 @@ enum purpose {
 	FOR_PREPARED,	  /* COM_STMT_PREPARE: only the columns */
 	FOR_END,	  /* a transaction's COMMIT or ROLLBACK */
 	FOR_PREREQUISITE, /* a request of the server's own: prerequisite.h */
+	FOR_TAKEOVER,	  /* of a proxy's session: takeover.h */
 	FOR_NOBODY,	  /* the ROLLBACK for a client that has disconnected */
 };
 

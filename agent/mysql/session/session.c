@@ -1,5 +1,6 @@
 #include "agent/mysql/session/session.h"
 
+#include "agent/mysql/session/failover.h"
 #include "agent/mysql/session/answer.h"
 #include "agent/mysql/session/load.h"
 #include "agent/mysql/session/planning.h"
@@ -54,7 +55,7 @@ void session_init(struct mysql_session *s, struct shared_loop *loop, const char 
 	s->loop = loop;
 	s->shared = shared;
 	s->client = shared->client;
-	s->id = ++shared->last_id;
+	s->id = s->connection = ++shared->last_id;
 	s->cipher = "";
 	snprintf(s->host, sizeof s->host, "%s", host);
 	s->next = loop->first;
@@ -247,7 +248,8 @@ void session_error(struct mysql_session *s, unsigned number, const char *state, 
 
 	s->changes = -1;
 	if (procedure_failed(s, number, state, text) ||
-	    atomic_call_undoes(s, 0, number, state, text))
+	    atomic_call_undoes(s, 0, number, state, text) ||
+	    (s->failover && failover_takes_error(s)))
 		return;
 	if (s->atomic.committed_early) {
 		snprintf(extended, sizeof extended,

@@ -7,6 +7,7 @@
  *
  *   SESSION_IDLE      nothing; the next command may follow
  *   SESSION_SUBMITS   call session_submit(), and pass the node's answer to session_answered()
+ *   SESSION_NOTIFIES  give the proxy the record of failover.h, then go on with SESSION_SUBMITS
  *   SESSION_WAITS     call session_resume() once the answer has arrived
  *   SESSION_SLEEPS    call it at wake_ms
  *   SESSION_SENDS     call it once the client has been sent everything so far
@@ -40,6 +41,7 @@
 enum session_state {
 	SESSION_IDLE,
 	SESSION_SUBMITS,
+	SESSION_NOTIFIES,
 	SESSION_WAITS,
 	SESSION_SLEEPS,
 	SESSION_SENDS,
@@ -59,6 +61,7 @@ struct mysql_session {
 	struct shared_loop *loop;
 	const struct session_client *client;
 	uint32_t id;
+	uint32_t connection; /* the id that clients see, which a proxy chooses; 0: no client */
 	enum session_state state;
 	uint64_t wake_ms; /* SESSION_SLEEPS */
 	atomic_bool stop; /* the running command was killed */
@@ -72,6 +75,8 @@ struct mysql_session {
 	struct session *listed;	   /* in the node's list (sessions.h); NULL once it is lost */
 	uint64_t _Atomic since_ms; /* since when one side waits for the other */
 	bool multi_statements, counts_found, local_files; /* the client's options */
+	struct failover *failover;			  /* these two: NULL without a proxy */
+	struct saved *saved;
 
 	struct run run;
 	struct result_parts parts;

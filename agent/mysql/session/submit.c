@@ -1,5 +1,6 @@
 #include "agent/mysql/session/submit.h"
 
+#include "agent/mysql/session/failover.h"
 #include "agent/mysql/session/large_literals.h"
 #include "agent/mysql/session/prepared.h"
 #include "agent/mysql/session/session.h"
@@ -202,6 +203,7 @@ void submit_query(struct mysql_session *s, uint32_t flags)
 	unsigned statements_n = statements_of(run);
 
 	identify(s);
+	bool notifies = s->failover && failover_prepare_request(s);
 	if (run->d.schema && statements_n)
 		flags |= SQL_SCHEMA;
 	run->limit_ms = time_limit_of_request(s);
@@ -264,5 +266,5 @@ void submit_query(struct mysql_session *s, uint32_t flags)
 		.stop = &s->stop,
 	};
 	session_begin(s->listed, query_text(s));
-	s->state = SESSION_SUBMITS;
+	s->state = notifies ? SESSION_NOTIFIES : SESSION_SUBMITS;
 }

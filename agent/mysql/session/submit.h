@@ -10,7 +10,7 @@
 
 struct mysql_session;
 
-/* Encodes run.d for run.database: the state becomes SESSION_SUBMITS. */
+/* Encodes run.d for run.database: the state becomes SESSION_SUBMITS or SESSION_NOTIFIES. */
 void submit_query(struct mysql_session *s, uint32_t flags);
 /* Any thread: stores the answer in run.answer and run.status, and touches nothing else. */
 void submit_keep_answer(struct mysql_session *s, int status, struct slice body);

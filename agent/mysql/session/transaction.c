@@ -32,8 +32,7 @@ bool transaction_forbids(const struct mysql_session *s)
 	return s->in_transaction ? s->read_only : s->variables.read_only || s->next_read_only;
 }
 
-/* Keeps read_only and the chosen level. */
-static void enter(struct mysql_session *s)
+void transaction_enter(struct mysql_session *s)
 {
 	read_views_done(s);
 	transaction_free_savepoints(s);
@@ -58,17 +57,17 @@ static void enter_next(struct mysql_session *s, bool read_only)
 	s->chosen = s->next_level ? s->next_level : s->variables.isolation;
 	s->next_read_only = false;
 	s->next_level = 0;
-	enter(s);
+	transaction_enter(s);
 }
 
 void transaction_begin_for_call(struct mysql_session *s)
 {
 	s->read_only = s->variables.read_only || s->next_read_only;
 	s->chosen = ISOLATION_READ_COMMITTED;
-	enter(s);
+	transaction_enter(s);
 }
 
-static void leave(struct mysql_session *s)
+void transaction_leave(struct mysql_session *s)
 {
 	s->open = s->in_transaction = false;
 	read_views_done(s);
@@ -245,7 +244,7 @@ bool transaction_aborts(struct mysql_session *s, const struct err *why)
 	if (!s->in_transaction || (s->read_views.consistent && !s->open))
 		return false;
 	if (!s->open) {
-		leave(s);
+		transaction_leave(s);
 		return false;
 	}
 	s->aborted = *why;
@@ -288,7 +287,7 @@ void transaction_ended(struct mysql_session *s)
 		s->next_read_only = false;
 		s->next_level = 0;
 		if (run->d.chain)
-			enter(s);
+			transaction_enter(s);
 		if (run->d.release && !s->procedure) {
 			run->at.p = run->at.end;
 			s->closing = true;
@@ -330,7 +329,7 @@ int transaction_stepped(struct mysql_session *s, const struct sql_answer *a)
 		s->tried = !s->open && (status == ERR_SQL || status == ERR_LOCKED ||
 					status == ERR_TIMEOUT || status == ERR_OUTDATED);
 		if (status == ERR_CONFLICT)
-			leave(s);
+			transaction_leave(s);
 		return status;
 	case SQL_STEP_NEXT:
 		/* The leader has failed, so the transaction is aborted. */
@@ -338,7 +337,7 @@ int transaction_stepped(struct mysql_session *s, const struct sql_answer *a)
 		    status == ERR_CLOSED || status == ERR_UNREACHABLE)
 			status = ERR_CONFLICT;
 		if (status == ERR_CONFLICT)
-			leave(s);
+			transaction_leave(s);
 		if (status == 0 && !(s->run.flags & SQL_PLAIN))
 			s->failed = FAILED_NOT_ONLY;
 		return status;
@@ -351,7 +350,7 @@ int transaction_stepped(struct mysql_session *s, const struct sql_answer *a)
 	case SQL_STEP_ROLLBACK:
 		s->open = s->tried = false;
 		if (s->failed != FAILED_RELEASING)
-			leave(s);
+			transaction_leave(s);
 		s->failed = FAILED_NOT_ONLY;
 		return 0;
 	}

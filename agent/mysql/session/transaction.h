@@ -27,6 +27,9 @@ uint32_t transaction_flags(struct mysql_session *s);
 /* Does the statement change the schema? */
 bool transaction_defines(const struct plan *d);
 void transaction_begin(struct mysql_session *s);
+/* These two change only the session. The first keeps its read_only and its chosen level. */
+void transaction_enter(struct mysql_session *s);
+void transaction_leave(struct mysql_session *s);
 /* Begins a transaction for the current statement, if autocommit is off and it needs one. */
 void transaction_begin_implicitly(struct mysql_session *s);
 /* Call it before each statement. At a replica that queues writes, a transaction runs there, as a

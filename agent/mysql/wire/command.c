@@ -1,5 +1,6 @@
 #include "agent/mysql/wire/command.h"
 
+#include "agent/mysql/wire/proxied.h"
 #include "agent/mysql/session/load.h"
 #include "agent/mysql/session/prepared.h"
 #include "agent/mysql/wire/cursor.h"
@@ -129,7 +130,7 @@ static void execute(struct mysql_conn *c, struct rd r)
 		return;
 	prepared_begin(&c->session, p);
 	r = rd_of(slice_of(r.p, rd_left(&r)));
-	if (!params_decode(&r, p->params, p->params_n)) {
+	if (!params_decode(&r, p->params, p->params_n, &p->changed)) {
 		session_error(&c->session, 1210, "HY000",
 			      "Incorrect arguments to mysqld_stmt_execute");
 		return;
@@ -245,7 +246,8 @@ void command_take(struct mysql_conn *c)
 	if (c->session.load) {
 		load_packet(&c->session, payload);
 	} else if (c->phase != PHASE_READY || c->changing) {
-		login_packet(c, payload);
+		if (!proxied_hello(c, payload))
+			login_packet(c, payload);
 		explicit_bzero(c->in.payload.data, payload.n); /* it may be a password */
 	} else if (payload.n == 0) {
 		session_error(&c->session, 1047, "08S01", "Unknown command");

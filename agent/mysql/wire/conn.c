@@ -1,5 +1,6 @@
 #include "agent/mysql/wire/conn.h"
 
+#include "common/proto/relay.h"
 #include "agent/mysql/wire/cursor.h"
 #include "agent/mysql/wire/server_state.h"
 #include "agent/request/base/sessions.h"
@@ -25,6 +26,30 @@ static void end_connection(void *ctx)
 	shutdown(c->fd, SHUT_RDWR);
 }
 
+/* A proxy must still be told that this is no crash. */
+static void end_proxied(void *ctx)
+{
+	struct mysql_conn *c = ctx;
+
+	atomic_store(&c->session.stop, true);
+	shutdown(c->fd, SHUT_RD);
+}
+
+void conn_begin_login(struct mysql_conn *c)
+{
+	struct mysql_session *s = &c->session;
+
+	c->phase = PHASE_LOGIN;
+	s->since_ms = c->login_since_ms = clock_mono_ms();
+	s->listed = session_open(local_sessions(c->server->o.service), "mysql", s->host,
+				 c->proxied ? end_proxied : end_connection, c);
+	if (c->proxied)
+		session_set_proxied(s->listed, &s->stop);
+	/* Clients treat the salt as a string, so it must not contain a NUL. */
+	for (size_t i = 0; i < sizeof c->salt; i++)
+		c->salt[i] = (uint8_t)(1 + randombytes_uniform(127));
+}
+
 struct mysql_conn *conn_new(struct mysql_loop *l, int fd, const char *host, bool loopback)
 {
 	struct mysql_server *s = l->server;
@@ -38,17 +63,12 @@ struct mysql_conn *conn_new(struct mysql_loop *l, int fd, const char *host, bool
 	c->fd = fd;
 	c->loopback = loopback;
 	session_init(&c->session, &l->shared, host);
-	c->session.since_ms = c->login_since_ms = clock_mono_ms();
-	c->session.listed =
-		session_open(local_sessions(s->o.service), "mysql", host, end_connection, c);
+	conn_begin_login(c);
 	packet_in_init(&c->in, request_bytes);
 	buf_init(&c->rest, PORTION_BYTES);
 	buf_init(&c->out, OUT_BYTES_MAX);
 	c->packets.b = &c->out;
 	buf_init(&c->converted, 4 * request_bytes);
-	/* Clients treat the salt as a string, so it must not contain a NUL. */
-	for (size_t i = 0; i < sizeof c->salt; i++)
-		c->salt[i] = (uint8_t)(1 + randombytes_uniform(127));
 	return c;
 }
 
@@ -69,12 +89,38 @@ void conn_free(struct mysql_conn *c)
 	free(c);
 }
 
+/* Like send(). */
+static ssize_t put(struct mysql_conn *c, const uint8_t *p, size_t n)
+{
+	ssize_t sent = c->secure ? secure_send(c->secure, p, n) : send(c->fd, p, n, MSG_NOSIGNAL);
+
+	if (sent > 0)
+		atomic_fetch_add(&c->session.loop->counters.sent_bytes, (uint64_t)sent);
+	return sent;
+}
+
+/* Without this the proxy would resume the session elsewhere. It cannot be sent in the middle of a
+ * result, but that ends the session anyway. */
+static void tell_proxy(struct mysql_conn *c)
+{
+	struct buf b;
+
+	if (c->phase == PHASE_SPARE || c->server->leaves || c->sent > 0 || !c->writable)
+		return;
+	buf_init(&b, 64);
+	relay_put(&b, &(struct relay_message){.kind = RELAY_CLOSED});
+	put(c, b.data, b.len);
+	buf_done(&b);
+}
+
 void conn_drop(struct mysql_conn *c)
 {
 	c->session.lost = true;
 	if (c->fd < 0 || atomic_load(&c->away))
 		return;
-	if (!c->session.closing)
+	if (c->proxied)
+		tell_proxy(c);
+	else if (!c->session.closing)
 		atomic_fetch_add(&c->session.loop->counters.aborted, 1);
 	session_close(c->session.listed);
 	c->session.listed = NULL;
@@ -131,16 +177,6 @@ uint16_t conn_status(const struct mysql_conn *c, bool more)
 	if (c->session.in_transaction)
 		status |= STATUS_IN_TRANS | (c->session.read_only ? STATUS_IN_READ_ONLY : 0);
 	return status;
-}
-
-/* Like send(). */
-static ssize_t put(struct mysql_conn *c, const uint8_t *p, size_t n)
-{
-	ssize_t sent = c->secure ? secure_send(c->secure, p, n) : send(c->fd, p, n, MSG_NOSIGNAL);
-
-	if (sent > 0)
-		atomic_fetch_add(&c->session.loop->counters.sent_bytes, (uint64_t)sent);
-	return sent;
 }
 
 /* Like recv(). *ret_more: the socket may have more already; otherwise epoll will report it. */
@@ -270,9 +306,10 @@ void conn_shaken(struct mysql_conn *c)
 static bool listens(const struct mysql_conn *c)
 {
 	bool waits = c->phase == PHASE_READY && !c->loop->ready;
+	bool needs_input = c->session.state == SESSION_IDLE || c->session.state == SESSION_NOTIFIES;
 
-	return !c->session.lost && !c->session.closing && c->session.state == SESSION_IDLE &&
-	       !c->shaking && c->out.len == 0 && !waits;
+	return !c->session.lost && !c->session.closing && needs_input && !c->shaking &&
+	       c->out.len == 0 && !waits;
 }
 
 /* The number that the client's next packet must have. */
@@ -289,9 +326,22 @@ static void number_response(struct mysql_conn *c, uint8_t last)
 	c->packets.number = c->compressed ? compressed_number(c->compressed) : (uint8_t)(last + 1);
 }
 
+static int feed_relay(struct mysql_conn *c, struct slice *input)
+{
+	bool whole;
+	int64_t took = packet_feed(&c->relay, 0, input->p, input->n, &whole);
+
+	if (took < 0)
+		conn_drop(c);
+	*input = slice_from(*input, took < 0 ? input->n : (size_t)took);
+	return whole;
+}
+
 /* Consumes *input up to the end of a packet. Returns as conn_read. */
 static int feed(struct mysql_conn *c, struct slice *input)
 {
+	if (c->expects_relay)
+		return feed_relay(c, input);
 	int64_t took = packet_feed(&c->in, expected_number(c), input->p, input->n, &c->whole);
 
 	if (took < 0) {

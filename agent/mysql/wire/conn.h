@@ -23,7 +23,8 @@ enum phase {
 	PHASE_LOGIN,
 	PHASE_SWITCHED, /* to another exchange; its proof is the next packet */
 	PHASE_PASSWORD, /* the next packet is the password itself */
-	PHASE_READY
+	PHASE_READY,
+	PHASE_SPARE, /* a proxy's connection without a session */
 };
 
 struct mysql_conn {
@@ -51,11 +52,16 @@ struct mysql_conn {
 	 * This says whether it has any. */
 	bool name_is_taken;
 	uint64_t login_since_ms;
+	uint64_t account_version; /* of the password and role that the client has logged in with */
 	uint8_t salt[PACKET_SALT_BYTES];
 	char plugin[32];
 	uint32_t capabilities;
 	uint16_t collation; /* which the client named at its login */
 	struct charsets charsets;
+
+	struct proxied *proxied; /* NULL: the peer is the client itself */
+	bool expects_relay;	 /* the next packet is the proxy's own */
+	struct packet_in relay;
 
 	struct packet_in in;
 	bool whole;		  /* in.payload is complete, and stays until the session is idle */
@@ -82,6 +88,8 @@ static inline struct mysql_conn *conn_of(struct mysql_session *s)
 
 /* NULL: no memory. */
 struct mysql_conn *conn_new(struct mysql_loop *l, int fd, const char *host, bool loopback);
+/* Lists the session under session.host, and chooses a salt. */
+void conn_begin_login(struct mysql_conn *c);
 void conn_free(struct mysql_conn *c);
 /* Closes the socket; the session is `lost`. While the connection is away, other threads may use
  * its socket and session.listed, so the loop must call this again when it is back. */
@@ -91,8 +99,8 @@ bool conn_peer_closed(const struct mysql_conn *c);
 /* session_client.hung_up */
 bool conn_hung_up(struct mysql_session *s, bool despite_input);
 
-/* 1: the next packet is in in.payload. 0: there is none, or the last command is not finished.
- * Otherwise an error of packet_feed. */
+/* 1: the next packet is in in.payload, or with expects_relay in relay.payload. 0: there is none, or
+ * the last command is not finished. Otherwise an error of packet_feed. */
 int conn_read(struct mysql_conn *c);
 /* Writes as much of `out` as the socket takes. true: that was all. */
 bool conn_write(struct mysql_conn *c);

@@ -27,6 +27,7 @@ void cursor_close(struct mysql_prepared *p)
 {
 	cursor_free(p->cursor);
 	p->cursor = NULL;
+	p->has_rows = false;
 }
 
 void cursor_abandon(struct mysql_conn *c)
@@ -64,6 +65,7 @@ int cursor_open(struct mysql_conn *c, struct mysql_prepared *p, struct held_answ
 	cursor->left += c->rows.left;
 	cursor->answer = budget_take(answer);
 	p->cursor = cursor;
+	p->has_rows = true;
 	c->filled = NULL;
 	c->rows = (struct rows){.columns_n = 0};
 	return 0;
@@ -120,6 +122,7 @@ void cursor_fetch(struct mysql_conn *c, struct mysql_prepared *p, uint32_t n)
 		return;
 	}
 	cursor->wanted = n < cursor->left ? n : cursor->left;
+	p->has_rows = n < cursor->left;
 	c->fetched = cursor;
 	if (!cursor_send(c))
 		c->session.state = SESSION_SENDS;

@@ -16,37 +16,50 @@
 	 CAN_SECURE_CONNECTION | CAN_MULTI_STATEMENTS | CAN_MULTI_RESULTS | CAN_PS_MULTI_RESULTS | \
 	 CAN_PLUGIN_AUTH | CAN_CONNECT_ATTRS | CAN_LENENC_AUTH | CAN_SESSION_TRACK)
 
+/* A proxy relays plain packets. */
+static uint32_t offered(const struct mysql_conn *c)
+{
+	return c->proxied ? OFFERED & ~(uint32_t)(CAN_SSL | CAN_COMPRESS) : OFFERED;
+}
+
+/* Does TLS reach all the way to the client? */
+static bool is_encrypted(const struct mysql_conn *c)
+{
+	return c->secure && !c->proxied;
+}
+
 void login_greet(struct mysql_conn *c)
 {
 	struct value version;
 
 	variables_get(&c->session.variables, slice_str("version"), &version);
-	packet_greeting(&c->packets, c->session.id, (const char *)version.s.p, OFFERED,
+	packet_greeting(&c->packets, c->session.connection, (const char *)version.s.p, offered(c),
 			STATUS_AUTOCOMMIT, c->salt, AUTH_NATIVE);
 }
 
 static void deny(struct mysql_conn *c, const char *name, bool password)
 {
-	char text[256];
+	char text[400];
 
-	snprintf(text, sizeof text, "Access denied for user '%.80s'@'%.64s' (using password: %s)",
-		 name, c->session.host, password ? "YES" : "NO");
+	snprintf(text, sizeof text, "Access denied for user '%.80s'@'%.64s' (using password: %s)%s",
+		 name, c->session.host, password ? "YES" : "NO",
+		 c->proxied ? "; through a proxy, an account needs a password and the host % or "
+			      "the proxy's address, never localhost"
+			    : "");
 	atomic_fetch_add(&c->session.loop->counters.denied, 1);
 	session_error(&c->session, 1045, "28000", text);
 	c->session.closing = true;
 }
 
-/* The user is authenticated, or needs no login. */
-static void admit(struct mysql_conn *c, const char *name, enum link_role role, bool more_to_say)
+/* false: the account has changed since choose_account(). */
+static bool enter(struct mysql_conn *c, const char *name, enum link_role role)
 {
-	char database[SQL_NAMESPACE_MAX], user[USER_MAX];
+	char user[USER_MAX];
 
-	session_identify(c->session.listed, c->session.identity.client, c->session.id,
+	session_identify(c->session.listed, c->session.identity.client, c->session.connection,
 			 &c->session.in_transaction);
-	if (!session_admit(c->session.listed, local_users(c->server->o.service))) {
-		deny(c, name, true);
-		return;
-	}
+	if (!session_admit(c->session.listed, local_users(c->server->o.service)))
+		return false;
 	snprintf(user, sizeof user, "%s", name);
 	snprintf(c->session.user, sizeof c->session.user, "%s@%s", user, c->session.host);
 	if (!c->session.account[0])
@@ -54,6 +67,18 @@ static void admit(struct mysql_conn *c, const char *name, enum link_role role, b
 	c->session.role = role;
 	c->phase = PHASE_READY;
 	c->changing = false;
+	return true;
+}
+
+/* The user is authenticated, or needs no login. */
+static void admit(struct mysql_conn *c, const char *name, enum link_role role, bool more_to_say)
+{
+	char database[SQL_NAMESPACE_MAX];
+
+	if (!enter(c, name, role)) {
+		deny(c, name, true);
+		return;
+	}
 	/* caching_sha2_password ends with a packet that confirms success. */
 	if (more_to_say) {
 		packet_begin(&c->packets);
@@ -72,7 +97,7 @@ static void admit(struct mysql_conn *c, const char *name, enum link_role role, b
  * password. */
 static void ask_password(struct mysql_conn *c)
 {
-	if (!c->secure && !local_peer_is_unix(c->fd)) {
+	if (!is_encrypted(c) && !local_peer_is_unix(c->fd)) {
 		session_error(&c->session, 1045, "28000",
 			      "Access denied: this client sends its password in clear text, which "
 			      "requires TLS");
@@ -101,14 +126,14 @@ static void prove(struct mysql_conn *c, struct slice proof)
 	bool sha2 = strcmp(c->plugin, AUTH_SHA2) == 0, known = find_user(c, &user);
 
 	/* A name whose accounts are all for other hosts is not anonymous. */
-	if (!known && !c->name_is_taken && c->loopback && c->server->o.conf->anonymous_loopback &&
-	    local_peer_is_person(c->fd)) {
+	if (!known && !c->name_is_taken && c->loopback && !c->proxied &&
+	    c->server->o.conf->anonymous_loopback && local_peer_is_person(c->fd)) {
 		session_claim(c->session.listed, NULL, name);
 		admit(c, name, LINK_ROLE_ADMIN, sha2 && proof.n > 1);
 	} else if (!auth_is_proof(c->plugin, proof)) {
 		ask_password(c);
 	} else if (known && auth_check(&user, c->plugin, c->salt, proof)) {
-		if (c->secure && !sha2)
+		if (is_encrypted(c) && !sha2)
 			auth_vouch(&user, c->salt, secure_print(c->secure), c->session.info);
 		admit(c, name, user.role, sha2);
 	} else {
@@ -144,6 +169,7 @@ static void choose_account(struct mysql_conn *c, const char *name)
 	struct sockaddr_storage from;
 	socklen_t n = sizeof from;
 	char address[64];
+	struct login login;
 
 	/* c->session.host is "localhost" for every loopback address. */
 	if (local_peer_is_unix(c->fd))
@@ -152,8 +178,12 @@ static void choose_account(struct mysql_conn *c, const char *name)
 		 getnameinfo((struct sockaddr *)&from, n, address, sizeof address, NULL, 0,
 			     NI_NUMERICHOST) != 0)
 		address[0] = 0;
+	if (c->proxied && c->loopback)
+		address[0] = 0;
 	c->name_is_taken = users_match(users, name, address, c->session.account);
 	session_claim(c->session.listed, users, c->session.account[0] ? c->session.account : name);
+	c->account_version =
+		users_login(users, slice_str(c->session.account), &login) ? login.version : 0;
 }
 
 void login_choose_charsets(struct mysql_session *s)
@@ -203,6 +233,54 @@ static void begin(struct mysql_conn *c, const struct packet_login *l)
 	packet_auth_switch(&c->packets, c->plugin, c->salt);
 }
 
+bool login_check_transport(struct mysql_conn *c)
+{
+	if (c->secure || c->loopback || c->server->o.conf->insecure)
+		return true;
+	session_error(&c->session, 3159, "HY000",
+		      "Connections from other machines must use TLS, and this one does not "
+		      "(insecure = yes in agent.ini would allow it)");
+	c->session.closing = true;
+	return false;
+}
+
+/* Some clients claim capabilities that were not offered. */
+static void take_capabilities(struct mysql_conn *c, uint32_t claimed)
+{
+	c->capabilities = claimed & offered(c);
+	c->session.multi_statements = c->capabilities & CAN_MULTI_STATEMENTS;
+	c->session.counts_found = c->capabilities & CAN_FOUND_ROWS;
+	c->session.local_files = c->capabilities & CAN_LOCAL_FILES;
+	c->session.cipher = is_encrypted(c) ? secure_cipher(c->secure) : "";
+}
+
+void login_describe(const struct mysql_conn *c, struct ticket *ret_ticket)
+{
+	const struct mysql_session *s = &c->session;
+	struct ticket t = {.capabilities = c->capabilities, .collation = c->collation};
+
+	memcpy(t.salt, c->salt, sizeof t.salt);
+	if (c->phase == PHASE_READY) {
+		memcpy(t.account, s->account, sizeof t.account);
+		slice_copy(account_name(s->user), t.name, sizeof t.name);
+		t.version = c->account_version;
+		t.client = s->identity.client;
+	}
+	*ret_ticket = t;
+}
+
+bool login_with_ticket(struct mysql_conn *c, const struct ticket *t)
+{
+	struct auth_user user;
+
+	take_capabilities(c, t->capabilities);
+	c->collation = t->collation;
+	login_variables(c);
+	choose_account(c, t->name);
+	return strcmp(c->session.account, t->account) == 0 && c->account_version == t->version &&
+	       find_user(c, &user) && enter(c, t->name, user.role);
+}
+
 void login_packet(struct mysql_conn *c, struct slice payload)
 {
 	struct packet_login l;
@@ -215,7 +293,7 @@ void login_packet(struct mysql_conn *c, struct slice payload)
 		take_password(c, payload);
 		return;
 	}
-	if (!packet_login_decode(payload, &l) || (l.wants_tls && c->secure)) {
+	if (!packet_login_decode(payload, &l) || (l.wants_tls && (c->secure || c->proxied))) {
 		session_error(&c->session, 1043, "08S01", "Bad handshake");
 		c->session.closing = true;
 		return;
@@ -224,19 +302,9 @@ void login_packet(struct mysql_conn *c, struct slice payload)
 		c->shaking = true;
 		return;
 	}
-	if (!c->secure && !c->loopback && !c->server->o.conf->insecure) {
-		session_error(&c->session, 3159, "HY000",
-			      "Connections from other machines must use TLS, and this one does not "
-			      "(insecure = yes in agent.ini would allow it)");
-		c->session.closing = true;
+	if (!login_check_transport(c))
 		return;
-	}
-	/* Some clients claim capabilities that were not offered. */
-	c->capabilities = l.capabilities & OFFERED;
-	c->session.multi_statements = c->capabilities & CAN_MULTI_STATEMENTS;
-	c->session.counts_found = c->capabilities & CAN_FOUND_ROWS;
-	c->session.local_files = c->capabilities & CAN_LOCAL_FILES;
-	c->session.cipher = c->secure ? secure_cipher(c->secure) : "";
+	take_capabilities(c, l.capabilities);
 	begin(c, &l);
 }
 

@@ -129,14 +129,17 @@ static void decode(struct rd *r, struct param *p)
 	}
 }
 
-bool params_decode(struct rd *r, struct param *params, uint32_t n)
+bool params_decode(struct rd *r, struct param *params, uint32_t n, bool *retyped)
 {
 	if (n == 0)
 		return true;
 	struct slice nulls = rd_take(r, (n + 7) / 8);
-	if (rd_u8(r) == 1)
-		for (uint32_t i = 0; i < n; i++)
-			params[i].type = rd_u16(r);
+	bool has_types = rd_u8(r) == 1;
+	for (uint32_t i = 0; i < n && has_types; i++) {
+		uint16_t type = rd_u16(r);
+		*retyped |= type != params[i].type;
+		params[i].type = type;
+	}
 	if (!rd_ok(r))
 		return false;
 	for (uint32_t i = 0; i < n && rd_ok(r); i++) {

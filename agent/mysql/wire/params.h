@@ -6,7 +6,7 @@
 #include "agent/planner/context/param.h"
 
 /* *r must be at the bitmap of NULLs. The values point into the packet, or into the params. false:
- * malformed. */
-bool params_decode(struct rd *r, struct param *params, uint32_t n);
+ * malformed. Sets *retyped if a type has changed. */
+bool params_decode(struct rd *r, struct param *params, uint32_t n, bool *retyped);
 
 #endif

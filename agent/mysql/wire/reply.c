@@ -1,5 +1,6 @@
 #include "agent/mysql/wire/reply.h"
 
+#include "agent/mysql/wire/proxied.h"
 #include "agent/mysql/session/prepared.h"
 #include "agent/mysql/wire/cursor.h"
 #include "agent/mysql/wire/track.h"
@@ -47,6 +48,8 @@ void reply_request_file(struct mysql_session *s, struct slice name)
 	wire_u8(&c->out, 0xfb);
 	buf_append(&c->out, name.p, name.n);
 	packet_end(&c->packets);
+	if (c->proxied)
+		proxied_request_file(c);
 }
 
 /* Sends the statement's id, its parameters and its columns. */

@@ -174,6 +174,11 @@ static void stamp(const struct secure_port *p, struct timespec *ret_stamps)
 		ret_stamps[i] = stat(p->paths[i], &st) == 0 ? st.st_mtim : (struct timespec){0};
 }
 
+const uint8_t *secure_port_print(const struct secure_port *p)
+{
+	return p->now->print;
+}
+
 uint64_t secure_port_until_s(const struct secure_port *p)
 {
 	return p->now->until_s;

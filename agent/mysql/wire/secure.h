@@ -31,6 +31,8 @@ bool secure_port_certified(const struct secure_port *p);
 void secure_port_look(struct secure_port *p);
 /* On the same thread: when the mysql.crt in use expires; 0: none is in use. */
 uint64_t secure_port_until_s(const struct secure_port *p);
+/* On the same thread: SHA-256 of the certificate in use. */
+const uint8_t *secure_port_print(const struct secure_port *p);
 
 /* `ahead`: input that followed the client's request for TLS. NULL: no memory. */
 struct secure *secure_new(struct secure_port *p, int fd, struct slice ahead);

@@ -1,5 +1,6 @@
 #include "agent/mysql/wire/serve.h"
 
+#include "agent/mysql/wire/proxied.h"
 #include "agent/mysql/wire/command.h"
 #include "agent/mysql/wire/cursor.h"
 #include "agent/mysql/wire/login.h"
@@ -78,10 +79,17 @@ static bool gather(struct mysql_conn *c)
 	return true;
 }
 
+static bool write_out(struct mysql_conn *c)
+{
+	if (c->proxied && !c->session.lost)
+		proxied_report(c);
+	return conn_write(c);
+}
+
 /* Writes responses, and the further portions of a result, until the socket takes no more. */
 static void flush(struct mysql_conn *c)
 {
-	while (conn_write(c)) {
+	while (write_out(c)) {
 		if (c->session.state != SESSION_SENDS) {
 			conn_written(c);
 			return;
@@ -175,6 +183,30 @@ static void move(struct mysql_conn *c)
 	hand_back(c);
 }
 
+/* rc: of conn_read(). */
+static void take_packet(struct mysql_conn *c, int rc)
+{
+	if (c->expects_relay) {
+		if (proxied_take(c))
+			flush(c);
+		return;
+	}
+	if (c->proxied)
+		proxied_note_packet(c);
+	if (rc < 0)
+		command_refuse(c, rc);
+	else
+		command_take(c);
+	flush(c);
+}
+
+static void free_connection(struct mysql_conn *c)
+{
+	if (c->proxied)
+		proxied_free(c);
+	conn_free(c);
+}
+
 /* Does all that the connection allows now. Afterwards it may be freed, or another thread's. */
 static void serve(struct mysql_conn *c)
 {
@@ -182,16 +214,13 @@ static void serve(struct mysql_conn *c)
 	int rc;
 
 	flush(c);
-	while ((rc = conn_read(c)) != 0) {
-		if (rc < 0)
-			command_refuse(c, rc);
-		else
-			command_take(c);
-		flush(c);
-	}
+	while ((rc = conn_read(c)) != 0)
+		take_packet(c, rc);
+	if (session->lost && session->state == SESSION_NOTIFIES)
+		session->state = SESSION_IDLE;
 	session_update_list(session);
 	if (session->lost && !session_is_busy(session) && !session_abandon(session))
-		conn_free(c);
+		free_connection(c);
 	else if (session->state == SESSION_SUBMITS)
 		submit(c);
 	else if (session->state == SESSION_YIELDS)
@@ -207,7 +236,7 @@ static void take_events(struct mysql_conn *c, uint32_t events)
 	c->readable |= (events & ~(uint32_t)EPOLLOUT) != 0 || (events && c->shaking);
 	c->writable |= (events & EPOLLOUT) != 0;
 	c->input_ends |= (events & EPOLLRDHUP) != 0;
-	if (events & (EPOLLHUP | EPOLLERR) || c->session.lost)
+	if (events & (EPOLLHUP | EPOLLERR) || c->session.lost || (c->proxied && c->input_ends))
 		conn_drop(c);
 }
 
@@ -265,7 +294,8 @@ static void resume(struct mysql_conn *c)
 	else if (!answered)
 		session_resume(&c->session);
 	/* The statement may go on with another request. */
-	if (c->session.state != SESSION_SUBMITS && !session_streams(&c->session))
+	if (c->session.state != SESSION_SUBMITS && c->session.state != SESSION_NOTIFIES &&
+	    !session_streams(&c->session))
 		session_end(c->session.listed);
 	serve(c);
 }
@@ -366,6 +396,8 @@ static void sweep(struct mysql_loop *l, uint64_t now_ms)
 		} else if (!session_is_busy(at) && c->out.len == 0 &&
 			   session_waited_ms(at, now_ms) > REST_MS) {
 			conn_rest(c, 0);
+			if (c->proxied && proxied_renew(c))
+				serve(c);
 		}
 	}
 }

@@ -14,6 +14,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#define DRAIN_MS 5000 /* for proxies to move their sessions away */
 #define LEAVE_MS 1000 /* for the end of all sessions, before the server stops */
 #define LEAVE_STEP_MS 5
 #define AGREE_MS 3000
@@ -85,6 +86,13 @@ static void leave(struct mysql_server *s)
 	}
 }
 
+static void publish_certificate(const struct mysql_server *s)
+{
+	s->o.service->mysql_until_s = secure_port_until_s(s->secure);
+	for (size_t i = 0; i < SECURE_PRINT_BYTES; i++)
+		s->o.service->mysql_print[i] = secure_port_print(s->secure)[i];
+}
+
 static void *run(void *server)
 {
 	struct mysql_server *s = server;
@@ -103,7 +111,7 @@ static void *run(void *server)
 			clients[0].fd = s->listener;
 			clients[1].fd = s->unix_listener;
 			secure_port_look(s->secure);
-			atomic_store(&s->o.service->mysql_until_s, secure_port_until_s(s->secure));
+			publish_certificate(s);
 		}
 		shared_turn(&s->shared, now_ms);
 		if (poll(fds, 3, s->ready ? TURN_MS : AGREE_STEP_MS) <= 0)
@@ -122,6 +130,7 @@ static int start(struct mysql_server *s, struct err *e)
 {
 	int rc = 0;
 
+	publish_certificate(s);
 	s->loops_n = s->o.conf->mysql_loops;
 	s->loops = calloc(s->loops_n, sizeof *s->loops);
 	if (!s->loops)
@@ -174,6 +183,10 @@ void mysql_server_stop(struct mysql_server *s)
 {
 	if (!s)
 		return;
+	s->o.service->draining = true;
+	for (uint64_t end_ms = clock_mono_ms() + DRAIN_MS;
+	     s->proxied_n && clock_mono_ms() < end_ms;)
+		usleep(LEAVE_STEP_MS * 1000);
 	s->leaves = true;
 	eventfd_write(s->wake, 1);
 	pthread_join(s->thread, NULL);

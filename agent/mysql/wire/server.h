@@ -27,9 +27,10 @@ struct mysql_options {
 /* Listens on conf->mysql and conf->mysql_socket, and serves clients. */
 int mysql_server_new(struct mysql_server **ret_server, const struct mysql_options *o,
 		     struct err *e);
-/* Call it before the node stops: closes the connections, gives the sessions a second to roll their
- * transactions back and to give up their locks, and ends the threads. Requests in progress get no
- * answer, and the memory is not freed, since the process ends. NULL is fine. */
+/* Call it before the node stops: waits up to 5 s for proxies to move their sessions, closes the
+ * connections, gives the sessions a second to roll their transactions back and to give up their
+ * locks, and ends the threads. Requests in progress get no answer, and the memory is not freed,
+ * since the process ends. NULL is fine. */
 void mysql_server_stop(struct mysql_server *s);
 
 /* Fails as mysql_server_new would, without using the port. The process should end afterwards. */

@@ -56,8 +56,9 @@ struct mysql_server {
 	 * they understand, at most AGREE_MS: a table that is made before has no definition of
 	 * MySQL's. */
 	atomic_bool ready;
-	atomic_bool leaves; /* the sessions are to end */
-	atomic_bool stop;   /* the loops are to end */
+	atomic_uint proxied_n; /* sessions of proxies */
+	atomic_bool leaves;    /* the sessions are to end */
+	atomic_bool stop;      /* the loops are to end */
 };
 
 #endif

@@ -1,5 +1,6 @@
 #include "agent/mysql/wire/timeouts.h"
 
+#include "common/proto/relay.h"
 #include "agent/mysql/wire/server_state.h"
 #include "common/clock.h"
 
@@ -41,6 +42,10 @@ const char *timeouts_exceeded(const struct mysql_conn *c, uint64_t now_ms)
 
 	if (session_is_busy(&c->session) || c->session.lost)
 		return NULL;
+	if (c->phase == PHASE_SPARE)
+		return clock_elapsed(c->login_since_ms, now_ms) > RELAY_SPARE_MS
+			       ? "its proxy does not use it"
+			       : NULL;
 	if (c->phase != PHASE_READY && !c->drains)
 		return clock_elapsed(c->login_since_ms, now_ms) > LOGIN_MS ? "login timed out"
 									   : NULL;

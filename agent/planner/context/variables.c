@@ -259,6 +259,7 @@ static int keep(struct variables *v, const char *name, enum value_type type, str
 		return too_long(e);
 	}
 	buf_done(&one->text);
+	v->changed = true;
 	one->text = text;
 	one->type = type;
 	one->as = one->text_as = my_type(MY_UNKNOWN);
@@ -357,6 +358,7 @@ static void settle(struct variables *v)
 {
 	struct value limit, ms, s, modes;
 
+	v->changed = true;
 	variables_get(v, slice_str("sql_mode"), &modes);
 	v->modes_text = modes.type == VALUE_TEXT ? modes.s : slice_str("");
 	v->modes = sql_mode_read(v->modes_text, NULL);
@@ -483,6 +485,19 @@ int variables_copy(struct variables *to, const struct variables *from, struct er
 	}
 	settle(to);
 	return rc;
+}
+
+bool variables_replace(struct variables *v, const struct variables *values)
+{
+	struct err ignored;
+	struct variables from = *v;
+
+	from.items = values->items;
+	from.n = values->n;
+	from.named_collation = values->named_collation;
+	variables_done(v);
+	variables_init(v);
+	return variables_copy(v, &from, &ignored) == 0;
 }
 
 int variables_set(struct variables *v, struct slice name, const struct value *value, struct err *e)

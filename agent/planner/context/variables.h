@@ -89,6 +89,7 @@ struct variables {
 	/* All system variables that were set, with their values: if this is equal, statements have
 	 * the same meaning (agent/mysql/session/plans.h). */
 	struct buf settings;
+	bool changed; /* since its owner has last cleared this */
 };
 
 void variables_init(struct variables *v);
@@ -99,6 +100,9 @@ void variables_begin(struct variables *v, struct variables *global);
 void variables_follow(struct variables *v, struct node_defaults defaults);
 /* Into variables that were just initialized. Fails as variables_set. */
 int variables_copy(struct variables *to, const struct variables *from, struct err *e);
+
+/* Copies only `items` and `named_collation`, without checking them. false: no memory. */
+bool variables_replace(struct variables *v, const struct variables *values);
 
 /* `name` as written: "@mine", "@@autocommit", "@@session.sql_mode", "autocommit". A user's variable
  * that was never set is NULL, and a decimal with more digits than a real has is a text. false: no

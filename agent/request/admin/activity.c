@@ -20,6 +20,7 @@ struct report {
 	struct rpc_call *call;
 	uint32_t group; /* the next one to inspect */
 	bool statements;
+	bool refused; /* the connection to be ended is another user's */
 };
 
 /* Names the namespace, and removes passwords. */
@@ -38,14 +39,17 @@ static void finish_row(struct service *svc, json_t *row)
 	}
 }
 
-static char *report_text(struct service *svc, const struct shard_inspection *shards,
-			 bool statements)
+static char *report_text(const struct report *r)
 {
+	const struct shard_inspection *shards = &r->shards;
+	struct service *svc = r->service;
+
 	for (size_t i = 0; i < json_array_size(shards->rows); i++)
 		finish_row(svc, json_array_get(shards->rows, i));
-	json_t *o = json_pack("{s:O,s:o,s:b}", "transactions", shards->rows, "sessions",
-			      sessions_active_json(svc->sessions), "killed", shards->killed);
-	if (statements)
+	json_t *o = json_pack("{s:O,s:o,s:b,s:b}", "transactions", shards->rows, "sessions",
+			      sessions_active_json(svc->sessions), "killed", shards->killed,
+			      "refused", r->refused);
+	if (r->statements)
 		json_object_set_new(o, "statements", statement_stats_report(svc->statements));
 	char *text = json_dumps(o, JSON_COMPACT);
 	json_decref(o);
@@ -63,7 +67,7 @@ static void inspect_next(struct shard_inspection *shards)
 		service_view(svc, r->group++, &v);
 	if (v.role == RAFT_LEADER && shard_inspect(svc->shards->of[r->group - 1], shards))
 		return;
-	char *text = v.role == RAFT_LEADER ? NULL : report_text(svc, shards, r->statements);
+	char *text = v.role == RAFT_LEADER ? NULL : report_text(r);
 	rpc_reply(r->call, text ? 0 : ERR_BUSY, slice_str(text ? text : "the node is overloaded"));
 	free(text);
 	json_decref(shards->rows);
@@ -75,7 +79,13 @@ void activity_call(struct service *svc, struct rpc_call *take_call)
 	struct rd body = rd_of(rpc_call_body(take_call));
 	json_int_t kill = (json_int_t)rd_varint(&body);
 	bool statements = rd_u8(&body);
+	struct session_target target = {0};
 
+	if (rd_left(&body)) {
+		target.connection = rd_varint(&body);
+		target.only_query = rd_u8(&body);
+		target.user = rd_bytes(&body);
+	}
 	if (!rd_end(&body)) {
 		rpc_reply(take_call, ERR_INVALID, slice_str("malformed request"));
 		return;
@@ -91,6 +101,7 @@ void activity_call(struct service *svc, struct rpc_call *take_call)
 			     .statements = statements};
 	r->shards.killed = kill && sessions_kill_transaction(svc->sessions, kill);
 	r->shards.killed |= change_inspect(svc, kill, r->shards.rows);
+	r->shards.killed |= sessions_kill_proxied(svc->sessions, target, &r->refused);
 	inspect_next(&r->shards);
 }
 
@@ -133,7 +144,8 @@ static void on_report(void *ctx, int status, struct slice body)
 	release(g);
 }
 
-void activity_gather(struct job *take_job, uint64_t kill, bool statements)
+void activity_gather(struct job *take_job, uint64_t kill, struct session_target target,
+		     bool statements)
 {
 	struct service *svc = take_job->service;
 	struct member_row *rows = NULL;
@@ -152,9 +164,14 @@ void activity_gather(struct job *take_job, uint64_t kill, bool statements)
 	g->job = take_job;
 	take_job->own.max = SQL_ANSWER_BYTES_MAX;
 	g->pending = 1;
-	buf_init(&body, 64);
+	buf_init(&body, 256);
 	wire_varint(&body, kill);
 	wire_u8(&body, statements);
+	if (target.connection) { /* nodes up to 0.3.0 reject this, but have no proxy's sessions */
+		wire_varint(&body, target.connection);
+		wire_u8(&body, target.only_query);
+		wire_bytes(&body, target.user);
+	}
 	for (size_t i = 0; i < n && svc->neighbours; i++) {
 		struct asked *a = &g->asked[i];
 		if (rows[i].role == MEMBER_REMOVED)
@@ -244,7 +261,7 @@ json_t *activity_join(struct slice reports)
 {
 	struct joining j = {json_object(), json_array(), json_array(), json_array()};
 	json_t *at_leaders = json_array(), *sessions = json_array(), *counted = json_array();
-	bool killed = false, complete = true;
+	bool killed = false, refused = false, complete = true;
 
 	for (struct rd r = rd_of(reports); rd_ok(&r) && rd_left(&r);) {
 		char node[LINK_NAME_MAX];
@@ -262,6 +279,7 @@ json_t *activity_join(struct slice reports)
 		add_rows(sessions, json_object_get(o, "sessions"), node);
 		json_array_extend(counted, json_object_get(o, "statements"));
 		killed |= json_is_true(json_object_get(o, "killed"));
+		refused |= json_is_true(json_object_get(o, "refused"));
 		json_decref(o);
 	}
 	join(&j, at_leaders, sessions);
@@ -272,7 +290,7 @@ json_t *activity_join(struct slice reports)
 	json_decref(at_leaders);
 	json_decref(sessions);
 	json_decref(j.by_id);
-	return json_pack("{s:o,s:o,s:o,s:b,s:b}", "statements", j.statements, "transactions",
-			 j.transactions, "lock_waits", j.waits, "killed", killed, "complete",
-			 complete);
+	return json_pack("{s:o,s:o,s:o,s:b,s:b,s:b}", "statements", j.statements, "transactions",
+			 j.transactions, "lock_waits", j.waits, "killed", killed, "refused",
+			 refused, "complete", complete);
 }

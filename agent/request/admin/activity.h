@@ -13,6 +13,7 @@
 #ifndef DROVER_AGENT_REQUEST_ADMIN_ACTIVITY_H
 #define DROVER_AGENT_REQUEST_ADMIN_ACTIVITY_H
 
+#include "agent/request/base/sessions.h"
 #include "agent/shard/job.h"
 
 #include <jansson.h>
@@ -22,10 +23,12 @@
 void activity_call(struct service *svc, struct rpc_call *take_call);
 
 /* Collects the reports in job->own and returns the job to the pool, or fails it. The members first
- * end the transaction `kill`, unless that is 0. Statistics are included only on request. */
-void activity_gather(struct job *take_job, uint64_t kill, bool statements);
-/* {"transactions":[…],"lock_waits":[…],"statements":[…],"killed":false,"complete":true}, for all
- * users. The "account" of a wait is the waiter's. NULL: no memory. */
+ * end the transaction `kill` and the connection `target`, unless these are 0. Statistics are
+ * included only on request. */
+void activity_gather(struct job *take_job, uint64_t kill, struct session_target target,
+		     bool statements);
+/* {"transactions":[…],"lock_waits":[…],"statements":[…],"killed":false,"refused":false,"complete":true},
+ * for all users. The "account" of a wait is the waiter's. NULL: no memory. */
 json_t *activity_join(struct slice reports);
 
 #endif

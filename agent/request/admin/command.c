@@ -1,5 +1,6 @@
 #include "agent/request/admin/command.h"
 
+#include "common/mysql/condition.h"
 #include "agent/members/roles.h"
 #include "agent/members/users.h"
 #include "agent/request/admin/activity.h"
@@ -74,6 +75,7 @@ static bool may(const struct job *job)
 	case COMMAND_CLUSTER_LIST:
 	case COMMAND_CLUSTER_STATUS:
 	case COMMAND_CLUSTER_LOCK:
+	case COMMAND_KILL_PROXIED:
 		return true;
 	case COMMAND_SHOW_GRANTS:
 		return is_admin(job) || !c->user[0] || strcasecmp(c->user, job_user(job)) == 0;
@@ -354,7 +356,12 @@ void command_reply_json(struct job *job, struct slice json)
 static json_t *activity_of(struct job *job, bool statements)
 {
 	if (job->own.len == 0) {
-		activity_gather(job, job->command->transaction, statements);
+		const struct command *c = job->command;
+		struct session_target target = {.connection = c->session,
+						.only_query = c->only_query};
+		if (!is_admin(job))
+			target.user = account_name(job_user(job));
+		activity_gather(job, c->transaction, target, statements);
 		return NULL;
 	}
 	json_t *activity = activity_join(buf_slice(&job->own));
@@ -376,6 +383,25 @@ static void end_transaction(struct job *job)
 		job_fail(job, ERR_NOT_FOUND, "found no transaction %llu that can be ended%s",
 			 (unsigned long long)job->command->transaction,
 			 complete ? "" : ", but some nodes did not report");
+	json_decref(activity);
+}
+
+static void end_proxied(struct job *job)
+{
+	unsigned long long id = job->command->session;
+	json_t *activity = activity_of(job, false);
+	struct err e;
+
+	if (!activity)
+		return;
+	if (json_is_true(json_object_get(activity, "refused")))
+		my_refuse(&e, 1095, "HY000", "You are not owner of thread %llu", id);
+	else
+		my_refuse(&e, 1094, "HY000", "Unknown thread id: %llu", id);
+	if (json_is_true(json_object_get(activity, "killed")))
+		reply_done(job);
+	else
+		job_fail_err(job, &e);
 	json_decref(activity);
 }
 
@@ -417,6 +443,9 @@ void command_work(struct job *take_job, system_read *read, void *reader)
 		break;
 	case COMMAND_CLUSTER_KILL:
 		end_transaction(take_job);
+		break;
+	case COMMAND_KILL_PROXIED:
+		end_proxied(take_job);
 		break;
 	case COMMAND_CLUSTER_SET:
 	case COMMAND_CLUSTER_PIN:

@@ -29,6 +29,7 @@ struct session {
 	uint64_t client, transaction_since_ms;
 	uint32_t connection;
 	const atomic_bool *in_transaction;
+	atomic_bool *stop; /* NULL: it is not a proxy's */
 	enum isolation level;
 	bool read_only;
 	uint64_t statement_since_ms; /* 0: no statement is running */
@@ -126,6 +127,15 @@ void session_identify(struct session *s, uint64_t client, uint32_t connection,
 	s->client = client;
 	s->connection = connection;
 	s->in_transaction = in_transaction;
+	pthread_mutex_unlock(&s->lock);
+}
+
+void session_set_proxied(struct session *s, atomic_bool *stop)
+{
+	if (!s)
+		return;
+	pthread_mutex_lock(&s->lock);
+	s->stop = stop;
 	pthread_mutex_unlock(&s->lock);
 }
 
@@ -231,6 +241,28 @@ bool sessions_kill_transaction(struct sessions *list, json_int_t id)
 	}
 	pthread_mutex_unlock(&list->lock);
 	return found;
+}
+
+bool sessions_kill_proxied(struct sessions *list, struct session_target target, bool *ret_refused)
+{
+	bool killed = false;
+
+	pthread_mutex_lock(&list->lock);
+	for (struct session *s = list->first; s && target.connection && !killed; s = s->next) {
+		pthread_mutex_lock(&s->lock);
+		if (s->stop && s->connection == target.connection) {
+			killed = !target.user.n ||
+				 slice_eq_nocase(target.user, account_name(s->user));
+			*ret_refused = !killed;
+		}
+		if (killed)
+			atomic_store(s->stop, true); /* its next command clears that */
+		pthread_mutex_unlock(&s->lock);
+		if (killed && !target.only_query)
+			s->kill(s->ctx);
+	}
+	pthread_mutex_unlock(&list->lock);
+	return killed;
 }
 
 void sessions_judge(struct sessions *list, struct users *users)

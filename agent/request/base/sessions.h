@@ -38,7 +38,9 @@ void session_leave(struct session *s);
  * until the session is closed; HTTP passes 0 and NULL. */
 void session_identify(struct session *s, uint64_t client, uint32_t connection,
 		      const atomic_bool *in_transaction);
-/* Call before setting that flag. */
+/* Marks the session as a proxy's. Setting *stop ends its statement. */
+void session_set_proxied(struct session *s, atomic_bool *stop);
+/* Call before setting in_transaction. */
 void session_begin_transaction(struct session *s, enum isolation level, bool read_only);
 void session_begin(struct session *s, struct slice statement);
 bool session_runs(struct session *s);
@@ -58,6 +60,13 @@ unsigned sessions_running(struct sessions *s, const char *protocol);
 bool sessions_kill(struct sessions *s, uint64_t id);
 /* The same for the active session with this id in system.transactions. */
 bool sessions_kill_transaction(struct sessions *s, json_int_t id);
+struct session_target {
+	uint64_t connection; /* MySQL's id */
+	bool only_query;
+	struct slice user; /* to whom it must belong; empty: anybody */
+};
+/* The same for a proxy's session. Sets *ret_refused if it is another user's. */
+bool sessions_kill_proxied(struct sessions *s, struct session_target target, bool *ret_refused);
 /* Ends the sessions of users who have lost a right or their login since they logged in. */
 void sessions_judge(struct sessions *s, struct users *users);
 /* [{"id":1,"protocol":"http","user":"alice","host":"…","seconds":3.2,"statement":"SELECT …" or

@@ -2,6 +2,7 @@
 
 #include "agent/store/sqlite/own_sql.h"
 #include "common/array.h"
+#include "common/proto/sql.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -21,8 +22,8 @@ void dedup_forget(struct dedup *s)
 	}
 	if (s->slots)
 		memset(s->slots, 0, s->slots_n * sizeof *s->slots);
-	s->oldest = NULL;
-	s->used = 0;
+	s->oldest = s->last = NULL;
+	s->used = s->retired_n = 0;
 	s->gone_n = 0;
 	s->loaded = false;
 }
@@ -79,7 +80,13 @@ static void unlink_order(struct dedup *s, struct dedup_entry *k)
 	if (k->older)
 		k->older->newer = k->newer;
 	else
+		s->last = k->newer;
+	if (s->oldest == k)
 		s->oldest = k->newer;
+	if (k->retired)
+		s->retired_n--;
+	else
+		s->used--;
 }
 
 static void push_newest(struct dedup *s, struct dedup_entry *k)
@@ -89,13 +96,16 @@ static void push_newest(struct dedup *s, struct dedup_entry *k)
 	if (s->newest)
 		s->newest->newer = k;
 	else
+		s->last = k;
+	if (!s->oldest)
 		s->oldest = k;
 	s->newest = k;
+	k->retired = false;
+	s->used++;
 }
 
-static int forget_oldest(struct dedup *s, struct err *e)
+static int forget(struct dedup *s, struct dedup_entry *k, struct err *e)
 {
-	struct dedup_entry *k = s->oldest;
 	struct dedup_entry **at = &s->slots[slot_of(s, k->client)];
 
 	if (!ARRAY_GROW(s->gone, s->gone_n))
@@ -105,10 +115,31 @@ static int forget_oldest(struct dedup *s, struct err *e)
 		at = &(*at)->chain;
 	*at = k->chain;
 	unlink_order(s, k);
-	s->used--;
 	free(k->answer);
 	free(k);
 	return 0;
+}
+
+static void retire_fences(struct dedup *s)
+{
+	for (; s->used > s->max && sql_is_fenced(s->oldest->sequence);
+	     s->oldest = s->oldest->newer) {
+		s->oldest->retired = true;
+		s->retired_n++;
+		s->used--;
+	}
+}
+
+static int trim(struct dedup *s, struct err *e)
+{
+	int code = 0;
+
+	retire_fences(s);
+	while (!code && (s->used > s->max || s->retired_n > s->max)) {
+		code = forget(s, s->used > s->max ? s->oldest : s->last, e);
+		retire_fences(s);
+	}
+	return code;
 }
 
 static int add(struct dedup *s, uint64_t client, struct dedup_entry **ret_session, struct err *e)
@@ -123,7 +154,6 @@ static int add(struct dedup *s, uint64_t client, struct dedup_entry **ret_sessio
 	k->chain = s->slots[at];
 	s->slots[at] = k;
 	push_newest(s, k);
-	s->used++;
 	*ret_session = k;
 	return 0;
 }
@@ -161,10 +191,7 @@ int dedup_put(struct dedup *s, uint64_t client, uint64_t sequence, uint64_t inde
 	k->index = index;
 	k->ordinal = ordinal;
 	k->dirty = true;
-	while (s->used > s->max)
-		if ((code = forget_oldest(s, e)))
-			return code;
-	return 0;
+	return trim(s, e);
 }
 
 void dedup_proposed(struct dedup *s, uint64_t index)
@@ -197,6 +224,7 @@ int dedup_load(struct dedup *s, struct connection *c, struct err *e)
 		code = set_answer(k, slice_of(p, (size_t)sqlite3_column_bytes(stmt, 4)), e);
 	}
 	sqlite3_finalize(stmt);
+	retire_fences(s);
 	if (code)
 		dedup_forget(s);
 	else

@@ -6,6 +6,9 @@
  * Changes are kept in memory and written to the namespace's table drover_sessions at its next
  * flush, in the same SQLite transaction as the rows.
  *
+ * A fence (agent/store/fence.h) must outlast a node that is frozen for long. So it is retired
+ * instead of forgotten, and stays until `max` later ones have been retired.
+ *
  * Threads: the store's.
  */
 #ifndef DROVER_AGENT_STORE_ROWS_DEDUP_H
@@ -21,7 +24,7 @@ struct dedup_entry {
 	uint32_t ordinal; /* position of the write in that entry */
 	uint32_t answer_n, answer_cap;
 	uint8_t *answer; /* as in record.h's END */
-	bool dirty;
+	bool dirty, retired;
 	struct dedup_entry *chain, *newer, *older;
 };
 
@@ -29,7 +32,9 @@ struct dedup {
 	struct dedup_entry **slots;
 	uint32_t slots_n, used, max;
 	struct dedup_entry *newest, *oldest;
-	uint64_t *gone; /* clients whose rows the next flush deletes */
+	struct dedup_entry *last; /* of the list, in which the retired ones follow `oldest` */
+	uint32_t retired_n;	  /* these do not count in `used` */
+	uint64_t *gone;		  /* clients whose rows the next flush deletes */
 	size_t gone_n;
 	bool loaded;
 };

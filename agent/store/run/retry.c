@@ -77,9 +77,16 @@ bool retry_respond(struct namespace *ns, struct store_request *r)
 {
 	const struct sql_request *q = r->sql;
 
-	if (q->client == 0 || q->sequence == 0)
+	if (q->client == 0)
 		return false;
 	const struct dedup_entry *k = dedup_find(&ns->dedup, q->client);
+	uint64_t last = k ? k->sequence : 0;
+	if (q->sequence != last && (sql_is_fenced(last) || sql_is_fenced(q->sequence))) {
+		r->status = err_set(&r->err, ERR_REFUSED, "the session has moved to another node");
+		return true;
+	}
+	if (q->sequence == 0)
+		return false;
 	if (!k || q->sequence > k->sequence)
 		return unchanged_answer(&ns->unchanged, r);
 	if (q->sequence == k->sequence)

@@ -254,6 +254,9 @@ int transact_find(struct namespace *ns, const struct sql_request *q, struct tran
 		t = NULL;
 	}
 	if (!t && begins) {
+		const struct dedup_entry *last = dedup_find(&ns->dedup, q->client);
+		if (last && sql_is_fenced(last->sequence))
+			return err_set(e, ERR_CONFLICT, "the session has moved to another node");
 		int code = begin(ns, q->client, q->transaction, ret, e);
 		if (!code && ((*ret)->level = isolation_of(q)) != ISOLATION_NATIVE)
 			set_savepoint(*ret, ISOLATION_START_SAVEPOINT,

@@ -1,0 +1,231 @@
+#include "agent/mysql/session/saved.h"
+
+#include "agent/mysql/session/failover.h"
+#include "agent/mysql/session/prepared.h"
+#include "agent/mysql/session/session.h"
+#include "common/proto/relay.h"
+
+#define KEEP_BYTES 1024
+
+void saved_init(struct saved *v, saved_take *take)
+{
+	*v = (struct saved){.take = take};
+	buf_init(&v->record, RELAY_BYTES_MAX);
+	buf_init(&v->status, RELAY_BYTES_MAX);
+	buf_init(&v->value, RELAY_BYTES_MAX);
+	buf_init(&v->removed, RELAY_BYTES_MAX);
+}
+
+void saved_done(struct saved *v)
+{
+	buf_done(&v->record);
+	buf_done(&v->status);
+	buf_done(&v->value);
+	buf_done(&v->removed);
+}
+
+/* Passes saved.value on, unless it equals *last. */
+static void pass_on(struct mysql_session *s, uint64_t key, struct buf *last)
+{
+	struct saved *v = s->saved;
+	struct buf value = v->value;
+
+	v->failed |= !buf_ok(&value);
+	if (!last || !slice_eq(buf_slice(last), buf_slice(&value)))
+		v->take(s, key, buf_slice(&value));
+	if (last) {
+		v->value = *last;
+		*last = value;
+	}
+	buf_trim(&v->value, KEEP_BYTES);
+}
+
+static void put_status(const struct mysql_session *s, struct buf *b)
+{
+	const struct warnings *w = &s->warnings;
+	const uint8_t small[] = {s->multi_statements, s->read_only, (uint8_t)s->chosen,
+				 s->next_read_only, (uint8_t)s->next_level};
+
+	buf_append(b, small, sizeof small);
+	wire_str(b, s->database);
+	wire_varint(b, s->last_id);
+	wire_svarint(b, s->changes);
+	wire_svarint(b, s->found_rows);
+	wire_varint(b, s->prepared_ids);
+	wire_varint(b, w->n);
+	wire_varint(b, w->errors_n);
+	wire_str(b, w->error_state);
+	wire_bytes(b, buf_slice(&w->kept));
+}
+
+static bool restore_status(struct mysql_session *s, struct rd *r)
+{
+	struct warnings *w = &s->warnings;
+
+	s->multi_statements = rd_u8(r);
+	s->read_only = rd_u8(r);
+	s->chosen = rd_u8(r);
+	s->next_read_only = rd_u8(r);
+	s->next_level = rd_u8(r);
+	rd_text(r, s->database, sizeof s->database);
+	s->last_id = rd_varint(r);
+	s->changes = rd_svarint(r);
+	s->found_rows = rd_svarint(r);
+	s->prepared_ids = (uint32_t)rd_varint(r);
+	w->n = (uint32_t)rd_varint(r);
+	w->errors_n = (uint32_t)rd_varint(r);
+	rd_text(r, w->error_state, sizeof w->error_state);
+	struct slice kept = rd_bytes(r);
+	buf_append(&w->kept, kept.p, kept.n);
+	return rd_ok(r) && buf_ok(&w->kept);
+}
+
+static void put_type(struct my_type t, struct buf *b)
+{
+	const uint8_t small[] = {t.base,     t.scale,  t.is_unsigned,
+				 t.zerofill, t.legacy, t.open_scale};
+
+	buf_append(b, small, sizeof small);
+	wire_varint(b, t.collation);
+	wire_varint(b, t.length);
+}
+
+static struct my_type get_type(struct rd *r)
+{
+	struct my_type t = {.base = rd_u8(r)};
+
+	t.scale = rd_u8(r);
+	t.is_unsigned = rd_u8(r);
+	t.zerofill = rd_u8(r);
+	t.legacy = rd_u8(r);
+	t.open_scale = rd_u8(r);
+	t.collation = (uint16_t)rd_varint(r);
+	t.length = (uint32_t)rd_varint(r);
+	return t;
+}
+
+static void put_variables(const struct variables *all, struct buf *b)
+{
+	wire_u16(b, all->named_collation);
+	wire_varint(b, all->n);
+	for (uint32_t i = 0; i < all->n; i++) {
+		const struct variable *v = &all->items[i];
+		wire_str(b, v->name);
+		wire_u8(b, (uint8_t)v->type);
+		wire_bytes(b, buf_slice(&v->text));
+		put_type(v->as, b);
+		put_type(v->text_as, b);
+	}
+}
+
+static bool restore_variables(struct variables *all, struct rd *r)
+{
+	struct variable items[VARIABLES_MAX];
+	struct variables values = {.items = items, .named_collation = rd_u16(r)};
+	uint64_t n = rd_varint(r);
+
+	for (; values.n < n && values.n < VARIABLES_MAX; values.n++) {
+		struct variable *v = &items[values.n];
+		rd_text(r, v->name, sizeof v->name);
+		v->type = rd_u8(r);
+		struct slice text = rd_bytes(r);
+		v->text = (struct buf){.data = (uint8_t *)text.p, .len = text.n}; /* only read */
+		v->as = get_type(r);
+		v->text_as = get_type(r);
+	}
+	return rd_ok(r) && values.n == n && variables_replace(all, &values);
+}
+
+static void put_prepared(const struct mysql_prepared *p, struct buf *b)
+{
+	wire_bytes(b, slice_of(p->text, p->text_n));
+	wire_str(b, p->name);
+	wire_str(b, p->database);
+	wire_varint(b, p->params_n);
+	for (uint32_t i = 0; i < p->params_n; i++) /* clients send these only once */
+		wire_u16(b, p->params[i].type);
+}
+
+static bool restore_prepared(struct mysql_session *s, uint32_t id, struct rd *r)
+{
+	struct mysql_prepared *p = prepared_add(s, id, rd_bytes(r));
+
+	if (!p)
+		return false;
+	rd_text(r, p->name, sizeof p->name);
+	rd_text(r, p->database, sizeof p->database);
+	if (!prepared_expect(p, (uint32_t)rd_count(r, 2)))
+		return false;
+	for (uint32_t i = 0; i < p->params_n; i++)
+		p->params[i].type = rd_u16(r);
+	p->changed = false;
+	p->saved = true;
+	return rd_ok(r);
+}
+
+/* Those that the command has used are at the front of the list. */
+static void put_used_statements(struct mysql_session *s)
+{
+	struct saved *v = s->saved;
+
+	for (struct mysql_prepared *p = s->prepared; p && p->used; p = p->next) {
+		v->unfinished_n -= p->unfinished;
+		p->unfinished = p->has_rows || p->has_long_data;
+		v->unfinished_n += p->unfinished;
+		if (p->changed) {
+			put_prepared(p, &v->value);
+			pass_on(s, SAVED_PREPARED + (uint64_t)p->id, NULL);
+		}
+		p->used = p->changed = false;
+		p->saved = true;
+	}
+}
+
+void saved_forget(struct saved *v, const struct mysql_prepared *p)
+{
+	v->unfinished_n -= p->unfinished;
+	if (p->saved)
+		wire_u32(&v->removed, p->id);
+}
+
+void saved_put_record(struct mysql_session *s)
+{
+	failover_put(&s->failover->record, &s->saved->value);
+	pass_on(s, SAVED_RECORD, &s->saved->record);
+}
+
+void saved_put_all(struct mysql_session *s)
+{
+	struct saved *v = s->saved;
+
+	saved_put_record(s);
+	put_status(s, &v->value);
+	pass_on(s, SAVED_STATUS, &v->status);
+	if (s->variables.changed) {
+		s->variables.changed = false;
+		put_variables(&s->variables, &v->value);
+		pass_on(s, SAVED_VARIABLES, NULL);
+	}
+	v->failed |= !buf_ok(&v->removed);
+	for (struct rd r = rd_of(buf_slice(&v->removed)); rd_left(&r);)
+		v->take(s, SAVED_PREPARED + (uint64_t)rd_u32(&r), slice_str(""));
+	buf_trim(&v->removed, KEEP_BYTES);
+	put_used_statements(s);
+}
+
+bool saved_restore(struct mysql_session *s, uint64_t key, struct slice value)
+{
+	struct rd r = rd_of(value);
+
+	switch (key) {
+	case SAVED_RECORD:
+		return failover_get(value, &s->failover->record);
+	case SAVED_STATUS:
+		return restore_status(s, &r);
+	case SAVED_VARIABLES:
+		return restore_variables(&s->variables, &r);
+	default:
+		return key > SAVED_PREPARED &&
+		       restore_prepared(s, (uint32_t)(key - SAVED_PREPARED), &r);
+	}
+}

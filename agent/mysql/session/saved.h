@@ -1,0 +1,48 @@
+/* The state of a proxy's session as items (common/proto/relay.h), from which another node can
+ * restore it. After each command, only the items that have changed are encoded.
+ *
+ * Nodes of different releases exchange them. A new field goes at the end of its item, where older
+ * nodes ignore it.
+ *
+ * Threads: the one that owns the session.
+ */
+#ifndef DROVER_AGENT_MYSQL_SESSION_SAVED_H
+#define DROVER_AGENT_MYSQL_SESSION_SAVED_H
+
+#include "common/buf.h"
+
+struct mysql_prepared;
+struct mysql_session;
+
+enum saved_key {
+	SAVED_TICKET, /* belongs to the wire layer */
+	SAVED_RECORD, /* failover.h */
+	SAVED_STATUS, /* database, counts, options of transactions, warnings */
+	SAVED_VARIABLES,
+	SAVED_PREPARED = 16, /* plus the statement's id */
+};
+
+/* An empty value removes the item. */
+typedef void saved_take(struct mysql_session *s, uint64_t key, struct slice value);
+
+struct saved {
+	saved_take *take;
+	struct buf record, status; /* as the proxy has them */
+	struct buf value;	   /* scratch */
+	uint32_t unfinished_n;	   /* prepared statements with unfetched rows or unused long data */
+	struct buf removed;	   /* the ids of prepared statements that the proxy still has */
+	bool failed;		   /* for lack of memory, a change has not been passed on */
+};
+
+void saved_init(struct saved *v, saved_take *take);
+void saved_done(struct saved *v);
+/* Passes the record to take() if it has changed. Also in the middle of a command. */
+void saved_put_record(struct mysql_session *s);
+/* The same for all items, when the session is idle. */
+void saved_put_all(struct mysql_session *s);
+/* Call it before a prepared statement is freed. */
+void saved_forget(struct saved *v, const struct mysql_prepared *p);
+/* The item must have come from a node. false: it cannot be restored here. */
+bool saved_restore(struct mysql_session *s, uint64_t key, struct slice value);
+
+#endif

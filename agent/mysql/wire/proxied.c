@@ -1,0 +1,446 @@
+#include "agent/mysql/wire/proxied.h"
+
+#include "agent/mysql/session/failover.h"
+#include "agent/mysql/session/saved.h"
+#include "agent/mysql/wire/login.h"
+#include "agent/mysql/wire/server_state.h"
+#include "agent/request/base/service.h"
+#include "agent/request/base/sessions.h"
+#include "agent/request/report/status.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+
+#define KEEP_BYTES 1024
+#define CATCH_UP_MS 500 /* a login then goes on with the users that this node knows */
+
+struct proxied {
+	struct conf_user proxy;
+	struct buf items, positions; /* of the next message */
+
+	/* end_session() clears everything from here on. */
+	struct ticket_keys keys;
+	struct ticket ticket;		  /* the one that the proxy has */
+	uint64_t ticket_ms;		  /* when this node issued it; 0: it did not */
+	uint64_t known[RELAY_GROUPS_MAX]; /* the positions that the proxy has */
+	bool responds;			  /* the end of a response is yet to be reported */
+	bool notified;			  /* the session waits for RELAY_ACKNOWLEDGE */
+	struct relay_message resume;	  /* points into c->relay */
+	char database[SQL_NAMESPACE_MAX];
+	uint32_t group; /* of that database */
+	struct failover failover;
+	struct saved saved;
+};
+
+static bool has_keys(struct mysql_conn *c)
+{
+	struct service *svc = c->server->o.service;
+	struct proxied *p = c->proxied;
+	uint8_t secret[LOGIN_TOKEN_KEY_BYTES];
+
+	if (!p->keys.incarnation && users_token_key(svc->users, secret))
+		ticket_derive_keys(slice_of(secret, sizeof secret), status_incarnation(svc).id,
+				   p->proxy.name, c->session.connection, &p->keys);
+	return p->keys.incarnation != 0;
+}
+
+static bool has_tickets(struct mysql_conn *c)
+{
+	return has_keys(c) && local_feature_on(c->server->o.service, FEATURE_PROXY);
+}
+
+/* --- messages to the proxy --- */
+
+static void put_message(struct mysql_conn *c, struct relay_message m)
+{
+	struct proxied *p = c->proxied;
+
+	m.items = buf_slice(&p->items);
+	m.positions = buf_slice(&p->positions);
+	relay_put(&c->out, &m);
+	if (!buf_ok(&p->items) || !buf_ok(&p->positions) || p->saved.failed || !buf_ok(&c->out))
+		conn_drop(c);
+	buf_trim(&p->items, KEEP_BYTES);
+	buf_clear(&p->positions);
+}
+
+static void put_item(struct mysql_session *s, uint64_t key, struct slice value)
+{
+	struct proxied *p = conn_of(s)->proxied;
+
+	ticket_seal_item(&p->keys, key, value, &p->items);
+}
+
+static bool is_ticket_due(const struct mysql_conn *c, uint64_t now_ms)
+{
+	const struct proxied *p = c->proxied;
+
+	return !p->ticket_ms || clock_elapsed(p->ticket_ms, now_ms) > TICKET_RENEW_S * 1000 ||
+	       (c->phase == PHASE_READY && p->ticket.client != c->session.identity.client);
+}
+
+static void put_ticket(struct mysql_conn *c)
+{
+	struct proxied *p = c->proxied;
+	struct buf value;
+
+	login_describe(c, &p->ticket);
+	p->ticket.until_s = clock_wall_us() / 1000000 + TICKET_VALID_S;
+	p->ticket_ms = clock_mono_ms();
+	p->database[0] = 0; /* it may have been created again in another group */
+	buf_init(&value, KEEP_BYTES);
+	ticket_put(&p->ticket, &value);
+	put_item(&c->session, SAVED_TICKET, buf_slice(&value));
+	p->items.failed |= !buf_ok(&value);
+	buf_done(&value);
+}
+
+static void put_positions(struct mysql_conn *c)
+{
+	const struct service *svc = c->server->o.service;
+	struct proxied *p = c->proxied;
+
+	for (uint32_t group = 0; group < svc->groups_n && has_keys(c); group++) {
+		struct relay_position at = {.group = (uint8_t)group,
+					    .incarnation = p->keys.incarnation,
+					    .index = shard_seen(svc->shards->of[group])};
+		if (at.index <= p->known[group])
+			continue;
+		at.seal = ticket_seal_position(&p->keys, at.group, at.index);
+		relay_position_put(&p->positions, &at);
+		p->known[group] = at.index;
+	}
+}
+
+static uint8_t group_of(struct mysql_conn *c)
+{
+	struct proxied *p = c->proxied;
+	uint64_t id;
+
+	if (strcmp(p->database, c->session.database) != 0) {
+		memcpy(p->database, c->session.database, sizeof p->database);
+		local_namespace(c->server->o.service, slice_str(p->database), &id, &p->group);
+	}
+	return (uint8_t)p->group;
+}
+
+static void put_done(struct mysql_conn *c)
+{
+	struct mysql_session *s = &c->session;
+	bool tickets = has_tickets(c), logged_in = c->phase == PHASE_READY;
+
+	if (tickets && is_ticket_due(c, s->since_ms))
+		put_ticket(c);
+	if (tickets && logged_in)
+		saved_put_all(s);
+	put_positions(c);
+	bool pinned = !tickets || s->saved->unfinished_n || failover_is_pinned(s);
+	put_message(c,
+		    (struct relay_message){.kind = RELAY_DONE,
+					   .flags = (logged_in ? RELAY_LOGGED_IN : 0) |
+						    (s->in_transaction ? RELAY_IN_TRANSACTION : 0) |
+						    (pinned ? RELAY_PINNED : 0),
+					   .group = group_of(c)});
+}
+
+static void put_record(struct mysql_conn *c, enum relay_kind kind)
+{
+	if (c->proxied->ticket_ms)
+		saved_put_record(&c->session);
+	put_message(c, (struct relay_message){.kind = kind});
+}
+
+void proxied_report(struct mysql_conn *c)
+{
+	struct mysql_session *s = &c->session;
+	struct proxied *p = c->proxied;
+
+	if (s->state == SESSION_NOTIFIES && !p->notified) {
+		p->notified = true;
+		put_record(c, RELAY_NOTICE);
+	}
+	if (!p->responds || s->state != SESSION_IDLE || (s->load && !s->closing))
+		return;
+	p->responds = false;
+	if (s->closing) {
+		put_positions(c);
+		put_message(c, (struct relay_message){.kind = RELAY_CLOSED});
+	} else if (c->phase != PHASE_READY) {
+		put_message(c, (struct relay_message){.kind = RELAY_MORE});
+	} else {
+		failover_command_ended(s);
+		put_done(c);
+	}
+}
+
+void proxied_request_file(struct mysql_conn *c)
+{
+	failover_prepare_load(&c->session);
+	put_record(c, RELAY_FILE);
+}
+
+bool proxied_renew(struct mysql_conn *c)
+{
+	const struct proxied *p = c->proxied;
+
+	if (c->phase != PHASE_READY || c->session.closing || !p->ticket_ms ||
+	    !is_ticket_due(c, clock_mono_ms()))
+		return false;
+	put_ticket(c);
+	put_message(c, (struct relay_message){.kind = RELAY_RENEWAL});
+	return true;
+}
+
+/* kind: RELAY_CLOSED or RELAY_UNAVAILABLE. */
+static void refuse(struct mysql_conn *c, enum relay_kind kind, const char *why)
+{
+	put_message(c, (struct relay_message){.kind = kind, .text = slice_str(why)});
+	c->session.closing = true;
+}
+
+/* --- the beginning and the end of a session --- */
+
+static void end_session(struct mysql_conn *c)
+{
+	struct proxied *p = c->proxied;
+	size_t kept = offsetof(struct proxied, keys);
+
+	if (c->session.failover)
+		c->server->proxied_n--;
+	c->session.failover = NULL;
+	c->session.saved = NULL;
+	takeover_done(&p->failover.takeover);
+	saved_done(&p->saved);
+	memset((char *)p + kept, 0, sizeof *p - kept);
+}
+
+static void become_spare(struct mysql_conn *c)
+{
+	end_session(c);
+	session_close(c->session.listed);
+	c->session.listed = NULL;
+	session_change_user(&c->session);
+	c->session.connection = 0;
+	c->session.account[0] = 0;
+	c->charsets = (struct charsets){0};
+	c->phase = PHASE_SPARE;
+	c->login_since_ms = clock_mono_ms();
+	put_message(c, (struct relay_message){.kind = RELAY_READY});
+}
+
+bool proxied_hello(struct mysql_conn *c, struct slice payload)
+{
+	const struct mysql_options *o = &c->server->o;
+	struct relay_hello hello;
+	struct conf_user user;
+
+	if (c->proxied || c->phase != PHASE_LOGIN || !relay_hello_decode(payload, &hello))
+		return false;
+	if (!login_check_transport(c))
+		return true;
+	if (!users_find(o->service->users, hello.user, &user) ||
+	    !relay_hello_verify(&hello, user.key, o->conf->id, c->salt)) {
+		session_error(&c->session, 1045, "28000",
+			      "Access denied: the proxy's key is not that of a user");
+		c->session.closing = true;
+	} else if (!(c->proxied = calloc(1, sizeof *c->proxied))) {
+		conn_drop(c);
+	} else {
+		c->proxied->proxy = user;
+		buf_init(&c->proxied->items, RELAY_BYTES_MAX);
+		buf_init(&c->proxied->positions, KEEP_BYTES);
+		packet_in_init(&c->relay, RELAY_BYTES_MAX);
+		c->expects_relay = true;
+		become_spare(c);
+	}
+	return true;
+}
+
+void proxied_free(struct mysql_conn *c)
+{
+	end_session(c);
+	buf_done(&c->proxied->items);
+	buf_done(&c->proxied->positions);
+	packet_in_done(&c->relay);
+	free(c->proxied);
+}
+
+static void take_positions(struct mysql_conn *c, struct slice positions)
+{
+	struct proxied *p = c->proxied;
+	struct relay_position at;
+
+	for (struct rd r = rd_of(positions); relay_position_next(&r, &at) && has_keys(c);) {
+		if (at.index <= p->known[at.group] ||
+		    at.seal != ticket_seal_position(&p->keys, at.group, at.index))
+			continue;
+		p->known[at.group] = at.index;
+		service_saw(c->server->o.service, at.group, at.index);
+	}
+}
+
+/* Without a quorum a client can still log in, as it can without a proxy. */
+static void await_login(struct mysql_session *s, const struct err *failure)
+{
+	struct mysql_conn *c = conn_of(s);
+
+	(void)failure;
+	c->packets.number = c->proxied->resume.kind ? 1 : 0;
+	if (!c->proxied->resume.kind)
+		login_greet(c);
+	put_done(c);
+}
+
+/* The account may have just been created through the same proxy. */
+static void begin_login(struct mysql_conn *c)
+{
+	if (local_applied(c->server->o.service, 0) < c->proxied->known[0])
+		takeover_catch_up(&c->session, CATCH_UP_MS, await_login);
+	else
+		await_login(&c->session, NULL);
+}
+
+static void taken_over(struct mysql_session *s, const struct err *failure)
+{
+	if (failure)
+		refuse(conn_of(s), RELAY_UNAVAILABLE, failure->text);
+	else
+		put_done(conn_of(s));
+}
+
+static bool restore_items(struct mysql_conn *c)
+{
+	struct proxied *p = c->proxied;
+	struct rd r = rd_of(p->resume.items);
+	uint64_t key, previous = SAVED_TICKET;
+	struct slice value;
+
+	for (; relay_item_next(&r, &key, &value); previous = key)
+		if (key <= previous || !ticket_open_item(&p->keys, key, &value) ||
+		    !saved_restore(&c->session, key, value))
+			return false;
+	c->session.client->variables_changed(&c->session);
+	return rd_end(&r);
+}
+
+static void resume_session(struct mysql_session *s, const struct err *failure)
+{
+	struct mysql_conn *c = conn_of(s);
+	struct proxied *p = c->proxied;
+	enum takeover_command command = p->resume.flags & RELAY_ABANDONED ? TAKEOVER_ABANDONED
+					: p->resume.flags & RELAY_REPEATS ? TAKEOVER_REPEATED
+									  : TAKEOVER_IDLE;
+
+	if (failure)
+		refuse(c, RELAY_UNAVAILABLE, failure->text);
+	else if (!login_with_ticket(c, &p->ticket))
+		refuse(c, RELAY_CLOSED, "its account has changed, or does not match at this node");
+	else if (!restore_items(c))
+		refuse(c, RELAY_CLOSED, "its state cannot be restored");
+	else
+		takeover_begin(s, p->ticket.client, command, taken_over);
+	buf_done(&c->relay.payload);
+}
+
+static void resume(struct mysql_conn *c, const struct relay_message *m)
+{
+	struct proxied *p = c->proxied;
+	struct rd r = rd_of(m->items);
+	struct slice value;
+	uint64_t key;
+
+	if (!has_tickets(c)) {
+		refuse(c, RELAY_UNAVAILABLE, "it has not caught up with the cluster");
+	} else if (!relay_item_next(&r, &key, &value) ||
+		   !ticket_open_item(&p->keys, SAVED_TICKET, &value) ||
+		   !ticket_get(value, &p->ticket)) {
+		refuse(c, RELAY_CLOSED, "its ticket is not valid in this cluster");
+	} else if (p->ticket.until_s < clock_wall_us() / 1000000) {
+		refuse(c, RELAY_CLOSED, "its ticket has expired; check the nodes' clocks");
+	} else {
+		p->resume = *m;
+		p->resume.items = slice_of(r.p, rd_left(&r));
+		memcpy(c->salt, p->ticket.salt, sizeof c->salt);
+		if (p->ticket.account[0])
+			takeover_catch_up(&c->session, 0, resume_session);
+		else
+			begin_login(c);
+	}
+}
+
+static bool is_still_a_user(const struct mysql_conn *c)
+{
+	const struct conf_user *then = &c->proxied->proxy;
+	struct conf_user now;
+
+	return users_find(c->server->o.service->users, then->name, &now) &&
+	       memcmp(now.key, then->key, sizeof now.key) == 0;
+}
+
+static void begin_session(struct mysql_conn *c, const struct relay_message *m)
+{
+	struct mysql_session *s = &c->session;
+	struct proxied *p = c->proxied;
+
+	slice_copy(m->text, s->host, RELAY_HOST_MAX);
+	s->host[strspn(s->host, "0123456789.:abcdefghijklmnopqrstuvwxyz")] = 0;
+	s->connection = RELAY_ID_FIRST + m->connection % RELAY_ID_FIRST;
+	s->failover = &p->failover;
+	s->saved = &p->saved;
+	saved_init(s->saved, put_item);
+	session_new_command(s);
+	conn_begin_login(c);
+	c->server->proxied_n++;
+	take_positions(c, m->positions);
+	if (c->server->o.service->draining)
+		refuse(c, RELAY_UNAVAILABLE, "it is stopping");
+	else if (!is_still_a_user(c))
+		refuse(c, RELAY_UNAVAILABLE, "the proxy's key has been revoked or replaced");
+	else if (m->kind == RELAY_OPEN)
+		begin_login(c);
+	else
+		resume(c, m);
+}
+
+/* --- messages from the proxy --- */
+
+static bool is_expected(const struct mysql_conn *c, enum relay_kind kind)
+{
+	if (c->session.state == SESSION_NOTIFIES)
+		return kind == RELAY_ACKNOWLEDGE;
+	if (c->phase == PHASE_SPARE)
+		return kind == RELAY_OPEN || kind == RELAY_RESUME;
+	return kind == RELAY_PACKET || (kind == RELAY_RELEASE && !c->proxied->responds &&
+					!c->changing && !c->session.in_transaction);
+}
+
+bool proxied_take(struct mysql_conn *c)
+{
+	struct relay_message m;
+	bool valid = relay_decode(buf_slice(&c->relay.payload), &m) && is_expected(c, m.kind);
+
+	c->relay.payload.len = 0; /* the bytes stay until the next message is read */
+	if (!valid) {
+		conn_drop(c);
+	} else if (m.kind == RELAY_PACKET) {
+		take_positions(c, m.positions);
+		c->expects_relay = false;
+	} else if (m.kind == RELAY_ACKNOWLEDGE) {
+		c->proxied->notified = false;
+		c->session.state = SESSION_SUBMITS;
+	} else if (m.kind == RELAY_RELEASE) {
+		become_spare(c);
+	} else {
+		begin_session(c, &m);
+	}
+	return c->expects_relay;
+}
+
+void proxied_note_packet(struct mysql_conn *c)
+{
+	const struct buf *payload = &c->in.payload;
+
+	c->expects_relay = true;
+	c->proxied->responds |= !c->whole || c->phase != PHASE_READY || payload->len == 0 ||
+				!relay_is_unanswered(payload->data[0]);
+}

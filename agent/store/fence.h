@@ -1,0 +1,22 @@
+/* Fences a client: none of its requests can take effect in the namespace any more, whoever still
+ * holds one. This lets a MySQL session leave a node that may be only frozen or cut off.
+ *
+ * A fence is a transaction without rows in the log. It repeats the client's last sequence number,
+ * with SQL_FENCED added, and the response to that write. Every node therefore applies it like any
+ * other, and run/retry.h then rejects the client's requests. A request with exactly that number
+ * gets the stored response. The client's open transaction is rolled back.
+ *
+ * The fence's own result is DONE. `changes` is the sequence number of the client's last write, or
+ * 0; `last_rowid` is 1 if the whole response to it is stored. Fencing again gives the same result.
+ *
+ * Threads: the store's.
+ */
+#ifndef DROVER_AGENT_STORE_FENCE_H
+#define DROVER_AGENT_STORE_FENCE_H
+
+#include "agent/store/execute.h"
+
+/* For a request with SQL_FENCE. An error leaves the namespace broken. */
+int fence_execute(struct batch *b, struct store_request *r, struct err *e);
+
+#endif
