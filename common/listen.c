@@ -38,21 +38,30 @@ static int try_address(const struct addrinfo *a, int *ret_fd)
 	return failed;
 }
 
-int listen_tcp(const char *key, const char *address, int *ret_fd, struct err *e)
+int listen_resolve(const char *address, struct addrinfo **ret_found)
 {
-	struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE}, *found;
+	struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE};
 	char host[CONF_ADDRESS_MAX];
-	const char *equals = key[0] == '-' ? " " : " = ";
-	int failed = EADDRNOTAVAIL;
 
 	snprintf(host, sizeof host, "%s", address);
 	char *colon = strrchr(host, ':');
 	if (!colon)
-		return err_set(e, ERR_CONFIG, "%s%s%s is not host:port", key, equals, address);
+		return EAI_SERVICE;
 	*colon = 0;
 	char *name = host[0] == '[' ? host + 1 : host;
 	name[strcspn(name, "]")] = 0;
-	int rv = getaddrinfo(strcmp(name, "*") == 0 ? NULL : name, colon + 1, &hints, &found);
+	return getaddrinfo(strcmp(name, "*") == 0 ? NULL : name, colon + 1, &hints, ret_found);
+}
+
+int listen_tcp(const char *key, const char *address, int *ret_fd, struct err *e)
+{
+	const char *equals = key[0] == '-' ? " " : " = ", *colon = strrchr(address, ':');
+	struct addrinfo *found;
+	int failed = EADDRNOTAVAIL;
+
+	if (!colon)
+		return err_set(e, ERR_CONFIG, "%s%s%s is not host:port", key, equals, address);
+	int rv = listen_resolve(address, &found);
 	if (rv)
 		return err_set(e, ERR_CONFIG, "%s%s%s: %s", key, equals, address, gai_strerror(rv));
 	/* A name may have addresses of a family that this machine does not support. */

@@ -25,6 +25,9 @@ int listen_unix(const char *key, const char *path, int *ret_fd, struct err *e);
 /* Fails as listen_unix() would because of the path or an existing file, but changes nothing. The
  * process `pid`, unless 0, may be listening there. */
 int listen_unix_check(const char *key, const char *path, int pid, struct err *e);
+/* getaddrinfo() for host:port or [v6]:port. */
+struct addrinfo;
+int listen_resolve(const char *address, struct addrinfo **ret_found);
 /* Whether the host of this address is one of this machine's now. */
 bool listen_is_local(const char *address);
 

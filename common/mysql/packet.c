@@ -256,6 +256,23 @@ void packet_greeting(struct packet_out *o, uint32_t connection, const char *vers
 	packet_end(o);
 }
 
+void packet_login_put(struct packet_out *o, const struct packet_login *l)
+{
+	static const uint8_t reserved[23];
+
+	packet_begin(o);
+	wire_u32(o->b, CAN_PROTOCOL_41 | CAN_SECURE_CONNECTION | (l->wants_tls ? CAN_SSL : 0));
+	wire_u32(o->b, PACKET_FRAME_MAX);
+	wire_u8(o->b, CHARSET_UTF8MB4);
+	buf_append(o->b, reserved, sizeof reserved);
+	if (!l->wants_tls) {
+		buf_append(o->b, l->user.p, l->user.n);
+		wire_u8(o->b, 0);
+		packet_put_string(o->b, l->proof);
+	}
+	packet_end(o);
+}
+
 void packet_auth_switch(struct packet_out *o, const char *plugin, const uint8_t *salt)
 {
 	packet_begin(o);
@@ -295,7 +312,7 @@ void packet_error(struct packet_out *o, unsigned number, const char *state, cons
 {
 	packet_begin(o);
 	wire_u8(o->b, 0xff);
-	wire_u16(o->b, (uint16_t)number);
+	wire_u16(o->b, (uint16_t)number ? (uint16_t)number : 1105); /* 0 is for RELAY_MARK */
 	wire_u8(o->b, '#');
 	buf_append(o->b, state, 5);
 	buf_append(o->b, text, strlen(text));

@@ -18,6 +18,9 @@
 
 #define PACKET_FRAME_MAX 0xffffffu
 #define PACKET_SALT_BYTES 20
+#define PACKET_LOGIN_HEAD_BYTES 32 /* before the user's name */
+#define PACKET_TOO_LARGE \
+	"Got a packet bigger than 'max_allowed_packet' bytes (request_mb in agent.ini)"
 
 enum packet_capability {
 	CAN_LONG_PASSWORD = 1u << 0,
@@ -94,6 +97,12 @@ void packet_in_done(struct packet_in *p);
 int64_t packet_feed(struct packet_in *p, int expected, const uint8_t *data, size_t n,
 		    bool *ret_complete);
 
+/* How long a client may take to send a packet, of which so many bytes have arrived. */
+static inline uint64_t packet_time_limit_ms(size_t bytes)
+{
+	return 30000 + (uint64_t)bytes * 1000 / 16384;
+}
+
 struct slice packet_get_string(struct rd *r);	  /* with a length-encoded length */
 struct slice packet_get_terminated(struct rd *r); /* up to a NUL, which is skipped */
 
@@ -126,6 +135,8 @@ void packet_put_string(struct buf *b, struct slice s);
 void packet_greeting(struct packet_out *o, uint32_t connection, const char *version,
 		     uint32_t capabilities, uint16_t status, const uint8_t *salt,
 		     const char *plugin);
+/* A minimal login: only with wants_tls, or with user and proof. */
+void packet_login_put(struct packet_out *o, const struct packet_login *l);
 void packet_auth_switch(struct packet_out *o, const char *plugin, const uint8_t *salt);
 /* `changes`: of the session (track.h); empty if there are none. */
 void packet_ok(struct packet_out *o, uint64_t affected, uint64_t last_id, uint16_t status,

@@ -57,7 +57,7 @@ enum relay_kind {
 };
 
 enum relay_flag {
-	/* With DONE. */
+	/* With DONE, the last also with FILE. */
 	RELAY_LOGGED_IN = 1,
 	RELAY_IN_TRANSACTION = 2,
 	RELAY_PINNED = 4, /* it has something that no item describes, and cannot be resumed */

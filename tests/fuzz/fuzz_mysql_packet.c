@@ -11,7 +11,7 @@ static void decode(struct slice in)
 
 	packet_login_decode(in, &l);
 	packet_change_user_decode(in, CAN_PLUGIN_AUTH, &l);
-	params_decode(&r, params, 20);
+	params_decode(&r, params, 20, &(bool){false});
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

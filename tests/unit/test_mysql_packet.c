@@ -190,7 +190,7 @@ static void parameters_are_read_by_their_types(void **state)
 	buf_append(&b, "\5\6\7\10\11", 5);
 	wire_u64(&b, UINT64_MAX);
 	struct rd r = rd_of(buf_slice(&b));
-	assert_true(params_decode(&r, p, 7));
+	assert_true(params_decode(&r, p, 7, &(bool){false}));
 	assert_true(rd_end(&r));
 	assert_true(p[0].value.type == VALUE_INT && p[0].value.i == -7);
 	assert_true(p[1].value.type == VALUE_INT && p[1].value.i == 3);
@@ -202,7 +202,7 @@ static void parameters_are_read_by_their_types(void **state)
 		    slice_eq(p[6].value.s, slice_str("\xff\xff\xff\xff\xff\xff\xff\xff")));
 	for (size_t n = 0; n < b.len; n++) {
 		r = rd_of(slice_of(b.data, n));
-		assert_false(params_decode(&r, p, 7));
+		assert_false(params_decode(&r, p, 7, &(bool){false}));
 	}
 	buf_done(&b);
 }

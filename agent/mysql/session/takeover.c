@@ -58,13 +58,13 @@ static void conclude(struct mysql_session *s)
 			t->command == TAKEOVER_REPEATED ? FAILOVER_EMPTY : FAILOVER_NO_TRANSACTION;
 	else if (t->command == TAKEOVER_ABANDONED && r->transaction == FAILOVER_EMPTY)
 		r->transaction = FAILOVER_BEGUN;
-	if (t->command != TAKEOVER_REPEATED)
-		r->outcome = FAILOVER_NOT_DONE;
 	if (r->transaction != FAILOVER_NO_TRANSACTION)
 		transaction_enter(s);
 	f->lost = r->transaction >= FAILOVER_BEGUN ? r->transaction : FAILOVER_NO_TRANSACTION;
 	r->sequence = 0;
 	r->unsure = false;
+	if (t->command != TAKEOVER_REPEATED)
+		failover_command_ended(s);
 	takeover_done(t);
 	t->then(s, NULL);
 }

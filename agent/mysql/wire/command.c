@@ -274,9 +274,7 @@ void command_refuse(struct mysql_conn *c, int why)
 			 why == ERR_LIMIT ? "a packet is too large" : "packets out of order",
 			 (unsigned long long)left_out);
 	if (why == ERR_LIMIT)
-		session_error(&c->session, 1153, "08S01",
-			      "Got a packet bigger than 'max_allowed_packet' bytes (request_mb in "
-			      "agent.ini)");
+		session_error(&c->session, 1153, "08S01", PACKET_TOO_LARGE);
 	else if (why == ERR_NOMEM)
 		session_error(&c->session, 1037, "HY001", "Out of memory for a packet");
 	else

@@ -143,11 +143,11 @@ static void put_done(struct mysql_conn *c)
 					   .group = group_of(c)});
 }
 
-static void put_record(struct mysql_conn *c, enum relay_kind kind)
+static void put_record(struct mysql_conn *c, enum relay_kind kind, uint8_t flags)
 {
 	if (c->proxied->ticket_ms)
 		saved_put_record(&c->session);
-	put_message(c, (struct relay_message){.kind = kind});
+	put_message(c, (struct relay_message){.kind = kind, .flags = flags});
 }
 
 void proxied_report(struct mysql_conn *c)
@@ -157,7 +157,7 @@ void proxied_report(struct mysql_conn *c)
 
 	if (s->state == SESSION_NOTIFIES && !p->notified) {
 		p->notified = true;
-		put_record(c, RELAY_NOTICE);
+		put_record(c, RELAY_NOTICE, 0);
 	}
 	if (!p->responds || s->state != SESSION_IDLE || (s->load && !s->closing))
 		return;
@@ -176,7 +176,8 @@ void proxied_report(struct mysql_conn *c)
 void proxied_request_file(struct mysql_conn *c)
 {
 	failover_prepare_load(&c->session);
-	put_record(c, RELAY_FILE);
+	/* The client gets the results of earlier statements, but the items lack their effects. */
+	put_record(c, RELAY_FILE, c->proxied->failover.several ? RELAY_PINNED : 0);
 }
 
 bool proxied_renew(struct mysql_conn *c)

@@ -10,8 +10,6 @@
 
 #define LOGIN_MS 10000
 #define DRAIN_MS 2000
-#define PACKET_MS 30000 /* plus one second for each of: */
-#define PACKET_BYTES_PER_S 16384
 
 /* The value of a variable that counts seconds. */
 static uint64_t limit_ms(const struct mysql_conn *c, const char *variable)
@@ -38,7 +36,7 @@ void timeouts_update_socket(struct mysql_conn *c)
 const char *timeouts_exceeded(const struct mysql_conn *c, uint64_t now_ms)
 {
 	uint64_t waited_ms = session_waited_ms(&c->session, now_ms);
-	uint64_t packet_ms = PACKET_MS + c->in.payload.len * 1000 / PACKET_BYTES_PER_S;
+	uint64_t packet_ms = packet_time_limit_ms(c->in.payload.len);
 
 	if (session_is_busy(&c->session) || c->session.lost)
 		return NULL;

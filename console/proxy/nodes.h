@@ -1,0 +1,64 @@
+/* The nodes as the event loop sees them: which one a session should use, and connections to them.
+ *
+ * A connection is kept for a while after its session has ended. An application that connects for
+ * each request then causes no TLS handshakes.
+ *
+ * Bounds, for each node: NODES_DIALS_MAX connections being made, and NODES_SPARE_MAX unused ones.
+ *
+ * Threads: the event loop.
+ */
+#ifndef DROVER_CONSOLE_PROXY_NODES_H
+#define DROVER_CONSOLE_PROXY_NODES_H
+
+#include "console/proxy/backend.h"
+
+#define NODES_DIALS_MAX 8
+#define NODES_SPARE_MAX 32
+
+struct proxy_node {
+	struct watch_node seen;
+	uint64_t avoided_until_ms; /* a connection to it has failed */
+	uint64_t refusing_ms;	   /* since when dials have ended with ERR_REFUSED; or 0 */
+	unsigned dials_n, spare_n;
+	unsigned wanted_n; /* connections that were lacking since nodes_update() */
+	struct backend *spare;
+};
+
+struct nodes {
+	/* The owner sets these, and leaves the rest zero. */
+	const struct cluster_conf *conf;
+	struct watch *watch;
+	int epoll;
+	int wake; /* an eventfd, written when a dial has ended */
+	uint64_t now_ms;
+
+	struct watch_view view;
+	struct proxy_node of[CONF_NODES_MAX]; /* as in the view */
+	uint64_t ready_ms;		      /* when any node was last WATCH_READY */
+	char problem[ERR_TEXT_MAX];	      /* the latest, for clients that get no node */
+	struct dial *_Atomic dialed;
+};
+
+/* Takes in the current view and the dials that have ended, and closes old spare connections.
+ * Pointers to nodes are valid until the next call. */
+void nodes_update(struct nodes *all);
+struct proxy_node *nodes_find(struct nodes *all, uint32_t id); /* NULL: not a member */
+
+/* The best node for a session whose database is in `group`, or 0. NULL: none can be used now. */
+struct proxy_node *nodes_choose(struct nodes *all, unsigned group, bool legacy_will_do);
+/* The same, but NULL unless that node is ready, and better than the node `id`. */
+struct proxy_node *nodes_choose_better(struct nodes *all, unsigned group, uint32_t id);
+/* Has this node been unable to serve for so long that its sessions should be given up there? A
+ * session that is not waiting for it can afford more patience. */
+bool nodes_has_failed(struct nodes *all, uint32_t id, bool waiting);
+/* Is there no point in waiting for a node? */
+bool nodes_are_hopeless(const struct nodes *all);
+
+/* NULL: a connection is being made; try again after nodes_update(). */
+struct backend *nodes_take(struct nodes *all, struct proxy_node *node);
+/* Ends the connection's session, and keeps it for another. */
+void nodes_release(struct nodes *all, struct backend *take_backend);
+/* Avoids the node for a moment, since the view may not show its problem yet. */
+void nodes_blame(struct nodes *all, uint32_t id, const char *why);
+
+#endif

@@ -1,0 +1,271 @@
+#include "console/proxy/serve.h"
+
+#include "common/clock.h"
+#include "console/proxy/session.h"
+
+#include <errno.h>
+#include <netdb.h>
+#include <sodium.h>
+#include <stdlib.h>
+#include <sys/epoll.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+#define EVENTS_MAX 256
+#define STEPS_MAX 16 /* of a session, before the others have their turn */
+#define CHECK_MS 100
+#define CHECK_SOON_MS 20 /* while a client is waiting for a node */
+#define DRAIN_IDLE_MS 5000
+
+struct serve {
+	struct proxy proxy;
+	int listeners[SERVE_LISTENERS_MAX];
+	unsigned listeners_n;
+	bool has_clients; /* some may be waiting to be accepted */
+	struct proxy_session *first, *due;
+	uint32_t first_id; /* random, so that the ids of two proxies hardly ever meet */
+	uint64_t ids_n;
+	uint64_t check_ms;
+	_Atomic uint64_t hurry_ms, end_ms; /* of a drain; UINT64_MAX: there is none */
+};
+
+static bool watch_input(const struct serve *s, int fd, void *tag)
+{
+	struct epoll_event event = {.events = EPOLLIN | EPOLLET, .data.ptr = tag};
+
+	return epoll_ctl(s->proxy.nodes.epoll, EPOLL_CTL_ADD, fd, &event) == 0;
+}
+
+int serve_new(struct serve **ret_serve, const struct serve_options *o, struct err *e)
+{
+	struct serve *s = calloc(1, sizeof *s);
+
+	if (!s)
+		return err_set(e, ERR_NOMEM, "no memory for the proxy");
+	struct nodes *nodes = &s->proxy.nodes;
+	nodes->conf = o->conf;
+	nodes->watch = o->watch;
+	nodes->epoll = epoll_create1(EPOLL_CLOEXEC);
+	nodes->wake = watch_fd(o->watch);
+	nodes->now_ms = nodes->ready_ms = clock_mono_ms();
+	s->proxy.counters = o->counters;
+	s->proxy.usual_group = 1;
+	buf_init(&s->proxy.scratch, RELAY_BYTES_MAX);
+	s->first_id = randombytes_random();
+	s->hurry_ms = s->end_ms = UINT64_MAX;
+	bool ok = nodes->epoll >= 0 && watch_input(s, nodes->wake, NULL);
+	for (; s->listeners_n < o->listeners_n && ok; s->listeners_n++) {
+		s->listeners[s->listeners_n] = o->listeners[s->listeners_n];
+		ok = watch_input(s, s->listeners[s->listeners_n], s->listeners);
+	}
+	if (!ok) {
+		int rc = err_sys(e, ERR_IO, errno, "cannot watch connections");
+		free(s);
+		return rc;
+	}
+	*ret_serve = s;
+	return 0;
+}
+
+/* --- sessions --- */
+
+static void make_due(struct serve *s, struct proxy_session *session)
+{
+	if (!session || session->due)
+		return;
+	session->due = true;
+	session->next_due = s->due;
+	s->due = session;
+}
+
+static void remove_session(struct serve *s, struct proxy_session *session)
+{
+	*(session->previous ? &session->previous->next : &s->first) = session->next;
+	if (session->next)
+		session->next->previous = session->previous;
+	proxy_session_done(session);
+	free(session);
+	s->proxy.counters->clients--;
+}
+
+static void run_due(struct serve *s)
+{
+	struct proxy_session *next = s->due;
+
+	s->due = NULL;
+	for (struct proxy_session *at = next; at; at = next) {
+		unsigned steps = 0;
+		next = at->next_due;
+		at->due = false;
+		while (steps < STEPS_MAX && proxy_session_step(at))
+			steps++;
+		if (steps == STEPS_MAX)
+			make_due(s, at);
+		else if (at->client.closing &&
+			 proxy_client_linger(&at->client, s->proxy.nodes.now_ms))
+			remove_session(s, at);
+	}
+}
+
+static bool is_in_use(const struct serve *s, uint32_t id)
+{
+	for (const struct proxy_session *at = s->first; at; at = at->next)
+		if (at->id == id)
+			return true;
+	return false;
+}
+
+static uint32_t next_id(struct serve *s)
+{
+	uint32_t id;
+
+	do
+		id = RELAY_ID_FIRST + (uint32_t)((s->first_id + s->ids_n++) % RELAY_ID_FIRST);
+	while (s->ids_n > RELAY_ID_FIRST && is_in_use(s, id));
+	return id;
+}
+
+static void add_session(struct serve *s, int fd, const struct sockaddr *from, socklen_t from_n)
+{
+	struct proxy_counters *counters = s->proxy.counters;
+	struct proxy_session *session = calloc(1, sizeof *session);
+
+	if (!session) {
+		close(fd);
+		return;
+	}
+	if (from->sa_family == AF_UNIX ||
+	    getnameinfo(from, from_n, session->host, sizeof session->host, NULL, 0, NI_NUMERICHOST))
+		snprintf(session->host, sizeof session->host, "localhost");
+	session->id = next_id(s);
+	proxy_session_init(session, &s->proxy, fd);
+	session->next = s->first;
+	if (s->first)
+		s->first->previous = session;
+	s->first = session;
+	if (++counters->clients > s->proxy.nodes.view.mysql_connections ||
+	    !endpoint_watch(&session->client.endpoint, s->proxy.nodes.epoll)) {
+		counters->refused++;
+		proxy_client_error(&session->client, 1040, "08004", "Too many connections");
+		remove_session(s, session);
+		return;
+	}
+	counters->accepted++;
+	make_due(s, session);
+}
+
+/* After a failure, such as a lack of descriptors, the next check tries again. */
+static void accept_clients(struct serve *s)
+{
+	static struct log_limit limit;
+	uint64_t left_out;
+
+	s->has_clients = false;
+	for (unsigned i = 0; i < s->listeners_n; i++) {
+		struct sockaddr_storage from = {0};
+		socklen_t n = sizeof from;
+		int fd = accept4(s->listeners[i], (struct sockaddr *)&from, &n,
+				 SOCK_NONBLOCK | SOCK_CLOEXEC);
+		if (fd >= 0)
+			add_session(s, fd, (struct sockaddr *)&from, n);
+		else if (errno != EAGAIN && log_allowed(&limit, &left_out))
+			log_warn("proxy", "cannot accept a client: %s (%llu similar suppressed)",
+				 strerror(errno), (unsigned long long)left_out);
+		s->has_clients |= fd >= 0;
+	}
+}
+
+/* --- the loop --- */
+
+static void stop_listening(struct serve *s)
+{
+	for (; s->listeners_n > 0; s->listeners_n--) {
+		int fd = s->listeners[s->listeners_n - 1];
+		epoll_ctl(s->proxy.nodes.epoll, EPOLL_CTL_DEL, fd,
+			  NULL); /* a successor may share it */
+		close(fd);
+	}
+	s->proxy.counters->draining = true;
+}
+
+static bool is_drained(const struct serve *s, const struct proxy_session *at)
+{
+	return s->proxy.counters->draining && proxy_session_is_at_rest(at) &&
+	       (s->proxy.hurries || s->proxy.nodes.now_ms - at->client.active_ms >= DRAIN_IDLE_MS);
+}
+
+static void check_all(struct serve *s)
+{
+	uint64_t now_ms = s->proxy.nodes.now_ms, waiting_n = 0;
+
+	s->check_ms = now_ms + CHECK_MS;
+	s->has_clients = true;
+	s->proxy.hurries = now_ms >= s->hurry_ms;
+	if (s->end_ms != UINT64_MAX)
+		stop_listening(s);
+	nodes_update(&s->proxy.nodes);
+	for (struct proxy_session *at = s->first; at; at = at->next) {
+		at->client.closing |= is_drained(s, at);
+		proxy_session_check(at);
+		waiting_n += !at->attached && !at->client.closing;
+		if (at->client.closing ||
+		    (at->attached ? at->backend->legacy : !at->command.pending))
+			make_due(s, at);
+	}
+	/* These run first, and so get the first connections. */
+	for (struct proxy_session *at = s->first; at && waiting_n; at = at->next) {
+		if (at->attached || !at->command.pending)
+			continue;
+		make_due(s, at);
+		s->check_ms = now_ms + CHECK_SOON_MS;
+	}
+	s->proxy.counters->waiting = waiting_n;
+}
+
+/* Only notes the events, since a session may free the endpoint of a later one. */
+static void await_events(struct serve *s)
+{
+	struct epoll_event events[EVENTS_MAX];
+	struct nodes *nodes = &s->proxy.nodes;
+	int wait_ms = s->due || s->has_clients ? 0 : (int)clock_elapsed(nodes->now_ms, s->check_ms);
+	int n = epoll_wait(nodes->epoll, events, EVENTS_MAX, wait_ms);
+
+	nodes->now_ms = clock_mono_ms();
+	while (n-- > 0) { /* the last one to become due runs first */
+		void *tag = events[n].data.ptr;
+		if (!tag) {
+			s->check_ms = 0;
+		} else if (tag == s->listeners) {
+			s->has_clients = true;
+		} else {
+			struct endpoint *p = tag;
+			endpoint_take_events(p, events[n].events);
+			make_due(s, p->owner);
+		}
+	}
+}
+
+void serve_run(struct serve *s)
+{
+	const struct nodes *nodes = &s->proxy.nodes;
+
+	while (!s->proxy.counters->draining || (s->first && nodes->now_ms < s->end_ms)) {
+		await_events(s);
+		run_due(s); /* before the check, which would take unread input for silence */
+		if (nodes->now_ms >= s->check_ms)
+			check_all(s);
+		if (s->has_clients)
+			accept_clients(s);
+	}
+}
+
+void serve_drain(struct serve *s, uint32_t limit_ms)
+{
+	uint64_t now_ms = clock_mono_ms();
+
+	if (now_ms + limit_ms / 2 < s->hurry_ms)
+		s->hurry_ms = now_ms + limit_ms / 2;
+	if (now_ms + limit_ms < s->end_ms)
+		s->end_ms = now_ms + limit_ms;
+	eventfd_write(s->proxy.nodes.wake, 1);
+}

@@ -1,0 +1,457 @@
+#include "console/proxy/session.h"
+
+#define KEEP_BYTES 4096
+#define MOVE_EVERY_MS 1000 /* a client may keep changing between databases */
+#define ABANDONED_MS 500   /* after which the node learns that a command's client has left */
+#define STREAMING_MS 500   /* a node that has sent data so recently is not given up */
+
+static uint64_t now_of(const struct proxy_session *s)
+{
+	return s->proxy->nodes.now_ms;
+}
+
+void proxy_session_init(struct proxy_session *s, struct proxy *proxy, int take_fd)
+{
+	s->proxy = proxy;
+	proxy_client_init(&s->client, take_fd, now_of(s));
+	s->client.endpoint.owner = s;
+	s->command = (struct proxy_command){.pending = true, .since_ms = now_of(s)};
+	buf_init(&s->journal, RELAY_BYTES_MAX);
+	buf_init(&s->held, 2 * SESSION_HOLD_BYTES);
+}
+
+void proxy_session_done(struct proxy_session *s)
+{
+	backend_free(s->backend);
+	passthrough_done(&s->passthrough);
+	proxy_client_done(&s->client);
+	items_done(&s->items);
+	buf_done(&s->journal);
+	buf_done(&s->held);
+}
+
+bool proxy_session_is_at_rest(const struct proxy_session *s)
+{
+	return s->flags == RELAY_LOGGED_IN && !s->command.pending && !s->login_steps;
+}
+
+/* --- changing nodes --- */
+
+/* Those that the session's node does not have yet; valid until the next call. */
+static struct slice new_positions(struct proxy_session *s)
+{
+	struct buf *b = &s->proxy->scratch;
+
+	buf_clear(b);
+	positions_put(&s->proxy->positions, &s->positions_version, b);
+	s->client.closing |= !buf_ok(b);
+	return buf_slice(b);
+}
+
+static void attach(struct proxy_session *s, struct backend *take_backend)
+{
+	struct relay_message m = {.kind = s->greeted ? RELAY_RESUME : RELAY_OPEN,
+				  .connection = s->id,
+				  .text = slice_str(s->host)};
+	struct buf items;
+
+	s->backend = take_backend;
+	s->backend->endpoint.owner = s;
+	if (s->backend->legacy) {
+		s->attached = true;
+		s->flags = RELAY_PINNED;
+		s->command = (struct proxy_command){0};
+		return;
+	}
+	s->positions_version = 0;
+	m.positions = new_positions(s);
+	m.flags = s->abandoned ? RELAY_ABANDONED : s->command.tries ? RELAY_REPEATS : 0;
+	buf_init(&items, RELAY_BYTES_MAX);
+	items_put(&s->items, &items);
+	m.items = buf_slice(&items);
+	if (buf_ok(&items))
+		backend_send(s->backend, &m);
+	s->client.closing |= !buf_ok(&items);
+	buf_done(&items);
+}
+
+static void detach(struct proxy_session *s, bool reusable)
+{
+	if (reusable)
+		nodes_release(&s->proxy->nodes, s->backend);
+	else
+		backend_free(s->backend);
+	s->backend = NULL;
+	s->attached = false;
+	s->journal_sent = s->steps_seen = 0;
+	buf_trim(&s->held, KEEP_BYTES);
+}
+
+static struct proxy_node *best_node(const struct proxy_session *s)
+{
+	return nodes_choose(&s->proxy->nodes, s->group ? s->group : s->proxy->usual_group,
+			    !s->greeted);
+}
+
+static bool find_node(struct proxy_session *s)
+{
+	struct nodes *nodes = &s->proxy->nodes;
+	struct proxy_node *node = best_node(s);
+
+	/* Taking over needs a quorum. Only a client that is waiting gains by trying early. */
+	if (!node || (s->flags & RELAY_LOGGED_IN && node->seen.state == WATCH_LEADERLESS &&
+		      (!s->command.pending || nodes_are_hopeless(nodes))))
+		return false;
+	struct backend *b = nodes_take(nodes, node);
+	if (b)
+		attach(s, b);
+	return b != NULL;
+}
+
+/* A session at rest leaves a node that does not serve. It moves to a merely better one only before
+ * a command, and once a connection is ready. */
+static void consider_moving(struct proxy_session *s, bool has_command)
+{
+	struct nodes *nodes = &s->proxy->nodes;
+	struct backend *b = NULL;
+
+	if (!s->attached || !proxy_session_is_at_rest(s))
+		return;
+	const struct proxy_node *now = nodes_find(nodes, s->backend->node);
+	struct proxy_node *better = nodes_choose_better(nodes, s->group, s->backend->node);
+	bool must = !now || now->seen.state == WATCH_STOPPING ||
+		    (better && now->seen.state > (has_command ? WATCH_READY : WATCH_LEADERLESS));
+	if (!must && (!better || !has_command || now_of(s) - s->moved_ms < MOVE_EVERY_MS ||
+		      !(b = nodes_take(nodes, better))))
+		return;
+	s->proxy->counters->moves++;
+	s->moved_ms = now_of(s);
+	detach(s, true);
+	if (b)
+		attach(s, b);
+}
+
+static void close_lost(struct proxy_session *s, struct slice why)
+{
+	static struct log_limit limit;
+	uint64_t left_out;
+
+	s->client.closing = true;
+	s->proxy->counters->lost++;
+	if (log_allowed(&limit, &left_out))
+		log_warn("proxy",
+			 "closed connection %u from %s, which cannot move to another node: %.*s "
+			 "(%llu similar suppressed)",
+			 s->id, s->host, (int)why.n, (const char *)why.p,
+			 (unsigned long long)left_out);
+}
+
+static void lose_node(struct proxy_session *s, const char *why)
+{
+	struct proxy_command *command = &s->command;
+	bool was_attached = s->attached;
+
+	nodes_blame(&s->proxy->nodes, s->backend->node, why);
+	detach(s, false);
+	if (!was_attached)
+		return;
+	if (command->half_delivered) {
+		close_lost(s, slice_str("it has received a part of a result"));
+	} else if (s->flags & RELAY_PINNED) {
+		close_lost(s, slice_str("it held a lock, a temporary table or a cursor, or the "
+					"cluster is below feature level 4"));
+	} else {
+		s->proxy->counters->failovers++;
+		command->since_ms = now_of(s);
+		command->doomed = command->has_file || command->tries >= SESSION_TRIES_MAX;
+		s->abandoned = command->doomed;
+	}
+}
+
+/* Does the client assume nothing about its session after this command has failed? It does after
+ * COM_STMT_EXECUTE, for example: that the types of the parameters have arrived. */
+static bool may_be_dropped(uint8_t code)
+{
+	return code == COM_QUERY || code == COM_PING || code == COM_INIT_DB ||
+	       code == COM_STMT_PREPARE;
+}
+
+static void fail_command(struct proxy_session *s)
+{
+	const struct nodes *nodes = &s->proxy->nodes;
+	const struct proxy_command *command = &s->command;
+	bool unknown = command->tries && command->code;
+
+	if (unknown)
+		proxy_client_error(
+			&s->client, 1105, "HY000",
+			"The outcome is unknown: the statement's node failed, and %s; check "
+			"the data before repeating it",
+			command->doomed ? "the proxy cannot repeat it"
+					: "no other node could take over");
+	else
+		proxy_client_error(
+			&s->client, 1290, "HY000",
+			"The proxy has no node that can serve this connection; see 'drover "
+			"status'%s%s",
+			nodes->problem[0] ? ". Last problem: " : "", nodes->problem);
+	if (unknown && !s->attached) {
+		s->abandoned = true;
+		detach(s, false); /* a node that is taking over expects the command */
+	}
+	s->proxy->counters->failed++;
+	s->client.closing |= !may_be_dropped(command->code);
+	buf_cut(&s->journal, command->at);
+	s->command = (struct proxy_command){0};
+}
+
+/* --- from the node --- */
+
+static void deliver(struct proxy_session *s)
+{
+	if (s->held.len)
+		s->client.active_ms = now_of(s);
+	endpoint_send_buf(&s->client.endpoint, &s->held);
+	buf_clear(&s->held);
+}
+
+static void end_response(struct proxy_session *s)
+{
+	deliver(s);
+	buf_trim(&s->held, KEEP_BYTES);
+	s->command = (struct proxy_command){0};
+}
+
+static void take_done(struct proxy_session *s, const struct relay_message *m)
+{
+	bool resumed = !s->attached && s->greeted;
+
+	if (m->group && m->group != s->group)
+		s->proxy->usual_group = m->group;
+	s->flags = m->flags;
+	s->group = m->group;
+	s->attached = s->greeted = true;
+	s->abandoned = false;
+	if (resumed)
+		return;
+	end_response(s);
+	buf_trim(&s->journal, KEEP_BYTES);
+	s->journal_sent = s->login_steps = s->steps_seen = 0;
+	s->client.closing |= s->proxy->hurries && proxy_session_is_at_rest(s);
+}
+
+static void take_login_step(struct proxy_session *s)
+{
+	if (++s->steps_seen <= s->login_steps) { /* the client has it from an earlier node */
+		buf_clear(&s->held);
+		return;
+	}
+	s->login_steps++;
+	end_response(s);
+}
+
+static void take_message(struct proxy_session *s, const struct relay_message *m)
+{
+	char why[ERR_TEXT_MAX];
+
+	if (s->backend->released) {
+		s->backend->released = m->kind != RELAY_READY;
+		buf_clear(&s->held);
+		return;
+	}
+	positions_update(&s->proxy->positions, m->positions);
+	if (!items_update(&s->items, m->items)) {
+		close_lost(s, slice_str("there is no memory for its state"));
+		return;
+	}
+	switch (m->kind) {
+	case RELAY_DONE:
+		take_done(s, m);
+		break;
+	case RELAY_MORE:
+		take_login_step(s);
+		break;
+	case RELAY_FILE:
+		s->flags |= m->flags;
+		s->command.has_file = s->command.receives_file = true;
+		deliver(s);
+		break;
+	case RELAY_NOTICE:
+		backend_send(s->backend, &(struct relay_message){.kind = RELAY_ACKNOWLEDGE});
+		break;
+	case RELAY_RENEWAL:
+		break;
+	case RELAY_CLOSED:
+		if (m->text.n)
+			close_lost(s, m->text);
+		deliver(s);
+		detach(s, false);
+		s->client.closing = true;
+		break;
+	default:
+		slice_copy(m->text, why, sizeof why);
+		lose_node(s, why);
+		break;
+	}
+}
+
+static bool from_node(struct proxy_session *s)
+{
+	uint8_t data[PROXY_READ_BYTES];
+	struct relay_message m;
+	int rc = 0;
+
+	if (endpoint_is_blocked(&s->client.endpoint))
+		return false;
+	ssize_t n = endpoint_receive(&s->backend->endpoint, data, sizeof data);
+	if (n < 0)
+		lose_node(s, "the connection was lost");
+	if (n <= 0)
+		return n < 0;
+	struct slice in = slice_of(data, (size_t)n);
+	while (s->backend && (rc = splitter_feed(&s->backend->splitter, &in, &s->held, &m)) == 1)
+		take_message(s, &m);
+	if (rc < 0) {
+		lose_node(s, "its response is malformed, or the proxy has no memory for it");
+	} else if (s->command.half_delivered || s->held.len >= SESSION_HOLD_BYTES) {
+		s->command.half_delivered = true;
+		deliver(s);
+	}
+	return true;
+}
+
+/* --- from the client --- */
+
+static void add_to_journal(struct proxy_session *s, const struct whole_packet *p)
+{
+	relay_put(&s->journal,
+		  &(struct relay_message){.kind = RELAY_PACKET, .positions = new_positions(s)});
+	buf_append(&s->journal, p->frames.p, p->frames.n);
+	if (buf_ok(&s->journal))
+		return;
+	proxy_client_error(&s->client, 1153, "08S01", PACKET_TOO_LARGE);
+	s->client.closing = true;
+}
+
+static void take_file_packet(struct proxy_session *s, const struct whole_packet *p)
+{
+	s->command.receives_file = p->payload.n > 0;
+	if (s->command.doomed)
+		return;
+	buf_cut(&s->journal, s->journal_sent = s->command.at);
+	add_to_journal(s, p);
+}
+
+static void take_packet(struct proxy_session *s, const struct whole_packet *p)
+{
+	bool is_command = s->flags & RELAY_LOGGED_IN && !s->login_steps && p->payload.n;
+	uint8_t code = is_command ? p->payload.p[0] : 0;
+
+	if (code == COM_QUIT) {
+		s->client.closing = true;
+		return;
+	}
+	s->proxy->counters->commands += is_command;
+	consider_moving(s, true);
+	if (!relay_is_unanswered(code))
+		s->command = (struct proxy_command){
+			.pending = true, .code = code, .at = s->journal.len, .since_ms = now_of(s)};
+	add_to_journal(s, p);
+}
+
+static bool from_client(struct proxy_session *s)
+{
+	struct whole_packet p;
+
+	if ((s->command.pending && !s->command.receives_file) || s->client.closing ||
+	    endpoint_is_blocked(&s->client.endpoint) ||
+	    (s->backend && endpoint_is_blocked(&s->backend->endpoint)) ||
+	    !proxy_client_peek(&s->client, s->proxy->nodes.view.request_bytes, now_of(s), &p))
+		return false;
+	if (s->command.receives_file)
+		take_file_packet(s, &p);
+	else
+		take_packet(s, &p);
+	proxy_client_consume(&s->client, &p);
+	return true;
+}
+
+static void to_node(struct proxy_session *s)
+{
+	struct proxy_command *command = &s->command;
+
+	if (!s->attached || command->doomed || s->journal_sent == s->journal.len)
+		return;
+	if (command->pending && !command->has_file && command->tries++)
+		s->proxy->counters->repeated++;
+	endpoint_send(&s->backend->endpoint, slice_from(buf_slice(&s->journal), s->journal_sent));
+	s->journal_sent = s->journal.len;
+}
+
+/* --- driving it --- */
+
+static bool must_fail(const struct proxy_session *s)
+{
+	const struct nodes *nodes = &s->proxy->nodes;
+
+	if (!s->command.pending || s->command.receives_file)
+		return false;
+	if (s->attached)
+		return s->command.doomed;
+	if (now_of(s) - s->command.since_ms >= nodes->view.request_ms)
+		return true;
+	/* A login needs no quorum. */
+	return !s->backend && nodes_are_hopeless(nodes) &&
+	       (s->flags & RELAY_LOGGED_IN || !best_node(s));
+}
+
+static bool relay(struct proxy_session *s)
+{
+	bool active = s->backend ? from_node(s) : find_node(s);
+
+	active |= from_client(s);
+	if (s->client.closing)
+		return false;
+	if (must_fail(s)) {
+		fail_command(s);
+		return true;
+	}
+	to_node(s);
+	return active;
+}
+
+bool proxy_session_step(struct proxy_session *s)
+{
+	bool active = false;
+
+	endpoint_flush(&s->client.endpoint);
+	if (s->backend)
+		endpoint_flush(&s->backend->endpoint);
+	s->client.closing |= s->client.endpoint.failed;
+	if (!s->client.closing)
+		active = s->backend && s->backend->legacy
+				 ? passthrough_step(&s->passthrough, &s->client, s->backend,
+						    &s->proxy->nodes)
+				 : relay(s);
+	if (s->client.closing && s->backend)
+		detach(s, s->attached && proxy_session_is_at_rest(s));
+	return active && !s->client.closing;
+}
+
+void proxy_session_check(struct proxy_session *s)
+{
+	uint64_t quiet_ms = now_of(s) - s->client.active_ms;
+	bool waiting = s->command.pending || !s->attached;
+
+	if (s->client.closing)
+		return;
+	if (proxy_client_is_too_slow(&s->client, now_of(s)) ||
+	    (s->command.pending && s->client.endpoint.hung_up && quiet_ms >= ABANDONED_MS))
+		s->client.closing = true;
+	else if (s->backend && !(s->attached && proxy_session_is_at_rest(s)) &&
+		 quiet_ms >= STREAMING_MS &&
+		 nodes_has_failed(&s->proxy->nodes, s->backend->node, waiting))
+		lose_node(s, "it does not respond, or is cut off from the leader");
+	else
+		consider_moving(s, false);
+}

@@ -1,0 +1,88 @@
+/* A client's session in the proxy: relays one command at a time, and moves between nodes.
+ *
+ * INVARIANT: the items and the journal together describe the session. The items are its state at
+ * the node's last RELAY_DONE, and the journal has every packet that the client has sent since. So
+ * another node can continue: it gets the items, and then the journal. What becomes of a repeated
+ * command is that node's decision (agent/mysql/session/failover.h).
+ *
+ * A response is held back until it is complete or has SESSION_HOLD_BYTES, so that another node can
+ * give it instead. The client's connection is closed if its node is lost after that, or while the
+ * session is pinned.
+ *
+ * The proxy itself ends a command that has waited too long for a node: with 1290 if no node has
+ * received it, else with 1105. A command whose node has failed SESSION_TRIES_MAX times gets 1105
+ * too, since it may be the cause; and so does LOAD DATA, whose file is not kept.
+ *
+ * Threads: the event loop.
+ */
+#ifndef DROVER_CONSOLE_PROXY_SESSION_H
+#define DROVER_CONSOLE_PROXY_SESSION_H
+
+#include "console/proxy/counters.h"
+#include "console/proxy/passthrough.h"
+#include "console/proxy/state.h"
+
+#define SESSION_HOLD_BYTES (256u << 10)
+#define SESSION_TRIES_MAX 4
+
+/* What all sessions share. */
+struct proxy {
+	struct nodes nodes;
+	struct positions positions;
+	struct proxy_counters *counters;
+	struct buf scratch;
+	uint8_t usual_group; /* of recent sessions: the best guess before a client names a database
+			      */
+	bool hurries;	     /* a drain closes sessions after their next command */
+};
+
+/* What the client is waiting for. All zero while it is not. */
+struct proxy_command {
+	bool pending;
+	uint8_t code;	     /* enum packet_command; 0: the greeting, or a step of a login */
+	size_t at;	     /* in the journal */
+	unsigned tries;	     /* nodes that it has been sent to */
+	uint64_t since_ms;   /* when it began, or last lost a node that had it */
+	bool has_file;	     /* LOAD DATA */
+	bool receives_file;  /* the client has not sent all of it yet */
+	bool doomed;	     /* it gets 1105 once its old node is fenced */
+	bool half_delivered; /* the client has a part of the response */
+};
+
+struct proxy_session {
+	struct proxy_session *next, *previous, *next_due; /* for serve.c */
+	bool due;
+
+	struct proxy *proxy;
+	struct proxy_client client;
+	uint32_t id;
+	char host[RELAY_HOST_MAX];
+
+	struct backend *backend;    /* NULL: it has no node */
+	bool attached;		    /* that node has taken the session */
+	uint64_t moved_ms;	    /* when it last left a node by choice */
+	uint64_t positions_version; /* that the node has */
+	struct passthrough passthrough;
+
+	bool greeted;
+	uint8_t flags, group; /* of the last RELAY_DONE */
+	struct items items;
+	struct buf journal;
+	size_t journal_sent;		  /* to this node */
+	unsigned login_steps, steps_seen; /* RELAY_MORE for the journal: in all; from this node */
+	bool abandoned;			  /* for RELAY_ABANDONED */
+	struct proxy_command command;
+	struct buf held; /* of the response */
+};
+
+/* *s must be all zero, but for `id` and `host`. */
+void proxy_session_init(struct proxy_session *s, struct proxy *proxy, int take_fd);
+void proxy_session_done(struct proxy_session *s);
+/* Does a bounded amount of work. true: there may be more. At the end, client.closing is set. */
+bool proxy_session_step(struct proxy_session *s);
+/* Call it after nodes_update(), and then step: applies time limits, and leaves a bad node. */
+void proxy_session_check(struct proxy_session *s);
+/* Is it between two commands, without a transaction or anything that pins it? */
+bool proxy_session_is_at_rest(const struct proxy_session *s);
+
+#endif

@@ -1,0 +1,102 @@
+#include "console/proxy/state.h"
+
+#include "common/array.h"
+
+struct item {
+	uint64_t key;
+	uint8_t *value;
+	size_t value_n;
+};
+
+void items_done(struct items *all)
+{
+	for (size_t i = 0; i < all->n; i++)
+		free(all->sorted[i].value);
+	free(all->sorted);
+	*all = (struct items){0};
+}
+
+/* Adds it if it is missing. NULL: no memory. */
+static struct item *obtain(struct items *all, uint64_t key)
+{
+	size_t low = 0, high = all->n;
+
+	while (low < high) {
+		size_t middle = (low + high) / 2;
+		if (all->sorted[middle].key < key)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	if (low < all->n && all->sorted[low].key == key)
+		return &all->sorted[low];
+	if (!ARRAY_RESERVE(all->sorted, all->capacity, all->n + 1))
+		return NULL;
+	struct item *at = &all->sorted[low];
+	memmove(at + 1, at, (all->n++ - low) * sizeof *at);
+	*at = (struct item){.key = key};
+	return at;
+}
+
+static bool set(struct items *all, uint64_t key, struct slice value)
+{
+	struct item *at = obtain(all, key);
+
+	if (!at)
+		return false;
+	if (value.n == 0) {
+		free(at->value);
+		all->n--;
+		memmove(at, at + 1, (all->n - (size_t)(at - all->sorted)) * sizeof *at);
+		return true;
+	}
+	uint8_t *copy = realloc(at->value, value.n);
+	if (!copy)
+		return false;
+	memcpy(copy, value.p, value.n);
+	at->value = copy;
+	at->value_n = value.n;
+	return true;
+}
+
+bool items_update(struct items *all, struct slice changes)
+{
+	struct rd r = rd_of(changes);
+	struct slice value;
+	uint64_t key;
+
+	while (relay_item_next(&r, &key, &value))
+		if (!set(all, key, value))
+			return false;
+	return rd_end(&r);
+}
+
+void items_put(const struct items *all, struct buf *b)
+{
+	for (size_t i = 0; i < all->n; i++) {
+		wire_varint(b, all->sorted[i].key);
+		wire_bytes(b, slice_of(all->sorted[i].value, all->sorted[i].value_n));
+	}
+}
+
+void positions_update(struct positions *all, struct slice seen)
+{
+	struct relay_position p;
+
+	for (struct rd r = rd_of(seen); relay_position_next(&r, &p);) {
+		struct relay_position *known = &all->of[p.group];
+		/* After a restore the indexes begin again. */
+		if (p.incarnation == known->incarnation && p.index <= known->index)
+			continue;
+		*known = p;
+		all->changed[p.group] = ++all->version;
+	}
+}
+
+void positions_put(const struct positions *all, uint64_t *version, struct buf *b)
+{
+	for (size_t group = 0; group < RELAY_GROUPS_MAX && *version != all->version; group++)
+		if (all->changed[group] > *version)
+			relay_position_put(b, &all->of[group]);
+	*version = all->version;
+}

@@ -1,0 +1,31 @@
+/* What the proxy stores for the nodes without understanding it (common/proto/relay.h): each
+ * session's items, and the log positions that its clients have seen.
+ *
+ * Threads: the event loop.
+ */
+#ifndef DROVER_CONSOLE_PROXY_STATE_H
+#define DROVER_CONSOLE_PROXY_STATE_H
+
+#include "common/proto/relay.h"
+
+/* All zero at first. */
+struct items {
+	struct item *sorted;
+	size_t n, capacity;
+};
+void items_done(struct items *all);
+/* false: the changes are malformed or memory is lacking, and the items are of no use any more. */
+bool items_update(struct items *all, struct slice changes);
+void items_put(const struct items *all, struct buf *b);
+
+/* All zero at first. */
+struct positions {
+	uint64_t version; /* counts the changes */
+	uint64_t changed[RELAY_GROUPS_MAX];
+	struct relay_position of[RELAY_GROUPS_MAX];
+};
+void positions_update(struct positions *all, struct slice seen);
+/* Appends those that have changed since *version, and updates that. */
+void positions_put(const struct positions *all, uint64_t *version, struct buf *b);
+
+#endif
