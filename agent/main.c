@@ -21,7 +21,7 @@
 #include "agent/request/admin/change.h"
 #include "agent/request/forward.h"
 #include "agent/seeding.h"
-#include "agent/systemd.h"
+#include "common/systemd.h"
 #include "common/durable.h"
 #include "common/log.h"
 #include "common/proto/event_line.h"

@@ -1,6 +1,7 @@
 #include "common/config/conf.h"
 
 #include "common/config/conf_parse.h"
+#include "common/config/conf_proxy.h"
 #include "common/config/conf_setting.h"
 
 #include <arpa/inet.h>
@@ -25,6 +26,21 @@ static int add_node(struct parse *p, const char *word, struct conf_node *nodes, 
 	return 0;
 }
 
+static int add_proxy(struct parse *p, const char *name, void **ret_base)
+{
+	struct cluster_conf *c = p->conf;
+
+	if (!conf_name_is_valid(name) || !conf_user_is_valid(name) || conf_proxy_find(c, name))
+		return parse_error(p, "[%s]: this name is invalid, reserved or used twice",
+				   p->section_text);
+	if (c->proxies_n == CONF_PROXIES_MAX)
+		return parse_error(p, "more than %d proxies", CONF_PROXIES_MAX);
+	struct conf_proxy *proxy = &c->proxies[c->proxies_n++];
+	snprintf(proxy->host.name, sizeof proxy->host.name, "%s", name);
+	*ret_base = proxy;
+	return 0;
+}
+
 static int cluster_section(struct parse *p, const char *kind, const char *word, void **ret_base)
 {
 	struct cluster_conf *c = p->conf;
@@ -34,6 +50,8 @@ static int cluster_section(struct parse *p, const char *kind, const char *word, 
 		*ret_base = c;
 		return 0;
 	}
+	if (strcmp(kind, "proxy *") == 0)
+		return add_proxy(p, word, ret_base);
 	int rc = add_node(p, word, c->nodes, &c->nodes_n, &node);
 	if (rc == 0)
 		*ret_base = node;
@@ -210,6 +228,22 @@ static int check_certificate_names(struct parse *p, const char *names)
 	return 0;
 }
 
+static int check_proxy(struct parse *p, struct conf_proxy *proxy)
+{
+	struct conf_node *host = &proxy->host;
+	struct err why;
+
+	memcpy(host->network, ((struct cluster_conf *)p->conf)->id, sizeof host->network);
+	if (host->control == CONF_CONTROL_SSH &&
+	    !(host->dir[0] && host->ssh[0] && conf_ssh_is_valid(host->ssh)))
+		return parse_error(
+			p, "[proxy %s]: control = ssh needs dir and ssh = [user@]host[:port]",
+			host->name);
+	if (conf_proxy_check(proxy, &why))
+		return parse_error(p, "[proxy %s]: %s", host->name, why.text);
+	return 0;
+}
+
 static int check_cluster(struct parse *p)
 {
 	struct cluster_conf *c = p->conf;
@@ -225,6 +259,11 @@ static int check_cluster(struct parse *p)
 		known |= conf_has_key(&c->nodes[i]);
 	}
 	p->line = 0;
+	for (uint32_t i = 0; i < c->proxies_n; i++) {
+		int rc = check_proxy(p, &c->proxies[i]);
+		if (rc)
+			return rc;
+	}
 	if (!known)
 		return parse_error(p, "no [node N] has a 'key'; at least one is needed to "
 				      "authenticate the cluster");

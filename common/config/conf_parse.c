@@ -348,9 +348,9 @@ static void list_sections(const struct parse *p, char *ret_text, size_t size)
 		if (i && strcmp(kind, p->rows[i - 1].section) == 0)
 			continue;
 		size_t word = strcspn(kind, " ");
-		const char *star = !kind[word]			   ? ""
-				   : strncmp(kind, "user", 4) == 0 ? " NAME"
-								   : " N";
+		const char *star = !kind[word]					    ? ""
+				   : conf_choice_index("user *|proxy *", kind) >= 0 ? " NAME"
+										    : " N";
 		int n = snprintf(ret_text + at, size - at, "%s[%.*s%s]", at ? ", " : "", (int)word,
 				 kind, star);
 		if (n < 0 || (size_t)n >= size - at)

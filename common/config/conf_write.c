@@ -153,6 +153,10 @@ int cluster_conf_write(FILE *f, const struct cluster_conf *c, struct err *e)
 	if (!w.rc)
 		write_section(&w, "tls", "", c, 0);
 	write_nodes(&w, "node *", c->nodes, c->nodes_n);
+	for (uint32_t i = 0; i < c->proxies_n && !w.rc; i++) {
+		w.explain = i == 0;
+		write_section(&w, "proxy *", c->proxies[i].host.name, &c->proxies[i], 0);
+	}
 	return finish(&w);
 }
 

@@ -14,7 +14,7 @@ extern const struct command command_user, command_config, command_cert, command_
 	command_sessions;
 extern const struct command command_demo, command_test, command_load, command_fs;
 extern const struct command command_top, command_data, command_search, command_report;
-extern const struct command command_pod, command_observe;
+extern const struct command command_pod, command_observe, command_proxy;
 
 /* In the order of --help, which follows the life of a cluster. */
 const struct command *const commands[] = {
@@ -25,6 +25,7 @@ const struct command *const commands[] = {
 	&command_up,
 	&command_deploy,
 	&command_upgrade,
+	&command_proxy,
 	&command_start,
 	&command_stop,
 	&command_restart,

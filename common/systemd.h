@@ -1,10 +1,10 @@
-/* What the agent does for systemd: readiness (sd_notify(3)), journal priorities (systemd.exec(5),
+/* What a service does for systemd: readiness (sd_notify(3)), journal priorities (systemd.exec(5),
  * JOURNAL_STREAM), and waiting for addresses at boot. Without systemd these functions do nothing.
  *
  * Threads: the main one.
  */
-#ifndef DROVER_AGENT_SYSTEMD_H
-#define DROVER_AGENT_SYSTEMD_H
+#ifndef DROVER_COMMON_SYSTEMD_H
+#define DROVER_COMMON_SYSTEMD_H
 
 #include "common/config/conf.h"
 

@@ -1,4 +1,4 @@
-#include "agent/systemd.h"
+#include "common/systemd.h"
 
 #include "common/clock.h"
 #include "common/listen.h"

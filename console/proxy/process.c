@@ -1,0 +1,192 @@
+#include "console/proxy/process.h"
+
+#include "common/clock.h"
+#include "common/durable.h"
+#include "common/systemd.h"
+#include "common/thread.h"
+#include "common/version.h"
+#include "console/proxy/handover.h"
+#include "console/proxy/metrics.h"
+#include "console/proxy/serve.h"
+
+#include <sys/resource.h>
+#include <unistd.h>
+
+#define PART "proxy"
+#define REACH_MS 5000
+
+struct process {
+	struct process_options o;
+	struct listeners listeners;
+	char addresses[CONF_ADDRESS_MAX + CONF_TEXT_MAX + 2];
+	struct proxy_counters counters;
+	struct watch_options watching;
+	struct serve_options serving;
+	struct serve *serve;
+	bool is_successor, draining;
+};
+
+static void prepare(sigset_t *ret_signals)
+{
+	struct sigaction hangup;
+	struct rlimit files;
+
+	sigemptyset(ret_signals);
+	sigaddset(ret_signals, SIGTERM);
+	sigaddset(ret_signals, SIGINT);
+	sigaddset(ret_signals, HANDOVER_SIGNAL);
+	/* A blocked signal would arrive in spite of nohup. */
+	if (sigaction(SIGHUP, NULL, &hangup) == 0 && hangup.sa_handler != SIG_IGN)
+		sigaddset(ret_signals, SIGHUP);
+	pthread_sigmask(SIG_BLOCK, ret_signals, NULL);
+	signal(SIGPIPE, SIG_IGN);
+	log_set_priorities(systemd_has_journal());
+	if (getrlimit(RLIMIT_NOFILE, &files) == 0) {
+		files.rlim_cur = files.rlim_max;
+		setrlimit(RLIMIT_NOFILE, &files);
+	}
+}
+
+/* A first process starts while the cluster is down, but a successor with a wrong cluster file must
+ * not replace a proxy that works. */
+static int await_node(struct watch *watch, struct err *e)
+{
+	struct watch_view view;
+
+	for (uint64_t until_ms = clock_mono_ms() + REACH_MS; clock_mono_ms() < until_ms;) {
+		watch_read(watch, &view);
+		for (uint32_t i = 0; i < view.nodes_n; i++) {
+			if (view.nodes[i].state < WATCH_SILENT)
+				return 0;
+		}
+		usleep(WATCH_POLL_MS * 1000);
+	}
+	return err_set(e, ERR_UNREACHABLE, "the new process reaches no node; see 'drover status'");
+}
+
+static int write_pid(const char *path, pid_t pid, struct err *e)
+{
+	char text[16];
+
+	snprintf(text, sizeof text, "%d\n", (int)pid);
+	return path ? durable_save(path, slice_str(text), 0644, false, e) : 0;
+}
+
+static void *run_loop(void *ctx)
+{
+	const struct process *p = ctx;
+
+	serve_run(p->serve);
+	watch_leave(p->serving.watch);
+	log_info(PART, "stopped, pid %d", (int)getpid());
+	_exit(0);
+}
+
+static int start(struct process *p, struct err *e)
+{
+	const struct conf_proxy *s = p->o.settings;
+	const int *fds = p->listeners.fds;
+	bool tcp = conf_address_is_on(s->listen);
+	int rc = listeners_open(&p->listeners, s, e);
+
+	if (rc)
+		return rc;
+	snprintf(p->addresses, sizeof p->addresses, "%s%s%s", tcp ? s->listen : "",
+		 tcp && s->socket[0] ? ", " : "", s->socket);
+	p->watching = (struct watch_options){.conf = p->o.conf,
+					     .members_path = p->o.members_path,
+					     .listen = p->addresses,
+					     .counters = &p->counters};
+	p->serving = (struct serve_options){.conf = p->o.conf, .counters = &p->counters};
+	for (int i = LISTENER_TCP; i <= LISTENER_UNIX; i++) {
+		if (fds[i] >= 0)
+			p->serving.listeners[p->serving.listeners_n++] = fds[i];
+	}
+	rc = watch_start(&p->serving.watch, &p->watching, e);
+	if (rc == 0 && p->is_successor)
+		rc = await_node(p->serving.watch, e);
+	if (rc == 0)
+		rc = serve_new(&p->serve, &p->serving, e);
+	if (rc == 0 && fds[LISTENER_METRICS] >= 0)
+		rc = proxy_metrics_start(fds[LISTENER_METRICS], p->serving.watch, &p->counters, e);
+	if (rc == 0 && !p->is_successor)
+		rc = write_pid(p->o.pid_path, getpid(), e);
+	return rc ? rc : thread_spawn(NULL, "serve", run_loop, p, e);
+}
+
+/* The process may end at any time from here on. */
+static void drain(struct process *p)
+{
+	log_info(PART, "draining %llu connections for up to %u ms, pid %d",
+		 (unsigned long long)p->counters.clients, p->o.settings->drain_ms, (int)getpid());
+	p->draining = true;
+	serve_drain(p->serve, p->o.settings->drain_ms);
+}
+
+static void replace(struct process *p, pid_t sender)
+{
+	struct err e = {0};
+	pid_t successor = 0;
+	char state[32];
+	int rc = p->draining ? err_set(&e, ERR_REFUSED, "it is draining already")
+			     : handover_start(&p->listeners, &successor, &e);
+
+	if (rc) {
+		err_wrap(&e, "the proxy was not replaced");
+		log_error(PART, "%s", e.text);
+		handover_respond(sender, 0, &e);
+		return;
+	}
+	snprintf(state, sizeof state, "MAINPID=%d", (int)successor);
+	systemd_notify(state);
+	if (write_pid(p->o.pid_path, successor, &e))
+		log_error(PART, "%s", e.text);
+	log_info(PART, "replaced by pid %d", (int)successor);
+	handover_respond(sender, successor, NULL);
+	drain(p);
+}
+
+static void stop(struct process *p)
+{
+	listeners_remove_file(&p->listeners);
+	if (p->o.pid_path)
+		unlink(p->o.pid_path);
+	drain(p);
+}
+
+int process_run(const struct process_options *o, struct err *e)
+{
+	static struct process p; /* other threads use it until the process ends */
+	sigset_t signals;
+	siginfo_t info;
+
+	prepare(&signals);
+	p.o = *o;
+	p.is_successor = handover_init();
+	int rc = start(&p, e);
+	if (rc && p.serving.watch)
+		watch_leave(p.serving.watch);
+	if (rc)
+		listeners_remove_file(&p.listeners);
+	else
+		listeners_adopt(&p.listeners);
+	if (p.is_successor)
+		handover_report(rc ? e : NULL);
+	else if (rc == 0)
+		systemd_notify("READY=1");
+	if (rc)
+		return rc;
+	log_info(PART, "ready on %s: cluster %s, drover " DROVER_VERSION ", pid %d", p.addresses,
+		 o->conf->id, (int)getpid());
+	for (unsigned stops = 0; stops < 2;) {
+		int number = sigwaitinfo(&signals, &info);
+		if (number == HANDOVER_SIGNAL)
+			replace(&p, info.si_pid);
+		else if (number > 0 && stops++ == 0 && !p.draining)
+			stop(&p);
+	}
+	log_warn(PART, "stopped by a second signal with %llu connections open",
+		 (unsigned long long)p.counters.clients);
+	watch_leave(p.serving.watch);
+	_exit(1);
+}
