@@ -260,17 +260,25 @@ void members_complete(struct cli *cli)
 	}
 }
 
-static uint32_t meta_leader(struct cli *cli)
+static int find_meta_leader(struct cli *cli, uint32_t *ret_id, struct err *e)
 {
-	uint32_t id = 0;
+	uint32_t id = 0, refusals = 0;
 
 	for (uint32_t i = 0; i < cli->conf->nodes_n && id == 0; i++) {
-		json_t *groups =
-			client_get_json(cli->client, cli->conf->nodes[i].id, RPC_GROUPS, ASK_MS);
+		json_t *groups;
+		if (client_call_json(cli->client, cli->conf->nodes[i].id, RPC_GROUPS, slice_str(""),
+				     ASK_MS, &groups, e) == ERR_AUTH)
+			refusals++;
 		id = (uint32_t)json_field_int(json_array_get(groups, 0), "leader_id");
 		json_decref(groups);
 	}
-	return id;
+	if (refusals == cli->conf->nodes_n)
+		return ERR_AUTH;
+	if (!id)
+		return err_set(e, ERR_NO_QUORUM,
+			       "no leader for group meta, which stores the membership");
+	*ret_id = id;
+	return 0;
 }
 
 static bool is_passing(int rc)
@@ -294,15 +302,15 @@ int members_change(struct cli *cli, const struct member_request *r, json_t **ret
 	buf_init(&request, MEMBER_REQUEST_BYTES_MAX);
 	member_request_encode(&request, r);
 	for (;;) {
-		uint32_t leader = meta_leader(cli);
+		uint32_t leader = 0;
 		json_t *list = NULL;
+		rc = find_meta_leader(cli, &leader, e);
 		/* The leader may be a member that cluster.ini lacks. */
 		if (leader && !node_of(cli->conf, leader) && members_list(cli, &list, e) == 0)
 			json_decref(list);
-		rc = leader ? client_call_json(cli->client, leader, RPC_MEMBER, buf_slice(&request),
-					       CHANGE_MS / 3, ret_answer, e)
-			    : err_set(e, ERR_NO_QUORUM,
-				      "no leader for group meta, which stores the membership");
+		if (leader)
+			rc = client_call_json(cli->client, leader, RPC_MEMBER, buf_slice(&request),
+					      CHANGE_MS / 3, ret_answer, e);
 		bool gone = rc == ERR_NOT_FOUND && r->op != MEMBER_ADD && leader &&
 			    e->detail.reason != REASON_UNKNOWN_NODE;
 		uint64_t now_ms = clock_mono_ms();

@@ -22,7 +22,7 @@ struct credentials {
 	const struct cluster_conf *conf;
 	struct hub *hub;
 	bool tls;
-	struct timespec stamps[3];
+	struct timespec stamps[4];
 	uint64_t retry_ms; /* when the files are read even if they have not changed */
 	_Atomic uint64_t until_s;
 	pthread_mutex_t lock; /* for the secret */
@@ -31,10 +31,13 @@ struct credentials {
 
 static bool files_changed(struct credentials *c)
 {
-	const char *const paths[] = {c->conf->user_key, c->conf->tls.cert, c->conf->tls.ca};
+	char renewals[CONF_PATH_MAX + sizeof CERT_RENEWALS_SUFFIX];
+	const char *const paths[] = {c->conf->user_key, c->conf->tls.cert, c->conf->tls.ca,
+				     renewals};
 	bool changed = false;
 	struct stat st;
 
+	snprintf(renewals, sizeof renewals, "%s" CERT_RENEWALS_SUFFIX, c->conf->tls.cert);
 	for (size_t i = 0; i < sizeof paths / sizeof *paths; i++) {
 		struct timespec now = stat(paths[i], &st) == 0 ? st.st_ctim : (struct timespec){0};
 		changed |= memcmp(&now, &c->stamps[i], sizeof now) != 0;
