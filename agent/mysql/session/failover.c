@@ -212,6 +212,7 @@ void failover_prepare_load(struct mysql_session *s)
 static void refuse_lost_result(struct mysql_session *s)
 {
 	s->failover->wrote = true;
+	s->run.at.p = s->run.at.end; /* the planner may have stopped before that */
 	if (s->failover->record.intent == FAILOVER_DDL)
 		query_succeed(s, 0, 0);
 	else

@@ -223,6 +223,8 @@ void query_fail_err(struct mysql_session *s, const struct err *e)
 		 run->database);
 	/* Other errors can also occur on a thread that must not use the shared catalogs. */
 	const struct catalog *c = status == ERR_SQL ? catalogs_known(s, run->database) : NULL;
+	if (status == ERR_UNKNOWN_OUTCOME && run->identity.sequence)
+		run->d.verb = W_COMMIT; /* a SELECT's stored functions may have written */
 	mysql_error_of(&error, &run->d, database, c);
 	temporary_show(error.text);
 	temporaries_failed(s);

@@ -114,11 +114,21 @@ static bool is_replaced(const struct catalog *c, uint32_t i)
 	return false;
 }
 
+static void remove_dropped(const struct temporaries *t, struct catalog *c)
+{
+	uint32_t kept = 0;
+
+	for (uint32_t i = 0; i < c->tables_n; i++)
+		if (!temporaries_dropped(t, c->tables[i].table.name) &&
+		    !temporary_is_lock(c->tables[i].table.name))
+			c->tables[kept++] = c->tables[i];
+	c->tables_n = kept;
+}
+
 void temporaries_take(struct temporaries *t, struct catalog *take_catalog)
 {
 	struct temporary_database *d = temporaries_in(t, take_catalog->database);
 	struct catalog *c = take_catalog;
-	uint32_t kept = 0;
 
 	if (!d) {
 		catalog_free(c);
@@ -128,11 +138,7 @@ void temporaries_take(struct temporaries *t, struct catalog *take_catalog)
 	for (uint32_t i = 0; i < c->tables_n; i++)
 		if (is_replaced(c, i) && !temporaries_dropped(t, c->tables[i].table.name))
 			drop(t, d, c->tables[i].table.name);
-	for (uint32_t i = 0; i < c->tables_n; i++)
-		if (!temporaries_dropped(t, c->tables[i].table.name) &&
-		    !temporary_is_lock(c->tables[i].table.name))
-			c->tables[kept++] = c->tables[i];
-	c->tables_n = kept;
+	remove_dropped(t, c);
 	catalog_free(d->tables);
 	d->tables = c;
 	d->stale = false;
@@ -222,6 +228,14 @@ static uint32_t count_node_tables(struct mysql_session *s)
 	return n;
 }
 
+/* If no table is left, there is nothing to read again, and a proxy may move the session. */
+static void note_drops(const struct temporaries *t, struct temporary_database *in)
+{
+	if (in->tables)
+		remove_dropped(t, in->tables);
+	in->stale |= !in->tables || in->tables->tables_n > 0;
+}
+
 bool temporaries_run(struct mysql_session *s)
 {
 	struct temporaries *t = &s->temporaries;
@@ -233,7 +247,7 @@ bool temporaries_run(struct mysql_session *s)
 	if (d->statements_n == 0) {
 		struct temporary_database *in = temporaries_in(t, s->run.database);
 		if (in)
-			in->stale = true;
+			note_drops(t, in);
 		temporary_cleanup_note(&s->shared->cleanup, s->run.database);
 		query_succeed(s, 0, 0);
 		return true;
