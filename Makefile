@@ -448,7 +448,7 @@ long: deps
 	@$(MAKE) $(ALL_CORES) --no-print-directory lint
 	@$(MAKE) --no-print-directory THOROUGH=1 test TESTS="unit sim churn fs_compaction fs_health fs_pieces fs_random link_kill mysql_dump restore_random sight start_check torture whole_rows"
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="fs_model up_hosts"
-	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="isolation interleavings check_isolation online_schema"
+	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="isolation interleavings check_isolation check_proxy online_schema"
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="placement user_shards_random"
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="combined lost_clients mysql_older plan_cache"
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="objects objects_s3 continuous_random continuous_s3"

@@ -11,7 +11,8 @@
 #define LOSS_MAX_MS 3000u
 /* After a time without a majority there is at least this many times as much time with one. */
 #define LOSS_CALM 4u
-#define LOSS_SHARE 4u /* at most 1/4 of the time is without a majority */
+#define LOSS_SHARE 4u	 /* at most 1/4 of the time is without a majority */
+#define OUTAGE_MS 13000u /* longer than the default of request_ms */
 /* The replica's faults have their own random numbers. */
 #define REPLICA_SALT UINT64_C(0x7265706c696361)
 /* The highest id in a fault, which is that of the replica. */
@@ -305,6 +306,50 @@ int fault_plan_new(struct fault_plan **ret_plan, uint64_t seed, uint32_t duratio
 	draw_all(&d);
 	*ret_plan = plan;
 	return 0;
+}
+
+/* The n-th fault of a plan for a proxy. A pause or a cut lasts until the proxy has reacted. */
+static struct plan_fault draw_leader_fault(struct drawing *d, uint32_t n)
+{
+	static const struct plan_fault others[] = {
+		{.kind = PLAN_PAUSE},
+		{.kind = PLAN_PARTITION, .shape = PLAN_ISOLATE},
+		{.kind = PLAN_RESTART},
+		{.kind = PLAN_PARTITION, .shape = PLAN_DEAF},
+		{.kind = PLAN_PARTITION, .shape = PLAN_UNHEARD},
+	};
+	struct plan_fault f = {
+		.kind = PLAN_KILL, .group = 1, .for_ms = prng_between(&d->prng, 200, 600)};
+
+	if (n % 2) {
+		f = others[n / 2 % (sizeof others / sizeof others[0])];
+		f.group = prng_between(&d->prng, 1, d->plan->groups);
+		f.for_ms = prng_between(&d->prng, 1500, 3000);
+	}
+	f.nodes = draw_nodes(d, 1);
+	f.leader = true;
+	return f;
+}
+
+void fault_plan_for_proxy(struct fault_plan *plan)
+{
+	const struct plan_fault outage = {.kind = PLAN_PARTITION,
+					  .shape = PLAN_ISOLATE,
+					  .for_ms = OUTAGE_MS,
+					  .nodes = (2u << plan->nodes) - 2,
+					  .takes_quorum = true};
+	struct drawing d = {.prng = {plan->seed}, .plan = plan, .now_ms = PLAN_QUIET_MS};
+
+	for (plan->n = 0; plan->n < PLAN_FAULTS_MAX; plan->n++) {
+		bool due = LOSS_SHARE * (d.lost_ms + OUTAGE_MS) <= d.now_ms + OUTAGE_MS;
+		struct plan_fault f = due ? outage : draw_leader_fault(&d, plan->n);
+		f.at_ms = d.now_ms;
+		if (end_of(&f) + PLAN_QUIET_MS > plan->duration_ms)
+			break;
+		plan->faults[plan->n] = f;
+		d.lost_ms += due ? OUTAGE_MS : 0;
+		d.now_ms = end_of(&f) + prng_between(&d.prng, 700, 1200);
+	}
 }
 
 void fault_plan_with_replica(struct fault_plan *plan)

@@ -68,6 +68,11 @@ int fault_plan_new(struct fault_plan **ret_plan, uint64_t seed, uint32_t duratio
 		   uint32_t nodes, uint32_t groups, struct err *e);
 void fault_plan_free(struct fault_plan *plan);
 
+/* Replaces the faults by those for a run through a proxy, which serves a session from the leader of
+ * its database. Leaders fail one at a time, in every way in turn, and every second fault kills the
+ * leader of group 1. Long plans also have times without a majority that outlast a request. */
+void fault_plan_for_proxy(struct fault_plan *plan);
+
 /* Adds a read replica with the id `nodes` + 1 to some of the kills and pauses, chosen by the same
  * seed. It does not count for any quorum, and the rest of the plan stays the same. */
 void fault_plan_with_replica(struct fault_plan *plan);

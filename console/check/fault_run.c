@@ -21,7 +21,8 @@
 #define DIGEST_MS 60000
 #define LOOK_MS 100
 #define CLIENTS 4
-#define TXN_PAUSE_MS 4 /* short, so that interactive transactions overlap */
+#define TXN_PAUSE_MS 4	       /* short, so that interactive transactions overlap */
+#define PROXY_TIMEOUT_MS 60000 /* the proxy must respond, whatever happens to the nodes */
 #define KEEP_SALT UINT64_C(0x6b656570)
 
 struct fault_run {
@@ -46,10 +47,10 @@ static int make_show(struct check *c, struct err *e)
 	snprintf(path, sizeof path, "%s/timeline.txt", c->testbed->dir);
 	snprintf(head, sizeof head,
 		 "# drover %s check --faults %" PRIu64
-		 " --duration %ums --nodes %u --shards %u%s%s\n"
+		 " --duration %ums --nodes %u --shards %u%s%s%s\n"
 		 "# seconds into the run, and what was done\n",
 		 DROVER_VERSION, c->seed, c->duration_ms, c->nodes, c->shards,
-		 c->isolation ? " --isolation " : "",
+		 c->proxy ? " --proxy" : "", c->isolation ? " --isolation " : "",
 		 c->isolation ? history_isolation_name(c->isolation) : "");
 	return fault_show_new(&c->faults->show, c->list->progress, path, head, e);
 }
@@ -70,7 +71,9 @@ static int make_plan(const struct check *c, struct fault_plan **ret_plan, struct
 {
 	int rc = fault_plan_new(ret_plan, c->seed, c->duration_ms, c->nodes, c->shards, e);
 
-	if (rc == 0)
+	if (rc == 0 && c->proxy)
+		fault_plan_for_proxy(*ret_plan);
+	else if (rc == 0)
 		fault_plan_with_replica(*ret_plan);
 	return rc;
 }
@@ -101,6 +104,7 @@ void fault_run_end(struct check *c)
 	if (!r)
 		return;
 	nemesis_free(r->nemesis);
+	testbed_kill_proxy(c->testbed); /* its clients may be waiting */
 	for (size_t i = 0; i < WORKLOADS && r->judged; i++)
 		judgement_done(&r->verdicts[i].judgement);
 	workloads_free(r->workloads);
@@ -125,6 +129,22 @@ static int start(struct check *c, struct err *e)
 	return rc;
 }
 
+static int use_proxy(struct check *c, const char *password, struct workload_options *o,
+		     struct err *e)
+{
+	char address[CONF_ADDRESS_MAX] = "";
+	int rc = testbed_start_proxy(c->testbed, address, e);
+
+	snprintf(o->mysql[0], sizeof o->mysql[0], "mysql://checker:%s@%s/?ssl-mode=DISABLED",
+		 password, address);
+	o->mysql_n = 1;
+	o->proxy = true;
+	o->timeout_ms = PROXY_TIMEOUT_MS;
+	/* Short, so that faults find writes in flight, but the histories must not fill up. */
+	o->pause_ms = 1 + c->duration_ms / 30000;
+	return rc;
+}
+
 /* Creates a user, because a cluster with TLS accepts no login without a password. */
 static int use_mysql(struct check *c, struct workload_options *o, struct err *e)
 {
@@ -139,6 +159,8 @@ static int use_mysql(struct check *c, struct workload_options *o, struct err *e)
 	int rc = testbed_sql(c->testbed, sql, START_MS, e);
 	o->isolation = c->isolation;
 	o->mysql = c->faults->mysql;
+	if (!rc && c->proxy)
+		return use_proxy(c, password, o, e);
 	o->mysql_n = c->testbed->nodes;
 	o->pause_ms = TXN_PAUSE_MS;
 	for (uint32_t i = 0; i < o->mysql_n && !rc; i++) {
@@ -266,8 +288,8 @@ static int judge(struct check *c, struct err *e)
 				v->judgement.explanation);
 	}
 	if (!rc && c->isolation)
-		check_tell(c, "append and predicate are valid at %s",
-			   history_isolation_name(c->isolation));
+		check_tell(c, "%sappend and predicate are valid at %s",
+			   c->proxy ? "autocommit, " : "", history_isolation_name(c->isolation));
 	else if (!rc)
 		check_tell(c, "register, append, bank, set and counter are valid");
 	return rc;
@@ -508,6 +530,8 @@ void fault_run_json(const struct check *c, json_t *object)
 	if (c->isolation)
 		json_object_set_new(object, "isolation",
 				    json_string(history_isolation_name(c->isolation)));
+	if (c->proxy)
+		json_object_set_new(object, "proxy", json_true());
 	if (r && r->show)
 		json_object_set_new(object, "faults", fault_show_actions(r->show));
 	if (r && r->workloads)

@@ -7,6 +7,7 @@
  * Any other error means that the run was impossible or the cluster failed it: an agent ended by
  * itself or did not come back, or there was no progress within LIVE_MS after everything was healed.
  * With an isolation level, it is also an error if a workload committed nothing under the faults.
+ * Through a proxy, so is a lost connection or an error that the faults do not explain.
  *
  * Threads: one.
  */
@@ -29,8 +30,8 @@ void fault_run_end(struct check *c);
 /* Only prints the plan. */
 int fault_run_print_plan(const struct check *c, enum output output, struct err *e);
 
-/* Adds "seed", "duration_s", "isolation", "faults" and "workloads" to `object`, as far as the run
- * came. Call it before fault_run_end. */
+/* Adds "seed", "duration_s", "isolation", "proxy", "faults" and "workloads" to `object`, as far as
+ * the run came. Call it before fault_run_end. */
 void fault_run_json(const struct check *c, json_t *object);
 
 #endif

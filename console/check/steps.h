@@ -21,10 +21,11 @@ struct check {
 	uint32_t clients;
 	uint32_t batch;
 	bool tls;
-	uint32_t shards; /* this and the next four are for a fault run */
+	uint32_t shards; /* this and the next five are for a fault run */
 	uint64_t seed;
 	uint32_t duration_ms;
 	enum history_isolation isolation;
+	bool proxy;		      /* implies an isolation level */
 	const struct step_list *list; /* where the steps are printed */
 	/* The current act: */
 	struct testbed *testbed;

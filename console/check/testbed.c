@@ -2,6 +2,9 @@
 
 #include "common/clock.h"
 #include "common/durable.h"
+#include "common/json.h"
+#include "common/version.h"
+#include "console/control/child.h"
 #include "console/control/cleanup.h"
 #include "console/cluster/make_cluster.h"
 #include "console/control/ports.h"
@@ -13,6 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #define PORT_FROM 20000 /* up to PORT_TO, below the ports that the system assigns */
@@ -127,6 +131,7 @@ void testbed_free(struct testbed *t, bool keep)
 {
 	if (!t)
 		return;
+	testbed_kill_proxy(t);
 	cli_done(&t->cli);
 	if (t->dir[0]) {
 		cleanup_kill_agents(t->dir);
@@ -325,6 +330,50 @@ int testbed_settle(struct testbed *t, uint32_t mask, uint32_t timeout_ms, uint64
 	uint64_t index;
 
 	return await(t, look_whether_settled, mask, timeout_ms, ret_index ? ret_index : &index, e);
+}
+
+static int look_for_features(struct testbed *t, uint32_t mask, struct cluster_view *view,
+			     uint64_t *ret_unused, struct err *e)
+{
+	int rc = cluster_ask(&t->cli, 1000, view, e);
+
+	(void)mask, (void)ret_unused;
+	if (rc)
+		return rc;
+	for (uint32_t i = 0; !rc && i < view->n; i++) {
+		const json_t *features = json_object_get(view->nodes[i].status, "features");
+		if (json_field_int(features, "level") < VERSION_FEATURES)
+			rc = err_set(e, ERR_TIMEOUT, "%s has not reached feature level %d",
+				     view->nodes[i].conf->name, VERSION_FEATURES);
+	}
+	cluster_view_done(view);
+	return rc;
+}
+
+int testbed_start_proxy(struct testbed *t, char ret_address[CONF_ADDRESS_MAX], struct err *e)
+{
+	const char *const arguments[] = {"drover",    "-c", t->cli.conf->path, "proxy", "--listen",
+					 ret_address, NULL};
+	char log[CONF_PATH_MAX + 16];
+	int64_t port = 0;
+	int rc = await(t, look_for_features, 0, START_MS, NULL, e);
+
+	if (rc || (rc = find_ports(1, &port, e)))
+		return rc;
+	snprintf(ret_address, CONF_ADDRESS_MAX, "127.0.0.1:%" PRId64, port);
+	snprintf(log, sizeof log, "%s/proxy.log", t->dir);
+	pid_t pid = child_start(arguments, log);
+	if (pid < 0)
+		return err_sys(e, ERR_IO, errno, "cannot start the proxy");
+	t->proxy = pid;
+	return 0;
+}
+
+void testbed_kill_proxy(struct testbed *t)
+{
+	if (t->proxy && kill(t->proxy, SIGKILL) == 0)
+		waitpid(t->proxy, NULL, 0);
+	t->proxy = 0;
 }
 
 int testbed_sql(struct testbed *t, const char *sql, uint32_t timeout_ms, struct err *e)

@@ -16,6 +16,7 @@ struct testbed {
 	char dir[CONF_PATH_MAX];
 	struct cli cli; /* of this cluster: conf, hub, client */
 	uint32_t nodes; /* including replicas */
+	pid_t proxy;	/* 0: none runs */
 };
 
 struct testbed_options {
@@ -42,6 +43,11 @@ int testbed_stop(struct testbed *t, uint32_t mask, struct err *e);
 int testbed_kill(struct testbed *t, uint32_t mask, struct err *e);
 /* Deletes all data of a node, which must not be running. */
 int testbed_empty(struct testbed *t, uint32_t id, struct err *e);
+
+/* Waits until all nodes use the latest feature level, and starts `drover proxy`, which logs to
+ * proxy.log. It may not listen yet. Only for the program drover, on its first thread. */
+int testbed_start_proxy(struct testbed *t, char ret_address[CONF_ADDRESS_MAX], struct err *e);
+void testbed_kill_proxy(struct testbed *t);
 
 /* Waits until each group has a leader among the running nodes. ret_leader (of group 1) may be NULL.
  * ERR_NO_QUORUM: timeout_ms is over; ERR_REFUSED: interrupted. */

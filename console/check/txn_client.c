@@ -16,6 +16,9 @@
 #define STEPS_MAX (STATEMENTS_MAX * (GROUP_ROWS + 1))
 #define RECONNECT_PERCENT 2
 #define ER_PARSE_ERROR 1064
+#define ER_UNKNOWN_OUTCOME 1105
+#define ER_LOCK_WAIT 1205
+#define ER_NO_QUORUM 1290
 
 enum statement_kind { SELECT, UPSERT, INSERT_IF_EMPTY };
 
@@ -29,13 +32,23 @@ struct txn_client {
 	struct txn_workload *workload;
 	struct prng *random;
 	struct mysql_link link;
-	uint32_t next_node;
+	uint32_t number, next_node;
+	bool autocommit;     /* the generated transaction is one statement, without BEGIN */
+	uint32_t must_see;   /* if that is a read: an acknowledged value of its list, or 0 */
+	bool must_roll_back; /* through a proxy: the last transaction may still be open */
 	struct statement statements[STATEMENTS_MAX];
 	uint32_t statements_n;
 	struct history_micro steps[STEPS_MAX];
 	uint32_t steps_n;
 	struct history_value lists[STEPS_MAX][LIST_MAX];
 };
+
+const char *txn_client_kind_name(enum txn_kind kind)
+{
+	static const char *const names[] = {"append", "predicate", "autocommit"};
+
+	return names[kind];
+}
 
 int txn_client_new(struct txn_client **ret_client, struct txn_workload *w, uint32_t number,
 		   struct prng *random, struct err *e)
@@ -49,7 +62,7 @@ int txn_client_new(struct txn_client **ret_client, struct txn_workload *w, uint3
 		return err_set(e, ERR_NOMEM, "no memory for a MySQL client");
 	c->workload = w;
 	c->random = random;
-	c->next_node = number;
+	c->number = c->next_node = number;
 	*ret_client = c;
 	return 0;
 }
@@ -101,7 +114,7 @@ static void select_group(struct txn_client *c, uint32_t group, const char *lock)
 
 static uint32_t window_start(const struct txn_workload *w, uint32_t appends)
 {
-	return appends / (w->predicate ? PREDICATE_APPENDS_PER_MOVE : APPENDS_PER_MOVE);
+	return appends / (w->kind == TXN_PREDICATE ? PREDICATE_APPENDS_PER_MOVE : APPENDS_PER_MOVE);
 }
 
 static uint32_t draw_key(struct txn_client *c, uint32_t appends)
@@ -116,7 +129,7 @@ static void draw_read(struct txn_client *c)
 	const char *lock = prng_chance(c->random, 20) ? locks[prng_below(c->random, 2)] : "";
 	uint32_t key = draw_key(c, atomic_load(&c->workload->appends));
 
-	if (c->workload->predicate) {
+	if (c->workload->kind == TXN_PREDICATE) {
 		select_group(c, key / GROUP_ROWS, lock);
 		return;
 	}
@@ -128,7 +141,7 @@ static void draw_append(struct txn_client *c)
 {
 	uint32_t value = atomic_fetch_add(&c->workload->appends, 1) + 1;
 	uint32_t key = draw_key(c, value), group = key / GROUP_ROWS;
-	bool if_empty = c->workload->predicate && prng_chance(c->random, 25);
+	bool if_empty = c->workload->kind == TXN_PREDICATE && prng_chance(c->random, 25);
 
 	/* If it inserts, it has made a locking read of an empty group. */
 	if (if_empty)
@@ -152,9 +165,35 @@ static struct history_call call_of(const struct txn_client *c)
 	return (struct history_call){.op = HISTORY_TXN, .micros = c->steps, .micros_n = c->steps_n};
 }
 
+static bool is_session_reader(const struct txn_client *c)
+{
+	return c->workload->kind == TXN_AUTOCOMMIT && c->number >= TXN_WRITERS && c->number % 2;
+}
+
+static void draw_autocommit(struct txn_client *c, struct history_call *ret_call)
+{
+	uint64_t latest = atomic_load(&c->workload->acknowledged);
+	uint32_t key = (uint32_t)(latest >> 32);
+
+	if (c->number < TXN_WRITERS) {
+		draw_append(c);
+	} else {
+		c->must_see = (uint32_t)latest;
+		add_reads(c, key, 1, false);
+		add_statement(c, SELECT, "SELECT k, v FROM main.lists WHERE k = %u", key);
+	}
+	*ret_call = call_of(c);
+	ret_call->level = is_session_reader(c) ? HISTORY_SESSION : HISTORY_LINEARIZABLE;
+}
+
 void txn_client_draw(struct txn_client *c, struct history_call *ret_call)
 {
 	c->statements_n = c->steps_n = 0;
+	c->autocommit = c->workload->kind == TXN_AUTOCOMMIT;
+	if (c->autocommit) {
+		draw_autocommit(c, ret_call);
+		return;
+	}
 	for (uint32_t n = prng_between(c->random, 2, STATEMENTS_MAX); n > 0; n--) {
 		if (prng_chance(c->random, 35))
 			draw_append(c);
@@ -184,9 +223,13 @@ static int run(struct txn_client *c, const char *sql, struct err *e)
 	return mysql_run(&c->link, slice_str(sql), e);
 }
 
+/* `main` is in group 1. A session reader selects another database than the one that it reads, so
+ * that the proxy may serve it from another node than the writers. */
 static const char *database(const struct txn_client *c)
 {
-	return c->workload->predicate ? "check_predicate" : "check_append";
+	if (c->workload->kind == TXN_AUTOCOMMIT && !is_session_reader(c))
+		return "main";
+	return c->workload->kind == TXN_PREDICATE ? "check_predicate" : "check_append";
 }
 
 static int connect_next(struct txn_client *c, struct err *e)
@@ -197,7 +240,7 @@ static int connect_next(struct txn_client *c, struct err *e)
 		[HISTORY_SERIALIZABLE] = "SERIALIZABLE",
 	};
 	const struct workload_options *o = c->workload->options;
-	char sql[80];
+	char sql[100];
 	bool missing;
 	const struct source_options node = {.address = o->mysql[c->next_node++ % o->mysql_n],
 					    .timeout_ms = o->timeout_ms};
@@ -209,6 +252,11 @@ static int connect_next(struct txn_client *c, struct err *e)
 		rc = run(c, sql, e);
 	if (!rc)
 		rc = run(c, "SET innodb_snapshot_isolation = ON", e);
+	snprintf(sql, sizeof sql,
+		 "SET innodb_lock_wait_timeout = 2, drover_read_consistency = '%s'",
+		 is_session_reader(c) ? "session" : "linearizable");
+	if (!rc && o->proxy)
+		rc = run(c, sql, e);
 	if (rc)
 		mysql_link_close(&c->link);
 	return rc;
@@ -273,12 +321,12 @@ static int run_statement(struct txn_client *c, const struct statement *s, struct
 	return rc;
 }
 
-int txn_client_run(struct txn_client *c, struct history *h, struct history_result *ret_result,
-		   struct err *e)
+/* Runs everything but COMMIT. */
+static int run_statements(struct txn_client *c, struct history *h, struct err *e)
 {
 	int rc = c->link.connection ? 0 : connect_next(c, e);
 
-	if (!rc)
+	if (!rc && !c->autocommit)
 		rc = run(c, "BEGIN", e);
 	for (uint32_t i = 0; i < c->statements_n && !rc; i++) {
 		struct history_counts now;
@@ -286,6 +334,13 @@ int txn_client_run(struct txn_client *c, struct history *h, struct history_resul
 		c->steps[c->statements[i].first].sent_after = now.events;
 		rc = run_statement(c, &c->statements[i], e);
 	}
+	return rc;
+}
+
+static int run_at_node(struct txn_client *c, struct history *h, struct err *e)
+{
+	int rc = run_statements(c, h, e);
+
 	if (rc && c->link.number == ER_PARSE_ERROR)
 		rc = e->code = ERR_UNSUPPORTED;
 	if (!rc) {
@@ -298,6 +353,75 @@ int txn_client_run(struct txn_client *c, struct history *h, struct history_resul
 	bool ended = !rc || (contention && run(c, "ROLLBACK", NULL) == 0);
 	if (!ended || prng_chance(c->random, RECONNECT_PERCENT))
 		mysql_link_close(&c->link);
+	return rc;
+}
+
+/* Holds a proxy to the errors that it may return. */
+static int classify(struct txn_client *c, int rc, bool commits, struct err *e)
+{
+	unsigned number = c->link.number;
+
+	if (!rc || !number || rc == ERR_CONFLICT || number == ER_LOCK_WAIT ||
+	    number == ER_NO_QUORUM)
+		return rc;
+	if (number == ER_UNKNOWN_OUTCOME)
+		return commits ? ERR_UNKNOWN_OUTCOME : rc;
+	e->code = ERR_UNSUPPORTED;
+	return err_wrap(e, "an unexpected error through the proxy, in the %s workload",
+			txn_client_kind_name(c->workload->kind));
+}
+
+/* A history has no level for a read that must see other clients' writes, but not what they have
+ * read. So that promise of the proxy is checked here. */
+static int run_autocommit(struct txn_client *c, struct history *h, struct err *e)
+{
+	const struct history_micro *m = &c->steps[0];
+	int rc = classify(c, run_statements(c, h, e), m->append, e);
+
+	if (!rc && m->append)
+		atomic_store(&c->workload->acknowledged, (uint64_t)(m->key.i << 32 | m->value.i));
+	if (rc || !c->must_see)
+		return rc;
+	for (size_t i = 0; i < m->list_n; i++) {
+		if (m->list[i].i == c->must_see)
+			return 0;
+	}
+	return err_set(e, ERR_PROTOCOL,
+		       "stale read: process %u missed the acknowledged value %u in %s", c->number,
+		       c->must_see, c->statements[0].sql);
+}
+
+static int roll_back(struct txn_client *c, struct err *e)
+{
+	int rc = classify(c, run(c, "ROLLBACK", e), false, e);
+
+	c->must_roll_back = rc != 0;
+	return rc;
+}
+
+static int run_at_proxy(struct txn_client *c, struct history *h, struct err *e)
+{
+	int rc = c->must_roll_back ? roll_back(c, e) : 0;
+
+	if (!rc)
+		rc = classify(c, run_statements(c, h, e), false, e);
+	if (!rc)
+		rc = classify(c, run(c, "COMMIT", e), true, e);
+	if (!rc || rc == ERR_PROTOCOL || rc == ERR_UNSUPPORTED) {
+		c->must_roll_back = rc != 0;
+		return rc;
+	}
+	return roll_back(c, e) == ERR_UNSUPPORTED ? ERR_UNSUPPORTED : rc;
+}
+
+int txn_client_run(struct txn_client *c, struct history *h, struct history_result *ret_result,
+		   struct err *e)
+{
+	c->link.number = 0;
+	int rc = c->autocommit		       ? run_autocommit(c, h, e)
+		 : c->workload->options->proxy ? run_at_proxy(c, h, e)
+					       : run_at_node(c, h, e);
+
 	if (!rc)
 		*ret_result = (struct history_result){.micros = c->steps, .micros_n = c->steps_n};
 	return rc;

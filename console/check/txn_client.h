@@ -7,6 +7,8 @@
  *   append     reads rows by primary key; lists grow long, so most appends are updates
  *   predicate  reads whole groups by a condition, and inserts if a group is empty; the window moves
  *              fast, so many appends are inserts
+ *   autocommit only through a proxy: single statements. Some clients append, and others read the
+ *              list of the latest acknowledged append, half of them at the level `session`
  *
  * A read of a group is recorded as a read of every row that could be in it, with an empty list for
  * an absent one. A phantom is then an ordinary dependency.
@@ -14,6 +16,9 @@
  * A transaction has failed only if COMMIT was never sent or reported a conflict. After any other
  * error of COMMIT, its outcome is unknown. The client moves to the next node after an error that
  * contention does not explain, and occasionally without one.
+ *
+ * The client of a proxy keeps its first connection and repeats nothing. Only error 1105 leaves an
+ * outcome unknown; after 1290, 1213 or a lock timeout, the write must never appear.
  *
  * Threads: one at a time for each client; clients share their workload.
  */
@@ -23,10 +28,17 @@
 #include "common/prng.h"
 #include "console/check/workload.h"
 
+#define TXN_WRITERS 16 /* the first clients of TXN_AUTOCOMMIT */
+#define TXN_READERS 4
+
+enum txn_kind { TXN_APPEND, TXN_PREDICATE, TXN_AUTOCOMMIT, TXN_KINDS };
+const char *txn_client_kind_name(enum txn_kind kind);
+
 struct txn_workload {
 	const struct workload_options *options;
-	bool predicate;
-	_Atomic uint32_t appends; /* requested so far; also the last value */
+	enum txn_kind kind;
+	_Atomic uint32_t appends;      /* requested so far; also the last value */
+	_Atomic uint64_t acknowledged; /* TXN_AUTOCOMMIT: key << 32 | value of the latest append */
 };
 
 struct txn_client;
@@ -45,9 +57,9 @@ int txn_client_setup(struct txn_client *c, struct err *e);
 void txn_client_draw(struct txn_client *c, struct history_call *ret_call);
 bool txn_client_last(struct txn_client *c, uint32_t n, struct history_call *ret_call);
 
-/* Runs the generated transaction. 0: committed. ERR_UNKNOWN_OUTCOME: possibly committed. Any other
- * error: not committed; ERR_PROTOCOL is an impossible row, and ERR_UNSUPPORTED a statement that the
- * server will never accept. `h` only dates the statements. */
+/* Runs the generated transaction. 0: committed. ERR_UNKNOWN_OUTCOME: possibly committed.
+ * ERR_UNSUPPORTED: the same, and the run must end, because no fault explains the error. Any other
+ * error: not committed; ERR_PROTOCOL is an impossible result. `h` only dates the statements. */
 int txn_client_run(struct txn_client *c, struct history *h, struct history_result *ret_result,
 		   struct err *e);
 

@@ -170,8 +170,10 @@ static enum history_outcome transact(struct process *p)
 
 	if (rc == ERR_PROTOCOL)
 		note(w, &w->odd, &e);
-	if (rc == ERR_UNSUPPORTED)
+	if (rc == ERR_UNSUPPORTED) {
 		note(w, &w->error, &e);
+		return HISTORY_UNKNOWN;
+	}
 	return rc == 0 ? HISTORY_OK : rc == ERR_UNKNOWN_OUTCOME ? HISTORY_UNKNOWN : HISTORY_FAIL;
 }
 
@@ -281,11 +283,12 @@ static uint64_t wall_us(void *ctx)
 static int open_history(struct workloads *ws, struct workload *w, struct err *e)
 {
 	struct history_balance accounts[HISTORY_ACCOUNTS_MAX];
-	struct history_options o = {.kind = w->kind,
-				    .isolation = ws->o.isolation,
-				    .now_us = wall_us,
-				    .accounts = accounts,
-				    .no_overdraft = true};
+	struct history_options o = {
+		.kind = w->kind,
+		.isolation = w->txn.kind == TXN_AUTOCOMMIT ? HISTORY_NO_ISOLATION : ws->o.isolation,
+		.now_us = wall_us,
+		.accounts = accounts,
+		.no_overdraft = true};
 
 	if (w->kind == HISTORY_BANK)
 		o.accounts_n = ws->o.accounts;
@@ -307,12 +310,13 @@ static int make_processes(struct workloads *ws, unsigned index, struct err *e)
 	w->all = ws;
 	w->kind = ws->o.isolation ? HISTORY_APPEND : index;
 	w->txn.options = &ws->o;
-	w->txn.predicate = ws->o.isolation && index == 1;
-	w->name = w->txn.predicate ? "predicate" : history_kind_name(w->kind);
-	w->processes = calloc(ws->o.processes + 1, sizeof *w->processes);
+	w->txn.kind = ws->o.isolation ? index : TXN_APPEND;
+	w->name = ws->o.isolation ? txn_client_kind_name(w->txn.kind) : history_kind_name(w->kind);
+	uint32_t n = w->txn.kind == TXN_AUTOCOMMIT ? TXN_WRITERS + TXN_READERS : ws->o.processes;
+	w->processes = calloc(n + 1, sizeof *w->processes);
 	if (!w->processes)
 		return err_set(e, ERR_NOMEM, "no memory for workloads");
-	for (uint32_t i = 0; i <= ws->o.processes && !rc; i++) {
+	for (uint32_t i = 0; i <= n && !rc; i++) {
 		struct process *p = &w->processes[i];
 		p->workload = w;
 		p->number = i;
@@ -384,7 +388,7 @@ static int set_up_mysql(struct workloads *ws, struct err *e)
 	uint64_t deadline_ms = clock_mono_ms() + SETUP_MS;
 
 	for (struct workload *w = ws->each; w < ws->each + ws->n; w++) {
-		for (uint32_t i = 0; i < ws->o.processes;) {
+		for (uint32_t i = 0; i + 1 < w->processes_n;) {
 			if (txn_client_setup(w->processes[i].txn, e) == 0)
 				i++;
 			else if (clock_mono_ms() < deadline_ms)
@@ -406,7 +410,7 @@ int workloads_new(struct workloads **ret_workloads, const struct workload_option
 		return err_set(e, ERR_NOMEM, "no memory for workloads");
 	pthread_mutex_init(&ws->lock, NULL);
 	ws->o = *o;
-	ws->n = o->isolation ? 2 : WORKLOADS;
+	ws->n = o->proxy ? TXN_KINDS : o->isolation ? TXN_AUTOCOMMIT : WORKLOADS;
 	take_defaults(&ws->o);
 	ws->clients = clients;
 	ws->clients_n = clients_n;
@@ -485,7 +489,7 @@ int workloads_start(struct workloads *ws, struct err *e)
 {
 	for (unsigned kind = 0; kind < ws->n; kind++) {
 		struct workload *w = &ws->each[kind];
-		for (uint32_t i = 0; i < ws->o.processes; i++) {
+		for (uint32_t i = 0; i + 1 < w->processes_n; i++) {
 			struct process *p = &w->processes[i];
 			if (pthread_create(&p->thread, NULL, run_process, p)) {
 				join(ws);
@@ -541,6 +545,8 @@ static int read_all(struct workload *w, uint64_t deadline_ms, struct err *e)
 			n++;
 			continue;
 		}
+		if (w->error.code)
+			return workloads_error(w->all, e);
 		if (w->odd.code || clock_mono_ms() >= deadline_ms)
 			return err_set(e, ERR_TIMEOUT,
 				       "the final reads of the %s workload got no response",

@@ -18,7 +18,7 @@
  * is a failure. Histories are judged by the recorded operations, not by the final data. The final
  * reads, after the cluster has been healed, make that data part of the history.
  *
- * With an isolation level, the two workloads of txn_client.h run instead of these five.
+ * With an isolation level, the workloads of txn_client.h run instead of these five.
  *
  * Order of calls: new, start, (counts …), stop, judge, free. new, stop and judge block.
  *
@@ -59,6 +59,7 @@ struct workload_options {
 	char (*mysql)[SOURCE_ADDRESS_MAX]; /* with a level: the nodes' URLs; must outlive the
 					      workloads */
 	uint32_t mysql_n;
+	bool proxy; /* the only URL is that of a proxy */
 	/* Stops when one history has this many operations; 0: 1000000 */
 	uint32_t operations_max;
 };

@@ -75,6 +75,8 @@ static int read_fault_flags(struct check_run *run, struct err *e)
 				"--%s cannot be used with --faults, whose workloads are fixed",
 				others[i]);
 	}
+	c->proxy = cli_flag(cli, "proxy");
+	c->isolation = c->proxy ? HISTORY_REPEATABLE_READ : HISTORY_NO_ISOLATION;
 	if (cli_given(cli, "isolation")) {
 		c->isolation = history_isolation_find(cli_text(cli, "isolation"));
 		if (!c->isolation)
@@ -89,7 +91,7 @@ static int read_fault_flags(struct check_run *run, struct err *e)
 
 static int read_flags(struct check_run *run, struct err *e)
 {
-	static const char *const others[] = {"duration", "shards", "isolation", "dry-run"};
+	static const char *const others[] = {"duration", "shards", "isolation", "proxy", "dry-run"};
 	struct cli *cli = run->cli;
 	int64_t nodes = cli_number(cli, "nodes"), entries = cli_number(cli, "entries"),
 		clients = cli_number(cli, "clients"), batch = cli_number(cli, "batch");
@@ -194,6 +196,7 @@ static const struct flag check_flags[] = {
 	{"duration", 0, FLAG_DURATION, "TIME", "120s", "with --faults: duration, 5s to 1h"},
 	{"shards", 0, FLAG_NUMBER, "N", "3", "with --faults: data groups, 1 to 32"},
 	{"isolation", 0, FLAG_TEXT, "LEVEL", NULL, "with --faults: check MySQL transactions"},
+	{"proxy", 0, FLAG_BOOL, NULL, NULL, "with --faults: check MySQL clients of a proxy"},
 	{"dry-run", 'n', FLAG_BOOL, NULL, NULL, "only show the seed's faults"},
 	{"history", 0, FLAG_TEXT, "FILE", NULL, "check a recorded history; - is stdin"},
 	{0},
@@ -205,24 +208,29 @@ const struct command command_check = {
 	.arguments_max = 0,
 	.traits = COMMAND_OUTPUT,
 	.help = "check on temporary clusters that no acknowledged write is lost",
-	.details = "Creates clusters one at a time, in a temporary directory and on free ports, "
-		   "and tests elections, writes, restarts, a deleted log, a bare majority and "
-		   "killed nodes. After each step, every node's log is compared with the "
-		   "acknowledged writes. If one is missing or out of order, the exit code is 7 and "
-		   "the files are kept; otherwise they are always removed. Use 'drover test' for a "
-		   "cluster that is in use.\n\n"
-		   "With --faults, five workloads run on a temporary cluster while its nodes are "
-		   "killed, paused, restarted and partitioned. The cluster is then healed, the "
-		   "clients' histories are checked and the nodes' data is compared. The same seed "
-		   "gives the same faults. The exit code is 7 for a violation and 1 if the cluster "
-		   "did not recover; both keep the files.\n\n"
-		   "With --isolation " HISTORY_ISOLATION_NAMES
-		   ", the workloads are interactive transactions over the MySQL protocol at all "
-		   "nodes, checked for the anomalies that the level forbids.\n\n"
-		   "With --history, nothing is started: a history in JSON lines (see "
-		   "drover-faults(7)) is checked against its consistency model. Exit codes: 0 "
-		   "consistent, 7 violated (the operations are listed), 1 undecided within the "
-		   "search limits.",
+	.details =
+		"Creates clusters one at a time, in a temporary directory and on free ports, "
+		"and tests elections, writes, restarts, a deleted log, a bare majority and "
+		"killed nodes. After each step, every node's log is compared with the "
+		"acknowledged writes. If one is missing or out of order, the exit code is 7 and "
+		"the files are kept; otherwise they are always removed. Use 'drover test' for a "
+		"cluster that is in use.\n\n"
+		"With --faults, five workloads run on a temporary cluster while its nodes are "
+		"killed, paused, restarted and partitioned. The cluster is then healed, the "
+		"clients' histories are checked and the nodes' data is compared. The same seed "
+		"gives the same faults. The exit code is 7 for a violation and 1 if the cluster "
+		"did not recover; both keep the files.\n\n"
+		"With --isolation " HISTORY_ISOLATION_NAMES
+		", the workloads are interactive transactions over the MySQL protocol at all "
+		"nodes, checked for the anomalies that the level forbids.\n\n"
+		"With --proxy, these transactions (by default repeatable-read) and autocommit "
+		"statements go through a 'drover proxy', and the faults hit the nodes that serve "
+		"them. The clients never retry or reconnect; a lost connection gives exit code "
+		"1.\n\n"
+		"With --history, nothing is started: a history in JSON lines (see "
+		"drover-faults(7)) is checked against its consistency model. Exit codes: 0 "
+		"consistent, 7 violated (the operations are listed), 1 undecided within the "
+		"search limits.",
 	.flags = check_flags,
 	.run = run_check,
 };

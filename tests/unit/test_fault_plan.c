@@ -191,6 +191,28 @@ static void plans_keep_to_their_bounds(void **state)
 	}
 }
 
+static void plans_for_a_proxy_hit_one_leader_at_a_time(void **state)
+{
+	(void)state;
+	for (uint32_t seed = 0; seed < SEEDS; seed++) {
+		struct fault_plan *plan =
+			plan_of(seed, PLAN_DURATION_MIN_MS + 1000 * seed, 3 + seed % 7);
+		uint32_t lost_ms = 0;
+		fault_plan_for_proxy(plan);
+		assert_true(plan->n > 0);
+		for (uint32_t i = 0; i < plan->n; i++) {
+			const struct plan_fault *f = &plan->faults[i];
+			check_fault(plan, f);
+			assert_true(i == 0 || end_of(f - 1) < f->at_ms);
+			assert_true(f->takes_quorum || (f->leader && f->group > 0));
+			lost_ms += f->takes_quorum ? f->for_ms : 0;
+		}
+		assert_true(lost_ms * 4 <= plan->duration_ms);
+		assert_true(lost_ms > 0 || plan->duration_ms < 60000);
+		fault_plan_free(plan);
+	}
+}
+
 static void every_kind_and_shape_comes_up(void **state)
 {
 	static const uint32_t sizes[] = {3, 5};
@@ -255,6 +277,7 @@ int main(void)
 		cmocka_unit_test(a_replica_is_taken_now_and_then_and_changes_nothing_else),
 		cmocka_unit_test(other_seeds_give_other_plans),
 		cmocka_unit_test(plans_keep_to_their_bounds),
+		cmocka_unit_test(plans_for_a_proxy_hit_one_leader_at_a_time),
 		cmocka_unit_test(every_kind_and_shape_comes_up),
 		cmocka_unit_test(a_fault_is_told_in_words),
 	};

@@ -2,17 +2,16 @@
 
 #include "common/clock.h"
 #include "console/cli/running_load.h"
+#include "console/control/child.h"
 #include "console/control/ports.h"
 #include "console/load/result/results_folder.h"
 #include "console/load/run/watch.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -42,25 +41,6 @@ static void worker_path(const struct run *r, uint32_t worker, const char *extens
 
 /* --- processes --- */
 
-/* In the new process: only calls that are allowed after fork. */
-static void become(char *const *arguments, int input, int log, pid_t parent)
-{
-	sigset_t none;
-
-	sigemptyset(&none);
-	sigprocmask(SIG_SETMASK, &none, NULL);
-	/* ^C on the terminal reaches only drover, which ends the workers in order. */
-	setpgid(0, 0);
-	prctl(PR_SET_PDEATHSIG, SIGTERM);
-	if (getppid() == parent && dup2(input, 0) >= 0 && dup2(log, 1) >= 0 && dup2(log, 2) >= 0) {
-		execv("/proc/self/exe", arguments);
-		/* Under an emulator, the kernel may be unable to run that file. */
-		if (errno == ENOEXEC)
-			execvp(program_invocation_name, arguments);
-	}
-	_exit(127);
-}
-
 static int start_process(struct run *r, uint32_t worker, struct err *e)
 {
 	char name[32], json_path[4200], log_path[4200], workers[16];
@@ -89,18 +69,9 @@ static int start_process(struct run *r, uint32_t worker, struct err *e)
 		arguments[n++] = r->o->arguments[i];
 	}
 	arguments[n] = NULL;
-	int input = open("/dev/null", O_RDONLY | O_CLOEXEC);
-	int log = open(log_path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666);
-	pid_t parent = getpid(), pid = input < 0 || log < 0 ? -1 : fork();
-	int failed = errno;
-	if (pid == 0)
-		become((char *const *)arguments, input, log, parent);
-	if (input >= 0)
-		close(input);
-	if (log >= 0)
-		close(log);
+	pid_t pid = child_start(arguments, log_path);
 	if (pid < 0)
-		return err_sys(e, ERR_IO, failed, "cannot start %s", name);
+		return err_sys(e, ERR_IO, errno, "cannot start %s", name);
 	r->processes[worker - 1].pid = pid;
 	return 0;
 }
