@@ -28,7 +28,7 @@ DEBS_DEB := debhelper
 DEBS_DIST := libunistring-dev libcurl4-gnutls-dev
 DEBS_FUZZ := clang libclang-rt-dev
 # Those that figures are compared with: only 'make bench' installs them.
-DEBS_BENCH := mariadb-server galera-4 etcd-server golang-etcd-server-dev libdqlite-dev glusterfs-server time
+DEBS_BENCH := mariadb-server galera-4 etcd-server golang-etcd-server-dev libdqlite-dev glusterfs-server time haproxy
 DEBS = $(DEBS_BUILD) $(DEBS_CHECK) $(DEBS_LINT)
 # These may have been installed from elsewhere, and Debian's would replace them.
 DEBS_PRESENT = $(shell type node >/dev/null 2>&1 && echo nodejs; type npm >/dev/null 2>&1 && echo npm; \
@@ -185,6 +185,14 @@ build/gitea/bin/gitea build/mysql-client/bin/mysql build/mysql-server/bin/mysqld
 		build/kubelet/bin/kubelet:
 	@command -v micromamba >/dev/null || { echo 'install micromamba, which fetches $(PACKAGE) from conda-forge' >&2; exit 1; }
 	@micromamba create -q -y -p $(abspath $(@D)/..) --override-channels -c conda-forge $(PACKAGE)
+
+# Debian's WordPress and its default theme, unpacked: installing them would set up a web server.
+build/wordpress:
+	@rm -rf $@.new && mkdir -p $@.new
+	@cd $@.new && apt-get -qq download wordpress $$(apt-cache depends wordpress | grep -o 'wordpress-theme-[a-z]*') && \
+		for deb in *.deb; do dpkg -x $$deb . && rm $$deb || exit 1; done
+	@ln -sfr $(CLIENTS)/wp-config.php $@.new/usr/share/wordpress/wp-config.php
+	@mv $@.new $@
 
 # Checks all libraries at once, so that a machine without them is told what to install, and not one header
 # after the other. Only drover-mount needs FUSE.
@@ -463,7 +471,7 @@ long: deps
 	@BREAKS=20 SEED=$${SEED:-$$RANDOM} $(MAKE) --no-print-directory check-e2e E2E=admin_dies
 	@DUMP_ROUNDS=20 COMPARISONS=12000 PRIVILEGE_SETS=200 RELEASED=1 $(MAKE) --no-print-directory \
 		released-0.1.0 check-e2e E2E="mysql_dump mysql_numbers privileges_mariadb mysql_first_release"
-	@$(MAKE) --no-print-directory test TESTS="mysql_programs mysql_gitea"
+	@$(MAKE) --no-print-directory test TESTS="mysql_programs mysql_gitea wordpress"
 	@E2E_PATIENCE=20 $(MAKE) --no-print-directory test TESTS="mysql_fuzz_live growth"
 	@IMAGE_FROM_SOURCE=1 B=$(B) DROVER=$(abspath $(B)/drover) tests/e2e/image.t
 	@$(MAKE) --no-print-directory SAN=address,undefined THOROUGH=1 test TESTS="unit sim"
@@ -495,7 +503,7 @@ scale: deps
 
 bench: DEBS += $(DEBS_BENCH)
 bench: deps
-	@$(MAKE) $(ALL_CORES) --no-print-directory progs peers $(B)/e2e/droverd-serial
+	@$(MAKE) $(ALL_CORES) --no-print-directory progs peers $(B)/e2e/droverd-serial build/wordpress
 	-@$(MAKE) -s build/mysql-server/bin/mysqld # without it, only the comparisons with MySQL fail
 	@B=$(B) scripts/bench $(BENCH)
 
