@@ -1,0 +1,142 @@
+/* What applications notice of failing nodes through the proxy, and what the proxy costs, beside
+ * HAProxy and a node's own port. tests/bench/proxy.py takes the measurements. */
+#include "tests/bench/bench.h"
+
+#define ROWS_MAX 4
+#define ROUTES 3
+
+enum goal { NONE, AT_LEAST, NEVER_ABOVE };
+
+struct row {
+	const char *suffix; /* of its name, after that of the measurement */
+	const char *what, *unit;
+	enum goal kind;
+	double goal;
+};
+
+struct measurement {
+	const char *name, *method;
+	struct row rows[ROWS_MAX];
+};
+
+static const struct row routes[ROUTES] = {
+	{.suffix = ""},
+	{.suffix = "_haproxy", .what = "    through HAProxy"},
+	{.suffix = "_direct", .what = "    with one node's address"},
+};
+
+#define WORDPRESS(when)                                                              \
+	"three clients request pages, posts and uploads; the sum of all runs",       \
+	{                                                                            \
+		{"", "WordPress, failed requests " when, "", NEVER_ABOVE, 0},        \
+			{"_logged", "  lines in its error log", "", NEVER_ABOVE, 0}, \
+		{                                                                    \
+			"_requests", "  all requests", "", NONE, 0                   \
+		}                                                                    \
+	}
+
+static const struct measurement measurements[] = {
+	{"proxy_wordpress_kill", WORDPRESS("when its node is killed")},
+	{"proxy_wordpress_restart", WORDPRESS("in a rolling restart")},
+	{"proxy_wordpress_upgrade", WORDPRESS("in an upgrade from 0.3.0")},
+	{"proxy_kills",
+	 "16 persistent connections, 2 ms between INSERTs; 30 kills of the leader",
+	 {{"", "errors of autocommit INSERTs through 30 kills", "", NEVER_ABOVE, 0},
+	  {"_wrong", "  rows lost or doubled", "", NEVER_ABOVE, 0},
+	  {"_rows", "  rows acknowledged", "", NONE, 0}}},
+	{"proxy_pause",
+	 "the longest time between two acknowledged INSERTs on any of 4 connections",
+	 {{"_kill", "longest pause when the serving node is killed", "ms", NEVER_ABOVE, 300},
+	  {"_freeze", "longest pause when it is frozen", "ms", NEVER_ABOVE, 3000},
+	  {"_cut", "longest pause when it is cut off", "ms", NEVER_ABOVE, 3000}}},
+	{"proxy_point_select",
+	 "sysbench, 16 connections to the leader, 200,000 rows, alternating runs of 1 s",
+	 {{"", "linearizable point_select, relative to HAProxy", "times", AT_LEAST, 0.9},
+	  {"_rate", "  through the proxy", "/s", NONE, 0},
+	  {"_session", "the same with session reads", "times", AT_LEAST, 0.9},
+	  {"_session_rate", "  through the proxy", "/s", NONE, 0}}},
+	{"proxy_memory",
+	 "resident memory, after one query on each connection; no TLS",
+	 {{"", "memory of the proxy with 1,000 idle connections", "MiB", NEVER_ABOVE, 32}}},
+	{"proxy_no_quorum",
+	 "the front page, whatever it shows, 10 s after both followers were killed",
+	 {{"", "a WordPress page without a quorum", "ms", NEVER_ABOVE, 1000}}},
+};
+
+/* Makes a figure for each row and route. Returns their number. */
+static size_t make_figures(const struct measurement *m, struct figure *ret_figures,
+			   char ret_names[][64])
+{
+	size_t n = 0;
+
+	for (const struct row *r = m->rows; r < m->rows + ROWS_MAX && r->what; r++) {
+		for (int i = 0; i < ROUTES; i++, n++) {
+			snprintf(ret_names[n], sizeof ret_names[n], "%s%s%s", m->name, r->suffix,
+				 routes[i].suffix);
+			ret_figures[n] = (struct figure){
+				.name = ret_names[n],
+				.what = i ? routes[i].what : r->what,
+				.unit = r->unit,
+				.method = m->method,
+				.no_goal = i || r->kind == NONE,
+				.goal = i ? 0 : r->goal,
+				.at_most = r->kind == NEVER_ABOVE,
+				.worst_at_most = !i && r->kind == NEVER_ABOVE ? r->goal : 0,
+			};
+		}
+	}
+	return n;
+}
+
+static int measure(struct bench *b, const struct measurement *m)
+{
+	struct figure figures[ROWS_MAX * ROUTES];
+	char names[ROWS_MAX * ROUTES][64], line[1000], name[64];
+	size_t n = make_figures(m, figures, names);
+	double value;
+
+	snprintf(line, sizeof line,
+		 "DROVER=$DROVER_COMMAND unshare --net sh -c 'ip link set lo up; exec "
+		 "tests/bench/proxy.sh %s %u %u'",
+		 m->name, b->runs, b->seconds);
+	FILE *f = popen(line, "re");
+	if (!f)
+		return err_sys(&b->err, ERR_IO, errno, "tests/bench/proxy.sh");
+	while (fgets(line, sizeof line, f)) {
+		if (sscanf(line, "figure: %63s %lf", name, &value) != 2) {
+			fputs(line, stderr);
+			continue;
+		}
+		for (size_t i = 0; i < n; i++) {
+			if (strcmp(name, names[i]) == 0)
+				figure_add(&figures[i], value);
+		}
+	}
+	if (pclose(f) != 0)
+		return err_set(&b->err, ERR_IO, "%s: the measurement failed", m->name);
+	for (size_t i = 0; i < n; i++) {
+		if (figures[i].n || !figures[i].no_goal)
+			bench_tell(&figures[i]);
+	}
+	return 0;
+}
+
+static int run(struct bench *b)
+{
+	int rc = 0;
+
+	for (size_t i = 0; i < sizeof measurements / sizeof measurements[0] && !cli_interrupted();
+	     i++) {
+		const struct measurement *m = &measurements[i];
+		if ((bench_wants(b, "proxy") || bench_wants(b, m->name)) && measure(b, m))
+			rc = b->err.code;
+	}
+	return rc;
+}
+
+int main(int argc, char **argv)
+{
+	static struct bench b = {.command = {.name = "bench_proxy"}, .runs = 5, .seconds = 5};
+
+	return bench_main(&b, argc, argv, run);
+}
