@@ -22,7 +22,7 @@ for ((seed = first; seed < first + ${SEEDS:-1} && !failed; seed++)); do
 	MYSQL_LOOPS=${MYSQL_LOOPS:-$((1 << (seed + 1) % 4))} STATISTICS=yes \
 		start_cluster "seed$seed" --nodes 3 --replicas 1 --mysql-defaults
 	for node in 1 2 3 4; do
-		wait_for 60 log_has "$node" 'feature level [3-9]'
+		wait_for 60 log_has "$node" 'feature level [4-9]'
 	done
 	TMPDIR=$C PYTHONPATH=$ROOT/tests/e2e/clients:$ROOT/tests/e2e/sqlfuzz /usr/bin/python3 -B \
 		"$ROOT/tests/e2e/combined" "$DROVER" "$C/cluster.ini" "$base" "$spare" --seed "$seed" \

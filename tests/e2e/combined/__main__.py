@@ -1,4 +1,4 @@
-"""Runs all features at once against a cluster of three voters and a replica. The exit status is 1 on a fault.
+"""Runs all features at once against three voters, a replica and a proxy. The exit status is 1 on a fault.
 
 A round lasts until every kind of fault has happened and every operation has succeeded often enough. Then the
 clients stop, and the oracles run.
@@ -22,7 +22,8 @@ import faults
 import job
 import oracles
 import schema
-from world import World
+import servers
+from world import PROXY, World
 
 
 def parse_arguments():
@@ -61,10 +62,11 @@ def run(world, arguments):
     end = time.monotonic() + arguments.duration
     schema.create(world)
     jobs = load_jobs(world, [name for name in arguments.jobs.split(",") if name])
-    for number in itertools.count(1):
-        run_round(world, jobs, number)
-        if time.monotonic() >= end:
-            break
+    with servers.proxy(world, world.port(PROXY, "mysql"), world.directory):
+        for number in itertools.count(1):
+            run_round(world, jobs, number)
+            if time.monotonic() >= end:
+                break
     world.shut_down()
 
 

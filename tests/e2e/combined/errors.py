@@ -41,7 +41,8 @@ class Transient(Kind):
         return FORGED not in error.message and super().matches(error)
 
 
-# A session reports a lost connection as "node down" only if the test has ended that node.
+# A session reports a lost connection as "node down" only if the test has ended that node, or if the
+# proxy may close it.
 NODE_DOWN = Kind("node down", ("node down", ""))
 UNKNOWN = Kind("unknown outcome", (1105, "^Outcome unknown"), ("UNKNOWN_OUTCOME", ""),
                ("exit 6", "may or may not have been applied"))

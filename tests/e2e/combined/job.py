@@ -10,7 +10,8 @@ To add a feature, add a module or an operation:
 Each combination of the keyword arguments is a case, and must succeed `least` times in every round. An
 operation that returns False has only prepared itself, and is not counted. It gets `job.session` for its
 protocol, at a random node and in `job.database`. Each module must also succeed in both databases, at the
-leader and at a follower, unless it sets ANYWHERE. THREADS is its number of threads.
+leader, at a follower and, if it uses MySQL, through the proxy, unless it sets ANYWHERE.
+THREADS is its number of threads.
 """
 import collections
 import contextlib
@@ -21,7 +22,7 @@ import errors
 import sessions
 from errors import Failed, Wrong, expect
 from schema import DATABASES
-from world import REPLICA, VOTERS
+from world import PROXY, REPLICA, VOTERS
 
 Case = collections.namedtuple("Case", "label function arguments allowed least")
 KEYS_PER_JOB = 10**7
@@ -54,6 +55,8 @@ class Job:
         yield from ((case.label, case.least) for case in self.cases)
         if not getattr(self.module, "ANYWHERE", False):
             yield from (((self.feature, where), 1) for where in (*DATABASES, "leader", "follower"))
+            if any(case.arguments.get("protocol") in sessions.MYSQL for case in self.cases):
+                yield (self.feature, "proxy"), 1
 
     def run(self):
         tally = self.world.tally
@@ -70,16 +73,17 @@ class Job:
     def attempt(self, case):
         arguments, world = dict(case.arguments), self.world
         self.case, self.database = case, arguments.pop("database", None) or self.rng.choice(DATABASES)
-        node = arguments.pop("node", None) or self.choose_node()
         protocol, user = arguments.pop("protocol", sessions.NATIVE), arguments.pop("user", None)
+        node = arguments.pop("node", None) or self.choose_node(protocol)
         self.session = self.connect(protocol, node, user)
-        role = "leader" if node == world.leader else "follower"
+        role = "proxy" if node == PROXY else "leader" if node == world.leader else "follower"
         try:
             if case.function(self, **arguments) is not False:
                 world.tally.count(case.label, (self.feature, self.database), (self.feature, role))
         except Failed as error:
             self.tolerate(error)
-            if self.session.is_mysql and (errors.NODE_DOWN.matches(error) or self.rng.random() < 0.2):
+            gives_up = node != PROXY and self.rng.random() < 0.2
+            if self.session.is_mysql and (errors.NODE_DOWN.matches(error) or gives_up):
                 self.disconnect(self.session)
 
     def tolerate(self, error):
@@ -91,8 +95,10 @@ class Job:
 
     # --- sessions ---
 
-    def choose_node(self):
+    def choose_node(self, protocol):
         """Rarely one that is cut off, where a request waits for long."""
+        if protocol in sessions.MYSQL and self.rng.random() < 0.3:
+            return PROXY
         avoided = self.world.cut_off if self.rng.random() < 0.97 else ()
         return self.rng.choice([node for node in VOTERS if node in self.world.pids and node not in avoided])
 

@@ -11,7 +11,7 @@ from decimal import Decimal
 import hostile
 from cluster import eventually
 from errors import expect
-from sessions import PASSWORD, Http, Text
+from sessions import ADMIN, PASSWORD, Http, Text
 from world import VOTERS
 
 MERGING, STRICT = DATABASES = ("shop", "office")
@@ -74,6 +74,7 @@ SETTINGS = ["store.online_rows=5", "transactions.lock_wait_ms=2000", "transactio
 def create(world):
     rng = random.Random(f"{world.seed} schema")
     world.command("config", "set", *SETTINGS)
+    world.native(f"CREATE USER {ADMIN} PASSWORD '{PASSWORD}' ROLE admin")
     for user in USERS:
         world.native(f"CREATE USER {user} PASSWORD '{PASSWORD}' ROLE writer")
     for database in DATABASES:

@@ -11,13 +11,14 @@ import pymysql
 
 from client import Client
 from errors import Failed, Wrong
-from world import PATIENCE_S
+from world import PATIENCE_S, PROXY
 
 TEXT, PREPARED, HTTP, NATIVE = "mysql", "prepared", "http", "native"
 MYSQL = (TEXT, PREPARED)
 THREE = (TEXT, HTTP, NATIVE)
 ALL = (*MYSQL, HTTP, NATIVE)
 PASSWORD = "combined-pass-1"
+ADMIN = "operator"  # instead of root, because the proxy's clients need a password
 
 Result = collections.namedtuple("Result", "rows changed queued", defaults=(None, False))
 
@@ -29,6 +30,8 @@ def fill(sql, texts):
 
 class Session:
     is_mysql = False
+    may_be_closed = False  # by the proxy, because the session has something that cannot move
+    remembered = None  # for its job
 
     def __init__(self, world, node, database, user=None, log=lambda line: None):
         self.world, self.node, self.database, self.user, self.log = world, node, database, user, log
@@ -44,21 +47,37 @@ class Session:
         return self.request(statements)
 
     def lost(self, error):
-        return Failed("node down" if self.world.was_down(self.node, self.opened) else "connection lost",
-                      f"n{self.node}: {error!r}")
+        excused = self.may_be_closed or self.world.was_down(self.node, self.opened)
+        return Failed("node down" if excused else "connection lost", f"n{self.node}: {error!r}")
+
+    def login(self):
+        user = self.user or (ADMIN if self.node == PROXY else None)
+        return {"user": user or "root", "password": PASSWORD if user else ""}
 
     def close(self):
         pass
+
+
+class Connection(pymysql.Connection):
+    has_part = False  # of the response to its latest query
+
+    def query(self, *arguments, **options):
+        self.has_part = False
+        return super().query(*arguments, **options)
+
+    def _read_bytes(self, count):
+        data = super()._read_bytes(count)
+        self.has_part = True
+        return data
 
 
 class Text(Session):
     protocol, is_mysql, connection = TEXT, True, None
 
     def connect(self):
-        return pymysql.connect(host="127.0.0.1", port=self.world.port(self.node, "mysql"),
-                               user=self.user or "root", password=PASSWORD if self.user else "",
-                               database=self.database, autocommit=None, charset="utf8mb4",
-                               local_infile=True, read_timeout=PATIENCE_S, connect_timeout=PATIENCE_S)
+        return Connection(host="127.0.0.1", port=self.world.port(self.node, "mysql"), **self.login(),
+                          database=self.database, autocommit=None, charset="utf8mb4", local_infile=True,
+                          read_timeout=PATIENCE_S, connect_timeout=PATIENCE_S)
 
     def request(self, statements, streamed=False):
         (sql, parameters), = statements
@@ -75,6 +94,8 @@ class Text(Session):
             return Result(rows, changed, bool(queued))
         except pymysql.MySQLError as error:
             if error.args[0] in (0, 2003, 2006, 2013):
+                if self.node == PROXY and self.connection and self.connection.has_part:
+                    self.may_be_closed = True
                 raise self.lost(error) from None
             raise Failed(error.args[0], error.args[-1]) from None
 
@@ -84,7 +105,7 @@ class Text(Session):
 
 
 class Prepared(Session):
-    """The binary protocol, as root. Results are strings."""
+    """The binary protocol. Results are strings."""
     protocol, is_mysql, client = PREPARED, True, None
 
     def request(self, statements):
@@ -93,7 +114,7 @@ class Prepared(Session):
         sql = fill(sql, ["CAST(? AS BINARY)" if isinstance(value, bytes) else "?" for value in parameters])
         try:
             if not self.client:
-                self.client = Client(self.world.port(self.node, "mysql"))
+                self.client = Client(self.world.port(self.node, "mysql"), **self.login())
                 self.client.socket.settimeout(PATIENCE_S)
                 self.checked(self.client.run(f"USE {self.database}"))
             result = self.checked(self.client.run(sql, list(parameters) or None))

@@ -18,6 +18,7 @@ from ledger import Ledger
 from tally import Tally
 
 VOTERS, REPLICA = (1, 2, 3), 4
+PROXY = 6  # stands for a node in sessions, and has the MySQL port that this node would have
 PATIENCE_S = 120 * int(os.environ.get("E2E_PATIENCE", 1))  # only a hang takes this long
 OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
@@ -125,7 +126,7 @@ class World(Site):
         return int((self.directory / f"node{node}/droverd.pid").read_text())
 
     def was_down(self, node, since):
-        return self.down_until[node] >= since
+        return node != PROXY and self.down_until[node] >= since
 
     def end_node(self, node, how):
         with self.lock:

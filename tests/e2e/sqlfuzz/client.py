@@ -1,6 +1,7 @@
 """A MySQL client for text and prepared statements. PyMySQL has no prepared statements."""
 import collections
 import decimal
+import hashlib
 import socket
 import struct
 
@@ -70,18 +71,26 @@ def encode(value):
     return kind, struct.pack('<BH', 252, len(data)) + data
 
 
-class Client:
-    """Logs in as root, without a password."""
+def scramble(password, nonce):
+    """For mysql_native_password."""
+    once = hashlib.sha1(password.encode()).digest()
+    mask = hashlib.sha1(nonce + hashlib.sha1(once).digest()).digest()
+    return bytes(a ^ b for a, b in zip(once, mask)) if password else b''
 
-    def __init__(self, port):
+
+class Client:
+    def __init__(self, port, user='root', password=''):
         self.socket = socket.create_connection(('127.0.0.1', port), timeout=120)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.input = self.socket.makefile('rb')
-        self.receive()
-        self.send(struct.pack('<IIB23x', 0x8a205, 1 << 24, 45) + b'root\0\0caching_sha2_password\0', 1)
+        greeting = self.receive().partition(b'\0')[2]
+        proof = scramble(password, greeting[4:12] + greeting[31:43])
+        method = b'mysql_native_password' if password else b'caching_sha2_password'
+        self.send(struct.pack('<IIB23x', 0x8a205, 1 << 24, 45) +
+                  b'%s\0%c%s%s\0' % (user.encode(), len(proof), proof, method), 1)
         reply = self.receive()
         if reply[0] == 0xfe:
-            self.send(b'', 3)
+            self.send(scramble(password, reply[-21:-1]), 3)
             reply = self.receive()
         if reply[0]:
             raise ConnectionError(reply)
