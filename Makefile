@@ -466,7 +466,7 @@ long: deps
 		load_workload_current compose_v2 kubelet"
 	@$(MAKE) --no-print-directory test TESTS="upgrade upgrade_0.2 fs_remove_0.2 whole_rows_released"
 	@RELEASE=0.1.0 $(MAKE) --no-print-directory released-0.1.0 test TESTS="restore_released container_cluster"
-	@RELEASE=0.2.0 $(MAKE) --no-print-directory released-0.2.0 test TESTS="restore_released fs_sessions fs_upgrade up_hosts"
+	@RELEASE=0.2.0 $(MAKE) --no-print-directory released-0.2.0 test TESTS="restore_released fs_sessions fs_upgrade up_hosts proxy_release"
 	@RELEASED=1 $(MAKE) --no-print-directory released-0.2.0 check-e2e E2E="fs_model user_shards"
 	@BREAKS=20 SEED=$${SEED:-$$RANDOM} $(MAKE) --no-print-directory check-e2e E2E=admin_dies
 	@DUMP_ROUNDS=20 COMPARISONS=12000 PRIVILEGE_SETS=200 RELEASED=1 $(MAKE) --no-print-directory \

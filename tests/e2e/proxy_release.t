@@ -13,20 +13,20 @@ READY='n1=ready n2=ready n3=ready'
 
 follows_upgrade() { # NAME [FLAG...]
 	local node
-	DROVER=$OLD/drover DROVER_AGENT=$OLD/droverd STATISTICS=yes start_cluster "$@" --nodes 3
+	DROVER=$OLD/drover STATISTICS=yes make_cluster "$@" --nodes 3
+	for node in 1 2 3; do
+		set_key "$node" listen anonymous_loopback yes
+	done
+	DROVER_AGENT=$OLD/droverd must start all
+	wait_for 60 has_health healthy
 	run d user add web --role proxy
 	like "$code $err" '^[1-8] .*needs feature level 4' "$1: the release has no role proxy"
 	add_proxy reader
 	start_proxy
 	sees "$READY" "$1: a reader's proxy sees the old nodes"
-	like "$(client -u root -e 'SELECT 1')" '^ERROR' "$1: its clients do not get in without a password"
-
-	must stop all --yes
-	for node in 1 2 3; do
-		set_key "$node" listen anonymous_loopback no
-	done
-	DROVER_AGENT=$OLD/droverd must start all
-	sees "$READY" "$1: the nodes now demand passwords"
+	is "$(my 1 'SELECT 1')" 1 "$1: they admit local clients without a password"
+	like "$(client -u root -e 'SELECT 1')" '^ERROR 1045.*needs a password' \
+		"$1: but not the proxy's"
 	serves "$1: the proxy routes"
 	like "$(client -u app -pwrong -e 'SELECT 1')" '^ERROR 1045' "$1: a wrong password is refused"
 	must transfer 1
