@@ -122,7 +122,7 @@ static json_t *printable(const char *text)
 	char copy[HEALTH_TEXT_MAX];
 	size_t n = 0;
 
-	for (; text[n] && n < sizeof copy - 1; n++)
+	for (; n < sizeof copy - 1 && text[n]; n++)
 		copy[n] = text[n] >= ' ' && text[n] <= '~' ? text[n] : '?';
 	return json_stringn(copy, n);
 }
