@@ -419,6 +419,8 @@ static void a_written_agent_file_reads_back_the_same(void **state)
 	(void)state;
 	for (int changed = 0; changed < 2; changed++) {
 		assert_int_equal(read_agent(AGENT, a, &e), 0);
+		if (changed)
+			strcpy(a->mysql, "127.0.0.1:3306");
 		for (size_t i = 0; changed && i < n; i++) {
 			uint64_t least = rows[i].least;
 			void *field = (char *)a + rows[i].offset;
