@@ -468,6 +468,7 @@ long: deps
 	@RELEASE=0.1.0 $(MAKE) --no-print-directory released-0.1.0 test TESTS="restore_released container_cluster"
 	@RELEASE=0.2.0 $(MAKE) --no-print-directory released-0.2.0 test TESTS="restore_released fs_sessions fs_upgrade up_hosts proxy_release"
 	@RELEASED=1 $(MAKE) --no-print-directory released-0.2.0 check-e2e E2E="fs_model user_shards"
+	@ROUNDS=10 $(MAKE) --no-print-directory test TESTS=failover
 	@BREAKS=20 SEED=$${SEED:-$$RANDOM} $(MAKE) --no-print-directory check-e2e E2E=admin_dies
 	@DUMP_ROUNDS=20 COMPARISONS=12000 PRIVILEGE_SETS=200 RELEASED=1 $(MAKE) --no-print-directory \
 		released-0.1.0 check-e2e E2E="mysql_dump mysql_numbers privileges_mariadb mysql_first_release"

@@ -170,7 +170,11 @@ static void in_closed(void *ctx, struct link *l, const struct err *why)
 	struct peer *peer = peers_find(p, link_peer(l)->node_id);
 	if (peer && peer->heard_on == l)
 		peer->heard_on = NULL;
+	bool down = peer && !peer->fast.up;
 	pthread_mutex_unlock(&p->lock);
+	/* A dead leader's last messages may have arrived after the first report, and undone it. */
+	if (down)
+		p->ev.down(p->ev.ctx, link_peer(l)->node_id);
 }
 
 struct link_events peers_in(struct peers *p)

@@ -206,6 +206,21 @@ void raft_election_durable(struct raft *r, const struct raft_event *ev, struct r
 		campaign_ask(r, ev, up);
 }
 
+/* Followers notice a leader's death at the same time, so they can take turns in the order of their
+ * ids. Random delays would have to be much longer to make split votes as rare. */
+static uint64_t turn_ms(const struct raft *r)
+{
+	uint64_t span_ms = r->options.election_min_ms - r->options.heartbeat_ms;
+	unsigned before = 0, voters = 0;
+
+	for (unsigned i = 0; i < r->config.n; i++) {
+		raft_id id = r->peers[i].id;
+		voters += raft_votes(r, id);
+		before += raft_votes(r, id) && id != r->leader && id < r->options.id;
+	}
+	return span_ms * before / (voters + 1);
+}
+
 void raft_election_link_down(struct raft *r, const struct raft_event *ev, raft_id peer)
 {
 	uint64_t soon_ms;
@@ -215,8 +230,7 @@ void raft_election_link_down(struct raft *r, const struct raft_event *ev, raft_i
 	/* Most likely the leader's process has died. If only this link has failed, pre-vote
 	 * prevents harm: the others still hear the leader and refuse. */
 	r->following.link_down = true;
-	soon_ms = ev->now_ms + r->options.heartbeat_ms +
-		  ev->random % (r->options.election_min_ms - r->options.heartbeat_ms);
+	soon_ms = ev->now_ms + r->options.heartbeat_ms + turn_ms(r);
 	if (soon_ms < r->election_ms) {
 		MARK(election_sooner_for_a_broken_link);
 		r->election_ms = soon_ms;

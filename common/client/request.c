@@ -163,7 +163,9 @@ static void later(struct caller *k)
 	uint64_t pause_us = (uint64_t)k->backoff_ms * 1000;
 
 	pause_us = pause_us / 2 + randombytes_uniform((uint32_t)(pause_us / 2 + 1));
-	k->backoff_ms = k->backoff_ms * 2 < c->retry_max_ms ? k->backoff_ms * 2 : c->retry_max_ms;
+	/* Doubling could make a node's clients wait twice as long as an election takes. */
+	uint32_t next_ms = k->backoff_ms + (k->as_other ? k->backoff_ms / 8 + 1 : k->backoff_ms);
+	k->backoff_ms = next_ms < c->retry_max_ms ? next_ms : c->retry_max_ms;
 	k->hops = 0;
 	uint64_t due_us = now_us + pause_us < k->deadline_us ? now_us + pause_us : k->deadline_us;
 	if (k->given_up || atomic_load(&c->freeing))

@@ -290,12 +290,19 @@ static void a_broken_link_to_the_leader_brings_the_election_forward(void **state
 	lone_unreachable(l, 2);
 	assert_int_equal(raft_role(&l->r), RAFT_FOLLOWER);
 	assert_int_equal(l->up.messages_n, 0);
-	assert_int_equal(l->up.deadline_ms, l->now_ms + 150);
-	l->random = 249 + 250;
-	lone_unreachable(l, 2); /* later than what was drawn before: that stays */
-	assert_int_equal(l->up.deadline_ms, l->now_ms + 150);
-	lone_wait(l, 150);
+	assert_int_equal(l->up.deadline_ms, l->now_ms + 50);
+	lone_wait(l, 20);
+	lone_unreachable(l, 2); /* a second report does not postpone it */
+	assert_int_equal(l->up.deadline_ms, l->now_ms + 30);
+	lone_wait(l, 30);
 	assert_int_equal(lone_count(l, RAFT_PRE_VOTE), 2);
+
+	/* Node 3 leaves the first turn to node 1. */
+	lone_start(l, 3, 0);
+	hear_leader(2, 1);
+	l->r.options.id = 3;
+	lone_unreachable(l, 2);
+	assert_int_equal(l->up.deadline_ms, l->now_ms + 112);
 }
 
 static void who_lost_the_link_to_the_leader_votes_until_it_is_heard_again(void **state)

@@ -98,7 +98,8 @@ def load(name, works):
 def planned_stops():
     for _ in range(ROUNDS):
         lead(1)
-        with load("the leader restarts", [write_and_read] * 3 + [transaction(s) for s in (0, 0, 0, 0.4, 1.5)]):
+        with load("the leader restarts",
+                  [write_and_read] * 3 + [transaction(s) for s in (0, 0, 0, 0.4, 1.5)]):
             cluster.run("restart", 1)
     lead(1)
     idle = session(2)
@@ -110,13 +111,21 @@ def planned_stops():
     cluster.run("start", 1)
 
 
-def failed_leaders():
-    for fault, remedy in [(["kill", 1], ["start", 1]), (["pause", 1], ["resume", 1]),
-                          (["partition", "isolate", 1], ["heal"])] * ROUNDS:
+def fail_leaders(fault, remedy):
+    for _ in range(ROUNDS):
         lead(1)
         with load(f"{fault[0]} of the leader", [write] * 16):
             cluster.run(*fault, "--yes")
         cluster.run(*remedy)
+
+
+def killed_leaders():
+    fail_leaders(["kill", 1], ["start", 1])
+
+
+def silent_leaders():
+    fail_leaders(["pause", 1], ["resume", 1])
+    fail_leaders(["partition", "isolate", 1], ["heal"])
 
 
 def outdated_plans():
@@ -163,16 +172,18 @@ def check_refusals(name, node):
     began = time.monotonic()
     sql = patient_session(node)
     sql("SET drover_read_consistency = 'linearizable'")
-    statements = ["SELECT n FROM counters", "UPDATE counters SET n = 7", "SELECT * FROM entries", "SHOW TABLES",
-                  "SHOW COLUMNS FROM counters", "CREATE TABLE other(id INT)", "CREATE DATABASE other",
-                  "USE other", "SELECT GET_LOCK('a', 3000)", "SELECT n FROM counters FOR UPDATE"]
+    statements = ["SELECT n FROM counters", "UPDATE counters SET n = 7", "SELECT * FROM entries",
+                  "SHOW TABLES", "SHOW COLUMNS FROM counters", "CREATE TABLE other(id INT)",
+                  "CREATE DATABASE other", "USE other", "SELECT GET_LOCK('a', 3000)",
+                  "SELECT n FROM counters FOR UPDATE"]
     for statement in statements:
         check_error(f"{name}: {statement}", attempt(sql, statement), NO_QUORUM)
     for statement in statements[:2]:
         sql("BEGIN")
         check_error(f"{name}: in a transaction, {statement}", attempt(sql, statement), NO_QUORUM)
         sql("ROLLBACK")
-    check_error(f"{name}: login to an unknown database", attempt(cluster.mysql, "other", node=node), NO_QUORUM)
+    check_error(f"{name}: login to an unknown database",
+                attempt(cluster.mysql, "other", node=node), NO_QUORUM)
     check_error(f"{name}: HTTP", attempt(cluster.http, statements[1], "main", "web", "not a secret", node),
                 '"NO_LEADER".*knows no leader')
     check(f"{name}: a query without tables works", sql("SELECT 1"), [(1,)])
@@ -214,7 +225,8 @@ def lost_quorum():
     cluster.run("partition", "isolate", 2)
     # Injected faults spare forwarded requests, so n2 learns of an entry that it cannot get.
     session(1)("UPDATE counters SET n = 3")
-    check_error("a read that waits for an entry is refused", attempt(writer, "SELECT n FROM counters"), NO_QUORUM)
+    check_error("a read that waits for an entry is refused",
+                attempt(writer, "SELECT n FROM counters"), NO_QUORUM)
     eventually(lambda: "(1290" in str(attempt(writer, "SELECT GET_LOCK('b', 0)")), True)
     check_refusals("cut off", 2)
     cluster.run("heal")
