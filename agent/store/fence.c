@@ -35,6 +35,7 @@ int fence_execute(struct batch *b, struct store_request *r, struct err *e)
 		return attempt_undo(&run, execute_before(b, &run), e);
 	}
 	abort_transaction(ns, client);
+	buf_clear(&r->results);
 	sql_result_done(&r->results, (int64_t)sequence, b->answer.data[0] == RECORD_ANSWER_RESULTS);
 	r->results_n = 1;
 	r->wrote = ns->changed = true;

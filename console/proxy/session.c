@@ -183,12 +183,11 @@ static void fail_command(struct proxy_session *s)
 	bool unknown = command->tries && command->code;
 
 	if (unknown)
-		proxy_client_error(
-			&s->client, 1105, "HY000",
-			"The outcome is unknown: the statement's node failed, and %s; check "
-			"the data before repeating it",
-			command->doomed ? "the proxy cannot repeat it"
-					: "no other node could take over");
+		proxy_client_error(&s->client, 1105, "HY000",
+				   "Outcome unknown: the statement's node failed, and %s; check "
+				   "the data before repeating it",
+				   command->doomed ? "the proxy cannot repeat it"
+						   : "no other node could take over");
 	else
 		proxy_client_error(
 			&s->client, 1290, "HY000",

@@ -8,7 +8,7 @@ unshare_test --net
 cd "$WORK" || exit 1
 
 block=0
-for file in setup.sh order.py order.mjs order.go order.php Order.java; do
+for file in setup.sh proxy.sh failover.sh order.py order.mjs order.go order.php Order.java; do
 	"$ROOT/scripts/examples" --block $((++block)) "$ROOT/docs/applications/connecting.md" >$file ||
 		give_up "the page has $file"
 done
@@ -47,6 +47,13 @@ for node in 1 2 3; do
 done
 run_is 0 'and starts' d up
 run_is 0 'the setup commands succeed' bash setup.sh
+
+PATH=$(dirname "$DROVER"):$PATH
+background env -C "$C" bash -c "$(<proxy.sh)" 2>drover-proxy.log
+wait_for 30 grep -q 'ready on' drover-proxy.log
+run env -C "$C" bash -e "$WORK/failover.sh"
+like_without "$out" $'^n[123]\tn[123]\t100$' $'n1\tn1|n2\tn2|n3\tn3' 'a session of the proxy survives its node'
+wait_health healthy || give_up 'the cluster becomes healthy again'
 
 all_order 1 5 'places an order'
 

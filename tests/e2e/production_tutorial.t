@@ -1,5 +1,5 @@
 #!/bin/bash
-# Types the commands of docs/operations/tutorial.md against three hosts with sshd and systemd, and checks what
+# Types the commands of docs/operations/tutorial.md against four hosts with sshd and systemd, and checks what
 # the page promises. Only the hosts' addresses and the paths on the operator's machine are replaced.
 # Needs: systemd openssl mariadb prometheus
 # shellcheck source=tests/e2e/lib.sh
@@ -8,7 +8,7 @@
 . "$(dirname "$0")/systemd_hosts.sh"
 
 PAGE=$ROOT/docs/operations/tutorial.md
-systemd_hosts 3
+systemd_hosts 4
 C=$WORK/prod
 PATH=$(dirname "$DROVER"):$PATH
 
@@ -36,19 +36,23 @@ is "$(on_host 1 'find /var/lib/drover -name droverd -o -name ca.key')" /var/lib/
 run d status -o json
 is "$(j 'scalar grep { $_->{certificate}{tls} } @{$_->{nodes}}')" 3 'all nodes use TLS'
 
-step 2 'the application connects with TLS'
+step 2 'the proxy is installed'
+step 3 'the operator connects with TLS'
 like "$out" $'^2\tcheese$' 'and reads its rows'
+MYSQL_PWD=$(<"$C/keys/app.password") run mariadb -u app main -e 'SELECT * FROM products' \
+	-S "/proc/$(podman inspect --format '{{.State.Pid}}' host4)/root/run/mysqld/mysqld.sock"
+like "$out" $'^2\tcheese$' 'so does the application, through the proxy'
 
-step 3 "the agents write a backup from within their unit's sandbox, and it is verified"
+step 4 "the agents write a backup from within their unit's sandbox, and it is verified"
 # sshd is no S3 server, but its greeting shows that libcurl was loaded, resolved the name and connected.
 AWS_ACCESS_KEY_ID=test AWS_SECRET_ACCESS_KEY=test run d backup enable 's3://bucket/x?endpoint=https://localhost:22'
 like "$err" 'wrong version number' 'the sandbox allows outbound HTTPS'
 
-step 4 'Prometheus starts'
+step 5 'Prometheus starts'
 counts_three() {
-	type_block 5 && [[ $out = '{} => 3 '* ]]
+	type_block 6 && [[ $out = '{} => 3 '* ]]
 }
 holds 'it scrapes three nodes over HTTPS' until_true 60 counts_three
-is "$(grep -c '^<!-- run by: tests/e2e/production_tutorial.t' "$PAGE")" 5 'the page has no further step'
+is "$(grep -c '^<!-- run by: tests/e2e/production_tutorial.t' "$PAGE")" 6 'the page has no further step'
 
 finish

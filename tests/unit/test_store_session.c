@@ -214,6 +214,68 @@ static void all_nodes_forget_the_same_clients(void **state)
 	assert_true(g->request.wrote); /* forgotten: executed again */
 }
 
+/* Returns the sequence number of the client's last write. */
+static int64_t fence(struct rig *g, uint64_t client)
+{
+	struct sql_request before = g->sql;
+
+	g->sql.flags = SQL_FENCE;
+	g->sql.client = client;
+	g->sql.sequence = SQL_FENCED;
+	rig_prepare(g, (const char *const[]){NULL});
+	assert_int_equal(rig_execute(g), 0);
+	assert_true(g->request.wrote);
+	g->sql = before;
+	return rig_result(g, 0).changes;
+}
+
+static void a_fenced_client_gets_only_its_last_response(void **state)
+{
+	struct rig *g = *state;
+	const char *insert = "INSERT INTO t VALUES(NULL) RETURNING id";
+
+	rig_must(g, "CREATE TABLE t(id INTEGER PRIMARY KEY)");
+	assert_int_equal(ask(g, 5, 3, insert), 0);
+	assert_int_equal(ask(g, 6, 1, "DELETE FROM t WHERE id = 2"), 0);
+	for (int leaders = 0; leaders < 2; leaders++) {
+		assert_int_equal(fence(g, 5), 3);
+		assert_int_equal(fence(g, 6), 0);
+		rig_must(g, insert);
+		turn_over(g);
+		assert_int_equal(ask(g, 6, 1, "DELETE FROM t WHERE id = 2"), ERR_REFUSED);
+		for (uint64_t sequence = 0; sequence < 5; sequence++)
+			assert_int_equal(ask(g, 5, sequence, insert), ERR_REFUSED);
+		assert_int_equal(ask(g, 5, 3 | SQL_FENCED, insert), 0);
+		assert_int_equal(rig_value(g).i, 1);
+		assert_int_equal(ask(g, 7, 3 | SQL_FENCED, insert), ERR_REFUSED);
+	}
+	rig_same(g);
+	assert_int_equal(rig_look(g->leader_dir, RIG_NS, "SELECT count(*) FROM t"), 3);
+}
+
+static void only_later_fences_displace_a_fence(void **state)
+{
+	struct rig *g = *state;
+	const char *sum = "SELECT sum(client * client) FROM drover_sessions";
+
+	rig_must(g, "CREATE TABLE t(a)");
+	for (uint64_t round = 1; round <= 12; round++) {
+		fence(g, round);
+		fence(g, 1);
+		for (uint64_t i = 0; i < round; i++)
+			assert_int_equal(ask(g, 100 * round + i, 1, "INSERT INTO t VALUES(1)"), 0);
+		for (uint64_t client = round; client > 0 && client + 4 > round; client--)
+			assert_int_equal(ask(g, client, 1, "DELETE FROM t"), ERR_REFUSED);
+		rig_same(g);
+		assert_int_equal(rig_look(g->leader_dir, RIG_NS, sum),
+				 rig_look(g->follower_dir, RIG_NS, sum));
+		rig_reopen(g, &g->leader, g->leader_dir);
+		rig_replay(g, g->leader, 1, g->log_n);
+	}
+	assert_int_equal(rig_look(g->leader_dir, RIG_NS, "SELECT count(*) FROM drover_sessions"),
+			 10);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 #define TEST_FEW(name) cmocka_unit_test_setup_teardown(name, set_up_few, tear_down)
 
@@ -226,6 +288,8 @@ int main(void)
 		TEST(a_rewound_request_is_not_remembered),
 		TEST(a_late_copy_of_a_write_that_changed_nothing_changes_nothing),
 		TEST_FEW(all_nodes_forget_the_same_clients),
+		TEST(a_fenced_client_gets_only_its_last_response),
+		TEST_FEW(only_later_fences_displace_a_fence),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

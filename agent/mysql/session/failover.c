@@ -218,8 +218,8 @@ static void refuse_lost_result(struct mysql_session *s)
 	else
 		query_refuse(
 			s, 1105, "HY000",
-			"The statement took effect, but its result was lost with the node that "
-			"ran it; do not repeat it");
+			"Outcome unknown: the statement took effect, but its result was lost with "
+			"its node; do not repeat it");
 }
 
 bool failover_refuses_command(struct mysql_session *s)
@@ -230,7 +230,7 @@ bool failover_refuses_command(struct mysql_session *s)
 		refuse_lost_result(s);
 	else if (outcome == FAILOVER_PARTLY_DONE)
 		query_refuse(s, 1105, "HY000",
-			     "The outcome is unknown: the node failed after some or all of this "
+			     "Outcome unknown: the node failed after some or all of this "
 			     "command's writes; check the data before repeating it");
 	return outcome >= FAILOVER_RESULT_LOST;
 }

@@ -46,6 +46,7 @@ def outcome(function, *arguments, **options):
     try:
         return function(*arguments, **options)
     except pymysql.MySQLError as error:
+        assert error.args[0] != 1105 or error.args[1].startswith("Outcome unknown"), error
         return CLOSED if error.args[0] in (0, 2006, 2013) else error.args[0]
 
 
