@@ -53,7 +53,7 @@ enum relay_kind {
 	RELAY_NOTICE,	   /* the node goes on only when the proxy has these items */
 	RELAY_RENEWAL,	   /* of an idle session's ticket */
 	RELAY_CLOSED,	   /* the session has ended, and must not be resumed */
-	RELAY_UNAVAILABLE, /* after OPEN or RESUME: try again, or another node */
+	RELAY_UNAVAILABLE, /* the session must go on with another connection */
 };
 
 enum relay_flag {

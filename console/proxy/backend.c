@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <mbedtls/pem.h>
 #include <netdb.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <sodium.h>
 #include <stdlib.h>
@@ -70,6 +71,16 @@ static int try_address(struct dialing *d, const struct addrinfo *a)
 	else
 		endpoint_init(&d->backend->endpoint, fd);
 	return error;
+}
+
+/* A firewall may forget one connection while the node's health, on another, stays good. */
+static void keep_alive(int fd)
+{
+	const int probe_s = 15, dead_ms = 60000;
+
+	setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &probe_s, sizeof probe_s);
+	setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &probe_s, sizeof probe_s);
+	setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &dead_ms, sizeof dead_ms);
 }
 
 static int open_socket(struct dialing *d, struct err *e)
@@ -209,6 +220,7 @@ int backend_dial(const struct watch_node *node, const struct cluster_conf *conf,
 		free(b);
 		return e->code;
 	}
+	keep_alive(b->endpoint.fd);
 	b->node = node->id;
 	b->legacy = node->legacy;
 	buf_init(&b->in, 2 * sizeof d.in);

@@ -194,7 +194,6 @@ static void update_view(struct watch *w)
 	memcpy(&v, &w->view, sizeof v);
 	memset(v.nodes, 0, sizeof v.nodes);
 	v.nodes_n = 0;
-	v.incarnation = w->members.incarnation.id;
 	for (struct peer *p = w->peers; p; p = p->next) {
 		if (!update_state(w, p, now_ms) || v.nodes_n == CONF_NODES_MAX)
 			continue;

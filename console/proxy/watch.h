@@ -42,7 +42,6 @@ struct watch_node {
 };
 
 struct watch_view {
-	uint64_t incarnation; /* log indexes of different ones cannot be compared; 0: unknown */
 	uint32_t request_ms, mysql_connections; /* the nodes' settings, or their defaults */
 	uint64_t request_bytes;
 	uint32_t nodes_n;

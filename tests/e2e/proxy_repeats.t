@@ -11,6 +11,7 @@ for node in 1 2 3; do
 	set_key "$node" limits request_ms 60000
 	set_key "$node" store sessions 100
 	set_key "$node" raft balance no
+	set_key "$node" raft election_ms 1500 # sessions must not leave n1 before their commands are sent
 done
 must start all
 wait_for 60 log_has 1 'feature level [4-9]'

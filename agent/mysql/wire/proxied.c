@@ -12,10 +12,13 @@
 #include <stdlib.h>
 
 #define KEEP_BYTES 1024
-#define CATCH_UP_MS 500 /* a login then goes on with the users that this node knows */
+#define KEY_CHECK_MS 1000
+#define KEY_GRACE_MS 5000 /* for a transaction, since the key may only have been rotated */
+#define CATCH_UP_MS 500	  /* a login then goes on with the users that this node knows */
 
 struct proxied {
 	struct conf_user proxy;
+	uint64_t key_valid_ms;	     /* when its key was last found to be a user's */
 	struct buf items, positions; /* of the next message */
 
 	/* end_session() clears everything from here on. */
@@ -124,6 +127,11 @@ static uint8_t group_of(struct mysql_conn *c)
 	return (uint8_t)p->group;
 }
 
+static bool is_pinned(struct mysql_conn *c)
+{
+	return c->session.saved->unfinished_n || failover_is_pinned(&c->session);
+}
+
 static void put_done(struct mysql_conn *c)
 {
 	struct mysql_session *s = &c->session;
@@ -134,7 +142,7 @@ static void put_done(struct mysql_conn *c)
 	if (tickets && logged_in)
 		saved_put_all(s);
 	put_positions(c);
-	bool pinned = !tickets || s->saved->unfinished_n || failover_is_pinned(s);
+	bool pinned = !tickets || is_pinned(c);
 	put_message(c,
 		    (struct relay_message){.kind = RELAY_DONE,
 					   .flags = (logged_in ? RELAY_LOGGED_IN : 0) |
@@ -369,13 +377,25 @@ static void resume(struct mysql_conn *c, const struct relay_message *m)
 	}
 }
 
-static bool is_still_a_user(const struct mysql_conn *c)
+/* true: the proxy must go on with a new connection, if it has a valid key. */
+static bool refuse_old_key(struct mysql_conn *c)
 {
-	const struct conf_user *then = &c->proxied->proxy;
-	struct conf_user now;
+	struct mysql_session *s = &c->session;
+	struct proxied *p = c->proxied;
+	uint64_t now_ms = clock_mono_ms();
+	struct conf_user user;
 
-	return users_find(c->server->o.service->users, then->name, &now) &&
-	       memcmp(now.key, then->key, sizeof now.key) == 0;
+	if (now_ms - p->key_valid_ms < KEY_CHECK_MS)
+		return false;
+	if (users_find(c->server->o.service->users, p->proxy.name, &user) &&
+	    memcmp(user.key, p->proxy.key, sizeof user.key) == 0) {
+		p->key_valid_ms = now_ms;
+		return false;
+	}
+	if ((s->in_transaction || is_pinned(c)) && now_ms - p->key_valid_ms < KEY_GRACE_MS)
+		return false;
+	refuse(c, RELAY_UNAVAILABLE, "the proxy's key has been revoked or replaced");
+	return true;
 }
 
 static void begin_session(struct mysql_conn *c, const struct relay_message *m)
@@ -393,10 +413,10 @@ static void begin_session(struct mysql_conn *c, const struct relay_message *m)
 	conn_begin_login(c);
 	c->server->proxied_n++;
 	take_positions(c, m->positions);
+	if (refuse_old_key(c))
+		return;
 	if (c->server->o.service->draining)
 		refuse(c, RELAY_UNAVAILABLE, "it is stopping");
-	else if (!is_still_a_user(c))
-		refuse(c, RELAY_UNAVAILABLE, "the proxy's key has been revoked or replaced");
 	else if (m->kind == RELAY_OPEN)
 		begin_login(c);
 	else
@@ -425,7 +445,7 @@ bool proxied_take(struct mysql_conn *c)
 		conn_drop(c);
 	} else if (m.kind == RELAY_PACKET) {
 		take_positions(c, m.positions);
-		c->expects_relay = false;
+		c->expects_relay = refuse_old_key(c);
 	} else if (m.kind == RELAY_ACKNOWLEDGE) {
 		c->proxied->notified = false;
 		c->session.state = SESSION_SUBMITS;

@@ -221,6 +221,13 @@ def trust():
     check("others do", s("DO 1"), 0)
 
 
+def new_key():
+    idle, holder = connect("SET @a = 1"), connect("SELECT GET_LOCK('c', 0)")
+    cluster.run("key", "rotate", "admin")
+    check("connections with the proxy's old key end", eventually(lambda: holder("DO 1"), CLOSED), CLOSED)
+    check("and sessions move to the new one", idle("SELECT @a"), [(1,)])
+
+
 def expiry():
     cluster.run("fault", "add", "n1", "clock", "-1m", "--yes")
     s = connect()
@@ -255,6 +262,6 @@ proxy = Proxy()
 proxy.connect().must("CREATE TABLE t (id INT PRIMARY KEY, v INT); CREATE TABLE locked (a INT);"
                      "CREATE TABLE counted (id INT PRIMARY KEY AUTO_INCREMENT);"
                      "INSERT INTO t VALUES " + ", ".join(f"({i}, 0)" for i in range(10)))
-for scenario in crash, trust, rolling_restart, expiry:
+for scenario in crash, trust, rolling_restart, new_key, expiry:
     lead(1, 1)
     scenario()
