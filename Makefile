@@ -228,6 +228,7 @@ endif
 $(B)/obj/console/cluster/boot.o $(B)/simobj/console/cluster/boot.o: scripts/droverd@.service console/control/boot.sh
 $(B)/obj/console/kubernetes/make_kubernetes.o $(B)/simobj/console/kubernetes/make_kubernetes.o: console/kubernetes/kubernetes.yaml
 $(B)/obj/console/commands/load_preview.o $(B)/simobj/console/commands/load_preview.o: ini/load/shop.yaml
+$(B)/obj/console/proxy/install/site_ssh.o: console/control/proxy.sh console/control/drover-proxy@.service
 $(B)/obj/console/control/ssh.o $(B)/simobj/console/control/ssh.o: $(wildcard console/control/*.sh)
 
 $(COMMON_LIB): $(call obj,$(COMMON_SRC))
@@ -464,6 +465,7 @@ long: deps
 		stress_faults stress_outcomes stress_pause stress_protocols"
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory test TESTS="load_mongodb load_mysql9 load_postgresql18 \
 		load_workload_current compose_v2 kubelet"
+	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="proxy_reload proxy_systemd proxy_container proxy_kubernetes"
 	@$(MAKE) --no-print-directory test TESTS="upgrade upgrade_0.2 fs_remove_0.2 whole_rows_released"
 	@RELEASE=0.1.0 $(MAKE) --no-print-directory released-0.1.0 test TESTS="restore_released container_cluster"
 	@RELEASE=0.2.0 $(MAKE) --no-print-directory released-0.2.0 test TESTS="restore_released fs_sessions fs_upgrade up_hosts proxy_release"

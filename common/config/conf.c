@@ -239,6 +239,12 @@ static int check_proxy(struct parse *p, struct conf_proxy *proxy)
 		return parse_error(
 			p, "[proxy %s]: control = ssh needs dir and ssh = [user@]host[:port]",
 			host->name);
+	if (host->control == CONF_CONTROL_CONTAINER &&
+	    (!conf_address_is_on(host->peer) || proxy->socket[0]))
+		return parse_error(p, "[proxy %s]: a container needs an address, and has no socket",
+				   host->name);
+	if (!conf_proxy_socket_is_plain(proxy))
+		return parse_error(p, "[proxy %s]: socket must be " CONF_PROXY_PLAIN, host->name);
 	if (conf_proxy_check(proxy, &why))
 		return parse_error(p, "[proxy %s]: %s", host->name, why.text);
 	return 0;

@@ -140,6 +140,8 @@ static const struct conf_key keys[] = {
 	     "With control = ssh: the directory with its program and files."),
 	TEXT(C, "proxy *", "image", conf_proxy, host.image, "an image name", CONF_IMAGE,
 	     "With control = container: the image."),
+	MAYBE_ADDRESS(C, "proxy *", "address", conf_proxy, host.peer,
+		      "With control = container: its address in the containers' network."),
 #undef C
 #define A "agent.ini"
 	NUMBER(A, "node", "id", agent_conf, id, 1, 65535, 1, NULL, "Node id; it never changes."),

@@ -1,5 +1,6 @@
 #include "common/config/conf_proxy.h"
 
+#include <string.h>
 #include <strings.h>
 
 const struct conf_proxy *conf_proxy_find(const struct cluster_conf *c, const char *name)
@@ -24,4 +25,12 @@ int conf_proxy_check(const struct conf_proxy *p, struct err *e)
 			       "('insecure = yes') on a trusted network",
 			       p->listen);
 	return 0;
+}
+
+bool conf_proxy_socket_is_plain(const struct conf_proxy *p)
+{
+	size_t n = strspn(p->socket,
+			  "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-/");
+
+	return !p->socket[n] && (n == 0 || p->socket[0] == '/');
 }

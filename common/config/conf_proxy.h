@@ -12,5 +12,8 @@
 const struct conf_proxy *conf_proxy_find(const struct cluster_conf *c, const char *name);
 /* ERR_CONFIG: it listens nowhere, or beyond loopback without `insecure`. */
 int conf_proxy_check(const struct conf_proxy *p, struct err *e);
+/* A section's socket becomes part of a unit and a crontab. True if it has none. */
+bool conf_proxy_socket_is_plain(const struct conf_proxy *p);
+#define CONF_PROXY_PLAIN "an absolute path of letters, digits, '.', '_' and '-'"
 
 #endif

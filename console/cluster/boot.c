@@ -6,48 +6,27 @@
 
 #include <string.h>
 
-/* The content of scripts/droverd@.service, built in so that a copied drover program has it. */
-extern const char unit_text[];
-__asm__(".pushsection .rodata\n"
-	".global unit_text\n"
-	"unit_text: .incbin \"scripts/droverd@.service\"\n"
-	".byte 0\n"
-	".popsection\n");
+SSH_SCRIPT(unit_text, "scripts/droverd@.service");
+SSH_SCRIPT(boot_script, "console/control/boot.sh");
 
-/* See boot.sh. */
-extern const char boot_script[];
-__asm__(".pushsection .rodata\n"
-	".global boot_script\n"
-	"boot_script: .incbin \"console/control/boot.sh\"\n"
-	".byte 0\n"
-	".popsection\n");
+#define SCRIPT_BYTES_MAX 65536
+#define AGENT "kind=droverd prepare="
 
-static int run(const struct conf_node *node, const char *unit, const char *data, const char *by,
-	       bool dry_run, struct buf *ret_said, struct err *e)
+int boot_set_service(const struct conf_node *host, const char *variables, const char *unit,
+		     enum boot_by by, bool dry_run, struct boot *ret_boot, struct err *e)
 {
-	struct buf script;
-
-	buf_init(&script, 65536);
-	buf_printf(&script, "unit=%s by=%s dry=%d text=", unit, by, dry_run);
-	quote_word(&script, unit_text);
-	buf_printf(&script, " data=");
-	quote_word(&script, data);
-	buf_printf(&script, "\n%s", boot_script);
-	int rc = ssh_run_as_login(node, buf_str(&script), ret_said, e);
-	buf_done(&script);
-	return rc;
-}
-
-int boot_set(const struct cluster_conf *conf, const struct conf_node *node, const char *data,
-	     bool no_systemd, bool dry_run, struct boot *ret_boot, struct err *e)
-{
+	static const char *const ways[] = {
+		[BOOT_NOBODY] = "nobody", [BOOT_SYSTEMD] = "systemd", [BOOT_CRON] = "cron"};
 	struct boot boot = {0};
-	char unit[2 * LINK_NAME_MAX + 32];
-	struct buf said;
+	struct buf script, said;
 
 	buf_init(&said, 4096);
-	snprintf(unit, sizeof unit, "droverd@%s-%s.service", conf->id, node->name);
-	int rc = run(node, unit, data, no_systemd ? "cron" : "systemd", dry_run, &said, e);
+	buf_init(&script, SCRIPT_BYTES_MAX);
+	buf_printf(&script, "%s\nby=%s dry=%d text=", variables, ways[by], dry_run);
+	quote_word(&script, unit);
+	buf_printf(&script, "\n%s", boot_script);
+	int rc = ssh_run_as_login(host, buf_str(&script), &said, e);
+	buf_done(&script);
 	const char *text = buf_str(&said);
 	boot.as_root = strstr(text, "\nroot\n");
 	size_t n = strcspn(text, " \n");
@@ -64,21 +43,37 @@ int boot_set(const struct cluster_conf *conf, const struct conf_node *node, cons
 	return rc;
 }
 
-void boot_describe(const struct boot *boot, char *ret_text, size_t size)
+int boot_set(const struct cluster_conf *conf, const struct conf_node *node, const char *data,
+	     bool no_systemd, bool dry_run, struct boot *ret_boot, struct err *e)
+{
+	struct buf b;
+
+	buf_init(&b, SCRIPT_BYTES_MAX);
+	buf_printf(&b, AGENT " unit=droverd@%s-%s.service data=", conf->id, node->name);
+	quote_word(&b, data);
+	int rc = boot_set_service(node, buf_str(&b), unit_text,
+				  no_systemd ? BOOT_CRON : BOOT_SYSTEMD, dry_run, ret_boot, e);
+	buf_done(&b);
+	return rc;
+}
+
+void boot_describe(const struct boot *boot, const char *start, char *ret_text, size_t size)
 {
 	static const char *const ways[] = {
 		[BOOT_NOBODY] = "; it will not start at boot: ",
 		[BOOT_SYSTEMD] = ", systemd runs it",
 		[BOOT_CRON] = ", cron starts it at boot",
 	};
+	char advice[64];
 
+	snprintf(advice, sizeof advice, ": run 'drover %s' after a reboot", start);
 	snprintf(ret_text, size, "%s%s%s%s", ways[boot->by], boot->why,
-		 boot->by == BOOT_NOBODY ? ": run 'drover start' after a reboot" : "",
+		 boot->by == BOOT_NOBODY ? advice : "",
 		 boot->as_root ? "; it runs as root (drover-members(7), 'The service account')"
 			       : "");
 }
 
 int boot_clear(const struct conf_node *node, struct err *e)
 {
-	return run(node, "", "", "nobody", false, NULL, e);
+	return boot_set_service(node, AGENT, "", BOOT_NOBODY, false, &(struct boot){0}, e);
 }

@@ -19,9 +19,13 @@ struct boot {
  */
 int boot_set(const struct cluster_conf *conf, const struct conf_node *node, const char *data,
 	     bool no_systemd, bool dry_run, struct boot *ret_boot, struct err *e);
-/* Continues a sentence about the node: ", systemd runs it". */
+/* The same for any service. `variables` is a script that sets those of boot.sh, `unit` the text of
+ * its unit, and `by` the first choice; BOOT_NOBODY removes what there is. */
+int boot_set_service(const struct conf_node *host, const char *variables, const char *unit,
+		     enum boot_by by, bool dry_run, struct boot *ret_boot, struct err *e);
+/* Continues a sentence about the node: ", systemd runs it". `start`: the command that starts it. */
 #define BOOT_TEXT_MAX 500
-void boot_describe(const struct boot *boot, char *ret_text, size_t size);
+void boot_describe(const struct boot *boot, const char *start, char *ret_text, size_t size);
 /* Stops starting the agent at boot. ERR_NOT_FOUND: the node's folder does not exist. */
 int boot_clear(const struct conf_node *node, struct err *e);
 

@@ -286,3 +286,63 @@ int cluster_edit_founders(const struct cluster_conf *c, const char *agent_ini, s
 	buf_done(&text);
 	return rc;
 }
+
+int cluster_edit_proxy(const struct cluster_conf *c, const struct conf_proxy *p, struct err *e)
+{
+	const struct conf_node *host = &p->host;
+	char section[LINK_NAME_MAX + 8], drain[16];
+	struct ini_setting settings[9] = {
+		{"listen", p->listen},	 {"socket", p->socket[0] ? p->socket : "off"},
+		{"metrics", p->metrics}, {"insecure", p->insecure ? "yes" : "no"},
+		{"drain_ms", drain},
+	};
+	size_t n = 5;
+	struct buf old, text;
+
+	snprintf(section, sizeof section, "proxy %s", host->name);
+	snprintf(drain, sizeof drain, "%u", p->drain_ms);
+	if (host->control == CONF_CONTROL_SSH) {
+		settings[n++] = (struct ini_setting){"control", "ssh"};
+		settings[n++] = (struct ini_setting){"ssh", host->ssh};
+		settings[n++] = (struct ini_setting){"sudo", host->sudo ? "yes" : "no"};
+		settings[n++] = (struct ini_setting){"dir", host->dir};
+	} else if (host->control == CONF_CONTROL_CONTAINER) {
+		settings[n++] = (struct ini_setting){"control", "container"};
+		settings[n++] = (struct ini_setting){"address", host->peer};
+		settings[n++] =
+			(struct ini_setting){"image", host->image[0] ? host->image : CONF_IMAGE};
+	}
+	buf_init(&old, INI_EDIT_BYTES_MAX);
+	buf_init(&text, INI_EDIT_BYTES_MAX);
+	int rc = ini_edit_read(c->path, &old, e);
+	if (rc == 0) {
+		ini_edit_set(&text, buf_slice(&old), section, settings, n);
+		rc = ini_edit_write(c->path, &text, e);
+	}
+	buf_done(&old);
+	buf_done(&text);
+	return rc;
+}
+
+int cluster_edit_remove_proxy(const struct cluster_conf *c, const char *name, struct err *e)
+{
+	struct buf old, text;
+	bool inside = false;
+
+	buf_init(&old, INI_EDIT_BYTES_MAX);
+	buf_init(&text, INI_EDIT_BYTES_MAX);
+	int rc = ini_edit_read(c->path, &old, e);
+	for (struct slice rest = buf_slice(&old); rest.n > 0;) {
+		struct slice line = ini_edit_line(&rest);
+		if (ini_edit_is_section(line))
+			inside = is_section_named(line, "proxy", name);
+		/* Comments may be about the next section. */
+		if (!inside || line.p[0] == '#' || line.p[0] == ';')
+			buf_append(&text, line.p, line.n);
+	}
+	if (rc == 0 && text.len != old.len)
+		rc = ini_edit_write(c->path, &text, e);
+	buf_done(&old);
+	buf_done(&text);
+	return rc;
+}

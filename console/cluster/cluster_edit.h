@@ -22,4 +22,9 @@ int cluster_edit_founders(const struct cluster_conf *c, const char *agent_ini, s
  * section is deleted instead. Returns 0 also if there is no such section. */
 int cluster_edit_remove(const struct cluster_conf *c, uint32_t id, const char *why, struct err *e);
 
+/* Adds or updates the section [proxy NAME]. */
+int cluster_edit_proxy(const struct cluster_conf *c, const struct conf_proxy *p, struct err *e);
+/* Returns 0 also if there is no such section. */
+int cluster_edit_remove_proxy(const struct cluster_conf *c, const char *name, struct err *e);
+
 #endif

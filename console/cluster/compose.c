@@ -22,7 +22,7 @@ static const char compose_head[] =
 
 static void put_image(struct buf *b, const char *image)
 {
-	json_t *text = json_string(image);
+	json_t *text = json_string(image[0] ? image : CONF_IMAGE);
 	char *quoted = json_dumps(text, JSON_ENCODE_ANY);
 
 	buf_printf(b, "    image: %s\n", quoted ? quoted : "");
@@ -30,17 +30,14 @@ static void put_image(struct buf *b, const char *image)
 	json_decref(text);
 }
 
-static void put_service(struct buf *b, const struct conf_node *node)
+static void put_head(struct buf *b, const struct conf_node *node)
 {
 	/* The folder's owner, as container_give_folder will find it. */
 	struct engine_user user = geteuid() ? engine_user(geteuid(), getegid())
 					    : engine_user(CONTAINER_UID, CONTAINER_UID);
-	char name[CONTAINER_NAME_MAX], http[CONF_ADDRESS_MAX], mysql[CONF_ADDRESS_MAX];
-	char mac[CONTAINER_MAC_MAX];
-	unsigned rpc = conf_address_port(node->rpc);
+	char name[CONTAINER_NAME_MAX], mac[CONTAINER_MAC_MAX];
 
 	container_name(node, name);
-	make_cluster_listeners(node, http, mysql);
 	buf_printf(b, "  %s:\n", node->name);
 	put_image(b, node->image);
 	if (container_mac(node, mac)[0])
@@ -51,8 +48,25 @@ static void put_service(struct buf *b, const struct conf_node *node)
 		   "    user: \"%u:%u\"\n"
 		   "%s"
 		   "    restart: unless-stopped\n"
+		   "    security_opt: [no-new-privileges, label=disable]\n",
+		   name, node->name, user.uid, user.gid,
+		   user.keep_id ? "    userns_mode: keep-id\n" : "");
+}
+
+static void put_address(struct buf *b, const struct conf_node *node)
+{
+	buf_printf(b, "    networks:\n      default:\n        ipv4_address: %.*s\n",
+		   (int)strcspn(node->peer, ":"), node->peer);
+}
+
+static void put_service(struct buf *b, const struct conf_node *node)
+{
+	char http[CONF_ADDRESS_MAX], mysql[CONF_ADDRESS_MAX];
+
+	make_cluster_listeners(node, http, mysql);
+	put_head(b, node);
+	buf_printf(b,
 		   "    stop_grace_period: 30s\n"
-		   "    security_opt: [no-new-privileges, label=disable]\n"
 		   "    environment:\n"
 		   "      DROVER_LOG_FILE: " CONTROL_LOG_FILE "\n"
 		   "    volumes:\n"
@@ -60,14 +74,35 @@ static void put_service(struct buf *b, const struct conf_node *node)
 		   "    ports:\n"
 		   "      - \"%s:%u\"\n"
 		   "      - \"%s:%u\"\n"
-		   "      - \"%s:%u\"\n"
-		   "    networks:\n"
-		   "      default:\n"
-		   "        ipv4_address: %.*s\n",
-		   name, node->name, user.uid, user.gid,
-		   user.keep_id ? "    userns_mode: keep-id\n" : "", node->id, node->rpc, rpc, http,
-		   conf_address_port(http), mysql, conf_address_port(mysql),
-		   (int)strcspn(node->peer, ":"), node->peer);
+		   "      - \"%s:%u\"\n",
+		   node->id, node->rpc, conf_address_port(node->rpc), http, conf_address_port(http),
+		   mysql, conf_address_port(mysql));
+	put_address(b, node);
+}
+
+#define PORTS "    ports: ["
+#define GRACE "    stop_grace_period: "
+
+static void put_proxy_settings(struct buf *b, const struct conf_proxy *p)
+{
+	buf_printf(b, PORTS "\"%s:%u\"", p->listen, conf_address_port(p->host.peer));
+	if (conf_address_is_on(p->metrics))
+		buf_printf(b, ", \"%s:%d\"", p->metrics, CONTAINER_METRICS_PORT);
+	buf_printf(b, "]\n" GRACE "%us\n", CONTAINER_GRACE_S(p));
+}
+
+static void put_proxy(struct buf *b, const struct conf_proxy *p)
+{
+	put_head(b, &p->host);
+	buf_printf(b,
+		   "    command: [drover, proxy]\n"
+		   "    healthcheck:\n"
+		   "      test: [CMD, drover, proxy, check]\n"
+		   "    volumes:\n"
+		   "      - ./proxies/%s:" CONTAINER_FOLDER "\n",
+		   p->host.name);
+	put_proxy_settings(b, p);
+	put_address(b, &p->host);
 }
 
 int compose_write(const struct cluster_conf *c, struct err *e)
@@ -94,21 +129,28 @@ int compose_write(const struct cluster_conf *c, struct err *e)
 	return rc;
 }
 
+static bool begins(struct slice line, const char *start)
+{
+	return line.n > strlen(start) && memcmp(line.p, start, strlen(start)) == 0;
+}
+
 /* Appends a line of a service, or what takes its place. */
 static void put_line(struct buf *b, struct slice line, const struct conf_node *node,
-		     enum compose_change change)
+		     const struct conf_proxy *proxy, enum compose_change change)
 {
-	if (change == COMPOSE_IMAGE && line.n > 11 && memcmp(line.p, "    image: ", 11) == 0)
+	if (change == COMPOSE_IMAGE && begins(line, "    image: "))
 		put_image(b, node->image);
-	else if (change != COMPOSE_REMOVE)
+	else if (proxy && begins(line, PORTS))
+		put_proxy_settings(b, proxy);
+	else if (change != COMPOSE_REMOVE && !(proxy && begins(line, GRACE)))
 		buf_append(b, line.p, line.n);
 }
 
-int compose_change(const struct cluster_conf *c, const struct conf_node *node,
-		   enum compose_change change, struct err *e)
+static int edit(const struct cluster_conf *c, const struct conf_node *node,
+		const struct conf_proxy *proxy, enum compose_change change, struct err *e)
 {
 	char path[CONF_PATH_MAX + 32], service[LINK_NAME_MAX + 8];
-	bool inside = false;
+	bool inside = false, found = false;
 	struct buf was, now;
 
 	compose_path(c, path, sizeof path);
@@ -125,8 +167,11 @@ int compose_change(const struct cluster_conf *c, const struct conf_node *node,
 			inside = slice_eq(line, slice_str(service));
 		if (change == COMPOSE_ADD && slice_eq(line, slice_str("networks:\n")))
 			put_service(&now, node);
+		found |= inside;
+		if (proxy && !found && slice_eq(line, slice_str("networks:\n")))
+			put_proxy(&now, proxy);
 		if (inside)
-			put_line(&now, line, node, change);
+			put_line(&now, line, node, proxy, change);
 		else
 			buf_append(&now, line.p, line.n);
 	}
@@ -135,4 +180,28 @@ int compose_change(const struct cluster_conf *c, const struct conf_node *node,
 	buf_done(&was);
 	buf_done(&now);
 	return rc;
+}
+
+int compose_change(const struct cluster_conf *c, const struct conf_node *node,
+		   enum compose_change change, struct err *e)
+{
+	return edit(c, node, NULL, change, e);
+}
+
+int compose_set_proxy(const struct cluster_conf *c, const struct conf_proxy *p, struct err *e)
+{
+	return edit(c, &p->host, p, COMPOSE_IMAGE, e);
+}
+
+bool compose_has_service(const struct cluster_conf *c, const char *name)
+{
+	char path[CONF_PATH_MAX + 32], service[LINK_NAME_MAX + 8];
+	struct buf b;
+
+	compose_path(c, path, sizeof path);
+	snprintf(service, sizeof service, "\n  %s:", name);
+	buf_init(&b, INI_EDIT_BYTES_MAX);
+	bool has = ini_edit_read(path, &b, NULL) == 0 && strstr(buf_str(&b), service);
+	buf_done(&b);
+	return has;
 }

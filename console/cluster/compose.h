@@ -17,5 +17,8 @@ enum compose_change {
 /* Changes the node's service. Returns 0 also if there is no such file or service. */
 int compose_change(const struct cluster_conf *c, const struct conf_node *node,
 		   enum compose_change change, struct err *e);
+/* Adds a proxy's service, or updates the lines that follow from its settings. */
+int compose_set_proxy(const struct cluster_conf *c, const struct conf_proxy *p, struct err *e);
+bool compose_has_service(const struct cluster_conf *c, const char *name);
 
 #endif

@@ -60,17 +60,7 @@ static int put_path(const struct conf_node *node, const char *path, const char *
 	return rc;
 }
 
-/* The node keeps its program if the new one does not run there: it may be for another processor,
- * lack libraries, or not be droverd at all. The pattern matches glibc's message about a library. */
-#define TRY_PROGRAM                                                                  \
-	"said=$(./droverd.next --version 2>&1); code=$?\n"                           \
-	"case $said in *'error while loading shared libraries'*)\n"                  \
-	"said=\"$said; the droverd from 'make dist' needs only glibc\" ;;\n"         \
-	"esac\n"                                                                     \
-	"case $code$said in '0droverd '*) ;;\n"                                      \
-	"*) rm -f droverd.next\n"                                                    \
-	"echo \"the new droverd does not run: exit code $code, $said\"; exit 1 ;;\n" \
-	"esac\n"
+#define TRY_PROGRAM DEPLOY_TRY_PROGRAM("droverd")
 
 static const char take_program[] = TRY_PROGRAM "mv -f droverd.next droverd\n";
 

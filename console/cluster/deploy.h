@@ -11,6 +11,18 @@
 
 #include "console/cluster/boot.h"
 
+/* A script that deletes PROGRAM.next and fails unless it runs on the host: it may be for another
+ * processor, lack libraries, or be another program. The pattern matches glibc's message. */
+#define DEPLOY_TRY_PROGRAM(program)                                                      \
+	"said=$(./" program ".next --version 2>&1); code=$?\n"                           \
+	"case $said in *'error while loading shared libraries'*)\n"                      \
+	"said=\"$said; the " program " from 'make dist' needs only glibc\" ;;\n"         \
+	"esac\n"                                                                         \
+	"case $code$said in '0" program " '*) ;;\n"                                      \
+	"*) rm -f " program ".next\n"                                                    \
+	"echo \"the new " program " does not run: exit code $code, $said\"; exit 1 ;;\n" \
+	"esac\n"
+
 struct deploy_notes {
 	char changes[64]; /* what was missing there: "program, settings, keys, unit" */
 };

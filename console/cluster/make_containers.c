@@ -111,3 +111,24 @@ void containers_inner_rpc(const struct conf_node *node, char ret_rpc[CONF_ADDRES
 	memcpy(ret_rpc, node->rpc, CONF_ADDRESS_MAX);
 	move_to_host(ret_rpc, node->peer);
 }
+
+int containers_place_proxy(const struct cluster_conf *c, struct conf_node *host, struct err *e)
+{
+	const struct conf_node *first = &c->nodes[0];
+	const char *dot = strrchr(first->peer, '.');
+	bool taken = true;
+
+	if (first->control != CONF_CONTROL_CONTAINER || !dot)
+		return err_set(e, ERR_INVALID,
+			       "--container needs a cluster from 'drover init --containers'; use "
+			       "--files-only for a container of your own");
+	memcpy(host->image, first->image, sizeof host->image);
+	for (unsigned last = 254; taken; last--) {
+		snprintf(host->peer, sizeof host->peer, "%.*s.%u:3306", (int)(dot - first->peer),
+			 first->peer, last);
+		taken = false;
+		for (uint32_t i = 0; i < c->proxies_n; i++)
+			taken |= strcmp(c->proxies[i].host.peer, host->peer) == 0;
+	}
+	return 0;
+}

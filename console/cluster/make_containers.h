@@ -28,5 +28,8 @@ void containers_inner_rpc(const struct conf_node *node, char ret_rpc[CONF_ADDRES
 
 /* Makes a new node of a cluster of containers one, like `first`. */
 void containers_join(const struct conf_node *first, struct conf_node *node);
+/* Gives a new proxy the nodes' image and the highest free address of their network. ERR_INVALID:
+ * the nodes are not containers. */
+int containers_place_proxy(const struct cluster_conf *c, struct conf_node *host, struct err *e);
 
 #endif

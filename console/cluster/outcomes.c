@@ -2,6 +2,7 @@
 
 #include "console/text/output.h"
 
+#include <assert.h>
 #include <stdarg.h>
 
 void outcome_conclude(struct outcome *o, int code, const char *did, const char *fmt, ...)
@@ -69,10 +70,23 @@ static void print_tsv(const struct outcomes *o)
 	table_free(t);
 }
 
+static struct outcomes *collected;
+
+void outcomes_collect(struct outcomes *all)
+{
+	collected = all;
+}
+
 void outcomes_print(const struct cli *cli, const struct outcomes *o)
 {
-	json_t *nodes;
+	json_t *nodes, *proxies;
 
+	if (collected) {
+		assert(collected->n + o->n <= sizeof o->items / sizeof o->items[0]);
+		for (uint32_t i = 0; i < o->n; i++)
+			collected->items[collected->n++] = o->items[i];
+		return;
+	}
 	if (cli->output == OUTPUT_TABLE) {
 		print_lines(cli, o);
 		return;
@@ -82,14 +96,17 @@ void outcomes_print(const struct cli *cli, const struct outcomes *o)
 		return;
 	}
 	nodes = json_array();
+	proxies = json_array();
 	for (uint32_t i = 0; i < o->n; i++) {
 		const struct outcome *at = &o->items[i];
-		json_array_append_new(nodes,
+		json_array_append_new(at->node->id ? nodes : proxies,
 				      json_pack("{s:i,s:s,s:b,s:s,s:o,s:I,s:s}", "id",
 						(int)at->node->id, "name", at->node->name, "ok",
 						at->code == 0, "result", at->did, "pid",
 						at->pid ? json_integer(at->pid) : json_null(), "ms",
 						(json_int_t)at->ms, "text", at->text));
 	}
-	output_json(stdout, json_pack("{s:b,s:o}", "ok", outcomes_code(o) == 0, "nodes", nodes));
+	output_json(stdout, json_pack("{s:b,s:o,s:O*}", "ok", outcomes_code(o) == 0, "nodes", nodes,
+				      "proxies", json_array_size(proxies) ? proxies : NULL));
+	json_decref(proxies);
 }

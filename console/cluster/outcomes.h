@@ -17,7 +17,7 @@ struct outcome {
 
 struct outcomes {
 	uint32_t n;
-	struct outcome items[CONF_NODES_MAX];
+	struct outcome items[CONF_NODES_MAX + CONF_PROXIES_MAX];
 };
 
 /* Adds an empty outcome for each node. */
@@ -28,5 +28,8 @@ void outcome_conclude(struct outcome *o, int code, const char *did, const char *
 int outcomes_code(const struct outcomes *o);
 /* Prints in the output form that the command line asks for. With a table, failures go to stderr. */
 void outcomes_print(const struct cli *cli, const struct outcomes *o);
+/* Makes outcomes_print() append to `all` instead, so that several steps give one document. NULL
+ * ends that. */
+void outcomes_collect(struct outcomes *all);
 
 #endif

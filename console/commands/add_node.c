@@ -121,7 +121,7 @@ static int send_files(struct adding *a, struct err *e)
 	progress_end(&progress);
 	if (rc == 0 && (boot.by == BOOT_NOBODY || boot.as_root)) {
 		char text[BOOT_TEXT_MAX];
-		boot_describe(&boot, text, sizeof text);
+		boot_describe(&boot, "start", text, sizeof text);
 		fprintf(stderr, "%s: its files are in %s%s\n", a->plan.node.name, a->plan.node.dir,
 			text);
 	}

@@ -1,7 +1,10 @@
+#include "common/config/conf_proxy.h"
 #include "console/cluster/keys.h"
 #include "console/cluster/lifecycle.h"
 #include "console/cluster/members.h"
 #include "console/cli/event.h"
+#include "console/proxy/install/bundle.h"
+#include "console/proxy/install/installed.h"
 #include "console/text/output.h"
 #include "console/cli/cli.h"
 
@@ -62,14 +65,14 @@ static const struct flag flags[] = {
 	{0},
 };
 
-#define PATHS_MAX (CONF_NODES_MAX + CONF_USERS_MAX + 1)
+#define PATHS_MAX (CONF_NODES_MAX + CONF_PROXIES_MAX + CONF_USERS_MAX + 1)
 
 static int by_text(const void *a, const void *b)
 {
 	return strcmp(a, b);
 }
 
-/* Finds the certificates of nodes on this host, and all in keys/. */
+/* Finds the certificates of nodes on this host, of proxies, and all in keys/. */
 static size_t find_all(const struct cluster_conf *conf, char (*ret_paths)[KEYS_PATH_MAX])
 {
 	char keys[CONF_PATH_MAX + 8];
@@ -77,6 +80,11 @@ static size_t find_all(const struct cluster_conf *conf, char (*ret_paths)[KEYS_P
 
 	for (uint32_t i = 0; i < conf->nodes_n; i++) {
 		snprintf(ret_paths[n], KEYS_PATH_MAX, "%s/node.crt", conf->nodes[i].dir);
+		n += access(ret_paths[n], F_OK) == 0;
+	}
+	for (uint32_t i = 0; i < conf->proxies_n; i++) {
+		bundle_follow_renewals(conf, &conf->proxies[i]);
+		strcpy(ret_paths[n], bundle_path(conf, &conf->proxies[i], BUNDLE_CERT).text);
 		n += access(ret_paths[n], F_OK) == 0;
 	}
 	snprintf(keys, sizeof keys, "%s/keys", conf->dir);
@@ -148,9 +156,15 @@ static int issue(struct cli *cli, const char *word, bool renew, struct err *e)
 {
 	uint64_t for_s = cli_duration_ms(cli, "for") / 1000;
 	struct keys_owner o;
+	const struct conf_proxy *proxy = conf_proxy_find(cli->conf, word);
 	const char *where = NULL;
-	int rc = keys_find(cli, word, &o, e);
+	int rc =
+		proxy ? installed_renew(cli, proxy, for_s, &where, e) : keys_find(cli, word, &o, e);
 
+	if (proxy && rc == 0)
+		say(cli, proxy->host.name, renew ? "renewed" : "issued", where);
+	if (proxy)
+		return rc;
 	bool far = rc == 0 && o.node && !conf_is_here(o.node);
 	if (rc == 0 && renew && !far && access(o.cert, F_OK) != 0)
 		rc = err_set(e, ERR_NOT_FOUND, "%s has no certificate yet: drover cert issue %s",
@@ -169,18 +183,21 @@ static int issue(struct cli *cli, const char *word, bool renew, struct err *e)
 	return 0;
 }
 
-/* Issues certificates for every node and for the user of cluster.ini. A host that is down does not
- * keep the others from getting theirs. Returns the exit code of the first failure. */
+/* Issues certificates for every node and proxy, and for the user of cluster.ini. A host that is
+ * down does not keep the others from getting theirs. Returns the exit code of the first failure. */
 static int issue_all(struct cli *cli, bool renew)
 {
 	const struct cluster_conf *conf = cli->conf;
 	struct err why = {0};
 	int code = life_learn_members(cli, &why) ? cli_fail(cli, &why) : EXIT_DONE;
 
-	for (uint32_t i = 0; i <= conf->nodes_n && !cli_interrupted(); i++) {
+	for (uint32_t i = 0; i <= conf->nodes_n + conf->proxies_n && !cli_interrupted(); i++) {
 		struct err e = {0};
-		if (issue(cli, i < conf->nodes_n ? conf->nodes[i].name : conf->user, renew, &e) ==
-		    0)
+		const char *name = i < conf->nodes_n ? conf->nodes[i].name
+				   : i == conf->nodes_n
+					   ? conf->user
+					   : conf->proxies[i - conf->nodes_n - 1].host.name;
+		if (issue(cli, name, renew, &e) == 0)
 			continue;
 		int failed = cli_fail(cli, &e);
 		code = code ? code : failed;
@@ -202,6 +219,7 @@ static int must_be_user(struct cli *cli, const char *name, struct err *e)
 /* Access depends on the key, so the key is replaced, not the certificate. */
 static int take_back(struct cli *cli, const char *word, struct err *e)
 {
+	const struct conf_proxy *proxy = conf_proxy_find(cli->conf, word);
 	struct keys_owner o;
 	int rc = keys_find(cli, word, &o, e);
 
@@ -209,16 +227,20 @@ static int take_back(struct cli *cli, const char *word, struct err *e)
 		rc = must_be_user(cli, o.name, e);
 	if (rc)
 		return rc;
-	if (!cli_confirm(cli,
-			 o.node ? "Revoke the key and certificate of %s? It will get new ones."
-				: "Revoke the key and certificate of %s? The user will be dropped.",
-			 o.name))
+	if (!cli_confirm(
+		    cli,
+		    o.node || proxy
+			    ? "Revoke the key and certificate of %s? It will get new ones."
+			    : "Revoke the key and certificate of %s? The user will be dropped.",
+		    o.name))
 		return err_set(e, ERR_REFUSED, "nothing was changed");
-	rc = o.node ? keys_rotate(cli, &o, e) : keys_drop_user(cli, o.name, e);
+	rc = proxy    ? installed_rotate(cli, proxy, true, e)
+	     : o.node ? keys_rotate(cli, &o, e)
+		      : keys_drop_user(cli, o.name, e);
 	if (rc == 0)
 		say(cli, o.name, "revoked",
-		    o.node ? "old key and certificate revoked, new ones issued"
-			   : "key and certificate revoked, open connections closed");
+		    o.node || proxy ? "old key and certificate revoked, new ones issued"
+				    : "key and certificate revoked, open connections closed");
 	return rc;
 }
 
@@ -253,7 +275,7 @@ static int run_cert(struct cli *cli)
 
 const struct command command_cert = {
 	.name = "cert",
-	.arguments = "list|issue|renew|revoke [NODE|USER|all]",
+	.arguments = "list|issue|renew|revoke [NODE|PROXY|USER|all]",
 	.arguments_min = 1,
 	.arguments_max = 2,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_DESTRUCTIVE,
@@ -275,8 +297,9 @@ static int run_key(struct cli *cli)
 	if (strcmp(cli->argv[0], "rotate") != 0)
 		return cli_usage(cli, "unknown subcommand '%s'; use rotate", cli->argv[0]);
 	int rc = keys_find(cli, cli->argv[1], &o, &e);
+	const struct conf_proxy *proxy = conf_proxy_find(cli->conf, cli->argv[1]);
 	if (rc == 0)
-		rc = keys_rotate(cli, &o, &e);
+		rc = proxy ? installed_rotate(cli, proxy, false, &e) : keys_rotate(cli, &o, &e);
 	if (rc)
 		return cli_fail(cli, &e);
 	say(cli, o.name, "rotated", "has a new key; the old one is revoked");
@@ -285,11 +308,11 @@ static int run_key(struct cli *cli)
 
 const struct command command_key = {
 	.name = "key",
-	.arguments = "rotate NODE|USER",
+	.arguments = "rotate NODE|PROXY|USER",
 	.arguments_min = 2,
 	.arguments_max = 2,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT,
-	.help = "give a node or a user a new key",
+	.help = "give a node, a proxy or a user a new key",
 	.details = "The cluster must be running with all members up. Connections that used the old "
 		   "key are closed and reopened.",
 	.run = run_key,

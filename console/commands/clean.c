@@ -6,6 +6,7 @@
 #include "console/control/container.h"
 #include "console/cluster/logs/log_older.h"
 #include "console/cli/cli.h"
+#include "console/proxy/install/installed.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -172,6 +173,8 @@ static int clean_all(struct cli *cli, char (*data)[CONF_PATH_MAX], struct err *e
 		if (rc)
 			return rc;
 	}
+	if (installed_remove_containers(conf, e))
+		return e->code;
 	if (conf->nodes[0].control == CONF_CONTROL_CONTAINER)
 		container_remove_network(&conf->nodes[0]);
 	/* No node has data now, so all current nodes may found the cluster again, including those

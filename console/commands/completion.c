@@ -34,6 +34,12 @@ static int complete(struct cli *cli, int n, char **words)
 		for (uint32_t i = 0; i < cli->conf->nodes_n; i++)
 			complete_add(&c, cli->conf->nodes[i].name);
 	}
+	const struct command *command = complete_command(commands, n, line);
+	if (command && command->arguments && strstr(command->arguments, "PROXY") &&
+	    (cli->conf || cli_load(cli, NULL) == 0)) {
+		for (uint32_t i = 0; i < cli->conf->proxies_n; i++)
+			complete_add(&c, cli->conf->proxies[i].host.name);
+	}
 	for (size_t i = 0; i < c.n; i++)
 		printf("%s\n", c.words[i]);
 	if (n > 2 && strcmp(words[0], "fs") == 0 && words[n - 1][0] != '-' &&

@@ -8,6 +8,7 @@
 #include "console/cluster/far_host.h"
 #include "console/commands/restart_nodes.h"
 #include "console/commands/upgrade_containers.h"
+#include "console/commands/upgrade_proxies.h"
 #include "console/cluster/standing.h"
 #include "console/control/ssh.h"
 #include "console/cli/cli.h"
@@ -58,7 +59,7 @@ static void deploy_one(void *ctx, size_t i)
 
 	options.notes = &notes;
 	int rc = deploy_node(d->conf, o->node, &options, &boot, &e);
-	boot_describe(&boot, boot_text, sizeof boot_text);
+	boot_describe(&boot, "start", boot_text, sizeof boot_text);
 	bool changed = notes.changes[0] != 0;
 	o->code = rc == 0 ? EXIT_DONE : cli_exit_code(rc);
 	o->did = rc		   ? "failed"
@@ -402,7 +403,7 @@ static int upgrade(struct cli *cli, struct node_set *set)
 
 static int run_upgrade(struct cli *cli)
 {
-	return life_run(cli, upgrade);
+	return upgrade_with_proxies(cli, upgrade);
 }
 
 const struct command command_deploy = {
@@ -422,14 +423,15 @@ const struct command command_deploy = {
 
 const struct command command_upgrade = {
 	.name = "upgrade",
-	.arguments = "NODE...",
+	.arguments = "NODE|PROXY...",
 	.arguments_min = 1,
 	.arguments_max = -1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_DESTRUCTIVE,
 	.help = "copy the local droverd to hosts over ssh and restart the nodes",
 	.details = "Nodes in containers get a new image instead. The new program is tested on the "
 		   "host before the agent is stopped, and is rolled back if it fails to serve. "
-		   "Nodes that already run it are skipped.",
+		   "Nodes that already run it are skipped. 'all' includes the installed proxies, "
+		   "which get this drover after the nodes.",
 	.flags = upgrade_flags,
 	.run = run_upgrade,
 };

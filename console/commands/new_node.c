@@ -1,5 +1,6 @@
 #include "console/commands/new_node.h"
 
+#include "common/config/conf_proxy.h"
 #include "common/node_folder.h"
 #include "console/cluster/make_node.h"
 #include "console/cluster/make_containers.h"
@@ -70,6 +71,8 @@ static int choose_name(struct new_node *n, struct err *e)
 		return rc;
 	if (!number && !conf_name_is_valid(word))
 		return err_set(e, ERR_INVALID, "'%s' is not a valid node name", word);
+	if (conf_proxy_find(n->cli->conf, word))
+		return err_set(e, ERR_REFUSED, "%s is a proxy; choose another name", word);
 	n->node.id = choose_id(n->cli->conf, n->list, word);
 	if (number && n->node.id != strtoul(word, NULL, 10))
 		return err_set(

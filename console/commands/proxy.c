@@ -158,16 +158,18 @@ static const struct flag flags[] = {
 	{0},
 };
 
-static const struct command *const parts[] = {&reload, &check, NULL};
+extern const struct command command_proxy_install, command_proxy_remove;
+static const struct command *const parts[] = {&command_proxy_install, &command_proxy_remove,
+					      &reload, &check, NULL};
 
 const struct command command_proxy = {
 	.name = "proxy",
-	.arguments = "[reload|check]",
+	.arguments = "[install|remove|reload|check]",
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_TERMINAL,
 	.help = "give MySQL applications one address that survives a dead node",
 	.details = "Runs in the foreground, on the application's host. Clients need an account "
 		   "with a password. SIGTERM or ^C drains the connections, and a second signal "
-		   "ends the proxy at once. See drover-proxy(1).",
+		   "ends the proxy at once. See drover-proxies(7).",
 	.flags = flags,
 	.run = run_proxy,
 	.parts = parts,

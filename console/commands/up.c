@@ -9,6 +9,7 @@
 #include "console/control/control.h"
 #include "console/control/quote.h"
 #include "console/cli/cli.h"
+#include "console/proxy/install/installed.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -465,6 +466,8 @@ static int run_up(struct cli *cli)
 	/* If a node failed to start, the cluster cannot become healthy, so its current state is
 	 * shown. */
 	int shown = wait_and_show(cli, code || !complete ? 2000 : timeout_ms);
+	if ((shown == EXIT_DONE || shown == EXIT_DEGRADED) && installed_start_containers(cli, &e))
+		return cli_fail(cli, &e);
 	return code ? code : shown;
 }
 

@@ -8,6 +8,8 @@
 #   $by    whose turn it is: systemd, cron, or nobody, which takes away what is there
 #   $data  the data directory if it is outside the node's, else empty
 #   $dry   1: nothing is changed
+#
+# For a proxy, proxy.sh also sets $kind, $own (the unit's drop-in), $command and $prepare (for cron).
 
 place=/etc/systemd/system
 
@@ -17,17 +19,15 @@ is_odd() {
 }
 
 forget_unit() {
-	[ -s droverd.unit ] || return 1
+	[ -s "$kind.unit" ] || return 1
 	[ "$dry" = 1 ] && return
-	old=$(cat droverd.unit)
-	case $old in */*) return 1 ;; droverd@*.service) ;; *) return 1 ;; esac
+	old=$(cat "$kind.unit")
+	case $old in */*) return 1 ;; "$kind"@*.service) ;; *) return 1 ;; esac
 	systemctl disable --quiet "$old"
-	rm -rf droverd.unit "${place:?}/$old" "${place:?}/$old.d"
+	rm -rf "$kind.unit" "${place:?}/$old" "${place:?}/$old.d"
 }
 
-# Each node has its own copy of the unit, because other nodes on the host may run another version.
-# place.conf adapts it to the node's directory.
-set_unit() {
+describe_agent() {
 	own="[Service]
 User=$(stat -c %U .)
 Group=$(stat -c %G .)
@@ -49,7 +49,13 @@ ReadWritePaths=\"-$data\""
 	# Agents before 0.3.0 do not signal readiness.
 	grep -qs NOTIFY_SOCKET droverd || own="$own
 Type=simple"
-	[ "$(cat droverd.unit 2>/dev/null)" = "$unit" ] &&
+}
+
+# Each node has its own copy of the unit, because other nodes on the host may run another version.
+# place.conf adapts it to the node's directory.
+set_unit() {
+	[ "$kind" != droverd ] || describe_agent || return
+	[ "$(cat "$kind.unit" 2>/dev/null)" = "$unit" ] &&
 		[ "$(cat "$place/$unit" 2>/dev/null)" = "$(printf %s "$text")" ] &&
 		[ "$(cat "$place/$unit.d/place.conf")" = "$own" ] && return
 	new=' new'
@@ -58,7 +64,7 @@ Type=simple"
 		printf %s "$text" >"$place/$unit" &&
 		printf '%s\n' "$own" >"$place/$unit.d/place.conf" &&
 		systemctl daemon-reload && systemctl reenable --quiet "$unit" &&
-		echo "$unit" | as_owner tee droverd.unit >/dev/null
+		echo "$unit" | as_owner tee "$kind.unit" >/dev/null
 }
 
 # The line ends with the folder, by which it is known again.
@@ -83,8 +89,9 @@ forget_cron() {
 
 set_cron() {
 	line="exec '${agent:-./droverd}' -c agent.ini >>droverd.log 2>&1"
+	[ "$kind" = droverd ] || line="exec $command"
 	[ -z "$become" ] || line="exec $become sh -c \"$line\""
-	line="@reboot cd '$PWD' && umask 027 && $line $mark"
+	line="@reboot ${prepare:+$prepare; }cd '$PWD' && umask 027 && $line $mark"
 	has_line "$line" && return
 	new=' new'
 	[ "$dry" = 1 ] || { without_line; printf '%s\n' "$line"; } | crontab -

@@ -243,6 +243,28 @@ static int start_existing(const struct conf_node *node, const struct seen *befor
 	return rc ? rc : engine_run(begin, NULL, e);
 }
 
+static int see_own(const struct conf_node *node, struct seen *s, struct err *e)
+{
+	int rc = see(node, s, e);
+
+	if (rc == 0 && s->is_strange)
+		return err_set(
+			e, ERR_EXISTS,
+			"container %s already exists and belongs to the cluster in %s; use a "
+			"directory with a different name, since containers are named after it",
+			s->name, s->folder);
+	return rc;
+}
+
+int container_is_current(const struct conf_node *node, bool *ret_is, struct err *e)
+{
+	struct seen s = {0};
+	int rc = see_own(node, &s, e);
+
+	*ret_is = rc == 0 && state_of(&s) == CONTROL_RUNNING && container_has_image(node, s.image);
+	return rc;
+}
+
 static int start(const struct conf_node *node, struct control_started *ret_started, struct err *e)
 {
 	struct stat folder;
@@ -251,13 +273,7 @@ static int start(const struct conf_node *node, struct control_started *ret_start
 	*ret_started = (struct control_started){.pid = 1, .log_from = (off_t)time(NULL)};
 	int rc = container_give_folder(node, &folder, e);
 	if (rc == 0)
-		rc = see(node, &s, e);
-	if (rc == 0 && s.is_strange)
-		return err_set(
-			e, ERR_EXISTS,
-			"container %s already exists and belongs to the cluster in %s; use a "
-			"directory with a different name, since containers are named after it",
-			s.name, s.folder);
+		rc = see_own(node, &s, e);
 	if (rc == 0 && s.name[0] && !container_has_image(node, s.image)) {
 		rc = container_remove(node, e);
 		s.name[0] = 0;

@@ -18,6 +18,10 @@
 #define CONTAINER_NAME_MAX (CONF_ID_MAX + LINK_NAME_MAX)
 #define CONTAINER_MAC_MAX 18
 
+/* For proxies: */
+#define CONTAINER_METRICS_PORT 8000
+#define CONTAINER_GRACE_S(proxy) ((proxy)->drain_ms / 1000 + 5)
+
 extern const struct control_ops control_container;
 
 void container_name(const struct conf_node *node, char ret_name[CONTAINER_NAME_MAX]);
@@ -37,6 +41,9 @@ int container_connect(const struct conf_node *node, bool *ret_was, struct err *e
 /* Looks at several containers in one step; all of them are CONF_CONTROL_CONTAINER. */
 void container_look_all(const struct conf_node *const *nodes, size_t n,
 			struct control_look *ret_looks);
+
+/* Whether it runs, with the configured image. ERR_EXISTS: its name is another cluster's. */
+int container_is_current(const struct conf_node *node, bool *ret_is, struct err *e);
 
 /* Removes the container; the node's folder stays. Returns 0 also if there is none. */
 int container_remove(const struct conf_node *node, struct err *e);

@@ -193,23 +193,21 @@ static void add_ports(struct words *w, const struct conf_node *node, const struc
 }
 
 /* With these labels Compose takes the container for its own, and makes it anew as its file says. */
-static void add_labels(struct words *w, const struct conf_node *node)
+static void add_labels(struct words *w, const struct conf_node *node, const char *service)
 {
 	char project[PROJECT_MAX];
 
 	add_made(w, "--label=com.docker.compose.project=%s", compose_project(node, project));
 	/* Compose v2 ignores containers without this one. */
 	add(w, "--label=com.docker.compose.config-hash=drover");
-	add_made(w, "--label=com.docker.compose.service=%s", node->name);
+	add_made(w, "--label=com.docker.compose.service=%s", service);
 	add(w, "--label=com.docker.compose.container-number=1");
 	add(w, "--label=com.docker.compose.oneoff=False");
 }
 
-static void add_run(struct words *w, const struct conf_node *node, const struct agent_conf *a,
-		    const struct stat *folder)
+static void add_common(struct words *w, const struct conf_node *node, const struct stat *folder)
 {
 	char name[CONTAINER_NAME_MAX], ip[INET_ADDRSTRLEN], mac[CONTAINER_MAC_MAX];
-	const char *image = image_of(node);
 	struct engine_user user = engine_user(folder->st_uid, folder->st_gid);
 
 	container_name(node, name);
@@ -223,7 +221,6 @@ static void add_run(struct words *w, const struct conf_node *node, const struct 
 		add_made(w, "--mac-address=%s", container_mac(node, mac));
 	}
 	add(w, "--restart=unless-stopped");
-	add(w, "--stop-timeout=30"); /* an orderly stop can exceed the default of 10 s */
 	if (user.keep_id)
 		add(w, "--userns=keep-id");
 	add_made(w, "--user=%u:%u", user.uid, user.gid);
@@ -231,8 +228,17 @@ static void add_run(struct words *w, const struct conf_node *node, const struct 
 	/* Where SELinux is on, a container may otherwise not read a user's folder. */
 	add(w, "--security-opt=label=disable");
 	add_made(w, MOUNT, node->dir);
+}
+
+static void add_run(struct words *w, const struct conf_node *node, const struct agent_conf *a,
+		    const struct stat *folder)
+{
+	const char *image = image_of(node);
+
+	add_common(w, node, folder);
+	add(w, "--stop-timeout=30"); /* an orderly stop can exceed the default of 10 s */
 	add(w, "--env=DROVER_LOG_FILE=" CONTROL_LOG_FILE);
-	add_labels(w, node);
+	add_labels(w, node, node->name);
 	add_ports(w, node, a);
 	add(w, pull_of(image));
 	for (const char *at = node->options; *at;) {
@@ -358,6 +364,48 @@ int container_run(const struct conf_node *node, const struct stat *folder, struc
 		}
 	}
 	free(a);
+	buf_done(&w.text);
+	return rc;
+}
+
+int container_try_proxy(const struct conf_proxy *p, struct err *e)
+{
+	const char *image = image_of(&p->host);
+	const char *args[] = {"run",	      "--rm",	   "--network=none",
+			      pull_of(image), image,	   "drover",
+			      "proxy",	      "--version", NULL};
+
+	if (engine_run(args, NULL, e) == 0)
+		return 0;
+	return explain_image(image, e) ? e->code
+				       : err_wrap(e, "image %s cannot run a proxy", image);
+}
+
+int container_run_proxy(const struct conf_proxy *p, const struct conf_node *node, struct err *e)
+{
+	const char *image = image_of(&p->host);
+	struct words w = {0};
+	struct stat folder;
+	int rc = container_give_folder(&p->host, &folder, e);
+
+	if (rc)
+		return rc;
+	buf_init(&w.text, WORDS_TEXT_MAX);
+	if (!buf_reserve(&w.text, WORDS_TEXT_MAX))
+		return err_set(e, ERR_NOMEM, "no memory to start %s", p->host.name);
+	add_common(&w, &p->host, &folder);
+	add_labels(&w, node, p->host.name);
+	add_made(&w, "--network-alias=%s", p->host.name);
+	add_made(&w, "--stop-timeout=%u", CONTAINER_GRACE_S(p));
+	add_made(&w, "--publish=%s:%u", p->listen, conf_address_port(p->host.peer));
+	if (conf_address_is_on(p->metrics))
+		add_made(&w, "--publish=%s:%d", p->metrics, CONTAINER_METRICS_PORT);
+	add(&w, "--health-cmd=drover proxy check");
+	add(&w, pull_of(image));
+	add(&w, image);
+	add(&w, "drover");
+	add(&w, "proxy");
+	rc = engine_run(w.at, NULL, e);
 	buf_done(&w.text);
 	return rc;
 }

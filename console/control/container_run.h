@@ -24,6 +24,10 @@ int container_try(const struct conf_node *node, const char *image, struct err *e
 /* `folder` is from container_give_folder. */
 int container_run(const struct conf_node *node, const struct stat *folder, struct err *e);
 
+/* The same two for a proxy, whose host.dir holds its files. `node` is any of its cluster. */
+int container_try_proxy(const struct conf_proxy *p, struct err *e);
+int container_run_proxy(const struct conf_proxy *p, const struct conf_node *node, struct err *e);
+
 /* After a failed start: if the image or a published port is the reason, `e` says so instead of the
  * engine's message. */
 void container_explain_start(const struct conf_node *node, struct err *e);

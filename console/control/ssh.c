@@ -23,16 +23,10 @@
 #define FIRST_UID 900
 
 /* The scripts are in files beside this one, each with a description. */
-#define SCRIPT(name, path)                                                                   \
-	extern const char name[];                                                            \
-	__asm__(".pushsection .rodata\n.global " #name "\n" #name ": .incbin \"" path "\"\n" \
-		".byte 0\n"                                                                  \
-		".popsection\n")
-
-SCRIPT(agent_script, "console/control/agent.sh");
-SCRIPT(directory_script, "console/control/directory.sh");
-SCRIPT(owner_script, "console/control/owner.sh");
-SCRIPT(restart_script, "console/control/restart.sh");
+SSH_SCRIPT(agent_script, "console/control/agent.sh");
+SSH_SCRIPT(directory_script, "console/control/directory.sh");
+SSH_SCRIPT(owner_script, "console/control/owner.sh");
+SSH_SCRIPT(restart_script, "console/control/restart.sh");
 
 /* Returns the folder without ~/. Scripts start in the home folder, so a relative path works. */
 static const char *folder_of(const struct conf_node *node)

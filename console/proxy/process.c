@@ -127,6 +127,7 @@ static void replace(struct process *p, pid_t sender)
 {
 	struct err e = {0};
 	pid_t successor = 0;
+	sigset_t pending;
 	char state[32];
 	int rc = p->draining ? err_set(&e, ERR_REFUSED, "it is draining already")
 			     : handover_start(&p->listeners, &successor, &e);
@@ -137,6 +138,10 @@ static void replace(struct process *p, pid_t sender)
 		handover_respond(sender, 0, &e);
 		return;
 	}
+	/* A request to stop that has arrived meanwhile was meant for the whole proxy. */
+	if (sigpending(&pending) == 0 &&
+	    (sigismember(&pending, SIGTERM) || sigismember(&pending, SIGINT)))
+		kill(successor, SIGTERM);
 	snprintf(state, sizeof state, "MAINPID=%d", (int)successor);
 	systemd_notify(state);
 	if (write_pid(p->o.pid_path, successor, &e))
