@@ -30,9 +30,11 @@ int boot_set_service(const struct conf_node *host, const char *variables, const 
 	const char *text = buf_str(&said);
 	boot.as_root = strstr(text, "\nroot\n");
 	size_t n = strcspn(text, " \n");
-	if (strncmp(text, "systemd", n) == 0)
+	/* A reason may begin with the same word. */
+	bool is_set = text[n] == '\n' || strncmp(text + n, " new\n", 5) == 0;
+	if (is_set && strncmp(text, "systemd", n) == 0)
 		boot.by = BOOT_SYSTEMD;
-	else if (strncmp(text, "cron", n) == 0)
+	else if (is_set && strncmp(text, "cron", n) == 0)
 		boot.by = BOOT_CRON;
 	else
 		snprintf(boot.why, sizeof boot.why, "%.*s", (int)strcspn(text, "\n"), text);
