@@ -151,6 +151,12 @@ static void wrong_cluster_files_are_refused_with_line_and_remedy(void **state)
 		{CLUSTER NODE_A "[nodes]\n",
 		 "cluster.ini:7: unknown section [nodes]; valid sections "
 		 "are [cluster], [tls], [node N]"},
+		{CLUSTER NODE_A "[proxy all]\n", ":7: [proxy all]: this name is invalid"},
+		{CLUSTER NODE_A "[proxy p]\n", "listen and socket are both off"},
+		{CLUSTER NODE_A "[proxy p]\nlisten = 0.0.0.0:1\n", "insecure = yes"},
+		{CLUSTER NODE_A "[proxy p]\nsocket = /a b\n", "socket must be an absolute path"},
+		{CLUSTER NODE_A "[proxy p]\ncontrol = ssh\n", "needs dir and ssh"},
+		{CLUSTER NODE_A "[proxy p]\ncontrol = container\n", "needs an address"},
 		{CLUSTER "shards = 33\n" NODE_A,
 		 "cluster.ini:3: shards = 33 is not allowed; use 1..32"},
 		{CLUSTER "shards = 0\n" NODE_A, ":3: shards = 0 is not allowed"},
