@@ -254,12 +254,11 @@ static uint32_t denied_of(const struct job *job)
 /* A step is sent only once, so it must not go to a former leader that is about to exit. */
 static uint32_t first_node_of(const struct job *job)
 {
+	uint32_t chosen = job->local && job->local->node ? *job->local->node : 0;
 	struct core_view v;
 
-	if (job->local && job->local->node && *job->local->node)
-		return *job->local->node;
-	if (job->sql.step == SQL_STEP_NONE || job->service->replica)
-		return 0;
+	if (chosen || job->sql.step == SQL_STEP_NONE || job->service->replica)
+		return chosen;
 	service_view(job->service, job->group, &v);
 	return v.leader;
 }
