@@ -177,9 +177,6 @@ static void fail_leaderless(struct job *job, bool maybe_done)
 		job_fail_finally(job, ERR_UNKNOWN_OUTCOME,
 				 "the request was sent and may have been executed; "
 				 "then: " SHARD_NO_QUORUM_TEXT);
-	else if (job->command && job->command->verb == COMMAND_CLUSTER_LOCK)
-		job_fail_finally(job, ERR_STALE,
-				 SHARD_NO_QUORUM_TEXT); /* GET_LOCK retries ERR_NO_QUORUM */
 	else
 		job_fail_finally(job, ERR_NO_QUORUM, SHARD_NO_QUORUM_TEXT);
 }
@@ -251,13 +248,14 @@ static uint32_t denied_of(const struct job *job)
 	return job->sql.denied | (checked ? 0 : PRIVILEGES_OF_SQL & ~privileges);
 }
 
-/* A step is sent only once, so it must not go to a former leader that is about to exit. */
+/* This node knows the leader better than the client, which might wait for a frozen node, or lose a
+ * transaction's step at a former leader that is about to exit. */
 static uint32_t first_node_of(const struct job *job)
 {
 	uint32_t chosen = job->local && job->local->node ? *job->local->node : 0;
 	struct core_view v;
 
-	if (chosen || job->sql.step == SQL_STEP_NONE || job->service->replica)
+	if (chosen || job->service->replica)
 		return chosen;
 	service_view(job->service, job->group, &v);
 	return v.leader;

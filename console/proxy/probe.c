@@ -1,14 +1,13 @@
 #include "console/proxy/probe.h"
 
+#include "common/listen.h"
+#include "console/proxy/decode.h"
+
 #include <errno.h>
 #include <netdb.h>
 #include <string.h>
 #include <sys/un.h>
 #include <unistd.h>
-
-#define HEADER_BYTES 4
-#define GREETING 10 /* the first byte of a packet: the protocol's version */
-#define ERROR 0xff  /* followed by a number of two bytes, and the message */
 
 static int greet(const char *name, const struct sockaddr *a, socklen_t size, uint64_t timeout_ms,
 		 struct err *e)
@@ -16,15 +15,17 @@ static int greet(const char *name, const struct sockaddr *a, socklen_t size, uin
 	const struct timeval limit = {(time_t)(timeout_ms / 1000),
 				      (long)(timeout_ms % 1000 * 1000 + 1)};
 	uint8_t packet[400] = {0};
+	struct slice payload = slice_from(slice_of(packet, sizeof packet), DECODE_HEADER_BYTES),
+		     text;
 	int rc = 0, fd = socket(a->sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
 	if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit) ||
 	    setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit) || connect(fd, a, size))
 		rc = err_sys(e, ERR_UNREACHABLE, errno, "cannot connect to %s", name);
-	else if (recv(fd, packet, sizeof packet - 1, 0) > 0 && packet[HEADER_BYTES] == ERROR)
+	else if (recv(fd, packet, sizeof packet - 1, 0) > 0 && decode_error(payload, &text))
 		rc = err_set(e, ERR_UNREACHABLE, "%s refuses clients: %s", name,
-			     (const char *)packet + HEADER_BYTES + 3);
-	else if (packet[HEADER_BYTES] != GREETING)
+			     (const char *)text.p);
+	else if (!decode_greeting(payload, &(struct greeting){0}))
 		rc = err_set(e, ERR_UNREACHABLE,
 			     "%s sends no MySQL greeting; check that the proxy's host reaches the "
 			     "nodes' rpc and mysql addresses",
@@ -36,14 +37,9 @@ static int greet(const char *name, const struct sockaddr *a, socklen_t size, uin
 
 static int greet_tcp(const char *address, uint64_t timeout_ms, struct err *e)
 {
-	struct addrinfo hints = {.ai_socktype = SOCK_STREAM}, *found;
-	const char *colon = strrchr(address, ':');
-	int bracket = address[0] == '[', rc = ERR_UNREACHABLE;
-	char host[CONF_ADDRESS_MAX];
+	struct addrinfo *found;
+	int rc = ERR_UNREACHABLE, failed = listen_resolve(address, &found);
 
-	snprintf(host, sizeof host, "%.*s", (int)(colon - address) - 2 * bracket,
-		 address + bracket);
-	int failed = getaddrinfo(host, colon + 1, &hints, &found);
 	if (failed)
 		return err_set(e, rc, "%s: %s", address, gai_strerror(failed));
 	for (const struct addrinfo *a = found; a && rc; a = a->ai_next)

@@ -360,10 +360,10 @@ void calls_begin(struct mysql_session *s, const struct ast *call)
 	}
 }
 
-/* A lock wait continues while the cluster has no leader. */
+/* A lock wait continues through an election, but not once the quorum is gone. */
 static bool may_pass(int status)
 {
-	return status == ERR_NOT_LEADER || status == ERR_NO_QUORUM || status == ERR_UNREACHABLE ||
+	return status == ERR_NOT_LEADER || status == ERR_UNREACHABLE ||
 	       status == ERR_UNKNOWN_OUTCOME || status == ERR_CLOSED || status == ERR_BUSY ||
 	       status == ERR_TIMEOUT;
 }
