@@ -25,15 +25,14 @@ static const struct row routes[ROUTES] = {
 	{.suffix = "_direct", .what = "    with one node's address"},
 };
 
-#define WORDPRESS(when)                                                              \
-	"three clients request pages, posts and uploads; the sum of all runs",       \
-	{                                                                            \
-		{"", "WordPress, failed requests " when, "", NEVER_ABOVE, 0},        \
-			{"_logged", "  lines in its error log", "", NEVER_ABOVE, 0}, \
-		{                                                                    \
-			"_requests", "  all requests", "", NONE, 0                   \
-		}                                                                    \
-	}
+/* clang-format off */
+#define WORDPRESS(when)                                                                 \
+	"three clients request pages, posts and uploads; all runs together",            \
+	{{"", "WordPress, failed requests " when, "", NEVER_ABOVE, 0},                  \
+	 {"_logged", "  lines in its error log", "", NEVER_ABOVE, 0},                   \
+	 {"_requests", "  all requests", "", NONE, 0},                                  \
+	 {"_slowest", "  the slowest request", "ms", NONE, 0}}
+/* clang-format on */
 
 static const struct measurement measurements[] = {
 	{"proxy_wordpress_kill", WORDPRESS("when its node is killed")},

@@ -91,11 +91,11 @@ def count_failed_requests(fault, runs):
                 visits.enter_context(site.visited())
             sites[PROXY].let_work()
             fault()
-        cluster.run("start", "all")
         for route, site in sites.items():
             sums.update({route: len(site.failures), f"_requests{route}": site.requests.total()})
     for route, site in sites.items():
         sums[f"_logged{route}"] = len(site.logged_errors())
+        report(f"_slowest{route}", 1000 * site.slowest_s)
     assert not sites[PROXY].lost_or_doubled(), "a post was lost or doubled"
     for suffix, value in sums.items():
         report(suffix, value)
@@ -108,7 +108,8 @@ def restart_all():
 def proxy_wordpress_kill():
     def kill():
         cluster.run("kill", 1, "--yes")
-        time.sleep(SECONDS)
+        time.sleep(10)  # WordPress itself tries to reconnect for 5 s
+        cluster.run("start", 1)
     count_failed_requests(kill, RUNS)
 
 

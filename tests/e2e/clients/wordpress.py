@@ -65,6 +65,7 @@ class Site:
         self.numbers = itertools.count(1)
         self.posts, self.uploads = [], []  # acknowledged: (id, title, URL)
         self.requests, self.failures = collections.Counter(), []  # of the current visit
+        self.slowest_s = 0
 
     def fetch(self, opener, path, data=None, headers=()):
         data = urllib.parse.urlencode(data).encode() if isinstance(data, dict) else data
@@ -118,6 +119,7 @@ class Site:
                 except FAILURES as error:
                     self.failures.append(f"{kind}: {error}")
                 self.requests[kind] += 1
+                self.slowest_s = max(time.monotonic() - began, self.slowest_s)
                 over.wait(began + 0.1 - time.monotonic())
 
         over = threading.Event()
