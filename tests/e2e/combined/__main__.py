@@ -62,21 +62,21 @@ def run(world, arguments):
     end = time.monotonic() + arguments.duration
     schema.create(world)
     jobs = load_jobs(world, [name for name in arguments.jobs.split(",") if name])
-    with servers.proxy(world, world.port(PROXY, "mysql"), world.directory):
-        for number in itertools.count(1):
-            run_round(world, jobs, number)
-            if time.monotonic() >= end:
-                break
+    for number in itertools.count(1):
+        run_round(world, jobs, number)
+        if time.monotonic() >= end:
+            break
     world.shut_down()
 
 
 def main():
     arguments = parse_arguments()
     world = World(arguments)
-    world.spawn("watcher", world.watch)
-    world.spawn("main", lambda: run(world, arguments), last=True)
-    world.ended.wait()
-    print(world.report(), flush=True)
+    with servers.proxy(world, world.port(PROXY, "mysql"), world.directory):
+        world.spawn("watcher", world.watch)
+        world.spawn("main", lambda: run(world, arguments), last=True)
+        world.ended.wait()
+        print(world.report(), flush=True)
     sys.stderr.flush()
     os._exit(bool(world.failure))  # after a failure, threads may still be waiting for a node
 
