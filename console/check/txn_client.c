@@ -19,6 +19,7 @@
 #define ER_UNKNOWN_OUTCOME 1105
 #define ER_LOCK_WAIT 1205
 #define ER_NO_QUORUM 1290
+#define ER_TIMEOUT 3024
 
 enum statement_kind { SELECT, UPSERT, INSERT_IF_EMPTY };
 
@@ -362,7 +363,7 @@ static int classify(struct txn_client *c, int rc, bool commits, struct err *e)
 	unsigned number = c->link.number;
 
 	if (!rc || !number || rc == ERR_CONFLICT || number == ER_LOCK_WAIT ||
-	    number == ER_NO_QUORUM)
+	    number == ER_NO_QUORUM || number == ER_TIMEOUT)
 		return rc;
 	if (number == ER_UNKNOWN_OUTCOME)
 		return commits ? ERR_UNKNOWN_OUTCOME : rc;

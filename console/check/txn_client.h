@@ -18,7 +18,7 @@
  * contention does not explain, and occasionally without one.
  *
  * The client of a proxy keeps its first connection and repeats nothing. Only error 1105 leaves an
- * outcome unknown; after 1290, 1213 or a lock timeout, the write must never appear.
+ * outcome unknown; after 1290, 1213 or a timeout, the write must never appear.
  *
  * Threads: one at a time for each client; clients share their workload.
  */
