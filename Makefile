@@ -479,12 +479,12 @@ long: deps
 	@IMAGE_FROM_SOURCE=1 B=$(B) DROVER=$(abspath $(B)/drover) tests/e2e/image.t
 	@$(MAKE) --no-print-directory SAN=address,undefined THOROUGH=1 test TESTS="unit sim"
 	@$(MAKE) --no-print-directory SAN=address,undefined check-e2e E2E="join basics members replica \
-		snapshot_kill partition tls tls_keys tls_authority http mysql console faults chaos"
+		snapshot_kill partition tls tls_keys tls_authority http mysql console faults chaos proxy_sessions proxy_repeats"
 	@$(MAKE) --no-print-directory SAN=thread THOROUGH=1 test TESTS="unit sim"
 	@$(MAKE) --no-print-directory SAN=thread check-e2e E2E="basics kill members replica check_faults \
 		check_faults_end mysql online_schema space large_writes streams per_user"
 	@MYSQL_LOOPS=8 E2E_PATIENCE=4 $(MAKE) --no-print-directory SAN=thread check-e2e \
-		E2E="mysql_loops mysql_locks mysql_tls isolation"
+		E2E="mysql_loops mysql_locks mysql_tls isolation proxy_sessions proxy_repeats"
 	@scripts/portable all
 	@for suite in bookworm trixie; do \
 		scripts/debian-root $$suite && DIST_SUITE=$$suite $(MAKE) --no-print-directory test TESTS=dist || exit 1; \

@@ -163,17 +163,20 @@ static bool changes_lookups(const struct job *job, const struct sql_answer *answ
 		(job->command && job->command->verb != COMMAND_CLUSTER_LOCK));
 }
 
+/* The protocols give a sequence number to everything that may write. */
+static bool is_query(const struct job *job)
+{
+	return job->sql.mode == SQL_READ ||
+	       (job->local && job->sql.mode == SQL_AUTO && !job->sql.sequence);
+}
+
 static void fail_leaderless(struct job *job, bool maybe_done)
 {
-	const struct sql_request *q = &job->sql;
-	/* The protocols give a sequence number to everything that may write. */
-	bool is_query = q->mode == SQL_READ || (job->local && q->mode == SQL_AUTO && !q->sequence);
-
-	if (q->step == SQL_STEP_NEXT)
+	if (job->sql.step == SQL_STEP_NEXT)
 		job_fail_finally(
 			job, ERR_CONFLICT,
 			"the transaction was aborted and had no effect; " SHARD_NO_QUORUM_TEXT);
-	else if (maybe_done && !is_query)
+	else if (maybe_done && !is_query(job))
 		job_fail_finally(job, ERR_UNKNOWN_OUTCOME,
 				 "the request was sent and may have been executed; "
 				 "then: " SHARD_NO_QUORUM_TEXT);
@@ -199,6 +202,12 @@ static void on_answer(void *ctx, const struct sql_answer *answer)
 	}
 	if (unanswered && leader_watch_state(job->service, job->group) != SHARD_LEADER_KNOWN) {
 		fail_leaderless(job, answer->status == ERR_UNKNOWN_OUTCOME);
+		return;
+	}
+	if (answer->status == ERR_UNKNOWN_OUTCOME && job->sql.step == SQL_STEP_NONE &&
+	    is_query(job)) {
+		job_fail_finally(job, ERR_TIMEOUT,
+				 "the leader did not respond to the query in time");
 		return;
 	}
 	if (job->local && job->local->node)

@@ -94,10 +94,12 @@ bool relay_position_next(struct rd *r, struct relay_position *ret_position);
 /* An item is a varint key and a byte string. An empty one removes the key. */
 bool relay_item_next(struct rd *r, uint64_t *ret_key, struct slice *ret_value);
 
-/* Has the client's command no response? */
-static inline bool relay_is_unanswered(uint8_t command)
+/* Does nothing follow this command, given the flags of the last DONE? The client expects no
+ * response to these two, but closing a statement may unpin its session. */
+static inline bool relay_is_unanswered(uint8_t command, uint8_t flags)
 {
-	return command == COM_STMT_CLOSE || command == COM_STMT_SEND_LONG_DATA;
+	return command == COM_STMT_SEND_LONG_DATA ||
+	       (command == COM_STMT_CLOSE && !(flags & RELAY_PINNED));
 }
 
 /* The hello takes the place of a login packet. It proves a user's key by signing the node's id and

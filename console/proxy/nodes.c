@@ -12,7 +12,7 @@
 #define REFUSAL_MS 1000 /* a certificate that has just changed is reported sooner */
 #define SPARE_MS (RELAY_SPARE_MS / 2)
 #define LEGACY_SPARE_MS 2000 /* the node is waiting for a login */
-/* How long a node may stay in a bad state while another is ready. */
+/* How long a node may stay in a bad state while another has a quorum. */
 #define SILENT_MS 500
 #define ELECTION_MS 1000
 #define IDLE_MS 5000
@@ -191,7 +191,7 @@ void nodes_update(struct nodes *all)
 		free(d);
 	}
 	for (uint32_t i = 0; i < all->view.nodes_n; i++)
-		if (all->of[i].seen.state == WATCH_READY)
+		if (all->of[i].seen.state <= WATCH_BEHIND)
 			all->ready_ms = all->now_ms;
 }
 
@@ -243,12 +243,12 @@ bool nodes_has_failed(struct nodes *all, uint32_t id, bool waiting)
 		return false;
 	uint64_t for_ms = state_age_ms(all, node);
 	const struct proxy_node *other = nodes_choose(all, 0, true);
-	if (other && other->seen.state == WATCH_READY && state_age_ms(all, other) >= SETTLED_MS)
+	if (other && other->seen.state <= WATCH_BEHIND && state_age_ms(all, other) >= SETTLED_MS)
 		return for_ms >= (!waiting		      ? IDLE_MS
 				  : state == WATCH_LEADERLESS ? ELECTION_MS
 							      : SILENT_MS);
 	/* A node without a leader ends statements by itself. */
-	return state != WATCH_LEADERLESS && for_ms >= all->view.request_ms;
+	return state != WATCH_LEADERLESS && for_ms >= SILENT_MS && nodes_are_hopeless(all);
 }
 
 bool nodes_are_hopeless(const struct nodes *all)

@@ -34,7 +34,7 @@ struct nodes {
 
 	struct watch_view view;
 	struct proxy_node of[CONF_NODES_MAX]; /* as in the view */
-	uint64_t ready_ms;		      /* when any node was last WATCH_READY */
+	uint64_t ready_ms;		      /* when any node last knew all leaders */
 	char problem[ERR_TEXT_MAX];	      /* the latest, for clients that get no node */
 	struct dial *_Atomic dialed;
 };

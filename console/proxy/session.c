@@ -3,6 +3,7 @@
 #define KEEP_BYTES 4096
 #define MOVE_EVERY_MS 1000 /* a client may keep changing between databases */
 #define ABANDONED_MS 500   /* after which the node learns that a command's client has left */
+#define PATIENCE 6	   /* times request_ms */
 #define STREAMING_MS 500   /* a node that has sent data so recently is not given up */
 
 static uint64_t now_of(const struct proxy_session *s)
@@ -180,7 +181,8 @@ static void fail_command(struct proxy_session *s)
 {
 	const struct nodes *nodes = &s->proxy->nodes;
 	const struct proxy_command *command = &s->command;
-	bool unknown = command->tries && command->code;
+	bool unknown =
+		command->tries && (command->code == COM_QUERY || command->code == COM_STMT_EXECUTE);
 
 	if (unknown)
 		proxy_client_error(&s->client, 1105, "HY000",
@@ -194,7 +196,7 @@ static void fail_command(struct proxy_session *s)
 			"The proxy has no node that can serve this connection; see 'drover "
 			"status'%s%s",
 			nodes->problem[0] ? ". Last problem: " : "", nodes->problem);
-	if (unknown && !s->attached) {
+	if (command->tries && !s->attached) {
 		s->abandoned = true;
 		detach(s, false); /* a node that is taking over expects the command */
 	}
@@ -352,7 +354,7 @@ static void take_packet(struct proxy_session *s, const struct whole_packet *p)
 	}
 	s->proxy->counters->commands += is_command;
 	consider_moving(s, true);
-	if (!relay_is_unanswered(code))
+	if (!relay_is_unanswered(code, s->flags))
 		s->command = (struct proxy_command){
 			.pending = true, .code = code, .at = s->journal.len, .since_ms = now_of(s)};
 	add_to_journal(s, p);
@@ -397,7 +399,9 @@ static bool must_fail(const struct proxy_session *s)
 		return false;
 	if (s->attached)
 		return s->command.doomed;
-	if (now_of(s) - s->command.since_ms >= nodes->view.request_ms)
+	/* An unknown outcome is worse than waiting for a leader that is only busy. */
+	unsigned patience = s->command.tries && !nodes_are_hopeless(nodes) ? PATIENCE : 1;
+	if (now_of(s) - s->command.since_ms >= (uint64_t)patience * nodes->view.request_ms)
 		return true;
 	/* A login needs no quorum. */
 	return !s->backend && nodes_are_hopeless(nodes) &&

@@ -215,6 +215,22 @@ static void get_lock(struct mysql_session *s)
 	}
 }
 
+/* A row is "process connection number". */
+static uint32_t connection_of(struct slice row)
+{
+	char digits[11] = "";
+
+	if (row.n == LOCK_ROW_MAX - 1)
+		memcpy(digits, row.p + 17, 10);
+	return (uint32_t)strtoul(digits, NULL, 10);
+}
+
+/* A proxy's session holds no lock when it moves, but its old node may just have got one for it. */
+static bool is_from_old_node(const struct mysql_session *s, struct slice row)
+{
+	return s->failover && connection_of(row) == s->connection;
+}
+
 /* Handles the lock's current row, which is this session's or another's. */
 static void taken(struct mysql_session *s, struct slice row)
 {
@@ -227,7 +243,8 @@ static void taken(struct mysql_session *s, struct slice row)
 	} else if (row.n == LOCK_ROW_MAX - 1 && memcmp(row.p, k->row, LOCK_HOLDER_BYTES) == 0) {
 		advisory_got(all, advisory_of(all, s, k->name), k->asked_ms);
 		answer(s, value_int(1));
-	} else if (advisory_is_dead(all, k->name, row, clock_mono_ms())) {
+	} else if (is_from_old_node(s, row) ||
+		   advisory_is_dead(all, k->name, row, clock_mono_ms())) {
 		slice_copy(row, k->dead, sizeof k->dead);
 		take(s);
 	} else {
@@ -277,7 +294,6 @@ static void given(struct mysql_session *s)
 		answer(s, value_int(1));
 }
 
-/* "process connection number" */
 static void seen(struct mysql_session *s, struct slice row)
 {
 	const struct call *k = &s->run.call;
@@ -285,16 +301,13 @@ static void seen(struct mysql_session *s, struct slice row)
 	bool free =
 		row.n != LOCK_ROW_MAX - 1 || (!advisory_held(all, k->name) &&
 					      advisory_is_dead(all, k->name, row, clock_mono_ms()));
-	char connection[11] = "";
 
-	if (!free)
-		memcpy(connection, row.p + 17, 10);
 	if (k->what == CALL_IS_FREE_LOCK)
 		answer(s, value_int(free));
 	else if (free)
 		answer(s, value_null());
 	else
-		answer(s, value_int(k->what == CALL_IS_USED_LOCK ? atoll(connection) : 0));
+		answer(s, value_int(k->what == CALL_IS_USED_LOCK ? connection_of(row) : 0));
 }
 
 static void begin_sleep(struct mysql_session *s, double wait_s)

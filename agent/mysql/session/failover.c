@@ -110,7 +110,7 @@ void failover_command_ended(struct mysql_session *s)
 bool failover_is_pinned(struct mysql_session *s)
 {
 	/* Named locks are in group 0, so most sessions need not search the node's list. */
-	return temporaries_live(s) ||
+	return temporaries_held(s) ||
 	       (s->failover->record.meta && advisory_of(&s->shared->advisory, s, NULL));
 }
 
@@ -249,9 +249,15 @@ bool failover_refuses_statement(struct mysql_session *s)
 	/* Dump tools may go on after an error, so theirs fails every statement. */
 	if (f->lost != FAILOVER_CONSISTENT || kind == PLAN_COMMIT || kind == PLAN_BEGIN)
 		transaction_leave(s);
-	query_refuse(s, 1213, "40001",
-		     "The transaction was rolled back, because its node failed or stopped; try "
-		     "restarting transaction");
+	if (f->lost == FAILOVER_UNCERTAIN)
+		query_refuse(s, 1105, "HY000",
+			     "Outcome unknown: the transaction ended when its node failed, and may "
+			     "have been committed; this statement was not executed");
+	else
+		query_refuse(
+			s, 1213, "40001",
+			"The transaction was rolled back, because its node failed or stopped; try "
+			"restarting transaction");
 	return true;
 }
 

@@ -32,6 +32,7 @@ enum failover_transaction {
 	FAILOVER_EMPTY, /* it has no snapshot, lock, write or savepoint, so nothing can be lost */
 	FAILOVER_BEGUN,
 	FAILOVER_CONSISTENT, /* it only reads a consistent snapshot, as dump tools do */
+	FAILOVER_UNCERTAIN,  /* lost during a command that may have committed it */
 };
 
 /* What a write of the current command would be. */

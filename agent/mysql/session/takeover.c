@@ -56,6 +56,8 @@ static void conclude(struct mysql_session *s)
 	if (r->outcome == FAILOVER_COMMITTED)
 		r->transaction =
 			t->command == TAKEOVER_REPEATED ? FAILOVER_EMPTY : FAILOVER_NO_TRANSACTION;
+	else if (r->outcome == FAILOVER_PARTLY_DONE && r->transaction)
+		r->transaction = FAILOVER_UNCERTAIN;
 	else if (t->command == TAKEOVER_ABANDONED && r->transaction == FAILOVER_EMPTY)
 		r->transaction = FAILOVER_BEGUN;
 	if (r->transaction != FAILOVER_NO_TRANSACTION)

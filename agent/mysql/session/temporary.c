@@ -27,11 +27,15 @@ void temporaries_leave(struct mysql_session *s)
 
 /* --- the session's tables --- */
 
+bool temporaries_held(const struct mysql_session *s)
+{
+	return temporaries_any(&s->temporaries) || s->locked.database[0] || s->read_lock.asked;
+}
+
 bool temporaries_live(const struct mysql_session *s)
 {
 	/* An open transaction may have rows in those that were dropped. */
-	return temporaries_any(&s->temporaries) || s->locked.database[0] || s->read_lock.asked ||
-	       (s->temporaries.gone && s->in_transaction);
+	return temporaries_held(s) || (s->temporaries.gone && s->in_transaction);
 }
 
 bool temporaries_dropped(const struct temporaries *t, struct slice stored)
@@ -304,8 +308,8 @@ void temporaries_drop(struct mysql_session *s, const char *database, struct slic
 
 	/* DDL with an unknown outcome may still be applied, so the table is not forgotten. */
 	drop_named(&s->temporaries, NULL, sql);
-	if (in)
-		in->stale = true;
+	if (in && in->tables)
+		remove_dropped(&s->temporaries, in->tables);
 	temporary_cleanup_note(&s->shared->cleanup, database);
 }
 

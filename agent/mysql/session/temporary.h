@@ -32,6 +32,8 @@ struct mysql_session;
 /* Gives up all of the session's temporary tables, when it ends or is reset. */
 void temporaries_leave(struct mysql_session *s);
 
+/* Has the session a temporary table or a table lock, or may it have? */
+bool temporaries_held(const struct mysql_session *s);
 /* Would the session lose anything if other nodes considered it dead? */
 bool temporaries_live(const struct mysql_session *s);
 /* Has the session dropped this one? */

@@ -26,6 +26,7 @@ struct proxied {
 	struct ticket ticket;		  /* the one that the proxy has */
 	uint64_t ticket_ms;		  /* when this node issued it; 0: it did not */
 	uint64_t known[RELAY_GROUPS_MAX]; /* the positions that the proxy has */
+	uint8_t flags;			  /* of the last RELAY_DONE */
 	bool responds;			  /* the end of a response is yet to be reported */
 	bool notified;			  /* the session waits for RELAY_ACKNOWLEDGE */
 	struct relay_message resume;	  /* points into c->relay */
@@ -142,13 +143,12 @@ static void put_done(struct mysql_conn *c)
 	if (tickets && logged_in)
 		saved_put_all(s);
 	put_positions(c);
-	bool pinned = !tickets || is_pinned(c);
-	put_message(c,
-		    (struct relay_message){.kind = RELAY_DONE,
-					   .flags = (logged_in ? RELAY_LOGGED_IN : 0) |
-						    (s->in_transaction ? RELAY_IN_TRANSACTION : 0) |
-						    (pinned ? RELAY_PINNED : 0),
-					   .group = group_of(c)});
+	c->proxied->flags = (logged_in ? RELAY_LOGGED_IN : 0) |
+			    (s->in_transaction ? RELAY_IN_TRANSACTION : 0) |
+			    (!tickets || is_pinned(c) ? RELAY_PINNED : 0);
+	put_message(c, (struct relay_message){.kind = RELAY_DONE,
+					      .flags = c->proxied->flags,
+					      .group = group_of(c)});
 }
 
 static void put_record(struct mysql_conn *c, enum relay_kind kind, uint8_t flags)
@@ -463,5 +463,5 @@ void proxied_note_packet(struct mysql_conn *c)
 
 	c->expects_relay = true;
 	c->proxied->responds |= !c->whole || c->phase != PHASE_READY || payload->len == 0 ||
-				!relay_is_unanswered(payload->data[0]);
+				!relay_is_unanswered(payload->data[0], c->proxied->flags);
 }

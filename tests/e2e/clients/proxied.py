@@ -1,12 +1,12 @@
 """A real drover proxy in front of a cluster, and clients of it that never reconnect or retry."""
 import atexit
 import json
-import os
 import struct
 import subprocess
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import pymysql
 from cluster import Cluster, eventually
@@ -26,7 +26,7 @@ class Proxy:
             self.process = subprocess.Popen([cluster.drover, "-c", cluster.ini, "proxy", "--socket", self.path,
                                              "--drain", "1s"], stderr=log)
         atexit.register(self.stop)
-        eventually(lambda: os.path.exists(self.path), True)
+        eventually(lambda: "ready on" in Path(log.name).read_text(), True)
 
     def stop(self):
         self.process.terminate()

@@ -30,6 +30,7 @@ WRITES = [
     ("SET autocommit = 0; INSERT INTO {t} (v) VALUES (7)", "SET autocommit = 1", None),
     ("", "INSERT INTO {t} (v) VALUES (7) RETURNING REPEAT('x', 5000)", UNKNOWN),
     ("", "UPDATE {t} SET v = v + 10; SELECT 1", UNKNOWN),
+    ("BEGIN; INSERT INTO {t} (v) VALUES (7)", "COMMIT; SELECT 1", UNKNOWN),
     ("", "BEGIN NOT ATOMIC UPDATE {t} SET v = v + 10; END", UNKNOWN),
 ]
 # Each needs a database of its own, since it makes the plans of the others outdated.
@@ -82,7 +83,7 @@ def lost_responses():
     cases = [Case(f"{far[0]}.t{i}", *case) for i, case in enumerate(WRITES)]
     cases += [Case(f"{database}.t", *case) for database, case in zip(far[1:], SCHEMA_CHANGES)]
     boss.must("CREATE USER old PASSWORD 'a long password'")
-    others = {sql: connect(user="boss") for sql in ("CREATE DATABASE made", "DROP USER old")}
+    others = {sql: connect(user="boss") for sql in ("CREATE DATABASE made", "DROP USER old", "SELECT GET_LOCK('a', 0)")}
     for case in reversed(cases):
         case.prepare()
     cluster.run("fault", "add", "n2>n1", "cut", "--yes")
@@ -91,11 +92,14 @@ def lost_responses():
     results = {sql: session.later(sql) for sql, session in others.items()}
     for case in cases:
         eventually(lambda: case.rows() != case.unchanged or case.result.done(), True)
+    eventually(lambda: boss("SELECT IS_FREE_LOCK('a')"), [(0,)])
     cluster.run("kill", "n1", "--yes")
     for case in cases:
         check(f"once: {case.before[:5]} / {case.sql[:60]}", (case.result.result(), case.rows()), case.wanted)
+        if case.sql == "COMMIT; SELECT 1":
+            check("whose transaction is not called rolled back", case.session("COMMIT"), UNKNOWN)
         case.session.must("ROLLBACK")
-    check("once: " + ", ".join(results), [result.result() for result in results.values()], [1, 0])
+    check("once: " + ", ".join(results), [result.result() for result in results.values()], [1, 0, [(1,)]])
     cluster.run("start", "n1")
     cluster.run("fault", "clear")
 

@@ -95,14 +95,18 @@ def pinned():
     holders["a cursor"] = s = connect()
     s.execute(s.prepare("SELECT id FROM t"), cursor=True)
     free = connect("SELECT GET_LOCK('b', 0)", "SELECT RELEASE_LOCK('b')", "LOCK TABLES t READ", "UNLOCK TABLES",
-                   "CREATE TEMPORARY TABLE mine (a INT)", "DROP TEMPORARY TABLE mine")
+                   "CREATE TEMPORARY TABLE mine (a INT)", "DROP TEMPORARY TABLE mine", "LOCK TABLES other READ",
+                   "BEGIN")
+    statement = free.prepare("SELECT 1")
+    free.execute(statement, cursor=True)
+    free.command(0x19, statement)
     half = connect()
     half.command(3, LONG_RESULT)
     half.packets()
     yield
     for what, s in holders.items():
         check(f"the connection is closed after {what}", s("SELECT 1"), CLOSED)
-    check("but not once they are released", free("SELECT 1"), [(1,)])
+    check("but not once they are released", free("COMMIT"), 0)
     check("half of a result closes it", outcome(lambda: [half.packet() for _ in range(1000)]), CLOSED)
 
 
@@ -260,6 +264,7 @@ def rolling_restart():
 create_accounts()
 proxy = Proxy()
 proxy.connect().must("CREATE TABLE t (id INT PRIMARY KEY, v INT); CREATE TABLE locked (a INT);"
+                     "CREATE TABLE other (a INT);"
                      "CREATE TABLE counted (id INT PRIMARY KEY AUTO_INCREMENT);"
                      "INSERT INTO t VALUES " + ", ".join(f"({i}, 0)" for i in range(10)))
 for scenario in crash, trust, rolling_restart, new_key, expiry:
