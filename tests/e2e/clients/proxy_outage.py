@@ -10,11 +10,12 @@ idle.must("CREATE TABLE t (v INT); SET @kept = 1")
 running = busy.later("DO SLEEP(150); INSERT INTO t VALUES (1)")
 eventually(lambda: "SLEEP" in str(direct(1)("SHOW PROCESSLIST")), True)
 cluster.run("kill", "n2", "n3", "--yes")
-check("without a quorum a client logs in and gets 1290", eventually(lambda: proxy.connect()("SELECT * FROM t"), 1290),
-      1290)
+check("without a quorum a client logs in and gets 1290",
+      eventually(lambda: proxy.connect()("SELECT * FROM t"), 1290), 1290)
 cluster.run("kill", "n1", "--yes")
 check("without a node, a statement in flight has an unknown outcome", running.result(), 1105)
-check("a new one is certainly not executed", [s("INSERT INTO t VALUES (1)") for s in (busy, idle)], [1290, 1290])
+check("a new one is certainly not executed", [s("INSERT INTO t VALUES (1)") for s in (busy, idle)],
+      [1290, 1290])
 check("and a new client is told why", outcome(proxy.connect), 1290)
 cluster.run("start", "all")
 for session, kept in (busy, None), (idle, 1):

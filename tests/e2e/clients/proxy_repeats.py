@@ -83,7 +83,8 @@ def lost_responses():
     cases = [Case(f"{far[0]}.t{i}", *case) for i, case in enumerate(WRITES)]
     cases += [Case(f"{database}.t", *case) for database, case in zip(far[1:], SCHEMA_CHANGES)]
     boss.must("CREATE USER old PASSWORD 'a long password'")
-    others = {sql: connect(user="boss") for sql in ("CREATE DATABASE made", "DROP USER old", "SELECT GET_LOCK('a', 0)")}
+    others = {sql: connect(user="boss") for sql in ("CREATE DATABASE made", "DROP USER old",
+                                                    "SELECT GET_LOCK('a', 0)")}
     for case in reversed(cases):
         case.prepare()
     cluster.run("fault", "add", "n2>n1", "cut", "--yes")
@@ -107,7 +108,8 @@ def lost_responses():
 def thawed_node():
     """n1 holds requests that it cannot forward, and is frozen until the sessions have failed over twice."""
     t = f"{far[0]}.fenced"
-    connect().must(f"CREATE TABLE {t} (id INT PRIMARY KEY, v INT); INSERT INTO {t} VALUES (2, 0), (3, 0), (4, 0)")
+    connect().must(f"CREATE TABLE {t} (id INT PRIMARY KEY, v INT);"
+                   f"INSERT INTO {t} VALUES (2, 0), (3, 0), (4, 0)")
     commands = {f"UPDATE {t} SET v = v + 1 WHERE id = 1": 0, f"INSERT INTO {t} VALUES (2, 1)": 1062,
                 f"UPDATE {t} SET v = v + 1 WHERE id = 3; DO 1": 0, "COMMIT": 1213}
     sessions = [connect() for _ in commands]

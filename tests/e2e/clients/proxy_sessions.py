@@ -8,11 +8,12 @@ import time
 
 import pymysql
 from cluster import check, eventually
-from proxied import (CLOSED, PASSWORD, Proxy, cluster, create_accounts, direct, directory, lead, outcome, settled,
-                     threads)
+from proxied import (CLOSED, PASSWORD, Proxy, cluster, create_accounts, direct, directory, lead, outcome,
+                     settled, threads)
 
-STATE = """SELECT @d, @u, @r, @b, @n, @t, COLLATION(@t), LAST_INSERT_ID(), CONNECTION_ID(), DATABASE(), USER(),
-    CURRENT_USER(), @@sql_mode, @@time_zone, @@transaction_isolation, @@character_set_client, 'é', HEX('é')"""
+STATE = """SELECT @d, @u, @r, @b, @n, @t, COLLATION(@t), LAST_INSERT_ID(), CONNECTION_ID(), DATABASE(),
+    USER(), CURRENT_USER(), @@sql_mode, @@time_zone, @@transaction_isolation,
+    @@character_set_client, 'é', HEX('é')"""
 LONG_RESULT = "SELECT REPEAT('x', 60000) FROM t a, t b, t c"
 keys = itertools.count(100)
 
@@ -30,8 +31,8 @@ def variables():
     s = connect("SET @d = 1.50, @u = 18446744073709551615, @r = 1e-3, @b = x'00ff', @n = NULL",
                 "SET @t = 'a' COLLATE latin1_bin, sql_mode = 'ANSI_QUOTES', time_zone = '+02:00'",
                 "SET SESSION TRANSACTION ISOLATION LEVEL SERIALIZABLE", "INSERT INTO counted VALUES ()",
-                "PREPARE gone FROM 'SELECT 1'", "PREPARE twice FROM 'SELECT 2 * ?'", "DEALLOCATE PREPARE gone",
-                charset="latin1")
+                "PREPARE gone FROM 'SELECT 1'", "PREPARE twice FROM 'SELECT 2 * ?'",
+                "DEALLOCATE PREPARE gone", charset="latin1")
     before = s.must(STATE)
     yield
     check("variables, character set and ids survive", s(STATE), before)
@@ -39,7 +40,8 @@ def variables():
 
 
 def last_statement():
-    counts = connect("SELECT SQL_CALC_FOUND_ROWS id FROM t WHERE id < 7 LIMIT 1", "UPDATE t SET v = 1 WHERE id < 2")
+    counts = connect("SELECT SQL_CALC_FOUND_ROWS id FROM t WHERE id < 7 LIMIT 1",
+                     "UPDATE t SET v = 1 WHERE id < 2")
     warned = connect("INSERT IGNORE INTO t VALUES (1, 1)")
     reader = connect("SET TRANSACTION READ ONLY")
     yield
@@ -75,7 +77,8 @@ def reset():
 def transactions():
     following = ["INSERT INTO t VALUES (99, 0)", "SELECT * FROM t", "COMMIT", "BEGIN", "SET autocommit = 1",
                  "CREATE TABLE never (a INT)", "ROLLBACK TO a"]
-    *writers, quitter = (connect("SET autocommit = 0", f"INSERT INTO t VALUES ({next(keys)}, 0)", "SAVEPOINT a")
+    *writers, quitter = (connect("SET autocommit = 0", f"INSERT INTO t VALUES ({next(keys)}, 0)",
+                                 "SAVEPOINT a")
                          for _ in range(len(following) + 1))
     reader, empty = connect("BEGIN", "SELECT * FROM t"), connect("BEGIN")
     dump = connect("START TRANSACTION WITH CONSISTENT SNAPSHOT")
@@ -84,7 +87,8 @@ def transactions():
         check(f"a lost transaction fails {sql}", [s("SELECT 1"), s(sql), s("COMMIT")], [[(1,)], 1213, 0])
     check("ROLLBACK ends it without an error", [quitter("ROLLBACK"), quitter("COMMIT")], [0, 0])
     check("a snapshot is lost too", reader("SELECT * FROM t"), 1213)
-    check("a dump cannot go on", [dump("SELECT * FROM t"), dump("SELECT * FROM t"), dump("ROLLBACK")], [1213, 1213, 0])
+    check("a dump cannot go on", [dump("SELECT * FROM t"), dump("SELECT * FROM t"), dump("ROLLBACK")],
+          [1213, 1213, 0])
     check("an empty transaction goes on", [empty("INSERT INTO t VALUES (98, 0)"), empty("ROLLBACK")], [1, 0])
     check("none of them has left a row", empty("SELECT id FROM t WHERE id > 90"), [])
 
@@ -94,9 +98,9 @@ def pinned():
                ("SELECT GET_LOCK('a', 0)", "LOCK TABLES locked WRITE", "CREATE TEMPORARY TABLE mine (a INT)")}
     holders["a cursor"] = s = connect()
     s.execute(s.prepare("SELECT id FROM t"), cursor=True)
-    free = connect("SELECT GET_LOCK('b', 0)", "SELECT RELEASE_LOCK('b')", "LOCK TABLES t READ", "UNLOCK TABLES",
-                   "CREATE TEMPORARY TABLE mine (a INT)", "DROP TEMPORARY TABLE mine", "LOCK TABLES other READ",
-                   "BEGIN")
+    free = connect("SELECT GET_LOCK('b', 0)", "SELECT RELEASE_LOCK('b')", "LOCK TABLES t READ",
+                   "UNLOCK TABLES", "CREATE TEMPORARY TABLE mine (a INT)", "DROP TEMPORARY TABLE mine",
+                   "LOCK TABLES other READ", "BEGIN")
     statement = free.prepare("SELECT 1")
     free.execute(statement, cursor=True)
     free.command(0x19, statement)
@@ -121,7 +125,8 @@ def load_data():
     check("LOAD DATA is not repeated", outcome(s.packet), 1105)
     with open(f"{directory}/rows", "w") as rows:
         rows.writelines(f"{i}\n" for i in range(1000, 21000))
-    check("but the session can load again", s(f"LOAD DATA LOCAL INFILE '{rows.name}' INTO TABLE counted"), 20000)
+    check("but the session can load again", s(f"LOAD DATA LOCAL INFILE '{rows.name}' INTO TABLE counted"),
+          20000)
 
 
 class Login:
@@ -142,7 +147,8 @@ class Login:
         return self.receive()
 
     def introduce(self, plugin=b"mysql_native_password"):
-        return self.send(1, struct.pack("<IIB23x", 0x88201, 1 << 24, 45) + b"app\0\x14" + self.proof + plugin + b"\0")
+        return self.send(1, struct.pack("<IIB23x", 0x88201, 1 << 24, 45) + b"app\0\x14" + self.proof +
+                         plugin + b"\0")
 
     def user(self):
         self.send(0, b"\3SELECT CURRENT_USER()")
@@ -158,7 +164,8 @@ def logins():
     changed.send(2, changed.proof)
     yield
     check("a login goes on after the greeting", [greeted.introduce()[0], greeted.user()], [0, b"app@%"])
-    check("and after a change of method", [switched.send(3, switched.proof)[0], switched.user()], [0, b"app@%"])
+    check("and after a change of method", [switched.send(3, switched.proof)[0], switched.user()],
+          [0, b"app@%"])
     check("so does COM_CHANGE_USER", [changing.send(2, changing.proof)[0], changing.user()], [0, b"boss@%"])
     check("whose new account is kept", changed.user(), b"boss@%")
 
@@ -169,7 +176,8 @@ def kills():
     yield
     here = victim.node()
     elsewhere = direct(5 - here)
-    check("KILL finds a moved session from another node", [elsewhere(f"KILL {victim.id}"), victim("DO 1")], [0, CLOSED])
+    check("KILL finds a moved session from another node", [elsewhere(f"KILL {victim.id}"), victim("DO 1")],
+          [0, CLOSED])
     check("and does not find it twice", eventually(lambda: elsewhere(f"KILL {victim.id}"), 1094), 1094)
     other.node()
     check("others' sessions are safe", proxy.connect()(f"CLUSTER KILL CONNECTION {other.id}"), 1095)
@@ -178,8 +186,8 @@ def kills():
 
 
 def crash():
-    parts = [part() for part in (variables, last_statement, prepared, reset, pinned, transactions, load_data, kills,
-                                 logins)]
+    parts = [part() for part in (variables, last_statement, prepared, reset, pinned, transactions, load_data,
+                                 kills, logins)]
     for part in parts:
         next(part)
     cluster.run("kill", "n1", "--yes")
@@ -189,8 +197,8 @@ def crash():
 
 def trust():
     boss = direct(2)
-    boss.must(f"CREATE USER near@localhost IDENTIFIED BY '{PASSWORD}'; CREATE USER near@'127.%' IDENTIFIED BY "
-              f"'{PASSWORD}'")
+    boss.must(f"CREATE USER near@localhost IDENTIFIED BY '{PASSWORD}';"
+              f"CREATE USER near@'127.%' IDENTIFIED BY '{PASSWORD}'")
     for user, password in ("root", ""), ("root", "any"), ("app", ""), ("app", "wrong"), ("near", PASSWORD):
         check(f"{user} is denied with '{password}'", outcome(proxy.connect, None, user, password), 1045)
     s = connect()
@@ -199,7 +207,8 @@ def trust():
     login = Login()
     login.introduce()
     login.socket.sendall(b"\xff\xff\xff\0\3" + bytes(0xfffffe) + b"\xff\xff\xff\1")
-    check("a packet over the limit is rejected by its header", login.receive()[:3], struct.pack("<BH", 255, 1153))
+    check("a packet over the limit is rejected by its header", login.receive()[:3],
+          struct.pack("<BH", 255, 1153))
     large = "x" * (9 << 20)
     check("large packets pass", s(f"SELECT MD5('{large}'), REPEAT('x', 9 << 20), REPEAT('x', 9 << 20)") ==
           [(hashlib.md5(large.encode()).hexdigest(), large, large)], True)
