@@ -122,6 +122,15 @@ mysql "SELECT HEX(CONVERT('я' USING koi8r))" --default-character-set=utf8mb4
 is "$out" D1 "character sets are converted by the host's glibc"
 holds 'SQL over the native protocol' sql_gives native,https,mysql 'SELECT group_concat(v) FROM t' 3 --read linearizable
 
+background "$DROVER" -c "$C/cluster.ini" proxy --socket "$WORK/proxy.sock" --metrics "127.0.0.1:$((base + 39))" \
+	2>"$WORK/proxy.log"
+proxy=$!
+holds 'a proxy reports its health' until_true 60 exits_with 0 curl -fsS "http://127.0.0.1:$((base + 39))/health"
+run mariadb --no-defaults -S "$WORK/proxy.sock" -u ann -psecret -N main -e 'SELECT count(*) FROM t'
+is "$out" 3 'and reaches the nodes with TLS'
+kill "$proxy"
+wait "$proxy"
+
 # tzdata is not essential, but debootstrap installs it.
 if [ ! -d "$BARE/usr/share/zoneinfo" ]; then
 	mysql "SET time_zone = 'Asia/Tokyo'"
