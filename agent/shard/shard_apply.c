@@ -116,6 +116,8 @@ static void apply_from_log(struct shard *s, uint64_t to)
 	if (rc < 0)
 		agent_fatal("log", &e);
 	s->undecided = n == 0;
+	if (s->undecided)
+		atomic_store(&s->undecided_commit, s->commit);
 	for (size_t i = 0; i < n && rc == 0; i++) {
 		rc = apply_entry(s, &entries[i], &e);
 		if (rc == 0)
@@ -166,4 +168,9 @@ void shard_apply_committed(struct shard *s)
 	s->all->applied(s->all->ctx, s->group);
 	if (s->applied == s->commit)
 		atomic_store(&s->behind_since_us, 0);
+}
+
+uint64_t shard_applicable(struct shard *s, uint64_t last_index)
+{
+	return atomic_load(&s->undecided_commit) == last_index ? shard_applied(s) : last_index;
 }

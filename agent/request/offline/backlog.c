@@ -167,13 +167,14 @@ static uint64_t index_needed(const struct backlog *b, const struct job *job, enu
 	if (has_state(b) && job->sql.step > SQL_STEP_FIRST && branch_is_writing(b->branch))
 		return 0;
 	service_view(b->svc, b->group, &v);
+	uint64_t received = shard_applicable(shard, v.last_index);
 	if (job->local && shard_seen(shard) > seen)
 		seen = shard_seen(shard);
-	if (reach != REACH_CONNECTED && seen > v.last_index)
-		seen = v.last_index;
+	if (reach != REACH_CONNECTED && seen > received)
+		seen = received;
 	if (job->sql.level != SQL_STALE && seen > index)
 		index = seen;
-	return has_state(b) || index > v.last_index ? index : v.last_index;
+	return has_state(b) || index > received ? index : received;
 }
 
 /* --- jobs --- */

@@ -24,10 +24,14 @@ def update(round_):
     return f"UPDATE t SET round = {round_}, pad = '{round_:0200}'"
 
 
+def nodes():
+    return json.loads(cluster.run("status", "-o", "json", allowed=range(10)))["nodes"]
+
+
 def shard(node=None):
     """The node's state in the data group; by default the leader's."""
-    nodes = json.loads(cluster.run("status", "-o", "json", allowed=range(10)))["nodes"]
-    return next({**group, "id": one["id"]} for one in nodes if one["state"] == "up" for group in one["groups"]
+    return next({**group, "id": one["id"]} for one in nodes() if one["state"] == "up"
+                for group in one["groups"]
                 if group["group"] == 1 and (one["id"] == node if node else group["role"] == "leader"))
 
 
@@ -183,6 +187,27 @@ def leader_dies():
           [line["table"] for line in changes(feed(old["committed"] + 1))], ["other"])
 
 
+def replica_cut_off():
+    """It has received the first entries of a write, and cannot get the others."""
+    cluster.native("CREATE NAMESPACE shop WITH (CONFLICTS = 'MERGE')")
+    cluster.native("CREATE TABLE sales(id INTEGER PRIMARY KEY, note)", "shop")
+    till, count = cluster.mysql("shop", node=REPLICA), "SELECT COUNT(*) FROM sales"
+    till(count)
+    before = shard()["committed"]
+    cluster.run("fault", "add", "leader>followers", "delay", "100ms", "--yes")
+    with ThreadPoolExecutor(1) as pool:
+        insert = f"{numbers(400)} INSERT INTO sales SELECT i, randomblob(50000) FROM n"
+        write = pool.submit(cluster.native, insert, "shop", "--timeout", "120s")
+        eventually(lambda: shard(REPLICA)["committed"] > before + 2, True)
+        cluster.run("partition", "isolate", REPLICA, "--for", "10m", "--yes")
+        write.result()
+    eventually(lambda: nodes()[REPLICA - 1]["offline"]["cut_off"], True)
+    check("a replica that is cut off in the middle of one takes offline writes",
+          [attempt(till, "INSERT INTO sales VALUES (999, 0)"), attempt(till, count)], [[], [(1,)]])
+    cluster.run("heal")
+    check("and later has both", eventually(lambda: till(count), [(401,)]), [(401,)])
+
+
 def continuous_backup():
     cluster.run("backup", "now")
     cluster.run("restore", DIRECTORY / "repository", "--only", "main", "-d", "restored", "--yes",
@@ -194,7 +219,7 @@ cluster.native(f"CREATE USER {LOGIN[0]} PASSWORD '{LOGIN[1]}' ROLE admin; CREATE
 cluster.mysql("main")("CREATE TABLE t(id INT PRIMARY KEY AUTO_INCREMENT, round INT NOT NULL, pad TEXT)")
 cluster.run("backup", "enable", DIRECTORY / "repository")
 for case in (atomic_for_readers, failures, transactions, time_limits, feed_and_restore, leader_dies,
-             continuous_backup):
+             continuous_backup, replica_cut_off):
     case()
 check("all nodes have the same rows",
       eventually(lambda: json.loads(cluster.run("verify", "-o", "json"))["ok"], True), True)
