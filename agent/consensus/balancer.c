@@ -16,6 +16,7 @@
 #define DRAIN_FIRST_MS 10
 #define RETRY_FIRST_MS 250u
 #define RETRY_MAX_MS 8000u
+#define CATCH_UP_MS 300 /* for a new leader to apply the entries of its predecessors */
 
 /* Growing pauses between attempts; initially all zero. */
 struct retry {
@@ -43,7 +44,8 @@ struct balancer {
 	uint64_t hold_until_ms, hold_changes;
 	struct {
 		struct retry busy;
-		uint32_t drain_ms; /* 0: DRAIN_FIRST_MS */
+		uint32_t drain_ms;  /* 0: DRAIN_FIRST_MS */
+		uint64_t inherited; /* the last index when this node was last seen not to lead */
 	} groups[CORE_GROUPS_MAX];
 	struct {
 		struct choice_move move; /* CHOICE_NONE: no probe is in progress */
@@ -371,6 +373,29 @@ static void hand_over(struct balancer *b, struct core_now t, struct choice_move 
 		snprintf(election->why, sizeof election->why, "%s", reasons[move.reason]);
 }
 
+/* A new leader executes nothing before it has applied the older entries, so it need not drain. */
+static void step_aside_if_behind(struct balancer *b, struct core_now t, uint32_t group)
+{
+	const struct core_view *v = &b->views[group];
+	struct election *election = &b->loop->elections[group];
+	struct handover_request r = {.kind = HANDOVER_BEHIND};
+	uint64_t applied = b->o->ports.applied(b->o->ports.ctx, group);
+
+	if (v->role != RAFT_LEADER)
+		b->groups[group].inherited = v->last_index;
+	if (!v->ready || t.now_ms < v->since_ms + CATCH_UP_MS || t.now_ms < b->hold_until_ms ||
+	    applied >= b->groups[group].inherited ||
+	    pace_late_ms(b->o->pace, group, applied) < CATCH_UP_MS)
+		return;
+	for (const struct watched *peer = b->peers; peer < b->peers + RAFT_PEERS_MAX; peer++) {
+		if (peer->willing && late_ms(b, group, peer->id) == 0 && stays_voter(b, peer->id))
+			r.to = peer->id;
+	}
+	if (r.to && handover_begin(b->loop, t, group, &r) == RAFT_REFUSED_NOT)
+		snprintf(election->why, sizeof election->why,
+			 "this node is still applying older entries");
+}
+
 /* false: the probe has ended. */
 static bool probe_goes_on(struct balancer *b, struct core_now t)
 {
@@ -437,6 +462,8 @@ void balancer_run(struct balancer *b, struct core_now t, uint64_t *deadline_ms)
 	if (t.now_ms >= b->watch_ms) {
 		b->watch_ms = t.now_ms + WATCH_MS;
 		watch(b, t);
+		for (uint32_t g = 0; g < b->o->groups_n; g++)
+			step_aside_if_behind(b, t, g);
 		if (t.now_ms >= b->choose_ms && b->probe.move.reason == CHOICE_NONE) {
 			b->choose_ms = t.now_ms + CHOOSE_MS + t.random % (2 * CHOOSE_MS);
 			choose(b, t);

@@ -18,6 +18,9 @@
  * administrator follows only pins for balance_hold_s, until it restarts, or until the preferences
  * change. Nothing is moved below FEATURE_PLACEMENT.
  *
+ * An election looks only at the logs, so its winner may have much left to apply. Unless it is held,
+ * such a leader gives the group to any willing voter, without the other conditions.
+ *
  * Threads: the loop's, except for balancer_report.
  */
 #ifndef DROVER_AGENT_CONSENSUS_BALANCER_H

@@ -26,6 +26,7 @@ enum handover_kind {
 	HANDOVER_AUTOMATIC, /* by the balancer, which is told the outcome */
 	HANDOVER_MANUAL,    /* by an administrator */
 	HANDOVER_LEAVING,   /* this node stops, or is no longer a voter */
+	HANDOVER_BEHIND,    /* this node has won an election, but another can serve sooner */
 };
 
 struct handover_request {

@@ -161,6 +161,28 @@ def outdated_plans():
     cluster.run("start", 1)
 
 
+def replaying_leader():
+    """n2 has the first turn in the election, but is still building an index that n3 already has."""
+    def shard(node):
+        nodes = json.loads(cluster.run("status", "-o", "json", allowed=range(10)))["nodes"]
+        return nodes[node - 1]["groups"][1]
+
+    lead(1)
+    cluster.native("CREATE TABLE slow AS WITH RECURSIVE n(i) AS "
+                   "(SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1500) SELECT i FROM n")
+    cluster.run("partition", "isolate", 2)
+    cluster.native("CREATE INDEX sizes ON slow(length(hex(zeroblob(1000000 + i))))", "main",
+                   "--statement-time", "2m", "--timeout", "2m")
+    index = shard(1)["committed"]
+    eventually(lambda: shard(3)["applied"] >= index, True)
+    cluster.run("heal")
+    eventually(lambda: shard(2)["committed"] >= index, True)
+    cluster.run("kill", 1, "--yes")
+    check("a new leader that is far behind hands over",
+          eventually(lambda: shard(3)["role"], "leader"), "leader")
+    cluster.run("start", 1)
+
+
 def patient_session(node):
     """Its writes have a deadline beyond the test's, so that only failing fast can end them."""
     sql = session(node)
