@@ -1,9 +1,9 @@
 #include "agent/mysql/session/answer.h"
 
-#include "agent/mysql/session/failover.h"
 #include "agent/mysql/session/blockers.h"
 #include "agent/mysql/session/counts.h"
 #include "agent/mysql/session/explain.h"
+#include "agent/mysql/session/failover.h"
 #include "agent/mysql/session/prepared.h"
 #include "agent/mysql/session/procedure.h"
 #include "agent/mysql/session/session.h"
@@ -135,8 +135,7 @@ static int64_t returned_id(const struct sql_result *r, bool first)
 	return id;
 }
 
-/* Dropping the current database deselects it. */
-static void forget_database(struct mysql_session *s)
+void answer_forget_database(struct mysql_session *s)
 {
 	const struct plan *d = &s->run.d;
 
@@ -238,7 +237,7 @@ static void put_results(struct mysql_session *s, const struct sql_answer *a)
 		transaction_savepoint_done(s);
 	if (changes && keeps_collation(s))
 		return;
-	forget_database(s);
+	answer_forget_database(s);
 	if (!remember_classes(s))
 		return;
 	/* The rows that drover's statements write are not the client's. A database counts once. */

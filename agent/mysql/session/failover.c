@@ -1,6 +1,7 @@
 #include "agent/mysql/session/failover.h"
 
 #include "agent/mysql/session/access.h"
+#include "agent/mysql/session/answer.h"
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/transaction.h"
 
@@ -287,6 +288,7 @@ bool failover_takes_error(struct mysql_session *s)
 {
 	if (!is_executed(s->failover))
 		return false;
+	answer_forget_database(s);
 	refuse_lost_result(s);
 	return true;
 }

@@ -11,8 +11,8 @@
  *
  *   nothing         it runs as if it were new, but a transaction that had begun is lost
  *   its COMMIT      it runs again, in a transaction that has nothing to commit
- *   its one write   it runs again under the fence's sequence number, and so gets the stored
- * response anything else   it fails with 1105
+ *   its one write   it runs again under the fence's sequence number, for the stored response
+ *   anything else   it fails with 1105
  *
  * That outcome joins the record before the proxy repeats the command, so it survives a second
  * failover. In a lost transaction, the next statement that could depend on it fails with 1213.

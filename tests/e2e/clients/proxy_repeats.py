@@ -85,6 +85,7 @@ def lost_responses():
     boss.must("CREATE USER old PASSWORD 'a long password'")
     others = {sql: connect(user="boss") for sql in ("CREATE DATABASE made", "DROP USER old",
                                                     "SELECT GET_LOCK('a', 0)")}
+    others[f"DROP DATABASE {near[0]}"] = homeless = connect(user="boss", database=near[0])
     for case in reversed(cases):
         case.prepare()
     cluster.run("fault", "add", "n2>n1", "cut", "--yes")
@@ -94,13 +95,15 @@ def lost_responses():
     for case in cases:
         eventually(lambda: case.rows() != case.unchanged or case.result.done(), True)
     eventually(lambda: boss("SELECT IS_FREE_LOCK('a')"), [(0,)])
+    eventually(lambda: boss(f"SHOW DATABASES LIKE '{near[0]}'"), [])
     cluster.run("kill", "n1", "--yes")
     for case in cases:
         check(f"once: {case.before[:5]} / {case.sql[:60]}", (case.result.result(), case.rows()), case.wanted)
         if case.sql == "COMMIT; SELECT 1":
             check("whose transaction is not called rolled back", case.session("COMMIT"), UNKNOWN)
         case.session.must("ROLLBACK")
-    check("once: " + ", ".join(results), [result.result() for result in results.values()], [1, 0, [(1,)]])
+    check("once: " + ", ".join(results), [result.result() for result in results.values()], [1, 0, [(1,)], 0])
+    check("the dropped database is deselected", homeless("SELECT DATABASE()"), [(None,)])
     cluster.run("start", "n1")
     cluster.run("fault", "clear")
 
@@ -159,7 +162,8 @@ lead(2, 1, 2)
 boss = direct(2)
 for number in range(10):
     boss.must(f"CREATE DATABASE d{number}")
-far = [name for name, in boss.must("SELECT name FROM system.namespaces WHERE group_id = 2")]
+near, far = ([name for name, in boss.must(f"SELECT name FROM system.namespaces WHERE group_id = {group} "
+                                          "AND name <> 'main'")] for group in (1, 2))
 proxy = Proxy()
 lost_responses()
 lead(2, 1, 2)
