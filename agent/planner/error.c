@@ -238,8 +238,6 @@ static void specialize(struct err *e, const struct plan *d, const char *database
 	else if (reason == REASON_SYNTAX)
 		my_refuse(e, 1064, "42000", "You have an error in your SQL syntax: %.400s",
 			  cause.text);
-	else if (cause.code == ERR_UNKNOWN_OUTCOME && d->verb == W_SELECT)
-		condition_set(e, 3024, "HY000"); /* the outcome of a query does not matter */
 	else if (cause.code == ERR_UNKNOWN_OUTCOME)
 		my_refuse(e, 1105, "HY000",
 			  "Outcome unknown: it may have been committed. Look at the data before "

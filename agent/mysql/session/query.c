@@ -1,9 +1,9 @@
 #include "agent/mysql/session/query.h"
 
-#include "agent/mysql/session/failover.h"
 #include "agent/mysql/session/access.h"
 #include "agent/mysql/session/blockers.h"
 #include "agent/mysql/session/counts.h"
+#include "agent/mysql/session/failover.h"
 #include "agent/mysql/session/foreign.h"
 #include "agent/mysql/session/load.h"
 #include "agent/mysql/session/named.h"
@@ -223,8 +223,9 @@ void query_fail_err(struct mysql_session *s, const struct err *e)
 		 run->database);
 	/* Other errors can also occur on a thread that must not use the shared catalogs. */
 	const struct catalog *c = status == ERR_SQL ? catalogs_known(s, run->database) : NULL;
-	if (status == ERR_UNKNOWN_OUTCOME && run->identity.sequence)
-		run->d.verb = W_COMMIT; /* a SELECT's stored functions may have written */
+	/* The outcome of a query does not matter, unless its stored functions have written. */
+	if (status == ERR_UNKNOWN_OUTCOME && run->d.verb == W_SELECT && !run->identity.sequence)
+		error.code = ERR_TIMEOUT;
 	mysql_error_of(&error, &run->d, database, c);
 	temporary_show(error.text);
 	temporaries_failed(s);
