@@ -120,7 +120,7 @@ static int run_check(struct cli *cli)
 	p.insecure = true; /* nothing listens here */
 	if (rc || conf_proxy_check(&p, &e) || probe_proxy(&p, cli_duration_ms(cli, "timeout"), &e))
 		return cli_fail(cli, &e);
-	printf("the proxy serves clients\n");
+	printf("MySQL clients can connect\n");
 	return EXIT_DONE;
 }
 
@@ -144,7 +144,10 @@ static const struct flag check_flags[] = {
 static const struct command check = {
 	.name = "proxy check",
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_READS,
-	.help = "test whether a proxy on this host serves clients",
+	.help = "test whether a proxy on this host accepts clients",
+	.details = "Waits for a MySQL greeting, which a proxy sends once it reaches a node. That "
+		   "needs "
+		   "no quorum; to test for one, use /health at the address of --metrics.",
 	.flags = check_flags,
 	.run = run_check,
 };

@@ -227,7 +227,7 @@ static int run_remove(struct cli *cli)
 
 	if (!p)
 		return cli_usage(cli, "%s has no [proxy %s]", cli->conf->path, cli->argv[0]);
-	if (lost && p->host.control != CONF_CONTROL_SSH)
+	if (lost && p->host.control == CONF_CONTROL_CONTAINER)
 		return cli_usage(cli, "--lost applies only to a proxy on another host");
 	if (!cli->dry_run) {
 		if (!cli_confirm(cli, "Remove the proxy %s? Its applications lose their database.",

@@ -221,10 +221,12 @@ static void print_next(const struct cli *cli)
 }
 
 /* Prints how to connect to the first node that accepts MySQL clients. A container sees no
- * difference between this machine's people and others, so it asks all for a password. */
+ * difference between this machine's people and others, so it asks all for a password, as a
+ * node with TLS does. */
 static void print_mysql(const struct cluster_view *view)
 {
-	bool asks = view->conf->nodes[0].control == CONF_CONTROL_CONTAINER;
+	bool asks = view->conf->nodes[0].control == CONF_CONTROL_CONTAINER ||
+		    conf_tls_on(&view->conf->tls);
 
 	for (uint32_t i = 0; i < view->n; i++) {
 		const char *address = json_field_text(

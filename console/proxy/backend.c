@@ -148,7 +148,7 @@ static bool is_nodes_certificate(const struct dialing *d, const mbedtls_x509_crt
 static int verify(const struct dialing *d, struct err *e)
 {
 	const mbedtls_x509_crt *crt = endpoint_certificate(&d->backend->endpoint);
-	uint8_t print[WATCH_PRINT_BYTES];
+	uint8_t print[HEALTH_PRINT_BYTES];
 
 	if (!crt)
 		return err_set(e, ERR_REFUSED, "it sent no certificate");

@@ -18,8 +18,7 @@ enum listener_kind { LISTENER_TCP, LISTENER_UNIX, LISTENER_METRICS, LISTENERS_N 
 
 struct listeners {
 	int fds[LISTENERS_N]; /* -1: off; those who accept on them close them */
-	/* For a successor's environment: "NAME=FD ADDRESS". Later releases must read this format.
-	 */
+	/* For a successor's environment: "NAME=FD ADDRESS". Later releases must read that. */
 	char variables[LISTENERS_N][CONF_TEXT_MAX + 64];
 	const char *path;     /* of the Unix socket */
 	const char *old_path; /* of the predecessor's, if that is no longer used; or NULL */

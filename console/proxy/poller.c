@@ -183,6 +183,10 @@ static const struct err *poll_link(struct poller *p, struct poller_result *r)
 	while (!p->closed) {
 		int rc = poll_node(p, r);
 		if (rc == ERR_UNSUPPORTED && !p->legacy) {
+			log_warn("proxy",
+				 "%s runs release 0.3.0 or older; until all nodes are upgraded, "
+				 "connections end with their node",
+				 p->o->node.name);
 			p->legacy = true;
 			continue;
 		}

@@ -4,8 +4,7 @@
 
 #include "common/config/conf.h"
 
-/* Waits up to timeout_ms for a MySQL greeting, at its address and at its socket. ERR_UNREACHABLE.
- */
+/* Waits up to timeout_ms for a MySQL greeting, at its address and its socket. ERR_UNREACHABLE. */
 int probe_proxy(const struct conf_proxy *p, uint64_t timeout_ms, struct err *e);
 
 #endif

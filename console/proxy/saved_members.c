@@ -22,6 +22,11 @@ int saved_members_read(const char *path, const char *cluster_id, struct health_m
 	const char *id = json_field_text(root, "cluster_id");
 	if (error)
 		rc = err_sys(e, error == ENOENT ? ERR_NOT_FOUND : ERR_IO, error, "%s", path);
+	else if (!buf_ok(&b) || (buf_str(&b)[0] && !strstr(buf_str(&b), "\"members")))
+		rc = err_set(e, ERR_REFUSED,
+			     "%s exists and is not a list of members; remove it, or name another "
+			     "file with --members",
+			     path);
 	else if (id[0] && strcmp(id, cluster_id) != 0)
 		rc = err_set(e, ERR_CORRUPT, "%s belongs to the cluster '%s'", path, id);
 	else if (!id[0] || !health_members_take(root, ret_members))

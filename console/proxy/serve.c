@@ -181,8 +181,8 @@ static void stop_listening(struct serve *s)
 {
 	for (; s->listeners_n > 0; s->listeners_n--) {
 		int fd = s->listeners[s->listeners_n - 1];
-		epoll_ctl(s->proxy.nodes.epoll, EPOLL_CTL_DEL, fd,
-			  NULL); /* a successor may share it */
+		/* Closing is not enough if a successor shares it. */
+		epoll_ctl(s->proxy.nodes.epoll, EPOLL_CTL_DEL, fd, NULL);
 		close(fd);
 	}
 	s->proxy.counters->draining = true;

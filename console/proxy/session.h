@@ -31,8 +31,7 @@ struct proxy {
 	struct positions positions;
 	struct proxy_counters *counters;
 	struct buf scratch;
-	uint8_t usual_group; /* of recent sessions: the best guess before a client names a database
-			      */
+	uint8_t usual_group; /* of recent sessions: a guess until a client names a database */
 	bool hurries;	     /* a drain closes sessions after their next command */
 };
 

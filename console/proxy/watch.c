@@ -435,12 +435,13 @@ static void *run_files(void *ctx)
 static int add_first_peers(struct watch *w, struct err *e)
 {
 	const struct cluster_conf *conf = w->o.conf;
-	struct err why;
-	int rc = 0;
+	int rc = saved_members_read(w->o.members_path, conf->id, &w->members, e);
 
-	if (saved_members_read(w->o.members_path, conf->id, &w->members, &why) &&
-	    why.code != ERR_NOT_FOUND)
-		log_warn("proxy", "ignoring the saved members: %s", why.text);
+	if (rc == ERR_CORRUPT)
+		log_warn("proxy", "ignoring the saved members: %s", e->text);
+	else if (rc && rc != ERR_NOT_FOUND)
+		return rc;
+	rc = 0;
 	for (const struct conf_node *n = conf->nodes; n < conf->nodes + conf->nodes_n && !rc; n++) {
 		struct health_member m = {.id = n->id};
 		memcpy(m.name, n->name, sizeof m.name);

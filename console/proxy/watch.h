@@ -11,13 +11,11 @@
 #ifndef DROVER_CONSOLE_PROXY_WATCH_H
 #define DROVER_CONSOLE_PROXY_WATCH_H
 
-#include "common/config/conf.h"
+#include "common/proto/health.h"
 
 #define WATCH_POLL_MS 100
 #define WATCH_URGENT_MS 20
 #define WATCH_SILENT_MS 1000
-#define WATCH_GROUPS_MAX 33
-#define WATCH_PRINT_BYTES 32
 
 /* From the best to the worst. */
 enum watch_state {
@@ -38,7 +36,7 @@ struct watch_node {
 	uint32_t leads;	   /* bit g - 1: it leads data group g, and no node reports a later term */
 	bool legacy;	   /* it runs release 0.3.0 or older, which knows nothing of proxies */
 	bool tls;	   /* the cluster has TLS, or the node would refuse a plain connection */
-	uint8_t print[WATCH_PRINT_BYTES]; /* SHA-256 of its MySQL certificate; not if legacy */
+	uint8_t print[HEALTH_PRINT_BYTES]; /* SHA-256 of its MySQL certificate; not if legacy */
 };
 
 struct watch_view {

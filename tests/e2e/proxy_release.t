@@ -24,6 +24,7 @@ follows_upgrade() { # NAME [FLAG...]
 	add_proxy reader
 	start_proxy
 	sees "$READY" "$1: a reader's proxy sees the old nodes"
+	holds "$1: and warns that it only routes" proxy_logs 'connections end with their node'
 	is "$(my 1 'SELECT 1')" 1 "$1: they admit local clients without a password"
 	like "$(client -u root -e 'SELECT 1')" '^ERROR 1045.*needs a password' \
 		"$1: but not the proxy's"

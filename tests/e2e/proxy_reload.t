@@ -42,6 +42,7 @@ rejects '^2 .*both off' --listen off
 rejects '^2 .*at most 1h' --socket "$socket" --drain 2h
 rejects '^1 .*in use' --socket "$socket" --metrics "127.0.0.1:$base"
 holds 'and leaves no socket' test ! -e "$socket"
+rejects '^8 .*not a list of members' --socket "$socket" --members "$C/cluster.ini"
 rejects '^5 .*cannot connect' check --socket "$socket"
 rejects '^1 .*not a proxy' reload "$(pid_of 1)"
 

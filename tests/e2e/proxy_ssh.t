@@ -118,6 +118,8 @@ holds 'a copy of the files from --files-only serves' until_true 60 serves "$sock
 run_is 2 'upgrade refuses that proxy' d upgrade proxy
 rm -r "$C/proxies/proxy"
 run_is 8 'a machine without its key does not replace that key unasked' d proxy install --files-only
+must proxy remove proxy --yes --lost
+is "$(key_of proxy)" '' 'but can revoke it'
 
 must proxy install "$host" --no-systemd --name p --dir "$FAR" --listen "127.0.0.1:$port"
 kill "$sshd_pid"

@@ -29,9 +29,7 @@ struct bundle_path bundle_path(const struct cluster_conf *c, const struct conf_p
 /* Whether the cluster lists the bundle's key for the proxy. ERR_REFUSED: it has a user of this name
  * with another role. */
 int bundle_is_registered(struct cli *cli, const struct conf_proxy *p, bool *ret_is, struct err *e);
-/* Registers a new key, which revokes the old one, and certifies it. Can be repeated after a
- * failure.
- */
+/* Registers a new key, which revokes the old one, and certifies it. Can be repeated. */
 int bundle_new_key(struct cli *cli, const struct conf_proxy *p, struct err *e);
 /* Signs a certificate and its renewals. Below CERT_S, existing renewals are kept. */
 int bundle_certify(const struct cluster_conf *c, const struct conf_proxy *p, uint64_t for_s,

@@ -21,3 +21,10 @@ cluster.run("start", "all")
 for session, kept in (busy, None), (idle, 1):
     eventually(lambda: session("DO 1"), 0)
     check("afterwards the session goes on", session("SELECT @kept, COUNT(*) FROM t"), [(kept, 0)])
+
+cluster.run("pause", "all", "--yes")
+check("a statement also ends if all nodes are frozen", idle("DO SLEEP(1)") in (1105, 1290), True)
+check("and the next one is not sent", idle("INSERT INTO t VALUES (1)"), 1290)
+cluster.run("resume", "all")
+eventually(lambda: idle("DO 1"), 0)
+check("the session outlasts that too", idle("SELECT @kept, COUNT(*) FROM t"), [(1, 0)])
