@@ -21,10 +21,10 @@
 #include "agent/request/admin/change.h"
 #include "agent/request/forward.h"
 #include "agent/seeding.h"
-#include "common/systemd.h"
 #include "common/durable.h"
 #include "common/log.h"
 #include "common/proto/event_line.h"
+#include "common/systemd.h"
 #include "common/version.h"
 
 #include <errno.h>

@@ -1,7 +1,7 @@
 #include "agent/backup/report.h"
 
-#include "common/metrics_text.h"
 #include "common/clock.h"
+#include "common/metrics_text.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -7,9 +7,9 @@
 #include "agent/chunks/leader.h"
 #include "agent/chunks/pressure.h"
 #include "agent/chunks/workers.h"
-#include "common/metrics_text.h"
 #include "agent/request/base/service.h"
 #include "agent/request/leaving.h"
+#include "common/metrics_text.h"
 
 #include <stdio.h>
 #include <stdlib.h>

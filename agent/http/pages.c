@@ -1,9 +1,9 @@
 #include "agent/http/pages.h"
 
-#include "common/metrics_text.h"
 #include "agent/request/local_node.h"
 #include "agent/request/report/health.h"
 #include "common/clock.h"
+#include "common/metrics_text.h"
 #include "common/version.h"
 
 #include <inttypes.h>

@@ -3,13 +3,13 @@
 #include "agent/consensus/balancer.h"
 #include "agent/members/preferences.h"
 #include "agent/node/metrics_host.h"
-#include "common/metrics_text.h"
 #include "agent/request/base/service.h"
 #include "agent/request/offline/offline.h"
 #include "agent/request/read/pool.h"
 #include "agent/request/report/comparison_result.h"
 #include "agent/request/report/lag.h"
 #include "agent/store/transaction/transact.h"
+#include "common/metrics_text.h"
 
 #include <math.h>
 #include <stdio.h>

@@ -1,10 +1,10 @@
 #include "agent/node/metrics_host.h"
 
 #include "agent/base/pauses.h"
-#include "common/metrics_text.h"
 #include "agent/request/base/service.h"
 #include "agent/request/report/certificates.h"
 #include "common/clock.h"
+#include "common/metrics_text.h"
 #include "common/version.h"
 
 #include <dirent.h>

@@ -340,8 +340,7 @@ static void pass_on(struct service *svc, struct job *take_job, int status, const
 	bool maybe_done = status == ERR_UNKNOWN_OUTCOME || job->offline.forwarded;
 
 	job->offline.may_queue &= job->sql.step == SQL_STEP_NONE;
-	/* A transaction may hold locks at a leader, so it is tried until the watcher's next look.
-	 */
+	/* A transaction may hold locks at a leader, so it is tried until the watcher ends it. */
 	if (job->sql.step > SQL_STEP_FIRST ||
 	    leader_watch_state(svc, job->group) != SHARD_LEADER_LOST)
 		send_on(svc, job, maybe_done, status, why);

@@ -1,7 +1,7 @@
 #include "agent/store/execute.h"
 
-#include "agent/store/fence.h"
 #include "agent/store/commit.h"
+#include "agent/store/fence.h"
 #include "agent/store/merge/merge.h"
 #include "agent/store/merge/versions.h"
 #include "agent/store/namespace/state.h"

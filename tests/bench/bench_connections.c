@@ -3,8 +3,8 @@
  * One thread plays all clients with epoll, so that the load takes little of the processors that it
  * shares with the nodes. Each client has prepared two statements and always has one of them under
  * way: nine times out of ten a SELECT of one row by its key, else an UPDATE of one. */
-#include "common/mysql/packet.h"
 #include "common/hist.h"
+#include "common/mysql/packet.h"
 #include "common/prng.h"
 #include "tests/bench/node_figures.h"
 #include "console/cli/cli.h"

@@ -1,7 +1,7 @@
 #include "agent/mysql/session/prepared.h"
 
-#include "agent/mysql/session/saved.h"
 #include "agent/mysql/session/planning.h"
+#include "agent/mysql/session/saved.h"
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/submit.h"
 

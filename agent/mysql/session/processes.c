@@ -1,10 +1,10 @@
 #include "agent/mysql/session/processes.h"
 
-#include "common/proto/relay.h"
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/submit.h"
 #include "agent/request/base/sessions.h"
 #include "common/clock.h"
+#include "common/proto/relay.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 #include "agent/mysql/session/session.h"
 
-#include "agent/mysql/session/failover.h"
 #include "agent/mysql/session/answer.h"
+#include "agent/mysql/session/failover.h"
 #include "agent/mysql/session/load.h"
 #include "agent/mysql/session/planning.h"
 #include "agent/mysql/session/prepared.h"

@@ -7,8 +7,8 @@
 #ifndef DROVER_AGENT_MYSQL_WIRE_AUTH_H
 #define DROVER_AGENT_MYSQL_WIRE_AUTH_H
 
-#include "common/mysql/packet.h"
 #include "common/link.h"
+#include "common/mysql/packet.h"
 
 #define AUTH_NATIVE "mysql_native_password"
 #define AUTH_SHA2 "caching_sha2_password"

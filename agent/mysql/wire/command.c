@@ -1,10 +1,10 @@
 #include "agent/mysql/wire/command.h"
 
-#include "agent/mysql/wire/proxied.h"
 #include "agent/mysql/session/load.h"
 #include "agent/mysql/session/prepared.h"
 #include "agent/mysql/wire/cursor.h"
 #include "agent/mysql/wire/login.h"
+#include "agent/mysql/wire/proxied.h"
 #include "agent/mysql/wire/reply.h"
 
 #include <stdio.h>

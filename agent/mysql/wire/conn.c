@@ -1,10 +1,10 @@
 #include "agent/mysql/wire/conn.h"
 
-#include "common/proto/relay.h"
 #include "agent/mysql/wire/cursor.h"
 #include "agent/mysql/wire/server_state.h"
 #include "agent/request/base/sessions.h"
 #include "common/clock.h"
+#include "common/proto/relay.h"
 
 #include <errno.h>
 #include <poll.h>

@@ -2,8 +2,8 @@
 #ifndef DROVER_AGENT_MYSQL_WIRE_PARAMS_H
 #define DROVER_AGENT_MYSQL_WIRE_PARAMS_H
 
-#include "common/mysql/packet.h"
 #include "agent/planner/context/param.h"
+#include "common/mysql/packet.h"
 
 /* *r must be at the bitmap of NULLs. The values point into the packet, or into the params. false:
  * malformed. Sets *retyped if a type has changed. */

@@ -1,8 +1,8 @@
 #include "agent/mysql/wire/reply.h"
 
-#include "agent/mysql/wire/proxied.h"
 #include "agent/mysql/session/prepared.h"
 #include "agent/mysql/wire/cursor.h"
+#include "agent/mysql/wire/proxied.h"
 #include "agent/mysql/wire/track.h"
 
 void reply_ok(struct mysql_session *s, uint64_t affected, uint64_t last_id, bool more)

@@ -1,9 +1,9 @@
 #include "agent/mysql/wire/serve.h"
 
-#include "agent/mysql/wire/proxied.h"
 #include "agent/mysql/wire/command.h"
 #include "agent/mysql/wire/cursor.h"
 #include "agent/mysql/wire/login.h"
+#include "agent/mysql/wire/proxied.h"
 #include "agent/mysql/wire/reply.h"
 #include "agent/mysql/wire/timeouts.h"
 #include "agent/request/base/service.h"

@@ -2,10 +2,10 @@
 
 #include "agent/mysql/wire/accept.h"
 #include "agent/mysql/wire/serve.h"
-#include "common/metrics_text.h"
 #include "agent/request/base/service.h"
 #include "common/clock.h"
 #include "common/listen.h"
+#include "common/metrics_text.h"
 #include "common/thread.h"
 
 #include <errno.h>

@@ -1,8 +1,8 @@
 #include "agent/mysql/wire/timeouts.h"
 
-#include "common/proto/relay.h"
 #include "agent/mysql/wire/server_state.h"
 #include "common/clock.h"
+#include "common/proto/relay.h"
 
 #include <limits.h>
 #include <netinet/in.h>

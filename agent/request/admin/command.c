@@ -1,6 +1,5 @@
 #include "agent/request/admin/command.h"
 
-#include "common/mysql/condition.h"
 #include "agent/members/roles.h"
 #include "agent/members/users.h"
 #include "agent/request/admin/activity.h"
@@ -12,6 +11,7 @@
 #include "agent/request/base/sessions.h"
 #include "agent/request/read/pool.h"
 #include "agent/request/report/table_sizes.h"
+#include "common/mysql/condition.h"
 #include "common/proto/user_shard.h"
 #include "common/sql_token.h"
 

@@ -1,12 +1,12 @@
 #include "agent/request/offline/offline.h"
 
 #include "agent/request/base/local_api.h"
-#include "common/metrics_text.h"
 #include "agent/request/base/service.h"
 #include "agent/request/offline/backlog.h"
 #include "agent/request/offline/conflict_count.h"
 #include "common/clock.h"
 #include "common/mark.h"
+#include "common/metrics_text.h"
 #include "common/thread.h"
 
 #include <inttypes.h>

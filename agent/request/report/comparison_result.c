@@ -1,8 +1,8 @@
 #include "agent/request/report/comparison_result.h"
 
-#include "common/metrics_text.h"
 #include "agent/request/base/service.h"
 #include "common/log.h"
+#include "common/metrics_text.h"
 
 #include <stdlib.h>
 
