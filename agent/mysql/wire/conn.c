@@ -10,6 +10,7 @@
 #include <poll.h>
 #include <sodium.h>
 #include <stdlib.h>
+#include <sys/epoll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -124,6 +125,9 @@ void conn_drop(struct mysql_conn *c)
 		atomic_fetch_add(&c->session.loop->counters.aborted, 1);
 	session_close(c->session.listed);
 	c->session.listed = NULL;
+	/* close() leaves it in the set while another thread is in a system call on it, as the
+	 * search in common/link/socket.c may be. */
+	epoll_ctl(c->loop->epoll, EPOLL_CTL_DEL, c->fd, NULL);
 	close(c->fd);
 	c->fd = -1;
 }
