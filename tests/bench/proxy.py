@@ -63,7 +63,9 @@ def connect(route):
 
 def serve_from_node_1():
     def serving_port(route):
-        with connect(route) as connection, connection.cursor() as cursor:
+        """None until HAProxy has noticed that the nodes are back."""
+        with contextlib.suppress(pymysql.OperationalError), connect(route) as connection:
+            cursor = connection.cursor()
             cursor.execute("SELECT @@port")
             return cursor.fetchone()[0]
 

@@ -18,4 +18,4 @@ for node in 1 2 3; do
 done
 ulimit -n "$(ulimit -Hn)"
 PATH=$PATH:/usr/sbin PYTHONPATH=$ROOT/tests/e2e/clients /usr/bin/python3 -B "$ROOT/tests/bench/proxy.py" \
-	"$DROVER" "$C/cluster.ini" "$base" "$@"
+	"$DROVER" "$C/cluster.ini" "$base" "$@" || give_up 'the measurement succeeds'
