@@ -267,6 +267,9 @@ static void fail_not_leader(struct job *job)
 			 v.leader ? "this node is a read replica and serves only stale and session "
 				    "reads; send other requests to the leader"
 				  : "this node is a read replica, and its source knows no leader");
+	else if (v.role == RAFT_LEADER && shard_is_replaying(job->service->shards->of[job->group]))
+		job_fail(job, ERR_NOT_LEADER,
+			 "the new leader is still applying older entries; try again");
 	else if (v.leader)
 		job_fail(job, ERR_NOT_LEADER,
 			 "this node is not the leader of the namespace's group");

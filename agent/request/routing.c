@@ -41,6 +41,9 @@ static bool shard_takes(const struct job *job)
 	struct core_view v;
 
 	service_view(job->service, job->group, &v);
+	/* The group may be handed over (balancer.h), and the job would be left behind. */
+	if (v.members_n > 1 && shard_is_replaying(job->service->shards->of[job->group]))
+		return false;
 	return v.role == RAFT_LEADER || loop_handing_over(job->service->loop) >> job->group & 1;
 }
 

@@ -134,6 +134,8 @@ uint64_t shard_applied(struct shard *s);
 /* Any thread: how far that can get with the entries up to last_index. The result falls once the
  * shard finds that they end within a write of several entries. */
 uint64_t shard_applicable(struct shard *s, uint64_t last_index);
+/* Any thread: has it been busy with other leaders' entries for long, without reading its mail? */
+bool shard_is_replaying(struct shard *s);
 /* Any thread: wal_read_decided() of entries that are applied. */
 int shard_read_log(struct shard *s, uint64_t from, size_t n, uint64_t max_bytes,
 		   struct wal_entry *ret_entries, size_t *ret_n, struct err *e);

@@ -8,6 +8,7 @@
 #include "common/proto/record.h"
 #include "agent/base/fatal.h"
 
+#define LONG_REPLAY_MS 100
 #define ENTRIES_AT_ONCE 64
 #define BYTES_AT_ONCE (4u << 20)
 
@@ -160,9 +161,12 @@ void shard_apply_committed(struct shard *s)
 	if (s->stalled_until_ms != 0 && clock_mono_ms() >= s->stalled_until_ms)
 		s->stalled_until_ms = 0;
 	atomic_store(&s->commit_shown, s->commit);
+	if (!s->ready)
+		atomic_store_explicit(&s->replay_since_ms, clock_mono_ms(), memory_order_relaxed);
 	while (s->applied < s->commit && s->stalled_until_ms == 0 && !s->awaits_snapshot &&
 	       apply_next(s))
 		;
+	atomic_store_explicit(&s->replay_since_ms, 0, memory_order_relaxed);
 	if (s->applied == before)
 		return;
 	s->all->applied(s->all->ctx, s->group);
@@ -173,4 +177,11 @@ void shard_apply_committed(struct shard *s)
 uint64_t shard_applicable(struct shard *s, uint64_t last_index)
 {
 	return atomic_load(&s->undecided_commit) == last_index ? shard_applied(s) : last_index;
+}
+
+bool shard_is_replaying(struct shard *s)
+{
+	uint64_t since_ms = atomic_load_explicit(&s->replay_since_ms, memory_order_relaxed);
+
+	return since_ms && clock_mono_ms() > since_ms + LONG_REPLAY_MS;
 }

@@ -171,6 +171,7 @@ struct shard {
 	atomic_uint_fast64_t seen_before_start; /* shard_index_needed */
 	uint64_t recovery_until_ms;		/* from then on it is at most `commit` */
 	atomic_uint_fast64_t commit_shown;
+	atomic_uint_fast64_t replay_since_ms;  /* shard_is_replaying; 0: it is not */
 	atomic_uint_fast64_t undecided_commit; /* the last `commit` that left it `undecided` */
 	atomic_uint_fast64_t applied_shown;
 	atomic_uint_fast64_t flushed_shown;

@@ -177,9 +177,11 @@ def replaying_leader():
     eventually(lambda: shard(3)["applied"] >= index, True)
     cluster.run("heal")
     eventually(lambda: shard(2)["committed"] >= index, True)
+    time.sleep(0.3)  # a node that has only just begun to apply it still takes requests
     cluster.run("kill", 1, "--yes")
-    check("a new leader that is far behind hands over",
-          eventually(lambda: shard(3)["role"], "leader"), "leader")
+    cluster.native("INSERT INTO slow VALUES (0)", "main", "--timeout", "2m")
+    check("a new leader that is far behind hands over", shard(3)["role"], "leader")
+    check("and writes do not wait for it", shard(2)["applied"] < index, True)
     cluster.run("start", 1)
 
 
