@@ -70,7 +70,8 @@ static void open_gate(struct namespace *ns)
 	struct store *s = ns->store;
 
 	pthread_mutex_lock(&s->lock);
-	ns->gate = ns->gate_awaited = false;
+	ns->gate_awaited = false;
+	ns->gate = false;
 	pthread_cond_broadcast(&s->gate);
 	pthread_mutex_unlock(&s->lock);
 }
