@@ -35,14 +35,26 @@ static bool admit_reader(struct job *job)
 	return true;
 }
 
+/* The group may then be handed over (agent/consensus/balancer.h), and a job that waits in the shard
+ * would be left behind. */
+static bool leads_but_replays(const struct job *job)
+{
+	struct core_view v;
+
+	if (!shard_is_replaying(job->service->shards->of[job->group]))
+		return false;
+	service_view(job->service, job->group, &v);
+	return (v.role == RAFT_LEADER && v.members_n > 1) ||
+	       loop_handing_over(job->service->loop) >> job->group & 1;
+}
+
 /* During a handover the shard keeps requests until it can name the next leader. */
 static bool shard_takes(const struct job *job)
 {
 	struct core_view v;
 
 	service_view(job->service, job->group, &v);
-	/* The group may be handed over (balancer.h), and the job would be left behind. */
-	if (v.members_n > 1 && shard_is_replaying(job->service->shards->of[job->group]))
+	if (leads_but_replays(job))
 		return false;
 	return v.role == RAFT_LEADER || loop_handing_over(job->service->loop) >> job->group & 1;
 }
@@ -188,6 +200,10 @@ static void route_read(struct job *job)
 {
 	if (job->local && job->local->in_passing) {
 		pool_submit(job);
+		return;
+	}
+	if (job->sql.level != SQL_STALE && leads_but_replays(job)) {
+		job_fail_not_leader(job);
 		return;
 	}
 	switch (job->sql.level) {
