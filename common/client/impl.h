@@ -97,6 +97,7 @@ struct caller {
 	uint64_t full_us; /* when a node first reported that it has no space; 0: none has */
 	int last_status;  /* status of the last failure */
 	char last_text[ERR_TEXT_MAX];
+	int lost_at;	     /* the node whose link was closed during this first step; or -1 */
 	atomic_bool expired; /* these three are for relay.h */
 	bool unanswered;
 	struct seen outdated;

@@ -218,7 +218,11 @@ static enum next after_failure(struct caller *k, int status, struct slice text)
 	struct client *c = k->client;
 
 	note(k, status, text);
-	if (was_sent(status)) {
+	if (status == ERR_CLOSED && k->as_other && k->step == SQL_STEP_FIRST && k->lost_at < 0) {
+		/* Whatever it has begun there is never committed, so another leader may begin
+		 * again. */
+		k->lost_at = (int)k->target;
+	} else if (was_sent(status)) {
 		k->maybe_done = k->maybe_done || k->mode != SQL_READ;
 		if (!k->resendable)
 			return NEXT_GIVE_UP;
@@ -440,6 +444,13 @@ static int send_to(struct caller *k, struct rpc_conn *conn, struct err *e)
 	return rc;
 }
 
+/* It may still be executing the first copy of the step. If it is back, the request ends. */
+static int refuse_lost_node(struct rpc_conn *conn, struct err *e)
+{
+	return err_set(e, rpc_conn_is_up(conn) ? ERR_CLOSED : ERR_UNREACHABLE,
+		       "the connection to its leader was lost");
+}
+
 /* Sends the request to the next node. Failures that occur at once are handled here, without a pause
  * while there are other nodes; they never end the request on this thread. */
 void request_try(struct caller *k)
@@ -452,7 +463,8 @@ void request_try(struct caller *k)
 		k->target = k->starts ? k->target : route_pick(k);
 		k->starts = false;
 		struct rpc_conn *conn = route_conn(c, k->target, k->slot);
-		int rc = send_to(k, conn, &e);
+		int rc = (int)k->target == k->lost_at ? refuse_lost_node(conn, &e)
+						      : send_to(k, conn, &e);
 		if (rc == 0)
 			return; /* another thread may own k by now */
 		if (rc == ERR_UNREACHABLE)
@@ -587,6 +599,7 @@ static int prepare(struct caller *k, const struct client_request *r, struct err 
 	k->maybe_done = r->maybe_done && r->mode != SQL_READ;
 	k->given_up = k->unanswered = false;
 	k->outdated.index = 0;
+	k->lost_at = -1;
 	atomic_store(&k->expired, false);
 	k->turn = k->hops = 0;
 	k->timeout_ms = r->timeout_ms ? r->timeout_ms : c->timeout_ms;

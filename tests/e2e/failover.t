@@ -8,7 +8,7 @@
 
 start_cluster c --nodes 4 --mysql-defaults
 must member demote n4 --yes
-for case in ${CASES:-outdated_plans planned_stops killed_leaders silent_leaders replaying_leader}; do
+for case in ${CASES:-outdated_plans planned_stops killed_leaders lost_first_step silent_leaders replaying_leader}; do
 	python_checks failover.py "$case"
 done
 finish

@@ -123,6 +123,21 @@ def killed_leaders():
     fail_leaders(["kill", 1], ["start", 1])
 
 
+def lost_first_step():
+    """As when a stopping leader exits before its redirect has been sent."""
+    lead(1)
+    sql, holder, update = reset(1), session(1), "UPDATE counters SET n = n + 1"
+    holder("BEGIN")
+    holder(update)
+    sql("BEGIN")
+    waiting = pool.submit(attempt, sql, update)
+    eventually(lambda: cluster.native("SELECT COUNT(*) FROM system.lock_waits"), [(1,)])
+    cluster.run("kill", 1, "--yes")
+    check("a transaction's first write goes on at the next leader",
+          [waiting.result(), sql("COMMIT"), sql("SELECT n FROM counters")], [[], [], [(1,)]])
+    cluster.run("start", 1)
+
+
 def silent_leaders():
     fail_leaders(["pause", 1], ["resume", 1])
     fail_leaders(["partition", "isolate", 1], ["heal"])
@@ -179,9 +194,9 @@ def replaying_leader():
     eventually(lambda: shard(2)["committed"] >= index, True)
     time.sleep(0.3)  # a node that has only just begun to apply it still takes requests
     cluster.run("kill", 1, "--yes")
-    cluster.native("INSERT INTO slow VALUES (0)", "main", "--timeout", "2m")
+    session(3)("INSERT INTO slow VALUES (0)")
     check("a new leader that is far behind hands over", shard(3)["role"], "leader")
-    check("and writes do not wait for it", shard(2)["applied"] < index, True)
+    check("and other nodes' writes do not wait for it", shard(2)["applied"] < index, True)
     cluster.run("start", 1)
 
 
