@@ -196,9 +196,32 @@ static void put_word(struct buf *b, const char *text)
 		buf_append(b, text, strlen(text));
 }
 
+/* Prints how to connect to the first node that accepts MySQL clients. A container sees no
+ * difference between this machine's people and others, so it asks all for a password, as a
+ * node with TLS does. */
+static void print_mysql(const struct cluster_view *view, const char *drover)
+{
+	bool asks = view->conf->nodes[0].control == CONF_CONTROL_CONTAINER ||
+		    conf_tls_on(&view->conf->tls);
+
+	for (uint32_t i = 0; i < view->n; i++) {
+		const char *address = json_field_text(
+			json_object_get(view->nodes[i].status, "addresses"), "mysql");
+		const char *colon = strrchr(address, ':');
+		if (!colon)
+			continue;
+		printf("MySQL:    mariadb -h %.*s -P %s -u %s main", (int)(colon - address),
+		       address, colon + 1, asks ? "admin -p" : "root");
+		if (asks)
+			printf(" (after: %s user passwd admin)", drover);
+		putchar('\n');
+		return;
+	}
+}
+
 /* Prints how to call drover so that it finds this cluster from here, with the program's name as it
  * was called now. */
-static void print_next(const struct cli *cli)
+static void print_next(const struct cli *cli, const struct cluster_view *view)
 {
 	const char *file = cli->conf->path;
 	char here[CONF_PATH_MAX];
@@ -217,28 +240,9 @@ static void print_next(const struct cli *cli)
 	if (!far_host_model(cli->conf))
 		printf("Break:    %s kill leader\n", buf_str(&call));
 	printf("Stop:     %s stop all\n", buf_str(&call));
+	if (!far_host_model(cli->conf))
+		print_mysql(view, buf_str(&call));
 	buf_done(&call);
-}
-
-/* Prints how to connect to the first node that accepts MySQL clients. A container sees no
- * difference between this machine's people and others, so it asks all for a password, as a
- * node with TLS does. */
-static void print_mysql(const struct cluster_view *view)
-{
-	bool asks = view->conf->nodes[0].control == CONF_CONTROL_CONTAINER ||
-		    conf_tls_on(&view->conf->tls);
-
-	for (uint32_t i = 0; i < view->n; i++) {
-		const char *address = json_field_text(
-			json_object_get(view->nodes[i].status, "addresses"), "mysql");
-		const char *colon = strrchr(address, ':');
-		if (!colon)
-			continue;
-		printf("MySQL:    mariadb -h %.*s -P %s -u %s main%s\n", (int)(colon - address),
-		       address, colon + 1, asks ? "admin -p" : "root",
-		       asks ? " (after 'drover user passwd admin')" : "");
-		return;
-	}
 }
 
 /* Prints shell commands and a URL that log in to a node as the first user, or with placeholders if
@@ -289,11 +293,9 @@ static int welcome(struct cli *cli, const struct cluster_view *view)
 		return cli_fail(cli, &e);
 	if (cli->output != OUTPUT_TABLE)
 		return EXIT_DONE;
-	print_next(cli);
+	print_next(cli, view);
 	if (on_hosts)
 		print_logins(view, password_path);
-	else
-		print_mysql(view);
 	return EXIT_DONE;
 }
 

@@ -17,6 +17,7 @@ static int greet(const char *name, const struct sockaddr *a, socklen_t size, uin
 	uint8_t packet[400] = {0};
 	struct slice payload = slice_from(slice_of(packet, sizeof packet), DECODE_HEADER_BYTES),
 		     text;
+	struct greeting g;
 	int rc = 0, fd = socket(a->sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
 	if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit) ||
@@ -25,11 +26,13 @@ static int greet(const char *name, const struct sockaddr *a, socklen_t size, uin
 	else if (recv(fd, packet, sizeof packet - 1, 0) > 0 && decode_error(payload, &text))
 		rc = err_set(e, ERR_UNREACHABLE, "%s refuses clients: %s", name,
 			     (const char *)text.p);
-	else if (!decode_greeting(payload, &(struct greeting){0}))
+	else if (!decode_greeting(payload, &g))
 		rc = err_set(e, ERR_UNREACHABLE,
 			     "%s sends no MySQL greeting; check that the proxy's host reaches the "
 			     "nodes' rpc and mysql addresses",
 			     name);
+	else if (payload.p[g.capabilities_at] & CAN_COMPRESS) /* a proxy never offers that */
+		rc = err_set(e, ERR_UNREACHABLE, "%s is a database server, not a proxy", name);
 	if (fd >= 0)
 		close(fd);
 	return rc;

@@ -28,7 +28,9 @@ int saved_members_read(const char *path, const char *cluster_id, struct health_m
 			     "file with --members",
 			     path);
 	else if (id[0] && strcmp(id, cluster_id) != 0)
-		rc = err_set(e, ERR_CORRUPT, "%s belongs to the cluster '%s'", path, id);
+		rc = err_set(e, ERR_REFUSED,
+			     "%s belongs to the cluster '%s'; name another file with --members",
+			     path, id);
 	else if (!id[0] || !health_members_take(root, ret_members))
 		rc = err_set(e, ERR_CORRUPT, "%s is damaged", path);
 	json_decref(root);

@@ -186,10 +186,11 @@ static void fail_command(struct proxy_session *s)
 
 	if (unknown)
 		proxy_client_error(&s->client, 1105, "HY000",
-				   "Outcome unknown: the statement's node failed, and %s; check "
-				   "the data before repeating it",
+				   "Outcome unknown: the statement's node was lost, and %s; check "
+				   "the data before repeating it. Last problem: %s",
 				   command->doomed ? "the proxy cannot repeat it"
-						   : "no other node could take over");
+						   : "no other node could take over",
+				   nodes->problem);
 	else
 		proxy_client_error(
 			&s->client, 1290, "HY000",

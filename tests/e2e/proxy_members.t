@@ -97,7 +97,6 @@ start_proxy
 sees 'n1=ready' 'the saved members do not hide a new cluster of the same name'
 stop_proxy
 sed -i 's/"cluster_id": "c"/"cluster_id": "other"/' "$MEMBERS"
-start_proxy
-holds "another cluster's members are ignored" proxy_logs "belongs to the cluster 'other'"
-stop_proxy
+run d proxy --listen "127.0.0.1:$((base + 38))" --members "$MEMBERS"
+like "$code $err" "^8 .*belongs to the cluster 'other'" "another cluster's members are not replaced"
 finish

@@ -44,6 +44,7 @@ rejects '^1 .*in use' --socket "$socket" --metrics "127.0.0.1:$base"
 holds 'and leaves no socket' test ! -e "$socket"
 rejects '^8 .*not a list of members' --socket "$socket" --members "$C/cluster.ini"
 rejects '^5 .*cannot connect' check --socket "$socket"
+rejects '^5 .*not a proxy' check --listen "127.0.0.1:$((base + 3))"
 rejects '^1 .*not a proxy' reload "$(pid_of 1)"
 
 use_program "$DROVER"
