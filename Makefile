@@ -556,8 +556,8 @@ F := build/fuzz
 FUZZ_SECONDS ?= 60
 FUZZ_CFLAGS = $(CSTD) -Wall -O1 -g -I. -pthread -fsanitize=fuzzer-no-link,address,undefined \
 	-fno-sanitize-recover=all $(PKG_CFLAGS)
-FUZZ_OBJ := $(patsubst %.c,$(F)/obj/%.o,$(COMMON_SRC) $(AGENT_SRC) $(wildcard console/history/*.c console/load/datagen/*.c) \
-	console/proxy/decode.c console/proxy/state.c)
+FUZZ_OBJ := $(patsubst %.c,$(F)/obj/%.o,$(COMMON_SRC) $(AGENT_SRC) $(wildcard console/history/*.c console/load/datagen/*.c \
+	console/load/datagen/*/*.c) console/proxy/decode.c console/proxy/state.c)
 FUZZ_BIN := $(patsubst tests/fuzz/%.c,$(F)/%,$(FUZZ_SRC))
 
 $(F)/obj/%.o: %.c Makefile

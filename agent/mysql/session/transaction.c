@@ -69,7 +69,7 @@ void transaction_begin_for_call(struct mysql_session *s)
 
 void transaction_leave(struct mysql_session *s)
 {
-	s->open = s->in_transaction = false;
+	s->in_transaction = s->open = false;
 	read_views_done(s);
 }
 
@@ -342,7 +342,7 @@ int transaction_stepped(struct mysql_session *s, const struct sql_answer *a)
 			s->failed = FAILED_NOT_ONLY;
 		return status;
 	case SQL_STEP_COMMIT:
-		s->open = s->in_transaction = false;
+		s->in_transaction = s->open = false;
 		s->atomic.committed_early |= s->atomic.on && !status;
 		if (status)
 			s->run.after = AFTER_OK;

@@ -327,7 +327,7 @@ bool change_inspect(struct service *svc, json_int_t kill, json_t *rows)
 		if (p->service != svc || atomic_load(&p->job_is_gone))
 			continue;
 		if (kill && json_integer_value(json_object_get(p->row, "id")) == kill)
-			killed = p->killed = true;
+			p->killed = killed = true;
 		json_t *row = json_deep_copy(p->row);
 		describe(&p->progress, text, sizeof text);
 		json_object_set_new(row, "state", json_string("running"));
