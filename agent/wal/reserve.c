@@ -208,7 +208,17 @@ bool wal_oldest_unneeded(struct wal *w)
 	return true;
 }
 
-/* Removes an unneeded segment's name; the file may be kept for the next spare. */
+/* Deletes a segment's file, if it still exists, and syncs the deletion. */
+static int delete_segment(struct wal *w, uint64_t sequence, struct err *e)
+{
+	char path[WAL_PATH_MAX + 32];
+
+	wal_segment_path(w, sequence, path);
+	int rc = w->disk->unlink(w->disk->ctx, path, e);
+	return rc && rc != ERR_NOT_FOUND ? rc : w->disk->sync_dir(w->disk->ctx, w->dir, e);
+}
+
+/* Durably removes an unneeded segment's name; the file may be kept for the next spare. */
 static int let_go(struct wal *w, const struct segment *s, struct err *e)
 {
 	char path[WAL_PATH_MAX + 32], temp[WAL_PATH_MAX + 32];
@@ -221,8 +231,11 @@ static int let_go(struct wal *w, const struct segment *s, struct err *e)
 	w->reserving |= keep;
 	wal_unlock(w);
 	if (!keep)
-		return w->disk->unlink(w->disk->ctx, path, e);
+		return delete_segment(w, s->sequence, e);
 	int rc = w->disk->rename(w->disk->ctx, path, temp, e);
+	/* The file must not be overwritten while a power cut can give it its old name back. */
+	if (rc == 0)
+		rc = w->disk->sync_dir(w->disk->ctx, w->dir, e);
 	wal_lock(w);
 	w->reserving = false;
 	w->recycled = rc == 0;
@@ -230,13 +243,16 @@ static int let_go(struct wal *w, const struct segment *s, struct err *e)
 	wal_unlock(w);
 	if (rc == 0)
 		MARK(wal_segment_recycled);
-	return rc;
+	return rc == ERR_NOT_FOUND ? delete_segment(w, s->sequence, e) : rc;
 }
 
 /* Deletes the oldest first, and syncs each deletion before the next: there must be no gap. */
 static int delete_unneeded(struct wal *w, struct err *e)
 {
-	for (;;) {
+	int rc = w->deleting ? delete_segment(w, w->deleting, e) : 0;
+
+	while (rc == 0) {
+		w->deleting = 0;
 		wal_lock(w);
 		if (!wal_oldest_unneeded(w)) {
 			/* A pinned segment is checked again when its reader is done. */
@@ -250,13 +266,11 @@ static int delete_unneeded(struct wal *w, struct err *e)
 		for (unsigned i = 0; i < w->groups_n; i++)
 			group_points_drop(w->groups[i], s);
 		wal_unlock(w);
-		int rc = let_go(w, s, e);
+		w->deleting = s->sequence;
+		rc = let_go(w, s, e);
 		free(s);
-		if (rc == 0 || rc == ERR_NOT_FOUND)
-			rc = w->disk->sync_dir(w->disk->ctx, w->dir, e);
-		if (rc)
-			return rc;
 	}
+	return rc;
 }
 
 int wal_prepare(struct wal *w, struct err *e)

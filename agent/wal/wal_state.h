@@ -99,6 +99,10 @@ struct wal {
 	uint64_t torn_bytes;
 	uint64_t recovered_ms;
 
+	/* Used only by wal_prepare: a segment that has left `segments` but may still be on disk,
+	 * because a full disk failed its deletion; 0: none. */
+	uint64_t deleting;
+
 	/* for the writer: used only by wal_open, wal_sync and wal_free */
 	struct items taking;
 	size_t taking_at;

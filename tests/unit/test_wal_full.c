@@ -184,6 +184,42 @@ static void compaction_on_a_full_disk_makes_space(void **state)
 	faulty_free(d);
 }
 
+/* Renaming and deleting need space on some file systems. */
+static void a_deletion_that_found_no_space_leaves_no_gap(void **state)
+{
+	static const enum faulty_op ops[] = {FAULTY_RENAME, FAULTY_UNLINK, FAULTY_SYNC_DIR};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof ops / sizeof *ops; i++) {
+		struct faulty *d = faulty_new(i);
+		struct wal *w = open_log(d);
+		struct wal_model *m = wal_model_new(4, 2, 1000);
+		struct wal_stats stats;
+		struct err e;
+		do {
+			assert_int_equal(wal_model_append(m, w, 0, 10, &e), 0);
+			assert_int_equal(sync_log(w, &e), 0);
+			wal_stats(w, &stats);
+		} while (stats.segments < 5);
+		assert_int_equal(wal_model_compact(m, w, 0, wal_model_last(m, 0), &e), 0);
+		assert_int_equal(sync_log(w, &e), 0);
+		wal_model_synced(m);
+		faulty_fail(d, ops[i], 0, ENOSPC);
+		assert_int_equal(wal_prepare(w, &e), ERR_DISK_FULL);
+		assert_true(wal_wants_prepare(w));
+		assert_int_equal(wal_prepare(w, &e), 0);
+		wal_free(w);
+		faulty_crash(d);
+		w = open_log(d);
+		assert_true(wal_model_matches(m, w));
+		wal_stats(w, &stats);
+		assert_int_equal(stats.segments, 1);
+		wal_free(w);
+		wal_model_free(m);
+		faulty_free(d);
+	}
+}
+
 /* The power went between a seal and the next segment's name; the disk is full meanwhile. */
 static void a_rolling_that_was_cut_short_needs_no_more_space(void **state)
 {
@@ -342,6 +378,7 @@ int main(void)
 		cmocka_unit_test(without_a_spare_there_is_no_room_but_hard_states_are_kept),
 		cmocka_unit_test(what_does_not_fit_waits_until_there_is_space),
 		cmocka_unit_test(compaction_on_a_full_disk_makes_space),
+		cmocka_unit_test(a_deletion_that_found_no_space_leaves_no_gap),
 		cmocka_unit_test(a_rolling_that_was_cut_short_needs_no_more_space),
 		cmocka_unit_test(a_failed_write_or_sync_is_final),
 		cmocka_unit_test(a_failure_while_rolling_is_final_and_recovered),
