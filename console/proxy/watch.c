@@ -36,6 +36,7 @@ struct peer {
 	bool tried, shown, ends;
 	enum watch_state state;
 	int logged_error;
+	bool logged_response; /* the node was responding when that was logged */
 	uint64_t since_ms, removed_ms, report_ms;
 	enum phase sent, acknowledged;
 };
@@ -116,6 +117,17 @@ static void learn_members(struct watch *w)
 
 /* --- the view --- */
 
+/* A refusal, or a problem of a node that responds, needs an administrator. So these are logged even
+ * if the node was down before, while other failures to connect are not. */
+static bool has_new_reason(const struct peer *p)
+{
+	int error = p->result.why.code;
+
+	if (error && p->result.responds)
+		return error != p->logged_error || !p->logged_response;
+	return error != p->logged_error && (!p->logged_error || error == ERR_AUTH);
+}
+
 /* Returns whether the node belongs into the view. */
 static bool update_state(struct watch *w, struct peer *p, uint64_t now_ms)
 {
@@ -134,13 +146,11 @@ static bool update_state(struct watch *w, struct peer *p, uint64_t now_ms)
 		state = WATCH_STOPPING;
 	}
 	p->ends = !p->shown && w->confirmed;
-	/* A refusal needs an administrator, so it is logged even if the node was down before. */
-	bool news = p->logged_error != why->code && (!p->logged_error || why->code == ERR_AUTH ||
-						     (why->code && p->result.responds));
-	if (p->shown && (state != p->state || news)) {
+	if (p->shown && (state != p->state || has_new_reason(p))) {
 		log_line(state >= WATCH_SILENT ? LOG_WARN : LOG_INFO, "proxy", "%s is %s%s%s",
 			 p->member.name, watch_state_name(state), why->code ? ": " : "", why->text);
 		p->logged_error = why->code;
+		p->logged_response = p->result.responds;
 	}
 	if (state != p->state)
 		p->since_ms = now_ms;

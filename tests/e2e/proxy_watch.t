@@ -72,6 +72,9 @@ kill -KILL "$(pid_of 2)" "$(pid_of 3)"
 sees 'n1=leaderless n2=down n3=down' 'killed nodes are down'
 holds 'which is logged' proxy_logs 'warn +proxy n3 is down: '
 like "$(page /health -i)" '^HTTP/1.1 503' '/health fails without a quorum'
+# The new reason is logged even after a refused connection, which has the same error code.
+stop_proxy
+start_proxy
 set_key 3 listen mysql off
 must start 2 3
 sees 'n1=ready n2=ready n3=down' 'a restarted node is found, unless it has no MySQL port'
