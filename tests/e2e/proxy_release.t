@@ -12,7 +12,7 @@ OLD=$("$ROOT/scripts/released" "$RELEASE") || give_up "release $RELEASE is built
 READY='n1=ready n2=ready n3=ready'
 
 follows_upgrade() { # NAME [FLAG...]
-	local node
+	local node MEMBERS=$WORK/$1.members
 	DROVER=$OLD/drover STATISTICS=yes make_cluster "$@" --nodes 3
 	for node in 1 2 3; do
 		set_key "$node" listen anonymous_loopback yes
