@@ -42,6 +42,7 @@ static const unsigned levels[FEATURES_END] = {
 	[FEATURE_TYPED_REQUESTS] = 4,
 	[FEATURE_LEASE] = 4,
 	[FEATURE_PROXY] = 4,
+	[FEATURE_APPLICATIONS] = 4,
 };
 
 struct features {

@@ -88,6 +88,9 @@ enum feature {
 	FEATURE_LEASE,
 	/* Users may have the role proxy, and clients can be fenced (SQL_FENCE). */
 	FEATURE_PROXY,
+	/* Table privileges, definers, events, geometry and the SQL functions that came with them.
+	 */
+	FEATURE_APPLICATIONS,
 	FEATURES_END
 };
 

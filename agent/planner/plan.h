@@ -47,6 +47,7 @@ struct plan_session {
 	bool functions, reads_here;
 	bool format_2;		 /* FEATURE_MYSQL_FORMAT_2 */
 	bool reports_duplicates; /* FEATURE_DUPLICATE_LOCKS */
+	bool applications;	 /* FEATURE_APPLICATIONS */
 	bool typed;		 /* FEATURE_TYPED_REQUESTS */
 	/* Results of the functions that the session evaluates (calls.h), in statement order.
 	 * `describes`: the statement will not run, so they may have any value. */

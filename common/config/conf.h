@@ -90,7 +90,7 @@ struct cluster_conf {
 	char dir[CONF_PATH_MAX];  /* its folder */
 	char id[CONF_ID_MAX];
 	uint32_t shards;
-	bool initial_mysql_defaults;
+	bool initial_mysql_defaults, initial_mysql_compat;
 	char user[LINK_NAME_MAX];     /* the user as whom the command line connects */
 	char user_key[CONF_PATH_MAX]; /* that user's secret key file */
 	struct conf_tls tls;	      /* that user's certificate */
@@ -129,8 +129,8 @@ struct agent_conf {
 	char secret[CONF_PATH_MAX]; /* default: node.key */
 	bool core_dumps;	    /* default no: they would contain keys and data */
 	bool joined;		    /* added to a running cluster: [peer]s as of that time */
-	/* A new cluster begins with mysql_defaults among its stored settings. */
-	bool initial_mysql_defaults;
+	/* A new cluster begins with these among its stored settings. */
+	bool initial_mysql_defaults, initial_mysql_compat;
 	/* [listen] */
 	char peer[CONF_ADDRESS_MAX];
 	char rpc[CONF_ADDRESS_MAX];
@@ -209,6 +209,7 @@ struct agent_conf {
 	uint64_t transaction_bytes;	       /* changes_mb, 256: of all open ones of a group */
 	_Atomic uint32_t lock_wait_ms;	       /* 5000 */
 	_Atomic bool mysql_defaults;	       /* no */
+	_Atomic bool mysql_compat;	       /* no; true: 8.4 */
 	/* [replica]: for a node whose own [peer N] says role = replica */
 	char replica_source[CONF_LIST_MAX];	/* "any", or nodes' ids, the preferred first */
 	char replica_namespaces[CONF_LIST_MAX]; /* "*": all */

@@ -87,6 +87,8 @@ static const struct conf_key keys[] = {
 	       "Number of data groups; fixed once there is data."),
 	CHOICE(C, "cluster", "initial_mysql_defaults", cluster_conf, initial_mysql_defaults,
 	       "no|yes", 0, "no", "yes: created with --mysql-defaults."),
+	CHOICE(C, "cluster", "initial_mysql_compat", cluster_conf, initial_mysql_compat, "no|8.4",
+	       0, "no", "8.4: created with --mysql-compat 8.4."),
 	NAME(C, "cluster", "user", cluster_conf, user, "admin", "User that drover connects as."),
 	PATH(C, "cluster", "user_key", cluster_conf, user_key, "keys/admin.key",
 	     "That user's secret key, readable by its owner only."),
@@ -158,6 +160,8 @@ static const struct conf_key keys[] = {
 	       "yes: added to a running cluster, whose log decides whether it is a member."),
 	CHOICE(A, "node", "initial_mysql_defaults", agent_conf, initial_mysql_defaults, "no|yes", 0,
 	       "no", "yes: a new cluster stores the setting mysql_defaults = yes."),
+	CHOICE(A, "node", "initial_mysql_compat", agent_conf, initial_mysql_compat, "no|8.4", 0,
+	       "no", "8.4: a new cluster stores the setting mysql_compat = 8.4."),
 	ADDRESS(A, "listen", "peer", agent_conf, peer,
 		"Listen address for other nodes. With 0.0.0.0 or [::], they connect to the address "
 		"in [peer N]."),
@@ -300,6 +304,9 @@ static const struct conf_key keys[] = {
 	       "Memory for the changes of one group's open transactions, MiB."),
 	CHOICE(A, "transactions", "mysql_defaults", agent_conf, mysql_defaults, "no|yes", 0, "no",
 	       "yes: MySQL sessions get the defaults that MySQL applications expect."),
+	CHOICE(A, "transactions", "mysql_compat", agent_conf, mysql_compat, "no|8.4", 0, "no",
+	       "8.4: metadata, result types and error numbers are those of MySQL 8.4. Implies "
+	       "mysql_defaults."),
 	LIST(A, "replica", "source", agent_conf, replica_source, "any, or comma-separated node ids",
 	     "any",
 	     "Nodes to follow: any voter, or these in order of preference. They may be replicas."),

@@ -16,7 +16,7 @@
 	"raft.balance|raft.balance_settle_ms|raft.balance_lag_ms|raft.balance_hold_s|"        \
 	"store.online_rows|store.compact_mb|limits.write_ms|limits.write_mb|"                 \
 	"store.files_compact_s|wal.unshipped_mb|limits.slow_link_ms|limits.statement_stats|"  \
-	"limits.statement_mb|store.statistics|raft.lease_ms"
+	"limits.statement_mb|store.statistics|raft.lease_ms|transactions.mysql_compat"
 
 static struct conf_setting setting_of(const struct conf_key *row)
 {
@@ -33,6 +33,7 @@ static const char *why_per_node(const struct conf_key *row)
 	static const char *const reasons[][2] = {
 		{"shards", "it is fixed when the cluster is created"},
 		{"initial_mysql_defaults", "it applies to a new cluster only; set mysql_defaults"},
+		{"initial_mysql_compat", "it applies to a new cluster only; set mysql_compat"},
 		{"sessions",
 		 "it must not differ between running nodes, even during a rolling restart"},
 		{"segment_mb", "a node without disk space for a segment could not start"},

@@ -252,6 +252,7 @@ static int write_agent(const struct cluster_conf *c, uint32_t i, const uint8_t *
 	a->id = self->id;
 	a->shards = c->shards;
 	a->initial_mysql_defaults = c->initial_mysql_defaults;
+	a->initial_mysql_compat = c->initial_mysql_compat;
 	memcpy(a->name, self->name, sizeof a->name);
 	memcpy(a->cluster_id, c->id, sizeof a->cluster_id);
 	memcpy(a->peer, self->peer, sizeof a->peer);
@@ -342,7 +343,8 @@ int make_cluster(const struct make_options *o, struct cluster_conf *ret_conf, st
 		goto out;
 	choose_id(c->dir, c->id);
 	c->shards = (uint32_t)o->shards;
-	c->initial_mysql_defaults = o->mysql_defaults;
+	c->initial_mysql_defaults = o->mysql_defaults || o->mysql_compat;
+	c->initial_mysql_compat = o->mysql_compat != NULL;
 	snprintf(c->path, sizeof c->path, "%.1000s/cluster.ini", c->dir);
 	snprintf(c->user, sizeof c->user, "admin");
 	snprintf(c->user_key, sizeof c->user_key, "%.1000s/keys/admin.key", c->dir);
@@ -391,4 +393,12 @@ out:
 	free(listed);
 	free(c);
 	return rc;
+}
+
+int make_check_compat(const char *version, struct err *e)
+{
+	if (version && strcmp(version, "8.4") != 0)
+		return err_set(e, ERR_INVALID, "--mysql-compat %.40s is not supported; use 8.4",
+			       version);
+	return 0;
 }

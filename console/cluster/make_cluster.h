@@ -20,6 +20,7 @@ struct make_options {
 	const char *image; /* not NULL: the nodes are containers of this image */
 	const char *subnet; /* of the containers, a.b.c.0/24; NULL: a free one */
 	bool mysql_defaults;
+	const char *mysql_compat; /* NULL or "8.4" */
 	/* Not NULL: moves the nodes to `hosts`, into `hosts_dir` there, and returns the listeners
 	 * of each. */
 	int (*place)(const struct make_options *o, struct cluster_conf *c,
@@ -66,5 +67,7 @@ struct make_place {
 /* Chooses the addresses for HTTP and MySQL clients, numbered like the node's other ports. */
 void make_cluster_listeners(const struct conf_node *node, char ret_http[CONF_ADDRESS_MAX],
 			    char ret_mysql[CONF_ADDRESS_MAX]);
+/* ERR_INVALID unless `version` is NULL or one that --mysql-compat supports. */
+int make_check_compat(const char *version, struct err *e);
 
 #endif

@@ -17,9 +17,11 @@ static const struct flag flags[] = {
 	{"base-port", 0, FLAG_NUMBER, "N", NULL,
 	 "node i listens on N + 4 * (i - 1) and the three ports above (default: 9090 + i for "
 	 "nodes, 7000 + i for clients, 8000 + i for HTTP, 3306 + i for the MySQL protocol)"},
+	{"mysql-compat", 0, FLAG_TEXT, "8.4", NULL,
+	 "recommended for MySQL applications: the metadata, result types and error numbers of "
+	 "MySQL 8.4, and --mysql-defaults"},
 	{"mysql-defaults", 0, FLAG_BOOL, NULL, NULL,
-	 "recommended for MySQL applications: their sessions get linearizable reads and "
-	 "innodb_snapshot_isolation = OFF"},
+	 "MySQL sessions get linearizable reads, and MySQL's isolation, sql_mode and collation"},
 	{"tls", 0, FLAG_BOOL, NULL, NULL,
 	 "encrypt all connections: create a CA and certificates next to the keys"},
 	{"hosts", 0, FLAG_TEXT, "HOST,...", NULL,
@@ -167,6 +169,7 @@ static int run_init(struct cli *cli)
 		.shards = cli_number(cli, "shards"),
 		.base_port = cli_number(cli, "base-port"),
 		.mysql_defaults = cli_flag(cli, "mysql-defaults"),
+		.mysql_compat = cli_text(cli, "mysql-compat"),
 		.tls = cli_flag(cli, "tls"),
 		.image = cli_flag(cli, "containers") || cli_flag(cli, "kubernetes")
 				 ? cli_text(cli, "image")
@@ -178,6 +181,8 @@ static int run_init(struct cli *cli)
 
 	if (wrong)
 		return cli_usage(cli, "%s", wrong);
+	if (make_check_compat(o.mysql_compat, &e))
+		return cli_fail(cli, &e);
 	if (cli_given(cli, "hosts") && use_hosts(cli, &o, &e))
 		return cli_fail(cli, &e);
 	conf = malloc(sizeof *conf);

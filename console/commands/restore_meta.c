@@ -13,8 +13,10 @@
 
 #define USERS "FROM users WHERE role <> 'dropped'"
 #define SETTINGS "FROM secrets WHERE " META_IS_SETTING
-/* Without the one from 'drover init --mysql-defaults', which a restore keeps. */
-#define OWN_SETTINGS SETTINGS " AND name <> 'setting:transactions.mysql_defaults'"
+/* Without those from 'drover init', which a restore keeps. */
+#define OWN_SETTINGS                                                         \
+	SETTINGS " AND name NOT IN ('setting:transactions.mysql_defaults', " \
+		 "'setting:transactions.mysql_compat')"
 
 /* Makes the statements for passwords and grants, one per line. The caller frees
  * *ret_script, also after a failure. */

@@ -29,8 +29,9 @@ static const struct flag flags[] = {
 	{"shards", 0, FLAG_NUMBER, "N", "1", "for a new cluster: data groups"},
 	{"base-port", 0, FLAG_NUMBER, "N", NULL,
 	 "for a new cluster: as in 'drover init' (default: free ports)"},
-	{"mysql-defaults", 0, FLAG_BOOL, NULL, NULL,
+	{"mysql-compat", 0, FLAG_TEXT, "8.4", NULL,
 	 "for a new cluster: as in 'drover init'; recommended for MySQL applications"},
+	{"mysql-defaults", 0, FLAG_BOOL, NULL, NULL, "for a new cluster: as in 'drover init'"},
 	{"lease-ms", 0, FLAG_NUMBER, "N", NULL,
 	 "store the setting lease_ms: faster linearizable reads that rely on clocks; 0: off"},
 	{"timeout", 't', FLAG_DURATION, "TIME", "30s", "time limit for each step"},
@@ -120,12 +121,15 @@ static int make_new(struct cli *cli, const char *path, struct err *e)
 		.shards = cli_number(cli, "shards"),
 		.base_port = cli_number(cli, "base-port"),
 		.mysql_defaults = cli_flag(cli, "mysql-defaults"),
+		.mysql_compat = cli_text(cli, "mysql-compat"),
 	};
 
 	if (strcmp(slash ? slash + 1 : path, "cluster.ini") != 0)
 		return err_set(e, ERR_NOT_FOUND, "%s: no such file", path);
 	snprintf(dir, sizeof dir, "%.*s", slash ? (int)(slash - path) : 1, slash ? path : ".");
 	int rc = check_lease(cli, e);
+	if (rc == 0)
+		rc = make_check_compat(o.mysql_compat, e);
 	if (rc == 0)
 		rc = choose_ports(&o, e);
 	if (rc)
@@ -158,7 +162,11 @@ static int check_same(struct cli *cli, struct err *e)
 		return err_set(e, ERR_INVALID,
 			       "%s already exists; use 'drover config set mysql_defaults=yes'",
 			       cli->conf->path);
-	return 0;
+	if (cli_given(cli, "mysql-compat") && !cli->conf->initial_mysql_compat)
+		return err_set(e, ERR_INVALID,
+			       "%s already exists; use 'drover config set mysql_compat=8.4'",
+			       cli->conf->path);
+	return make_check_compat(cli_text(cli, "mysql-compat"), e);
 }
 
 static int find_or_make(struct cli *cli, struct err *e)

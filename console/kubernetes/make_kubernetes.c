@@ -116,7 +116,8 @@ static void fill_outside(struct cluster_conf *c, const struct make_options *o)
 {
 	kubernetes_name(c->dir, c->id);
 	c->shards = (uint32_t)o->shards;
-	c->initial_mysql_defaults = o->mysql_defaults;
+	c->initial_mysql_defaults = o->mysql_defaults || o->mysql_compat;
+	c->initial_mysql_compat = o->mysql_compat != NULL;
 	c->tls.use = CONF_TLS_YES;
 	snprintf(c->path, sizeof c->path, "%.1000s/cluster.ini", c->dir);
 	snprintf(c->user, sizeof c->user, "admin");

@@ -19,7 +19,7 @@
 #define KUBERNETES_KEYS "/etc/drover" /* where a Pod finds what belongs to the whole cluster */
 
 struct kubernetes_options {
-	struct make_options cluster; /* dir, nodes, shards, image, mysql_defaults */
+	struct make_options cluster; /* dir, nodes, shards, image and those for MySQL */
 	const char *namespace;	     /* NULL: "default", which is there already */
 	const char *storage;	     /* of each node, "10Gi" */
 };

@@ -127,6 +127,7 @@ static int write_founder(const struct pod *p, const struct conf_node *self, stru
 	a->id = self->id;
 	a->shards = c->shards;
 	a->initial_mysql_defaults = c->initial_mysql_defaults;
+	a->initial_mysql_compat = c->initial_mysql_compat;
 	memcpy(a->name, self->name, sizeof a->name);
 	memcpy(a->cluster_id, c->id, sizeof a->cluster_id);
 	/* With those that joined since, if the cluster was there to tell. */

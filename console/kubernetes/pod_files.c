@@ -184,6 +184,7 @@ static void fill(const struct pod *p, const struct agent_conf *identity, struct 
 	memcpy(a->cluster_id, identity->cluster_id, sizeof a->cluster_id);
 	a->shards = identity->shards;
 	a->initial_mysql_defaults = identity->initial_mysql_defaults;
+	a->initial_mysql_compat = identity->initial_mysql_compat;
 	a->joined = identity->joined;
 	a->tls.use = CONF_TLS_YES;
 	snprintf(a->peer, sizeof a->peer, "0.0.0.0:%d", KUBERNETES_PEER_PORT);

@@ -139,16 +139,18 @@ void session_rest(struct mysql_session *s, size_t keep_bytes)
 
 /* --- commands --- */
 
-/* A new cluster can store initial_mysql_defaults only after all its nodes have met. */
+/* A new cluster can store its initial settings only after all its nodes have met. */
 void session_follow_settings(struct mysql_session *s)
 {
 	const struct agent_conf *conf = s->shared->conf;
 	struct service *svc = s->shared->service;
 	uint32_t wait_ms = conf->lock_wait_ms, most_ms = conf->request_ms * 3 / 4;
+	bool is_new = !local_feature_on(svc, FEATURE_SETTINGS);
+	bool compat = conf->mysql_compat || (is_new && conf->initial_mysql_compat);
 	struct node_defaults defaults = {
 		.lock_wait_ms = wait_ms < most_ms ? wait_ms : most_ms,
-		.mysql = conf->mysql_defaults ||
-			 (conf->initial_mysql_defaults && !local_feature_on(svc, FEATURE_SETTINGS)),
+		.mysql = compat || conf->mysql_defaults || (is_new && conf->initial_mysql_defaults),
+		.compat = compat,
 		.replica = svc->replica != NULL,
 	};
 

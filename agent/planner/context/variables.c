@@ -368,7 +368,7 @@ static void settle(struct variables *v)
 	v->collation = v->named_collation ? v->named_collation : literal_collation(v);
 	buf_clear(&v->settings);
 	if (v->defaults.mysql)
-		buf_printf(&v->settings, "mysql ");
+		buf_printf(&v->settings, v->defaults.compat ? "8.4 " : "mysql ");
 	if (v->collation != COLLATION_UTF8MB4_BIN)
 		buf_printf(&v->settings, "%u ", v->collation);
 	for (uint32_t i = 0; i < v->n; i++) {
@@ -446,7 +446,7 @@ static int reset(struct variables *v, const char *name, struct err *e)
 void variables_follow(struct variables *v, struct node_defaults defaults)
 {
 	bool same = v->defaults.lock_wait_ms == defaults.lock_wait_ms &&
-		    v->defaults.mysql == defaults.mysql;
+		    v->defaults.mysql == defaults.mysql && v->defaults.compat == defaults.compat;
 
 	v->defaults = defaults;
 	if (!same)

@@ -36,7 +36,8 @@ static inline uint32_t lock_wait_ms(uint64_t wait_s)
 /* The defaults that come from the node's settings. */
 struct node_defaults {
 	uint32_t lock_wait_ms;
-	bool mysql; /* mysql_defaults */
+	bool mysql;  /* mysql_defaults */
+	bool compat; /* mysql_compat = 8.4, which implies that */
 	bool replica;
 };
 

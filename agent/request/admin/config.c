@@ -91,6 +91,10 @@ static int prepare(struct job *job, json_t *values, json_t *changes, struct err 
 	bool ok = add_statement(job, GUARD, values);
 	if (conf_setting_merge(values, changes, e) || conf_setting_check(NULL, values, e))
 		return e->code;
+	if (json_is_string(json_object_get(values, "transactions.mysql_compat")) &&
+	    !features_on(features, FEATURE_APPLICATIONS))
+		return features_missing(features, FEATURE_APPLICATIONS, "the forms of mysql_compat",
+					e);
 	job_add(job, "DELETE " SETTINGS_ROWS, NULL);
 	if (!ok || !add_statement(job, INSERT, values))
 		return err_set(e, ERR_NOMEM, "no memory for the request");

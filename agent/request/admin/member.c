@@ -98,6 +98,9 @@ static void ground_done(struct ground *g)
 #define MYSQL_DEFAULTS                                \
 	"INSERT OR IGNORE INTO secrets(name, value) " \
 	"VALUES('setting:transactions.mysql_defaults', 'yes')"
+#define MYSQL_COMPAT                                  \
+	"INSERT OR IGNORE INTO secrets(name, value) " \
+	"VALUES('setting:transactions.mysql_compat', '8.4')"
 #define USE_TOKEN "UPDATE tokens SET name = ?2 WHERE key = ?1"
 #define FORGET_TOKENS                                                                          \
 	"DELETE FROM tokens WHERE expires_us < ?1 OR key IN (SELECT key FROM tokens ORDER BY " \
@@ -208,9 +211,8 @@ static void write_level(struct job *job, const struct ground *g, uint8_t level)
 	struct incarnation first =
 		incarnation_next(&(struct incarnation){0}, env->random(env->random_ctx));
 	bool has_id = level >= features_level_of(FEATURE_INCARNATION);
-	bool has_defaults = job->service->conf->initial_mysql_defaults &&
-			    level >= features_level_of(FEATURE_SETTINGS) &&
-			    !features_on(job->service->features, FEATURE_SETTINGS);
+	bool gets_settings = level >= features_level_of(FEATURE_SETTINGS) &&
+			     !features_on(job->service->features, FEATURE_SETTINGS);
 	size_t libraries_n =
 		level >= features_level_of(FEATURE_SQLITE_VERSIONS) ? g->view.rows_n : 0;
 
@@ -222,8 +224,10 @@ static void write_level(struct job *job, const struct ground *g, uint8_t level)
 	}
 	if (has_id)
 		put_incarnation(job, FIRST_INCARNATION, &first);
-	if (has_defaults)
+	if (gets_settings && job->service->conf->initial_mysql_defaults)
 		job_add(job, MYSQL_DEFAULTS, NULL);
+	if (gets_settings && job->service->conf->initial_mysql_compat)
+		job_add(job, MYSQL_COMPAT, NULL);
 	service_write_meta(job, 0);
 }
 
