@@ -66,6 +66,10 @@ struct my_type {
 	uint32_t length;
 	uint32_t values_n; /* of ENUM and SET; the array lives where the type was made */
 	const struct slice *values;
+	/* Of a GEOMETRY. Without `validated` it takes any bytes, as the columns do that were
+	 * defined below feature level 4. With `has_srid`, all its values have this SRID. */
+	uint32_t srid;
+	bool validated, has_srid;
 };
 
 static inline bool my_type_whole(struct my_type t)

@@ -246,6 +246,7 @@ enum ast_flag {
 	AST_F_LOCAL = 1 << 11,
 	/* From here on, bits mean one thing in each kind of node. */
 	AST_F_LIFTED = 1 << 12,	      /* PARAM: it was a literal (agent/planner/expr/lift.h) */
+	AST_F_ARRAY = 1 << 12,	      /* CAST(x AS type ARRAY) */
 	AST_F_EXPANSION = 1 << 12,    /* MATCH: WITH QUERY EXPANSION */
 	AST_F_IGNORE_NULLS = 1 << 12, /* OVER */
 	AST_F_RECURSIVE = 1 << 12,    /* WITH */

@@ -19,6 +19,7 @@
 	X(ANALYZE, RESERVED)                   \
 	X(AND, RESERVED)                       \
 	X(ANY, 0)                              \
+	X(ARRAY, 0)                            \
 	X(AS, RESERVED)                        \
 	X(ASC, RESERVED)                       \
 	X(ASCII, 0)                            \
@@ -173,6 +174,7 @@
 	X(FULLTEXT, RESERVED)                  \
 	X(FUNCTION, 0)                         \
 	X(GENERATED, 0)                        \
+	X(GEOMCOLLECTION, 0)                   \
 	X(GEOMETRY, 0)                         \
 	X(GEOMETRYCOLLECTION, 0)               \
 	X(GET, 0)                              \
@@ -355,6 +357,7 @@
 	X(REBUILD, 0)                          \
 	X(RECURSIVE, RESERVED)                 \
 	X(REFERENCES, RESERVED)                \
+	X(REF_SYSTEM_ID, 0)                    \
 	X(REGEXP, RESERVED)                    \
 	X(RELAYLOG, 0)                         \
 	X(RELEASE, RESERVED)                   \
