@@ -37,6 +37,7 @@ static const struct {
 	[PROBLEM_CONFLICTS] = {"conflicts", PROBLEM_NOTE},
 	[PROBLEM_SUSPENDED] = {"index_suspended", PROBLEM_WARNS},
 	[PROBLEM_GENERATED] = {"generated_differs", PROBLEM_WARNS},
+	[PROBLEM_EVENTS] = {"scheduled_events", PROBLEM_NOTE},
 };
 
 struct held {

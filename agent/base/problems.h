@@ -51,6 +51,7 @@ enum problem_kind {
 	PROBLEM_CONFLICTS,    /* offline writes have conflicted */
 	PROBLEM_SUSPENDED,    /* an index or generated column does not fit its rows */
 	PROBLEM_GENERATED,    /* stored generated columns differ between nodes */
+	PROBLEM_EVENTS,	      /* scheduled events have failed, or do not run */
 	PROBLEM_KINDS
 };
 

@@ -261,8 +261,9 @@ struct plan {
 	uint32_t timeout_ms, write_ms;
 	struct lock_waits lock_waits;
 	uint64_t id;
-	bool drops;	    /* the database `database` */
-	bool moves_leader;  /* of the session's database */
+	bool drops;			  /* the database `database` */
+	bool moves_leader;		  /* of the session's database */
+	const struct event_change *event; /* ddl/event.h, in `memory`; or NULL */
 	uint16_t collation; /* of a database that is made: catalog_defaults(); 0: none is given */
 	/* SET, SELECT … INTO: the variables' names, each ended by a NUL */
 	struct buf names;

@@ -25,6 +25,7 @@
 
 #include "agent/base/environment.h"
 #include "agent/consensus/loop.h"
+#include "agent/members/event_summary.h"
 #include "agent/shard/job.h"
 #include "agent/store/snapshot/manifest.h"
 #include "common/config/conf.h"
@@ -51,6 +52,7 @@ struct shards {
 	struct features *features;
 	struct identity *identity;
 	atomic_uint_fast64_t options_version; /* of namespace_list (shard_options.h) */
+	struct event_summary events;
 	struct shard *of[CORE_GROUPS_MAX];
 	atomic_uint_fast64_t writes; /* writing requests executed as leader */
 	/* Called in a shard's strand; they only enqueue. applied: entries were applied. moved: a

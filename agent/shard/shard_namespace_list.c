@@ -282,6 +282,15 @@ static void load_preferences(struct shard *s)
 		cannot_read(s, &e);
 }
 
+static void load_event_summary(struct shard *s)
+{
+	struct err e = {0};
+
+	if (store_select(s->store, META_NS, EVENT_SUMMARY_SELECT, event_summary_row,
+			 &s->all->events, &e) < 0)
+		cannot_read(s, &e);
+}
+
 /* A node that could not ask the others before its start learns here that it must not run. */
 static void load_sqlite_versions(struct shard *s)
 {
@@ -307,6 +316,7 @@ void shard_load_namespace_list(struct shard *s)
 	load_features(s);
 	load_settings(s);
 	load_preferences(s);
+	load_event_summary(s);
 }
 
 void shard_namespace_list_first(struct shard *s)

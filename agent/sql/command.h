@@ -16,6 +16,7 @@
  *   CLUSTER UNPIN {ALL | GROUP number}
  *   CLUSTER LOCK TAKE | GIVE | SEE | RENEW | LIST | CLEAR   for the agents themselves:
  *                                          agent/request/admin/lock_rows.h
+ *   CLUSTER EVENT …                        likewise: agent/request/admin/event_rows.h
  *   CLUSTER KILL TRANSACTION id
  *   CLUSTER KILL CONNECTION | QUERY id     of a proxy's client, on whichever node it is
  *   KILL [SESSION] id
@@ -57,6 +58,7 @@ enum command_verb {
 	COMMAND_CLUSTER_SET,
 	COMMAND_CLUSTER_PIN, /* without a node: UNPIN */
 	COMMAND_CLUSTER_LOCK,
+	COMMAND_CLUSTER_EVENT,
 	COMMAND_KILL,
 	COMMAND_SYSTEM,
 	COMMAND_NAMESPACE,
@@ -64,6 +66,15 @@ enum command_verb {
 };
 
 enum command_lock { LOCK_TAKE, LOCK_GIVE, LOCK_SEE, LOCK_RENEW, LOCK_LIST, LOCK_CLEAR };
+enum command_event {
+	EVENTS_LIST,
+	EVENTS_TIMES,
+	EVENTS_APPROVE,
+	EVENTS_CLAIM,
+	EVENTS_UPDATE,
+	EVENTS_FORGET,
+	EVENTS_SWITCH
+};
 
 struct command {
 	enum command_verb verb;
@@ -90,7 +101,8 @@ struct command {
 	bool only_query;	/* KILL_PROXIED */
 	uint64_t transaction;	/* CLUSTER KILL */
 	enum command_lock lock; /* CLUSTER LOCK */
-	struct slice tables;	/* FLUSH: "a, shop.b", in the statement's text */
+	enum command_event event;
+	struct slice tables; /* FLUSH: "a, shop.b", in the statement's text */
 	struct namespace_statement on_namespace;
 	struct conflict_statement on_conflict;
 };

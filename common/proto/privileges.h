@@ -33,9 +33,7 @@ enum privilege {
 	PRIVILEGE_EXECUTE = 1 << 13,
 	PRIVILEGE_LOCK_TABLES = 1 << 14,
 	PRIVILEGE_SHOW_VIEW = 1 << 15,
-	/* No statement needs these two: MariaDB does not check the first, and there are no events.
-	 */
-	PRIVILEGE_REFERENCES = 1 << 16,
+	PRIVILEGE_REFERENCES = 1 << 16, /* no statement needs it, as in MariaDB */
 	PRIVILEGE_EVENT = 1 << 17,
 	PRIVILEGE_CREATE_NAMESPACE = 1 << 18,
 	PRIVILEGE_DROP_NAMESPACE = 1 << 19,
@@ -49,7 +47,7 @@ enum privilege {
 #define PRIVILEGES_WRITER 0x3ffffu
 #define PRIVILEGES_ADMIN (PRIVILEGES_WRITER | PRIVILEGE_AS_ADMIN)
 /* Those that change rows or the schema, or keep others from doing so. */
-#define PRIVILEGES_WRITING 0x5ffeu
+#define PRIVILEGES_WRITING 0x25ffeu
 /* Those that statements in SQLite's SQL can need (agent/store/sqlite/needs.h). */
 #define PRIVILEGES_OF_SQL 0x3ffu
 

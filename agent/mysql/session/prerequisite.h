@@ -15,9 +15,11 @@ struct mysql_session;
 
 struct prerequisite_request {
 	const char *database;
-	struct slice sql; /* empty: no statement */
-	bool locks;	  /* it creates the hidden table of a lock (locked.h) */
-	bool savepoint;	  /* the statement sets, releases or rolls back to one */
+	struct slice sql;	   /* empty: no statement */
+	const struct value *param; /* its only parameter, or NULL */
+	bool as_admin;
+	bool locks;	/* it creates the hidden table of a lock (locked.h) */
+	bool savepoint; /* the statement sets, releases or rolls back to one */
 	bool linearizable;
 	uint32_t flags;
 	enum sql_step step; /* of the transaction of */

@@ -39,6 +39,7 @@ struct node_defaults {
 	bool mysql;  /* mysql_defaults */
 	bool compat; /* mysql_compat = 8.4, which implies that */
 	bool replica;
+	bool event_scheduler;
 };
 
 /* The values of the read-only variables that describe the node. */

@@ -180,7 +180,9 @@
 	/* text; word: PROCEDURE, FUNCTION; [QUALIFIER], [OPTION DEFINER], PARAMETER…, [TYPE: what \
 	 * a function returns], OPTION…, a statement; +OR_REPLACE, IF_NOT_EXISTS */                \
 	X(CREATE_ROUTINE)                                                                            \
-	X(PARAMETER)	   /* text; word: IN, OUT, INOUT; TYPE */                                    \
+	X(PARAMETER) /* text; word: IN, OUT, INOUT; TYPE */                                          \
+	/* text; word: CREATE, ALTER; [QUALIFIER], OPTION… (parse_event.c) */                      \
+	X(EVENT)                                                                                     \
 	X(CREATE_DATABASE) /* text; OPTION…; +IF_NOT_EXISTS, OR_REPLACE */                         \
 	X(ALTER_DATABASE)  /* text; OPTION… */                                                     \
 	/* word: TABLE, VIEW, DATABASE, TRIGGER; TABLE…; +TEMPORARY, IF_EXISTS, CASCADE, RESTRICT  \

@@ -24,6 +24,7 @@
 	X(ASC, RESERVED)                       \
 	X(ASCII, 0)                            \
 	X(ASENSITIVE, RESERVED)                \
+	X(AT, 0)                               \
 	X(ATOMIC, 0)                           \
 	X(AUTHORS, 0)                          \
 	X(AUTOEXTEND_SIZE, 0)                  \
@@ -69,6 +70,7 @@
 	X(COMMENT, 0)                          \
 	X(COMMIT, 0)                           \
 	X(COMMITTED, 0)                        \
+	X(COMPLETION, 0)                       \
 	X(COMPRESSION, 0)                      \
 	X(CONCURRENT, 0)                       \
 	X(CONDITION, RESERVED)                 \
@@ -133,6 +135,7 @@
 	X(ENCRYPTION, 0)                       \
 	X(ENCRYPTION_KEY_ID, 0)                \
 	X(END, 0)                              \
+	X(ENDS, 0)                             \
 	X(ENFORCED, 0)                         \
 	X(ENGINE, 0)                           \
 	X(ENGINES, 0)                          \
@@ -144,6 +147,7 @@
 	X(ESCAPED, RESERVED)                   \
 	X(EVENT, 0)                            \
 	X(EVENTS, 0)                           \
+	X(EVERY, 0)                            \
 	X(EXCEPT, RESERVED)                    \
 	X(EXCHANGE, 0)                         \
 	X(EXECUTE, 0)                          \
@@ -339,6 +343,7 @@
 	X(PRECEDING, 0)                        \
 	X(PRECISION, RESERVED)                 \
 	X(PREPARE, 0)                          \
+	X(PRESERVE, 0)                         \
 	X(PRIMARY, RESERVED)                   \
 	X(PRIVILEGES, 0)                       \
 	X(PROCEDURE, RESERVED)                 \
@@ -392,6 +397,7 @@
 	X(ROW_FORMAT, 0)                       \
 	X(RTREE, 0)                            \
 	X(SAVEPOINT, 0)                        \
+	X(SCHEDULE, 0)                         \
 	X(SCHEMA, RESERVED | FUNCTION)         \
 	X(SCHEMAS, RESERVED)                   \
 	X(SECOND, UNIT)                        \
@@ -445,6 +451,7 @@
 	X(START, 0)                            \
 	X(STACKED, 0)                          \
 	X(STARTING, RESERVED)                  \
+	X(STARTS, 0)                           \
 	X(STATEMENT, 0)                        \
 	X(STATS_AUTO_RECALC, 0)                \
 	X(STATS_PERSISTENT, 0)                 \

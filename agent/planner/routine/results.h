@@ -43,6 +43,9 @@ const struct returned *results_evaluated(const struct results *all);
 /* The place of the cluster's transactions and lock waits (show/schema_locks.c). */
 #define RESULTS_LOCKS (UINT32_MAX - 1)
 
+/* The same for the states of events (ddl/event.h). */
+#define RESULTS_EVENTS (UINT32_MAX - 16)
+
 /* The same for the sizes of tables (show/schema_sizes.c). */
 #define RESULTS_SIZES (UINT32_MAX - 2)
 

@@ -12,7 +12,7 @@
 #include "common/mysql/marks.h"
 
 struct definition {
-	enum word word; /* PROCEDURE, FUNCTION */
+	enum word word; /* PROCEDURE, FUNCTION, or EVENT (event.h) */
 	struct slice name;
 	struct slice view;    /* the name of the view that stores it */
 	struct slice sql;     /* CREATE PROCEDURE `p`(…) …, without its database and definer */
