@@ -27,6 +27,15 @@ uint32_t emit_values_length(struct my_type t)
 	return n;
 }
 
+bool emit_is_dump(const struct emit *m)
+{
+	struct value charset;
+
+	return variables_get(m->c->session->variables, slice_str("character_set_results"),
+			     &charset) &&
+	       charset.type == VALUE_TEXT && my_name_eq(charset.s, slice_str("binary"));
+}
+
 bool emit_ok(const struct emit *m)
 {
 	return !m->rc && !m->uncovered && !m->waits;

@@ -110,6 +110,14 @@ static inline bool emit_is_legacy(const struct emit *m)
 	return !m->c->session->format_2 || m->plain;
 }
 
+/* Is the client a dump tool? They read definitions with character_set_results = binary. */
+bool emit_is_dump(const struct emit *m);
+/* Are definitions shown with all attributes, rather than as release 0.3.0 did? */
+static inline bool emit_shows_all(const struct emit *m)
+{
+	return m->c->session->variables->defaults.compat || emit_is_dump(m);
+}
+
 bool emit_ok(const struct emit *m); /* no error, and covered */
 /* Counts work against the statement's allowance (common/allowance.h), and fails when that has
  * ended. Writing and allocating do so themselves; loops that do neither call it. */

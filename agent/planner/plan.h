@@ -63,6 +63,7 @@ struct plan_session {
 	const char *(*databases)(void *ctx, size_t i);
 	/* The user's in a database (common/proto/privileges.h); NULL: all. */
 	uint32_t (*privileges)(void *ctx, const char *database);
+	bool (*has_account)(void *ctx, const char *account); /* NULL: all exist */
 	/* Appends a database's options, as in CREATE NAMESPACE; NULL: none has any. */
 	void (*options)(void *ctx, const char *database, struct buf *b);
 	void *ctx;

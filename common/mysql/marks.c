@@ -48,18 +48,12 @@ struct slice marks_table_note(struct slice sql)
 	return comment(slice_from(sql, at), MARK_NOTE);
 }
 
-struct slice marks_from_trigger_note(struct slice sql)
+struct slice marks_trigger_note(struct slice sql)
 {
 	size_t at = 0;
 
 	token_seek(sql, &at, "BEGIN");
-	return slice_begins(slice_from(sql, at), " " MARK_NOTE) ? slice_from(sql, at + 1)
-								: slice_str("");
-}
-
-struct slice marks_trigger_note(struct slice sql)
-{
-	return comment(marks_from_trigger_note(sql), MARK_NOTE);
+	return comment(slice_from(sql, at), " " MARK_NOTE);
 }
 
 struct slice marks_trigger_settings(struct slice sql)
@@ -77,6 +71,29 @@ struct slice marks_routine(struct slice sql)
 	struct slice rest = slice_from(sql, at);
 
 	return is_view && slice_take(&rest, " " MARK_ROUTINE) ? rest : (struct slice){0};
+}
+
+struct slice marks_attributes(struct slice sql)
+{
+	struct slice note = marks_routine(sql);
+
+	if (note.p)
+		return comment(note, MARK_ATTRIBUTES);
+	if (token_follows(sql, 0, "CREATE VIEW"))
+		note = marks_table_note(sql);
+	else if (!(note = marks_trigger_settings(sql)).p)
+		note = marks_trigger_note(sql);
+	return note.p ? comment(slice_from(sql, (size_t)(note.p - sql.p) + note.n),
+				"*/" MARK_ATTRIBUTES)
+		      : note;
+}
+
+struct slice marks_runs_as(struct slice sql)
+{
+	struct slice mark = marks_attributes(sql);
+	const uint8_t *colon = mark.n && *mark.p == 'D' ? memchr(mark.p, ':', mark.n) : NULL;
+
+	return colon ? slice_from(mark, (size_t)(colon + 1 - mark.p)) : (struct slice){0};
 }
 
 struct slice marks_trigger_failure(struct slice sql)

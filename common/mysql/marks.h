@@ -28,6 +28,9 @@
 #define MARK_RULE ".touch"
 /* Follows AS SELECT in a view that holds a routine (agent/planner/schema/definition.h). */
 #define MARK_ROUTINE "/*routine1*/"
+/* Directly follows MARK_ROUTINE, or the last note of a view or trigger. It has D or I for the SQL
+ * SECURITY, further fields (agent/planner/schema/attributes.h), a colon and the definer. */
+#define MARK_ATTRIBUTES "/*my4 "
 /* The name of the view with the collation of a database's new tables. */
 #define CATALOG_DEFAULTS "drover database"
 /* Begins an ALTER TABLE in the log: agent/store/schema/text.h. */
@@ -67,9 +70,10 @@ struct slice marks_unescape(struct slice text, uint8_t *space);
 struct slice marks_table_note(struct slice sql);
 struct slice marks_trigger_note(struct slice sql);
 struct slice marks_trigger_settings(struct slice sql);
-struct slice marks_from_trigger_note(struct slice sql); /* to the end; "" without one */
-struct slice marks_routine(struct slice sql);		/* what follows the mark */
-struct slice marks_trigger_failure(struct slice sql);	/* the string after MARK_BROKEN */
+struct slice marks_attributes(struct slice sql);
+struct slice marks_runs_as(struct slice sql); /* the definer; empty with SQL SECURITY INVOKER */
+struct slice marks_routine(struct slice sql); /* what follows the mark */
+struct slice marks_trigger_failure(struct slice sql); /* the string after MARK_BROKEN */
 bool marks_is_rule(struct slice sql);
 bool marks_is_format_2_rule(struct slice sql);
 bool marks_is_letters(struct slice sql);

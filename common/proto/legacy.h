@@ -34,11 +34,6 @@ void legacy_statement_read(struct sql_statement *s, uint32_t flags, struct buf *
 #define LEGACY_ANALYZE_SWEEPS "ANALYZE /* stale */ sqlite_schema"
 #define LEGACY_ANALYZE_SAMPLES "ANALYZE /* sampled */"
 
-/* They lack my_note(sql) and my_is_rule(sql), for a trigger's row of sqlite_schema. */
-#define LEGACY_TRIGGER_NOTE \
-	"iif(instr(sql,' BEGIN /*my1 '),substr(sql,instr(sql,' BEGIN /*my1 ')+7),'')"
-#define LEGACY_IS_RULE "name LIKE '%.touch'"
-
 /* They ignore unknown flags, except in a request that begins with this statement. */
 bool legacy_rejects_flags(struct slice first_statement);
 

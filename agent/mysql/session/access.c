@@ -30,3 +30,12 @@ void access_options(void *session, const char *database, struct buf *b)
 
 	local_namespace_options(s->shared->service, slice_str(database), b);
 }
+
+bool access_has_account(void *session, const char *account)
+{
+	const struct mysql_session *s = session;
+	struct users *users = local_users(s->shared->service);
+	struct conf_user with_key;
+
+	return users_stamp(users, account) || users_find(users, account, &with_key);
+}

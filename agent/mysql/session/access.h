@@ -16,5 +16,6 @@ uint32_t access_privileges(void *session, const char *database);
 const char *access_database(void *session, size_t i);
 /* Appends its options, as in CREATE NAMESPACE. */
 void access_options(void *session, const char *database, struct buf *b);
+bool access_has_account(void *session, const char *account);
 
 #endif

@@ -99,6 +99,7 @@ int query_translate(struct mysql_session *s, struct err *e)
 		.databases = access_database,
 		.privileges = access_privileges,
 		.options = access_options,
+		.has_account = access_has_account,
 		.ctx = s,
 	};
 	struct run *run = &s->run;

@@ -1,20 +1,11 @@
 #include "agent/planner/ddl/defaults.h"
 
-static struct ast *option_of(const struct ast *x, enum word word)
-{
-	struct ast *o = x->first;
-
-	while (o && (o->kind != AST_OPTION || o->word != word))
-		o = o->next;
-	return o;
-}
-
 static void add_collation(struct emit *m, struct ast *x)
 {
-	struct ast *charset = option_of(x, W_CHARSET), *added;
+	struct ast *charset = ast_option(x, W_CHARSET), *added;
 
 	if (!charset || !my_name_eq(charset->first->text, slice_str("utf8mb4")) ||
-	    option_of(x, W_COLLATE) || (x->kind == AST_TYPE && x->flags & AST_F_BINARY) ||
+	    ast_option(x, W_COLLATE) || (x->kind == AST_TYPE && x->flags & AST_F_BINARY) ||
 	    !(added = emit_memory(m, 2 * sizeof *added)))
 		return;
 	added[0] = *charset;
@@ -48,7 +39,7 @@ static void visit(struct emit *m, struct ast *x, bool has_collation)
 		add_collation(m, x);
 	for (struct ast *child = x->first; child; child = child->next)
 		if (child->kind != AST_CAST)
-			visit(m, child, x->kind == AST_COLUMN_DEF && option_of(x, W_COLLATE));
+			visit(m, child, x->kind == AST_COLUMN_DEF && ast_option(x, W_COLLATE));
 }
 
 void defaults_apply(struct emit *m, struct ast *statement)

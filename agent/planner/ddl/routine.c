@@ -1,5 +1,6 @@
 #include "agent/planner/ddl/routine.h"
 
+#include "agent/planner/ddl/definer.h"
 #include "agent/planner/ddl/trigger.h"
 #include "agent/planner/routine/code.h"
 
@@ -110,7 +111,9 @@ void plan_create_routine(struct emit *m, const struct ast *x)
 	const struct definition made = {.word = W_FUNCTION,
 					.name = x->text,
 					.sql = emit_keep(m, buf_slice(&text)),
+					.attributes = definer_attributes(m, c, x),
 					.modes = m->c->session->variables->modes_text};
+	attributes_write(&made.attributes, m->out);
 	emit_text(m, made.sql);
 	buf_done(&text);
 	EMIT(m, " AS definition,$t", m->c->session->variables->modes_text);
@@ -176,27 +179,4 @@ void plan_compound(struct emit *m, const struct ast *x)
 	memcpy(mempcpy(text, head, n), m->sql.p + x->at, x->n);
 	*block = (struct ast){.kind = AST_BLOCK, .text = slice_of(text, n + x->n)};
 	m->d->tree = block;
-}
-
-void show_routine(struct emit *m, enum word word, const struct ast *name)
-{
-	const struct catalog *c = emit_catalog(m, name);
-	const struct definition *d = c ? catalog_routine(c, word, name->text) : NULL;
-	const char *title = word == W_PROCEDURE ? "Procedure" : "Function";
-
-	if (!c)
-		return;
-	if (!d) {
-		emit_fail(m, 1305, "42000", "%s %.*s does not exist", word_text(word),
-			  NAME(name->text));
-		return;
-	}
-	EMIT(m, "SELECT $t", d->name);
-	emit_printf(m, " AS `%s`,", title);
-	EMIT(m, "$t AS sql_mode,$t", d->modes, d->sql);
-	emit_printf(m,
-		    " AS `Create %s`,'utf8mb4' AS character_set_client,'utf8mb4_bin' AS "
-		    "collation_connection,'%s' AS `Database Collation`",
-		    title, collation_of(d->collation)->name);
-	emit_end_statement(m);
 }

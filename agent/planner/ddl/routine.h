@@ -1,4 +1,4 @@
-/* CREATE, DROP and SHOW CREATE of procedures and functions, and CALL, which the session carries
+/* CREATE and DROP of procedures and functions, and CALL, which the session carries
  * out: agent/mysql/routine/. */
 #ifndef DROVER_AGENT_PLANNER_DDL_ROUTINE_H
 #define DROVER_AGENT_PLANNER_DDL_ROUTINE_H
@@ -11,6 +11,5 @@ void plan_invoke(struct emit *m, const struct ast *x);
 /* BEGIN NOT ATOMIC, IF, SIGNAL …: d->tree is a BLOCK whose text defines a procedure with this body.
  */
 void plan_compound(struct emit *m, const struct ast *x);
-void show_routine(struct emit *m, enum word word, const struct ast *name);
 
 #endif

@@ -1,6 +1,7 @@
 #include "agent/planner/ddl/trigger.h"
 
 #include "agent/planner/ddl/define.h"
+#include "agent/planner/ddl/definer.h"
 #include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/typed.h"
 #include "agent/planner/per_user.h"
@@ -66,6 +67,7 @@ bool trigger_read(struct emit *m, const struct catalog_trigger *from, struct tri
 		return false;
 	unsigned modes = m->modes;
 	*ret = (struct trigger){.name = from->name,
+				.attributes = from->attributes,
 				.modes = (m->c->session->variables->modes & PARSER_MODES) |
 					 OLDER_MODES};
 	if (settings.p)
@@ -156,7 +158,9 @@ static void put_note(struct emit *m, const struct trigger *trigger)
 		emit_printf(m, MARK_SETTINGS "%s ", collation_of(trigger->collation)->name);
 		sql_mode_write(trigger->modes, m->out);
 	}
-	emit_put(m, "*/ ");
+	emit_put(m, "*/");
+	attributes_write(&trigger->attributes, m->out);
+	emit_put(m, " ");
 }
 
 static void put_legacy(const struct making *a, const struct trigger *trigger, const bool *stored)
@@ -562,6 +566,7 @@ void plan_create_trigger(struct emit *m, const struct ast *x)
 	bool own = per_user_is(c, table->text);
 	const struct trigger new = {.name = own ? per_user_trigger(m, c, x->text, true) : x->text,
 				    .time = x->word,
+				    .attributes = definer_attributes(m, c, x),
 				    .event = ast_find(x, AST_UNIT)->word,
 				    .body = body,
 				    .sql = m->sql,

@@ -34,6 +34,7 @@ struct trigger {
 	bool compiled;
 	uint16_t collation;
 	unsigned modes; /* sql_mode */
+	struct attributes attributes;
 };
 
 /* Reads a trigger's definition by MySQL's text in it. false: it has none. */

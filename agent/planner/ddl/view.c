@@ -2,6 +2,7 @@
 
 #include "agent/planner/ddl/create.h"
 #include "agent/planner/ddl/define.h"
+#include "agent/planner/ddl/definer.h"
 #include "agent/planner/ddl/trigger.h"
 #include "agent/planner/ddl/view_names.h"
 #include "agent/planner/ddl/view_text.h"
@@ -68,6 +69,21 @@ static struct slice comment_of(struct emit *m, const struct ast *x, struct slice
 	return emit_take(m, at);
 }
 
+/* ALTER VIEW keeps the SQL SECURITY and, for an admin, the definer. */
+static struct attributes attributes_of(struct emit *m, const struct catalog *c, const struct ast *x)
+{
+	const struct catalog_table *old = catalog_table(c, ast_find(x, AST_TABLE)->text);
+	struct attributes a = definer_attributes(m, c, x);
+
+	if (!old || !(x->flags & AST_F_ALTER))
+		return a;
+	if (!ast_option(x, W_SQL))
+		a.invoker = old->table.attributes.invoker;
+	if (!ast_option(x, W_DEFINER) && m->c->session->admin)
+		a.definer = old->table.attributes.definer;
+	return a;
+}
+
 /* The columns, with MySQL's types and the client's query in a comment, as tables have it. */
 static struct my_table put_columns(struct emit *m, const struct catalog *c, const struct ast *x,
 				   const struct ast *parsed, struct slice query,
@@ -78,6 +94,7 @@ static struct my_table put_columns(struct emit *m, const struct catalog *c, cons
 			     .columns = all,
 			     .columns_n = columns->n,
 			     .collation = COLLATION_UTF8MB4_BIN,
+			     .attributes = attributes_of(m, c, x),
 			     .comment = comment_of(m, x, query)};
 
 	for (uint32_t i = 0; i < columns->n && emit_ok(m); i++)
@@ -91,6 +108,7 @@ static struct my_table put_columns(struct emit *m, const struct catalog *c, cons
 	emit_put(m, "(");
 	t.legacy = true; /* a view has the rules of its tables */
 	define_note(m, &t);
+	attributes_write(&t.attributes, m->out);
 	for (uint32_t i = 0; i < t.columns_n; i++) {
 		emit_put(m, i ? "," : "");
 		emit_name(m, all[i].name);

@@ -52,26 +52,53 @@ static void print_name(struct slice quoted, struct buf *out)
 	buf_printf(out, "`");
 }
 
-void view_text_print(const struct my_table *view, struct buf *out)
+/* For each offset in the text, how many concatenations begin and end there. */
+struct edge {
+	uint16_t begins, ends;
+};
+
+static void find_concatenations(const struct ast *x, struct edge *edges)
+{
+	for (const struct ast *child = x->first; child; child = child->next) {
+		if (x->kind == AST_OP && x->word == S_CONCAT) {
+			edges[child->at].begins += child == x->first;
+			edges[child->at + child->n].ends += !child->next;
+		}
+		find_concatenations(child, edges);
+	}
+}
+
+void view_text_print(struct emit *m, const struct my_table *view, const struct ast *query,
+		     struct buf *out)
 {
 	struct view_text v = view_text_of(view);
 	struct parse_options o = {.modes = v.modes, .version = LEXER_VERSION};
 	struct my_lexer l = my_lexer_of(v.sql, &o);
+	struct edge *edges = query ? emit_memory(m, (v.sql.n + 1) * sizeof *edges) : NULL;
 	size_t at = 0;
 
+	if (edges)
+		find_concatenations(query, edges);
 	for (struct my_token t; (t = my_lexer_next(&l)).word != S_END && t.word != S_BAD;
 	     at = t.at + t.n) {
 		struct slice text = slice_of(v.sql.p + t.at, t.n);
 		bool escapes = t.word != S_QUOTED && v.modes & PARSE_NO_BACKSLASH_ESCAPES;
-		buf_append(out, v.sql.p + at, t.at - at);
+		buf_append(out, edges ? (const uint8_t *)" " : v.sql.p + at,
+			   edges ? t.at > at : t.at - at);
+		for (unsigned i = 0; edges && i < edges[t.at].begins; i++)
+			buf_put_text(out, " concat(");
 		if (t.word == S_PIPES && !(v.modes & PARSE_PIPES_AS_CONCAT))
 			buf_printf(out, " OR ");
+		else if (t.word == S_PIPES && edges)
+			buf_put_text(out, ",");
 		else if (t.word == S_QUOTED && text.p[0] == '"')
 			print_name(text, out);
 		else
 			for (size_t i = 0; i < text.n; i++)
 				buf_printf(out, escapes && text.p[i] == '\\' ? "\\%c" : "%c",
 					   text.p[i]);
+		for (unsigned i = 0; edges && i < edges[t.at + t.n].ends; i++)
+			buf_put_text(out, ")");
 	}
 	buf_append(out, v.sql.p + at, v.sql.n - at);
 }

@@ -23,8 +23,11 @@ const struct ast *view_text_parse(struct emit *m, const struct my_table *view,
 				  const char **ret_check, struct slice *ret_sql);
 
 /* A dump does not record a view's sql_mode. So SHOW CREATE VIEW prints quotes, backslashes and ||
- * for the default modes, and the CREATE VIEW of a dump is read with PIPES_AS_CONCAT. */
-void view_text_print(const struct my_table *view, struct buf *out);
+ * for the default modes, and the CREATE VIEW of a dump is read with PIPES_AS_CONCAT. Given the
+ * parsed query, it also prints || as concat() and leaves out comments, so that MySQL reads the
+ * same. */
+void view_text_print(struct emit *m, const struct my_table *view, const struct ast *query,
+		     struct buf *out);
 /* Returns its query, parsed again if it is from a dump. Then m->sql and m->modes change too. */
 const struct ast *view_text_restore(struct emit *m, const struct ast *create);
 

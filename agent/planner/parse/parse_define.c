@@ -17,6 +17,7 @@ static struct ast *user(struct parser *p)
 	struct builder b = parse_begin(p, AST_NAME);
 
 	if (p->tok.word == W_CURRENT_USER) {
+		b.node->word = W_CURRENT_USER;
 		b.node->text = parse_content(p);
 		parse_take_both(p, S_OPEN, S_CLOSE);
 	} else {

@@ -151,6 +151,16 @@ struct slice ast_keep(struct ast_memory *memory, struct slice text)
 	return slice_of(p, p ? text.n : 0);
 }
 
+struct ast *ast_option(const struct ast *parent, enum word word)
+{
+	struct ast *found = NULL;
+
+	for (struct ast *x = parent->first; x; x = x->next)
+		if (x->kind == AST_OPTION && x->word == word)
+			found = x;
+	return found;
+}
+
 uint32_t ast_count(const struct ast *parent)
 {
 	uint32_t n = 0;

@@ -317,7 +317,8 @@ bool ast_has(const struct ast *tree, enum ast_kind kind);
 bool ast_has_named(const struct ast *tree, enum ast_kind kind, struct slice name);
 /* The first child of this kind, or NULL. */
 struct ast *ast_find(const struct ast *parent, enum ast_kind kind);
-uint32_t ast_count(const struct ast *parent); /* of its children */
+struct ast *ast_option(const struct ast *parent, enum word word); /* the last such OPTION */
+uint32_t ast_count(const struct ast *parent);			  /* of its children */
 bool ast_is_query(const struct ast *x);
 /* The first child that is a query, or NULL. */
 const struct ast *ast_find_query(const struct ast *parent);

@@ -61,7 +61,9 @@ static void take_defaults(struct catalog *c, struct slice sql)
 static void set_collations(struct catalog *c)
 {
 	for (uint32_t i = 0; i < c->routines_n; i++)
-		c->routines[i].collation = c->collation;
+		c->routines[i].collation = c->routines[i].attributes.database
+						   ? c->routines[i].attributes.database
+						   : c->collation;
 }
 
 void catalog_set_default(struct catalog *c, uint16_t collation)
@@ -79,10 +81,12 @@ static int no_memory(struct err *e)
 
 static int add_trigger(struct catalog *c, const struct part *p, struct err *e)
 {
-	if (!ARRAY_GROW(c->triggers, c->triggers_n))
+	struct attributes a;
+
+	if (!attributes_read(p->t.sql, &c->memory, &a) || !ARRAY_GROW(c->triggers, c->triggers_n))
 		return no_memory(e);
 	c->triggers[c->triggers_n++] = (struct catalog_trigger){
-		p->t.table.name, p->names[0], p->t.sql, p->rowid, marks_is_rule(p->t.sql)};
+		p->t.table.name, p->names[0], p->t.sql, p->rowid, marks_is_rule(p->t.sql), a};
 	return 0;
 }
 
@@ -94,11 +98,13 @@ static int add_index(struct catalog *c, const struct part *p, struct err *e)
 	return 0;
 }
 
-static int add_routine(struct catalog *c, struct definition *d, struct slice view, struct err *e)
+static int add_routine(struct catalog *c, struct definition *d, const struct catalog_table *view,
+		       struct err *e)
 {
-	if (!ARRAY_GROW(c->routines, c->routines_n))
+	if (!attributes_read(view->sql, &c->memory, &d->attributes) ||
+	    !ARRAY_GROW(c->routines, c->routines_n))
 		return no_memory(e);
-	d->view = view;
+	d->view = view->table.name;
 	c->routines[c->routines_n++] = *d;
 	return 0;
 }
@@ -117,7 +123,7 @@ static int add(struct catalog *c, const struct part *p, struct err *e)
 		return add_index(c, p, e);
 	bool view = slice_eq(p->kind, slice_str("view"));
 	if (view && definition_read(name, t.sql, &c->memory, &routine))
-		return add_routine(c, &routine, name, e);
+		return add_routine(c, &routine, &t, e);
 	if (view && slice_eq(name, slice_str(CATALOG_DEFAULTS))) {
 		take_defaults(c, t.sql);
 		return 0;
@@ -135,7 +141,8 @@ static int add(struct catalog *c, const struct part *p, struct err *e)
 	my_table_set_legacy(&t.table, !t.ours || t.table.legacy);
 	t.table.name = name;
 	t.table.is_view = view;
-	if (!ARRAY_GROW(c->tables, c->tables_n))
+	if ((view && !attributes_read(t.sql, &c->memory, &t.table.attributes)) ||
+	    !ARRAY_GROW(c->tables, c->tables_n))
 		return no_memory(e);
 	c->tables[c->tables_n++] = t;
 	return 0;

@@ -33,6 +33,7 @@ struct catalog_trigger {
 	struct slice name, table, sql;
 	int64_t rowid; /* in sqlite_schema */
 	bool is_rule;  /* marks_is_rule() */
+	struct attributes attributes;
 };
 
 /* An index that was made in SQLite's SQL. MySQL's definition of its table does not list it.

@@ -8,7 +8,7 @@
 #ifndef DROVER_AGENT_PLANNER_SCHEMA_DEFINITION_H
 #define DROVER_AGENT_PLANNER_SCHEMA_DEFINITION_H
 
-#include "agent/planner/parse/tree.h"
+#include "agent/planner/schema/attributes.h"
 #include "common/mysql/marks.h"
 
 struct definition {
@@ -19,6 +19,7 @@ struct definition {
 	struct slice modes;   /* the sql_mode that it was made with, which it runs with */
 	struct slice created; /* 2024-01-05 10:11:12, in UTC */
 	uint16_t collation;   /* its database's */
+	struct attributes attributes;
 };
 
 /* Reads a view's name and SQL. false: it is an ordinary view, not a routine. */

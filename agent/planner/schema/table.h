@@ -17,6 +17,7 @@
 #ifndef DROVER_AGENT_PLANNER_SCHEMA_TABLE_H
 #define DROVER_AGENT_PLANNER_SCHEMA_TABLE_H
 
+#include "agent/planner/schema/attributes.h"
 #include "agent/planner/schema/type_read.h"
 
 enum my_column_flag {
@@ -125,6 +126,7 @@ struct my_table {
 	struct slice options; /* others, as SHOW CREATE TABLE prints them: "ROW_FORMAT=DYNAMIC" */
 	bool legacy;  /* format 1, or no definition of ours; set it with my_table_set_legacy */
 	bool is_view; /* then it has a name and columns only */
+	struct attributes attributes; /* of a view */
 };
 
 /* From CREATE_TABLE, without LIKE and SELECT. `sql`: the statement's text, which the tree's offsets

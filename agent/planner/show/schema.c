@@ -6,7 +6,6 @@
 #include "agent/planner/per_user.h"
 #include "agent/planner/show/mysql_database.h"
 #include "agent/planner/user_shards.h"
-#include "common/proto/legacy.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -30,7 +29,7 @@ static uint64_t named_in(const struct scope_table *s, const struct ast *x)
 	return named;
 }
 
-/* --- selects on SQLite's schema --- */
+/* --- where the statement runs --- */
 
 /* A query on several databases stays in the session's, if that is one of them. */
 static bool prefers_own(const struct schema_rows *r, const char *own, const char *there)
@@ -49,94 +48,11 @@ bool schema_runs_there(struct schema_rows *r)
 	return strcasecmp(d->database[0] ? d->database : own[0] ? own : "main", there) == 0;
 }
 
-/* Does the select have a column of that name? */
-static bool has_column(const char *select, struct slice name)
-{
-	for (const char *at = select; (at = strstr(at, " AS ")); at += 4) {
-		if (strncasecmp(at + 4, (const char *)name.p, name.n) == 0 &&
-		    (at[4 + name.n] == ',' || at[4 + name.n] == ' '))
-			return true;
-	}
-	return false;
-}
-
 static bool is_stored(const struct emit *m)
 {
 	const struct ast *x = m->statement;
 
 	return x && (x->kind == AST_CREATE_VIEW || x->kind == AST_CREATE_TRIGGER);
-}
-
-/* Those of user shards come from their catalogs, since the statement runs in the parent. */
-static void put_triggers(struct emit *m, const struct catalog *c)
-{
-	const struct plan_session *s = m->c->session;
-	struct slice user = slice_of(s->user, strcspn(s->user, "@"));
-	const char *between = " UNION ALL VALUES(";
-	const struct catalog *shard;
-
-	m->d->uncacheable = true;
-	bool typed = s->typed && !is_stored(m);
-	emit_printf(m,
-		    "(SELECT name,tbl_name,sql,%s AS note,rowid AS rowid FROM sqlite_schema WHERE "
-		    "type='trigger' AND NOT %s",
-		    typed ? "my_note(sql)" : LEGACY_TRIGGER_NOTE,
-		    typed ? "my_is_rule(sql)" : LEGACY_IS_RULE);
-	if (!s->admin && !is_stored(m)) {
-		emit_printf(m, " AND (tbl_name NOT GLOB '*@?*' OR substr(tbl_name,-length(");
-		EMIT(m, "$t)-1) COLLATE NOCASE='@'||$t)", user, user);
-	}
-	for (unsigned at = 0; !is_stored(m) && (shard = user_shards_next(m, c, &at));) {
-		for (uint32_t i = 0; i < shard->triggers_n; i++) {
-			const struct catalog_trigger *t = &shard->triggers[i];
-			if (t->is_rule || !user_shards_holds(c, t->table) ||
-			    per_user_hides(m, t->table))
-				continue;
-			emit_put(m, between);
-			EMIT(m, "$t,$t,$t,", t->name, t->table, t->sql);
-			emit_text(m, marks_from_trigger_note(t->sql));
-			emit_printf(m, ",%lld)", (long long)t->rowid);
-			between = ",(";
-		}
-	}
-	emit_put(m, ")");
-}
-
-static void put_select(struct emit *m, const char *select, const struct catalog *c)
-{
-	while (*select) {
-		const char *end = strchr(select, '$');
-		emit_slice(m, slice_of(select, end ? (size_t)(end - select) : strlen(select)));
-		if (end && end[1] == 't')
-			put_triggers(m, c);
-		else if (end)
-			emit_text(m, slice_str(end[1] == 'd' ? c->database
-							     : collation_of(c->collation)->name));
-		select = end ? end + 2 : select + strlen(select);
-	}
-}
-
-/* The wanted columns of a select on SQLite's schema. */
-static void put_live(struct schema_rows *r, const char *select)
-{
-	const char *between = " UNION ALL SELECT ";
-	struct emit *m = r->m;
-
-	for (uint32_t i = 0; i < r->scope->columns_n; i++) {
-		struct slice name = r->scope->columns[i].name;
-		if (!(r->wanted >> i & 1))
-			continue;
-		emit_put(m, between);
-		if (has_column(select, name))
-			emit_name(m, name);
-		else
-			emit_put(m, "NULL");
-		between = ",";
-	}
-	emit_put(m, " FROM (");
-	put_select(m, select, r->catalog);
-	emit_put(m, ")");
-	m->d->names_tables = true;
 }
 
 /* --- writing --- */
@@ -217,10 +133,7 @@ static void put_catalog(struct schema_rows *r, const char *name)
 	if (!schema_runs_there(r))
 		m->d->schema = schema;
 	r->database = slice_str(r->catalog->database);
-	if (r->source->of_table || r->source->of_routine)
-		put_database(r);
-	else if (schema_runs_there(r))
-		put_live(r, r->source->select);
+	put_database(r);
 }
 
 static void put_catalogs(struct schema_rows *r)
@@ -285,7 +198,7 @@ void schema_write(struct schema_rows *r)
 		if (strcmp(r->source->name, "TABLES") == 0)
 			schema_own_tables(r, "mysql");
 	}
-	if (!r->source->of_table && !r->source->of_routine && !r->source->select)
+	if (!r->source->of_table && !r->source->of_routine)
 		put_all(r);
 	else if (r->wish->one_database && !own)
 		put_catalog(r, r->wish->one_database);

@@ -24,12 +24,8 @@ struct schema_source {
 	void (*of_table)(struct schema_rows *r, const struct catalog_table *t);
 	/* or of one procedure or function, */
 	void (*of_routine)(struct schema_rows *r, const struct definition *d);
-	/* or all rows, which belong to none, */
+	/* or all rows, which belong to none. Without any of these it is always empty. */
 	void (*all)(struct schema_rows *r);
-	/* or a select on SQLite's schema finds them; $d is the database, $c its collation, $t the
-	 * triggers that the user may see. Without
-	 * any of these it is always empty. */
-	const char *select;
 };
 
 /* The databases and tables that a query can match. */
@@ -102,6 +98,7 @@ void schema_columns(struct schema_rows *r, const struct catalog_table *t);
 /* A type's lengths, precision and names, as COLUMNS has them after DATA_TYPE. */
 void schema_type(struct schema_rows *r, struct my_type t);
 void schema_views(struct schema_rows *r, const struct catalog_table *t);
+void schema_triggers(struct schema_rows *r, const struct catalog_table *t);
 void schema_partitions(struct schema_rows *r, const struct catalog_table *t);
 void schema_statistics(struct schema_rows *r, const struct catalog_table *t);
 void schema_key_columns(struct schema_rows *r, const struct catalog_table *t);
@@ -121,6 +118,16 @@ void schema_privileges(struct schema_rows *r);
 void schema_processes(struct schema_rows *r);
 void schema_locks(struct schema_rows *r);
 void schema_users(struct schema_rows *r);
+
+/* --- schema_objects.c, schema_routines.c --- */
+void schema_show_trigger(struct emit *m, const struct ast *name);
+void schema_show_routine(struct emit *m, enum word word, const struct ast *name);
+/* The sql_mode of a stored object. With mysql_compat and in a dump it lacks NO_AUTO_CREATE_USER,
+ * which MySQL rejects. */
+struct slice schema_modes(struct emit *m, unsigned modes);
+/* Its character_set_client. A dump has the text in UTF-8, so this is utf8mb4 if the creator's
+ * character set would read it differently. */
+const char *schema_client_charset(const struct attributes *a, struct slice text);
 
 /* Writes information_schema.NAME as a table in FROM, `(SELECT …) AS alias`; an empty alias is its
  * name. false: there is no such table, and nothing was written. */

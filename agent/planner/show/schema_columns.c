@@ -9,31 +9,6 @@
 
 #define COLLATION_NAMES 33 /* utf8mb3_general_ci, of names */
 
-/* Triggers have MySQL's text in a comment (ddl/trigger.c), which begins with BEFORE INSERT or
- * the like; older ones have none. */
-#define NOTE "replace(replace(substr(note,7,instr(note,'*/')-7),'%2f','/'),'%25','%')"
-
-/* The collation, a space, the sql_mode and an asterisk. A dump sets that mode before it creates the
- * trigger, so one in SQLite's dialect gets the mode in which its text is taken as it is. */
-#define SETTINGS                                                                                   \
-	"iif(substr(note,instr(note,'*/'),9)='" MARK_SETTINGS "',substr(note,instr(note,'*/')+9)," \
-	"iif(note<>'','utf8mb4_bin PIPES_AS_CONCAT,STRICT_TRANS_TABLES,NO_ENGINE_SUBSTITUTION*',"  \
-	"'utf8mb4_bin ANSI_QUOTES,NO_BACKSLASH_ESCAPES,SQLITE*'))"
-
-#define TRIGGERS                                                                                  \
-	"SELECT 'def' AS TRIGGER_CATALOG,$d AS TRIGGER_SCHEMA,name AS TRIGGER_NAME,substr(n,"     \
-	"instr(n,' ')+1,6) AS EVENT_MANIPULATION,'def' AS EVENT_OBJECT_CATALOG,$d AS "            \
-	"EVENT_OBJECT_SCHEMA,tbl_name AS EVENT_OBJECT_TABLE,1 AS ACTION_ORDER,CASE n WHEN '' "    \
-	"THEN "                                                                                   \
-	"sql ELSE substr(n,instr(n,' ')+8) END AS ACTION_STATEMENT,'ROW' AS ACTION_ORIENTATION,"  \
-	"substr(n,1,instr(n,' ')-1) AS ACTION_TIMING,'OLD' AS ACTION_REFERENCE_OLD_ROW,'NEW' AS " \
-	"ACTION_REFERENCE_NEW_ROW,substr(s,instr(s,' ')+1,instr(s,'*')-instr(s,' ')-1) AS "       \
-	"SQL_MODE,'' AS DEFINER,'utf8mb4' AS CHARACTER_SET_CLIENT,substr(s,1,instr(s,' ')-1) AS " \
-	"COLLATION_CONNECTION,$c AS DATABASE_COLLATION FROM (SELECT m.name,m.tbl_name,"           \
-	"m.rowid r,m.sql," SETTINGS " s,CASE WHEN note<>'' THEN " NOTE                            \
-	" ELSE '' END n FROM $t m) ORDER BY tbl_name,instr('INSERT UPDATE "                       \
-	"DELETE',substr(n,instr(n,' ')+1,6)),n LIKE 'AFTER%',r DESC"
-
 static const struct schema_source tables[] = {
 	{"TABLES",
 	 "TABLE_CATALOG:v512 TABLE_SCHEMA:v64 TABLE_NAME:v64 TABLE_TYPE:v64 ENGINE:v64? "
@@ -92,7 +67,7 @@ static const struct schema_source tables[] = {
 	 "ACTION_REFERENCE_NEW_TABLE:v64? ACTION_REFERENCE_OLD_ROW:v3 "
 	 "ACTION_REFERENCE_NEW_ROW:v3 CREATED:d2? SQL_MODE:v8192 DEFINER:v384? "
 	 "CHARACTER_SET_CLIENT:v32 COLLATION_CONNECTION:v64 DATABASE_COLLATION:v64",
-	 .select = TRIGGERS},
+	 .of_table = schema_triggers},
 	{"PARTITIONS",
 	 "TABLE_CATALOG:v512 TABLE_SCHEMA:v64 TABLE_NAME:v64 PARTITION_NAME:v64? "
 	 "SUBPARTITION_NAME:v64? PARTITION_ORDINAL_POSITION:u21? "

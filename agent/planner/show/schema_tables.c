@@ -1,6 +1,4 @@
-/* The rows of TABLES, VIEWS, PARTITIONS and COLUMNS. */
-#include "agent/planner/ddl/view_text.h"
-#include "agent/planner/dml/view_change.h"
+/* The rows of TABLES, PARTITIONS and COLUMNS. */
 #include "agent/planner/ddl/view.h"
 #include "agent/planner/show/schema.h"
 
@@ -76,26 +74,6 @@ void schema_tables(struct schema_rows *r, const struct catalog_table *t)
 	schema_text(r, t->table.comment.n ? t->table.comment : slice_str(""));
 	schema_number(r, 0);
 	schema_word(r, "N");
-}
-
-void schema_views(struct schema_rows *r, const struct catalog_table *t)
-{
-	if (!t->table.is_view)
-		return;
-	schema_row(r);
-	schema_word(r, "def");
-	schema_text(r, r->database);
-	schema_text(r, t->table.name);
-	const char *check = NULL;
-	struct view_base base;
-	schema_text(r, t->ours ? view_query(&t->table, &check) : t->sql);
-	schema_word(r, check ? check : "NONE");
-	schema_word(r, t->ours && view_base(r->m, r->catalog, &t->table, &base) ? "YES" : "NO");
-	schema_word(r, "");
-	schema_word(r, "DEFINER");
-	schema_word(r, "utf8mb4");
-	schema_word(r, collation_of(view_text_of(&t->table).collation)->name);
-	schema_word(r, "UNDEFINED");
 }
 
 void schema_partitions(struct schema_rows *r, const struct catalog_table *t)

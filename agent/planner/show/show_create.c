@@ -1,9 +1,8 @@
 /* SHOW CREATE. */
 #include "agent/planner/ddl/database.h"
-#include "agent/planner/ddl/routine.h"
+#include "agent/planner/ddl/definer.h"
 #include "agent/planner/ddl/view_text.h"
 #include "agent/planner/dump/dump_definition.h"
-#include "agent/planner/per_user.h"
 #include "agent/planner/show/schema.h"
 #include "agent/planner/show/show.h"
 
@@ -65,23 +64,47 @@ static bool show_sqlite_view(struct emit *m, const struct ast *name)
 	return true;
 }
 
+/* Does the query itself give all columns their names? */
+static bool names_columns(const struct my_table *view, const struct ast *query)
+{
+	while (query && query->kind == AST_COMPOUND)
+		query = ast_find_query(query);
+	const struct ast *items = query ? ast_find(query, AST_ITEMS) : NULL;
+	uint32_t i = 0;
+
+	for (const struct ast *x = items ? items->first : NULL; x && i < view->columns_n;
+	     x = x->next, i++)
+		if ((x->kind != AST_ALIAS && x->kind != AST_COLUMN) ||
+		    !slice_eq(x->text, view->columns[i].name))
+			return false;
+	return i == view->columns_n;
+}
+
 static void show_view(struct emit *m, const struct catalog_table *c)
 {
 	const struct my_table *t = &c->table;
+	const struct attributes *a = &t->attributes;
+	struct slice definer = definer_clause(m, a), sql;
+	const char *check;
+	const struct ast *query = emit_shows_all(m) ? view_text_parse(m, t, &check, &sql) : NULL;
+	bool lists = a->lists_columns || !names_columns(t, query);
 	struct buf text;
 
 	buf_init(&text, PLAN_SQL_BYTES_MAX);
-	buf_printf(&text, "CREATE ALGORITHM=UNDEFINED SQL SECURITY DEFINER VIEW ");
+	buf_printf(&text, "CREATE ALGORITHM=%s %.*sSQL SECURITY %s VIEW ",
+		   attributes_algorithm(a->algorithm), (int)definer.n, (const char *)definer.p,
+		   definer_shows_invoker(m, a) ? "INVOKER" : "DEFINER");
 	my_name_print(t->name, &text);
-	for (uint32_t i = 0; i < t->columns_n; i++) {
+	for (uint32_t i = 0; lists && i < t->columns_n; i++) {
 		buf_printf(&text, i ? "," : " (");
 		my_name_print(t->columns[i].name, &text);
 	}
-	buf_printf(&text, ") AS ");
+	buf_printf(&text, lists ? ") AS " : " AS ");
 	unquote(m, &text);
-	view_text_print(t, &text);
+	view_text_print(m, t, query, &text);
 	put_row(m, "View", t->name, &text);
-	emit_printf(m, ",'utf8mb4' AS character_set_client,'%s' AS collation_connection",
+	emit_printf(m, ",'%s' AS character_set_client,'%s' AS collation_connection",
+		    schema_client_charset(a, c->sql),
 		    collation_of(view_text_of(t).collation)->name);
 	emit_end_statement(m);
 	buf_done(&text);
@@ -131,36 +154,6 @@ static void show_table(struct emit *m, const struct catalog *c, const struct cat
 	emit_end_statement(m);
 	buf_done(&text);
 	buf_done(&other);
-}
-
-static void show_trigger(struct emit *m, const struct ast *name)
-{
-	struct schema_wish wish = {.one_database = show_database(m, ast_find(name, AST_QUALIFIER))};
-	struct schema_rows r = {.m = m,
-				.wish = &wish,
-				.source = schema_source_named(slice_str("TRIGGERS")),
-				.wanted = UINT64_MAX};
-
-	const struct catalog *c = emit_catalog(m, name);
-	struct slice stored = c ? per_user_trigger(m, c, name->text, false) : name->text;
-	bool found = false;
-	for (uint32_t i = 0; c && i < c->triggers_n; i++)
-		found |= my_name_eq(c->triggers[i].name, stored);
-	if (c && !found)
-		emit_fail(m, 1360, "HY000", "Trigger does not exist");
-	r.scope = schema_scope(m, r.source, slice_str(""));
-	if (!emit_ok(m))
-		return;
-	emit_put(m, "SELECT TRIGGER_NAME AS `Trigger`,SQL_MODE AS sql_mode,CASE ACTION_TIMING WHEN "
-		    "'' THEN '' ELSE 'CREATE TRIGGER `'||replace(TRIGGER_NAME,'`','``')||'` '||"
-		    "ACTION_TIMING||' '||EVENT_MANIPULATION||' ON `'||replace(EVENT_OBJECT_TABLE,"
-		    "'`','``')||'` FOR EACH ROW ' END||ACTION_STATEMENT AS `SQL Original "
-		    "Statement`,CHARACTER_SET_CLIENT AS character_set_client,COLLATION_CONNECTION "
-		    "AS collation_connection,DATABASE_COLLATION AS `Database Collation`,CREATED AS "
-		    "Created FROM ");
-	schema_write(&r);
-	EMIT(m, " WHERE TRIGGER_NAME=$t COLLATE NOCASE", stored);
-	emit_end_statement(m);
 }
 
 static void show_schema(struct emit *m, struct slice name, bool if_not_exists)
@@ -214,14 +207,14 @@ void show_create(struct emit *m, const struct ast *x)
 			show_table(m, emit_catalog(m, object), t);
 		break;
 	case W_TRIGGER:
-		show_trigger(m, object);
+		schema_show_trigger(m, object);
 		break;
 	case W_DATABASE:
 		show_schema(m, object->text, x->flags & AST_F_IF_NOT_EXISTS);
 		break;
 	case W_FUNCTION:
 	case W_PROCEDURE:
-		show_routine(m, (enum word)what->word, object);
+		schema_show_routine(m, (enum word)what->word, object);
 		break;
 	default:
 		emit_fail(m, 1235, "42000",

@@ -127,22 +127,18 @@ static void type_number(sqlite3_context *c, int n, sqlite3_value **values)
 	sqlite3_result_int64(c, strcmp(which, "scale") == 0 ? scale : precision);
 }
 
-/* my_is_rule(sql) and my_note(sql), for the text of a trigger. */
-static void read_marks(sqlite3_context *c, int n, sqlite3_value **values)
+/* my_is_rule(sql), for the text of a trigger. */
+static void is_rule(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	const char *sql = (const char *)sqlite3_value_text(values[0]);
 
 	(void)n;
-	if (sql && sqlite3_user_data(c))
+	if (sql)
 		sqlite3_result_int(c, marks_is_rule(slice_str(sql)));
-	else if (sql)
-		sqlite3_result_text(c, (const char *)marks_from_trigger_note(slice_str(sql)).p, -1,
-				    SQLITE_TRANSIENT);
 }
 
 const struct function_row schema_functions[] = {
-	{"my_is_rule", 1, read_marks, "rule", true},
-	{"my_note", 1, read_marks, NULL, true},
+	{"my_is_rule", 1, is_rule, NULL, true},
 	{"auto_increment", 2, next_number, NULL, true},
 	{"auto_increment", 3, auto_increment, NULL, true},
 	{"column_collation", 2, column_collation, NULL, true},
