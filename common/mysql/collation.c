@@ -2,9 +2,11 @@
 
 #include "common/mysql/collation_table.h"
 
+#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
+#define MARIADB_FIRST_ID 512 /* of those that MySQL lacks */
 #define COLLATIONS_N (sizeof collations / sizeof collations[0])
 
 bool my_name_eq(struct slice a, struct slice b)
@@ -125,6 +127,28 @@ enum weights collation_weights(const struct my_collation *c)
 	if (!w)
 		w = own_weights(collation_named(slice_str(collation_substitute(c))));
 	return w | (c->pads ? WEIGHTS_PAD : 0);
+}
+
+const struct my_collation *collation_for_mysql(const struct my_collation *c)
+{
+	const char *nopad = strstr(c->name, "_nopad");
+	char name[64];
+
+	if (c->id < MARIADB_FIRST_ID)
+		return c;
+	if (strstr(c->name, "_uca1400") && c->bytes_max == 4)
+		return collation_named(slice_str(strstr(c->name, "_cs")	   ? "utf8mb4_0900_as_cs"
+						 : strstr(c->name, "_as_") ? "utf8mb4_0900_as_ci"
+									   : "utf8mb4_0900_ai_ci"));
+	if (strcmp(c->name, "utf8mb4_nopad_bin") == 0)
+		return collation_named(slice_str("utf8mb4_0900_bin"));
+	if (nopad && !strstr(c->name, "_uca1400"))
+		snprintf(name, sizeof name, "%.*s%s", (int)(nopad - c->name), c->name,
+			 nopad + strlen("_nopad"));
+	else
+		snprintf(name, sizeof name, "%s_%s", c->charset,
+			 c->folds ? "unicode_520_ci" : "bin");
+	return collation_named(slice_str(name));
 }
 
 enum letters_order collation_order(const struct my_collation *c)

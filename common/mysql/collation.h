@@ -37,6 +37,8 @@ const struct my_collation *collation_of_charset(struct slice charset, bool binar
 enum weights collation_weights(const struct my_collation *c);
 /* NULL if they are its own. Otherwise the name of the collation that they belong to. */
 const char *collation_substitute(const struct my_collation *c);
+/* The collation itself, or the nearest one if only MariaDB has it. */
+const struct my_collation *collation_for_mysql(const struct my_collation *c);
 /* The order of a collation that `folds`, in tables of format 1. */
 enum letters_order collation_order(const struct my_collation *c);
 /* The i-th, for lists; NULL after the last. */

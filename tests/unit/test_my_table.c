@@ -63,7 +63,7 @@ static void assert_read_back(const struct my_table *t)
 	buf_clear(&again);
 	if (my_table_of_note(noted(t), t->name, NULL, 0, &memory, &read, &e) != 1)
 		fail_msg("%s cannot be read: %s", buf_str(&got), e.text);
-	my_table_print(&read, &again);
+	my_table_print(&read, 0, &again);
 	assert_string_equal(buf_str(&again), buf_str(&got));
 }
 
@@ -115,7 +115,7 @@ static void tables_are_as_mysql_makes_them(void **state)
 			continue;
 		}
 		buf_clear(&got);
-		my_table_print(&t, &got);
+		my_table_print(&t, 0, &got);
 		assert_read_back(&t);
 	}
 	assert_true(cases > 150);
@@ -296,7 +296,7 @@ static void any_names_and_texts_survive_in_notes(void **state)
 	for (unsigned i = 0; i < 300; i++) {
 		make_random_table(&random, &t);
 		buf_clear(&got);
-		my_table_print(&t, &got);
+		my_table_print(&t, 0, &got);
 		assert_read_back(&t);
 		assert_null(memchr(noted(&t).p, 0, note.len));
 		ast_release(&memory);
@@ -325,7 +325,7 @@ static void broken_notes_are_no_tables_or_others(void **state)
 		assert_true(rc == 0 || rc == 1);
 		buf_clear(&got);
 		if (rc)
-			my_table_print(&read, &got);
+			my_table_print(&read, 0, &got);
 		ast_release(&memory);
 	}
 }

@@ -52,7 +52,7 @@ static void describe_table(const struct catalog_table *t, struct buf *b)
 	put_text(b, t->table.name);
 	put_text(b, t->sql);
 	if (t->table.columns_n && !t->table.is_view)
-		my_table_print_stored(&t->table, b);
+		my_table_print(&t->table, MY_FORM_STORED, b);
 	for (uint32_t i = 0; i < t->table.columns_n; i++) {
 		put_text(b, t->table.columns[i].name);
 		put_text(b, t->table.columns[i].sqlite);

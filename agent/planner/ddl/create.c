@@ -34,6 +34,15 @@ static bool like(struct emit *m, const struct ast *x, struct slice name, struct 
 	ret_table->name = name;
 	ret_table->foreigns_n = 0;
 	ret_table->auto_increment = 0;
+	if (!(m->statement->flags & AST_F_COMPAT) || !ret_table->checks_n)
+		return emit_ok(m);
+	ret_table->checks = emit_memory(m, ret_table->checks_n * sizeof *ret_table->checks);
+	for (uint32_t i = 0; i < ret_table->checks_n && ret_table->checks; i++) {
+		ret_table->checks[i] = old->table.checks[i];
+		ret_table->checks[i].name = (struct slice){0};
+	}
+	if (emit_ok(m))
+		m->rc = my_table_number_checks(ret_table, m->memory, m->e);
 	return emit_ok(m);
 }
 

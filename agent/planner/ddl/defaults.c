@@ -32,6 +32,12 @@ static void visit(struct emit *m, struct ast *x, bool has_collation)
 		     "values are stored as bytes, without an index");
 	if (x->kind == AST_OPTION && x->word == W_PARSER)
 		lack(m, "A full-text parser", "WITH PARSER", "only whole words are found");
+	if (x->kind == AST_OPTION && x->word == W_SYSTEM)
+		lack(m, "System versioning", "WITH SYSTEM VERSIONING", "old rows are not kept");
+	if (x->kind == AST_OPTION && (x->word == W_ENCRYPTION || x->word == W_ENCRYPTED) &&
+	    slice_begins_nocase(x->first->text, "Y"))
+		emit_warning(m, 1235, "%s has no effect: encrypt the nodes' disks instead",
+			     word_text(x->word));
 	if (x->kind == AST_PARTITIONED)
 		emit_warning(m, 1235,
 			     "PARTITION BY has no effect: the table is stored in one piece");
@@ -45,6 +51,10 @@ static void visit(struct emit *m, struct ast *x, bool has_collation)
 void defaults_apply(struct emit *m, struct ast *statement)
 {
 	enum ast_kind kind = statement->kind;
+
+	if ((kind == AST_CREATE_TABLE || kind == AST_ALTER_TABLE) &&
+	    m->c->session->variables->defaults.compat && m->c->session->applications)
+		statement->flags |= AST_F_COMPAT;
 
 	if (kind == AST_CREATE_TABLE || kind == AST_ALTER_TABLE || kind == AST_CREATE_INDEX ||
 	    kind == AST_CREATE_DATABASE || kind == AST_ALTER_DATABASE)

@@ -66,6 +66,13 @@ static void put_end(struct emit *m, const struct my_column *c)
 	emit_printf(m, "<=%lld)", (1ll << (bits[c->type.base] - !c->type.is_unsigned)) - 1);
 }
 
+static void warn_unpartitioned(struct emit *m)
+{
+	emit_warning(m, 1235,
+		     "PARTITION BY, which has no effect, was removed from the definition; repeat "
+		     "it if dumps should have it");
+}
+
 void define_note(struct emit *m, const struct my_table *t)
 {
 	size_t at = m->out->len - strlen("("); /* the reader looks for it */
@@ -82,6 +89,8 @@ void define_note(struct emit *m, const struct my_table *t)
 	else if (rc != 1)
 		m->rc = err_set(m->e, rc ? rc : ERR_REFUSED,
 				"the table's definition cannot be stored: %s", why.text);
+	else if (t->partitions.n && !again.partitions.n)
+		warn_unpartitioned(m);
 }
 
 void define_columns(struct emit *m, const struct my_table *t)
@@ -267,6 +276,8 @@ void define_format(struct emit *m, struct my_table *t, const struct my_table *wa
 {
 	uint16_t told = 0;
 
+	if (was && was->partitions.n && !t->partitions.n && !ast_option(m->statement, W_REMOVE))
+		warn_unpartitioned(m);
 	shift_defaults(m, t, m->statement);
 	my_table_set_legacy(t, legacy);
 	if (!legacy)

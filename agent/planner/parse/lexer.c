@@ -74,6 +74,13 @@ static bool skip_executable(struct my_lexer *s)
 	return false;
 }
 
+static bool is_replaced(struct my_lexer s)
+{
+	return slice_begins(slice_of(s.p, (size_t)(s.end - s.p)), LEXER_ONLY_MYSQL) &&
+	       skip_comment(&s) &&
+	       slice_begins(slice_of(s.p, (size_t)(s.end - s.p)), " " LEXER_NOT_MYSQL);
+}
+
 /* MySQL reads five or six digits as the version; others belong to the text. */
 static bool enter_comment(struct my_lexer *s)
 {
@@ -87,7 +94,9 @@ static bool enter_comment(struct my_lexer *s)
 		version = version * 10 + (uint32_t)(p[digits++] - '0');
 	if (digits < 5 && !lenient(s))
 		version = digits = 0;
-	if (mariadb && !s->o->mariadb_version)
+	if (slice_begins(slice_of(s->p, (size_t)(s->end - s->p)), LEXER_NOT_MYSQL))
+		version = 0;
+	else if (mariadb ? !s->o->mariadb_version : is_replaced(*s))
 		return skip_comment(s);
 	if (version > (mariadb ? s->o->mariadb_version : s->o->version))
 		return lenient(s) ? skip_comment(s) : skip_executable(s);

@@ -19,6 +19,11 @@
 #define PARSE_DEPTH_MAX 200
 #define LEXER_VERSION 80036 /* announced in the greeting: 8.0.36 */
 
+/* Open the comments in a dump of drover for what only MariaDB and drover read, and before it, for
+ * what MySQL reads instead. */
+#define LEXER_NOT_MYSQL "/*M!100005 "
+#define LEXER_ONLY_MYSQL "/*!80005 "
+
 /* What the text means depends on these parts of sql_mode. */
 enum parse_mode {
 	PARSE_ANSI_QUOTES = 1,	   /* "a" is a name */

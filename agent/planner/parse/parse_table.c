@@ -116,6 +116,7 @@ static struct ast *foreign(struct parser *p, uint32_t at, struct slice name)
 	b.node->flags = parse_if_exists(p);
 	if (p->tok.word != S_OPEN) {
 		struct slice key = parse_name(p);
+		b.node->flags |= name.p ? 0 : AST_F_KEY_NAME;
 		name = name.p ? name : key;
 	}
 	b.node->text = name;
@@ -157,6 +158,17 @@ struct ast *parse_key(struct parser *p)
 	b.node->text = name;
 	parse_key_rest(p, &b);
 	return parse_end(p, &b);
+}
+
+/* MariaDB shows the options of its engines as quoted names. */
+static enum word option_word(const struct parser *p)
+{
+	struct parser ahead = *p;
+
+	if (p->tok.word != S_QUOTED || parse_peek(p) != S_EQ)
+		return p->tok.word;
+	struct slice name = parse_content(&ahead);
+	return word_of(name.p, name.n);
 }
 
 static bool at_option(const struct parser *p)
@@ -201,9 +213,10 @@ static bool at_option(const struct parser *p)
 					 W_CHARACTER,
 					 W_CHAR,
 					 W_WITH};
+	enum word word = option_word(p);
 
 	for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
-		if (words[i] == p->tok.word)
+		if (words[i] == word)
 			return true;
 	}
 	return false;
@@ -248,7 +261,7 @@ struct ast *parse_option(struct parser *p)
 	if (parse_take_if(p, W_DEFAULT) && p->tok.word != W_COLLATE && p->tok.word != W_CHARSET &&
 	    p->tok.word != W_CHARACTER && p->tok.word != W_CHAR && p->tok.word != W_ENCRYPTION)
 		parse_wrong(p);
-	b.node->word = p->tok.word;
+	b.node->word = option_word(p);
 	if (parse_take_charset(p)) {
 		b.node->word = W_CHARSET;
 	} else {

@@ -265,6 +265,9 @@ enum ast_flag {
 	AST_F_BINARY = 1 << 14,	      /* TYPE: compared by its bytes */
 	AST_F_NATIONAL = 1 << 15,     /* TYPE */
 	AST_F_NOT_ENFORCED = 1 << 12, /* CHECK */
+	AST_F_KEY_NAME = 1 << 12,     /* FOREIGN: the name follows FOREIGN KEY */
+	AST_F_COMPAT = 1 << 14,	      /* CREATE_TABLE, ALTER_TABLE: under mysql_compat */
+	AST_F_STORED = 1 << 15,	      /* CREATE_TABLE: it is a table's note */
 	AST_F_LINEAR = 1 << 12,	      /* PARTITIONED */
 	AST_F_COLUMNS = 1 << 13,      /* PARTITIONED BY RANGE COLUMNS */
 	AST_F_ORDINALITY = 1 << 12,   /* FIELD */

@@ -39,9 +39,9 @@ bool rules_next_check(const struct my_table *t, uint32_t *at, struct my_check *r
 {
 	while (*at < t->columns_n + t->checks_n) {
 		uint32_t i = (*at)++;
-		*ret = i < t->columns_n
-			       ? (struct my_check){t->columns[i].name, t->columns[i].check, false}
-			       : t->checks[i - t->columns_n];
+		*ret = i < t->columns_n ? (struct my_check){.name = t->columns[i].name,
+							    .expression = t->columns[i].check}
+					: t->checks[i - t->columns_n];
 		if (ret->expression.n && !ret->ignored)
 			return true;
 	}

@@ -203,7 +203,10 @@ int draft_finish(struct draft *d, struct my_table *ret_table, uint32_t **ret_fro
 	}
 	d->t.columns = columns;
 	d->t.columns_n = n;
-	d->rc = my_table_finish(&d->t, d->memory, d->e);
+	if (d->compat)
+		d->rc = my_table_number_checks(&d->t, d->memory, d->e);
+	if (!d->rc)
+		d->rc = my_table_finish(&d->t, d->memory, d->e);
 	if (d->rc)
 		return d->rc;
 	*ret_table = d->t;

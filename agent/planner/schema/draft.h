@@ -26,6 +26,9 @@ struct draft {
 	int rc;
 	uint32_t *order;
 	uint32_t order_n, order_room;
+	/* Where the two differ, MySQL's rules apply instead of MariaDB's. A stored definition is
+	 * only read, and gets nothing by either. */
+	bool compat, stored;
 	bool charset_given;	    /* for the table, by this statement */
 	const struct my_table *old; /* NULL: there is none */
 	uint32_t old_n;		    /* the first columns of t are the old ones */
@@ -91,5 +94,11 @@ void draft_read_check(struct draft *d, const struct ast *check);
 
 /* --- draft_option.c --- */
 void draft_read_option(struct draft *d, const struct ast *option);
+
+/* --- draft_partition.c --- */
+/* Keeps PARTITION BY for dumps, if MySQL would take it with the table's columns and keys. */
+void draft_read_partitions(struct draft *d, const struct ast *by);
+/* Follows ALTER TABLE. An action that rearranges partitions removes the clause. */
+void draft_alter_partitions(struct draft *d, const struct ast *alter);
 
 #endif

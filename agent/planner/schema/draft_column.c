@@ -24,6 +24,10 @@ static void read_type(struct draft *d, const struct ast *def, struct my_column *
 	if (d->rc)
 		return;
 	d->rc = my_type_read(type, collation, c->name, d->memory, &c->type, d->e);
+	if (own || ast_find(type, AST_OPTION) || type->flags & (AST_F_BINARY | AST_F_NATIONAL))
+		c->flags |= MY_OWN_COLLATION;
+	if (type->word == W_UUID || type->word == W_INET4 || type->word == W_INET6)
+		c->mariadb_type = type->word;
 	if (d->rc || !own || !my_type_text(c->type) || c->type.base == MY_JSON)
 		return;
 	const struct my_collation *set = collation_of(c->type.collation);
@@ -91,7 +95,7 @@ void draft_check_column(struct draft *d, const struct my_column *c)
 	if (has_value && (c->flags & MY_AUTO_INCREMENT || (c->flags & MY_NOT_NULL && !c->value.p)))
 		draft_refuse(d, 1067, "42000", "Invalid default value for '%.*s'", SLICE(c->name));
 	if (c->flags & MY_INVISIBLE && c->flags & MY_NOT_NULL && !has_value &&
-	    !(c->flags & MY_AUTO_INCREMENT))
+	    !(c->flags & MY_AUTO_INCREMENT) && !d->compat && !d->stored)
 		draft_refuse(d, 4108, "HY000", "Invisible column `%.*s` must have a default value",
 			     SLICE(c->name));
 }
@@ -101,7 +105,7 @@ bool draft_is_own_check(const struct draft *d, const struct ast *def, const stru
 	/* A table with SQLite's rules cannot get other checks than those of a new column. */
 	bool nameless = !option->text.n || (d->old_n && d->old->columns[0].flags & MY_FREE);
 
-	return option == ast_find(def, AST_CHECK) && nameless &&
+	return option == ast_find(def, AST_CHECK) && nameless && !d->compat &&
 	       !(option->flags & AST_F_NOT_ENFORCED);
 }
 
@@ -131,7 +135,7 @@ void draft_read_column(struct draft *d, const struct ast *def, struct my_column 
 	bool open = !c.generated.p && !(c.flags & MY_HAS_DEFAULT);
 	if (open && !(c.flags & MY_NOT_NULL))
 		c.flags |= MY_HAS_DEFAULT;
-	else if (open && c.flags & MY_NOW_ON_UPDATE)
+	else if (open && c.flags & MY_NOW_ON_UPDATE && !d->compat && !d->stored)
 		draft_read_default(d, &zero, &c);
 	if (!d->rc)
 		*ret = c;

@@ -1,6 +1,7 @@
 /* Expressions of defaults, generated columns, checks and keys, as text that means the same in every
- * sql_mode: names in `…`, texts in '…', || as concat() or OR, -> as json_extract(). The form is
- * MariaDB's. */
+ * sql_mode: names in `…`, texts in '…', || as concat() or OR, -> as json_extract(). They are stored
+ * in MariaDB's form, from which MySQL's is printed. */
+#include "agent/planner/parse/parse.h"
 #include "agent/planner/parse/precedence.h"
 #include "agent/planner/schema/draft.h"
 
@@ -11,6 +12,8 @@
 struct printing {
 	struct draft *d;
 	struct buf *b;
+	bool mysql;    /* every operator is in parentheses */
+	bool rewrites; /* and has the name that MySQL shows, which MariaDB may not know */
 	const struct ast *refused; /* what a table's definition cannot have */
 };
 
@@ -86,6 +89,10 @@ static void print_predicate(struct printing *p, const struct ast *x)
 {
 	const struct ast *left = x->first, *right = left->next;
 
+	if (p->rewrites && x->word == W_REGEXP) {
+		print_between(p, left, "regexp_like(", ")");
+		return;
+	}
 	print(p, left, BIT_OR);
 	if (x->word == W_IS) {
 		put(p, x->flags & AST_F_NOT ? " is not " : " is ");
@@ -126,6 +133,18 @@ static void print_operator(struct printing *p, const struct ast *x)
 		put(p, "soundex(");
 		print(p, first, OR);
 		print_between(p, first->next, ") = soundex(", ")");
+	} else if (p->mysql && x->flags & AST_F_NOT && (x->word == W_LIKE || x->word == W_REGEXP)) {
+		struct ast positive = *x;
+		positive.flags = 0;
+		positive.next = NULL;
+		print_between(p, &positive, "not(", ")");
+	} else if (p->mysql && !first->next &&
+		   (x->word == W_NOT || x->word == S_MINUS || x->word == S_TILDE)) {
+		print_between(p, first,
+			      x->word == W_NOT	   ? "not("
+			      : x->word == S_MINUS ? "-("
+						   : "~(",
+			      ")");
 	} else if (level == PREDICATE || x->word == W_IS) {
 		print_predicate(p, x);
 	} else if (!first->next) {
@@ -136,7 +155,7 @@ static void print_operator(struct printing *p, const struct ast *x)
 					     : "");
 		print(p, first, level == NOT ? NOT : ALONE);
 	} else {
-		const char *s = symbol(x->word);
+		const char *s = p->mysql && x->word == W_MOD ? " % " : symbol(x->word);
 		if (!s)
 			p->refused = x;
 		print(p, first, level == AND || level == OR ? level + 1 : level);
@@ -188,6 +207,8 @@ static void print_type(struct printing *p, const struct ast *type)
 	}
 	if (n && n->kind == AST_OPTION)
 		print_charset(p, " charset ", n->first->text);
+	else if (p->rewrites && type->word == W_CHAR)
+		put(p, " charset utf8mb4");
 	put(p, type->flags & AST_F_BINARY ? " binary" : "");
 }
 
@@ -234,6 +255,22 @@ static bool is_aggregate(struct slice name)
 	return false;
 }
 
+static struct slice name_of(const struct printing *p, struct slice name)
+{
+	static const char *const synonyms[][2] = {
+		{"ceil", "ceiling"},	      {"character_length", "char_length"},
+		{"current_date", "curdate"},  {"current_time", "curtime"},
+		{"current_timestamp", "now"}, {"day", "dayofmonth"},
+		{"lcase", "lower"},	      {"mid", "substr"},
+		{"octet_length", "length"},   {"power", "pow"},
+		{"substring", "substr"},      {"ucase", "upper"}};
+
+	for (size_t i = 0; p->mysql && i < sizeof synonyms / sizeof synonyms[0]; i++)
+		if (my_name_eq(name, slice_str(synonyms[i][0])))
+			return slice_str(synonyms[i][1]);
+	return my_name_eq(name, slice_str("position")) ? slice_str("locate") : name;
+}
+
 static void print_call(struct printing *p, const struct ast *x)
 {
 	const struct ast *n = x->first;
@@ -250,7 +287,7 @@ static void print_call(struct printing *p, const struct ast *x)
 		print_trim(p, x);
 		return;
 	}
-	put_lower(p, my_name_eq(x->text, slice_str("position")) ? slice_str("locate") : x->text);
+	put_lower(p, name_of(p, x->text));
 	put(p, "(");
 	for (; n; n = n->next) {
 		if (n->kind == AST_USING) {
@@ -337,6 +374,7 @@ static void print_any(struct printing *p, const struct ast *x)
 	case AST_BITS:
 	case AST_INTRODUCED:
 	case AST_MOMENT:
+		put(p, p->rewrites && x->kind == AST_TEXT ? "_utf8mb4" : "");
 		print_literal(p, x);
 		break;
 	case AST_NULL:
@@ -344,7 +382,10 @@ static void print_any(struct printing *p, const struct ast *x)
 		break;
 	case AST_TRUE:
 	case AST_FALSE:
-		put(p, x->kind == AST_TRUE ? "1" : "0");
+		if (p->d->compat || p->d->stored)
+			put(p, x->kind == AST_TRUE ? "true" : "false");
+		else
+			put(p, x->kind == AST_TRUE ? "1" : "0");
 		break;
 	case AST_COLUMN:
 		print_column(p, x);
@@ -395,7 +436,11 @@ static void print_any(struct printing *p, const struct ast *x)
 
 static void print(struct printing *p, const struct ast *x, enum level least)
 {
-	bool enclosed = level_of(x) < least;
+	enum level level = level_of(x);
+	bool call = p->rewrites && x->word == W_REGEXP && !(x->flags & AST_F_NOT);
+	bool enclosed = !call && (level < least ||
+				  (p->mysql && ((level != ALONE && level != SIGN) ||
+						x->kind == AST_CASE || x->kind == AST_COLLATE)));
 
 	if (p->refused || !buf_ok(p->b))
 		return;
@@ -429,6 +474,29 @@ struct slice draft_expression(struct draft *d, const struct ast *x, const char *
 	}
 	buf_done(&b);
 	return text;
+}
+
+void my_expression_show(struct slice text, unsigned form, struct buf *b)
+{
+	static const struct parse_options options = {.version = LEXER_VERSION};
+	struct ast_memory memory = {0};
+	struct err ignored;
+	struct draft d = {.memory = &memory, .e = &ignored, .stored = true};
+	struct printing p = {.d = &d, .b = b, .mysql = true, .rewrites = !(form & MY_FORM_DUMP)};
+	uint8_t *sql = form & MY_FORM_MYSQL && text.n ? draft_memory(&d, text.n + 3) : NULL;
+	size_t before = b->len;
+	struct ast *x = NULL;
+
+	if (sql)
+		memcpy(mempcpy(sql, "DO ", 3), text.p, text.n);
+	if (sql && parse_statement(slice_of(sql, text.n + 3), &options, &(size_t){0}, &memory, &x,
+				   &ignored) == 1)
+		print(&p, x->first, OR);
+	if (p.refused || d.rc)
+		buf_cut(b, before); /* it is from a SQLite table */
+	if (b->len == before)
+		buf_append(b, text.p, text.n);
+	ast_release(&memory);
 }
 
 void draft_check_columns(struct draft *d, const struct ast *x, const char *clause)

@@ -198,6 +198,7 @@ static void read_references(struct draft *d, const struct ast *x, struct my_fore
 			continue;
 		*(on->word == W_DELETE ? &f->on_delete : &f->on_update) =
 			action_of(on->first->word);
+		f->says_restrict[on->word != W_DELETE] = on->first->word == W_RESTRICT;
 	}
 }
 
@@ -240,6 +241,17 @@ void draft_read_foreign(struct draft *d, const struct ast *x)
 		read_references(d, ast_find(x, AST_REFERENCES), f);
 	if (!d->rc)
 		add_key_for(d, f);
+	if (d->compat && x->flags & AST_F_KEY_NAME && !(x->flags & AST_F_IF_NOT_EXISTS))
+		f->name = (struct slice){0};
+}
+
+static bool names_only(const struct ast *x, struct slice column)
+{
+	bool only = x->kind != AST_COLUMN || my_name_eq(x->text, column);
+
+	for (x = x->first; x && only; x = x->next)
+		only = names_only(x, column);
+	return only;
 }
 
 /* Columns may be named in expressions before they are defined. */
@@ -265,6 +277,9 @@ void draft_read_column_keys(struct draft *d, const struct ast *def)
 			one_column_key(d, MY_UNIQUE, def->text);
 		} else if (o->kind == AST_CHECK && !draft_is_own_check(d, def, o)) {
 			draft_read_check(d, o);
+			if (!d->rc && (d->stored || (d->compat && !o->text.n)) &&
+			    names_only(o, def->text))
+				d->t.checks[d->t.checks_n - 1].column = def->text;
 		} else if (o->kind == AST_REFERENCES) {
 			struct my_foreign *f = draft_add_foreign(d);
 			uint32_t *column = draft_memory(d, sizeof *column);

@@ -61,14 +61,27 @@ static struct slice value_in(struct slice options, const char *name)
 	return (struct slice){0};
 }
 
-/* How a file is laid out is drover's matter; what SHOW CREATE TABLE would tell is kept. */
-static void keep_option(struct draft *d, const struct ast *o)
+/* How a file is laid out is drover's matter, but these are kept for SHOW CREATE TABLE. */
+static const uint16_t common_options[] = {
+	W_MIN_ROWS,	    W_MAX_ROWS,		 W_AVG_ROW_LENGTH,     W_PACK_KEYS,
+	W_STATS_PERSISTENT, W_STATS_AUTO_RECALC, W_STATS_SAMPLE_PAGES, W_CHECKSUM,
+	W_DELAY_KEY_WRITE,  W_ROW_FORMAT,	 W_KEY_BLOCK_SIZE,     0};
+static const uint16_t engine_options[] = {W_COMPRESSION,
+					  W_ENCRYPTION,
+					  W_AUTOEXTEND_SIZE,
+					  W_PAGE_CHECKSUM,
+					  W_TRANSACTIONAL,
+					  W_PAGE_COMPRESSED,
+					  W_PAGE_COMPRESSION_LEVEL,
+					  W_ENCRYPTED,
+					  W_ENCRYPTION_KEY_ID,
+					  0};
+
+static void keep_option(struct draft *d, const struct ast *o, const uint16_t *shown,
+			struct slice *options)
 {
-	static const uint16_t shown[] = {
-		W_MIN_ROWS,	    W_MAX_ROWS,		 W_AVG_ROW_LENGTH,     W_PACK_KEYS,
-		W_STATS_PERSISTENT, W_STATS_AUTO_RECALC, W_STATS_SAMPLE_PAGES, W_CHECKSUM,
-		W_DELAY_KEY_WRITE,  W_ROW_FORMAT,	 W_KEY_BLOCK_SIZE};
 	struct slice value = o->first->text;
+	bool common = shown == common_options;
 	char text[512];
 	size_t n = 0;
 
@@ -76,20 +89,23 @@ static void keep_option(struct draft *d, const struct ast *o)
 		if (!isalnum(value.p[i]) || value.n > 20)
 			return;
 	}
-	if (my_name_eq(value, slice_str("default")) ||
-	    (my_name_eq(value, slice_str("0")) && o->word != W_PACK_KEYS &&
+	if (my_name_eq(value, slice_str("default")) || my_name_eq(value, slice_str("N")) ||
+	    (common && my_name_eq(value, slice_str("0")) && o->word != W_PACK_KEYS &&
 	     o->word != W_STATS_PERSISTENT && o->word != W_STATS_AUTO_RECALC))
 		value.n = 0;
-	for (size_t i = 0; i < sizeof shown / sizeof shown[0]; i++) {
+	for (size_t i = 0; shown[i]; i++) {
 		const char *name = word_text(shown[i]);
-		struct slice v = shown[i] == o->word ? value : value_in(d->t.options, name);
+		struct slice v = shown[i] == o->word ? value : value_in(*options, name);
 		if (!v.n)
 			continue;
-		n += (size_t)snprintf(text + n, sizeof text - n, "%s%s=", n ? " " : "", name);
-		for (size_t k = 0; k < v.n; k++)
-			text[n++] = (char)toupper(v.p[k]);
+		const char *quote =
+			!common && shown[i] == o->word && o->first->kind == AST_TEXT ? "'" : "";
+		n += (size_t)snprintf(text + n, sizeof text - n, "%s%s=%s%.*s%s", n ? " " : "",
+				      name, quote, SLICE(v), quote);
 	}
-	d->t.options = draft_keep(d, slice_of(text, n));
+	for (size_t i = 0; common && i < n; i++)
+		text[i] = (char)toupper(text[i]);
+	*options = draft_keep(d, slice_of(text, n));
 }
 
 /* The engine's usual spelling; drover keeps all tables alike, whatever they ask for. */
@@ -134,6 +150,7 @@ void draft_read_option(struct draft *d, const struct ast *o)
 		d->t.auto_increment = number_from_base(o->first->text, 10, &negative);
 		break;
 	default:
-		keep_option(d, o);
+		keep_option(d, o, common_options, &d->t.options);
+		keep_option(d, o, engine_options, &d->t.engine_options);
 	}
 }

@@ -303,7 +303,11 @@ void draft_read_default(struct draft *d, const struct ast *x, struct my_column *
 	bool ok;
 
 	c->flags = (c->flags | MY_HAS_DEFAULT) & ~(unsigned)MY_DEFAULT_IS_SQL;
-	c->value = (struct slice){0};
+	c->value = c->enclosed = (struct slice){0};
+	/* The value of a TIMESTAMP is converted to UTC later. */
+	if (x->n && d->sql.p[x->at] == '(' &&
+	    (x->kind == AST_NULL || is_now(x) || (t.base != MY_TIMESTAMP && plain_of(d, x, &p))))
+		c->enclosed = draft_expression(d, x, "DEFAULT", c->name, true);
 	if (x->kind == AST_NULL)
 		return;
 	if (is_now(x)) {

@@ -41,6 +41,7 @@ enum my_column_flag {
 	MY_FIRST_RELEASE = 1 << 12,
 	/* ALTER TABLE … FORCE gives it the declared type, which must not change any value. */
 	MY_ADOPTED = 1 << 13,
+	MY_OWN_COLLATION = 1 << 14, /* it names a character set or collation */
 };
 
 struct my_column {
@@ -50,6 +51,8 @@ struct my_column {
 	/* As the column would show it, a BIT in decimal digits; or MySQL's expression, in
 	 * parentheses, or current_timestamp(3). */
 	struct slice value;
+	struct slice enclosed;	/* a literal or now() that was written in parentheses, with them */
+	enum word mariadb_type; /* UUID, INET4 or INET6, for which `type` is a string; or 0 */
 	struct slice generated;
 	struct slice check; /* of the column itself */
 	struct slice comment;
@@ -97,13 +100,16 @@ struct my_foreign {
 	uint32_t columns_n;
 	struct slice database, table;	     /* database.p NULL: the table's own */
 	struct slice *to;		     /* columns_n names */
-	enum my_action on_delete, on_update; /* MY_RESTRICT: not specified */
+	enum my_action on_delete, on_update; /* MY_RESTRICT also if none is specified */
+	bool says_restrict[2];		     /* for each of the two: it was specified */
 	bool to_primary; /* of a SQLite table: it names no columns, and the catalog fills in `to` */
 };
 
 struct my_check {
 	struct slice name, expression;
-	bool ignored; /* NOT ENFORCED */
+	bool ignored;	     /* NOT ENFORCED */
+	struct slice column; /* it was written in this column and names no other; or empty */
+	bool shares_name;    /* for MY_FORM_DUMP: another table has a check of this name */
 };
 
 struct my_table {
@@ -124,6 +130,9 @@ struct my_table {
 	struct slice engine;	 /* empty: InnoDB */
 	struct slice comment;
 	struct slice options; /* others, as SHOW CREATE TABLE prints them: "ROW_FORMAT=DYNAMIC" */
+	struct slice engine_options; /* likewise, those that only MySQL or only MariaDB has */
+	struct slice partitions;     /* "PARTITION BY …", which has no effect */
+	bool lists_partitions;	     /* it ends with their list */
 	bool legacy;  /* format 1, or no definition of ours; set it with my_table_set_legacy */
 	bool is_view; /* then it has a name and columns only */
 	struct attributes attributes; /* of a view */
@@ -165,14 +174,35 @@ uint32_t my_table_numbered(const struct my_table *t);
 #define MY_CHECK_NAME_MAX 520
 void my_check_name(const struct my_table *t, const struct my_column *c, char *ret_name);
 
+/* How a definition is printed. Without any of these, as in MariaDB. */
+enum my_form {
+	MY_FORM_MYSQL = 1,  /* as in MySQL 8.4 */
+	MY_FORM_DUMP = 2,   /* so that MySQL, MariaDB and drover all read it, and lose the least */
+	MY_FORM_STORED = 4, /* alone: with the hidden columns, and all that the other forms need */
+};
+
+/* "int unsigned" in MySQL's form, or else "int(10) unsigned". */
+void my_type_show(struct my_type t, bool mysql, struct buf *b);
+/* An expression of a definition: "(`a` > 0)" with MY_FORM_MYSQL, or else as it is. */
+void my_expression_show(struct slice text, unsigned form, struct buf *b);
+/* MySQL's COLUMN_DEFAULT, for a column whose default is not NULL; and its DEFAULT_GENERATED. */
+void my_default_show(const struct my_column *c, struct buf *b);
+bool my_default_is_generated(const struct my_column *c);
+/* A collation's name. In a dump, MySQL gets the nearest one if it lacks that. */
+void my_collation_show(const struct my_collation *c, unsigned form, struct buf *b);
+bool my_name_needs_quotes(struct slice name);
+
 /* A column's default value as SHOW CREATE TABLE prints it after DEFAULT. */
 void my_default_print(const struct my_column *c, struct buf *b);
 /* Is it shown as 0xFF, because its bytes may not be UTF-8? */
 bool my_default_is_hex(const struct my_column *c);
 /* "CONSTRAINT `f` FOREIGN KEY (`a`) REFERENCES `p` (`id`)" */
 void my_foreign_print(const struct my_table *t, const struct my_foreign *f, struct buf *b);
-/* "CREATE TABLE `t` (…) ENGINE=InnoDB …" as MariaDB's SHOW CREATE TABLE. */
-void my_table_print(const struct my_table *t, struct buf *b);
+/* "CREATE TABLE `t` (…) ENGINE=InnoDB …" */
+void my_table_print(const struct my_table *t, unsigned form, struct buf *b);
+
+/* Calls the checks without a name t_chk_1, t_chk_2 and so on, as MySQL does. */
+int my_table_number_checks(struct my_table *t, struct ast_memory *memory, struct err *e);
 
 /* The comment for SQLite's definition, to follow its first parenthesis. It begins with "my1 ", its
  * format version, and nothing in it ends a comment. */
@@ -184,7 +214,8 @@ void my_table_note(const struct my_table *t, struct buf *b);
 int my_table_of_note(struct slice sqlite, struct slice name, const struct slice *names, size_t n,
 		     struct ast_memory *memory, struct my_table *ret_table, struct err *e);
 
-/* Renames the table, its foreign keys whose names begin with the table's, and self-references. */
+/* Renames the table, its foreign keys and checks whose names begin with the table's, and
+ * self-references. */
 int table_rename(struct my_table *t, struct slice name, struct ast_memory *memory, struct err *e);
 
 void my_table_set_legacy(struct my_table *t, bool legacy);
@@ -195,7 +226,5 @@ void my_table_forget_column(struct my_table *t, uint32_t column);
 /* The generated column behind a key on an expression. MySQL clients see only the expression. */
 #define MY_HIDDEN_PREFIX "!hidden!"
 bool my_column_is_hidden(const struct my_column *c);
-/* As my_table_print, but with the hidden columns. */
-void my_table_print_stored(const struct my_table *t, struct buf *b);
 
 #endif

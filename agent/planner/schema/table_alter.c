@@ -180,7 +180,7 @@ static void alter_column(struct draft *d, const struct ast *action)
 	} else if (option->flags & AST_F_NOT) {
 		c->flags &= ~(unsigned)(MY_HAS_DEFAULT | MY_DEFAULT_IS_SQL);
 		c->flags |= c->flags & MY_NOT_NULL ? 0 : MY_HAS_DEFAULT;
-		c->value = (struct slice){0};
+		c->value = c->enclosed = (struct slice){0};
 	} else {
 		draft_read_default(d, option->first, c);
 		draft_check_columns(d, option->first, "DEFAULT");
@@ -267,6 +267,7 @@ static void alter_table(struct draft *d, const struct ast *alter)
 			"You can't delete all columns with ALTER TABLE; use DROP TABLE instead");
 	alter_keys(d, alter);
 	add_keys(d, alter);
+	draft_alter_partitions(d, alter);
 	rename_table(d, alter);
 }
 
@@ -274,7 +275,11 @@ int my_table_alter(const struct my_table *old, const struct ast *alter, struct s
 		   struct ast_memory *memory, struct my_table *ret_table, uint32_t **ret_from,
 		   struct err *e)
 {
-	struct draft d = {.sql = sql, .memory = memory, .e = e};
+	struct draft d = {.sql = sql,
+			  .memory = memory,
+			  .e = e,
+			  .compat = alter->flags & AST_F_COMPAT &&
+				    !(old->columns[0].flags & MY_FREE)};
 
 	draft_copy(&d, old);
 	if (alter->kind == AST_CREATE_INDEX)

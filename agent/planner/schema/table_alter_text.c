@@ -88,6 +88,9 @@ void alter_read_again(struct draft *d)
 		column_again(d, &d->t.columns[d->order[i]]);
 	for (uint32_t i = 0; i < d->t.checks_n && !d->rc; i++) {
 		struct my_check *c = &d->t.checks[i];
+		uint32_t column = my_table_column(d->old, c->column);
+		if (column != NO_COLUMN)
+			c->column = d->t.columns[column].name;
 		if (read_again(d, &c->expression, "CHECK", c->name, false, &gone))
 			d->t.checks[n++] = *c;
 	}
@@ -114,6 +117,7 @@ static void convert_column(struct draft *d, struct my_column *c, const struct my
 	if (!my_type_text(c->type) || base == MY_JSON)
 		return;
 	c->type.collation = to->id;
+	c->flags &= ~(unsigned)MY_OWN_COLLATION;
 	if (base == MY_VARCHAR && c->type.length > 65535u / to->bytes_max)
 		draft_refuse(d, 1074, "42000",
 			     "Column length too big for column '%.*s' (max = %u); use BLOB or TEXT "

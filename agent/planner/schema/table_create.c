@@ -47,7 +47,11 @@ int my_table_create_filled(const struct ast *create, struct slice sql, uint16_t 
 			   const struct my_table *selected, struct ast_memory *memory,
 			   struct my_table *ret_table, struct err *e)
 {
-	struct draft d = {.sql = sql, .memory = memory, .e = e};
+	struct draft d = {.sql = sql,
+			  .memory = memory,
+			  .e = e,
+			  .compat = create->flags & AST_F_COMPAT,
+			  .stored = create->flags & AST_F_STORED};
 
 	d.t.name = ast_find(create, AST_TABLE)->text;
 	d.t.collation = collation;
@@ -67,6 +71,7 @@ int my_table_create_filled(const struct ast *create, struct slice sql, uint16_t 
 	if (!d.rc && d.order_n == 0)
 		draft_refuse(&d, 1113, "42000", "A table must have at least 1 column");
 	read_keys(&d, create);
+	draft_read_partitions(&d, ast_find(create, AST_PARTITIONED));
 	return draft_finish(&d, ret_table, NULL);
 }
 

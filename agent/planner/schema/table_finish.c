@@ -1,5 +1,6 @@
 /* What MySQL does to a table's definition in silence: names, the order of keys, flags. */
 #include "agent/planner/schema/draft.h"
+#include "common/mysql/temporary.h"
 #include "common/mysql/text.h"
 
 #include <stdio.h>
@@ -182,17 +183,20 @@ static int by_name(const void *a, const void *b)
 			     ((const struct my_foreign *)b)->name);
 }
 
-/* The number behind "t_ibfk_", or 0. */
-static unsigned foreign_number(const struct my_table *t, struct slice name)
+/* The number after the table's name and `between`, or 0. */
+static unsigned number_of(const struct my_table *t, const char *between, struct slice name)
 {
-	size_t n = t->name.n;
+	size_t n = t->name.n + strlen(between);
 
-	if (name.n <= n + 6 || name.n > n + 16 || !my_name_eq(slice_of(name.p, n), t->name) ||
-	    memcmp(name.p + n, "_ibfk_", 6) != 0)
+	if (name.n <= n || name.n > n + 9 || !my_name_eq(slice_of(name.p, t->name.n), t->name) ||
+	    !slice_begins(slice_from(name, t->name.n), between))
 		return 0;
 	unsigned number = 0;
-	for (size_t i = n + 6; i < name.n; i++)
-		number = number * 10 + (name.p[i] - '0') % 10u;
+	for (size_t i = n; i < name.n; i++) {
+		if (name.p[i] < '0' || name.p[i] > '9')
+			return 0;
+		number = number * 10 + (name.p[i] - (unsigned)'0');
+	}
 	return number;
 }
 
@@ -204,11 +208,63 @@ static bool foreign_named(const struct my_table *t, struct slice name)
 	return false;
 }
 
+static bool check_named(const struct my_table *t, uint32_t n, struct slice name)
+{
+	for (uint32_t i = 0; i < n; i++) {
+		if (t->checks[i].name.p && my_name_eq(t->checks[i].name, name))
+			return true;
+	}
+	return false;
+}
+
+int my_table_number_checks(struct my_table *t, struct ast_memory *memory, struct err *e)
+{
+	struct my_table shown = {.name = temporary_shown(t->name)};
+	unsigned number = 0;
+
+	for (uint32_t i = 0; i < t->checks_n; i++) {
+		unsigned n = number_of(&shown, "_chk_", t->checks[i].name);
+		number = n > number ? n : number;
+	}
+	for (uint32_t i = 0; i < t->checks_n; i++) {
+		while (!t->checks[i].name.p) {
+			struct slice name = numbered(memory, shown.name, "_chk_", ++number);
+			if (!name.p)
+				return err_set(e, ERR_NOMEM, "no memory for a check's name");
+			if (!check_named(t, t->checks_n, name))
+				t->checks[i].name = name;
+		}
+	}
+	return 0;
+}
+
+/* The old array may belong to a catalog. */
+static int rename_checks(struct my_table *t, struct slice name, struct ast_memory *memory,
+			 struct err *e)
+{
+	if (!t->checks_n || slice_eq(t->name, name))
+		return 0;
+	struct my_check *all = ast_allocate(memory, t->checks_n * sizeof *all);
+
+	if (!all)
+		return err_set(e, ERR_NOMEM, "no memory for a check's name");
+	t->checks = memcpy(all, t->checks, t->checks_n * sizeof *all);
+	for (uint32_t i = 0; i < t->checks_n; i++) {
+		unsigned number = number_of(t, "_chk_", all[i].name);
+		struct slice next = number ? numbered(memory, name, "_chk_", number) : all[i].name;
+		if (number && !next.p)
+			return err_set(e, ERR_NOMEM, "no memory for a check's name");
+		if (number && !check_named(t, t->checks_n, next))
+			all[i].name = next;
+	}
+	return 0;
+}
+
 int table_rename(struct my_table *t, struct slice name, struct ast_memory *memory, struct err *e)
 {
 	for (uint32_t i = 0; i < t->foreigns_n; i++) {
 		struct my_foreign *f = &t->foreigns[i];
-		unsigned number = foreign_number(t, f->name);
+		unsigned number = number_of(t, "_ibfk_", f->name);
 		if (!f->database.p && my_name_eq(f->table, t->name))
 			f->table = name;
 		struct slice next = number ? numbered(memory, name, "_ibfk_", number) : f->name;
@@ -217,8 +273,9 @@ int table_rename(struct my_table *t, struct slice name, struct ast_memory *memor
 		if (!foreign_named(t, next))
 			f->name = next;
 	}
+	int rc = rename_checks(t, name, memory, e);
 	t->name = name;
-	return 0;
+	return rc;
 }
 
 static int name_foreigns(struct my_table *t, struct ast_memory *memory, struct err *e)
@@ -226,7 +283,7 @@ static int name_foreigns(struct my_table *t, struct ast_memory *memory, struct e
 	unsigned number = 0;
 
 	for (uint32_t i = 0; i < t->foreigns_n; i++) {
-		unsigned n = foreign_number(t, t->foreigns[i].name);
+		unsigned n = number_of(t, "_ibfk_", t->foreigns[i].name);
 		number = n > number ? n : number;
 	}
 	for (uint32_t i = 0; i < t->foreigns_n; i++) {
@@ -248,15 +305,6 @@ static int name_foreigns(struct my_table *t, struct ast_memory *memory, struct e
 	if (t->foreigns_n > 1)
 		qsort(t->foreigns, t->foreigns_n, sizeof *t->foreigns, by_name);
 	return 0;
-}
-
-static bool check_named(const struct my_table *t, uint32_t n, struct slice name)
-{
-	for (uint32_t i = 0; i < n; i++) {
-		if (t->checks[i].name.p && my_name_eq(t->checks[i].name, name))
-			return true;
-	}
-	return false;
 }
 
 static int name_checks(struct my_table *t, struct ast_memory *memory, struct err *e)

@@ -24,7 +24,7 @@ void my_table_note(const struct my_table *t, struct buf *b)
 	struct buf text;
 
 	buf_init(&text, NOTE_BYTES_MAX);
-	my_table_print_stored(t, &text);
+	my_table_print(t, MY_FORM_STORED, &text);
 	buf_printf(b, MARK_NOTE "%s", t->legacy ? "" : MARK_FORMAT_2);
 	if (t->added_from)
 		buf_printf(b, MARK_ADDED "%u\n", t->added_from);
@@ -151,6 +151,8 @@ int my_table_of_note(struct slice sqlite, struct slice name, const struct slice 
 		return err_set(e, ERR_NOMEM, "no memory for a table's definition");
 	text = marks_unescape(text, space);
 	int rc = parse_statement(text, &options, &at, memory, &create, e);
+	if (rc == 1)
+		create->flags |= AST_F_STORED;
 	if (rc == 1 && create->kind == AST_CREATE_TABLE && slice_begins(sqlite, "CREATE VIEW"))
 		rc = create_view(create, text, memory, &t, e);
 	else if (rc == 1 && create->kind == AST_CREATE_TABLE)

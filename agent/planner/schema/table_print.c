@@ -1,6 +1,10 @@
 /* SHOW CREATE TABLE. */
+#include "agent/planner/parse/parse.h"
 #include "agent/planner/schema/table.h"
 #include "common/mysql/number.h"
+
+#include <ctype.h>
+#include <string.h>
 
 static void put(struct buf *b, const char *s)
 {
@@ -12,12 +16,78 @@ static void put_slice(struct buf *b, struct slice s)
 	buf_append(b, s.p, s.n);
 }
 
-static void put_collation(struct buf *b, const struct my_table *t, struct my_type type)
+bool my_name_needs_quotes(struct slice name)
 {
-	const struct my_collation *c = collation_of(type.collation);
+	for (size_t i = 0; i < name.n; i++)
+		if (!isalpha(name.p[i]) && name.p[i] != '_' && !(i && isdigit(name.p[i])))
+			return true;
+	return !name.n || name.p[0] == '_' || word_of(name.p, name.n) > S_LAST;
+}
 
-	if (c && my_type_text(type) && type.base != MY_JSON && type.collation != t->collation)
-		buf_printf(b, " CHARACTER SET %s COLLATE %s", c->charset, c->name);
+void my_collation_show(const struct my_collation *c, unsigned form, struct buf *b)
+{
+	const char *other = form & MY_FORM_DUMP ? collation_for_mysql(c)->name : c->name;
+
+	if (other == c->name)
+		put(b, c->name);
+	else
+		buf_printf(b, LEXER_ONLY_MYSQL "%s */ " LEXER_NOT_MYSQL "%s */", other, c->name);
+}
+
+/* Is it MySQL's default for its character set? */
+static bool is_implied(const struct my_collation *c)
+{
+	return strcmp(c->charset, "utf8mb4") == 0 ? strcmp(c->name, "utf8mb4_0900_ai_ci") == 0
+						  : c->is_default;
+}
+
+static void put_collation(struct buf *b, const struct my_table *t, const struct my_column *column,
+			  unsigned form)
+{
+	const struct my_collation *c = collation_of(column->type.collation);
+	bool own = c != collation_of(t->collation) ||
+		   (column->flags & MY_OWN_COLLATION && form & (MY_FORM_MYSQL | MY_FORM_STORED));
+
+	if (!c || !my_type_text(column->type) || column->type.base == MY_JSON)
+		return;
+	if (own && !column->mariadb_type)
+		buf_printf(b, " CHARACTER SET %s", c->charset);
+	if (own || (form & MY_FORM_MYSQL && !is_implied(c))) {
+		put(b, " COLLATE ");
+		my_collation_show(c, form, b);
+	}
+}
+
+void my_type_show(struct my_type t, bool mysql, struct buf *b)
+{
+	bool boolean = t.base == MY_TINYINT && t.length == 1 && !t.is_unsigned;
+
+	if (mysql && my_type_whole(t) && t.base != MY_BIT && !t.zerofill && !boolean)
+		buf_printf(b, "%s%s", my_type_name(t), t.is_unsigned ? " unsigned" : "");
+	else
+		my_type_print(t, b);
+}
+
+/* A dump keeps an unusual display width for MariaDB. */
+static void put_type(struct buf *b, const struct my_table *t, const struct my_column *c,
+		     unsigned form)
+{
+	uint32_t width =
+		my_type(c->type.base).length - (c->type.is_unsigned && c->type.base < MY_BIGINT);
+	bool two = c->mariadb_type && form & MY_FORM_DUMP;
+
+	put(b, two ? LEXER_ONLY_MYSQL : "");
+	if (c->mariadb_type && form == MY_FORM_STORED && my_type_text(c->type))
+		put(b, word_text(c->mariadb_type));
+	else
+		my_type_show(c->type,
+			     form & MY_FORM_MYSQL &&
+				     (!(form & MY_FORM_DUMP) || c->type.length == width),
+			     b);
+	if (two)
+		buf_printf(b, " */ " LEXER_NOT_MYSQL "%s */", word_text(c->mariadb_type));
+	else
+		put_collation(b, t, c, form);
 }
 
 /* A number's digits, filled up with zeros to the column's width. */
@@ -38,6 +108,13 @@ bool my_default_is_hex(const struct my_column *c)
 	return false;
 }
 
+static void put_hex(struct buf *b, struct slice bytes)
+{
+	put(b, "0x");
+	for (size_t i = 0; i < bytes.n; i++)
+		buf_printf(b, "%02X", bytes.p[i]);
+}
+
 void my_default_print(const struct my_column *c, struct buf *b)
 {
 	char bits[NUMBER_DIGITS_MAX];
@@ -53,24 +130,132 @@ void my_default_print(const struct my_column *c, struct buf *b)
 	} else if (my_type_number(c->type)) {
 		put_number(b, c->type, c->value);
 	} else if (my_default_is_hex(c)) {
-		put(b, "0x");
-		for (size_t i = 0; i < c->value.n; i++)
-			buf_printf(b, "%02X", c->value.p[i]);
+		put_hex(b, c->value);
 	} else {
 		my_text_print(c->value, b);
 	}
 }
 
-static void put_column(struct buf *b, const struct my_table *t, const struct my_column *c)
+static bool is_large(struct my_type t)
+{
+	return (t.base >= MY_TINYTEXT && t.base <= MY_LONGTEXT) ||
+	       (t.base >= MY_TINYBLOB && t.base <= MY_LONGBLOB);
+}
+
+static bool defaults_to_now(const struct my_column *c)
+{
+	return c->flags & MY_DEFAULT_IS_SQL && !c->enclosed.p &&
+	       slice_begins(c->value, "current_timestamp(") &&
+	       (c->type.base == MY_DATETIME || c->type.base == MY_TIMESTAMP);
+}
+
+bool my_default_is_generated(const struct my_column *c)
+{
+	return c->flags & MY_HAS_DEFAULT &&
+	       (c->enclosed.p || c->flags & MY_DEFAULT_IS_SQL ||
+		(c->value.p &&
+		 (is_large(c->type) || c->type.base == MY_JSON || c->type.base == MY_GEOMETRY)));
+}
+
+static void put_now(struct buf *b, struct my_type t, unsigned form)
+{
+	put(b, form & MY_FORM_MYSQL ? "CURRENT_TIMESTAMP" : "current_timestamp");
+	if (t.scale)
+		buf_printf(b, "(%u)", t.scale);
+	else
+		put(b, form & MY_FORM_MYSQL ? "" : "()");
+}
+
+static void put_generated_default(struct buf *b, const struct my_column *c, unsigned form)
+{
+	if (c->enclosed.p || c->flags & MY_DEFAULT_IS_SQL)
+		my_expression_show(c->enclosed.p ? c->enclosed : c->value, form | MY_FORM_MYSQL, b);
+	else
+		my_default_print(c, b);
+}
+
+void my_default_show(const struct my_column *c, struct buf *b)
+{
+	if (defaults_to_now(c))
+		put_now(b, c->type, MY_FORM_MYSQL);
+	else if (my_default_is_generated(c))
+		put_generated_default(b, c, MY_FORM_MYSQL);
+	else if (my_type_number(c->type))
+		my_default_print(c, b);
+	else if (my_type_binary(c->type) && c->value.n)
+		put_hex(b, slice_of(c->value.p, strnlen((const char *)c->value.p, c->value.n)));
+	else
+		put_slice(b, c->value);
+}
+
+static void put_default(struct buf *b, const struct my_column *c, unsigned form)
+{
+	bool mysql = form & MY_FORM_MYSQL;
+	bool quoted = mysql && c->value.p && my_type_number(c->type) && c->type.base != MY_BIT;
+
+	if (mysql && is_large(c->type) && !my_default_is_generated(c))
+		return;
+	put(b, " DEFAULT ");
+	if (form == MY_FORM_STORED && c->enclosed.p) {
+		put_slice(b, c->enclosed);
+	} else if (mysql && defaults_to_now(c)) {
+		put_now(b, c->type, form);
+	} else if (form & (MY_FORM_MYSQL | MY_FORM_DUMP) && my_default_is_generated(c) &&
+		   !defaults_to_now(c)) {
+		put(b, "(");
+		put_generated_default(b, c, form);
+		put(b, ")");
+	} else {
+		put(b, quoted ? "'" : "");
+		my_default_print(c, b);
+		put(b, quoted ? "'" : "");
+	}
+}
+
+static void put_condition(struct buf *b, struct slice expression, unsigned form)
+{
+	put(b, " CHECK (");
+	my_expression_show(expression, form, b);
+	put(b, ")");
+}
+
+/* The check of the table that is printed in a column, as MariaDB needs it for JSON; or NULL. */
+static const struct my_check *check_in(const struct my_table *t, struct slice column, unsigned form)
+{
+	uint32_t at = column.n && t->checks_n ? my_table_column(t, column) : UINT32_MAX;
+
+	if (at == UINT32_MAX || t->columns[at].check.p || !(form & (MY_FORM_DUMP | MY_FORM_STORED)))
+		return NULL;
+	for (uint32_t i = 0; i < t->checks_n; i++)
+		if (my_name_eq(t->checks[i].column, column) && !t->checks[i].ignored)
+			return &t->checks[i];
+	return NULL;
+}
+
+static void put_column_check(struct buf *b, const struct my_table *t, const struct my_column *c,
+			     unsigned form)
+{
+	const struct my_check *check = check_in(t, c->name, form);
+
+	if (check && !check->shares_name) {
+		put(b, form & MY_FORM_DUMP ? " /*!80016 CONSTRAINT " : " CONSTRAINT ");
+		my_name_print(check->name, b);
+		put(b, form & MY_FORM_DUMP ? " */" : "");
+	}
+	if (check || c->check.p)
+		put_condition(b, check ? check->expression : c->check, form);
+}
+
+static void put_column(struct buf *b, const struct my_table *t, const struct my_column *c,
+		       unsigned form)
 {
 	put(b, "  ");
 	my_name_print(c->name, b);
 	put(b, " ");
-	my_type_print(c->type, b);
-	put_collation(b, t, c->type);
+	put_type(b, t, c, form);
 	if (c->generated.p) {
 		put(b, " GENERATED ALWAYS AS (");
-		put_slice(b, c->generated);
+		my_expression_show(c->generated, form, b);
 		put(b, c->flags & MY_STORED ? ") STORED" : ") VIRTUAL");
 		put(b, c->flags & MY_NOT_NULL && !t->legacy ? " NOT NULL" : "");
 	} else if (c->flags & MY_NOT_NULL) {
@@ -78,29 +263,23 @@ static void put_column(struct buf *b, const struct my_table *t, const struct my_
 	} else if (c->type.base == MY_TIMESTAMP) {
 		put(b, " NULL");
 	}
-	if (c->flags & MY_INVISIBLE)
+	if (c->flags & MY_INVISIBLE && !(form & MY_FORM_MYSQL))
 		put(b, " INVISIBLE");
-	if (c->flags & MY_HAS_DEFAULT && !c->generated.p) {
-		put(b, " DEFAULT ");
-		my_default_print(c, b);
-	}
+	if (c->flags & MY_HAS_DEFAULT && !c->generated.p)
+		put_default(b, c, form);
 	if (c->flags & MY_NOW_ON_UPDATE) {
-		put(b, " ON UPDATE current_timestamp(");
-		if (c->type.scale)
-			buf_printf(b, "%u", c->type.scale);
-		put(b, ")");
+		put(b, " ON UPDATE ");
+		put_now(b, c->type, form);
 	}
 	if (c->flags & MY_AUTO_INCREMENT)
 		put(b, " AUTO_INCREMENT");
+	if (c->flags & MY_INVISIBLE && form & MY_FORM_MYSQL)
+		put(b, form & MY_FORM_DUMP ? " INVISIBLE" : " /*!80023 INVISIBLE */");
 	if (c->comment.n) {
 		put(b, " COMMENT ");
 		my_text_print(c->comment, b);
 	}
-	if (c->check.p) {
-		put(b, " CHECK (");
-		put_slice(b, c->check);
-		put(b, ")");
-	}
+	put_column_check(b, t, c, form);
 }
 
 bool my_column_is_hidden(const struct my_column *c)
@@ -109,7 +288,8 @@ bool my_column_is_hidden(const struct my_column *c)
 	       slice_continues_nocase(c->name, MY_HIDDEN_PREFIX);
 }
 
-static void put_key(struct buf *b, const struct my_table *t, const struct my_key *key, bool hides)
+static void put_key(struct buf *b, const struct my_table *t, const struct my_key *key,
+		    unsigned form)
 {
 	static const char *const kinds[] = {[MY_PRIMARY] = "PRIMARY KEY",
 					    [MY_UNIQUE] = "UNIQUE KEY ",
@@ -126,27 +306,36 @@ static void put_key(struct buf *b, const struct my_table *t, const struct my_key
 		put(b, i ? "," : "");
 		const struct my_column *c =
 			p->column < t->columns_n ? &t->columns[p->column] : NULL;
-		if (c && hides && my_column_is_hidden(c))
-			buf_printf(b, "(%.*s)", (int)c->generated.n, (const char *)c->generated.p);
-		else if (c)
+		if (c && form != MY_FORM_STORED && my_column_is_hidden(c)) {
+			put(b, "(");
+			my_expression_show(c->generated, form, b);
+			put(b, ")");
+		} else if (c) {
 			my_name_print(c->name, b);
-		else
+		} else {
 			put_slice(b, p->expression);
+		}
 		if (p->length)
 			buf_printf(b, "(%u)", p->length);
 		put(b, p->desc ? " DESC" : "");
 	}
-	put(b, key->hash ? ") USING HASH" : key->btree ? ") USING BTREE" : ")");
+	bool hash = key->hash && (form != MY_FORM_MYSQL || slice_is(t->engine, "MEMORY"));
+	put(b, hash ? ") USING HASH" : key->btree ? ") USING BTREE" : ")");
 	if (key->comment.n) {
 		put(b, " COMMENT ");
 		my_text_print(key->comment, b);
 	}
-	put(b, key->invisible ? " IGNORED" : "");
+	if (key->invisible)
+		put(b, form & MY_FORM_DUMP    ? " /*!80000 INVISIBLE */ /*M!100600 IGNORED */"
+		       : form & MY_FORM_MYSQL ? " /*!80000 INVISIBLE */"
+					      : " IGNORED");
 }
 
-void my_foreign_print(const struct my_table *t, const struct my_foreign *f, struct buf *b)
+static void put_foreign(struct buf *b, const struct my_table *t, const struct my_foreign *f,
+			unsigned form)
 {
-	static const char *const actions[] = {[MY_NO_ACTION] = "NO ACTION",
+	static const char *const actions[] = {[MY_RESTRICT] = "RESTRICT",
+					      [MY_NO_ACTION] = "NO ACTION",
 					      [MY_CASCADE] = "CASCADE",
 					      [MY_SET_NULL] = "SET NULL",
 					      [MY_SET_DEFAULT] = "SET DEFAULT"};
@@ -170,13 +359,40 @@ void my_foreign_print(const struct my_table *t, const struct my_foreign *f, stru
 		my_name_print(f->to[i], b);
 	}
 	put(b, ")");
-	if (f->on_delete != MY_RESTRICT)
-		buf_printf(b, " ON DELETE %s", actions[f->on_delete]);
-	if (f->on_update != MY_RESTRICT)
-		buf_printf(b, " ON UPDATE %s", actions[f->on_update]);
+	/* Each server omits its own default. */
+	for (int i = 0; i < 2; i++) {
+		enum my_action action = i ? f->on_update : f->on_delete;
+		if (action == MY_RESTRICT ? form && f->says_restrict[i]
+					  : action != MY_NO_ACTION || form != MY_FORM_MYSQL)
+			buf_printf(b, " ON %s %s", i ? "UPDATE" : "DELETE", actions[action]);
+	}
 }
 
-static void put_options(struct buf *b, const struct my_table *t)
+void my_foreign_print(const struct my_table *t, const struct my_foreign *f, struct buf *b)
+{
+	put_foreign(b, t, f, 0);
+}
+
+static void put_option_list(struct buf *b, struct slice list, unsigned form)
+{
+	static const char *const mariadb[] = {"PAGE_", "TRANSACTIONAL", "ENCRYPTED", "ENCRYPTION_",
+					      "ROW_FORMAT=PAGE"};
+
+	while (list.n) {
+		const uint8_t *end = memchr(list.p, ' ', list.n);
+		struct slice one = slice_of(list.p, end ? (size_t)(end - list.p) : list.n);
+		bool hidden = false;
+		for (size_t i = 0; form & (MY_FORM_DUMP | MY_FORM_MYSQL) &&
+				   i < sizeof mariadb / sizeof mariadb[0];
+		     i++)
+			hidden |= slice_begins(one, mariadb[i]);
+		buf_printf(b, hidden ? " " LEXER_NOT_MYSQL "%.*s */" : " %.*s", (int)one.n,
+			   (const char *)one.p);
+		list = slice_from(list, one.n + (end != NULL));
+	}
+}
+
+static void put_options(struct buf *b, const struct my_table *t, unsigned form)
 {
 	const struct my_collation *c = collation_of(t->collation);
 
@@ -187,53 +403,58 @@ static void put_options(struct buf *b, const struct my_table *t)
 		put(b, "InnoDB");
 	if (t->auto_increment > 1 && my_table_numbered(t) != UINT32_MAX)
 		buf_printf(b, " AUTO_INCREMENT=%llu", (unsigned long long)t->auto_increment);
-	if (c && c->id == COLLATION_BINARY)
-		put(b, " DEFAULT CHARSET=binary");
-	else if (c)
-		buf_printf(b, " DEFAULT CHARSET=%s COLLATE=%s", c->charset, c->name);
-	if (t->options.n) {
-		put(b, " ");
-		put_slice(b, t->options);
+	if (c)
+		buf_printf(b, " DEFAULT CHARSET=%s", c->charset);
+	if (c && c->id != COLLATION_BINARY &&
+	    !(form & MY_FORM_MYSQL && c->is_default && is_implied(c))) {
+		put(b, " COLLATE=");
+		my_collation_show(c, form, b);
 	}
+	put_option_list(b, t->options, form);
+	if (form)
+		put_option_list(b, t->engine_options, form);
 	if (t->comment.n) {
 		put(b, " COMMENT=");
 		my_text_print(t->comment, b);
 	}
+	if (t->partitions.n && form) {
+		put(b, form == MY_FORM_STORED ? "\n" : "\n/*!50100 ");
+		put_slice(b, t->partitions);
+		put(b, form == MY_FORM_STORED ? "" : " */");
+	}
 }
 
-static void put_table(const struct my_table *t, struct buf *b, bool hides)
+/* In MySQL the name must be unique in the database, so a dump lets it choose another one. */
+static void put_check(struct buf *b, const struct my_check *check, unsigned form)
+{
+	bool hides = check->shares_name && !slice_has(check->name, "*/");
+
+	put(b, hides ? ",\n  CONSTRAINT " LEXER_NOT_MYSQL : ",\n  CONSTRAINT ");
+	my_name_print(check->name, b);
+	put(b, hides ? " */" : "");
+	put_condition(b, check->expression, form);
+	put(b, check->ignored ? " /*!80016 NOT ENFORCED */" : "");
+}
+
+void my_table_print(const struct my_table *t, unsigned form, struct buf *b)
 {
 	put(b, "CREATE TABLE ");
 	my_name_print(t->name, b);
 	put(b, " (\n");
 	for (uint32_t i = 0; i < t->columns_n; i++) {
-		if (hides && my_column_is_hidden(&t->columns[i]))
+		if (form != MY_FORM_STORED && my_column_is_hidden(&t->columns[i]))
 			continue;
 		put(b, i ? ",\n" : "");
-		put_column(b, t, &t->columns[i]);
+		put_column(b, t, &t->columns[i], form);
 	}
 	for (uint32_t i = 0; i < t->keys_n; i++)
-		put_key(b, t, &t->keys[i], hides);
+		put_key(b, t, &t->keys[i], form);
 	for (uint32_t i = 0; i < t->foreigns_n; i++) {
 		put(b, ",\n  ");
-		my_foreign_print(t, &t->foreigns[i], b);
+		put_foreign(b, t, &t->foreigns[i], form);
 	}
-	for (uint32_t i = 0; i < t->checks_n; i++) {
-		put(b, ",\n  CONSTRAINT ");
-		my_name_print(t->checks[i].name, b);
-		put(b, " CHECK (");
-		put_slice(b, t->checks[i].expression);
-		put(b, t->checks[i].ignored ? ") /*!80016 NOT ENFORCED */" : ")");
-	}
-	put_options(b, t);
-}
-
-void my_table_print(const struct my_table *t, struct buf *b)
-{
-	put_table(t, b, true);
-}
-
-void my_table_print_stored(const struct my_table *t, struct buf *b)
-{
-	put_table(t, b, false);
+	for (uint32_t i = 0; i < t->checks_n; i++)
+		if (check_in(t, t->checks[i].column, form) != &t->checks[i])
+			put_check(b, &t->checks[i], form);
+	put_options(b, t, form);
 }

@@ -58,6 +58,29 @@ static const char *connection_of(const struct definition *d)
 					: "utf8mb4_bin";
 }
 
+/* As MySQL shows it: a string always has its character set. */
+static void put_result_type(struct emit *m, const struct definition *d, struct slice sql,
+			    const struct ast *type)
+{
+	struct my_type t;
+	struct err ignored;
+
+	if (emit_is_dump(m) || !m->c->session->variables->defaults.compat ||
+	    my_type_read(type, d->collation, d->name, m->memory, &t, &ignored)) {
+		emit_slice(m, slice_of(sql.p + type->at, type->n));
+		return;
+	}
+	const struct my_collation *c = collation_of(t.collation);
+	my_type_show(t, true, m->out);
+	if (!my_type_text(t) || t.base == MY_JSON)
+		return;
+	emit_printf(m, " CHARSET %s", c->charset);
+	if (c->id != MYSQL_COLLATION_ID &&
+	    (!c->is_default || (c->id == COLLATION_GENERAL_CI &&
+				(ast_option(type, W_COLLATE) || !ast_option(type, W_CHARSET)))))
+		emit_printf(m, " COLLATE %s", c->name);
+}
+
 /* With its characteristics in MySQL's order. */
 static struct slice definition_of(struct emit *m, const struct definition *d)
 {
@@ -71,11 +94,15 @@ static struct slice definition_of(struct emit *m, const struct definition *d)
 	const struct ast *part = x->first, *comment = ast_option(x, W_COMMENT);
 	while (part->next && part->kind != AST_OPTION)
 		part = part->next;
-	struct slice head = slice_of(sql.p, part->at);
+	const struct ast *type = ast_find(x, AST_TYPE);
+	struct slice head = slice_of(sql.p, type ? type->at : part->at);
 	slice_take(&head, "CREATE ");
-	while (slice_ends(head, " ") || slice_ends(head, "\n"))
+	while (!type && (slice_ends(head, " ") || slice_ends(head, "\n")))
 		head.n--;
-	EMIT(m, "CREATE $s$s\n", definer_clause(m, &d->attributes), head);
+	EMIT(m, "CREATE $s$s", definer_clause(m, &d->attributes), head);
+	if (type)
+		put_result_type(m, d, sql, type);
+	emit_put(m, "\n");
 	if (strcmp(access_of(x), "CONTAINS SQL") != 0)
 		emit_printf(m, "    %s\n", access_of(x));
 	emit_put(m, is_deterministic(x) ? "    DETERMINISTIC\n" : "");

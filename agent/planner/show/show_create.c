@@ -6,16 +6,8 @@
 #include "agent/planner/show/schema.h"
 #include "agent/planner/show/show.h"
 
-#include <ctype.h>
+#include <stdlib.h>
 #include <string.h>
-
-static bool needs_quotes(struct slice name)
-{
-	for (size_t i = 0; i < name.n; i++)
-		if (!isalpha(name.p[i]) && name.p[i] != '_' && !(i && isdigit(name.p[i])))
-			return true;
-	return !name.n || name.p[0] == '_' || word_of(name.p, name.n) > S_LAST;
-}
 
 /* With sql_quote_show_create = 0, removes the quotes from names that need none. */
 static void unquote(const struct emit *m, struct buf *text)
@@ -26,7 +18,8 @@ static void unquote(const struct emit *m, struct buf *text)
 	struct lexeme t;
 
 	while ((t = lexer_next(&l)).kind != LEXEME_END && t.kind != LEXEME_BAD) {
-		if (t.text.p[0] != '`' || needs_quotes(slice_of(t.text.p + 1, t.text.n - 2)))
+		if (t.text.p[0] != '`' ||
+		    my_name_needs_quotes(slice_of(t.text.p + 1, t.text.n - 2)))
 			continue;
 		uint8_t *name = text->data + (t.text.p - text->data);
 		memmove(name, name + 1, t.text.n - 2);
@@ -120,11 +113,60 @@ static void put_next_id(struct emit *m, const struct my_table *t)
 	emit_printf(m, "),1),%llu) n) WHERE n>1),'')||", (unsigned long long)t->auto_increment);
 }
 
+static unsigned form_of(const struct emit *m)
+{
+	return (m->c->session->variables->defaults.compat ? MY_FORM_MYSQL : 0u) |
+	       (emit_is_dump(m) ? MY_FORM_DUMP : 0u);
+}
+
+/* For checks and foreign keys, whose first member is their name. */
+static int by_name(const void *a, const void *b)
+{
+	return weights_compare(WEIGHTS_GENERAL, *(const struct slice *)a, *(const struct slice *)b);
+}
+
+static bool other_has_check(struct emit *m, const struct catalog *c, const struct my_table *t,
+			    struct slice name)
+{
+	for (const struct catalog_table *o = c->tables; o < c->tables + c->tables_n && emit_ok(m);
+	     o++) {
+		emit_spend(m, o->table.checks_n);
+		for (uint32_t i = 0; i < o->table.checks_n && &o->table != t; i++)
+			if (my_name_eq(o->table.checks[i].name, name))
+				return true;
+	}
+	return false;
+}
+
+/* A copy whose constraints are ready to be printed. */
+static struct my_table arranged(struct emit *m, const struct catalog *c, const struct my_table *t)
+{
+	struct my_table copy = *t;
+	unsigned form = form_of(m);
+
+	copy.checks = emit_memory(m, (t->checks_n + 1) * sizeof *t->checks);
+	copy.foreigns = emit_memory(m, (t->foreigns_n + 1) * sizeof *t->foreigns);
+	if (!c || !copy.checks || !copy.foreigns)
+		return *t;
+	for (uint32_t i = 0; i < t->foreigns_n; i++)
+		copy.foreigns[i] = t->foreigns[i];
+	for (uint32_t i = 0; i < t->checks_n; i++) {
+		copy.checks[i] = t->checks[i];
+		copy.checks[i].shares_name =
+			form & MY_FORM_DUMP && other_has_check(m, c, t, t->checks[i].name);
+	}
+	if (form == MY_FORM_MYSQL) {
+		qsort(copy.checks, copy.checks_n, sizeof *copy.checks, by_name);
+		qsort(copy.foreigns, copy.foreigns_n, sizeof *copy.foreigns, by_name);
+	}
+	return copy;
+}
+
 static void show_table(struct emit *m, const struct catalog *c, const struct catalog_table *stored)
 {
 	const struct my_table *t = &stored->table;
 	uint32_t column = my_table_numbered(t);
-	struct my_table plain = *t, numbered = *t;
+	struct my_table plain = arranged(m, c, t), numbered = plain;
 	struct buf text, other;
 	size_t n = 0;
 
@@ -133,8 +175,8 @@ static void show_table(struct emit *m, const struct catalog *c, const struct cat
 	numbered.auto_increment = 2;
 	buf_init(&text, PLAN_SQL_BYTES_MAX);
 	buf_init(&other, PLAN_SQL_BYTES_MAX);
-	my_table_print(&plain, &text);
-	my_table_print(&numbered, &other);
+	my_table_print(&plain, form_of(m), &text);
+	my_table_print(&numbered, form_of(m), &other);
 	unquote(m, &text);
 	unquote(m, &other);
 	/* They differ where the number belongs. */
@@ -177,8 +219,15 @@ static void show_schema(struct emit *m, struct slice name, bool if_not_exists)
 	buf_printf(&text, "CREATE DATABASE ");
 	buf_printf(&text, if_not_exists ? "/*!32312 IF NOT EXISTS*/ " : "");
 	my_name_print(slice_str(known), &text);
-	buf_printf(&text, " /*!40100 DEFAULT CHARACTER SET %s COLLATE %s */", collation->charset,
-		   collation->name);
+	buf_printf(&text, " /*!40100 DEFAULT CHARACTER SET %s", collation->charset);
+	if (emit_shows_all(m) && collation_for_mysql(collation) != collation) {
+		buf_printf(&text, " */ COLLATE ");
+		my_collation_show(collation, MY_FORM_DUMP, &text);
+	} else {
+		buf_printf(&text, " COLLATE %s */", collation->name);
+	}
+	if (form_of(m) & MY_FORM_MYSQL)
+		buf_printf(&text, " /*!80016 DEFAULT ENCRYPTION='N' */");
 	database_put_options(m, known, &text);
 	unquote(m, &text);
 	put_row(m, "Database", slice_str(known), &text);

@@ -58,10 +58,10 @@ def copy(source, target, database, tool, options=EVERYTHING):
     client = Client(target)
     query(client, f'DROP DATABASE IF EXISTS {quoted(database)}')
     if '--databases' in options:
-        call(TOOLS[tool][1], target, text=text)
+        call(TOOLS[tool][1], target, '--comments', text=text)
     else:
         query(client, create)
-        call(TOOLS[tool][1], target, database, text=text)
+        call(TOOLS[tool][1], target, '--comments', database, text=text)
 
 
 def rows(client, table):
