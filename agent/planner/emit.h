@@ -76,6 +76,7 @@ struct emit {
 	bool has_hidden;	       /* a table with a key on an expression has been named */
 	uint16_t collation;	       /* of literals; 0: the session's */
 	struct scope_table *locals;    /* a trigger's variables, NEW and OLD */
+	struct compiling *compiling;   /* routine/compile.h */
 	struct slice missing_function; /* that a trigger calls */
 	struct slice guard;	       /* a trigger's write happens only if this is true */
 	const struct catalog *fires; /* the statement writes to this database, which has triggers */

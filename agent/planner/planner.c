@@ -555,7 +555,10 @@ int plan_next(struct plan *d, struct slice sql, size_t *at, const struct plan_co
 	size_t from = *at;
 
 	own.shard = &choice;
+	own.functions_assign = &(bool){false};
 	int rc = plan_text(d, sql, at, &own, e);
+	if (rc < 0 && *own.functions_assign)
+		rc = plan_text(d, sql, at, &own, e);
 	if (!choice.name[0])
 		return rc;
 	*at = from;

@@ -8,6 +8,7 @@
 #include "agent/store/run/define.h"
 #include "agent/store/run/each_row.h"
 #include "agent/store/run/false_ties.h"
+#include "agent/store/run/nested.h"
 #include "agent/store/run/numbering.h"
 #include "agent/store/run/statistics.h"
 #include "agent/store/snapshot/snapshot.h"
@@ -34,6 +35,7 @@ static int opened(struct namespace *ns, struct err *e)
 	ns->applier.before_text = online_before_drop;
 	ns->applier.before_text_ctx = ns;
 	ns->capture.reserve = reserve_note;
+	interpreter_allow_writes(&ns->connection, nested_run, ns);
 	return false_ties_register(&ns->connection, e) ? e->code : online_open(ns, e);
 }
 

@@ -35,21 +35,20 @@ is "$(client $((base + 3)) -B -e "SELECT GET_LOCK('a', 0), IS_USED_LOCK('b')" | 
 like "$(client $((base + 3)) -e 'SELECT PERCENTILE_CONT(0.5) OVER ()' 2>&1)" 'ERROR 1064' \
 	'a percentile needs WITHIN GROUP'
 doubled=$(printf 'SET a = a + a; %.0s' {1..40})
-like "$(client $((base + 3)) --force main 2>&1 <<EOF | tr '\n' ' '
+is "$(client $((base + 3)) -N --force main 2>&1 <<EOF | tr '\n' ' '
 DELIMITER //
 CREATE FUNCTION reading(a INT) RETURNS INT RETURN (SELECT COUNT(*) FROM p WHERE i = a)//
-CREATE FUNCTION doubling(a INT) RETURNS INT BEGIN $doubled RETURN a; END//
-SELECT reading(MAX(i)) FROM p//
-SELECT doubling(MAX(i)) FROM p//
+CREATE FUNCTION doubling(a BIGINT) RETURNS BIGINT BEGIN $doubled RETURN a; END//
+SELECT reading(MAX(i)) = (SELECT COUNT(*) FROM p WHERE i = (SELECT MAX(i) FROM p)) FROM p//
+SELECT doubling(COUNT(*) + 1) DIV (COUNT(*) + 1) FROM p//
 EOF
-)" "ERROR 1235 .*'FUNCTION reading for each group'.*ERROR 1235 .*'FUNCTION doubling for each group'" \
-	'a function that cannot take an aggregate is named'
-is "$(client $((base + 3)) --force main 2>&1 <<'EOF' | grep -c "ERROR 1235 .*for each group"
+)" "1 $((1 << 40)) " 'functions with queries and with many steps take an aggregate'
+is "$(client $((base + 3)) --force main 2>&1 <<'EOF' | grep -cx 0
 DELIMITER //
-CREATE FUNCTION twice(a INT, r DOUBLE) RETURNS DOUBLE RETURN a + r - r//
-CREATE FUNCTION kept(a INT, r DOUBLE) RETURNS DOUBLE BEGIN DECLARE b DOUBLE DEFAULT r; RETURN a + b - b; END//
-SELECT twice(MAX(i), RAND()) FROM p//
-SELECT kept(MAX(i), RAND()) FROM p//
+CREATE FUNCTION twice(a INT, r DOUBLE) RETURNS DOUBLE RETURN a * (r - r)//
+CREATE FUNCTION kept(a INT, r DOUBLE) RETURNS DOUBLE BEGIN DECLARE b DOUBLE DEFAULT r; RETURN a * (b - b); END//
+SELECT twice(COUNT(*) + 1, RAND()) FROM p//
+SELECT kept(COUNT(*) + 1, RAND()) FROM p//
 EOF
 )" 2 'beside an aggregate, a random argument does not get several values'
 like "$(client $((base + 3)) main -e "$(printf 'SELECT i FROM (%.0s' {1..30}) SELECT i FROM p

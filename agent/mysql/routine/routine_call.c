@@ -1,6 +1,8 @@
 /* Begins and ends calls. */
 #include "agent/mysql/routine/routine_state.h"
 
+#include "agent/planner/routine/called.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -61,15 +63,6 @@ static bool find_target(const struct routines *r, struct frame *f, const struct 
 	return ret->variable.p || ret->local != CODE_NONE || ret->sent;
 }
 
-static const struct ast *first_argument(const struct ast *call)
-{
-	const struct ast *list = ast_find(call, AST_LIST), *x = call->first;
-
-	if (call->kind == AST_INVOKE)
-		return list ? list->first : NULL;
-	return x && x->kind == AST_QUALIFIER ? x->next : x;
-}
-
 /* UINT64_MAX: it has none. */
 static uint64_t first_param(const struct ast *x)
 {
@@ -104,7 +97,7 @@ static void put_arguments(struct frame *f, const char *sql, const struct ast *fi
 
 static bool take_arguments(struct routines *r, struct frame *f, const struct call_site *site)
 {
-	const struct ast *first = first_argument(site->x),
+	const struct ast *first = called_arguments(site->x),
 			 *parameter = ast_find(f->code.create, AST_PARAMETER);
 	uint32_t n = 0;
 

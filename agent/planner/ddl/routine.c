@@ -108,7 +108,7 @@ void plan_create_routine(struct emit *m, const struct ast *x)
 	emit_put(m, " AS SELECT " MARK_ROUTINE);
 	buf_init(&text, PLAN_SQL_BYTES_MAX);
 	print(m, x, &text);
-	const struct definition made = {.word = W_FUNCTION,
+	const struct definition made = {.word = (enum word)x->word,
 					.name = x->text,
 					.sql = emit_keep(m, buf_slice(&text)),
 					.attributes = definer_attributes(m, c, x),
@@ -120,8 +120,7 @@ void plan_create_routine(struct emit *m, const struct ast *x)
 	strftime(now, sizeof now, "%Y-%m-%d %H:%M:%S", gmtime_r(&s, &tm));
 	emit_printf(m, " AS sql_mode,'%s' AS created", now);
 	emit_end_statement(m);
-	if (x->word == W_FUNCTION)
-		trigger_refresh_function(m, c, x->text, &made);
+	trigger_refresh_routine(m, c, made.word, x->text, &made);
 }
 
 void plan_drop_routine(struct emit *m, const struct ast *x)
@@ -137,8 +136,7 @@ void plan_drop_routine(struct emit *m, const struct ast *x)
 		emit_put(m, "DROP VIEW ");
 		put_view(m, word, name->text);
 		emit_end_statement(m);
-		if (word == W_FUNCTION)
-			trigger_refresh_function(m, c, name->text, NULL);
+		trigger_refresh_routine(m, c, word, name->text, NULL);
 	} else if (x->flags & AST_F_IF_EXISTS) {
 		emit_note(m, 1305, "%s %s.%.*s does not exist", word_text(word), c->database,
 			  NAME(name->text));

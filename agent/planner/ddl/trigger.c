@@ -2,12 +2,15 @@
 
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/ddl/definer.h"
+#include "agent/planner/dml/each_row.h"
 #include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/typed.h"
 #include "agent/planner/per_user.h"
+#include "agent/planner/routine/called.h"
 #include "agent/planner/rules/cascade.h"
 #include "agent/planner/rules/rules.h"
 #include "common/mysql/temporary.h"
+#include "common/sql_token.h"
 
 #include <string.h>
 
@@ -77,13 +80,22 @@ bool trigger_read(struct emit *m, const struct catalog_trigger *from, struct tri
 	m->modes = sql_mode_of_parser(ret->modes);
 	ret->body = parse_body_of(m, marks_unescape(text, space), &ret->sql);
 	m->modes = modes;
+	ret->interpreted =
+		slice_has(from->sql, "my_program(") && token_occurs(from->sql, "my_program (");
+	const struct catalog *c = m->defined ? m->defined : m->fires;
+	if (!c && ret->interpreted && m->statement && m->statement->kind == AST_CREATE_TRIGGER)
+		c = each_row_catalog(m);
+	if (c && ret->body && ret->time == W_BEFORE && ast_has(ret->body, AST_INVOKE))
+		called_mark(m, c, ret->body);
 	ret->sets = ret->body && ret->time == W_BEFORE && trigger_sets(NULL, ret->body, NULL);
 	return ret->time && ret->event && ret->body;
 }
 
 bool trigger_sets(const struct my_table *t, const struct ast *body, bool *ret_columns)
 {
-	const struct ast *column = body->kind == AST_ASSIGN ? body->first : NULL;
+	const struct ast *column = body->kind == AST_ASSIGN ? body->first
+				   : body->kind == AST_COLUMN && body->flags & AST_F_OUT ? body
+											 : NULL;
 	const struct ast *row = column ? ast_find(column, AST_QUALIFIER) : NULL;
 	bool any = row && my_name_eq(row->text, slice_str("NEW"));
 	uint32_t i = any && t ? my_table_column(t, column->text) : UINT32_MAX;
@@ -204,23 +216,39 @@ static void see_row(struct program *p, const struct trigger *trigger, const bool
 	rules_expand(p);
 }
 
+/* Returns the state in which the compilation has ended. */
+static struct emit compile(const struct making *a, struct trigger trigger, const bool *stored,
+			   bool interpreted, struct plan *scratch)
+{
+	struct emit inner = rules_enter(a->m, scratch);
+	struct program p;
+
+	trigger.interpreted = interpreted;
+	if (program_init(&p, &inner, a->t, trigger.name, slice_str("NEW"), slice_str("OLD"))) {
+		see_row(&p, &trigger, stored);
+		program_compile(&p, &trigger);
+		if (trigger.sets)
+			rules_put_correction(&p);
+	}
+	return inner;
+}
+
 /* As in MySQL, a missing table or function is an error only when the trigger fires, and so is
  * anything that a later schema change has broken. */
 static void put_compiled(const struct making *a, const struct trigger *trigger, const bool *stored)
 {
 	struct plan scratch;
-	struct emit *m = a->m, inner = rules_enter(m, &scratch);
+	struct emit *m = a->m;
 	bool is_new = trigger->sql.p == m->sql.p;
 	size_t at = m->out->len;
-	struct program p;
 
 	if (!emit_ok(m))
 		return;
-	if (program_init(&p, &inner, a->t, trigger->name, slice_str("NEW"), slice_str("OLD"))) {
-		see_row(&p, trigger, stored);
-		program_compile(&p, trigger);
-		if (trigger->sets)
-			rules_put_correction(&p);
+	struct emit inner = compile(a, *trigger, stored, false, &scratch);
+	if (inner.rc == ERR_REFUSED && m->e->detail.number == 1235 && m->c->session->applications &&
+	    !a->t->legacy) {
+		buf_cut(m->out, at);
+		inner = compile(a, *trigger, stored, true, &scratch);
 	}
 	bool uncovered = inner.uncovered;
 	bool awaits = uncovered && inner.missing_function.n &&
@@ -276,19 +304,24 @@ static void put_condition(const struct making *a, const struct trigger *trigger)
 	}
 }
 
-/* May the tree depend on the table or function, or with NULL does it name a table of format 2? */
-static bool names(const struct catalog *c, const struct ast *x, const struct my_table *t)
+static bool names_format_2(const struct catalog *c, const struct ast *x)
 {
 	const struct catalog_table *found = x->kind == AST_TABLE ? catalog_table(c, x->text) : NULL;
-	bool any = x->kind == AST_CALL ? t && (my_name_eq(x->text, t->name) ||
-					       catalog_routine(c, W_FUNCTION, x->text))
-		   : t		       ? (found && found->table.is_view) ||
-				   (x->kind == AST_TABLE && my_name_eq(x->text, t->name))
-		       : found && !found->table.legacy;
+	bool any = found && !found->table.legacy;
 
 	for (x = x->first; x && !any; x = x->next)
-		any = names(c, x, t);
+		any = names_format_2(c, x);
 	return any;
+}
+
+/* A routine may have more triggers than a plan has statements, so from some point on they share
+ * one. */
+static void end_statement(struct emit *m)
+{
+	if (m->defined && m->d->statements_n > PLAN_STATEMENTS_MAX / 2)
+		emit_put(m, ";");
+	else
+		emit_end_statement(m);
 }
 
 static void put_trigger(const struct making *a, const struct trigger *given, bool if_not_exists)
@@ -297,7 +330,7 @@ static void put_trigger(const struct making *a, const struct trigger *given, boo
 	struct trigger trigger = *given;
 	bool behind = is_behind(a, given), before = trigger.time == W_BEFORE && !behind;
 
-	trigger.compiled |= !a->t->legacy || names(a->c, trigger.body, NULL);
+	trigger.compiled |= !a->t->legacy || names_format_2(a->c, trigger.body);
 	trigger.collation = trigger.collation ? trigger.collation : COLLATION_UTF8MB4_BIN;
 	emit_put(m, if_not_exists ? "CREATE TRIGGER IF NOT EXISTS " : "CREATE TRIGGER ");
 	emit_name(m, trigger.name);
@@ -313,13 +346,13 @@ static void put_trigger(const struct making *a, const struct trigger *given, boo
 	m->row = NULL;
 	m->unborn = false;
 	emit_put(m, "END");
-	emit_end_statement(m);
+	end_statement(m);
 }
 
 static void put_drop(struct emit *m, struct slice name)
 {
 	EMIT(m, "DROP TRIGGER IF EXISTS $n", name);
-	emit_end_statement(m);
+	end_statement(m);
 }
 
 /* Makes the table's triggers in the order in which SQLite begins with the one that is to be first:
@@ -386,10 +419,9 @@ static void check(struct emit *m, const struct trigger *trigger, const struct my
 	if (x->kind == AST_COLUMN)
 		check_column(m, trigger, t, x);
 	/* Their values would be those of the client that makes the trigger. */
-	if (x->kind == AST_SYSTEM ||
-	    (x->kind == AST_CALL &&
-	     (call_is(x, "LAST_INSERT_ID ROW_COUNT FOUND_ROWS") ||
-	      (t->legacy && call_is(x, "USER SESSION_USER SYSTEM_USER CONNECTION_ID")))))
+	if (x->kind == AST_SYSTEM || (x->kind == AST_CALL && t->legacy &&
+				      call_is(x, "LAST_INSERT_ID ROW_COUNT FOUND_ROWS USER "
+						 "SESSION_USER SYSTEM_USER CONNECTION_ID")))
 		emit_fail(m, 1235, "42000",
 			  "This version of drover doesn't yet support '%.*s in triggers'",
 			  (int)(x->n < 60 ? x->n : 60), (const char *)m->sql.p + x->at);
@@ -455,12 +487,15 @@ static void refresh(struct emit *m, const struct catalog *c, const struct my_tab
 		bool own = my_name_eq(on->table.name, t->name),
 		     compiles = !t->legacy || trigger.compiled;
 		if (own ? change == TABLE_CREATED || (change == TABLE_ALTERED && !compiles)
-			: !compiles || !names(c, trigger.body, t))
+			: !compiles || !called_names(&(struct called){.m = m, .c = c}, trigger.body,
+						     t->name))
 			continue;
 		done[on - c->tables] = true;
 		remake(m, c, &on->table);
 	}
 	m->defined = NULL;
+	if (m->d->statements_n && m->out->len > m->d->ends[m->d->statements_n - 1])
+		emit_end_statement(m);
 }
 
 void trigger_refresh(struct emit *m, const struct catalog *c, const struct my_table *t,
@@ -490,8 +525,8 @@ void trigger_refresh_dropped(struct emit *m, const struct catalog *c, const stru
 			TABLE_CREATED);
 }
 
-void trigger_refresh_function(struct emit *m, const struct catalog *c, struct slice name,
-			      const struct definition *now)
+void trigger_refresh_routine(struct emit *m, const struct catalog *c, enum word word,
+			     struct slice name, const struct definition *now)
 {
 	struct catalog next = *c;
 
@@ -501,7 +536,7 @@ void trigger_refresh_function(struct emit *m, const struct catalog *c, struct sl
 		return;
 	next.routines_n = 0;
 	for (uint32_t i = 0; i < c->routines_n; i++)
-		if (c->routines[i].word != W_FUNCTION || !my_name_eq(c->routines[i].name, name))
+		if (c->routines[i].word != word || !my_name_eq(c->routines[i].name, name))
 			next.routines[next.routines_n++] = c->routines[i];
 	if (now)
 		next.routines[next.routines_n++] = *now;
@@ -563,6 +598,8 @@ void plan_create_trigger(struct emit *m, const struct ast *x)
 			  (int)a.t->name.n, (const char *)a.t->name.p);
 	while (body->next)
 		body = body->next;
+	if (x->word == W_BEFORE)
+		called_mark(m, c, body);
 	bool own = per_user_is(c, table->text);
 	const struct trigger new = {.name = own ? per_user_trigger(m, c, x->text, true) : x->text,
 				    .time = x->word,

@@ -32,6 +32,7 @@ struct trigger {
 	bool sets;		/* it has SET NEW.a */
 	/* Format 2: it is a program (rules/program.h) with these settings of its creator. */
 	bool compiled;
+	bool interpreted; /* routine/compile.h */
 	uint16_t collation;
 	unsigned modes; /* sql_mode */
 	struct attributes attributes;
@@ -54,9 +55,9 @@ void trigger_refresh(struct emit *m, const struct catalog *c, const struct my_ta
 
 /* The same for a list of views that are dropped. */
 void trigger_refresh_dropped(struct emit *m, const struct catalog *c, const struct ast *views);
-/* The same for a stored function. `now`: NULL if it is dropped. */
-void trigger_refresh_function(struct emit *m, const struct catalog *c, struct slice name,
-			      const struct definition *now);
+/* The same for a routine. `now`: NULL if it is dropped. */
+void trigger_refresh_routine(struct emit *m, const struct catalog *c, enum word word,
+			     struct slice name, const struct definition *now);
 
 /* Writes the statements between BEGIN and END. `stored`: the columns that others have set
  * before; NULL: none. */

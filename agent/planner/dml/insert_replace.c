@@ -48,7 +48,7 @@ bool replace_deletes(struct emit *m, const struct catalog *c, const struct inser
 {
 	return in->x->word == W_REPLACE && c && in->columns_n > 0 &&
 	       !reads(in->x, in->table, ast_find(in->x, AST_TABLE)) &&
-	       (m->stored || has_trigger(m, c, in->table) ||
+	       ((m->stored && !m->compiling) || has_trigger(m, c, in->table) ||
 		(!in->table->foreigns_n && replace_is_restricted(c, in->table)));
 }
 

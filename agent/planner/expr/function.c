@@ -3,6 +3,8 @@
 #include "agent/planner/authorize.h"
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/expr/call/call.h"
+#include "agent/planner/routine/called.h"
+#include "agent/planner/routine/compile.h"
 #include "agent/planner/routine/frame.h"
 #include "agent/planner/temporary.h"
 
@@ -86,13 +88,24 @@ static bool has_rows(const struct emit *m)
 	return false;
 }
 
+static bool may_compile(const struct emit *m, const struct catalog *c)
+{
+	return m->c->session->applications &&
+	       my_name_eq(slice_str(c->database), slice_str(m->c->session->database));
+}
+
 /* Would one call before the statement do? */
-static bool is_once(const struct emit *m, const struct ast *x, const struct ast *create)
+static bool is_once(struct emit *m, const struct catalog *c, const struct ast *x,
+		    const struct ast *create)
 {
 	bool rows = has_rows(m), columns = function_gets_groups(x);
 
 	for (const struct ast *argument = x->first; argument; argument = argument->next)
 		columns |= has_column(argument);
+	if (may_compile(m, c) &&
+	    (m->view_names || (rows && (function_is_random(create) || function_is_random(x) ||
+					called_assigns(&(struct called){.m = m, .c = c}, create)))))
+		return false;
 	return !m->views && !m->locals && x->n && !columns && !(rows && function_changes(create));
 }
 
@@ -175,12 +188,35 @@ static bool needs_own_database(const struct catalog *c, const struct ast *x)
 	return false;
 }
 
+/* `here`: it may be inlined. In a trigger, error 1235 makes the whole trigger a program. */
+static struct typed for_each_row(struct emit *m, const struct catalog *c, const struct ast *x,
+				 const struct ast *create, bool here)
+{
+	bool compiles = may_compile(m, c);
+	struct typed t = typed_of(MY_UNKNOWN);
+	struct err refusal;
+
+	my_refuse(&refusal, 1235, "42000",
+		  "This version of drover doesn't yet support 'FUNCTION %.*s for each %s'",
+		  NAME(x->text), function_gets_groups(x) ? "group" : "row");
+	if (compiles && !m->locals) {
+		t = compile_function(m, c, x);
+		if (m->rc != ERR_REFUSED || m->e->detail.number != 1235)
+			return t;
+		refusal = *m->e;
+		m->rc = 0;
+	}
+	if (!here || (compiles && m->row && !m->row->legacy) ||
+	    !as_expression(m, x, create, called_routine(c, x), &t))
+		emit_fail(m, 1235, "42000", "%s", refusal.text);
+	return t;
+}
+
 bool function_call(struct emit *m, const struct ast *x, struct typed *ret)
 {
 	const struct ast *qualifier = ast_find(x, AST_QUALIFIER);
-	struct slice own = slice_str(m->locals && m->d->database[0] ? m->d->database
-								    : m->c->session->database),
-		     sql, in = qualifier ? qualifier->text : own;
+	struct slice own = slice_str(m->c->session->database), sql,
+		     in = qualifier ? qualifier->text : own;
 	char database[SQL_NAMESPACE_MAX];
 	uint32_t given_n = 0, wanted_n = 0;
 
@@ -203,11 +239,12 @@ bool function_call(struct emit *m, const struct ast *x, struct typed *ret)
 		m->missing_function = x->text;
 	if (!d)
 		return false;
-	unsigned modes = m->modes;
-	m->modes = sql_mode_of_parser(sql_mode_read(d->modes, NULL));
-	const struct ast *create = define_parse(m, d->sql, &sql);
-	m->modes = modes;
-	if (!create || create->kind != AST_CREATE_ROUTINE)
+	if (m->compiling) {
+		*ret = compile_function(m, c, x);
+		return true;
+	}
+	const struct ast *create = called_parse(m, d, &sql);
+	if (!create)
 		return false;
 	authorize_function(m, database, create);
 	if (my_name_eq(in, own) && !m->locals &&
@@ -223,7 +260,7 @@ bool function_call(struct emit *m, const struct ast *x, struct typed *ret)
 	/* Tables are those of the function's own database. */
 	bool here = my_name_eq(in, own) || (value && !m->locals && !function_reads(value) &&
 					    !needs_own_database(c, value));
-	bool once = is_once(m, x, create);
+	bool once = is_once(m, c, x, create);
 	if (given_n != wanted_n)
 		emit_fail(m, 1318, "42000",
 			  "Incorrect number of arguments for FUNCTION %s.%.*s; expected %u, got %u",
@@ -231,16 +268,9 @@ bool function_call(struct emit *m, const struct ast *x, struct typed *ret)
 	else if (m->inlined == INLINED_MAX)
 		emit_fail(m, 1424, "HY000",
 			  "Recursive stored functions and triggers are not allowed.");
-	else if (!(value && here && (m->inlined < INLINED_FEW || !once) &&
+	else if (!(value && here && m->inlined < INLINED_FEW &&
 		   as_expression(m, x, create, d, ret)) &&
-		 !as_result(m, x, ret)) {
-		if (once)
-			*ret = ask(m, x, create);
-		else if (!here || !as_expression(m, x, create, d, ret))
-			emit_fail(m, 1235, "42000",
-				  "This version of drover doesn't yet support 'FUNCTION %.*s for "
-				  "each %s'",
-				  NAME(x->text), function_gets_groups(x) ? "group" : "row");
-	}
+		 !as_result(m, x, ret))
+		*ret = once ? ask(m, x, create) : for_each_row(m, c, x, create, here);
 	return true;
 }

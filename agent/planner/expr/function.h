@@ -2,7 +2,8 @@
  *
  * One whose body is a single RETURN is inlined wherever it is called. The session calls others
  * before the statement runs (routine/results.h). Where they would be called for each row of a
- * table, those that only read and branch become an expression, too. */
+ * table, they become a program (routine/compile.h). If that is not possible, as below feature level
+ * 4, those that only read and branch become an expression. */
 #ifndef DROVER_AGENT_PLANNER_EXPR_FUNCTION_H
 #define DROVER_AGENT_PLANNER_EXPR_FUNCTION_H
 

@@ -41,7 +41,8 @@ bool function_reads(const struct ast *x)
 
 bool function_is_random(const struct ast *x)
 {
-	bool any = x->kind == AST_CALL && call_is(x, "UUID RAND UUID_SHORT RANDOM_BYTES");
+	bool any = x->kind == AST_CALL &&
+		   (x->flags & AST_F_VARIES || call_is(x, "UUID RAND UUID_SHORT RANDOM_BYTES"));
 
 	for (const struct ast *child = x->first; child && !any; child = child->next)
 		any = function_is_random(child);

@@ -52,6 +52,10 @@ struct typed variable_resolve(struct emit *m, const struct ast *x)
 
 	if (x->kind == AST_VARIABLE && assigned_read(m, x, &t))
 		return t;
+	if (m->stored && m->compiling) /* its value would be that of the trigger's creator */
+		emit_fail(m, 1235, "42000",
+			  "This version of drover doesn't yet support 'system variables in "
+			  "triggers'");
 	m->d->uncacheable = true;
 	if (exact_variable(m, x, &t))
 		return t;

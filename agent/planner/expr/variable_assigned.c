@@ -7,6 +7,7 @@
 #include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/variable.h"
+#include "agent/planner/routine/called.h"
 #include "common/mysql/letters.h"
 
 #include <stdio.h>
@@ -116,15 +117,19 @@ static void find(struct emit *m, const struct ast *x)
 	}
 }
 
-/* Adds the variables of all triggers that x may fire, directly or through others. */
-static void find_fired(struct emit *m, const struct catalog *c, const struct ast *x, bool *seen,
-		       bool within)
+/* Adds the variables of all triggers and routines that x may run, directly or through others. */
+static void find_fired(struct called *walk, const struct ast *x, bool *seen, bool within)
 {
+	const struct ast *called = called_enter(walk, x);
+	const struct catalog *c = walk->c;
+	struct emit *m = walk->m;
 	struct trigger trigger;
 
 	if (within && x->kind == AST_VARIABLE)
 		add(m, x);
-	if (x->kind == AST_TABLE) {
+	if (called)
+		find_fired(walk, called, seen, true);
+	if (x->kind == AST_TABLE && m->d->kind == PLAN_WRITE) {
 		const struct catalog_table *t = catalog_table(c, x->text);
 		for (uint32_t i = 0; t && i < c->triggers_n; i++) {
 			if (seen[i] ||
@@ -132,14 +137,15 @@ static void find_fired(struct emit *m, const struct catalog *c, const struct ast
 				continue;
 			seen[i] = true;
 			if (trigger_read(m, &c->triggers[i], &trigger))
-				find_fired(m, c, trigger.body, seen, true);
+				find_fired(walk, trigger.body, seen, true);
 		}
 	}
 	for (x = x->first; x && emit_ok(m); x = x->next)
-		find_fired(m, c, x, seen, within);
+		find_fired(walk, x, seen, within);
 }
 
-/* The database of a write, if its triggers have variables. */
+/* The database of a write, if its triggers have variables, or that of functions that assign some.
+ */
 static const struct catalog *with_variables(struct emit *m, const struct ast *x)
 {
 	const struct ast *table =
@@ -147,6 +153,8 @@ static const struct catalog *with_variables(struct emit *m, const struct ast *x)
 					 : NULL;
 	char database[SQL_NAMESPACE_MAX];
 
+	if (m->c->functions_assign && *m->c->functions_assign)
+		return m->c->catalog(m->c->ctx, m->c->session->database);
 	while (table && table->kind != AST_TABLE)
 		table = table->first;
 	const struct ast *of = table ? ast_find(table, AST_QUALIFIER) : NULL;
@@ -170,7 +178,7 @@ void assigned_begin(struct emit *m, const struct ast *x)
 		return;
 	find(m, x);
 	if (seen)
-		find_fired(m, c, x, seen, false);
+		find_fired(&(struct called){.m = m, .c = c}, x, seen, false);
 	uint32_t n = m->assigned_n;
 	m->assigned_n = 0; /* these are the session's values */
 	for (uint32_t i = 0; i < n && emit_ok(m); i++) {
@@ -202,6 +210,11 @@ void assigned_end(struct emit *m)
 	emit_end_statement(m);
 	d->assigned_n = m->assigned_n;
 	d->uncacheable = true;
+}
+
+static bool is_in_trigger(const struct emit *m)
+{
+	return m->locals && (m->stored || !m->compiling);
 }
 
 /* Reads the variable, or assigns `value`. */
@@ -238,7 +251,7 @@ bool assigned_read(struct emit *m, const struct ast *x, struct typed *ret)
 {
 	uint32_t i = place_of(m, x);
 
-	if (m->locals) {
+	if (is_in_trigger(m)) {
 		*ret = in_trigger(m, x, NULL);
 		return true;
 	}
@@ -260,9 +273,11 @@ struct typed assigned_resolve(struct emit *m, const struct ast *x)
 	const struct ast *target = target_of(x);
 	uint32_t i = target ? place_of(m, target) : UINT32_MAX;
 
-	if (m->locals && target)
+	if (is_in_trigger(m) && target)
 		return in_trigger(m, target, target->next);
 	if (i == UINT32_MAX) {
+		if (m->compiling && m->c->functions_assign)
+			*m->c->functions_assign = true;
 		emit_uncovered(m);
 		return typed_of(MY_UNKNOWN);
 	}

@@ -249,6 +249,8 @@ enum ast_flag {
 	/* From here on, bits mean one thing in each kind of node. */
 	AST_F_LIFTED = 1 << 12,	      /* PARAM: it was a literal (agent/planner/expr/lift.h) */
 	AST_F_ARRAY = 1 << 12,	      /* CAST(x AS type ARRAY) */
+	AST_F_VARIES = 1 << 15,	      /* CALL: of a stored function, which must not be repeated */
+	AST_F_OUT = 1 << 15,	      /* COLUMN: it is the argument for an OUT parameter */
 	AST_F_EXPANSION = 1 << 12,    /* MATCH: WITH QUERY EXPANSION */
 	AST_F_IGNORE_NULLS = 1 << 12, /* OVER */
 	AST_F_RECURSIVE = 1 << 12,    /* WITH */

@@ -14,10 +14,10 @@ bool bounds_apply(const struct select *s)
 
 	return emit_ok(m) && x &&
 	       (ast_is_query(x) || (x->kind == AST_EXPLAIN && ast_find_query(x))) &&
-	       !emit_is_legacy(m) && !m->stored && !m->unborn && !m->types_only && !m->view_names &&
-	       !m->assigned_n && !m->d->attached_n && !m->d->locks && !m->d->shares &&
-	       (x->kind != AST_COMPOUND || x->n <= COMPOUND_BYTES_MAX) && !ast_find(x, AST_LOCK) &&
-	       !ast_find(s->x, AST_LOCK) && s->scope.tables;
+	       !emit_is_legacy(m) && !m->stored && !m->compiling && !m->unborn && !m->types_only &&
+	       !m->view_names && !m->assigned_n && !m->d->attached_n && !m->d->locks &&
+	       !m->d->shares && (x->kind != AST_COMPOUND || x->n <= COMPOUND_BYTES_MAX) &&
+	       !ast_find(x, AST_LOCK) && !ast_find(s->x, AST_LOCK) && s->scope.tables;
 }
 
 static bool is_base(const struct scope_column *c)

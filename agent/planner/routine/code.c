@@ -277,6 +277,22 @@ static void signal(struct making *a, const struct ast *x)
 	making_add(a, CODE_SIGNAL, x);
 }
 
+int code_check_nested(const struct ast *x, enum word within, struct err *e)
+{
+	if (x->kind == AST_PREPARE || x->kind == AST_EXECUTE || x->kind == AST_DEALLOCATE)
+		return my_refuse(e, 1336, "0A000",
+				 "Dynamic SQL is not allowed in stored function or trigger");
+	if (x->kind == AST_BEGIN || x->kind == AST_END)
+		return my_refuse(e, 1422, "HY000",
+				 "Explicit or implicit commit is not allowed in stored function or "
+				 "trigger.");
+	if (!code_into(x) &&
+	    (x->kind == AST_SELECT || x->kind == AST_COMPOUND || x->kind == AST_SHOW))
+		return my_refuse(e, 1415, "0A000", "Not allowed to return a result set from a %s",
+				 within == W_TRIGGER ? "trigger" : "function");
+	return 0;
+}
+
 static void plain(struct making *a, const struct ast *x)
 {
 	const char *what = x->kind == AST_USE		? "USE"
@@ -284,24 +300,14 @@ static void plain(struct making *a, const struct ast *x)
 			   : x->kind == AST_LOCK_TABLES ? "LOCK"
 			   : x->kind == AST_UNLOCK	? "UNLOCK"
 							: NULL;
-	bool function = a->c->create->word == W_FUNCTION;
 
 	if (what)
 		refuse(a, 1314, "0A000", "%s is not allowed in stored procedures", what);
 	else if (x->kind == AST_CREATE_ROUTINE)
 		refuse(a, 1303, "2F003", "Can't create a %s from within another stored routine",
 		       word_text(x->word));
-	else if (function &&
-		 (x->kind == AST_PREPARE || x->kind == AST_EXECUTE || x->kind == AST_DEALLOCATE))
-		refuse(a, 1336, "0A000",
-		       "Dynamic SQL is not allowed in stored function or trigger");
-	else if (function && (x->kind == AST_BEGIN || x->kind == AST_END))
-		refuse(a, 1422, "HY000",
-		       "Explicit or implicit commit is not allowed in stored function or "
-		       "trigger.");
-	else if (function && !code_into(x) &&
-		 (x->kind == AST_SELECT || x->kind == AST_COMPOUND || x->kind == AST_SHOW))
-		refuse(a, 1415, "0A000", "Not allowed to return a result set from a function");
+	else if (a->c->create->word != W_PROCEDURE && !a->rc)
+		a->rc = code_check_nested(x, a->c->create->word, a->e);
 	making_check_names(a, code_into(x));
 	making_add(a, CODE_RUN, x);
 }

@@ -71,9 +71,13 @@ struct code {
 	const struct ast *create; /* CREATE_ROUTINE */
 };
 
-/* `create`: a CREATE_ROUTINE of that database. Errors are MySQL's. */
+/* `create`: a CREATE_ROUTINE of that database, or a node with W_TRIGGER and a body. Errors are
+ * MySQL's. */
 int code_new(struct code *ret_code, const struct ast *create, const char *database,
 	     uint16_t collation, struct ast_memory *memory, struct err *e);
+
+/* Rejects a statement that cannot run within a W_FUNCTION or W_TRIGGER. */
+int code_check_nested(const struct ast *x, enum word within, struct err *e);
 
 /* Resolves a name at a step; CODE_NONE: not found. */
 uint32_t code_find(const struct code *c, enum code_what what, struct slice name, uint32_t step);

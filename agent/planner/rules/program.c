@@ -8,6 +8,7 @@
 #include "agent/planner/expr/compare.h"
 #include "agent/planner/expr/resolve.h"
 #include "agent/planner/query/queries.h"
+#include "agent/planner/routine/compile.h"
 #include "agent/planner/rules/cascade.h"
 #include "agent/planner/schema/type_read.h"
 #include "common/mysql/collation.h"
@@ -255,7 +256,7 @@ static const struct term *item_of(struct emit *m, const struct ast *signal, cons
 
 const struct term *program_signal(struct emit *m, const struct ast *x)
 {
-	if (x->text.n != 5 || !(x->flags & AST_F_QUOTED))
+	if (x->word == W_RESIGNAL || x->text.n != 5 || !(x->flags & AST_F_QUOTED))
 		refuse(m, "SIGNAL without an SQLSTATE");
 	return TERM(m, "my_fail(" CONDITION_SQL("%", "%") "%)",
 		    item_of(m, x, "MYSQL_ERRNO", "1644"), term_text(m, x->text),
@@ -280,31 +281,42 @@ static void set_direct(struct program *p, const struct term *list)
 	program_step(p, at);
 }
 
-static void put_write(struct program *p, const struct ast *x)
+const struct term *program_begin_write(struct emit *m, const struct ast *x)
 {
-	struct emit *m = p->m;
-	bool lax = m->lax;
-	unsigned outer = p->registers_n;
-
 	if (x->kind == AST_INSERT)
 		view_insert(m, (struct ast *)x);
 	if (m->checked || ast_find(x, AST_RETURNING))
 		refuse(m, "RETURNING and WITH CHECK OPTION");
-	const struct term *direct = cascade_list_if_needed(m, x);
+	return cascade_list_if_needed(m, x);
+}
+
+void program_put_write(struct emit *m, const struct ast *x, struct slice guard)
+{
+	bool lax = m->lax;
+
+	m->guard = guard;
+	if (emit_ok(m))
+		(x->kind == AST_INSERT	 ? plan_insert
+		 : x->kind == AST_UPDATE ? plan_update
+					 : plan_delete)(m, x);
+	m->guard = slice_str("");
+	m->lax = lax;
+}
+
+static void put_write(struct program *p, const struct ast *x)
+{
+	struct emit *m = p->m;
+	unsigned outer = p->registers_n;
+	const struct term *direct = program_begin_write(m, x);
+
 	if (direct) {
 		set_to(p, p->registers_n++, "my_local('" SESSION_NOTES_DIRECT "',0)");
 		set_direct(p, direct);
 	}
 
-	m->guard = p->guard ? register_sql(p, p->guard->number) : slice_str("");
 	emit_put(m, p->script ? PROGRAM_CLOSE : "");
-	if (emit_ok(m))
-		(x->kind == AST_INSERT	 ? plan_insert
-		 : x->kind == AST_UPDATE ? plan_update
-					 : plan_delete)(m, x);
+	program_put_write(m, x, p->guard ? register_sql(p, p->guard->number) : slice_str(""));
 	emit_put(m, p->script ? PROGRAM_OPEN : "");
-	m->guard = slice_str("");
-	m->lax = lax;
 	if (direct)
 		set_direct(p, term_sql(m, register_sql(p, outer)));
 }
@@ -449,7 +461,10 @@ void program_compile(struct program *p, const struct trigger *trigger)
 	m->modes = sql_mode_of_parser(trigger->modes);
 	m->strict = trigger->modes & MODE_STRICT;
 	m->lax = !m->strict;
-	put_statement(p, trigger->body);
+	if (trigger->interpreted)
+		compile_trigger(p, trigger, sets);
+	else
+		put_statement(p, trigger->body);
 	p->row.scope.next = NULL;
 	m->c = outer.c;
 	m->locals = outer.locals;

@@ -9,7 +9,8 @@
  * clauses of a CASE, which evaluates them in order; that needs a body that writes to no table. In a
  * script they are such clauses too, but each write is a statement between two of these CASEs.
  *
- * Loops, cursors, handlers and CALL are rejected with error 1235.
+ * Loops, cursors, handlers and CALL fail with error 1235. ddl/trigger.c then marks the trigger as
+ * interpreted, and its body goes to routine/compile.h instead.
  */
 #ifndef DROVER_AGENT_PLANNER_RULES_PROGRAM_H
 #define DROVER_AGENT_PLANNER_RULES_PROGRAM_H
@@ -41,6 +42,10 @@ void program_step(struct program *p, size_t at);
 /* Assigns the stored value from `at` on to a column of NEW. */
 void program_set(struct program *p, uint32_t column, size_t at);
 void program_compile(struct program *p, const struct trigger *trigger);
+/* For a write in a body. The first returns cascade_list_if_needed(). The second writes statements
+ * that have an effect only if `guard` is true or empty. */
+const struct term *program_begin_write(struct emit *m, const struct ast *x);
+void program_put_write(struct emit *m, const struct ast *x, struct slice guard);
 /* SIGNAL as an expression that fails. */
 const struct term *program_signal(struct emit *m, const struct ast *x);
 /* Has it no write, lock or stored function, and no query unless `may_read`? */

@@ -82,7 +82,7 @@ void rules_put_settings(struct emit *m)
 {
 	const struct plan_session *s = m->c->session;
 	struct buf pairs;
-	char number[16];
+	char number[24];
 
 	buf_init(&pairs, PLAN_SQL_BYTES_MAX);
 	add(&pairs, "planned INSERT", m->planned_insert);
@@ -98,6 +98,8 @@ void rules_put_settings(struct emit *m)
 		snprintf(number, sizeof number, "%u", s->connection);
 		add(&pairs, "user", slice_str(s->user));
 		add(&pairs, "user connection", slice_str(number));
+		snprintf(number, sizeof number, "%llu", (unsigned long long)s->last_id);
+		add(&pairs, "user last id", slice_str(number));
 		m->d->uncacheable = true;
 	}
 

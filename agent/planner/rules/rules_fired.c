@@ -1,5 +1,6 @@
 /* Which rules and triggers a statement has to reckon with. */
 #include "agent/planner/ddl/trigger.h"
+#include "agent/planner/routine/called.h"
 #include "agent/planner/rules/rules.h"
 #include "common/mysql/collation.h"
 #include "common/sql_token.h"
@@ -27,16 +28,6 @@ bool rules_apply(struct emit *m, const struct my_table *t, enum word event)
 	return false;
 }
 
-static bool assigns_variable(const struct ast *x)
-{
-	bool any = (x->kind == AST_ASSIGN && x->first->kind == AST_VARIABLE) ||
-		   (x->kind == AST_INTO && ast_find(x, AST_VARIABLE));
-
-	for (x = x->first; x && !any; x = x->next)
-		any = assigns_variable(x);
-	return any;
-}
-
 struct fired rules_fired(struct emit *m, const struct my_table *t, enum word event)
 {
 	const struct catalog *c = m->fires;
@@ -49,12 +40,14 @@ struct fired rules_fired(struct emit *m, const struct my_table *t, enum word eve
 			continue;
 		f.any = true;
 		f.sets |= trigger.sets;
-		f.assigns |= assigns_variable(trigger.body);
+		f.assigns |= called_assigns(&(struct called){.m = m, .c = c}, trigger.body);
 		f.fixed |=
 			trigger.time == W_BEFORE && !is_replaceable(m, t, &c->triggers[i], event);
 		f.after |= trigger.time == W_AFTER;
-		f.reads |= trigger.time == W_BEFORE && !program_is_pure(c, trigger.body, false);
-		f.writes |= trigger.time == W_BEFORE && !program_is_pure(c, trigger.body, true);
+		f.reads |= trigger.time == W_BEFORE &&
+			   (trigger.interpreted || !program_is_pure(c, trigger.body, false));
+		f.writes |= trigger.time == W_BEFORE &&
+			    (trigger.interpreted || !program_is_pure(c, trigger.body, true));
 	}
 	return f;
 }

@@ -59,7 +59,7 @@ struct catalog {
 	uint32_t routines_n;
 	uint16_t collation;		  /* of tables that are made without one */
 	bool has_collation;		  /* the database has stored it */
-	bool reads_user, reads_variables; /* a trigger has USER() or CONNECTION_ID(); or @a */
+	bool reads_user, reads_variables; /* a trigger has USER() or the like; or @a */
 	bool tells_cascades;		  /* triggers must and can detect them (rules/cascade.h) */
 	unsigned user_shards;		  /* how many the database has; its owner sets this */
 	bool partial;			  /* an agent before 0.3.0 truncated the result */

@@ -83,11 +83,14 @@ enum volatility footprint_volatility(struct token name)
 					     "unix_timestamp",
 					     "unixepoch",
 					     NULL};
-	static const char *const others[] = {
-		"random",	   "randomblob",    "rand",	  "my_rand",
-		"my_random_bytes", "uuid",	    "uuid_short", "my_variable",
-		"my_keep",	   "my_kept",	    "my_last_id", "last_insert_rowid",
-		"changes",	   "total_changes", "my_queue",	  NULL};
+	static const char *const others[] = {"random",	    "randomblob",      "rand",
+					     "my_rand",	    "my_random_bytes", "uuid",
+					     "uuid_short",  "my_variable",     "my_keep",
+					     "my_kept",	    "my_last_id",      "last_insert_rowid",
+					     "changes",	    "total_changes",   "my_queue",
+					     "my_function", "my_trigger",      "my_call",
+					     "my_register", "my_state",	       "my_cursor",
+					     NULL};
 
 	return token_is_any(name, clocks)   ? VOLATILE_TIME
 	       : token_is_any(name, others) ? VOLATILE_ALWAYS

@@ -1,6 +1,7 @@
 #include "agent/store/functions/warned.h"
 
 #include "agent/store/functions/functions.h"
+#include "common/mysql/condition.h"
 #include "common/proto/wire.h"
 
 #include <stdarg.h>
@@ -34,6 +35,21 @@ void warned_cut(struct warned_mark mark)
 {
 	told.n = mark.n;
 	told.bytes_n = mark.bytes_n;
+}
+
+bool warned_since(struct warned_mark mark, struct err *ret)
+{
+	size_t n = told.bytes_n > mark.bytes_n ? told.bytes_n - mark.bytes_n : 0;
+
+	for (struct rd r = rd_of(slice_of(told.bytes + mark.bytes_n, n));
+	     rd_ok(&r) && rd_left(&r);) {
+		unsigned level = rd_u8(&r), number = rd_u16(&r);
+		struct slice text = rd_bytes(&r);
+		if (level == LEVEL_WARNING)
+			return my_refuse(ret, number, "01000", "%.*s", (int)text.n,
+					 (const char *)text.p);
+	}
+	return false;
 }
 
 void warned_mute(bool muted)

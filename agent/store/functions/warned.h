@@ -29,6 +29,8 @@ struct warned_mark {
 };
 struct warned_mark warned_mark(void);
 void warned_cut(struct warned_mark mark);
+/* The first warning after the mark, not counting notes. false: there is none. */
+bool warned_since(struct warned_mark mark, struct err *ret);
 void warned_add(unsigned number, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* The same as a note: nothing is wrong. */
 void warned_note(unsigned number, const char *fmt, ...) __attribute__((format(printf, 2, 3)));

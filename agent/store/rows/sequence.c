@@ -133,6 +133,39 @@ int sequences_before(struct sequences *q, struct connection *c,
 	return have.n == q->tables.n ? 0 : read_rows(q, c, have, &q->known, e);
 }
 
+int sequences_before_nested(struct sequences *q, struct connection *c,
+			    const struct statement_tables *tables, struct err *e)
+{
+	statement_tables_merge(&q->nested, tables);
+	return sequences_before(q, c, tables, e);
+}
+
+static int repair_nested(struct sequences *q, struct capture *k, struct err *e)
+{
+	const struct schema *s = k->schema;
+	int code = 0;
+
+	if (q->tables.n > STATEMENT_TABLES_MAX || q->known.n < q->tables.n)
+		code = own_sql_run_kept(
+			k->connection,
+			"DELETE FROM main.sqlite_sequence WHERE rowid NOT IN (SELECT min(rowid) "
+			"FROM main.sqlite_sequence GROUP BY name)",
+			NULL, e);
+	for (size_t i = 0; i < s->autoincrement_n && !code; i++) {
+		const struct schema_table *t = schema_table_in_use(s, s->autoincrement[i]);
+		if (t && t->inserted_request == k->request &&
+		    statement_tables_include(&q->nested, 0, table_hash(t->name)))
+			code = own_sql_run_kept(
+				k->connection,
+				"UPDATE main.sqlite_sequence SET seq=?2 WHERE name=?1 AND seq<?2",
+				(const struct value[]){value_text(slice_str(t->name)),
+						       value_int(t->inserted_max)},
+				e);
+	}
+	q->nested.n = 0;
+	return code;
+}
+
 /* The value in a follower's sqlite_sequence after this request's inserts; false: no row. */
 static bool follower_value(struct capture *k, const char *table, const struct sequence_row *old,
 			   int64_t *ret_value)
@@ -148,13 +181,13 @@ static bool follower_value(struct capture *k, const char *table, const struct se
 }
 
 static void send_row(struct capture *k, const struct sequence_row *old,
-		     const struct sequence_row *now)
+		     const struct sequence_row *now, bool always)
 {
 	const char *table = (now ? now : old)->table;
 	int64_t expected;
 	bool there = follower_value(k, table, old, &expected);
 
-	if (now ? there && expected == now->value : !there)
+	if (now ? !always && there && expected == now->value : !there)
 		return;
 	struct value v = value_int(now ? now->value : 0);
 	record_put_sequence(k->out, slice_str(table), now ? &v : NULL);
@@ -182,7 +215,7 @@ static void send_vanished(struct capture *k, const struct sequences *q,
 		const struct schema_table *t = schema_table_in_use(s, s->autoincrement[i]);
 		if (t && t->inserted_request == k->request && !has_row(&q->known, t->name) &&
 		    !has_row(now, t->name))
-			send_row(k, &(struct sequence_row){.table = t->name}, NULL);
+			send_row(k, &(struct sequence_row){.table = t->name}, NULL, false);
 	}
 }
 
@@ -193,7 +226,9 @@ int sequences_after(struct sequences *q, struct capture *k, struct err *e)
 
 	if (!q->used)
 		return 0;
-	int code = read_rows(q, k->connection, (struct statement_tables){0}, &now, e);
+	int code = q->nested.n ? repair_nested(q, k, e) : 0;
+	if (!code)
+		code = read_rows(q, k->connection, (struct statement_tables){0}, &now, e);
 	if (code) {
 		rows_done(&now);
 		return code;
@@ -202,7 +237,8 @@ int sequences_after(struct sequences *q, struct capture *k, struct err *e)
 		int order = i == old->n	 ? 1
 			    : j == now.n ? -1
 					 : by_name(&old->rows[i], &now.rows[j]);
-		send_row(k, order <= 0 ? &old->rows[i] : NULL, order >= 0 ? &now.rows[j] : NULL);
+		send_row(k, order <= 0 ? &old->rows[i] : NULL, order >= 0 ? &now.rows[j] : NULL,
+			 q->undone);
 		i += order <= 0;
 		j += order >= 0;
 	}
@@ -210,7 +246,7 @@ int sequences_after(struct sequences *q, struct capture *k, struct err *e)
 		send_vanished(k, q, &now);
 	rows_done(old);
 	*old = now;
-	q->used = false;
+	q->used = q->undone = false;
 	k->request++; /* the inserts up to here are processed */
 	return 0;
 }

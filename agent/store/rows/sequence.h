@@ -26,7 +26,9 @@ struct sequence_rows {
 struct sequences {
 	struct statement_tables tables; /* whose rows are known, as followers have them */
 	struct sequence_rows known;
-	bool used; /* the current request may have changed some */
+	bool used;			/* the current request may have changed some */
+	struct statement_tables nested; /* of sequences_before_nested() */
+	bool undone; /* such a write has failed, so followers get fewer rows than were inserted */
 	/* Collects the tables of sequences_before(); the owner resets it. */
 	struct statement_tables watched;
 	uint32_t rowids[SEQUENCE_HINTS]; /* by table_hash(): where its row was last seen */
@@ -38,6 +40,11 @@ void sequences_forget(struct sequences *q);
 /* Call before a statement that may change the counters of these tables. */
 int sequences_before(struct sequences *q, struct connection *c,
 		     const struct statement_tables *tables, struct err *e);
+/* The same for a write inside another statement. SQLite reads the counters when that one begins and
+ * stores them when it ends, so it may lower one or add its row again. sequences_after() repairs
+ * both. */
+int sequences_before_nested(struct sequences *q, struct connection *c,
+			    const struct statement_tables *tables, struct err *e);
 /* Sends the changes since then. */
 int sequences_after(struct sequences *q, struct capture *k, struct err *e);
 

@@ -196,7 +196,9 @@ void duplicate_tell(struct run *run, struct statement *st, struct err *e)
 	if (find_columns(run, e->detail.object, &s) &&
 	    !connection_exec(c, "SAVEPOINT drover_duplicate", NULL)) {
 		sqlite3_preupdate_hook(c->db, on_row, &s);
+		run->ns->capture.mode = CAPTURE_NAMES; /* for nested.h */
 		run_with_params(run, sql);
+		run->ns->capture.mode = CAPTURE_OFF;
 		capture_hook(&run->ns->capture, true);
 		connection_exec(c, "ROLLBACK TO drover_duplicate", NULL);
 		connection_exec(c, "RELEASE drover_duplicate", NULL);

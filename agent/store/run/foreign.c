@@ -233,11 +233,28 @@ static int note_change(struct foreign *f, struct schema_table *t, struct hook_ro
 
 /* --- a second attempt --- */
 
+struct foreign_mark foreign_mark(const struct foreign *f)
+{
+	return f ? (struct foreign_mark){f->checks.len, f->actions.len, f->departures.len}
+		 : (struct foreign_mark){0};
+}
+
+bool foreign_cut(struct foreign *f, const struct foreign_mark *mark, int result)
+{
+	if (!f)
+		return true;
+	buf_cut(&f->checks, mark->checks_len);
+	buf_cut(&f->actions, mark->actions_len);
+	buf_cut(&f->departures, mark->departures_len);
+	return result != SQLITE_CONSTRAINT_FOREIGNKEY || !f->collated;
+}
+
 /* What a statement changes outside of SQLite. */
 struct attempt {
 	struct capture_mark records;
 	struct warned_mark warnings;
-	size_t results_len, checks_len, actions_len, departures_len;
+	size_t results_len;
+	struct foreign_mark notes;
 	uint32_t results_n;
 };
 
@@ -246,13 +263,8 @@ static struct attempt attempt_begin(const struct foreign *f)
 	const struct run *run = f->run;
 
 	variable_mark();
-	return (struct attempt){capture_mark(&run->ns->capture),
-				warned_mark(),
-				run->r->results.len,
-				f->checks.len,
-				f->actions.len,
-				f->departures.len,
-				run->r->results_n};
+	return (struct attempt){capture_mark(&run->ns->capture), warned_mark(), run->r->results.len,
+				foreign_mark(f), run->r->results_n};
 }
 
 static void attempt_undo(struct foreign *f, const struct attempt *a)
@@ -264,9 +276,7 @@ static void attempt_undo(struct foreign *f, const struct attempt *a)
 	variable_undo();
 	buf_cut(&run->r->results, a->results_len);
 	run->r->results_n = a->results_n;
-	buf_cut(&f->checks, a->checks_len);
-	buf_cut(&f->actions, a->actions_len);
-	buf_cut(&f->departures, a->departures_len);
+	foreign_cut(f, &a->notes, SQLITE_OK);
 }
 
 /* SQLite refuses the only row of an INSERT before the hook has seen it. */

@@ -35,6 +35,14 @@ struct foreign;
  * capture must be on. After an error, the caller undoes the request; in a script for each row the
  * statement has been undone. */
 int foreign_write(struct run *run, struct statement *st, run_step *step, struct err *e);
+/* For a write inside a statement (nested.h). If it fails with SQLite's `result`, foreign_cut()
+ * forgets its changes. false: the failure may be wrong, so the statement must run again. `f` may be
+ * NULL. */
+struct foreign_mark {
+	size_t checks_len, actions_len, departures_len;
+};
+struct foreign_mark foreign_mark(const struct foreign *f);
+bool foreign_cut(struct foreign *f, const struct foreign_mark *mark, int result);
 /* Call it before the schema's tables are freed. `f` may be NULL. */
 void foreign_schema_changed(struct foreign *f);
 /* Call it after the request's last statement, with its status. It makes the checks that were

@@ -588,9 +588,11 @@ int run_request(struct run *run)
 	uint64_t began_us = clock_mono_us();
 	uint32_t own_ms_max = run->c->statement_ms_max;
 	bool internal = run->c->internal;
+	const struct sql_request *outer = run->c->request;
 	if (r->sql->limit_ms && r->sql->limit_ms < own_ms_max)
 		run->c->statement_ms_max = r->sql->limit_ms;
 	run->c->stop = r->stop;
+	run->c->request = r->sql;
 	run->c->internal = false;
 	sqlite3_set_last_insert_rowid(run->c->db, 0);
 	r->statement = 0;
@@ -632,6 +634,7 @@ int run_request(struct run *run)
 	r->status = code;
 	r->took_us = clock_mono_us() - began_us;
 	run->c->stop = NULL;
+	run->c->request = outer;
 	run->c->internal = internal;
 	run->c->statement_ms_max = own_ms_max;
 	return code;

@@ -299,6 +299,11 @@ int classify_authorize(void *ctx, int action, const char *a, const char *b, cons
 		if (strcasecmp(b, "load_extension") == 0 || strcasecmp(b, "fts3_tokenizer") == 0 ||
 		    (!within && strcasecmp(b, CLASSIFY_FIRES) == 0))
 			return deny(c, ERR_UNSUPPORTED, "%s() is not supported", b);
+		if (c->collect &&
+		    (strcasecmp(b, "my_trigger") == 0 || strcasecmp(b, "my_call") == 0)) {
+			c->collect->more = true;
+			c->collect->calls |= !within;
+		}
 		return SQLITE_OK;
 	case SQLITE_PRAGMA:
 		return authorize_pragma(c, a, b);
@@ -407,6 +412,7 @@ int classify_statement(struct classify *k, struct statement *st, const char *tex
 		st->idle = may_define(text, n);
 		st->sequence = k->sequence;
 		st->numbers = k->numbers;
+		st->keeps = k->calls;
 		st->counters = k->counters;
 		st->is_insert = token_follows(slice_of(text, n), 0, "INSERT") ||
 				token_follows(slice_of(text, n), 0, "REPLACE");

@@ -23,6 +23,7 @@
 struct classify {
 	bool schema, create_table, select, drop_table, alter, always, stats, sequence, numbers;
 	bool setting, defer, reads_rows;
+	bool calls;    /* a program that may write (interpreter.h) */
 	char *inserts; /* the first table that rows are inserted into; freed as `object` is */
 	struct statement_tables changes, counters;
 	bool more;	 /* the statement does more than that, or reads the table */

@@ -5,6 +5,7 @@
 #include "agent/store/functions/functions.h"
 #include "agent/store/sqlite/classify.h"
 #include "agent/store/sqlite/gather.h"
+#include "agent/store/sqlite/interpreter.h"
 #include "agent/store/sqlite/meter.h"
 #include "agent/store/sqlite/own_sql.h"
 #include "agent/store/sqlite/pages.h"
@@ -190,7 +191,7 @@ static int open_held(struct connection *c, const struct connection_options *o, s
 	sqlite3_set_authorizer(c->db, classify_authorize, c);
 	if (o->statement_ms_max)
 		sqlite3_progress_handler(c->db, PROGRESS_OPS, progress, c);
-	if (set_pragmas(c, o, e) || functions_register(c->db, e) ||
+	if (set_pragmas(c, o, e) || functions_register(c->db, e) || interpreter_open(c, e) ||
 	    statement_cache_init(&c->cache, o->statements_max, e))
 		goto fail;
 	return 0;
@@ -226,6 +227,7 @@ void connection_close(struct connection *c)
 	if (!c->db)
 		return;
 	statement_cache_done(&c->cache);
+	interpreter_close(c);
 	for (size_t i = 0; i < CONNECTION_KEPT_MAX; i++)
 		sqlite3_finalize(c->kept[i].stmt);
 	if (c->fsdb)

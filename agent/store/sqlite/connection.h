@@ -42,6 +42,8 @@ struct connection {
 	void (*free_fsdb)(struct fsdb *db);
 	const struct schema *schema; /* writers: for the authorizer; else NULL */
 	bool (*autoincrements)(const struct schema *s, const char *table);
+	struct interpreter *interpreter;
+	const struct sql_request *request; /* that is running, or NULL */
 	bool internal;
 	bool compiles_no_write;	  /* the authorizer refuses changes of rows (rows/quiet.h) */
 	struct classify *collect; /* the statement being prepared, or NULL */

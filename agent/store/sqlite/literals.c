@@ -68,7 +68,7 @@ static bool excludes(const struct token *t, bool reads)
 	static const char *const words[] = {"GROUP",  "HAVING", "OVER",	     "WINDOW",	  "UNION",
 					    "EXCEPT", "WITH",	"INTERSECT", "RETURNING", NULL};
 
-	if (t->kind == TOKEN_PARAM || token_is_char(*t, ';'))
+	if (t->kind == TOKEN_PARAM || token_is_char(*t, ';') || token_is_word(*t, "my_program"))
 		return true;
 	return t->kind == TOKEN_WORD && !is_own_function(t) &&
 	       (token_is_any(*t, words) || (reads && token_is_word(*t, "SELECT")));

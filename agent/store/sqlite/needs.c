@@ -227,6 +227,16 @@ static bool has_tcl_parameter(struct scan s)
 	return false;
 }
 
+/* my_trigger() runs the writes of a trigger, with any values (interpreter.h). */
+static bool runs_program(struct scan s)
+{
+	for (; s.t.kind != TOKEN_END; advance(&s))
+		if (token_is_name(s.t, false, slice_str("my_trigger")) &&
+		    token_is_char(ahead(&s), '('))
+			return true;
+	return false;
+}
+
 static uint32_t of_statement(const struct statement *st)
 {
 	struct scan s = {.sql = slice_str(sqlite3_sql(st->stmt))};
@@ -235,7 +245,7 @@ static uint32_t of_statement(const struct statement *st)
 		advance(&s);
 	while (token_is_char(s.t, ';'));
 	uint32_t needs = searches(s) ? PRIVILEGE_SELECT : 0;
-	if (has_tcl_parameter(s))
+	if (has_tcl_parameter(s) || runs_program(s))
 		return PRIVILEGES_OF_SQL;
 	if (st->kind == STATEMENT_SETTING)
 		return PRIVILEGE_ALTER;

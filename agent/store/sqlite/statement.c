@@ -95,7 +95,7 @@ static uint32_t places_of(const struct statement *st)
 
 static bool is_cacheable(const struct statement_script *s)
 {
-	return s->text.n <= (s->reused ? FACTORED_TEXT_MAX : CACHED_TEXT_MAX);
+	return !s->uncached && s->text.n <= (s->reused ? FACTORED_TEXT_MAX : CACHED_TEXT_MAX);
 }
 
 static void cache_drop(struct statement_cache *cache, struct statement *st)
@@ -145,6 +145,7 @@ static struct statement *cache_find(struct statement_cache *cache, struct slice 
 
 void statement_cache_clear(struct statement_cache *cache)
 {
+	cache->clears++;
 	while (cache->oldest)
 		cache_drop(cache, cache->oldest);
 }

@@ -60,7 +60,7 @@ struct statement {
 	bool idle;     /* WRITE: a schema statement that finds nothing to do */
 	bool sequence; /* may change sqlite_sequence, */
 	bool numbers;  /* … by an insert into a table with AUTOINCREMENT */
-	bool keeps;    /* contains the word FAIL: an error may leave earlier rows changed */
+	bool keeps;    /* has FAIL or calls a program: an error may leave earlier rows changed */
 	bool replaces; /* contains the word REPLACE: it may delete conflicting rows */
 	bool is_insert, inserts_or_ignores; /* it begins with INSERT or REPLACE; INSERT OR IGNORE */
 	bool select;			    /* SCHEMA: CREATE TABLE … AS SELECT */
@@ -90,6 +90,7 @@ struct statement_cache {
 	struct statement **slots;
 	uint32_t slots_n, used, max;
 	struct statement *newest, *oldest;
+	uint64_t clears; /* how often it was cleared */
 	/* Set by the owner. Without foreign keys, the same text has another program and footprint.
 	 */
 	bool no_foreign_keys;
@@ -108,6 +109,7 @@ struct statement_script {
 	size_t base; /* where the current statement starts */
 	bool ended;
 	bool verbatim; /* set by the caller: literals stay in the text */
+	bool uncached; /* likewise: the cache stays as it is */
 	bool reused; /* likewise: its values are parameters, so even a long text will come again */
 	/* literals.h: the parameters of the text's only statement; 0: it has those of the request
 	 */

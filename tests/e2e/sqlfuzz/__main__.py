@@ -14,11 +14,12 @@ from cases import Case
 from client import Result
 from effects import Effects
 from oracles import WRONG, Finding, Server, judge
+from programs import Programs
 from reduce import reduce
 from structures import Structures
 from tree import Step
 
-GENERATORS = {'types': Case, 'structures': Structures, 'effects': Effects}
+GENERATORS = {'types': Case, 'structures': Structures, 'effects': Effects, 'programs': Programs}
 
 
 class Recording:
@@ -78,7 +79,7 @@ def options():
     parser.add_argument('--database', default='sqlfuzz', help='to use on both servers')
     parser.add_argument('--recording', help="the reference's results: written with --mysql, else read")
     parser.add_argument('--generator', choices=GENERATORS, default='types',
-                        help='many types, nested queries, or writes with triggers and constraints')
+                        help='many types, nested queries, writes with triggers and constraints, or routines')
     parser.add_argument('--seed', type=int, default=1, help='of the first case')
     parser.add_argument('--skip', help='a file whose lines begin with seeds to leave out')
     parser.add_argument('--no-plan-cache', action='store_true', help="turn drover's off")

@@ -19,10 +19,12 @@ WRONG = ('differs', 'index', 'partition', 'hidden', 'accepted')
 Finding = collections.namedtuple('Finding', 'verdict detail')
 
 RESET = ['DROP VIEW IF EXISTS v, w', 'DROP FUNCTION IF EXISTS total_of',
+         *(f'DROP FUNCTION IF EXISTS {name}' for name in ('f0', 'f1')),
+         *(f'DROP PROCEDURE IF EXISTS {name}' for name in ('p0', 'w0', 'w1')),
          'DROP TABLE IF EXISTS t1, t0, plain_t0, plain_t1, audit, total, src, renamed',
          'SET NAMES utf8mb4 COLLATE utf8mb4_bin',
          "SET sql_mode = 'STRICT_TRANS_TABLES', time_zone = '+00:00', div_precision_increment = 4, "
-         'timestamp = 1700000000, @n = 0']
+         'timestamp = 1700000000, @n = 0, @a = 1, @b = 1, @k = 2']
 
 
 class Server:
@@ -107,6 +109,6 @@ def judge(step, drover, reference):
     if got.error:
         return None if expected.error else Finding('rejected', f'{got.error} {got.message}')
     if expected.error:
-        verdict = 'accepted' if step.kind == 'write' and expected.error not in step.tolerated else 'lenient'
+        verdict = 'accepted' if step.kind in ('write', 'call') and expected.error not in step.tolerated else 'lenient'
         return Finding(verdict, f'{expected.error} {expected.message}')
     return Finding('differs', difference(expected.rows, got.rows)) if got.rows != expected.rows else None

@@ -85,10 +85,32 @@ static struct typed of_writer(struct emit *m, bool connection)
 						  : "ifnull(my_setting('user'),'')"));
 }
 
+/* LAST_INSERT_ID() and ROW_COUNT() in a trigger, or in a function for each row. */
+static struct typed of_program(struct emit *m, const struct ast *x)
+{
+	struct typed t = whole_of(m, 0, !call_is(x, "ROW_COUNT"));
+
+	if (!m->compiling || call_is(x, "FOUND_ROWS"))
+		emit_fail(m, 1235, "42000",
+			  "This version of drover doesn't yet support '%.*s() in triggers and "
+			  "functions for each row'",
+			  (int)x->text.n, (const char *)x->text.p);
+	if (call_is(x, "ROW_COUNT"))
+		return typed_with(t, term_word(m, "my_state('row_count')"));
+	if (x->first)
+		return VALUE(m, t, "ifnull(my_state('id',%),my_state('id'))",
+			     resolve_number(m, x->first));
+	m->d->uncacheable = true;
+	return VALUE(m, t, "coalesce(my_state('id'),%,0)",
+		     m->stored ? term_word(m, "0+my_setting('user last id')") : session_id(m).term);
+}
+
 bool call_session(struct emit *m, const struct ast *x, struct typed *ret)
 {
 	const struct plan_session *s = m->c->session;
 
+	if (m->locals && call_is(x, "LAST_INSERT_ID ROW_COUNT FOUND_ROWS"))
+		return *ret = of_program(m, x), true;
 	if (m->stored && call_is(x, "USER SESSION_USER SYSTEM_USER CONNECTION_ID"))
 		*ret = of_writer(m, call_is(x, "CONNECTION_ID"));
 	else if (call_is(x, "DATABASE SCHEMA"))
