@@ -295,6 +295,9 @@ static enum word name(struct my_lexer *s)
 		return quoted(s, S_NATIONAL);
 	}
 	skip(s, NAME);
+	if (ahead(s, 0) == '.' && is(ahead(s, 1), NAME) && !is(ahead(s, 1), DIGIT) &&
+	    !(begin > s->begin && begin[-1] == '@'))
+		return S_NAME; /* even a reserved word, as in order.id, but not @@session.x */
 	return word_of(begin, (size_t)(s->p - begin));
 }
 
