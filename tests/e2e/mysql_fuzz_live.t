@@ -1,6 +1,6 @@
 #!/bin/bash
-# Generated statements, from SEED on, give the same results as on a running MySQL 8.4. The default seeds
-# leave out the cases that are known to meet a difference.
+# Generated statements, from SEED on, give the same results as on a running MySQL 8.4. For the default seeds,
+# a list excuses the statements that are known to meet a difference.
 # With RECORD=1 it makes the recordings for mysql_fuzz.t instead.
 # Needs: mysqld python3
 # shellcheck source=tests/e2e/lib.sh

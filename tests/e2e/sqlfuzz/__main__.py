@@ -56,17 +56,20 @@ def undo(step, servers):
     return row and not judge(Step('define', f'DELETE FROM {step.table} WHERE {row[1]}', step.table), *servers)
 
 
-def run_case(case, servers, counts):
-    """Returns the findings, each with its steps. The case ends when the servers' tables may differ."""
+def run_case(case, servers, counts, known):
+    """Returns the findings, each with its number and steps. `known` has the numbers to excuse. The case ends
+    when the servers' tables may differ."""
     steps, found = [], []
     for server in servers:
         server.reset()
-    for step in case.steps():
+    for number, step in enumerate(case.steps()):
         steps.append(step)
         finding = judge(step, *servers)
+        if finding and number in known:
+            finding = finding._replace(verdict='known')
         counts[finding.verdict if finding else 'same'] += 1
         if finding:
-            found.append((list(steps), finding))
+            found.append((number, list(steps), finding))
             if not step.reads and not undo(steps.pop(), servers):
                 break
     return found
@@ -81,7 +84,7 @@ def options():
     parser.add_argument('--generator', choices=GENERATORS, default='types',
                         help='many types, nested queries, writes with triggers and constraints, or routines')
     parser.add_argument('--seed', type=int, default=1, help='of the first case')
-    parser.add_argument('--skip', help='a file whose lines begin with seeds to leave out')
+    parser.add_argument('--skip', help='a file whose lines begin with SEED:STEP of known differences')
     parser.add_argument('--no-plan-cache', action='store_true', help="turn drover's off")
     parser.add_argument('--locking', action='store_true', help="drover's queries lock their rows")
     parser.add_argument('--statements', type=int, default=3000)
@@ -106,17 +109,18 @@ def main():
     counts = collections.Counter()
     shown = itertools.count()
     kind = GENERATORS[o.generator]
-    skipped = set(map(int, re.findall(r'(?m)^\d+', open(o.skip).read()))) if o.skip else ()
-    seeds = (seed for seed in itertools.count(o.seed) if seed not in skipped)
-    for seed in itertools.takewhile(lambda _: counts.total() < o.statements, seeds):
-        for steps, finding in run_case(kind(seed), servers, counts):
+    known = collections.defaultdict(set)
+    for seed, numbers in re.findall(r'(?m)^(\d+):([\d,]+)', open(o.skip).read()) if o.skip else ():
+        known[int(seed)].update(map(int, numbers.split(',')))
+    for seed in itertools.takewhile(lambda _: counts.total() < o.statements, itertools.count(o.seed)):
+        for number, steps, finding in run_case(kind(seed), servers, counts, known[seed]):
             if finding.verdict not in o.show:
                 continue
             if not o.recording and next(shown) < o.reduce:
                 steps, finding = reduce(steps, finding, servers)
             else:
                 steps = steps[-1:]
-            print(f'-- seed {seed}, {finding.verdict}: {finding.detail}', *steps, '', sep='\n', flush=True)
+            print(f'-- seed {seed}:{number}, {finding.verdict}: {finding.detail}', *steps, '', sep='\n', flush=True)
     if o.recording and o.mysql:
         reference.save()
     print(', '.join(f'{n} {verdict}' for verdict, n in counts.most_common()))

@@ -15,6 +15,7 @@ from tree import clause, render
 #   lenient    only drover executed a query, a definition, or a write whose error is tolerated
 #   rejected   only the reference executed the statement
 #   undefined  the reference contradicts itself, by one of the other oracles
+#   known      the statement is listed as a known difference
 WRONG = ('differs', 'index', 'partition', 'hidden', 'accepted')
 Finding = collections.namedtuple('Finding', 'verdict detail')
 
