@@ -186,6 +186,12 @@ build/gitea/bin/gitea build/mysql-client/bin/mysql build/mysql-server/bin/mysqld
 	@command -v micromamba >/dev/null || { echo 'install micromamba, which fetches $(PACKAGE) from conda-forge' >&2; exit 1; }
 	@micromamba create -q -y -p $(abspath $(@D)/..) --override-channels -c conda-forge $(PACKAGE)
 
+# The scripts of MariaDB's test suite.
+build/mariadb-test:
+	@rm -rf $@.new && mkdir -p $@.new
+	@cd $@.new && apt-get -qq download mariadb-test-data && dpkg -x *.deb .
+	@mv $@.new/usr/share/*/*-test/main $@ && rm -r $@.new
+
 # Debian's WordPress and its default theme, unpacked: installing them would set up a web server.
 build/wordpress:
 	@rm -rf $@.new && mkdir -p $@.new
@@ -475,7 +481,7 @@ long: deps
 	@DUMP_ROUNDS=20 COMPARISONS=12000 PRIVILEGE_SETS=200 RELEASED=1 $(MAKE) --no-print-directory \
 		released-0.1.0 check-e2e E2E="mysql_dump mysql_numbers privileges_mariadb mysql_first_release"
 	@$(MAKE) --no-print-directory test TESTS="mysql_programs mysql_gitea wordpress"
-	@E2E_PATIENCE=20 $(MAKE) --no-print-directory test TESTS="mysql_fuzz_live growth"
+	@E2E_PATIENCE=20 $(MAKE) --no-print-directory test TESTS="mysql_fuzz_live mysql_corpus growth"
 	@IMAGE_FROM_SOURCE=1 B=$(B) DROVER=$(abspath $(B)/drover) tests/e2e/image.t
 	@$(MAKE) --no-print-directory SAN=address,undefined THOROUGH=1 test TESTS="unit sim"
 	@$(MAKE) --no-print-directory SAN=address,undefined check-e2e E2E="join basics members replica \
