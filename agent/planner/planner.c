@@ -25,6 +25,7 @@
 #include "agent/planner/qualifier.h"
 #include "agent/planner/query/queries.h"
 #include "agent/planner/routine/frame.h"
+#include "agent/planner/safe_updates.h"
 #include "agent/planner/set.h"
 #include "agent/planner/show/mysql_database.h"
 #include "agent/planner/show/show.h"
@@ -191,35 +192,6 @@ static struct ast *answer_calls(struct emit *m, struct ast *x, uint32_t *at)
 	x->text = emit_keep(m, slice_str(text));
 	x->first = NULL;
 	return NULL;
-}
-
-/* sql_safe_updates and sql_select_limit, which mariadb --safe-updates sets. */
-static void keep_safe(struct emit *m, struct ast *x)
-{
-	const struct variables *v = m->c->session->variables;
-	bool changes = x->kind == AST_UPDATE || x->kind == AST_DELETE;
-	char text[24];
-
-	if (ast_find(x, AST_LIMIT))
-		return;
-	if (v->safe_updates && changes && !ast_find(x, AST_WHERE))
-		emit_fail(m, 1175, "HY000",
-			  "You are using safe update mode and you tried to update a table without "
-			  "a WHERE that uses a KEY column");
-	if (!v->select_limit || (x->kind != AST_SELECT && x->kind != AST_COMPOUND))
-		return;
-	struct ast *limit = emit_memory(m, 2 * sizeof *limit), **last = &x->first;
-	if (!limit)
-		return;
-	snprintf(text, sizeof text, "%llu", (unsigned long long)v->select_limit);
-	limit[0].kind = AST_LIMIT;
-	limit[0].height = 1;
-	limit[0].first = &limit[1];
-	limit[1].kind = AST_INTEGER;
-	limit[1].text = emit_keep(m, slice_str(text));
-	while (*last)
-		last = &(*last)->next;
-	*last = limit;
 }
 
 static bool may_call(const struct ast *x)
@@ -449,7 +421,7 @@ static int plan_tree(struct plan *d, struct slice sql, unsigned modes, struct as
 		rc = PLAN_DONE;
 	} else if (p) {
 		d->params_n = params_n;
-		keep_safe(&m, x);
+		safe_updates_apply(&m, x);
 		if (!s->functions && !(s->reads_here && ast_is_query(x)))
 			m.plain = PLAIN_RELEASED;
 		if (is_on_rows(x))

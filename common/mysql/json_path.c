@@ -61,7 +61,7 @@ static bool index_of(struct reader *r, int64_t *ret)
 	return r->p > begin || (last && !minus);
 }
 
-static bool element(struct reader *r, struct json_step *s)
+static bool element(struct reader *r, struct json_step *s, bool *several)
 {
 	s->kind = JSON_STEP_INDEX;
 	if (take(r, "*")) {
@@ -70,7 +70,9 @@ static bool element(struct reader *r, struct json_step *s)
 		if (!index_of(r, &s->from))
 			return false;
 		s->to = s->from;
-		if (take(r, "to") && !index_of(r, &s->to))
+		bool range = take(r, "to");
+		*several |= range;
+		if (range && !index_of(r, &s->to))
 			return false;
 	}
 	return take(r, "]");
@@ -90,10 +92,11 @@ bool json_path_read(struct slice text, struct json_path *ret)
 		struct json_step *s = &ret->steps[ret->n++];
 		*s = (struct json_step){.kind = JSON_STEP_DEEP};
 		if (!take(&r, "**") &&
-		    !(take(&r, ".") ? member(&r, s) : take(&r, "[") && element(&r, s)))
+		    !(take(&r, ".") ? member(&r, s)
+				    : take(&r, "[") && element(&r, s, &ret->several)))
 			return false;
 		ret->several |= s->kind == JSON_STEP_MEMBERS || s->kind == JSON_STEP_INDEXES ||
-				s->kind == JSON_STEP_DEEP || s->from != s->to;
+				s->kind == JSON_STEP_DEEP;
 	}
 	return ret->n == 0 || ret->steps[ret->n - 1].kind != JSON_STEP_DEEP;
 }

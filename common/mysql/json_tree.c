@@ -273,12 +273,41 @@ void json_node_remove(struct json_node *node)
 	json_node_replace(node, NULL);
 }
 
+static void put_key_unescaped(struct slice key, struct buf *b)
+{
+	struct buf quoted;
+
+	buf_init(&quoted, key.n + 3);
+	buf_printf(&quoted, "\"%.*s\"", (int)key.n, (const char *)key.p);
+	if (buf_ok(&quoted))
+		json_unescape(buf_slice(&quoted), b);
+	b->failed |= !buf_ok(&quoted);
+	buf_done(&quoted);
+}
+
+/* A path can escape a character that the document does not, as in "\u00e4". */
+static bool same_unescaped(struct slice a, struct slice b)
+{
+	struct buf x, y;
+
+	buf_init(&x, a.n + 1);
+	buf_init(&y, b.n + 1);
+	put_key_unescaped(a, &x);
+	put_key_unescaped(b, &y);
+	bool same = buf_ok(&x) && buf_ok(&y) && slice_eq(buf_slice(&x), buf_slice(&y));
+	buf_done(&x);
+	buf_done(&y);
+	return same;
+}
+
 struct json_node *json_node_member(const struct json_node *object, struct slice key)
 {
 	if (object->kind != JSON_NODE_OBJECT || !allowance_spend(4 * (size_t)object->n))
 		return NULL;
+	bool escapes = key.n && memchr(key.p, '\\', key.n);
 	for (struct json_node *at = object->first; at; at = at->next)
-		if (slice_eq(at->key, key))
+		if (slice_eq(at->key, key) ||
+		    (escapes && allowance_spend(64 + key.n) && same_unescaped(at->key, key)))
 			return at;
 	return NULL;
 }

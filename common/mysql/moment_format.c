@@ -140,8 +140,8 @@ struct parse {
 	const uint8_t *p, *end;
 	struct moment m;
 	int year_day, weekday, week, week_year; /* -1: not told */
-	bool monday;
-	bool twelve, afternoon; /* a clock with AM and PM */
+	char week_part, week_year_part;		/* their letters in the format; 0: none */
+	bool twelve, afternoon;			/* a clock with AM and PM */
 };
 
 static bool number(struct parse *s, int digits, int most, int *ret)
@@ -288,9 +288,10 @@ static bool date_part(struct parse *s, char part)
 		return number(s, 1, 6, &s->weekday);
 	case 'X':
 	case 'x':
+		s->week_year_part = part;
 		return year(s, 4, &s->week_year);
 	default: /* U u V v */
-		s->monday = islower((unsigned char)part);
+		s->week_part = part;
 		return number(s, 2, 53, &s->week);
 	}
 }
@@ -315,9 +316,14 @@ static bool settle(struct parse *s)
 		first.year = s->m.year;
 		first = moment_of_days(moment_days(&first) + s->year_day - 1);
 	} else if (s->week >= 0 && s->weekday >= 0) {
+		bool monday = islower((unsigned char)s->week_part);
+		if (s->week_year_part != (s->week_part == 'V'	? 'X'
+					  : s->week_part == 'v' ? 'x'
+								: 0))
+			return false;
 		int year_of = s->week_year >= 0 ? s->week_year : s->m.year;
-		first = moment_of_days(moment_first_week(year_of, s->monday) + (s->week - 1) * 7ll +
-				       (s->weekday + (s->monday ? 6 : 0)) % 7);
+		first = moment_of_days(moment_first_week(year_of, monday) + (s->week - 1) * 7ll +
+				       (s->weekday + (monday ? 6 : 0)) % 7);
 	} else {
 		return true;
 	}

@@ -228,7 +228,7 @@ bool moment_of_number(int64_t number, struct moment *ret)
 /* Checks what was read as a time, and cuts it. */
 static bool finish_time(struct moment *m, int64_t hours, struct moment *ret)
 {
-	if (m->minute > 59 || m->second > 59)
+	if (m->minute > 59 || m->second > 59 || hours > UINT32_MAX)
 		return false;
 	m->hour = (int)hours;
 	if (hours > MOMENT_HOURS_MAX) {
@@ -264,6 +264,7 @@ bool moment_read_time(struct slice text, struct moment *ret)
 	if (r.end - r.p >= 12 && moment_read(slice_of(r.p, (size_t)(r.end - r.p)), &full) &&
 	    full.time) {
 		full.date = false;
+		full.hour += full.year || full.month ? 0 : 24 * full.day;
 		*ret = full;
 		return true;
 	}

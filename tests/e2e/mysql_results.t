@@ -1,6 +1,6 @@
 #!/bin/bash
 # A statement for each class of wrong results that the fuzzer, Django's tests or a user has found.
-# The results in clients/results.txt and clients/scopes.txt were recorded from MySQL 8.4.
+# The results in clients/results.txt, corners.txt and scopes.txt were recorded from MySQL 8.4.
 # Needs: mariadb pymysql
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -17,6 +17,9 @@ wait_for 60 has_defaults
 cases=$ROOT/tests/e2e/clients/results.txt
 is "$(/usr/bin/python3 "$ROOT/tests/e2e/clients/recorded.py" $((base + 3)) "$cases" 2>&1 | diff "$cases" -)" '' \
 	"the results are MySQL's"
+cases=$ROOT/tests/e2e/clients/corners.txt
+is "$(/usr/bin/python3 "$ROOT/tests/e2e/clients/recorded.py" $((base + 3)) "$cases" corners 2>&1 | diff "$cases" -)" '' \
+	"and so are those of corner cases"
 cases=$ROOT/tests/e2e/clients/scopes.txt
 is "$(/usr/bin/python3 "$ROOT/tests/e2e/clients/recorded.py" $((base + 3)) "$cases" scopes 2>&1 | diff "$cases" -)" '' \
 	"names in routines have MySQL's scopes"

@@ -6,7 +6,9 @@
 #include "common/mysql/encoding.h"
 #include "common/mysql/zone.h"
 #include "common/version.h"
+#include "common/mysql/decimal.h"
 
+#include <float.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -402,7 +404,9 @@ static int take_text(const struct setting *s, const struct value *v, struct slic
 		buf_printf(to, "%s", c->name);
 		return 0;
 	case SETTING_REAL:
-		if (v->type != VALUE_INT && v->type != VALUE_REAL)
+		/* A decimal with more digits than a double has arrives as text. */
+		if (v->type != VALUE_INT && v->type != VALUE_REAL &&
+		    !(text.n > DBL_DIG && decimal_read(text, &(struct decimal){0}) == text.n))
 			return my_refuse(e, 1232, "42000",
 					 "Incorrect argument type to variable '%s'", s->name);
 		break;
@@ -426,7 +430,7 @@ int setting_take(const struct setting *s, const struct value *value, struct buf 
 	if (value->type == VALUE_INT)
 		snprintf(number, sizeof number, "%lld", (long long)value->i);
 	else if (value->type == VALUE_REAL)
-		snprintf(number, sizeof number, "%.15g", value->r);
+		snprintf(number, sizeof number, "%.16g", value->r);
 	if (value->type == VALUE_INT || value->type == VALUE_REAL)
 		text = slice_str(number);
 	else if (value->type != VALUE_NULL)

@@ -382,7 +382,8 @@ static void settle(struct variables *v)
 	variables_get(v, slice_str("sql_select_limit"), &limit);
 	variables_get(v, slice_str("max_execution_time"), &ms);
 	variables_get(v, slice_str("max_statement_time"), &s);
-	v->select_limit = limit.type == VALUE_INT ? (uint64_t)limit.i : 0;
+	v->limits_select = limit.type == VALUE_INT;
+	v->select_limit = v->limits_select ? (uint64_t)limit.i : 0;
 	v->write_ms = 0;
 	if (s.type == VALUE_INT && s.i > 0)
 		v->write_ms = (uint32_t)(s.i < 1000000 ? s.i : 1000000) * 1000;

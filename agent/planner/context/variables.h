@@ -78,6 +78,7 @@ struct variables {
 	uint64_t select_limit; /* sql_select_limit */
 	uint32_t timeout_ms;   /* max_execution_time, max_statement_time */
 	uint32_t write_ms;     /* only the latter */
+	bool limits_select;    /* select_limit applies, even if it is 0 */
 	bool safe_updates;     /* sql_safe_updates */
 	bool autocommit, foreign_key_checks;
 	bool read_only; /* transaction_read_only */

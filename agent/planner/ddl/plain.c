@@ -519,7 +519,8 @@ static bool put_operator(struct plain_text *p, const struct ast *x)
 	if ((x->word == S_PLUS || x->word == S_MINUS) && second->kind == AST_INTERVAL)
 		return put_shifted(p, x);
 	if (x->word == W_LIKE && p->m->plain && !second->next)
-		return fill(p, not ? "(%1 NOT LIKE %2 ESCAPE '\\')" : "(%1 LIKE %2 ESCAPE '\\')",
+		return fill(p,
+			    not ? "(%1 NOT LIKE (%2) ESCAPE '\\')" : "(%1 LIKE (%2) ESCAPE '\\')",
 			    x->first);
 	if ((x->word == W_LIKE && !is_simple_pattern(second)) ||
 	    (x->word == W_REGEXP && p->m->plain != PLAIN_RELEASED))

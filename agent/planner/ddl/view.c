@@ -20,6 +20,14 @@ static bool is_taken(const struct my_column *columns, uint32_t n, struct slice n
 	return false;
 }
 
+static bool has_alias(const struct ast *items, struct slice name)
+{
+	for (const struct ast *x = items->first; x; x = x->next)
+		if (x->kind == AST_ALIAS && slice_eq(x->text, name))
+			return true;
+	return false;
+}
+
 /* An expression without an alias is called by its text, if that is a valid and new name. */
 static void name_expressions(struct emit *m, const struct ast *query, struct my_column *columns,
 			     uint32_t n)
@@ -30,7 +38,7 @@ static void name_expressions(struct emit *m, const struct ast *query, struct my_
 
 	for (uint32_t i = 0; items && i < n; i++) {
 		struct slice name = columns[i].name;
-		bool unnamed = false;
+		bool unnamed = !my_name_is_valid(name) && !has_alias(items, name);
 		for (const struct ast *x = items->first; x; x = x->next)
 			unnamed |= x->kind != AST_ALIAS && x->kind != AST_COLUMN &&
 				   x->kind != AST_STAR && slice_eq(select_name(m, x), name);

@@ -5,6 +5,7 @@
 #include "agent/planner/dml/insert.h"
 #include "agent/planner/dml/update.h"
 #include "agent/planner/expr/clock.h"
+#include "agent/planner/query/select.h"
 #include "agent/planner/rules/rules.h"
 
 uint32_t upsert_keys(const struct my_table *t)
@@ -107,10 +108,14 @@ void upsert_assign(struct emit *m, const struct insert *in, struct changed *row)
 		return;
 
 	struct scope_table named = alias ? aliased(m, in, new.scope, alias) : new.scope;
-	struct scope other = {.tables = &named};
-	struct scope scope = {
-		.outer = alias ? &other : NULL, .tables = &row->scope, .clause = "UPDATE"};
-	row->scope.next = in->source;
+	/* The table's columns hide those of a query with groups. */
+	const struct ast *query = ast_find(in->x, AST_SELECT);
+	bool grouped = query && select_is_grouped(query);
+	struct scope other = {.tables = alias ? &named : in->source};
+	struct scope scope = {.outer = alias || grouped ? &other : NULL,
+			      .tables = &row->scope,
+			      .clause = "UPDATE"};
+	row->scope.next = grouped ? NULL : in->source;
 	m->scope = &scope;
 	m->inserted = &new.scope;
 	changed_assign(m, row, ast_find(in->x, AST_UPSERT), true);

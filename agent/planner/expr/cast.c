@@ -84,6 +84,9 @@ static struct typed string(struct emit *m, struct typed given, const struct ast 
 		given = collate_convert(
 			m, given,
 			slice_str(collate_charset(t.type) ? collate_charset(t.type) : "utf8mb4"));
+	const struct my_collation *c = collation_of(t.type.collation);
+	if (!binary && c && type->flags & AST_F_BINARY)
+		t.type.collation = collation_of_charset(slice_str(c->charset), true)->id;
 	t.type.length = length;
 	return type->first && type->first->kind == AST_INTEGER
 		       ? VALUE(m, t, "%(%,%)", function, given, length)

@@ -247,29 +247,54 @@ static struct typed to_unix(struct emit *m, const struct ast *x)
 		     a.type.base == MY_TIMESTAMP ? ",1" : "");
 }
 
+/* Has a format a % with one of these letters? */
+static bool has_specifier(struct slice format, const char *letters)
+{
+	for (size_t i = 0; i + 1 < format.n; i++)
+		if (format.p[i] == '%' && format.p[++i] && strchr(letters, format.p[i]))
+			return true;
+	return false;
+}
+
+static struct my_type type_of_format(const struct emit *m, const struct ast *format)
+{
+	struct my_type t = my_type(MY_DATETIME);
+
+	if (format->kind == AST_CALL && call_is(format, "GET_FORMAT") && format->first)
+		return my_type(format->first->word == W_DATE   ? MY_DATE
+			       : format->first->word == W_TIME ? MY_TIME
+							       : MY_DATETIME);
+	if (format->kind != AST_TEXT) {
+		t.scale = m->c->session->applications && format->kind != AST_CALL ? 6 : 0;
+		return t;
+	}
+	if (!has_specifier(format->text, "fHhIiklprSsT"))
+		return my_type(MY_DATE);
+	/* Days without a month count as hours, unless sql_mode rejects such a date. */
+	bool counts_days = m->c->session->applications && !clock_unwanted(m);
+	if (!has_specifier(format->text, "YymcMbjWawXxUuVv") &&
+	    (counts_days || !has_specifier(format->text, "deD")))
+		t = my_type(MY_TIME);
+	t.scale = has_specifier(format->text, "f") ? 6 : 0;
+	return t;
+}
+
 /* STR_TO_DATE(x, format): the format decides whether it is a date, a time or both. */
 static struct typed from_text(struct emit *m, const struct ast *x)
 {
-	const struct ast *format = x->first->next;
-	bool known = format->kind == AST_TEXT, date = !known, time = !known;
+	struct typed t = typed_of(MY_DATETIME);
 
-	for (size_t i = 0; known && i + 1 < format->text.n; i++) {
-		if (format->text.p[i] != '%')
-			continue;
-		i++;
-		bool clock = memchr("fHhIiklprSsT", format->text.p[i], 12) != NULL;
-		time |= clock;
-		date |= !clock && format->text.p[i] != '%';
-	}
-
-	struct typed t = typed_of(time && date ? MY_DATETIME : time ? MY_TIME : MY_DATE);
-	if (time && known && memmem(format->text.p, format->text.n, "%f", 2))
-		t.type.scale = 6;
-	t.term = TERM(m, "my_str_to_date(%%)", call_arguments(m, x, resolve_shown),
+	t.type = type_of_format(m, x->first->next);
+	bool time = t.type.base == MY_TIME;
+	const char *function = !m->c->session->applications ? "date"
+			       : time			    ? "time"
+			       : t.type.scale		    ? "datetime"
+							    : "date";
+	t.term = TERM(m, "my_str_to_%(%%)", function, call_arguments(m, x, resolve_shown),
 		      m->strict ? ",1" : "");
 	if (t.type.scale) /* also if the text has no fraction */
-		t.term = TERM(m, "my_fit(%,'%',6)", t, date ? "s" : "t");
-	return date ? forbid_zeros(m, t, clock_unwanted(m)) : t;
+		t.term = TERM(m, "my_fit(%,'%',6)", t, time ? "t" : "s");
+	return time ? t : forbid_zeros(m, t, clock_unwanted(m));
 }
 
 /* How many digits of the second a value shows. */

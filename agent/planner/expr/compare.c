@@ -1,5 +1,6 @@
 #include "agent/planner/expr/compare.h"
 
+#include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/lift.h"
 #include "agent/planner/expr/operator.h"
@@ -64,6 +65,25 @@ static bool rounds_other(const struct emit *m, unsigned word, struct typed t)
 		strcmp(clause, "on clause") == 0);
 }
 
+static bool has_fixed_scale(struct typed t)
+{
+	return my_type_number(t.type) && t.type.scale < MY_SCALE_NONE && !t.type.open_scale &&
+	       !t.param;
+}
+
+/* What is computed from DOUBLE(m,d) is compared by the digits that the two sides show, so a sum of
+ * such amounts can equal 0. */
+static struct typed to_fixed_scale(struct emit *m, struct typed t, struct typed other)
+{
+	if (!typed_is_double(t) || typed_is_kept(t) || !has_fixed_scale(t) ||
+	    !has_fixed_scale(other))
+		return t;
+	struct typed number = convert_to_number(m, t);
+	number.node = t.node;
+	return VALUE(m, number, "my_round(%,%)", number,
+		     t.type.scale > other.type.scale ? t.type.scale : other.type.scale);
+}
+
 struct typed compare_pair(struct emit *m, unsigned word, struct typed a, struct typed b)
 {
 	if (a.row || b.row)
@@ -89,6 +109,8 @@ struct typed compare_pair(struct emit *m, unsigned word, struct typed a, struct 
 	if (typed_is_json(m, a) || typed_is_json(m, b))
 		return VALUE(m, t, "(%%%)", compare_json_key(m, a), sign, compare_json_key(m, b));
 
+	a = to_fixed_scale(m, a, b);
+	b = to_fixed_scale(m, b, a);
 	struct typed left = rounds_other(m, word, b) || a.digits ? convert_settle(m, a) : a;
 	left.settled = rounds_other(m, word, a);
 	left.equated = word == S_EQ || word == S_NULL_SAFE;
@@ -153,11 +175,29 @@ static bool needs_pairs(struct typed t, struct operands others)
 	       resolve_repeats(t.node);
 }
 
+static bool has_date(struct typed t)
+{
+	return my_type_moment(t.type) && t.type.base != MY_TIME;
+}
+
+static struct typed as_datetime(struct emit *m, struct typed text)
+{
+	struct typed t = typed_of(MY_DATETIME);
+
+	t.node = text.node;
+	t.type.scale = 6;
+	return VALUE(m, t, "my_fit(%,'s',6)", clock_read(m, text));
+}
+
 static const struct term *between(struct emit *m, struct typed value, struct operands bounds,
 				  bool negated)
 {
 	struct typed left = searched(m, value, bounds);
 
+	/* One date among strings makes dates of them all. */
+	for (uint32_t i = 0; i < 2 && typed_is_text(left); i++)
+		if (has_date(bounds.of[i]) && typed_is_text(bounds.of[!i]))
+			return between(m, as_datetime(m, left), bounds, negated);
 	if ((typed_is_single(left) && left.column) || needs_pairs(left, bounds))
 		return TERM(m, "(%(% AND %))", negated ? "NOT" : "",
 			    compare_pair(m, S_GE, value, bounds.of[0]),

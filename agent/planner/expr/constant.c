@@ -9,12 +9,26 @@
 #include <string.h>
 
 #define EXACT_DIGITS 15 /* of a number that SQLite keeps */
+#define LITERAL_DIGITS_MAX 81
 
 static struct slice without_zeros(struct slice digits)
 {
 	while (digits.n > 1 && *digits.p == '0' && digits.p[1] >= '0' && digits.p[1] <= '9')
 		digits = slice_from(digits, 1);
 	return digits;
+}
+
+/* A number that MySQL's decimals cannot hold becomes the largest DECIMAL. */
+static struct slice digits_of(struct emit *m, const struct ast *x)
+{
+	struct slice s = without_zeros(x->text);
+	const uint8_t *point = memchr(s.p, '.', s.n);
+
+	if (x->kind == AST_FLOAT || (point ? (size_t)(point - s.p) : s.n) <= LITERAL_DIGITS_MAX)
+		return s;
+	emit_warning(m, 1292, "Truncated incorrect DECIMAL value: '%.*s'", LITERAL_DIGITS_MAX,
+		     (const char *)s.p);
+	return slice_str("99999999999999999999999999999999999999999999999999999999999999999");
 }
 
 static bool beyond(struct slice digits, const char *most)
@@ -24,9 +38,8 @@ static bool beyond(struct slice digits, const char *most)
 	return digits.n > n || (digits.n == n && memcmp(digits.p, most, n) > 0);
 }
 
-static struct typed number(struct emit *m, const struct ast *x)
+static struct typed number(struct emit *m, const struct ast *x, struct slice s)
 {
-	struct slice s = without_zeros(x->text);
 	const uint8_t *point = x->kind == AST_DECIMAL ? memchr(s.p, '.', s.n) : NULL;
 	struct typed t = typed_constant(x->kind == AST_INTEGER	 ? MY_BIGINT
 					: x->kind == AST_DECIMAL ? MY_DECIMAL
@@ -53,8 +66,8 @@ static struct typed number(struct emit *m, const struct ast *x)
 
 struct typed constant_negative(struct emit *m, const struct ast *x)
 {
-	struct slice s = without_zeros(x->text);
-	struct typed t = number(m, x);
+	struct slice s = digits_of(m, x);
+	struct typed t = number(m, x, s);
 
 	if (t.type.is_unsigned) { /* only the smallest integer is still one */
 		t.digits = beyond(s, "9223372036854775808");
@@ -172,6 +185,6 @@ struct typed constant_resolve(struct emit *m, const struct ast *x)
 						  : x->kind == AST_TRUE ? "1"
 									: "0"));
 	default:
-		return number(m, x);
+		return number(m, x, digits_of(m, x));
 	}
 }

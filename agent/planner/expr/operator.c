@@ -183,7 +183,7 @@ static struct typed as_bits(struct emit *m, const struct ast *x, struct typed t)
 {
 	bool chooses = x->kind == AST_CASE || (x->kind == AST_CALL && call_is(x, "IF"));
 
-	if (t.type.base >= MY_CHAR && t.type.base <= MY_LONGTEXT) {
+	if (t.type.base >= MY_CHAR && t.type.base <= MY_LONGTEXT && !t.dated) {
 		m->warns = true;
 		return VALUE(m, t, m->strict ? "my_signed(%,1)" : "my_signed(%)", t);
 	}
@@ -371,7 +371,9 @@ static struct typed minus(struct emit *m, const struct ast *x)
 	if (x->first->kind >= AST_INTEGER && x->first->kind <= AST_FLOAT)
 		return constant_negative(m, x->first);
 
-	struct typed a = convert_to_number(m, resolve(m, x->first));
+	struct typed given = resolve(m, x->first), a = convert_to_number(m, given);
+	if (given.literal && a.type.base == MY_BIGINT)
+		a.type.base = MY_DECIMAL; /* -(-2^63) is no BIGINT */
 	if (my_type_whole(a.type)) {
 		struct typed t = typed_whole(typed_digits(a) + 1 + !is_natural(a), false);
 		t.not_null = a.not_null;

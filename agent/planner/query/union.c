@@ -270,6 +270,7 @@ static const struct term *united(struct emit *m, const struct ast *x, struct wis
 	struct select *selects = NULL;
 	bool converts = false;
 
+	w.unlimited = false; /* a part keeps its own LIMIT */
 	w.united = w.united ? w.united : &selects;
 	const struct select *others = *w.united; /* of a UNION around this one */
 	const struct term *query = resolve_parts(m, x, w, all, &converts);

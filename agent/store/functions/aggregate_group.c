@@ -2,9 +2,10 @@
  *
  * The first argument says how: "j" for JSON_ARRAYAGG, "d" for DISTINCT, or "f" if that ignores case
  * and accents, or 'A' plus an enum weights, then for each key of ORDER BY "+" or "-", "2,3" for
- * LIMIT 2, 3, and "/100" for another group_concat_max_len. Then come the separator, the text and
- * the keys. With any of these, all texts are kept until the end, up to the connection's bound for a
- * value; else they are joined as they come. */
+ * LIMIT 2, 3, and "/100" for another group_concat_max_len. A "!" before all makes it an error to
+ * exceed that. Then come the separator, the text and the keys. With any of these, all texts are
+ * kept until the end, up to the connection's bound for a value; else they are joined as they come.
+ */
 #include "agent/store/functions/aggregate.h"
 #include "agent/store/functions/json_call.h"
 #include "agent/store/functions/warned.h"
@@ -36,7 +37,7 @@ struct group {
 	size_t separator_n, held_bytes;
 	uint64_t skip, most; /* LIMIT */
 	uint64_t bytes_max;
-	bool begun, failed, json, any, keeps;
+	bool begun, failed, json, any, keeps, strict;
 };
 
 static void begin(struct group *g, sqlite3_context *c, sqlite3_value **values)
@@ -46,6 +47,8 @@ static void begin(struct group *g, sqlite3_context *c, sqlite3_value **values)
 	result_init(c, &g->text);
 	struct slice how = argument_text(values[0], room);
 	struct slice separator = argument_text(values[1], room);
+	g->strict = slice_begins(how, "!");
+	how = slice_from(how, g->strict);
 	const uint8_t *slash = memchr(how.p, '/', how.n);
 	bool negative;
 	g->bytes_max =
@@ -164,8 +167,10 @@ static int by_keys(const void *a, const void *b, void *how)
 		if (order)
 			return directions[i] == '-' ? -order : order;
 	}
-	return x->number < y->number ? -1 : 1;
+	/* MySQL sorts the later one of two equal rows first. */
+	return (x->number < y->number) == !directions[0] ? -1 : 1;
 }
+
 static int compare_texts(const struct group *g, const struct item *x, const struct item *y)
 {
 	struct slice a = slice_of(g->text.data + x->at, x->n),
@@ -250,6 +255,11 @@ static void concat_final(sqlite3_context *c)
 	}
 	if (!g->any) {
 		buf_done(&g->text);
+		return;
+	}
+	if (g->strict && g->text.len > g->bytes_max) {
+		buf_done(&g->text);
+		result_error(c, 1260, "HY000", "Row %u was cut by GROUP_CONCAT()", g->joined_n);
 		return;
 	}
 	cut_to_limit(g);

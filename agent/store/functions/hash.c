@@ -390,6 +390,29 @@ static void number_to_inet(sqlite3_context *c, int n, sqlite3_value **values)
 		result_slice(c, slice_str(text), false);
 }
 
+/* Removes the leading zeros of decimal parts, as in 010.001.000.020, which inet_pton() rejects. */
+static void strip_zeros(char *address)
+{
+char *colon = strrchr(address, ':'), *p = colon ? colon + 1 : address;
+
+for (p = strchr(p, '.') ? p : NULL; p; p = strchr(p, '.')) {
+p += *p == '.';
+for (size_t n = strspn(p, "0123456789"); *p == '0' && n > 1 && n <= 3; n--)
+memmove(p, p + 1, strlen(p));
+}
+}
+
+/* Unlike inet_ntop(), MySQL also abbreviates a single group of zeros. */
+static void abbreviate(char *address)
+{
+char *zero = strstr(address, ":0");
+
+if (strstr(address, "::") || !strchr(address, ':')) return;
+if (*address == '0') *address = ':';
+else if (zero && zero[2]) memmove(zero + 1, zero + 2, strlen(zero + 1));
+else if (zero) zero[1] = ':';
+}
+
 /* The bytes of an address; 0: not an address of that kind. */
 static size_t address_bytes(sqlite3_value *v, int family, uint8_t *ret_bytes)
 {
@@ -400,6 +423,7 @@ static size_t address_bytes(sqlite3_value *v, int family, uint8_t *ret_bytes)
 		return 0;
 	memcpy(text, s.p, s.n);
 	text[s.n] = 0;
+strip_zeros(text);
 	return inet_pton(family, text, ret_bytes) != 1 ? 0 : family == AF_INET ? 4 : 16;
 }
 
@@ -424,8 +448,7 @@ static void bytes_to_address(sqlite3_context *c, int n, sqlite3_value **values)
 		return;
 	struct slice bytes = argument_text(values[0], room);
 	if ((bytes.n == 4 || bytes.n == 16) &&
-	    inet_ntop(bytes.n == 4 ? AF_INET : AF_INET6, bytes.p, text, sizeof text))
-		result_slice(c, slice_str(text), false);
+	    inet_ntop(bytes.n == 4 ? AF_INET : AF_INET6, bytes.p, text, sizeof text)) { abbreviate(text); result_slice(c, slice_str(text), false); }
 }
 
 /* my_is_ipv4, my_is_ipv6 */
@@ -442,14 +465,13 @@ static void is_address(sqlite3_context *c, int n, sqlite3_value **values)
 /* my_is_ipv4_compat, my_is_ipv4_mapped: of 16 bytes */
 static void holds_ipv4(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	static const uint8_t compat[12], mapped[12] = {[10] = 0xff, [11] = 0xff};
-	char room[NUMBER_TEXT_MAX];
+char room[NUMBER_TEXT_MAX];
+struct in6_addr a = IN6ADDR_ANY_INIT;
 
-	(void)n;
-	struct slice bytes = argument_text(values[0], room);
-	sqlite3_result_int(c, bytes.n == 16 &&
-				      memcmp(bytes.p, sqlite3_user_data(c) ? mapped : compat, 12) ==
-					      0);
+(void)n;
+struct slice bytes = argument_text(values[0], room);
+if (bytes.n == sizeof a) memcpy(&a, bytes.p, sizeof a);
+sqlite3_result_int(c, sqlite3_user_data(c) ? IN6_IS_ADDR_V4MAPPED(&a) : IN6_IS_ADDR_V4COMPAT(&a));
 }
 
 static void random_bytes(sqlite3_context *c, int n, sqlite3_value **values)

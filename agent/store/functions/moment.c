@@ -275,11 +275,10 @@ static void extract(sqlite3_context *c, int n, sqlite3_value **values)
 	if (!unit)
 		return;
 	bool of_day = strstr(" YEAR YEAR_MONTH QUARTER MONTH WEEK DAY ", unit) != NULL;
-	bool clock = !of_day && sqlite3_value_type(values[1]) == SQLITE_INTEGER &&
-		     sqlite3_value_int64(values[1]) < 100000000 && strncmp(unit, "DAY_", 4) != 0;
+	bool clock = !of_day && strncmp(unit, "DAY_", 4) != 0;
 	if ((clock || !argument_any(values[1], &m)) && (of_day || !argument_time(values[1], &m)))
 		return;
-	if (!m.date) {
+	if (!m.date && of_day) {
 		m.day = m.hour / 24;
 		m.hour %= 24;
 	}
@@ -414,7 +413,19 @@ static void nonzero(sqlite3_context *c, int n, sqlite3_value **values)
 		refuse(c, argument_text(values[0], room));
 }
 
-/* my_str_to_date(x, format[, refuses]) */
+static void convert_scanned(struct moment *m, const char *type)
+{
+	if (!type)
+		return;
+	m->date = strcmp(type, "datetime") == 0;
+	if (!m->date) {
+		m->hour += 24 * m->day;
+		m->day = 0;
+	}
+}
+
+/* my_str_to_date(x, format[, refuses]) returns the parts that the format has. my_str_to_time and
+ * my_str_to_datetime return that type. */
 static void str_to_date(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	char room[NUMBER_TEXT_MAX], other[NUMBER_TEXT_MAX];
@@ -423,9 +434,12 @@ static void str_to_date(sqlite3_context *c, int n, sqlite3_value **values)
 	if (argument_any_null(n, values))
 		return;
 	struct slice text = argument_text(values[0], room);
-	if (moment_scan(text, argument_text(values[1], other), &m))
+	if (moment_scan(text, argument_text(values[1], other), &m)) {
+		convert_scanned(&m, sqlite3_user_data(c));
 		result_moment(c, &m);
-	else if (n > 2)
+		return;
+	}
+	if (n > 2)
 		result_error(c, 1411, "HY000",
 			     "Incorrect datetime value: '%.*s' for function str_to_date",
 			     (int)(text.n < SHOWN_MAX ? text.n : SHOWN_MAX), (const char *)text.p);
@@ -501,6 +515,10 @@ const struct function_row moment_functions[] = {
 	{"my_date_format", 3, format, NULL, false},
 	{"my_to_char", 2, to_char, NULL, false},
 	{"my_time_format", 2, format, "time", false},
+	{"my_str_to_time", 2, str_to_date, "time", false},
+	{"my_str_to_time", 3, str_to_date, "time", false},
+	{"my_str_to_datetime", 2, str_to_date, "datetime", false},
+	{"my_str_to_datetime", 3, str_to_date, "datetime", false},
 	{"my_str_to_date", 2, str_to_date, NULL, false},
 	{"my_str_to_date", 3, str_to_date, NULL, false},
 	{"my_uncut", 1, uncut, NULL, false},

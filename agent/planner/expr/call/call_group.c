@@ -187,6 +187,8 @@ static const struct term *concat_options(struct emit *m, const struct ast *x,
 	uint64_t most = session_number(m, "group_concat_max_len");
 	struct term *all = term_list(m, "");
 
+	if (m->strict && m->c->session->applications)
+		term_add(m, all, term_word(m, "!"));
 	term_add(m, all, term_word(m, json ? "j" : ""));
 	if (x->flags & AST_F_DISTINCT)
 		term_add(m, all, term_sql(m, emit_keep(m, slice_of(&distinct, 1))));
@@ -200,6 +202,16 @@ static const struct term *concat_options(struct emit *m, const struct ast *x,
 	return all;
 }
 
+/* Where MySQL sorts the values first, it shows a BIT as a number. */
+static struct typed concat_part(struct emit *m, const struct ast *x, bool sorted)
+{
+	struct typed t = sorted && x->kind == AST_COLUMN ? resolve(m, x) : typed_of(MY_UNKNOWN);
+
+	if (t.type.base != MY_BIT)
+		return resolve_shown(m, x);
+	return typed_with(typed_of(MY_VARBINARY), convert_to_text(m, typed_result(t)).term);
+}
+
 /* GROUP_CONCAT([DISTINCT] a, b [ORDER BY …] [SEPARATOR s]), JSON_ARRAYAGG */
 static struct typed concat(struct emit *m, const struct ast *x)
 {
@@ -211,7 +223,8 @@ static struct typed concat(struct emit *m, const struct ast *x)
 	if (!json)
 		collate_copy(&t, collate_text(m));
 	for (const struct ast *a = x->first; is_expression(a); a = a->next) {
-		struct typed part = json ? resolve_json(m, a) : resolve_shown(m, a);
+		struct typed part = json ? resolve_json(m, a)
+					 : concat_part(m, a, order || x->flags & AST_F_DISTINCT);
 		term_add(m, parts, part.term);
 		if (!json && my_type_binary(part.type) && !part.hex)
 			t = typed_of(MY_MEDIUMBLOB);
