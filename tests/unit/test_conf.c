@@ -146,7 +146,8 @@ static void wrong_cluster_files_are_refused_with_line_and_remedy(void **state)
 		{"id = x\n", "cluster.ini:1: 'id' appears before any [section]"},
 		{CLUSTER "colour = red\n" NODE_A, "cluster.ini:3: unknown key 'colour' in "
 						  "[cluster]; valid keys are id, shards, "
-						  "initial_mysql_defaults, user, "
+						  "initial_mysql_defaults, "
+						  "initial_mysql_compat, user, "
 						  "user_key"},
 		{CLUSTER NODE_A "[nodes]\n",
 		 "cluster.ini:7: unknown section [nodes]; valid sections "
