@@ -91,10 +91,12 @@ static bool argument_clock(sqlite3_value *v, struct moment *ret)
 {
 	int type = sqlite3_value_type(v);
 
-	if ((type == SQLITE_FLOAT || type == SQLITE_INTEGER) && sqlite3_value_int64(v) < 100000000)
+	if (type == SQLITE_FLOAT)
+		return (argument_date(v, ret) && ret->time && moment_days(ret) >= 0) ||
+		       argument_time(v, ret);
+	if (type == SQLITE_INTEGER && sqlite3_value_int64(v) < 100000000)
 		return argument_time(v, ret);
-	return argument_any(v, ret) ||
-	       ((type == SQLITE_TEXT || type == SQLITE_FLOAT) && argument_time(v, ret));
+	return argument_any(v, ret) || (type == SQLITE_TEXT && argument_time(v, ret));
 }
 
 static void timediff(sqlite3_context *c, int n, sqlite3_value **values)
