@@ -1,6 +1,9 @@
 #include "agent/planner/control.h"
 
+#include "agent/planner/authorize.h"
+#include "agent/planner/ddl/define.h"
 #include "agent/planner/per_user.h"
+#include "agent/planner/query/queries.h"
 #include "common/mysql/number.h"
 
 #include <stdio.h>
@@ -94,6 +97,50 @@ static void optimize_tables(struct emit *m, const struct ast *x)
 	}
 }
 
+/* In MySQL's dialect. The sum depends neither on the order of the rows nor on the time zone. */
+static void put_checksum(struct emit *m, const struct ast *name, const struct my_table *t)
+{
+	const struct ast *qualifier = ast_find(name, AST_QUALIFIER);
+	struct slice database = qualifier ? qualifier->text : slice_str(m->c->session->database);
+
+	EMIT(m, "SELECT CONCAT($t,'.',$t) AS `Table`,CAST(IFNULL(SUM(CRC32(CONCAT(''", database,
+	     temporary_shown(name->text));
+	for (const struct my_column *c = t->columns; c < t->columns + t->columns_n; c++)
+		if (!my_column_is_hidden(c))
+			EMIT(m,
+			     c->type.base == MY_TIMESTAMP ? ",IFNULL(MD5(UNIX_TIMESTAMP($n)),'-')"
+							  : ",IFNULL(MD5($n),'-')",
+			     c->name);
+	EMIT(m, "))),0)%4294967296 AS SIGNED) AS `Checksum` FROM $n.$n", database, name->text);
+}
+
+/* It becomes a query, and needs the privileges of one. */
+static void checksum_tables(struct emit *m, const struct ast *x)
+{
+	const struct slice outer = m->sql;
+	const unsigned modes = m->modes;
+	const size_t at = m->out->len;
+
+	for (const struct ast *name = ast_find(x, AST_TABLE); name; name = name->next) {
+		const struct catalog_table *t =
+			name->kind == AST_TABLE ? emit_table(m, name) : NULL;
+		if (!t)
+			break;
+		emit_put(m, m->out->len > at ? " UNION ALL " : "");
+		put_checksum(m, name, &t->table);
+	}
+	m->modes = PARSE_NO_BACKSLASH_ESCAPES;
+	const struct ast *query = define_parse(m, emit_take(m, at), &m->sql);
+	m->modes = modes;
+	if (query) {
+		m->d->authorized = authorize_statement(m, query);
+		plan_query(m, query);
+	} else {
+		emit_uncovered(m);
+	}
+	m->sql = outer;
+}
+
 /* ANALYZE, OPTIMIZE, CHECK, REPAIR TABLE return a row for each table. */
 void plan_maintain(struct emit *m, const struct ast *x)
 {
@@ -101,9 +148,7 @@ void plan_maintain(struct emit *m, const struct ast *x)
 	char what[16] = "";
 
 	if (x->word == W_CHECKSUM) {
-		emit_fail(m, 1235, "42000",
-			  "This version of drover doesn't yet support 'CHECKSUM TABLE': 'drover "
-			  "verify' compares the nodes' data");
+		checksum_tables(m, x);
 		return;
 	}
 	if (x->word == W_OPTIMIZE)

@@ -1,11 +1,13 @@
 #include "agent/planner/error.h"
 
+#include "agent/planner/error_forms.h"
 #include "agent/planner/parse/parse.h"
 #include "agent/planner/schema/catalog_older.h"
 #include "common/mysql/marks.h"
 #include "common/mysql/number.h"
 #include "common/mysql/text.h"
 #include "common/proto/legacy.h"
+#include "common/proto/user_shard.h"
 #include "common/sql_token.h"
 #include "common/sqlite/message.h"
 
@@ -138,7 +140,7 @@ static struct slice find_key(const struct catalog *c, struct slice names,
 	return slice_begins(name, "new.") ? slice_str("PRIMARY") : name;
 }
 
-static void name_duplicate(struct err *e, const struct catalog *c)
+static void name_duplicate(struct err *e, const struct catalog *c, bool with_table)
 {
 	const struct catalog_table *t = NULL;
 	const struct my_key *key = NULL;
@@ -161,10 +163,12 @@ static void name_duplicate(struct err *e, const struct catalog *c)
 	}
 	if (type && key->parts[0].length && my_type_text(*type))
 		value = text_left(value, key->parts[0].length, false);
+	struct slice table = with_table && t ? t->table.name : slice_str("");
 	bool long_one = value.n > DUPLICATE_BYTES_MAX;
-	snprintf(e->text, sizeof e->text, "Duplicate entry '%.*s%s' for key '%.*s'",
+	snprintf(e->text, sizeof e->text, "Duplicate entry '%.*s%s' for key '%.*s%s%.*s'",
 		 (int)(long_one ? DUPLICATE_BYTES_MAX - 3 : value.n),
 		 value.n ? (const char *)value.p : "", long_one ? "..." : "",
+		 (int)(table.n < 192 ? table.n : 192), (const char *)table.p, table.n ? "." : "",
 		 (int)(name.n < 192 ? name.n : 192), (const char *)name.p);
 }
 
@@ -215,7 +219,7 @@ static struct mapping mapping_of(const struct err *e)
 }
 
 /* The errors whose number or message depends on more than the reason. */
-static void specialize(struct err *e, const struct plan *d, const char *database)
+static void specialize(struct err *e, const struct plan *d, const char *database, bool compat)
 {
 	const struct err cause = *e;
 	const char *object = cause.detail.object;
@@ -229,8 +233,13 @@ static void specialize(struct err *e, const struct plan *d, const char *database
 	else if (reason == REASON_NO_NAMESPACE && drops)
 		my_refuse(e, 1008, "HY000", "Can't drop database '%s'; database doesn't exist",
 			  object);
+	else if (reason == REASON_NO_NAMESPACE && user_shard_number(object))
+		err_about(e, slice_of(object, strcspn(object, "~")));
 	else if (reason == REASON_NO_USER && d->verb == W_GRANT)
 		condition_set(e, 1133, "28000");
+	else if ((reason == REASON_FOREIGN_KEY || cause.detail.number == 1451) && drops && compat)
+		my_refuse(e, 3730, "HY000",
+			  "Cannot drop a table that a foreign key constraint refers to");
 	else if (reason == REASON_FOREIGN_KEY &&
 		 (drops || d->verb == W_DELETE || d->verb == W_TRUNCATE || d->parents))
 		my_refuse(e, 1451, "23000",
@@ -248,11 +257,13 @@ static void specialize(struct err *e, const struct plan *d, const char *database
 }
 
 /* Old rows that do not fit a new definition have other errors than new rows. */
-static void blame_definition(struct err *e)
+static void blame_definition(struct err *e, bool compat)
 {
 	const struct err_detail d = e->detail;
 
-	if (d.number == 1366 && d.reason != REASON_BAD_STRING)
+	if (compat && d.number == 1048)
+		my_refuse(e, 1138, "22004", "Invalid use of NULL value");
+	else if (!compat && d.number == 1366 && d.reason != REASON_BAD_STRING)
 		e->detail.number = 1292;
 	else if ((d.number == 1406 || d.number == 1048) && d.object[0])
 		my_refuse(e, 1265, "01000", "Data truncated for column '%s' at row %" PRIu64,
@@ -260,7 +271,7 @@ static void blame_definition(struct err *e)
 }
 
 void mysql_error_of(struct err *e, const struct plan *d, const char *database,
-		    const struct catalog *c)
+		    const struct catalog *c, bool compat)
 {
 	/* If an error has ended a transaction or shown damage, that counts, and not its cause. */
 	if (e->code == ERR_CONFLICT ? e->detail.reason != REASON_DEADLOCK
@@ -269,15 +280,17 @@ void mysql_error_of(struct err *e, const struct plan *d, const char *database,
 	if (d->if_missing &&
 	    (e->detail.reason == REASON_NO_TABLE || e->detail.reason == REASON_NO_VIEW))
 		*e = *d->if_missing;
-	specialize(e, d, database);
+	specialize(e, d, database, compat);
 	struct mapping m = mapping_of(e);
 	condition_set(e, m.number, m.state);
 	if (m.message)
 		snprintf(e->text, sizeof e->text, m.message, e->detail.object);
 	if (e->detail.reason == REASON_DUPLICATE)
-		name_duplicate(e, c);
+		name_duplicate(e, c, compat);
 	if (d->defines)
-		blame_definition(e);
+		blame_definition(e, compat);
+	if (compat)
+		error_as_mysql(e);
 }
 
 void mysql_error_place(struct slice sql, unsigned modes, struct err *e)

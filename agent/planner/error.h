@@ -15,9 +15,9 @@
 #include "agent/planner/schema/catalog.h"
 
 /* Gives *e its number, SQLSTATE and message. `d` has failed in `database`, whose catalog is `c`, or
- * NULL if it is not at hand. */
+ * NULL if it is not at hand. `compat`: mysql_compat is set. */
 void mysql_error_of(struct err *e, const struct plan *d, const char *database,
-		    const struct catalog *c);
+		    const struct catalog *c, bool compat);
 
 /* A user's definition can imitate an error: by RAISE() in a trigger of SQLite's dialect, and by a
  * check with the name of one of drover's. This corrects such an ERR_SQL. */

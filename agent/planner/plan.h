@@ -18,10 +18,22 @@
 #define PLAN_SQL_BYTES_MAX (8 * SQL_REQUEST_BYTES_MAX)
 #define PLAN_STATEMENTS_MAX 192
 
+/* The statements that SHOW STATUS counts as Com_begin and so on. */
+enum plan_counted {
+	COUNTED_BEGIN,
+	COUNTED_COMMIT,
+	COUNTED_DELETE,
+	COUNTED_INSERT,
+	COUNTED_ROLLBACK,
+	COUNTED_SELECT,
+	COUNTED_UPDATE,
+	COUNTED_N
+};
+
 /* The server's counters, for SHOW STATUS. */
 struct plan_status {
 	uint64_t uptime_s, questions, slow, received_bytes, sent_bytes, denied, aborted;
-	uint64_t opened_tables, plan_hits, plan_misses;
+	uint64_t opened_tables, plan_hits, plan_misses, commands[COUNTED_N];
 	unsigned connections, connections_all, connections_most;
 	unsigned running, open_tables;
 	/* The figures are too costly for every statement: this sets them, unless it is NULL. */
@@ -101,6 +113,8 @@ struct plan_column {
 	struct slice table, original_table, database; /* empty: none */
 	struct my_type type;
 	uint32_t flags; /* enum my_column_flag */
+	uint8_t sent;	/* enum my_base: an integer's type in the protocol; 0: that of `type` */
+	bool merged;	/* its query is one that MySQL merges into an outer one */
 	bool quotient;	/* of a query in FROM: it has more digits than it shows */
 	bool fraction;	/* of a query in FROM: typed.fraction */
 	bool computed;	/* by a view, subquery or UNION, so it may not fit its type */

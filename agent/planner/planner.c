@@ -17,6 +17,7 @@
 #include "agent/planner/dml/update.h"
 #include "agent/planner/dml/view_change.h"
 #include "agent/planner/dump/dump_definition.h"
+#include "agent/planner/error_forms.h"
 #include "agent/planner/expr/lift.h"
 #include "agent/planner/expr/variable.h"
 #include "agent/planner/finish.h"
@@ -161,7 +162,8 @@ static void note_existence(struct emit *m, const struct ast *x)
 		bool known = t->kind != AST_TABLE || catalog_table(c, t->text);
 		struct slice name = temporary_shown(t->text);
 		int n = (int)(name.n < 256 ? name.n : 256);
-		if (drops && !known && x->word == W_VIEW)
+		if (drops && !known && x->word == W_VIEW &&
+		    !m->c->session->variables->defaults.compat)
 			emit_note(m, 4092, "Unknown VIEW: '%s.%.*s'", database, n, name.p);
 		else if (drops && !known)
 			emit_note(m, 1051, "Unknown table '%s.%.*s'", database, n, name.p);
@@ -516,6 +518,8 @@ static int plan_text(struct plan *d, struct slice sql, size_t *at, const struct 
 	int rc = statement_for(x) ? plan_for(d, sql, x, c, e) : plan_tree(d, sql, o.modes, x, c, e);
 	if (rc == PLAN_DONE)
 		*at = end;
+	if (rc == ERR_REFUSED && !c->session->variables->defaults.compat)
+		error_as_released(e);
 	return rc;
 }
 

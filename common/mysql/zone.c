@@ -385,3 +385,16 @@ struct zone *zone_read(struct slice rules)
 	free(z);
 	return NULL;
 }
+
+void zone_list(void (*visit)(void *ctx, const char *name), void *ctx)
+{
+	FILE *index = fopen(FOLDER "tzdata.zi", "re");
+	char line[256], name[ZONE_NAME_MAX];
+
+	if (!index)
+		return;
+	while (fgets(line, sizeof line, index))
+		if (sscanf(line, "Z %63s", name) == 1 || sscanf(line, "L %*s %63s", name) == 1)
+			visit(ctx, name);
+	fclose(index);
+}

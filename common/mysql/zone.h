@@ -14,6 +14,8 @@ struct zone;
 /* NULL: there is none of that name, or no memory. */
 struct zone *zone_find(struct slice name);
 void zone_free(struct zone *z);
+/* Visits the names in the system's index of zones, tzdata.zi; none if it is missing. */
+void zone_list(void (*visit)(void *ctx, const char *name), void *ctx);
 /* false for offsets, UTC and SYSTEM, which mean the same on every host. */
 bool zone_needs_file(struct slice name);
 

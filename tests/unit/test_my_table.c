@@ -7,6 +7,7 @@
  * MySQL wants; expressions keep the functions and operators that they were written with; partitions
  * and the KEY_BLOCK_SIZE of a key change no answer and are not kept; UUID and INET6 are texts;
  * where only MariaDB's storage refuses a key or a reference, it is taken. */
+#include "agent/planner/error_forms.h"
 #include "agent/planner/schema/table.h"
 #include "agent/planner/parse/parse.h"
 #include "common/prng.h"
@@ -67,8 +68,9 @@ static void assert_read_back(const struct my_table *t)
 	assert_string_equal(buf_str(&again), buf_str(&got));
 }
 
-static void put_error(const struct err *e)
+static void put_error(struct err *e)
 {
+	error_as_released(e);
 	buf_clear(&got);
 	buf_printf(&got, "%s", condition_print(e, (char[CONDITION_BYTES_MAX]){0}));
 }

@@ -34,7 +34,7 @@ static struct plan_context context_of(struct session *s)
 /* Replaces the output with the error that a client would get. */
 static void fail_with(struct err *e)
 {
-	mysql_error_of(e, &plan, "main", NULL);
+	mysql_error_of(e, &plan, "main", NULL, false);
 	buf_clear(&out);
 	buf_printf(&out, "%u %s", e->detail.number, e->text);
 }

@@ -1,5 +1,6 @@
 /* Rows that become a routine's variables, and its cursors. */
 #include "agent/mysql/routine/routine_state.h"
+#include "agent/planner/error_forms.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -41,6 +42,8 @@ bool routine_store(struct routines *r, struct frame *f, uint32_t local, struct v
 			     slice_str(fault.text));
 		return true;
 	}
+	if (r->variables->defaults.compat)
+		error_as_mysql(&fault);
 	routine_fail(r, &fault);
 	return false;
 }

@@ -15,11 +15,12 @@ const char *access_database(void *session, size_t i)
 	const struct mysql_session *s = session;
 	const char *name;
 
-	if (access_privileges(session, USERS_EVERYWHERE))
+	if (access_privileges(session, USERS_EVERYWHERE) && !s->run.vanished.n)
 		name = shared_database(s->loop, i);
 	else
 		for (size_t k = 0; (name = shared_database(s->loop, k)); k++)
-			if (access_privileges(session, name) && i-- == 0)
+			if (access_privileges(session, name) &&
+			    !table_set_has(&s->run.vanished, slice_str(name)) && i-- == 0)
 				break;
 	return name && user_shard_number(name) ? NULL : name; /* user shards are listed last */
 }

@@ -18,12 +18,12 @@
 #include <strings.h>
 
 /* Replaces SQLite's query plan with the rows of MySQL's EXPLAIN. false: no memory. */
-static bool explain(struct buf *answer, struct sql_result *r)
+static bool explain(struct buf *answer, struct sql_result *r, bool compat)
 {
 	struct buf rows;
 
 	buf_init(&rows, 4 * (uint64_t)SQL_ANSWER_BYTES_MAX);
-	explain_rows(r, &rows);
+	explain_rows(r, compat, &rows);
 	buf_done(answer);
 	*answer = rows;
 	return buf_ok(answer);
@@ -44,7 +44,7 @@ static void put_rows(struct mysql_session *s, struct sql_result *r, int64_t foun
 		query_fail(s, ERR_LIMIT, text);
 		return;
 	}
-	if (run->d.explains && !explain(&run->answer.bytes, r)) {
+	if (run->d.explains && !explain(&run->answer.bytes, r, s->variables.defaults.compat)) {
 		query_fail(s, ERR_NOMEM, "out of memory while converting the result");
 		return;
 	}
@@ -293,11 +293,28 @@ static void fail_statement(struct mysql_session *s, const struct sql_answer *a)
 		query_fail_err(s, fallback_was_rejected(d, &e) ? d->refusal : &e);
 }
 
+/* The request's database, without the number of a user shard. */
+static struct slice database_of(const struct run *run)
+{
+	return slice_of(run->database, strcspn(run->database, "~"));
+}
+
+/* A query may only have listed the database, or have had it as the current one. If it does need it,
+ * its second attempt fails. */
+static bool may_do_without(const struct run *run, const struct sql_answer *a)
+{
+	return a->detail.reason == REASON_NO_NAMESPACE && run->purpose != FOR_USE &&
+	       (run->d.kind == PLAN_READ || run->d.kind == PLAN_SET) &&
+	       run->step == SQL_STEP_NONE && run->vanished.n < TABLE_SET_MAX &&
+	       !table_set_has(&run->vanished, database_of(run));
+}
+
 /* What an answer means for the statement. */
 enum outcome {
 	/* The statement is planned again from its text, and then sent again: */
 	OUTCOME_OUTDATED,	   /* with newer definitions; at most QUERY_TRIES_MAX times */
 	OUTCOME_CATALOG,	   /* with the definitions that the planner has waited for */
+	OUTCOME_VANISHED,	   /* without a database that has been dropped */
 	OUTCOME_NEEDS_CALL,	   /* after the stored function that it has reached has run */
 	OUTCOME_UNNAMED_DUPLICATE, /* in a form whose error names the duplicate */
 	/* The statement has its result: */
@@ -314,6 +331,8 @@ static enum outcome outcome_of(const struct run *run, const struct sql_answer *a
 {
 	if (a->status == ERR_OUTDATED)
 		return OUTCOME_OUTDATED;
+	if (a->status && may_do_without(run, a))
+		return OUTCOME_VANISHED;
 	if (needed_call(run, a))
 		return OUTCOME_NEEDS_CALL;
 	if (met_unnamed_duplicate(run, a))
@@ -341,6 +360,10 @@ static void continue_statement(struct mysql_session *s, const struct sql_answer 
 		break;
 	case OUTCOME_CATALOG:
 		take_catalog(s, a);
+		break;
+	case OUTCOME_VANISHED:
+		table_set_add(&run->vanished, database_of(run));
+		answer_begin_again(s);
 		break;
 	case OUTCOME_NEEDS_CALL:
 		run->results.needed = needed_call(run, a);

@@ -1,5 +1,6 @@
 #include "agent/mysql/session/blockers.h"
 
+#include "agent/mysql/session/access.h"
 #include "agent/mysql/session/answer.h"
 #include "agent/mysql/session/session.h"
 
@@ -8,8 +9,10 @@
 static void ask(struct mysql_session *s, struct slice sql,
 		void (*then)(struct mysql_session *s, const struct sql_answer *a))
 {
-	prerequisite_send(
-		s, &(struct prerequisite_request){.database = "main", .sql = sql, .then = then});
+	const char *other = access_privileges(s, "main") ? NULL : access_database(s, 0);
+
+	prerequisite_send(s, &(struct prerequisite_request){
+				     .database = other ? other : "main", .sql = sql, .then = then});
 }
 
 /* Empty if there is none. */

@@ -63,7 +63,7 @@ static void put_text(struct buf *to, struct slice text)
 	value_put(to, &v);
 }
 
-static void put_step(struct buf *to, struct slice detail)
+static void put_step(struct buf *to, struct slice detail, bool compat)
 {
 	struct step s = step_of(detail);
 	struct value id = value_int(1);
@@ -75,10 +75,12 @@ static void put_step(struct buf *to, struct slice detail)
 	value_put(to, &id);
 	put_text(to, slice_str("SIMPLE"));
 	put_text(to, temporary_shown(s.table));
+	if (compat)
+		put_text(to, slice_str("")); /* partitions */
 	put_text(to, slice_str(s.type ? s.type : ""));
 	put_text(to, s.key); /* possible_keys */
 	put_text(to, s.key);
-	for (int i = 0; i < 3; i++) /* key_len, ref, rows */
+	for (int i = 0; i < 3 + compat; i++) /* key_len, ref, rows, filtered */
 		put_text(to, slice_str(""));
 	put_text(to, slice_str(extra));
 }
@@ -117,19 +119,28 @@ static uint64_t lookup_rows(struct rd values, uint64_t rows_n)
 	return found ? n : 0;
 }
 
-void explain_rows(struct sql_result *r, struct buf *to)
+void explain_rows(struct sql_result *r, bool compat, struct buf *to)
 {
-	static const char *const names[][2] = {
-		{"id", "INTEGER"},   {"select_type", "TEXT"},	{"table", "TEXT"},
-		{"type", "TEXT"},    {"possible_keys", "TEXT"}, {"key", "TEXT"},
-		{"key_len", "TEXT"}, {"ref", "TEXT"},		{"rows", "INTEGER"},
-		{"Extra", "TEXT"},
+	static const struct {
+		const char *name, *type;
+		bool only_compat;
+	} columns[] = {
+		{"id", "INTEGER", false},   {"select_type", "TEXT", false},
+		{"table", "TEXT", false},   {"partitions", "TEXT", true},
+		{"type", "TEXT", false},    {"possible_keys", "TEXT", false},
+		{"key", "TEXT", false},	    {"key_len", "TEXT", false},
+		{"ref", "TEXT", false},	    {"rows", "INTEGER", false},
+		{"filtered", "REAL", true}, {"Extra", "TEXT", false},
 	};
 	struct rd values = r->values;
 
-	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-		wire_str(to, names[i][0]);
-		wire_str(to, names[i][1]);
+	r->columns_n = 0;
+	for (size_t i = 0; i < sizeof columns / sizeof columns[0]; i++) {
+		if (columns[i].only_compat && !compat)
+			continue;
+		wire_str(to, columns[i].name);
+		wire_str(to, columns[i].type);
+		r->columns_n++;
 	}
 	size_t middle = to->len;
 	uint64_t told = 0;
@@ -141,11 +152,10 @@ void explain_rows(struct sql_result *r, struct buf *to)
 		i += skipped ? skipped - 1 : 0;
 		if (skipped)
 			continue;
-		put_step(to, row.detail);
+		put_step(to, row.detail, compat);
 		told++;
 	}
 	r->rows_n = told;
-	r->columns_n = sizeof names / sizeof names[0];
 	r->names = rd_of(slice_of(to->data, middle));
 	r->values = rd_of(slice_of(to->data + middle, to->len - middle));
 }

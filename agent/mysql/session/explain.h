@@ -9,7 +9,7 @@
 #include "common/proto/sql.h"
 
 /* Converts the EXPLAIN QUERY PLAN rows in *r to MySQL's, which are stored in `to`. The caller
- * checks `to` for errors. */
-void explain_rows(struct sql_result *r, struct buf *to);
+ * checks `to` for errors. `compat` adds the columns that MariaDB lacks. */
+void explain_rows(struct sql_result *r, bool compat, struct buf *to);
 
 #endif

@@ -216,7 +216,7 @@ static void run_statement(struct mysql_session *s, const struct routines *r)
 
 	s->procedure->asked_ms = clock_mono_ms();
 	run->at = lexer_of(r->statement, false);
-	run->tries = 0;
+	query_reset_attempts(run);
 	run->seeks_duplicate = run->cursor = false;
 	if (r->wants != WANTS_ARGUMENTS)
 		run->prepared = NULL;

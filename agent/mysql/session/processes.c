@@ -1,5 +1,6 @@
 #include "agent/mysql/session/processes.h"
 
+#include "agent/mysql/session/blockers.h"
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/submit.h"
 #include "agent/request/base/sessions.h"
@@ -63,18 +64,37 @@ static void put_row(struct mysql_session *at, void *listing)
 	l->between = ",";
 }
 
+/* Initializes *ret_sql. */
+static void select_rows(struct mysql_session *s, const char *items, struct buf *ret_sql)
+{
+	session_begin(s->listed, query_text(s));
+	buf_init(ret_sql, SQL_REQUEST_BYTES_MAX);
+	buf_printf(ret_sql, "SELECT %s FROM (VALUES ", items);
+	shared_visit(s->shared, s->loop, put_row, &(struct listing){s, ret_sql, ""});
+	buf_printf(ret_sql, ") ORDER BY 1 DESC");
+}
+
+void processes_query(struct mysql_session *s)
+{
+	struct buf b;
+
+	s->run.d.full = true;
+	select_rows(s,
+		    "json_object('PROCESSLIST', json_group_array(json_array(column1, column2, "
+		    "column3, column4, column5, column6, column7, column8)))",
+		    &b);
+	blockers_list(s, buf_slice(&b));
+	buf_done(&b);
+}
+
 void processes_list(struct mysql_session *s)
 {
 	struct buf b;
 
-	session_begin(s->listed, query_text(s));
-	buf_init(&b, SQL_REQUEST_BYTES_MAX);
-	buf_printf(&b,
-		   "SELECT column1 AS Id, column2 AS User, column3 AS Host, column4 AS db, "
-		   "column5 AS Command, column6 AS Time, column7 AS State, column8 AS Info FROM "
-		   "(VALUES ");
-	shared_visit(s->shared, s->loop, put_row, &(struct listing){s, &b, ""});
-	buf_printf(&b, ") ORDER BY 1 DESC");
+	select_rows(s,
+		    "column1 AS Id, column2 AS User, column3 AS Host, column4 AS db, column5 AS "
+		    "Command, column6 AS Time, column7 AS State, column8 AS Info",
+		    &b);
 	query_replace(s, buf_str(&b));
 	buf_done(&b);
 	submit_query(s, 0);
@@ -126,7 +146,9 @@ void processes_kill(struct mysql_session *s)
 	}
 	if (id == s->connection) {
 		s->closing = true;
-		query_refuse(s, 1927, "70100", "Connection was killed");
+		struct err killed;
+		my_refuse(&killed, 1927, "70100", "Connection was killed");
+		query_fail_err(s, &killed);
 		return;
 	}
 	shared_visit(s->shared, s->loop, kill_if_named, &k);

@@ -8,6 +8,8 @@
 struct mysql_session;
 
 void processes_list(struct mysql_session *s);
+/* Gets the same rows for information_schema, and plans the statement again. */
+void processes_query(struct mysql_session *s);
 void processes_kill(struct mysql_session *s); /* run.d.id */
 
 #endif

@@ -39,8 +39,11 @@ void query_choose_database(struct mysql_session *s)
 	struct run *run = &s->run;
 	const char *name = run->d.database[0] ? run->d.database : query_database(s);
 
-	/* A query on information_schema can run in any database. */
-	if (!name[0] || strcasecmp(name, "information_schema") == 0 ||
+	bool is_gone = run->vanished.n && !run->d.names_tables &&
+		       table_set_has(&run->vanished, slice_str(name));
+
+	/* A query on information_schema, or without tables, can run in any database. */
+	if (!name[0] || is_gone || strcasecmp(name, "information_schema") == 0 ||
 	    (strcasecmp(name, "mysql") == 0 && !run->d.names_tables && run->d.kind != PLAN_WRITE &&
 	     !shared_has_database(s->loop, name))) {
 		bool elsewhere = run->d.kind == PLAN_READ && run->d.authorized &&
@@ -228,7 +231,7 @@ void query_fail_err(struct mysql_session *s, const struct err *e)
 	/* The outcome of a query does not matter, unless its stored functions have written. */
 	if (status == ERR_UNKNOWN_OUTCOME && run->d.verb == W_SELECT && !run->identity.sequence)
 		error.code = ERR_TIMEOUT;
-	mysql_error_of(&error, &run->d, database, c);
+	mysql_error_of(&error, &run->d, database, c, s->variables.defaults.compat);
 	temporary_show(error.text);
 	temporaries_failed(s);
 	if (status == ERR_LOCKED)
@@ -422,7 +425,10 @@ static void run_tree(struct mysql_session *s)
 		procedure_block(s, x);
 		break;
 	case AST_TABLE:
-		blockers_list(s, x->text);
+		if (x->at == RESULTS_PROCESSES)
+			processes_query(s);
+		else
+			blockers_list(s, x->text);
 		break;
 	case AST_SHOW:
 		show_warnings(s, x);
@@ -434,6 +440,25 @@ static void run_tree(struct mysql_session *s)
 	}
 }
 
+static void count_command(struct mysql_session *s)
+{
+	const struct plan *d = &s->run.d;
+	const bool is[COUNTED_N] = {[COUNTED_BEGIN] = d->kind == PLAN_BEGIN,
+				    [COUNTED_COMMIT] = d->kind == PLAN_COMMIT,
+				    [COUNTED_DELETE] = d->verb == W_DELETE,
+				    [COUNTED_INSERT] = d->verb == W_INSERT,
+				    [COUNTED_ROLLBACK] = d->kind == PLAN_ROLLBACK,
+				    [COUNTED_SELECT] = d->verb == W_SELECT,
+				    [COUNTED_UPDATE] = d->verb == W_UPDATE};
+
+	if (s->run.counted || s->procedure || s->load || d->kind == PLAN_SESSION)
+		return;
+	s->run.counted = true;
+	for (unsigned i = 0; i < COUNTED_N; i++)
+		if (is[i])
+			s->loop->counters.commands[i]++;
+}
+
 void query_run(struct mysql_session *s)
 {
 	struct run *run = &s->run;
@@ -443,6 +468,7 @@ void query_run(struct mysql_session *s)
 	if ((s->failover && failover_refuses_statement(s)) || transaction_ends_first(s) ||
 	    atomic_call_begins(s))
 		return;
+	count_command(s);
 	begin_warnings(s);
 	switch (run->d.kind) {
 	case PLAN_READ:
@@ -555,6 +581,12 @@ static bool turn_is_over(unsigned statements_n, uint64_t *began_us)
 	return now_us - *began_us > TURN_US;
 }
 
+void query_reset_attempts(struct run *run)
+{
+	run->tries = run->vanished.n = 0;
+	run->counted = false;
+}
+
 void query_go_on(struct mysql_session *s)
 {
 	struct run *run = &s->run;
@@ -571,6 +603,7 @@ void query_go_on(struct mysql_session *s)
 		run->tries = 0;
 		run->seeks_duplicate = run->plans_newest = run->replanned = false;
 		if (!run->repeats) {
+			query_reset_attempts(run);
 			run->answers_n = run->results.n = run->results.needed = 0;
 			ast_clear(&run->results.memory);
 		}

@@ -45,19 +45,21 @@ struct run {
 	enum purpose purpose;
 	enum purpose waits; /* FOR_CATALOG: the interrupted purpose */
 	struct mysql_prepared *waits_prepared;
-	bool waits_temporary;	  /* it waits for the session's temporary tables */
-	bool waits_changes;	  /* only until this node has the changes (catalogs.h) */
-	uint64_t waits_namespace; /* the database's id */
-	uint64_t least;		  /* the answer must include this entry */
-	unsigned tries;		  /* how often the statement has begun again */
-	bool plans_whole;	  /* with the leader's definitions (catalogs.h) */
-	bool plans_newest;	  /* not with the definitions of a snapshot (read_views.h) */
-	bool replanned;		  /* once, for the snapshots of several databases */
-	struct buf attached;	  /* sql_request.attached */
-	bool seeks_duplicate;	  /* it has failed once: plan.hides_duplicate */
-	struct buf sql;		  /* the command's text */
-	struct buf texts;	  /* the values of EXECUTE ... USING */
-	struct lexer at;	  /* after the current statement */
+	bool waits_temporary;	   /* it waits for the session's temporary tables */
+	bool waits_changes;	   /* only until this node has the changes (catalogs.h) */
+	uint64_t waits_namespace;  /* the database's id */
+	uint64_t least;		   /* the answer must include this entry */
+	unsigned tries;		   /* how often the statement has begun again */
+	struct table_set vanished; /* databases that it has found to be dropped */
+	bool counted;		   /* in loop_counters.commands */
+	bool plans_whole;	   /* with the leader's definitions (catalogs.h) */
+	bool plans_newest;	   /* not with the definitions of a snapshot (read_views.h) */
+	bool replanned;		   /* once, for the snapshots of several databases */
+	struct buf attached;	   /* sql_request.attached */
+	bool seeks_duplicate;	   /* it has failed once: plan.hides_duplicate */
+	struct buf sql;		   /* the command's text */
+	struct buf texts;	   /* the values of EXECUTE ... USING */
+	struct lexer at;	   /* after the current statement */
 	size_t left;   /* from the beginning of the current statement to the end of the text */
 	struct plan d; /* the current statement */
 	bool binary;
@@ -86,6 +88,8 @@ struct run {
 	struct query_timing timing;
 };
 
+/* Forgets what the attempts of the previous statement have left. */
+void query_reset_attempts(struct run *run);
 /* Starts the statements of `text`, which must outlive them. */
 void query_start(struct mysql_session *s, struct slice text);
 /* Runs statements while run.again is set and the session has nothing to wait for. */

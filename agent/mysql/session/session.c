@@ -8,6 +8,7 @@
 #include "agent/mysql/session/procedure.h"
 #include "agent/mysql/session/submit.h"
 #include "agent/mysql/session/transaction.h"
+#include "agent/planner/parse/lexer.h"
 #include "agent/request/base/service.h"
 #include "agent/request/base/sessions.h"
 #include "agent/request/base/statement_stats.h"
@@ -154,6 +155,7 @@ void session_follow_settings(struct mysql_session *s)
 		.replica = svc->replica != NULL,
 	};
 
+	my_lexer_announce(compat);
 	variables_follow(&s->loop->globals, defaults);
 	if (!s->in_transaction)
 		variables_follow(&s->variables, defaults);
@@ -167,7 +169,7 @@ void session_new_command(struct mysql_session *s)
 	run->purpose = FOR_QUERY;
 	run->step = SQL_STEP_NONE;
 	run->after = AFTER_OK; /* what should have followed a COMMIT that was not even sent */
-	run->tries = 0;
+	query_reset_attempts(run);
 	run->seeks_duplicate = run->cursor = run->binary = false;
 	run->prepared = NULL;
 	s->atomic.committed_early = false;

@@ -9,13 +9,32 @@
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/utsname.h>
 
 #define NAMES_BYTES_MAX (1u << 20)
+
+static void put_number(char ret_text[24], unsigned long long n)
+{
+	snprintf(ret_text, 24, "%llu", n);
+}
+
+static size_t stack_bytes(void)
+{
+	pthread_attr_t defaults;
+	size_t bytes = 0;
+
+	if (pthread_attr_init(&defaults) == 0) {
+		pthread_attr_getstacksize(&defaults, &bytes);
+		pthread_attr_destroy(&defaults);
+	}
+	return bytes;
+}
 
 /* The UUID comes from the cluster's name and the node's id, so it survives restarts. */
 static void describe_node(const struct agent_conf *conf, struct node_variables *ret_node)
 {
 	const char *port = strrchr(conf->mysql, ':');
+	struct utsname host;
 	uint8_t hash[16];
 	char hex[2 * sizeof hash + 1];
 
@@ -24,11 +43,19 @@ static void describe_node(const struct agent_conf *conf, struct node_variables *
 	sodium_bin2hex(hex, sizeof hex, hash, sizeof hash);
 	snprintf(ret_node->server_uuid, sizeof ret_node->server_uuid, "%.8s-%.4s-8%.3s-8%.3s-%012x",
 		 hex, hex + 8, hex + 12, hex + 15, conf->id);
-	snprintf(ret_node->port, sizeof ret_node->port, "%s", port ? port + 1 : "0");
-	snprintf(ret_node->socket, sizeof ret_node->socket, "%.107s", conf->mysql_socket);
-	snprintf(ret_node->server_id, sizeof ret_node->server_id, "%u", conf->id);
-	snprintf(ret_node->max_connections, sizeof ret_node->max_connections, "%u",
-		 conf->mysql_connections);
+	ret_node->port = port ? port + 1 : "0";
+	ret_node->socket = conf->mysql_socket;
+	ret_node->basedir = conf->dir;
+	ret_node->datadir = conf->data;
+	put_number(ret_node->server_id, conf->id);
+	put_number(ret_node->max_connections, conf->mysql_connections);
+	put_number(ret_node->cache_bytes, conf->cache_kib * 1024ull);
+	put_number(ret_node->tail_bytes, conf->tail_bytes);
+	put_number(ret_node->segment_bytes, conf->segment_bytes);
+	put_number(ret_node->stack_bytes, stack_bytes());
+	put_number(ret_node->readers, conf->readers);
+	if (uname(&host) == 0)
+		snprintf(ret_node->machine, sizeof ret_node->machine, "%s", host.machine);
 }
 
 void shared_init(struct shared *s, struct service *service, const struct agent_conf *conf,
@@ -172,6 +199,8 @@ void shared_add_counters(const struct shared *s, struct plan_status *status)
 		status->opened_tables += l->counters.opened_tables;
 		status->plan_hits += l->counters.plan_hits;
 		status->plan_misses += l->counters.plan_misses;
+		for (unsigned i = 0; i < COUNTED_N; i++)
+			status->commands[i] += l->counters.commands[i];
 	}
 }
 

@@ -15,6 +15,7 @@
 #include "agent/mysql/session/stale_locks.h"
 #include "agent/mysql/session/temporary_cleanup.h"
 #include "agent/planner/cache.h"
+#include "agent/planner/context/defaults.h"
 #include "common/config/conf.h"
 
 /* Cumulative; any thread may use them. */
@@ -23,7 +24,7 @@ struct loop_counters {
 	/* Denied logins, and connections that either side dropped without an orderly close. */
 	_Atomic uint64_t denied, aborted;
 	_Atomic uint64_t opened_tables; /* definitions read */
-	_Atomic uint64_t plan_hits, plan_misses;
+	_Atomic uint64_t plan_hits, plan_misses, commands[COUNTED_N];
 };
 
 /* What the sessions of one event loop share. */

@@ -23,6 +23,9 @@ void charset_choose(struct charsets *ret_sets, const struct variables *v, uint16
 	/* Clients of utf8mb3 get all characters, so they must be told of utf8mb4. */
 	if (slice_eq(results.s, slice_str("utf8mb3")))
 		return;
+	/* MySQL reports the connection's collation. */
+	if (v->defaults.compat && variables_is_set(v, "collation_connection"))
+		named = collation_of(v->collation);
 	ret_sets->told = named && slice_eq(results.s, slice_str(named->charset))
 				 ? named
 				 : collation_of_charset(results.s, false);

@@ -32,6 +32,7 @@ void login_greet(struct mysql_conn *c)
 {
 	struct value version;
 
+	session_follow_settings(&c->session);
 	variables_get(&c->session.variables, slice_str("version"), &version);
 	packet_greeting(&c->packets, c->session.connection, (const char *)version.s.p, offered(c),
 			STATUS_AUTOCOMMIT, c->salt, AUTH_NATIVE);

@@ -94,6 +94,7 @@ static int take_rows(struct mysql_conn *c, const struct result *r, struct err *e
 		return rows_continue(&c->rows, r->rows, e);
 	int rc = rows_init(&c->rows, r->rows, r->plan, r->binary, e);
 	c->rows.charsets = c->charsets;
+	c->rows.compat = c->session.variables.defaults.compat;
 	return rc;
 }
 

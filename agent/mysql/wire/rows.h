@@ -50,6 +50,7 @@ struct rows {
 	uint64_t left; /* rows to write */
 	struct rd values;
 	bool binary;		  /* the format of prepared statements */
+	bool compat;		  /* the columns are described as by MySQL 8.4 */
 	struct charsets charsets; /* the client's */
 };
 

@@ -1,5 +1,4 @@
-/* A result's columns as the planner told them, and as MariaDB 10.11 describes such columns to its
- * clients. */
+/* A result's columns as the planner told them, and as MariaDB 10.11 or MySQL 8.4 describes them. */
 #include "agent/mysql/wire/rows.h"
 #include "common/mysql/decimal.h"
 #include "agent/planner/schema/table.h"
@@ -116,6 +115,12 @@ static bool is_stray(const struct plan_column *told, const struct value *v)
 	       (v->type == VALUE_TEXT || v->type == VALUE_BLOB);
 }
 
+static enum my_base sent_base(const struct plan_column *c)
+{
+	return c->sent && c->type.base >= MY_TINYINT && c->type.base <= MY_BIGINT ? c->sent
+										  : c->type.base;
+}
+
 void rows_take_told(struct rows *rows)
 {
 	struct rd values = rows->values;
@@ -124,7 +129,7 @@ void rows_take_told(struct rows *rows)
 		struct rows_column *c = &rows->columns[i];
 		struct my_type t = rows->told[i].type;
 		c->name = rows->told[i].name;
-		c->type = types[t.base].type;
+		c->type = types[sent_base(&rows->told[i])].type;
 		c->form = form_of(t);
 		c->scale = t.scale;
 		c->width = t.length ? t.length : types[t.base].length;
@@ -138,7 +143,7 @@ void rows_take_told(struct rows *rows)
 		for (uint32_t i = 0; i < rows->columns_n; i++) {
 			struct value v = value_get(&values);
 			struct rows_column *c = &rows->columns[i];
-			c->sure = c->sure && holds(&types[rows->told[i].type.base], c, &v) &&
+			c->sure = c->sure && holds(&types[sent_base(&rows->told[i])], c, &v) &&
 				  !is_stray(&rows->told[i], &v);
 			uint8_t scale = c->open_scale ? rows_scale_of(&v) : 0;
 			c->most_scale = scale > c->most_scale ? scale : c->most_scale;
@@ -150,7 +155,7 @@ void rows_take_told(struct rows *rows)
 
 bool rows_fits_told(const struct rows *r, uint32_t i, const struct value *v)
 {
-	const struct told_type *t = &types[r->told[i].type.base];
+	const struct told_type *t = &types[sent_base(&r->told[i])];
 	const struct rows_column *c = &r->columns[i];
 
 	if (r->binary && v->type == VALUE_BLOB && c->type == TYPE_LONGLONG && !c->is_unsigned)
@@ -237,6 +242,25 @@ static enum packet_type type_by_length(const struct plan_column *c, enum packet_
 	return bytes < 1u << 24 ? TYPE_MEDIUM_BLOB : TYPE_LONG_BLOB;
 }
 
+/* Where MySQL's description differs from MariaDB's. */
+static void describe_as_mysql(const struct rows *r, const struct plan_column *c,
+			      struct packet_column *p)
+{
+	const struct my_collation *collation = collation_of(c->type.collation);
+
+	if (my_type_text(c->type) && !c->original.n)
+		p->decimals = MY_SCALE_NONE;
+	if (my_type_text(c->type) && collation && slice_ends(slice_str(collation->name), "_bin"))
+		p->flags |= COLUMN_BINARY;
+	if (c->type.base == MY_JSON && c->original.n && !r->charsets.results) {
+		p->flags |= COLUMN_BLOB;
+		p->charset = CHARSET_BINARY;
+	}
+	p->flags &= ~(c->type.base == MY_TIMESTAMP ? COLUMN_UNSIGNED : COLUMN_NOW_ON_UPDATE);
+	if (!(c->flags & (MY_DEFAULT_IS_SQL | MY_NOW_ON_UPDATE)))
+		p->flags &= ~COLUMN_TIMESTAMP;
+}
+
 /* A column of which nothing is known but its values. */
 static void describe_guessed(const struct rows_column *c, struct packet_column *p)
 {
@@ -283,6 +307,8 @@ void rows_describe(const struct rows *r, uint32_t i, struct packet_column *ret_c
 			p.flags |= COLUMN_UNSIGNED;
 		p.decimals = my_type_text(told->type) && !told->original.n ? 39 : told->type.scale;
 		p.charset = my_type_text(told->type) ? CHARSET_UTF8MB4 : CHARSET_BINARY;
+		if (r->compat)
+			describe_as_mysql(r, told, &p);
 	} else {
 		describe_guessed(c, &p);
 	}

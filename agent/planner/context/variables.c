@@ -1,5 +1,6 @@
 #include "agent/planner/context/variables.h"
 
+#include "agent/planner/context/defaults.h"
 #include "agent/planner/context/settings.h"
 #include "common/array.h"
 #include "common/mysql/decimal.h"
@@ -98,54 +99,13 @@ const struct my_collation *variables_charset(const struct variables *v, struct s
 		       : collation_of_charset(charset, false);
 }
 
-static const char *node_value(const struct variables *v, const struct setting *s)
-{
-	const char *const values[][2] = {
-		{"port", v->node->port},
-		{"socket", v->node->socket},
-		{"server_id", v->node->server_id},
-		{"server_uuid", v->node->server_uuid},
-		{"max_connections", v->node->max_connections},
-		{"default_collation_for_utf8mb4",
-		 v->defaults.mysql ? MYSQL_COLLATION : s->fallback},
-	};
-
-	for (size_t i = 0; i < sizeof values / sizeof values[0]; i++)
-		if (strcmp(s->name, values[i][0]) == 0)
-			return values[i][1];
-	return s->fallback;
-}
-
-static const char *default_of(const struct variables *v, const struct setting *s)
-{
-	bool linearizable = v->defaults.mysql && !v->defaults.replica;
-
-	if (strcmp(s->name, "innodb_lock_wait_timeout") == 0 ||
-	    strcmp(s->name, "lock_wait_timeout") == 0)
-		return v->lock_wait_text;
-	if (v->defaults.mysql && strcmp(s->name, "innodb_snapshot_isolation") == 0)
-		return "OFF";
-	if (v->defaults.mysql && strcmp(s->name, "cte_max_recursion_depth") == 0)
-		return "1000";
-	if (v->defaults.mysql && s->kind == SETTING_COLLATION)
-		return MYSQL_COLLATION;
-	if (v->defaults.mysql && s->kind == SETTING_MODES)
-		return "ONLY_FULL_GROUP_BY,STRICT_TRANS_TABLES,NO_ZERO_IN_DATE,NO_ZERO_DATE,"
-		       "ERROR_FOR_DIVISION_BY_ZERO,NO_ENGINE_SUBSTITUTION";
-	if (linearizable && strcmp(s->name, "drover_read_consistency") == 0)
-		return "linearizable";
-	if (linearizable && strcmp(s->name, "wsrep_sync_wait") == 0)
-		return "1";
-	return v->node && s->kind == SETTING_FIXED ? node_value(v, s) : s->fallback;
-}
-
 static struct slice text_of(const struct variables *v, const struct setting *s)
 {
 	const struct variable *set = find(v, s->name);
 
 	if (v->hostname && strcmp(s->name, "hostname") == 0)
 		return slice_str(v->hostname);
-	return set ? buf_slice(&set->text) : slice_str(default_of(v, s));
+	return set ? buf_slice(&set->text) : slice_str(defaults_of(v, s));
 }
 
 static struct value system_value(const struct variables *v, const struct setting *s)
@@ -193,6 +153,17 @@ bool variables_get(const struct variables *v, struct slice name, struct value *r
 	if (s)
 		*ret_value = system_value(v->global && is_global(name) ? v->global : v, s);
 	return s != NULL;
+}
+
+const struct setting *variables_shown(const struct variables *v, struct slice name,
+				      struct slice *ret_text)
+{
+	char plain[VARIABLE_NAME_MAX];
+	const struct setting *s = plain_name(name, plain) ? setting_find(plain) : NULL;
+
+	if (s)
+		*ret_text = text_of(v->global && is_global(name) ? v->global : v, s);
+	return s;
 }
 
 bool variables_is_set(const struct variables *v, const char *name)
@@ -520,7 +491,7 @@ int variables_set(struct variables *v, struct slice name, const struct value *va
 	     s->kind == SETTING_MODES))
 		return reset(v, plain, e);
 	if (s && value->type == VALUE_NULL && s->kind == SETTING_COLLATION)
-		return take(v, plain, slice_str(default_of(v, s)), e);
+		return take(v, plain, slice_str(defaults_of(v, s)), e);
 	buf_init(&text, VARIABLE_BYTES_MAX);
 	if (!s) {
 		put_text(&text, value);

@@ -42,12 +42,6 @@ struct node_defaults {
 	bool event_scheduler;
 };
 
-/* The values of the read-only variables that describe the node. */
-struct node_variables {
-	char socket[108];
-	char port[8], server_id[12], server_uuid[37], max_connections[12];
-};
-
 struct variable {
 	char name[VARIABLE_NAME_MAX]; /* lower case; the user's begin with @ */
 	enum value_type type;
@@ -66,7 +60,7 @@ struct variables {
 	uint64_t last_id;
 	bool in_transaction;
 	const char *hostname;
-	const struct node_variables *node; /* NULL: not known */
+	const struct node_variables *node; /* defaults.h; NULL: not known */
 	struct node_defaults defaults;
 	char lock_wait_text[12]; /* its lock_wait_ms in seconds, rounded up */
 	struct lock_waits lock_waits;
@@ -111,6 +105,9 @@ bool variables_replace(struct variables *v, const struct variables *values);
  * that was never set is NULL, and a decimal with more digits than a real has is a text. false: no
  * such system variable. The value is valid until the next change. */
 bool variables_get(const struct variables *v, struct slice name, struct value *ret_value);
+/* A system variable as SHOW VARIABLES has it; NULL: there is none. */
+const struct setting *variables_shown(const struct variables *v, struct slice name,
+				      struct slice *ret_text);
 /* Was the system variable given a value? */
 bool variables_is_set(const struct variables *v, const char *name);
 /* Is it on? For variables that are switches. */

@@ -1,14 +1,21 @@
 /* Foreign keys: what they may refer to. */
 #include "agent/planner/ddl/define.h"
 
-static void refuse(struct emit *m, const struct my_table *t)
+#include <stdio.h>
+
+static void refuse(struct emit *m, const struct my_table *t, const struct my_foreign *f,
+		   unsigned number, const char *why)
 {
 	const char *database = m->d->database[0] ? m->d->database : m->c->session->database;
 
-	emit_fail(m, 1005, "HY000",
-		  "Can't create table `%s`.`%.*s` (errno: 150 \"Foreign key constraint is "
-		  "incorrectly formed\")",
-		  database, (int)t->name.n, (const char *)t->name.p);
+	if (!emit_ok(m))
+		return;
+	emit_fail(m, number, "HY000",
+		  "Failed to add the foreign key constraint '%.*s': the referenced table '%.*s' %s",
+		  (int)f->name.n, (const char *)f->name.p, (int)f->table.n,
+		  (const char *)f->table.p, why);
+	snprintf(m->e->detail.object, sizeof m->e->detail.object, "`%s`.`%.*s`", database,
+		 (int)t->name.n, (const char *)t->name.p);
 }
 
 /* Does the key begin with these columns, and is it made of nothing else? */
@@ -56,19 +63,18 @@ static void check(struct emit *m, const struct my_table *t, const struct my_tabl
 
 	for (uint32_t i = 0; i < f->columns_n; i++) {
 		uint32_t to = my_table_column(parent, f->to[i]);
-		if (to == UINT32_MAX ||
-		    !fits(t->columns[f->columns[i]].type, parent->columns[to].type, strict)) {
-			refuse(m, t);
-			return;
-		}
+		if (to == UINT32_MAX)
+			refuse(m, t, f, 3734, "lacks one of its columns");
+		else if (!fits(t->columns[f->columns[i]].type, parent->columns[to].type, strict))
+			refuse(m, t, f, 3780, "has a column of an incompatible type");
 	}
 	for (uint32_t i = 0; i < parent->keys_n; i++) {
 		bool whole = false;
 		found |= begins(parent, &parent->keys[i], f, &whole);
 		unique |= whole && parent->keys[i].kind <= MY_UNIQUE;
 	}
-	if (!found)
-		refuse(m, t);
+	if (!found || (!unique && m->c->session->variables->defaults.compat))
+		refuse(m, t, f, 6125, "needs a unique key on its columns");
 	else if (!unique)
 		emit_fail(m, 1235, "42000",
 			  "This version of drover doesn't yet support 'foreign keys to columns "
@@ -113,7 +119,7 @@ void define_check_foreign(struct emit *m, const struct catalog *c, const struct 
 	else if (parent || !m->c->session->variables->foreign_key_checks)
 		return;
 	else if (strict)
-		refuse(m, t);
+		refuse(m, t, f, 1824, "does not exist");
 	else
 		emit_warning(m, 1005,
 			     "Table '%.*s' doesn't exist yet; no row can refer to it until it does",

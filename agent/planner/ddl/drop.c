@@ -209,6 +209,9 @@ static bool tell_missing(struct emit *m, const struct catalog *c, const struct a
 	}
 	if (tables && !x->first->next && catalog_table(c, x->first->text))
 		emit_fail(m, 1965, "42S02", "'%s' is a view", names);
+	else if (x->word == W_VIEW && m->c->session->variables->defaults.compat &&
+		 !x->first->next && catalog_table(c, x->first->text))
+		emit_fail(m, 1347, "HY000", "'%s' is not VIEW", names);
 	else
 		refuse_missing(m, x, names);
 	return false;
@@ -245,7 +248,8 @@ void plan_drop(struct emit *m, const struct ast *x)
 	m->d->defines = x->word == W_VIEW || all_ours(c, x);
 	for (const struct ast *at = x->first; at; at = at->next) {
 		refuse_twice(m, at);
-		guard_children(m, c, at->text, x);
+		if (x->word != W_VIEW)
+			guard_children(m, c, at->text, x);
 	}
 	if (missing(c, x, names, sizeof names) && !tell_missing(m, c, x, names))
 		return;

@@ -52,10 +52,13 @@ void changed_refuse(struct emit *m, const struct my_table *t, uint32_t column)
 {
 	struct slice name = t->columns[column].name;
 
+	if (!emit_ok(m))
+		return;
 	emit_fail(m, 1906, "HY000",
 		  "The value specified for generated column '%.*s' in table '%.*s' has been "
 		  "ignored",
 		  (int)name.n, (const char *)name.p, (int)t->name.n, (const char *)t->name.p);
+	err_about(m->e, name);
 }
 
 uint32_t changed_column(struct emit *m, const struct my_table *t, const struct ast *name,

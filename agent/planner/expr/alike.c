@@ -10,11 +10,18 @@ struct alike_part {
 	struct typed value;
 };
 
+static struct typed common(const struct emit *m, struct typed a, struct typed b)
+{
+	if (a.type.is_unsigned ? a.declared : b.declared)
+		typed_align_signs(m, &a.type, &b.type);
+	return typed_common(a, b);
+}
+
 void alike_after(struct emit *m, struct alike *a, const struct term *before, struct typed t)
 {
 	struct alike_part *p = emit_memory(m, sizeof *p);
 
-	a->all = typed_common(a->first ? a->all : typed_of(MY_NULL), t);
+	a->all = common(m, a->first ? a->all : typed_of(MY_NULL), t);
 	a->has_value |= t.not_null;
 	if (!p)
 		return;
@@ -92,7 +99,7 @@ static struct alike with_parameters(struct emit *m, struct alike a)
 
 	for (const struct alike_part *p = a.first; p; p = p->next) {
 		any |= is_parameter(p->value);
-		others = is_parameter(p->value) ? others : typed_common(others, p->value);
+		others = is_parameter(p->value) ? others : common(m, others, p->value);
 	}
 	if (any && my_type_moment(others.type) && a.all.type.base == MY_UNKNOWN)
 		a.all = typed_common(others, collate_text(m));
@@ -104,7 +111,7 @@ static struct alike with_parameters(struct emit *m, struct alike a)
 			continue;
 		p->value =
 			(a.compares ? parameter_compared : parameter_chosen)(m, p->value, others);
-		a.all = typed_common(a.all, p->value);
+		a.all = common(m, a.all, p->value);
 	}
 	return a;
 }

@@ -231,6 +231,7 @@ struct typed cast_to_variable(struct emit *m, const struct ast *x)
 	m->by_row = by_row;
 
 	t.type = to.type;
+	t.declared = true;
 	t.coercion = typed_is_text(t) ? 3 : 5; /* it yields to a column's collation */
 	return convert_from_key(m, convert_to_key(m, t));
 }

@@ -90,6 +90,7 @@ struct typed resolve_column(struct emit *m, const struct scope_table *table,
 			  .type = m->plain ? my_type(MY_UNKNOWN)
 					   : c->type, /* nothing is converted */
 			  .plain = !c->as.p,
+			  .declared = !c->widened,
 			  .not_null = c->flags & MY_NOT_NULL,
 			  .quotient = c->inner && c->inner->quotient,
 			  .fraction = c->inner && c->inner->fraction,

@@ -68,7 +68,10 @@ void scope_keep_numbers(struct scope_table *view, const struct plan_columns *sel
 {
 	for (uint32_t i = 0; view && i < view->columns_n && i < selected->n; i++) {
 		struct typed t = {.type = selected->columns[i].type};
-		((struct scope_column *)view->columns)[i].type.legacy = t.type.legacy;
+		struct scope_column *c = (struct scope_column *)&view->columns[i];
+		c->keeps_name = selected->columns[i].merged;
+		c->widened = c->keeps_name && selected->columns[i].sent;
+		c->type.legacy = t.type.legacy;
 		if (t.type.base == MY_UNKNOWN && typed_is_number(t))
 			((struct scope_column *)view->columns)[i].type = t.type;
 	}
@@ -84,8 +87,12 @@ struct scope_table *scope_of_columns(struct emit *m, const struct plan_columns *
 		return NULL;
 	for (uint32_t i = 0; i < all->n; i++) {
 		const struct plan_column *c = &all->columns[i];
-		columns[i] = (struct scope_column){
-			.name = c->name, .type = c->type, .flags = c->flags, .inner = c};
+		columns[i] = (struct scope_column){.name = c->name,
+						   .type = c->type,
+						   .flags = c->flags,
+						   .inner = c,
+						   .widened = c->merged && c->sent,
+						   .keeps_name = c->merged};
 	}
 	*s = (struct scope_table){.name = alias, .columns = columns, .columns_n = all->n};
 	return s;

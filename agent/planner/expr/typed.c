@@ -208,6 +208,15 @@ static bool may_be_long(struct typed a, struct typed b)
 	       (my_type_number(b.type) || b.type.base <= MY_NULL);
 }
 
+void typed_align_signs(const struct emit *m, struct my_type *a, struct my_type *b)
+{
+	struct my_type *natural = a->is_unsigned ? a : b;
+
+	if (m->c->session->variables->defaults.compat && my_type_whole(*a) && my_type_whole(*b) &&
+	    a->is_unsigned != b->is_unsigned && natural->base < MY_BIGINT)
+		*natural = my_type(natural->base + 1);
+}
+
 struct typed typed_common(struct typed a, struct typed b)
 {
 	struct typed t = a;
@@ -248,6 +257,7 @@ struct typed typed_common(struct typed a, struct typed b)
 	else if (!numbers && (t.type.length < a.type.length || t.type.length < b.type.length))
 		t.type.length = a.type.length > b.type.length ? a.type.length : b.type.length;
 	t.not_null = a.not_null && b.not_null;
+	t.declared = (a.declared || typed_is_null(a)) && (b.declared || typed_is_null(b));
 	t.quotient = t.type.base == MY_DECIMAL && (a.quotient || b.quotient);
 	t.fraction = is_any_number(t) && (a.fraction || b.fraction);
 	t.literal = t.plain = t.param = t.digits = t.hex = t.truth = t.marked = t.small = false;

@@ -25,6 +25,8 @@ struct typed {
 	bool keyed;    /* a decimal column as it is stored: my_type_keyed */
 	bool utc;      /* a TIMESTAMP as it is stored, while the session's zone is another */
 	bool small;    /* a literal that is no real beyond TYPED_SMALL */
+	bool declared; /* an integer with the size that a definition gave it; MySQL sends others as
+			  BIGINT */
 	bool equated;  /* the left side of = or IN */
 	uint8_t way;   /* of a comparison's left side: compare_common_way(); 0: as the types say */
 	uint8_t coercion; /* MySQL's COERCIBILITY(): the lower one's collation compares */
@@ -107,6 +109,9 @@ struct typed typed_any_number(void);
 struct typed typed_declared_number(void);
 /* A value that may be either: IF(x, a, b). */
 struct typed typed_common(struct typed a, struct typed b);
+/* With mysql_compat, a declared unsigned integer beside a signed one becomes the next larger signed
+ * type, so that they have an integer type in common, and not DECIMAL. */
+void typed_align_signs(const struct emit *m, struct my_type *a, struct my_type *b);
 /* x + INTERVAL n unit */
 struct typed typed_shifted(struct typed t, unsigned unit);
 /* What a function returns that passes a value on: no column, BIT or YEAR, and no leading zeros. */

@@ -1,6 +1,8 @@
 #include "agent/planner/expr/variable.h"
 
+#include "agent/planner/context/settings.h"
 #include "agent/planner/ddl/database.h"
+#include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/constant.h"
 #include "common/mysql/number.h"
@@ -44,6 +46,33 @@ static struct typed constant(struct emit *m, struct value v)
 	}
 }
 
+/* MySQL 8.4's type for a system variable, where its value `v` suggests another. */
+static bool typed_as_mysql(struct emit *m, const struct ast *x, struct slice name, struct value v,
+			   struct typed *ret)
+{
+	struct slice shown;
+	const struct setting *s = variables_shown(m->c->session->variables, name, &shown);
+
+	if (!s)
+		return false;
+	if (s->kind == SETTING_REAL) {
+		*ret = constant(m, value_real(number_of_text(shown)));
+		ret->type.scale = 6;
+	} else if (call_is(x, "enforce_gtid_consistency event_scheduler gtid_mode "
+			      "session_track_gtids session_track_transaction_info")) {
+		*ret = typed_with(collate_text(m), term_text(m, emit_keep(m, shown)));
+	} else if (s->kind == SETTING_WHOLE && v.type == VALUE_TEXT) {
+		*ret = constant_resolve(
+			m, &(struct ast){.kind = AST_INTEGER, .text = emit_keep(m, shown)});
+	} else if (v.type == VALUE_INT) {
+		*ret = constant(m, v);
+		ret->type.is_unsigned = !slice_is(shown, "ON") && !slice_is(shown, "OFF");
+	} else {
+		return false;
+	}
+	return true;
+}
+
 struct typed variable_resolve(struct emit *m, const struct ast *x)
 {
 	struct value v;
@@ -66,7 +95,11 @@ struct typed variable_resolve(struct emit *m, const struct ast *x)
 					 : "@@",
 		   (int)x->text.n, (const char *)x->text.p);
 	bool found = buf_ok(&name) && variables_get(m->c->session->variables, buf_slice(&name), &v);
+	bool is_typed = found && m->c->session->variables->defaults.compat &&
+			typed_as_mysql(m, x, buf_slice(&name), v, &t);
 	buf_done(&name);
+	if (is_typed)
+		return t;
 	if (!found) {
 		emit_fail(m, 1193, "HY000", "Unknown system variable '%.*s'",
 			  (int)(x->text.n < 64 ? x->text.n : 64), (const char *)x->text.p);

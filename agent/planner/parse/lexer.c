@@ -1,5 +1,6 @@
 #include "agent/planner/parse/lexer.h"
 
+#include <stdatomic.h>
 #include <string.h>
 
 enum {
@@ -81,6 +82,19 @@ static bool is_replaced(struct my_lexer s)
 	       slice_begins(slice_of(s.p, (size_t)(s.end - s.p)), " " LEXER_NOT_MYSQL);
 }
 
+static atomic_bool announces_compat;
+
+void my_lexer_announce(bool compat)
+{
+	if (announces_compat != compat)
+		announces_compat = compat;
+}
+
+static uint32_t version_of(const struct parse_options *o)
+{
+	return o->version != LEXER_VERSION ? o->version : announces_compat ? 80402 : 80036;
+}
+
 /* MySQL reads five or six digits as the version; others belong to the text. */
 static bool enter_comment(struct my_lexer *s)
 {
@@ -98,7 +112,7 @@ static bool enter_comment(struct my_lexer *s)
 		version = 0;
 	else if (mariadb ? !s->o->mariadb_version : is_replaced(*s))
 		return skip_comment(s);
-	if (version > (mariadb ? s->o->mariadb_version : s->o->version))
+	if (version > (mariadb ? s->o->mariadb_version : version_of(s->o)))
 		return lenient(s) ? skip_comment(s) : skip_executable(s);
 	s->p = p + digits;
 	s->executable = true;

@@ -21,6 +21,10 @@ struct my_token {
 	uint32_t at, n;
 };
 
+/* Makes LEXER_VERSION mean 8.4.2 instead of 8.0.36. It applies to the whole process, since a
+ * statement's text is read in many places, which must agree. Any thread. */
+void my_lexer_announce(bool compat);
+
 struct my_lexer my_lexer_of(struct slice sql, const struct parse_options *o);
 struct my_token my_lexer_next(struct my_lexer *s);
 /* The rest of the comment before the next token that begins with `opening`. .p is NULL if there is

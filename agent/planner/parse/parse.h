@@ -17,7 +17,7 @@
 
 #define PARSE_BYTES_MAX (1u << 30)
 #define PARSE_DEPTH_MAX 200
-#define LEXER_VERSION 80036 /* announced in the greeting: 8.0.36 */
+#define LEXER_VERSION UINT32_MAX /* stands for the version that the server announces (lexer.h) */
 
 /* Open the comments in a dump of drover for what only MariaDB and drover read, and before it, for
  * what MySQL reads instead. */

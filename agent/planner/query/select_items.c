@@ -1,6 +1,7 @@
 /* The items of a SELECT, and their conversion for what surrounds it. */
 #include "agent/planner/ddl/view_names.h"
 #include "agent/planner/dump/dump_rows.h"
+#include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/query/select.h"
@@ -284,6 +285,18 @@ void select_convert(struct select *s, const struct plan_column *united)
 
 /* --- resolving --- */
 
+/* What mysql_compat adds to the description of item i. */
+static void describe_as_mysql(struct select *s, uint32_t i, struct typed t)
+{
+	const struct ast *x = s->items[i].x;
+
+	s->columns[i].merged = i ? s->columns[0].merged : select_merges(s->x);
+	if (x->kind == AST_CALL && call_is(x, "YEAR"))
+		s->columns[i].sent = MY_YEAR;
+	else if (my_type_whole(t.type) && !t.declared)
+		s->columns[i].sent = MY_BIGINT;
+}
+
 static void add_item(struct select *s, const struct ast *x, struct slice name, struct typed t)
 {
 	const struct ast *given = s->wish.names ? s->wish.names->first : NULL;
@@ -296,6 +309,8 @@ static void add_item(struct select *s, const struct ast *x, struct slice name, s
 	t = s->values[i] = add_to_list(s, i, NULL);
 	s->items[i].type = t.type;
 	s->columns[i] = describe(s->items[i].name, &t);
+	if (s->m->c->session->variables->defaults.compat)
+		describe_as_mysql(s, i, t);
 	s->columns[i].quotient = t.quotient;
 	s->columns[i].fraction = t.fraction;
 	s->columns[i].dumped = dump_rows_is_query(s->m, s->x);
@@ -318,8 +333,9 @@ static uint32_t key_place(const struct select *s, struct slice name)
 	return UINT32_MAX;
 }
 
-static void add_expression(struct select *s, const struct ast *x, struct slice name)
+static void add_expression(struct select *s, const struct ast *item, struct slice name)
 {
+	const struct ast *x = item->kind == AST_ALIAS ? item->first : item;
 	const struct ast *grouped = s->scope.grouped;
 	uint32_t key = key_place(s, name);
 
@@ -327,6 +343,8 @@ static void add_expression(struct select *s, const struct ast *x, struct slice n
 		s->scope.grouped = NULL;
 	struct typed t = resolve(s->m, x);
 	s->scope.grouped = grouped;
+	if (item->kind == AST_COLUMN && t.column && t.column->keeps_name)
+		name = emit_keep(s->m, t.column->name);
 	add_item(s, x, name,
 		 key != UINT32_MAX && key >= s->scope.keys_n ? rollup_total(s->m, t) : t);
 }
@@ -386,8 +404,7 @@ void select_items(struct select *s)
 		s->scope.items = s->items;
 		s->scope.items_n = x->kind == AST_STAR ? 0 : s->n;
 		if (x->kind != AST_STAR) {
-			add_expression(s, x->kind == AST_ALIAS ? x->first : x,
-				       select_name(s->m, x));
+			add_expression(s, x, select_name(s->m, x));
 			continue;
 		}
 		add_star(s, x);

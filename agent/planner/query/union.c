@@ -71,7 +71,12 @@ static bool unite(struct emit *m, struct plan_columns *all, const struct plan_co
 		struct my_type a = all->columns[i].type, b = part->columns[i].type;
 		struct my_type by =
 			collate_chosen(as_string(&all->columns[i]), as_string(&part->columns[i]));
+		if (!(a.is_unsigned ? all : part)->columns[i].sent)
+			typed_align_signs(m, &a, &b);
 		all->columns[i].type = my_type_common(a, b);
+		if (all->columns[i].sent != part->columns[i].sent)
+			all->columns[i].sent = MY_BIGINT;
+		all->columns[i].merged = false;
 		if (a.base == MY_UNKNOWN || b.base == MY_UNKNOWN)
 			unite_unknown(&all->columns[i].type, a, b);
 		converts |=
@@ -259,6 +264,7 @@ static void forget_tables(struct plan_columns *all)
 		*c = (struct plan_column){.name = c->name,
 					  .type = c->type,
 					  .flags = c->flags & MY_NOT_NULL,
+					  .sent = c->sent,
 					  .coercible = c->coercible};
 		c->type.zerofill = false;
 	}

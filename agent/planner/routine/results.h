@@ -46,6 +46,9 @@ const struct returned *results_evaluated(const struct results *all);
 /* The same for the states of events (ddl/event.h). */
 #define RESULTS_EVENTS (UINT32_MAX - 16)
 
+/* The same for this node's sessions. The session writes the query itself. */
+#define RESULTS_PROCESSES (UINT32_MAX - 8)
+
 /* The same for the sizes of tables (show/schema_sizes.c). */
 #define RESULTS_SIZES (UINT32_MAX - 2)
 

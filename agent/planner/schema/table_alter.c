@@ -67,6 +67,7 @@ static void drop_column(struct draft *d, const struct ast *drop)
 	} else if (!(drop->flags & AST_F_IF_EXISTS)) {
 		draft_refuse(d, 1091, "42000", "Can't DROP COLUMN `%.*s`; check that it exists",
 			     SLICE(drop->text));
+		err_about(d->e, drop->text);
 	}
 }
 

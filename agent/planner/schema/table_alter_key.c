@@ -51,6 +51,7 @@ static bool drop_check(struct draft *d, struct slice name)
 void alter_drop(struct draft *d, const struct ast *drop)
 {
 	const char *what = "INDEX";
+	unsigned number = 1091;
 	struct slice name = drop->text;
 	bool found;
 
@@ -68,15 +69,18 @@ void alter_drop(struct draft *d, const struct ast *drop)
 	case W_CHECK:
 	case W_CONSTRAINT:
 		what = "CONSTRAINT";
+		number = drop->word == W_CHECK ? 3821 : 3940;
 		found = drop_check(d, name) || (drop->word == W_CONSTRAINT &&
 						(drop_foreign(d, name) || drop_key(d, name)));
 		break;
 	default: /* a partition */
 		return;
 	}
-	if (!found && !(drop->flags & AST_F_IF_EXISTS))
-		draft_refuse(d, 1091, "42000", "Can't DROP %s `%.*s`; check that it exists", what,
-			     SLICE(name));
+	if (found || drop->flags & AST_F_IF_EXISTS || d->rc)
+		return;
+	draft_refuse(d, number, number == 3940 ? "HY000" : "42000",
+		     "Can't DROP %s `%.*s`; check that it exists", what, SLICE(name));
+	err_about(d->e, name);
 }
 
 /* For IF NOT EXISTS. A key without a name counts as named after its first column. */
@@ -243,7 +247,7 @@ void alter_check_foreigns(struct draft *d)
 		for (uint32_t k = 0; k < f->columns_n; k++)
 			lost |= !alter_has(d, f->columns[k]);
 		if (lost || (old && !serving(&d->t, f)))
-			draft_refuse(d, 1553, "HY000",
+			draft_refuse(d, lost ? 1828 : 1553, "HY000",
 				     "Cannot drop index '%.*s': needed in a foreign key constraint",
 				     SLICE(old ? old->name : f->name));
 	}

@@ -38,8 +38,8 @@ static bool read_again(struct draft *d, struct slice *text, const char *clause, 
 	if (rc == 1) {
 		look_for_columns(d, statement->first, &gone, &there);
 		if (gone.p && there)
-			draft_refuse(d, 1054, "42S22", "Unknown column '%.*s' in '%s'", SLICE(gone),
-				     clause);
+			draft_refuse(d, strcmp(clause, "CHECK") == 0 ? 3959 : 3108, "HY000",
+				     "Unknown column '%.*s' in '%s'", SLICE(gone), clause);
 		d->renamed = d->old;
 		*text = draft_expression(d, statement->first, clause, of, enclosed);
 		d->renamed = NULL;
@@ -62,7 +62,7 @@ static void column_again(struct draft *d, struct my_column *c)
 	else if (c->flags & MY_DEFAULT_IS_SQL && c->value.n && *c->value.p == '(')
 		fine = read_again(d, &c->value, clause, c->name, true, &gone);
 	if (!fine)
-		draft_refuse(d, 1054, "42S22", "Unknown column '%.*s' in '%s'", SLICE(gone),
+		draft_refuse(d, 3108, "HY000", "Unknown column '%.*s' in '%s'", SLICE(gone),
 			     clause);
 	if (c->check.p && !read_again(d, &c->check, "CHECK", c->name, false, &gone))
 		c->check = (struct slice){0};

@@ -314,7 +314,7 @@ static int name_checks(struct my_table *t, struct ast_memory *memory, struct err
 	for (uint32_t i = 0; i < t->checks_n; i++) {
 		struct my_check *c = &t->checks[i];
 		if (c->name.p && check_named(t, i, c->name))
-			return my_refuse(e, 1826, "HY000", "Duplicate CHECK constraint name '%.*s'",
+			return my_refuse(e, 3822, "HY000", "Duplicate CHECK constraint name '%.*s'",
 					 SLICE(c->name));
 	}
 	for (uint32_t i = 0; i < t->checks_n; i++) {

@@ -161,8 +161,6 @@ static bool asks_for_own(const struct schema_rows *r)
 {
 	static const char own[] = "information_schema";
 
-	if (strcmp(r->source->name, "TABLES") != 0)
-		return false;
 	if (r->wish->one_database)
 		return strcasecmp(r->wish->one_database, own) == 0;
 	return r->wish->database && schema_admits(r, own);
@@ -195,8 +193,7 @@ void schema_write(struct schema_rows *r)
 		schema_own_tables(r, "information_schema");
 	if (r->wish->one_database && mysql_database_is(m, slice_str(r->wish->one_database))) {
 		own = true;
-		if (strcmp(r->source->name, "TABLES") == 0)
-			schema_own_tables(r, "mysql");
+		schema_own_tables(r, "mysql");
 	}
 	if (!r->source->of_table && !r->source->of_routine)
 		put_all(r);

@@ -17,8 +17,9 @@ struct schema_rows;
 
 struct schema_source {
 	const char *name;
-	/* "NAME:v64 …": varchar(64); t longtext, b blob, n int, i bigint, u bigint unsigned, d
-	 * datetime, m decimal, f double. ?: may be NULL; !: not in SELECT *. */
+	/* "NAME:v64 …": varchar(64); t longtext, b blob, j json, n int, w int unsigned, i bigint, u
+	 * bigint unsigned, d datetime, s timestamp, z always NULL, m decimal, f double. ?: may be
+	 * NULL; !: not in SELECT *. */
 	const char *columns;
 	/* Writes the rows of one table or view, */
 	void (*of_table)(struct schema_rows *r, const struct catalog_table *t);
@@ -26,6 +27,13 @@ struct schema_source {
 	void (*of_routine)(struct schema_rows *r, const struct definition *d);
 	/* or all rows, which belong to none. Without any of these it is always empty. */
 	void (*all)(struct schema_rows *r);
+};
+
+/* The columns that a session sees. Those that the source lacks are NULL. */
+struct schema_form {
+	const char *name;
+	bool is_view; /* in MySQL, so results spell the columns' names as it does */
+	const char *columns;
 };
 
 /* The databases and tables that a query can match. */
@@ -46,15 +54,25 @@ struct schema_rows {
 	const struct catalog *catalog;	 /* of the table whose rows are written */
 	struct slice database;
 	uint32_t at, rows_n;
+	/* The source's next column, and the place of each in the scope, from 1; 0: it has none. */
+	uint8_t source_at, places[SCHEMA_COLUMNS_MAX];
 	bool open, first; /* a row is begun, and nothing is in it yet */
 	bool shows;	  /* for SHOW, which has plain values where information_schema has SQL */
 	json_t *sizes;	  /* schema_sizes.c: those known, and the query for the others */
 	struct buf sizes_query;
 };
 
+static inline bool schema_is_compat(const struct emit *m)
+{
+	return m->c->session->variables->defaults.compat;
+}
+
+/* --- schema_mysql.c --- */
+struct schema_form schema_form_of(const struct emit *m, const struct schema_source *t);
+
 /* --- schema_columns.c --- */
 const struct schema_source *schema_source_named(struct slice name);
-/* The rows of TABLES for "information_schema" or "mysql". */
+/* The rows of TABLES or COLUMNS for "information_schema" or "mysql". */
 void schema_own_tables(struct schema_rows *r, const char *database);
 /* The table with its columns; NULL: no memory. */
 struct scope_table *schema_scope(struct emit *m, const struct schema_source *t, struct slice alias);
@@ -94,6 +112,7 @@ void schema_sizes_end(struct schema_rows *r);
 /* About how many rows the table has. */
 void schema_count_rows(struct schema_rows *r, const struct catalog_table *t);
 void schema_tables(struct schema_rows *r, const struct catalog_table *t);
+void schema_innodb_tables(struct schema_rows *r, const struct catalog_table *t);
 void schema_columns(struct schema_rows *r, const struct catalog_table *t);
 /* A type's lengths, precision and names, as COLUMNS has them after DATA_TYPE. */
 void schema_type(struct schema_rows *r, struct my_type t);
@@ -111,6 +130,8 @@ void schema_schemata(struct schema_rows *r);
 void schema_character_sets(struct schema_rows *r);
 void schema_collations(struct schema_rows *r);
 void schema_collation_sets(struct schema_rows *r);
+void schema_keywords(struct schema_rows *r);
+void schema_zones(struct schema_rows *r);
 void schema_engines(struct schema_rows *r);
 void schema_variables(struct schema_rows *r);
 void schema_status(struct schema_rows *r);

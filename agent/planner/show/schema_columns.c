@@ -80,14 +80,14 @@ static const struct schema_source tables[] = {
 	 .of_table = schema_partitions},
 	{"SCHEMATA",
 	 "CATALOG_NAME:v512 SCHEMA_NAME:v64 DEFAULT_CHARACTER_SET_NAME:v32 "
-	 "DEFAULT_COLLATION_NAME:v64 SQL_PATH:v512? SCHEMA_COMMENT:v1024",
+	 "DEFAULT_COLLATION_NAME:v64 SQL_PATH:v512? SCHEMA_COMMENT:v1024 DEFAULT_ENCRYPTION:v3!",
 	 .all = schema_schemata},
 	{"CHARACTER_SETS",
 	 "CHARACTER_SET_NAME:v32 DEFAULT_COLLATE_NAME:v64 DESCRIPTION:v60 MAXLEN:i3",
 	 .all = schema_character_sets},
 	{"COLLATIONS",
 	 "COLLATION_NAME:v64 CHARACTER_SET_NAME:v32? ID:i11? IS_DEFAULT:v3? "
-	 "IS_COMPILED:v3 SORTLEN:i3",
+	 "IS_COMPILED:v3 SORTLEN:i3 PAD_ATTRIBUTE:v9!",
 	 .all = schema_collations},
 	{"COLLATION_CHARACTER_SET_APPLICABILITY",
 	 "COLLATION_NAME:v64 CHARACTER_SET_NAME:v32 FULL_COLLATION_NAME:v64 ID:i11 "
@@ -155,6 +155,10 @@ static const struct schema_source tables[] = {
 	 "SPACE:n11 NAME:v655 FLAG:n11 ROW_FORMAT:v22? PAGE_SIZE:n11 FILENAME:v512 "
 	 "FS_BLOCK_SIZE:n11 FILE_SIZE:u21 ALLOCATED_SIZE:u21",
 	 .all = NULL},
+	{"INNODB_TABLES",
+	 "TABLE_ID:u? NAME:v655 FLAG:n? N_COLS:n SPACE:i? ROW_FORMAT:v12? ZIP_PAGE_SIZE:w "
+	 "SPACE_TYPE:v10? INSTANT_COLS:n? TOTAL_ROW_VERSIONS:n?",
+	 .of_table = schema_innodb_tables},
 	{"INNODB_TRX",
 	 "trx_id:u21 trx_state:v13 trx_started:d trx_requested_lock_id:v81? "
 	 "trx_wait_started:d? trx_weight:u21 trx_mysql_thread_id:u21 trx_query:v1024? "
@@ -164,7 +168,7 @@ static const struct schema_source tables[] = {
 	 "trx_unique_checks:n1 trx_foreign_key_checks:n1 trx_last_foreign_key_error:v256? "
 	 "trx_is_read_only:n1 trx_autocommit_non_locking:n1 trx_node:v64! trx_user:v128?!",
 	 .all = schema_locks},
-	{"KEYWORDS", "WORD:v64?", .all = NULL},
+	{"KEYWORDS", "WORD:v64? RESERVED:n?!", .all = schema_keywords},
 	{"PARAMETERS",
 	 "SPECIFIC_CATALOG:v512 SPECIFIC_SCHEMA:v64 SPECIFIC_NAME:v64 "
 	 "ORDINAL_POSITION:n21 PARAMETER_MODE:v5? PARAMETER_NAME:v64? DATA_TYPE:v64 "
@@ -210,8 +214,8 @@ static const struct schema_source tables[] = {
 	 "help_topic_id:n10 name:v64 help_category_id:n5 description:t example:t url:t",
 	 .all = NULL},
 	{MYSQL_PREFIX "plugin", "name:v64 dl:v128", .all = NULL},
-	{MYSQL_PREFIX "time_zone", "Time_zone_id:n10 Use_leap_seconds:v1", .all = NULL},
-	{MYSQL_PREFIX "time_zone_name", "Name:v64 Time_zone_id:n10", .all = NULL},
+	{MYSQL_PREFIX "time_zone", "Time_zone_id:n10 Use_leap_seconds:v1", .all = schema_zones},
+	{MYSQL_PREFIX "time_zone_name", "Name:v64 Time_zone_id:n10", .all = schema_zones},
 	{MYSQL_PREFIX "user",
 	 "Host:v255 User:v128 Grant_priv:v1 Super_priv:v1 Create_user_priv:v1 plugin:v64 "
 	 "authentication_string:t? password_expired:v1 account_locked:v1",
@@ -237,10 +241,32 @@ const struct schema_source *schema_source_named(struct slice name)
 	return NULL;
 }
 
+static void put_own_columns(struct schema_rows *r, const struct schema_source *source)
+{
+	const struct scope_table *s = schema_scope(r->m, source, slice_str(""));
+	struct my_column *columns = s ? emit_memory(r->m, s->columns_n * sizeof *columns) : NULL;
+	struct catalog_table t = {
+		.table = {.name = slice_str(name_of(source)), .columns = columns}};
+
+	for (uint32_t i = 0; columns && i < s->columns_n; i++) {
+		const struct scope_column *c = &s->columns[i];
+		if (!(c->flags & MY_INVISIBLE))
+			columns[t.table.columns_n++] = (struct my_column){
+				.name = c->name, .type = c->type, .flags = c->flags};
+	}
+	r->database = slice_str(database_of(source));
+	schema_columns(r, &t);
+}
+
 void schema_own_tables(struct schema_rows *r, const char *database)
 {
 	for (size_t i = 0; i < sizeof tables / sizeof tables[0]; i++) {
-		if (strcmp(database_of(&tables[i]), database) != 0)
+		if (strcmp(database_of(&tables[i]), database) != 0 ||
+		    !schema_admits_name(r, slice_str(name_of(&tables[i]))))
+			continue;
+		if (r->source->of_table == schema_columns)
+			put_own_columns(r, &tables[i]);
+		if (r->source->of_table != schema_tables)
 			continue;
 		schema_row(r);
 		schema_word(r, "def");
@@ -259,9 +285,11 @@ static struct my_type type_of(const char *spec)
 	static const struct {
 		char letter;
 		uint8_t base;
-	} letters[] = {{'v', MY_VARCHAR},  {'t', MY_LONGTEXT}, {'b', MY_BLOB},
-		       {'n', MY_INT},	   {'i', MY_BIGINT},   {'u', MY_BIGINT},
-		       {'d', MY_DATETIME}, {'m', MY_DECIMAL},  {'f', MY_DOUBLE}};
+	} letters[] = {{'v', MY_VARCHAR},  {'t', MY_LONGTEXT},	{'b', MY_BLOB},
+		       {'n', MY_INT},	   {'i', MY_BIGINT},	{'u', MY_BIGINT},
+		       {'d', MY_DATETIME}, {'m', MY_DECIMAL},	{'f', MY_DOUBLE},
+		       {'w', MY_INT},	   {'s', MY_TIMESTAMP}, {'j', MY_JSON},
+		       {'z', MY_NULL}};
 	size_t i = 0;
 	char *end;
 
@@ -269,13 +297,13 @@ static struct my_type type_of(const char *spec)
 		i++;
 	struct my_type t = my_type((enum my_base)letters[i].base);
 	unsigned long length = strtoul(spec + 1, &end, 10);
-	if (spec[0] == 'd')
+	if (my_type_moment(t))
 		t.scale = (uint8_t)length;
 	else if (length)
 		t.length = (uint32_t)length;
 	if (*end == '.')
 		t.scale = (uint8_t)strtoul(end + 1, NULL, 10);
-	t.is_unsigned = spec[0] == 'u';
+	t.is_unsigned = spec[0] == 'u' || spec[0] == 'w';
 	if (my_type_text(t))
 		t.collation = COLLATION_NAMES;
 	return t;
@@ -285,7 +313,8 @@ struct scope_table *schema_scope(struct emit *m, const struct schema_source *t, 
 {
 	struct scope_table *s = emit_memory(m, sizeof *s);
 	struct scope_column *columns = emit_memory(m, SCHEMA_COLUMNS_MAX * sizeof *columns);
-	const char *at = t->columns;
+	const struct schema_form form = schema_form_of(m, t);
+	const char *at = form.columns;
 
 	if (!s || !columns)
 		return NULL;
@@ -296,6 +325,7 @@ struct scope_table *schema_scope(struct emit *m, const struct schema_source *t, 
 		struct scope_column *c = &columns[s->columns_n++];
 		size_t name = strcspn(at, ":"), n = strcspn(at, " ");
 		c->name = slice_of(at, name);
+		c->keeps_name = form.is_view;
 		c->type = type_of(at + name + 1);
 		c->flags = (memchr(at, '?', n) ? 0 : MY_NOT_NULL) |
 			   (memchr(at, '!', n) ? MY_INVISIBLE : 0);

@@ -88,6 +88,13 @@ static void put_queried(struct schema_rows *r, const struct ast *request)
 		r->m->wanted = request;
 }
 
+void schema_processes(struct schema_rows *r)
+{
+	static const struct ast request = {.kind = AST_TABLE, .at = RESULTS_PROCESSES};
+
+	put_queried(r, &request);
+}
+
 void schema_locks(struct schema_rows *r)
 {
 	static const struct ast request = {.kind = AST_TABLE,

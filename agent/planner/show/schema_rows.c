@@ -2,13 +2,43 @@
 #include "agent/planner/show/schema.h"
 
 #include <assert.h>
+#include <string.h>
+
+static bool next_in_scope(struct schema_rows *r)
+{
+	if (!(r->wanted >> r->at++ & 1))
+		return false;
+	if (!r->first)
+		emit_put(r->m, ",");
+	r->first = false;
+	return true;
+}
+
+static void fill_up_to(struct schema_rows *r, uint32_t place)
+{
+	assert(r->at <= place);
+	while (r->at < place)
+		if (next_in_scope(r))
+			emit_put(r->m, "NULL");
+}
+
+static void find_places(struct schema_rows *r)
+{
+	uint8_t *place = r->places;
+
+	for (const char *at = r->source->columns; *at; at += *at == ' ', place++) {
+		for (uint32_t i = 0; i < r->scope->columns_n; i++)
+			if (slice_eq(r->scope->columns[i].name, slice_of(at, strcspn(at, ":"))))
+				*place = (uint8_t)(i + 1);
+		at += strcspn(at, " ");
+	}
+}
 
 void schema_end(struct schema_rows *r)
 {
 	if (!r->open)
 		return;
-	while (r->at < r->scope->columns_n)
-		schema_skip(r, 1);
+	fill_up_to(r, r->scope->columns_n);
 	emit_put(r->m, ")");
 	r->open = false;
 }
@@ -16,20 +46,21 @@ void schema_end(struct schema_rows *r)
 void schema_row(struct schema_rows *r)
 {
 	schema_end(r);
+	if (!r->rows_n)
+		find_places(r);
 	emit_put(r->m, r->rows_n++ ? ",(" : " UNION ALL VALUES (");
-	r->at = 0;
+	r->at = r->source_at = 0;
 	r->open = r->first = true;
 }
 
 bool schema_next(struct schema_rows *r)
 {
-	assert(r->open && r->at < r->scope->columns_n);
-	if (!(r->wanted >> r->at++ & 1))
+	assert(r->open && r->source_at < SCHEMA_COLUMNS_MAX);
+	uint32_t place = r->places[r->source_at++];
+	if (!place)
 		return false;
-	if (!r->first)
-		emit_put(r->m, ",");
-	r->first = false;
-	return true;
+	fill_up_to(r, place - 1);
+	return next_in_scope(r);
 }
 
 void schema_skip(struct schema_rows *r, unsigned columns)

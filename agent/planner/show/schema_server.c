@@ -1,6 +1,7 @@
 /* The rows about the server, its databases and the session. */
 #include "agent/planner/ddl/database.h"
 #include "agent/planner/show/schema.h"
+#include "common/mysql/zone.h"
 #include "common/proto/privileges.h"
 
 #include <stdio.h>
@@ -27,6 +28,7 @@ void schema_schemata(struct schema_rows *r)
 		schema_word(r, collation ? collation->name : NULL);
 		schema_skip(r, 1);
 		schema_word(r, "");
+		schema_word(r, "NO");
 	}
 }
 
@@ -121,7 +123,10 @@ void schema_collations(struct schema_rows *r)
 		schema_number(r, c->id);
 		schema_word(r, default_mark(r, c));
 		schema_word(r, "Yes");
-		schema_number(r, sort_length(c));
+		schema_number(r, schema_is_compat(r->m) && strstr(c->name, "_0900_a")
+					 ? 0
+					 : sort_length(c));
+		schema_word(r, c->pads ? "PAD SPACE" : "NO PAD");
 	}
 }
 
@@ -150,6 +155,33 @@ void schema_engines(struct schema_rows *r)
 	schema_word(r, "YES");
 	schema_word(r, "NO");
 	schema_word(r, "YES");
+}
+
+void schema_keywords(struct schema_rows *r)
+{
+	for (enum word word = S_LAST + 1; word < WORD_COUNT; word++) {
+		schema_row(r);
+		schema_word(r, word_text(word));
+		schema_number(r, word_is_reserved(word));
+	}
+}
+
+static void put_zone(void *rows, const char *name)
+{
+	struct schema_rows *r = rows;
+	bool named = strcmp(r->source->name, "mysql.time_zone_name") == 0;
+
+	schema_row(r);
+	if (named)
+		schema_word(r, name);
+	schema_number(r, r->rows_n);
+	if (!named)
+		schema_word(r, "N");
+}
+
+void schema_zones(struct schema_rows *r)
+{
+	zone_list(put_zone, r);
 }
 
 void schema_variables(struct schema_rows *r)
@@ -181,6 +213,9 @@ static void put_status(struct schema_rows *r, const char *name, uint64_t value)
 
 void schema_status(struct schema_rows *r)
 {
+	static const char *const commands[COUNTED_N] = {"Com_begin",  "Com_commit",   "Com_delete",
+							"Com_insert", "Com_rollback", "Com_select",
+							"Com_update"};
 	const struct plan_session *s = r->m->c->session;
 	struct plan_status counted = s->status;
 
@@ -190,6 +225,8 @@ void schema_status(struct schema_rows *r)
 	put_status(r, "Aborted_connects", counted.denied);
 	put_status(r, "Bytes_received", counted.received_bytes);
 	put_status(r, "Bytes_sent", counted.sent_bytes);
+	for (unsigned i = 0; i < COUNTED_N; i++)
+		put_status(r, commands[i], counted.commands[i]);
 	put_status(r, "Connections", counted.connections_all);
 	put_status(r, "Max_used_connections", counted.connections_most);
 	put_status(r, "Open_tables", counted.open_tables);
@@ -241,21 +278,4 @@ void schema_privileges(struct schema_rows *r)
 		schema_word(r, names[i]);
 		schema_word(r, "NO");
 	}
-}
-
-/* The session itself; SHOW PROCESSLIST tells of all. */
-void schema_processes(struct schema_rows *r)
-{
-	const struct plan_session *s = r->m->c->session;
-	const char *at = strrchr(s->user, '@');
-
-	schema_row(r);
-	schema_number(r, s->connection);
-	schema_text(r, slice_of(s->user, at ? (size_t)(at - s->user) : strlen(s->user)));
-	schema_word(r, at ? at + 1 : "");
-	schema_word(r, s->database[0] ? s->database : NULL);
-	schema_word(r, "Query");
-	schema_number(r, 0);
-	schema_word(r, "");
-	schema_text(r, r->m->sql);
 }

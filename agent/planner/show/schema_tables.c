@@ -2,6 +2,7 @@
 #include "agent/planner/ddl/view.h"
 #include "agent/planner/show/schema.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -46,6 +47,53 @@ static void put_auto_increment(struct schema_rows *r, const struct catalog_table
 	}
 }
 
+/* As the definition has it; it does not affect the storage. */
+static const char *row_format(const struct schema_rows *r, const struct my_table *t)
+{
+	static const char *const formats[][2] = {{"ROW_FORMAT=COMPACT", "Compact"},
+						 {"ROW_FORMAT=COMPRESSED", "Compressed"},
+						 {"ROW_FORMAT=FIXED", "Fixed"},
+						 {"ROW_FORMAT=REDUNDANT", "Redundant"}};
+
+	for (size_t i = 0; schema_is_compat(r->m) && i < sizeof formats / sizeof formats[0]; i++)
+		if (t->options.n && slice_has(t->options, formats[i][0]))
+			return formats[i][1];
+	return "Dynamic";
+}
+
+/* MySQL has their names in lower case. */
+static void put_options(struct schema_rows *r, const struct my_table *t)
+{
+	char text[512];
+	bool in_name = true;
+
+	slice_copy(t->options, text, sizeof text);
+	for (char *c = text; *c && schema_is_compat(r->m); c++) {
+		in_name = *c == ' ' || (in_name && *c != '=');
+		if (in_name)
+			*c = (char)tolower(*c);
+	}
+	schema_word(r, text);
+}
+
+void schema_innodb_tables(struct schema_rows *r, const struct catalog_table *t)
+{
+	char name[512];
+
+	if (t->table.is_view || (t->table.engine.n && !slice_is(t->table.engine, "InnoDB")))
+		return;
+	snprintf(name, sizeof name, "%.*s/%.*s", (int)r->database.n, r->database.p,
+		 (int)t->table.name.n, t->table.name.p);
+	schema_row(r);
+	schema_skip(r, 1);
+	schema_word(r, name);
+	schema_skip(r, 1);
+	schema_number(r, t->table.columns_n + 3); /* clients subtract InnoDB's hidden ones */
+	schema_skip(r, 1);
+	schema_word(r, row_format(r, &t->table));
+	schema_number(r, 0);
+}
+
 void schema_tables(struct schema_rows *r, const struct catalog_table *t)
 {
 	const struct my_collation *collation =
@@ -64,13 +112,13 @@ void schema_tables(struct schema_rows *r, const struct catalog_table *t)
 	}
 	schema_text(r, t->table.engine.n ? t->table.engine : slice_str("InnoDB"));
 	schema_number(r, 10);
-	schema_word(r, "Dynamic");
+	schema_word(r, row_format(r, &t->table));
 	schema_sizes(r, t);
 	put_auto_increment(r, t);
 	schema_skip(r, 3); /* times */
 	schema_word(r, collation ? collation->name : NULL);
 	schema_skip(r, 1);
-	schema_text(r, t->table.options.n ? t->table.options : slice_str(""));
+	put_options(r, &t->table);
 	schema_text(r, t->table.comment.n ? t->table.comment : slice_str(""));
 	schema_number(r, 0);
 	schema_word(r, "N");

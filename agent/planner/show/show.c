@@ -1,19 +1,24 @@
 #include "agent/planner/show/show.h"
 
 #include "agent/planner/expr/resolve.h"
+#include "agent/planner/show/mysql_database.h"
 #include "agent/planner/show/schema.h"
 
+#include <stdio.h>
 #include <string.h>
 
 struct listing {
 	enum word word;
 	const char *source;
-	const char *columns; /* "Name=COLUMN|…" */
-	const char *like;    /* the column that LIKE means; NULL: the first one */
+	/* "Name=COLUMN|…". Those that SELECT * lacks are left out, and so is "+Name" without
+	 * mysql_compat. */
+	const char *columns;
+	const char *like; /* the column that LIKE means; NULL: the first one */
 };
 
 #define ROUTINE_COLUMNS                                                                        \
-	"Db=ROUTINE_SCHEMA|Name=ROUTINE_NAME|Type=ROUTINE_TYPE|Definer=DEFINER|Modified="      \
+	"Db=ROUTINE_SCHEMA|Name=ROUTINE_NAME|Type=ROUTINE_TYPE|"                               \
+	"+Language=ROUTINE_BODY|Definer=DEFINER|Modified="                                     \
 	"LAST_ALTERED|Created=CREATED|Security_type=SECURITY_TYPE|Comment=ROUTINE_COMMENT|"    \
 	"character_set_client=CHARACTER_SET_CLIENT|collation_connection=COLLATION_CONNECTION|" \
 	"Database Collation=DATABASE_COLLATION"
@@ -43,7 +48,7 @@ static const struct listing listings[] = {
 	 "EVENT_NAME"},
 	{W_COLLATION, "COLLATIONS",
 	 "Collation=COLLATION_NAME|Charset=CHARACTER_SET_NAME|Id=ID|Default=IS_DEFAULT|Compiled="
-	 "IS_COMPILED|Sortlen=SORTLEN",
+	 "IS_COMPILED|Sortlen=SORTLEN|Pad_attribute=PAD_ATTRIBUTE",
 	 NULL},
 	{W_CHARSET, "CHARACTER_SETS",
 	 "Charset=CHARACTER_SET_NAME|Description=DESCRIPTION|Default collation="
@@ -70,7 +75,7 @@ static const struct listing listings[] = {
 	 "Table=TABLE_NAME|Non_unique=NON_UNIQUE|Key_name=INDEX_NAME|Seq_in_index=SEQ_IN_INDEX|"
 	 "Column_name=COLUMN_NAME|Collation=COLLATION|Cardinality=CARDINALITY|Sub_part=SUB_PART|"
 	 "Packed=PACKED|Null=NULLABLE|Index_type=INDEX_TYPE|Comment=COMMENT|Index_comment="
-	 "INDEX_COMMENT|Ignored=IGNORED",
+	 "INDEX_COMMENT|Ignored=IGNORED|Visible=IS_VISIBLE|Expression=EXPRESSION",
 	 "INDEX_NAME"},
 };
 
@@ -97,7 +102,7 @@ static uint32_t place_of(const struct schema_rows *r, struct slice name)
 {
 	uint32_t i = 0;
 
-	while (!slice_eq(r->scope->columns[i].name, name))
+	while (i < r->scope->columns_n && !slice_eq(r->scope->columns[i].name, name))
 		i++;
 	return i;
 }
@@ -110,11 +115,16 @@ static void put_columns(struct schema_rows *r, const char *spec, struct scope_ta
 
 	if (!columns || !described)
 		return;
-	while (*spec) {
+	for (; *spec; spec += strcspn(spec, "|"), spec += *spec == '|') {
+		if (*spec == '+' && !schema_is_compat(r->m))
+			continue;
+		spec += *spec == '+';
 		size_t name = strcspn(spec, "="), end = strcspn(spec, "|");
-		uint32_t from = place_of(r, slice_of(spec + name + 1, end - name - 1)),
-			 i = shown->columns_n++;
+		uint32_t from = place_of(r, slice_of(spec + name + 1, end - name - 1));
 		const struct scope_column *c = &r->scope->columns[from];
+		if (from == r->scope->columns_n || c->flags & MY_INVISIBLE)
+			continue;
+		uint32_t i = shown->columns_n++;
 		columns[i] = *c;
 		columns[i].name = emit_keep(r->m, slice_of(spec, name));
 		columns[i].as = c->name;
@@ -128,7 +138,6 @@ static void put_columns(struct schema_rows *r, const char *spec, struct scope_ta
 		r->wanted |= 1ull << from;
 		emit_put(r->m, i ? "," : "SELECT ");
 		EMIT(r->m, "$n AS $n", c->name, columns[i].name);
-		spec += end + (spec[end] == '|');
 	}
 	shown->columns = columns;
 	r->m->d->columns = described;
@@ -168,7 +177,10 @@ static void put_listing(struct emit *m, const struct ast *x, const struct listin
 	put_columns(&r, l->columns, &shown);
 	if (!emit_ok(m))
 		return;
-	const struct ast *where = ast_find(x, AST_WHERE);
+	const struct ast *where = ast_find(x, AST_WHERE), *pattern = ast_find(x, AST_LIKE);
+	if (pattern && x->word == W_DATABASES && schema_is_compat(m))
+		m->d->columns[0].name =
+			term_print(m, TERM(m, "Database (%)", pattern->first->text));
 	if (where)
 		schema_find_wish(&(struct schema_rows){.m = m, .scope = &shown}, where->first,
 				 wish);
@@ -241,8 +253,32 @@ static void show_of_sqlite(struct emit *m, struct slice name)
 	emit_end_statement(m);
 }
 
+/* A table of information_schema or mysql. false: it is in another database. */
+static bool show_of_own(struct emit *m, const struct ast *x, const struct ast *table)
+{
+	const struct ast *qualifier = ast_find(table, AST_QUALIFIER);
+	struct slice in = qualifier ? qualifier->text : slice_str(m->c->session->database);
+	bool of_mysql = mysql_database_is(m, in);
+	struct schema_wish wish = {.one_database = of_mysql ? "mysql" : "information_schema",
+				   .one_table = table->text};
+	char name[80];
+
+	if (!slice_is(in, wish.one_database))
+		return false;
+	snprintf(name, sizeof name, "%s%.*s", of_mysql ? MYSQL_PREFIX : "", (int)table->text.n,
+		 table->text.p);
+	if (schema_source_named(slice_str(name)))
+		put_listing(m, x, listing_of(x), &wish);
+	else
+		emit_fail(m, 1146, "42S02", "Table '%s' doesn't exist", name);
+	return true;
+}
+
 static void show_of_table(struct emit *m, const struct ast *x, const struct ast *table)
 {
+	if (show_of_own(m, x, table))
+		return;
+
 	const struct catalog_table *t = emit_table(m, table);
 	struct schema_wish wish = {0};
 

@@ -166,7 +166,7 @@ bool fallback_was_rejected(const struct plan *d, const struct err *e)
 	if (!d->refusal || e->code != ERR_SQL)
 		return false;
 	struct err error = *e;
-	mysql_error_of(&error, d, d->database, NULL);
+	mysql_error_of(&error, d, d->database, NULL, false);
 	for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++)
 		if (numbers[i] == error.detail.number)
 			return true;

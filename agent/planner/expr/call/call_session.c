@@ -9,7 +9,8 @@
 
 static struct typed text_of(struct emit *m, const char *text)
 {
-	struct typed t = typed_of(text[0] ? MY_VARCHAR : MY_NULL);
+	struct typed t = typed_of(text[0] || m->c->session->variables->defaults.compat ? MY_VARCHAR
+										       : MY_NULL);
 
 	t.type.length = 64;
 	t.coercion = 3;

@@ -162,7 +162,7 @@ static struct typed round_to(struct emit *m, const struct ast *x)
 	}
 	if (t.type.base == MY_DECIMAL && !known)
 		t = convert_settle(m, t);
-	t.quotient = t.not_null = false;
+	t.quotient = t.not_null = t.declared = false;
 
 	if (known && t.type.base == MY_DECIMAL) {
 		uint8_t scale = (uint8_t)(digits < 0		  ? 0
@@ -198,7 +198,7 @@ static struct typed whole_number(struct emit *m, const struct ast *x)
 	} else if (a.type.base == MY_UNKNOWN) {
 		t = typed_any_number();
 	}
-	t.not_null = false;
+	t.not_null = t.declared = false;
 	return VALUE(m, t, "my_%(%)", how, a);
 }
 
@@ -319,6 +319,7 @@ static struct typed absolute(struct emit *m, const struct ast *x)
 {
 	struct typed t = resolve_number(m, x->first);
 
+	t.declared = false;
 	if (t.type.base == MY_INT && t.type.length >= 10)
 		t.type.base = MY_BIGINT; /* -2147483648 */
 	else if (my_type_whole(t.type) && t.type.base < MY_INT)

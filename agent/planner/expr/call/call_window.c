@@ -239,5 +239,8 @@ struct typed window_resolve(struct emit *m, const struct ast *x)
 	if (call_is(f, "MIN MAX") && ast_count(f) == 1)
 		return group_extreme(m, f, over);
 	struct typed t = call(m, f);
+	t.declared = false;
+	t.type.is_unsigned |= m->c->session->variables->defaults.compat &&
+			      call_is(f, "ROW_NUMBER RANK DENSE_RANK NTILE");
 	return convert_mark(m, VALUE(m, t, "%%", t, over));
 }
