@@ -12,6 +12,7 @@
 #include "agent/mysql/session/procedure.h"
 #include "agent/mysql/session/processes.h"
 #include "agent/mysql/session/session.h"
+#include "agent/mysql/session/show_warnings.h"
 #include "agent/mysql/session/submit.h"
 #include "agent/mysql/session/time_limit.h"
 #include "agent/mysql/session/transaction.h"
@@ -355,36 +356,6 @@ static void begin_warnings(struct mysql_session *s)
 	for (const struct plan_note *n = d->notes; n; n = n->next)
 		warnings_add(w, n->warning ? WARNING_WARNING : WARNING_NOTE, n->number, n->text);
 	w->n += d->notes_omitted;
-}
-
-static uint64_t whole(const struct ast *x, uint64_t otherwise)
-{
-	char text[24];
-
-	if (!x || x->kind != AST_INTEGER || x->text.n >= sizeof text)
-		return otherwise;
-	slice_copy(x->text, text, sizeof text);
-	return strtoull(text, NULL, 10);
-}
-
-/* `show` NULL: all of them. */
-static void show_warnings(struct mysql_session *s, const struct ast *show)
-{
-	const struct warnings *w = &s->warnings;
-	bool errors = show && show->word == W_ERRORS;
-	const struct ast *limit = show ? ast_find(show, AST_LIMIT) : NULL;
-	struct buf b;
-
-	buf_init(&b, 2 * WARNINGS_BYTES_MAX + 1024);
-	if (show && show->flags & AST_F_ALL)
-		buf_printf(&b, "SELECT %u AS `@@session.%s_count`", errors ? w->errors_n : w->n,
-			   errors ? "error" : "warning");
-	else
-		warnings_select(w, errors, whole(limit ? limit->first->next : NULL, 0),
-				whole(limit ? limit->first : NULL, UINT64_MAX), &b);
-	query_replace(s, buf_str(&b));
-	buf_done(&b);
-	submit_query(s, 0);
 }
 
 /* The statements that the planner leaves to the session as a syntax tree. */

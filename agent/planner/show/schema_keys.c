@@ -30,8 +30,7 @@ static void put_key(struct schema_rows *r, const struct catalog_table *t, const 
 		bool hidden = c && my_column_is_hidden(c);
 		schema_text(r, c && !hidden ? c->name : (struct slice){0});
 		schema_word(r, text ? NULL : part->desc ? "D" : "A");
-		if (text)
-			schema_skip(r, 1);
+		if (text && !schema_is_compat(r->m)) schema_skip(r, 1);
 		else
 			schema_count_rows(r, t); /* as if all were different */
 		if (part->length)
@@ -45,7 +44,7 @@ static void put_key(struct schema_rows *r, const struct catalog_table *t, const 
 		schema_text(r, key->comment.n ? key->comment : slice_str(""));
 		schema_word(r, key->invisible ? "YES" : "NO");
 		schema_word(r, key->invisible ? "NO" : "YES");
-		schema_text(r, hidden ? c->generated : part->expression);
+		(t->ours ? schema_expression : schema_text)(r, hidden ? c->generated : part->expression);
 	}
 }
 
@@ -179,7 +178,7 @@ static struct slice referred(const struct schema_rows *r, const struct my_foreig
 	return slice_str("PRIMARY");
 }
 
-void schema_referential(struct schema_rows *r, const struct catalog_table *t)
+static void put_rule(struct schema_rows *r, enum my_action action, bool says_restrict)
 {
 	static const char *const actions[] = {[MY_RESTRICT] = "RESTRICT",
 					      [MY_NO_ACTION] = "NO ACTION",
@@ -187,14 +186,20 @@ void schema_referential(struct schema_rows *r, const struct catalog_table *t)
 					      [MY_SET_NULL] = "SET NULL",
 					      [MY_SET_DEFAULT] = "SET DEFAULT"};
 
-	for (uint32_t i = 0; i < t->table.foreigns_n; i++) {
+if (action == MY_RESTRICT && !says_restrict && schema_is_compat(r->m)) action = MY_NO_ACTION;
+schema_word(r, actions[action]);
+}
+
+void schema_referential(struct schema_rows *r, const struct catalog_table *t)
+{
+for (uint32_t i = 0; i < t->table.foreigns_n; i++) {
 		const struct my_foreign *f = &t->table.foreigns[i];
 		begin(r, t, f->name);
 		schema_text(r, f->database.p ? f->database : r->database);
 		schema_text(r, referred(r, f));
 		schema_word(r, "NONE");
-		schema_word(r, actions[f->on_update]);
-		schema_word(r, actions[f->on_delete]);
+		put_rule(r, f->on_update, f->says_restrict[1]);
+		put_rule(r, f->on_delete, f->says_restrict[0]);
 		schema_text(r, t->table.name);
 		schema_text(r, f->table);
 	}
@@ -209,7 +214,11 @@ static void check(struct schema_rows *r, const struct catalog_table *t, struct s
 	schema_text(r, t->table.name);
 	schema_text(r, name);
 	schema_word(r, level);
-	/* In parentheses, as MySQL has it: clients take them off. */
+	if (t->ours && schema_is_compat(r->m)) {
+schema_expression(r, expression);
+return;
+}
+/* In parentheses, as MySQL has it: clients take them off. */
 	char *text = emit_memory(r->m, expression.n + 3);
 	if (!text)
 		return;

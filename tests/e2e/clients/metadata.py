@@ -162,7 +162,7 @@ def main():
     parser.add_argument('--mysql', type=int, help="the reference's port")
     parser.add_argument('--recording')
     parser.add_argument('--generators', nargs='+', choices=generators, default=generators)
-    parser.add_argument('--seed', type=int, default=1)
+    parser.add_argument('--seed', type=int, default=10)
     parser.add_argument('--cases', type=int, default=6)
     o = parser.parse_args()
     if o.mysql:
@@ -176,6 +176,7 @@ def main():
     drover = Server(o.drover)
     found = [line for step in steps if (line := compare(drover, *step))]
     found = [line for line in found if not re.search('|'.join(KNOWN), line)]
+    drover.run(f'DROP DATABASE {DATABASE}')
     print(*found, f'{len(found)} differences in {dict(collections.Counter(step[0] for step in steps))}', sep='\n')
     return bool(found)
 
