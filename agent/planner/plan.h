@@ -254,16 +254,17 @@ struct plan {
 	struct slice digest;	 /* the normalized statement, if it is known already */
 	char database[SQL_NAMESPACE_MAX]; /* to run in, or to use; "": the session's */
 	bool needs_database;		  /* it names tables without a database */
-	bool names_tables;		  /* it uses data, and so belongs to a transaction */
-	bool locks;			  /* SELECT … FOR UPDATE, or */
-	bool shares;			  /* … FOR SHARE, LOCK IN SHARE MODE */
-	bool locks_nested;		  /* such a clause is in a subquery */
-	bool reads_written;		  /* a stored function queries a table that it writes */
-	bool chain;			  /* COMMIT AND CHAIN */
-	bool release;			  /* COMMIT RELEASE: the connection ends */
-	bool read_only;			  /* START TRANSACTION READ ONLY */
-	bool consistent;		  /* START TRANSACTION WITH CONSISTENT SNAPSHOT */
-	struct plan_attached *attached;	  /* in `memory`; if there are any, `database` is set */
+	bool commits;	    /* the open transaction, even if it turns out to change nothing */
+	bool names_tables;  /* it uses data, and so belongs to a transaction */
+	bool locks;	    /* SELECT … FOR UPDATE, or */
+	bool shares;	    /* … FOR SHARE, LOCK IN SHARE MODE */
+	bool locks_nested;  /* such a clause is in a subquery */
+	bool reads_written; /* a stored function queries a table that it writes */
+	bool chain;	    /* COMMIT AND CHAIN */
+	bool release;	    /* COMMIT RELEASE: the connection ends */
+	bool read_only;	    /* START TRANSACTION READ ONLY */
+	bool consistent;    /* START TRANSACTION WITH CONSISTENT SNAPSHOT */
+	struct plan_attached *attached; /* in `memory`; if there are any, `database` is set */
 	unsigned attached_n;
 	bool only_query;
 	bool evaluates; /* PLAN_SET: the row has the values that PREPARE or EXECUTE waits for */

@@ -327,6 +327,11 @@ bool routine_rows(struct routines *r, const struct sql_result *rows)
 	return true;
 }
 
+void routine_count(struct routines *r, uint64_t affected)
+{
+	r->affected = affected + (r->variables->defaults.compat ? 0 : r->affected);
+}
+
 void routine_done(struct routines *r, uint64_t affected, uint64_t last_id)
 {
 	const struct warnings *w = r->warnings;
@@ -334,8 +339,8 @@ void routine_done(struct routines *r, uint64_t affected, uint64_t last_id)
 	struct slice told;
 	unsigned number;
 
-	r->affected += affected;
-	r->last_id = last_id;
+	routine_count(r, affected);
+	r->last_id = r->variables->defaults.compat ? 0 : last_id;
 	r->wants = WANTS_NOTHING;
 	if (!w->old && warnings_first(w, &number, &told)) {
 		slice_copy(told, text, sizeof text);

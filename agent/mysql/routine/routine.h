@@ -58,7 +58,7 @@ struct routines {
 	struct frame *top;
 	unsigned depth;
 	enum wants wants;
-	uint64_t affected; /* by all statements */
+	uint64_t affected; /* by all statements; with mysql_compat, by the last one */
 	uint64_t last_id;  /* of the last one */
 };
 
@@ -83,6 +83,8 @@ void routine_yield(struct routines *r);
 /* Whose variables the current statement may name; NULL: nobody's. */
 const struct frame *routine_frame(const struct routines *r);
 
+/* A statement has changed or assigned this many rows. */
+void routine_count(struct routines *r, uint64_t affected);
 /* What became of the current statement. */
 void routine_done(struct routines *r, uint64_t affected, uint64_t last_id);
 /* false: the rows are for the client; call routine_sent() when they are on their way. */

@@ -86,7 +86,7 @@ void routine_into(struct routines *r, const struct ast *into, const struct sql_r
 	struct rd values = rows->values;
 	uint32_t i = 0;
 
-	r->affected += rows->rows_n;
+	routine_count(r, rows->rows_n);
 	if (ast_count(into) != rows->columns_n) {
 		routine_refuse(r, 1222, "21000",
 			       "The used SELECT statements have a different number of columns");

@@ -304,8 +304,10 @@ void procedure_done(struct mysql_session *s, uint64_t affected, uint64_t last_id
 
 bool procedure_rows(struct mysql_session *s, const struct sql_result *rows)
 {
-	if (!routine_rows(&s->procedure->routines, rows))
+	if (!routine_rows(&s->procedure->routines, rows)) {
+		routine_count(&s->procedure->routines, 0);
 		return false;
+	}
 	follow(s);
 	return true;
 }

@@ -76,7 +76,7 @@ void transaction_leave(struct mysql_session *s)
 static bool is_transactional(const struct plan *d)
 {
 	return (d->names_tables || d->kind == PLAN_SAVEPOINT) && d->kind != PLAN_DATABASE &&
-	       !transaction_defines(d);
+	       !transaction_defines(d) && !d->commits;
 }
 
 void transaction_begin_implicitly(struct mysql_session *s)
@@ -202,9 +202,9 @@ uint32_t transaction_flags(struct mysql_session *s)
 bool transaction_ends_first(struct mysql_session *s)
 {
 	const struct plan *d = &s->run.d;
-	bool defines =
-		d->kind == PLAN_DATABASE ||
-		(d->kind == PLAN_WRITE && transaction_defines(d) && d->temporary != TEMPORARY_MADE);
+	bool defines = d->kind == PLAN_DATABASE ||
+		       ((d->commits || (d->kind == PLAN_WRITE && transaction_defines(d))) &&
+			d->temporary != TEMPORARY_MADE);
 	bool ends = d->kind == PLAN_BEGIN || d->kind == PLAN_COMMIT || d->kind == PLAN_ROLLBACK;
 
 	if ((ends || (defines && d->temporary < TEMPORARY_CHANGED)) &&
@@ -215,7 +215,7 @@ bool transaction_ends_first(struct mysql_session *s)
 		return true;
 	}
 	if (!s->in_transaction || (!defines && d->kind != PLAN_BEGIN) ||
-	    (defines && s->read_only)) /* it will be refused */
+	    (defines && s->read_only && transaction_defines(d))) /* it will be refused */
 		return false;
 	if (!s->open && !s->tried && !s->read_views.first) {
 		s->in_transaction = false;

@@ -329,6 +329,16 @@ const struct scope_column *scope_column(struct emit *m, const struct scope *s,
 	return found ? found : find_column(m, s, column, letters_alike, ret_table);
 }
 
+bool scope_has_one(const struct scope *s, const struct ast *column)
+{
+	uint32_t n = 0;
+
+	for (const struct scope_table *t = s->tables; t; t = t->next)
+		for (uint32_t i = 0; i < t->columns_n; i++)
+			n += slice_eq_nocase(t->columns[i].name, column->text);
+	return n == 1;
+}
+
 bool scope_has(const struct scope *s, const struct ast *column)
 {
 	for (const struct scope_table *t = s->tables; t; t = t->next)
@@ -425,7 +435,9 @@ static bool is_having_key(const struct scope *s, const struct ast *column)
 		    slice_eq_nocase(s->items[i].x->text, column->text))
 			return false; /* which also tells the table */
 	for (const struct ast *by = s->keys->first; by; by = by->next)
-		if (by->first->kind == AST_COLUMN && slice_eq_nocase(by->first->text, column->text))
+		if (by->first->kind == AST_COLUMN &&
+		    slice_eq_nocase(by->first->text, column->text) &&
+		    (by->first->first || scope_has_one(s, column)))
 			return true;
 	return false;
 }

@@ -98,6 +98,8 @@ const struct scope_column *scope_column(struct emit *m, const struct scope *s,
 					const struct scope_table **ret_table);
 /* Does a table of this query have such a column? */
 bool scope_has(const struct scope *s, const struct ast *column);
+/* Does exactly one, regardless of USING? Only then does GROUP BY prefer it to an alias. */
+bool scope_has_one(const struct scope *s, const struct ast *column);
 /* COUNT, SUM … by its name; with OVER it may still be a window's. */
 bool scope_is_aggregate(const struct ast *call);
 /* Is `x` inside an aggregate that is a part of `whole`? */

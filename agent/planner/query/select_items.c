@@ -327,7 +327,7 @@ static uint32_t key_place(const struct select *s, struct slice name)
 		if (key->kind == AST_INTEGER ? number_read_int(key->text) == s->n + 1
 					     : key->kind == AST_COLUMN && !key->first &&
 						       slice_eq_nocase(key->text, name) &&
-						       !scope_has(&s->scope, key))
+						       !scope_has_one(&s->scope, key))
 			return i;
 	}
 	return UINT32_MAX;

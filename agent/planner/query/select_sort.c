@@ -32,6 +32,9 @@ static bool item(struct select *s, const struct ast *x, uint32_t *ret_at)
 		for (*ret_at = 0; *ret_at < s->n; ++*ret_at)
 			if (select_is_column(s->items[*ret_at].x, s->items[*ret_at].name, x->text))
 				return s->scope.tables->next != NULL;
+		for (*ret_at = 0; *ret_at < s->n; ++*ret_at)
+			if (slice_eq_nocase(s->items[*ret_at].name, x->text))
+				return !scope_has_one(&s->scope, x);
 		return false;
 	}
 	scope_find(s->m, x, &table, &found);
