@@ -200,6 +200,13 @@ build/wordpress:
 	@ln -sfr $(CLIENTS)/wp-config.php $@.new/usr/share/wordpress/wp-config.php
 	@mv $@.new $@
 
+# The applications of tests/e2e/applications.t. Remove one's directory to unpack it again.
+.PHONY: applications
+applications: $(patsubst tests/e2e/applications/scripts/%.py,build/applications/%, \
+	$(wildcard tests/e2e/applications/scripts/*.py))
+build/applications/%:
+	@tests/e2e/applications/unpack $@
+
 # Checks all libraries at once, so that a machine without them is told what to install, and not one header
 # after the other. Only drover-mount needs FUSE.
 $(B)/libraries: LIBRARIES = $(PKGS) $(PKGS_CONSOLE) nng mbedtls
@@ -482,6 +489,7 @@ long: deps
 		released-0.1.0 check-e2e E2E="mysql_dump mysql_numbers privileges_mariadb mysql_first_release"
 	@$(MAKE) --no-print-directory test TESTS="mysql_programs mysql_gitea wordpress"
 	@E2E_PATIENCE=20 $(MAKE) --no-print-directory test TESTS="mysql_fuzz_live mysql_corpus growth"
+	@E2E_PATIENCE=8 $(MAKE) --no-print-directory test TESTS=applications
 	@IMAGE_FROM_SOURCE=1 B=$(B) DROVER=$(abspath $(B)/drover) tests/e2e/image.t
 	@$(MAKE) --no-print-directory SAN=address,undefined THOROUGH=1 test TESTS="unit sim"
 	@$(MAKE) --no-print-directory SAN=address,undefined check-e2e E2E="join basics members replica \
@@ -518,7 +526,7 @@ bench: deps
 
 ALL_C := $(foreach d,common agent console,$(call below,$(d),*.[ch])) $(wildcard tests/*/*.[ch] tests/e2e/agents/*.c)
 SCRIPTS = $(wildcard scripts/* scripts/*/* tests/data/*/make tests/data/*/contents.sh console/control/*.sh \
-	tests/e2e/*.t tests/e2e/*.sh tests/bench/*.sh tests/sim/*.t tests/portable/*.t .ci/run)
+	tests/e2e/applications/* tests/e2e/*.t tests/e2e/*.sh tests/bench/*.sh tests/sim/*.t tests/portable/*.t .ci/run)
 SHELL_SCRIPTS = $(shell grep -slE '^\#!.*(bash|/sh)' $(SCRIPTS))
 # The C tests of release 0.2.0 are older than their check.
 CPPCHECK_TESTS = $(filter-out $(shell git ls-tree -r --name-only 687728aa tests),$(wildcard tests/*/*.c tests/e2e/agents/*.c))

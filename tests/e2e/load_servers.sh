@@ -203,13 +203,14 @@ differences() { # NAME
 }
 
 # MySQL 8.4, with drover's default sql_mode and time zone. Needs mysqld.
-start_mysql() { # sets MYSQL_PORT
+start_mysql() { # takes more flags from the array MYSQL_FLAGS, and sets MYSQL_PORT
 	local server=("$ROOT/build/mysql-server/bin/mysqld" --no-defaults --user="$(id -un)" --datadir="$WORK/mysql")
 	MYSQL_PORT=$(free_base) || give_up 'no free port for MySQL'
 	"${server[@]}" --initialize-insecure >"$WORK/mysql.log" 2>&1 || give_up 'MySQL makes a database'
 	background "${server[@]}" --bind-address=127.0.0.1 --port="$MYSQL_PORT" --socket="$WORK/mysql/socket" \
 		--tmpdir="$WORK" --mysqlx=OFF --skip-log-bin --performance-schema=OFF --innodb-flush-log-at-trx-commit=0 \
-		--default-time-zone=+00:00 --sql-mode=STRICT_TRANS_TABLES,ERROR_FOR_DIVISION_BY_ZERO >>"$WORK/mysql.log" 2>&1
+		--default-time-zone=+00:00 --sql-mode=STRICT_TRANS_TABLES,ERROR_FOR_DIVISION_BY_ZERO \
+		"${MYSQL_FLAGS[@]}" >>"$WORK/mysql.log" 2>&1
 	disown
 	until_true 60 mariadb-admin --no-defaults -h 127.0.0.1 -P "$MYSQL_PORT" -u root --silent ping >/dev/null 2>&1 ||
 		give_up 'MySQL starts'
