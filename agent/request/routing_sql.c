@@ -7,6 +7,7 @@
 #include "agent/request/per_user/route.h"
 #include "agent/store/merge/merge.h"
 #include "common/mysql/marks.h"
+#include "common/mysql/weights.h"
 #include "common/mysql/zone_notes.h"
 #include "common/proto/fs.h"
 #include "common/sql_token.h"
@@ -37,6 +38,20 @@ static bool needs_format_2(struct slice sql)
 	return slice_begins(marks_table_note(sql), MARK_FORMAT_2);
 }
 
+static bool needs_tailored_weights(struct slice sql)
+{
+	size_t at = 0;
+	char name[64];
+
+	if (!token_take(sql, &at, "CREATE") && !token_take(sql, &at, "ALTER"))
+		return false;
+	while (token_seek(sql, &at, "COLLATE"))
+		if (token_name(token_peek(sql, at), true, name, sizeof name) &&
+		    weights_named(name) >= WEIGHTS_TAILORED)
+			return true;
+	return slice_has(marks_table_note(sql), MARK_TAILORED);
+}
+
 static int check_statements(const struct job *job, struct err *e)
 {
 	struct features *f = job->service->features;
@@ -54,6 +69,8 @@ static int check_statements(const struct job *job, struct err *e)
 		if (no_zones && zone_notes_uses(s.text))
 			return features_missing(f, FEATURE_ZONE_RULES,
 						"schema changes in a named time zone", e);
+		if (!features_on(f, FEATURE_APPLICATIONS) && needs_tailored_weights(s.text))
+			return features_missing(f, FEATURE_APPLICATIONS, "these collations", e);
 		if (no_format_2 && needs_format_2(s.text))
 			return features_missing(f, FEATURE_MYSQL_FORMAT_2,
 						"MySQL tables of format 2", e);

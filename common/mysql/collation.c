@@ -53,6 +53,7 @@ const struct my_collation *collation_of(uint16_t id)
 {
 	size_t low = 0, high = COLLATIONS_N;
 
+	id &= (uint16_t)~COLLATION_TAILORED;
 	while (low < high) {
 		size_t middle = (low + high) / 2;
 		if (collations[middle].id == id)
@@ -120,9 +121,43 @@ const char *collation_substitute(const struct my_collation *c)
 					   : "utf8mb4_bin";
 }
 
-enum weights collation_weights(const struct my_collation *c)
+static enum weights tailored_weights(const struct my_collation *c)
 {
-	enum weights w = c->id == COLLATION_UTF8MB4_BIN ? WEIGHTS_CODE_POINTS : own_weights(c);
+	const char *name = strncmp(c->charset, "utf", 3) == 0 ? strchr(c->name, '_') + 1 : c->name;
+	const char *nopad = strstr(name, "_nopad");
+	char padded[64];
+
+	if (nopad)
+		snprintf(padded, sizeof padded, "%.*s%s", (int)(nopad - name), name,
+			 nopad + strlen("_nopad"));
+	return weights_tailored(nopad ? padded : name);
+}
+
+uint16_t collation_tailor(uint16_t id)
+{
+	const struct my_collation *c = id == COLLATION_UTF8MB4_BIN ? NULL : collation_of(id);
+
+	return c && !own_weights(c) && tailored_weights(c) ? id | COLLATION_TAILORED : id;
+}
+
+bool collation_is_new(uint16_t id)
+{
+	const struct my_collation *c = collation_of(id);
+
+	return c && strstr(c->name, "_uca1400") && (c->bytes_max == 3 || !c->pads);
+}
+
+enum weights collation_weights(uint16_t id)
+{
+	const struct my_collation *c = collation_of(id);
+
+	if (!c)
+		return WEIGHTS_NONE;
+	enum weights w = id == COLLATION_UTF8MB4_BIN ? WEIGHTS_CODE_POINTS
+			 : id & COLLATION_TAILORED   ? tailored_weights(c)
+						     : WEIGHTS_NONE;
+	if (!w)
+		w = own_weights(c);
 
 	if (!w)
 		w = own_weights(collation_named(slice_str(collation_substitute(c))));

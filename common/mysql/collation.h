@@ -16,6 +16,10 @@
 #define COLLATION_GENERAL_CI 45	 /* utf8mb4_general_ci */
 #define COLLATION_UTF8MB4_BIN 46 /* drover's default */
 
+/* Added to the id in a type whose strings are compared by tailored weights (weights.h). Without it
+ * they are compared by a substitute, as the keys of tables from earlier releases need. */
+#define COLLATION_TAILORED 0x4000
+
 struct my_collation {
 	uint16_t id;
 	const char *name, *charset;
@@ -33,9 +37,14 @@ const struct my_collation *collation_named(struct slice name);
 const struct my_collation *collation_of(uint16_t id);
 /* The default one of a character set, or with `binary` its _bin. NULL: there is no such set. */
 const struct my_collation *collation_of_charset(struct slice charset, bool binary);
-/* The collation's weights, or the nearest ones. */
-enum weights collation_weights(const struct my_collation *c);
-/* NULL if they are its own. Otherwise the name of the collation that they belong to. */
+/* The id with COLLATION_TAILORED, if there are such weights. */
+uint16_t collation_tailor(uint16_t id);
+/* Is its name unknown to release 0.3.0? */
+bool collation_is_new(uint16_t id);
+/* The collation's weights, or the nearest ones; WEIGHTS_NONE for an unknown id. */
+enum weights collation_weights(uint16_t id);
+/* NULL if they are its own even without COLLATION_TAILORED. Otherwise the name of the substitute.
+ */
 const char *collation_substitute(const struct my_collation *c);
 /* The collation itself, or the nearest one if only MariaDB has it. */
 const struct my_collation *collation_for_mysql(const struct my_collation *c);

@@ -389,10 +389,22 @@ static const struct my_collation collations[] = {
 	{1238, "utf8mb3_unicode_520_nopad_ci", "utf8mb3", 3, false, true, false},
 	{1248, "utf8mb4_unicode_nopad_ci", "utf8mb4", 4, false, true, false},
 	{1270, "utf8mb4_unicode_520_nopad_ci", "utf8mb4", 4, false, true, false},
+	{2048, "utf8mb3_uca1400_ai_ci", "utf8mb3", 3, false, true, true},
+	{2049, "utf8mb3_uca1400_ai_cs", "utf8mb3", 3, false, false, true},
+	{2050, "utf8mb3_uca1400_as_ci", "utf8mb3", 3, false, true, true},
+	{2051, "utf8mb3_uca1400_as_cs", "utf8mb3", 3, false, false, true},
+	{2052, "utf8mb3_uca1400_nopad_ai_ci", "utf8mb3", 3, false, true, false},
+	{2053, "utf8mb3_uca1400_nopad_ai_cs", "utf8mb3", 3, false, false, false},
+	{2054, "utf8mb3_uca1400_nopad_as_ci", "utf8mb3", 3, false, true, false},
+	{2055, "utf8mb3_uca1400_nopad_as_cs", "utf8mb3", 3, false, false, false},
 	{2304, "utf8mb4_uca1400_ai_ci", "utf8mb4", 4, false, true, true},
 	{2305, "utf8mb4_uca1400_ai_cs", "utf8mb4", 4, false, false, true},
 	{2306, "utf8mb4_uca1400_as_ci", "utf8mb4", 4, false, true, true},
 	{2307, "utf8mb4_uca1400_as_cs", "utf8mb4", 4, false, false, true},
+	{2308, "utf8mb4_uca1400_nopad_ai_ci", "utf8mb4", 4, false, true, false},
+	{2309, "utf8mb4_uca1400_nopad_ai_cs", "utf8mb4", 4, false, false, false},
+	{2310, "utf8mb4_uca1400_nopad_as_ci", "utf8mb4", 4, false, true, false},
+	{2311, "utf8mb4_uca1400_nopad_as_cs", "utf8mb4", 4, false, false, false},
 };
 
 #endif

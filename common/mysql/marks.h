@@ -13,8 +13,9 @@
 /* A comment with MySQL's definition: directly after the first parenthesis of a table or view, and
  * after a trigger's BEGIN. There a second one may follow, with its collation and sql_mode. */
 #define MARK_NOTE "/*my1 "
-#define MARK_FORMAT_2 "format=2 " /* begins a table's note */
-#define MARK_ADDED "#added="	  /* may follow: a line that the parser takes for a comment */
+#define MARK_FORMAT_2 "format=2 "     /* begins a table's note */
+#define MARK_ADDED "#added="	      /* may follow: a line that the parser takes for a comment */
+#define MARK_TAILORED "\n#tailored\n" /* may follow these: its columns have COLLATION_TAILORED */
 #define MARK_SETTINGS "*/ /*my2 "
 /* May begin a view's query in its note (agent/planner/ddl/view_text.h). */
 #define MARK_VIEW_SETTINGS "/*modes %u collation %hu*/"

@@ -277,8 +277,5 @@ struct my_type my_type_common(struct my_type a, struct my_type b)
 
 enum weights my_type_weights(struct my_type t)
 {
-	const struct my_collation *c =
-		my_type_text(t) && !t.legacy ? collation_of(t.collation) : NULL;
-
-	return c ? collation_weights(c) : WEIGHTS_NONE;
+	return my_type_text(t) && !t.legacy ? collation_weights(t.collation) : WEIGHTS_NONE;
 }

@@ -9,6 +9,8 @@
 #define DIRECT 256 /* so many code points have a range each */
 #define CODE_POINTS 0x110000u
 #define LEVELS_MAX 3
+#define PREFIX_BYTES_MAX 64 /* more would hardly narrow a search */
+#define JOINED_MAX 4	    /* characters that count as one */
 #define CLAUSE " COLLATE "
 
 /* What next() returns, in order. A character's weight is added to FIRST. */
@@ -23,40 +25,82 @@ struct range {
 
 #include "common/mysql/weights_table.inc"
 
+/* Characters with other weights than the ranges give. The longest match counts. */
+struct exception {
+	uint32_t characters[JOINED_MAX]; /* unused ones are 0 */
+	uint16_t n, expansion, last;	 /* as in a range, but of `more_expansions` */
+};
+
 struct level {
 	const struct range *ranges; /* NULL: the weight is the code point */
 	size_t n;
+	const uint16_t *expansions;
+	const struct exception *exceptions; /* sorted */
+	size_t exceptions_n;
+	uint64_t excepted[2]; /* a bit for each character of ASCII with which one begins */
 };
 
-#define LEVEL(table)                                  \
-	{                                             \
-		table, sizeof table / sizeof table[0] \
+struct rule {
+	const char *clauses[2];
+	unsigned levels_n;
+	struct level levels[LEVELS_MAX];
+	bool splits_case;
+};
+
+#define COUNT(table) (sizeof table / sizeof table[0])
+#define BASE(table) .ranges = table, COUNT(table), expansions
+#define OWN(table) .ranges = table, COUNT(table), more_expansions
+#define EXCEPT(table, low, high)           \
+	.exceptions = table, COUNT(table), \
+	{                                  \
+		low, high                  \
 	}
 #define NAMES(name)                                           \
 	{                                                     \
 		CLAUSE "my2_" name, CLAUSE "my2_" name "_pad" \
 	}
 
-static const struct rule {
-	const char *clauses[2];
-	unsigned levels_n;
-	struct level levels[LEVELS_MAX];
-} rules[WEIGHTS_PAD] = {
-	[WEIGHTS_CODE_POINTS] = {NAMES("bin"), 1, {{0}}},
-	[WEIGHTS_GENERAL] = {NAMES("general"), 1, {LEVEL(general)}},
-	[WEIGHTS_SWEDISH] = {NAMES("swedish"), 1, {LEVEL(swedish)}},
-	[WEIGHTS_400] = {NAMES("400"), 1, {LEVEL(uca400)}},
-	[WEIGHTS_520] = {NAMES("520"), 1, {LEVEL(uca520)}},
-	[WEIGHTS_900] = {NAMES("900"), 1, {LEVEL(uca900)}},
-	[WEIGHTS_900_AS_CI] = {NAMES("900_as_ci"), 2, {LEVEL(uca900), LEVEL(uca900_accents)}},
-	[WEIGHTS_900_AS_CS] = {NAMES("900_as_cs"),
-			       3,
-			       {LEVEL(uca900), LEVEL(uca900_accents), LEVEL(uca900_case)}},
+#include "common/mysql/weights_tailored.inc"
+
+static const struct rule rules[WEIGHTS_PAD] = {
+	[WEIGHTS_CODE_POINTS] = {NAMES("bin"), 1, .levels = {{0}}},
+	[WEIGHTS_GENERAL] = {NAMES("general"), 1, .levels = {{BASE(general)}}},
+	[WEIGHTS_SWEDISH] = {NAMES("swedish"), 1, .levels = {{BASE(swedish)}}},
+	[WEIGHTS_400] = {NAMES("400"), 1, .levels = {{BASE(uca400)}}},
+	[WEIGHTS_520] = {NAMES("520"), 1, .levels = {{BASE(uca520)}}},
+	[WEIGHTS_900] = {NAMES("900"), 1, .levels = {{BASE(uca900)}}},
+	[WEIGHTS_900_AS_CI] = {NAMES("900_as_ci"), 2,
+			       .levels = {{BASE(uca900)}, {BASE(uca900_accents)}}},
+	[WEIGHTS_900_AS_CS] = {NAMES("900_as_cs"), 3,
+			       .levels = {{BASE(uca900)},
+					  {BASE(uca900_accents)},
+					  {BASE(uca900_case)}}},
 };
+
+static const struct rule *rule_of(enum weights w)
+{
+	if (w < WEIGHTS_TAILORED)
+		return &rules[w % WEIGHTS_PAD];
+	size_t i = (size_t)(w / WEIGHTS_TAILORED - 1) * WEIGHTS_PAD + w % WEIGHTS_PAD;
+	return i < COUNT(tailored) ? &tailored[i] : &rules[WEIGHTS_NONE];
+}
+
+enum weights weights_tailored(const char *name)
+{
+	for (unsigned i = 0; i < COUNT(tailored); i++)
+		if (strcmp(tailored[i].clauses[0] + strlen(CLAUSE "my2_"), name) == 0)
+			return (i / WEIGHTS_PAD + 1) * WEIGHTS_TAILORED + i % WEIGHTS_PAD;
+	return WEIGHTS_NONE;
+}
+
+bool weights_splits_case(enum weights w)
+{
+	return rule_of(w)->splits_case;
+}
 
 const char *weights_clause(enum weights w)
 {
-	return rules[w % WEIGHTS_PAD].clauses[w / WEIGHTS_PAD];
+	return rule_of(w)->clauses[(w & WEIGHTS_PAD) != 0];
 }
 
 const char *weights_name(unsigned weights)
@@ -83,9 +127,50 @@ struct scanner {
 	unsigned left; /* weights of the current character */
 };
 
+static bool may_be_excepted(const struct level *l, uint32_t c)
+{
+	return l->exceptions && (c >= 0x80 || l->excepted[c / 64] >> c % 64 & 1);
+}
+
+/* Takes the exception's further characters from the text. false: others follow. */
+static bool take_rest(const struct exception *x, struct slice *text)
+{
+	for (unsigned i = 1; i < JOINED_MAX && x->characters[i]; i++) {
+		uint32_t c = 0;
+		size_t n = text->n ? utf8_next(*text, &c) : 0;
+		if (!n || c != x->characters[i])
+			return false;
+		*text = slice_from(*text, n);
+	}
+	return true;
+}
+
+static bool load_exception(struct scanner *s, uint32_t c)
+{
+	const struct exception *all = s->level->exceptions;
+	size_t last = 0;
+
+	for (size_t n = s->level->exceptions_n; n > 1; n -= n / 2)
+		if (all[last + n / 2].characters[0] <= c)
+			last += n / 2;
+	for (size_t i = last + 1; i-- > 0 && all[i].characters[0] == c;) {
+		struct slice rest = s->text;
+		if (!take_rest(&all[i], &rest))
+			continue;
+		*s = (struct scanner){s->level, rest, more_expansions + all[i].expansion,
+				      FIRST + (uint32_t)all[i].last, all[i].n};
+		return true;
+	}
+	return false;
+}
+
+/* `s->text` is what follows the character. */
 static void load(struct scanner *s, uint32_t c)
 {
 	const struct range *r = s->level->ranges;
+
+	if (may_be_excepted(s->level, c) && load_exception(s, c))
+		return;
 
 	if (!r || c >= CODE_POINTS) {
 		s->left = 1;
@@ -99,7 +184,7 @@ static void load(struct scanner *s, uint32_t c)
 		if (r[n / 2].first <= c)
 			r += n / 2;
 	s->left = r->n;
-	s->expansion = expansions + r->expansion;
+	s->expansion = s->level->expansions + r->expansion;
 	s->last = FIRST + r->last + r->step * (c - r->first);
 }
 
@@ -110,9 +195,9 @@ static uint32_t next(struct scanner *s)
 			return END;
 		uint32_t c = *s->text.p;
 		size_t n = c < 0x80 ? 1 : utf8_next(s->text, &c);
-		load(s, n ? c : CODE_POINTS + *s->text.p);
-		n += !n;
-		s->text = slice_from(s->text, n);
+		c = n ? c : CODE_POINTS + *s->text.p;
+		s->text = slice_from(s->text, n + !n);
+		load(s, c);
 	}
 
 	return --s->left ? FIRST + (uint32_t)*s->expansion++ : s->last;
@@ -121,8 +206,11 @@ static uint32_t next(struct scanner *s)
 /* What follows the end of a string. */
 static uint32_t padding(enum weights w, const struct level *level)
 {
-	return w & WEIGHTS_PAD ? FIRST + (level->ranges ? level->ranges[' '].last : (uint32_t)' ')
-			       : END;
+	struct scanner space = {.level = level, .last = END};
+
+	if (w & WEIGHTS_PAD)
+		load(&space, ' ');
+	return space.last;
 }
 
 static int compare(struct scanner a, struct scanner b, uint32_t pad)
@@ -143,17 +231,19 @@ static int compare_ascii(const struct rule *rule, uint32_t a, uint32_t b)
 {
 	const struct range *r = rule->levels[0].ranges;
 
-	if ((a | b) >= 0x80 || !r || r[a].n != 1 || r[b].n != 1)
+	if ((a | b) >= 0x80 || !r || r[a].n != 1 || r[b].n != 1 ||
+	    may_be_excepted(rule->levels, a) || may_be_excepted(rule->levels, b))
 		return 0;
 	return (r[a].last > r[b].last) - (r[a].last < r[b].last);
 }
 
 int weights_compare(enum weights w, struct slice a, struct slice b)
 {
-	const struct rule *rule = &rules[w % WEIGHTS_PAD];
+	const struct rule *rule = rule_of(w);
 	int order = 0;
 
-	for (; a.n && b.n && *a.p == *b.p && *a.p < 0x80; a.n--, b.n--) {
+	for (; a.n && b.n && *a.p == *b.p && *a.p < 0x80 && !may_be_excepted(rule->levels, *a.p);
+	     a.n--, b.n--) {
 		a.p++;
 		b.p++;
 	}
@@ -169,11 +259,11 @@ int weights_compare(enum weights w, struct slice a, struct slice b)
 
 bool weights_match(enum weights w, uint32_t a, uint32_t b)
 {
-	const struct rule *rule = &rules[w % WEIGHTS_PAD];
+	const struct rule *rule = rule_of(w);
 
 	if (compare_ascii(rule, a, b))
 		return false;
-	if (w % WEIGHTS_PAD == WEIGHTS_400 && (a > 0xffff || b > 0xffff))
+	if (rule->levels[0].ranges == uca400 && (a > 0xffff || b > 0xffff))
 		return a == b; /* although they sort as equal */
 	for (unsigned i = 0; a != b && i < rule->levels_n; i++) {
 		struct scanner x = {.level = &rule->levels[i]}, y = x;
@@ -186,6 +276,29 @@ bool weights_match(enum weights w, uint32_t a, uint32_t b)
 	return true;
 }
 
+struct slice weights_stable_prefix(enum weights w, struct slice prefix)
+{
+	const struct level *l = rule_of(w)->levels;
+	uint32_t c, after;
+	size_t at = 0;
+
+	for (size_t n;
+	     at < prefix.n && at < PREFIX_BYTES_MAX && (n = utf8_next(slice_from(prefix, at), &c));
+	     at += n) {
+		bool ends = at + n == prefix.n || !utf8_next(slice_from(prefix, at + n), &after);
+		bool begins = false;
+		uint32_t tested = 0;
+		for (size_t i = 0; i < l->exceptions_n; i++) {
+			const uint32_t *joined = l->exceptions[i].characters;
+			if (joined[1] && joined[0] != tested)
+				begins = weights_match(w, c, tested = joined[0]);
+			if (joined[1] && begins && (ends || weights_match(w, after, joined[1])))
+				return slice_of(prefix.p, at);
+		}
+	}
+	return slice_of(prefix.p, at);
+}
+
 /* `side` orders a space by what follows it: 0 something lower, 1 the end, 2 something higher. */
 static void put_weight(struct buf *key, uint32_t weight, uint32_t side)
 {
@@ -196,7 +309,7 @@ static void put_weight(struct buf *key, uint32_t weight, uint32_t side)
 
 void weights_key(enum weights w, struct slice text, struct buf *key)
 {
-	const struct rule *rule = &rules[w % WEIGHTS_PAD];
+	const struct rule *rule = rule_of(w);
 
 	for (unsigned i = 0; i < rule->levels_n; i++) {
 		struct scanner s = {.level = &rule->levels[i], .text = text};
@@ -217,7 +330,7 @@ void weights_key(enum weights w, struct slice text, struct buf *key)
 
 uint64_t weights_prefix(enum weights w, struct slice text)
 {
-	struct scanner s = {.level = rules[w % WEIGHTS_PAD].levels, .text = text};
+	struct scanner s = {.level = rule_of(w)->levels, .text = text};
 	uint64_t prefix = 0;
 
 	for (int shift = 48; shift >= 0; shift -= 16) {

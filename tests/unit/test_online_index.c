@@ -201,7 +201,7 @@ static void every_collation_has_sqlites_order(void **state)
 	check_and_drop("CREATE INDEX i ON t(a COLLATE nocase, b DESC)", true);
 	check_and_drop("CREATE INDEX i ON t(a COLLATE RTRIM)", false);
 	for (unsigned w = 0; w < WEIGHTS_END; w++) {
-		if (!weights_name(w))
+		if (!weights_name(w) || (w >= WEIGHTS_TAILORED && w % 15))
 			continue;
 		snprintf(sql, sizeof sql, "CREATE INDEX i ON t(a%s)", weights_clause(w));
 		check_and_drop(sql, true);

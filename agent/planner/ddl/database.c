@@ -1,5 +1,6 @@
 #include "agent/planner/ddl/database.h"
 
+#include "agent/planner/expr/collate.h"
 #include "agent/planner/parse/lexer.h"
 #include "agent/planner/show/schema.h"
 
@@ -46,6 +47,7 @@ static uint16_t collation_in(struct emit *m, const struct ast *x)
 
 	if (emit_ok(m))
 		m->rc = my_database_collation(x, &collation, m->e);
+	collate_require(m, collation);
 	return collation;
 }
 

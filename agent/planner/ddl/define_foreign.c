@@ -43,7 +43,7 @@ static bool fits(struct my_type a, struct my_type b, bool strict)
 		return a.base == b.base && a.is_unsigned == b.is_unsigned;
 	return my_type_number(a) == my_type_number(b) && my_type_moment(a) == my_type_moment(b) &&
 	       my_type_binary(a) == my_type_binary(b) &&
-	       (!my_type_text(a) || a.collation == b.collation);
+	       (!my_type_text(a) || collation_of(a.collation) == collation_of(b.collation));
 }
 
 bool define_has_parent_key(const struct my_table *parent, const struct my_foreign *f)

@@ -271,6 +271,16 @@ static void shift_defaults(struct emit *m, struct my_table *t, const struct ast 
 	}
 }
 
+/* Are some of its strings compared by a substitute, although there are true weights now? */
+static bool has_substitute(const struct my_table *t)
+{
+	for (uint32_t i = 0; i < t->columns_n; i++)
+		if (!t->columns[i].sqlite.p &&
+		    collation_tailor(t->columns[i].type.collation) != t->columns[i].type.collation)
+			return true;
+	return false;
+}
+
 void define_format(struct emit *m, struct my_table *t, const struct my_table *was, uint32_t **from,
 		   bool legacy)
 {
@@ -282,6 +292,10 @@ void define_format(struct emit *m, struct my_table *t, const struct my_table *wa
 	my_table_set_legacy(t, legacy);
 	if (!legacy)
 		hidden_update(m, t, from);
+	my_table_set_tailored(
+		t, !legacy && m->c->session->applications &&
+			   (!was || !has_substitute(was) || ast_option(m->statement, W_FORCE)));
+	collate_require(m, t->collation);
 	for (uint32_t i = 0; i < t->columns_n; i++) {
 		struct my_type type = t->columns[i].type;
 		uint32_t old = was && was->legacy == legacy

@@ -1,5 +1,6 @@
 #include "agent/planner/ddl/definer.h"
 
+#include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/typed.h"
 #include "common/proto/account.h"
 
@@ -103,6 +104,7 @@ struct attributes definer_attributes(struct emit *m, const struct catalog *c,
 	struct value charset;
 
 	if (!m->c->session->applications) {
+		collate_require(m, v->collation);
 		if (named || security)
 			emit_warning(m, 1235,
 				     "DEFINER and SQL SECURITY need feature level 4, and were "

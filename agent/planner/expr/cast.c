@@ -222,6 +222,7 @@ struct typed cast_to_variable(struct emit *m, const struct ast *x)
 		m->rc = my_type_read(x->first->next, t.type.collation, to.name, m->memory, &to.type,
 				     m->e);
 	to.type.legacy = emit_is_legacy(m);
+	to.type.collation = collate_id(m, to.type.collation);
 	if (to.type.base == MY_TIMESTAMP) /* it is not converted to UTC */
 		to.type.base = MY_DATETIME;
 	m->lax = x->flags & AST_F_IGNORE;

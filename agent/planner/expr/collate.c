@@ -23,6 +23,21 @@ static struct slice connection_charset(const struct emit *m)
 	return slice_str("utf8mb4");
 }
 
+uint16_t collate_id(const struct emit *m, uint16_t collation)
+{
+	return m->c->session->applications && collation != MYSQL_COLLATION_ID
+		       ? collation_tailor(collation)
+		       : collation;
+}
+
+void collate_require(struct emit *m, uint16_t collation)
+{
+	if (!m->c->session->applications && collation_is_new(collation))
+		emit_fail(m, 1273, "HY000",
+			  "Collation '%s' needs feature level 4; upgrade all nodes",
+			  collation_of(collation)->name);
+}
+
 struct typed collate_text(const struct emit *m)
 {
 	struct typed t = typed_of(MY_VARCHAR);
@@ -30,8 +45,8 @@ struct typed collate_text(const struct emit *m)
 	/* A view has the same rows for every session. What is made of an older table's columns has
 	 * no type by which its collation could go first. */
 	if (!m->plain && (!m->views || m->collation) && !m->older)
-		t.type.collation =
-			m->collation ? m->collation : m->c->session->variables->collation;
+		t.type.collation = collate_id(
+			m, m->collation ? m->collation : m->c->session->variables->collation);
 	t.type.legacy = emit_is_legacy(m);
 	return t;
 }
@@ -41,7 +56,7 @@ struct typed collate_literal(const struct emit *m, const struct ast *x)
 	struct typed t = collate_text(m);
 
 	if (x->word) { /* it goes before a literal's, and yields to a column's */
-		t.type.collation = x->word;
+		t.type.collation = collate_id(m, x->word);
 		t.coercion = 3;
 	}
 	return t;
@@ -92,18 +107,20 @@ struct typed collate_resolve(struct emit *m, const struct ast *x)
 	t.literal = t.plain = false;
 	t.type.legacy = emit_is_legacy(m);
 	if (c)
-		collate_warn(m, t.type.collation = c->id);
+		collate_warn(m, t.type.collation = collate_id(m, c->id));
 	return t;
 }
 
-/* Of two equally coercible ones, the wider character set wins, and then a binary collation. */
+/* Of two equally coercible ones, the wider character set wins, then a binary collation, and then
+ * true weights over a substitute. */
 static unsigned rank(struct typed t)
 {
 	const struct my_collation *c = collation_of(t.type.collation);
 
 	if (!c || c->id == COLLATION_BINARY || (t.type.legacy && !c->folds))
 		return UINT8_MAX;
-	return 2u * c->bytes_max + (strstr(c->name, "_bin") != NULL);
+	return 4u * c->bytes_max + 2u * (strstr(c->name, "_bin") != NULL) +
+	       (t.type.collation >= COLLATION_TAILORED);
 }
 
 struct my_type collate_chosen(struct typed a, struct typed b)
@@ -125,7 +142,7 @@ void collate_copy(struct typed *to, struct typed from)
 
 bool collate_by_weights(struct my_type t)
 {
-	return my_type_weights(t) % WEIGHTS_PAD > WEIGHTS_CODE_POINTS;
+	return weights_unpadded(my_type_weights(t)) > WEIGHTS_CODE_POINTS;
 }
 
 const char *collate_of_parent(const struct catalog *c, const struct my_foreign *f, uint32_t i)
@@ -143,9 +160,16 @@ const char *collate_of_parent(const struct catalog *c, const struct my_foreign *
 void collate_warn(struct emit *m, uint16_t collation)
 {
 	const struct my_collation *c = collation_of(collation);
-	const char *substitute = c ? collation_substitute(c) : NULL;
+	const char *substitute =
+		c && collation < COLLATION_TAILORED ? collation_substitute(c) : NULL;
 
-	if (substitute)
+	collate_require(m, collation);
+	if (substitute && collation_tailor(collation) != collation)
+		emit_warning(m, 1235,
+			     "Collation '%s' needs feature level 4, and for an older table ALTER "
+			     "TABLE ... FORCE; strings are compared as in '%s'",
+			     c->name, substitute);
+	else if (substitute)
 		emit_warning(m, 1235,
 			     "Collation '%s' is not implemented; strings are compared as in '%s'",
 			     c->name, substitute);
@@ -228,10 +252,10 @@ void collate_mix(struct emit *m, struct typed a, struct typed b, const char *ope
 
 const char *collate_declared(struct my_type t)
 {
-	return !my_type_text(t)			? ""
-	       : folds(t.collation)		? " COLLATE NOCASE"
-	       : !t.legacy && pads(t.collation) ? " COLLATE RTRIM"
-						: "";
+	return !my_type_text(t)							? ""
+	       : folds(t.collation) && !weights_splits_case(my_type_weights(t)) ? " COLLATE NOCASE"
+	       : !t.legacy && pads(t.collation)					? " COLLATE RTRIM"
+										: "";
 }
 
 static const char *exact(struct my_type t)
@@ -428,7 +452,7 @@ struct typed collate_convert(struct emit *m, struct typed t, struct slice charse
 		t.term = TERM(m, "my_encode(%,'%')", t, name);
 	r.type.length = typed_length(t);
 	r.coercion = 2;
-	r.type.collation = c->id;
+	r.type.collation = collate_id(m, c->id);
 	r.type.legacy = emit_is_legacy(m);
 	if (name)
 		return VALUE(m, r, "my_decode(%,'%')", t, name);

@@ -69,5 +69,9 @@ struct typed collate_key(struct emit *m, struct typed t);
 
 /* Warns if the collation is not implemented. */
 void collate_warn(struct emit *m, uint16_t collation);
+/* The id for a type: with COLLATION_TAILORED, if all nodes have such weights. */
+uint16_t collate_id(const struct emit *m, uint16_t collation);
+/* Fails if some nodes could not read a definition that names it. */
+void collate_require(struct emit *m, uint16_t collation);
 
 #endif

@@ -126,7 +126,7 @@ static struct typed introduced(struct emit *m, const struct ast *x)
 	if (value->kind == AST_TEXT && (stored || slice_is_ascii(value->text))) {
 		const struct my_collation *c =
 			stored ? NULL : variables_charset(m->c->session->variables, x->text);
-		t.type.collation = c ? c->id : COLLATION_UTF8MB4_BIN;
+		t.type.collation = c ? collate_id(m, c->id) : COLLATION_UTF8MB4_BIN;
 	} else if (!binary) {
 		if (value->kind == AST_TEXT)
 			t = collate_convert(m, t, slice_str("binary"));

@@ -83,6 +83,8 @@ static const struct term *like(struct emit *m, const struct ast *x, struct typed
 	/* Bounds that hold for all strings that match, and that an index can serve. */
 	const struct term *column = TERM(m, "%%", text, collate_of(text, text));
 	const struct term *start = TERM(m, "my_like_start(%)", rest);
+	if (my_type_weights(text.type) >= WEIGHTS_TAILORED)
+		start = TERM(m, "my_stable_prefix(%,%)", my_type_weights(text.type), start);
 	bool pads = collate_by_weights(text.type) && my_type_weights(text.type) & WEIGHTS_PAD;
 	return TERM(m, "(% AND %>=%% AND %<%||x'ff')", match, column, start, pads ? "||x'fe'" : "",
 		    column, start);

@@ -69,6 +69,7 @@ static void put_field(struct fields *f, const struct ast *x)
 	if (type && !m->rc)
 		m->rc = my_type_read(type, collate_text(m).type.collation, x->text, m->memory,
 				     &c.type, m->e);
+	c.type.collation = collate_id(m, c.type.collation);
 	buf_append(&f->text, "[", 1);
 	if (x->flags & AST_F_ORDINALITY) {
 		buf_append(&f->text, "\"#\"", 3);

@@ -219,6 +219,8 @@ int my_table_of_note(struct slice sqlite, struct slice name, const struct slice 
 int table_rename(struct my_table *t, struct slice name, struct ast_memory *memory, struct err *e);
 
 void my_table_set_legacy(struct my_table *t, bool legacy);
+/* Gives all columns COLLATION_TAILORED, where there are such weights, or none. */
+void my_table_set_tailored(struct my_table *t, bool tailored);
 
 /* Removes a column, and the keys that have it. */
 void my_table_forget_column(struct my_table *t, uint32_t column);

@@ -19,6 +19,24 @@ void my_table_set_legacy(struct my_table *t, bool legacy)
 		t->columns[i].type.legacy = legacy || t->columns[i].sqlite.p;
 }
 
+void my_table_set_tailored(struct my_table *t, bool tailored)
+{
+	for (uint32_t i = 0; i < t->columns_n; i++) {
+		struct my_type *type = &t->columns[i].type;
+		type->collation &= (uint16_t)~COLLATION_TAILORED;
+		if (tailored && my_type_text(*type) && !t->columns[i].sqlite.p)
+			type->collation = collation_tailor(type->collation);
+	}
+}
+
+static bool is_tailored(const struct my_table *t)
+{
+	for (uint32_t i = 0; i < t->columns_n; i++)
+		if (t->columns[i].type.collation & COLLATION_TAILORED)
+			return true;
+	return false;
+}
+
 void my_table_note(const struct my_table *t, struct buf *b)
 {
 	struct buf text;
@@ -28,6 +46,7 @@ void my_table_note(const struct my_table *t, struct buf *b)
 	buf_printf(b, MARK_NOTE "%s", t->legacy ? "" : MARK_FORMAT_2);
 	if (t->added_from)
 		buf_printf(b, MARK_ADDED "%u\n", t->added_from);
+	buf_put_text(b, is_tailored(t) ? MARK_TAILORED : "");
 	marks_escape(buf_slice(&text), b);
 	buf_printf(b, "*/");
 	b->failed |= text.failed;
@@ -146,6 +165,7 @@ int my_table_of_note(struct slice sqlite, struct slice name, const struct slice 
 	if (!text.p)
 		return 0;
 	bool legacy = !marks_take_format(&text, &added_from);
+	bool tailored = slice_take(&text, added_from ? "\n" MARK_TAILORED : MARK_TAILORED);
 	uint8_t *space = ast_allocate(memory, text.n + 1);
 	if (!space)
 		return err_set(e, ERR_NOMEM, "no memory for a table's definition");
@@ -171,6 +191,7 @@ int my_table_of_note(struct slice sqlite, struct slice name, const struct slice 
 	if (rc)
 		return rc == ERR_NOMEM ? rc : 0;
 	my_table_set_legacy(&t, legacy);
+	my_table_set_tailored(&t, tailored);
 	*ret_table = t;
 	return 1;
 }

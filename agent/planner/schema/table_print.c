@@ -4,6 +4,7 @@
 #include "common/mysql/number.h"
 
 #include <ctype.h>
+#include <stdio.h>
 #include <string.h>
 
 static void put(struct buf *b, const char *s)
@@ -418,18 +419,32 @@ static void put_options(struct buf *b, const struct my_table *t, unsigned form)
 		my_text_print(t->comment, b);
 	}
 	if (t->partitions.n && form) {
-		put(b, form == MY_FORM_STORED ? "\n" : "\n/*!50100 ");
+		put(b, form == MY_FORM_STORED			? "\n"
+		       : slice_has(t->partitions, "  COLUMNS(") ? "\n/*!50500 "
+								: "\n/*!50100 ");
 		put_slice(b, t->partitions);
 		put(b, form == MY_FORM_STORED ? "" : " */");
 	}
 }
 
-/* In MySQL the name must be unique in the database, so a dump lets it choose another one. */
-static void put_check(struct buf *b, const struct my_check *check, unsigned form)
+/* In MySQL the name must be unique in the database, so a dump gives it the table's as a prefix, or
+ * lets it choose. */
+static void put_check(struct buf *b, const struct my_table *t, const struct my_check *check,
+		      unsigned form)
 {
 	bool hides = check->shares_name && !slice_has(check->name, "*/");
+	char name[64 + 1];
 
-	put(b, hides ? ",\n  CONSTRAINT " LEXER_NOT_MYSQL : ",\n  CONSTRAINT ");
+	put(b, ",\n  CONSTRAINT ");
+	if (hides &&
+	    snprintf(name, sizeof name, "%.*s_%.*s", (int)t->name.n, (const char *)t->name.p,
+		     (int)check->name.n, (const char *)check->name.p) < (int)sizeof name &&
+	    !strstr(name, "*/")) {
+		put(b, LEXER_ONLY_MYSQL);
+		my_name_print(slice_str(name), b);
+		put(b, " */ ");
+	}
+	put(b, hides ? LEXER_NOT_MYSQL : "");
 	my_name_print(check->name, b);
 	put(b, hides ? " */" : "");
 	put_condition(b, check->expression, form);
@@ -455,6 +470,6 @@ void my_table_print(const struct my_table *t, unsigned form, struct buf *b)
 	}
 	for (uint32_t i = 0; i < t->checks_n; i++)
 		if (check_in(t, t->checks[i].column, form) != &t->checks[i])
-			put_check(b, &t->checks[i], form);
+			put_check(b, t, &t->checks[i], form);
 	put_options(b, t, form);
 }

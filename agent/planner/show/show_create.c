@@ -207,12 +207,16 @@ static void show_schema(struct emit *m, struct slice name, bool if_not_exists)
 
 	while ((known = s->databases(s->ctx, i)) && !slice_eq_nocase(slice_str(known), name))
 		i++;
+	bool own = !known && my_name_eq(name, slice_str("information_schema"));
+	known = own ? "information_schema" : known;
 	if (!known) {
 		emit_fail(m, 1049, "42000", "Unknown database '%.*s'", (int)name.n,
 			  (const char *)name.p);
 		return;
 	}
-	const struct my_collation *collation = schema_collation(m, known);
+	const struct my_collation *collation =
+		own ? collation_of_charset(slice_str("utf8mb3"), false)
+		    : schema_collation(m, known);
 	if (!collation)
 		return;
 	buf_init(&text, PLAN_SQL_BYTES_MAX);

@@ -33,6 +33,7 @@ struct group {
 	struct buf text;
 	struct item *items;
 	uint32_t n, joined_n;
+	enum weights tailored; /* for DISTINCT: "w" and their number come before "d" */
 	char how[KEYS_MAX + 2], separator[256];
 	size_t separator_n, held_bytes;
 	uint64_t skip, most; /* LIMIT */
@@ -56,9 +57,14 @@ static void begin(struct group *g, sqlite3_context *c, sqlite3_value **values)
 					 10, &negative)
 		      : LENGTH_MAX;
 	how.n = slash ? (size_t)(slash - how.p) : how.n;
+	if (slice_take(&how, "w")) {
+		for (; how.n && *how.p >= '0' && *how.p <= '9'; how = slice_from(how, 1))
+			g->tailored = (g->tailored * 10 + *how.p - '0') % WEIGHTS_END;
+	}
 	size_t flags = 0;
 	while (flags < how.n &&
-	       (strchr("jdf+-", how.p[flags]) || weights_name(how.p[flags] - (unsigned)'A')))
+	       (strchr("jdf+-", how.p[flags]) ||
+		(how.p[flags] < 'a' && weights_name(how.p[flags] - (unsigned)'A'))))
 		flags++;
 	g->failed = flags >= sizeof g->how || separator.n > sizeof g->separator;
 	g->most = UINT64_MAX;
@@ -176,6 +182,8 @@ static int compare_texts(const struct group *g, const struct item *x, const stru
 	struct slice a = slice_of(g->text.data + x->at, x->n),
 		     b = slice_of(g->text.data + y->at, y->n);
 
+	if (g->tailored)
+		return weights_compare(g->tailored, a, b);
 	if (g->how[0] < 'a')
 		return weights_compare((enum weights)(g->how[0] - 'A'), a, b);
 	return g->how[0] == 'f' ? letters_compare(a, b) : slice_compare(a, b);

@@ -62,7 +62,7 @@ static void like(sqlite3_context *c, int n, sqlite3_value **values)
 /* my_find_in_set_by(weights, text, list) */
 static void find_in_set(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	enum weights w = weights_of(c, n, values) % WEIGHTS_PAD;
+	enum weights w = weights_unpadded(weights_of(c, n, values));
 	char rooms[2][NUMBER_TEXT_MAX];
 	struct slice what = argument_text(values[1], rooms[0]),
 		     list = argument_text(values[2], rooms[1]);
@@ -82,12 +82,25 @@ static void find_in_set(sqlite3_context *c, int n, sqlite3_value **values)
 	sqlite3_result_int64(c, found);
 }
 
+/* my_stable_prefix(weights, text) */
+static void stable_prefix(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	enum weights w = weights_of(c, n, values);
+	char room[NUMBER_TEXT_MAX];
+
+	if (!w)
+		return;
+	struct slice start = weights_stable_prefix(w, argument_text(values[1], room));
+	sqlite3_result_text(c, start.n ? (const char *)start.p : "", (int)start.n,
+			    SQLITE_TRANSIENT);
+}
+
 /* As in MySQL, a match has as many bytes as the string that is sought. */
 static bool is_at(enum weights w, struct slice rest, struct slice what)
 {
 	struct slice part = slice_of(rest.p, what.n);
 
-	if (slice_is_ascii(part) && slice_is_ascii(what))
+	if (w < WEIGHTS_TAILORED && slice_is_ascii(part) && slice_is_ascii(what))
 		return strncasecmp((const char *)part.p, (const char *)what.p, what.n) == 0;
 	return weights_compare(w, slice_of(part.p, utf8_sound(part)), what) == 0;
 }
@@ -96,7 +109,7 @@ static bool is_at(enum weights w, struct slice rest, struct slice what)
  * case */
 static void locate(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	enum weights w = weights_of(c, n, values) % WEIGHTS_PAD;
+	enum weights w = weights_unpadded(weights_of(c, n, values));
 	bool text_first = sqlite3_user_data(c) != NULL;
 	char rooms[2][NUMBER_TEXT_MAX];
 	struct slice text = argument_text(values[2 - text_first], rooms[0]),
@@ -138,6 +151,7 @@ static void choose(sqlite3_context *c, int n, sqlite3_value **values)
 }
 
 const struct function_row collated_functions[] = {
+	{"my_stable_prefix", 2, stable_prefix, NULL, false},
 	{"my_sort_key", 2, sort_key, NULL, false},
 	{"my_least_by", -1, choose, "least", false},
 	{"my_greatest_by", -1, choose, NULL, false},

@@ -143,8 +143,8 @@ int conform_compares(struct schema *s, const char *table, const char *column,
 		return 0;
 	struct my_type type = t->types->table.columns[at].type;
 	enum weights weights = my_type_weights(type);
-	ret_how->weights = weights % WEIGHTS_PAD > WEIGHTS_CODE_POINTS ? weights : WEIGHTS_NONE;
-	ret_how->pads = weights >= WEIGHTS_PAD;
+	ret_how->weights = weights_unpadded(weights) > WEIGHTS_CODE_POINTS ? weights : WEIGHTS_NONE;
+	ret_how->pads = weights & WEIGHTS_PAD;
 	ret_how->spills = my_type_spills(type);
 	return 0;
 }

@@ -183,14 +183,18 @@ static const struct term *concat_options(struct emit *m, const struct ast *x,
 	const struct ast *limit = ast_find(x, AST_LIMIT);
 	bool json = t.type.base == MY_JSON;
 	enum weights w = json || emit_is_legacy(m) ? WEIGHTS_NONE : my_type_weights(t.type);
-	char distinct = w ? (char)('A' + w) : !json && collate_folds(t, t) ? 'f' : 'd';
+	char distinct = w			       ? (char)('A' + w % WEIGHTS_TAILORED)
+			: !json && collate_folds(t, t) ? 'f'
+						       : 'd';
 	uint64_t most = session_number(m, "group_concat_max_len");
 	struct term *all = term_list(m, "");
 
 	if (m->strict && m->c->session->applications)
 		term_add(m, all, term_word(m, "!"));
 	term_add(m, all, term_word(m, json ? "j" : ""));
-	if (x->flags & AST_F_DISTINCT)
+	if (x->flags & AST_F_DISTINCT && w >= WEIGHTS_TAILORED)
+		term_add(m, all, TERM(m, "w%d", w));
+	else if (x->flags & AST_F_DISTINCT)
 		term_add(m, all, term_sql(m, emit_keep(m, slice_of(&distinct, 1))));
 	for (const struct ast *by = order ? order->first : NULL; by; by = by->next)
 		term_add(m, all, term_word(m, by->flags & AST_F_DESC ? "-" : "+"));
