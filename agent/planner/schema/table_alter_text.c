@@ -117,7 +117,6 @@ static void convert_column(struct draft *d, struct my_column *c, const struct my
 	if (!my_type_text(c->type) || base == MY_JSON)
 		return;
 	c->type.collation = to->id;
-	c->flags &= ~(unsigned)MY_OWN_COLLATION;
 	if (base == MY_VARCHAR && c->type.length > 65535u / to->bytes_max)
 		draft_refuse(d, 1074, "42000",
 			     "Column length too big for column '%.*s' (max = %u); use BLOB or TEXT "

@@ -18,4 +18,4 @@ for line in open(sys.argv[2], encoding="utf-8"):
         result = sorted(",".join(map(str, row)) for row in cursor.fetchall())
     except pymysql.MySQLError as e:
         result = ["error", e.args[0]]
-    print(script, "=>", *result)
+    print(script, "=>", *(str(row).replace("\n", "\\n") for row in result))
