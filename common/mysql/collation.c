@@ -169,7 +169,7 @@ const struct my_collation *collation_for_mysql(const struct my_collation *c)
 	const char *nopad = strstr(c->name, "_nopad");
 	char name[64];
 
-	if (c->id < MARIADB_FIRST_ID)
+	if (c->id < MARIADB_FIRST_ID || strstr(c->name, "_croatian_ci"))
 		return c;
 	if (strstr(c->name, "_uca1400") && c->bytes_max == 4)
 		return collation_named(slice_str(strstr(c->name, "_cs")	   ? "utf8mb4_0900_as_cs"

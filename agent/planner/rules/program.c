@@ -5,6 +5,7 @@
 #include "agent/planner/dml/stored.h"
 #include "agent/planner/dml/update.h"
 #include "agent/planner/dml/view_change.h"
+#include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/compare.h"
 #include "agent/planner/expr/resolve.h"
 #include "agent/planner/query/queries.h"
@@ -188,6 +189,7 @@ static void put_declare(struct program *p, const struct ast *x)
 						m->memory, &v->column.type, m->e)))
 			return;
 		v->column.name = name->text;
+		v->column.type.collation = collate_id(m, v->column.type.collation);
 		v->number = p->registers_n++;
 		v->seen = scope_column_of(NULL, &v->column);
 		v->seen.as = register_sql(p, v->number);
