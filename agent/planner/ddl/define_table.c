@@ -290,6 +290,10 @@ void define_format(struct emit *m, struct my_table *t, const struct my_table *wa
 		warn_unpartitioned(m);
 	shift_defaults(m, t, m->statement);
 	my_table_set_legacy(t, legacy);
+	/* Otherwise a foreign key's own key stays when a later one could take its place. */
+	for (uint32_t i = 0; i < t->keys_n; i++)
+		t->keys[i].for_foreign &=
+			m->c->session->applications && m->c->session->variables->defaults.compat;
 	if (!legacy)
 		hidden_update(m, t, from);
 	my_table_set_tailored(

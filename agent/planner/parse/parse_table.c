@@ -67,6 +67,7 @@ static struct ast *key_option(struct parser *p)
 		return parse_option(p);
 	case W_COMMENT:
 		return parse_option(p);
+	case W_GENERATED: /* only in stored definitions */
 	case W_VISIBLE:
 	case W_INVISIBLE:
 	case W_IGNORED:

@@ -101,7 +101,7 @@ static void read_part(struct draft *d, const struct ast *x, struct my_key *key, 
 	}
 }
 
-static void read_key_option(const struct ast *o, struct my_key *key)
+static void read_key_option(struct draft *d, const struct ast *o, struct my_key *key)
 {
 	switch (o->word) {
 	case W_USING:
@@ -110,6 +110,11 @@ static void read_key_option(const struct ast *o, struct my_key *key)
 		break;
 	case W_COMMENT:
 		key->comment = o->first->text;
+		break;
+	case W_GENERATED:
+		if (!d->stored)
+			draft_refuse(d, 1064, "42000", "GENERATED is not an option of keys");
+		key->for_foreign = true;
 		break;
 	case W_IGNORED:
 	case W_INVISIBLE:
@@ -146,7 +151,7 @@ void draft_read_key(struct draft *d, const struct ast *x)
 		if (n->kind == AST_PART)
 			read_part(d, n, key, &key->parts[key->parts_n++]);
 		else
-			read_key_option(n, key);
+			read_key_option(d, n, key);
 	}
 }
 
@@ -202,10 +207,22 @@ static void read_references(struct draft *d, const struct ast *x, struct my_fore
 	}
 }
 
+static bool has_key_for(const struct my_table *t, const struct my_foreign *f)
+{
+	for (uint32_t k = 0; k < t->keys_n; k++) {
+		bool same = t->keys[k].for_foreign && t->keys[k].parts_n == f->columns_n;
+		for (uint32_t i = 0; same && i < f->columns_n; i++)
+			same = t->keys[k].parts[i].column == f->columns[i];
+		if (same)
+			return true;
+	}
+	return false;
+}
+
 /* The key that a foreign key needs; my_table_finish drops it if another one serves. */
 static void add_key_for(struct draft *d, const struct my_foreign *f)
 {
-	struct my_key *key = draft_add_key(d);
+	struct my_key *key = d->stored && has_key_for(&d->t, f) ? NULL : draft_add_key(d);
 
 	if (!key)
 		return;

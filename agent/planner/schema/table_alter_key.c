@@ -137,6 +137,7 @@ static void rename_keys(struct draft *d, const struct ast *alter)
 		if (i < d->t.keys_n) {
 			draft_check_key_name(d, n->first->text);
 			d->t.keys[i].name = n->first->text;
+			d->t.keys[i].for_foreign = false;
 		} else if (!(n->flags & AST_F_IF_EXISTS)) {
 			no_key(d, n->text);
 		}

@@ -148,8 +148,6 @@ static void drop_needless_keys(struct my_table *t)
 			t->keys[n++] = *key;
 	}
 	t->keys_n = n;
-	for (uint32_t i = 0; i < n; i++)
-		t->keys[i].for_foreign = false;
 }
 
 static unsigned rank(const struct my_table *t, const struct my_key *key)

@@ -17,6 +17,8 @@ void my_table_set_legacy(struct my_table *t, bool legacy)
 	t->legacy = legacy;
 	for (uint32_t i = 0; i < t->columns_n; i++)
 		t->columns[i].type.legacy = legacy || t->columns[i].sqlite.p;
+	for (uint32_t i = 0; legacy && i < t->keys_n; i++)
+		t->keys[i].for_foreign = false;
 }
 
 void my_table_set_tailored(struct my_table *t, bool tailored)

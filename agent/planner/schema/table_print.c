@@ -326,6 +326,8 @@ static void put_key(struct buf *b, const struct my_table *t, const struct my_key
 		put(b, " COMMENT ");
 		my_text_print(key->comment, b);
 	}
+	if (key->for_foreign && form == MY_FORM_STORED)
+		put(b, " GENERATED");
 	if (key->invisible)
 		put(b, form & MY_FORM_DUMP    ? " /*!80000 INVISIBLE */ /*M!100600 IGNORED */"
 		       : form & MY_FORM_MYSQL ? " /*!80000 INVISIBLE */"
