@@ -74,6 +74,13 @@ static size_t skip_name(struct slice s, size_t at)
 /* The sign of an exponent needs a digit after it: in 0x1e--, a comment begins. */
 static size_t skip_number(struct slice s, size_t at)
 {
+	/* SQLite 3.40 lets a keyword follow directly: 0x1JOIN */
+	if (s.n - at > 2 && s.p[at] == '0' && tolower(s.p[at + 1]) == 'x' &&
+	    isxdigit(s.p[at + 2])) {
+		for (at += 2; at < s.n && isxdigit(s.p[at]);)
+			at++;
+		return at;
+	}
 	while (at < s.n && (isalnum(s.p[at]) || s.p[at] == '.' ||
 			    ((s.p[at] == '+' || s.p[at] == '-') && tolower(s.p[at - 1]) == 'e' &&
 			     at + 1 < s.n && isdigit(s.p[at + 1]))))

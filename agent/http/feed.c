@@ -399,6 +399,13 @@ static bool prepare(struct exchange *x, struct feed *f)
 			      "the change feed requires the SELECT privilege on this namespace");
 		return false;
 	}
+	if (table && !(users_table_privileges(local_users(svc), x->user.account, namespace,
+					      slice_str(table), x->user.role) &
+		       PRIVILEGE_SELECT)) {
+		exchange_fail(x, 403, "PERMISSION_DENIED",
+			      "the change feed requires the SELECT privilege on this table");
+		return false;
+	}
 	f->scope.namespace_id = id;
 	if (table) {
 		snprintf(f->table, sizeof f->table, "%s", table);

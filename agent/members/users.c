@@ -2,7 +2,6 @@
 
 #include "agent/members/roles.h"
 #include "common/array.h"
-#include "common/proto/user_shard.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -121,7 +120,7 @@ static int add_grant(struct content *c, const struct value *v)
 	if (c->grants_n == USERS_MAX)
 		return 0;
 	if (!privileges_load(v[2].s, &g.set) || !copy_name(g.user, sizeof g.user, &v[1]) ||
-	    !copy_name(g.namespace, sizeof g.namespace, &v[4]))
+	    !copy_name(g.place, sizeof g.place, &v[4]))
 		return ERR_CORRUPT;
 	if (!ARRAY_RESERVE(c->grants, c->grants_max, c->grants_n + 1))
 		return ERR_NOMEM;
@@ -148,11 +147,11 @@ int users_row(void *users, const struct value *v, unsigned n)
 	return 0;
 }
 
-static uint32_t granted(const struct content *c, const char *account, const char *namespace)
+uint32_t users_granted_in(const struct content *c, const char *account, const char *place)
 {
 	for (size_t i = 0; i < c->grants_n; i++) {
 		const struct grant *g = &c->grants[i];
-		if (strcasecmp(g->user, account) == 0 && strcasecmp(g->namespace, namespace) == 0)
+		if (strcasecmp(g->user, account) == 0 && strcasecmp(g->place, place) == 0)
 			return g->set;
 	}
 	return 0;
@@ -165,7 +164,7 @@ static bool has_lost(const struct content *before, const struct content *now, co
 		const struct grant *g = &before->grants[i];
 		if (strcasecmp(g->user, name) == 0 &&
 		    privileges_effective(g->set) &
-			    ~privileges_effective(granted(now, name, g->namespace)))
+			    ~privileges_effective(users_granted_in(now, name, g->place)))
 			return true;
 	}
 	return false;
@@ -327,57 +326,6 @@ size_t users_list(struct users *u, struct conf_user *ret_rows)
 	return n;
 }
 
-uint32_t users_privileges(struct users *u, const char *account, struct slice namespace,
-			  enum link_role role)
-{
-	uint32_t set = roles_privileges(role);
-
-	if (set == PRIVILEGES_ALL || role == LINK_ROLE_PROXY || !atomic_load(&u->any_grants))
-		return privileges_effective(set);
-	namespace = user_shard_parent(namespace);
-	pthread_mutex_lock(&u->lock);
-	for (size_t i = 0; i < u->now.grants_n; i++) {
-		const struct grant *g = &u->now.grants[i];
-		bool here =
-			strcmp(g->namespace, USERS_EVERYWHERE) == 0 ||
-			(strlen(g->namespace) == namespace.n &&
-			 strncasecmp(g->namespace, (const char *)namespace.p, namespace.n) == 0);
-		if (here && strcasecmp(g->user, account) == 0)
-			set |= g->set;
-	}
-	pthread_mutex_unlock(&u->lock);
-	return privileges_effective(set);
-}
-
-uint32_t users_granted(struct users *u, const char *account, const char *namespace)
-{
-	pthread_mutex_lock(&u->lock);
-	uint32_t set = granted(&u->now, account, namespace);
-	pthread_mutex_unlock(&u->lock);
-	return set;
-}
-
-size_t users_grants_n(struct users *u)
-{
-	pthread_mutex_lock(&u->lock);
-	size_t n = u->now.grants_n;
-	pthread_mutex_unlock(&u->lock);
-	return n;
-}
-
-void users_each_grant(struct users *u, const char *account,
-		      void (*take)(void *ctx, const char *namespace, uint32_t set), void *ctx)
-{
-	pthread_mutex_lock(&u->lock);
-	for (size_t i = 0; i < u->now.grants_n; i++) {
-		const struct grant *g = &u->now.grants[i];
-		if (strcasecmp(g->user, account) == 0 &&
-		    strcmp(g->namespace, USERS_EVERYWHERE) != 0)
-			take(ctx, g->namespace, g->set);
-	}
-	pthread_mutex_unlock(&u->lock);
-}
-
 bool users_token_key(struct users *u, uint8_t *ret_key)
 {
 	pthread_mutex_lock(&u->lock);
@@ -403,7 +351,7 @@ json_t *users_json(struct users *u, const char *only)
 			const struct grant *g = &u->now.grants[k];
 			if (strcasecmp(g->user, who->account) != 0)
 				continue;
-			buf_printf(&grants, "%s%s=", grants.len ? " " : "", g->namespace);
+			buf_printf(&grants, "%s%s=", grants.len ? " " : "", g->place);
 			if (privileges_role(g->set))
 				buf_printf(&grants, "%s", privileges_role(g->set));
 			else

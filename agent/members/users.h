@@ -16,7 +16,7 @@
  * An account has one role for all namespaces, which may be `none`. Each row of `grants` adds a set
  * of privileges (common/proto/privileges.h) in one namespace, or in all of them (USERS_EVERYWHERE).
  * Hosts, rows for all namespaces and sets other than roles are written only with
- * FEATURE_PRIVILEGES.
+ * FEATURE_PRIVILEGES. With FEATURE_APPLICATIONS, `grants.namespace` may be a table's place.
  *
  * users_check takes about 50 ms of CPU when a password is wrong, and the first time it is right. A
  * right password is then remembered in memory, hashed with a key of this process, until the user
@@ -113,12 +113,28 @@ bool users_token_key(struct users *u, uint8_t *ret_key); /* false: no user has a
 /* The effective privileges in a namespace; `role` is the account's role for all namespaces. */
 uint32_t users_privileges(struct users *u, const char *account, struct slice namespace,
 			  enum link_role role);
+/* The same with the grants on all its tables. This only says whether a request may begin. */
+uint32_t users_privileges_within(struct users *u, const char *account, struct slice namespace,
+				 enum link_role role);
+/* The same with the grant on one table. */
+uint32_t users_table_privileges(struct users *u, const char *account, struct slice namespace,
+				struct slice table, enum link_role role);
+/* The role of an account with a password or a key. false: there is no such account. */
+bool users_role(struct users *u, const char *account, enum link_role *ret_role);
+/* A permission_lookup (common/proto/permission.h) for named accounts. */
+bool users_lookup(void *users, struct slice account, struct slice namespace, struct slice table,
+		  uint32_t *ret_privileges);
+/* Appends the account's grants on the namespace's tables, for privileges_on_table(). */
+void users_put_table_grants(struct users *u, const char *account, struct slice namespace,
+			    struct buf *b);
 /* The set in one row of `grants`; 0: there is no such row. */
-uint32_t users_granted(struct users *u, const char *account, const char *namespace);
+uint32_t users_granted(struct users *u, const char *account, const char *place);
 size_t users_grants_n(struct users *u);
-/* Calls take() for the account's grants on single namespaces. It must not use `u`. */
-void users_each_grant(struct users *u, const char *account,
-		      void (*take)(void *ctx, const char *namespace, uint32_t set), void *ctx);
+/* Lists the grants of an account with this role, which may be anonymous, and perhaps of all others.
+ * They are sorted by account, and then as in SHOW GRANTS. Each account begins with
+ * USERS_EVERYWHERE, which includes its role. The caller frees the result. NULL: no memory. */
+struct grant *users_list_grants(struct users *u, const char *account, enum link_role role,
+				bool others, size_t *ret_n);
 
 /* [{"name":"alice","host":"%","role":"writer","has_password":1,"grants":"app=reader
  * log=SELECT,INSERT"}]; only the account `only`, or all if it is NULL. */

@@ -1,5 +1,5 @@
-/* Private to users.h: users.c reads the tables and answers from them, users_passwords.c checks
- * passwords. */
+/* Private to users.h: users.c reads the tables and finds accounts, users_passwords.c checks
+ * passwords, and users_grants.c looks up privileges. */
 #ifndef DROVER_AGENT_MEMBERS_USERS_STATE_H
 #define DROVER_AGENT_MEMBERS_USERS_STATE_H
 
@@ -16,12 +16,6 @@ struct row {
 	bool remembered;
 	uint8_t proof[32]; /* hash of the last right password, with this process's key */
 	uint64_t stamp;	   /* users_stamp() */
-};
-
-struct grant {
-	char user[ACCOUNT_MAX];
-	char namespace[SQL_NAMESPACE_MAX];
-	uint32_t set;
 };
 
 /* The content of the tables at one time. */
@@ -47,5 +41,7 @@ struct users {
 
 /* In users.c. The caller holds the lock. NULL: no such user has a password. */
 struct row *users_row_of(struct content *c, struct slice name);
+/* As users_granted(). */
+uint32_t users_granted_in(const struct content *c, const char *account, const char *place);
 
 #endif

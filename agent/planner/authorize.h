@@ -1,15 +1,17 @@
-/* The privileges (common/proto/privileges.h) that MySQL's statements need, by MariaDB's rules.
+/* The privileges (common/proto/privileges.h) that MySQL's statements need.
  *
  * The planner writes statements that do more than the client's: ALTER TABLE copies rows and drops a
- * table, an upsert looks for the duplicate. So the client's own statement is checked here, before
- * it is planned, and the store is told not to check the translation (dialect.authorized). Plain
- * queries, and everything that the planner does not cover, are left to the store's check
- * (agent/store/sqlite/needs.h).
+ * table, and a view becomes a query on its tables. So the client's own statement is checked here,
+ * and the store is told not to check the translation. Everything that the planner does not cover is
+ * left to the store (agent/store/schema/table_needs.h).
  *
- * Unlike in MariaDB, routines run with their caller's privileges, and the privileges for a
- * trigger's body are needed when the trigger is created.
+ * What the statement names is checked before it is planned, so that errors reveal nothing about
+ * other tables. What its views and stored functions use is checked afterwards, when their
+ * definitions are loaded. Both go into plan.permissions, which is the same for all users.
  *
- * dialect.needs records what was required, so that a cached plan can be checked for another user.
+ * The statements of a routine that the session runs are checked one by one
+ * (agent/mysql/session/access.h). A trigger is checked when it fires. Unlike in MySQL, that covers
+ * its whole body at once, and its creator needs the same privileges.
  *
  * Threads: the MySQL server's.
  */
@@ -18,13 +20,19 @@
 
 #include "agent/planner/emit.h"
 
-/* Fails the statement if the user lacks a privilege. Temporary tables must have been resolved.
- * Returns whether this check replaces the store's. */
-bool authorize_statement(struct emit *m, const struct ast *x);
-/* Requires the same privileges in the database where the plan will run, so that nothing depends on
- * how the planner has resolved names without a database. */
-void authorize_planned(struct emit *m, const struct ast *x);
-/* As authorize_statement, for a call of the stored function that `create` defines in `database`. */
-void authorize_function(struct emit *m, const char *database, const struct ast *create);
+struct trigger;
+
+/* Both fail the statement if a privilege is missing. Call the first before planning, when temporary
+ * tables have been resolved. It sets plan.authorized and plan.checked. */
+void authorize_statement(struct emit *m, const struct ast *x);
+void authorize_planned(struct emit *m);
+/* Call it whenever a name turns out to be a stored routine. If the routine has a definer, this
+ * replaces CURRENT_USER() in `create`. */
+void authorize_function(struct emit *m, const struct definition *d, const struct ast *create);
+/* Does the same for a trigger on `table`, and writes an expression that checks its privileges
+ * (agent/store/sqlite/require.h). false: it needs none. */
+bool authorize_trigger(struct emit *m, struct slice table, const struct trigger *trigger);
+/* The value of CURRENT_USER() in an object. NULL: as outside of it. */
+const char *authorize_definer(const struct emit *m, const struct attributes *a);
 
 #endif

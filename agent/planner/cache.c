@@ -57,6 +57,7 @@ static bool copy_plan(struct plan *to, const struct plan *from)
 	buf_append(&to->sql, from->sql.data, from->sql.len);
 	copy_text(&c, &to->target);
 	copy_text(&c, &to->digest);
+	copy_text(&c, &to->permissions);
 	to->descriptors =
 		copy_bytes(&c, from->descriptors, from->descriptors_n * sizeof *from->descriptors);
 	for (unsigned i = 0; to->descriptors && i < to->descriptors_n; i++) {
@@ -164,6 +165,8 @@ static bool read_shape(struct shape *shape, struct slice sql, const struct plan_
 static bool use_entry(struct plan_cache *cache, const struct plan_context *c, struct plan *d)
 {
 	struct plan_cache_entry *entry = cache->entry;
+	struct permission_checker checker = plan_checker(c->session);
+	struct err ignored;
 
 	plan_clear(d);
 	for (struct cached_plan **at = &entry->plans, *p; (p = *at); at = &p->next) {
@@ -173,7 +176,7 @@ static bool use_entry(struct plan_cache *cache, const struct plan_context *c, st
 		*at = p->next;
 		p->next = entry->plans;
 		entry->plans = p;
-		return !(p->d.needs && p->d.needs & plan_denied(c->session, p->d.needs_in)) &&
+		return permission_check_list(p->d.permissions, &checker, &ignored) == 0 &&
 		       copy_plan(d, &p->d);
 	}
 	return false;

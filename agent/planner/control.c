@@ -133,7 +133,7 @@ static void checksum_tables(struct emit *m, const struct ast *x)
 	const struct ast *query = define_parse(m, emit_take(m, at), &m->sql);
 	m->modes = modes;
 	if (query) {
-		m->d->authorized = authorize_statement(m, query);
+		authorize_statement(m, query);
 		plan_query(m, query);
 	} else {
 		emit_uncovered(m);
@@ -193,7 +193,8 @@ void plan_other(struct emit *m, const struct ast *x)
 		emit_fail(m, 1235, "42000", "This version of drover doesn't yet support '%s EVENT'",
 			  word_text((enum word)x->word));
 	else if (x->word == W_CREATE || x->word == W_ALTER || x->word == W_DROP ||
-		 x->word == W_GRANT || x->word == W_REVOKE)
+		 x->word == W_GRANT || x->word == W_REVOKE ||
+		 (x->word == W_SET && x->first && x->first->word == W_PASSWORD))
 		emit_uncovered(m);
 	else
 		emit_fail(m, 1235, "42000", "This version of drover doesn't yet support '%s'",

@@ -30,7 +30,8 @@ struct emit {
 	const struct ast *statement;
 	struct plan *d;
 	struct buf *out;
-	struct ast_memory *memory; /* d->memory: as long as the statement */
+	struct authorization *authorization; /* authorize.h */
+	struct ast_memory *memory;	     /* d->memory: as long as the statement */
 	const struct scope *scope;
 	const struct scope_cte *ctes; /* the queries of WITH that can be named */
 	struct err *e;

@@ -94,3 +94,31 @@ unsigned plan_source(const struct plan *d, struct slice database)
 		i--;
 	return i;
 }
+
+static bool has_all(void *ctx, struct slice account, struct slice database, struct slice table,
+		    uint32_t *ret_privileges)
+{
+	(void)ctx, (void)account, (void)database, (void)table;
+	*ret_privileges = PRIVILEGES_ALL;
+	return true;
+}
+
+struct permission_checker plan_checker(const struct plan_session *s)
+{
+	return (struct permission_checker){.lookup = s->privileges ? s->privileges : has_all,
+					   .ctx = s->ctx,
+					   .caller = s->account ? s->account : s->user};
+}
+
+uint32_t plan_privileges(const struct plan_session *s, const char *database, struct slice table)
+{
+	uint32_t held = 0;
+
+	plan_checker(s).lookup(s->ctx, slice_str(""), slice_str(database), table, &held);
+	return held;
+}
+
+uint32_t plan_denied(const struct plan_session *s, const char *database)
+{
+	return PRIVILEGES_ALL & ~plan_privileges(s, database, slice_str(""));
+}

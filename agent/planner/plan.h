@@ -11,6 +11,7 @@
 #include "agent/planner/parse/lexeme.h"
 #include "agent/planner/parse/tree.h"
 #include "common/mysql/type.h"
+#include "common/proto/permission.h"
 #include "common/proto/sql.h"
 
 /* More than a request takes: bytes are written in hexadecimal, and a value may be repeated. The
@@ -73,18 +74,20 @@ struct plan_session {
 	bool dynamic; /* it comes from PREPARE, and sees no variables of the routine */
 	/* The i-th database's name; NULL after the last. */
 	const char *(*databases)(void *ctx, size_t i);
-	/* The user's in a database (common/proto/privileges.h); NULL: all. */
-	uint32_t (*privileges)(void *ctx, const char *database);
+	permission_lookup *privileges;			     /* NULL: everybody has all */
 	bool (*has_account)(void *ctx, const char *account); /* NULL: all exist */
+	/* As users_list_grants() (agent/members/users.h), for the accounts that the user may see in
+	 * this table of the database mysql. */
+	struct grant *(*grants)(void *ctx, const char *table, size_t *ret_n);
 	/* Appends a database's options, as in CREATE NAMESPACE; NULL: none has any. */
 	void (*options)(void *ctx, const char *database, struct buf *b);
 	void *ctx;
 };
 
-static inline uint32_t plan_denied(const struct plan_session *c, const char *database)
-{
-	return c->privileges ? ~c->privileges(c->ctx, database) : 0;
-}
+struct permission_checker plan_checker(const struct plan_session *s);
+/* The user's privileges on a table, and those that the user lacks on a whole database. */
+uint32_t plan_privileges(const struct plan_session *s, const char *database, struct slice table);
+uint32_t plan_denied(const struct plan_session *s, const char *database);
 
 enum plan_kind {
 	PLAN_READ,    /* only reads */
@@ -229,11 +232,10 @@ struct plan {
 	/* The plan has a value that was valid only during planning, such as LAST_INSERT_ID(), or
 	 * does not query or change rows. */
 	bool uncacheable;
-	/* The privileges that planning has required, and where (agent/planner/authorize.h).
-	 * `authorized`: the store need not check `sql` again. */
-	uint32_t needs;
-	char needs_in[SQL_NAMESPACE_MAX];
-	bool authorized;
+	/* In `memory` (authorize.h). With `authorized` or `checked`, the store need not check `sql`
+	 * again (agent/request/base/local_api.h). */
+	struct slice permissions;
+	bool authorized, checked;
 	/* The parameters assumed to be strings, numbers, operands of exact arithmetic, and anything
 	 * but text with a zero byte, by plan_param_bit. */
 	uint64_t text_params, number_params, sum_params, zero_free_params;

@@ -308,7 +308,7 @@ static int run(struct emit *m, const struct planner *p, struct ast *x)
 	bool deletes = x->kind == AST_DELETE && m->c->session->variables->defaults.mysql;
 	m->strict =
 		(x->kind == AST_INSERT || x->kind == AST_UPDATE || deletes) && !stored_lax(m, x);
-	d->authorized = authorize_statement(m, x);
+	authorize_statement(m, x);
 	defaults_apply(m, x);
 	if (assigns)
 		assigned_begin(m, x);
@@ -318,9 +318,9 @@ static int run(struct emit *m, const struct planner *p, struct ast *x)
 	if (emit_ok(m) && per_user_check(m, x))
 		p->plan(m, x);
 	qualifier_check(m, x);
-	authorize_planned(m, x);
 	confirm_skipped(m);
 	view_check(m);
+	authorize_planned(m);
 	if (!m->plain)
 		ask_warnings(m, x);
 	if (assigns)

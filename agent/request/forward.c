@@ -249,8 +249,7 @@ static uint32_t denied_of(const struct job *job)
 {
 	uint32_t privileges = job_privileges(job);
 	bool is_role = !privileges || privileges == privileges_effective(PRIVILEGES_READER);
-	bool checked = job->command || job->change.create_or_drop ||
-		       (job->local && job->local->authorized);
+	bool checked = job->command || job->change.create_or_drop || job_is_checked(job);
 
 	if (is_role && !features_on(job->service->features, FEATURE_PRIVILEGES))
 		return 0;
@@ -306,6 +305,9 @@ static void send_on(struct service *svc, struct job *take_job, bool maybe_done, 
 	if (job->sql.schema > q.schema)
 		q.schema = job->sql.schema; /* outdated.h */
 	q.denied = denied_of(job);
+	job_put_grants(job);
+	q.lacks = job->sql.lacks;
+	q.table_grants = job->sql.table_grants;
 	slice_copy(q.namespace, namespace, sizeof namespace);
 	struct client_request r = {
 		.namespace = namespace[0] ? namespace : NULL,

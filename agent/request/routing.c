@@ -333,11 +333,13 @@ void service_route_to(struct job *job, const struct namespace_list_row *row)
 		return;
 	}
 	uint32_t privileges = job_privileges(job);
-	if (!job->local || !job->local->authorized)
+	job_put_grants(job);
+	if (!job_is_checked(job))
 		job->sql.denied |= PRIVILEGES_OF_SQL & ~privileges;
-	if (!privileges && !reads_nothing(job))
+	if (!privileges && !job->sql.table_grants.n && !(job->local && job->local->checked) &&
+	    !reads_nothing(job))
 		job_fail(job, ERR_AUTH, "user '%s' has no privileges on namespace %s",
-			 job_user(job), row->name);
+			 job_account(job), row->name);
 	else if (!per_user_admit(job, row))
 		job_fail(job, ERR_AUTH, "%s is a user shard; use the namespace %.*s instead",
 			 row->name, (int)strcspn(row->name, "~"), row->name);

@@ -17,6 +17,7 @@ static void route_named(struct job *job)
 	struct err e;
 	int rc = namespaces_are_named(&job->sql) ? namespaces_resolve(job, &e) : 0;
 
+	job->unplaced = rc > 0;
 	if (rc < 0) {
 		job_fail_err(job, &e);
 	} else if (rc > 0) {
@@ -52,6 +53,26 @@ static bool needs_tailored_weights(struct slice sql)
 	return slice_has(marks_table_note(sql), MARK_TAILORED);
 }
 
+/* Quotes in a parameter such as $a(') could hide the verb. */
+static bool may_create(struct slice sql)
+{
+	struct token t;
+
+	for (size_t at = 0; (t = token_next(sql, &at)).kind != TOKEN_END;)
+		if (token_is_word(t, "CREATE") || token_is_char(t, '#') ||
+		    (t.kind == TOKEN_PARAM && token_is_char(token_peek(sql, at), '(')))
+			return true;
+	return false;
+}
+
+/* SQLite and later steps edit a definition before it is stored, so a mark counts anywhere in it. */
+static bool forges_definer(const struct job *job, struct slice sql)
+{
+	return job_role(job) != LINK_ROLE_ADMIN && job_role(job) != LINK_ROLE_NODE &&
+	       !job_is_checked(job) && marks_names_other_definer(sql, job_account(job)) &&
+	       may_create(sql);
+}
+
 static int check_statements(const struct job *job, struct err *e)
 {
 	struct features *f = job->service->features;
@@ -63,9 +84,13 @@ static int check_statements(const struct job *job, struct err *e)
 	struct sql_statement s;
 
 	sql_cursor_init(&cursor, &job->sql);
-	while (sql_cursor_next(&cursor, &s) == 1) {
+	for (const uint8_t *last = NULL; sql_cursor_next(&cursor, &s) == 1; last = s.text.p) {
 		if (s.descriptor.kind && job->request.user)
 			return err_set(e, ERR_AUTH, "only nodes may send a statement's descriptor");
+		if (s.text.p != last && forges_definer(job, s.text))
+			return err_set(e, ERR_AUTH,
+				       "only an admin may create a view, trigger or routine with "
+				       "another user as its definer");
 		if (no_zones && zone_notes_uses(s.text))
 			return features_missing(f, FEATURE_ZONE_RULES,
 						"schema changes in a named time zone", e);
@@ -84,6 +109,8 @@ static int decode(struct job *job, struct err *e)
 		return err_set(e, ERR_PROTOCOL, "the SQL request is malformed");
 	if (job->call && job_role(job) != LINK_ROLE_NODE)
 		job->request.user = job_user(job);
+	job->request.lookup = users_lookup;
+	job->request.users = job->service->users;
 	/* A node of 0.3.0 forwards its client's flag, but cannot decode that response. */
 	job->reads_detail =
 		job->sql.reads_detail &&

@@ -24,6 +24,7 @@ struct job *job_new(const struct job_ports *ports, struct service *svc, struct r
 	job->deadline_ms = job->arrived_us / 1000 + (left_ms > 0 ? (uint64_t)left_ms : default_ms);
 	job->read.deadline_ms = job->deadline_ms;
 	buf_init(&job->own, SQL_REQUEST_BYTES_MAX);
+	buf_init(&job->table_grants, SQL_REQUEST_BYTES_MAX);
 	job->writer.b = &job->own;
 	buf_init(&job->request.results, answer_bytes_max);
 	job->request.sql = &job->sql;
@@ -96,6 +97,8 @@ void job_free(struct job *job)
 	free(job->member);
 	free(job->command);
 	buf_done(&job->own);
+	buf_done(&job->restated);
+	buf_done(&job->table_grants);
 	buf_done(&job->per_user.body);
 	buf_done(&job->request.results);
 	free(job);

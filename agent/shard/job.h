@@ -72,12 +72,15 @@ struct job {
 	uint64_t arrived_us; /* monotonic, like deadline_ms */
 	uint64_t deadline_ms;
 	bool resolved;	   /* the namespace was looked up in an up-to-date namespace list */
+	bool unplaced;	   /* its statements may name another namespace than sql.namespace */
 	bool linearizable; /* a read for which the namespace's name must be current too */
 	void (*again)(struct job *take_job); /* JOB_TO_RESOLVE: the step that looks it up */
 	struct sql_request sql;
 	bool reads_detail;	  /* as in the request that arrived */
 	struct buf own;		  /* holds a rewritten request; sql points into it */
 	struct sql_writer writer; /* into `own` */
+	struct buf restated;	  /* if it is not empty, it replaces the request that arrived */
+	struct buf table_grants;  /* of `sql` */
 	/* CREATE, ALTER and DROP NAMESPACE: */
 	struct {
 		bool create_or_drop;	      /* it was rewritten, so errors are translated back */

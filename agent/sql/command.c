@@ -1,5 +1,6 @@
 #include "agent/sql/command.h"
 
+#include "common/mysql/condition.h"
 #include "common/proto/privileges.h"
 #include "common/sql_token.h"
 
@@ -8,9 +9,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-
-#define WHOLE_NAMESPACES \
-	"privileges are granted on whole namespaces (ON name.*), not on tables or routines"
 
 struct reading {
 	struct slice sql;
@@ -154,7 +152,8 @@ static int take_privilege(struct reading *r)
 	snprintf(listed, sizeof listed, ",%s,", name);
 	c->has_privileges = true;
 	if (take(r, "("))
-		return unsupported(r, "a column privilege", "privileges apply to whole namespaces");
+		return unsupported(r, "a column privilege",
+				   "grant it on the table, or on a view of these columns");
 	if (strcasestr(",ALL,ALL PRIVILEGES,", listed))
 		c->privileges |= PRIVILEGES_ALL;
 	else if (privileges_named(name))
@@ -244,24 +243,49 @@ static void unescape(char *name)
 		memmove(p, p + 1, strlen(p));
 }
 
+static int take_table(struct reading *r)
+{
+	struct command *c = r->c;
+	char table[PRIVILEGES_TABLE_MAX];
+
+	if (strcmp(c->namespace, "*") == 0 || !token_name(next(r), false, table, sizeof table) ||
+	    !table[0] || strpbrk(table, "@\n"))
+		return err_set(
+			r->e, ERR_INVALID,
+			"expected *.*, namespace.* or namespace.table, with a table name of at "
+			"most 64 characters and without @");
+	if (c->has_role || (c->privileges != PRIVILEGES_ALL &&
+			    c->privileges & PRIVILEGES_WRITER & ~PRIVILEGES_OF_TABLE))
+		return my_refuse(r->e, 1144, "42000",
+				 "Illegal GRANT/REVOKE command: roles, and the privileges for "
+				 "routines, events, locks and temporary tables, need ON %s.*",
+				 c->namespace);
+	c->privileges &= PRIVILEGES_OF_TABLE;
+	snprintf(c->place, sizeof c->place, "%s.%s", c->namespace, table);
+	return 0;
+}
+
 static int take_place(struct reading *r)
 {
 	struct command *c = r->c;
 
 	if (!take(r, "on"))
 		return expected(r, "ON and a namespace");
-	if (take(r, "table") || take(r, "procedure") || take(r, "function"))
-		return err_set(r->e, ERR_INVALID, WHOLE_NAMESPACES);
+	if (take(r, "procedure") || take(r, "function"))
+		return unsupported(r, "a privilege on one routine", "grant it ON namespace.*");
+	bool is_table = take(r, "table");
+	c->place_at = token_skip_space(r->sql, r->at);
 	if (take(r, "*"))
 		snprintf(c->namespace, sizeof c->namespace, "*");
 	else if (!token_name(next(r), false, c->namespace, sizeof c->namespace) ||
-		 strcmp(c->namespace, "*") == 0)
+		 strpbrk(c->namespace, "*."))
 		return err_set(r->e, ERR_INVALID, "expected a namespace name, or * for all");
 	unescape(c->namespace);
+	snprintf(c->place, sizeof c->place, "%s", c->namespace);
 	c->bare = !take(r, ".");
-	if (!c->bare && !take(r, "*"))
-		return err_set(r->e, ERR_INVALID, WHOLE_NAMESPACES);
-	return 0;
+	if (c->bare && is_table)
+		return err_set(r->e, ERR_INVALID, "expected ON TABLE namespace.table");
+	return c->bare || take(r, "*") ? 0 : take_table(r);
 }
 
 static int parse_grant(struct reading *r, enum command_verb verb)
@@ -281,6 +305,7 @@ static int parse_grant(struct reading *r, enum command_verb verb)
 	if (!grants && c->privileges == PRIVILEGES_ALL &&
 	    token_is_word(token_peek(r->sql, r->at), "from")) {
 		c->revokes_everything = true;
+		snprintf(c->place, sizeof c->place, "*");
 		snprintf(c->namespace, sizeof c->namespace, "*");
 	} else if ((rc = take_place(r))) {
 		return rc;
@@ -291,18 +316,38 @@ static int parse_grant(struct reading *r, enum command_verb verb)
 	return rc ? rc : finish_account(r);
 }
 
+/* [FOR account]; the caller's own stays empty. */
+static int take_for_user(struct reading *r)
+{
+	if (!take(r, "for") || take(r, "current_user ( )") || take(r, "current_user"))
+		return 0;
+	return take_user(r);
+}
+
 static int parse_show_grants(struct reading *r)
 {
-	int rc = 0;
+	int rc = take_for_user(r);
 
 	r->c->verb = COMMAND_SHOW_GRANTS;
-	if (!take(r, "for"))
-		return finish(r);
-	if (!take(r, "current_user"))
-		rc = take_user(r);
-	else if (take(r, "(") && !take(r, ")"))
-		rc = expected(r, ")");
 	return rc ? rc : finish(r);
+}
+
+/* MariaDB writes PASSWORD('text'), and takes a plain string for a hash. */
+static int parse_set_password(struct reading *r)
+{
+	const char *text = r->c->password;
+	int rc = take_for_user(r);
+
+	r->c->verb = COMMAND_ALTER_USER;
+	r->c->sets_password = true;
+	if (rc || !take(r, "="))
+		return rc ? rc : expected(r, "= and a password");
+	bool wrapped = take(r, "password (");
+	if ((rc = take_password(r)))
+		return rc;
+	if (!wrapped && text[0] == '*' && strspn(text + 1, "0123456789ABCDEF") == 40 && !text[41])
+		return unsupported(r, "MySQL's hash of a password", "give the password itself");
+	return wrapped && !take(r, ")") ? expected(r, ")") : finish(r);
 }
 
 static int parse_lock(struct reading *r)
@@ -480,6 +525,8 @@ int command_parse(struct slice sql, struct command *ret_command, struct err *e)
 		return 0;
 	if (take(&r, "show grants"))
 		return parse_show_grants(&r);
+	if (take(&r, "set password"))
+		return parse_set_password(&r);
 	if (take(&r, "create user"))
 		return parse_user(&r, COMMAND_CREATE_USER);
 	if (take(&r, "alter user"))

@@ -3,9 +3,10 @@
  *   CREATE USER [IF NOT EXISTS] account [IDENTIFIED BY|PASSWORD] 'text' [ROLE role]
  *   ALTER USER account [IDENTIFIED BY|PASSWORD 'text'] [ROLE role]
  *   … PASSWORD HASH 'text'                 what 'drover user export' has kept of one
+ *   SET PASSWORD [FOR account] = 'text'
  *   DROP USER [IF EXISTS] account
  *   GRANT role ON namespace TO account
- *   GRANT privilege, … ON namespace.* TO account      also ON *.*
+ *   GRANT privilege, … ON namespace.* TO account      also ON *.* and ON namespace.table
  *   REVOKE [role | privilege, …] ON namespace.* FROM account
  *   REVOKE ALL [PRIVILEGES], GRANT OPTION FROM account
  *   SHOW GRANTS [FOR account]
@@ -38,6 +39,7 @@
 #include "common/link.h"
 #include "common/proto/account.h"
 #include "common/proto/member.h"
+#include "common/proto/privileges.h"
 #include "common/proto/sql.h"
 
 enum command_verb {
@@ -79,7 +81,8 @@ enum command_event {
 struct command {
 	enum command_verb verb;
 	bool if_clause;
-	char user[ACCOUNT_MAX]; /* SHOW GRANTS: empty for the own account */
+	char user[ACCOUNT_MAX]; /* SHOW GRANTS, SET PASSWORD: empty for the own account */
+	bool sets_password;	/* ALTER USER was written as SET PASSWORD */
 	bool has_password;
 	bool password_is_param; /* it is the statement's only parameter */
 	bool password_is_hash;
@@ -87,10 +90,12 @@ struct command {
 	bool has_role;
 	enum link_role role;		   /* 0: none */
 	char namespace[SQL_NAMESPACE_MAX]; /* GRANT, REVOKE; "*": everywhere */
+	char place[PRIVILEGES_PLACE_MAX];  /* that, with the table if there is one */
 	bool has_privileges;		   /* the statement lists some, instead of a role */
 	uint32_t privileges;		   /* common/proto/privileges.h */
 	bool revokes_everything;	   /* in every namespace */
 	bool bare;			   /* ON name, without .* */
+	size_t place_at;		   /* where that name is in the text */
 	char node[LINK_NAME_MAX];	   /* TRANSFER, SET, PIN: an id or a name */
 	bool has_priority, has_zone;	   /* SET */
 	uint64_t priority;

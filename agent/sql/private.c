@@ -55,9 +55,10 @@ static void follow(struct looking *l, struct token t)
 {
 	static const char *const single[] = {"into",	"update",  "table", "references", "in",
 					     "analyze", "reindex", "view",  NULL};
-	static const char *const ends[] = {"where",	"group",  "order", "limit",	"having",
-					   "union",	"except", "set",   "select",	"values",
-					   "intersect", "window", "begin", "returning", NULL};
+	/* Not WINDOW and BEGIN, which can be aliases. */
+	static const char *const ends[] = {"where",	"group",     "order", "limit",	"having",
+					   "union",	"except",    "set",   "select", "values",
+					   "intersect", "returning", NULL};
 
 	if (token_is_char(t, '('))
 		open_parenthesis(l);

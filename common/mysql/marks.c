@@ -242,3 +242,21 @@ struct slice marks_key_of_index(struct slice name)
 						    : 0;
 	return name;
 }
+
+bool marks_names_other_definer(struct slice sql, const char *account)
+{
+	const size_t n = strlen(MARK_ATTRIBUTES);
+
+	for (const uint8_t *p; sql.n && (p = memmem(sql.p, sql.n, MARK_ATTRIBUTES, n));) {
+		sql = slice_from(sql, (size_t)(p - sql.p));
+		struct slice mark = comment(sql, MARK_ATTRIBUTES);
+		const uint8_t *colon = mark.n ? memchr(mark.p, ':', mark.n) : NULL;
+		if (!colon || slice_has(mark, "/*"))
+			return true;
+		struct slice definer = slice_from(mark, (size_t)(colon + 1 - mark.p));
+		if (definer.n && !slice_is(definer, account))
+			return true;
+		sql = slice_from(sql, n);
+	}
+	return false;
+}

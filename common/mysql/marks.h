@@ -81,6 +81,8 @@ bool marks_is_letters(struct slice sql);
 bool marks_is_suspended(struct slice sql);
 bool marks_imitates_suspension(struct slice sql); /* a comment in it would be read as an edit */
 bool marks_trigger_has(struct slice sql, const char *lock); /* MARK_LOCKS or MARK_SHARES */
+/* Whether MARK_ATTRIBUTES occurs anywhere in the text with a definer other than this account. */
+bool marks_names_other_definer(struct slice sql, const char *account);
 
 /* Appends a definition as it was declared. One that is not suspended is appended unchanged. */
 void marks_put_declared(struct buf *b, struct slice sql);

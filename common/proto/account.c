@@ -58,6 +58,8 @@ int account_make(const char *name, const char *host, char *ret_account, struct e
 
 	if (strcasecmp(host, "localhost") == 0)
 		host = "localhost";
+	else if (strcasecmp(host, "localhost.localdomain") == 0) /* MediaWiki creates both */
+		host = "localhost.localdomain";
 	else if (normalize(host, address))
 		host = address;
 	else if (host[0] && (strlen(host) >= ACCOUNT_HOST_MAX ||
@@ -110,7 +112,7 @@ unsigned account_rank(const char *account, const char *address)
 		return 0;
 	if (strcmp(host, client) == 0)
 		return ADDRESS;
-	if (strcmp(host, "localhost") == 0)
+	if (strcmp(host, "localhost") == 0 || strcmp(host, "localhost.localdomain") == 0)
 		return strcmp(client, "127.0.0.1") == 0 || strcmp(client, "::1") == 0 ? LOCALHOST
 										      : 0;
 	if (inet_pton(AF_INET, client, &v4) != 1)

@@ -1,5 +1,7 @@
 #include "common/proto/privileges.h"
 
+#include "common/proto/wire.h"
+
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -122,4 +124,49 @@ bool privileges_load(struct slice text, uint32_t *ret_set)
 	}
 	*ret_set = set;
 	return true;
+}
+
+struct slice privileges_namespace_of(const char *place)
+{
+	return slice_of(place, strcspn(place, "."));
+}
+
+const char *privileges_table_of(const char *place)
+{
+	const char *dot = strchr(place, '.');
+
+	return dot ? dot + 1 : "";
+}
+
+void privileges_print_grant(uint32_t set, const char *place, struct buf *b)
+{
+	const char *table = privileges_table_of(place);
+
+	privileges_print(table[0] && set == PRIVILEGES_OF_TABLE ? PRIVILEGES_ALL : set, ", ", b);
+	buf_put_text(b, " ON ");
+	if (strcmp(place, "*") == 0)
+		buf_put_text(b, "*");
+	else
+		buf_put_quoted(b, '`', privileges_namespace_of(place));
+	buf_put_text(b, table[0] ? "." : ".*");
+	if (table[0])
+		buf_put_quoted(b, '`', slice_str(table));
+}
+
+bool privileges_cover(struct slice granted, struct slice table)
+{
+	if (table.n > granted.n && table.p[granted.n] == '@')
+		table.n = granted.n;
+	return slice_eq_nocase(granted, table);
+}
+
+uint32_t privileges_on_table(struct slice table_grants, struct slice table)
+{
+	for (struct rd r = rd_of(table_grants); rd_ok(&r) && rd_left(&r);) {
+		struct slice granted = rd_bytes(&r);
+		uint32_t set = (uint32_t)rd_varint(&r);
+		if (privileges_cover(granted, table))
+			return set;
+	}
+	return 0;
 }

@@ -1,4 +1,4 @@
-/* Sets of privileges: what an account may do in one namespace, or in all of them.
+/* Sets of privileges: what an account may do in one table, in one namespace, or in all of them.
  *
  * A set is a mask. The masks are stored in group 0 (agent/members/users.h), so a bit never changes
  * its meaning. The roles are particular sets. They are stored by their names, as before there were
@@ -15,6 +15,7 @@
 #define DROVER_COMMON_PROTO_PRIVILEGES_H
 
 #include "common/buf.h"
+#include "common/proto/account.h"
 
 enum privilege {
 	PRIVILEGE_SELECT = 1 << 0,
@@ -33,7 +34,7 @@ enum privilege {
 	PRIVILEGE_EXECUTE = 1 << 13,
 	PRIVILEGE_LOCK_TABLES = 1 << 14,
 	PRIVILEGE_SHOW_VIEW = 1 << 15,
-	PRIVILEGE_REFERENCES = 1 << 16, /* no statement needs it, as in MariaDB */
+	PRIVILEGE_REFERENCES = 1 << 16,
 	PRIVILEGE_EVENT = 1 << 17,
 	PRIVILEGE_CREATE_NAMESPACE = 1 << 18,
 	PRIVILEGE_DROP_NAMESPACE = 1 << 19,
@@ -51,7 +52,19 @@ enum privilege {
 /* Those that statements in SQLite's SQL can need (agent/store/sqlite/needs.h). */
 #define PRIVILEGES_OF_SQL 0x3ffu
 
+/* Those that can be granted on a table. */
+#define PRIVILEGES_OF_TABLE (PRIVILEGES_OF_SQL | PRIVILEGE_SHOW_VIEW | PRIVILEGE_REFERENCES)
+
+/* The *place* of a grant is "*", "namespace" or "namespace.table". Namespaces have no dots. */
+#define PRIVILEGES_TABLE_MAX 193 /* 64 characters and the NUL */
+#define PRIVILEGES_PLACE_MAX (64 + PRIVILEGES_TABLE_MAX)
 #define PRIVILEGES_STORED_MAX 16 /* bytes of the stored form, NUL included */
+
+struct grant {
+	char user[ACCOUNT_MAX];
+	char place[PRIVILEGES_PLACE_MAX];
+	uint32_t set;
+};
 
 /* What one of MySQL's names gives, as "insert" or "CREATE VIEW"; 0: there is no such privilege. */
 uint32_t privileges_named(const char *name);
@@ -66,5 +79,17 @@ const char *privileges_role(uint32_t set);
 /* The stored form: a role's name, or the mask as a decimal number. */
 void privileges_store(uint32_t set, char *ret_text);
 bool privileges_load(struct slice text, uint32_t *ret_set);
+
+struct slice privileges_namespace_of(const char *place);
+const char *privileges_table_of(const char *place); /* "": it is not a table */
+/* Appends "SELECT, INSERT ON `shop`.`t`". */
+void privileges_print_grant(uint32_t set, const char *place, struct buf *b);
+
+/* Whether a grant on the table `granted` applies to this one. That on `notes` also covers the
+ * per-user tables `notes@` and `notes@ann`. */
+bool privileges_cover(struct slice granted, struct slice table);
+/* `table_grants` lists an account's grants in one namespace: wire_bytes() of a table's name and
+ * wire_varint() of its set, for each. Returns the set that applies to this table. */
+uint32_t privileges_on_table(struct slice table_grants, struct slice table);
 
 #endif

@@ -15,7 +15,7 @@
 #define ANSWER_PART 3
 #define ANSWER_QUEUED 4
 #define ANSWER_DETAILED 5 /* an error */
-#define WIRE_FLAGS (SQL_RESTRICTED | SQL_ATTACHED | SQL_DETAIL)
+#define WIRE_FLAGS (SQL_RESTRICTED | SQL_ATTACHED | SQL_DETAIL | SQL_GRANTS)
 
 void sql_request_begin(struct sql_writer *w, struct buf *b, const struct sql_request *head,
 		       uint32_t statements_n)
@@ -26,6 +26,7 @@ void sql_request_begin(struct sql_writer *w, struct buf *b, const struct sql_req
 	wire_u8(b, (uint8_t)head->level);
 	wire_varint(b, (head->flags & ~WIRE_FLAGS) | (head->denied ? SQL_RESTRICTED : 0) |
 			       (head->attached.n ? SQL_ATTACHED : 0) |
+			       (head->lacks ? SQL_GRANTS : 0) |
 			       (head->reads_detail ? SQL_DETAIL : 0));
 	wire_varint(b, head->timeout_ms);
 	wire_varint(b, head->max_rows);
@@ -48,6 +49,10 @@ void sql_request_begin(struct sql_writer *w, struct buf *b, const struct sql_req
 		wire_varint(b, head->denied);
 	if (head->attached.n)
 		wire_bytes(b, head->attached);
+	if (head->lacks) {
+		wire_u32(b, head->lacks);
+		wire_bytes(b, head->table_grants);
+	}
 	wire_bytes(b, head->namespace);
 	wire_varint(b, statements_n);
 }
@@ -143,6 +148,10 @@ bool sql_request_decode(struct slice in, struct sql_request *ret_request)
 	uint64_t denied = flags & SQL_RESTRICTED ? rd_varint(&r) : 0;
 	if (flags & SQL_ATTACHED)
 		q.attached = rd_bytes(&r);
+	if (flags & SQL_GRANTS) {
+		q.lacks = rd_u32(&r);
+		q.table_grants = rd_bytes(&r);
+	}
 	q.namespace = rd_bytes(&r);
 	uint64_t n = rd_count(&r, 2);
 	if (!rd_ok(&r) || mode > SQL_WRITE || level > SQL_LINEARIZABLE || flags > UINT32_MAX ||

@@ -89,6 +89,8 @@ enum sql_flag {
 #define SQL_RESTRICTED (1u << 20)
 /* The same for `attached`. */
 #define SQL_ATTACHED (1u << 21)
+/* The same for `lacks` and `table_grants`, from feature level 4 on. */
+#define SQL_GRANTS (1u << 23)
 /* Only on the wire, for `reads_detail`. Agents up to 0.3.0 ignore it. */
 #define SQL_DETAIL (1u << 22)
 
@@ -132,6 +134,11 @@ struct sql_request {
 	/* Privileges (common/proto/privileges.h) that its statements must do without, besides those
 	 * that the sender lacks. */
 	uint32_t denied;
+	/* What its user may do, as the client's node has found: the privileges that are missing in
+	 * the namespace, and the grants on its tables (privileges_on_table). These allow what
+	 * `denied` would forbid. A client's own values are ignored. */
+	uint32_t lacks;
+	struct slice table_grants;
 	struct slice attached; /* further namespaces that it reads: sql_source_put() for each */
 	bool reads_detail;     /* the sender can decode sql_answer.detail */
 	uint32_t statements_n;

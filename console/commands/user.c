@@ -192,7 +192,7 @@ static int change(struct cli *cli, const char *fmt, const char *account, const c
 {
 	struct value v = value_text(slice_str(password ? password : ""));
 	const char *host = strchr(account, '@');
-	char name[200], sql[800];
+	char name[200], sql[1100];
 
 	snprintf(name, sizeof name, "%.*s", (int)strcspn(account, "@"), account);
 	if (!conf_user_is_valid(name) || (host && (strchr(host, '\'') || strlen(host) > 100)))
@@ -262,19 +262,23 @@ static bool is_grantable(const char *text)
 
 static int user_grant(struct cli *cli, bool grant, struct err *e)
 {
-	const char *name = cli->argv[1], *namespace = cli->argv[2];
+	const char *name = cli->argv[1], *place = cli->argv[2];
+	const char *table = privileges_table_of(place), *quote = table[0] ? "\"" : "";
 	const char *what = cli->argc > 3 ? cli->argv[3] : "";
-	char fmt[500], text[500];
+	char namespace[PRIVILEGES_PLACE_MAX], fmt[900], text[900];
 
-	if (!conf_name_is_valid(namespace) || (cli->argc > 3 && !is_grantable(what)))
-		return err_set(
-			e, ERR_INVALID,
-			"usage: user grant NAME NAMESPACE admin|writer|reader|PRIVILEGE,..., or "
-			"user revoke NAME NAMESPACE [PRIVILEGE,...]");
-	snprintf(fmt, sizeof fmt, "%s %s ON \"%s\".* %s '%%s'", grant ? "GRANT" : "REVOKE", what,
-		 namespace, grant ? "TO" : "FROM");
+	slice_copy(privileges_namespace_of(place), namespace, sizeof namespace);
+	if (!conf_name_is_valid(namespace) || slice_ends(slice_str(place), ".") ||
+	    strlen(table) >= PRIVILEGES_TABLE_MAX || strpbrk(table, "%\"*") ||
+	    (cli->argc > 3 && !is_grantable(what)))
+		return err_set(e, ERR_INVALID,
+			       "usage: user grant NAME NAMESPACE[.TABLE] "
+			       "admin|writer|reader|PRIVILEGE,..., or "
+			       "user revoke NAME NAMESPACE[.TABLE] [PRIVILEGE,...]");
+	snprintf(fmt, sizeof fmt, "%s %s ON \"%s\".%s%s%s %s '%%s'", grant ? "GRANT" : "REVOKE",
+		 what, namespace, quote, table[0] ? table : "*", quote, grant ? "TO" : "FROM");
 	snprintf(text, sizeof text, "%s %s on %s", grant ? "granted" : "revoked",
-		 what[0] ? what : "everything that was granted", namespace);
+		 what[0] ? what : "everything that was granted", place);
 	int rc = change(cli, fmt, name, NULL, e);
 	if (rc == 0)
 		say(cli, name, what, grant ? "granted" : "revoked", text);
@@ -338,8 +342,8 @@ static int run_user(struct cli *cli)
 	} verbs[] = {
 		{"add", "NAME", 2},
 		{"passwd", "NAME", 2},
-		{"grant", "NAME NAMESPACE admin|writer|reader|PRIVILEGE,...", 4},
-		{"revoke", "NAME NAMESPACE [PRIVILEGE,...]", 3},
+		{"grant", "NAME NAMESPACE[.TABLE] admin|writer|reader|PRIVILEGE,...", 4},
+		{"revoke", "NAME NAMESPACE[.TABLE] [PRIVILEGE,...]", 3},
 		{"drop", "NAME", 2},
 		{"export", "FILE", 2},
 	};

@@ -76,6 +76,16 @@ static void put_privileges(FILE *f, const char *verb, uint32_t set, const char *
 	buf_done(&names);
 }
 
+static void put_on_table(FILE *f, const char *verb, uint32_t set, const char *place, const char *to)
+{
+	struct buf grant;
+
+	buf_init(&grant, 1024);
+	privileges_print_grant(set, place, &grant);
+	fprintf(f, "%s %s %s %s;\n", verb, buf_str(&grant), verb[0] == 'G' ? "TO" : "FROM", to);
+	buf_done(&grant);
+}
+
 /* A set that began as a role is made in the same way, since no list of privileges gives it. */
 static void put_grant(FILE *f, uint32_t set, bool exists, const char *namespace, const char *to)
 {
@@ -88,6 +98,10 @@ static void put_grant(FILE *f, uint32_t set, bool exists, const char *namespace,
 						    : 0;
 	char on[SQL_NAMESPACE_MAX + 2];
 
+	if (privileges_table_of(namespace)[0]) {
+		put_on_table(f, "GRANT", set, namespace, to);
+		return;
+	}
 	snprintf(on, sizeof on, everywhere ? "%s" : "\"%s\"", namespace);
 	/* A grant outlasts its namespace, but then a role can only be added to an existing grant.
 	 */
@@ -146,7 +160,9 @@ static int put_revokes(sqlite3 *db, sqlite3 *current, FILE *f, struct err *e)
 		uint32_t set;
 		rc = db_intf(db, &found, e, "SELECT 1 FROM users WHERE name = %Q COLLATE NOCASE",
 			     user);
-		if (found && strcmp(on, "*") != 0)
+		if (found && privileges_table_of(on)[0])
+			put_on_table(f, "REVOKE", PRIVILEGES_OF_TABLE, on, quote(user).text);
+		else if (found && strcmp(on, "*") != 0)
 			fprintf(f, "REVOKE ON \"%s\" FROM %s;\n", on, quote(user).text);
 		else if (found && privileges_load(db_column(stmt, 0).s, &set))
 			put_privileges(f, "REVOKE", set, on, quote(user).text);

@@ -35,7 +35,8 @@ must config set store.files_scrub_days 17
 must user add robot --role reader
 must_write "CREATE USER ann PASSWORD 'wonder' ROLE none; CREATE USER 'app'@'10.1.%' PASSWORD 'x' ROLE none;
 	CREATE USER app PASSWORD 'old' ROLE reader; GRANT writer ON shop TO ann; GRANT writer ON gone TO ann;
-	GRANT INSERT ON later.* TO 'app'@'10.1.%'; GRANT UPDATE ON *.* TO 'app'@'10.1.%'; GRANT writer ON shop TO robot"
+	GRANT INSERT ON later.* TO 'app'@'10.1.%'; GRANT UPDATE ON *.* TO 'app'@'10.1.%'; GRANT writer ON shop TO robot;
+	GRANT ALL ON later.\"a.b c\" TO ann; GRANT INSERT ON main.t TO robot"
 wait_for 60 as_ann "INSERT INTO notes VALUES('mine')" success
 
 must backup -d shop "$WORK/shop.db"
@@ -151,7 +152,7 @@ holds 'with passwords and per-user tables' until_true 60 as_ann 'SELECT v FROM n
 is "$(d config get store.files_scrub_days)" 17 'and so are the settings'
 holds 'restores are events' until_true 60 story_has "admin' restored all namespaces"
 
-must_write 'GRANT reader ON main TO ann; GRANT DELETE ON *.* TO robot; ALTER USER app ROLE admin'
+must_write 'GRANT reader ON main TO ann; GRANT DROP ON main.t TO robot; GRANT DELETE ON *.* TO robot; ALTER USER app ROLE admin'
 must config set store.files_scrub_days 18
 changed=$(users)
 run_is 0 'feeds in a pipe serve all namespaces' d restore "$B" --yes --until "$early" --changes <(cat "$WORK"/feed?)

@@ -38,6 +38,7 @@ admin 'CREATE DATABASE shop; CREATE DATABASE lite; CREATE TABLE lite.t(id INT PR
 
 admin "CREATE USER app@localhost IDENTIFIED BY 'pw'; GRANT ALL ON shop.* TO 'app'@'localhost';
 	CREATE USER 'app'@'127.0.0.%' IDENTIFIED BY 'pw'; GRANT SELECT ON shop.* TO 'app'@'127.0.0.%';
+	CREATE USER app@'localhost.localdomain' IDENTIFIED BY 'pw';
 	CREATE USER 'far'@'10.9.9.9' IDENTIFIED BY 'pw'; GRANT ALL ON *.* TO 'far'@'10.9.9.9'"
 is "$(as app 'INSERT INTO log VALUES(1); SELECT CURRENT_USER()')" app@localhost 'the most specific host applies'
 like "$(web app 'DELETE FROM log' --interface 127.0.0.2)" PERMISSION_DENIED 'another address gets the other account'
@@ -66,11 +67,12 @@ is "$(status "${basic[@]}") $(status "${basic[@]}" -H "Origin: $url") $(status "
 
 admin "CREATE USER ann IDENTIFIED BY 'pw'; GRANT INSERT ON shop.* TO ann"
 while read -r statement; do
-	like "$(my "$statement" shop)" '^ERROR (1235|1064|1141|1133|1049)' "refused: $statement"
+	like "$(my "$statement" shop)" '^ERROR (1235|1064|1141|1144|1147|1133|1049)' "refused: $statement"
 done <<'SQL'
-GRANT SELECT ON shop.t TO ann
-GRANT SELECT ON lite TO ann
-GRANT SELECT ON * TO ann
+GRANT EXECUTE ON shop.t TO ann
+GRANT reader ON shop.t TO ann
+REVOKE INSERT ON shop.t FROM ann
+GRANT SELECT (n) ON shop.t TO ann
 GRANT SELECT (n) ON shop.* TO ann
 GRANT EXECUTE ON PROCEDURE shop.p TO ann
 GRANT SELECT ON `sh%`.* TO ann

@@ -305,11 +305,12 @@ static void information_schema_has_only_rows_that_can_match(void **state)
 	assert_false(lists_customer(state, "TABLE_SCHEMA COLLATE utf8_bin IN ('x')", ""));
 }
 
-static uint32_t may_only_select(void *ctx, const char *database)
+static bool may_only_select(void *ctx, struct slice account, struct slice database,
+			    struct slice table, uint32_t *ret_privileges)
 {
-	(void)ctx;
-	(void)database;
-	return PRIVILEGE_SELECT;
+	(void)ctx, (void)account, (void)database, (void)table;
+	*ret_privileges = PRIVILEGE_SELECT;
+	return true;
 }
 
 static void the_session_state_is_an_input(void **state)

@@ -37,10 +37,12 @@ static struct rig g;
 static struct till one, two;
 static uint64_t entry_bytes, behind_us;
 
-static uint32_t all_privileges(const struct store_request *r, struct slice user)
+static uint32_t all_privileges(const struct store_request *r, struct slice user,
+			       const struct slice *table)
 {
 	(void)r;
 	(void)user;
+	(void)table;
 	return PRIVILEGES_OF_SQL;
 }
 

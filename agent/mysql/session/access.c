@@ -1,13 +1,65 @@
 #include "agent/mysql/session/access.h"
 
+#include "agent/mysql/session/procedure.h"
 #include "agent/mysql/session/session.h"
 #include "common/proto/user_shard.h"
 
-uint32_t access_privileges(void *session, const char *database)
+#include <stdio.h>
+
+static struct users *users_of(const struct mysql_session *s)
+{
+	return local_users(s->shared->service);
+}
+
+const char *access_account(const void *session)
 {
 	const struct mysql_session *s = session;
+	const char *definer = procedure_definer(s->procedure);
 
-	return local_privileges(s->shared->service, s->account, slice_str(database), s->role);
+	return definer ? definer : s->account;
+}
+
+enum link_role access_role(const void *session)
+{
+	const struct mysql_session *s = session;
+	const char *definer = procedure_definer(s->procedure);
+	enum link_role role;
+
+	if (!definer)
+		return s->role;
+	return users_role(users_of(s), definer, &role) ? role : 0;
+}
+
+uint32_t access_privileges(const void *session, const char *database)
+{
+	return users_privileges_within(users_of(session), access_account(session),
+				       slice_str(database[0] ? database : "main"),
+				       access_role(session));
+}
+
+bool access_lookup(void *session, struct slice account, struct slice database, struct slice table,
+		   uint32_t *ret_privileges)
+{
+	if (account.n)
+		return users_lookup(users_of(session), account, database, table, ret_privileges);
+	*ret_privileges = users_table_privileges(users_of(session), access_account(session),
+						 database, table, access_role(session));
+	return true;
+}
+
+/* SELECT on all databases is not enough: it has never shown other accounts' grants. */
+struct grant *access_grants(void *session, const char *table, size_t *ret_n)
+{
+	struct users *users = users_of(session);
+	const char *account = access_account(session);
+	enum link_role role = access_role(session);
+	char place[PRIVILEGES_PLACE_MAX];
+
+	snprintf(place, sizeof place, "mysql.%s", table);
+	uint32_t granted =
+		users_granted(users, account, "mysql") | users_granted(users, account, place);
+	return users_list_grants(users, account, role,
+				 role == LINK_ROLE_ADMIN || granted & PRIVILEGE_SELECT, ret_n);
 }
 
 const char *access_database(void *session, size_t i)

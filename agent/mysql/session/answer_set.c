@@ -1,5 +1,6 @@
 /* Applies the values that were evaluated for a SET. */
 #include "agent/mysql/session/answer.h"
+#include "agent/mysql/session/access.h"
 #include "agent/mysql/session/named.h"
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/transaction.h"
@@ -108,7 +109,7 @@ static int check_settings(const struct mysql_session *s, const struct sql_result
 	for (uint32_t i = 0; i < d->names_n && i < r->columns_n && r->rows_n && !rc;
 	     i++, name += strlen(name) + 1) {
 		struct value v = value_get(&values);
-		if (is_global(name) && s->role != LINK_ROLE_ADMIN)
+		if (is_global(name) && access_role(s) != LINK_ROLE_ADMIN)
 			rc = my_refuse(e, 1227, "42000",
 				       "Access denied; you need (at least one of) the "
 				       "SUPER privilege(s) for this operation");

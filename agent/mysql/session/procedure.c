@@ -1,6 +1,7 @@
 #include "agent/mysql/session/procedure.h"
 
 #include "agent/mysql/routine/routine.h"
+#include "agent/mysql/session/access.h"
 #include "agent/mysql/session/answer.h"
 #include "agent/mysql/session/planning.h"
 #include "agent/mysql/session/plans.h"
@@ -28,7 +29,8 @@ struct suspended {
 	struct mysql_prepared *prepared;
 	char database[SQL_NAMESPACE_MAX];
 	char own_database[SQL_NAMESPACE_MAX]; /* the routine's */
-	bool entered; /* the arguments are evaluated, and that one is selected */
+	bool entered;		   /* the arguments are evaluated, and that one is selected */
+	char definer[ACCOUNT_MAX]; /* from then on; empty: its caller's privileges apply */
 	struct results results;
 	struct value answers[CALLS_MAX];
 	uint32_t answers_n;
@@ -46,6 +48,15 @@ struct procedure {
 const struct frame *procedure_frame(const struct procedure *p)
 {
 	return p ? routine_frame(&p->routines) : NULL;
+}
+
+const char *procedure_definer(const struct procedure *p)
+{
+	const struct suspended *at = p ? p->top : NULL;
+
+	while (at && !(at->entered && at->definer[0]))
+		at = at->outer;
+	return at ? at->definer : NULL;
 }
 
 unsigned procedure_depth(const struct procedure *p)
@@ -404,6 +415,9 @@ static void enter(struct mysql_session *s, const struct ast *x, const struct def
 					   .answers_n = run->answers_n};
 		memcpy(caller->answers, run->answers, sizeof caller->answers);
 		memcpy(caller->database, s->database, sizeof caller->database);
+		const char *definer = attributes_runs_as(&d->attributes);
+		if (definer && access_has_account(s, definer))
+			snprintf(caller->definer, sizeof caller->definer, "%s", definer);
 		p->top = caller;
 		run->results = (struct results){0};
 		snprintf(caller->own_database, sizeof caller->own_database, "%s", database);

@@ -53,5 +53,7 @@ void procedure_sent(struct mysql_session *s);
  * function, and then raise the error again. */
 bool procedure_failed(struct mysql_session *s, unsigned number, const char *state,
 		      const char *text);
+/* The account whose privileges apply to the routine's statements; NULL: the session's. */
+const char *procedure_definer(const struct procedure *p);
 
 #endif

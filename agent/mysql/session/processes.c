@@ -1,5 +1,6 @@
 #include "agent/mysql/session/processes.h"
 
+#include "agent/mysql/session/access.h"
 #include "agent/mysql/session/blockers.h"
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/submit.h"
@@ -16,7 +17,7 @@ static bool concerns(const struct mysql_session *s, const struct mysql_session *
 	const char *user = s->user, *theirs = other->user;
 	size_t n = strcspn(user, "@");
 
-	return s->role == LINK_ROLE_ADMIN ||
+	return access_role(s) == LINK_ROLE_ADMIN ||
 	       (n == strcspn(theirs, "@") && memcmp(user, theirs, n) == 0);
 }
 
@@ -96,6 +97,7 @@ void processes_list(struct mysql_session *s)
 		    "Command, column6 AS Time, column7 AS State, column8 AS Info",
 		    &b);
 	query_replace(s, buf_str(&b));
+	s->run.d.checked = true;
 	buf_done(&b);
 	submit_query(s, 0);
 }

@@ -80,8 +80,8 @@ int query_translate(struct mysql_session *s, struct err *e)
 	struct plan_session context = {
 		.database = query_database(s),
 		.user = s->user,
-		.account = s->account,
-		.admin = s->role == LINK_ROLE_ADMIN,
+		.account = access_account(s),
+		.admin = access_role(s) == LINK_ROLE_ADMIN,
 		.cipher = s->cipher,
 		.connection = s->connection,
 		.last_id = s->last_id,
@@ -101,7 +101,8 @@ int query_translate(struct mysql_session *s, struct err *e)
 		.frame = procedure_frame(s->procedure),
 		.dynamic = is_dynamic(&s->run),
 		.databases = access_database,
-		.privileges = access_privileges,
+		.privileges = access_lookup,
+		.grants = access_grants,
 		.options = access_options,
 		.has_account = access_has_account,
 		.ctx = s,
@@ -276,8 +277,7 @@ bool query_may_write(const struct mysql_session *s)
 
 	/* The service checks statements on users and databases. */
 	return run->d.kind == PLAN_DATABASE ||
-	       local_privileges(s->shared->service, s->account, slice_str(run->database), s->role) &
-		       PRIVILEGES_WRITING;
+	       access_privileges(s, run->database) & PRIVILEGES_WRITING;
 }
 
 /* For a user who may only read, SELECT … FOR SHARE runs without the lock, which would block

@@ -18,11 +18,13 @@ static uint64_t whole(const struct ast *x, uint64_t otherwise)
 /* Without rows, the types could not be guessed. */
 static void describe_warnings(struct plan *d)
 {
-static const char *const names[] = {"Level", "Code", "Message"};
+	static const char *const names[] = {"Level", "Code", "Message"};
 
-d->columns = ast_allocate(&d->memory, 3 * sizeof *d->columns);
-d->columns_n = d->columns ? 3 : 0;
-for (uint32_t i = 0; i < d->columns_n; i++) d->columns[i] = (struct plan_column){.name = slice_str(names[i]), .type = my_type(i == 1 ? MY_INT : MY_UNKNOWN)};
+	d->columns = ast_allocate(&d->memory, 3 * sizeof *d->columns);
+	d->columns_n = d->columns ? 3 : 0;
+	for (uint32_t i = 0; i < d->columns_n; i++)
+		d->columns[i] = (struct plan_column){.name = slice_str(names[i]),
+						     .type = my_type(i == 1 ? MY_INT : MY_UNKNOWN)};
 }
 
 void show_warnings(struct mysql_session *s, const struct ast *show)
@@ -39,9 +41,10 @@ void show_warnings(struct mysql_session *s, const struct ast *show)
 	else
 		warnings_select(w, errors, whole(limit ? limit->first->next : NULL, 0),
 				whole(limit ? limit->first : NULL, UINT64_MAX), &b);
-	if (s->variables.defaults.compat && !(show && show->flags & AST_F_ALL)) describe_warnings(&s->run.d);
-query_replace(s, buf_str(&b));
+	if (s->variables.defaults.compat && !(show && show->flags & AST_F_ALL))
+		describe_warnings(&s->run.d);
+	query_replace(s, buf_str(&b));
+	s->run.d.checked = true;
 	buf_done(&b);
 	submit_query(s, 0);
 }
-

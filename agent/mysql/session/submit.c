@@ -1,8 +1,10 @@
 #include "agent/mysql/session/submit.h"
 
+#include "agent/mysql/session/access.h"
 #include "agent/mysql/session/failover.h"
 #include "agent/mysql/session/large_literals.h"
 #include "agent/mysql/session/prepared.h"
+#include "agent/mysql/session/procedure.h"
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/time_limit.h"
 #include "agent/mysql/session/transaction.h"
@@ -255,7 +257,9 @@ void submit_query(struct mysql_session *s, uint32_t flags)
 	run->local = (struct local_request){
 		.user = s->account,
 		.authorized = run->d.authorized,
-		.role = s->role,
+		.checked = run->d.checked,
+		.definer = procedure_definer(s->procedure),
+		.role = access_role(s),
 		.body = buf_slice(&run->body),
 		.timeout_ms = time_limit_with_locks(s),
 		.here = may_be_short_read(s) ? s->loop->reader : NULL,

@@ -1,5 +1,6 @@
 #include "agent/planner/ddl/trigger.h"
 
+#include "agent/planner/authorize.h"
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/ddl/definer.h"
 #include "agent/planner/dml/each_row.h"
@@ -339,6 +340,9 @@ static void put_trigger(const struct making *a, const struct trigger *given, boo
 	put_condition(a, &trigger);
 	emit_put(m, " BEGIN ");
 	put_note(m, &trigger);
+	size_t at = m->out->len;
+	if (!trigger.compiled && authorize_trigger(m, a->t->name, &trigger))
+		emit_wrap(m, at, "SELECT ", "; ");
 	m->row = a->t;
 	m->unborn = behind && trigger.event == W_INSERT;
 	(trigger.compiled ? put_compiled : put_legacy)(a, &trigger,

@@ -1,5 +1,6 @@
 #include "agent/planner/ddl/view.h"
 
+#include "agent/planner/authorize.h"
 #include "agent/planner/ddl/create.h"
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/ddl/definer.h"
@@ -176,16 +177,18 @@ static bool is_current(const struct emit *m, const struct catalog *c)
 
 /* Resolves a view's query, whose unqualified names belong to the view's database. */
 static const struct term *resolve_in(struct emit *m, const struct catalog *c,
-				     const struct ast *query, const struct ast *names,
-				     struct plan_columns *ret_columns)
+				     const struct my_table *view, const struct ast *query,
+				     const struct ast *names, struct plan_columns *ret_columns)
 {
 	const struct plan_context *outer = m->c;
 	struct plan_context context = *outer;
 	struct plan_session session = *outer->session;
 
-	session.database = c->database;
+	const char *definer = authorize_definer(m, &view->attributes);
+	session.account = definer ? definer : session.account;
+	session.database = is_current(m, c) ? session.database : c->database;
 	context.session = &session;
-	m->c = is_current(m, c) ? outer : &context;
+	m->c = &context;
 	const struct term *term = queries_resolve_apart(m, query, names, NULL, false, ret_columns);
 	m->c = outer;
 	return term;
@@ -210,7 +213,7 @@ const struct catalog_table *emit_known(struct emit *m, const struct catalog *c,
 	inner.e = &ignored;
 	inner.views++;
 	inner.collation = 0;
-	resolve_in(&inner, c, query, names, &columns);
+	resolve_in(&inner, c, &t->table, query, names, &columns);
 	struct catalog_table *known = emit_memory(m, sizeof *known);
 	struct my_column *all = emit_memory(m, (columns.n + 1) * sizeof *all);
 	if (!known || !all || !emit_ok(&inner))
@@ -281,7 +284,7 @@ const struct term *view_resolve(struct emit *m, const struct catalog *c,
 	m->sql = text;
 	m->views++;
 	bool right = emit_ok(m);
-	const struct term *term = resolve_in(m, c, query, names_of(m, view), ret_columns);
+	const struct term *term = resolve_in(m, c, view, query, names_of(m, view), ret_columns);
 	if (right && m->rc == ERR_REFUSED &&
 	    (m->e->detail.number == 1054 || m->e->detail.number == 1356))
 		refuse_view(m, c, view);

@@ -48,7 +48,7 @@ const struct term *dump_rows_classes(struct emit *m, const struct catalog_table 
 	struct term *all = term_list(m, "||"), *group = NULL;
 
 	if (t->is_virtual || !any_has_classes(&t->table) ||
-	    plan_denied(m->c->session, database) & PRIVILEGE_SELECT)
+	    !(plan_privileges(m->c->session, database, t->table.name) & PRIVILEGE_SELECT))
 		return term_word(m, "''");
 	for (uint32_t i = 0; i < t->table.columns_n; i++) {
 		const struct my_column *c = &t->table.columns[i];

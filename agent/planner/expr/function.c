@@ -246,7 +246,7 @@ bool function_call(struct emit *m, const struct ast *x, struct typed *ret)
 	const struct ast *create = called_parse(m, d, &sql);
 	if (!create)
 		return false;
-	authorize_function(m, database, create);
+	authorize_function(m, d, create);
 	if (my_name_eq(in, own) && !m->locals &&
 	    !(m->statement && m->statement->kind == AST_CREATE_VIEW))
 		temporary_resolve_body(m, (struct ast *)create);

@@ -65,7 +65,7 @@ static const struct compiled_routine *routine_of(struct emit *m, struct compilin
 			  NAME(call->text));
 		return NULL;
 	}
-	authorize_function(m, k->catalog->database, create);
+	authorize_function(m, d, create);
 	if (!k->trigger && !(m->statement && m->statement->kind == AST_CREATE_VIEW))
 		temporary_resolve_body(m, (struct ast *)create);
 	struct compiled_routine *r = *at = routine_new(m, k, create);

@@ -53,6 +53,5 @@ const struct returned *results_evaluated(const struct results *all);
 #define RESULTS_SIZES (UINT32_MAX - 2)
 
 /* And for mysql.user (show/schema_locks.c). */
-#define RESULTS_USERS (UINT32_MAX - 3)
 
 #endif

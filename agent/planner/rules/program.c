@@ -1,5 +1,6 @@
 #include "agent/planner/rules/program.h"
 
+#include "agent/planner/authorize.h"
 #include "agent/planner/ddl/trigger.h"
 #include "agent/planner/dml/insert.h"
 #include "agent/planner/dml/stored.h"
@@ -463,6 +464,9 @@ void program_compile(struct program *p, const struct trigger *trigger)
 	m->modes = sql_mode_of_parser(trigger->modes);
 	m->strict = trigger->modes & MODE_STRICT;
 	m->lax = !m->strict;
+	size_t at = m->out->len;
+	if (authorize_trigger(m, p->row.table->name, trigger))
+		program_step(p, at);
 	if (trigger->interpreted)
 		compile_trigger(p, trigger, sets);
 	else

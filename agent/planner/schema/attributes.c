@@ -38,6 +38,7 @@ bool attributes_read(struct slice sql, struct ast_memory *memory, struct attribu
 	a.definer = mark.n ? definer : NULL;
 	a.invoker = security != 'D';
 	a.lists_columns = lists == 'L';
+	a.anonymous = lists == 'A';
 	*ret = a;
 	return true;
 }
@@ -53,6 +54,9 @@ void attributes_write(const struct attributes *a, struct buf *b)
 {
 	if (a->definer || a->invoker || a->algorithm || a->created_s)
 		buf_printf(b, MARK_ATTRIBUTES FIELDS "%s*/", a->invoker ? 'I' : 'D', a->algorithm,
-			   a->lists_columns ? 'L' : '-', a->client, a->connection, a->database,
-			   a->created_s, a->definer ? a->definer : "");
+			   a->lists_columns ? 'L'
+			   : a->anonymous   ? 'A'
+					    : '-',
+			   a->client, a->connection, a->database, a->created_s,
+			   a->definer ? a->definer : "");
 }

@@ -21,9 +21,12 @@ enum view_algorithm { VIEW_UNDEFINED, VIEW_MERGE, VIEW_TEMPTABLE };
 /* All zero: the object has none. */
 struct attributes {
 	const char *definer; /* as an account (common/proto/account.h); NULL: none */
-	bool invoker;	     /* SQL SECURITY INVOKER */
-	uint8_t algorithm;   /* of a view: enum view_algorithm */
-	bool lists_columns;  /* a view has names in parentheses */
+	/* A trigger that a client without an account has created, with neither DEFINER nor
+	 * mysql_compat. As in earlier releases, its callers need no privileges for it. */
+	bool anonymous;
+	bool invoker;	    /* SQL SECURITY INVOKER */
+	uint8_t algorithm;  /* of a view: enum view_algorithm */
+	bool lists_columns; /* a view has names in parentheses */
 	/* The rest is recorded only with mysql_compat or a DEFINER clause. The collations are the
 	 * default one of character_set_client, collation_connection, and the database's. */
 	uint16_t client, connection, database;

@@ -57,6 +57,12 @@ static bool is_stored(const struct emit *m)
 
 /* --- writing --- */
 
+static bool is_listed(struct schema_rows *r, struct slice table)
+{
+	return schema_admits_name(r, table) && !per_user_hides(r->m, table) &&
+	       plan_privileges(r->m->c->session, r->catalog->database, table);
+}
+
 static void put_user_shards(struct schema_rows *r)
 {
 	const struct catalog *parent = r->catalog;
@@ -64,9 +70,7 @@ static void put_user_shards(struct schema_rows *r)
 	for (unsigned at = 0; (r->catalog = user_shards_next(r->m, parent, &at));) {
 		for (uint32_t i = 0; i < r->catalog->tables_n && emit_ok(r->m); i++) {
 			const struct catalog_table *t = &r->catalog->tables[i];
-			if (user_shards_holds(parent, t->table.name) &&
-			    schema_admits_name(r, t->table.name) &&
-			    !per_user_hides(r->m, t->table.name))
+			if (user_shards_holds(parent, t->table.name) && is_listed(r, t->table.name))
 				r->source->of_table(r, emit_known(r->m, r->catalog, t));
 		}
 	}
@@ -80,12 +84,14 @@ static void put_database(struct schema_rows *r)
 
 	for (uint32_t i = 0; r->source->of_table && i < c->tables_n && emit_ok(r->m); i++) {
 		const struct catalog_table *t = &c->tables[i];
-		if (schema_admits_name(r, t->table.name) && !per_user_hides(r->m, t->table.name))
+		if (is_listed(r, t->table.name))
 			r->source->of_table(r, emit_known(r->m, r->catalog, t));
 	}
 	if (r->source->of_table && !r->wish->one_table.p)
 		put_user_shards(r);
-	for (uint32_t i = 0; r->source->of_routine && i < r->catalog->routines_n; i++)
+	bool routines = r->source->of_routine &&
+			plan_privileges(r->m->c->session, r->catalog->database, slice_str(""));
+	for (uint32_t i = 0; routines && i < r->catalog->routines_n; i++)
 		r->source->of_routine(r, &r->catalog->routines[i]);
 	schema_end(r);
 }

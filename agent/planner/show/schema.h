@@ -136,10 +136,15 @@ void schema_zones(struct schema_rows *r);
 void schema_engines(struct schema_rows *r);
 void schema_variables(struct schema_rows *r);
 void schema_status(struct schema_rows *r);
-void schema_privileges(struct schema_rows *r);
 void schema_processes(struct schema_rows *r);
 void schema_locks(struct schema_rows *r);
-void schema_users(struct schema_rows *r);
+
+/* --- schema_grants.c --- */
+void schema_user_grants(struct schema_rows *r);
+void schema_database_grants(struct schema_rows *r);
+void schema_table_grants(struct schema_rows *r);
+void schema_column_privileges(struct schema_rows *r, struct slice table); /* "select,insert" */
+void schema_show_privileges(struct emit *m);
 
 /* --- schema_objects.c, schema_routines.c --- */
 void schema_show_trigger(struct emit *m, const struct ast *name);

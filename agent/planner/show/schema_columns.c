@@ -100,7 +100,7 @@ static const struct schema_source tables[] = {
 	{"GLOBAL_STATUS", "VARIABLE_NAME:v64 VARIABLE_VALUE:v4096", .all = schema_status},
 	{"SESSION_STATUS", "VARIABLE_NAME:v64 VARIABLE_VALUE:v4096", .all = schema_status},
 	{"USER_PRIVILEGES", "GRANTEE:v385 TABLE_CATALOG:v512 PRIVILEGE_TYPE:v64 IS_GRANTABLE:v3",
-	 .all = schema_privileges},
+	 .all = schema_user_grants},
 	{"PROCESSLIST",
 	 "ID:i4 USER:v128 HOST:v64 DB:v64? COMMAND:v16 TIME:n7 STATE:v64? INFO:t? "
 	 "TIME_MS:m22.3 STAGE:n2 MAX_STAGE:n2 PROGRESS:m7.3 MEMORY_USED:i7 "
@@ -197,7 +197,7 @@ static const struct schema_source tables[] = {
 	{"SCHEMA_PRIVILEGES",
 	 "GRANTEE:v385 TABLE_CATALOG:v512 TABLE_SCHEMA:v64 PRIVILEGE_TYPE:v64 "
 	 "IS_GRANTABLE:v3",
-	 .all = NULL},
+	 .all = schema_database_grants},
 	{"TABLESPACES",
 	 "TABLESPACE_NAME:v64 ENGINE:v64 TABLESPACE_TYPE:v64? LOGFILE_GROUP_NAME:v64? "
 	 "EXTENT_SIZE:u21? AUTOEXTEND_SIZE:u21? MAXIMUM_SIZE:u21? NODEGROUP_ID:u21? "
@@ -206,20 +206,48 @@ static const struct schema_source tables[] = {
 	{"TABLE_PRIVILEGES",
 	 "GRANTEE:v385 TABLE_CATALOG:v512 TABLE_SCHEMA:v64 TABLE_NAME:v64 "
 	 "PRIVILEGE_TYPE:v64 IS_GRANTABLE:v3",
-	 .all = NULL},
+	 .all = schema_table_grants},
 	{"COLUMN_STATISTICS", "SCHEMA_NAME:v64 TABLE_NAME:v64 COLUMN_NAME:v64 HISTOGRAM:t",
 	 .all = NULL},
+	{MYSQL_PREFIX "columns_priv",
+	 "Host:v255 Db:v64 User:v128 Table_name:v64 Column_name:v64 Timestamp:d? Column_priv:v31",
+	 .all = NULL},
+	{MYSQL_PREFIX "db",
+	 "Host:v255 Db:v64 User:v128 Select_priv:v1 Insert_priv:v1 Update_priv:v1 Delete_priv:v1 "
+	 "Create_priv:v1 Drop_priv:v1 Grant_priv:v1 References_priv:v1 Index_priv:v1 Alter_priv:v1 "
+	 "Create_tmp_table_priv:v1 Lock_tables_priv:v1 Create_view_priv:v1 Show_view_priv:v1 "
+	 "Create_routine_priv:v1 Alter_routine_priv:v1 Execute_priv:v1 Event_priv:v1 "
+	 "Trigger_priv:v1",
+	 .all = schema_database_grants},
 	{MYSQL_PREFIX "func", "name:v64 ret:n1 dl:v128 type:v9", .all = NULL},
 	{MYSQL_PREFIX "help_topic",
 	 "help_topic_id:n10 name:v64 help_category_id:n5 description:t example:t url:t",
 	 .all = NULL},
 	{MYSQL_PREFIX "plugin", "name:v64 dl:v128", .all = NULL},
+	{MYSQL_PREFIX "procs_priv",
+	 "Host:v255 Db:v64 User:v128 Routine_name:v64 Routine_type:v9 Grantor:v288 Proc_priv:v27 "
+	 "Timestamp:d?",
+	 .all = NULL},
+	{MYSQL_PREFIX "tables_priv",
+	 "Host:v255 Db:v64 User:v128 Table_name:v64 Grantor:v288 Timestamp:d? Table_priv:v98 "
+	 "Column_priv:v31",
+	 .all = schema_table_grants},
 	{MYSQL_PREFIX "time_zone", "Time_zone_id:n10 Use_leap_seconds:v1", .all = schema_zones},
 	{MYSQL_PREFIX "time_zone_name", "Name:v64 Time_zone_id:n10", .all = schema_zones},
 	{MYSQL_PREFIX "user",
-	 "Host:v255 User:v128 Grant_priv:v1 Super_priv:v1 Create_user_priv:v1 plugin:v64 "
-	 "authentication_string:t? password_expired:v1 account_locked:v1",
-	 .all = schema_users},
+	 "Host:v255 User:v128 Select_priv:v1 Insert_priv:v1 Update_priv:v1 Delete_priv:v1 "
+	 "Create_priv:v1 Drop_priv:v1 Reload_priv:v1 Shutdown_priv:v1 Process_priv:v1 File_priv:v1 "
+	 "Grant_priv:v1 References_priv:v1 Index_priv:v1 Alter_priv:v1 Show_db_priv:v1 "
+	 "Super_priv:v1 Create_tmp_table_priv:v1 Lock_tables_priv:v1 Execute_priv:v1 "
+	 "Repl_slave_priv:v1 Repl_client_priv:v1 Create_view_priv:v1 Show_view_priv:v1 "
+	 "Create_routine_priv:v1 Alter_routine_priv:v1 Create_user_priv:v1 Event_priv:v1 "
+	 "Trigger_priv:v1 Create_tablespace_priv:v1 ssl_type:v9 ssl_cipher:b x509_issuer:b "
+	 "x509_subject:b max_questions:n10 max_updates:n10 max_connections:n10 "
+	 "max_user_connections:n10 plugin:v64 authentication_string:t? password_expired:v1 "
+	 "password_last_changed:d? password_lifetime:n5? account_locked:v1 Create_role_priv:v1 "
+	 "Drop_role_priv:v1 Password_reuse_history:n5? Password_reuse_time:n5? "
+	 "Password_require_current:v1? User_attributes:t?",
+	 .all = schema_user_grants},
 };
 
 static const char *name_of(const struct schema_source *t)

@@ -1,7 +1,7 @@
-/* INNODB_TRX, INNODB_LOCKS and INNODB_LOCK_WAITS, and mysql.user.
+/* INNODB_TRX, INNODB_LOCKS and INNODB_LOCK_WAITS.
  *
  * The planner first returns a query on the system tables to the session, as an AST_TABLE node, and
- * is called again with its result. One query fills the first three, so that joins are consistent.
+ * is called again with its result. One query fills all three, so that joins are consistent.
  */
 #include "agent/planner/show/schema.h"
 
@@ -40,12 +40,6 @@ static const char query[] =
 	"WITH waits AS (" WAITS "), waiters AS (" WAITERS ") SELECT json_object('INNODB_TRX', " TRX
 	", 'INNODB_LOCKS', " LOCKS ", 'INNODB_LOCK_WAITS', " LOCK_WAITS ", 'missing', "
 	"(SELECT group_concat(node, ', ') FROM system.transactions WHERE error NOTNULL))";
-
-/* system.users shows other accounts to admins only, and password hashes to nobody. */
-#define USERS                                                                            \
-	ROWS("host, name, admin, admin, admin, 'mysql_native_password', NULL, 'N', 'N'", \
-	     "(SELECT *, iif(role = 'admin', 'Y', 'N') AS admin FROM system.users)")
-static const char users[] = "SELECT json_object('mysql.user', " USERS ")";
 
 static void put_rows(struct schema_rows *r, struct slice result)
 {
@@ -100,15 +94,6 @@ void schema_locks(struct schema_rows *r)
 	static const struct ast request = {.kind = AST_TABLE,
 					   .at = RESULTS_LOCKS,
 					   .text = {(const uint8_t *)query, sizeof query - 1}};
-
-	put_queried(r, &request);
-}
-
-void schema_users(struct schema_rows *r)
-{
-	static const struct ast request = {.kind = AST_TABLE,
-					   .at = RESULTS_USERS,
-					   .text = {(const uint8_t *)users, sizeof users - 1}};
 
 	put_queried(r, &request);
 }

@@ -2,7 +2,6 @@
 #include "agent/planner/ddl/database.h"
 #include "agent/planner/show/schema.h"
 #include "common/mysql/zone.h"
-#include "common/proto/privileges.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -242,40 +241,4 @@ void schema_status(struct schema_rows *r)
 	put_status(r, "Threads_connected", counted.connections);
 	put_status(r, "Threads_running", counted.running);
 	put_status(r, "Uptime", counted.uptime_s);
-}
-
-/* 'name'@'host' of name@host */
-static void put_grantee(struct schema_rows *r)
-{
-	const struct plan_session *s = r->m->c->session;
-	const char *user = s->account ? s->account : s->user, *at = strrchr(user, '@');
-	struct buf text;
-
-	buf_init(&text, 1024);
-	buf_printf(&text, "'%.*s'@'%s'", (int)(at ? (size_t)(at - user) : strlen(user)), user,
-		   at ? at + 1 : "%");
-	schema_text(r, buf_slice(&text));
-	buf_done(&text);
-}
-
-void schema_privileges(struct schema_rows *r)
-{
-	static const char *const names[] = {
-		"SELECT",      "INSERT",      "UPDATE",	   "DELETE", "CREATE",
-		"DROP",	       "REFERENCES",  "INDEX",	   "ALTER",  "SHOW DATABASES",
-		"LOCK TABLES", "CREATE VIEW", "SHOW VIEW", "TRIGGER"};
-
-	uint32_t denied = plan_denied(r->m->c->session, "*");
-
-	r->m->d->uncacheable = true;
-	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-		uint32_t named = privileges_named(names[i]);
-		if (denied & (named ? named : PRIVILEGE_SELECT))
-			continue;
-		schema_row(r);
-		put_grantee(r);
-		schema_word(r, "def");
-		schema_word(r, names[i]);
-		schema_word(r, "NO");
-	}
 }

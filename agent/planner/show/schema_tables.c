@@ -65,9 +65,13 @@ static const char *row_format(const struct schema_rows *r, const struct my_table
 static void put_options(struct schema_rows *r, const struct my_table *t)
 {
 	char text[512];
-bool in_name = true;
+	bool in_name = true;
 
-	snprintf(text, sizeof text, "%.*s%s", (int)t->options.n, t->options.n ? (const char *)t->options.p : "", !t->partitions.n ? "" : t->options.n ? " partitioned" : "partitioned");
+	snprintf(text, sizeof text, "%.*s%s", (int)t->options.n,
+		 t->options.n ? (const char *)t->options.p : "",
+		 !t->partitions.n ? ""
+		 : t->options.n	  ? " partitioned"
+				  : "partitioned");
 	for (char *c = text; *c && schema_is_compat(r->m); c++) {
 		in_name = *c == ' ' || (in_name && *c != '=');
 		if (in_name)
@@ -143,37 +147,40 @@ void schema_partitions(struct schema_rows *r, const struct catalog_table *t)
 
 void schema_expression(struct schema_rows *r, struct slice expression)
 {
-struct buf text;
+	struct buf text;
 
-if (!expression.p) {
-schema_skip(r, 1);
-} else if (schema_next(r)) {
-buf_init(&text, TEXT_MAX);
-my_expression_show(expression, schema_is_compat(r->m) ? MY_FORM_MYSQL : 0, &text);
-emit_text(r->m, buf_slice(&text));
-buf_done(&text);
-}
+	if (!expression.p) {
+		schema_skip(r, 1);
+	} else if (schema_next(r)) {
+		buf_init(&text, TEXT_MAX);
+		my_expression_show(expression, schema_is_compat(r->m) ? MY_FORM_MYSQL : 0, &text);
+		emit_text(r->m, buf_slice(&text));
+		buf_done(&text);
+	}
 }
 
 static bool has_default(const struct my_column *c)
 {
-return c->flags & MY_HAS_DEFAULT && c->value.p;
+	return c->flags & MY_HAS_DEFAULT && c->value.p;
 }
 
 static void put_default(struct schema_rows *r, const struct my_column *c)
 {
-struct buf text;
+	struct buf text;
 
-if (!has_default(c)) {
-schema_skip(r, 1);
-return;
-}
-buf_init(&text, TEXT_MAX);
-if (schema_is_compat(r->m)) my_default_show(c, &text);
-else if (c->flags & MY_DEFAULT_IS_SQL || my_type_number(c->type) || my_default_is_hex(c)) my_default_print(c, &text);
-else buf_append(&text, c->value.p, c->value.n);
-schema_text(r, text.len ? buf_slice(&text) : slice_str(""));
-buf_done(&text);
+	if (!has_default(c)) {
+		schema_skip(r, 1);
+		return;
+	}
+	buf_init(&text, TEXT_MAX);
+	if (schema_is_compat(r->m))
+		my_default_show(c, &text);
+	else if (c->flags & MY_DEFAULT_IS_SQL || my_type_number(c->type) || my_default_is_hex(c))
+		my_default_print(c, &text);
+	else
+		buf_append(&text, c->value.p, c->value.n);
+	schema_text(r, text.len ? buf_slice(&text) : slice_str(""));
+	buf_done(&text);
 }
 
 /* In characters and in bytes. */
@@ -183,7 +190,8 @@ static void put_lengths(struct schema_rows *r, struct my_type t)
 	bool large = t.base >= MY_TINYTEXT && t.base <= MY_LONGTEXT;
 	uint64_t n = t.length;
 
-	if ((!my_type_text(t) && !my_type_binary(t)) || t.base == MY_JSON || (t.base == MY_GEOMETRY && schema_is_compat(r->m))) {
+	if ((!my_type_text(t) && !my_type_binary(t)) || t.base == MY_JSON ||
+	    (t.base == MY_GEOMETRY && schema_is_compat(r->m))) {
 		schema_skip(r, 2);
 		return;
 	}
@@ -248,29 +256,43 @@ void schema_type(struct schema_rows *r, struct my_type t)
 
 static void put_extra(struct schema_rows *r, const struct my_column *c)
 {
-static const struct form { const char *generated, *now, *no_fraction, *comma; } forms[] = {{"", "current_timestamp", "()", ","}, {" DEFAULT_GENERATED", "CURRENT_TIMESTAMP", "", ""}};
-const struct form *form = &forms[schema_is_compat(r->m)];
-struct buf text; /* each part follows a space */
+	static const struct form {
+		const char *generated, *now, *no_fraction, *comma;
+	} forms[] = {{"", "current_timestamp", "()", ","},
+		     {" DEFAULT_GENERATED", "CURRENT_TIMESTAMP", "", ""}};
+	const struct form *form = &forms[schema_is_compat(r->m)];
+	struct buf text; /* each part follows a space */
 
-buf_init(&text, TEXT_MAX);
-if (has_default(c) && my_default_is_generated(c)) buf_put_text(&text, form->generated);
-if (c->flags & MY_AUTO_INCREMENT) buf_put_text(&text, " auto_increment");
-else if (c->flags & MY_NOW_ON_UPDATE && c->type.scale) buf_printf(&text, " on update %s(%u)", form->now, c->type.scale);
-else if (c->flags & MY_NOW_ON_UPDATE) buf_printf(&text, " on update %s%s", form->now, form->no_fraction);
-else if (c->generated.p) buf_printf(&text, " %s GENERATED", c->flags & MY_STORED ? "STORED" : "VIRTUAL");
-if (c->flags & MY_INVISIBLE) buf_printf(&text, "%s INVISIBLE", text.len ? form->comma : "");
-schema_word(r, text.len ? buf_str(&text) + 1 : "");
-buf_done(&text);
+	buf_init(&text, TEXT_MAX);
+	if (has_default(c) && my_default_is_generated(c))
+		buf_put_text(&text, form->generated);
+	if (c->flags & MY_AUTO_INCREMENT)
+		buf_put_text(&text, " auto_increment");
+	else if (c->flags & MY_NOW_ON_UPDATE && c->type.scale)
+		buf_printf(&text, " on update %s(%u)", form->now, c->type.scale);
+	else if (c->flags & MY_NOW_ON_UPDATE)
+		buf_printf(&text, " on update %s%s", form->now, form->no_fraction);
+	else if (c->generated.p)
+		buf_printf(&text, " %s GENERATED", c->flags & MY_STORED ? "STORED" : "VIRTUAL");
+	if (c->flags & MY_INVISIBLE)
+		buf_printf(&text, "%s INVISIBLE", text.len ? form->comma : "");
+	schema_word(r, text.len ? buf_str(&text) + 1 : "");
+	buf_done(&text);
 }
 
 /* Without a primary key, MySQL shows the unique key that takes its place as one. */
 static const char *key_of(const struct schema_rows *r, const struct my_table *t, uint32_t column)
 {
-const struct my_key *key = schema_is_compat(r->m) ? my_table_clustered(t) : NULL;
-uint32_t flags = t->columns[column].flags;
+	const struct my_key *key = schema_is_compat(r->m) ? my_table_clustered(t) : NULL;
+	uint32_t flags = t->columns[column].flags;
 
-for (uint32_t i = 0; key && i < key->parts_n; i++) if (key->parts[i].column == column) return "PRI";
-return flags & MY_IN_PRIMARY ? "PRI" : flags & MY_ALONE_UNIQUE ? "UNI" : flags & MY_FIRST_IN_KEY ? "MUL" : "";
+	for (uint32_t i = 0; key && i < key->parts_n; i++)
+		if (key->parts[i].column == column)
+			return "PRI";
+	return flags & MY_IN_PRIMARY	 ? "PRI"
+	       : flags & MY_ALONE_UNIQUE ? "UNI"
+	       : flags & MY_FIRST_IN_KEY ? "MUL"
+					 : "";
 }
 
 void schema_columns(struct schema_rows *r, const struct catalog_table *t)
@@ -292,10 +314,14 @@ void schema_columns(struct schema_rows *r, const struct catalog_table *t)
 		schema_type(r, c->type);
 		schema_word(r, key_of(r, &t->table, i));
 		put_extra(r, c);
-		schema_word(r, "select,insert,update,references");
+		schema_column_privileges(r, t->table.name);
 		schema_text(r, c->comment.n ? c->comment : slice_str(""));
 		schema_word(r, c->generated.p ? "ALWAYS" : "NEVER");
-		if (c->generated.p) schema_expression(r, c->generated); else schema_word(r, schema_is_compat(r->m) ? "" : NULL);
-if (c->type.has_srid) schema_number(r, c->type.srid);
+		if (c->generated.p)
+			schema_expression(r, c->generated);
+		else
+			schema_word(r, schema_is_compat(r->m) ? "" : NULL);
+		if (c->type.has_srid)
+			schema_number(r, c->type.srid);
 	}
 }

@@ -1,6 +1,8 @@
 /* SHOW of what information_schema does not list: lists that are always the same. */
 #include "agent/planner/show/show.h"
 
+#include "agent/planner/show/schema.h"
+
 struct fixed {
 	enum word words[6];
 	const char *sql;
@@ -8,7 +10,6 @@ struct fixed {
 
 static const struct fixed lists[] = {
 	{{W_OPEN}, "SELECT '' AS `Database`,'' AS `Table`,0 AS In_use,0 AS Name_locked WHERE 0"},
-	{{W_PRIVILEGES}, "SELECT '' AS Privilege,'' AS Context,'' AS Comment WHERE 0"},
 	{{W_PROFILES}, "SELECT 0 AS Query_ID,0 AS Duration,'' AS Query WHERE 0"},
 	{{W_PROFILE}, "SELECT '' AS Status,0 AS Duration WHERE 0"},
 	{{W_MASTER, W_SLAVE, W_REPLICA, W_REPLICAS, W_BINARY, W_RELAYLOG},
@@ -20,6 +21,10 @@ static const struct fixed lists[] = {
 
 void show_server(struct emit *m, const struct ast *x)
 {
+	if (x->word == W_PRIVILEGES) {
+		schema_show_privileges(m);
+		return;
+	}
 	if (x->word == W_PROCESSLIST) {
 		m->d->kind = PLAN_PROCESSES;
 		m->d->full = x->flags & AST_F_FULL;

@@ -352,7 +352,7 @@ static bool take_command(struct copy *t)
 	struct command c;
 
 	if (!lexeme_in(&t->tok,
-		       "CREATE ALTER DROP GRANT REVOKE CLUSTER SHOW SELECT WITH RETRY DISCARD"))
+		       "CREATE ALTER DROP GRANT REVOKE CLUSTER SET SHOW SELECT WITH RETRY DISCARD"))
 		return false;
 	for (; !ends(&at); take(&at))
 		to = at.tok.text.p + at.tok.text.n;
@@ -360,10 +360,14 @@ static bool take_command(struct copy *t)
 	int rc = at.rc ? 0 : command_parse(text, &c, t->e);
 	if (rc == 0 && (at.rc || c.verb == COMMAND_NONE))
 		return false;
-	if (rc == 0 && c.has_privileges && c.bare && t->c->database[0])
-		rc = err_set(
-			t->e, ERR_UNSUPPORTED,
-			"privileges are granted on whole databases: write ON name.* or ON *.*");
+	/* ON name and ON * are in the current database. */
+	if (c.has_privileges && c.bare && t->c->database[0]) {
+		buf_append(&t->d->sql, text.p, c.place_at);
+		buf_put_quoted(&t->d->sql, '`', slice_str(t->c->database));
+		buf_put_text(&t->d->sql, ".");
+		text = slice_from(text, c.place_at);
+		rc = 0; /* the service parses the new text */
+	}
 	bool reads = lexeme_is(&t->tok, "SHOW") || c.verb == COMMAND_SYSTEM ||
 		     c.verb == COMMAND_CLUSTER_LIST || c.verb == COMMAND_CLUSTER_STATUS;
 	*t = at;

@@ -18,6 +18,7 @@
 #include <ctype.h>
 #include <jansson.h>
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -45,21 +46,6 @@
 #define DROP_GRANTS "DELETE FROM grants WHERE user = ?1"
 #define TOKEN_KEY "INSERT OR IGNORE INTO secrets(name, value) VALUES('tokens', ?1)"
 
-/* The user's role for all namespaces. */
-static bool find_user(struct service *svc, const char *name, enum link_role *ret_role)
-{
-	struct conf_user u;
-	struct login login;
-
-	if (users_login(svc->users, slice_str(name), &login))
-		*ret_role = login.role;
-	else if (users_find(svc->users, name, &u))
-		*ret_role = u.role;
-	else
-		return false;
-	return true;
-}
-
 static bool is_admin(const struct job *job)
 {
 	return job_role(job) == LINK_ROLE_ADMIN || job_role(job) == LINK_ROLE_NODE;
@@ -78,10 +64,10 @@ static bool may(const struct job *job)
 	case COMMAND_KILL_PROXIED:
 		return true;
 	case COMMAND_SHOW_GRANTS:
-		return is_admin(job) || !c->user[0] || strcasecmp(c->user, job_user(job)) == 0;
+		return is_admin(job) || !c->user[0] || strcasecmp(c->user, job_account(job)) == 0;
 	case COMMAND_ALTER_USER:
 		return is_admin(job) || (!c->has_role && !c->password_is_hash &&
-					 strcasecmp(c->user, job_user(job)) == 0);
+					 strcasecmp(c->user, job_account(job)) == 0);
 	default:
 		return is_admin(job);
 	}
@@ -147,7 +133,7 @@ static int check_user(struct job *job, struct err *e)
 	enum link_role role = 0;
 	struct conf_user keyed;
 	struct login login;
-	bool there = find_user(job->service, c->user, &role);
+	bool there = users_role(job->service->users, c->user, &role);
 	bool has_password = users_login(job->service->users, slice_str(c->user), &login);
 
 	if (role == LINK_ROLE_PROXY && c->verb != COMMAND_DROP_USER && c->verb != COMMAND_REVOKE)
@@ -183,7 +169,7 @@ static int check_user(struct job *job, struct err *e)
 		     features_on(job->service->features, FEATURE_PRIVILEGES);
 	if (is_grant(c) && !ahead && strcmp(c->namespace, USERS_EVERYWHERE) != 0 &&
 	    !namespace_list_find(job->service->namespace_list, slice_str(c->namespace), &row) &&
-	    !users_granted(job->service->users, c->user, c->namespace))
+	    !users_granted(job->service->users, c->user, c->place))
 		return namespace_list_missing(slice_str(c->namespace), e);
 	/* Setting a first password does not change the role. */
 	if (c->verb == COMMAND_ALTER_USER && !c->has_role)
@@ -198,6 +184,11 @@ static int check_feature(struct job *job, struct err *e)
 {
 	const struct command *c = job->command;
 
+	if (privileges_table_of(c->place)[0])
+		return service_await_feature(job, FEATURE_APPLICATIONS, "privileges on tables", e);
+	if (strcmp(account_host(c->user), "localhost.localdomain") == 0)
+		return service_await_feature(job, FEATURE_APPLICATIONS, "accounts with this host",
+					     e);
 	if (!c->has_privileges && !strchr(c->user, '@'))
 		return 0;
 	int rc = service_await_feature(job, FEATURE_PRIVILEGES,
@@ -529,6 +520,29 @@ static void flush(struct job *job)
 		service_hooks.route(job);
 }
 
+/* The leader would not know whose password a forwarded SET PASSWORD means, and older ones know only
+ * ALTER USER. false: the job has failed. */
+static bool restate_set_password(struct job *job)
+{
+	struct command *c = job->command;
+	struct value password = value_text(slice_str(c->password));
+	struct buf *body = &job->restated;
+	char sql[ACCOUNT_MAX + 48];
+	struct sql_writer w;
+
+	if (!c->user[0])
+		snprintf(c->user, sizeof c->user, "%s", job_account(job));
+	snprintf(sql, sizeof sql, "ALTER USER '%.*s'@'%s' PASSWORD ?", (int)account_name(c->user).n,
+		 c->user, account_host(c->user));
+	buf_init(body, SQL_REQUEST_BYTES_MAX);
+	sql_request_begin(&w, body, &job->sql, 1);
+	sql_request_add(&w, slice_str(sql), &password, 1);
+	if (buf_ok(body))
+		return true;
+	job_fail(job, ERR_NOMEM, "no memory for the request");
+	return false;
+}
+
 void command_begin(struct job *take_job, struct command *c, const struct sql_statement *s)
 {
 	struct job *job = take_job;
@@ -544,8 +558,10 @@ void command_begin(struct job *take_job, struct command *c, const struct sql_sta
 	*job->command = *c;
 	sodium_memzero(c, sizeof *c);
 	job->group = META_GROUP;
+	if (job->command->sets_password && !restate_set_password(job))
+		return;
 	if (!may(job))
-		job_fail(job, ERR_AUTH, "'%s' is not an admin", job_user(job));
+		job_fail(job, ERR_AUTH, "'%s' is not an admin", job_account(job));
 	else if (job->command->verb == COMMAND_FLUSH)
 		flush(job);
 	else if (job->command->verb == COMMAND_CLUSTER_TRANSFER)

@@ -4,7 +4,9 @@
 #include "agent/members/users.h"
 #include "agent/request/base/service.h"
 #include "agent/sql/command.h"
+#include "common/mysql/condition.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 /* Each statement has the parameters account, namespace, role and stored privileges. */
@@ -26,17 +28,17 @@ struct held {
 
 static bool is_global(const struct command *c)
 {
-	return strcmp(c->namespace, USERS_EVERYWHERE) == 0;
+	return strcmp(c->place, USERS_EVERYWHERE) == 0;
 }
 
-static bool find(struct users *u, const char *account, const char *namespace, struct held *ret)
+static bool find(struct users *u, const char *account, const char *place, struct held *ret)
 {
 	struct conf_user keyed = {0};
 	struct login login;
 
 	*ret = (struct held){.has_password = users_login(u, slice_str(account), &login),
 			     .has_key = users_find(u, account, &keyed),
-			     .set = users_granted(u, account, namespace)};
+			     .set = users_granted(u, account, place)};
 	ret->role = ret->has_password ? login.role : keyed.role;
 	return ret->has_password || ret->has_key;
 }
@@ -105,7 +107,7 @@ int grants_as_roles(const struct job *job)
 		return ERR_UNSUPPORTED;
 	if (!c->has_privileges)
 		return 0;
-	bool known = find(job->service->users, c->user, c->namespace, &h);
+	bool known = find(job->service->users, c->user, c->place, &h);
 	uint32_t before = is_global(c) ? roles_privileges(h.role) : h.set;
 	if (known && c->verb == COMMAND_GRANT && !(c->privileges & PRIVILEGES_WRITER & ~before))
 		return 1;
@@ -121,11 +123,16 @@ static int check(const struct job *job, const struct held *old, const struct hel
 	const struct command *c = job->command;
 	bool revokes = c->verb == COMMAND_REVOKE && c->has_privileges;
 
+	if (revokes && privileges_table_of(c->place)[0] && old->set == next->set)
+		return my_refuse(e, 1147, "42000",
+				 "There is no such grant defined for user '%s' on table '%s'; SHOW "
+				 "GRANTS FOR lists the user's grants",
+				 c->user, c->place);
 	if (revokes && !is_global(c) && !old->set)
 		return err_because(e, ERR_NOT_FOUND, REASON_NO_GRANT, NULL,
 				   "there is no such grant defined for user '%s' on %s.*; "
 				   "SHOW GRANTS FOR lists the user's grants",
-				   c->user, c->namespace);
+				   c->user, c->place);
 	if (revokes && old->role == LINK_ROLE_ADMIN && next->role != old->role && next->set)
 		return err_set(
 			e, ERR_REFUSED,
@@ -149,7 +156,7 @@ static void add(struct job *job, const char *sql, const struct command *c, const
 
 	privileges_store(h->set, stored);
 	/* The last one stands in for the row that a user of agent.ini does not have. */
-	struct value v[] = {value_text(slice_str(c->user)), value_text(slice_str(c->namespace)),
+	struct value v[] = {value_text(slice_str(c->user)), value_text(slice_str(c->place)),
 			    value_text(slice_str(role)), value_text(slice_str(stored)),
 			    value_text(slice_str(h->has_password ? "" : role))};
 	job_add(job, sql, v);
@@ -160,7 +167,7 @@ int grants_write(struct job *job, struct err *e)
 	struct command c = *job->command;
 	struct held old;
 
-	find(job->service->users, c.user, c.namespace, &old);
+	find(job->service->users, c.user, c.place, &old);
 	/* grants_as_roles() has accepted the statement. */
 	if (c.has_privileges && !features_on(job->service->features, FEATURE_PRIVILEGES)) {
 		rounded(&c, 0, &c.role);
@@ -185,17 +192,12 @@ struct listing {
 	uint64_t rows_n;
 };
 
-static void put_grant(void *ctx, const char *namespace, uint32_t set)
+static void put_grant(struct listing *l, const char *place, uint32_t set)
 {
-	struct listing *l = ctx;
-
 	buf_clear(&l->line);
 	buf_printf(&l->line, "GRANT ");
-	privileges_print(set, ", ", &l->line);
-	if (strcmp(namespace, USERS_EVERYWHERE) == 0)
-		buf_printf(&l->line, " ON *.* TO ");
-	else
-		buf_printf(&l->line, " ON `%s`.* TO ", namespace);
+	privileges_print_grant(set, place, &l->line);
+	buf_printf(&l->line, " TO ");
 	buf_put_quoted(&l->line, '`', account_name(l->account));
 	buf_printf(&l->line, "@`%s`", account_host(l->account));
 	struct value v = value_text(buf_slice(&l->line));
@@ -206,7 +208,7 @@ static void put_grant(void *ctx, const char *namespace, uint32_t set)
 int grants_show(struct job *job, struct err *e)
 {
 	const char *named = job->command->user;
-	struct listing l = {.account = named[0] ? named : job_user(job),
+	struct listing l = {.account = named[0] ? named : job_account(job),
 			    .results = &job->request.results};
 	struct users *u = job->service->users;
 	struct slice name = account_name(l.account);
@@ -224,12 +226,15 @@ int grants_show(struct job *job, struct err *e)
 	sql_rows_begin(&w, l.results, 1);
 	sql_rows_column(&w, buf_str(&l.line), "TEXT");
 	/* An anonymous client has a role, but no account. */
-	put_grant(&l, USERS_EVERYWHERE,
-		  roles_privileges(named[0] ? h.role : job_role(job)) | h.set);
-	users_each_grant(u, l.account, put_grant, &l);
+	size_t n;
+	struct grant *all =
+		users_list_grants(u, l.account, named[0] ? h.role : job_role(job), false, &n);
+	for (size_t i = 0; i < n; i++)
+		put_grant(&l, all[i].place, all[i].set);
 	sql_rows_end(&w, l.rows_n, false);
 	job->request.results_n = 1;
-	bool ok = buf_ok(&l.line);
+	bool ok = all && buf_ok(&l.line);
+	free(all);
 	buf_done(&l.line);
 	return ok ? 0 : err_set(e, ERR_NOMEM, "no memory for the response");
 }

@@ -32,7 +32,7 @@ static void put_grant(const struct command *c, struct buf *text)
 		privileges_print(c->privileges, ", ", text);
 	else
 		buf_printf(text, "%s", grants ? roles_name(c->role) : "all privileges");
-	buf_printf(text, " on %s %s '%s'", c->revokes_everything ? "every namespace" : c->namespace,
+	buf_printf(text, " on %s %s '%s'", c->revokes_everything ? "every namespace" : c->place,
 		   grants ? "to" : "from", c->user);
 }
 

@@ -76,7 +76,7 @@ static bool may(const struct job *job, const struct namespace_statement *s)
 		s->verb == NAMESPACE_CREATE ? PRIVILEGE_CREATE_NAMESPACE : PRIVILEGE_DROP_NAMESPACE;
 
 	return s->verb == NAMESPACE_SHOW ||
-	       local_privileges(job->service, job_user(job), slice_str(s->name), job_role(job)) &
+	       local_privileges(job->service, job_account(job), slice_str(s->name), job_role(job)) &
 		       needed;
 }
 

@@ -28,6 +28,7 @@ struct sessions;
 struct local_request {
 	const char *user; /* the account (common/proto/account.h); borrowed until `done` is called,
 			     like the body */
+	const char *definer; /* NULL, or the account whose grants and `role` apply instead */
 	enum link_role role; /* ADMIN, WRITER or READER */
 	struct slice body;   /* an encoded sql_request */
 	uint32_t timeout_ms; /* 0: the node's default */
@@ -52,6 +53,7 @@ struct local_request {
 	/* The protocol has checked the privileges for these statements, which are its own or a
 	 * translation that does more than the client's statement. */
 	bool authorized;
+	bool checked;	     /* the same for a query, whose tables may still have to be resolved */
 	bool defines_shards; /* it is sent by agent/request/per_user/define.h */
 	/* NULL, or set to true by any thread when the answer is no longer wanted: the request then
 	 * ends at once on this node. */

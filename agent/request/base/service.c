@@ -12,6 +12,8 @@
 
 struct slice job_body(const struct job *job)
 {
+	if (job->restated.len)
+		return buf_slice(&job->restated);
 	return job->local ? job->local->body : rpc_call_body(job->call);
 }
 
@@ -25,9 +27,49 @@ const char *job_user(const struct job *job)
 	return job->local ? job->local->user : rpc_call_peer(job->call)->name;
 }
 
+const char *job_account(const struct job *job)
+{
+	return job->local && job->local->definer ? job->local->definer : job_user(job);
+}
+
+struct slice job_namespace(const struct job *job)
+{
+	if (job->unplaced && !job_is_checked(job))
+		return slice_str(USERS_EVERYWHERE);
+	return job->sql.namespace.n ? job->sql.namespace : slice_str("main");
+}
+
 uint32_t job_privileges(const struct job *job)
 {
-	return local_privileges(job->service, job_user(job), job->sql.namespace, job_role(job));
+	return users_privileges(job->service->users, job_account(job), job_namespace(job),
+				job_role(job));
+}
+
+uint32_t job_privileges_within(const struct job *job)
+{
+	return users_privileges_within(job->service->users, job_account(job), job_namespace(job),
+				       job_role(job));
+}
+
+bool job_is_checked(const struct job *job)
+{
+	return job->local && (job->local->authorized || job->local->checked);
+}
+
+void job_put_grants(struct job *job)
+{
+	struct service *svc = job->service;
+
+	if (job_role(job) == LINK_ROLE_NODE)
+		return;
+	job->sql.lacks = features_on(svc->features, FEATURE_APPLICATIONS)
+				 ? PRIVILEGES_WRITER & ~job_privileges(job)
+				 : 0;
+	buf_clear(&job->table_grants);
+	if (job->sql.lacks & PRIVILEGES_OF_TABLE)
+		users_put_table_grants(svc->users, job_account(job), job_namespace(job),
+				       &job->table_grants);
+	job->sql.table_grants = buf_slice(&job->table_grants);
 }
 
 void job_fail_finally(struct job *job, int status, const char *text)
@@ -41,7 +83,7 @@ void job_fail_finally(struct job *job, int status, const char *text)
 bool service_may_write(const struct job *job)
 {
 	/* namespaces_run() has checked CREATE and DROP NAMESPACE. */
-	return job->change.create_or_drop || job_privileges(job) & PRIVILEGES_WRITING;
+	return job->change.create_or_drop || job_privileges_within(job) & PRIVILEGES_WRITING;
 }
 
 void service_resolve(struct job *take_job, void (*again)(struct job *take_job))

@@ -178,8 +178,18 @@ struct system_asker {
 struct slice job_body(const struct job *job);
 enum link_role job_role(const struct job *job);
 const char *job_user(const struct job *job); /* the account (common/proto/account.h) */
-/* Those of the user in the namespace of job->sql (common/proto/privileges.h). */
+/* The account whose privileges apply: the user's, or that of a routine's definer. */
+const char *job_account(const struct job *job);
+/* That of job->sql. It is USERS_EVERYWHERE if another node may have to find it out. */
+struct slice job_namespace(const struct job *job);
+/* Those of that account in that namespace (common/proto/privileges.h), and with those on any of its
+ * tables. */
 uint32_t job_privileges(const struct job *job);
+uint32_t job_privileges_within(const struct job *job);
+/* Whether the protocol has checked the privileges for the statements. */
+bool job_is_checked(const struct job *job);
+/* Sets sql.lacks and sql.table_grants, unless another node has. */
+void job_put_grants(struct job *job);
 /* Like job_fail, but never forwards the request to another node (forward.h). */
 void job_fail_finally(struct job *job, int status, const char *text);
 

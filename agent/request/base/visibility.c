@@ -32,7 +32,7 @@ bool visibility_namespace(const struct visibility *s, struct slice name)
 	enum link_role role;
 
 	return visibility_role(s, &role) &&
-	       users_privileges(s->service->users, s->user, name, role) & PRIVILEGE_SELECT;
+	       users_privileges_within(s->service->users, s->user, name, role) & PRIVILEGE_SELECT;
 }
 
 bool visibility_table(const struct visibility *s, uint32_t group, struct slice table)
@@ -49,13 +49,17 @@ bool visibility_table(const struct visibility *s, uint32_t group, struct slice t
 struct looking {
 	const struct visibility *visibility;
 	uint32_t group;
+	bool whole; /* the user may read all tables of the namespace; otherwise those of: */
+	struct buf table_grants;
 };
 
 static bool sees_table(void *ctx, struct slice name)
 {
 	const struct looking *l = ctx;
 
-	return visibility_table(l->visibility, l->group, name);
+	return visibility_table(l->visibility, l->group, name) &&
+	       (l->whole ||
+		privileges_on_table(buf_slice(&l->table_grants), name) & PRIVILEGE_SELECT);
 }
 
 static bool hides_table(void *ctx, struct slice name)
@@ -66,9 +70,11 @@ static bool hides_table(void *ctx, struct slice name)
 static enum filter_outcome sees_text(void *ctx, struct slice sql, struct buf *own,
 				     struct slice *ret_sql)
 {
+	const struct looking *l = ctx;
+
 	(void)own;
 	*ret_sql = sql;
-	return private_named(sql, hides_table, ctx) || temporary_is_defined(sql) ||
+	return !l->whole || private_named(sql, hides_table, ctx) || temporary_is_defined(sql) ||
 			       private_temporary(sql, NULL)
 		       ? FILTER_NOTHING
 		       : FILTER_WHOLE;
@@ -85,21 +91,26 @@ static uint64_t other_name(void *ctx, uint64_t client)
 	return name ? name : 1;
 }
 
-static bool sees_namespace(const struct visibility *s, uint32_t group, uint64_t id)
+/* Finds what the user may read in the namespace. false: nothing. */
+static bool find_privileges(struct looking *l, enum link_role role, uint64_t id)
 {
+	const struct visibility *s = l->visibility;
+	struct users *users = s->service->users;
 	char name[SQL_NAMESPACE_MAX];
 
-	if (group == META_GROUP)
-		return true;
 	/* A dropped namespace has no grants any more. */
 	if (!namespace_list_name(s->service->namespace_list, id, name, sizeof name))
 		name[0] = 0;
-	return visibility_namespace(s, slice_str(name));
+	l->whole = l->group == META_GROUP ||
+		   users_privileges(users, s->user, slice_str(name), role) & PRIVILEGE_SELECT;
+	if (!l->whole)
+		users_put_table_grants(users, s->user, slice_str(name), &l->table_grants);
+	return l->whole || l->table_grants.len;
 }
 
 /* Rewrites the entry if the user may see only a part of it; it is empty if nothing is left. */
-static int look(const struct visibility *s, uint32_t group, struct log_entry *entry,
-		struct buf *scratch, struct err *e)
+static int look(const struct visibility *s, enum link_role role, uint32_t group,
+		struct log_entry *entry, struct buf *scratch, struct err *e)
 {
 	struct looking l = {.visibility = s, .group = group};
 	const struct filter_rule rule = {
@@ -113,8 +124,10 @@ static int look(const struct visibility *s, uint32_t group, struct log_entry *en
 			       (unsigned long long)entry->index);
 	if (head.form != RECORD_FORM_BATCH)
 		return 0;
-	if (sees_namespace(s, group, head.namespace))
+	buf_init(&l.table_grants, SQL_REQUEST_BYTES_MAX);
+	if (find_privileges(&l, role, head.namespace))
 		rc = filter_by_rule(&rule, entry->payload, scratch, &outcome, e);
+	buf_done(&l.table_grants);
 	if (rc == 0)
 		entry->payload = outcome == FILTER_NOTHING ? slice_of("", 0) : buf_slice(scratch);
 	return rc;
@@ -158,5 +171,5 @@ int visibility_entry(const struct visibility *s, uint32_t group, struct log_entr
 	}
 	if (role == LINK_ROLE_ADMIN && group == META_GROUP)
 		return mask_secrets(entry, scratch, e);
-	return visibility_all(role) ? 0 : look(s, group, entry, scratch, e);
+	return visibility_all(role) ? 0 : look(s, role, group, entry, scratch, e);
 }

@@ -3,7 +3,8 @@
  *
  *   - Admins and nodes see everything: a replica holds all data that pass its filters, and applies
  *     these same rules to its own users.
- *   - Other users see the namespaces in which they have the privilege SELECT.
+ *   - Other users see the namespaces in which they have the privilege SELECT. With SELECT on
+ *     single tables they see the rows of those, and no schema changes.
  *   - There they see the tables without an @ in their names. Of the tables kept per user
  *     (per_user/route.h) they see the definition `notes@` and their own, `notes@alice`. They see no
  *     temporary tables of MySQL sessions.
@@ -42,7 +43,7 @@ struct visibility {
  * the user was dropped or has another password or role, and must log in again. */
 bool visibility_role(const struct visibility *s, enum link_role *ret_role);
 bool visibility_all(enum link_role role);
-bool visibility_namespace(const struct visibility *s, struct slice name);
+bool visibility_namespace(const struct visibility *s, struct slice name); /* or a part of it */
 bool visibility_table(const struct visibility *s, uint32_t group, struct slice table);
 
 /* Reduces the entry to what the user may see: its payload is unchanged, rewritten in *scratch, or

@@ -84,11 +84,12 @@ static bool is_readable(const struct backlog *b, uint64_t index)
 
 /* --- the branch --- */
 
-static uint32_t privileges_of(const struct store_request *r, struct slice user)
+static uint32_t privileges_of(const struct store_request *r, struct slice user,
+			      const struct slice *table)
 {
 	const struct backlog *b = r->owner;
 
-	return conflict_requests_privileges(b->svc, user, slice_str(b->file.name));
+	return conflict_requests_privileges(b->svc, user, slice_str(b->file.name), table);
 }
 
 static int rebase(struct backlog *b, const char *dir, struct err *e)
@@ -248,7 +249,8 @@ static enum branch_outcome run(struct backlog *b, struct job *job, bool may_writ
 		.head = {.number = b->last + 1,
 			 .flags = job->offline.forwarded ? QUEUED_FORWARDED : 0,
 			 .privileges = job_privileges(job),
-			 .user = slice_str(job_user(job))}};
+			 .table_grants = job->sql.table_grants,
+			 .user = slice_str(job_account(job))}};
 	uint64_t defined = store_defined(shard_store(shard_of(b)), b->file.ns);
 
 	job->index = b->index;

@@ -16,45 +16,34 @@
 
 #define PAGE_BYTES_MAX (64u << 20)
 
-static bool find_account(struct service *svc, struct slice user, char ret_name[ACCOUNT_MAX],
-			 enum link_role *ret_role)
-{
-	struct conf_user keyed;
-	struct login login;
-
-	slice_copy(user, ret_name, ACCOUNT_MAX);
-	if (users_login(svc->users, user, &login))
-		*ret_role = login.role;
-	else if (users_find(svc->users, ret_name, &keyed))
-		*ret_role = keyed.role;
-	else
-		return false;
-	return true;
-}
-
 bool conflict_requests_has_account(struct service *svc, struct slice user)
 {
 	char name[ACCOUNT_MAX];
 	enum link_role role;
 
-	return find_account(svc, user, name, &role);
+	slice_copy(user, name, sizeof name);
+	return users_role(svc->users, name, &role);
 }
 
 uint32_t conflict_requests_privileges(struct service *svc, struct slice user,
-				      struct slice namespace)
+				      struct slice namespace, const struct slice *table)
 {
 	char name[ACCOUNT_MAX];
 	enum link_role role;
 
-	return find_account(svc, user, name, &role) ? local_privileges(svc, name, namespace, role)
-						    : 0;
+	slice_copy(user, name, sizeof name);
+	if (!users_role(svc->users, name, &role))
+		return 0;
+	return table ? users_table_privileges(svc->users, name, namespace, *table, role)
+		     : users_privileges_within(svc->users, name, namespace, role);
 }
 
-static uint32_t privileges_of(const struct store_request *r, struct slice user)
+static uint32_t privileges_of(const struct store_request *r, struct slice user,
+			      const struct slice *table)
 {
 	const struct job *job = r->owner;
 
-	return conflict_requests_privileges(job->service, user, job->sql.namespace);
+	return conflict_requests_privileges(job->service, user, job_namespace(job), table);
 }
 
 static bool rewrite(struct job *job, const struct conflict_statement *c)

@@ -19,9 +19,9 @@
 void conflict_requests_begin(struct job *take_job, const struct conflict_statement *c);
 
 bool conflict_requests_has_account(struct service *svc, struct slice user);
-/* What the account may do in the namespace; 0 if there is none. */
+/* What the account may do in the table, or with NULL in any; 0 if there is no such account. */
 uint32_t conflict_requests_privileges(struct service *svc, struct slice user,
-				      struct slice namespace);
+				      struct slice namespace, const struct slice *table);
 
 /* Arrays of objects; NULL: a namespace could not be read. */
 json_t *conflict_requests_list(struct service *svc, const struct system_asker *who);

@@ -628,7 +628,7 @@ void per_user_route(struct job *job)
 	job->asked = job->sql;
 	if (!service_find(job, job->sql.namespace, per_user_route, &row))
 		return;
-	if (!is_exempt(job) && may_matter(job, &row) && job_privileges(job) &&
+	if (!is_exempt(job) && may_matter(job, &row) && job_privileges_within(job) &&
 	    per_user_admit(job, &row))
 		begin(job, false);
 	else

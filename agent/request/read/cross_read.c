@@ -23,7 +23,8 @@ static int resolve(const struct job *job, struct attached *a, struct err *e)
 			return err_set(e, ERR_PROTOCOL, "the SQL request names no snapshot");
 		if (!local_namespace(job->service, name, &a->ns[i], &group))
 			return namespace_list_missing(name, e);
-		if (!(local_privileges(job->service, job_user(job), name, job_role(job)) &
+		if (!job_is_checked(job) &&
+		    !(local_privileges(job->service, job_account(job), name, job_role(job)) &
 		      PRIVILEGE_SELECT))
 			return my_refuse(e, 1142, "42000",
 					 "SELECT command denied to user '%s' for "

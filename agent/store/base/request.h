@@ -3,6 +3,7 @@
 #define DROVER_AGENT_STORE_BASE_REQUEST_H
 
 #include "common/presence.h"
+#include "common/proto/permission.h"
 #include "common/proto/sql.h"
 
 #include <stdatomic.h>
@@ -28,8 +29,12 @@ struct store_request {
 	struct parts *parts;	 /* readers only; NULL: the results are returned whole (parts.h) */
 	bool needs_no_index;	 /* see reader_execute_many() */
 	/* NULL, or the request may be a merge (merge/merge.h), and this returns what a user may do
-	 * in its namespace now. */
-	uint32_t (*privileges_of)(const struct store_request *r, struct slice user);
+	 * now in a table of its namespace, or with NULL in any. */
+	uint32_t (*privileges_of)(const struct store_request *r, struct slice user,
+				  const struct slice *table);
+	/* Finds the privileges of definers in `users`. NULL: none has an account. */
+	permission_lookup *lookup;
+	void *users;
 	/* Out: 0, with `results_n` results (common/proto/sql.h) in `results`, or the error.
 	 * ERR_BUSY: the request did not fit into this entry after the others; put it into the next
 	 * batch. ERR_LOCKED: an open transaction holds rows that it would change (transaction.h);

@@ -28,7 +28,8 @@ struct branch_options {
 	uint64_t ns, queue;
 	uint32_t node;
 	const char *node_name;
-	uint32_t (*privileges_of)(const struct store_request *r, struct slice user);
+	uint32_t (*privileges_of)(const struct store_request *r, struct slice user,
+				  const struct slice *table);
 	void *owner; /* for that function's request */
 };
 
@@ -58,7 +59,7 @@ enum branch_outcome {
 
 struct branch_write {
 	bool allowed;
-	struct queued head; /* number, flags, privileges and user */
+	struct queued head; /* number, flags, privileges, table_grants and user */
 	struct buf *queue;  /* gets the transaction */
 	size_t queue_bytes_max;
 };

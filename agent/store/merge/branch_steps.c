@@ -133,13 +133,15 @@ static uint64_t hash_of(const struct store_request *r)
 
 static void log_read(struct branch_transaction *t, const struct store_request *r)
 {
+	struct sql_request head = *r->sql;
 	struct sql_writer w;
 	struct buf request;
 
 	if (r->status)
 		return;
 	buf_init(&request, READS_BYTES_MAX);
-	sql_request_begin(&w, &request, r->sql, r->sql->statements_n);
+	head.denied = head.lacks = 0; /* it has been checked */
+	sql_request_begin(&w, &request, &head, r->sql->statements_n);
 	buf_append(&request, r->sql->statements.p, r->sql->statements.n);
 	wire_u64(&t->reads, hash_of(r));
 	wire_bytes(&t->reads, buf_slice(&request));

@@ -34,7 +34,7 @@ struct merging {
 	unsigned at_once;  /* transactions under one savepoint */
 	bool any;	   /* this request has merged something */
 	struct slice user; /* whose privileges were looked up last */
-	uint32_t privileges;
+	uint32_t privileges, privileges_within;
 };
 
 static void next_transaction(struct merging *g, struct sender next)
@@ -103,10 +103,17 @@ static int admit(struct merging *g, enum earlier earlier, struct err *e)
 		return resolve_refuse(m, "strict", e, "the namespace has CONFLICTS = 'STRICT' now");
 	if (t->flags & QUEUED_ANONYMOUS)
 		return 0;
-	if (!g->user.p || !slice_eq(g->user, t->user))
-		g->privileges = r->privileges_of(r, g->user = t->user);
+	if (!g->user.p || !slice_eq(g->user, t->user)) {
+		g->user = t->user;
+		g->privileges = r->privileges_of(r, t->user, &(struct slice){0});
+		g->privileges_within = r->privileges_of(r, t->user, NULL);
+	}
 	m->denied = t->privileges & ~g->privileges;
-	if (!(g->privileges & (PRIVILEGES_WRITING | PRIVILEGE_EXECUTE)))
+	for (struct rd grants = rd_of(t->table_grants); rd_ok(&grants) && rd_left(&grants);) {
+		struct slice table = rd_bytes(&grants);
+		m->denied |= (uint32_t)rd_varint(&grants) & ~r->privileges_of(r, t->user, &table);
+	}
+	if (!(g->privileges_within & (PRIVILEGES_WRITING | PRIVILEGE_EXECUTE)))
 		return resolve_refuse(m, "privilege", e, "user '%.*s' may no longer write",
 				      (int)t->user.n, (const char *)t->user.p);
 	return 0;

@@ -17,10 +17,12 @@ void queued_put(struct buf *b, const struct queued *t)
 	wire_varint(&head, t->base_index);
 	wire_u64(&head, t->client);
 	wire_varint(&head, t->sequence);
-	wire_varint(&head, t->flags);
+	wire_varint(&head, t->flags | (t->table_grants.n ? QUEUED_TABLE_GRANTS : 0u));
 	wire_varint(&head, t->privileges);
 	wire_bytes(&head, t->user);
 	wire_bytes(&head, t->answer);
+	if (t->table_grants.n)
+		wire_bytes(&head, t->table_grants);
 
 	wire_varint(b, head.len + t->changes.n);
 	buf_append(b, head.data, head.len);
@@ -47,6 +49,7 @@ bool queued_next(struct rd *r, struct queued *ret_queued)
 	t.privileges = (uint32_t)rd_varint(&body);
 	t.user = rd_bytes(&body);
 	t.answer = rd_bytes(&body);
+	t.table_grants = t.flags & QUEUED_TABLE_GRANTS ? rd_bytes(&body) : slice_str("");
 	t.changes = rd_take(&body, rd_left(&body));
 	r->bad |= !rd_ok(&body);
 	if (rd_ok(r))

@@ -5,6 +5,7 @@
  *   u64     client
  *   varint  sequence, flags, privileges
  *   bytes   user, answer
+ *   bytes   table_grants, only with QUEUED_TABLE_GRANTS
  *           changes, up to the end
  *
  * A change is a u8 operation, a byte string with its heading (empty: that of the previous change),
@@ -22,8 +23,9 @@
 #include "common/proto/value.h"
 
 enum queued_flag {
-	QUEUED_FORWARDED = 1, /* it was sent to the leader before, and may have been executed */
-	QUEUED_ANONYMOUS = 2, /* its user has no account */
+	QUEUED_FORWARDED = 1,	 /* it was sent to the leader before, and may have been executed */
+	QUEUED_ANONYMOUS = 2,	 /* its user has no account */
+	QUEUED_TABLE_GRANTS = 4, /* set by queued_put() */
 };
 
 struct queued {
@@ -33,7 +35,8 @@ struct queued {
 	uint64_t base_us, base_index; /* the replicated state below those: its HLC and log index */
 	uint64_t client, sequence;
 	uint32_t flags;
-	uint32_t privileges; /* that the replica knew its user to have */
+	uint32_t privileges;	   /* that the replica knew its user to have */
+	struct slice table_grants; /* likewise, as in struct sql_request */
 	struct slice user;
 	struct slice answer; /* as in record.h's END */
 	struct slice changes;

@@ -39,7 +39,7 @@ struct resolver {
 	/* The current transaction. The caller sets the first three. */
 	const struct queued *t;
 	uint64_t time_us;
-	uint32_t denied; /* privileges that its user has lost */
+	uint32_t denied; /* privileges that its user has lost on some table */
 	struct conform conform;
 	struct buf checks, key;
 	/* Why it conflicts, at which of its changes, and the row that was in the way, as JSON. */

@@ -61,7 +61,8 @@ int nested_run(void *namespace, struct statement *st, struct nested_write *ret, 
 		code = connection_error(c, e);
 		ret->recoverable = code == ERR_SQL && undo(ns, st, &mark, ret->result);
 	}
-	ret->changed = tally_changes(&k->tally, st->is_insert, c->request ? c->request->flags : 0);
+	ret->changed =
+		tally_changes(&k->tally, st->is_insert, c->request ? c->request->sql->flags : 0);
 	ret->first_id = k->tally.first_id;
 	if (k->mode == CAPTURE_NAMES) { /* which counts no rows */
 		ret->changed = sqlite3_changes64(c->db);

@@ -16,10 +16,12 @@
 #include "agent/store/schema/automerge.h"
 #include "agent/store/schema/conform.h"
 #include "agent/store/schema/gate.h"
+#include "agent/store/schema/table_needs.h"
 #include "agent/store/sqlite/meter.h"
 #include "agent/store/sqlite/needs.h"
 #include "agent/store/sqlite/own_sql.h"
 #include "agent/store/sqlite/prefetch.h"
+#include "agent/store/sqlite/require.h"
 #include "common/clock.h"
 #include "common/mysql/temporary.h"
 #include "common/proto/legacy.h"
@@ -399,7 +401,7 @@ int run_prepared(struct run *run, struct statement *st, const struct sql_stateme
 	run->params = q->params;
 	if (run->ns && q->descriptor.traits & TRAIT_BULK)
 		connection_limit(run->c, 0);
-	if (run->r->sql->denied && (code = needs_check(st, run->r->sql->denied, e)))
+	if ((code = table_needs_check(run->c, st, run->r, e)))
 		return code;
 	if (run->ns && run->ns->store->offline_node && (code = run_hooks.branch_admit(run, st, e)))
 		return code;
@@ -588,11 +590,10 @@ int run_request(struct run *run)
 	uint64_t began_us = clock_mono_us();
 	uint32_t own_ms_max = run->c->statement_ms_max;
 	bool internal = run->c->internal;
-	const struct sql_request *outer = run->c->request;
 	if (r->sql->limit_ms && r->sql->limit_ms < own_ms_max)
 		run->c->statement_ms_max = r->sql->limit_ms;
+	const struct store_request *outer = require_for(run->c, r);
 	run->c->stop = r->stop;
-	run->c->request = r->sql;
 	run->c->internal = false;
 	sqlite3_set_last_insert_rowid(run->c->db, 0);
 	r->statement = 0;
@@ -633,8 +634,8 @@ int run_request(struct run *run)
 	queue_end();
 	r->status = code;
 	r->took_us = clock_mono_us() - began_us;
+	require_for(run->c, outer);
 	run->c->stop = NULL;
-	run->c->request = outer;
 	run->c->internal = internal;
 	run->c->statement_ms_max = own_ms_max;
 	return code;

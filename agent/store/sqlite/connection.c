@@ -10,6 +10,7 @@
 #include "agent/store/sqlite/own_sql.h"
 #include "agent/store/sqlite/pages.h"
 #include "agent/store/sqlite/replacing.h"
+#include "agent/store/sqlite/require.h"
 #include "agent/store/sqlite/spill.h"
 #include "common/clock.h"
 #include "common/sqlite/column.h"
@@ -192,7 +193,7 @@ static int open_held(struct connection *c, const struct connection_options *o, s
 	if (o->statement_ms_max)
 		sqlite3_progress_handler(c->db, PROGRESS_OPS, progress, c);
 	if (set_pragmas(c, o, e) || functions_register(c->db, e) || interpreter_open(c, e) ||
-	    statement_cache_init(&c->cache, o->statements_max, e))
+	    require_register(c, e) || statement_cache_init(&c->cache, o->statements_max, e))
 		goto fail;
 	return 0;
 fail:

@@ -16,6 +16,7 @@
 struct classify;
 struct fsdb;
 struct schema;
+struct store_request;
 
 struct connection_options {
 	const char *path;
@@ -43,7 +44,8 @@ struct connection {
 	const struct schema *schema; /* writers: for the authorizer; else NULL */
 	bool (*autoincrements)(const struct schema *s, const char *table);
 	struct interpreter *interpreter;
-	const struct sql_request *request; /* that is running, or NULL */
+	const struct store_request *request; /* that is running, or NULL */
+	uint64_t required[8]; /* hashes of lists that my_require() has accepted for it */
 	bool internal;
 	bool compiles_no_write;	  /* the authorizer refuses changes of rows (rows/quiet.h) */
 	struct classify *collect; /* the statement being prepared, or NULL */

@@ -1,6 +1,7 @@
 #include "agent/store/sqlite/interpreter_state.h"
 
 #include "agent/store/base/errors.h"
+#include "agent/store/base/request.h"
 #include "agent/store/functions/local.h"
 #include "agent/store/functions/warned.h"
 #include "agent/store/sqlite/needs.h"
@@ -88,8 +89,8 @@ static int evaluate(struct interpreter *in, struct step *s, sqlite3_value **ret_
 	int code = prepare(c, &s->expression, "SELECT ", &a->condition);
 
 	/* In the statement's text, the name of a table may have been that of a WITH query. */
-	if (!code && !a->program->trigger && c->request && c->request->denied)
-		code = needs_check(s->expression.st, c->request->denied, &a->condition);
+	if (!code && !a->program->trigger && c->request && c->request->sql->denied)
+		code = needs_check(s->expression.st, c->request->sql->denied, &a->condition);
 	if (code)
 		return code;
 	sqlite3_stmt *stmt = s->expression.st->stmt;

@@ -1,5 +1,6 @@
 #include "agent/store/sqlite/needs.h"
 
+#include "common/mysql/marks.h"
 #include "common/proto/privileges.h"
 #include "common/sql_token.h"
 
@@ -163,8 +164,27 @@ static uint32_t of_change(struct scan s, bool reads_rows)
 	return names_table(s) || (reads_rows && names_column(s)) ? needs | PRIVILEGE_SELECT : needs;
 }
 
+uint32_t needs_of_target(struct slice sql)
+{
+	struct scan s = {.sql = sql};
+
+	advance(&s);
+	uint32_t needs = of_verbs(s);
+	if (has(s, WORDS("RETURNING")))
+		return needs | PRIVILEGE_SELECT;
+	if (needs & PRIVILEGE_INSERT)
+		return needs & PRIVILEGE_UPDATE ? needs | PRIVILEGE_SELECT : needs;
+	skip_target(&s);
+	return names_table(s) || names_column(s) ? needs | PRIVILEGE_SELECT : needs;
+}
+
 static uint32_t of_create(struct scan s)
 {
+	/* The planner trusts MySQL's definition in such a mark, whatever SQLite's says. */
+	if (slice_has(s.sql, MARK_NOTE) || slice_has(s.sql, MARK_ROUTINE))
+		return PRIVILEGES_OF_SQL;
+	if (take(&s, "VIRTUAL")) /* it may show the content of another table */
+		return PRIVILEGE_CREATE | PRIVILEGE_SELECT;
 	if (take(&s, "UNIQUE") || take(&s, "INDEX"))
 		return PRIVILEGE_INDEX;
 	if (take(&s, "VIEW"))
@@ -227,11 +247,13 @@ static bool has_tcl_parameter(struct scan s)
 	return false;
 }
 
-/* my_trigger() runs the writes of a trigger, with any values (interpreter.h). */
+/* my_trigger() runs the writes of a trigger, with any values (interpreter.h), and my_require()
+ * reveals the privileges of others. */
 static bool runs_program(struct scan s)
 {
 	for (; s.t.kind != TOKEN_END; advance(&s))
-		if (token_is_name(s.t, false, slice_str("my_trigger")) &&
+		if ((token_is_name(s.t, false, slice_str("my_trigger")) ||
+		     token_is_name(s.t, false, slice_str("my_require"))) &&
 		    token_is_char(ahead(&s), '('))
 			return true;
 	return false;

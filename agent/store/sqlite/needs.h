@@ -25,5 +25,7 @@ bool needs_select(const char *table);
 int needs_check(struct statement *st, uint32_t denied, struct err *e);
 /* The same for a known set. */
 int needs_refuse(uint32_t needed, uint32_t denied, struct err *e);
+/* What an INSERT, UPDATE or DELETE needs on the table that it changes. `sql` begins at its verb. */
+uint32_t needs_of_target(struct slice sql);
 
 #endif

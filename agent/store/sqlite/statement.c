@@ -57,6 +57,7 @@ static void statement_free(struct statement *st)
 	if (st->footprint)
 		st->free_footprint(st->footprint);
 	sqlite3_finalize(st->stmt);
+	buf_done(&st->permissions);
 	free(st->object);
 	free(st->inserts);
 	free(st->text);

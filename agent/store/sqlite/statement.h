@@ -72,6 +72,9 @@ struct statement {
 	bool reads_rows;  /* the authorizer saw it, or a trigger, read more than definitions */
 	bool needs_known; /* needs.h has computed `needs` */
 	uint32_t needs;
+	/* The same by table, for one version of the schema (schema/table_needs.h). */
+	struct buf permissions;
+	int64_t permissions_version; /* 0: not computed */
 	char *object; /* SCHEMA: the table created, altered or dropped; SAVEPOINT…: its name; DEFER:
 			 the value; WRITE: the table that it inserts into, if it does nothing else
 			 and does not read that table; or NULL */

@@ -114,7 +114,9 @@ def set_up():
     for name in ("shop", "my", "misc", "doomed", "big", "tight"):
         cluster.native(f"CREATE NAMESPACE {name} WITH (CONFLICTS = 'MERGE')")
         cluster.native(f"GRANT writer ON {name} TO ann")
-        cluster.native(f"GRANT writer ON {name} TO bob")
+        if name != "misc":
+            cluster.native(f"GRANT writer ON {name} TO bob")
+    cluster.native("GRANT INSERT ON misc.t TO bob; GRANT INSERT ON misc.log TO bob")
 
 
 def two_tills():
@@ -307,7 +309,9 @@ def write_rest():
         queued(node, "INSERT INTO t(a) VALUES('both')", "misc", headers=both)
     cluster.native("BEGIN; INSERT INTO t(a) VALUES('native'); COMMIT", "misc", FRONT)
     check("drover sql reads the queue", cluster.native("SELECT count(*) FROM t", "misc", FRONT), [(3,)])
-    queued(FRONT, "INSERT INTO log VALUES(1)", "misc")
+    queued(FRONT, "INSERT INTO log VALUES(1)", "misc", BOB)
+    says("table grants apply offline", attempt(post, FRONT, "INSERT INTO old VALUES(3, 4)", "misc", BOB),
+         "INSERT command denied")
     queued(FRONT, "INSERT INTO notes(text) VALUES('second')", "misc", ANN)
     queued(FRONT, "INSERT INTO t(a) VALUES('revoked')", "misc", BOB)
     queued(FRONT, "INSERT INTO old VALUES(1, 2)", "misc", headers={"Idempotency-Key": "loses"})
@@ -333,7 +337,7 @@ def write_rest():
     check("and remembers its requests",
           queued(FRONT, "INSERT INTO t(a) VALUES('key')", "misc", headers=key), True)
 
-    cluster.native("REVOKE ON misc FROM bob")
+    cluster.native("REVOKE INSERT ON misc.t FROM bob")
     cluster.native("ALTER TABLE old DROP COLUMN b; ALTER TABLE t ADD COLUMN added DEFAULT 7", "misc")
     cluster.native("DROP NAMESPACE doomed")
     cluster.native("ALTER NAMESPACE tight WITH (CONFLICTS = 'STRICT')")

@@ -285,7 +285,7 @@ def settings():
                         (1231, 'SET autocommit = 7'), (1232, "SET wait_timeout = 'x'"),
                         (1115, 'SET NAMES nope'),
                         (1298, "SET time_zone = 'Nowhere'"), (1232, "SET GLOBAL wait_timeout = 'x'"),
-                        (1235, "SET PASSWORD = 'x'")):
+                        (1396, "SET PASSWORD = 'x'")):
         fails(c, number, sql)
 
 

@@ -41,10 +41,10 @@ IN_MYSQL = [
         FOREIGN KEY (account) REFERENCES accounts(id))""",
     f"""CREATE TABLE entry_tags({MYSQL_COLUMNS},
         FOREIGN KEY (code) REFERENCES entries(code) ON DELETE CASCADE ON UPDATE CASCADE)""",
-    f"""CREATE TRIGGER entry_checked BEFORE INSERT ON entries FOR EACH ROW BEGIN
+    f"""CREATE DEFINER = {USERS[0]} TRIGGER entry_checked BEFORE INSERT ON entries FOR EACH ROW BEGIN
         IF NEW.amount = {REFUSED_AMOUNT} THEN SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = '{REFUSAL}'; END IF;
         END""",
-    """CREATE TRIGGER entry_added AFTER INSERT ON entries FOR EACH ROW
+    f"""CREATE DEFINER = {USERS[0]} TRIGGER entry_added AFTER INSERT ON entries FOR EACH ROW
         UPDATE accounts SET balance = balance + NEW.amount WHERE id = NEW.account""",
     """CREATE TRIGGER entry_changed AFTER UPDATE ON entries FOR EACH ROW BEGIN
         UPDATE accounts SET balance = balance - OLD.amount WHERE id = OLD.account;
@@ -75,9 +75,11 @@ def create(world):
     rng = random.Random(f"{world.seed} schema")
     world.command("config", "set", *SETTINGS)
     world.native(f"CREATE USER {ADMIN} PASSWORD '{PASSWORD}' ROLE admin")
-    for user in USERS:
-        world.native(f"CREATE USER {user} PASSWORD '{PASSWORD}' ROLE writer")
+    for user, role in zip(USERS, ("writer", "none")):
+        world.native(f"CREATE USER {user} PASSWORD '{PASSWORD}' ROLE {role}")
     for database in DATABASES:
+        for table in (*TABLES, "notes"):
+            world.native(f"GRANT SELECT, INSERT, UPDATE, DELETE ON {database}.{table} TO {USERS[1]}")
         world.native(f"CREATE NAMESPACE {database}" + " WITH (CONFLICTS = 'MERGE')" * (database == MERGING))
         for node in VOTERS:  # each learns of it in its own time
             eventually(lambda: (database,) in world.mysql("main", node=node)("SHOW DATABASES"), True)
