@@ -488,7 +488,7 @@ long: deps
 	@DUMP_ROUNDS=20 COMPARISONS=12000 PRIVILEGE_SETS=200 RELEASED=1 $(MAKE) --no-print-directory \
 		released-0.1.0 check-e2e E2E="mysql_dump mysql_numbers privileges_mariadb mysql_first_release"
 	@ORACLE=mysql GRANT_ROUNDS=300 SEED=$${SEED:-$$RANDOM} $(MAKE) --no-print-directory check-e2e E2E=table_privileges
-	@$(MAKE) --no-print-directory test TESTS="mysql_programs mysql_gitea wordpress"
+	@$(MAKE) --no-print-directory test TESTS="mysql_programs mysql_types_live mysql_gitea wordpress"
 	@E2E_PATIENCE=20 $(MAKE) --no-print-directory test TESTS="mysql_fuzz_live mysql_corpus growth mysql_round_trip_live"
 	@E2E_PATIENCE=8 $(MAKE) --no-print-directory test TESTS=applications
 	@IMAGE_FROM_SOURCE=1 B=$(B) DROVER=$(abspath $(B)/drover) tests/e2e/image.t

@@ -34,6 +34,8 @@ static int opened(struct namespace *ns, struct err *e)
 	sqlite3_update_hook(ns->connection.db, on_row, ns);
 	ns->applier.before_text = online_before_drop;
 	ns->applier.before_text_ctx = ns;
+	/* That hook misses the rows that REPLACE deletes, and the old rowid of a row that moves. */
+	ns->capture.words = ns->applier.words = &ns->words;
 	ns->capture.reserve = reserve_note;
 	interpreter_allow_writes(&ns->connection, nested_run, ns);
 	return false_ties_register(&ns->connection, e) ? e->code : online_open(ns, e);

@@ -1,30 +1,15 @@
 #include "common/mysql/fulltext.h"
 
+#include "common/allowance.h"
 #include "common/mysql/letters.h"
-#include "common/mysql/number.h"
 #include "common/mysql/text.h"
 #include "common/utf8.h"
 
-#include <ctype.h>
+#include <stdlib.h>
 #include <string.h>
 
-#define WORD_LEAST 3	     /* letters: innodb_ft_min_token_size */
-#define WORDS_BYTES_MAX 1024 /* what is behind does not count */
-
-/* The keys that a search needs, which are collected in place of counting. */
-struct needed {
-	struct fulltext_search required, any, last; /* `last`: all of the latest term's */
-	unsigned terms;
-	uint8_t sign; /* of the term; '+' only outside of groups */
-	bool overflows;
-};
-
-struct texts {
-	struct needed *needed; /* or NULL */
-	const struct slice *texts;
-	size_t n;
-	bool folds; /* case and accents do not matter */
-};
+#define WORD_LEAST 3 /* letters: innodb_ft_min_token_size */
+#define FOUND_BYTES_MAX (1u << 30)
 
 static bool is_ascii_letter(uint8_t c)
 {
@@ -74,17 +59,11 @@ static size_t run_of(struct slice text, bool letters)
 	return at;
 }
 
-static struct slice after(struct slice text, size_t n)
+bool fulltext_next_word(struct slice *text, struct slice *ret)
 {
-	return n ? slice_from(text, n) : text;
-}
-
-/* Takes the next word of *text; false: there is none. */
-static bool next_word(struct slice *text, struct slice *ret)
-{
-	*text = after(*text, run_of(*text, false));
+	*text = slice_from(*text, run_of(*text, false));
 	*ret = slice_of(text->p, run_of(*text, true));
-	*text = after(*text, ret->n);
+	*text = slice_from(*text, ret->n);
 	return ret->n > 0;
 }
 
@@ -102,7 +81,12 @@ static bool same(struct slice word, struct slice wanted, bool begins, bool folds
 	return folds ? letters_compare(word, wanted) == 0 : slice_eq(word, wanted);
 }
 
-static bool is_short(struct slice word)
+bool fulltext_is_same(struct fulltext_word a, struct fulltext_word b)
+{
+	return a.prefix == b.prefix && same(a.text, b.text, false, a.folds);
+}
+
+bool fulltext_is_ignored(struct slice word)
 {
 	static const char *const common[] = {"about", "are", "com",  "for",  "from", "how",
 					     "that",  "the", "this", "was",  "what", "when",
@@ -111,105 +95,101 @@ static bool is_short(struct slice word)
 	if (word.n > strlen("about") && slice_is_ascii(word))
 		return false;
 	for (size_t i = 0; i < sizeof common / sizeof common[0]; i++)
-		if (same(word, slice_str(common[i]), false, true))
+		if ((*word.p >= 0x80 || (*word.p | 0x20) == *common[i]) &&
+		    same(word, slice_str(common[i]), false, true))
 			return true;
 	return text_length(word, false) < WORD_LEAST;
 }
 
 /* --- keys --- */
 
-static struct fulltext_key key_of(struct slice word, unsigned *ret_letters)
+struct fulltext_key fulltext_key(struct fulltext_word w)
 {
-	struct fulltext_key k = {0};
-	unsigned letters = 0;
+	struct fulltext_key k = {.exact = w.folds};
 
-	for (; word.n && letters < sizeof k.key; letters++) {
-		uint32_t c = *word.p;
-		size_t n = c < 0x80 ? 1 : utf8_next(word, &c);
-		c = !n ? 0xff : c >= 0x80 ? letters_fold(c) : c >= 'a' ? c - 32 : c;
-		k.key |= (uint64_t)(c < 0x80 ? c : 0x80 | c % 0x7f) << 8 * letters;
-		word = after(word, n ? n : 1);
+	for (size_t letters = 0; w.text.n; letters++) {
+		uint32_t c = *w.text.p;
+		size_t n = c < 0x80 ? 1 : utf8_next(w.text, &c);
+		uint32_t folded = !n ? 0xff : c >= 0x80 ? letters_fold(c) : c >= 'a' ? c - 32 : c;
+		if (letters < sizeof k.start) {
+			k.start |= (uint64_t)(folded < 0x80 ? folded : 0x80 | folded % 0x7f)
+				   << 8 * letters;
+			k.mask = w.prefix ? k.mask << 8 | 0xff : 0;
+		}
+		k.exact &= letters < sizeof k.start && folded < 0x80;
+		k.hash = (k.hash ^ k.hash >> 32 ^ (w.folds ? folded : c)) * 0x9e3779b97f4a7c15u;
+		w.text = slice_from(w.text, n ? n : 1);
 	}
-	k.mask = letters < sizeof k.key ? ~(UINT64_MAX << 8 * letters) : UINT64_MAX;
-	*ret_letters = letters;
+	k.exact |= !w.prefix;
 	return k;
 }
 
-uint64_t fulltext_next_key(struct slice *text)
-{
-	unsigned letters;
+/* --- finding --- */
 
-	for (struct slice word; next_word(text, &word);) {
-		uint64_t key = key_of(word, &letters).key;
-		if (letters >= WORD_LEAST)
-			return key;
-	}
-	return 0;
-}
-
-static bool add_key(struct fulltext_search *s, struct fulltext_key k)
+/* Takes the next word of *text that matches. In ASCII, words with another first letter need no
+ * closer look. */
+static bool next_match(struct slice *text, struct fulltext_word w, bool ascii, struct slice *ret)
 {
-	if (s->n == FULLTEXT_KEYS_MAX)
-		return false;
-	s->keys[s->n++] = k;
+	const uint8_t lead = *w.text.p | 0x20;
+
+	do {
+		size_t at = 0;
+		while (ascii && at < text->n &&
+		       ((text->p[at] | 0x20) != lead || (at && is_ascii_letter(text->p[at - 1]))))
+			at++;
+		*text = slice_from(*text, at);
+		if (!fulltext_next_word(text, ret))
+			return false;
+	} while (!same(*ret, w.text, w.prefix, w.folds) || fulltext_is_ignored(*ret));
 	return true;
 }
 
-/* A term is found only in texts that have all of its words, except the short ones. */
-static double need(struct needed *n, struct slice words, bool begins)
+/* Counts up to `most` matches, and appends them as slices to `found` unless it is NULL. */
+static uint32_t find(const struct fulltext_row *row, struct fulltext_word w, uint32_t most,
+		     struct buf *found)
 {
-	unsigned letters;
+	uint32_t n = 0;
 
-	if (n->sign == '-')
-		return 0;
-	n->last.n = 0;
-	n->terms++;
-	for (struct slice word; next_word(&words, &word);) {
-		struct fulltext_key k = key_of(word, &letters);
-		if (!begins && is_short(word))
-			continue;
-		k.mask = begins ? k.mask : UINT64_MAX;
-		n->overflows |= n->last.n == 0 && !add_key(&n->any, k);
-		add_key(&n->last, k);
-		if (n->sign == '+')
-			add_key(&n->required, k);
-	}
-	return 0;
-}
-
-/* --- scores --- */
-
-/* In ASCII, words with another first letter need no closer look. */
-static double count_ascii(struct slice text, struct slice wanted, bool begins, bool folds)
-{
-	const uint8_t *end = text.p + text.n, lead = *wanted.p | 0x20;
-	double n = 0;
-
-	for (const uint8_t *p = text.p; p < end; p++) {
-		if ((*p | 0x20) != lead || (p > text.p && is_ascii_letter(p[-1])))
-			continue;
-		struct slice word = slice_of(p, run_of(slice_of(p, (size_t)(end - p)), true));
-		n += word.n && same(word, wanted, begins, folds) && !is_short(word);
+	for (size_t i = 0; i < row->n && n < most && allowance_spend(row->texts[i].n); i++) {
+		struct slice rest = row->texts[i], word;
+		bool ascii = slice_is_ascii(w.text) && slice_is_ascii(rest);
+		for (; n < most && next_match(&rest, w, ascii, &word); n++)
+			if (found)
+				buf_append(found, &word, sizeof word);
 	}
 	return n;
 }
 
-static double count_word(const struct texts *t, struct slice wanted, bool begins)
+bool fulltext_has(const struct fulltext_row *row, struct fulltext_word w)
 {
-	struct slice word;
-	double n = 0;
+	return find(row, w, 1, NULL);
+}
 
-	if (t->needed)
-		return need(t->needed, wanted, begins);
-	for (size_t i = 0; i < t->n; i++) {
-		struct slice rest = t->texts[i];
-		if (rest.n && slice_is_ascii(wanted) && slice_is_ascii(rest))
-			n += count_ascii(rest, wanted, begins, t->folds);
-		else
-			while (next_word(&rest, &word))
-				n += same(word, wanted, begins, t->folds) && !is_short(word);
+static int by_letters(const void *a, const void *b, void *folds)
+{
+	const struct slice *x = a, *y = b;
+
+	return *(const bool *)folds ? letters_compare(*x, *y) : slice_compare(*x, *y);
+}
+
+struct fulltext_count fulltext_count(const struct fulltext_row *row, struct fulltext_word w)
+{
+	struct buf found;
+
+	buf_init(&found, FOUND_BYTES_MAX);
+	uint32_t n = find(row, w, UINT32_MAX, w.prefix ? &found : NULL);
+	struct fulltext_count count = {n > 0, n};
+	if (!buf_ok(&found) && allowance_current)
+		allowance_end(allowance_current, ALLOWANCE_NO_MEMORY);
+	if (w.prefix && n > 1 && buf_ok(&found)) {
+		struct slice *words = (struct slice *)found.data;
+		qsort_r(words, n, sizeof *words, by_letters, &w.folds);
+		for (uint32_t i = 1; i < n; i++)
+			if (by_letters(&words[i - 1], &words[i], &w.folds) && count.words++ == 1)
+				count.times = i;
 	}
-	return n;
+	buf_done(&found);
+	return count;
 }
 
 /* Do the phrase's words follow one another here? */
@@ -217,29 +197,26 @@ static bool phrase_begins(struct slice text, struct slice phrase, bool folds)
 {
 	struct slice word, wanted;
 
-	while (next_word(&phrase, &wanted))
-		if (!next_word(&text, &word) || !same(word, wanted, false, folds))
+	while (fulltext_next_word(&phrase, &wanted))
+		if (!fulltext_next_word(&text, &word) || !same(word, wanted, false, folds))
 			return false;
 	return true;
 }
 
-static double count_phrase(const struct texts *t, struct slice phrase)
+bool fulltext_has_phrase(const struct fulltext_row *row, struct slice phrase, bool folds)
 {
-	struct slice word, lead, rest = phrase;
-	double n = 0;
+	struct fulltext_word lead = {.folds = folds};
 
-	if (t->needed)
-		return need(t->needed, phrase, false);
-	do { /* common words in front do not count */
-		phrase = rest;
-		if (!next_word(&rest, &lead))
-			return 0;
-	} while (is_short(lead));
-	for (size_t i = 0; i < t->n; i++)
-		for (struct slice from = t->texts[i], at = from; next_word(&at, &word); from = at)
-			n += same(word, lead, false, t->folds) &&
-			     phrase_begins(from, phrase, t->folds);
-	return n;
+	do { /* ignored words in front do not count */
+		if (!fulltext_next_word(&phrase, &lead.text))
+			return false;
+	} while (fulltext_is_ignored(lead.text));
+	for (size_t i = 0; i < row->n && allowance_spend(row->texts[i].n); i++)
+		for (struct slice rest = row->texts[i], word;
+		     next_match(&rest, lead, false, &word);)
+			if (phrase_begins(rest, phrase, folds))
+				return true;
+	return false;
 }
 
 /* How many words of the text to skip before its first n can contain all words of the phrase.
@@ -249,14 +226,14 @@ static int64_t words_to_skip(struct slice text, struct slice phrase, int64_t n, 
 	struct slice word, wanted;
 	bool counts = false;
 
-	while (next_word(&phrase, &wanted)) {
+	while (fulltext_next_word(&phrase, &wanted)) {
 		struct slice rest = text;
 		int64_t place = 0;
-		if (is_short(wanted))
+		if (fulltext_is_ignored(wanted))
 			continue;
 		counts = true;
 		do {
-			if (!next_word(&rest, &word))
+			if (!fulltext_next_word(&rest, &word))
 				return -1;
 			place++;
 		} while (!same(word, wanted, false, folds));
@@ -266,129 +243,17 @@ static int64_t words_to_skip(struct slice text, struct slice phrase, int64_t n, 
 	return counts ? 0 : -1;
 }
 
-/* "a b" @5 */
-static double count_near(const struct texts *t, struct slice phrase, int64_t distance)
+bool fulltext_has_near(const struct fulltext_row *row, struct slice phrase, int64_t distance,
+		       bool folds)
 {
-	struct slice word;
-
-	if (t->needed)
-		return need(t->needed, phrase, false);
-	for (size_t i = 0; i < t->n; i++) {
-		struct slice rest = t->texts[i];
+	for (size_t i = 0; i < row->n && allowance_spend(row->texts[i].n); i++) {
+		struct slice rest = row->texts[i], word;
 		int64_t skip;
-		while ((skip = words_to_skip(rest, phrase, distance, t->folds)) > 0)
-			while (skip > 0 && next_word(&rest, &word))
+		while ((skip = words_to_skip(rest, phrase, distance, folds)) > 0)
+			while (skip > 0 && fulltext_next_word(&rest, &word))
 				skip--;
 		if (skip == 0)
-			return 1;
+			return true;
 	}
-	return 0;
-}
-
-/* Takes the phrase in quotes with which *words begins. */
-static struct slice take_phrase(struct slice *words)
-{
-	const uint8_t *end = memchr(words->p + 1, '"', words->n - 1);
-	size_t n = end ? (size_t)(end - words->p) : words->n;
-	struct slice phrase = slice_of(words->p + 1, n - 1);
-
-	*words = after(*words, n + (end != NULL));
-	return phrase;
-}
-
-static double natural(const struct texts *t, struct slice words)
-{
-	struct slice word;
-	double score = 0;
-
-	while (words.n) {
-		size_t gap = run_of(words, false);
-		const uint8_t *quote = memchr(words.p, '"', gap);
-		if (quote && memchr(quote + 1, '"', (size_t)(words.p + words.n - quote) - 1)) {
-			words = after(words, (size_t)(quote - words.p));
-			score += count_phrase(t, take_phrase(&words));
-		} else if (next_word(&words, &word)) {
-			score += count_word(t, word, false);
-		}
-	}
-	return score;
-}
-
-static double boolean_score(const struct texts *t, struct slice *words, unsigned depth);
-
-/* One word, phrase or group behind its operator. *ret_counts: it is no word that is too short. */
-static double term(const struct texts *t, struct slice *words, unsigned depth, bool *ret_counts)
-{
-	struct slice word;
-
-	*ret_counts = true;
-	if (*words->p == '"') {
-		struct slice phrase = take_phrase(words), rest = *words;
-		while (rest.n && *rest.p == ' ')
-			rest = after(rest, 1);
-		if (rest.n < 2 || *rest.p != '@' || !isdigit(rest.p[1]))
-			return count_phrase(t, phrase);
-		next_word(words, &word);
-		return count_near(t, phrase, number_read_int(word));
-	}
-	if (*words->p == '(') {
-		*words = slice_of(words->p + 1, words->n - 1);
-		return boolean_score(t, words, depth + 1);
-	}
-	next_word(words, &word);
-	bool begins = words->n > 0 && *words->p == '*';
-	*ret_counts = begins || !is_short(word);
-	return *ret_counts ? count_word(t, word, begins) : 0;
-}
-
-static double boolean_score(const struct texts *t, struct slice *words, unsigned depth)
-{
-	double score = 0;
-	bool missing = false, counts, letter;
-	uint8_t sign = 0;
-
-	while (words->n > 0 && *words->p != ')') {
-		uint8_t c = *words->p;
-		size_t n = first(*words, &letter);
-		if (!letter && c != '"' && c != '(') {
-			sign = isspace(c) ? sign : c;
-			*words = after(*words, n);
-			continue;
-		}
-		if (depth >= FULLTEXT_DEPTH_MAX)
-			return 0;
-		if (t->needed)
-			t->needed->sign = sign == '+' && depth ? 0 : sign;
-		double found = term(t, words, depth, &counts);
-		missing |= counts && ((sign == '+' && found == 0) || (sign == '-' && found > 0));
-		score += sign == '-' ? 0 : sign == '~' || sign == '<' ? found / 2 : found;
-		sign = 0;
-	}
-	if (words->n > 0)
-		*words = slice_of(words->p + 1, words->n - 1);
-	return missing ? 0 : score;
-}
-
-double fulltext_score(struct slice words, bool boolean, bool folds, const struct slice *texts,
-		      size_t texts_n)
-{
-	words.n = words.n < WORDS_BYTES_MAX ? words.n : WORDS_BYTES_MAX;
-	struct texts t = {.texts = texts, .n = texts_n, .folds = folds};
-
-	return boolean ? boolean_score(&t, &words, 0) : natural(&t, words);
-}
-
-bool fulltext_search(struct slice words, bool boolean, struct fulltext_search *ret)
-{
-	struct needed n = {0};
-	struct texts t = {.needed = &n};
-
-	words.n = words.n < WORDS_BYTES_MAX ? words.n : WORDS_BYTES_MAX;
-	if (boolean)
-		boolean_score(&t, &words, 0);
-	else
-		natural(&t, words);
-	*ret = n.required.n ? n.required : n.terms == 1 ? n.last : n.any;
-	ret->all = ret->n && (n.required.n || n.terms == 1);
-	return ret->all || !n.overflows;
+	return false;
 }

@@ -1,38 +1,49 @@
-/* Full-text search in texts at hand, by InnoDB's rules: words have at least three letters.
- *
- * Boolean mode: +must -must_not word* "words in a row" "words nearby" @5 (a group) ~less >more
- * <less. The score counts how often the words are there; InnoDB's own also weighs how rare they are
- * in the table. Groups nest FULLTEXT_DEPTH_MAX deep; what is deeper does not count. Pure. */
+/* Finds words in the strings of a row, by InnoDB's rules: words of fewer than three letters and its
+ * stop words are ignored. fulltext_query.h builds searches on this. Pure. */
 #ifndef DROVER_COMMON_MYSQL_FULLTEXT_H
 #define DROVER_COMMON_MYSQL_FULLTEXT_H
 
 #include "common/buf.h"
 
-#define FULLTEXT_DEPTH_MAX 8
+#define FULLTEXT_COLUMNS_MAX 16 /* MySQL's bound for an index */
 
-/* 0: they do not match. `folds`: case and accents do not matter. */
-double fulltext_score(struct slice words, bool boolean, bool folds, const struct slice *texts,
-		      size_t texts_n);
+struct fulltext_row {
+	struct slice texts[FULLTEXT_COLUMNS_MAX];
+	size_t n;
+};
 
-/* For an index. The key of a word is made of its first eight letters, so that words have the same
- * key if they are equal, with or without case and accents. It is never 0. */
+struct fulltext_word {
+	struct slice text;
+	bool prefix;
+	bool folds; /* case and accents do not matter */
+};
+
+struct fulltext_count {
+	uint32_t words; /* the different ones that match; more than 1 only for a prefix */
+	uint32_t times; /* how often the alphabetically first of them occurs */
+};
+
+/* Takes the next word of *text; false: there is none. */
+bool fulltext_next_word(struct slice *text, struct slice *ret);
+bool fulltext_is_ignored(struct slice word);
+bool fulltext_is_same(struct fulltext_word a, struct fulltext_word b);
+
+bool fulltext_has(const struct fulltext_row *row, struct fulltext_word w);
+/* Without memory, it ends the statement's allowance (common/allowance.h). */
+struct fulltext_count fulltext_count(const struct fulltext_row *row, struct fulltext_word w);
+bool fulltext_has_phrase(const struct fulltext_row *row, struct slice phrase, bool folds);
+/* Are all words of the phrase among `distance` consecutive ones? */
+bool fulltext_has_near(const struct fulltext_row *row, struct slice phrase, int64_t distance,
+		       bool folds);
+
+/* For an index, whose words all have the same `folds`. Equal words have the same key. */
 struct fulltext_key {
-	uint64_t key;
-	uint64_t mask; /* the bits that count, of a word's beginning */
+	uint64_t start; /* made of the first eight letters, without case and accents; never 0 */
+	uint64_t hash;	/* of the whole word */
+	uint64_t mask;	/* of a prefix: the bits of `start` that count; else 0 */
+	bool exact;	/* all words that have this key match */
 };
 
-#define FULLTEXT_KEYS_MAX 64
-
-/* Texts match only if they have a word with one of these keys, or with each one. */
-struct fulltext_search {
-	struct fulltext_key keys[FULLTEXT_KEYS_MAX];
-	unsigned n;
-	bool all;
-};
-
-/* Takes the next word of *text that a search may find; 0: there is none. */
-uint64_t fulltext_next_key(struct slice *text);
-/* false: there are too many words. */
-bool fulltext_search(struct slice words, bool boolean, struct fulltext_search *ret);
+struct fulltext_key fulltext_key(struct fulltext_word w);
 
 #endif

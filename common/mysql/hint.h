@@ -25,6 +25,8 @@
 #define HINT_MANY "/*?many "
 /* Around a condition that is false if its my_match() is 0. The quoted columns follow. */
 #define HINT_WORDS "/*?words "
+/* Around a subquery of my_word_totals() over the whole table, with the same arguments. */
+#define HINT_TOTALS "/*?totals "
 #define HINT_END "/*?*/"
 
 #define HINT_NAME_MAX 260 /* bytes of a name, with its NUL */
@@ -38,6 +40,7 @@ struct hint {
 		HINTED_FEW,
 		HINTED_MANY,
 		HINTED_WORDS,
+		HINTED_TOTALS,
 		HINT_KINDS
 	} kind;
 	struct slice arguments;

@@ -1,11 +1,31 @@
 #include "common/mysql/stored.h"
 
+#include "common/mysql/geometry.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #define SHOWN_MAX 128 /* of a value in an error */
 #define ESCAPED_MAX 6
+
+static struct value stored_geometry(const struct my_type *type, struct value in,
+				    struct stored_fault *f)
+{
+	struct geometry g;
+
+	if ((in.type != VALUE_TEXT && in.type != VALUE_BLOB) || !geometry_read(in.s, &g) ||
+	    !geometry_is_a(g.kind, type->length))
+		stored_wrong(f, 1416, my_type_name(*type));
+	else if (type->has_srid && g.srid != type->srid)
+		stored_wrong(f, 3643, NULL);
+	return f->number ? value_null() : value_blob(in.s);
+}
+
+bool stored_is_fatal(const struct my_type *type, struct stored_fault fault)
+{
+	return fault.number == 3140 || type->validated;
+}
 
 struct value stored_value(const struct my_type *type, struct value in, bool number,
 			  struct buf *room, struct stored_fault *ret_fault)
@@ -15,6 +35,8 @@ struct value stored_value(const struct my_type *type, struct value in, bool numb
 	*f = (struct stored_fault){0};
 	if (in.type == VALUE_NULL || type->base <= MY_NULL)
 		return in;
+	if (type->validated)
+		return stored_geometry(type, in, f);
 	if (my_type_number(*type))
 		return stored_number(type, in, number, room, f);
 	if (my_type_moment(*type))
@@ -128,6 +150,19 @@ int stored_error(struct stored_fault fault, struct value in, struct slice column
 	case 1406:
 		my_refuse(e, 1406, "22001", "Data too long for column '%.*s' at row %" PRIu64,
 			  name_n, name.p, row);
+		break;
+	case 1416:
+		my_refuse(
+			e, 1416, "22003",
+			"The value for column '%.*s' is not a %s in MySQL's format; make one with "
+			"ST_GeomFromText or ST_GeomFromWKB",
+			name_n, name.p, fault.kind);
+		break;
+	case 3643:
+		my_refuse(
+			e, 3643, "HY000",
+			"The value's SRID differs from that of column '%.*s'; set it with ST_SRID",
+			name_n, name.p);
 		break;
 	case 3140:
 		my_refuse(e, 3140, "22032", "Invalid JSON text in value for column '%.*s'", name_n,

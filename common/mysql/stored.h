@@ -31,12 +31,16 @@ bool stored_takes(const struct my_type *type, struct slice text); /* all of its 
 struct value stored_value(const struct my_type *type, struct value in, bool number,
 			  struct buf *room, struct stored_fault *ret_fault);
 
+/* Is it an error even with IGNORE, because no value can replace the one that does not fit? */
+bool stored_is_fatal(const struct my_type *type, struct stored_fault fault);
+
 /* The same for a value from another protocol, which may already be in its stored form. A time in
  * UTC may end with Z. */
 struct value stored_again(const struct my_type *type, struct value in, struct buf *room,
 			  struct stored_fault *ret_fault);
 
-/* The value of a NOT NULL column that was given none: 0, '', the first one of an ENUM. */
+/* The value of a NOT NULL column that was given none: 0, '', the first one of an ENUM. A
+ * geometry has none, and gets NULL. */
 struct value stored_nothing(const struct my_type *type, struct buf *room);
 /* The same if it was given NULL. An ENUM then gets ''. */
 struct value stored_for_null(const struct my_type *type, struct buf *room);
@@ -60,7 +64,8 @@ unsigned stored_warning(struct stored_fault fault, struct value in, struct slice
  * SET that ignores case, `even` if a real is a double, whose halves round to even, `exact` unless
  * the type is legacy, `required` for NOT NULL, `ignore` if values are cut, not refused, `alone` if
  * NULL is refused even so, `nozero` and `nozeroin` for STORED_NO_…, `again` for stored_again,
- * `collate 8` for a collation whose character set lacks characters. */
+ * `collate 8` for a collation whose character set lacks characters, `validated` and `srid 0` for a
+ * geometry. */
 struct stored_column {
 	struct my_type type;
 	bool required, ignores, alone, even, again;

@@ -1,4 +1,5 @@
 /* Writes and reads the text that describes a column to SQL functions: stored.h. */
+#include "common/mysql/geometry.h"
 #include "common/mysql/stored.h"
 
 #include <stdlib.h>
@@ -144,6 +145,10 @@ static bool options(struct reader *r, struct stored_column *c)
 			c->type.collation = COLLATION_GENERAL_CI;
 		else if (slice_is(w, "collate") && symbol(r, ' '))
 			c->type.collation = (uint16_t)number(r);
+		else if (slice_is(w, "validated"))
+			c->type.validated = true;
+		else if (slice_is(w, "srid") && (c->type.has_srid = symbol(r, ' ')))
+			c->type.srid = number(r);
 		else if (!slice_is(w, "zerofill"))
 			return false;
 	}
@@ -164,6 +169,8 @@ struct stored_column *stored_column_new(struct slice text)
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
 		if (slice_is(w, names[i].text))
 			c->type.base = (uint8_t)names[i].base;
+	if (c->type.base == MY_GEOMETRY)
+		c->type.length = geometry_named(w);
 	c->type.legacy = true;
 	c->type.values = c->values;
 	c->type.collation = COLLATION_UTF8MB4_BIN;
@@ -187,11 +194,14 @@ void stored_column_print(const struct stored_column *c, struct buf *b)
 		c->unwanted & STORED_NO_ZERO_DATE ? " nozero" : "",
 		c->unwanted & STORED_NO_ZERO_IN_DATE ? " nozeroin" : "",
 		c->type.legacy ? "" : " exact",
+		c->type.validated ? " validated" : "",
 	};
 
 	my_type_print(c->type, b);
 	for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
 		buf_put_text(b, words[i]);
+	if (c->type.has_srid)
+		buf_printf(b, " srid %u", c->type.srid);
 	if (chosen || stored_letters_of(&c->type) != STORED_ALL)
 		buf_printf(b, " collate %u", c->type.collation);
 }

@@ -270,6 +270,11 @@ struct my_type my_type_common(struct my_type a, struct my_type b)
 		return common_number(a, b);
 	if (my_type_moment(a) && my_type_moment(b))
 		return common_moment(a, b);
+	if (a.base == b.base && a.base == MY_GEOMETRY) {
+		a.length = a.length == b.length ? a.length : 0;
+		a.validated &= b.validated;
+		a.has_srid = false;
+	}
 	if (a.base == b.base && (a.base == MY_JSON || a.base == MY_GEOMETRY))
 		return a;
 	return common_text(a, b);

@@ -26,7 +26,7 @@ is "$(/usr/bin/python3 "$ROOT/tests/e2e/clients/large.py" $((base + 3)) "${MARIA
 like "$(client $((base + 3)) 2>&1 <<<"SELECT FIELD($(seq -s, 16001))" | tail -n 1)" \
 	'ERROR 1104 .*16001 arguments; the limit is 16000' 'a list that is too long is refused'
 
-like "$(client $((base + 3)) -e 'SELECT CRC32(1), ST_X(1)' 2>&1)" "ERROR 1235 .*'ST_X\(\)'" \
+like "$(client $((base + 3)) -e 'SELECT CRC32(1), ST_Area(1)' 2>&1)" "ERROR 1235 .*'ST_Area\(\)'" \
 	'a function that is missing is named, and no other'
 is "$(client $((base + 3)) -N -e 'BEGIN NOT ATOMIC END; SELECT @@in_transaction' 2>&1)" 0 \
 	'a block outside of a procedure begins no transaction'

@@ -22,7 +22,7 @@ own_statements() {
 	gives "SET sql_mode = SQLITE; $glob" 1
 	gives "XA START 'a'" "ERROR 1235.*'XA'"
 	gives 'CREATE DEFINER = root EVENT e ON SCHEDULE EVERY 1 DAY DO SELECT 1' "ERROR 1235.*'CREATE EVENT'"
-	gives 'SELECT ST_X(1)' 'ERROR 1235.*ST_X.*'
+	gives 'SELECT ST_Area(1)' 'ERROR 1235.*ST_Area.*'
 }
 glob="SELECT 'a' GLOB 'a*';"
 literals="SELECT 'a' = 'A', 1 || 0;"
@@ -39,7 +39,7 @@ gives "$literals $literals $literals" '0 10 0 10 0 10'
 gives 'CREATE DATABASE old' 'Note .*case-sensitively.*'
 gives "CREATE DATABASE named COLLATE latin1_bin; ALTER DATABASE named COMMENT 'x'; USE named;
 	SELECT @@collation_database; SHOW VARIABLES LIKE 'character_set_d%'" 'latin1_bin character_set_database latin1'
-gives 'CREATE TABLE old.earlier (a TEXT, b TEXT CHARSET utf8mb4, p POINT)' 'Warning .*Geometry .POINT.*'
+gives 'CREATE TABLE old.earlier (a TEXT, b TEXT CHARSET utf8mb4, p POINT)' ''
 own_statements
 
 mode=mysql_defaults
@@ -50,7 +50,7 @@ gives "$glob" 'ERROR 1064.*'
 gives 'SELECT 1 FROM sqlite_schema' "ERROR 1235.*'sqlite_schema'.*"
 gives 'SELECT missing(1)' 'ERROR 1305.*missing.*'
 gives 'CREATE TABLE bad (a TEXT PRIMARY KEY)' 'ERROR 1170.*'
-gives 'CREATE TABLE bad (p POINT)' 'ERROR 1235.*Geometry .POINT.*'
+gives 'CREATE TABLE bad (t TEXT, FULLTEXT (t) WITH PARSER ngram)' 'ERROR 1235.*parser.*'
 gives "$literals SET NAMES utf8mb4; $literals SET NAMES utf8mb4 COLLATE utf8mb4_bin; $literals" '1 1 1 1 0 1'
 gives "SET sql_mode = ''; SET sql_mode = DEFAULT, collation_connection = DEFAULT; SELECT @@sql_mode, 'a' = 'A'" \
 	'ONLY_FULL_GROUP_BY,STRICT_TRANS_TABLES,NO_ZERO_IN_DATE,NO_ZERO_DATE,ERROR_FOR_DIVISION_BY_ZERO,NO_ENGINE_SUBSTITUTION 1'

@@ -66,10 +66,11 @@ like "$(m 1 "UPDATE t SET far = CONVERT_TZ(at, 'UTC', zone)")" 'ERROR 1298.*Euro
 	'a write fails if the leader does not know a zone'
 is "$(m 1 "SELECT CONVERT_TZ('2024-07-01', 'UTC', 'No/Such')")" NULL 'in a query CONVERT_TZ gives NULL, as in MySQL'
 
-for default in 'UNIX_TIMESTAMP()' 'EXP(id)' "zone REGEXP 'n$'" 'LENGTH(COMPRESS(zone))' \
-	"CONVERT_TZ(at, 'UTC', IF(id, '+01:00', zone))"; do
+for default in 'UNIX_TIMESTAMP()' 'EXP(id)' "zone REGEXP 'n$'" 'LENGTH(COMPRESS(zone))'; do
 	like "$(m 1 "ALTER TABLE t ADD x TEXT DEFAULT ($default)")" 'ERROR 1235' "rows are not filled with $default"
 done
+is "$(m 1 "ALTER TABLE t ADD near TEXT DEFAULT (CONVERT_TZ(at, 'UTC', IF(id, '+01:00', zone)))")" '' \
+	'a computed offset needs no zone file'
 is "$(m 1 'CREATE TABLE e (a INT); ALTER TABLE e ADD x DOUBLE DEFAULT (EXP(a))')" '' 'an empty table takes such a default'
 for ddl in "CREATE TABLE g (a, b AS (my_convert_tz(a, 'UTC', 'Asia/Tokyo')) STORED)" \
 	'CREATE INDEX i ON e (sin(a))' "CREATE INDEX i ON e (a) WHERE a REGEXP '1'" 'ALTER TABLE e ADD y AS (pow(a, 0.3))'; do
@@ -88,6 +89,9 @@ run_is 0 'in a generated column' d sql -e 'CREATE TABLE circle (r, area AS (pi()
 is "$(m 1 'ALTER TABLE t ADD x DOUBLE DEFAULT (EXP(id))')" '' 'and in a default'
 run d sql -e "CREATE TABLE g (a, b AS (my_convert_tz(a, 'UTC', 'Asia/Tokyo')) STORED)"
 like "$err" 'can differ between hosts' 'time zones are still rejected'
+must transfer 1
+like "$(m 1 "ALTER TABLE t ADD y TEXT DEFAULT (CONVERT_TZ(at, 'UTC', zone))")" 'ERROR 1235.*convert_tz' \
+	"rows are not filled from the leader's zone files"
 verify_ok 'all nodes hold the same in the end'
 
 finish

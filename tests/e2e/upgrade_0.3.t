@@ -64,6 +64,7 @@ must_write "CREATE NAMESPACE app WITH (USER_SHARDS = 2); CREATE NAMESPACE till W
 is "$(my 1 "USE till; CREATE TABLE sales (id BIGINT AUTO_INCREMENT PRIMARY KEY, n INT);
 	CREATE TABLE stock (id INT PRIMARY KEY, n INT); ALTER TABLE stock ALTER n SET (CONFLICTS = 'ADD');
 	INSERT INTO stock VALUES (1, 100)")" '' '0.3.0 creates tables for offline writes'
+is "$(my 1 "CREATE TABLE places (p POINT SRID 4326); INSERT INTO places VALUES ('here')")" '' 'and one with geometry'
 lead 1
 must stop 3 --yes
 rm -r "$C/node3/data"
@@ -77,6 +78,10 @@ lead 1
 
 start_load app amy bob # they are in different shards
 still_serves 'an old leader' 3
+is "$(my 3 "ALTER TABLE places ADD q POINT SRID 0, ADD j JSON; UPDATE places SET q = p")" '' \
+	'a new geometry column takes any bytes until the upgrade ends'
+like "$(my 3 'CREATE INDEX k ON places ((CAST(j AS SIGNED ARRAY)))')" 'needs feature level 4' \
+	'and a multi-valued index has to wait'
 lead 3
 still_serves 'a new leader' 1
 # A request for a user shard is forwarded, not redirected. The new client asks for the detail of errors,
@@ -107,6 +112,9 @@ done
 lead 1
 holds 'the leader gets its lease' until_true 60 lease_is 1 held
 still_serves 'all new' 2
+is "$(my 2 "ALTER TABLE places ADD n INT FIRST; UPDATE places SET q = '!'; SELECT CONCAT(p, q) FROM places")" \
+	'here!' 'earlier geometry columns keep their data and their rules'
+like "$(my 2 'ALTER TABLE places MODIFY p POINT')" 'ERROR 1416' 'MODIFY checks their values'
 
 stop_load
 for ((i = 1; i <= steps; i++)); do

@@ -69,7 +69,7 @@ static const struct setting settings[] = {
 	{"gtid_executed", "", SETTING_FIXED, NULL},
 	{"gtid_mode", "OFF", SETTING_FIXED, NULL},
 	{"gtid_purged", "", SETTING_TEXT, NULL},
-	{"have_geometry", "NO", SETTING_FIXED, NULL},
+	{"have_geometry", "YES", SETTING_FIXED, NULL},
 	{"have_openssl", "YES", SETTING_FIXED, NULL},
 	{"have_profiling", "NO", SETTING_FIXED, NULL},
 	{"have_query_cache", "NO", SETTING_FIXED, NULL},

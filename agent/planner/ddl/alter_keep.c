@@ -36,6 +36,9 @@ static uint64_t bytes_max(struct my_type t)
 
 bool alter_keeps_value(struct my_type was, struct my_type now)
 {
+	if (was.validated < now.validated ||
+	    (now.has_srid && (!was.has_srid || was.srid != now.srid)))
+		return false;
 	if (stored_letters_of(&was) < stored_letters_of(&now) ||
 	    my_type_weights(was) != my_type_weights(now) ||
 	    my_type_spills(was) != my_type_spills(now))

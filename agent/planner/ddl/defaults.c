@@ -24,12 +24,33 @@ static void lack(struct emit *m, const char *feature, const char *name, const ch
 		emit_warning(m, 1235, "%s (%s) is not supported: %s", feature, name, effect);
 }
 
+/* An SRID in a column's definition, even NULL, makes it validate its values. Earlier releases never
+ * stored one, and their nodes could not do so. */
+static void declare_geometry(struct emit *m, struct ast *column)
+{
+	struct ast *type = column->first, *srid;
+
+	if (ast_option(column, W_REF_SYSTEM_ID))
+		emit_warning(m, 1235, "REF_SYSTEM_ID does not restrict the values; SRID does");
+	if (my_type_base(type->word) != MY_GEOMETRY)
+		return;
+	if (!m->c->session->applications) {
+		lack(m, "Geometry below feature level 4", word_text(type->word),
+		     "values are stored as bytes");
+		while ((srid = ast_option(column, W_SRID)))
+			srid->word = W_REF_SYSTEM_ID;
+	} else if (!ast_option(column, W_SRID) && (srid = emit_memory(m, 2 * sizeof *srid))) {
+		srid[0] = (struct ast){
+			.kind = AST_OPTION, .word = W_SRID, .first = &srid[1], .next = type->next};
+		srid[1] = (struct ast){.kind = AST_NULL};
+		type->next = srid;
+	}
+}
+
 static void visit(struct emit *m, struct ast *x, bool has_collation)
 {
-	if (x->kind == AST_TYPE ? my_type_base(x->word) == MY_GEOMETRY
-				: x->kind == AST_KEY && x->word == W_SPATIAL)
-		lack(m, "Geometry", word_text(x->word),
-		     "values are stored as bytes, without an index");
+	if (x->kind == AST_COLUMN_DEF)
+		declare_geometry(m, x);
 	if (x->kind == AST_OPTION && x->word == W_PARSER)
 		lack(m, "A full-text parser", "WITH PARSER", "only whole words are found");
 	if (x->kind == AST_OPTION && x->word == W_SYSTEM)

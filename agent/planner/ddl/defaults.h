@@ -8,8 +8,9 @@
 
 #include "agent/planner/emit.h"
 
-/* With the setting, adds MySQL 8's COLLATE to CHARACTER SET utf8mb4 and rejects geometry. Without
- * it, geometry gives a warning, because release 0.2.0 accepted it. Ignores other statements. */
+/* With the setting, adds MySQL 8's COLLATE to CHARACTER SET utf8mb4, and rejects what otherwise
+ * gives a warning because release 0.2.0 accepted it. In every mode, makes the statement's geometry
+ * columns validate their values. Ignores other statements. */
 void defaults_apply(struct emit *m, struct ast *statement);
 
 #endif

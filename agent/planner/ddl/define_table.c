@@ -1,5 +1,6 @@
 /* A table with its keys, constraints, indexes and triggers in SQLite's SQL. */
 #include "agent/planner/ddl/define.h"
+#include "agent/planner/ddl/unindexed.h"
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/typed.h"
@@ -294,6 +295,7 @@ void define_format(struct emit *m, struct my_table *t, const struct my_table *wa
 	for (uint32_t i = 0; i < t->keys_n; i++)
 		t->keys[i].for_foreign &=
 			m->c->session->applications && m->c->session->variables->defaults.compat;
+	unindexed_check(m, t, was);
 	if (!legacy)
 		hidden_update(m, t, from);
 	my_table_set_tailored(

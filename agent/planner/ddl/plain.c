@@ -373,7 +373,7 @@ static bool put_other(struct plain_text *p, const struct ast *x)
 	case AST_EXISTS:
 		return put_query(p, "EXISTS(", x->first);
 	case AST_CAST:
-		return put_cast(p, x);
+		return !(x->flags & AST_F_ARRAY) && put_cast(p, x);
 	case AST_MOMENT:
 		emit_text(p->m, x->text);
 		return true;

@@ -111,7 +111,7 @@ bool trigger_sets(const struct my_table *t, const struct ast *body, bool *ret_co
 bool trigger_keeps_null(const struct my_column *c)
 {
 	return c->flags & MY_NOT_NULL && !(c->flags & (MY_HAS_DEFAULT | MY_AUTO_INCREMENT)) &&
-	       !my_type_binary(c->type) && c->type.base != MY_ENUM && c->type.base != MY_GEOMETRY &&
+	       (!my_type_binary(c->type) || c->type.validated) && c->type.base != MY_ENUM &&
 	       c->type.base != MY_BIT;
 }
 

@@ -254,7 +254,8 @@ static struct value convert_literal(struct emit *m, struct value in, bool number
 		stored_wrong(&fault, 1048, NULL);
 		v = stored_for_null(&column->type, space);
 	}
-	bool refuses = !m->lax || fault.number == 3140 || (fault.number == 1048 && m->alone);
+	bool refuses = !m->lax || stored_is_fatal(&column->type, fault) ||
+		       (fault.number == 1048 && m->alone);
 	if (fault.cut || (fault.number && !refuses))
 		warn(m, fault, in, t, column, row);
 	if (fault.number && refuses)
@@ -290,7 +291,7 @@ static bool fits(const struct typed *v, const struct my_column *to)
 	const struct my_type *a = &v->type, *b = &to->type;
 
 	if (!v->column || scope_is_computed(v->column) || a->open_scale || my_type_keyed(*b) ||
-	    my_type_spills(*b) || (b->base == MY_JSON && a->legacy != b->legacy) ||
+	    b->validated || my_type_spills(*b) || (b->base == MY_JSON && a->legacy != b->legacy) ||
 	    (to->flags & MY_NOT_NULL && !v->not_null))
 		return false;
 	return a->base == b->base && a->scale == b->scale && a->is_unsigned == b->is_unsigned &&
@@ -560,7 +561,7 @@ bool emit_default(struct emit *m, const struct my_table *t, const struct my_colu
 			put_literal(m, value_text(column->value), false, t, column, 0);
 	} else if (!(column->flags & MY_NOT_NULL)) {
 		emit_put(m, "NULL");
-	} else if (column->type.base == MY_ENUM || m->lax) {
+	} else if (column->type.base == MY_ENUM || (m->lax && !column->type.validated)) {
 		buf_init(&room, ROOM_BYTES_MAX);
 		struct value v = stored_nothing(&column->type, &room);
 		put_value(m, &v);

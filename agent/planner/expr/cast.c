@@ -95,7 +95,7 @@ static struct typed string(struct emit *m, struct typed given, const struct ast 
 
 static struct typed json(struct emit *m, struct typed t)
 {
-	if (my_type_number(t.type) || my_type_moment(t.type))
+	if (my_type_number(t.type) || my_type_moment(t.type) || t.type.validated)
 		return VALUE(m, typed_of(MY_JSON),
 			     "nullif(my_json_extract(my_json_array(%),'$[0]'),'null')",
 			     convert_to_json(m, t));

@@ -82,6 +82,8 @@ struct typed convert_to_number(struct emit *m, struct typed t)
 {
 	struct typed r;
 
+	if (t.type.validated)
+		emit_fail(m, 1210, "HY000", "A geometry is not a number; use ST_X or ST_Y");
 	if (typed_is_choice(t))
 		return choice_to_number(m, t);
 	if (t.hex) {
@@ -146,6 +148,9 @@ struct typed convert_to_text(struct emit *m, struct typed t)
 
 struct typed convert_to_json(struct emit *m, struct typed t)
 {
+	if (t.type.validated)
+		emit_fail(m, 1235, "42000",
+			  "This version of drover doesn't yet support 'GeoJSON'; use ST_AsText");
 	if (t.truth)
 		return VALUE(m, t, "my_json_bool(%)", t);
 	if (t.type.base == MY_DECIMAL || (typed_is_large(t) && t.type.base != MY_BIT))

@@ -303,6 +303,9 @@ static struct typed by_kind(struct emit *m, const struct ast *x)
 	case AST_SIGNAL: /* in a stored function */
 		return typed_with(typed_of(MY_NULL), program_signal(m, x));
 	case AST_CAST:
+		if (x->flags & AST_F_ARRAY)
+			emit_fail(m, 1235, "42000",
+				  "CAST(... ARRAY) can only be a part of an index");
 		return x->flags & AST_F_LOCAL ? cast_to_variable(m, x)
 					      : cast_to(m, resolve(m, x->first), x->first->next);
 	default:
@@ -372,7 +375,9 @@ struct typed resolve_json(struct emit *m, const struct ast *x)
 
 struct typed resolve_truth(struct emit *m, const struct ast *x)
 {
-	return convert_to_truth(m, resolve(m, x));
+	bool searches = x->kind == AST_MATCH && !m->plain;
+
+	return convert_to_truth(m, searches ? match_condition(m, x) : resolve(m, x));
 }
 
 struct typed resolve_sorted(struct emit *m, const struct ast *x)

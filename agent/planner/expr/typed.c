@@ -254,6 +254,8 @@ struct typed typed_common(struct typed a, struct typed b)
 						(typed_is_number(b) || typed_is_null(b))
 					? DIGITS_KEPT
 					: 0;
+	else if (t.type.base == MY_GEOMETRY)
+		t.type = my_type_common(a.type, b.type);
 	else if (!numbers && (t.type.length < a.type.length || t.type.length < b.type.length))
 		t.type.length = a.type.length > b.type.length ? a.type.length : b.type.length;
 	t.not_null = a.not_null && b.not_null;

@@ -63,6 +63,8 @@ static void cast(struct parser *p, struct builder *b)
 	b->node->text = (struct slice){0};
 	parse_expect(p, converts ? S_COMMA : W_AS);
 	parse_add(p, b, parse_cast_type(p));
+	if (!converts && parse_take_if(p, W_ARRAY))
+		b->node->flags |= AST_F_ARRAY;
 }
 
 /* TRIM([BOTH | LEADING | TRAILING] [what] FROM x), TRIM(x) */

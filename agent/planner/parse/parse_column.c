@@ -73,6 +73,7 @@ static const struct type_name types[] = {
 	{W_MULTIPOINT, W_MULTIPOINT, PLAIN},
 	{W_MULTILINESTRING, W_MULTILINESTRING, PLAIN},
 	{W_MULTIPOLYGON, W_MULTIPOLYGON, PLAIN},
+	{W_GEOMCOLLECTION, W_GEOMETRYCOLLECTION, PLAIN},
 	{W_GEOMETRYCOLLECTION, W_GEOMETRYCOLLECTION, PLAIN},
 };
 
@@ -385,6 +386,11 @@ static struct ast *attribute(struct parser *p)
 	case W_DEFAULT:
 	case W_SRID:
 		return with_operand(p, &b);
+	case W_REF_SYSTEM_ID:
+		parse_take(p);
+		parse_expect(p, S_EQ);
+		number(p, &b);
+		return parse_end(p, &b);
 	case W_COMMENT:
 		parse_take(p);
 		if (p->tok.word != S_TEXT)

@@ -38,9 +38,15 @@ struct typed hint_put(struct emit *m, const struct ast *x, struct typed t)
 {
 	/* The store would count its own warnings among the query's. */
 	for (const struct scope_hint *h = m->scope && !m->warns ? m->scope->hints : NULL; h;
-	     h = h->next)
-		if (h->x == x)
-			return VALUE(m, t, "%*/%" HINT_END, h->opening, t);
+	     h = h->next) {
+		if (h->x != x)
+			continue;
+		const struct ast *match = hint_match_of(x);
+		if (match && match != x) /* its relevance has a mark, and marks do not nest */
+			return VALUE(m, t, "(%*/%" HINT_END " AND %)", h->opening,
+				     match_condition(m, match), t);
+		return VALUE(m, t, "%*/%" HINT_END, h->opening, t);
+	}
 	return t;
 }
 
@@ -220,8 +226,7 @@ void hint_keys(struct select *s, const struct bounds *b)
 
 /* --- words --- */
 
-/* The MATCH that must not be 0 for the condition to be true; or NULL. */
-static const struct ast *match_of(const struct ast *x)
+const struct ast *hint_match_of(const struct ast *x)
 {
 	if (x->kind == AST_OP && (x->word == S_GT || x->word == S_GE)) {
 		const struct ast *least = x->first->next;
@@ -247,7 +252,7 @@ static bool is_given(const struct ast *x)
 	return true;
 }
 
-static const struct term *opening_of(struct select *s, const struct ast *match)
+static const struct term *opening_of(struct select *s, const struct ast *match, const char *kind)
 {
 	struct base first = bounds_base(s, match->first->first);
 	const struct term *names = first.column ? names_of(s->m, first) : NULL;
@@ -259,15 +264,24 @@ static const struct term *opening_of(struct select *s, const struct ast *match)
 			return NULL;
 		names = TERM(s->m, "% %", names, term_name(s->m, c.column->name));
 	}
-	return names ? TERM(s->m, HINT_WORDS "%", names) : NULL;
+	return names && is_given(match->first->next) ? TERM(s->m, "%%", kind, names) : NULL;
+}
+
+const struct term *hint_totals(struct emit *m, const struct ast *match, const struct term *subquery)
+{
+	if (!m->select || !m->scope)
+		return subquery;
+
+	struct select s = {.m = m, .x = m->select, .scope = *m->scope};
+	const struct term *opening = bounds_apply(&s) ? opening_of(&s, match, HINT_TOTALS) : NULL;
+	return opening ? TERM(m, "%*/%" HINT_END, opening, subquery) : subquery;
 }
 
 void hint_words(struct select *s, const struct bounds *b)
 {
 	for (uint32_t i = 0; i < b->n; i++) {
-		const struct ast *match = match_of(b->of[i].x);
-		const struct term *opening =
-			match && is_given(match->first->next) ? opening_of(s, match) : NULL;
+		const struct ast *match = hint_match_of(b->of[i].x);
+		const struct term *opening = match ? opening_of(s, match, HINT_WORDS) : NULL;
 		if (opening)
 			add(s, b->of[i].x, -1, opening);
 	}

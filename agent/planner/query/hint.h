@@ -21,6 +21,11 @@ struct scope_hint {
 /* Set the scope's `hints`. Call them before WHERE is resolved. */
 void hint_keys(struct select *s, const struct bounds *b);
 void hint_words(struct select *s, const struct bounds *b);
+/* The MATCH that must not be 0 for the condition to be true; or NULL. */
+const struct ast *hint_match_of(const struct ast *x);
+/* The subquery of a MATCH's totals, within a mark if an index can supply them. */
+const struct term *hint_totals(struct emit *m, const struct ast *match,
+			       const struct term *subquery);
 /* Marked copies of the conditions in ON, for WHERE; or NULL. */
 const struct term *hint_joins(struct select *s, const struct bounds *b);
 /* The resolved condition `x`, within its mark if it has one. */

@@ -199,8 +199,8 @@ static const struct term *order_of(struct select *s)
 		order = clustered_select(s->m, s->x, &s->scope);
 
 	const struct term *by = sort_order(s, order), *end = first_order_end(s->m, &s->first);
-	if (!order && shows_order && !select_is_grouped(s->x))
-		by = sort_by_relevance(s, ast_find(s->x, AST_WHERE));
+	if (!order && shows_order && sort_search(s->x))
+		by = match_order(s->m, sort_search(s->x));
 	if (end || s->wish.unlimited)
 		return TERM(s->m, "%%", by, end);
 	return TERM(s->m, "%%", by, sort_limit(s->m, limit, !by && s->wish.named));

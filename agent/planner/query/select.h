@@ -94,8 +94,8 @@ const struct ast *sort_written(const struct select *s, const struct ast *x);
 const struct ast *sort_wanted(const struct ast *select);
 const struct term *sort_group(struct select *s, const struct ast *group);
 const struct term *sort_order(struct select *s, const struct ast *order);
-/* The ORDER BY that a full-text search in WHERE implies, if there is one. */
-const struct term *sort_by_relevance(struct select *s, const struct ast *where);
+/* The MATCH in WHERE whose relevance gives the order, or NULL. */
+const struct ast *sort_search(const struct ast *select);
 /* `nested`: of a subquery that is not sorted. */
 const struct term *sort_limit(struct emit *m, const struct ast *limit, bool nested);
 /* ORDER BY and LIMIT of an UPDATE or DELETE. */

@@ -171,11 +171,31 @@ static void move_key(struct select *s, struct ast *by, const struct ast *key, bo
 	by->first = number;
 }
 
+/* Adds the ORDER BY that a full-text search implies, if it searches for a function's parameter. */
+static void state_relevance(struct select *s)
+{
+	const struct ast *match =
+		s->scope.outer && ast_find(s->x, AST_LIMIT) ? sort_search(s->x) : NULL;
+
+	if (!match || !names_outer(s, match))
+		return;
+	struct ast *x = copy(s->m, s->x), *order = emit_memory(s->m, 3 * sizeof *order);
+	if (!x || !order)
+		return;
+	order[0] = (struct ast){.kind = AST_ORDER, .first = &order[1], .next = x->first->next};
+	order[1] = (struct ast){.kind = AST_BY, .flags = AST_F_DESC, .first = &order[2]};
+	order[2] = *match;
+	order[2].next = NULL;
+	x->first->next = order;
+	s->x = x;
+}
+
 uint32_t outer_keys(struct select *s)
 {
 	uint32_t shown = s->n;
 	struct ast *x = NULL;
 
+	state_relevance(s);
 	for (const struct ast *c = s->x->first; c && s->scope.outer && !x; c = c->next)
 		if (has_outer_key(s, c))
 			x = copy(s->m, s->x);

@@ -2,6 +2,7 @@
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/variable.h"
+#include "agent/planner/query/hint.h"
 #include "agent/planner/query/select.h"
 #include "common/mysql/number.h"
 
@@ -195,7 +196,7 @@ const struct term *sort_order(struct select *s, const struct ast *order)
 static const struct ast *required_match(const struct ast *x)
 {
 	if (x->kind != AST_OP || x->word != W_AND)
-		return x->kind == AST_MATCH ? x : NULL;
+		return hint_match_of(x);
 	for (x = x->first; x; x = x->next) {
 		const struct ast *match = required_match(x);
 		if (match)
@@ -204,11 +205,12 @@ static const struct ast *required_match(const struct ast *x)
 	return NULL;
 }
 
-const struct term *sort_by_relevance(struct select *s, const struct ast *where)
+const struct ast *sort_search(const struct ast *select)
 {
+	const struct ast *where = ast_find(select, AST_WHERE);
 	const struct ast *match = where ? required_match(where->first) : NULL;
 
-	return match ? TERM(s->m, " ORDER BY % DESC", resolve_value(s->m, match)) : NULL;
+	return match && !sort_wanted(select) && !select_is_grouped(select) ? match : NULL;
 }
 
 static const struct term *limit_value(struct emit *m, const struct ast *x)

@@ -1,6 +1,7 @@
 #include "agent/planner/rules/hidden.h"
 
 #include "agent/planner/ddl/define.h"
+#include "agent/planner/ddl/unindexed.h"
 #include "agent/planner/expr/resolve.h"
 #include "common/mysql/collation.h"
 
@@ -25,6 +26,8 @@ static struct my_type type_of(struct emit *m, const struct my_table *t, struct s
 	struct scope scope = {
 		.tables = scope_of_table(m, &(struct catalog_table){.table = *t}, t->name)};
 
+	if (unindexed_is_array(x))
+		return my_type(MY_TINYINT);
 	inner.scope = &scope;
 	inner.collation = t->collation;
 	struct my_type type = x ? typed_result(resolve_value(&inner, x)).type : my_type(MY_UNKNOWN);
@@ -45,10 +48,29 @@ static struct my_type type_of(struct emit *m, const struct my_table *t, struct s
 	return type;
 }
 
-static void add(struct emit *m, struct my_table *t, struct my_part *part)
+/* Keys share the column of an expression, so that only the first one rewrites the table. A key
+ * cannot have a column twice. UINT32_MAX: there is none. */
+static uint32_t find_shared(const struct my_table *t, const struct my_key *key, struct slice text)
 {
-	struct slice name;
+	uint32_t found = UINT32_MAX;
 
+	for (uint32_t i = 0; i < t->columns_n; i++)
+		if (my_column_is_hidden(&t->columns[i]) && slice_eq(t->columns[i].generated, text))
+			found = i;
+	for (uint32_t i = 0; i < key->parts_n; i++)
+		if (key->parts[i].column == found)
+			return UINT32_MAX;
+	return found;
+}
+
+static void add(struct emit *m, struct my_table *t, const struct my_key *key, struct my_part *part)
+{
+	struct slice name, text = slice_of(part->expression.p + 1, part->expression.n - 2);
+
+	part->expression = (struct slice){0};
+	part->column = find_shared(t, key, text);
+	if (part->column != UINT32_MAX)
+		return;
 	for (unsigned n = 0;; n++) {
 		size_t at = m->out->len;
 		emit_printf(m, MY_HIDDEN_PREFIX "%u", n);
@@ -59,10 +81,7 @@ static void add(struct emit *m, struct my_table *t, struct my_part *part)
 
 	part->column = t->columns_n++;
 	t->columns[part->column] = (struct my_column){
-		.name = name,
-		.flags = MY_VIRTUAL | MY_INVISIBLE,
-		.generated = slice_of(part->expression.p + 1, part->expression.n - 2)};
-	part->expression = (struct slice){0};
+		.name = name, .flags = MY_VIRTUAL | MY_INVISIBLE, .generated = text};
 }
 
 void hidden_update(struct emit *m, struct my_table *t, uint32_t **from)
@@ -82,7 +101,7 @@ void hidden_update(struct emit *m, struct my_table *t, uint32_t **from)
 	for (uint32_t k = 0; k < t->keys_n; k++)
 		for (uint32_t i = 0; i < t->keys[k].parts_n; i++)
 			if (t->keys[k].parts[i].column == UINT32_MAX)
-				add(m, t, &t->keys[k].parts[i]);
+				add(m, t, &t->keys[k], &t->keys[k].parts[i]);
 	for (uint32_t i = t->columns_n; i-- > 0 && emit_ok(m);) {
 		if (!my_column_is_hidden(&columns[i]))
 			continue;

@@ -1,6 +1,7 @@
 #include "agent/planner/rules/rules.h"
 
 #include "agent/planner/ddl/define.h"
+#include "agent/planner/ddl/unindexed.h"
 #include "agent/planner/dml/stored.h"
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/resolve.h"
@@ -22,7 +23,9 @@ void rules_put(struct program *p, struct slice text, const struct my_column *col
 	m->locals = NULL;
 	m->collation = MYSQL_COLLATION_ID; /* MySQL stores literals with only their character set */
 	const struct ast *x = define_parse_expression(m, text, &m->sql);
-	if (x && column)
+	if (unindexed_is_array(x) && column && my_column_is_hidden(column))
+		unindexed_put_array(m, x, p->row.table, column);
+	else if (x && column)
 		emit_stored(m, x, p->row.table, column, 1);
 	else if (x)
 		emit_truth(m, x);

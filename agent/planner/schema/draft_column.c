@@ -1,5 +1,6 @@
 /* A column's definition, without the keys that it asks for. */
 #include "agent/planner/schema/draft.h"
+#include "common/mysql/number.h"
 
 #include <string.h>
 
@@ -52,6 +53,22 @@ static void check_members(struct draft *d, const struct my_column *c)
 					     c->type.base == MY_SET ? "SET" : "ENUM");
 }
 
+/* SRID NULL is drover's own, for a validated column that takes any SRID. */
+static void read_srid(struct draft *d, const struct ast *value, struct my_column *c)
+{
+	bool given = value->kind == AST_INTEGER;
+	uint64_t srid = given ? (uint64_t)number_read_int(value->text) : 0;
+
+	if (c->type.base != MY_GEOMETRY)
+		draft_refuse(d, 1221, "HY000", "Incorrect usage of SRID and non-geometry column");
+	else if (given ? srid > UINT32_MAX : value->kind != AST_NULL)
+		draft_refuse(d, 1690, "22003", "The SRID of column '%.*s' is out of range",
+			     SLICE(c->name));
+	c->type.validated = true;
+	c->type.has_srid = given;
+	c->type.srid = (uint32_t)srid;
+}
+
 static void read_option(struct draft *d, const struct ast *o, struct my_column *c)
 {
 	switch (o->word) {
@@ -76,6 +93,9 @@ static void read_option(struct draft *d, const struct ast *o, struct my_column *
 	case W_COMMENT:
 		c->comment = o->first->text;
 		break;
+	case W_SRID:
+		read_srid(d, o->first, c);
+		break;
 	case W_INVISIBLE:
 		c->flags |= MY_INVISIBLE;
 		break;
@@ -91,6 +111,11 @@ void draft_check_column(struct draft *d, const struct my_column *c)
 	if (c->flags & MY_AUTO_INCREMENT && (!my_type_number(c->type) || c->type.base == MY_BIT ||
 					     c->type.base == MY_YEAR || c->type.base == MY_DECIMAL))
 		draft_refuse(d, 1063, "42000", "Incorrect column specifier for column '%.*s'",
+			     SLICE(c->name));
+	if (c->type.validated && c->value.p && !(c->flags & MY_DEFAULT_IS_SQL))
+		draft_refuse(d, 1101, "42000",
+			     "The default of geometry column '%.*s' must be an expression, such as "
+			     "(POINT(0, 0))",
 			     SLICE(c->name));
 	if (has_value && (c->flags & MY_AUTO_INCREMENT || (c->flags & MY_NOT_NULL && !c->value.p)))
 		draft_refuse(d, 1067, "42000", "Invalid default value for '%.*s'", SLICE(c->name));

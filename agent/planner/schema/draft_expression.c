@@ -413,7 +413,7 @@ static void print_any(struct printing *p, const struct ast *x)
 		print(p, x->first, OR);
 		put(p, " as ");
 		print_type(p, x->first->next);
-		put(p, ")");
+		put(p, x->flags & AST_F_ARRAY ? " array)" : ")");
 		break;
 	case AST_COLLATE:
 		print_collate(p, x);

@@ -35,6 +35,8 @@ static void check_length(struct draft *d, struct my_key *key, struct my_part *pa
 	bool lob = text && t.base != MY_CHAR && t.base != MY_VARCHAR && t.base != MY_BINARY &&
 		   t.base != MY_VARBINARY;
 
+	if (t.validated && key->kind <= MY_KEY) /* MariaDB indexes a prefix of a geometry */
+		return;
 	if (part->length && (!text || (!lob && part->length > t.length)))
 		draft_refuse(d, 1089, "HY000",
 			     "Incorrect prefix key; the used key part isn't a string, the used "
@@ -66,6 +68,8 @@ void draft_fit_part(struct draft *d, struct my_key *key, struct my_part *part)
 	struct my_type t = d->t.columns[part->column].type;
 	bool text = my_type_text(t) || my_type_binary(t);
 
+	if (t.validated)
+		return;
 	if (!text || part->length > t.length || t.base == MY_ENUM || t.base == MY_SET)
 		part->length = 0;
 	check_length(d, key, part);

@@ -1,6 +1,7 @@
 /* SHOW CREATE TABLE. */
 #include "agent/planner/parse/parse.h"
 #include "agent/planner/schema/table.h"
+#include "common/mysql/geometry.h"
 #include "common/mysql/number.h"
 
 #include <ctype.h>
@@ -65,11 +66,13 @@ void my_type_show(struct my_type t, bool mysql, struct buf *b)
 
 	if (mysql && my_type_whole(t) && t.base != MY_BIT && !t.zerofill && !boolean)
 		buf_printf(b, "%s%s", my_type_name(t), t.is_unsigned ? " unsigned" : "");
+	else if (mysql && t.base == MY_GEOMETRY && t.length == GEOMETRY_COLLECTION)
+		put(b, "geomcollection");
 	else
 		my_type_print(t, b);
 }
 
-/* A dump keeps an unusual display width for MariaDB. */
+/* A dump keeps an unusual display width, and the name geometrycollection, for MariaDB. */
 static void put_type(struct buf *b, const struct my_table *t, const struct my_column *c,
 		     unsigned form)
 {
@@ -264,6 +267,11 @@ static void put_column(struct buf *b, const struct my_table *t, const struct my_
 	} else if (c->type.base == MY_TIMESTAMP) {
 		put(b, " NULL");
 	}
+	if (c->type.has_srid)
+		buf_printf(b, form == MY_FORM_STORED ? " SRID %u" : " /*!80003 SRID %u */",
+			   c->type.srid);
+	else if (c->type.validated && form == MY_FORM_STORED)
+		put(b, " SRID NULL");
 	if (c->flags & MY_INVISIBLE && !(form & MY_FORM_MYSQL))
 		put(b, " INVISIBLE");
 	if (c->flags & MY_HAS_DEFAULT && !c->generated.p)

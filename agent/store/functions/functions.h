@@ -48,7 +48,6 @@ extern const struct function_row math_functions[];
 extern const struct function_row text_functions[];
 extern const struct function_row list_functions[];
 extern const struct function_row pattern_functions[];
-extern const struct function_row match_functions[];
 extern const struct function_row hash_functions[];
 extern const struct function_row moment_functions[];
 extern const struct function_row calendar_functions[];

@@ -4,29 +4,27 @@
 #include "agent/store/functions/json.h"
 #include "agent/store/functions/local.h"
 #include "agent/store/functions/many.h"
+#include "agent/store/functions/match.h"
 #include "agent/store/functions/optimizations.h"
 #include "agent/store/functions/packed.h"
 #include "agent/store/functions/queue.h"
 #include "agent/store/functions/sizes.h"
+#include "agent/store/functions/spatial.h"
 #include "agent/store/functions/warned.h"
 #include "common/mysql/sqlite_collations.h"
 
 int functions_register(sqlite3 *db, struct err *e)
 {
 	static const struct function_row *const tables[] = {
-		released_functions,   time_functions,
-		schema_functions,     number_functions,
-		math_functions,	      text_functions,
-		list_functions,	      pattern_functions,
-		hash_functions,	      moment_functions,
-		calendar_functions,   json_change_functions,
-		store_functions,      match_functions,
-		json_table_functions, warned_functions,
-		cast_functions,	      identifier_functions,
-		sformat_functions,    lock_functions,
-		collated_functions,   local_functions,
-		queue_functions,      many_functions,
-		dumped_functions,     NULL};
+		released_functions, time_functions,	    schema_functions,
+		number_functions,   math_functions,	    text_functions,
+		list_functions,	    pattern_functions,	    hash_functions,
+		moment_functions,   calendar_functions,	    json_change_functions,
+		store_functions,    json_table_functions,   warned_functions,
+		cast_functions,	    identifier_functions,   sformat_functions,
+		lock_functions,	    collated_functions,	    local_functions,
+		queue_functions,    many_functions,	    dumped_functions,
+		spatial_functions,  json_members_functions, NULL};
 	/* Those that need more than a table. */
 	static int (*const others[])(sqlite3 * db, struct err * e) = {sizes_register,
 								      functions_register_json,
@@ -38,6 +36,7 @@ int functions_register(sqlite3 *db, struct err *e)
 								      functions_register_spelling,
 								      functions_register_walk,
 								      packed_register,
+								      match_register,
 								      functions_register_percentile,
 								      sqlite_collations_register,
 								      NULL};

@@ -1,33 +1,95 @@
-/* my_match(mode, words, text…): how well the texts match; 0: not at all. mode 'b': the words have
- * operators; a capital: case and accents matter. functions.h, common/mysql/fulltext.h */
-#include "agent/store/functions/argument.h"
-#include "agent/store/functions/functions.h"
-#include "common/mysql/fulltext.h"
+#include "agent/store/functions/match.h"
 
-#define TEXTS_MAX 16 /* MySQL's bound for an index's columns */
+#include "agent/store/functions/argument.h"
+#include "common/mysql/fulltext_query.h"
+
+#include <stdlib.h>
+
+struct arguments {
+	struct fulltext_row row;
+	char numbers[FULLTEXT_COLUMNS_MAX][NUMBER_TEXT_MAX];
+};
+
+/* Parses the search unless *query is set. false: it has set an error. */
+static bool read_arguments(sqlite3_context *c, int n, sqlite3_value **values,
+			   struct fulltext_query **query, struct arguments *ret)
+{
+	char space[NUMBER_TEXT_MAX];
+
+	if (n < 3 || n > FULLTEXT_COLUMNS_MAX + 2) {
+		result_error(c, 1191, "HY000",
+			     "Can't find FULLTEXT index matching the column list");
+		return false;
+	}
+	ret->row.n = (size_t)n - 2;
+	for (size_t i = 0; i < ret->row.n; i++)
+		ret->row.texts[i] = argument_text(values[i + 2], ret->numbers[i]);
+
+	const uint8_t *mode = sqlite3_value_text(values[0]);
+	if (!*query && !(*query = fulltext_query_new(mode ? *mode : FULLTEXT_NATURAL,
+						     argument_text(values[1], space))))
+		sqlite3_result_error_nomem(c);
+	return *query != NULL;
+}
 
 static void match(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	char rooms[TEXTS_MAX + 2][NUMBER_TEXT_MAX];
-	struct slice texts[TEXTS_MAX];
-	size_t texts_n = 0;
+	struct fulltext_query *cached = sqlite3_get_auxdata(c, 1), *q = cached;
+	bool weighs = sqlite3_user_data(c);
+	struct fulltext_totals totals;
+	struct arguments a;
 
-	if (n < 3 || n > TEXTS_MAX + 2) {
-		result_error(c, 1191, "HY000",
-			     "Can't find FULLTEXT index matching the column list");
+	if (!read_arguments(c, n - weighs, values, &q, &a))
 		return;
-	}
-	for (int i = 2; i < n; i++)
-		if (!argument_null(values[i]))
-			texts[texts_n++] = argument_text(values[i], rooms[i]);
-	if (argument_null(values[1])) {
-		sqlite3_result_double(c, 0);
-		return;
-	}
-	char mode = (char)*argument_text(values[0], rooms[0]).p;
-	bool boolean = mode == 'b' || mode == 'B';
-	struct slice words = argument_text(values[1], rooms[1]);
-	sqlite3_result_double(c, fulltext_score(words, boolean, mode > 'Z', texts, texts_n));
+
+	const void *given = weighs ? sqlite3_value_blob(values[n - 1]) : NULL;
+	weighs = given && (size_t)sqlite3_value_bytes(values[n - 1]) == fulltext_totals_size(q);
+	if (weighs)
+		memcpy(&totals, given, fulltext_totals_size(q));
+	sqlite3_result_double(c, fulltext_query_relevance(q, &a.row, weighs ? &totals : NULL));
+	if (!cached)
+		sqlite3_set_auxdata(c, 1, q, free);
 }
 
-const struct function_row match_functions[] = {{"my_match", -1, match, NULL, false}, {0}};
+struct counting {
+	struct fulltext_query *query;
+	struct fulltext_totals totals;
+};
+
+static void count_row(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	struct counting *s = sqlite3_aggregate_context(c, sizeof *s);
+	struct arguments a;
+
+	if (!s)
+		sqlite3_result_error_nomem(c);
+	if (!s || !read_arguments(c, n, values, &s->query, &a))
+		return;
+	s->totals.rows++;
+	for (uint16_t i = 0; i < s->query->words_n; i++)
+		s->totals.words[i] += fulltext_count(&a.row, s->query->words[i]).words;
+}
+
+static void count_final(sqlite3_context *c)
+{
+	struct counting *s = sqlite3_aggregate_context(c, 0);
+
+	if (!s || !s->query)
+		return;
+	result_slice(c, slice_of(&s->totals, fulltext_totals_size(s->query)), true);
+	free(s->query);
+}
+
+int match_register(sqlite3 *db, struct err *e)
+{
+	static const struct function_row functions[] = {
+		{"my_match", -1, match, NULL, false},
+		{"my_relevance", -1, match, "with totals", false},
+		{0},
+	};
+
+	if (sqlite3_create_function_v2(db, "my_word_totals", -1, SQLITE_UTF8 | SQLITE_INNOCUOUS,
+				       NULL, NULL, count_row, count_final, NULL) != SQLITE_OK)
+		return err_set(e, ERR_NOMEM, "no memory for SQL functions");
+	return functions_add(db, functions, e);
+}

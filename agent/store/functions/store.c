@@ -105,7 +105,7 @@ static void convert(sqlite3_context *c, struct target *t, sqlite3_value **values
 		v = stored_wanted(&t->column->type, v, t->column->unwanted, &fault);
 	}
 	uint64_t row = (uint64_t)sqlite3_value_int64(values[3]);
-	bool refuses = !t->column->ignores || fault.number == 3140 ||
+	bool refuses = !t->column->ignores || stored_is_fatal(&t->column->type, fault) ||
 		       (fault.number == 1048 && t->column->alone);
 	if (sqlite3_user_data(c)) { /* my_if_fits */
 		if (!fault.number)

@@ -16,7 +16,7 @@ struct cached {
 static _Thread_local struct {
 	struct slice sql;
 	enum zones_mode mode;
-	bool strict;
+	bool strict, used_host;
 	unsigned cached_n;
 	struct cached cached[CACHED_MAX]; /* the most recently used is last */
 } current;
@@ -28,6 +28,7 @@ void zones_begin(struct slice sql, enum zones_mode mode)
 	current.sql = sql;
 	local_begin(sql);
 	current.mode = mode;
+	current.used_host = false;
 }
 
 void zones_end(void)
@@ -43,6 +44,11 @@ enum zones_mode zones_mode(void)
 void zones_be_strict(void)
 {
 	current.strict = true;
+}
+
+bool zones_used_host(void)
+{
+	return current.used_host;
 }
 
 static struct cached take_out(unsigned i)
@@ -66,6 +72,7 @@ const struct zone *zones_find(struct slice name)
 	if (!c.zone) {
 		struct slice rules = zone_notes_find(current.sql, name);
 		c.zone = rules.p && zone_needs_file(name) ? zone_read(rules) : zone_find(name);
+		current.used_host |= !rules.p && zone_needs_file(name);
 		memcpy(c.name, name.p, name.n);
 	}
 	if (!c.zone)

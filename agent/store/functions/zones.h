@@ -27,6 +27,9 @@ enum zones_mode zones_mode(void);
  * can fail and be repeated. */
 void zones_be_strict(void);
 
+/* Has the statement needed a zone whose rules it does not carry? An offset needs none. */
+bool zones_used_host(void);
+
 /* NULL: the zone is unknown. The result stays valid through the next call. */
 const struct zone *zones_find(struct slice name);
 

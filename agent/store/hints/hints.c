@@ -6,6 +6,8 @@
 #include "common/proto/privileges.h"
 #include "common/sql_token.h"
 
+#include <stdlib.h>
+
 #define DENSE_ROWS 32 /* for each value: from there on, searching is cheaper than reading on */
 #define MARK_BYTES_MAX (HINT_NAME_MAX + 128) /* by which the text grows for a mark */
 
@@ -19,58 +21,68 @@ static bool is_dense(const struct marked *m, const struct mark *k)
 
 /* --- words --- */
 
-static void take_words(void *ctx, sqlite3_stmt *stmt)
+static void take_search(void *ctx, sqlite3_stmt *stmt)
 {
-	if (sqlite3_column_type(stmt, 0) == SQLITE_TEXT) {
-		struct slice words = value_of_column(stmt, 0).s;
-		buf_append(ctx, words.p, words.n);
-	}
+	struct value mode = value_of_column(stmt, 1), words = value_of_column(stmt, 2);
+	struct fulltext_query **query = ctx;
+
+	if (mode.type == VALUE_TEXT && mode.s.n && words.type == VALUE_TEXT)
+		*query = fulltext_query_new(*mode.s.p, words.s);
 }
 
-/* Evaluates the first two arguments of my_match(). */
-static bool read_search(const struct marked *m, const struct mark *k, struct buf *words,
-			bool *ret_boolean)
+/* Evaluates the first two arguments of the marked call; or NULL. The query names the table, so it
+ * fails if the client may not read that. */
+static struct fulltext_query *read_search(const struct marked *m, const struct mark *k)
 {
-	struct token t;
-	struct buf sql;
+	struct fulltext_query *query = NULL;
 	size_t at = 0;
 
-	token_seek(k->inside, &at, "my_match (");
-	t = token_next(k->inside, &at);
-	if (t.kind != TOKEN_STRING || t.text.n != 3 ||
-	    !token_is_char(token_next(k->inside, &at), ','))
-		return false;
-	*ret_boolean = (t.text.p[1] | 0x20) == 'b';
+	token_seek(k->inside, &at, k->kind == HINTED_WORDS ? "my_match (" : "my_word_totals (");
+	struct slice mode = token_next(k->inside, &at).text;
+	if (!token_is_char(token_next(k->inside, &at), ','))
+		return NULL;
+
 	struct slice search = token_take_item(k->inside, &at);
-	buf_init(&sql, k->inside.n + 16);
-	buf_put_text(&sql, "SELECT ");
-	buf_append(&sql, search.p, search.n);
-	bool ok = buf_ok(&sql) && mark_query(m, buf_slice(&sql), take_words, words) == 1;
-	buf_done(&sql);
-	return ok && buf_ok(words) && words->len;
+	char *sql = sqlite3_mprintf("SELECT (SELECT 1 FROM main.\"%w\" LIMIT 0),%.*s,%.*s",
+				    k->table, (int)mode.n, (const char *)mode.p, (int)search.n,
+				    (const char *)search.p);
+	if (sql)
+		mark_query(m, slice_str(sql), take_search, &query);
+	sqlite3_free(sql);
+	return query;
 }
 
 static void find_words(const struct marked *m, struct mark *k, struct hinted *h)
 {
-	struct buf words, rowids;
-	bool boolean = false;
+	struct fulltext_query *q =
+		h->statement.params_n < SQL_PARAMS_MAX ? read_search(m, k) : NULL;
+	struct fulltext_totals totals;
+	struct value v = value_null();
+	struct buf rowids;
 
-	buf_init(&words, SQL_REQUEST_BYTES_MAX);
+	if (!q)
+		return;
 	buf_init(&rowids, SQL_REQUEST_BYTES_MAX);
-	if (h->statement.params_n < SQL_PARAMS_MAX && read_search(m, k, &words, &boolean) &&
-	    word_index_search(m->c, k->table, k->arguments, buf_slice(&words), boolean, &rowids)) {
-		struct value v = value_text(buf_slice(&rowids));
+	if (k->kind == HINTED_WORDS && word_index_search(m->c, k->table, k->arguments, q, &rowids))
+		v = value_text(buf_slice(&rowids));
+	if (k->kind == HINTED_TOTALS && word_index_count(m->c, k->table, k->arguments, q, &totals))
+		v = value_blob(slice_of(&totals, fulltext_totals_size(q)));
+	if (v.type != VALUE_NULL) {
 		value_put(&h->params, &v);
 		k->param = ++h->statement.params_n;
 	}
-	buf_done(&words);
 	buf_done(&rowids);
+	free(q);
 }
 
 /* --- the new query --- */
 
 static bool put_mark(const struct mark *k, struct buf *text)
 {
+	if (k->kind == HINTED_TOTALS && k->param) {
+		buf_printf(text, "?%u", k->param);
+		return true;
+	}
 	if (k->likelihood)
 		buf_put_text(text, "likelihood(");
 	if (k->param) {
@@ -121,7 +133,7 @@ static bool rewrite(struct marked *m, struct hinted *h)
 	for (struct mark *k = m->marks; k < m->marks + m->n; k++) {
 		if (k->kind == HINTED_DENSE)
 			k->dropped = is_dense(m, k);
-		if (k->kind == HINTED_WORDS)
+		if (k->kind == HINTED_WORDS || k->kind == HINTED_TOTALS)
 			find_words(m, k, h);
 	}
 	return put_text(m, &h->text) && buf_ok(&h->text) && buf_ok(&h->params);

@@ -8,6 +8,7 @@
  *   - few: an EXISTS is answered from the side of its subquery if that has few rows.
  *   - many: the key of an ENUM gives the order if the other keys find many rows.
  *   - words: MATCH is tried only on the rows that a full-text index names (word_index.h).
+ *   - totals: that index supplies the figures for the relevance, in place of a scan.
  *
  * A query is correct without this: on the writer, and whenever anything fails here. Any client can
  * write hints in the form of release 0.3.0. They are ignored for tables that the client might not

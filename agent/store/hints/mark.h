@@ -17,7 +17,7 @@ struct mark {
 	/* What was decided. */
 	double likelihood; /* HINTED_KEY; 0: not known */
 	bool dropped;	   /* HINTED_DENSE, HINTED_FEW, HINTED_MANY */
-	uint32_t param;	   /* HINTED_WORDS: has the rowids; 0: none */
+	uint32_t param;	   /* has the rowids of HINTED_WORDS, or HINTED_TOTALS; 0: none */
 };
 
 struct marked {

@@ -6,7 +6,7 @@
 #define MALLOC_BYTES 16 /* that an allocation takes beside its size */
 
 struct posting {
-	uint64_t key; /* 0: the slot is free */
+	uint64_t start, hash; /* of its key; start is 0 if the slot is free */
 	int64_t last;
 	/* The differences between the rowids, with the sign as lowest bit, in 7 bits a byte. */
 	uint8_t *bytes;
@@ -21,11 +21,11 @@ void postings_done(struct postings *p)
 	*p = (struct postings){0};
 }
 
-static struct posting *slot_of(struct posting *slots, size_t slots_n, uint64_t key)
+static struct posting *slot_of(struct posting *slots, size_t slots_n, uint64_t hash)
 {
-	size_t at = (size_t)((key ^ key >> 32) * 0x9e3779b97f4a7c15u >> 32) & (slots_n - 1);
+	size_t at = (size_t)(hash >> 32) & (slots_n - 1);
 
-	while (slots[at].key && slots[at].key != key)
+	while (slots[at].start && slots[at].hash != hash)
 		at = (at + 1) & (slots_n - 1);
 	return &slots[at];
 }
@@ -38,8 +38,8 @@ static bool grow(struct postings *p)
 	if (!slots)
 		return false;
 	for (size_t i = 0; i < p->slots_n; i++)
-		if (p->slots[i].key)
-			*slot_of(slots, n, p->slots[i].key) = p->slots[i];
+		if (p->slots[i].start)
+			*slot_of(slots, n, p->slots[i].hash) = p->slots[i];
 	free(p->slots);
 	p->size_bytes += (n - p->slots_n) * sizeof *slots;
 	p->slots = slots;
@@ -60,19 +60,20 @@ static bool lengthen(struct postings *p, struct posting *w)
 	return true;
 }
 
-void postings_add(struct postings *p, uint64_t key, int64_t rowid)
+void postings_add(struct postings *p, struct fulltext_key key, int64_t rowid)
 {
 	p->failed = p->failed || (4 * p->n >= 3 * p->slots_n && !grow(p));
 	if (p->failed)
 		return;
-	struct posting *w = slot_of(p->slots, p->slots_n, key);
+	struct posting *w = slot_of(p->slots, p->slots_n, key.hash);
 	if (w->n && w->last == rowid)
 		return;
 	p->failed = w->cap - w->n < NUMBER_BYTES_MAX && !lengthen(p, w);
 	if (p->failed)
 		return;
-	p->n += !w->key;
-	w->key = key;
+	p->n += !w->start;
+	w->start = key.start;
+	w->hash = key.hash;
 
 	uint64_t step = (uint64_t)rowid - (uint64_t)w->last;
 	for (step = step << 1 ^ -(step >> 63); step >= 0x80; step >>= 7)
@@ -98,9 +99,9 @@ static void add_rows(const struct posting *w, struct row_list *ret)
 
 void postings_find(const struct postings *p, struct fulltext_key key, struct row_list *ret)
 {
-	if (key.mask == UINT64_MAX && p->slots_n)
-		add_rows(slot_of(p->slots, p->slots_n, key.key), ret);
-	for (size_t i = 0; key.mask != UINT64_MAX && i < p->slots_n; i++)
-		if ((p->slots[i].key & key.mask) == key.key)
+	if (!key.mask && p->slots_n)
+		add_rows(slot_of(p->slots, p->slots_n, key.hash), ret);
+	for (size_t i = 0; key.mask && i < p->slots_n; i++)
+		if ((p->slots[i].start & key.mask) == key.start)
 			add_rows(&p->slots[i], ret);
 }

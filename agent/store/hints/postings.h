@@ -14,7 +14,7 @@ struct postings {
 };
 
 void postings_done(struct postings *p);
-void postings_add(struct postings *p, uint64_t key, int64_t rowid);
+void postings_add(struct postings *p, struct fulltext_key key, int64_t rowid);
 /* Adds the rows of all words that have this key. */
 void postings_find(const struct postings *p, struct fulltext_key key, struct row_list *ret);
 

@@ -44,6 +44,11 @@ void row_list_sort(struct row_list *r)
 	r->n = n;
 }
 
+bool row_list_has(const struct row_list *sorted, int64_t rowid)
+{
+	return sorted->n && bsearch(&rowid, sorted->of, sorted->n, sizeof rowid, by_value);
+}
+
 void row_list_intersect(struct row_list *r, const struct row_list *other)
 {
 	size_t n = 0;

@@ -18,6 +18,7 @@ void row_list_done(struct row_list *r);
 void row_list_add(struct row_list *r, int64_t rowid);
 /* Sorts the list and removes duplicates. */
 void row_list_sort(struct row_list *r);
+bool row_list_has(const struct row_list *sorted, int64_t rowid);
 /* Keeps those that `other` has, too. Both are sorted. */
 void row_list_intersect(struct row_list *r, const struct row_list *other);
 

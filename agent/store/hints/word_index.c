@@ -1,6 +1,7 @@
 #include "agent/store/hints/word_index.h"
 
 #include "agent/store/functions/argument.h"
+#include "agent/store/hints/indexed_rows.h"
 #include "agent/store/hints/postings.h"
 #include "agent/store/hints/row_log.h"
 #include "agent/store/schema/relations.h"
@@ -9,6 +10,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <xxhash.h>
 
 #define REST_TIMES 4	    /* an index is not built again for so many times its building time, */
 #define REST_FREE_MS 100    /* unless that was less than this */
@@ -20,6 +22,7 @@
 struct word_index {
 	char *path, *query; /* the file, and the rows from rowid ?1 on */
 	uint64_t table;
+	bool folds;
 	struct row_log log;
 	/* Under the lock of `all`. */
 	unsigned references;
@@ -29,7 +32,9 @@ struct word_index {
 	pthread_mutex_t lock;
 	atomic_bool building;
 	struct postings postings;
+	struct indexed_rows indexed;
 	uint64_t state;
+	uint64_t newest; /* the latest state in which it has read a row; at least `state` */
 	uint64_t past[PAST_STATES]; /* the last ones in which it was complete, as a ring */
 	uint64_t past_n;
 	bool begun, complete;
@@ -51,6 +56,7 @@ static void release(struct word_index *x)
 	if (--x->references)
 		return;
 	postings_done(&x->postings);
+	indexed_rows_done(&x->indexed);
 	row_log_done(&x->log);
 	pthread_mutex_destroy(&x->lock);
 	free(x->path);
@@ -92,15 +98,17 @@ static struct word_index *index_new(const char *path, const char *table, const c
 	return NULL;
 }
 
-static struct word_index *obtain(const char *path, const char *table, const char *query)
+static struct word_index *obtain(const char *path, const char *table, const char *query, bool folds)
 {
 	struct word_index *x = NULL;
 
 	pthread_mutex_lock(&all.lock);
 	for (unsigned i = 0; i < all.n && !x; i++)
-		if (strcmp(all.of[i]->query, query) == 0 && strcmp(all.of[i]->path, path) == 0)
+		if (strcmp(all.of[i]->query, query) == 0 && strcmp(all.of[i]->path, path) == 0 &&
+		    all.of[i]->folds == folds)
 			x = all.of[i];
 	if (!x && (x = index_new(path, table, query))) {
+		x->folds = folds;
 		if (all.n == WORD_INDEXES_MAX)
 			remove_oldest();
 		all.of[all.n++] = x;
@@ -113,11 +121,16 @@ static struct word_index *obtain(const char *path, const char *table, const char
 	return x;
 }
 
+static size_t size_of(const struct word_index *x)
+{
+	return x->postings.size_bytes + x->indexed.cap * sizeof *x->indexed.of;
+}
+
 /* With x's lock. */
 static void account(struct word_index *x)
 {
 	pthread_mutex_lock(&all.lock);
-	x->size_bytes = x->postings.size_bytes;
+	x->size_bytes = size_of(x);
 	while (all.n) {
 		size_t size_bytes = 0;
 		for (unsigned i = 0; i < all.n; i++)
@@ -190,25 +203,52 @@ void word_watch_end(struct word_watch *w)
 static void forget(struct word_index *x)
 {
 	postings_done(&x->postings);
+	indexed_rows_done(&x->indexed);
 	x->begun = x->complete = false;
 	x->rows = x->rewritten = x->built_ms = x->past_n = 0;
 }
 
 static bool fits(const struct word_index *x)
 {
-	return !x->postings.failed && x->postings.size_bytes <= WORD_INDEX_BYTES_MAX;
+	return !x->postings.failed && !x->indexed.failed && size_of(x) <= WORD_INDEX_BYTES_MAX;
+}
+
+struct texts {
+	struct fulltext_row row;
+	char numbers[FULLTEXT_COLUMNS_MAX][NUMBER_TEXT_MAX];
+};
+
+static const struct fulltext_row *texts_of(sqlite3_stmt *rows, struct texts *t)
+{
+	t->row.n = (size_t)sqlite3_column_count(rows) - 1;
+	for (size_t i = 0; i < t->row.n; i++)
+		t->row.texts[i] =
+			argument_text(sqlite3_column_value(rows, (int)i + 1), t->numbers[i]);
+	return &t->row;
+}
+
+static bool seek(sqlite3_stmt *rows, int64_t rowid)
+{
+	sqlite3_bind_int64(rows, 1, rowid);
+	return sqlite3_step(rows) == SQLITE_ROW && sqlite3_column_int64(rows, 0) == rowid;
 }
 
 static void add_row(struct word_index *x, sqlite3_stmt *rows)
 {
 	int64_t rowid = sqlite3_column_int64(rows, 0);
-	char room[NUMBER_TEXT_MAX];
+	struct fulltext_word w = {.folds = x->folds};
+	uint64_t hash = 0;
+	struct texts t;
 
-	for (int i = 1; i < sqlite3_column_count(rows); i++) {
-		struct slice text = argument_text(sqlite3_column_value(rows, i), room);
-		for (uint64_t key; (key = fulltext_next_key(&text));)
-			postings_add(&x->postings, key, rowid);
-	}
+	texts_of(rows, &t);
+	for (size_t i = 0; i < t.row.n; i++)
+		hash = XXH3_64bits_withSeed(t.row.texts[i].p, t.row.texts[i].n, hash);
+	if (!indexed_rows_put(&x->indexed, rowid, hash))
+		return;
+	for (size_t i = 0; i < t.row.n; i++)
+		while (fulltext_next_word(&t.row.texts[i], &w.text))
+			if (!fulltext_is_ignored(w.text))
+				postings_add(&x->postings, fulltext_key(w), rowid);
 }
 
 static bool is_late(uint64_t rows, uint64_t until_ms)
@@ -221,10 +261,10 @@ static bool add_changed(struct word_index *x, sqlite3_stmt *rows, const struct r
 			uint64_t until_ms)
 {
 	for (size_t i = 0; i < changed->n && (x->complete || changed->of[i] < x->next); i++) {
-		sqlite3_bind_int64(rows, 1, changed->of[i]);
-		if (sqlite3_step(rows) == SQLITE_ROW &&
-		    sqlite3_column_int64(rows, 0) == changed->of[i])
+		if (seek(rows, changed->of[i]))
 			add_row(x, rows);
+		else
+			indexed_rows_remove(&x->indexed, changed->of[i]);
 		x->rewritten++;
 		if (sqlite3_reset(rows) != SQLITE_OK || !fits(x) || is_late(i, until_ms))
 			return false;
@@ -287,6 +327,7 @@ static void advance(struct word_index *x, struct connection *c, uint64_t state)
 		x->next = INT64_MIN;
 	}
 	row_list_sort(&changed);
+	x->newest = state > x->newest ? state : x->newest;
 	if (x->complete && changed.n == 0)
 		x->state = state;
 	else if (x->begun)
@@ -329,14 +370,26 @@ static bool add_unread(struct word_index *x, uint64_t state, struct row_list *re
 	return false;
 }
 
-static bool search(struct word_index *x, struct connection *c, uint64_t state,
-		   const struct fulltext_search *s, struct row_list *ret)
+/* Takes x's lock and brings it up to date. false: another thread is building it. */
+static bool enter(struct word_index *x, struct connection *c, uint64_t state)
 {
+	bool internal = c->internal;
+
 	if (x->building)
 		return false;
 	pthread_mutex_lock(&x->lock);
+	c->internal = true;
 	if (state > x->state || (state == x->state && !x->complete))
 		advance(x, c, state);
+	c->internal = internal;
+	return true;
+}
+
+static bool search(struct word_index *x, struct connection *c, uint64_t state,
+		   const struct fulltext_search *s, struct row_list *ret)
+{
+	if (!enter(x, c, state))
+		return false;
 	if (x->complete)
 		find(x, s, ret);
 	bool found = add_unread(x, state, ret) && !ret->failed;
@@ -351,10 +404,10 @@ static char *query_of(const char *table, struct slice columns)
 {
 	sqlite3_str *sql = sqlite3_str_new(NULL);
 	struct token t;
-	size_t at = 0;
+	size_t at = 0, n = 0;
 
 	sqlite3_str_appendall(sql, "SELECT _rowid_");
-	while ((t = token_next(columns, &at)).kind == TOKEN_QUOTED)
+	while ((t = token_next(columns, &at)).kind == TOKEN_QUOTED && n++ < FULLTEXT_COLUMNS_MAX)
 		sqlite3_str_appendf(sql, ",%.*s", (int)t.text.n, (const char *)t.text.p);
 	sqlite3_str_appendf(sql, " FROM main.\"%w\" WHERE _rowid_>=?1 ORDER BY 1", table);
 	if (t.kind != TOKEN_END)
@@ -373,36 +426,120 @@ static void put_rowids(const struct row_list *r, struct buf *json)
 	buf_put_text(json, "]");
 }
 
-bool word_index_search(struct connection *c, const char *table, struct slice columns,
-		       struct slice words, bool boolean, struct buf *ret_rowids)
+/* Returns a reference, and the connection's state. NULL: it cannot use an index. */
+static struct word_index *open_index(struct connection *c, const char *table, struct slice columns,
+				     bool folds, uint64_t *ret_state)
 {
-	struct fulltext_search s;
-	struct row_list rowids = {0};
 	int64_t state = 0;
 
 	/* Within a transaction, the query will see the same state. A view has no metadata. */
 	if (sqlite3_db_readonly(c->db, "main") != 1 || sqlite3_get_autocommit(c->db) ||
-	    !fulltext_search(words, boolean, &s) ||
 	    connection_int(c, "SELECT applied FROM main.drover_meta", 0, &state, NULL) ||
 	    sqlite3_table_column_metadata(c->db, "main", table, "_rowid_", NULL, NULL, NULL, NULL,
 					  NULL) != SQLITE_OK)
-		return false;
+		return NULL;
 
 	char *query = query_of(table, columns);
 	struct word_index *x =
-		query ? obtain(sqlite3_db_filename(c->db, "main"), table, query) : NULL;
+		query ? obtain(sqlite3_db_filename(c->db, "main"), table, query, folds) : NULL;
 	sqlite3_free(query);
-	if (!x)
-		return false;
-	bool internal = c->internal;
-	c->internal = true;
-	bool found = search(x, c, (uint64_t)state, &s, &rowids);
-	c->internal = internal;
+	*ret_state = (uint64_t)state;
+	return x;
+}
+
+static void close_index(struct word_index *x)
+{
 	pthread_mutex_lock(&all.lock);
 	release(x);
 	pthread_mutex_unlock(&all.lock);
+}
+
+bool word_index_search(struct connection *c, const char *table, struct slice columns,
+		       const struct fulltext_query *q, struct buf *ret_rowids)
+{
+	struct fulltext_search s;
+	struct row_list rowids = {0};
+	uint64_t state;
+	struct word_index *x =
+		fulltext_query_keys(q, &s) ? open_index(c, table, columns, q->folds, &state) : NULL;
+
+	if (!x)
+		return false;
+	bool found = search(x, c, state, &s, &rowids);
+	close_index(x);
 	if (found)
 		put_rowids(&rowids, ret_rowids);
 	row_list_done(&rowids);
 	return found && buf_ok(ret_rowids);
+}
+
+/* --- counting the rows of a word, or all rows if it is NULL --- */
+
+/* Counts those that the index is sure of, and adds the others to *unsure. With x's lock. */
+static uint64_t count_indexed(const struct word_index *x, const struct fulltext_word *w,
+			      struct row_list *unsure)
+{
+	struct row_list exact = {0}, edited = {0};
+	uint64_t n = w ? 0 : x->indexed.existing;
+
+	if (w)
+		postings_find(&x->postings, fulltext_key(*w),
+			      fulltext_key(*w).exact ? &exact : unsure);
+	row_list_sort(unsure);
+	for (size_t i = 0; !w && i < unsure->n; i++)
+		n -= indexed_rows_get(&x->indexed, unsure->of[i]).exists;
+	for (size_t i = 0; i < exact.n; i++) {
+		struct indexed_row row = indexed_rows_get(&x->indexed, exact.of[i]);
+		if (row.edited)
+			row_list_add(&edited, row.rowid);
+		else
+			n += row.exists && !row_list_has(unsure, row.rowid);
+	}
+	for (size_t i = 0; i < edited.n; i++)
+		row_list_add(unsure, edited.of[i]);
+	row_list_sort(unsure);
+	unsure->failed |= exact.failed || edited.failed;
+	row_list_done(&edited);
+	row_list_done(&exact);
+	return n;
+}
+
+static bool count(struct word_index *x, struct connection *c, uint64_t state,
+		  const struct fulltext_word *w, uint64_t *ret)
+{
+	struct row_list unsure = {0};
+	sqlite3_stmt *rows = NULL;
+	struct texts t;
+
+	if (connection_should_stop(c) || !enter(x, c, state))
+		return false;
+	bool ok = x->complete && state <= x->state &&
+		  row_log_between(&x->log, state, x->newest, &unsure);
+	*ret = ok ? count_indexed(x, w, &unsure) : 0;
+	pthread_mutex_unlock(&x->lock);
+
+	ok = ok && !unsure.failed && !(unsure.n && connection_prepare(c, x->query, &rows, NULL));
+	for (size_t i = 0; ok && i < unsure.n; i++) {
+		if (seek(rows, unsure.of[i]))
+			*ret += w ? fulltext_count(texts_of(rows, &t), *w).words : 1;
+		ok = sqlite3_reset(rows) == SQLITE_OK;
+	}
+	sqlite3_finalize(rows);
+	row_list_done(&unsure);
+	return ok;
+}
+
+bool word_index_count(struct connection *c, const char *table, struct slice columns,
+		      const struct fulltext_query *q, struct fulltext_totals *ret)
+{
+	uint64_t state;
+	struct word_index *x = open_index(c, table, columns, q->folds, &state);
+
+	if (!x)
+		return false;
+	bool ok = count(x, c, state, NULL, &ret->rows);
+	for (uint16_t i = 0; ok && i < q->words_n; i++)
+		ok = count(x, c, state, &q->words[i], &ret->words[i]);
+	close_index(x);
+	return ok;
 }

@@ -5,11 +5,14 @@
  * first search builds it, for at most WORD_INDEX_BUILD_MS; later ones go on until it is complete.
  *
  * Invariant: an index has every word of every row in each state of the file in which it was
- * complete, and may have more. The writer logs the rowids that it writes (row_log.h). A search in a
- * newer state first adds the words of those rows. One in an older state, as in a transaction, takes
- * as further candidates the rows that were written since the last complete state before it. If the
- * log does not reach that far, the index is built again, or not used. MATCH is evaluated on all
- * candidates, so surplus ones are harmless.
+ * complete, and may have more. The writer logs the rowids that it writes or vacates (row_log.h). A
+ * search in a newer state first adds the words of those rows. One in an older state, as in a
+ * transaction, takes as further candidates the rows that were written since the last complete state
+ * before it. If the log does not reach that far, the index is built again, or not used. MATCH is
+ * evaluated on all candidates, so surplus ones are harmless.
+ *
+ * The totals for the relevance are exact, so that all nodes rank alike. A word's rows are counted
+ * in the index, except those for which it may be wrong (indexed_rows.h), which are read.
  *
  * Bounds: WORD_INDEXES_MAX indexes with WORD_INDEX_BYTES_MAX together; the least recently used go.
  * A search that finds no usable index reads the whole table. So does one on a connection that can
@@ -21,6 +24,7 @@
 #define DROVER_AGENT_STORE_HINTS_WORD_INDEX_H
 
 #include "agent/store/sqlite/connection.h"
+#include "common/mysql/fulltext_query.h"
 
 #define WORD_INDEXES_MAX 64
 #define WORD_INDEX_BYTES_MAX (256u << 20)
@@ -30,7 +34,10 @@
 /* Appends a JSON array with at least the rowids for which MATCH is not 0. `columns`: their quoted
  * names. false: all rows have to be tried. */
 bool word_index_search(struct connection *c, const char *table, struct slice columns,
-		       struct slice words, bool boolean, struct buf *ret_rowids);
+		       const struct fulltext_query *q, struct buf *ret_rowids);
+/* false: all rows have to be counted. */
+bool word_index_count(struct connection *c, const char *table, struct slice columns,
+		      const struct fulltext_query *q, struct fulltext_totals *ret);
 /* Frees the indexes that nobody has searched for WORD_INDEX_IDLE_MS. */
 void word_index_expire(void);
 

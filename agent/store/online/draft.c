@@ -1,5 +1,6 @@
 #include "agent/store/online/draft.h"
 
+#include "agent/store/run/portable.h"
 #include "agent/store/schema/text.h"
 #include "agent/store/sqlite/own_sql.h"
 
@@ -24,6 +25,8 @@ static int run_text(struct connection *c, struct slice text, struct err *e)
 	struct define_settings settings = define_settings_begin(c, text);
 	int code = own_sql_run(c, e, "%.*s", (int)text.n, text.p);
 
+	if (!code)
+		code = portable_check_zones(text, e);
 	return define_settings_end(c, &settings, code, e);
 }
 

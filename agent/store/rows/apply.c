@@ -1,5 +1,6 @@
 #include "agent/store/rows/apply.h"
 
+#include "agent/store/hints/word_index.h"
 #include "agent/store/derived/derived.h"
 #include "agent/store/schema/alias.h"
 #include "agent/store/schema/gate.h"
@@ -397,6 +398,10 @@ static int apply_row(struct applier *a, const struct record *rec, struct err *e)
 	code = rc == SQLITE_OK ? step_row(a, &t->def, stmt, &changes, e) : mismatch(a, &t->def, e);
 	if (code)
 		return code;
+	if (a->words && a->words->n &&
+	    (rec->kind == RECORD_DELETE ||
+	     (rec->kind == RECORD_UPDATE && rec->new_rowid != rec->rowid)))
+		word_watch_row(a->words, table_hash_slice(t->def.name), rec->rowid);
 	a->deleted += rec->kind == RECORD_DELETE;
 	if (rec->kind != RECORD_INSERT && changes != 1)
 		return err_set(e, ERR_CORRUPT, "table %.*s: the row to %s does not exist",

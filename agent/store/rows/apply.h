@@ -44,6 +44,7 @@ struct applier {
 	/* Called before each schema statement; or NULL. */
 	int (*before_text)(void *ctx, struct slice text, struct err *e);
 	void *before_text_ctx;
+	struct word_watch *words;	/* is told the rowids that rows leave; or NULL */
 	const struct sqlite_gate *gate; /* told of their requirements (schema/gate.h); or NULL */
 	uint64_t deleted;		/* rows; the owner resets it */
 	bool cold;			/* the last entry needed pages from the disk */

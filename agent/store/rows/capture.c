@@ -1,5 +1,6 @@
 #include "agent/store/rows/capture.h"
 
+#include "agent/store/hints/word_index.h"
 #include "agent/store/rows/large_write.h"
 #include "agent/store/rows/row_image.h"
 #include "agent/store/schema/absent.h"
@@ -412,6 +413,8 @@ static void on_change(void *ctx, sqlite3 *db, int op, const char *db_name, const
 
 	if (k->failed && k->rows_until_stop && --k->rows_until_stop == 0)
 		sqlite3_interrupt(db);
+	if (k->words && k->words->n && (op == SQLITE_DELETE || rowid != new_rowid))
+		word_watch_row(k->words, table_hash(name), rowid);
 	if (!of_interest(k, db_name, name))
 		return;
 	if (k->mode == CAPTURE_WATCH) {

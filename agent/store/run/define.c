@@ -91,6 +91,8 @@ static int run_with_zones(struct run *run, struct statement *st, struct err *e)
 	zones_begin(buf_slice(&text), ZONES_WRITE);
 	if (!code)
 		code = run_step_all(run, st->stmt, CAPTURE_OFF, e);
+	if (!code)
+		code = portable_check_zones(buf_slice(&text), e);
 	zones_end();
 	/* In an empty table nothing was computed that could differ. */
 	if (!code && (sqlite3_changes64(run->c->db) > 0 || run->online))

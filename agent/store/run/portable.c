@@ -1,5 +1,6 @@
 #include "agent/store/run/portable.h"
 
+#include "agent/store/functions/zones.h"
 #include "agent/store/namespace/state.h"
 #include "common/mysql/zone_notes.h"
 #include "common/sql_token.h"
@@ -13,20 +14,35 @@
 /* Each also with the prefix my_. IEEE 754 defines the results of sqrt() and the operators exactly,
  * but not of these. */
 static const char *const host_functions[] = {
-	"acos",		 "acosh",
-	"asin",		 "asinh",
-	"atan",		 "atan2",
-	"atanh",	 "cos",
-	"cosh",		 "cot",
-	"exp",		 "ln",
-	"log",		 "log10",
-	"log2",		 "pow",
-	"power",	 "sin",
-	"sinh",		 "tan",
-	"tanh",		 "regexp",
-	"compress",	 "regexp_instr",
-	"regexp_substr", "regexp_replace",
-	"encode",	 "decode",
+	"acos",
+	"acosh",
+	"asin",
+	"asinh",
+	"atan",
+	"atan2",
+	"atanh",
+	"cos",
+	"cosh",
+	"cot",
+	"exp",
+	"ln",
+	"log",
+	"log10",
+	"log2",
+	"pow",
+	"power",
+	"sin",
+	"sinh",
+	"tan",
+	"tanh",
+	"regexp",
+	"compress",
+	"regexp_instr",
+	"regexp_substr",
+	"regexp_replace",
+	"encode",
+	"decode",
+	"st_distance_sphere",
 };
 
 /* Is the token, which ends at `at`, a call of such a function? Sets its name. */
@@ -90,15 +106,24 @@ int portable_check_schema(const struct store *s, struct slice sql, struct err *e
 	return code;
 }
 
-int portable_check_rows(const struct store *s, struct slice sql, struct err *e)
+static int refuse_rows(const char *function, const char *cause, struct err *e)
 {
-	char name[NAME_BYTES] = "convert_tz";
-	bool zones = zone_notes_uses(sql) & ZONE_COMPUTED;
-
-	if (!zones && !host_function(s, sql, name))
-		return 0;
 	return err_set(e, ERR_UNSUPPORTED,
 		       "a schema change cannot fill existing rows with %s(): its result can differ "
 		       "between hosts%s; add the column without this default, then use UPDATE",
-		       name, zones ? "" : MIXED);
+		       function, cause);
+}
+
+int portable_check_rows(const struct store *s, struct slice sql, struct err *e)
+{
+	char name[NAME_BYTES];
+
+	return host_function(s, sql, name) ? refuse_rows(name, MIXED, e) : 0;
+}
+
+int portable_check_zones(struct slice sql, struct err *e)
+{
+	bool differs = zones_used_host() && zone_notes_uses(sql) & ZONE_COMPUTED;
+
+	return differs ? refuse_rows("convert_tz", "", e) : 0;
 }

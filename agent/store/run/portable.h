@@ -8,7 +8,7 @@
  *
  * Defaults, triggers and CHECK constraints may call them: only the leader evaluates those.
  *
- * Threads: pure.
+ * Threads: any.
  */
 #ifndef DROVER_AGENT_STORE_RUN_PORTABLE_H
 #define DROVER_AGENT_STORE_RUN_PORTABLE_H
@@ -20,8 +20,10 @@ struct store;
 
 /* Checks the generated columns and indexes of a CREATE or ALTER. ERR_UNSUPPORTED. */
 int portable_check_schema(const struct store *s, struct slice sql, struct err *e);
-/* Checks an INSERT, UPDATE or DELETE that every node executes. Zones are allowed if their rules can
- * be carried (common/mysql/zone_notes.h). ERR_UNSUPPORTED. */
+/* Checks an INSERT, UPDATE or DELETE that every node executes. ERR_UNSUPPORTED. */
 int portable_check_rows(const struct store *s, struct slice sql, struct err *e);
+/* Call it after this thread has executed such a statement, before zones_end(). Zones are allowed if
+ * they were offsets, or their rules can be carried (common/mysql/zone_notes.h). ERR_UNSUPPORTED. */
+int portable_check_zones(struct slice sql, struct err *e);
 
 #endif

@@ -1,5 +1,6 @@
-"""A FULLTEXT index gives the rows that trying all of them does, whatever changes the table."""
+"""A FULLTEXT index gives the rows and relevance that a scan does, whatever changes the table."""
 import random
+import re
 import sys
 
 from cluster import Cluster, check, eventually
@@ -35,15 +36,15 @@ def search():
 
 
 def differences(run, n):
-    """+ 0 hides a search from the index."""
+    """TRIM hides a search from the index."""
     searches = [search() for _ in range(n)] + ["MATCH (a, b) AGAINST ('fresh')"]
-    return [s for s in searches if run(f"SELECT id FROM docs WHERE {s} ORDER BY id")
-            != run(f"SELECT id FROM docs WHERE {s} + 0 ORDER BY id")]
+    query = "SELECT id, {0} FROM docs WHERE {0} ORDER BY id".format
+    return [s for s in searches if run(query(s)) != run(query(re.sub("'.*'", r"TRIM(\g<0>)", s)))]
 
 
 def is_indexed(run):
-    plan = run("EXPLAIN FORMAT=JSON SELECT id FROM docs WHERE MATCH (a, b) AGAINST ('lamp')")
-    return "json_each" in str(plan)
+    plan = run("EXPLAIN FORMAT=JSON SELECT {0} FROM docs WHERE {0}".format("MATCH (a, b) AGAINST ('lamp')"))
+    return "json_each" in str(plan) and "SCALAR SUBQUERY" not in str(plan)
 
 
 def agrees(name, n=5):
@@ -87,11 +88,21 @@ for name, node in (("leader", leader), ("follower", follower)):
 
 near("ALTER TABLE docs CHANGE a b VARCHAR(300), CHANGE b a MEDIUMTEXT, ADD c INT FIRST")
 agrees("after ALTER TABLE")
+near("ALTER TABLE docs ADD UNIQUE (c)")
+near("UPDATE docs SET c = 1 WHERE id = -1000")
+agrees("with a unique key")
+cluster.native("REPLACE INTO docs (c, id, a) VALUES (1, -2000, 'lamp')", "words")
+agrees("after REPLACE has deleted another row")
+near("ALTER TABLE docs CONVERT TO CHARACTER SET utf8mb4 COLLATE utf8mb4_bin")
+agrees("with a case-sensitive collation", 30)
 near("CREATE TABLE other LIKE docs")
 near("INSERT INTO other SELECT c, id + 1, b, a FROM docs")
 near("RENAME TABLE docs TO gone, other TO docs")
 agrees("after another table took its name")
 cluster.backup("words", f"{directory}/words.db")
+near("DELETE FROM docs")
+near("INSERT INTO docs (id, a) VALUES (1, 'fresh'), (2, 'lamp')")
+agrees("after all rows were deleted")
 near("TRUNCATE docs")
 agrees("after TRUNCATE")
 cluster.run("restore", f"{directory}/words.db", "-d", "restored", "--yes")

@@ -37,6 +37,8 @@ IN_MYSQL = [
     """CREATE TABLE accounts(id INT PRIMARY KEY, name VARCHAR(150), balance DECIMAL(14,2) NOT NULL DEFAULT 0,
         cents BIGINT NOT NULL DEFAULT 0, reserved INT NOT NULL DEFAULT 0,
         changed TIMESTAMP(6) DEFAULT CURRENT_TIMESTAMP(6) ON UPDATE CURRENT_TIMESTAMP(6))""",
+    """CREATE TABLE places(id INT PRIMARY KEY, words TEXT, at POINT NOT NULL SRID 4326, tags JSON,
+        FULLTEXT (words), SPATIAL (at), KEY ((CAST(tags AS SIGNED ARRAY))))""",
     f"""CREATE TABLE entries({MYSQL_COLUMNS}, UNIQUE KEY `#1205/HY000 {hostile.FORGED}` (code),
         FOREIGN KEY (account) REFERENCES accounts(id))""",
     f"""CREATE TABLE entry_tags({MYSQL_COLUMNS},

@@ -474,7 +474,7 @@ struct typed call_resolve(struct emit *m, const struct ast *x)
 	for (size_t i = 0; i < sizeof newer_calls / sizeof newer_calls[0]; i++)
 		if (call_is(x, newer_calls[i].name))
 			return by_table(m, x, &newer_calls[i]);
-	if (!call_lacks(m, x))
+	if (!call_spatial(m, x, &t) && !call_lacks(m, x))
 		emit_uncovered_at(m, x); /* a group's, or one that is nobody's */
 	return t;
 }

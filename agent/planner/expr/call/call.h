@@ -35,6 +35,10 @@ const struct ast *call_many_replaces(struct emit *m, const struct ast *x);
 
 /* --- call_match.c --- */
 struct typed match_resolve(struct emit *m, const struct ast *x);
+/* Only whether the row matches, which needs no other rows. */
+struct typed match_condition(struct emit *m, const struct ast *x);
+/* The ORDER BY that the search implies, or NULL. */
+const struct term *match_order(struct emit *m, const struct ast *x);
 
 /* --- call_rare.c --- */
 bool call_rare(struct emit *m, const struct ast *x, struct typed *ret);
@@ -45,6 +49,9 @@ bool call_lacks(struct emit *m, const struct ast *x);
 struct typed session_id(struct emit *m); /* LAST_INSERT_ID(), before the statement */
 bool call_session(struct emit *m, const struct ast *x, struct typed *ret);
 uint64_t session_number(const struct emit *m, const char *setting);
+
+/* --- call_spatial.c --- */
+bool call_spatial(struct emit *m, const struct ast *x, struct typed *ret);
 
 /* --- call_syntax.c --- */
 bool call_special(struct emit *m, const struct ast *x, struct typed *ret);
