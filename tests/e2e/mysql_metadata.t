@@ -14,5 +14,8 @@ done
 must up --mysql-compat 8.4
 node=$(follower)
 wait_for 60 log_has "$node" 'feature level [4-9]'
+run_is 0 "the results are MySQL's" /usr/bin/python3 -B "$ROOT/tests/e2e/clients/metadata.py" \
+	$((base + 4 * node - 1)) --recording "$ROOT/tests/data/mysql/metadata.json.xz"
+like "$out" "^0 differences.*'type': [0-9]{4}" 'of thousands of statements'
 python_checks administration.py "$node"
 finish

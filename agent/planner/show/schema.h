@@ -57,7 +57,6 @@ struct schema_rows {
 	/* The source's next column, and the place of each in the scope, from 1; 0: it has none. */
 	uint8_t source_at, places[SCHEMA_COLUMNS_MAX];
 	bool open, first; /* a row is begun, and nothing is in it yet */
-	bool shows;	  /* for SHOW, which has plain values where information_schema has SQL */
 	json_t *sizes;	  /* schema_sizes.c: those known, and the query for the others */
 	struct buf sizes_query;
 };

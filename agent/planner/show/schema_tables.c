@@ -145,6 +145,21 @@ void schema_partitions(struct schema_rows *r, const struct catalog_table *t)
 
 /* --- columns --- */
 
+/* MySQL puts a backslash before the quotes and backslashes of an expression, and clients remove it.
+ */
+static void escape(struct buf *text)
+{
+	struct buf plain = *text;
+
+	buf_init(text, 2 * TEXT_MAX);
+	for (size_t i = 0; i < plain.len; i++) {
+		if (plain.data[i] == '\'' || plain.data[i] == '\\')
+			buf_put_text(text, "\\");
+		buf_append(text, &plain.data[i], 1);
+	}
+	buf_done(&plain);
+}
+
 void schema_expression(struct schema_rows *r, struct slice expression)
 {
 	struct buf text;
@@ -154,6 +169,8 @@ void schema_expression(struct schema_rows *r, struct slice expression)
 	} else if (schema_next(r)) {
 		buf_init(&text, TEXT_MAX);
 		my_expression_show(expression, schema_is_compat(r->m) ? MY_FORM_MYSQL : 0, &text);
+		if (schema_is_compat(r->m))
+			escape(&text);
 		emit_text(r->m, buf_slice(&text));
 		buf_done(&text);
 	}
@@ -179,6 +196,8 @@ static void put_default(struct schema_rows *r, const struct my_column *c)
 		my_default_print(c, &text);
 	else
 		buf_append(&text, c->value.p, c->value.n);
+	if (schema_is_compat(r->m) && my_default_is_generated(c))
+		escape(&text);
 	schema_text(r, text.len ? buf_slice(&text) : slice_str(""));
 	buf_done(&text);
 }

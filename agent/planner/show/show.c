@@ -164,10 +164,8 @@ static void put_filter(struct emit *m, const struct ast *x, struct slice column,
 static void put_listing(struct emit *m, const struct ast *x, const struct listing *l,
 			struct schema_wish *wish)
 {
-	struct schema_rows r = {.m = m,
-				.wish = wish,
-				.source = schema_source_named(slice_str(l->source)),
-				.shows = true};
+	struct schema_rows r = {
+		.m = m, .wish = wish, .source = schema_source_named(slice_str(l->source))};
 	struct slice like = l->like ? slice_str(l->like) : (struct slice){0};
 	struct scope_table shown = {0};
 

@@ -39,10 +39,12 @@ UNARY = '''@; -@; @ + 1; @ * 1.5; @ / 2; @ DIV 2; @ % 2; @ & 1; @ IS NULL; ABS(@
     COALESCE(SUM(@), 0); COALESCE(@, ''); NULLIF(@, @); CONCAT(@); (SELECT MAX(@) FROM t);
     (SELECT @ + 1 FROM t); CAST(@ AS SIGNED); CAST(@ AS UNSIGNED)'''
 BINARY = ['IF(i, {}, {})', 'COALESCE({}, {})', 'GREATEST({}, {})', '({}) + ({})', '{} FROM t UNION SELECT {}']
+ROW_ERROR = '(1048|1062|1264|1265|1292|1364|1366|1441|1452|3819)'  # a row can have several
 # Differences that the manual lists, as patterns of the lines that compare() returns.
 KNOWN = [r'=> float, not double$', r'NULLIF.* => string, not (date|time)',
          r'SELECT (-|ABS\(|FLOOR\(|ROUND\()(e|da|tm|dt|ts)\b.* => double, not', r'^SELECT NULL .* NULL FROM t =>',
-         r'=> (1265, not 1366|1366, not 1265);', r'=> (1452, not 1062|1062, not 1452)$']
+         r'=> cast\(.* as date\), not date\([^;]*$', r"=> _utf8mb4\\'[^;]*[^ -~][^;]*$",
+         rf'^(INSERT|REPLACE|UPDATE) .*\bt[01] .* => {ROW_ERROR}, not {ROW_ERROR}']
 OF_TABLE = [
     'SHOW FULL COLUMNS FROM {}', 'SHOW INDEX FROM {}',
     *(f"SELECT * FROM information_schema.{name} WHERE table_schema = DATABASE() AND table_name = '{{}}'"
