@@ -4,6 +4,7 @@
 #include "common/mysql/collation.h"
 #include "common/mysql/condition.h"
 #include "common/mysql/encoding.h"
+#include "common/mysql/number.h"
 #include "common/mysql/zone.h"
 #include "common/version.h"
 #include "common/mysql/decimal.h"
@@ -439,6 +440,9 @@ int setting_take(const struct setting *s, const struct value *value, struct buf 
 {
 	struct slice text = slice_str("");
 	char number[32];
+	uint64_t large;
+	bool is_large = s->kind == SETTING_WHOLE && value->type == VALUE_BLOB &&
+			number_read_large(value->s, &large);
 
 	if (value->type == VALUE_NULL && s->kind != SETTING_FIXED) {
 		buf_printf(ret_text, "%s", s->fallback);
@@ -446,9 +450,11 @@ int setting_take(const struct setting *s, const struct value *value, struct buf 
 	}
 	if (value->type == VALUE_INT)
 		snprintf(number, sizeof number, "%lld", (long long)value->i);
+	else if (is_large)
+		snprintf(number, sizeof number, "%llu", (unsigned long long)large);
 	else if (value->type == VALUE_REAL)
 		snprintf(number, sizeof number, "%.16g", value->r);
-	if (value->type == VALUE_INT || value->type == VALUE_REAL)
+	if (value->type == VALUE_INT || value->type == VALUE_REAL || is_large)
 		text = slice_str(number);
 	else if (value->type != VALUE_NULL)
 		text = value->s;

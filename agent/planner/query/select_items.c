@@ -291,7 +291,9 @@ static void describe_as_mysql(struct select *s, uint32_t i, struct typed t)
 	const struct ast *x = s->items[i].x;
 
 	s->columns[i].merged = i ? s->columns[0].merged : select_merges(s->x);
-	if (x->kind == AST_CALL && call_is(x, "YEAR"))
+	/* MySQL's temporary tables turn it into an ordinary integer. */
+	if (x->kind == AST_CALL && call_is(x, "YEAR") && !(s->x->flags & AST_F_DISTINCT) &&
+	    !ast_find(s->x, AST_GROUP))
 		s->columns[i].sent = MY_YEAR;
 	else if (my_type_whole(t.type) && !t.declared)
 		s->columns[i].sent = MY_BIGINT;

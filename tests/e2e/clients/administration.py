@@ -28,8 +28,8 @@ def forms(version, number, heading):
 
 
 def server():
-    (cache, directory, machine), = sql("SELECT @@innodb_buffer_pool_size, @@datadir, @@version_compile_machine")
-    check("variables describe the node", (cache, f"node{NODE}" in directory, os.path.isdir(directory), machine),
+    (cache, path, machine), = sql("SELECT @@innodb_buffer_pool_size, @@datadir, @@version_compile_machine")
+    check("variables describe the node", (cache, f"node{NODE}" in path, os.path.isdir(path), machine),
           (48 << 20, True, True, platform.machine()))
     check("every listed zone can be used", sql(
         "SELECT COUNT(*) > 300, SUM(CONVERT_TZ('2024-01-01', 'UTC', Name) IS NULL), SUM(Name = 'Asia/Tokyo') "
@@ -38,7 +38,8 @@ def server():
     for text in "BEGIN", "DELETE FROM t WHERE id = 7", "DELETE FROM t WHERE id = 8", "ROLLBACK":
         sql(text)
     check("statements are counted", {name: int(n) - int(before[name]) for name, n in sql(
-        "SHOW GLOBAL STATUS LIKE 'Com%'") if n != before[name]}, dict(Com_begin=1, Com_delete=2, Com_rollback=1))
+        "SHOW GLOBAL STATUS LIKE 'Com%'") if n != before[name]},
+        dict(Com_begin=1, Com_delete=2, Com_rollback=1))
     users = "SELECT DISTINCT user FROM information_schema.processlist ORDER BY 1"
     check("an admin sees all sessions, and a user only their own", (sql(users), ann(users)),
           ([("ann",), ("root",)], [("ann",)]))

@@ -26,23 +26,24 @@ from values import any_type  # noqa: E402
 DATABASE = 'look_alike'
 # Drivers treat all types of strings alike. Which one an expression has in MySQL depends on the query plan.
 TYPES = {1: 'tinyint', 2: 'smallint', 9: 'mediumint', 3: 'int', 8: 'bigint', 246: 'decimal', 4: 'float',
-         5: 'double', 6: 'null', 7: 'timestamp', 10: 'date', 11: 'time', 12: 'datetime', 13: 'year', 16: 'bit',
-         245: 'json', 255: 'geometry'}
+         5: 'double', 6: 'null', 7: 'timestamp', 10: 'date', 11: 'time', 12: 'datetime', 13: 'year',
+         16: 'bit', 245: 'json', 255: 'geometry'}
 KEY_FLAGS = 0x400e  # drover sets them by the first column of each key
 COLUMNS = dict(column.split(' ', 1) for column in (
     'ti TINYINT; tu TINYINT UNSIGNED; bo BOOL; su SMALLINT UNSIGNED; mu MEDIUMINT UNSIGNED; i INT; '
     'iu INT UNSIGNED; bi BIGINT; bu BIGINT UNSIGNED; d DECIMAL(10,2); f FLOAT; db DOUBLE; da DATE; tm TIME; '
     "dt DATETIME(3); ts TIMESTAMP; v VARCHAR(20); tx TEXT; vb VARBINARY(9); e ENUM('a','b')").split('; '))
 NUMBERS = [*list(COLUMNS)[:12], '0', '-1', '1.5', 'i + 1', 'i > 0', 'NULL']
-UNARY = '''@; -@; @ + 1; @ * 1.5; @ / 2; @ DIV 2; @ % 2; @ & 1; @ IS NULL; ABS(@); FLOOR(@); ROUND(@); ROUND(@, 1);
-    MAX(@); SUM(@); AVG(@); COUNT(@); STD(@); GROUP_CONCAT(@); ANY_VALUE(@); IFNULL(MAX(@), 0) + 1;
-    COALESCE(SUM(@), 0); COALESCE(@, ''); NULLIF(@, @); CONCAT(@); (SELECT MAX(@) FROM t);
-    (SELECT @ + 1 FROM t); CAST(@ AS SIGNED); CAST(@ AS UNSIGNED)'''
+UNARY = '''@; -@; @ + 1; @ * 1.5; @ / 2; @ DIV 2; @ % 2; @ & 1; @ IS NULL; ABS(@); FLOOR(@); ROUND(@);
+    ROUND(@, 1); MAX(@); SUM(@); AVG(@); COUNT(@); STD(@); GROUP_CONCAT(@); ANY_VALUE(@);
+    IFNULL(MAX(@), 0) + 1; COALESCE(SUM(@), 0); COALESCE(@, ''); NULLIF(@, @); CONCAT(@);
+    (SELECT MAX(@) FROM t); (SELECT @ + 1 FROM t); CAST(@ AS SIGNED); CAST(@ AS UNSIGNED)'''
 BINARY = ['IF(i, {}, {})', 'COALESCE({}, {})', 'GREATEST({}, {})', '({}) + ({})', '{} FROM t UNION SELECT {}']
 ROW_ERROR = '(1048|1062|1264|1265|1292|1364|1366|1441|1452|3819)'  # a row can have several
 # Differences that the manual lists, as patterns of the lines that compare() returns.
 KNOWN = [r'=> float, not double$', r'NULLIF.* => string, not (date|time)',
-         r'SELECT (-|ABS\(|FLOOR\(|ROUND\()(e|da|tm|dt|ts)\b.* => double, not', r'^SELECT NULL .* NULL FROM t =>',
+         r'SELECT (-|ABS\(|FLOOR\(|ROUND\()(e|da|tm|dt|ts)\b.* => double, not',
+         r'^SELECT NULL .* NULL FROM t =>',
          r'=> cast\(.* as date\), not date\([^;]*$', r"=> _utf8mb4\\'[^;]*[^ -~][^;]*$",
          rf'^(INSERT|REPLACE|UPDATE) .*\bt[01] .* => {ROW_ERROR}, not {ROW_ERROR}']
 OF_TABLE = [
@@ -69,7 +70,8 @@ class Server(Client):
         """An error, or what the aspect selects of a result."""
         result = self.run(sql, [] if prepared else None)
         if result.error:
-            return ['error', result.error, self.packets[-1][4:9].decode(), *[result.message] * (aspect == 'message')]
+            state = self.packets[-1][4:9].decode()
+            return ['error', result.error, state] + [result.message] * (aspect == 'message')
         columns = [describe(data, aspect == 'field') for data in self.packets[1:1 + self.packets[0][0]]]
         if aspect in ('type', 'field'):
             return [kind for _, kind in columns]
@@ -86,7 +88,7 @@ def describe(data, exactly):
     charset, length, number, flags, scale = struct.unpack('<HIBHB', data[-12:-2])
     if exactly:
         flags &= ~KEY_FLAGS
-        return name, f'{name}: type {number}, length {length}, flags {flags}, scale {scale}, charset {charset}'
+        return name, f'{name}: {number=} {length=} {flags=} {scale=} {charset=}'
     kind = TYPES.get(number, 'bytes' if charset == 63 else 'string')
     kind += ' unsigned' * bool(kind.endswith('int') and flags & 32)
     return name, kind + f'({scale})' * (kind == 'decimal' or 'time' in kind)
@@ -94,7 +96,8 @@ def describe(data, exactly):
 
 def fresh(*statements):
     for sql in (f'DROP DATABASE IF EXISTS {DATABASE}', f'CREATE DATABASE {DATABASE}', f'USE {DATABASE}',
-                'SET NAMES utf8mb4', 'SET sql_mode = DEFAULT, div_precision_increment = DEFAULT', *statements):
+                'SET NAMES utf8mb4', 'SET sql_mode = DEFAULT, div_precision_increment = DEFAULT',
+                *statements):
         yield 'error', sql
 
 
@@ -146,7 +149,7 @@ def difference(expected, got):
 
 
 def compare(drover, aspect, sql, expected):
-    """Returns a difference, or None. Whether a 'failure' or 'type' statement fails is for sqlfuzz to judge."""
+    """Returns a difference, or None. Whether a 'failure' or 'type' statement fails is left to sqlfuzz."""
     for prepared in (False, True)[:1 + (aspect in ('type', 'field', 'heading'))]:
         got = drover.observe(aspect, sql, prepared)
         if ('error' in expected) != ('error' in got) and (
@@ -179,7 +182,8 @@ def main():
     found = [line for step in steps if (line := compare(drover, *step))]
     found = [line for line in found if not re.search('|'.join(KNOWN), line)]
     drover.run(f'DROP DATABASE {DATABASE}')
-    print(*found, f'{len(found)} differences in {dict(collections.Counter(step[0] for step in steps))}', sep='\n')
+    counts = dict(collections.Counter(step[0] for step in steps))
+    print(*found, f'{len(found)} differences in {counts}', sep='\n')
     return bool(found)
 
 
