@@ -66,7 +66,9 @@ void schema_show_privileges(struct emit *m)
 
 void schema_column_privileges(struct schema_rows *r, struct slice table)
 {
-	uint32_t held = plan_privileges(r->m->c->session, r->catalog->database, table);
+	/* The tables of information_schema and mysql have no catalog. */
+	uint32_t held = r->catalog ? plan_privileges(r->m->c->session, r->catalog->database, table)
+				   : PRIVILEGE_SELECT;
 	char text[40] = "";
 
 	snprintf(text, sizeof text, "%s%s%s%s", held & PRIVILEGE_SELECT ? ",select" : "",

@@ -30,7 +30,8 @@ static void put_key(struct schema_rows *r, const struct catalog_table *t, const 
 		bool hidden = c && my_column_is_hidden(c);
 		schema_text(r, c && !hidden ? c->name : (struct slice){0});
 		schema_word(r, text ? NULL : part->desc ? "D" : "A");
-		if (text && !schema_is_compat(r->m)) schema_skip(r, 1);
+		if (text && !schema_is_compat(r->m))
+			schema_skip(r, 1);
 		else
 			schema_count_rows(r, t); /* as if all were different */
 		if (part->length)
@@ -44,7 +45,8 @@ static void put_key(struct schema_rows *r, const struct catalog_table *t, const 
 		schema_text(r, key->comment.n ? key->comment : slice_str(""));
 		schema_word(r, key->invisible ? "YES" : "NO");
 		schema_word(r, key->invisible ? "NO" : "YES");
-		(t->ours ? schema_expression : schema_text)(r, hidden ? c->generated : part->expression);
+		(t->ours ? schema_expression : schema_text)(r, hidden ? c->generated
+								      : part->expression);
 	}
 }
 
@@ -186,13 +188,14 @@ static void put_rule(struct schema_rows *r, enum my_action action, bool says_res
 					      [MY_SET_NULL] = "SET NULL",
 					      [MY_SET_DEFAULT] = "SET DEFAULT"};
 
-if (action == MY_RESTRICT && !says_restrict && schema_is_compat(r->m)) action = MY_NO_ACTION;
-schema_word(r, actions[action]);
+	if (action == MY_RESTRICT && !says_restrict && schema_is_compat(r->m))
+		action = MY_NO_ACTION;
+	schema_word(r, actions[action]);
 }
 
 void schema_referential(struct schema_rows *r, const struct catalog_table *t)
 {
-for (uint32_t i = 0; i < t->table.foreigns_n; i++) {
+	for (uint32_t i = 0; i < t->table.foreigns_n; i++) {
 		const struct my_foreign *f = &t->table.foreigns[i];
 		begin(r, t, f->name);
 		schema_text(r, f->database.p ? f->database : r->database);
@@ -215,10 +218,10 @@ static void check(struct schema_rows *r, const struct catalog_table *t, struct s
 	schema_text(r, name);
 	schema_word(r, level);
 	if (t->ours && schema_is_compat(r->m)) {
-schema_expression(r, expression);
-return;
-}
-/* In parentheses, as MySQL has it: clients take them off. */
+		schema_expression(r, expression);
+		return;
+	}
+	/* In parentheses, as MySQL has it: clients take them off. */
 	char *text = emit_memory(r->m, expression.n + 3);
 	if (!text)
 		return;
