@@ -1,12 +1,14 @@
 /* CREATE PROCEDURE, CREATE FUNCTION and CALL; parse_trigger.c has the statements of a body. */
 #include "agent/planner/parse/parse_state.h"
 
-/* [IN | OUT | INOUT] name type; a function's have no word. */
+/* [IN | OUT | INOUT] name type; a function's have no word. The node includes the blanks and
+ * comments around it, which SHOW CREATE keeps. */
 static struct ast *parameter(struct parser *p, bool procedure)
 {
 	struct builder b = parse_begin(p, AST_PARAMETER);
 	enum word word = p->tok.word;
 
+	b.node->at = p->end;
 	b.node->word = W_IN;
 	if (procedure && (word == W_IN || word == W_OUT || word == W_INOUT)) {
 		b.node->word = word;
@@ -14,7 +16,9 @@ static struct ast *parameter(struct parser *p, bool procedure)
 	}
 	b.node->text = parse_name(p);
 	parse_add(p, &b, parse_variable_type(p));
-	return parse_end(p, &b);
+	struct ast *x = parse_end(p, &b);
+	x->n = p->tok.at - x->at;
+	return x;
 }
 
 /* The same words in any order. NO SQL and the like are told by their first word. */
