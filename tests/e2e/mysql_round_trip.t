@@ -22,4 +22,6 @@ wait_for 60 has_compat
 run_is 0 'and with it' trip "$port"
 run_is 0 "drover reads all of its own dump" trip $((base + 3))
 is "$(m $((base + 3)) -N -e 'SHOW CREATE TABLE shop.aria' | grep -o uca1400 | wc -l)" 3 'including what MySQL lacks'
+like "$(mariadb-dump --no-defaults -h 127.0.0.1 -P $((base + 3)) -u root --hex-blob shop vals | grep -o '^INSERT.*) VALUES')" \
+	'hidden.\) VALUES' 'a dump has no values for a generated column, which MySQL would reject'
 finish

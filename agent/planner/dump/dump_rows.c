@@ -183,3 +183,20 @@ bool dump_rows_put(struct emit *m, const struct ast *x, const struct my_column *
 		define_literal(m, v);
 	return true;
 }
+
+bool dump_rows_omits_generated(const struct emit *m, const struct my_table *t)
+{
+	uint32_t generated = 0, given = 0;
+
+	if (!m->c->session->variables->defaults.compat ||
+	    !slice_begins(
+		    m->sql,
+		    "select column_name, extra, generation_expression, data_type from "
+		    "information_schema.columns where table_schema=database() and table_name="))
+		return false;
+	for (uint32_t i = 0; i < t->columns_n; i++) {
+		generated += t->columns[i].generated.p && !my_column_is_hidden(&t->columns[i]);
+		given += !t->columns[i].generated.p;
+	}
+	return generated && given;
+}

@@ -24,6 +24,11 @@ bool dump_rows_is_query(const struct emit *m, const struct ast *select);
 /* Returns an item of that query with its check. */
 struct typed dump_rows_checked(struct emit *m, struct typed item);
 
+/* mariadb-dump writes the values of generated columns, which MySQL rejects. So with mysql_compat,
+ * its query for a table's columns gets only the others, and as INVISIBLE, which makes it list them
+ * in its INSERT statements. Is this that query, for such a table? */
+bool dump_rows_omits_generated(const struct emit *m, const struct my_table *t);
+
 /* The digits for an INSERT into the table; empty if the session is not loading a dump of it. */
 struct slice dump_rows_loading(struct emit *m, const struct my_table *t);
 /* Writes the restored value of a literal. false: it is none, or the column needs no restoring. */

@@ -66,6 +66,8 @@ int draft_finish(struct draft *d, struct my_table *ret_table, uint32_t **ret_fro
 /* Prints an expression; `clause` and `of` are for the errors. `enclosed`: in parentheses. */
 struct slice draft_expression(struct draft *d, const struct ast *x, const char *clause,
 			      struct slice of, bool enclosed);
+/* Prints it in MySQL's form. false: no MySQL table can have it. */
+bool draft_show_expression(const struct ast *x, unsigned form, struct buf *b);
 /* Refuses names of columns that the table does not have. */
 void draft_check_columns(struct draft *d, const struct ast *x, const char *clause);
 

@@ -1,7 +1,6 @@
 /* Expressions of defaults, generated columns, checks and keys, as text that means the same in every
  * sql_mode: names in `…`, texts in '…', || as concat() or OR, -> as json_extract(). They are stored
  * in MariaDB's form, from which MySQL's is printed. */
-#include "agent/planner/parse/parse.h"
 #include "agent/planner/parse/precedence.h"
 #include "agent/planner/schema/draft.h"
 
@@ -476,27 +475,14 @@ struct slice draft_expression(struct draft *d, const struct ast *x, const char *
 	return text;
 }
 
-void my_expression_show(struct slice text, unsigned form, struct buf *b)
+bool draft_show_expression(const struct ast *x, unsigned form, struct buf *b)
 {
-	static const struct parse_options options = {.version = LEXER_VERSION};
-	struct ast_memory memory = {0};
 	struct err ignored;
-	struct draft d = {.memory = &memory, .e = &ignored, .stored = true};
+	struct draft d = {.e = &ignored, .stored = true};
 	struct printing p = {.d = &d, .b = b, .mysql = true, .rewrites = !(form & MY_FORM_DUMP)};
-	uint8_t *sql = form & MY_FORM_MYSQL && text.n ? draft_memory(&d, text.n + 3) : NULL;
-	size_t before = b->len;
-	struct ast *x = NULL;
 
-	if (sql)
-		memcpy(mempcpy(sql, "DO ", 3), text.p, text.n);
-	if (sql && parse_statement(slice_of(sql, text.n + 3), &options, &(size_t){0}, &memory, &x,
-				   &ignored) == 1)
-		print(&p, x->first, OR);
-	if (p.refused || d.rc)
-		buf_cut(b, before); /* it is from a SQLite table */
-	if (b->len == before)
-		buf_append(b, text.p, text.n);
-	ast_release(&memory);
+	print(&p, x, OR);
+	return !p.refused && !d.rc;
 }
 
 void draft_check_columns(struct draft *d, const struct ast *x, const char *clause)

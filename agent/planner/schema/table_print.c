@@ -1,6 +1,6 @@
 /* SHOW CREATE TABLE. */
 #include "agent/planner/parse/parse.h"
-#include "agent/planner/schema/table.h"
+#include "agent/planner/schema/draft.h"
 #include "common/mysql/geometry.h"
 #include "common/mysql/number.h"
 
@@ -24,6 +24,26 @@ bool my_name_needs_quotes(struct slice name)
 		if (!isalpha(name.p[i]) && name.p[i] != '_' && !(i && isdigit(name.p[i])))
 			return true;
 	return !name.n || name.p[0] == '_' || word_of(name.p, name.n) > S_LAST;
+}
+
+void my_expression_show(struct slice text, unsigned form, struct buf *b)
+{
+	static const struct parse_options options = {.version = LEXER_VERSION};
+	struct ast_memory memory = {0};
+	uint8_t *sql = form & MY_FORM_MYSQL && text.n ? ast_allocate(&memory, text.n + 3) : NULL;
+	size_t before = b->len, at = 0;
+	struct ast *x = NULL;
+	struct err ignored;
+
+	if (sql)
+		memcpy(mempcpy(sql, "DO ", 3), text.p, text.n);
+	if (!sql ||
+	    parse_statement(slice_of(sql, text.n + 3), &options, &at, &memory, &x, &ignored) != 1 ||
+	    !draft_show_expression(x->first, form, b)) {
+		buf_cut(b, before);
+		put_slice(b, text);
+	}
+	ast_release(&memory);
 }
 
 void my_collation_show(const struct my_collation *c, unsigned form, struct buf *b)

@@ -1,5 +1,6 @@
 /* The rows of TABLES, PARTITIONS and COLUMNS. */
 #include "agent/planner/ddl/view.h"
+#include "agent/planner/dump/dump_rows.h"
 #include "agent/planner/show/schema.h"
 
 #include <ctype.h>
@@ -316,10 +317,12 @@ static const char *key_of(const struct schema_rows *r, const struct my_table *t,
 
 void schema_columns(struct schema_rows *r, const struct catalog_table *t)
 {
+	bool only_given = dump_rows_omits_generated(r->m, &t->table);
+
 	t = view_as_now(r->m, r->catalog, t);
 	for (uint32_t i = 0, position = 1; i < t->table.columns_n; i++) {
 		const struct my_column *c = &t->table.columns[i];
-		if (my_column_is_hidden(c))
+		if (my_column_is_hidden(c) || (only_given && c->generated.p))
 			continue;
 		schema_row(r);
 		schema_word(r, "def");
@@ -332,7 +335,10 @@ void schema_columns(struct schema_rows *r, const struct catalog_table *t)
 		schema_word(r, my_type_name(c->type));
 		schema_type(r, c->type);
 		schema_word(r, key_of(r, &t->table, i));
-		put_extra(r, c);
+		if (only_given)
+			schema_word(r, "INVISIBLE");
+		else
+			put_extra(r, c);
 		schema_column_privileges(r, t->table.name);
 		schema_text(r, c->comment.n ? c->comment : slice_str(""));
 		schema_word(r, c->generated.p ? "ALWAYS" : "NEVER");

@@ -85,7 +85,8 @@ def contents(port, database, definitions):
     query(client, "SET time_zone = '+00:00'")
     found = collections.defaultdict(list)
     for kind, name, order in [row for sql in OBJECTS.split(';') for row in query(client, sql)]:
-        found[f'{kind} {name}'] = [f'position {order}', *(definition(client, kind, name) if definitions else ()),
+        found[f'{kind} {name}'] = [f'position {order}',
+                                   *(definition(client, kind, name) if definitions else ()),
                                    *(rows(client, name) if kind == 'TABLE' else ())]
     return found
 
