@@ -25,6 +25,9 @@ upgrade 1
 like "$(m main --show-warnings -e "CREATE TABLE mixed $WORDS; CREATE DEFINER = root PROCEDURE mixed() DO 1")" \
 	'swedish_ci. needs feature level 4.*DEFINER .* need feature level 4' 'beside an old node, there are warnings'
 like "$(m main -e 'CREATE TABLE t (a INT) COLLATE utf8mb3_uca1400_ai_ci')" 'ERROR 1273.*level 4' 'and no new names'
+is "$(m main -e "CREATE TABLE kept (u UUID, n INT DEFAULT (5)) COMPRESSION = 'zlib' PARTITION BY KEY (n)")$(
+	m main -P $((base + 7)) -e "SET drover_read_consistency = linearizable; SHOW COLUMNS FROM kept")" \
+	'u,char(36),YES,,NULL, n,int(11),YES,,5,' 'the old node reads a definition with what is kept for dumps'
 upgrade 2
 wait_for 60 log_has 1 'feature level [4-9]'
 

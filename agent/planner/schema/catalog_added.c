@@ -4,7 +4,8 @@
 
 bool catalog_added_is_plain(const struct my_column *c)
 {
-	return c->type.base == MY_LONGTEXT && c->flags == MY_HAS_DEFAULT && !c->value.p &&
+	return c->type.base == MY_LONGTEXT &&
+	       (c->flags & ~(unsigned)MY_OWN_COLLATION) == MY_HAS_DEFAULT && !c->value.p &&
 	       !c->check.n;
 }
 

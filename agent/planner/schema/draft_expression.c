@@ -206,8 +206,6 @@ static void print_type(struct printing *p, const struct ast *type)
 	}
 	if (n && n->kind == AST_OPTION)
 		print_charset(p, " charset ", n->first->text);
-	else if (p->rewrites && type->word == W_CHAR)
-		put(p, " charset utf8mb4");
 	put(p, type->flags & AST_F_BINARY ? " binary" : "");
 }
 
@@ -412,6 +410,9 @@ static void print_any(struct printing *p, const struct ast *x)
 		print(p, x->first, OR);
 		put(p, " as ");
 		print_type(p, x->first->next);
+		if (p->rewrites && x->first->next->word == W_CHAR && !x->flags &&
+		    !x->first->next->flags && !ast_find(x->first->next, AST_OPTION))
+			put(p, " charset utf8mb4");
 		put(p, x->flags & AST_F_ARRAY ? " array)" : ")");
 		break;
 	case AST_COLLATE:
