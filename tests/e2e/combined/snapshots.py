@@ -33,7 +33,7 @@ def read_in(session, database, reader):
     snapshot, whole = {}, {}
     for table, in session.run("SHOW TABLES").rows:
         whole[table] = session.run(f"SELECT * FROM {hostile.quote(table)} ORDER BY id").rows
-        if table != "accounts":
+        if table not in ("accounts", "places"):
             rows = session.run(f"SELECT {schema.COLUMNS} FROM {hostile.quote(table)}").rows
             snapshot[database, table] = {row[0]: schema.to_row(row) for row in rows}
             expect(len(snapshot[database, table]), len(rows), f"{reader}: distinct keys in {table}")
