@@ -102,3 +102,10 @@ void error_as_released(struct err *e)
 {
 	convert(e, released);
 }
+
+bool error_form_at(unsigned i, struct err *ret_released, struct err *ret_mysql)
+{
+	condition_set(ret_released, of_functions[i].from.number, of_functions[i].from.state);
+	condition_set(ret_mysql, of_functions[i].to.number, of_functions[i].to.state);
+	return of_functions[i].from.number;
+}

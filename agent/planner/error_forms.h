@@ -11,9 +11,14 @@
 
 #include "common/err.h"
 
+#include <stdbool.h>
+
 /* For any error that has its number. */
 void error_as_mysql(struct err *e);
 /* For an error of the planner. */
 void error_as_released(struct err *e);
+
+/* The i-th conversion of error_as_mysql() for SQL functions. false: there are no more. */
+bool error_form_at(unsigned i, struct err *ret_released, struct err *ret_mysql);
 
 #endif

@@ -306,8 +306,10 @@ static int run(struct emit *m, const struct planner *p, struct ast *x)
 	d->verb = verb_of(x);
 	/* Release 0.2.0, like MariaDB, lets DELETE compare a number with any string. */
 	bool deletes = x->kind == AST_DELETE && m->c->session->variables->defaults.mysql;
-	m->strict =
-		(x->kind == AST_INSERT || x->kind == AST_UPDATE || deletes) && !stored_lax(m, x);
+	bool stores =
+		m->c->session->variables->defaults.compat && frame_assigns(m->c->session->frame);
+	m->strict = (x->kind == AST_INSERT || x->kind == AST_UPDATE || deletes || stores) &&
+		    !stored_lax(m, x);
 	authorize_statement(m, x);
 	defaults_apply(m, x);
 	if (assigns)

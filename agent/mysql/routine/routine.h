@@ -47,7 +47,7 @@ struct routines {
 	/* Borrowed from the session. */
 	struct variables *variables;
 	struct warnings *warnings;
-	const int64_t *changes;	    /* ROW_COUNT() */
+	int64_t *changes;	    /* ROW_COUNT() */
 	const struct plan *plan;    /* of the last statement, and */
 	struct held_answer *answer; /* its answer, which a cursor takes */
 

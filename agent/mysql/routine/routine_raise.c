@@ -83,6 +83,8 @@ bool routine_handle(struct routines *r, unsigned number, const char *state, cons
 
 	if (!h)
 		return false;
+	if (f->code.steps[f->at].kind == CODE_SET)
+		f->locals[f->code.steps[f->at].to].value = value_null();
 	struct handling *now = &f->handlings[f->handlings_n++];
 	now->handler = h;
 	now->resume = f->code.steps[f->at].after;

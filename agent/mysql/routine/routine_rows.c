@@ -92,10 +92,7 @@ void routine_into(struct routines *r, const struct ast *into, const struct sql_r
 			       "The used SELECT statements have a different number of columns");
 		return;
 	}
-	if (rows->rows_n > 1) {
-		routine_refuse(r, 1172, "42000", "Result consisted of more than one row");
-		return;
-	}
+	*r->changes = (int64_t)rows->rows_n;
 	if (rows->rows_n == 0) {
 		no_data(r, false);
 		return;
@@ -104,7 +101,10 @@ void routine_into(struct routines *r, const struct ast *into, const struct sql_r
 		if (!routine_put(r, to, value_get(&values),
 				 i < d->columns_n ? &d->columns[i].type : NULL))
 			return;
-	r->top->at++;
+	if (rows->rows_n > 1)
+		routine_refuse(r, 1172, "42000", "Result consisted of more than one row");
+	else
+		r->top->at++;
 }
 
 /* --- cursors --- */

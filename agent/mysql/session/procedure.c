@@ -188,6 +188,7 @@ static void end_procedure(struct mysql_session *s)
 	}
 	leave(s);
 	if (r->top) {
+		s->changes = s->changes < 0 ? 0 : s->changes;
 		procedure_sent(s);
 		return;
 	}

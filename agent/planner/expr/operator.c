@@ -150,8 +150,10 @@ static const struct term *what(struct emit *m, const struct ast *x, struct typed
 /* If sql_mode says so, division by zero gives a warning, or an error where rows change. */
 static struct typed divisor(struct emit *m, struct typed t)
 {
-	bool writes =
-		m->d->kind == PLAN_WRITE && !m->lax && (m->stored || emit_has_mode(m, MODE_STRICT));
+	bool writes = m->compiling || m->d->kind == PLAN_READ
+			      ? m->strict
+			      : m->d->kind == PLAN_WRITE && !m->lax &&
+					(m->stored || emit_has_mode(m, MODE_STRICT));
 
 	if (!emit_has_mode(m, MODE_ERROR_FOR_DIVISION_BY_ZERO))
 		return t;

@@ -30,6 +30,10 @@ const struct ast *code_into(const struct ast *x)
 			x = x->next;
 	const struct ast *into = ast_is_query(x) ? ast_find(x, AST_INTO) : NULL;
 
+	if (!into && x->kind == AST_COMPOUND) { /* it may be in the last part */
+		for (x = x->first; x; x = x->next)
+			into = x->kind == AST_BRANCH ? code_into(x->first) : into;
+	}
 	return into && !into->word ? into : NULL;
 }
 

@@ -3,6 +3,7 @@
 #include "agent/planner/authorize.h"
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/ddl/trigger.h"
+#include "agent/planner/error_forms.h"
 #include "agent/planner/routine/called.h"
 #include "agent/planner/rules/rules.h"
 #include "agent/planner/temporary.h"
@@ -179,6 +180,8 @@ static void add_step(struct emit *m, const struct code_step *s)
 	m->names = inner.names;
 	if (fails_when_reached(&inner)) {
 		buf_cut(m->out, at);
+		(m->c->session->variables->defaults.compat ? error_as_mysql
+							   : error_as_released)(m->e);
 		emit_condition(m, m->e);
 		expression = TERM(m, "my_fail(%)", term_take(m, at));
 		k->statements = slice_str("");
@@ -229,8 +232,8 @@ static void add_routine(struct emit *m, struct compiling *k, struct compiled_rou
 	inner.compiling = k;
 	inner.sql = r->sql;
 	inner.modes = sql_mode_of_parser(r->modes);
-	inner.strict = r->modes & MODE_STRICT;
-	inner.lax = !inner.strict;
+	inner.lax = !(r->modes & MODE_STRICT);
+	inner.strict = false; /* except for values that are stored */
 	inner.scope = NULL;
 	inner.ctes = NULL;
 	inner.select = NULL;
@@ -262,7 +265,8 @@ static const struct term *function_program(struct emit *m, const struct catalog 
 
 	if (!(*ret_callee = routine_of(m, &k, call)))
 		return NULL;
-	struct slice steps = steps_of(m, &k);
+	/* Only the type counts for the definition of a view. */
+	struct slice steps = m->view_names || m->types_only ? slice_str("NULL") : steps_of(m, &k);
 	const struct term *key = TERM(m, "'%'", (int64_t)(XXH3_64bits(steps.p, steps.n) >> 1));
 	m->undescribed = true;
 	return TERM(m, "iif(my_program(%),%,my_function(%%))", key, steps, key,

@@ -2,6 +2,7 @@
  * its condition in registers of its own. */
 #include "agent/planner/routine/compile_state.h"
 
+#include "agent/planner/error_forms.h"
 #include "agent/planner/expr/collate.h"
 #include "common/mysql/collation.h"
 
@@ -31,6 +32,35 @@ const struct term *compile_resume(struct emit *m)
 
 /* --- choosing a handler --- */
 
+/* The new condition has registers after those of the handlers. */
+static const struct term *raised(struct emit *m, enum item item)
+{
+	const struct code *c = &m->compiling->routine->code;
+
+	return TERM(m, "my_register(%)", register_of(c, c->handlers + c->handlers_n, item));
+}
+
+/* The effect of filling them, with the numbers that clients get. */
+static const struct term *take_condition(struct emit *m)
+{
+	static const char *const items[ITEMS] = {"after", "number", "sqlstate", "message"};
+	const struct code *c = &m->compiling->routine->code;
+	uint32_t first = register_of(c, c->handlers + c->handlers_n, 0);
+	struct term *saves = term_list(m, ","), *forms = term_list(m, "");
+	struct err from, to;
+
+	for (enum item i = 0; i < ITEMS; i++)
+		term_add(m, saves, TERM(m, "my_register(%,my_state('%'))", first + i, items[i]));
+	if (m->c->session->variables->defaults.compat)
+		term_add(m, saves, TERM(m, "CASE %% END", raised(m, ITEM_NUMBER), forms));
+	for (unsigned i = 0; error_form_at(i, &from, &to); i++)
+		term_add(m, forms,
+			 TERM(m, " WHEN % THEN my_register(%,%)||my_register(%,'%')",
+			      from.detail.number, first + ITEM_NUMBER, to.detail.number,
+			      first + ITEM_SQLSTATE, emit_keep(m, slice_str(to.detail.state))));
+	return TERM(m, "coalesce(%)", saves);
+}
+
 enum exactness { BY_NUMBER, BY_SQLSTATE, BY_CLASS };
 
 static const struct term *test_of(struct emit *m, const struct ast *x, enum exactness how)
@@ -40,10 +70,10 @@ static const struct term *test_of(struct emit *m, const struct ast *x, enum exac
 					    : BY_CLASS))
 		return NULL;
 	if (how == BY_NUMBER)
-		return TERM(m, "my_state('number')=%", x->text);
+		return TERM(m, "%=%", raised(m, ITEM_NUMBER), x->text);
 	if (how == BY_SQLSTATE)
-		return TERM(m, "my_state('sqlstate')=%", term_text(m, x->text));
-	return TERM(m, "substr(my_state('sqlstate'),1,2)%",
+		return TERM(m, "%=%", raised(m, ITEM_SQLSTATE), term_text(m, x->text));
+	return TERM(m, "substr(%,1,2)%", raised(m, ITEM_SQLSTATE),
 		    x->word == W_SQLWARNING ? "='01'"
 		    : x->word == W_NOT	    ? "='02'"
 					    : ">'02'");
@@ -52,13 +82,11 @@ static const struct term *test_of(struct emit *m, const struct ast *x, enum exac
 static void add_handler(struct emit *m, const struct code_handler *h, enum exactness how,
 			struct term *cases)
 {
-	static const char *const items[ITEMS] = {"after", "number", "sqlstate", "message"};
 	const struct code *c = &m->compiling->routine->code;
 	struct term *saves = term_list(m, ",");
 
 	for (enum item i = 0; i < ITEMS; i++)
-		term_add(m, saves,
-			 TERM(m, "my_register(%,my_state('%'))", register_of(c, h, i), items[i]));
+		term_add(m, saves, TERM(m, "my_register(%,%)", register_of(c, h, i), raised(m, i)));
 	for (const struct ast *x = h->x->first->next; x->next; x = x->next) {
 		const struct term *test = test_of(
 			m,
@@ -86,7 +114,8 @@ const struct term *compile_handlers(struct emit *m)
 			for (uint32_t i = 0; i < c->handlers_n; i++)
 				if (c->handlers[i].from == from)
 					add_handler(m, &c->handlers[i], how, cases);
-	return TERM(m, "CASE WHEN 0 THEN NULL% END", cases);
+	return c->handlers_n ? TERM(m, "CASE WHEN % THEN NULL% END", take_condition(m), cases)
+			     : term_word(m, "NULL");
 }
 
 /* --- statements --- */

@@ -41,14 +41,19 @@ const struct term *compile_value(struct emit *m, const struct ast *x,
 		return term_word(m, "NULL");
 	if (!m->locals) /* a literal must not fail before the function is called */
 		return stored_resolve(m, x, &none, variable, 1);
+	bool strict = m->strict;
+	m->strict = !m->lax;
 	emit_stored(m, x, &none, variable, 1);
+	m->strict = strict;
 	return term_take(m, at);
 }
 
 static const struct term *set_variable(struct emit *m, uint32_t i, const struct ast *value)
 {
-	return TERM(m, "my_register(%,%)", i + 1,
-		    compile_value(m, value, &m->compiling->routine->variables[i].column));
+	return TERM(m,
+		    m->compiling->routine->code.handlers_n ? "my_register(my_target(%),%)"
+							   : "my_register(%,%)",
+		    i + 1, compile_value(m, value, &m->compiling->routine->variables[i].column));
 }
 
 static const struct term *assign(struct emit *m, const struct ast *target, const struct ast *value)
@@ -194,6 +199,8 @@ static const struct term *select_into(struct emit *m, const struct ast *x)
 {
 	uint32_t i = m->compiling->routine->code.names_n;
 	struct plan_columns columns = {0};
+
+	m->strict = !m->lax && !ast_find(x, AST_FROM); /* conditions are never strict */
 	const struct term *rows = fill(m, i, x, &columns), *next = cursor(m, i, "next", columns.n);
 
 	if (columns.n != ast_count(code_into(x)))
@@ -257,6 +264,7 @@ static const struct term *write_rows(struct emit *m, const struct ast *x)
 		compile_refuse(m, "writes");
 		return NULL;
 	}
+	m->strict = !stored_lax(m, x);
 	m->d->ids = IDS_NONE;
 	m->d->parents = x->kind == AST_DELETE;
 	const struct term *direct = program_begin_write(m, x);

@@ -98,6 +98,12 @@ bool frame_writes_named(const struct frame *f, const struct ast *x)
 
 /* --- values --- */
 
+bool frame_assigns(const struct frame *f)
+{
+	return f && f->at < f->code.steps_n &&
+	       (f->code.steps[f->at].kind == CODE_SET || f->code.steps[f->at].kind == CODE_RETURN);
+}
+
 int frame_set(struct frame *f, uint32_t i, struct value v, const struct my_type *from,
 	      struct err *ret_fault)
 {

@@ -101,6 +101,9 @@ bool frame_put(const struct frame *f, struct ast *statement, struct ast_memory *
 /* Does the statement name a table that a function around it writes, or one of its procedures? */
 bool frame_writes_named(const struct frame *f, const struct ast *statement);
 
+/* Does the current step compute the value of a variable, or of the function? */
+bool frame_assigns(const struct frame *f);
+
 /* The text of a part of the body. */
 struct slice frame_text(const struct frame *f, const struct ast *x);
 

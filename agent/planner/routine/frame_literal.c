@@ -245,15 +245,15 @@ static bool put(const struct frame *f, struct ast *x, struct ast_memory *memory)
 	return any;
 }
 
-static void take_into_out(struct ast *x)
+static void take_into_out(struct ast *x, const struct ast *into)
 {
-	const struct ast *into = code_into(x);
-
-	for (struct ast **at = &x->first; into && *at; at = &(*at)->next)
+	for (struct ast **at = &x->first; into && *at; at = &(*at)->next) {
 		if (*at == into) {
 			*at = into->next;
 			return;
 		}
+		take_into_out(*at, into);
+	}
 }
 
 bool frame_put(const struct frame *f, struct ast *x, struct ast_memory *memory)
@@ -262,7 +262,7 @@ bool frame_put(const struct frame *f, struct ast *x, struct ast_memory *memory)
 		    x->kind == AST_DELETE || x->kind == AST_SET || x->kind == AST_DO ||
 		    x->kind == AST_EXPLAIN || x->kind == AST_PREPARE || x->kind == AST_EXECUTE;
 
-	take_into_out(x);
+	take_into_out(x, code_into(x));
 	if (rows)
 		return put(f, x, memory);
 	if (x->kind == AST_SHOW && ast_find(x, AST_WHERE))

@@ -40,7 +40,8 @@ struct fired rules_fired(struct emit *m, const struct my_table *t, enum word eve
 			continue;
 		f.any = true;
 		f.sets |= trigger.sets;
-		f.assigns |= called_assigns(&(struct called){.m = m, .c = c}, trigger.body);
+		f.assigns |= event == W_INSERT && c->reads_variables &&
+			     called_assigns(&(struct called){.m = m, .c = c}, trigger.body);
 		f.fixed |=
 			trigger.time == W_BEFORE && !is_replaceable(m, t, &c->triggers[i], event);
 		f.after |= trigger.time == W_AFTER;

@@ -196,6 +196,9 @@ static int run_step(struct interpreter *in)
 	warned_cut(warnings);
 	if (code)
 		a->row_count = -1;
+	if (a->target)
+		interpreter_set(&a->registers, a->target, NULL);
+	a->target = 0;
 	if (warned || (code == ERR_SQL && !in->fatal)) {
 		a->condition.code = code;
 		int failed = evaluate_jump(in, a->routine, &handler);

@@ -108,10 +108,24 @@ static void use_register(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	struct interpreter *in = sqlite3_user_data(c);
 
-	if (in->top && n == 1)
+	if (!in->top)
+		return;
+	if (n == 1)
 		result_at(c, &in->top->registers, index_of(values[0]));
-	else if (in->top && !interpreter_set(&in->top->registers, index_of(values[0]), values[1]))
+	else if (interpreter_set(&in->top->registers, index_of(values[0]), values[1]))
+		in->top->target = 0;
+	else
 		sqlite3_result_error_nomem(c);
+}
+
+/* my_target(i) is i. That register becomes NULL if the step fails before it has set one. */
+static void target(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	struct activation *a = current(c);
+
+	(void)n;
+	if (a)
+		sqlite3_result_int64(c, (int64_t)(a->target = index_of(values[0])));
 }
 
 /* my_returned(i) is a register of the procedure that was called last. */
@@ -252,6 +266,7 @@ int interpreter_open(struct connection *c, struct err *e)
 		{"my_running", 1, running, data, true},
 		{"my_register", 1, use_register, data, true},
 		{"my_register", 2, use_register, data, true},
+		{"my_target", 1, target, data, true},
 		{"my_returned", 1, returned, data, true},
 		{"my_state", 1, get_state, data, true},
 		{"my_state", 2, set_state, data, true},

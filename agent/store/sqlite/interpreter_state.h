@@ -60,6 +60,7 @@ struct activation {
 	struct values registers, returned; /* its own, and those of its last callee */
 	struct cursor *cursors;
 	size_t cursors_n;
+	size_t target; /* my_target(); 0: none */
 	int64_t row_count, last_id;
 	bool has_id;
 	struct err condition; /* the current step's error or warning */

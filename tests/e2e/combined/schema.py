@@ -49,8 +49,12 @@ IN_MYSQL = [
     f"""CREATE DEFINER = {USERS[0]} TRIGGER entry_added AFTER INSERT ON entries FOR EACH ROW
         UPDATE accounts SET balance = balance + NEW.amount WHERE id = NEW.account""",
     """CREATE TRIGGER entry_changed AFTER UPDATE ON entries FOR EACH ROW BEGIN
-        UPDATE accounts SET balance = balance - OLD.amount WHERE id = OLD.account;
-        UPDATE accounts SET balance = balance + NEW.amount WHERE id = NEW.account; END""",
+        DECLARE sign INT DEFAULT -1;
+        WHILE sign <= 1 DO
+            UPDATE accounts SET balance = balance + IF(sign < 0, -OLD.amount, NEW.amount)
+                WHERE id = IF(sign < 0, OLD.account, NEW.account);
+            SET sign = sign + 2;
+        END WHILE; END""",
     """CREATE TRIGGER entry_removed AFTER DELETE ON entries FOR EACH ROW
         UPDATE accounts SET balance = balance - OLD.amount WHERE id = OLD.account""",
 ]

@@ -33,6 +33,9 @@ class Scope:
     def plus(self, **more):
         return dataclasses.replace(self, **{key: getattr(self, key) + value for key, value in more.items()})
 
+    def without(self, name):
+        return dataclasses.replace(self, names=tuple(other for other in self.names if other != name))
+
     def declare(self, *names):
         return self.plus(names=names, targets=names)
 
@@ -71,10 +74,11 @@ class Programs:
         return self.fill([f"{name}({', '.join('{}' for _ in self.routines[name])})" for name in names] or ['{}'],
                          argument or (lambda: self.leaf(s)))
 
-    def query(self, s, width, endings):
+    def query(self, s, width, endings, assigned=None):
+        """MySQL may assign a variable before it evaluates the next item, so no item names `assigned`."""
         table = self.pick(NAMES)
         inner = s.plus(names=columns('', table + '.'))
-        items = [clause('{} AS {}', self.number(inner), name) for name in self.some(width, width)]
+        items = [clause('{} AS {}', self.number(inner.without(assigned)), name) for name in self.some(width, width)]
         order = optional('{}, ', self.pick(NAMES)) if self.chance(.3) else ''
         return clause('SELECT {} FROM src {}{} ORDER BY {}id{}', listing(items), table,
                       optional(' WHERE {}', self.test(inner)), order, self.pick(endings))
@@ -96,7 +100,8 @@ class Programs:
 
     def into(self, s):
         targets = [self.variable(s) for _ in self.some(1, 2)]
-        return clause('{} INTO {}', self.query(s, len(targets), [' LIMIT 1'] * 5 + ['']), ', '.join(targets))
+        query = self.query(s, len(targets), [' LIMIT 1'] * 5 + [''], targets[1:] and targets[0])
+        return clause('{} INTO {}', query, ', '.join(targets))
 
     def call(self, s):
         names = [name for name in self.routines if name[0] in 'p' + 'w' * s.writes]
@@ -156,8 +161,7 @@ class Programs:
         s = s.plus(jumps=(f'LEAVE {label}',))
         parts, conditions = [], list(CONDITIONS)
         for name in self.some(1, 2):
-            others = dataclasses.replace(s, names=tuple(other for other in s.names if other != name))
-            default = optional(' DEFAULT {}', self.leaf(others)) if self.chance(.8) else ''
+            default = optional(' DEFAULT {}', self.leaf(s.without(name))) if self.chance(.8) else ''
             parts.append(clause('DECLARE {} {}{}; ', name, self.pick(TYPES), default))
             s = s.declare(name)
         for name in self.some(1, 1) * self.chance(.15):

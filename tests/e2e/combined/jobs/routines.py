@@ -91,3 +91,5 @@ def copy_in_a_loop(job):
 def function(job):
     name, row = routine(job, "amount"), some_row(job, "entries")
     expect(job.session.run(f"SELECT {name}(%s)", [row.id]).rows, [(row.amount,)], "a stored function")
+    expect(job.session.run(f"SELECT {name}(id) FROM entries WHERE id = %s", [row.id]).rows, [(row.amount,)],
+           "a stored function for each row")
