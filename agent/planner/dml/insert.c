@@ -156,8 +156,9 @@ static void put_own_policy(struct emit *m, const struct insert *in, size_t sourc
 	if (ignores) {
 		emit_put(m, reports ? "UPDATE SET _rowid_=_rowid_" : "NOTHING");
 	} else {
-		emit_put(m, m->compiling ? "UPDATE SET _rowid_=my_fail("
-					 : "UPDATE SET _rowid_=RAISE(ABORT,");
+		/* Scripts and programs run outside of SQLite's trigger. */
+		emit_put(m, m->compiling || !m->row ? "UPDATE SET _rowid_=my_fail("
+						    : "UPDATE SET _rowid_=RAISE(ABORT,");
 		size_t at = m->out->len;
 		emit_put(m, CONDITION(1062, "23000") "Duplicate entry in a trigger's INSERT into ");
 		emit_slice(m, in->table->name);

@@ -8,7 +8,7 @@ one that fails in a trigger with a handler. Each loop counts its rounds in a var
 import dataclasses
 import random
 
-from tree import Node, Step, clause, listing, optional
+from tree import Node, Step, clause, listing, optional, render
 
 NAMES = ['a', 'b', 'k']
 TYPES = ['INT'] * 5 + ['TINYINT', 'BIGINT', 'DECIMAL(9,1)']
@@ -16,7 +16,7 @@ NUMBERS = ['({} + 1)', '({} - {})', '({} + {})', '({} * 40)', '({} % 3)', 'COALE
 TESTS = ['({} = {})', '({} < {})', '({} <> {})', '({} % 2 = 0)', '({} IS NULL)']
 CONDITIONS = ['NOT FOUND', 'SQLEXCEPTION', 'SQLEXCEPTION', "SQLSTATE '45000'", "SQLSTATE '23000'", '1062', '1172']
 EVENTS = [('INSERT', ['NEW.']), ('UPDATE', ['NEW.', 'OLD.']), ('DELETE', ['OLD.'])]
-TABLES = 't0 total'
+TABLES = 't0 total (SELECT@a,@b)variables'
 
 
 @dataclasses.dataclass(frozen=True)
@@ -83,7 +83,21 @@ class Programs:
         return clause('SELECT {} FROM src {}{} ORDER BY {}id{}', listing(items), table,
                       optional(' WHERE {}', self.test(inner)), order, self.pick(endings))
 
+    def summary(self, s):
+        """A query of one row, with names in its other clauses."""
+        inner, name = s.plus(names=columns('', 'src.')), self.pick(NAMES)
+        return self.pick([
+            clause(f'SELECT COUNT(*) FROM (SELECT 1 FROM src GROUP BY {name}) {name}'),
+            clause(f'SELECT SUM({{}}) AS {name} FROM src HAVING {name} > 3', self.leaf(inner)),
+            clause(f'SELECT MAX({name} + d.{name}) FROM (SELECT {{}} AS {name} FROM src) d', self.leaf(inner)),
+            clause(f'WITH {name}({name}) AS (SELECT {{}}) SELECT {name}.{name} - {name} FROM {name}', self.leaf(s)),
+            clause(f'SELECT SUM({name}) FROM src JOIN src d USING ({name})'),
+            clause('SELECT SUM(w.a) FROM w WHERE a > {}', self.leaf(s)),
+            clause(f'SELECT {{}} AS {name} UNION SELECT 3 ORDER BY 1 LIMIT 1', self.leaf(s))])
+
     def value(self, s):
+        if self.chance(.1):
+            return Node('({})', (self.summary(s),), 'expression')
         if self.chance(.12):
             return Node('({})', (self.query(s, 1, [' LIMIT 1']),), 'expression')
         return self.function(s) if self.chance(.15) else self.number(s)
@@ -213,7 +227,7 @@ class Programs:
     def read(self):
         row = Scope(columns(''))
         tree = self.pick([
-            clause('SELECT id, {} FROM src WHERE id = {}', self.function(row), self.pick('12345')),
+            clause('SELECT id, {} FROM src WHERE id = {}', self.function(row), self.pick('1234')),
             clause('SELECT id, {} FROM src', self.function(row, lambda: self.function(row))),
             clause('SELECT id FROM src WHERE {} > 2', self.function(row, lambda: self.pick(NAMES))),
             clause('SELECT k, {} FROM src GROUP BY k', self.function(row, lambda: self.pick(['k', 'SUM(a)']))),
@@ -228,10 +242,12 @@ class Programs:
             clause(f'INSERT INTO t0 VALUES ({first}, {{}}, 2, 3)', self.number(Scope())),
             clause(f'INSERT INTO t0 SELECT id + {first}, {{}}, b, k FROM src WHERE id < 3 ORDER BY id', value),
             clause('UPDATE t0 SET {} = {} WHERE id % 4 = {}', self.pick(NAMES), value, self.pick('0123')),
+            f'REPLACE INTO t0 VALUES ({first % 6}, 1, {first}, 3)',
+            f'INSERT INTO t0 VALUES ({first % 6}, 1, 2, 3) ON DUPLICATE KEY UPDATE a = VALUES(b) + k',
             f'DELETE FROM t0 WHERE id > {first} ORDER BY id LIMIT 1',
             self.call(Scope(writes=True).declare('@a', '@b'))])
         yield Step('setup', f"SET @a = {self.pick('123')}, @b = {self.pick('123')}")
-        yield Step('call' if str(Step('', tree)).startswith('CALL') else 'write', tree, TABLES + ' (SELECT@a,@b)v')
+        yield Step('uncounted' if render(tree).startswith(('CALL', 'REPLACE')) else 'write', tree, TABLES)
 
     def steps(self):
         yield Step('define', 'CREATE TABLE audit (a INT, b INT, k INT)')
@@ -239,11 +255,13 @@ class Programs:
             yield Step('define', f'CREATE TABLE {table} (id INT PRIMARY KEY, a INT, b INT, k INT)')
         for table in 'src', 't0':
             yield Step('write', f'INSERT INTO {table} VALUES (1, 2, 3, 1), (2, 1, NULL, 1), (3, 5, 2, 2), (4, 3, 3, 4)')
+        yield Step('define', 'CREATE VIEW w AS SELECT b + k AS a FROM src')
         for name in 'f0', 'p0', 'f1', 'w0', 'w1':
             yield from self.routine(name)
         yield Step('define', clause('CREATE VIEW v AS SELECT id, {} AS a FROM src', self.function(Scope(columns('')))))
         yield from map(self.trigger, range(3))
         for _ in range(3):
+            yield Step('setup', self.pick(['BEGIN', 'COMMIT']))
             for _ in range(6):
                 yield self.read()
                 yield from self.change()

@@ -79,7 +79,9 @@ def simpler(node):
 
 @dataclasses.dataclass(frozen=True)
 class Step:
-    kind: str  # setup, define, write, call, query, sorted (a query with a total order) or partition
+    # setup, define, write, uncounted (a write without its count), query, sorted (a query with a total order)
+    # or partition
+    kind: str
     tree: object  # of a partition: a query whose last child is the predicate
     table: str = ''  # whose rows are compared afterwards; spaces separate several
     prepared: bool = False
