@@ -20,4 +20,8 @@ like "$out" '^2[0-9]{3} same' 'most of them have a result to compare'
 run_is 0 'nor is that of a write with triggers and constraints' /usr/bin/python3 -B "$ROOT/tests/e2e/sqlfuzz" \
 	$((base + 3)) --generator effects --statements 4000 --recording "$ROOT/tests/data/mysql/sqlfuzz_effects.json.xz"
 like "$out" '^(39|40)[0-9]{2} same' 'most of them have a result to compare'
+wait_for 60 log_has 1 'feature level [4-9]'
+run_is 0 'nor is that of a routine' /usr/bin/python3 -B "$ROOT/tests/e2e/sqlfuzz" $((base + 3)) \
+	--generator programs --statements 2000 --recording "$ROOT/tests/data/mysql/sqlfuzz_programs.json.xz"
+like "$out" '^20[0-9]{2} same$' 'all of them have a result to compare'
 finish

@@ -491,8 +491,7 @@ static void refresh(struct emit *m, const struct catalog *c, const struct my_tab
 		bool own = my_name_eq(on->table.name, t->name),
 		     compiles = !t->legacy || trigger.compiled;
 		if (own ? change == TABLE_CREATED || (change == TABLE_ALTERED && !compiles)
-			: !compiles || !called_names(&(struct called){.m = m, .c = c}, trigger.body,
-						     t->name))
+			: !compiles || !called_names(m, c, trigger.body, t->name))
 			continue;
 		done[on - c->tables] = true;
 		remake(m, c, &on->table);

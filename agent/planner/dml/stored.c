@@ -521,6 +521,8 @@ enum plan_ids stored_numbered(struct emit *m, const struct ast *x, const struct 
 	if (!literal) {
 		if (!zero)
 			emit_wrap(m, at, "nullif(", ",0)");
+		if (m->compiling)
+			emit_wrap(m, at, "ifnull(", ",my_state('numbered',1))");
 		return x->kind == AST_PARAM ? IDS_PARAM : IDS_GIVEN;
 	}
 	bool is_zero = emit_ok(m) && m->out->len == at + 1 && m->out->data[at] == '0';

@@ -104,7 +104,7 @@ static bool is_once(struct emit *m, const struct catalog *c, const struct ast *x
 		columns |= has_column(argument);
 	if (may_compile(m, c) &&
 	    (m->view_names || (rows && (function_is_random(create) || function_is_random(x) ||
-					called_assigns(&(struct called){.m = m, .c = c}, create)))))
+					called_assigns(m, c, create)))))
 		return false;
 	return !m->views && !m->locals && x->n && !columns && !(rows && function_changes(create));
 }

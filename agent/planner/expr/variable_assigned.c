@@ -117,31 +117,47 @@ static void find(struct emit *m, const struct ast *x)
 	}
 }
 
-/* Adds the variables of all triggers and routines that x may run, directly or through others. */
-static void find_fired(struct called *walk, const struct ast *x, bool *seen, bool within)
+struct firing {
+	struct emit *m;
+	const struct catalog *c;
+	uint32_t *triggers, n; /* those found so far */
+	bool in_trigger;
+};
+
+static bool note_fired(void *firing, const struct ast *x, bool within)
 {
-	const struct ast *called = called_enter(walk, x);
-	const struct catalog *c = walk->c;
-	struct emit *m = walk->m;
+	struct firing *f = firing;
+
+	if ((within || f->in_trigger) && x->kind == AST_VARIABLE)
+		add(f->m, x);
+	const struct catalog_table *t = x->kind == AST_TABLE && f->m->d->kind == PLAN_WRITE
+						? catalog_table(f->c, x->text)
+						: NULL;
+	for (uint32_t i = 0; t && i < f->c->triggers_n; i++) {
+		bool fires = (t->table.is_view && !t->ours) ||
+			     slice_eq_nocase(f->c->triggers[i].table, x->text);
+		for (uint32_t k = 0; fires && k < f->n; k++)
+			fires = f->triggers[k] != i;
+		if (fires)
+			f->triggers[f->n++] = i;
+	}
+	return false;
+}
+
+/* Adds the variables of all triggers and routines that x may run, directly or through others. */
+static void find_fired(struct emit *m, const struct catalog *c, const struct ast *x)
+{
+	struct firing f = {
+		.m = m, .c = c, .triggers = emit_memory(m, c->triggers_n * sizeof *f.triggers)};
 	struct trigger trigger;
 
-	if (within && x->kind == AST_VARIABLE)
-		add(m, x);
-	if (called)
-		find_fired(walk, called, seen, true);
-	if (x->kind == AST_TABLE && m->d->kind == PLAN_WRITE) {
-		const struct catalog_table *t = catalog_table(c, x->text);
-		for (uint32_t i = 0; t && i < c->triggers_n; i++) {
-			if (seen[i] ||
-			    !(t->table.is_view || slice_eq_nocase(c->triggers[i].table, x->text)))
-				continue;
-			seen[i] = true;
-			if (trigger_read(m, &c->triggers[i], &trigger))
-				find_fired(walk, trigger.body, seen, true);
-		}
-	}
-	for (x = x->first; x && emit_ok(m); x = x->next)
-		find_fired(walk, x, seen, within);
+	if (!f.triggers)
+		return;
+	called_any(m, c, x, note_fired, &f);
+	f.in_trigger = true;
+	for (uint32_t i = 0; i < f.n && emit_ok(m); i++)
+		if (trigger_read(m, &c->triggers[f.triggers[i]], &trigger))
+			called_any(m, c, trigger.body, note_fired, &f);
 }
 
 /* The database of a write, if its triggers have variables, or that of functions that assign some.
@@ -169,7 +185,6 @@ static const struct catalog *with_variables(struct emit *m, const struct ast *x)
 void assigned_begin(struct emit *m, const struct ast *x)
 {
 	const struct catalog *c = with_variables(m, x);
-	bool *seen = c ? emit_memory(m, c->triggers_n) : NULL;
 
 	if (!c && !assigned_within(x))
 		return;
@@ -177,8 +192,8 @@ void assigned_begin(struct emit *m, const struct ast *x)
 	if (!m->assigned)
 		return;
 	find(m, x);
-	if (seen)
-		find_fired(&(struct called){.m = m, .c = c}, x, seen, false);
+	if (c)
+		find_fired(m, c, x);
 	uint32_t n = m->assigned_n;
 	m->assigned_n = 0; /* these are the session's values */
 	for (uint32_t i = 0; i < n && emit_ok(m); i++) {

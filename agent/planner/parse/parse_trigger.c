@@ -362,12 +362,17 @@ struct ast *parse_body(struct parser *p)
 {
 	struct ast *n = &p->lost;
 	bool outer = p->body;
+	uint32_t at = p->tok.at;
 
 	p->body = true;
 	if (parse_enter(p))
 		n = statement(p);
 	parse_leave(p);
 	p->body = outer;
+	if (!p->rc && n->kind == AST_OTHER) { /* it runs by its text, which needs its first words */
+		n->at = at;
+		n->n = p->end - at;
+	}
 	return n;
 }
 

@@ -48,47 +48,82 @@ void called_mark(struct emit *m, const struct catalog *c, const struct ast *x)
 		called_mark(m, c, x);
 }
 
-const struct ast *called_enter(struct called *walk, const struct ast *x)
+/* A routine or view. They wait in a list, so that a long chain of calls needs no deep stack. */
+struct reached {
+	struct reached *next;
+	const struct definition *routine;
+	const struct catalog_table *view;
+};
+
+struct walk {
+	struct emit *m;
+	const struct catalog *c;
+	called_test *test;
+	void *ctx;
+	struct reached *reached;
+};
+
+static void reach(struct walk *w, const struct ast *x)
 {
-	const struct catalog *c = walk->c;
-	const struct definition *d = called_routine(c, x);
-	const struct catalog_table *t = x->kind == AST_TABLE ? catalog_table(c, x->text) : NULL;
+	const struct definition *d = called_routine(w->c, x);
+	const struct catalog_table *t = x->kind == AST_TABLE ? catalog_table(w->c, x->text) : NULL;
+	struct reached **at = &w->reached;
+
+	if (!d && !(t && t->ours && t->table.is_view))
+		return;
+	for (; *at && ((*at)->routine != d || (*at)->view != t); at = &(*at)->next)
+		emit_spend(w->m, 1);
+	if (!*at && (*at = emit_memory(w->m, sizeof **at)))
+		**at = (struct reached){.routine = d, .view = t};
+}
+
+static bool visit(struct walk *w, const struct ast *x, bool within)
+{
+	bool any = w->test(w->ctx, x, within);
+
+	reach(w, x);
+	for (x = x->first; x && !any && emit_ok(w->m); x = x->next)
+		any = visit(w, x, within);
+	return any;
+}
+
+bool called_any(struct emit *m, const struct catalog *c, const struct ast *x, called_test *test,
+		void *ctx)
+{
+	struct walk w = {.m = m, .c = c, .test = test, .ctx = ctx};
+	bool any = visit(&w, x, false);
 	const char *check;
 	struct slice sql;
 
-	if (!d && !(t && t->ours && t->table.is_view))
-		return NULL;
-	size_t i = d ? (size_t)(d - c->routines) : c->routines_n + (size_t)(t - c->tables);
-	if (!walk->seen)
-		walk->seen = emit_memory(walk->m, c->routines_n + c->tables_n);
-	if (!walk->seen || walk->seen[i])
-		return NULL;
-	walk->seen[i] = true;
-	return d ? called_parse(walk->m, d, &sql)
-		 : view_text_parse(walk->m, &t->table, &check, &sql);
-}
-
-bool called_names(struct called *walk, const struct ast *x, struct slice name)
-{
-	const struct ast *called = called_enter(walk, x);
-	bool any = ((x->kind == AST_TABLE || x->kind == AST_CALL || x->kind == AST_INVOKE) &&
-		    my_name_eq(x->text, name)) ||
-		   (called && called_names(walk, called, name));
-
-	for (x = x->first; x && !any; x = x->next)
-		any = called_names(walk, x, name);
+	for (const struct reached *r = w.reached; r && !any && emit_ok(m); r = r->next) {
+		x = r->routine ? called_parse(m, r->routine, &sql)
+			       : view_text_parse(m, &r->view->table, &check, &sql);
+		any = x && visit(&w, x, true);
+	}
 	return any;
 }
 
-bool called_assigns(struct called *walk, const struct ast *x)
+static bool names(void *name, const struct ast *x, bool within)
 {
-	const struct ast *called = called_enter(walk, x);
-	bool any = (called && called_assigns(walk, called)) ||
-		   (x->kind == AST_INVOKE && ast_has(x, AST_VARIABLE)) ||
-		   (x->kind == AST_ASSIGN && x->first->kind == AST_VARIABLE) ||
-		   (x->kind == AST_INTO && ast_find(x, AST_VARIABLE));
+	(void)within;
+	return (x->kind == AST_TABLE || x->kind == AST_CALL || x->kind == AST_INVOKE) &&
+	       my_name_eq(x->text, *(struct slice *)name);
+}
 
-	for (x = x->first; x && !any; x = x->next)
-		any = called_assigns(walk, x);
-	return any;
+bool called_names(struct emit *m, const struct catalog *c, const struct ast *x, struct slice name)
+{
+	return called_any(m, c, x, names, &name);
+}
+
+static bool assigns(void *ctx, const struct ast *x, bool within)
+{
+	(void)ctx, (void)within;
+	return x->kind == AST_ASSIGN
+		       ? x->first->kind == AST_VARIABLE
+		       : (x->kind == AST_INVOKE || x->kind == AST_INTO) && ast_has(x, AST_VARIABLE);
+}
+
+bool called_assigns(struct emit *m, const struct catalog *c, const struct ast *x)
+{
+	return called_any(m, c, x, assigns, NULL);
 }

@@ -13,18 +13,14 @@ const struct ast *called_arguments(const struct ast *x); /* the first, or NULL *
 /* Sets AST_F_VARIES on the calls of stored functions in x, and AST_F_OUT on OUT arguments. */
 void called_mark(struct emit *m, const struct catalog *c, const struct ast *x);
 
-/* For a walk that visits each routine and view once. Zero it, apart from m and c. */
-struct called {
-	struct emit *m;
-	const struct catalog *c;
-	bool *seen;
-};
-/* The tree of the routine or view that x names. NULL: there is none, or it was returned before. */
-const struct ast *called_enter(struct called *walk, const struct ast *x);
-
-/* Does x, or what it calls, name this table, view or routine? */
-bool called_names(struct called *walk, const struct ast *x, struct slice name);
+/* Calls test() with each node of x, and once with each of the routines and views that it reaches.
+ * For those, `within` is set. Ends when a test is true, and returns whether one was. */
+typedef bool called_test(void *ctx, const struct ast *node, bool within);
+bool called_any(struct emit *m, const struct catalog *c, const struct ast *x, called_test *test,
+		void *ctx);
+/* Does x, or what it reaches, name this table, view or routine? */
+bool called_names(struct emit *m, const struct catalog *c, const struct ast *x, struct slice name);
 /* May it assign a user variable? */
-bool called_assigns(struct called *walk, const struct ast *x);
+bool called_assigns(struct emit *m, const struct catalog *c, const struct ast *x);
 
 #endif

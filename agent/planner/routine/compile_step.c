@@ -97,12 +97,20 @@ const struct term *compile_assign_from(struct emit *m, const struct ast *target,
 	return term;
 }
 
+/* To ROW_COUNT(), this effect is a statement that has changed no rows. */
+static const struct term *uncounted(struct emit *m, const struct term *effect)
+{
+	return TERM(m, "ifnull(%,my_state('row_count',0))", effect);
+}
+
 static const struct term *set_one(struct emit *m, const struct ast *x)
 {
-	if (x->kind == AST_ASSIGN)
-		return assign(m, x->first, x->first->next);
-	compile_refuse(m, "SET of a session variable");
-	return NULL;
+	if (x->kind != AST_ASSIGN) {
+		compile_refuse(m, "SET of a session variable");
+		return NULL;
+	}
+	const struct term *effect = assign(m, x->first, x->first->next);
+	return x->first->kind == AST_VARIABLE ? uncounted(m, effect) : effect;
 }
 
 /* SET of other variables than the routine's, and DO. */
@@ -111,8 +119,9 @@ static const struct term *each_part(struct emit *m, const struct ast *x)
 	struct term *effects = compile_effects(m);
 
 	for (const struct ast *part = x->first; part; part = part->next)
-		term_add(m, effects, (x->kind == AST_SET ? set_one : discarded)(m, part));
-	return compile_in_order(m, effects, term_word(m, "my_state('row_count',0)"));
+		term_add(m, effects,
+			 x->kind == AST_SET ? set_one(m, part) : uncounted(m, discarded(m, part)));
+	return compile_in_order(m, effects, NULL);
 }
 
 /* --- cursors --- */

@@ -41,7 +41,7 @@ struct fired rules_fired(struct emit *m, const struct my_table *t, enum word eve
 		f.any = true;
 		f.sets |= trigger.sets;
 		f.assigns |= event == W_INSERT && c->reads_variables &&
-			     called_assigns(&(struct called){.m = m, .c = c}, trigger.body);
+			     called_assigns(m, c, trigger.body);
 		f.fixed |=
 			trigger.time == W_BEFORE && !is_replaceable(m, t, &c->triggers[i], event);
 		f.after |= trigger.time == W_AFTER;

@@ -127,6 +127,7 @@ static int write_one(struct interpreter *in, const struct step *s, struct fragme
 
 	if (code)
 		return code;
+	a->numbered = s->kind == STEP_WRITE_NUMBERED;
 	code = in->write(in->write_ctx, f->st, &w, &a->condition);
 	sqlite3_reset(f->st->stmt);
 	if (code) {
@@ -139,7 +140,7 @@ static int write_one(struct interpreter *in, const struct step *s, struct fragme
 		return code;
 	}
 	*changed += w.changed;
-	if (s->kind == STEP_WRITE_NUMBERED && w.first_id) {
+	if (a->numbered && w.first_id) {
 		a->last_id = w.first_id;
 		a->has_id = true;
 	}

@@ -187,7 +187,8 @@ static void get_state(sqlite3_context *c, int n, sqlite3_value **values)
 		sqlite3_result_int64(c, a->last_id);
 }
 
-/* my_state(what, value) sets 'row_count' or 'id', or raises a condition literal as a 'warning'. */
+/* my_state(what, value) sets 'row_count' or 'id', says that a write has 'numbered' a row, or raises
+ * a condition literal as a 'warning'. */
 static void set_state(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	struct activation *a = current(c);
@@ -198,6 +199,8 @@ static void set_state(sqlite3_context *c, int n, sqlite3_value **values)
 		return;
 	if (strcmp(what, "row_count") == 0) {
 		a->row_count = sqlite3_value_int64(values[1]);
+	} else if (strcmp(what, "numbered") == 0) {
+		a->numbered = true;
 	} else if (strcmp(what, "id") == 0) {
 		a->last_id = sqlite3_value_int64(values[1]);
 		a->has_id = true;

@@ -63,6 +63,7 @@ struct activation {
 	size_t target; /* my_target(); 0: none */
 	int64_t row_count, last_id;
 	bool has_id;
+	bool numbered;	      /* the current write generates an id */
 	struct err condition; /* the current step's error or warning */
 	int result;	      /* SQLite's code for that error */
 };
