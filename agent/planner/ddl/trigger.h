@@ -48,6 +48,8 @@ const bool *trigger_gives(struct emit *m, const struct catalog *c, const struct 
  * the meantime, which no value of its type is. */
 bool trigger_keeps_null(const struct my_column *c);
 
+/* Drops and creates the table's triggers. The last statement may be left for the caller to end. */
+void trigger_remake(struct emit *m, const struct catalog *c, const struct my_table *t);
 /* Compiles the triggers again that depend on a new, altered or renamed table or view. */
 enum table_change { TABLE_CREATED, TABLE_ALTERED, TABLE_RENAMED };
 void trigger_refresh(struct emit *m, const struct catalog *c, const struct my_table *t,

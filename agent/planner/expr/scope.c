@@ -324,8 +324,10 @@ const struct scope_column *scope_column(struct emit *m, const struct scope *s,
 					const struct ast *column,
 					const struct scope_table **ret_table)
 {
+	if (column->kind == AST_COLUMN &&
+	    scope_local(m, column, &(const struct scope_table *){NULL}))
+		return NULL;
 	const struct scope_column *found = find_column(m, s, column, slice_eq_nocase, ret_table);
-
 	return found ? found : find_column(m, s, column, letters_alike, ret_table);
 }
 

@@ -92,7 +92,7 @@ struct ast *scope_column_node(struct emit *m, const struct scope_table *t,
 /* A trigger's variable, or a column of NEW or OLD; NULL: it is none. */
 const struct scope_column *scope_local(const struct emit *m, const struct ast *name,
 				       const struct scope_table **ret_table);
-/* A column of this query's tables; NULL: it is none. */
+/* A column of this query's tables; NULL: it is none, or a variable hides it. */
 const struct scope_column *scope_column(struct emit *m, const struct scope *s,
 					const struct ast *column,
 					const struct scope_table **ret_table);

@@ -246,10 +246,12 @@ static void set(struct making *a, const struct ast *x)
 {
 	bool any = false;
 
+	/* Each assignment of a variable or of NEW is a statement of its own. */
 	for (const struct ast *one = x->first; one; one = one->next)
-		any |= one->kind == AST_ASSIGN && one->first->kind == AST_COLUMN &&
-		       !one->first->first &&
-		       making_find(a, CODE_VARIABLE, one->first->text) != CODE_NONE;
+		any |= one->kind == AST_ASSIGN &&
+		       (one->first->kind == AST_VARIABLE || a->c->create->word == W_TRIGGER ||
+			(one->first->kind == AST_COLUMN && !one->first->first &&
+			 making_find(a, CODE_VARIABLE, one->first->text) != CODE_NONE));
 	if (!any) {
 		making_add(a, CODE_RUN, x);
 		return;

@@ -284,8 +284,19 @@ static void set_direct(struct program *p, const struct term *list)
 	program_step(p, at);
 }
 
+/* Where only a column can stand, no variable hides it. */
+static void mark_columns(const struct ast *x)
+{
+	if ((x->kind == AST_ASSIGN || x->kind == AST_INSERTED || x->kind == AST_DEFAULT) &&
+	    x->first && x->first->kind == AST_COLUMN)
+		x->first->flags |= AST_F_LOCAL;
+	for (x = x->first; x; x = x->next)
+		mark_columns(x);
+}
+
 const struct term *program_begin_write(struct emit *m, const struct ast *x)
 {
+	mark_columns(x);
 	if (x->kind == AST_INSERT)
 		view_insert(m, (struct ast *)x);
 	if (m->checked || ast_find(x, AST_RETURNING))

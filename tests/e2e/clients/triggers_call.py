@@ -36,14 +36,17 @@ def other_protocols():
     for pen, name, run in (1, "native", native), (2, "HTTP", http):
         eventually(lambda: run("SELECT 'a' FROM counter"), [("a",)])
         run(f"{add(pen, name)}; {add(pen, name)}")
-        check_error(f"{name}: a procedure's error ends the write", attempt(run, add(pen, "far too long")), "too long")
+        check_error(f"{name}: a procedure's error ends the write", attempt(run, add(pen, "far too long")),
+                    "too long")
         check(f"{name}: a trigger's procedures run", counts(pen, name), [(2, 4)])
         run(f"INSERT INTO ticket VALUES ({10 + pen}, '{name}', 1)")
-        check(f"{name}: an OUT parameter sets NEW", one(f"SELECT price FROM ticket WHERE code = '{name}'"), [(42,)])
+        check(f"{name}: an OUT parameter sets NEW", one(f"SELECT price FROM ticket WHERE code = '{name}'"),
+              [(42,)])
     check_error("a user cannot run a trigger's writes without its row",
                 attempt(http, "INSERT INTO counter VALUES (my_trigger('counted'))"), "denied")
     check_error("nor can a query write",
-                attempt(native, "DELETE FROM counter WHERE 0; SELECT my_trigger('counted')"), "only write as a part")
+                attempt(native, "DELETE FROM counter WHERE 0; SELECT my_trigger('counted')"),
+                "only write as a part")
     replica = cluster.mysql("recorded", node=4)
     wanted = [("H:T:T:P",)]
     check("a replica runs functions",
@@ -105,14 +108,16 @@ def undone():
     one("INSERT INTO counter VALUES (0)")
     check("a failed write leaves no rows", one("SELECT pen FROM child ORDER BY id"), [(7,), (9,)])
 
-    one("CREATE FUNCTION endless(a INT) RETURNS INT BEGIN DECLARE CONTINUE HANDLER FOR SQLEXCEPTION SET a = 0; "
-        "LOOP SET a = 1; END LOOP; RETURN a; END")
-    one("CREATE TRIGGER stuck AFTER DELETE ON counter FOR EACH ROW BEGIN DELETE FROM child; DO endless(1); END")
+    one("CREATE FUNCTION endless(a INT) RETURNS INT BEGIN "
+        "DECLARE CONTINUE HANDLER FOR SQLEXCEPTION SET a = 0; LOOP SET a = 1; END LOOP; RETURN a; END")
+    one("CREATE TRIGGER stuck AFTER DELETE ON counter FOR EACH ROW "
+        "BEGIN DELETE FROM child; DO endless(1); END")
     for sql in "SELECT endless(id) FROM ticket", "DELETE FROM counter":
         check_error(f"the time limit ends a loop in {sql.split()[0]}",
                     attempt(one, f"SET STATEMENT max_statement_time = 0.1 FOR {sql}"), "1969|3024")
     check("without effect", one("SELECT COUNT(*) FROM child"), [(2,)])
-    check_error("a function for each row cannot write", attempt(one, "SELECT next_number() FROM ticket"), "1235.*writes")
+    check_error("a function for each row cannot write", attempt(one, "SELECT next_number() FROM ticket"),
+                "1235.*writes")
 
 
 def many_triggers():
@@ -125,7 +130,8 @@ def many_triggers():
     main("CREATE PROCEDURE audit(n INT) INSERT INTO total VALUES (n)")
     for i in range(34):
         main(f"INSERT INTO t{i} VALUES (1)")
-    check("a procedure can follow a hundred triggers, as in a dump", main("SELECT COUNT(*) FROM total"), [(34,)])
+    check("a procedure can follow a hundred triggers, as in a dump", main("SELECT COUNT(*) FROM total"),
+          [(34,)])
 
 
 def restored():

@@ -82,7 +82,7 @@ def options():
     parser.add_argument('--database', default='sqlfuzz', help='to use on both servers')
     parser.add_argument('--recording', help="the reference's results: written with --mysql, else read")
     parser.add_argument('--generator', choices=GENERATORS, default='types',
-                        help='many types, nested queries, writes with triggers and constraints, or routines')
+                        help='many types, nested queries, writes with their effects, or routines')
     parser.add_argument('--seed', type=int, default=1, help='of the first case')
     parser.add_argument('--skip', help='a file whose lines begin with SEED:STEP of known differences')
     parser.add_argument('--no-plan-cache', action='store_true', help="turn drover's off")

@@ -110,6 +110,7 @@ def judge(step, drover, reference):
     if got.error:
         return None if expected.error else Finding('rejected', f'{got.error} {got.message}')
     if expected.error:
-        verdict = 'accepted' if step.kind in ('write', 'uncounted') and expected.error not in step.tolerated else 'lenient'
+        writes = step.kind in ('write', 'uncounted')
+        verdict = 'accepted' if writes and expected.error not in step.tolerated else 'lenient'
         return Finding(verdict, f'{expected.error} {expected.message}')
     return Finding('differs', difference(expected.rows, got.rows)) if got.rows != expected.rows else None

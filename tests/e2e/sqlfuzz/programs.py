@@ -12,9 +12,11 @@ from tree import Node, Step, clause, listing, optional, render
 
 NAMES = ['a', 'b', 'k']
 TYPES = ['INT'] * 5 + ['TINYINT', 'BIGINT', 'DECIMAL(9,1)']
-NUMBERS = ['({} + 1)', '({} - {})', '({} + {})', '({} * 40)', '({} % 3)', 'COALESCE({}, {})', 'NULLIF({}, {})']
+NUMBERS = ['({} + 1)', '({} - {})', '({} + {})', '({} * 40)', '({} % 3)', 'COALESCE({}, {})',
+           'NULLIF({}, {})']
 TESTS = ['({} = {})', '({} < {})', '({} <> {})', '({} % 2 = 0)', '({} IS NULL)']
-CONDITIONS = ['NOT FOUND', 'SQLEXCEPTION', 'SQLEXCEPTION', "SQLSTATE '45000'", "SQLSTATE '23000'", '1062', '1172']
+CONDITIONS = ['NOT FOUND', 'SQLEXCEPTION', 'SQLEXCEPTION', "SQLSTATE '45000'", "SQLSTATE '23000'", '1062',
+              '1172']
 EVENTS = [('INSERT', ['NEW.']), ('UPDATE', ['NEW.', 'OLD.']), ('DELETE', ['OLD.'])]
 TABLES = 't0 total (SELECT@a,@b)variables'
 
@@ -71,14 +73,15 @@ class Programs:
 
     def function(self, s, argument=None):
         names = [name for name in self.routines if name[0] == 'f']
-        return self.fill([f"{name}({', '.join('{}' for _ in self.routines[name])})" for name in names] or ['{}'],
-                         argument or (lambda: self.leaf(s)))
+        calls = [f"{name}({', '.join('{}' for _ in self.routines[name])})" for name in names]
+        return self.fill(calls or ['{}'], argument or (lambda: self.leaf(s)))
 
     def query(self, s, width, endings, assigned=None):
         """MySQL may assign a variable before it evaluates the next item, so no item names `assigned`."""
         table = self.pick(NAMES)
         inner = s.plus(names=columns('', table + '.'))
-        items = [clause('{} AS {}', self.number(inner.without(assigned)), name) for name in self.some(width, width)]
+        items = [clause('{} AS {}', self.number(inner.without(assigned)), name)
+                 for name in self.some(width, width)]
         order = optional('{}, ', self.pick(NAMES)) if self.chance(.3) else ''
         return clause('SELECT {} FROM src {}{} ORDER BY {}id{}', listing(items), table,
                       optional(' WHERE {}', self.test(inner)), order, self.pick(endings))
@@ -89,8 +92,11 @@ class Programs:
         return self.pick([
             clause(f'SELECT COUNT(*) FROM (SELECT 1 FROM src GROUP BY {name}) {name}'),
             clause(f'SELECT SUM({{}}) AS {name} FROM src HAVING {name} > 3', self.leaf(inner)),
-            clause(f'SELECT MAX({name} + d.{name}) FROM (SELECT {{}} AS {name} FROM src) d', self.leaf(inner)),
-            clause(f'WITH {name}({name}) AS (SELECT {{}}) SELECT {name}.{name} - {name} FROM {name}', self.leaf(s)),
+            clause(f'SELECT MAX({name} + d.{name}) FROM (SELECT {{}} AS {name} FROM src) d',
+                   self.leaf(inner)),
+            clause(f'WITH {name}({name}) AS (SELECT {{}}) SELECT {name}.{name} - {name} FROM {name}',
+                   self.leaf(s)),
+            clause('SELECT COUNT(*) + {} FROM src', self.leaf(s)),
             clause(f'SELECT SUM({name}) FROM src JOIN src d USING ({name})'),
             clause('SELECT SUM(w.a) FROM w WHERE a > {}', self.leaf(s)),
             clause(f'SELECT {{}} AS {name} UNION SELECT 3 ORDER BY 1 LIMIT 1', self.leaf(s))])
@@ -132,14 +138,17 @@ class Programs:
             clause('INSERT INTO audit (a, b) VALUES ({}, {})', self.value(s), self.leaf(s)),
             clause('INSERT INTO audit SET a = {}', self.number(s)),
             clause('INSERT INTO total (id, a) VALUES ({}, {})', key, self.leaf(s)),
-            clause('INSERT INTO total (id) VALUES ({}) ON DUPLICATE KEY UPDATE b = {}', key, self.number(row)),
-            clause('UPDATE total SET {} = {} WHERE id = {}', self.pick(NAMES), self.number(row), key),
+            clause('INSERT INTO total (id) VALUES ({}) ON DUPLICATE KEY UPDATE b = {}', key,
+                   self.number(row)),
+            clause('UPDATE total SET {} = {} WHERE id = {}{}', self.pick(NAMES), self.number(row), key,
+                   self.pick(['', ' LIMIT 1'])),
             clause('DELETE FROM total WHERE id = {}', key)])
         count = optional('; INSERT INTO audit (k) VALUES (ROW_COUNT())') if self.chance(.4) else ''
         return clause('{}{}', write, count)
 
     def escape(self, s):
-        choices = [*s.jumps, *s.jumps, self.pick(s.signals)] + [clause('RETURN {}', self.value(s))] * s.returns
+        choices = [*s.jumps, *s.jumps, self.pick(s.signals)]
+        choices += [clause('RETURN {}', self.value(s))] * s.returns
         return clause('IF {} THEN {}; END IF', self.test(s), self.pick(choices))
 
     def cursor(self, s):
@@ -166,8 +175,9 @@ class Programs:
 
     def handler(self, s, condition):
         inner = dataclasses.replace(s, jumps=(), depth=s.depth + 1)
-        first = optional('GET DIAGNOSTICS CONDITION 1 @b = MYSQL_ERRNO; ') if s.writes and self.chance(.3) else ''
-        return clause('DECLARE {} HANDLER FOR {} BEGIN {}{}END; ', self.pick(['CONTINUE', 'CONTINUE', 'EXIT']),
+        first = listing(['GET DIAGNOSTICS CONDITION 1 @b = MYSQL_ERRNO; '] * (s.writes and self.chance(.3)))
+        return clause('DECLARE {} HANDLER FOR {} BEGIN {}{}END; ',
+                      self.pick(['CONTINUE', 'CONTINUE', 'EXIT']),
                       condition, first, self.statements(inner))
 
     def block(self, s):
@@ -230,17 +240,19 @@ class Programs:
             clause('SELECT id, {} FROM src WHERE id = {}', self.function(row), self.pick('1234')),
             clause('SELECT id, {} FROM src', self.function(row, lambda: self.function(row))),
             clause('SELECT id FROM src WHERE {} > 2', self.function(row, lambda: self.pick(NAMES))),
-            clause('SELECT k, {} FROM src GROUP BY k', self.function(row, lambda: self.pick(['k', 'SUM(a)']))),
+            clause('SELECT k, {} FROM src GROUP BY k',
+                   self.function(row, lambda: self.pick(['k', 'SUM(a)']))),
             clause('SELECT {}', self.function(Scope())), 'SELECT * FROM v'])
         return Step('query', tree, prepared=self.chance(.2))
 
     def change(self):
-        """A statement that fails assigns no user variables in drover, so only a successful one shows them."""
+        """A statement that fails assigns no user variables in drover, so each begins anew."""
         row, first = Scope(columns('')), self.dice.randrange(1, 30)
         value = self.function(row, lambda: self.pick(NAMES)) if self.chance(.3) else self.number(row)
         tree = self.pick([
             clause(f'INSERT INTO t0 VALUES ({first}, {{}}, 2, 3)', self.number(Scope())),
-            clause(f'INSERT INTO t0 SELECT id + {first}, {{}}, b, k FROM src WHERE id < 3 ORDER BY id', value),
+            clause(f'INSERT INTO t0 SELECT id + {first}, {{}}, b, k FROM src WHERE id < 3 ORDER BY id',
+                   value),
             clause('UPDATE t0 SET {} = {} WHERE id % 4 = {}', self.pick(NAMES), value, self.pick('0123')),
             f'REPLACE INTO t0 VALUES ({first % 6}, 1, {first}, 3)',
             f'INSERT INTO t0 VALUES ({first % 6}, 1, 2, 3) ON DUPLICATE KEY UPDATE a = VALUES(b) + k',
@@ -250,15 +262,18 @@ class Programs:
         yield Step('uncounted' if render(tree).startswith(('CALL', 'REPLACE')) else 'write', tree, TABLES)
 
     def steps(self):
+        yield Step('setup', "SET sql_mode = 'STRICT_TRANS_TABLES,ONLY_FULL_GROUP_BY'")
         yield Step('define', 'CREATE TABLE audit (a INT, b INT, k INT)')
         for table in 'src', 't0', 'total':
             yield Step('define', f'CREATE TABLE {table} (id INT PRIMARY KEY, a INT, b INT, k INT)')
         for table in 'src', 't0':
-            yield Step('write', f'INSERT INTO {table} VALUES (1, 2, 3, 1), (2, 1, NULL, 1), (3, 5, 2, 2), (4, 3, 3, 4)')
+            yield Step('write',
+                       f'INSERT INTO {table} VALUES (1, 2, 3, 1), (2, 1, NULL, 1), (3, 5, 2, 2), (4, 3, 3, 4)')
         yield Step('define', 'CREATE VIEW w AS SELECT b + k AS a FROM src')
         for name in 'f0', 'p0', 'f1', 'w0', 'w1':
             yield from self.routine(name)
-        yield Step('define', clause('CREATE VIEW v AS SELECT id, {} AS a FROM src', self.function(Scope(columns('')))))
+        yield Step('define',
+                   clause('CREATE VIEW v AS SELECT id, {} AS a FROM src', self.function(Scope(columns('')))))
         yield from map(self.trigger, range(3))
         for _ in range(3):
             yield Step('setup', self.pick(['BEGIN', 'COMMIT']))
