@@ -32,7 +32,7 @@ def counts(pen, tag, run=one):
 
 def other_protocols():
     one("CREATE USER web IDENTIFIED BY 'web-pass-12'")
-    one("GRANT SELECT, INSERT ON recorded.* TO web")
+    one("GRANT SELECT, INSERT, UPDATE, DELETE, EXECUTE ON recorded.* TO web")
     for pen, name, run in (1, "native", native), (2, "HTTP", http):
         eventually(lambda: run("SELECT 'a' FROM counter"), [("a",)])
         run(f"{add(pen, name)}; {add(pen, name)}")

@@ -18,6 +18,7 @@ TESTS = ['({} = {})', '({} < {})', '({} <> {})', '({} % 2 = 0)', '({} IS NULL)']
 CONDITIONS = ['NOT FOUND', 'SQLEXCEPTION', 'SQLEXCEPTION', "SQLSTATE '45000'", "SQLSTATE '23000'", '1062',
               '1172']
 EVENTS = [('INSERT', ['NEW.']), ('UPDATE', ['NEW.', 'OLD.']), ('DELETE', ['OLD.'])]
+ROWS = '(1, 2, 3, 1), (2, 1, NULL, 1), (3, 5, 2, 2), (4, 3, 3, 4)'
 TABLES = 't0 total (SELECT@a,@b)variables'
 
 
@@ -267,8 +268,7 @@ class Programs:
         for table in 'src', 't0', 'total':
             yield Step('define', f'CREATE TABLE {table} (id INT PRIMARY KEY, a INT, b INT, k INT)')
         for table in 'src', 't0':
-            yield Step('write',
-                       f'INSERT INTO {table} VALUES (1, 2, 3, 1), (2, 1, NULL, 1), (3, 5, 2, 2), (4, 3, 3, 4)')
+            yield Step('write', f'INSERT INTO {table} VALUES {ROWS}')
         yield Step('define', 'CREATE VIEW w AS SELECT b + k AS a FROM src')
         for name in 'f0', 'p0', 'f1', 'w0', 'w1':
             yield from self.routine(name)
