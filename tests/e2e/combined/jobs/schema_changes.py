@@ -68,7 +68,8 @@ def column_of_sqlite_table(job):
 def retype(job, table):
     """Values keep their stored form, because queued offline writes are not converted."""
     column = "note" if table == ENTRIES else "name"
-    length, collation = job.rng.randint(200, 250), job.rng.choice(["bin", "general_ci", "0900_ai_ci"])
+    length = job.rng.randint(200, 250)
+    collation = job.rng.choice(["bin", "general_ci", "0900_ai_ci", "czech_ci"])
     return online(job, lambda: job.session.run(
         f"ALTER TABLE {table} MODIFY {column} VARCHAR({length}) COLLATE utf8mb4_{collation}"))
 
