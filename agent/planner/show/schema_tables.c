@@ -2,6 +2,7 @@
 #include "agent/planner/ddl/view.h"
 #include "agent/planner/dump/dump_rows.h"
 #include "agent/planner/show/schema.h"
+#include "common/mysql/geometry.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -315,6 +316,13 @@ static const char *key_of(const struct schema_rows *r, const struct my_table *t,
 					 : "";
 }
 
+static const char *data_type(const struct schema_rows *r, struct my_type t)
+{
+	bool renamed = t.base == MY_GEOMETRY && t.length == GEOMETRY_COLLECTION;
+
+	return renamed && schema_is_compat(r->m) ? "geomcollection" : my_type_name(t);
+}
+
 void schema_columns(struct schema_rows *r, const struct catalog_table *t)
 {
 	bool only_given = dump_rows_omits_generated(r->m, &t->table);
@@ -332,7 +340,7 @@ void schema_columns(struct schema_rows *r, const struct catalog_table *t)
 		schema_number(r, position++);
 		put_default(r, c);
 		schema_word(r, c->flags & MY_NOT_NULL ? "NO" : "YES");
-		schema_word(r, my_type_name(c->type));
+		schema_word(r, data_type(r, c->type));
 		schema_type(r, c->type);
 		schema_word(r, key_of(r, &t->table, i));
 		if (only_given)

@@ -176,7 +176,7 @@ static void from_well_known(sqlite3_context *c, int n, sqlite3_value **values)
 static void as_well_known(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	bool text = is_named(c, "st_astext");
-	struct buf result;
+	struct buf result = {0};
 	struct geometry_output to = {.wkt = text ? &result : NULL, .wkb = text ? NULL : &result};
 	struct geometry g;
 
@@ -267,7 +267,7 @@ static bool list_points(sqlite3_context *c, const struct geometry *g, struct buf
 		return false;
 	}
 
-	double *v = (double *)radians->data;
+	double *v = (void *)radians->data;
 	for (size_t i = 0; i < radians->len / sizeof *v; i += 2) {
 		if (g->srid == 0 && v[i] == -180)
 			return fail_range(c, RANGE_OF_NEW, LONGITUDE, v[i]);
@@ -286,7 +286,7 @@ static double haversine(double angle)
 
 static double smallest_angle(const struct buf *from, const struct buf *to)
 {
-	const double *a = (const double *)from->data, *b = (const double *)to->data;
+	const double *a = (const void *)from->data, *b = (const void *)to->data;
 	double least = 1;
 
 	for (size_t i = 0; i < from->len / sizeof *a; i += 2)

@@ -1,7 +1,7 @@
 #include "agent/store/rows/apply.h"
 
-#include "agent/store/hints/word_index.h"
 #include "agent/store/derived/derived.h"
+#include "agent/store/hints/word_index.h"
 #include "agent/store/schema/alias.h"
 #include "agent/store/schema/gate.h"
 #include "agent/store/schema/listing.h"
