@@ -468,7 +468,7 @@ SCALE_BIN := $(addprefix $(B)/bench/bench_,connections namespaces online dump ta
 # other systems, then the above. It needs root.
 long: deps
 	@$(MAKE) $(ALL_CORES) --no-print-directory lint
-	@$(MAKE) --no-print-directory THOROUGH=1 test TESTS="unit sim churn fs_compaction fs_health fs_pieces fs_random link_kill mysql_dump restore_random sight start_check torture whole_rows"
+	@$(MAKE) --no-print-directory THOROUGH=1 test TESTS="unit sim churn fs_compaction fs_health fs_pieces fs_random link_kill mysql_dump mysql_events mysql_event_dumps restore_random sight start_check torture whole_rows"
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="fs_model up_hosts"
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="isolation interleavings check_isolation check_proxy online_schema"
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="placement user_shards_random"

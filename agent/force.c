@@ -87,6 +87,7 @@ static void explain(const struct agent_conf *conf, const struct recover *r, bool
 	       "logs.\n");
 	printf("The cluster will get a new incarnation id, so saved feed positions become "
 	       "invalid.\n");
+	printf("Any scheduled events will wait until you run SET GLOBAL event_scheduler = ON.\n");
 }
 
 int force_new_cluster(const struct agent_conf *conf, bool yes)

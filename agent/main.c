@@ -11,6 +11,7 @@
 #include "agent/join.h"
 #include "agent/lock.h"
 #include "agent/members/settings.h"
+#include "agent/mysql/event/scheduler.h"
 #include "agent/mysql/wire/server.h"
 #include "agent/node/comparison.h"
 #include "agent/node/disk_watch.h"
@@ -245,6 +246,7 @@ static int serve(struct agent_conf *conf)
 	struct mysql_server *mysql = NULL;
 	struct chunks *chunks = NULL;
 	struct comparison *comparison = NULL;
+	struct scheduler *scheduler = NULL;
 	struct settings *settings;
 	struct node *node;
 	struct err e;
@@ -286,6 +288,7 @@ static int serve(struct agent_conf *conf)
 	    chunks_start(&chunks, &node->service, &e) < 0 ||
 	    forward_start(&node->service, &e) < 0 || forward_watch(&node->service, &e) < 0 ||
 	    comparison_start(&comparison, &node->service, &e) < 0 ||
+	    scheduler_start(&scheduler, &node->service, &e) < 0 ||
 	    start_mysql(&mysql, node, conf, &e) < 0 || start_http(&http, node, conf, &e) < 0) {
 		log_error("main", "%s", e.text);
 		if (locked)
@@ -299,6 +302,7 @@ static int serve(struct agent_conf *conf)
 	while (sigwait(&set, &got) == 0 && got == SIGHUP)
 		reload(node, conf->path);
 	log_info("event", EVENT_LINE_STOP, got == SIGTERM ? "SIGTERM" : "SIGINT");
+	scheduler_stop(scheduler);
 	http_server_stop(http);
 	mysql_server_stop(mysql);
 	comparison_stop(comparison);

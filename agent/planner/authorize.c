@@ -113,7 +113,9 @@ static void drop_objects(struct walk *w, const struct ast *x)
 	if (x->word != W_DATABASE && !(x->flags & AST_F_TEMPORARY))
 		for (const struct ast *object = x->first; object; object = object->next)
 			authorize_require(w, object,
-					  routine ? PRIVILEGE_ALTER_ROUTINE : PRIVILEGE_DROP);
+					  routine	       ? PRIVILEGE_ALTER_ROUTINE
+					  : x->word == W_EVENT ? PRIVILEGE_EVENT
+							       : PRIVILEGE_DROP);
 }
 
 /* false: the statement changes no definition. */
@@ -147,6 +149,10 @@ static bool define(struct walk *w, const struct ast *x)
 	case AST_CREATE_ROUTINE:
 		authorize_require(
 			w, x, PRIVILEGE_CREATE_ROUTINE | (replaces ? PRIVILEGE_ALTER_ROUTINE : 0u));
+		break;
+	case AST_EVENT:
+		authorize_require(w, x, PRIVILEGE_EVENT);
+		visit(w, x);
 		break;
 	case AST_DROP_OBJECTS:
 		drop_objects(w, x);

@@ -189,9 +189,6 @@ void plan_other(struct emit *m, const struct ast *x)
 {
 	if (x->word == W_FLUSH)
 		m->d->kind = PLAN_NOTHING;
-	else if (x->first && x->first->word == W_EVENT && x->word != W_GRANT && x->word != W_REVOKE)
-		emit_fail(m, 1235, "42000", "This version of drover doesn't yet support '%s EVENT'",
-			  word_text((enum word)x->word));
 	else if (x->word == W_CREATE || x->word == W_ALTER || x->word == W_DROP ||
 		 x->word == W_GRANT || x->word == W_REVOKE ||
 		 (x->word == W_SET && x->first && x->first->word == W_PASSWORD))

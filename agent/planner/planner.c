@@ -8,6 +8,7 @@
 #include "agent/planner/ddl/database.h"
 #include "agent/planner/ddl/defaults.h"
 #include "agent/planner/ddl/drop.h"
+#include "agent/planner/ddl/event.h"
 #include "agent/planner/ddl/rename.h"
 #include "agent/planner/ddl/routine.h"
 #include "agent/planner/ddl/trigger.h"
@@ -67,6 +68,7 @@ static const struct planner planners[] = {
 	{AST_CREATE_VIEW, plan_create_view, PLAN_WRITE},
 	{AST_CREATE_TRIGGER, plan_create_trigger, PLAN_WRITE},
 	{AST_CREATE_ROUTINE, plan_create_routine, PLAN_WRITE},
+	{AST_EVENT, plan_event, PLAN_WRITE},
 	{AST_INVOKE, plan_invoke, PLAN_SESSION},
 	{AST_BLOCK, plan_compound, PLAN_SESSION},
 	{AST_IF, plan_compound, PLAN_SESSION},

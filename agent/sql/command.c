@@ -364,6 +364,18 @@ static int parse_lock(struct reading *r)
 	return finish(r);
 }
 
+static int parse_event(struct reading *r)
+{
+	static const char *const words[] = {"list",   "times",	"approve", "claim",
+					    "update", "forget", "switch"};
+
+	r->c->verb = COMMAND_CLUSTER_EVENT;
+	for (r->c->event = 0; r->c->event <= EVENTS_SWITCH; r->c->event++)
+		if (take(r, words[r->c->event]))
+			return finish(r);
+	return expected(r, "LIST, TIMES, APPROVE, CLAIM, UPDATE, FORGET or SWITCH");
+}
+
 static bool take_id(struct reading *r, uint64_t *ret_id)
 {
 	struct token t = next(r);
@@ -427,6 +439,8 @@ static int parse_cluster(struct reading *r)
 
 	if (take(r, "lock"))
 		return parse_lock(r);
+	if (take(r, "event"))
+		return parse_event(r);
 	if (take(r, "set"))
 		return parse_set_node(r);
 	if (take(r, "pin"))

@@ -4,6 +4,7 @@
 #include "common/mysql/number.h"
 
 #include <ctype.h>
+#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
@@ -144,6 +145,22 @@ bool interval_read(struct slice text, const char *unit, struct interval *ret)
 	}
 	*ret = i;
 	return true;
+}
+
+void interval_text(const struct interval *i, const char *unit, char ret_text[INTERVAL_TEXT_MAX])
+{
+	const struct unit *u = unit_of(unit);
+	int64_t rest = u->first <= MONTH ? i->months : i->us;
+
+	for (enum part part = u->first; part <= u->last; part++) {
+		int64_t size = u->times * (part == YEAR ? 12 : part == MONTH ? 1 : part_us[part]);
+		const char *before = part == u->first ? ""
+				     : part == MONTH  ? "-"
+				     : part == HOUR   ? " "
+						      : ":";
+		ret_text += sprintf(ret_text, "%s%lld", before, (long long)(rest / size));
+		rest %= size;
+	}
 }
 
 bool interval_add(const struct moment *m, const struct interval *by, struct moment *ret)

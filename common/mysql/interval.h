@@ -13,6 +13,9 @@ struct interval {
 /* "1", "-1:30", "1 10:30:00.5" of a unit such as DAY or HOUR_MINUTE; what the text leaves out is
  * missing at its start. false: no such unit, or too long. */
 bool interval_read(struct slice text, const char *unit, struct interval *ret);
+/* The reverse for a positive interval of that unit, without a fraction: "2" or "1 2:30". */
+#define INTERVAL_TEXT_MAX 48
+void interval_text(const struct interval *i, const char *unit, char ret_text[INTERVAL_TEXT_MAX]);
 
 /* false: the result is no date of the years 1 to 9999, or a part of *m is zero. */
 bool interval_add(const struct moment *m, const struct interval *by, struct moment *ret);

@@ -4,6 +4,7 @@
 #include "common/proto/user_shard.h"
 #include "console/backup/fill.h"
 #include "console/backup/integrity.h"
+#include "console/backup/restore_events.h"
 #include "console/cli/cli.h"
 #include "console/cli/event.h"
 #include "console/cluster/cluster.h"
@@ -196,6 +197,7 @@ static void print_done(struct restore_item *r)
 	uint64_t seq = r->forward.dir[0] ? r->forward.state.covered : r->stamped ? r->stamp.seq : 0;
 	char time[CLOCK_TEXT_BYTES] = "";
 
+	restore_events_report(&r->events, r->namespace);
 	if (r->cli->output == OUTPUT_JSON) {
 		json_t *o =
 			json_pack("{s:s,s:s,s:I,s:I,s:I,s:f,s:f,s:b}", "namespace", r->namespace,
@@ -290,6 +292,8 @@ static int fill(struct restore_item *r, sqlite3 *db, const struct layout *l, str
 	bool was_there = r->target.objects > 0;
 	int rc = was_there ? restore_files_counters(o.client, o.namespace, &o.replaced, e) : 0;
 
+	if (!rc)
+		rc = restore_events_prepare(&r->events, o.client, o.namespace, e);
 	/* User shards can be made only with their namespace. */
 	if (!rc && (was_there || (!r->parent && user_shard_count(r->stamp.options))))
 		rc = target_empty(&r->target, e);
@@ -357,6 +361,8 @@ static int check_source(struct restore_item *r, struct err *e)
 		rc = check_references(r, db, e);
 	if (!rc)
 		rc = layout_read(db, &l, e);
+	if (!rc)
+		rc = restore_events_read(db, r->namespace, &r->events, e);
 	if (!rc)
 		rc = restore_files_detect(db, &r->files, e);
 	if (!rc && r->files)
@@ -451,6 +457,7 @@ int restore_item_merge(struct restore_item *r)
 void restore_item_done(struct restore_item *r)
 {
 	forward_done(&r->forward);
+	buf_done(&r->events.enable);
 	free(r->path);
 	free(r->shown);
 }

@@ -8,6 +8,7 @@
 
 #include "console/backup/forward.h"
 #include "console/backup/restore.h"
+#include "console/backup/restore_events.h"
 #include "console/backup/target.h"
 #include "console/text/progress.h"
 
@@ -22,6 +23,7 @@ struct restore_item {
 	/* Set by restore_item_check: */
 	bool stamped, files; /* made by drover; of a file system */
 	struct stamp stamp;
+	struct restore_events events;
 	struct forward forward;
 	const struct restore_item *parent; /* of a user shard; the caller sets it afterwards */
 	/* Private: */

@@ -217,7 +217,6 @@ static void what_is_not_offered_is_named(void **state)
 	static const char *const statements[][2] = {
 		{"select 1 into outfile 'x'", "INTO"},
 		{"alter procedure p comment 'x'", "PROCEDURE"},
-		{"create event e on schedule every 1 day do select 1", "EVENT"},
 		{"select * from main.t join shop.t", "two databases"},
 	};
 

@@ -2,6 +2,7 @@
 
 #include "agent/mysql/session/blockers.h"
 #include "agent/mysql/session/counts.h"
+#include "agent/mysql/session/event_statement.h"
 #include "agent/mysql/session/explain.h"
 #include "agent/mysql/session/failover.h"
 #include "agent/mysql/session/prepared.h"
@@ -382,7 +383,9 @@ static void continue_statement(struct mysql_session *s, const struct sql_answer 
 	case OUTCOME_SCHEMA_CHANGED:
 		if (run->d.temporary < TEMPORARY_CHANGED)
 			catalogs_defined(s, a);
-		if (!temporaries_defined(s, a->index))
+		if (run->d.event)
+			event_statement_end(s);
+		else if (!temporaries_defined(s, a->index))
 			put_results(s, a);
 		break;
 	case OUTCOME_SUCCEEDED:

@@ -1,6 +1,7 @@
 /* Applies the values that were evaluated for a SET. */
 #include "agent/mysql/session/answer.h"
 #include "agent/mysql/session/access.h"
+#include "agent/mysql/session/event_statement.h"
 #include "agent/mysql/session/named.h"
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/transaction.h"
@@ -76,6 +77,11 @@ static bool is_last_id(const char *name)
 	return strcasecmp(name, "@@last_insert_id") == 0 || strcasecmp(name, "@@identity") == 0;
 }
 
+static bool is_scheduler(const char *name)
+{
+	return strcasecmp(name, "@@global.event_scheduler") == 0;
+}
+
 /* Tools set these automatically, so they are accepted. `modes`: those that were on before. */
 static void warn_of_no_effect(struct mysql_session *s, const char *name, unsigned modes)
 {
@@ -113,6 +119,11 @@ static int check_settings(const struct mysql_session *s, const struct sql_result
 			rc = my_refuse(e, 1227, "42000",
 				       "Access denied; you need (at least one of) the "
 				       "SUPER privilege(s) for this operation");
+		else if (strcasecmp(name, "@@event_scheduler") == 0 ||
+			 (is_scheduler(name) && d->names_n > 1))
+			rc = my_refuse(e, 1229, "HY000",
+				       "Variable 'event_scheduler' applies to the whole cluster, "
+				       "and needs a SET GLOBAL of its own");
 		if (rc || d->names_n == 1 || strncmp(name, "@@", 2) != 0 ||
 		    (is_last_id(name) && v.type == VALUE_INT))
 			continue;
@@ -154,6 +165,10 @@ void answer_set(struct mysql_session *s, const struct sql_result *r)
 		warnings_add(&s->warnings, WARNING_WARNING, 1329,
 			     slice_str("No data - zero rows fetched, selected, or processed"));
 	int rc = check_settings(s, r, &e);
+	if (!rc && run->d.names_n && is_scheduler(name)) {
+		event_statement_switch(s, value_get(&values));
+		return;
+	}
 	for (uint32_t i = 0; i < run->d.names_n && i < r->columns_n && r->rows_n && !rc; i++) {
 		struct value v = value_get(&values);
 		if (name[0] == '@' && name[1] != '@')

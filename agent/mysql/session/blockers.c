@@ -26,7 +26,7 @@ static struct slice first_text(const struct sql_answer *a)
 	return v.type == VALUE_TEXT ? v.s : slice_str("");
 }
 
-static void listed(struct mysql_session *s, const struct sql_answer *a)
+void blockers_listed(struct mysql_session *s, const struct sql_answer *a)
 {
 	struct run *run = &s->run;
 
@@ -43,7 +43,7 @@ static void listed(struct mysql_session *s, const struct sql_answer *a)
 
 void blockers_list(struct mysql_session *s, struct slice query)
 {
-	ask(s, query, listed);
+	ask(s, query, blockers_listed);
 }
 
 static void named(struct mysql_session *s, const struct sql_answer *a)

@@ -29,6 +29,8 @@ void prerequisite_send(struct mysql_session *s, const struct prerequisite_reques
 	run->d.authorized = true;
 	if (r->sql.n)
 		plan_add(&run->d, r->sql);
+	run->d.values = r->param;
+	run->d.params_of[0] = r->param != NULL;
 	run->d.changes_schema = r->locks;
 	run->d.tables.any = true;
 	if (r->savepoint)
@@ -42,6 +44,8 @@ void prerequisite_send(struct mysql_session *s, const struct prerequisite_reques
 	run->step = r->step;
 	run->snapshot_client = r->client;
 	submit_query(s, r->locks ? SQL_DEFINE : r->flags);
+	if (r->as_admin)
+		run->local.role = LINK_ROLE_ADMIN;
 }
 
 void prerequisite_answered(struct mysql_session *s, const struct sql_answer *a)

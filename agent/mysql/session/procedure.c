@@ -470,7 +470,8 @@ void procedure_block(struct mysql_session *s, const struct ast *x)
 				     .name = slice_str("block"),
 				     .sql = x->text,
 				     .modes = s->variables.modes_text,
-				     .collation = COLLATION_UTF8MB4_BIN};
+				     .collation = s->block_collation ? s->block_collation
+								     : COLLATION_UTF8MB4_BIN};
 	char database[SQL_NAMESPACE_MAX];
 
 	snprintf(database, sizeof database, "%s", query_database(s));

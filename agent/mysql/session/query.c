@@ -3,6 +3,7 @@
 #include "agent/mysql/session/access.h"
 #include "agent/mysql/session/blockers.h"
 #include "agent/mysql/session/counts.h"
+#include "agent/mysql/session/event_statement.h"
 #include "agent/mysql/session/failover.h"
 #include "agent/mysql/session/foreign.h"
 #include "agent/mysql/session/load.h"
@@ -401,6 +402,9 @@ static void run_tree(struct mysql_session *s)
 		else
 			blockers_list(s, x->text);
 		break;
+	case AST_EVENT:
+		event_statement_states(s);
+		break;
 	case AST_SHOW:
 		show_warnings(s, x);
 		break;
@@ -446,7 +450,9 @@ void query_run(struct mysql_session *s)
 	case PLAN_WRITE:
 	case PLAN_AUTO:
 	case PLAN_DATABASE:
-		if (!temporaries_run(s))
+		if (run->d.event)
+			event_statement_begin(s);
+		else if (!temporaries_run(s))
 			query_run_sql(s);
 		break;
 	case PLAN_NOTHING:

@@ -153,6 +153,8 @@ void session_follow_settings(struct mysql_session *s)
 		.mysql = compat || conf->mysql_defaults || (is_new && conf->initial_mysql_defaults),
 		.compat = compat,
 		.replica = svc->replica != NULL,
+		.event_scheduler =
+			!svc->shards->events.off && local_feature_on(svc, FEATURE_APPLICATIONS),
 	};
 
 	my_lexer_announce(compat);

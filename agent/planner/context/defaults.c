@@ -69,6 +69,8 @@ const char *defaults_of(const struct variables *v, const struct setting *s)
 	if (strcmp(s->name, "innodb_lock_wait_timeout") == 0 ||
 	    strcmp(s->name, "lock_wait_timeout") == 0)
 		return v->lock_wait_text;
+	if (v->defaults.event_scheduler && strcmp(s->name, "event_scheduler") == 0)
+		return "ON";
 	if (!value && v->defaults.mysql)
 		value = find(of_mysql, s->name);
 	if (!value && v->defaults.mysql && !v->defaults.replica)

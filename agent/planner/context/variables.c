@@ -127,6 +127,8 @@ static struct value system_value(const struct variables *v, const struct setting
 	for (size_t i = 0; i < sizeof counts / sizeof counts[0]; i++)
 		if (strcmp(s->name, counts[i].name) == 0)
 			return value_int((int64_t)counts[i].n);
+	if (strcmp(s->name, "event_scheduler") == 0) /* an enumeration in MySQL */
+		return value_text(text);
 	if (text.n == 2 && strncasecmp((const char *)text.p, "on", 2) == 0)
 		return value_int(1);
 	if (text.n == 3 && strncasecmp((const char *)text.p, "off", 3) == 0)
@@ -340,6 +342,8 @@ static void settle(struct variables *v)
 	buf_clear(&v->settings);
 	if (v->defaults.mysql)
 		buf_printf(&v->settings, v->defaults.compat ? "8.4 " : "mysql ");
+	if (v->defaults.event_scheduler)
+		buf_printf(&v->settings, "events ");
 	if (v->collation != COLLATION_UTF8MB4_BIN)
 		buf_printf(&v->settings, "%u ", v->collation);
 	for (uint32_t i = 0; i < v->n; i++) {
@@ -418,6 +422,7 @@ static int reset(struct variables *v, const char *name, struct err *e)
 void variables_follow(struct variables *v, struct node_defaults defaults)
 {
 	bool same = v->defaults.lock_wait_ms == defaults.lock_wait_ms &&
+		    v->defaults.event_scheduler == defaults.event_scheduler &&
 		    v->defaults.mysql == defaults.mysql && v->defaults.compat == defaults.compat;
 
 	v->defaults = defaults;

@@ -117,7 +117,7 @@ struct attributes definer_attributes(struct emit *m, const struct catalog *c,
 	if (create->kind != AST_CREATE_ROUTINE || v->defaults.compat || named ||
 	    (security && !a.invoker))
 		a.definer = definer_of(m, create);
-	if (!v->defaults.compat && !named) {
+	if (!v->defaults.compat && !named && create->kind != AST_EVENT) {
 		a.anonymous =
 			create->kind == AST_CREATE_TRIGGER && a.definer && !exists(m, a.definer);
 		return a;

@@ -1,6 +1,7 @@
 #include "agent/planner/ddl/drop.h"
 
 #include "agent/planner/ddl/database.h"
+#include "agent/planner/ddl/event.h"
 #include "agent/planner/ddl/routine.h"
 #include "agent/planner/ddl/trigger.h"
 #include "agent/planner/per_user.h"
@@ -164,19 +165,6 @@ static void drop_triggers(struct emit *m, const struct ast *x)
 	drop(m, x->flags & AST_F_IF_EXISTS ? "DROP TRIGGER IF EXISTS " : "DROP TRIGGER ", name);
 }
 
-/* There are none. */
-static void drop_event(struct emit *m, const struct ast *x)
-{
-	struct slice name = x->first->text;
-
-	if (x->flags & AST_F_IF_EXISTS)
-		emit_note(m, 1305, "Event %.*s does not exist", (int)name.n, (const char *)name.p);
-	else
-		emit_fail(m, 1539, "HY000", "Unknown event '%.*s'", (int)name.n,
-			  (const char *)name.p);
-	m->d->kind = PLAN_NOTHING;
-}
-
 /* Others may be virtual tables, or parents of tables whose keys are not known. */
 static bool all_ours(const struct catalog *c, const struct ast *x)
 {
@@ -227,7 +215,7 @@ void plan_drop(struct emit *m, const struct ast *x)
 		return;
 	}
 	if (x->word == W_EVENT) {
-		drop_event(m, x);
+		plan_drop_event(m, x);
 		return;
 	}
 	if (x->word == W_PROCEDURE || x->word == W_FUNCTION) {

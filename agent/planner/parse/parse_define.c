@@ -174,8 +174,8 @@ static bool begins_block(const struct parser *p)
 	}
 }
 
-/* Events and aggregates are not read, but their bodies may have semicolons. */
-static struct ast *event(struct parser *p)
+/* Aggregates are not read, but their bodies may have semicolons. */
+static struct ast *aggregate(struct parser *p)
 {
 	struct builder b = parse_begin(p, AST_OTHER);
 	unsigned open = 0;
@@ -227,8 +227,9 @@ static struct ast *create(struct parser *p)
 	case W_FUNCTION:
 		return parse_create_routine(p, flags, by);
 	case W_AGGREGATE:
+		return aggregate(p);
 	case W_EVENT:
-		return event(p);
+		return parse_event(p, W_CREATE, flags, by);
 	case W_USER:
 	case W_ROLE:
 	case W_SERVER:
@@ -276,6 +277,8 @@ static struct ast *alter(struct parser *p)
 		return view(p, AST_F_ALTER, algorithm, by);
 	if (p->tok.word == W_DATABASE || p->tok.word == W_SCHEMA)
 		return database(p, AST_ALTER_DATABASE, 0);
+	if (p->tok.word == W_EVENT)
+		return parse_event(p, W_ALTER, 0, by);
 	if (!by && p->tok.word <= S_LAST)
 		parse_wrong(p);
 	return other_of(p, W_ALTER);

@@ -153,6 +153,9 @@ struct ast *parse_create_routine(struct parser *p, unsigned flags, struct ast *d
 struct ast *parse_invoke(struct parser *p);	 /* CALL */
 struct ast *parse_diagnostics(struct parser *p); /* at GET */
 
+/* --- parse_event.c: at EVENT --- */
+struct ast *parse_event(struct parser *p, enum word verb, unsigned flags, struct ast *definer);
+
 /* --- parse_session.c, parse_set.c, parse_show.c --- */
 struct ast *parse_session(struct parser *p);	/* BEGIN, COMMIT, USE, KILL … */
 struct ast *parse_deallocate(struct parser *p); /* at PREPARE, also after DROP */

@@ -263,7 +263,7 @@ bool frame_put(const struct frame *f, struct ast *x, struct ast_memory *memory)
 		    x->kind == AST_EXPLAIN || x->kind == AST_PREPARE || x->kind == AST_EXECUTE;
 
 	take_into_out(x, code_into(x));
-	if (rows)
+	if (rows || x->kind == AST_EVENT)
 		return put(f, x, memory);
 	if (x->kind == AST_SHOW && ast_find(x, AST_WHERE))
 		return put(f, ast_find(x, AST_WHERE), memory);

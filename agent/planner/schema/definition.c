@@ -2,8 +2,7 @@
 
 #include "common/sql_token.h"
 
-/* The content of the next string or blob, which *at is moved past. */
-static struct slice next_string(struct slice sql, size_t *at, struct ast_memory *memory)
+struct slice definition_next_string(struct slice sql, size_t *at, struct ast_memory *memory)
 {
 	struct token t = token_next(sql, at);
 
@@ -19,12 +18,16 @@ bool definition_read(struct slice view, struct slice sql, struct ast_memory *mem
 	bool procedure = slice_take(&view, "PROCEDURE ");
 	struct slice rest = marks_routine(sql);
 
+	if (rest.p && !procedure && slice_take(&view, "EVENT ")) {
+		*ret = (struct definition){.word = W_EVENT, .name = view, .sql = sql};
+		return true;
+	}
 	if (!rest.p || !(procedure || slice_take(&view, "FUNCTION ")))
 		return false;
 	size_t at = 0;
 	*ret = (struct definition){.word = procedure ? W_PROCEDURE : W_FUNCTION, .name = view};
-	ret->sql = next_string(rest, &at, memory);
-	ret->modes = next_string(rest, &at, memory);
-	ret->created = next_string(rest, &at, memory);
+	ret->sql = definition_next_string(rest, &at, memory);
+	ret->modes = definition_next_string(rest, &at, memory);
+	ret->created = definition_next_string(rest, &at, memory);
 	return true;
 }

@@ -25,5 +25,7 @@ struct definition {
 /* Reads a view's name and SQL. false: it is an ordinary view, not a routine. */
 bool definition_read(struct slice view, struct slice sql, struct ast_memory *memory,
 		     struct definition *ret);
+/* The content of the next string or blob, which *at is moved past. */
+struct slice definition_next_string(struct slice sql, size_t *at, struct ast_memory *memory);
 
 #endif

@@ -89,10 +89,13 @@ static void put_database(struct schema_rows *r)
 	}
 	if (r->source->of_table && !r->wish->one_table.p)
 		put_user_shards(r);
-	bool routines = r->source->of_routine &&
-			plan_privileges(r->m->c->session, r->catalog->database, slice_str(""));
+	bool events = r->source->of_routine == schema_event; /* which checks its own privilege */
+	bool routines =
+		r->source->of_routine &&
+		(events || plan_privileges(r->m->c->session, r->catalog->database, slice_str("")));
 	for (uint32_t i = 0; routines && i < r->catalog->routines_n; i++)
-		r->source->of_routine(r, &r->catalog->routines[i]);
+		if ((r->catalog->routines[i].word == W_EVENT) == events)
+			r->source->of_routine(r, &r->catalog->routines[i]);
 	schema_end(r);
 }
 
@@ -209,6 +212,7 @@ void schema_write(struct schema_rows *r)
 		put_catalogs(r);
 	schema_end(r);
 	schema_sizes_end(r);
+	json_decref(r->event_states);
 	emit_put(m, ")");
 }
 

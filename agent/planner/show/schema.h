@@ -59,6 +59,7 @@ struct schema_rows {
 	bool open, first; /* a row is begun, and nothing is in it yet */
 	json_t *sizes;	  /* schema_sizes.c: those known, and the query for the others */
 	struct buf sizes_query;
+	json_t *event_states;
 };
 
 static inline bool schema_is_compat(const struct emit *m)
@@ -126,6 +127,8 @@ void schema_referential(struct schema_rows *r, const struct catalog_table *t);
 void schema_checks(struct schema_rows *r, const struct catalog_table *t);
 void schema_routine(struct schema_rows *r, const struct definition *d);
 void schema_parameters(struct schema_rows *r, const struct definition *d);
+void schema_event(struct schema_rows *r, const struct definition *d);
+void schema_show_event(struct emit *m, const struct ast *name); /* SHOW CREATE EVENT */
 void schema_schemata(struct schema_rows *r);
 void schema_character_sets(struct schema_rows *r);
 void schema_collations(struct schema_rows *r);

@@ -312,7 +312,7 @@ void plan_show(struct emit *m, const struct ast *x)
 	} else if (!l) {
 		show_server(m, x);
 	} else {
-		if (x->word == W_TABLE || x->word == W_TRIGGERS)
+		if (x->word == W_TABLE || x->word == W_TRIGGERS || x->word == W_EVENTS)
 			wish.one_database = show_database(m, ast_find(x, AST_NAME));
 		if (x->word == W_VARIABLES || x->word == W_TABLE)
 			wish.table = ast_find(x, AST_LIKE);

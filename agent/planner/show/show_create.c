@@ -265,6 +265,9 @@ void show_create(struct emit *m, const struct ast *x)
 	case W_DATABASE:
 		show_schema(m, object->text, x->flags & AST_F_IF_NOT_EXISTS);
 		break;
+	case W_EVENT:
+		schema_show_event(m, object);
+		break;
 	case W_FUNCTION:
 	case W_PROCEDURE:
 		schema_show_routine(m, (enum word)what->word, object);

@@ -269,6 +269,14 @@ static int translate(struct plan *d, struct lexer *l, const struct plan_context 
 	return rc == PLAN_NOT ? translate_next(d, l, c->session, e) : rc;
 }
 
+/* SQLite's error would only say that it does not know the word. */
+static bool is_on_event(struct lexer l)
+{
+	struct lexeme verb = lexer_next(&l), object = lexer_next(&l);
+
+	return lexeme_in(&verb, "CREATE ALTER DROP") && lexeme_is(&object, "EVENT");
+}
+
 /* *e has the parser's or the planner's reason. */
 static int translate_uncovered(struct plan *d, struct lexer *l, const struct plan_context *c,
 			       struct err *e)
@@ -280,6 +288,10 @@ static int translate_uncovered(struct plan *d, struct lexer *l, const struct pla
 	cause.code = ERR_REFUSED;
 	if (!cause.detail.number)
 		condition_set(&cause, 1064, "42000");
+	if (is_on_event(*l)) {
+		*e = cause;
+		return ERR_REFUSED;
+	}
 	int rc = translate(d, l, c, e);
 	d->uncacheable |= uncacheable;
 	if (rc != 1 || !d->falls_back || v->modes & MODE_SQLITE)

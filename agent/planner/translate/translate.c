@@ -381,7 +381,7 @@ static bool take_command(struct copy *t)
 /* What MySQL has, and SQLite would not even name. */
 static bool refuses(struct copy *t, const struct lexeme *second)
 {
-	static const char kinds[] = "TEMP TEMPORARY USER ROLE EVENT SERVER "
+	static const char kinds[] = "TEMP TEMPORARY USER ROLE SERVER "
 				    "SEQUENCE PACKAGE TABLESPACE AGGREGATE DEFINER LOGFILE";
 
 	if (!lexeme_in(&t->tok, "GRANT REVOKE") &&

@@ -3,6 +3,7 @@
 #include "agent/members/roles.h"
 #include "agent/members/users.h"
 #include "agent/request/admin/activity.h"
+#include "agent/request/admin/event_rows.h"
 #include "agent/request/admin/grants.h"
 #include "agent/request/admin/lock_rows.h"
 #include "agent/request/admin/snapshot_copies.h"
@@ -444,6 +445,9 @@ void command_work(struct job *take_job, system_read *read, void *reader)
 		break;
 	case COMMAND_CLUSTER_LOCK:
 		lock_rows_work(take_job);
+		break;
+	case COMMAND_CLUSTER_EVENT:
+		event_rows_work(take_job);
 		break;
 	case COMMAND_SHOW_GRANTS:
 		show_grants(take_job);

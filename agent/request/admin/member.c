@@ -182,8 +182,11 @@ static void write_change(struct job *job, const struct ground *g, const struct m
 	for (size_t i = 0; i < fill; i++)
 		put_row(job, &g->rows[i]);
 	put_change(job, g, r);
-	if (renewed)
+	if (renewed) {
 		put_incarnation(job, NEXT_INCARNATION, renewed);
+		/* The lost entries may have claimed occurrences of events. */
+		job_add(job, EVENTS_SET_SINCE "-1 WHERE " EVENTS_EXIST, NULL);
+	}
 	if (token_key) {
 		struct value v[] = {value_blob(slice_of(token_key, LINK_KEY_BYTES)),
 				    value_text(slice_str(r->name))};

@@ -5,6 +5,7 @@
 #include "agent/request/base/service.h"
 #include "agent/request/base/sessions.h"
 #include "agent/request/offline/conflict_requests.h"
+#include "agent/request/report/scheduled_events.h"
 #include "agent/request/report/status.h"
 #include "agent/request/report/table_sizes.h"
 #include "agent/store/base/errors.h"
@@ -345,6 +346,11 @@ static json_t *list_policies(struct asking *a)
 	return conflict_requests_list_policies(a->service, a->who);
 }
 
+static json_t *list_events(struct asking *a)
+{
+	return scheduled_events_list(a->service, a->who);
+}
+
 /* --- as SQL --- */
 
 #define COLUMNS_MAX 32
@@ -396,6 +402,10 @@ static const struct {
 	 list_conflicts},
 	{"conflict_policies", "namespace TEXT,table_name TEXT,column_name TEXT,policy TEXT",
 	 list_policies},
+	{"scheduled_events",
+	 "namespace TEXT,name TEXT,definer TEXT,state TEXT,node TEXT,occurrence TEXT,"
+	 "started TEXT,finished TEXT,errno INTEGER,error TEXT,runs INTEGER,failures INTEGER",
+	 list_events},
 	{"server_logs", "time TEXT,level TEXT,part TEXT,text TEXT", list_logs},
 	{"replicas", "id INTEGER,name TEXT,filtered INTEGER,lag_entries INTEGER,sent_bytes INTEGER",
 	 list_replicas},

@@ -2,9 +2,9 @@
  *
  * A SELECT that names them runs on a database in memory, which is made for it and contains only the
  * tables it names: namespaces, tables, users, cluster, cluster_groups, stats, settings, jobs,
- * sessions, server_logs, table_sizes, conflicts, conflict_policies and replicas. They show this
- * node's view, as the status does, and cannot be joined with a namespace's own tables.
- * transactions, lock_waits and statements cover the whole cluster.
+ * sessions, scheduled_events, server_logs, table_sizes, conflicts, conflict_policies and replicas.
+ * They show this node's view, as the status does, and cannot be joined with a namespace's own
+ * tables. transactions, lock_waits and statements cover the whole cluster.
  *
  * Threads: a worker of the pool.
  */
