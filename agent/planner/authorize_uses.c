@@ -299,7 +299,9 @@ bool authorize_trigger(struct emit *m, struct slice table, const struct trigger 
 
 	if (!m->c->session->applications)
 		return false;
-	enter(&w, trigger->attributes.anonymous ? &(struct attributes){0} : &trigger->attributes);
+	enter(&w, &trigger->attributes);
+	if (trigger->attributes.anonymous)
+		w.definers.n = 0;
 	authorize_require_on(&w, table, PRIVILEGE_TRIGGER);
 	/* Without a definer, its creator's privileges were enough. */
 	if (trigger->attributes.definer && !trigger->attributes.anonymous)

@@ -48,7 +48,7 @@ is "$(as ann "SHOW TABLES; SHOW TRIGGERS; SHOW PROCEDURE STATUS;
 is "$(as ann 'SELECT User, Select_priv FROM mysql.user; SELECT count(*) FROM mysql.db;
 	SELECT Table_priv FROM mysql.tables_priv WHERE Db = DATABASE()')" 'ann,N 0 Select,Insert' 'and only the own grants'
 is "$(my "SHOW VARIABLES LIKE 'autocommit'; SHOW WARNINGS" -u marker -ppw)" autocommit,ON 'SHOW needs no database'
-like "$(as ann 'SHOW PRIVILEGES')" '^Alter,Tables,.* Usage,Server Admin' 'SHOW PRIVILEGES lists what can be granted'
+like "$(as ann 'SHOW PRIVILEGES')" '^Alter,Tables,.* File,File access on server,.* Usage,Server Admin' 'SHOW PRIVILEGES has the rows that Adminer needs'
 is "$(as ann 'SELECT count(*) FROM t, other.open')" 0 'a query joins granted tables of two databases'
 for statement in 'SHOW CREATE '{'TABLE secret','TRIGGER watch','PROCEDURE plain'} 'SHOW INDEX FROM secret' \
 	'DESCRIBE secret' 'SELECT nothing FROM secret' 'SELECT * FROM missing' 'SELECT 1 FROM t a, other.t' \

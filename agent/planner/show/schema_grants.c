@@ -51,15 +51,13 @@ static const struct privilege_row {
 
 void schema_show_privileges(struct emit *m)
 {
-	const char *between = "SELECT ";
-
-	for (const struct privilege_row *p = privileges; p->name; p++) {
-		if (!p->context)
-			continue;
-		emit_printf(m, "%s'%s' AS Privilege,'%s' AS Context,'%s' AS Comment", between,
-			    p->name, p->context, p->comment);
-		between = " UNION ALL SELECT ";
-	}
+	/* Adminer's page for an account fails without this row. */
+	emit_put(m, "SELECT 'File' AS Privilege,'File access on server' AS Context,"
+		    "'Not supported: nobody can use the files of a node' AS Comment");
+	for (const struct privilege_row *p = privileges; p->name; p++)
+		if (p->context)
+			emit_printf(m, " UNION ALL SELECT '%s','%s','%s'", p->name, p->context,
+				    p->comment);
 	emit_put(m, " ORDER BY 1");
 	emit_end_statement(m);
 }

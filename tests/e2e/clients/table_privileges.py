@@ -10,6 +10,7 @@ import collections
 import http.client
 import json
 import random
+import re
 import sys
 import time
 
@@ -174,7 +175,7 @@ def try_statement(s, model, servers, web):
     for name, user in servers.items():
         allowed = user.allows(s.text)
         # MySQL can overlook SELECT on a table if UPDATE or DELETE is granted on the database.
-        mixed = s.text[0] in 'UD' and model.allows(f'{s.text[0]}:*')
+        mixed = any(model.allows(f'{need}:*') for need in re.findall('(!?[UD])S:', s.needs))
         if not (name == 'MySQL' and allowed is False and mixed):
             yield name, allowed, wanted
         if allowed is True and s.undo:
