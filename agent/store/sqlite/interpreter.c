@@ -243,6 +243,8 @@ static void leave(struct interpreter *in)
 
 	in->top = a->caller;
 	in->fatal &= a->caller != NULL;
+	if (a->caller && a->routine->kind == STEP_FUNCTION) /* its LAST_INSERT_ID() ends with it */
+		a->caller->row_count = a->row_count;
 	if (a->caller && a->routine->kind == STEP_PROCEDURE) {
 		copy_counts(a->caller, a);
 		interpreter_clear(&a->caller->returned);
