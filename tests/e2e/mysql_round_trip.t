@@ -15,7 +15,7 @@ port=${MARIADB##*:}
 
 is "$(m "$port" -e 'CREATE DATABASE shop COLLATE utf8mb4_general_ci' &&
 	cat "$ROOT"/tests/data/round_trip/{both,mariadb}.sql | m "$port" shop)" '' 'MariaDB has a database'
-run_is 0 'it comes back without mysql_compat' trip "$port" --routines
+run_is 0 'it comes back without mysql_compat' trip "$port" --routines --events
 must config set mysql_compat=8.4
 has_compat() { m $((base + 3)) -e 'SHOW CREATE DATABASE shop' | grep -q ENCRYPTION; }
 wait_for 60 has_compat

@@ -26,7 +26,7 @@ is "$(fill "$MYSQL_PORT" mysql)$(fill "$mariadb" mariadb)$(fill $ours mysql)" ''
 run_is 0 "drover's own goes to MySQL" to_mysql mysqldump
 is "$(fill "$MYSQL_PORT" mysql)" '' 'MySQL has its own again'
 run_is 0 'it comes back' python round_trip.py "$MYSQL_PORT" $ours shop mysqldump
-run_is 0 'also with only --routines' python round_trip.py "$MYSQL_PORT" $ours shop mysqldump --routines
+run_is 0 'also without --hex-blob' python round_trip.py "$MYSQL_PORT" $ours shop mysqldump --routines --events
 run_is 0 "MariaDB's comes back" python round_trip.py "$mariadb" $ours shop mariadb-dump
 for tool in mysqldump mariadb-dump; do
 	run_is 0 "and goes on to MySQL with $tool" to_mysql $tool

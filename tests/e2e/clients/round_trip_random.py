@@ -1,7 +1,7 @@
 """Runs round_trip.py in both directions on the databases that sqlfuzz's generators make.
 
 Usage: round_trip_random.py REFERENCE-PORT DROVER-PORT FIRST-SEED SEEDS TOOL...
-A database that the reference cannot load from its own dump is not counted; most must be.
+A database that the reference cannot load from its own dump and then show is not counted; most must be.
 """
 import itertools
 import sys
@@ -36,6 +36,7 @@ def main():
         fill((reference, drover), kind(seed))
         try:
             round_trip.copy(reference, reference, DATABASE, tool)
+            round_trip.contents(reference, DATABASE, True)
         except round_trip.Failed:
             continue
         found = round_trip.from_drover(drover, reference, DATABASE, tool) if seed // 6 % 2 else []
