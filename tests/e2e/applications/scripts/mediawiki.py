@@ -29,8 +29,8 @@ with php_site("/usr/share/mediawiki") as site:
                         ("Crêpe", "{{Food}} pancake with [[Pear]] and [[Sugar]]")):
         api("edit", title=title, text=text, token=token, watchlist="watch")
     api("move", to="Pears", token=token, **{"from": "Pear"})
-    api("delete", title="Crêpe", token=token)
-    check("delete and restore", api("undelete", title="Crêpe", token=token)["revisions"], 2)
+    api("delete", title="Template:Food", token=token)
+    check("delete and restore", api("undelete", title="Template:Food", token=token)["revisions"], 1)
     api("protect", title="Pears", protections="edit=sysop", token=token)
     api("block", user="192.0.2.0/24", token=token)
     maintain("runJobs.php")

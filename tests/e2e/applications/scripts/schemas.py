@@ -28,7 +28,7 @@ SCHEMAS = {
     "x509": "icingaweb2/modules/x509/etc/schema/mysql.schema.sql",
     "zm": "zoneminder/db/zm_create.sql",
 }
-# What they need on MySQL too. OCS's migrations repeat parts of its schema, and its installer ignores that.
+# What they need on MySQL too. OCS's migrations repeat parts of its schema, and those statements fail.
 FLAGS = {"gld": "--init-command='ALTER DATABASE gld CHARSET latin1'",
          "gnokii": "--init-command='SET sql_mode=0'",
          "ocs": "--force"}
