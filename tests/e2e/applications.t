@@ -36,7 +36,7 @@ for name in ${APPLICATIONS:-$(basename -s .py "$tool"/scripts/*.py)}; do
 	[ -z "$err" ] || diag "$err"
 	[ "${RESPOND:-}" = mysql-alone ] || python_checks application_dumps.py "$MYSQL_PORT"
 
-	must stop all
+	must stop all --yes
 	kill -KILL "$mysqld"
 	wait_for 60 is_gone "$mysqld"
 	rm -rf "$WORK/mysql" "$C/node1/data"
