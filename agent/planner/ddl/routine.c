@@ -2,6 +2,7 @@
 
 #include "agent/planner/ddl/definer.h"
 #include "agent/planner/ddl/trigger.h"
+#include "agent/planner/parse/lexer.h"
 #include "agent/planner/routine/code.h"
 
 #include <string.h>
@@ -46,6 +47,23 @@ static void add(struct buf *b, struct slice text)
 	buf_append(b, text.p, text.n);
 }
 
+/* The blanks and comments between the parentheses of a routine without parameters. */
+static struct slice empty_list(const struct emit *m, const struct ast *x)
+{
+	const struct parse_options o = {.modes = m->modes, .version = LEXER_VERSION};
+	struct slice text = slice_from(m->sql, x->at);
+	struct my_lexer l = my_lexer_of(text, &o);
+	struct my_token t = my_lexer_next(&l);
+
+	while (t.word != S_END && t.word != x->word)
+		t = my_lexer_next(&l);
+	while (t.word != S_END && t.word != S_OPEN)
+		t = my_lexer_next(&l);
+	struct my_token next = my_lexer_next(&l);
+	return next.word == S_CLOSE ? slice_of(text.p + t.at + 1, next.at - t.at - 1)
+				    : slice_str("");
+}
+
 /* In MariaDB's form: parameters and body as they were written. */
 static void print(const struct emit *m, const struct ast *x, struct buf *b)
 {
@@ -58,6 +76,8 @@ static void print(const struct emit *m, const struct ast *x, struct buf *b)
 		last = last->next;
 	if (first)
 		add(b, slice_of(m->sql.p + first->at, last->at + last->n - first->at));
+	else
+		add(b, empty_list(m, x));
 	buf_printf(b, ")");
 	for (const struct ast *part = last ? last->next : x->first; part; part = part->next) {
 		if (part->kind == AST_QUALIFIER ||
