@@ -334,8 +334,11 @@ static int run(struct emit *m, const struct planner *p, struct ast *x)
 	if (!m->c->session->functions && emit_ok(m))
 		suit_release(m);
 	d->changes_schema = (d->kind == PLAN_WRITE || d->kind == PLAN_DATABASE) && !is_on_rows(x);
-	/* DDL can be left with nothing to execute. In the releases, FLUSH and CHECK do not commit. */
-	d->commits = x->kind == AST_MAINTAIN || x->kind == AST_OTHER ? m->c->session->variables->defaults.compat : d->kind == PLAN_NOTHING;
+	/* DDL can be left with nothing to execute. In the releases, FLUSH and CHECK do not commit.
+	 */
+	d->commits = x->kind == AST_MAINTAIN || x->kind == AST_OTHER
+			     ? m->c->session->variables->defaults.compat
+			     : d->kind == PLAN_NOTHING;
 	d->on_rows = assigns || x->kind == AST_EXPLAIN;
 	d->tables.any |= !assigns;
 	d->uncacheable |= !(is_on_rows(x) || x->kind == AST_BEGIN || x->kind == AST_END) ||

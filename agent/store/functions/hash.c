@@ -393,24 +393,28 @@ static void number_to_inet(sqlite3_context *c, int n, sqlite3_value **values)
 /* Removes the leading zeros of decimal parts, as in 010.001.000.020, which inet_pton() rejects. */
 static void strip_zeros(char *address)
 {
-char *colon = strrchr(address, ':'), *p = colon ? colon + 1 : address;
+	char *colon = strrchr(address, ':'), *p = colon ? colon + 1 : address;
 
-for (p = strchr(p, '.') ? p : NULL; p; p = strchr(p, '.')) {
-p += *p == '.';
-for (size_t n = strspn(p, "0123456789"); *p == '0' && n > 1 && n <= 3; n--)
-memmove(p, p + 1, strlen(p));
-}
+	for (p = strchr(p, '.') ? p : NULL; p; p = strchr(p, '.')) {
+		p += *p == '.';
+		for (size_t n = strspn(p, "0123456789"); *p == '0' && n > 1 && n <= 3; n--)
+			memmove(p, p + 1, strlen(p));
+	}
 }
 
 /* Unlike inet_ntop(), MySQL also abbreviates a single group of zeros. */
 static void abbreviate(char *address)
 {
-char *zero = strstr(address, ":0");
+	char *zero = strstr(address, ":0");
 
-if (strstr(address, "::") || !strchr(address, ':')) return;
-if (*address == '0') *address = ':';
-else if (zero && zero[2]) memmove(zero + 1, zero + 2, strlen(zero + 1));
-else if (zero) zero[1] = ':';
+	if (strstr(address, "::") || !strchr(address, ':'))
+		return;
+	if (*address == '0')
+		*address = ':';
+	else if (zero && zero[2])
+		memmove(zero + 1, zero + 2, strlen(zero + 1));
+	else if (zero)
+		zero[1] = ':';
 }
 
 /* The bytes of an address; 0: not an address of that kind. */
@@ -423,7 +427,7 @@ static size_t address_bytes(sqlite3_value *v, int family, uint8_t *ret_bytes)
 		return 0;
 	memcpy(text, s.p, s.n);
 	text[s.n] = 0;
-strip_zeros(text);
+	strip_zeros(text);
 	return inet_pton(family, text, ret_bytes) != 1 ? 0 : family == AF_INET ? 4 : 16;
 }
 
@@ -448,7 +452,10 @@ static void bytes_to_address(sqlite3_context *c, int n, sqlite3_value **values)
 		return;
 	struct slice bytes = argument_text(values[0], room);
 	if ((bytes.n == 4 || bytes.n == 16) &&
-	    inet_ntop(bytes.n == 4 ? AF_INET : AF_INET6, bytes.p, text, sizeof text)) { abbreviate(text); result_slice(c, slice_str(text), false); }
+	    inet_ntop(bytes.n == 4 ? AF_INET : AF_INET6, bytes.p, text, sizeof text)) {
+		abbreviate(text);
+		result_slice(c, slice_str(text), false);
+	}
 }
 
 /* my_is_ipv4, my_is_ipv6 */
@@ -465,13 +472,15 @@ static void is_address(sqlite3_context *c, int n, sqlite3_value **values)
 /* my_is_ipv4_compat, my_is_ipv4_mapped: of 16 bytes */
 static void holds_ipv4(sqlite3_context *c, int n, sqlite3_value **values)
 {
-char room[NUMBER_TEXT_MAX];
-struct in6_addr a = IN6ADDR_ANY_INIT;
+	char room[NUMBER_TEXT_MAX];
+	struct in6_addr a = IN6ADDR_ANY_INIT;
 
-(void)n;
-struct slice bytes = argument_text(values[0], room);
-if (bytes.n == sizeof a) memcpy(&a, bytes.p, sizeof a);
-sqlite3_result_int(c, sqlite3_user_data(c) ? IN6_IS_ADDR_V4MAPPED(&a) : IN6_IS_ADDR_V4COMPAT(&a));
+	(void)n;
+	struct slice bytes = argument_text(values[0], room);
+	if (bytes.n == sizeof a)
+		memcpy(&a, bytes.p, sizeof a);
+	sqlite3_result_int(c, sqlite3_user_data(c) ? IN6_IS_ADDR_V4MAPPED(&a)
+						   : IN6_IS_ADDR_V4COMPAT(&a));
 }
 
 static void random_bytes(sqlite3_context *c, int n, sqlite3_value **values)

@@ -120,7 +120,8 @@ def main():
                 steps, finding = reduce(steps, finding, servers)
             else:
                 steps = steps[-1:]
-            print(f'-- seed {seed}:{number}, {finding.verdict}: {finding.detail}', *steps, '', sep='\n', flush=True)
+            print(f'-- seed {seed}:{number}, {finding.verdict}: {finding.detail}', *steps, '',
+                  sep='\n', flush=True)
     if o.recording and o.mysql:
         reference.save()
     print(', '.join(f'{n} {verdict}' for verdict, n in counts.most_common()))
