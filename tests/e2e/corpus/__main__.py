@@ -20,7 +20,8 @@ Result = collections.namedtuple('Result', 'error rows message', defaults=((), ''
 QUERY = re.compile(r'\(|select|with|values|do', re.I)
 WRITE = re.compile(r'insert|replace|update|delete', re.I)
 DEFINITION = re.compile(r'create|alter|rename|prepare', re.I)
-OBJECT = re.compile(r'(?s)\b(?:table|view|function|procedure|prepare|trigger\b.*?\bon)\s+(?:if not exists )?`?(\w+)')
+OBJECT = re.compile(r'(?s)\b(?:table|view|function|procedure|prepare|trigger\b.*?\bon)\s+'
+                    r'(?:if not exists )?`?(\w+)')
 SETTING = re.compile(r'set\s+(?:@@|session\s+|session\.)*(\w+)')
 SETUP = ['DROP DATABASE IF EXISTS test', 'CREATE DATABASE test COLLATE utf8mb4_general_ci', 'USE test',
          'SET NAMES utf8mb4 COLLATE utf8mb4_general_ci',
@@ -70,7 +71,8 @@ def record(path, ports):
         if large:
             continue
         result = mysql.run(sql)
-        if not result.error or (result.error not in (1064, 1146, 3024) and (QUERY.match(sql) or WRITE.match(sql))):
+        on_rows = QUERY.match(sql) or WRITE.match(sql)
+        if not result.error or (on_rows and result.error not in (1064, 1146, 3024)):
             yield sql, result, mariadb.run(sql)
             large = WRITE.match(sql) and not result.error and result.rows[0][0] > ROWS_MAX
 
@@ -83,7 +85,8 @@ class Divergence:
         self.names, self.settings = set(), set()
 
     def reached(self, words):
-        more = {word for name in words for word in self.uses.get(name, ()) if word in self.uses or word[0] == '@'}
+        more = {word for name in words for word in self.uses.get(name, ())
+                if word in self.uses or word[0] == '@'}
         return words if more <= words else self.reached(words | more)
 
     def note(self, sql, same):
@@ -147,9 +150,10 @@ def options():
 def main():
     o = options()
     counts = collections.Counter()
+    chosen = scripts.HELD_OUT if o.held_out else scripts.SUBJECTS
     for path in sorted(o.suite.glob('*.test')):
         name = path.stem
-        if not (scripts.HELD_OUT if o.held_out else scripts.SUBJECTS).fullmatch(name) or not re.match(o.only, name):
+        if not chosen.fullmatch(name) or not re.match(o.only, name):
             continue
         saved = o.results / name
         if not saved.exists():
@@ -159,7 +163,8 @@ def main():
             counts[found] += 1
             if found in o.show and not o.held_out:
                 sql, expected, _ = steps[i]
-                print(f'{name}:{i} {found}: {" ".join(sql.split())[:600]}\n  expected {describe(expected, got)}\n'
+                print(f'{name}:{i} {found}: {" ".join(sql.split())[:600]}\n'
+                      f'  expected {describe(expected, got)}\n'
                       f'  got      {describe(got, expected)}', flush=True)
     print(', '.join(f'{n} {found}' for found, n in counts.most_common()))
     print(f'{10000 * counts["wrong"] // counts.total()} wrong in 10,000')

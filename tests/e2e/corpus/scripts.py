@@ -3,36 +3,41 @@ import re
 
 # The scripts on SQL itself. The others test the server's administration, engines and clients.
 SUBJECTS = re.compile(
-    r'(alias|alter_table|ansi|auto_increment|bigint|binary|bool|brackets|case|cast|check_constraint|compare|'
-    r'constraints|count_distinct|create|create_select|cte_\w+|ctype_(utf8mb4|collate|latin1)|date_formats|default|'
-    r'delete|derived(_view|_opt)?|distinct|empty_table|except\w*|foreign_key|fulltext\w*|func_\w+|gis|'
-    r'group_by\w*|group_min_max|having|insert(_select|_update)?|intersect\w*|join(_nested|_outer|_crash)?|'
-    r'key(_diff|_primary)?|limit|multi_update|negation_elimination|null(_key)?|odbc|olap|order_by|overflow|'
-    r'precedence\w*|ps|range|replace|round|row|select(_found)?|sp(-vars|-bugs)?|strict|subselect(_nulls|_sj|_extra)?|'
-    r'sum_distinct|table_elim|table_value_constr|temp_table|temporal_literal|trigger|truncate|type_\w+|union|'
-    r'update|user_var|varbinary|view(_alias)?|win(_\w+)?)\d?')
+    r'(alias|alter_table|ansi|auto_increment|bigint|binary|bool|brackets|case|cast|'
+    r'check_constraint|compare|constraints|count_distinct|create|create_select|cte_\w+|'
+    r'ctype_(utf8mb4|collate|latin1)|date_formats|default|delete|derived(_view|_opt)?|'
+    r'distinct|empty_table|except\w*|foreign_key|fulltext\w*|func_\w+|gis|group_by\w*|'
+    r'group_min_max|having|insert(_select|_update)?|intersect\w*|join(_nested|_outer|_crash)?|'
+    r'key(_diff|_primary)?|limit|multi_update|negation_elimination|null(_key)?|odbc|olap|'
+    r'order_by|overflow|precedence\w*|ps|range|replace|round|row|select(_found)?|sp(-vars|'
+    r'-bugs)?|strict|subselect(_nulls|_sj|_extra)?|sum_distinct|table_elim|table_value_constr|'
+    r'temp_table|temporal_literal|trigger|truncate|type_\w+|union|update|user_var|varbinary|'
+    r'view(_alias)?|win(_\w+)?)\d?')
 # More such scripts. Their results are only counted, and no fix comes from them, so they show what an
 # unknown application meets.
 HELD_OUT = re.compile(
-    r'\w+_cond_pushdown|(adddate|datetime|in_datetime|str_to_datetime|temporal_scale|update_ignore)_\d+|'
-    r'bulk_replace|comments|desc_index_range|endspace|errors|greedy_optimizer|implicit_char_to_num_conversion|'
-    r'index_intersect|innodb_(ext_key|group|utf8)|invisible_field|item_types|join_cache|keywords|last_value|'
-    r'long_unique|metadata|opt_tvc|parser|prepare|range_vs_index_merge|rename|selectivity|set_operation|'
-    r'signal(_sqlmode)?|single_delete_update|sp-(condition-handler|cursor|dynamic|error|expr|inout|prelocking)|'
-    r'sql_mode|strings|subquery_merge|subselect_(cache|exists2in|mat|partial_match|sj_mat)|timezone2|'
-    r'trigger_null|unique|warnings')
+    r'\w+_cond_pushdown|(adddate|datetime|in_datetime|str_to_datetime|temporal_scale|'
+    r'update_ignore)_\d+|bulk_replace|comments|desc_index_range|endspace|errors|'
+    r'greedy_optimizer|implicit_char_to_num_conversion|index_intersect|innodb_(ext_key|group|'
+    r'utf8)|invisible_field|item_types|join_cache|keywords|last_value|long_unique|metadata|'
+    r'opt_tvc|parser|prepare|range_vs_index_merge|rename|selectivity|set_operation|'
+    r'signal(_sqlmode)?|single_delete_update|sp-(condition-handler|cursor|dynamic|error|expr|'
+    r'inout|prelocking)|sql_mode|strings|subquery_merge|subselect_(cache|exists2in|mat|'
+    r'partial_match|sj_mat)|timezone2|trigger_null|unique|warnings')
 WANTED = re.compile(
-    r'\(|(select|with|values|do|insert|replace|update|delete|truncate|set|call|prepare|execute|deallocate)\b|'
-    r'(create|alter|drop|rename)\s+(or\s+replace\s+|temporary\s+|unique\s+|fulltext\s+|algorithm\s*=\s*\w+\s+)*'
-    r'(tables?|view|index|trigger|function|procedure)\b', re.I)
+    r'\(|(select|with|values|do|insert|replace|update|delete|truncate|set|call|prepare|'
+    r'execute|deallocate)\b|(create|alter|drop|rename)\s+(or\s+replace\s+|temporary\s+|'
+    r'unique\s+|fulltext\s+|algorithm\s*=\s*\w+\s+)*(tables?|view|index|trigger|function|'
+    r'procedure)\b', re.I)
 # What leaves the session's database, waits, or is about the server and not the data. The references have
 # no named time zones, and MySQL does not survive the deeply nested HEX or OPTIMIZE PARTITION in a procedure.
 UNWANTED = re.compile(
-    r'\b(global|password|outfile|dumpfile|load_file|soname|directory|federated|sleep|benchmark|get_lock|'
-    r'\w+_pos_wait|mysql\s*\.|information_schema|performance_schema|rand|uuid\w*|sysdate|connection_id|version|'
-    r'\w*user\s*\(|current_user|kill|shutdown|explain|show|autocommit|lock\s+tables?|debug\w*)|'
-    r'\b(repair|optimize|convert_tz)\b|(hex\(){9}|timestamp\s*=\s*-|'
-    r'^set\s.*(optimizer|_size|join_cache|storage_engine|histogram|stat_tables)|^select\b.*@@', re.I | re.S)
+    r'\b(global|password|outfile|dumpfile|load_file|soname|directory|federated|sleep|'
+    r'benchmark|get_lock|\w+_pos_wait|mysql\s*\.|information_schema|performance_schema|rand|'
+    r'uuid\w*|sysdate|connection_id|version|\w*user\s*\(|current_user|kill|shutdown|explain|'
+    r'show|autocommit|lock\s+tables?|debug\w*)|\b(repair|optimize|convert_tz)\b|(hex\(){9}|'
+    r'timestamp\s*=\s*-|^set\s.*(optimizer|_size|join_cache|storage_engine|histogram|'
+    r'stat_tables)|^select\b.*@@', re.I | re.S)
 TOKEN = r"""'(?:\\.|[^'\\])*'|"(?:\\.|[^"\\])*"|`[^`]*`|#[^\n]*|/\*.*?\*/|"""
 # Comments, mysqltest's commands of one line, and its blocks, whose statements need its variables.
 SKIPPED = re.compile(r'\s+|(--\s*)?(perl|write_file|append_file)\b.*?\nEOF|(?!--\s*delimiter)(#|--)[^\n]*|'
