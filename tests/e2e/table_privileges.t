@@ -141,6 +141,10 @@ forged=${stored//far/again}
 like "$(web own "${forged//boss/own}") $(web own 'DROP VIEW [PROCEDURE far]')" 'CREATE ROUTINE.*ALTER ROUTINE' \
 	'nor does it bypass the privileges on routines'
 
+admin "USE shop; CREATE DEFINER = absent@localhost TRIGGER dumped AFTER INSERT ON t FOR EACH ROW INSERT INTO log VALUES(1)"
+is "$(as ann 'BEGIN; INSERT INTO t(id) VALUES(40); ROLLBACK')" '' "a dump's trigger needs no privileges, as in 0.3.0"
+admin 'DROP TRIGGER shop.dumped'
+
 admin 'USE shop; CREATE TRIGGER old AFTER UPDATE ON t FOR EACH ROW CALL hook(); GRANT CREATE ROUTINE ON * TO ann'
 like "$(as ann 'CREATE PROCEDURE hook() DELETE FROM secret')" 'ERROR 1142' 'a routine gains nothing through a trigger'
 

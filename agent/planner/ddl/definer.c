@@ -117,11 +117,10 @@ struct attributes definer_attributes(struct emit *m, const struct catalog *c,
 	if (create->kind != AST_CREATE_ROUTINE || v->defaults.compat || named ||
 	    (security && !a.invoker))
 		a.definer = definer_of(m, create);
-	if (!v->defaults.compat && !named && create->kind != AST_EVENT) {
-		a.anonymous =
-			create->kind == AST_CREATE_TRIGGER && a.definer && !exists(m, a.definer);
+	a.anonymous = !v->defaults.compat && create->kind == AST_CREATE_TRIGGER && a.definer &&
+		      !exists(m, a.definer);
+	if (!v->defaults.compat && !named && create->kind != AST_EVENT)
 		return a;
-	}
 
 	variables_get(v, slice_str("character_set_client"), &charset);
 	const struct my_collation *client = collation_of_charset(charset.s, false);

@@ -21,8 +21,8 @@ enum view_algorithm { VIEW_UNDEFINED, VIEW_MERGE, VIEW_TEMPTABLE };
 /* All zero: the object has none. */
 struct attributes {
 	const char *definer; /* as an account (common/proto/account.h); NULL: none */
-	/* A trigger that a client without an account has created, with neither DEFINER nor
-	 * mysql_compat. As in earlier releases, its callers need no privileges for it. */
+	/* A trigger that an admin created without mysql_compat, for a definer that had no account.
+	 * As in earlier releases, its callers need no privileges for it. */
 	bool anonymous;
 	bool invoker;	    /* SQL SECURITY INVOKER */
 	uint8_t algorithm;  /* of a view: enum view_algorithm */
