@@ -22,7 +22,7 @@ static const char *row_of(const char *detail)
 		value_put(&from, &number);
 	value_put(&from, &step);
 	r.values = rd_of(buf_slice(&from));
-	explain_rows(&r, &to);
+	explain_rows(&r, false, &to);
 	assert_int_equal(r.columns_n, 10);
 	text[0] = 0;
 	for (uint32_t i = 0; i < r.columns_n; i++) {
