@@ -21,7 +21,7 @@ own_statements() {
 		INSERT INTO mine VALUES (1); DROP TABLE mine" 1
 	gives "SET sql_mode = SQLITE; $glob" 1
 	gives "XA START 'a'" "ERROR 1235.*'XA'"
-	gives 'CREATE DEFINER = root EVENT e ON SCHEDULE EVERY 1 DAY DO SELECT 1' "ERROR 1235.*'CREATE EVENT'"
+	gives 'CREATE DEFINER = root EVENT e ON SCHEDULE EVERY 1 MICROSECOND DO SELECT 1' "ERROR 1235.*microseconds"
 	gives 'SELECT ST_Area(1)' 'ERROR 1235.*ST_Area.*'
 }
 glob="SELECT 'a' GLOB 'a*';"
