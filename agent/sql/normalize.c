@@ -193,7 +193,7 @@ size_t normalize(struct slice sql, unsigned modes, char *ret_text)
 	if (sql.n == 0)
 		return 0;
 	/* Executable comments count as text, whatever their version. */
-	const struct parse_options o = {.modes = modes, .version = UINT32_MAX};
+	const struct parse_options o = {.modes = modes, .version = 999999};
 	struct my_lexer mysql = my_lexer_of(sql, &o);
 	struct normalizer z = {.sql = sql, .text = ret_text};
 
