@@ -85,7 +85,7 @@ run_is 2 'another version than 8.4 is rejected' "$DROVER" init "$WORK/other" --m
 like "$err" 'use 8.4' 'with the remedy'
 run_is 2 'up does not ignore --mysql-compat for a cluster without it' d up --mysql-compat 8.4
 must config set mysql_compat=8.4
-has_collation() { [ "$(m $far 'SELECT @@collation_server')" = utf8mb4_0900_ai_ci ]; }
+has_collation() { [ "$(m "$far" 'SELECT @@collation_server')" = utf8mb4_0900_ai_ci ]; }
 holds 'mysql_compat includes mysql_defaults' until_true 60 has_collation
 
 finish
