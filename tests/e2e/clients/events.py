@@ -86,7 +86,7 @@ def limits_and_switch():
         root(f"CREATE EVENT busy.e{i} {OFTEN} DO DO SLEEP(3600)")
     started = ("SELECT sum(runs) FROM system.scheduled_events WHERE namespace = 'busy' "
                "GROUP BY node ORDER BY 1 DESC")
-    eventually(lambda: root(started)[0], (4,))
+    eventually(lambda: root(started)[:1], [(4,)])
     await_runs()
     check("one database cannot take all runners", root(started)[0], (4,))
     root("DROP DATABASE busy")
