@@ -508,6 +508,15 @@ static int rewrite(struct route *r, struct err *e)
 	return 0;
 }
 
+/* The namespace's tables have just been read, so only a recorded DROP shows that it is gone. */
+static int report_unlisted(const struct route *r, struct err *e)
+{
+	if (r->parent->namespace &&
+	    namespace_list_dropped(r->job->service->namespace_list, r->parent->namespace))
+		return namespace_list_missing(r->job->asked.namespace, e);
+	return err_set(e, ERR_BUSY, "this node's list of namespaces is changing; try again");
+}
+
 /* Returns 0, WAITS, STANDS or an error. After WAITS, `r` may be gone. */
 static int resolve(struct route *r, struct err *e)
 {
@@ -518,7 +527,7 @@ static int resolve(struct route *r, struct err *e)
 		return rc;
 	/* Meanwhile the name may have come to mean another namespace. */
 	if (!namespace_list_find(svc->namespace_list, r->job->asked.namespace, &r->addressed))
-		return namespace_list_missing(r->job->asked.namespace, e);
+		return report_unlisted(r, e);
 	r->shards_n = local_user_shards(svc, slice_str(r->parent_name));
 	strcpy(r->home_name, r->addressed.name);
 	if ((rc = find_tables(r, e)))
