@@ -508,13 +508,15 @@ static int rewrite(struct route *r, struct err *e)
 	return 0;
 }
 
-/* The namespace's tables have just been read, so only a recorded DROP shows that it is gone. */
+/* A node that cannot bring its list of namespaces up to date forwards requests for unknown names.
+ * So it may have read the tables of a namespace that it does not list yet. */
 static int report_unlisted(const struct route *r, struct err *e)
 {
 	if (r->parent->namespace &&
 	    namespace_list_dropped(r->job->service->namespace_list, r->parent->namespace))
 		return namespace_list_missing(r->job->asked.namespace, e);
-	return err_set(e, ERR_BUSY, "this node's list of namespaces is changing; try again");
+	return err_set(e, ERR_BUSY, "this node has not learned of namespace '%s' yet; try again",
+		       r->parent_name);
 }
 
 /* Returns 0, WAITS, STANDS or an error. After WAITS, `r` may be gone. */
