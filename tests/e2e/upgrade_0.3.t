@@ -83,6 +83,9 @@ is "$(my 3 "ALTER TABLE places ADD q POINT SRID 0, ADD j JSON; UPDATE places SET
 like "$(my 3 'CREATE INDEX k ON places ((CAST(j AS SIGNED ARRAY)))')" 'needs feature level 4' \
 	'and a multi-valued index has to wait'
 lead 3
+like "$(my 3 'GRANT SELECT ON main.places TO amy')" 'drover upgrade n1' 'so does a privilege on a table'
+run_is 1 'mysql_compat cannot be set yet' d config set transactions.mysql_compat=8.4
+like "$err" 'drover upgrade n1' 'and the error says what to do'
 still_serves 'a new leader' 1
 # A request for a user shard is forwarded, not redirected. The new client asks for the detail of errors,
 # which the old replica could not decode.
