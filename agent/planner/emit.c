@@ -465,6 +465,10 @@ const struct catalog_table *emit_table(struct emit *m, const struct ast *table)
 
 	if (m->waits)
 		return NULL;
+	if (ast_find(table, AST_PARTITIONS))
+		emit_fail(m, 1747, "HY000",
+			  "PARTITION () cannot select rows, because tables are stored in one "
+			  "piece; use WHERE");
 	if (t)
 		t = emit_known(m, c, t);
 	if (c && !t && !is_of_sqlite(table->text) &&

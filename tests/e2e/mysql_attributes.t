@@ -62,6 +62,15 @@ is "$(/usr/bin/python3 -B "$CLIENTS/collations.py" "$CLIENTS/collations.txt" $((
 	diff "$CLIENTS/collations.txt" -)" '' 'collations sort, group and match as on their servers'
 like "$(m main --show-warnings -e 'CREATE TABLE p (a INT, b INT) PARTITION BY HASH (a); ALTER TABLE p DROP a;
 	SHOW CREATE TABLE p')" 'was removed from the definition.*COLLATE=[a-z0-9_]*$' 'partitions go with their column'
+for statement in {'SELECT * FROM','DELETE FROM','DELETE kept FROM old,'}' kept PARTITION (p0)' \
+	{UPDATE,'UPDATE old,',INSERT,REPLACE}' kept PARTITION (p0) SET u = NULL' \
+	"LOAD DATA LOCAL INFILE '$WORK/dump.sql' INTO TABLE kept PARTITION (p0)" \
+	'CREATE TRIGGER g AFTER DELETE ON old FOR EACH ROW DELETE FROM kept PARTITION (p0)'; do
+	like "$(m main --local-infile -e "$statement")" 'ERROR 1747' "rejected: $statement"
+done
+for engine in blackhole 'MRG_MyISAM UNION (p)'; do
+	like "$(m main -e "CREATE TABLE e (b INT) ENGINE $engine")" 'ERROR 1286' "rejected: ENGINE $engine"
+done
 
 is "$(m -e "CREATE USER ann IDENTIFIED BY 'secret-word'; GRANT ALL ON main.* TO ann")" '' 'a user is created'
 ann() { m main -u ann -psecret-word -e "$1"; }

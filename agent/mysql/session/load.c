@@ -339,6 +339,11 @@ void load_begin(struct mysql_session *s, const struct ast *x)
 			     "client and server sides");
 		return;
 	}
+	if (ast_find(ast_find(x, AST_TABLE), AST_PARTITIONS)) {
+		query_refuse(s, 1747, "HY000",
+			     "Tables are stored in one piece; remove PARTITION ()");
+		return;
+	}
 	if (!find_catalog(s, ast_find(x, AST_TABLE), &catalog)) {
 		catalogs_read(s);
 		return;

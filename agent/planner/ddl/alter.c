@@ -326,9 +326,9 @@ static void refuse_partitions(struct emit *m, const struct ast *x)
 		bool drops = o->kind == AST_DROP && o->word == W_PARTITION;
 		if (drops ||
 		    (o->kind == AST_OPTION && (o->word == W_TRUNCATE || o->word == W_EXCHANGE)))
-			emit_fail(
-				m, 1505, "HY000",
-				"Partition management on a not partitioned table is not possible");
+			emit_fail(m, 1505, "HY000",
+				  "Tables are stored in one piece; remove the rows of a partition "
+				  "with DELETE");
 	}
 }
 

@@ -47,6 +47,20 @@ static void declare_geometry(struct emit *m, struct ast *column)
 	}
 }
 
+/* The rows of these engines are not those that were inserted. Releases accepted them. */
+static void check_engine(struct emit *m, struct slice name)
+{
+	if (!my_name_eq(name, slice_str("BLACKHOLE")) && !my_name_eq(name, slice_str("MRG_MyISAM")))
+		return;
+	if (m->c->session->variables->defaults.compat)
+		emit_fail(m, 1286, "42000",
+			  "Unknown storage engine '%.*s'; use an ordinary table or a view",
+			  (int)name.n, (const char *)name.p);
+	else
+		emit_warning(m, 1286, "ENGINE = %.*s has no effect: this is an ordinary table",
+			     (int)name.n, (const char *)name.p);
+}
+
 static void visit(struct emit *m, struct ast *x, bool has_collation)
 {
 	if (x->kind == AST_COLUMN_DEF)
@@ -59,6 +73,8 @@ static void visit(struct emit *m, struct ast *x, bool has_collation)
 	    slice_begins_nocase(x->first->text, "Y"))
 		emit_warning(m, 1235, "%s has no effect: encrypt the nodes' disks instead",
 			     word_text(x->word));
+	if (x->kind == AST_OPTION && x->word == W_ENGINE && x->first)
+		check_engine(m, x->first->text);
 	if (x->kind == AST_PARTITIONED)
 		emit_warning(m, 1235,
 			     "PARTITION BY has no effect: the table is stored in one piece");

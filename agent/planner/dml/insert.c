@@ -247,7 +247,7 @@ void plan_insert(struct emit *m, const struct ast *x)
 	const struct catalog *c = t ? emit_catalog(m, table) : NULL;
 	struct insert in = {.x = x};
 
-	if (!t || t->table.is_view || ast_find(table, AST_PARTITIONS)) {
+	if (!t || t->table.is_view) {
 		emit_uncovered(m);
 		return;
 	}

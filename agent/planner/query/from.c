@@ -171,8 +171,6 @@ static struct part table(struct from *f, const struct ast *x)
 				  (int)x->text.n, (const char *)x->text.p);
 		return add(f, t, term_take(m, at));
 	}
-	if (ast_find(x, AST_PARTITIONS))
-		emit_fail(m, 1747, "HY000", "PARTITION () clause on non partitioned table");
 	return stored(f, x, name);
 }
 
