@@ -4,6 +4,7 @@
 #include "common/proto/user_shard.h"
 #include "console/backup/fill.h"
 #include "console/backup/integrity.h"
+#include "console/backup/renamed.h"
 #include "console/backup/restore_events.h"
 #include "console/cli/cli.h"
 #include "console/cli/event.h"
@@ -363,6 +364,8 @@ static int check_source(struct restore_item *r, struct err *e)
 		rc = layout_read(db, &l, e);
 	if (!rc)
 		rc = restore_events_read(db, r->namespace, &r->events, e);
+	if (!rc)
+		rc = renamed_warn(db, r->stamp.namespace, r->namespace, e);
 	if (!rc)
 		rc = restore_files_detect(db, &r->files, e);
 	if (!rc && r->files)

@@ -320,6 +320,9 @@ static void run_session(struct runner *r)
 	log_in(r, &r->error);
 	execute(r, &r->settings);
 	execute(r, &r->block);
+	if (s->open)
+		on_error(s, 1402, "XA100",
+			 "The run ended without COMMIT, so its transaction was rolled back");
 	session_close(s->listed);
 	s->listed = NULL;
 	s->lost = true;

@@ -59,14 +59,13 @@ def runs():
     session(f"CREATE PROCEDURE p() BEGIN SELECT * FROM log; {log('called')}; END")
     session(f"""CREATE EVENT once {NOW} DO BEGIN DECLARE v CHAR(1) DEFAULT 'a'; CALL p();
         DO GET_LOCK('event', 60); CREATE TEMPORARY TABLE scratch SELECT @@time_zone || (v = 'A') AS s;
-        INSERT INTO log SELECT s FROM scratch; START TRANSACTION; {log('uncommitted')}; END""")
+        INSERT INTO log SELECT s FROM scratch; END""")
     root(f"CREATE EVENT kept {OFTEN} ENDS NOW() + INTERVAL 1 SECOND ON COMPLETION PRESERVE DO {log('kept')}")
     root(f"CREATE EVENT stops {OFTEN} DO BEGIN ALTER EVENT stops DISABLE; {log('stops')}; END")
     root(f"CREATE EVENT drops {OFTEN} DO BEGIN DROP EVENT drops; {log('drops')}; END")
     root(f"CREATE EVENT broken {NOW} DO DELETE FROM missing")
     becomes("a complete event is dropped", lambda: (status("once"), state("once")), ([], []))
-    check("it has its creator's settings",
-          [count(s) for s in ("called", "Asia/Tokyo1", "uncommitted")], [1, 1, 0])
+    check("it has its creator's settings", [count("called"), count("Asia/Tokyo1")], [1, 1])
     check("its locks are released", root("SELECT GET_LOCK('event', 60), RELEASE_LOCK('event')"), [(1, 1)])
     becomes("PRESERVE and a failure keep it", lambda: status("kept") + status("broken"), ["DISABLED"] * 2)
     check("ENDS limits the runs", count("kept") in (1, 2), True)
@@ -136,12 +135,18 @@ def privileges():
     check("a definer without an account gives a warning",
           "runs will fail" in str(root("SHOW WARNINGS")), True)
     becomes("and a failure", lambda: state("orphan"), [("failed", 1449)])
-    for name in "anns", "orphan", "copied", "kept":
+    root(f"CREATE EVENT unended {NOW} DO BEGIN START TRANSACTION; {log('unended')}; END")
+    becomes("so does a missing COMMIT", lambda: state("unended"), [("failed", 1402)])
+    check("whose writes are rolled back", count("unended"), 0)
+    for name in "anns", "orphan", "copied", "kept", "unended":
         root(f"DROP EVENT {name}")
 
 
 def restores():
     path = f"{directory}/main.db"
+    root(f"CREATE EVENT qualified {OFTEN} DISABLE DO DELETE FROM `Main`.log")
+    root("CREATE PROCEDURE qualified() DELETE FROM main.log")
+    root("CREATE PROCEDURE main.unqualified() SELECT domain.what main FROM log domain")
     cluster.backup("main", path)
     for database in "copy", "main":
         root("SET GLOBAL event_scheduler = OFF")
@@ -152,6 +157,9 @@ def restores():
         advice = [line.strip() for line in said.splitlines() if "ALTER EVENT" in line]
         check(f"a restore into {database} says what to do",
               advice, [f"ALTER EVENT `{database}`.`tick` ENABLE;"])
+        check("and which objects use the original",
+              [line.split()[3:5] for line in said.splitlines() if "the original" in line],
+              [["EVENT", "qualified"], ["PROCEDURE", "qualified"]] if database == "copy" else [])
         root(f"ALTER EVENT {database}.tick COMMENT 'restored'")
         before = count("tick", database)
         await_runs(database="main" if database == "copy" else "copy")
@@ -160,6 +168,7 @@ def restores():
         root(advice[0])
         await_runs(n=1, database=database)
     root("DROP DATABASE copy")
+    root("DROP EVENT qualified")
 
 
 def fault(verb, undo):
