@@ -16,6 +16,7 @@ static void content_done(struct content *c)
 		sodium_memzero(c->rows, c->rows_n * sizeof *c->rows);
 	free(c->rows);
 	free(c->grants);
+	free(c->dropped);
 	memset(c, 0, sizeof *c);
 }
 
@@ -27,6 +28,7 @@ int users_new(struct users **ret_users, const struct agent_conf *conf, struct er
 		return err_set(e, ERR_NOMEM, "no memory for the list of users");
 	pthread_mutex_init(&u->lock, NULL);
 	randombytes_buf(u->key, sizeof u->key);
+	u->conf = conf;
 	u->version = 1;
 	u->now.keyed_n = conf->users_n;
 	memcpy(u->now.keyed, conf->users, conf->users_n * sizeof conf->users[0]);
@@ -128,6 +130,13 @@ static int add_grant(struct content *c, const struct value *v)
 	return 0;
 }
 
+static int add_dropped(struct content *c, const struct value *v)
+{
+	if (!ARRAY_RESERVE(c->dropped, c->dropped_max, c->dropped_n + 1))
+		return ERR_NOMEM;
+	return copy_name(c->dropped[c->dropped_n++], ACCOUNT_MAX, &v[1]) ? 0 : ERR_CORRUPT;
+}
+
 int users_row(void *users, const struct value *v, unsigned n)
 {
 	struct content *c = &((struct users *)users)->next;
@@ -140,6 +149,8 @@ int users_row(void *users, const struct value *v, unsigned n)
 		return add_grant(c, v);
 	if (v[0].i == 3)
 		return add_keyed(c, v);
+	if (v[0].i == 4)
+		return add_dropped(c, v);
 	if (v[3].s.n != sizeof c->token_key)
 		return ERR_CORRUPT;
 	memcpy(c->token_key, v[3].s.p, sizeof c->token_key);

@@ -3,8 +3,9 @@
  *
  * Users log in with a key (drover's own clients), with a password (HTTP, MySQL), or both. As long
  * as no row has a key, the keys of agent.ini's [user]s apply; the first change writes all of them
- * to the table, and from then on agent.ini's are ignored. A dropped user keeps a row with the role
- * `dropped`.
+ * to the table, and from then on agent.ini's are ignored. A dropped user with a key keeps a row
+ * with the role `dropped`. With FEATURE_APPLICATIONS, the last 4096 others have a row
+ * `dropped:ACCOUNT` in `secrets`.
  *
  * Three hashes are stored for a password: Argon2id (by libsodium, with its own salt), and
  * SHA1(SHA1(password)) and SHA256(SHA256(password)), which MySQL's authentication needs. Neither
@@ -55,11 +56,14 @@
 	"SELECT 0, name, role, secret, '' FROM users WHERE role <> 'dropped' AND secret IS NOT " \
 	"NULL UNION ALL SELECT 1, user, role, NULL, namespace FROM grants UNION ALL SELECT 2, "  \
 	"name, '', value, '' FROM secrets WHERE name = 'tokens' UNION ALL SELECT 3, name, "      \
-	"role, key, '' FROM users WHERE role <> 'dropped' AND key IS NOT NULL"
+	"role, key, '' FROM users WHERE role <> 'dropped' AND key IS NOT NULL "                  \
+	"UNION ALL SELECT 4, name, '', NULL, '' FROM users WHERE role = 'dropped' "              \
+	"UNION ALL SELECT 4, substr(name, 9), '', NULL, '' FROM secrets WHERE name GLOB "        \
+	"'dropped:*'"
 
 struct users;
 
-/* Starts with the users of conf. */
+/* Starts with the users of conf, which it keeps using. */
 int users_new(struct users **ret_users, const struct agent_conf *conf, struct err *e);
 void users_free(struct users *u);
 
@@ -121,7 +125,12 @@ uint32_t users_table_privileges(struct users *u, const char *account, struct sli
 				struct slice table, enum link_role role);
 /* The role of an account with a password or a key. false: there is no such account. */
 bool users_role(struct users *u, const char *account, enum link_role *ret_role);
-/* A permission_lookup (common/proto/permission.h) for named accounts. */
+/* Whose privileges apply in an object with this definer. With mysql_compat, as in MySQL, a dropped
+ * account has none, and root@localhost is an admin while it can log in without a password. Without
+ * it both are unknown, because released programs expect objects to outlast their creators. */
+enum definer_state { DEFINER_UNKNOWN, DEFINER_DROPPED, DEFINER_VALID };
+enum definer_state users_definer(struct users *u, const char *account, enum link_role *ret_role);
+/* A permission_lookup (common/proto/permission.h) for definers. */
 bool users_lookup(void *users, struct slice account, struct slice namespace, struct slice table,
 		  uint32_t *ret_privileges);
 /* Appends the account's grants on the namespace's tables, for privileges_on_table(). */

@@ -68,6 +68,33 @@ bool users_role(struct users *u, const char *account, enum link_role *ret_role)
 	return true;
 }
 
+static bool was_dropped(struct users *u, const char *account)
+{
+	bool found = false;
+
+	pthread_mutex_lock(&u->lock);
+	for (size_t i = 0; i < u->now.dropped_n && !found; i++)
+		found = strcasecmp(u->now.dropped[i], account) == 0;
+	pthread_mutex_unlock(&u->lock);
+	return found;
+}
+
+enum definer_state users_definer(struct users *u, const char *account, enum link_role *ret_role)
+{
+	char other[ACCOUNT_MAX];
+
+	*ret_role = 0;
+	if (users_role(u, account, ret_role))
+		return DEFINER_VALID;
+	if (!u->conf->mysql_compat)
+		return DEFINER_UNKNOWN;
+	if (!u->conf->anonymous_loopback || strcasecmp(account, "root@localhost") != 0 ||
+	    users_match(u, "root", "127.0.0.1", other))
+		return was_dropped(u, account) ? DEFINER_DROPPED : DEFINER_UNKNOWN;
+	*ret_role = LINK_ROLE_ADMIN;
+	return DEFINER_VALID;
+}
+
 bool users_lookup(void *users, struct slice account, struct slice namespace, struct slice table,
 		  uint32_t *ret_privileges)
 {
@@ -75,10 +102,10 @@ bool users_lookup(void *users, struct slice account, struct slice namespace, str
 	enum link_role role;
 
 	slice_copy(account, name, sizeof name);
-	if (!users_role(users, name, &role))
-		return false;
-	*ret_privileges = privileges_in(users, name, namespace, &table, role);
-	return true;
+	enum definer_state state = users_definer(users, name, &role);
+	*ret_privileges =
+		state == DEFINER_VALID ? privileges_in(users, name, namespace, &table, role) : 0;
+	return state != DEFINER_UNKNOWN;
 }
 
 void users_put_table_grants(struct users *u, const char *account, struct slice namespace,

@@ -22,14 +22,16 @@ struct row {
 struct content {
 	size_t keyed_n;
 	struct conf_user keyed[CONF_USERS_MAX]; /* users with a key */
-	size_t rows_n, grants_n, rows_max, grants_max;
+	size_t rows_n, grants_n, dropped_n, rows_max, grants_max, dropped_max;
 	struct row *rows;
 	struct grant *grants;
+	char (*dropped)[ACCOUNT_MAX];
 	bool has_token_key;
 	uint8_t token_key[LOGIN_TOKEN_KEY_BYTES];
 };
 
 struct users {
+	const struct agent_conf *conf;
 	pthread_mutex_t lock; /* guards `now` */
 	atomic_bool any_grants;
 	uint64_t version, index;      /* of the keys: users_version(), and group 0's index then */

@@ -29,8 +29,8 @@ void permission_put(struct buf *list, const struct permission *r)
 	wire_bytes(list, r->definers);
 }
 
-static int refuse(const struct permission *r, struct slice database, struct slice user,
-		  uint32_t missing, struct err *e)
+static void refuse(const struct permission *r, struct slice database, struct slice user,
+		   uint32_t missing, struct err *e)
 {
 	char account[ACCOUNT_MAX], who[ACCOUNT_MAX + 16] = "this user";
 	struct buf names;
@@ -61,7 +61,17 @@ static int refuse(const struct permission *r, struct slice database, struct slic
 		my_refuse(e, 1142, "42000", "%s command denied to %s for table `%.*s`.`%.*s`",
 			  buf_str(&names), who, NAME(database), NAME(r->object));
 	buf_done(&names);
-	return e->code = ERR_AUTH;
+	e->code = ERR_AUTH;
+}
+
+static void name_unknown_definer(const struct permission *r, struct err *e)
+{
+	struct rd definers = rd_of(r->definers);
+	struct slice definer = rd_bytes(&definers);
+	size_t n = strlen(e->text);
+
+	snprintf(e->text + n, sizeof e->text - n, " (the definer %.*s has no account)",
+		 NAME(definer));
 }
 
 int permission_check(const struct permission *r, const struct permission_checker *c, struct err *e)
@@ -78,8 +88,11 @@ int permission_check(const struct permission *r, const struct permission_checker
 		missing = r->privileges & held ? 0 : missing & -missing;
 	if (!missing || (!account.n && r->flags & PERMISSION_OF_DEFINER))
 		return 0;
-	return refuse(r, user_shard_parent(database),
-		      account.n || !c->caller ? account : slice_str(c->caller), missing, e);
+	refuse(r, user_shard_parent(database),
+	       account.n || !c->caller ? account : slice_str(c->caller), missing, e);
+	if (!account.n && r->definers.n)
+		name_unknown_definer(r, e);
+	return ERR_AUTH;
 }
 
 int permission_check_list(struct slice list, const struct permission_checker *c, struct err *e)

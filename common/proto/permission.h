@@ -5,7 +5,7 @@
  * it is kept with a cached plan, a prepared statement or a trigger, and checked against the current
  * grants at each use. Triggers store it, so the encoding is permanent.
  *
- * Inside a view, trigger or routine, the innermost definer that has an account must have the
+ * Inside a view, trigger or routine, the innermost definer that is known must have the
  * privileges. If there is none, the caller must.
  *
  * Threads: pure.
@@ -33,7 +33,7 @@ struct permission {
 };
 
 /* Finds an account's effective privileges on a table, or with an empty name on the database. An
- * empty account is the caller. false: there is no such account. */
+ * empty account is the caller. false: the account is unknown. */
 typedef bool permission_lookup(void *ctx, struct slice account, struct slice database,
 			       struct slice table, uint32_t *ret_privileges);
 

@@ -152,8 +152,23 @@ admin 'DROP USER own'
 for statement in 'SELECT * FROM who' 'CALL p()' 'INSERT INTO t(id) VALUES(4)'; do
 	like "$(as ann "$statement")" 'ERROR (1142|1356)' "without its definer, this needs more: $statement"
 done
+like "$(as ann 'SELECT * FROM who')" 'the definer own has no account' 'and the error says why'
 admin 'GRANT SELECT ON shop.secret TO ann'
 is "$(as ann 'SELECT * FROM who; CALL p(); INSERT INTO t(id) VALUES(4)')" 'ann@% ann@%' "namely the caller's privileges"
+
+must config set mysql_compat=8.4
+admin 'DO 0'
+for statement in 'SELECT * FROM who' 'CALL p()' 'INSERT INTO t(id) VALUES(5)'; do
+	like "$(as boss "$statement")" 'ERROR (1142|1356|1449)' "with mysql_compat a dropped definer has none: $statement"
+done
+admin 'USE shop; CREATE TABLE inbox(n INT); CREATE TABLE audit(n INT); CREATE VIEW total AS SELECT SUM(n) FROM audit;
+	CREATE TRIGGER audited AFTER INSERT ON inbox FOR EACH ROW INSERT INTO audit VALUES(NEW.n);
+	CREATE PROCEDURE twice() UPDATE audit SET n = 2 * n; GRANT INSERT ON inbox TO ann; GRANT SELECT ON total TO ann'
+is "$(as ann 'INSERT INTO inbox VALUES(3); CALL twice(); SELECT * FROM total')" 6 'and the local root has all'
+like "$(web ann 'INSERT INTO inbox SELECT * FROM total')" success 'also over HTTP'
+must config set mysql_compat=no
+admin 'DO 0'
+like "$(as ann 'CALL twice()')" 'ERROR 1142' 'but only with that setting'
 
 is "$(node=4 my "$(for i in {1..20}; do
 	echo "GRANT SELECT ON fresh.t$i TO marker; SELECT count(*) FROM mysql.tables_priv WHERE Db = 'fresh';"

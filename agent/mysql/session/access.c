@@ -27,7 +27,8 @@ enum link_role access_role(const void *session)
 
 	if (!definer)
 		return s->role;
-	return users_role(users_of(s), definer, &role) ? role : 0;
+	users_definer(users_of(s), definer, &role);
+	return role;
 }
 
 uint32_t access_privileges(const void *session, const char *database)
@@ -91,4 +92,16 @@ bool access_has_account(void *session, const char *account)
 	struct conf_user with_key;
 
 	return users_stamp(users, account) || users_find(users, account, &with_key);
+}
+
+enum definer_state access_definer(const void *session, const char *account)
+{
+	enum link_role role;
+
+	return users_definer(users_of(session), account, &role);
+}
+
+bool access_definer_is_valid(void *session, const char *account)
+{
+	return access_definer(session, account) == DEFINER_VALID;
 }

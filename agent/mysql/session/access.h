@@ -9,7 +9,7 @@
 #ifndef DROVER_AGENT_MYSQL_SESSION_ACCESS_H
 #define DROVER_AGENT_MYSQL_SESSION_ACCESS_H
 
-#include "common/link.h"
+#include "agent/request/base/local_api.h"
 #include "common/proto/permission.h"
 
 /* The account whose privileges apply now, and its role. */
@@ -24,5 +24,7 @@ const char *access_database(void *session, size_t i);
 /* Appends its options, as in CREATE NAMESPACE. */
 void access_options(void *session, const char *database, struct buf *b);
 bool access_has_account(void *session, const char *account);
+enum definer_state access_definer(const void *session, const char *account);
+bool access_definer_is_valid(void *session, const char *account);
 
 #endif

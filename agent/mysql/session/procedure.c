@@ -376,8 +376,16 @@ static void enter(struct mysql_session *s, const struct ast *x, const struct def
 {
 	struct run *run = &s->run;
 	const struct mysql_prepared *prepared = run->prepared;
-	struct suspended *caller = malloc(sizeof *caller);
+	const char *definer = attributes_runs_as(&d->attributes);
+	enum definer_state state = definer ? access_definer(s, definer) : DEFINER_UNKNOWN;
 
+	if (state == DEFINER_DROPPED) {
+		query_refuse(s, 1449, "HY000",
+			     "The routine's definer was dropped; create the account or the routine "
+			     "again");
+		return;
+	}
+	struct suspended *caller = malloc(sizeof *caller);
 	if (!caller || (!s->procedure && !(s->procedure = procedure_new(s)))) {
 		free(caller);
 		query_refuse(s, 1037, "HY001", "Out of memory for routines");
@@ -416,8 +424,7 @@ static void enter(struct mysql_session *s, const struct ast *x, const struct def
 					   .answers_n = run->answers_n};
 		memcpy(caller->answers, run->answers, sizeof caller->answers);
 		memcpy(caller->database, s->database, sizeof caller->database);
-		const char *definer = attributes_runs_as(&d->attributes);
-		if (definer && access_has_account(s, definer))
+		if (state == DEFINER_VALID)
 			snprintf(caller->definer, sizeof caller->definer, "%s", definer);
 		p->top = caller;
 		run->results = (struct results){0};

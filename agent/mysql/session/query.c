@@ -105,7 +105,7 @@ int query_translate(struct mysql_session *s, struct err *e)
 		.privileges = access_lookup,
 		.grants = access_grants,
 		.options = access_options,
-		.has_account = access_has_account,
+		.has_account = access_definer_is_valid,
 		.ctx = s,
 	};
 	struct run *run = &s->run;

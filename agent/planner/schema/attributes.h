@@ -7,7 +7,7 @@
  *     even if its text says SQL SECURITY DEFINER.
  *   - Only an admin can store another definer than their own account: ddl/definer.h checks MySQL's
  *     statements, and other users cannot write the mark in SQLite's dialect.
- *   - The definer need not have an account. Then the object runs with its caller's privileges.
+ *   - The definer need not have an account. users_definer() says whose privileges apply then.
  *
  * Threads: pure.
  */

@@ -45,6 +45,10 @@
 #define DROP "DELETE FROM users WHERE name = ?1 AND key IS NULL"
 #define DROP_PASSWORD "UPDATE users SET secret = NULL WHERE name = ?1"
 #define DROP_GRANTS "DELETE FROM grants WHERE user = ?1"
+#define NOTE_DROPPED "REPLACE INTO secrets(name, value) VALUES('dropped:' || ?1, '')"
+#define FORGET_DROPPED                                                                             \
+	"DELETE FROM secrets WHERE name IN (SELECT name FROM secrets WHERE name GLOB 'dropped:*' " \
+	"ORDER BY rowid DESC LIMIT -1 OFFSET 4096)"
 #define TOKEN_KEY "INSERT OR IGNORE INTO secrets(name, value) VALUES('tokens', ?1)"
 
 static bool is_admin(const struct job *job)
@@ -96,6 +100,10 @@ static int write_change(struct job *job, const uint8_t *secret, struct err *e)
 		job_add(job, DROP, v);
 		job_add(job, DROP_PASSWORD, v);
 		job_add(job, DROP_GRANTS, v);
+		if (features_on(job->service->features, FEATURE_APPLICATIONS)) {
+			job_add(job, NOTE_DROPPED, v);
+			job_add(job, FORGET_DROPPED, v);
+		}
 	} else if (c->has_password) {
 		job_add(job, c->verb == COMMAND_CREATE_USER ? CREATE : SET_PASSWORD, v);
 		randombytes_buf(token_key, sizeof token_key);
