@@ -64,6 +64,7 @@ struct emit {
 	bool alone;	  /* a single-row INSERT, which rejects NULLs even if lax */
 	bool by_row;	  /* … or rejected per matched row, so no rows means no error */
 	bool warns;	  /* its functions may raise warnings: my_warned() */
+	bool unrevised;	  /* in a generated column or check from before feature level 4 */
 	enum plain plain;
 	/* In a trigger: the columns of NEW and OLD may be named. */
 	const struct my_table *row;
@@ -110,6 +111,13 @@ static inline bool emit_has_mode(const struct emit *m, enum my_mode mode)
 static inline bool emit_is_legacy(const struct emit *m)
 {
 	return !m->c->session->format_2 || m->plain;
+}
+
+/* May results be corrected that release 0.3.0 got wrong? Its SQL functions never change, because
+ * every node repeats an ALTER TABLE with them. A correction therefore writes other SQL. */
+static inline bool emit_is_revised(const struct emit *m)
+{
+	return m->c->session->applications && !m->unrevised && !emit_is_legacy(m);
 }
 
 /* Is the client a dump tool? They read definitions with character_set_results = binary. */

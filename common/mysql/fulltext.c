@@ -203,18 +203,19 @@ static bool phrase_begins(struct slice text, struct slice phrase, bool folds)
 	return true;
 }
 
-bool fulltext_has_phrase(const struct fulltext_row *row, struct slice phrase, bool folds)
+bool fulltext_has_phrase(const struct fulltext_row *row, struct slice phrase, bool folds,
+			 bool whole)
 {
 	struct fulltext_word lead = {.folds = folds};
 
-	do { /* ignored words in front do not count */
+	do {
 		if (!fulltext_next_word(&phrase, &lead.text))
 			return false;
-	} while (fulltext_is_ignored(lead.text));
+	} while (!whole && fulltext_is_ignored(lead.text));
 	for (size_t i = 0; i < row->n && allowance_spend(row->texts[i].n); i++)
-		for (struct slice rest = row->texts[i], word;
-		     next_match(&rest, lead, false, &word);)
-			if (phrase_begins(rest, phrase, folds))
+		for (struct slice rest = row->texts[i], word; fulltext_next_word(&rest, &word);)
+			if (same(word, lead.text, false, folds) &&
+			    phrase_begins(rest, phrase, folds))
 				return true;
 	return false;
 }

@@ -31,7 +31,9 @@ bool fulltext_is_same(struct fulltext_word a, struct fulltext_word b);
 bool fulltext_has(const struct fulltext_row *row, struct fulltext_word w);
 /* Without memory, it ends the statement's allowance (common/allowance.h). */
 struct fulltext_count fulltext_count(const struct fulltext_row *row, struct fulltext_word w);
-bool fulltext_has_phrase(const struct fulltext_row *row, struct slice phrase, bool folds);
+/* Ignored words at its beginning count only with `whole`. */
+bool fulltext_has_phrase(const struct fulltext_row *row, struct slice phrase, bool folds,
+			 bool whole);
 /* Are all words of the phrase among `distance` consecutive ones? */
 bool fulltext_has_near(const struct fulltext_row *row, struct slice phrase, int64_t distance,
 		       bool folds);

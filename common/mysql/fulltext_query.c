@@ -1,5 +1,6 @@
 #include "common/mysql/fulltext_query.h"
 
+#include "common/allowance.h"
 #include "common/mysql/number.h"
 
 #include <ctype.h>
@@ -38,7 +39,7 @@ static void mention(struct fulltext_query *q, struct fulltext_term *t, struct sl
 	struct fulltext_word w = {text, prefix, q->folds};
 	uint16_t i = 0;
 
-	if (!prefix && fulltext_is_ignored(text))
+	if ((!prefix && fulltext_is_ignored(text)) || !allowance_spend(q->words_n * text.n))
 		return;
 	while (i < q->words_n && !fulltext_is_same(q->words[i], w))
 		i++;
@@ -98,6 +99,7 @@ static void read_group(struct fulltext_query *q, char own_sign, struct slice *te
 		} else if (depth < FULLTEXT_DEPTH_MAX && slice_take(text, "(")) {
 			read_group(q, sign, text, depth + 1);
 		} else {
+			q->over_limit |= c == '(';
 			*text = slice_from(*text, 1);
 			if (is_among(c, SIGNS))
 				sign = (char)c;
@@ -112,16 +114,27 @@ static void read_group(struct fulltext_query *q, char own_sign, struct slice *te
 
 struct fulltext_query *fulltext_query_new(uint8_t mode, struct slice text)
 {
-	struct fulltext_query *q = malloc(sizeof *q);
+	bool too_long = text.n > FULLTEXT_BYTES_MAX;
 
+	text.n = too_long ? 0 : text.n;
+	size_t terms = text.n + 1, words = text.n / 2 + 1;
+	struct fulltext_query *q =
+		calloc(1, sizeof *q + terms * sizeof *q->terms + sizeof *q->totals + text.n +
+				  words * (sizeof(uint64_t) + sizeof *q->words +
+					   2 * sizeof(uint16_t) + sizeof(bool)));
 	if (!q)
 		return NULL;
+	q->totals = (struct fulltext_totals *)(q->terms + terms);
+	q->words = (struct fulltext_word *)(q->totals->words + words);
+	q->mentions = (uint16_t *)(q->words + words);
+	q->matched = q->mentions + words;
+	q->counted = (bool *)(q->matched + words);
+	if (text.n)
+		text.p = memcpy(q->counted + words, text.p, text.n);
+
 	q->mode = (enum fulltext_mode)tolower(mode);
 	q->folds = islower(mode);
-	q->words_n = q->mentions_n = q->terms_n = 0;
-	text.n = text.n < sizeof q->text ? text.n : sizeof q->text;
-	if (text.n)
-		text.p = memcpy(q->text, text.p, text.n);
+	q->over_limit = too_long;
 	read_group(q, 0, &text, 0);
 	return q;
 }
@@ -146,5 +159,5 @@ bool fulltext_query_keys(const struct fulltext_query *q, struct fulltext_search 
 	for (t = q->terms + 1; t < end && !ret->all; t += t->sign == '-' ? t->size : 1)
 		if (t->sign != '-' && t->from < t->to && !add_key(q, t->from, ret))
 			return false;
-	return true;
+	return !q->over_limit;
 }

@@ -1,22 +1,20 @@
 /* The search of MATCH ... AGAINST, and a row's relevance for it.
  *
  * Boolean mode: +must -must_not word* "words in a row" "words nearby" @5 (a group) ~less >more
- * <less. Any text is a valid search: misplaced operators are ignored, and so is what follows
- * FULLTEXT_BYTES_MAX bytes or nests deeper than FULLTEXT_DEPTH_MAX.
+ * <less. Misplaced operators are ignored.
  *
  * In InnoDB, each word that a row matches adds times * log10(rows / rows with the word)^2. The
  * operators > < ~ add or subtract 1, but at most 1 together, so a match can have a negative
  * relevance. MyISAM's boolean mode counts the matching terms, and needs no figures of the table.
  *
- * Pure. */
+ * Threads: one at a time for each query. */
 #ifndef DROVER_COMMON_MYSQL_FULLTEXT_QUERY_H
 #define DROVER_COMMON_MYSQL_FULLTEXT_QUERY_H
 
 #include "common/mysql/fulltext.h"
 
-#define FULLTEXT_BYTES_MAX 1024
-#define FULLTEXT_WORDS_MAX (FULLTEXT_BYTES_MAX / 2)
-#define FULLTEXT_DEPTH_MAX 8
+#define FULLTEXT_BYTES_MAX 65000 /* so that 16 bits can count the terms */
+#define FULLTEXT_DEPTH_MAX 32
 #define FULLTEXT_KEYS_MAX 64
 
 /* As SQL functions are given it. With a capital letter, case and accents matter. */
@@ -32,24 +30,25 @@ struct fulltext_term {
 	int64_t distance; /* 0: the words of the phrase follow one another */
 };
 
-struct fulltext_query {
-	enum fulltext_mode mode;
-	bool folds;
-	uint16_t words_n, mentions_n, terms_n;
-	struct fulltext_word words[FULLTEXT_WORDS_MAX];	    /* all different, and none ignored */
-	uint16_t mentions[FULLTEXT_WORDS_MAX];		    /* indexes of `words` */
-	struct fulltext_term terms[FULLTEXT_BYTES_MAX + 1]; /* the first is the whole search */
-	uint8_t text[FULLTEXT_BYTES_MAX];
-};
-
 /* Figures of a whole table. */
 struct fulltext_totals {
 	uint64_t rows;
-	uint64_t words[FULLTEXT_WORDS_MAX]; /* for each of the query's, the sum of
-					       fulltext_count.words */
+	uint64_t words[]; /* for each of the query's, the sum of fulltext_count.words */
 };
 
-/* The bytes at the beginning of the totals that this query uses. */
+struct fulltext_query {
+	enum fulltext_mode mode;
+	bool folds;
+	bool over_limit; /* too long or too deeply nested: the caller must reject it */
+	uint16_t words_n, mentions_n, terms_n;
+	struct fulltext_totals *totals; /* zeros, for the caller to fill */
+	struct fulltext_word *words;	/* all different, and none ignored */
+	uint16_t *mentions;		/* indexes of `words` */
+	uint16_t *matched; /* as many, and a flag for each word: scratch space for the relevance */
+	bool *counted;
+	struct fulltext_term terms[]; /* the first is the whole search */
+};
+
 static inline size_t fulltext_totals_size(const struct fulltext_query *q)
 {
 	return (1 + (size_t)q->words_n) * sizeof(uint64_t);

@@ -22,7 +22,8 @@ static bool has_term(const struct scoring *s, const struct fulltext_term *t)
 	if (!t->phrase.n)
 		return fulltext_has(s->row, s->q->words[s->q->mentions[t->from]]);
 	return t->distance ? fulltext_has_near(s->row, t->phrase, t->distance, s->q->folds)
-			   : fulltext_has_phrase(s->row, t->phrase, s->q->folds);
+			   : fulltext_has_phrase(s->row, t->phrase, s->q->folds,
+						 s->q->mode == FULLTEXT_MYISAM);
 }
 
 /* --- MyISAM --- */
@@ -121,8 +122,7 @@ static double rarity(const struct fulltext_query *q, const struct fulltext_total
 double fulltext_query_relevance(const struct fulltext_query *q, const struct fulltext_row *row,
 				const struct fulltext_totals *totals)
 {
-	uint16_t matched[FULLTEXT_WORDS_MAX];
-	struct scoring s = {q, row, matched, 0};
+	struct scoring s = {q, row, q->matched, 0};
 
 	if (q->mode == FULLTEXT_MYISAM)
 		return fmaxf(myisam_weight(&s, q->terms), 0);
@@ -131,8 +131,8 @@ double fulltext_query_relevance(const struct fulltext_query *q, const struct ful
 	if (!totals)
 		return s.matched_n;
 
-	bool counted[FULLTEXT_WORDS_MAX] = {0};
-	for (const uint16_t *word = matched; word < matched + s.matched_n; word++) {
+	bool *counted = memset(q->counted, 0, q->words_n * sizeof *q->counted);
+	for (const uint16_t *word = s.matched; word < s.matched + s.matched_n; word++) {
 		if (counted[*word])
 			continue;
 		double weight = rarity(q, totals, *word);

@@ -16,6 +16,7 @@
 #define MARK_FORMAT_2 "format=2 "     /* begins a table's note */
 #define MARK_ADDED "#added="	      /* may follow: a line that the parser takes for a comment */
 #define MARK_TAILORED "\n#tailored\n" /* may follow these: its columns have COLLATION_TAILORED */
+#define MARK_REVISED "\n#revised\n"   /* may follow these: my_table.revised */
 #define MARK_SETTINGS "*/ /*my2 "
 /* May begin a view's query in its note (agent/planner/ddl/view_text.h). */
 #define MARK_VIEW_SETTINGS "/*modes %u collation %hu*/"

@@ -40,12 +40,29 @@ int moment_micro_of_number(double number);
 /* Whichever it is: a text with a colon before any date is a time. */
 bool moment_read_any(struct slice text, struct moment *ret);
 
+/* The readers above keep the results of release 0.3.0, on which logged statements and stored values
+ * depend. Stored SQL has these numbers. */
+enum moment_rule {
+	/* A part has any number of digits, any sign can precede the hour, and an invalid date with
+	 * a time is not a time either. */
+	MOMENT_REVISED = 1,
+	MOMENT_ROUNDS = 2,  /* by the seventh digit of the fraction */
+	MOMENT_TIME = 4,    /* as moment_read_time, but a date before the time is kept */
+	MOMENT_BOUND = 8,   /* as moment_read_bound */
+	MOMENT_NUMBER = 16, /* the string is a number without an exponent */
+};
+bool moment_read_by(struct slice text, unsigned rules, struct moment *ret);
+/* Would the readers above give another result? */
+bool moment_is_misread(struct slice text, unsigned rules);
+
 /* "2024-01-05 10:11:12.5" into MOMENT_TEXT_MAX bytes; the fraction has `digits` digits, or none if
  * that is 0. Returns the length. */
 size_t moment_text(const struct moment *m, char *ret_text);
 /* Makes it what a column would hold: 'd' a date, 's' a date and time, 't' a time, with `digits` of
  * the second; but nothing is lost: a date with a time keeps that, and so does the fraction. */
 void moment_fit(struct moment *m, char form, int digits);
+/* Leaves the time. Days without a year and month become hours. */
+void moment_drop_date(struct moment *m);
 /* Rounds the fraction to so many digits. What would pass the last date or time is cut instead. */
 void moment_round(struct moment *m, int digits);
 /* Orders two times as moment_text writes them: their bytes do not, below 0 and from 100 hours on.

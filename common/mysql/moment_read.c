@@ -1,6 +1,7 @@
 /* Reads dates and times from texts and numbers: moment.h. */
 #include "common/gregorian.h"
 #include "common/mysql/moment.h"
+#include "common/mysql/number.h"
 
 #include <ctype.h>
 #include <math.h>
@@ -8,6 +9,8 @@
 
 struct reader {
 	const uint8_t *p, *end;
+	unsigned rules;
+	bool rounds_up; /* the fraction needs one more microsecond */
 };
 
 static bool at_digit(const struct reader *r)
@@ -42,7 +45,12 @@ static int take(struct reader *r, int most, int *ret_n)
 	return v;
 }
 
-/* ".125": the digits beyond the sixth are dropped. */
+/* A part between separators, which usually has so many digits. */
+static int take_part(struct reader *r, int digits)
+{
+	return take(r, r->rules & MOMENT_REVISED ? 9 : digits, NULL);
+}
+
 static void take_fraction(struct reader *r, struct moment *m)
 {
 	if (r->p == r->end || *r->p != '.')
@@ -51,6 +59,22 @@ static void take_fraction(struct reader *r, struct moment *m)
 	m->micro = take(r, 6, &m->digits);
 	for (int i = m->digits; i < 6; i++)
 		m->micro *= 10;
+	r->rounds_up = r->rules & MOMENT_ROUNDS && at_digit(r) && *r->p >= '5';
+}
+
+/* Rounds a valid value. No second is added to the last date, or to one that does not exist. */
+static bool finish(const struct reader *r, struct moment m, struct moment *ret)
+{
+	if (r->rounds_up && m.micro < MOMENT_SECOND_US - 1) {
+		m.micro++;
+	} else if (r->rounds_up && (!m.date || (m.month && m.day &&
+						m.day <= gregorian_month_days(m.year, m.month)))) {
+		moment_round(&m, 5);
+		m.micro = m.micro ? MOMENT_SECOND_US - 1 : 0;
+		m.digits = 6;
+	}
+	*ret = m;
+	return true;
 }
 
 static int full_year(int two_digits)
@@ -71,8 +95,6 @@ static bool read_compact(struct reader *r, size_t digits, struct moment *m)
 	int n, year_digits = digits == 8 || digits >= 14 ? 4 : 2;
 
 	m->year = take(r, year_digits, NULL);
-	if (year_digits == 2)
-		m->year = full_year(m->year);
 	m->month = take(r, 2, &n);
 	m->day = take(r, 2, &n);
 	if (n == 0)
@@ -85,6 +107,11 @@ static bool read_compact(struct reader *r, size_t digits, struct moment *m)
 	m->second = take(r, 2, &n);
 	if (n > 0)
 		take_fraction(r, m);
+	if (year_digits == 2 && (moment_number(m) || !(r->rules & MOMENT_REVISED)))
+		m->year = full_year(m->year);
+	skip_blanks(r);
+	if (r->rules & MOMENT_REVISED && !m->time && at_digit(r))
+		return false; /* the time would be lost */
 	return is_sound(m);
 }
 
@@ -104,18 +131,19 @@ static void read_clock(struct reader *r, struct moment *m)
 
 	m->time = true;
 	for (int i = 0; i < 3; i++) {
-		*parts[i] = take(r, 2, NULL);
+		*parts[i] = take_part(r, 2);
 		if (i < 2 && !(r->p < r->end && ispunct(*r->p) && skip_separator(r)))
 			return;
 	}
 	take_fraction(r, m);
 }
 
-static bool read_local(struct slice text, bool any_day, struct moment *ret)
+static bool read_local(struct slice text, unsigned rules, struct moment *ret)
 {
-	struct reader r = {text.p, text.n ? text.p + text.n : text.p};
+	struct reader r = {text.p, text.n ? text.p + text.n : text.p, rules, false};
 	struct moment m = {.date = true};
-	int year_digits, n;
+	bool revised = rules & MOMENT_REVISED;
+	int year_digits;
 
 	skip_blanks(&r);
 	size_t digits = digits_ahead(&r);
@@ -125,34 +153,31 @@ static bool read_local(struct slice text, bool any_day, struct moment *ret)
 	if (digits > 4) {
 		bool whole = after == r.end || *after == '.' || (*after | 0x20) == 't' ||
 			     isspace(*after);
-		if (!whole || !read_compact(&r, digits, &m))
-			return false;
-		*ret = m;
-		return true;
+		return whole && read_compact(&r, digits, &m) && finish(&r, m, ret);
 	}
 	m.year = take(&r, 4, &year_digits);
 	if (year_digits == 2)
 		m.year = full_year(m.year);
 	if (!skip_separator(&r))
 		return false;
-	m.month = take(&r, 2, NULL);
+	m.month = take_part(&r, 2);
 	if (!skip_separator(&r))
 		return false;
-	m.day = take(&r, 4, &n); /* of 02/01/2020 it is not the 20th */
-	if (m.year == 2000 && year_digits == 2 && m.month == 0 && m.day == 0)
-		m.year = 0;
+	m.day = take_part(&r, 4); /* of 02/01/2020 it is not the 20th */
 	const uint8_t *end_of_date = r.p;
 	skip_blanks(&r);
 	if (r.p == end_of_date && r.p < r.end && (*r.p | 0x20) == 't')
 		r.p++;
+	else if (revised)
+		skip_separator(&r);
 	if (r.p > end_of_date && at_digit(&r))
 		read_clock(&r, &m);
+	if (m.year == 2000 && year_digits == 2 && !m.month && !m.day &&
+	    !(revised && (m.hour || m.minute || m.second)))
+		m.year = 0;
 	struct moment checked = m;
-	checked.day = any_day && m.day <= 31 ? 1 : m.day;
-	if (!is_sound(&checked))
-		return false;
-	*ret = m;
-	return true;
+	checked.day = rules & MOMENT_BOUND && m.day <= 31 ? 1 : m.day;
+	return is_sound(&checked) && finish(&r, m, ret);
 }
 
 #define OFFSET_N 6 /* +02:00 */
@@ -168,18 +193,19 @@ struct slice moment_without_offset(struct slice text)
 	return slice_of(text.p, text.n - (has ? OFFSET_N : 0));
 }
 
-static bool read_date(struct slice text, bool any_day, struct moment *ret)
+static bool read_date(struct slice text, unsigned rules, struct moment *ret)
 {
 	struct slice local = moment_without_offset(text);
 	struct moment m;
 
 	if (local.n == text.n)
-		return read_local(text, any_day, ret);
-	struct reader r = {local.p + local.n + 1, text.p + text.n};
+		return read_local(text, rules, ret);
+	struct reader r = {.p = local.p + local.n + 1, .end = text.p + text.n};
 	int hours = take(&r, 2, NULL);
 	r.p++;
 	int minutes = take(&r, 2, NULL), east = hours * 60 + minutes;
-	if (minutes > 59 || east > 14 * 60 || !read_local(local, false, &m) || moment_days(&m) < 0)
+	if (minutes > 59 || east > 14 * 60 || !read_local(local, rules & ~MOMENT_BOUND, &m) ||
+	    moment_days(&m) < 0)
 		return false;
 	east = local.p[local.n] == '-' ? -east : east;
 	*ret = moment_of_us(moment_us(&m) - east * 60 * MOMENT_SECOND_US);
@@ -189,12 +215,12 @@ static bool read_date(struct slice text, bool any_day, struct moment *ret)
 
 bool moment_read(struct slice text, struct moment *ret)
 {
-	return read_date(text, false, ret);
+	return read_date(text, 0, ret);
 }
 
 bool moment_read_bound(struct slice text, struct moment *ret)
 {
-	return read_date(text, true, ret);
+	return read_date(text, MOMENT_BOUND, ret);
 }
 
 bool moment_of_number(int64_t number, struct moment *ret)
@@ -255,18 +281,34 @@ static bool at_colon(const struct reader *r)
 	return r->end - r->p > 1 && *r->p == ':' && isdigit(r->p[1]);
 }
 
-bool moment_read_time(struct slice text, struct moment *ret)
+/* Does it begin like "2024-02-30 10"? */
+static bool at_date_and_time(struct reader r)
 {
-	struct reader r = {text.p, text.n ? text.p + text.n : text.p};
+	for (int i = 0; i < 2; i++) {
+		take_long(&r);
+		if (at_colon(&r) || !skip_separator(&r))
+			return false;
+	}
+	take_long(&r);
+	return r.end - r.p > 1 && (*r.p == ' ' || *r.p == 'T') && isdigit(r.p[1]);
+}
+
+static bool read_time(struct slice text, unsigned rules, struct moment *ret)
+{
+	struct reader r = {text.p, text.n ? text.p + text.n : text.p, rules, false};
 	struct moment m = {.date = false}, full;
 
 	skip_blanks(&r);
-	if (r.end - r.p >= 12 && moment_read(slice_of(r.p, (size_t)(r.end - r.p)), &full) &&
-	    full.time) {
-		full.date = false;
-		full.hour += full.year || full.month ? 0 : 24 * full.day;
-		*ret = full;
-		return true;
+	if (r.end - r.p >= 12) {
+		bool dated = at_date_and_time(r), revised = rules & MOMENT_REVISED;
+		/* The revised rules would find a date and an hour in 10:11:12.000013. */
+		unsigned of_date = dated || digits_ahead(&r) > 4 ? rules : rules & ~MOMENT_REVISED;
+		if (read_date(slice_of(r.p, (size_t)(r.end - r.p)), of_date, &full) && full.time) {
+			*ret = full;
+			return true;
+		}
+		if (dated && revised)
+			return false;
 	}
 	m.negative = r.p < r.end && *r.p == '-';
 	r.p += m.negative;
@@ -281,7 +323,7 @@ bool moment_read_time(struct slice text, struct moment *ret)
 		m.minute = (int)(first / 100 % 100);
 		m.second = (int)(first % 100);
 		take_fraction(&r, &m);
-		return finish_time(&m, hours, ret);
+		return finish_time(&m, hours, &m) && finish(&r, m, ret);
 	}
 	if (days)
 		hours = first * 24 + take_long(&r);
@@ -294,7 +336,21 @@ bool moment_read_time(struct slice text, struct moment *ret)
 		}
 	}
 	take_fraction(&r, &m);
-	return finish_time(&m, hours, ret);
+	return finish_time(&m, hours, &m) && finish(&r, m, ret);
+}
+
+void moment_drop_date(struct moment *m)
+{
+	m->hour += !m->date || m->year || m->month ? 0 : 24 * m->day;
+	m->date = false;
+}
+
+bool moment_read_time(struct slice text, struct moment *ret)
+{
+	if (!read_time(text, 0, ret))
+		return false;
+	moment_drop_date(ret);
+	return true;
 }
 
 bool moment_time_of_number(int64_t number, struct moment *ret)
@@ -314,6 +370,45 @@ bool moment_time_of_number(int64_t number, struct moment *ret)
 	m.minute = (int)(size / 100 % 100);
 	m.second = (int)(size % 100);
 	return finish_time(&m, size / 10000, ret);
+}
+
+static bool read_number(struct slice text, unsigned rules, struct moment *ret)
+{
+	bool negative = slice_take(&text, "-");
+	struct reader r = {text.p, text.p + text.n, rules, false};
+	int64_t whole = number_read_int(text);
+	bool time = rules & MOMENT_TIME && whole < 10000000000;
+	struct moment m;
+
+	if (time ? !moment_time_of_number(whole < 8390000 ? whole : 8390000, &m)
+		 : negative || !moment_of_number(whole, &m))
+		return false;
+	m.negative = negative;
+	r.p += digits_ahead(&r);
+	if (m.time)
+		take_fraction(&r, &m);
+	return finish(&r, m, ret);
+}
+
+bool moment_read_by(struct slice text, unsigned rules, struct moment *ret)
+{
+	if (!(rules & MOMENT_NUMBER ? read_number
+	      : rules & MOMENT_TIME ? read_time
+				    : read_date)(text, rules, ret))
+		return false;
+	if (rules & MOMENT_REVISED && ret->hour == MOMENT_HOURS_MAX && ret->minute == 59 &&
+	    ret->second == 59)
+		ret->micro = 0;
+	return true;
+}
+
+bool moment_is_misread(struct slice text, unsigned rules)
+{
+	struct moment a, b;
+	bool valid = moment_read_by(text, rules, &a);
+
+	return valid != moment_read_by(text, rules & MOMENT_TIME, &b) ||
+	       (valid && (moment_number(&a) != moment_number(&b) || a.micro != b.micro));
 }
 
 int moment_micro_of_number(double number)

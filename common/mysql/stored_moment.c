@@ -36,16 +36,31 @@ static int micro_of(struct value in, double v)
 	return moment_micro_of_number(plain ? number_of_text(fraction) : v);
 }
 
+static unsigned rules_of(const struct my_type *t)
+{
+	return t->revised ? MOMENT_REVISED | (t->legacy ? 0 : MOMENT_ROUNDS) : 0;
+}
+
+/* Corrects the fraction of a number, which micro_of rounds without a carry. */
+static void revise_number(struct value in, unsigned rules, struct moment *m)
+{
+	char space[STORED_SHOWN_MAX];
+	struct slice digits = stored_shown(in, space);
+
+	if (rules & MOMENT_REVISED && !slice_has(digits, "e") && !slice_has(digits, "E"))
+		moment_read_by(digits, rules | MOMENT_NUMBER, m);
+}
+
 /* A legacy column rejects an offset, as nodes of release 0.2.0 do in ALTER TABLE. */
-static bool read_date(struct value in, bool number, bool legacy, const char *kind,
+static bool read_date(struct value in, bool number, const struct my_type *t, const char *kind,
 		      struct moment *ret, struct stored_fault *f)
 {
 	if (in.type == VALUE_TEXT && !number) {
 		struct slice local = moment_without_offset(in.s);
-		if (!moment_read(legacy ? local : in.s, ret))
+		if (!moment_read_by(t->legacy ? local : in.s, rules_of(t), ret))
 			return false;
 		/* What was read is kept, in case the value is stored anyway. */
-		if (!is_clean(legacy ? in.s : local))
+		if (!is_clean(t->legacy ? in.s : local))
 			stored_wrong(f, 1292, kind);
 		return true;
 	}
@@ -53,12 +68,13 @@ static bool read_date(struct value in, bool number, bool legacy, const char *kin
 		   : in.type == VALUE_REAL ? in.r
 					   : number_of_text(in.s);
 	int64_t whole = in.type == VALUE_INT ? in.i : (int64_t)(v >= 0 && v < 1e15 ? v : -1);
-	if (!legacy && in.type == VALUE_TEXT && whole > 0 && number_read_int(in.s) == whole - 1)
+	if (!t->legacy && in.type == VALUE_TEXT && whole > 0 && number_read_int(in.s) == whole - 1)
 		whole--; /* the double has rounded the fraction up */
 	if (!moment_of_number(whole, ret))
 		return false;
 	if (in.type != VALUE_INT && ret->time)
 		ret->micro = micro_of(in, v);
+	revise_number(in, rules_of(t), ret);
 	return true;
 }
 
@@ -77,14 +93,15 @@ static bool was_cut(struct slice text, const struct moment *m)
 	       !memmem(text.p, text.n, "838", 3);
 }
 
-static bool read_time(struct value in, bool number, bool legacy, struct moment *ret,
+static bool read_time(struct value in, bool number, const struct my_type *t, struct moment *ret,
 		      struct stored_fault *f)
 {
 	if (in.type == VALUE_TEXT && !number) {
-		if (!moment_read_time(in.s, ret))
+		if (!moment_read_by(in.s, rules_of(t) | MOMENT_TIME, ret))
 			return false;
-		if (!is_clean(in.s) || is_date(in.s))
+		if (!is_clean(in.s) || (is_date(in.s) && !(t->revised && ret->date)))
 			stored_wrong(f, 1292, "time");
+		moment_drop_date(ret);
 		if (was_cut(in.s, ret)) {
 			stored_wrong(f, 1292, "time");
 			f->beyond = true;
@@ -94,7 +111,7 @@ static bool read_time(struct value in, bool number, bool legacy, struct moment *
 	double v = in.type == VALUE_INT	   ? (double)in.i
 		   : in.type == VALUE_REAL ? in.r
 					   : number_of_text(in.s);
-	if (!legacy && fabs(v) >= 8385960 && v < 1e10) /* too long, and no date with a time */
+	if (!t->legacy && fabs(v) >= 8385960 && v < 1e10) /* too long, and no date with a time */
 		v = copysign(8390000, v);
 	if (!moment_time_of_number((int64_t)fmax(-1e15, fmin(v, 1e15)), ret))
 		return false;
@@ -104,6 +121,7 @@ static bool read_time(struct value in, bool number, bool legacy, struct moment *
 	} else if (in.type != VALUE_INT) {
 		ret->micro = micro_of(in, v);
 		ret->negative = v < 0;
+		revise_number(in, rules_of(t) | MOMENT_TIME, ret);
 	}
 	return true;
 }
@@ -171,8 +189,8 @@ struct value stored_moment(const struct my_type *type, struct value in, bool num
 
 	if (in.type == VALUE_BLOB)
 		in.type = VALUE_TEXT;
-	if (!(time ? read_time(in, number, type->legacy, &m, f)
-		   : read_date(in, number, type->legacy, kind, &m, f))) {
+	if (!(time ? read_time(in, number, type, &m, f)
+		   : read_date(in, number, type, kind, &m, f))) {
 		stored_wrong(f, 1292, kind);
 		m = (struct moment){0};
 	}

@@ -98,7 +98,7 @@ static struct value whole_value(struct whole w, struct buf *room)
 	return value_blob(buf_slice(room));
 }
 
-static struct value whole(const struct my_type *t, struct value in, struct buf *room,
+static struct value whole(const struct my_type *t, struct value in, bool number, struct buf *room,
 			  struct stored_fault *f)
 {
 	static const uint8_t bits[] = {[MY_TINYINT] = 8,
@@ -109,6 +109,8 @@ static struct value whole(const struct my_type *t, struct value in, struct buf *
 	struct whole w = whole_of(in, "integer", f);
 	uint64_t most = UINT64_MAX >> (64 - bits[t->base] + !t->is_unsigned);
 
+	if (t->revised && in.type == VALUE_TEXT && !number && !w.size)
+		w.negative = false; /* '-0.1' */
 	if (w.negative)
 		most = t->is_unsigned ? 0 : most + 1;
 	if (w.size > most || (w.negative && t->is_unsigned)) {
@@ -303,6 +305,6 @@ struct value stored_number(const struct my_type *type, struct value in, bool num
 	case MY_DOUBLE:
 		return real(type, in, f);
 	default:
-		return whole(type, in, room, f);
+		return whole(type, in, number, room, f);
 	}
 }

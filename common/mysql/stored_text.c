@@ -8,7 +8,9 @@
 #include "common/utf8.h"
 
 #include <inttypes.h>
+#include <math.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define JSON_BYTES_MAX (256 << 20)
@@ -23,14 +25,37 @@ struct slice stored_shown(struct value in, char *ret_room)
 	return in.s;
 }
 
+/* A double with as many digits as fit into `width` characters. Returns the length, which is larger
+ * if not even one does. */
+static size_t shorten(double v, size_t width, char *ret_text)
+{
+	size_t n = number_text(v, ret_text);
+
+	for (int digits = 15; digits >= 0 && n > width; digits--) {
+		char rounded[STORED_SHOWN_MAX];
+		snprintf(rounded, sizeof rounded, "%.*e", digits, v);
+		double nearest = strtod(rounded, NULL);
+		if (isfinite(nearest) && (n = number_text(nearest, ret_text)) <= width)
+			break;
+		const char *exponent = strchr(rounded, 'e'), *end = exponent;
+		while (end[-1] == '0' || end[-1] == '.')
+			end--;
+		n = (size_t)snprintf(ret_text, STORED_SHOWN_MAX, "%.*se%d", (int)(end - rounded),
+				     rounded, atoi(exponent + 1));
+	}
+	return n > width ? number_text(v, ret_text) : n;
+}
+
 /* In the room, if the value was a number. */
-static struct slice text_of(struct value in, struct buf *room)
+static struct slice text_of(const struct my_type *t, struct value in, struct buf *room)
 {
 	char number[STORED_SHOWN_MAX];
 
 	if (in.type == VALUE_TEXT || in.type == VALUE_BLOB)
 		return in.s;
 	struct slice text = stored_shown(in, number);
+	if (in.type == VALUE_REAL && t->revised && t->length && text.n > t->length)
+		text.n = shorten(in.r, t->length, number);
 	buf_clear(room);
 	buf_append(room, text.p, text.n);
 	return buf_slice(room);
@@ -183,7 +208,7 @@ static struct slice document(const struct my_type *type, struct slice text, bool
 struct value stored_text(const struct my_type *type, struct value in, bool number, struct buf *room,
 			 struct stored_fault *f)
 {
-	struct slice text = text_of(in, room);
+	struct slice text = text_of(type, in, room);
 	enum stored_letters letters = stored_letters_of(type);
 	size_t good = taken(letters, text);
 
@@ -200,7 +225,7 @@ struct value stored_text(const struct my_type *type, struct value in, bool numbe
 struct value stored_bytes(const struct my_type *type, struct value in, struct buf *room,
 			  struct stored_fault *f)
 {
-	struct slice bytes = text_of(in, room);
+	struct slice bytes = text_of(type, in, room);
 	bool sized = type->base == MY_BINARY || type->base == MY_VARBINARY;
 	uint64_t most = sized ? type->length : bytes_max(type);
 

@@ -137,6 +137,8 @@ static bool options(struct reader *r, struct stored_column *c)
 			c->unwanted |= STORED_NO_ZERO_IN_DATE;
 		else if (slice_is(w, "exact"))
 			c->type.legacy = false;
+		else if (slice_is(w, "revised"))
+			c->type.revised = true;
 		else if (slice_is(w, "even"))
 			c->even = true;
 		else if (slice_is(w, "again"))
@@ -194,6 +196,7 @@ void stored_column_print(const struct stored_column *c, struct buf *b)
 		c->unwanted & STORED_NO_ZERO_DATE ? " nozero" : "",
 		c->unwanted & STORED_NO_ZERO_IN_DATE ? " nozeroin" : "",
 		c->type.legacy ? "" : " exact",
+		c->type.revised ? " revised" : "",
 		c->type.validated ? " validated" : "",
 	};
 

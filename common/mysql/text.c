@@ -99,6 +99,19 @@ static int64_t occurrences(struct slice text, struct slice what)
 	return n;
 }
 
+struct slice text_after(struct slice text, struct slice separator, int64_t count)
+{
+	if (separator.n == 0)
+		return slice_of(text.p, 0);
+	for (size_t end = text.n; end >= separator.n && allowance_spend(separator.n);) {
+		bool found = memcmp(text.p + end - separator.n, separator.p, separator.n) == 0;
+		if (found && ++count == 0)
+			return slice_from(text, end);
+		end -= found ? separator.n : 1;
+	}
+	return text;
+}
+
 struct slice text_before(struct slice text, struct slice separator, int64_t count)
 {
 	struct slice rest = text;

@@ -18,6 +18,8 @@ int64_t text_find(struct slice text, struct slice what, int64_t from, bool bytes
 /* SUBSTRING_INDEX: what stands before the count-th separator, or behind it, from the end, if the
  * count is negative. */
 struct slice text_before(struct slice text, struct slice separator, int64_t count);
+/* The same for a negative count, but of overlapping separators the last one counts. */
+struct slice text_after(struct slice text, struct slice separator, int64_t count);
 struct slice text_trim(struct slice text, struct slice what, bool left, bool right);
 
 void text_replace(struct slice text, struct slice what, struct slice with, struct buf *b);

@@ -189,7 +189,8 @@ static struct my_type common_number(struct my_type a, struct my_type b)
 		if (a.scale != MY_SCALE_NONE && b.scale != MY_SCALE_NONE && !a.open_scale &&
 		    !b.open_scale) {
 			r.scale = (uint8_t)most(a.scale, b.scale);
-			r.length = most(a.length, b.length);
+			r.length = most(a.length + r.scale - a.scale, b.length + r.scale - b.scale);
+			r.length = r.length < 255 ? r.length : 255;
 		}
 		return r;
 	}

@@ -57,7 +57,8 @@ struct my_type {
 	uint8_t scale;	    /* digits behind the point, or of the second */
 	uint16_t collation; /* of texts; else COLLATION_BINARY */
 	bool is_unsigned, zerofill;
-	bool legacy; /* stored and compared as in a table of format 1 */
+	bool legacy;  /* stored and compared as in a table of format 1 */
+	bool revised; /* for stored.h: with the corrected conversions of feature level 4 */
 	/* A DECIMAL from a SQLite table: its values are shown with at least `scale` digits after
 	 * the point, but may have more, and must not be rounded to it. */
 	bool open_scale;

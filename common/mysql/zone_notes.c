@@ -56,8 +56,8 @@ static unsigned inspect(struct slice sql, size_t at, struct buf *notes)
 {
 	struct token t = token_next(sql, &at), after = token_peek(sql, at);
 
-	if (slice_eq(t.text, slice_str("1")) && token_is_char(after, ')'))
-		return 0; /* the last argument of my_shift_tz */
+	if (t.text.n == 1 && *t.text.p >= '1' && *t.text.p <= '9' && token_is_char(after, ')'))
+		return 0; /* the last argument of my_shift_tz or my_in_zone */
 	if (t.kind != TOKEN_STRING || !(token_is_char(after, ',') || token_is_char(after, ')')))
 		return ZONE_COMPUTED;
 	struct slice name = slice_of(t.text.p + 1, t.text.n - 2);

@@ -26,6 +26,13 @@ is "$(/usr/bin/python3 "$ROOT/tests/e2e/clients/recorded.py" $((base + 3)) "$cas
 like "$(m scopes -e "DELIMITER //
 	CREATE PROCEDURE nocase(n INT) DELETE FROM pen WHERE id = n AND 'a' = 'A' COLLATE NOCASE//
 	CALL nocase(0)//")" 'ERROR 1273' "a statement in SQLite's dialect does not take a variable for a column"
+cases=$ROOT/tests/e2e/clients/conversions.txt
+is "$(/usr/bin/python3 "$ROOT/tests/e2e/clients/recorded.py" $((base + 3)) "$cases" conversions 2>&1 | diff "$cases" -)" '' \
+	'values are converted as in MySQL'
+for search in "REPEAT('pie ', 17000)" "CONCAT(REPEAT('(', 33), 'pie')"; do
+	like "$(m recorded -e "SELECT id FROM post WHERE MATCH (body) AGAINST ($search IN BOOLEAN MODE)")" \
+		'ERROR 1210.*shorten it' "a search for $search is rejected"
+done
 python_checks user_text.py
 python_checks compression.py
 like "$(m recorded -e "SELECT id FROM post WHERE MATCH (body) AGAINST ('pie' WITH QUERY EXPANSION)")" \

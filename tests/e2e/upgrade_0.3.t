@@ -65,6 +65,9 @@ is "$(my 1 "USE till; CREATE TABLE sales (id BIGINT AUTO_INCREMENT PRIMARY KEY, 
 	CREATE TABLE stock (id INT PRIMARY KEY, n INT); ALTER TABLE stock ALTER n SET (CONFLICTS = 'ADD');
 	INSERT INTO stock VALUES (1, 100)")" '' '0.3.0 creates tables for offline writes'
 is "$(my 1 "CREATE TABLE places (p POINT SRID 4326); INSERT INTO places VALUES ('here')")" '' 'and one with geometry'
+NANOS="'2024-01-01 00:00:00.123456789'"
+is "$(my 1 "CREATE TABLE ticks (s TEXT, t TEXT, us INT AS (MICROSECOND(s))); INSERT INTO ticks (s, t) VALUES ($NANOS, $NANOS)")" \
+	'' 'and one with nanoseconds'
 lead 1
 must stop 3 --yes
 rm -r "$C/node3/data"
@@ -86,6 +89,7 @@ lead 3
 like "$(my 3 'GRANT SELECT ON main.places TO amy')" 'drover upgrade n1' 'so does a privilege on a table'
 run_is 1 'mysql_compat cannot be set yet' d config set transactions.mysql_compat=8.4
 like "$err" 'drover upgrade n1' 'and the error says what to do'
+is "$(my 3 'ALTER TABLE ticks MODIFY t DATETIME(6); SELECT MICROSECOND(t) FROM ticks')" 123456 'all nodes still cut nanoseconds'
 still_serves 'a new leader' 1
 # A request for a user shard is forwarded, not redirected. The new client asks for the detail of errors,
 # which the old replica could not decode.
@@ -115,6 +119,8 @@ done
 lead 1
 holds 'the leader gets its lease' until_true 60 lease_is 1 held
 still_serves 'all new' 2
+is "$(my 2 "ALTER TABLE ticks MODIFY s VARCHAR(40); UPDATE ticks SET t = s; SELECT CONCAT(us, ' ', MICROSECOND(t)) FROM ticks")" \
+	'123456 123457' 'nanoseconds are rounded now, except in an earlier generated column'
 is "$(my 2 "ALTER TABLE places ADD n INT FIRST; UPDATE places SET q = '!'; SELECT CONCAT(p, q) FROM places")" \
 	'here!' 'earlier geometry columns keep their data and their rules'
 like "$(my 2 'ALTER TABLE places MODIFY p POINT')" 'ERROR 1416' 'MODIFY checks their values'

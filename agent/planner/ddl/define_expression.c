@@ -107,6 +107,7 @@ bool define_expression(struct emit *m, const struct my_table *t, struct slice te
 	buf_init(&sql, PLAN_SQL_BYTES_MAX);
 	inner.out = &sql;
 	inner.scope = &scope;
+	inner.unrevised = true;
 	inner.e = &ignored;
 	if (condition)
 		emit_truth(&inner, x);

@@ -282,6 +282,14 @@ static bool has_substitute(const struct my_table *t)
 	return false;
 }
 
+static bool has_expressions(const struct my_table *t)
+{
+	for (uint32_t i = 0; i < t->columns_n; i++)
+		if (t->columns[i].generated.p || t->columns[i].check.n)
+			return true;
+	return t->checks_n > 0;
+}
+
 void define_format(struct emit *m, struct my_table *t, const struct my_table *was, uint32_t **from,
 		   bool legacy)
 {
@@ -296,8 +304,11 @@ void define_format(struct emit *m, struct my_table *t, const struct my_table *wa
 		t->keys[i].for_foreign &=
 			m->c->session->applications && m->c->session->variables->defaults.compat;
 	unindexed_check(m, t, was);
+	t->revised = !legacy && m->c->session->applications &&
+		     (!was || was->revised || !has_expressions(was));
 	if (!legacy)
 		hidden_update(m, t, from);
+	t->revised &= has_expressions(t);
 	my_table_set_tailored(
 		t, !legacy && m->c->session->applications &&
 			   (!was || !has_substitute(was) || ast_option(m->statement, W_FORCE)));

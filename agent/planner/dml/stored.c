@@ -234,6 +234,7 @@ void stored_now(struct emit *m, const struct my_column *column)
 /* Legacy columns cut fractions of seconds off. */
 static struct my_type stored_as(const struct emit *m, struct my_type t)
 {
+	t.revised = !t.legacy && emit_is_revised(m);
 	t.legacy |= my_type_moment(t) && emit_has_mode(m, MODE_TIME_TRUNCATE_FRACTIONAL);
 	return t;
 }
@@ -322,8 +323,11 @@ const struct term *stored_convert(struct emit *m, struct typed v, const struct m
 				  const struct my_column *column, uint32_t row)
 {
 	bool shifts = clock_shifts(m, column) && !v.utc;
+	bool checks = my_type_moment(column->type) && clock_unwanted(m) && !m->stored &&
+		      m->statement->kind != AST_ALTER_TABLE &&
+		      m->c->session->variables->defaults.compat;
 
-	if (column->flags & MY_FREE || (fits(&v, column) && !shifts))
+	if (column->flags & MY_FREE || (fits(&v, column) && !shifts && !checks))
 		return v.term;
 	if (shifts) { /* the range of TIMESTAMP is in UTC */
 		struct my_column local = {.name = column->name, .type = column->type};
@@ -344,6 +348,9 @@ const struct term *stored_convert(struct emit *m, struct typed v, const struct m
 		.alone = m->lax && m->alone,
 		.even = v.param && my_type_whole(column->type) && !column->type.legacy,
 		.unwanted = (uint8_t)(my_type_moment(column->type) ? clock_unwanted(m) : 0)};
+	to.type.revised &= v.param || (my_type_moment(to.type)	 ? !my_type_moment(v.type)
+				       : my_type_number(to.type) ? typed_is_text(v)
+								 : typed_is_double(v));
 	const char *lax =
 		m->stored && !m->lax && !m->locals ? "||iif(my_setting('lax'),' ignore','')" : "";
 	return TERM(m, "my_store(%,%%,%,%)", v, stored_description(m, &to), lax,
@@ -373,7 +380,8 @@ static bool is_late(struct emit *m, struct value in, bool number, const struct m
 	if (in.type == VALUE_NULL)
 		return column->flags & MY_NOT_NULL && !(column->flags & MY_AUTO_INCREMENT);
 	buf_init(&room, ROOM_BYTES_MAX);
-	struct value v = stored_value(&column->type, in, number, &room, &fault);
+	struct my_type type = stored_as(m, column->type);
+	struct value v = stored_value(&type, in, number, &room, &fault);
 	stored_wanted(&column->type, v, clock_unwanted(m), &fault);
 	buf_done(&room);
 	return fault.number || fault.cut;

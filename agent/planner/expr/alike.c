@@ -1,5 +1,6 @@
 #include "agent/planner/expr/alike.h"
 
+#include "agent/planner/expr/call/argument.h"
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/parameter.h"
@@ -62,16 +63,24 @@ static const struct term *convert(struct emit *m, struct typed t, struct typed a
 	if (!my_type_moment(all.type) ||
 	    (t.type.base == all.type.base && t.type.scale == all.type.scale))
 		return t.term;
+	if (emit_is_revised(m))
+		t = clock_read(m, t, all.type.base == MY_TIME);
 	if (all.type.base != MY_TIME)
 		t = my_type_moment(t.type) ? clock_date(m, t) : VALUE(m, t, "my_dated(%)", t);
 	return clock_as(m, t, all.type);
 }
 
+static bool is_parameter(struct typed t)
+{
+	return t.node && t.node->kind == AST_PARAM;
+}
+
 /* One date or time makes all of them such. Beside a number, a parameter is a number too. */
-static struct typed compared(const struct alike *a)
+static struct typed compared(const struct emit *m, const struct alike *a)
 {
 	struct typed moment = typed_of(MY_NULL);
 	bool number = false, string = false;
+	int digits = 0;
 
 	for (const struct alike_part *p = a->first; p; p = p->next) {
 		struct typed t = p->value;
@@ -79,15 +88,14 @@ static struct typed compared(const struct alike *a)
 		string |= t.type.base >= MY_CHAR && !(t.node && t.node->kind == AST_PARAM);
 		if (my_type_moment(t.type))
 			moment = typed_common(moment, t);
+		else if (t.node && !is_parameter(t) && argument_digits(t.node, t, true) > digits)
+			digits = argument_digits(t.node, t, true);
 	}
+	if (moment.type.base != MY_DATE && digits > moment.type.scale && emit_is_revised(m))
+		moment.type.scale = (uint8_t)digits;
 	if (!typed_is_null(moment))
 		return typed_result(moment);
 	return number && !string && typed_is_text(a->all) ? typed_of(MY_DOUBLE) : a->all;
-}
-
-static bool is_parameter(struct typed t)
-{
-	return t.node && t.node->kind == AST_PARAM;
 }
 
 /* Parameters follow the other values. Beside dates they are strings, which a comparison converts.
@@ -119,13 +127,15 @@ static struct alike with_parameters(struct emit *m, struct alike a)
 struct typed alike_end(struct emit *m, const struct alike *given)
 {
 	const struct alike derived = with_parameters(m, *given), *a = &derived;
-	struct typed all = a->compares ? compared(a) : a->all;
+	struct typed all = a->compares ? compared(m, a) : a->all;
 	struct term *list = term_list(m, "");
 	uint32_t length = 0;
 
+	all.hex = a->keeps_hex && my_type_binary(all.type) && emit_is_revised(m);
 	for (const struct alike_part *p = a->first; p; p = p->next) {
 		uint32_t n = typed_length(p->value);
 		length = n > length ? n : length;
+		all.hex &= p->value.hex || typed_is_null(p->value);
 		term_add(m, list, p->before);
 		term_add(m, list, convert(m, p->value, all));
 	}

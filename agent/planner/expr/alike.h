@@ -6,6 +6,7 @@
 
 /* Begins as {0}. */
 struct alike {
+	bool keeps_hex; /* IF and CASE: a choice among literals such as 0x10 can be a number too */
 	struct alike_part *first, *last;
 	bool has_value; /* one of them is never NULL */
 	bool compares;	/* GREATEST, LEAST */

@@ -158,18 +158,45 @@ bool clock_moves(const struct emit *m, const struct ast *x)
 	       !emit_is_legacy(m) && moment_without_offset(x->text).n < x->text.n;
 }
 
-struct typed clock_read(struct emit *m, struct typed t)
+unsigned clock_rules(const struct emit *m)
+{
+	if (!emit_is_revised(m))
+		return 0;
+	return MOMENT_REVISED |
+	       (emit_has_mode(m, MODE_TIME_TRUNCATE_FRACTIONAL) ? 0 : MOMENT_ROUNDS);
+}
+
+struct typed clock_in_zone(struct emit *m, struct typed t)
 {
 	if (typed_is_json(m, t))
 		t.term = TERM(m, "my_json_unquote(%)", t);
 	if ((typed_is_text(t) || t.param) && clock_has_zone(m) && !emit_is_legacy(m))
-		t.term = TERM(m, "my_in_zone(%,%)", t, zone(m));
+		t.term = TERM(m, "my_in_zone(%,%%)", t, zone(m),
+			      clock_rules(m) ? TERM(m, ",%", clock_rules(m)) : NULL);
 	return t;
+}
+
+struct typed clock_read(struct emit *m, struct typed t, bool time)
+{
+	unsigned rules = clock_rules(m) | (time ? MOMENT_TIME : 0);
+
+	t = clock_in_zone(m, t);
+	if (!(rules & MOMENT_REVISED) || t.dated ||
+	    (t.literal && t.node && t.node->kind == AST_TEXT &&
+	     !moment_is_misread(t.node->text, rules)))
+		return t;
+	if (t.type.base == MY_DECIMAL && t.type.scale && (t.type.scale > 6 || t.type.length > 15)) {
+		t = convert_to_text(m, convert_from_key(m, t));
+		t.type = my_type(MY_VARCHAR);
+		rules |= MOMENT_NUMBER;
+	}
+	return typed_is_text(t) || t.param ? VALUE(m, t, "my_reread(%,%,%)", t, rules, m->strict)
+					   : t;
 }
 
 struct typed clock_time(struct emit *m, struct typed t)
 {
-	t = clock_read(m, t);
+	t = clock_read(m, t, true);
 	return typed_is_text(t) && t.type.base != MY_JSON && !emit_is_legacy(m)
 		       ? VALUE(m, t, "my_as_time(%)", t)
 		       : t;
@@ -194,7 +221,7 @@ struct typed clock_sure(struct emit *m, struct typed t, bool whole)
 	const char *clause = m->scope ? m->scope->clause : NULL;
 	bool tests = clause && strstr(clause, " clause");
 
-	t = clock_read(m, t);
+	t = clock_read(m, t, false);
 	if (m->strict && typed_is_text(t) && !(t.literal && tests))
 		t.term = TERM(m, "my_sure_date(%)", t);
 	if (typed_is_text(t) || t.param || (whole && t.type.base == MY_TIMESTAMP))
@@ -207,8 +234,13 @@ static struct typed from_unix(struct emit *m, const struct ast *x)
 {
 	const struct ast *format = x->first->next;
 	struct typed a = convert_settle(m, argument_amount(m, x->first));
-	struct typed t = VALUE(m, typed_of(MY_DATETIME), "my_from_unixtime(%)", a);
 	int digits = argument_digits(x->first, a, false);
+	bool rounds = digits && clock_rules(m) & MOMENT_ROUNDS;
+
+	if (rounds && a.type.base == MY_DECIMAL && a.type.scale > 6) /* a double lacks the digits */
+		a.term = TERM(m, "my_round(%,6)", a);
+	struct typed t =
+		VALUE(m, typed_of(MY_DATETIME), "my_from_unixtime(%%)", a, rounds ? ",1" : "");
 
 	t.type.scale = (uint8_t)(digits > 0 ? digits : 0);
 	if (digits > 0 && my_type_number(a.type) && a.type.scale != MY_SCALE_NONE)
@@ -236,6 +268,8 @@ static struct typed to_unix(struct emit *m, const struct ast *x)
 	if (x->first->kind == AST_TEXT ? !moment_read(x->first->text, &moment)
 				       : !a.literal && (typed_is_text(a) || my_type_binary(a.type)))
 		digits = 6;
+	else if (x->first->kind == AST_TEXT && emit_is_revised(m))
+		digits = (size_t)moment.digits;
 	else if (point)
 		digits = (size_t)(x->first->text.p + x->first->text.n - point) - 1;
 

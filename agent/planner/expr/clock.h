@@ -33,7 +33,11 @@ const struct term *clock_as(struct emit *m, struct typed t, struct my_type to);
 struct typed clock_date(struct emit *m, struct typed t);
 /* Prepares a string that is read as a date or time. JSON loses its quotes, and a time with an
  * offset is converted to the session's zone. */
-struct typed clock_read(struct emit *m, struct typed t);
+struct typed clock_in_zone(struct emit *m, struct typed t);
+/* The statement's rules for moment_read_by(). */
+unsigned clock_rules(const struct emit *m);
+/* clock_in_zone, and those rules for a date or a `time`. A long decimal becomes a string. */
+struct typed clock_read(struct emit *m, struct typed t, bool time);
 /* clock_read for a function of times, to which the string '2024-02-29' is 00:20:24. */
 struct typed clock_time(struct emit *m, struct typed t);
 /* Is it a literal with an offset, which needs clock_read? */

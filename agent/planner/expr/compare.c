@@ -186,7 +186,7 @@ static struct typed as_datetime(struct emit *m, struct typed text)
 
 	t.node = text.node;
 	t.type.scale = 6;
-	return VALUE(m, t, "my_fit(%,'s',6)", clock_read(m, text));
+	return VALUE(m, t, "my_fit(%,'s',6)", clock_read(m, text, false));
 }
 
 static const struct term *between(struct emit *m, struct typed value, struct operands bounds,

@@ -248,7 +248,10 @@ static const struct term *literal_moment(struct emit *m, const struct ast *x, st
 		int64_t n = number_read_int(x->text);
 		ok = form == 't' ? moment_time_of_number(n, &v) : moment_of_number(n, &v);
 	} else {
-		ok = form == 't' ? moment_read_time(x->text, &v) : moment_read_bound(x->text, &v);
+		ok = moment_read_by(
+			x->text, clock_rules(m) | (form == 't' ? MOMENT_TIME : MOMENT_BOUND), &v);
+		if (ok && form == 't')
+			moment_drop_date(&v);
 	}
 	if (!ok && (number || form == 't'))
 		return NULL;
@@ -471,8 +474,12 @@ struct typed compare_convert(struct emit *m, struct typed t, struct typed with)
 	if (typed_is_text(t) && with.keyed && with.type.length - with.type.scale < 35 && !m->plain)
 		v.term = TERM(m, m->strict ? "my_as_decimal(%,65,30,1)" : "my_as_decimal(%,65,30)",
 			      v);
-	if (my_type_moment(with.type))
-		v = clock_read(m, v);
+	/* MySQL rounds no number here, and a time only for a column. */
+	bool time = with.type.base == MY_TIME;
+	if (my_type_moment(with.type) && !my_type_number(t.type) && (!time || with.column))
+		v = clock_read(m, v, time);
+	else if (my_type_moment(with.type))
+		v = clock_in_zone(m, v);
 	if (needs_date(t, with))
 		v = clock_date(m, v);
 	if (way == AS_MOMENTS && with.utc && !t.utc)

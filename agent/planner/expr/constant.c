@@ -144,9 +144,8 @@ static struct typed moment(struct emit *m, const struct ast *x)
 	struct typed t = typed_constant(base, 0);
 	struct typed string = typed_with(typed_of(MY_VARCHAR), term_text(m, x->text));
 	struct moment read;
-	bool good = base == MY_TIME
-			    ? moment_read_time(x->text, &read)
-			    : moment_read(x->text, &read) && read.time == (base == MY_DATETIME);
+	unsigned rules = clock_rules(m) | (base == MY_TIME ? MOMENT_TIME : 0);
+	bool good = moment_read_by(x->text, rules, &read) && read.time == (base != MY_DATE);
 
 	if (!good)
 		emit_fail(m, 1525, "HY000", "Incorrect %s value: '%.*s'",
@@ -157,8 +156,11 @@ static struct typed moment(struct emit *m, const struct ast *x)
 	t.type.scale =
 		point ? (uint8_t)(x->text.p + moment_without_offset(x->text).n - point - 1) : 0;
 	t.type.scale = t.type.scale < 6 ? t.type.scale : 6;
-	return typed_with(t,
-			  clock_as(m, clock_moves(m, x) ? clock_read(m, string) : string, t.type));
+	if (good && emit_is_revised(m))
+		t.type.scale = (uint8_t)read.digits;
+	if (clock_moves(m, x) || moment_is_misread(x->text, rules))
+		string = clock_read(m, string, base == MY_TIME);
+	return typed_with(t, clock_as(m, string, t.type));
 }
 
 struct typed constant_resolve(struct emit *m, const struct ast *x)

@@ -212,12 +212,18 @@ struct typed convert_for_column(struct emit *m, struct typed t, const struct my_
 	if ((my_type_binary(t.type) || t.type.collation == COLLATION_BINARY) && text &&
 	    !column->legacy && collate_charset(*column))
 		return collate_convert(m, t, slice_str(collate_charset(*column)));
+	if (typed_is_large(t) && !number && emit_is_revised(m)) {
+		if (!text) /* a date, or a position in an ENUM or SET */
+			return t;
+		if (t.column && (column->base == MY_CHAR || column->base == MY_VARCHAR))
+			t.type.base = MY_BIGINT; /* a BIT gives its digits */
+	}
 	if (typed_is_large(t) && !number)
 		return convert_to_text(m, t);
 	if (typed_is_text(t) &&
 	    (my_type_binary(*column) || (column->base == MY_BIT && !typed_is_choice(t))))
 		return collate_bytes(m, t);
-	if (((typed_is_choice(t) || t.hex) && number) ||
+	if (((typed_is_choice(t) || (t.hex && t.literal)) && number) ||
 	    (typed_is_single(t) && (column->base == MY_DOUBLE || column->base == MY_DECIMAL)))
 		return convert_to_number(m, t);
 	if (my_type_moment(t.type) && number && column->base != MY_YEAR)
@@ -230,7 +236,7 @@ struct typed convert_for_column(struct emit *m, struct typed t, const struct my_
 			     t);
 	}
 	if (my_type_moment(*column) && column->base != MY_TIME)
-		return clock_date(m, clock_read(m, t));
+		return clock_date(m, clock_in_zone(m, t));
 	if (t.type.base == MY_DATE && column->base == MY_TIME)
 		return VALUE(m, typed_of(MY_TIME), "my_time(%)", t);
 	return t;

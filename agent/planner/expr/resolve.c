@@ -150,7 +150,7 @@ static struct typed choice(struct emit *m, const struct ast *x)
 	struct typed subject = operand ? resolve_raw(m, operand->first) : typed_of(MY_NULL);
 	struct operands tests = operands_new(m, ast_count(x) - !!operand - !!otherwise);
 	struct operands values = operands_new(m, tests.n);
-	struct alike results = {0};
+	struct alike results = {.keeps_hex = true};
 
 	for (uint32_t i = 0; i < values.n; i++, when = when->next) {
 		tests.of[i] = (operand ? resolve_raw : resolve_truth)(m, when->first);

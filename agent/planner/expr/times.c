@@ -3,6 +3,7 @@
 #include "agent/planner/expr/call/argument.h"
 #include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/clock.h"
+#include "common/mysql/moment.h"
 
 #include <string.h>
 
@@ -23,6 +24,9 @@ struct typed times_shift(struct emit *m, const struct ast *x, const struct ast *
 
 	if (typed_is_text(from)) /* only a TIME is one: '10:11:12' is a day in 2010 */
 		from.term = TERM(m, "my_as_date(%)", from);
+	/* my_date_add misplaces the digits of a longer fraction. */
+	if (unit == W_SECOND && (digits < 0 || digits == 6) && emit_is_revised(m))
+		n.term = TERM(m, "my_seconds(%)", n);
 	t.term = TERM(m, "my_date_%(%,%,'%'%)", back ? "sub" : "add", from, n, name,
 		      m->strict && !emit_is_legacy(m) ? ",1" : "");
 	digits = digits > t.type.scale ? digits : t.type.scale;
@@ -90,6 +94,8 @@ static struct typed call(struct emit *m, const struct ast *x, const struct funct
 			t = clock_sure(m, t, true);
 		term_add(m, arguments, t.term);
 	}
+	if (call_is(x, "MAKETIME") && digits && clock_rules(m) & MOMENT_ROUNDS)
+		term_add(m, arguments, term_number(m, 1));
 
 	struct typed t = VALUE(m, typed_of(f->base), f->form, arguments);
 	if (f->base == MY_BIGINT && digits)

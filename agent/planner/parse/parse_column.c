@@ -197,7 +197,8 @@ static const struct type_name *name(struct parser *p, struct builder *b)
 		parse_take_if(p, W_PRECISION);
 	if (t->word == W_REAL && p->s.o->modes & PARSE_REAL_AS_FLOAT)
 		t = type_of(W_FLOAT);
-	if (t->usual == W_CHAR && parse_take_if(p, W_VARYING))
+	if ((t->usual == W_CHAR && parse_take_if(p, W_VARYING)) ||
+	    (t->word == W_NCHAR && parse_take_if(p, W_VARCHAR)))
 		t = type_of(W_VARCHAR);
 	return t;
 }

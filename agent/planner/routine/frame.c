@@ -117,7 +117,9 @@ int frame_set(struct frame *f, uint32_t i, struct value v, const struct my_type 
 		v = value_text(slice_of(digits, frame_digits(from, v, digits)));
 	buf_init(&room, VALUE_BYTES_MAX);
 	buf_init(&kept, VALUE_BYTES_MAX);
-	struct value new = stored_value(&to->type, v, from && my_type_number(*from), &room, &fault);
+	struct my_type type = to->type;
+	type.revised = my_type_moment(type);
+	struct value new = stored_value(&type, v, from && my_type_number(*from), &room, &fault);
 	if (new.type == VALUE_TEXT || new.type == VALUE_BLOB) {
 		buf_append(&kept, new.s.p, new.s.n);
 		new.s = buf_slice(&kept);

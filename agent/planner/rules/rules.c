@@ -21,6 +21,7 @@ void rules_put(struct program *p, struct slice text, const struct my_column *col
 	m->modes = 0; /* the text is the same in every sql_mode */
 	m->scope = &scope;
 	m->locals = NULL;
+	m->unrevised = !p->row.table->revised;
 	m->collation = MYSQL_COLLATION_ID; /* MySQL stores literals with only their character set */
 	const struct ast *x = define_parse_expression(m, text, &m->sql);
 	if (unindexed_is_array(x) && column && my_column_is_hidden(column))
@@ -34,6 +35,7 @@ void rules_put(struct program *p, struct slice text, const struct my_column *col
 	m->modes = outer.modes;
 	m->scope = outer.scope;
 	m->locals = outer.locals;
+	m->unrevised = outer.unrevised;
 	m->collation = outer.collation;
 	m->sql = outer.sql;
 }

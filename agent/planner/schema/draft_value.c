@@ -175,13 +175,14 @@ static bool as_moment(struct draft *d, const struct plain *p, struct my_type t, 
 
 	if (t.base == MY_TIME)
 		ok = p->number ? moment_time_of_number(number_read_int(p->text), &m)
-			       : moment_read_time(p->text, &m);
+			       : moment_read_by(p->text, MOMENT_TIME | MOMENT_ROUNDS, &m);
 	else
 		ok = p->number ? moment_of_number(number_read_int(p->text), &m)
-			       : moment_read(p->text, &m);
+			       : moment_read_by(p->text, MOMENT_ROUNDS, &m);
 	if (!ok)
 		return false;
-	m.date = t.base != MY_TIME;
+	if (t.base == MY_TIME)
+		moment_drop_date(&m);
 	moment_round(&m, t.scale);
 	m.time = t.base != MY_DATE;
 
@@ -193,6 +194,8 @@ static uint32_t listed(struct my_type t, struct slice text)
 {
 	const struct my_collation *c = collation_of(t.collation);
 
+	while (text.n && text.p[text.n - 1] == ' ')
+		text.n--;
 	for (uint32_t i = 0; i < t.values_n; i++) {
 		if (c && c->folds ? my_name_eq(t.values[i], text) : slice_eq(t.values[i], text))
 			return i;

@@ -49,6 +49,7 @@ void my_table_note(const struct my_table *t, struct buf *b)
 	if (t->added_from)
 		buf_printf(b, MARK_ADDED "%u\n", t->added_from);
 	buf_put_text(b, is_tailored(t) ? MARK_TAILORED : "");
+	buf_put_text(b, t->revised ? MARK_REVISED : "");
 	marks_escape(buf_slice(&text), b);
 	buf_printf(b, "*/");
 	b->failed |= text.failed;
@@ -168,6 +169,7 @@ int my_table_of_note(struct slice sqlite, struct slice name, const struct slice 
 		return 0;
 	bool legacy = !marks_take_format(&text, &added_from);
 	bool tailored = slice_take(&text, added_from ? "\n" MARK_TAILORED : MARK_TAILORED);
+	bool revised = slice_take(&text, MARK_REVISED) || slice_take(&text, "\n" MARK_REVISED);
 	uint8_t *space = ast_allocate(memory, text.n + 1);
 	if (!space)
 		return err_set(e, ERR_NOMEM, "no memory for a table's definition");
@@ -184,6 +186,7 @@ int my_table_of_note(struct slice sqlite, struct slice name, const struct slice 
 	if (rc)
 		return rc == ERR_NOMEM ? rc : 0;
 	t.added_from = added_from;
+	t.revised = revised;
 	rc = table_rename(&t, name, memory, e);
 	if (!rc && names)
 		rc = follow(&t, names, n, memory, e);

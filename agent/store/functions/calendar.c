@@ -35,6 +35,18 @@ static bool read_interval(sqlite3_value *number, const char *unit, struct interv
 	return interval_read(text, unit, ret);
 }
 
+/* my_seconds(x): x, without the digits after the sixth of its fraction */
+static void cut_seconds(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	char space[NUMBER_TEXT_MAX];
+	struct decimal d;
+
+	sqlite3_result_value(c, values[0]);
+	if (!argument_any_null(n, values) && decimal_read(argument_text(values[0], space), &d) &&
+	    d.scale > 6 && decimal_rescale(&d, 6, DECIMAL_CUT, &d))
+		result_exact(c, &d, 6);
+}
+
 /* my_date_add(x, n, unit[, refuses]), my_date_sub */
 static void date_add(sqlite3_context *c, int n, sqlite3_value **values)
 {
@@ -193,6 +205,7 @@ static void makedate(sqlite3_context *c, int n, sqlite3_value **values)
 		result_moment(c, &m);
 }
 
+/* my_maketime(hour, minute, second[, rounds]) */
 static void maketime(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	if (argument_any_null(n, values))
@@ -212,7 +225,9 @@ static void maketime(sqlite3_context *c, int n, sqlite3_value **values)
 			   .hour = (int)size,
 			   .minute = (int)minute,
 			   .second = (int)second};
-	m.micro = (int)((second - m.second) * 1e6 + 0.001);
+	m.micro = (int)((second - m.second) * 1e6 + (n > 3 ? 0.500001 : 0.001));
+	if (n > 3)
+		m = moment_time_of_us(moment_us(&m));
 	m.digits =
 		m.micro || sqlite3_value_type(values[2]) == SQLITE_TEXT ? digits_of(values[2]) : 0;
 	result_moment(c, &m);
@@ -289,6 +304,7 @@ static void unix_timestamp(sqlite3_context *c, int n, sqlite3_value **values)
 		result_decimal(c, &r, (unsigned)m.digits);
 }
 
+/* my_from_unixtime(x[, rounds]) */
 static void from_unixtime(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	if (argument_any_null(n, values))
@@ -296,7 +312,9 @@ static void from_unixtime(sqlite3_context *c, int n, sqlite3_value **values)
 	double seconds = argument_double(values[0]);
 	if (!(seconds >= 0 && seconds < (double)UNIX_MOST + 1))
 		return;
-	struct moment m = moment_of_us((int64_t)(seconds * 1e6 + 0.001) + EPOCH_US);
+	int64_t us = n > 1 ? (int64_t)seconds * MOMENT_SECOND_US + llround(fmod(seconds, 1) * 1e6)
+			   : (int64_t)(seconds * 1e6 + 0.001);
+	struct moment m = moment_of_us(us + EPOCH_US);
 	m.digits = m.micro ? digits_of(values[0]) : 0;
 	result_moment(c, &m);
 }
@@ -376,7 +394,7 @@ static void zone_reach(sqlite3_context *c, int n, sqlite3_value **values)
 	result_moment(c, &m);
 }
 
-/* my_in_zone(x, zone): x, or the zone's local time if x is a string with an offset */
+/* my_in_zone(x, zone[, rules]): x, or the zone's local time if x is a string with an offset */
 static void in_zone(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	char room[NUMBER_TEXT_MAX];
@@ -387,7 +405,7 @@ static void in_zone(sqlite3_context *c, int n, sqlite3_value **values)
 	struct moment m;
 
 	if (argument_any_null(n, values) || moment_without_offset(text).n == text.n ||
-	    !moment_read(text, &m)) {
+	    !moment_read_by(text, n > 2 ? (unsigned)sqlite3_value_int(values[2]) : 0, &m)) {
 		sqlite3_result_value(c, values[0]);
 		return;
 	}
@@ -401,6 +419,7 @@ static void in_zone(sqlite3_context *c, int n, sqlite3_value **values)
 }
 
 const struct function_row calendar_functions[] = {
+	{"my_seconds", 1, cut_seconds, NULL, false},
 	{"my_date_add", 3, date_add, "add", false},
 	{"my_date_add", 4, date_add, "add", false},
 	{"my_date_sub", 3, date_add, "sub", false},
@@ -417,6 +436,7 @@ const struct function_row calendar_functions[] = {
 	{"my_from_days", 1, from_days, NULL, false},
 	{"my_makedate", 2, makedate, NULL, false},
 	{"my_maketime", 3, maketime, NULL, false},
+	{"my_maketime", 4, maketime, NULL, false},
 	{"my_sec_to_time", 1, sec_to_time, NULL, false},
 	{"my_time_to_sec", 1, time_to_sec, NULL, false},
 	{"my_period_add", 2, period, NULL, false},
@@ -424,8 +444,10 @@ const struct function_row calendar_functions[] = {
 	{"my_unix_timestamp", 1, unix_timestamp, NULL, false},
 	{"my_unix_timestamp", 2, unix_timestamp, NULL, false},
 	{"my_from_unixtime", 1, from_unixtime, NULL, false},
+	{"my_from_unixtime", 2, from_unixtime, NULL, false},
 	{"my_convert_tz", 3, convert_tz, NULL, false},
 	{"my_in_zone", 2, in_zone, "needs the zone", false},
+	{"my_in_zone", 3, in_zone, "needs the zone", false},
 	{"my_zone_reach", 3, zone_reach, NULL, false},
 	{"my_shift_tz", 3, convert_tz, "stays", false},
 	{"my_shift_tz", 4, convert_tz, "stays", false},

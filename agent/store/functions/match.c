@@ -29,6 +29,14 @@ static bool read_arguments(sqlite3_context *c, int n, sqlite3_value **values,
 	if (!*query && !(*query = fulltext_query_new(mode ? *mode : FULLTEXT_NATURAL,
 						     argument_text(values[1], space))))
 		sqlite3_result_error_nomem(c);
+	if (*query && (*query)->over_limit) {
+		result_error(c, 1210, "HY000",
+			     "A full-text search is limited to %d bytes and %d levels of "
+			     "parentheses; shorten it",
+			     FULLTEXT_BYTES_MAX, FULLTEXT_DEPTH_MAX);
+		free(*query);
+		*query = NULL;
+	}
 	return *query != NULL;
 }
 
@@ -36,7 +44,6 @@ static void match(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	struct fulltext_query *cached = sqlite3_get_auxdata(c, 1), *q = cached;
 	bool weighs = sqlite3_user_data(c);
-	struct fulltext_totals totals;
 	struct arguments a;
 
 	if (!read_arguments(c, n - weighs, values, &q, &a))
@@ -45,15 +52,14 @@ static void match(sqlite3_context *c, int n, sqlite3_value **values)
 	const void *given = weighs ? sqlite3_value_blob(values[n - 1]) : NULL;
 	weighs = given && (size_t)sqlite3_value_bytes(values[n - 1]) == fulltext_totals_size(q);
 	if (weighs)
-		memcpy(&totals, given, fulltext_totals_size(q));
-	sqlite3_result_double(c, fulltext_query_relevance(q, &a.row, weighs ? &totals : NULL));
+		memcpy(q->totals, given, fulltext_totals_size(q));
+	sqlite3_result_double(c, fulltext_query_relevance(q, &a.row, weighs ? q->totals : NULL));
 	if (!cached)
 		sqlite3_set_auxdata(c, 1, q, free);
 }
 
 struct counting {
 	struct fulltext_query *query;
-	struct fulltext_totals totals;
 };
 
 static void count_row(sqlite3_context *c, int n, sqlite3_value **values)
@@ -65,9 +71,9 @@ static void count_row(sqlite3_context *c, int n, sqlite3_value **values)
 		sqlite3_result_error_nomem(c);
 	if (!s || !read_arguments(c, n, values, &s->query, &a))
 		return;
-	s->totals.rows++;
+	s->query->totals->rows++;
 	for (uint16_t i = 0; i < s->query->words_n; i++)
-		s->totals.words[i] += fulltext_count(&a.row, s->query->words[i]).words;
+		s->query->totals->words[i] += fulltext_count(&a.row, s->query->words[i]).words;
 }
 
 static void count_final(sqlite3_context *c)
@@ -76,7 +82,7 @@ static void count_final(sqlite3_context *c)
 
 	if (!s || !s->query)
 		return;
-	result_slice(c, slice_of(&s->totals, fulltext_totals_size(s->query)), true);
+	result_slice(c, slice_of(s->query->totals, fulltext_totals_size(s->query)), true);
 	free(s->query);
 }
 

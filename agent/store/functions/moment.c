@@ -371,6 +371,24 @@ static void refuse(sqlite3_context *c, struct slice text)
 		     (int)(text.n < SHOWN_MAX ? text.n : SHOWN_MAX), (const char *)text.p);
 }
 
+/* my_reread(x, rules, refuses): x in a form from which the other functions read what
+ * moment_read_by() does, or else NULL or an error. */
+static void reread(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	unsigned rules = (unsigned)sqlite3_value_int(values[1]);
+	bool string = sqlite3_value_type(values[0]) == SQLITE_TEXT;
+	struct slice text = string ? argument_text(values[0], NULL) : slice_str("");
+	struct moment m;
+
+	(void)n;
+	if (!string || !moment_is_misread(text, rules))
+		sqlite3_result_value(c, values[0]);
+	else if (moment_read_by(text, rules, &m))
+		result_moment(c, &m);
+	else if (sqlite3_value_int(values[2]))
+		refuse(c, text);
+}
+
 /* my_sure_date(x): x, but a text must be a date */
 static void sure(sqlite3_context *c, int n, sqlite3_value **values)
 {
@@ -488,6 +506,7 @@ const struct function_row moment_functions[] = {
 	{"my_time", 2, form, "time", false},
 	{"my_fit", 3, fit, NULL, false},
 	{"my_as_date", 1, as_date, NULL, false},
+	{"my_reread", 3, reread, NULL, false},
 	{"my_as_time", 1, as_time, NULL, false},
 	{"my_dated", 1, dated, NULL, false},
 	{"my_round_moment", 3, round_moment, NULL, false},

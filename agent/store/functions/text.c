@@ -212,6 +212,7 @@ static void locate(sqlite3_context *c, int n, sqlite3_value **values)
 					  argument_is_binary(values[!text_first])));
 }
 
+/* With a fourth argument it searches backwards, as MySQL does in single-byte character sets. */
 static void substring_index(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	char room[NUMBER_TEXT_MAX], other[NUMBER_TEXT_MAX];
@@ -219,8 +220,9 @@ static void substring_index(sqlite3_context *c, int n, sqlite3_value **values)
 	if (argument_any_null(n, values))
 		return;
 	result_slice(c,
-		     text_before(argument_text(values[0], room), argument_text(values[1], other),
-				 argument_int(values[2])),
+		     (n > 3 && argument_int(values[2]) < 0 ? text_after : text_before)(
+			     argument_text(values[0], room), argument_text(values[1], other),
+			     argument_int(values[2])),
 		     argument_is_binary(values[0]));
 }
 
@@ -428,6 +430,7 @@ const struct function_row text_functions[] = {
 	{"my_locate", 3, locate, NULL, false},
 	{"my_instr", 2, locate, "instr", false},
 	{"my_substring_index", 3, substring_index, NULL, false},
+	{"my_substring_index", 4, substring_index, NULL, false},
 	{"my_trim", 1, trim, "both", false},
 	{"my_trim", 2, trim, "both", false},
 	{"my_ltrim", 1, trim, "left", false},

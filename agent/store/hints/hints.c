@@ -56,7 +56,6 @@ static void find_words(const struct marked *m, struct mark *k, struct hinted *h)
 {
 	struct fulltext_query *q =
 		h->statement.params_n < SQL_PARAMS_MAX ? read_search(m, k) : NULL;
-	struct fulltext_totals totals;
 	struct value v = value_null();
 	struct buf rowids;
 
@@ -65,8 +64,9 @@ static void find_words(const struct marked *m, struct mark *k, struct hinted *h)
 	buf_init(&rowids, SQL_REQUEST_BYTES_MAX);
 	if (k->kind == HINTED_WORDS && word_index_search(m->c, k->table, k->arguments, q, &rowids))
 		v = value_text(buf_slice(&rowids));
-	if (k->kind == HINTED_TOTALS && word_index_count(m->c, k->table, k->arguments, q, &totals))
-		v = value_blob(slice_of(&totals, fulltext_totals_size(q)));
+	if (k->kind == HINTED_TOTALS &&
+	    word_index_count(m->c, k->table, k->arguments, q, q->totals))
+		v = value_blob(slice_of(q->totals, fulltext_totals_size(q)));
 	if (v.type != VALUE_NULL) {
 		value_put(&h->params, &v);
 		k->param = ++h->statement.params_n;

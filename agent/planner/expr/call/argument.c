@@ -49,7 +49,7 @@ bool argument_known(struct emit *m, const struct ast *x, int64_t *ret)
 
 struct typed argument_moment(struct emit *m, const struct ast *x)
 {
-	return clock_read(m, argument_year(m, resolve_argument(m, x)));
+	return clock_read(m, argument_year(m, resolve_argument(m, x)), false);
 }
 
 struct typed argument_year(struct emit *m, struct typed t)

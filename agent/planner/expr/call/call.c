@@ -336,11 +336,43 @@ static bool is_now(const struct ast *x)
 	       !x->first->next && slice_is(x->first->text, "now");
 }
 
+/* Arguments that release 0.3.0 converted wrongly. false: it is none of them. */
+static bool revised_argument(struct emit *m, const struct ast *x, const struct ast *a,
+			     unsigned place, struct typed *ret)
+{
+	if ((place % 2 == 0 && call_is(x, "JSON_OBJECT JSON_OBJECTAGG")) ||
+	    (place == 2 && call_is(x, "JSON_SEARCH")))
+		*ret = resolve_shown(m, a);
+	else if ((place == 4 && call_is(x, "EXPORT_SET")) || (place == 1 && call_is(x, "SHA2")))
+		*ret = argument_amount(m, a);
+	else
+		return false;
+	return true;
+}
+
+/* FIELD compares numbers if one of its arguments is a number. */
+static void unite_numbers(struct emit *m, struct operands all)
+{
+	bool any = false;
+
+	for (uint32_t i = 0; i < all.n; i++)
+		any |= my_type_number(all.of[i].type);
+	for (struct typed *t = all.of; any && t < all.of + all.n; t++)
+		if (t->hex || typed_is_choice(*t) || my_type_moment(t->type))
+			*t = convert_to_number(m, *t);
+}
+
 static struct typed argument(struct emit *m, const struct ast *x, const struct call *c,
 			     const struct ast *a, unsigned place)
 {
+	struct typed t;
+
+	if (emit_is_revised(m) && revised_argument(m, x, a, place, &t))
+		return t;
 	if (place == 0 && call_is(x, "CONV BIN OCT")) {
-		struct typed t = resolve(m, a);
+		t = resolve(m, a);
+		if (typed_is_text(t) && emit_is_revised(m) && !call_is(x, "CONV"))
+			return VALUE(m, t, "nullif(%||'','')", t);
 		if (t.hex || t.type.base == MY_BIT)
 			t = typed_with(typed_whole(21, true), convert_to_number(m, t).term);
 		return call_is(x, "CONV") ? convert_to_text(m, t) : convert_to_argument(m, t);
@@ -348,12 +380,12 @@ static struct typed argument(struct emit *m, const struct ast *x, const struct c
 	if (place == 1 && call_is(x, "DATE_FORMAT TIME_FORMAT"))
 		return resolve_shown(m, a);
 
-	struct typed t = argument_counts(x, place)   ? argument_amount(m, a)
-			 : c->arguments == AS_TEXT   ? resolve_shown(m, a)
-			 : c->arguments == AS_JSON   ? resolve_json(m, a)
-			 : c->arguments == AS_NUMBER ? resolve_number(m, a)
-			 : c->arguments == AS_BITS   ? operator_bits(m, a)
-						     : resolve_argument(m, a);
+	t = argument_counts(x, place)	? argument_amount(m, a)
+	    : c->arguments == AS_TEXT	? resolve_shown(m, a)
+	    : c->arguments == AS_JSON	? resolve_json(m, a)
+	    : c->arguments == AS_NUMBER ? resolve_number(m, a)
+	    : c->arguments == AS_BITS	? operator_bits(m, a)
+					: resolve_argument(m, a);
 
 	if (t.type.base == MY_JSON && t.column && c->base == MY_JSON && c->arguments != AS_JSON &&
 	    !t.type.legacy)
@@ -402,6 +434,8 @@ static struct typed by_table(struct emit *m, const struct ast *x, const struct c
 			texts = typed_is_text(t) ? t : collate_text(m);
 	}
 
+	if (call_is(x, "FIELD") && emit_is_revised(m))
+		unite_numbers(m, passed);
 	bool bytes = call_makes_bytes(x, given);
 	bool decodes = !bytes && typed_is_text(texts) && call_is(x, of_joins);
 	for (struct typed *p = passed.of; (bytes || decodes) && p < passed.of + passed.n; p++)
@@ -412,6 +446,10 @@ static struct typed by_table(struct emit *m, const struct ast *x, const struct c
 	const struct term *list = c->most == MANY ? call_many(m, passed) : operands_list(m, passed);
 	if (n == 1 && call_is(x, "WEEK"))
 		list = TERM(m, "%,%", list, (unsigned)session_number(m, "default_week_format"));
+	const struct my_collation *set = collation_of(texts.type.collation);
+	if (call_is(x, "SUBSTRING_INDEX") && emit_is_revised(m) &&
+	    (bytes || (set && set->bytes_max == 1)))
+		list = TERM(m, "%,1", list);
 	t = result_of(m, c, texts);
 	t.term = weights ? TERM(m, "%_by(%,%)", c->becomes, weights, list)
 			 : TERM(m, "%(%)", c->becomes, list);

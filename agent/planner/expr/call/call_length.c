@@ -68,7 +68,7 @@ static uint64_t length_of(const struct ast *x, const struct call_lengths *l, uin
 	if (call_is(x, "INSERT"))
 		return first + l->of[3];
 	if (call_is(x, "QUOTE"))
-		return 2 * first + 2;
+		return first ? 2 * first + 2 : sizeof "NULL" - 1;
 	if (call_is(x, "MD5 SHA SHA1 UUID"))
 		return call_is(x, "MD5") ? 32 : call_is(x, "UUID") ? 36 : 40;
 	if (call_is(x, "REGEXP_REPLACE UNCOMPRESS"))

@@ -49,9 +49,10 @@ static struct typed extract(struct emit *m, const struct ast *x)
 	unsigned unit = x->first->word;
 	bool large = unit == W_DAY_MICROSECOND || unit == W_HOUR_MICROSECOND ||
 		     unit == W_MINUTE_MICROSECOND;
-	struct typed t = argument_moment(m, x->first->next);
+	bool time = typed_shifted(typed_of(MY_DATE), unit).type.base != MY_DATE;
+	struct typed t = clock_read(m, argument_year(m, resolve_argument(m, x->first->next)), time);
 
-	if (typed_is_text(t) && typed_shifted(typed_of(MY_DATE), unit).type.base == MY_DATE)
+	if (typed_is_text(t) && !time)
 		t.term = TERM(m, "my_as_date(%)", t); /* '10:11' has no year */
 	if (unit == W_WEEK && session_number(m, "default_week_format"))
 		return VALUE(m, typed_of(MY_INT), "my_week(%,%)", t,
@@ -202,10 +203,17 @@ static struct typed whole_number(struct emit *m, const struct ast *x)
 	return VALUE(m, t, "my_%(%)", how, a);
 }
 
+static struct typed seed(struct emit *m, const struct ast *x)
+{
+	struct typed t = resolve_argument(m, x);
+
+	return t.hex || typed_is_choice(t) || my_type_moment(t.type) ? convert_to_number(m, t) : t;
+}
+
 static struct typed random_number(struct emit *m, const struct ast *x)
 {
 	return VALUE(m, typed_of(MY_DOUBLE), x->first ? "my_rand(%)" : "rand(%)",
-		     call_arguments(m, x, resolve_argument));
+		     call_arguments(m, x, seed));
 }
 
 /* --- choices --- */
@@ -233,7 +241,7 @@ static const struct ast *else_of(const struct ast *x)
 /* IF(x, a, IF(y, b, …)) as one CASE, whose length costs SQLite's parser no depth. */
 static struct typed choose_in_turn(struct emit *m, const struct ast *x)
 {
-	struct alike values = {0};
+	struct alike values = {.keeps_hex = true};
 
 	for (; else_of(x); x = else_of(x)) {
 		struct typed test = resolve_truth(m, x->first);
@@ -257,7 +265,7 @@ static struct typed choose(struct emit *m, const struct ast *x)
 	const struct term *test = call_is(x, "NVL2")
 					  ? TERM(m, "% IS NOT NULL", resolve(m, x->first))
 					  : resolve_truth(m, x->first).term;
-	struct typed t = common_of(m, x->first->next, &(struct alike){0});
+	struct typed t = common_of(m, x->first->next, &(struct alike){.keeps_hex = true});
 	return VALUE(m, t, "iif(%,%)", test, t);
 }
 
@@ -354,7 +362,11 @@ static struct typed charset(struct emit *m, const struct ast *x)
 	if (call_is(x, "COERCIBILITY"))
 		return VALUE(m, typed_of(MY_INT), "my_elt(2,%,%)", a,
 			     my_type_number(a.type) || my_type_moment(a.type) ? 5 : a.coercion);
-	return VALUE(m, typed_of(MY_VARCHAR), "my_elt(2,%,'%')", a,
+
+	struct typed name = typed_of(MY_VARCHAR);
+	if (emit_is_revised(m))
+		name.type.collation = collation_of_charset(slice_str("utf8mb3"), false)->id;
+	return VALUE(m, name, "my_elt(2,%,'%')", a,
 		     !c			     ? "binary"
 		     : call_is(x, "CHARSET") ? c->charset
 					     : c->name);
