@@ -63,7 +63,7 @@ static int finish_account(struct reading *r)
 	if (take(r, "identified"))
 		return unsupported(r, "IDENTIFIED in this statement",
 				   "use CREATE USER or ALTER USER");
-	if (take(r, "with"))
+	if (take(r, "with") || slice_begins_nocase(token_peek(r->sql, r->at).text, "max_"))
 		return take(r, "grant")
 			       ? unsupported(r, "WITH GRANT OPTION",
 					     "only users with the role admin grant privileges")
@@ -188,6 +188,39 @@ static int take_password(struct reading *r)
 	return 0;
 }
 
+/* After IDENTIFIED. Every password works with both plugins. */
+static int take_identification(struct reading *r)
+{
+	if (take(r, "with")) {
+		struct token plugin = next(r);
+		if (!token_is_name(plugin, true, slice_str("mysql_native_password")) &&
+		    !token_is_name(plugin, true, slice_str("caching_sha2_password")))
+			return unsupported(r, "this authentication plugin",
+					   "use caching_sha2_password or mysql_native_password");
+	}
+	if (take(r, "as") || take(r, "by password"))
+		return unsupported(r, "MySQL's hash of a password", "give the password itself");
+	return take(r, "by") ? take_password(r) : expected(r, "BY");
+}
+
+/* Takes a clause of MySQL's that is true of every account. */
+static bool take_default(struct reading *r)
+{
+	static const char *const clauses[] = {"require none",
+					      "account unlock",
+					      "password expire never",
+					      "password expire default",
+					      "max_queries_per_hour 0",
+					      "max_updates_per_hour 0",
+					      "max_connections_per_hour 0",
+					      "max_user_connections 0"};
+
+	for (size_t i = 0; i < sizeof clauses / sizeof clauses[0]; i++)
+		if (take(r, clauses[i]))
+			return true;
+	return false;
+}
+
 static int user_clauses(struct reading *r)
 {
 	int rc = 0;
@@ -196,8 +229,10 @@ static int user_clauses(struct reading *r)
 		size_t at = r->at;
 		take(r, "with");
 		take(r, "set");
+		if (take_default(r))
+			continue;
 		if (take(r, "identified")) {
-			rc = take(r, "by") ? take_password(r) : expected(r, "BY");
+			rc = take_identification(r);
 		} else if (take(r, "password")) {
 			take(r, "=");
 			r->c->password_is_hash = take(r, "hash");
@@ -231,8 +266,6 @@ static int parse_user(struct reading *r, enum command_verb verb)
 	if (rc == 0 && verb == COMMAND_CREATE_USER && !c->has_password)
 		return err_set(r->e, ERR_INVALID,
 			       "a user needs a password: CREATE USER … PASSWORD '…'");
-	if (rc == 0 && verb == COMMAND_ALTER_USER && !c->has_password && !c->has_role)
-		return expected(r, "PASSWORD or ROLE");
 	return rc;
 }
 

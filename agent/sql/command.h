@@ -26,7 +26,8 @@
  * There are also those of command_namespace.h and command_conflict.h. The service parses every
  * request of one statement without a descriptor here, so that RPC, HTTP and MySQL support the same
  * statements. A role is admin, writer, reader or none; an account is name or name@host
- * (common/proto/account.h). MySQL's other clauses are refused, since nothing would enforce them.
+ * (common/proto/account.h). MySQL's other clauses are refused if they ask for a restriction, since
+ * nothing would enforce it.
  *
  * Threads: pure.
  */

@@ -120,15 +120,25 @@ static bool find_user(struct mysql_conn *c, struct auth_user *ret_user)
 
 _Static_assert(AUTH_VOUCH_MAX <= SESSION_INFO_MAX, "the next OK has room for it");
 
+/* May a name without a matching account log in? Not if it has accounts for other hosts. Installers
+ * try an application's password to learn whether its account exists, so with mysql_compat only root
+ * may give one. */
+static bool may_be_anonymous(const struct mysql_conn *c, bool has_password)
+{
+	if (has_password && c->session.variables.defaults.compat &&
+	    strcmp(c->session.user, "root") != 0)
+		return false;
+	return !c->name_is_taken && c->loopback && !c->proxied &&
+	       c->server->o.conf->anonymous_loopback && local_peer_is_person(c->fd);
+}
+
 static void prove(struct mysql_conn *c, struct slice proof)
 {
 	const char *name = c->session.user;
 	struct auth_user user;
 	bool sha2 = strcmp(c->plugin, AUTH_SHA2) == 0, known = find_user(c, &user);
 
-	/* A name whose accounts are all for other hosts is not anonymous. */
-	if (!known && !c->name_is_taken && c->loopback && !c->proxied &&
-	    c->server->o.conf->anonymous_loopback && local_peer_is_person(c->fd)) {
+	if (!known && may_be_anonymous(c, proof.n > 1)) {
 		session_claim(c->session.listed, NULL, name);
 		admit(c, name, LINK_ROLE_ADMIN, sha2 && proof.n > 1);
 	} else if (!auth_is_proof(c->plugin, proof)) {

@@ -162,6 +162,8 @@ static int check_user(struct job *job, struct err *e)
 		return 0;
 	if (!there)
 		return c->if_clause ? 1 : no_user(c, e);
+	if (c->verb == COMMAND_ALTER_USER && !c->has_password && !c->has_role)
+		return 1;
 	if (!has_password && !c->has_password && !is_grant(c))
 		return c->if_clause ? 1
 				    : err_set(e, ERR_REFUSED,

@@ -9,8 +9,6 @@ def maintain(command):
     return sh(f"php /usr/share/mediawiki/maintenance/{command}")
 
 
-# A trial cluster lets any name in, so the installer would take the account for an existing one.
-sql(f"CREATE USER wiki@localhost IDENTIFIED BY '{PASSWORD}'")
 shows("install", maintain(f"install.php --dbname wiki --installdbuser root --installdbpass '' --dbuser wiki "
                           f"--dbpass {PASSWORD} --pass {PASSWORD} --server http://localhost --scriptpath '' "
                           "--confpath /etc/mediawiki Wiki Ann"), "successfully installed")
