@@ -178,12 +178,16 @@ static void set_next(struct emit *m, const struct my_table *t, const struct ast 
 	emit_end_statement(m);
 }
 
-static bool same_charset(struct my_type was, struct my_type now)
+/* utf8mb4 includes utf8mb3. */
+static bool keeps_encoding(struct my_type was, struct my_type now)
 {
 	const struct my_collation *a = collation_of(was.collation),
 				  *b = collation_of(now.collation);
 
-	return a == b || (a && b && strcmp(a->charset, b->charset) == 0);
+	if (!a || !b)
+		return a == b;
+	return strcmp(a->charset, b->charset) == 0 ||
+	       (strcmp(a->charset, "utf8mb3") == 0 && strcmp(b->charset, "utf8mb4") == 0);
 }
 
 static bool same_type(struct my_type was, struct my_type now)
@@ -192,7 +196,7 @@ static bool same_type(struct my_type was, struct my_type now)
 
 	if (was.base != now.base || (was.length != now.length && !grows) ||
 	    was.scale != now.scale || was.is_unsigned != now.is_unsigned ||
-	    !same_charset(was, now) || was.values_n > now.values_n)
+	    !keeps_encoding(was, now) || was.values_n > now.values_n)
 		return false;
 	for (uint32_t i = 0; i < was.values_n; i++)
 		if (!slice_eq(was.values[i], now.values[i]))

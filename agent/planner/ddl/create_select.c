@@ -272,7 +272,9 @@ void define_filled(struct emit *m, const struct ast *x, const struct catalog *c,
 	if (emit_ok(m) && fills) {
 		trigger_refresh(m, c, &t, TABLE_CREATED);
 		uint32_t numbered = my_table_numbered(&t);
-		if (numbered != UINT32_MAX && !selects(&columns, t.columns[numbered].name)) {
+		if (numbered == UINT32_MAX) {
+			m->d->ids = IDS_NONE;
+		} else if (!selects(&columns, t.columns[numbered].name)) {
 			m->d->ids = IDS_NUMBERED;
 			m->d->counts = true;
 		}

@@ -291,6 +291,8 @@ const char *collate_order(struct typed t)
 
 struct typed collate_sorted(struct emit *m, struct typed t)
 {
+	if (t.column && t.column->sorts_lower && t.coercion != 0)
+		return VALUE(m, t, "% COLLATE NOCASE", t);
 	return typed_is_text(t) ? VALUE(m, t, "%%", t, collate_order(t)) : t;
 }
 

@@ -13,8 +13,9 @@ struct scope_column {
 	const struct my_column *column;
 	struct slice as; /* SQLite's expression for it, if it is not `alias`.`name` */
 	const struct plan_column *inner; /* what a subquery in FROM has here */
-	bool widened;	 /* an integer that a view or subquery computes: typed.declared */
-	bool keeps_name; /* a result has this spelling of the name, not that of the query */
+	bool widened;	  /* an integer that a view or subquery computes: typed.declared */
+	bool keeps_name;  /* a result has this spelling of the name, not that of the query */
+	bool sorts_lower; /* a name in information_schema: in lower case, so _ precedes letters */
 };
 
 struct scope_table {

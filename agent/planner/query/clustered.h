@@ -3,7 +3,8 @@
  *
  * With mysql_defaults, a statement on one table gets the key as its ORDER BY where that order shows
  * and InnoDB would surely use it. With a condition it may use another index, and sorting all
- * matches would make a batch of DELETE … LIMIT slow.
+ * matches would make a batch of DELETE … LIMIT slow. With mysql_compat, a query is also ordered if
+ * no key can serve its condition and it has no LIMIT, so that it reads all rows anyway.
  */
 #ifndef DROVER_AGENT_PLANNER_QUERY_CLUSTERED_H
 #define DROVER_AGENT_PLANNER_QUERY_CLUSTERED_H

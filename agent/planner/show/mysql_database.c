@@ -10,7 +10,7 @@ bool mysql_database_is(const struct emit *m, struct slice name)
 	return my_name_eq(name, slice_str("mysql")) && !database_is_known(m, name);
 }
 
-static void resolve_table(struct emit *m, struct ast *table)
+static void resolve_table(struct emit *m, struct ast *table, bool writes)
 {
 	struct ast *database = ast_find(table, AST_QUALIFIER);
 	char name[80];
@@ -19,6 +19,13 @@ static void resolve_table(struct emit *m, struct ast *table)
 		return;
 	snprintf(name, sizeof name, MYSQL_PREFIX "%.*s", (int)table->text.n, table->text.p);
 	const struct schema_source *source = schema_source_named(slice_str(name));
+	if (source && writes) {
+		emit_fail(m, 1044, "42000",
+			  "Access denied: only queries can use '%s'; change accounts with CREATE "
+			  "USER, ALTER USER, GRANT and REVOKE",
+			  name);
+		return;
+	}
 	if (!source && database)
 		emit_fail(m, 1146, "42S02", "Table '%s' doesn't exist", name);
 	if (source && !database && (database = emit_memory(m, sizeof *database))) {
@@ -31,16 +38,20 @@ static void resolve_table(struct emit *m, struct ast *table)
 	}
 }
 
-static void resolve(struct emit *m, struct ast *x)
+static void resolve(struct emit *m, struct ast *x, bool writes)
 {
 	if (x->kind == AST_TABLE)
-		resolve_table(m, x);
+		resolve_table(m, x, writes);
 	for (x = x->first; x; x = x->next)
-		resolve(m, x);
+		if (x->kind != AST_ROWS) /* which can be many */
+			resolve(m, x, writes);
 }
 
 void mysql_database_resolve(struct emit *m, struct ast *statement)
 {
-	if (ast_is_query(statement) || statement->kind == AST_SET)
-		resolve(m, statement);
+	bool writes = statement->kind == AST_INSERT || statement->kind == AST_UPDATE ||
+		      statement->kind == AST_DELETE;
+
+	if (writes || ast_is_query(statement) || statement->kind == AST_SET)
+		resolve(m, statement, writes);
 }

@@ -11,7 +11,8 @@
 #define MYSQL_PREFIX "mysql." /* of its tables' names in struct schema_source */
 
 bool mysql_database_is(const struct emit *m, struct slice name);
-/* In a query or SET, replaces mysql.user with information_schema.`mysql.user`, and so on. */
+/* In a query or SET, replaces mysql.user with information_schema.`mysql.user`, and so on. Rejects
+ * a write that names such a table. */
 void mysql_database_resolve(struct emit *m, struct ast *statement);
 
 #endif

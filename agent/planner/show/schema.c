@@ -165,11 +165,9 @@ static void put_catalogs(struct schema_rows *r)
 	}
 }
 
-/* information_schema's own tables are listed for those who ask for them. */
-static bool asks_for_own(const struct schema_rows *r)
+/* The tables of information_schema and mysql are listed only if the query names that database. */
+static bool asks_for_own(const struct schema_rows *r, const char *own)
 {
-	static const char own[] = "information_schema";
-
 	if (r->wish->one_database)
 		return strcasecmp(r->wish->one_database, own) == 0;
 	return r->wish->database && schema_admits(r, own);
@@ -197,10 +195,11 @@ void schema_write(struct schema_rows *r)
 		emit_name(m, r->scope->columns[i].name);
 	}
 	emit_put(m, " WHERE 0");
-	bool own = asks_for_own(r);
+	bool own = asks_for_own(r, "information_schema");
 	if (own)
 		schema_own_tables(r, "information_schema");
-	if (r->wish->one_database && mysql_database_is(m, slice_str(r->wish->one_database))) {
+	if ((r->wish->one_database || schema_is_compat(m)) && asks_for_own(r, "mysql") &&
+	    mysql_database_is(m, slice_str("mysql"))) {
 		own = true;
 		schema_own_tables(r, "mysql");
 	}

@@ -136,6 +136,7 @@ void schema_collation_sets(struct schema_rows *r);
 void schema_keywords(struct schema_rows *r);
 void schema_zones(struct schema_rows *r);
 void schema_engines(struct schema_rows *r);
+void schema_plugins(struct schema_rows *r);
 void schema_variables(struct schema_rows *r);
 void schema_status(struct schema_rows *r);
 void schema_processes(struct schema_rows *r);

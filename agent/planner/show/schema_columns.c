@@ -111,7 +111,7 @@ static const struct schema_source tables[] = {
 	 "PLUGIN_TYPE_VERSION:v20 PLUGIN_LIBRARY:v64? PLUGIN_LIBRARY_VERSION:v20? "
 	 "PLUGIN_AUTHOR:v64? PLUGIN_DESCRIPTION:t? PLUGIN_LICENSE:v80 LOAD_OPTION:v64 "
 	 "PLUGIN_MATURITY:v12 PLUGIN_AUTH_VERSION:v80?",
-	 .all = NULL},
+	 .all = schema_plugins},
 	{"APPLICABLE_ROLES", "GRANTEE:v385 ROLE_NAME:v128 IS_GRANTABLE:v3 IS_DEFAULT:v3?",
 	 .all = NULL},
 	{"COLUMN_PRIVILEGES",
@@ -210,7 +210,7 @@ static const struct schema_source tables[] = {
 	{"COLUMN_STATISTICS", "SCHEMA_NAME:v64 TABLE_NAME:v64 COLUMN_NAME:v64 HISTOGRAM:t",
 	 .all = NULL},
 	{MYSQL_PREFIX "columns_priv",
-	 "Host:v255 Db:v64 User:v128 Table_name:v64 Column_name:v64 Timestamp:d? Column_priv:v31",
+	 "Host:v255 Db:v64 User:v128 Table_name:v64 Column_name:v64 Timestamp:s? Column_priv:v31",
 	 .all = NULL},
 	{MYSQL_PREFIX "db",
 	 "Host:v255 Db:v64 User:v128 Select_priv:v1 Insert_priv:v1 Update_priv:v1 Delete_priv:v1 "
@@ -226,10 +226,10 @@ static const struct schema_source tables[] = {
 	{MYSQL_PREFIX "plugin", "name:v64 dl:v128", .all = NULL},
 	{MYSQL_PREFIX "procs_priv",
 	 "Host:v255 Db:v64 User:v128 Routine_name:v64 Routine_type:v9 Grantor:v288 Proc_priv:v27 "
-	 "Timestamp:d?",
+	 "Timestamp:s?",
 	 .all = NULL},
 	{MYSQL_PREFIX "tables_priv",
-	 "Host:v255 Db:v64 User:v128 Table_name:v64 Grantor:v288 Timestamp:d? Table_priv:v98 "
+	 "Host:v255 Db:v64 User:v128 Table_name:v64 Grantor:v288 Timestamp:s? Table_priv:v98 "
 	 "Column_priv:v31",
 	 .all = schema_table_grants},
 	{MYSQL_PREFIX "time_zone", "Time_zone_id:n10 Use_leap_seconds:v1", .all = schema_zones},
@@ -244,9 +244,9 @@ static const struct schema_source tables[] = {
 	 "Trigger_priv:v1 Create_tablespace_priv:v1 ssl_type:v9 ssl_cipher:b x509_issuer:b "
 	 "x509_subject:b max_questions:n10 max_updates:n10 max_connections:n10 "
 	 "max_user_connections:n10 plugin:v64 authentication_string:t? password_expired:v1 "
-	 "password_last_changed:d? password_lifetime:n5? account_locked:v1 Create_role_priv:v1 "
+	 "password_last_changed:s? password_lifetime:n5? account_locked:v1 Create_role_priv:v1 "
 	 "Drop_role_priv:v1 Password_reuse_history:n5? Password_reuse_time:n5? "
-	 "Password_require_current:v1? User_attributes:t?",
+	 "Password_require_current:v1? User_attributes:j?",
 	 .all = schema_user_grants},
 };
 
@@ -304,6 +304,11 @@ void schema_own_tables(struct schema_rows *r, const char *database)
 		schema_word(r, "MEMORY");
 		schema_number(r, 11);
 		schema_word(r, "Fixed");
+		if (schema_is_compat(r->m)) {
+			schema_skip(r, 12);
+			schema_word(r, ""); /* CREATE_OPTIONS */
+			schema_word(r, ""); /* TABLE_COMMENT */
+		}
 	}
 	schema_end(r);
 }
@@ -337,6 +342,18 @@ static struct my_type type_of(const char *spec)
 	return t;
 }
 
+static bool sorts_lower(struct slice column)
+{
+	static const char *const names[] = {
+		"SCHEMA_NAME", "TABLE_SCHEMA",	  "TABLE_NAME",		  "COLUMN_NAME",
+		"INDEX_NAME",  "CONSTRAINT_NAME", "REFERENCED_TABLE_NAME"};
+
+	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+		if (slice_is(column, names[i]))
+			return true;
+	return false;
+}
+
 struct scope_table *schema_scope(struct emit *m, const struct schema_source *t, struct slice alias)
 {
 	struct scope_table *s = emit_memory(m, sizeof *s);
@@ -354,6 +371,7 @@ struct scope_table *schema_scope(struct emit *m, const struct schema_source *t, 
 		size_t name = strcspn(at, ":"), n = strcspn(at, " ");
 		c->name = slice_of(at, name);
 		c->keeps_name = form.is_view;
+		c->sorts_lower = form.is_view && sorts_lower(c->name);
 		c->type = type_of(at + name + 1);
 		c->flags = (memchr(at, '?', n) ? 0 : MY_NOT_NULL) |
 			   (memchr(at, '!', n) ? MY_INVISIBLE : 0);

@@ -6,6 +6,19 @@
 #include <stdio.h>
 #include <string.h>
 
+static void put_schema(struct schema_rows *r, const char *name,
+		       const struct my_collation *collation)
+{
+	schema_row(r);
+	schema_word(r, "def");
+	schema_word(r, name);
+	schema_word(r, collation ? collation->charset : NULL);
+	schema_word(r, collation ? collation->name : NULL);
+	schema_skip(r, 1);
+	schema_word(r, "");
+	schema_word(r, "NO");
+}
+
 /* Of more databases than can be read at once, the last ones' collations are not told. */
 void schema_schemata(struct schema_rows *r)
 {
@@ -13,21 +26,17 @@ void schema_schemata(struct schema_rows *r)
 	unsigned read = 0;
 	const char *name;
 
+	if (schema_is_compat(r->m))
+		put_schema(r, "information_schema",
+			   collation_of_charset(slice_str("utf8mb3"), false));
 	for (size_t i = 0; (name = s->databases(s->ctx, i)); i++) {
 		const struct my_collation *collation = NULL;
 		if (!schema_admits(r, name))
 			continue;
-		schema_row(r);
-		schema_word(r, "def");
-		schema_word(r, name);
 		if (r->wanted >> 2 & 3 && read++ < DATABASES_MAX &&
 		    !(collation = schema_collation(r->m, name)))
 			return;
-		schema_word(r, collation ? collation->charset : NULL);
-		schema_word(r, collation ? collation->name : NULL);
-		schema_skip(r, 1);
-		schema_word(r, "");
-		schema_word(r, "NO");
+		put_schema(r, name, collation);
 	}
 }
 
@@ -144,6 +153,26 @@ void schema_collation_sets(struct schema_rows *r)
 }
 
 /* --- the server --- */
+
+/* Administration tools offer these for a new account. */
+void schema_plugins(struct schema_rows *r)
+{
+	static const char *const names[] = {"caching_sha2_password", "mysql_native_password"};
+
+	for (size_t i = 0; i < sizeof names / sizeof names[0] && schema_is_compat(r->m); i++) {
+		schema_row(r);
+		schema_word(r, names[i]);
+		schema_word(r, "1.0");
+		schema_word(r, "ACTIVE");
+		schema_word(r, "AUTHENTICATION");
+		schema_word(r, "1.0");
+		schema_skip(r, 2);
+		schema_word(r, "drover");
+		schema_word(r, names[i]);
+		schema_word(r, "");
+		schema_word(r, "FORCE");
+	}
+}
 
 void schema_engines(struct schema_rows *r)
 {

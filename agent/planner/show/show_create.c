@@ -8,6 +8,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 /* With sql_quote_show_create = 0, removes the quotes from names that need none. */
 static void unquote(const struct emit *m, struct buf *text)
@@ -122,7 +123,10 @@ static unsigned form_of(const struct emit *m)
 /* For checks and foreign keys, whose first member is their name. */
 static int by_name(const void *a, const void *b)
 {
-	return weights_compare(WEIGHTS_GENERAL, *(const struct slice *)a, *(const struct slice *)b);
+	const struct slice *x = a, *y = b;
+	int order = strncasecmp((const char *)x->p, (const char *)y->p, x->n < y->n ? x->n : y->n);
+
+	return order ? order : (x->n > y->n) - (x->n < y->n);
 }
 
 static bool other_has_check(struct emit *m, const struct catalog *c, const struct my_table *t,

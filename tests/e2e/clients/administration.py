@@ -45,6 +45,34 @@ def server():
           ([("ann",), ("root",)], [("ann",)]))
 
 
+def logins():
+    """Which of three names without an account are admitted."""
+    return ["1045" not in str(attempt(session, "main", *login))
+            for login in (("nobody", "a guess"), ("nobody", ""), ("root", "a guess"))]
+
+
+def accounts():
+    check("an installer's test login fails until the account exists", logins(), [False, True, True])
+    sql("CREATE USER bob IDENTIFIED WITH mysql_native_password BY 'one' PASSWORD EXPIRE NEVER ACCOUNT UNLOCK")
+    sql("ALTER USER bob IDENTIFIED WITH 'caching_sha2_password' BY 'two'")
+    sql("ALTER USER bob REQUIRE NONE WITH MAX_QUERIES_PER_HOUR 0 MAX_USER_CONNECTIONS 0")
+    for clause in ("IDENTIFIED WITH auth_socket", "IDENTIFIED WITH mysql_native_password AS '*00'",
+                   "IDENTIFIED BY 'three' WITH MAX_QUERIES_PER_HOUR 0 MAX_USER_CONNECTIONS 05"):
+        check_error(f"rejected: {clause}", attempt(sql, f"ALTER USER bob {clause}"), "1235")
+    eventually(lambda: session(None, "bob", "two")("SELECT CURRENT_USER()"), [("bob@%",)])
+    check_error("an account must exist", attempt(sql, "ALTER USER nobody REQUIRE NONE"), "1396")
+    check_error("the grant tables are read-only", attempt(sql, "DELETE FROM mysql.db"), "GRANT and REVOKE")
+    sql("DROP USER bob")
+
+
+def row_order():
+    sql("CREATE TABLE person (name TINYTEXT, gone INT, level INT, PRIMARY KEY (name(42)))")
+    sql("INSERT INTO person VALUES ('root', 0, 1), ('Eve', 0, 2), ('ann', 1, 3), ('daemon', 0, 4)")
+    query = "SELECT level FROM person WHERE gone = "
+    check("a scan with a condition has the order of the primary key",
+          [sql(query + rest) for rest in ("1", "0", "0 FOR UPDATE")], [[(3,)]] + [[(4,), (2,), (1,)]] * 2)
+
+
 def checksums():
     def sums():
         return [n for _, n in sql("CHECKSUM TABLE t, main.copy EXTENDED")]
@@ -94,8 +122,11 @@ for statement in ("CREATE TABLE t (id INT PRIMARY KEY, u INT UNSIGNED CHECK (u >
 eventually(lambda: session("own", "ann", "a password of hers")("SELECT 1"), [(1,)])
 ann = session("own", "ann", "a password of hers")
 forms("8.4", "3819", 15)
+accounts()
+row_order()
 checksums()
 dropped()
 cluster.run("config", "unset", "mysql_compat")
 forms("8.0", "4025", 14)
+check("without mysql_compat, any password will do", logins(), [True] * 3)
 server()

@@ -34,7 +34,7 @@ with daemon("slurmdbd -D", 6819) as log:
     manage("modify account biology set parent=arts")
     check("an account moves", manage("show assoc user=nobody format=maxjobs"), "3")
     manage("delete user nobody")
-    check("a user is removed", sorted(manage("show user format=user").split()), ["daemon", "root"])
+    check("a user is removed", manage("show user format=user").split(), ["daemon", "root"])
     with daemon("slurmctld -D", 6817):
         sh("for name in one two; do sbatch -A physics -J $name --wrap true; done; scancel -n one")
         wait_for(lambda: len(jobs()) == 2 and "CANCELLED" in jobs()[0])
