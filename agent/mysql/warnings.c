@@ -98,7 +98,7 @@ bool warnings_first(const struct warnings *w, unsigned *ret_number, struct slice
 }
 
 /* Functions tell their warnings by number only. */
-static const char *state_of(unsigned number)
+const char *warnings_state_of(unsigned number)
 {
 	static const struct {
 		unsigned number;
@@ -127,7 +127,7 @@ bool warnings_at(const struct warnings *w, uint64_t place, unsigned *ret_number,
 		if (place-- > 0)
 			continue;
 		*ret_number = number;
-		*ret_state = level == WARNING_ERROR ? w->error_state : state_of(number);
+		*ret_state = level == WARNING_ERROR ? w->error_state : warnings_state_of(number);
 		*ret_text = text;
 		return true;
 	}

@@ -42,6 +42,8 @@ void warnings_take(struct warnings *w, const struct sql_result *r);
 /* The first that is not a note; false: there is none. The text is valid until the next change. */
 bool warnings_first(const struct warnings *w, unsigned *ret_number, struct slice *ret_text);
 
+const char *warnings_state_of(unsigned number); /* the SQLSTATE of a warning */
+
 /* The warning at a 0-based index; false: not stored. *ret_state lives as long as the text. */
 bool warnings_at(const struct warnings *w, uint64_t place, unsigned *ret_number,
 		 const char **ret_state, struct slice *ret_text);

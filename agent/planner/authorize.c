@@ -121,7 +121,7 @@ static void drop_objects(struct walk *w, const struct ast *x)
 /* false: the statement changes no definition. */
 static bool define(struct walk *w, const struct ast *x)
 {
-	bool replaces = x->flags & AST_F_OR_REPLACE;
+	bool replaces = x->flags & (AST_F_OR_REPLACE | AST_F_ALTER);
 
 	switch (x->kind) {
 	case AST_CREATE_TABLE:
@@ -135,10 +135,8 @@ static bool define(struct walk *w, const struct ast *x)
 		authorize_require_tables(w, x, PRIVILEGE_INDEX);
 		break;
 	case AST_CREATE_VIEW:
-		authorize_require_tables(
-			w, x,
-			PRIVILEGE_CREATE_VIEW |
-				(replaces || x->flags & AST_F_ALTER ? PRIVILEGE_DROP : 0u));
+		authorize_require_tables(w, x,
+					 PRIVILEGE_CREATE_VIEW | (replaces ? PRIVILEGE_DROP : 0u));
 		for (const struct ast *part = x->first; part; part = part->next)
 			if (part->kind != AST_TABLE)
 				visit(w, part);

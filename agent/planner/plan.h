@@ -72,7 +72,9 @@ struct plan_session {
 	const struct results *results; /* of stored functions: routine/results.h */
 	const struct frame *frame;     /* of the routine whose statement it is; NULL: none */
 	bool dynamic; /* it comes from PREPARE, and sees no variables of the routine */
-	/* The i-th database's name; NULL after the last. */
+	const struct table_set
+		*vanished; /* databases that an earlier attempt found missing, or NULL */
+			   /* The i-th database's name; NULL after the last. */
 	const char *(*databases)(void *ctx, size_t i);
 	permission_lookup *privileges;			     /* NULL: everybody has all */
 	bool (*has_account)(void *ctx, const char *account); /* NULL: all exist */
@@ -129,6 +131,7 @@ struct plan_column {
 struct plan_assigned {
 	struct slice name; /* of a user's variable */
 	bool is_id;	   /* LAST_INSERT_ID(x) */
+	bool is_system;	   /* a system variable, which triggers only read */
 	struct my_type type;
 };
 

@@ -33,6 +33,7 @@
 #include "agent/planner/show/show.h"
 #include "agent/planner/temporary.h"
 #include "agent/planner/user_shards.h"
+#include "agent/planner/dump/dump_load.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -312,6 +313,8 @@ static int run(struct emit *m, const struct planner *p, struct ast *x)
 		m->c->session->variables->defaults.compat && frame_assigns(m->c->session->frame);
 	m->strict = (x->kind == AST_INSERT || x->kind == AST_UPDATE || deletes || stores) &&
 		    !stored_lax(m, x);
+	if (drop_lacks_database(m, x))
+		return m->rc ? m->rc : PLAN_DONE;
 	authorize_statement(m, x);
 	defaults_apply(m, x);
 	if (assigns)
@@ -322,6 +325,7 @@ static int run(struct emit *m, const struct planner *p, struct ast *x)
 	if (emit_ok(m) && per_user_check(m, x))
 		p->plan(m, x);
 	qualifier_check(m, x);
+	dump_load_check_names(m, x);
 	confirm_skipped(m);
 	view_check(m);
 	authorize_planned(m);
@@ -408,7 +412,8 @@ static int plan_tree(struct plan *d, struct slice sql, unsigned modes, struct as
 			 .out = &d->sql,
 			 .memory = &d->memory,
 			 .e = e,
-			 .modes = modes};
+			 .modes = modes,
+			 .collation = s->frame ? s->frame->collation : 0};
 	const struct planner *p = x ? planner_of(x) : NULL;
 	int rc;
 

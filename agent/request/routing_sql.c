@@ -50,7 +50,7 @@ static bool needs_tailored_weights(struct slice sql)
 		if (token_name(token_peek(sql, at), true, name, sizeof name) &&
 		    weights_named(name) >= WEIGHTS_TAILORED)
 			return true;
-	return slice_has(marks_table_note(sql), MARK_TAILORED);
+	return marks_is_tailored(sql);
 }
 
 /* Quotes in a parameter such as $a(') could hide the verb. */

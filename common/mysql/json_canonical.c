@@ -33,12 +33,8 @@ static struct slice escape_again(struct json_tree *t, struct slice text, size_t 
 		return text;
 	buf_init(&quoted, t->bytes_max);
 	buf_init(&plain, t->bytes_max);
-	buf_printf(&quoted, "\"%.*s\"", (int)(text.n - 2 * quotes), (const char *)text.p + quotes);
-	if (buf_ok(&quoted)) {
-		json_unescape(buf_slice(&quoted), &plain);
-		buf_clear(&quoted);
-		json_escape(buf_slice(&plain), &quoted);
-	}
+	json_unescape_content(slice_of(text.p + quotes, text.n - 2 * quotes), &plain);
+	json_escape(buf_slice(&plain), &quoted);
 
 	t->failed |= !buf_ok(&quoted) || !buf_ok(&plain);
 	if (!t->failed)

@@ -273,18 +273,6 @@ void json_node_remove(struct json_node *node)
 	json_node_replace(node, NULL);
 }
 
-static void put_key_unescaped(struct slice key, struct buf *b)
-{
-	struct buf quoted;
-
-	buf_init(&quoted, key.n + 3);
-	buf_printf(&quoted, "\"%.*s\"", (int)key.n, (const char *)key.p);
-	if (buf_ok(&quoted))
-		json_unescape(buf_slice(&quoted), b);
-	b->failed |= !buf_ok(&quoted);
-	buf_done(&quoted);
-}
-
 /* A path can escape a character that the document does not, as in "\u00e4". */
 static bool same_unescaped(struct slice a, struct slice b)
 {
@@ -292,8 +280,8 @@ static bool same_unescaped(struct slice a, struct slice b)
 
 	buf_init(&x, a.n + 1);
 	buf_init(&y, b.n + 1);
-	put_key_unescaped(a, &x);
-	put_key_unescaped(b, &y);
+	json_unescape_content(a, &x);
+	json_unescape_content(b, &y);
 	bool same = buf_ok(&x) && buf_ok(&y) && slice_eq(buf_slice(&x), buf_slice(&y));
 	buf_done(&x);
 	buf_done(&y);
@@ -400,8 +388,14 @@ static bool hex4(const uint8_t *p, const uint8_t *end, uint32_t *ret)
 
 void json_unescape(struct slice quoted, struct buf *b)
 {
+	if (quoted.n > 2)
+		json_unescape_content(slice_of(quoted.p + 1, quoted.n - 2), b);
+}
+
+void json_unescape_content(struct slice text, struct buf *b)
+{
 	static const char from[] = "bfnrt", to[] = "\b\f\n\r\t";
-	const uint8_t *p = quoted.p + 1, *end = quoted.p + quoted.n - 1;
+	const uint8_t *p = text.p, *end = text.p + text.n;
 	uint32_t c, low;
 
 	for (; p < end; p++) {

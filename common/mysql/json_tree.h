@@ -64,6 +64,7 @@ void json_node_put(const struct json_node *node, enum json_style style, unsigned
 
 /* A string's content, without quotes and escapes. */
 void json_unescape(struct slice quoted, struct buf *b);
+void json_unescape_content(struct slice text, struct buf *b); /* it has no quotes, like a key */
 /* A text as a string, with quotes; only what must be is escaped. */
 void json_escape(struct slice text, struct buf *b);
 

@@ -224,6 +224,15 @@ bool marks_take_format(struct slice *note, uint32_t *ret_added_from)
 }
 
 /* The query itself begins with a token, so this comment cannot be the user's. */
+bool marks_is_tailored(struct slice sql)
+{
+	struct slice note = marks_table_note(sql);
+	uint32_t added_from;
+
+	return note.p && marks_take_format(&note, &added_from) &&
+	       slice_begins(note, added_from ? "\n" MARK_TAILORED : MARK_TAILORED);
+}
+
 bool marks_take_view_settings(struct slice *query, unsigned *ret_modes, uint16_t *ret_collation)
 {
 	char head[48];

@@ -18,6 +18,7 @@
 #define MARK_TAILORED "\n#tailored\n" /* may follow these: its columns have COLLATION_TAILORED */
 #define MARK_REVISED "\n#revised\n"   /* may follow these: my_table.revised */
 #define MARK_SETTINGS "*/ /*my2 "
+#define MARK_PROGRAM "program " /* may follow it: the trigger is interpreted */
 /* May begin a view's query in its note (agent/planner/ddl/view_text.h). */
 #define MARK_VIEW_SETTINGS "/*modes %u collation %hu*/"
 /* With an error's text and "); ", the whole body of a trigger that cannot be compiled at present.
@@ -76,6 +77,7 @@ struct slice marks_attributes(struct slice sql);
 struct slice marks_runs_as(struct slice sql); /* the definer; empty with SQL SECURITY INVOKER */
 struct slice marks_routine(struct slice sql); /* what follows the mark */
 struct slice marks_trigger_failure(struct slice sql); /* the string after MARK_BROKEN */
+bool marks_is_tailored(struct slice sql);
 bool marks_is_rule(struct slice sql);
 bool marks_is_format_2_rule(struct slice sql);
 bool marks_is_letters(struct slice sql);

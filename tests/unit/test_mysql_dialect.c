@@ -216,7 +216,7 @@ static void what_is_not_offered_is_named(void **state)
 {
 	static const char *const statements[][2] = {
 		{"select 1 into outfile 'x'", "INTO"},
-		{"alter procedure p comment 'x'", "PROCEDURE"},
+		{"alter sequence s restart", "SEQUENCE"},
 		{"select * from main.t join shop.t", "two databases"},
 	};
 

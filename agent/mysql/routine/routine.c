@@ -344,7 +344,7 @@ void routine_done(struct routines *r, uint64_t affected, uint64_t last_id)
 	r->wants = WANTS_NOTHING;
 	if (!w->old && warnings_first(w, &number, &told)) {
 		slice_copy(told, text, sizeof text);
-		if (routine_handle(r, number, "01000", text))
+		if (routine_handle(r, number, warnings_state_of(number), text, true))
 			return;
 	}
 	r->top->at++;

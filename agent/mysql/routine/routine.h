@@ -91,6 +91,7 @@ void routine_done(struct routines *r, uint64_t affected, uint64_t last_id);
 bool routine_rows(struct routines *r, const struct sql_result *rows);
 void routine_sent(struct routines *r);
 /* An error, a warning or "no data". false: the routine on top has no handler for it. */
-bool routine_handle(struct routines *r, unsigned number, const char *state, const char *text);
+bool routine_handle(struct routines *r, unsigned number, const char *state, const char *text,
+		    bool is_warning);
 
 #endif

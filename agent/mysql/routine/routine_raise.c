@@ -26,19 +26,21 @@ void routine_fail(struct routines *r, const struct err *e)
 
 /* How exactly a condition means it: 0, not at all, to 3, by its number. */
 static unsigned fits(const struct frame *f, const struct code_handler *h, const struct ast *x,
-		     unsigned number, const char *state)
+		     unsigned number, const char *state, bool is_warning)
 {
 	char text[16];
 
 	if (x->kind == AST_NAME) {
 		uint32_t i = code_find(&f->code, CODE_CONDITION, x->text, h->first - 1);
-		return i == CODE_NONE ? 0 : fits(f, h, f->code.names[i].x, number, state);
+		return i == CODE_NONE ? 0
+				      : fits(f, h, f->code.names[i].x, number, state, is_warning);
 	}
 	if (x->kind == AST_INTEGER) {
 		snprintf(text, sizeof text, "%u", number);
 		return slice_eq(x->text, slice_str(text)) ? 3 : 0;
 	}
-	bool warning = memcmp(state, "01", 2) == 0, none = memcmp(state, "02", 2) == 0;
+	bool warning = is_warning || memcmp(state, "01", 2) == 0,
+	     none = memcmp(state, "02", 2) == 0;
 	switch (x->word) {
 	case W_SQLSTATE:
 		return slice_eq(x->text, slice_str(state)) ? 2 : 0;
@@ -53,7 +55,7 @@ static unsigned fits(const struct frame *f, const struct code_handler *h, const 
 
 /* The innermost block's handler, and of those the most exact one. */
 static const struct code_handler *handler_of(const struct frame *f, unsigned number,
-					     const char *state)
+					     const char *state, bool is_warning)
 {
 	const struct code_handler *best = NULL;
 	unsigned best_fit = 0;
@@ -64,7 +66,7 @@ static const struct code_handler *handler_of(const struct frame *f, unsigned num
 		if (f->at < h->from || f->at >= h->end)
 			continue;
 		for (const struct ast *x = h->x->first->next; x->next; x = x->next) {
-			unsigned one = fits(f, h, x, number, state);
+			unsigned one = fits(f, h, x, number, state, is_warning);
 			fit = one > fit ? one : fit;
 		}
 		uint32_t size = h->end - h->from, best_size = best ? best->end - best->from : 0;
@@ -76,10 +78,11 @@ static const struct code_handler *handler_of(const struct frame *f, unsigned num
 	return f->handlings_n < FRAME_HANDLERS_MAX ? best : NULL;
 }
 
-bool routine_handle(struct routines *r, unsigned number, const char *state, const char *text)
+bool routine_handle(struct routines *r, unsigned number, const char *state, const char *text,
+		    bool is_warning)
 {
 	struct frame *f = r->top;
-	const struct code_handler *h = handler_of(f, number, state);
+	const struct code_handler *h = handler_of(f, number, state, is_warning);
 
 	if (!h)
 		return false;
@@ -134,7 +137,7 @@ static void raise(struct routines *r, const struct ast *x, unsigned number, stru
 		routine_refuse(r, number, state, "%s", message);
 		return;
 	}
-	if (routine_handle(r, number, state, message))
+	if (routine_handle(r, number, state, message, true))
 		return;
 	warnings_add(r->warnings, WARNING_WARNING, number, slice_str(message));
 	f->at++;

@@ -74,7 +74,7 @@ static void no_data(struct routines *r, bool error)
 		routine_refuse(r, 1329, "02000", "%s", text);
 		return;
 	}
-	if (routine_handle(r, 1329, "02000", text))
+	if (routine_handle(r, 1329, "02000", text, true))
 		return;
 	warnings_add(r->warnings, WARNING_WARNING, 1329, slice_str(text));
 	f->at++;

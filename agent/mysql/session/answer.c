@@ -300,12 +300,12 @@ static struct slice database_of(const struct run *run)
 	return slice_of(run->database, strcspn(run->database, "~"));
 }
 
-/* A query may only have listed the database, or have had it as the current one. If it does need it,
- * its second attempt fails. */
+/* A query may only have listed the database, or have had it as the current one, and a DROP may
+ * have IF EXISTS. If the statement does need it, its second attempt fails. */
 static bool may_do_without(const struct run *run, const struct sql_answer *a)
 {
 	return a->detail.reason == REASON_NO_NAMESPACE && run->purpose != FOR_USE &&
-	       (run->d.kind == PLAN_READ || run->d.kind == PLAN_SET) &&
+	       (run->d.kind == PLAN_READ || run->d.kind == PLAN_SET || run->d.verb == W_DROP) &&
 	       run->step == SQL_STEP_NONE && run->vanished.n < TABLE_SET_MAX &&
 	       !table_set_has(&run->vanished, database_of(run));
 }

@@ -60,10 +60,14 @@ void answer_assigned(struct mysql_session *s, const struct sql_result *r)
 	for (uint32_t i = 0; i < s->run.d.assigned_n && r->rows_n; i++) {
 		const struct plan_assigned *a = &s->run.d.assigned[i];
 		struct value v = value_get(&values);
-		if (a->is_id)
+		if (a->is_id) {
 			s->last_id = v.type == VALUE_INT ? (uint64_t)v.i : 0;
-		else if (variables_assign(all, a->name, &v, a->type, &e) < 0)
-			warnings_add(&s->warnings, WARNING_NOTE, 1105, slice_str(e.text));
+		} else if (!a->is_system && variables_assign(all, a->name, &v, a->type, &e) < 0) {
+			/* The statement has already taken effect, so it cannot fail. */
+			warnings_add(&s->warnings, WARNING_WARNING, 1105, slice_str(e.text));
+			v = value_null();
+			variables_assign(all, a->name, &v, a->type, &e);
+		}
 	}
 }
 

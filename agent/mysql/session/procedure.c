@@ -344,7 +344,7 @@ bool procedure_failed(struct mysql_session *s, unsigned number, const char *stat
 			return true;
 		/* A function must not go on without the writes that a rollback has undone. */
 		bool undone = number == 1213 && procedure_function_depth(p) > 0;
-		if (!final && !undone && routine_handle(&p->routines, number, state, text)) {
+		if (!final && !undone && routine_handle(&p->routines, number, state, text, false)) {
 			s->run.again = true;
 			return true;
 		}

@@ -101,6 +101,7 @@ int query_translate(struct mysql_session *s, struct err *e)
 		.results = &s->run.results,
 		.frame = procedure_frame(s->procedure),
 		.dynamic = is_dynamic(&s->run),
+		.vanished = &s->run.vanished,
 		.databases = access_database,
 		.privileges = access_lookup,
 		.grants = access_grants,

@@ -163,14 +163,16 @@ bool temporaries_note(struct mysql_session *s)
 	return d != NULL;
 }
 
-/* The table whose name is the first one in the text. */
+/* The table whose name is the first one in the text. If it is missing from `in`, its name is
+ * that which the next CREATE would get, and must not be recorded. */
 static void drop_named(struct temporaries *t, const struct temporary_database *in, struct slice sql)
 {
 	char name[SQL_OBJECT_NAME_BYTES];
 	size_t at = 0;
 
 	if (token_seek_text(sql, &at, slice_str("`")) &&
-	    token_name(token_peek(sql, at - 1), false, name, sizeof name))
+	    token_name(token_peek(sql, at - 1), false, name, sizeof name) &&
+	    (!in || (in->tables && catalog_table(in->tables, slice_str(name)))))
 		drop(t, in, slice_str(name));
 }
 

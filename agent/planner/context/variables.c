@@ -211,8 +211,9 @@ static void put_text(struct buf *b, const struct value *value)
 
 static int too_long(struct err *e)
 {
-	return my_refuse(e, 1105, "HY000", "a variable's value is limited to %d bytes",
-			 VARIABLE_BYTES_MAX);
+	return my_refuse(e, 1105, "HY000",
+			 "a session's user variables are limited to %d MiB in total",
+			 VARIABLES_USER_BYTES_MAX >> 20);
 }
 
 /* Keeps a copy, since the new value may point to the variable's old one. */
@@ -220,12 +221,18 @@ static int keep(struct variables *v, const char *name, enum value_type type, str
 		struct err *e)
 {
 	struct variable *one = find(v, name);
+	size_t bytes = value.n;
 	struct buf text;
 
+	for (uint32_t i = 0; i < v->n; i++)
+		if (&v->items[i] != one && v->items[i].name[0] == '@')
+			bytes += v->items[i].text.len;
+	if (name[0] == '@' && bytes > VARIABLES_USER_BYTES_MAX)
+		return too_long(e);
 	if (!one && !(one = add(v, name)))
 		return my_refuse(e, 1105, "HY000", "a session is limited to %d variables",
 				 VARIABLES_MAX);
-	buf_init(&text, VARIABLE_BYTES_MAX);
+	buf_init(&text, VARIABLES_USER_BYTES_MAX);
 	buf_append(&text, value.p, value.n);
 	if (!buf_ok(&text)) {
 		buf_done(&text);
@@ -497,7 +504,7 @@ int variables_set(struct variables *v, struct slice name, const struct value *va
 		return reset(v, plain, e);
 	if (s && value->type == VALUE_NULL && s->kind == SETTING_COLLATION)
 		return take(v, plain, slice_str(defaults_of(v, s)), e);
-	buf_init(&text, VARIABLE_BYTES_MAX);
+	buf_init(&text, s ? VARIABLE_BYTES_MAX : VARIABLES_USER_BYTES_MAX);
 	if (!s) {
 		put_text(&text, value);
 		rc = buf_ok(&text) ? keep(v, plain, value->type, buf_slice(&text), e) : too_long(e);

@@ -3,7 +3,8 @@
  *
  * Values are stored as text; numbers are returned as numbers. Decimals and large unsigned numbers
  * of the user's keep all their digits, which variables_own has. Bounds: VARIABLES_MAX variables of
- * both kinds together, VARIABLE_BYTES_MAX per value.
+ * both kinds together, VARIABLE_BYTES_MAX per system variable, and VARIABLES_USER_BYTES_MAX for all
+ * of the user's.
  *
  * Threads: the session's.
  */
@@ -18,6 +19,7 @@
 
 #define VARIABLES_MAX 128
 #define VARIABLE_BYTES_MAX 65536
+#define VARIABLES_USER_BYTES_MAX (16 << 20)
 #define VARIABLE_NAME_MAX 65
 #define MYSQL_COLLATION "utf8mb4_0900_ai_ci" /* the default with mysql_defaults */
 #define MYSQL_COLLATION_ID 255

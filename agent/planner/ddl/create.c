@@ -84,6 +84,8 @@ void plan_create_table(struct emit *m, const struct ast *x)
 	}
 	for (uint32_t i = 0; i < t.foreigns_n && creates; i++)
 		define_check_foreign(m, c, &t, &t.foreigns[i], false);
+	if (creates)
+		define_check_children(m, c, &t);
 	define_format(m, &t, NULL, NULL, emit_is_legacy(m));
 	m->d->defines = true;
 	define_table(m, &t, x->flags & AST_F_IF_NOT_EXISTS, creates);

@@ -270,6 +270,7 @@ void define_filled(struct emit *m, const struct ast *x, const struct catalog *c,
 	if (emit_ok(m))
 		define_table(m, &t, x->flags & AST_F_IF_NOT_EXISTS, fills);
 	if (emit_ok(m) && fills) {
+		define_check_children(m, c, &t);
 		trigger_refresh(m, c, &t, TABLE_CREATED);
 		uint32_t numbered = my_table_numbered(&t);
 		if (numbered == UINT32_MAX) {

@@ -1,5 +1,7 @@
 #include "agent/planner/ddl/defaults.h"
 
+#include "agent/planner/dump/dump_load.h"
+
 static void add_collation(struct emit *m, struct ast *x)
 {
 	struct ast *charset = ast_option(x, W_CHARSET), *added;
@@ -61,10 +63,34 @@ static void check_engine(struct emit *m, struct slice name)
 			     (int)name.n, (const char *)name.p);
 }
 
+/* Without a strict sql_mode, MySQL ignores the DEFAULT '' of a TEXT, BLOB or JSON column. It never
+ * dumps one, so that in a dump is MariaDB's, as are the literal defaults that MySQL rejects. */
+static void drop_empty_default(struct emit *m, struct ast *column)
+{
+	enum my_base base = my_type_base(column->first->word);
+	const struct ast *option = ast_option(column, W_DEFAULT);
+	struct ast **at = &column->first;
+
+	if (!option || option->first->kind != AST_TEXT || option->first->text.n ||
+	    m->sql.p[option->first->at] == '(' ||
+	    !((base >= MY_TINYTEXT && base <= MY_LONGTEXT) ||
+	      (base >= MY_TINYBLOB && base <= MY_LONGBLOB) || base == MY_JSON))
+		return;
+	while (*at != option)
+		at = &(*at)->next;
+	*at = option->next;
+	emit_warning(m, 1101,
+		     "BLOB, TEXT, GEOMETRY or JSON column '%.*s' can't have a default value",
+		     (int)column->text.n, (const char *)column->text.p);
+}
+
 static void visit(struct emit *m, struct ast *x, bool has_collation)
 {
 	if (x->kind == AST_COLUMN_DEF)
 		declare_geometry(m, x);
+	if (x->kind == AST_COLUMN_DEF && m->c->session->variables->defaults.compat &&
+	    !emit_has_mode(m, MODE_STRICT) && !dump_load_is_likely(m))
+		drop_empty_default(m, x);
 	if (x->kind == AST_OPTION && x->word == W_PARSER)
 		lack(m, "A full-text parser", "WITH PARSER", "only whole words are found");
 	if (x->kind == AST_OPTION && x->word == W_SYSTEM)

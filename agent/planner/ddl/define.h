@@ -97,5 +97,8 @@ void define_complete_references(struct emit *m, const struct catalog *c, const s
  * other table exist already and have the same types, which release 0.1.0 did not require. */
 void define_check_foreign(struct emit *m, const struct catalog *c, const struct my_table *t,
 			  const struct my_foreign *f, bool strict);
+/* A dump can create tables before their parent. If the new parent lacks the key that they need,
+ * this fails with mysql_compat, and otherwise warns. */
+void define_check_children(struct emit *m, const struct catalog *c, const struct my_table *parent);
 
 #endif

@@ -3,6 +3,9 @@
 
 #include <stdio.h>
 
+#define NEEDS_KEY \
+	"needs a unique key on exactly the referenced columns; add one, or remove the constraint"
+
 static void refuse(struct emit *m, const struct my_table *t, const struct my_foreign *f,
 		   unsigned number, const char *why)
 {
@@ -74,7 +77,7 @@ static void check(struct emit *m, const struct my_table *t, const struct my_tabl
 		unique |= whole && parent->keys[i].kind <= MY_UNIQUE;
 	}
 	if (!found || (!unique && m->c->session->variables->defaults.compat))
-		refuse(m, t, f, 6125, "needs a unique key on its columns");
+		refuse(m, t, f, 6125, NEEDS_KEY);
 	else if (!unique)
 		emit_fail(m, 1235, "42000",
 			  "This version of drover doesn't yet support 'foreign keys to columns "
@@ -104,12 +107,48 @@ void define_complete_references(struct emit *m, const struct catalog *c, const s
 	x->first->next = names;
 }
 
+void define_check_children(struct emit *m, const struct catalog *c, const struct my_table *parent)
+{
+	for (uint32_t i = 0; i < c->tables_n; i++) {
+		const struct my_table *t = &c->tables[i].table;
+		for (uint32_t k = 0; k < t->foreigns_n && c->tables[i].ours; k++) {
+			const struct my_foreign *f = &t->foreigns[k];
+			if (!my_name_eq(f->table, parent->name) ||
+			    my_name_eq(t->name, parent->name) || define_has_parent_key(parent, f))
+				continue;
+			if (m->c->session->variables->defaults.compat)
+				refuse(m, t, f, 6125, NEEDS_KEY);
+			else
+				emit_warning(m, 1005,
+					     "Writes will fail: for the foreign key '%.*s', this "
+					     "table " NEEDS_KEY,
+					     (int)f->name.n, (const char *)f->name.p);
+		}
+	}
+}
+
+static void check_nullable(struct emit *m, const struct my_table *t, const struct my_foreign *f)
+{
+	for (uint32_t i = 0; i < f->columns_n; i++) {
+		const struct my_column *c = &t->columns[f->columns[i]];
+		if (c->flags & MY_NOT_NULL)
+			emit_fail(m, 1830, "HY000",
+				  "Column '%.*s' cannot be NOT NULL: needed in a foreign key "
+				  "constraint '%.*s' SET NULL",
+				  (int)c->name.n, (const char *)c->name.p, (int)f->name.n,
+				  (const char *)f->name.p);
+	}
+}
+
 void define_check_foreign(struct emit *m, const struct catalog *c, const struct my_table *t,
 			  const struct my_foreign *f, bool strict)
 {
 	bool own = my_name_eq(f->table, t->name);
 	const struct catalog_table *parent = own ? NULL : catalog_table(c, f->table);
 
+	if (m->c->session->variables->defaults.compat &&
+	    (f->on_delete == MY_SET_NULL || f->on_update == MY_SET_NULL))
+		check_nullable(m, t, f);
 	if (f->database.p && !my_name_eq(f->database, slice_str(c->database)))
 		emit_fail(m, 1235, "42000",
 			  "This version of drover doesn't yet support 'foreign keys to other "

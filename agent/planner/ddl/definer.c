@@ -131,6 +131,22 @@ struct attributes definer_attributes(struct emit *m, const struct catalog *c,
 	return a;
 }
 
+void definer_alter_security(struct emit *m, const struct catalog *c, const struct ast *create,
+			    struct attributes *a)
+{
+	const struct attributes now = definer_attributes(m, c, create);
+	const char *own = definer_of(m, create);
+
+	if (a->definer && a->invoker != now.invoker && !m->c->session->admin &&
+	    (!own || strcasecmp(own, a->definer) != 0))
+		emit_fail(m, 1227, "42000",
+			  "Access denied; only its definer or an admin may change the SQL SECURITY "
+			  "of a routine");
+	a->invoker = now.invoker;
+	if (!a->definer && !now.invoker)
+		a->definer = now.definer;
+}
+
 static bool is_shown(const struct emit *m, const struct attributes *a)
 {
 	return a->definer && (a->created_s || emit_shows_all(m));

@@ -27,4 +27,9 @@ struct slice definer_clause(struct emit *m, const struct attributes *a);
  * definer is, so that it does not get the privileges of the user who loads it. */
 bool definer_shows_invoker(const struct emit *m, const struct attributes *a);
 
+/* Gives a routine's attributes the SQL SECURITY of `create`. Only its definer or an admin may
+ * change that. With DEFINER, a routine that has none gets the user's account. */
+void definer_alter_security(struct emit *m, const struct catalog *c, const struct ast *create,
+			    struct attributes *a);
+
 #endif

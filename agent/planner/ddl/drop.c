@@ -205,6 +205,32 @@ static bool tell_missing(struct emit *m, const struct catalog *c, const struct a
 	return false;
 }
 
+bool drop_lacks_database(struct emit *m, const struct ast *x)
+{
+	const struct table_set *vanished = m->c->session->vanished;
+
+	if (x->kind != AST_DROP_OBJECTS || !(x->flags & AST_F_IF_EXISTS) || !vanished)
+		return false;
+	for (const struct ast *at = x->first; at; at = at->next) {
+		const struct ast *in = ast_find(at, AST_QUALIFIER);
+		/* The tables of `mysql` exist without a database. */
+		if (!in || !table_set_has(vanished, in->text) || slice_is(in->text, "mysql"))
+			return false;
+	}
+	for (const struct ast *at = x->first; at; at = at->next) {
+		struct slice in = ast_find(at, AST_QUALIFIER)->text;
+		emit_note(m,
+			  x->word == W_TABLE || x->word == W_VIEW ? 1051
+			  : x->word == W_TRIGGER		  ? 1049
+								  : 1305,
+			  "Unknown database '%.*s'", (int)in.n, (const char *)in.p);
+	}
+	m->d->kind = PLAN_NOTHING;
+	m->d->commits = !(x->flags & AST_F_TEMPORARY);
+	m->d->uncacheable = true;
+	return true;
+}
+
 void plan_drop(struct emit *m, const struct ast *x)
 {
 	const struct catalog *c = NULL;

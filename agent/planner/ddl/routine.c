@@ -4,6 +4,7 @@
 #include "agent/planner/ddl/trigger.h"
 #include "agent/planner/parse/lexer.h"
 #include "agent/planner/routine/code.h"
+#include "agent/planner/routine/called.h"
 
 #include <string.h>
 #include <time.h>
@@ -90,6 +91,97 @@ static void print(const struct emit *m, const struct ast *x, struct buf *b)
 	}
 }
 
+static void store(struct emit *m, const struct catalog *c, const struct definition *d,
+		  bool replaces)
+{
+	m->d->defines = true;
+	if (replaces) {
+		emit_put(m, "DROP VIEW IF EXISTS ");
+		put_view(m, d->word, d->name);
+		emit_end_statement(m);
+	}
+	emit_put(m, "CREATE VIEW ");
+	put_view(m, d->word, d->name);
+	emit_put(m, " AS SELECT " MARK_ROUTINE);
+	attributes_write(&d->attributes, m->out);
+	EMIT(m, "$t AS definition,$t AS sql_mode,$t AS created", d->sql, d->modes, d->created);
+	emit_end_statement(m);
+	trigger_refresh_routine(m, c, d->word, d->name, d);
+}
+
+static bool is_data_access(const struct ast *option)
+{
+	return option->word == W_NO || option->word == W_CONTAINS || option->word == W_READS ||
+	       option->word == W_MODIFIES;
+}
+
+/* Writes a characteristic for the routine's sql_mode, unless one from `later` on replaces it. */
+static void put_characteristic(struct emit *m, const struct definition *d, struct slice sql,
+			       const struct ast *option, const struct ast *later)
+{
+	for (; later && emit_ok(m); later = later->next) {
+		emit_spend(m, 1);
+		if (later->word == option->word ||
+		    (is_data_access(later) && is_data_access(option)))
+			return;
+	}
+	if (option->word != W_COMMENT || option->first->kind != AST_TEXT) {
+		EMIT(m, "\n    $s", slice_of(sql.p + option->at, option->n));
+		return;
+	}
+	emit_put(m, "\n    COMMENT ");
+	if (sql_mode_read(d->modes, NULL) & MODE_NO_BACKSLASH_ESCAPES)
+		buf_put_quoted(m->out, '\'', option->first->text);
+	else
+		my_text_print(option->first->text, m->out);
+}
+
+/* The text of the routine with the characteristics of an ALTER. */
+static struct slice altered_text(struct emit *m, const struct definition *d, const struct ast *x)
+{
+	const struct ast *changes = ast_find(x, AST_OPTION);
+	size_t at = m->out->len;
+	struct slice sql;
+	const struct ast *part = called_parse(m, d, &sql);
+
+	if (!part)
+		return d->sql;
+	for (part = part->first; part->next && part->kind != AST_OPTION;)
+		part = part->next;
+	struct slice head = slice_of(sql.p, part->at);
+	while (slice_ends(head, " ") || slice_ends(head, "\n"))
+		head.n--;
+	emit_slice(m, head);
+	for (; part->next; part = part->next)
+		put_characteristic(m, d, sql, part, changes);
+	for (; changes; changes = changes->next)
+		put_characteristic(m, d, m->sql, changes, changes->next);
+	EMIT(m, "\n$s", slice_from(sql, part->at));
+	return emit_take(m, at);
+}
+
+static void alter(struct emit *m, const struct catalog *c, const struct definition *old,
+		  const struct ast *x)
+{
+	struct slice sql;
+
+	if (!old) {
+		m->d->defines = true;
+		refuse_missing(m, "DROP VIEW ", (enum word)x->word, x->text, "");
+		return;
+	}
+	struct definition now = *old;
+	now.sql = altered_text(m, old, x);
+	const struct ast *create = called_parse(m, &now, &sql);
+	if (!create || memchr(now.sql.p, 0, now.sql.n))
+		emit_fail(
+			m, 1235, "42000",
+			"The altered routine could not be read again; drop and create it instead");
+	else if (ast_option(x, W_SQL))
+		definer_alter_security(m, c, create, &now.attributes);
+	store(m, c, &now, true);
+}
+
 void plan_create_routine(struct emit *m, const struct ast *x)
 {
 	const struct catalog *c = emit_catalog(m, x);
@@ -100,6 +192,10 @@ void plan_create_routine(struct emit *m, const struct ast *x)
 	struct code code;
 	struct buf text;
 
+	if (c && x->flags & AST_F_ALTER) {
+		alter(m, c, old, x);
+		return;
+	}
 	if (!c || (m->rc = code_new(&code, x, c->database, c->collation, m->memory, m->e)))
 		return;
 	if (x->text.n > 64) {
@@ -117,30 +213,18 @@ void plan_create_routine(struct emit *m, const struct ast *x)
 		emit_fail(m, 1304, "42000", "%s %.*s already exists", word_text((enum word)x->word),
 			  NAME(x->text));
 	}
-	m->d->defines = true;
-	if (x->flags & AST_F_OR_REPLACE) {
-		emit_put(m, "DROP VIEW IF EXISTS ");
-		put_view(m, (enum word)x->word, x->text);
-		emit_end_statement(m);
-	}
-	emit_put(m, "CREATE VIEW ");
-	put_view(m, (enum word)x->word, x->text);
-	emit_put(m, " AS SELECT " MARK_ROUTINE);
 	buf_init(&text, PLAN_SQL_BYTES_MAX);
 	print(m, x, &text);
+	strftime(now, sizeof now, "%Y-%m-%d %H:%M:%S", gmtime_r(&s, &tm));
 	const struct definition made = {.word = (enum word)x->word,
 					.name = x->text,
 					.sql = emit_keep(m, buf_slice(&text)),
-					.attributes = definer_attributes(m, c, x),
-					.modes = m->c->session->variables->modes_text};
-	attributes_write(&made.attributes, m->out);
-	emit_text(m, made.sql);
+					.modes = m->c->session->variables->modes_text,
+					.created = slice_str(now),
+					.collation = c->collation,
+					.attributes = definer_attributes(m, c, x)};
 	buf_done(&text);
-	EMIT(m, " AS definition,$t", m->c->session->variables->modes_text);
-	strftime(now, sizeof now, "%Y-%m-%d %H:%M:%S", gmtime_r(&s, &tm));
-	emit_printf(m, " AS sql_mode,'%s' AS created", now);
-	emit_end_statement(m);
-	trigger_refresh_routine(m, c, made.word, x->text, &made);
+	store(m, c, &made, x->flags & AST_F_OR_REPLACE);
 }
 
 void plan_drop_routine(struct emit *m, const struct ast *x)

@@ -1,4 +1,4 @@
-/* CREATE and DROP of procedures and functions, and CALL, which the session carries
+/* CREATE, ALTER and DROP of procedures and functions, and CALL, which the session carries
  * out: agent/mysql/routine/. */
 #ifndef DROVER_AGENT_PLANNER_DDL_ROUTINE_H
 #define DROVER_AGENT_PLANNER_DDL_ROUTINE_H

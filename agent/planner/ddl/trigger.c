@@ -51,6 +51,7 @@ static const struct ast *parse_body_of(struct emit *m, struct slice text, struct
 
 static void read_settings(struct slice text, struct trigger *to)
 {
+	to->interpreted = slice_take(&text, MARK_PROGRAM);
 	const uint8_t *end = text.p + text.n, *space = memchr(text.p, ' ', text.n);
 	const struct my_collation *c =
 		space ? collation_named(slice_of(text.p, (size_t)(space - text.p))) : NULL;
@@ -80,8 +81,7 @@ bool trigger_read(struct emit *m, const struct catalog_trigger *from, struct tri
 	m->modes = sql_mode_of_parser(ret->modes);
 	ret->body = parse_body_of(m, marks_unescape(text, space), &ret->sql);
 	m->modes = modes;
-	ret->interpreted =
-		slice_has(from->sql, "my_program(") && token_occurs(from->sql, "my_program (");
+
 	const struct catalog *c = m->defined ? m->defined : m->fires;
 	if (!c && ret->interpreted && m->statement && m->statement->kind == AST_CREATE_TRIGGER)
 		c = each_row_catalog(m);
@@ -161,11 +161,12 @@ static bool *stored_before(const struct making *a, const struct trigger *trigger
 	return columns;
 }
 
-/* MySQL's text, for SHOW and for dumps. */
-static void put_note(struct emit *m, const struct trigger *trigger)
+/* MySQL's text, for SHOW and for dumps. Returns where its settings begin in the output. */
+static size_t put_note(struct emit *m, const struct trigger *trigger)
 {
 	emit_printf(m, MARK_NOTE "%s %s ", word_text(trigger->time), word_text(trigger->event));
 	marks_escape(slice_of(trigger->sql.p + trigger->body->at, trigger->body->n), m->out);
+	size_t settings_at = m->out->len + strlen(MARK_SETTINGS);
 	if (trigger->compiled) {
 		emit_printf(m, MARK_SETTINGS "%s ", collation_of(trigger->collation)->name);
 		sql_mode_write(trigger->modes, m->out);
@@ -173,6 +174,7 @@ static void put_note(struct emit *m, const struct trigger *trigger)
 	emit_put(m, "*/");
 	attributes_write(&trigger->attributes, m->out);
 	emit_put(m, " ");
+	return settings_at;
 }
 
 static void put_legacy(const struct making *a, const struct trigger *trigger, const bool *stored)
@@ -234,8 +236,8 @@ static struct emit compile(const struct making *a, struct trigger trigger, const
 }
 
 /* As in MySQL, a missing table or function is an error only when the trigger fires, and so is
- * anything that a later schema change has broken. */
-static void put_compiled(const struct making *a, const struct trigger *trigger, const bool *stored)
+ * anything that a later schema change has broken. Returns whether it is interpreted. */
+static bool put_compiled(const struct making *a, const struct trigger *trigger, const bool *stored)
 {
 	struct plan scratch;
 	struct emit *m = a->m;
@@ -243,10 +245,11 @@ static void put_compiled(const struct making *a, const struct trigger *trigger, 
 	size_t at = m->out->len;
 
 	if (!emit_ok(m))
-		return;
+		return false;
 	struct emit inner = compile(a, *trigger, stored, false, &scratch);
-	if (inner.rc == ERR_REFUSED && m->e->detail.number == 1235 && m->c->session->applications &&
-	    !a->t->legacy) {
+	bool interpreted = inner.rc == ERR_REFUSED && m->e->detail.number == 1235 &&
+			   m->c->session->applications && !a->t->legacy;
+	if (interpreted) {
 		buf_cut(m->out, at);
 		inner = compile(a, *trigger, stored, true, &scratch);
 	}
@@ -273,10 +276,11 @@ static void put_compiled(const struct making *a, const struct trigger *trigger, 
 		emit_put(m, MARK_BROKEN);
 		emit_condition(m, m->e);
 		emit_put(m, "); ");
-		return;
+		return false;
 	}
 	rules_leave(m, &inner);
 	emit_put(m, m->out->len == at ? "SELECT 0; " : "");
+	return interpreted;
 }
 
 static void put_condition(const struct making *a, const struct trigger *trigger)
@@ -338,14 +342,17 @@ static void put_trigger(const struct making *a, const struct trigger *given, boo
 	EMIT(m, "$n FOR EACH ROW ", a->t->name);
 	put_condition(a, &trigger);
 	emit_put(m, " BEGIN ");
-	put_note(m, &trigger);
+	size_t settings_at = put_note(m, &trigger);
 	size_t at = m->out->len;
 	if (!trigger.compiled && authorize_trigger(m, a->t->name, &trigger))
 		emit_wrap(m, at, "SELECT ", "; ");
 	m->row = a->t;
 	m->unborn = behind && trigger.event == W_INSERT;
-	(trigger.compiled ? put_compiled : put_legacy)(a, &trigger,
-						       before ? NULL : stored_before(a, given));
+	const bool *stored = before ? NULL : stored_before(a, given);
+	if (!trigger.compiled)
+		put_legacy(a, &trigger, stored);
+	else if (put_compiled(a, &trigger, stored))
+		emit_insert(m, settings_at, MARK_PROGRAM);
 	m->row = NULL;
 	m->unborn = false;
 	emit_put(m, "END");
@@ -422,9 +429,10 @@ static void check(struct emit *m, const struct trigger *trigger, const struct my
 	if (x->kind == AST_COLUMN)
 		check_column(m, trigger, t, x);
 	/* Their values would be those of the client that makes the trigger. */
-	if (x->kind == AST_SYSTEM || (x->kind == AST_CALL && t->legacy &&
-				      call_is(x, "LAST_INSERT_ID ROW_COUNT FOUND_ROWS USER "
-						 "SESSION_USER SYSTEM_USER CONNECTION_ID")))
+	if ((x->kind == AST_SYSTEM && t->legacy) ||
+	    (x->kind == AST_CALL && t->legacy &&
+	     call_is(x, "LAST_INSERT_ID ROW_COUNT FOUND_ROWS USER "
+			"SESSION_USER SYSTEM_USER CONNECTION_ID")))
 		emit_fail(m, 1235, "42000",
 			  "This version of drover doesn't yet support '%.*s in triggers'",
 			  (int)(x->n < 60 ? x->n : 60), (const char *)m->sql.p + x->at);

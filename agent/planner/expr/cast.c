@@ -212,24 +212,31 @@ struct typed cast_to(struct emit *m, struct typed given, const struct ast *type)
 	}
 }
 
+/* In an inlined function, x->word is the collation of the operand's literals, and the word of a
+ * third child is the default collation of the type. 0 stands for the connection's. */
 struct typed cast_to_variable(struct emit *m, const struct ast *x)
 {
 	struct my_column to = {.name = x->text};
+	const struct ast *database = x->first->next->next;
+	uint16_t collation = m->collation;
 	struct typed t = collate_text(m);
 	bool lax = m->lax, by_row = m->by_row;
 
 	if (emit_ok(m))
-		m->rc = my_type_read(x->first->next, t.type.collation, to.name, m->memory, &to.type,
-				     m->e);
+		m->rc = my_type_read(x->first->next,
+				     database && database->word ? database->word : t.type.collation,
+				     to.name, m->memory, &to.type, m->e);
 	to.type.legacy = emit_is_legacy(m);
 	to.type.collation = collate_id(m, to.type.collation);
 	if (to.type.base == MY_TIMESTAMP) /* it is not converted to UTC */
 		to.type.base = MY_DATETIME;
+	m->collation = x->word ? x->word : collation;
 	m->lax = x->flags & AST_F_IGNORE;
 	m->by_row = false;
 	t.term = stored_resolve(m, x->first, &(struct my_table){.name = slice_str("")}, &to, 1);
 	m->lax = lax;
 	m->by_row = by_row;
+	m->collation = collation;
 
 	t.type = to.type;
 	t.declared = true;

@@ -38,6 +38,13 @@ void collate_require(struct emit *m, uint16_t collation)
 			  collation_of(collation)->name);
 }
 
+uint16_t collate_connection(const struct emit *m)
+{
+	return m->collation ? m->collation
+	       : m->views   ? COLLATION_UTF8MB4_BIN
+			    : m->c->session->variables->collation;
+}
+
 struct typed collate_text(const struct emit *m)
 {
 	struct typed t = typed_of(MY_VARCHAR);
@@ -45,8 +52,7 @@ struct typed collate_text(const struct emit *m)
 	/* A view has the same rows for every session. What is made of an older table's columns has
 	 * no type by which its collation could go first. */
 	if (!m->plain && (!m->views || m->collation) && !m->older)
-		t.type.collation = collate_id(
-			m, m->collation ? m->collation : m->c->session->variables->collation);
+		t.type.collation = collate_id(m, collate_connection(m));
 	t.type.legacy = emit_is_legacy(m);
 	return t;
 }

@@ -74,4 +74,7 @@ uint16_t collate_id(const struct emit *m, uint16_t collation);
 /* Fails if some nodes could not read a definition that names it. */
 void collate_require(struct emit *m, uint16_t collation);
 
+/* collation_connection, or that of the view or stored program which is being planned. */
+uint16_t collate_connection(const struct emit *m);
+
 #endif

@@ -187,6 +187,9 @@ struct typed constant_resolve(struct emit *m, const struct ast *x)
 						  : x->kind == AST_TRUE ? "1"
 									: "0"));
 	default:
-		return number(m, x, digits_of(m, x));
+		t = number(m, x, digits_of(m, x));
+		t.type.is_unsigned |=
+			x->flags & AST_F_UNSIGNED && m->c->session->variables->defaults.compat;
+		return t;
 	}
 }

@@ -42,8 +42,7 @@ static struct typed become(struct emit *m, const struct ast *x, struct ast *writ
 static bool as_expression(struct emit *m, const struct ast *x, const struct ast *create,
 			  const struct definition *d, struct typed *ret)
 {
-	struct ast *written =
-		function_expression(m, x, create, sql_mode_read(d->modes, NULL) & MODE_STRICT);
+	struct ast *written = function_expression(m, x, create, d);
 
 	if (!written)
 		return false;

@@ -21,7 +21,7 @@ bool function_gets_groups(const struct ast *call);
  * body does more than read and branch (loops, writes), or its end may be reached, or it reads and
  * has aggregate or window arguments. */
 struct ast *function_expression(struct emit *m, const struct ast *call, const struct ast *create,
-				bool strict);
+				const struct definition *d);
 
 /* Resolves the call of a stored function. false: there is none of that name. */
 bool function_call(struct emit *m, const struct ast *x, struct typed *ret);

@@ -8,6 +8,7 @@
 #include "agent/planner/expr/function.h"
 #include "agent/planner/query/select.h"
 #include "agent/planner/routine/code.h"
+#include "agent/planner/expr/collate.h"
 
 #include <stdio.h>
 
@@ -71,6 +72,7 @@ struct rest {
 struct turning {
 	struct emit *m;
 	const struct ast *call, *create;
+	const struct definition *definition;
 	unsigned parts;
 	unsigned queries; /* around the node that is being copied */
 	bool copies;	  /* there are no rows */
@@ -80,17 +82,19 @@ struct turning {
 /* The value as a variable of this name and type has it. */
 static struct ast *cast(struct turning *a, struct ast *x, struct slice name, const struct ast *type)
 {
-	struct ast *as = emit_memory(a->m, sizeof *as);
+	struct ast *as = emit_memory(a->m, 2 * sizeof *as);
 
 	if (!as)
 		return x;
 	*as = *type;
-	as->next = NULL;
+	as[1] = (struct ast){.kind = AST_NAME, .word = a->definition->attributes.database};
+	as->next = &as[1];
 	x->next = as;
 	struct ast *converted = node(a->m, AST_CAST, x, x);
 	if (converted) {
 		converted->flags = AST_F_LOCAL | (a->strict ? 0 : AST_F_IGNORE);
 		converted->text = name;
+		converted->word = a->definition->attributes.connection;
 	}
 	return converted;
 }
@@ -558,6 +562,8 @@ static struct ast *turn(struct turning *a, const struct ast *create, struct slic
 				      .uses = uses};
 		names = one;
 		struct ast *value = cast(a, argument, parameter->text, parameter->first);
+		if (value && value->word) /* an argument belongs to the caller */
+			value->word = collate_connection(m);
 		if (!row.p)
 			one->value = value;
 		else if (!(*last = item(a, parameter->text, value)))
@@ -575,14 +581,15 @@ static struct ast *turn(struct turning *a, const struct ast *create, struct slic
 }
 
 struct ast *function_expression(struct emit *m, const struct ast *call, const struct ast *create,
-				bool strict)
+				const struct definition *d)
 {
 	const struct ast *only = function_value(create);
 	struct turning a = {.m = m,
 			    .call = call,
 			    .create = create,
 			    .copies = function_gets_groups(call),
-			    .strict = strict};
+			    .definition = d,
+			    .strict = sql_mode_read(d->modes, NULL) & MODE_STRICT};
 	struct slice row = slice_str("f()");
 	bool copies = a.copies || (only && !function_reads(only)), again = false;
 

@@ -73,6 +73,56 @@ static bool typed_as_mysql(struct emit *m, const struct ast *x, struct slice nam
 	return true;
 }
 
+static void refuse_unknown(struct emit *m, const struct ast *x)
+{
+	emit_fail(m, 1193, "HY000", "Unknown system variable '%.*s'",
+		  (int)(x->text.n < 64 ? x->text.n : 64), (const char *)x->text.p);
+}
+
+/* The settings that a stored program keeps from its creation. */
+static bool of_program(struct emit *m, const struct ast *x, struct typed *ret)
+{
+	size_t at = m->out->len;
+
+	if (x->word == W_GLOBAL)
+		return false;
+	if (m->locals && call_is(x, "sql_mode"))
+		sql_mode_write(m->c->session->variables->modes, m->out);
+	else if (m->collation && call_is(x, "collation_connection"))
+		emit_put(m, collation_of(m->collation)->name);
+	else if (m->collation && call_is(x, "character_set_connection"))
+		emit_put(m, collation_of(m->collation)->charset);
+	else
+		return false;
+	*ret = typed_with(collate_text(m), term_text(m, emit_take(m, at)));
+	return true;
+}
+
+/* In a trigger. `passed` is the writer's value, or NULL for other protocols, which get the default.
+ */
+static struct typed of_writer(struct emit *m, const struct ast *x, const struct term *passed)
+{
+	struct value v = value_null();
+	struct variables defaults;
+
+	variables_init(&defaults);
+	if (!variables_get(&defaults, x->text, &v))
+		refuse_unknown(m, x);
+	else if (!m->c->session->applications ||
+		 call_is(x, "error_count identity last_insert_id warning_count"))
+		emit_fail(m, 1235, "42000",
+			  "This version of drover doesn't yet support '@@%.*s in triggers'",
+			  (int)x->text.n, (const char *)x->text.p);
+	const struct setting *s = variables_shown(&defaults, x->text, &(struct slice){0});
+	struct typed t = s && s->kind == SETTING_REAL ? typed_of(MY_DOUBLE)
+			 : v.type == VALUE_INT	      ? typed_of(MY_BIGINT)
+						      : collate_text(m);
+	t.term = TERM(m, "CAST(ifnull(%,%) AS %)", passed, constant(m, v),
+		      typed_is_text(t) ? "TEXT" : "NUMERIC");
+	variables_done(&defaults);
+	return t;
+}
+
 struct typed variable_resolve(struct emit *m, const struct ast *x)
 {
 	struct value v;
@@ -81,10 +131,10 @@ struct typed variable_resolve(struct emit *m, const struct ast *x)
 
 	if (x->kind == AST_VARIABLE && assigned_read(m, x, &t))
 		return t;
-	if (m->stored && m->compiling) /* its value would be that of the trigger's creator */
-		emit_fail(m, 1235, "42000",
-			  "This version of drover doesn't yet support 'system variables in "
-			  "triggers'");
+	if (x->kind == AST_SYSTEM && of_program(m, x, &t))
+		return t;
+	if (x->kind == AST_SYSTEM && assigned_read(m, x, &t))
+		return of_writer(m, x, t.term);
 	m->d->uncacheable = true;
 	if (exact_variable(m, x, &t))
 		return t;
@@ -101,8 +151,7 @@ struct typed variable_resolve(struct emit *m, const struct ast *x)
 	if (is_typed)
 		return t;
 	if (!found) {
-		emit_fail(m, 1193, "HY000", "Unknown system variable '%.*s'",
-			  (int)(x->text.n < 64 ? x->text.n : 64), (const char *)x->text.p);
+		refuse_unknown(m, x);
 		return t;
 	}
 	if (x->kind == AST_SYSTEM && x->word != W_GLOBAL)

@@ -16,7 +16,8 @@ void assigned_end(struct emit *m);
 bool assigned_within(const struct ast *x);
 /* Does it assign or read a variable that the statement assigns? */
 bool assigned_used(const struct emit *m, const struct ast *x);
-/* A variable, or LAST_INSERT_ID(), that the statement assigns somewhere; false: it does not. */
+/* A variable, or LAST_INSERT_ID(), that the statement assigns somewhere, or any variable in a
+ * trigger; false: it is neither. */
 bool assigned_read(struct emit *m, const struct ast *x, struct typed *ret);
 struct typed assigned_resolve(struct emit *m, const struct ast *x);
 

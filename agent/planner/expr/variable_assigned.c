@@ -24,6 +24,11 @@ static bool is_id(const struct ast *x)
 	return x->kind == AST_CALL && call_is(x, "LAST_INSERT_ID");
 }
 
+static bool is_global(const struct ast *x)
+{
+	return x->kind == AST_SYSTEM && x->word == W_GLOBAL;
+}
+
 /* Where rows change, the client is told the id instead: IDS_TOLD. */
 static bool is_statement_of_ids(const struct emit *m)
 {
@@ -63,6 +68,7 @@ static uint32_t place_of(const struct emit *m, const struct ast *x)
 {
 	for (uint32_t i = 0; i < m->assigned_n; i++)
 		if (m->assigned[i].variable->kind == x->kind &&
+		    is_global(m->assigned[i].variable) == is_global(x) &&
 		    slice_eq_nocase(m->assigned[i].variable->text, x->text))
 			return i;
 	return UINT32_MAX;
@@ -81,7 +87,10 @@ static struct slice name_of(struct emit *m, const struct ast *variable)
 {
 	size_t at = m->out->len;
 
-	emit_put(m, is_id(variable) ? "" : "@");
+	emit_put(m, is_id(variable)		   ? ""
+		    : is_global(variable)	   ? "@@global."
+		    : variable->kind == AST_SYSTEM ? "@@"
+						   : "@");
 	letters_lower(variable->text, m->out);
 	return emit_take(m, at);
 }
@@ -128,7 +137,10 @@ static bool note_fired(void *firing, const struct ast *x, bool within)
 {
 	struct firing *f = firing;
 
-	if ((within || f->in_trigger) && x->kind == AST_VARIABLE)
+	if ((within || f->in_trigger) &&
+	    (x->kind == AST_VARIABLE ||
+	     (x->kind == AST_SYSTEM &&
+	      variables_get(f->m->c->session->variables, x->text, &(struct value){0}))))
 		add(f->m, x);
 	const struct catalog_table *t = x->kind == AST_TABLE && f->m->d->kind == PLAN_WRITE
 						? catalog_table(f->c, x->text)
@@ -218,6 +230,7 @@ void assigned_end(struct emit *m)
 		d->assigned[i] = (struct plan_assigned){
 			.name = emit_keep(m, m->assigned[i].variable->text),
 			.is_id = is_id(m->assigned[i].variable),
+			.is_system = m->assigned[i].variable->kind == AST_SYSTEM,
 			.type = m->assigned[i].after.type,
 		};
 		d->assigned[i].type.values = NULL;
@@ -270,7 +283,7 @@ bool assigned_read(struct emit *m, const struct ast *x, struct typed *ret)
 		*ret = in_trigger(m, x, NULL);
 		return true;
 	}
-	if (i == UINT32_MAX)
+	if (i == UINT32_MAX || x->kind == AST_SYSTEM)
 		return false;
 	/* As in MySQL, a variable's type is that of its value before the statement. */
 	struct my_type before = m->assigned[i].before.type, after = m->assigned[i].after.type;
@@ -291,6 +304,10 @@ struct typed assigned_resolve(struct emit *m, const struct ast *x)
 	if (is_in_trigger(m) && target)
 		return in_trigger(m, target, target->next);
 	if (i == UINT32_MAX) {
+		if (m->statement && m->statement->kind == AST_CREATE_TABLE && !m->compiling)
+			emit_fail(m, 1235, "42000",
+				  "This version of drover doesn't yet support 'assignments in "
+				  "CREATE TABLE'; fill the table with INSERT ... SELECT");
 		if (m->compiling && m->c->functions_assign)
 			*m->c->functions_assign = true;
 		emit_uncovered(m);

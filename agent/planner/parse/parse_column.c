@@ -233,6 +233,7 @@ struct ast *parse_variable_type(struct parser *p)
 	struct ast *type = parse_type(p), **last = &type->first;
 	uint32_t at = p->tok.at;
 
+	type->flags |= AST_F_LOCAL;
 	if (!parse_take_if(p, W_COLLATE))
 		return type;
 	struct ast *option = named_option(p, W_COLLATE, at);

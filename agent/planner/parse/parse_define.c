@@ -279,6 +279,8 @@ static struct ast *alter(struct parser *p)
 		return database(p, AST_ALTER_DATABASE, 0);
 	if (p->tok.word == W_EVENT)
 		return parse_event(p, W_ALTER, 0, by);
+	if (!by && (p->tok.word == W_PROCEDURE || p->tok.word == W_FUNCTION))
+		return parse_alter_routine(p);
 	if (!by && p->tok.word <= S_LAST)
 		parse_wrong(p);
 	return other_of(p, W_ALTER);

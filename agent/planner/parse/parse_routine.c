@@ -1,4 +1,4 @@
-/* CREATE PROCEDURE, CREATE FUNCTION and CALL; parse_trigger.c has the statements of a body. */
+/* CREATE and ALTER of routines, and CALL; parse_trigger.c has the statements of a body. */
 #include "agent/planner/parse/parse_state.h"
 
 /* [IN | OUT | INOUT] name type; a function's have no word. The node includes the blanks and
@@ -92,6 +92,26 @@ struct ast *parse_create_routine(struct parser *p, unsigned flags, struct ast *d
 	while ((one = characteristic(p)) && !p->rc)
 		parse_add(p, &b, one);
 	parse_add(p, &b, parse_body(p));
+	return parse_end(p, &b);
+}
+
+struct ast *parse_alter_routine(struct parser *p)
+{
+	struct builder b = parse_begin(p, AST_CREATE_ROUTINE);
+	struct ast *one;
+
+	b.node->word = p->tok.word;
+	b.node->flags = AST_F_ALTER;
+	parse_take(p);
+	struct ast *name = parse_qualified(p, AST_NAME, false);
+	b.node->text = name->text;
+	parse_add(p, &b, name->first);
+	while ((one = characteristic(p)) && !p->rc) {
+		if (one->word == W_DETERMINISTIC ||
+		    (one->word == W_COMMENT && one->first->kind != AST_TEXT))
+			parse_wrong(p);
+		parse_add(p, &b, one);
+	}
 	return parse_end(p, &b);
 }
 

@@ -149,6 +149,7 @@ bool parse_at_compound(const struct parser *p); /* one that is also valid by its
 
 /* --- parse_routine.c --- */
 /* At PROCEDURE or FUNCTION. */
+struct ast *parse_alter_routine(struct parser *p);
 struct ast *parse_create_routine(struct parser *p, unsigned flags, struct ast *definer);
 struct ast *parse_invoke(struct parser *p);	 /* CALL */
 struct ast *parse_diagnostics(struct parser *p); /* at GET */

@@ -262,7 +262,7 @@ enum ast_flag {
 	AST_F_SKIP_LOCKED = 1 << 13,  /* LOCK */
 	AST_F_FOUND_ROWS = 1 << 12,   /* SELECT SQL_CALC_FOUND_ROWS */
 	AST_F_STRAIGHT = 1 << 13,     /* SELECT STRAIGHT_JOIN */
-	AST_F_UNSIGNED = 1 << 12,     /* TYPE */
+	AST_F_UNSIGNED = 1 << 12,     /* TYPE; INTEGER: the value of such a variable */
 	AST_F_ZEROFILL = 1 << 13,     /* TYPE */
 	AST_F_BINARY = 1 << 14,	      /* TYPE: compared by its bytes */
 	AST_F_NATIONAL = 1 << 15,     /* TYPE */
@@ -275,7 +275,7 @@ enum ast_flag {
 	AST_F_ORDINALITY = 1 << 12,   /* FIELD */
 	AST_F_EXISTS = 1 << 13,	      /* FIELD */
 	AST_F_LINES = 1 << 12,	      /* OPTION of LOAD: of its lines, not of its fields */
-	AST_F_ALTER = 1 << 12,	      /* CREATE_VIEW: ALTER VIEW */
+	AST_F_ALTER = 1 << 12,	      /* CREATE_VIEW; CREATE_ROUTINE, which then has only OPTIONs */
 	AST_F_CASCADE = 1 << 12,      /* DROP_OBJECTS */
 	AST_F_RESTRICT = 1 << 13,     /* DROP_OBJECTS */
 	AST_F_CHAIN = 1 << 12,	      /* END */

@@ -21,13 +21,13 @@ void compile_refuse(struct emit *m, const char *what)
 /* --- routines --- */
 
 static struct compiled_routine *routine_new(struct emit *m, const struct compiling *k,
-					    const struct ast *create)
+					    const struct ast *create, uint16_t collation)
 {
 	struct compiled_routine *r = emit_memory(m, sizeof *r);
 
 	if (!emit_ok(m) ||
-	    (m->rc = code_new(&r->code, create, k->catalog->database, k->catalog->collation,
-			      m->memory, m->e)) ||
+	    (m->rc = code_new(&r->code, create, k->catalog->database, collation, m->memory,
+			      m->e)) ||
 	    !(r->variables = emit_memory(m, r->code.names_n * sizeof *r->variables)))
 		return NULL;
 	called_mark(m, k->catalog, create);
@@ -69,7 +69,7 @@ static const struct compiled_routine *routine_of(struct emit *m, struct compilin
 	authorize_function(m, d, create);
 	if (!k->trigger && !(m->statement && m->statement->kind == AST_CREATE_VIEW))
 		temporary_resolve_body(m, (struct ast *)create);
-	struct compiled_routine *r = *at = routine_new(m, k, create);
+	struct compiled_routine *r = *at = routine_new(m, k, create, d->collation);
 	if (r) {
 		r->definition = d;
 		r->sql = sql;
@@ -231,6 +231,8 @@ static void add_routine(struct emit *m, struct compiling *k, struct compiled_rou
 	inner.c = &context;
 	inner.compiling = k;
 	inner.sql = r->sql;
+	if (r->definition && r->definition->attributes.connection)
+		inner.collation = r->definition->attributes.connection;
 	inner.modes = sql_mode_of_parser(r->modes);
 	inner.lax = !(r->modes & MODE_STRICT);
 	inner.strict = false; /* except for values that are stored */
@@ -331,7 +333,7 @@ static void put_stored(struct emit *m, struct compiling *k, struct scope_table *
 	const struct ast create = {.word = W_TRIGGER, .first = (struct ast *)k->trigger->body};
 
 	k->catalog = emit_catalog(m, &(struct ast){.kind = AST_TABLE});
-	if (!k->catalog || !(k->routines = routine_new(m, k, &create)))
+	if (!k->catalog || !(k->routines = routine_new(m, k, &create, k->catalog->collation)))
 		return;
 	k->routines->sql = k->trigger->sql;
 	k->routines->modes = k->trigger->modes;

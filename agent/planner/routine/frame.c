@@ -16,6 +16,7 @@ static int parse(struct frame *f, const struct definition *d, struct err *e)
 	struct ast *x;
 	size_t at = 0;
 
+	f->collation = d->attributes.connection;
 	f->name = ast_keep(&f->memory, d->name);
 	f->sql = ast_keep(&f->memory, d->sql);
 	int rc = parse_statement(f->sql, &o, &at, &f->memory, &x, e);

@@ -75,6 +75,7 @@ struct frame {
 	struct buf text;	/* of the statement that a step has become */
 	struct buf modes;	/* the caller's sql_mode */
 	struct slice own_modes; /* the routine's */
+	uint16_t collation;	/* of its literals; 0: the session's */
 	unsigned wants;		/* what the caller's statement is for */
 };
 

@@ -117,6 +117,7 @@ void literal_put(struct ast *x, const struct my_type *type, const struct value *
 	} else if (v->type == VALUE_INT) {
 		snprintf(digits, sizeof digits, "%lld", (long long)v->i);
 		put_number(x, AST_INTEGER, digits, memory);
+		x->flags |= type->is_unsigned && my_type_whole(*type) ? AST_F_UNSIGNED : 0;
 	} else if (v->type == VALUE_REAL) {
 		value_real_text(v->r, digits, sizeof digits);
 		put_number(x, AST_FLOAT, digits, memory);
@@ -240,8 +241,16 @@ static bool put(const struct frame *f, struct ast *x, struct ast_memory *memory)
 	default:
 		break;
 	}
-	for (; child; child = child->next)
+	for (; child; child = child->next) {
 		any |= put(f, child, memory);
+		/* MySQL reads a variable in LIMIT as unsigned, and NULL as 0. */
+		if (x->kind == AST_LIMIT && (child->kind == AST_NULL || child->word == S_MINUS)) {
+			put_number(child, AST_INTEGER, child->first ? "18446744073709551615" : "0",
+				   memory);
+			child->first = NULL;
+			child->word = 0;
+		}
+	}
 	return any;
 }
 

@@ -138,7 +138,12 @@ static void put_assignment(struct program *p, const struct ast *target, const st
 	if (target->kind == AST_VARIABLE) {
 		struct ast variable = *target;
 		variable.next = (struct ast *)value;
+		bool strict = m->strict, lax = m->lax;
+		m->strict = false;
+		m->lax = true;
 		emit_value(m, &(struct ast){.kind = AST_ASSIGN, .first = &variable});
+		m->strict = strict;
+		m->lax = lax;
 		emit_wrap(m, at, "typeof(", ")=''");
 		return;
 	}
@@ -164,7 +169,7 @@ static void put_set(struct program *p, const struct ast *x)
 {
 	for (const struct ast *a = x->first; a; a = a->next) {
 		size_t at = p->m->out->len;
-		if (a->kind == AST_ASSIGN)
+		if (a->kind == AST_ASSIGN && a->first->kind != AST_SYSTEM)
 			put_assignment(p, a->first, a->first->next);
 		else
 			refuse(p->m, "SET of a session variable");

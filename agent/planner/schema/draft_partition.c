@@ -128,6 +128,7 @@ void draft_read_partitions(struct draft *d, const struct ast *by)
 	}
 	put_partitions(d, by, "\n(", &b);
 	keep(d, &b);
+	d->t.partitions_by_columns = by->flags & AST_F_COLUMNS;
 	d->t.lists_partitions = ast_find(by, AST_SHARE);
 }
 

@@ -132,6 +132,7 @@ struct my_table {
 	struct slice options; /* others, as SHOW CREATE TABLE prints them: "ROW_FORMAT=DYNAMIC" */
 	struct slice engine_options; /* likewise, those that only MySQL or only MariaDB has */
 	struct slice partitions;     /* "PARTITION BY …", which has no effect */
+	bool partitions_by_columns;  /* RANGE COLUMNS or LIST COLUMNS */
 	bool lists_partitions;	     /* it ends with their list */
 	bool legacy;  /* format 1, or no definition of ours; set it with my_table_set_legacy */
 	bool revised; /* it has generated columns or checks, for which emit_is_revised() holds */

@@ -449,9 +449,9 @@ static void put_options(struct buf *b, const struct my_table *t, unsigned form)
 		my_text_print(t->comment, b);
 	}
 	if (t->partitions.n && form) {
-		put(b, form == MY_FORM_STORED			? "\n"
-		       : slice_has(t->partitions, "  COLUMNS(") ? "\n/*!50500 "
-								: "\n/*!50100 ");
+		put(b, form == MY_FORM_STORED	  ? "\n"
+		       : t->partitions_by_columns ? "\n/*!50500 "
+						  : "\n/*!50100 ");
 		put_slice(b, t->partitions);
 		put(b, form == MY_FORM_STORED ? "" : " */");
 	}

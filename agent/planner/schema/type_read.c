@@ -229,6 +229,12 @@ static int read_characters(struct reading *r)
 	}
 	if (!fixed && r->t.base != MY_VARCHAR && r->t.base != MY_VARBINARY)
 		return 0;
+	if (r->length > most && !fixed &&
+	    r->type->flags & AST_F_LOCAL) { /* of a routine's variable */
+		r->t.base = r->t.base == MY_VARCHAR ? MY_TEXT : MY_BLOB;
+		choose_size(r, bytes_max);
+		return 0;
+	}
 	if (r->length > most)
 		return my_refuse(
 			r->e, 1074, "42000",

@@ -385,8 +385,7 @@ static bool refuses(struct copy *t, const struct lexeme *second)
 				    "SEQUENCE PACKAGE TABLESPACE AGGREGATE DEFINER LOGFILE";
 
 	if (!lexeme_in(&t->tok, "GRANT REVOKE") &&
-	    !(lexeme_in(&t->tok, "CREATE ALTER DROP") && lexeme_in(second, kinds)) &&
-	    !(lexeme_is(&t->tok, "ALTER") && lexeme_in(second, "FUNCTION PROCEDURE")))
+	    !(lexeme_in(&t->tok, "CREATE ALTER DROP") && lexeme_in(second, kinds)))
 		return false;
 	t->rc = err_set(t->e, ERR_UNSUPPORTED,
 			"This version of drover doesn't yet support '%.*s %.*s'",

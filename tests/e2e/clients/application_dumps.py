@@ -5,7 +5,7 @@ import round_trip
 from cluster import check
 
 SYSTEM = {"information_schema", "mysql", "performance_schema", "sys"}
-EXCUSED = {"ocs": "TABLE snmp_types_conditions", "slurm": "TABLE lab_job_table"}  # see excused.txt
+EXCUSED = {"ocs": "TABLE snmp_types_conditions"}  # see excused.txt
 drover, mysql = int(sys.argv[3]) + 3, int(sys.argv[5])
 databases = round_trip.query(round_trip.Client(mysql), "SHOW DATABASES")
 for name in sorted({row[0] for row in databases} - SYSTEM):
