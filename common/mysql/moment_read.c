@@ -376,7 +376,8 @@ static bool read_number(struct slice text, unsigned rules, struct moment *ret)
 {
 	bool negative = slice_take(&text, "-");
 	struct reader r = {text.p, text.p + text.n, rules, false};
-	int64_t whole = number_read_int(text);
+	const int64_t too_long = 8399999; /* for a time, and it is no date either */
+	int64_t whole = digits_ahead(&r) > 18 ? too_long : number_read_int(text);
 	bool time = rules & MOMENT_TIME && whole < 10000000000;
 	struct moment m;
 

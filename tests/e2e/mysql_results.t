@@ -69,4 +69,11 @@ like "$(m recorded -e "CREATE TABLE ${long}1 (a INT, s VARCHAR(3), FOREIGN KEY (
 	ALTER TABLE ${long}1 ADD FOREIGN KEY (a) REFERENCES buyer (id); RENAME TABLE ${long}1 TO brief;
 	RENAME TABLE brief TO ${long}2; INSERT INTO ${long}2 VALUES (NULL, 'too long')")" 'ERROR 1406' \
 	'a table with a long name and foreign keys keeps its rules'
+
+must config set mysql_compat=8.4
+has_compat() { [[ $(m -e 'SELECT VERSION()') = 8.4.* ]]; }
+wait_for 60 has_compat
+is "$(m -e "SET NAMES utf8; SELECT 'a' = 'A '")" 1 'with mysql_compat, literals in utf8mb3 ignore trailing spaces'
+like "$(m conversions -e "CREATE TABLE zeros (a DATE, b DATE); INSERT IGNORE INTO zeros VALUES (NULL, 0);
+	UPDATE zeros SET a = b")" 'ERROR 1292' 'and NO_ZERO_DATE applies to a copied date'
 finish

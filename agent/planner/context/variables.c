@@ -327,6 +327,8 @@ static uint16_t literal_collation(const struct variables *v)
 	const struct variable *set = find(v, "character_set_connection");
 	struct slice charset = set ? buf_slice(&set->text) : slice_str("utf8mb4");
 
+	if (v->defaults.compat && slice_is(charset, "utf8mb3"))
+		return COLLATION_GENERAL_CI;
 	if (slice_begins(charset, "utf8"))
 		return variables_default_collation(v);
 	const struct my_collation *c = collation_of_charset(charset, !v->defaults.mysql);
