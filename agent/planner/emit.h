@@ -15,6 +15,7 @@
 struct plan_columns {
 	struct plan_column *columns;
 	uint32_t n;
+	struct select *select; /* that returns them; NULL if it is not a single SELECT */
 };
 
 /* Which functions expressions may be written with (plain.c). */

@@ -52,7 +52,7 @@ struct plan_session {
 	uint32_t connection;
 	uint64_t last_id;
 	int64_t changes;
-	int64_t found_rows;
+	int64_t found_rows; /* negative: not known */
 	const struct variables *variables;
 	struct plan_status status;
 	/* Every node has our MySQL functions (FEATURE_MYSQL_FUNCTIONS), or at least this one, which
@@ -293,6 +293,10 @@ struct plan {
 	bool finds_rows;  /* the last statement's only value is for FOUND_ROWS() */
 	unsigned warned;  /* which of `sql`, from 1, returns warnings; 0: none */
 	bool returns_ids; /* rows mean changed ones; the second value is the rowid */
+	/* The OFFSET of a query, which FOUND_ROWS() includes: a number, or a parameter from 1. */
+	int64_t offset_rows;
+	uint32_t offset_param;
+	bool keeps_found_rows; /* SHOW WARNINGS */
 	/* What the statement assigns while it runs: the first of `sql` gives them the session's
 	 * values, the last one returns their new ones. */
 	struct plan_assigned *assigned;

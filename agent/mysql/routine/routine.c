@@ -278,6 +278,11 @@ static void set_value(struct routines *r, const struct sql_result *rows)
 	f->at++;
 }
 
+bool routine_evaluates(const struct routines *r)
+{
+	return r->wants != WANTS_NOTHING && r->wants != WANTS_INTO && r->wants != WANTS_CURSOR;
+}
+
 bool routine_rows(struct routines *r, const struct sql_result *rows)
 {
 	struct frame *f = r->top;

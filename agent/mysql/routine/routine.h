@@ -87,6 +87,8 @@ const struct frame *routine_frame(const struct routines *r);
 void routine_count(struct routines *r, uint64_t affected);
 /* What became of the current statement. */
 void routine_done(struct routines *r, uint64_t affected, uint64_t last_id);
+/* Does the current query only evaluate an expression, such as the condition of an IF? */
+bool routine_evaluates(const struct routines *r);
 /* false: the rows are for the client; call routine_sent() when they are on their way. */
 bool routine_rows(struct routines *r, const struct sql_result *rows);
 void routine_sent(struct routines *r);

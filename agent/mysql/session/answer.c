@@ -13,6 +13,7 @@
 #include "agent/planner/dump/dump_rows.h"
 #include "agent/planner/error.h"
 #include "agent/planner/translate/fallback.h"
+#include "common/mysql/number.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -30,8 +31,26 @@ static bool explain(struct buf *answer, struct sql_result *r, bool compat)
 	return buf_ok(answer);
 }
 
-/* `found`: what FOUND_ROWS() is to return. */
-static void put_rows(struct mysql_session *s, struct sql_result *r, int64_t found)
+int64_t answer_found_rows(const struct mysql_session *s, uint64_t rows_n)
+{
+	const struct run *run = &s->run;
+	int64_t offset = run->d.offset_rows;
+
+	if (run->d.keeps_found_rows)
+		return s->found_rows;
+	if (run->d.offset_param && run->prepared &&
+	    run->d.offset_param <= run->prepared->params_n) {
+		const struct value *v = &run->prepared->params[run->d.offset_param - 1].value;
+		offset = v->type == VALUE_INT	 ? v->i
+			 : v->type == VALUE_TEXT ? number_read_int(v->s)
+						 : 0;
+	}
+	if (offset > 0 && !rows_n)
+		return s->variables.defaults.compat ? -1 : 0;
+	return (int64_t)rows_n + (offset > 0 ? offset : 0);
+}
+
+static void put_rows(struct mysql_session *s, struct sql_result *r)
 {
 	struct run *run = &s->run;
 	char text[160];
@@ -68,7 +87,6 @@ static void put_rows(struct mysql_session *s, struct sql_result *r, int64_t foun
 		query_fail_err(s, &e);
 	if (rc < 0 || result.kind == RESULT_FIELDS)
 		return;
-	s->found_rows = found;
 	s->changes = -1;
 	run->again = result.more;
 	if (s->procedure)
@@ -218,6 +236,8 @@ static void put_results(struct mysql_session *s, const struct sql_answer *a)
 		query_fail(s, ERR_PROTOCOL, "malformed response from the node");
 		return;
 	}
+	if (rows.kind == SQL_ROWS && s->run.purpose == FOR_QUERY && !procedure_evaluates(s))
+		s->found_rows = found >= 0 ? found : answer_found_rows(s, rows.rows_n);
 	if (s->procedure && rows.kind == SQL_ROWS && s->run.purpose == FOR_QUERY &&
 	    procedure_rows(s, &rows))
 		return;
@@ -227,7 +247,7 @@ static void put_results(struct mysql_session *s, const struct sql_answer *a)
 		return;
 	}
 	if (rows.kind == SQL_ROWS && s->run.purpose != FOR_USE) {
-		put_rows(s, &rows, found >= 0 ? found : (int64_t)rows.rows_n);
+		put_rows(s, &rows);
 		return;
 	}
 	if (s->run.purpose == FOR_PREPARED) {

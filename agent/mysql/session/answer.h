@@ -21,6 +21,8 @@ void answer_fail(struct mysql_session *s, const struct sql_answer *a);
 void answer_set(struct mysql_session *s, const struct sql_result *r);
 /* The same for run.d.assigned. */
 void answer_assigned(struct mysql_session *s, const struct sql_result *r);
+/* FOUND_ROWS() for a result of so many rows; negative if it is not known. */
+int64_t answer_found_rows(const struct mysql_session *s, uint64_t rows_n);
 /* Deselects the current database if the statement has dropped it. */
 void answer_forget_database(struct mysql_session *s);
 /* Plans the current statement again, for example with the definitions that it has waited for. */

@@ -314,6 +314,11 @@ void procedure_done(struct mysql_session *s, uint64_t affected, uint64_t last_id
 	follow(s);
 }
 
+bool procedure_evaluates(const struct mysql_session *s)
+{
+	return s->procedure && routine_evaluates(&s->procedure->routines);
+}
+
 bool procedure_rows(struct mysql_session *s, const struct sql_result *rows)
 {
 	if (!routine_rows(&s->procedure->routines, rows)) {

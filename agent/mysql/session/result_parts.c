@@ -128,7 +128,7 @@ static int show_last(struct mysql_session *s, const struct sql_answer *a, struct
 	sql_result_cursor_init(&cursor, a);
 	if (sql_result_next(&cursor, &rows) != 1 || rows.kind != SQL_ROWS)
 		return err_set(e, ERR_PROTOCOL, MALFORMED);
-	s->found_rows = (int64_t)(s->parts.rows_n + rows.rows_n);
+	s->found_rows = answer_found_rows(s, s->parts.rows_n + rows.rows_n);
 	for (unsigned at = s->parts.results_n + 2; sql_result_next(&cursor, &r) == 1; at++) {
 		if (at == d->warned)
 			warnings_take(&s->warnings, &r);

@@ -44,7 +44,7 @@ void show_warnings(struct mysql_session *s, const struct ast *show)
 	if (s->variables.defaults.compat && !(show && show->flags & AST_F_ALL))
 		describe_warnings(&s->run.d);
 	query_replace(s, buf_str(&b));
-	s->run.d.checked = true;
+	s->run.d.checked = s->run.d.keeps_found_rows = true;
 	buf_done(&b);
 	submit_query(s, 0);
 }

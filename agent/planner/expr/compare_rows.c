@@ -36,8 +36,11 @@ static struct row query_row(struct emit *m, const struct ast *query, bool only)
 
 bool rows_is_row(const struct ast *x)
 {
-	const struct ast *items =
-		x && x->kind == AST_SUBQUERY ? ast_find(x->first, AST_ITEMS) : NULL;
+	const struct ast *query = x && x->kind == AST_SUBQUERY ? x->first : NULL;
+
+	while (query && query->kind == AST_COMPOUND)
+		query = ast_find_query(query);
+	const struct ast *items = query ? ast_find(query, AST_ITEMS) : NULL;
 
 	return (x && x->kind == AST_ROW) || (items && items->first && items->first->next);
 }

@@ -214,6 +214,8 @@ static struct ast *on_row(struct turning *a, struct ast *items, struct slice row
 		return NULL;
 	shown->next = from;
 	struct ast *whole = node(m, AST_SELECT, a->call, shown);
+	if (whole)
+		whole->flags = AST_F_LOCAL; /* SUM(parameter) is no aggregate of this query */
 	return whole ? node(m, AST_SUBQUERY, a->call, whole) : NULL;
 }
 

@@ -33,29 +33,6 @@ static bool varies(const struct ast *x)
 
 /* --- names --- */
 
-/* The item is written again in a subquery, where a table of the same name would take its columns.
- */
-static void refuse_capture(struct emit *m, const struct scope_item *item, const struct ast *x)
-{
-	const struct scope_table *own = NULL;
-
-	if (!item->scope || ast_is_query(x))
-		return;
-	if (x->kind == AST_COLUMN)
-		scope_column(m, item->scope, x, &own);
-	for (const struct scope *s = m->scope; own && s && s->tables != item->scope->tables;
-	     s = s->outer)
-		for (const struct scope_table *t = s->tables; t; t = t->next)
-			if (slice_eq_nocase(t->name, own->name))
-				emit_fail(m, 1235, "42000",
-					  "This version of drover doesn't yet support 'an outer "
-					  "alias in a subquery on the same table': give '%.*s' an "
-					  "alias there",
-					  (int)t->name.n, (const char *)t->name.p);
-	for (x = x->first; x; x = x->next)
-		refuse_capture(m, item, x);
-}
-
 /* What an alias stands for. Its own names are not aliases again, but for those that a subquery in
  * the select list knows. */
 static struct typed item_of(struct emit *m, const struct scope_item *item, const struct ast *name)
@@ -70,7 +47,10 @@ static struct typed item_of(struct emit *m, const struct scope_item *item, const
 		emit_fail(m, 1247, "42S22",
 			  "Reference '%.*s' not supported (reference to group function)",
 			  (int)item->name.n, (const char *)item->name.p);
-	refuse_capture(m, item, item->x);
+	if (plain.firsts && plain.select != outer->select) {
+		plain.select->exposes_first = true;
+		plain.firsts = false;
+	}
 	plain.items_n = listing ? (uint32_t)(item - plain.items) : 0;
 	if (scope_in_aggregate(plain.having, name) || scope_in_aggregate(plain.order, name))
 		plain.grouped = NULL;
@@ -111,9 +91,9 @@ static struct typed column(struct emit *m, const struct ast *x)
 
 	if (c && m->view_names)
 		view_names_column(m, x, table);
-	return item		 ? item_of(m, item, x)
-	       : c && emit_ok(m) ? resolve_column(m, table, c)
-				 : typed_of(MY_UNKNOWN);
+	if (!emit_ok(m) || (!item && !c))
+		return typed_of(MY_UNKNOWN);
+	return outer_tied(m, item ? item_of(m, item, x) : resolve_column(m, table, c));
 }
 
 /* DEFAULT(a) */
@@ -207,14 +187,6 @@ static struct typed json_value(struct emit *m, const struct ast *x)
 	return cast_to(m, t, type);
 }
 
-static struct typed call(struct emit *m, const struct ast *x)
-{
-	bool outer = outer_is_aggregate(m, x);
-	struct typed t = call_resolve(m, x);
-
-	return outer ? VALUE(m, t, "(SELECT %)", t) : t;
-}
-
 /* What is written in one way only. */
 static bool is_plain(const struct emit *m, const struct ast *x)
 {
@@ -299,7 +271,7 @@ static struct typed by_kind(struct emit *m, const struct ast *x)
 	case AST_COLLATE:
 		return collate_resolve(m, x);
 	case AST_CALL:
-		return call(m, x);
+		return outer_call(m, x);
 	case AST_SIGNAL: /* in a stored function */
 		return typed_with(typed_of(MY_NULL), program_signal(m, x));
 	case AST_CAST:

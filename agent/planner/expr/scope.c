@@ -94,8 +94,14 @@ struct scope_table *scope_of_columns(struct emit *m, const struct plan_columns *
 						   .widened = c->merged && c->sent,
 						   .keeps_name = c->merged};
 	}
-	*s = (struct scope_table){.name = alias, .columns = columns, .columns_n = all->n};
+	*s = (struct scope_table){
+		.name = alias, .select = all->select, .columns = columns, .columns_n = all->n};
 	return s;
+}
+
+const struct term *scope_alias(struct emit *m, const struct scope_table *t)
+{
+	return term_name(m, t->as.n ? t->as : t->name);
 }
 
 const struct term *scope_term(struct emit *m, const struct scope_table *t,
@@ -103,7 +109,7 @@ const struct term *scope_term(struct emit *m, const struct scope_table *t,
 {
 	if (c->as.p)
 		return term_sql(m, c->as);
-	return TERM(m, "%.%", term_name(m, t->as.n ? t->as : t->name), term_name(m, c->name));
+	return TERM(m, "%.%", scope_alias(m, t), term_name(m, c->name));
 }
 
 struct ast *scope_column_node(struct emit *m, const struct scope_table *t,
@@ -226,6 +232,8 @@ static bool in_aggregate(struct emit *m, const struct ast *whole, const struct a
 	while (whole && whole != x) {
 		if (whole->kind == AST_CALL && scope_is_aggregate(whole))
 			return true;
+		if (whole->kind == AST_OVER && contains(whole->first, x))
+			whole = whole->first; /* a window function, whatever its name */
 		whole = contains(whole, x) ? child_with(m, whole, x) : NULL;
 	}
 	return false;
@@ -244,14 +252,24 @@ static const struct scope_column *ambiguous(struct emit *m, const struct scope *
 	return NULL;
 }
 
-static const struct scope_item *find_item(struct emit *m, const struct scope *s,
-					  const struct ast *column)
+/* Without mysql_compat, columns of two tables pass for one if they have the same name. */
+static bool are_two_columns(struct emit *m, const struct scope *s, const struct ast *a,
+			    const struct ast *b)
+{
+	const struct scope_table *table;
+
+	return !slice_eq_nocase(a->text, b->text) ||
+	       (m->c->session->variables->defaults.compat && !m->views &&
+		scope_column(m, s, a, &table) != scope_column(m, s, b, &table));
+}
+
+const struct scope_item *scope_item(struct emit *m, const struct scope *s, const struct ast *column)
 {
 	const struct scope_item *found = NULL;
 
 	if (!s->items_n || contains(s->list, column) ||
 	    ((in_aggregate(m, s->having, column) || in_aggregate(m, s->order, column)) &&
-	     scope_has(s, column)) ||
+	     scope_count(s, column)) ||
 	    (s->listing && s == m->scope))
 		return NULL;
 	for (uint32_t i = 0; i < s->items_n; i++) {
@@ -260,7 +278,7 @@ static const struct scope_item *find_item(struct emit *m, const struct scope *s,
 			continue;
 		/* As in MySQL, the first expression wins, and the same column twice is one. */
 		if (found && item->x && item->x->kind == AST_COLUMN &&
-		    !slice_eq_nocase(found->x->text, item->x->text))
+		    are_two_columns(m, s, found->x, item->x))
 			ambiguous(m, s, column);
 		found = item;
 		if (!item->x || item->x->kind != AST_COLUMN)
@@ -331,23 +349,14 @@ const struct scope_column *scope_column(struct emit *m, const struct scope *s,
 	return found ? found : find_column(m, s, column, letters_alike, ret_table);
 }
 
-bool scope_has_one(const struct scope *s, const struct ast *column)
+uint32_t scope_count(const struct scope *s, const struct ast *column)
 {
 	uint32_t n = 0;
 
 	for (const struct scope_table *t = s->tables; t; t = t->next)
 		for (uint32_t i = 0; i < t->columns_n; i++)
 			n += slice_eq_nocase(t->columns[i].name, column->text);
-	return n == 1;
-}
-
-bool scope_has(const struct scope *s, const struct ast *column)
-{
-	for (const struct scope_table *t = s->tables; t; t = t->next)
-		for (uint32_t i = 0; i < t->columns_n; i++)
-			if (slice_eq_nocase(t->columns[i].name, column->text))
-				return true;
-	return false;
+	return n;
 }
 
 /* The column's place among the keys of GROUP BY; UINT32_MAX: it is none. */
@@ -381,8 +390,15 @@ static const struct scope_column *in_group(struct emit *m, const struct scope *s
 		return NULL;
 	*c = *found;
 	c->flags &= ~(uint32_t)MY_NOT_NULL;
-	c->as = key != UINT32_MAX ? slice_str("NULL")
-				  : term_print(m, TERM(m, "my_first(%)", scope_term(m, t, found)));
+	if (key != UINT32_MAX) {
+		c->as = slice_str("NULL");
+		return c;
+	}
+	/* An empty group has NULL even where SQLite knows the column to be NOT NULL. */
+	bool in_subquery = s->select != m->scope->select;
+	s->select->exposes_first |= in_subquery;
+	c->as = term_print(m, TERM(m, in_subquery ? "ifnull(%,NULL)" : "my_first(%)",
+				   scope_term(m, t, found)));
 	return c;
 }
 
@@ -413,7 +429,7 @@ static bool is_hidden(struct emit *m, const struct scope *s, const struct ast *c
 	const struct scope_table *table;
 
 	if (!s->having || !contains(s->having, column) || in_aggregate(m, s->having, column) ||
-	    found->flags & MY_FREE)
+	    found->flags & MY_FREE || (!s->keys && s->select != m->scope->select))
 		return false;
 	for (uint32_t i = 0; i < s->items_n; i++)
 		if (s->items[i].x && s->items[i].x->kind == AST_COLUMN &&
@@ -426,22 +442,24 @@ static bool is_hidden(struct emit *m, const struct scope *s, const struct ast *c
 	return true;
 }
 
-/* In HAVING, a column of GROUP BY goes before an item of its name. */
-static bool is_having_key(const struct scope *s, const struct ast *column)
+/* In HAVING, a column of GROUP BY goes before an item of its name. Returns that key, or NULL. */
+static const struct ast *having_key(struct emit *m, const struct scope *s, const struct ast *column)
 {
-	if (!s->keys || !contains(s->having, column) || !scope_has(s, column))
-		return false;
-	for (uint32_t i = 0; i < s->items_n; i++)
-		if (slice_eq_nocase(s->items[i].name, column->text) &&
-		    s->items[i].x->kind == AST_COLUMN &&
-		    slice_eq_nocase(s->items[i].x->text, column->text))
-			return false; /* which also tells the table */
-	for (const struct ast *by = s->keys->first; by; by = by->next)
-		if (by->first->kind == AST_COLUMN &&
-		    slice_eq_nocase(by->first->text, column->text) &&
-		    (by->first->first || scope_has_one(s, column)))
-			return true;
-	return false;
+	const struct ast *key = NULL;
+
+	if (!s->keys || !contains(s->having, column) || !scope_count(s, column) ||
+	    in_aggregate(m, s->having, column))
+		return NULL;
+	for (const struct ast *by = s->keys->first; by; by = by->next) {
+		const struct ast *x = by->first;
+		if (x->kind != AST_COLUMN || !slice_eq_nocase(x->text, column->text) ||
+		    (!x->first && scope_count(s, x) != 1))
+			continue;
+		if (key && !full_group_is_same(key, x))
+			return NULL;
+		key = x;
+	}
+	return key;
 }
 
 static void unknown(struct emit *m, const struct ast *column)
@@ -488,19 +506,21 @@ const struct scope_column *scope_find(struct emit *m, const struct ast *column,
 	if (local)
 		return local;
 	for (const struct scope *s = m->scope; s && emit_ok(m); s = s->outer) {
-		if (s->items_first && !qualified && !is_having_key(s, column))
-			*ret_item = find_item(m, s, column);
+		const struct ast *key = qualified ? NULL : having_key(m, s, column);
+		if (s->items_first && !qualified && !key)
+			*ret_item = scope_item(m, s, column);
 		if (*ret_item)
 			return NULL;
-		const struct scope_column *found = scope_column(m, s, column, ret_table);
+		const struct scope_column *found =
+			scope_column(m, s, key ? key : column, ret_table);
 		if (found && is_hidden(m, s, column, found))
-			break;
+			continue;
 		if (found && s->grouped && !m->plain)
 			return in_group(m, s, column, *ret_table, found);
 		if (found || !emit_ok(m))
 			return found;
 		if (!s->items_first && !qualified)
-			*ret_item = find_item(m, s, column);
+			*ret_item = scope_item(m, s, column);
 		if (*ret_item)
 			return NULL;
 	}

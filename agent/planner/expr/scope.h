@@ -24,6 +24,7 @@ struct scope_table {
 	struct slice database;
 	struct slice as;		    /* its alias in SQLite, if that is not `name` */
 	const struct catalog_table *stored; /* NULL: it is a query */
+	struct select *select;		    /* of a view or query; may be NULL */
 	const struct scope_column *columns;
 	uint32_t columns_n;
 };
@@ -44,6 +45,7 @@ struct scope_seen {
 
 struct scope {
 	const struct scope *outer; /* of the query around this one */
+	struct select *select;	   /* NULL: of an ON or of another statement */
 	struct scope_table *tables;
 	/* With USING and NATURAL JOIN not all columns are visible, and order differs. NULL: all. */
 	const struct scope_seen *seen;
@@ -66,6 +68,8 @@ struct scope {
 	const struct ast *grouped;
 	uint32_t keys_n;
 	bool firsts;
+	bool allows_aggregates; /* the current clause does */
+	bool ties; /* in an aggregate of this query that names only outer values: outer_tied() */
 };
 
 /* Finds a COLUMN node's column. NULL: an error was set, or it is an item's name, in *ret_item. */
@@ -84,6 +88,8 @@ void scope_keep_numbers(struct scope_table *view, const struct plan_columns *sel
 /* For a subquery in FROM. */
 struct scope_table *scope_of_columns(struct emit *m, const struct plan_columns *columns,
 				     struct slice alias);
+/* What SQLite calls the table. */
+const struct term *scope_alias(struct emit *m, const struct scope_table *t);
 /* `table`.`column`, or the column's own expression. */
 const struct term *scope_term(struct emit *m, const struct scope_table *t,
 			      const struct scope_column *c);
@@ -97,10 +103,11 @@ const struct scope_column *scope_local(const struct emit *m, const struct ast *n
 const struct scope_column *scope_column(struct emit *m, const struct scope *s,
 					const struct ast *column,
 					const struct scope_table **ret_table);
-/* Does a table of this query have such a column? */
-bool scope_has(const struct scope *s, const struct ast *column);
-/* Does exactly one, regardless of USING? Only then does GROUP BY prefer it to an alias. */
-bool scope_has_one(const struct scope *s, const struct ast *column);
+/* How many tables of this query have a column of that name, regardless of USING. */
+uint32_t scope_count(const struct scope *s, const struct ast *column);
+/* The item of this query that has the name, or NULL. It fails if that is ambiguous. */
+const struct scope_item *scope_item(struct emit *m, const struct scope *s,
+				    const struct ast *column);
 /* COUNT, SUM … by its name; with OVER it may still be a window's. */
 bool scope_is_aggregate(const struct ast *call);
 /* Is `x` inside an aggregate that is a part of `whole`? */

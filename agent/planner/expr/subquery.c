@@ -7,25 +7,20 @@
 #include "agent/planner/query/select.h"
 #include "agent/planner/query/spelling.h"
 
-static bool is_aggregate(const struct ast *x)
-{
-	return x->kind == AST_CALL && scope_is_aggregate(x);
-}
-
 /* Can the text alone tell that at most one row counts? */
-static bool has_one_row(const struct ast *query)
+static bool has_one_row(const struct emit *m, const struct ast *query)
 {
 	if (query->kind != AST_SELECT)
 		return false;
 	const struct ast *limit = ast_find(query, AST_LIMIT), *items = ast_find(query, AST_ITEMS);
-	/* With ORDER BY alone it means the first row, as in SQLite. */
-	if (!ast_find(query, AST_FROM) || (!limit && ast_find(query, AST_ORDER)) ||
+	/* Without mysql_compat, ORDER BY alone means the first row, as in SQLite. */
+	bool takes_first = !limit && ast_find(query, AST_ORDER) &&
+			   (!m->c->session->variables->defaults.compat || m->plain);
+	if (!ast_find(query, AST_FROM) || takes_first ||
 	    (limit && limit->first->kind == AST_INTEGER && limit->first->text.n == 1 &&
 	     *limit->first->text.p <= '1'))
 		return true;
-	const struct ast *item = items->first;
-	return !ast_find(query, AST_GROUP) &&
-	       is_aggregate(item->kind == AST_ALIAS ? item->first : item);
+	return !ast_find(query, AST_GROUP) && select_aggregates(items);
 }
 
 struct typed subquery_column(const struct plan_column *c)
@@ -49,7 +44,18 @@ static bool has_outer_aggregate(const struct ast *query)
 	const struct ast *where = ast_find(query, AST_WHERE);
 
 	return where && !where->next && select_aggregates(where) && select_merges(query) &&
-	       ast_find(query, AST_ITEMS)->first->kind == AST_COLUMN;
+	       ast_find(query, AST_ITEMS)->first->kind != AST_STAR;
+}
+
+/* If its aggregates turn out to be an outer query's, it can have different rows after all. */
+static bool may_repeat(const struct ast *query)
+{
+	if (query->kind != AST_SELECT || query->flags & AST_F_DISTINCT ||
+	    ast_find(query, AST_LIMIT))
+		return false;
+	const struct ast *item = ast_find(query, AST_ITEMS)->first;
+	item = item->kind == AST_ALIAS ? item->first : item;
+	return select_aggregates(item) && !(item->kind == AST_CALL && scope_is_aggregate(item));
 }
 
 /* A temporary table would round a quotient to the digits that it shows. */
@@ -61,11 +67,12 @@ static bool keeps_digits(const struct ast *query)
 
 struct typed subquery_resolve(struct emit *m, const struct ast *x)
 {
-	bool one = has_one_row(x->first), only = !one && has_outer_aggregate(x->first);
+	bool one = has_one_row(m, x->first), only = !one && has_outer_aggregate(x->first);
 	unsigned name = m->names++;
 	struct plan_columns columns;
-	const struct wish wish = {
-		.named = !only, .only = only, .merged = !m->plain && keeps_digits(x->first)};
+	const struct wish wish = {.named = !only,
+				  .only = only || may_repeat(x->first),
+				  .merged = !m->plain && keeps_digits(x->first)};
 	const struct term *query = queries_resolve_as(m, x->first, &wish, &columns);
 	struct typed t = typed_result(only_column(m, &columns));
 

@@ -172,7 +172,7 @@ static enum word option_word(const struct parser *p)
 	return word_of(name.p, name.n);
 }
 
-static bool at_option(const struct parser *p)
+static bool at_option(struct parser *p)
 {
 	static const uint16_t words[] = {W_ENGINE,
 					 W_AUTO_INCREMENT,
@@ -212,15 +212,14 @@ static bool at_option(const struct parser *p)
 					 W_CHARSET,
 					 W_UNION,
 					 W_CHARACTER,
-					 W_CHAR,
-					 W_WITH};
+					 W_CHAR};
 	enum word word = option_word(p);
 
 	for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
 		if (words[i] == word)
 			return true;
 	}
-	return false;
+	return word == W_WITH && parse_peek(p) == W_SYSTEM; /* otherwise a query begins */
 }
 
 static struct ast *option_value(struct parser *p)

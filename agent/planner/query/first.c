@@ -18,7 +18,7 @@ static bool names_others(struct emit *m, const struct ast *x)
 	if (x->kind == AST_COLUMN && x->first && slice_eq_nocase(x->first->text, first->name))
 		return false;
 	if (x->kind == AST_COLUMN)
-		return x->first || scope_has(&(struct scope){.tables = first->next}, x);
+		return x->first || scope_count(&(struct scope){.tables = first->next}, x);
 	for (x = x->first; x; x = x->next)
 		if (names_others(m, x))
 			return true;
@@ -178,13 +178,13 @@ struct first first_of_select(struct select *s)
 
 static const struct term *rowid_of(struct emit *m, const struct first *f)
 {
-	return TERM(m, "%.rowid", term_name(m, f->key.table->name));
+	return TERM(m, "%.rowid", scope_alias(m, f->key.table));
 }
 
 static const struct term *table_of(struct emit *m, const struct first *f)
 {
 	return TERM(m, "% AS %", term_name(m, f->key.place.table->name),
-		    term_name(m, f->key.table->name));
+		    scope_alias(m, f->key.table));
 }
 
 /* `test` is the resolved `where`. */

@@ -2,7 +2,7 @@
 
 #include "agent/planner/ddl/view.h"
 #include "agent/planner/expr/variable.h"
-#include "agent/planner/query/queries.h"
+#include "agent/planner/query/select.h"
 #include "agent/planner/show/schema.h"
 
 /* A part of FROM: some tables, and with USING the columns that are seen of them. */
@@ -69,11 +69,44 @@ static struct part add(struct from *f, struct scope_table *t, const struct term 
 	return p;
 }
 
+/* Can the query reach the columns of `outer` past its own tables? An alias or a query of WITH can,
+ * being expanded where it is used, and so can HAVING, which sees only some columns. */
+static bool reaches_past(struct emit *m, const struct ast *select, const struct scope *outer)
+{
+	for (uint32_t i = 0; i < outer->items_n && emit_ok(m); i++) {
+		const struct scope_item *item = &outer->items[i];
+		emit_spend(m, select->n);
+		if (!select_is_column(item->x, item->name, item->name) &&
+		    scope_uses_name(select, item->name))
+			return true;
+	}
+	return m->ctes || ast_find(select, AST_HAVING);
+}
+
+/* Gives the table another alias in SQLite if it would hide an outer table that is needed. */
+static void avoid_hiding(struct from *f, struct scope_table *t)
+{
+	unsigned depth = 0;
+	bool hides = false;
+
+	if (!t || !f->scope->select)
+		return;
+	for (const struct scope *s = f->scope->outer; s; s = s->outer, depth++)
+		for (const struct scope_table *other = s->tables; other && !hides;
+		     other = other->next)
+			hides = slice_eq_nocase(other->name, t->name) &&
+				reaches_past(f->m, f->scope->select->x, s);
+	if (hides)
+		t->as = term_print(f->m, TERM(f->m, "%#%", t->as.n ? t->as : t->name, depth));
+}
+
 static struct part named(struct from *f, const struct plan_columns *columns,
 			 const struct term *term, struct slice alias)
 {
-	return add(f, scope_of_columns(f->m, columns, alias),
-		   TERM(f->m, "% AS %", term, term_name(f->m, alias)));
+	struct scope_table *t = scope_of_columns(f->m, columns, alias);
+
+	avoid_hiding(f, t);
+	return add(f, t, t ? TERM(f->m, "% AS %", term, scope_alias(f->m, t)) : NULL);
 }
 
 static struct part cte(struct from *f, const struct scope_cte *c, const struct ast *alias)
@@ -94,13 +127,24 @@ static struct slice database_of(const struct emit *m, const struct ast *table)
 	return database ? database->text : slice_str(m->c->session->database);
 }
 
+/* A hint may abbreviate the name, if only one key begins so. */
+static bool has_key(const struct my_table *t, struct slice name)
+{
+	unsigned n = 0;
+
+	for (uint32_t i = 0; i < t->keys_n; i++)
+		n += t->keys[i].name.n > name.n &&
+		     slice_eq_nocase(slice_of(t->keys[i].name.p, name.n), name);
+	return n == 1 || my_table_key(t, name);
+}
+
 /* USE INDEX (a): SQLite chooses for itself, but the names must be right. */
 static void check_hints(struct emit *m, const struct ast *x, const struct my_table *t)
 {
 	for (const struct ast *hint = ast_find(x, AST_HINT); hint; hint = hint->next)
 		for (const struct ast *name = hint->kind == AST_HINT ? hint->first : NULL; name;
 		     name = name->next)
-			if (name->kind == AST_NAME && !my_table_key(t, name->text))
+			if (name->kind == AST_NAME && !has_key(t, name->text))
 				emit_fail(m, 1176, "42000",
 					  "Key '%.*s' doesn't exist in table '%.*s'",
 					  (int)name->text.n, (const char *)name->text.p,
@@ -139,12 +183,16 @@ static struct part stored(struct from *f, const struct ast *x, struct slice alia
 	}
 
 	struct scope_table *table = scope_of_table(m, t, alias);
-	if (table && source) { /* tables of two databases may have the same name */
+	if (!table)
+		return (struct part){0};
+	table->select = selected.select;
+	if (source) { /* tables of two databases may have the same name */
 		table->database = slice_str(m->d->attached[source - 1].database);
 		table->as = term_print(m, TERM(m, "%.%", table->database, table->name));
 	}
-	if (table && (source || expands || unborn || alias.n))
-		term = TERM(m, "% AS %", term, term_name(m, source ? table->as : table->name));
+	avoid_hiding(f, table);
+	if (table->as.n || expands || unborn || alias.n)
+		term = TERM(m, "% AS %", term, scope_alias(m, table));
 	scope_keep_numbers(table, &selected);
 	return add(f, table, term);
 }
@@ -278,6 +326,8 @@ static void merge(struct from *f, const struct ast *join, const struct part *a,
 		other = find(f, second, own->column->name, false);
 		if (!other)
 			continue;
+		if (m->c->session->variables->defaults.compat && !m->views)
+			find(f, first, own->column->name, true); /* it must be the only one */
 		term_add(m, tests, equal(m, own, other, join));
 		seen[n++] = *own;
 	}

@@ -194,6 +194,7 @@ struct scope_table *lateral_query(struct emit *m, const struct ast *x, const str
 	struct plan_columns columns;
 	const struct term *query = queries_resolve_apart(
 		m, x->first, alias ? ast_find(alias, AST_NAMES) : NULL, before, false, &columns);
+	columns.select = NULL; /* its keys hold only for one row of the other tables */
 	struct scope_table *t = scope_of_columns(m, &columns, name);
 	struct term *values = term_list(m, ",");
 

@@ -21,7 +21,7 @@ static const struct term *names_of(struct emit *m, struct base c)
 {
 	if (!fits(c.column->table->name) || !fits(c.table->name))
 		return NULL;
-	return TERM(m, "% %", term_name(m, c.column->table->name), term_name(m, c.table->name));
+	return TERM(m, "% %", term_name(m, c.column->table->name), scope_alias(m, c.table));
 }
 
 static void add(struct select *s, const struct ast *x, int64_t query, const struct term *opening)

@@ -58,7 +58,7 @@ const struct term *locking_unlocked(struct emit *m, const struct ast *x, const s
 		}
 		term_add(m, tests,
 			 TERM(m, " AND my_unlocked(%,%._rowid_)", term_text(m, stored->table.name),
-			      term_name(m, t->name)));
+			      scope_alias(m, t)));
 	}
 	return TERM(m, "1%", tests);
 }

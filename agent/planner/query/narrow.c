@@ -46,7 +46,7 @@ static bool is_local(struct emit *m, struct base c)
 
 static const struct term *rowid_of(struct select *s)
 {
-	return TERM(s->m, "%._rowid_", term_name(s->m, s->scope.tables->name));
+	return TERM(s->m, "%._rowid_", scope_alias(s->m, s->scope.tables));
 }
 
 static const struct term *rows_where(struct select *s, const struct term *test,
@@ -119,7 +119,7 @@ static bool add_needs(struct needs *n, const struct ast *x)
 	if (x->kind == AST_BY && first_meant(n->s, x->first) != x->first)
 		return true; /* an item */
 	if (x->kind == AST_COLUMN)
-		return !scope_has(&n->s->scope, x) ||
+		return !scope_count(&n->s->scope, x) ||
 		       (!n->counts && same(bounds_base(n->s, x), n->group));
 	if (x->kind == AST_STAR || ast_is_query(x))
 		return false;
@@ -142,7 +142,7 @@ static bool find_needs(struct needs *n)
 	} else if (group) {
 		const struct ast *by = group->first->first;
 		/* Here a column goes before an alias. */
-		bool column = by->kind == AST_COLUMN && scope_has(&n->s->scope, by);
+		bool column = by->kind == AST_COLUMN && scope_count(&n->s->scope, by);
 		n->group = bounds_base(n->s, column ? by : first_meant(n->s, by));
 		if (!n->group.column || group->first->next || group->flags & AST_F_ROLLUP)
 			return false;

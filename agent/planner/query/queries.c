@@ -5,6 +5,7 @@
 #include "agent/planner/query/locking.h"
 #include "agent/planner/query/select.h"
 #include "agent/planner/query/union.h"
+#include "common/mysql/number.h"
 
 #define VALUES_ROWS_MAX 100000
 
@@ -59,9 +60,21 @@ unsigned queries_uses(const struct ast *x, struct slice name)
 	return n;
 }
 
+/* In SQLite, a query of WITH would hide an outer one also from itself and from those before it. */
+static struct slice cte_alias(struct emit *m, const struct scope_cte *outer, struct slice name)
+{
+	for (const struct scope_cte *c = outer; c; c = c->next) {
+		emit_spend(m, 4);
+		if (slice_eq_nocase(c->name, name))
+			return term_print(m, TERM(m, "inner %", c->as));
+	}
+	return term_print(m, TERM(m, "with %", name));
+}
+
 /* Its queries are known to those behind them, and with RECURSIVE to themselves. */
 static const struct term *with_clause(struct emit *m, const struct ast *with, bool materialized)
 {
+	const struct scope_cte *outer = m->ctes;
 	bool recursive = with->flags & AST_F_RECURSIVE;
 	struct term *list = term_list(m, ", ");
 
@@ -71,7 +84,7 @@ static const struct term *with_clause(struct emit *m, const struct ast *with, bo
 			break;
 		*c = (struct scope_cte){.next = m->ctes,
 					.name = x->text,
-					.as = term_print(m, TERM(m, "with %", x->text)),
+					.as = cte_alias(m, outer, x->text),
 					.query = ast_find_query(x),
 					.names = ast_find(x, AST_NAMES)};
 		if (recursive)
@@ -324,6 +337,17 @@ static void count(struct emit *m, const struct ast *x)
 	m->d->finds_rows = true;
 }
 
+static void note_offset(struct plan *d, const struct ast *x)
+{
+	const struct ast *limit = ast_find(x, AST_LIMIT),
+			 *offset = limit ? limit->first->next : NULL;
+
+	if (offset && offset->kind == AST_PARAM)
+		d->offset_param = (uint32_t)offset->number + 1;
+	else if (offset && offset->kind == AST_INTEGER)
+		d->offset_rows = number_read_int(offset->text);
+}
+
 static void keep(struct emit *m, struct slice *text)
 {
 	*text = emit_keep(m, *text);
@@ -357,5 +381,7 @@ void plan_query(struct emit *m, const struct ast *x)
 	emit_end_statement(m);
 	into(m, x, c.n);
 	count(m, x);
+	if (x == m->statement)
+		note_offset(m->d, x);
 	describe(m, &c);
 }

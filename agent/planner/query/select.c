@@ -12,7 +12,6 @@
 #include "agent/planner/query/semijoin.h"
 
 #define SORTED_MAX 1000 /* their items are resolved twice; they may nest */
-#define BASES_MAX 16	/* of a named window */
 
 bool select_has_window(const struct ast *x)
 {
@@ -33,11 +32,15 @@ bool select_merges(const struct ast *x)
 
 bool select_aggregates(const struct ast *x)
 {
-	if (x->kind == AST_SUBQUERY || x->kind == AST_EXISTS || x->kind == AST_ANY ||
-	    x->kind == AST_OVER)
+	if (x->kind == AST_SUBQUERY || x->kind == AST_EXISTS || x->kind == AST_ANY)
 		return false;
-	if (x->kind == AST_CALL && scope_is_aggregate(x))
+	if (x->kind == AST_OVER) { /* its own call is none */
+		if (x->first->next && select_aggregates(x->first->next))
+			return true;
+		x = x->first;
+	} else if (x->kind == AST_CALL && scope_is_aggregate(x)) {
 		return true;
+	}
 	for (const struct ast *child = x->first; child; child = child->next)
 		if (select_aggregates(child))
 			return true;
@@ -57,7 +60,7 @@ static bool wants_firsts(const struct ast *x)
 {
 	if (x->kind == AST_SELECT && !ast_find(x, AST_GROUP))
 		return true;
-	if (x->kind == AST_SUBQUERY || x->kind == AST_OVER)
+	if (x->kind == AST_SUBQUERY)
 		return false;
 	if (x->kind == AST_CALL && (slice_is(x->text, "MIN") || slice_is(x->text, "MAX")))
 		return true;
@@ -71,6 +74,7 @@ static void see_groups(struct select *s)
 {
 	bool grouped = outer_is_grouped(s);
 
+	s->scope.allows_aggregates = !(s->x->flags & AST_F_LOCAL);
 	s->scope.firsts = grouped && wants_firsts(s->x);
 	s->scope.keys_n = s->wish.rolled ? s->wish.keys_n : UINT32_MAX;
 	if (s->scope.firsts || s->wish.rolled)
@@ -82,7 +86,7 @@ static const struct term *having_of(struct select *s, const struct ast *having)
 	s->scope.having = having;
 	s->scope.keys = ast_find(s->x, AST_GROUP);
 	s->scope.clause = "having clause";
-	s->scope.items_first = true;
+	s->scope.items_first = s->scope.allows_aggregates = true;
 	struct typed t = resolve_truth(s->m, having->first);
 	s->scope.having = NULL;
 	return t.term;
@@ -130,6 +134,7 @@ static const struct term *where_of(struct select *s, const struct ast *having)
 	bool skips = locking_skips(m, s->x);
 
 	s->scope.grouped = NULL;
+	s->scope.allows_aggregates = false;
 	s->scope.clause = "where clause";
 	if (!skips) /* it would count the locked rows among the first ones */
 		s->first = first_of_select(s);
@@ -152,18 +157,22 @@ static const struct term *where_of(struct select *s, const struct ast *having)
 	return all ? TERM(m, " WHERE %", all) : NULL;
 }
 
+const struct ast *select_window_base(const struct ast *select, const struct ast *window)
+{
+	const struct ast *base = ast_find(window, AST_BASE), *x = base ? select->first : NULL;
+
+	while (x && !(x->kind == AST_WINDOW && slice_eq_nocase(x->text, base->text)))
+		x = x->next;
+	return x;
+}
+
 /* The number of windows that it builds on. */
-static unsigned window_depth(const struct ast *first, const struct ast *window)
+static unsigned window_depth(const struct ast *select, const struct ast *window)
 {
 	unsigned depth = 0;
 
-	for (const struct ast *base;
-	     window && depth < BASES_MAX && (base = ast_find(window, AST_BASE)); depth++) {
-		window = first;
-		while (window &&
-		       !(window->kind == AST_WINDOW && slice_eq_nocase(window->text, base->text)))
-			window = window->next;
-	}
+	while (depth < SELECT_BASES_MAX && (window = select_window_base(select, window)))
+		depth++;
 	return depth;
 }
 
@@ -174,9 +183,9 @@ static const struct term *windows_of(struct select *s)
 	struct emit *m = s->m;
 	struct term *list = first ? term_list(m, ", ") : NULL;
 
-	for (unsigned depth = 0; first && depth <= BASES_MAX; depth++)
+	for (unsigned depth = 0; first && depth <= SELECT_BASES_MAX; depth++)
 		for (const struct ast *x = first; x && x->kind == AST_WINDOW; x = x->next)
-			if (window_depth(first, x) == depth)
+			if (window_depth(s->x, x) == depth)
 				term_add(m, list,
 					 TERM(m, "% AS %", term_name(m, x->text),
 					      window_definition(m, x)));
@@ -218,12 +227,15 @@ static const struct term *clauses_of(struct select *s)
 	term_add(m, all, sort_group(s, ast_find(s->x, AST_GROUP)));
 	full_group_check(s);
 	see_groups(s);
+	const struct term *windows = windows_of(s);
 	s->scope.items_first = true;
-	if (grouped)
-		term_add(m, all, TERM(m, " HAVING %", having_of(s, having)));
-	term_add(m, all, windows_of(s));
-	term_add(m, all, s->order = order_of(s));
-	return all;
+	const struct term *test = grouped ? having_of(s, having) : NULL;
+	s->order = order_of(s);
+	/* A subquery cannot call my_first(). SQLite takes plain columns from the row that its last
+	 * min() or max() chooses, which for a constant is the first. */
+	if (s->exposes_first)
+		test = both(m, test, term_word(m, "min('first') IS NOT 0"));
+	return TERM(m, test ? "% HAVING %%%" : "%%%%", all, test, windows, s->order);
 }
 
 /* MySQL assigns variables in the order in which the rows are returned; SQLite would do so before it
@@ -255,7 +267,7 @@ static void add_row(struct select *s)
 
 	term_add(s->m, s->extra,
 		 TERM(s->m, t->columns[0].table->is_view ? ", %.` row`" : ", %._rowid_ AS ` row`",
-		      term_name(s->m, t->name)));
+		      scope_alias(s->m, t)));
 }
 
 /* For a SELECT that is the whole statement. */
@@ -300,10 +312,12 @@ static const struct term *resolve_parts(struct select *s)
 		sort_ranks(s);
 	bool sorted = from && sorted_first(s);
 	from = outer_again(s, from);
-	const struct term *rest = sorted ? presorted(s, from) : TERM(m, "%%", from, clauses_of(s));
+	const struct term *rest = sorted ? presorted(s, from) : clauses_of(s);
+	if (s->needs_row)
+		from = TERM(m, "%%(SELECT 1 AS ` one`)", from, from ? "," : " FROM ");
 	const struct term *query =
-		TERM(m, "SELECT %%%%%", s->x->flags & AST_F_DISTINCT ? "DISTINCT " : "",
-		     s->wish.lead, s->list, s->extra, rest);
+		TERM(m, "SELECT %%%%%%", s->x->flags & AST_F_DISTINCT ? "DISTINCT " : "",
+		     s->wish.lead, s->list, s->extra, sorted ? NULL : from, rest);
 	if (!emit_ok(m) || sorted)
 		return query;
 	if (s->x == m->statement)
@@ -328,7 +342,7 @@ const struct term *select_resolve(struct emit *m, const struct ast *x, const str
 	*s = (struct select){.m = m,
 			     .x = x,
 			     .wish = *w,
-			     .scope = {.outer = m->scope},
+			     .scope = {.outer = m->scope, .select = s},
 			     .list = term_list(m, ", "),
 			     .extra = term_list(m, "")};
 	if (w->united) {
@@ -342,6 +356,6 @@ const struct term *select_resolve(struct emit *m, const struct ast *x, const str
 	m->select = around;
 	m->beside = beside;
 	m->view_rows = rows;
-	*ret_columns = (struct plan_columns){s->columns, s->n};
+	*ret_columns = (struct plan_columns){s->columns, s->n, w->rolled ? NULL : s};
 	return query;
 }

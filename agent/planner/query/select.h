@@ -5,6 +5,8 @@
 #include "agent/planner/query/first.h"
 #include "agent/planner/query/queries.h"
 
+#define SELECT_BASES_MAX 16 /* of a named window */
+
 struct select {
 	struct emit *m;
 	const struct ast *x;
@@ -21,6 +23,10 @@ struct select {
 	struct term *extra;		 /* hidden columns after them, each after a comma */
 	bool by_texts; /* a key of GROUP BY has another order as SQLite's text: an ENUM, a TIME */
 	bool apart;    /* ORDER BY is in a query without the items */
+	bool exposes_first;	 /* a subquery reads columns of each group's first row */
+	bool needs_row;		 /* it has no FROM, and outer_tied() needs a column */
+	const struct ast **keys; /* what those of GROUP BY mean; set by full_group_check */
+	uint32_t keys_n;
 	struct first first;
 	struct select *next; /* in wish.united */
 };
@@ -33,6 +39,8 @@ struct slice select_name(const struct emit *m, const struct ast *x);
 bool select_is_column(const struct ast *item, struct slice alias, struct slice name);
 bool select_merges(const struct ast *x); /* `merged` */
 bool select_has_window(const struct ast *x);
+/* The named window that `window` extends, or NULL. */
+const struct ast *select_window_base(const struct ast *select, const struct ast *window);
 bool select_aggregates(const struct ast *x);	  /* does it contain aggregates? */
 bool select_is_grouped(const struct ast *select); /* GROUP BY, or aggregates */
 
@@ -49,9 +57,12 @@ void select_add_key(struct select *s, const struct ast *x, const struct term *ke
  * many. outer_hide_keys removes them from the finished query. */
 uint32_t outer_keys(struct select *s);
 const struct term *outer_hide_keys(struct select *s, const struct term *query, uint32_t keys_n);
-/* Does this call in a subquery's clause aggregate over an outer query? */
-bool outer_is_aggregate(const struct emit *m, const struct ast *call);
-/* Like select_is_grouped(), but such aggregates in HAVING make no groups. */
+/* Resolves a call. An aggregate that names only an outer query's columns belongs to that query if
+ * it stands in a clause there that allows aggregates, and otherwise to its own. */
+struct typed outer_call(struct emit *m, const struct ast *x);
+/* With scope.ties, makes the value of a name depend on a column of the current query. */
+struct typed outer_tied(struct emit *m, struct typed t);
+/* Like select_is_grouped(), but an outer query's aggregates make no groups. */
 bool outer_is_grouped(const struct select *s);
 /* Extends the FROM clause of a subquery that has random values, or variables that the statement
  * assigns, so that SQLite evaluates it again for each outer row. */

@@ -3,30 +3,33 @@
 #include "agent/planner/expr/function.h"
 #include "agent/planner/query/select.h"
 
+#include <stdlib.h>
+
+#define QUALIFIERS_MAX 2 /* a table and a database */
+
 bool full_group_is_same(const struct ast *a, const struct ast *b)
 {
 	if (a->kind != b->kind || a->word != b->word || a->flags != b->flags ||
-	    a->height != b->height)
+	    abs(a->height - b->height) > QUALIFIERS_MAX)
 		return false;
 	if (a->kind == AST_PARAM ? a->number != b->number : !slice_eq_nocase(a->text, b->text))
 		return false;
+	bool is_name = a->kind == AST_COLUMN || a->kind == AST_QUALIFIER; /* t.a is a */
 	for (a = a->first, b = b->first; a && b; a = a->next, b = b->next)
 		if (!full_group_is_same(a, b))
 			return false;
-	return !a && !b;
+	return is_name || (!a && !b);
 }
 
 /* Is the column one of the keys? */
-static bool is_key(struct select *s, const struct scope_table *t, const struct scope_column *c)
+static bool is_grouped_by(struct select *s, const struct scope_table *t,
+			  const struct scope_column *c)
 {
-	const struct ast *group = ast_find(s->x, AST_GROUP);
-
-	for (const struct ast *by = group ? group->first : NULL; by && emit_ok(s->m);
-	     by = by->next) {
-		const struct ast *key = sort_meant(s, by->first, "group statement");
+	for (uint32_t i = 0; i < s->keys_n && emit_ok(s->m); i++) {
+		const struct ast *key = s->keys[i];
 		const struct scope_table *table = NULL;
-		if (key && key->kind == AST_COLUMN &&
-		    scope_column(s->m, &s->scope, key, &table) == c && table == t)
+		if (key->kind == AST_COLUMN && scope_column(s->m, &s->scope, key, &table) == c &&
+		    table == t)
 			return true;
 	}
 	return false;
@@ -41,7 +44,13 @@ struct derived {
 struct dependencies {
 	struct select *s;
 	const struct derived *first;
+	/* If `s` is a view or subquery in FROM, its keys are the columns of `table` that `outer`
+	 * has fixed. */
+	const struct dependencies *outer;
+	const struct scope_table *table;
 };
+
+static bool depends_inside(const struct dependencies *outer, struct scope_seen c);
 
 static bool is_derived(const struct dependencies *d, const struct scope_column *c)
 {
@@ -50,6 +59,31 @@ static bool is_derived(const struct dependencies *d, const struct scope_column *
 	while (at && at->column != c)
 		at = at->next;
 	return at != NULL;
+}
+
+static bool is_key(const struct dependencies *d, const struct scope_table *t,
+		   const struct scope_column *c);
+
+/* Is item i of a view or subquery one of its keys? */
+static bool is_given(const struct dependencies *d, uint32_t i)
+{
+	const struct scope_column *c = &d->table->columns[i];
+
+	return is_derived(d->outer, c) || is_key(d->outer, d->table, c);
+}
+
+static bool is_key(const struct dependencies *d, const struct scope_table *t,
+		   const struct scope_column *c)
+{
+	struct select *s = d->s;
+
+	if (!d->outer)
+		return is_grouped_by(s, t, c);
+	for (uint32_t i = 0; i < s->n && emit_ok(s->m); i++)
+		if (s->items[i].x->kind == AST_COLUMN &&
+		    scope_column(s->m, &s->scope, s->items[i].x, &t) == c && is_given(d, i))
+			return true;
+	return false;
 }
 
 /* The table's rows are as many as the groups if all columns of a unique key are keys of GROUP BY or
@@ -69,7 +103,7 @@ static bool depends_on_keys(const struct dependencies *d, const struct scope_tab
 			all = column != UINT32_MAX && !key->parts[k].length &&
 			      (is_derived(d, &t->columns[column]) ||
 			       (table->columns[column].flags & MY_NOT_NULL &&
-				is_key(d->s, t, &t->columns[column])));
+				is_key(d, t, &t->columns[column])));
 		}
 		if (all)
 			return true;
@@ -79,8 +113,8 @@ static bool depends_on_keys(const struct dependencies *d, const struct scope_tab
 
 static bool is_fixed(const struct dependencies *d, struct scope_seen c)
 {
-	return is_derived(d, c.column) || is_key(d->s, c.table, c.column) ||
-	       depends_on_keys(d, c.table, c.column);
+	return is_derived(d, c.column) || is_key(d, c.table, c.column) ||
+	       depends_on_keys(d, c.table, c.column) || depends_inside(d, c);
 }
 
 /* Consecutive tables of FROM, without `end`. */
@@ -225,24 +259,64 @@ static const struct scope_table *use_joins(struct dependencies *d, const struct 
 	return b.end;
 }
 
+/* Derives more columns from the query's conditions. false: there are none. */
+static bool use_conditions(struct dependencies *d)
+{
+	const struct ast *from = ast_find(d->s->x, AST_FROM), *where = ast_find(d->s->x, AST_WHERE);
+	const struct derived *before = d->first;
+	struct span all = {d->s->scope.tables, NULL};
+	const struct scope_table *next = all.first;
+
+	for (const struct ast *x = from ? from->first : NULL; x; x = x->next)
+		next = use_joins(d, x, next, false);
+	if (where)
+		use_condition(d, &(struct condition){all, all, false}, where->first);
+	return d->first != before;
+}
+
+/* Do the keys of a view or subquery determine this expression of it? */
+static bool is_determined(struct dependencies *d, const struct ast *x)
+{
+	for (uint32_t i = 0; i < d->s->n; i++)
+		if (full_group_is_same(d->s->items[i].x, x) && is_given(d, i))
+			return true;
+	if (select_aggregates(x) || select_has_window(x) || function_is_random(x))
+		return false;
+	while (names(d, (struct span){d->s->scope.tables, NULL}, x, true))
+		if (!use_conditions(d))
+			return false;
+	return true;
+}
+
+/* Does a column of a view or subquery follow from those of its other columns that are fixed? */
+static bool depends_inside(const struct dependencies *outer, struct scope_seen c)
+{
+	struct select *s = c.table->select;
+	struct dependencies d = {.s = s, .outer = outer, .table = c.table};
+	bool any = false;
+
+	if (!s || s->n != c.table->columns_n || !emit_ok(s->m))
+		return false;
+	for (uint32_t i = 0; i < s->n && !any; i++)
+		any = is_given(&d, i);
+	if (!any)
+		return false;
+
+	bool one_row = s->keys_n > 0;
+	for (uint32_t i = 0; i < s->keys_n && one_row; i++)
+		one_row = is_determined(&d, s->keys[i]);
+	return one_row || is_determined(&d, s->items[c.column - c.table->columns].x);
+}
+
 /* Is the column functionally dependent on the keys of GROUP BY? */
 static bool is_dependent(struct select *s, const struct scope_table *t,
 			 const struct scope_column *c)
 {
-	const struct ast *from = ast_find(s->x, AST_FROM), *where = ast_find(s->x, AST_WHERE);
-	struct span all = {s->scope.tables, NULL};
 	struct dependencies d = {.s = s};
 
-	while (!is_fixed(&d, (struct scope_seen){t, c})) {
-		const struct derived *before = d.first;
-		const struct scope_table *next = all.first;
-		for (const struct ast *x = from->first; x; x = x->next)
-			next = use_joins(&d, x, next, false);
-		if (where)
-			use_condition(&d, &(struct condition){all, all, false}, where->first);
-		if (d.first == before || s->wish.rolled)
+	while (!is_fixed(&d, (struct scope_seen){t, c}))
+		if (s->wish.rolled || !use_conditions(&d))
 			return false;
-	}
 	return true;
 }
 
@@ -261,15 +335,14 @@ static void refuse(struct select *s, const struct scope_table *t, const struct s
 
 static void check(struct select *s, const struct ast *x)
 {
-	const struct ast *group = ast_find(s->x, AST_GROUP);
 	const struct scope_table *t = NULL;
 
 	if (x->kind == AST_SUBQUERY || x->kind == AST_EXISTS || x->kind == AST_ANY ||
 	    x->kind == AST_OVER || x->kind == AST_QUALIFIER ||
 	    (x->kind == AST_CALL && (scope_is_aggregate(x) || call_is(x, "ANY_VALUE"))))
 		return;
-	for (const struct ast *by = group ? group->first : NULL; by; by = by->next)
-		if (full_group_is_same(x, by->first))
+	for (uint32_t i = 0; i < s->keys_n; i++)
+		if (full_group_is_same(x, s->keys[i]))
 			return;
 	if (x->kind == AST_COLUMN) {
 		const struct scope_column *c = scope_column(s->m, &s->scope, x, &t);
@@ -288,12 +361,9 @@ void full_group_check(struct select *s)
 
 	if (!(v->modes & MODE_ONLY_FULL_GROUP_BY) || !outer_is_grouped(s))
 		return;
-	for (uint32_t i = 0; i < s->n && emit_ok(s->m); i++) {
-		bool key = false;
-		/* GROUP BY its name or place */
-		for (const struct ast *by = group ? group->first : NULL; by && !key; by = by->next)
-			key = sort_meant(s, by->first, "group statement") == s->items[i].x;
-		if (!key && s->items[i].x)
-			check(s, s->items[i].x);
-	}
+	s->keys = group ? emit_memory(s->m, ast_count(group) * sizeof *s->keys) : NULL;
+	for (const struct ast *by = s->keys ? group->first : NULL; by; by = by->next)
+		s->keys[s->keys_n++] = sort_meant(s, by->first, "group statement");
+	for (uint32_t i = 0; i < s->n && emit_ok(s->m); i++)
+		check(s, s->items[i].x);
 }

@@ -260,8 +260,11 @@ static struct typed add_to_list(struct select *s, uint32_t i, const struct my_ty
 	t = as_bytes(s, in_one_form(s, t, all));
 	if (dump_rows_is_query(m, s->x))
 		t = dump_rows_checked(m, t);
-	if (s->wish.only)
-		t.term = TERM(m, "my_only(%)", t);
+	if (s->wish.only && s->scope.tables && !outer_is_grouped(s)) {
+		m->beside = true;
+		t.term = TERM(m, "my_only(%)%", t, outer_tie(m));
+		m->beside = false;
+	}
 	if (i == 0 && only_having_groups(s))
 		t.term = TERM(m, "iif(count(*)<0,NULL,%)", t);
 
@@ -329,7 +332,7 @@ static uint32_t key_place(const struct select *s, struct slice name)
 		if (key->kind == AST_INTEGER ? number_read_int(key->text) == s->n + 1
 					     : key->kind == AST_COLUMN && !key->first &&
 						       slice_eq_nocase(key->text, name) &&
-						       !scope_has_one(&s->scope, key))
+						       scope_count(&s->scope, key) != 1)
 			return i;
 	}
 	return UINT32_MAX;

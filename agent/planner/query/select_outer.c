@@ -2,6 +2,7 @@
  *
  * SQLite's ORDER BY and GROUP BY do not see outer columns, and its conditions have no functions of
  * the outer query's groups. Its lists of items have both. */
+#include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/function.h"
 #include "agent/planner/expr/variable.h"
 #include "agent/planner/query/select.h"
@@ -14,7 +15,7 @@ static bool has_column(const struct scope *s, const struct ast *column)
 		if (scope_same_table(t->name, of->text) &&
 		    (!of->first || slice_eq_nocase(t->database, of->first->text)))
 			return true;
-	return !of && scope_has(s, column);
+	return !of && scope_count(s, column);
 }
 
 static bool names_column_of(const struct scope *s, const struct ast *x)
@@ -31,19 +32,49 @@ static bool names_column_of(const struct scope *s, const struct ast *x)
 
 static bool belongs_outside(const struct scope *s, const struct ast *aggregate)
 {
-	if (names_column_of(s, aggregate))
-		return false;
-	for (s = s->outer; s; s = s->outer)
-		if (names_column_of(s, aggregate))
-			return true;
-	return false;
+	bool allowed = false;
+
+	while (s && !names_column_of(s, aggregate)) {
+		s = s->outer;
+		allowed |= s && s->allows_aggregates;
+	}
+	return s && allowed;
 }
 
-bool outer_is_aggregate(const struct emit *m, const struct ast *call)
+struct typed outer_call(struct emit *m, const struct ast *x)
 {
 	const struct scope *s = m->scope;
 
-	return s && s->clause && scope_is_aggregate(call) && belongs_outside(s, call);
+	if (!s || !s->outer || !scope_is_aggregate(x) || names_column_of(s, x))
+		return call_resolve(m, x);
+	if (belongs_outside(s, x)) {
+		struct typed t = call_resolve(m, x);
+		return VALUE(m, t, "(SELECT %)", t);
+	}
+
+	struct scope *tied = emit_memory(m, sizeof *tied);
+	if (!tied)
+		return typed_of(MY_UNKNOWN);
+	*tied = *s;
+	tied->ties = s->select != NULL;
+	m->scope = tied;
+	struct typed t = call_resolve(m, x);
+	m->scope = s;
+	return t;
+}
+
+struct typed outer_tied(struct emit *m, struct typed t)
+{
+	const struct scope *s = m->scope;
+
+	if (!s || !s->ties)
+		return t;
+	s->select->needs_row = !s->tables;
+	t.plain = t.literal = false;
+	return VALUE(m, t, "iif(typeof(%)<>'',%,NULL)",
+		     s->tables ? scope_term(m, s->tables, s->tables->columns)
+			       : term_word(m, "` one`"),
+		     t);
 }
 
 static bool has_own_aggregate(const struct scope *s, const struct ast *x)
@@ -60,9 +91,10 @@ bool outer_is_grouped(const struct select *s)
 {
 	const struct ast *having = ast_find(s->x, AST_HAVING), *order = ast_find(s->x, AST_ORDER);
 
-	return ast_find(s->x, AST_GROUP) || select_aggregates(ast_find(s->x, AST_ITEMS)) ||
+	return ast_find(s->x, AST_GROUP) ||
+	       has_own_aggregate(&s->scope, ast_find(s->x, AST_ITEMS)) ||
 	       (having && has_own_aggregate(&s->scope, having)) ||
-	       (order && select_aggregates(order));
+	       (order && has_own_aggregate(&s->scope, order));
 }
 
 const struct term *outer_tie(struct emit *m)
@@ -96,19 +128,19 @@ const struct term *outer_again(struct select *s, const struct term *from)
 
 /* --- keys --- */
 
-static bool is_item(const struct select *s, const struct ast *column)
+static bool is_item(const struct scope_item *items, uint32_t n, const struct ast *column)
 {
-	for (uint32_t i = 0; i < s->n && !column->first; i++)
-		if (slice_eq_nocase(s->items[i].name, column->text))
+	for (uint32_t i = 0; i < n && !column->first; i++)
+		if (slice_eq_nocase(items[i].name, column->text))
 			return true;
 	return false;
 }
 
 static bool names_outer(const struct select *s, const struct ast *x)
 {
-	if (x->kind == AST_COLUMN && !has_column(&s->scope, x) && !is_item(s, x))
+	if (x->kind == AST_COLUMN && !has_column(&s->scope, x) && !is_item(s->items, s->n, x))
 		for (const struct scope *outer = s->scope.outer; outer; outer = outer->outer)
-			if (has_column(outer, x))
+			if (has_column(outer, x) || is_item(outer->items, outer->items_n, x))
 				return true;
 	for (const struct ast *child = x->first; child; child = child->next)
 		if (names_outer(s, child))

@@ -13,7 +13,7 @@ const struct ast *rollup_key(const struct scope *s, const struct ast *by)
 	for (const struct ast *x = ast_find(s->grouped, AST_ITEMS)->first; x; x = x->next) {
 		const struct ast *item = x->kind == AST_ALIAS ? x->first : x;
 		bool aliased = is_name && x->kind == AST_ALIAS &&
-			       slice_eq_nocase(x->text, key->text) && !scope_has_one(s, key);
+			       slice_eq_nocase(x->text, key->text) && scope_count(s, key) != 1;
 		if (x->kind == AST_STAR)
 			place = 0;
 		else if (--place == 0 || aliased ||

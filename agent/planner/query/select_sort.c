@@ -27,7 +27,9 @@ static bool item(struct select *s, const struct ast *x, uint32_t *ret_at)
 
 	if (x->kind != AST_COLUMN || ast_find(x, AST_QUALIFIER))
 		return false;
-	if (!s->scope.items_first && scope_has(&s->scope, x)) {
+	if (!s->scope.items_first && scope_count(&s->scope, x)) {
+		if (s->m->c->session->variables->defaults.compat && !s->m->views)
+			scope_item(s->m, &s->scope, x); /* fails if it is ambiguous */
 		/* GROUP BY prefers a column to an alias, and of several columns the selected one.
 		 */
 		for (*ret_at = 0; *ret_at < s->n; ++*ret_at)
@@ -35,7 +37,7 @@ static bool item(struct select *s, const struct ast *x, uint32_t *ret_at)
 				return s->scope.tables->next != NULL;
 		for (*ret_at = 0; *ret_at < s->n; ++*ret_at)
 			if (slice_eq_nocase(s->items[*ret_at].name, x->text))
-				return !scope_has_one(&s->scope, x);
+				return scope_count(&s->scope, x) != 1;
 		return false;
 	}
 	scope_find(s->m, x, &table, &found);
@@ -117,7 +119,7 @@ static const struct term *by_item(struct select *s, uint32_t i, bool order)
 	    !assigned_within(item->x))
 		return resolve_sorted(m, item->x).term;
 	/* The item has its collation already. If both are the same, SQLite sorts only once. */
-	if (order && s->values && s->x->flags & AST_F_DISTINCT && !s->wish.compared)
+	if (order && s->values && s->x->flags & AST_F_DISTINCT && !s->wish.compared && !(t.column && t.column->sorts_lower))
 		return term_number(m, i + 1);
 	return collate_sorted(m, typed_with(t, term_number(m, i + 1))).term;
 }
@@ -216,8 +218,8 @@ const struct ast *sort_search(const struct ast *select)
 static const struct term *limit_value(struct emit *m, const struct ast *x)
 {
 	/* 18446744073709551615 stands for all. */
-	return x->kind == AST_INTEGER && x->text.n > 18 ? term_number(m, INT64_MAX)
-							: resolve_value(m, x).term;
+	return x->kind == AST_INTEGER && number_read_int(x->text) < 0 ? term_number(m, INT64_MAX)
+								      : resolve_value(m, x).term;
 }
 
 const struct term *sort_limit(struct emit *m, const struct ast *limit, bool nested)

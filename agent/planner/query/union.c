@@ -184,7 +184,7 @@ static struct depth depth_of(struct emit *m, const struct scope_cte *cte)
 {
 	struct value max;
 
-	if (!cte || !cte->recursive || emit_is_legacy(m) || m->stored ||
+	if (!cte || emit_is_legacy(m) || m->stored ||
 	    !variables_get(m->c->session->variables, slice_str("cte_max_recursion_depth"), &max) ||
 	    max.i >= UINT32_MAX)
 		return (struct depth){0};
@@ -217,17 +217,29 @@ static const struct term *depth_check(struct emit *m, const struct depth *d, con
 		operator_of(last), term_name(m, d->cte->as), d->name, d->max, d->max + 1);
 }
 
+/* The recursive query of WITH whose body is x, or NULL. */
+static struct scope_cte *recursive_cte(const struct emit *m, const struct ast *x)
+{
+	const struct scope_cte *c = m->ctes;
+	const struct ast *with = ast_find(x, AST_WITH);
+
+	for (uint32_t own = with ? ast_count(with) : 0; c && own; own--)
+		c = c->next;
+	return c && c->query == x && c->recursive ? (struct scope_cte *)c : NULL;
+}
+
 /* *ret_converts: the parts' items have to be converted to the types in *all. */
 static const struct term *resolve_parts(struct emit *m, const struct ast *x, struct wish w,
 					struct plan_columns *all, bool *ret_converts)
 {
-	struct scope_cte *cte = m->ctes && m->ctes->query == x ? (struct scope_cte *)m->ctes : NULL;
+	struct scope_cte *cte = recursive_cte(m, x);
 	const struct ast *first = ast_find_query(x), *last = cte ? NULL : last_distinct(m, x);
 	struct depth depth = depth_of(m, cte);
 	bool packs = !cte && (last || !compares(x));
 
 	w.compared |= compares(x);
 	struct parts parts = parts_from(m, counted_part(m, &depth, first, w, all));
+	all->select = NULL;
 	if (cte && !cte->ready) {
 		cte->columns = *all;
 		cte->ready = true;
@@ -237,7 +249,7 @@ static const struct term *resolve_parts(struct emit *m, const struct ast *x, str
 	     b = b->next) {
 		struct wish same = {.united = w.united, .apart = w.apart, .compared = w.compared};
 		struct plan_columns columns;
-		if (cte && cte->recursive && queries_uses(b, cte->name)) {
+		if (cte && queries_uses(b, cte->name)) {
 			same.first = all->columns;
 			same.first_n = all->n;
 		}
@@ -250,7 +262,7 @@ static const struct term *resolve_parts(struct emit *m, const struct ast *x, str
 			term_add(m, parts.all, TERM(m, "%%", operator_of(b), part));
 		if (b == last)
 			parts = parts_from(m, TERM(m, "SELECT DISTINCT * FROM (%)", parts.all));
-		*ret_converts |= unite(m, all, &columns, w.compared) && !cte;
+		*ret_converts |= unite(m, all, &columns, w.compared) && !same.first;
 		if (depth.cte && (!b->next || b->next->kind != AST_BRANCH))
 			term_add(m, parts.all, depth_check(m, &depth, b));
 	}
@@ -322,7 +334,7 @@ const struct term *union_resolve(struct emit *m, const struct ast *x, const stru
 		ast_find(x, AST_BRANCH)
 			? united(m, x, named, ret_columns)
 			: queries_resolve_as(m, ast_find_query(x), &named, ret_columns);
-	if (m->ctes && m->ctes->query == x && m->ctes->recursive) /* LIMIT ends the recursion */
+	if (recursive_cte(m, x)) /* LIMIT ends the recursion */
 		return TERM(m, "%%", query, sort_limit(m, ast_find(x, AST_LIMIT), false));
 	return union_sort(m, x, w, query, ret_columns);
 }

@@ -245,7 +245,8 @@ static struct typed concat(struct emit *m, const struct ast *x)
 	}
 	if (order && ast_count(order) > KEYS_MAX)
 		emit_fail(m, 1235, "42000", "GROUP_CONCAT can sort by at most %d values", KEYS_MAX);
-	return VALUE(m, t, "my_group_concat('%',%)", concat_options(m, x, order, t), rest);
+	return VALUE(m, t, "my_group_concat('%',%)%", concat_options(m, x, order, t), rest,
+		     outer_tie(m));
 }
 
 bool group_call(struct emit *m, const struct ast *x, struct typed *ret)

@@ -134,6 +134,10 @@ bool call_session(struct emit *m, const struct ast *x, struct typed *ret)
 		*ret = session_id(m);
 	else if (call_is(x, "ROW_COUNT"))
 		*ret = whole_of(m, s->changes, false);
+	else if (call_is(x, "FOUND_ROWS") && s->found_rows < 0)
+		emit_fail(m, 1235, "42000",
+			  "FOUND_ROWS() is not known after an empty result with an offset; use "
+			  "SQL_CALC_FOUND_ROWS");
 	else if (call_is(x, "FOUND_ROWS"))
 		*ret = whole_of(m, s->found_rows, false);
 	else

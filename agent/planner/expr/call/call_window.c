@@ -2,6 +2,7 @@
 #include "agent/planner/expr/alike.h"
 #include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/function.h"
+#include "agent/planner/query/select.h"
 #include "common/mysql/interval.h"
 #include "common/sql_token.h"
 
@@ -97,10 +98,13 @@ static const struct term *span(struct emit *m, const struct ast *x)
 	return term_number(m, by.us);
 }
 
-static const struct term *bound(struct emit *m, const struct ast *x)
+/* `scale`: the keys have been multiplied by that power of ten. */
+static const struct term *bound(struct emit *m, const struct ast *x, unsigned scale)
 {
 	if (x->word == W_CURRENT)
 		return term_word(m, "CURRENT ROW");
+	if (scale && x->first)
+		return TERM(m, "%e% %", x->first->text, scale, word_text(x->word));
 	return TERM(m, "% %",
 		    !x->first			     ? term_word(m, "UNBOUNDED")
 		    : x->first->kind == AST_INTERVAL ? span(m, x->first)
@@ -108,13 +112,14 @@ static const struct term *bound(struct emit *m, const struct ast *x)
 		    word_text(x->word));
 }
 
-static const struct term *frame(struct emit *m, const struct ast *x)
+static const struct term *frame(struct emit *m, const struct ast *x, unsigned scale)
 {
-	const struct term *from = bound(m, x->first);
+	const struct term *from = bound(m, x->first, scale);
 
 	if (!x->first->next)
 		return TERM(m, " % %", word_text(x->word), from);
-	return TERM(m, " % BETWEEN % AND %", word_text(x->word), from, bound(m, x->first->next));
+	return TERM(m, " % BETWEEN % AND %", word_text(x->word), from,
+		    bound(m, x->first->next, scale));
 }
 
 /* Does the frame reach from one value to another? SQLite then wants to calculate with them. */
@@ -143,7 +148,17 @@ static void check_distances(struct emit *m, const struct ast *frame, struct my_t
 	}
 }
 
-static const struct term *number_key(struct emit *m, const struct ast *x, const struct ast *frame)
+static bool has_literal_bounds(const struct ast *frame)
+{
+	for (const struct ast *x = frame->first; x; x = x->next)
+		if (x->first && x->first->kind != AST_INTEGER && x->first->kind != AST_DECIMAL)
+			return false;
+	return true;
+}
+
+/* Decimals become whole numbers, since 0.7 + 0.1 is less than 0.8 in doubles. */
+static const struct term *number_key(struct emit *m, const struct ast *x, const struct ast *frame,
+				     unsigned *ret_scale)
 {
 	struct typed t = resolve_raw(m, x);
 
@@ -153,6 +168,11 @@ static const struct term *number_key(struct emit *m, const struct ast *x, const 
 	if (my_type_moment(t.type))
 		return TERM(m, "my_timestampdiff('MICROSECOND','2000-01-01',%)", t);
 	t = convert_to_number(m, convert_from_key(m, t));
+	if (t.type.base == MY_DECIMAL && t.type.scale && !t.type.open_scale &&
+	    has_literal_bounds(frame)) {
+		*ret_scale = t.type.scale;
+		return TERM(m, "round(my_double(%)*1e%)", t, t.type.scale);
+	}
 	return typed_is_long(t) ? TERM(m, "my_double(%)", t) : t.term;
 }
 
@@ -165,20 +185,33 @@ static const struct term *partition_of(struct emit *m, const struct ast *window)
 	return by ? TERM(m, "% PARTITION BY %", name, call_arguments(m, by, resolve_sorted)) : name;
 }
 
+/* A frame that calculates needs the keys in another form than its base has them. */
+static const struct ast *ordering_base(struct emit *m, const struct ast *window)
+{
+	const struct ast *base = m->scope && m->scope->select ? window : NULL;
+
+	for (unsigned i = 0; base && i < SELECT_BASES_MAX && !ast_find(base, AST_ORDER); i++)
+		base = select_window_base(m->scope->select->x, base);
+	return base ? base : window;
+}
+
 const struct term *window_definition(struct emit *m, const struct ast *window)
 {
-	const struct ast *order = ast_find(window, AST_ORDER),
-			 *limits = ast_find(window, AST_FRAME);
-	const struct term *partition = partition_of(m, window);
+	const struct ast *limits = ast_find(window, AST_FRAME);
+	const struct ast *base = calculates(limits) ? ordering_base(m, window) : window;
+	const struct ast *order = ast_find(base, AST_ORDER);
+	const struct term *partition = partition_of(m, base);
 	struct term *keys = term_list(m, ",");
+	unsigned scale = 0;
 
 	for (const struct ast *by = order ? order->first : NULL; by; by = by->next) {
-		const struct term *key = calculates(limits) ? number_key(m, by->first, limits)
-							    : resolve_sorted(m, by->first).term;
+		const struct term *key = calculates(limits)
+						 ? number_key(m, by->first, limits, &scale)
+						 : resolve_sorted(m, by->first).term;
 		term_add(m, keys, by->flags & AST_F_DESC ? TERM(m, "% DESC", key) : key);
 	}
 	return TERM(m, "(%%%%)", partition, order ? " ORDER BY " : "", keys,
-		    limits ? frame(m, limits) : NULL);
+		    limits ? frame(m, limits, scale) : NULL);
 }
 
 static const struct term *share_of(struct emit *m, const struct ast *share, const char *name)
@@ -225,15 +258,39 @@ static struct typed percentile(struct emit *m, const struct ast *call, const str
 		     !median && order->first->flags & AST_F_DESC ? " DESC" : "");
 }
 
+/* If no window sorts, MySQL applies the ORDER BY of a single table's rows before it numbers them.
+ */
+static const struct ast *numbering_window(struct emit *m, const struct ast *window)
+{
+	const struct select *s = m->scope ? m->scope->select : NULL;
+	const struct ast *order = s ? ast_find(s->x, AST_ORDER) : NULL;
+
+	if (!order || !s->scope.tables || s->scope.tables->next || select_is_grouped(s->x))
+		return window;
+	const struct ast *items = ast_find(s->x, AST_ITEMS);
+	if (ast_has(items, AST_ORDER) || ast_has(items, AST_PARTITION) ||
+	    ast_find(s->x, AST_WINDOW))
+		return window;
+	for (const struct ast *by = order->first; by; by = by->next) {
+		const struct ast *key = by->first;
+		if (key->kind != AST_COLUMN || !scope_count(&s->scope, key) ||
+		    (!key->first && ast_has_named(items, AST_ALIAS, key->text)))
+			return window;
+	}
+	return s->x; /* of a window's clauses, it has only the ORDER */
+}
+
 struct typed window_resolve(struct emit *m, const struct ast *x)
 {
 	const struct ast *window = ast_find(x, AST_WINDOW), *f = x->first;
 
 	if (call_is(f, "MEDIAN PERCENTILE_CONT PERCENTILE_DISC"))
 		return percentile(m, f, window);
-	if (x->flags & AST_F_IGNORE_NULLS || f->flags & AST_F_DISTINCT)
+	if (x->flags & AST_F_IGNORE_NULLS || (f->flags & AST_F_DISTINCT && !call_is(f, "MIN MAX")))
 		emit_uncovered(m);
 
+	if (window && !window->first && call_is(f, "ROW_NUMBER NTILE LAG LEAD"))
+		window = numbering_window(m, window);
 	const struct term *over =
 		TERM(m, " OVER %", window ? window_definition(m, window) : term_name(m, x->text));
 	if (call_is(f, "MIN MAX") && ast_count(f) == 1)
