@@ -107,7 +107,9 @@ class Divergence:
             (self.settings.discard if same else self.settings.add)(setting[1])
         elif depends or not same:
             self.names.update(re.findall(r'(?<!@)@\w+(?=\s*:?=)', sql))
-            self.names.update(() if QUERY.match(sql) else words & self.uses.keys())
+            writes = any('function' in used and used & {'insert', 'update', 'delete'}
+                         for name, used in self.uses.items() if name in words)
+            self.names.update(words & self.uses.keys() if writes or not QUERY.match(sql) else ())
         return depends
 
 
