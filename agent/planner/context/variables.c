@@ -280,6 +280,12 @@ static int keep_in_step(struct variables *v, const char *name, struct slice text
 		v->named_collation = c->id == COLLATION_BINARY ? COLLATION_UTF8MB4_BIN : c->id;
 		return keep(v, "character_set_connection", VALUE_TEXT, slice_str(c->charset), e);
 	}
+	if (!v->defaults.compat)
+		return 0;
+	if (strcmp(name, "character_set_server") == 0 && (c = variables_charset(v, text)))
+		return keep(v, "collation_server", VALUE_TEXT, slice_str(c->name), e);
+	if (strcmp(name, "collation_server") == 0 && (c = collation_named(text)))
+		return keep(v, "character_set_server", VALUE_TEXT, slice_str(c->charset), e);
 	return 0;
 }
 

@@ -101,6 +101,9 @@ static void visit(struct emit *m, struct ast *x, bool has_collation)
 			     word_text(x->word));
 	if (x->kind == AST_OPTION && x->word == W_ENGINE && x->first)
 		check_engine(m, x->first->text);
+	if (x->kind == AST_OPTION && (x->word == W_DISCARD || x->word == W_IMPORT))
+		emit_fail(m, 1235, "42000",
+			  "Tables have no tablespace files; move their rows with a dump");
 	if (x->kind == AST_PARTITIONED)
 		emit_warning(m, 1235,
 			     "PARTITION BY has no effect: the table is stored in one piece");
@@ -111,6 +114,21 @@ static void visit(struct emit *m, struct ast *x, bool has_collation)
 			visit(m, child, x->kind == AST_COLUMN_DEF && ast_option(x, W_COLLATE));
 }
 
+static void add_engine(struct emit *m, struct ast *create)
+{
+	struct ast *table = ast_find(create, AST_TABLE), *added;
+	struct value name;
+
+	if (ast_option(create, W_ENGINE) || ast_find(create, AST_LIKE_TABLE) ||
+	    create->flags & AST_F_TEMPORARY || !(added = emit_memory(m, 2 * sizeof *added)))
+		return;
+	variables_get(m->c->session->variables, slice_str("default_storage_engine"), &name);
+	added[0] = (struct ast){
+		.kind = AST_OPTION, .word = W_ENGINE, .first = &added[1], .next = table->next};
+	added[1] = (struct ast){.kind = AST_NAME, .text = emit_keep(m, name.s)};
+	table->next = added;
+}
+
 void defaults_apply(struct emit *m, struct ast *statement)
 {
 	enum ast_kind kind = statement->kind;
@@ -118,6 +136,8 @@ void defaults_apply(struct emit *m, struct ast *statement)
 	if ((kind == AST_CREATE_TABLE || kind == AST_ALTER_TABLE) &&
 	    m->c->session->variables->defaults.compat && m->c->session->applications)
 		statement->flags |= AST_F_COMPAT;
+	if (kind == AST_CREATE_TABLE && statement->flags & AST_F_COMPAT)
+		add_engine(m, statement);
 
 	if (kind == AST_CREATE_TABLE || kind == AST_ALTER_TABLE || kind == AST_CREATE_INDEX ||
 	    kind == AST_CREATE_DATABASE || kind == AST_ALTER_DATABASE)

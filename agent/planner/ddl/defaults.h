@@ -10,7 +10,8 @@
 
 /* With the setting, adds MySQL 8's COLLATE to CHARACTER SET utf8mb4, and rejects what otherwise
  * gives a warning because release 0.2.0 accepted it. In every mode, makes the statement's geometry
- * columns validate their values. Ignores other statements. */
+ * columns validate their values. With mysql_compat, adds the default ENGINE. Ignores other
+ * statements. */
 void defaults_apply(struct emit *m, struct ast *statement);
 
 #endif

@@ -290,6 +290,16 @@ static bool has_expressions(const struct my_table *t)
 	return t->checks_n > 0;
 }
 
+static void require_primary_key(struct emit *m, const struct my_table *t)
+{
+	const struct variables *v = m->c->session->variables;
+
+	if (v->defaults.compat && variables_on(v, "sql_require_primary_key") &&
+	    !(t->keys_n && t->keys[0].kind == MY_PRIMARY))
+		emit_fail(m, 3750, "HY000",
+			  "The table needs a primary key, because sql_require_primary_key is on");
+}
+
 void define_format(struct emit *m, struct my_table *t, const struct my_table *was, uint32_t **from,
 		   bool legacy)
 {
@@ -297,6 +307,7 @@ void define_format(struct emit *m, struct my_table *t, const struct my_table *wa
 
 	if (was && was->partitions.n && !t->partitions.n && !ast_option(m->statement, W_REMOVE))
 		warn_unpartitioned(m);
+	require_primary_key(m, t);
 	shift_defaults(m, t, m->statement);
 	my_table_set_legacy(t, legacy);
 	/* Otherwise a foreign key's own key stays when a later one could take its place. */
