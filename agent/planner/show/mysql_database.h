@@ -15,4 +15,8 @@ bool mysql_database_is(const struct emit *m, struct slice name);
  * a write that names such a table. */
 void mysql_database_resolve(struct emit *m, struct ast *statement);
 
+/* For SHOW DATABASES. MySQL's mysqldump --all-databases writes nothing, and reports success, unless
+ * `mysql` is listed. This rejects it; it is recognized by the variables that it sets. */
+void mysql_database_check_listing(struct emit *m);
+
 #endif
