@@ -325,7 +325,8 @@ SELECT unix_timestamp('2038-01-19 03:14:07'), unix_timestamp('2038-01-19 03:14:0
 SELECT unix_timestamp(20240101), unix_timestamp('2024-01-01 00:00:00.123456');
 SELECT unix_timestamp('10:11:12'), unix_timestamp('2024-00-00'), from_unixtime(2147483647);
 SELECT from_unixtime(2147483648), from_unixtime('abc'), from_unixtime('1.5');
-SELECT from_unixtime(1.123456789), from_unixtime(0,'%H'), from_unixtime(1e9);
+SELECT from_unixtime(1.123456789);
+SELECT from_unixtime(0,'%H'), from_unixtime(1e9);
 SELECT extract(second_microsecond from '2024-01-05 10:11:12.5');
 SELECT extract(minute_microsecond from '10:11:12.5'), extract(minute_second from '10:11:12');
 SELECT extract(hour_microsecond from '10:11:12.5'), extract(hour_second from '10:11:12');
