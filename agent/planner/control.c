@@ -2,6 +2,7 @@
 
 #include "agent/planner/authorize.h"
 #include "agent/planner/ddl/define.h"
+#include "agent/planner/expr/collate.h"
 #include "agent/planner/per_user.h"
 #include "agent/planner/query/queries.h"
 #include "common/mysql/number.h"
@@ -141,6 +142,23 @@ static void checksum_tables(struct emit *m, const struct ast *x)
 	m->sql = outer;
 }
 
+/* CHECK TABLE's warning about a substitute collation; empty if there is none. */
+static struct slice substitute_text(struct emit *m, const struct catalog_table *t)
+{
+	const struct my_column *c =
+		t && t->ours && !t->table.is_view ? collate_substituted(&t->table) : NULL;
+
+	if (!c || !m->c->session->applications)
+		return (struct slice){0};
+
+	const struct my_collation *declared = collation_of(c->type.collation);
+	return term_print(
+		m,
+		TERM(m, "Column % is still compared as in % instead of %; run ALTER TABLE % FORCE",
+		     term_name(m, c->name), collation_substitute(declared), declared->name,
+		     term_name(m, t->table.name)));
+}
+
 /* ANALYZE, OPTIMIZE, CHECK, REPAIR TABLE return a row for each table. */
 void plan_maintain(struct emit *m, const struct ast *x)
 {
@@ -169,17 +187,19 @@ void plan_maintain(struct emit *m, const struct ast *x)
 		emit_text(m, slice_str(name));
 		const struct catalog *c = emit_catalog(m, t);
 		bool known = c && (catalog_table(c, t->text) || per_user_is(c, t->text));
+		struct slice problem = !known ? missing_text(m, slice_str(name))
+				       : x->word == W_CHECK
+					       ? substitute_text(m, catalog_table(c, t->text))
+					       : (struct slice){0};
 		emit_printf(m, " AS `Table`,'%s' AS Op,'%s' AS Msg_type,", what,
-			    known ? "status" : "Error");
-		if (known)
-			emit_put(m, "'OK'");
-		else
-			emit_text(m, missing_text(m, slice_str(name)));
-		emit_put(m, " AS Msg_text");
-		if (known)
+			    !known	? "Error"
+			    : problem.n ? "warning"
+					: "status");
+		EMIT(m, "$t AS Msg_text", problem.n ? problem : slice_str("OK"));
+		if (!problem.n)
 			continue;
 		EMIT(m, " UNION ALL SELECT $t", slice_str(name));
-		emit_printf(m, ",'%s','status','Operation failed'", what);
+		emit_printf(m, ",'%s','status','%s'", what, known ? "OK" : "Operation failed");
 	}
 	emit_end_statement(m);
 }

@@ -125,6 +125,9 @@ struct plan_column {
 	bool computed;	/* by a view, subquery or UNION, so it may not fit its type */
 	bool coercible; /* a string literal: the other operand decides the collation */
 	bool dumped;	/* a dump must be able to tell reals from integers: dump/dump_rows.h */
+	/* The table's column that it shows: scope_origin(). Valid only during planning. */
+	const struct scope_table *origin_table;
+	const struct scope_column *origin;
 };
 
 /* What a statement assigns while it runs. */

@@ -96,11 +96,15 @@ static const struct implemented {
 	{"latin1_bin", WEIGHTS_CODE_POINTS},	       {"binary", WEIGHTS_CODE_POINTS},
 };
 
+static bool is_unicode(const struct my_collation *c)
+{
+	return strncmp(c->charset, "utf", 3) == 0 || strcmp(c->charset, "ucs2") == 0;
+}
+
 /* Other encodings of Unicode, and ASCII, have the weights of utf8mb4. */
 static enum weights own_weights(const struct my_collation *c)
 {
-	bool unicode = strncmp(c->charset, "utf", 3) == 0 || strcmp(c->charset, "ucs2") == 0 ||
-		       strcmp(c->charset, "ascii") == 0;
+	bool unicode = is_unicode(c) || strcmp(c->charset, "ascii") == 0;
 
 	for (size_t i = 0; i < sizeof implemented / sizeof implemented[0]; i++) {
 		const char *name = implemented[i].name;
@@ -123,7 +127,7 @@ const char *collation_substitute(const struct my_collation *c)
 
 static enum weights tailored_weights(const struct my_collation *c)
 {
-	const char *name = strncmp(c->charset, "utf", 3) == 0 ? strchr(c->name, '_') + 1 : c->name;
+	const char *name = is_unicode(c) ? strchr(c->name, '_') + 1 : c->name;
 	const char *nopad = strstr(name, "_nopad");
 	char padded[64];
 

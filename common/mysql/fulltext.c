@@ -1,7 +1,6 @@
 #include "common/mysql/fulltext.h"
 
 #include "common/allowance.h"
-#include "common/mysql/letters.h"
 #include "common/mysql/text.h"
 #include "common/utf8.h"
 
@@ -9,6 +8,7 @@
 #include <string.h>
 
 #define WORD_LEAST 3 /* letters: innodb_ft_min_token_size */
+#define WORD_MOST 84 /* innodb_ft_max_token_size */
 #define FOUND_BYTES_MAX (1u << 30)
 
 static bool is_ascii_letter(uint8_t c)
@@ -67,23 +67,21 @@ bool fulltext_next_word(struct slice *text, struct slice *ret)
 	return ret->n > 0;
 }
 
-static bool same(struct slice word, struct slice wanted, bool begins, bool folds)
+/* Are letters of ASCII equal only if they differ at most in case? */
+static bool keeps_ascii_apart(enum weights weights)
 {
-	size_t i = 0;
+	return weights < WEIGHTS_TAILORED;
+}
 
-	for (; i < word.n && i < wanted.n && (word.p[i] | wanted.p[i]) < 0x80; i++)
-		if ((word.p[i] ^ wanted.p[i]) & (folds ? ~0x20 : ~0))
-			return false;
-	if (i == wanted.n && i == word.n) /* no two letters differ in that bit but by case */
-		return true;
-	if (begins)
-		word = text_left(word, text_length(wanted, false), false);
-	return folds ? letters_compare(word, wanted) == 0 : slice_eq(word, wanted);
+static bool same(struct slice word, struct slice wanted, bool begins, enum weights weights)
+{
+	return begins ? weights_begin_with(weights, word, wanted)
+		      : weights_compare(weights, word, wanted) == 0;
 }
 
 bool fulltext_is_same(struct fulltext_word a, struct fulltext_word b)
 {
-	return a.prefix == b.prefix && same(a.text, b.text, false, a.folds);
+	return a.prefix == b.prefix && same(a.text, b.text, false, a.weights);
 }
 
 bool fulltext_is_ignored(struct slice word)
@@ -91,37 +89,19 @@ bool fulltext_is_ignored(struct slice word)
 	static const char *const common[] = {"about", "are", "com",  "for",  "from", "how",
 					     "that",  "the", "this", "was",  "what", "when",
 					     "where", "who", "will", "with", "und",  "www"};
+	size_t letters = slice_is_ascii(word) ? word.n : (size_t)text_length(word, false);
 
-	if (word.n > strlen("about") && slice_is_ascii(word))
-		return false;
-	for (size_t i = 0; i < sizeof common / sizeof common[0]; i++)
-		if ((*word.p >= 0x80 || (*word.p | 0x20) == *common[i]) &&
-		    same(word, slice_str(common[i]), false, true))
+	if (letters < WORD_LEAST || letters > WORD_MOST)
+		return true;
+	for (size_t i = 0; word.n <= strlen("about") && i < sizeof common / sizeof common[0]; i++)
+		if ((*word.p | 0x20) == *common[i] && slice_eq_nocase(word, slice_str(common[i])))
 			return true;
-	return text_length(word, false) < WORD_LEAST;
+	return false;
 }
-
-/* --- keys --- */
 
 struct fulltext_key fulltext_key(struct fulltext_word w)
 {
-	struct fulltext_key k = {.exact = w.folds};
-
-	for (size_t letters = 0; w.text.n; letters++) {
-		uint32_t c = *w.text.p;
-		size_t n = c < 0x80 ? 1 : utf8_next(w.text, &c);
-		uint32_t folded = !n ? 0xff : c >= 0x80 ? letters_fold(c) : c >= 'a' ? c - 32 : c;
-		if (letters < sizeof k.start) {
-			k.start |= (uint64_t)(folded < 0x80 ? folded : 0x80 | folded % 0x7f)
-				   << 8 * letters;
-			k.mask = w.prefix ? k.mask << 8 | 0xff : 0;
-		}
-		k.exact &= letters < sizeof k.start && folded < 0x80;
-		k.hash = (k.hash ^ k.hash >> 32 ^ (w.folds ? folded : c)) * 0x9e3779b97f4a7c15u;
-		w.text = slice_from(w.text, n ? n : 1);
-	}
-	k.exact |= !w.prefix;
-	return k;
+	return (struct fulltext_key){weights_digest(w.weights, w.text), w.prefix};
 }
 
 /* --- finding --- */
@@ -140,7 +120,7 @@ static bool next_match(struct slice *text, struct fulltext_word w, bool ascii, s
 		*text = slice_from(*text, at);
 		if (!fulltext_next_word(text, ret))
 			return false;
-	} while (!same(*ret, w.text, w.prefix, w.folds) || fulltext_is_ignored(*ret));
+	} while (!same(*ret, w.text, w.prefix, w.weights) || fulltext_is_ignored(*ret));
 	return true;
 }
 
@@ -152,7 +132,8 @@ static uint32_t find(const struct fulltext_row *row, struct fulltext_word w, uin
 
 	for (size_t i = 0; i < row->n && n < most && allowance_spend(row->texts[i].n); i++) {
 		struct slice rest = row->texts[i], word;
-		bool ascii = slice_is_ascii(w.text) && slice_is_ascii(rest);
+		bool ascii = keeps_ascii_apart(w.weights) && slice_is_ascii(w.text) &&
+			     slice_is_ascii(rest);
 		for (; n < most && next_match(&rest, w, ascii, &word); n++)
 			if (found)
 				buf_append(found, &word, sizeof word);
@@ -165,11 +146,11 @@ bool fulltext_has(const struct fulltext_row *row, struct fulltext_word w)
 	return find(row, w, 1, NULL);
 }
 
-static int by_letters(const void *a, const void *b, void *folds)
+static int by_letters(const void *a, const void *b, void *weights)
 {
 	const struct slice *x = a, *y = b;
 
-	return *(const bool *)folds ? letters_compare(*x, *y) : slice_compare(*x, *y);
+	return weights_compare(*(const enum weights *)weights, *x, *y);
 }
 
 struct fulltext_count fulltext_count(const struct fulltext_row *row, struct fulltext_word w)
@@ -183,61 +164,87 @@ struct fulltext_count fulltext_count(const struct fulltext_row *row, struct full
 		allowance_end(allowance_current, ALLOWANCE_NO_MEMORY);
 	if (w.prefix && n > 1 && buf_ok(&found)) {
 		struct slice *words = (struct slice *)found.data;
-		qsort_r(words, n, sizeof *words, by_letters, &w.folds);
+		qsort_r(words, n, sizeof *words, by_letters, &w.weights);
 		for (uint32_t i = 1; i < n; i++)
-			if (by_letters(&words[i - 1], &words[i], &w.folds) && count.words++ == 1)
+			if (by_letters(&words[i - 1], &words[i], &w.weights) && count.words++ == 1)
 				count.times = i;
 	}
 	buf_done(&found);
 	return count;
 }
 
+/* --- phrases --- */
+
+static bool is_phrase_word(struct slice word, struct slice wanted, enum weights weights)
+{
+	return same(word, wanted, false, weights) &&
+	       (!fulltext_is_ignored(word) || fulltext_is_ignored(wanted));
+}
+
 /* Do the phrase's words follow one another here? */
-static bool phrase_begins(struct slice text, struct slice phrase, bool folds)
+static bool phrase_begins(struct slice text, struct slice phrase, enum weights weights)
 {
 	struct slice word, wanted;
 
 	while (fulltext_next_word(&phrase, &wanted))
-		if (!fulltext_next_word(&text, &word) || !same(word, wanted, false, folds))
+		if (!fulltext_next_word(&text, &word) || !is_phrase_word(word, wanted, weights))
 			return false;
 	return true;
 }
 
-bool fulltext_has_phrase(const struct fulltext_row *row, struct slice phrase, bool folds,
+bool fulltext_has_phrase(const struct fulltext_row *row, struct slice phrase, enum weights weights,
 			 bool whole)
 {
-	struct fulltext_word lead = {.folds = folds};
+	struct slice lead;
 
 	do {
-		if (!fulltext_next_word(&phrase, &lead.text))
+		if (!fulltext_next_word(&phrase, &lead))
 			return false;
-	} while (!whole && fulltext_is_ignored(lead.text));
+	} while (!whole && fulltext_is_ignored(lead));
 	for (size_t i = 0; i < row->n && allowance_spend(row->texts[i].n); i++)
 		for (struct slice rest = row->texts[i], word; fulltext_next_word(&rest, &word);)
-			if (same(word, lead.text, false, folds) &&
-			    phrase_begins(rest, phrase, folds))
+			if (is_phrase_word(word, lead, weights) &&
+			    phrase_begins(rest, phrase, weights))
 				return true;
 	return false;
 }
 
-/* How many words of the text to skip before its first n can contain all words of the phrase.
- * -1: they never do. */
-static int64_t words_to_skip(struct slice text, struct slice phrase, int64_t n, bool folds)
+/* A position among the words of all columns. */
+struct position {
+	const struct fulltext_row *row;
+	size_t next_column;
+	struct slice rest;
+};
+
+static bool next_in_row(struct position *p, struct slice *ret)
+{
+	while (!p->rest.n || !fulltext_next_word(&p->rest, ret)) {
+		if (p->next_column == p->row->n)
+			return false;
+		p->rest = p->row->texts[p->next_column++];
+	}
+	return allowance_spend(ret->n);
+}
+
+/* How many words to skip before the next n can contain all words of the phrase. -1: they never do.
+ */
+static int64_t words_to_skip(struct position from, struct slice phrase, int64_t n,
+			     enum weights weights)
 {
 	struct slice word, wanted;
 	bool counts = false;
 
 	while (fulltext_next_word(&phrase, &wanted)) {
-		struct slice rest = text;
+		struct position p = from;
 		int64_t place = 0;
 		if (fulltext_is_ignored(wanted))
 			continue;
 		counts = true;
 		do {
-			if (!fulltext_next_word(&rest, &word))
+			if (!next_in_row(&p, &word))
 				return -1;
 			place++;
-		} while (!same(word, wanted, false, folds));
+		} while (!is_phrase_word(word, wanted, weights));
 		if (place > n)
 			return place - n;
 	}
@@ -245,16 +252,14 @@ static int64_t words_to_skip(struct slice text, struct slice phrase, int64_t n, 
 }
 
 bool fulltext_has_near(const struct fulltext_row *row, struct slice phrase, int64_t distance,
-		       bool folds)
+		       enum weights weights)
 {
-	for (size_t i = 0; i < row->n && allowance_spend(row->texts[i].n); i++) {
-		struct slice rest = row->texts[i], word;
-		int64_t skip;
-		while ((skip = words_to_skip(rest, phrase, distance, folds)) > 0)
-			while (skip > 0 && fulltext_next_word(&rest, &word))
-				skip--;
-		if (skip == 0)
-			return true;
-	}
-	return false;
+	struct position p = {.row = row};
+	struct slice word;
+	int64_t skip;
+
+	while ((skip = words_to_skip(p, phrase, distance, weights)) > 0)
+		while (skip > 0 && next_in_row(&p, &word))
+			skip--;
+	return skip == 0;
 }

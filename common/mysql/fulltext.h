@@ -1,9 +1,13 @@
-/* Finds words in the strings of a row, by InnoDB's rules: words of fewer than three letters and its
- * stop words are ignored. fulltext_query.h builds searches on this. Pure. */
+/* Finds words in the strings of a row, by InnoDB's rules: words of fewer than 3 or more than 84
+ * letters and its stop words are ignored. Others are compared by a collation's unpadded weights.
+ * fulltext_query.h builds searches on this. Pure.
+ *
+ * An ignored word can equal one that is not, as "the" does "thé". The index lacks a row's ignored
+ * words, so these match only ignored words of a phrase. */
 #ifndef DROVER_COMMON_MYSQL_FULLTEXT_H
 #define DROVER_COMMON_MYSQL_FULLTEXT_H
 
-#include "common/buf.h"
+#include "common/mysql/weights_prefix.h"
 
 #define FULLTEXT_COLUMNS_MAX 16 /* MySQL's bound for an index */
 
@@ -15,7 +19,7 @@ struct fulltext_row {
 struct fulltext_word {
 	struct slice text;
 	bool prefix;
-	bool folds; /* case and accents do not matter */
+	enum weights weights;
 };
 
 struct fulltext_count {
@@ -32,18 +36,17 @@ bool fulltext_has(const struct fulltext_row *row, struct fulltext_word w);
 /* Without memory, it ends the statement's allowance (common/allowance.h). */
 struct fulltext_count fulltext_count(const struct fulltext_row *row, struct fulltext_word w);
 /* Ignored words at its beginning count only with `whole`. */
-bool fulltext_has_phrase(const struct fulltext_row *row, struct slice phrase, bool folds,
+bool fulltext_has_phrase(const struct fulltext_row *row, struct slice phrase, enum weights weights,
 			 bool whole);
-/* Are all words of the phrase among `distance` consecutive ones? */
+/* Are all words of the phrase among `distance` consecutive ones? The columns count as one text. */
 bool fulltext_has_near(const struct fulltext_row *row, struct slice phrase, int64_t distance,
-		       bool folds);
+		       enum weights weights);
 
-/* For an index, whose words all have the same `folds`. Equal words have the same key. */
+/* For an index, whose words all have the same weights. A word matches those with its hash, and a
+ * prefix at most those with its start: all of them if that is complete. */
 struct fulltext_key {
-	uint64_t start; /* made of the first eight letters, without case and accents; never 0 */
-	uint64_t hash;	/* of the whole word */
-	uint64_t mask;	/* of a prefix: the bits of `start` that count; else 0 */
-	bool exact;	/* all words that have this key match */
+	struct weights_digest digest;
+	bool prefix;
 };
 
 struct fulltext_key fulltext_key(struct fulltext_word w);

@@ -36,10 +36,10 @@ static struct fulltext_term *add_term(struct fulltext_query *q, char sign)
 static void mention(struct fulltext_query *q, struct fulltext_term *t, struct slice text,
 		    bool prefix)
 {
-	struct fulltext_word w = {text, prefix, q->folds};
+	struct fulltext_word w = {text, prefix, q->weights};
 	uint16_t i = 0;
 
-	if ((!prefix && fulltext_is_ignored(text)) || !allowance_spend(q->words_n * text.n))
+	if (!allowance_spend(q->words_n * text.n))
 		return;
 	while (i < q->words_n && !fulltext_is_same(q->words[i], w))
 		i++;
@@ -49,15 +49,17 @@ static void mention(struct fulltext_query *q, struct fulltext_term *t, struct sl
 	t->to++;
 }
 
-/* In +example.org, the sign applies to both words. InnoDB finds no row if it has to have an ignored
- * word, unless that is one after the first. */
+/* In +example.org, the sign applies to both words. InnoDB also looks for an ignored word, which a
+ * row may have with accents, unless that follows another one in such a compound. */
 static void read_words(struct fulltext_query *q, char sign, struct slice text, bool star)
 {
 	struct slice word;
 
 	for (bool first = true; fulltext_next_word(&text, &word); first = false) {
 		bool prefix = star && text.n == 0;
-		if (prefix || !fulltext_is_ignored(word) || (first && q->mode == FULLTEXT_BOOLEAN))
+		if (prefix || !fulltext_is_ignored(word) ||
+		    (first && q->mode == FULLTEXT_BOOLEAN) ||
+		    (q->mode == FULLTEXT_NATURAL && word.n > 2))
 			mention(q, add_term(q, sign), word, prefix);
 		if (q->mode == FULLTEXT_MYISAM)
 			sign = 0;
@@ -71,7 +73,8 @@ static void read_phrase(struct fulltext_query *q, char sign, struct slice *text)
 
 	t->phrase = slice_from(take_until(text, "\""), 1);
 	for (struct slice rest = t->phrase; fulltext_next_word(&rest, &word);)
-		mention(q, t, word, false);
+		if (!fulltext_is_ignored(word))
+			mention(q, t, word, false);
 	slice_take(text, "\"");
 	while (q->mode == FULLTEXT_BOOLEAN && slice_take(text, " "))
 		;
@@ -95,6 +98,8 @@ static void read_group(struct fulltext_query *q, char own_sign, struct slice *te
 			struct slice words = take_until(text, natural  ? "\""
 							      : myisam ? "()\"* "
 								       : SEPARATORS);
+			while (!myisam && slice_take(text, " "))
+				;
 			read_words(q, sign, words, slice_begins(*text, "*"));
 		} else if (depth < FULLTEXT_DEPTH_MAX && slice_take(text, "(")) {
 			read_group(q, sign, text, depth + 1);
@@ -112,7 +117,19 @@ static void read_group(struct fulltext_query *q, char own_sign, struct slice *te
 	group->size = (uint16_t)(q->terms + q->terms_n - group);
 }
 
-struct fulltext_query *fulltext_query_new(uint8_t mode, struct slice text)
+static void read_mode(struct fulltext_query *q, struct slice mode)
+{
+	int letter = mode.n ? *mode.p : FULLTEXT_NATURAL;
+	unsigned weights =
+		mode.n > 1 ? (unsigned)number_read_int(slice_from(mode, 1)) : WEIGHTS_NONE;
+
+	q->mode = (enum fulltext_mode)tolower(letter);
+	q->weights = weights_name(weights) ? weights_unpadded(weights)
+		     : islower(letter)	   ? WEIGHTS_GENERAL
+					   : WEIGHTS_CODE_POINTS;
+}
+
+struct fulltext_query *fulltext_query_new(struct slice mode, struct slice text)
 {
 	bool too_long = text.n > FULLTEXT_BYTES_MAX;
 
@@ -132,8 +149,7 @@ struct fulltext_query *fulltext_query_new(uint8_t mode, struct slice text)
 	if (text.n)
 		text.p = memcpy(q->counted + words, text.p, text.n);
 
-	q->mode = (enum fulltext_mode)tolower(mode);
-	q->folds = islower(mode);
+	read_mode(q, mode);
 	q->over_limit = too_long;
 	read_group(q, 0, &text, 0);
 	return q;

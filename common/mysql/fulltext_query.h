@@ -17,7 +17,8 @@
 #define FULLTEXT_DEPTH_MAX 32
 #define FULLTEXT_KEYS_MAX 64
 
-/* As SQL functions are given it. With a capital letter, case and accents matter. */
+/* As SQL functions are given it. The number of the weights may follow (FEATURE_APPLICATIONS).
+ * Otherwise they are WEIGHTS_GENERAL, or after a capital letter WEIGHTS_CODE_POINTS. */
 enum fulltext_mode { FULLTEXT_NATURAL = 'n', FULLTEXT_BOOLEAN = 'b', FULLTEXT_MYISAM = 'm' };
 
 /* A word, a phrase, or a group, whose members follow it. */
@@ -38,11 +39,11 @@ struct fulltext_totals {
 
 struct fulltext_query {
 	enum fulltext_mode mode;
-	bool folds;
+	enum weights weights;
 	bool over_limit; /* too long or too deeply nested: the caller must reject it */
 	uint16_t words_n, mentions_n, terms_n;
 	struct fulltext_totals *totals; /* zeros, for the caller to fill */
-	struct fulltext_word *words;	/* all different, and none ignored */
+	struct fulltext_word *words;	/* all different */
 	uint16_t *mentions;		/* indexes of `words` */
 	uint16_t *matched; /* as many, and a flag for each word: scratch space for the relevance */
 	bool *counted;
@@ -62,7 +63,7 @@ struct fulltext_search {
 };
 
 /* NULL: no memory. One free() ends it. */
-struct fulltext_query *fulltext_query_new(uint8_t mode, struct slice text);
+struct fulltext_query *fulltext_query_new(struct slice mode, struct slice text);
 /* false: there are too many words. */
 bool fulltext_query_keys(const struct fulltext_query *q, struct fulltext_search *ret);
 /* 0: the row does not match. If `totals` is NULL, InnoDB's is the number of matching words. */

@@ -21,8 +21,8 @@ static bool has_term(const struct scoring *s, const struct fulltext_term *t)
 		return false;
 	if (!t->phrase.n)
 		return fulltext_has(s->row, s->q->words[s->q->mentions[t->from]]);
-	return t->distance ? fulltext_has_near(s->row, t->phrase, t->distance, s->q->folds)
-			   : fulltext_has_phrase(s->row, t->phrase, s->q->folds,
+	return t->distance ? fulltext_has_near(s->row, t->phrase, t->distance, s->q->weights)
+			   : fulltext_has_phrase(s->row, t->phrase, s->q->weights,
 						 s->q->mode == FULLTEXT_MYISAM);
 }
 

@@ -342,3 +342,35 @@ uint64_t weights_prefix(enum weights w, struct slice text)
 	}
 	return prefix;
 }
+
+bool weights_begin_with(enum weights w, struct slice text, struct slice prefix)
+{
+	const struct rule *rule = rule_of(w);
+
+	for (const struct level *l = rule->levels; l < rule->levels + rule->levels_n; l++) {
+		struct scanner a = {.level = l, .text = text}, b = {.level = l, .text = prefix};
+		for (uint32_t weight; (weight = next(&b)) != END;)
+			if (next(&a) != weight)
+				return false;
+	}
+	return true;
+}
+
+struct weights_digest weights_digest(enum weights w, struct slice text)
+{
+	const struct rule *rule = rule_of(w);
+	struct weights_digest d = {.complete = true};
+
+	for (unsigned i = 0; i < rule->levels_n; i++) {
+		struct scanner s = {.level = &rule->levels[i], .text = text};
+		for (uint32_t weight; (weight = next(&s)) != END;) {
+			bool fits = i == 0 && d.n < WEIGHTS_DIGEST_START;
+			if (fits)
+				d.start[d.n++] =
+					weight < UINT16_MAX ? (uint16_t)weight : UINT16_MAX;
+			d.complete &= fits && weight < UINT16_MAX;
+			d.hash = (d.hash ^ d.hash >> 32 ^ weight) * 0x9e3779b97f4a7c15u;
+		}
+	}
+	return d;
+}

@@ -35,8 +35,12 @@ for table in old mixed; do
 	is "$(m main -e "ALTER TABLE $table ADD n INT, MODIFY w VARCHAR(8); INSERT IGNORE INTO $table VALUES ('ar', 1);
 		SELECT w FROM $table WHERE w >= 'a' ORDER BY w")" 'år bo zoo' "$table keeps its substitute"
 done
+like "$(m main -e 'CHECK TABLE old FOR UPGRADE')" \
+	'warning,Column .w. .* utf8mb4_general_ci instead of utf8mb4_swedish_ci; run ALTER TABLE .old. FORCE .*status,OK$' \
+	'CHECK TABLE says so'
 is "$(m main -e "ALTER TABLE old FORCE; INSERT INTO old VALUES ('ar', 1); SELECT w FROM old ORDER BY w")" \
 	'ar bo zoo år' 'until FORCE'
+is "$(m main -e 'CHECK TABLE old')" main.old,check,status,OK 'which ends the warning'
 is "$(m main -e "SELECT old.w FROM old JOIN mixed USING (w) ORDER BY 1")" 'bo zoo år' 'a join of both uses the true weights'
 must backup "$WORK/backup.db"
 must restore "$WORK/backup.db" -d restored

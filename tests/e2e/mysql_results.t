@@ -33,6 +33,10 @@ for search in "REPEAT('pie ', 17000)" "CONCAT(REPEAT('(', 33), 'pie')"; do
 	like "$(m recorded -e "SELECT id FROM post WHERE MATCH (body) AGAINST ($search IN BOOLEAN MODE)")" \
 		'ERROR 1210.*shorten it' "a search for $search is rejected"
 done
+cases=$ROOT/tests/e2e/clients/words.txt
+is "$(/usr/bin/python3 "$ROOT/tests/e2e/clients/recorded.py" $((base + 3)) "$cases" words 2>&1 | diff "$cases" -)" '' \
+	"full-text search finds the rows that MySQL does, in each collation and through views"
+like "$(m words -e "SELECT MATCH (b, b) AGAINST ('wool') FROM f")" 'ERROR 1191' 'MATCH cannot name a column twice'
 python_checks user_text.py
 python_checks compression.py
 like "$(m recorded -e "SELECT id FROM post WHERE MATCH (body) AGAINST ('pie' WITH QUERY EXPANSION)")" \

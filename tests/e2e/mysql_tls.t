@@ -16,7 +16,7 @@ printf 'a sheep\n' >"$WORK/password"
 d user add ann --role admin --password <"$WORK/password" >/dev/null || give_up 'a user is added'
 m() { # HOST [ARGUMENT...]
 	mariadb --no-defaults --protocol=tcp -h "$1" -P "$port" -u ann -p'a sheep' -N "${@:2}" main \
-		-e 'SELECT 42' 2>&1
+		-e "SELECT ${VALUE:-42}" 2>&1
 }
 
 # --- protocol versions; first, because failed handshakes are logged only now and then ---
@@ -41,6 +41,7 @@ is "$(m localhost "${verified[@]}")" 42 'by name too'
 is "$(m 127.0.0.1 --skip-ssl)" 42 'who comes from this machine may do without'
 like "$(m 192.0.2.1 --skip-ssl)" '^ERROR 3159 .*must use TLS' 'who comes from another one may not'
 is "$(m 192.0.2.1 --ssl)" 42 'but encrypted'
+is "$(VALUE=@@require_secure_transport m 127.0.0.1)" 1 'require_secure_transport is on'
 like "$(m 192.0.2.1 "${verified[@]}")" '^ERROR 2026' 'a host that the certificate does not name is seen through'
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout "$WORK/other.key" \
 	-out "$WORK/other.crt" -subj /CN=shop -addext subjectAltName=IP:192.0.2.1 2>/dev/null
@@ -66,6 +67,7 @@ set_key 1 listen insecure yes
 run_is 0 'with insecure = yes' d restart 1 --yes
 wait_health healthy || give_up 'the cluster is healthy again'
 is "$(m 192.0.2.1 --skip-ssl)" 42 'other machines may do without TLS'
+is "$(VALUE=@@require_secure_transport m 127.0.0.1)" 0 'require_secure_transport is off'
 
 # --- a cluster without certificates ---
 

@@ -47,6 +47,7 @@ static void describe_node(const struct agent_conf *conf, struct node_variables *
 	ret_node->socket = conf->mysql_socket;
 	ret_node->basedir = conf->dir;
 	ret_node->datadir = conf->data;
+	ret_node->insecure = conf->insecure;
 	put_number(ret_node->server_id, conf->id);
 	put_number(ret_node->max_connections, conf->mysql_connections);
 	put_number(ret_node->cache_bytes, conf->cache_kib * 1024ull);

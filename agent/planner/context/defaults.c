@@ -51,6 +51,7 @@ static const char *of_node(const struct node_variables *node, const char *name)
 		{"innodb_read_io_threads", node->readers},
 		{"max_connections", node->max_connections},
 		{"port", node->port},
+		{"require_secure_transport", node->insecure ? "OFF" : "ON"},
 		{"server_id", node->server_id},
 		{"server_uuid", node->server_uuid},
 		{"socket", node->socket},

@@ -13,6 +13,7 @@ struct node_variables {
 	const char *socket, *port, *basedir, *datadir;
 	char server_id[24], server_uuid[37], max_connections[24], machine[65];
 	char cache_bytes[24], tail_bytes[24], segment_bytes[24], stack_bytes[24], readers[24];
+	bool insecure;
 };
 
 /* The text lives as long as *v and its node. */

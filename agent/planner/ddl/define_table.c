@@ -272,16 +272,6 @@ static void shift_defaults(struct emit *m, struct my_table *t, const struct ast 
 	}
 }
 
-/* Are some of its strings compared by a substitute, although there are true weights now? */
-static bool has_substitute(const struct my_table *t)
-{
-	for (uint32_t i = 0; i < t->columns_n; i++)
-		if (!t->columns[i].sqlite.p &&
-		    collation_tailor(t->columns[i].type.collation) != t->columns[i].type.collation)
-			return true;
-	return false;
-}
-
 static bool has_expressions(const struct my_table *t)
 {
 	for (uint32_t i = 0; i < t->columns_n; i++)
@@ -320,9 +310,9 @@ void define_format(struct emit *m, struct my_table *t, const struct my_table *wa
 	if (!legacy)
 		hidden_update(m, t, from);
 	t->revised &= has_expressions(t);
-	my_table_set_tailored(
-		t, !legacy && m->c->session->applications &&
-			   (!was || !has_substitute(was) || ast_option(m->statement, W_FORCE)));
+	my_table_set_tailored(t, !legacy && m->c->session->applications &&
+					 (!was || !collate_substituted(was) ||
+					  ast_option(m->statement, W_FORCE)));
 	collate_require(m, t->collation);
 	for (uint32_t i = 0; i < t->columns_n; i++) {
 		struct my_type type = t->columns[i].type;

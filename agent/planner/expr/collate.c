@@ -163,6 +163,17 @@ const char *collate_of_parent(const struct catalog *c, const struct my_foreign *
 	return collate_by_weights(t) ? weights_clause(my_type_weights(t)) : collate_declared(t);
 }
 
+const struct my_column *collate_substituted(const struct my_table *t)
+{
+	for (uint32_t i = 0; i < t->columns_n; i++) {
+		const struct my_column *c = &t->columns[i];
+		if (!c->sqlite.p && my_type_text(c->type) &&
+		    collation_tailor(c->type.collation) != c->type.collation)
+			return c;
+	}
+	return NULL;
+}
+
 void collate_warn(struct emit *m, uint16_t collation)
 {
 	const struct my_collation *c = collation_of(collation);
@@ -370,6 +381,15 @@ static bool unite_bytes(struct emit *m, const struct ast *call, struct operands 
 	return bytes;
 }
 
+/* Does i keep its dot as a capital, and I stay without one? */
+static bool has_turkish_case(struct typed t)
+{
+	const struct my_collation *c =
+		t.type.collation & COLLATION_TAILORED ? collation_of(t.type.collation) : NULL;
+
+	return c && typed_is_text(t) && strstr(c->name, "_turkish_");
+}
+
 enum weights collate_call(struct emit *m, const struct ast *call, struct operands arguments,
 			  struct typed texts)
 {
@@ -391,6 +411,10 @@ enum weights collate_call(struct emit *m, const struct ast *call, struct operand
 		struct typed *a = &arguments.of[i];
 		if (keys)
 			a->term = TERM(m, "my_sort_key(%,%)", weights, *a);
+		else if (has_turkish_case(*a) && call_is(call, "UPPER UCASE"))
+			a->term = TERM(m, "replace(%,'i','İ')", *a);
+		else if (has_turkish_case(*a) && call_is(call, "LOWER LCASE"))
+			a->term = TERM(m, "replace(%,'I','ı')", *a);
 		else if (pattern && i == 1)
 			a->term = TERM(m, "'(?i)'||%", *a);
 		else if (folding && (compares || searches) && typed_is_text(*a))

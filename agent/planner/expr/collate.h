@@ -67,6 +67,8 @@ void collate_copy(struct typed *to, struct typed from);
 /* Turns a string into a value whose bytes compare as it does. */
 struct typed collate_key(struct emit *m, struct typed t);
 
+/* A column that is compared by a substitute although there are true weights now; or NULL. */
+const struct my_column *collate_substituted(const struct my_table *t);
 /* Warns if the collation is not implemented. */
 void collate_warn(struct emit *m, uint16_t collation);
 /* The id for a type: with COLLATION_TAILORED, if all nodes have such weights. */

@@ -41,6 +41,15 @@ bool scope_is_computed(const struct scope_column *c)
 	return c->inner || (c->table && c->table->is_view);
 }
 
+struct scope_seen scope_origin(const struct scope_table *t, const struct scope_column *c)
+{
+	const struct plan_column *inner = !c ? NULL : c->inner ? c->inner : c->selected;
+
+	if (inner && inner->origin)
+		return (struct scope_seen){inner->origin_table, inner->origin};
+	return t && t->stored && c && !inner ? (struct scope_seen){t, c} : (struct scope_seen){0};
+}
+
 struct scope_table *scope_of_table(struct emit *m, const struct catalog_table *t,
 				   struct slice alias)
 {
@@ -69,6 +78,7 @@ void scope_keep_numbers(struct scope_table *view, const struct plan_columns *sel
 	for (uint32_t i = 0; view && i < view->columns_n && i < selected->n; i++) {
 		struct typed t = {.type = selected->columns[i].type};
 		struct scope_column *c = (struct scope_column *)&view->columns[i];
+		c->selected = &selected->columns[i];
 		c->keeps_name = selected->columns[i].merged;
 		c->widened = c->keeps_name && selected->columns[i].sent;
 		c->type.legacy = t.type.legacy;

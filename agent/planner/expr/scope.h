@@ -12,7 +12,8 @@ struct scope_column {
 	const struct my_table *table; /* where it comes from; NULL: an expression's */
 	const struct my_column *column;
 	struct slice as; /* SQLite's expression for it, if it is not `alias`.`name` */
-	const struct plan_column *inner; /* what a subquery in FROM has here */
+	const struct plan_column *inner;    /* what a subquery in FROM has here */
+	const struct plan_column *selected; /* what a view's query has here */
 	bool widened;	  /* an integer that a view or subquery computes: typed.declared */
 	bool keeps_name;  /* a result has this spelling of the name, not that of the query */
 	bool sorts_lower; /* a name in information_schema: in lower case, so _ precedes letters */
@@ -80,6 +81,9 @@ const struct scope_column *scope_find(struct emit *m, const struct ast *column,
 struct scope_column scope_column_of(const struct my_table *t, const struct my_column *c);
 /* Is it of a view or subquery? Then its values may have more digits than its type says. */
 bool scope_is_computed(const struct scope_column *c);
+/* The column of a stored table that it is, also through views and subqueries without UNION;
+ * or NULLs. Both arguments may be NULL. */
+struct scope_seen scope_origin(const struct scope_table *t, const struct scope_column *c);
 /* `alias`: empty, if it has none. */
 struct scope_table *scope_of_table(struct emit *m, const struct catalog_table *t,
 				   struct slice alias);

@@ -87,6 +87,10 @@ static struct plan_column describe(struct slice name, const struct typed *t)
 	d.database = c->inner ? c->inner->database : table->database;
 	d.flags = c->flags;
 	d.computed = scope_is_computed(c);
+
+	struct scope_seen origin = scope_origin(table, c);
+	d.origin_table = origin.table;
+	d.origin = origin.column;
 	return d;
 }
 

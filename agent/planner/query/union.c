@@ -77,6 +77,7 @@ static bool unite(struct emit *m, struct plan_columns *all, const struct plan_co
 		if (all->columns[i].sent != part->columns[i].sent)
 			all->columns[i].sent = MY_BIGINT;
 		all->columns[i].merged = false;
+		all->columns[i].origin = NULL;
 		if (a.base == MY_UNKNOWN || b.base == MY_UNKNOWN)
 			unite_unknown(&all->columns[i].type, a, b);
 		converts |=

@@ -114,6 +114,7 @@ void schema_count_rows(struct schema_rows *r, const struct catalog_table *t);
 void schema_tables(struct schema_rows *r, const struct catalog_table *t);
 void schema_innodb_tables(struct schema_rows *r, const struct catalog_table *t);
 void schema_columns(struct schema_rows *r, const struct catalog_table *t);
+void schema_geometry_columns(struct schema_rows *r, const struct catalog_table *t);
 void schema_expression(struct schema_rows *r, struct slice expression); /* .p NULL: NULL */
 /* A type's lengths, precision and names, as COLUMNS has them after DATA_TYPE. */
 void schema_type(struct schema_rows *r, struct my_type t);

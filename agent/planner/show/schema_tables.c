@@ -358,3 +358,22 @@ void schema_columns(struct schema_rows *r, const struct catalog_table *t)
 			schema_number(r, c->type.srid);
 	}
 }
+
+void schema_geometry_columns(struct schema_rows *r, const struct catalog_table *t)
+{
+	t = view_as_now(r->m, r->catalog, t);
+	for (uint32_t i = 0; i < t->table.columns_n; i++) {
+		const struct my_column *c = &t->table.columns[i];
+		if (c->type.base != MY_GEOMETRY)
+			continue;
+		schema_row(r);
+		schema_word(r, "def");
+		schema_text(r, r->database);
+		schema_text(r, t->table.name);
+		schema_text(r, c->name);
+		schema_skip(r, c->type.has_srid ? 1 : 2);
+		if (c->type.has_srid)
+			schema_number(r, c->type.srid);
+		schema_word(r, data_type(r, c->type));
+	}
+}

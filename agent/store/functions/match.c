@@ -14,7 +14,7 @@ struct arguments {
 static bool read_arguments(sqlite3_context *c, int n, sqlite3_value **values,
 			   struct fulltext_query **query, struct arguments *ret)
 {
-	char space[NUMBER_TEXT_MAX];
+	char mode[NUMBER_TEXT_MAX], space[NUMBER_TEXT_MAX];
 
 	if (n < 3 || n > FULLTEXT_COLUMNS_MAX + 2) {
 		result_error(c, 1191, "HY000",
@@ -25,8 +25,7 @@ static bool read_arguments(sqlite3_context *c, int n, sqlite3_value **values,
 	for (size_t i = 0; i < ret->row.n; i++)
 		ret->row.texts[i] = argument_text(values[i + 2], ret->numbers[i]);
 
-	const uint8_t *mode = sqlite3_value_text(values[0]);
-	if (!*query && !(*query = fulltext_query_new(mode ? *mode : FULLTEXT_NATURAL,
+	if (!*query && !(*query = fulltext_query_new(argument_text(values[0], mode),
 						     argument_text(values[1], space))))
 		sqlite3_result_error_nomem(c);
 	if (*query && (*query)->over_limit) {

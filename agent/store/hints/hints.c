@@ -27,7 +27,7 @@ static void take_search(void *ctx, sqlite3_stmt *stmt)
 	struct fulltext_query **query = ctx;
 
 	if (mode.type == VALUE_TEXT && mode.s.n && words.type == VALUE_TEXT)
-		*query = fulltext_query_new(*mode.s.p, words.s);
+		*query = fulltext_query_new(mode.s, words.s);
 }
 
 /* Evaluates the first two arguments of the marked call; or NULL. The query names the table, so it

@@ -1,15 +1,17 @@
 #include "agent/store/hints/postings.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #define NUMBER_BYTES_MAX 10
 #define MALLOC_BYTES 16 /* that an allocation takes beside its size */
 
 struct posting {
-	uint64_t start, hash; /* of its key; start is 0 if the slot is free */
+	uint64_t hash; /* of its key */
+	uint16_t start[WEIGHTS_DIGEST_START];
 	int64_t last;
 	/* The differences between the rowids, with the sign as lowest bit, in 7 bits a byte. */
-	uint8_t *bytes;
+	uint8_t *bytes; /* NULL: the slot is free */
 	uint32_t n, cap;
 };
 
@@ -25,7 +27,7 @@ static struct posting *slot_of(struct posting *slots, size_t slots_n, uint64_t h
 {
 	size_t at = (size_t)(hash >> 32) & (slots_n - 1);
 
-	while (slots[at].start && slots[at].hash != hash)
+	while (slots[at].bytes && slots[at].hash != hash)
 		at = (at + 1) & (slots_n - 1);
 	return &slots[at];
 }
@@ -38,7 +40,7 @@ static bool grow(struct postings *p)
 	if (!slots)
 		return false;
 	for (size_t i = 0; i < p->slots_n; i++)
-		if (p->slots[i].start)
+		if (p->slots[i].bytes)
 			*slot_of(slots, n, p->slots[i].hash) = p->slots[i];
 	free(p->slots);
 	p->size_bytes += (n - p->slots_n) * sizeof *slots;
@@ -65,15 +67,15 @@ void postings_add(struct postings *p, struct fulltext_key key, int64_t rowid)
 	p->failed = p->failed || (4 * p->n >= 3 * p->slots_n && !grow(p));
 	if (p->failed)
 		return;
-	struct posting *w = slot_of(p->slots, p->slots_n, key.hash);
+	struct posting *w = slot_of(p->slots, p->slots_n, key.digest.hash);
 	if (w->n && w->last == rowid)
 		return;
 	p->failed = w->cap - w->n < NUMBER_BYTES_MAX && !lengthen(p, w);
 	if (p->failed)
 		return;
-	p->n += !w->start;
-	w->start = key.start;
-	w->hash = key.hash;
+	p->n += !w->n;
+	memcpy(w->start, key.digest.start, sizeof w->start);
+	w->hash = key.digest.hash;
 
 	uint64_t step = (uint64_t)rowid - (uint64_t)w->last;
 	for (step = step << 1 ^ -(step >> 63); step >= 0x80; step >>= 7)
@@ -99,9 +101,10 @@ static void add_rows(const struct posting *w, struct row_list *ret)
 
 void postings_find(const struct postings *p, struct fulltext_key key, struct row_list *ret)
 {
-	if (!key.mask && p->slots_n)
-		add_rows(slot_of(p->slots, p->slots_n, key.hash), ret);
-	for (size_t i = 0; key.mask && i < p->slots_n; i++)
-		if ((p->slots[i].start & key.mask) == key.start)
+	if (!key.prefix && p->slots_n)
+		add_rows(slot_of(p->slots, p->slots_n, key.digest.hash), ret);
+	for (size_t i = 0; key.prefix && i < p->slots_n; i++)
+		if (memcmp(p->slots[i].start, key.digest.start, key.digest.n * sizeof(uint16_t)) ==
+		    0)
 			add_rows(&p->slots[i], ret);
 }

@@ -22,7 +22,7 @@
 struct word_index {
 	char *path, *query; /* the file, and the rows from rowid ?1 on */
 	uint64_t table;
-	bool folds;
+	enum weights weights;
 	struct row_log log;
 	/* Under the lock of `all`. */
 	unsigned references;
@@ -98,17 +98,18 @@ static struct word_index *index_new(const char *path, const char *table, const c
 	return NULL;
 }
 
-static struct word_index *obtain(const char *path, const char *table, const char *query, bool folds)
+static struct word_index *obtain(const char *path, const char *table, const char *query,
+				 enum weights weights)
 {
 	struct word_index *x = NULL;
 
 	pthread_mutex_lock(&all.lock);
 	for (unsigned i = 0; i < all.n && !x; i++)
 		if (strcmp(all.of[i]->query, query) == 0 && strcmp(all.of[i]->path, path) == 0 &&
-		    all.of[i]->folds == folds)
+		    all.of[i]->weights == weights)
 			x = all.of[i];
 	if (!x && (x = index_new(path, table, query))) {
-		x->folds = folds;
+		x->weights = weights;
 		if (all.n == WORD_INDEXES_MAX)
 			remove_oldest();
 		all.of[all.n++] = x;
@@ -236,7 +237,7 @@ static bool seek(sqlite3_stmt *rows, int64_t rowid)
 static void add_row(struct word_index *x, sqlite3_stmt *rows)
 {
 	int64_t rowid = sqlite3_column_int64(rows, 0);
-	struct fulltext_word w = {.folds = x->folds};
+	struct fulltext_word w = {.weights = x->weights};
 	uint64_t hash = 0;
 	struct texts t;
 
@@ -428,7 +429,7 @@ static void put_rowids(const struct row_list *r, struct buf *json)
 
 /* Returns a reference, and the connection's state. NULL: it cannot use an index. */
 static struct word_index *open_index(struct connection *c, const char *table, struct slice columns,
-				     bool folds, uint64_t *ret_state)
+				     enum weights weights, uint64_t *ret_state)
 {
 	int64_t state = 0;
 
@@ -441,7 +442,7 @@ static struct word_index *open_index(struct connection *c, const char *table, st
 
 	char *query = query_of(table, columns);
 	struct word_index *x =
-		query ? obtain(sqlite3_db_filename(c->db, "main"), table, query, folds) : NULL;
+		query ? obtain(sqlite3_db_filename(c->db, "main"), table, query, weights) : NULL;
 	sqlite3_free(query);
 	*ret_state = (uint64_t)state;
 	return x;
@@ -460,8 +461,9 @@ bool word_index_search(struct connection *c, const char *table, struct slice col
 	struct fulltext_search s;
 	struct row_list rowids = {0};
 	uint64_t state;
-	struct word_index *x =
-		fulltext_query_keys(q, &s) ? open_index(c, table, columns, q->folds, &state) : NULL;
+	struct word_index *x = fulltext_query_keys(q, &s)
+				       ? open_index(c, table, columns, q->weights, &state)
+				       : NULL;
 
 	if (!x)
 		return false;
@@ -484,7 +486,7 @@ static uint64_t count_indexed(const struct word_index *x, const struct fulltext_
 
 	if (w)
 		postings_find(&x->postings, fulltext_key(*w),
-			      fulltext_key(*w).exact ? &exact : unsure);
+			      !w->prefix || fulltext_key(*w).digest.complete ? &exact : unsure);
 	row_list_sort(unsure);
 	for (size_t i = 0; !w && i < unsure->n; i++)
 		n -= indexed_rows_get(&x->indexed, unsure->of[i]).exists;
@@ -533,7 +535,7 @@ bool word_index_count(struct connection *c, const char *table, struct slice colu
 		      const struct fulltext_query *q, struct fulltext_totals *ret)
 {
 	uint64_t state;
-	struct word_index *x = open_index(c, table, columns, q->folds, &state);
+	struct word_index *x = open_index(c, table, columns, q->weights, &state);
 
 	if (!x)
 		return false;

@@ -10,7 +10,9 @@ cluster = Cluster(drover, ini, base_port)
 r = random.Random(int(seed))
 cluster.native("CREATE NAMESPACE words; CREATE USER web PASSWORD 'web-pass-1' ROLE admin")
 WORDS = "the ab café CAFE straße strase lamp lamps lampshade lampshades lampshadez ёлка Елка x_1".split()
-WORDS += ["2024", "naïve"] + [f"word{i}" for i in range(150)]
+WORDS += "2024 naïve thé strasse aß ass müller mueller chata cena \u0301\u0301\u0301".split()
+COMMON = WORDS[:]
+WORDS += [f"word{i}" for i in range(150)]
 
 
 def sessions(namespace):
@@ -27,10 +29,10 @@ def text():
 
 def search():
     def term(depth=0):
-        word = r.choice(WORDS[:20] + ["absent"])
+        word = r.choice(COMMON + ["absent"])
         return r.choice(["", "", "+", "+", "-", "~"]) + r.choice(
-            [word, word, word[:r.randint(1, 9)] + "*", f'"{word} {r.choice(WORDS[:20])}"',
-             f'"{word} {r.choice(WORDS[:20])}" @4', f"({term(1)} {term(1)})" if depth == 0 else word])
+            [word, word, word[:r.randint(1, 9)] + "*", f'"{word} {r.choice(COMMON)}"',
+             f'"{word} {r.choice(COMMON)}" @4', f"({term(1)} {term(1)})" if depth == 0 else word])
     words = " ".join(term() for _ in range(r.randint(1, 3)))
     return f"MATCH (a, b) AGAINST ('{words}'{r.choice(['', ' IN BOOLEAN MODE', ' IN BOOLEAN MODE'])})"
 
@@ -38,6 +40,7 @@ def search():
 def differences(run, n):
     """TRIM hides a search from the index."""
     searches = [search() for _ in range(n)] + ["MATCH (a, b) AGAINST ('fresh')"]
+    searches.append("""MATCH (a, b) AGAINST ('"lamp thé"')""")
     query = "SELECT id, {0} FROM docs WHERE {0} ORDER BY id".format
     return [s for s in searches if run(query(s)) != run(query(re.sub("'.*'", r"TRIM(\g<0>)", s)))]
 
@@ -93,8 +96,10 @@ near("UPDATE docs SET c = 1 WHERE id = -1000")
 agrees("with a unique key")
 cluster.native("REPLACE INTO docs (c, id, a) VALUES (1, -2000, 'lamp')", "words")
 agrees("after REPLACE has deleted another row")
-near("ALTER TABLE docs CONVERT TO CHARACTER SET utf8mb4 COLLATE utf8mb4_bin")
-agrees("with a case-sensitive collation", 30)
+near("UPDATE docs SET a = 'lamp the' WHERE id = 6")
+for collation in "de_pb_0900_ai_ci", "czech_ci", "0900_as_cs", "bin":
+    near(f"ALTER TABLE docs CONVERT TO CHARACTER SET utf8mb4 COLLATE utf8mb4_{collation}")
+    agrees(f"with the collation {collation}", 30)
 near("CREATE TABLE other LIKE docs")
 near("INSERT INTO other SELECT c, id + 1, b, a FROM docs")
 near("RENAME TABLE docs TO gone, other TO docs")

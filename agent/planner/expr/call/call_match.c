@@ -6,71 +6,127 @@
 #include "common/mysql/fulltext_query.h"
 
 #include <ctype.h>
-
-static bool has_column(const struct my_table *t, const struct my_key *key,
-		       const struct my_column *column)
-{
-	for (uint32_t i = 0; i < key->parts_n; i++)
-		if (key->parts[i].column < t->columns_n &&
-		    &t->columns[key->parts[i].column] == column)
-			return true;
-	return false;
-}
-
-/* Has the table an index of exactly these columns? */
-static bool has_index(const struct my_table *t, const struct my_column *const *columns, uint32_t n)
-{
-	for (uint32_t i = 0; i < t->keys_n; i++) {
-		const struct my_key *key = &t->keys[i];
-		uint32_t found = 0;
-		while (found < n && has_column(t, key, columns[found]))
-			found++;
-		if (key->kind == MY_FULLTEXT && key->parts_n == n && found == n)
-			return true;
-	}
-	return false;
-}
+#include <stdio.h>
 
 struct match {
 	struct operands texts;
 	struct typed words;
 	const struct my_table *table; /* NULL: they are not columns of one table */
+	const struct scope_table *from;
+	const struct my_column *columns[FULLTEXT_COLUMNS_MAX];
 	enum fulltext_mode mode;
 	const struct term *search; /* the first two arguments of the functions */
 };
+
+static const struct typed *text_of(const struct match *r, uint32_t column)
+{
+	for (uint32_t i = 0; i < r->texts.n && column < r->table->columns_n; i++)
+		if (r->columns[i] == &r->table->columns[column])
+			return &r->texts.of[i];
+	return NULL;
+}
+
+/* Has the table an index of exactly these columns? The texts then get its order, on which the
+ * distance between words depends. */
+static bool find_index(struct match *r)
+{
+	struct typed ordered[FULLTEXT_COLUMNS_MAX];
+	const struct typed *text;
+
+	for (uint32_t i = 0; i < r->table->keys_n; i++) {
+		const struct my_key *key = &r->table->keys[i];
+		uint32_t n = 0;
+		if (key->kind != MY_FULLTEXT || key->parts_n != r->texts.n)
+			continue;
+		while (n < key->parts_n && (text = text_of(r, key->parts[n].column)))
+			ordered[n++] = *text;
+		if (n == key->parts_n) {
+			memcpy(r->texts.of, ordered, n * sizeof *ordered);
+			return true;
+		}
+	}
+	return false;
+}
 
 static bool is_myisam(const struct my_table *t)
 {
 	return t && (slice_is(t->engine, "MyISAM") || slice_is(t->engine, "Aria"));
 }
 
+/* Finds the table and its columns. Returns whether all are MyISAM's. */
+static bool find_columns(struct match *r)
+{
+	bool known = true, myisam = true;
+
+	for (uint32_t i = 0; i < r->texts.n; i++) {
+		const struct typed *t = &r->texts.of[i];
+		struct scope_seen origin = scope_origin(t->table, t->column);
+		const struct scope_column *c = origin.column ? origin.column : t->column;
+		myisam &= c && is_myisam(c->table);
+		known &= c && c->column && i < FULLTEXT_COLUMNS_MAX && (!i || r->table == c->table);
+		r->table = known ? c->table : NULL;
+		r->from = origin.table;
+		if (known)
+			r->columns[i] = c->column;
+	}
+	return myisam;
+}
+
+/* InnoDB converts words to lower case unless their collation is binary. */
+static enum weights word_weights(uint16_t collation, enum fulltext_mode mode)
+{
+	enum weights weights = weights_unpadded(collation_weights(collation));
+	const struct my_collation *c = collation_of(collation);
+	char name[64];
+
+	if (!c || mode == FULLTEXT_MYISAM || !strstr(c->name, "_cs"))
+		return weights;
+	snprintf(name, sizeof name, "%.*si", (int)strlen(c->name) - 1, c->name);
+	c = collation_named(slice_str(name));
+	return c ? collation_weights(c->id | (collation & COLLATION_TAILORED)) : WEIGHTS_900_AS_CI;
+}
+
+static const struct term *search_of(struct emit *m, const struct match *r)
+{
+	struct typed text = r->texts.of[0], words = r->words;
+
+	for (uint32_t i = 1; i < r->texts.n; i++)
+		if (!collate_folds(r->texts.of[i], r->texts.of[i]))
+			text = r->texts.of[i];
+	if (my_type_binary(words.type) && collate_charset(text.type))
+		words = collate_decode(m, words, text);
+
+	char letter = (char)(collate_folds(text, text) ? (int)r->mode : toupper(r->mode));
+	struct slice mode = emit_keep(m, slice_of(&letter, 1));
+	return m->c->session->applications
+		       ? TERM(m, "'%%',%", mode, word_weights(text.type.collation, r->mode), words)
+		       : TERM(m, "'%',%", mode, words);
+}
+
 static struct match read_match(struct emit *m, const struct ast *x)
 {
-	const struct my_column *columns[FULLTEXT_COLUMNS_MAX];
 	struct match r = {.words = resolve_shown(m, x->first->next)};
-	bool folds = true, known = true, myisam = x->word == W_BOOLEAN;
 
 	if (x->flags & AST_F_EXPANSION)
 		emit_fail(m, 1235, "42000",
 			  "This version of drover doesn't yet support 'WITH QUERY EXPANSION'");
 	r.texts = resolve_each(m, x->first->first, NULL, resolve_shown);
-	for (uint32_t i = 0; i < r.texts.n; i++) {
-		const struct scope_column *c = r.texts.of[i].column;
-		folds &= collate_folds(r.texts.of[i], r.texts.of[i]);
-		myisam &= c && is_myisam(c->table);
-		known &= c && c->column && i < FULLTEXT_COLUMNS_MAX && (!i || r.table == c->table);
-		r.table = known ? c->table : NULL;
-		if (known)
-			columns[i] = c->column;
-	}
-	if (r.table && !myisam && !has_index(r.table, columns, r.texts.n))
-		emit_fail(m, 1191, "HY000", "Can't find FULLTEXT index matching the column list");
+	if (!emit_ok(m))
+		return r;
 
+	bool myisam = find_columns(&r) && x->word == W_BOOLEAN;
+	if (!myisam && !(r.table && find_index(&r))) {
+		/* Earlier releases search a subquery, or several tables, without an index. */
+		const struct scope_column *c = r.texts.of[0].column;
+		if (c && !c->inner && (r.table || c->selected))
+			emit_fail(m, 1191, "HY000",
+				  "Can't find FULLTEXT index matching the column list");
+		r.table = NULL;
+	}
 	r.mode = myisam && m->c->session->applications ? FULLTEXT_MYISAM
 		 : x->word == W_BOOLEAN		       ? FULLTEXT_BOOLEAN
 						       : FULLTEXT_NATURAL;
-	char letter = (char)(folds ? (int)r.mode : toupper(r.mode));
-	r.search = TERM(m, "'%',%", emit_keep(m, slice_of(&letter, 1)), r.words);
+	r.search = search_of(m, &r);
 	return r;
 }
 
@@ -82,22 +138,20 @@ static const struct term *totals_of(struct emit *m, const struct ast *x, const s
 	    (r->words.table && r->words.table->stored && !m->locals))
 		return NULL;
 
-	const struct scope_table *from = r->texts.of[0].table;
 	const struct term *table = term_name(m, r->table->name);
 	struct term *columns = term_list(m, ",");
-	if (m->d->attached_n && !(from && from->stored))
+	if (m->d->attached_n && !r->from)
 		emit_fail(m, 1235, "42000",
 			  "In a query of several databases, MATCH needs the table itself; move it "
 			  "into the subquery");
-	unsigned source = m->d->attached_n && from ? plan_source(m->d, from->database) : 0;
+	unsigned source = m->d->attached_n && r->from ? plan_source(m->d, r->from->database) : 0;
 	if (source) {
 		size_t at = m->out->len;
 		emit_printf(m, SQL_SOURCE_NAME, source);
 		table = TERM(m, "%.%", term_take(m, at), table);
 	}
 	for (uint32_t i = 0; i < r->texts.n; i++)
-		term_add(m, columns,
-			 TERM(m, "` all`.%", term_name(m, r->texts.of[i].column->column->name)));
+		term_add(m, columns, TERM(m, "` all`.%", term_name(m, r->columns[i]->name)));
 	m->undescribed = true;
 	return hint_totals(m, x,
 			   TERM(m, "(SELECT my_word_totals(%,%) FROM % AS ` all`)", r->search,
