@@ -54,18 +54,15 @@ struct emit {
 	/* The SELECT whose FROM is being written (select_resolve sets it, and puts the outer one
 	 * back): information_schema's tables hold only what its WHERE can match. */
 	const struct ast *select;
-	/* Views in FROM also have the rowids of their tables, as ` row`: their rows are to change.
-	 */
-	bool view_rows;
-	const struct my_table
-		*checked; /* a view whose WITH CHECK OPTION the changed rows must keep */
-	bool confined;	  /* to the tables that the session has locked */
-	bool lax;	  /* values that do not fit into a column are cut, not refused */
-	bool strict;	  /* a write that rejects non-numeric strings as numbers: 1292 */
-	bool alone;	  /* a single-row INSERT, which rejects NULLs even if lax */
-	bool by_row;	  /* … or rejected per matched row, so no rows means no error */
-	bool warns;	  /* its functions may raise warnings: my_warned() */
-	bool unrevised;	  /* in a generated column or check from before feature level 4 */
+	const struct view_rows *view_rows; /* of the next FROM: dml/view_change.h */
+	const struct view_base *checked;   /* the changed rows must keep its WITH CHECK OPTION */
+	bool confined;			   /* to the tables that the session has locked */
+	bool lax;	/* values that do not fit into a column are cut, not refused */
+	bool strict;	/* a write that rejects non-numeric strings as numbers: 1292 */
+	bool alone;	/* a single-row INSERT, which rejects NULLs even if lax */
+	bool by_row;	/* … or rejected per matched row, so no rows means no error */
+	bool warns;	/* its functions may raise warnings: my_warned() */
+	bool unrevised; /* in a generated column or check from before feature level 4 */
 	enum plain plain;
 	/* In a trigger: the columns of NEW and OLD may be named. */
 	const struct my_table *row;

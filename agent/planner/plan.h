@@ -213,8 +213,10 @@ struct plan {
 	const struct err *if_missing; /* of a stand-in: emit_stand_in() */
 	bool falls_back; /* it is neither MySQL's SQL nor one of drover's own statements */
 	enum plan_ids ids;
-	uint32_t id_param;     /* from 0 */
-	unsigned numbers_from; /* the statement, from 1, with the first numbered row; 0: any */
+	uint32_t id_param;	/* from 0 */
+	unsigned numbers_from;	/* the statement, from 1, with the first numbered row; 0: any */
+	bool asks_generated_id; /* only the store knows which row got the first generated id */
+	bool hides_id;		/* a view lacks the column, and so LAST_INSERT_ID() stays */
 	enum plan_info info;
 	uint32_t records;
 	/* INSERT IGNORE of `records` rows: the warning for each skipped row; 0: none. */

@@ -271,11 +271,18 @@ static void confirm_skipped(struct emit *m)
 static void ask_warnings(struct emit *m, const struct ast *x)
 {
 	bool tallies = m->d->info == INFO_TALLIED && x->kind == AST_INSERT;
+	bool generated = m->d->asks_generated_id;
+	bool told = m->d->ids == IDS_TOLD && m->c->session->applications &&
+		    (generated || x->kind != AST_INSERT);
 
-	if (!(m->warns || tallies) || !m->d->statements_n || !(is_on_rows(x) || x->kind == AST_SET))
+	if (!(m->warns || tallies || told || generated) || !m->d->statements_n ||
+	    !(is_on_rows(x) || x->kind == AST_SET))
 		return;
-	emit_put(m, tallies ? "SELECT my_warned(),my_tally(0),my_tally(1),my_tally(2)"
-			    : "SELECT my_warned()");
+	emit_put(m, "SELECT my_warned()");
+	emit_put(m, tallies ? ",my_tally(0),my_tally(1),my_tally(2)" : "");
+	if (told || generated)
+		emit_printf(m, ",ifnull(%s,%s)", generated ? "my_id()" : "NULL",
+			    told ? "my_last_id()" : "NULL");
 	emit_end_statement(m);
 	m->d->warned = m->d->statements_n;
 }
@@ -327,7 +334,7 @@ static int run(struct emit *m, const struct planner *p, struct ast *x)
 	qualifier_check(m, x);
 	dump_load_check_names(m, x);
 	confirm_skipped(m);
-	view_check(m);
+	view_check(m, m->checked);
 	authorize_planned(m);
 	if (!m->plain)
 		ask_warnings(m, x);

@@ -270,7 +270,7 @@ static void put_results(struct mysql_session *s, const struct sql_answer *a)
 		s->track.any = s->track.database = true;
 	}
 	counts_info(s, changes, same, told);
-	query_succeed(s, changes, counts_id(s, changes, last_rowid));
+	query_succeed(s, changes, counts_id(s, changes, last_rowid, told));
 }
 
 /* The statement itself, and not the COMMIT that it has waited for. */

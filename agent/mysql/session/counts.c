@@ -98,16 +98,26 @@ static bool is_numbered(const struct run *run)
 	       (v->type == VALUE_TEXT && slice_eq(v->s, slice_str("0")));
 }
 
-uint64_t counts_id(struct mysql_session *s, uint64_t changes, int64_t last_rowid)
+uint64_t counts_id(struct mysql_session *s, uint64_t changes, int64_t last_rowid, struct rd told)
 {
 	const struct run *run = &s->run;
+	uint64_t unused,
+		*last_id = run->d.hides_id && run->d.ids != IDS_TOLD ? &unused : &s->last_id;
+
+	/* An id may follow the warnings and tallies. */
+	for (int i = run->d.info == INFO_TALLIED ? 4 : 1; i > 0 && rd_left(&told); i--)
+		value_get(&told);
+	struct value id = rd_left(&told) ? value_get(&told) : value_null();
+	if (id.type == VALUE_INT)
+		return *last_id = (uint64_t)id.i;
 
 	if (run->d.ids == IDS_GUESSED)
 		return guess(s, changes, (uint64_t)last_rowid);
 	if (run->d.ids == IDS_NONE)
 		return 0;
-	if (last_rowid > 0 && (run->d.ids == IDS_TOLD || is_numbered(run)))
-		s->last_id = (uint64_t)last_rowid;
+	if (last_rowid > 0 && !run->d.asks_generated_id &&
+	    (run->d.ids == IDS_TOLD || is_numbered(run)))
+		*last_id = (uint64_t)last_rowid;
 	/* A single row that was inserted may have a negative number, too. */
 	return (uint64_t)(last_rowid < 0 && changes != 1 ? -last_rowid : last_rowid);
 }

@@ -47,6 +47,12 @@ static void name_expressions(struct emit *m, const struct ast *query, struct my_
 			columns[i].name = term_print(m, TERM(m, "Name_exp_%", i + 1));
 		else if (unnamed && is_taken(columns, i, name))
 			columns[i].name = term_print(m, TERM(m, "Name_exp_%", name));
+		for (uint32_t k = 1;
+		     unnamed && k <= i && is_taken(columns, i, columns[i].name) && emit_ok(m);
+		     k++) {
+			emit_spend(m, i);
+			columns[i].name = term_print(m, TERM(m, "Name_exp_%_%", k, name));
+		}
 	}
 }
 
@@ -335,6 +341,19 @@ const struct catalog_table *view_as_now(struct emit *m, const struct catalog *c,
 	return emit_ok(&inner) ? view_as_selected(m, c, view, &selected) : view;
 }
 
+/* MySQL takes some views with WITH or a derived table for updatable. */
+static void check_option(struct emit *m, const struct catalog *c, const struct ast *x,
+			 const struct my_table *view)
+{
+	struct view_base base;
+
+	if (emit_ok(m) && view_option(x).n && m->c->session->variables->defaults.compat &&
+	    !ast_has(x, AST_WITH) && !ast_has(x, AST_DERIVED) &&
+	    !view_base(m, c, view, VIEW_ANY, &base))
+		emit_fail(m, 1368, "HY000", "CHECK OPTION on non-updatable view '%s.%.*s'",
+			  c->database, (int)view->name.n, (const char *)view->name.p);
+}
+
 static void create(struct emit *m, const struct ast *x, const struct ast *query)
 {
 	const struct ast *name = ast_find(x, AST_TABLE);
@@ -377,6 +396,9 @@ static void create(struct emit *m, const struct ast *x, const struct ast *query)
 	emit_put(m, x->flags & AST_F_IF_NOT_EXISTS ? "CREATE VIEW IF NOT EXISTS " : "CREATE VIEW ");
 	emit_name(m, name->text);
 	struct my_table view = put_columns(m, c, x, query, text, &columns);
+	if (query ==
+	    ast_find_query(x)) /* else it is from a dump, which defines views in any order */
+		check_option(m, c, x, &view);
 	EMIT(m, " AS $s", sql);
 	emit_end_statement(m);
 	if (emit_ok(m) && !(old && x->flags & AST_F_IF_NOT_EXISTS))

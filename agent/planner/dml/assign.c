@@ -18,7 +18,8 @@ bool changed_init(struct emit *m, struct changed *c, const struct my_table *t, s
 		.name = alias,
 		.database = slice_str(m->d->database[0] ? m->d->database : m->c->session->database),
 		.columns = c->columns,
-		.columns_n = t->columns_n};
+		.columns_n = t->columns_n,
+		.is_row = true};
 	return true;
 }
 
@@ -140,7 +141,7 @@ void changed_assign(struct emit *m, struct changed *c, const struct ast *assignm
 		m->by_row = by_row && !is_spelled(c->table, i);
 		struct my_column to = c->table->columns[i];
 		to.flags &= c->nullable ? ~(uint32_t)MY_NOT_NULL : ~0u;
-		emit_stored(m, a->first->next, c->table, &to, 0);
+		stored_assigned(m, a->first->next, c->table, &to);
 		m->by_row = false;
 		bool kept = varies && !(to.flags & MY_FREE) && needs_once(m, assignments, a);
 		if (kept) { /* an upsert can change a row twice */

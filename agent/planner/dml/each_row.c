@@ -70,6 +70,9 @@ bool each_row_inserts(struct emit *m, const struct catalog *c, const struct inse
 		return false;
 	if ((f.sets && f.writes) || (((f.sets && f.reads) || f.assigns) && !insert_has_one_row(in)))
 		return true;
+	if (in->names_unselected && (f.any || rules_apply(m, t, W_INSERT) ||
+				     ast_has_named(ast_find_query(in->x), AST_TABLE, t->name)))
+		return true;
 	if (in->x->word == W_REPLACE)
 		return f.after || f.reads || rules_fired(m, t, W_DELETE).any ||
 		       (checks_references(m) && replace_is_restricted(c, t) &&

@@ -208,6 +208,9 @@ static void put_statement(struct emit *m, const struct catalog *c, struct insert
 	put_source(m, in);
 	if (checks)
 		put_parents(m, c, in);
+	/* SQLite evaluates a single row of VALUES in the order of the table's columns. */
+	if (m->assigned_n && !in->wrapped && insert_has_one_row(in))
+		emit_wrap(m, source, "SELECT * FROM (", ") WHERE 1");
 	if (m->guard.n) {
 		/* LIMIT 0 evaluates nothing. */
 		emit_wrap(m, source, "SELECT * FROM (", ") WHERE 1 LIMIT iif(");
@@ -259,11 +262,13 @@ void plan_insert(struct emit *m, const struct ast *x)
 	m->alone =
 		!(x->flags & AST_F_IGNORE) && (set || (rows && rows->first && !rows->first->next));
 	m->d->counts = true;
+	insert_select_named(m, &in, ast_find_query(x));
 	in.each_row = c && each_row_may(m, t, x) && each_row_inserts(m, c, &in);
 	in.rules = in.each_row || rules_apply(m, in.table, W_INSERT);
 	in.runs_triggers = in.rules && runs_triggers(m, &in);
 	in.wrapped = in.rules || m->stored;
-	if (in.rules && !in.each_row && insert_has_one_row(&in) && !skips_orphans(m, &in))
+	if (in.rules && !in.each_row && insert_has_one_row(&in) && !skips_orphans(m, &in) &&
+	    !m->assigned_n)
 		in.only_row = emit_memory(m, in.table->columns_n * sizeof *in.only_row);
 	insert_choose_columns(m, &in);
 	if (spelling_checks(in.table))
@@ -271,6 +276,8 @@ void plan_insert(struct emit *m, const struct ast *x)
 	in.checks = !(x->flags & AST_F_IGNORE) && check_needed(m, in.table);
 	if (!emit_ok(m))
 		return;
+	in.offers_ids = insert_offers_ids(m, &in, rows);
+	m->d->asks_generated_id |= in.offers_ids;
 	tell_rows(m, &in, rows);
 	if (in.each_row)
 		put_script(m, &in);

@@ -30,6 +30,8 @@ struct insert {
 	bool wrapped;		    /* its rows go through another query */
 	bool deletes;		    /* insert_replace.c */
 	bool closes_up;		    /* skipped rows leave their ids to the next ones */
+	bool offers_ids;	    /* its ids pass through my_id() */
+	bool names_unselected;	    /* its upsert reads a column that the query does not select */
 	uint32_t before;	    /* rows in the statements before this one */
 	struct scope_table *source; /* of its query: what ON DUPLICATE KEY UPDATE may name */
 	uint32_t named_n;	    /* columns of the query after the listed ones, for the same */
@@ -69,6 +71,8 @@ void insert_put_row(struct emit *m, struct insert *in, const struct ast *values,
  * the ids are assigned row by row. */
 bool insert_closes_up(const struct emit *m, const struct insert *in, const struct ast *rows,
 		      bool checks);
+/* Is it known only at run time which row gets the first generated id? */
+bool insert_offers_ids(const struct emit *m, const struct insert *in, const struct ast *rows);
 /* Copies the output from `at` on to in->only_row, if there is one. */
 void insert_keep_value(struct emit *m, struct insert *in, uint32_t column, size_t at);
 /* Starts a row: each column has its default until it is assigned. */

@@ -118,6 +118,23 @@ bool insert_is_given(const struct insert *in, uint32_t column)
 	return in->given && in->given[column] && trigger_keeps_null(&c);
 }
 
+/* A query that returns no rows needs no default. */
+static void refuse_missing(struct emit *m, const struct insert *in, const struct my_column *c)
+{
+	struct err e;
+	int rc = my_refuse(&e, 1364, "HY000", "Field '%.*s' doesn't have a default value",
+			   (int)c->name.n, (const char *)c->name.p);
+
+	if (ast_find_query(in->x) && in->x == m->statement && !emit_is_legacy(m)) {
+		emit_put(m, "my_fail(");
+		emit_condition(m, &e);
+		emit_put(m, ")");
+	} else if (emit_ok(m)) {
+		*m->e = e;
+		m->rc = rc;
+	}
+}
+
 static void put_default(struct emit *m, const struct insert *in, uint32_t column)
 {
 	const struct my_column *c = &in->table->columns[column];
@@ -129,8 +146,7 @@ static void put_default(struct emit *m, const struct insert *in, uint32_t column
 	}
 	m->lax |= in->given && in->given[column];
 	if (!emit_default(m, in->table, c))
-		emit_fail(m, 1364, "HY000", "Field '%.*s' doesn't have a default value",
-			  (int)c->name.n, (const char *)c->name.p);
+		refuse_missing(m, in, c);
 	else if (lax && c->flags & MY_NOT_NULL && !(c->flags & MY_HAS_DEFAULT) &&
 		 c->type.base != MY_ENUM)
 		emit_warning(m, 1364, "Field '%.*s' doesn't have a default value", (int)c->name.n,

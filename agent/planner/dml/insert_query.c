@@ -2,6 +2,7 @@
 #include "agent/planner/dml/enforce.h"
 #include "agent/planner/dml/insert.h"
 #include "agent/planner/dml/stored.h"
+#include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/function.h"
 #include "agent/planner/expr/variable.h"
 #include "agent/planner/query/queries.h"
@@ -34,13 +35,18 @@ static size_t put_value(struct emit *m, struct insert *in, const struct plan_col
 		v = convert_settle(m, v);
 	if (!m->plain && !(to->flags & MY_FREE))
 		v = convert_for_column(m, v, &to->type);
+	if (my_type_moment(to->type) && clock_unwanted(m) && !m->lax &&
+	    m->c->session->variables->defaults.compat)
+		v.column = NULL; /* it may have zero dates */
 	if (insert_is_given(in, in->columns[i])) {
 		optional.flags &= ~(uint32_t)MY_NOT_NULL;
 		v.term = TERM(m, "ifnull(%,x'')", stored_convert(m, v, in->table, &optional, 0));
 	} else {
 		v.term = stored_convert(m, v, in->table, to, 0);
 	}
-	emit_term(m, i == in->numbered ? TERM(m, "nullif(%,0)", v) : v.term);
+	if (i == in->numbered && !emit_has_mode(m, MODE_NO_AUTO_VALUE_ON_ZERO))
+		v.term = TERM(m, "nullif(%,0)", v);
+	emit_term(m, i == in->numbered && in->offers_ids ? TERM(m, "my_id(%)", v) : v.term);
 	if (ast_find(in->x, AST_UPSERT)) {
 		struct scope_column inserted = scope_column_of(in->table, to);
 		inserted.as = upsert_excluded(m, to);
@@ -85,7 +91,6 @@ void insert_put_query(struct emit *m, struct insert *in, const struct ast *query
 
 	if (in->late_n || in->checks)
 		insert_begin_row(m, in);
-	insert_select_named(m, in, query);
 	/* MySQL puts rows of the same table into a temporary one, which rounds quotients. */
 	bool merged = select_merges(query) && !queries_uses(query, in->table->name);
 	const struct term *rows =
@@ -94,22 +99,29 @@ void insert_put_query(struct emit *m, struct insert *in, const struct ast *query
 		emit_fail(m, 1136, "21S01", "Column count doesn't match value count at row 1");
 	if (!emit_ok(m) || !buf_ok(m->out))
 		return;
-	bool in_step = in->named_n && insert_is_in_step(m, in, term_print(m, rows));
+	bool in_step =
+		(in->named_n || in->closes_up) && insert_is_in_step(m, in, term_print(m, rows));
+	bool numbers = in->closes_up && in_step;
 	/* Merged with a query that sorts, the places would be filled before that. */
 	emit_term(m, TERM(m, "WITH ` new`(%) AS %(%) SELECT ", term_series(m, "` %`", 0, c.n),
-			  in->named_n || (in->late_n && function_is_random(query)) ? "MATERIALIZED "
-										   : "",
+			  numbers || in->named_n || (in->late_n && function_is_random(query))
+				  ? "MATERIALIZED "
+				  : "",
 			  rows));
 	/* A value that is carried is the query's own, not the one that the table makes of it. */
 	bool all = in_step && m->assigned_n + in->named_n <= ASSIGNED_MAX;
 	struct slice carry = all ? insert_carry(m, in, &c) : slice_str("");
 	struct slice queued = in->each_row ? insert_queue_named(m, in, &c) : slice_str("");
 	put_values(m, in, &c);
+	if (in->closes_up)
+		EMIT(m, numbers ? ",my_number(2,$t)" : ",NULL", in->table->name);
 	emit_slice(m, queued);
 	if (!all && !in->each_row)
 		carry = insert_carry(m, in, &c);
 	/* Without WHERE, ON CONFLICT would be read as a part of a join. */
 	EMIT(m, " FROM ` new` WHERE 1$s", carry);
+	if (numbers) /* LIMIT is evaluated before the first row */
+		EMIT(m, " LIMIT iif(my_number(1,$t),-1,-1)", in->table->name);
 	if (carry.n && !in_step)
 		emit_fail(m, 1235, "42000",
 			  "This version of drover doesn't yet support 'columns in ON DUPLICATE KEY "

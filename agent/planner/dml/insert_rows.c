@@ -2,13 +2,17 @@
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/dml/enforce.h"
 #include "agent/planner/dml/insert.h"
+#include "agent/planner/dml/returning.h"
 #include "agent/planner/dml/stored.h"
 #include "agent/planner/dump/dump_rows.h"
 #include "agent/planner/expr/function.h"
+#include "agent/planner/expr/lift.h"
 #include "agent/planner/expr/variable.h"
 #include "agent/planner/query/spelling.h"
 
 #include <string.h>
+
+#define MANY_ROWS 1000
 
 static bool has_random_default(struct emit *m, const struct my_column *c)
 {
@@ -100,7 +104,12 @@ static void put_one(struct emit *m, struct insert *in, const struct ast *x, uint
 	} else if (at == in->numbered && in->closes_up) {
 		put_number(m, in, row);
 	} else if (at == in->numbered) {
+		size_t start = m->out->len;
 		enum plan_ids ids = stored_numbered(m, x, in->table, c, row);
+		if (in->offers_ids)
+			emit_wrap(m, start, "my_id(", ")");
+		if (in->offers_ids && ids == IDS_PARAM && !insert_has_one_row(in))
+			ids = IDS_GIVEN;
 		if (row == 1 || ids == IDS_NUMBERED)
 			m->d->ids = ids;
 		m->d->id_param = ids == IDS_PARAM ? (uint32_t)x->number : 0;
@@ -234,7 +243,7 @@ static bool calculates(const struct ast *row)
 
 static bool may_divide(const struct insert *in)
 {
-	return !in->deletes && !in->wrapped && !ast_find(in->x, AST_UPSERT) &&
+	return !in->deletes && !in->offers_ids && !in->wrapped && !ast_find(in->x, AST_UPSERT) &&
 	       !ast_find(in->x, AST_RETURNING) && !plan_params(in->x);
 }
 
@@ -243,8 +252,8 @@ static bool may_divide(const struct insert *in)
 static uint32_t share_of(const struct insert *in, const struct ast *rows)
 {
 	uint32_t n = ast_count(rows);
-	bool whole =
-		n < 1000 || in->table->foreigns_n || !calculates(rows->first) || !may_divide(in);
+	bool whole = n < MANY_ROWS || in->table->foreigns_n || !calculates(rows->first) ||
+		     !may_divide(in);
 
 	return whole ? UINT32_MAX : n / (PLAN_STATEMENTS_MAX - 5) + 100;
 }
@@ -254,6 +263,43 @@ static bool is_numbered(const struct emit *m, const struct ast *x)
 	return x->kind == AST_NULL || x->kind == AST_DEFAULT ||
 	       (x->kind == AST_INTEGER && slice_eq(x->text, slice_str("0")) &&
 		!emit_has_mode(m, MODE_NO_AUTO_VALUE_ON_ZERO));
+}
+
+/* The row's value for the AUTO_INCREMENT column, or NULL. */
+static const struct ast *id_of(const struct insert *in, const struct ast *row)
+{
+	const struct ast *x = row->first;
+
+	for (uint32_t i = 0; x && i < in->numbered; i++)
+		x = x->next;
+	return x ? value_of(x) : NULL;
+}
+
+bool insert_offers_ids(const struct emit *m, const struct insert *in, const struct ast *rows)
+{
+	const struct ast *upsert = ast_find(in->x, AST_UPSERT),
+			 *row = rows ? rows->first : ast_find(in->x, AST_SET);
+	bool given = false, numbered = false;
+
+	if (!m->c->session->applications || m->statement != in->x || m->stored || m->checked ||
+	    my_table_numbered(in->table) == UINT32_MAX || ast_find(in->x, AST_RETURNING) ||
+	    (rows && ast_count(rows) >= MANY_ROWS))
+		return false;
+	if (ast_has_named(upsert, AST_CALL, slice_str("LAST_INSERT_ID")))
+		return true;
+	if (!row || in->numbered == UINT32_MAX)
+		return in->numbered != UINT32_MAX;
+
+	for (; row; row = rows ? row->next : NULL) {
+		const struct ast *x = id_of(in, row);
+		if (!x || is_numbered(m, x))
+			numbered = true;
+		else if (x->kind < AST_PARAM || lift_is(x))
+			given = true;
+		else
+			return x->kind != AST_PARAM || !insert_has_one_row(in);
+	}
+	return given && numbered;
 }
 
 /* The client is told the first number that the table gives. Where rows before it have their own, a
@@ -267,9 +313,7 @@ static uint32_t first_numbered_row(const struct emit *m, const struct insert *in
 	    in->x->flags & AST_F_IGNORE)
 		return 0;
 	for (const struct ast *r = rows->first; r; r = r->next, row++) {
-		const struct ast *x = r->first;
-		for (uint32_t i = 0; x && i < in->numbered; i++)
-			x = x->next;
+		const struct ast *x = id_of(in, r);
 		if (x && is_numbered(m, x))
 			return row;
 	}
@@ -282,16 +326,15 @@ void insert_put_rows(struct emit *m, struct insert *in, const struct ast *rows)
 		 first_numbered = first_numbered_row(m, in, rows);
 
 	in->classes = dump_rows_loading(m, in->table);
-	if (first_numbered <= 1 && insert_put_packed(m, in, rows))
+	if (first_numbered <= 1 && !in->offers_ids && insert_put_packed(m, in, rows))
 		return;
 	emit_put(m, "VALUES");
 	for (const struct ast *r = rows->first; r && emit_ok(m); r = r->next, row++) {
-		/* () stands for defaults only. */
-		if (ast_count(r) != in->listed_n &&
-		    !(ast_count(r) == 0 && !ast_find(in->x, AST_NAMES)))
+		if (ast_count(r) != in->listed_n)
 			emit_fail(m, 1136, "21S01",
 				  "Column count doesn't match value count at row %u", row);
 		if (row > 1 && (row % share == 0 || row == first_numbered)) {
+			returning_put(m, in->x, NULL);
 			emit_end_statement(m);
 			if (row == first_numbered)
 				m->d->numbers_from = m->d->statements_n + 1;
@@ -322,10 +365,13 @@ bool insert_closes_up(const struct emit *m, const struct insert *in, const struc
 	uint32_t numbered = my_table_numbered(in->table);
 
 	if (m->plain || in->wrapped || numbered == UINT32_MAX ||
-	    define_rowid(in->table) != numbered || checks || !rows || !rows->first ||
-	    !rows->first->next || in->x->word != W_INSERT || ast_find(in->x, AST_RETURNING) ||
-	    in->columns_n == 0 || !(in->x->flags & AST_F_IGNORE || ast_find(in->x, AST_UPSERT)))
+	    define_rowid(in->table) != numbered || checks || insert_has_one_row(in) ||
+	    in->x->word != W_INSERT || ast_find(in->x, AST_RETURNING) || in->columns_n == 0 ||
+	    !(in->x->flags & AST_F_IGNORE || ast_find(in->x, AST_UPSERT)))
 		return false;
+	if (!rows)
+		return in->numbered == UINT32_MAX && !in->spelled && !m->checked &&
+		       m->c->session->applications;
 	for (const struct ast *row = rows->first; row; row = row->next)
 		if (!is_numbered_row(m, in, row))
 			return false;

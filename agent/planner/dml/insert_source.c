@@ -48,12 +48,24 @@ static void add_item(struct emit *m, struct ast *items, const struct ast *column
 	*last = item;
 }
 
+static bool is_selected(const struct ast *items, const struct ast *column)
+{
+	for (const struct ast *x = items->first; x; x = x->next) {
+		const struct ast *item = x->kind == AST_ALIAS ? x->first : x;
+		if (item->kind == AST_STAR ||
+		    (item->kind == AST_COLUMN && my_name_eq(item->text, column->text)))
+			return true;
+	}
+	return false;
+}
+
 static void add_named(struct emit *m, struct insert *in, const struct ast *query,
 		      const struct ast *x, bool within)
 {
 	if (x->kind == AST_INSERTED || x->kind == AST_DEFAULT || in->named_n == INSERT_NAMED_MAX)
 		return;
 	if (x->kind == AST_COLUMN && is_of_source(in, ast_find(query, AST_FROM), x, within)) {
+		in->names_unselected |= !is_selected(ast_find(query, AST_ITEMS), x);
 		add_item(m, ast_find(query, AST_ITEMS), x);
 		in->named_n++;
 	}
@@ -65,8 +77,8 @@ void insert_select_named(struct emit *m, struct insert *in, const struct ast *qu
 {
 	const struct ast *upsert = ast_find(in->x, AST_UPSERT);
 
-	if (!upsert || m->plain || query->kind != AST_SELECT || !ast_find(query, AST_FROM) ||
-	    query->flags & AST_F_DISTINCT || select_is_grouped(query))
+	if (!upsert || m->plain || !query || query->kind != AST_SELECT ||
+	    !ast_find(query, AST_FROM) || query->flags & AST_F_DISTINCT || select_is_grouped(query))
 		return;
 	for (const struct ast *a = upsert->first; a; a = a->next)
 		add_named(m, in, query, a->first->next, false);

@@ -59,6 +59,7 @@ static struct scope_table aliased(struct emit *m, const struct insert *in, struc
 		columns[i].name = name->text;
 	}
 	row.columns = columns;
+	row.is_row = false;
 	row.columns_n = in->listed_n;
 	return row;
 }
@@ -75,6 +76,8 @@ struct typed upsert_inserted(struct emit *m, const struct ast *x)
 		return (struct typed){.type.base = MY_NULL};
 	}
 	const struct scope_column *c = &t->columns[i];
+	if (m->c->session->variables->defaults.compat)
+		changed_check_table(m, x->first, c->table->name, "UPDATE");
 	return convert_to_key(m, (struct typed){.term = term_sql(m, c->as),
 						.type = c->type,
 						.not_null = c->flags & MY_NOT_NULL,
@@ -118,7 +121,11 @@ void upsert_assign(struct emit *m, const struct insert *in, struct changed *row)
 	row->scope.next = grouped ? NULL : in->source;
 	m->scope = &scope;
 	m->inserted = &new.scope;
+	bool alone = m->alone;
+	m->alone |= ast_find_query(in->x) && !(in->x->flags & AST_F_IGNORE) &&
+		    m->c->session->variables->defaults.compat;
 	changed_assign(m, row, ast_find(in->x, AST_UPSERT), true);
+	m->alone = alone;
 	check_changed(m, row);
 	m->d->parents = !in->table->foreigns_n && assigns_unique(row);
 	m->scope = NULL;

@@ -430,7 +430,9 @@ struct typed stored_default(struct emit *m, const struct my_table *t,
 	struct typed v = typed_of(MY_UNKNOWN);
 	size_t at = m->out->len;
 
-	if (!emit_default(m, t, column))
+	if (column->flags & MY_AUTO_INCREMENT)
+		emit_put(m, "0");
+	else if (!emit_default(m, t, column))
 		emit_fail(m, 1364, "HY000", "Field '%.*s' doesn't have a default value",
 			  (int)column->name.n, (const char *)column->name.p);
 	v.term = term_take(m, at);
@@ -451,7 +453,10 @@ static void put_default(struct emit *m, const struct ast *name, const struct my_
 		return;
 	}
 
+	bool lax = m->lax;
+	m->lax &= !name || !m->c->session->variables->defaults.compat;
 	struct typed v = stored_default(m, t, name ? &t->columns[i] : column);
+	m->lax = lax;
 	if (name && !m->plain && !(column->flags & MY_FREE))
 		emit_term(m, converted(m, v, t, column, row));
 	else
@@ -500,6 +505,20 @@ void emit_stored(struct emit *m, const struct ast *x, const struct my_table *t,
 	} else {
 		emit_term(m, stored_resolve(m, x, t, column, row));
 	}
+}
+
+void stored_assigned(struct emit *m, const struct ast *x, const struct my_table *t,
+		     const struct my_column *column)
+{
+	bool numbered = column->flags & MY_AUTO_INCREMENT && x->kind != AST_DEFAULT;
+	struct my_column to = *column;
+	size_t at = m->out->len;
+
+	if (numbered && !m->inserted)
+		to.flags = (to.flags & ~(uint32_t)MY_AUTO_INCREMENT) | MY_NOT_NULL;
+	emit_stored(m, x, t, &to, 0);
+	if (numbered && m->inserted)
+		emit_wrap(m, at, "ifnull(", ",0)");
 }
 
 bool stored_lax(const struct emit *m, const struct ast *statement)

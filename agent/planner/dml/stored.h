@@ -9,6 +9,9 @@
  * when the statement runs. `row`: from 1, for the errors; 0: there are many. */
 void emit_stored(struct emit *m, const struct ast *x, const struct my_table *t,
 		 const struct my_column *column, uint32_t row);
+/* The same for an UPDATE or upsert, where AUTO_INCREMENT generates nothing. */
+void stored_assigned(struct emit *m, const struct ast *x, const struct my_table *t,
+		     const struct my_column *column);
 /* The value that emit_stored() would write, with the same errors and warnings. It may point into
  * *space. false: it is known only when the statement runs. The column must not be MY_FREE. */
 bool stored_literal(struct emit *m, const struct ast *x, const struct my_table *t,

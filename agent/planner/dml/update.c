@@ -20,7 +20,8 @@ static bool is_joined(struct emit *m, const struct ast *x)
 	if (m->stored &&
 	    (ast_find(from->first, AST_ALIAS) || ast_find(x, AST_ORDER) || ast_find(x, AST_LIMIT)))
 		return true;
-	if (from->first->next || from->first->kind != AST_TABLE)
+	if (from->first->next || from->first->kind != AST_TABLE ||
+	    ast_find(from->first, AST_PARTITIONS))
 		return true;
 	const struct catalog *c = emit_catalog(m, from->first);
 	const struct catalog_table *t = c ? catalog_table(c, from->first->text) : NULL;
@@ -182,6 +183,30 @@ static struct slice rows_of(struct emit *m, const struct ast *x, const struct ca
 	return emit_take(m, at);
 }
 
+static bool may_read(const struct catalog *c, const struct ast *x, const struct my_table *table)
+{
+	const struct catalog_table *t =
+		c && x->kind == AST_TABLE ? catalog_table(c, x->text) : NULL;
+	bool reads = t && (t->table.is_view || &t->table == table);
+
+	for (x = x->first; x && !reads; x = x->next)
+		reads = may_read(c, x, table);
+	return reads;
+}
+
+/* Could a subquery see the rows that SQLite has changed so far? In WHERE, only one that names the
+ * row's table counts, so that "id IN (SELECT …)" stays a single statement. */
+static bool sees_changes(struct emit *m, const struct ast *x, const struct changed *row, bool where)
+{
+	if (ast_is_query(x))
+		return may_read(each_row_catalog(m), x, row->table) &&
+		       (!where || ast_has_named(x, AST_QUALIFIER, row->scope.name));
+	for (x = x->first; x; x = x->next)
+		if (x->kind != AST_WITH && sees_changes(m, x, row, where || x->kind == AST_WHERE))
+			return true;
+	return false;
+}
+
 static void write_update(struct emit *m, const struct ast *x)
 {
 	const struct ast *from = ast_find(x, AST_FROM);
@@ -222,7 +247,8 @@ static void write_update(struct emit *m, const struct ast *x)
 	if (keeps_time ? rules
 		       : triggers.any || (may_queue && m->c->session->variables->defaults.mysql))
 		shifted = UINT32_MAX;
-	if (may_queue && (counts || (shifted == UINT32_MAX && each_row_updates(m, x, &row)))) {
+	if (may_queue && (counts || sees_changes(m, x, &row, false) ||
+			  (shifted == UINT32_MAX && each_row_updates(m, x, &row)))) {
 		each_row_update(m, x, &row, "_rowid_", rows_of(m, x, t, &scope, ",*"));
 		m->scope = NULL;
 		return;

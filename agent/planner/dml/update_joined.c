@@ -13,58 +13,76 @@
 
 #define TARGETS_MAX 8
 
-/* They may be views (view_change.c): then the rows are those of `base.table`. */
+struct target {
+	const struct scope_table *table; /* in the scope of find_tables() */
+	struct view_base base;		 /* for a table, only base.table is set */
+	struct view_rows rows;
+};
+
 struct targets {
-	struct scope_table *tables[TARGETS_MAX];
+	struct target all[TARGETS_MAX];
 	unsigned n;
 };
 
-static const struct my_table *base_of(struct emit *m, const struct scope_table *t, bool deletes,
-				      struct view_base *ret_base)
-{
-	const struct my_table *table = t->columns[0].table;
-
-	*ret_base = (struct view_base){.table = table};
-	const struct ast name = {.kind = AST_TABLE, .text = table->name};
-	if (table->is_view && !view_base(m, emit_catalog(m, &name), table, ret_base) && emit_ok(m))
-		emit_fail(m, 1288, "HY000", "The target table %.*s of the %s is not updatable",
-			  (int)t->name.n, (const char *)t->name.p, deletes ? "DELETE" : "UPDATE");
-	return ret_base->table;
-}
-
-static void add_target(struct emit *m, struct targets *t, struct scope_table *table)
+/* `column`: one that an UPDATE assigns; NULL for a DELETE. */
+static void add_target(struct emit *m, struct targets *t, const struct scope_table *table,
+		       const struct ast *column)
 {
 	for (unsigned i = 0; i < t->n; i++)
-		if (t->tables[i] == table)
+		if (t->all[i].table == table)
 			return;
-	if (table && table->columns_n && table->columns[0].inner)
+	if (!table || !table->columns_n || !(table->columns[0].inner || table->columns[0].column)) {
+		emit_uncovered(m); /* no table of ours */
+		return;
+	}
+
+	const struct my_table *seen = table->columns[0].table;
+	struct view_base base = {.table = seen};
+	if (table->columns[0].inner ||
+	    (seen->is_view &&
+	     !view_base(m, each_row_catalog(m), seen,
+			column ? my_table_column(seen, column->text) : VIEW_ANY, &base)))
 		emit_fail(m, 1288, "HY000", "The target table %.*s of the %s is not updatable",
 			  (int)table->name.n, (const char *)table->name.p,
-			  m->d->info == INFO_FOUND ? "UPDATE" : "DELETE");
-	else if (!table || !table->columns_n || !table->columns[0].column)
-		emit_uncovered(m); /* no table of ours */
+			  column ? "UPDATE" : "DELETE");
 	else if (t->n == TARGETS_MAX)
 		m->rc = err_set(m->e, ERR_LIMIT, "a statement can change at most %d tables",
 				TARGETS_MAX);
 	else
-		t->tables[t->n++] = table;
+		t->all[t->n++] =
+			(struct target){table, base, {.name = table->name, .inner = base.rows}};
+	if (!column)
+		view_check_delete(m, &base);
 }
 
-static void put_rowid(struct emit *m, const struct scope_table *t)
+static const struct view_rows *link_rows(struct targets *t)
 {
-	emit_name(m, t->name);
-	emit_put(m, t->columns[0].table->is_view ? ".` row`" : "._rowid_");
+	for (unsigned i = 1; i < t->n; i++)
+		t->all[i - 1].rows.next = &t->all[i].rows;
+	return &t->all[0].rows;
+}
+
+static void put_rowid(struct emit *m, const struct target *t)
+{
+	emit_term(m, view_rowid(m, &t->rows));
+}
+
+static void find_tables(struct emit *m, const struct ast *x, struct scope *scope)
+{
+	*scope = (struct scope){.tables = NULL};
+	from_resolve(m, ast_find(x, AST_FROM), scope);
+	m->scope = scope;
 }
 
 /* " FROM … WHERE …"; the scope is the statement's from then on. */
-static void put_from(struct emit *m, const struct ast *x, struct scope *scope)
+static void put_from(struct emit *m, const struct ast *x, const struct view_rows *rows,
+		     struct scope *scope)
 {
 	const struct ast *where = ast_find(x, AST_WHERE);
 
 	*scope = (struct scope){.clause = "where clause"};
-	m->view_rows = true;
+	m->view_rows = rows;
 	emit_term(m, from_resolve(m, ast_find(x, AST_FROM), scope));
-	m->view_rows = false;
 	m->scope = scope;
 	emit_put(m, where ? " WHERE " : "");
 	size_t at = m->out->len;
@@ -182,36 +200,78 @@ static bool is_queued(struct emit *m, const struct ast *x, const struct changed 
 	       (rules_fired(m, row->table, W_UPDATE).sets || each_row_updates(m, x, row));
 }
 
+static struct scope_table *table_called(const struct scope *scope, struct slice name)
+{
+	struct scope_table *t = scope->tables;
+
+	while (t && !slice_eq_nocase(t->name, name))
+		t = t->next;
+	return t;
+}
+
+/* The column of the target's table that `a` assigns. UINT32_MAX: none, or an error was set. */
+static uint32_t column_of(struct emit *m, const struct ast *a, struct scope *scope,
+			  const struct target *t)
+{
+	const struct my_table *table = t->base.table;
+
+	if (table_of(m, a->first, scope) != table_called(scope, t->rows.name))
+		return UINT32_MAX;
+	uint32_t i = t->base.view ? view_column(m, &t->base, a->first, "SET")
+				  : my_table_column(table, a->first->text);
+	if (i == UINT32_MAX)
+		return changed_column(m, table, a->first, "SET");
+	if (!insert_is_generated(&table->columns[i]))
+		return i;
+	if (a->first->next->kind != AST_DEFAULT)
+		changed_refuse(m, table, i);
+	return UINT32_MAX;
+}
+
+/* Where an outer join finds no row to change, the value must cause no error. */
+static const struct term *value_of(struct emit *m, const struct ast *a, const struct target *t,
+				   uint32_t column)
+{
+	const struct ast *x = a->first->next;
+	const struct my_column *to = &t->base.table->columns[column];
+	size_t at = m->out->len;
+
+	m->by_row = !m->stored && !m->locals && m->statement->kind == AST_UPDATE;
+	if (x->kind == AST_DEFAULT && x->first && !m->plain)
+		emit_term(m, stored_resolve(m, x, t->base.table, to, 0));
+	else
+		stored_assigned(m, x, t->base.table, to);
+	m->by_row = false;
+	const struct term *value = term_take(m, at);
+	return TERM(m, "CASE WHEN % NOT NULL THEN % END", view_rowid(m, &t->rows), value);
+}
+
 /* In a join, the new values come from the rows as they were, also those of columns set before.
  * UPDATE `t` SET `x`=q.`x` FROM (SELECT `t`.rowid AS ` row`,… AS `x` FROM …) AS
  * q WHERE … */
-static void update_one(struct emit *m, const struct ast *x, struct slice name)
+static void update_one(struct emit *m, const struct ast *x, const struct target *target)
 {
+	const struct view_base base = target->base;
+	const struct my_table *table = base.table;
+	bool joins = has_several(x) || base.joins;
 	struct scope scope;
 	size_t start = m->out->len;
 
-	put_from(m, x, &scope);
-	struct scope_table *t = scope.tables;
-	while (t && !slice_eq_nocase(t->name, name))
-		t = t->next;
+	put_from(m, x, &target->rows, &scope);
+	struct scope_table *t = table_called(&scope, target->rows.name);
 	if (!t || !emit_ok(m))
 		return;
-	struct view_base base;
-	const struct my_table *seen = t->columns[0].table, *table = base_of(m, t, false, &base);
 	size_t middle = m->out->len;
-	put_rowid(m, t);
+	put_rowid(m, target);
 	emit_put(m, " AS ` row`");
 	struct changed row;
 	if (!changed_init(m, &row, table, table->name))
 		return;
 	for (const struct ast *a = ast_find(x, AST_SET)->first; a && emit_ok(m); a = a->next) {
-		if (table_of(m, a->first, &scope) != t)
+		uint32_t i = column_of(m, a, &scope, target);
+		if (i == UINT32_MAX)
 			continue;
-		uint32_t i = changed_column(m, seen, a->first, "SET");
-		if (i != UINT32_MAX && base.columns && (i = base.columns[i]) == UINT32_MAX)
-			emit_fail(m, 1348, "HY000", "Column '%.*s' is not updatable",
-				  (int)a->first->text.n, (const char *)a->first->text.p);
-		if (i != UINT32_MAX && row.values[i].p)
+		if (row.values[i].p)
 			emit_fail(m, 1235, "42000",
 				  "This version of drover doesn't yet support 'setting a column "
 				  "twice in an UPDATE of joined tables or views'");
@@ -221,19 +281,17 @@ static void update_one(struct emit *m, const struct ast *x, struct slice name)
 		EMIT(m, "` new`.$n", table->columns[i].name);
 		changed_take(m, &row, i, at);
 		emit_put(m, ",");
-		at = m->out->len;
-		emit_stored(m, a->first->next, table, &table->columns[i], 0);
-		const struct term *value = term_take(m, at);
+		const struct term *value = value_of(m, a, target, i);
 		emit_term(m, TERM(m, "% AS %", value, term_name(m, table->columns[i].name)));
-		if (!has_several(x))
+		if (!joins)
 			see_assigned(m, t, a->first, &table->columns[i], value);
 	}
 	emit_turn(m, start, middle);
 	emit_insert(m, start, "(SELECT ");
-	if (has_several(x) && is_limited(x))
+	if (joins && is_limited(x))
 		emit_wrap(m, start, "(SELECT * FROM ", ")");
 	/* The first row that is joined counts. */
-	emit_put(m, has_several(x) ? " GROUP BY 1) AS ` new`" : ") AS ` new`");
+	emit_put(m, joins ? " GROUP BY 1) AS ` new`" : ") AS ` new`");
 	m->scope = NULL;
 	if (!base.checked && is_queued(m, x, &row)) {
 		each_row_update(m, x, &row, "` new`.` row`", emit_take(m, start));
@@ -252,42 +310,26 @@ static void update_one(struct emit *m, const struct ast *x, struct slice name)
 	emit_put(m, " FROM ");
 	emit_turn(m, start, middle);
 	emit_end_statement(m);
-	m->checked = base.checked;
-	view_check(m);
-	m->checked = NULL;
+	view_check(m, base.checked);
 }
 
 /* --- UPDATE of tables that depend on each other: all new values are made first --- */
 
 #define KEPT "my_variable(31" /* rows as JSON; their texts begin with a letter for the type */
 
-static struct scope_table *table_called(const struct scope *scope, struct slice name)
-{
-	struct scope_table *t = scope->tables;
-
-	while (t && !slice_eq_nocase(t->name, name))
-		t = t->next;
-	return t;
-}
-
 /* Writes what one table gets, and returns how many values there are. */
 static unsigned put_new(struct emit *m, const struct ast *set, struct scope *scope,
-			const struct scope_table *t, unsigned n)
+			const struct target *t, unsigned n)
 {
-	const struct my_table *table = t->columns[0].table;
-
 	emit_put(m, n ? "," : "");
 	put_rowid(m, t);
 	emit_printf(m, " AS ` %u`", n++);
 	for (const struct ast *a = set->first; a && emit_ok(m); a = a->next) {
-		if (table_of(m, a->first, scope) != t)
-			continue;
-		uint32_t i = changed_column(m, table, a->first, "SET");
+		uint32_t i = column_of(m, a, scope, t);
 		if (i == UINT32_MAX)
-			return n;
-		emit_put(m, ",");
-		emit_stored(m, a->first->next, table, &table->columns[i], 0);
-		emit_printf(m, " AS ` %u`", n++);
+			continue;
+		emit_term(m, TERM(m, ",% AS ` %`", value_of(m, a, t, i), n));
+		n++;
 	}
 	return n;
 }
@@ -303,9 +345,9 @@ static void put_kept(struct emit *m, unsigned i)
 }
 
 static unsigned update_kept(struct emit *m, const struct ast *x, struct scope *scope,
-			    const struct scope_table *t, unsigned n)
+			    const struct target *t, unsigned n)
 {
-	const struct my_table *table = t->columns[0].table;
+	const struct my_table *table = t->base.table;
 	const struct ast *set = ast_find(x, AST_SET);
 	struct changed changed;
 	unsigned row = n++;
@@ -317,16 +359,15 @@ static unsigned update_kept(struct emit *m, const struct ast *x, struct scope *s
 	size_t middle = m->out->len;
 	emit_printf(m, " FROM (SELECT json_extract(value,'$[%u]') AS ` row`", row);
 	for (const struct ast *a = set->first; a && emit_ok(m); a = a->next) {
-		if (table_of(m, a->first, scope) != t)
+		uint32_t i = column_of(m, a, scope, t);
+		if (i == UINT32_MAX)
 			continue;
 		emit_put(m, ",");
 		put_kept(m, n);
 		emit_printf(m, " AS ` %u`", n);
 		size_t at = m->out->len;
-		uint32_t i = changed_column(m, table, a->first, "SET");
 		emit_printf(m, "` new`.` %u`", n++);
-		if (i != UINT32_MAX)
-			changed_take(m, &changed, i, at);
+		changed_take(m, &changed, i, at);
 	}
 	emit_put(m,
 		 " FROM json_each(" KEPT ")) WHERE ` row` NOT NULL GROUP BY 1) AS ` new` WHERE ");
@@ -339,26 +380,22 @@ static unsigned update_kept(struct emit *m, const struct ast *x, struct scope *s
 	return n;
 }
 
-static void update_together(struct emit *m, const struct ast *x, const struct targets *targets)
+static void update_together(struct emit *m, const struct ast *x, struct targets *targets)
 {
 	const struct ast *set = ast_find(x, AST_SET);
-	const struct my_table *first = targets->tables[0]->columns[0].table;
-	struct scope_table *tables[TARGETS_MAX];
+	const struct my_table *first = targets->all[0].base.table;
 	size_t start = m->out->len;
 	struct scope scope;
 	unsigned n = 0;
 
-	put_from(m, x, &scope);
+	put_from(m, x, link_rows(targets), &scope);
 	size_t middle = m->out->len;
 	for (unsigned i = 0; i < targets->n && emit_ok(m); i++) {
-		tables[i] = table_called(&scope, targets->tables[i]->name);
-		if (!tables[i] || tables[i]->columns[0].table->is_view)
-			emit_fail(
-				m, 1235, "42000",
-				"This version of drover doesn't yet support 'UPDATE of views whose "
-				"new values depend on each other'");
-		else
-			n = put_new(m, set, &scope, tables[i], n);
+		if (targets->all[i].base.checked)
+			emit_fail(m, 1235, "42000",
+				  "This version of drover doesn't yet support 'UPDATE of a view "
+				  "WITH CHECK OPTION and a table that depends on it'");
+		n = put_new(m, set, &scope, &targets->all[i], n);
 	}
 	if (!emit_ok(m))
 		return;
@@ -381,7 +418,7 @@ static void update_together(struct emit *m, const struct ast *x, const struct ta
 	emit_put(m, "))) IS NULL,NULL,NULL)");
 	emit_end_statement(m);
 	for (unsigned i = 0, k = 0; i < targets->n && emit_ok(m); i++)
-		k = update_kept(m, x, &scope, tables[i], k);
+		k = update_kept(m, x, &scope, &targets->all[i], k);
 	EMIT(m, "DELETE FROM $n", first->name);
 	emit_put(m, " WHERE _rowid_=" KEPT ",NULL)");
 	emit_end_statement(m);
@@ -404,43 +441,35 @@ static bool hides_columns(const struct catalog *c, const struct ast *x)
 /* Can the first of two tables not be changed before the second one's rows are found? */
 static bool is_entangled(struct emit *m, const struct ast *x, const struct targets *t)
 {
-	const struct my_table *a = t->tables[0]->columns[0].table,
-			      *b = t->tables[1]->columns[0].table;
+	const struct view_base *a = &t->all[0].base, *b = &t->all[1].base;
 
-	return is_limited(x) || ast_find(x, AST_WITH) ||
-	       (!a->is_view && !b->is_view && (a == b || hides_columns(each_row_catalog(m), x)));
+	return is_limited(x) || ast_find(x, AST_WITH) || a->table == b->table || a->joins ||
+	       b->joins || (!a->checked && !b->checked && hides_columns(each_row_catalog(m), x));
 }
 
 void joined_update(struct emit *m, const struct ast *x)
 {
 	struct targets t = {.n = 0};
 	struct scope scope;
-	size_t at = m->out->len;
 
 	if (!begin(m, x))
 		return;
 	m->d->info = INFO_FOUND;
-	put_from(m, x, &scope);
-	buf_cut(m->out, at);
+	find_tables(m, x, &scope);
 	for (const struct ast *a = ast_find(x, AST_SET)->first; a && emit_ok(m); a = a->next)
-		add_target(m, &t, table_of(m, a->first, &scope));
+		add_target(m, &t, table_of(m, a->first, &scope), a->first);
 	if (!emit_ok(m))
 		return;
-	bool turned = t.n == 2 && depends(m, x, &scope, t.tables[1], t.tables[0]);
+	bool turned = t.n == 2 && depends(m, x, &scope, t.all[1].table, t.all[0].table);
 	if (t.n > 2 || (t.n == 2 && is_entangled(m, x, &t)) ||
-	    (turned && depends(m, x, &scope, t.tables[0], t.tables[1]))) {
+	    (turned && depends(m, x, &scope, t.all[0].table, t.all[1].table))) {
 		update_together(m, x, &t);
 		return;
 	}
-	for (unsigned i = 0; i < t.n && emit_ok(m); i++) {
-		struct view_base base;
-		base_of(m, t.tables[i], false, &base);
-		m->checked = base.checked;
-		view_forget(m, base.table);
-		m->checked = NULL;
-	}
 	for (unsigned i = 0; i < t.n && emit_ok(m); i++)
-		update_one(m, x, t.tables[turned ? t.n - 1 - i : i]->name);
+		view_forget(m, t.all[i].base.checked);
+	for (unsigned i = 0; i < t.n && emit_ok(m); i++)
+		update_one(m, x, &t.all[turned ? t.n - 1 - i : i]);
 	m->scope = NULL;
 }
 
@@ -452,13 +481,13 @@ static void take_targets(struct emit *m, const struct ast *x, struct scope *scop
 	const struct ast *targets = ast_find(x, AST_TARGETS);
 
 	if (!targets)
-		add_target(m, t, scope->tables); /* DELETE FROM a view */
+		add_target(m, t, scope->tables, NULL); /* DELETE FROM a view */
 	for (const struct ast *n = targets ? targets->first : NULL; n && emit_ok(m); n = n->next) {
 		struct scope_table *table = scope->tables;
 		while (table && !scope_same_table(table->name, n->text))
 			table = table->next;
 		if (table)
-			add_target(m, t, table);
+			add_target(m, t, table, NULL);
 		else
 			emit_fail(m, 1109, "42S02", "Unknown table '%.*s' in MULTI DELETE",
 				  (int)n->text.n, (const char *)n->text.p);
@@ -478,29 +507,24 @@ static void order_targets(struct targets *t)
 {
 	for (unsigned i = 0; i < t->n; i++)
 		for (unsigned k = i + 1; k < t->n; k++) {
-			struct scope_table *a = t->tables[i], *b = t->tables[k];
-			if (!refers(b->columns[0].table, a->columns[0].table))
+			struct target a = t->all[i], b = t->all[k];
+			if (!refers(b.base.table, a.base.table))
 				continue;
-			t->tables[i] = b;
-			t->tables[k] = a;
+			t->all[i] = b;
+			t->all[k] = a;
 		}
 }
 
-static void begin_delete(struct emit *m, const struct scope_table *t)
+static void begin_delete(struct emit *m, const struct target *t)
 {
-	struct view_base base;
-
-	emit_put(m, "DELETE FROM ");
-	emit_name(m, base_of(m, t, true, &base)->name);
-	emit_put(m, " WHERE _rowid_");
+	EMIT(m, "DELETE FROM $n WHERE _rowid_", t->base.table->name);
 }
 
 /* Returns false if one statement will do. */
-static bool delete_queued(struct emit *m, const struct ast *x, const struct scope_table *t,
+static bool delete_queued(struct emit *m, const struct ast *x, const struct target *t,
 			  struct slice from)
 {
-	struct view_base base;
-	const struct my_table *table = base_of(m, t, true, &base);
+	const struct my_table *table = t->base.table;
 	size_t at = m->out->len;
 
 	if (!may_queue(m, x, table) || !each_row_deletes(m, x, table))
@@ -518,40 +542,41 @@ void joined_delete(struct emit *m, const struct ast *x)
 {
 	struct targets t = {.n = 0};
 	struct scope scope;
-	size_t at = m->out->len;
 
 	if (!begin(m, x))
 		return;
-	put_from(m, x, &scope);
+	find_tables(m, x, &scope);
 	if (emit_ok(m))
 		take_targets(m, x, &scope, &t);
 	m->scope = NULL;
-	if (!emit_ok(m) || !buf_ok(m->out))
+	if (!emit_ok(m))
 		return;
 	order_targets(&t);
-	struct slice from = emit_keep(m, slice_of(m->out->data + at, m->out->len - at));
-	buf_cut(m->out, at);
-	if (t.n == 1 && delete_queued(m, x, t.tables[0], from))
+	size_t at = m->out->len;
+	put_from(m, x, link_rows(&t), &scope);
+	m->scope = NULL;
+	struct slice from = emit_take(m, at);
+	if (t.n == 1 && delete_queued(m, x, &t.all[0], from))
 		return;
 	for (unsigned i = 1; i < t.n; i++) {
-		begin_delete(m, t.tables[i]);
+		begin_delete(m, &t.all[i]);
 		emit_printf(m, "=my_keep(%u)", i);
 		emit_end_statement(m);
 	}
-	begin_delete(m, t.tables[0]);
+	begin_delete(m, &t.all[0]);
 	emit_put(m, " IN (SELECT ");
 	for (unsigned i = 1; i < t.n; i++) {
 		emit_printf(m, "iif(my_keep(%u,", i);
-		put_rowid(m, t.tables[i]);
+		put_rowid(m, &t.all[i]);
 		emit_put(m, "),");
 	}
-	put_rowid(m, t.tables[0]);
+	put_rowid(m, &t.all[0]);
 	for (unsigned i = 1; i < t.n; i++)
 		emit_put(m, ",NULL)");
 	EMIT(m, "$s)", from);
 	emit_end_statement(m);
 	for (unsigned i = 1; i < t.n; i++) {
-		begin_delete(m, t.tables[i]);
+		begin_delete(m, &t.all[i]);
 		emit_printf(m, " IN (SELECT value FROM json_each(my_kept(%u)))", i);
 		emit_end_statement(m);
 	}

@@ -2,6 +2,8 @@
 
 #include "agent/planner/ddl/view.h"
 #include "agent/planner/ddl/view_text.h"
+#include "agent/planner/dml/each_row.h"
+#include "agent/planner/expr/typed.h"
 #include "agent/planner/query/select.h"
 
 #include <string.h>
@@ -35,99 +37,200 @@ struct slice view_query(const struct my_table *view, const char **ret_check)
 	return text;
 }
 
-bool view_is_plain(const struct ast *query)
-{
-	const struct ast *from = ast_find(query, AST_FROM);
+/* --- the table below a view --- */
 
-	return query->kind == AST_SELECT && !(query->flags & AST_F_DISTINCT) && from &&
-	       from->first && from->first->kind == AST_TABLE && !from->first->next &&
-	       !ast_find(query, AST_WITH) && !ast_find(query, AST_LIMIT) &&
-	       !select_is_grouped(query) && !ast_find(query, AST_HAVING);
+#define JOINED_MAX 64 /* as in SQLite */
+
+struct sources {
+	struct {
+		struct slice name;
+		const struct catalog_table *table; /* NULL: a query, or not one of ours */
+	} all[JOINED_MAX];
+	unsigned n;
+};
+
+/* false: there is an outer join. */
+static bool list_sources(const struct catalog *c, const struct ast *x, struct sources *s)
+{
+	for (x = x->first; x && x->kind != AST_ON && x->kind != AST_USING; x = x->next) {
+		if (x->kind == AST_JOIN) {
+			if (x->word == W_LEFT || x->word == W_RIGHT || !list_sources(c, x, s))
+				return false;
+			continue;
+		}
+		if (s->n == JOINED_MAX)
+			return false;
+
+		const struct ast *alias = ast_find(x, AST_ALIAS), *in = ast_find(x, AST_QUALIFIER);
+		bool here = x->kind == AST_TABLE &&
+			    (!in || my_name_eq(in->text, slice_str(c->database)));
+		const struct catalog_table *t = here ? catalog_table(c, x->text) : NULL;
+		s->all[s->n].name = alias ? alias->text : x->text;
+		s->all[s->n++].table = t && t->ours ? t : NULL;
+	}
+	return true;
 }
 
-static bool find_columns(const struct ast *query, const struct my_table *from, uint32_t *columns,
-			 uint32_t n)
+/* Which column of the i-th source is the item? */
+static uint32_t source_column(const struct sources *s, unsigned i, const struct ast *item)
 {
-	uint32_t i = 0;
-
-	for (const struct ast *x = ast_find(query, AST_ITEMS)->first; x; x = x->next, i++) {
-		const struct ast *item = x->kind == AST_ALIAS ? x->first : x;
-		if (i == n || item->kind == AST_STAR)
-			return false;
-		columns[i] =
-			item->kind == AST_COLUMN ? my_table_column(from, item->text) : UINT32_MAX;
+	item = item->kind == AST_ALIAS ? item->first : item;
+	if (item->kind != AST_COLUMN)
+		return VIEW_EXPRESSION;
+	for (unsigned k = 0; k <= i; k++) {
+		const struct catalog_table *t = s->all[k].table;
+		uint32_t column = t ? my_table_column(&t->table, item->text) : UINT32_MAX;
+		if (column != UINT32_MAX &&
+		    (!item->first || my_name_eq(item->first->text, s->all[k].name)))
+			return k == i ? column : VIEW_OTHER_TABLE;
 	}
-	return i == n;
+	return s->n > 1 ? VIEW_OTHER_TABLE : VIEW_EXPRESSION;
+}
+
+/* Does each of its rows come from one row of FROM? The releases ignore ALGORITHM and windows. */
+static bool is_mergeable(const struct emit *m, const struct my_table *view, const struct ast *query)
+{
+	const struct ast *items = ast_find(query, AST_ITEMS);
+
+	if (m->c->session->variables->defaults.compat &&
+	    (view->attributes.algorithm == VIEW_TEMPTABLE || !select_merges(query)))
+		return false;
+	return query->kind == AST_SELECT && !(query->flags & AST_F_DISTINCT) &&
+	       ast_find(query, AST_FROM) && !ast_find(query, AST_WITH) &&
+	       !ast_find(query, AST_LIMIT) && !select_is_grouped(query) &&
+	       !ast_find(query, AST_HAVING) && !ast_find(items, AST_STAR) &&
+	       ast_count(items) == view->columns_n;
+}
+
+/* MySQL cannot change a table that the view's condition reads, except in a derived table. */
+static bool is_reread(const struct emit *m, const struct ast *query, const struct my_table *t)
+{
+	const struct ast *where = ast_find(query, AST_WHERE);
+
+	return m->c->session->variables->defaults.compat &&
+	       ast_has_named(where, AST_TABLE, t->name) && !ast_has(where, AST_DERIVED);
 }
 
 bool view_base(struct emit *m, const struct catalog *c, const struct my_table *view,
-	       struct view_base *ret_base)
+	       uint32_t column, struct view_base *ret_base)
 {
-	struct view_base inner;
+	struct sources s = {.n = 0};
 	struct slice sql;
 	const char *check;
 	const struct ast *query = c ? view_text_parse(m, view, &check, &sql) : NULL;
 
-	if (!query || !view_is_plain(query))
+	if (!query || m->views > VIEWS_MAX || !is_mergeable(m, view, query) ||
+	    !list_sources(c, ast_find(query, AST_FROM), &s))
 		return false;
-	const struct ast *table = ast_find(query, AST_FROM)->first;
-	const struct ast *database = ast_find(table, AST_QUALIFIER);
-	bool here = !database || my_name_eq(database->text, slice_str(c->database));
-	const struct catalog_table *t = here ? catalog_table(c, table->text) : NULL;
+
 	uint32_t *columns = emit_memory(m, (view->columns_n + 1) * sizeof *columns);
-	if (!t || !t->ours || !columns || t->table.name.p == view->name.p ||
-	    !find_columns(query, &t->table, columns, view->columns_n))
-		return false;
-	*ret_base = (struct view_base){
-		.table = &t->table, .columns = columns, .checked = check ? view : NULL};
-	if (!t->table.is_view)
+	struct view_rows *rows = emit_memory(m, sizeof *rows);
+	struct view_base *base = emit_memory(m, sizeof *base);
+	for (unsigned i = 0; i < s.n && emit_ok(m); i++) {
+		uint32_t n = 0;
+		for (const struct ast *x = ast_find(query, AST_ITEMS)->first; x; x = x->next)
+			columns[n++] = source_column(&s, i, x);
+		uint32_t wanted = column < n ? columns[column] : VIEW_ANY;
+		if (!s.all[i].table || wanted == VIEW_OTHER_TABLE)
+			continue;
+
+		struct view_base inner = {.table = &s.all[i].table->table};
+		m->views++;
+		bool found = !inner.table->is_view || view_base(m, c, inner.table, wanted, &inner);
+		m->views--;
+		if (!found || (s.n == 1 && is_reread(m, query, inner.table)))
+			continue;
+
+		for (uint32_t k = 0; inner.columns && k < n; k++)
+			if (columns[k] < VIEW_OTHER_TABLE)
+				columns[k] = inner.columns[columns[k]];
+		*rows = (struct view_rows){.name = s.all[i].name, .inner = inner.rows};
+		*ret_base = *base = (struct view_base){.view = view,
+						       .table = inner.table,
+						       .columns = columns,
+						       .rows = rows,
+						       .checked = check ? base : inner.checked,
+						       .joins = s.n > 1 || inner.joins};
 		return true;
-	if (m->views == VIEWS_MAX)
-		return false;
-	m->views++;
-	bool found = view_base(m, c, &t->table, &inner);
-	m->views--;
-	if (!found)
-		return false;
-	for (uint32_t i = 0; i < view->columns_n; i++)
-		if (columns[i] != UINT32_MAX)
-			columns[i] = inner.columns[columns[i]];
-	ret_base->table = inner.table;
-	if (!check)
-		ret_base->checked = inner.checked;
-	return true;
+	}
+	return false;
+}
+
+const struct term *view_rowid(struct emit *m, const struct view_rows *rows)
+{
+	return TERM(m, rows->inner ? "%.` row`" : "%._rowid_", term_name(m, rows->name));
+}
+
+static void refuse_join(struct emit *m, const struct view_base *base, unsigned number,
+			const char *advice)
+{
+	emit_fail(m, number, "HY000", "View '%.*s' is a join: %s", (int)base->view->name.n,
+		  (const char *)base->view->name.p, advice);
+}
+
+void view_check_delete(struct emit *m, const struct view_base *base)
+{
+	if (base->joins)
+		refuse_join(m, base, 1395, "delete or replace the rows in its tables");
+}
+
+uint32_t view_column(struct emit *m, const struct view_base *base, const struct ast *name,
+		     const char *clause)
+{
+	uint32_t i = changed_column(m, base->view, name, clause);
+
+	if (i == UINT32_MAX)
+		return i;
+	if (base->columns[i] == VIEW_EXPRESSION)
+		emit_fail(m, 1348, "HY000", "Column '%.*s' is not updatable", (int)name->text.n,
+			  (const char *)name->text.p);
+	else if (base->columns[i] == VIEW_OTHER_TABLE)
+		refuse_join(m, base, 1393, "change one of its tables at a time");
+	return emit_ok(m) ? base->columns[i] : UINT32_MAX;
 }
 
 /* --- INSERT and REPLACE: into the table, with its names --- */
 
-static void rename_column(struct emit *m, struct ast *column, const struct my_table *view,
-			  const struct view_base *base)
-{
-	uint32_t i = my_table_column(view, column->text);
+struct renaming {
+	const struct view_base *base;
+	const struct ast *alias; /* of the new row, or NULL */
+	bool is_target;		 /* only a column of the view can stand here */
+	bool in_query;		 /* whose own tables may have the name */
+};
 
-	if (i == UINT32_MAX)
-		emit_fail(m, 1054, "42S22", "Unknown column '%.*s' in 'INSERT INTO'",
-			  (int)column->text.n, (const char *)column->text.p);
-	else if (base->columns[i] == UINT32_MAX)
-		emit_fail(m, 1348, "HY000", "Column '%.*s' is not updatable", (int)column->text.n,
-			  (const char *)column->text.p);
-	else
-		column->text = base->table->columns[base->columns[i]].name;
+static void rename_column(struct emit *m, struct ast *x, struct renaming r)
+{
+	const struct my_table *view = r.base->view, *table = r.base->table;
+	const struct scope_table *unused;
+	uint32_t i = my_table_column(view, x->text);
+	bool of_view = x->first && my_name_eq(x->first->text, view->name);
+	bool of_alias =
+		x->first && r.alias && !r.alias->first && my_name_eq(x->first->text, r.alias->text);
+
+	if (!r.is_target && !of_alias &&
+	    (r.in_query || i == UINT32_MAX || (x->first && !of_view) ||
+	     scope_local(m, x, &unused))) {
+		if (i == UINT32_MAX || r.base->columns[i] != my_table_column(table, x->text))
+			x->flags |= AST_F_NOT_OF_ROW;
+		return;
+	}
+	if (of_view)
+		x->first->text = table->name;
+	if ((i = view_column(m, r.base, x, "INSERT INTO")) != UINT32_MAX)
+		x->text = table->columns[i].name;
 }
 
-static void rename_all(struct emit *m, struct ast *x, const struct my_table *view,
-		       const struct view_base *base)
+static void rename_all(struct emit *m, struct ast *x, struct renaming r)
 {
-	struct ast *qualifier = x->kind == AST_COLUMN ? ast_find(x, AST_QUALIFIER) : NULL;
-
-	if (x->kind == AST_SUBQUERY || x->kind == AST_EXISTS)
-		return;
-	if (qualifier && my_name_eq(qualifier->text, view->name))
-		qualifier->text = base->table->name;
 	if (x->kind == AST_COLUMN)
-		rename_column(m, x, view, base);
-	for (struct ast *child = x->first; child && emit_ok(m); child = child->next)
-		rename_all(m, child, view, base);
+		rename_column(m, x, r);
+	r.in_query |= ast_is_query(x);
+	for (struct ast *child = x->first; child && emit_ok(m); child = child->next) {
+		r.is_target = x->kind == AST_NAMES || x->kind == AST_INSERTED ||
+			      (x->kind == AST_DEFAULT && !r.in_query) ||
+			      (x->kind == AST_ASSIGN && child == x->first);
+		rename_all(m, child, r);
+	}
 }
 
 /* Without names, all of the view's columns are meant. */
@@ -142,7 +245,7 @@ static void name_all(struct emit *m, struct ast *table, const struct my_table *v
 	names->next = table->next;
 	table->next = names;
 	for (uint32_t i = view->columns_n; i-- > 0 && emit_ok(m);) {
-		if (base->columns[i] == UINT32_MAX) {
+		if (base->columns[i] == VIEW_EXPRESSION) {
 			emit_fail(m, 1471, "HY000",
 				  "The target table %.*s of the INSERT is not insertable-into",
 				  (int)view->name.n, (const char *)view->name.p);
@@ -165,6 +268,14 @@ bool view_is_planned(const struct catalog *c, const struct catalog_table *t)
 	return true;
 }
 
+static bool hides_id(const struct view_base *base)
+{
+	for (uint32_t i = 0; i < base->view->columns_n; i++)
+		if (base->columns[i] == my_table_numbered(base->table))
+			return false;
+	return true;
+}
+
 void view_insert(struct emit *m, struct ast *insert)
 {
 	struct ast *table = ast_find(insert, AST_TABLE), *names = ast_find(insert, AST_NAMES),
@@ -176,18 +287,23 @@ void view_insert(struct emit *m, struct ast *insert)
 
 	if (!t || !view_is_planned(c, t))
 		return;
-	if (!view_base(m, c, &t->table, &base)) {
+	const struct ast *first = names ? names->first : set ? set->first->first : NULL;
+	if (!view_base(m, c, &t->table, first ? my_table_column(&t->table, first->text) : VIEW_ANY,
+		       &base)) {
 		emit_fail(m, 1471, "HY000",
 			  "The target table %.*s of the INSERT is not insertable-into",
 			  (int)table->text.n, (const char *)table->text.p);
 		return;
 	}
-	if (names)
-		rename_all(m, names, &t->table, &base);
-	for (struct ast *a = set ? set->first : NULL; a && emit_ok(m); a = a->next)
-		rename_all(m, a, &t->table, &base);
-	if (upsert)
-		rename_all(m, upsert, &t->table, &base);
+	if (insert->word == W_REPLACE)
+		view_check_delete(m, &base);
+	if (base.joins && !first)
+		refuse_join(m, &base, 1394, "list the columns of one of its tables");
+	for (struct ast *x = insert->first; x; x = x->next)
+		if (x == names || x == set || x == rows || x == upsert)
+			rename_all(m, x,
+				   (struct renaming){.base = &base,
+						     .alias = ast_find(insert, AST_ALIAS)});
 	if (!names && !set && !(rows && rows->first && !rows->first->first))
 		name_all(m, table, &t->table, &base);
 	table->text = base.table->name;
@@ -196,38 +312,42 @@ void view_insert(struct emit *m, struct ast *insert)
 		emit_fail(m, 1235, "42000",
 			  "This version of drover doesn't yet support 'ON DUPLICATE KEY UPDATE and "
 			  "RETURNING on a view WITH CHECK OPTION'");
-	view_forget(m, base.table);
+	/* RETURNING names the table's columns, also those that the view hides. */
+	if (upsert && ast_find(insert, AST_RETURNING) && attributes_runs_as(&t->table.attributes))
+		emit_fail(m, 1235, "42000",
+			  "This version of drover doesn't yet support 'ON DUPLICATE KEY UPDATE "
+			  "with RETURNING on a view'");
+	if (insert == m->statement && m->c->session->variables->defaults.compat)
+		m->d->hides_id = hides_id(&base);
+	view_forget(m, base.checked);
 }
 
 /* --- WITH CHECK OPTION --- */
 
-void view_forget(struct emit *m, const struct my_table *table)
+void view_forget(struct emit *m, const struct view_base *checked)
 {
-	if (!m->checked)
+	if (!checked)
 		return;
-	EMIT(m, "DELETE FROM $n", table->name);
+	EMIT(m, "DELETE FROM $n", checked->table->name);
 	emit_printf(m, " WHERE _rowid_=my_keep(%d)", VIEW_LIST);
 	emit_end_statement(m);
 }
 
-void view_check(struct emit *m)
+void view_check(struct emit *m, const struct view_base *checked)
 {
-	const struct my_table *view = m->checked;
-	const struct ast name = {.kind = AST_TABLE, .text = view ? view->name : slice_str("")};
-	struct view_base base;
-
-	if (!view || !emit_ok(m) || !view_base(m, emit_catalog(m, &name), view, &base))
+	if (!checked || !emit_ok(m))
 		return;
-	EMIT(m, "DELETE FROM $n", base.table->name);
+
+	const struct my_table *view = checked->view;
+	EMIT(m, "DELETE FROM $n", checked->table->name);
 	emit_printf(
 		m,
 		" WHERE _rowid_ IN (SELECT value FROM json_each(my_kept(%d))) AND _rowid_ NOT IN (",
 		VIEW_LIST);
 	emit_put(m, "SELECT ` row` FROM ");
-	m->view_rows = true;
-	emit_term(m, view_resolve(m, emit_catalog(m, &(struct ast){.kind = AST_TABLE}), view,
-				  &(struct plan_columns){0}));
-	m->view_rows = false;
+	m->view_rows = checked->rows;
+	emit_term(m, view_resolve(m, each_row_catalog(m), view, &(struct plan_columns){0}));
+	m->view_rows = NULL;
 	emit_put(m, ") AND my_fail(");
 	struct err failed;
 	const char *database = m->d->database[0] ? m->d->database : m->c->session->database;

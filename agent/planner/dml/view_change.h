@@ -1,7 +1,8 @@
 /* Updatable views.
  *
- * Such a view selects from one table, or from another such view, and each of its rows is one of the
- * table's. Its query finds them, with the table's rowid after its columns (m->view_rows). */
+ * Such a view selects from a table, another such view, or an inner join that has one of these. A
+ * statement changes only one table through it, which is chosen by the columns that it assigns. The
+ * view's query finds the rows, and has that table's rowid after its columns, as ` row`. */
 #ifndef DROVER_AGENT_PLANNER_DML_VIEW_CHANGE_H
 #define DROVER_AGENT_PLANNER_DML_VIEW_CHANGE_H
 
@@ -9,26 +10,43 @@
 
 #define VIEW_LIST 0 /* of my_keep, for WITH CHECK OPTION */
 
-struct view_base {
-	const struct my_table *table; /* whose rows they are */
-	const uint32_t *columns;      /* by the view's: the table's; UINT32_MAX: an expression */
-	const struct my_table
-		*checked; /* the view whose WITH CHECK OPTION holds; NULL: none has it */
+#define VIEW_ANY UINT32_MAX
+#define VIEW_EXPRESSION UINT32_MAX
+#define VIEW_OTHER_TABLE (UINT32_MAX - 1)
+
+/* The tables of a FROM whose rowids are needed. */
+struct view_rows {
+	struct slice name;	       /* the alias, if it has one */
+	const struct view_rows *inner; /* of a view: the one table in its own FROM */
+	const struct view_rows *next;
 };
 
-/* false: its rows cannot be changed. */
+struct view_base {
+	const struct my_table *view, *table;
+	const uint32_t *columns; /* by the view's: the table's, or one of the two values above */
+	const struct view_rows *rows;	 /* in the view's FROM */
+	const struct view_base *checked; /* the outermost view WITH CHECK OPTION, or NULL */
+	bool joins;
+};
+
+/* Finds the table to which a column of the view belongs; for VIEW_ANY or an expression, the first
+ * one that can be changed. false: there is none, and *ret_base is untouched. */
 bool view_base(struct emit *m, const struct catalog *c, const struct my_table *view,
-	       struct view_base *ret_base);
+	       uint32_t column, struct view_base *ret_base);
+/* The table's column for an assignment to the view's. UINT32_MAX: an error was set. */
+uint32_t view_column(struct emit *m, const struct view_base *base, const struct ast *name,
+		     const char *clause);
+const struct term *view_rowid(struct emit *m, const struct view_rows *rows);
+/* Sets an error if the view is a join. */
+void view_check_delete(struct emit *m, const struct view_base *base);
 /* Is it a MySQL view whose writes are not handled by INSTEAD OF triggers? */
 bool view_is_planned(const struct catalog *c, const struct catalog_table *t);
 /* Makes an INSERT into a view one into its table. */
 void view_insert(struct emit *m, struct ast *insert);
 /* With m->checked, rows that a statement changes are remembered by my_keep(VIEW_LIST, rowid). These
- * go before and after the statement: the rows must be in the view then. */
-void view_forget(struct emit *m, const struct my_table *table);
-void view_check(struct emit *m);
-/* Does each row of the query belong to one row of a single table? */
-bool view_is_plain(const struct ast *query);
+ * go before and after the statement: the rows must be in the view then. `checked` may be NULL. */
+void view_forget(struct emit *m, const struct view_base *checked);
+void view_check(struct emit *m, const struct view_base *checked);
 /* A view's comment is the client's query, followed by its WITH CHECK OPTION. */
 struct slice view_option(const struct ast *create); /* empty: it has none */
 /* *ret_check: "CASCADED", "LOCAL" or NULL. */

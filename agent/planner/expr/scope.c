@@ -331,6 +331,8 @@ static const struct scope_column *find_column(struct emit *m, const struct scope
 	if (s->seen && !qualifier)
 		return find_seen(m, s, column, same, ret_table);
 	for (const struct scope_table *t = s->tables; t; t = t->next) {
+		if (t->is_row && column->flags & AST_F_NOT_OF_ROW)
+			continue;
 		if (qualifier && !is_table(t, qualifier))
 			continue;
 		emit_spend(m, 8 * (size_t)t->columns_n);

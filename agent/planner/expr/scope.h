@@ -28,6 +28,7 @@ struct scope_table {
 	struct select *select;		    /* of a view or query; may be NULL */
 	const struct scope_column *columns;
 	uint32_t columns_n;
+	bool is_row; /* that is being written: dml/assign.h */
 };
 
 /* A name that a SELECT gives to one of its items: for GROUP BY, HAVING and ORDER BY. */

@@ -251,6 +251,7 @@ enum ast_flag {
 	AST_F_ARRAY = 1 << 12,	      /* CAST(x AS type ARRAY) */
 	AST_F_VARIES = 1 << 15,	      /* CALL: of a stored function, which must not be repeated */
 	AST_F_OUT = 1 << 15,	      /* COLUMN: it is the argument for an OUT parameter */
+	AST_F_NOT_OF_ROW = 1 << 20,   /* COLUMN: a view hides the written row's column */
 	AST_F_EXPANSION = 1 << 12,    /* MATCH: WITH QUERY EXPANSION */
 	AST_F_IGNORE_NULLS = 1 << 12, /* OVER */
 	AST_F_RECURSIVE = 1 << 12,    /* WITH */

@@ -1,6 +1,7 @@
 #include "agent/planner/query/from.h"
 
 #include "agent/planner/ddl/view.h"
+#include "agent/planner/dml/view_change.h"
 #include "agent/planner/expr/variable.h"
 #include "agent/planner/query/select.h"
 #include "agent/planner/show/schema.h"
@@ -19,6 +20,8 @@ struct from {
 	struct scope_table **last;
 	bool merges;	   /* there is USING or NATURAL */
 	unsigned optional; /* outer joins around the tables that come */
+	unsigned nested;   /* parentheses around them */
+	const struct view_rows *rows;
 };
 
 static struct part part_of(struct from *f, const struct ast *x);
@@ -166,14 +169,22 @@ static struct part stored(struct from *f, const struct ast *x, struct slice alia
 	/* A BEFORE INSERT trigger that fires when its row is there must not see it (trigger.h). */
 	bool unborn = !expands && m->unborn && slice_eq_nocase(m->row->name, t->table.name);
 	const struct term *term = term_name(m, t->table.name);
+	const struct view_rows *rows = f->rows;
+	while (rows && !slice_eq_nocase(rows->name, alias.n ? alias : t->table.name))
+		rows = rows->next;
+	bool nested = rows && f->nested;
 	if (t->ours && !expands)
 		check_hints(m, x, &t->table);
 	if (expands) {
 		const struct scope_cte *ctes = m->ctes;
 		m->ctes = NULL; /* a view does not know the statement's own queries */
+		m->view_rows = rows ? rows->inner : NULL;
 		term = view_resolve(m, emit_catalog(m, x), &t->table, &selected);
+		m->view_rows = NULL;
 		m->ctes = ctes;
 		t = view_as_selected(m, emit_catalog(m, x), t, &selected);
+	} else if (nested) {
+		term = TERM(m, "(SELECT *,_rowid_ AS _rowid_ FROM %)", term);
 	} else if (unborn) {
 		term = TERM(m, "(SELECT * FROM % WHERE _rowid_<>NEW._rowid_)", term);
 	} else if (source) {
@@ -191,7 +202,7 @@ static struct part stored(struct from *f, const struct ast *x, struct slice alia
 		table->as = term_print(m, TERM(m, "%.%", table->database, table->name));
 	}
 	avoid_hiding(f, table);
-	if (table->as.n || expands || unborn || alias.n)
+	if (table->as.n || expands || unborn || nested || alias.n)
 		term = TERM(m, "% AS %", term, scope_alias(m, table));
 	scope_keep_numbers(table, &selected);
 	return add(f, table, term);
@@ -370,10 +381,14 @@ static void on(struct from *f, const struct ast *x, struct part *p)
 
 static struct part operand(struct from *f, const struct ast *x, bool apart, bool optional)
 {
+	bool nests = apart && x->kind == AST_JOIN;
+
 	f->optional += optional;
+	f->nested += nests;
 	struct part p = part_of(f, x);
 	f->optional -= optional;
-	if (apart && x->kind == AST_JOIN) {
+	f->nested -= nests;
+	if (nests) {
 		p.term = TERM(f->m, "(%)", p.term);
 		f->m->undescribed = true; /* SQLite hides the rowids of its tables */
 	}
@@ -437,11 +452,15 @@ static bool merges(const struct ast *x)
 
 const struct term *from_resolve(struct emit *m, const struct ast *from, struct scope *ret_scope)
 {
-	struct from f = {
-		.m = m, .scope = ret_scope, .last = &ret_scope->tables, .merges = merges(from)};
+	struct from f = {.m = m,
+			 .scope = ret_scope,
+			 .last = &ret_scope->tables,
+			 .merges = merges(from),
+			 .rows = m->view_rows};
 	struct term *list = term_list(m, ", ");
 	struct part all = {0};
 
+	m->view_rows = NULL;
 	ret_scope->tables = NULL;
 	for (const struct ast *x = from->first; x && emit_ok(m); x = x->next) {
 		struct part next = part_of(&f, x), both = {0};

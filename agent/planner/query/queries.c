@@ -1,6 +1,5 @@
 #include "agent/planner/query/queries.h"
 
-#include "agent/planner/dml/view_change.h"
 #include "agent/planner/expr/function.h"
 #include "agent/planner/query/locking.h"
 #include "agent/planner/query/select.h"
@@ -229,7 +228,7 @@ static const struct term *resolve_renamed(struct emit *m, const struct ast *x, s
 					  struct plan_columns *ret_columns)
 {
 	const struct ast *names = w.names, *name = names->first;
-	const char *row = m->view_rows && m->views && view_is_plain(x) ? ",` row`" : "";
+	const char *row = m->view_rows ? ",` row`" : "";
 	struct term *list = term_list(m, ",");
 	bool same = true;
 
@@ -252,10 +251,8 @@ const struct term *queries_resolve_as(struct emit *m, const struct ast *x, const
 	const struct scope_cte *ctes = m->ctes;
 	const struct ast *with = ast_find(x, AST_WITH);
 	const char *lock = locking_note(m, x);
-	bool rows = m->view_rows;
 
 	*ret_columns = (struct plan_columns){0};
-	m->view_rows &= x->kind == AST_SELECT;
 	const struct term *before = with ? with_clause(m, with, false) : NULL;
 	x = x->kind == AST_TABLE_QUERY ? select_of_table(m, x)
 	    : x->kind == AST_VALUES    ? union_of_values(m, x)
@@ -265,7 +262,6 @@ const struct term *queries_resolve_as(struct emit *m, const struct ast *x, const
 					   ? resolve_renamed(m, x, *w, ret_columns)
 					   : resolve_body(m, x, w, ret_columns);
 	m->ctes = ctes;
-	m->view_rows = rows;
 	if (!emit_ok(m))
 		*ret_columns = (struct plan_columns){0};
 	return TERM(m, "%%%", lock, before, query);

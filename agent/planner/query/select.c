@@ -260,16 +260,6 @@ static const struct term *presorted(struct select *s, const struct term *from)
 		    needed, from, clauses);
 }
 
-/* The rowid after a view's columns. */
-static void add_row(struct select *s)
-{
-	const struct scope_table *t = s->scope.tables;
-
-	term_add(s->m, s->extra,
-		 TERM(s->m, t->columns[0].table->is_view ? ", %.` row`" : ", %._rowid_ AS ` row`",
-		      scope_alias(s->m, t)));
-}
-
 /* For a SELECT that is the whole statement. */
 static void describe(struct select *s)
 {
@@ -291,12 +281,11 @@ static const struct term *resolve_parts(struct select *s)
 {
 	const struct ast *tables = ast_find(s->x, AST_FROM);
 	struct emit *m = s->m;
-	bool rows = m->view_rows = m->view_rows && m->views && view_is_plain(s->x);
+	const struct view_rows *rows = m->view_rows;
 	const struct term *from =
 		tables && tables->first ? from_resolve(m, tables, &s->scope) : NULL;
 
 	s->from = from;
-	m->view_rows = false;
 	m->scope = &s->scope;
 	see_groups(s);
 	select_items(s);
@@ -307,7 +296,7 @@ static const struct term *resolve_parts(struct select *s)
 	if (s->wish.rolled)
 		rollup_keys(s);
 	if (rows)
-		add_row(s);
+		term_add(m, s->extra, TERM(m, ", % AS ` row`", view_rowid(m, rows)));
 	if (sort_has_ties(s))
 		sort_ranks(s);
 	bool sorted = from && sorted_first(s);
@@ -331,7 +320,7 @@ const struct term *select_resolve(struct emit *m, const struct ast *x, const str
 				  struct plan_columns *ret_columns)
 {
 	const struct ast *group = ast_find(x, AST_GROUP), *around = m->select;
-	bool beside = m->beside, rows = m->view_rows;
+	bool beside = m->beside;
 
 	if (group && group->flags & AST_F_ROLLUP && !w->rolled)
 		return rollup_resolve(m, x, w, ret_columns);
@@ -355,7 +344,6 @@ const struct term *select_resolve(struct emit *m, const struct ast *x, const str
 	m->scope = s->scope.outer;
 	m->select = around;
 	m->beside = beside;
-	m->view_rows = rows;
 	*ret_columns = (struct plan_columns){s->columns, s->n, w->rolled ? NULL : s};
 	return query;
 }

@@ -242,7 +242,8 @@ static void add_routine(struct emit *m, struct compiling *k, struct compiled_rou
 	inner.inserted = NULL;
 	inner.view_names = NULL;
 	inner.views = inner.inlined = inner.guarded = 0;
-	inner.by_row = inner.alone = inner.beside = inner.view_rows = false;
+	inner.by_row = inner.alone = inner.beside = false;
+	inner.view_rows = NULL;
 	add_steps(&inner, r);
 	rules_leave(m, &inner);
 	m->names = inner.names;

@@ -49,7 +49,11 @@ static void add(struct listing *l, const struct ast *x)
 	const struct catalog_table *t = x->kind == AST_TABLE ? catalog_table(l->c, x->text) : NULL;
 	struct view_base base = {.table = t ? &t->table : NULL};
 
-	if (t && (!t->table.is_view || view_base(l->m, l->c, &t->table, &base))) {
+	/* Each column of a view may lead to another table. */
+	for (uint32_t i = 0; t && i < (t->table.is_view ? t->table.columns_n : 1); i++) {
+		if ((base.columns && base.columns[i] != VIEW_OTHER_TABLE) ||
+		    (t->table.is_view && !view_base(l->m, l->c, &t->table, i, &base)))
+			continue;
 		term_add(l->m, l->changes, change_of(l->m, base.table, l->event));
 		l->reached |= cascade_reaches(base.table, l->event);
 	}

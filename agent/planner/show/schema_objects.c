@@ -43,7 +43,8 @@ void schema_views(struct schema_rows *r, const struct catalog_table *t)
 	schema_text(r, t->table.name);
 	schema_text(r, t->ours ? view_query(&t->table, &check) : t->sql);
 	schema_word(r, check ? check : "NONE");
-	schema_word(r, t->ours && view_base(r->m, r->catalog, &t->table, &base) ? "YES" : "NO");
+	schema_word(r, t->ours && view_base(r->m, r->catalog, &t->table, VIEW_ANY, &base) ? "YES"
+											  : "NO");
 	schema_text(r, definer_column(r->m, a));
 	schema_word(r, definer_shows_invoker(r->m, a) ? "INVOKER" : "DEFINER");
 	schema_word(r, schema_client_charset(a, t->sql));

@@ -79,7 +79,7 @@ extern const struct function_row dumped_functions[];
  * precondition_failed() with REASON_PRECONDITION. */
 int functions_register_keep(sqlite3 *db, struct err *e);
 /* my_number(row, table): the next number of an AUTOINCREMENT table for the row, from 1, of an
- * INSERT … VALUES. A row that was ignored, or changed another one, leaves its number to the next.
+ * INSERT. A row that was ignored, or changed another one, leaves its number to the next.
  * NULL if the table has triggers: SQLite then numbers the rows. */
 int functions_register_numbering(sqlite3 *db, struct err *e);
 /* my_variable(place, value) sets one of this many slots and returns the value; my_variable(place)

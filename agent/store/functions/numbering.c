@@ -10,21 +10,25 @@ struct numbers {
 
 /* SQLite then takes all rows before it inserts the first one. */
 static const char triggers[] =
-	"SELECT coalesce((SELECT seq FROM main.sqlite_sequence WHERE name=?1 COLLATE NOCASE),0),"
+	"SELECT max(coalesce((SELECT seq FROM main.sqlite_sequence WHERE name=?1 COLLATE "
+	"NOCASE),0),"
+	"coalesce((SELECT max(_rowid_) FROM main.\"%w\"),0)),"
 	"EXISTS(SELECT 1 FROM main.sqlite_schema WHERE type='trigger' AND tbl_name=?1 COLLATE "
 	"NOCASE AND NOT my_is_rule(sql))";
 
 static void begin(struct numbers *numbers, sqlite3 *db, sqlite3_value *table)
 {
 	sqlite3_stmt *stmt = NULL;
+	char *sql = sqlite3_mprintf(triggers, sqlite3_value_text(table));
 
 	numbers->off = true;
-	if (sqlite3_prepare_v2(db, triggers, -1, &stmt, NULL) == SQLITE_OK &&
+	if (sql && sqlite3_prepare_v2(db, sql, -1, &stmt, NULL) == SQLITE_OK &&
 	    sqlite3_bind_value(stmt, 1, table) == SQLITE_OK && sqlite3_step(stmt) == SQLITE_ROW) {
 		numbers->next = sqlite3_column_int64(stmt, 0) + 1;
 		numbers->off = sqlite3_column_int(stmt, 1);
 	}
 	sqlite3_finalize(stmt);
+	sqlite3_free(sql);
 }
 
 /* my_number(row, table): a skipped row leaves its number to the next one. */

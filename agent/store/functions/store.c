@@ -1,5 +1,6 @@
 /* Converts values to what MySQL's columns store: functions.h. */
 #include "agent/store/base/errors.h"
+#include "agent/store/base/insert_ids.h"
 #include "agent/store/functions/argument.h"
 #include "agent/store/functions/functions.h"
 #include "agent/store/functions/warned.h"
@@ -160,9 +161,37 @@ static void last_id(sqlite3_context *c, int n, sqlite3_value **values)
 	int64_t id = argument_int(values[0]);
 
 	(void)n;
+	insert_ids()->has_told = true;
+	insert_ids()->told = id;
 	sqlite3_set_last_insert_rowid(sqlite3_context_db_handle(c), id);
 	if (!argument_null(values[0]))
 		sqlite3_result_int64(c, id);
+}
+
+/* my_last_id(): that id, or NULL. */
+static void told_id(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	(void)n;
+	(void)values;
+	if (insert_ids()->has_told)
+		sqlite3_result_int64(c, insert_ids()->told);
+}
+
+/* my_id(x) is x, a row's value for AUTO_INCREMENT. my_id() is the first generated id, or NULL. */
+static void row_id(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	struct insert_ids *ids = insert_ids();
+
+	if (!n) {
+		if (ids->generated)
+			sqlite3_result_int64(c, ids->generated);
+		return;
+	}
+	sqlite3_result_value(c, values[0]);
+	ids->offered = true;
+	ids->offered_null |= argument_null(values[0]);
+	if (!ids->offered_null && sqlite3_value_int64(values[0]) > ids->largest)
+		ids->largest = sqlite3_value_int64(values[0]);
 }
 
 /* my_check(value, condition, message): the value, or the error if the condition is false. */
@@ -180,7 +209,8 @@ static void check(sqlite3_context *c, int n, sqlite3_value **values)
 }
 
 const struct function_row store_functions[] = {
-	{"my_check", 3, check, NULL, false}, {"my_last_id", 1, last_id, NULL, true},
+	{"my_check", 3, check, NULL, false},	{"my_last_id", 1, last_id, NULL, true},
+	{"my_last_id", 0, told_id, NULL, true}, {"my_id", -1, row_id, NULL, true},
 	{"my_if_fits", 4, store, "", false}, /* the value as it is, or NULL instead of an error */
-	{"my_store", 4, store, NULL, false}, {0},
+	{"my_store", 4, store, NULL, false},	{0},
 };

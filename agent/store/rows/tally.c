@@ -1,5 +1,6 @@
 #include "agent/store/rows/tally.h"
 
+#include "agent/store/base/insert_ids.h"
 #include "common/proto/sql.h"
 
 void tally_row(struct tally *t, sqlite3 *db, int op, int64_t rowid, bool same)
@@ -9,6 +10,8 @@ void tally_row(struct tally *t, sqlite3 *db, int op, int64_t rowid, bool same)
 	if (op == SQLITE_INSERT) {
 		t->first_id = t->inserted++ ? t->first_id : rowid;
 		t->last_id = rowid;
+		if (!t->generated_id && insert_ids_is_generated(rowid))
+			t->generated_id = rowid;
 	} else if (op == SQLITE_DELETE) {
 		t->deleted++;
 	} else if (same) {
@@ -24,6 +27,7 @@ void tally_append(struct tally *sum, const struct tally *t)
 	sum->first_id = sum->inserted ? sum->first_id : t->first_id;
 	sum->last_id = t->inserted ? t->last_id : sum->last_id;
 	sum->changed_id = t->changed ? t->changed_id : sum->changed_id;
+	sum->generated_id = sum->generated_id ? sum->generated_id : t->generated_id;
 	sum->inserted += t->inserted;
 	sum->changed += t->changed;
 	sum->same += t->same;

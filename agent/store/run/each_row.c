@@ -1,5 +1,6 @@
 #include "agent/store/run/each_row.h"
 
+#include "agent/store/base/insert_ids.h"
 #include "agent/store/functions/queue.h"
 #include "agent/store/functions/warned.h"
 #include "agent/store/functions/zones.h"
@@ -139,6 +140,7 @@ int each_row_run(struct run *run, const struct sql_statement *q, struct err *e)
 	run->changed = tally_changes(&s.sum, false, flags) + s.extra;
 	run->inserted = tally_id(&s.sum, s.told, flags);
 	warned_tally(s.sum.inserted, s.sum.changed, s.sum.same);
+	insert_ids()->generated = s.sum.generated_id;
 	if (!code)
 		run_put_done(run, run->changed, run->inserted);
 	return code;

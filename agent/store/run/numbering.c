@@ -168,7 +168,15 @@ int numbering_after(struct run *run, const struct statement *st, int code, struc
 			 behind(counter_before(run, st), rows ? rows : taken(t->inserted + 1)));
 		return code;
 	}
-	int64_t last = last_taken(run, st);
+	int64_t last = last_taken(run, st), tried = last;
+	/* SQLite's counter tells whether a query had any rows. */
+	if (last && !t->inserted && !run->descriptor.rows_n)
+		code = own_sql_int(
+			run->c, &tried, e,
+			"SELECT seq FROM main.sqlite_sequence WHERE name=%Q COLLATE NOCASE",
+			st->inserts);
+	if (code || tried < last)
+		return code;
 	if (last)
 		code = move_counter(run->c, st->inserts, last, t->inserted, e);
 	else if (t->inserted)

@@ -1,5 +1,6 @@
 #include "agent/store/run/run.h"
 
+#include "agent/store/base/insert_ids.h"
 #include "agent/store/functions/queue.h"
 #include "agent/store/functions/warned.h"
 #include "agent/store/functions/zones.h"
@@ -282,6 +283,7 @@ int run_write_step(struct run *run, struct statement *st, struct err *e)
 		run->changed = tally_changes(&k->tally, st->is_insert, flags);
 		run->inserted = tally_id(&k->tally, run->inserted, flags);
 		warned_tally(k->tally.inserted, k->tally.changed, k->tally.same);
+		insert_ids()->generated = k->tally.generated_id;
 	}
 	return code;
 }
@@ -600,6 +602,7 @@ int run_request(struct run *run)
 	r->offset = -1;
 	request_clear_results(r);
 	warned_forget();
+	*insert_ids() = (struct insert_ids){0};
 	if (run->ns)
 		connection_set_foreign_keys(run->c, !(r->sql->flags & SQL_NO_FOREIGN_KEYS));
 	if (run->ns && define_asked(run))

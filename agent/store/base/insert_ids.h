@@ -1,0 +1,23 @@
+/* What the functions my_id() and my_last_id() have seen in a request, for MySQL's LAST_INSERT_ID().
+ *
+ * SQLite may compute all rows before it inserts one. So a generated id is recognized by being
+ * larger than those that were offered before the first NULL. If none is offered, all count as
+ * generated.
+ *
+ * Threads: each has its own, which is zeroed when a request begins. */
+#ifndef DROVER_AGENT_STORE_BASE_INSERT_IDS_H
+#define DROVER_AGENT_STORE_BASE_INSERT_IDS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct insert_ids {
+	bool offered, offered_null, has_told;
+	int64_t largest, told;
+	int64_t generated; /* the first one of the last write; 0: none */
+};
+
+struct insert_ids *insert_ids(void);
+bool insert_ids_is_generated(int64_t rowid);
+
+#endif
