@@ -380,6 +380,24 @@ static unsigned update_kept(struct emit *m, const struct ast *x, struct scope *s
 	return n;
 }
 
+/* The statement for a second alias would not find a row whose key has changed. */
+static void check_key(struct emit *m, const struct ast *set, struct scope *scope,
+		      const struct targets *targets, const struct target *t)
+{
+	uint32_t key = define_rowid(t->base.table), aliases = 0;
+
+	if (key == UINT32_MAX || !m->c->session->variables->defaults.compat)
+		return;
+	for (unsigned i = 0; i < targets->n; i++)
+		aliases += targets->all[i].base.table == t->base.table;
+	for (const struct ast *a = set->first; a && aliases > 1; a = a->next)
+		if (column_of(m, a, scope, t) == key)
+			emit_fail(m, 1706, "HY000",
+				  "The primary key of '%.*s' cannot change while its table is also "
+				  "updated under another name; use two statements",
+				  (int)t->rows.name.n, (const char *)t->rows.name.p);
+}
+
 static void update_together(struct emit *m, const struct ast *x, struct targets *targets)
 {
 	const struct ast *set = ast_find(x, AST_SET);
@@ -395,6 +413,7 @@ static void update_together(struct emit *m, const struct ast *x, struct targets 
 			emit_fail(m, 1235, "42000",
 				  "This version of drover doesn't yet support 'UPDATE of a view "
 				  "WITH CHECK OPTION and a table that depends on it'");
+		check_key(m, set, &scope, targets, &targets->all[i]);
 		n = put_new(m, set, &scope, &targets->all[i], n);
 	}
 	if (!emit_ok(m))
