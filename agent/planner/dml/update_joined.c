@@ -193,11 +193,17 @@ static void see_assigned(struct emit *m, struct scope_table *t, const struct ast
 	c->as = term_print(m, v.term);
 }
 
-/* One statement leaves the triggers that change NEW to the stored way, which cannot count. */
+/* One statement leaves the triggers that change NEW to the stored way, which cannot count. It
+ * would also set an ON UPDATE column that is assigned its old value. */
 static bool is_queued(struct emit *m, const struct ast *x, const struct changed *row)
 {
-	return may_queue(m, x, row->table) &&
-	       (rules_fired(m, row->table, W_UPDATE).sets || each_row_updates(m, x, row));
+	const struct my_table *t = row->table;
+	bool sets_time = false;
+
+	for (uint32_t i = 0; i < t->columns_n && !t->legacy; i++)
+		sets_time |= row->values[i].p && t->columns[i].flags & MY_NOW_ON_UPDATE;
+	return may_queue(m, x, t) &&
+	       (sets_time || rules_fired(m, t, W_UPDATE).sets || each_row_updates(m, x, row));
 }
 
 static struct scope_table *table_called(const struct scope *scope, struct slice name)
@@ -244,6 +250,32 @@ static const struct term *value_of(struct emit *m, const struct ast *a, const st
 	m->by_row = false;
 	const struct term *value = term_take(m, at);
 	return TERM(m, "CASE WHEN % NOT NULL THEN % END", view_rowid(m, &t->rows), value);
+}
+
+/* The output from `start` on is the table ` new`. */
+static void put_update(struct emit *m, const struct ast *x, struct changed *row,
+		       const struct view_base *checked, size_t start)
+{
+	const struct my_table *table = row->table;
+
+	if (!checked && is_queued(m, x, row)) {
+		each_row_update(m, x, row, "` new`.` row`", emit_take(m, start));
+		return;
+	}
+	EMIT(m, " WHERE $n._rowid_=` new`.` row`", table->name);
+	uint32_t key = define_rowid(table);
+	if (checked && key != UINT32_MAX && row->values[key].p) /* the row gets another rowid */
+		emit_term(m, TERM(m, " AND my_keep(%,%)", VIEW_LIST, row->values[key]));
+	else if (checked)
+		emit_printf(m, " AND my_keep(%d,` new`.` row`)", VIEW_LIST);
+	size_t middle = m->out->len;
+	emit_put(m, x->flags & AST_F_IGNORE ? "UPDATE OR IGNORE " : "UPDATE ");
+	EMIT(m, "$n SET ", table->name);
+	update_put_touched(m, row);
+	emit_put(m, " FROM ");
+	emit_turn(m, start, middle);
+	emit_end_statement(m);
+	view_check(m, checked);
 }
 
 /* In a join, the new values come from the rows as they were, also those of columns set before.
@@ -293,24 +325,7 @@ static void update_one(struct emit *m, const struct ast *x, const struct target 
 	/* The first row that is joined counts. */
 	emit_put(m, joins ? " GROUP BY 1) AS ` new`" : ") AS ` new`");
 	m->scope = NULL;
-	if (!base.checked && is_queued(m, x, &row)) {
-		each_row_update(m, x, &row, "` new`.` row`", emit_take(m, start));
-		return;
-	}
-	EMIT(m, " WHERE $n._rowid_=` new`.` row`", table->name);
-	uint32_t key = define_rowid(table);
-	if (base.checked && key != UINT32_MAX && row.values[key].p) /* the row gets another rowid */
-		emit_term(m, TERM(m, " AND my_keep(%,%)", VIEW_LIST, row.values[key]));
-	else if (base.checked)
-		emit_printf(m, " AND my_keep(%d,` new`.` row`)", VIEW_LIST);
-	middle = m->out->len;
-	emit_put(m, x->flags & AST_F_IGNORE ? "UPDATE OR IGNORE " : "UPDATE ");
-	EMIT(m, "$n SET ", table->name);
-	update_put_touched(m, &row);
-	emit_put(m, " FROM ");
-	emit_turn(m, start, middle);
-	emit_end_statement(m);
-	view_check(m, base.checked);
+	put_update(m, x, &row, base.checked, start);
 }
 
 /* --- UPDATE of tables that depend on each other: all new values are made first --- */
@@ -354,10 +369,8 @@ static unsigned update_kept(struct emit *m, const struct ast *x, struct scope *s
 
 	if (!changed_init(m, &changed, table, table->name))
 		return n;
-	emit_put(m, x->flags & AST_F_IGNORE ? "UPDATE OR IGNORE " : "UPDATE ");
-	emit_name(m, table->name);
-	size_t middle = m->out->len;
-	emit_printf(m, " FROM (SELECT json_extract(value,'$[%u]') AS ` row`", row);
+	size_t start = m->out->len;
+	emit_printf(m, "(SELECT json_extract(value,'$[%u]') AS ` row`", row);
 	for (const struct ast *a = set->first; a && emit_ok(m); a = a->next) {
 		uint32_t i = column_of(m, a, scope, t);
 		if (i == UINT32_MAX)
@@ -369,14 +382,10 @@ static unsigned update_kept(struct emit *m, const struct ast *x, struct scope *s
 		emit_printf(m, "` new`.` %u`", n++);
 		changed_take(m, &changed, i, at);
 	}
-	emit_put(m,
-		 " FROM json_each(" KEPT ")) WHERE ` row` NOT NULL GROUP BY 1) AS ` new` WHERE ");
-	EMIT(m, "$n._rowid_=` new`.` row`", table->name);
-	size_t end = m->out->len;
-	emit_put(m, " SET ");
-	update_put_touched(m, &changed);
-	emit_turn(m, middle, end);
-	emit_end_statement(m);
+	emit_put(m, " FROM json_each(" KEPT ")) WHERE ` row` NOT NULL GROUP BY 1) AS ` new`");
+	m->scope = NULL;
+	put_update(m, x, &changed, t->base.checked, start);
+	m->scope = scope;
 	return n;
 }
 
@@ -409,10 +418,6 @@ static void update_together(struct emit *m, const struct ast *x, struct targets 
 	put_from(m, x, link_rows(targets), &scope);
 	size_t middle = m->out->len;
 	for (unsigned i = 0; i < targets->n && emit_ok(m); i++) {
-		if (targets->all[i].base.checked)
-			emit_fail(m, 1235, "42000",
-				  "This version of drover doesn't yet support 'UPDATE of a view "
-				  "WITH CHECK OPTION and a table that depends on it'");
 		check_key(m, set, &scope, targets, &targets->all[i]);
 		n = put_new(m, set, &scope, &targets->all[i], n);
 	}
@@ -460,10 +465,9 @@ static bool hides_columns(const struct catalog *c, const struct ast *x)
 /* Can the first of two tables not be changed before the second one's rows are found? */
 static bool is_entangled(struct emit *m, const struct ast *x, const struct targets *t)
 {
-	const struct view_base *a = &t->all[0].base, *b = &t->all[1].base;
-
-	return is_limited(x) || ast_find(x, AST_WITH) || a->table == b->table || a->joins ||
-	       b->joins || (!a->checked && !b->checked && hides_columns(each_row_catalog(m), x));
+	return is_limited(x) || ast_find(x, AST_WITH) ||
+	       t->all[0].base.table == t->all[1].base.table ||
+	       hides_columns(each_row_catalog(m), x);
 }
 
 void joined_update(struct emit *m, const struct ast *x)
@@ -479,14 +483,14 @@ void joined_update(struct emit *m, const struct ast *x)
 		add_target(m, &t, table_of(m, a->first, &scope), a->first);
 	if (!emit_ok(m))
 		return;
+	for (unsigned i = 0; i < t.n; i++)
+		view_forget(m, t.all[i].base.checked);
 	bool turned = t.n == 2 && depends(m, x, &scope, t.all[1].table, t.all[0].table);
 	if (t.n > 2 || (t.n == 2 && is_entangled(m, x, &t)) ||
 	    (turned && depends(m, x, &scope, t.all[0].table, t.all[1].table))) {
 		update_together(m, x, &t);
 		return;
 	}
-	for (unsigned i = 0; i < t.n && emit_ok(m); i++)
-		view_forget(m, t.all[i].base.checked);
 	for (unsigned i = 0; i < t.n && emit_ok(m); i++)
 		update_one(m, x, &t.all[turned ? t.n - 1 - i : i]);
 	m->scope = NULL;
