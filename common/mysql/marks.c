@@ -223,7 +223,6 @@ bool marks_take_format(struct slice *note, uint32_t *ret_added_from)
 	return format_2;
 }
 
-/* The query itself begins with a token, so this comment cannot be the user's. */
 bool marks_is_tailored(struct slice sql)
 {
 	struct slice note = marks_table_note(sql);
@@ -233,6 +232,7 @@ bool marks_is_tailored(struct slice sql)
 	       slice_begins(note, added_from ? "\n" MARK_TAILORED : MARK_TAILORED);
 }
 
+/* The query itself begins with a token, so this comment cannot be the user's. */
 bool marks_take_view_settings(struct slice *query, unsigned *ret_modes, uint16_t *ret_collation)
 {
 	char head[48];

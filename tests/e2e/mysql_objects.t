@@ -38,6 +38,7 @@ m 'GRANT ALTER ROUTINE ON recorded.* TO ann' >/dev/null
 holds 'which is ALTER ROUTINE' until_true 60 gives '' "ALTER PROCEDURE p COMMENT 'new'" "${ann[@]}"
 like "$(m 'ALTER PROCEDURE p SQL SECURITY DEFINER' "${ann[@]}")" 'ERROR 1227' "it does not give her the definer's privileges"
 like "$(m 'SHOW CREATE PROCEDURE p' recorded)" 'DEFINER=.root.*INVOKER.*new' 'the definer stays'
+like "$(m 'ALTER PROCEDURE p NO /*!99999 SQL DO 1 */ SQL; SHOW CREATE PROCEDURE p' recorded)" ' NO SQL' 'and no comment gets into its text'
 
 load() { m "SET foreign_key_checks = 0, sql_mode = 'NO_AUTO_VALUE_ON_ZERO'; $1" recorded --show-warnings; }
 is "$(load "CREATE TABLE kept (t TEXT DEFAULT ''); INSERT INTO kept VALUES (); SELECT LENGTH(t) FROM kept")" 0 \
@@ -58,7 +59,7 @@ port=$((base + 3))
 wait_for 60 log_has 1 'feature level [4-9]'
 is "$(m 'CREATE DATABASE recorded; CREATE TABLE recorded.kept SELECT 1 AS a')" '' 'a cluster without it has a table'
 rejects_other_case 'without it'
-is "$(m 'DROP TABLE IF EXISTS Kept; SHOW TABLES' recorded)" '' 'other sessions may use any spelling'
+is "$(m 'SET foreign_key_checks = 0; DROP TABLE IF EXISTS Kept; SHOW TABLES' recorded)" '' 'other sessions may use any spelling'
 like "$(load 'CREATE TABLE early (a INT, FOREIGN KEY (a) REFERENCES late (a)); CREATE TABLE late (a INT, KEY (a))')" \
 	'^Warning.*early_ibfk_1.*needs a unique key' 'a later parent without a unique key gives a warning'
 finish

@@ -115,6 +115,19 @@ static bool is_data_access(const struct ast *option)
 	       option->word == W_MODIFIES;
 }
 
+/* The user's text is not copied: an executable comment in it could give the routine another body.
+ */
+static void put_words(struct emit *m, const struct ast *option)
+{
+	enum word word = option->word;
+
+	emit_printf(m, "\n    %s%s", option->flags & AST_F_NOT ? "NOT " : "", word_text(word));
+	if (word == W_SQL)
+		emit_printf(m, " SECURITY %s", word_text(option->first->word));
+	else if (word != W_DETERMINISTIC)
+		emit_put(m, word == W_READS || word == W_MODIFIES ? " SQL DATA" : " SQL");
+}
+
 /* Writes a characteristic for the routine's sql_mode, unless one from `later` on replaces it. */
 static void put_characteristic(struct emit *m, const struct definition *d, struct slice sql,
 			       const struct ast *option, const struct ast *later)
@@ -125,7 +138,11 @@ static void put_characteristic(struct emit *m, const struct definition *d, struc
 		    (is_data_access(later) && is_data_access(option)))
 			return;
 	}
-	if (option->word != W_COMMENT || option->first->kind != AST_TEXT) {
+	if (option->word != W_COMMENT) {
+		put_words(m, option);
+		return;
+	}
+	if (option->first->kind != AST_TEXT) { /* only in the routine's own text */
 		EMIT(m, "\n    $s", slice_of(sql.p + option->at, option->n));
 		return;
 	}

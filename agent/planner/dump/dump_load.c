@@ -2,8 +2,11 @@
 
 bool dump_load_is_likely(const struct emit *m)
 {
-	return !m->c->session->variables->foreign_key_checks ||
-	       emit_has_mode(m, MODE_NO_AUTO_VALUE_ON_ZERO);
+	const struct variables *v = m->c->session->variables;
+	bool unchecked = !v->foreign_key_checks,
+	     zeros = emit_has_mode(m, MODE_NO_AUTO_VALUE_ON_ZERO);
+
+	return v->defaults.compat ? unchecked || zeros : unchecked && zeros;
 }
 
 static void check_name(struct emit *m, bool database, struct slice name, struct slice existing)

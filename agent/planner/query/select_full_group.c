@@ -12,7 +12,9 @@ bool full_group_is_same(const struct ast *a, const struct ast *b)
 	if (a->kind != b->kind || a->word != b->word || a->flags != b->flags ||
 	    abs(a->height - b->height) > QUALIFIERS_MAX)
 		return false;
-	if (a->kind == AST_PARAM ? a->number != b->number : !slice_eq_nocase(a->text, b->text))
+	if (a->kind == AST_PARAM  ? a->number != b->number
+	    : a->kind == AST_TEXT ? !slice_eq(a->text, b->text)
+				  : !slice_eq_nocase(a->text, b->text))
 		return false;
 	bool is_name = a->kind == AST_COLUMN || a->kind == AST_QUALIFIER; /* t.a is a */
 	for (a = a->first, b = b->first; a && b; a = a->next, b = b->next)
