@@ -27,8 +27,10 @@ is "$(m copy <"$WORK/dump.sql")" '' 'mysql loads the output of mysqldump'
 is "$(dump --single-transaction copy | diff - "$WORK/dump.sql")" '' 'the copy has the same dump'
 is "$(MYSQL_PWD=ann-pass-1 dump -u ann shop | diff - "$WORK/dump.sql")" '' 'a confined user gets it too'
 is "$(dump --databases shop copy | grep -c '^CREATE TABLE')" 4 'mysqldump dumps several databases'
-run_is 2 'it fails for all, instead of dumping none' dump --all-databases
-like "$out" 'name the databases' 'and says what to do'
+run_is 0 'mysqldump dumps all databases' dump --all-databases
+is "$(m <<<"DROP DATABASE copy; $out")" '' 'that dump loads'
+is "$(dump copy | diff - "$WORK/dump.sql")" '' 'and restores a database'
+is "$(m -e "SELECT User FROM mysql.db")" ann 'without hiding the grant tables'
 
 like "$(mycli -h 127.0.0.1 -P $port -u root shop -e 'status; \dt+ item; SELECT count(*) FROM item' 2>&1 | tr '\n' ' ')" \
 	'Uptime.*price.*900' 'mycli runs commands'

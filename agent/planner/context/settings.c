@@ -103,6 +103,7 @@ static const struct setting settings[] = {
 	{"innodb_read_io_threads", "0", SETTING_FIXED, NULL},
 	{"innodb_read_only", "OFF", SETTING_FIXED, NULL},
 	{"innodb_snapshot_isolation", "ON", SETTING_SWITCH, NULL},
+	{"innodb_stats_auto_recalc", "ON", SETTING_SWITCH, NULL},
 	{"innodb_stats_on_metadata", "OFF", SETTING_SWITCH, NULL},
 	{"innodb_stats_persistent", "OFF", SETTING_SWITCH, NULL},
 	{"innodb_strict_mode", "ON", SETTING_SWITCH, NULL},

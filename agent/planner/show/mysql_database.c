@@ -10,17 +10,15 @@ bool mysql_database_is(const struct emit *m, struct slice name)
 	return my_name_eq(name, slice_str("mysql")) && !database_is_known(m, name);
 }
 
-void mysql_database_check_listing(struct emit *m)
+bool mysql_database_is_dumped(const struct emit *m)
 {
 	const struct variables *v = m->c->session->variables;
-	struct slice timeout;
+	struct value timeout;
 
-	if (variables_is_set(v, "information_schema_stats_expiry") &&
-	    variables_shown(v, slice_str("net_read_timeout"), &timeout) &&
-	    slice_is(timeout, "86400") && mysql_database_is(m, slice_str("mysql")))
-		emit_fail(m, 1235, "42000",
-			  "mysqldump --all-databases would write an empty dump; name the databases "
-			  "with --databases, or use mariadb-dump");
+	/* It begins its session with these settings. */
+	return variables_is_set(v, "information_schema_stats_expiry") &&
+	       variables_get(v, slice_str("net_read_timeout"), &timeout) && timeout.i == 86400 &&
+	       mysql_database_is(m, slice_str("mysql"));
 }
 
 static void resolve_table(struct emit *m, struct ast *table, bool writes)

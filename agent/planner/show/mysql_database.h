@@ -11,12 +11,11 @@
 #define MYSQL_PREFIX "mysql." /* of its tables' names in struct schema_source */
 
 bool mysql_database_is(const struct emit *m, struct slice name);
+/* Is the client MySQL's mysqldump? Its --all-databases silently dumps nothing unless mysql is
+ * listed, so it sees the database, without tables. */
+bool mysql_database_is_dumped(const struct emit *m);
 /* In a query or SET, replaces mysql.user with information_schema.`mysql.user`, and so on. Rejects
  * a write that names such a table. */
 void mysql_database_resolve(struct emit *m, struct ast *statement);
-
-/* For SHOW DATABASES. MySQL's mysqldump --all-databases writes nothing, and reports success, unless
- * `mysql` is listed. This rejects it; it is recognized by the variables that it sets. */
-void mysql_database_check_listing(struct emit *m);
 
 #endif

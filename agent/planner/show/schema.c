@@ -201,7 +201,8 @@ void schema_write(struct schema_rows *r)
 	if ((r->wish->one_database || schema_is_compat(m)) && asks_for_own(r, "mysql") &&
 	    mysql_database_is(m, slice_str("mysql"))) {
 		own = true;
-		schema_own_tables(r, "mysql");
+		if (!mysql_database_is_dumped(m))
+			schema_own_tables(r, "mysql");
 	}
 	if (!r->source->of_table && !r->source->of_routine)
 		put_all(r);

@@ -1,5 +1,6 @@
 /* The rows about the server, its databases and the session. */
 #include "agent/planner/ddl/database.h"
+#include "agent/planner/show/mysql_database.h"
 #include "agent/planner/show/schema.h"
 #include "common/mysql/zone.h"
 
@@ -29,6 +30,8 @@ void schema_schemata(struct schema_rows *r)
 	if (schema_is_compat(r->m))
 		put_schema(r, "information_schema",
 			   collation_of_charset(slice_str("utf8mb3"), false));
+	if (mysql_database_is_dumped(r->m))
+		put_schema(r, "mysql", NULL);
 	for (size_t i = 0; (name = s->databases(s->ctx, i)); i++) {
 		const struct my_collation *collation = NULL;
 		if (!schema_admits(r, name))

@@ -318,8 +318,6 @@ void plan_show(struct emit *m, const struct ast *x)
 			wish.table = ast_find(x, AST_LIKE);
 		if (x->word == W_PROCEDURE || x->word == W_FUNCTION)
 			wish.routine = (enum word)x->word;
-		if (x->word == W_DATABASES)
-			mysql_database_check_listing(m);
 		if (emit_ok(m))
 			put_listing(m, x, l, &wish);
 	}

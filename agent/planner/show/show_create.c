@@ -3,6 +3,7 @@
 #include "agent/planner/ddl/definer.h"
 #include "agent/planner/ddl/view_text.h"
 #include "agent/planner/dump/dump_definition.h"
+#include "agent/planner/show/mysql_database.h"
 #include "agent/planner/show/schema.h"
 #include "agent/planner/show/show.h"
 
@@ -209,6 +210,12 @@ static void show_schema(struct emit *m, struct slice name, bool if_not_exists)
 	struct buf text;
 	size_t i = 0;
 
+	/* Loading a CREATE DATABASE would hide the built-in one. */
+	if (mysql_database_is(m, name) && mysql_database_is_dumped(m)) {
+		emit_put(m, "SELECT 'mysql' AS `Database`,'DO 0' AS `Create Database`");
+		emit_end_statement(m);
+		return;
+	}
 	while ((known = s->databases(s->ctx, i)) && !slice_eq_nocase(slice_str(known), name))
 		i++;
 	bool own = !known && my_name_eq(name, slice_str("information_schema"));
