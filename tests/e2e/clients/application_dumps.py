@@ -5,13 +5,10 @@ import round_trip
 from cluster import check
 
 SYSTEM = {"information_schema", "mysql", "performance_schema", "sys"}
-EXCUSED = {"ocs": "TABLE snmp_types_conditions"}  # see excused.txt
 drover, mysql = int(sys.argv[3]) + 3, int(sys.argv[5])
 databases = round_trip.query(round_trip.Client(mysql), "SHOW DATABASES")
 for name in sorted({row[0] for row in databases} - SYSTEM):
     contents = [round_trip.contents(port, name, False) for port in (mysql, drover)]
-    for objects in contents:
-        objects.pop(EXCUSED.get(name), None)
     check(f"{name} has the same rows on both servers", round_trip.differences(*contents), [])
     dump, load = round_trip.TOOLS["mysqldump"]
     original = round_trip.call(dump, mysql, "--add-drop-database", *round_trip.EVERYTHING, name)
