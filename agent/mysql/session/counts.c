@@ -101,8 +101,8 @@ static bool is_numbered(const struct run *run)
 uint64_t counts_id(struct mysql_session *s, uint64_t changes, int64_t last_rowid, struct rd told)
 {
 	const struct run *run = &s->run;
-	uint64_t unused,
-		*last_id = run->d.hides_id && run->d.ids != IDS_TOLD ? &unused : &s->last_id;
+	uint64_t unused = 0,
+		 *last_id = run->d.hides_id && run->d.ids != IDS_TOLD ? &unused : &s->last_id;
 
 	/* An id may follow the warnings and tallies. */
 	for (int i = run->d.info == INFO_TALLIED ? 4 : 1; i > 0 && rd_left(&told); i--)
