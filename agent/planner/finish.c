@@ -17,12 +17,14 @@ void finish_params(struct plan *d)
 {
 	for (unsigned i = 0; i < d->statements_n; i++) {
 		struct slice sql = plan_statement(d, i);
+		/* A script's statements are compiled separately. */
+		bool script = i < d->descriptors_n && d->descriptors[i].kind == SQL_KIND_EACH_ROW;
 		int64_t highest = 0;
 		struct token t;
 		for (size_t at = 0; (t = token_next(sql, &at)).kind != TOKEN_END;) {
 			int64_t number =
 				t.kind == TOKEN_PARAM ? number_read_int(slice_from(t.text, 1)) : 0;
-			if (number == highest + 1 && number > NUMBERED_PARAMS_MAX)
+			if (number == highest + 1 && number > NUMBERED_PARAMS_MAX && !script)
 				memset(d->sql.data + (t.text.p - d->sql.data) + 1, ' ',
 				       t.text.n - 1);
 			highest = number > highest ? number : highest;

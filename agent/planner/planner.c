@@ -544,8 +544,8 @@ static int plan_text(struct plan *d, struct slice sql, size_t *at, const struct 
 	return rc;
 }
 
-int plan_next(struct plan *d, struct slice sql, size_t *at, const struct plan_context *c,
-	      struct err *e)
+static int plan_in_shard(struct plan *d, struct slice sql, size_t *at, const struct plan_context *c,
+			 struct err *e)
 {
 	struct shard_choice choice = {0};
 	struct plan_context own = *c;
@@ -565,5 +565,31 @@ int plan_next(struct plan *d, struct slice sql, size_t *at, const struct plan_co
 		user_shards_leave(&choice);
 	else if (d->schema) /* translate/fallback.h may try it in the parent */
 		d->schema = choice.parent->index;
+	return rc;
+}
+
+int plan_next(struct plan *d, struct slice sql, size_t *at, const struct plan_context *c,
+	      struct err *e)
+{
+	size_t from = *at;
+	int rc = plan_in_shard(d, sql, at, c, e);
+
+	if (rc != ERR_REFUSED || e->detail.number != 1235 || c->session->applications ||
+	    !c->session->format_2)
+		return rc;
+
+	/* Does it only have to wait for the upgrade? The last call restores *d and *e. */
+	struct plan_session session = *c->session;
+	struct plan_context upgraded = *c;
+	session.applications = true;
+	upgraded.session = &session;
+	upgraded.lifting = NULL;
+	bool waits = plan_in_shard(d, sql, &(size_t){from}, &upgraded, e) == PLAN_DONE;
+	*at = from;
+	rc = plan_in_shard(d, sql, at, c, e);
+	if (waits && rc == ERR_REFUSED)
+		snprintf(e->text, sizeof e->text,
+			 "The statement needs feature level 4; upgrade all nodes (see 'drover "
+			 "status')");
 	return rc;
 }

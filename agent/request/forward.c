@@ -306,6 +306,7 @@ static void send_on(struct service *svc, struct job *take_job, bool maybe_done, 
 		q.schema = job->sql.schema; /* outdated.h */
 	q.denied = denied_of(job);
 	job_put_grants(job);
+	q.user = job->sql.user;
 	q.lacks = job->sql.lacks;
 	q.table_grants = job->sql.table_grants;
 	slice_copy(q.namespace, namespace, sizeof namespace);

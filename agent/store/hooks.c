@@ -1,5 +1,6 @@
 /* Connects the features to the layers below them, which do not know them by name. */
 #include "agent/store/fs/run_files.h"
+#include "agent/store/functions/local.h"
 #include "agent/store/merge/branch.h"
 #include "agent/store/merge/keys.h"
 #include "agent/store/merge/merge.h"
@@ -113,7 +114,9 @@ static int dispatch(struct run *run, const struct sql_statement *given, struct e
 	buf_init(&space, 2 * (size_t)SQL_REQUEST_BYTES_MAX);
 	legacy_statement_read(&q, run->r->sql->flags, run->ns ? NULL : &space);
 	q.descriptor.kind = kind_of(run, &q);
+	local_set_user(run->r->sql->user);
 	int code = run_kind(run, &q, e);
+	local_set_user((struct slice){0});
 	run->last = space.len ? NULL : run->last;
 	buf_done(&space);
 	return code;

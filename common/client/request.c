@@ -524,6 +524,7 @@ static int encode(struct caller *k, const struct client_request *r, struct slice
 		head.limit_ms = q->limit_ms;
 		head.wait_ms = q->wait_ms;
 		head.denied = q->denied;
+		head.user = q->user;
 		head.lacks = q->lacks;
 		head.table_grants = q->table_grants;
 		head.attached = q->attached;

@@ -15,7 +15,7 @@
 #define ANSWER_PART 3
 #define ANSWER_QUEUED 4
 #define ANSWER_DETAILED 5 /* an error */
-#define WIRE_FLAGS (SQL_RESTRICTED | SQL_ATTACHED | SQL_DETAIL | SQL_GRANTS)
+#define WIRE_FLAGS (SQL_RESTRICTED | SQL_ATTACHED | SQL_DETAIL | SQL_GRANTS | SQL_USER)
 
 void sql_request_begin(struct sql_writer *w, struct buf *b, const struct sql_request *head,
 		       uint32_t statements_n)
@@ -26,7 +26,7 @@ void sql_request_begin(struct sql_writer *w, struct buf *b, const struct sql_req
 	wire_u8(b, (uint8_t)head->level);
 	wire_varint(b, (head->flags & ~WIRE_FLAGS) | (head->denied ? SQL_RESTRICTED : 0) |
 			       (head->attached.n ? SQL_ATTACHED : 0) |
-			       (head->lacks ? SQL_GRANTS : 0) |
+			       (head->lacks ? SQL_GRANTS : 0) | (head->user.n ? SQL_USER : 0) |
 			       (head->reads_detail ? SQL_DETAIL : 0));
 	wire_varint(b, head->timeout_ms);
 	wire_varint(b, head->max_rows);
@@ -53,6 +53,8 @@ void sql_request_begin(struct sql_writer *w, struct buf *b, const struct sql_req
 		wire_u32(b, head->lacks);
 		wire_bytes(b, head->table_grants);
 	}
+	if (head->user.n)
+		wire_bytes(b, head->user);
 	wire_bytes(b, head->namespace);
 	wire_varint(b, statements_n);
 }
@@ -152,6 +154,8 @@ bool sql_request_decode(struct slice in, struct sql_request *ret_request)
 		q.lacks = rd_u32(&r);
 		q.table_grants = rd_bytes(&r);
 	}
+	if (flags & SQL_USER)
+		q.user = rd_bytes(&r);
 	q.namespace = rd_bytes(&r);
 	uint64_t n = rd_count(&r, 2);
 	if (!rd_ok(&r) || mode > SQL_WRITE || level > SQL_LINEARIZABLE || flags > UINT32_MAX ||

@@ -91,6 +91,7 @@ enum sql_flag {
 #define SQL_ATTACHED (1u << 21)
 /* The same for `lacks` and `table_grants`, from feature level 4 on. */
 #define SQL_GRANTS (1u << 23)
+#define SQL_USER (1u << 30) /* and for `user` */
 /* Only on the wire, for `reads_detail`. Agents up to 0.3.0 ignore it. */
 #define SQL_DETAIL (1u << 22)
 
@@ -139,6 +140,7 @@ struct sql_request {
 	 * `denied` would forbid. A client's own values are ignored. */
 	uint32_t lacks;
 	struct slice table_grants;
+	struct slice user;     /* the account that the client's node has authenticated */
 	struct slice attached; /* further namespaces that it reads: sql_source_put() for each */
 	bool reads_detail;     /* the sender can decode sql_answer.detail */
 	uint32_t statements_n;

@@ -123,6 +123,14 @@ static enum reason classify(const char *message, struct slice *ret_object)
 	return REASON_NONE;
 }
 
+const char *sqlite_message_shown(const char *message)
+{
+	return after(message, "JSON path error near '" SQLITE_MYSQL_VIEW) ||
+			       after(message, "bad JSON path: '" SQLITE_MYSQL_VIEW)
+		       ? "this view uses functions of MySQL: read it over MySQL's protocol"
+		       : message;
+}
+
 void sqlite_message_read(const char *message, struct err_detail *detail)
 {
 	struct slice object = {0};

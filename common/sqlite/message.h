@@ -18,6 +18,11 @@
  */
 #define COUNTER_CHECK "auto_increment."
 
+/* A view that only MySQL clients can read fails with this as a JSON path, in any SQLite. */
+#define SQLITE_MYSQL_VIEW "this view uses functions of MySQL: read it over MySQL''s protocol"
+
+/* Returns the message, or a clearer one for SQLITE_MYSQL_VIEW. */
+const char *sqlite_message_shown(const char *message);
 /* Sets the reason and the object, if it knows the message. */
 void sqlite_message_read(const char *message, struct err_detail *detail);
 enum reason sqlite_message_reason(const char *message);

@@ -2,6 +2,7 @@
 
 #include "common/clock.h"
 #include "common/durable.h"
+#include "common/version.h"
 #include "console/cli/cli.h"
 #include "console/control/quote.h"
 #include "console/control/ssh.h"
@@ -97,6 +98,10 @@ static int try_store(struct cli *cli, const struct cluster_view *view, json_t *c
 		*ret_index = json_field_int(json, "index");
 		json_decref(json);
 	}
+	const char *version = json_string_value(json_object_get(leader->status, "version"));
+	if (rc == ERR_INVALID && version && strcmp(version, DROVER_VERSION) != 0)
+		err_wrap(e, "finish the upgrade first, since the leader %s runs drover %s",
+			 leader->conf->name, version);
 	buf_done(&response);
 	buf_done(&body);
 	return rc;

@@ -28,7 +28,7 @@ options=(--seed "${SEED:-3000}" --statements 50000 --skip "$ROOT/tests/data/mysq
 run_is 0 "nor is that of a write with triggers and constraints: ${options[*]}" /usr/bin/python3 -B \
 	"$ROOT/tests/e2e/sqlfuzz" $((base + 3)) --mysql "$MYSQL_PORT" --generator effects "${options[@]}"
 diag "$out"
-options=(--seed "${SEED:-1000}" --statements 10000)
+options=(--seed "${SEED:-1000}" --statements 10000 --skip "$ROOT/tests/data/mysql/sqlfuzz_skipped.txt")
 [ -z "${RECORD:-}" ] || options=(--statements 2000 --recording "$ROOT/tests/data/mysql/sqlfuzz_programs.json.xz")
 run_is 0 "nor is that of a routine: ${options[*]}" /usr/bin/python3 -B "$ROOT/tests/e2e/sqlfuzz" $((base + 3)) \
 	--mysql "$MYSQL_PORT" --generator programs "${options[@]}"

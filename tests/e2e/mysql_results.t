@@ -37,6 +37,9 @@ cases=$ROOT/tests/e2e/clients/words.txt
 is "$(/usr/bin/python3 "$ROOT/tests/e2e/clients/recorded.py" $((base + 3)) "$cases" words 2>&1 | diff "$cases" -)" '' \
 	"full-text search finds the rows that MySQL does, in each collation and through views"
 like "$(m words -e "SELECT MATCH (b, b) AGAINST ('wool') FROM f")" 'ERROR 1191' 'MATCH cannot name a column twice'
+like "$(m scopes --show-warnings -e 'CREATE TABLE seat (n INT); CREATE FUNCTION seats() RETURNS INT RETURN (SELECT COUNT(*) FROM seat);
+	INSERT INTO seat SELECT DISTINCT seats() FROM pen')" 'Warning.*earlier rows' \
+	"without mysql_compat, a function that may miss its statement's rows gives a warning"
 python_checks user_text.py
 python_checks compression.py
 like "$(m recorded -e "SELECT id FROM post WHERE MATCH (body) AGAINST ('pie' WITH QUERY EXPANSION)")" \

@@ -85,6 +85,10 @@ is "$(my 3 "ALTER TABLE places ADD q POINT SRID 0, ADD j JSON; UPDATE places SET
 	'a new geometry column takes any bytes until the upgrade ends'
 like "$(my 3 'CREATE INDEX k ON places ((CAST(j AS SIGNED ARRAY)))')" 'needs feature level 4' \
 	'and a multi-valued index has to wait'
+like "$(my 3 'SELECT ST_AsText(POINT(1, 2))')" 'needs feature level 4' 'as do spatial functions'
+like "$(my 3 'CREATE TRIGGER g AFTER INSERT ON places FOR EACH ROW CALL p()')" 'needs feature level 4' 'and CALL in a trigger'
+like "$(my 3 'SELECT ST_Buffer(1, 2)')" 'yet support' 'but not what the upgrade will not bring'
+like "$(d config set mysql_compat=8.4 2>&1)" 'finish the upgrade first' 'a setting that the leader does not know has to wait'
 lead 3
 like "$(my 3 'GRANT SELECT ON main.places TO amy')" 'drover upgrade n1' 'so does a privilege on a table'
 run_is 1 'mysql_compat cannot be set yet' d config set transactions.mysql_compat=8.4

@@ -10,6 +10,7 @@
 #include "agent/planner/dml/view_change.h"
 #include "agent/planner/expr/typed.h"
 #include "agent/planner/query/select.h"
+#include "common/sqlite/message.h"
 
 #define VIEWS_ALL_MAX 1000 /* in a statement: views that name others twice double at each level */
 
@@ -136,8 +137,7 @@ static struct my_table put_columns(struct emit *m, const struct catalog *c, cons
 /* A query of so many columns that fails, and says why. */
 static void put_apology(struct emit *m, uint32_t columns_n)
 {
-	emit_put(m, "SELECT json_extract('{}','this view uses functions of MySQL: read it over "
-		    "MySQL''s protocol')");
+	emit_put(m, "SELECT json_extract('{}','" SQLITE_MYSQL_VIEW "')");
 	for (uint32_t i = 1; i < columns_n; i++)
 		emit_put(m, ",NULL");
 }
@@ -245,18 +245,6 @@ static void refuse_view(struct emit *m, const struct catalog *c, const struct my
 		  c->database, (int)view->name.n, (const char *)view->name.p);
 }
 
-/* The session would look for such a function in its own database. */
-static bool calls_stored_function(const struct catalog *c, const struct ast *x)
-{
-	if (x->kind == AST_CALL && !ast_find(x, AST_QUALIFIER) &&
-	    catalog_routine(c, W_FUNCTION, x->text))
-		return true;
-	for (x = x->first; x; x = x->next)
-		if (calls_stored_function(c, x))
-			return true;
-	return false;
-}
-
 const struct term *view_resolve(struct emit *m, const struct catalog *c,
 				const struct my_table *view, struct plan_columns *ret_columns)
 {
@@ -275,11 +263,6 @@ const struct term *view_resolve(struct emit *m, const struct catalog *c,
 				"the statement's views reference too many other views");
 		return NULL;
 	}
-	if (!is_current(m, c) && calls_stored_function(c, query))
-		emit_fail(m, 1235, "42000",
-			  "This version of drover doesn't yet support 'stored functions in a view "
-			  "of another database'; run USE %s first",
-			  c->database);
 	struct view_text settings = view_text_of(view);
 	unsigned modes = m->modes;
 	uint16_t collation = m->collation;

@@ -217,6 +217,63 @@ static const struct term *no_change(struct emit *m, const struct my_table *t)
 	return TERM(m, "%=%", term_name(m, t->columns[i].name), term_name(m, t->columns[i].name));
 }
 
+const struct term *each_row_no_write(struct emit *m, const struct my_table *t, enum ast_kind kind)
+{
+	const struct term *name = term_name(m, t->name);
+
+	if (kind == AST_INSERT)
+		return TERM(m, "INSERT INTO %(%) SELECT NULL WHERE ", name,
+			    term_name(m, t->columns[0].name));
+	return kind == AST_UPDATE ? TERM(m, "UPDATE % SET % WHERE _rowid_=", name, no_change(m, t))
+				  : TERM(m, "DELETE FROM % WHERE _rowid_=", name);
+}
+
+static const struct term *with_rows(struct emit *m, const struct term *rows, uint32_t width)
+{
+	return TERM(m, "WITH ` rows`(%) AS MATERIALIZED (%) ", term_series(m, "column%", 1, width),
+		    rows);
+}
+
+const struct term *each_row_compute(struct emit *m, const struct term *row, uint32_t width)
+{
+	struct term *steps = term_list(m, "");
+
+	for (uint32_t i = 1; i <= width; i++)
+		term_add(m, steps, TERM(m, " WHEN my_local(' live',%,column%) THEN 0", i, i));
+	return TERM(m, "(%SELECT iif(count(CASE% ELSE 1 END),NULL,my_skip()) FROM ` rows`)",
+		    with_rows(m, row, width), steps);
+}
+
+void each_row_live(struct emit *m, const struct ast *x, struct changed *row, struct slice from,
+		   const struct term *test)
+{
+	const struct my_table *t = row->table;
+	const struct term *write = each_row_no_write(m, t, x->kind);
+	struct term *values = term_list(m, "");
+	struct queue q = {.width = 0};
+	struct slice rowid = add(m, &q, term_word(m, "_rowid_"));
+	uint32_t width = 1;
+
+	emit_term(m, write);
+	fill(m, &q, NULL, from);
+	for (uint32_t i = 0; i < t->columns_n; i++) {
+		if (!row->values[i].p)
+			continue;
+		term_add(m, values, TERM(m, ",%", row->values[i]));
+		width++;
+		row->values[i] = term_print(m, TERM(m, "(" EACH_ROW_COMPUTED ")", width));
+	}
+	const struct term *current =
+		TERM(m, "SELECT 1% FROM % AS % WHERE _rowid_=(SELECT %) AND (%)", values,
+		     term_name(m, t->name), term_name(m, row->scope.name), rowid, test);
+	emit_term(m, TERM(m, "%%; ", write, each_row_compute(m, current, width)));
+	if (x->kind == AST_UPDATE)
+		put_update(m, x, row, rowid);
+	else
+		put_delete(m, x, t, "my_queued(0)");
+	end_script(m);
+}
+
 void each_row_update(struct emit *m, const struct ast *x, const struct changed *row,
 		     const char *rowid, struct slice from)
 {
@@ -231,8 +288,7 @@ void each_row_update(struct emit *m, const struct ast *x, const struct changed *
 		if (row->values[i].p)
 			queued.values[i] = term_print(
 				m, TERM(m, "(%)", add(m, &q, term_sql(m, row->values[i]))));
-	emit_term(m,
-		  TERM(m, "UPDATE % SET % WHERE _rowid_=", term_name(m, t->name), no_change(m, t)));
+	emit_term(m, each_row_no_write(m, t, AST_UPDATE));
 	fill(m, &q, NULL, from);
 	put_update(m, x, &queued, current);
 	end_script(m);
@@ -244,7 +300,7 @@ void each_row_delete(struct emit *m, const struct ast *x, const struct my_table 
 	struct queue q = {.width = 0};
 
 	add(m, &q, term_word(m, "_rowid_"));
-	emit_term(m, TERM(m, "DELETE FROM % WHERE _rowid_=", term_name(m, t->name)));
+	emit_term(m, each_row_no_write(m, t, AST_DELETE));
 	fill(m, &q, NULL, from);
 	put_delete(m, x, t, "my_queued(0)");
 	end_script(m);
@@ -309,22 +365,21 @@ static void put_replace(struct emit *m, const struct insert *in, struct slice in
 	emit_slice(m, insert);
 }
 
-void each_row_insert(struct emit *m, const struct insert *in, struct slice rows)
+void each_row_queue_rows(struct emit *m, const struct my_table *t, const struct term *rows,
+			 uint32_t width)
 {
-	const struct my_table *t = in->table;
 	struct queue q = {.width = 0};
-	size_t at = m->out->len;
 
-	insert_name_rows(m, in);
-	emit_insert(m, m->out->len - 1, "MATERIALIZED ");
-	const struct term *with = TERM(m, "%%) ", term_take(m, at), rows);
-	while (q.width < insert_width(in) + in->named_n)
+	while (q.width < width)
 		add(m, &q, TERM(m, "column%", q.width + 1));
-	emit_term(m, TERM(m, "INSERT INTO %(%) SELECT NULL WHERE ", term_name(m, t->name),
-			  term_name(m, t->columns[0].name)));
-	fill(m, &q, with, slice_str("` rows`"));
+	emit_term(m, each_row_no_write(m, t, AST_INSERT));
+	fill(m, &q, with_rows(m, rows, width), slice_str("` rows`"));
+}
 
+void each_row_insert(struct emit *m, const struct insert *in)
+{
 	struct slice insert = rules_script_insert(m, in);
+
 	if (ast_find(in->x, AST_UPSERT))
 		put_upsert(m, in, insert);
 	else if (in->x->word == W_REPLACE)

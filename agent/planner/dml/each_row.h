@@ -26,12 +26,27 @@ bool each_row_inserts(struct emit *m, const struct catalog *c, const struct inse
 bool each_row_updates(struct emit *m, const struct ast *x, const struct changed *row);
 bool each_row_deletes(struct emit *m, const struct ast *x, const struct my_table *t);
 
-/* `rows`: VALUES (…), or the query. */
-void each_row_insert(struct emit *m, const struct insert *in, struct slice rows);
+/* The two statements of an INSERT. `rows`: VALUES (…), or the query. */
+void each_row_queue_rows(struct emit *m, const struct my_table *t, const struct term *rows,
+			 uint32_t width);
+void each_row_insert(struct emit *m, const struct insert *in);
 /* `from`: a table in which `rowid` and the row's values can be evaluated. */
 void each_row_update(struct emit *m, const struct ast *x, const struct changed *row,
 		     const char *rowid, struct slice from);
 void each_row_delete(struct emit *m, const struct ast *x, const struct my_table *t,
 		     struct slice from);
+
+/* --- for live.h --- */
+
+/* With an expression that is NULL after it, a write that only takes that expression's locks. */
+const struct term *each_row_no_write(struct emit *m, const struct my_table *t, enum ast_kind kind);
+/* Such an expression. It keeps the values of a query's row as EACH_ROW_COMPUTED, from 1 on. If
+ * there is no row, the script skips the queued one. */
+const struct term *each_row_compute(struct emit *m, const struct term *row, uint32_t width);
+#define EACH_ROW_COMPUTED "my_local(' live',%)"
+/* An UPDATE or DELETE that evaluates `test` and the row's values just before it changes each row.
+ */
+void each_row_live(struct emit *m, const struct ast *x, struct changed *row, struct slice from,
+		   const struct term *test);
 
 #endif

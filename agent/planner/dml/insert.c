@@ -5,6 +5,7 @@
 #include "agent/planner/ddl/trigger.h"
 #include "agent/planner/dml/each_row.h"
 #include "agent/planner/dml/enforce.h"
+#include "agent/planner/dml/live.h"
 #include "agent/planner/dml/returning.h"
 #include "agent/planner/dml/stored.h"
 #include "agent/planner/expr/collate.h"
@@ -106,7 +107,7 @@ static void put_source(struct emit *m, struct insert *in)
 		emit_put(m, "VALUES");
 		insert_put_row(m, in, set, 1);
 	} else {
-		insert_put_query(m, in, ast_find_query(in->x));
+		insert_put_query(m, in, ast_find_query(in->x), NULL);
 	}
 }
 
@@ -238,8 +239,13 @@ static void put_script(struct emit *m, struct insert *in)
 {
 	size_t at = m->out->len;
 
-	put_source(m, in);
-	each_row_insert(m, in, emit_take(m, at));
+	if (in->live) {
+		live_insert(m, in);
+	} else {
+		put_source(m, in);
+		each_row_queue_rows(m, in->table, term_take(m, at), insert_width(in) + in->named_n);
+	}
+	each_row_insert(m, in);
 }
 
 void plan_insert(struct emit *m, const struct ast *x)
@@ -263,7 +269,8 @@ void plan_insert(struct emit *m, const struct ast *x)
 		!(x->flags & AST_F_IGNORE) && (set || (rows && rows->first && !rows->first->next));
 	m->d->counts = true;
 	insert_select_named(m, &in, ast_find_query(x));
-	in.each_row = c && each_row_may(m, t, x) && each_row_inserts(m, c, &in);
+	in.live = live_inserts(m, t, x);
+	in.each_row = in.live || (c && each_row_may(m, t, x) && each_row_inserts(m, c, &in));
 	in.rules = in.each_row || rules_apply(m, in.table, W_INSERT);
 	in.runs_triggers = in.rules && runs_triggers(m, &in);
 	in.wrapped = in.rules || m->stored;

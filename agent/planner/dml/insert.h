@@ -27,6 +27,7 @@ struct insert {
 	bool rules;		    /* rules/rules.h */
 	bool runs_triggers;	    /* it runs the BEFORE triggers itself */
 	bool each_row;		    /* each_row.h */
+	bool live;		    /* live.h */
 	bool wrapped;		    /* its rows go through another query */
 	bool deletes;		    /* insert_replace.c */
 	bool closes_up;		    /* skipped rows leave their ids to the next ones */
@@ -90,8 +91,9 @@ size_t insert_put_spelled(struct emit *m, struct insert *in, size_t start, const
 bool insert_put_packed(struct emit *m, struct insert *in, const struct ast *rows);
 
 /* --- insert_query.c --- */
-/* INSERT … SELECT: its columns become those of a table ` new`. */
-void insert_put_query(struct emit *m, struct insert *in, const struct ast *query);
+/* INSERT … SELECT: its columns become those of a table ` new`. `around` may be NULL. */
+void insert_put_query(struct emit *m, struct insert *in, const struct ast *query,
+		      const struct scope *around);
 
 /* --- insert_source.c --- */
 /* Adds the columns of its tables that ON DUPLICATE KEY UPDATE names to the query's items. */

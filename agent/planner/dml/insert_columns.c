@@ -245,7 +245,7 @@ uint32_t insert_width(const struct insert *in)
 
 void insert_name_rows(struct emit *m, const struct insert *in)
 {
-	uint32_t n = insert_width(in) + (in->each_row ? in->named_n : 0);
+	uint32_t n = insert_width(in);
 
 	emit_put(m, "WITH ` rows`(");
 	for (uint32_t i = 1; i <= n; i++)

@@ -85,7 +85,8 @@ static void put_values(struct emit *m, struct insert *in, const struct plan_colu
 	insert_put_late(m, in);
 }
 
-void insert_put_query(struct emit *m, struct insert *in, const struct ast *query)
+void insert_put_query(struct emit *m, struct insert *in, const struct ast *query,
+		      const struct scope *around)
 {
 	struct plan_columns c = {0};
 
@@ -93,8 +94,10 @@ void insert_put_query(struct emit *m, struct insert *in, const struct ast *query
 		insert_begin_row(m, in);
 	/* MySQL puts rows of the same table into a temporary one, which rounds quotients. */
 	bool merged = select_merges(query) && !queries_uses(query, in->table->name);
+	m->scope = around;
 	const struct term *rows =
 		queries_resolve_as(m, query, &(struct wish){.named = true, .merged = merged}, &c);
+	m->scope = NULL;
 	if (emit_ok(m) && c.n != in->listed_n + in->named_n)
 		emit_fail(m, 1136, "21S01", "Column count doesn't match value count at row 1");
 	if (!emit_ok(m) || !buf_ok(m->out))

@@ -157,7 +157,7 @@ static struct scope_column carried(struct emit *m, const struct insert *in,
 
 struct slice insert_queue_named(struct emit *m, struct insert *in, const struct plan_columns *all)
 {
-	uint32_t place = insert_width(in);
+	uint32_t place = in->live ? in->listed_n : insert_width(in);
 	struct term *more = term_list(m, "");
 
 	for (uint32_t i = in->listed_n; i < all->n; i++) {

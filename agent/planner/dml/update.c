@@ -3,6 +3,7 @@
 #include "agent/planner/access.h"
 #include "agent/planner/dml/each_row.h"
 #include "agent/planner/dml/enforce.h"
+#include "agent/planner/dml/live.h"
 #include "agent/planner/dml/returning.h"
 #include "agent/planner/dml/stored.h"
 #include "agent/planner/dml/view_change.h"
@@ -207,40 +208,84 @@ static bool sees_changes(struct emit *m, const struct ast *x, const struct chang
 	return false;
 }
 
+static void assign_row(struct emit *m, const struct ast *x, struct changed *row,
+		       const struct scope *scope, bool by_row)
+{
+	const struct my_table *t = row->table;
+
+	m->scope = scope;
+	m->d->info = INFO_FOUND;
+	row->nullable = by_row && rules_apply(m, t, W_UPDATE) && rules_fired(m, t, W_UPDATE).any;
+	changed_assign(m, row, ast_find(x, AST_SET), by_row);
+	if (!(x->flags & AST_F_IGNORE))
+		check_changed(m, row);
+	if (by_row && spelling_checks(t))
+		spelling_row(m, t, row->values, row->scope.name);
+	m->d->parents = keeps_parents(row);
+}
+
+/* Returns false if the statement is still to be written. */
+static bool write_live(struct emit *m, const struct ast *x, const struct catalog_table *t)
+{
+	const struct ast *set = ast_find(x, AST_SET), *with = ast_find(x, AST_WITH),
+			 *alias = ast_find(ast_find(x, AST_FROM)->first, AST_ALIAS);
+	bool tests = live_within(ast_find(x, AST_WHERE));
+	struct ast *test = NULL;
+	struct changed row;
+	struct scope scope = {.tables = &row.scope, .clause = "SET"};
+
+	/* SQLite's own UPDATE computes each row's values in turn. */
+	if ((m->stored && !tests) ||
+	    !changed_init(m, &row, &t->table, alias ? alias->text : t->table.name))
+		return false;
+	if (!each_row_may(m, t, x) || (tests && ast_find(x, AST_LIMIT)) ||
+	    (set && sees_changes(m, set, &row, false)) ||
+	    (with && sees_changes(m, with, &row, false))) {
+		live_refuse(m);
+		return false;
+	}
+	if (set)
+		assign_row(m, x, &row, &scope, true);
+	const struct ast *rest = live_split_where(m, x, &test);
+	if (rest) {
+		struct slice from = rows_of(m, rest, t, &scope, "");
+		each_row_live(m, x, &row, from, resolve_truth(m, test).term);
+	}
+	m->scope = NULL;
+	return true;
+}
+
 static void write_update(struct emit *m, const struct ast *x)
 {
 	const struct ast *from = ast_find(x, AST_FROM);
 	struct changed row;
 	struct scope scope = {.tables = &row.scope, .clause = "SET"};
+	bool live = live_mark(m, x);
 
 	if (is_joined(m, x)) {
+		if (live)
+			live_refuse(m);
 		joined_update(m, x);
 		return;
 	}
 	const struct catalog_table *t = begin(m, x);
-	if (!t)
+	if (!t || (live && write_live(m, x, t)))
 		return;
 	const struct ast *alias = ast_find(from->first, AST_ALIAS);
 	if (!changed_init(m, &row, &t->table, alias ? alias->text : t->table.name))
 		return;
-	m->scope = &scope;
-	m->d->info = INFO_FOUND;
+
 	bool may_queue = each_row_may(m, t, x);
 	bool counts = ast_find(x, AST_ORDER) && assigned_within(ast_find(x, AST_SET));
 	bool in_order = counts && !may_queue, rules = rules_apply(m, &t->table, W_UPDATE);
 	struct fired triggers = rules_fired(m, &t->table, W_UPDATE);
-	row.nullable = rules && triggers.any && !in_order;
-	changed_assign(m, &row, ast_find(x, AST_SET), !in_order);
-	if (!(x->flags & AST_F_IGNORE))
-		check_changed(m, &row);
+	assign_row(m, x, &row, &scope, !in_order);
 	if (in_order) {
 		update_in_order(m, x, t, &row, &scope);
 		m->scope = NULL;
 		return;
 	}
-	if (spelling_checks(&t->table))
-		spelling_row(m, &t->table, row.values, row.scope.name);
-	m->d->parents = keeps_parents(&row);
+
 	uint32_t shifted = m->plain ? UINT32_MAX : shift_column(&row, x);
 	bool keeps_time = shifted != UINT32_MAX && my_type_moment(t->table.columns[shifted].type);
 	/* Triggers would fire for both steps, and see a key that no row ever has. */
@@ -277,13 +322,16 @@ static void write_delete(struct emit *m, const struct ast *x)
 {
 	const struct ast *from = ast_find(x, AST_FROM);
 	struct scope scope = {.tables = NULL};
+	bool live = live_mark(m, x);
 
 	if (is_joined(m, x) || ast_find(x, AST_TARGETS)) {
+		if (live)
+			live_refuse(m);
 		joined_delete(m, x);
 		return;
 	}
 	const struct catalog_table *t = begin(m, x);
-	if (!t)
+	if (!t || (live && write_live(m, x, t)))
 		return;
 	if (each_row_may(m, t, x) && each_row_deletes(m, x, &t->table)) {
 		each_row_delete(m, x, &t->table, rows_of(m, x, t, &scope, ""));

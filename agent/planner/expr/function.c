@@ -2,6 +2,7 @@
 
 #include "agent/planner/authorize.h"
 #include "agent/planner/ddl/define.h"
+#include "agent/planner/dml/live.h"
 #include "agent/planner/expr/call/call.h"
 #include "agent/planner/routine/called.h"
 #include "agent/planner/routine/compile.h"
@@ -55,7 +56,8 @@ static bool as_expression(struct emit *m, const struct ast *x, const struct ast 
 /* What the session has got for this call; false: nothing yet. */
 static bool as_result(struct emit *m, const struct ast *x, struct typed *ret)
 {
-	const struct results *r = m->c->session->results;
+	/* Results are known by their offsets in the statement's own text. */
+	const struct results *r = m->views || m->locals ? NULL : m->c->session->results;
 
 	for (uint32_t i = 0; r && i < r->n; i++) {
 		struct ast *literal =
@@ -72,11 +74,20 @@ static bool as_result(struct emit *m, const struct ast *x, struct typed *ret)
 	return false;
 }
 
-/* Does a body change rows, or may it? */
-static bool function_changes(const struct ast *x)
+/* Does it change rows, or may it? The functions of other databases are not known here. */
+static bool changes(void *catalog, const struct ast *x, bool within)
 {
-	return ast_has(x, AST_INSERT) || ast_has(x, AST_UPDATE) || ast_has(x, AST_DELETE) ||
-	       ast_has(x, AST_INVOKE);
+	(void)within;
+	return x->kind == AST_INSERT || x->kind == AST_UPDATE || x->kind == AST_DELETE ||
+	       x->kind == AST_INVOKE ||
+	       (catalog && x->kind == AST_CALL && ast_find(x, AST_QUALIFIER) &&
+		!called_routine(catalog, x));
+}
+
+static bool function_changes(struct emit *m, const struct catalog *c, const struct ast *create)
+{
+	return called_any(m, c, create, changes,
+			  m->c->session->variables->defaults.compat ? (void *)c : NULL);
 }
 
 static bool has_rows(const struct emit *m)
@@ -90,7 +101,8 @@ static bool has_rows(const struct emit *m)
 static bool may_compile(const struct emit *m, const struct catalog *c)
 {
 	return m->c->session->applications &&
-	       my_name_eq(slice_str(c->database), slice_str(m->c->session->database));
+	       (my_name_eq(slice_str(c->database), slice_str(m->c->session->database)) ||
+		my_name_eq(slice_str(c->database), slice_str(m->d->database)));
 }
 
 /* Would one call before the statement do? */
@@ -105,7 +117,8 @@ static bool is_once(struct emit *m, const struct catalog *c, const struct ast *x
 	    (m->view_names || (rows && (function_is_random(create) || function_is_random(x) ||
 					called_assigns(m, c, create)))))
 		return false;
-	return !m->views && !m->locals && x->n && !columns && !(rows && function_changes(create));
+	return !m->views && !m->locals && x->n && !columns &&
+	       !(rows && function_changes(m, c, create));
 }
 
 /* Is the call in a part of x that may not be evaluated? */
@@ -211,6 +224,19 @@ static struct typed for_each_row(struct emit *m, const struct catalog *c, const 
 	return t;
 }
 
+/* For a live call (dml/live.h) that could otherwise be made before the statement. */
+static bool as_live(struct emit *m, const struct catalog *c, const struct ast *x, struct typed *ret)
+{
+	if (!(x->flags & AST_F_LIVE))
+		return false;
+	*ret = compile_function(m, c, x);
+	if (m->rc != ERR_REFUSED || m->e->detail.number != 1235)
+		return true;
+	m->rc = 0;
+	live_refuse(m);
+	return false;
+}
+
 bool function_call(struct emit *m, const struct ast *x, struct typed *ret)
 {
 	const struct ast *qualifier = ast_find(x, AST_QUALIFIER);
@@ -260,6 +286,9 @@ bool function_call(struct emit *m, const struct ast *x, struct typed *ret)
 	bool here = my_name_eq(in, own) || (value && !m->locals && !function_reads(value) &&
 					    !needs_own_database(c, value));
 	bool once = is_once(m, c, x, create);
+	/* Outside of a script, SQLite would evaluate its queries only once. */
+	bool inlines = value && here && m->inlined < INLINED_FEW &&
+		       !(x->flags & AST_F_LIVE && (m->inserted || m->stored));
 	if (given_n != wanted_n)
 		emit_fail(m, 1318, "42000",
 			  "Incorrect number of arguments for FUNCTION %s.%.*s; expected %u, got %u",
@@ -267,9 +296,8 @@ bool function_call(struct emit *m, const struct ast *x, struct typed *ret)
 	else if (m->inlined == INLINED_MAX)
 		emit_fail(m, 1424, "HY000",
 			  "Recursive stored functions and triggers are not allowed.");
-	else if (!(value && here && m->inlined < INLINED_FEW &&
-		   as_expression(m, x, create, d, ret)) &&
-		 !as_result(m, x, ret))
+	else if (!(inlines && as_expression(m, x, create, d, ret)) &&
+		 !(once && as_live(m, c, x, ret)) && !as_result(m, x, ret))
 		*ret = once ? ask(m, x, create) : for_each_row(m, c, x, create, here);
 	return true;
 }

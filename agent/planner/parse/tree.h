@@ -249,6 +249,7 @@ enum ast_flag {
 	/* From here on, bits mean one thing in each kind of node. */
 	AST_F_LIFTED = 1 << 12,	      /* PARAM: it was a literal (agent/planner/expr/lift.h) */
 	AST_F_ARRAY = 1 << 12,	      /* CAST(x AS type ARRAY) */
+	AST_F_LIVE = 1 << 23,	      /* CALL, TABLE: agent/planner/dml/live.h */
 	AST_F_VARIES = 1 << 15,	      /* CALL: of a stored function, which must not be repeated */
 	AST_F_OUT = 1 << 15,	      /* COLUMN: it is the argument for an OUT parameter */
 	AST_F_NOT_OF_ROW = 1 << 20,   /* COLUMN: a view hides the written row's column */

@@ -1,6 +1,7 @@
 #include "agent/planner/query/clustered.h"
 
 #include "agent/planner/ddl/define.h"
+#include "agent/planner/dml/live.h"
 #include "agent/planner/expr/variable.h"
 #include "agent/planner/query/select.h"
 
@@ -118,7 +119,8 @@ struct ast *clustered_change(struct emit *m, const struct ast *change, const str
 	const struct ast *set = ast_find(change, AST_SET),
 			 *table = ast_find(change, AST_FROM)->first;
 	const struct ast *alias = ast_find(table, AST_ALIAS);
-	bool shows = (ast_find(change, AST_LIMIT) && !ast_find(change, AST_WHERE)) ||
+	bool shows = live_within(change) ||
+		     (ast_find(change, AST_LIMIT) && !ast_find(change, AST_WHERE)) ||
 		     (set && (moves_key(set, t) || (m->assigned_n && assigned_within(set))));
 
 	return shows && m->statement == change

@@ -4,6 +4,7 @@
 #include "agent/planner/dml/view_change.h"
 #include "agent/planner/expr/variable.h"
 #include "agent/planner/query/select.h"
+#include "agent/planner/routine/compile.h"
 #include "agent/planner/show/schema.h"
 
 /* A part of FROM: some tables, and with USING the columns that are seen of them. */
@@ -186,7 +187,8 @@ static struct part stored(struct from *f, const struct ast *x, struct slice alia
 	} else if (nested) {
 		term = TERM(m, "(SELECT *,_rowid_ AS _rowid_ FROM %)", term);
 	} else if (unborn) {
-		term = TERM(m, "(SELECT * FROM % WHERE _rowid_<>NEW._rowid_)", term);
+		term = TERM(m, "(SELECT * FROM % WHERE _rowid_ IS NOT %)", term,
+			    compile_new_rowid(m));
 	} else if (source) {
 		size_t at = m->out->len;
 		emit_printf(m, SQL_SOURCE_NAME, source);

@@ -4,6 +4,7 @@
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/ddl/trigger.h"
 #include "agent/planner/error_forms.h"
+#include "agent/planner/expr/collate.h"
 #include "agent/planner/routine/called.h"
 #include "agent/planner/rules/rules.h"
 #include "agent/planner/temporary.h"
@@ -35,6 +36,7 @@ static struct compiled_routine *routine_new(struct emit *m, const struct compili
 		struct compiled_variable *v = &r->variables[i];
 		v->column = (struct my_column){.name = r->code.names[i].name,
 					       .type = r->code.names[i].type};
+		v->column.type.collation = collate_id(m, v->column.type.collation);
 		v->seen = scope_column_of(NULL, &v->column);
 		v->seen.as = term_print(m, TERM(m, "my_register(%)", i + 1));
 		v->table = (struct scope_table){.columns = &v->seen, .columns_n = 1};
@@ -67,7 +69,9 @@ static const struct compiled_routine *routine_of(struct emit *m, struct compilin
 		return NULL;
 	}
 	authorize_function(m, d, create);
-	if (!k->trigger && !(m->statement && m->statement->kind == AST_CREATE_VIEW))
+	if (!k->trigger &&
+	    my_name_eq(slice_str(m->c->session->database), slice_str(k->catalog->database)) &&
+	    !(m->statement && m->statement->kind == AST_CREATE_VIEW))
 		temporary_resolve_body(m, (struct ast *)create);
 	struct compiled_routine *r = *at = routine_new(m, k, create, d->collation);
 	if (r) {
@@ -225,6 +229,8 @@ static void add_routine(struct emit *m, struct compiling *k, struct compiled_rou
 
 	variables.modes = r->modes;
 	session.variables = &variables;
+	if (!my_name_eq(slice_str(session.database), slice_str(k->catalog->database)))
+		session.database = k->catalog->database;
 	context.session = &session;
 	context.lifting = NULL;
 	k->routine = r;
@@ -359,6 +365,12 @@ static void put_in_script(struct emit *m, const struct my_table *t, enum word ev
 	emit_put(m, PROGRAM_OPEN);
 }
 
+const struct term *compile_new_rowid(struct emit *m)
+{
+	return m->compiling ? TERM(m, "my_local(%,%)", m->compiling->frame, 2 * m->row->columns_n)
+			    : term_word(m, "NEW._rowid_");
+}
+
 void compile_trigger(struct program *p, const struct trigger *trigger, const bool *sets)
 {
 	const struct my_table *t = p->row.table;
@@ -371,6 +383,9 @@ void compile_trigger(struct program *p, const struct trigger *trigger, const boo
 
 	if (!rows || !(rows->next = pass_row(m, &k, &p->old, t->columns_n, copies)))
 		return;
+	if (m->unborn)
+		term_add(m, copies,
+			 TERM(m, "my_local(%,%,NEW._rowid_)", k.frame, 2 * t->columns_n));
 	const struct term *call =
 		compile_in_order(m, copies, TERM(m, "my_trigger(%)", term_text(m, trigger->name)));
 	if (p->script)

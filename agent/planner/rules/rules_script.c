@@ -62,7 +62,7 @@ struct slice rules_script_insert(struct emit *m, const struct insert *in)
 		return none;
 	p.script = true;
 	emit_put(m, PROGRAM_OPEN);
-	steps_take_row(&p, in, "my_queued(%-1)");
+	steps_take_row(&p, in, in->live ? EACH_ROW_COMPUTED : "my_queued(%-1)");
 	if (steps_insert(&p, in))
 		steps_check(&p);
 	if (!ast_find(in->x, AST_UPSERT))

@@ -62,9 +62,9 @@ void job_put_grants(struct job *job)
 
 	if (job_role(job) == LINK_ROLE_NODE)
 		return;
-	job->sql.lacks = features_on(svc->features, FEATURE_APPLICATIONS)
-				 ? PRIVILEGES_WRITER & ~job_privileges(job)
-				 : 0;
+	bool known = features_on(svc->features, FEATURE_APPLICATIONS);
+	job->sql.user = slice_str(known ? job_user(job) : "");
+	job->sql.lacks = known ? PRIVILEGES_WRITER & ~job_privileges(job) : 0;
 	buf_clear(&job->table_grants);
 	if (job->sql.lacks & PRIVILEGES_OF_TABLE)
 		users_put_table_grants(svc->users, job_account(job), job_namespace(job),

@@ -188,7 +188,7 @@ uint32_t job_privileges(const struct job *job);
 uint32_t job_privileges_within(const struct job *job);
 /* Whether the protocol has checked the privileges for the statements. */
 bool job_is_checked(const struct job *job);
-/* Sets sql.lacks and sql.table_grants, unless another node has. */
+/* Sets sql.user, sql.lacks and sql.table_grants, unless another node has. */
 void job_put_grants(struct job *job);
 /* Like job_fail, but never forwards the request to another node (forward.h). */
 void job_fail_finally(struct job *job, int status, const char *text);

@@ -85,7 +85,7 @@ void errors_raise(sqlite3_context *c, const struct err *e)
 
 int errors_take(sqlite3 *db, int code, struct err *e)
 {
-	const char *message = sqlite3_errmsg(db);
+	const char *message = sqlite_message_shown(sqlite3_errmsg(db));
 	bool from_trigger = sqlite3_extended_errcode(db) == SQLITE_CONSTRAINT_TRIGGER;
 	char literal[CONDITION_BYTES_MAX];
 	struct slice text = slice_str(message);

@@ -20,7 +20,7 @@ struct registers {
 	uint8_t name[];
 };
 
-static _Thread_local struct slice statement;
+static _Thread_local struct slice statement, user;
 static _Thread_local struct registers *frames;
 static _Thread_local uint64_t began_us; /* 0: nothing has asked yet */
 
@@ -29,6 +29,11 @@ void local_begin(struct slice sql)
 	statement = sql;
 	began_us = 0;
 	local_forget_registers();
+}
+
+void local_set_user(struct slice account)
+{
+	user = account;
 }
 
 void local_forget_registers(void)
@@ -122,8 +127,14 @@ static void setting(sqlite3_context *c, int n, sqlite3_value **values)
 
 	(void)n;
 	result_init(c, &b);
-	if (session_notes_find(statement, argument_text(values[0], room), &b))
+	struct slice name = argument_text(values[0], room);
+	if (user.n && slice_is(name, "user")) {
+		buf_printf(&b, "%.*s%s", (int)user.n, (const char *)user.p,
+			   slice_has(user, "@") ? "" : "@%");
 		result_text(c, &b);
+	} else if (session_notes_find(statement, name, &b)) {
+		result_text(c, &b);
+	}
 }
 
 static void is_direct(sqlite3_context *c, int n, sqlite3_value **values)

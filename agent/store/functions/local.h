@@ -21,6 +21,9 @@
 /* `sql` ends with the statement's notes, and is borrowed until the next call. .p NULL: there is no
  * statement, and all memory is freed. */
 void local_begin(struct slice sql);
+/* Unless it is empty, the account replaces the setting "user". It is borrowed until the next call.
+ */
+void local_set_user(struct slice account);
 void local_forget_registers(void);
 /* The time since 1970, which is constant within a statement. */
 uint64_t local_wall_us(void);

@@ -17,7 +17,7 @@ static _Thread_local struct {
 	size_t at;	   /* where the next row begins */
 	struct value *row; /* points into `values`; NULL: there is no queue */
 	int width, counted;
-	bool skipped;
+	size_t skipped; /* statements */
 	struct {
 		unsigned number;
 		struct err_detail error; /* its object is a prefix */
@@ -48,18 +48,21 @@ bool queue_next(void)
 	for (int i = 0; i < queue.width; i++)
 		queue.row[i] = value_get(&next);
 	queue.at = queue.values.len - rd_left(&next);
-	queue.skipped = false;
+	queue.skipped = 0;
 	return rd_ok(&next);
 }
 
 void queue_skip(void)
 {
-	queue.skipped = true;
+	queue.skipped = INT32_MAX;
 }
 
-bool queue_is_skipped(void)
+size_t queue_take_skipped(void)
 {
-	return queue.skipped;
+	size_t n = queue.skipped;
+
+	queue.skipped = 0;
+	return n;
 }
 
 void queue_forget_counted(void)
@@ -139,8 +142,8 @@ static void queued(sqlite3_context *c, int n, sqlite3_value **values)
 
 static void skip(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	(void)c, (void)n, (void)values;
-	queue_skip();
+	(void)c;
+	queue.skipped = n ? (size_t)(sqlite3_value_int(values[0]) & INT32_MAX) : INT32_MAX;
 }
 
 static void counted(sqlite3_context *c, int n, sqlite3_value **values)
@@ -159,6 +162,6 @@ static void counted(sqlite3_context *c, int n, sqlite3_value **values)
 
 const struct function_row queue_functions[] = {
 	{"my_queue_begin", 1, begin, NULL, true}, {"my_queue", 1, append, NULL, true},
-	{"my_queued", 1, queued, NULL, true},	  {"my_skip", 0, skip, NULL, true},
+	{"my_queued", 1, queued, NULL, true},	  {"my_skip", -1, skip, NULL, true},
 	{"my_counted", -1, counted, NULL, true},  {0},
 };

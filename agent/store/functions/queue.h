@@ -5,7 +5,7 @@
  *   my_queue(value)        appends a value; `width` of them are a row
  * The script's statements call:
  *   my_queued(i)           a value of the current row, from 0
- *   my_skip()              the statements after this one do not run for this row
+ *   my_skip([n])           the next n statements, or all, do not run for this row
  *   my_counted(n [, number, text]…)
  *                          The statement is the client's and not a trigger's, and a row that it
  *                          updates counts n times. An error like one of SQLite's messages only
@@ -32,7 +32,8 @@ bool queue_is_open(void);
 /* Moves to the next row. Returns false after the last. */
 bool queue_next(void);
 void queue_skip(void);
-bool queue_is_skipped(void);
+/* How many statements to skip after the one that has just run. */
+size_t queue_take_skipped(void);
 /* Call before each statement of the script. */
 void queue_forget_counted(void);
 /* my_counted's n, or 0 if the statement has not called it. */

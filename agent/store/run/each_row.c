@@ -111,7 +111,7 @@ static int run_row(struct script *s, struct err *e)
 {
 	int code = 0;
 
-	for (size_t i = 0; i < s->n && !code && !queue_is_skipped(); i++)
+	for (size_t i = 0; i < s->n && !code; i += 1 + queue_take_skipped())
 		code = run_one(s, s->statements[i], e);
 	return code ? code : connection_check_time(s->run->c, e);
 }

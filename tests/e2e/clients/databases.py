@@ -86,7 +86,7 @@ def rejections():
         s.gives("INSERT INTO t SELECT * FROM b.t", 1235, "only queries")
         s.gives("DELETE FROM t WHERE id IN (SELECT id FROM b.t)", 1235, "only queries")
         s.gives("CREATE VIEW w AS SELECT * FROM b.t", 1235, "only queries")
-        s.gives("SELECT * FROM t, b.calls", 1235, "USE b")
+        s.gives("SELECT DISTINCT c.* FROM t, b.calls c", "b")
         s.gives("SELECT t.id FROM t, b.t", 1052)
         s.gives("SELECT 1 FROM t, b.t, b.t", 1066)
         s.gives("SELECT * FROM t, b.missing", 1146, "b.missing")

@@ -1,7 +1,7 @@
 """Cases of procedures, functions and triggers. The same few names serve as parameters, variables of nested
 blocks, columns, aliases, cursors, conditions, labels and user variables.
 
-Routines read src, and call only those that were created before them. The writing procedures and the triggers
+Routines read src and t0, and call only those created before them. The writing procedures and the triggers
 of t0 change audit and total. A write in a routine changes one row, because MySQL keeps the earlier rows of
 one that fails in a trigger with a handler. Each loop counts its rounds in a variable that nothing else sets.
 """
@@ -84,7 +84,8 @@ class Programs:
         items = [clause('{} AS {}', self.number(inner.without(assigned)), name)
                  for name in self.some(width, width)]
         order = optional('{}, ', self.pick(NAMES)) if self.chance(.3) else ''
-        return clause('SELECT {} FROM src {}{} ORDER BY {}id{}', listing(items), table,
+        return clause('SELECT {} FROM {} {}{} ORDER BY {}id{}', listing(items),
+                      self.pick(['src', 'src', 't0']), table,
                       optional(' WHERE {}', self.test(inner)), order, self.pick(endings))
 
     def summary(self, s):
@@ -98,6 +99,7 @@ class Programs:
             clause(f'WITH {name}({name}) AS (SELECT {{}}) SELECT {name}.{name} - {name} FROM {name}',
                    self.leaf(s)),
             clause('SELECT COUNT(*) + {} FROM src', self.leaf(s)),
+            clause('SELECT COUNT(*) + SUM({}) % 5 FROM t0', self.pick(columns('t0.'))),
             clause(f'SELECT SUM({name}) FROM src JOIN src d USING ({name})'),
             clause('SELECT SUM(w.a) FROM w WHERE a > {}', self.leaf(s)),
             clause(f'SELECT {{}} AS {name} UNION SELECT 3 ORDER BY 1 LIMIT 1', self.leaf(s))])

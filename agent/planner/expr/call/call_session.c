@@ -78,7 +78,7 @@ static struct typed account_of(struct emit *m, const char *account)
 	return text_of(m, text);
 }
 
-/* In a trigger. Other protocols have an empty name and the number 0. */
+/* In a trigger. Other protocols have their account and the number 0. */
 static struct typed of_writer(struct emit *m, bool connection)
 {
 	return typed_with(typed_of(connection ? MY_BIGINT : MY_VARCHAR),
