@@ -27,6 +27,7 @@ is "$(m copy <"$WORK/dump.sql")" '' 'mysql loads the output of mysqldump'
 is "$(dump --single-transaction copy | diff - "$WORK/dump.sql")" '' 'the copy has the same dump'
 is "$(MYSQL_PWD=ann-pass-1 dump -u ann shop | diff - "$WORK/dump.sql")" '' 'a confined user gets it too'
 is "$(dump --databases shop copy | grep -c '^CREATE TABLE')" 4 'mysqldump dumps several databases'
+like "$(dump --all-databases --skip-network-timeout)" 'CREATE TABLE' 'it is recognized without its timeouts too'
 run_is 0 'mysqldump dumps all databases' dump --all-databases
 is "$(m <<<"DROP DATABASE copy; $out")" '' 'that dump loads'
 is "$(dump copy | diff - "$WORK/dump.sql")" '' 'and restores a database'

@@ -21,8 +21,7 @@ static bool is_joined(struct emit *m, const struct ast *x)
 	if (m->stored &&
 	    (ast_find(from->first, AST_ALIAS) || ast_find(x, AST_ORDER) || ast_find(x, AST_LIMIT)))
 		return true;
-	if (from->first->next || from->first->kind != AST_TABLE ||
-	    ast_find(from->first, AST_PARTITIONS))
+	if (from->first->next || from->first->kind != AST_TABLE)
 		return true;
 	const struct catalog *c = emit_catalog(m, from->first);
 	const struct catalog_table *t = c ? catalog_table(c, from->first->text) : NULL;

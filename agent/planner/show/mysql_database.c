@@ -17,8 +17,8 @@ bool mysql_database_is_dumped(const struct emit *m)
 
 	/* It begins its session with these settings. */
 	return variables_is_set(v, "information_schema_stats_expiry") &&
-	       variables_get(v, slice_str("net_read_timeout"), &timeout) && timeout.i == 86400 &&
-	       mysql_database_is(m, slice_str("mysql"));
+	       variables_get(v, slice_str("net_read_timeout"), &timeout) &&
+	       (timeout.i == 86400 || !v->modes) && mysql_database_is(m, slice_str("mysql"));
 }
 
 static void resolve_table(struct emit *m, struct ast *table, bool writes)
