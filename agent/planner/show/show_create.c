@@ -238,6 +238,8 @@ static void show_schema(struct emit *m, struct slice name, bool if_not_exists)
 	if (emit_shows_all(m) && collation_for_mysql(collation) != collation) {
 		buf_printf(&text, " */ COLLATE ");
 		my_collation_show(collation, MY_FORM_DUMP, &text);
+	} else if (own && schema_is_compat(m)) {
+		buf_printf(&text, " */");
 	} else {
 		buf_printf(&text, " COLLATE %s */", collation->name);
 	}
