@@ -156,6 +156,8 @@ void draft_read_column(struct draft *d, const struct ast *def, struct my_column 
 		c.generated = draft_expression(d, o->first, "GENERATED ALWAYS AS", c.name, false);
 		c.flags |= o->word == W_STORED ? MY_STORED : MY_VIRTUAL;
 	}
+	if (c.flags & MY_AUTO_INCREMENT && !c.value.p) /* DEFAULT NULL also generates a number */
+		c.flags &= ~(unsigned)MY_HAS_DEFAULT;
 	draft_check_column(d, &c);
 	bool open = !c.generated.p && !(c.flags & MY_HAS_DEFAULT);
 	if (open && !(c.flags & MY_NOT_NULL))
