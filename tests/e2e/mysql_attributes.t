@@ -72,7 +72,9 @@ for statement in {'SELECT * FROM','DELETE FROM','DELETE kept FROM old,'}' kept P
 	'CREATE TRIGGER g AFTER DELETE ON old FOR EACH ROW DELETE FROM kept PARTITION (p0)'; do
 	like "$(m main --local-infile -e "$statement")" 'ERROR 1747' "rejected: $statement"
 done
-like "$(m main -e 'ALTER TABLE p IMPORT TABLESPACE')" 'ERROR 1235' 'rejected: IMPORT TABLESPACE'
+for verb in IMPORT DISCARD; do
+	like "$(m main -e "ALTER TABLE p $verb TABLESPACE")" 'ERROR 1235' "rejected: $verb TABLESPACE"
+done
 for engine in blackhole 'MRG_MyISAM UNION (p)'; do
 	like "$(m main -e "CREATE TABLE e (b INT) ENGINE $engine")" 'ERROR 1286' "rejected: ENGINE $engine"
 done

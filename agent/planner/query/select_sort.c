@@ -119,7 +119,8 @@ static const struct term *by_item(struct select *s, uint32_t i, bool order)
 	    !assigned_within(item->x))
 		return resolve_sorted(m, item->x).term;
 	/* The item has its collation already. If both are the same, SQLite sorts only once. */
-	if (order && s->values && s->x->flags & AST_F_DISTINCT && !s->wish.compared && !(t.column && t.column->sorts_lower))
+	if (order && s->values && s->x->flags & AST_F_DISTINCT && !s->wish.compared &&
+	    !(t.column && t.column->sorts_lower))
 		return term_number(m, i + 1);
 	return collate_sorted(m, typed_with(t, term_number(m, i + 1))).term;
 }
