@@ -1,0 +1,34 @@
+/* Compares the definitions and rows of both sides, in bounded memory.
+ *
+ * Threads: one.
+ */
+#ifndef DROVER_CONSOLE_MIGRATE_COMPARE_H
+#define DROVER_CONSOLE_MIGRATE_COMPARE_H
+
+#include "console/migrate/migration.h"
+
+#include <jansson.h>
+
+struct compared {
+	uint64_t tables, rows, objects;
+	uint64_t differences_n;
+	/* The first of them, as an array that the caller frees. Each has "database", "object",
+	 * "kind" and a one-line "message"; a row also has "key" and "columns". */
+	json_t *differences;
+};
+
+struct comparison_pair;
+
+/* Takes over a connection with the source's snapshot, and takes the target's. The caller keeps the
+ * target at the position `at` during this call. Afterwards both sides may change. */
+int compare_open(const struct migration *m, struct remote *take_source, const struct positions *at,
+		 struct comparison_pair **ret_pair, struct err *e);
+void compare_close(struct comparison_pair *p);
+
+/* Compares all definitions, and all rows, or unless `since` is NULL at least those that have
+ * changed after it. A difference is no error. If a schema change has spoiled a snapshot, the error
+ * is ERR_CONFLICT. Shows its progress, and fails soon after cli_interrupted(). */
+int compare_run(struct comparison_pair *p, const struct positions *since,
+		struct compared *ret_result, struct err *e);
+
+#endif

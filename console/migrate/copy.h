@@ -1,0 +1,19 @@
+/* Copies one snapshot of the source's databases: tables, rows, counters and stored objects.
+ *
+ * Threads: one; it starts others.
+ */
+#ifndef DROVER_CONSOLE_MIGRATE_COPY_H
+#define DROVER_CONSOLE_MIGRATE_COPY_H
+
+#include "console/migrate/migration.h"
+
+struct copy_result {
+	struct positions at;
+	uint64_t tables, rows, bytes, objects;
+};
+
+/* The target's databases exist, and the caller holds the claim. All that they contain is dropped
+ * first, except MIGRATION_TABLE. Shows its progress, and fails soon after cli_interrupted(). */
+int copy_databases(const struct migration *m, struct copy_result *ret_result, struct err *e);
+
+#endif

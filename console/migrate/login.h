@@ -1,0 +1,15 @@
+/* Logs in to the MySQL port of a node as the admin of cluster.ini, who needs no password for that.
+ *
+ * Threads: any.
+ */
+#ifndef DROVER_CONSOLE_MIGRATE_LOGIN_H
+#define DROVER_CONSOLE_MIGRATE_LOGIN_H
+
+#include "console/migrate/remote.h"
+
+/* Prefers the leader of `database`, which may be NULL or missing. The session has the replication
+ * role. ERR_AUTH: the user is no admin. ERR_UNSUPPORTED: the feature level is too low. */
+int login_to_cluster(struct cli *cli, const char *database, uint32_t timeout_ms,
+		     struct mysql_link *ret_link, struct err *e);
+
+#endif
