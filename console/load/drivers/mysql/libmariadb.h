@@ -66,6 +66,7 @@ enum maria_option {
 
 enum {
 	MARIA_FOUND_ROWS = 2, /* of connect: an UPDATE counts rows that had the values already */
+	MARIA_MULTI_STATEMENTS = 0, /* of server_option */
 	MARIA_BINARY_CHARSET = 63,
 	MARIA_TLS_LIBRARY = 22, /* of info: its name and version */
 	MARIA_TLS_ERROR = 2026,
@@ -98,6 +99,11 @@ typedef void maria_packet(int written, void *connection, const unsigned char *by
 	X(select_database, mysql_select_db, int, (void *, const char *))                           \
 	X(query, mysql_real_query, int, (void *, const char *, unsigned long))                     \
 	X(use_result, mysql_use_result, void *, (void *))                                          \
+	X(next_result, mysql_next_result, int, (void *))                                           \
+	X(changes, mysql_affected_rows, unsigned long long, (void *))                              \
+	X(warnings, mysql_warning_count, unsigned, (void *))                                       \
+	X(server_option, mysql_set_server_option, int, (void *, int))                              \
+	X(server_version, mysql_get_server_version, unsigned long, (void *))                       \
 	X(field_count, mysql_field_count, unsigned, (void *))                                      \
 	X(info, mariadb_get_infov, char, (void *, int, void *, ...))                               \
 	X(columns, mysql_num_fields, unsigned, (void *))                                           \

@@ -1,7 +1,6 @@
 #include "console/load/drivers/mysql/mysql_link.h"
 
 #include "console/load/drivers/mysql/libmariadb.h"
-#include "console/load/drivers/mysql/mysql_address.h"
 
 #include <pthread.h>
 #include <stdio.h>
@@ -244,6 +243,19 @@ static int set_session(struct mysql_link *l, uint32_t timeout_ms, struct err *e)
 	return rc;
 }
 
+int mysql_link_connect(struct mysql_link *l, const struct mysql_address *a, uint32_t timeout_ms,
+		       struct err *e)
+{
+	int rc = maria_load(e);
+
+	*l = (struct mysql_link){0};
+	if (rc == 0)
+		rc = connect_any(l, a, timeout_ms, e);
+	if (rc == 0)
+		read_version(l);
+	return rc;
+}
+
 int mysql_link_open(struct mysql_link *l, const struct source_options *o,
 		    const char *default_database, bool *ret_missing, struct err *e)
 {
@@ -251,18 +263,14 @@ int mysql_link_open(struct mysql_link *l, const struct source_options *o,
 	int rc = mysql_address_parse(&a, o, e);
 
 	*l = (struct mysql_link){0};
-	if (rc == 0)
-		rc = maria_load(e);
 	if (rc == 0) {
+		rc = mysql_link_connect(l, &a, o->timeout_ms, e);
 		snprintf(l->database, sizeof l->database, "%s",
 			 a.url.path[0] ? a.url.path : default_database);
-		rc = connect_any(l, &a, o->timeout_ms, e);
 	}
 	explicit_bzero(a.url.password, sizeof a.url.password);
-	if (rc == 0) {
-		read_version(l);
+	if (rc == 0)
 		rc = set_session(l, o->timeout_ms, e);
-	}
 	if (rc == 0) {
 		rc = mysql_choose(l, l->database, e);
 		*ret_missing = rc == ERR_NOT_FOUND;

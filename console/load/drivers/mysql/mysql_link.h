@@ -8,7 +8,7 @@
 
 #include "common/buf.h"
 #include "common/err.h"
-#include "console/load/drivers/source.h"
+#include "console/load/drivers/mysql/mysql_address.h"
 
 struct mysql_link {
 	void *connection; /* NULL: lost */
@@ -24,6 +24,9 @@ struct mysql_link {
  * and strict mode. ERR_INVALID: the address is wrong. */
 int mysql_link_open(struct mysql_link *l, const struct source_options *o,
 		    const char *default_database, bool *ret_missing, struct err *e);
+/* Only connects: it selects no database, and leaves the session and packet_bytes unset. */
+int mysql_link_connect(struct mysql_link *l, const struct mysql_address *a, uint32_t timeout_ms,
+		       struct err *e);
 void mysql_link_close(struct mysql_link *l);
 /* Ends the stream of a result, the rest of which would be read while it is freed. Only closing is
  * possible then. */
