@@ -1,0 +1,21 @@
+/* Reads and edits the text of definitions, for the files behind objects.h. Pure. */
+#ifndef DROVER_CONSOLE_MIGRATE_OBJECTS_TEXT_H
+#define DROVER_CONSOLE_MIGRATE_OBJECTS_TEXT_H
+
+#include "agent/planner/parse/parse.h"
+#include "console/migrate/objects.h"
+
+/* `sql_mode` may be NULL. */
+struct parse_options objects_text_options(const char *sql_mode);
+
+enum schedule_status { SCHEDULE_UNCHANGED, SCHEDULE_ON, SCHEDULE_OFF, SCHEDULE_OF_REPLICA };
+enum schedule_status objects_text_status(const struct stored_object *event);
+/* Appends the ALTER EVENT that adds or removes the guard, and keeps the definer. */
+void objects_text_put_switch(const struct stored_object *event, bool guarded, struct buf *b);
+
+/* Appends o->sql, with a guard if it is a trigger or an enabled event. false: it is malformed. */
+bool objects_text_put_guarded(const struct stored_object *o, struct buf *b);
+/* Removes a guard from o->sql in place, and sets o->guarded if there was one. */
+void objects_text_unguard(struct stored_object *o);
+
+#endif
