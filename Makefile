@@ -175,6 +175,7 @@ build/minio/bin/minio:
 build/gitea/bin/gitea: PACKAGE := gitea=1.25.5
 build/mysql-client/bin/mysql: PACKAGE := mysql-client=8.4
 build/mysql-server/bin/mysqld: PACKAGE := mysql-server=8.4.2
+build/mysql-8.0/bin/mysqld: PACKAGE := mysql-server=8.0.33
 build/mysql-9/bin/mysqld: PACKAGE := mysql-server=9.6 mysql-client=9.6
 build/mongodb/bin/mongod: PACKAGE := mongodb=8.3 pymongo
 build/postgresql/bin/postgres: PACKAGE := postgresql=18
@@ -182,7 +183,7 @@ build/compose/bin/docker-compose: PACKAGE := docker-compose=5.5
 build/kubelet/bin/kubelet: PACKAGE := $(patsubst %,kubernetes-%=1.34,server client node) etcd coredns
 build/gitea/bin/gitea build/mysql-client/bin/mysql build/mysql-server/bin/mysqld build/mysql-9/bin/mysqld \
 		build/mongodb/bin/mongod build/postgresql/bin/postgres build/compose/bin/docker-compose \
-		build/kubelet/bin/kubelet:
+		build/kubelet/bin/kubelet build/mysql-8.0/bin/mysqld:
 	@command -v micromamba >/dev/null || { echo 'install micromamba, which fetches $(PACKAGE) from conda-forge' >&2; exit 1; }
 	@micromamba create -q -y -p $(abspath $(@D)/..) --override-channels -c conda-forge $(PACKAGE)
 
