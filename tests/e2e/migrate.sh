@@ -66,6 +66,7 @@ start_server() { # [FLAG...]; sets SERVER_PORT, SERVER_DIR and URL, which has no
 	cat >"$SERVER_DIR/start" <<SH
 #!/bin/bash
 echo \$\$ >$SERVER_DIR/pid
+rm -f $SERVER_DIR/socket.lock # MySQL takes a zombie for its owner
 exec $(printf '%q ' "$MYSQLD" "${flags[@]}" "$@") "\$@" >>$SERVER_DIR/log 2>&1
 SH
 	chmod 755 "$SERVER_DIR/start"
