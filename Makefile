@@ -238,6 +238,9 @@ ifeq ($(VARIANT),cov)
 $(foreach d,$(COUNTED),$(B)/obj/$(d)/%.o $(B)/simobj/$(d)/%.o): ALL_CFLAGS += -O0 --coverage
 endif
 
+# mariadb_rpl.h includes other headers from there.
+$(B)/obj/tests/unit/test_client_abi.o: private ALL_CFLAGS += -isystem /usr/include/mariadb
+
 # They hold the text of other files.
 $(B)/obj/console/cluster/boot.o $(B)/simobj/console/cluster/boot.o: scripts/droverd@.service console/control/boot.sh
 $(B)/obj/console/kubernetes/make_kubernetes.o $(B)/simobj/console/kubernetes/make_kubernetes.o: console/kubernetes/kubernetes.yaml

@@ -13,6 +13,9 @@
 #include <mariadb/mysql.h>
 #include <postgresql/libpq-fe.h>
 
+/* It needs mysql.h. */
+#include <mariadb/mariadb_rpl.h>
+
 #define SAME(ours, theirs) _Static_assert((long)(ours) == (long)(theirs), #theirs)
 #define SAME_MEMBER(ours, theirs)                                              \
 	SAME(offsetof(struct maria_bind, ours), offsetof(MYSQL_BIND, theirs)); \
@@ -63,6 +66,13 @@ SAME(MARIA_NULL, MYSQL_TYPE_NULL);
 SAME(MARIA_TRUNCATED, MYSQL_DATA_TRUNCATED);
 SAME(offsetof(struct maria_field, length), offsetof(MYSQL_FIELD, length));
 SAME(offsetof(struct maria_field, type), offsetof(MYSQL_FIELD, type));
+SAME(offsetof(struct maria_connection, packet), offsetof(MYSQL, net.read_pos));
+SAME(MARIA_PACKET_ERROR, packet_error);
+SAME(MARIA_RPL_VERSION, MARIADB_RPL_REQUIRED_VERSION);
+SAME(MARIA_RPL_FILE, MARIADB_RPL_FILENAME);
+SAME(MARIA_RPL_START, MARIADB_RPL_START);
+SAME(MARIA_RPL_SERVER_ID, MARIADB_RPL_SERVER_ID);
+SAME(MARIA_RPL_FLAGS, MARIADB_RPL_FLAGS);
 
 SAME(sizeof(struct libpq_option), sizeof(PQconninfoOption));
 SAME(offsetof(struct libpq_option, value), offsetof(PQconninfoOption, val));

@@ -49,6 +49,17 @@ struct maria_field {
 	int type;
 };
 
+/* The beginning of a connection. */
+struct maria_connection {
+	void *private_pointers[4];
+	unsigned char *packet; /* after read_packet */
+};
+
+#define MARIA_PACKET_ERROR 0xffffffffu
+#define MARIA_RPL_VERSION 2
+
+enum maria_rpl_option { MARIA_RPL_FILE, MARIA_RPL_START, MARIA_RPL_SERVER_ID, MARIA_RPL_FLAGS };
+
 enum maria_option {
 	MARIA_CONNECT_TIMEOUT = 0, /* unsigned, seconds */
 	MARIA_CHARSET = 7,
@@ -111,6 +122,11 @@ typedef void maria_packet(int written, void *connection, const unsigned char *by
 	X(fetch_row, mysql_fetch_row, char **, (void *))                                           \
 	X(fetch_lengths, mysql_fetch_lengths, unsigned long *, (void *))                           \
 	X(free_result, mysql_free_result, void, (void *))                                          \
+	X(rpl_init, mariadb_rpl_init_ex, void *, (void *, unsigned))                               \
+	X(rpl_set, mariadb_rpl_optionsv, int, (void *, int, ...))                                  \
+	X(rpl_open, mariadb_rpl_open, int, (void *))                                               \
+	X(rpl_close, mariadb_rpl_close, void, (void *))                                            \
+	X(read_packet, mysql_net_read_packet, unsigned long, (void *))                             \
 	X(stmt_init, mysql_stmt_init, void *, (void *))                                            \
 	X(stmt_prepare, mysql_stmt_prepare, int, (void *, const char *, unsigned long))            \
 	X(stmt_set, mysql_stmt_attr_set, char, (void *, int, const void *))                        \
