@@ -10,6 +10,7 @@ extern const struct command command_sql, command_wal, command_verify, command_st
 	command_chaos;
 extern const struct command command_console, command_replay;
 extern const struct command command_backup, command_restore, command_snapshot;
+extern const struct command command_import, command_export;
 extern const struct command command_user, command_config, command_cert, command_key,
 	command_sessions;
 extern const struct command command_demo, command_test, command_load, command_fs;
@@ -51,6 +52,8 @@ const struct command *const commands[] = {
 	&command_data,
 	&command_sql,
 	&command_wal,
+	&command_import,
+	&command_export,
 	&command_backup,
 	&command_restore,
 	&command_snapshot,

@@ -15,7 +15,8 @@
 	X(opened_offset, opened.offset)        \
 	X(opened_stamp, opened.stamp)          \
 	X(round, round)
-#define TOKENS(X) X(owner, owner) X(waiter, waiter) X(follower, follower)
+#define TEXTS(X) \
+	X(source, source) X(target, target) X(owner, owner) X(waiter, waiter) X(follower, follower)
 
 #define NAME(column, field) ", " #column
 #define NUMBER_COLUMN(column, field) ", " #column " BIGINT UNSIGNED NOT NULL DEFAULT 0"
@@ -31,15 +32,14 @@ static void decode(const struct remote_rows *row, struct bookmark *b)
 	size_t at = 0;
 
 	READ_NUMBER(phase, phase)
-	READ_TEXT(source, source)
-	TOKENS(READ_TEXT)
+	TEXTS(READ_TEXT)
 	NUMBERS(READ_NUMBER)
 }
 
 int bookmark_read(struct remote *r, const char *database, struct bookmark *ret_bookmark,
 		  struct err *e)
 {
-	static const char columns[] = "phase - 1, source" TOKENS(NAME) NUMBERS(NAME);
+	static const char columns[] = "phase - 1" TEXTS(NAME) NUMBERS(NAME);
 	struct remote_rows row;
 	int rc = remote_query(r, &row, e, "SELECT %s FROM %N.%N", columns, database,
 			      MIGRATION_TABLE);
@@ -53,8 +53,7 @@ int bookmark_read(struct remote *r, const char *database, struct bookmark *ret_b
 
 int bookmark_create(struct remote *r, const char *database, struct err *e)
 {
-	static const char columns[] =
-		TEXT_COLUMN(source, source) TOKENS(TEXT_COLUMN) NUMBERS(NUMBER_COLUMN);
+	static const char columns[] = TEXTS(TEXT_COLUMN) NUMBERS(NUMBER_COLUMN);
 
 	return remote_run(
 		r, e,
@@ -68,13 +67,23 @@ int bookmark_write(struct remote *r, const char *database, const char *token,
 		   const struct bookmark *b, struct err *e)
 {
 	static const char update[] =
-		"UPDATE %N.%N SET phase = %U, source = %Q" NUMBERS(ASSIGN) " WHERE owner = %Q";
+		"UPDATE %N.%N SET phase = %U, source = %Q, target = %Q" NUMBERS(
+			ASSIGN) " WHERE owner = %Q";
 	int rc = remote_run(r, e, update, database, MIGRATION_TABLE, (uint64_t)b->phase + 1,
-			    b->source, NUMBERS(VALUE) token);
+			    b->source, b->target, NUMBERS(VALUE) token);
 
 	if (rc == 0 && r->changes == 0)
 		return err_set(e, ERR_CONFLICT, "another command has taken over %s", database);
 	return rc;
+}
+
+int bookmark_set_verified(struct remote *r, const char *database, struct position at, struct err *e)
+{
+	return remote_run(
+		r, e,
+		"UPDATE %N.%N SET verified_file = %U, verified_offset = %U, verified_stamp = %U "
+		"WHERE id = 1 AND phase = 'copied'",
+		database, MIGRATION_TABLE, at.file, at.offset, at.stamp);
 }
 
 void bookmark_put_applied(const char *token, const struct applied *a, struct buf *b)

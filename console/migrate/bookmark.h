@@ -21,10 +21,11 @@ struct applied {
 struct bookmark {
 	enum migration_phase phase;
 	char source[MIGRATION_IDENTITY_SIZE];
+	char target[MIGRATION_IDENTITY_SIZE]; /* at the cutover; a restored copy has another */
 	struct applied applied;
 	struct position verified; /* where both sides were last equal; all zero: nowhere */
 	struct position opened;	  /* the end of the target's own log at the cutover */
-	uint64_t round;		  /* how often the database had changed sides before */
+	uint64_t round;		  /* counts the migrations of the database, in both directions */
 	/* Tokens of claim.h. */
 	char owner[MIGRATION_TOKEN_SIZE], waiter[MIGRATION_TOKEN_SIZE],
 		follower[MIGRATION_TOKEN_SIZE];
@@ -38,6 +39,9 @@ int bookmark_create(struct remote *r, const char *database, struct err *e);
 /* Stores all but the tokens. ERR_CONFLICT: `token` is not the owner's. */
 int bookmark_write(struct remote *r, const char *database, const char *token,
 		   const struct bookmark *b, struct err *e);
+/* Needs no claim, since a comparison ends long after the follower has gone on. */
+int bookmark_set_verified(struct remote *r, const char *database, struct position at,
+			  struct err *e);
 
 /* Appends an UPDATE for the selected database. It matches a row only if `token` is the owner's;
  * otherwise its transaction must not commit. */

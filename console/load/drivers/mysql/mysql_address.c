@@ -185,7 +185,8 @@ int mysql_address_parse(struct mysql_address *a, const struct source_options *o,
 		rc = address_no_host(&form, e);
 	if (rc == 0 && o->password)
 		rc = take_text(a->url.password, sizeof a->url.password, "password", o->password, e);
-	if (!a->url.user[0])
+	a->has_user = a->url.user[0];
+	if (!a->has_user)
 		strcpy(a->url.user, "root");
 	return rc ? rc : settle_tls(&p, e);
 }

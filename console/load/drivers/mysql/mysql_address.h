@@ -19,6 +19,7 @@ enum mysql_tls {
 struct mysql_address {
 	struct address url; /* with at least one host, a user, and the password to use */
 	enum mysql_tls tls;
+	bool has_user; /* it is not the default */
 	bool has_mode; /* an option has set `tls` */
 	char ca[ADDRESS_VALUE_MAX], cert[ADDRESS_VALUE_MAX], key[ADDRESS_VALUE_MAX]; /* "": none */
 	unsigned connect_seconds; /* 0: not given */

@@ -1,0 +1,84 @@
+/* Compares both sides at one position of the log. */
+#include "console/migrate/move_state.h"
+
+#include "common/json.h"
+#include "console/migrate/compare.h"
+
+#include <inttypes.h>
+
+/* Catching up first keeps the time between the two snapshots short. */
+static int take_snapshots(struct move *v, bool follows, struct positions *ret_at,
+			  struct comparison_pair **ret_pair, struct err *e)
+{
+	struct migration m = v->m;
+	struct remote source = {0};
+
+	m.follows = follows;
+	if ((follows && move_catch_up(v, NULL, e)) || remote_open(&source, m.source, NULL, e) ||
+	    changes_of(m.source)->snapshot(&m, &source, ret_at, e) ||
+	    (follows && (move_catch_up(v, ret_at, e) || move_read_bookmarks(v, e)))) {
+		remote_close(&source);
+		return e->code;
+	}
+	return compare_open(&v->m, &source, ret_at, ret_pair, e);
+}
+
+static void report(struct move *v, const struct compared *c, bool partial)
+{
+	json_t *difference;
+	size_t i;
+
+	json_array_foreach(c->differences, i, difference)
+	{
+		if (v->o->output != OUTPUT_JSON)
+			move_report(v, "difference", NULL, "%s",
+				    json_field_text(difference, "message"));
+	}
+	move_report(v, "verified",
+		    json_pack("{s:b,s:b,s:I,s:I,s:I,s:I,s:O?}", "ok", c->differences_n == 0,
+			      "partial", partial, "tables", (json_int_t)c->tables, "rows",
+			      (json_int_t)c->rows, "objects", (json_int_t)c->objects,
+			      "difference_count", (json_int_t)c->differences_n, "differences",
+			      c->differences),
+		    "Compared the definitions and %s rows (tables: %" PRIu64 ", rows: %" PRIu64
+		    "): %s.",
+		    partial ? "the changed" : "all", c->tables, c->rows,
+		    c->differences_n ? "they differ" : "no differences");
+}
+
+int move_verify(struct move *v, enum move_scope scope, struct err *e)
+{
+	bool follows = move_has_log(v) && move_count(v, MIGRATION_COPIED) == v->m.databases_n;
+	bool partial = follows && scope != VERIFY_ALL;
+	struct comparison_pair *pair = NULL;
+	struct positions at, since;
+	struct compared c;
+
+	if (take_snapshots(v, follows, &at, &pair, e))
+		return e->code;
+	for (size_t i = 0; i < v->m.databases_n; i++) {
+		since.of[i] = v->bookmarks[i].verified;
+		partial &= since.of[i].offset != 0;
+	}
+	int rc = scope == VERIFY_FINAL ? 0 : move_release(v, e);
+	if (rc == 0)
+		rc = compare_run(pair, partial ? &since : NULL, &c, e);
+	compare_close(pair);
+	if (rc)
+		return rc;
+	/* After a difference, no earlier comparison counts any more. */
+	for (size_t i = 0; follows && i < v->m.databases_n && rc == 0; i++)
+		rc = bookmark_set_verified(&v->target, v->m.databases[i],
+					   c.differences_n ? (struct position){0} : at.of[i], e);
+	if (rc == 0)
+		report(v, &c, partial);
+	json_decref(c.differences);
+	if (rc || (v->verified = c.differences_n == 0))
+		return rc;
+	v->differs = true;
+	return err_set(
+		e, ERR_REFUSED, "found %" PRIu64 " difference%s; %s", c.differences_n,
+		c.differences_n == 1 ? "" : "s",
+		follows ? "repair the copy (see 'man drover-migrate'), or copy again with --restart"
+			: "the copy does not follow the source, so any later write is one");
+}
