@@ -1,8 +1,12 @@
 #include "console/migrate/relation.h"
 
+#include "common/mysql/number.h"
 #include "console/migrate/migration.h"
 
+#include <math.h>
 #include <stdlib.h>
+
+#define WHOLE_DOUBLES 0x1p52 /* from here on, none has a fraction */
 
 static const char *const types[] = {
 	[FORM_NUMBER] = " tinyint smallint mediumint int bigint decimal year bit ",
@@ -152,6 +156,38 @@ static void put_column(const struct relation_column *c, struct buf *b)
 		remote_format(b, "%N", c->name);
 }
 
+static bool has_empty_member(const struct relation_column *c)
+{
+	bool quoted = false;
+
+	for (const char *p = c->full_type; *p; quoted ^= *p++ == '\'') {
+		if (!quoted && *p != '\'' && strncmp(p + 1, "''", 2) == 0 && p[3] != '\'')
+			return true;
+	}
+	return false;
+}
+
+void relation_put_checked(const struct relation_column *c, enum flavor flavor, struct buf *b)
+{
+	bool is_legacy = c->charset[0] && strncmp(c->charset, "utf8", 4) != 0 &&
+			 strcmp(c->charset, "latin1") != 0 && strcmp(c->charset, "binary") != 0;
+
+	if (flavor != FLAVOR_DROVER && is_type(c, "enum") && has_empty_member(c)) {
+		remote_format(b, "IF(%N=0", c->name);
+	} else if (flavor != FLAVOR_DROVER && c->form == FORM_TEXT && is_legacy) {
+		remote_format(b,
+			      "IF(CAST(CONVERT(CONVERT(%N USING utf8mb4) USING %N) AS BINARY)"
+			      "<>CAST(%N AS BINARY)",
+			      c->name, c->charset, c->name);
+	} else {
+		put_column(c, b);
+		return;
+	}
+	remote_format(
+		b, ",CONCAT(x'ff',CAST(%N AS BINARY)),CAST(CONVERT(%N USING utf8mb4) AS BINARY))",
+		c->name, c->name);
+}
+
 void relation_put_select(const struct relation *t, struct buf *b)
 {
 	for (size_t i = 0; i < t->columns_n; i++) {
@@ -184,20 +220,27 @@ void relation_put_row(const struct relation *t, const struct slice *row, struct 
 	buf_put_text(b, ")");
 }
 
-static bool is_decimal(struct slice value)
+/* Whether SQL reads it as one number, or with `exponent`, as one that has an exponent. */
+static bool is_number(struct slice value, bool exponent)
 {
-	for (size_t i = value.n > 1 && value.p[0] == '-'; i < value.n; i++) {
-		if ((value.p[i] < '0' || value.p[i] > '9') && value.p[i] != '.')
-			return false;
-	}
-	return value.n > 0;
+	return value.n > 0 && number_length(value) == value.n && slice_has(value, "e") == exponent;
 }
 
+int relation_fixed_scale(const struct relation_column *c)
+{
+	const char *comma = is_type(c, "double") ? strchr(c->full_type, ',') : NULL;
+
+	return comma ? atoi(comma + 1) : -1;
+}
+
+/* A real is quoted, because without an exponent it would be a DECIMAL, which has fewer digits and
+ * no negative zero. */
 void relation_put_value(const struct relation_column *c, struct slice value, struct buf *b)
 {
 	if (!value.p) {
 		buf_put_text(b, "NULL");
-	} else if (c->form == FORM_NUMBER && is_decimal(value)) {
+	} else if ((c->form == FORM_NUMBER || c->form == FORM_REAL) &&
+		   is_number(value, c->form == FORM_REAL)) {
 		buf_append(b, value.p, value.n);
 	} else {
 		if (c->form == FORM_BYTES)
@@ -206,30 +249,60 @@ void relation_put_value(const struct relation_column *c, struct slice value, str
 	}
 }
 
+void relation_put_sought(const struct relation_column *c, struct slice value, struct buf *b)
+{
+	int scale = value.p && c->form == FORM_REAL ? relation_fixed_scale(c) : -1;
+
+	if (scale >= 0 && fabs(number_of_text(value)) < WHOLE_DOUBLES)
+		buf_printf(b, "%.*f", scale, number_of_text(value));
+	else
+		relation_put_value(c, value, b);
+}
+
+static void put_equal(const struct relation_column *c, struct slice value, struct buf *b)
+{
+	remote_format(b, value.p ? "%N=" : "%N IS ", c->name);
+	relation_put_sought(c, value, b);
+}
+
+static void put_identical(const struct relation_column *c, struct slice value, struct buf *b)
+{
+	if (!value.p || (c->form != FORM_TEXT && c->form != FORM_JSON)) {
+		put_equal(c, value, b);
+		return;
+	}
+	if (is_type(c, "char") || is_type(c, "varchar")) { /* an index may serve this */
+		put_equal(c, value, b);
+		buf_put_text(b, " AND ");
+	}
+	remote_format(b, "CAST(CONVERT(%N USING utf8mb4) AS BINARY)=", c->name);
+	buf_put_text(b, c->form == FORM_JSON ? "CAST(CONVERT(JSON_EXTRACT(" : "_binary");
+	remote_put_string(b, value);
+	if (c->form == FORM_JSON)
+		buf_put_text(b, ",'$') USING utf8mb4) AS BINARY)");
+}
+
 void relation_put_match(const struct relation *t, const struct slice *row, struct buf *b)
 {
-	for (size_t k = 0, n = 0; k < (t->key_n ? t->key_n : t->columns_n); k++) {
+	size_t n = 0;
+
+	for (size_t k = 0; k < (t->key_n ? t->key_n : t->columns_n); k++) {
 		size_t i = t->key_n ? t->key[k] : k;
-		const struct relation_column *c = &t->columns[i];
-		if (c->generated)
+		if (t->columns[i].generated)
 			continue;
 		if (n++)
 			buf_put_text(b, " AND ");
-		if (!row[i].p)
-			remote_format(b, "%N IS ", c->name);
-		else if (!t->key_n && (c->form == FORM_TEXT || c->form == FORM_JSON))
-			remote_format(b, "CAST(CONVERT(%N USING utf8mb4) AS BINARY)=_binary",
-				      c->name);
-		else
-			remote_format(b, "%N=", c->name);
-		relation_put_value(c, row[i], b);
+		(t->key_n ? put_equal : put_identical)(&t->columns[i], row[i], b);
 	}
+	if (n == 0)
+		buf_put_text(b, "TRUE");
 }
 
 bool relation_needs_lax_mode(const struct relation *t, const struct slice *row)
 {
 	for (size_t i = 0; i < t->columns_n; i++) {
-		if (row[i].p && row[i].n == 0 && is_type(&t->columns[i], "enum"))
+		const struct relation_column *c = &t->columns[i];
+		if (row[i].p && row[i].n == 0 && is_type(c, "enum") && !has_empty_member(c))
 			return true;
 	}
 	return false;

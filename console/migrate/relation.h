@@ -50,16 +50,26 @@ int relation_read(struct remote *r, const char *database, const char *table,
 		  struct relation **ret_relation, struct err *e);
 void relation_free(struct relation *t);
 
+/* The d of a DOUBLE(m,d), or -1. Only these digits count: the sides round them to other doubles. */
+int relation_fixed_scale(const struct relation_column *c);
+
 /* These append SQL for a session that has selected the table's database. */
 
 /* SELECT … FROM `t` */
 void relation_put_select(const struct relation *t, struct buf *b);
+/* One item of that list. But for a string that FORM_TEXT cannot express, it gives RELATION_LOSSY
+ * and the stored bytes. These are bytes that do not come back from Unicode, and the error value of
+ * an ENUM that has the member ''. */
+#define RELATION_LOSSY "\xff"
+void relation_put_checked(const struct relation_column *c, enum flavor flavor, struct buf *b);
 /* INSERT INTO `t`(…) VALUES */
 void relation_put_insert(const struct relation *t, struct buf *b);
 /* (1,'a'), for that statement */
 void relation_put_row(const struct relation *t, const struct slice *row, struct buf *b);
 /* A literal that stores exactly this value. */
 void relation_put_value(const struct relation_column *c, struct slice value, struct buf *b);
+/* A literal that equals the column if it holds this value. */
+void relation_put_sought(const struct relation_column *c, struct slice value, struct buf *b);
 /* A condition that finds the row by its key, or without one all rows that are identical to it. */
 void relation_put_match(const struct relation *t, const struct slice *row, struct buf *b);
 /* Whether only REMOTE_LAX_MODE can store the row, as with the error value of an ENUM. */

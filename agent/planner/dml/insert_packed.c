@@ -4,6 +4,7 @@
 #include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
+#include "agent/planner/expr/constant.h"
 #include "agent/sql/normalize.h"
 #include "common/mysql/packed_rows.h"
 #include "common/mysql/stored.h"
@@ -55,6 +56,8 @@ static enum field_kind kind_of(const struct packing *p, const struct ast *first,
 		return FIELD_REPEATED;
 	if (clock_shifts(p->m, c))
 		return FIELD_LOCAL_TIME;
+	if (constant_is_exact_for(p->m, c->type))
+		return FIELD_STORED;
 	return base == MY_DECIMAL || base == MY_FLOAT || base == MY_DOUBLE ? FIELD_FRACTION
 									   : FIELD_STORED;
 }

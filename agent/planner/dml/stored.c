@@ -3,6 +3,7 @@
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
+#include "agent/planner/expr/constant.h"
 #include "agent/planner/expr/lift.h"
 #include "agent/planner/expr/storage_class.h"
 #include "common/mysql/number.h"
@@ -168,7 +169,7 @@ static bool literal_value(struct emit *m, const struct ast *x, const struct my_t
 	}
 }
 
-static void put_value(struct emit *m, const struct value *v)
+static void put_value(struct emit *m, const struct value *v, struct my_type type)
 {
 	char number[40];
 
@@ -181,7 +182,10 @@ static void put_value(struct emit *m, const struct value *v)
 		break;
 	case VALUE_REAL:
 		value_real_text(v->r, number, sizeof number);
-		emit_put(m, isfinite(v->r) ? number : "NULL");
+		if (constant_is_exact_for(m, type) && constant_may_be_misread(slice_str(number)))
+			emit_printf(m, "my_double('%s')", number);
+		else
+			emit_put(m, isfinite(v->r) ? number : "NULL");
 		break;
 	case VALUE_TEXT:
 		emit_text(m, v->s);
@@ -280,7 +284,7 @@ static void put_literal(struct emit *m, struct value in, bool number, const stru
 	buf_init(&space, ROOM_BYTES_MAX);
 	struct value v = convert_literal(m, in, number, t, column, row, &space);
 
-	put_value(m, &v);
+	put_value(m, &v, column->type);
 	buf_done(&space);
 }
 
@@ -397,7 +401,7 @@ static void put_free(struct emit *m, const struct ast *x, const struct my_column
 	    literal_value(m, x, &column->type, &v, &number)) {
 		if (v.type == VALUE_BLOB && my_type_text(column->type))
 			v.type = VALUE_TEXT;
-		put_value(m, &v);
+		put_value(m, &v, column->type);
 		return;
 	}
 	if (x->kind == AST_INTEGER) { /* also a large one is SQLite's number */
@@ -593,7 +597,7 @@ bool emit_default(struct emit *m, const struct my_table *t, const struct my_colu
 	} else if (column->type.base == MY_ENUM || (m->lax && !column->type.validated)) {
 		buf_init(&room, ROOM_BYTES_MAX);
 		struct value v = stored_nothing(&column->type, &room);
-		put_value(m, &v);
+		put_value(m, &v, column->type);
 		buf_done(&room);
 	} else {
 		return false;

@@ -3,6 +3,7 @@
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/compare.h"
+#include "agent/planner/expr/constant.h"
 #include "agent/planner/expr/parameter.h"
 #include "common/mysql/moment.h"
 #include "common/mysql/number.h"
@@ -264,8 +265,16 @@ static const struct term *literal_moment(struct emit *m, const struct ast *x, st
 	return term_text(m, emit_keep(m, slice_of(text, moment_text(&v, text))));
 }
 
+static bool needs_exact_reading(const struct emit *m, struct slice digits, struct typed with)
+{
+	if (typed_is_single(with) && with.type.scale == MY_SCALE_NONE)
+		with.type.base = MY_DOUBLE;
+	return constant_is_exact_for(m, with.type) && !with.literal && !is_free(with) &&
+	       constant_may_be_misread(digits);
+}
+
 /* The number that a text is worth. Whole ones keep all their digits. */
-static const struct term *literal_number(struct emit *m, struct slice text)
+static const struct term *literal_number(struct emit *m, struct slice text, struct typed with)
 {
 	bool exponent = memchr(text.p, 'e', text.n) || memchr(text.p, 'E', text.n), negative;
 	char digits[NUMBER_TEXT_MAX];
@@ -276,7 +285,9 @@ static const struct term *literal_number(struct emit *m, struct slice text)
 		return term_unsigned(m, number_from_base(text, 10, &negative));
 	if (v > -9.2e18 && v < 9.2e18 && v == (double)(int64_t)v)
 		return term_number(m, exponent ? (int64_t)v : number_read_int(text));
-	return term_sql(m, emit_keep(m, slice_of(digits, number_text(v, digits))));
+	text = emit_keep(m, slice_of(digits, number_text(v, digits)));
+	return needs_exact_reading(m, text, with) ? TERM(m, "my_double('%')", text)
+						  : term_sql(m, text);
 }
 
 static bool is_small(struct slice text)
@@ -316,7 +327,7 @@ static const struct term *literal(struct emit *m, const struct ast *x, struct ty
 		if (m->stored || m->locals || typed_is_long(with) || with.keyed ||
 		    (!is_small(text) && !is_whole(text, with)))
 			return NULL;
-		return literal_number(m, text);
+		return literal_number(m, text, with);
 	case AS_BYTES:
 		return collate_charset(collate_literal(m, x).type) ? NULL : term_blob(m, text);
 	case AS_TEXTS:
@@ -417,11 +428,24 @@ static const char *as_text(struct typed t, struct typed with)
 	return t.type.base == MY_JSON && !t.column ? "my_json_unquote(%)" : NULL;
 }
 
+static bool is_misread(const struct emit *m, struct typed t, struct typed with)
+{
+	const struct ast *x = t.literal && t.plain ? t.node : NULL;
+
+	if (x && x->kind == AST_OP && x->word == S_MINUS && !x->first->next)
+		x = x->first;
+	return x && (x->kind == AST_DECIMAL || x->kind == AST_FLOAT) &&
+	       needs_exact_reading(m, x->text, with);
+}
+
 static const char *conversion(const struct emit *m, struct typed t, struct typed with)
 {
 	const char *exact = t.digits ? "'%'" : t.hex ? "my_bits(%)" : "%";
+	enum way way = compare_way(t, with);
 
-	switch (compare_way(t, with)) {
+	if ((way == AS_NUMBERS || way == AS_DOUBLES) && is_misread(m, t, with))
+		return "my_double('%')";
+	switch (way) {
 	case AS_NUMBERS:
 		return as_number(m, t, with);
 	case AS_DOUBLES:

@@ -10,6 +10,20 @@
 
 #define EXACT_DIGITS 15 /* of a number that SQLite keeps */
 #define LITERAL_DIGITS_MAX 81
+#define EXACT_SCALE 4 /* with no more digits after the point, SQLite rounds correctly */
+
+bool constant_is_exact_for(const struct emit *m, struct my_type type)
+{
+	return type.base == MY_DOUBLE && !type.legacy && !m->plain && emit_is_revised(m);
+}
+
+bool constant_may_be_misread(struct slice digits)
+{
+	const uint8_t *point = memchr(digits.p, '.', digits.n);
+
+	return digits.n > EXACT_DIGITS || slice_has(digits, "e") || slice_has(digits, "E") ||
+	       (point && digits.p + digits.n - point > EXACT_SCALE + 1);
+}
 
 static struct slice without_zeros(struct slice digits)
 {

@@ -91,8 +91,9 @@ static bool convert(const struct lift *l, const struct shape_literal *literal,
 			  &fault);
 	bool fits = buf_ok(&space) && !fault.number && !fault.cut && v.type != VALUE_NULL &&
 		    !(l->nonzero && (v.type != VALUE_INT || v.i == 0));
-	*ret_numeral = v.type == VALUE_REAL || (v.type == VALUE_INT && !my_type_whole(l->type));
-	if (v.type == VALUE_REAL) {
+	*ret_numeral = !l->exact &&
+		       (v.type == VALUE_REAL || (v.type == VALUE_INT && !my_type_whole(l->type)));
+	if (v.type == VALUE_REAL && !l->exact) {
 		fits &= isfinite(v.r) && (v.r != 0 || !signbit(v.r));
 		value_real_text(v.r, digits, sizeof digits);
 		v = value_text(slice_str(digits));
@@ -124,6 +125,9 @@ static bool value_for(const struct lift *l, const struct shape_literal *literal,
 	case LIFT_STRING:
 		*ret = value_text(ast_keep(memory, s));
 		return is_string && is_ordinary_string(s, l->any_letters);
+	case LIFT_BYTES:
+		*ret = value_blob(ast_keep(memory, s));
+		return is_string;
 	case LIFT_TIMESTAMP:
 		*ret = value_text(ast_keep(memory, s));
 		return is_timestamp(s);
@@ -180,10 +184,12 @@ static void replace(struct search *s, struct ast *x, int place)
 {
 	const struct shape *shape = s->lifting->shape;
 	bool negative = x->kind == AST_OP && x->word == S_MINUS && !x->first->next;
-	const struct ast *literal = negative ? x->first : x;
+	bool binary = x->kind == AST_INTRODUCED && slice_is(x->text, "binary");
+	const struct ast *literal = negative || binary ? x->first : x;
 	bool number = literal->kind == AST_INTEGER || literal->kind == AST_DECIMAL;
 
-	if (place == LIFT_IN_SUM ? !number || negative : !number && x->kind != AST_TEXT)
+	if (place == LIFT_IN_SUM ? !number || negative
+				 : !number && (negative || literal->kind != AST_TEXT))
 		return;
 	for (uint32_t i = 0; i < shape->literals_n; i++) {
 		struct slice token = shape->literals[i].token;
@@ -194,6 +200,7 @@ static void replace(struct search *s, struct ast *x, int place)
 		*l = (struct lift){.use = LIFT_UNDECIDED,
 				   .place = place,
 				   .negative = negative,
+				   .binary = binary,
 				   .token = token};
 		*x = (struct ast){.kind = AST_PARAM,
 				  .flags = AST_F_LIFTED,
@@ -315,12 +322,14 @@ static void decide(struct emit *m, const struct ast *x, struct lift wanted)
 	all->again |= l->use == LIFT_PINNED;
 }
 
-static enum lift_use use_beside(struct typed column)
+static enum lift_use use_beside(struct typed column, bool binary)
 {
 	unsigned base = column.type.base;
 
 	if (!typed_is_kept(column) || column.column->flags & MY_FREE || column.utc || column.keyed)
 		return LIFT_PINNED;
+	if (binary)
+		return base == MY_BINARY || base == MY_VARBINARY ? LIFT_BYTES : LIFT_PINNED;
 	if (base >= MY_TINYINT && base <= MY_BIGINT)
 		return LIFT_INTEGER;
 	if (base == MY_DECIMAL && column.type.length <= REAL_DIGITS)
@@ -354,7 +363,7 @@ void lift_compared(struct emit *m, const struct ast *x)
 			continue;
 		struct lift wanted = m->c->lifting->lifts[value->number];
 		/* The others of a list have a say in how it is compared. */
-		wanted.use = all && emit_ok(m) ? use_beside(column) : LIFT_PINNED;
+		wanted.use = all && emit_ok(m) ? use_beside(column, wanted.binary) : LIFT_PINNED;
 		wanted.any_letters = is_utf8mb4(column.type) && is_utf8mb4(collate_text(m).type);
 		decide(m, value, wanted);
 	}
@@ -367,7 +376,10 @@ void lift_stored(struct emit *m, const struct ast *x, const struct my_column *co
 	struct value unused;
 
 	wanted.use = column->flags & MY_FREE || clock_shifts(m, column) ? LIFT_PINNED : LIFT_STORED;
+	if (wanted.binary && !my_type_binary(type))
+		wanted.use = LIFT_PINNED;
 	wanted.type = type;
+	wanted.exact = constant_is_exact_for(m, type);
 	wanted.unwanted = clock_unwanted(m);
 	wanted.nonzero = column->flags & MY_AUTO_INCREMENT;
 	if (wanted.use == LIFT_STORED)

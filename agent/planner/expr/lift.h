@@ -29,6 +29,7 @@ enum lift_use {
 	LIFT_INTEGER,
 	LIFT_DECIMAL,
 	LIFT_STRING,
+	LIFT_BYTES,
 	LIFT_TIMESTAMP,
 	LIFT_OPERAND, /* a number with the length and scale of `type` */
 	LIFT_STORED,  /* converted to `type` without an error or warning */
@@ -38,12 +39,14 @@ struct lift {
 	enum lift_use use;
 	enum { LIFT_IN_CONDITION, LIFT_IN_SUM, LIFT_IN_ROW } place;
 	bool negative; /* the node includes a minus sign */
+	bool binary;   /* it includes _binary */
 	struct my_type type;
 	bool any_letters; /* LIFT_STRING: not only ASCII */
 	/* LIFT_STORED: */
 	unsigned unwanted;  /* for stored_wanted() */
 	bool nonzero;	    /* 0 would mean the next AUTO_INCREMENT value */
 	bool numeral;	    /* the value is a number that may be bound as a string */
+	bool exact;	    /* a real is bound as it is */
 	struct slice token; /* LIFT_PINNED */
 };
 
