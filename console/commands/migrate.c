@@ -2,6 +2,7 @@
 #include "console/migrate/server_url.h"
 #include "console/text/display.h"
 
+#include <inttypes.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <strings.h>
@@ -16,6 +17,7 @@
 	{"verify", 0, FLAG_BOOL, NULL, NULL, "compare the definitions and all rows"}, \
 	{"cutover", 0, FLAG_BOOL, NULL, NULL, "apply the last changes and open the copy for writes"}, \
 	{"restart", 0, FLAG_BOOL, NULL, NULL, "discard the copy and make a new one"}, \
+	{"skip-schema-change", 0, FLAG_TEXT, "POSITION", NULL, "go past a schema change that you have made yourself"}, \
 	{"force", 0, FLAG_BOOL, NULL, NULL, "cut over without checks, or return to a changed target"}
 #define SERVER_FLAGS \
 	{"password", 'p', FLAG_BOOL, NULL, NULL, "ask for the server's password"}, \
@@ -104,6 +106,20 @@ static int read_options(const struct cli *cli, bool exports, struct move_options
 	return 0;
 }
 
+static int read_skipped(const struct cli *cli, struct position *ret_position, struct err *e)
+{
+	const char *text = cli_text(cli, "skip-schema-change");
+	char more;
+
+	if (!cli_given(cli, "skip-schema-change") ||
+	    (!text[strspn(text, "0123456789:")] &&
+	     sscanf(text, "%19" SCNu64 ":%19" SCNu64 "%c", &ret_position->file,
+		    &ret_position->offset, &more) == 2))
+		return 0;
+	return err_set(e, ERR_INVALID,
+		       "--skip-schema-change takes the position from the error, such as 12:4711");
+}
+
 static void catch_signals(void)
 {
 	bool under_nohup = signal(SIGHUP, SIG_IGN) == SIG_IGN;
@@ -142,8 +158,8 @@ static int migrate(struct cli *cli, bool exports)
 	struct err e = {0};
 	bool differs = false;
 
-	if (read_options(cli, exports, &o, &e) || server_url_read(cli, &server, &e) ||
-	    split_databases(server.address.url.path, &m, &e))
+	if (read_options(cli, exports, &o, &e) || read_skipped(cli, &m.skipped, &e) ||
+	    server_url_read(cli, &server, &e) || split_databases(server.address.url.path, &m, &e))
 		return fail(cli, &e);
 	int rc = o.releases_log ? 0 : server_url_probe(&server, &e);
 	if (rc && !(remote_may_retry(&e) && !exports && o.cuts_over && o.forces))

@@ -11,6 +11,12 @@
 
 #include "console/migrate/migration.h"
 
+/* A transaction is atomic in each database up to these bounds, and beyond them is committed in
+ * parts. They are below the cluster's default limits. */
+#define APPLY_ATOMIC_ROWS 500000
+#define APPLY_ATOMIC_BYTES (64u << 20) /* as SQL */
+#define APPLY_ATOMIC_MS 300000	       /* in the target */
+
 struct apply_status {
 	struct positions applied; /* as the bookmarks have them */
 	bool whole;		  /* no transaction is applied in part */

@@ -42,6 +42,8 @@ struct migration {
 	const char *databases[MIGRATION_DATABASES_MAX];
 	size_t databases_n;
 	bool follows, copies_users;
+	struct position
+		skipped; /* before a schema change that the operator has made; or all zero */
 	char token[MIGRATION_TOKEN_SIZE]; /* under which this process may write: claim.h */
 	struct progress *progress;
 };

@@ -63,6 +63,8 @@ const char *objects_collation(const struct side *side, const char *name);
 /* Appends a schema statement with such names. `sql_mode` may be NULL. */
 void objects_put_adapted(const struct side *target, struct slice sql, const char *sql_mode,
 			 struct buf *b);
+/* Makes a session of the cluster read table definitions as the source does, and never as SQLite. */
+int objects_use_rules(struct remote *target, const struct side *source, struct err *e);
 /* Creates an object in the selected database, adapted and with its session's settings. On a server
  * it is guarded from the start. For an event, o->sql may also be an ALTER EVENT. */
 int objects_create(struct remote *target, const struct stored_object *o, struct err *e);

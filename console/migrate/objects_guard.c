@@ -102,6 +102,14 @@ static int record_event(struct remote *r, const struct stored_object *event, str
 			  OBJECTS_EVENTS_TABLE, event->name);
 }
 
+int objects_use_rules(struct remote *target, const struct side *source, struct err *e)
+{
+	if (target->side->flavor != FLAVOR_DROVER)
+		return 0;
+	return remote_run(target, e, "SET drover_schema_rules = %Q",
+			  source->flavor == FLAVOR_MARIADB ? "mariadb" : "mysql");
+}
+
 int objects_create(struct remote *target, const struct stored_object *o, struct err *e)
 {
 	bool guarded = target->side->flavor != FLAVOR_DROVER;

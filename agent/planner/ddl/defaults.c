@@ -2,6 +2,22 @@
 
 #include "agent/planner/dump/dump_load.h"
 
+bool defaults_rules_are(const struct variables *v, const char *name)
+{
+	struct value rules;
+
+	variables_get(v, slice_str("drover_schema_rules"), &rules);
+	return slice_is(rules.s, name);
+}
+
+static bool has_mysql_rules(const struct emit *m)
+{
+	const struct variables *v = m->c->session->variables;
+
+	return defaults_rules_are(v, "default") ? v->defaults.compat
+						: defaults_rules_are(v, "mysql");
+}
+
 static void add_collation(struct emit *m, struct ast *x)
 {
 	struct ast *charset = ast_option(x, W_CHARSET), *added;
@@ -88,8 +104,8 @@ static void visit(struct emit *m, struct ast *x, bool has_collation)
 {
 	if (x->kind == AST_COLUMN_DEF)
 		declare_geometry(m, x);
-	if (x->kind == AST_COLUMN_DEF && m->c->session->variables->defaults.compat &&
-	    !emit_has_mode(m, MODE_STRICT) && !dump_load_is_likely(m))
+	if (x->kind == AST_COLUMN_DEF && has_mysql_rules(m) && !emit_has_mode(m, MODE_STRICT) &&
+	    !dump_load_is_likely(m))
 		drop_empty_default(m, x);
 	if (x->kind == AST_OPTION && x->word == W_PARSER)
 		lack(m, "A full-text parser", "WITH PARSER", "only whole words are found");
@@ -133,8 +149,8 @@ void defaults_apply(struct emit *m, struct ast *statement)
 {
 	enum ast_kind kind = statement->kind;
 
-	if ((kind == AST_CREATE_TABLE || kind == AST_ALTER_TABLE) &&
-	    m->c->session->variables->defaults.compat && m->c->session->applications)
+	if ((kind == AST_CREATE_TABLE || kind == AST_ALTER_TABLE) && has_mysql_rules(m) &&
+	    m->c->session->applications)
 		statement->flags |= AST_F_COMPAT;
 	if (kind == AST_CREATE_TABLE && statement->flags & AST_F_COMPAT)
 		add_engine(m, statement);

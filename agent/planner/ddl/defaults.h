@@ -13,5 +13,7 @@
  * columns validate their values. With mysql_compat, adds the default ENGINE. Ignores other
  * statements. */
 void defaults_apply(struct emit *m, struct ast *statement);
+/* Whether drover_schema_rules has this value. */
+bool defaults_rules_are(const struct variables *v, const char *name);
 
 #endif

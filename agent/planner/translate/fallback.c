@@ -1,5 +1,6 @@
 #include "agent/planner/translate/fallback.h"
 
+#include "agent/planner/ddl/defaults.h"
 #include "agent/planner/error.h"
 #include "agent/planner/expr/call/call.h"
 #include "agent/planner/parse/parse.h"
@@ -277,6 +278,11 @@ static bool is_on_event(struct lexer l)
 	return lexeme_in(&verb, "CREATE ALTER DROP") && lexeme_is(&object, "EVENT");
 }
 
+static bool is_allowed(const struct variables *v)
+{
+	return !v->defaults.mysql && defaults_rules_are(v, "default");
+}
+
 /* *e has the parser's or the planner's reason. */
 static int translate_uncovered(struct plan *d, struct lexer *l, const struct plan_context *c,
 			       struct err *e)
@@ -297,7 +303,7 @@ static int translate_uncovered(struct plan *d, struct lexer *l, const struct pla
 	if (rc != 1 || !d->falls_back || v->modes & MODE_SQLITE)
 		return rc;
 	/* In a routine it is a note, so that it starts no handler for SQLWARNING. */
-	if (!v->defaults.mysql)
+	if (is_allowed(v))
 		return warn(d, &cause, !c->session->frame, e);
 	plan_clear(d);
 	*e = cause;
@@ -309,7 +315,7 @@ int fallback_next(struct plan *d, struct lexer *l, const struct plan_context *c,
 {
 	if (planned == PLAN_NOT)
 		return translate_uncovered(d, l, c, e);
-	if (planned != ERR_REFUSED || c->session->variables->defaults.mysql ||
+	if (planned != ERR_REFUSED || !is_allowed(c->session->variables) ||
 	    !may_try(slice_of(l->p, (size_t)(l->end - l->p)), c, &e->detail))
 		return planned;
 	struct err ignored, refusal = *e;
