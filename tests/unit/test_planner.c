@@ -1,5 +1,7 @@
 /* The planner without a connection, a socket or a store: MySQL statements in, plans out. The plans
  * run in an in-memory SQLite database, from which the table definitions are read back. */
+#include "agent/mysql/session/plans.h"
+#include "agent/mysql/session/session.h"
 #include "agent/planner/context/param.h"
 #include "agent/planner/error.h"
 #include "agent/store/base/errors.h"
@@ -484,6 +486,51 @@ static void a_before_trigger_adds_no_calls_for_columns_that_it_does_not_name(voi
 			 calls_in(s, "UPDATE narrow SET a = 'x'"));
 }
 
+/* A session whose catalog becomes outdated after some lookups. */
+struct outdating {
+	struct mysql_session session; /* must be first */
+	struct session *kit;
+	int lookups_left;
+};
+
+static const struct catalog *outdating_catalog(void *ctx, const char *database)
+{
+	struct outdating *o = ctx;
+
+	return o->lookups_left-- > 0 ? plan_kit_catalog(o->kit, database) : NULL;
+}
+
+static void a_schema_change_during_planning_does_not_change_the_plan(void **state)
+{
+	static const char *const statements[] = {
+		"ALTER TABLE customer COMMENT 'changed'",
+		"CREATE INDEX by_level ON customer (level)",
+		"UPDATE IGNORE sale SET price = 2 ORDER BY day",
+		"SHOW COLUMNS FROM names",
+	};
+	static struct outdating o;
+	struct plan_context c = context_of(o.kit = *state);
+	struct err e;
+
+	RUN("CREATE VIEW names AS SELECT name FROM customer");
+	RUN("CREATE TRIGGER t AFTER UPDATE ON sale FOR EACH ROW DELETE FROM customer");
+	o.kit->known = false;
+	o.session.variables.read_consistency = SQL_SESSION;
+	c.catalog = outdating_catalog;
+	c.ctx = &o;
+	for (size_t i = 0; i < sizeof statements / sizeof statements[0]; i++)
+		for (int lookups = 100; lookups > 0; lookups--) {
+			struct lexer l = {.p = (const uint8_t *)statements[i]};
+			l.end = l.p + strlen(statements[i]);
+			o.lookups_left = lookups;
+			assert_int_equal(plans_next(NULL, &plan, &l, &c, &e), PLAN_DONE);
+			if (lookups < 100)
+				assert_string_equal(buf_str(&plan.sql), buf_str(&out));
+			buf_clear(&out);
+			buf_append(&out, plan.sql.data, plan.sql.len);
+		}
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, open_shop, close_shop)
@@ -503,6 +550,7 @@ int main(void)
 		TEST(the_sql_of_an_insert_does_not_depend_on_its_literal_rows),
 		TEST(malformed_packed_rows_are_an_error),
 		TEST(a_before_trigger_adds_no_calls_for_columns_that_it_does_not_name),
+		TEST(a_schema_change_during_planning_does_not_change_the_plan),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

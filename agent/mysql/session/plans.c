@@ -17,14 +17,31 @@ struct watch {
 	const struct plan_context *c;
 	struct plan_origin origin;
 	bool several;
-	const struct plan *d;
+	struct plan *d;
 	bool unchecked; /* it asked for a database whose tables the statement does not read */
+	const struct catalog *used[CATALOGS_MAX];
+	unsigned used_n;
 };
+
+/* Another thread may apply a schema change at any time, which outdates the catalog. The planner
+ * relies on getting it again, and the store rejects a plan that is outdated. */
+static const struct catalog *stable_catalog(struct watch *w, const char *database)
+{
+	for (unsigned i = 0; i < w->used_n; i++)
+		if (strcasecmp(w->used[i]->database, database) == 0) {
+			w->d->schema = w->used[i]->index; /* like catalogs_for_plan() */
+			return w->used[i];
+		}
+	const struct catalog *found = w->c->catalog(w->c->ctx, database);
+	if (found && w->used_n < CATALOGS_MAX)
+		w->used[w->used_n++] = found;
+	return found;
+}
 
 static const struct catalog *watch(void *ctx, const char *database)
 {
 	struct watch *w = ctx;
-	const struct catalog *found = w->c->catalog(w->c->ctx, database);
+	const struct catalog *found = stable_catalog(w, database);
 
 	if (found) {
 		struct plan_origin o = {.namespace = found->namespace,

@@ -26,6 +26,8 @@ void rules_leave(struct emit *m, const struct emit *inner)
 	m->rc = inner->rc;
 	m->uncovered = inner->uncovered;
 	m->waits = inner->waits;
+	if (m->waits)
+		memcpy(m->d->database, inner->d->database, sizeof m->d->database);
 }
 
 bool rules_put_plain(struct emit *m, const struct my_table *t, struct slice expression)
