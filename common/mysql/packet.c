@@ -61,7 +61,7 @@ int64_t packet_feed(struct packet_in *p, int expected, const uint8_t *data, size
 	}
 }
 
-static uint64_t packet_get_lenenc(struct rd *r)
+uint64_t packet_get_lenenc(struct rd *r)
 {
 	uint8_t first = rd_u8(r);
 

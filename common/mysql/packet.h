@@ -103,6 +103,7 @@ static inline uint64_t packet_time_limit_ms(size_t bytes)
 	return 30000 + (uint64_t)bytes * 1000 / 16384;
 }
 
+uint64_t packet_get_lenenc(struct rd *r);
 struct slice packet_get_string(struct rd *r);	  /* with a length-encoded length */
 struct slice packet_get_terminated(struct rd *r); /* up to a NUL, which is skipped */
 

@@ -4,7 +4,6 @@
 #include "common/proto/wire.h"
 #include "common/thread.h"
 #include "console/load/drivers/mysql/libmariadb.h"
-#include "console/migrate/bookmark.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -14,6 +13,7 @@
 
 #define SILENCE_MS 30000
 #define BATCH_BYTES (1u << 20)
+#define LOG_UNREADABLE 1236
 #define STOP_AT_END 1 /* a flag of COM_BINLOG_DUMP */
 
 struct binlog_fetch {
@@ -35,6 +35,10 @@ struct binlog_fetch {
 static int failed(struct remote *r, struct err *e)
 {
 	mysql_error(&r->link, NULL, e);
+	/* The server has one number for all failures to read its log. */
+	if (r->link.number == LOG_UNREADABLE && r->side->flavor == FLAVOR_MARIADB &&
+	    strstr(maria.error(r->link.connection), "truncated in the middle of event"))
+		e->code = ERR_CORRUPT;
 	return remote_failed(r, e);
 }
 
@@ -74,9 +78,7 @@ static int request_log(struct remote *r, struct position from, unsigned flags, s
 	while (i < files.n && binlog_file_number(remote_cell(&files, i, 0)) != from.file)
 		i++;
 	int rc = remote_number(&files, i, 1) < from.offset
-			 ? err_set(e, ERR_REFUSED,
-				   "%s no longer has %s: the log %s; copy again with --restart",
-				   r->side->name, bookmark_position_text(from).text,
+			 ? err_set(e, ERR_REFUSED, "the log %s",
 				   i == files.n ? "was purged or reset"
 						: "was reset, or lost its end in a crash")
 			 : send_request(r, remote_text(&files, i, 0), from.offset, flags, e);

@@ -2,16 +2,15 @@
  *
  * libmariadb buffers what it reads, so its socket cannot be polled. A thread reads ahead instead,
  * by a few MiB or one large event. A server that sends nothing for 30 s, not even a heartbeat, is
- * ERR_CLOSED. ERR_REFUSED: the server no longer has the position.
+ * ERR_CLOSED. ERR_REFUSED: the server no longer has the position. ERR_CORRUPT: a file of MariaDB
+ * ends within an event, as it can after a crash.
  *
  * Threads: one.
  */
 #ifndef DROVER_CONSOLE_MIGRATE_BINLOG_FETCH_H
 #define DROVER_CONSOLE_MIGRATE_BINLOG_FETCH_H
 
-#include "console/migrate/migration.h"
-
-#define BINLOG_FIRST_OFFSET 4
+#include "console/migrate/binlog/event.h"
 
 struct binlog_fetch;
 
@@ -27,15 +26,5 @@ int binlog_fetch_next(struct binlog_fetch *f, uint64_t until_ms, struct slice *r
 
 /* Sets at->stamp to the time at which the file was created. */
 int binlog_fetch_stamp(const struct side *server, struct position *at, struct err *e);
-
-/* 12 for "binlog.000012", or 0. */
-static inline uint64_t binlog_file_number(struct slice name)
-{
-	uint64_t number = 0;
-
-	for (size_t i = 0; i < name.n; i++)
-		number = name.p[i] >= '0' && name.p[i] <= '9' ? number * 10 + name.p[i] - '0' : 0;
-	return number;
-}
 
 #endif
