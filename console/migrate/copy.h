@@ -1,6 +1,6 @@
 /* Copies one snapshot of the source's databases: tables, rows, counters and stored objects.
  *
- * Threads: one; it starts others.
+ * Threads: one.
  */
 #ifndef DROVER_CONSOLE_MIGRATE_COPY_H
 #define DROVER_CONSOLE_MIGRATE_COPY_H
@@ -13,7 +13,8 @@ struct copy_result {
 };
 
 /* The target's databases exist, and the caller holds the claim. All that they contain is dropped
- * first, except MIGRATION_TABLE. Shows its progress, and fails soon after cli_interrupted(). */
+ * first, except MIGRATION_TABLE. Shows its progress, and fails soon after cli_interrupted().
+ * ERR_OUTDATED: the claim or a part of the copy was lost; begin again. */
 int copy_databases(const struct migration *m, struct copy_result *ret_result, struct err *e);
 
 #endif

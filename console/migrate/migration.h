@@ -46,6 +46,10 @@ struct migration {
 		skipped; /* before a schema change that the operator has made; or all zero */
 	char token[MIGRATION_TOKEN_SIZE]; /* under which this process may write: claim.h */
 	struct progress *progress;
+	/* Unless it is NULL, a server's snapshot runs `lock_sql` there, at a moment when that locks
+	 * the tables without transactions in their state at the snapshot's position. */
+	struct remote *locker;
+	const char *lock_sql;
 };
 
 static inline bool migration_exports(const struct migration *m)

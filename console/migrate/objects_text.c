@@ -7,6 +7,7 @@
 #define GUARD_BEGIN "IF " OBJECTS_GUARD " IS NULL THEN "
 #define GUARD_END "\n; END IF"
 #define GUARD_STATUS "DISABLE ON SLAVE"
+#define KEY_SEPARATOR ",\n  " /* in SHOW CREATE TABLE */
 
 struct parse_options objects_text_options(const char *sql_mode)
 {
@@ -172,4 +173,87 @@ void objects_text_unguard(struct stored_object *o)
 		body[strlen(body) - strlen(GUARD_END)] = '\0';
 		replace(body, body + strlen(GUARD_BEGIN), "");
 	}
+}
+
+bool objects_text_is_sqlite(const struct stored_object *o)
+{
+	struct parse_options options = objects_text_options(o->sql_mode);
+	struct my_lexer l = my_lexer_of(slice_str(o->sql), &options), last = l;
+
+	while (my_lexer_next(&l).word > S_BAD)
+		last = l;
+	return my_lexer_comment(&last, "/*!999999 SQLITE").p ||
+	       (o->sql_mode && strstr(o->sql_mode, "SQLITE"));
+}
+
+/* The option AUTO_INCREMENT=N, which SHOW CREATE TABLE puts after the engine. */
+static const char *skip_counter(const char *sql)
+{
+	static const char option[] = " AUTO_INCREMENT=";
+
+	if (strncmp(sql, option, strlen(option)) != 0)
+		return sql;
+	return sql + strlen(option) + strspn(sql + strlen(option), "0123456789");
+}
+
+bool objects_text_is_same(const char *a, const char *b)
+{
+	for (;; a++, b++) {
+		a = skip_counter(a);
+		b = skip_counter(b);
+		if (*a != *b || !*a)
+			return *a == *b;
+	}
+}
+
+/* A foreign key would create its own index in place of a missing one. */
+static bool may_be_added_later(const struct ast *table, const struct ast *key, const char *sql)
+{
+	if (key->word != W_KEY || !slice_ends(slice_of(sql, key->at), KEY_SEPARATOR) ||
+	    !strchr(",\n", sql[key->at + key->n]))
+		return false;
+	for (const struct ast *x = key->first; x; x = x->next) {
+		if (x->kind == AST_PART && x->first->kind != AST_COLUMN)
+			return false;
+	}
+	struct slice column = ast_find(key, AST_PART)->first->text;
+
+	for (const struct ast *x = table->first; x; x = x->next) {
+		if ((x->kind == AST_FOREIGN &&
+		     my_name_eq(ast_find(x, AST_NAMES)->first->text, column)) ||
+		    (x->kind == AST_COLUMN_DEF && my_name_eq(x->text, column) &&
+		     ast_option(x, W_AUTO_INCREMENT)))
+			return false;
+	}
+	return true;
+}
+
+struct slice objects_text_last_keys(const struct stored_object *table, struct buf *alter)
+{
+	struct parse_options options = objects_text_options(NULL);
+	struct ast_memory memory = {0};
+	const struct ast *first = NULL;
+	struct ast *tree;
+	size_t at = 0;
+	int rc = parse_statement(slice_str(table->sql), &options, &at, &memory, &tree,
+				 &(struct err){0});
+
+	for (const struct ast *x = rc == 1 ? tree->first : NULL; x; x = x->next) {
+		if (x->kind == AST_KEY && !may_be_added_later(tree, x, table->sql))
+			first = NULL;
+		else if (x->kind == AST_KEY && !first)
+			first = x;
+	}
+	size_t from = first ? first->at - strlen(KEY_SEPARATOR) : 0, end = from;
+
+	if (alter)
+		remote_format(alter, "ALTER TABLE %N", table->name);
+	for (const struct ast *x = first; x && x->kind == AST_KEY; x = x->next) {
+		if (alter)
+			buf_printf(alter, "%s ADD %.*s", x == first ? "" : ",", (int)x->n,
+				   table->sql + x->at);
+		end = x->at + x->n;
+	}
+	ast_release(&memory);
+	return slice_of(table->sql + from, end - from);
 }

@@ -18,4 +18,12 @@ bool objects_text_put_guarded(const struct stored_object *o, struct buf *b);
 /* Removes a guard from o->sql in place, and sets o->guarded if there was one. */
 void objects_text_unguard(struct stored_object *o);
 
+/* Whether the cluster has it in SQLite's dialect, of which o->sql is only an approximation. */
+bool objects_text_is_sqlite(const struct stored_object *o);
+/* Ignores the counters of tables. */
+bool objects_text_is_same(const char *a, const char *b);
+/* The part of table->sql, possibly empty, that has its last plain keys. Unless `alter` is NULL, it
+ * gets the statement that gives a table without that part the whole definition. */
+struct slice objects_text_last_keys(const struct stored_object *table, struct buf *alter);
+
 #endif

@@ -91,6 +91,13 @@ static int begin(struct remote *r, struct err *e)
 			  "START TRANSACTION WITH CONSISTENT SNAPSHOT, READ ONLY");
 }
 
+static int lock_other_engines(const struct migration *m, struct err *e)
+{
+	if (m->locker && remote_run(m->locker, e, "%s", m->lock_sql))
+		return err_wrap(e, "cannot lock the tables that are not InnoDB's");
+	return 0;
+}
+
 static int put_table_locks(const struct migration *m, struct remote *r, struct buf *sql,
 			   struct err *e)
 {
@@ -99,8 +106,11 @@ static int put_table_locks(const struct migration *m, struct remote *r, struct b
 		if (relation_list(r, m->databases[i], &tables, e))
 			return e->code;
 		for (size_t k = 0; k < tables.n; k++)
-			remote_format(sql, "%s %N.%N READ", sql->len ? "," : "LOCK TABLES",
-				      m->databases[i], remote_text(&tables, k, LISTED_NAME));
+			if (!m->locker ||
+			    slice_is(remote_cell(&tables, k, LISTED_ENGINE), "InnoDB"))
+				remote_format(sql, "%s %N.%N READ", sql->len ? "," : "LOCK TABLES",
+					      m->databases[i],
+					      remote_text(&tables, k, LISTED_NAME));
 		remote_rows_done(&tables);
 	}
 	return buf_ok(sql) ? 0 : err_set(e, ERR_LIMIT, "there are too many tables to lock");
@@ -115,9 +125,9 @@ static int begin_with_table_locks(const struct migration *m, struct remote *sour
 	buf_init(&before, REMOTE_SQL_BYTES_MAX);
 	buf_init(&after, REMOTE_SQL_BYTES_MAX);
 	if (put_table_locks(m, locker, &before, e) ||
-	    (before.len && remote_run(locker, e, "%s", buf_str(&before))) || begin(source, e) ||
-	    ask_end(locker, ret_at, e) || remote_run(locker, e, "UNLOCK TABLES") ||
-	    put_table_locks(m, locker, &after, e))
+	    (before.len && remote_run(locker, e, "%s", buf_str(&before))) ||
+	    lock_other_engines(m, e) || begin(source, e) || ask_end(locker, ret_at, e) ||
+	    remote_run(locker, e, "UNLOCK TABLES") || put_table_locks(m, locker, &after, e))
 		rc = e->code;
 	if (rc == ERR_NOT_FOUND || (rc == 0 && !slice_eq(buf_slice(&before), buf_slice(&after))))
 		rc = err_set(e, ERR_BUSY, "tables are being created or dropped");
@@ -127,8 +137,8 @@ static int begin_with_table_locks(const struct migration *m, struct remote *sour
 }
 
 /* A flush blocks the tables of a running statement until that ends, even if the flush times out. */
-static int begin_with_global_lock(struct remote *source, struct remote *locker,
-				  struct position *ret_at, struct err *e)
+static int begin_with_global_lock(const struct migration *m, struct remote *source,
+				  struct remote *locker, struct position *ret_at, struct err *e)
 {
 	uint64_t slow;
 
@@ -139,7 +149,8 @@ static int begin_with_global_lock(struct remote *source, struct remote *locker,
 		return e->code;
 	if (slow)
 		return err_set(e, ERR_BUSY, "a long statement is running");
-	if (remote_run(locker, e, "FLUSH TABLES WITH READ LOCK") || begin(source, e))
+	if (remote_run(locker, e, "FLUSH TABLES WITH READ LOCK") || lock_other_engines(m, e) ||
+	    begin(source, e))
 		return e->code;
 	return ask_end(locker, ret_at, e);
 }
@@ -159,9 +170,11 @@ static int begin_in_mysql(const struct migration *m, struct remote *source, stru
 		/* The server also releases the lock if this process hangs. */
 		int rc = remote_run(&locker, e, "SET lock_wait_timeout = 1, wait_timeout = 5");
 		if (rc == 0)
-			rc = global ? begin_with_global_lock(source, &locker, ret_at, e)
+			rc = global ? begin_with_global_lock(m, source, &locker, ret_at, e)
 				    : begin_with_table_locks(m, source, &locker, ret_at, e);
 		remote_close(&locker);
+		if (rc && m->locker && remote_run(m->locker, e, "UNLOCK TABLES"))
+			return e->code;
 		if (rc == ERR_BUSY || rc == ERR_CONFLICT)
 			sleep(1);
 		else if (rc != ERR_AUTH)
@@ -207,6 +220,9 @@ int binlog_snapshot(const struct migration *m, struct remote *source, struct pos
 
 	if (binlog_end(m, source, ret_at, e))
 		return e->code;
+	if ((!ret_at->of[0].file || source->side->flavor != FLAVOR_MYSQL) &&
+	    lock_other_engines(m, e))
+		return e->code;
 	if (!ret_at->of[0].file)
 		return begin(source, e);
 	int rc = source->side->flavor == FLAVOR_MYSQL ? begin_in_mysql(m, source, &at, e)
@@ -215,7 +231,7 @@ int binlog_snapshot(const struct migration *m, struct remote *source, struct pos
 		rc = add_stamp(source->side, &at, e);
 	} else if (rc == ERR_AUTH && !m->follows) {
 		at = (struct position){0};
-		rc = begin(source, e);
+		rc = lock_other_engines(m, e) ? e->code : begin(source, e);
 	}
 	set_all(m, at, ret_at);
 	return rc;

@@ -109,6 +109,8 @@ typedef void maria_packet(int written, void *connection, const unsigned char *by
 	X(socket, mysql_get_socket, int, (void *))                                                 \
 	X(select_database, mysql_select_db, int, (void *, const char *))                           \
 	X(query, mysql_real_query, int, (void *, const char *, unsigned long))                     \
+	X(send_query, mysql_send_query, int, (void *, const char *, unsigned long))                \
+	X(read_response, mysql_read_query_result, char, (void *))                                  \
 	X(use_result, mysql_use_result, void *, (void *))                                          \
 	X(next_result, mysql_next_result, int, (void *))                                           \
 	X(changes, mysql_affected_rows, unsigned long long, (void *))                              \
