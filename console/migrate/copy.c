@@ -75,6 +75,19 @@ static int create_table(struct copy *c, const struct source_table *t, struct err
 	return rc;
 }
 
+static int refuse_value(const struct relation_column *c, struct err *e)
+{
+	if (strcmp(c->type, "enum") == 0)
+		return err_set(e, ERR_REFUSED,
+			       "invalid ENUM values would become the member ''; correct the rows "
+			       "where %s = 0",
+			       c->name);
+	return err_set(
+		e, ERR_REFUSED,
+		"%s has bytes that would change in Unicode; convert it to utf8mb4 or a binary type",
+		c->name);
+}
+
 static int pass_rows(struct copy *c, struct remote *from, void *result, struct slice *row,
 		     struct err *e)
 {
@@ -88,6 +101,8 @@ static int pass_rows(struct copy *c, struct remote *from, void *result, struct s
 		for (size_t i = 0; i < t->columns_n; i++) {
 			row[i] = slice_of(values[i], lengths[i]);
 			c->result.bytes += lengths[i];
+			if (t->columns[i].form == FORM_TEXT && slice_begins(row[i], RELATION_LOSSY))
+				return refuse_value(&t->columns[i], e);
 		}
 		if (copy_target_add_row(&c->target, t, row, e))
 			return e->code;
@@ -106,7 +121,14 @@ static int copy_rows(struct copy *c, struct remote *from, struct err *e)
 	int rc;
 
 	buf_init(&select, REMOTE_SQL_BYTES_MAX);
-	relation_put_select(t, &select);
+	for (size_t i = 0; i < t->columns_n; i++) {
+		buf_put_text(&select, i ? "," : "SELECT ");
+		if (t->columns[i].generated)
+			buf_put_text(&select, "NULL");
+		else
+			relation_put_checked(&t->columns[i], from->side->flavor, &select);
+	}
+	remote_format(&select, " FROM %N", t->name);
 	if (!row || !buf_ok(&select)) {
 		rc = err_set(e, ERR_NOMEM, "no memory for a row");
 	} else if (mysql_choose(&from->link, t->database, e) ||
