@@ -17,7 +17,7 @@ struct slice json_double(struct json_tree *t, double v)
 	return json_tree_keep(t, slice_of(text, whole ? n + 2 : n));
 }
 
-bool json_is_integer(struct slice text)
+bool json_number_is_integer(struct slice text)
 {
 	return !memchr(text.p, '.', text.n) && !memchr(text.p, 'e', text.n) &&
 	       !memchr(text.p, 'E', text.n) &&
@@ -83,7 +83,7 @@ void json_canonical(struct json_tree *t, struct json_node *node, bool numbers)
 	node->key = escape_again(t, node->key, 0);
 	if (node->kind == JSON_NODE_STRING)
 		node->text = escape_again(t, node->text, 1);
-	if (node->kind == JSON_NODE_NUMBER && numbers && !json_is_integer(node->text))
+	if (node->kind == JSON_NODE_NUMBER && numbers && !json_number_is_integer(node->text))
 		node->text = json_double(t, number_of_text(node->text));
 	for (struct json_node *m = node->first; m; m = m->next)
 		json_canonical(t, m, numbers);

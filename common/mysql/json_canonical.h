@@ -11,7 +11,7 @@ void json_canonical(struct json_tree *t, struct json_node *node, bool numbers);
  * objects, arrays, booleans. */
 void json_sort_key(const struct json_node *node, struct buf *key);
 /* Is the number an integer of 64 bits? */
-bool json_is_integer(struct slice text);
+bool json_number_is_integer(struct slice text);
 /* A double, which always has a point or an exponent. */
 struct slice json_double(struct json_tree *t, double v);
 

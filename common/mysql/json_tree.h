@@ -56,7 +56,7 @@ void json_node_replace(struct json_node *node, struct json_node *by);
 /* The member with that key; NULL: none. */
 struct json_node *json_node_member(const struct json_node *object, struct slice key);
 
-enum json_style { JSON_COMPACT, JSON_LOOSE, JSON_DETAILED, JSON_PRETTY };
+enum json_style { JSON_TIGHT, JSON_LOOSE, JSON_DETAILED, JSON_PRETTY };
 /* JSON_LOOSE has spaces after commas and colons. MariaDB's JSON_DETAILED and MySQL's JSON_PRETTY
  * have lines, indented by `indent`. */
 void json_node_put(const struct json_node *node, enum json_style style, unsigned indent,

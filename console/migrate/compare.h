@@ -12,9 +12,14 @@
 struct compared {
 	uint64_t tables, rows, objects;
 	uint64_t differences_n;
+	bool has_more; /* so many rows differ that this is only a lower bound */
 	/* The first of them, as an array that the caller frees. Each has "database", "object",
 	 * "kind" and a one-line "message"; a row also has "key" and "columns". */
 	json_t *differences;
+	/* Another such array, with "database" and "object": tables without transactions that were
+	 * written meanwhile, and so could not be compared. A comparison since this one covers them.
+	 */
+	json_t *postponed;
 };
 
 struct comparison_pair;

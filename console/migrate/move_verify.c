@@ -34,16 +34,25 @@ static void report(struct move *v, const struct compared *c, bool partial)
 			move_report(v, "difference", NULL, "%s",
 				    json_field_text(difference, "message"));
 	}
+	for (i = 0; v->o->output != OUTPUT_JSON && i < json_array_size(c->postponed); i++) {
+		const json_t *table = json_array_get(c->postponed, i);
+		move_report(v, "postponed", NULL,
+			    "%s.%s was not compared: its engine has no snapshots, and it is being "
+			    "written. The cutover will compare it.",
+			    json_field_text(table, "database"), json_field_text(table, "object"));
+	}
 	move_report(v, "verified",
-		    json_pack("{s:b,s:b,s:I,s:I,s:I,s:I,s:O?}", "ok", c->differences_n == 0,
+		    json_pack("{s:b,s:b,s:I,s:I,s:I,s:I,s:O?,s:O?}", "ok", c->differences_n == 0,
 			      "partial", partial, "tables", (json_int_t)c->tables, "rows",
 			      (json_int_t)c->rows, "objects", (json_int_t)c->objects,
 			      "difference_count", (json_int_t)c->differences_n, "differences",
-			      c->differences),
+			      c->differences, "postponed", c->postponed),
 		    "Compared the definitions and %s rows (tables: %" PRIu64 ", rows: %" PRIu64
 		    "): %s.",
-		    partial ? "the changed" : "all", c->tables, c->rows,
-		    c->differences_n ? "they differ" : "no differences");
+		    partial			    ? "the changed"
+		    : json_array_size(c->postponed) ? "the other"
+						    : "all",
+		    c->tables, c->rows, c->differences_n ? "they differ" : "no differences");
 }
 
 int move_verify(struct move *v, enum move_scope scope, struct err *e)
@@ -66,6 +75,9 @@ int move_verify(struct move *v, enum move_scope scope, struct err *e)
 	compare_close(pair);
 	if (rc)
 		return rc;
+	if (scope == VERIFY_FINAL && json_array_size(c.postponed))
+		rc = err_set(e, ERR_REFUSED, "%s is still being written; stop its writers",
+			     v->m.source->name);
 	/* After a difference, no earlier comparison counts any more. */
 	for (size_t i = 0; follows && i < v->m.databases_n && rc == 0; i++)
 		rc = bookmark_set_verified(&v->target, v->m.databases[i],
@@ -73,12 +85,13 @@ int move_verify(struct move *v, enum move_scope scope, struct err *e)
 	if (rc == 0)
 		report(v, &c, partial);
 	json_decref(c.differences);
+	json_decref(c.postponed);
 	if (rc || (v->verified = c.differences_n == 0))
 		return rc;
 	v->differs = true;
 	return err_set(
-		e, ERR_REFUSED, "found %" PRIu64 " difference%s; %s", c.differences_n,
-		c.differences_n == 1 ? "" : "s",
+		e, ERR_REFUSED, "found %s%" PRIu64 " difference%s; %s",
+		c.has_more ? "at least " : "", c.differences_n, c.differences_n == 1 ? "" : "s",
 		follows ? "repair the copy (see 'man drover-migrate'), or copy again with --restart"
 			: "the copy does not follow the source, so any later write is one");
 }

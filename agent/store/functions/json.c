@@ -105,7 +105,7 @@ static void as_number(sqlite3_context *c, int n, sqlite3_value **values)
 	struct slice text = argument_text(values[0], room);
 	if (slice_eq(text, slice_str("true")) || slice_eq(text, slice_str("false")))
 		sqlite3_result_int(c, *text.p == 't');
-	else if (n > 1 && number_length(text) == text.n && !json_is_integer(text))
+	else if (n > 1 && number_length(text) == text.n && !json_number_is_integer(text))
 		result_double(c, nearbyint(number_of_text(text)));
 	else
 		put_unquoted(c, text);
@@ -624,7 +624,7 @@ static void layout(sqlite3_context *c, int n, sqlite3_value **values)
 			      which == 'd'   ? JSON_DETAILED
 			      : which == 'p' ? JSON_PRETTY
 			      : which == 'l' ? JSON_LOOSE
-					     : JSON_COMPACT,
+					     : JSON_TIGHT,
 			      indent < 0    ? 0
 			      : indent > 16 ? 16
 					    : (unsigned)indent,
