@@ -2,7 +2,7 @@
 
 #include "agent/planner/parse/lexeme.h"
 #include "agent/planner/parse/lexer.h"
-#include "common/mysql/collation.h"
+#include "common/mysql/letters.h"
 #include "common/mysql/packet.h"
 
 #define NAME_SIZE (2 * REMOTE_NAME_SIZE)
@@ -27,7 +27,7 @@ struct object {
 
 bool binlog_is_database(struct slice name, const char *database, bool folds_case)
 {
-	return folds_case ? my_name_eq(name, slice_str(database))
+	return folds_case ? letters_alike(name, slice_str(database))
 			  : slice_eq(name, slice_str(database));
 }
 
