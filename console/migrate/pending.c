@@ -56,5 +56,4 @@ static int none(struct remote *r, char id[MIGRATION_IDENTITY_SIZE], struct err *
 	id[0] = 0;
 	return 0;
 }
-__attribute__((weak)) const struct changes_kind binlog_changes = {.identify = none};
 __attribute__((weak)) const struct changes_kind feed_changes = {.identify = none};
