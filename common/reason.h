@@ -82,6 +82,7 @@
 	X(FILE_SYSTEM, 0, "", NULL) /* the namespace is one */ \
 	X(PRECONDITION, 0, "", NULL) /* the statement has called precondition_failed() */ \
 	X(USER_SHARD, 0, "", NULL) /* object: the shard in which the transaction has to begin */ \
+	X(ACCESS, 3989, "HY000", NULL) /* the namespace is READ_ONLY or LOADING */ \
 	/* These stay within a process. */ \
 	X(UNSUPPORTED_GENERATED, 0, "", NULL) \
 	X(UNSUPPORTED_KEY, 0, "", NULL) \

@@ -206,6 +206,7 @@ int set_for_statement(const struct ast *x, struct variables *v, struct err *e)
 						 "collation_connection",
 						 "drover_plan_cache",
 						 "drover_read_consistency",
+						 "drover_replication_role",
 						 "innodb_snapshot_isolation",
 						 "wait_timeout",
 						 "wsrep_sync_wait"};

@@ -119,6 +119,10 @@ static int decode(struct job *job, struct err *e)
 	if (job->sql.flags & SQL_CONTEXT && job->request.user && job_role(job) != LINK_ROLE_ADMIN)
 		return err_set(e, ERR_AUTH,
 			       "only nodes and admins may send a transaction's context");
+	if (job->sql.flags & SQL_REPLICATES && job_role(job) != LINK_ROLE_NODE &&
+	    (!job->local || job_role(job) != LINK_ROLE_ADMIN))
+		return err_set(e, ERR_AUTH,
+			       "only an admin's MySQL session may have the replication role");
 	if (job_body(job).n - job->sql.context.n > job->service->conf->request_bytes)
 		return err_set(e, ERR_LIMIT,
 			       "the request exceeds the setting request_mb; split it");

@@ -253,7 +253,7 @@ void shard_queue_first(struct shard *s, struct job_list *jobs)
 	job_list_init(jobs);
 }
 
-static void pass_options(const struct shard *s, uint64_t ns)
+static void pass_options(const struct shard *s, uint64_t ns, size_t requests_n)
 {
 	struct namespace_list_row row = {0};
 
@@ -261,6 +261,12 @@ static void pass_options(const struct shard *s, uint64_t ns)
 		namespace_list_by_id(s->all->namespace_list, ns, &row);
 	store_set_whole_rows(s->store, row.options.of[OPTION_FEED_ROWS] == FEED_ROWS_FULL);
 	store_set_merges(s->store, row.options.of[OPTION_CONFLICTS] == CONFLICTS_MERGE);
+	for (size_t i = 0; i < requests_n; i++) {
+		struct store_request *r = s->requests[i];
+		r->read_only = row.options.of[OPTION_ACCESS] != ACCESS_READ_WRITE &&
+			       !(r->sql->flags & SQL_REPLICATES);
+		r->was_writable |= !r->read_only;
+	}
 }
 
 /* Runs the jobs on the writer connection. Proposes the batch, unless nothing changed. */
@@ -283,7 +289,7 @@ static void execute(struct shard *s, struct job_list *jobs)
 		job_works(job, true);
 	}
 	buf_clear(&s->payload);
-	pass_options(s, ns);
+	pass_options(s, ns, n);
 	strand_pass_on();
 	/* On a full disk, the store may not have recorded a drop yet. */
 	int rc = namespace_list_dropped(s->all->namespace_list, ns)

@@ -7,11 +7,12 @@
 
 static const struct option {
 	const char *name;
-	const char *words[2]; /* by value; none: it is a number */
+	const char *words[4]; /* by value; none: it is a number */
 } options[NAMESPACE_OPTIONS] = {
 	[OPTION_USER_SHARDS] = {"USER_SHARDS", {NULL}},
 	[OPTION_FEED_ROWS] = {"FEED_ROWS", {"CHANGED", "FULL"}},
 	[OPTION_CONFLICTS] = {"CONFLICTS", {"STRICT", "MERGE"}},
+	[OPTION_ACCESS] = {"ACCESS", {"READ_WRITE", "READ_ONLY", "LOADING"}},
 };
 
 static int parse_number(const struct option *o, struct token t, uint8_t *ret_value, struct err *e)
@@ -30,12 +31,15 @@ static int parse_number(const struct option *o, struct token t, uint8_t *ret_val
 
 static int parse_word(const struct option *o, struct token t, uint8_t *ret_value, struct err *e)
 {
-	for (uint8_t i = 0; i < 2; i++) {
+	for (uint8_t i = 0; o->words[i]; i++) {
 		if (token_is_name(t, true, slice_str(o->words[i]))) {
 			*ret_value = i;
 			return 0;
 		}
 	}
+	if (o->words[2])
+		return err_set(e, ERR_INVALID, "%s must be '%s', '%s' or '%s'", o->name,
+			       o->words[0], o->words[1], o->words[2]);
 	return err_set(e, ERR_INVALID, "%s must be '%s' or '%s'", o->name, o->words[0],
 		       o->words[1]);
 }
@@ -49,7 +53,7 @@ static int parse_one(struct slice sql, size_t *at, struct namespace_options *all
 		i++;
 	if (i == NAMESPACE_OPTIONS)
 		return err_set(e, ERR_INVALID,
-			       "expected USER_SHARDS, FEED_ROWS or CONFLICTS, not '%.*s'",
+			       "expected USER_SHARDS, FEED_ROWS, CONFLICTS or ACCESS, not '%.*s'",
 			       (int)(name.text.n < 60 ? name.text.n : 60),
 			       name.text.n ? (const char *)name.text.p : "");
 	const struct option *o = &options[i];
@@ -118,9 +122,19 @@ void namespace_options_put(const struct namespace_options *o, struct buf *b)
 		if (o->of[i] == 0)
 			continue;
 		if (options[i].words[0])
-			buf_printf(b, "%s%s = '%s'", comma, options[i].name, options[i].words[1]);
+			buf_printf(b, "%s%s = '%s'", comma, options[i].name,
+				   namespace_options_word(o, i));
 		else
 			buf_printf(b, "%s%s = %u", comma, options[i].name, o->of[i]);
 		comma = ", ";
 	}
+}
+
+const char *namespace_options_word(const struct namespace_options *o, enum namespace_option option)
+{
+	const char *const *word = options[option].words;
+
+	for (unsigned i = 0; i < o->of[option] && word[1]; i++)
+		word++;
+	return *word;
 }

@@ -15,10 +15,17 @@
 #define NAMESPACE_OPTIONS_ROW "'namespace:' || id"
 #define USER_SHARDS_MAX 32
 
-enum namespace_option { OPTION_USER_SHARDS, OPTION_FEED_ROWS, OPTION_CONFLICTS, NAMESPACE_OPTIONS };
+enum namespace_option {
+	OPTION_USER_SHARDS,
+	OPTION_FEED_ROWS,
+	OPTION_CONFLICTS,
+	OPTION_ACCESS,
+	NAMESPACE_OPTIONS
+};
 
 enum { FEED_ROWS_CHANGED, FEED_ROWS_FULL };
 enum { CONFLICTS_STRICT, CONFLICTS_MERGE };
+enum { ACCESS_READ_WRITE, ACCESS_READ_ONLY, ACCESS_LOADING };
 
 struct namespace_options {
 	uint8_t given; /* a bit for each option that the statement or row has */
@@ -36,5 +43,6 @@ struct namespace_options namespace_options_decode(struct slice json);
 
 /* Appends the options that differ from their defaults, as SQL: "CONFLICTS = 'MERGE', ...". */
 void namespace_options_put(const struct namespace_options *o, struct buf *b);
+const char *namespace_options_word(const struct namespace_options *o, enum namespace_option option);
 
 #endif

@@ -2,6 +2,7 @@
 
 #include "agent/store/namespace/state.h"
 #include "agent/store/rows/large_write.h"
+#include "agent/store/run/read_only.h"
 #include "agent/store/transaction/aside.h"
 #include "agent/store/transaction/steps.h"
 #include "agent/store/transaction/transact.h"
@@ -33,6 +34,8 @@ static int put_records(struct run *run, struct transaction *t, struct err *e)
 	bool whole = t->first == ns->transactions.version && !t->other_format;
 	int code;
 
+	if (run->r->read_only && (t->was_writable || run->r->was_writable))
+		return read_only_refuse(run->r->sql->namespace, e);
 	if (whole) {
 		code = transact_resume(t, e);
 		return code ? code : copy_records(t, e);

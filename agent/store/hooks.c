@@ -11,6 +11,7 @@
 #include "agent/store/run/false_ties.h"
 #include "agent/store/run/nested.h"
 #include "agent/store/run/numbering.h"
+#include "agent/store/run/read_only.h"
 #include "agent/store/run/statistics.h"
 #include "agent/store/snapshot/snapshot.h"
 #include "agent/store/transaction/claims.h"
@@ -88,7 +89,8 @@ static int run_kind(struct run *run, const struct sql_statement *q, struct err *
 	case SQL_KIND_FILES:
 		return files_run(run, q, e);
 	case SQL_KIND_MERGE:
-		code = merge_run(run, q, e);
+		code = run->r->read_only ? read_only_refuse(run->r->sql->namespace, e)
+					 : merge_run(run, q, e);
 		break;
 	case SQL_KIND_VACUUM:
 		if (run->r->statement || run->step ||

@@ -85,6 +85,10 @@ enum sql_flag {
  * from what it has. Agents before 0.3.0 ignore both flags. */
 #define SQL_FRESH (1u << 27)
 
+/* The replication role: the request ignores the namespace's ACCESS, fires no trigger that a user
+ * has created, and reads without a time limit. Only for admins, from feature level 4 on. */
+#define SQL_REPLICATES (1u << 31)
+
 /* Only on the wire, where it says that `denied` follows. Agents before 0.3.0 cannot decode it. */
 #define SQL_RESTRICTED (1u << 20)
 /* The same for `attached`. */
@@ -137,7 +141,8 @@ struct sql_request {
 	uint32_t denied;
 	/* What its user may do, as the client's node has found: the privileges that are missing in
 	 * the namespace, and the grants on its tables (privileges_on_table). These allow what
-	 * `denied` would forbid. A client's own values are ignored. */
+	 * `denied` would forbid. All but admins lack PRIVILEGE_AS_ADMIN. A client's own values are
+	 * ignored. */
 	uint32_t lacks;
 	struct slice table_grants;
 	struct slice user;     /* the account that the client's node has authenticated */

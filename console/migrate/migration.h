@@ -7,12 +7,11 @@
 #ifndef DROVER_CONSOLE_MIGRATE_MIGRATION_H
 #define DROVER_CONSOLE_MIGRATE_MIGRATION_H
 
+#include "common/proto/migration.h"
 #include "console/migrate/remote.h"
 #include "console/text/progress.h"
 
 #define MIGRATION_DATABASES_MAX 64
-/* Tables whose names begin with this are never copied, followed or compared. */
-#define MIGRATION_TABLE "_drover_migration"
 #define MIGRATION_TOKEN_SIZE 64
 #define MIGRATION_IDENTITY_SIZE 512
 

@@ -105,6 +105,29 @@ static void warn_of_no_effect(struct mysql_session *s, const char *name, unsigne
 				       "declare the defaults"));
 }
 
+static int refuse_non_admin(struct err *e)
+{
+	return my_refuse(e, 1227, "42000",
+			 "Access denied; you need (at least one of) the SUPER privilege(s) for "
+			 "this operation");
+}
+
+/* The role outlasts a routine, so its definer's rights are not enough. */
+static int check_replication_role(const struct mysql_session *s, const char *name, struct err *e)
+{
+	if (is_global(name))
+		return my_refuse(e, 1228, "HY000",
+				 "Variable 'drover_replication_role' is a SESSION variable and "
+				 "can't be used with SET GLOBAL");
+	if (s->role != LINK_ROLE_ADMIN || access_role(s) != LINK_ROLE_ADMIN)
+		return refuse_non_admin(e);
+	if (!local_feature_on(s->shared->service, FEATURE_NAMESPACE_OPTIONS))
+		return my_refuse(
+			e, 1235, "42000",
+			"drover_replication_role needs feature level 4; upgrade all nodes");
+	return 0;
+}
+
 /* Finds the error of a SET of several variables on a copy, so that it changes all or none. */
 static int check_settings(const struct mysql_session *s, const struct sql_result *r, struct err *e)
 {
@@ -120,9 +143,9 @@ static int check_settings(const struct mysql_session *s, const struct sql_result
 	     i++, name += strlen(name) + 1) {
 		struct value v = value_get(&values);
 		if (is_global(name) && access_role(s) != LINK_ROLE_ADMIN)
-			rc = my_refuse(e, 1227, "42000",
-				       "Access denied; you need (at least one of) the "
-				       "SUPER privilege(s) for this operation");
+			rc = refuse_non_admin(e);
+		else if (strncmp(name, "@@", 2) == 0 && strcasestr(name, "drover_replication_role"))
+			rc = check_replication_role(s, name, e);
 		else if (strcasecmp(name, "@@event_scheduler") == 0 ||
 			 (is_scheduler(name) && d->names_n > 1))
 			rc = my_refuse(e, 1229, "HY000",

@@ -215,6 +215,8 @@ void submit_query(struct mysql_session *s, uint32_t flags)
 		flags |= SQL_WAITS;
 	if (run->purpose == FOR_CATALOG)
 		flags |= SQL_FRESH;
+	if (s->variables.replicates)
+		flags |= SQL_REPLICATES;
 	flags |= result_parts_flags(s, flags);
 	s->parts = (struct result_parts){0};
 	run->flags = flags |= transaction_flags(s);

@@ -64,6 +64,9 @@ uint32_t time_limit_of_request(const struct mysql_session *s)
 		ms = time_limit_ms(s);
 	else if (s->run.purpose == FOR_QUERY && d->kind == PLAN_WRITE)
 		ms = d->has_settings ? d->write_ms : s->variables.write_ms;
+	if (!ms && d->kind == PLAN_WRITE && s->variables.replicates &&
+	    s->shared->conf->write_ms > s->shared->conf->statement_ms)
+		ms = s->shared->conf->write_ms;
 	return ms && is_understood(s) ? ms : 0;
 }
 

@@ -57,6 +57,7 @@ static const struct setting settings[] = {
 	{"drover_dump_classes", "", SETTING_TEXT, NULL},
 	{"drover_plan_cache", "ON", SETTING_SWITCH, NULL},
 	{"drover_read_consistency", "session", SETTING_WORD, "session stale linearizable"},
+	{"drover_replication_role", "origin", SETTING_WORD, "origin replica"},
 	{"drover_schema_rules", "default", SETTING_WORD, "default mysql mariadb"},
 	{"enforce_gtid_consistency", "OFF", SETTING_FIXED, NULL},
 	{"eq_range_index_dive_limit", "200", SETTING_WHOLE, "0 4294967295"},

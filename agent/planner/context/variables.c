@@ -388,6 +388,7 @@ static void settle(struct variables *v)
 		v->isolation = ISOLATION_READ_COMMITTED;
 	v->snapshot_isolation = variables_on(v, "innodb_snapshot_isolation");
 	v->plan_cache = variables_on(v, "drover_plan_cache");
+	v->replicates = position_of(v, "drover_replication_role");
 	v->safe_updates = variables_on(v, "sql_safe_updates");
 	v->autocommit = variables_on(v, "autocommit");
 	v->foreign_key_checks = variables_on(v, "foreign_key_checks");

@@ -120,7 +120,7 @@ const bool *trigger_gives(struct emit *m, const struct catalog *c, const struct 
 	struct trigger trigger;
 
 	for (uint32_t i = 0; columns && i < c->triggers_n; i++)
-		if (my_name_eq(c->triggers[i].table, t->name) &&
+		if (rules_fires(m, &c->triggers[i], t) &&
 		    trigger_read(m, &c->triggers[i], &trigger) && trigger.time == W_BEFORE &&
 		    trigger.event == W_INSERT)
 			trigger_sets(t, trigger.body, columns);
@@ -286,10 +286,13 @@ static bool put_compiled(const struct making *a, const struct trigger *trigger, 
 static void put_condition(const struct making *a, const struct trigger *trigger)
 {
 	struct emit *m = a->m;
-	const char *between = "WHEN ";
+	bool has_roles = m->c->session->applications;
+	const char *between = has_roles ? " AND " : "WHEN ";
 
+	emit_put(m, has_roles ? RULES_AT_ORIGIN : "FOR EACH ROW ");
 	if (a->sets && a->t->legacy && trigger->event == W_UPDATE) {
-		EMIT(m, "WHEN NOT EXISTS(SELECT 1 FROM sqlite_sequence WHERE name=$t)",
+		emit_put(m, between);
+		EMIT(m, "NOT EXISTS(SELECT 1 FROM sqlite_sequence WHERE name=$t)",
 		     define_joined(m, a->t->name, slice_str(""), "#set"));
 		between = " AND ";
 	}
@@ -339,7 +342,7 @@ static void put_trigger(const struct making *a, const struct trigger *given, boo
 	emit_put(m, if_not_exists ? "CREATE TRIGGER IF NOT EXISTS " : "CREATE TRIGGER ");
 	emit_name(m, trigger.name);
 	emit_printf(m, " %s %s ON ", before ? "BEFORE" : "AFTER", word_text(trigger.event));
-	EMIT(m, "$n FOR EACH ROW ", a->t->name);
+	EMIT(m, "$n ", a->t->name);
 	put_condition(a, &trigger);
 	emit_put(m, " BEGIN ");
 	size_t settings_at = put_note(m, &trigger);

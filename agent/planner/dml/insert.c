@@ -183,13 +183,13 @@ static bool runs_triggers(struct emit *m, const struct insert *in)
 }
 
 /* Does the statement do little more than store its rows? */
-static bool is_bulk(const struct catalog *c, const struct insert *in)
+static bool is_bulk(const struct emit *m, const struct catalog *c, const struct insert *in)
 {
 	if (!in->packed || in->rules || in->late_n || in->x->word == W_REPLACE ||
 	    ast_find(in->x, AST_UPSERT) || ast_find(in->x, AST_RETURNING))
 		return false;
 	for (uint32_t i = 0; i < c->triggers_n; i++)
-		if (!c->triggers[i].is_rule && my_name_eq(c->triggers[i].table, in->table->name))
+		if (!c->triggers[i].is_rule && rules_fires(m, &c->triggers[i], in->table))
 			return false;
 	return true;
 }
@@ -230,7 +230,7 @@ static void put_statement(struct emit *m, const struct catalog *c, struct insert
 	if (x == m->statement && !in->rules && x->word != W_REPLACE && !(x->flags & AST_F_IGNORE) &&
 	    !ast_find(x, AST_UPSERT) && !ast_find_query(x))
 		access_describe_insert(m, t);
-	if (!m->checked && is_bulk(c, in))
+	if (!m->checked && is_bulk(m, c, in))
 		m->next.traits |= TRAIT_BULK;
 	emit_end_statement(m);
 }

@@ -89,6 +89,8 @@ void rules_put_settings(struct emit *m)
 	struct buf pairs;
 	char number[24];
 
+	if (s->variables->replicates)
+		rules_check_replica(m);
 	buf_init(&pairs, PLAN_SQL_BYTES_MAX);
 	add(&pairs, "planned INSERT", m->planned_insert);
 	add(&pairs, "planned UPDATE", m->planned_update);
@@ -99,7 +101,7 @@ void rules_put_settings(struct emit *m)
 	if (m->fires->tells_cascades)
 		add(&pairs, SESSION_NOTES_DIRECT, cascade_list(m, m->fires, m->statement));
 	add(&pairs, "lax", slice_str(m->lax ? "1" : ""));
-	if (m->fires->reads_user) {
+	if (m->fires->reads_user && !s->variables->replicates) {
 		snprintf(number, sizeof number, "%u", s->connection);
 		add(&pairs, "user", slice_str(s->user));
 		add(&pairs, "user connection", slice_str(number));

@@ -3,7 +3,50 @@
 #include "agent/planner/routine/called.h"
 #include "agent/planner/rules/rules.h"
 #include "common/mysql/collation.h"
+#include "common/proto/migration.h"
 #include "common/sql_token.h"
+
+bool rules_fires(const struct emit *m, const struct catalog_trigger *trigger,
+		 const struct my_table *t)
+{
+	return my_name_eq(trigger->table, t->name) &&
+	       (trigger->is_rule || !m->fires || !m->c->session->variables->replicates);
+}
+
+static bool names_table(const struct ast *x, struct slice table)
+{
+	bool any = x->kind == AST_TABLE && my_name_eq(x->text, table);
+
+	for (x = x->first; x && !any; x = x->next)
+		any = names_table(x, table);
+	return any;
+}
+
+static bool may_cascade_to(const struct emit *m, struct slice table)
+{
+	const struct catalog_table *t = catalog_table(m->fires, table);
+
+	return t && t->table.foreigns_n && (t->table.legacy || !m->fires->tells_cascades) &&
+	       !migration_owns(m->d->target);
+}
+
+void rules_check_replica(struct emit *m)
+{
+	const struct catalog *c = m->fires;
+
+	for (const struct catalog_trigger *t = c->triggers; t < c->triggers + c->triggers_n; t++) {
+		if (t->is_rule ? marks_is_format_2_rule(t->sql)
+			       : slice_has(t->sql, RULES_AT_ORIGIN))
+			continue;
+		if (names_table(m->statement, t->table) || may_cascade_to(m, t->table))
+			emit_fail(m, 1235, "42000",
+				  "The replication role cannot disable trigger '%.*s'. With that "
+				  "role, run ALTER TABLE %.*s FORCE, or drop the trigger if it is "
+				  "in SQLite's dialect",
+				  (int)t->name.n, (const char *)t->name.p, (int)t->table.n,
+				  (const char *)t->table.p);
+	}
+}
 
 /* Not if SQLite's own ALTER TABLE has renamed the table since. */
 static bool is_replaceable(struct emit *m, const struct my_table *t,
@@ -11,7 +54,7 @@ static bool is_replaceable(struct emit *m, const struct my_table *t,
 {
 	size_t at = m->out->len;
 
-	if (!my_name_eq(trigger->table, t->name))
+	if (!rules_fires(m, trigger, t))
 		return false;
 	rules_put_unplanned(m, t, event);
 	struct slice condition = emit_take(m, at);
@@ -35,7 +78,7 @@ struct fired rules_fired(struct emit *m, const struct my_table *t, enum word eve
 	struct trigger trigger;
 
 	for (uint32_t i = 0; c && i < c->triggers_n; i++) {
-		if (!my_name_eq(c->triggers[i].table, t->name) ||
+		if (!rules_fires(m, &c->triggers[i], t) ||
 		    !trigger_read(m, &c->triggers[i], &trigger) || trigger.event != event)
 			continue;
 		f.any = true;

@@ -12,7 +12,7 @@
 static bool read_before(struct program *p, const struct catalog_trigger *stored, enum word event,
 			struct trigger *ret)
 {
-	return my_name_eq(stored->table, p->row.table->name) && trigger_read(p->m, stored, ret) &&
+	return rules_fires(p->m, stored, p->row.table) && trigger_read(p->m, stored, ret) &&
 	       ret->time == W_BEFORE && ret->event == event;
 }
 

@@ -6,6 +6,7 @@
 #include "agent/planner/per_user.h"
 #include "agent/planner/show/mysql_database.h"
 #include "agent/planner/user_shards.h"
+#include "common/proto/migration.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -59,6 +60,9 @@ static bool is_stored(const struct emit *m)
 
 static bool is_listed(struct schema_rows *r, struct slice table)
 {
+	if (migration_owns(table) && !r->m->c->session->variables->replicates &&
+	    !r->wish->one_table.p)
+		return false;
 	return schema_admits_name(r, table) && !per_user_hides(r->m, table) &&
 	       plan_privileges(r->m->c->session, r->catalog->database, table);
 }

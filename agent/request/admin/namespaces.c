@@ -5,6 +5,7 @@
 #include "agent/shard/shard_options.h"
 #include "agent/sql/names.h"
 #include "agent/sql/private.h"
+#include "agent/store/run/read_only.h"
 #include "common/proto/user_shard.h"
 
 #include <stdio.h>
@@ -135,6 +136,11 @@ static void alter(struct job *job, const struct namespace_statement *s)
 		write_list(job, s, (const char *[TEXTS_MAX]){CHANGE_OPTIONS, SHARD_OPTIONS_COUNT});
 }
 
+static bool is_admin(const struct job *job)
+{
+	return job_role(job) == LINK_ROLE_ADMIN || job_role(job) == LINK_ROLE_NODE;
+}
+
 static void drop(struct job *job, const struct namespace_statement *s)
 {
 	/* Without the marks, a data group's leader could go on accepting writes for it. */
@@ -163,6 +169,8 @@ void namespaces_run(struct job *job, const struct namespace_statement *s)
 	} else if (s->options.given && !features_on(features, FEATURE_NAMESPACE_OPTIONS)) {
 		features_missing(features, FEATURE_NAMESPACE_OPTIONS, "namespace options", &e);
 		job_fail_err(job, &e);
+	} else if (s->options.given & 1u << OPTION_ACCESS && !is_admin(job)) {
+		job_fail(job, ERR_AUTH, "only an admin may set the option ACCESS");
 	} else if (s->verb == NAMESPACE_CREATE) {
 		create(job, s);
 	} else if (s->verb == NAMESPACE_ALTER) {

@@ -94,12 +94,23 @@ unsigned local_user_shards(struct service *svc, struct slice namespace)
 		       : 0;
 }
 
+bool local_is_writable(struct service *svc, struct slice namespace)
+{
+	struct namespace_list_row row;
+
+	return !namespace_list_find(svc->namespace_list, namespace, &row) ||
+	       row.options.of[OPTION_ACCESS] == ACCESS_READ_WRITE;
+}
+
 void local_namespace_options(struct service *svc, struct slice namespace, struct buf *b)
 {
 	struct namespace_list_row row;
 
-	if (namespace_list_find(svc->namespace_list, namespace, &row))
-		namespace_options_put(&row.options, b);
+	if (!namespace_list_find(svc->namespace_list, namespace, &row))
+		return;
+	if (row.options.of[OPTION_ACCESS] == ACCESS_READ_ONLY)
+		row.options.of[OPTION_ACCESS] = ACCESS_READ_WRITE;
+	namespace_options_put(&row.options, b);
 }
 
 uint32_t local_privileges(struct service *svc, const char *account, struct slice namespace,

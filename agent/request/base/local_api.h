@@ -54,6 +54,7 @@ struct local_request {
 	 * translation that does more than the client's statement. */
 	bool authorized;
 	bool checked;	     /* the same for a query, whose tables may still have to be resolved */
+	bool uses_rows;	     /* for a client, so it fails while the namespace is LOADING */
 	bool defines_shards; /* it is sent by agent/request/per_user/define.h */
 	/* NULL, or set to true by any thread when the answer is no longer wanted: the request then
 	 * ends at once on this node. */
@@ -82,7 +83,9 @@ bool local_namespace(struct service *svc, struct slice name, uint64_t *ret_id, u
 bool local_namespace_name(struct service *svc, uint64_t id, char *ret_name); /* SQL_NAMESPACE_MAX */
 /* Its USER_SHARDS (common/proto/user_shard.h); 0 also for a shard itself. */
 unsigned local_user_shards(struct service *svc, struct slice namespace);
-/* Appends its options, as namespace_options_put() does. */
+bool local_is_writable(struct service *svc, struct slice namespace); /* by its ACCESS */
+/* Appends its options for a dump, as namespace_options_put() does. A dump that was READ_ONLY could
+ * not be loaded, so that is left out. */
 void local_namespace_options(struct service *svc, struct slice namespace, struct buf *b);
 /* As users_privileges. An empty name means "main". */
 uint32_t local_privileges(struct service *svc, const char *account, struct slice namespace,

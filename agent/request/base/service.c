@@ -65,6 +65,8 @@ void job_put_grants(struct job *job)
 	bool known = features_on(svc->features, FEATURE_APPLICATIONS);
 	job->sql.user = slice_str(known ? job_user(job) : "");
 	job->sql.lacks = known ? PRIVILEGES_WRITER & ~job_privileges(job) : 0;
+	if (known && job_role(job) != LINK_ROLE_ADMIN)
+		job->sql.lacks |= PRIVILEGE_AS_ADMIN;
 	buf_clear(&job->table_grants);
 	if (job->sql.lacks & PRIVILEGES_OF_TABLE)
 		users_put_table_grants(svc->users, job_account(job), job_namespace(job),

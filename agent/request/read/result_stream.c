@@ -38,6 +38,8 @@ static uint32_t patience_ms(const struct job *job)
 {
 	const struct agent_conf *conf = job->service->conf;
 
+	if (job->sql.flags & SQL_REPLICATES)
+		return UINT32_MAX;
 	return job->local || job_role(job) == LINK_ROLE_NODE ? conf->transaction_total_ms
 							     : conf->transaction_idle_ms;
 }
@@ -170,7 +172,7 @@ void result_stream_attach(struct result_stream *rs, struct job *job, bool may_wa
 
 	if (!(job->sql.flags & SQL_STREAM) || (!job->local && !job->call))
 		return;
-	unsigned chosen = conf->chosen;
+	unsigned chosen = job->sql.flags & SQL_REPLICATES ? 0 : conf->chosen;
 	*rs = (struct result_stream){
 		.parts = {.whole = {.rows = chosen & CONF_CHOSEN_ROWS,
 				    .bytes = chosen & CONF_CHOSEN_ANSWER_MB,

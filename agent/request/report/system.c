@@ -46,10 +46,12 @@ static json_t *list_namespaces(struct asking *a)
 		service_view(a->service, rows[i].group, &v);
 		buf_init(&options, 1024);
 		namespace_options_put(&rows[i].options, &options);
-		json_array_append_new(list, json_pack("{s:I,s:s,s:i,s:i,s:s}", "id",
-						      (json_int_t)rows[i].id, "name", rows[i].name,
-						      "group_id", (int)rows[i].group, "leader_id",
-						      (int)v.leader, "options", buf_str(&options)));
+		json_array_append_new(
+			list,
+			json_pack("{s:I,s:s,s:i,s:i,s:s,s:s}", "id", (json_int_t)rows[i].id, "name",
+				  rows[i].name, "group_id", (int)rows[i].group, "leader_id",
+				  (int)v.leader, "options", buf_str(&options), "access",
+				  namespace_options_word(&rows[i].options, OPTION_ACCESS)));
 		buf_done(&options);
 	}
 	free(rows);
@@ -360,7 +362,8 @@ static const struct {
 	const char *columns; /* also the objects' keys, in this order */
 	json_t *(*list)(struct asking *a);
 } tables[] = {
-	{"namespaces", "id INTEGER,name TEXT,group_id INTEGER,leader_id INTEGER,options TEXT",
+	{"namespaces",
+	 "id INTEGER,name TEXT,group_id INTEGER,leader_id INTEGER,options TEXT,access TEXT",
 	 list_namespaces},
 	{"tables", "namespace TEXT,name TEXT,type TEXT,sql TEXT", list_tables},
 	{"users", "name TEXT,role TEXT,has_key INTEGER,has_password INTEGER,grants TEXT,host TEXT",

@@ -28,6 +28,8 @@ struct store_request {
 	struct presence *sender; /* a transaction ends when it is gone; borrowed, may be NULL */
 	struct parts *parts;	 /* readers only; NULL: the results are returned whole (parts.h) */
 	bool needs_no_index;	 /* see reader_execute_many() */
+	bool read_only;		 /* run/read_only.h */
+	bool was_writable;	 /* it has been executed without that */
 	/* NULL, or the request may be a merge (merge/merge.h), and this returns what a user may do
 	 * now in a table of its namespace, or with NULL in any. */
 	uint32_t (*privileges_of)(const struct store_request *r, struct slice user,

@@ -9,6 +9,7 @@
 #include "agent/store/fs/quota.h"
 #include "agent/store/fs/session.h"
 #include "agent/store/fs/tree.h"
+#include "agent/store/run/read_only.h"
 #include "agent/store/run/retry.h"
 #include "agent/store/schema/fs_format.h"
 #include "agent/store/sqlite/needs.h"
@@ -309,7 +310,8 @@ int files_run(struct run *run, const struct sql_statement *q, struct err *e)
 		return 0;
 	}
 	if (s.writes)
-		code = run_write_ready(run, e);
+		code = run->r->read_only ? read_only_refuse(sql->namespace, e)
+					 : run_write_ready(run, e);
 	if (code)
 		return code;
 	buf_init(&replies, run->r->results.max);

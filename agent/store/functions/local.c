@@ -21,6 +21,7 @@ struct registers {
 };
 
 static _Thread_local struct slice statement, user;
+static _Thread_local bool is_replica;
 static _Thread_local struct registers *frames;
 static _Thread_local uint64_t began_us; /* 0: nothing has asked yet */
 
@@ -34,6 +35,11 @@ void local_begin(struct slice sql)
 void local_set_user(struct slice account)
 {
 	user = account;
+}
+
+void local_set_replicates(bool replicates)
+{
+	is_replica = replicates;
 }
 
 void local_forget_registers(void)
@@ -128,7 +134,10 @@ static void setting(sqlite3_context *c, int n, sqlite3_value **values)
 	(void)n;
 	result_init(c, &b);
 	struct slice name = argument_text(values[0], room);
-	if (user.n && slice_is(name, "user")) {
+	if (slice_is(name, "replica")) {
+		if (is_replica)
+			sqlite3_result_int(c, 1);
+	} else if (user.n && slice_is(name, "user")) {
 		buf_printf(&b, "%.*s%s", (int)user.n, (const char *)user.p,
 			   slice_has(user, "@") ? "" : "@%");
 		result_text(c, &b);

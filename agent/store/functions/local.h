@@ -24,6 +24,8 @@ void local_begin(struct slice sql);
 /* Unless it is empty, the account replaces the setting "user". It is borrowed until the next call.
  */
 void local_set_user(struct slice account);
+/* Sets the setting "replica", which no note can: a client could write one. */
+void local_set_replicates(bool replicates);
 void local_forget_registers(void);
 /* The time since 1970, which is constant within a statement. */
 uint64_t local_wall_us(void);

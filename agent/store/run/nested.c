@@ -1,6 +1,7 @@
 #include "agent/store/run/nested.h"
 
 #include "agent/store/run/foreign.h"
+#include "agent/store/run/read_only.h"
 
 struct nested_mark {
 	struct capture_mark records;
@@ -45,6 +46,8 @@ int nested_run(void *namespace, struct statement *st, struct nested_write *ret, 
 		return err_set(e, ERR_UNSUPPORTED,
 			       "a trigger can only write as a part of an INSERT, UPDATE or DELETE");
 	int code = capture_check(k, e);
+	if (!code && c->request)
+		code = read_only_check(c->request, st, e);
 	if (!code && st->sequence)
 		code = sequences_before_nested(&ns->sequences, c, &st->counters, e);
 	if (code)

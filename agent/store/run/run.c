@@ -13,6 +13,7 @@
 #include "agent/store/run/numbering.h"
 #include "agent/store/run/parts.h"
 #include "agent/store/run/portable.h"
+#include "agent/store/run/read_only.h"
 #include "agent/store/run/statistics.h"
 #include "agent/store/schema/automerge.h"
 #include "agent/store/schema/conform.h"
@@ -403,7 +404,8 @@ int run_prepared(struct run *run, struct statement *st, const struct sql_stateme
 	run->params = q->params;
 	if (run->ns && q->descriptor.traits & TRAIT_BULK)
 		connection_limit(run->c, 0);
-	if ((code = table_needs_check(run->c, st, run->r, e)))
+	if ((code = table_needs_check(run->c, st, run->r, e)) ||
+	    (run->ns && (code = read_only_check(run->r, st, e))))
 		return code;
 	if (run->ns && run->ns->store->offline_node && (code = run_hooks.branch_admit(run, st, e)))
 		return code;
@@ -556,7 +558,9 @@ int run_definition(struct run *run, const struct sql_statement *q, struct err *e
 	}
 	if (!define_edits_schema(q->text))
 		return run_as_logged(run, q, e);
-	code = define_run_edit(run, q, e);
+	code = read_only_check_schema(run->r, q->text, e);
+	if (!code)
+		code = define_run_edit(run, q, e);
 	if (!code)
 		run_put_done(run, 0, 0);
 	return code;
@@ -580,6 +584,17 @@ int run_sqlite(struct run *run, const struct sql_statement *q, struct err *e)
 	return code;
 }
 
+static uint32_t time_limit_ms(const struct run *run)
+{
+	const struct store_request *r = run->r;
+	uint32_t ms = run->c->statement_ms_max;
+
+	/* Only a read that can send parts is sure to have a thread to itself. */
+	if (ms && r->sql->flags & SQL_REPLICATES && r->parts && r->parts->send)
+		ms = UINT32_MAX;
+	return r->sql->limit_ms && r->sql->limit_ms < ms ? r->sql->limit_ms : ms;
+}
+
 int run_request(struct run *run)
 {
 	struct store_request *r = run->r;
@@ -592,8 +607,7 @@ int run_request(struct run *run)
 	uint64_t began_us = clock_mono_us();
 	uint32_t own_ms_max = run->c->statement_ms_max;
 	bool internal = run->c->internal;
-	if (r->sql->limit_ms && r->sql->limit_ms < own_ms_max)
-		run->c->statement_ms_max = r->sql->limit_ms;
+	run->c->statement_ms_max = time_limit_ms(run);
 	const struct store_request *outer = require_for(run->c, r);
 	run->c->stop = r->stop;
 	run->c->internal = false;

@@ -237,7 +237,7 @@ int table_needs_check(struct connection *c, struct statement *st, const struct s
 	if (!r->sql->denied)
 		return 0;
 	int code = needs_check(st, r->sql->denied, e);
-	if (code ? !r->sql->table_grants.n : r->sql->lacks != PRIVILEGES_WRITER)
+	if (code ? !r->sql->table_grants.n : PRIVILEGES_WRITER & ~r->sql->lacks)
 		return code;
 	code = update(c, st, e);
 	return code ? code : require_check(r, buf_slice(&st->permissions), e);

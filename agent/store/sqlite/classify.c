@@ -4,6 +4,7 @@
 #include "agent/store/sqlite/connection.h"
 #include "agent/store/sqlite/needs.h"
 #include "common/mysql/temporary.h"
+#include "common/proto/migration.h"
 #include "common/sql_token.h"
 
 #include <stdarg.h>
@@ -199,6 +200,8 @@ static int authorize_row(struct connection *c, int action, const char *table, co
 	if (!k)
 		return SQLITE_OK;
 	note_insert(k, action, table, within);
+	k->writes_permanent |= !temporary_is(slice_str(table));
+	k->writes_migration |= migration_owns(slice_str(table));
 	statement_tables_add(&k->changes, table_hash(table));
 	if (strncasecmp(table, "sqlite_stat", 11) == 0) {
 		k->stats = true;
@@ -410,6 +413,8 @@ int classify_statement(struct classify *k, struct statement *st, const char *tex
 	} else {
 		st->kind = STATEMENT_WRITE;
 		st->idle = may_define(text, n);
+		st->writes_permanent = k->writes_permanent;
+		st->writes_migration = k->writes_migration;
 		st->sequence = k->sequence;
 		st->numbers = k->numbers;
 		st->keeps = k->calls;

@@ -22,7 +22,7 @@
 /* What the authorizer reported while one statement was prepared. */
 struct classify {
 	bool schema, create_table, select, drop_table, alter, always, stats, sequence, numbers;
-	bool setting, defer, reads_rows;
+	bool setting, defer, reads_rows, writes_permanent, writes_migration;
 	bool calls;    /* a program that may write (interpreter.h) */
 	char *inserts; /* the first table that rows are inserted into; freed as `object` is */
 	struct statement_tables changes, counters;

@@ -1,3 +1,4 @@
+#include "agent/store/functions/local.h"
 #include "agent/store/sqlite/require.h"
 
 #include <stdio.h>
@@ -54,6 +55,7 @@ const struct store_request *require_for(struct connection *c, const struct store
 	const struct store_request *previous = c->request;
 
 	c->request = r;
+	local_set_replicates(r && r->sql->flags & SQL_REPLICATES);
 	memset(c->required, 0, sizeof c->required);
 	return previous;
 }

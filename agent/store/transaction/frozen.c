@@ -93,7 +93,7 @@ static struct frozen *find(const struct frozen_list *l, uint64_t client)
 
 static bool is_expired(const struct frozen_list *l, const struct frozen *f, uint64_t now_ms)
 {
-	return !f->busy && !f->owned &&
+	return !f->busy && !f->owned && !f->lasting &&
 	       (now_ms > f->used_ms + l->idle_ms || now_ms > f->begun_ms + l->total_ms);
 }
 
@@ -316,8 +316,11 @@ bool store_frozen_read(struct store *s, uint64_t ns, struct store_request *r, ui
 		return false;
 	pthread_mutex_lock(&l->lock);
 	r->status = (first ? take_new : take_open)(l, ns, r->sql, &f, &r->err);
-	if (f)
+	if (f) {
 		f->busy = true;
+		/* A session on another node could vanish without ending it. */
+		f->lasting = r->sql->flags & SQL_REPLICATES && !r->sender;
+	}
 	pthread_mutex_unlock(&l->lock);
 	if (!f)
 		return true;

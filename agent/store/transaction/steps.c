@@ -176,6 +176,7 @@ int steps_read(struct namespace *ns, struct store_request *const *requests, size
 			continue;
 		}
 		t->used_ms = clock_mono_ms();
+		t->was_writable |= r->was_writable;
 		presence_hold(&t->sender, r->sender);
 		inspect_note(t, r);
 		t->owner.waits_for.mode = 0;

@@ -44,8 +44,9 @@ struct transaction {
 	uint64_t since; /* the stamp (lock/history.h) of its snapshot, or else of its first write */
 	bool dated;	/* it has one of these; until then `since` is the stamp of its beginning */
 	bool wrote;	/* it uses the writer from now on */
-	bool answered;	/* a step was executed */
-	uint64_t first; /* version at its first write */
+	bool was_writable;  /* as in store_request, for any step */
+	bool answered;	    /* a step was executed */
+	uint64_t first;	    /* version at its first write */
 	struct buf records; /* head, BEGIN, items; no END */
 	size_t items_at;
 	struct large_write *parts; /* the records before those (large.h); or NULL */
