@@ -191,6 +191,17 @@ static void trees_of_all_sizes_are_complete(void **state)
 	}
 }
 
+static void equal_integers_have_the_order_of_their_rowids(void **state)
+{
+	(void)state;
+	fill(SORTER_RUN_BYTES / 8, "nullif(unicode(hex(any_value())) - 51, 1)");
+	check_and_drop("CREATE INDEX i ON t(a DESC)", true);
+	must(connection_exec(&db, "UPDATE t SET a = (1 << 51) - id % 7 - 1 WHERE id < 50", &e));
+	check_and_drop("CREATE INDEX i ON t(a)", true);
+	must(connection_exec(&db, "UPDATE t SET a = (1 << 51) + id % 7 WHERE id % 999 = 0", &e));
+	check_and_drop("CREATE INDEX i ON t(a)", true);
+}
+
 static void every_collation_has_sqlites_order(void **state)
 {
 	char sql[100];
@@ -275,6 +286,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(trees_of_all_sizes_are_complete),
+		TEST(equal_integers_have_the_order_of_their_rowids),
 		TEST(every_collation_has_sqlites_order),
 		TEST(every_kind_of_key_is_built),
 		TEST(long_keys_overflow_in_a_deep_tree),

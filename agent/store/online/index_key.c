@@ -137,3 +137,11 @@ uint64_t index_key_prefix(const struct index_key *k, const struct value *first)
 	prefix = (uint64_t)ranks[first->type] << 62 | prefix >> 2;
 	return c->descends ? ~prefix : prefix;
 }
+
+bool index_key_prefix_is_whole(const struct index_key *k, const struct value *first)
+{
+	const int64_t limit = INT64_C(1) << 51; /* a double without its last two bits */
+
+	return k->n == 2 && (first->type == VALUE_NULL ||
+			     (first->type == VALUE_INT && first->i > -limit && first->i < limit));
+}

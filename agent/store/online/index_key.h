@@ -28,5 +28,7 @@ void index_key_done(struct index_key *k);
 int index_key_compare(const struct index_key *k, struct slice a, struct slice b);
 /* Abbreviates an entry's first value. Prefixes that differ have the order of their entries. */
 uint64_t index_key_prefix(const struct index_key *k, const struct value *first);
+/* Whether the prefix has all of the entry but its rowid. */
+bool index_key_prefix_is_whole(const struct index_key *k, const struct value *first);
 
 #endif

@@ -34,6 +34,7 @@ struct sorter {
 	 * at runs_n, and node 1 has the smallest entry. */
 	size_t *winners;
 	bool has_begun;
+	bool compares; /* otherwise entries with equal prefixes keep the order of the input */
 };
 
 static int no_memory(struct err *e)
@@ -51,9 +52,47 @@ static int compare_items(const void *left, const void *right, void *sorter)
 	const struct item *a = left, *b = right;
 	const struct sorter *s = sorter;
 
-	if (a->prefix != b->prefix)
-		return a->prefix < b->prefix ? -1 : 1;
 	return index_key_compare(s->key, entry_of(&s->entries, a), entry_of(&s->entries, b));
+}
+
+/* A stable radix sort. Returns the one of the two arrays that has the result. */
+static struct item *sort_by_prefix(struct item *items, struct item *spare, size_t n)
+{
+	uint64_t differing = 0;
+
+	for (size_t i = 0; i < n; i++)
+		differing |= items[i].prefix ^ items[0].prefix;
+	while (differing) {
+		int shift = __builtin_ctzll(differing);
+		struct item *sorted = spare;
+		size_t places[257] = {0};
+
+		for (size_t i = 0; i < n; i++)
+			places[(uint8_t)(items[i].prefix >> shift) + 1]++;
+		for (size_t digit = 1; digit < 256; digit++)
+			places[digit] += places[digit - 1];
+		for (size_t i = 0; i < n; i++)
+			sorted[places[(uint8_t)(items[i].prefix >> shift)]++] = items[i];
+		differing &= ~(UINT64_C(0xff) << shift);
+		spare = items;
+		items = sorted;
+	}
+	return items;
+}
+
+/* NULL: no memory. */
+static struct item *sort_items(struct sorter *s, size_t n)
+{
+	void *spare = buf_reserve(&s->items, s->items.len + 1);
+	struct item *items = spare ? sort_by_prefix((void *)s->items.data, spare, n) : NULL;
+
+	for (size_t from = 0, end = 0; items && s->compares && from < n; from = end) {
+		while (end < n && items[end].prefix == items[from].prefix)
+			end++;
+		if (end - from > 1)
+			qsort_r(items + from, end - from, sizeof *items, compare_items, s);
+	}
+	return items;
 }
 
 static int write_block(struct sorter *s, struct buf *block, struct err *e)
@@ -70,17 +109,15 @@ static int write_block(struct sorter *s, struct buf *block, struct err *e)
 
 static int write_run(struct sorter *s, struct err *e)
 {
-	struct item *items = (void *)s->items.data;
-	size_t n = s->items.len / sizeof *items;
+	size_t n = s->items.len / sizeof(struct item);
+	const struct item *items = sort_items(s, n);
 	int code = 0;
 
-	if (!ARRAY_GROW(s->runs, s->runs_n))
+	if (!items || !ARRAY_GROW(s->runs, s->runs_n))
 		return no_memory(e);
 	struct sorted_run *r = &s->runs[s->runs_n++];
 	*r = (struct sorted_run){.next_block = s->blocks_n};
 	buf_init(&r->block, BUFFER_BYTES_MAX);
-	if (n > 1)
-		qsort_r(items, n, sizeof *items, compare_items, s);
 	for (size_t i = 0; i < n && !code; i++) {
 		struct item moved = items[i];
 		moved.offset = (uint32_t)(r->block.len + sizeof moved);
@@ -101,6 +138,7 @@ static int add_entry(struct sorter *s, const struct value *row, struct err *e)
 {
 	struct item item = {index_key_prefix(s->key, row), (uint32_t)s->entries.len, 0};
 
+	s->compares |= !index_key_prefix_is_whole(s->key, row);
 	for (uint32_t i = 0; i < s->key->n; i++)
 		value_put(&s->entries, &row[i]);
 	item.size_bytes = (uint32_t)s->entries.len - item.offset;
@@ -167,6 +205,8 @@ static bool precedes(const struct sorter *s, const struct sorted_run *a, const s
 		return a->item.prefix < b->item.prefix;
 	if (a->item.size_bytes == 0 || b->item.size_bytes == 0)
 		return a->item.size_bytes > 0;
+	if (!s->compares)
+		return a < b;
 	return index_key_compare(s->key, entry_of(&a->block, &a->item),
 				 entry_of(&b->block, &b->item)) < 0;
 }

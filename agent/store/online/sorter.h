@@ -19,7 +19,8 @@
 
 struct sorter;
 
-/* Reads all of the input. `c` and `key` are borrowed, and `c` can have one sorter at a time. */
+/* Reads all of the input, which is in the order of its rowids. `c` and `key` are borrowed, and `c`
+ * can have one sorter at a time. */
 int sorter_new(struct sorter **ret_sorter, struct connection *c, const struct index_key *key,
 	       const struct row_source *input, struct err *e);
 void sorter_free(struct sorter *s);
