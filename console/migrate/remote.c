@@ -43,7 +43,7 @@ static int set_session(struct remote *r, struct err *e)
 	int rc = remote_run(
 		r, e,
 		"SET NAMES utf8mb4, time_zone = '+00:00', sql_mode = %Q, autocommit = 1, "
-		"sql_select_limit = 18446744073709551615, sql_safe_updates = 0, "
+		"sql_select_limit = 9223372036854775807, sql_safe_updates = 0, "
 		"sql_auto_is_null = 0, wait_timeout = 604800, net_write_timeout = 86400, %s",
 		REMOTE_SQL_MODE, own[r->side->flavor]);
 	return rc ? rc : remote_count(r, &r->link.packet_bytes, e, "SELECT @@max_allowed_packet");
