@@ -1,0 +1,104 @@
+#!/bin/bash
+# A cutover waits until the source has really stopped, and at most one side takes writes.
+# Needs: mariadbd
+# shellcheck source=tests/e2e/lib.sh
+. "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/e2e/migrate.sh
+. "$(dirname "$0")/migrate.sh"
+
+start_server --event-scheduler=OFF
+start_mysql_cluster 1
+for db in a b lost taken; do
+	must_on_server "CREATE DATABASE $db; CREATE TABLE $db.t(id INT AUTO_INCREMENT PRIMARY KEY, n INT);
+		INSERT INTO $db.t VALUES(1, 1)"
+done
+must_on_server 'CREATE EVENT a.later ON SCHEDULE EVERY 1 DAY STARTS NOW() + INTERVAL 1 DAY DO DELETE FROM t'
+quickly=(--cutover --quiet-time 0 --watch 0)
+
+fails() { # CODE REGEX NAME ARGUMENT...
+	run d "${@:4}"
+	like "$code: $out$err" "^$1: .*$2" "$3"
+}
+is_open() { on_cluster 'UPDATE t SET n = n' "$1" >/dev/null; }
+is_closed() { [[ $(on_cluster 'UPDATE t SET n = n' "$1") = *read-only* ]]; }
+
+must_on_cluster 'CREATE DATABASE taken; CREATE TABLE taken.own(n INT)'
+fails 8 'exists in the cluster' "another's database is not overwritten" import "$URL/taken" --restart
+fails 8 'is not empty' 'which the check reports' import "$URL/taken" --check
+fails 7 own 'but it can be compared' import "$URL/taken" --verify
+
+start_follower import a,b -o json
+wait_for 120 grep -q '"event":"following".*"lag_ms"' "$WORK/follower.out"
+fails 8 "process $FOLLOWER is already" 'a second follower is refused' import "$URL/b" --follow
+
+# --- a source that has not stopped ---
+
+sleeper() { on_server "SELECT id FROM information_schema.processlist WHERE info LIKE 'DO SLEEP%'" | grep .; }
+blocks() { # SQL REGEX NAME
+	on_server "$1; DO SLEEP(200)" a >/dev/null &
+	wait_for 60 sleeper >/dev/null
+	sleep 0.2 # InnoDB caches its list of transactions
+	fails 8 "has not stopped: .*$2" "$3" import "$URL/a,b" "${quickly[@]}" --timeout 0
+	must_on_server "KILL $(sleeper)"
+	wait $!
+}
+blocks 'DO 1' 'is connected and may write' 'a connected client prevents the cutover'
+must_on_server 'SET GLOBAL read_only = ON'
+blocks 'BEGIN; INSERT INTO t(n) VALUES(2)' 'uncommitted changes' "so does an admin's transaction, despite read_only"
+must_on_server 'SET GLOBAL event_scheduler = ON'
+fails 8 'event a.later may run' 'and an event' import "$URL/a,b" "${quickly[@]}" --timeout 0
+must_on_server 'SET GLOBAL event_scheduler = OFF'
+while [ ! -e "$WORK/stop" ] && on_server 'UPDATE b.t SET n = n + 1'; do sleep 0.05; done &
+fails 8 'has not stopped' 'and an admin who keeps writing' import "$URL/a,b" --cutover --quiet-time 60s --timeout 0
+touch "$WORK/stop"
+wait $!
+holds 'the copy stays read-only' is_closed a
+
+must_on_server 'UPDATE a.t SET n = 5; SET sql_log_bin = 0; UPDATE a.t SET n = 6'
+fails 7 'a.t' 'a difference prevents it' import "$URL/a,b" "${quickly[@]}"
+fails 7 'a.t' 'also at the second try' import "$URL/a,b" "${quickly[@]}"
+is "$(on_cluster_as_replica 'UPDATE t SET n = 6' a)" '' 'an admin can repair the copy'
+
+# --- the cutover, and later writes ---
+
+run_is 0 'one of the databases is cut over' d import "$URL/a" "${quickly[@]}"
+wait_follower
+like "$code: $err" '^8: .*a is cut over' 'which stops the follower of both'
+run_is 0 'the cutover of both finishes the other' d import "$URL/a,b" "${quickly[@]}"
+holds 'and opens it' is_open b
+is "$(on_cluster 'INSERT INTO t(n) VALUES(7); SELECT LAST_INSERT_ID()' a)" 3 'no number of the source is used again'
+fails 8 'exists in the cluster' '--restart does not discard a database in use' import "$URL/a" --restart
+
+must_on_server 'INSERT INTO b.t VALUES(9, 9)'
+fails 7 'written to after the cutover.*b.t' 'a later write is reported' import "$URL/a,b" "${quickly[@]}"
+fails 8 'written to after the cutover' 'and prevents the return' export "$URL/a,b"
+run_is 0 'unless that is forced' d export "$URL/a,b" --force
+fails 7 'b.t' 'the cutover then compares all rows' export "$URL/a,b" --cutover
+holds 'and leaves the cluster writable' is_open a
+must_on_server 'DELETE FROM b.t WHERE id = 9'
+fails 8 'moves the other way' 'the import does not interfere' import "$URL/a,b" "${quickly[@]}"
+run_is 0 'the databases go back' d export "$URL/a,b" --cutover
+holds 'and are read-only in the cluster' is_closed a
+
+must_on_server 'INSERT INTO a.t(n) VALUES(8)'
+run d import "$URL/a,b" --verify "${quickly[@]}"
+like_without "$code: $out$err" '^0: .*without copying' Copied 'they move a second time, without a copy'
+is "$(on_cluster 'SELECT GROUP_CONCAT(n ORDER BY id) FROM t' a)" 6,7,8 'with the writes of both sides'
+run_is 0 'the way back can be given up' d export "$URL/a,b" --release-log
+
+# --- a lost source, and one without a log ---
+
+must import "$URL/lost"
+kill_server KILL
+fails 5 "$SERVER_PORT" 'a cutover needs the source' import "$URL/lost" --cutover
+fails 0 'last writes may be missing' 'unless it is forced' import "$URL/lost" --cutover --force
+holds 'which opens the copy' is_open lost
+
+revive_server --skip-log-bin
+must_on_cluster 'DROP DATABASE taken'
+must import "$URL/taken"
+must_on_server 'INSERT INTO taken.t VALUES(2, 2)'
+fails 7 'taken.t' 'without a log, a write since the copy prevents the cutover' import "$URL/taken" "${quickly[@]}"
+fails 0 'cannot be detected' 'one command copies again and cuts over' import "$URL/taken" --restart "${quickly[@]}"
+is "$(on_cluster 'SELECT count(*) FROM t' taken)" 2 'with that write'
+finish
