@@ -65,6 +65,7 @@ enum rpc_method {
 	RPC_FETCH = 25,	   /* u64 sql_stream.id, u8 cancel -> the next sql_answer */
 	RPC_PREPARE = 26,  /* a schema change: agent/request/admin/change.h */
 	RPC_HEALTH = 27,   /* common/proto/health.h */
+	RPC_LOGIN = 28,	   /* a namespace -> JSON: agent/request/admin/key_logins.h */
 };
 
 struct rpc_server;

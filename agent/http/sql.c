@@ -299,6 +299,7 @@ static void ask(struct exchange *x)
 		.body = buf_slice(&q->encoded),
 		.timeout_ms = sql_timeout_for(q->limit_ms, x->server->service->conf->request_ms),
 		.own_tables = q->shard > 0,
+		.uses_rows = true,
 		.authorized = q->asks, /* the node still requires some privilege to write */
 		.stop = &x->conn->ended,
 		.done = on_answer,

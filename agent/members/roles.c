@@ -35,6 +35,7 @@ static const unsigned methods[] = {
 	[RPC_CERT] = READER | NODE | JOIN,
 	[RPC_CERT_SET] = ADMIN,
 	[RPC_CONFIG] = ADMIN,
+	[RPC_LOGIN] = ADMIN,
 	[RPC_EVENT] = ADMIN | NODE,
 	[RPC_ACTIVITY] = NODE,
 	[RPC_PREPARE] = NODE,

@@ -13,6 +13,7 @@
 #include "agent/node/revoke.h"
 #include "agent/node/seed.h"
 #include "agent/node/streams.h"
+#include "agent/request/admin/key_logins.h"
 #include "agent/request/base/service.h"
 #include "agent/request/base/sessions.h"
 #include "agent/request/base/statement_stats.h"
@@ -307,13 +308,14 @@ static int open_knowledge(struct node *n, struct err *e)
 	svc->statements = statement_stats_new();
 	svc->history = status_history_new();
 	svc->proxies = proxies_new();
+	svc->key_logins = key_logins_new();
 	svc->log_tail = log_tail_new();
 	svc->problems = problems_new();
 	svc->pace = pace_new(svc->groups_n);
 	svc->preferences = preferences_new();
-	if (rc == 0 &&
-	    (!svc->sessions || !svc->directories || !svc->log_tail || !svc->problems ||
-	     !svc->pace || !svc->statements || !svc->history || !svc->proxies || !svc->preferences))
+	if (rc == 0 && (!svc->sessions || !svc->directories || !svc->log_tail || !svc->problems ||
+			!svc->pace || !svc->statements || !svc->history || !svc->proxies ||
+			!svc->key_logins || !svc->preferences))
 		rc = err_set(e, ERR_NOMEM, "no memory for the node");
 	if (rc < 0)
 		return rc;

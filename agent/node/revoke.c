@@ -27,8 +27,7 @@ static void *watch(void *arg)
 		usleep(GRACE_MS * 1000);
 		if (users_now != users)
 			hub_judge_again(n->service.hub);
-		if (logins_now != logins)
-			sessions_judge(n->service.sessions, n->service.users);
+		sessions_judge(n->service.sessions, n->service.users);
 		users = users_now;
 		logins = logins_now;
 	}

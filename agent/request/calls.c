@@ -5,6 +5,7 @@
 #include "agent/request/admin/change.h"
 #include "agent/request/admin/command.h"
 #include "agent/request/admin/config.h"
+#include "agent/request/admin/key_logins.h"
 #include "agent/request/admin/member.h"
 #include "agent/request/admin/snapshot_copies.h"
 #include "agent/request/answer.h"
@@ -193,6 +194,7 @@ void service_call(void *ctx, struct rpc_call *call)
 		[RPC_FETCH] = result_stream_call, [RPC_PREPARE] = change_call,
 		[RPC_ACTIVITY] = activity_call,	  [RPC_CONFIG] = config_call,
 		[RPC_BACKUP] = call_backup,	  [RPC_CHUNK] = call_chunk,
+		[RPC_LOGIN] = key_logins_call,
 	};
 	static void (*const while_stopping[])(struct service * svc, struct rpc_call * take_call) = {
 		[RPC_EVENT] = events_call, [RPC_FAULT] = call_fault, [RPC_HEALTH] = proxies_call};

@@ -1,5 +1,6 @@
 #include "agent/request/routing.h"
 
+#include "agent/request/base/loading.h"
 #include "agent/request/base/local_api.h"
 #include "agent/request/offline/offline.h"
 #include "agent/request/per_user/route.h"
@@ -134,7 +135,9 @@ static void not_confirmed(struct job *job)
 {
 	struct service *svc = job->service;
 
-	if (clock_mono_ms() >= job->deadline_ms)
+	if (job->may_be_loading && !job->resolved)
+		service_ready(job);
+	else if (clock_mono_ms() >= job->deadline_ms)
 		job_fail(job, ERR_NO_QUORUM,
 			 "no majority of the voters confirmed the read before its deadline");
 	else if (!svc->replica && !loop_ready(svc->loop))
@@ -326,6 +329,10 @@ void service_route_to(struct job *job, const struct namespace_list_row *row)
 	job->next = JOB_TO_POOL; /* it may have had an answer before it was rewritten */
 	job->ns = row->id;
 	job->group = row->group;
+	if (loading_bars(job, row) && (job_is_checked(job) || !reads_nothing(job))) {
+		loading_refuse(job, row);
+		return;
+	}
 	if (job->sql.attached.n && !cross_read_admit(job))
 		return;
 	if (!own_filters_pass(job->service->conf, slice_str(row->name))) {

@@ -71,9 +71,10 @@ struct job {
 	uint64_t index;	     /* must be applied (WAL: committed) before the job continues */
 	uint64_t arrived_us; /* monotonic, like deadline_ms */
 	uint64_t deadline_ms;
-	bool resolved;	   /* the namespace was looked up in an up-to-date namespace list */
-	bool unplaced;	   /* its statements may name another namespace than sql.namespace */
-	bool linearizable; /* a read for which the namespace's name must be current too */
+	bool resolved;	     /* the namespace was looked up in an up-to-date namespace list */
+	bool may_be_loading; /* agent/request/base/loading.h: it is not forwarded before that */
+	bool unplaced;	     /* its statements may name another namespace than sql.namespace */
+	bool linearizable;   /* a read for which the namespace's name must be current too */
 	void (*again)(struct job *take_job); /* JOB_TO_RESOLVE: the step that looks it up */
 	struct sql_request sql;
 	bool reads_detail;	  /* as in the request that arrived */

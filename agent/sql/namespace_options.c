@@ -110,6 +110,7 @@ struct namespace_options namespace_options_decode(struct slice json)
 		o.given |= (uint8_t)((value != NULL) << i);
 		o.of[i] = (uint8_t)json_integer_value(value);
 	}
+	o.opened_s = json_integer_value(json_object_get(row, "opened"));
 	json_decref(row);
 	return o;
 }

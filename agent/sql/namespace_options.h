@@ -30,6 +30,7 @@ enum { ACCESS_READ_WRITE, ACCESS_READ_ONLY, ACCESS_LOADING };
 struct namespace_options {
 	uint8_t given; /* a bit for each option that the statement or row has */
 	uint8_t of[NAMESPACE_OPTIONS];
+	int64_t opened_s; /* "opened" in a row: when ACCESS has last become READ_WRITE, or 0 */
 };
 
 /* Parses "(NAME = value, ...)" at *at, and moves *at past it. Errors: ERR_INVALID. */

@@ -98,3 +98,20 @@ int stamp_write(sqlite3 *db, const struct stamp *s, struct err *e)
 	sqlite3_finalize(stmt);
 	return rc;
 }
+
+bool stamp_is_loading(const struct stamp *s)
+{
+	return strstr(s->options, "ACCESS = 'LOADING'") != NULL;
+}
+
+bool stamp_drop_access(struct stamp *s)
+{
+	char *last = strstr(s->options, "ACCESS = ");
+
+	if (!last)
+		return false;
+	while (last > s->options && *last != ',')
+		last--;
+	*last = 0;
+	return true;
+}

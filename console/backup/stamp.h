@@ -25,4 +25,9 @@ struct stamp {
 int stamp_read(sqlite3 *db, struct stamp *ret_stamp, bool *ret_there, struct err *e);
 int stamp_write(sqlite3 *db, const struct stamp *s, struct err *e);
 
+/* Whether the namespace's import was unfinished. */
+bool stamp_is_loading(const struct stamp *s);
+/* Removes the option ACCESS, and returns whether it was there. */
+bool stamp_drop_access(struct stamp *s);
+
 #endif

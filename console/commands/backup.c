@@ -325,6 +325,11 @@ static int prepare(struct saving *s, const struct cluster_view *view, const json
 		 json_field_text(namespace, "name"));
 	snprintf(s->stamp.options, sizeof s->stamp.options, "%s",
 		 json_field_text(namespace, "options"));
+	if (stamp_is_loading(&s->stamp))
+		fprintf(stderr,
+			"drover backup: warning: %s is incomplete, because its import is "
+			"unfinished\n",
+			s->stamp.namespace);
 	s->stamp.namespace_id = (uint64_t)json_field_int(namespace, "id");
 	s->stamp.group = (uint32_t)json_field_int(namespace, "group");
 	s->min_index = cluster_committed(view, s->stamp.group);

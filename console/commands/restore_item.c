@@ -300,6 +300,10 @@ static int fill(struct restore_item *r, sqlite3 *db, const struct layout *l, str
 		rc = target_empty(&r->target, e);
 	if (rc)
 		return rc;
+	if (stamp_drop_access(&r->stamp))
+		fprintf(stderr,
+			"drover restore: warning: %s will be writable, unlike its original\n",
+			r->namespace);
 	rc = target_make(&r->target, e);
 	if (rc && !was_there)
 		return rc;
@@ -383,6 +387,9 @@ static int check_finished(const struct restore_item *r, struct err *e)
 
 	if (!rc)
 		rc = restore_check_finished(db, &why);
+	if (!rc && stamp_is_loading(&r->stamp))
+		rc = err_set(&why, ERR_REFUSED,
+			     "it is incomplete, because its import was unfinished");
 	sqlite3_close(db);
 	if (rc != ERR_REFUSED)
 		return rc ? err_set(e, rc, "%s", why.text) : 0;

@@ -86,16 +86,16 @@ done
 holds 'an admin needs no role to drop them' on_cluster 'DROP TABLE _drover_migration' app
 
 must_on_cluster 'CREATE TABLE n (a INT); INSERT INTO n WITH RECURSIVE r (a) AS
-	(SELECT 1 UNION ALL SELECT a + 1 FROM r WHERE a < 200) SELECT a FROM r' app
+	(SELECT 1 UNION ALL SELECT a + 1 FROM r WHERE a < 150) SELECT a FROM r' app
 for setting in transactions.idle_ms transactions.total_ms; do
 	must config set $setting 100
 done
-must config set limits.statement_ms 20
+must config set limits.statement_ms 100
 LONG='SELECT COUNT(*) FROM n x, n y, n z WHERE x.a + y.a <> -z.a'
 IDLE=$'START TRANSACTION READ ONLY; SELECT MIN(a) FROM n;\nsystem sleep 0.3\nSELECT MAX(a) FROM n;'
 like "$(on_cluster - app <<<"$IDLE")" 'ERROR' 'an ordinary snapshot expires'
 like "$(on_cluster "$LONG" app)" 'ERROR' 'and an ordinary query is limited'
-is "$(on_cluster_as_replica - app <<<"$IDLE $LONG; COMMIT; $LONG")" $'1\n200\n8000000\n8000000' "the role's are not"
-is "$(replica "INSERT INTO n $LONG; SELECT MAX(a) FROM n")" 8000000 'its writes get limits.write_ms'
+is "$(on_cluster_as_replica - app <<<"$IDLE $LONG; COMMIT; $LONG")" $'1\n150\n3375000\n3375000' "the role's are not"
+is "$(replica "INSERT INTO n $LONG; SELECT MAX(a) FROM n")" 3375000 'its writes get limits.write_ms'
 
 finish

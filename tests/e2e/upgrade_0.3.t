@@ -90,6 +90,8 @@ like "$(my 3 'CREATE TRIGGER g AFTER INSERT ON places FOR EACH ROW CALL p()')" '
 like "$(my 3 'SELECT ST_Buffer(1, 2)')" 'yet support' 'but not what the upgrade will not bring'
 like "$(d config set mysql_compat=8.4 2>&1)" 'finish the upgrade first' 'a setting that the leader does not know has to wait'
 lead 3
+like "$(my 3 "SET drover_replication_role = 'replica'")" 'needs feature level 4' 'so does the replication role'
+like "$(my 3 "ALTER NAMESPACE main WITH (ACCESS = 'READ_ONLY')")" 'drover upgrade n1' 'and the option ACCESS'
 like "$(my 3 'GRANT SELECT ON main.places TO amy')" 'drover upgrade n1' 'so does a privilege on a table'
 run_is 1 'mysql_compat cannot be set yet' d config set transactions.mysql_compat=8.4
 like "$err" 'drover upgrade n1' 'and the error says what to do'

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-#define METHODS 29 /* one more than there are, so that a new one is not forgotten here */
+#define METHODS 30 /* one more than there are, so that a new one is not forgotten here */
 
 static void every_method_is_for_its_roles_and_no_others(void **state)
 {
@@ -21,7 +21,7 @@ static void every_method_is_for_its_roles_and_no_others(void **state)
 		[RPC_CERT] = "awrnj", [RPC_CERT_SET] = "a",	  [RPC_CHUNK] = "awrn",
 		[RPC_EVENT] = "an",   [RPC_BACKUP] = "awrn",	  [RPC_CONFIG] = "a",
 		[RPC_ACTIVITY] = "n", [RPC_OBSERVE] = "awr",	  [RPC_FETCH] = "awrn",
-		[RPC_PREPARE] = "n",  [RPC_HEALTH] = "awrp",
+		[RPC_PREPARE] = "n",  [RPC_HEALTH] = "awrp",	  [RPC_LOGIN] = "a",
 	};
 	static const char letters[] = {
 		[LINK_ROLE_NODE] = 'n',	  [LINK_ROLE_ADMIN] = 'a', [LINK_ROLE_WRITER] = 'w',

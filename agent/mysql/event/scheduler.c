@@ -133,6 +133,15 @@ static void complete(struct scheduler *s, const json_t *row, struct definitions 
 		revoke_version(s, row, one->version);
 }
 
+/* The definition is kept, since it is not certain that the other server has run it. */
+static void skip(struct scheduler *s, const json_t *row, const struct defined_event *one)
+{
+	log_warn("scheduler",
+		 "event %s.%s does not run: it was due while its database was read-only",
+		 json_field_text(row, "database"), json_field_text(row, "name"));
+	update(s, row, json_pack("{s:s}", "completed", one->version));
+}
+
 /* Does nothing if no runner is free for it. */
 static void start(struct scheduler *s, const json_t *row, const struct event *event, int64_t due_s)
 {
@@ -182,10 +191,13 @@ static void consider(struct scheduler *s, const json_t *row)
 		since_s = json_field_int(s->list, "since");
 	int64_t now_s = (int64_t)(clock_wall_us() / 1000000);
 	bool runs = has(row, "state", "running");
+	struct namespace_list_row database;
 
 	if (runs)
 		watch_run(s, row);
-	if (!one || one->event.status != EVENT_ENABLED)
+	if (!one || one->event.status != EVENT_ENABLED ||
+	    !namespace_list_by_id(s->service->namespace_list, d->namespace, &database) ||
+	    database.options.of[OPTION_ACCESS] != ACCESS_READ_WRITE)
 		return;
 	s->troubles[FAILING] += json_object_get(row, "error") != NULL;
 	if (has(row, "completed", one->version))
@@ -193,8 +205,13 @@ static void consider(struct scheduler *s, const json_t *row)
 	s->troubles[AHEAD] += one->event.every.n && last_s > now_s + AHEAD_S;
 	s->troubles[NO_ZONE] += !one->zone;
 	s->troubles[SWITCHED_OFF] += since_s < 0;
-	int64_t due_s = runs || since_s < 0 || !one->zone ? 0 : due_of(one, last_s, since_s, now_s);
-	if (due_s > 0)
+	if (runs || since_s < 0 || !one->zone)
+		return;
+	int64_t opened_s = database.options.opened_s;
+	int64_t due_s = due_of(one, last_s, since_s > opened_s ? since_s : opened_s, now_s);
+	if (due_s > 0 && due_s < opened_s)
+		skip(s, row, one);
+	else if (due_s > 0)
 		start(s, row, &one->event, due_s);
 	else if (due_s < 0)
 		complete(s, row, d, one);

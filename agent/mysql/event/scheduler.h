@@ -13,6 +13,7 @@
  *   - Nothing is claimed while the event's last run is alive. A run whose beat has not changed for
  *     SCHEDULER_LOST_MS is recorded as lost, and not repeated.
  *   - Of several occurrences that are overdue, only the latest runs.
+ *   - Nothing runs that was due while its database's ACCESS was not READ_WRITE.
  *
  * Bounds: SCHEDULER_RUNNERS runs on a node, and half as many for one database. Other events wait,
  * and the one that has not run for the longest goes first.

@@ -121,7 +121,7 @@ static int check_replication_role(const struct mysql_session *s, const char *nam
 				 "can't be used with SET GLOBAL");
 	if (s->role != LINK_ROLE_ADMIN || access_role(s) != LINK_ROLE_ADMIN)
 		return refuse_non_admin(e);
-	if (!local_feature_on(s->shared->service, FEATURE_NAMESPACE_OPTIONS))
+	if (!local_feature_on(s->shared->service, FEATURE_APPLICATIONS))
 		return my_refuse(
 			e, 1235, "42000",
 			"drover_replication_role needs feature level 4; upgrade all nodes");

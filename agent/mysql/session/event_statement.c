@@ -60,8 +60,9 @@ void event_statement_begin(struct mysql_session *s)
 	}
 	bool exists = access_has_account(s, definer),
 	     enabled = change->event.status == EVENT_ENABLED;
-	bool anonymous =
-		!exists && access_role(s) == LINK_ROLE_ADMIN && strcmp(definer, s->account) == 0;
+	bool anonymous = !exists && access_role(s) == LINK_ROLE_ADMIN &&
+			 (strcmp(definer, s->account) == 0 ||
+			  (s->variables.replicates && access_definer_is_valid(s, definer)));
 	if (enabled && !exists && !anonymous)
 		warn(s, 1449,
 		     "The event's definer has no account, so its runs will fail; create the "

@@ -199,6 +199,14 @@ static bool may_be_short_read(const struct mysql_session *s)
 	       (run->purpose != FOR_CATALOG || run->waits_changes);
 }
 
+/* SHOW TABLES counts too, so that a dump fails even before the first table exists. */
+static bool uses_rows(const struct run *run)
+{
+	return run->purpose != FOR_CATALOG && run->purpose != FOR_PREREQUISITE &&
+	       run->purpose != FOR_USE && run->d.kind != PLAN_DATABASE &&
+	       (run->d.names_tables || run->d.schema);
+}
+
 void submit_query(struct mysql_session *s, uint32_t flags)
 {
 	struct run *run = &s->run;
@@ -266,6 +274,7 @@ void submit_query(struct mysql_session *s, uint32_t flags)
 		.timeout_ms = time_limit_with_locks(s),
 		.here = may_be_short_read(s) ? s->loop->reader : NULL,
 		.needs_no_index = !run->d.schema && !run->d.names_tables,
+		.uses_rows = uses_rows(run),
 		.own_tables = run->d.per_user,
 		.temporary = run->d.temporary ? s->temporaries.prefix : NULL,
 		.node = &run->node,

@@ -2,6 +2,7 @@
 
 #include "agent/mysql/wire/reply.h"
 #include "agent/mysql/wire/server_state.h"
+#include "agent/request/admin/key_logins.h"
 #include "agent/request/base/sessions.h"
 #include "common/clock.h"
 #include "common/local_peer.h"
@@ -211,6 +212,25 @@ void login_variables(struct mysql_conn *c)
 	login_choose_charsets(&c->session);
 }
 
+/* false: the name is not from RPC_LOGIN. */
+static bool take_key_login(struct mysql_conn *c, const char *name, struct slice proof)
+{
+	struct auth_user user = {.has_native = true};
+	struct key_login login;
+
+	if (c->proxied || !key_logins_take(c->server->o.service->key_logins, name, &login))
+		return false;
+	memcpy(user.native, login.native, sizeof user.native);
+	if (auth_check(&user, AUTH_NATIVE, c->salt, proof)) {
+		snprintf(c->session.account, sizeof c->session.account, "%s", login.admin.name);
+		session_claim_key(c->session.listed, &login.admin);
+		admit(c, login.admin.name, login.admin.role, false);
+	} else {
+		deny(c, name, proof.n > 0);
+	}
+	return true;
+}
+
 static void begin(struct mysql_conn *c, const struct packet_login *l)
 {
 	char name[USER_MAX];
@@ -225,6 +245,8 @@ static void begin(struct mysql_conn *c, const struct packet_login *l)
 	c->collation = l->charset;
 	login_variables(c);
 	snprintf(c->session.user, sizeof c->session.user, "%s", name);
+	if (take_key_login(c, name, l->proof))
+		return;
 	choose_account(c, name);
 	bool known = slice_eq(l->plugin, slice_str(AUTH_NATIVE)) ||
 		     slice_eq(l->plugin, slice_str(AUTH_SHA2)) || l->plugin.n == 0;

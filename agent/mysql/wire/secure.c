@@ -174,6 +174,11 @@ static void stamp(const struct secure_port *p, struct timespec *ret_stamps)
 		ret_stamps[i] = stat(p->paths[i], &st) == 0 ? st.st_mtim : (struct timespec){0};
 }
 
+struct slice secure_port_certificate(const struct secure_port *p)
+{
+	return slice_of(p->now->chain.raw.p, p->now->chain.raw.len);
+}
+
 const uint8_t *secure_port_print(const struct secure_port *p)
 {
 	return p->now->print;

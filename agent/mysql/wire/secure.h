@@ -33,6 +33,7 @@ void secure_port_look(struct secure_port *p);
 uint64_t secure_port_until_s(const struct secure_port *p);
 /* On the same thread: SHA-256 of the certificate in use. */
 const uint8_t *secure_port_print(const struct secure_port *p);
+struct slice secure_port_certificate(const struct secure_port *p); /* likewise, in DER */
 
 /* `ahead`: input that followed the client's request for TLS. NULL: no memory. */
 struct secure *secure_new(struct secure_port *p, int fd, struct slice ahead);

@@ -2,6 +2,7 @@
 
 #include "agent/mysql/wire/accept.h"
 #include "agent/mysql/wire/serve.h"
+#include "agent/request/admin/key_logins.h"
 #include "agent/request/base/service.h"
 #include "common/clock.h"
 #include "common/listen.h"
@@ -89,6 +90,7 @@ static void leave(struct mysql_server *s)
 static void publish_certificate(const struct mysql_server *s)
 {
 	s->o.service->mysql_until_s = secure_port_until_s(s->secure);
+	key_logins_set_certificate(s->o.service->key_logins, secure_port_certificate(s->secure));
 	for (size_t i = 0; i < SECURE_PRINT_BYTES; i++)
 		s->o.service->mysql_print[i] = secure_port_print(s->secure)[i];
 }

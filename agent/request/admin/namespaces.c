@@ -30,7 +30,11 @@
 #define OF_NAME " FROM namespaces WHERE (name = ?1 OR lower(name) GLOB lower(?1) || '~*')"
 #define ADD_OPTIONS "INSERT INTO secrets(name, value) SELECT " NAMESPACE_OPTIONS_ROW ", ?2" OF_NAME
 #define FIRST_OPTIONS ADD_OPTIONS " AND changes() > 0"
-#define CHANGE_OPTIONS ADD_OPTIONS " ON CONFLICT(name) DO UPDATE SET value = json_patch(value, ?2)"
+#define STAMPED                                                                                  \
+	"iif(json_extract(value, '$.ACCESS'), json_set(value, '$.opened', strftime('%s') + 0), " \
+	"value)"
+#define CHANGE_OPTIONS \
+	ADD_OPTIONS " ON CONFLICT(name) DO UPDATE SET value = json_patch(" STAMPED ", ?2)"
 #define DROP_OPTIONS "DELETE FROM secrets WHERE name IN (SELECT " NAMESPACE_OPTIONS_ROW OF_NAME ")"
 #define SHOW_NAMES "SELECT name FROM namespaces WHERE NOT instr(name, '~') ORDER BY name"
 
@@ -138,7 +142,8 @@ static void alter(struct job *job, const struct namespace_statement *s)
 
 static bool is_admin(const struct job *job)
 {
-	return job_role(job) == LINK_ROLE_ADMIN || job_role(job) == LINK_ROLE_NODE;
+	return job_role(job) == LINK_ROLE_ADMIN ||
+	       (job_role(job) == LINK_ROLE_NODE && !(job->sql.lacks & PRIVILEGE_AS_ADMIN));
 }
 
 static void drop(struct job *job, const struct namespace_statement *s)
@@ -169,8 +174,16 @@ void namespaces_run(struct job *job, const struct namespace_statement *s)
 	} else if (s->options.given && !features_on(features, FEATURE_NAMESPACE_OPTIONS)) {
 		features_missing(features, FEATURE_NAMESPACE_OPTIONS, "namespace options", &e);
 		job_fail_err(job, &e);
+	} else if (s->options.given & 1u << OPTION_ACCESS &&
+		   !features_on(features, FEATURE_APPLICATIONS)) {
+		features_missing(features, FEATURE_APPLICATIONS, "read-only namespaces", &e);
+		job_fail_err(job, &e);
 	} else if (s->options.given & 1u << OPTION_ACCESS && !is_admin(job)) {
 		job_fail(job, ERR_AUTH, "only an admin may set the option ACCESS");
+	} else if ((s->verb == NAMESPACE_DROP || s->verb == NAMESPACE_ALTER) && !is_admin(job) &&
+		   !local_is_writable(job->service, slice_str(s->name))) {
+		read_only_refuse(slice_str(s->name), &e);
+		job_fail_err(job, &e);
 	} else if (s->verb == NAMESPACE_CREATE) {
 		create(job, s);
 	} else if (s->verb == NAMESPACE_ALTER) {

@@ -113,6 +113,7 @@ struct service {
 	struct statement_stats *statements;
 	struct status_history *history;
 	struct proxies *proxies;
+	struct key_logins *key_logins;
 	service_pass_on *_Atomic pass_on; /* NULL: requests that need another node fail */
 	const struct service_chunks *_Atomic chunks; /* NULL: this node keeps none */
 	const struct service_backup *_Atomic backup; /* NULL: not started */

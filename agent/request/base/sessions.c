@@ -24,7 +24,8 @@ struct session {
 	void *ctx;
 	pthread_mutex_t lock; /* guards the following fields */
 	char user[ACCOUNT_MAX];
-	uint64_t stamp; /* users_stamp() when the login began; 0: no login is needed */
+	uint64_t stamp;		 /* users_stamp() when the login began; 0: no login is needed */
+	struct conf_user by_key; /* role 0: it has not logged in that way */
 	bool admitted;
 	uint64_t client, transaction_since_ms;
 	uint32_t connection;
@@ -85,13 +86,29 @@ void session_claim(struct session *s, struct users *users, const char *user)
 	s->stamp = users ? users_stamp(users, s->user) : 0;
 	if (users && s->stamp == 0)
 		s->stamp = NOBODYS;
+	s->by_key.role = 0;
 	s->admitted = false;
+	pthread_mutex_unlock(&s->lock);
+}
+
+void session_claim_key(struct session *s, const struct conf_user *user)
+{
+	if (!s)
+		return;
+	session_claim(s, NULL, user->name);
+	pthread_mutex_lock(&s->lock);
+	s->by_key = *user;
 	pthread_mutex_unlock(&s->lock);
 }
 
 /* The caller holds the lock. */
 static bool is_outdated(const struct session *s, struct users *users)
 {
+	struct conf_user now;
+
+	if (s->admitted && s->by_key.role)
+		return !users_find(users, s->by_key.name, &now) || now.role != s->by_key.role ||
+		       memcmp(now.key, s->by_key.key, sizeof now.key) != 0;
 	return s->admitted && s->stamp && users_stamp(users, s->user) != s->stamp;
 }
 

@@ -19,6 +19,7 @@
 
 #define SESSION_STATEMENT_MAX 200 /* bytes of a statement that are shown */
 
+struct conf_user;
 struct sessions;
 struct session;
 struct users;
@@ -29,6 +30,8 @@ struct session *session_open(struct sessions *s, const char *protocol, const cha
 			     void (*kill)(void *ctx), void *ctx);
 /* The client claims to be `user` and will authenticate next; users NULL: it need not. */
 void session_claim(struct session *s, struct users *users, const char *user);
+/* The same for a user who has proved a key. */
+void session_claim_key(struct session *s, const struct conf_user *user);
 /* The client has authenticated. false: its password or rights have changed meanwhile, and it must
  * log in again. */
 bool session_admit(struct session *s, struct users *users);

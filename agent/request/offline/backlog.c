@@ -1,9 +1,11 @@
 #include "agent/request/offline/backlog.h"
 
 #include "agent/base/fatal.h"
+#include "agent/request/base/local_api.h"
 #include "agent/request/base/service.h"
 #include "agent/request/offline/conflict_requests.h"
 #include "agent/store/merge/branch.h"
+#include "agent/store/run/read_only.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/mark.h"
@@ -211,6 +213,8 @@ static const char *why_not(const struct backlog *b, const struct job *job, bool 
 	if (strcmp(b->svc->conf->replica_tables, "*") != 0)
 		return "this replica is cut off, and cannot queue writes because it has a filter "
 		       "on tables";
+	if (!local_is_writable(b->svc, job->sql.namespace))
+		return "the namespace is read-only (its option ACCESS), so no write is queued";
 	if (!merges)
 		return "the namespace has CONFLICTS = 'STRICT' now, so writes must wait until "
 		       "this replica has merged its queue";
@@ -268,6 +272,18 @@ static enum branch_outcome run(struct backlog *b, struct job *job, bool may_writ
 	return outcome;
 }
 
+static void refuse_write(const struct backlog *b, struct job *take_job, const char *why)
+{
+	struct err e;
+
+	if (take_job->offline.forwarded || local_is_writable(b->svc, take_job->sql.namespace)) {
+		backlog_refuse(take_job, ERR_UNSUPPORTED, why);
+		return;
+	}
+	read_only_refuse(take_job->sql.namespace, &e);
+	service_hooks.fail_finally(take_job, &e);
+}
+
 /* The job has turned out to write. Returns false if it has to wait. */
 static bool meets_writer(const struct backlog *b, struct job *job, const struct round *round)
 {
@@ -279,7 +295,7 @@ static bool meets_writer(const struct backlog *b, struct job *job, const struct 
 	else if (!job->local && !(job->sql.flags & SQL_OFFLINE))
 		job_fail_not_leader(job);
 	else if (why && (round->reach == REACH_CUT_OFF || job->offline.returned))
-		backlog_refuse(job, ERR_UNSUPPORTED, why);
+		refuse_write(b, job, why);
 	else
 		return false;
 	return true;

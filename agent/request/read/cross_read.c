@@ -1,5 +1,6 @@
 #include "agent/request/read/cross_read.h"
 
+#include "agent/request/base/loading.h"
 #include "agent/request/base/local_api.h"
 #include "agent/request/base/service.h"
 #include "agent/request/read/read_lease.h"
@@ -58,8 +59,19 @@ static bool are_stored_here(const struct job *job, const struct attached *a)
 	return true;
 }
 
+static bool find_loading(const struct job *job, const struct attached *a,
+			 struct namespace_list_row *ret_row)
+{
+	for (unsigned i = 0; i < a->n; i++)
+		if (namespace_list_by_id(job->service->namespace_list, a->ns[i], ret_row) &&
+		    loading_bars(job, ret_row))
+			return true;
+	return false;
+}
+
 bool cross_read_admit(struct job *job)
 {
+	struct namespace_list_row loading;
 	struct attached a;
 	struct err e;
 
@@ -74,6 +86,8 @@ bool cross_read_admit(struct job *job)
 		service_resolve(job, service_hooks.route);
 	else if (rc)
 		job_fail_err(job, &e);
+	else if (find_loading(job, &a, &loading))
+		loading_refuse(job, &loading);
 	else if (!are_stored_here(job, &a))
 		job_fail_not_leader(job);
 	else

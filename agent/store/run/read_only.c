@@ -33,11 +33,17 @@ static bool names_migration_table(struct slice sql)
 	return false;
 }
 
+/* LOCK TABLES … WRITE, as agent/store/schema/held.h stores it. */
+static bool locks_for_writing(struct slice sql)
+{
+	return temporary_locks(sql) && slice_has(sql, ",`w ");
+}
+
 int read_only_check_schema(const struct store_request *r, struct slice sql, struct err *e)
 {
 	bool defines = r->sql->flags & SQL_DEFINE;
 
-	if (r->read_only && !(defines && temporary_is_defined(sql)))
+	if (r->read_only && (!defines || !temporary_is_defined(sql) || locks_for_writing(sql)))
 		return read_only_refuse(r->sql->namespace, e);
 	if (r->sql->lacks & PRIVILEGE_AS_ADMIN && !temporary_locks(sql) &&
 	    names_migration_table(sql))

@@ -73,6 +73,7 @@ enum maria_option {
 	MARIA_TLS_CA = 27,
 	MARIA_TLS_CA_DIRECTORY = 28,
 	MARIA_TLS_ENFORCE = 38,
+	MARIA_TLS_FINGERPRINT = 7006,
 };
 
 enum {

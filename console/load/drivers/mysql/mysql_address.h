@@ -22,6 +22,7 @@ struct mysql_address {
 	bool has_user; /* it is not the default */
 	bool has_mode; /* an option has set `tls` */
 	char ca[ADDRESS_VALUE_MAX], cert[ADDRESS_VALUE_MAX], key[ADDRESS_VALUE_MAX]; /* "": none */
+	char fingerprint[41];	  /* SHA-1 of the only certificate that is accepted; "": none */
 	unsigned connect_seconds; /* 0: not given */
 };
 

@@ -128,6 +128,8 @@ static void set_tls(void *connection, const struct mysql_address *a)
 	maria.options(connection, MARIA_TLS_VERIFY, &required);
 	if (!required)
 		return;
+	if (a->fingerprint[0])
+		maria.options(connection, MARIA_TLS_FINGERPRINT, a->fingerprint);
 	if (a->cert[0]) {
 		maria.options(connection, MARIA_TLS_CERT, a->cert);
 		maria.options(connection, MARIA_TLS_KEY, a->key[0] ? a->key : a->cert);
