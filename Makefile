@@ -576,7 +576,8 @@ FUZZ_SECONDS ?= 60
 FUZZ_CFLAGS = $(CSTD) -Wall -O1 -g -I. -pthread -fsanitize=fuzzer-no-link,address,undefined \
 	-fno-sanitize-recover=all $(PKG_CFLAGS)
 FUZZ_OBJ := $(patsubst %.c,$(F)/obj/%.o,$(COMMON_SRC) $(AGENT_SRC) $(wildcard console/history/*.c console/load/datagen/*.c \
-	console/load/datagen/*/*.c) console/proxy/decode.c console/proxy/state.c)
+	console/load/datagen/*/*.c) console/proxy/decode.c console/proxy/state.c \
+	$(wildcard console/migrate/binlog/*.c) tests/unit/binlog_kit.c)
 FUZZ_BIN := $(patsubst tests/fuzz/%.c,$(F)/%,$(FUZZ_SRC))
 
 $(F)/obj/%.o: %.c Makefile
@@ -597,6 +598,7 @@ fuzz: deps
 	@$(MAKE) $(ALL_CORES) --no-print-directory fuzz-run
 
 fuzz-run: $(FUZZ_BIN)
+	@install -D -m 644 -t $(F)/corpus/fuzz_binlog tests/data/binlog/*.binlog
 	@for f in $(FUZZ_BIN); do \
 		mkdir -p $(F)/corpus/$$(basename $$f); \
 		echo "fuzz: $$(basename $$f) for $(FUZZ_SECONDS) s"; \

@@ -43,10 +43,13 @@ void binlog_put_real(struct rd *r, size_t bytes, struct buf *b)
 	double v = bytes == sizeof narrow ? narrow.value : wide.value;
 	char text[NUMBER_TEXT_MAX];
 
-	if (isfinite(v))
-		buf_append(b, text, number_text(v, text));
+	r->bad |= !isfinite(v);
+	if (v == 0 && signbit(v))
+		buf_put_text(b, "-");
+	if (fabs(v) >= 1e15 && v != trunc(v)) /* a server prints these without an exponent */
+		buf_printf(b, "%.1f", v);
 	else
-		r->bad = true;
+		buf_append(b, text, number_text(v, text));
 }
 
 size_t binlog_decimal_bytes(unsigned precision, unsigned scale)

@@ -43,16 +43,6 @@ static bool read_string_type(struct binlog_column *c, struct rd *metadata)
 	return true;
 }
 
-/* The hidden column of a multi-valued index is stored as JSON. */
-static void read_array_type(struct binlog_column *c, struct rd *metadata)
-{
-	static const uint8_t element_bytes[256] = {
-		[TYPE_VARCHAR] = 3, [TYPE_NEWDECIMAL] = 2, [TYPE_TIME2] = 1, [TYPE_DATETIME2] = 1};
-
-	rd_take(metadata, element_bytes[rd_u8(metadata)]);
-	c->length_bytes = 4;
-}
-
 static bool read_column(struct binlog_column *c, uint8_t type, struct rd *metadata)
 {
 	c->compressed = type == TYPE_COMPRESSED_BLOB || type == TYPE_COMPRESSED_VARCHAR;
@@ -89,9 +79,6 @@ static bool read_column(struct binlog_column *c, uint8_t type, struct rd *metada
 	case TYPE_GEOMETRY:
 		c->length_bytes = rd_u8(metadata);
 		return c->length_bytes >= 1 && c->length_bytes <= 4;
-	case TYPE_TYPED_ARRAY:
-		read_array_type(c, metadata);
-		return true;
 	default:
 		return c->bytes;
 	}
@@ -166,9 +153,9 @@ int binlog_table_describe(struct binlog_table *t, const struct relation *relatio
 	if (relation == t->relation || !(t->relation = relation))
 		return 0;
 	size_t n = t->columns_n;
-	/* MariaDB hides only the hashes of long unique keys. */
-	while (n > relation->columns_n &&
-	       (source == FLAVOR_MYSQL || t->columns[n - 1].type == TYPE_LONGLONG))
+	/* MariaDB logs the hashes of long unique keys. MySQL omits the columns of its indexes. */
+	while (n > relation->columns_n && source == FLAVOR_MARIADB &&
+	       t->columns[n - 1].type == TYPE_LONGLONG)
 		n--;
 	if (n != relation->columns_n)
 		return err_set(e, ERR_REFUSED, "it has %zu columns in the log, but %zu in the copy",

@@ -28,8 +28,7 @@ struct binlog_column {
 struct binlog_table {
 	struct binlog_column *columns; /* to be freed, also after a failure */
 	size_t columns_n, json_n;
-	const struct relation
-		*relation; /* it lacks the hidden columns of indexes, which come last */
+	const struct relation *relation; /* without hidden columns, which come last */
 };
 
 /* `r` is after the table's name. */
