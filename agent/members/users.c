@@ -8,8 +8,6 @@
 #include <string.h>
 #include <strings.h>
 
-#define SECRET_VERSION 1 /* of the secrets that users_passwords.c makes */
-
 static void content_done(struct content *c)
 {
 	if (c->rows)
@@ -82,14 +80,10 @@ static int add_user(struct content *c, const struct value *v)
 	if (row.login.role == LINK_ROLE_PROXY) /* its password has raced with the change of role */
 		return 0;
 	if (!known || !copy_name(row.login.account, sizeof row.login.account, &v[1]) ||
-	    v[3].s.n != LOGIN_SECRET_BYTES || v[3].s.p[0] != SECRET_VERSION)
+	    !users_take_secret(&row, v[3].s))
 		return ERR_CORRUPT;
 	snprintf(row.login.name, sizeof row.login.name, "%.*s",
 		 (int)account_name(row.login.account).n, row.login.account);
-	memcpy(row.login.native, v[3].s.p + 1, sizeof row.login.native);
-	memcpy(row.login.sha2, v[3].s.p + 21, sizeof row.login.sha2);
-	memcpy(row.argon, v[3].s.p + 53, sizeof row.argon);
-	row.argon[sizeof row.argon - 1] = 0;
 	/* Changes with the password, so that old tokens are no longer valid. */
 	crypto_generichash((uint8_t *)&row.login.version, 8, v[3].s.p, v[3].s.n, NULL, 0);
 	row.login.version = (row.login.version + row.login.role) & INT64_MAX;
@@ -240,6 +234,8 @@ void users_end(struct users *u, uint64_t index)
 		if (same && old->remembered) {
 			row->remembered = true;
 			memcpy(row->proof, old->proof, sizeof row->proof);
+			row->login.has_sha2 = old->login.has_sha2;
+			memcpy(row->login.sha2, old->login.sha2, sizeof row->login.sha2);
 		}
 		if (same &&
 		    (granted_as_before || !has_lost(&u->now, &u->next, row->login.account))) {

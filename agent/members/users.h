@@ -10,6 +10,7 @@
  * Three hashes are stored for a password: Argon2id (by libsodium, with its own salt), and
  * SHA1(SHA1(password)) and SHA256(SHA256(password)), which MySQL's authentication needs. Neither
  * the password itself nor the statement that sets it is stored anywhere: the log holds rows.
+ * With FEATURE_APPLICATIONS, an account may instead have only the hash of one of MySQL's plugins.
  *
  * `users.name` and `grants.user` hold accounts (common/proto/account.h), and so do the names in
  * this interface. A user with a key, and any user of a version without hosts, has the host %.
@@ -42,6 +43,8 @@
 #define USERS_EVERYWHERE "*"
 #define LOGIN_PASSWORD_MAX 256
 #define LOGIN_SECRET_BYTES (1 + 20 + 32 + 128) /* version, SHA1, SHA256, Argon2id's text */
+/* The versions. An imported secret has MySQL's hash as its text, and zeros before it. */
+enum { LOGIN_SECRET_OWN = 1, LOGIN_SECRET_IMPORTED };
 #define LOGIN_TOKEN_KEY_BYTES 32
 
 /* Part of NAMESPACE_LIST_SCHEMA. The row `tokens` of `secrets` holds the key with which every node
@@ -98,6 +101,8 @@ struct login {
 	uint64_t version;    /* changes with role or password */
 	uint8_t native[20];  /* SHA1(SHA1(password)) */
 	uint8_t sha2[32];    /* SHA256(SHA256(password)) */
+	/* An imported hash gives one of the two; `sha2` only after users_check has succeeded. */
+	bool has_native, has_sha2;
 };
 /* Chooses the account for a client that logs in with this name from this numeric address. If there
  * is none, ret_account is empty. Returns whether the name has an account for any host. */
@@ -151,8 +156,8 @@ json_t *users_json(struct users *u, const char *only);
 
 /* Makes the stored form of a password. ERR_INVALID: too short or long; ERR_NOMEM. */
 int login_hash(struct slice password, uint8_t *ret_secret, struct err *e);
-/* Takes the stored form from another cluster, in base64. ERR_INVALID: login_hash does not make
- * such. */
+/* Takes the stored form from another cluster, in base64, or the hash of mysql_native_password or
+ * caching_sha2_password. ERR_INVALID: it is none of these. */
 int login_hash_take(const char *text, uint8_t *ret_secret, struct err *e);
 
 #endif

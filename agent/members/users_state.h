@@ -12,7 +12,8 @@
 /* A user with a password. */
 struct row {
 	struct login login;
-	char argon[crypto_pwhash_STRBYTES];
+	char hash[crypto_pwhash_STRBYTES]; /* Argon2id's or MySQL's text */
+	bool imported;
 	bool remembered;
 	uint8_t proof[32]; /* hash of the last right password, with this process's key */
 	uint64_t stamp;	   /* users_stamp() */
@@ -45,5 +46,8 @@ struct users {
 struct row *users_row_of(struct content *c, struct slice name);
 /* As users_granted(). */
 uint32_t users_granted_in(const struct content *c, const char *account, const char *place);
+
+/* In users_passwords.c. Sets the row's hashes. false: the secret is malformed. */
+bool users_take_secret(struct row *row, struct slice secret);
 
 #endif

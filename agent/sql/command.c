@@ -5,6 +5,7 @@
 #include "common/sql_token.h"
 
 #include <ctype.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -188,6 +189,20 @@ static int take_password(struct reading *r)
 	return 0;
 }
 
+/* A salt can have any characters, so MySQL also writes hashes as 0x…. */
+static int take_mysql_hash(struct reading *r)
+{
+	struct slice digits = token_peek(r->sql, r->at).text;
+
+	r->c->password_is_hash = r->c->has_password = true;
+	if (!slice_take(&digits, "0x") ||
+	    sodium_hex2bin((uint8_t *)r->c->password, sizeof r->c->password - 1,
+			   (const char *)digits.p, digits.n, NULL, NULL, NULL))
+		return take_password(r);
+	next(r);
+	return 0;
+}
+
 /* After IDENTIFIED. Every password works with both plugins. */
 static int take_identification(struct reading *r)
 {
@@ -199,7 +214,7 @@ static int take_identification(struct reading *r)
 					   "use caching_sha2_password or mysql_native_password");
 	}
 	if (take(r, "as") || take(r, "by password"))
-		return unsupported(r, "MySQL's hash of a password", "give the password itself");
+		return take_mysql_hash(r);
 	return take(r, "by") ? take_password(r) : expected(r, "BY");
 }
 

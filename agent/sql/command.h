@@ -3,6 +3,7 @@
  *   CREATE USER [IF NOT EXISTS] account [IDENTIFIED BY|PASSWORD] 'text' [ROLE role]
  *   ALTER USER account [IDENTIFIED BY|PASSWORD 'text'] [ROLE role]
  *   … PASSWORD HASH 'text'                 what 'drover user export' has kept of one
+ *   … IDENTIFIED WITH plugin AS 'hash'     MySQL's; also IDENTIFIED BY PASSWORD 'hash'
  *   SET PASSWORD [FOR account] = 'text'
  *   DROP USER [IF EXISTS] account
  *   GRANT role ON namespace TO account

@@ -350,13 +350,18 @@ static int look_for_features(struct testbed *t, uint32_t mask, struct cluster_vi
 	return rc;
 }
 
+int testbed_features(struct testbed *t, struct err *e)
+{
+	return await(t, look_for_features, 0, START_MS, NULL, e);
+}
+
 int testbed_start_proxy(struct testbed *t, char ret_address[CONF_ADDRESS_MAX], struct err *e)
 {
 	const char *const arguments[] = {"drover",    "-c", t->cli.conf->path, "proxy", "--listen",
 					 ret_address, NULL};
 	char log[CONF_PATH_MAX + 16];
 	int64_t port = 0;
-	int rc = await(t, look_for_features, 0, START_MS, NULL, e);
+	int rc = testbed_features(t, e);
 
 	if (rc || (rc = find_ports(1, &port, e)))
 		return rc;

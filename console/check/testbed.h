@@ -44,7 +44,9 @@ int testbed_kill(struct testbed *t, uint32_t mask, struct err *e);
 /* Deletes all data of a node, which must not be running. */
 int testbed_empty(struct testbed *t, uint32_t id, struct err *e);
 
-/* Waits until all nodes use the latest feature level, and starts `drover proxy`, which logs to
+/* Waits until all nodes use the latest feature level. */
+int testbed_features(struct testbed *t, struct err *e);
+/* Does the same, and starts `drover proxy`, which logs to
  * proxy.log. It may not listen yet. Only for the program drover, on its first thread. */
 int testbed_start_proxy(struct testbed *t, char ret_address[CONF_ADDRESS_MAX], struct err *e);
 void testbed_kill_proxy(struct testbed *t);

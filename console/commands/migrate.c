@@ -1,3 +1,4 @@
+#include "console/control/cleanup.h"
 #include "console/migrate/move.h"
 #include "console/migrate/server_url.h"
 #include "console/text/display.h"
@@ -160,6 +161,9 @@ static int migrate(struct cli *cli, bool exports)
 
 	if (read_options(cli, exports, &o, &e) || read_skipped(cli, &m.skipped, &e) ||
 	    server_url_read(cli, &server, &e) || split_databases(server.address.url.path, &m, &e))
+		return fail(cli, &e);
+	/* The check of an import starts a temporary node. */
+	if (!exports && cleanup_start(&e))
 		return fail(cli, &e);
 	int rc = o.releases_log ? 0 : server_url_probe(&server, &e);
 	if (rc && !(remote_may_retry(&e) && !exports && o.cuts_over && o.forces))

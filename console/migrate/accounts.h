@@ -1,6 +1,8 @@
 /* Copies the accounts that have privileges on the databases or define objects there.
  *
  * No account gets more privileges than it has in the source, or becomes easier to log in to.
+ * One that exists in the target gets the missing grants if it has the same hash, and is otherwise
+ * left alone. Nothing is ever revoked.
  *
  * Threads: one.
  */
@@ -11,8 +13,16 @@
 
 #include <jansson.h>
 
-/* Safe to repeat. *ret_accounts is an array; each element has "account", "password_kept", and a
- * one-line "message" that says what was done and what is left to do. */
+/* Safe to repeat. *ret_accounts is an array; each element has "account", "exists", "password_kept",
+ * "needs_attention", and a one-line "message" that says what was done and what is left to do. */
 int accounts_copy(const struct migration *m, json_t **ret_accounts, struct err *e);
+/* The same report, without changing anything. */
+int accounts_preview(const struct migration *m, json_t **ret_accounts, struct err *e);
+
+/* In such a cluster root needs no password, unless it has an account. So root is not copied. */
+static inline bool accounts_is_trial(const struct side *cluster)
+{
+	return !conf_tls_on(&cluster->cli->conf->tls);
+}
 
 #endif

@@ -1,7 +1,10 @@
 #include "agent/mysql/wire/auth.h"
 
 #include "common/sha1.h"
+#include "common/tls/mbed.h"
 
+#include <mbedtls/rsa.h>
+#include <pthread.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
@@ -62,6 +65,45 @@ bool auth_check_password(const struct auth_user *user, struct slice password)
 	crypto_hash_sha256(again, first, sizeof first);
 	sodium_memzero(first, sizeof first);
 	return user->has_sha2 && sodium_memcmp(again, user->sha2, sizeof again) == 0;
+}
+
+static struct {
+	pthread_once_t once;
+	pthread_mutex_t lock; /* decryption changes the key's blinding values */
+	mbedtls_pk_context key;
+	char pem[3 * AUTH_RSA_BYTES];
+} rsa = {.once = PTHREAD_ONCE_INIT, .lock = PTHREAD_MUTEX_INITIALIZER};
+
+static void generate_key(void)
+{
+	mbedtls_pk_init(&rsa.key);
+	if (mbedtls_pk_setup(&rsa.key, mbedtls_pk_info_from_type(MBEDTLS_PK_RSA)))
+		return;
+	mbedtls_rsa_set_padding(mbedtls_pk_rsa(rsa.key), MBEDTLS_RSA_PKCS_V21, MBEDTLS_MD_SHA1);
+	if (mbedtls_rsa_gen_key(mbedtls_pk_rsa(rsa.key), mbed_random, NULL, 8 * AUTH_RSA_BYTES,
+				65537) ||
+	    mbedtls_pk_write_pubkey_pem(&rsa.key, (uint8_t *)rsa.pem, sizeof rsa.pem))
+		rsa.pem[0] = 0;
+}
+
+const char *auth_public_key(void)
+{
+	pthread_once(&rsa.once, generate_key);
+	return rsa.pem;
+}
+
+struct slice auth_decrypt(struct slice message, const uint8_t *salt, uint8_t space[AUTH_RSA_BYTES])
+{
+	size_t n = 0;
+
+	pthread_mutex_lock(&rsa.lock);
+	if (!auth_public_key()[0] || mbedtls_pk_decrypt(&rsa.key, message.p, message.n, space, &n,
+							AUTH_RSA_BYTES, mbed_random, NULL))
+		n = 0;
+	pthread_mutex_unlock(&rsa.lock);
+	for (size_t i = 0; i < n; i++)
+		space[i] ^= salt[i % PACKET_SALT_BYTES];
+	return slice_of(space, n);
 }
 
 void auth_vouch(const struct auth_user *user, const uint8_t *salt, const uint8_t *print,

@@ -36,6 +36,13 @@ bool auth_is_proof(const char *plugin, struct slice proof);
 /* Checks the password itself, which may only be sent encrypted. */
 bool auth_check_password(const struct auth_user *user, struct slice password);
 
+/* Without TLS, a client encrypts the password with an RSA key of this process. The first call of
+ * either function generates that key, which takes some tenths of a second. Any thread. */
+#define AUTH_RSA_BYTES 256
+const char *auth_public_key(void); /* PEM; "" if it could not be made */
+/* The result is in `space`. It is empty if the message is not for this key. */
+struct slice auth_decrypt(struct slice message, const uint8_t *salt, uint8_t space[AUTH_RSA_BYTES]);
+
 /* For clients that do not know the authority of the server's certificate (MariaDB's from 11.4 on):
  * makes the text of the login's OK packet. Only a server that knows the password's hash can write
  * it, and only for this certificate. Clients check it after a login with AUTH_NATIVE. print:

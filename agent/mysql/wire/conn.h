@@ -23,6 +23,7 @@ enum phase {
 	PHASE_LOGIN,
 	PHASE_SWITCHED, /* to another exchange; its proof is the next packet */
 	PHASE_PASSWORD, /* the next packet is the password itself */
+	PHASE_ENCRYPTED_PASSWORD,
 	PHASE_READY,
 	PHASE_SPARE, /* a proxy's connection without a session */
 };

@@ -72,6 +72,25 @@ static bool enter(struct mysql_conn *c, const char *name, enum link_role role)
 	return true;
 }
 
+/* The steps of caching_sha2_password. */
+#define SHA2_WANTS_KEY "\2"
+#define SHA2_PROVEN "\3"
+#define SHA2_WANTS_PASSWORD "\4"
+
+static void put_step(struct mysql_conn *c, const char *data)
+{
+	packet_begin(&c->packets);
+	buf_printf(&c->out, "\1%s", data);
+	packet_end(&c->packets);
+}
+
+static void switch_plugin(struct mysql_conn *c, const char *plugin)
+{
+	slice_copy(slice_str(plugin), c->plugin, sizeof c->plugin);
+	c->phase = PHASE_SWITCHED;
+	packet_auth_switch(&c->packets, c->plugin, c->salt);
+}
+
 /* The user is authenticated, or needs no login. */
 static void admit(struct mysql_conn *c, const char *name, enum link_role role, bool more_to_say)
 {
@@ -82,11 +101,8 @@ static void admit(struct mysql_conn *c, const char *name, enum link_role role, b
 		return;
 	}
 	/* caching_sha2_password ends with a packet that confirms success. */
-	if (more_to_say) {
-		packet_begin(&c->packets);
-		buf_append(&c->out, "\1\3", 2);
-		packet_end(&c->packets);
-	}
+	if (more_to_say)
+		put_step(c, SHA2_PROVEN);
 	memcpy(database, c->session.database, sizeof database);
 	c->session.database[0] = 0;
 	if (database[0])
@@ -107,9 +123,7 @@ static void ask_password(struct mysql_conn *c)
 		return;
 	}
 	c->phase = PHASE_PASSWORD;
-	packet_begin(&c->packets);
-	buf_append(&c->out, "\1\4", 2);
-	packet_end(&c->packets);
+	put_step(c, SHA2_WANTS_PASSWORD);
 }
 
 static bool find_user(struct mysql_conn *c, struct auth_user *ret_user)
@@ -142,12 +156,20 @@ static void prove(struct mysql_conn *c, struct slice proof)
 	if (!known && may_be_anonymous(c, proof.n > 1)) {
 		session_claim(c->session.listed, NULL, name);
 		admit(c, name, LINK_ROLE_ADMIN, sha2 && proof.n > 1);
+	} else if (known && !sha2 && !user.has_native) {
+		switch_plugin(c, AUTH_SHA2);
+	} else if (known && sha2 && user.has_native && !user.has_sha2) {
+		switch_plugin(c, AUTH_NATIVE);
 	} else if (!auth_is_proof(c->plugin, proof)) {
 		ask_password(c);
 	} else if (known && auth_check(&user, c->plugin, c->salt, proof)) {
 		if (is_encrypted(c) && !sha2)
 			auth_vouch(&user, c->salt, secure_print(c->secure), c->session.info);
 		admit(c, name, user.role, sha2);
+	} else if (known && !user.has_native && proof.n > 1) {
+		/* Only the password itself can be checked against its imported hash. */
+		c->phase = PHASE_PASSWORD;
+		put_step(c, SHA2_WANTS_PASSWORD);
 	} else {
 		deny(c, name, proof.n > 0);
 	}
@@ -155,14 +177,28 @@ static void prove(struct mysql_conn *c, struct slice proof)
 
 static void take_password(struct mysql_conn *c, struct slice password)
 {
+	struct users *users = local_users(c->server->o.service);
+	uint8_t decrypted[AUTH_RSA_BYTES];
 	struct auth_user user;
+	struct login login;
 
+	if (c->phase == PHASE_ENCRYPTED_PASSWORD) {
+		password = auth_decrypt(password, c->salt, decrypted);
+	} else if (slice_eq(password, slice_str(SHA2_WANTS_KEY))) {
+		c->phase = PHASE_ENCRYPTED_PASSWORD;
+		put_step(c, auth_public_key());
+		return;
+	}
 	if (password.n > 0 && password.p[password.n - 1] == 0)
 		password.n--;
-	if (find_user(c, &user) && auth_check_password(&user, password))
+	if (find_user(c, &user) &&
+	    (user.has_sha2 ? auth_check_password(&user, password)
+			   : users_check(users, slice_str(c->session.account), password, &login,
+					 NULL) == 0))
 		admit(c, c->session.user, user.role, false);
 	else
-		deny(c, c->session.user, password.n > 0);
+		deny(c, c->session.user, password.n > 0 || c->phase == PHASE_ENCRYPTED_PASSWORD);
+	explicit_bzero(decrypted, sizeof decrypted);
 }
 
 static bool copy(struct slice s, char *ret_text, size_t size)
@@ -262,8 +298,7 @@ static void begin(struct mysql_conn *c, const struct packet_login *l)
 		return;
 	}
 	/* Switch to another method. A change of user always needs a new proof. */
-	c->phase = PHASE_SWITCHED;
-	packet_auth_switch(&c->packets, c->plugin, c->salt);
+	switch_plugin(c, c->plugin);
 }
 
 bool login_check_transport(struct mysql_conn *c)
@@ -322,7 +357,7 @@ void login_packet(struct mysql_conn *c, struct slice payload)
 		prove(c, payload);
 		return;
 	}
-	if (c->phase == PHASE_PASSWORD) {
+	if (c->phase == PHASE_PASSWORD || c->phase == PHASE_ENCRYPTED_PASSWORD) {
 		take_password(c, payload);
 		return;
 	}

@@ -111,6 +111,9 @@ static void visit(struct emit *m, struct ast *x, bool has_collation)
 		lack(m, "A full-text parser", "WITH PARSER", "only whole words are found");
 	if (x->kind == AST_OPTION && x->word == W_SYSTEM)
 		lack(m, "System versioning", "WITH SYSTEM VERSIONING", "old rows are not kept");
+	if (x->kind == AST_OPTION && x->word == W_SEQUENCE && x->first &&
+	    slice_is(x->first->text, "1"))
+		lack(m, "A sequence", "SEQUENCE=1", "this is an ordinary table");
 	if (x->kind == AST_OPTION && (x->word == W_ENCRYPTION || x->word == W_ENCRYPTED) &&
 	    slice_begins_nocase(x->first->text, "Y"))
 		emit_warning(m, 1235, "%s has no effect: encrypt the nodes' disks instead",

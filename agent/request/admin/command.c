@@ -191,10 +191,13 @@ static int check_user(struct job *job, struct err *e)
 /* Every node checks this before it forwards the statement, since an older leader would ignore hosts
  * and widen privileges. A new cluster has the feature a moment after it starts, which is waited
  * for. Returns as check_user() does. */
-static int check_feature(struct job *job, struct err *e)
+static int check_feature(struct job *job, const uint8_t *secret, struct err *e)
 {
 	const struct command *c = job->command;
 
+	if (secret[0] == LOGIN_SECRET_IMPORTED)
+		return service_await_feature(job, FEATURE_APPLICATIONS, "MySQL's password hashes",
+					     e);
 	if (privileges_table_of(c->place)[0])
 		return service_await_feature(job, FEATURE_APPLICATIONS, "privileges on tables", e);
 	if (strcmp(account_host(c->user), "localhost.localdomain") == 0)
@@ -219,21 +222,22 @@ static void reply_done(struct job *job)
 static void work_user(struct job *job)
 {
 	struct command *c = job->command;
-	uint8_t secret[LOGIN_SECRET_BYTES];
+	uint8_t secret[LOGIN_SECRET_BYTES] = {0};
 	struct core_view v;
 	struct err e;
 
-	int rc = check_feature(job, &e);
+	int rc = c->password_is_hash ? login_hash_take(c->password, secret, &e) : 0;
+	if (rc == 0)
+		rc = check_feature(job, secret, &e);
 	service_view(job->service, META_GROUP, &v);
 	if (rc == 0 && v.role != RAFT_LEADER) {
+		sodium_memzero(secret, sizeof secret);
 		job_fail_not_leader(job);
 		return;
 	}
 	if (rc == 0)
 		rc = check_user(job, &e);
-	if (rc == 0 && c->password_is_hash)
-		rc = login_hash_take(c->password, secret, &e);
-	else if (rc == 0 && c->has_password)
+	if (rc == 0 && c->has_password && !c->password_is_hash)
 		rc = login_hash(slice_str(c->password), secret, &e);
 	if (rc == 0)
 		rc = write_change(job, secret, &e);

@@ -56,9 +56,10 @@ def accounts():
     sql("CREATE USER bob IDENTIFIED WITH mysql_native_password BY 'one' PASSWORD EXPIRE NEVER ACCOUNT UNLOCK")
     sql("ALTER USER bob IDENTIFIED WITH 'caching_sha2_password' BY 'two'")
     sql("ALTER USER bob REQUIRE NONE WITH MAX_QUERIES_PER_HOUR 0 MAX_USER_CONNECTIONS 0")
-    for clause in ("IDENTIFIED WITH auth_socket", "IDENTIFIED WITH mysql_native_password AS '*00'",
+    for clause in ("IDENTIFIED WITH auth_socket",
                    "IDENTIFIED BY 'three' WITH MAX_QUERIES_PER_HOUR 0 MAX_USER_CONNECTIONS 05"):
         check_error(f"rejected: {clause}", attempt(sql, f"ALTER USER bob {clause}"), "1235")
+    check_error("a malformed hash", attempt(sql, "ALTER USER bob IDENTIFIED BY PASSWORD '*00'"), "hash")
     eventually(lambda: session(None, "bob", "two")("SELECT CURRENT_USER()"), [("bob@%",)])
     check_error("an account must exist", attempt(sql, "ALTER USER nobody REQUIRE NONE"), "1396")
     check_error("the grant tables are read-only", attempt(sql, "DELETE FROM mysql.db"), "GRANT and REVOKE")
