@@ -157,7 +157,8 @@ static int grant_missing(struct accounts_job *j, const struct rights *wanted,
 
 	for (size_t i = 0; i < j->m->databases_n && rc == 0; i++) {
 		if (wanted->of[i] & ~held.of[i] & PRIVILEGES_ALL)
-			rc = grant(j, wanted->of[i], i, NULL, only_lists, e);
+			rc = grant(j, wanted->of[i] | (held.of[i] & ~held.global), i, NULL,
+				   only_lists, e);
 		json_object_foreach(wanted->tables[i], table, value)
 		{
 			uint32_t set = (uint32_t)json_integer_value(value);

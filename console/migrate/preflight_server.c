@@ -64,11 +64,10 @@ static void need_in_databases(struct preflight *p, uint32_t set, const char *con
 	for (size_t i = 0; i < p->m->databases_n; i++) {
 		if (!(set & ~p->rights.of[i]))
 			continue;
-		/* All of the set, since this grant can supersede one for a pattern. */
 		buf_clear(&advice);
 		buf_put_text(&advice, "run ");
-		rights_put_grant(set, p->m->databases[i], NULL, false, buf_str(&p->account),
-				 &advice);
+		rights_put_grant(set | p->rights.of[i], p->m->databases[i], NULL,
+				 p->rights.patterns, buf_str(&p->account), &advice);
 		preflight_add(p, FINDING_ERROR, buf_str(&advice),
 			      "the user lacks privileges on %s, %s", p->m->databases[i],
 			      consequence);
@@ -219,7 +218,8 @@ static void check_target(struct preflight *p)
 {
 	uint32_t exempt = RIGHT_IGNORE_READ_ONLY | (is_mysql(p) ? RIGHT_SUPER : 0);
 
-	need_in_databases(p, TO_WRITE, "so it cannot create and change all objects");
+	need_in_databases(p, p->m->copies_users ? PRIVILEGES_ALL : TO_WRITE,
+			  "so it cannot create and change all objects");
 	if (is(p, "super_read_only", "ON"))
 		preflight_add(p, FINDING_ERROR,
 			      "run SET GLOBAL super_read_only = OFF; read_only can stay",
@@ -234,36 +234,43 @@ static void check_target(struct preflight *p)
 			      "would stop the export");
 }
 
+static const char *zone_name(const char *zone, const char *of_system)
+{
+	if (strcmp(zone, "SYSTEM") == 0)
+		return of_system;
+	return strcmp(zone, "+00:00") == 0 ? "UTC" : zone;
+}
+
+static void compare_default(struct preflight *p, const char *name, const char *on_server,
+			    const char *in_cluster)
+{
+	if (strcmp(on_server, in_cluster) != 0)
+		preflight_add(p, FINDING_WARNING,
+			      "if applications depend on it, have them set it when they connect",
+			      "%s is '%s', but '%s' in the cluster", name, on_server, in_cluster);
+}
+
 /* What the applications' sessions inherit. */
 static int check_defaults(struct preflight *p, struct err *e)
 {
-	static const char *const names[] = {"sql_mode", "time_zone", "auto_increment_increment",
-					    "transaction_isolation"};
+	const char *isolation = is_mysql(p) ? "transaction_isolation" : "tx_isolation";
 	struct remote_rows ours;
 
-	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-		if (remote_query(&p->cluster, &ours, e, "SELECT @@global.%s, @@system_time_zone",
-				 names[i]))
-			return e->code;
-		const char *values[] = {variable(p, names[i]), remote_text(&ours, 0, 0)};
-		const char *zones[] = {variable(p, "system_time_zone"), remote_text(&ours, 0, 1)};
-		if (!values[0][0] && strcmp(names[i], "transaction_isolation") == 0)
-			values[0] = variable(p, "tx_isolation");
-		for (size_t k = 0; k < 2; k++)
-			values[k] = strcmp(values[k], "SYSTEM") == 0   ? zones[k]
-				    : strcmp(values[k], "+00:00") == 0 ? "UTC"
-								       : values[k];
-		if (strcmp(values[0], values[1]) != 0)
-			preflight_add(p, FINDING_WARNING,
-				      strcmp(names[i], "auto_increment_increment") == 0
-					      ? "make sure that no application depends on the "
-						"step, which is always 1 in drover"
-					      : "if applications depend on it, have them set it "
-						"when they connect",
-				      "%s is '%s', but '%s' in the cluster", names[i], values[0],
-				      values[1]);
-		remote_rows_done(&ours);
-	}
+	if (remote_query(&p->cluster, &ours, e,
+			 "SELECT @@global.sql_mode, @@global.transaction_isolation, "
+			 "@@global.time_zone, @@system_time_zone"))
+		return e->code;
+	compare_default(p, "sql_mode", variable(p, "sql_mode"), remote_text(&ours, 0, 0));
+	compare_default(p, isolation, variable(p, isolation), remote_text(&ours, 0, 1));
+	compare_default(p, "time_zone",
+			zone_name(variable(p, "time_zone"), variable(p, "system_time_zone")),
+			zone_name(remote_text(&ours, 0, 2), remote_text(&ours, 0, 3)));
+	remote_rows_done(&ours);
+	if (!is(p, "auto_increment_increment", "1"))
+		preflight_add(p, FINDING_WARNING,
+			      "make sure that no application depends on the step",
+			      "auto_increment_increment is %s, but always 1 in the cluster",
+			      variable(p, "auto_increment_increment"));
 	return 0;
 }
 

@@ -19,7 +19,7 @@ static int start(struct preflight *p, struct testbed **ret_testbed, struct side 
 	const struct testbed_options o = {.command = side->cli->command,
 					  .nodes = 1,
 					  .shards = 1,
-					  .tls = false,
+					  .tls = true,
 					  .settings = settings};
 
 	snprintf(settings, sizeof settings, SETTINGS, p->defaults ? "yes" : "no",

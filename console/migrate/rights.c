@@ -19,7 +19,7 @@ struct line {
 
 /* A server applies only the most specific of the database names in a grantee's grants. */
 struct matches {
-	unsigned rank;	   /* 0: none; 1: patterns; 2: the name itself */
+	unsigned rank; /* 0: none; 1: patterns; 2: its name, with _ unescaped; 3: only its name */
 	uint32_t all, any; /* the privileges that all, and any, of that rank have */
 	uint32_t revoked;
 };
@@ -27,7 +27,6 @@ struct matches {
 struct rights_reader {
 	const struct migration *m;
 	struct remote *remote;
-	bool patterns;
 	struct rights *rights;
 	json_t *grantees; /* the account and its roles, in SQL */
 	/* Of the current grantee: */
@@ -149,26 +148,28 @@ static bool parse_line(struct rights_reader *r, struct slice sql, struct line *g
 static unsigned rank_pattern(const char *pattern, const char *database)
 {
 	char name[2 * REMOTE_NAME_SIZE], glob[3 * sizeof name], *n = name, *g = glob;
+	bool wild = false;
 
 	for (const char *p = pattern; *p; *n++ = *p++) {
 		if (*p == '%' || *p == '_') {
 			*g++ = *p == '%' ? '*' : '?';
+			wild = true;
 			continue;
 		}
 		p += p[0] == '\\' && p[1];
 		g += sprintf(g, strchr("*?[", *p) ? "[%c]" : "%c", *p);
 	}
 	*n = *g = '\0';
-	return strcmp(name, database) == 0 ? 2 : sqlite3_strglob(glob, database) == 0;
+	return strcmp(name, database) == 0 ? 3u - wild : sqlite3_strglob(glob, database) == 0;
 }
 
 static unsigned rank(const struct rights_reader *r, const struct line *g, const char *database)
 {
-	if (r->patterns && !g->table[0])
+	if (r->rights->patterns && !g->table[0])
 		return rank_pattern(g->database, database);
 	if (r->remote->side->flavor == FLAVOR_DROVER)
-		return strcasecmp(g->database, database) ? 0 : 2;
-	return strcmp(g->database, database) ? 0 : 2;
+		return strcasecmp(g->database, database) ? 0 : 3;
+	return strcmp(g->database, database) ? 0 : 3;
 }
 
 static void add_line(struct rights_reader *r, const struct line *g, size_t database)
@@ -273,7 +274,7 @@ int rights_read(const struct migration *m, struct remote *r, const char *user, c
 		.m = m, .remote = r, .rights = ret_rights, .grantees = json_array()};
 
 	*ret_rights = (struct rights){.others = json_object()};
-	int rc = rights_have_patterns(r, &reader.patterns, e);
+	int rc = rights_have_patterns(r, &ret_rights->patterns, e);
 	if (rc == 0)
 		rc = user ? read_with_roles(&reader, user, host, e) : read_grants(&reader, NULL, e);
 	json_decref(reader.grantees);

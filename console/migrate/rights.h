@@ -25,6 +25,7 @@ enum right {
 };
 
 struct rights {
+	bool patterns; /* as rights_have_patterns() */
 	uint32_t global;
 	uint32_t of[MIGRATION_DATABASES_MAX];	 /* with the global ones */
 	json_t *tables[MIGRATION_DATABASES_MAX]; /* a set for each table's name; may be NULL */
@@ -41,7 +42,8 @@ void rights_done(struct rights *rights);
 
 /* Whether _ and % are wildcards in the database names of this side's grants. */
 int rights_have_patterns(struct remote *r, bool *ret_patterns, struct err *e);
-/* Appends "GRANT … ON … TO account" for exactly this database, or one of its tables. */
+/* Appends "GRANT … ON … TO account" for exactly this database, or one of its tables. With
+ * `patterns`, such a grant supersedes the account's less specific ones. */
 void rights_put_grant(uint32_t set, const char *database, const char *table, bool patterns,
 		      const char *account, struct buf *b);
 
