@@ -25,7 +25,6 @@ struct stream {
 	struct remote server; /* open only while it is needed */
 	struct remote_rows collations;
 	uint16_t collation_rows[COLLATION_IDS]; /* from 1 */
-	char time_zone[16];
 };
 
 static int connect_server(struct stream *s, struct err *e)
@@ -127,27 +126,6 @@ static int read_settings(struct stream *s, struct err *e)
 		.collation = collation_name,
 		.check_isolated = check_isolated,
 	};
-	return 0;
-}
-
-/* SYSTEM means another zone in the target, so it becomes the offset that it had at the time. */
-static int resolve_time_zone(struct stream *s, struct source_session *session, struct err *e)
-{
-	struct remote_rows rows;
-
-	if (!session->time_zone || strcmp(session->time_zone, "SYSTEM"))
-		return 0;
-	if (connect_server(s, e) ||
-	    remote_query(&s->server, &rows, e,
-			 "SELECT TIMESTAMPDIFF(MINUTE, t, CONVERT_TZ(t, '+00:00', 'SYSTEM')) "
-			 "FROM (SELECT FROM_UNIXTIME(%U) t) d",
-			 session->time_us / 1000000))
-		return e->code;
-	int minutes = atoi(remote_text(&rows, 0, 0));
-	remote_rows_done(&rows);
-	snprintf(s->time_zone, sizeof s->time_zone, "%c%02d:%02d", minutes < 0 ? '-' : '+',
-		 abs(minutes) / 60, abs(minutes) % 60);
-	session->time_zone = s->time_zone;
 	return 0;
 }
 
@@ -259,7 +237,7 @@ static int next_change(struct changes *c, uint32_t wait_ms, struct source_change
 		if (change->databases >> i & 1)
 			s->reached.of[i] = change->position;
 	}
-	return resolve_time_zone(s, &change->session, e);
+	return 0;
 }
 
 static int retain(const struct migration *m, struct remote *source, const struct positions *from,
