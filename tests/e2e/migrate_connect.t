@@ -16,7 +16,7 @@ HOME=$WORK
 
 gives() { # CODE REGEX NAME ARGUMENT...
 	run d import "${@:4}" </dev/null
-	like_without "$code: $out$err" "^$1: .*$2" '#b;' "$3"
+	like_without "$code: ${out//$'\n'/ } ${err//$'\n'/ }" "^$1: .*$2" '#b;' "$3"
 }
 
 gives 8 MYSQL_PWD 'a missing password is explained' "mysql://ann@$at/shop"

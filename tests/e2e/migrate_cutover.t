@@ -17,7 +17,7 @@ quickly=(--cutover --quiet-time 0 --watch 0)
 
 fails() { # CODE REGEX NAME ARGUMENT...
 	run d "${@:4}"
-	like "$code: $out$err" "^$1: .*$2" "$3"
+	like "$code: ${out//$'\n'/ } ${err//$'\n'/ }" "^$1: .*$2" "$3"
 }
 is_open() { on_cluster 'UPDATE t SET n = n' "$1" >/dev/null; }
 is_closed() { [[ $(on_cluster 'UPDATE t SET n = n' "$1") = *read-only* ]]; }
@@ -82,7 +82,7 @@ holds 'and are read-only in the cluster' is_closed a
 
 must_on_server 'INSERT INTO a.t(n) VALUES(8)'
 run d import "$URL/a,b" --verify "${quickly[@]}"
-like_without "$code: $out$err" '^0: .*without copying' Copied 'they move a second time, without a copy'
+like_without "$code: ${out//$'\n'/ } ${err//$'\n'/ }" '^0: .*without copying' Copied 'they move a second time, without a copy'
 is "$(on_cluster 'SELECT GROUP_CONCAT(n ORDER BY id) FROM t' a)" 6,7,8 'with the writes of both sides'
 run_is 0 'the way back can be given up' d export "$URL/a,b" --release-log
 
