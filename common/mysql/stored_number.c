@@ -275,7 +275,8 @@ static struct value real(const struct my_type *t, struct value in, struct stored
 		double unit = pow(10, t->scale),
 		       whole = t->legacy ? nearbyint(v * unit)
 					 : floor(v) * unit + nearbyint((v - floor(v)) * unit);
-		v = isfinite(whole) ? whole / unit : v;
+		/* From 2^52 on, the product has lost digits that `v` has. */
+		v = isfinite(whole) && !(t->revised && fabs(whole) >= 0x1p52) ? whole / unit : v;
 		struct decimal d = decimal_of(value_real(v), "double", false, f);
 		limit(t, &d, f);
 		return value_real(decimal_double(&d));

@@ -98,4 +98,14 @@ static inline const struct changes_kind *changes_of(const struct side *side)
 	return side->flavor == FLAVOR_DROVER ? &feed_changes : &binlog_changes;
 }
 
+/* Whether a database is at an earlier position in `a` than in `b`. */
+bool changes_precede(const struct migration *m, const struct positions *a,
+		     const struct positions *b);
+
+/* Visits each SOURCE_ROW and SOURCE_SCHEMA from *at to *to, until a visit fails. *at moves along.
+ * If `describe` is NULL, rows are not decoded. */
+typedef int changes_visit(void *ctx, const struct source_change *c, struct err *e);
+int changes_scan(const struct migration *m, struct positions *at, const struct positions *to,
+		 changes_describe *describe, changes_visit *visit, void *ctx, struct err *e);
+
 #endif

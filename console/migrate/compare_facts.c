@@ -40,13 +40,45 @@ static void put_string(struct slice s, struct buf *b)
 	}
 }
 
+/* Whether the parenthesis before `l` only groups joins. Their conditions show the same nesting. */
+static bool opens_join(struct my_lexer l)
+{
+	enum word word;
+
+	for (int depth = 0; depth >= 0 && (word = my_lexer_next(&l).word) != S_END;) {
+		if (depth == 0 && (word == W_JOIN || word == W_STRAIGHT_JOIN || word == W_SELECT))
+			return word != W_SELECT;
+		depth += (word == S_OPEN) - (word == S_CLOSE);
+	}
+	return false;
+}
+
+/* Servers print aliases with AS, and all else with "as". *groups has a bit for each open
+ * parenthesis, which is set if that was skipped. */
+static bool skip_traced(struct my_lexer *l, struct my_token t, uint64_t *groups)
+{
+	bool skips = t.word == W_AS && l->begin[t.at] == 'A';
+
+	if (skips) {
+		my_lexer_next(l);
+	} else if (t.word == S_OPEN) {
+		skips = opens_join(*l);
+		*groups = *groups << 1 | skips;
+	} else if (t.word == S_CLOSE) {
+		skips = *groups & 1;
+		*groups >>= 1;
+	}
+	return skips;
+}
+
 void compare_put_tokens(struct slice sql, const char *sql_mode, const struct side *server,
-			bool with_aliases, struct buf *b)
+			bool traced, struct buf *b)
 {
 	struct parse_options options = objects_text_options(sql_mode);
 	struct my_lexer l = my_lexer_of(sql, &options);
 	uint8_t *space = malloc(sql.n + 1);
 	enum word last = S_OPEN;
+	uint64_t groups = 0;
 	char name[OBJECTS_COLLATION_SIZE];
 	bool escaped;
 
@@ -55,10 +87,8 @@ void compare_put_tokens(struct slice sql, const char *sql_mode, const struct sid
 		struct slice s = slice_of(sql.p + t.at, t.n);
 		struct my_lexer ahead = l;
 		enum word next = my_lexer_next(&ahead).word;
-		if (!with_aliases && t.word == W_AS && next == S_QUOTED) {
-			l = ahead;
+		if (traced && skip_traced(&l, t, &groups))
 			continue;
-		}
 		/* MySQL adds the character set of the client that created the table. */
 		if (next == S_TEXT && *s.p == '_' && !slice_is(s, "_binary"))
 			continue;
@@ -89,7 +119,7 @@ static void put(struct describing *d, const char *text)
 
 static void put_tokens(struct describing *d, struct slice sql)
 {
-	compare_put_tokens(sql, d->o->sql_mode, d->server, true, &d->text);
+	compare_put_tokens(sql, d->o->sql_mode, d->server, false, &d->text);
 }
 
 static struct slice text_of(const struct describing *d, const struct ast *x)
@@ -300,24 +330,51 @@ bool compare_read_table(const struct stored_object *o, struct ast_memory *memory
 
 /* --- other objects --- */
 
+/* MariaDB adds LIMIT 1 to the queries of EXISTS when it stores a view. */
+static void blank_added_limits(const struct ast *x, char *sql)
+{
+	const struct ast *limit = x->kind == AST_EXISTS ? ast_find(x->first, AST_LIMIT) : NULL;
+
+	if (limit && slice_is(slice_of(sql + limit->at, limit->n), "limit 1"))
+		memset(sql + limit->at, ' ', limit->n);
+	for (x = x->first; x; x = x->next)
+		blank_added_limits(x, sql);
+}
+
+static void put_view_column(struct describing *d, const struct ast *x)
+{
+	bool named = x->kind == AST_NAME || x->kind == AST_ALIAS || x->kind == AST_COLUMN ||
+		     x->kind == AST_TEXT;
+	struct slice name = named ? x->text : text_of(d, x);
+
+	if (!name.n || !my_name_is_valid(name) || isspace(name.p[name.n - 1]) ||
+	    slice_begins(name, "Name_exp_") || slice_begins(name, "My_exp_"))
+		name = slice_str("(generated)");
+	put_lower(name, &d->text);
+	put(d, x->next ? ", " : "");
+}
+
 static void add_view(struct describing *d, const struct ast *view)
 {
 	const struct ast *query = ast_find_query(view), *names = ast_find(view, AST_NAMES);
 	const struct ast *check = ast_option(view, W_CHECK);
+	char *sql = ast_allocate(&d->memory, d->sql.n);
 
 	for (const struct ast *x = query; x && !names; x = ast_find_query(x))
 		names = ast_find(x, AST_ITEMS);
-	for (const struct ast *x = names ? names->first : NULL; x; x = x->next) {
-		bool named = x->kind == AST_NAME || x->kind == AST_ALIAS || x->kind == AST_COLUMN ||
-			     x->kind == AST_TEXT;
-		put_lower(named ? x->text : text_of(d, x), &d->text);
-		put(d, x->next ? ", " : "");
-	}
+	for (const struct ast *x = names ? names->first : NULL; x; x = x->next)
+		put_view_column(d, x);
 	add(d, "the list of columns", NO_NAME);
 	put(d, !check ? "NONE" : check->first ? word_text(check->first->word) : "CASCADED");
 	add(d, "the check option", NO_NAME);
 	put_tokens(d, text_of(d, query));
-	objects_put_adapted(d->server, text_of(d, query), NULL, &d->query);
+	d->failed |= !sql;
+	if (sql) {
+		memcpy(sql, d->sql.p, d->sql.n);
+		blank_added_limits(query, sql);
+		objects_put_adapted(d->server, slice_of(sql + query->at, query->n), NULL,
+				    &d->query);
+	}
 	add(d, "the query", NO_NAME);
 }
 

@@ -21,9 +21,10 @@
  * are equal if `server` rewrites the two queries to the same. */
 json_t *compare_facts(const struct stored_object *o, const struct side *server);
 
-/* Appends SQL without its comments, and with one spelling for names, strings and spaces. */
+/* Appends SQL without its comments, and with one spelling for names, strings and spaces. A query
+ * that is `traced`, from the server's optimizer, also loses its aliases. */
 void compare_put_tokens(struct slice sql, const char *sql_mode, const struct side *server,
-			bool with_aliases, struct buf *b);
+			bool traced, struct buf *b);
 
 /* false: drover does not understand it. */
 bool compare_read_table(const struct stored_object *o, struct ast_memory *memory,

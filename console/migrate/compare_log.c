@@ -4,7 +4,6 @@
 
 #include "agent/planner/parse/lexer.h"
 #include "common/array.h"
-#include "common/clock.h"
 #include "console/migrate/changes.h"
 #include "console/migrate/objects_text.h"
 
@@ -14,10 +13,6 @@
 #define CONDITIONS_FEW 1000
 #define ROWS_PER_LOOKUP 20 /* that a scan reads in the same time */
 #define SEEN_SLOTS (1u << 20)
-#define WAIT_MS 100
-#define SILENCE_MS 60000
-
-enum log_purpose { FIND_ROWS, FIND_TABLES, LOOK_AHEAD };
 
 /* A foreign key with an action. The binary log omits the rows that it changes. */
 struct cascade {
@@ -31,7 +26,7 @@ struct cascade {
 
 struct log_reading {
 	struct comparison_pair *p;
-	enum log_purpose purpose;
+	bool ahead; /* of the snapshot */
 	struct table_pair *last;
 	struct cascade *cascades;
 	size_t cascades_n;
@@ -222,9 +217,9 @@ static void take_row(struct log_reading *g, const struct source_change *c)
 {
 	struct table_pair *t = find_table(g, c->database, slice_str(c->table));
 
-	if (t && g->purpose == LOOK_AHEAD)
+	if (t && g->ahead)
 		t->written = true;
-	if (!t || g->purpose == LOOK_AHEAD)
+	if (!t || g->ahead)
 		return;
 	if (!c->relation) {
 		take_with_descendants(g, t);
@@ -253,7 +248,7 @@ static void take_schema_change(struct log_reading *g, const struct source_change
 	struct my_lexer l = my_lexer_of(c->sql, &options);
 	bool escaped;
 
-	g->p->schema_changed |= g->purpose == LOOK_AHEAD;
+	g->p->schema_changed |= g->ahead;
 	for (struct my_token token; (token = my_lexer_next(&l)).word != S_END;) {
 		struct slice name = my_token_content(&l, &token, &escaped);
 		bool unsure = token.word != S_TEXT && (escaped || !slice_is_ascii(name));
@@ -261,7 +256,7 @@ static void take_schema_change(struct log_reading *g, const struct source_change
 			struct table_pair *t = &g->p->tables[i];
 			if (!unsure && !is_named(t, t->database, name))
 				continue;
-			if (g->purpose == LOOK_AHEAD)
+			if (g->ahead)
 				t->altered = true;
 			else
 				take_with_descendants(g, t);
@@ -274,8 +269,7 @@ static int describe(void *ctx, size_t database, const char *table,
 		    const struct relation **ret_relation, struct err *e)
 {
 	struct log_reading *g = ctx;
-	struct table_pair *t =
-		g->purpose == FIND_ROWS ? find_table(g, database, slice_str(table)) : NULL;
+	struct table_pair *t = find_table(g, database, slice_str(table));
 
 	if (t && compare_describe(g->p, t, e))
 		return e->code;
@@ -283,40 +277,13 @@ static int describe(void *ctx, size_t database, const char *table,
 	return 0;
 }
 
-static int read_log(struct log_reading *g, const struct positions *from, const struct positions *to,
-		    struct err *e)
+static int take_change(void *ctx, const struct source_change *c, struct err *e)
 {
-	const struct migration *m = g->p->m;
-	struct changes *changes;
-	struct source_change c;
-	uint64_t behind = 0, heard_ms = clock_mono_ms();
-	int rc;
-
-	for (size_t i = 0; i < m->databases_n; i++)
-		behind |= (uint64_t)(position_compare(from->of[i], to->of[i]) < 0) << i;
-	if (!behind)
-		return 0;
-	if ((rc = changes_of(m->source)->open(m, from, describe, g, &changes, e)))
-		return rc;
-	while (behind && rc == 0 && (rc = changes->kind->next(changes, WAIT_MS, &c, e)) == 0) {
-		if (c.kind == SOURCE_ROW && behind >> c.database & 1)
-			take_row(g, &c);
-		else if (c.kind == SOURCE_SCHEMA && behind >> c.database & 1)
-			take_schema_change(g, &c);
-		for (size_t i = 0; c.kind == SOURCE_COMMIT && i < m->databases_n; i++) {
-			if (position_compare(c.position, to->of[i]) >= 0)
-				behind &= ~(c.databases & (uint64_t)1 << i);
-		}
-		if (cli_interrupted())
-			rc = err_set(e, ERR_REFUSED, "interrupted");
-		else if (c.kind != SOURCE_IDLE)
-			heard_ms = clock_mono_ms();
-		else if (clock_mono_ms() - heard_ms > SILENCE_MS)
-			rc = err_set(e, ERR_TIMEOUT, "%s has stopped sending its log",
-				     m->source->name);
-	}
-	changes->kind->close(changes);
-	return rc;
+	if (c->kind == SOURCE_ROW)
+		take_row(ctx, c);
+	else
+		take_schema_change(ctx, c);
+	return cli_interrupted() ? err_set(e, ERR_REFUSED, "interrupted") : 0;
 }
 
 /* Whether the comparison must do without what it has tried to read. */
@@ -344,16 +311,16 @@ static int find_changed(struct log_reading *g, const struct positions *since, st
 		if (!g->cascades[i].parent)
 			take_all_children(g, &g->cascades[i]);
 	}
-	int rc = read_log(g, since, &p->at, e);
+	struct positions at = *since;
+	int rc = changes_scan(p->m, &at, &p->at, describe, take_change, g, e);
 
-	g->purpose = FIND_TABLES;
-	return is_unreadable(rc, e) ? read_log(g, since, &p->at, e) : rc;
+	/* Rows from before a schema change may not be decodable, but still name their tables. */
+	return is_unreadable(rc, e) ? changes_scan(p->m, &at, &p->at, NULL, take_change, g, e) : rc;
 }
 
 int compare_log_since(struct comparison_pair *p, const struct positions *since, struct err *e)
 {
-	struct log_reading g = {
-		.p = p, .purpose = FIND_ROWS, .seen = calloc(SEEN_SLOTS, sizeof *g.seen)};
+	struct log_reading g = {.p = p, .seen = calloc(SEEN_SLOTS, sizeof *g.seen)};
 
 	if (!g.seen)
 		return compare_no_memory(e);
@@ -375,7 +342,7 @@ int compare_log_since(struct comparison_pair *p, const struct positions *since, 
 
 int compare_log_ahead(struct comparison_pair *p, struct err *e)
 {
-	struct log_reading g = {.p = p, .purpose = LOOK_AHEAD};
+	struct log_reading g = {.p = p, .ahead = true};
 	struct positions end;
 	int rc = 0;
 
@@ -384,10 +351,8 @@ int compare_log_ahead(struct comparison_pair *p, struct err *e)
 	if (!p->watcher.side && remote_open(&p->watcher, p->m->source, NULL, e))
 		return e->code;
 	if (changes_of(p->m->source)->end(p->m, &p->watcher, &end, e) ||
-	    read_log(&g, &p->ahead, &end, e))
+	    changes_scan(p->m, &p->ahead, &end, NULL, take_change, &g, e))
 		rc = e->code;
-	else
-		p->ahead = end;
 	p->lacks_log = is_unreadable(rc, e);
 	return p->lacks_log ? 0 : rc;
 }

@@ -33,7 +33,8 @@ static void put_expanded(const struct side *server, const char *trace, struct bu
 			json_unescape_content(text, &sql);
 			text = slice_str(buf_str(&sql));
 		}
-		compare_put_tokens(text, NULL, server, false, b);
+		compare_put_tokens(text, NULL, server, true, b);
+		buf_put_text(b, ";");
 	}
 	buf_done(&sql);
 }

@@ -125,44 +125,26 @@ static int read_again(struct remote *r, const char *name, struct source_database
 	return same ? 0 : changed(name, e);
 }
 
-static int without_values(void *ctx, size_t database, const char *table,
-			  const struct relation **ret_relation, struct err *e)
+static int check_change(void *ctx, const struct source_change *c, struct err *e)
 {
-	(void)ctx, (void)database, (void)table, (void)e;
-	*ret_relation = NULL;
-	return 0;
+	const struct migration *const *m = ctx;
+
+	return c->kind == SOURCE_SCHEMA ? changed((*m)->databases[c->database], e) : 0;
 }
 
 /* Only the log shows changes that leave the same definitions, as when two tables exchange their
  * names. A log that cannot be read does not prevent a copy. */
 static int check_log(const struct migration *m, const struct positions *at, struct err *e)
 {
-	const struct changes_kind *kind = changes_of(m->source);
-	struct changes *log = NULL;
-	struct source_change c;
-	struct positions end;
+	struct positions from = *at, end;
 	struct remote r;
-	uint64_t behind = 0;
 	int rc = remote_open(&r, m->source, NULL, e);
 
 	if (rc == 0)
-		rc = kind->end(m, &r, &end, e);
+		rc = changes_of(m->source)->end(m, &r, &end, e);
 	remote_close(&r);
-	for (size_t i = 0; i < m->databases_n && rc == 0; i++)
-		behind |= (uint64_t)(position_compare(at->of[i], end.of[i]) < 0) << i;
-	if (behind)
-		rc = kind->open(m, at, without_values, NULL, &log, e);
-	while (behind && rc == 0 && !cli_interrupted() &&
-	       (rc = kind->next(log, PAUSE_MS, &c, e)) == 0) {
-		if (c.kind == SOURCE_SCHEMA)
-			rc = changed(m->databases[c.database], e);
-		for (size_t i = 0; i < m->databases_n && c.kind == SOURCE_COMMIT; i++) {
-			if (position_compare(c.position, end.of[i]) >= 0)
-				behind &= ~(c.databases & UINT64_C(1) << i);
-		}
-	}
-	if (log)
-		kind->close(log);
+	if (rc == 0)
+		rc = changes_scan(m, &from, &end, NULL, check_change, &m, e);
 	return rc && remote_may_retry(e) ? rc : 0;
 }
 

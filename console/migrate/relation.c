@@ -188,15 +188,6 @@ void relation_put_checked(const struct relation_column *c, enum flavor flavor, s
 		c->name, c->name);
 }
 
-void relation_put_select(const struct relation *t, struct buf *b)
-{
-	for (size_t i = 0; i < t->columns_n; i++) {
-		buf_put_text(b, i ? "," : "SELECT ");
-		put_column(&t->columns[i], b);
-	}
-	remote_format(b, " FROM %N", t->name);
-}
-
 void relation_put_insert(const struct relation *t, struct buf *b)
 {
 	remote_format(b, "INSERT INTO %N(", t->name);

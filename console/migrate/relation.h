@@ -1,7 +1,7 @@
 /* A table's columns, and the form in which its rows travel between the sides.
  *
  * A row is an array of slices, one for each column in the table's order, with p == NULL for NULL.
- * A query with relation_put_select(), the binary log and the change feed all give this form.
+ * A query with relation_put_checked(), the binary log and the change feed all give this form.
  *
  * Threads: a relation is not changed after it has been read.
  */
@@ -55,11 +55,9 @@ int relation_fixed_scale(const struct relation_column *c);
 
 /* These append SQL for a session that has selected the table's database. */
 
-/* SELECT … FROM `t` */
-void relation_put_select(const struct relation *t, struct buf *b);
-/* One item of that list. But for a string that FORM_TEXT cannot express, it gives RELATION_LOSSY
- * and the stored bytes. These are bytes that do not come back from Unicode, and the error value of
- * an ENUM that has the member ''. */
+/* An item of SELECT, for the column in its form. But for a string that FORM_TEXT cannot express, it
+ * gives RELATION_LOSSY and the stored bytes. These are bytes that do not come back from Unicode,
+ * and the error value of an ENUM that has the member ''. */
 #define RELATION_LOSSY "\xff"
 void relation_put_checked(const struct relation_column *c, enum flavor flavor, struct buf *b);
 /* INSERT INTO `t`(…) VALUES */

@@ -6,8 +6,6 @@
 
 #include <inttypes.h>
 
-#define WAIT_MS 100
-
 enum { READ_ONLY, EVENT, TRANSACTION, SESSION };
 
 static int judge(const struct remote_rows *found, uint64_t galera_nodes, struct text caveat,
@@ -82,60 +80,42 @@ int writers_find(const struct migration *m, struct remote *source, char ret_cave
 	return rc;
 }
 
-static int skip_values(void *ctx, size_t database, const char *table,
-		       const struct relation **ret_relation, struct err *e)
-{
-	(void)ctx, (void)database, (void)table, (void)e;
-	*ret_relation = NULL;
-	return 0;
-}
+struct late_writes {
+	const struct migration *m;
+	const struct positions *at;
+	uint64_t n;
+	char first[ERR_TEXT_MAX];
+};
 
-static bool is_before(const struct migration *m, const struct positions *a,
-		      const struct positions *b)
+static int count_write(void *ctx, const struct source_change *c, struct err *e)
 {
-	for (size_t i = 0; i < m->databases_n; i++) {
-		if (position_compare(a->of[i], b->of[i]) < 0)
-			return true;
-	}
-	return false;
+	struct late_writes *w = ctx;
+
+	(void)e;
+	if (w->n++ == 0)
+		snprintf(w->first, sizeof w->first, "%s%s%s, after %s",
+			 w->m->databases[c->database], c->kind == SOURCE_ROW ? "." : "'s ",
+			 c->kind == SOURCE_ROW ? c->table : "schema",
+			 bookmark_position_text(w->at->of[c->database]).text);
+	return 0;
 }
 
 int writers_since(const struct migration *m, struct remote *source, struct positions *since,
 		  struct err *e)
 {
-	const struct changes_kind *kind = changes_of(m->source);
-	char first[ERR_TEXT_MAX] = "";
-	struct source_change c;
+	struct late_writes w = {.m = m, .at = since};
 	struct positions end;
-	struct changes *log;
-	uint64_t n = 0;
-	int rc = 0;
 
-	if (kind->end(m, source, &end, e))
+	if (changes_of(m->source)->end(m, source, &end, e))
 		return e->code;
-	if (is_before(m, &end, since))
+	if (changes_precede(m, &end, since))
 		return err_set(e, ERR_REFUSED, "the log of %s was reset or turned off",
 			       m->source->name);
-	if (!is_before(m, since, &end))
-		return 0;
-	if (kind->open(m, since, skip_values, NULL, &log, e))
-		return e->code;
-	while (is_before(m, since, &end) && !(rc = kind->next(log, WAIT_MS, &c, e))) {
-		if ((c.kind == SOURCE_ROW || c.kind == SOURCE_SCHEMA) && n++ == 0)
-			snprintf(first, sizeof first, "%s%s%s, after %s", m->databases[c.database],
-				 c.kind == SOURCE_ROW ? "." : "'s ",
-				 c.kind == SOURCE_ROW ? c.table : "schema",
-				 bookmark_position_text(since->of[c.database]).text);
-		for (size_t i = 0; c.kind == SOURCE_COMMIT && i < m->databases_n; i++) {
-			if (c.databases >> i & 1)
-				since->of[i] = c.position;
-		}
-	}
-	kind->close(log);
-	if (n == 0)
+	int rc = changes_scan(m, since, &end, NULL, count_write, &w, e);
+	if (w.n == 0)
 		return rc;
 	return err_set(e, ERR_EXISTS,
 		       "%s was written to after the cutover: %s lacks %" PRIu64
 		       " change%s, starting with one to %s",
-		       m->source->name, m->target->name, n, n == 1 ? "" : "s", first);
+		       m->source->name, m->target->name, w.n, w.n == 1 ? "" : "s", w.first);
 }

@@ -46,7 +46,8 @@ definitions() {
 		ALTER TABLE part DROP FOREIGN KEY part_ibfk_1, MODIFY extra BIGINT; ALTER TABLE selected DROP more;
 		CREATE OR REPLACE VIEW commas AS SELECT DISTINCT a.id FROM item a, part b RIGHT JOIN selected c ON c.id = b.n
 			WHERE a.id = b.item AND a.id = 4;
-		ALTER PROCEDURE tidy SQL SECURITY DEFINER; ALTER EVENT nightly DO DELETE FROM item; DROP TRIGGER first"
+		ALTER PROCEDURE tidy SQL SECURITY DEFINER; DROP TRIGGER first;
+		SET sql_mode = ANSI_QUOTES; ALTER EVENT nightly DO DELETE FROM item"
 	run d "$way" "$URL/$db" --verify
 	has_found 'each changed definition is named' <<'FOUND'
 : the database's collation is .* but latin1_bin
@@ -66,6 +67,7 @@ selected: the rows were not compared
 commas: .* the query is .*= 3.* but .*= 4
 tidy: .* the definer is .*INVOKER.* but
 nightly: .* the body is "delete from part" .* but "delete from item"
+nightly: .* the sql_mode is .* but "ANSI_QUOTES"
 first: the trigger is missing in
 second: .* the predecessor is "first" .* but missing
 FOUND

@@ -269,8 +269,10 @@ static bool needs_exact_reading(const struct emit *m, struct slice digits, struc
 {
 	if (typed_is_single(with) && with.type.scale == MY_SCALE_NONE)
 		with.type.base = MY_DOUBLE;
-	return constant_is_exact_for(m, with.type) && !with.literal && !is_free(with) &&
-	       constant_may_be_misread(digits);
+	if (with.keyed)
+		return emit_is_revised(m) && constant_may_be_misread(digits);
+	return typed_is_double(with) && constant_is_exact_for(m, with.type) && !with.literal &&
+	       !is_free(with) && constant_may_be_misread(digits);
 }
 
 /* The number that a text is worth. Whole ones keep all their digits. */
@@ -451,7 +453,7 @@ static const char *conversion(const struct emit *m, struct typed t, struct typed
 	case AS_DOUBLES:
 		return as_double(m, as_fixed(t, with));
 	case AS_KEYS:
-		return t.keyed ? NULL : exact;
+		return t.keyed ? NULL : is_misread(m, t, with) ? "'%'" : exact;
 	case AS_ORDERED:
 		return !t.hex && (typed_is_text(t) || my_type_binary(t.type)) ? "my_number(%)"
 									      : exact;

@@ -14,7 +14,8 @@
 
 bool constant_is_exact_for(const struct emit *m, struct my_type type)
 {
-	return type.base == MY_DOUBLE && !type.legacy && !m->plain && emit_is_revised(m);
+	return (type.base == MY_DOUBLE || my_type_spills(type)) && !type.legacy && !m->plain &&
+	       emit_is_revised(m);
 }
 
 bool constant_may_be_misread(struct slice digits)
