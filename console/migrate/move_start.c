@@ -207,10 +207,24 @@ static int record_copy(struct move *v, const struct subset *s, const struct posi
 	return rc;
 }
 
+/* A log that omits changes now is of no use, even if its settings are corrected later. */
+static int has_whole_log(struct migration m, bool *ret_whole, struct err *e)
+{
+	json_t *report;
+
+	m.follows = true;
+	if (preflight_run(&m, PREFLIGHT_FOLLOW, &report, e))
+		return e->code;
+	*ret_whole = json_is_true(json_object_get(report, "ok"));
+	json_decref(report);
+	return 0;
+}
+
 static int copy(struct move *v, const struct subset *s, struct err *e)
 {
 	const struct changes_kind *log = changes_of(v->m.source);
 	uint64_t start_ms = clock_mono_ms();
+	bool whole_log = v->m.follows || migration_exports(&v->m);
 	struct copy_result r;
 
 	for (size_t i = 0; i < s->m.databases_n; i++) {
@@ -224,8 +238,10 @@ static int copy(struct move *v, const struct subset *s, struct err *e)
 	if (migration_exports(&v->m) &&
 	    (log->end(&s->m, &v->source, &r.at, e) || log->retain(&s->m, &v->source, &r.at, e)))
 		return e->code;
-	if (copy_databases(&s->m, &r, e))
+	if ((!whole_log && has_whole_log(s->m, &whole_log, e)) || copy_databases(&s->m, &r, e))
 		return e->code;
+	if (!whole_log)
+		r.at = (struct positions){0};
 	uint64_t end_ms = clock_mono_ms();
 	while (record_copy(v, s, &r.at, e)) {
 		if (!remote_may_retry(e) || cli_interrupted() ||

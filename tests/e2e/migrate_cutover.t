@@ -94,9 +94,12 @@ fails 5 "$SERVER_PORT" 'a cutover needs the source' import "$URL/lost" --cutover
 fails 0 'last writes may be missing' 'unless it is forced' import "$URL/lost" --cutover --force
 holds 'which opens the copy' is_open lost
 
-revive_server --skip-log-bin
+revive_server --binlog-format=MIXED
 must_on_cluster 'DROP DATABASE taken'
 must import "$URL/taken"
+must_on_server 'SET GLOBAL binlog_format = ROW'
+fails 8 'add --restart' 'a log that was unusable during the copy is not followed' import "$URL/taken" --follow
+restart_server --skip-log-bin
 must_on_server 'INSERT INTO taken.t VALUES(2, 2)'
 fails 7 'taken.t' 'without a log, a write since the copy prevents the cutover' import "$URL/taken" "${quickly[@]}"
 fails 0 'cannot be detected' 'one command copies again and cuts over' import "$URL/taken" --restart "${quickly[@]}"
