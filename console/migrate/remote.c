@@ -113,7 +113,11 @@ void remote_put_string(struct buf *b, struct slice text)
 	if (!to)
 		return;
 	*to++ = '\'';
-	for (size_t i = 0; i < text.n; i++) {
+	size_t i = text.n ? strnlen((const char *)text.p, slice_before_quote(text, '\'')) : 0;
+
+	if (i)
+		to = mempcpy(to, text.p, i);
+	for (; i < text.n; i++) {
 		uint8_t c = text.p[i];
 		if (c == '\'')
 			*to++ = '\'';

@@ -144,13 +144,16 @@ static struct slice reader_of(const struct packing *p, uint32_t at, uint32_t pla
 }
 
 /* The statistics show only one of these rows, so they need not read the others. */
-static void set_digest(struct emit *m, const struct ast *first_row)
+static void set_digest(struct emit *m, const struct ast *rows)
 {
-	struct slice head = slice_of(m->sql.p, first_row->at + first_row->n);
+	const struct ast *x = m->statement, *first = rows->first;
+	size_t at = m->out->len, after = rows->at + rows->n;
 	char text[NORMALIZE_BYTES_MAX];
 
-	m->d->digest = emit_keep(
-		m, slice_of(text, normalize(slice_from(head, m->statement->at), m->modes, text)));
+	buf_append(m->out, m->sql.p + x->at, first->at + first->n - x->at);
+	if (rows->next)
+		buf_append(m->out, m->sql.p + after, x->at + x->n - after);
+	m->d->digest = emit_keep(m, slice_of(text, normalize(emit_take(m, at), m->modes, text)));
 }
 
 static void put_query(struct packing *p, const struct ast *rows)
@@ -179,8 +182,7 @@ static void put_query(struct packing *p, const struct ast *rows)
 	m->d->values = parameter;
 	m->d->uncacheable = true;
 	m->next.rows_n = m->d->records;
-	if (!rows->next)
-		set_digest(m, rows->first);
+	set_digest(m, rows);
 }
 
 /* A statement whose literals are being lifted is short, and gets a cached plan instead. */
