@@ -158,7 +158,6 @@ static void check_log_settings(struct preflight *p)
 	static const char *const required[][2] = {
 		{"binlog_format", "ROW"},
 		{"binlog_row_image", "FULL"},
-		{"binlog_row_value_options", ""},
 	};
 	long retention_s = atol(variable(p, "binlog_expire_logs_seconds"));
 	char advice[200];

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #define DIGESTS_MAX 10000
+#define NEXT_NAME_BYTES 68
 #define ADVICE "rewrite the statement before the cutover; drover-mysql(7) lists what is supported"
 
 enum {
@@ -218,33 +219,42 @@ int preflight_body(struct preflight *p, const char *database, const struct store
 	return rc;
 }
 
-/* A digest abbreviates lists of values. It is cut near the limit, and then may end with "...". The
- * commands' own statements have no database, name their table, or read the catalog. */
+/* Matches the digests of a migration's own queries, apart from plain reads of whole tables. */
+#define OWN_DIGESTS                                                                    \
+	MIGRATION_TABLE "|(information|performance)_schema|^SELECT `IFNULL` . SCHEMA|" \
+			"^SELECT . FROM `[^`]+` [.] `[^`]+` (LIMIT|WHERE . [+] `IFNULL`)"
 #define SELECT_DIGESTS                                                                           \
 	"SELECT digest_text, REPLACE(REPLACE(digest_text, '(...)', '(?, ?)'), ', ...', ', ?'), " \
-	"%s "                                                                                    \
+	"%s, LEAST(@@max_digest_length, @@performance_schema_max_digest_length) "                \
 	"FROM performance_schema.events_statements_summary_by_digest "                           \
 	"WHERE schema_name = %Q AND sum_errors < count_star AND digest_text RLIKE "              \
 	"'^([(]|SELECT|WITH|TABLE|INSERT|REPLACE|UPDATE|DELETE|CALL|DO|XA|HANDLER)' "            \
-	"AND digest_text NOT RLIKE '" MIGRATION_TABLE "|(information|performance)_schema' "      \
-	"ORDER BY count_star DESC LIMIT %U"
+	"AND digest_text NOT RLIKE '" OWN_DIGESTS "' ORDER BY count_star DESC LIMIT %U"
 
-enum { DIGEST, PARAMETERIZED, SAMPLE };
+enum { DIGEST, PARAMETERIZED, SAMPLE, DIGEST_LIMIT };
 
 struct digest_counts {
 	size_t truncated, undecided;
 };
 
-static bool is_truncated(struct slice text)
+/* Nothing marks a cut. A server stores two bytes for each token, and each name with its length. */
+static bool may_be_truncated(const char *digest, uint64_t limit_bytes)
 {
-	return text.n == 0 || slice_ends(text, "...");
+	struct parse_options options = objects_text_options(NULL);
+	struct my_lexer l = my_lexer_of(slice_str(digest), &options);
+	uint64_t bytes = NEXT_NAME_BYTES;
+
+	for (struct my_token t; (t = my_lexer_next(&l)).word > S_BAD;)
+		bytes += t.word == S_QUOTED ? 2 + t.n : 2;
+	return bytes > limit_bytes;
 }
 
 /* A sample has the application's values, so neither it nor its error message is shown. */
 static int check_digest(struct preflight *p, const struct remote_rows *rows, size_t i,
 			struct digest_counts *counts, struct err *e)
 {
-	bool has_sample = !is_truncated(remote_cell(rows, i, SAMPLE));
+	struct slice sample = remote_cell(rows, i, SAMPLE);
+	bool has_sample = sample.n && !slice_ends(sample, "...");
 	const char *digest = remote_text(rows, i, DIGEST);
 	unsigned of_sample = 0;
 
@@ -253,7 +263,7 @@ static int check_digest(struct preflight *p, const struct remote_rows *rows, siz
 		if (rc == 0 || !preflight_is_rejection(e))
 			return rc;
 		of_sample = e->detail.number;
-	} else if (is_truncated(slice_str(digest))) {
+	} else if (may_be_truncated(digest, remote_number(rows, i, DIGEST_LIMIT))) {
 		counts->truncated++;
 		return 0;
 	}

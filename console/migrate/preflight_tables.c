@@ -214,7 +214,14 @@ static int check_exported_objects(struct preflight *p, const char *database, str
 		if (!preflight_about_object(p, database, o))
 			continue;
 		preflight_creator(p, o);
-		if (check_collations(p, o, e) || check_syntax(p, o, e))
+		if (objects_text_is_sqlite(o))
+			preflight_add(p, FINDING_ERROR,
+				      o->kind == STORED_TABLE
+					      ? "convert it with ALTER TABLE ... FORCE"
+					      : "create it again with a MySQL client",
+				      "a %s in SQLite's dialect cannot be exported",
+				      objects_kind_name(o->kind));
+		else if (check_collations(p, o, e) || check_syntax(p, o, e))
 			rc = e->code;
 	}
 	objects_done(&objects);

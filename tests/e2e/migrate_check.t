@@ -7,7 +7,7 @@
 . "$(dirname "$0")/migrate.sh"
 
 start_server --performance-schema=ON
-start_mysql_cluster
+start_mysql_cluster 1
 mkdir "$WORK/trial"
 
 check() { # import|export USER DATABASES [FLAG...]; sets found, with a line for each finding
@@ -57,6 +57,7 @@ CREATE DEFINER = ghost EVENT nightly ON SCHEDULE EVERY 1 DAY DISABLE DO UPDATE d
 /*M! CREATE SEQUENCE numbers */; /*M! CREATE TABLE history(a INT PRIMARY KEY) WITH SYSTEM VERSIONING */;
 SELECT ExtractValue(b, 'hush') FROM docs WHERE a IN (1, 2, 3);
 SQL
+must_on_server "SELECT $(seq -s , -f 'a AS c%g' 300) FROM docs" bad
 
 # --- import ---
 
@@ -84,6 +85,7 @@ finds 'warning procedure bad.reach: it uses the database other' 'a routine that 
 finds 'note procedure bad.dynamic: ' 'dynamic SQL is not passed in silence'
 finds 'warning definer ghost@%: ' 'a missing definer'
 like_without "$found" '^warning statement SELECT .ExtractValue.*it will fail' hush 'a digest, without its values'
+finds 'note database bad: .*truncated: 1,' 'a truncated digest is counted'
 [ "$SERVER" != mariadb ] ||
 	is "$(grep -Ec '^error table bad.(numbers|history):' <<<"$found")" 2 'a sequence and system versioning'
 run_is 8 'an import makes the same check' d import "$URL/bad"
@@ -120,7 +122,7 @@ must_on_cluster "CREATE DATABASE app; USE app; CREATE TABLE t(a INT PRIMARY KEY,
 	CREATE DATABASE own; USE own; CREATE TABLE old(a INT PRIMARY KEY) ENGINE = MyISAM;
 	CREATE DEFINER = ghost VIEW v AS SELECT 1"
 must_write "CREATE TABLE notes(a) WITH (TYPE = 'USER')" -d own
-must_write 'CREATE VIRTUAL TABLE words USING fts5(a)' -d own
+must_write 'CREATE VIRTUAL TABLE words USING fts5(a); CREATE TABLE loose(a)' -d own
 must fs create files --copies 1
 must_on_server 'CREATE USER writer; SET GLOBAL read_only = ON, GLOBAL log_bin_trust_function_creators = OFF'
 before=$(both_sides)
@@ -128,6 +130,7 @@ check export root own,files --follow
 finds 'error table own.notes: a per-user table' 'a per-user table cannot be exported'
 finds 'error table own.words: a virtual table' 'nor a virtual table'
 finds 'error .*files.*: a file system' 'nor a file system'
+finds 'error table own.loose: .*FORCE' 'a SQLite table must be converted'
 finds 'error table own.old: the engine MyISAM' 'a table without transactions cannot be followed'
 finds 'error definer ghost@%: ' 'the server needs the definers'
 [ "$SERVER" != mariadb ] || finds 'warning .*utf8mb4_0900_ai_ci becomes' 'a collation that the server lacks'

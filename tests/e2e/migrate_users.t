@@ -10,7 +10,7 @@
 . "$(dirname "$0")/proxy_watch.sh"
 
 start_server --loose-mysql-native-password=ON
-start_mysql_cluster
+start_mysql_cluster 1
 node=$((base + 3))
 
 login() { on_port "$1" 'SELECT CURRENT_USER()' -u "$2" --password="$3" "${@:4}"; } # PORT USER PASSWORD [FLAG...]

@@ -93,6 +93,7 @@ lead 3
 like "$(my 3 "SET drover_replication_role = 'replica'")" 'needs feature level 4' 'so does the replication role'
 like "$(my 3 "ALTER NAMESPACE main WITH (ACCESS = 'READ_ONLY')")" 'drover upgrade n1' 'and the option ACCESS'
 like "$(my 3 'GRANT SELECT ON main.places TO amy')" 'drover upgrade n1' 'so does a privilege on a table'
+like "$(my 3 "CREATE USER bea IDENTIFIED BY PASSWORD '*$(printf %040d 1)'")" 'drover upgrade n1' "and MySQL's hash of a password"
 run_is 1 'mysql_compat cannot be set yet' d config set transactions.mysql_compat=8.4
 like "$err" 'drover upgrade n1' 'and the error says what to do'
 is "$(my 3 'ALTER TABLE ticks MODIFY t DATETIME(6); SELECT MICROSECOND(t) FROM ticks')" 123456 'all nodes still cut nanoseconds'
