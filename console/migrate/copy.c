@@ -12,6 +12,7 @@
 /* From this size on, the cluster builds an index faster than it maintains one. */
 #define LATE_KEYS_ROWS 100000
 #define LATE_KEYS_SHARE 3 /* they take about a third as long as the rows */
+#define VALUE_BYTES_MAX (REMOTE_SQL_BYTES_MAX / 2)
 #define LINE_MS 10000
 
 struct copy {
@@ -75,8 +76,30 @@ static int create_table(struct copy *c, const struct source_table *t, struct err
 	return rc;
 }
 
-static int refuse_value(const struct relation_column *c, struct err *e)
+/* The library holds a whole row in memory, so the server cuts values that are refused anyway. */
+static void put_item(const struct relation_column *c, enum flavor flavor, struct buf *b)
 {
+	bool cuts = flavor != FLAVOR_DROVER &&
+		    (c->form == FORM_JSON || strncmp(c->type, "long", 4) == 0);
+
+	if (c->generated) {
+		buf_put_text(b, "NULL");
+	} else if (cuts) {
+		buf_put_text(b, "LEFT(");
+		relation_put_checked(c, flavor, b);
+		buf_printf(b, ",%u)", VALUE_BYTES_MAX + 1);
+	} else {
+		relation_put_checked(c, flavor, b);
+	}
+}
+
+static int check_value(const struct relation_column *c, struct slice value, struct err *e)
+{
+	if (value.n > VALUE_BYTES_MAX)
+		return err_set(e, ERR_LIMIT, "%s has a value of more than %u MiB; shorten it", c->name,
+			       VALUE_BYTES_MAX >> 20);
+	if (c->form != FORM_TEXT || !slice_begins(value, RELATION_LOSSY))
+		return 0;
 	if (strcmp(c->type, "enum") == 0)
 		return err_set(e, ERR_REFUSED,
 			       "invalid ENUM values would become the member ''; correct the rows "
@@ -101,8 +124,8 @@ static int pass_rows(struct copy *c, struct remote *from, void *result, struct s
 		for (size_t i = 0; i < t->columns_n; i++) {
 			row[i] = slice_of(values[i], lengths[i]);
 			c->result.bytes += lengths[i];
-			if (t->columns[i].form == FORM_TEXT && slice_begins(row[i], RELATION_LOSSY))
-				return refuse_value(&t->columns[i], e);
+			if (check_value(&t->columns[i], row[i], e))
+				return e->code;
 		}
 		if (copy_target_add_row(&c->target, t, row, e))
 			return e->code;
@@ -123,10 +146,7 @@ static int copy_rows(struct copy *c, struct remote *from, struct err *e)
 	buf_init(&select, REMOTE_SQL_BYTES_MAX);
 	for (size_t i = 0; i < t->columns_n; i++) {
 		buf_put_text(&select, i ? "," : "SELECT ");
-		if (t->columns[i].generated)
-			buf_put_text(&select, "NULL");
-		else
-			relation_put_checked(&t->columns[i], from->side->flavor, &select);
+		put_item(&t->columns[i], from->side->flavor, &select);
 	}
 	remote_format(&select, " FROM %N", t->name);
 	if (!row || !buf_ok(&select)) {

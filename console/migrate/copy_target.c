@@ -3,6 +3,7 @@
 #include "common/clock.h"
 #include "console/load/drivers/mysql/libmariadb.h"
 #include "console/migrate/bookmark.h"
+#include "console/text/display.h"
 
 #include <inttypes.h>
 #include <poll.h>
@@ -392,6 +393,18 @@ static bool has_object(const struct stored_objects *all, size_t hint, const stru
 	return false;
 }
 
+/* CREATE EVENT drops one whose time has passed, as can happen during a long copy. */
+static void report_expired(const struct copy_target *t, const struct stored_object *event)
+{
+	char line[2 * REMOTE_NAME_SIZE + 80];
+
+	snprintf(line, sizeof line, "warning: the event %s.%s has expired, and is not in the copy",
+		 database_of(t), event->name);
+	progress_end(t->m->progress);
+	display_put(stderr, slice_str(line), SIZE_MAX);
+	fputc('\n', stderr);
+}
+
 static int check_complete(struct copy_target *t, const void *objects, bool repeats, struct err *e)
 {
 	const struct stored_objects *wanted = objects;
@@ -403,13 +416,13 @@ static int check_complete(struct copy_target *t, const void *objects, bool repea
 		return e->code;
 	for (size_t i = 0; i < wanted->n && rc == 0; i++) {
 		const struct stored_object *o = &wanted->all[i];
-		if (!has_object(&found, i, o))
-			rc = err_set(e, ERR_REFUSED, "%s has not kept the %s %s.%s; %s",
-				     t->m->target->name, objects_kind_name(o->kind), database_of(t),
-				     o->name,
-				     o->kind == STORED_EVENT ? "if its time has passed, drop it or "
-							       "add ON COMPLETION PRESERVE"
-							     : "run the command again");
+		if (has_object(&found, i, o))
+			continue;
+		if (o->kind == STORED_EVENT)
+			report_expired(t, o);
+		else
+			rc = err_set(e, ERR_REFUSED, "%s has not kept the %s %s.%s; run the command again",
+				     t->m->target->name, objects_kind_name(o->kind), database_of(t), o->name);
 	}
 	objects_done(&found);
 	return rc;

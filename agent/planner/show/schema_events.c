@@ -129,12 +129,14 @@ void schema_show_event(struct emit *m, const struct ast *name)
 	json_t *states = m->c->session->describes ? NULL : event_states(m);
 	event_apply_state(&e, states, c->database);
 	json_decref(states);
+	struct slice text = statement_of(m, &e);
+
 	EMIT(m, "SELECT $t AS Event,$t AS sql_mode,$t AS time_zone,$t AS `Create Event`,", e.name,
-	     schema_modes(m, sql_mode_read(e.sql_mode, NULL)), e.time_zone, statement_of(m, &e));
+	     schema_modes(m, sql_mode_read(e.sql_mode, NULL)), e.time_zone, text);
 	emit_printf(m,
 		    "'%s' AS character_set_client,'%s' AS collation_connection,'%s' AS `Database "
 		    "Collation`",
-		    collation_of(e.attributes.client)->charset,
+		    schema_client_charset(&e.attributes, text),
 		    collation_of(e.attributes.connection)->name,
 		    collation_of(e.attributes.database)->name);
 	emit_end_statement(m);
