@@ -40,7 +40,7 @@ CREATE PROCEDURE p(n INT, OUT r INT) BEGIN
 	IF r = 0 THEN INSERT INTO t(a, c) VALUES(n, c); ELSE UPDATE t SET c = c; END IF;
 END//
 DELIMITER ;
-USE bad;
+USE bad; TRUNCATE performance_schema.events_statements_summary_by_digest;
 CREATE TABLE t(a INT PRIMARY KEY, b TEXT); CREATE TABLE T(a INT PRIMARY KEY);
 CREATE TABLE docs(a INT PRIMARY KEY, b TEXT);
 CREATE TABLE `no
