@@ -49,7 +49,11 @@ static int rewrite(struct remote *server, json_t *fact, struct err *e)
 
 	if (!*query || json_object_get(fact, "rewritten"))
 		return 0;
-	if ((remote_run(server, e, "SET optimizer_trace = 'enabled=on'; EXPLAIN %s", query) ||
+	if ((remote_run(
+		     server, e,
+		     "SET optimizer_trace = 'enabled=on', optimizer_switch = 'derived_merge=off'; "
+		     "EXPLAIN %s",
+		     query) ||
 	     remote_query(server, &trace, e,
 			  "SELECT trace FROM information_schema.optimizer_trace")) &&
 	    remote_may_retry(e))

@@ -162,7 +162,6 @@ tamper 'UPDATE p SET v = 9 WHERE id = 5'
 cut_over
 has_found 'without the log, all rows are compared' <<<'p: the row \(id = 5\) differs'
 
-must stop all
 start_cluster plain --nodes 1
 wait_for 60 log_has 1 'feature level [4-9]'
 for way in import export; do spellings "plain_$way"; done
