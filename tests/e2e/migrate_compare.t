@@ -6,8 +6,8 @@
 # shellcheck source=tests/e2e/migrate.sh
 . "$(dirname "$0")/migrate.sh"
 
-start_server
-start_mysql_cluster
+start_server --event-scheduler=OFF
+start_mysql_cluster 1
 
 on_source() { if [ "$way" = import ]; then must_on_server "$@"; else must_on_cluster "$@"; fi; }
 tamper() { # SQL: changes the target
@@ -161,6 +161,32 @@ wait_for 60 is_purged
 tamper 'UPDATE p SET v = 9 WHERE id = 5'
 cut_over
 has_found 'without the log, all rows are compared' <<<'p: the row \(id = 5\) differs'
+
+# Runs SQL in the source after the snapshot, while the comparison waits for its first table.
+verify_during() { # SQL
+	local holder
+	background on_server "LOCK TABLES a WRITE, b WRITE // DO GET_LOCK('held', 60) //
+		WHILE NOT EXISTS(SELECT 1 FROM information_schema.processlist WHERE info LIKE 'SELECT _id_,% FROM _a_')
+		DO DO SLEEP(0.02); END WHILE // $1 // DO RELEASE_LOCK('held')" "$db" --delimiter=//
+	holder=$!
+	wait_for 60 server_gives 0 "SELECT IS_FREE_LOCK('held')"
+	run d import "$URL/$db" --verify
+	wait "$holder"
+}
+
+if [ "$SERVER" = mariadb ]; then # MySQL's snapshot can wait for the lock
+	db=busy
+	on_source "CREATE DATABASE $db; USE $db; CREATE TABLE a(id INT PRIMARY KEY, v INT) ENGINE=MyISAM;
+		CREATE TABLE b(id INT PRIMARY KEY, v INT); INSERT INTO a VALUES(1, 1), (2, 2); INSERT INTO b VALUES(1, 1)"
+	must import "$URL/$db"
+	verify_during 'ALTER TABLE b CHANGE v w INT'
+	like "$code $err" '^0 .*trying again' 'a schema change after the snapshot repeats the comparison'
+	tamper 'UPDATE a SET v = 9 WHERE id = 2'
+	verify_during 'UPDATE a SET v = 0 WHERE id = 1'
+	like "$code $out" '^0 busy.a was not compared' 'a table without snapshots is postponed while it changes'
+	cut_over
+	has_found 'and the cutover compares all of it' <<<'a: the row \(id = 2\) differs'
+fi
 
 start_cluster plain --nodes 1
 wait_for 60 log_has 1 'feature level [4-9]'

@@ -7,7 +7,7 @@
 . "$(dirname "$0")/migrate.sh"
 
 start_server --sql-mode=STRICT_ALL_TABLES
-start_mysql_cluster
+start_mysql_cluster 1
 
 # Each type gets a table without a key, and unless it is marked with "-", one in which it is the key.
 tables=() script=
@@ -124,6 +124,6 @@ like "$out" '\(id = 3\) differs in e;' "and the error value of an ENUM that has 
 must_on_server "CREATE DATABASE dates; CREATE TABLE dates.t(d DATE);
 	SET sql_mode = ALLOW_INVALID_DATES; INSERT INTO dates.t VALUES('2023-02-31')"
 run d import "$URL/dates"
-like "$code $err" '^[1-9].*2023-02-31' 'an invalid date stops the copy'
+like "$code $err" '^8 .*2023-02-31' 'an invalid date stops the copy'
 
 finish
