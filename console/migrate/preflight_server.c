@@ -66,8 +66,15 @@ static void need_in_databases(struct preflight *p, uint32_t set, const char *con
 			continue;
 		buf_clear(&advice);
 		buf_put_text(&advice, "run ");
-		rights_put_grant(set | p->rights.of[i], p->m->databases[i], NULL,
-				 p->rights.patterns, buf_str(&p->account), &advice);
+		if (p->rights.unranked && p->rights.patterns &&
+		    p->rights.of[i] != p->rights.global) {
+			buf_put_text(&advice, "GRANT ");
+			privileges_print(set & ~p->rights.of[i], ", ", &advice);
+			buf_printf(&advice, " ON *.* TO %s", buf_str(&p->account));
+		} else {
+			rights_put_grant(set | p->rights.of[i], p->m->databases[i], NULL,
+					 p->rights.patterns, buf_str(&p->account), &advice);
+		}
 		preflight_add(p, FINDING_ERROR, buf_str(&advice),
 			      "the user lacks privileges on %s, %s", p->m->databases[i],
 			      consequence);

@@ -181,6 +181,8 @@ static void add_line(struct rights_reader *r, const struct line *g, size_t datab
 
 	if (!ranked)
 		return;
+	if (r->rights->unranked)
+		ranked = 1;
 	if (g->has_columns || g->on_routine) {
 		snprintf(text, sizeof text, "%s%.*s", g->on_routine ? "" : "the columns in ",
 			 (int)g->text.n, (const char *)g->text.p);
@@ -227,6 +229,10 @@ static int read_grants(struct rights_reader *r, const char *grantee, struct err 
 	int rc = remote_query(r->remote, &rows, e, grantee ? "SHOW GRANTS FOR %s" : "SHOW GRANTS",
 			      grantee);
 
+	for (size_t i = 0; i < rows.n; i++) /* for the roles, which come last */
+		parse_line(r, remote_cell(&rows, i, 0), &g);
+	r->rights->unranked = r->remote->side->flavor == FLAVOR_MYSQL &&
+			      json_array_size(r->grantees) > (grantee ? 1u : 0u);
 	for (size_t i = 0; i < rows.n; i++) {
 		if (!parse_line(r, remote_cell(&rows, i, 0), &g))
 			continue;

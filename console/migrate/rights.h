@@ -26,6 +26,7 @@ enum right {
 
 struct rights {
 	bool patterns; /* as rights_have_patterns() */
+	bool unranked; /* any one of the matching patterns may apply, as in MySQL with a role */
 	uint32_t global;
 	uint32_t of[MIGRATION_DATABASES_MAX];	 /* with the global ones */
 	json_t *tables[MIGRATION_DATABASES_MAX]; /* a set for each table's name; may be NULL */
