@@ -6,7 +6,7 @@
 # shellcheck source=tests/e2e/migrate.sh
 . "$ROOT/tests/e2e/migrate.sh"
 
-start_mysql_cluster
+start_mysql_cluster 1
 replica() { on_cluster_as_replica "$1" app; }
 ORIGIN="SET drover_replication_role = 'origin'" REPLICA="SET drover_replication_role = 'replica'"
 OLD="'2001-01-01 00:00:00'"

@@ -1,5 +1,6 @@
-#include "agent/store/functions/local.h"
 #include "agent/store/sqlite/require.h"
+
+#include "agent/store/functions/local.h"
 
 #include <stdio.h>
 #include <xxhash.h>
