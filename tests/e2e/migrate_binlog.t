@@ -7,7 +7,7 @@
 . "$(dirname "$0")/migrate.sh"
 
 start_server --local-infile=1
-start_mysql_cluster
+start_mysql_cluster 1
 must_on_server 'CREATE DATABASE other; CREATE TABLE other.t(i INT); CREATE TABLE other.m(v TEXT) ENGINE=MyISAM'
 
 copy_again() { # [SQL]: runs before the copy
@@ -59,6 +59,9 @@ follows 'a rotation' 'FLUSH BINARY LOGS; DELETE FROM t WHERE i = 3'
 commit_prepared
 follows 'the commit of XA that an earlier file prepares' 'DELETE FROM t WHERE i = 4'
 follows 'a DROP in two databases' 'CREATE TABLE u(i INT); DROP TABLE other.large, u' 'SHOW TABLES LIKE "u"'
+follows 'executable comments' "/*!50001 CREATE TABLE x(a CHAR(9) DEFAULT '/*!50001') */; /*M! ALTER TABLE x ADD b INT */;
+	ALTER TABLE x ADD c INT /*M!100100 , ADD d INT */ /*!80000 , ADD e INT */ /*M!999999 , ADD f INT */ /*!99999 , ADD g INT */;
+	INSERT INTO x VALUES()" 'SELECT * FROM x'
 follows 'character sets' "CREATE TABLE c(a VARCHAR(9) CHARSET latin1, b TEXT CHARSET sjis, c CHAR(3) CHARSET ujis,
 	d CHAR(3) CHARSET utf32); INSERT INTO c VALUES(x'8081e9', x'955c5c815f', x'8fb0a1a4a2', '😀')" 'SELECT * FROM c'
 if [ "$SERVER" = mariadb ]; then

@@ -111,7 +111,8 @@ static const struct {
 	enum binlog_effect effect;
 	const char *text;
 } statements[] = {
-	{"", "/* x */ /*!40000 ALTER TABLE `A` . t DISABLE KEYS */", LOGGED_SCHEMA, ""},
+	{"", "/* x */ /*!40000 ALTER TABLE `A` . t DISABLE KEYS */", LOGGED_SCHEMA,
+	 "/* x */ /*!      ALTER TABLE `A` . t DISABLE KEYS */"},
 	{"a", "ALTER ONLINE IGNORE TABLE IF EXISTS o.t ADD a INT", LOGGED_NOTHING, ""},
 	{"o", "ALTER TABLE a.t RENAME COLUMN x TO y", LOGGED_SCHEMA, ""},
 	{"a", "ALTER TABLE o.t RENAME t", LOGGED_ACROSS, ""},

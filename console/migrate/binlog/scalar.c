@@ -112,9 +112,10 @@ static void put_datetime(uint64_t v, bool has_time, struct buf *b)
 
 static void put_timestamp(uint64_t seconds, bool zero, struct buf *b)
 {
-	struct gregorian day =
-		zero ? (struct gregorian){0} : gregorian_of((int64_t)seconds / 86400);
+	struct gregorian day = {0};
 
+	if (!zero)
+		day = gregorian_of((int64_t)seconds / 86400);
 	put_date((uint64_t)day.year, (uint64_t)day.month, (uint64_t)day.day, " ", b);
 	put_clock(seconds % 86400, 60, b);
 }

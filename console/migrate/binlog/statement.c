@@ -328,6 +328,27 @@ static enum binlog_effect of_statement(struct scan *s)
 	return take_object(s).internal ? LOGGED_NOTHING : of_write(s);
 }
 
+/* A server logs the executable comments that it has skipped as plain ones. The others lose their
+ * conditions here, or the target might skip them. */
+static void remove_comment_versions(struct buf *sql, const struct parse_options *syntax)
+{
+	struct my_lexer lexer = my_lexer_of(buf_slice(sql), syntax);
+
+	for (struct my_token t = {0}; t.word != S_END;) {
+		size_t at = t.at + t.n;
+		for (t = my_lexer_next(&lexer); at < t.at; at++) {
+			struct slice gap = slice_of(sql->data + at, t.at - at);
+			if (!slice_take(&gap, "/*!") &&
+			    !(syntax->mariadb_version && slice_take(&gap, "/*M!")))
+				continue;
+			while (gap.n && gap.p[0] >= '0' && gap.p[0] <= '9')
+				gap = slice_from(gap, 1);
+			memset(sql->data + at, ' ', t.at - at - gap.n);
+			memcpy(sql->data + at, "/*!", 3);
+		}
+	}
+}
+
 enum binlog_effect binlog_statement_effect(const struct binlog_query *q, const char *database,
 					   bool folds_case, struct buf *text)
 {
@@ -337,7 +358,12 @@ enum binlog_effect binlog_statement_effect(const struct binlog_query *q, const c
 	buf_trim(text, BINLOG_KEEP_BYTES);
 	advance(&s);
 	enum binlog_effect effect = q->without_effect ? LOGGED_NOTHING : of_statement(&s);
-	if (effect == LOGGED_SCHEMA && !text->len && s.end - s.start < q->sql.n)
-		buf_append(text, q->sql.p + s.start, s.end - s.start);
+	if (effect != LOGGED_SCHEMA || text->len)
+		return effect;
+	buf_append(text, q->sql.p + s.start, s.end - s.start);
+	if (text->len)
+		remove_comment_versions(text, &q->syntax);
+	if (slice_eq(buf_slice(text), q->sql))
+		buf_clear(text);
 	return effect;
 }

@@ -32,7 +32,7 @@ enum binlog_effect {
 };
 
 /* q->sql is UTF-8. `text` is cleared, and gets a savepoint's name, an XA identifier, or the part of
- * a schema change that concerns the database, unless that is all of it. */
+ * a schema change that concerns the database, unless q->sql will do. */
 enum binlog_effect binlog_statement_effect(const struct binlog_query *q, const char *database,
 					   bool folds_case, struct buf *text);
 
