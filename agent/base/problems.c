@@ -38,6 +38,7 @@ static const struct {
 	[PROBLEM_SUSPENDED] = {"index_suspended", PROBLEM_WARNS},
 	[PROBLEM_GENERATED] = {"generated_differs", PROBLEM_WARNS},
 	[PROBLEM_EVENTS] = {"scheduled_events", PROBLEM_NOTE},
+	[PROBLEM_EXPORT_GAP] = {"export_gap", PROBLEM_NOTE},
 };
 
 struct held {

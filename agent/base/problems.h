@@ -52,6 +52,7 @@ enum problem_kind {
 	PROBLEM_SUSPENDED,    /* an index or generated column does not fit its rows */
 	PROBLEM_GENERATED,    /* stored generated columns differ between nodes */
 	PROBLEM_EVENTS,	      /* scheduled events have failed, or do not run */
+	PROBLEM_EXPORT_GAP,   /* log entries that an export needs are gone */
 	PROBLEM_KINDS
 };
 

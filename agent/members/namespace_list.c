@@ -32,6 +32,9 @@ json_t *namespace_list_json(const struct namespace_list_row *row)
 	json_t *o = json_pack("{s:I,s:s,s:i,s:s*}", "id", (json_int_t)row->id, "name", row->name,
 			      "group", (int)row->group, "options",
 			      options.len ? buf_str(&options) : NULL);
+	if (row->options.keep_log_after)
+		json_object_set_new(o, "keep_log_after",
+				    json_integer((json_int_t)row->options.keep_log_after));
 	buf_done(&options);
 	return o;
 }
@@ -193,6 +196,23 @@ bool namespace_list_dropped(struct namespace_list *c, uint64_t id)
 	bool dropped = id <= c->highest_id && !by_id(c->rows, c->n, id);
 	pthread_mutex_unlock(&c->lock);
 	return dropped;
+}
+
+bool namespace_list_keeps_log(struct namespace_list *c, uint32_t group,
+			      struct namespace_list_row *ret_row)
+{
+	uint64_t lowest = UINT64_MAX;
+
+	pthread_mutex_lock(&c->lock);
+	for (size_t i = 0; i < c->n; i++) {
+		uint64_t after = c->rows[i].options.keep_log_after;
+		if (after && after < lowest && c->rows[i].group == group) {
+			lowest = after;
+			*ret_row = c->rows[i];
+		}
+	}
+	pthread_mutex_unlock(&c->lock);
+	return lowest != UINT64_MAX;
 }
 
 int namespace_list_list(struct namespace_list *c, struct namespace_list_row **ret_rows,

@@ -69,6 +69,9 @@ bool namespace_list_by_id(struct namespace_list *c, uint64_t id,
 bool namespace_list_name(struct namespace_list *c, uint64_t id, char *ret_name, size_t size);
 /* Was this id assigned once and its namespace dropped since? */
 bool namespace_list_dropped(struct namespace_list *c, uint64_t id);
+/* The namespace with the lowest KEEP_LOG_AFTER in the group; false: none has one. */
+bool namespace_list_keeps_log(struct namespace_list *c, uint32_t group,
+			      struct namespace_list_row *ret_row);
 /* A copy, for listings; the caller frees *ret_rows. */
 int namespace_list_list(struct namespace_list *c, struct namespace_list_row **ret_rows,
 			size_t *ret_n);

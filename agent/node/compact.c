@@ -1,6 +1,9 @@
 #include "agent/node/compact.h"
 
+#include "agent/base/problems.h"
 #include "agent/request/base/service.h"
+
+#include <inttypes.h>
 
 #define UNSHIPPED_DISK_SHARE 4 /* unshipped log takes at most a quarter of the free space */
 
@@ -11,6 +14,38 @@ static uint64_t backup_needs(struct service *svc, uint32_t group)
 	const struct service_backup *backup = atomic_load(&svc->backup);
 
 	return backup ? backup->needs(backup->ctx, group) : starting ? 0 : UINT64_MAX;
+}
+
+/* The last entry that both the backup and all exports have; UINT64_MAX: there are none. */
+static uint64_t shipped_index(struct service *svc, uint32_t group)
+{
+	uint64_t index = backup_needs(svc, group);
+	struct namespace_list_row row;
+
+	if (!svc->replica && namespace_list_keeps_log(svc->namespace_list, group, &row) &&
+	    row.options.keep_log_after < index)
+		return row.options.keep_log_after;
+	return index;
+}
+
+static void report_export_gap(struct service *svc, uint32_t group)
+{
+	struct namespace_list_row row;
+	struct core_view v;
+
+	service_view(svc, group, &v);
+	if (!svc->replica && namespace_list_keeps_log(svc->namespace_list, group, &row) &&
+	    row.options.keep_log_after + 1 < v.first_index)
+		problem_found(svc->problems, PROBLEM_EXPORT_GAP, group, 0,
+			      "run 'drover export' again, with --restart if no node has the "
+			      "entries, and see wal.unshipped_mb; or give it up with ALTER "
+			      "NAMESPACE name WITH (KEEP_LOG_AFTER = 0)",
+			      "the export of namespace %" PRIu64
+			      " needs the log after entry %" PRIu64
+			      ", but here it begins with %" PRIu64,
+			      row.id, row.options.keep_log_after, v.first_index);
+	else
+		problem_gone(svc->problems, PROBLEM_EXPORT_GAP, group);
 }
 
 /* How far a group's log can be compacted; *ret_wanted: how far it should be. */
@@ -25,8 +60,8 @@ static uint64_t cut_of(struct service *svc, uint32_t group, uint64_t beyond, uin
 	uint64_t cut = v.commit > keep ? v.commit - keep : 0;
 	/* Keep what replicas still need, as long as there is space, to spare them a snapshot. */
 	uint64_t needed = stream_source_needs(svc->stream, group);
-	/* The same for the backup, to spare it a gap. */
-	uint64_t unshipped = backup_needs(svc, group);
+	/* The same for the backup and exports, to spare them a gap. */
+	uint64_t unshipped = shipped_index(svc, group);
 	if (unshipped < needed)
 		needed = unshipped;
 	if (cut >= needed)
@@ -54,15 +89,18 @@ static void find_excess(struct service *svc, uint64_t *ret_beyond)
 	uint64_t keep_bytes = svc->conf->wal_keep_bytes,
 		 extra_bytes = svc->conf->wal_unshipped_bytes;
 	uint64_t beyond_extra[WAL_GROUPS_MAX];
+	bool ships = false;
 
 	wal_beyond(svc->wal, keep_bytes, ret_beyond);
-	if (backup_needs(svc, META_GROUP) == UINT64_MAX)
+	for (uint32_t g = 0; g < svc->groups_n; g++)
+		ships |= shipped_index(svc, g) != UINT64_MAX;
+	if (!ships)
 		return;
 	uint64_t spare_bytes = disk_space(svc->env->disk, svc->conf->data) / UNSHIPPED_DISK_SHARE;
 	wal_beyond(svc->wal, keep_bytes + (extra_bytes < spare_bytes ? extra_bytes : spare_bytes),
 		   beyond_extra);
 	for (uint32_t g = 0; g < svc->groups_n; g++) {
-		uint64_t shipped = backup_needs(svc, g);
+		uint64_t shipped = shipped_index(svc, g);
 		if (shipped < ret_beyond[g])
 			ret_beyond[g] = shipped > beyond_extra[g] ? shipped : beyond_extra[g];
 	}
@@ -81,6 +119,7 @@ bool compact(struct service *svc)
 		else if (cut > 0)
 			loop_compact(svc->loop, g, cut);
 		checkpoint |= wanted > cut;
+		report_export_gap(svc, g);
 	}
 	return checkpoint;
 }

@@ -90,6 +90,13 @@ struct emit {
 	struct assigned *assigned; /* the user variables that the statement assigns:
 				      expr/variable_assigned.c */
 	uint32_t assigned_n;
+	/* For ddl/restate.h. */
+	struct {
+		struct slice sql; /* instead of the client's text */
+		const char *definer;
+		uint64_t time_us;
+		bool random;
+	} origin;
 	/* Where scope_in_aggregate() last found something in long lists of the tree. */
 	struct {
 		const struct ast *parent, *child;

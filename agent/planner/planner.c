@@ -10,6 +10,7 @@
 #include "agent/planner/ddl/drop.h"
 #include "agent/planner/ddl/event.h"
 #include "agent/planner/ddl/rename.h"
+#include "agent/planner/ddl/restate.h"
 #include "agent/planner/ddl/routine.h"
 #include "agent/planner/ddl/trigger.h"
 #include "agent/planner/ddl/view.h"
@@ -363,6 +364,8 @@ static int run(struct emit *m, const struct planner *p, struct ast *x)
 	}
 	if (m->uncovered)
 		return PLAN_NOT;
+	if (p != &dumped)
+		restate_statement(m, x);
 	if (!m->rc && (!buf_ok(&d->sql) || !buf_ok(&d->names)))
 		m->rc = err_set(m->e, ERR_LIMIT, "the statement is too large");
 	if (m->rc)

@@ -3,7 +3,10 @@
 #include "common/sql_token.h"
 
 #include <ctype.h>
+#include <inttypes.h>
 #include <jansson.h>
+
+#define KEEP_LOG "KEEP_LOG_AFTER"
 
 static const struct option {
 	const char *name;
@@ -44,11 +47,28 @@ static int parse_word(const struct option *o, struct token t, uint8_t *ret_value
 		       o->words[1]);
 }
 
+static int parse_keep_log(struct slice sql, size_t *at, struct namespace_options *all,
+			  struct err *e)
+{
+	struct slice digits =
+		token_is_char(token_next(sql, at), '=') ? token_next(sql, at).text : slice_str("");
+	size_t i = 0;
+
+	while (i < digits.n && i < 18 && isdigit(digits.p[i]))
+		all->keep_log_after = all->keep_log_after * 10 + (unsigned)(digits.p[i++] - '0');
+	if (i == 0 || i < digits.n || all->given & GIVEN_KEEP_LOG)
+		return err_set(e, ERR_INVALID, KEEP_LOG " takes one log position, or 0");
+	all->given |= GIVEN_KEEP_LOG;
+	return 0;
+}
+
 static int parse_one(struct slice sql, size_t *at, struct namespace_options *all, struct err *e)
 {
 	struct token name = token_next(sql, at);
 	unsigned i = 0;
 
+	if (token_is_word(name, KEEP_LOG))
+		return parse_keep_log(sql, at, all, e);
 	while (i < NAMESPACE_OPTIONS && !token_is_word(name, options[i].name))
 		i++;
 	if (i == NAMESPACE_OPTIONS)
@@ -97,6 +117,8 @@ void namespace_options_encode(const struct namespace_options *o, struct buf *b)
 			comma = ",";
 		}
 	}
+	if (o->given & GIVEN_KEEP_LOG)
+		buf_printf(b, "%s\"" KEEP_LOG "\":%" PRIu64, comma, o->keep_log_after);
 	buf_put_text(b, "}");
 }
 
@@ -111,6 +133,7 @@ struct namespace_options namespace_options_decode(struct slice json)
 		o.of[i] = (uint8_t)json_integer_value(value);
 	}
 	o.opened_s = json_integer_value(json_object_get(row, "opened"));
+	o.keep_log_after = (uint64_t)json_integer_value(json_object_get(row, KEEP_LOG));
 	json_decref(row);
 	return o;
 }

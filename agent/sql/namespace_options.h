@@ -27,10 +27,15 @@ enum { FEED_ROWS_CHANGED, FEED_ROWS_FULL };
 enum { CONFLICTS_STRICT, CONFLICTS_MERGE };
 enum { ACCESS_READ_WRITE, ACCESS_READ_ONLY, ACCESS_LOADING };
 
+#define GIVEN_KEEP_LOG (1u << NAMESPACE_OPTIONS)
+
 struct namespace_options {
 	uint8_t given; /* a bit for each option that the statement or row has */
 	uint8_t of[NAMESPACE_OPTIONS];
 	int64_t opened_s; /* "opened" in a row: when ACCESS has last become READ_WRITE, or 0 */
+	/* KEEP_LOG_AFTER: the last entry of its group that an export has; 0: there is no export. It
+	 * means nothing in another cluster, so namespace_options_put() leaves it out. */
+	uint64_t keep_log_after;
 };
 
 /* Parses "(NAME = value, ...)" at *at, and moves *at past it. Errors: ERR_INVALID. */

@@ -14,6 +14,7 @@
 #include "agent/store/transaction/steps.h"
 #include "agent/store/transaction/transact.h"
 #include "agent/store/transaction/view.h"
+#include "common/proto/origin.h"
 
 #define POSTPONED 1	 /* a request is to run again after the others of its batch */
 #define POSTPONED_MAX 64 /* of one batch */
@@ -158,6 +159,30 @@ int execute_conclude_parts(struct batch *b, struct err *e)
 	return 0;
 }
 
+/* Empty unless it is to be logged. */
+static struct slice origin_of(const struct namespace *ns, const struct store_request *r)
+{
+	return ns->capture.whole ? sql_first_statement(r->sql).descriptor.origin : slice_str("");
+}
+
+static int log_origin(struct run *run, struct err *e)
+{
+	struct slice origin = origin_of(run->ns, run->r);
+	struct buf text;
+
+	if (!origin.n)
+		return 0;
+	buf_init(&text, run->ns->store->o.entry_bytes_max);
+	origin_put_text(origin, &text);
+	int code = buf_ok(&text)
+			   ? run_write_ready(run, e)
+			   : err_set(e, ERR_LIMIT, "the statement is too large for a log entry");
+	if (!code)
+		capture_text(&run->ns->capture, buf_slice(&text));
+	buf_done(&text);
+	return code;
+}
+
 static int run_and_conclude(struct batch *b, struct run *run)
 {
 	struct namespace *ns = b->ns;
@@ -171,6 +196,8 @@ static int run_and_conclude(struct batch *b, struct run *run)
 	bool may_wait = r->sql->flags & SQL_LOCK && ns->transactions.locks.n;
 	connection_limit(&ns->connection, r->aside || r->large || may_wait ? 0 : s->o.busy_ms_max);
 	if (r->large && (r->status = begin_large(b, run, &r->err)))
+		return r->status;
+	if ((r->status = log_origin(run, &r->err)))
 		return r->status;
 	ns->connection.internal = false;
 	int code = run->online ? online_run(run) : run_request(run);
@@ -258,7 +285,8 @@ static int execute_request(struct batch *b, struct store_request *r, bool may_po
 	bool fences = r->sql->flags & SQL_FENCE;
 	if (!fences && retry_respond(ns, r))
 		return 0;
-	if (b->closed || (r->large && b->payload->len > ns->capture.start)) {
+	if (b->closed ||
+	    (b->payload->len > ns->capture.start && (r->large || origin_of(ns, r).n))) {
 		r->status = err_set(&r->err, ERR_BUSY, "deferred to the next log entry");
 		return 0;
 	}

@@ -215,7 +215,7 @@ static const struct conf_key keys[] = {
 	NUMBER(A, "wal", "keep_mb", agent_conf, wal_keep_bytes, 1, 1048576, MIB, "256",
 	       "Log size above which fewer entries are kept, MiB."),
 	NUMBER(A, "wal", "unshipped_mb", agent_conf, wal_unshipped_bytes, 0, 1048576, MIB, "4096",
-	       "Additional log kept until the continuous backup has shipped it, MiB."),
+	       "Additional log kept until the continuous backup or an export has shipped it, MiB."),
 	NUMBER(A, "store", "cache_mb", agent_conf, cache_kib, 1, 65536, 1024, "256",
 	       "Page cache of a namespace's writer, allocated as needed, MiB."),
 	NUMBER(A, "store", "reader_cache_mb", agent_conf, reader_cache_kib, 1, 4096, 1024, "4",

@@ -41,10 +41,11 @@ enum sql_trait {
 
 struct sql_descriptor {
 	enum sql_kind kind;
-	uint32_t traits;    /* enum sql_trait */
-	uint32_t rows_n;    /* of an INSERT … VALUES; 0: it is none */
-	struct slice notes; /* common/mysql/session_notes.h and zone_notes.h */
-	struct slice hints; /* common/mysql/hint.h */
+	uint32_t traits;     /* enum sql_trait */
+	uint32_t rows_n;     /* of an INSERT … VALUES; 0: it is none */
+	struct slice notes;  /* common/mysql/session_notes.h and zone_notes.h */
+	struct slice hints;  /* common/mysql/hint.h */
+	struct slice origin; /* common/proto/origin.h */
 	/* The statement's tables and rows, in the encoding of wire.h. If it is empty, the store
 	 * derives them as for any statement in SQLite's dialect (agent/store/footprint).
 	 *

@@ -99,6 +99,7 @@ void sql_request_put(struct buf *b, const struct sql_statement *s, struct slice 
 		wire_varint(b, d->traits);
 		wire_varint(b, d->rows_n);
 		wire_bytes(b, d->notes);
+		wire_bytes(b, d->origin);
 		/* These depend on the text's positions, names and parameters. */
 		wire_bytes(b, same ? d->hints : slice_str(""));
 		wire_bytes(b, same ? d->access : slice_str(""));
@@ -225,6 +226,7 @@ int sql_cursor_next(struct sql_cursor *c, struct sql_statement *ret_statement)
 		s.descriptor.traits = (uint32_t)rd_varint(&c->rd);
 		s.descriptor.rows_n = (uint32_t)rd_varint(&c->rd);
 		s.descriptor.notes = rd_bytes(&c->rd);
+		s.descriptor.origin = rd_bytes(&c->rd);
 		s.descriptor.hints = rd_bytes(&c->rd);
 		s.descriptor.access = rd_bytes(&c->rd);
 		if (s.descriptor.kind < SQL_KIND_SQLITE || s.descriptor.kind > SQL_KIND_VACUUM)

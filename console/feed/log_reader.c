@@ -99,6 +99,15 @@ const struct conf_node *log_reader_node(const struct log_reader *r)
 	return r->nodes[r->at];
 }
 
+bool log_reader_prefer(struct log_reader *r, uint32_t node)
+{
+	for (uint32_t i = 0; i < r->nodes_n; i++) {
+		if (r->nodes[i]->id == node)
+			r->at = i;
+	}
+	return r->nodes[r->at]->id == node;
+}
+
 bool log_reader_may_return(int code)
 {
 	/* A group that is being stopped answers NOT_LEADER, although reading its log needs no

@@ -116,7 +116,8 @@ static int describe(void *ctx, size_t database, const char *table,
 
 	slice_copy(slice_str(table), key.name, sizeof key.name);
 	struct relation *const *known = tfind(&key, &r->relations, compare_names);
-	bool needed = !is_held(a, database) && r->parts >= r->applied_parts;
+	bool needed =
+		!is_held(a, database) && (r->parts >= r->applied_parts || migration_exports(a->m));
 
 	if (known || !needed) {
 		*ret_relation = needed ? *known : NULL;
@@ -124,7 +125,7 @@ static int describe(void *ctx, size_t database, const char *table,
 	}
 	if ((migration_exports(a->m) && require_transactions(d, table, e)) ||
 	    relation_read(&d->remote, d->name, table, &t, e))
-		return stop_at(a, database, e);
+		return migration_exports(a->m) ? e->code : stop_at(a, database, e);
 	if (!tsearch(t, &r->relations, compare_names)) {
 		relation_free(t);
 		return err_set(e, ERR_NOMEM, "no memory for a table");

@@ -20,7 +20,7 @@ enum source_change_kind {
 	SOURCE_IDLE, /* nothing came in time; this can happen within a transaction */
 	SOURCE_ROW,
 	/* A schema change. It is the first of its transaction; rows follow it only for CREATE TABLE
-	 * … SELECT, whose `sql` has no query. */
+	 * … SELECT, whose `sql` has no query, or in the cluster. */
 	SOURCE_SCHEMA,
 	SOURCE_ACCOUNTS,    /* CREATE USER, GRANT and the like, without their text */
 	SOURCE_SAVEPOINT,   /* `sql` is its name */
@@ -59,7 +59,8 @@ struct source_change {
 
 /* Logs do not describe their columns fully, so the reader supplies the table as it was at this
  * place, or NULL if it does not need the values. This is called for each row. The relation must
- * stay valid until the next SOURCE_SCHEMA. */
+ * stay valid until the next SOURCE_SCHEMA. The cluster's rows can only be counted if all of the
+ * transaction's are described (feed/row_decoder.h). */
 typedef int changes_describe(void *ctx, size_t database, const char *table,
 			     const struct relation **ret_relation, struct err *e);
 

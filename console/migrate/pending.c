@@ -51,9 +51,3 @@ __attribute__((weak)) int accounts_copy(const struct migration *m, json_t **ret_
 {
 	return err_set(e, ERR_UNSUPPORTED, "accounts_copy is not written yet");
 }
-static int none(struct remote *r, char id[MIGRATION_IDENTITY_SIZE], struct err *e)
-{
-	id[0] = 0;
-	return 0;
-}
-__attribute__((weak)) const struct changes_kind feed_changes = {.identify = none};

@@ -4,6 +4,7 @@
 #include "agent/request/base/local_api.h"
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/proto/origin.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -59,7 +60,7 @@ static int load(struct definitions *d, struct service *svc, struct err *e)
 	d->read_ms = clock_mono_ms();
 	d->defined = local_defined(svc, head.namespace);
 	buf_init(&body, SQL_ANSWER_BYTES_MAX);
-	int rc = event_request(svc, &head, EVENT_VIEWS_SQL, NULL, &body, &a, e);
+	int rc = event_request(svc, &head, EVENT_VIEWS_SQL, NULL, slice_str(""), &body, &a, e);
 	if (rc == 0)
 		rc = take_rows(d, &a, e);
 	buf_done(&body);
@@ -103,25 +104,49 @@ const struct defined_event *definitions_find(const struct definitions *d, const 
 	return bsearch(version, d->events, d->events_n, sizeof *d->events, by_version);
 }
 
-int definitions_drop(struct definitions *d, struct service *svc, const struct event *event,
-		     struct err *e)
+static void put_origin(const struct event *event, bool keeps, struct buf *b)
+{
+	const char *definer = event->attributes.definer, *at = strrchr(definer, '@');
+	struct buf sql;
+
+	buf_init(&sql, b->max);
+	buf_put_text(&sql, keeps ? "ALTER DEFINER=" : "DROP EVENT IF EXISTS ");
+	if (keeps) {
+		buf_put_quoted(&sql, '`',
+			       at ? slice_of(definer, (size_t)(at - definer)) : slice_str(definer));
+		buf_put_text(&sql, "@");
+		buf_put_quoted(&sql, '`', slice_str(at ? at + 1 : "%"));
+		buf_put_text(&sql, " EVENT ");
+	}
+	buf_put_quoted(&sql, '`', event->name);
+	buf_put_text(&sql, keeps ? " DISABLE" : "");
+	origin_encode(&(struct origin){.sql = buf_slice(&sql), .sql_mode = event->sql_mode}, b);
+	buf_done(&sql);
+}
+
+int definitions_complete(struct definitions *d, struct service *svc, const struct event *event,
+			 bool keeps, struct err *e)
 {
 	const struct sql_request head = {.namespace = slice_str(d->database),
 					 .mode = SQL_WRITE,
 					 .flags = SQL_DEFINE | SQL_SCHEMA,
 					 .schema = d->index};
 	struct sql_answer a;
-	struct buf sql, body;
+	struct buf sql, origin, body;
 
 	buf_init(&sql, SQL_REQUEST_BYTES_MAX);
 	buf_init(&body, SQL_ANSWER_BYTES_MAX);
-	buf_put_text(&sql, "DROP VIEW ");
-	event_print_view(event->name, &sql);
-	int rc = event_request(svc, &head, buf_str(&sql), NULL, &body, &a, e);
+	buf_init(&origin, SQL_REQUEST_BYTES_MAX);
+	put_origin(event, keeps, &origin);
+	buf_put_text(&sql, keeps ? "DROP VIEW IF EXISTS `#none`" : "DROP VIEW ");
+	if (!keeps)
+		event_print_view(event->name, &sql);
+	int rc = event_request(svc, &head, buf_str(&sql), NULL, buf_slice(&origin), &body, &a, e);
 	if (rc == 0)
 		d->index = a.index;
 	else
 		d->namespace = 0; /* read it again */
+	buf_done(&origin);
 	buf_done(&sql);
 	buf_done(&body);
 	return rc;

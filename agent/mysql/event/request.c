@@ -24,14 +24,15 @@ static void on_answer(void *waiter, int status, struct slice body)
 }
 
 int event_request(struct service *svc, const struct sql_request *head, const char *sql,
-		  const struct value *param, struct buf *body, struct sql_answer *ret_answer,
-		  struct err *e)
+		  const struct value *param, struct slice origin, struct buf *body,
+		  struct sql_answer *ret_answer, struct err *e)
 {
 	struct waiter w = {.body = body};
 	struct server_request request;
 
 	sem_init(&w.done, 0, 0);
 	server_request_init(&request, svc, SQL_REQUEST_BYTES_MAX, EVENT_REQUEST_MS, on_answer, &w);
+	request.origin = origin;
 	server_request_send(&request, head, &sql, 1, param, param != NULL);
 	while (sem_wait(&w.done) < 0)
 		;
@@ -53,7 +54,7 @@ json_t *event_request_rows(struct service *svc, const char *sql, json_t *take_pa
 	struct err e;
 
 	buf_init(&body, SQL_ANSWER_BYTES_MAX);
-	if (event_request(svc, &head, sql, &param, &body, &a, &e) == 0) {
+	if (event_request(svc, &head, sql, &param, slice_str(""), &body, &a, &e) == 0) {
 		struct slice json = event_rows_result(&a);
 		result = json.n ? json_loadb((const char *)json.p, json.n, JSON_DECODE_ANY, NULL)
 				: json_null();

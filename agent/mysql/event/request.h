@@ -9,10 +9,11 @@
 
 #define EVENT_REQUEST_MS 3000
 
-/* `param` may be NULL. *ret_answer points into `body`. */
+/* `param` may be NULL, and `origin` (common/proto/origin.h) empty. *ret_answer points into `body`.
+ */
 int event_request(struct service *svc, const struct sql_request *head, const char *sql,
-		  const struct value *param, struct buf *body, struct sql_answer *ret_answer,
-		  struct err *e);
+		  const struct value *param, struct slice origin, struct buf *body,
+		  struct sql_answer *ret_answer, struct err *e);
 /* A statement of agent/request/admin/event_rows.h. Returns its result, which is a JSON null if it
  * has none; NULL: the request has failed, but may have taken effect. */
 json_t *event_request_rows(struct service *svc, const char *sql, json_t *take_param);

@@ -127,9 +127,13 @@ static const struct defined_event *find_approved(struct scheduler *s, const json
 static void complete(struct scheduler *s, const json_t *row, struct definitions *d,
 		     const struct defined_event *one)
 {
-	if (one->event.preserve || json_object_get(row, "error"))
+	bool keeps = one->event.preserve || json_object_get(row, "error");
+
+	if (definitions_complete(d, s->service, &one->event, keeps, &(struct err){0}))
+		return;
+	if (keeps)
 		update(s, row, json_pack("{s:s}", "completed", one->version));
-	else if (definitions_drop(d, s->service, &one->event, &(struct err){0}) == 0)
+	else
 		revoke_version(s, row, one->version);
 }
 

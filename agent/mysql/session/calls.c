@@ -321,6 +321,19 @@ static void begin_sleep(struct mysql_session *s, double wait_s)
 	sleep_until(s, k->until_ms);
 }
 
+/* The database's newest entry in the transaction's snapshot; NULL unless this node holds one. */
+static struct value snapshot_index(const struct mysql_session *s, const struct ast *x)
+{
+	char database[SQL_NAMESPACE_MAX];
+	struct value v = value_null();
+
+	if (!read_views_active(s) || !argument(s, x, &v) || !to_text(&v, database, sizeof database))
+		return value_null();
+	const struct read_view *p = read_views_find(s, database);
+	return p && p->state == READ_VIEW_OPEN && p->local ? value_int((int64_t)p->index)
+							   : value_null();
+}
+
 void calls_begin(struct mysql_session *s, const struct ast *call)
 {
 	struct call *k = &s->run.call;
@@ -352,7 +365,7 @@ void calls_begin(struct mysql_session *s, const struct ast *call)
 		}
 		k->until_ms = until(wait_s);
 	}
-	if (k->what != CALL_SLEEP && wanted > 0 && !lock_name(s, first))
+	if (k->what < CALL_SLEEP && wanted > 0 && !lock_name(s, first))
 		return;
 	switch (k->what) {
 	case CALL_GET_LOCK:
@@ -363,6 +376,9 @@ void calls_begin(struct mysql_session *s, const struct ast *call)
 		break;
 	case CALL_RELEASE_ALL_LOCKS:
 		release_next(s);
+		break;
+	case CALL_SNAPSHOT_INDEX:
+		answer(s, snapshot_index(s, first));
 		break;
 	case CALL_SLEEP:
 		begin_sleep(s, wait_s);

@@ -23,8 +23,15 @@ void server_request_send(struct server_request *x, const struct sql_request *hea
 
 	buf_clear(&x->body);
 	sql_request_begin(&w, &x->body, head, n);
-	for (uint32_t i = 0; i < n; i++)
-		sql_request_add(&w, slice_str(statements[i]), params, params_n);
+	for (uint32_t i = 0; i < n; i++) {
+		const struct sql_statement s = {
+			.text = slice_str(statements[i]),
+			.descriptor = {.kind = SQL_KIND_SQLITE, .origin = x->origin}};
+		if (x->origin.n)
+			sql_request_put(&x->body, &s, s.text);
+		else
+			sql_request_add(&w, s.text, params, params_n);
+	}
 	x->request.body = buf_slice(&x->body);
 	atomic_store(&x->answered, false);
 	local_sql(x->service, &x->request);

@@ -14,6 +14,8 @@ struct server_request {
 	struct service *service;
 	struct buf body;
 	struct local_request request;
+	struct slice
+		origin; /* common/proto/origin.h, for statements without parameters; or empty */
 	atomic_bool answered;
 };
 

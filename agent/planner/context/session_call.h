@@ -1,4 +1,5 @@
-/* The functions that the planner leaves to the session, because they may have to wait. */
+/* The functions that the planner leaves to the session, because they may have to wait, or need its
+ * state. */
 #ifndef DROVER_AGENT_PLANNER_CONTEXT_SESSION_CALL_H
 #define DROVER_AGENT_PLANNER_CONTEXT_SESSION_CALL_H
 
@@ -13,6 +14,7 @@ enum call_what {
 	CALL_IS_FREE_LOCK,
 	CALL_IS_USED_LOCK,
 	CALL_SLEEP,
+	CALL_SNAPSHOT_INDEX,
 	CALL_NONE,
 };
 

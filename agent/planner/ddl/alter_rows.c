@@ -8,7 +8,6 @@
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/function.h"
 #include "agent/planner/query/select.h"
-#include "common/clock.h"
 #include "common/mysql/moment.h"
 #include "common/mysql/stored.h"
 
@@ -29,15 +28,13 @@ static const char *rowid_name(const struct my_table *t)
 static void put_now(struct emit *m, struct my_type t)
 {
 	struct moment now = moment_of_us(
-		(int64_t)clock_wall_us() +
+		(int64_t)clock_of_definition_us(m) +
 		moment_days(&(struct moment){.year = 1970, .month = 1, .day = 1}) * MOMENT_DAY_US);
 	char text[MOMENT_TEXT_MAX];
 
 	now.digits = t.scale;
-	struct slice stopped = clock_stopped(m, t.scale);
-	struct typed v = {
-		.term = term_text(m, stopped.n ? stopped : slice_of(text, moment_text(&now, text))),
-		.utc = t.base != MY_TIMESTAMP && clock_has_zone(m)};
+	struct typed v = {.term = term_text(m, slice_of(text, moment_text(&now, text))),
+			  .utc = t.base != MY_TIMESTAMP && clock_has_zone(m)};
 	emit_term(m, clock_local(m, v).term);
 }
 
@@ -54,6 +51,7 @@ static void put_uuid(struct emit *m, const char *rowid)
 	uint8_t seed[16];
 	char text[2 * sizeof seed + 1];
 
+	m->origin.random = true;
 	randombytes_buf(seed, sizeof seed);
 	sodium_bin2hex(text, sizeof text, seed, sizeof seed);
 	for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++)

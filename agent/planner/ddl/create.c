@@ -2,6 +2,7 @@
 
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/ddl/drop.h"
+#include "agent/planner/ddl/restate.h"
 #include "agent/planner/ddl/trigger.h"
 #include "agent/planner/dump/dump_definition.h"
 
@@ -88,6 +89,7 @@ void plan_create_table(struct emit *m, const struct ast *x)
 		define_check_children(m, c, &t);
 	define_format(m, &t, NULL, NULL, emit_is_legacy(m));
 	m->d->defines = true;
+	restate_table(m, c, &t);
 	define_table(m, &t, x->flags & AST_F_IF_NOT_EXISTS, creates);
 	if (!old)
 		trigger_refresh(m, c, &t, TABLE_CREATED);

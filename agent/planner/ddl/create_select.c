@@ -2,6 +2,7 @@
 #include "agent/planner/ddl/create.h"
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/ddl/lossless.h"
+#include "agent/planner/ddl/restate.h"
 #include "agent/planner/ddl/trigger.h"
 #include "agent/planner/dml/stored.h"
 #include "agent/planner/expr/convert.h"
@@ -267,6 +268,7 @@ void define_filled(struct emit *m, const struct ast *x, const struct catalog *c,
 		make_table(m, x, c, &columns, &t);
 	for (uint32_t i = 0; i < t.foreigns_n && emit_ok(m) && fills; i++)
 		define_check_foreign(m, c, &t, &t.foreigns[i], true);
+	restate_table(m, c, &t);
 	if (emit_ok(m))
 		define_table(m, &t, x->flags & AST_F_IF_NOT_EXISTS, fills);
 	if (emit_ok(m) && fills) {

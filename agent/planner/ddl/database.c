@@ -1,5 +1,6 @@
 #include "agent/planner/ddl/database.h"
 
+#include "agent/planner/ddl/restate.h"
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/parse/lexer.h"
 #include "agent/planner/show/schema.h"
@@ -159,7 +160,9 @@ void plan_alter_database(struct emit *m, const struct ast *x)
 	m->d->kind = PLAN_WRITE;
 	emit_put(m, "DROP VIEW IF EXISTS `" CATALOG_DEFAULTS "`");
 	emit_end_statement(m);
-	emit_put(m, catalog_defaults(collation ? collation : server_collation(m)).text);
+	collation = collation ? collation : server_collation(m);
+	restate_database(m, collation);
+	emit_put(m, catalog_defaults(collation).text);
 	emit_end_statement(m);
 }
 

@@ -116,7 +116,7 @@ struct attributes definer_attributes(struct emit *m, const struct catalog *c,
 	a.lists_columns = ast_find(create, AST_NAMES);
 	if (create->kind != AST_CREATE_ROUTINE || v->defaults.compat || named ||
 	    (security && !a.invoker))
-		a.definer = definer_of(m, create);
+		m->origin.definer = a.definer = definer_of(m, create);
 	a.anonymous = !v->defaults.compat && create->kind == AST_CREATE_TRIGGER && a.definer &&
 		      !exists(m, a.definer);
 	if (!v->defaults.compat && !named && create->kind != AST_EVENT)

@@ -96,7 +96,7 @@ static struct attributes attributes_of(struct emit *m, const struct catalog *c, 
 	if (!ast_option(x, W_SQL))
 		a.invoker = old->table.attributes.invoker;
 	if (!ast_option(x, W_DEFINER) && m->c->session->admin)
-		a.definer = old->table.attributes.definer;
+		m->origin.definer = a.definer = old->table.attributes.definer;
 	return a;
 }
 

@@ -4,6 +4,7 @@
 #include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/times.h"
+#include "common/clock.h"
 #include "common/mysql/moment.h"
 #include "common/mysql/number.h"
 #include "common/mysql/stored.h"
@@ -95,6 +96,15 @@ struct slice clock_stopped(struct emit *m, int digits)
 		moment_of_us((int64_t)(at * 1e6 + 0.5) + MOMENT_EPOCH_DAYS * MOMENT_DAY_US);
 	v.digits = digits;
 	return emit_keep(m, slice_of(text, moment_text(&v, text)));
+}
+
+uint64_t clock_of_definition_us(struct emit *m)
+{
+	double at = stopped(m);
+
+	if (!m->origin.time_us)
+		m->origin.time_us = at > 0 ? (uint64_t)(at * 1e6 + 0.5) : clock_wall_us();
+	return m->origin.time_us;
 }
 
 const struct term *clock_now(struct emit *m, int digits)

@@ -49,5 +49,7 @@ unsigned clock_unwanted(const struct emit *m);
 struct typed clock_sure(struct emit *m, struct typed t, bool whole);
 /* Returns false if the call is of another function. */
 bool clock_call(struct emit *m, const struct ast *x, struct typed *ret);
+/* The time of a schema change. It is the same in each call. */
+uint64_t clock_of_definition_us(struct emit *m);
 
 #endif

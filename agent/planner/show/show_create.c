@@ -143,11 +143,10 @@ static bool other_has_check(struct emit *m, const struct catalog *c, const struc
 	return false;
 }
 
-/* A copy whose constraints are ready to be printed. */
-static struct my_table arranged(struct emit *m, const struct catalog *c, const struct my_table *t)
+struct my_table show_arranged(struct emit *m, const struct catalog *c, const struct my_table *t,
+			      unsigned form)
 {
 	struct my_table copy = *t;
-	unsigned form = form_of(m);
 
 	copy.checks = emit_memory(m, (t->checks_n + 1) * sizeof *t->checks);
 	copy.foreigns = emit_memory(m, (t->foreigns_n + 1) * sizeof *t->foreigns);
@@ -171,7 +170,7 @@ static void show_table(struct emit *m, const struct catalog *c, const struct cat
 {
 	const struct my_table *t = &stored->table;
 	uint32_t column = my_table_numbered(t);
-	struct my_table plain = arranged(m, c, t), numbered = plain;
+	struct my_table plain = show_arranged(m, c, t, form_of(m)), numbered = plain;
 	struct buf text, other;
 	size_t n = 0;
 

@@ -65,13 +65,19 @@ static bool rewrite(struct job *job, const struct namespace_statement *s,
 	return job_rewrite(job);
 }
 
+/* KEEP_LOG_AFTER does not affect how entries are written, and so needs no marks. */
+static bool needs_marks(const struct namespace_statement *s)
+{
+	return s->verb == NAMESPACE_ALTER && s->options.given != GIVEN_KEEP_LOG;
+}
+
 static void write_list(struct job *job, const struct namespace_statement *s,
 		       const char *const texts[TEXTS_MAX])
 {
 	if (!rewrite(job, s, texts))
 		return;
 	job->change.create_or_drop = true;
-	job->change.options_group = s->verb == NAMESPACE_ALTER || job->change.drops;
+	job->change.options_group = needs_marks(s) || job->change.drops;
 	service_hooks.write(job);
 }
 
@@ -137,7 +143,9 @@ static void alter(struct job *job, const struct namespace_statement *s)
 			 "one and copy the data");
 	else if (exists(job, s->name) &&
 		 !refuses_merge(job, s, local_user_shards(job->service, slice_str(s->name))))
-		write_list(job, s, (const char *[TEXTS_MAX]){CHANGE_OPTIONS, SHARD_OPTIONS_COUNT});
+		write_list(job, s,
+			   (const char *[TEXTS_MAX]){CHANGE_OPTIONS,
+						     needs_marks(s) ? SHARD_OPTIONS_COUNT : NULL});
 }
 
 static bool is_admin(const struct job *job)
@@ -162,6 +170,7 @@ static void drop(struct job *job, const struct namespace_statement *s)
 void namespaces_run(struct job *job, const struct namespace_statement *s)
 {
 	struct features *features = job->service->features;
+	bool migrates = s->options.given & (1u << OPTION_ACCESS | GIVEN_KEEP_LOG);
 	struct err e;
 
 	snprintf(job->change.name, sizeof job->change.name, "%s", s->name);
@@ -174,12 +183,13 @@ void namespaces_run(struct job *job, const struct namespace_statement *s)
 	} else if (s->options.given && !features_on(features, FEATURE_NAMESPACE_OPTIONS)) {
 		features_missing(features, FEATURE_NAMESPACE_OPTIONS, "namespace options", &e);
 		job_fail_err(job, &e);
-	} else if (s->options.given & 1u << OPTION_ACCESS &&
-		   !features_on(features, FEATURE_APPLICATIONS)) {
-		features_missing(features, FEATURE_APPLICATIONS, "read-only namespaces", &e);
+	} else if (migrates && !features_on(features, FEATURE_APPLICATIONS)) {
+		features_missing(features, FEATURE_APPLICATIONS,
+				 "read-only namespaces and kept logs", &e);
 		job_fail_err(job, &e);
-	} else if (s->options.given & 1u << OPTION_ACCESS && !is_admin(job)) {
-		job_fail(job, ERR_AUTH, "only an admin may set the option ACCESS");
+	} else if (migrates && !is_admin(job)) {
+		job_fail(job, ERR_AUTH,
+			 "only an admin may set the option ACCESS or KEEP_LOG_AFTER");
 	} else if ((s->verb == NAMESPACE_DROP || s->verb == NAMESPACE_ALTER) && !is_admin(job) &&
 		   !local_is_writable(job->service, slice_str(s->name))) {
 		read_only_refuse(slice_str(s->name), &e);

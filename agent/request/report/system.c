@@ -48,10 +48,11 @@ static json_t *list_namespaces(struct asking *a)
 		namespace_options_put(&rows[i].options, &options);
 		json_array_append_new(
 			list,
-			json_pack("{s:I,s:s,s:i,s:i,s:s,s:s}", "id", (json_int_t)rows[i].id, "name",
-				  rows[i].name, "group_id", (int)rows[i].group, "leader_id",
+			json_pack("{s:I,s:s,s:i,s:i,s:s,s:s,s:I}", "id", (json_int_t)rows[i].id,
+				  "name", rows[i].name, "group_id", (int)rows[i].group, "leader_id",
 				  (int)v.leader, "options", buf_str(&options), "access",
-				  namespace_options_word(&rows[i].options, OPTION_ACCESS)));
+				  namespace_options_word(&rows[i].options, OPTION_ACCESS),
+				  "keep_log_after", (json_int_t)rows[i].options.keep_log_after));
 		buf_done(&options);
 	}
 	free(rows);
@@ -363,7 +364,8 @@ static const struct {
 	json_t *(*list)(struct asking *a);
 } tables[] = {
 	{"namespaces",
-	 "id INTEGER,name TEXT,group_id INTEGER,leader_id INTEGER,options TEXT,access TEXT",
+	 "id INTEGER,name TEXT,group_id INTEGER,leader_id INTEGER,options TEXT,access "
+	 "TEXT,keep_log_after INTEGER",
 	 list_namespaces},
 	{"tables", "namespace TEXT,name TEXT,type TEXT,sql TEXT", list_tables},
 	{"users", "name TEXT,role TEXT,has_key INTEGER,has_password INTEGER,grants TEXT,host TEXT",

@@ -1,0 +1,38 @@
+/* The origin of a schema change: the statement in MySQL's dialect that has the same effect, with
+ * the settings that it depends on. `drover export` repeats it in its target.
+ *
+ * The planner sends it in the first descriptor of a request. In a namespace with whole rows, the
+ * request then begins a log entry, and its first record is a TEXT with the origin. Releases before
+ * 0.4.0 reject other kinds of record, so that text is a statement without effect, which change
+ * feeds leave out and no client can put into the log:
+ *
+ *	DROP VIEW IF EXISTS `drover_temp_origin HEX`
+ *
+ * The encoding has the fields below in their order, as varints and byte strings. More may follow.
+ *
+ * Threads: pure.
+ */
+#ifndef DROVER_COMMON_PROTO_ORIGIN_H
+#define DROVER_COMMON_PROTO_ORIGIN_H
+
+#include "common/buf.h"
+
+enum origin_flag {
+	ORIGIN_CHECKS_FOREIGN_KEYS = 1,
+	ORIGIN_FILLS = 2,  /* the request's rows are not an effect of `sql` */
+	ORIGIN_RANDOM = 4, /* repeating it would give other values */
+};
+
+struct origin {
+	uint64_t flags, time_us;
+	struct slice sql; /* UTF-8; empty: it changes only temporary tables */
+	struct slice sql_mode, time_zone, collation; /* of the session */
+};
+
+void origin_encode(const struct origin *o, struct buf *b);
+/* Appends the text of the record for an encoded origin. */
+void origin_put_text(struct slice encoded, struct buf *b);
+/* false: the record is no origin, or `space` has failed. *ret_origin points into `space`. */
+bool origin_read_text(struct slice text, struct buf *space, struct origin *ret_origin);
+
+#endif
