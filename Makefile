@@ -262,7 +262,7 @@ $(B)/droverd: $(call obj,agent/main.c) $(AGENT_LIB) $(COMMON_LIB)
 	$(call say,LINK  $@)
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $^ $(ALL_LDLIBS)
 
-$(B)/drover: $(call obj,console/main.c $(call below,console/migrate,*.c)) $(CONSOLE_LIB) $(COMMON_LIB)
+$(B)/drover: $(call obj,console/main.c) $(CONSOLE_LIB) $(COMMON_LIB)
 	$(call say,LINK  $@)
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $^ $(ALL_LDLIBS) $(LDLIBS_CONSOLE)
 

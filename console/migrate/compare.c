@@ -70,7 +70,7 @@ static int open_target(struct comparison_pair *p, struct err *e)
 
 	if (remote_open(target, p->m->target, NULL, e))
 		return e->code;
-	if (target == p->server || !feed_changes.snapshot)
+	if (target == p->server)
 		return remote_run(target, e,
 				  "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; "
 				  "START TRANSACTION WITH CONSISTENT SNAPSHOT, READ ONLY");
