@@ -182,6 +182,21 @@ struct stored_column *stored_column_new(struct slice text)
 	return c;
 }
 
+/* quoted() knows no escapes with a backslash, which my_type_print() would write. */
+static void print_type(struct my_type t, struct buf *b)
+{
+	if (t.base != MY_ENUM && t.base != MY_SET) {
+		my_type_print(t, b);
+		return;
+	}
+	buf_put_text(b, my_type_name(t));
+	for (uint32_t i = 0; i < t.values_n; i++) {
+		buf_put_text(b, i ? "," : "(");
+		buf_put_quoted(b, '\'', t.values[i]);
+	}
+	buf_put_text(b, ")");
+}
+
 void stored_column_print(const struct stored_column *c, struct buf *b)
 {
 	const struct my_collation *collation = collation_of(c->type.collation);
@@ -200,7 +215,7 @@ void stored_column_print(const struct stored_column *c, struct buf *b)
 		c->type.validated ? " validated" : "",
 	};
 
-	my_type_print(c->type, b);
+	print_type(c->type, b);
 	for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
 		buf_put_text(b, words[i]);
 	if (c->type.has_srid)

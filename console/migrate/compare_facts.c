@@ -61,6 +61,12 @@ static bool skip_traced(struct my_lexer *l, struct my_token t, uint64_t *groups)
 
 	if (skips) {
 		my_lexer_next(l);
+	} else if (t.word == W_CHARSET && l->p < l->end && *l->p == ' ') {
+		/* A CAST shows the character set of the session that created it. */
+		my_lexer_next(l);
+		if (slice_begins(slice_of(l->p, (size_t)(l->end - l->p)), " binary)"))
+			my_lexer_next(l);
+		skips = true;
 	} else if (t.word == S_OPEN) {
 		skips = opens_join(*l);
 		*groups = *groups << 1 | skips;

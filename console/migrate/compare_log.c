@@ -13,6 +13,7 @@
 #define CONDITIONS_FEW 1000
 #define ROWS_PER_LOOKUP 20 /* that a scan reads in the same time */
 #define SEEN_SLOTS (1u << 20)
+#define SEEN_PROBES 8
 
 /* A foreign key with an action. The binary log omits the rows that it changes. */
 struct cascade {
@@ -61,6 +62,19 @@ static void take_whole(struct log_reading *g, struct table_pair *t)
 	t->whole = true;
 }
 
+/* A hash may be forgotten. Its row is then compared twice. */
+static bool is_new(struct log_reading *g, uint64_t hash)
+{
+	uint64_t *slot = &g->seen[hash % (SEEN_SLOTS - SEEN_PROBES)];
+
+	for (int i = 0; i < SEEN_PROBES && *slot && *slot != hash; i++)
+		slot++;
+	if (*slot == hash)
+		return false;
+	*slot = hash;
+	return true;
+}
+
 /* Moves g->condition to the table. */
 static void take_condition(struct log_reading *g, struct table_pair *t)
 {
@@ -70,9 +84,8 @@ static void take_condition(struct log_reading *g, struct table_pair *t)
 
 	buf_append(c, "", 1);
 	crypto_shorthash((uint8_t *)&hash, c->data, c->len, g->p->hash_key);
-	hash += (uint64_t)(t - g->p->tables);
-	if (!t->whole && g->seen[hash % SEEN_SLOTS] != hash) {
-		g->seen[hash % SEEN_SLOTS] = hash;
+	hash *= 2 * (uint64_t)(t - g->p->tables) + 1;
+	if (!t->whole && is_new(g, hash)) {
 		buf_append(&t->conditions, c->data, c->len);
 		g->conditions_bytes += t->conditions.len - before;
 		t->conditions_n++;
@@ -149,7 +162,7 @@ static void take_children(struct log_reading *g, const struct cascade *c, const 
 		buf_put_text(b, k ? " AND " : "");
 		my_name_print(c->definition->columns[c->foreign->columns[k]].name, b);
 		buf_put_text(b, value.p ? "=" : " IS ");
-		relation_put_sought(&c->parent->relation->columns[columns[k]], value, b);
+		relation_put_value(&c->parent->relation->columns[columns[k]], value, b);
 	}
 	take_condition(g, c->child);
 }
@@ -168,7 +181,8 @@ static void follow_cascade(struct log_reading *g, struct cascade *c,
 		       !slice_is(c->foreign->to[k], parent->columns[i].name))
 			i++;
 		if (k == RELATION_KEY_MAX || i == parent->columns_n ||
-		    parent->columns[i].generated || action == MY_SET_DEFAULT) {
+		    parent->columns[i].generated || parent->columns[i].form == FORM_REAL ||
+		    action == MY_SET_DEFAULT) {
 			take_all_children(g, c);
 			return;
 		}

@@ -240,20 +240,23 @@ void relation_put_value(const struct relation_column *c, struct slice value, str
 	}
 }
 
-void relation_put_sought(const struct relation_column *c, struct slice value, struct buf *b)
-{
-	int scale = value.p && c->form == FORM_REAL ? relation_fixed_scale(c) : -1;
-
-	if (scale >= 0 && fabs(number_of_text(value)) < WHOLE_DOUBLES)
-		buf_printf(b, "%.*f", scale, number_of_text(value));
-	else
-		relation_put_value(c, value, b);
-}
-
 static void put_equal(const struct relation_column *c, struct slice value, struct buf *b)
 {
-	remote_format(b, value.p ? "%N=" : "%N IS ", c->name);
-	relation_put_sought(c, value, b);
+	int scale = value.p && c->form == FORM_REAL ? relation_fixed_scale(c) : -1;
+	double v = scale < 0 ? 0 : number_of_text(value);
+
+	if (scale < 0 || fabs(v) >= WHOLE_DOUBLES) {
+		remote_format(b, value.p ? "%N=" : "%N IS ", c->name);
+		relation_put_value(c, value, b);
+		return;
+	}
+	/* The cluster has the double nearest to the digits. A server rounds the fraction alone, and
+	 * MySQL's index finds only that double. */
+	double unit = pow(10, scale);
+	remote_format(b, "(%N=", c->name);
+	buf_printf(b, "%.*f", scale, v);
+	remote_format(b, " OR %N=", c->name);
+	buf_printf(b, "%.17e)", floor(v) + rint((v - floor(v)) * unit) / unit);
 }
 
 static void put_identical(const struct relation_column *c, struct slice value, struct buf *b)

@@ -66,8 +66,6 @@ void relation_put_insert(const struct relation *t, struct buf *b);
 void relation_put_row(const struct relation *t, const struct slice *row, struct buf *b);
 /* A literal that stores exactly this value. */
 void relation_put_value(const struct relation_column *c, struct slice value, struct buf *b);
-/* A literal that equals the column if it holds this value. */
-void relation_put_sought(const struct relation_column *c, struct slice value, struct buf *b);
 /* A condition that finds the row by its key, or without one all rows that are identical to it. */
 void relation_put_match(const struct relation *t, const struct slice *row, struct buf *b);
 /* Whether only REMOTE_LAX_MODE can store the row, as with the error value of an ENUM. */

@@ -18,7 +18,7 @@ CREATE TABLE selected SELECT id, name, price * 2 AS more FROM item;
 CREATE VIEW stars AS SELECT * FROM part WHERE NOT n = 3 WITH CHECK OPTION;
 ALTER TABLE part ADD extra INT FIRST;
 CREATE VIEW counted(a, b) AS SELECT NAME, COUNT(*) c FROM item GROUP BY 1 HAVING COUNT(*) > 1 ORDER BY 2 DESC LIMIT 5 OFFSET 1;
-CREATE VIEW joined AS SELECT id, n+1, 'a"b\n', IFNULL(NULL, TRUE) t FROM item i LEFT OUTER JOIN part USING (id);
+CREATE VIEW joined AS SELECT id, n+1, 'a"b\n ', IFNULL(NULL, TRUE) t FROM item i LEFT OUTER JOIN part USING (id);
 CREATE VIEW commas AS SELECT DISTINCT a.id FROM item a, part b RIGHT JOIN selected c ON c.id = b.n WHERE a.id = b.item AND a.id = 3;
 CREATE VIEW nested AS SELECT x.*, (SELECT MAX(n) FROM part) m FROM (SELECT id FROM item) x
 	WHERE id IN (SELECT item FROM stars) AND NOT EXISTS (SELECT * FROM part WHERE n = x.id) AND id > ALL (SELECT n FROM part);

@@ -16,7 +16,11 @@ tamper() { # SQL: changes the target
 	fi
 }
 verifies() { run_is 0 "$way: $1" d "$way" "$URL/$db" --verify; }
-cut_over() { run d "$way" "$URL/$db" --cutover --quiet-time 0 --watch 0; }
+cut_over() {
+	local flags=(--cutover --watch 0)
+	[ "$way" = export ] || flags+=(--quiet-time 0)
+	run d "$way" "$URL/$db" "${flags[@]}"
+}
 
 # The last command has found exactly the differences that match the lines of the standard input.
 has_found() { # NAME

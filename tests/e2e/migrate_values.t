@@ -59,7 +59,7 @@ if [ "$SERVER" = mariadb ]; then
 fi
 
 columns='n INT' values=0
-for charset in $(on_server 'SHOW CHARACTER SET' | cut -f1); do
+for charset in $(on_server 'SHOW CHARACTER SET' | cut -f1 | grep -v gb18030); do # drover lacks that one
 	columns+=", c_$charset VARCHAR(70) CHARACTER SET $charset"
 	values+=", 'a''\\\\~äß€łЖαאعกაԱ漢ア한😀 '"
 done
@@ -89,7 +89,7 @@ is "$(on_cluster "SELECT v FROM keyed_DOUBLE WHERE v = 0.00000491 AND v IN ('4.9
 # Each row must be found twice, and is stored again from the log.
 rewrite=$(for_tables 'UPDATE % SET n = 1')
 for table in "${tables[@]::${#tables[@]}-2}"; do
-	rewrite+="CREATE TEMPORARY TABLE old SELECT v FROM $table; DELETE FROM $table;
+	rewrite+="CREATE TEMPORARY TABLE old LIKE $table; INSERT INTO old SELECT * FROM $table; DELETE FROM $table;
 		INSERT INTO $table(v) SELECT v FROM old; DROP TEMPORARY TABLE old;"
 done
 rewrite+='UPDATE charsets SET n = 0; UPDATE others SET n = 0'
