@@ -208,7 +208,7 @@ static void add_column(struct describing *d, const struct my_column *c)
 	if (c->mariadb_type && d->server->flavor == FLAVOR_MARIADB)
 		put(d, word_text(c->mariadb_type));
 	else
-		put_type(d, c->type, !c->mariadb_type);
+		put_type(d, c->type, true);
 	put(d, c->flags & MY_STORED ? " STORED" : c->flags & MY_VIRTUAL ? " VIRTUAL" : "");
 	put(d, c->flags & MY_NOT_NULL ? " NOT NULL" : "");
 	put(d, c->flags & MY_AUTO_INCREMENT ? " AUTO_INCREMENT" : "");

@@ -176,6 +176,10 @@ static struct slice text_of(struct my_type type, struct value v, char space[DECI
 static bool convert(struct row_decoder *d, const struct my_type *type, struct value *v)
 {
 	struct stored_fault fault;
+
+	/* A FLOAT is stored as its shortest digits, which for the largest one are out of range. */
+	if (type->base == MY_FLOAT && v->type == VALUE_REAL)
+		v->r = (float)v->r;
 	struct value converted = stored_again(type, *v, &d->space, &fault);
 
 	if (!fault.number)
