@@ -226,24 +226,27 @@ static void check_column(struct adapter *a, const struct ast *column, const stru
 
 /* --- the text --- */
 
+/* The other character sets have the same one everywhere. */
 static void put_default_collation(struct adapter *a, const struct ast *charset, struct buf *b)
 {
-	char name[REMOTE_NAME_SIZE];
 	struct remote_rows row;
 
-	if (!charset || is_among(charset->first->text, " binary default ") || !has_source(a))
+	if (!charset || !slice_is(charset->first->text, "utf8mb4") || !has_source(a))
 		return;
-	slice_copy(charset->first->text, name, sizeof name);
-	if (!remote_query(&a->source, &row, &a->error, "SELECT COLLATION(CONVERT('' USING %N))",
-			  name))
+	if (!remote_query(&a->source, &row, &a->error,
+			  "SELECT COLLATION(CONVERT('' USING utf8mb4))"))
 		remote_format(b, " COLLATE %N ", remote_text(&row, 0, 0));
 	remote_rows_done(&row);
 }
 
 /* Whether checks get MySQL's names in the source, but not in the target. */
-static bool names_checks(const struct adapter *a)
+static bool names_checks(struct adapter *a)
 {
-	return a->to == FLAVOR_MARIADB && a->d->m->source->version >= 80400;
+	uint64_t compat = 0;
+
+	if (a->to == FLAVOR_MARIADB && has_source(a))
+		remote_count(&a->source, &compat, &a->error, "SELECT VERSION() LIKE '8.4.%%'");
+	return compat;
 }
 
 static void put_check(struct adapter *a, const struct ast *check)
@@ -270,7 +273,7 @@ static void put_check(struct adapter *a, const struct ast *check)
 }
 
 /* MySQL 8 ignores REFERENCES after a column, and MariaDB takes no name for a CHECK there. */
-static bool leaves_column(const struct adapter *a, const struct ast *x)
+static bool leaves_column(struct adapter *a, const struct ast *x)
 {
 	const struct migration *m = a->d->m;
 	const struct side *server = migration_exports(m) ? m->target : m->source;

@@ -104,6 +104,8 @@ static void visit(struct emit *m, struct ast *x, bool has_collation)
 {
 	if (x->kind == AST_COLUMN_DEF)
 		declare_geometry(m, x);
+	if (x->kind == AST_COLUMN_DEF && defaults_rules_are(m->c->session->variables, "mariadb"))
+		x->flags |= AST_F_REPLACE; /* MODIFY also replaces the column's check */
 	if (x->kind == AST_COLUMN_DEF && has_mysql_rules(m) && !emit_has_mode(m, MODE_STRICT) &&
 	    !dump_load_is_likely(m))
 		drop_empty_default(m, x);

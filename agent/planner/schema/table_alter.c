@@ -157,7 +157,8 @@ static void define_again(struct draft *d, const struct ast *action)
 	}
 	struct slice check = d->t.columns[i].check;
 	draft_read_column(d, def, &d->t.columns[i]);
-	keep_check(d, &d->t.columns[i], check);
+	if (!(def->flags & AST_F_REPLACE)) /* as in MariaDB */
+		keep_check(d, &d->t.columns[i], check);
 	place_column(d, def, i);
 }
 

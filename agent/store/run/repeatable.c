@@ -71,32 +71,37 @@ static bool is_rowid(const struct record_table *t, struct slice name)
 	return true;
 }
 
-static struct slice unquoted(struct slice token)
+/* `space` is longer than the token. */
+static struct slice unquoted(struct token t, char *space)
 {
-	return token.n >= 2 && strchr("\"`[", token.p[0]) ? slice_of(token.p + 1, token.n - 2)
-							  : token;
+	if (!token_name(t, false, space, t.text.n + 1))
+		slice_copy(t.text, space, t.text.n + 1);
+	return slice_str(space);
 }
 
 /* Without a rowid of its own a row gets the next number, and so depends on the order in which rows
- * are read. `at` is after the table's name. */
-static int check_rowid(struct run *run, struct slice sql, size_t at, struct slice table,
-		       struct err *e)
+ * are read. `at` is before the table's name. */
+static int check_rowid(struct run *run, struct slice sql, size_t at, struct err *e)
 {
 	struct schema_table *t = NULL;
 	struct record_table def;
-	struct slice word = token_next(sql, &at).text;
-	char *name = sqlite3_mprintf("%.*s", (int)table.n, (const char *)table.p);
-	int code = name ? schema_table(&run->ns->schema, name, &t, e)
-			: err_set(e, ERR_NOMEM, "no memory to check a schema change");
+	struct token word;
+	char *space = sqlite3_malloc64(sql.n + 1);
 
-	sqlite3_free(name);
-	if (code || (t && !t->rowid) || slice_is(table, "sqlite_sequence"))
+	if (!space)
+		return err_set(e, ERR_NOMEM, "no memory to check a schema change");
+	struct slice table = unquoted(token_next(sql, &at), space);
+	int code = schema_table(&run->ns->schema, space, &t, e);
+	bool decided = code || (t && !t->rowid) || slice_is(table, "sqlite_sequence");
+
+	if (!decided && t && !t->refusal && record_table_decode(buf_slice(&t->definition), &def) &&
+	    token_take(sql, &at, "("))
+		while (!decided && (word = token_next(sql, &at)).text.n &&
+		       !token_is_char(word, ')'))
+			decided = is_rowid(&def, unquoted(word, space));
+	sqlite3_free(space);
+	if (decided)
 		return code;
-	if (t && !t->refusal && record_table_decode(buf_slice(&t->definition), &def) &&
-	    slice_is(word, "("))
-		while ((word = token_next(sql, &at).text).n && !slice_is(word, ")"))
-			if (is_rowid(&def, unquoted(word)))
-				return 0;
 	return err_set(e, ERR_UNSUPPORTED,
 		       "an INSERT in a schema change must use an unqualified table name and set "
 		       "the rowid, so that it is the same on every node");
@@ -120,10 +125,8 @@ int repeatable_check(struct run *run, const struct statement *st, struct err *e)
 			       "only INSERT, UPDATE and DELETE can modify rows in a schema change");
 	word = token_next(sql, &at).text;
 	bool skips = slice_is(word, "OR");
-	if (inserts && !skips) {
-		word = token_next(sql, &at).text;
-		code = check_rowid(run, sql, at, unquoted(word), e);
-	}
+	if (inserts && !skips)
+		code = check_rowid(run, sql, at, e);
 	while (!code && !skips && (word = token_next(sql, &at).text).n)
 		skips = slice_is(word, "CONFLICT");
 	return code || !skips
