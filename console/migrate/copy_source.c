@@ -155,8 +155,12 @@ static int try_open(struct copy_source *s, const struct migration *m, struct err
 
 	if (rc == 0)
 		rc = remote_run(r, e, BRIEF_WAITS);
-	for (size_t i = 0; i < m->databases_n && rc == 0; i++)
-		rc = read_database(r, m->databases[i], &s->databases[i], e);
+	for (size_t i = 0; i < m->databases_n && rc == 0; i++) {
+		struct source_database *d = &s->databases[i];
+		rc = read_database(r, m->databases[i], d, e);
+		for (size_t k = 0; k < d->tables_n && rc == 0; k++)
+			relation_set_target(d->tables[k].relation, m->target->flavor);
+	}
 	if (rc == 0)
 		rc = take_snapshot(s, m, e);
 	for (size_t i = 0; i < m->databases_n && rc == 0; i++)

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #define WHOLE_DOUBLES 0x1p52 /* from here on, none has a fraction */
+#define EXACT_DIGITS 15
 
 static const char *const types[] = {
 	[FORM_NUMBER] = " tinyint smallint mediumint int bigint decimal year bit ",
@@ -133,8 +134,15 @@ int relation_read(struct remote *r, const char *database, const char *table,
 		relation_free(t);
 		return e->code;
 	}
+	relation_set_target(t, r->side->flavor);
 	*ret_relation = t;
 	return 0;
+}
+
+void relation_set_target(struct relation *t, enum flavor target)
+{
+	for (size_t i = 0; i < t->columns_n; i++)
+		t->columns[i].target = target;
 }
 
 void relation_free(struct relation *t)
@@ -224,6 +232,60 @@ int relation_fixed_scale(const struct relation_column *c)
 	return comma ? atoi(comma + 1) : -1;
 }
 
+/* The string, number, word or other character at `at`. */
+static struct slice json_token(struct slice text, size_t at)
+{
+	struct slice rest = slice_from(text, at);
+	size_t n = 1;
+
+	if (rest.p[0] == '"') {
+		while (n < rest.n && rest.p[n] != '"')
+			n += rest.p[n] == '\\' ? 2 : 1;
+		return slice_of(rest.p, n < rest.n ? n + 1 : rest.n);
+	}
+	while (n < rest.n && !strchr("[]{}:, ", rest.p[0]) && !strchr("]}, ", rest.p[n]))
+		n++;
+	return slice_of(rest.p, n);
+}
+
+/* MySQL's JSON parser can miss the last bits of such a number, unlike its SQL parser. */
+static bool has_long_double(struct slice json)
+{
+	struct slice t;
+
+	for (size_t at = 0; at < json.n; at += t.n) {
+		t = json_token(json, at);
+		if (is_number(t, true) ||
+		    (t.n > EXACT_DIGITS && is_number(t, false) && slice_has(t, ".")))
+			return true;
+	}
+	return false;
+}
+
+/* {"a": [0.1]} becomes JSON_OBJECT(…'"a"'…, JSON_ARRAY(0.1e0)). */
+static void put_constructed(struct slice json, struct buf *b)
+{
+	struct slice t;
+
+	buf_put_text(b, "CAST(");
+	for (size_t at = 0; at < json.n; at += t.n) {
+		t = json_token(json, at);
+		if (t.p[0] == '[' || t.p[0] == '{') {
+			buf_put_text(b, t.p[0] == '[' ? "JSON_ARRAY(" : "JSON_OBJECT(");
+		} else if (strchr("]}:,", t.p[0])) {
+			buf_put_text(b, strchr("]}", t.p[0]) ? ")" : ",");
+		} else if (number_length(t) == t.n) {
+			buf_append(b, t.p, t.n);
+			buf_put_text(b, slice_has(t, ".") && !slice_has(t, "e") ? "e0" : "");
+		} else if (t.p[0] != ' ') {
+			buf_put_text(b, t.p[0] == '"' ? "JSON_UNQUOTE(" : "CAST(");
+			remote_put_string(b, t);
+			buf_put_text(b, t.p[0] == '"' ? ")" : " AS JSON)");
+		}
+	}
+	buf_put_text(b, " AS JSON)");
+}
+
 /* A real is quoted, because without an exponent it would be a DECIMAL, which has fewer digits and
  * no negative zero. */
 void relation_put_value(const struct relation_column *c, struct slice value, struct buf *b)
@@ -233,6 +295,8 @@ void relation_put_value(const struct relation_column *c, struct slice value, str
 	} else if ((c->form == FORM_NUMBER || c->form == FORM_REAL) &&
 		   is_number(value, c->form == FORM_REAL)) {
 		buf_append(b, value.p, value.n);
+	} else if (c->form == FORM_JSON && c->target == FLAVOR_MYSQL && has_long_double(value)) {
+		put_constructed(value, b);
 	} else {
 		if (c->form == FORM_BYTES)
 			buf_put_text(b, "_binary");
@@ -271,7 +335,7 @@ static void put_identical(const struct relation_column *c, struct slice value, s
 	}
 	remote_format(b, "CAST(CONVERT(%N USING utf8mb4) AS BINARY)=", c->name);
 	buf_put_text(b, c->form == FORM_JSON ? "CAST(CONVERT(JSON_EXTRACT(" : "_binary");
-	remote_put_string(b, value);
+	relation_put_value(c, value, b);
 	if (c->form == FORM_JSON)
 		buf_put_text(b, ",'$') USING utf8mb4) AS BINARY)");
 }

@@ -25,7 +25,8 @@ struct relation_column {
 	const char *charset, *collation; /* "": it is no text */
 	enum field_form form;
 	bool nullable;
-	bool generated; /* it is never written, and a log may give NULL for it */
+	bool generated;	    /* it is never written, and a log may give NULL for it */
+	enum flavor target; /* for which values are written */
 };
 
 #define RELATION_KEY_MAX 32
@@ -49,6 +50,8 @@ int relation_list(struct remote *r, const char *database, struct remote_rows *re
 int relation_read(struct remote *r, const char *database, const char *table,
 		  struct relation **ret_relation, struct err *e);
 void relation_free(struct relation *t);
+/* For values that go to another side than the one from which the relation was read. */
+void relation_set_target(struct relation *t, enum flavor target);
 
 /* The d of a DOUBLE(m,d), or -1. Only these digits count: the sides round them to other doubles. */
 int relation_fixed_scale(const struct relation_column *c);
