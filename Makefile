@@ -495,6 +495,12 @@ long: deps
 	@$(MAKE) --no-print-directory test TESTS="mysql_programs mysql_types_live mysql_gitea wordpress"
 	@E2E_PATIENCE=20 $(MAKE) --no-print-directory test TESTS="mysql_fuzz_live mysql_corpus growth mysql_round_trip_live"
 	@E2E_PATIENCE=8 $(MAKE) --no-print-directory test TESTS=applications
+	@$(MAKE) --no-print-directory build/mysql-server/bin/mysqld build/mysql-8.0/bin/mysqld
+	@for server in mariadb mysql mysql-8.0; do \
+		SERVER=$$server E2E_PATIENCE=8 $(MAKE) --no-print-directory THOROUGH=1 test \
+			TESTS="$(filter-out %galera,$(patsubst tests/e2e/%.t,%,$(wildcard tests/e2e/migrate*.t tests/e2e/export_*.t)))" || exit 1; \
+	done
+	@E2E_PATIENCE=4 $(MAKE) --no-print-directory test TESTS=migrate_galera
 	@IMAGE_FROM_SOURCE=1 B=$(B) DROVER=$(abspath $(B)/drover) tests/e2e/image.t
 	@$(MAKE) --no-print-directory SAN=address,undefined THOROUGH=1 test TESTS="unit sim"
 	@$(MAKE) --no-print-directory SAN=address,undefined check-e2e E2E="join basics members replica \

@@ -8,16 +8,19 @@
 #   AGENT=FILE      another droverd than the one with sanitizers
 #   JOBS_ONLY=a,b   only these modules of tests/e2e/combined/jobs, to narrow down a failure
 #
-# Needs: long sanitized pymysql mariadb
+# Needs: long sanitized pymysql mariadbd
 export DROVERD=${AGENT:-$(dirname "$0")/../../build/asan/droverd}
 # SQLite has no sanitizer, so what it reads from freed memory must be garbage.
 export ASAN_OPTIONS=${ASAN_OPTIONS:-exitcode=99:max_free_fill_size=65536}
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/e2e/migrate.sh
+. "$(dirname "$0")/migrate.sh"
 
 [ -z "${THOROUGH:-}" ] || : "${SEEDS:=4}" "${DURATION:=150}"
 first=${SEED:-$DEFAULT_SEED}
 spare=$(free_base) || give_up 'no free ports'
+start_server --innodb-buffer-pool-size=16M
 for ((seed = first; seed < first + ${SEEDS:-1} && !failed; seed++)); do
 	MYSQL_LOOPS=${MYSQL_LOOPS:-$((1 << (seed + 1) % 4))} STATISTICS=yes \
 		start_cluster "seed$seed" --nodes 3 --replicas 1 --mysql-defaults
@@ -25,7 +28,7 @@ for ((seed = first; seed < first + ${SEEDS:-1} && !failed; seed++)); do
 		wait_for 60 log_has "$node" 'feature level [4-9]'
 	done
 	TMPDIR=$C PYTHONPATH=$ROOT/tests/e2e/clients:$ROOT/tests/e2e/sqlfuzz /usr/bin/python3 -B \
-		"$ROOT/tests/e2e/combined" "$DROVER" "$C/cluster.ini" "$base" "$spare" --seed "$seed" \
+		"$ROOT/tests/e2e/combined" "$DROVER" "$C/cluster.ini" "$base" "$spare" "$SERVER_PORT" --seed "$seed" \
 		--duration "${DURATION:-0}" --jobs "${JOBS_ONLY:-}" --crashes "$CRASHES" 2>&1 | sed -u 's/^/# /'
 	is "${PIPESTATUS[0]}" 0 "SEED=$seed: every feature works, and no result is wrong"
 done

@@ -44,12 +44,12 @@ cluster_gives() { said=$(on_cluster "${@:2}") && [ "$said" = "$1" ]; } # WANTED 
 # Starts a new server, which the other functions then use. Its root has no password, and its binary log
 # is $SERVER_DIR/data/binlog.*.
 start_server() { # [FLAG...]; sets SERVER_PORT, SERVER_DIR and URL, which has no database
-	local flags
+	local flags user=${SERVER_USER:-$(id -un)}
 	SERVER_PORT=$(free_base) || give_up 'no free port for the server'
-	SERVER_DIR=$WORK/server-$SERVER_PORT
+	SERVER_DIR=$(server_folder "server-$SERVER_PORT" "$user")
 	URL=mysql://root@127.0.0.1:$SERVER_PORT
-	mkdir -p "$SERVER_DIR/tmp"
-	flags=(--no-defaults --user="$(id -un)" --datadir="$SERVER_DIR/data" --tmpdir="$SERVER_DIR/tmp"
+	install -d -o "$user" "$SERVER_DIR/tmp"
+	flags=(--no-defaults --user="$user" --datadir="$SERVER_DIR/data" --tmpdir="$SERVER_DIR/tmp"
 		--innodb-buffer-pool-size=64M --innodb-flush-method=nosync --innodb-doublewrite=OFF)
 	if [ "$SERVER" = mariadb ]; then
 		flags+=(--innodb-log-file-size=32M)
@@ -67,6 +67,7 @@ start_server() { # [FLAG...]; sets SERVER_PORT, SERVER_DIR and URL, which has no
 #!/bin/bash
 echo \$\$ >$SERVER_DIR/pid
 rm -f $SERVER_DIR/socket.lock # MySQL takes a zombie for its owner
+export TMPDIR=$SERVER_DIR/tmp
 exec $(printf '%q ' "$MYSQLD" "${flags[@]}" "$@") "\$@" >>$SERVER_DIR/log 2>&1
 SH
 	chmod 755 "$SERVER_DIR/start"

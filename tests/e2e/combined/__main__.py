@@ -28,7 +28,7 @@ from world import PROXY, World
 
 def parse_arguments():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
-    for name in ("drover", "ini", "base_port", "spare_port"):
+    for name in ("drover", "ini", "base_port", "spare_port", "server_port"):
         parser.add_argument(name)
     parser.add_argument("--seed", type=int, required=True)
     parser.add_argument("--duration", type=int, default=0, help="seconds after which no round begins")

@@ -62,6 +62,7 @@ class World(Site):
     def __init__(self, arguments):
         super().__init__(arguments.drover, arguments.ini, arguments.base_port)
         self.seed, self.spare_port, self.crashes = arguments.seed, arguments.spare_port, arguments.crashes
+        self.server_port = int(arguments.server_port)  # of a MariaDB
         self.repository = self.directory / "repository"
         self.ledger, self.tally = Ledger(), Tally()
         self.began = time.monotonic()
