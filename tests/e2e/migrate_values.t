@@ -115,8 +115,8 @@ must_on_server "CREATE DATABASE lost; USE lost;
 must import "$URL/lost"
 must_on_server "SET sql_log_bin = 0, sql_mode = ''; UPDATE t SET a = x'98' WHERE id = 1; UPDATE t SET b = x'ed40' WHERE id = 2;
 	UPDATE t SET e = 'invalid' WHERE id = 3" lost
-run d import "$URL/lost" --verify
-like "$code $out" '^7 .*\(id = 1\) differs in a; .*Unicode' 'a byte without a character is reported'
+run_is 7 'values that cannot be kept are differences' d import "$URL/lost" --verify
+like "$out" '\(id = 1\) differs in a; .*Unicode' 'a byte without a character is reported'
 like "$out" '\(id = 2\) differs in b;' 'so is a second code for a character'
 like "$out" '\(id = 3\) differs in e;' "and the error value of an ENUM that has ''"
 [ "$SERVER" = mariadb ] || like "$out" '\(id = 4\) differs in d, j' 'and negative zero, and a long decimal in JSON'

@@ -85,6 +85,7 @@ static int read_type(struct row_decoder *d, const struct relation_column *c,
 			 &d->layout_memory, ret_type, e))
 		return err_set(e, ERR_REFUSED, "column %s has the unsupported type %s", c->name,
 			       c->full_type);
+	ret_type->revised = true; /* the older rules would change a stored DOUBLE(m,d) */
 	return 0;
 }
 
