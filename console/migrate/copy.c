@@ -96,8 +96,8 @@ static void put_item(const struct relation_column *c, enum flavor flavor, struct
 static int check_value(const struct relation_column *c, struct slice value, struct err *e)
 {
 	if (value.n > VALUE_BYTES_MAX)
-		return err_set(e, ERR_LIMIT, "%s has a value of more than %u MiB; shorten it", c->name,
-			       VALUE_BYTES_MAX >> 20);
+		return err_set(e, ERR_LIMIT, "%s has a value of more than %u MiB; shorten it",
+			       c->name, VALUE_BYTES_MAX >> 20);
 	if (c->form != FORM_TEXT || !slice_begins(value, RELATION_LOSSY))
 		return 0;
 	if (strcmp(c->type, "enum") == 0)

@@ -421,8 +421,10 @@ static int check_complete(struct copy_target *t, const void *objects, bool repea
 		if (o->kind == STORED_EVENT)
 			report_expired(t, o);
 		else
-			rc = err_set(e, ERR_REFUSED, "%s has not kept the %s %s.%s; run the command again",
-				     t->m->target->name, objects_kind_name(o->kind), database_of(t), o->name);
+			rc = err_set(e, ERR_REFUSED,
+				     "%s has not kept the %s %s.%s; run the command again",
+				     t->m->target->name, objects_kind_name(o->kind), database_of(t),
+				     o->name);
 	}
 	objects_done(&found);
 	return rc;

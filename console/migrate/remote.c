@@ -34,7 +34,8 @@ static int set_session(struct remote *r, struct err *e)
 		[FLAVOR_MYSQL] =
 			"max_execution_time = 0, information_schema_stats_expiry = 0 "
 			"/*!80030 , show_gipk_in_create_table_and_information_schema = 1 */",
-		[FLAVOR_MARIADB] = "idle_transaction_timeout = 0, idle_readonly_transaction_timeout = 0, max_statement_time = 0",
+		[FLAVOR_MARIADB] = "idle_transaction_timeout = 0, "
+				   "idle_readonly_transaction_timeout = 0, max_statement_time = 0",
 		[FLAVOR_DROVER] = "drover_read_consistency = 'linearizable'",
 	};
 
