@@ -95,7 +95,6 @@ struct emit {
 		struct slice sql; /* instead of the client's text */
 		const char *definer;
 		uint64_t time_us;
-		bool random;
 	} origin;
 	/* Where scope_in_aggregate() last found something in long lists of the tree. */
 	struct {

@@ -19,8 +19,7 @@
 
 enum origin_flag {
 	ORIGIN_CHECKS_FOREIGN_KEYS = 1,
-	ORIGIN_FILLS = 2,  /* the request's rows are not an effect of `sql` */
-	ORIGIN_RANDOM = 4, /* repeating it would give other values */
+	ORIGIN_FILLS = 2, /* the request's rows are not an effect of `sql` */
 };
 
 struct origin {

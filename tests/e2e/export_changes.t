@@ -15,9 +15,9 @@ refuses() { # NAME REGEX
 	run d export "$URL/other"
 	like "$code $err" "^8 .*$2" "$1"
 }
-copy_again() { must export "$URL/other" --restart --yes; }
+copy_again() { must export "$URL/other" --restart; }
 
-start_server
+start_server --event-scheduler=ON
 start_mysql_cluster 1 --shards 2
 must config set store.online_rows=100
 must_on_server "CREATE USER IF NOT EXISTS root@'%'; GRANT ALL ON *.* TO root@'%'; CREATE USER ann; GRANT ALL ON *.* TO ann"
@@ -69,10 +69,10 @@ must_on_cluster "BEGIN; INSERT INTO p(name) VALUES('first');
 	system $DROVER -c $C/cluster.ini sql -d app -e \"INSERT INTO p(name) VALUES('next')\"
 	UPDATE p SET pos = 8 WHERE name = 'FI'; COMMIT" app
 # Only the older rules move keys out of their range and back.
-must config set transactions.mysql_compat=off transactions.mysql_defaults=off
+must config set transactions.mysql_compat=no transactions.mysql_defaults=no
 must_on_cluster 'UPDATE shifted SET id = id + 1 ORDER BY id DESC; UPDATE shifted SET pos = pos + 1 ORDER BY pos DESC;
 	CREATE PROCEDURE callers() SELECT 1' app
-must config set transactions.mysql_compat=8.4 transactions.mysql_defaults=on
+must config set transactions.mysql_compat=8.4 transactions.mysql_defaults=yes
 run d wal all -d app -o json --from 1
 like_without "$out" '"id":-46116860184' 'origin' 'the feed has keys out of range, and no origins'
 catch_up
@@ -105,7 +105,7 @@ LOCK TABLES p WRITE; UNLOCK TABLES; ANALYZE TABLE p; OPTIMIZE TABLE p;
 ALTER VIEW w AS SELECT id /*!99999 + 1 */ FROM p;
 CREATE PROCEDURE widen() ALTER TABLE c ADD note INT DEFAULT 4; CALL widen();
 ALTER PROCEDURE widen COMMENT 'once';
-CREATE DEFINER = CURRENT_USER FUNCTION one() RETURNS INT DETERMINISTIC RETURN 1;
+CREATE DEFINER = CURRENT_USER FUNCTION unit() RETURNS INT DETERMINISTIC RETURN 1;
 PREPARE s FROM 'ALTER TABLE c RENAME COLUMN note TO remark'; EXECUTE s; UPDATE c SET remark = id;
 DROP TRIGGER cut;
 ALTER DATABASE CHARACTER SET latin1;
@@ -120,19 +120,19 @@ catch_up
 same 'large statements, and an online ALTER TABLE at its own time' "SELECT *, word = 'ss' FROM big ORDER BY id"
 same 'rows between schema changes' \
 	'SELECT * FROM alike ORDER BY id; SELECT * FROM shifted; SELECT * FROM from_temporary; SELECT * FROM c ORDER BY id;
-	SELECT id, UNIX_TIMESTAMP(DEFAULT(ts)) FROM zoned ORDER BY id; SELECT id + one() FROM w ORDER BY 1; SELECT * FROM other.t'
+	SELECT id, UNIX_TIMESTAMP(DEFAULT(ts)) FROM zoned ORDER BY id; SELECT id + unit() FROM w ORDER BY 1; SELECT * FROM other.t'
 same 'definers, security and the default collation' \
 	"SELECT definer, security_type FROM information_schema.views WHERE table_schema = 'app'; SELECT @@collation_database;
 	SELECT routine_name, security_type, routine_comment FROM information_schema.routines WHERE routine_schema = 'app' ORDER BY 1"
 is "$(on_server "SHOW TABLES WHERE Tables_in_app IN ('dropped', 'left_over', '_drover_migration_x')" app)" '' \
 	'temporary tables and those of a migration stay behind'
-run_is 0 'the cutover finds both sides equal' d export "$URL/app" --cutover --watch 0 --yes
+run_is 0 'the cutover finds both sides equal' d export "$URL/app" --cutover --watch 0
 same 'events keep their schedules, and those that have run are over' \
 	"SELECT event_name, status, interval_value, starts FROM information_schema.events ORDER BY 1"
 
 # --- what cannot be delivered ---
 
-must_write 'CREATE INDEX i ON t(id)' -d other
+must_write 'BEGIN; CREATE INDEX i ON t(id); DROP INDEX i; COMMIT' -d other
 refuses "a schema change in SQLite's dialect is refused" "SQLite's dialect"
 run_is 0 'and can be skipped' d export "$URL/other" --skip-schema-change "$(grep -o '0:[0-9]*' <<<"$err")"
 must_on_server 'ALTER TABLE other.t MODIFY id TINYINT'
@@ -146,6 +146,9 @@ copy_again
 must_write "ALTER NAMESPACE other WITH (FEED_ROWS = 'CHANGED')"
 must_on_cluster 'DELETE FROM other.t'
 refuses 'an entry without whole rows' FEED_ROWS
+copy_again
+must_write "CREATE TABLE notes(body TEXT) WITH (TYPE = 'USER')" -d other
+refuses 'a per-user table' per-user
 must_on_cluster 'DROP DATABASE other; CREATE DATABASE other'
 refuses 'and another database of the same name' 'dropped and created again'
 

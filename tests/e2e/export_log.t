@@ -7,9 +7,9 @@
 . "$ROOT/tests/e2e/migrate.sh"
 
 outgrow_log() { # in another database of the group
-	local write='UPDATE filler SET x = randomblob(300000);'
+	local write='UPDATE filler SET x = randomblob(200000);'
 	for _ in 1 2 3 4 5; do
-		write_after_fault "$write$write$write"
+		write_after_fault "$write$write$write$write$write"
 	done
 }
 kept_after() { on_cluster "SELECT keep_log_after FROM system.namespaces WHERE name = 'app'"; }
@@ -27,7 +27,7 @@ keep_writing() {
 	done
 }
 
-start_server
+start_server --skip-log-bin
 SEGMENT_MB=1
 start_mysql_cluster 3 --shards 1
 must config set wal.keep_mb=1 wal.keep_entries=16
@@ -40,7 +40,7 @@ run_is 0 'a database whose last change has left the log is exported' d export "$
 
 background keep_writing 'INSERT INTO t VALUES(1);'
 writer=$!
-must export "$URL/app" --restart --yes
+must export "$URL/app" --restart
 for n in 1 2 3; do
 	must_on_cluster "CREATE TABLE t$n SELECT 1 AS a; ALTER TABLE t ADD c$n INT INVISIBLE" app
 done
@@ -64,7 +64,8 @@ write_after_fault 'INSERT INTO t(n) VALUES(2)' -d app
 holds 'and outlives the leader' until_true 60 server_gives 2 'SELECT DISTINCT n FROM app.t'
 must start all
 holds 'what it has applied is freed' until_true 60 logs_begin "> $kept + 1"
-stop_follower
+stop_follower TERM
+verify_ok 'all nodes have applied the schema changes alike'
 
 must config set wal.unshipped_mb=0
 last=$(on_cluster 'SELECT committed FROM system.cluster_groups WHERE group_id = 1')

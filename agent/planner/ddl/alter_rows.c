@@ -51,7 +51,6 @@ static void put_uuid(struct emit *m, const char *rowid)
 	uint8_t seed[16];
 	char text[2 * sizeof seed + 1];
 
-	m->origin.random = true;
 	randombytes_buf(seed, sizeof seed);
 	sodium_bin2hex(text, sizeof text, seed, sizeof seed);
 	for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++)

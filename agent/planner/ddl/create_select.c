@@ -81,6 +81,10 @@ static struct my_column with_default(struct emit *m, struct my_column c,
 {
 	enum my_base base = c.type.base;
 
+	/* Without DEFAULT NULL it would pass for a column that SQLite has added (catalog_added.h).
+	 */
+	if (base == MY_LONGTEXT && !(c.flags & MY_NOT_NULL))
+		c.flags |= MY_HAS_DEFAULT;
 	if (from->original.n || !(c.flags & MY_NOT_NULL) ||
 	    !m->c->session->variables->defaults.mysql ||
 	    !(my_type_number(c.type) || base == MY_CHAR || base == MY_VARCHAR))

@@ -203,7 +203,7 @@ void restate_statement(struct emit *m, const struct ast *x)
 	/* A table's definition has its defaults in UTC, and needs backslash escapes. */
 	const struct origin o = {
 		.flags = (v->foreign_key_checks ? ORIGIN_CHECKS_FOREIGN_KEYS : 0u) |
-			 (is_table ? ORIGIN_FILLS : 0u) | (m->origin.random ? ORIGIN_RANDOM : 0u),
+			 (is_table ? ORIGIN_FILLS : 0u),
 		.time_us = d->event ? (uint64_t)d->event->event.altered_s * 1000000
 				    : clock_of_definition_us(m),
 		.sql = emit_take(m, at),

@@ -128,17 +128,12 @@ static bool concerns_bookmarks(struct slice sql)
 	return own && own == all;
 }
 
-static int take_origin(struct feed *f, const struct origin *o, struct source_change *c,
-		       struct err *e)
+static void take_origin(struct feed *f, const struct origin *o, struct source_change *c)
 {
-	if (o->flags & ORIGIN_RANDOM && o->sql.n)
-		return err_set(e, ERR_REFUSED,
-			       "a new column was filled with UUIDs, which would differ in the "
-			       "target; copy again with --restart");
 	f->skips_text = true;
 	f->skips_rows = !(o->flags & ORIGIN_FILLS);
 	if (!o->sql.n || concerns_bookmarks(o->sql))
-		return 0;
+		return;
 	row_decoder_forget(f->rows);
 	slice_copy(o->sql_mode, f->sql_mode, sizeof f->sql_mode);
 	slice_copy(o->time_zone, f->time_zone, sizeof f->time_zone);
@@ -155,7 +150,6 @@ static int take_origin(struct feed *f, const struct origin *o, struct source_cha
 		.connection_collation = f->collation[0] ? f->collation : NULL,
 		.time_us = o->time_us,
 	};
-	return 0;
 }
 
 static int take_text(struct feed *f, struct slice text, struct source_change *c, struct err *e)
@@ -164,14 +158,15 @@ static int take_text(struct feed *f, struct slice text, struct source_change *c,
 	struct origin origin;
 
 	if (origin_read_text(text, &f->origin, &origin))
-		return take_origin(f, &origin, c, e);
+		take_origin(f, &origin, c);
 	if (f->skips_text || temporary_is_defined(text) ||
 	    token_is_any(token_peek(text, 0), harmless))
 		return 0;
 	if (f->m->skipped.offset + 1 == f->index)
 		return 0;
 	return err_set(e, ERR_REFUSED,
-		       "a schema change was made in SQLite's dialect, or without FEED_ROWS = "
+		       "a schema change was made in SQLite's dialect, to a per-user table, or "
+		       "without FEED_ROWS = "
 		       "'FULL' (see 'drover wal'); make it in the target and continue with "
 		       "--skip-schema-change 0:%" PRIu64 ", or copy again with --restart",
 		       f->index - 1);
