@@ -73,13 +73,14 @@ static int read_type(struct row_decoder *d, const struct relation_column *c,
 	const struct my_collation *collation = collation_named(slice_str(c->collation));
 	const struct parse_options o = {.version = LEXER_VERSION};
 	struct ast *x = NULL;
+	size_t at = 0;
 
 	buf_clear(&d->space);
 	buf_printf(&d->space, "CREATE TABLE t(c %s)", c->full_type);
 	struct slice sql = ast_keep(&d->layout_memory, buf_slice(&d->space));
 	if (!sql.p)
 		return no_memory(e);
-	if (parse_statement(sql, &o, &(size_t){0}, &d->layout_memory, &x, e) != 1 ||
+	if (parse_statement(sql, &o, &at, &d->layout_memory, &x, e) != 1 ||
 	    my_type_read(ast_find(x, AST_COLUMN_DEF)->first,
 			 collation ? collation->id : COLLATION_UTF8MB4_BIN, slice_str(c->name),
 			 &d->layout_memory, ret_type, e))
