@@ -339,6 +339,7 @@ static void report_row(struct table_scan *s, const struct row_tally *tally)
 	const char *source = s->p->m->source->name, *target = s->p->m->target->name;
 	const uint64_t *rows = tally->rows;
 	json_t *columns = json_array();
+	bool in_json = false;
 	struct buf *b = &s->scratch;
 
 	buf_clear(b);
@@ -350,9 +351,13 @@ static void report_row(struct table_scan *s, const struct row_tally *tally)
 	for (size_t i = 0; i < r->columns_n && !distance(rows); i++) {
 		if (tally->sums[i]) {
 			buf_printf(b, "%s%s", b->len ? ", " : "differs in ", r->columns[i].name);
+			in_json |= s->columns[i].form == FORM_JSON;
 			json_array_append_new(columns, json_string(r->columns[i].name));
 		}
 	}
+	if (in_json && s->p->m->source->flavor == FLAVOR_MYSQL)
+		buf_put_text(b, "; if the JSON has a decimal of more than 15 digits, make it a "
+				"string in the source");
 	if (tally->lossy)
 		buf_printf(b,
 			   "; in %s it has an invalid ENUM value, or bytes that do not convert to "

@@ -286,15 +286,6 @@ int move_cut_over(struct move *v, struct err *e)
 
 int move_after_cutover(struct move *v, struct err *e)
 {
-	for (size_t i = 0; i < v->m.databases_n; i++) {
-		if (is_returning(v, i) && !v->o->follows) {
-			const struct migration back = move_reversed(v->m);
-			return err_set(
-				e, ERR_REFUSED,
-				"%s was cut over, and now moves the other way; use 'drover %s'",
-				v->m.databases[i], move_name(&back));
-		}
-	}
 	if (v->o->cuts_over)
 		return move_acquire(v, e) || open_target(v, e) ? e->code
 							       : watch(v, v->o->watch_ms, e);

@@ -10,7 +10,9 @@
 
 #include <inttypes.h>
 
-#define OCCUPIED_ADVICE "drop it there first; a migration overwrites only its own copy"
+#define OCCUPIED_ADVICE                                                                          \
+	"check the direction, and drop it only if nobody needs it; a migration overwrites only " \
+	"its own copy"
 
 enum need {
 	NEED_NOTHING,
@@ -69,8 +71,15 @@ static int find_need(struct move *v, size_t i, enum need *ret_need, struct err *
 {
 	const struct bookmark *b = &v->bookmarks[i], *opposite = &v->opposite[i];
 	bool restarts = v->o->restarts && !v->copied;
+	bool ended = b->phase == MIGRATION_CUT_OVER && v->o->follows; /* a follower just exits */
 	uint64_t objects;
 
+	if (!ended && opposite->phase != MIGRATION_CUT_OVER &&
+	    strcmp(opposite->source, v->target_identity) == 0)
+		return err_set(e, ERR_REFUSED,
+			       "%s moves the other way, from %s to %s; use 'drover %s'",
+			       v->m.databases[i], v->m.target->name, v->m.source->name,
+			       migration_exports(&v->m) ? "import" : "export");
 	if (opposite->phase == MIGRATION_COPYING)
 		return err_set(e, ERR_REFUSED, "%s in %s is itself an unfinished copy",
 			       v->m.databases[i], v->m.source->name);
@@ -87,6 +96,12 @@ static int find_need(struct move *v, size_t i, enum need *ret_need, struct err *
 		       opposite->round >= b->round &&
 		       strcmp(opposite->source, v->target_identity) == 0 &&
 		       strcmp(opposite->target, v->source_identity) == 0;
+	if (b->phase == MIGRATION_CUT_OVER && restarts && !returns)
+		return err_set(
+			e, ERR_REFUSED,
+			"%s was cut over, so %s may have the only copy of its latest writes; "
+			"--restart does not discard that",
+			v->m.databases[i], v->m.target->name);
 	if (b->phase == MIGRATION_NONE && objects == 0)
 		*ret_need = NEED_COPY;
 	else if (returns && !restarts)
@@ -346,6 +361,10 @@ int move_start(struct move *v, struct err *e)
 	following.follows |= !v->copied && (move_has_log(v) || returning->m.databases_n);
 	if (!missing->m.databases_n && following.follows && !(o->cuts_over && o->forces) &&
 	    check_first(v, &following, PREFLIGHT_FOLLOW, e))
+		return e->code;
+	/* Guarding a server's triggers needs the same privileges as creating them. */
+	if (returning->m.databases_n && migration_exports(&v->m) && !o->forces &&
+	    check_first(v, &returning->m, PREFLIGHT_COPY, e))
 		return e->code;
 	if (returning->m.databases_n && check_unchanged(v, returning, &unchanged, e))
 		return e->code;

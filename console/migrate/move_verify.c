@@ -49,7 +49,7 @@ static void report(struct move *v, const struct compared *c, bool partial)
 			      c->differences, "postponed", c->postponed),
 		    "Compared the definitions and %s rows (tables: %" PRIu64 ", rows: %" PRIu64
 		    "): %s.",
-		    partial			    ? "the changed"
+		    partial			    ? "the source's changed"
 		    : json_array_size(c->postponed) ? "the other"
 						    : "all",
 		    c->tables, c->rows, c->differences_n ? "they differ" : "no differences");

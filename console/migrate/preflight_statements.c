@@ -15,6 +15,7 @@ enum {
 	NO_SUCH_DATABASE = 1049,
 	NO_SUCH_COLUMN = 1054,
 	NOT_GROUPED = 1055,
+	SYNTAX_ERROR = 1064,
 	NO_SUCH_TABLE = 1146,
 	NO_SUCH_VARIABLE = 1193,
 	NOT_SUPPORTED = 1235,
@@ -263,7 +264,10 @@ static int check_digest(struct preflight *p, const struct remote_rows *rows, siz
 		if (rc == 0 || !preflight_is_rejection(e))
 			return rc;
 		of_sample = e->detail.number;
-	} else if (may_be_truncated(digest, remote_number(rows, i, DIGEST_LIMIT))) {
+		/* MySQL cuts a sample without a mark at bytes that are not text. */
+		has_sample = of_sample != SYNTAX_ERROR;
+	}
+	if (!has_sample && may_be_truncated(digest, remote_number(rows, i, DIGEST_LIMIT))) {
 		counts->truncated++;
 		return 0;
 	}
@@ -271,7 +275,8 @@ static int check_digest(struct preflight *p, const struct remote_rows *rows, siz
 	if (rc ? !preflight_is_rejection(e) : !has_sample)
 		return rc;
 	preflight_about(p, "statement %.200s", digest);
-	if (has_sample ? of_sample == NO_SUCH_TABLE || of_sample == NO_SUCH_COLUMN : !is_verdict(e))
+	if (has_sample ? of_sample == NO_SUCH_TABLE || of_sample == NO_SUCH_COLUMN
+		       : !is_verdict(e) && e->detail.number != of_sample)
 		counts->undecided++;
 	else if (has_sample && (rc == 0 || e->detail.number != of_sample))
 		preflight_add(p, FINDING_WARNING, ADVICE, "it will fail in drover with error %u",

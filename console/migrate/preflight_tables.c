@@ -70,6 +70,11 @@ static int check_columns(struct preflight *p, const char *database, const char *
 			"without a key, following an update or delete may read the whole table");
 	buf_init(&length, REMOTE_SQL_BYTES_MAX);
 	for (size_t i = 0; i < t->columns_n; i++) {
+		if (t->columns[i].form == FORM_JSON && p->m->source->flavor == FLAVOR_MYSQL)
+			preflight_add(p, FINDING_NOTE,
+				      "store such values as strings if their form matters",
+				      "as in a dump, decimals in JSON become doubles (1.50 becomes "
+				      "1.5), and dates become strings");
 		if (may_be_large(&t->columns[i]))
 			remote_format(&length, " + IFNULL(LENGTH(%N), 0)", t->columns[i].name);
 	}
@@ -94,7 +99,7 @@ static void check_engine(struct preflight *p, size_t database, const char *engin
 	else
 		preflight_add(p, FINDING_WARNING, advice,
 			      "the engine %s has no snapshots, so writes to the table wait while "
-			      "it is copied",
+			      "it is copied, and an export cannot follow it",
 			      engine);
 	if (!migration_exports(p->m) && !(p->rights.of[database] & PRIVILEGE_LOCK_TABLES))
 		preflight_need(p, FINDING_ERROR, "LOCK TABLES ON *.*", "lock it for the copy");

@@ -97,7 +97,7 @@ t: the row \(id = 2\) differs in a$
 t: the row \(id = 3\) differs in b$
 t: the row \(id = 4\) differs in d$
 t: the row \(id = 5\) differs in a, b$
-t: the row \(id = 6\) differs in j$
+t: the row \(id = 6\) differs in j(;|$)
 t: the row \(id = 3000\) is missing in
 t: the row \(id = 0\) is only in
 pairs: the row \(k = 'x\\ny', b = x'ff'\) differs in v$

@@ -30,6 +30,7 @@ fails 7 own 'but it can be compared' import "$URL/taken" --verify
 start_follower import a,b -o json
 wait_for 120 grep -q '"event":"following".*"lag_ms"' "$WORK/follower.out"
 fails 8 "process $FOLLOWER is already" 'a second follower is refused' import "$URL/b" --follow
+fails 8 "use 'drover import'" 'so is the wrong direction' export "$URL/a" --cutover
 
 # --- a source that has not stopped ---
 
@@ -67,7 +68,7 @@ like "$code: $err" '^8: .*a is cut over' 'which stops the follower of both'
 run_is 0 'the cutover of both finishes the other' d import "$URL/a,b" "${quickly[@]}"
 holds 'and opens it' is_open b
 is "$(on_cluster 'INSERT INTO t(n) VALUES(7); SELECT LAST_INSERT_ID()' a)" 3 'no number of the source is used again'
-fails 8 'exists in the cluster' '--restart does not discard a database in use' import "$URL/a" --restart
+fails 8 'the only copy' '--restart does not discard a database in use' import "$URL/a" --restart
 
 must_on_server 'INSERT INTO b.t VALUES(9, 9)'
 fails 7 'written to after the cutover.*b.t' 'a later write is reported' import "$URL/a,b" "${quickly[@]}"

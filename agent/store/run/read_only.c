@@ -10,10 +10,11 @@ int read_only_refuse(struct slice namespace, struct err *e)
 {
 	struct slice name = namespace.n ? namespace : slice_str("main");
 
-	return err_because(e, ERR_REFUSED, REASON_ACCESS, NULL,
-			   "database '%.*s' is read-only; finish its import with 'drover import "
-			   "--cutover', or run ALTER NAMESPACE %.*s WITH (ACCESS = 'READ_WRITE')",
-			   (int)name.n, (const char *)name.p, (int)name.n, (const char *)name.p);
+	return err_because(
+		e, ERR_REFUSED, REASON_ACCESS, NULL,
+		"database '%.*s' is read-only, as before an import's cutover or after an export's; "
+		"outside of a migration, run ALTER NAMESPACE %.*s WITH (ACCESS = 'READ_WRITE')",
+		(int)name.n, (const char *)name.p, (int)name.n, (const char *)name.p);
 }
 
 static int refuse_migration_table(struct err *e)
