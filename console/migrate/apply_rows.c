@@ -4,7 +4,7 @@
 #include "common/clock.h"
 #include "common/mysql/collation.h"
 #include "console/migrate/apply.h"
-#include "console/migrate/objects.h"
+#include "console/migrate/dictionary.h"
 
 #include <inttypes.h>
 
@@ -36,7 +36,7 @@ int destination_open(struct destination *d, const struct migration *m, size_t da
 		     struct err *e)
 {
 	/* A cascade can take longer than the cluster allows by default. */
-	const char *own = migration_exports(m) ? OBJECTS_GUARD " = 1, completion_type = 0"
+	const char *own = migration_exports(m) ? DICTIONARY_GUARD " = 1, completion_type = 0"
 					       : "max_statement_time = 600";
 	struct bookmark b;
 

@@ -4,7 +4,7 @@
 #include "common/mysql/collation.h"
 #include "common/mysql/encoding.h"
 #include "console/migrate/apply_dialect.h"
-#include "console/migrate/objects_text.h"
+#include "console/migrate/dictionary_text.h"
 
 #include <inttypes.h>
 
@@ -79,7 +79,7 @@ static const struct ast *find_object(struct schema_step *s)
 static int parse(struct schema_step *s, struct err *e)
 {
 	const struct side *source = s->d->m->source;
-	struct parse_options o = objects_text_options(s->c->session.sql_mode);
+	struct parse_options o = dictionary_text_options(s->c->session.sql_mode);
 	struct ast *second;
 	size_t at = 0;
 
@@ -121,7 +121,7 @@ static int read_fingerprint(struct schema_step *s, uint64_t *ret_fingerprint, st
 	*ret_fingerprint = NO_OBJECT;
 	if (!s->name[0])
 		return 0;
-	if (remote_query(&s->d->remote, &row, e, "SHOW CREATE %s %N", objects_kind_name(s->kind),
+	if (remote_query(&s->d->remote, &row, e, "SHOW CREATE %s %N", dictionary_kind_name(s->kind),
 			 s->name)) {
 		unsigned n = e->detail.number;
 		return n == NO_TABLE || n == NO_ROUTINE || n == NO_TRIGGER || n == NO_EVENT
@@ -143,7 +143,7 @@ static int lock(struct schema_step *s, struct err *e)
 	if (remote_open(&s->session, d->m->target, d->name, e))
 		return e->code;
 	if (migration_exports(d->m))
-		return objects_lock(&s->session, d->name, e);
+		return dictionary_lock(&s->session, d->name, e);
 	snprintf(name, sizeof name, MIGRATION_TABLE " %08x", crc32c(0, d->name, strlen(d->name)));
 	if (remote_count(&s->session, &granted, e, "SELECT GET_LOCK(%Q, " CLUSTER_LOCK_SECONDS ")",
 			 name))
@@ -184,7 +184,7 @@ static int put_unmarking(struct schema_step *s, struct buf *b, struct err *e)
 	struct buf *to = encoding ? &literal : b;
 
 	buf_put_text(b, " COMMENT ");
-	if (objects_text_options(s->c->session.sql_mode).modes & PARSE_NO_BACKSLASH_ESCAPES)
+	if (dictionary_text_options(s->c->session.sql_mode).modes & PARSE_NO_BACKSLASH_ESCAPES)
 		buf_put_quoted(to, '\'', comment);
 	else
 		remote_put_string(to, comment);
@@ -237,9 +237,9 @@ static int execute(struct schema_step *s, struct adapted_change *change, struct 
 		    migration_exports(m)
 			    ? "explicit_defaults_for_timestamp = 1, default_storage_engine = InnoDB"
 			    : "max_statement_time = 600") ||
-	    objects_use_rules(&s->session, m->source, e))
+	    dictionary_use_rules(&s->session, m->source, e))
 		return e->code;
-	return objects_create(&s->session, &o, e);
+	return dictionary_create(&s->session, &o, e);
 }
 
 static int run_marked(struct schema_step *s, struct adapted_change *change, struct err *e)
@@ -322,7 +322,7 @@ int apply_schema_change(struct destination *d, const struct source_change *c, st
 	if (rc == 0 && !skipped && run_once(&s, e))
 		rc = explain(&s, e);
 	if (rc == 0 && (skipped || s.kind >= STORED_TRIGGER))
-		rc = objects_guard(&s.session, d->name, e);
+		rc = dictionary_guard(&s.session, d->name, e);
 	if (rc == 0) {
 		d->applied.parts++;
 		d->applied.fingerprint = 0;

@@ -87,9 +87,10 @@ static int read_definitions(struct comparison_pair *p, int side, struct err *e)
 
 	for (size_t i = 0; i < p->m->databases_n; i++) {
 		struct database_pair *d = &p->databases[i];
-		if (objects_read_collation(r, p->m->databases[i], d->collations[side], e) ||
-		    objects_read(r, p->m->databases[i], &d->objects[side], e) ||
-		    objects_require_visible(r->side, &d->objects[side], e) || unlock_tables(p, e))
+		if (dictionary_read_collation(r, p->m->databases[i], d->collations[side], e) ||
+		    dictionary_read(r, p->m->databases[i], &d->objects[side], e) ||
+		    dictionary_require_visible(r->side, &d->objects[side], e) ||
+		    unlock_tables(p, e))
 			return e->code;
 	}
 	return 0;
@@ -127,7 +128,7 @@ void compare_close(struct comparison_pair *p)
 	for (int side = 0; side < SIDES; side++) {
 		remote_close(&p->remotes[side]);
 		for (size_t i = 0; i < p->m->databases_n; i++)
-			objects_done(&p->databases[i].objects[side]);
+			dictionary_done(&p->databases[i].objects[side]);
 	}
 	for (size_t i = 0; i < p->tables_n; i++) {
 		relation_free(p->tables[i].relation);
@@ -249,16 +250,16 @@ static int check_unaltered(struct comparison_pair *p, int side, struct err *e)
 		const struct table_pair *t = &p->tables[i];
 		if (t->suspect && read != t->database) {
 			read = t->database;
-			objects_done(&now);
+			dictionary_done(&now);
 			if (remote_open(&r, place, NULL, e) ||
-			    objects_read(&r, p->m->databases[read], &now, e))
+			    dictionary_read(&r, p->m->databases[read], &now, e))
 				rc = e->code;
 			remote_close(&r);
 		}
 		if (rc == 0 && t->suspect && !has_same(&now, t->definitions[side], p->server->side))
 			rc = spoiled(place, e);
 	}
-	objects_done(&now);
+	dictionary_done(&now);
 	return rc;
 }
 

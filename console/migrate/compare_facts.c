@@ -5,7 +5,7 @@
 #include "common/mysql/encoding.h"
 #include "common/mysql/number.h"
 #include "common/utf8.h"
-#include "console/migrate/objects_text.h"
+#include "console/migrate/dictionary_text.h"
 
 #include <ctype.h>
 
@@ -80,12 +80,12 @@ static bool skip_traced(struct my_lexer *l, struct my_token t, uint64_t *groups)
 void compare_put_tokens(struct slice sql, const char *sql_mode, const struct side *server,
 			bool traced, struct buf *b)
 {
-	struct parse_options options = objects_text_options(sql_mode);
+	struct parse_options options = dictionary_text_options(sql_mode);
 	struct my_lexer l = my_lexer_of(sql, &options);
 	uint8_t *space = malloc(sql.n + 1);
 	enum word last = S_OPEN;
 	uint64_t groups = 0;
-	char name[OBJECTS_COLLATION_SIZE];
+	char name[DICTIONARY_COLLATION_SIZE];
 	bool escaped;
 
 	b->failed |= !space;
@@ -108,7 +108,7 @@ void compare_put_tokens(struct slice sql, const char *sql_mode, const struct sid
 			buf_put_text(b, " ");
 		slice_copy(s, name, sizeof name);
 		if (last == W_COLLATE)
-			put_lower(slice_str(objects_collation(server, name)), b);
+			put_lower(slice_str(dictionary_collation(server, name)), b);
 		else if (t.word == S_TEXT || t.word == S_NATIONAL)
 			put_string(s, b);
 		else
@@ -155,7 +155,7 @@ static void add_expression(struct describing *d, const char *what, struct slice 
 {
 	put_tokens(d, sql);
 	buf_put_text(&d->query, "SELECT ");
-	objects_put_adapted(d->server, sql, NULL, &d->query);
+	dictionary_put_adapted(d->server, sql, NULL, &d->query);
 	remote_format(&d->query, " AS x FROM %N", d->o->name);
 	add(d, what, name);
 }
@@ -164,7 +164,7 @@ static void put_collation(struct describing *d, uint16_t id)
 {
 	const struct my_collation *c = collation_of(id);
 
-	put(d, c ? objects_collation(d->server, c->name) : "");
+	put(d, c ? dictionary_collation(d->server, c->name) : "");
 }
 
 /* In MariaDB, JSON is another name for text with a check. */
@@ -315,7 +315,7 @@ static void add_table(struct describing *d, const struct my_table *t)
 
 static const struct ast *parse(struct slice sql, const char *sql_mode, struct ast_memory *memory)
 {
-	struct parse_options options = objects_text_options(sql_mode);
+	struct parse_options options = dictionary_text_options(sql_mode);
 	struct ast *tree;
 	struct err ignored;
 	size_t at = 0;
@@ -378,8 +378,8 @@ static void add_view(struct describing *d, const struct ast *view)
 	if (sql) {
 		memcpy(sql, d->sql.p, d->sql.n);
 		blank_added_limits(query, sql);
-		objects_put_adapted(d->server, slice_of(sql + query->at, query->n), NULL,
-				    &d->query);
+		dictionary_put_adapted(d->server, slice_of(sql + query->at, query->n), NULL,
+				       &d->query);
 	}
 	add(d, "the query", NO_NAME);
 }
@@ -422,7 +422,7 @@ static void add_schedule(struct describing *d, const struct ast *event)
 		}
 	}
 	put(d, preserve && !(preserve->flags & AST_F_NOT) ? "PRESERVE" : "NOT PRESERVE");
-	put(d, objects_text_status(d->o) == SCHEDULE_ON ? " ENABLE" : " DISABLE");
+	put(d, dictionary_text_status(d->o) == SCHEDULE_ON ? " ENABLE" : " DISABLE");
 	add(d, "the schedule", NO_NAME);
 }
 

@@ -10,7 +10,7 @@
 #define DROVER_CONSOLE_MIGRATE_COMPARE_FACTS_H
 
 #include "agent/planner/schema/table.h"
-#include "console/migrate/objects.h"
+#include "console/migrate/dictionary.h"
 
 #include <jansson.h>
 

@@ -5,7 +5,7 @@
 #include "agent/planner/parse/lexer.h"
 #include "common/array.h"
 #include "console/migrate/changes.h"
-#include "console/migrate/objects_text.h"
+#include "console/migrate/dictionary_text.h"
 
 #include <sodium.h>
 
@@ -258,7 +258,7 @@ static void take_row(struct log_reading *g, const struct source_change *c)
 /* Every table counts that the statement may name, in any database. */
 static void take_schema_change(struct log_reading *g, const struct source_change *c)
 {
-	struct parse_options options = objects_text_options(c->session.sql_mode);
+	struct parse_options options = dictionary_text_options(c->session.sql_mode);
 	struct my_lexer l = my_lexer_of(c->sql, &options);
 	bool escaped;
 

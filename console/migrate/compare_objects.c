@@ -134,7 +134,7 @@ static void report_fact(const struct object_pair *o, const json_t *source, const
 			   side == SOURCE ? ", but " : "");
 	}
 	compare_report(o->p, o->database, o->source->name, "different_definition", NULL,
-		       "in this %s, %s is %s", objects_kind_name(o->source->kind), name,
+		       "in this %s, %s is %s", dictionary_kind_name(o->source->kind), name,
 		       buf_str(&text));
 	buf_done(&text);
 }
@@ -227,8 +227,8 @@ int compare_objects(struct comparison_pair *p, size_t database, struct err *e)
 	const struct database_pair *d = &p->databases[database];
 	const char *target = p->m->target->name;
 
-	if (strcmp(objects_collation(p->server->side, d->collations[SOURCE]),
-		   objects_collation(p->server->side, d->collations[TARGET])) != 0)
+	if (strcmp(dictionary_collation(p->server->side, d->collations[SOURCE]),
+		   dictionary_collation(p->server->side, d->collations[TARGET])) != 0)
 		compare_report(p, database, "", "different_definition", NULL,
 			       "the database's collation is %s in %s, but %s in %s",
 			       d->collations[SOURCE], p->m->source->name, d->collations[TARGET],
@@ -242,7 +242,7 @@ int compare_objects(struct comparison_pair *p, size_t database, struct err *e)
 				compare_report(p, database, o->name,
 					       side == SOURCE ? "missing_object" : "extra_object",
 					       NULL, "the %s is %s in %s",
-					       objects_kind_name(o->kind),
+					       dictionary_kind_name(o->kind),
 					       side == SOURCE ? "missing" : "only", target);
 			else if (side == SOURCE &&
 				 compare_object(p, database, (const size_t[]){i, k}, e))

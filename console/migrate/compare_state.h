@@ -28,7 +28,7 @@ struct table_pair {
 
 struct database_pair {
 	struct stored_objects objects[SIDES];
-	char collations[SIDES][OBJECTS_COLLATION_SIZE];
+	char collations[SIDES][DICTIONARY_COLLATION_SIZE];
 };
 
 struct comparison_pair {

@@ -4,7 +4,7 @@
 #include "console/load/drivers/mysql/libmariadb.h"
 #include "console/migrate/copy_source.h"
 #include "console/migrate/copy_target.h"
-#include "console/migrate/objects_text.h"
+#include "console/migrate/dictionary_text.h"
 #include "console/text/output.h"
 
 #include <inttypes.h>
@@ -58,7 +58,7 @@ static struct slice late_keys(const struct copy *c, const struct source_table *t
 {
 	if (migration_exports(c->m) || t->rows < LATE_KEYS_ROWS)
 		return slice_of(t->object->sql, 0);
-	return objects_text_last_keys(t->object, alter);
+	return dictionary_text_last_keys(t->object, alter);
 }
 
 static int create_table(struct copy *c, const struct source_table *t, struct err *e)

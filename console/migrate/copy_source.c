@@ -1,7 +1,7 @@
 #include "console/migrate/copy_source.h"
 
 #include "console/migrate/changes.h"
-#include "console/migrate/objects_text.h"
+#include "console/migrate/dictionary_text.h"
 
 #define ATTEMPTS 10
 #define PAUSE_MS 100
@@ -18,9 +18,9 @@ static int check_dialect(const char *database, const struct stored_objects *obje
 {
 	for (size_t i = 0; i < objects->n; i++) {
 		const struct stored_object *o = &objects->all[i];
-		if (objects_text_is_sqlite(o))
+		if (dictionary_text_is_sqlite(o))
 			return err_set(e, ERR_REFUSED, "the %s %s.%s is in SQLite's dialect; %s",
-				       objects_kind_name(o->kind), database, o->name,
+				       dictionary_kind_name(o->kind), database, o->name,
 				       o->kind == STORED_TABLE
 					       ? "convert it with ALTER TABLE ... FORCE"
 					       : "create it again with a MySQL client");
@@ -51,9 +51,9 @@ static int read_database(struct remote *r, const char *name, struct source_datab
 	struct remote_rows list;
 	int rc = 0;
 
-	if (objects_read_collation(r, name, d->collation, e) ||
-	    objects_read(r, name, &d->objects, e) ||
-	    objects_require_visible(r->side, &d->objects, e) ||
+	if (dictionary_read_collation(r, name, d->collation, e) ||
+	    dictionary_read(r, name, &d->objects, e) ||
+	    dictionary_require_visible(r->side, &d->objects, e) ||
 	    check_dialect(name, &d->objects, e) || relation_list(r, name, &list, e))
 		return e->code;
 	if (!(d->tables = calloc(list.n + 1, sizeof *d->tables)))
@@ -108,20 +108,20 @@ static int touch_tables(struct remote *r, const char *name, const struct source_
 /* Keeps the later definitions, whose counters cover the snapshot. */
 static int read_again(struct remote *r, const char *name, struct source_database *d, struct err *e)
 {
-	char collation[OBJECTS_COLLATION_SIZE];
+	char collation[DICTIONARY_COLLATION_SIZE];
 	struct stored_objects now;
 
-	if (objects_read_collation(r, name, collation, e) || objects_read(r, name, &now, e))
+	if (dictionary_read_collation(r, name, collation, e) || dictionary_read(r, name, &now, e))
 		return e->code;
 	bool same = now.n == d->objects.n && strcmp(collation, d->collation) == 0;
 
 	for (size_t i = 0; i < now.n && same; i++) {
 		struct stored_object before = d->objects.all[i];
-		same = now.all[i].sql && objects_text_is_same(before.sql, now.all[i].sql);
+		same = now.all[i].sql && dictionary_text_is_same(before.sql, now.all[i].sql);
 		d->objects.all[i] = now.all[i];
 		now.all[i] = before;
 	}
-	objects_done(&now);
+	dictionary_done(&now);
 	return same ? 0 : changed(name, e);
 }
 
@@ -194,7 +194,7 @@ void copy_source_close(struct copy_source *s)
 		for (size_t k = 0; k < d->tables_n; k++)
 			relation_free(d->tables[k].relation);
 		free(d->tables);
-		objects_done(&d->objects);
+		dictionary_done(&d->objects);
 	}
 	*s = (struct copy_source){0};
 }

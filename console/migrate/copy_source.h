@@ -8,7 +8,7 @@
 #ifndef DROVER_CONSOLE_MIGRATE_COPY_SOURCE_H
 #define DROVER_CONSOLE_MIGRATE_COPY_SOURCE_H
 
-#include "console/migrate/objects.h"
+#include "console/migrate/dictionary.h"
 #include "console/migrate/relation.h"
 
 struct source_table {
@@ -20,7 +20,7 @@ struct source_table {
 };
 
 struct source_database {
-	char collation[OBJECTS_COLLATION_SIZE];
+	char collation[DICTIONARY_COLLATION_SIZE];
 	struct stored_objects objects; /* the first tables_n are the tables */
 	struct source_table *tables;
 	size_t tables_n;

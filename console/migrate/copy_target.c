@@ -39,8 +39,8 @@ static int open_session(const struct copy_target *t, struct remote *r, struct er
 {
 	if (r->link.connection)
 		return 0;
-	if (remote_open(r, t->m->target, database_of(t), e) || objects_lock(r, database_of(t), e) ||
-	    objects_use_rules(r, t->m->source, e))
+	if (remote_open(r, t->m->target, database_of(t), e) ||
+	    dictionary_lock(r, database_of(t), e) || dictionary_use_rules(r, t->m->source, e))
 		return e->code;
 	return remote_run(r, e, "SET foreign_key_checks = 0, explicit_defaults_for_timestamp = 1");
 }
@@ -161,7 +161,7 @@ static int collate(struct copy_target *t, const void *collation, bool repeats, s
 {
 	(void)repeats;
 	return remote_run(&t->remote, e, "ALTER DATABASE %N COLLATE %Q", database_of(t),
-			  objects_collation(t->m->target, collation));
+			  dictionary_collation(t->m->target, collation));
 }
 
 int copy_target_collate(struct copy_target *t, const char *collation, struct err *e)
@@ -180,7 +180,7 @@ static int unless_done_before(bool repeats, const struct err *e)
 
 static int create(struct copy_target *t, const void *object, bool repeats, struct err *e)
 {
-	if (check_owner(t, e) || objects_create(&t->remote, object, e))
+	if (check_owner(t, e) || dictionary_create(&t->remote, object, e))
 		return unless_done_before(repeats, e);
 	return 0;
 }
@@ -188,7 +188,7 @@ static int create(struct copy_target *t, const void *object, bool repeats, struc
 int copy_target_create(struct copy_target *t, const struct stored_object *o, struct err *e)
 {
 	if (persist(t, create, o, e))
-		return err_wrap(e, "cannot create the %s %s.%s", objects_kind_name(o->kind),
+		return err_wrap(e, "cannot create the %s %s.%s", dictionary_kind_name(o->kind),
 				database_of(t), o->name);
 	return 0;
 }
@@ -412,7 +412,7 @@ static int check_complete(struct copy_target *t, const void *objects, bool repea
 	int rc = 0;
 
 	(void)repeats;
-	if (check_counter(t, e) || objects_read(&t->remote, database_of(t), &found, e))
+	if (check_counter(t, e) || dictionary_read(&t->remote, database_of(t), &found, e))
 		return e->code;
 	for (size_t i = 0; i < wanted->n && rc == 0; i++) {
 		const struct stored_object *o = &wanted->all[i];
@@ -423,10 +423,10 @@ static int check_complete(struct copy_target *t, const void *objects, bool repea
 		else
 			rc = err_set(e, ERR_REFUSED,
 				     "%s has not kept the %s %s.%s; run the command again",
-				     t->m->target->name, objects_kind_name(o->kind), database_of(t),
-				     o->name);
+				     t->m->target->name, dictionary_kind_name(o->kind),
+				     database_of(t), o->name);
 	}
-	objects_done(&found);
+	dictionary_done(&found);
 	return rc;
 }
 

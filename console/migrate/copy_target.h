@@ -14,7 +14,7 @@
 #ifndef DROVER_CONSOLE_MIGRATE_COPY_TARGET_H
 #define DROVER_CONSOLE_MIGRATE_COPY_TARGET_H
 
-#include "console/migrate/objects.h"
+#include "console/migrate/dictionary.h"
 #include "console/migrate/relation.h"
 
 #define COPY_LANES 3

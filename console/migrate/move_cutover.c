@@ -3,7 +3,7 @@
 #include "console/migrate/move_state.h"
 
 #include "common/clock.h"
-#include "console/migrate/objects.h"
+#include "console/migrate/dictionary.h"
 #include "console/migrate/writers.h"
 
 #define POLL_MS 150 /* InnoDB refreshes its list of transactions only after a pause of 100 ms */
@@ -30,7 +30,7 @@ static int copy_counters(struct move *v, struct err *e)
 	int rc = 0;
 
 	for (size_t i = 0; i < v->m.databases_n && rc == 0; i++)
-		rc = objects_copy_counters(&v->source, &v->target, v->m.databases[i], e);
+		rc = dictionary_copy_counters(&v->source, &v->target, v->m.databases[i], e);
 	return rc;
 }
 
@@ -187,7 +187,7 @@ static int open_target(struct move *v, struct err *e)
 	uint64_t read_only;
 
 	for (size_t i = 0; i < v->m.databases_n; i++) {
-		if (objects_release(&v->target, v->m.databases[i], e) ||
+		if (dictionary_release(&v->target, v->m.databases[i], e) ||
 		    move_set_access(&v->target, v->m.databases[i], "READ_WRITE", e))
 			return e->code;
 	}

@@ -3,7 +3,7 @@
 
 #include "common/clock.h"
 #include "console/migrate/claim.h"
-#include "console/migrate/objects.h"
+#include "console/migrate/dictionary.h"
 
 #include <inttypes.h>
 
@@ -59,7 +59,7 @@ static int open_applier(struct move *v, struct err *e)
 				       v->m.databases[i]);
 	}
 	for (size_t i = 0; i < v->m.databases_n; i++) {
-		if (objects_guard(&v->target, v->m.databases[i], e))
+		if (dictionary_guard(&v->target, v->m.databases[i], e))
 			return e->code;
 	}
 	v->status = (struct apply_status){0};

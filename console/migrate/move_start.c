@@ -4,7 +4,7 @@
 #include "common/clock.h"
 #include "console/migrate/claim.h"
 #include "console/migrate/copy.h"
-#include "console/migrate/objects.h"
+#include "console/migrate/dictionary.h"
 #include "console/migrate/preflight.h"
 #include "console/migrate/writers.h"
 

@@ -75,7 +75,7 @@ int preflight_interrupted(struct err *e)
 int preflight_read_objects(struct preflight *p, const char *database,
 			   struct stored_objects *ret_objects, struct err *e)
 {
-	int rc = objects_read(p->source, database, ret_objects, e);
+	int rc = dictionary_read(p->source, database, ret_objects, e);
 
 	if (rc == 0 || !preflight_is_rejection(e))
 		return rc;
@@ -88,7 +88,7 @@ int preflight_read_objects(struct preflight *p, const char *database,
 bool preflight_about_object(struct preflight *p, const char *database,
 			    const struct stored_object *o)
 {
-	preflight_about(p, "%s %s.%s", objects_kind_name(o->kind), database, o->name);
+	preflight_about(p, "%s %s.%s", dictionary_kind_name(o->kind), database, o->name);
 	if (!o->sql)
 		preflight_add(p, FINDING_ERROR, "grant the privileges for SHOW CREATE",
 			      "the user may not see its definition");

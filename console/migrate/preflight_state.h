@@ -3,7 +3,7 @@
 #define DROVER_CONSOLE_MIGRATE_PREFLIGHT_STATE_H
 
 #include "common/json.h"
-#include "console/migrate/objects_text.h"
+#include "console/migrate/dictionary_text.h"
 #include "console/migrate/preflight.h"
 #include "console/migrate/rights.h"
 
@@ -20,7 +20,7 @@ struct preflight {
 	struct rights rights;	      /* of the server's user */
 	struct buf account;	      /* that user, in SQL */
 	/* Of the source's databases; "": it cannot be checked further. */
-	char collations[MIGRATION_DATABASES_MAX][OBJECTS_COLLATION_SIZE];
+	char collations[MIGRATION_DATABASES_MAX][DICTIONARY_COLLATION_SIZE];
 	bool compat;   /* the cluster has mysql_compat */
 	bool defaults; /* and mysql_defaults */
 
@@ -40,7 +40,7 @@ void preflight_add(struct preflight *p, enum finding_severity severity, const ch
 bool preflight_is_rejection(const struct err *e);
 /* Fails after cli_interrupted(). */
 int preflight_interrupted(struct err *e);
-/* As objects_read() from the source, but a rejection becomes a finding. */
+/* As dictionary_read() from the source, but a rejection becomes a finding. */
 int preflight_read_objects(struct preflight *p, const char *database,
 			   struct stored_objects *ret_objects, struct err *e);
 /* Makes it the subject. false: its definition is hidden, which is a finding. */

@@ -33,7 +33,7 @@ struct program {
 
 bool preflight_is_consequence(struct preflight *p, const char *sql, const struct err *e)
 {
-	struct parse_options options = objects_text_options(NULL);
+	struct parse_options options = dictionary_text_options(NULL);
 	struct my_lexer l = my_lexer_of(slice_str(sql), &options);
 	char name[REMOTE_NAME_SIZE];
 	bool escaped;
@@ -201,7 +201,7 @@ static int check_event(const struct program *g, struct err *e)
 int preflight_body(struct preflight *p, const char *database, const struct stored_object *o,
 		   struct err *e)
 {
-	struct parse_options options = objects_text_options(o->sql_mode);
+	struct parse_options options = dictionary_text_options(o->sql_mode);
 	struct ast_memory memory = {0};
 	struct ast *tree;
 	size_t at = 0;
@@ -241,7 +241,7 @@ struct digest_counts {
 /* Nothing marks a cut. A server stores two bytes for each token, and each name with its length. */
 static bool may_be_truncated(const char *digest, uint64_t limit_bytes)
 {
-	struct parse_options options = objects_text_options(NULL);
+	struct parse_options options = dictionary_text_options(NULL);
 	struct my_lexer l = my_lexer_of(slice_str(digest), &options);
 	uint64_t bytes = NEXT_NAME_BYTES;
 

@@ -156,7 +156,7 @@ static int check_exportable(struct preflight *p, const char *database, struct er
 
 static int check_collation(struct preflight *p, const char *name, struct err *e)
 {
-	const char *nearest = objects_collation(p->m->target, name);
+	const char *nearest = dictionary_collation(p->m->target, name);
 	int rc = remote_run(p->target, e, "SET collation_server = %Q", nearest);
 
 	if (rc && !preflight_is_rejection(e))
@@ -173,9 +173,9 @@ static int check_collation(struct preflight *p, const char *name, struct err *e)
 
 static int check_collations(struct preflight *p, const struct stored_object *o, struct err *e)
 {
-	struct parse_options options = objects_text_options(o->sql_mode);
+	struct parse_options options = dictionary_text_options(o->sql_mode);
 	struct my_lexer l = my_lexer_of(slice_str(o->sql), &options);
-	char name[OBJECTS_COLLATION_SIZE];
+	char name[DICTIONARY_COLLATION_SIZE];
 	bool escaped;
 
 	for (struct my_token t; (t = my_lexer_next(&l)).word > S_BAD;) {
@@ -196,7 +196,7 @@ static int check_syntax(struct preflight *p, const struct stored_object *o, stru
 	struct buf sql;
 
 	buf_init(&sql, REMOTE_SQL_BYTES_MAX);
-	objects_put_adapted(p->m->target, slice_str(o->sql), o->sql_mode, &sql);
+	dictionary_put_adapted(p->m->target, slice_str(o->sql), o->sql_mode, &sql);
 	int rc = remote_run(p->target, e, "USE information_schema");
 	if (rc == 0)
 		rc = preflight_prepare(p->target, buf_str(&sql), o, e);
@@ -219,17 +219,17 @@ static int check_exported_objects(struct preflight *p, const char *database, str
 		if (!preflight_about_object(p, database, o))
 			continue;
 		preflight_creator(p, o);
-		if (objects_text_is_sqlite(o))
+		if (dictionary_text_is_sqlite(o))
 			preflight_add(p, FINDING_ERROR,
 				      o->kind == STORED_TABLE
 					      ? "convert it with ALTER TABLE ... FORCE"
 					      : "create it again with a MySQL client",
 				      "a %s in SQLite's dialect cannot be exported",
-				      objects_kind_name(o->kind));
+				      dictionary_kind_name(o->kind));
 		else if (check_collations(p, o, e) || check_syntax(p, o, e))
 			rc = e->code;
 	}
-	objects_done(&objects);
+	dictionary_done(&objects);
 	return rc;
 }
 
@@ -250,7 +250,7 @@ static int check_database(struct preflight *p, size_t i, struct err *e)
 			      "a database of this name belongs to the server itself");
 		return 0;
 	}
-	int rc = objects_read_collation(p->source, database, collation, e);
+	int rc = dictionary_read_collation(p->source, database, collation, e);
 	if (rc == ERR_NOT_FOUND)
 		preflight_add(p, FINDING_ERROR, "check its name in the URL",
 			      "it does not exist in %s, or the user cannot see it",

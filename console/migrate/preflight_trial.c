@@ -30,7 +30,8 @@ static int start(struct preflight *p, struct testbed **ret_testbed, struct side 
 		return e->code;
 	side->cli = &(*ret_testbed)->cli;
 	strcpy(side->name, "drover");
-	if (remote_open(&p->trial, side, NULL, e) || objects_use_rules(&p->trial, p->m->source, e))
+	if (remote_open(&p->trial, side, NULL, e) ||
+	    dictionary_use_rules(&p->trial, p->m->source, e))
 		return e->code;
 	return remote_run(&p->trial, e, "SET foreign_key_checks = 0");
 }
@@ -53,7 +54,7 @@ static int report_warnings(struct preflight *p, struct err *e)
 /* Frees o->sql if the object is rejected. */
 static int create_object(struct preflight *p, struct stored_object *o, struct err *e)
 {
-	if (objects_create(&p->trial, o, e) == 0)
+	if (dictionary_create(&p->trial, o, e) == 0)
 		return report_warnings(p, e);
 	if (!preflight_is_rejection(e))
 		return e->code;
@@ -127,7 +128,7 @@ static int try_all(struct preflight *p, struct err *e)
 	for (size_t i = 0; i < p->m->databases_n; i++) {
 		if (rc == 0 && p->collations[i][0])
 			rc = check_statements(p, p->m->databases[i], &objects[i], e);
-		objects_done(&objects[i]);
+		dictionary_done(&objects[i]);
 	}
 	json_decref(p->rejected);
 	return rc;

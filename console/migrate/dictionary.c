@@ -1,7 +1,7 @@
-#include "console/migrate/objects.h"
+#include "console/migrate/dictionary.h"
 
 #include "common/array.h"
-#include "console/migrate/objects_text.h"
+#include "console/migrate/dictionary_text.h"
 
 #define NO_SUCH_ROUTINE 1305
 #define NO_SUCH_TRIGGER 1360
@@ -50,12 +50,12 @@ static const struct kind {
 			  3, 4, 1, 2},
 };
 
-const char *objects_kind_name(enum stored_kind kind)
+const char *dictionary_kind_name(enum stored_kind kind)
 {
 	return kinds[kind].name;
 }
 
-void objects_done(struct stored_objects *o)
+void dictionary_done(struct stored_objects *o)
 {
 	for (size_t i = 0; i < o->n; i++) {
 		struct stored_object *x = &o->all[i];
@@ -108,13 +108,13 @@ static int remove_guard(struct remote *r, struct stored_object *o, struct err *e
 {
 	uint64_t names = 0;
 
-	if (o->kind == STORED_EVENT && objects_text_status(o) == SCHEDULE_OF_REPLICA &&
+	if (o->kind == STORED_EVENT && dictionary_text_status(o) == SCHEDULE_OF_REPLICA &&
 	    remote_count(r, &names, e, "SELECT COUNT(*) FROM %N WHERE name IN ('', %Q)",
-			 OBJECTS_EVENTS_TABLE, o->name) &&
+			 DICTIONARY_EVENTS_TABLE, o->name) &&
 	    e->code != ERR_NOT_FOUND)
 		return e->code;
 	if (o->kind == STORED_TRIGGER || names == 1)
-		objects_text_unguard(o);
+		dictionary_text_unguard(o);
 	return 0;
 }
 
@@ -162,7 +162,7 @@ static int read_kind(struct remote *r, const char *database, enum stored_kind ki
 static bool uses_another(const struct stored_object *view, const struct stored_object *views,
 			 size_t n)
 {
-	struct parse_options options = objects_text_options(NULL);
+	struct parse_options options = dictionary_text_options(NULL);
 	struct ast_memory memory = {0};
 	struct ast *tree;
 	struct err ignored;
@@ -194,8 +194,8 @@ static void order_views(struct stored_object *views, size_t n)
 }
 
 /* A view's definition omits the name of its database only while that is selected. */
-int objects_read_from(struct remote *r, const char *database, enum stored_kind first,
-		      struct stored_objects *ret_objects, struct err *e)
+int dictionary_read_from(struct remote *r, const char *database, enum stored_kind first,
+			 struct stored_objects *ret_objects, struct err *e)
 {
 	struct stored_objects objects = {0};
 	struct remote_rows selected;
@@ -219,19 +219,19 @@ int objects_read_from(struct remote *r, const char *database, enum stored_kind f
 		rc = e->code;
 	remote_rows_done(&selected);
 	if (rc)
-		objects_done(&objects);
+		dictionary_done(&objects);
 	*ret_objects = objects;
 	return rc;
 }
 
-int objects_read(struct remote *r, const char *database, struct stored_objects *ret_objects,
-		 struct err *e)
+int dictionary_read(struct remote *r, const char *database, struct stored_objects *ret_objects,
+		    struct err *e)
 {
-	return objects_read_from(r, database, STORED_TABLE, ret_objects, e);
+	return dictionary_read_from(r, database, STORED_TABLE, ret_objects, e);
 }
 
-int objects_require_visible(const struct side *side, const struct stored_objects *objects,
-			    struct err *e)
+int dictionary_require_visible(const struct side *side, const struct stored_objects *objects,
+			       struct err *e)
 {
 	for (size_t i = 0; i < objects->n; i++) {
 		const struct stored_object *o = &objects->all[i];
@@ -244,8 +244,8 @@ int objects_require_visible(const struct side *side, const struct stored_objects
 	return 0;
 }
 
-int objects_read_collation(struct remote *r, const char *database,
-			   char ret_name[OBJECTS_COLLATION_SIZE], struct err *e)
+int dictionary_read_collation(struct remote *r, const char *database,
+			      char ret_name[DICTIONARY_COLLATION_SIZE], struct err *e)
 {
 	struct remote_rows row;
 	int rc = remote_query(r, &row, e,
@@ -256,13 +256,13 @@ int objects_read_collation(struct remote *r, const char *database,
 	if (rc == 0 && row.n == 0)
 		rc = err_set(e, ERR_NOT_FOUND, "%s has no database %s", r->side->name, database);
 	if (rc == 0)
-		snprintf(ret_name, OBJECTS_COLLATION_SIZE, "%s", remote_text(&row, 0, 0));
+		snprintf(ret_name, DICTIONARY_COLLATION_SIZE, "%s", remote_text(&row, 0, 0));
 	remote_rows_done(&row);
 	return rc;
 }
 
-int objects_copy_counters(struct remote *source, struct remote *target, const char *database,
-			  struct err *e)
+int dictionary_copy_counters(struct remote *source, struct remote *target, const char *database,
+			     struct err *e)
 {
 	static const char query[] = "SELECT table_name, auto_increment FROM " TABLES NOT_OURS
 				    "AND auto_increment > 1 " BY("table_name");

@@ -1,15 +1,15 @@
-#include "console/migrate/objects_text.h"
+#include "console/migrate/dictionary_text.h"
 
 #include "agent/planner/parse/lexer.h"
 #include "common/mysql/collation.h"
 
 /* A trigger's body can end with a comment that reaches to the end of its line. */
-#define GUARD_BEGIN "IF " OBJECTS_GUARD " IS NULL THEN "
+#define GUARD_BEGIN "IF " DICTIONARY_GUARD " IS NULL THEN "
 #define GUARD_END "\n; END IF"
 #define GUARD_STATUS "DISABLE ON SLAVE"
 #define KEY_SEPARATOR ",\n  " /* in SHOW CREATE TABLE */
 
-struct parse_options objects_text_options(const char *sql_mode)
+struct parse_options dictionary_text_options(const char *sql_mode)
 {
 	struct parse_options o = {.version = 80402, .mariadb_version = 101119};
 
@@ -20,7 +20,7 @@ struct parse_options objects_text_options(const char *sql_mode)
 	return o;
 }
 
-const char *objects_collation(const struct side *side, const char *name)
+const char *dictionary_collation(const struct side *side, const char *name)
 {
 	static const char *const for_mariadb[][2] = {
 		{"utf8mb4_0900_ai_ci", "utf8mb4_uca1400_nopad_ai_ci"},
@@ -39,10 +39,10 @@ const char *objects_collation(const struct side *side, const char *name)
 	return name;
 }
 
-void objects_put_adapted(const struct side *target, struct slice sql, const char *sql_mode,
-			 struct buf *b)
+void dictionary_put_adapted(const struct side *target, struct slice sql, const char *sql_mode,
+			    struct buf *b)
 {
-	struct parse_options options = objects_text_options(sql_mode);
+	struct parse_options options = dictionary_text_options(sql_mode);
 	struct my_lexer l = my_lexer_of(sql, &options);
 	bool is_collation = false, escaped;
 	size_t copied = 0;
@@ -53,7 +53,7 @@ void objects_put_adapted(const struct side *target, struct slice sql, const char
 			continue;
 		if (is_collation) {
 			slice_copy(my_token_content(&l, &t, &escaped), name, sizeof name);
-			const char *other = objects_collation(target, name);
+			const char *other = dictionary_collation(target, name);
 			if (other != name) {
 				buf_append(b, sql.p + copied, t.at - copied);
 				buf_printf(b, t.word == S_NAME ? "%s" : "'%s'", other);
@@ -68,7 +68,7 @@ void objects_put_adapted(const struct side *target, struct slice sql, const char
 /* Where a trigger's body begins; 0: it has none. */
 static size_t find_body(const struct stored_object *trigger)
 {
-	struct parse_options options = objects_text_options(trigger->sql_mode);
+	struct parse_options options = dictionary_text_options(trigger->sql_mode);
 	struct my_lexer l = my_lexer_of(slice_str(trigger->sql), &options);
 	enum word last = S_END;
 	struct my_token t;
@@ -91,7 +91,7 @@ struct status_clause {
 
 static struct status_clause find_status(const struct stored_object *event)
 {
-	struct parse_options options = objects_text_options(event->sql_mode);
+	struct parse_options options = dictionary_text_options(event->sql_mode);
 	struct my_lexer l = my_lexer_of(slice_str(event->sql), &options);
 	enum word first = my_lexer_next(&l).word, last = first;
 	struct my_token t;
@@ -114,14 +114,14 @@ static struct status_clause find_status(const struct stored_object *event)
 	return (struct status_clause){SCHEDULE_OF_REPLICA, t.at, replica.at + replica.n};
 }
 
-enum schedule_status objects_text_status(const struct stored_object *event)
+enum schedule_status dictionary_text_status(const struct stored_object *event)
 {
 	return find_status(event).status;
 }
 
-void objects_text_put_switch(const struct stored_object *event, bool guarded, struct buf *b)
+void dictionary_text_put_switch(const struct stored_object *event, bool guarded, struct buf *b)
 {
-	struct parse_options options = objects_text_options(event->sql_mode);
+	struct parse_options options = dictionary_text_options(event->sql_mode);
 	struct my_lexer l = my_lexer_of(slice_str(event->sql), &options);
 	struct my_token t = my_lexer_next(&l);
 	size_t from = t.at + t.n;
@@ -132,7 +132,7 @@ void objects_text_put_switch(const struct stored_object *event, bool guarded, st
 		   guarded ? GUARD_STATUS : "ENABLE");
 }
 
-bool objects_text_put_guarded(const struct stored_object *o, struct buf *b)
+bool dictionary_text_put_guarded(const struct stored_object *o, struct buf *b)
 {
 	struct status_clause c = {0};
 
@@ -156,7 +156,7 @@ static void replace(char *from, const char *end, const char *text)
 	memmove(mempcpy(from, text, strlen(text)), end, strlen(end) + 1);
 }
 
-void objects_text_unguard(struct stored_object *o)
+void dictionary_text_unguard(struct stored_object *o)
 {
 	if (o->kind == STORED_EVENT) {
 		struct status_clause c = find_status(o);
@@ -175,9 +175,9 @@ void objects_text_unguard(struct stored_object *o)
 	}
 }
 
-bool objects_text_is_sqlite(const struct stored_object *o)
+bool dictionary_text_is_sqlite(const struct stored_object *o)
 {
-	struct parse_options options = objects_text_options(o->sql_mode);
+	struct parse_options options = dictionary_text_options(o->sql_mode);
 	struct my_lexer l = my_lexer_of(slice_str(o->sql), &options), last = l;
 
 	while (my_lexer_next(&l).word > S_BAD)
@@ -196,7 +196,7 @@ static const char *skip_counter(const char *sql)
 	return sql + strlen(option) + strspn(sql + strlen(option), "0123456789");
 }
 
-bool objects_text_is_same(const char *a, const char *b)
+bool dictionary_text_is_same(const char *a, const char *b)
 {
 	for (;; a++, b++) {
 		a = skip_counter(a);
@@ -228,9 +228,9 @@ static bool may_be_added_later(const struct ast *table, const struct ast *key, c
 	return true;
 }
 
-struct slice objects_text_last_keys(const struct stored_object *table, struct buf *alter)
+struct slice dictionary_text_last_keys(const struct stored_object *table, struct buf *alter)
 {
-	struct parse_options options = objects_text_options(NULL);
+	struct parse_options options = dictionary_text_options(NULL);
 	struct ast_memory memory = {0};
 	const struct ast *first = NULL;
 	struct ast *tree;

@@ -1,20 +1,20 @@
-/* The definitions of a database: its tables, views, routines, triggers and events.
+/* The data dictionary of a database: its tables, views, routines, triggers and events.
  *
  * In the cluster, the replication role and the database's access keep triggers and events from
  * running. A server has no such means, so until the cutover its triggers are *guarded*: they do
- * nothing in a session that has set OBJECTS_GUARD. Its events are disabled as a replica's.
+ * nothing in a session that has set DICTIONARY_GUARD. Its events are disabled as a replica's.
  *
  * Threads: any.
  */
-#ifndef DROVER_CONSOLE_MIGRATE_OBJECTS_H
-#define DROVER_CONSOLE_MIGRATE_OBJECTS_H
+#ifndef DROVER_CONSOLE_MIGRATE_DICTIONARY_H
+#define DROVER_CONSOLE_MIGRATE_DICTIONARY_H
 
 #include "console/migrate/migration.h"
 
-#define OBJECTS_GUARD "@drover_applies"
+#define DICTIONARY_GUARD "@drover_applies"
 /* While events are guarded, this table has an empty name, and the names of the events that were
  * disabled as a replica's anyway. */
-#define OBJECTS_EVENTS_TABLE MIGRATION_TABLE "_events"
+#define DICTIONARY_EVENTS_TABLE MIGRATION_TABLE "_events"
 
 enum stored_kind {
 	STORED_TABLE,
@@ -44,44 +44,44 @@ struct stored_objects {
 
 /* Selects the database, unless another one is selected. ERR_CONFLICT: an object was dropped
  * meanwhile. After a failure *ret_objects is empty, and may be freed. */
-int objects_read(struct remote *r, const char *database, struct stored_objects *ret_objects,
-		 struct err *e);
+int dictionary_read(struct remote *r, const char *database, struct stored_objects *ret_objects,
+		    struct err *e);
 /* The same for the kinds from `first` on. */
-int objects_read_from(struct remote *r, const char *database, enum stored_kind first,
-		      struct stored_objects *ret_objects, struct err *e);
-void objects_done(struct stored_objects *o);
+int dictionary_read_from(struct remote *r, const char *database, enum stored_kind first,
+			 struct stored_objects *ret_objects, struct err *e);
+void dictionary_done(struct stored_objects *o);
 /* ERR_REFUSED: one of them has no `sql`. */
-int objects_require_visible(const struct side *side, const struct stored_objects *objects,
-			    struct err *e);
-const char *objects_kind_name(enum stored_kind kind); /* "table" */
+int dictionary_require_visible(const struct side *side, const struct stored_objects *objects,
+			       struct err *e);
+const char *dictionary_kind_name(enum stored_kind kind); /* "table" */
 
-#define OBJECTS_COLLATION_SIZE 65
-int objects_read_collation(struct remote *r, const char *database,
-			   char ret_name[OBJECTS_COLLATION_SIZE], struct err *e);
+#define DICTIONARY_COLLATION_SIZE 65
+int dictionary_read_collation(struct remote *r, const char *database,
+			      char ret_name[DICTIONARY_COLLATION_SIZE], struct err *e);
 /* The name of a collation on that side, or of the nearest one that it has. */
-const char *objects_collation(const struct side *side, const char *name);
+const char *dictionary_collation(const struct side *side, const char *name);
 /* Appends a schema statement with such names. `sql_mode` may be NULL. */
-void objects_put_adapted(const struct side *target, struct slice sql, const char *sql_mode,
-			 struct buf *b);
+void dictionary_put_adapted(const struct side *target, struct slice sql, const char *sql_mode,
+			    struct buf *b);
 /* Makes a session of the cluster read table definitions as the source does, and never as SQLite. */
-int objects_use_rules(struct remote *target, const struct side *source, struct err *e);
+int dictionary_use_rules(struct remote *target, const struct side *source, struct err *e);
 /* Creates an object in the selected database, adapted and with its session's settings. On a server
  * it is guarded from the start. For an event, o->sql may also be an ALTER EVENT. */
-int objects_create(struct remote *target, const struct stored_object *o, struct err *e);
+int dictionary_create(struct remote *target, const struct stored_object *o, struct err *e);
 
 /* A server finishes the last statement of a client that has died. So a session that creates or
  * drops objects there holds this lock, until it is closed. ERR_BUSY: another one still has it. */
-int objects_lock(struct remote *target, const char *database, struct err *e);
+int dictionary_lock(struct remote *target, const char *database, struct err *e);
 
 /* Guards all triggers and events of a server's database, or restores them. Both need only the
  * target, do nothing in the cluster, and finish what an interrupted call of either has left.
  * Until then a trigger may be missing. They select the database. */
-int objects_guard(struct remote *target, const char *database, struct err *e);
-int objects_release(struct remote *target, const char *database, struct err *e);
+int dictionary_guard(struct remote *target, const char *database, struct err *e);
+int dictionary_release(struct remote *target, const char *database, struct err *e);
 
 /* Raises the target's AUTO_INCREMENT counters to the source's, which failed inserts have moved
  * without a trace in the log. */
-int objects_copy_counters(struct remote *source, struct remote *target, const char *database,
-			  struct err *e);
+int dictionary_copy_counters(struct remote *source, struct remote *target, const char *database,
+			     struct err *e);
 
 #endif

@@ -1,11 +1,11 @@
-/* Creates objects, and adds and removes their guards (objects.h).
+/* Creates objects, and adds and removes their guards (dictionary.h).
  *
  * MySQL cannot replace a trigger, only drop it and create it again. So the statements that change
  * guards are first committed to a journal in the database, which is dropped after all have run.
  * Running them again from the first one gives the same result. */
-#include "console/migrate/objects.h"
+#include "console/migrate/dictionary.h"
 
-#include "console/migrate/objects_text.h"
+#include "console/migrate/dictionary_text.h"
 
 #define JOURNAL_TABLE MIGRATION_TABLE "_journal"
 #define JOURNAL_PART_BYTES (256u << 10)
@@ -51,10 +51,10 @@ static void put_in_session(const struct side *side, const struct stored_object *
 		remote_format(script, ", character_set_client = %Q", o->client_charset);
 	if (o->connection_collation)
 		remote_format(script, ", collation_connection = %Q",
-			      objects_collation(side, o->connection_collation));
+			      dictionary_collation(side, o->connection_collation));
 	end_statement(script);
 	if (buf_ok(sql))
-		objects_put_adapted(side, buf_slice(sql), o->sql_mode, script);
+		dictionary_put_adapted(side, buf_slice(sql), o->sql_mode, script);
 	else
 		script->failed = true;
 	end_statement(script);
@@ -67,7 +67,7 @@ static int put_definition(const struct stored_object *o, bool guarded, struct bu
 {
 	if (!guarded)
 		buf_put_text(sql, o->sql);
-	else if (!objects_text_put_guarded(o, sql))
+	else if (!dictionary_text_put_guarded(o, sql))
 		return err_set(
 			e, ERR_REFUSED,
 			"the trigger %s is not in MySQL's dialect; create it again in that one",
@@ -75,10 +75,10 @@ static int put_definition(const struct stored_object *o, bool guarded, struct bu
 	return 0;
 }
 
-/* Updates OBJECTS_EVENTS_TABLE before an event gets its guard. */
+/* Updates DICTIONARY_EVENTS_TABLE before an event gets its guard. */
 static int record_event(struct remote *r, const struct stored_object *event, struct err *e)
 {
-	enum schedule_status status = objects_text_status(event);
+	enum schedule_status status = dictionary_text_status(event);
 	uint64_t names;
 
 	if (status == SCHEDULE_UNCHANGED)
@@ -86,23 +86,23 @@ static int record_event(struct remote *r, const struct stored_object *event, str
 	if (remote_run(r, e,
 		       "CREATE TABLE IF NOT EXISTS %N(name VARCHAR(64) PRIMARY KEY) "
 		       "ENGINE = InnoDB COLLATE utf8mb4_general_ci",
-		       OBJECTS_EVENTS_TABLE) ||
-	    remote_count(r, &names, e, "SELECT COUNT(*) FROM %N", OBJECTS_EVENTS_TABLE))
+		       DICTIONARY_EVENTS_TABLE) ||
+	    remote_count(r, &names, e, "SELECT COUNT(*) FROM %N", DICTIONARY_EVENTS_TABLE))
 		return e->code;
 	if (names == 0 &&
 	    remote_run(r, e,
 		       "INSERT INTO %N SELECT '' UNION SELECT event_name FROM "
 		       "information_schema.events "
 		       "WHERE event_schema = DATABASE() AND status NOT IN ('ENABLED', 'DISABLED')",
-		       OBJECTS_EVENTS_TABLE))
+		       DICTIONARY_EVENTS_TABLE))
 		return e->code;
 	return remote_run(r, e,
 			  status == SCHEDULE_OF_REPLICA ? "REPLACE INTO %N VALUES(%Q)"
 							: "DELETE FROM %N WHERE name = %Q",
-			  OBJECTS_EVENTS_TABLE, event->name);
+			  DICTIONARY_EVENTS_TABLE, event->name);
 }
 
-int objects_use_rules(struct remote *target, const struct side *source, struct err *e)
+int dictionary_use_rules(struct remote *target, const struct side *source, struct err *e)
 {
 	if (target->side->flavor != FLAVOR_DROVER)
 		return 0;
@@ -110,7 +110,7 @@ int objects_use_rules(struct remote *target, const struct side *source, struct e
 			  source->flavor == FLAVOR_MARIADB ? "mariadb" : "mysql");
 }
 
-int objects_create(struct remote *target, const struct stored_object *o, struct err *e)
+int dictionary_create(struct remote *target, const struct stored_object *o, struct err *e)
 {
 	bool guarded = target->side->flavor != FLAVOR_DROVER;
 	struct buf sql, script;
@@ -203,10 +203,10 @@ static int put_replacement(const struct side *side, const struct stored_object *
 static int switch_triggers(struct remote *r, const char *database,
 			   const struct stored_objects *objects, bool guarded, struct err *e)
 {
-	char collation[OBJECTS_COLLATION_SIZE];
+	char collation[DICTIONARY_COLLATION_SIZE];
 	const char *changed_table = "";
 	struct buf script;
-	int rc = objects_read_collation(r, database, collation, e);
+	int rc = dictionary_read_collation(r, database, collation, e);
 
 	buf_init(&script, REMOTE_SQL_BYTES_MAX);
 	for (size_t i = 0; i < objects->n && objects->all[i].table && rc == 0; i++) {
@@ -232,13 +232,13 @@ static int switch_event(struct remote *r, const struct stored_object *event, boo
 {
 	struct buf sql, script;
 
-	if (event->guarded == guarded || objects_text_status(event) != SCHEDULE_ON)
+	if (event->guarded == guarded || dictionary_text_status(event) != SCHEDULE_ON)
 		return 0;
 	if (guarded && record_event(r, event, e))
 		return e->code;
 	buf_init(&sql, REMOTE_SQL_BYTES_MAX);
 	buf_init(&script, REMOTE_SQL_BYTES_MAX);
-	objects_text_put_switch(event, guarded, &sql);
+	dictionary_text_put_switch(event, guarded, &sql);
 	put_in_session(r->side, event, &sql, &script);
 	int rc = run_script(r, &script, e);
 
@@ -251,10 +251,10 @@ static int switch_event(struct remote *r, const struct stored_object *event, boo
 static int switch_all(struct remote *r, const char *database, bool guarded, struct err *e)
 {
 	struct stored_objects objects;
-	int rc = objects_read_from(r, database, STORED_TRIGGER, &objects, e);
+	int rc = dictionary_read_from(r, database, STORED_TRIGGER, &objects, e);
 
 	if (rc == 0)
-		rc = objects_require_visible(r->side, &objects, e);
+		rc = dictionary_require_visible(r->side, &objects, e);
 	if (rc == 0 && !guarded)
 		rc = switch_triggers(r, database, &objects, false, e);
 	for (size_t i = 0; i < objects.n && rc == 0; i++) {
@@ -263,12 +263,12 @@ static int switch_all(struct remote *r, const char *database, bool guarded, stru
 	}
 	if (rc == 0)
 		rc = guarded ? switch_triggers(r, database, &objects, true, e)
-			     : remote_run(r, e, "DROP TABLE IF EXISTS %N", OBJECTS_EVENTS_TABLE);
-	objects_done(&objects);
+			     : remote_run(r, e, "DROP TABLE IF EXISTS %N", DICTIONARY_EVENTS_TABLE);
+	dictionary_done(&objects);
 	return rc;
 }
 
-int objects_lock(struct remote *target, const char *database, struct err *e)
+int dictionary_lock(struct remote *target, const char *database, struct err *e)
 {
 	uint64_t granted = 1;
 
@@ -291,7 +291,7 @@ static int set_guards(struct remote *r, const char *database, bool guarded, stru
 {
 	if (r->side->flavor == FLAVOR_DROVER)
 		return 0;
-	bool failed = remote_run(r, e, "USE %N", database) || objects_lock(r, database, e) ||
+	bool failed = remote_run(r, e, "USE %N", database) || dictionary_lock(r, database, e) ||
 		      run_journal(r, e) || switch_all(r, database, guarded, e);
 
 	remote_run(r, &(struct err){0}, "DO RELEASE_LOCK(" LOCK_NAME ")", database);
@@ -300,12 +300,12 @@ static int set_guards(struct remote *r, const char *database, bool guarded, stru
 		      : 0;
 }
 
-int objects_guard(struct remote *target, const char *database, struct err *e)
+int dictionary_guard(struct remote *target, const char *database, struct err *e)
 {
 	return set_guards(target, database, true, e);
 }
 
-int objects_release(struct remote *target, const char *database, struct err *e)
+int dictionary_release(struct remote *target, const char *database, struct err *e)
 {
 	return set_guards(target, database, false, e);
 }
