@@ -162,6 +162,10 @@ static int migrate(struct cli *cli, bool exports)
 	if (read_options(cli, exports, &o, &e) || read_skipped(cli, &m.skipped, &e) ||
 	    server_url_read(cli, &server, &e) || split_databases(server.address.url.path, &m, &e))
 		return fail(cli, &e);
+	/* OpenSSL takes 50 ms to read the system's authorities for each connection, even if the
+	 * mode does not use them. The cluster's certificates are pinned. */
+	if (server.address.tls < MYSQL_TLS_VERIFY_CA)
+		setenv("SSL_CERT_FILE", "/dev/null", 1);
 	/* The check of an import starts a temporary node. */
 	if (!exports && cleanup_start(&e))
 		return fail(cli, &e);
