@@ -333,11 +333,17 @@ static void put_identical(const struct relation_column *c, struct slice value, s
 		put_equal(c, value, b);
 		buf_put_text(b, " AND ");
 	}
-	remote_format(b, "CAST(CONVERT(%N USING utf8mb4) AS BINARY)=", c->name);
-	buf_put_text(b, c->form == FORM_JSON ? "CAST(CONVERT(JSON_EXTRACT(" : "_binary");
+	bool json = c->form == FORM_JSON;
+	buf_put_text(b, json ? "CAST(CONVERT(JSON_EXTRACT(" : "_binary");
 	relation_put_value(c, value, b);
-	if (c->form == FORM_JSON)
-		buf_put_text(b, ",'$') USING utf8mb4) AS BINARY)");
+	buf_put_text(b, json ? ",'$') USING utf8mb4) AS BINARY)" : "");
+	if (!json || c->target != FLAVOR_MYSQL) {
+		remote_format(b, "=CAST(CONVERT(%N USING utf8mb4) AS BINARY)", c->name);
+		return;
+	}
+	/* After a return, MySQL may still have the decimal 1.10 where the cluster has 1.1. */
+	remote_format(b, " IN (CAST(%N AS BINARY),CAST(CAST(CAST(%N AS CHAR) AS JSON) AS BINARY))",
+		      c->name, c->name);
 }
 
 void relation_put_match(const struct relation *t, const struct slice *row, struct buf *b)
