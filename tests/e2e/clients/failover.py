@@ -256,6 +256,8 @@ def lost_quorum():
     cluster.run("pause", 1, 3, "--yes")
     check_error("a write that a frozen leader has received has an unknown outcome",
                 attempt(writer, "UPDATE counters SET n = 1"), r"^\(1105, .Outcome unknown")
+    # Each group has its own election timer, so group 0 may be given up later than the data group.
+    eventually(lambda: "(1290" in str(attempt(writer, "CREATE DATABASE IF NOT EXISTS spare")), True)
     check_refusals("frozen majority", 2)
     cluster.run("resume", 1, 3)
     lead(1)
