@@ -146,7 +146,8 @@ static int fail(struct cli *cli, const struct err *e)
 
 static int migrate(struct cli *cli, bool exports)
 {
-	struct side server, cluster = {.flavor = FLAVOR_DROVER, .name = "the cluster", .cli = cli};
+	struct side server = {0};
+	struct side cluster = {.flavor = FLAVOR_DROVER, .name = "the cluster", .cli = cli};
 	struct progress progress;
 	struct migration m = {
 		.source = exports ? &cluster : &server,

@@ -26,8 +26,10 @@ struct describing {
 
 static void put_lower(struct slice s, struct buf *b)
 {
-	for (size_t i = 0; i < s.n; i++)
-		buf_append(b, &(char){(char)tolower(s.p[i])}, 1);
+	for (size_t i = 0; i < s.n; i++) {
+		char c = (char)tolower(s.p[i]);
+		buf_append(b, &c, 1);
+	}
 }
 
 static void put_string(struct slice s, struct buf *b)

@@ -159,13 +159,13 @@ static void disconnect(struct move *v)
 static int copy_accounts(struct move *v, struct err *e)
 {
 	json_t *accounts, *account;
-	size_t i;
 
 	if (accounts_copy(&v->m, &accounts, e))
 		return e->code;
-	json_array_foreach(accounts, i, account) move_report(
-		v, "account", json_incref(account), "Account %s: %s",
-		json_field_text(account, "account"), json_field_text(account, "message"));
+	for (size_t i = 0; (account = json_array_get(accounts, i)); i++)
+		move_report(v, "account", json_incref(account), "Account %s: %s",
+			    json_field_text(account, "account"),
+			    json_field_text(account, "message"));
 	if (json_array_size(accounts) == 0)
 		move_warn(v, "%s has no accounts to copy", v->m.source->name);
 	json_decref(accounts);

@@ -149,7 +149,7 @@ static int conclude(struct move *v, json_t *take_report, struct err *e)
 
 int move_check(struct move *v, struct err *e)
 {
-	struct subset needs[NEEDS];
+	struct subset needs[NEEDS] = {0};
 	const struct migration *occupied = &needs[NEED_OCCUPIED].m;
 	struct err refusal = {0};
 	json_t *report;
@@ -336,7 +336,7 @@ static int show_copies(struct move *v, struct err *e)
 int move_start(struct move *v, struct err *e)
 {
 	const struct move_options *o = v->o;
-	struct subset needs[NEEDS];
+	struct subset needs[NEEDS] = {0};
 	const struct subset *missing = &needs[NEED_COPY], *returning = &needs[NEED_RETURN];
 	bool only_verifies = o->verifies && !o->follows && !o->cuts_over && !o->restarts;
 	bool unchanged = false;

@@ -79,9 +79,10 @@ int move_verify(struct move *v, enum move_scope scope, struct err *e)
 		rc = err_set(e, ERR_REFUSED, "%s is still being written; stop its writers",
 			     v->m.source->name);
 	/* After a difference, no earlier comparison counts any more. */
+	if (c.differences_n)
+		at = (struct positions){0};
 	for (size_t i = 0; follows && i < v->m.databases_n && rc == 0; i++)
-		rc = bookmark_set_verified(&v->target, v->m.databases[i],
-					   c.differences_n ? (struct position){0} : at.of[i], e);
+		rc = bookmark_set_verified(&v->target, v->m.databases[i], at.of[i], e);
 	if (rc == 0)
 		report(v, &c, partial);
 	json_decref(c.differences);
