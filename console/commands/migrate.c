@@ -98,6 +98,13 @@ static int read_options(const struct cli *cli, bool exports, struct move_options
 	if (!o->cuts_over && (waits || cli_given(cli, "watch")))
 		return err_set(e, ERR_INVALID,
 			       "--timeout, --quiet-time and --watch need --cutover");
+	if (o->forces && waits)
+		return err_set(e, ERR_INVALID,
+			       "--force does not wait; leave out --timeout and --quiet-time");
+	if ((o->checks || o->releases_log) && (o->forces || cli_given(cli, "skip-schema-change")))
+		return err_set(e, ERR_INVALID,
+			       "--force and --skip-schema-change have no effect on --check or "
+			       "--release-log");
 	if (o->checks && (o->verifies || o->cuts_over))
 		return err_set(e, ERR_INVALID,
 			       "--check changes nothing; run --verify and --cutover without it");
@@ -158,7 +165,7 @@ static int migrate(struct cli *cli, bool exports)
 	};
 	struct move_options o;
 	struct err e = {0};
-	bool differs = false;
+	enum move_failure failure = MOVE_FAILED;
 
 	if (read_options(cli, exports, &o, &e) || read_skipped(cli, &m.skipped, &e) ||
 	    server_url_read(cli, &server, &e) || split_databases(server.address.url.path, &m, &e))
@@ -178,12 +185,12 @@ static int migrate(struct cli *cli, bool exports)
 	cli_connect_any(cli);
 	catch_signals();
 	progress_init(&progress);
-	if (move_run(&m, &o, &differs, &e) == 0)
+	if (move_run(&m, &o, &failure, &e) == 0)
 		return EXIT_DONE;
-	if (differs)
-		cli_go_on(); /* so that it is reported even after Ctrl-C */
+	if (failure == MOVE_INTERRUPTED)
+		return EXIT_INTERRUPTED;
 	int code = fail(cli, &e);
-	return differs ? EXIT_VIOLATION : code;
+	return failure == MOVE_DIFFERS ? EXIT_VIOLATION : code;
 }
 
 static int run_import(struct cli *cli)

@@ -11,6 +11,9 @@
 	X(verified_file, verified.file)        \
 	X(verified_offset, verified.offset)    \
 	X(verified_stamp, verified.stamp)      \
+	X(own_file, verified_own.file)         \
+	X(own_offset, verified_own.offset)     \
+	X(own_stamp, verified_own.stamp)       \
 	X(opened_file, opened.file)            \
 	X(opened_offset, opened.offset)        \
 	X(opened_stamp, opened.stamp)          \
@@ -77,13 +80,15 @@ int bookmark_write(struct remote *r, const char *database, const char *token,
 	return rc;
 }
 
-int bookmark_set_verified(struct remote *r, const char *database, struct position at, struct err *e)
+int bookmark_set_verified(struct remote *r, const char *database, struct position at,
+			  struct position own, struct err *e)
 {
 	return remote_run(
 		r, e,
-		"UPDATE %N.%N SET verified_file = %U, verified_offset = %U, verified_stamp = %U "
-		"WHERE id = 1 AND phase = 'copied'",
-		database, MIGRATION_TABLE, at.file, at.offset, at.stamp);
+		"UPDATE %N.%N SET verified_file = %U, verified_offset = %U, verified_stamp = %U, "
+		"own_file = %U, own_offset = %U, own_stamp = %U WHERE id = 1 AND phase = 'copied'",
+		database, MIGRATION_TABLE, at.file, at.offset, at.stamp, own.file, own.offset,
+		own.stamp);
 }
 
 void bookmark_put_applied(const char *token, const struct applied *a, struct buf *b)

@@ -23,9 +23,10 @@ struct bookmark {
 	char source[MIGRATION_IDENTITY_SIZE];
 	char target[MIGRATION_IDENTITY_SIZE]; /* at the cutover; a restored copy has another */
 	struct applied applied;
-	struct position verified; /* where both sides were last equal; all zero: nowhere */
-	struct position opened;	  /* the end of the target's own log at the cutover */
-	uint64_t round;		  /* counts the migrations of the database, in both directions */
+	struct position verified;     /* where both sides were last equal; all zero: nowhere */
+	struct position verified_own; /* a server's own log at that time, if it is the target */
+	struct position opened;	      /* the end of the target's own log at the cutover */
+	uint64_t round; /* counts the migrations of the database, in both directions */
 	/* Tokens of claim.h. */
 	char owner[MIGRATION_TOKEN_SIZE], waiter[MIGRATION_TOKEN_SIZE],
 		follower[MIGRATION_TOKEN_SIZE];
@@ -41,7 +42,7 @@ int bookmark_write(struct remote *r, const char *database, const char *token,
 		   const struct bookmark *b, struct err *e);
 /* Needs no claim, since a comparison ends long after the follower has gone on. */
 int bookmark_set_verified(struct remote *r, const char *database, struct position at,
-			  struct err *e);
+			  struct position own, struct err *e);
 
 /* Appends an UPDATE for the selected database. It matches a row only if `token` is the owner's;
  * otherwise its transaction must not commit. */

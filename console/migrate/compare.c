@@ -65,7 +65,7 @@ static int unlock_tables(struct comparison_pair *p, struct err *e)
 static int open_target(struct comparison_pair *p, struct err *e)
 {
 	struct remote *target = &p->remotes[TARGET];
-	struct migration reverse = *p->m;
+	const struct migration reverse = migration_reversed(*p->m);
 	struct positions unused;
 
 	if (remote_open(target, p->m->target, NULL, e))
@@ -74,9 +74,6 @@ static int open_target(struct comparison_pair *p, struct err *e)
 		return remote_run(target, e,
 				  "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; "
 				  "START TRANSACTION WITH CONSISTENT SNAPSHOT, READ ONLY");
-	reverse.source = p->m->target;
-	reverse.target = p->m->source;
-	reverse.follows = false;
 	return feed_changes.snapshot(&reverse, target, &unused, e);
 }
 
@@ -132,6 +129,7 @@ void compare_close(struct comparison_pair *p)
 	}
 	for (size_t i = 0; i < p->tables_n; i++) {
 		relation_free(p->tables[i].relation);
+		relation_free(p->tables[i].target_relation);
 		buf_done(&p->tables[i].conditions);
 	}
 	remote_close(&p->watcher);
@@ -263,7 +261,7 @@ static int check_unaltered(struct comparison_pair *p, int side, struct err *e)
 	return rc;
 }
 
-int compare_run(struct comparison_pair *p, const struct positions *since,
+int compare_run(struct comparison_pair *p, const struct compared_before *since,
 		struct compared *ret_result, struct err *e)
 {
 	int rc = 0;

@@ -22,6 +22,13 @@ struct compared {
 	json_t *postponed;
 };
 
+/* Where the logs were when both sides were last equal. Nothing stops a privileged account from
+ * writing to a copy on a server, so that server's log counts too, from `target` to `target_now`.
+ * Both are zero for a target without a binary log. */
+struct compared_before {
+	struct positions source, target, target_now;
+};
+
 struct comparison_pair;
 
 /* Takes over a connection with the source's snapshot, and takes the target's. The caller keeps the
@@ -33,7 +40,7 @@ void compare_close(struct comparison_pair *p);
 /* Compares all definitions, and all rows, or unless `since` is NULL at least those that have
  * changed after it. A difference is no error. If a schema change has spoiled a snapshot, the error
  * is ERR_CONFLICT. Shows its progress, and fails soon after cli_interrupted(). */
-int compare_run(struct comparison_pair *p, const struct positions *since,
+int compare_run(struct comparison_pair *p, const struct compared_before *since,
 		struct compared *ret_result, struct err *e);
 
 #endif

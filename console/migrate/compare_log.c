@@ -1,4 +1,4 @@
-/* Reads from the source's log which rows to compare, and what has changed after the snapshot. In
+/* Reads from the logs which rows to compare, and what has changed after the snapshot. In
  * doubt, a table is compared whole. */
 #include "console/migrate/compare_state.h"
 
@@ -279,8 +279,8 @@ static void take_schema_change(struct log_reading *g, const struct source_change
 }
 
 /* If the table had other columns at that place, a schema change follows, and it is taken whole. */
-static int describe(void *ctx, size_t database, const char *table,
-		    const struct relation **ret_relation, struct err *e)
+static int describe_source(void *ctx, size_t database, const char *table,
+			   const struct relation **ret_relation, struct err *e)
 {
 	struct log_reading *g = ctx;
 	struct table_pair *t = find_table(g, database, slice_str(table));
@@ -288,6 +288,20 @@ static int describe(void *ctx, size_t database, const char *table,
 	if (t && compare_describe(g->p, t, e))
 		return e->code;
 	*ret_relation = t ? t->relation : NULL;
+	return 0;
+}
+
+static int describe_target(void *ctx, size_t database, const char *table,
+			   const struct relation **ret_relation, struct err *e)
+{
+	struct log_reading *g = ctx;
+	struct table_pair *t = find_table(g, database, slice_str(table));
+
+	if (t && !t->target_relation &&
+	    relation_read(&g->p->remotes[TARGET], g->p->m->databases[database], table,
+			  &t->target_relation, e))
+		return e->code;
+	*ret_relation = t ? t->target_relation : NULL;
 	return 0;
 }
 
@@ -306,12 +320,23 @@ static bool is_unreadable(int rc, const struct err *e)
 	return rc && !remote_may_retry(e) && !cli_interrupted();
 }
 
-static int find_changed(struct log_reading *g, const struct positions *since, struct err *e)
+static int take_changes(struct log_reading *g, const struct migration *m, struct positions at,
+			const struct positions *to, changes_describe *describe, struct err *e)
+{
+	int rc = changes_scan(m, &at, to, describe, take_change, g, e);
+
+	/* Rows from before a schema change may not be decodable, but still name their tables. */
+	return is_unreadable(rc, e) ? changes_scan(m, &at, to, NULL, take_change, g, e) : rc;
+}
+
+static int find_changed(struct log_reading *g, const struct compared_before *since, struct err *e)
 {
 	struct comparison_pair *p = g->p;
+	const struct migration reverse = migration_reversed(*p->m);
 
 	for (size_t i = 0; i < p->m->databases_n; i++) {
-		if (position_compare(since->of[i], p->at.of[i]) > 0)
+		if (position_compare(since->source.of[i], p->at.of[i]) > 0 ||
+		    position_compare(since->target.of[i], since->target_now.of[i]) > 0)
 			return err_set(e, ERR_INVALID,
 				       "the snapshot is older than the last comparison");
 	}
@@ -325,14 +350,12 @@ static int find_changed(struct log_reading *g, const struct positions *since, st
 		if (!g->cascades[i].parent)
 			take_all_children(g, &g->cascades[i]);
 	}
-	struct positions at = *since;
-	int rc = changes_scan(p->m, &at, &p->at, describe, take_change, g, e);
-
-	/* Rows from before a schema change may not be decodable, but still name their tables. */
-	return is_unreadable(rc, e) ? changes_scan(p->m, &at, &p->at, NULL, take_change, g, e) : rc;
+	if (take_changes(g, p->m, since->source, &p->at, describe_source, e))
+		return e->code;
+	return take_changes(g, &reverse, since->target, &since->target_now, describe_target, e);
 }
 
-int compare_log_since(struct comparison_pair *p, const struct positions *since, struct err *e)
+int compare_log_since(struct comparison_pair *p, const struct compared_before *since, struct err *e)
 {
 	struct log_reading g = {.p = p, .seen = calloc(SEEN_SLOTS, sizeof *g.seen)};
 

@@ -13,7 +13,8 @@ enum { SOURCE, TARGET, SIDES };
 struct table_pair {
 	size_t database;
 	const struct stored_object *definitions[SIDES];
-	struct relation *relation; /* the source's; NULL until compare_describe() */
+	struct relation *relation;	  /* the source's; NULL until compare_describe() */
+	struct relation *target_relation; /* NULL until the target's log needs it */
 	uint64_t estimated_rows;
 	bool has_snapshot; /* its engine has transactions */
 
@@ -65,7 +66,8 @@ int compare_objects(struct comparison_pair *p, size_t database, struct err *e);
 /* --- compare_log.c --- */
 
 /* Reduces the rows to compare to those that may have changed, if the log tells which. */
-int compare_log_since(struct comparison_pair *p, const struct positions *since, struct err *e);
+int compare_log_since(struct comparison_pair *p, const struct compared_before *since,
+		      struct err *e);
 /* Finds out what the source has changed after its snapshot, up to now. */
 int compare_log_ahead(struct comparison_pair *p, struct err *e);
 

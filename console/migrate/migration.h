@@ -56,4 +56,14 @@ static inline bool migration_exports(const struct migration *m)
 	return m->source->flavor == FLAVOR_DROVER;
 }
 
+static inline struct migration migration_reversed(struct migration m)
+{
+	const struct side *source = m.source;
+
+	m.source = m.target;
+	m.target = source;
+	m.follows = false;
+	return m;
+}
+
 #endif

@@ -1,10 +1,10 @@
 #include "console/migrate/move_state.h"
 
 #include "common/clock.h"
+#include "common/json.h"
 #include "console/migrate/accounts.h"
 #include "console/migrate/claim.h"
 #include "console/text/display.h"
-#include "common/json.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -28,8 +28,8 @@ void move_report(struct move *v, const char *event, json_t *take_fields, const c
 	va_end(ap);
 	progress_end(v->m.progress);
 	if (v->o->output == OUTPUT_JSON) {
-		json_t *line =
-			json_pack("{s:s,s:o?}", "event", event, "message", json_string(text));
+		json_t *line = json_pack("{s:s,s:o}", "event", event, "message",
+					 json_text(slice_str(text)));
 		json_object_update(line, take_fields);
 		output_json(stdout, line);
 	} else {
@@ -137,6 +137,10 @@ static int connect_both(struct move *v, struct err *e)
 	if (rc && v->o->cuts_over && v->o->forces &&
 	    move_count(v, MIGRATION_COPIED) + move_count(v, MIGRATION_CUT_OVER) ==
 		    v->m.databases_n) {
+		if (v->o->restarts || v->o->verifies || v->m.copies_users)
+			return err_wrap(
+				e,
+				"--restart, --verify and --users need the source; leave them out");
 		move_warn(v, "going on without the source, whose last writes may be missing: %s",
 			  e->text);
 		remote_close(&v->source);
@@ -148,8 +152,7 @@ static int connect_both(struct move *v, struct err *e)
 
 static void disconnect(struct move *v)
 {
-	if (v->applier)
-		apply_close(v->applier);
+	apply_close(v->applier);
 	v->applier = NULL;
 	v->owns = false;
 	remote_close(&v->source);
@@ -184,10 +187,11 @@ static int release_log(struct move *v, struct err *e)
 
 static int finish_copy(struct move *v, struct err *e)
 {
-	if (!v->copied && !move_has_log(v)) {
-		move_warn(v, "the copy exists, and cannot be updated without a binary log; "
-			     "--restart copies again");
-	} else if (!v->copied) {
+	if (!v->copied && !move_has_log(v))
+		return err_set(e, ERR_REFUSED,
+			       "the copy exists, and cannot be updated without a binary log; "
+			       "--restart copies again");
+	if (!v->copied) {
 		if (move_catch_up(v, NULL, e))
 			return e->code;
 		move_report(v, "caught_up",
@@ -231,9 +235,10 @@ static int persist(struct move *v, struct err *e)
 {
 	char reported[ERR_TEXT_MAX] = "";
 	uint64_t outage_ms = 0;
-	unsigned outages = 0;
+	unsigned outages = 0, outdated = 0;
 
-	for (;; cli_sleep_ms(e->code == ERR_OUTDATED ? 0 : MOVE_RETRY_MS)) {
+	/* Every copy ends with ERR_OUTDATED, so the first one needs no pause. */
+	for (;; cli_sleep_ms(e->code == ERR_OUTDATED && !outdated++ ? 0 : MOVE_RETRY_MS)) {
 		uint64_t start_ms = clock_mono_ms();
 		int rc = attempt(v, e);
 		disconnect(v);
@@ -255,8 +260,8 @@ static int persist(struct move *v, struct err *e)
 	}
 }
 
-int move_run(const struct migration *m, const struct move_options *o, bool *ret_differs,
-	     struct err *e)
+int move_run(const struct migration *m, const struct move_options *o,
+	     enum move_failure *ret_failure, struct err *e)
 {
 	struct move *v = calloc(1, sizeof *v);
 
@@ -265,9 +270,13 @@ int move_run(const struct migration *m, const struct move_options *o, bool *ret_
 	v->m = *m;
 	v->o = o;
 	int rc = persist(v, e);
+	*ret_failure = v->differs	   ? MOVE_DIFFERS
+		       : cli_interrupted() ? MOVE_INTERRUPTED
+					   : MOVE_FAILED;
+	cli_go_on();
 	move_thaw(v);
+	disconnect(v);
 	progress_end(m->progress);
-	*ret_differs = v->differs;
 	free(v);
 	return rc;
 }

@@ -20,8 +20,13 @@ struct move_options {
 	uint64_t timeout_ms, quiet_ms, watch_ms;
 };
 
-/* *ret_differs: it has failed because the sides differ, or the source was written to too late. */
-int move_run(const struct migration *m, const struct move_options *o, bool *ret_differs,
-	     struct err *e);
+enum move_failure {
+	MOVE_FAILED,
+	MOVE_DIFFERS, /* or the source was written to too late */
+	MOVE_INTERRUPTED,
+};
+
+int move_run(const struct migration *m, const struct move_options *o,
+	     enum move_failure *ret_failure, struct err *e);
 
 #endif

@@ -3,6 +3,7 @@
 #include "console/migrate/move_state.h"
 
 #include "common/clock.h"
+#include "console/migrate/claim.h"
 #include "console/migrate/dictionary.h"
 #include "console/migrate/writers.h"
 
@@ -47,26 +48,39 @@ static int freeze(struct move *v, struct err *e)
 	return 0;
 }
 
+/* Another command may have finished the cutover, or be about to; the claim waits for that. A target
+ * that cannot be reached does not keep the application from the cluster. */
+static int exclude_finished(struct move *v, struct err *e)
+{
+	if (remote_open(&v->target, v->m.target, NULL, e) == 0 &&
+	    (claim_new_token(&v->m, &v->target, e) || claim_acquire(&v->m, &v->target, e) ||
+	     move_read_bookmarks(v, e)))
+		return e->code;
+	for (size_t i = 0; i < v->m.databases_n; i++) {
+		if (v->bookmarks[i].phase == MIGRATION_CUT_OVER)
+			v->frozen &= ~(UINT64_C(1) << i);
+	}
+	return 0;
+}
+
 void move_thaw(struct move *v)
 {
 	struct err e = {0};
 
 	if (!v->frozen)
 		return;
-	cli_go_on();
-	int rc = remote_open(&v->source, v->m.source, NULL, &e);
+	int rc = exclude_finished(v, &e) ? e.code : remote_open(&v->source, v->m.source, NULL, &e);
 	for (size_t i = 0; i < v->m.databases_n && rc == 0; i++) {
 		if (v->frozen >> i & 1)
 			rc = move_set_access(&v->source, v->m.databases[i], "READ_WRITE", &e);
 	}
-	remote_close(&v->source);
 	if (rc)
 		move_warn(v,
 			  "the cluster's databases are still read-only; repeat --cutover, or run "
 			  "ALTER NAMESPACE "
 			  "... WITH (ACCESS = 'READ_WRITE'): %s",
 			  e.text);
-	else
+	else if (v->frozen)
 		move_warn(v, "there was no cutover, and the cluster accepts writes again");
 }
 
@@ -74,6 +88,8 @@ void move_thaw(struct move *v)
 static int await_stop(struct move *v, struct err *e)
 {
 	uint64_t start_ms = clock_mono_ms(), remind_ms = start_ms, compared = UINT64_MAX;
+	/* Without a log, only the comparison can find a write during the quiet time. */
+	uint64_t compare_ms = move_has_log(v) ? v->o->quiet_ms / 4 : v->o->quiet_ms;
 	char caveat[ERR_TEXT_MAX];
 
 	for (v->changed_ms = start_ms; !cli_interrupted(); cli_sleep_ms(POLL_MS)) {
@@ -89,8 +105,9 @@ static int await_stop(struct move *v, struct err *e)
 				       "writes are still arriving; read_only does not stop "
 				       "privileged accounts, "
 				       "replication or other Galera nodes");
-		uint64_t quiet_ms =
-			move_has_log(v) ? clock_elapsed(v->changed_ms, now_ms) : v->o->quiet_ms;
+		if (busy && !move_has_log(v))
+			v->changed_ms = now_ms;
+		uint64_t quiet_ms = clock_elapsed(v->changed_ms, now_ms);
 
 		if (busy && now_ms - start_ms >= v->o->timeout_ms)
 			return err_set(e, ERR_REFUSED, "no cutover, since %s has not stopped: %s",
@@ -102,7 +119,7 @@ static int await_stop(struct move *v, struct err *e)
 		}
 		if (busy) {
 			compared = UINT64_MAX;
-		} else if (compared != v->transactions && quiet_ms >= v->o->quiet_ms / 4) {
+		} else if (compared != v->transactions && quiet_ms >= compare_ms) {
 			if (move_verify(v, VERIFY_FINAL, e) || copy_counters(v, e))
 				return e->code;
 			compared = v->transactions;
@@ -129,6 +146,8 @@ static int settle(struct move *v, struct err *e)
 /* For --force: takes what the source can still give. */
 static int salvage(struct move *v, struct err *e)
 {
+	const struct position nowhere = {0};
+
 	if (move_acquire(v, e))
 		return e->code;
 	if (v->source.link.connection &&
@@ -146,7 +165,7 @@ static int salvage(struct move *v, struct err *e)
 			move_warn(v, "%s has only a part of the transaction after %s",
 				  v->m.databases[i],
 				  bookmark_position_text(v->bookmarks[i].applied.position).text);
-		if (bookmark_set_verified(&v->target, v->m.databases[i], (struct position){0}, e))
+		if (bookmark_set_verified(&v->target, v->m.databases[i], nowhere, nowhere, e))
 			return e->code;
 	}
 	return 0;
@@ -156,10 +175,9 @@ static int salvage(struct move *v, struct err *e)
 static int record(struct move *v, struct err *e)
 {
 	const struct changes_kind *log = changes_of(v->m.target);
-	struct migration back = move_reversed(v->m);
+	const struct migration back = migration_reversed(v->m);
 	struct positions opened;
 
-	back.follows = false;
 	if (move_read_bookmarks(v, e) || log->end(&back, &v->target, &opened, e) ||
 	    log->retain(&back, &v->target, &opened, e))
 		return e->code;
@@ -202,8 +220,7 @@ static int open_target(struct move *v, struct err *e)
 			    "--release-log'.");
 		return 0;
 	}
-	if (remote_count(&v->target, &read_only, e,
-			 "SELECT CONCAT(@@read_only) NOT IN ('0', 'OFF')"))
+	if (remote_count(&v->target, &read_only, e, "SELECT " WRITERS_READ_ONLY))
 		return e->code;
 	move_report(
 		v, "next", NULL,
@@ -235,9 +252,8 @@ static int watch(struct move *v, uint64_t ms, struct err *e)
 		for (size_t i = 0; rc == ERR_EXISTS && i < v->m.databases_n; i++) {
 			if (bookmark_read(&v->source, v->m.databases[i], &v->opposite[i], e))
 				return e->code;
-			if (is_returning(
-				    v,
-				    i)) /* that run has checked what came before its own writes */
+			/* That run has checked what came before its own writes. */
+			if (is_returning(v, i))
 				return 0;
 		}
 		if ((v->differs = rc == ERR_EXISTS))
@@ -286,13 +302,13 @@ int move_cut_over(struct move *v, struct err *e)
 
 int move_after_cutover(struct move *v, struct err *e)
 {
-	if (v->o->cuts_over)
-		return move_acquire(v, e) || open_target(v, e) ? e->code
-							       : watch(v, v->o->watch_ms, e);
-	move_report(v, "finished", NULL,
-		    "A cutover has ended this %s. If it was interrupted, repeat --cutover.",
-		    move_name(&v->m));
-	if (watch(v, 0, e))
+	if (!v->o->cuts_over)
+		move_report(v, "finished", NULL,
+			    "A cutover has ended this %s. If it was interrupted, repeat --cutover.",
+			    move_name(&v->m));
+	else if (move_acquire(v, e) || open_target(v, e))
 		return e->code;
-	return v->o->verifies && !v->o->follows ? move_verify(v, VERIFY_ALL, e) : 0;
+	if (watch(v, v->o->cuts_over ? v->o->watch_ms : 0, e))
+		return e->code;
+	return v->o->verifies && !v->verified ? move_verify(v, VERIFY_ALL, e) : 0;
 }

@@ -36,8 +36,7 @@ int move_release(struct move *v, struct err *e)
 {
 	if (!v->owns)
 		return 0;
-	if (v->applier)
-		apply_close(v->applier);
+	apply_close(v->applier);
 	v->applier = NULL;
 	v->owns = false;
 	return claim_release(&v->m, &v->target, e);

@@ -279,7 +279,7 @@ static int copy(struct move *v, const struct subset *s, struct err *e)
 /* Finds out whether the target is still as it was when the databases left it. */
 static int check_unchanged(struct move *v, const struct subset *s, bool *ret_proven, struct err *e)
 {
-	const struct migration earlier = move_reversed(s->m);
+	const struct migration earlier = migration_reversed(s->m);
 	struct positions left = {0};
 
 	*ret_proven = false;
@@ -311,6 +311,8 @@ static int take_back(struct move *v, const struct subset *s, bool unchanged, str
 				     .applied.position = opposite->opened};
 		if (unchanged && opposite->verified.offset)
 			b.verified = opposite->opened;
+		if (migration_exports(&v->m))
+			b.verified_own = opposite->applied.position;
 		if (move_set_access(&v->target, s->m.databases[i], "READ_ONLY", e) ||
 		    begin_phase(v, s, i, b, e))
 			return e->code;

@@ -38,15 +38,6 @@ static inline const char *move_name(const struct migration *m)
 	return migration_exports(m) ? "export" : "import";
 }
 
-static inline struct migration move_reversed(struct migration m)
-{
-	const struct side *source = m.source;
-
-	m.source = m.target;
-	m.target = source;
-	return m;
-}
-
 /* move.c */
 
 /* Prints a result. `take_fields` may be NULL. */

@@ -6,9 +6,18 @@
 
 #include <inttypes.h>
 
+/* The cluster keeps its copy read-only, so only a server's log is needed. */
+static int find_target_end(struct move *v, struct positions *ret_end, struct err *e)
+{
+	const struct migration reverse = migration_reversed(v->m);
+
+	return migration_exports(&v->m) ? binlog_changes.end(&reverse, &v->target, ret_end, e) : 0;
+}
+
 /* Catching up first keeps the time between the two snapshots short. */
 static int take_snapshots(struct move *v, bool follows, struct positions *ret_at,
-			  struct comparison_pair **ret_pair, struct err *e)
+			  struct positions *ret_target_at, struct comparison_pair **ret_pair,
+			  struct err *e)
 {
 	struct migration m = v->m;
 	struct remote source = {0};
@@ -16,7 +25,8 @@ static int take_snapshots(struct move *v, bool follows, struct positions *ret_at
 	m.follows = follows;
 	if ((follows && move_catch_up(v, NULL, e)) || remote_open(&source, m.source, NULL, e) ||
 	    changes_of(m.source)->snapshot(&m, &source, ret_at, e) ||
-	    (follows && (move_catch_up(v, ret_at, e) || move_read_bookmarks(v, e)))) {
+	    (follows && (move_catch_up(v, ret_at, e) || move_read_bookmarks(v, e) ||
+			 find_target_end(v, ret_target_at, e)))) {
 		remote_close(&source);
 		return e->code;
 	}
@@ -49,7 +59,7 @@ static void report(struct move *v, const struct compared *c, bool partial)
 			      c->differences, "postponed", c->postponed),
 		    "Compared the definitions and %s rows (tables: %" PRIu64 ", rows: %" PRIu64
 		    "): %s.",
-		    partial			    ? "the source's changed"
+		    partial			    ? "the changed"
 		    : json_array_size(c->postponed) ? "the other"
 						    : "all",
 		    c->tables, c->rows, c->differences_n ? "they differ" : "no differences");
@@ -60,15 +70,24 @@ int move_verify(struct move *v, enum move_scope scope, struct err *e)
 	bool follows = move_has_log(v) && move_count(v, MIGRATION_COPIED) == v->m.databases_n;
 	bool partial = follows && scope != VERIFY_ALL;
 	struct comparison_pair *pair = NULL;
-	struct positions at, since;
+	struct compared_before since = {0};
+	struct positions at;
 	struct compared c;
 
-	if (take_snapshots(v, follows, &at, &pair, e))
+	if (take_snapshots(v, follows, &at, &since.target_now, &pair, e))
 		return e->code;
 	for (size_t i = 0; i < v->m.databases_n; i++) {
-		since.of[i] = v->bookmarks[i].verified;
-		partial &= since.of[i].offset != 0;
+		since.source.of[i] = v->bookmarks[i].verified;
+		since.target.of[i] = v->bookmarks[i].verified_own;
+		partial &= since.source.of[i].offset &&
+			   (since.target.of[i].offset || !since.target_now.of[i].offset);
 	}
+	if (partial && scope == VERIFY_FINAL && migration_exports(&v->m) &&
+	    !since.target_now.of[0].offset)
+		move_warn(v,
+			  "others' writes to %s since the last --verify cannot be detected without "
+			  "its binary log",
+			  v->m.target->name);
 	int rc = scope == VERIFY_FINAL ? 0 : move_release(v, e);
 	if (rc == 0)
 		rc = compare_run(pair, partial ? &since : NULL, &c, e);
@@ -82,7 +101,8 @@ int move_verify(struct move *v, enum move_scope scope, struct err *e)
 	if (c.differences_n)
 		at = (struct positions){0};
 	for (size_t i = 0; follows && i < v->m.databases_n && rc == 0; i++)
-		rc = bookmark_set_verified(&v->target, v->m.databases[i], at.of[i], e);
+		rc = bookmark_set_verified(&v->target, v->m.databases[i], at.of[i],
+					   since.target_now.of[i], e);
 	if (rc == 0)
 		report(v, &c, partial);
 	json_decref(c.differences);

@@ -57,7 +57,7 @@ int writers_find(const struct migration *m, struct remote *source, char ret_cave
 	/* innodb_trx needs PROCESS, without which the process list would silently be incomplete. */
 	int rc = remote_query(
 		source, &found, e,
-		"SELECT CONCAT(@@read_only) NOT IN ('0', 'OFF'), "
+		"SELECT " WRITERS_READ_ONLY ", "
 		"(SELECT MIN(CONCAT(event_schema, '.', event_name)) FROM information_schema.events "
 		"WHERE event_schema IN (%s) AND status = 'ENABLED' AND @@event_scheduler = 'ON'), "
 		"(SELECT MIN(trx_mysql_thread_id) FROM information_schema.innodb_trx "

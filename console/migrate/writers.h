@@ -8,6 +8,9 @@
 
 #include "console/migrate/migration.h"
 
+/* An SQL condition. The variable is a number or a word, depending on the server. */
+#define WRITERS_READ_ONLY "CONCAT(@@read_only) NOT IN ('0', 'OFF')"
+
 /* ERR_LOCKED: a server may still get writes; the message says why, and what to do. Otherwise
  * ret_caveat names what cannot be ruled out, or is empty. */
 int writers_find(const struct migration *m, struct remote *source, char ret_caveat[ERR_TEXT_MAX],

@@ -68,6 +68,7 @@ like "$code: $err" '^8: .*a is cut over' 'which stops the follower of both'
 run_is 0 'the cutover of both finishes the other' d import "$URL/a,b" "${quickly[@]}"
 holds 'and opens it' is_open b
 is "$(on_cluster 'INSERT INTO t(n) VALUES(7); SELECT LAST_INSERT_ID()' a)" 3 'no number of the source is used again'
+fails 7 'a.t' '--verify still compares, and finds that row' import "$URL/a" --verify "${quickly[@]}"
 fails 8 'the only copy' '--restart does not discard a database in use' import "$URL/a" --restart
 
 must_on_server 'INSERT INTO b.t VALUES(9, 9)'
@@ -78,8 +79,36 @@ fails 7 'b.t' 'the cutover then compares all rows' export "$URL/a,b" --cutover
 holds 'and leaves the cluster writable' is_open a
 must_on_server 'DELETE FROM b.t WHERE id = 9'
 fails 8 'moves the other way' 'the import does not interfere' import "$URL/a,b" "${quickly[@]}"
-run_is 0 'the databases go back' d export "$URL/a,b" --cutover
-holds 'and are read-only in the cluster' is_closed a
+must export "$URL/a,b" --verify
+must_on_server 'INSERT INTO b.t VALUES(9, 9)'
+fails 7 'b.t.*changed rows .tables: 1,' "an admin's write to the copy is found in the server's log" export "$URL/a,b" --cutover
+must_on_server 'DELETE FROM b.t WHERE id = 9'
+
+# --- an export's cutover that does not finish ---
+
+# Holds one up after it has made the cluster read-only, stops its process, and ends its connections.
+stall_cutover() {
+	must_on_cluster 'UPDATE t SET n = n + 1' b
+	on_server 'BEGIN; SELECT * FROM t FOR UPDATE; DO SLEEP(200)' b >/dev/null &
+	wait_for 60 sleeper >/dev/null
+	start_follower export a,b --cutover --force
+	wait_for 60 server_gives $'Innodb_row_lock_current_waits\t1' "SHOW STATUS LIKE 'Innodb_row_lock_current_waits'"
+	kill -STOP "$FOLLOWER"
+	must_on_server "SELECT CONCAT('KILL ', id, ';') FROM information_schema.processlist
+		WHERE user = 'root' AND id <> CONNECTION_ID() ORDER BY id DESC"
+	on_server - --force <<<"$said" >/dev/null
+}
+stall_cutover
+holds 'a cutover makes the cluster read-only' is_closed a
+kill -TERM "$FOLLOWER"
+stop_follower CONT
+like "$code: $err" '^130: .*accepts writes again' 'an interruption undoes that'
+holds 'so the application goes on' is_open a
+stall_cutover
+run_is 0 'another command takes the databases back' d export "$URL/a,b" --cutover
+kill -TERM "$FOLLOWER"
+stop_follower CONT
+holds 'and the first one leaves them read-only in the cluster' is_closed a
 
 must_on_server 'INSERT INTO a.t(n) VALUES(8)'
 run d import "$URL/a,b" --verify "${quickly[@]}"
@@ -92,7 +121,9 @@ run_is 0 'the way back can be given up' d export "$URL/a,b" --release-log
 must import "$URL/lost"
 kill_server KILL
 fails 5 "$SERVER_PORT" 'a cutover needs the source' import "$URL/lost" --cutover
-fails 0 'last writes may be missing' 'unless it is forced' import "$URL/lost" --cutover --force
+fails 5 'need the source' 'a forced one cannot copy again' import "$URL/lost" --cutover --force --restart
+fails 2 'does not wait' 'or wait' import "$URL/lost" --cutover --force --timeout 1s
+fails 0 'last writes may be missing' 'but works by itself' import "$URL/lost" --cutover --force
 holds 'which opens the copy' is_open lost
 
 revive_server --binlog-format=MIXED
@@ -102,7 +133,8 @@ must_on_server 'SET GLOBAL binlog_format = ROW'
 fails 8 'add --restart' 'a log that was unusable during the copy is not followed' import "$URL/taken" --follow
 restart_server --skip-log-bin
 must_on_server 'INSERT INTO taken.t VALUES(2, 2)'
-fails 7 'taken.t' 'without a log, a write since the copy prevents the cutover' import "$URL/taken" "${quickly[@]}"
+fails 8 'cannot be updated' 'without a log, the copy is not reported as current' import "$URL/taken"
+fails 7 'taken.t' 'and a write since the copy prevents the cutover' import "$URL/taken" "${quickly[@]}"
 fails 0 'cannot be detected' 'one command copies again and cuts over' import "$URL/taken" --restart "${quickly[@]}"
 is "$(on_cluster 'SELECT count(*) FROM t' taken)" 2 'with that write'
 finish
