@@ -224,12 +224,13 @@ int preflight_body(struct preflight *p, const char *database, const struct store
 #define OWN_DIGESTS                                                                    \
 	MIGRATION_TABLE "|(information|performance)_schema|^SELECT `IFNULL` . SCHEMA|" \
 			"^SELECT . FROM `[^`]+` [.] `[^`]+` (LIMIT|WHERE . [+] `IFNULL`)"
-#define SELECT_DIGESTS                                                                           \
-	"SELECT digest_text, REPLACE(REPLACE(digest_text, '(...)', '(?, ?)'), ', ...', ', ?'), " \
-	"%s, LEAST(@@max_digest_length, @@performance_schema_max_digest_length) "                \
-	"FROM performance_schema.events_statements_summary_by_digest "                           \
-	"WHERE schema_name = %Q AND sum_errors < count_star AND digest_text RLIKE "              \
-	"'^([(]|SELECT|WITH|TABLE|INSERT|REPLACE|UPDATE|DELETE|CALL|DO|XA|HANDLER)' "            \
+#define SELECT_DIGESTS                                                                  \
+	"SELECT digest_text, REPLACE(REPLACE(REPLACE(digest_text, '(...)', '(?, ?)'), " \
+	"', ...', ', ?'), '(_charset)', ''), "                                          \
+	"%s, LEAST(@@max_digest_length, @@performance_schema_max_digest_length) "       \
+	"FROM performance_schema.events_statements_summary_by_digest "                  \
+	"WHERE schema_name = %Q AND sum_errors < count_star AND digest_text RLIKE "     \
+	"'^([(]|SELECT|WITH|TABLE|INSERT|REPLACE|UPDATE|DELETE|CALL|DO|XA|HANDLER)' "   \
 	"AND digest_text NOT RLIKE '" OWN_DIGESTS "' ORDER BY count_star DESC LIMIT %U"
 
 enum { DIGEST, PARAMETERIZED, SAMPLE, DIGEST_LIMIT };

@@ -42,7 +42,7 @@ END//
 DELIMITER ;
 USE bad; TRUNCATE performance_schema.events_statements_summary_by_digest;
 CREATE TABLE t(a INT PRIMARY KEY, b TEXT); CREATE TABLE T(a INT PRIMARY KEY);
-CREATE TABLE docs(a INT PRIMARY KEY, b TEXT);
+CREATE TABLE docs(a INT PRIMARY KEY, b TEXT, j JSON);
 CREATE TABLE `no
 key`(a INT);
 CREATE TABLE old(a INT PRIMARY KEY) ENGINE = MyISAM;
@@ -58,6 +58,7 @@ CREATE DEFINER = ghost EVENT nightly ON SCHEDULE EVERY 1 DAY DISABLE DO UPDATE d
 SELECT ExtractValue(b, 'hush') FROM docs WHERE a IN (1, 2, 3);
 SQL
 must_on_server "SELECT $(seq -s , -f 'a AS c%g' 300) FROM docs" bad
+must_on_server $'DELETE FROM big WHERE b = _binary \'x\xff\xfey\'' bad
 
 # --- import ---
 
@@ -86,6 +87,8 @@ finds 'note procedure bad.dynamic: ' 'dynamic SQL is not passed in silence'
 finds 'warning definer ghost@%: ' 'a missing definer'
 like_without "$found" '^warning statement SELECT .ExtractValue.*it will fail' hush 'a digest, without its values'
 finds 'note database bad: .*truncated: 1,' 'a truncated digest is counted'
+unlike "$found" 'statement DELETE' 'a sample with binary data is not taken for a syntax error'
+[ "$SERVER" = mariadb ] || finds 'note .*bad.docs.*decimals in JSON' "MySQL's JSON is noted"
 [ "$SERVER" != mariadb ] ||
 	is "$(grep -Ec '^error table bad.(numbers|history):' <<<"$found")" 2 'a sequence and system versioning'
 run_is 8 'an import makes the same check' d import "$URL/bad"
@@ -114,6 +117,8 @@ found=${found//\`mover\`@\`%\`/reading} follow_advice
 check import mover good_db --follow --users
 is "$code" 0 'the advised grants suffice, also through a role'
 run_is 0 'and so they do for the import' d import "${URL/root/mover}/good_db" --users --cutover --quiet-time 0 --watch 0
+run d export "${URL/root/mover}/good_db"
+like "$code: ${out//$'\n'/ }" '^8: .*GRANT .*INSERT' 'a return names the privileges that it needs beyond those'
 
 # --- export ---
 
