@@ -93,23 +93,20 @@ static int read_options(const struct cli *cli, bool exports, struct move_options
 	bool waits = !exports && (cli_given(cli, "timeout") || cli_given(cli, "quiet-time"));
 
 	if (o->output == OUTPUT_TSV)
-		return err_set(e, ERR_INVALID,
-			       "the output is not a table; use -o table or -o json");
+		return err_set(e, ERR_INVALID, "this command has no TSV output; use -o json");
 	if (!o->cuts_over && (waits || cli_given(cli, "watch")))
 		return err_set(e, ERR_INVALID,
 			       "--timeout, --quiet-time and --watch need --cutover");
 	if (o->forces && waits)
 		return err_set(e, ERR_INVALID,
 			       "--force does not wait; leave out --timeout and --quiet-time");
-	if ((o->checks || o->releases_log) && (o->forces || cli_given(cli, "skip-schema-change")))
-		return err_set(e, ERR_INVALID,
-			       "--force and --skip-schema-change have no effect on --check or "
-			       "--release-log");
+	if ((o->checks || o->releases_log) && cli_given(cli, "skip-schema-change"))
+		return err_set(e, ERR_INVALID, "--skip-schema-change has no effect on this step");
 	if (o->checks && (o->verifies || o->cuts_over))
 		return err_set(e, ERR_INVALID,
 			       "--check changes nothing; run --verify and --cutover without it");
 	if (o->releases_log && (o->checks || o->follows || o->verifies || o->cuts_over ||
-				o->restarts || cli_flag(cli, "users")))
+				o->restarts || o->forces || cli_flag(cli, "users")))
 		return err_set(e, ERR_INVALID, "--release-log cannot be combined with other steps");
 	return 0;
 }
@@ -180,6 +177,11 @@ static int migrate(struct cli *cli, bool exports)
 	int rc = o.releases_log ? 0 : server_url_probe(&server, &e);
 	if (rc && !(remote_may_retry(&e) && !exports && o.cuts_over && o.forces))
 		return fail(cli, &e);
+	if (!o.releases_log && mysql_link_skips_host_name(&server.address))
+		fprintf(stderr,
+			"drover %s: this libmariadb checks the certificate's authority, but "
+			"not its name, for a server on this machine\n",
+			cli->command->name);
 	if (cli_connect(cli))
 		return cli_fail(cli, &cli->err);
 	cli_connect_any(cli);

@@ -424,7 +424,6 @@ static void add_schedule(struct describing *d, const struct ast *event)
 		}
 	}
 	put(d, preserve && !(preserve->flags & AST_F_NOT) ? "PRESERVE" : "NOT PRESERVE");
-	put(d, dictionary_text_status(d->o) == SCHEDULE_ON ? " ENABLE" : " DISABLE");
 	add(d, "the schedule", NO_NAME);
 }
 

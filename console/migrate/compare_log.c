@@ -152,7 +152,8 @@ static void take_with_descendants(struct log_reading *g, struct table_pair *t)
 
 /* The rows that refer to this one, whose `columns` these are; with NULL, those that refer to none.
  */
-static void take_children(struct log_reading *g, const struct cascade *c, const size_t *columns,
+static void take_children(struct log_reading *g, const struct cascade *c,
+			  const struct relation *parent, const size_t *columns,
 			  const struct slice *row)
 {
 	struct buf *b = &g->condition;
@@ -162,7 +163,7 @@ static void take_children(struct log_reading *g, const struct cascade *c, const 
 		buf_put_text(b, k ? " AND " : "");
 		my_name_print(c->definition->columns[c->foreign->columns[k]].name, b);
 		buf_put_text(b, value.p ? "=" : " IS ");
-		relation_put_value(&c->parent->relation->columns[columns[k]], value, b);
+		relation_put_value(&parent->columns[columns[k]], value, b);
 	}
 	take_condition(g, c->child);
 }
@@ -194,9 +195,9 @@ static void follow_cascade(struct log_reading *g, struct cascade *c,
 	}
 	if (!changed)
 		return;
-	take_children(g, c, columns, change->before);
+	take_children(g, c, parent, columns, change->before);
 	if (action == MY_SET_NULL || change->after)
-		take_children(g, c, columns, action == MY_SET_NULL ? NULL : change->after);
+		take_children(g, c, parent, columns, action == MY_SET_NULL ? NULL : change->after);
 	pass_on(g, c, !change->after);
 }
 
@@ -343,7 +344,7 @@ static int find_changed(struct log_reading *g, const struct compared_before *sin
 	for (size_t i = 0; i < p->tables_n; i++) {
 		p->tables[i].whole = false;
 		buf_init(&p->tables[i].conditions, CONDITIONS_BYTES_MAX);
-		if (!migration_exports(p->m) && !find_cascades(g, &p->tables[i]))
+		if (!find_cascades(g, &p->tables[i]))
 			return err_set(e, ERR_UNSUPPORTED, "cannot read the foreign keys");
 	}
 	for (size_t i = 0; i < g->cascades_n; i++) {

@@ -3,6 +3,7 @@
 
 #include "common/array.h"
 #include "common/json.h"
+#include "console/migrate/dictionary_text.h"
 #include "common/mysql/json_tree.h"
 
 #define EXPANDED "\"expanded_query\": \""
@@ -181,6 +182,22 @@ static json_t *facts_of(const struct stored_objects *objects, size_t i, const st
 	return facts;
 }
 
+/* A replica or Galera node does not show whether an event of another server is enabled. */
+static void compare_status(struct comparison_pair *p, size_t database, const size_t at[SIDES])
+{
+	const struct stored_objects *objects = p->databases[database].objects;
+	enum schedule_status status[SIDES];
+
+	for (int side = 0; side < SIDES; side++)
+		status[side] = dictionary_text_status(&objects[side].all[at[side]]);
+	bool in_source = status[SOURCE] == SCHEDULE_ON, in_target = status[TARGET] == SCHEDULE_ON;
+
+	if (in_source != in_target && status[p->server - p->remotes] != SCHEDULE_OF_REPLICA)
+		compare_report(p, database, objects[SOURCE].all[at[SOURCE]].name,
+			       "different_definition", NULL, "the event is enabled only in %s",
+			       in_source ? p->m->source->name : p->m->target->name);
+}
+
 static int compare_object(struct comparison_pair *p, size_t database, const size_t at[SIDES],
 			  struct err *e)
 {
@@ -188,6 +205,8 @@ static int compare_object(struct comparison_pair *p, size_t database, const size
 	struct object_pair o = {
 		.p = p, .database = database, .source = &objects[SOURCE].all[at[SOURCE]]};
 
+	if (o.source->kind == STORED_EVENT)
+		compare_status(p, database, at);
 	if (o.source->kind != STORED_TABLE)
 		p->result.objects++;
 	else if (!ARRAY_GROW(p->tables, p->tables_n))

@@ -129,6 +129,7 @@ static int await_stop(struct move *v, struct err *e)
 			return 0;
 		}
 	}
+	move_warn(v, "there was no cutover, and the copy stays read-only");
 	return err_set(e, ERR_REFUSED, "interrupted");
 }
 
@@ -203,6 +204,7 @@ static int open_target(struct move *v, struct err *e)
 {
 	const char *source = v->m.source->name, *target = v->m.target->name;
 	uint64_t read_only;
+	bool closed = v->source.link.connection;
 
 	for (size_t i = 0; i < v->m.databases_n; i++) {
 		if (dictionary_release(&v->target, v->m.databases[i], e) ||
@@ -220,14 +222,16 @@ static int open_target(struct move *v, struct err *e)
 			    "--release-log'.");
 		return 0;
 	}
+	for (size_t i = 0; i < v->m.databases_n && closed; i++)
+		move_has_access(&v->source, v->m.databases[i], "READ_ONLY", &closed, e);
 	if (remote_count(&v->target, &read_only, e, "SELECT " WRITERS_READ_ONLY))
 		return e->code;
 	move_report(
 		v, "next", NULL,
 		"Next: %spoint the application at %s. Events need event_scheduler = ON there. %s",
 		read_only ? "run SET GLOBAL read_only = OFF on the server, and " : "", target,
-		v->o->forces ? "Make sure that nothing writes to the cluster."
-			     : "The cluster's copy is read-only.");
+		closed ? "The cluster's copy is read-only."
+		       : "Make sure that nothing writes to the cluster.");
 	return v->source.link.connection
 		       ? changes_of(v->m.source)->retain(&v->m, &v->source, NULL, e)
 		       : 0;
@@ -257,9 +261,12 @@ static int watch(struct move *v, uint64_t ms, struct err *e)
 				return 0;
 		}
 		if ((v->differs = rc == ERR_EXISTS))
-			return err_set(e, rc, "%s. Stop that writer; '%s' shows the rows",
-				       found.text,
-				       migration_exports(&v->m) ? "drover wal" : "mysqlbinlog -v");
+			return err_set(
+				e, rc, "%s. %s; '%s' shows the rows", found.text,
+				v->bookmarks[0].verified.offset
+					? "Stop that writer"
+					: "The cutover was forced, so they may be from before it",
+				migration_exports(&v->m) ? "drover wal" : "mysqlbinlog -v");
 		if (rc)
 			return err_wrap(
 				e, "the cutover is done, but later writes cannot be ruled out");
@@ -268,7 +275,7 @@ static int watch(struct move *v, uint64_t ms, struct err *e)
 	}
 	move_report(v, "watched", NULL,
 		    "%s has had no write since the cutover. Repeat --cutover to check again.",
-		    v->m.source->name);
+		    migration_exports(&v->m) ? "The cluster" : v->m.source->name);
 	return 0;
 }
 

@@ -77,7 +77,8 @@ static int find_need(struct move *v, size_t i, enum need *ret_need, struct err *
 	if (!ended && opposite->phase != MIGRATION_CUT_OVER &&
 	    strcmp(opposite->source, v->target_identity) == 0)
 		return err_set(e, ERR_REFUSED,
-			       "%s moves the other way, from %s to %s; use 'drover %s'",
+			       "%s moves the other way, from %s to %s; use 'drover %s', with "
+			       "--cutover only if the application is to move there",
 			       v->m.databases[i], v->m.target->name, v->m.source->name,
 			       migration_exports(&v->m) ? "import" : "export");
 	if (opposite->phase == MIGRATION_COPYING)
@@ -131,6 +132,35 @@ static int find_needs(struct move *v, struct subset ret_needs[NEEDS], struct err
 	return 0;
 }
 
+/* Finds out whether the target is still as it was when the databases left it. */
+static int check_unchanged(struct move *v, const struct subset *s, bool *ret_proven, struct err *e)
+{
+	const struct migration earlier = migration_reversed(s->m);
+	struct positions left = {0};
+
+	*ret_proven = false;
+	for (size_t i = 0; i < s->m.databases_n; i++) {
+		left.of[i] = v->opposite[s->index[i]].applied.position;
+		if (!left.of[i].offset)
+			return 0;
+	}
+	int rc = writers_since(&earlier, &v->target, &left, e);
+	*ret_proven = rc == 0;
+	/* Accepting these changes must not also turn off the comparison that would find them. */
+	if (rc == ERR_EXISTS && (!v->o->forces || v->o->cuts_over)) {
+		struct err found = *e;
+		return err_set(
+			e, ERR_REFUSED,
+			"%s. Save those that you need. Then undo them there and run this with "
+			"--force but without --cutover, or drop the database there to copy again",
+			found.text);
+	}
+	if (rc != ERR_EXISTS && rc != ERR_REFUSED)
+		return rc;
+	move_warn(v, "run --verify, since the target may have changed: %s", e->text);
+	return 0;
+}
+
 static int conclude(struct move *v, json_t *take_report, struct err *e)
 {
 	bool ok = json_is_true(json_object_get(take_report, "ok"));
@@ -153,8 +183,11 @@ int move_check(struct move *v, struct err *e)
 	const struct migration *occupied = &needs[NEED_OCCUPIED].m;
 	struct err refusal = {0};
 	json_t *report;
+	bool unchanged;
 	int rc = find_needs(v, needs, &refusal);
 
+	if (rc == 0 && needs[NEED_RETURN].m.databases_n)
+		rc = check_unchanged(v, &needs[NEED_RETURN], &unchanged, &refusal);
 	if (rc && rc != ERR_REFUSED)
 		return (*e = refusal).code;
 	if (preflight_run(&v->m, PREFLIGHT_ALL, &report, e))
@@ -274,33 +307,6 @@ static int copy(struct move *v, const struct subset *s, struct err *e)
 		    ", other objects: %" PRIu64 ").",
 		    (double)r.bytes / (1 << 20), seconds, r.tables, r.rows, r.objects);
 	return err_set(e, ERR_OUTDATED, "the claim has ended with its connection");
-}
-
-/* Finds out whether the target is still as it was when the databases left it. */
-static int check_unchanged(struct move *v, const struct subset *s, bool *ret_proven, struct err *e)
-{
-	const struct migration earlier = migration_reversed(s->m);
-	struct positions left = {0};
-
-	*ret_proven = false;
-	for (size_t i = 0; i < s->m.databases_n; i++) {
-		left.of[i] = v->opposite[s->index[i]].applied.position;
-		if (!left.of[i].offset)
-			return 0;
-	}
-	int rc = writers_since(&earlier, &v->target, &left, e);
-	*ret_proven = rc == 0;
-	if (rc == ERR_EXISTS && !v->o->forces) {
-		struct err found = *e;
-		return err_set(e, ERR_REFUSED,
-			       "%s. Undo them there and add --force, or drop the database there to "
-			       "copy again",
-			       found.text);
-	}
-	if (rc != ERR_EXISTS && rc != ERR_REFUSED)
-		return rc;
-	move_warn(v, "run --verify, since the target may have changed: %s", e->text);
-	return 0;
 }
 
 static int take_back(struct move *v, const struct subset *s, bool unchanged, struct err *e)

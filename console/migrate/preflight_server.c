@@ -280,11 +280,34 @@ static int check_defaults(struct preflight *p, struct err *e)
 	return 0;
 }
 
+/* A replica or Galera node gives this status to events from other servers, enabled or not. */
+static int check_foreign_events(struct preflight *p, const char *database, struct err *e)
+{
+	struct remote_rows events;
+	int rc = remote_query(p->source, &events, e,
+			      "SELECT event_name FROM information_schema.events "
+			      "WHERE event_schema = %Q AND status NOT IN ('ENABLED', 'DISABLED')",
+			      database);
+
+	for (size_t i = 0; i < events.n; i++)
+		preflight_add(
+			p, FINDING_WARNING,
+			"if it should, run ALTER EVENT ... ENABLE after the cutover",
+			"the event %s.%s belongs to another server, and will not run in the copy",
+			database, remote_text(&events, i, 0));
+	remote_rows_done(&events);
+	return rc;
+}
+
 static int check_scheduler(struct preflight *p, struct err *e)
 {
 	static const char query[] = "SELECT @@event_scheduler = 'ON'";
 	uint64_t before, after, events = 0;
 
+	for (size_t i = 0; i < p->m->databases_n; i++) {
+		if (check_foreign_events(p, p->m->databases[i], e))
+			return e->code;
+	}
 	if (remote_count(p->source, &before, e, query) || remote_count(p->target, &after, e, query))
 		return e->code;
 	for (size_t i = 0; i < p->m->databases_n && before != after && !events; i++) {
@@ -295,7 +318,9 @@ static int check_scheduler(struct preflight *p, struct err *e)
 			return e->code;
 	}
 	if (events)
-		preflight_add(p, FINDING_WARNING, "change it in the target, or disable the events",
+		preflight_add(p, FINDING_WARNING,
+			      after ? "turn it off in the target, or disable the events"
+				    : "turn it on in the target after the cutover",
 			      "event_scheduler differs from the cluster's, so events %s running at "
 			      "the cutover",
 			      after ? "start" : "stop");

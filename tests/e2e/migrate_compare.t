@@ -51,7 +51,7 @@ definitions() {
 		CREATE OR REPLACE VIEW commas AS SELECT DISTINCT a.id FROM item a, part b RIGHT JOIN selected c ON c.id = b.n
 			WHERE a.id = b.item AND a.id = 4;
 		ALTER PROCEDURE tidy SQL SECURITY DEFINER; DROP TRIGGER first;
-		SET sql_mode = ANSI_QUOTES; ALTER EVENT nightly DO DELETE FROM item"
+		SET sql_mode = ANSI_QUOTES; ALTER EVENT nightly DISABLE DO DELETE FROM item"
 	run d "$way" "$URL/$db" --verify
 	has_found 'each changed definition is named' <<'FOUND'
 : the database's collation is .* but latin1_bin
@@ -72,6 +72,7 @@ commas: .* the query is .*= 3.* but .*= 4
 tidy: .* the definer is .*INVOKER.* but
 nightly: .* the body is "delete from part" .* but "delete from item"
 nightly: .* the sql_mode is .* but "ANSI_QUOTES"
+nightly: the event is enabled only in
 first: the trigger is missing in
 second: .* the predecessor is "first" .* but missing
 FOUND
@@ -154,6 +155,15 @@ for way in import export; do
 	rows
 	changed_rows
 done
+
+tamper 'UPDATE altered SET v = NULL WHERE id = 1'
+must export "$URL/$db" --verify
+tamper 'REPLACE INTO p(id) VALUES(4)'
+cut_over
+has_found 'the cascades of a stray write to the server are found' <<'FOUND'
+c: the row \(id = 4\) is missing
+g: the row \(id = 4\) differs
+FOUND
 
 way=import db=changed_import
 tamper 'UPDATE altered SET v = NULL WHERE id = 1'

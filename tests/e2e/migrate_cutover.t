@@ -74,7 +74,9 @@ fails 8 'the only copy' '--restart does not discard a database in use' import "$
 must_on_server 'INSERT INTO b.t VALUES(9, 9)'
 fails 7 'written to after the cutover.*b.t' 'a later write is reported' import "$URL/a,b" "${quickly[@]}"
 fails 8 'written to after the cutover' 'and prevents the return' export "$URL/a,b"
-run_is 0 'unless that is forced' d export "$URL/a,b" --force
+fails 8 'written to after the cutover' 'as the check says' export "$URL/a,b" --check
+fails 8 'without --cutover' 'one --force does not also skip the comparison' export "$URL/a,b" --force --cutover
+run_is 0 'the return alone can be forced' d export "$URL/a,b" --force
 fails 7 'b.t' 'the cutover then compares all rows' export "$URL/a,b" --cutover
 holds 'and leaves the cluster writable' is_open a
 must_on_server 'DELETE FROM b.t WHERE id = 9'
@@ -109,6 +111,9 @@ run_is 0 'another command takes the databases back' d export "$URL/a,b" --cutove
 kill -TERM "$FOLLOWER"
 stop_follower CONT
 holds 'and the first one leaves them read-only in the cluster' is_closed a
+
+must_on_cluster "ALTER NAMESPACE b WITH (ACCESS = 'READ_WRITE')"
+fails 0 'Make sure that nothing writes' 'one that was opened by hand is not called read-only' export "$URL/a,b" --cutover
 
 must_on_server 'INSERT INTO a.t(n) VALUES(8)'
 run d import "$URL/a,b" --verify "${quickly[@]}"

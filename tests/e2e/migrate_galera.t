@@ -27,6 +27,10 @@ run_is 8 'a node without log_slave_updates is not followed' d import "$other_url
 like "$out$err" log_slave_updates 'and the setting is named'
 
 wait_for 60 server_gives 1 'SELECT COUNT(*) FROM app.t'
+on_other "CREATE EVENT app.later ON SCHEDULE AT '2037-01-01' DO DO 1"
+wait_for 60 server_gives 1 'SELECT COUNT(*) FROM information_schema.events'
+run d import "$URL/app" --check
+like "$out" 'app.later belongs to another server' "the other node's event is listed"
 start_follower import app
 wait_for 60 cluster_gives 1 'SELECT COUNT(*) FROM app.t'
 on_other 'ALTER TABLE app.t ADD n INT; INSERT INTO app.t(n) VALUES(7)'

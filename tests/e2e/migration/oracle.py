@@ -15,9 +15,10 @@ DEFINITIONS = [
     "trigger_name, event_object_table, action_timing FROM information_schema.triggers WHERE trigger_schema",
     "routine_name, routine_definition FROM information_schema.routines WHERE routine_schema",
     "event_name, event_definition, event_comment FROM information_schema.events WHERE event_schema"]
+EVENT_STATUS = "event_name, status FROM information_schema.events WHERE event_schema"
 # These differ until the cutover, because triggers and events must not run in the copy.
 AFTER_CUTOVER = ["trigger_name, action_statement FROM information_schema.triggers WHERE trigger_schema",
-                 "event_name, status FROM information_schema.events WHERE event_schema"]
+                 EVENT_STATUS]
 
 
 def is_bookmark(row):
@@ -37,12 +38,20 @@ def read_table(run, table):
             for row in run(f"SELECT {items} FROM {table}")]
 
 
+def read_event_status(side, database):
+    """In Galera, only the node that has last defined an event shows its status."""
+    return {row for port in side.ports for row in side.run(f"SELECT {EVENT_STATUS} = '{database}'", port=port)
+            if row[1] != "SLAVESIDE_DISABLED"}
+
+
 def read(side, queries):
     found = {}
     for database in DATABASES:
         with side.session(database) as run:
             for query in queries:
                 rows = run(f"SELECT {query} = DATABASE()")
+                if query == EVENT_STATUS and len(side.ports) > 1:
+                    rows = read_event_status(side, database)
                 found[database, query] = [row for row in rows if not is_bookmark(row)]
             for row in run("SHOW TABLES"):
                 if not is_bookmark(row):

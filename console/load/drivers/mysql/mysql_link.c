@@ -118,6 +118,14 @@ static bool verifies_ca_alone(void)
 	return !is_new_library() && strncmp(tls, "OpenSSL", 7) == 0;
 }
 
+bool mysql_link_skips_host_name(const struct mysql_address *a)
+{
+	const char *host = a->url.hosts[0].name;
+
+	return a->tls == MYSQL_TLS_VERIFY_IDENTITY && is_new_library() &&
+	       (!strcmp(host, "localhost") || !strcmp(host, "127.0.0.1") || !strcmp(host, "::1"));
+}
+
 static void set_tls(void *connection, const struct mysql_address *a)
 {
 	static pthread_once_t once = PTHREAD_ONCE_INIT;

@@ -28,6 +28,8 @@ int mysql_link_open(struct mysql_link *l, const struct source_options *o,
 int mysql_link_connect(struct mysql_link *l, const struct mysql_address *a, uint32_t timeout_ms,
 		       struct err *e);
 void mysql_link_close(struct mysql_link *l);
+/* Whether the library, which must be loaded, exempts this address from VERIFY_IDENTITY. */
+bool mysql_link_skips_host_name(const struct mysql_address *a);
 /* Ends the stream of a result, the rest of which would be read while it is freed. Only closing is
  * possible then. */
 void mysql_link_cut(struct mysql_link *l);
