@@ -238,6 +238,11 @@ static void check_target(struct preflight *p)
 		preflight_add(p, FINDING_WARNING, "run SET GLOBAL max_allowed_packet = 67108864",
 			      "max_allowed_packet is smaller than the cluster's, so a large row "
 			      "would stop the export");
+	if (is(p, "wsrep_on", "ON"))
+		preflight_add(p, FINDING_WARNING,
+			      "use UTC on all nodes, and in sessions that change the schema",
+			      "other Galera nodes ignore the time zone of a schema change, so they "
+			      "can get other times and defaults; only this node is compared");
 }
 
 static const char *zone_name(const char *zone, const char *of_system)

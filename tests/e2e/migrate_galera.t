@@ -7,6 +7,7 @@ SERVER=mariadb
 # shellcheck source=tests/e2e/migrate.sh
 . "$(dirname "$0")/migrate.sh"
 
+export TZ=UTC
 group=$(free_base) || give_up 'no free ports for Galera'
 [ "$EUID" != 0 ] || SERVER_USER=nobody # the state transfer's rsync does not run as root
 start_galera_node() { # GROUP_PORT [FLAG...]
@@ -51,6 +52,14 @@ on_other 'INSERT INTO app.t(n) VALUES(1)'
 wait_for 60 server_gives 8 'SELECT SUM(n) FROM app.t'
 run_is 7 'a later write on the other node is reported' d import "$URL/app" --cutover --watch 0
 must_on_server 'SET GLOBAL read_only = OFF'
+
+zoned='SELECT UNIX_TIMESTAMP(at) FROM app.t LIMIT 1'
+on_other "SET time_zone = '+01:00'; ALTER TABLE app.t ADD at TIMESTAMP DEFAULT '1970-01-02'"
+is "$(on_port "$other_port" "$zoned") $(on_server "SET wsrep_sync_wait = 1; $zoned")" '82800 86400' \
+	"Galera's own nodes diverge after a schema change in another time zone"
+run d export "$URL/app" --check
+like "$out" 'ignore the time zone' 'so an export warns of that'
+export SCHEMA_TIME_ZONE=+00:00
 
 : "${SEED:=$DEFAULT_SEED}"
 /usr/bin/python3 -B "$ROOT/tests/e2e/migration" "$DROVER" "$C/cluster.ini" "$base" "$SEED" "${KILLS:-20}" \

@@ -1,4 +1,6 @@
 """An application's tables and operations. An operation gets a session and a random generator."""
+import os
+
 import values
 from parties import Server
 
@@ -173,7 +175,7 @@ def rotate_log(run, rng):
 def change_columns(run, rng):
     for name, *_ in run("SHOW COLUMNS FROM shifting LIKE 'extra%'")[1:]:
         run(f"ALTER TABLE shifting DROP {name}")
-    run("SET time_zone = '+05:45'")
+    run("SET time_zone = %s", os.environ.get("SCHEMA_TIME_ZONE", "+05:45"))
     column = rng.choice(("TIMESTAMP NULL DEFAULT '2020-02-02 02:02:02'", "ENUM('x', 'y') NOT NULL",
                          "DATETIME(6) DEFAULT CURRENT_TIMESTAMP(6)", "CHAR(3) CHARSET latin1 DEFAULT 'é'"))
     run(f"ALTER TABLE shifting ADD extra{rng.getrandbits(30)} {column} "
