@@ -78,6 +78,10 @@ int dictionary_lock(struct remote *target, const char *database, struct err *e);
  * Until then a trigger may be missing. They select the database. */
 int dictionary_guard(struct remote *target, const char *database, struct err *e);
 int dictionary_release(struct remote *target, const char *database, struct err *e);
+/* Also guards the events that belong to another Galera node, if they are enabled in the source.
+ * After their release they run on this node. */
+int dictionary_adopt_events(struct remote *source, struct remote *target, const char *database,
+			    struct err *e);
 
 /* Raises the target's AUTO_INCREMENT counters to the source's, which failed inserts have moved
  * without a trace in the log. */

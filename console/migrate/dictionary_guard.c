@@ -76,9 +76,9 @@ static int put_definition(const struct stored_object *o, bool guarded, struct bu
 }
 
 /* Updates DICTIONARY_EVENTS_TABLE before an event gets its guard. */
-static int record_event(struct remote *r, const struct stored_object *event, struct err *e)
+static int record_event(struct remote *r, const struct stored_object *event,
+			enum schedule_status status, struct err *e)
 {
-	enum schedule_status status = dictionary_text_status(event);
 	uint64_t names;
 
 	if (status == SCHEDULE_UNCHANGED)
@@ -120,7 +120,7 @@ int dictionary_create(struct remote *target, const struct stored_object *o, stru
 	int rc = put_definition(o, guarded, &sql, e);
 
 	if (rc == 0 && guarded && o->kind == STORED_EVENT)
-		rc = record_event(target, o, e);
+		rc = record_event(target, o, dictionary_text_status(o), e);
 	if (rc == 0) {
 		put_in_session(target->side, o, &sql, &script);
 		rc = run_script(target, &script, e);
@@ -227,15 +227,11 @@ static int switch_triggers(struct remote *r, const char *database,
 	return rc;
 }
 
-static int switch_event(struct remote *r, const struct stored_object *event, bool guarded,
-			struct err *e)
+static int alter_event(struct remote *r, const struct stored_object *event, bool guarded,
+		       struct err *e)
 {
 	struct buf sql, script;
 
-	if (event->guarded == guarded || dictionary_text_status(event) != SCHEDULE_ON)
-		return 0;
-	if (guarded && record_event(r, event, e))
-		return e->code;
 	buf_init(&sql, REMOTE_SQL_BYTES_MAX);
 	buf_init(&script, REMOTE_SQL_BYTES_MAX);
 	dictionary_text_put_switch(event, guarded, &sql);
@@ -245,6 +241,16 @@ static int switch_event(struct remote *r, const struct stored_object *event, boo
 	buf_done(&sql);
 	buf_done(&script);
 	return rc;
+}
+
+static int switch_event(struct remote *r, const struct stored_object *event, bool guarded,
+			struct err *e)
+{
+	if (event->guarded == guarded || dictionary_text_status(event) != SCHEDULE_ON)
+		return 0;
+	if (guarded && record_event(r, event, SCHEDULE_ON, e))
+		return e->code;
+	return alter_event(r, event, guarded, e);
 }
 
 /* No event runs while a trigger is missing. */
@@ -303,6 +309,42 @@ static int set_guards(struct remote *r, const char *database, bool guarded, stru
 int dictionary_guard(struct remote *target, const char *database, struct err *e)
 {
 	return set_guards(target, database, true, e);
+}
+
+/* Galera repeats the ALTER on the event's own node, which stops it there. */
+static int adopt_event(struct remote *source, struct remote *target, const char *database,
+		       const struct stored_object *event, struct err *e)
+{
+	uint64_t enabled;
+
+	if (remote_count(source, &enabled, e,
+			 "SELECT COUNT(*) FROM information_schema.events "
+			 "WHERE event_schema = %Q AND event_name = %Q AND status = 'ENABLED'",
+			 database, event->name))
+		return e->code;
+	if (enabled &&
+	    (remote_run(target, e, "USE %N", database) || alter_event(target, event, true, e) ||
+	     record_event(target, event, SCHEDULE_ON, e)))
+		return err_wrap(e, "cannot suspend the event %s.%s", database, event->name);
+	return 0;
+}
+
+int dictionary_adopt_events(struct remote *source, struct remote *target, const char *database,
+			    struct err *e)
+{
+	struct stored_objects events;
+
+	if (target->side->flavor == FLAVOR_DROVER)
+		return 0;
+	int rc = dictionary_read_from(target, database, STORED_EVENT, &events, e);
+
+	for (size_t i = 0; i < events.n && rc == 0; i++) {
+		if (events.all[i].sql &&
+		    dictionary_text_status(&events.all[i]) == SCHEDULE_OF_REPLICA)
+			rc = adopt_event(source, target, database, &events.all[i], e);
+	}
+	dictionary_done(&events);
+	return rc;
 }
 
 int dictionary_release(struct remote *target, const char *database, struct err *e)

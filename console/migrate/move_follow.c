@@ -58,7 +58,8 @@ static int open_applier(struct move *v, struct err *e)
 				       v->m.databases[i]);
 	}
 	for (size_t i = 0; i < v->m.databases_n; i++) {
-		if (dictionary_guard(&v->target, v->m.databases[i], e))
+		if (dictionary_guard(&v->target, v->m.databases[i], e) ||
+		    dictionary_adopt_events(&v->source, &v->target, v->m.databases[i], e))
 			return e->code;
 	}
 	v->status = (struct apply_status){0};

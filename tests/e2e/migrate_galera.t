@@ -53,6 +53,18 @@ wait_for 60 server_gives 8 'SELECT SUM(n) FROM app.t'
 run_is 7 'a later write on the other node is reported' d import "$URL/app" --cutover --watch 0
 must_on_server 'SET GLOBAL read_only = OFF'
 
+on_other "CREATE DATABASE jobs; CREATE EVENT jobs.job ON SCHEDULE AT '2037-01-01' DO DO 1"
+enabled="SET wsrep_sync_wait = 1; SELECT status = 'ENABLED' FROM information_schema.events WHERE event_name = 'job'"
+wait_for 60 server_gives 0 "$enabled"
+must import "$URL/jobs"
+on_other 'ALTER EVENT jobs.job ENABLE'
+must_on_server "$enabled"
+must import "$URL/jobs" --cutover --force --watch 0
+must export "$URL/jobs"
+is "$(on_port "$other_port" "$enabled") $(on_server "$enabled")" '0 0' "an export suspends the other node's event"
+must export "$URL/jobs" --cutover --watch 0
+is "$(on_port "$other_port" "$enabled") $(on_server "$enabled")" '0 1' 'and its cutover enables it on one node'
+
 zoned='SELECT UNIX_TIMESTAMP(at) FROM app.t LIMIT 1'
 on_other "SET time_zone = '+01:00'; ALTER TABLE app.t ADD at TIMESTAMP DEFAULT '1970-01-02'"
 is "$(on_port "$other_port" "$zoned") $(on_server "SET wsrep_sync_wait = 1; $zoned")" '82800 86400' \
