@@ -43,6 +43,7 @@ static const unsigned levels[FEATURES_END] = {
 	[FEATURE_LEASE] = 4,
 	[FEATURE_PROXY] = 4,
 	[FEATURE_APPLICATIONS] = 4,
+	[FEATURE_MERGE_FORMAT_2] = 4,
 };
 
 struct features {

@@ -91,6 +91,8 @@ enum feature {
 	/* Table privileges, definers, events, geometry and the SQL functions that came with them.
 	 */
 	FEATURE_APPLICATIONS,
+	/* Format 2 of offline queues, and of the tables with which they are merged. */
+	FEATURE_MERGE_FORMAT_2,
 	FEATURES_END
 };
 

@@ -65,6 +65,8 @@ void shard_store_options(struct shard *s, struct store_options *ret_options)
 		.busy_ms_max = s->group == META_GROUP ? 0 : conf->busy_ms,
 		.late = all->env->late,
 		.late_ctx = all->env->late_ctx,
+		.merge_format_2 =
+			all->features && features_on(all->features, FEATURE_MERGE_FORMAT_2),
 		.mixed_libraries = all->features ? features_mixed_libraries(all->features) : NULL,
 		.rows_max = conf->rows,
 		.answer_bytes_max = conf->answer_bytes,

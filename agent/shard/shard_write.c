@@ -1,5 +1,6 @@
 #include "agent/shard/shard_state.h"
 
+#include "agent/members/features.h"
 #include "agent/base/fatal.h"
 #include "agent/members/namespace_list.h"
 #include "agent/store/transaction/claims.h"
@@ -260,7 +261,8 @@ static void pass_options(const struct shard *s, uint64_t ns, size_t requests_n)
 	if (s->group != META_GROUP)
 		namespace_list_by_id(s->all->namespace_list, ns, &row);
 	store_set_whole_rows(s->store, row.options.of[OPTION_FEED_ROWS] == FEED_ROWS_FULL);
-	store_set_merges(s->store, row.options.of[OPTION_CONFLICTS] == CONFLICTS_MERGE);
+	store_set_merges(s->store, row.options.of[OPTION_CONFLICTS] == CONFLICTS_MERGE,
+			 s->all->features && features_on(s->all->features, FEATURE_MERGE_FORMAT_2));
 	for (size_t i = 0; i < requests_n; i++) {
 		struct store_request *r = s->requests[i];
 		r->read_only = row.options.of[OPTION_ACCESS] != ACCESS_READ_WRITE &&

@@ -159,9 +159,10 @@ void store_set_whole_rows(struct store *s, bool whole)
 	s->o.whole_rows = whole;
 }
 
-void store_set_merges(struct store *s, bool merges)
+void store_set_merges(struct store *s, bool merges, bool format_2)
 {
 	s->merges = merges;
+	s->o.merge_format_2 = format_2;
 }
 
 static void change_format(struct store *s, struct namespace *ns)

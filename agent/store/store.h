@@ -81,7 +81,7 @@ int store_execute(struct store *s, uint64_t ns, struct store_request *const *req
 void store_set_whole_rows(struct store *s, bool whole);
 
 /* The same for whether the namespace has CONFLICTS = 'MERGE' (merge/versions.h, merge/keys.h). */
-void store_set_merges(struct store *s, bool merges);
+void store_set_merges(struct store *s, bool merges, bool format_2);
 
 /* Tells the store that the batch just executed is log entry `index` of `term`. It is speculative
  * until committed. */

@@ -57,7 +57,7 @@ static int set_up(void **state)
 	rig_open(&g, tune);
 	g.now_us = clock_wall_us() - 1000000 - behind_us;
 	g.request.privileges_of = all_privileges;
-	store_set_merges(g.leader, true);
+	store_set_merges(g.leader, true, true);
 	rig_must(&g, "CREATE TABLE first(id INTEGER PRIMARY KEY, a)");
 	one = (struct till){.node = 4};
 	two = (struct till){.node = 5};

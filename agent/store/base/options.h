@@ -51,6 +51,7 @@ struct store_options {
 	uint32_t online_rows; /* from this size on a table is changed beside the writer; 0: never */
 	uint64_t compact_bytes; /* least unused space to reclaim automatically; 0: never */
 	bool whole_rows;	/* store_set_whole_rows() */
+	bool merge_format_2;	/* FEATURE_MERGE_FORMAT_2; see store_set_merges() */
 	/* Transactions over several requests (transaction.h); 0: the default. */
 	struct {
 		uint32_t open_max;

@@ -10,7 +10,7 @@
 #include <sqlite3.h>
 #include <stdatomic.h>
 
-#define MERGE_STATEMENTS_MAX 24
+#define MERGE_STATEMENTS_MAX 48
 
 struct namespace;
 
