@@ -3,7 +3,7 @@
 #include "agent/store/commit.h"
 #include "agent/store/fence.h"
 #include "agent/store/merge/merge.h"
-#include "agent/store/merge/versions.h"
+#include "agent/store/merge/stamps.h"
 #include "agent/store/namespace/state.h"
 #include "agent/store/online/request.h"
 #include "agent/store/rows/large_write.h"
@@ -24,7 +24,7 @@ void execute_begin_as(struct batch *b, struct run *run, uint64_t sequence)
 	struct namespace *ns = b->ns;
 	struct store *s = ns->store;
 
-	versions_watch(ns);
+	stamps_watch(ns);
 	run->start = capture_mark(&ns->capture);
 	ns->hlc_us = s->hlc_us = b->now_us > s->hlc_us ? b->now_us : s->hlc_us + 1;
 	capture_begin(&ns->capture, s->hlc_us, run->r->sql->client, sequence);
@@ -44,7 +44,7 @@ int execute_conclude(struct batch *b, struct run *run, struct err *e)
 		code = steps_admit(run, e);
 	if (!code && ns->capture.locks)
 		code = claims_admit_table_locks(ns, ns->capture.client, e);
-	if (code || ns->capture.records == run->start.records || (code = versions_stamp(run, e)))
+	if (code || ns->capture.records == run->start.records || (code = stamps_add(run, e)))
 		return code;
 	retry_put_response(run, &b->answer);
 	if (!buf_ok(&b->answer))

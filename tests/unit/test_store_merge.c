@@ -294,7 +294,7 @@ static void a_reused_rowid_is_another_row(void **state)
 	must(NULL, "INSERT INTO t(a, b) VALUES(20, 7)");
 	later();
 	must(&one, "UPDATE t SET a = 0 WHERE id = 2");
-	must(&one, "UPDATE t SET b = 0 WHERE id = 2");
+	must(&one, "UPDATE t SET a = 1 WHERE id = 2");
 	merge(&one);
 	SHOWS(ROWS, "1:10:10 2:20:7");
 	SHOWS("SELECT group_concat(t) FROM c", "1");
@@ -311,11 +311,12 @@ static void a_conflict_takes_its_dependents_and_no_others(void **state)
 	must(&one, "UPDATE p SET seen = 1 WHERE id = 2; INSERT INTO p VALUES(4, 'eve', 0)");
 	must(&one, "INSERT INTO c(p) VALUES(4)");
 	must(&one, "UPDATE p SET name = 'rob' WHERE id = 2");
+	must(&one, "UPDATE p SET seen = seen + 1 WHERE id = 2");
 	must(&one, "INSERT INTO p(name, seen) VALUES('joe', 0)");
 	must(NULL, "INSERT INTO p VALUES(3, 'eve', 0)");
 	merge(&one);
 	SHOWS("SELECT group_concat(name || seen) || (SELECT count(*) FROM c) FROM p",
-	      "ann0,bob0,eve0,joe00");
+	      "ann0,rob0,eve0,joe00");
 	SHOWS(REASONS, "constraint,dependent,dependent");
 }
 

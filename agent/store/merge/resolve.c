@@ -1,16 +1,14 @@
 #include "agent/store/merge/resolve.h"
 
 #include "agent/store/functions/zones.h"
-#include "agent/store/merge/conflicts.h"
+#include "agent/store/merge/columns.h"
 #include "agent/store/merge/keys.h"
 #include "agent/store/merge/taint.h"
-#include "agent/store/merge/versions.h"
+#include "agent/store/merge/time_columns.h"
 #include "agent/store/run/numbering.h"
 #include "agent/store/sqlite/own_sql.h"
-#include "common/mark.h"
 #include "common/proto/privileges.h"
 
-#include <math.h>
 #include <stdio.h>
 
 /* A foreign key to check at the end; its parameters follow. */
@@ -137,157 +135,14 @@ int resolver_begin(struct resolver *m, struct err *e)
 	return 0;
 }
 
-/* --- a row that the transaction updates or deletes --- */
-
-static bool is_number(struct value v)
+/* Reads the row's versions. Returns 1 if its key is an INTEGER PRIMARY KEY, and somebody else has
+ * deleted the row that had it; or 0. */
+static int was_deleted(struct resolver *m, struct target *s, struct value key, struct err *e)
 {
-	return v.type == VALUE_INT || v.type == VALUE_REAL;
-}
+	struct version gone = {0};
+	int code = m->retries ? 0 : versions_read(m->run->ns, s, key, m->t->base_us, &gone, e);
 
-static double real_of(struct value v)
-{
-	return v.type == VALUE_INT ? (double)v.i : v.r;
-}
-
-static bool is_same(struct value a, struct value b)
-{
-	if (a.type != b.type && is_number(a) && is_number(b))
-		return fabs(real_of(a)) < 0x1p53 && real_of(a) == real_of(b);
-	return value_eq(&a, &b);
-}
-
-/* *after becomes current + *after - before. false: they are not all numbers, or that overflows. */
-static bool add_up(struct value current, struct value before, struct value *after)
-{
-	int64_t difference, sum;
-
-	if (!is_number(current) || !is_number(before) || !is_number(*after))
-		return false;
-	if (current.type == VALUE_REAL || before.type == VALUE_REAL || after->type == VALUE_REAL) {
-		*after = value_real(real_of(current) + (real_of(*after) - real_of(before)));
-		return !isnan(after->r);
-	}
-	if (__builtin_sub_overflow(after->i, before.i, &difference) ||
-	    __builtin_add_overflow(current.i, difference, &sum))
-		return false;
-	*after = value_int(sum);
-	return true;
-}
-
-struct row {
-	struct target *s;
-	bool deletes;
-	bool tainted;	   /* so some differences are the effects of a conflict */
-	struct value key;  /* for versions */
-	const char *first; /* of the columns that it overwrites; or NULL */
-};
-
-static struct value version_key(struct resolver *m, const struct target *s, const struct value *row,
-				int64_t rowid)
-{
-	if (s->rowid)
-		return value_int(rowid);
-	buf_clear(&m->key);
-	for (uint32_t i = 0; i < s->keys_n; i++)
-		versions_key_add(&m->key, row[s->keys[i]]);
-	return value_blob(buf_slice(&m->key));
-}
-
-static int stamp(struct resolver *m, const struct target *s, struct value key, struct value column,
-		 struct err *e)
-{
-	m->versions++;
-	return m->retries ? 0
-			  : versions_put(m->run->ns, slice_str(s->name), key, column,
-					 (struct version){m->time_us, m->queue}, e);
-}
-
-static bool is_later(const struct resolver *m, struct version v)
-{
-	return m->time_us > v.time_us || (m->time_us == v.time_us && v.queue == m->queue);
-}
-
-/* Decides a column that was written concurrently, and leaves its new value in `after`. Returns 1 if
- * that overwrites the cluster's value. */
-static int decide(struct resolver *m, const struct row *r, uint32_t i, struct err *e)
-{
-	struct target *s = r->s;
-	const struct target_column *c = &s->columns[i];
-	bool writes = r->deletes || !value_eq(&s->before[i], &s->after[i]);
-	bool adds = c->policy == POLICY_ADD && !r->deletes;
-	struct value name = value_text(slice_str(c->name));
-	struct version v = {0};
-
-	if (!writes)
-		s->after[i] = s->current[i];
-	if (adds && writes && !add_up(s->current[i], s->before[i], &s->after[i]))
-		return resolve_refuse(m, "changed", e, "the values of %s.%s cannot be added up",
-				      s->name, c->name);
-	if (m->retries || (adds && !writes))
-		return 0;
-
-	int found =
-		versions_find(m->run->ns, slice_str(s->name), r->key, name, m->t->base_us, &v, e);
-	if (found < 0)
-		return found;
-	if (adds) {
-		MARK(merge_adds_up);
-		return is_later(m, v) ? stamp(m, s, r->key, name, e) : 0;
-	}
-	if (!found && (writes || !r->tainted))
-		return resolve_refuse(m, "changed", e,
-				      "%s.%s was changed at the cluster at an unknown time",
-				      s->name, c->name);
-	if (found && c->policy == POLICY_REJECT && (writes || c->inherits))
-		return resolve_refuse(
-			m, "changed", e,
-			"%s.%s was changed at the cluster, and its policy is 'REJECT'", s->name,
-			c->name);
-	if (!writes)
-		return 0;
-	if (is_later(m, v))
-		return r->deletes || !(found = stamp(m, s, r->key, name, e)) ? 1 : found;
-	/* Two equal decrements give the same value, so that is listed too. */
-	if (!r->deletes && is_same(s->current[i], s->after[i]))
-		return 1;
-	return resolve_refuse(m, "overwritten", e, "%s.%s was written later at the cluster",
-			      s->name, c->name);
-}
-
-/* Completes `after`. s->params becomes the row that has the overwritten values again. */
-static int merge_columns(struct resolver *m, struct row *r, struct err *e)
-{
-	struct target *s = r->s;
-
-	for (uint32_t i = 0; i < s->columns_n; i++) {
-		const struct target_column *c = &s->columns[i];
-		bool differs = !is_same(s->before[i], s->current[i]);
-		int code = 0;
-		if (!s->given[i] || (c->derived && differs))
-			s->after[i] = s->current[i];
-		else if (differs)
-			code = decide(m, r, i, e);
-		else if (!c->derived && !value_eq(&s->before[i], &s->after[i]))
-			code = stamp(m, s, r->key, value_text(slice_str(c->name)), e);
-		if (code < 0)
-			return code;
-		s->params[i] = code == 1 || r->deletes ? s->current[i] : s->after[i];
-		if (code == 1 && !r->first)
-			r->first = c->name;
-	}
-	return r->first ? conflicts_add_overwritten(m, s, r->first, r->deletes, e) : 0;
-}
-
-/* Whether somebody else has deleted the row with this INTEGER PRIMARY KEY: 1 or 0. */
-static int was_deleted(struct resolver *m, const struct target *s, struct value key, struct err *e)
-{
-	struct version v;
-
-	if (!s->aliased || m->retries)
-		return 0;
-	int found = versions_find(m->run->ns, slice_str(s->name), key, VERSION_GONE, m->t->base_us,
-				  &v, e);
-	return found == 1 ? v.queue != m->queue : found;
+	return code ? code : s->aliased && gone.at_us && gone.writer != m->queue;
 }
 
 /* --- foreign keys --- */
@@ -381,6 +236,14 @@ static int check_links(struct resolver *m, struct err *e)
 
 /* --- changes --- */
 
+/* For this queue, the INTEGER PRIMARY KEY means its new row from now on. */
+static int adopt_key(struct resolver *m, const struct merged_row *r, struct err *e)
+{
+	int code = was_deleted(m, r->s, r->key, e);
+
+	return code == 1 ? columns_stamp(m, r, VERSION_GONE, e) : code;
+}
+
 static int insert_row(struct resolver *m, struct target *s, struct err *e)
 {
 	struct connection *c = m->run->c;
@@ -395,22 +258,22 @@ static int insert_row(struct resolver *m, struct target *s, struct err *e)
 	if (s->keys_n == 0)
 		return 0;
 
-	struct value key = version_key(m, s, s->after, sqlite3_last_insert_rowid(c->db));
+	const struct merged_row r = {
+		.s = s,
+		.key = versions_key(&m->key, s, s->after, sqlite3_last_insert_rowid(c->db))};
 	if (!s->aliased)
-		return stamp(m, s, key, VERSION_WHOLE, e);
-	/* For this queue, the key means the new row from now on. */
-	code = keys_are_from(key.i, m->node) ? 0 : was_deleted(m, s, key, e);
-	return code == 1 ? stamp(m, s, key, VERSION_GONE, e) : code;
+		return columns_stamp(m, &r, VERSION_WHOLE, e);
+	return adopt_key(m, &r, e);
 }
 
-static int change_row(struct resolver *m, struct row *r, struct err *e)
+static int change_row(struct resolver *m, struct merged_row *r, struct err *e)
 {
 	struct connection *c = m->run->c;
 	struct target *s = r->s;
 	int found = target_find_row(c, s, s->before, e);
 
 	if (found == 1) {
-		r->key = version_key(m, s, s->current, s->current_rowid);
+		r->key = versions_key(&m->key, s, s->current, s->current_rowid);
 		int deleted = was_deleted(m, s, r->key, e);
 		found = deleted < 0 ? deleted : !deleted;
 	}
@@ -422,14 +285,16 @@ static int change_row(struct resolver *m, struct row *r, struct err *e)
 		return resolve_refuse(m, "deleted", e, "the row of %s was deleted at the cluster",
 				      s->name);
 
-	int code = merge_columns(m, r, e);
+	int code = columns_merge(m, r, e);
 	if (!code)
 		code = r->deletes ? target_delete(c, s, e) : target_update(c, s, e);
 	if (!code)
 		note_links(m, s, r->deletes ? ROW_DELETE : ROW_UPDATE);
-	if (!code && s->aliased && (r->deletes || changes_any(s, s->keys, 1)))
-		code = stamp(m, s, r->key, VERSION_GONE, e);
-	return code;
+	if (code || !s->aliased || (!r->deletes && !changes_any(s, s->keys, 1)))
+		return code;
+	code = columns_stamp(m, r, VERSION_GONE, e);
+	r->key = s->after[s->keys[0]];
+	return code || r->deletes ? code : adopt_key(m, r, e);
 }
 
 static int apply_change(struct resolver *m, const struct row_change *change, struct err *e)
@@ -455,8 +320,11 @@ static int apply_change(struct resolver *m, const struct row_change *change, str
 	if ((code = target_admit(s, change->operation, e)) || (code = target_take(s, change, e)) ||
 	    (code = target_load_links(&m->targets, s, e)))
 		return code;
+	if (change->operation != ROW_INSERT)
+		time_columns_mark(s, m->t->time_us);
 	code = m->tainted ? taint_check(m, s, change->operation, e) : 0;
-	struct row r = {.s = s, .deletes = change->operation == ROW_DELETE, .tainted = code == 1};
+	struct merged_row r = {
+		.s = s, .deletes = change->operation == ROW_DELETE, .tainted = code == 1};
 	for (uint32_t i = 0; i < s->parents_n && code >= 0; i++)
 		code = check_parent_is_same(m, s, &s->parents[i], e);
 	if (code < 0)

@@ -1,15 +1,7 @@
 /* Applies one offline transaction to the current state, or finds out why it conflicts.
  *
- * A column was written concurrently if its value differs from the one that the transaction saw. If
- * the transaction changes it too, or deletes the row, the column's policy decides:
- *   - last writer wins: by their times (versions.h). If the transaction wins, the overwritten row
- * is listed as a conflict. If it loses any column, it conflicts as a whole;
- *   - add: the transaction's difference is added to the current value;
- *   - reject: it conflicts. As the table's policy, also if it changes only other columns.
- *
- * A transaction depends on an earlier one that conflicted if it changes a row which that one wrote,
- * or refers by a foreign key to a row which that one created. Additions depend only on a row's
- * existence.
+ * It conflicts if it depends on an earlier one that has conflicted (taint.h), if a row that it
+ * updates or refers to was deleted, if it loses a column (columns.h), or if a constraint fails.
  *
  * The changes include the effects of triggers and foreign keys, so both are off. Foreign keys are
  * checked at the transaction's end instead, and the rules of MySQL tables, which are triggers, run

@@ -40,9 +40,8 @@ static const struct table {
 static const char *const texts[MERGE_SQL_N] = {
 	[MERGE_VERSION_PUT] = "INSERT INTO " VERSIONS " VALUES(?1, ?2, ?3, ?4, ?5, ?6) ON CONFLICT "
 			      "DO UPDATE SET at = ?4, time = ?5, queue = ?6",
-	[MERGE_VERSION_GET] =
-		"SELECT time, queue FROM " VERSIONS " WHERE tbl = ?1 AND key = ?2 AND "
-		"col IN (?3, ?4) AND at > ?5 ORDER BY at DESC LIMIT 1",
+	[MERGE_VERSIONS_GET] = "SELECT col, time, queue, at FROM " VERSIONS
+			       " WHERE tbl = ?1 AND key = ?2 AND +at > ?3",
 	[MERGE_VERSIONS_EXPIRE] = "DELETE FROM " VERSIONS " WHERE (tbl, key, col) IN (SELECT tbl, "
 				  "key, col FROM " VERSIONS " WHERE at < ?1 LIMIT ?2)",
 	[MERGE_QUEUE_GET] = "SELECT number FROM " QUEUES " WHERE queue = ?1",

@@ -23,7 +23,7 @@ struct run;
 /* tables.c has their parameters and results. */
 enum merge_sql {
 	MERGE_VERSION_PUT,
-	MERGE_VERSION_GET,
+	MERGE_VERSIONS_GET,
 	MERGE_VERSIONS_EXPIRE,
 	MERGE_QUEUE_GET,
 	MERGE_QUEUE_PUT,

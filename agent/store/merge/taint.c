@@ -13,23 +13,24 @@ struct name {
 	const uint32_t *columns;
 	uint32_t n;
 	const uint8_t *weights; /* of target_link; NULL: strings count as they are spelled */
+	const char *column;	/* NULL: the row itself */
 };
 
 static struct name own_name(const struct target *s, const struct value *row)
 {
-	return (struct name){slice_str(s->name), row, s->keys, s->keys_n, NULL};
+	return (struct name){slice_str(s->version_name), row, s->keys, s->keys_n, NULL, NULL};
 }
 
 static struct name link_name(const struct target_link *l, const struct value *row)
 {
-	return (struct name){buf_slice(&l->key), row, l->columns, l->columns_n, NULL};
+	return (struct name){buf_slice(&l->key), row, l->columns, l->columns_n, NULL, NULL};
 }
 
 /* The name that all spellings of a key share. It is empty if there is only one spelling. The
  * spelled name is used as well, since older versions know no other. */
 static struct name collated_name(const struct target_link *l, const struct value *row)
 {
-	struct name name = {buf_slice(&l->key), row, l->columns, 0, l->weights};
+	struct name name = {buf_slice(&l->key), row, l->columns, 0, l->weights, NULL};
 
 	for (uint32_t i = 0; i < l->columns_n; i++)
 		if (l->weights[i])
@@ -58,13 +59,12 @@ static bool changes(const struct target *s, enum row_operation operation, const 
 	return false;
 }
 
-static bool only_adds(const struct target *s, enum row_operation operation)
+static struct name column_name(const struct target *s, uint32_t i)
 {
-	for (uint32_t i = 0; i < s->columns_n; i++)
-		if (s->columns[i].policy != POLICY_ADD && !s->columns[i].derived &&
-		    changes(s, operation, &i, 1))
-			return false;
-	return true;
+	struct name name = own_name(s, s->before);
+
+	name.column = s->columns[i].version_name;
+	return name;
 }
 
 /* Fills the first four parameters. false: the name has a NULL, and means no row. */
@@ -80,6 +80,8 @@ static bool put_name(struct resolver *m, struct name name, struct value *params)
 		else
 			versions_key_add(&m->key, v);
 	}
+	if (name.column)
+		wire_str(&m->key, name.column);
 	params[0] = value_int(m->node);
 	params[1] = value_text(name.of);
 	params[2] = value_blob(buf_slice(&m->key));
@@ -87,7 +89,7 @@ static bool put_name(struct resolver *m, struct name name, struct value *params)
 	return name.n > 0;
 }
 
-static int check(struct resolver *m, struct name name, bool adds, struct err *e)
+static int check(struct resolver *m, struct name name, bool only_existence, struct err *e)
 {
 	struct value params[5];
 	int64_t row[2]; /* existence, conflict */
@@ -96,11 +98,25 @@ static int check(struct resolver *m, struct name name, bool adds, struct err *e)
 		return 0;
 	params[4] = value_int((int64_t)m->t->oldest);
 	int found = merge_sql_run(m->run->ns, MERGE_TAINT_GET, params, row, e);
-	if (found != 1 || (adds && !row[0]))
+	if (found != 1 || (only_existence && !row[0]))
 		return found;
 	MARK(merge_depends_on_a_conflict);
 	return resolve_refuse(m, "dependent", e,
 			      "it builds on a row that conflict %" PRId64 " has written", row[1]);
+}
+
+static int check_columns(struct resolver *m, const struct target *s, enum row_operation operation,
+			 struct err *e)
+{
+	int code = 0;
+
+	for (uint32_t i = 0; i < s->columns_n && !code; i++) {
+		const struct target_column *c = &s->columns[i];
+		bool adds = c->policy == POLICY_ADD && operation == ROW_UPDATE;
+		if (!adds && !c->derived && !c->is_time && changes(s, operation, &i, 1))
+			code = check(m, column_name(s, i), false, e);
+	}
+	return code;
 }
 
 int taint_check(struct resolver *m, struct target *s, enum row_operation operation, struct err *e)
@@ -114,10 +130,11 @@ int taint_check(struct resolver *m, struct target *s, enum row_operation operati
 			code = check(m, collated_name(l, s->after), false, e);
 	}
 	if (code >= 0 && operation != ROW_DELETE && changes(s, operation, s->keys, s->keys_n))
-		code = check(m, own_name(s, s->after), false, e);
-	if (code >= 0 && operation != ROW_INSERT)
-		code = check(m, own_name(s, s->before), only_adds(s, operation), e);
-	return code;
+		code = check(m, own_name(s, s->after), true, e);
+	if (code < 0 || operation == ROW_INSERT)
+		return code;
+	code = check(m, own_name(s, s->before), true, e);
+	return code == 1 && check_columns(m, s, operation, e) ? e->code : code;
 }
 
 static int put(struct resolver *m, struct name name, bool existence, int64_t conflict,
@@ -138,10 +155,11 @@ static int taint_row(struct resolver *m, struct target *s, enum row_operation op
 		     int64_t conflict, struct err *e)
 {
 	bool existence = changes(s, operation, s->keys, s->keys_n);
-	int code = 0;
+	int code = put(m, own_name(s, s->after), existence, conflict, e);
 
-	if (!only_adds(s, operation))
-		code = put(m, own_name(s, s->after), existence, conflict, e);
+	for (uint32_t i = 0; !existence && i < s->columns_n && !code; i++)
+		if (changes(s, operation, &i, 1))
+			code = put(m, column_name(s, i), false, conflict, e);
 	if (!code && existence && operation == ROW_UPDATE)
 		code = put(m, own_name(s, s->before), true, conflict, e);
 	for (uint32_t i = 0; operation != ROW_DELETE && i < s->children_n && !code; i++) {

@@ -1,5 +1,9 @@
-/* Finds the transactions that depend on one that conflicted. Each row that it changed is recorded
- * under its primary key, and under the keys that foreign keys refer to.
+/* Finds the transactions that depend on an earlier one of their queue that has conflicted.
+ *
+ * One does if it changes a column of a row that the lost one changed, unless it adds to it or that
+ * is a time column; or if it changes or refers to a row whose existence the lost one changed. So
+ * each lost row is recorded under its primary key, once for the row and once for each updated
+ * column, and under the keys that foreign keys refer to.
  *
  * Threads: the store's.
  */

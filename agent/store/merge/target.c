@@ -1,6 +1,7 @@
 #include "agent/store/merge/target.h"
 
 #include "agent/store/merge/policy.h"
+#include "agent/store/merge/time_columns.h"
 #include "agent/store/schema/conform.h"
 #include "agent/store/schema/relations.h"
 #include "agent/store/sqlite/own_sql.h"
@@ -92,6 +93,8 @@ static int add_column(struct namespace *ns, struct target *s, struct schema_tabl
 	struct target_column *c = &s->columns[s->columns_n++];
 	if (!(c->name = own_sql_text(row, 0)))
 		return no_memory(e);
+	c->version_name = c->name;
+	c->has_time_name = time_columns_is_name(c->name);
 	c->generated = sqlite3_column_int(row, 3) != 0;
 	int code = conform_is_computed(&ns->schema, t, slice_str(c->name), &c->derived, e);
 	c->derived |= c->generated;
@@ -118,6 +121,7 @@ static int load(struct namespace *ns, struct target *s, struct schema_table *t, 
 
 	if (code)
 		return code;
+	s->version_name = s->name;
 	s->refusal = refusal_of(t);
 	s->rowid = t->rowid;
 	s->aliased = t->aliased;

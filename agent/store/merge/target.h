@@ -15,17 +15,21 @@
 
 #include "agent/store/merge/queued.h"
 #include "agent/store/merge/tables.h"
+#include "agent/store/merge/versions.h"
 #include "agent/store/run/run.h"
 
 enum policy { POLICY_LAST_WRITER, POLICY_ADD, POLICY_REJECT, POLICIES };
 
 struct target_column {
 	char *name;
+	const char *version_name; /* its name in versions and taints */
 	enum policy policy;
 	bool inherits;	/* the policy is the table's */
 	bool countable; /* numeric, and in neither the primary nor a foreign key */
 	bool generated; /* by SQLite: it cannot be written */
 	bool derived;	/* generated, or computed by a MySQL table's rules: it never conflicts */
+	bool has_time_name, is_time; /* time_columns.h */
+	struct version version;	     /* versions_read() */
 };
 
 /* A foreign key, from the side of one of its tables. */
@@ -43,7 +47,8 @@ struct target_link {
 struct target {
 	struct target *next;
 	char *name;
-	const char *refusal; /* why the table cannot be written offline; or NULL */
+	const char *version_name; /* its name in versions and taints */
+	const char *refusal;	  /* why the table cannot be written offline; or NULL */
 	bool rowid, aliased;
 	const char *hidden_rowid; /* as in schema.h */
 	enum policy policy;
@@ -51,6 +56,8 @@ struct target {
 	uint32_t columns_n;
 	uint32_t *keys, keys_n;
 	int64_t generated_key; /* for the resolver: the largest that the replica has generated */
+	bool knows_covered;
+	int covered; /* for versions_read() */
 	/* From target_load_links(): */
 	bool has_links;
 	struct target_link *parents, *children;

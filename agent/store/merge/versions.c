@@ -1,13 +1,9 @@
 #include "agent/store/merge/versions.h"
 
-#include "agent/store/merge/policy.h"
-#include "agent/store/namespace/state.h"
-#include "agent/store/schema/relations.h"
-#include "common/mysql/temporary.h"
-#include "common/proto/merge.h"
+#include "agent/store/merge/target.h"
+#include "agent/store/sqlite/own_sql.h"
 
 #include <math.h>
-#include <stdlib.h>
 
 #define AHEAD_US_MAX 60000000 /* by so much an HLC may be ahead of a correct clock */
 #define EXPIRE_MIN 16
@@ -25,6 +21,17 @@ void versions_key_add(struct buf *key, struct value v)
 	value_put(key, &v);
 }
 
+struct value versions_key(struct buf *memory, const struct target *s, const struct value *row,
+			  int64_t rowid)
+{
+	if (s->rowid)
+		return value_int(rowid);
+	buf_clear(memory);
+	for (uint32_t i = 0; i < s->keys_n; i++)
+		versions_key_add(memory, row[s->keys[i]]);
+	return value_blob(buf_slice(memory));
+}
+
 int versions_put(struct namespace *ns, struct slice table, struct value key, struct value column,
 		 struct version v, struct err *e)
 {
@@ -33,23 +40,69 @@ int versions_put(struct namespace *ns, struct slice table, struct value key, str
 				       column,
 				       value_int((int64_t)ns->hlc_us),
 				       value_int((int64_t)v.time_us),
-				       value_int((int64_t)v.queue)};
+				       value_int((int64_t)v.writer)};
 
 	return merge_sql_run(ns, MERGE_VERSION_PUT, params, NULL, e);
 }
 
-int versions_find(struct namespace *ns, struct slice table, struct value key, struct value column,
-		  uint64_t base_us, struct version *ret_version, struct err *e)
+static void keep_newer(struct version *kept, struct version v)
 {
-	const struct value params[] = {value_text(table), key, column,
-				       column.type == VALUE_TEXT ? VERSION_WHOLE : column,
-				       value_int((int64_t)base_us)};
-	int64_t row[2];
-	int found = merge_sql_run(ns, MERGE_VERSION_GET, params, row, e);
+	if (v.at_us > kept->at_us)
+		*kept = v;
+}
 
-	if (found == 1)
-		*ret_version = (struct version){(uint64_t)row[0], (uint64_t)row[1]};
-	return found;
+static void take_version(struct target *s, sqlite3_stmt *row, struct version *gone)
+{
+	const struct value column = value_of_column(row, 0), deletion = VERSION_GONE;
+	const struct version v = {.time_us = (uint64_t)sqlite3_column_int64(row, 1),
+				  .writer = (uint64_t)sqlite3_column_int64(row, 2),
+				  .at_us = (uint64_t)sqlite3_column_int64(row, 3)};
+
+	if (value_eq(&column, &deletion))
+		keep_newer(gone, v);
+	for (struct target_column *c = s->columns; c < s->columns + s->columns_n; c++)
+		if (column.type != VALUE_TEXT || slice_is(column.s, c->version_name))
+			keep_newer(&c->version, v);
+}
+
+static int read_key(struct namespace *ns, struct target *s, struct value key, uint64_t base_us,
+		    struct version *gone, struct err *e)
+{
+	sqlite3_stmt *rows = NULL;
+	int code = merge_sql_rows(ns, MERGE_VERSIONS_GET, slice_str(s->version_name), &rows, e);
+
+	if (!code &&
+	    (connection_bind(rows, 2, &key) || sqlite3_bind_int64(rows, 3, (int64_t)base_us)))
+		code = connection_error(&ns->connection, e);
+	while (own_sql_next(&ns->connection, rows, &code, e))
+		take_version(s, rows, gone);
+	sqlite3_reset(rows);
+	return code;
+}
+
+/* Whether the table has a version of VERSION_ALL_ROWS: 1 or 0. */
+static int is_covered(struct namespace *ns, struct target *s, struct err *e)
+{
+	const struct value params[] = {value_text(slice_str(s->version_name)), VERSION_ALL_ROWS,
+				       value_int(0)};
+
+	if (!s->knows_covered)
+		s->covered = merge_sql_run(ns, MERGE_VERSIONS_GET, params, NULL, e);
+	s->knows_covered = s->covered >= 0;
+	return s->covered;
+}
+
+int versions_read(struct namespace *ns, struct target *s, struct value key, uint64_t base_us,
+		  struct version *ret_gone, struct err *e)
+{
+	int code = is_covered(ns, s, e);
+
+	*ret_gone = (struct version){0};
+	for (uint32_t i = 0; i < s->columns_n; i++)
+		s->columns[i].version = *ret_gone;
+	if (code == 1)
+		code = read_key(ns, s, VERSION_ALL_ROWS, base_us, ret_gone, e);
+	return code ? code : read_key(ns, s, key, base_us, ret_gone, e);
 }
 
 int versions_expire(struct namespace *ns, uint64_t written, struct err *e)
@@ -58,191 +111,4 @@ int versions_expire(struct namespace *ns, uint64_t written, struct err *e)
 				       value_int((int64_t)(EXPIRE_MIN + written))};
 
 	return merge_sql_run(ns, MERGE_VERSIONS_EXPIRE, params, NULL, e);
-}
-
-/* The transaction's records are read on their own, so they must define their tables again. */
-void versions_watch(struct namespace *ns)
-{
-	if (ns->store->merges)
-		capture_forget_tables(&ns->capture);
-}
-
-struct stamping {
-	struct namespace *ns;
-	struct version version;
-	struct record_iter iter;
-	struct buf key;
-	uint64_t written;
-	bool defines;
-	/* The previous record, if it deleted a row that is named by its INTEGER PRIMARY KEY. */
-	struct slice deleted_from;
-	int64_t deleted;
-};
-
-static int put(struct stamping *s, struct slice table, struct value key, struct value column,
-	       struct err *e)
-{
-	s->written++;
-	return versions_put(s->ns, table, key, column, s->version, e);
-}
-
-static int put_deleted(struct stamping *s, struct err *e)
-{
-	struct slice table = s->deleted_from;
-
-	s->deleted_from.n = 0;
-	return table.n ? put(s, table, value_int(s->deleted), VERSION_GONE, e) : 0;
-}
-
-/* An INSERT has the key's values among the others, in the order of the columns. */
-static void put_inserted_key(struct stamping *s, const struct record *r)
-{
-	struct rd keys = r->table->keys;
-	struct record_value v;
-	struct rd rd = s->iter.rd;
-	uint32_t left = s->iter.values_left, column = s->iter.column;
-
-	for (uint32_t i = 0; i < r->table->keys_n; i++) {
-		uint64_t wanted = rd_varint(&keys);
-		s->iter.rd = rd;
-		s->iter.values_left = left;
-		s->iter.column = column;
-		while (record_value_next(&s->iter, &v))
-			if (v.column == wanted)
-				versions_key_add(&s->key, v.value);
-	}
-}
-
-static struct value key_of(struct stamping *s, const struct record *r)
-{
-	struct record_value v;
-
-	if (r->table->keys_n == 0)
-		return value_int(r->new_rowid);
-	buf_clear(&s->key);
-	if (r->kind == RECORD_INSERT)
-		put_inserted_key(s, r);
-	for (uint32_t i = 0; r->kind != RECORD_INSERT && i < r->table->keys_n; i++)
-		if (record_value_next(&s->iter, &v))
-			versions_key_add(&s->key, v.value);
-	return value_blob(buf_slice(&s->key));
-}
-
-/* *ret_table is NULL if no offline write can change the table's rows. */
-static int find_table(struct stamping *s, struct slice name, struct schema_table **ret_table,
-		      struct err *e)
-{
-	char *text = strndup((const char *)name.p, name.n);
-	struct schema_table *t = NULL;
-	int code = text ? 0 : err_set(e, ERR_NOMEM, "no memory for a table's name");
-
-	if (!code && !temporary_is(name) && !strstr(text, MERGE_OWNER))
-		code = schema_table(&s->ns->schema, text, &t, e);
-	if (!code && t)
-		code = relations_load(&s->ns->schema, t, e);
-	free(text);
-	bool keyed = !code && t && !t->relations->shadow &&
-		     (t->aliased || !t->rowid || relations_primary(t->relations));
-	*ret_table = keyed ? t : NULL;
-	return code;
-}
-
-static int stamp_row(struct stamping *s, const struct record *r, bool aliased, struct err *e)
-{
-	struct slice table = r->table->name;
-	bool replaces = r->kind == RECORD_INSERT && s->deleted_from.n && s->deleted == r->rowid &&
-			slice_eq(s->deleted_from, table);
-	struct record_value v;
-
-	if (replaces)
-		s->deleted_from.n = 0;
-	int code = put_deleted(s, e);
-	if (aliased && (r->kind == RECORD_DELETE || r->rowid != r->new_rowid)) {
-		s->deleted_from = table;
-		s->deleted = r->rowid;
-	}
-	if (code || r->kind == RECORD_DELETE || (r->kind == RECORD_INSERT && aliased && !replaces))
-		return code;
-
-	struct value key = key_of(s, r);
-	if (!buf_ok(&s->key))
-		return err_set(e, ERR_NOMEM, "no memory for a row's key");
-	if (r->kind == RECORD_INSERT)
-		return put(s, table, key, VERSION_WHOLE, e);
-	while (!code && record_value_next(&s->iter, &v))
-		code = put(s, table, key, value_text(record_table_column(r->table, v.column)), e);
-	return code;
-}
-
-static int stamp_records(struct stamping *s, struct slice payload, struct err *e)
-{
-	struct schema_table *tables[RECORD_TABLES_MAX];
-	struct record r;
-	int got = record_iter_init(&s->iter, payload) ? 1 : -1, code = 0;
-
-	while (!code && got == 1 && (got = record_next(&s->iter, &r)) == 1) {
-		if (r.kind == RECORD_TABLE) {
-			code = find_table(s, r.table->name, &tables[r.table_number], e);
-		} else if (r.kind == RECORD_TEXT && !temporary_is_defined(r.text)) {
-			s->defines = true;
-			code = policies_follow(s->ns, r.text, e);
-		} else if (r.table && tables[r.table_number]) {
-			code = stamp_row(s, &r, tables[r.table_number]->aliased, e);
-		}
-	}
-	if (!code && got < 0)
-		code = err_set(e, ERR_NOMEM, "cannot read a transaction's own records");
-	if (!code)
-		code = put_deleted(s, e);
-	if (!code && s->defines)
-		code = policies_expire(s->ns, e);
-	return code || !s->written ? code : versions_expire(s->ns, s->written, e);
-}
-
-/* The payload grows while the versions are written, so they are derived from a copy. */
-static void copy_records(const struct run *run, struct buf *copy)
-{
-	const struct capture *k = &run->ns->capture;
-
-	buf_init(copy, SIZE_MAX);
-	if (run->start.len > k->start)
-		record_put_batch(copy, k->namespace, k->hlc_us);
-	buf_append(copy, k->out->data + run->start.len, k->out->len - run->start.len);
-	record_put_end(copy, slice_of("", 1));
-}
-
-int versions_stamp(struct run *run, struct err *e)
-{
-	struct namespace *ns = run->ns;
-	struct capture *k = &ns->capture;
-	struct write_set *write_set = k->write_set;
-	struct buf copy;
-
-	if (!ns->store->merges || run->merged.len || k->large || run->online || ns->schema.files)
-		return 0;
-	int code = capture_check(k, e);
-	if (code)
-		return code;
-
-	struct stamping *s = malloc(sizeof *s);
-	copy_records(run, &copy);
-	k->write_set = NULL; /* nobody locks versions */
-	code = s && buf_ok(&copy) ? run_write_ready(run, e)
-				  : err_set(e, ERR_NOMEM, "no memory for a write's versions");
-	if (!code)
-		code = merge_tables_create(run, false, e);
-	if (!code) {
-		s->ns = ns;
-		s->version = (struct version){versions_time(ns->hlc_us, ns->store->wall_us), 0};
-		s->written = s->deleted_from.n = s->defines = 0;
-		buf_init(&s->key, SIZE_MAX);
-		k->mode = CAPTURE_ROWS;
-		code = stamp_records(s, buf_slice(&copy), e);
-		k->mode = CAPTURE_OFF;
-		buf_done(&s->key);
-	}
-	k->write_set = write_set;
-	buf_done(&copy);
-	free(s);
-	return code;
 }

@@ -309,10 +309,10 @@ static bool put_update(struct capture *k, sqlite3 *db, struct schema_table *t, i
 		if (!get_old(k, db, column->at[HOOK_OLD], &old) ||
 		    !get_new(k, db, column->at[HOOK_UPDATED], &new))
 			return true;
-		struct value was = value_of_sqlite(schema_value(&t->columns[i], old)),
-			     is = value_of_sqlite(new);
+		old = schema_value(&t->columns[i], old);
+		struct value was = value_of_sqlite(old), is = value_of_sqlite(new);
 		/* The default may not be known, and the real may stand for an integer. */
-		bool unknown = (was.type == VALUE_NULL && column->has_default) ||
+		bool unknown = (old == k->absent && column->has_default) ||
 			       (was.type == VALUE_REAL && column->mistyped);
 		bool equal = value_eq(&was, &is);
 		if (!unknown && equal)

@@ -1,0 +1,175 @@
+#include "agent/store/merge/columns.h"
+
+#include "agent/store/merge/conflicts.h"
+#include "common/mark.h"
+
+#include <math.h>
+
+#define OVERWRITES 1
+
+static bool is_number(struct value v)
+{
+	return v.type == VALUE_INT || v.type == VALUE_REAL;
+}
+
+static double real_of(struct value v)
+{
+	return v.type == VALUE_INT ? (double)v.i : v.r;
+}
+
+static bool is_same(struct value a, struct value b)
+{
+	if (a.type != b.type && is_number(a) && is_number(b))
+		return fabs(real_of(a)) < 0x1p53 && real_of(a) == real_of(b);
+	return value_eq(&a, &b);
+}
+
+/* *after becomes current + *after - before. false: they are not all numbers, or that overflows. */
+static bool add_up(struct value current, struct value before, struct value *after)
+{
+	int64_t difference, sum;
+
+	if (!is_number(current) || !is_number(before) || !is_number(*after))
+		return false;
+	if (current.type == VALUE_REAL || before.type == VALUE_REAL || after->type == VALUE_REAL) {
+		*after = value_real(real_of(current) + (real_of(*after) - real_of(before)));
+		return !isnan(after->r);
+	}
+	if (__builtin_sub_overflow(after->i, before.i, &difference) ||
+	    __builtin_add_overflow(current.i, difference, &sum))
+		return false;
+	*after = value_int(sum);
+	return true;
+}
+
+static int put_version(struct resolver *m, const struct merged_row *r, struct value column,
+		       struct version v, struct err *e)
+{
+	m->versions++;
+	return m->retries ? 0
+			  : versions_put(m->run->ns, slice_str(r->s->version_name), r->key, column,
+					 v, e);
+}
+
+int columns_stamp(struct resolver *m, const struct merged_row *r, struct value column,
+		  struct err *e)
+{
+	const struct version own = {.time_us = m->time_us, .writer = m->queue};
+
+	return put_version(m, r, column, own, e);
+}
+
+/* One column of the row. */
+struct cell {
+	const struct target_column *c;
+	struct value name; /* for versions */
+	struct value before, current, *after;
+	bool writes, concurrent;
+	bool is_dated; /* it is known when the current value was written */
+	bool is_later; /* the transaction was made after that */
+};
+
+static struct cell cell_of(const struct resolver *m, const struct merged_row *r, uint32_t i)
+{
+	struct target *s = r->s;
+	const struct version *v = &s->columns[i].version;
+	struct cell x = {.c = &s->columns[i],
+			 .name = value_text(slice_str(s->columns[i].version_name)),
+			 .before = s->given[i] ? s->before[i] : s->current[i],
+			 .current = s->current[i],
+			 .after = &s->after[i],
+			 .writes = r->deletes ||
+				   (s->given[i] && !value_eq(&s->before[i], &s->after[i])),
+			 .is_dated = v->at_us && v->writer != VERSION_BY_BULK,
+			 .is_later = m->time_us >= v->time_us};
+	bool is_doubtful = v->writer == VERSION_BY_0_3 && x.current.type == VALUE_NULL;
+	bool by_another = v->at_us && v->writer != m->queue && !is_doubtful;
+	bool differs = !is_same(x.before, x.current) && (x.writes || !r->tainted);
+
+	x.concurrent = !m->retries && (by_another || differs);
+	return x;
+}
+
+static int add(struct resolver *m, const struct merged_row *r, const struct cell *x, struct err *e)
+{
+	const struct version sum = {.time_us = x->is_later ? m->time_us : x->c->version.time_us,
+				    .writer = x->concurrent ? VERSION_BY_CLUSTER : m->queue};
+
+	if (!is_same(x->before, x->current)) {
+		MARK(merge_adds_up);
+		if (!add_up(x->current, x->before, x->after))
+			return resolve_refuse(m, "changed", e,
+					      "the values of %s.%s cannot be added up", r->s->name,
+					      x->c->name);
+	}
+	return put_version(m, r, x->name, sum, e);
+}
+
+/* For a concurrent column. Returns OVERWRITES, 0 or ERR_CONFLICT. */
+static int apply_policy(struct resolver *m, const struct merged_row *r, const struct cell *x,
+			struct err *e)
+{
+	const struct target_column *c = x->c;
+	const char *table = r->s->name;
+
+	if (!c->version.at_us)
+		return resolve_refuse(m, "changed", e,
+				      "%s.%s was changed at the cluster at an unknown time", table,
+				      c->name);
+	if (c->policy == POLICY_REJECT && (x->writes || c->inherits))
+		return resolve_refuse(
+			m, "changed", e,
+			"%s.%s was changed at the cluster, and its policy is 'REJECT'", table,
+			c->name);
+	if (!x->writes)
+		return 0;
+	if (!x->is_dated)
+		return resolve_refuse(m, "changed", e,
+				      "%s.%s was changed at the cluster in very many rows at once",
+				      table, c->name);
+	if (x->is_later)
+		return r->deletes || !columns_stamp(m, r, x->name, e) ? OVERWRITES : e->code;
+	/* Two equal decrements give the same value, so that is listed too. */
+	if (!r->deletes && is_same(x->current, *x->after))
+		return OVERWRITES;
+	return resolve_refuse(m, "overwritten", e, "%s.%s was written later at the cluster", table,
+			      c->name);
+}
+
+/* Leaves the column's new value in `after`. Returns as apply_policy(). */
+static int decide(struct resolver *m, const struct merged_row *r, struct cell *x, struct err *e)
+{
+	const struct target_column *c = x->c;
+
+	if (c->derived)
+		x->writes = x->writes && is_same(x->before, x->current);
+	else if (c->is_time)
+		x->writes = x->writes && (!x->concurrent || x->is_later);
+	if (!x->writes)
+		*x->after = x->current;
+	if (c->derived)
+		return 0;
+	if (c->policy == POLICY_ADD && !c->is_time && !r->deletes)
+		return x->writes ? add(m, r, x, e) : 0;
+	if (x->concurrent && !c->is_time)
+		return apply_policy(m, r, x, e);
+	return x->writes && !r->deletes ? columns_stamp(m, r, x->name, e) : 0;
+}
+
+/* s->params becomes the row that has the overwritten values again. */
+int columns_merge(struct resolver *m, const struct merged_row *r, struct err *e)
+{
+	struct target *s = r->s;
+	const char *overwritten = NULL;
+
+	for (uint32_t i = 0; i < s->columns_n; i++) {
+		struct cell x = cell_of(m, r, i);
+		int code = decide(m, r, &x, e);
+		if (code < 0)
+			return code;
+		s->params[i] = code == OVERWRITES || r->deletes ? s->current[i] : s->after[i];
+		if (code == OVERWRITES && !overwritten)
+			overwritten = x.c->name;
+	}
+	return overwritten ? conflicts_add_overwritten(m, s, overwritten, r->deletes, e) : 0;
+}

@@ -1,0 +1,35 @@
+/* Decides each column of a row that an offline transaction updates or deletes.
+ *
+ * A column is concurrent if it has another writer's version that the transaction has not seen
+ * (versions.h), whatever its value is now. If the transaction changes it too, or deletes the row,
+ * the column's policy decides:
+ *   - last writer wins: by their times. If the transaction wins, the overwritten row is listed as
+ *     a conflict. If it loses any column, it conflicts as a whole;
+ *   - add: the transaction's difference is added to the current value;
+ *   - reject: it conflicts. As the table's policy, also if it changes only other columns.
+ * A time column (time_columns.h) gets the later writer's value, and never conflicts.
+ *
+ * A value that differs from what the transaction saw, with no version and no lost transaction of
+ * the same queue to explain it, is a conflict: the row may be another one.
+ *
+ * Threads: the store's.
+ */
+#ifndef DROVER_AGENT_STORE_MERGE_COLUMNS_H
+#define DROVER_AGENT_STORE_MERGE_COLUMNS_H
+
+#include "agent/store/merge/resolve.h"
+
+struct merged_row {
+	struct target *s; /* with `before`, `after`, `current` and the columns' versions */
+	bool deletes;
+	bool tainted;	  /* so some differences are the effects of a conflict */
+	struct value key; /* for versions */
+};
+
+/* Completes `after`, records its versions, and lists what it overwrites. ERR_CONFLICT. */
+int columns_merge(struct resolver *m, const struct merged_row *r, struct err *e);
+/* Records a version of the resolver's transaction. */
+int columns_stamp(struct resolver *m, const struct merged_row *r, struct value column,
+		  struct err *e);
+
+#endif
