@@ -8,6 +8,7 @@
 #include "common/clock.h"
 #include "common/json.h"
 #include "common/proto/legacy.h"
+#include "common/proto/outcome.h"
 #include "common/proto/user_shard.h"
 
 #include <sodium.h>
@@ -185,29 +186,6 @@ static void finish(struct exchange *x)
 	succeed(x, q->asks ? "done" : NULL);
 }
 
-/* Takes the place of a request that was not executed, so that it never will be. It changes nothing,
- * but is a log entry, which the state machine remembers by the key. If the request was executed,
- * the state machine returns the original answer instead. */
-#define GIVEN_UP "drover outcome"
-static const char question[] =
-	"SELECT 'not done' AS \\\"" GIVEN_UP "\\\", drover_remembers_from() AS since; "
-	"CREATE VIEW \\\"" GIVEN_UP "\\\" AS SELECT 1; DROP VIEW \\\"" GIVEN_UP "\\\"";
-
-/* *ret_since: the state machine remembers all requests after that entry. */
-static bool is_abandoned(const struct sql_answer *a, uint64_t *ret_since)
-{
-	struct sql_result r;
-
-	if (a->results_n != 3 || !sql_first_rows(a, &r) || r.columns_n != 2 || r.rows_n != 1 ||
-	    !slice_eq(rd_bytes(&r.names), slice_str(GIVEN_UP)))
-		return false;
-	struct value outcome = value_get(&r.values);
-	if (outcome.type != VALUE_TEXT || !slice_eq(outcome.s, slice_str("not done")))
-		return false;
-	*ret_since = (uint64_t)value_get(&r.values).i;
-	return true;
-}
-
 static unsigned user_shards(const struct exchange *x)
 {
 	return local_user_shards(x->server->service, slice_str(x->sql->request.namespace));
@@ -335,7 +313,7 @@ static void answered(struct exchange *x)
 			 legacy_error_print(&e, message),
 			 q->writes ? " (earlier statements were executed)" : "");
 		fail(x, a.status, q->request.statements_n > 1 ? text : message);
-	} else if (q->key && is_abandoned(&a, &since)) {
+	} else if (q->key && outcome_is_cancelled(&a, &since)) {
 		tell_abandoned(x, since);
 	} else if (!http_answer_results(&q->results, &a, &q->request.statements[q->at],
 					q->asks ? 0 : q->n)) {
@@ -447,7 +425,7 @@ void http_outcome(struct exchange *x)
 		return;
 	}
 	buf_clear(&x->body);
-	buf_printf(&x->body, "{\"sql\":\"%s\",\"namespace_id\":", question);
+	buf_printf(&x->body, "{\"sql\":\"%s\",\"namespace_id\":", OUTCOME_LOOKUP);
 	json_put_text(&x->body, slice_str(namespace ? namespace : "main"));
 	buf_printf(&x->body, "}");
 	http_sql(x);

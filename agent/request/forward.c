@@ -304,6 +304,8 @@ static void send_on(struct service *svc, struct job *take_job, bool maybe_done, 
 		q.min_index = 0; /* the leader has everything */
 	if (job->sql.schema > q.schema)
 		q.schema = job->sql.schema; /* outdated.h */
+	if (job->offline.may_queue)
+		q.flags |= SQL_OFFLINE; /* for a receipt (agent/store/merge/executed.h) */
 	q.denied = denied_of(job);
 	job_put_grants(job);
 	q.user = job->sql.user;

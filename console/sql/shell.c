@@ -10,6 +10,7 @@
 
 #include <ctype.h>
 #include <errno.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -241,6 +242,13 @@ static int print_stream(struct shell *s, struct sql_answer *answer, uint64_t sta
 	return rc;
 }
 
+/* Scripts look for this line with `grep -q`, whose exit must not cancel the remaining writes. */
+static void report_queued(struct shell *s)
+{
+	signal(SIGPIPE, SIG_IGN);
+	fprintf(s->errors, "queued at this replica, not yet replicated\n");
+}
+
 /* Sends all collected statements in one request. */
 static int send_collected(struct shell *s, struct err *e)
 {
@@ -266,7 +274,7 @@ static int send_collected(struct shell *s, struct err *e)
 				      : print_answer(s, &answer, clock_mono_us() - start, e);
 		fflush(s->print.out);
 		if (answer.queued)
-			fprintf(s->errors, "queued at this replica, not yet replicated\n");
+			report_queued(s);
 		if (rc)
 			complain(s, e);
 	} else {

@@ -6,7 +6,9 @@
 #include "agent/store/merge/merge.h"
 #include "common/clock.h"
 #include "common/proto/merge.h"
+#include "common/proto/outcome.h"
 #include "common/proto/privileges.h"
+#include "tests/unit/merge_stories.h"
 #include "tests/unit/store_random.h"
 #include "tests/unit/store_rig.h"
 
@@ -25,6 +27,9 @@
 #define REASONS                                                                                  \
 	"SELECT ifnull(group_concat(reason), '') FROM \"" MERGE_CONFLICTS "\" WHERE detail NOT " \
 	"NULL"
+#define LOSERS                                                                               \
+	"SELECT group_concat(iif(loser = 'cluster', loser, reason)) FROM \"" MERGE_CONFLICTS \
+	"\" WHERE detail NOT NULL"
 
 struct till {
 	uint32_t node;
@@ -36,6 +41,7 @@ struct till {
 static struct rig g;
 static struct till one, two;
 static uint64_t entry_bytes, behind_us;
+static uint64_t forwarded; /* not 0: requests are forwarded ones with this client */
 
 static uint32_t all_privileges(const struct store_request *r, struct slice user,
 			       const struct slice *table)
@@ -99,16 +105,19 @@ static void cut_off(struct till *t)
 /* Runs the text at a till, or at the cluster if that is NULL. */
 static int run_at(struct till *t, const char *text)
 {
+	rig_prepare_one(&g, text, NULL, 0);
+	g.sql.client = g.sql.sequence = forwarded;
+	g.sql.flags |= SQL_OFFLINE;
 	if (!t)
-		return rig_run(&g, text);
+		return rig_execute(&g);
 	const struct branch_write write = {.allowed = true,
 					   .head = {.number = t->last + 1,
+						    .flags = forwarded ? QUEUED_FORWARDED : 0,
 						    .privileges = PRIVILEGES_OF_SQL,
 						    .user = slice_str("u")},
 					   .queue = &t->queue,
 					   .queue_bytes_max = SIZE_MAX};
 
-	rig_prepare_one(&g, text, NULL, 0);
 	g.request.sql = &g.sql;
 	g.request.results_n = 0;
 	buf_clear(&g.request.results);
@@ -368,6 +377,53 @@ static void ranges_of_keys_are_disjoint(void **state)
 	assert_int_equal(keys_counter(2147483647, 0), 2147483647);
 }
 
+/* --- stories --- */
+
+static void tell_step(const char *step, uint64_t client)
+{
+	later();
+	forwarded = strchr("f?", step[0]) ? client : 0;
+	if (forwarded || step[0] == 'c')
+		must(NULL, step[0] == '?' ? OUTCOME_LOOKUP : step + 1);
+	later();
+	if (step[0] != 'c')
+		must(step[0] == '2' ? &two : &one, step + 1);
+	g.sql.client = g.sql.sequence = forwarded = 0;
+}
+
+static void tell_story(const struct story *s)
+{
+	char text[400];
+
+	snprintf(text, sizeof text,
+		 "CREATE TABLE t%s; CREATE TABLE child(t REFERENCES t);"
+		 "INSERT INTO t(id, a, b) VALUES(1, 10, 10), (2, 20, 20)",
+		 s->columns);
+	must(NULL, text);
+	set_policy("t", "a", s->policy);
+	cut_off(&one);
+	cut_off(&two);
+	for (unsigned i = 0; s->steps[i]; i++)
+		tell_step(s->steps[i], i + 1);
+	merge(&one);
+	merge(&two);
+
+	char *rows = text_at(NULL, ROWS), *conflicts = text_at(NULL, LOSERS);
+	if (strcmp(rows, s->rows) != 0 || strcmp(conflicts, s->conflicts) != 0)
+		fail_msg("%s: rows '%s', conflicts '%s'", s->name, rows, conflicts);
+	free(rows);
+	free(conflicts);
+}
+
+static void stories_end_as_the_manual_says(void **state)
+{
+	for (size_t i = 0; i < sizeof stories / sizeof *stories; i++) {
+		tear_down(state);
+		set_up(state);
+		tell_story(&stories[i]);
+	}
+}
+
 /* --- random statements on random schemas --- */
 
 /* For each table, a query of its sorted rows. */
@@ -467,6 +523,7 @@ int main(void)
 		TEST(a_conflict_takes_its_dependents_and_no_others),
 		TEST(foreign_keys_hold_in_both_directions),
 		TEST(conflicts_that_fill_an_entry_continue_in_the_next),
+		TEST(stories_end_as_the_manual_says),
 		cmocka_unit_test(ranges_of_keys_are_disjoint),
 		TEST(the_cluster_gets_what_the_till_had),
 	};

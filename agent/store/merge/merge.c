@@ -1,6 +1,7 @@
 #include "agent/store/merge/merge.h"
 
 #include "agent/store/merge/conflicts.h"
+#include "agent/store/merge/executed.h"
 #include "agent/store/merge/policy.h"
 #include "agent/store/merge/taint.h"
 #include "agent/store/merge/versions.h"
@@ -71,15 +72,20 @@ int merge_keep(struct run *run, uint32_t *ordinal, struct err *e)
 	return code;
 }
 
-enum earlier { NOT_EXECUTED, EXECUTED, SUPERSEDED, FORGOTTEN };
+enum earlier { NOT_EXECUTED, EXECUTED, CANCELLED, SUPERSEDED, FORGOTTEN };
 
 /* The transaction may have reached the cluster on another way, under its client and sequence. */
-static enum earlier earlier_try(struct namespace *ns, const struct queued *t)
+static enum earlier earlier_try(struct namespace *ns, const struct queued *t,
+				struct slice *ret_answer)
 {
 	const struct dedup_entry *last = t->sequence ? dedup_find(&ns->dedup, t->client) : NULL;
 
-	if (last && last->sequence >= t->sequence)
-		return last->sequence == t->sequence ? EXECUTED : SUPERSEDED;
+	if (last && last->sequence > t->sequence)
+		return SUPERSEDED;
+	if (last && last->sequence == t->sequence) {
+		*ret_answer = slice_of(last->answer, last->answer_n);
+		return executed_is_cancelled(*ret_answer) ? CANCELLED : EXECUTED;
+	}
 	bool forgets = ns->dedup.used >= ns->dedup.max && ns->dedup.oldest->index > t->base_index;
 	return !last && t->flags & QUEUED_FORWARDED && forgets ? FORGOTTEN : NOT_EXECUTED;
 }
@@ -94,6 +100,14 @@ static int admit(struct merging *g, enum earlier earlier, struct err *e)
 	m->at = RESOLVE_NO_CHANGE;
 	m->denied = 0;
 	buf_clear(&m->rival);
+	if (earlier == EXECUTED) {
+		MARK(merge_finds_it_executed);
+		return 0;
+	}
+	if (earlier == CANCELLED)
+		return resolve_refuse(m, "cancelled", e,
+				      "its outcome was looked up at another node, which answered "
+				      "that it was not done");
 	if (earlier != NOT_EXECUTED)
 		return resolve_refuse(
 			m, "unknown", e,
@@ -167,29 +181,33 @@ static int merge_one(struct merging *g, const struct queued *t, struct err *e)
 	struct resolver *m = &g->m;
 	struct namespace *ns = m->run->ns;
 	uint64_t now_us = versions_time(ns->hlc_us, ns->store->wall_us);
-	enum earlier earlier = earlier_try(ns, t);
+	struct slice answer = slice_str("");
+	enum earlier earlier = earlier_try(ns, t, &answer);
 
-	if (earlier == EXECUTED) {
-		MARK(merge_finds_it_executed);
-		return 0;
-	}
 	m->t = t;
 	m->time_us = t->time_us > g->ahead_us ? t->time_us - g->ahead_us : 0;
 	m->time_us = m->time_us < now_us ? m->time_us : now_us;
 	struct sender sender = {t->client, t->sequence, t->answer, 0};
-	if (earlier == SUPERSEDED)
+	if (earlier == SUPERSEDED || earlier == CANCELLED || slice_eq(answer, t->answer))
 		sender = (struct sender){.answer = slice_of(&no_answer, 1)};
 	next_transaction(g, sender);
 
 	struct capture_mark mark = capture_mark(&ns->capture);
 	int code = admit(g, earlier, e);
 	if (!code)
-		code = resolve_transaction(m, e);
+		code = earlier == EXECUTED ? executed_settle(m, answer, e)
+					   : resolve_transaction(m, e);
 	if (g->at_once > 1)
 		return code;
 	if (code == ERR_LIMIT && has_whole_entry(g))
-		code = resolve_refuse(m, "too_large", e, "its changes do not fit into a log entry");
-	return code == ERR_CONFLICT ? list_conflict(g, mark, e) : code;
+		code = resolve_refuse(m, earlier == EXECUTED ? "executed" : "too_large", e,
+				      "its changes do not fit into a log entry");
+	if (code != ERR_CONFLICT)
+		return code;
+	code = list_conflict(g, mark, e);
+	if (earlier == EXECUTED) /* an error would tell its client that it was not */
+		g->open = (struct sender){sender.client, sender.sequence, answer, 0};
+	return code;
 }
 
 /* Merges the next transactions under one savepoint, which costs as much as a row. If one of them

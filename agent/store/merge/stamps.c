@@ -1,5 +1,6 @@
 #include "agent/store/merge/stamps.h"
 
+#include "agent/store/merge/executed.h"
 #include "agent/store/merge/policy.h"
 #include "agent/store/namespace/state.h"
 #include "agent/store/rows/large_write.h"
@@ -24,6 +25,8 @@ struct stamping {
 	struct version version;
 	struct record_iter iter;
 	struct buf key;
+	bool has_receipt;
+	struct buf inserted;
 	uint64_t written;
 	bool defines;
 	struct slice masks[RECORD_TABLES_MAX]; /* of each table's last update in a large write */
@@ -114,14 +117,18 @@ static int stamp_row(struct stamping *s, const struct record *r, bool aliased, s
 		s->deleted_from = table;
 		s->deleted = r->rowid;
 	}
-	if (code || r->kind == RECORD_DELETE || (r->kind == RECORD_INSERT && aliased && !replaces))
+	if (code || r->kind == RECORD_DELETE)
 		return code;
 
 	struct value key = key_of(s, r);
 	if (!buf_ok(&s->key))
 		return err_set(e, ERR_NOMEM, "no memory for a row's key");
+	if (r->kind == RECORD_INSERT && s->has_receipt) {
+		wire_bytes(&s->inserted, table);
+		value_put(&s->inserted, &key);
+	}
 	if (r->kind == RECORD_INSERT)
-		return put(s, table, key, VERSION_WHOLE, e);
+		return aliased && !replaces ? 0 : put(s, table, key, VERSION_WHOLE, e);
 	while (!code && record_value_next(&s->iter, &v))
 		code = put(s, table, key, value_text(record_table_column(r->table, v.column)), e);
 	return code;
@@ -230,7 +237,11 @@ int stamps_add(struct run *run, struct err *e)
 				  : err_set(e, ERR_NOMEM, "no memory for a write's versions");
 	if (!code)
 		code = merge_tables_create(run, false, e);
+	if (!code && ns->store->o.merge_format_2 && !k->large)
+		code = merge_tables_create_receipts(run, e);
 	if (!code) {
+		s->has_receipt = executed_needs_receipt(run);
+		buf_init(&s->inserted, RECEIPT_BYTES_MAX);
 		s->ns = ns;
 		s->version =
 			(struct version){.time_us = versions_time(ns->hlc_us, ns->store->wall_us),
@@ -239,7 +250,10 @@ int stamps_add(struct run *run, struct err *e)
 		buf_init(&s->key, SIZE_MAX);
 		k->mode = CAPTURE_ROWS;
 		code = stamp_all(s, buf_slice(&copy), e);
+		if (!code && s->has_receipt && buf_ok(&s->inserted))
+			code = executed_put_receipt(run, buf_slice(&s->inserted), e);
 		k->mode = CAPTURE_OFF;
+		buf_done(&s->inserted);
 		buf_done(&s->key);
 	}
 	k->write_set = write_set;

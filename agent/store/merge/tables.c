@@ -42,6 +42,13 @@ static const char *const texts[MERGE_SQL_N] = {
 			      "DO UPDATE SET at = ?4, time = ?5, queue = ?6",
 	[MERGE_VERSIONS_GET] = "SELECT col, time, queue, at FROM " VERSIONS
 			       " WHERE tbl = ?1 AND key = ?2 AND +at > ?3",
+	[MERGE_VERSIONS_ADOPT] = "UPDATE " VERSIONS " SET queue = ?2 WHERE at = ?1",
+	[MERGE_RECEIPT_PUT] =
+		"INSERT INTO " MERGE_RECEIPTS " VALUES(?1, ?2, ?3, ?4) ON CONFLICT DO UPDATE SET "
+		"sequence = ?2, at = ?3, inserted = ?4",
+	[MERGE_RECEIPTS_EXPIRE] =
+		"DELETE FROM " MERGE_RECEIPTS " WHERE client IN (SELECT client FROM " MERGE_RECEIPTS
+		" WHERE at < ?1 LIMIT 2)",
 	[MERGE_VERSIONS_EXPIRE] = "DELETE FROM " VERSIONS " WHERE (tbl, key, col) IN (SELECT tbl, "
 				  "key, col FROM " VERSIONS " WHERE at < ?1 LIMIT ?2)",
 	[MERGE_QUEUE_GET] = "SELECT number FROM " QUEUES " WHERE queue = ?1",
@@ -122,6 +129,19 @@ int merge_tables_create(struct run *run, bool all, struct err *e)
 			code = define(run, t->statements[i], e);
 	}
 	return code;
+}
+
+int merge_tables_create_receipts(struct run *run, struct err *e)
+{
+	if (merge_tables_have(run->ns, MERGE_RECEIPTS))
+		return 0;
+	int code = define(run,
+			  "CREATE TABLE " MERGE_RECEIPTS
+			  "(client INTEGER PRIMARY KEY, sequence, at, inserted)",
+			  e);
+	return code ? code
+		    : define(run, "CREATE INDEX " MERGE_RECEIPTS "_at ON " MERGE_RECEIPTS "(at)",
+			     e);
 }
 
 int merge_statement_run(struct connection *c, sqlite3_stmt *stmt, const struct value *params,

@@ -1,6 +1,7 @@
 /* The tables that a namespace has for offline writes, and the writer's statements on them.
  *
  *   versions   when each column, or row, was last written (versions.h)
+ *   receipts   what the last write of each client of a replica has inserted (executed.h)
  *   queues     for each queue of a replica, the number of the last transaction that was merged
  *   taints     the rows of transactions that conflicted, to find those that depend on them
  *   conflicts  the losing side of each conflict (conflicts.h)
@@ -16,6 +17,7 @@
 #include "agent/store/sqlite/connection.h"
 
 #define MERGE_LIFETIME_US (30 * 86400 * 1000000ull) /* of versions, and of a finished queue */
+#define MERGE_RECEIPTS MERGE_PREFIX "receipts"
 
 struct namespace;
 struct run;
@@ -25,6 +27,9 @@ enum merge_sql {
 	MERGE_VERSION_PUT,
 	MERGE_VERSIONS_GET,
 	MERGE_VERSIONS_EXPIRE,
+	MERGE_VERSIONS_ADOPT,
+	MERGE_RECEIPT_PUT,
+	MERGE_RECEIPTS_EXPIRE,
 	MERGE_QUEUE_GET,
 	MERGE_QUEUE_PUT,
 	MERGE_QUEUES_EXPIRE,
@@ -50,6 +55,7 @@ enum merge_sql {
 bool merge_tables_have(const struct namespace *ns, const char *table);
 /* Creates those that are missing, as part of the request: the versions, or `all`. */
 int merge_tables_create(struct run *run, bool all, struct err *e);
+int merge_tables_create_receipts(struct run *run, struct err *e);
 
 /* Runs a statement with as many of `params` as it has. Returns 1 if it has a row, whose integers
  * are then in ret_row, or 0. */

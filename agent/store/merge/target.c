@@ -65,6 +65,14 @@ int target_column(const struct target *s, struct slice name)
 	return -1;
 }
 
+bool target_is_key(const struct target *s, uint32_t column)
+{
+	for (uint32_t i = 0; i < s->keys_n; i++)
+		if (s->keys[i] == column)
+			return true;
+	return false;
+}
+
 static bool allocate(struct target *s, size_t n)
 {
 	s->columns = calloc(n, sizeof *s->columns);

@@ -85,17 +85,21 @@ void targets_done(struct targets *all);
 int targets_find(struct targets *all, struct slice table, struct target **ret_target,
 		 struct err *e);
 int target_column(const struct target *s, struct slice name); /* -1: there is none */
+bool target_is_key(const struct target *s, uint32_t column);
 /* ERR_UNSUPPORTED, with the table's name, unless it can take part with such a change. */
 int target_admit(const struct target *s, enum row_operation operation, struct err *e);
 /* ERR_SQL: a foreign key names a table or column that does not exist. */
 int target_load_links(struct targets *all, struct target *s, struct err *e);
 
 /* Fills `before` and `after`. ERR_UNSUPPORTED: it has done so, but the change writes a column that
- * the table lacks. The change's memory must stay valid as long as the target. */
+ * the table lacks. The change's memory must stay valid until the second call. */
 int target_take(struct target *s, const struct row_change *change, struct err *e);
+void targets_forget_headings(struct targets *all);
 
 /* Reads the row that has the key of `row` into `current`. Returns 1, or 0: there is none. */
 int target_find_row(struct connection *c, struct target *s, const struct value *row, struct err *e);
+/* The same for the row with this name in versions. */
+int target_find_named(struct connection *c, struct target *s, struct value name, struct err *e);
 /* Inserts `after`. */
 int target_insert(struct connection *c, struct target *s, struct err *e);
 /* After that has failed: reads the row that holds one of its unique values, as target_find_row().

@@ -55,6 +55,12 @@ int target_take(struct target *s, const struct row_change *change, struct err *e
 	return code;
 }
 
+void targets_forget_headings(struct targets *all)
+{
+	for (struct target *s = all->first; s; s = s->next)
+		s->heading = slice_str("");
+}
+
 /* The rowid comes first, and is 0 in a table without one. */
 static void put_results(sqlite3_str *sql, const struct target *s)
 {
@@ -102,15 +108,22 @@ static int read_current(struct connection *c, struct target *s, sqlite3_stmt *st
 	return found;
 }
 
+static sqlite3_str *select_text(const struct target *s)
+{
+	sqlite3_str *sql = sqlite3_str_new(NULL);
+
+	sqlite3_str_appendall(sql, "SELECT ");
+	put_results(sql, s);
+	sqlite3_str_appendf(sql, " FROM main.\"%w\"", s->name);
+	return sql;
+}
+
 int target_find_row(struct connection *c, struct target *s, const struct value *row, struct err *e)
 {
 	if (s->keys_n == 0)
 		return 0;
 	if (!s->select) {
-		sqlite3_str *sql = sqlite3_str_new(NULL);
-		sqlite3_str_appendall(sql, "SELECT ");
-		put_results(sql, s);
-		sqlite3_str_appendf(sql, " FROM main.\"%w\"", s->name);
+		sqlite3_str *sql = select_text(s);
 		put_where(sql, s);
 		int code = own_sql_prepare_built(c, sql, &s->select, e);
 		if (code)
@@ -118,6 +131,26 @@ int target_find_row(struct connection *c, struct target *s, const struct value *
 	}
 	put_key(s, 0, row);
 	return read_current(c, s, s->select, e);
+}
+
+int target_find_named(struct connection *c, struct target *s, struct value name, struct err *e)
+{
+	struct rd key = rd_of(name.type == VALUE_BLOB ? name.s : slice_str(""));
+	sqlite3_stmt *stmt = NULL;
+
+	for (uint32_t i = 0; i < s->keys_n; i++)
+		s->current[s->keys[i]] = s->rowid ? name : value_get(&key);
+	if (s->aliased || !s->rowid)
+		return target_find_row(c, s, s->current, e);
+
+	sqlite3_str *sql = select_text(s);
+	sqlite3_str_appendf(sql, " WHERE %s=?", s->hidden_rowid);
+	s->params[0] = name;
+	int code = own_sql_prepare_built(c, sql, &stmt, e);
+	if (!code)
+		code = read_current(c, s, stmt, e);
+	sqlite3_finalize(stmt);
+	return code;
 }
 
 /* OR ABORT overrides the table's own ON CONFLICT clauses, which would drop a row silently. */

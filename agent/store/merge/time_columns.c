@@ -71,10 +71,7 @@ static double seconds_of(struct value v)
 
 static bool may_be_time(const struct target *s, uint32_t i)
 {
-	for (uint32_t k = 0; k < s->keys_n; k++)
-		if (s->keys[k] == i)
-			return false;
-	return s->columns[i].inherits;
+	return s->columns[i].inherits && !target_is_key(s, i);
 }
 
 static bool is_now(const struct target *s, uint32_t i, uint64_t time_us)
