@@ -63,18 +63,6 @@ static int find_leader(struct bench *b, struct server *ret_server)
 	return agent_pid(b, id, &ret_server->pid);
 }
 
-/* Makes VmHWM start again from the current resident size. */
-static int reset_peak(int pid, struct err *e)
-{
-	char path[64];
-
-	snprintf(path, sizeof path, "/proc/%d/clear_refs", pid);
-	FILE *f = fopen(path, "we");
-	if (!f || fputs("5", f) < 0 || fclose(f))
-		return err_sys(e, ERR_IO, errno, "%s", path);
-	return 0;
-}
-
 struct dump {
 	double seconds, server_s, extra_mib;
 	char said[128]; /* by the command that the dump went to */

@@ -90,6 +90,18 @@ static inline double memory_mib(int pid, const char *field)
 	return kib / 1024;
 }
 
+/* Makes VmHWM start again from the current resident size. */
+static inline int reset_peak(int pid, struct err *e)
+{
+	char path[64];
+
+	snprintf(path, sizeof path, "/proc/%d/clear_refs", pid);
+	FILE *f = fopen(path, "we");
+	if (!f || fputs("5", f) < 0 || fclose(f))
+		return err_sys(e, ERR_IO, errno, "%s", path);
+	return 0;
+}
+
 static inline int agent_pid(struct bench *b, uint32_t id, int *ret_pid)
 {
 	char path[CONF_PATH_MAX + 32];

@@ -1,5 +1,6 @@
 #include "agent/store/merge/merge.h"
 
+#include "agent/store/merge/conflict_retry.h"
 #include "agent/store/merge/conflicts.h"
 #include "agent/store/merge/executed.h"
 #include "agent/store/merge/policy.h"
@@ -357,32 +358,6 @@ static int merge_queue(struct run *run, const struct value *p, int64_t *ret_posi
 	return resolver_done(&g.m, code, e);
 }
 
-static int retry(struct run *run, int64_t id, struct value user, int64_t *ret_n, struct err *e)
-{
-	struct queued t = {.user = user.type == VALUE_TEXT ? user.s : slice_str("")};
-	struct resolver m;
-	struct buf changes;
-
-	buf_init(&changes, SIZE_MAX);
-	resolver_init(&m, run);
-	m.retries = true;
-	m.t = &t;
-	m.denied = run->r->sql->denied;
-	int code = conflicts_read(run->ns, id, user, &changes, e);
-	t.changes = buf_slice(&changes);
-	if (!code && !(code = run_write_ready(run, e)) &&
-	    !(code = resolver_prepare(&m, t.changes, e)) && !(code = resolver_begin(&m, e)) &&
-	    !(code = resolve_transaction(&m, e)))
-		code = conflicts_remove(run->ns, id, user, ret_n, e);
-	if (code == ERR_CONFLICT) {
-		err_wrap(e, "conflict %" PRId64 " still does not fit, and stays in the list", id);
-		code = e->code = ERR_SQL;
-	}
-	code = resolver_done(&m, code, e);
-	buf_done(&changes);
-	return code;
-}
-
 static int set_policy(struct run *run, const struct value *p, struct err *e)
 {
 	struct targets targets = {.ns = run->ns};
@@ -419,7 +394,7 @@ static int run_verb(struct run *run, const struct value *p, uint32_t n, int64_t 
 	if (verb == MERGE_QUEUE && has_types(p, n, "iitiiib"))
 		return merge_queue(run, p + 1, ret_changes, e);
 	if (verb == MERGE_RETRY && has_types(p, n, "iiu"))
-		return retry(run, p[1].i, p[2], ret_changes, e);
+		return conflict_retry(run, p[1].i, p[2], ret_changes, e);
 
 	int code = run_write_ready(run, e);
 	if (code)
