@@ -33,6 +33,7 @@
 enum outcome { PERHAPS, REFUSED, QUEUED, REPLICATED };
 
 struct token {
+	bool executed; /* says its conflict */
 	enum outcome outcome;
 	uint32_t node;	/* where it was queued */
 	uint64_t wipes; /* … and how often that disk had been emptied */
@@ -117,15 +118,16 @@ static const struct {
 	 "FROM " CONFLICTS " WHERE loser = 'cluster' AND table_name = 'price'"},
 	{"generated keys have collided",
 	 "SELECT id FROM " CONFLICTS " WHERE operation = 'insert' AND cluster ->> 'id' = offline "
-	 "->> 'id' AND reason <> 'unknown' AND NOT ?1"},
+	 "->> 'id' AND reason NOT IN ('unknown', 'executed') AND NOT ?1"},
 };
 #define RULES (sizeof rules / sizeof rules[0])
 
-/* Returns the token, and 0 for the journal, 1 for a conflict, or 2 for a conflict whose write may
- * have been executed on another way. */
-#define WHEREABOUTS                                                                         \
-	"SELECT token, 0 FROM journal UNION ALL SELECT offline ->> 'token', 1 + (reason = " \
-	"'unknown') FROM " CONFLICTS " WHERE table_name = 'journal' AND operation = 'insert'"
+/* Returns the token, and 0 for the journal, 1 for a conflict, 2 for a conflict whose write may have
+ * been executed on another way, or 3 if it was. */
+#define WHEREABOUTS                                                                            \
+	"SELECT token, 0 FROM journal UNION ALL SELECT offline ->> 'token', CASE reason WHEN " \
+	"'unknown' THEN 2 WHEN 'executed' THEN 3 ELSE 1 END FROM " CONFLICTS                   \
+	" WHERE table_name = 'journal' AND operation = 'insert'"
 
 static bool result_at(const struct sql_answer *a, unsigned at, struct sql_result *ret)
 {
@@ -351,6 +353,8 @@ static const char *fault_of(const struct world *w, const struct token *k)
 		return "was refused, but has had an effect";
 	if (k->applied && k->listed)
 		return "is both applied and listed as a conflict";
+	if (k->executed && !k->applied)
+		return "is listed as executed, but is missing";
 	if (k->outcome == REPLICATED && !k->applied)
 		return "was reported as replicated, but is missing";
 	if (k->outcome == QUEUED && !has_lost_queue(w, k) &&
@@ -380,6 +384,7 @@ static void judge(struct session *s, int status, const struct sql_answer *a)
 		struct token *k = &all->tokens[value_get(&r.values).i];
 		int64_t where = value_get(&r.values).i;
 		++*(where == 0 ? &k->applied : where == 1 ? &k->listed : &k->in_doubt);
+		k->executed |= where == 3;
 		agent_counters[COUNT_CONFLICTS] += where > 0;
 	}
 	for (unsigned i = 1; i <= all->tokens_n; i++)

@@ -1,10 +1,14 @@
 #include "agent/store/merge/executed.h"
 
+#include "agent/store/merge/columns.h"
 #include "agent/store/merge/conflicts.h"
+#include "agent/store/merge/keys.h"
 #include "agent/store/namespace/state.h"
 #include "agent/store/sqlite/own_sql.h"
 #include "common/proto/merge.h"
 #include "common/proto/outcome.h"
+
+#define NO_SUCH_KEY "no row has the key that the replica gave it"
 
 struct settling {
 	struct resolver *m;
@@ -12,8 +16,7 @@ struct settling {
 	struct buf inserted; /* of the receipt */
 	struct rd unpaired;  /* … those that no queued insert has been compared with */
 	struct buf changes;  /* that correct the cluster's rows */
-	struct buf values;   /* that they put in place of others */
-	struct buf keys;     /* … those in primary keys */
+	struct buf keys; /* pairs of integers: a key at the cluster, and the one that replaces it */
 };
 
 bool executed_needs_receipt(const struct run *run)
@@ -42,7 +45,7 @@ static int read_receipt(struct settling *x, struct err *e)
 	struct connection *c = x->m->run->c;
 	sqlite3_stmt *row = NULL;
 
-	if (!(t->flags & QUEUED_FORWARDED) || !merge_tables_have(x->m->run->ns, MERGE_RECEIPTS))
+	if (!merge_tables_have(x->m->run->ns, MERGE_RECEIPTS))
 		return 0;
 	int code = own_sql_prepare(c, &row, e,
 				   "SELECT at, inserted FROM " MERGE_RECEIPTS
@@ -66,11 +69,12 @@ static int refuse(const struct settling *x, const char *why, struct err *e)
 			      why);
 }
 
-static bool has_value(const struct buf *values, struct value wanted)
+/* Whether `told` is a key that replaces `real`, or with NULL any other. */
+static bool replaces(const struct settling *x, const struct value *told, const struct value *real)
 {
-	for (struct rd r = rd_of(buf_slice(values)); rd_ok(&r) && rd_left(&r);) {
-		struct value v = value_get(&r);
-		if (value_eq(&v, &wanted))
+	for (struct rd r = rd_of(buf_slice(&x->keys)); rd_ok(&r) && rd_left(&r);) {
+		struct value from = value_get(&r), to = value_get(&r);
+		if (value_eq(&to, told) && (!real || value_eq(&from, real)))
 			return true;
 	}
 	return false;
@@ -91,25 +95,38 @@ static int find_inserted(struct settling *x, struct target *s, struct value name
 	return code ? code : target_find_named(x->m->run->c, s, name, e);
 }
 
-/* Adds the change from `current` to `after`. */
+/* Adds the change that gives `current` the generated keys of `after`. Its other values belong to
+ * the cluster's execution; a version explains them to the rest of the queue. */
 static int correct_row(struct settling *x, struct target *s, struct err *e)
 {
-	const char *key = NULL;
+	struct resolver *m = x->m;
+	const struct value *key = &s->after[s->keys[0]];
+	const char *corrected = NULL;
 
+	if (s->aliased && keys_are_from(key->i, m->node) && key->i != s->current_rowid) {
+		value_put(&x->keys, &s->current[s->keys[0]]);
+		value_put(&x->keys, key);
+	}
 	for (uint32_t i = 0; i < s->columns_n; i++) {
 		s->before[i] = s->params[i] = s->current[i];
-		if (!s->given[i])
-			s->after[i] = s->current[i];
 		if (value_eq(&s->current[i], &s->after[i]))
 			continue;
-		value_put(&x->values, &s->after[i]);
-		if (target_is_key(s, i)) {
-			value_put(&x->keys, &s->after[i]);
-			key = s->columns[i].name;
-		}
+		if (replaces(x, &s->after[i], &s->current[i]))
+			corrected = corrected ? corrected : s->columns[i].name;
+		else if (target_is_key(s, i))
+			return refuse(x, NO_SUCH_KEY, e);
+		else
+			s->after[i] = s->current[i];
 	}
+
+	const struct merged_row r = {
+		.s = s,
+		.key = versions_key(&m->key, s, s->after, s->aliased ? key->i : s->current_rowid)};
+	int code = columns_stamp(m, &r, VERSION_WHOLE, e);
+	if (code || !corrected)
+		return code;
 	target_put_change(&x->changes, s, s->before, s->after);
-	return key ? conflicts_add_overwritten(x->m, s, key, false, e) : 0;
+	return conflicts_add_overwritten(m, s, corrected, false, e);
 }
 
 static int settle_insert(struct settling *x, struct target *s, struct err *e)
@@ -125,26 +142,16 @@ static int settle_insert(struct settling *x, struct target *s, struct err *e)
 		found = value_eq(&name, &s->after[s->keys[0]]);
 	else if ((found = target_find_row(x->m->run->c, s, s->after, e)) < 0)
 		return found;
-	return found ? 0 : refuse(x, "no row has the key that the replica gave it", e);
+	return found ? 0 : refuse(x, NO_SUCH_KEY, e);
 }
 
-/* The cluster has made this change too. It matters only if it involves a corrected key. */
-static int settle_other(struct settling *x, struct target *s, enum row_operation operation,
-			struct err *e)
+/* The cluster has made this change too, but the receipt does not say in which row. */
+static int settle_other(const struct settling *x, const struct target *s, struct err *e)
 {
-	bool is_corrected = false, stores_key = false;
-
-	for (uint32_t i = 0; i < s->columns_n; i++) {
-		is_corrected |= target_is_key(s, i) && has_value(&x->keys, s->before[i]);
-		stores_key |=
-			!value_eq(&s->before[i], &s->after[i]) && has_value(&x->keys, s->after[i]);
-	}
-	if (is_corrected)
-		target_put_change(&x->changes, s, s->before,
-				  operation == ROW_DELETE ? NULL : s->after);
-	return stores_key && !is_corrected
-		       ? refuse(x, "it has stored another generated key in this row", e)
-		       : 0;
+	for (uint32_t i = 0; i < s->columns_n; i++)
+		if (!value_eq(&s->before[i], &s->after[i]) && replaces(x, &s->after[i], NULL))
+			return refuse(x, "it has stored another generated key in this row", e);
+	return 0;
 }
 
 static int plan_corrections(struct settling *x, struct err *e)
@@ -161,15 +168,14 @@ static int plan_corrections(struct settling *x, struct err *e)
 		if (!s || (code = target_take(s, &change, e)) == ERR_UNSUPPORTED)
 			return refuse(x, "its table has been changed or dropped", e);
 		if (!code)
-			code = change.operation == ROW_INSERT && s->keys_n
-				       ? settle_insert(x, s, e)
-				       : settle_other(x, s, change.operation, e);
+			code = change.operation == ROW_INSERT && s->keys_n ? settle_insert(x, s, e)
+									   : settle_other(x, s, e);
 		if (code)
 			return code;
 	}
 	m->at = RESOLVE_NO_CHANGE;
 	/* REPLACE may be an insert on one side only, and then the pairs are wrong. */
-	bool is_uneven = !rd_end(&x->unpaired) && x->values.len;
+	bool is_uneven = !rd_end(&x->unpaired) && x->keys.len;
 	return is_uneven ? refuse(x, "it has inserted other rows", e) : 0;
 }
 
@@ -222,7 +228,7 @@ static bool result_holds(const struct settling *x, struct sql_result *told, stru
 		return false;
 	for (uint64_t i = 0; i < told->rows_n * told->columns_n; i++) {
 		struct value a = value_get(&told->values), b = value_get(&real->values);
-		if (!value_eq(&a, &b) && !has_value(&x->values, a))
+		if (!value_eq(&a, &b) && !replaces(x, &a, &b))
 			return false;
 	}
 	return true;
@@ -246,12 +252,12 @@ static bool response_holds(const struct settling *x, struct slice answer)
 
 static int settle(struct settling *x, struct slice answer, struct err *e)
 {
-	int code = read_receipt(x, e);
+	int code = 0;
 
-	if (code || (code = plan_corrections(x, e)))
+	if (x->m->t->flags & QUEUED_FORWARDED &&
+	    ((code = read_receipt(x, e)) || (code = plan_corrections(x, e))))
 		return code;
-	if (!buf_ok(&x->inserted) || !buf_ok(&x->changes) || !buf_ok(&x->values) ||
-	    !buf_ok(&x->keys))
+	if (!buf_ok(&x->inserted) || !buf_ok(&x->changes) || !buf_ok(&x->keys))
 		return err_set(e, ERR_NOMEM, "no memory for a merge");
 	if (!response_holds(x, answer))
 		return refuse(x, "a count or a returned value differs", e);
@@ -264,12 +270,10 @@ int executed_settle(struct resolver *m, struct slice answer, struct err *e)
 
 	buf_init(&x.inserted, SIZE_MAX);
 	buf_init(&x.changes, SIZE_MAX);
-	buf_init(&x.values, SIZE_MAX);
 	buf_init(&x.keys, SIZE_MAX);
 	int code = settle(&x, answer, e);
 	buf_done(&x.inserted);
 	buf_done(&x.changes);
-	buf_done(&x.values);
 	buf_done(&x.keys);
 	return code;
 }

@@ -3,11 +3,11 @@
  *
  * It must not be applied again. But its client has the replica's response, and may have stored the
  * keys in it anywhere. So a forwarded write leaves a receipt, which names the rows that it has
- * inserted. The merge gives these rows the keys and values that they have in the queue, and lists
- * each changed key as overwritten.
+ * inserted. The merge gives these rows the keys that the replica has generated, and lists each as
+ * overwritten. A client that has turned to another node has the cluster's keys, so those stay.
  *
  * The transaction is listed as "executed" if its response cannot be made true in this way: a count
- * or a returned value differs, there is no receipt, or a row that needs another key has since been
+ * or a returned value differs, or a row needs another key but has no receipt, or has since been
  * changed or referred to.
  *
  * Bounds: one receipt for each client, for MERGE_LIFETIME_US, of up to RECEIPT_BYTES_MAX.
