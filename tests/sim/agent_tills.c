@@ -33,12 +33,12 @@
 enum outcome { PERHAPS, REFUSED, QUEUED, REPLICATED };
 
 struct token {
-	bool executed; /* says its conflict */
 	enum outcome outcome;
 	uint32_t node;	/* where it was queued */
 	uint64_t wipes; /* … and how often that disk had been emptied */
 	bool overtaken; /* a later write of its till was replicated without it */
 	unsigned applied, listed, in_doubt;
+	bool executed; /* according to its conflict */
 };
 
 struct till {
