@@ -1,6 +1,6 @@
 /* A replica's queue of offline writes on a disk that fails. */
 #include "agent/request/offline/queue_file.h"
-#include "agent/store/merge/queued.h"
+#include "common/proto/queued.h"
 #include "tests/unit/disk_faulty.h"
 
 #include <setjmp.h>

@@ -1,8 +1,8 @@
 #include "agent/request/offline/queue_file.h"
 
-#include "agent/store/merge/queued.h"
 #include "common/crc32c.h"
 #include "common/json.h"
+#include "common/proto/queued.h"
 
 #include <inttypes.h>
 #include <stdio.h>

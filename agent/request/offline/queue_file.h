@@ -4,7 +4,7 @@
  * It is a series of frames, followed by zeros: a u32 length, the u32 CRC32C of the body starting
  * from the frame's offset, and the body. The first body is a u8 version (1), the u64 id of the
  * queue and the namespace's name as a byte string. Each further one has the transactions of one
- * sync (agent/store/merge/queued.h).
+ * sync (common/proto/queued.h).
  *
  * Only the last frame can be torn, and it was never acknowledged. An invalid frame before a valid
  * one is damage, and the node does not start.

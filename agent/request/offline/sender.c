@@ -2,9 +2,9 @@
 
 #include "agent/request/base/service.h"
 #include "agent/store/merge/merge.h"
-#include "agent/store/merge/queued.h"
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/proto/queued.h"
 
 #define BATCH_BYTES (128u << 10)
 #define HALVINGS_MAX 10 /* which leave room for one transaction */

@@ -21,7 +21,7 @@
 
 #include "agent/store/base/options.h"
 #include "agent/store/base/request.h"
-#include "agent/store/merge/queued.h"
+#include "common/proto/queued.h"
 
 struct branch_options {
 	struct store_options store; /* the group's */

@@ -13,10 +13,10 @@
 #ifndef DROVER_AGENT_STORE_MERGE_TARGET_H
 #define DROVER_AGENT_STORE_MERGE_TARGET_H
 
-#include "agent/store/merge/queued.h"
 #include "agent/store/merge/tables.h"
 #include "agent/store/merge/versions.h"
 #include "agent/store/run/run.h"
+#include "common/proto/queued.h"
 
 enum policy { POLICY_LAST_WRITER, POLICY_ADD, POLICY_REJECT, POLICIES };
 

@@ -17,8 +17,8 @@
  *
  * Threads: pure.
  */
-#ifndef DROVER_AGENT_STORE_MERGE_QUEUED_H
-#define DROVER_AGENT_STORE_MERGE_QUEUED_H
+#ifndef DROVER_COMMON_PROTO_QUEUED_H
+#define DROVER_COMMON_PROTO_QUEUED_H
 
 #include "common/proto/value.h"
 
@@ -26,6 +26,7 @@ enum queued_flag {
 	QUEUED_FORWARDED = 1,	 /* it was sent to the leader before, and may have been executed */
 	QUEUED_ANONYMOUS = 2,	 /* its user has no account */
 	QUEUED_TABLE_GRANTS = 4, /* set by queued_put() */
+	QUEUED_DOUBTFUL = 8,	 /* recovered without the id of its queue, so it is only listed */
 };
 
 struct queued {

@@ -1,4 +1,4 @@
-#include "agent/store/merge/queued.h"
+#include "common/proto/queued.h"
 
 #include "common/json.h"
 #include "common/proto/change.h"
