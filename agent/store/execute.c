@@ -90,7 +90,7 @@ int execute_keep(struct batch *b, struct run *run, struct err *e)
 
 bool execute_defer_as_large(struct batch *b, struct store_request *r)
 {
-	if (!attempt_may_be_large(b->ns, r))
+	if (!attempt_may_be_large(b->ns, r) || merge_needs_one_entry(r))
 		return false;
 	r->large = true;
 	r->status = err_set(&r->err, ERR_BUSY, "deferred to log entries of its own");

@@ -2,6 +2,7 @@
 
 #include "agent/sql/command.h"
 #include "agent/sql/names.h"
+#include "common/sql_token.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -344,6 +345,21 @@ static bool take_transaction(struct copy *t)
 	return true;
 }
 
+/* RETRY CONFLICT … SET has MySQL's strings, and the session's time zone. */
+static void copy_retry(struct copy *t)
+{
+	struct slice zone = t->c->variables->zone;
+
+	t->d->kind = PLAN_WRITE;
+	t->d->uncacheable = true;
+	while (!ends(t))
+		put_one(t);
+	if (zone.n && !token_occurs(buf_slice(&t->d->sql), "AT TIME ZONE")) {
+		buf_put_text(&t->d->sql, " AT TIME ZONE ");
+		buf_put_quoted(&t->d->sql, '\'', zone);
+	}
+}
+
 /* Statements about users, rights and the cluster are the same in all protocols. */
 static bool take_command(struct copy *t)
 {
@@ -360,6 +376,10 @@ static bool take_command(struct copy *t)
 	int rc = at.rc ? 0 : command_parse(text, &c, t->e);
 	if (rc == 0 && (at.rc || c.verb == COMMAND_NONE))
 		return false;
+	if (c.on_conflict.corrections.n) {
+		copy_retry(t);
+		return true;
+	}
 	/* ON name and ON * are in the current database. */
 	if (c.has_privileges && c.bare && t->c->database[0]) {
 		buf_append(&t->d->sql, text.p, c.place_at);

@@ -3,17 +3,23 @@
 #include "agent/request/base/local_api.h"
 #include "agent/request/base/service.h"
 #include "agent/stream/own_filters.h"
+#include "common/clock.h"
 #include "common/proto/merge.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
+#define FROM " FROM \"" MERGE_CONFLICTS "\""
 #define HOLDS_MS 1500
+#define LINES_PER_MS 5 /* that full counts read on average */
 
 struct counted {
 	struct counted *next;
 	uint64_t ns;
-	uint64_t index; /* of its group, that the count includes */
+	uint64_t index;		 /* of its group, that the last full count includes */
+	uint64_t full_ms;	 /* when that began */
+	uint64_t last_id, lines; /* that are counted; while it is pending, on_answer() owns them */
 	struct buf body;
 	struct local_request request;
 	atomic_bool pending;
@@ -29,8 +35,11 @@ static void on_answer(void *ctx, int status, struct slice body)
 
 	if (status == 0 && sql_answer_decode(body, &a)) {
 		bool counted = a.status == 0 && sql_first_rows(&a, &r);
-		if (counted || a.status == ERR_SQL)
+		if (counted || a.status == ERR_SQL) {
 			atomic_store(&c->n, counted ? (uint64_t)value_get(&r.values).i : 0);
+			c->lines = counted ? (uint64_t)value_get(&r.values).i : 0;
+			c->last_id = counted ? (uint64_t)value_get(&r.values).i : 0;
+		}
 	}
 	atomic_store(&c->pending, false);
 }
@@ -41,12 +50,23 @@ static void ask(struct service *svc, struct counted *c, const struct namespace_l
 	uint64_t applied = shard_applied(shard);
 	struct sql_request head = {
 		.namespace = slice_str(row->name), .mode = SQL_READ, .level = SQL_STALE};
+	char sql[512];
 
 	if (atomic_load(&c->pending) || c->index == applied)
 		return;
-	c->index = store_readable(shard_store(shard), row->id, applied) ? applied : 0;
-	sql_request_of(&c->body, &head,
-		       slice_str("SELECT count(DISTINCT id) FROM \"" MERGE_CONFLICTS "\""));
+	if (clock_mono_ms() - c->full_ms >= c->lines / LINES_PER_MS) {
+		c->index = store_readable(shard_store(shard), row->id, applied) ? applied : 0;
+		c->full_ms = clock_mono_ms();
+		c->last_id = 0;
+	}
+	/* Those up to last_id count as before, unless all of them are gone. */
+	snprintf(sql, sizeof sql,
+		 "SELECT n + old * %" PRIu64 ", lines + old * %" PRIu64
+		 ", (SELECT ifnull(max(id), 0)" FROM
+		 ") FROM (SELECT count(DISTINCT id) n, count(*) lines, EXISTS(SELECT 1" FROM
+		 " WHERE id <= %" PRIu64 ") old" FROM " WHERE id > %" PRIu64 ")",
+		 (uint64_t)atomic_load(&c->n), c->lines, c->last_id, c->last_id);
+	sql_request_of(&c->body, &head, slice_str(sql));
 	c->request = (struct local_request){.user = svc->conf->name,
 					    .role = LINK_ROLE_NODE,
 					    .body = buf_slice(&c->body),

@@ -1,7 +1,9 @@
 /* Counts the conflicts in this node's namespaces, for the status and the metrics. A group's leader
  * also reports them as a problem.
  *
- * A namespace is read again only if its group has applied entries since.
+ * A namespace is read again only if its group has applied entries since. New conflicts, and an
+ * emptied list, are seen at once. Other removals need a full count, which is rarer the longer the
+ * list is: every 12 s for 60,000 lines.
  *
  * Threads: the offline thread; `total` any.
  */

@@ -5,16 +5,13 @@
 #include "agent/request/offline/offline.h"
 #include "agent/store/merge/merge.h"
 #include "agent/stream/own_filters.h"
-#include "common/clock.h"
 #include "common/json.h"
 #include "common/proto/merge.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define PAGE_BYTES_MAX (64u << 20)
+#define POLICIES_BYTES_MAX (64u << 20)
 
 bool conflict_requests_has_account(struct service *svc, struct slice user)
 {
@@ -46,7 +43,7 @@ static uint32_t privileges_of(const struct store_request *r, struct slice user,
 	return conflict_requests_privileges(job->service, user, job_namespace(job), table);
 }
 
-static bool rewrite(struct job *job, const struct conflict_statement *c)
+static bool rewrite(struct job *job, const struct conflict_statement *c, struct slice corrections)
 {
 	bool sets = c->verb == CONFLICT_SET_POLICY;
 	struct value params[] = {value_int(sets			       ? MERGE_POLICY
@@ -57,7 +54,7 @@ static bool rewrite(struct job *job, const struct conflict_statement *c)
 				 : job_role(job) == LINK_ROLE_ADMIN
 					 ? value_null()
 					 : value_text(slice_str(job_user(job))),
-				 value_text(slice_str(c->policy))};
+				 sets ? value_text(slice_str(c->policy)) : value_blob(corrections)};
 	struct sql_request head = job->sql;
 	struct sql_writer w;
 
@@ -67,9 +64,26 @@ static bool rewrite(struct job *job, const struct conflict_statement *c)
 		head.namespace = slice_str(c->namespace);
 	buf_clear(&job->own);
 	sql_request_begin(&w, &job->own, &head, 1);
-	sql_request_add(&w, slice_str(MERGE_STATEMENT), params, sets ? 4 : 3);
+	sql_request_add(&w, slice_str(MERGE_STATEMENT), params, sets || corrections.n ? 4 : 3);
 	return job->rewritten =
 		       buf_ok(&job->own) && sql_request_decode(buf_slice(&job->own), &job->sql);
+}
+
+static int translate(struct job *job, const struct conflict_statement *c, struct err *e)
+{
+	const struct sql_statement s = sql_first_statement(&job->sql);
+	struct features *features = job->service->features;
+	struct buf corrections;
+
+	if (c->corrections.n && !features_on(features, FEATURE_MERGE_FORMAT_2))
+		return features_missing(features, FEATURE_MERGE_FORMAT_2,
+					"retries with corrected values", e);
+	buf_init(&corrections, SIZE_MAX);
+	int rc = c->corrections.n ? conflict_statement_corrections(c, &s, &corrections, e) : 0;
+	if (!rc && !rewrite(job, c, buf_slice(&corrections)))
+		rc = err_set(e, ERR_NOMEM, "no memory for the request");
+	buf_done(&corrections);
+	return rc;
 }
 
 static int admit(struct job *job, const struct conflict_statement *c, struct err *e)
@@ -90,8 +104,8 @@ static int admit(struct job *job, const struct conflict_statement *c, struct err
 			e, ERR_UNSUPPORTED,
 			"policies and conflicts are changed at the cluster; try again when "
 			"'drover status' shows this replica connected and without queued writes");
-	if (!rewrite(job, c))
-		return err_set(e, ERR_NOMEM, "no memory for the request");
+	if (translate(job, c, e))
+		return e->code;
 	if (c->verb == CONFLICT_SET_POLICY && !(job_privileges(job) & PRIVILEGE_ALTER))
 		return err_set(e, ERR_AUTH, "user '%s' needs the privilege ALTER to set a policy",
 			       job_user(job));
@@ -113,101 +127,68 @@ void conflict_requests_begin(struct job *take_job, const struct conflict_stateme
 
 /* --- system tables --- */
 
-struct listing {
-	struct service *svc;
-	const struct system_asker *who;
-	const char *query; /* up to its WHERE; the first column is the rowid */
-	json_t *rows;
-};
-
-static json_t *json_of(struct value v)
+int conflict_requests_namespaces(struct service *svc, const struct system_asker *who,
+				 struct namespace_list_row **ret_rows, size_t *ret_n)
 {
-	return v.type == VALUE_INT    ? json_integer(v.i)
-	       : v.type == VALUE_TEXT ? json_text(v.s)
-				      : json_null();
-}
-
-static void add_row(struct listing *l, const char *namespace, struct sql_result *r,
-		    int64_t *ret_rowid)
-{
-	json_t *row = json_pack("{s:s}", "namespace", namespace);
-	struct rd names = r->names;
-	char time[CLOCK_TEXT_BYTES];
-
-	for (uint32_t i = 0; i < r->columns_n; i++) {
-		struct slice name = rd_bytes(&names);
-		struct value v = value_get(&r->values);
-		rd_bytes(&names);
-		if (i == 0)
-			*ret_rowid = v.i;
-		json_object_setn_new(row, (const char *)name.p, name.n, json_of(v));
-	}
-	clock_format_us(json_field_count(row, "time_us"), time);
-	json_object_set_new(row, "time", json_string(time));
-	const char *user = json_string_value(json_object_get(row, "user"));
-	if (l->who->admin || !user || strcmp(user, l->who->user) == 0)
-		json_array_append(l->rows, row);
-	json_decref(row);
-}
-
-/* In pages, since a result is limited. */
-static int add_rows(struct listing *l, const struct namespace_list_row *ns)
-{
-	struct sql_answer answer = {.results_n = 1};
-	struct sql_result r = {.rows_n = 1};
-	struct buf sql, page;
-	struct err e;
-	int rc = 0;
-
-	buf_init(&sql, 1024);
-	buf_init(&page, PAGE_BYTES_MAX);
-	for (int64_t after = 0; rc == 0 && r.rows_n > 0;) {
-		buf_clear(&sql);
-		buf_printf(&sql, "%s rowid > %" PRId64 " ORDER BY rowid LIMIT 32", l->query, after);
-		rc = l->who->read(l->who->reader, ns->group, ns->id, buf_str(&sql), &page, &e);
-		answer.results = buf_slice(&page);
-		if (rc == 0 && !sql_first_result(&answer, &r))
-			rc = ERR_PROTOCOL;
-		for (uint64_t i = 0; rc == 0 && i < r.rows_n; i++)
-			add_row(l, ns->name, &r, &after);
-	}
-	buf_done(&sql);
-	buf_done(&page);
-	return rc == ERR_SQL && e.detail.reason == REASON_NO_TABLE ? 0 : rc;
-}
-
-static json_t *list(struct service *svc, const struct system_asker *who, const char *query)
-{
-	struct listing l = {svc, who, query, json_array()};
-	struct namespace_list_row *rows = NULL;
-	size_t n = 0;
+	struct namespace_list_row *rows;
+	size_t n;
 	int rc = namespace_list_list(svc->namespace_list, &rows, &n);
 
-	for (size_t i = 0; rc == 0 && i < n; i++) {
+	if (rc)
+		return rc;
+	*ret_rows = rows;
+	*ret_n = 0;
+	for (size_t i = 0; i < n; i++) {
 		struct slice name = slice_str(rows[i].name);
 		if (rows[i].options.given & 1u << OPTION_CONFLICTS &&
 		    own_filters_pass(svc->conf, name) &&
 		    users_privileges(svc->users, who->user, name, who->role) & PRIVILEGE_SELECT)
-			rc = add_rows(&l, &rows[i]);
+			rows[(*ret_n)++] = rows[i];
 	}
-	free(rows);
-	if (rc == 0)
-		return l.rows;
-	json_decref(l.rows);
-	return NULL;
+	return 0;
 }
 
-json_t *conflict_requests_list(struct service *svc, const struct system_asker *who)
+static bool add_policies(const struct system_asker *who, const struct namespace_list_row *ns,
+			 json_t *list)
 {
-	return list(svc, who,
-		    "SELECT line, id, time_us, node, user, loser, reason, detail, table_name, "
-		    "operation, base, offline, cluster FROM \"" MERGE_CONFLICTS "\" WHERE");
+	static const char query[] = "SELECT rtrim(table_name, '@'), nullif(column_name, ''), "
+				    "policy FROM \"" MERGE_POLICIES "\" ORDER BY rowid";
+	static const char *const keys[] = {"table_name", "column_name", "policy"};
+	struct sql_result r;
+	struct buf b;
+	struct err e;
+
+	buf_init(&b, POLICIES_BYTES_MAX);
+	int rc = who->read(who->reader, ns->group, ns->id, query, &b, &e);
+	const struct sql_answer answer = {.results_n = 1, .results = buf_slice(&b)};
+	bool complete = rc == 0 && sql_first_result(&answer, &r) && !r.truncated;
+	for (uint64_t i = 0; complete && i < r.rows_n; i++) {
+		json_t *row = json_pack("{s:s}", "namespace", ns->name);
+		for (size_t k = 0; k < sizeof keys / sizeof *keys; k++) {
+			struct value v = value_get(&r.values);
+			if (v.type == VALUE_TEXT)
+				json_object_set_new(row, keys[k], json_text(v.s));
+		}
+		json_array_append_new(list, row);
+	}
+	buf_done(&b);
+	return complete || (rc == ERR_SQL && e.detail.reason == REASON_NO_TABLE);
 }
 
 json_t *conflict_requests_list_policies(struct service *svc, const struct system_asker *who)
 {
-	return list(
-		svc, who,
-		"SELECT rowid, rtrim(table_name, '@') AS table_name, nullif(column_name, '') AS "
-		"column_name, policy FROM \"" MERGE_POLICIES "\" WHERE");
+	struct namespace_list_row *rows;
+	size_t n;
+
+	if (conflict_requests_namespaces(svc, who, &rows, &n))
+		return NULL;
+	json_t *list = json_array();
+	for (size_t i = 0; i < n && list; i++) {
+		if (!add_policies(who, &rows[i], list)) {
+			json_decref(list);
+			list = NULL;
+		}
+	}
+	free(rows);
+	return list;
 }

@@ -1,5 +1,5 @@
 /* Requests about conflicts, on any node: the statements of agent/sql/command_conflict.h, the
- * merges that replicas send, and the rows of system.conflicts and system.conflict_policies.
+ * merges that replicas send, and the rows of system.conflict_policies.
  *
  * A statement becomes a request of agent/store/merge/merge.h on the node where its user is known,
  * and is forwarded in that form. Only nodes may send one.
@@ -23,8 +23,10 @@ bool conflict_requests_has_account(struct service *svc, struct slice user);
 uint32_t conflict_requests_privileges(struct service *svc, struct slice user,
 				      struct slice namespace, const struct slice *table);
 
-/* Arrays of objects; NULL: a namespace could not be read. */
-json_t *conflict_requests_list(struct service *svc, const struct system_asker *who);
+/* The namespaces whose conflicts and policies this user sees at this node. Free *ret_rows. */
+int conflict_requests_namespaces(struct service *svc, const struct system_asker *who,
+				 struct namespace_list_row **ret_rows, size_t *ret_n);
+/* An array of objects; NULL: a namespace could not be read. */
 json_t *conflict_requests_list_policies(struct service *svc, const struct system_asker *who);
 
 #endif

@@ -5,6 +5,7 @@
 #include "agent/request/base/service.h"
 #include "agent/request/base/sessions.h"
 #include "agent/request/offline/conflict_requests.h"
+#include "agent/request/offline/conflict_table.h"
 #include "agent/request/report/scheduled_events.h"
 #include "agent/request/report/status.h"
 #include "agent/request/report/table_sizes.h"
@@ -339,11 +340,6 @@ static json_t *list_logs(struct asking *a)
 	return a->who->admin ? log_tail_json(a->service->log_tail) : json_array();
 }
 
-static json_t *list_conflicts(struct asking *a)
-{
-	return conflict_requests_list(a->service, a->who);
-}
-
 static json_t *list_policies(struct asking *a)
 {
 	return conflict_requests_list_policies(a->service, a->who);
@@ -401,10 +397,6 @@ static const struct {
 	 "REAL,mean_ms REAL,p99_ms REAL,max_ms REAL,rows INTEGER,errors INTEGER,lock_wait_ms "
 	 "REAL,node TEXT,error TEXT",
 	 list_statements},
-	{"conflicts",
-	 "namespace TEXT,id INTEGER,time TEXT,node TEXT,user TEXT,loser TEXT,reason TEXT,detail "
-	 "TEXT,table_name TEXT,operation TEXT,base TEXT,offline TEXT,cluster TEXT",
-	 list_conflicts},
 	{"conflict_policies", "namespace TEXT,table_name TEXT,column_name TEXT,policy TEXT",
 	 list_policies},
 	{"scheduled_events",
@@ -493,6 +485,8 @@ static int fill_tables(sqlite3 *db, struct asking *a, struct slice sql)
 		rc = list ? fill(db, tables[i].name, tables[i].columns, list) : SQLITE_IOERR;
 		json_decref(list);
 	}
+	if (rc == SQLITE_OK && system_names(sql, "conflicts"))
+		rc = conflict_table_define(db, a->service, a->who);
 	return rc == SQLITE_OK && sizes ? table_sizes_define(db, a->service, a->who) : rc;
 }
 

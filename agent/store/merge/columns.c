@@ -75,10 +75,11 @@ static struct cell cell_of(const struct resolver *m, const struct merged_row *r,
 	const struct version *v = &s->columns[i].version;
 	struct cell x = {.c = &s->columns[i],
 			 .name = value_text(slice_str(s->columns[i].version_name)),
-			 .before = s->given[i] ? s->before[i] : s->current[i],
+			 .before = s->given[i] && !s->columns[i].corrected ? s->before[i]
+									   : s->current[i],
 			 .current = s->current[i],
 			 .after = &s->after[i],
-			 .writes = r->deletes ||
+			 .writes = r->deletes || s->columns[i].corrected ||
 				   (s->given[i] && !value_eq(&s->before[i], &s->after[i])),
 			 .is_dated = v->at_us && v->writer != VERSION_BY_BULK,
 			 .is_later = m->time_us >= v->time_us};

@@ -8,6 +8,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#define OVERWRITTEN_SINGLY_MAX 100
+
 enum { BASE, OFFLINE, CLUSTER, VERSIONS };
 
 struct line {
@@ -43,7 +45,7 @@ static void line_done(struct line *l)
 static struct value json_value(const struct buf *json)
 {
 	if (!buf_ok(json))
-		return value_text(slice_str("\"too large to show\""));
+		return value_text(slice_str(CONFLICTS_TOO_LARGE));
 	return json->len ? value_text(buf_slice(json)) : value_null();
 }
 
@@ -129,8 +131,8 @@ int conflicts_add(struct resolver *m, const char *detail, int64_t *ret_id, struc
 	return code;
 }
 
-int conflicts_add_overwritten(struct resolver *m, const struct target *s, const char *column,
-			      bool deletes, struct err *e)
+static int add_singly(struct resolver *m, const struct target *s, const char *column, bool deletes,
+		      struct err *e)
 {
 	char detail[ERR_TEXT_MAX];
 	struct line l = {.loser = "cluster",
@@ -149,13 +151,68 @@ int conflicts_add_overwritten(struct resolver *m, const struct target *s, const 
 		target_put_json(&l.json[OFFLINE], s, s->after);
 	target_put_json(&l.json[CLUSTER], s, s->current);
 	buf_init(&undo, SIZE_MAX);
-	target_put_change(&undo, s, deletes ? NULL : s->after, s->params);
+	target_put_change(&undo, s, true, deletes ? NULL : s->after, s->params);
 	l.changes = buf_slice(&undo);
 	if (!code)
 		code = buf_ok(&undo) ? line_put(m, &l, e)
 				     : err_set(e, ERR_NOMEM, "no memory for a conflict");
 	buf_done(&undo);
 	line_done(&l);
+	return code;
+}
+
+int conflicts_add_overwritten(struct resolver *m, const struct target *s, const char *column,
+			      bool deletes, struct err *e)
+{
+	struct overwritten *o = &m->overwritten;
+	const struct buf *out = m->run->ns->capture.out;
+	size_t start = out->len;
+
+	if (!m->run->ns->store->o.merge_format_2 ||
+	    (o->singly < OVERWRITTEN_SINGLY_MAX && o->singly_bytes < lines_bytes_max(m))) {
+		int code = add_singly(m, s, column, deletes, e);
+		o->singly++;
+		o->singly_bytes += out->len - start;
+		return code;
+	}
+	if (!o->last)
+		buf_init(&o->undo, SIZE_MAX);
+	target_put_change(&o->undo, s, s != o->last, deletes ? NULL : s->after, s->params);
+	o->last = s;
+	return buf_ok(&o->undo) ? 0 : err_set(e, ERR_NOMEM, "no memory for a conflict");
+}
+
+static int add_remaining(struct resolver *m, struct slice undo, struct err *e)
+{
+	struct row_change first = {0};
+	struct rd r = rd_of(undo);
+
+	row_change_next(&r, &first);
+	struct line l = {
+		.loser = "cluster",
+		.reason = "overwritten",
+		.detail =
+			"the transaction of the previous conflict has also overwritten these rows",
+		.table = first.table,
+		.operation = first.operation == ROW_INSERT ? ROW_DELETE : ROW_UPDATE,
+		.changes = undo};
+	int code = line_begin(m, &l, e);
+	for (size_t i = 0; i < VERSIONS; i++)
+		buf_put_text(&l.json[i], CONFLICTS_TOO_LARGE);
+	if (!code)
+		code = line_put(m, &l, e);
+	line_done(&l);
+	return code;
+}
+
+int conflicts_end_overwritten(struct resolver *m, int code, struct err *e)
+{
+	struct overwritten *o = &m->overwritten;
+
+	if (!code && o->last)
+		code = add_remaining(m, buf_slice(&o->undo), e);
+	buf_done(&o->undo);
+	*o = (struct overwritten){0};
 	return code;
 }
 
@@ -174,7 +231,8 @@ int conflicts_read(struct namespace *ns, int64_t id, struct value user, struct b
 	if (!merge_tables_have(ns, MERGE_CONFLICTS))
 		return not_found(id, user, e);
 	int code = own_sql_prepare(&ns->connection, &stmt, e,
-				   "SELECT changes FROM `" MERGE_CONFLICTS "` WHERE id = %lld AND "
+				   "SELECT changes, reason = 'executed' FROM `" MERGE_CONFLICTS
+				   "` WHERE id = %lld AND "
 				   "user = ifnull(?, user) AND typeof(changes) = 'blob'",
 				   (long long)id);
 	if (code)
@@ -183,7 +241,14 @@ int conflicts_read(struct namespace *ns, int64_t id, struct value user, struct b
 	int found = own_sql_step(&ns->connection, stmt, e);
 	struct slice changes = found == 1 ? value_of_column(stmt, 0).s : slice_str("");
 	buf_append(ret_changes, changes.p, changes.n);
+	bool executed = found == 1 && sqlite3_column_int(stmt, 1);
 	sqlite3_finalize(stmt);
+	if (executed)
+		return err_set(e, ERR_SQL,
+			       "conflict %" PRId64
+			       " is in the data already, and a retry would apply it twice; correct "
+			       "its rows if necessary, and then use DISCARD CONFLICT",
+			       id);
 	if (found != 1)
 		return found < 0 ? found : not_found(id, user, e);
 	return buf_ok(ret_changes) ? 0 : err_set(e, ERR_NOMEM, "no memory for a conflict");

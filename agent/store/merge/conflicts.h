@@ -6,8 +6,9 @@
  * the changes that a retry makes. Conflicts stay until they are retried with success or discarded,
  * and their ids are never used again.
  *
- * Bounds: a conflict must fit into a log entry. Beyond an eighth of that, further rows get no line,
- * but are still retried.
+ * Bounds: a conflict must fit into a log entry. Beyond an eighth of that, only the line of the
+ * cause is still stored, and readers derive the others from the changes. Likewise, only the first
+ * rows that a transaction overwrites are conflicts of their own; the rest share one.
  *
  * Threads: the store's. */
 #ifndef DROVER_AGENT_STORE_MERGE_CONFLICTS_H
@@ -15,14 +16,21 @@
 
 #include "agent/store/merge/resolve.h"
 
+/* In the place of a version that is not stored. That of an offline loser is longer than the
+ * minimum. */
+#define CONFLICTS_TOO_LARGE "\"too large to show\""
+#define CONFLICTS_JSON_BYTES_MIN 4096
+
 /* Lists the resolver's transaction, after it was rolled back. */
 int conflicts_add(struct resolver *m, const char *detail, int64_t *ret_id, struct err *e);
 /* Lists `current`, which is about to be deleted or to become `after`. s->params is the row that a
  * retry restores. */
 int conflicts_add_overwritten(struct resolver *m, const struct target *s, const char *column,
 			      bool deletes, struct err *e);
+/* Call it at the end of each transaction. Returns `code` or a new error. */
+int conflicts_end_overwritten(struct resolver *m, int code, struct err *e);
 
-/* `user` as in merge.h. ERR_SQL: that user has no such conflict. */
+/* `user` as in merge.h. ERR_SQL: that user has no such conflict, or it must not be retried. */
 int conflicts_read(struct namespace *ns, int64_t id, struct value user, struct buf *ret_changes,
 		   struct err *e);
 /* id 0: all, and then there may be none. */

@@ -125,7 +125,7 @@ static int correct_row(struct settling *x, struct target *s, struct err *e)
 	int code = columns_stamp(m, &r, VERSION_WHOLE, e);
 	if (code || !corrected)
 		return code;
-	target_put_change(&x->changes, s, s->before, s->after);
+	target_put_change(&x->changes, s, true, s->before, s->after);
 	return conflicts_add_overwritten(m, s, corrected, false, e);
 }
 

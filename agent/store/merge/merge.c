@@ -393,8 +393,9 @@ static int run_verb(struct run *run, const struct value *p, uint32_t n, int64_t 
 
 	if (verb == MERGE_QUEUE && has_types(p, n, "iitiiib"))
 		return merge_queue(run, p + 1, ret_changes, e);
-	if (verb == MERGE_RETRY && has_types(p, n, "iiu"))
-		return conflict_retry(run, p[1].i, p[2], ret_changes, e);
+	if (verb == MERGE_RETRY && (has_types(p, n, "iiu") || has_types(p, n, "iiub")))
+		return conflict_retry(run, p[1].i, p[2], n > 3 ? p[3].s : slice_str(""),
+				      ret_changes, e);
 
 	int code = run_write_ready(run, e);
 	if (code)
@@ -405,6 +406,15 @@ static int run_verb(struct run *run, const struct value *p, uint32_t n, int64_t 
 	if (verb == MERGE_DISCARD && has_types(p, n, "iiu"))
 		return conflicts_remove(run->ns, p[1].i, p[2], ret_changes, e);
 	return err_set(e, ERR_INVALID, "the merge request is malformed");
+}
+
+bool merge_needs_one_entry(const struct store_request *r)
+{
+	if (!r->privileges_of)
+		return false;
+	struct rd params = sql_first_statement(r->sql).params;
+	int64_t verb = value_get(&params).i;
+	return verb != MERGE_RETRY && verb != MERGE_DISCARD;
 }
 
 int merge_run(struct run *run, const struct sql_statement *q, struct err *e)

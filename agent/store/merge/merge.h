@@ -33,7 +33,7 @@ enum merge_verb {
 	 * (queued.h). The result's `changes` is the position: the number of the last one merged. */
 	MERGE_QUEUE = 1,
 	MERGE_POLICY,  /* table, column, policy: as policy_set() */
-	MERGE_RETRY,   /* conflict id, user */
+	MERGE_RETRY,   /* conflict id, user, and from level 4 on any corrections (corrections.h) */
 	MERGE_DISCARD, /* conflict id or 0 for all, user */
 };
 #define MERGE_PARAMS_MAX 7
@@ -46,6 +46,8 @@ static inline uint64_t merge_bytes_max(uint64_t entry_bytes_max)
 
 struct run;
 
+/* Of these requests, only those that retry or discard conflicts may become large writes. */
+bool merge_needs_one_entry(const struct store_request *r);
 int merge_run(struct run *run, const struct sql_statement *q, struct err *e);
 /* Call it when the request is kept: remembers the clients of the transactions before its last one,
  * and counts those in *ordinal. */

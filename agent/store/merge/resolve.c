@@ -2,6 +2,8 @@
 
 #include "agent/store/functions/zones.h"
 #include "agent/store/merge/columns.h"
+#include "agent/store/merge/conflicts.h"
+#include "agent/store/merge/corrections.h"
 #include "agent/store/merge/keys.h"
 #include "agent/store/merge/taint.h"
 #include "agent/store/merge/time_columns.h"
@@ -317,7 +319,9 @@ static int apply_change(struct resolver *m, const struct row_change *change, str
 	if (!s)
 		return resolve_refuse(m, "schema", e, "table %.*s no longer exists",
 				      (int)change->table.n, (const char *)change->table.p);
-	if ((code = target_admit(s, change->operation, e)) || (code = target_take(s, change, e)) ||
+	if ((code = target_admit(s, change->operation, e)) ||
+	    (code = m->corrections ? corrections_take(m, s, change, e)
+				   : target_take(s, change, e)) ||
 	    (code = target_load_links(&m->targets, s, e)))
 		return code;
 	if (change->operation != ROW_INSERT)
@@ -357,6 +361,7 @@ int resolve_transaction(struct resolver *m, struct err *e)
 	conform_done(&m->conform);
 	if (!code)
 		code = check_links(m, e);
+	code = conflicts_end_overwritten(m, code, e);
 	if (!code)
 		code = capture_check(k, e);
 	if (code != ERR_SQL && code != ERR_UNSUPPORTED && (code != ERR_LIMIT || k->failed))

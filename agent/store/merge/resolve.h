@@ -17,6 +17,13 @@
 
 #define RESOLVE_NO_CHANGE UINT32_MAX
 
+/* The rows of the cluster that a transaction has overwritten, for conflicts.h. */
+struct overwritten {
+	size_t singly, singly_bytes; /* listed as conflicts of their own */
+	struct buf undo;	     /* the changes that restore the others, */
+	const struct target *last;   /* and the table of the last one; NULL: there are none */
+};
+
 struct resolver {
 	struct run *run;
 	struct targets targets;
@@ -26,6 +33,7 @@ struct resolver {
 	bool retries; /* a user has asked for it: it wins, and the request gets its versions */
 	bool tainted; /* some transaction of the queue has conflicted */
 	bool quiet;
+	struct corrections *corrections; /* of a retry; or NULL */
 	uint64_t versions;
 	struct buf rules; /* statements that drop the temporary triggers */
 	/* The current transaction. The caller sets the first three. */
@@ -33,6 +41,7 @@ struct resolver {
 	uint64_t time_us;
 	uint32_t denied; /* privileges that its user has lost on some table */
 	struct conform conform;
+	struct overwritten overwritten;
 	struct buf checks, key;
 	/* Why it conflicts, at which of its changes, and the row that was in the way, as JSON. */
 	const char *reason;

@@ -28,6 +28,7 @@ struct target_column {
 	bool countable; /* numeric, and in neither the primary nor a foreign key */
 	bool generated; /* by SQLite: it cannot be written */
 	bool derived;	/* generated, or computed by a MySQL table's rules: it never conflicts */
+	bool corrected; /* in the current change (corrections.h) */
 	bool has_time_name, is_time; /* time_columns.h */
 	struct version version;	     /* versions_read() */
 };
@@ -112,8 +113,8 @@ int target_delete(struct connection *c, struct target *s, struct err *e);
 /* Append a change's heading, or all of it, with the columns that can be written. A row that it
  * lacks is NULL. */
 void target_put_heading(struct buf *b, const struct target *s);
-void target_put_change(struct buf *b, const struct target *s, const struct value *before,
-		       const struct value *after);
+void target_put_change(struct buf *b, const struct target *s, bool with_heading,
+		       const struct value *before, const struct value *after);
 void target_put_json(struct buf *b, const struct target *s, const struct value *row);
 
 #endif

@@ -267,11 +267,14 @@ void target_put_heading(struct buf *b, const struct target *s)
 	buf_done(&heading);
 }
 
-void target_put_change(struct buf *b, const struct target *s, const struct value *before,
-		       const struct value *after)
+void target_put_change(struct buf *b, const struct target *s, bool with_heading,
+		       const struct value *before, const struct value *after)
 {
 	wire_u8(b, !before ? ROW_INSERT : after ? ROW_UPDATE : ROW_DELETE);
-	target_put_heading(b, s);
+	if (with_heading)
+		target_put_heading(b, s);
+	else
+		wire_str(b, "");
 	put_row(b, s, before);
 	put_row(b, s, after);
 }

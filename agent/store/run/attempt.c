@@ -76,5 +76,5 @@ bool attempt_may_be_large(const struct namespace *ns, const struct store_request
 	const struct store_options *o = &ns->store->o;
 
 	return !r->large && o->write_bytes_max > o->entry_bytes_max && !ns->schema.files &&
-	       !(r->sql->flags & SQL_DEFINE) && !r->privileges_of;
+	       !(r->sql->flags & SQL_DEFINE);
 }

@@ -120,6 +120,19 @@ int conform_is_computed(struct schema *s, struct schema_table *t, struct slice c
 	return 0;
 }
 
+int conform_type(struct schema *s, const char *table, struct slice column,
+		 const struct my_type **ret_type, struct err *e)
+{
+	struct schema_table *t = NULL;
+	int code = schema_table(s, table, &t, e);
+
+	if (code || (t && !t->types && (code = load(s->connection, t, e))))
+		return code;
+	uint32_t at = t ? my_table_column(&t->types->table, column) : UINT32_MAX;
+	*ret_type = at == UINT32_MAX ? NULL : &t->types->table.columns[at].type;
+	return 0;
+}
+
 int conform_compares(struct schema *s, const char *table, const char *column,
 		     struct conform_comparison *ret_how, struct err *e)
 {

@@ -20,6 +20,8 @@
 #include "agent/store/schema/schema.h"
 #include "common/mysql/weights.h"
 
+struct my_type;
+
 /* The rows of one statement that need converting. */
 struct conform {
 	struct buf rows;
@@ -35,6 +37,9 @@ int conform_run(struct conform *c, struct connection *connection, struct err *e)
 /* Whether the table's rules set the column: it is generated, or has ON UPDATE CURRENT_TIMESTAMP. */
 int conform_is_computed(struct schema *s, struct schema_table *t, struct slice column, bool *ret_is,
 			struct err *e);
+/* *ret_type is NULL if SQLite's rules apply. */
+int conform_type(struct schema *s, const char *table, struct slice column,
+		 const struct my_type **ret_type, struct err *e);
 /* Where MySQL compares a column in another way than byte by byte. All is zero unless the table has
  * format 2. */
 struct conform_comparison {
