@@ -108,4 +108,7 @@ struct slice marks_key_of_index(struct slice name);
 	"(m.type <> 'view' OR (m.name <> '" CATALOG_DEFAULTS "' AND instr(" MARKS_AFTER_NAME \
 	",'AS SELECT " MARK_ROUTINE "') <> 1))"
 
+/* Begins the condition of each user's trigger from feature level 4 on. */
+#define MARK_AT_ORIGIN "FOR EACH ROW WHEN my_setting('replica') IS NULL"
+
 #endif

@@ -67,6 +67,9 @@ static struct trial trial_begin(struct bench *b, bool in_mysql)
 	sql(&t, "ALTER TABLE items ALTER COLUMN stock SET (CONFLICTS = 'ADD')");
 	sql(&t, "INSERT INTO items " NUMBERS "SELECT x, 'tea', 3.5, 9 FROM c", SALES);
 	sql(&t, "INSERT INTO customers " NUMBERS "SELECT x, 'Ann', '' FROM c", SALES);
+	if (in_mysql)
+		sql(&t,
+		    "ALTER TABLE items ADD updated_at TIMESTAMP NULL ON UPDATE CURRENT_TIMESTAMP");
 	return t;
 }
 

@@ -289,7 +289,7 @@ static void put_condition(const struct making *a, const struct trigger *trigger)
 	bool has_roles = m->c->session->applications;
 	const char *between = has_roles ? " AND " : "WHEN ";
 
-	emit_put(m, has_roles ? RULES_AT_ORIGIN : "FOR EACH ROW ");
+	emit_put(m, has_roles ? MARK_AT_ORIGIN : "FOR EACH ROW ");
 	if (a->sets && a->t->legacy && trigger->event == W_UPDATE) {
 		emit_put(m, between);
 		EMIT(m, "NOT EXISTS(SELECT 1 FROM sqlite_sequence WHERE name=$t)",

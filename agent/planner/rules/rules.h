@@ -50,12 +50,10 @@ struct fired {
 	bool writes;  /* … and writes, locks or calls a stored function */
 };
 
-/* Begins the condition of each user's trigger from feature level 4 on. */
-#define RULES_AT_ORIGIN "FOR EACH ROW WHEN my_setting('replica') IS NULL"
 /* Does it fire for this session's writes to the table? The replication role fires only rules. */
 bool rules_fires(const struct emit *m, const struct catalog_trigger *trigger,
 		 const struct my_table *t);
-/* Fails a write with that role if it may reach a trigger that lacks RULES_AT_ORIGIN. */
+/* Fails a write with that role if it may reach a trigger that lacks MARK_AT_ORIGIN. */
 void rules_check_replica(struct emit *m);
 /* Has the table rules for this event, W_INSERT or W_UPDATE? */
 bool rules_apply(struct emit *m, const struct my_table *t, enum word event);

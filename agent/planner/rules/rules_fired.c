@@ -35,8 +35,7 @@ void rules_check_replica(struct emit *m)
 	const struct catalog *c = m->fires;
 
 	for (const struct catalog_trigger *t = c->triggers; t < c->triggers + c->triggers_n; t++) {
-		if (t->is_rule ? marks_is_format_2_rule(t->sql)
-			       : slice_has(t->sql, RULES_AT_ORIGIN))
+		if (t->is_rule ? marks_is_format_2_rule(t->sql) : slice_has(t->sql, MARK_AT_ORIGIN))
 			continue;
 		if (names_table(m->statement, t->table) || may_cascade_to(m, t->table))
 			emit_fail(m, 1235, "42000",

@@ -250,8 +250,11 @@ static int merge_next(struct merging *g, struct rd *queue, struct err *e)
 static int merge_all(struct merging *g, struct rd queue, struct err *e)
 {
 	struct namespace *ns = g->m.run->ns;
-	/* A branch needs all of its queue. */
-	uint64_t until_us = ns->store->offline_node ? UINT64_MAX : clock_mono_us() + BUSY_US_MAX;
+	/* Conflicts are expensive until SQLite has committed a schema change. But a branch needs
+	 * all of its queue. */
+	uint64_t until_us = ns->store->offline_node ? UINT64_MAX
+			    : g->m.run->defines	    ? 0
+						    : clock_mono_us() + BUSY_US_MAX;
 	size_t len_max = ns->capture.len_max;
 	int code;
 
@@ -261,6 +264,7 @@ static int merge_all(struct merging *g, struct rd queue, struct err *e)
 		code = merge_next(g, &queue, e);
 	while (!code && (!g->any || clock_mono_us() <= until_us));
 	ns->capture.len_max = len_max;
+	g->m.run->r->needs_flush = g->m.run->defines;
 	return code < 0 ? code : 0;
 }
 

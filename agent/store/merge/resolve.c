@@ -1,5 +1,6 @@
 #include "agent/store/merge/resolve.h"
 
+#include "agent/store/functions/local.h"
 #include "agent/store/functions/zones.h"
 #include "agent/store/merge/columns.h"
 #include "agent/store/merge/conflicts.h"
@@ -9,6 +10,7 @@
 #include "agent/store/merge/time_columns.h"
 #include "agent/store/run/numbering.h"
 #include "agent/store/sqlite/own_sql.h"
+#include "common/mysql/marks.h"
 #include "common/proto/privileges.h"
 
 #include <stdio.h>
@@ -36,8 +38,10 @@ int resolver_done(struct resolver *m, int code, struct err *e)
 
 	ns->capture.mode = CAPTURE_OFF;
 	targets_done(&m->targets);
-	if (m->quiet)
-		namespace_quiet(ns, false);
+	if (m->quiet) {
+		quiet_end(&ns->applier.quiet);
+		local_set_replicates(false);
+	}
 	/* After a failure the request's rollback removes them. */
 	if (!code && m->rules.len)
 		code = connection_exec(m->run->c, buf_str(&m->rules), e);
@@ -117,6 +121,32 @@ static int copy_rules(struct resolver *m, const struct target *s, struct err *e)
 	return code;
 }
 
+/* Leaves only the rules of MySQL tables on. Copies are the last resort: after a schema change,
+ * SQLite reads the schema again at each rollback, and so for each conflict. */
+static int silence(struct resolver *m, struct err *e)
+{
+	struct namespace *ns = m->run->ns;
+	struct target *first = ns->schema.triggers ? m->targets.first : NULL;
+	int64_t unconditional = 0;
+	int code = 0;
+
+	for (const struct target *s = first; s && !code && !unconditional; s = s->next)
+		code = own_sql_int(m->run->c, &unconditional, e,
+				   "SELECT count(*) FROM main.sqlite_schema WHERE type = 'trigger' "
+				   "AND tbl_name = %Q COLLATE NOCASE AND NOT my_is_rule(sql) AND "
+				   "NOT instr(sql, %Q)",
+				   s->name, MARK_AT_ORIGIN);
+	for (const struct target *s = first; s && !code && unconditional; s = s->next)
+		code = copy_rules(m, s, e);
+	if (code)
+		return code;
+	m->quiet = true;
+	local_set_replicates(true);
+	quiet_switch(&ns->applier.quiet, (unconditional ? QUIET_TRIGGERS : 0) |
+						 (ns->schema.references ? QUIET_FOREIGN_KEYS : 0));
+	return 0;
+}
+
 int resolver_begin(struct resolver *m, struct err *e)
 {
 	struct namespace *ns = m->run->ns;
@@ -127,12 +157,9 @@ int resolver_begin(struct resolver *m, struct err *e)
 		if (s->generated_key && schema_autoincrements(&ns->schema, s->name))
 			code = numbering_skip(m->run, s->name, keys_counter(s->generated_key, 0),
 					      e);
-		if (!code && ns->schema.triggers)
-			code = copy_rules(m, s, e);
 	}
-	if (code)
+	if (code || (code = silence(m, e)))
 		return code;
-	namespace_quiet(ns, m->quiet = true);
 	ns->capture.mode = CAPTURE_ROWS;
 	return 0;
 }

@@ -4,8 +4,8 @@
  * updates or refers to was deleted, if it loses a column (columns.h), or if a constraint fails.
  *
  * The changes include the effects of triggers and foreign keys, so both are off. Foreign keys are
- * checked at the transaction's end instead, and the rules of MySQL tables, which are triggers, run
- * as temporary copies.
+ * checked at the transaction's end instead, and the rules of MySQL tables, which are triggers, do
+ * run.
  *
  * Threads: the store's.
  */

@@ -37,6 +37,7 @@ static void target_free(struct target *s)
 	links_free(s->children, s->children_n);
 	sqlite3_finalize(s->select);
 	sqlite3_finalize(s->insert);
+	sqlite3_finalize(s->rival);
 	sqlite3_finalize(s->update);
 	sqlite3_finalize(s->delete);
 	buf_done(&s->current_bytes);

@@ -73,7 +73,7 @@ struct target {
 	int64_t current_rowid;
 	struct buf current_bytes;
 	struct value *params;
-	sqlite3_stmt *select, *insert, *update, *delete;
+	sqlite3_stmt *select, *insert, *rival, *update, *delete;
 };
 
 struct targets {

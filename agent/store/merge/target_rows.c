@@ -17,7 +17,8 @@ static int take_heading(struct target *s, const struct row_change *change, struc
 	s->places = places;
 	s->heading = change->heading;
 	sqlite3_finalize(s->insert);
-	s->insert = NULL;
+	sqlite3_finalize(s->rival);
+	s->insert = s->rival = NULL;
 	memset(s->given, 0, s->columns_n * sizeof *s->given);
 	for (uint32_t i = 0; i < change->columns_n; i++) {
 		places[i] = target_column(s, rd_bytes(&names));
@@ -186,21 +187,20 @@ int target_insert(struct connection *c, struct target *s, struct err *e)
 
 int target_find_rival(struct connection *c, struct target *s, struct err *e)
 {
-	sqlite3_str *sql = insert_text(s);
-	sqlite3_stmt *stmt = NULL;
-	uint32_t any = 0;
-
-	while (s->columns[any].generated)
-		any++;
-	sqlite3_str_appendf(sql, " ON CONFLICT DO UPDATE SET \"%w\"=\"%w\" RETURNING ",
-			    s->columns[any].name, s->columns[any].name);
-	put_results(sql, s);
-	int code = own_sql_prepare_built(c, sql, &stmt, e);
+	if (!s->rival) {
+		sqlite3_str *sql = insert_text(s);
+		const struct target_column *any = s->columns;
+		while (any->generated)
+			any++;
+		sqlite3_str_appendf(sql, " ON CONFLICT DO UPDATE SET \"%w\"=\"%w\" RETURNING ",
+				    any->name, any->name);
+		put_results(sql, s);
+		int code = own_sql_prepare_built(c, sql, &s->rival, e);
+		if (code)
+			return code;
+	}
 	put_given(s);
-	if (!code)
-		code = read_current(c, s, stmt, e);
-	sqlite3_finalize(stmt);
-	return code;
+	return read_current(c, s, s->rival, e);
 }
 
 int target_update(struct connection *c, struct target *s, struct err *e)
