@@ -1,6 +1,12 @@
 /* Offline writes: in a namespace with CONFLICTS = 'MERGE', a replica that cannot reach the cluster
  * queues writes, and has the leader merge them later.
  *
+ * THE INVARIANT. Every acknowledged offline transaction is applied at most once, and is at any time
+ * in at least one of three places that a command can show: a queue, the data, or the list of
+ * conflicts. What its client was told is true of the merged result, or it is listed. The only
+ * exceptions are a replica's disk that is lost or rewound, and an operator who discards it or
+ * restores an earlier state. Whatever ends, replaces or rewinds a queue keeps this, or refuses.
+ *
  * A replica is cut off once it has had no source, or its source no leader, for a second. Writes
  * wait during that second. A write is also queued, under its own client and sequence, if it was
  * being forwarded when the replica was cut off, or if forwarding finds no leader in time.

@@ -271,7 +271,7 @@ int executed_settle(struct resolver *m, struct slice answer, struct err *e)
 	buf_init(&x.inserted, SIZE_MAX);
 	buf_init(&x.changes, SIZE_MAX);
 	buf_init(&x.keys, SIZE_MAX);
-	int code = settle(&x, answer, e);
+	int code = conflicts_end_overwritten(m, settle(&x, answer, e), e);
 	buf_done(&x.inserted);
 	buf_done(&x.changes);
 	buf_done(&x.keys);

@@ -333,6 +333,7 @@ static int prepare_all(struct merging *g, struct rd queue, struct err *e)
 	if (!code)
 		code = merge_sql_run(m->run->ns, MERGE_TAINTS_ANY, own, NULL, e);
 	m->tainted = code == 1;
+	g->at_once = m->tainted ? 1 : TRANSACTIONS_AT_ONCE;
 	return code < 0 ? code : resolver_begin(m, e);
 }
 
@@ -340,8 +341,7 @@ static int merge_queue(struct run *run, const struct value *p, int64_t *ret_posi
 {
 	const struct sql_request *q = run->r->sql;
 	uint64_t wall_us = run->ns->store->wall_us;
-	struct merging g = {.open = {q->client, q->sequence, slice_of(&no_answer, 1), 0},
-			    .at_once = TRANSACTIONS_AT_ONCE};
+	struct merging g = {.open = {q->client, q->sequence, slice_of(&no_answer, 1), 0}};
 	struct rd queue = rd_of(p[5].s);
 
 	if ((uint64_t)p[3].i != run->ns->id)
