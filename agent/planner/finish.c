@@ -78,8 +78,9 @@ static void describe(struct plan *d, struct slice text, struct sql_descriptor *t
 		to->traits |= TRAIT_RESOLVED;
 	/* Any other statement may be one of drover's own, which come without a descriptor. */
 	if (!d->on_rows && to->kind <= SQL_KIND_SQLITE)
-		to->kind = to->traits || to->notes.n || to->origin.n ? SQL_KIND_SQLITE
-								     : SQL_KIND_UNKNOWN;
+		to->kind = to->traits || to->notes.n || to->origin.n || (d->defines && to->access.n)
+				   ? SQL_KIND_SQLITE
+				   : SQL_KIND_UNKNOWN;
 }
 
 int finish_descriptors(struct plan *d, struct err *e)

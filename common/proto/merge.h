@@ -15,6 +15,7 @@
 #define MERGE_OWNER "@ drover"
 #define MERGE_CONFLICTS "conflicts " MERGE_OWNER
 #define MERGE_POLICIES "conflict policies " MERGE_OWNER
+#define MERGE_SCHEMA_LOG "schema changes " MERGE_OWNER
 
 static inline bool merge_is_bookkeeping(struct slice table)
 {

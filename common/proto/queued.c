@@ -67,6 +67,10 @@ static bool take_heading(struct slice heading, struct row_change *change)
 	change->names = r;
 	for (uint32_t i = 0; i < change->columns_n; i++)
 		rd_bytes(&r);
+	change->schema_us = rd_left(&r) ? rd_varint(&r) : 0;
+	change->formats = r;
+	for (uint32_t i = 0; i < change->columns_n && rd_left(&change->formats); i++)
+		rd_varint(&r);
 	return rd_end(&r);
 }
 

@@ -294,12 +294,14 @@ static int define(struct merge *m, struct merge_table *t, struct err *e)
 	return rc;
 }
 
-/* A conflict that is missing has been resolved, and a second retry would repeat its changes. */
+/* A conflict that is missing has been resolved, and a second retry would repeat its changes. Each
+ * namespace has its own history of schema changes. */
 #define TABLES                                                                                  \
 	"SELECT s.name, l.type = 'virtual' FROM sqlite_schema s JOIN pragma_table_list l ON "   \
 	"l.schema = 'main' AND l.name = s.name WHERE s.type = 'table' AND l.type IN ('table', " \
 	"'virtual') AND s.name NOT LIKE 'drover\\_%' ESCAPE '\\' AND s.name NOT LIKE "          \
-	"'sqlite\\_%' ESCAPE '\\' AND s.name <> '" MERGE_CONFLICTS "' ORDER BY s.rowid"
+	"'sqlite\\_%' ESCAPE '\\' AND s.name NOT IN ('" MERGE_CONFLICTS "', '" MERGE_SCHEMA_LOG \
+	"') ORDER BY s.rowid"
 
 struct names {
 	struct texts tables, virtual_ones;

@@ -501,6 +501,7 @@ void plan_alter_table(struct emit *m, const struct ast *x)
 			rules_validate(m, &a.now, !alter_keeps_generated(&a));
 		restore_dependents(m, &a);
 	}
+	alter_describe(m, &a, !keeps);
 	change_indexes(m, &a, !keeps);
 	if (!keeps || !a.now.legacy || !same_touches(&a)) {
 		define_drop_touches(m, a.was);

@@ -40,6 +40,10 @@ bool alter_keeps_generated(const struct alteration *a);
 bool alter_keeps_value(struct my_type was, struct my_type now);
 /* Rebuilds the table, with its rows but without its indexes and triggers. */
 void alter_rows(struct emit *m, const struct alteration *a);
+/* Writes what alter_rows() stores in a column, unless that depends on the rest of the row. */
+void alter_put_value(struct emit *m, const struct alteration *a, uint32_t column);
+/* Adds the change to the first statement's descriptor. `copies`: it is made by alter_rows(). */
+void alter_describe(struct emit *m, const struct alteration *a, bool copies);
 /* Ends the statement with MySQL's error if two old rows will be the same in a unique key. */
 void alter_name_duplicate(struct emit *m, const struct alteration *a, const struct my_key *key);
 /* Of the old rows that will be the same in a unique key, removes all but the first one. */

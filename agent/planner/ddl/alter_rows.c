@@ -203,6 +203,26 @@ static void put_adopted(struct emit *m, const struct alteration *a, uint32_t i)
 		       "choose a type with MODIFY in the same statement");
 }
 
+static void put_value(struct emit *m, const struct alteration *a, uint32_t i, const char *rowid)
+{
+	if (a->from[i] == UINT32_MAX)
+		put_new(m, a, &a->now.columns[i], rowid);
+	else if (a->now.columns[i].flags & MY_ADOPTED)
+		put_adopted(m, a, i);
+	else
+		put_old(m, a, i);
+}
+
+void alter_put_value(struct emit *m, const struct alteration *a, uint32_t column)
+{
+	const struct scope *before = m->scope;
+	struct scope old = {.tables = scope_of_table(m, a->old, (struct slice){0})};
+
+	m->scope = &old;
+	put_value(m, a, column, NULL);
+	m->scope = before;
+}
+
 /* The old table's number of the row; one WITHOUT ROWID is counted in the order of its key. */
 static void put_rowid(struct emit *m, const struct alteration *a, struct scope *old,
 		      const char *name)
@@ -245,12 +265,7 @@ static void compute_row(struct emit *m, const struct alteration *a, const char *
 			size_t at = m->out->len;
 			if (!is_copied(a, c) || late != (added && insert_is_late(m, c)))
 				continue;
-			if (added)
-				put_new(m, a, c, rowid);
-			else if (c->flags & MY_ADOPTED)
-				put_adopted(m, a, i);
-			else
-				put_old(m, a, i);
+			put_value(m, a, i, rowid);
 			changed_take(m, row, i, at);
 		}
 	}

@@ -47,8 +47,7 @@ static int put_version(struct resolver *m, const struct merged_row *r, struct va
 {
 	m->versions++;
 	return m->retries ? 0
-			  : versions_put(m->run->ns, slice_str(r->s->version_name), r->key, column,
-					 v, e);
+			  : versions_put(m->run->ns, slice_str(r->s->name), r->key, column, v, e);
 }
 
 int columns_stamp(struct resolver *m, const struct merged_row *r, struct value column,
@@ -73,10 +72,11 @@ static struct cell cell_of(const struct resolver *m, const struct merged_row *r,
 {
 	struct target *s = r->s;
 	const struct version *v = &s->columns[i].version;
+	bool compares = s->given[i] && !s->columns[i].corrected &&
+			(r->deletes || !s->columns[i].is_unconverted);
 	struct cell x = {.c = &s->columns[i],
-			 .name = value_text(slice_str(s->columns[i].version_name)),
-			 .before = s->given[i] && !s->columns[i].corrected ? s->before[i]
-									   : s->current[i],
+			 .name = value_text(slice_str(s->columns[i].name)),
+			 .before = compares ? s->before[i] : s->current[i],
 			 .current = s->current[i],
 			 .after = &s->after[i],
 			 .writes = r->deletes || s->columns[i].corrected ||

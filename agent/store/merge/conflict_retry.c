@@ -1,5 +1,6 @@
 #include "agent/store/merge/conflict_retry.h"
 
+#include "agent/store/merge/adapt.h"
 #include "agent/store/merge/conflicts.h"
 #include "agent/store/merge/corrections.h"
 
@@ -20,6 +21,7 @@ int conflict_retry(struct run *run, int64_t id, struct value user, struct slice 
 	int code = conflicts_read(run->ns, id, user, &changes, e);
 	t.changes = buf_slice(&changes);
 	if (!code && !(code = run_write_ready(run, e)) &&
+	    !(code = adapt_changes(&m.targets, &t.changes, &m.adapted, e)) &&
 	    !(code = resolver_prepare(&m, t.changes, e)) &&
 	    (!corrections.n || !(code = corrections_prepare(&m, corrections, e))) &&
 	    !(code = resolver_begin(&m, e)) && !(code = resolve_transaction(&m, e)))

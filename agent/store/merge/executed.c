@@ -133,7 +133,8 @@ static int settle_insert(struct settling *x, struct target *s, struct err *e)
 {
 	struct slice table = rd_bytes(&x->unpaired);
 	struct value name = value_get(&x->unpaired);
-	bool is_paired = slice_is(table, s->name);
+	struct schema_walk w = schema_log_after(&s->all->log, table, x->at_us);
+	bool is_paired = schema_walk_finish(&w, &(struct slice){0}) && slice_is(w.table, s->name);
 	int found = 0;
 
 	if (is_paired && (found = find_inserted(x, s, name, e)))

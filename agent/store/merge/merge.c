@@ -1,5 +1,6 @@
 #include "agent/store/merge/merge.h"
 
+#include "agent/store/merge/adapt.h"
 #include "agent/store/merge/conflict_retry.h"
 #include "agent/store/merge/conflicts.h"
 #include "agent/store/merge/executed.h"
@@ -355,7 +356,8 @@ static int merge_queue(struct run *run, const struct value *p, int64_t *ret_posi
 	g.ahead_us = (uint64_t)p[4].i > wall_us ? (uint64_t)p[4].i - wall_us : 0;
 
 	int code = find_position(&g, &queue, e);
-	if (code == 1 && !(code = prepare_all(&g, queue, e)) && !(code = merge_all(&g, queue, e)))
+	if (code == 1 && !(code = adapt_queue(&g.m.targets, &queue, &g.m.adapted, e)) &&
+	    !(code = prepare_all(&g, queue, e)) && !(code = merge_all(&g, queue, e)))
 		code = record_position(&g, e);
 	*ret_position = (int64_t)g.position;
 	buf_done(&g.answer);

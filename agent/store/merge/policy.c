@@ -2,7 +2,6 @@
 
 #include "agent/store/sqlite/own_sql.h"
 #include "common/proto/merge.h"
-#include "common/sql_token.h"
 
 #include <stdio.h>
 #include <strings.h>
@@ -51,7 +50,13 @@ int policies_load(struct namespace *ns, struct target *s, struct err *e)
 			continue;
 		enum policy policy =
 			policy_named(name.s) < POLICIES ? policy_named(name.s) : POLICY_REJECT;
-		int at = target_column(s, column.s);
+		/* A user may have renamed the column in their own table. */
+		struct schema_walk w =
+			schema_log_after(&s->all->log, slice_str(s->name), owner ? 0 : UINT64_MAX);
+		struct slice own = column.s;
+		if (target_column(s, own) < 0)
+			schema_walk_finish(&w, &own);
+		int at = target_column(s, own);
 		if (column.s.n == 0) {
 			inherit(s, policy);
 		} else if (at >= 0) {
@@ -130,33 +135,28 @@ int policy_set(struct targets *all, struct slice table, struct slice column, str
 			     NULL, e);
 }
 
-static bool take_name(struct slice sql, size_t *at, char *ret_name)
-{
-	token_take(sql, at, "_ .");
-	return token_name(token_next(sql, at), true, ret_name, NAME_BYTES_MAX);
-}
-
 /* A table's policies are copied, not moved: a rebuilt table may take its old name again. */
-int policies_follow(struct namespace *ns, struct slice sql, struct err *e)
+int policies_follow(struct namespace *ns, struct slice table, const struct table_change *change,
+		    struct err *e)
 {
-	char table[NAME_BYTES_MAX], first[NAME_BYTES_MAX], second[NAME_BYTES_MAX] = "";
-	size_t at = 0;
+	struct value params[3] = {value_text(table), value_text(change->new_name)};
+	struct column_change c;
+	int code = 0;
 
-	if (!token_take(sql, &at, "alter") || !token_take(sql, &at, "table") ||
-	    !take_name(sql, &at, table) || !token_take(sql, &at, "rename") ||
-	    !merge_tables_have(ns, MERGE_POLICIES))
+	if (!merge_tables_have(ns, MERGE_POLICIES))
 		return 0;
-	bool whole = token_take(sql, &at, "to");
-	if (!whole)
-		token_take(sql, &at, "column");
-	if (!take_name(sql, &at, first) ||
-	    (!whole && !(token_take(sql, &at, "to") && take_name(sql, &at, second))))
-		return 0;
-
-	const struct value params[] = {value_text(slice_str(table)), value_text(slice_str(first)),
-				       value_text(slice_str(second))};
-	return merge_sql_run(ns, whole ? MERGE_POLICIES_RENAME_TABLE : MERGE_POLICIES_RENAME_COLUMN,
-			     params, NULL, e);
+	if (change->new_name.n &&
+	    !(code = merge_sql_run(ns, MERGE_POLICIES_VACATE, params, NULL, e)))
+		code = merge_sql_run(ns, MERGE_POLICIES_RENAME_TABLE, params, NULL, e);
+	for (struct rd r = change->columns; !code && column_change_next(&r, &c);) {
+		params[1] = value_text(c.from);
+		params[2] = value_text(c.to);
+		if (c.from.n && !slice_eq(c.from, c.to))
+			code = merge_sql_run(
+				ns, c.to.n ? MERGE_POLICIES_RENAME_COLUMN : MERGE_POLICY_DELETE,
+				params, NULL, e);
+	}
+	return code ? code : merge_sql_run(ns, MERGE_POLICIES_UNMARK, params, NULL, e);
 }
 
 int policies_expire(struct namespace *ns, struct err *e)

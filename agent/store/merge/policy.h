@@ -19,8 +19,9 @@ int policies_load(struct namespace *ns, struct target *s, struct err *e);
 int policy_set(struct targets *all, struct slice table, struct slice column, struct slice policy,
 	       struct err *e);
 
-/* Call it for each schema statement of a transaction: policies follow a RENAME. */
-int policies_follow(struct namespace *ns, struct slice sql, struct err *e);
+/* Call it for each schema change of a transaction: policies follow their table or column. */
+int policies_follow(struct namespace *ns, struct slice table, const struct table_change *change,
+		    struct err *e);
 /* … and this at its end: removes those whose table or column no longer exists. */
 int policies_expire(struct namespace *ns, struct err *e);
 

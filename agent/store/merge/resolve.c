@@ -26,6 +26,7 @@ struct check {
 void resolver_init(struct resolver *m, struct run *run)
 {
 	*m = (struct resolver){.run = run, .targets.ns = run->ns};
+	buf_init(&m->adapted, SIZE_MAX);
 	buf_init(&m->rules, SIZE_MAX);
 	buf_init(&m->checks, SIZE_MAX);
 	buf_init(&m->key, SIZE_MAX);
@@ -45,6 +46,7 @@ int resolver_done(struct resolver *m, int code, struct err *e)
 	/* After a failure the request's rollback removes them. */
 	if (!code && m->rules.len)
 		code = connection_exec(m->run->c, buf_str(&m->rules), e);
+	buf_done(&m->adapted);
 	buf_done(&m->rules);
 	buf_done(&m->checks);
 	buf_done(&m->key);
@@ -349,6 +351,7 @@ static int apply_change(struct resolver *m, const struct row_change *change, str
 	if ((code = target_admit(s, change->operation, e)) ||
 	    (code = m->corrections ? corrections_take(m, s, change, e)
 				   : target_take(s, change, e)) ||
+	    (code = target_check_formats(s, change->operation, e)) ||
 	    (code = target_load_links(&m->targets, s, e)))
 		return code;
 	if (change->operation != ROW_INSERT)

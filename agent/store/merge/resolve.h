@@ -35,7 +35,8 @@ struct resolver {
 	bool quiet;
 	struct corrections *corrections; /* of a retry; or NULL */
 	uint64_t versions;
-	struct buf rules; /* statements that drop the temporary triggers */
+	struct buf adapted; /* memory for adapt.h */
+	struct buf rules;   /* statements that drop the temporary triggers */
 	/* The current transaction. The caller sets the first three. */
 	const struct queued *t;
 	uint64_t time_us;

@@ -21,6 +21,7 @@ void stamps_watch(struct namespace *ns)
 }
 
 struct stamping {
+	struct run *run;
 	struct namespace *ns;
 	struct version version;
 	struct record_iter iter;
@@ -175,7 +176,7 @@ static int stamp_records(struct stamping *s, struct slice payload, struct err *e
 			code = find_table(s, r.table->name, &tables[r.table_number], e);
 		} else if (r.kind == RECORD_TEXT && !temporary_is_defined(r.text)) {
 			s->defines = true;
-			code = policies_follow(s->ns, r.text, e);
+			code = schema_log_add_text(s->run, r.text, e);
 			if (!code)
 				code = stamp_truncate(s, r.text, e);
 		} else if (r.table && tables[r.table_number]) {
@@ -192,7 +193,7 @@ static int stamp_records(struct stamping *s, struct slice payload, struct err *e
 static int stamp_all(struct stamping *s, struct slice last, struct err *e)
 {
 	struct large_write *large = s->ns->capture.large;
-	int code = 0;
+	int code = schema_log_add_planned(s->run, e);
 
 	for (uint32_t i = 0, n = large_write_count(large); i < n && !code; i++)
 		code = stamp_records(s, large_write_read(large, i), e);
@@ -222,7 +223,9 @@ int stamps_add(struct run *run, struct err *e)
 	struct write_set *write_set = k->write_set;
 	struct buf copy;
 
-	if (!ns->store->merges || run->merged.len || run->online || ns->schema.files)
+	/* Older nodes would not recognize an online change by an entry that has rows. */
+	if (!ns->store->merges || run->merged.len ||
+	    (run->online && !ns->store->o.merge_format_2) || ns->schema.files)
 		return 0;
 	int code = capture_check(k, e);
 	/* Only the first part of a large write could create the table. */
@@ -242,6 +245,7 @@ int stamps_add(struct run *run, struct err *e)
 	if (!code) {
 		s->has_receipt = executed_needs_receipt(run);
 		buf_init(&s->inserted, RECEIPT_BYTES_MAX);
+		s->run = run;
 		s->ns = ns;
 		s->version =
 			(struct version){.time_us = versions_time(ns->hlc_us, ns->store->wall_us),

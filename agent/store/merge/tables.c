@@ -8,6 +8,7 @@
 #define QUEUES "`" MERGE_PREFIX "queues`"
 #define TAINTS "`" MERGE_PREFIX "taints`"
 #define CONFLICTS "`" MERGE_CONFLICTS "`"
+#define SCHEMA_LOG "`" MERGE_SCHEMA_LOG "`"
 #define POLICIES "`" MERGE_POLICIES "`"
 
 /* The first is all that a write at the cluster needs. */
@@ -76,21 +77,38 @@ static const char *const texts[MERGE_SQL_N] = {
 		"SELECT name, pk, NOT pk AND (type LIKE '%INT%' OR NOT (type = '' OR type LIKE "
 		"'%CHAR%' OR type LIKE '%CLOB%' OR type LIKE '%TEXT%' OR type LIKE '%BLOB%' OR "
 		"type LIKE '%DATE%' OR type LIKE '%TIME%')) AND name COLLATE NOCASE NOT IN (SELECT "
-		"\"from\" FROM pragma_foreign_key_list(?1)), hidden, count(*) OVER () FROM "
+		"\"from\" FROM pragma_foreign_key_list(?1)), hidden, count(*) OVER (), type FROM "
 		"pragma_table_xinfo(?1) ORDER BY cid",
 	[MERGE_POLICIES_GET] =
 		"SELECT column_name, policy FROM " POLICIES " WHERE table_name = ?1 ORDER BY 1",
 	[MERGE_POLICY_PUT] = "REPLACE INTO " POLICIES " VALUES(?1, ?2, ?3)",
 	[MERGE_POLICY_DELETE] =
 		"DELETE FROM " POLICIES " WHERE table_name = ?1 AND column_name = ?2",
+	[MERGE_POLICIES_VACATE] =
+		"DELETE FROM " POLICIES " WHERE table_name = ?2 AND EXISTS(SELECT 1 FROM " POLICIES
+		" WHERE table_name = ?1)",
 	[MERGE_POLICIES_RENAME_TABLE] =
 		"INSERT OR IGNORE INTO " POLICIES " SELECT ?2, column_name, "
 		"policy FROM " POLICIES " WHERE table_name = ?1",
+	/* A new name is a blob until all columns have theirs, since they may swap them. */
 	[MERGE_POLICIES_RENAME_COLUMN] =
-		"UPDATE OR REPLACE " POLICIES " SET column_name = ?3 WHERE "
-		"table_name = ?1 AND column_name = ?2",
+		"UPDATE OR REPLACE " POLICIES
+		" SET column_name = CAST(?3 AS BLOB) WHERE table_name = ?1 AND column_name = ?2",
+	[MERGE_POLICIES_UNMARK] =
+		"UPDATE OR REPLACE " POLICIES " SET column_name = CAST(column_name AS TEXT) WHERE "
+		"table_name = ?1 AND typeof(column_name) = 'blob'",
 	[MERGE_POLICIES_EXPIRE] = "DELETE FROM " POLICIES " WHERE NOT EXISTS(SELECT 1 FROM "
 				  "pragma_table_xinfo(table_name) WHERE column_name IN ('', name))",
+	/* The table's name is spelled as in its versions. A restore may have set the HLC back. */
+	[MERGE_SCHEMA_LOG_PUT] =
+		"WITH names(name) AS (SELECT min(tbl) FROM " VERSIONS
+		" UNION ALL SELECT (SELECT min(tbl) FROM " VERSIONS
+		" WHERE tbl > name) FROM names WHERE name NOT NULL) "
+		"INSERT INTO " SCHEMA_LOG
+		" SELECT NULL, iif(max(at) > ?1, max(at) + 1, ?1), ifnull((SELECT name FROM names "
+		"WHERE name = ?2 COLLATE NOCASE), ?2), ?3 FROM " SCHEMA_LOG,
+	[MERGE_SCHEMA_LOG_EXPIRE] =
+		"DELETE FROM " SCHEMA_LOG " WHERE id <= (SELECT max(id) FROM " SCHEMA_LOG ") - ?1",
 };
 
 _Static_assert(MERGE_SQL_N <= MERGE_STATEMENTS_MAX, "a namespace has a place for each statement");
@@ -142,6 +160,14 @@ int merge_tables_create_receipts(struct run *run, struct err *e)
 	return code ? code
 		    : define(run, "CREATE INDEX " MERGE_RECEIPTS "_at ON " MERGE_RECEIPTS "(at)",
 			     e);
+}
+
+int merge_tables_create_schema_log(struct run *run, struct err *e)
+{
+	return define(run,
+		      "CREATE TABLE " SCHEMA_LOG
+		      "(id INTEGER PRIMARY KEY, at INTEGER, table_name TEXT, change BLOB)",
+		      e);
 }
 
 int merge_statement_run(struct connection *c, sqlite3_stmt *stmt, const struct value *params,

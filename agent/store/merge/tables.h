@@ -6,6 +6,7 @@
  *   taints     the rows of transactions that conflicted, to find those that depend on them
  *   conflicts  the losing side of each conflict (conflicts.h)
  *   policies   by table and column
+ *   schema log renamed, dropped and converted columns, and renamed tables (schema_log.h)
  *
  * They are created when first needed. Their rows are captured and replicated like any others.
  *
@@ -45,9 +46,13 @@ enum merge_sql {
 	MERGE_POLICIES_GET,
 	MERGE_POLICY_PUT,
 	MERGE_POLICY_DELETE,
+	MERGE_POLICIES_VACATE,
 	MERGE_POLICIES_RENAME_TABLE,
 	MERGE_POLICIES_RENAME_COLUMN,
+	MERGE_POLICIES_UNMARK,
 	MERGE_POLICIES_EXPIRE,
+	MERGE_SCHEMA_LOG_PUT,
+	MERGE_SCHEMA_LOG_EXPIRE,
 	MERGE_SQL_N
 };
 
@@ -56,6 +61,7 @@ bool merge_tables_have(const struct namespace *ns, const char *table);
 /* Creates those that are missing, as part of the request: the versions, or `all`. */
 int merge_tables_create(struct run *run, bool all, struct err *e);
 int merge_tables_create_receipts(struct run *run, struct err *e);
+int merge_tables_create_schema_log(struct run *run, struct err *e);
 
 /* Runs a statement with as many of `params` as it has. Returns 1 if it has a row, whose integers
  * are then in ret_row, or 0. */

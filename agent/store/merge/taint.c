@@ -12,13 +12,13 @@ struct name {
 	const struct value *row;
 	const uint32_t *columns;
 	uint32_t n;
-	const uint8_t *weights; /* of target_link; NULL: strings count as they are spelled */
-	const char *column;	/* NULL: the row itself */
+	const uint8_t *weights;	    /* of target_link; NULL: strings count as they are spelled */
+	const struct slice *column; /* NULL: the row itself */
 };
 
 static struct name own_name(const struct target *s, const struct value *row)
 {
-	return (struct name){slice_str(s->version_name), row, s->keys, s->keys_n, NULL, NULL};
+	return (struct name){s->first_name, row, s->keys, s->keys_n, NULL, NULL};
 }
 
 static struct name link_name(const struct target_link *l, const struct value *row)
@@ -63,7 +63,7 @@ static struct name column_name(const struct target *s, uint32_t i)
 {
 	struct name name = own_name(s, s->before);
 
-	name.column = s->columns[i].version_name;
+	name.column = &s->columns[i].first_name;
 	return name;
 }
 
@@ -81,7 +81,7 @@ static bool put_name(struct resolver *m, struct name name, struct value *params)
 			versions_key_add(&m->key, v);
 	}
 	if (name.column)
-		wire_str(&m->key, name.column);
+		wire_bytes(&m->key, *name.column);
 	params[0] = value_int(m->node);
 	params[1] = value_text(name.of);
 	params[2] = value_blob(buf_slice(&m->key));

@@ -1,5 +1,6 @@
 #include "agent/store/merge/target.h"
 
+#include "common/sqlite/column.h"
 #include "agent/store/merge/policy.h"
 #include "agent/store/merge/time_columns.h"
 #include "agent/store/schema/conform.h"
@@ -56,6 +57,7 @@ void targets_done(struct targets *all)
 		all->first = s->next;
 		target_free(s);
 	}
+	schema_log_done(&all->log);
 }
 
 int target_column(const struct target *s, struct slice name)
@@ -102,10 +104,14 @@ static int add_column(struct namespace *ns, struct target *s, struct schema_tabl
 	struct target_column *c = &s->columns[s->columns_n++];
 	if (!(c->name = own_sql_text(row, 0)))
 		return no_memory(e);
-	c->version_name = c->name;
+	c->first_name = schema_log_first_name(&s->all->log, slice_str(s->name), slice_str(c->name));
 	c->has_time_name = time_columns_is_name(c->name);
 	c->generated = sqlite3_column_int(row, 3) != 0;
 	int code = conform_is_computed(&ns->schema, t, slice_str(c->name), &c->derived, e);
+	const struct my_type *type = code ? NULL : conform_declared(t, s->columns_n - 1);
+	c->format =
+		type ? column_format_of(*type)
+		     : FORMAT_SQLITE + column_affinity((const char *)sqlite3_column_text(row, 5));
 	c->derived |= c->generated;
 	c->countable = sqlite3_column_int(row, 2) && !c->derived;
 	return code;
@@ -130,7 +136,7 @@ static int load(struct namespace *ns, struct target *s, struct schema_table *t, 
 
 	if (code)
 		return code;
-	s->version_name = s->name;
+	s->first_name = schema_log_first_name(&s->all->log, slice_str(s->name), slice_str(""));
 	s->refusal = refusal_of(t);
 	s->rowid = t->rowid;
 	s->aliased = t->aliased;
@@ -154,7 +160,7 @@ int targets_find(struct targets *all, struct slice table, struct target **ret_ta
 		return 0;
 
 	char *name = strndup((const char *)table.p, table.n);
-	int code = name ? schema_load(&all->ns->schema, e) : no_memory(e);
+	int code = name ? schema_log_load(&all->log, all->ns, e) : no_memory(e);
 	const struct listed *listed =
 		code ? NULL : listing_find(&all->ns->schema.listing, LISTED_TABLE, name);
 	free(name);
@@ -163,6 +169,7 @@ int targets_find(struct targets *all, struct slice table, struct target **ret_ta
 	if (!(s = calloc(1, sizeof *s)))
 		return no_memory(e);
 	buf_init(&s->current_bytes, SIZE_MAX);
+	s->all = all;
 	s->name = strdup(listed->name);
 	code = s->name ? schema_table(&all->ns->schema, s->name, &t, e) : no_memory(e);
 	if (!code && t)

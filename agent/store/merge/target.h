@@ -13,6 +13,7 @@
 #ifndef DROVER_AGENT_STORE_MERGE_TARGET_H
 #define DROVER_AGENT_STORE_MERGE_TARGET_H
 
+#include "agent/store/merge/schema_log.h"
 #include "agent/store/merge/tables.h"
 #include "agent/store/merge/versions.h"
 #include "agent/store/run/run.h"
@@ -22,7 +23,9 @@ enum policy { POLICY_LAST_WRITER, POLICY_ADD, POLICY_REJECT, POLICIES };
 
 struct target_column {
 	char *name;
-	const char *version_name; /* its name in versions and taints */
+	struct slice first_name; /* schema_log_first_name(), for taints */
+	uint32_t format;	 /* enum column_format */
+	bool is_unconverted;	 /* target_take(): the change has it in another format */
 	enum policy policy;
 	bool inherits;	/* the policy is the table's */
 	bool countable; /* numeric, and in neither the primary nor a foreign key */
@@ -47,9 +50,10 @@ struct target_link {
 
 struct target {
 	struct target *next;
+	const struct targets *all;
 	char *name;
-	const char *version_name; /* its name in versions and taints */
-	const char *refusal;	  /* why the table cannot be written offline; or NULL */
+	struct slice first_name; /* as for a column */
+	const char *refusal;	 /* why the table cannot be written offline; or NULL */
 	bool rowid, aliased;
 	const char *hidden_rowid; /* as in schema.h */
 	enum policy policy;
@@ -79,6 +83,7 @@ struct target {
 struct targets {
 	struct namespace *ns;
 	struct target *first;
+	struct schema_log log; /* loaded with the first target */
 };
 
 void targets_done(struct targets *all);
@@ -95,6 +100,8 @@ int target_load_links(struct targets *all, struct target *s, struct err *e);
 /* Fills `before` and `after`. ERR_UNSUPPORTED: it has done so, but the change writes a column that
  * the table lacks. The change's memory must stay valid until the second call. */
 int target_take(struct target *s, const struct row_change *change, struct err *e);
+/* After that. ERR_UNSUPPORTED: it needs a value that is not in its column's format. */
+int target_check_formats(const struct target *s, enum row_operation operation, struct err *e);
 void targets_forget_headings(struct targets *all);
 
 /* Reads the row that has the key of `row` into `current`. Returns 1, or 0: there is none. */

@@ -1,6 +1,7 @@
 /* The rows of a target: taking them from a change, and reading and writing them in the table. */
 #include "agent/store/merge/target.h"
 
+#include "agent/store/namespace/state.h"
 #include "agent/store/sqlite/own_sql.h"
 #include "common/json.h"
 #include "common/proto/change.h"
@@ -10,7 +11,7 @@
 static int take_heading(struct target *s, const struct row_change *change, struct err *e)
 {
 	int *places = realloc(s->places, (change->columns_n + 1) * sizeof *places);
-	struct rd names = change->names;
+	struct rd names = change->names, formats = change->formats;
 
 	if (!places)
 		return err_set(e, ERR_NOMEM, "no memory for a row");
@@ -22,6 +23,8 @@ static int take_heading(struct target *s, const struct row_change *change, struc
 	memset(s->given, 0, s->columns_n * sizeof *s->given);
 	for (uint32_t i = 0; i < change->columns_n; i++) {
 		places[i] = target_column(s, rd_bytes(&names));
+		if (rd_varint(&formats) == FORMAT_DROPPED)
+			places[i] = -1;
 		if (places[i] >= 0)
 			s->given[places[i]] = !s->columns[places[i]].generated;
 	}
@@ -31,6 +34,7 @@ static int take_heading(struct target *s, const struct row_change *change, struc
 int target_take(struct target *s, const struct row_change *change, struct err *e)
 {
 	struct rd names = change->names, before = change->before, after = change->after;
+	struct rd formats = change->formats;
 	int code = slice_eq(s->heading, change->heading) ? 0 : take_heading(s, change, e);
 
 	if (code)
@@ -41,7 +45,10 @@ int target_take(struct target *s, const struct row_change *change, struct err *e
 		struct value was =
 			change->operation == ROW_INSERT ? value_null() : value_get(&before);
 		struct value is = change->operation == ROW_DELETE ? was : value_get(&after);
+		uint32_t format = (uint32_t)rd_varint(&formats);
 		if (s->places[i] >= 0) {
+			struct target_column *c = &s->columns[s->places[i]];
+			c->is_unconverted = !column_formats_match(format, c->format);
 			s->before[s->places[i]] = was;
 			s->after[s->places[i]] = is;
 		} else if (!value_eq(&was, &is)) {
@@ -54,6 +61,18 @@ int target_take(struct target *s, const struct row_change *change, struct err *e
 			code = err_set(e, ERR_UNSUPPORTED, "table %s has another primary key now",
 				       s->name);
 	return code;
+}
+
+int target_check_formats(const struct target *s, enum row_operation operation, struct err *e)
+{
+	for (uint32_t i = 0; i < s->columns_n; i++)
+		if (s->given[i] && s->columns[i].is_unconverted && !s->columns[i].corrected &&
+		    (target_is_key(s, i) || !value_eq(&s->before[i], &s->after[i])))
+			return err_set(e, ERR_UNSUPPORTED,
+				       "%s.%s has another type now, and the value in this %s could "
+				       "not be converted",
+				       s->name, s->columns[i].name, row_operation_name(operation));
+	return 0;
 }
 
 void targets_forget_headings(struct targets *all)
@@ -261,6 +280,12 @@ void target_put_heading(struct buf *b, const struct target *s)
 	for (uint32_t i = 0; i < s->columns_n; i++)
 		if (!s->columns[i].generated)
 			wire_str(&heading, s->columns[i].name);
+	if (s->all->ns->store->o.merge_format_2) {
+		wire_varint(&heading, s->all->log.last_us);
+		for (uint32_t i = 0; i < s->columns_n; i++)
+			if (!s->columns[i].generated)
+				wire_varint(&heading, s->columns[i].format);
+	}
 
 	wire_bytes(b, buf_slice(&heading));
 	b->failed |= !buf_ok(&heading);

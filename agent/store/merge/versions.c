@@ -51,39 +51,60 @@ static void keep_newer(struct version *kept, struct version v)
 		*kept = v;
 }
 
-static void take_version(struct target *s, sqlite3_stmt *row, struct version *gone)
+static void take_version(struct target *s, struct slice table, sqlite3_stmt *row,
+			 struct version *gone)
 {
 	const struct value column = value_of_column(row, 0), deletion = VERSION_GONE;
 	const struct version v = {.time_us = (uint64_t)sqlite3_column_int64(row, 1),
 				  .writer = (uint64_t)sqlite3_column_int64(row, 2),
 				  .at_us = (uint64_t)sqlite3_column_int64(row, 3)};
+	struct schema_walk w = schema_log_after(&s->all->log, table, v.at_us - 1);
+	struct slice name = column.type == VALUE_TEXT ? column.s : slice_str("");
 
+	if (!schema_walk_finish(&w, &name) || !slice_is(w.table, s->name))
+		return;
 	if (value_eq(&column, &deletion))
 		keep_newer(gone, v);
 	for (struct target_column *c = s->columns; c < s->columns + s->columns_n; c++)
-		if (column.type != VALUE_TEXT || slice_is(column.s, c->version_name))
+		if (column.type != VALUE_TEXT || slice_is(name, c->name))
 			keep_newer(&c->version, v);
 }
 
-static int read_key(struct namespace *ns, struct target *s, struct value key, uint64_t base_us,
-		    struct version *gone, struct err *e)
+static int read_key(struct namespace *ns, struct target *s, struct slice table, struct value key,
+		    uint64_t base_us, struct version *gone, struct err *e)
 {
 	sqlite3_stmt *rows = NULL;
-	int code = merge_sql_rows(ns, MERGE_VERSIONS_GET, slice_str(s->version_name), &rows, e);
+	int code = merge_sql_rows(ns, MERGE_VERSIONS_GET, table, &rows, e);
 
 	if (!code &&
 	    (connection_bind(rows, 2, &key) || sqlite3_bind_int64(rows, 3, (int64_t)base_us)))
 		code = connection_error(&ns->connection, e);
 	while (own_sql_next(&ns->connection, rows, &code, e))
-		take_version(s, rows, gone);
+		take_version(s, table, rows, gone);
 	sqlite3_reset(rows);
+	return code;
+}
+
+/* Versions stay under the name that their table had at the time. */
+static int read_former(struct namespace *ns, struct target *s, struct value key, uint64_t base_us,
+		       struct version *gone, struct err *e)
+{
+	const struct schema_log *log = &s->all->log;
+	int code = 0;
+
+	for (uint32_t i = log->n; i-- > 0 && log->events[i].at_us > base_us && !code;) {
+		struct slice table = log->events[i].table;
+		if (log->events[i].moves &&
+		    !(code = read_key(ns, s, table, VERSION_ALL_ROWS, base_us, gone, e)))
+			code = read_key(ns, s, table, key, base_us, gone, e);
+	}
 	return code;
 }
 
 /* Whether the table has a version of VERSION_ALL_ROWS: 1 or 0. */
 static int is_covered(struct namespace *ns, struct target *s, struct err *e)
 {
-	const struct value params[] = {value_text(slice_str(s->version_name)), VERSION_ALL_ROWS,
+	const struct value params[] = {value_text(slice_str(s->name)), VERSION_ALL_ROWS,
 				       value_int(0)};
 
 	if (!s->knows_covered)
@@ -101,8 +122,10 @@ int versions_read(struct namespace *ns, struct target *s, struct value key, uint
 	for (uint32_t i = 0; i < s->columns_n; i++)
 		s->columns[i].version = *ret_gone;
 	if (code == 1)
-		code = read_key(ns, s, VERSION_ALL_ROWS, base_us, ret_gone, e);
-	return code ? code : read_key(ns, s, key, base_us, ret_gone, e);
+		code = read_key(ns, s, slice_str(s->name), VERSION_ALL_ROWS, base_us, ret_gone, e);
+	if (!code)
+		code = read_former(ns, s, key, base_us, ret_gone, e);
+	return code ? code : read_key(ns, s, slice_str(s->name), key, base_us, ret_gone, e);
 }
 
 int versions_expire(struct namespace *ns, uint64_t written, struct err *e)

@@ -1,5 +1,6 @@
 #include "agent/store/online/script.h"
 
+#include "common/proto/merge.h"
 #include "agent/store/schema/text.h"
 #include "common/proto/legacy.h"
 #include "common/proto/record.h"
@@ -167,6 +168,12 @@ bool script_decode(struct script *s, struct slice encoded)
 	return true;
 }
 
+/* A merging namespace adds its own records to the change (merge/stamps.h). */
+static bool is_for_merges(struct slice table)
+{
+	return merge_is_bookkeeping(table) || slice_ends(table, MERGE_OWNER);
+}
+
 /* 1: the entry's next statement that belongs to a script; 0: the end; -1: it has other records. */
 static int next_statement(struct record_iter *it, bool *begun, struct slice *ret_text)
 {
@@ -178,9 +185,11 @@ static int next_statement(struct record_iter *it, bool *begun, struct slice *ret
 			*begun = true;
 		} else if (rec.kind == RECORD_TEXT) {
 			*ret_text = rec.text;
-			if (script_kind_of(rec.text, name) != SCRIPT_UNRELATED)
+			if (script_kind_of(rec.text, name) != SCRIPT_UNRELATED &&
+			    !is_for_merges(slice_str(name)))
 				return 1;
-		} else if (rec.kind != RECORD_END && rec.kind != RECORD_SEQUENCE) {
+		} else if (rec.kind != RECORD_END && rec.kind != RECORD_SEQUENCE &&
+			   !(rec.table && is_for_merges(rec.table->name))) {
 			return -1;
 		}
 	}

@@ -15,6 +15,7 @@
 struct conform_types {
 	struct ast_memory memory;
 	struct my_table table; /* without columns if SQLite's rules apply */
+	uint32_t declared_n;   /* its columns, also in format 1 */
 	bool *converts;	       /* by column: some write has needed it */
 };
 
@@ -73,6 +74,7 @@ static int read_definition(struct connection *c, sqlite3_stmt *stmt, struct slic
 	if (rc != SQLITE_DONE)
 		return connection_error(c, e);
 	rc = n ? my_table_of_note(sql, name, names, n, &types->memory, &types->table, e) : 0;
+	types->declared_n = rc == 1 ? types->table.columns_n : 0;
 	if (rc != 1 || types->table.legacy)
 		types->table.columns_n = 0;
 	return rc < 0 ? rc : 0;
@@ -131,6 +133,11 @@ int conform_type(struct schema *s, const char *table, struct slice column,
 	uint32_t at = t ? my_table_column(&t->types->table, column) : UINT32_MAX;
 	*ret_type = at == UINT32_MAX ? NULL : &t->types->table.columns[at].type;
 	return 0;
+}
+
+const struct my_type *conform_declared(const struct schema_table *t, uint32_t column)
+{
+	return column < t->types->declared_n ? &t->types->table.columns[column].type : NULL;
 }
 
 int conform_compares(struct schema *s, const char *table, const char *column,

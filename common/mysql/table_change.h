@@ -1,0 +1,54 @@
+/* What a schema change has done to the names and values of one table. Rows that were written
+ * offline before it are changed in the same way (agent/store/merge/schema_log.h).
+ *
+ * The encoding is a u8 `renumbers`, the byte string `new_name`, and then the fields of each column
+ * that has changed, as byte strings and varints. All columns change at once, so they may swap
+ * names.
+ *
+ * Threads: pure.
+ */
+#ifndef DROVER_COMMON_MYSQL_TABLE_CHANGE_H
+#define DROVER_COMMON_MYSQL_TABLE_CHANGE_H
+
+#include "common/mysql/type.h"
+#include "common/proto/wire.h"
+
+/* The format of a column's stored values. In columns of the same format, a value means the same,
+ * though it may not fit. These numbers are stored. */
+enum column_format {
+	FORMAT_UNKNOWN,	    /* passes for any other */
+	FORMAT_DROPPED,	    /* of a queued value: its column is gone, */
+	FORMAT_UNCONVERTED, /* … or its conversion has failed */
+	FORMAT_SQLITE,	    /* plus enum affinity */
+	FORMAT_MYSQL = 16,  /* and above: column_format_of() */
+};
+
+uint32_t column_format_of(struct my_type type);
+
+static inline bool column_formats_match(uint32_t a, uint32_t b)
+{
+	return a == b || a == FORMAT_UNKNOWN || b == FORMAT_UNKNOWN;
+}
+
+struct column_change {
+	struct slice from, to; /* its names; empty: it was added, or dropped */
+	uint32_t from_format, to_format;
+	/* Returns the new value for the old one in ?1, with zone_notes.h. Empty: it stays. */
+	struct slice query;
+};
+
+struct table_change {
+	bool renumbers;	       /* rows may have other rowids */
+	struct slice new_name; /* empty: it stays. Otherwise nothing else changes. */
+	struct rd columns;
+};
+
+/* Append the columns after it. */
+void table_change_begin(struct buf *b, bool renumbers, struct slice new_name);
+void column_change_put(struct buf *b, const struct column_change *c);
+
+/* The results point into the input. */
+struct table_change table_change_of(struct slice encoded);
+bool column_change_next(struct rd *columns, struct column_change *ret_column);
+
+#endif
