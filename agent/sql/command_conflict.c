@@ -1,6 +1,7 @@
 #include "agent/sql/command_conflict.h"
 
 #include "common/mysql/zone.h"
+#include "common/proto/correction.h"
 #include "common/sql_token.h"
 
 #include <ctype.h>
@@ -236,14 +237,8 @@ int conflict_statement_corrections(const struct conflict_statement *c,
 	ok = ok && (!take(&k.r, "at time zone") || take_name(&k.r, true, zone, sizeof zone)) &&
 	     ends(&k.r);
 	wire_str(out, zone);
-	for (const struct conflict_correction *x = k.each; ok && x < k.each + k.n; x++) {
-		wire_varint(out, x->first_line);
-		wire_varint(out, x->last_line);
-		wire_bytes(out, x->table);
-		wire_bytes(out, x->column);
-		wire_u8(out, x->is_number);
-		value_put(out, &x->value);
-	}
+	for (size_t i = 0; ok && i < k.n; i++)
+		conflict_correction_put(out, &k.each[i]);
 	out->failed |= !k.space;
 	free(k.space);
 	if (!buf_ok(out))
@@ -254,21 +249,4 @@ int conflict_statement_corrections(const struct conflict_statement *c,
 		       "expected SET [table.]column = literal, ... [WHERE line = n | WHERE line "
 		       "BETWEEN m AND n], with at most %d values",
 		       CONFLICT_CORRECTIONS_MAX);
-}
-
-bool conflict_correction_next(struct rd *r, struct conflict_correction *ret_correction)
-{
-	struct conflict_correction c;
-
-	if (!rd_left(r))
-		return false;
-	c.first_line = rd_varint(r);
-	c.last_line = rd_varint(r);
-	c.table = rd_bytes(r);
-	c.column = rd_bytes(r);
-	c.is_number = rd_u8(r);
-	c.value = value_get(r);
-	r->bad |= c.is_number && c.value.type != VALUE_TEXT;
-	*ret_correction = c;
-	return rd_ok(r);
 }

@@ -30,20 +30,9 @@ struct conflict_statement {
 /* 0 with CONFLICT_NONE: it is other SQL. ERR_INVALID: it is such a statement, but malformed. */
 int conflict_statement_parse(struct slice sql, struct conflict_statement *ret, struct err *e);
 
-#define CONFLICT_CORRECTIONS_MAX 100
-#define CONFLICT_NUMBER_MAX 100 /* bytes */
-
-struct conflict_correction {
-	uint64_t first_line, last_line; /* 0: there is no WHERE */
-	struct slice table, column;	/* the table may be empty */
-	bool is_number; /* the value is the text of a number that is not an integer */
-	struct value value;
-};
-
-/* Appends the zone as a byte string, and then each correction, with the parameters of `s`. */
+/* Parses c->corrections with the parameters of `s`, and appends them as in
+ * common/proto/correction.h. */
 int conflict_statement_corrections(const struct conflict_statement *c,
 				   const struct sql_statement *s, struct buf *out, struct err *e);
-/* false: the end, or malformed if the reader is then bad. */
-bool conflict_correction_next(struct rd *r, struct conflict_correction *ret_correction);
 
 #endif

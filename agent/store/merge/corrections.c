@@ -1,10 +1,10 @@
 #include "agent/store/merge/corrections.h"
 
-#include "agent/sql/command_conflict.h"
 #include "agent/store/sqlite/own_sql.h"
 #include "common/mysql/moment.h"
 #include "common/mysql/stored.h"
 #include "common/mysql/zone.h"
+#include "common/proto/correction.h"
 #include "common/proto/privileges.h"
 
 #include <inttypes.h>

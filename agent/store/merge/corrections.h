@@ -15,7 +15,7 @@
 
 #include "agent/store/merge/resolve.h"
 
-/* Sets m->corrections from conflict_statement_corrections(); free them also after a failure.
+/* Sets m->corrections (common/proto/correction.h); free them also after a failure.
  * ERR_SQL: one applies to nothing or is ambiguous, or its value does not fit. */
 int corrections_prepare(struct resolver *m, struct slice encoded, struct err *e);
 void corrections_free(struct corrections *all);
