@@ -87,7 +87,8 @@ static void put_space(struct chunks *c, uint64_t volume, struct buf *b)
 	space.volume_trash_bytes = usage.trash_bytes;
 	space.over_quota = is_over_quota(usage);
 	space.critical = left < pressure_limit_bytes(space.disk_bytes, c->reserve_bytes, log_bytes);
-	if (is_leaving(c) || space.over_quota)
+	space.leaving = is_leaving(c);
+	if (space.leaving || space.over_quota)
 		space.free_bytes = 0;
 	chunk_space_put(b, &space);
 }

@@ -129,6 +129,7 @@ void chunk_space_put(struct buf *b, const struct chunk_space *s)
 	wire_varint(b, s->volume_trash_bytes);
 	wire_u8(b, s->over_quota);
 	wire_u8(b, s->critical);
+	wire_u8(b, s->leaving);
 }
 
 bool chunk_space_decode(struct slice in, struct chunk_space *ret_space)
@@ -145,5 +146,6 @@ bool chunk_space_decode(struct slice in, struct chunk_space *ret_space)
 	ret_space->volume_trash_bytes = more ? rd_varint(&r) : 0;
 	ret_space->over_quota = more && rd_u8(&r);
 	ret_space->critical = more && rd_u8(&r);
+	ret_space->leaving = rd_left(&r) && rd_u8(&r);
 	return rd_ok(&r); /* a later version may add more */
 }

@@ -102,6 +102,7 @@ struct chunk_space {
 	uint64_t volume_bytes, volume_trash_bytes; /* the files of the request's volume */
 	bool over_quota; /* the node accepts no more chunks of that volume */
 	bool critical;	 /* too little of the reserve is left for the metadata to grow */
+	bool leaving;	 /* the node is being removed; false before 0.4.0 */
 };
 void chunk_space_put(struct buf *b, const struct chunk_space *s);
 bool chunk_space_decode(struct slice in, struct chunk_space *ret_space);

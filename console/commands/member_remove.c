@@ -103,9 +103,15 @@ static void print_summary(const struct removal *r, const struct drain_result *re
 		printf("would move %" PRIu64 " chunks from %s to other nodes\n", p->all_chunks,
 		       r->name);
 	else if (p->answers && p->all_chunks > 0 && !result->lost && !result->unmoved &&
-		 !r->cli->quiet)
+		 !result->lost_trash && !r->cli->quiet)
 		fprintf(stderr, "%s: all %" PRIu64 " chunks are on other nodes, %s copied\n",
 			r->name, p->all_chunks, size);
+	if (result->lost_trash)
+		fprintf(r->cli->dry_run ? stdout : stderr,
+			"warning: without %s, %" PRIu64
+			" chunks in the trash have no available copy; "
+			"a backup of the metadata alone cannot bring back their files\n",
+			r->name, result->lost_trash);
 	for (size_t i = 0; i < result->volumes_n; i++) {
 		const struct drain_volume *v = &result->volumes[i];
 		if (v->copies > result->remaining)

@@ -262,10 +262,33 @@ static int wait_for_writers(struct drain *d, uint64_t refuses_since_ms, struct e
 	return rc;
 }
 
-static int move_all(struct drain *d, struct err *e)
+/* A removal that begins after the last probe finds all the copies that were recorded here. */
+static int move_rest(struct drain *d, struct err *e)
 {
 	struct drain_result *r = &d->result;
 
+	d->announce_to = UINT64_MAX;
+	drain_probe(d);
+	for (unsigned round = 0; round < d->nodes_n; round++) {
+		uint64_t relied_on = drain_staying(d);
+		drain_announce(d, DRAIN_LEASE_MS);
+		d->verifies = d->doubts;
+		r->lost = r->unmoved = r->lost_trash = 0;
+		r->why = (struct err){0};
+		int rc = find_volumes(d, e);
+		if (rc == 0)
+			rc = pass(d, move_page, e);
+		if (rc)
+			return rc;
+		drain_probe(d);
+		if (!(relied_on & ~drain_staying(d)))
+			return 0;
+	}
+	return err_set(e, ERR_BUSY, "other nodes keep failing; see 'drover status' and try again");
+}
+
+static int move_all(struct drain *d, struct err *e)
+{
 	d->announce_to = d->o.dry_run ? 0 : UINT64_C(1) << DRAIN_LEAVING;
 	drain_probe(d);
 	drain_announce(d, DRAIN_LEASE_MS);
@@ -279,16 +302,7 @@ static int move_all(struct drain *d, struct err *e)
 	if (rc || d->o.dry_run)
 		return rc;
 	rc = wait_for_writers(d, refuses_since_ms, e);
-	if (rc)
-		return rc;
-	d->announce_to = UINT64_MAX;
-	drain_probe(d);
-	drain_announce(d, DRAIN_LEASE_MS);
-	d->verifies = d->doubts;
-	r->lost = r->unmoved = 0;
-	r->why = (struct err){0};
-	rc = find_volumes(d, e);
-	return rc ? rc : pass(d, move_page, e);
+	return rc ? rc : move_rest(d, e);
 }
 
 int drain_run(struct drain *d, const struct drain_result **ret_result, struct err *e)

@@ -4,10 +4,12 @@
  *   1. The node is told to refuse new chunks (CHUNK_DRAIN), so clients store them elsewhere.
  *   2. For each chunk on the node, the copies on other members are verified, and more are made
  *      until there are as many as the file system wants, or one on every remaining member that
- *      answers. Chunks in the trash are moved too, but never hold a removal up.
+ *      answers. Chunks in the trash are moved too, but never hold a removal up. A copy on a
+ *      node that is also being removed does not count, or each drain might rely on the other.
  *   3. All members are told that the node is leaving. From then on their leaders reject a write
  *      that names a new chunk with no copy elsewhere, so no acknowledged write escapes step 4.
- *   4. Step 2 is repeated for the chunks that were named in the meantime.
+ *   4. Step 2 is repeated for the chunks that were named in the meantime, and again if another
+ *      node has begun to leave or stopped answering during this step.
  * Of a node that does not answer nothing is copied: the steps only find out what would be lost.
  *
  * A new copy is recorded before the old one is given up, so a drain may be interrupted at any point
@@ -47,10 +49,11 @@ struct drain_volume {
 
 struct drain_result {
 	struct drain_progress progress;
-	unsigned remaining; /* voters and learners without the node */
-	uint64_t lost;	    /* chunks in use without a good copy on another member that answers */
-	uint64_t unmoved;   /* other chunks in use for which a copy could not be made */
-	struct err why;	    /* the last reason for that; code 0: none */
+	unsigned remaining;  /* voters and learners without the node */
+	uint64_t lost;	     /* chunks in use without a good copy on another member that answers */
+	uint64_t unmoved;    /* other chunks in use for which a copy could not be made */
+	struct err why;	     /* the last reason for that; code 0: none */
+	uint64_t lost_trash; /* chunks in the trash without a good copy on a node that stays */
 	struct drain_volume *volumes;
 	size_t volumes_n;
 };

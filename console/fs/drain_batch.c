@@ -80,11 +80,13 @@ void drain_probe(struct drain *d)
 	for (unsigned i = 0; i < d->nodes_n; i++)
 		calls[i] = (struct call){.node = i, .request.verb = CHUNK_SPACE};
 	call_all(d, calls, d->nodes_n, ASK_MS);
-	for (unsigned i = 0; i < d->nodes_n; i++)
+	for (unsigned i = 0; i < d->nodes_n; i++) {
 		d->nodes[i] = (struct placement_node){.up = calls[i].result.code == 0 ||
 							    calls[i].result.code == ERR_BUSY,
 						      .free_bytes = calls[i].space.free_bytes,
 						      .zone = d->nodes[i].zone};
+		d->leaving |= calls[i].space.leaving ? BIT(i) : 0;
+	}
 	d->result.progress.answers = d->nodes[DRAIN_LEAVING].up;
 }
 
@@ -109,6 +111,11 @@ static uint64_t answering(const struct drain *d)
 	for (unsigned i = 0; i < d->nodes_n; i++)
 		set |= d->nodes[i].up ? BIT(i) : 0;
 	return set;
+}
+
+uint64_t drain_staying(const struct drain *d)
+{
+	return answering(d) & ~d->leaving & ~BIT(DRAIN_LEAVING);
 }
 
 static unsigned count(uint64_t set)
@@ -203,12 +210,12 @@ static unsigned wanted(const struct drain *d, const struct volume *v)
 
 static void plan_copy(struct drain *d, struct volume *v, struct batch *b, struct item *item)
 {
-	uint64_t up = answering(d);
+	uint64_t up = answering(d), kept = item->good & ~d->leaving;
 	int from = placement_for_read(d->nodes, d->nodes_n, item->sources & up, &d->random);
-	int to = placement_for_copy(d->nodes, d->nodes_n, item->targets & up, item->good,
+	int to = placement_for_copy(d->nodes, d->nodes_n, item->targets & up & ~item->good, kept,
 				    &d->random);
 
-	if (count(item->good) >= wanted(d, v) || from < 0 || to < 0)
+	if (count(kept) >= wanted(d, v) || from < 0 || to < 0)
 		return;
 	struct call *c = add_call(b, v, item, (unsigned)to, CHUNK_FETCH);
 	c->source = (unsigned)from;
@@ -293,7 +300,8 @@ static int record(struct drain *d, struct volume *v, const struct batch *b, stru
 			put_copies(&found, d, item, BIT(DRAIN_LEAVING), FS_COPY_NONE);
 		put_copies(&found, d, item, item->made, FS_COPY_GOOD);
 		if (!crowded && d->nodes[DRAIN_LEAVING].up &&
-		    count(item->good) >= volume_copies(v) && (item->made || d->verifies))
+		    count(item->good & ~d->leaving) >= volume_copies(v) &&
+		    (item->made || d->verifies))
 			put_copies(&moved, d, item, BIT(DRAIN_LEAVING), FS_COPY_BAD);
 	}
 	int rc = found.len || !buf_ok(&found) ? drain_record(v, &found, 0, e) : 0;
@@ -320,8 +328,12 @@ int drain_batch(struct drain *d, struct volume *v, struct drain_volume *result,
 		copy(d, v, b);
 	for (const struct item *item = b->items; item < b->items + n; item++) {
 		const struct drain_id id = {item->chunk->session, item->chunk->number};
-		if (item->chunk->gone || (moves && d->o.dry_run))
+		if (moves && d->o.dry_run)
 			continue;
+		if (item->chunk->gone) {
+			d->result.lost_trash += !(item->good & ~d->leaving);
+			continue;
+		}
 		if (!item->good)
 			buf_append(&result->lost, &id, sizeof id);
 		d->result.lost += !item->good;

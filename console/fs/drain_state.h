@@ -18,6 +18,7 @@ struct drain {
 	uint32_t ids[PLACEMENT_NODES_MAX];
 	struct placement_node nodes[PLACEMENT_NODES_MAX];
 	uint64_t announce_to; /* the nodes that hold a lease */
+	uint64_t leaving;     /* those that have said that they are being removed */
 	uint64_t renewed_ms;
 	bool verifies; /* false: copies that the metadata call good are trusted */
 	bool doubts;   /* some copy could be neither verified nor recorded as bad */
@@ -30,6 +31,8 @@ struct drain_id {
 
 /* Finds out which nodes answer and how much space they have. */
 void drain_probe(struct drain *d);
+/* The other nodes that answer and are not being removed. */
+uint64_t drain_staying(const struct drain *d);
 /* Sends CHUNK_DRAIN to those of d->announce_to that answer. */
 void drain_announce(struct drain *d, uint32_t lease_ms);
 /* Verifies and copies up to DRAIN_BATCH chunks, records that, and adds to d->result. */

@@ -2,6 +2,7 @@
  *
  *   chunk_client CLUSTER_INI NODE put|get|verify VOLUME SESSION NUMBER BYTES [COUNT]
  *   chunk_client CLUSTER_INI NODE space
+ *   chunk_client CLUSTER_INI NODE leave|stay      announces or withdraws its removal
  *
  * With COUNT it goes on with the next numbers, and prints each that was done at once. The exit code
  * is 0 if all were done; otherwise the error's name is the last word of stderr's line.
@@ -16,6 +17,7 @@
 #include <string.h>
 
 #define ANSWER_MS 30000
+#define LEASE_MS 3600000
 
 static uint8_t bytes[CHUNK_BYTES_MAX];
 static struct cli cli;
@@ -86,6 +88,19 @@ static int print_space(struct buf *answer, struct err *e)
 	return rc;
 }
 
+static int do_word(const char *word, struct buf *answer, struct err *e)
+{
+	struct chunk_request r = {.verb = CHUNK_DRAIN, .node = node};
+
+	if (strcmp(word, "space") == 0)
+		return print_space(answer, e);
+	if (strcmp(word, "leave") == 0)
+		r.length = LEASE_MS;
+	else if (strcmp(word, "stay") != 0)
+		return err_set(e, ERR_INVALID, "unknown request");
+	return ask(&r, answer, e);
+}
+
 static int do_all(int argc, char **argv, struct buf *answer, struct err *e)
 {
 	struct chunk_request r = {.verb = strcmp(argv[3], "put") == 0	? CHUNK_PUT
@@ -116,9 +131,8 @@ int main(int argc, char **argv)
 	buf_init(&answer, 2 * CHUNK_BYTES_MAX);
 	cli.config = argc > 1 ? argv[1] : NULL;
 	node = argc > 2 ? (uint32_t)atoi(argv[2]) : 0;
-	if ((argc >= 8 || (argc == 4 && strcmp(argv[3], "space") == 0)) &&
-	    cli_load(&cli, &e) == 0 && cli_connect(&cli) == 0)
-		rc = argc == 4 ? print_space(&answer, &e) : do_all(argc, argv, &answer, &e);
+	if ((argc >= 8 || argc == 4) && cli_load(&cli, &e) == 0 && cli_connect(&cli) == 0)
+		rc = argc == 4 ? do_word(argv[3], &answer, &e) : do_all(argc, argv, &answer, &e);
 	if (rc)
 		fprintf(stderr, "chunk_client: %s: %s\n", e.text, err_name(rc));
 	buf_done(&answer);
