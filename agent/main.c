@@ -23,6 +23,7 @@
 #include "agent/request/forward.h"
 #include "agent/seeding.h"
 #include "common/durable.h"
+#include "common/file.h"
 #include "common/log.h"
 #include "common/proto/event_line.h"
 #include "common/systemd.h"
@@ -240,6 +241,17 @@ static void reload(struct node *node, const char *path)
 	node_reload(node);
 }
 
+/* The advice for many failures is to empty the data directory. */
+static void log_failed_start(const struct agent_conf *conf, const struct err *e)
+{
+	char dir[CONF_PATH_MAX + 16];
+
+	snprintf(dir, sizeof dir, "%s/offline", conf->data);
+	log_error("main", "%s%s", e->text,
+		  agent_conf_is_replica(conf) && file_has_entries(dir) > 0
+			  ? ". If you empty this replica, keep its directory offline, which has queued writes" : "");
+}
+
 static int serve(struct agent_conf *conf)
 {
 	char pid_path[CONF_PATH_MAX + 32];
@@ -291,7 +303,7 @@ static int serve(struct agent_conf *conf)
 	    comparison_start(&comparison, &node->service, &e) < 0 ||
 	    scheduler_start(&scheduler, &node->service, &e) < 0 ||
 	    start_mysql(&mysql, node, conf, &e) < 0 || start_http(&http, node, conf, &e) < 0) {
-		log_error("main", "%s", e.text);
+		log_failed_start(conf, &e);
 		if (locked)
 			unlink(pid_path);
 		return 1;

@@ -38,6 +38,7 @@ static const struct http_route routes[] = {
 	{"POST", "/v1/api/auth/refresh", http_refresh, true},
 	{"GET", "/health", http_health, true},
 	{"GET", "/health/ready", http_health, true},
+	{"GET", "/health/serving", http_serving, true},
 	{"GET", "/health/alive", http_alive, true},
 	{"GET", "/v1/api/healthcheck", http_healthcheck, true},
 	{"GET", "/v1/api/cluster/health", http_cluster_health, false},

@@ -318,7 +318,8 @@ void http_page(struct exchange *x)
 		put_cluster(x, &own);
 	else
 		put_health(b, &own, health_ready(&own) ? "good" : "bad",
-			   !own.led	   ? "This node is waiting for a leader."
+			   own.offline	   ? "This replica is cut off, and queues writes."
+			   : !own.led	   ? "This node is waiting for a leader."
 			   : !own.able	   ? "This node is unavailable."
 			   : own.read_only ? "This node is read-only."
 					   : "This node is healthy.");

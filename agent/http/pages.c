@@ -24,7 +24,7 @@ static void put_problems(struct buf *b, const struct health *h)
 }
 
 /* For load balancers: should requests be sent here? */
-void http_health(struct exchange *x)
+static void answer_health(struct exchange *x, bool or_offline)
 {
 	struct health h;
 
@@ -33,7 +33,18 @@ void http_health(struct exchange *x)
 	put_problems(&x->answer, &h);
 	buf_printf(&x->answer, "}\n");
 	json_decref(h.problems);
-	exchange_answer(x, health_ready(&h) ? 200 : 503, "application/json");
+	exchange_answer(x, health_ready(&h) || (or_offline && h.offline) ? 200 : 503,
+			"application/json");
+}
+
+void http_health(struct exchange *x)
+{
+	answer_health(x, false);
+}
+
+void http_serving(struct exchange *x)
+{
+	answer_health(x, true);
 }
 
 /* For supervisors that restart hung agents. A node that waits for others or for disk space is

@@ -5,6 +5,7 @@
 #include "agent/http/exchange.h"
 
 void http_health(struct exchange *x);
+void http_serving(struct exchange *x);
 void http_alive(struct exchange *x);
 void http_healthcheck(struct exchange *x);
 void http_cluster_health(struct exchange *x);

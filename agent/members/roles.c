@@ -1,6 +1,7 @@
 #include "agent/members/roles.h"
 
 #include "common/proto/privileges.h"
+#include "common/proto/queue_frames.h"
 
 #include <string.h>
 #include <strings.h>
@@ -36,6 +37,7 @@ static const unsigned methods[] = {
 	[RPC_CERT_SET] = ADMIN,
 	[RPC_CONFIG] = ADMIN,
 	[RPC_LOGIN] = ADMIN,
+	[RPC_OFFLINE] = ADMIN,
 	[RPC_EVENT] = ADMIN | NODE,
 	[RPC_ACTIVITY] = NODE,
 	[RPC_PREPARE] = NODE,

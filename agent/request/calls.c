@@ -12,6 +12,7 @@
 #include "agent/request/base/events.h"
 #include "agent/request/base/placement.h"
 #include "agent/request/forward.h"
+#include "agent/request/offline/offline.h"
 #include "agent/request/read/pool.h"
 #include "agent/request/read/result_stream.h"
 #include "agent/request/report/certificates.h"
@@ -21,6 +22,7 @@
 #include "agent/request/routing.h"
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/proto/queue_frames.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -194,7 +196,7 @@ void service_call(void *ctx, struct rpc_call *call)
 		[RPC_FETCH] = result_stream_call, [RPC_PREPARE] = change_call,
 		[RPC_ACTIVITY] = activity_call,	  [RPC_CONFIG] = config_call,
 		[RPC_BACKUP] = call_backup,	  [RPC_CHUNK] = call_chunk,
-		[RPC_LOGIN] = key_logins_call,
+		[RPC_LOGIN] = key_logins_call,	  [RPC_OFFLINE] = offline_call,
 	};
 	static void (*const while_stopping[])(struct service * svc, struct rpc_call * take_call) = {
 		[RPC_EVENT] = events_call, [RPC_FAULT] = call_fault, [RPC_HEALTH] = proxies_call};

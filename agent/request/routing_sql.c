@@ -166,8 +166,9 @@ static void route_text(struct job *job, const struct sql_statement *s)
 		conflict_requests_begin(job, &c.on_conflict);
 	else if (c.verb != COMMAND_NONE && !step)
 		command_begin(job, &c, s);
-	else if (!step && job_role(job) == LINK_ROLE_NODE &&
-		 slice_eq(s->text, slice_str(MERGE_STATEMENT)))
+	else if (!step && slice_eq(s->text, slice_str(MERGE_STATEMENT)) &&
+		 (job_role(job) == LINK_ROLE_NODE ||
+		  (job_role(job) == LINK_ROLE_ADMIN && !job->local)))
 		conflict_requests_begin(job, NULL);
 	else
 		route_named(job);

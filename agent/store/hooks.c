@@ -102,7 +102,8 @@ static int run_kind(struct run *run, const struct sql_statement *q, struct err *
 		return run_sqlite(run, q, e);
 	}
 	if (!code)
-		run_put_done(run, run->changes, 0);
+		run_put_done(run, run->changes,
+			     q->descriptor.kind == SQL_KIND_MERGE ? run->last_rowid : 0);
 	return code;
 }
 

@@ -69,4 +69,21 @@ void row_change_json(struct buf *b, const struct row_change *change);
 /* Appends one of its rows as a JSON object. */
 void row_change_json_row(struct buf *b, const struct row_change *change, struct rd row);
 
+/* The requests of agent/store/merge/merge.h. */
+#define MERGE_STATEMENT "MERGE ?"
+
+/* With their further parameters. A user is NULL for an admin, who may handle all conflicts. */
+enum merge_verb {
+	/* Node id, node name, queue id, namespace id, the replica's wall clock, and transactions.
+	 * The result's `changes` is the position: the number of the last one merged. Its
+	 * `last_rowid` counts the transactions that this request has listed, and above
+	 * MERGE_COUNT_BITS all that it has merged. */
+	MERGE_QUEUE = 1,
+	MERGE_POLICY,  /* table, column, policy: as policy_set() */
+	MERGE_RETRY,   /* conflict id, user, and from level 4 on any corrections (corrections.h) */
+	MERGE_DISCARD, /* conflict id or 0 for all, user */
+};
+#define MERGE_PARAMS_MAX 7
+#define MERGE_COUNT_BITS 32
+
 #endif

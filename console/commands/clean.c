@@ -135,6 +135,17 @@ static int clean_node(const struct conf_node *node, const char *data, struct err
 	return rc;
 }
 
+static void warn_of_queues(const struct conf_node *node, const char *data)
+{
+	char dir[CONF_PATH_MAX + 16];
+
+	snprintf(dir, sizeof dir, "%s/offline", data);
+	if (file_has_entries(dir) > 0)
+		fprintf(stderr,
+			"warning: this discards the offline writes that %s has queued in %s\n",
+			node->name, dir);
+}
+
 /* Checks every folder before anything is stopped or removed. */
 static int plan(const struct cluster_conf *conf, char (*ret_data)[CONF_PATH_MAX], struct err *e)
 {
@@ -149,6 +160,7 @@ static int plan(const struct cluster_conf *conf, char (*ret_data)[CONF_PATH_MAX]
 			rc = check_data(node, ret_data[i], e);
 		if (rc)
 			return rc;
+		warn_of_queues(node, ret_data[i]);
 	}
 	return 0;
 }

@@ -15,7 +15,7 @@ extern const struct command command_user, command_config, command_cert, command_
 	command_sessions;
 extern const struct command command_demo, command_test, command_load, command_fs;
 extern const struct command command_top, command_data, command_search, command_report;
-extern const struct command command_pod, command_observe, command_proxy;
+extern const struct command command_pod, command_observe, command_proxy, command_offline;
 
 /* In the order of --help, which follows the life of a cluster. */
 const struct command *const commands[] = {
@@ -48,6 +48,7 @@ const struct command *const commands[] = {
 	&command_cert,
 	&command_key,
 	&command_sessions,
+	&command_offline,
 	&command_top,
 	&command_data,
 	&command_sql,

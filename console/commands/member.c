@@ -35,7 +35,8 @@ static const struct flag flags[] = {
 	{"for", 0, FLAG_DURATION, "TIME", "1h", "token: validity period"},
 	{"certify", 0, FLAG_TEXT, "KEYS", NULL,
 	 "token: include a certificate for the keys that 'droverd --join' printed"},
-	{"force", 0, FLAG_BOOL, NULL, NULL, "remove: even if files or copies of them are lost"},
+	{"force", 0, FLAG_BOOL, NULL, NULL,
+	 "remove: even if files, copies or offline writes are lost"},
 	{"no-wait", 0, FLAG_BOOL, NULL, NULL, "do not wait for every group to finish"},
 	{"timeout", 't', FLAG_DURATION, "TIME", "10m",
 	 "time limit; applies to moving chunks only if given"},
@@ -470,16 +471,16 @@ const struct command command_member = {
 	.arguments_max = 2,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_DESTRUCTIVE,
 	.help = "list, add, change and remove cluster members",
-	.details =
-		"add NODE creates a node on this machine, or with --ssh on another host, starts "
-		"it, and waits until it has caught up and votes in every group (unless "
-		"--learner or --replica is given). remove NODE moves its file chunks to other "
-		"nodes, waits until it has left every group, stops its agent and comments out "
-		"its section in cluster.ini; its data is kept. If files would be lost, it lists "
-		"them and requires --force. Only one change runs at a time. set NODE changes its "
-		"priority or zone; see drover-placement(7). token prints a "
-		"secret for 'droverd --join' on a host without ssh access. To replace a dead "
-		"node, add the new one, then remove the dead one; see drover-members(7).",
+	.details = "add NODE creates a node on this machine, or with --ssh on another host, starts "
+		   "it, and waits until it has caught up and votes in every group (unless "
+		   "--learner or --replica is given). remove NODE moves its file chunks to other "
+		   "nodes, waits until it has left every group, stops its agent and comments out "
+		   "its section in cluster.ini; its data is kept. If files would be lost, it lists "
+		   "them and requires --force, as it does for a replica that may have offline "
+		   "writes. Only one change runs at a time. set NODE changes its "
+		   "priority or zone; see drover-placement(7). token prints a "
+		   "secret for 'droverd --join' on a host without ssh access. To replace a dead "
+		   "node, add the new one, then remove the dead one; see drover-members(7).",
 	.flags = flags,
 	.reads = "list",
 	.run = run_member,

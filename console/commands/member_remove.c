@@ -5,6 +5,7 @@
 #include "console/cluster/members.h"
 #include "console/commands/fs_names.h"
 #include "console/fs/drain.h"
+#include "console/offline/queues.h"
 #include "console/text/file_name.h"
 #include "console/text/progress.h"
 #include "console/cli/cli.h"
@@ -171,6 +172,24 @@ static int drain_and_judge(struct removal *r, struct drain *d, struct err *e)
 	return judge(r, result, e);
 }
 
+static int check_queues(struct cli *cli, uint32_t id, struct err *e)
+{
+	struct err why = {0};
+
+	if (queues_require_none(cli, id, NULL, &why) == 0)
+		return 0;
+	if (!cli_flag(cli, "force"))
+		return err_set(
+			e, why.code,
+			"%.300s. Or give --force, and then merge the files in its data/offline "
+			"with 'drover offline merge --file'",
+			why.text);
+	fprintf(stderr, "warning: the replica may have offline writes, and accepts more until it "
+			"is stopped; then "
+			"merge the files in its data/offline with 'drover offline merge --file'\n");
+	return 0;
+}
+
 int member_remove(struct cli *cli, const json_t *list, const json_t *m)
 {
 	const char *role = json_field_text(m, "role");
@@ -195,6 +214,8 @@ int member_remove(struct cli *cli, const json_t *list, const json_t *m)
 					.ctx = &r};
 	if (strcmp(role, "voter") == 0 || strcmp(role, "learner") == 0)
 		rc = drain_new(&d, &o, &e);
+	else if (queues_is_replica(m))
+		rc = check_queues(cli, request.id, &e);
 	if (d)
 		rc = drain_and_judge(&r, d, &e);
 	if (rc == 0 && cli_interrupted())

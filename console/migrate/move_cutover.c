@@ -6,6 +6,7 @@
 #include "console/migrate/claim.h"
 #include "console/migrate/dictionary.h"
 #include "console/migrate/writers.h"
+#include "console/offline/queues.h"
 
 #define POLL_MS 150 /* InnoDB refreshes its list of transactions only after a pause of 100 ms */
 #define SHORT_COMPARISON_MS 2000
@@ -133,13 +134,24 @@ static int await_stop(struct move *v, struct err *e)
 	return err_set(e, ERR_REFUSED, "interrupted");
 }
 
+/* A read-only namespace does not merge them, so the server would never get them. */
+static int check_queues(const struct move *v, struct err *e)
+{
+	for (size_t i = 0; i < v->m.databases_n; i++) {
+		if (queues_require_none(v->m.source->cli, 0, v->m.databases[i], e))
+			return err_wrap(e, "%s", v->m.databases[i]);
+	}
+	return 0;
+}
+
 static int settle(struct move *v, struct err *e)
 {
 	if (compare_ahead(v, e) || move_acquire(v, e))
 		return e->code;
 	if (!migration_exports(&v->m))
 		return await_stop(v, e);
-	if (move_catch_up(v, NULL, e) || freeze(v, e) || move_verify(v, VERIFY_FINAL, e))
+	if (check_queues(v, e) || move_catch_up(v, NULL, e) || freeze(v, e) ||
+	    move_verify(v, VERIFY_FINAL, e) || check_queues(v, e))
 		return e->code;
 	return copy_counters(v, e);
 }
@@ -158,6 +170,8 @@ static int salvage(struct move *v, struct err *e)
 			return e->code;
 		move_warn(v, "the source's last writes may be missing: %s", e->text);
 	}
+	if (migration_exports(&v->m) && check_queues(v, e))
+		move_warn(v, "offline writes may be missing: %s", e->text);
 	/* This ends a transaction that the applier has left open. */
 	if (move_release(v, e) || move_acquire(v, e))
 		return e->code;

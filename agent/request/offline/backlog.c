@@ -4,6 +4,7 @@
 #include "agent/request/base/local_api.h"
 #include "agent/request/base/service.h"
 #include "agent/request/offline/conflict_requests.h"
+#include "agent/request/offline/set_aside.h"
 #include "agent/store/merge/branch.h"
 #include "agent/store/run/read_only.h"
 #include "common/clock.h"
@@ -32,7 +33,8 @@ int backlog_new(struct backlog **ret, struct service *svc, uint64_t ns, const ch
 		return err_set(e, ERR_NOMEM, "no memory for offline writes");
 	b->svc = svc;
 	b->group = namespace_list_group(svc->namespace_list, ns);
-	b->file = (struct queue_file){.disk = svc->env->disk, .data = svc->conf->data, .ns = ns};
+	b->file = (struct queue_file){
+		.disk = svc->env->disk, .data = svc->conf->data, .ns = ns, .node = svc->conf->id};
 	b->used_us = clock_mono_us();
 	buf_init(&b->queue, SIZE_MAX);
 	job_list_init(&b->waiting);
@@ -465,11 +467,10 @@ bool backlog_ends(struct backlog *b, enum reach reach)
 	if (b->sender.sent_us || (!dropped && is_needed(b, reach)))
 		return false;
 	size_t from = b->sender.merged_len;
-	int rc =
-		from < b->queue.len
-			? queue_file_export(&b->file,
-					    slice_of(b->queue.data + from, b->queue.len - from), &e)
-			: 0;
+	int rc = from < b->queue.len
+			 ? set_aside(&b->file, slice_of(b->queue.data + from, b->queue.len - from),
+				     &e)
+			 : 0;
 	if (rc == 0)
 		rc = queue_file_remove(&b->file, &e);
 	if (rc < 0 && rc != ERR_DISK_FULL)
@@ -477,7 +478,7 @@ bool backlog_ends(struct backlog *b, enum reach reach)
 	if (rc == 0 && from < b->queue.len)
 		log_error("offline",
 			  "namespace %s was dropped: %" PRIu64
-			  " queued writes were moved to a file in %s/offline",
+			  " queued writes were set aside in %s/offline",
 			  b->file.name, b->last - b->sender.merged, b->file.data);
 	else if (rc == 0 && b->last)
 		log_info("offline", "the cluster has merged the %" PRIu64 " writes queued for %s",

@@ -114,12 +114,22 @@ static int admit(struct job *job, const struct conflict_statement *c, struct err
 	return 0;
 }
 
+/* Only checksums make it safe to merge a file again, or a part of it. */
+static int admit_merge(const struct job *job, struct err *e)
+{
+	struct features *features = job->service->features;
+
+	if (job_role(job) == LINK_ROLE_NODE || features_on(features, FEATURE_MERGE_FORMAT_2))
+		return 0;
+	return features_missing(features, FEATURE_MERGE_FORMAT_2, "merges by command", e);
+}
+
 void conflict_requests_begin(struct job *take_job, const struct conflict_statement *c)
 {
 	struct err e;
 
 	take_job->request.privileges_of = privileges_of;
-	if (c && admit(take_job, c, &e) < 0)
+	if (c ? admit(take_job, c, &e) : admit_merge(take_job, &e))
 		job_fail_err(take_job, &e);
 	else
 		service_hooks.route(take_job);

@@ -2,7 +2,7 @@
  * merges that replicas send, and the rows of system.conflict_policies.
  *
  * A statement becomes a request of agent/store/merge/merge.h on the node where its user is known,
- * and is forwarded in that form. Only nodes may send one.
+ * and is forwarded in that form. Only nodes and an admin's `drover offline merge` may send one.
  *
  * Admins see and handle all conflicts; other users those of their own transactions.
  *
@@ -15,7 +15,7 @@
 #include "agent/shard/job.h"
 #include "agent/sql/command_conflict.h"
 
-/* Routes a statement on conflicts, or with NULL a node's merge. */
+/* Routes a statement on conflicts, or with NULL a merge. */
 void conflict_requests_begin(struct job *take_job, const struct conflict_statement *c);
 
 bool conflict_requests_has_account(struct service *svc, struct slice user);

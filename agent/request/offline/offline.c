@@ -4,6 +4,10 @@
 #include "agent/request/base/service.h"
 #include "agent/request/offline/backlog.h"
 #include "agent/request/offline/conflict_count.h"
+#include "agent/request/offline/queue_calls.h"
+#include "agent/request/offline/set_aside.h"
+#include "agent/store/merge/keys.h"
+#include "agent/stream/own_filters.h"
 #include "common/clock.h"
 #include "common/mark.h"
 #include "common/metrics_text.h"
@@ -15,16 +19,23 @@
 #define DOUBT_US 1000000
 #define LOOK_US 50000	 /* on a replica */
 #define REPORT_US 500000 /* problems and conflicts */
+#define CALLS_MAX 64
 #define HOLDS_MS 1500
 #define TAKEN_BACK_MS 2000 /* minimum time for a job that returns from forwarding */
 
+struct waiting_call {
+	struct mail mail;
+	struct rpc_call *call;
+};
+
 struct totals {
 	uint64_t queued, bytes, oldest_us;
+	bool any_full;
 };
 
 struct offline {
 	struct service *svc;
-	struct mailbox jobs;
+	struct mailbox jobs, calls;
 	struct mail wake;
 	atomic_bool woken, stopping;
 	pthread_t thread;
@@ -66,7 +77,15 @@ static int add_backlog(struct offline *o, uint64_t ns, const char *name, struct 
 
 static int load_backlog(void *ctx, uint64_t ns, struct err *e)
 {
-	return ns ? add_backlog(ctx, ns, NULL, e) : 0;
+	struct offline *o = ctx;
+
+	if (!agent_conf_is_replica(o->svc->conf))
+		return err_set(e, ERR_CONFIG,
+			       "%s/offline has queued writes, which only a replica merges; move "
+			       "that directory "
+			       "away, and merge its files with 'drover offline merge --file'",
+			       o->svc->conf->data);
+	return add_backlog(o, ns, NULL, e);
 }
 
 static struct backlog *find(const struct offline *o, uint64_t ns)
@@ -93,6 +112,7 @@ static void count_queues(struct offline *o)
 	for (const struct backlog *b = o->backlogs; b; b = b->next) {
 		uint64_t oldest_us, queued = backlog_queued(b, &oldest_us);
 		all.queued += queued;
+		all.any_full |= b->queue.len >= o->svc->conf->offline_bytes / 100 * 99;
 		all.bytes += b->queue.len;
 		if (queued && (!all.oldest_us || oldest_us < all.oldest_us))
 			all.oldest_us = oldest_us;
@@ -110,12 +130,11 @@ int offline_new(struct offline **ret, struct service *svc, struct err *e)
 		return err_set(e, ERR_NOMEM, "no memory for offline writes");
 	o->svc = o->conflicts.svc = svc;
 	mailbox_init(&o->jobs, svc->conf->queued_requests);
+	mailbox_init(&o->calls, CALLS_MAX);
 	pthread_mutex_init(&o->lock, NULL);
 	for (uint32_t g = 0; g < svc->groups_n; g++)
 		o->connected_us[g] = clock_mono_us();
 	*ret = o;
-	if (!agent_conf_is_replica(svc->conf))
-		return 0;
 	int rc = queue_files_list(svc->env->disk, svc->conf->data, load_backlog, o, e);
 	count_queues(o);
 	return rc;
@@ -222,7 +241,31 @@ bool offline_serves(struct offline *o, struct slice namespace)
 					  atomic_load(&o->reach[row.group]) != REACH_CONNECTED);
 }
 
+void offline_call(struct service *svc, struct rpc_call *take_call)
+{
+	struct waiting_call *w = malloc(sizeof *w);
+
+	if (w)
+		w->call = take_call;
+	if (w && mailbox_offer(&svc->offline->calls, &w->mail)) {
+		wake(svc->offline);
+		return;
+	}
+	free(w);
+	rpc_reply(take_call, ERR_BUSY, slice_str("too many requests are waiting; try again"));
+}
+
 /* --- the thread --- */
+
+static void answer_calls(struct offline *o)
+{
+	for (struct mail *mail = mailbox_take(&o->calls, 0), *next; mail; mail = next) {
+		next = mail->next;
+		mailbox_taken(&o->calls, 1);
+		queue_calls_answer(o->svc, o->backlogs, ((struct waiting_call *)mail)->call);
+		free(mail);
+	}
+}
 
 static bool is_stranded(const struct job *job)
 {
@@ -299,18 +342,23 @@ static void end_backlog(struct offline *o, struct backlog **at)
 	backlog_free(b);
 }
 
-static int note_dropped(void *ctx, uint64_t ns, struct err *e)
+static void report_set_aside(struct service *svc)
 {
-	(void)e;
-	*(bool *)ctx |= ns == 0;
-	return 0;
+	json_t *names = json_object(), *has_lines;
+	const char *name;
+	struct err e;
+
+	set_aside_list(svc->env->disk, svc->conf->data, names, &e);
+	json_object_foreach(names, name, has_lines) if (json_is_true(has_lines)) problem_found(
+		svc->problems, PROBLEM_QUEUED, 0, HOLDS_MS,
+		"see 'drover offline list', and merge or discard them",
+		"offline writes were not merged, because their namespace was dropped");
+	json_decref(names);
 }
 
 static void report(struct offline *o)
 {
 	struct service *svc = o->svc;
-	bool dropped = false;
-	struct err e;
 
 	for (const struct backlog *b = o->backlogs; b; b = b->next) {
 		uint64_t oldest_us, queued = backlog_queued(b, &oldest_us);
@@ -327,13 +375,7 @@ static void report(struct offline *o)
 				      failure->code ? err_name(failure->code) : "");
 	}
 	if (svc->replica)
-		queue_files_list(svc->env->disk, svc->conf->data, note_dropped, &dropped, &e);
-	if (dropped)
-		problem_found(
-			svc->problems, PROBLEM_QUEUED, 0, HOLDS_MS,
-			"see the files offline/*.dropped.jsonl in its data directory, and "
-			"then remove them",
-			"offline writes were not merged, because their namespace was dropped");
+		report_set_aside(svc);
 	conflict_count_step(&o->conflicts);
 }
 
@@ -359,6 +401,7 @@ static uint64_t run_round(struct offline *o, struct mail *mail)
 		end_backlog(o, at);
 	}
 	count_queues(o);
+	answer_calls(o);
 	if (o->svc->replica)
 		replica_hurry(o->svc->replica, o->totals.bytes > 0);
 	if (clock_mono_us() >= o->report_us) {
@@ -403,6 +446,7 @@ void offline_stop(struct offline *o)
 	if (o->runs)
 		client_free(o->client);
 	accept_mail(o, mailbox_take(&o->jobs, 0));
+	answer_calls(o);
 	for (struct backlog *b = o->backlogs; b; b = b->next)
 		backlog_stop(b);
 }
@@ -423,6 +467,25 @@ static bool is_cut_off(struct offline *o)
 		if (atomic_load(&o->reach[g]) == REACH_CUT_OFF)
 			return true;
 	return false;
+}
+
+bool offline_accepts_writes(struct offline *o)
+{
+	struct service *svc = o->svc;
+	struct namespace_list_row *rows = NULL;
+	bool accepts = false;
+	size_t n = 0;
+
+	if (!is_cut_off(o) || svc->conf->id > KEYS_NODE_MAX ||
+	    strcmp(svc->conf->replica_tables, "*") != 0)
+		return false;
+	namespace_list_list(svc->namespace_list, &rows, &n);
+	for (size_t i = 0; i < n && !accepts; i++)
+		accepts = rows[i].options.of[OPTION_CONFLICTS] == CONFLICTS_MERGE &&
+			  own_filters_pass(svc->conf, slice_str(rows[i].name)) &&
+			  local_is_writable(svc, slice_str(rows[i].name));
+	free(rows);
+	return accepts && !totals_of(o).any_full;
 }
 
 json_t *offline_json(struct offline *o)

@@ -30,7 +30,8 @@
 
 struct offline;
 
-/* Loads the queues. Call it before the node serves requests. */
+/* Loads the queues. Call it before the node serves requests. ERR_CONFIG: it has some, and is not a
+ * replica. */
 int offline_new(struct offline **ret, struct service *svc, struct err *e);
 int offline_run(struct offline *o, struct err *e);
 /* Fails the waiting jobs, and ends the thread. */
@@ -47,6 +48,11 @@ bool offline_takes_back(struct job *job, int status);
 
 /* Whether a transaction in this namespace would run at this node. */
 bool offline_serves(struct offline *o, struct slice namespace);
+
+/* Whether it is cut off, has a namespace in which it may queue writes, and no queue is full. */
+bool offline_accepts_writes(struct offline *o);
+
+void offline_call(struct service *svc, struct rpc_call *take_call); /* queue_calls.h */
 
 /* {"queued":3,"queued_bytes":420,"oldest_us":…,"cut_off":true,"conflicts":0} */
 json_t *offline_json(struct offline *o);

@@ -1,18 +1,13 @@
 #include "agent/request/offline/queue_file.h"
 
-#include "common/crc32c.h"
-#include "common/json.h"
-#include "common/proto/queued.h"
+#include "common/log.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
-#define VERSION 1
-#define FRAME_HEAD_BYTES 8
 /* A sync within the file's size need not write its metadata. */
 #define GROW_BYTES (256u << 10)
 #define PATH_BYTES (CONF_PATH_MAX + 64)
-#define EXPORTED ".dropped.jsonl"
 
 static void dir_path(const char *data, char ret_path[PATH_BYTES])
 {
@@ -33,8 +28,6 @@ static int note_name(void *ctx, const char *name, struct err *e)
 	sscanf(name, "ns-%" SCNu64 ".queue%n", &ns, &end);
 	if (end && !name[end] && ns)
 		wire_varint(ctx, ns);
-	else if (strstr(name, EXPORTED))
-		wire_varint(ctx, 0);
 	return 0;
 }
 
@@ -55,69 +48,39 @@ int queue_files_list(const struct disk *disk, const char *data,
 	return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
-static void put_frame(struct buf *b, uint64_t offset, struct slice body)
-{
-	wire_u32(b, (uint32_t)body.n);
-	wire_u32(b, crc32c((uint32_t)offset, body.p, body.n));
-	buf_append(b, body.p, body.n);
-}
-
-/* The body of the frame at this offset; empty if there is no valid one. */
-static struct slice frame_at(struct slice file, size_t offset)
-{
-	struct rd r = rd_of(slice_from(file, offset));
-	uint32_t n = rd_u32(&r), crc = rd_u32(&r);
-	struct slice body = rd_take(&r, n);
-
-	bool valid = rd_ok(&r) && n > 0 && crc32c((uint32_t)offset, body.p, n) == crc;
-	return valid ? body : slice_str("");
-}
-
-/* Most bytes of a torn frame would pass for a length, so a frame must also look like one: it begins
- * with a transaction that fits into it. */
-static bool has_frame_after(struct slice file, size_t offset)
-{
-	struct queued t;
-
-	while (++offset + FRAME_HEAD_BYTES < file.n) {
-		struct rd r = rd_of(slice_from(file, offset));
-		uint32_t n = rd_u32(&r);
-		rd_u32(&r);
-		struct rd body = rd_of(rd_take(&r, n));
-		if (n && rd_ok(&r) && queued_next(&body, &t) && frame_at(file, offset).n)
-			return true;
-	}
-	return false;
-}
-
 /* *ret_last is where the frames of the last sync begin. */
 static int parse(struct queue_file *f, struct slice file, const char *path, struct buf *ret_queue,
 		 uint64_t *ret_last, struct err *e)
 {
+	struct queue_head head;
+
 	f->end = 0;
-	for (struct slice body; (body = frame_at(file, f->end)).n;
-	     f->end += FRAME_HEAD_BYTES + body.n) {
-		struct rd head = rd_of(body);
+	for (struct slice body; (body = queue_frame_at(file, f->end)).n;
+	     f->end += QUEUE_FRAME_HEAD_BYTES + body.n) {
 		if (f->end > 0) {
 			*ret_last = ret_queue->len ? f->end : 0;
 			buf_append(ret_queue, body.p, body.n);
-		} else if (rd_u8(&head) == VERSION) {
-			f->queue = rd_u64(&head);
-			rd_text(&head, f->name, sizeof f->name);
+		} else if (queue_frame_get_head(body, &head)) {
+			f->queue = head.queue;
+			slice_copy(head.namespace, f->name, sizeof f->name);
 		} else {
 			return err_set(e, ERR_UNSUPPORTED, "%s is from a later version of drover",
 				       path);
 		}
 	}
 	/* The first two frames are synced together, so either may be torn. */
-	size_t first = FRAME_HEAD_BYTES + 1 + 8 + 1 + SQL_NAMESPACE_MAX;
-	if (has_frame_after(file, f->end ? f->end : first))
-		return err_set(e, ERR_CORRUPT,
-			       "%s is damaged at byte %" PRIu64
-			       ", and holds offline writes that may "
-			       "exist nowhere else; restore it from a copy, or move it away to "
-			       "start without them",
-			       path, f->end);
+	if (queue_frame_after(file, f->end ? f->end : QUEUE_HEAD_BYTES_MAX))
+		return err_set(
+			e, ERR_CORRUPT,
+			"%s is damaged at byte %" PRIu64 ", and holds offline writes that may "
+			"exist nowhere else; restore it from a copy, or move it away and recover "
+			"them with 'drover offline merge --file'",
+			path, f->end);
+	if (queue_frames_len(file) > f->end)
+		log_warn("offline",
+			 "ignoring the incomplete write at byte %" PRIu64 " of %s; a crash "
+			 "before its acknowledgement causes that, or else a damaged disk",
+			 f->end, path);
 	return buf_ok(ret_queue) ? 0 : err_set(e, ERR_NOMEM, "no memory for %s", path);
 }
 
@@ -159,15 +122,8 @@ static int create(struct queue_file *f, struct buf *frames, struct err *e)
 {
 	const struct disk *d = f->disk;
 	char path[PATH_BYTES];
-	struct buf head;
 
-	buf_init(&head, 1024);
-	wire_u8(&head, VERSION);
-	wire_u64(&head, f->queue);
-	wire_str(&head, f->name);
-	put_frame(frames, 0, buf_slice(&head));
-	frames->failed |= !buf_ok(&head);
-	buf_done(&head);
+	queue_frame_put_head(frames, &(struct queue_head){f->queue, slice_str(f->name), f->node});
 	if (f->file)
 		return 0;
 
@@ -206,7 +162,7 @@ int queue_file_append(struct queue_file *f, struct slice transactions, struct er
 
 	buf_init(&frames, SIZE_MAX);
 	int rc = f->end ? 0 : create(f, &frames, e);
-	put_frame(&frames, f->end + frames.len, transactions);
+	queue_frame_put(&frames, f->end + frames.len, transactions);
 	if (rc == 0 && !buf_ok(&frames))
 		rc = err_set(e, ERR_NOMEM, "no memory for queued writes");
 	if (rc == 0)
@@ -221,33 +177,19 @@ int queue_file_append(struct queue_file *f, struct slice transactions, struct er
 	return rc;
 }
 
-int queue_file_export(const struct queue_file *f, struct slice queue, struct err *e)
+int queue_file_retire(struct queue_file *f, const char *to, struct err *e)
 {
-	char dir[PATH_BYTES], name[SQL_NAMESPACE_MAX + 64];
-	struct rd r = rd_of(queue);
-	struct queued t;
-	struct buf lines;
+	const struct disk *d = f->disk;
+	char path[PATH_BYTES];
+	int rc =
+		d->truncate(f->file, f->size = f->end, e); /* a torn frame would look like damage */
 
-	buf_init(&lines, SIZE_MAX);
-	while (queued_next(&r, &t)) {
-		struct row_change change = {0};
-		for (struct rd changes = rd_of(t.changes); row_change_next(&changes, &change);) {
-			buf_printf(&lines,
-				   "{\"transaction\":%" PRIu64 ",\"time_us\":%" PRIu64 ",\"user\":",
-				   t.number, t.time_us);
-			json_put_text(&lines, t.user);
-			buf_put_text(&lines, ",");
-			row_change_json(&lines, &change);
-			buf_put_text(&lines, "}\n");
-		}
-	}
-	dir_path(f->data, dir);
-	snprintf(name, sizeof name, "%s-%" PRIu64 EXPORTED, f->name, f->ns);
-	int rc = buf_ok(&lines)
-			 ? disk_replace(f->disk, dir, name, ".new", buf_slice(&lines), true, e)
-			 : err_set(e, ERR_NOMEM, "no memory for queued writes");
-	buf_done(&lines);
-	return rc;
+	file_path(f, path);
+	if (rc < 0 || (rc = d->rename(d->ctx, path, to, e)))
+		return rc;
+	queue_file_close(f);
+	dir_path(f->data, path);
+	return d->sync_dir(d->ctx, path, e) ? e->code = ERR_IO : 0;
 }
 
 void queue_file_close(struct queue_file *f)

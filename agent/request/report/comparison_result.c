@@ -93,7 +93,7 @@ void comparison_result_report(struct service *svc)
 	if (outvoted)
 		snprintf(
 			remedy, sizeof remedy,
-			"stop %s, move its data directory away and start it, so that it copies the "
+			"stop %s, move its data directory away (a replica keeps offline/) and start it, so that it copies the "
 			"data again; the next comparison clears this problem",
 			name);
 	if (!found)

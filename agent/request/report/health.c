@@ -2,6 +2,7 @@
 
 #include "agent/request/base/neighbours.h"
 #include "agent/request/base/service.h"
+#include "agent/request/offline/offline.h"
 #include "agent/request/report/lag.h"
 
 #include <stdlib.h>
@@ -32,6 +33,20 @@ static bool is_read_only(struct service *svc, const struct neighbour *others, si
 		full &= others[i].stops > 0;
 	free(list);
 	return full;
+}
+
+/* A replica is expected to lack a leader, and to be behind, while it is cut off. */
+static bool is_offline(struct service *svc)
+{
+	struct problem *list =
+		offline_accepts_writes(svc->offline) ? calloc(PROBLEMS_MAX, sizeof *list) : NULL;
+	size_t count = list ? problems_list(svc->problems, list) : 0;
+	bool works = list != NULL;
+
+	for (size_t i = 0; i < count && problem_grade(list[i].kind) == PROBLEM_STOPS; i++)
+		works &= list[i].kind == PROBLEM_NO_LEADER || list[i].kind == PROBLEM_BEHIND;
+	free(list);
+	return works;
 }
 
 void health_heard(struct service *svc)
@@ -66,6 +81,7 @@ void health_look(struct service *svc, struct health *ret_health)
 	}
 	for (size_t i = 0; i < others_n; i++)
 		h.is_degraded |= others[i].stops + others[i].warns > 0;
+	h.offline = svc->replica && !health_ready(&h) && is_offline(svc);
 	*ret_health = h;
 }
 
@@ -76,6 +92,8 @@ bool health_ready(const struct health *h)
 
 const char *health_word(const struct health *h, const char *fine)
 {
+	if (h->offline)
+		return "offline";
 	return !h->led ? "waiting" : !h->able ? "failing" : h->read_only ? "read_only" : fine;
 }
 

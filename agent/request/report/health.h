@@ -19,6 +19,7 @@ struct health {
 	bool led;	  /* this node knows a leader of every group */
 	bool able;	  /* no problem stops it (problems.h), or it is read_only */
 	bool read_only;	  /* its disk is full, and so is that of every other member that answers */
+	bool offline;	  /* a replica that is not ready, but queues writes */
 	bool is_degraded; /* this node or another that answered has problems worse than notes */
 	json_t *problems; /* from problems_json; the caller must free it */
 };
@@ -26,7 +27,7 @@ void health_look(struct service *svc, struct health *ret_health);
 
 /* May requests be sent to this node? HTTP's health routes and `droverd --health` say the same. */
 bool health_ready(const struct health *h);
-/* "waiting", "failing", "read_only", or `fine`. */
+/* "offline", "waiting", "failing", "read_only", or `fine`. */
 const char *health_word(const struct health *h, const char *fine);
 /* {"status":"ok","ready":true}, for the status. Not ready either: "starting" and "stopping". */
 json_t *health_json(struct service *svc);

@@ -42,6 +42,8 @@ int64_t keys_counter(int64_t used, uint32_t node)
 
 bool keys_are_from(int64_t key, uint32_t node)
 {
+	if (node == 0)
+		return key % CYCLE > CLUSTER_KEYS;
 	return key % CYCLE > first_of(node) && key % CYCLE < first_of(node) + REPLICA_KEYS;
 }
 

@@ -19,7 +19,7 @@
 
 /* The counter with which `node`, or the cluster (0), continues after `used`. */
 int64_t keys_counter(int64_t used, uint32_t node);
-bool keys_are_from(int64_t key, uint32_t node);
+bool keys_are_from(int64_t key, uint32_t node); /* 0: from any replica */
 
 /* Call it after sequences_before(): raises the counters to the store's own ranges. */
 int keys_skip(struct run *run, struct err *e);

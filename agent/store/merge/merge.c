@@ -33,6 +33,7 @@ struct merging {
 	struct sender open; /* the transaction whose END is missing */
 	struct buf answer;
 	uint64_t position;
+	uint32_t listed;
 	uint64_t ahead_us; /* of the replica's clock */
 	unsigned at_once;  /* transactions under one savepoint */
 	bool any;	   /* this request has merged something */
@@ -115,6 +116,10 @@ static int admit(struct merging *g, enum earlier earlier, struct err *e)
 			m, "unknown", e,
 			"it may have been sent to the leader directly, and the cluster "
 			"no longer knows whether it was executed; check the data");
+	if (t->flags & QUEUED_DOUBTFUL)
+		return resolve_refuse(m, "unknown", e,
+				      "it was recovered without an intact queue file, and may have "
+				      "been merged before; check the data");
 	if (!m->run->ns->store->merges)
 		return resolve_refuse(m, "strict", e, "the namespace has CONFLICTS = 'STRICT' now");
 	if (t->flags & QUEUED_ANONYMOUS)
@@ -207,6 +212,7 @@ static int merge_one(struct merging *g, const struct queued *t, struct err *e)
 	if (code != ERR_CONFLICT)
 		return code;
 	code = list_conflict(g, mark, e);
+	g->listed += !code;
 	if (earlier == EXECUTED) /* an error would tell its client that it was not */
 		g->open = (struct sender){sender.client, sender.sequence, answer, 0};
 	return code;
@@ -257,6 +263,7 @@ static int merge_all(struct merging *g, struct rd queue, struct err *e)
 			    : g->m.run->defines	    ? 0
 						    : clock_mono_us() + BUSY_US_MAX;
 	size_t len_max = ns->capture.len_max;
+	uint64_t first = g->position;
 	int code;
 
 	/* The position and the counters come last, and need some space. */
@@ -265,6 +272,7 @@ static int merge_all(struct merging *g, struct rd queue, struct err *e)
 		code = merge_next(g, &queue, e);
 	while (!code && (!g->any || clock_mono_us() <= until_us));
 	ns->capture.len_max = len_max;
+	g->m.run->last_rowid = (int64_t)((g->position - first) << MERGE_COUNT_BITS | g->listed);
 	g->m.run->r->needs_flush = g->m.run->defines;
 	return code < 0 ? code : 0;
 }

@@ -24,19 +24,7 @@
 
 #include "agent/store/base/options.h"
 #include "agent/store/base/request.h"
-
-#define MERGE_STATEMENT "MERGE ?"
-
-/* With their further parameters. A user is NULL for an admin, who may handle all conflicts. */
-enum merge_verb {
-	/* Node id, node name, queue id, namespace id, the replica's wall clock, and transactions
-	 * (queued.h). The result's `changes` is the position: the number of the last one merged. */
-	MERGE_QUEUE = 1,
-	MERGE_POLICY,  /* table, column, policy: as policy_set() */
-	MERGE_RETRY,   /* conflict id, user, and from level 4 on any corrections (corrections.h) */
-	MERGE_DISCARD, /* conflict id or 0 for all, user */
-};
-#define MERGE_PARAMS_MAX 7
+#include "common/proto/queued.h"
 
 /* The most that one transaction may change, so that an entry can hold it as a conflict. */
 static inline uint64_t merge_bytes_max(uint64_t entry_bytes_max)

@@ -1,0 +1,121 @@
+#include "console/offline/send.h"
+
+#include "common/client_json.h"
+#include "common/clock.h"
+#include "console/cli/cli.h"
+#include "console/cluster/cluster.h"
+
+#include <strings.h>
+
+#define BATCH_BYTES (128u << 10)
+#define ASK_MS 2000
+
+int send_prepare(struct cli *cli, struct sending *s, struct err *e)
+{
+	uint32_t leader = cluster_ask_leader(cli, 0, ASK_MS);
+	json_t *all, *one;
+	size_t i;
+
+	if (!leader)
+		return err_set(e, ERR_NO_QUORUM,
+			       "a merge needs the cluster's leader; see 'drover status'");
+	if (client_call_json(cli->client, leader, RPC_NAMESPACES, slice_str(""), ASK_MS, &all, e))
+		return e->code;
+	json_array_foreach(all, i,
+			   one) if (strcasecmp(json_field_text(one, "name"), s->namespace) == 0 &&
+				    strstr(json_field_text(one, "options"), "CONFLICTS = 'MERGE'"))
+		s->ns = json_field_count(one, "id");
+	json_decref(all);
+	return s->ns ? 0
+		     : err_set(e, ERR_REFUSED,
+			       "there is no namespace %s with CONFLICTS = 'MERGE'; restore it, "
+			       "create it "
+			       "with its tables, or name another with --into",
+			       s->namespace);
+}
+
+/* At least one transaction. Replacements for unreadable ones go apart, and are not counted. */
+static struct slice next_batch(struct rd r, size_t bytes_max, bool *ret_counts)
+{
+	struct slice batch = slice_of(r.p, 0);
+
+	for (struct queued t; queued_next(&r, &t); batch.n = (size_t)(r.p - batch.p)) {
+		if (batch.n &&
+		    (*ret_counts != (t.time_us > 0) || (size_t)(r.p - batch.p) > bytes_max))
+			break;
+		*ret_counts = t.time_us > 0;
+	}
+	return batch;
+}
+
+static int send_batch(struct caller *k, const struct sending *s, struct slice batch,
+		      struct sql_result *ret_result, struct err *e)
+{
+	const struct value params[MERGE_PARAMS_MAX] = {
+		value_int(MERGE_QUEUE),
+		value_int(s->contents->node),
+		value_text(slice_str(s->node_name)),
+		value_int((int64_t)s->contents->queue),
+		value_int((int64_t)s->ns),
+		value_int((int64_t)clock_wall_us() + s->ahead_us),
+		value_blob(batch)};
+	const struct client_statement statement = {slice_str(MERGE_STATEMENT), params,
+						   MERGE_PARAMS_MAX};
+	const struct client_request r = {.namespace = s->namespace,
+					 .mode = SQL_WRITE,
+					 .no_sequence = true,
+					 .statements = &statement,
+					 .statements_n = 1};
+	struct sql_answer answer;
+	struct buf body;
+
+	buf_init(&body, SIZE_MAX);
+	int rc = client_wait(k, &r, &body, &answer, e);
+	if (rc == 0 && (!sql_first_result(&answer, ret_result) || ret_result->kind != SQL_DONE))
+		rc = err_set(e, ERR_PROTOCOL, "the leader's response is malformed");
+	buf_done(&body);
+	return rc;
+}
+
+static int send_with(struct caller *k, struct sending *s, struct err *e)
+{
+	struct rd rest = rd_of(buf_slice(&s->contents->transactions));
+	size_t bytes_max = BATCH_BYTES;
+	struct queued t = {0};
+
+	while (rd_left(&rest)) {
+		struct sql_result result = {0};
+		bool counts = false;
+		if (cli_interrupted())
+			return err_set(e, ERR_CLOSED, "interrupted");
+		int rc = send_batch(k, s, next_batch(rest, bytes_max, &counts), &result, e);
+		/* A batch needs all its rows unlocked at once. */
+		if (rc == ERR_LOCKED && (bytes_max /= 32))
+			continue;
+		if (rc)
+			return rc;
+		uint64_t n = 0, merged = (uint64_t)result.last_rowid >> MERGE_COUNT_BITS;
+		while (t.number < (uint64_t)result.changes && queued_next(&rest, &t))
+			n++;
+		if (n == 0)
+			return err_set(e, ERR_REFUSED,
+				       "the namespace was replaced during the merge");
+		if (!counts)
+			continue;
+		s->listed += (uint32_t)result.last_rowid;
+		s->applied += merged - (uint32_t)result.last_rowid;
+		s->merged_before += n - merged;
+	}
+	return 0;
+}
+
+int send_all(struct cli *cli, struct sending *s, struct err *e)
+{
+	struct caller *k;
+
+	if (caller_new(&k, cli->client, e))
+		return e->code;
+	int rc = send_with(k, s, e);
+	caller_free(k);
+	return rc;
+}

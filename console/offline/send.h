@@ -1,0 +1,26 @@
+/* Has the leader merge a queue's transactions, as its replica would.
+ *
+ * The namespace records which ones it has, so after any failure the merge can be repeated.
+ *
+ * Threads: the command's own.
+ */
+#ifndef DROVER_CONSOLE_OFFLINE_SEND_H
+#define DROVER_CONSOLE_OFFLINE_SEND_H
+
+#include "console/cli/command.h"
+#include "console/offline/contents.h"
+
+struct sending {
+	const struct contents *contents;
+	const char *node_name, *namespace;
+	int64_t ahead_us; /* of the replica's clock */
+	uint64_t ns;
+	/* Transactions so far, also after a failure. */
+	uint64_t applied, listed, merged_before;
+};
+
+/* Sets `ns`. ERR_REFUSED: there is no such namespace, or it does not merge. */
+int send_prepare(struct cli *cli, struct sending *s, struct err *e);
+int send_all(struct cli *cli, struct sending *s, struct err *e);
+
+#endif
