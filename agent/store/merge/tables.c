@@ -154,11 +154,11 @@ int merge_tables_create_receipts(struct run *run, struct err *e)
 	if (merge_tables_have(run->ns, MERGE_RECEIPTS))
 		return 0;
 	int code = define(run,
-			  "CREATE TABLE " MERGE_RECEIPTS
-			  "(client INTEGER PRIMARY KEY, sequence, at, inserted)",
+			  "CREATE TABLE `" MERGE_RECEIPTS
+			  "`(client INTEGER PRIMARY KEY, sequence, at, inserted)",
 			  e);
 	return code ? code
-		    : define(run, "CREATE INDEX " MERGE_RECEIPTS "_at ON " MERGE_RECEIPTS "(at)",
+		    : define(run, "CREATE INDEX `" MERGE_RECEIPTS "_at` ON " MERGE_RECEIPTS "(at)",
 			     e);
 }
 

@@ -152,6 +152,15 @@ static void take_origin(struct feed *f, const struct origin *o, struct source_ch
 	};
 }
 
+/* The first merge of offline writes creates the tables for conflicts. */
+static bool creates_for_merges(struct slice sql)
+{
+	size_t at = 0;
+
+	return (token_take(sql, &at, "CREATE TABLE") || token_take(sql, &at, "CREATE INDEX")) &&
+	       slice_ends(token_next(sql, &at).text, MERGE_OWNER "`");
+}
+
 static int take_text(struct feed *f, struct slice text, struct source_change *c, struct err *e)
 {
 	static const char *const harmless[] = {"ANALYZE", "PRAGMA", "REINDEX", NULL};
@@ -159,7 +168,7 @@ static int take_text(struct feed *f, struct slice text, struct source_change *c,
 
 	if (origin_read_text(text, &f->origin, &origin))
 		take_origin(f, &origin, c);
-	if (f->skips_text || temporary_is_defined(text) ||
+	if (f->skips_text || temporary_is_defined(text) || creates_for_merges(text) ||
 	    token_is_any(token_peek(text, 0), harmless))
 		return 0;
 	if (f->m->skipped.offset + 1 == f->index)
