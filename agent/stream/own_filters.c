@@ -98,7 +98,8 @@ int own_filters_compare(const struct own_filters_home *h, struct err *e)
 	if (rc == ERR_NOT_FOUND)
 		return err_set(e, ERR_CONFIG,
 			       "%s is missing: the data is incomplete or not from a replica; "
-			       "remove the data directory %s and restart to fetch everything again",
+			       "remove the data directory %s, except for offline/, and restart to "
+			       "fetch everything again",
 			       path, h->conf->data);
 	if (rc < 0)
 		return rc;

@@ -12,7 +12,8 @@
 #include <string.h>
 
 #define HINT                                                                                     \
-	"nothing was changed; restore a good copy, or empty this node's data directory and let " \
+	"nothing was changed; restore a good copy, or empty this node's data directory, except " \
+	"for offline/, and let "                                                                 \
 	"it catch up from the others"
 
 #define BUFFER_BYTES (1u << 20)

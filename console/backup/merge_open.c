@@ -295,13 +295,13 @@ static int define(struct merge *m, struct merge_table *t, struct err *e)
 }
 
 /* A conflict that is missing has been resolved, and a second retry would repeat its changes. Each
- * namespace has its own history of schema changes. */
+ * namespace has its own history of schema changes, merges and restores. */
 #define TABLES                                                                                  \
 	"SELECT s.name, l.type = 'virtual' FROM sqlite_schema s JOIN pragma_table_list l ON "   \
 	"l.schema = 'main' AND l.name = s.name WHERE s.type = 'table' AND l.type IN ('table', " \
 	"'virtual') AND s.name NOT LIKE 'drover\\_%' ESCAPE '\\' AND s.name NOT LIKE "          \
-	"'sqlite\\_%' ESCAPE '\\' AND s.name NOT IN ('" MERGE_CONFLICTS "', '" MERGE_SCHEMA_LOG \
-	"') ORDER BY s.rowid"
+	"'sqlite\\_%' ESCAPE '\\' AND (s.name NOT GLOB '* " MERGE_OWNER                         \
+	"' OR s.name = '" MERGE_POLICIES "') ORDER BY s.rowid"
 
 struct names {
 	struct texts tables, virtual_ones;

@@ -55,25 +55,58 @@ static int set_number(struct restore *r, const char *pragma, int64_t number, str
 	return run_one(r, "pragma", pragma, sql, e);
 }
 
-/* Not interruptible, because an empty namespace without the mark would look complete. */
+/* Runs two statements as one request, which cannot be interrupted. */
+static int run_both(const struct restore_options *o, const char *first, const char *second,
+		    struct err *e)
+{
+	const struct sender_options so = {.client = o->client,
+					  .namespace = o->namespace,
+					  .window = 1,
+					  .flags = SQL_NO_FOREIGN_KEYS,
+					  .timeout_ms = TIMEOUT_MS};
+	struct sender *sender = NULL;
+	const char *texts[] = {first, second};
+	int rc = sender_new(&sender, &so, e);
+
+	if (!rc)
+		rc = sender_run(sender, texts, 2, e);
+	sender_free(sender);
+	return rc;
+}
+
+/* An empty namespace without the mark would look complete. */
 static int mark_unfinished(const struct restore *r, struct err *e)
 {
-	const struct sender_options o = {.client = r->o->client,
-					 .namespace = r->o->namespace,
-					 .window = 1,
-					 .timeout_ms = TIMEOUT_MS};
-	struct sender *sender = NULL;
 	char sql[200];
-	const char *texts[] = {sql};
-	int rc = sender_new(&sender, &o, e);
 
 	sqlite3_snprintf(sizeof sql, sql,
 			 "CREATE VIEW " RESTORE_UNFINISHED " AS SELECT %.40Q AS backup_time",
 			 r->o->backup_time);
-	if (!rc)
-		rc = sender_run(sender, texts, 1, e);
-	sender_free(sender);
-	return rc;
+	return run_both(r->o, "DROP VIEW IF EXISTS " RESTORE_UNFINISHED, sql, e);
+}
+
+int restore_admit_queues(sqlite3 *db, const struct restore_options *o, struct err *e)
+{
+	int64_t lacks_positions = 0;
+	char sql[200];
+
+	if (!o->merged_us)
+		return 0;
+	/* In all versions, the first merge creates the table of conflicts. */
+	int rc = db_int(db,
+			"SELECT total(name = '" MERGE_CONFLICTS
+			"') > total(name = '" MERGE_POSITIONS "') FROM sqlite_schema",
+			&lacks_positions, e);
+	snprintf(sql, sizeof sql,
+		 "INSERT INTO `" MERGE_RESTORES
+		 "` VALUES(round((julianday() - julianday('1970-01-01')) * 864e5) * 1000, %" PRIu64
+		 ")",
+		 lacks_positions ? o->merged_us : 0);
+	return rc ? rc
+		  : run_both(o,
+			     "CREATE TABLE IF NOT EXISTS `" MERGE_RESTORES
+			     "`(restored_us INTEGER, unknown_us INTEGER)",
+			     sql, e);
 }
 
 static int mark_finished(struct restore *r, struct err *e)
@@ -351,6 +384,8 @@ static int fill_all(struct restore *r, struct restore_result *ret_result, struct
 		rc = verify(r, e);
 	if (!rc && r->o->contents)
 		rc = contents_confirm(r->o->contents, e);
+	if (!rc)
+		rc = restore_admit_queues(r->db, r->o, e);
 	return rc ? rc : mark_finished(r, e);
 }
 

@@ -10,10 +10,9 @@
 #define DROVER_CONSOLE_BACKUP_RESTORE_H
 
 #include "common/client.h"
+#include "common/proto/merge.h"
 #include "console/backup/contents.h"
 #include "console/backup/restore_files.h"
-
-#define RESTORE_UNFINISHED "unfinished_drover_restore"
 
 struct restore_options {
 	struct client *client;
@@ -23,6 +22,7 @@ struct restore_options {
 	bool unchecked;			/* CHECK constraints take effect only after the rows */
 	bool indexes_first;	 /* before the rows, which is slower but needs no long statement */
 	const char *backup_time; /* for RESTORE_UNFINISHED; may be empty */
+	uint64_t merged_us; /* the time of the data, if replicas may have queues for it; else 0 */
 	bool (*interrupted)(void);
 	/* Reports the current step for the user; may be NULL. */
 	void (*told)(void *ctx, const char *what, const char *name, uint64_t rows);
@@ -37,6 +37,9 @@ struct restore_result {
 /* Foreign keys are not checked. ERR_CORRUPT: the restored data differ from the file. */
 int restore_fill(sqlite3 *db, const struct layout *l, const struct restore_options *o,
 		 struct restore_result *ret_result, struct err *e);
+/* Lets the replicas' queues merge into the namespace, by a row in MERGE_RESTORES. It is part of
+ * restore_fill(); call it for a file that was installed. */
+int restore_admit_queues(sqlite3 *db, const struct restore_options *o, struct err *e);
 /* ERR_REFUSED: the file is a copy of a namespace whose restore had not finished. */
 int restore_check_finished(sqlite3 *db, struct err *e);
 

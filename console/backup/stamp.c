@@ -104,6 +104,11 @@ bool stamp_is_loading(const struct stamp *s)
 	return strstr(s->options, "ACCESS = 'LOADING'") != NULL;
 }
 
+bool stamp_has_conflicts(const struct stamp *s)
+{
+	return strstr(s->options, "CONFLICTS = ") != NULL;
+}
+
 bool stamp_drop_access(struct stamp *s)
 {
 	char *last = strstr(s->options, "ACCESS = ");

@@ -27,6 +27,8 @@ int stamp_write(sqlite3 *db, const struct stamp *s, struct err *e);
 
 /* Whether the namespace's import was unfinished. */
 bool stamp_is_loading(const struct stamp *s);
+/* Whether the namespace has, or has had, offline writes enabled. */
+bool stamp_has_conflicts(const struct stamp *s);
 /* Removes the option ACCESS, and returns whether it was there. */
 bool stamp_drop_access(struct stamp *s);
 

@@ -28,6 +28,9 @@
 	"SELECT iif(type = 'view', 'VIEW', 'TABLE'), name FROM pragma_table_list WHERE schema = " \
 	"'main' AND type <> 'shadow' AND name <> '" name "' AND" NOT_OURS " ORDER BY type DESC"
 
+static const char *const mark[] = {"CREATE VIEW IF NOT EXISTS " RESTORE_UNFINISHED
+				   " AS SELECT '' AS backup_time"};
+
 static int ask(struct client *c, const char *namespace, const char *sql, struct buf *body,
 	       struct sql_result *ret_rows, struct err *e)
 {
@@ -171,10 +174,10 @@ int target_empty(struct target *t, struct err *e)
 {
 	int rc;
 
-	if (strcasecmp(t->namespace, "main") == 0) {
-		rc = drop_objects(t, OBJECTS_BUT(""), e);
-	} else if (user_shard_number(t->namespace)) {
-		rc = drop_objects(t, OBJECTS_BUT(RESTORE_UNFINISHED), e);
+	if (strcasecmp(t->namespace, "main") == 0 || user_shard_number(t->namespace)) {
+		rc = run(t, t->namespace, mark, 1, e);
+		if (!rc)
+			rc = drop_objects(t, OBJECTS_BUT(RESTORE_UNFINISHED), e);
 	} else {
 		rc = run_on_name(t, "DROP NAMESPACE IF EXISTS", "", e);
 		t->exists = t->exists && rc;
@@ -187,8 +190,6 @@ int target_empty(struct target *t, struct err *e)
 int target_make(struct target *t, struct err *e)
 {
 	static const char *const first[] = {"PRAGMA user_version = 0"};
-	static const char *const mark[] = {"CREATE VIEW " RESTORE_UNFINISHED
-					   " AS SELECT '' AS backup_time"};
 	uint64_t end_ms = clock_mono_ms() + SEEN_MS;
 	const char *options = t->options ? t->options : "";
 	char shard[SQL_NAMESPACE_MAX];

@@ -278,6 +278,17 @@ static void report_partial(const struct restore_item *r, const struct err *e)
 	event_record(r->cli, "left namespace %s partly restored from %s", r->namespace, r->shown);
 }
 
+static uint64_t merged_us(const struct restore_item *r)
+{
+	uint64_t made_us = 0;
+
+	if (r->files || !stamp_has_conflicts(&r->stamp))
+		return 0;
+	if (moment_parse(r->stamp.made_at, &made_us, NULL) || !made_us)
+		return clock_wall_us();
+	return made_us > r->forward.state.time_us ? made_us : r->forward.state.time_us;
+}
+
 /* After the namespace was created or emptied, a failure leaves it incomplete, which is reported. */
 static int fill(struct restore_item *r, sqlite3 *db, const struct layout *l, struct err *e)
 {
@@ -287,6 +298,7 @@ static int fill(struct restore_item *r, sqlite3 *db, const struct layout *l, str
 		.interrupted = cli_interrupted,
 		.contents = r->files ? &r->contents : NULL,
 		.backup_time = r->stamped && !r->forward.dir[0] ? r->stamp.made_at : "",
+		.merged_us = merged_us(r),
 		.told = told,
 		.ctx = r,
 	};
@@ -418,16 +430,31 @@ int restore_item_check(struct restore_item *r, struct err *e)
 	return rc || cli_given(r->cli, "into") ? rc : check_source(r, e);
 }
 
+static int finish_installed(struct restore_item *r)
+{
+	const struct restore_options o = {
+		.client = r->cli->client, .namespace = r->namespace, .merged_us = merged_us(r)};
+	struct err e = {0};
+	sqlite3 *db = NULL;
+	int rc = db_open_read(source(r), &db, &e);
+
+	if (!rc)
+		rc = restore_admit_queues(db, &o, &e);
+	sqlite3_close(db);
+	if (rc)
+		return cli_fail(r->cli, &e);
+	print_done(r);
+	return EXIT_DONE;
+}
+
 int restore_item_write(struct restore_item *r)
 {
 	struct layout l = {0};
 	struct err e = {0};
 	sqlite3 *db = NULL;
 
-	if (r->installed) {
-		print_done(r);
-		return EXIT_DONE;
-	}
+	if (r->installed)
+		return finish_installed(r);
 	int rc = db_open_read(source(r), &db, &e);
 	r->begin_us = clock_mono_us();
 	r->contents.db = db;

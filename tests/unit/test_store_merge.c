@@ -221,6 +221,64 @@ static void a_queue_is_merged_once(void **state)
 	SHOWS(REASONS, "");
 }
 
+/* Merges two additions, and then puts the till back to the time between them. */
+static void merge_and_rewind(void)
+{
+	make_rows("");
+	set_policy("t", "a", "ADD");
+	cut_off(&one);
+	must(&one, "UPDATE t SET a = a + 1");
+	size_t len = one.queue.len;
+	must(&one, "UPDATE t SET a = a + 100");
+	merge(&one);
+	buf_cut(&one.queue, len);
+	one.last = 1;
+	cut_off(&one);
+}
+
+static void a_copy_of_any_age_is_merged_once(void **state)
+{
+	(void)state;
+	merge_and_rewind();
+	must(&one, "UPDATE t SET a = a + 100");
+	must(&one, "UPDATE t SET a = a + 1000");
+	for (int i = 0; i < 2; i++) {
+		g.now_us += 400 * DAY_US;
+		merge(&one);
+		SHOWS(ROWS, "1:1211:10 2:1221:20");
+	}
+	SHOWS(REASONS, "");
+}
+
+static void a_position_without_checksums_lists_a_reused_number(void **state)
+{
+	(void)state;
+	store_set_merges(g.leader, true, false);
+	merge_and_rewind();
+	usleep(600000);
+	must(&one, "UPDATE t SET a = a + 100");
+	store_set_merges(g.leader, true, true);
+	must(&one, "UPDATE t SET a = a + 1000");
+	merge(&one);
+	merge(&one);
+	SHOWS(ROWS, "1:1111:10 2:1121:20");
+	SHOWS(REASONS, "unknown");
+	SHOWS("SELECT last || '' FROM `" MERGE_POSITIONS "` WHERE sums IS NULL", "2");
+}
+
+static void nothing_is_merged_after_a_gap(void **state)
+{
+	(void)state;
+	make_rows("");
+	cut_off(&one);
+	one.last = 1;
+	must(&one, "UPDATE t SET a = 0");
+	one.last = 0;
+	merge(&one);
+	assert_int_equal(rig_result(&g, 0).changes, 0);
+	SHOWS(ROWS, "1:10:10 2:20:20");
+}
+
 static void additions_of_all_sides_count(void **state)
 {
 	(void)state;
@@ -515,6 +573,9 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(a_queue_is_merged_once),
+		TEST(a_copy_of_any_age_is_merged_once),
+		TEST(a_position_without_checksums_lists_a_reused_number),
+		TEST(nothing_is_merged_after_a_gap),
 		TEST(additions_of_all_sides_count),
 		TEST(the_later_write_wins_in_either_order_of_merging),
 		TEST(a_clock_that_runs_ahead_does_not_win),

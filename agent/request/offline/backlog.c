@@ -16,11 +16,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
-#define LOOK_US 2000	  /* while jobs wait for the store */
-#define HOLD_US 1000000	  /* longest wait of a write for the queue to drain */
-#define REBASE_US 1000000 /* minimum interval before an unrequested rebase */
-#define IDLE_US 5000000	  /* then a branch without a queue is given up */
+#define LOOK_US 2000	   /* while jobs wait for the store */
+#define HOLD_US 1000000	   /* longest wait of a write for the queue to drain */
+#define REBASE_US 1000000  /* minimum interval before an unrequested rebase */
+#define IDLE_US 5000000	   /* then a branch without a queue is given up */
+#define RESTORE_US 2000000 /* for a restore to create the namespace that it has dropped */
 #define DIR_BYTES (CONF_PATH_MAX + 64)
 
 int backlog_new(struct backlog **ret, struct service *svc, uint64_t ns, const char *name,
@@ -47,7 +49,7 @@ int backlog_new(struct backlog **ret, struct service *svc, uint64_t ns, const ch
 		b->last = t.number;
 	if (name)
 		snprintf(b->file.name, sizeof b->file.name, "%s", name);
-	/* A new id for each queue, so that a restored copy of the replica cannot reuse numbers. */
+	/* A new id for each queue, since its numbers begin at 1. */
 	if (b->last == 0)
 		b->file.queue = svc->env->random(svc->env->random_ctx) >> 1 | 1;
 	*ret = b;
@@ -227,7 +229,7 @@ static const char *why_not(const struct backlog *b, const struct job *job, bool 
 
 struct round {
 	enum reach reach;
-	bool merges;
+	bool exists, merges;
 	struct job_list done; /* answered after the sync */
 };
 
@@ -352,6 +354,16 @@ static bool serve(struct backlog *b, struct job *job, struct round *round)
 		pass(job);
 		return true;
 	}
+	if (!round->exists) {
+		if (!b->last ||
+		    (round->reach != REACH_CUT_OFF && b->sender.failure.code != ERR_REFUSED))
+			return false;
+		backlog_refuse(job, ERR_REFUSED,
+			       "the namespace was replaced, and this replica still has writes "
+			       "queued for the former one; finish the restore, and connect the "
+			       "replica to the cluster");
+		return true;
+	}
 	if ((q->step == SQL_STEP_FIRST || b->last == 0) && is_held(b, job, round))
 		return false;
 	if (q->step == SQL_STEP_FIRST && (q->flags & SQL_SNAPSHOT || isolation_of(q))) {
@@ -403,7 +415,59 @@ static void finish_round(struct backlog *b, struct round *round, size_t len, uin
 static bool find_namespace(const struct backlog *b, struct namespace_list_row *ret_row)
 {
 	return namespace_list_by_id(b->svc->namespace_list, b->file.ns, ret_row) &&
-	       strcmp(ret_row->name, b->file.name) == 0;
+	       strcasecmp(ret_row->name, b->file.name) == 0;
+}
+
+/* A replica that was emptied, or is far behind, does not. */
+static bool knows_namespaces(const struct backlog *b, enum reach reach)
+{
+	struct replica_group meta;
+
+	replica_group(b->svc->replica, META_GROUP, &meta);
+	return reach == REACH_CONNECTED && meta.source_seq && meta.seq >= meta.source_seq;
+}
+
+/* For a queue whose namespace is missing. Offers it to the one with its name. */
+static void seek_successor(struct backlog *b, enum reach reach)
+{
+	uint64_t now_us = clock_mono_us();
+	struct namespace_list_row row;
+	struct err e;
+
+	branch_free(b->branch);
+	b->branch = NULL;
+	b->index = b->wanted = 0;
+	if (reach != REACH_CONNECTED)
+		b->unwanted_us = 0;
+	if (!knows_namespaces(b, reach))
+		return;
+	bool found = namespace_list_find(b->svc->namespace_list, slice_str(b->file.name), &row) &&
+		     row.options.given & 1u << OPTION_CONFLICTS;
+	if (found && b->sender.failure.code != ERR_NOT_FOUND)
+		b->unwanted_us = 0;
+	else if (!b->unwanted_us)
+		b->unwanted_us = now_us;
+	if (!found)
+		b->offered_us = 0;
+	else if (!b->sender.sent_us && (!b->offered_us || b->sender.failure.code))
+		b->offered_us = now_us;
+	/* If the file cannot move, the queue is merged from where it is. */
+	if (b->offered_us && b->sender.progress_us > b->offered_us &&
+	    queue_file_move(&b->file, row.id, &e) == 0) {
+		b->group = row.group;
+		log_info("offline", "namespace %s was restored, and takes the writes queued for it",
+			 row.name);
+	}
+}
+
+/* Whether the namespace is missing, and no other will take more of the queue. */
+static bool is_dropped(const struct backlog *b)
+{
+	struct namespace_list_row row;
+
+	return !find_namespace(b, &row) &&
+	       (b->sender.merged == b->last ||
+		(b->unwanted_us && b->unwanted_us + RESTORE_US < clock_mono_us()));
 }
 
 uint64_t backlog_step(struct backlog *b, enum reach reach, struct client *client)
@@ -411,7 +475,7 @@ uint64_t backlog_step(struct backlog *b, enum reach reach, struct client *client
 	struct namespace_list_row row;
 	bool exists = find_namespace(b, &row);
 	struct round round = {
-		reach, exists && row.options.of[OPTION_CONFLICTS] == CONFLICTS_MERGE, {0}};
+		reach, exists, exists && row.options.of[OPTION_CONFLICTS] == CONFLICTS_MERGE, {0}};
 	size_t len = b->queue.len;
 	uint64_t last = b->last;
 
@@ -427,8 +491,12 @@ uint64_t backlog_step(struct backlog *b, enum reach reach, struct client *client
 	}
 	finish_round(b, &round, len, last);
 
-	uint64_t next_us = sender_step(&b->sender, b->svc, exists ? client : NULL, &b->file,
-				       buf_slice(&b->queue));
+	uint64_t next_us = sender_step(&b->sender, b->svc, exists || b->offered_us ? client : NULL,
+				       &b->file, buf_slice(&b->queue));
+	if (exists)
+		b->offered_us = b->unwanted_us = 0;
+	else
+		seek_successor(b, reach);
 	bool looks = b->waiting.n || (b->last && b->sender.merged == b->last && client);
 	return looks && clock_mono_us() + LOOK_US < next_us ? clock_mono_us() + LOOK_US : next_us;
 }
@@ -458,11 +526,8 @@ static bool is_needed(const struct backlog *b, enum reach reach)
 
 bool backlog_ends(struct backlog *b, enum reach reach)
 {
-	struct namespace_list *list = b->svc->namespace_list;
-	struct namespace_list_row row;
+	bool dropped = is_dropped(b);
 	struct err e;
-	bool dropped = !find_namespace(b, &row) && (namespace_list_dropped(list, b->file.ns) ||
-						    namespace_list_by_id(list, b->file.ns, &row));
 
 	if (b->sender.sent_us || (!dropped && is_needed(b, reach)))
 		return false;

@@ -10,6 +10,9 @@
  *   - It ends only when the leader has merged all of the queue, and this replica has applied and
  *     synced those entries. Until then the file keeps every transaction.
  *
+ * A restore replaces the namespace by one with another id. The queue is then sent to that, and
+ * moves there if the leader accepts it; requests wait for that decision.
+ *
  * When the rest of the queue is short, new writes wait a moment for its end instead of extending
  * it.
  *
@@ -42,6 +45,9 @@ struct backlog {
 	uint64_t rebased_us,
 		rebase_us; /* when the branch was last checked, and how long it took to build */
 	uint64_t used_us;
+	/* While its namespace is missing, else 0: since when the leader is asked to take the queue,
+	 * and since when there has been no namespace that could. */
+	uint64_t offered_us, unwanted_us;
 };
 
 /* With `name` NULL, loads the namespace's file; else it begins empty. */

@@ -15,6 +15,7 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <strings.h>
 
 #define DOUBT_US 1000000
 #define LOOK_US 50000	 /* on a replica */
@@ -88,19 +89,23 @@ static int load_backlog(void *ctx, uint64_t ns, struct err *e)
 	return add_backlog(o, ns, NULL, e);
 }
 
-static struct backlog *find(const struct offline *o, uint64_t ns)
+/* After a restore, a queue may still have the former id of its namespace. */
+static struct backlog *find(const struct offline *o, const struct namespace_list_row *row)
 {
 	struct backlog *b = o->backlogs;
 
-	while (b && b->file.ns != ns)
+	while (b && b->file.ns != row->id && strcasecmp(b->file.name, row->name) != 0)
 		b = b->next;
 	return b;
 }
 
-static bool has_backlog(struct offline *o, uint64_t ns)
+static bool has_backlog(struct offline *o, struct slice name)
 {
+	bool has = false;
+
 	pthread_mutex_lock(&o->lock);
-	bool has = find(o, ns) != NULL;
+	for (const struct backlog *b = o->backlogs; b && !has; b = b->next)
+		has = slice_eq_nocase(name, slice_str(b->file.name));
 	pthread_mutex_unlock(&o->lock);
 	return has;
 }
@@ -167,7 +172,7 @@ static bool refuses_attached(struct job *job)
 	for (unsigned i = sql_sources_get(&job->sql, sources); i-- > 0;) {
 		if (!namespace_list_find(job->service->namespace_list, sources[i].namespace,
 					 &row) ||
-		    !has_backlog(job->service->offline, row.id))
+		    !has_backlog(job->service->offline, slice_str(row.name)))
 			continue;
 		job_fail_finally(job, ERR_UNSUPPORTED,
 				 "a query cannot span databases while this replica accepts offline "
@@ -195,7 +200,7 @@ bool offline_takes(struct job *job, const struct namespace_list_row *row)
 
 	bool merges = row->options.of[OPTION_CONFLICTS] == CONFLICTS_MERGE;
 	job->offline.may_queue = may_queue && merges;
-	if (has_backlog(job->service->offline, row->id))
+	if (has_backlog(job->service->offline, slice_str(row->name)))
 		return take(job);
 	if (!merges || reach_of(job) == REACH_CONNECTED || q->step > SQL_STEP_FIRST)
 		return false;
@@ -212,7 +217,8 @@ bool offline_takes(struct job *job, const struct namespace_list_row *row)
 bool offline_takes_write(struct job *job)
 {
 	return job->offline.may_queue && !job->offline.passed &&
-	       (reach_of(job) != REACH_CONNECTED || has_backlog(job->service->offline, job->ns)) &&
+	       (reach_of(job) != REACH_CONNECTED ||
+		has_backlog(job->service->offline, job_namespace(job))) &&
 	       take(job);
 }
 
@@ -237,8 +243,9 @@ bool offline_serves(struct offline *o, struct slice namespace)
 
 	if (!o->svc->replica || !namespace_list_find(o->svc->namespace_list, namespace, &row))
 		return false;
-	return has_backlog(o, row.id) || (row.options.of[OPTION_CONFLICTS] == CONFLICTS_MERGE &&
-					  atomic_load(&o->reach[row.group]) != REACH_CONNECTED);
+	return has_backlog(o, slice_str(row.name)) ||
+	       (row.options.of[OPTION_CONFLICTS] == CONFLICTS_MERGE &&
+		atomic_load(&o->reach[row.group]) != REACH_CONNECTED);
 }
 
 void offline_call(struct service *svc, struct rpc_call *take_call)
@@ -303,11 +310,11 @@ static void accept_job(struct offline *o, struct job *job)
 	struct err e;
 	int rc = 0;
 
-	if (!find(o, job->ns))
-		rc = namespace_list_by_id(o->svc->namespace_list, job->ns, &row)
-			     ? add_backlog(o, job->ns, row.name, &e)
-			     : err_set(&e, ERR_NOT_FOUND, "the namespace was dropped");
-	struct backlog *b = rc == 0 ? find(o, job->ns) : NULL;
+	if (!namespace_list_by_id(o->svc->namespace_list, job->ns, &row))
+		rc = err_set(&e, ERR_NOT_FOUND, "the namespace was dropped");
+	else if (!find(o, &row))
+		rc = add_backlog(o, job->ns, row.name, &e);
+	struct backlog *b = rc == 0 ? find(o, &row) : NULL;
 	if (b && b->waiting.n < o->svc->conf->queued_requests)
 		job_list_add(&b->waiting, job);
 	else

@@ -199,6 +199,24 @@ void queue_file_close(struct queue_file *f)
 	f->end = f->size = 0;
 }
 
+int queue_file_move(struct queue_file *f, uint64_t ns, struct err *e)
+{
+	const struct disk *d = f->disk;
+	struct queue_file other = {.data = f->data, .ns = ns};
+	char from[PATH_BYTES], to[PATH_BYTES];
+
+	file_path(f, from);
+	file_path(&other, to);
+	int rc = d->open(d->ctx, to, DISK_READ, &other.file, e);
+	d->close(other.file);
+	if (rc != ERR_NOT_FOUND)
+		return rc ? rc : err_set(e, ERR_EXISTS, "%s exists", to);
+	if ((rc = d->rename(d->ctx, from, to, e)))
+		return rc;
+	f->ns = ns; /* either name will do after a crash */
+	return 0;
+}
+
 int queue_file_remove(struct queue_file *f, struct err *e)
 {
 	char path[PATH_BYTES];

@@ -36,6 +36,8 @@ int queue_file_load(struct queue_file *f, struct buf *ret_queue, struct err *e);
 int queue_file_append(struct queue_file *f, struct slice transactions, struct err *e);
 /* Moves the file to this path in its directory, durably, and closes it. */
 int queue_file_retire(struct queue_file *f, const char *to, struct err *e);
+/* Gives the file to another namespace. ERR_EXISTS: that has one. */
+int queue_file_move(struct queue_file *f, uint64_t ns, struct err *e);
 int queue_file_remove(struct queue_file *f, struct err *e);
 void queue_file_close(struct queue_file *f);
 

@@ -34,7 +34,7 @@ static void on_answer(void *ctx, const struct sql_answer *a)
 	wake(wake_ctx);
 }
 
-/* The position goes back if the cluster was recovered from an older copy. */
+/* The position goes back if the namespace was restored from an older copy. */
 static void move_to(struct sender *s, struct slice queue, uint64_t position)
 {
 	struct queued t;

@@ -2,6 +2,7 @@
 
 #include "agent/store/merge/keys.h"
 #include "agent/store/merge/merge.h"
+#include "agent/store/merge/positions.h"
 #include "common/clock.h"
 
 #include <stdlib.h>
@@ -94,14 +95,9 @@ static int merge_queue(struct branch *b, struct run *run, struct slice queue, st
 				       value_int((int64_t)b->o.ns),
 				       value_int((int64_t)b->store.wall_us),
 				       value_blob(queue)};
-	struct value id = value_int((int64_t)b->o.queue);
-	int64_t position = 0;
 	uint32_t ordinal = 0;
 	struct buf encoded;
 
-	if (merge_sql_run(&b->ns, MERGE_QUEUE_GET, &id, &position, e) < 0)
-		return e->code;
-	b->oldest = (uint64_t)position + 1;
 	buf_init(&encoded, SIZE_MAX);
 	for (size_t i = 0; i < MERGE_PARAMS_MAX; i++)
 		value_put(&encoded, &params[i]);
@@ -121,6 +117,7 @@ static int build(struct branch *b, struct slice queue, struct err *e)
 	struct sql_request q = {.mode = SQL_WRITE};
 	struct store_request r = {.owner = b->o.owner, .privileges_of = b->o.privileges_of};
 	struct run run = {.c = &ns->connection, .ns = ns, .r = &r};
+	struct position position = {.queue = b->o.queue, .ns = b->o.ns};
 
 	r.sql = &q;
 	b->base_us = ns->hlc_us;
@@ -136,7 +133,10 @@ static int build(struct branch *b, struct slice queue, struct err *e)
 	if (!code)
 		code = keys_add_counters(&run, e);
 	if (!code)
-		code = merge_queue(b, &run, queue, e);
+		code = position_find(&position, ns, queue, e);
+	b->oldest = position.number + 1;
+	if (!code)
+		code = merge_queue(b, &run, position.unmerged, e);
 	if (!code)
 		code = namespace_run(ns, SQL_COMMIT, e);
 	ns->in_transaction = false;

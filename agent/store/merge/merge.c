@@ -5,6 +5,7 @@
 #include "agent/store/merge/conflicts.h"
 #include "agent/store/merge/executed.h"
 #include "agent/store/merge/policy.h"
+#include "agent/store/merge/positions.h"
 #include "agent/store/merge/taint.h"
 #include "agent/store/merge/versions.h"
 #include "agent/store/namespace/state.h"
@@ -32,6 +33,7 @@ struct merging {
 	struct resolver m;
 	struct sender open; /* the transaction whose END is missing */
 	struct buf answer;
+	struct position start;
 	uint64_t position;
 	uint32_t listed;
 	uint64_t ahead_us; /* of the replica's clock */
@@ -120,6 +122,8 @@ static int admit(struct merging *g, enum earlier earlier, struct err *e)
 		return resolve_refuse(m, "unknown", e,
 				      "it was recovered without an intact queue file, and may have "
 				      "been merged before; check the data");
+	if (position_admit(&g->start, m, e))
+		return e->code;
 	if (!m->run->ns->store->merges)
 		return resolve_refuse(m, "strict", e, "the namespace has CONFLICTS = 'STRICT' now");
 	if (t->flags & QUEUED_ANONYMOUS)
@@ -191,6 +195,9 @@ static int merge_one(struct merging *g, const struct queued *t, struct err *e)
 	struct slice answer = slice_str("");
 	enum earlier earlier = earlier_try(ns, t, &answer);
 
+	/* A restore in place, as of main, keeps the sequences of requests that it has undone. */
+	if (earlier == EXECUTED && t->base_us < m->restored_us)
+		earlier = SUPERSEDED;
 	m->t = t;
 	m->time_us = t->time_us > g->ahead_us ? t->time_us - g->ahead_us : 0;
 	m->time_us = m->time_us < now_us ? m->time_us : now_us;
@@ -285,13 +292,8 @@ static int record_position(struct merging *g, struct err *e)
 	struct value node = value_int(m->node), queue = value_int((int64_t)m->queue);
 
 	next_transaction(g, (struct sender){.client = q->client, .sequence = q->sequence});
-	const struct value position[] = {queue, node, value_int((int64_t)g->position),
-					 value_int((int64_t)ns->hlc_us)};
-	const struct value old[] = {node, value_int((int64_t)(ns->hlc_us - MERGE_LIFETIME_US))};
 	const struct value taints[] = {node, queue, value_int(TAINTS_AT_ONCE)};
-	int code = merge_sql_run(ns, MERGE_QUEUE_PUT, position, NULL, e);
-	if (!code)
-		code = merge_sql_run(ns, MERGE_QUEUES_EXPIRE, old, NULL, e);
+	int code = position_record(&g->start, m, g->position, e);
 	if (!code && !buf_ok(&m->run->merged))
 		code = err_set(e, ERR_NOMEM, "no memory for a merge");
 
@@ -305,27 +307,6 @@ static int record_position(struct merging *g, struct err *e)
 	if (!code && ns->capture.failed == ERR_LIMIT)
 		code = roll_back(ns, SQL_PROBE_ROLLBACK_TO, mark, e);
 	return code ? code : namespace_run(ns, SQL_PROBE_RELEASE, e);
-}
-
-/* Moves *queue to the first transaction after the position. Returns 1 if there is one. */
-static int find_position(struct merging *g, struct rd *queue, struct err *e)
-{
-	struct namespace *ns = g->m.run->ns;
-	struct value id = value_int((int64_t)g->m.queue);
-	int64_t position = 0;
-	struct queued t;
-
-	if (merge_tables_have(ns, MERGE_PREFIX "queues") &&
-	    merge_sql_run(ns, MERGE_QUEUE_GET, &id, &position, e) < 0)
-		return e->code;
-	g->position = (uint64_t)position;
-	struct rd next = *queue;
-	while (queued_next(&next, &t)) {
-		if (t.number > g->position)
-			return t.number == g->position + 1;
-		*queue = next;
-	}
-	return rd_ok(&next) ? 0 : err_set(e, ERR_INVALID, "a queued write is malformed");
 }
 
 static int prepare_all(struct merging *g, struct rd queue, struct err *e)
@@ -351,10 +332,7 @@ static int merge_queue(struct run *run, const struct value *p, int64_t *ret_posi
 	const struct sql_request *q = run->r->sql;
 	uint64_t wall_us = run->ns->store->wall_us;
 	struct merging g = {.open = {q->client, q->sequence, slice_of(&no_answer, 1), 0}};
-	struct rd queue = rd_of(p[5].s);
 
-	if ((uint64_t)p[3].i != run->ns->id)
-		return err_set(e, ERR_NOT_FOUND, "the queue's namespace was dropped");
 	resolver_init(&g.m, run);
 	buf_init(&run->merged, SIZE_MAX);
 	buf_init(&g.answer, SIZE_MAX);
@@ -363,8 +341,14 @@ static int merge_queue(struct run *run, const struct value *p, int64_t *ret_posi
 	g.m.queue = (uint64_t)p[2].i;
 	g.ahead_us = (uint64_t)p[4].i > wall_us ? (uint64_t)p[4].i - wall_us : 0;
 
-	int code = find_position(&g, &queue, e);
-	if (code == 1 && !(code = adapt_queue(&g.m.targets, &queue, &g.m.adapted, e)) &&
+	g.start = (struct position){
+		.queue = g.m.queue, .ns = (uint64_t)p[3].i, .ahead_us = g.ahead_us};
+	int code = position_find(&g.start, run->ns, p[5].s, e);
+	struct rd queue = rd_of(g.start.unmerged);
+	g.position = g.start.number;
+	g.m.restored_us = g.start.restored_us;
+	if (!code && rd_left(&queue) &&
+	    !(code = adapt_queue(&g.m.targets, &queue, &g.m.adapted, e)) &&
 	    !(code = prepare_all(&g, queue, e)) && !(code = merge_all(&g, queue, e)))
 		code = record_position(&g, e);
 	*ret_position = (int64_t)g.position;

@@ -171,7 +171,8 @@ int resolver_begin(struct resolver *m, struct err *e)
 static int was_deleted(struct resolver *m, struct target *s, struct value key, struct err *e)
 {
 	struct version gone = {0};
-	int code = m->retries ? 0 : versions_read(m->run->ns, s, key, m->t->base_us, &gone, e);
+	uint64_t base_us = m->t->base_us > m->restored_us ? m->t->base_us : m->restored_us;
+	int code = m->retries ? 0 : versions_read(m->run->ns, s, key, base_us, &gone, e);
 
 	return code ? code : s->aliased && gone.at_us && gone.writer != m->queue;
 }

@@ -30,6 +30,7 @@ struct resolver {
 	uint32_t node;
 	struct slice node_name;
 	uint64_t queue;
+	uint64_t restored_us; /* earlier versions are of data that a restore has replaced */
 	bool retries; /* a user has asked for it: it wins, and the request gets its versions */
 	bool tainted; /* some transaction of the queue has conflicted */
 	bool quiet;

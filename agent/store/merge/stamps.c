@@ -227,10 +227,14 @@ int stamps_add(struct run *run, struct err *e)
 	if (!ns->store->merges || run->merged.len ||
 	    (run->online && !ns->store->o.merge_format_2) || ns->schema.files)
 		return 0;
+	if (schema_load(&ns->schema, e))
+		return e->code;
+	/* Restored rows have not been changed. */
+	if (listing_find(&ns->schema.listing, LISTED_VIEW, RESTORE_UNFINISHED))
+		return 0;
 	int code = capture_check(k, e);
 	/* Only the first part of a large write could create the table. */
-	if (code || (k->large && ((code = schema_load(&ns->schema, e)) ||
-				  !merge_tables_have(ns, MERGE_PREFIX "versions"))))
+	if (code || (k->large && !merge_tables_have(ns, MERGE_PREFIX "versions")))
 		return code;
 
 	struct stamping *s = malloc(sizeof *s);

@@ -1,11 +1,13 @@
 #include "agent/store/merge/tables.h"
 
+#include "agent/store/namespace/state.h"
 #include "agent/store/run/run.h"
 #include "agent/store/sqlite/own_sql.h"
 #include "common/proto/merge.h"
 
 #define VERSIONS "`" MERGE_PREFIX "versions`"
 #define QUEUES "`" MERGE_PREFIX "queues`"
+#define POSITIONS "`" MERGE_POSITIONS "`"
 #define TAINTS "`" MERGE_PREFIX "taints`"
 #define CONFLICTS "`" MERGE_CONFLICTS "`"
 #define SCHEMA_LOG "`" MERGE_SCHEMA_LOG "`"
@@ -52,10 +54,20 @@ static const char *const texts[MERGE_SQL_N] = {
 		" WHERE at < ?1 LIMIT 2)",
 	[MERGE_VERSIONS_EXPIRE] = "DELETE FROM " VERSIONS " WHERE (tbl, key, col) IN (SELECT tbl, "
 				  "key, col FROM " VERSIONS " WHERE at < ?1 LIMIT ?2)",
-	[MERGE_QUEUE_GET] = "SELECT number FROM " QUEUES " WHERE queue = ?1",
+	[MERGE_QUEUE_GET] = "SELECT number, at FROM " QUEUES " WHERE queue = ?1",
 	[MERGE_QUEUE_PUT] = "INSERT INTO " QUEUES " VALUES(?1, ?2, ?3, ?4) ON CONFLICT DO UPDATE "
 			    "SET number = ?3, at = ?4",
-	[MERGE_QUEUES_EXPIRE] = "DELETE FROM " QUEUES " WHERE node = ?1 AND at < ?2",
+	/* A row that was adopted from QUEUES has the negated id. */
+	[MERGE_POSITION_GET] = "SELECT max(last), at, (SELECT max(last) FROM " POSITIONS
+			       " WHERE queue = ?1) FROM " POSITIONS " WHERE queue = -?1",
+	[MERGE_POSITION_HAS] = "SELECT 1 FROM " POSITIONS
+			       " WHERE queue = ?1 AND last BETWEEN ?2 AND ?2 + ?3 AND first <= ?2 "
+			       "AND substr(sums, (?2 - first) * 8 + 1, 8) = ?4",
+	[MERGE_POSITION_PUT] = "INSERT INTO " POSITIONS " VALUES(?1, ?2, ?3, ?4, ?5)",
+	[MERGE_POSITIONS_ADOPT] =
+		"INSERT INTO " POSITIONS " SELECT -queue, 1, number, at, NULL FROM " QUEUES,
+	[MERGE_RESTORES_GET] = "SELECT restored_us, max(unknown_us) OVER () FROM `" MERGE_RESTORES
+			       "` ORDER BY rowid DESC",
 	[MERGE_TAINT_PUT] =
 		"INSERT INTO " TAINTS " VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?7) ON CONFLICT DO "
 		"UPDATE SET queue = ?4, number = ?5, existence = ?6 OR (existence AND queue = "
@@ -135,6 +147,25 @@ static int define(struct run *run, const char *sql, struct err *e)
 	return schema_load(&run->ns->schema, e);
 }
 
+static int create_positions(struct run *run, struct err *e)
+{
+	struct capture *k = &run->ns->capture;
+	enum capture_mode mode = k->mode;
+
+	if (define(run,
+		   "CREATE TABLE " POSITIONS
+		   "(queue INTEGER, first INTEGER, last INTEGER, at INTEGER, sums BLOB)",
+		   e) ||
+	    define(run,
+		   "CREATE INDEX `merged numbers " MERGE_OWNER "` ON " POSITIONS "(queue, last)",
+		   e))
+		return e->code;
+	k->mode = CAPTURE_ROWS;
+	int code = merge_sql_run(run->ns, MERGE_POSITIONS_ADOPT, NULL, NULL, e);
+	k->mode = mode;
+	return code;
+}
+
 int merge_tables_create(struct run *run, bool all, struct err *e)
 {
 	const struct table *end = all ? tables + sizeof tables / sizeof *tables : tables + 1;
@@ -146,6 +177,9 @@ int merge_tables_create(struct run *run, bool all, struct err *e)
 		for (size_t i = 0; i < 2 && t->statements[i] && !code; i++)
 			code = define(run, t->statements[i], e);
 	}
+	if (!code && all && run->ns->store->o.merge_format_2 &&
+	    !merge_tables_have(run->ns, MERGE_POSITIONS))
+		code = create_positions(run, e);
 	return code;
 }
 

@@ -2,7 +2,8 @@
  *
  *   versions   when each column, or row, was last written (versions.h)
  *   receipts   what the last write of each client of a replica has inserted (executed.h)
- *   queues     for each queue of a replica, the number of the last transaction that was merged
+ *   positions  the transactions that were merged (positions.h)
+ *   queues     the same in the first format: the last number of each queue
  *   taints     the rows of transactions that conflicted, to find those that depend on them
  *   conflicts  the losing side of each conflict (conflicts.h)
  *   policies   by table and column
@@ -17,7 +18,7 @@
 
 #include "agent/store/sqlite/connection.h"
 
-#define MERGE_LIFETIME_US (30 * 86400 * 1000000ull) /* of versions, and of a finished queue */
+#define MERGE_LIFETIME_US (30 * 86400 * 1000000ull) /* of versions */
 #define MERGE_RECEIPTS MERGE_PREFIX "receipts"
 
 struct namespace;
@@ -33,7 +34,11 @@ enum merge_sql {
 	MERGE_RECEIPTS_EXPIRE,
 	MERGE_QUEUE_GET,
 	MERGE_QUEUE_PUT,
-	MERGE_QUEUES_EXPIRE,
+	MERGE_POSITION_GET,
+	MERGE_POSITION_HAS,
+	MERGE_POSITION_PUT,
+	MERGE_POSITIONS_ADOPT,
+	MERGE_RESTORES_GET,
 	MERGE_TAINT_PUT,
 	MERGE_TAINT_GET,
 	MERGE_TAINTS_ANY,
