@@ -20,6 +20,7 @@ struct correction {
 	uint64_t line;	   /* the first that it applies to, */
 	struct value *row; /* and that row, as the transaction has left it */
 	bool several_rows;
+	bool omits;   /* the value of a dropped column; `s` may then be NULL */
 	bool applies; /* to the current change */
 	struct value value;
 	struct buf value_bytes;
@@ -67,7 +68,7 @@ static bool contains(const uint32_t *columns, uint32_t n, uint32_t column)
 
 static bool is_key(const struct correction *c)
 {
-	return contains(c->s->keys, c->s->keys_n, c->column);
+	return target_is_key(c->s, c->column);
 }
 
 /* --- the rows that a correction applies to --- */
@@ -103,6 +104,34 @@ static int take(struct target *s, const struct row_change *change, struct err *e
 	return code == ERR_UNSUPPORTED ? 0 : code;
 }
 
+static bool names_column(const struct correction *c, const struct target *s, struct slice column,
+			 uint64_t line)
+{
+	return is_named(s, c->asked.table) && slice_eq_nocase(column, c->asked.column) &&
+	       is_in_lines(c, line);
+}
+
+/* After take(): lets the next one leave out the dropped columns that corrections name. */
+static void omit_dropped(struct corrections *all, struct target *s, const struct row_change *change,
+			 uint64_t line)
+{
+	struct rd names = change->names;
+
+	for (uint32_t i = 0; i < change->columns_n; i++) {
+		struct slice name = rd_bytes(&names);
+		if (s->places[i] >= 0)
+			continue;
+		s->places[i] = -1;
+		for (struct correction *c = all->each; c < all->each + all->n; c++) {
+			if (names_column(c, s, name, line) &&
+			    (c->s == s || c->asked.value.type == VALUE_NULL)) {
+				s->places[i] = TARGET_OMITTED;
+				c->omits = true;
+			}
+		}
+	}
+}
+
 static int consider(struct correction *c, struct target *s, const struct row_change *change,
 		    uint64_t line, struct err *e)
 {
@@ -120,8 +149,6 @@ static int consider(struct correction *c, struct target *s, const struct row_cha
 	if (s != c->s)
 		return err_set(e, ERR_SQL, "both %s and %s have this column; name its table",
 			       c->s->name, s->name);
-	if (take(s, change, e))
-		return e->code;
 	if (line == c->line || is_same_row(c, change->operation))
 		memcpy(c->row, s->after, s->columns_n * sizeof *c->row);
 	else
@@ -135,11 +162,16 @@ static int find_rows(struct resolver *m, struct correction *c, struct err *e)
 	struct rd r = rd_of(m->t->changes);
 	struct target *s;
 
-	for (uint64_t line = 1; row_change_next(&r, &change); line++)
-		if (targets_find(&m->targets, change.table, &s, e) ||
-		    (s && change.operation != ROW_DELETE && consider(c, s, &change, line, e)))
+	for (uint64_t line = 1; row_change_next(&r, &change); line++) {
+		if (targets_find(&m->targets, change.table, &s, e))
 			return e->code;
-	if (!c->s)
+		if (!s || change.operation == ROW_DELETE)
+			continue;
+		if (take(s, &change, e) || consider(c, s, &change, line, e))
+			return e->code;
+		omit_dropped(m->corrections, s, &change, line);
+	}
+	if (!c->s && !c->omits)
 		return err_set(e, ERR_SQL,
 			       "the conflict inserts or updates no row with this column%s; see "
 			       "system.conflicts",
@@ -356,8 +388,8 @@ int corrections_prepare(struct resolver *m, struct slice encoded, struct err *e)
 	while (all->n < CONFLICT_CORRECTIONS_MAX && conflict_correction_next(&r, &asked)) {
 		struct correction *c = &all->each[all->n++];
 		c->asked = asked;
-		if (find_rows(m, c, e) || admit(m, c, e) || convert(m, c, zone, e) ||
-		    add_followers(m, c, e)) {
+		if (find_rows(m, c, e) || (c->s && (admit(m, c, e) || convert(m, c, zone, e) ||
+						    add_followers(m, c, e)))) {
 			err_wrap(e, "cannot set %.*s", (int)asked.column.n,
 				 (const char *)asked.column.p);
 			return e->code;
@@ -394,7 +426,8 @@ static void give(struct target *s, uint32_t column)
 	s->given[column] = true;
 	s->heading.n = 0;
 	sqlite3_finalize(s->insert);
-	s->insert = NULL;
+	sqlite3_finalize(s->rival);
+	s->insert = s->rival = NULL;
 }
 
 int corrections_take(struct resolver *m, struct target *s, const struct row_change *change,
@@ -418,6 +451,7 @@ int corrections_take(struct resolver *m, struct target *s, const struct row_chan
 	}
 	for (size_t i = 0; i < all->followers_n; i++)
 		match_follower(&all->followers[i], s, change->operation, line);
+	omit_dropped(all, s, change, line);
 	if (target_take(s, change, e))
 		return e->code;
 

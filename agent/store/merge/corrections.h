@@ -2,7 +2,8 @@
  *
  * A correction applies to the inserts and updates in its lines whose table has its column, and to
  * later changes of the first one's row. These must be of one table, and unless lines are given, of
- * one row. Afterwards the column has the value, whatever its policy.
+ * one row. Afterwards the column has the value, whatever its policy. NULL for a dropped column
+ * leaves its values out.
  *
  * If the value identifies the row, the transaction's other changes follow it: those of the row
  * itself, and of rows that refer to it by foreign keys with equal values. An update that has not

@@ -21,6 +21,8 @@
 
 enum policy { POLICY_LAST_WRITER, POLICY_ADD, POLICY_REJECT, POLICIES };
 
+#define TARGET_OMITTED (-2) /* in `places`: the column is gone, and a retry does without it */
+
 struct target_column {
 	char *name;
 	struct slice first_name; /* schema_log_first_name(), for taints */

@@ -51,7 +51,7 @@ int target_take(struct target *s, const struct row_change *change, struct err *e
 			c->is_unconverted = !column_formats_match(format, c->format);
 			s->before[s->places[i]] = was;
 			s->after[s->places[i]] = is;
-		} else if (!value_eq(&was, &is)) {
+		} else if (s->places[i] != TARGET_OMITTED && !value_eq(&was, &is)) {
 			code = err_set(e, ERR_UNSUPPORTED, "table %s no longer has the column %.*s",
 				       s->name, (int)name.n, (const char *)name.p);
 		}

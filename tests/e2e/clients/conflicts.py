@@ -164,6 +164,22 @@ def mysql_types():
           [("base", 1, 2)])
 
 
+def changed_schema():
+    ns = Namespace("altered")
+    my = cluster.mysql("altered", "adm", PASSWORD)
+    my("CREATE TABLE t(id BIGINT PRIMARY KEY, a VARCHAR(9), gone INT)")
+    yield
+    ns.offline("INSERT INTO t VALUES(1, 'one', 1), (2, '2', 2)")
+    my("ALTER TABLE t MODIFY a INT, DROP gone")
+    yield
+    my("ALTER TABLE t RENAME COLUMN a TO b")
+    for clause, error in [("gone = 1", "no row with"), ("gone = NULL", "not be converted"),
+                          ("b = 1, gone = NULL WHERE line = 1", "no longer has")]:
+        check_error(f"SET {clause} is rejected", attempt(my, f"RETRY CONFLICT 1 SET {clause}"), error)
+    my("RETRY CONFLICT 1 SET gone = NULL SET b = 1 WHERE line = 1")
+    check("corrections mend what a schema change has broken", my("SELECT * FROM t"), [(1, 1), (2, 2)])
+
+
 def users():
     ns = Namespace("own", "CREATE TABLE t(a UNIQUE); CREATE TABLE u(b);"
                           "CREATE TRIGGER g BEFORE INSERT ON u WHEN new.b < 0 BEGIN "
@@ -216,7 +232,8 @@ def advance(cases):
 def main():
     for name, role in (("adm", "admin"), ("ann", "none")):
         cluster.native(f"CREATE USER {name} PASSWORD '{PASSWORD}' ROLE {role}")
-    cases = [long_conflict(), huge_values(), many_overwritten(), too_large(), keys(), mysql_types(), users()]
+    cases = [long_conflict(), huge_values(), many_overwritten(), too_large(), keys(), mysql_types(),
+             changed_schema(), users()]
     advance(cases)
     eventually(lambda: applied(1) == applied(2), True)
     cluster.run("partition", "isolate", 2, "--for", "10m", "--yes")
