@@ -31,6 +31,7 @@ void column_change_put(struct buf *b, const struct column_change *c)
 	wire_varint(b, c->from_format);
 	wire_varint(b, c->to_format);
 	wire_bytes(b, c->query);
+	wire_bytes(b, c->inputs);
 }
 
 struct table_change table_change_of(struct slice encoded)
@@ -51,5 +52,6 @@ bool column_change_next(struct rd *columns, struct column_change *ret_column)
 	ret_column->from_format = (uint32_t)rd_varint(columns);
 	ret_column->to_format = (uint32_t)rd_varint(columns);
 	ret_column->query = rd_bytes(columns);
+	ret_column->inputs = rd_bytes(columns);
 	return rd_ok(columns);
 }

@@ -16,11 +16,11 @@
 /* The format of a column's stored values. In columns of the same format, a value means the same,
  * though it may not fit. These numbers are stored. */
 enum column_format {
-	FORMAT_UNKNOWN,	    /* passes for any other */
-	FORMAT_DROPPED,	    /* of a queued value: its column is gone, */
-	FORMAT_UNCONVERTED, /* … or its conversion has failed */
-	FORMAT_SQLITE,	    /* plus enum affinity */
-	FORMAT_MYSQL = 16,  /* and above: column_format_of() */
+	FORMAT_UNKNOWN,		      /* passes for any other */
+	FORMAT_DROPPED,		      /* of a queued value whose column is gone */
+	FORMAT_SQLITE,		      /* plus enum affinity */
+	FORMAT_MYSQL = 16,	      /* and above: column_format_of() */
+	FORMAT_UNCONVERTED = 1 << 30, /* plus that of a queued value whose conversion has failed */
 };
 
 uint32_t column_format_of(struct my_type type);
@@ -35,6 +35,7 @@ struct column_change {
 	uint32_t from_format, to_format;
 	/* Returns the new value for the old one in ?1, with zone_notes.h. Empty: it stays. */
 	struct slice query;
+	struct slice inputs; /* or its parameters are these new columns: a byte string for each */
 };
 
 struct table_change {

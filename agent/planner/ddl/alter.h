@@ -40,8 +40,11 @@ bool alter_keeps_generated(const struct alteration *a);
 bool alter_keeps_value(struct my_type was, struct my_type now);
 /* Rebuilds the table, with its rows but without its indexes and triggers. */
 void alter_rows(struct emit *m, const struct alteration *a);
-/* Writes what alter_rows() stores in a column, unless that depends on the rest of the row. */
-void alter_put_value(struct emit *m, const struct alteration *a, uint32_t column);
+/* Writes what alter_rows() stores in a column, with the columns in `scope`. */
+void alter_put_value(struct emit *m, const struct alteration *a, uint32_t column,
+		     const struct scope *scope);
+/* Whether a new column gets another value in each row: a number or a UUID. */
+bool alter_numbers_rows(struct emit *m, const struct my_column *added);
 /* Adds the change to the first statement's descriptor. `copies`: it is made by alter_rows(). */
 void alter_describe(struct emit *m, const struct alteration *a, bool copies);
 /* Ends the statement with MySQL's error if two old rows will be the same in a unique key. */

@@ -1,6 +1,7 @@
 /* Describes an ALTER TABLE for the rows that replicas have queued before it. */
 #include "agent/planner/ddl/alter.h"
 #include "agent/planner/ddl/define.h"
+#include "agent/planner/dml/insert.h"
 #include "common/mysql/table_change.h"
 #include "common/mysql/temporary.h"
 #include "common/mysql/zone_notes.h"
@@ -14,12 +15,12 @@ static uint32_t format_of(const struct my_column *c)
 }
 
 static struct slice query_for(struct emit *m, const struct alteration *a, uint32_t i,
-			      struct slice from)
+			      struct slice from, struct scope_table *row)
 {
 	size_t at = m->out->len;
 
 	emit_put(m, "SELECT ");
-	alter_put_value(m, a, i);
+	alter_put_value(m, a, i, &(struct scope){.tables = row});
 	if (from.n)
 		EMIT(m, " FROM (SELECT ?1 AS $n) AS $n", from, a->was->name);
 	zone_notes_add(emit_take(m, at), m->out);
@@ -44,23 +45,41 @@ static void describe_old(struct emit *m, const struct alteration *a, uint32_t ol
 		c.to_format = format_of(now);
 		if (copies &&
 		    (was->flags != now->flags || !alter_keeps_value(was->type, now->type)))
-			c.query = query_for(m, a, i, c.from);
+			c.query = query_for(m, a, i, c.from,
+					    scope_of_table(m, a->old, (struct slice){0}));
 	}
 	if (c.query.n || !slice_eq(c.from, c.to) || c.from_format != c.to_format ||
 	    c.to_format == FORMAT_UNKNOWN)
 		column_change_put(m->out, &c);
 }
 
-/* A value that may differ from row to row is left to the insert. */
-static void describe_new(struct emit *m, const struct alteration *a, uint32_t i)
+/* Makes each column of the new row a parameter, and returns their names. */
+static struct slice name_inputs(struct emit *m, const struct my_table *t, struct changed *row)
+{
+	size_t at = m->out->len;
+
+	for (uint32_t i = 0; i < t->columns_n; i++) {
+		emit_printf(m, "?%u", i + 1);
+		changed_take(m, row, i, at);
+	}
+	for (uint32_t i = 0; i < t->columns_n; i++)
+		wire_bytes(m->out, t->columns[i].name);
+	return emit_take(m, at);
+}
+
+/* `late`: only if its default names other columns. */
+static void describe_new(struct emit *m, const struct alteration *a, uint32_t i, bool late)
 {
 	const struct my_column *now = &a->now.columns[i];
+	struct column_change c = {.to = now->name, .to_format = format_of(now)};
+	struct changed row;
 
-	if (now->flags & (MY_AUTO_INCREMENT | MY_DEFAULT_IS_SQL) || now->generated.p)
+	if (late != insert_is_late(m, now) || now->generated.p || alter_numbers_rows(m, now) ||
+	    (late && !changed_init(m, &row, &a->now, a->now.name)))
 		return;
-	const struct column_change c = {.to = now->name,
-					.to_format = format_of(now),
-					.query = query_for(m, a, i, slice_str(""))};
+	if (late)
+		c.inputs = name_inputs(m, &a->now, &row);
+	c.query = query_for(m, a, i, c.from, late ? &row.scope : NULL);
 	column_change_put(m->out, &c);
 }
 
@@ -83,8 +102,9 @@ void alter_describe(struct emit *m, const struct alteration *a, bool copies)
 	table_change_begin(m->out, renumbers(a), slice_str(""));
 	for (uint32_t i = 0; i < a->was->columns_n; i++)
 		describe_old(m, a, i, copies);
-	for (uint32_t i = 0; i < a->now.columns_n; i++)
-		if (a->from[i] == UINT32_MAX)
-			describe_new(m, a, i);
+	for (int late = 0; late < 2; late++)
+		for (uint32_t i = 0; i < a->now.columns_n; i++)
+			if (a->from[i] == UINT32_MAX)
+				describe_new(m, a, i, late);
 	m->d->descriptors[0].access = emit_take(m, at);
 }

@@ -213,14 +213,24 @@ static void put_value(struct emit *m, const struct alteration *a, uint32_t i, co
 		put_old(m, a, i);
 }
 
-void alter_put_value(struct emit *m, const struct alteration *a, uint32_t column)
+void alter_put_value(struct emit *m, const struct alteration *a, uint32_t column,
+		     const struct scope *scope)
 {
 	const struct scope *before = m->scope;
-	struct scope old = {.tables = scope_of_table(m, a->old, (struct slice){0})};
 
-	m->scope = &old;
+	m->scope = scope;
 	put_value(m, a, column, NULL);
 	m->scope = before;
+}
+
+bool alter_numbers_rows(struct emit *m, const struct my_column *added)
+{
+	struct slice sql;
+	const struct ast *x = added->flags & MY_DEFAULT_IS_SQL
+				      ? define_parse_expression(m, added->value, &sql)
+				      : NULL;
+
+	return added->flags & MY_AUTO_INCREMENT || (x && is_uuid(x));
 }
 
 /* The old table's number of the row; one WITHOUT ROWID is counted in the order of its key. */

@@ -60,17 +60,29 @@ static int prepare(struct adapting *a, struct slice query, sqlite3_stmt **ret_st
 	return 0;
 }
 
-static int evaluate(struct adapting *a, struct slice query, struct value v,
+static struct value new_value(const struct adapting *a, struct slice column)
+{
+	for (const struct cell *x = a->cells; x < a->cells + a->cells_n; x++)
+		if (x->format != FORMAT_DROPPED && slice_eq_nocase(x->name, column))
+			return x->values[AFTER];
+	return value_null();
+}
+
+static int evaluate(struct adapting *a, const struct column_change *c, struct value v,
 		    sqlite3_value **ret_value, struct err *e)
 {
 	sqlite3_stmt *stmt = NULL;
-	int code = prepare(a, query, &stmt, e);
+	struct rd inputs = rd_of(c->inputs);
+	int code = prepare(a, c->query, &stmt, e);
 
 	if (code)
 		return code;
-	if (sqlite3_bind_parameter_count(stmt) && connection_bind(stmt, 1, &v))
-		return no_memory(e);
-	zones_begin(query, ZONES_WRITE);
+	for (int i = 1; i <= sqlite3_bind_parameter_count(stmt); i++) {
+		struct value input = c->inputs.n ? new_value(a, rd_bytes(&inputs)) : v;
+		if (connection_bind(stmt, i, &input))
+			return no_memory(e);
+	}
+	zones_begin(c->query, ZONES_WRITE);
 	code = own_sql_step(&a->all->ns->connection, stmt, e);
 	if (code >= 0)
 		code = (*ret_value = sqlite3_value_dup(sqlite3_column_value(stmt, 0)))
@@ -82,23 +94,21 @@ static int evaluate(struct adapting *a, struct slice query, struct value v,
 }
 
 /* Converts both values or neither. */
-static int convert(struct adapting *a, struct cell *x, struct slice query, struct err *e)
+static int convert(struct adapting *a, struct cell *x, const struct column_change *c, struct err *e)
 {
 	sqlite3_value *results[SIDES] = {0};
 	int code = a->converts ? 0 : ERR_LIMIT;
 
 	for (int i = 0; i < SIDES && !code; i++)
 		if (a->has[i])
-			code = evaluate(a, query, x->values[i], &results[i], e);
+			code = evaluate(a, c, x->values[i], &results[i], e);
 	for (int i = 0; i < SIDES; i++) {
 		sqlite3_value_free(code ? results[i] : x->owned[i]);
 		if (!code && a->has[i])
 			x->values[i] = value_of_sqlite(x->owned[i] = results[i]);
 	}
-	if (code != ERR_SQL && code != ERR_LIMIT && code != ERR_UNSUPPORTED)
-		return code;
-	x->format = FORMAT_UNCONVERTED;
-	return 0;
+	x->format = code ? c->from_format | FORMAT_UNCONVERTED : c->to_format;
+	return code == ERR_SQL || code == ERR_LIMIT || code == ERR_UNSUPPORTED ? 0 : code;
 }
 
 static int change_cell(struct adapting *a, struct cell *x, const struct column_change *c,
@@ -106,14 +116,12 @@ static int change_cell(struct adapting *a, struct cell *x, const struct column_c
 {
 	int code = 0;
 
-	if (x->format == FORMAT_UNCONVERTED || !column_formats_match(x->format, c->from_format)) {
-		x->format = FORMAT_UNCONVERTED;
-	} else if (c->query.n) {
-		x->format = c->to_format;
-		code = convert(a, x, c->query, e);
-	} else if (c->to_format != FORMAT_UNKNOWN || slice_eq(c->from, c->to)) {
-		x->format = c->to_format;
-	}
+	if (x->format & FORMAT_UNCONVERTED || !column_formats_match(x->format, c->from_format))
+		x->format |= FORMAT_UNCONVERTED;
+	else if (c->query.n)
+		code = convert(a, x, c, e);
+	else if (c->to_format != FORMAT_UNKNOWN || slice_eq(c->from, c->to))
+		x->format = c->to_format; /* SQLite's RENAME COLUMN states none */
 	if (c->to.n)
 		x->name = c->to;
 	else

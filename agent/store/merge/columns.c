@@ -72,8 +72,9 @@ static struct cell cell_of(const struct resolver *m, const struct merged_row *r,
 {
 	struct target *s = r->s;
 	const struct version *v = &s->columns[i].version;
-	bool compares = s->given[i] && !s->columns[i].corrected &&
-			(r->deletes || !s->columns[i].is_unconverted);
+	bool fits = m->retries ||
+		    column_formats_match(s->columns[i].taken_format, s->columns[i].format);
+	bool compares = s->given[i] && !s->columns[i].corrected && (r->deletes || fits);
 	struct cell x = {.c = &s->columns[i],
 			 .name = value_text(slice_str(s->columns[i].name)),
 			 .before = compares ? s->before[i] : s->current[i],

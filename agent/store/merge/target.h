@@ -27,7 +27,7 @@ struct target_column {
 	char *name;
 	struct slice first_name; /* schema_log_first_name(), for taints */
 	uint32_t format;	 /* enum column_format */
-	bool is_unconverted;	 /* target_take(): the change has it in another format */
+	uint32_t taken_format;	 /* … of its values in the last change */
 	enum policy policy;
 	bool inherits;	/* the policy is the table's */
 	bool countable; /* numeric, and in neither the primary nor a foreign key */
@@ -102,8 +102,9 @@ int target_load_links(struct targets *all, struct target *s, struct err *e);
 /* Fills `before` and `after`. ERR_UNSUPPORTED: it has done so, but the change writes a column that
  * the table lacks. The change's memory must stay valid until the second call. */
 int target_take(struct target *s, const struct row_change *change, struct err *e);
-/* After that. ERR_UNSUPPORTED: it needs a value that is not in its column's format. */
-int target_check_formats(const struct target *s, enum row_operation operation, struct err *e);
+/* After that. ERR_UNSUPPORTED: it needs a value that is not in its column's format. A retry takes
+ * an unconverted value if the column has that format again. */
+int target_check_formats(const struct target *s, bool retries, struct err *e);
 void targets_forget_headings(struct targets *all);
 
 /* Reads the row that has the key of `row` into `current`. Returns 1, or 0: there is none. */

@@ -47,8 +47,7 @@ int target_take(struct target *s, const struct row_change *change, struct err *e
 		struct value is = change->operation == ROW_DELETE ? was : value_get(&after);
 		uint32_t format = (uint32_t)rd_varint(&formats);
 		if (s->places[i] >= 0) {
-			struct target_column *c = &s->columns[s->places[i]];
-			c->is_unconverted = !column_formats_match(format, c->format);
+			s->columns[s->places[i]].taken_format = format;
 			s->before[s->places[i]] = was;
 			s->after[s->places[i]] = is;
 		} else if (s->places[i] != TARGET_OMITTED && !value_eq(&was, &is)) {
@@ -63,15 +62,23 @@ int target_take(struct target *s, const struct row_change *change, struct err *e
 	return code;
 }
 
-int target_check_formats(const struct target *s, enum row_operation operation, struct err *e)
+int target_check_formats(const struct target *s, bool retries, struct err *e)
 {
-	for (uint32_t i = 0; i < s->columns_n; i++)
-		if (s->given[i] && s->columns[i].is_unconverted && !s->columns[i].corrected &&
-		    (target_is_key(s, i) || !value_eq(&s->before[i], &s->after[i])))
+	for (uint32_t i = 0; i < s->columns_n; i++) {
+		const struct target_column *c = &s->columns[i];
+		if (!s->given[i] || c->corrected ||
+		    column_formats_match(c->taken_format, c->format) ||
+		    (retries && c->taken_format == (c->format | FORMAT_UNCONVERTED)))
+			continue;
+		if (target_is_key(s, i) || !value_eq(&s->before[i], &s->after[i]))
 			return err_set(e, ERR_UNSUPPORTED,
-				       "%s.%s has another type now, and the value in this %s could "
-				       "not be converted",
-				       s->name, s->columns[i].name, row_operation_name(operation));
+				       "%s.%s has another type now, and %s; give it with RETRY "
+				       "CONFLICT ... SET",
+				       s->name, c->name,
+				       c->taken_format & FORMAT_UNCONVERTED
+					       ? "the value could not be converted"
+					       : "it is not known how to convert the value");
+	}
 	return 0;
 }
 
