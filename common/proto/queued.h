@@ -75,9 +75,9 @@ void row_change_json_row(struct buf *b, const struct row_change *change, struct 
 /* With their further parameters. A user is NULL for an admin, who may handle all conflicts. */
 enum merge_verb {
 	/* Node id, node name, queue id, namespace id, the replica's wall clock, and transactions.
-	 * The result's `changes` is the position: the number of the last one merged. Its
-	 * `last_rowid` counts the transactions that this request has listed, and above
-	 * MERGE_COUNT_BITS all that it has merged. */
+	 * The result's `changes` is the position: the number of the last of them that is merged, or
+	 * 0 if earlier ones are missing. Its `last_rowid` counts the transactions that this request
+	 * has listed, and above MERGE_COUNT_BITS all that it has merged. */
 	MERGE_QUEUE = 1,
 	MERGE_POLICY,  /* table, column, policy: as policy_set() */
 	MERGE_RETRY,   /* conflict id, user, and from level 4 on any corrections (corrections.h) */

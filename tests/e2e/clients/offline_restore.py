@@ -113,7 +113,8 @@ def rebuild():
     names = ("main", "kept", "after")
     cluster.run("backup", f"{DIRECTORY}/all/", "--node", "n1")
     for name in names:
-        eventually(lambda: cluster.native("SELECT total >= 100 FROM t", name, "n2", "--read", "stale"), [(1,)])
+        eventually(lambda: cluster.native("SELECT total >= 100 FROM t", name, "n2", "--read", "stale"),
+                   [(1,)])
     cluster.run("stop", "n1", "--yes")
     eventually(lambda: offline("cut_off"), True)
     sell(1000, names)
