@@ -248,8 +248,9 @@ static void log_failed_start(const struct agent_conf *conf, const struct err *e)
 
 	snprintf(dir, sizeof dir, "%s/offline", conf->data);
 	log_error("main", "%s%s", e->text,
-		  agent_conf_is_replica(conf) && file_has_entries(dir) > 0
-			  ? ". If you empty this replica, keep its directory offline, which has queued writes" : "");
+		  file_has_entries(dir) > 0 ? ". If you empty this node, keep its directory "
+					      "offline, which has queued writes"
+					    : "");
 }
 
 static int serve(struct agent_conf *conf)

@@ -134,7 +134,10 @@ static bool put_change(struct buf *b, struct buf *previous, const json_t *line)
 	buf_init(&heading, SIZE_MAX);
 	wire_str(&heading, json_field_text(line, "table"));
 	wire_varint(&heading, json_object_size(columns));
-	json_object_foreach(columns, name, value) wire_str(&heading, name);
+	json_object_foreach(columns, name, value)
+	{
+		wire_str(&heading, name);
+	}
 	bool repeats = b->len && slice_eq(buf_slice(&heading), buf_slice(previous));
 	wire_u8(b, (uint8_t)operation);
 	wire_bytes(b, repeats ? slice_str("") : buf_slice(&heading));

@@ -18,8 +18,9 @@ int queues_list(struct cli *cli, uint32_t node, json_t **ret_response, struct er
 	int rc = client_call_json(cli->client, node, RPC_OFFLINE, slice_str("{\"op\":\"list\"}"),
 				  LIST_MS, ret_response, e);
 
-	return rc == ERR_UNSUPPORTED ? err_set(e, rc, "its version cannot list queues; upgrade it")
-				     : rc;
+	return rc == ERR_UNSUPPORTED
+		       ? err_set(e, rc, "this command needs drover 0.4.0 on the nodes")
+		       : rc;
 }
 
 /* Appends the response. */
@@ -76,14 +77,29 @@ static int may_queue(struct cli *cli, const char *namespace, struct err *e)
 	size_t i;
 	int rc = client_call_json(cli->client, 0, RPC_NAMESPACES, slice_str(""), LIST_MS, &all, e);
 
-	json_array_foreach(all, i, one) if (strstr(json_field_text(one, "options"), "CONFLICTS") &&
-					    (!namespace || strcasecmp(json_field_text(one, "name"),
-								      namespace) == 0)) rc = 1;
+	json_array_foreach(all, i, one)
+	{
+		if (strstr(json_field_text(one, "options"), "CONFLICTS") &&
+		    (!namespace || strcasecmp(json_field_text(one, "name"), namespace) == 0))
+			rc = 1;
+	}
 	json_decref(all);
 	return rc;
 }
 
-/* NULL, or what is at stake. The status also covers replicas that cannot list their queues. */
+/* For replicas that cannot list their queues. */
+static bool reports_queue(const json_t *status)
+{
+	const json_t *problems = json_object_get(status, "problems");
+
+	for (size_t i = 0; i < json_array_size(problems); i++)
+		if (strcmp(json_field_text(json_array_get(problems, i), "kind"), "offline_queue") ==
+		    0)
+			return true;
+	return json_field_count(json_object_get(status, "offline"), "queued") > 0;
+}
+
+/* NULL, or what is at stake. */
 static const char *risk_at(struct cli *cli, uint32_t node, const char *namespace, bool queues)
 {
 	json_t *status = client_get_json(cli->client, node, RPC_STATUS, LIST_MS), *list = NULL, *q;
@@ -96,11 +112,13 @@ static const char *risk_at(struct cli *cli, uint32_t node, const char *namespace
 		return queues ? "does not respond, and may have offline writes; start or reconnect "
 				"it"
 			      : NULL;
-	bool has = queues_list(cli, node, &list, &e) && json_field_count(offline, "queued");
-	json_array_foreach(json_object_get(list, "queues"), i, q) has |=
-		(json_field_count(q, "transactions") ||
-		 strcmp(json_field_text(q, "state"), "live") != 0) &&
-		(!namespace || strcasecmp(json_field_text(q, "namespace"), namespace) == 0);
+	bool has = queues_list(cli, node, &list, &e) && reports_queue(status);
+	json_array_foreach(json_object_get(list, "queues"), i, q)
+	{
+		has |= (json_field_count(q, "transactions") ||
+			strcmp(json_field_text(q, "state"), "live") != 0) &&
+		       (!namespace || strcasecmp(json_field_text(q, "namespace"), namespace) == 0);
+	}
 	json_decref(status);
 	json_decref(list);
 	if (has)

@@ -4,6 +4,7 @@
 #include "common/clock.h"
 #include "console/cli/cli.h"
 #include "console/cluster/cluster.h"
+#include "console/offline/queues.h"
 
 #include <strings.h>
 
@@ -19,12 +20,18 @@ int send_prepare(struct cli *cli, struct sending *s, struct err *e)
 	if (!leader)
 		return err_set(e, ERR_NO_QUORUM,
 			       "a merge needs the cluster's leader; see 'drover status'");
+	/* For other users and older versions, a merge would be a syntax error. */
+	if (queues_list(cli, leader, &all, e))
+		return e->code;
+	json_decref(all);
 	if (client_call_json(cli->client, leader, RPC_NAMESPACES, slice_str(""), ASK_MS, &all, e))
 		return e->code;
-	json_array_foreach(all, i,
-			   one) if (strcasecmp(json_field_text(one, "name"), s->namespace) == 0 &&
-				    strstr(json_field_text(one, "options"), "CONFLICTS = 'MERGE'"))
-		s->ns = json_field_count(one, "id");
+	json_array_foreach(all, i, one)
+	{
+		if (strcasecmp(json_field_text(one, "name"), s->namespace) == 0 &&
+		    strstr(json_field_text(one, "options"), "CONFLICTS = 'MERGE'"))
+			s->ns = json_field_count(one, "id");
+	}
 	json_decref(all);
 	return s->ns ? 0
 		     : err_set(e, ERR_REFUSED,

@@ -6,7 +6,7 @@
 # shellcheck source=tests/e2e/migrate.sh
 . "$(dirname "$0")/migrate.sh"
 
-start_server
+start_server --event-scheduler=OFF
 start_mysql_cluster 1 --replicas 1
 for db in tills forced strict; do
 	must_on_cluster "CREATE DATABASE $db; CREATE TABLE $db.t(id BIGINT PRIMARY KEY)"

@@ -356,10 +356,14 @@ static void report_set_aside(struct service *svc)
 	struct err e;
 
 	set_aside_list(svc->env->disk, svc->conf->data, names, &e);
-	json_object_foreach(names, name, has_lines) if (json_is_true(has_lines)) problem_found(
-		svc->problems, PROBLEM_QUEUED, 0, HOLDS_MS,
-		"see 'drover offline list', and merge or discard them",
-		"offline writes were not merged, because their namespace was dropped");
+	json_object_foreach(names, name, has_lines)
+	{
+		if (json_is_true(has_lines))
+			problem_found(svc->problems, PROBLEM_QUEUED, 0, HOLDS_MS,
+				      "see 'drover offline list', and merge or discard them",
+				      "offline writes were not merged, because their namespace was "
+				      "dropped");
+	}
 	json_decref(names);
 }
 

@@ -56,8 +56,11 @@ static void list(struct queue_call *c)
 	for (const struct backlog *b = c->backlogs; b; b = b->next)
 		if (b->last)
 			failed |= json_array_append_new(queues, live_json(b));
-	json_object_foreach(c->aside, name, has_lines) failed |= json_array_append_new(
-		queues, json_pack("{s:s,s:s}", "queue", name, "state", "set_aside"));
+	json_object_foreach(c->aside, name, has_lines)
+	{
+		failed |= json_array_append_new(
+			queues, json_pack("{s:s,s:s}", "queue", name, "state", "set_aside"));
+	}
 	json_t *all =
 		json_pack("{s:I,s:o}", "time_us", (json_int_t)clock_wall_us(), "queues", queues);
 	json_put(&c->response, failed ? NULL : all);

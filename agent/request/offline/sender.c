@@ -24,6 +24,9 @@ static void on_answer(void *ctx, const struct sql_answer *a)
 	s->outcome.code = 0;
 	if (a->status) {
 		sql_answer_error(a, &s->outcome);
+		if (a->status == ERR_LIMIT)
+			err_wrap(&s->outcome,
+				 "if segment_mb or request_mb was lowered, raise it again");
 	} else if (!sql_first_result(a, &result) || result.kind != SQL_DONE) {
 		err_set(&s->outcome, ERR_PROTOCOL, "the leader's response is malformed");
 	} else {

@@ -81,13 +81,13 @@ void health_look(struct service *svc, struct health *ret_health)
 	}
 	for (size_t i = 0; i < others_n; i++)
 		h.is_degraded |= others[i].stops + others[i].warns > 0;
-	h.offline = svc->replica && !health_ready(&h) && is_offline(svc);
+	h.offline = svc->replica && is_offline(svc);
 	*ret_health = h;
 }
 
 bool health_ready(const struct health *h)
 {
-	return h->led && h->able;
+	return h->led && h->able && !h->offline;
 }
 
 const char *health_word(const struct health *h, const char *fine)

@@ -19,7 +19,7 @@ struct health {
 	bool led;	  /* this node knows a leader of every group */
 	bool able;	  /* no problem stops it (problems.h), or it is read_only */
 	bool read_only;	  /* its disk is full, and so is that of every other member that answers */
-	bool offline;	  /* a replica that is not ready, but queues writes */
+	bool offline;	  /* a replica that is cut off, and queues writes */
 	bool is_degraded; /* this node or another that answered has problems worse than notes */
 	json_t *problems; /* from problems_json; the caller must free it */
 };

@@ -76,8 +76,7 @@ def cut_off():
     for name in ("shop", "junk", "kept", "last"):
         create(name)
         eventually(lambda: at_replica("SELECT n FROM stock", name), [(100,)])
-    check("a replica without queues can be removed",
-          cluster.run("member", "remove", "n2", "-n"), "would remove n2\n")
+    eventually(lambda: cluster.run("member", "remove", "n2", "-n"), "would remove n2\n")
     cluster.run("stop", "n1", "--yes")
     eventually(lambda: health("/health"), (503, "offline"))
     check("a replica that is cut off is not ready, but serves", health("/health/serving"), (200, "offline"))
@@ -108,8 +107,8 @@ def return_emptied():
     refuses("which are not removed", "code 8.*may have offline writes", "member", "remove", "n2", "--yes")
 
     ini = HOME / "node2/agent.ini"
-    others = re.sub(r"(?m)^(namespaces|tables|offline_mb) *=.*", "", ini.read_text())
-    ini.write_text(others.replace("\n[replica]", "\n[replica]\nnamespaces = main\ntables = t\noffline_mb = 1"))
+    rest = re.sub(r"(?m)^(namespaces|tables|offline_mb) *=.*", "", ini.read_text())
+    ini.write_text(rest.replace("\n[replica]", "\n[replica]\nnamespaces = main\ntables = t\noffline_mb = 1"))
     refuses("the advice for new filters spares the queues", "keep its directory offline", "start", "n2")
     QUEUES.rename(DIRECTORY / "offline")
     shutil.rmtree(QUEUES.parent)
@@ -128,6 +127,10 @@ def set_aside():
     lines = (QUEUES / f"{shop}.dropped.jsonl").read_text()
     refuses("a merge needs a namespace", "code 8.*--into", "offline", "merge", "n2", shop, "--yes")
     create("shop", SALES - 2)
+    cluster.run("user", "add", "bob", "-r", "writer")
+    bob = Cluster(cluster.drover, HOME / "bob.ini", cluster.base_port)
+    for words in (["show", "n2", shop], ["merge", "--file", COPY, "--yes"]):
+        eventually(lambda: "only for admins" in str(attempt(bob.run, "offline", *words)), True)
     for verb in ("merge", "discard"):
         refuses(f"{verb} needs a confirmation", "code 8", "offline", verb, "n2", shop)
         cluster.run("offline", verb, "n2", shop, "--dry-run")
