@@ -7,7 +7,7 @@
 #define LEADER 1
 #define REPLICA 2
 #define SALES 600
-#define LOOKUPS 500
+#define LOOKUPS 5000
 #define PATIENCE_MS 120000
 
 #define SHOP(key)                                                                                 \
@@ -201,26 +201,27 @@ static int look_up(struct bench *b, unsigned conflicts, double *ret_ms, double *
 
 	t.rc = t.rc ? t.rc : reset_peak(t.leader_pid, &b->err);
 	double before_mib = memory_mib(t.leader_pid, "VmRSS:");
-	uint64_t begun_us = clock_mono_us();
+	double before_ms = leader_ms(&t);
 	for (unsigned i = 0; i < LOOKUPS && !t.rc; i++) {
 		unsigned id = 1 + i * conflicts / LOOKUPS;
 		if (sql(&t, "SELECT id, c.* FROM system.conflicts c WHERE id = %u", id) != id &&
 		    !t.rc)
 			t.rc = err_set(&b->err, ERR_CORRUPT, "conflict %u is missing", id);
 	}
-	*ret_ms = (double)(clock_mono_us() - begun_us) / 1000 / LOOKUPS;
+	*ret_ms = (leader_ms(&t) - before_ms) / LOOKUPS;
 	*ret_mib = memory_mib(t.leader_pid, "VmHWM:") - before_mib;
 	return trial_end(&t);
 }
 
 static int compare_lookups(struct bench *b)
 {
-	struct figure time = {.name = "offline_lookup",
-			      .what = "a query for one conflict among 60,000, against 100",
-			      .unit = "x",
-			      .goal = 1.2,
-			      .at_most = true,
-			      .method = "the time of 500 queries by id, over MySQL"};
+	struct figure time = {
+		.name = "offline_lookup",
+		.what = "a query for one conflict among 60,000, against 100",
+		.unit = "x",
+		.goal = 1.2,
+		.at_most = true,
+		.method = "the node's processor time for 5,000 queries by id, over MySQL"};
 	struct figure memory = {.name = "offline_lookup_memory",
 				.what = "… its additional memory",
 				.unit = "MiB",
