@@ -221,6 +221,24 @@ static void a_queue_is_merged_once(void **state)
 	SHOWS(REASONS, "");
 }
 
+static void an_executed_conflict_is_not_retried(void **state)
+{
+	const struct value retry[] = {value_int(MERGE_RETRY), value_int(1), value_null()};
+
+	(void)state;
+	make_rows("");
+	cut_off(&one);
+	forwarded = 1;
+	must(NULL, "INSERT INTO t(a, b) VALUES(3, 3)");
+	must(&one, "INSERT INTO t(a, b) VALUES(3, 3)");
+	forwarded = 0;
+	must(NULL, "UPDATE t SET a = 4 WHERE id = 3");
+	merge(&one);
+	assert_int_equal(ask(retry, 3), ERR_SQL);
+	assert_non_null(strstr(g.request.err.text, "in the data already"));
+	SHOWS(REASONS, "executed");
+}
+
 /* Merges two additions, and then puts the till back to the time between them. */
 static void merge_and_rewind(void)
 {
@@ -573,6 +591,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(a_queue_is_merged_once),
+		TEST(an_executed_conflict_is_not_retried),
 		TEST(a_copy_of_any_age_is_merged_once),
 		TEST(a_position_without_checksums_lists_a_reused_number),
 		TEST(nothing_is_merged_after_a_gap),
