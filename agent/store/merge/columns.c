@@ -1,6 +1,7 @@
 #include "agent/store/merge/columns.h"
 
 #include "agent/store/merge/conflicts.h"
+#include "agent/store/merge/taint.h"
 #include "common/mark.h"
 
 #include <math.h>
@@ -86,7 +87,7 @@ static struct cell cell_of(const struct resolver *m, const struct merged_row *r,
 			 .is_later = m->time_us >= v->time_us};
 	bool is_doubtful = v->writer == VERSION_BY_0_3 && x.current.type == VALUE_NULL;
 	bool by_another = v->at_us && v->writer != m->queue && !is_doubtful;
-	bool differs = !is_same(x.before, x.current) && (x.writes || !r->tainted);
+	bool differs = !is_same(x.before, x.current) && (x.writes || !r->tainted || !v->at_us);
 
 	x.concurrent = !m->retries && (by_another || differs);
 	return x;
@@ -114,6 +115,11 @@ static int apply_policy(struct resolver *m, const struct merged_row *r, const st
 	const struct target_column *c = x->c;
 	const char *table = r->s->name;
 
+	if (!c->version.at_us && !x->writes && r->tainted) {
+		int lost = taint_has_column(m, r->s, (uint32_t)(c - r->s->columns), e);
+		if (lost)
+			return lost < 0 ? lost : 0;
+	}
 	if (!c->version.at_us)
 		return resolve_refuse(m, "changed", e,
 				      "%s.%s was changed at the cluster at an unknown time", table,

@@ -338,14 +338,14 @@ static int merge_queue(struct run *run, const struct value *p, int64_t *ret_posi
 	buf_init(&g.answer, SIZE_MAX);
 	g.m.node = (uint32_t)p[0].i;
 	g.m.node_name = p[1].s;
-	g.m.queue = (uint64_t)p[2].i;
 	g.ahead_us = (uint64_t)p[4].i > wall_us ? (uint64_t)p[4].i - wall_us : 0;
 
 	g.start = (struct position){
-		.queue = g.m.queue, .ns = (uint64_t)p[3].i, .ahead_us = g.ahead_us};
+		.queue = (uint64_t)p[2].i, .ns = (uint64_t)p[3].i, .ahead_us = g.ahead_us};
 	int code = position_find(&g.start, run->ns, p[5].s, e);
 	struct rd queue = rd_of(g.start.unmerged);
 	g.position = g.start.number;
+	g.m.queue = g.start.writer;
 	g.m.restored_us = g.start.restored_us;
 	if (!code && rd_left(&queue) &&
 	    !(code = adapt_queue(&g.m.targets, &queue, &g.m.adapted, e)) &&

@@ -85,6 +85,20 @@ static uint64_t transactions_max(const struct store *store)
 	return store->offline_node ? UINT64_MAX : fit < ROW_SUMS_MAX ? fit : ROW_SUMS_MAX;
 }
 
+/* It is the one whose transactions end at the position, or else a new one. */
+static int find_writer(struct position *p, struct namespace *ns, uint64_t summed, struct err *e)
+{
+	const struct value params[] = {value_int((int64_t)p->queue), value_int((int64_t)p->number),
+				       value_int(ROW_SUMS_MAX)};
+	int64_t writer = (int64_t)(p->number < summed ? XXH64(p->unmerged.p, p->unmerged.n, 0) | 1
+						      : p->queue);
+
+	if (summed && merge_sql_run(ns, MERGE_POSITION_WRITER, params, &writer, e) < 0)
+		return e->code;
+	p->writer = (uint64_t)writer;
+	return 0;
+}
+
 int position_find(struct position *p, struct namespace *ns, struct slice batch, struct err *e)
 {
 	uint64_t summed = 0, n = 0;
@@ -110,7 +124,8 @@ int position_find(struct position *p, struct namespace *ns, struct slice batch, 
 		p->unmerged.n = (size_t)(r.p - p->unmerged.p);
 		n += !merged;
 	}
-	return rd_ok(&r) ? 0 : err_set(e, ERR_INVALID, "a queued write is malformed");
+	return rd_ok(&r) ? find_writer(p, ns, summed, e)
+			 : err_set(e, ERR_INVALID, "a queued write is malformed");
 }
 
 int position_admit(const struct position *p, struct resolver *m, struct err *e)
@@ -139,8 +154,8 @@ static int put_sums(const struct position *p, struct namespace *ns, uint64_t las
 	for (struct rd r = rd_of(p->unmerged); queued_next(&r, &t) && t.number <= last;)
 		put_sum(&sums, &t);
 	const struct value row[] = {value_int((int64_t)p->queue), value_int((int64_t)p->number + 1),
-				    value_int((int64_t)last), value_int((int64_t)ns->hlc_us),
-				    value_blob(buf_slice(&sums))};
+				    value_int((int64_t)last),	  value_int((int64_t)ns->hlc_us),
+				    value_blob(buf_slice(&sums)), value_int((int64_t)p->writer)};
 	int code = buf_ok(&sums) ? merge_sql_run(ns, MERGE_POSITION_PUT, row, NULL, e)
 				 : err_set(e, ERR_NOMEM, "no memory for a merge");
 	buf_done(&sums);

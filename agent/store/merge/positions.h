@@ -2,7 +2,8 @@
  *
  * A queue's id and a number do not identify a transaction: a replica that is cloned, or put back
  * from an image of its disk or memory, continues the queue with other ones. So MERGE_POSITIONS has
- * a checksum of each, in one row for each request.
+ * a checksum of each, in one row for each request. From where a copy departs from what was merged,
+ * it is another writer: it must not take the original's versions and taints for its own.
  *
  * Invariants:
  *   - The row is in the same log entry, and in the same backups, as its transactions' effects.
@@ -26,6 +27,7 @@ struct position {
 	uint64_t ahead_us; /* of the replica's clock */
 	/* The number before the first new transaction; 0 after a gap. */
 	uint64_t number;
+	uint64_t writer;		  /* the queue's id in versions and taints */
 	struct slice unmerged;		  /* the transactions to merge now; may be empty */
 	uint64_t counted, counted_us;	  /* the position without checksums */
 	uint64_t restored_us, unknown_us; /* as in MERGE_RESTORES; 0: none */

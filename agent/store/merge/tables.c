@@ -63,9 +63,12 @@ static const char *const texts[MERGE_SQL_N] = {
 	[MERGE_POSITION_HAS] = "SELECT 1 FROM " POSITIONS
 			       " WHERE queue = ?1 AND last BETWEEN ?2 AND ?2 + ?3 AND first <= ?2 "
 			       "AND substr(sums, (?2 - first) * 8 + 1, 8) = ?4",
-	[MERGE_POSITION_PUT] = "INSERT INTO " POSITIONS " VALUES(?1, ?2, ?3, ?4, ?5)",
+	[MERGE_POSITION_WRITER] = "SELECT writer FROM " POSITIONS
+				  " WHERE queue = ?1 AND last BETWEEN ?2 AND ?2 + ?3 GROUP BY "
+				  "writer HAVING max(last) = ?2 ORDER BY max(at) DESC",
+	[MERGE_POSITION_PUT] = "INSERT INTO " POSITIONS " VALUES(?1, ?2, ?3, ?4, ?5, ?6)",
 	[MERGE_POSITIONS_ADOPT] =
-		"INSERT INTO " POSITIONS " SELECT -queue, 1, number, at, NULL FROM " QUEUES,
+		"INSERT INTO " POSITIONS " SELECT -queue, 1, number, at, NULL, queue FROM " QUEUES,
 	[MERGE_RESTORES_GET] = "SELECT restored_us, max(unknown_us) OVER () FROM `" MERGE_RESTORES
 			       "` ORDER BY rowid DESC",
 	[MERGE_TAINT_PUT] =
@@ -153,8 +156,8 @@ static int create_positions(struct run *run, struct err *e)
 	enum capture_mode mode = k->mode;
 
 	if (define(run,
-		   "CREATE TABLE " POSITIONS
-		   "(queue INTEGER, first INTEGER, last INTEGER, at INTEGER, sums BLOB)",
+		   "CREATE TABLE " POSITIONS "(queue INTEGER, first INTEGER, last INTEGER, at "
+		   "INTEGER, sums BLOB, writer INTEGER)",
 		   e) ||
 	    define(run,
 		   "CREATE INDEX `merged numbers " MERGE_OWNER "` ON " POSITIONS "(queue, last)",

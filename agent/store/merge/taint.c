@@ -137,6 +137,17 @@ int taint_check(struct resolver *m, struct target *s, enum row_operation operati
 	return code == 1 && check_columns(m, s, operation, e) ? e->code : code;
 }
 
+int taint_has_column(struct resolver *m, const struct target *s, uint32_t column, struct err *e)
+{
+	struct buf key = m->key; /* the caller still uses it */
+
+	buf_init(&m->key, key.max);
+	int found = check(m, column_name(s, column), true, e);
+	buf_done(&m->key);
+	m->key = key;
+	return found;
+}
+
 static int put(struct resolver *m, struct name name, bool existence, int64_t conflict,
 	       struct err *e)
 {

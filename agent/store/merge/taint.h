@@ -17,5 +17,7 @@ int taint_record(struct resolver *m, int64_t conflict, struct err *e);
 /* Returns 1 if the change's row has a taint that it does not depend on, 0 if it has none, or
  * ERR_CONFLICT. */
 int taint_check(struct resolver *m, struct target *s, enum row_operation operation, struct err *e);
+/* Returns 1 if a lost transaction has updated this column of the change's row, or 0. */
+int taint_has_column(struct resolver *m, const struct target *s, uint32_t column, struct err *e);
 
 #endif
