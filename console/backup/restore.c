@@ -102,11 +102,18 @@ int restore_admit_queues(sqlite3 *db, const struct restore_options *o, struct er
 		 "` VALUES(round((julianday() - julianday('1970-01-01')) * 864e5) * 1000, %" PRIu64
 		 ")",
 		 lacks_positions ? o->merged_us : 0);
-	return rc ? rc
-		  : run_both(o,
-			     "CREATE TABLE IF NOT EXISTS `" MERGE_RESTORES
-			     "`(restored_us INTEGER, unknown_us INTEGER)",
-			     sql, e);
+	if (!rc)
+		rc = run_both(o,
+			      "CREATE TABLE IF NOT EXISTS `" MERGE_RESTORES
+			      "`(restored_us INTEGER, unknown_us INTEGER)",
+			      sql, e);
+	if (rc != ERR_AUTH)
+		return rc;
+	fprintf(stderr,
+		"drover restore: warning: %s: you are not an admin, so replicas may set their "
+		"queued writes aside; see 'drover offline list'\n",
+		o->namespace);
+	return 0;
 }
 
 static int mark_finished(struct restore *r, struct err *e)

@@ -83,6 +83,11 @@ def restore_all():
     cluster.native("CREATE NAMESPACE dropped WITH (CONFLICTS = 'MERGE')")
     cluster.native("CREATE TABLE t(id TEXT PRIMARY KEY, total INT, last INT); "
                    "INSERT INTO t VALUES('a', 0, 0)", "dropped")
+    back_up("dropped")
+    cluster.run("user", "add", "ann", "--role", "writer")
+    ann = Cluster(cluster.drover, Path(cluster.ini).with_name("ann.ini"), cluster.base_port)
+    ann.run("restore", file("dropped"), "-d", "anns")
+    check("a writer can restore a merging namespace", state("anns"), (0, []))
 
 
 def merge_image():
