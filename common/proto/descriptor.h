@@ -56,7 +56,7 @@ struct sql_descriptor {
 	 *	then, for some of the conditions `column = ?` that all those rows satisfy:
 	 *	bytes	the column's name
 	 *	varint	the parameter's number, from 1
-	 */
+	 * An ALTER TABLE has instead its table's name, and common/mysql/table_change.h. */
 	struct slice access;
 };
 

@@ -1,6 +1,7 @@
 #include "common/proto/queued.h"
 
 #include "common/json.h"
+#include "common/mysql/table_change.h"
 #include "common/proto/change.h"
 
 #define HEAD_BYTES_MAX (1u << 20)
@@ -104,15 +105,36 @@ const char *row_operation_name(enum row_operation operation)
 	return operation == ROW_INSERT ? "insert" : operation == ROW_UPDATE ? "update" : "delete";
 }
 
-void row_change_json_row(struct buf *b, const struct row_change *change, struct rd row)
+static bool is_repeated(const struct row_change *change, struct slice name)
 {
 	struct rd names = change->names;
+	uint32_t n = 0;
+
+	for (uint32_t i = 0; i < change->columns_n; i++)
+		n += slice_eq(rd_bytes(&names), name);
+	return n > 1;
+}
+
+/* The value of a dropped column must not be hidden by another column of that name. */
+static void put_json_name(struct buf *b, const struct row_change *change, struct slice name,
+			  uint64_t format)
+{
+	json_put_text(b, name);
+	if (format != FORMAT_DROPPED || !is_repeated(change, name) || !buf_ok(b))
+		return;
+	buf_cut(b, b->len - 1);
+	buf_put_text(b, " (dropped)\"");
+}
+
+void row_change_json_row(struct buf *b, const struct row_change *change, struct rd row)
+{
+	struct rd names = change->names, formats = change->formats;
 
 	buf_put_text(b, "{");
 	for (uint32_t i = 0; i < change->columns_n; i++) {
 		struct value v = value_get(&row);
 		buf_put_text(b, i ? "," : "");
-		json_put_text(b, rd_bytes(&names));
+		put_json_name(b, change, rd_bytes(&names), rd_varint(&formats));
 		buf_put_text(b, ":");
 		change_json_value(b, &v);
 	}

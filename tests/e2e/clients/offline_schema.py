@@ -258,6 +258,17 @@ def numbered():
           office("SELECT COUNT(DISTINCT id), COUNT(DISTINCT u) FROM i"), [(3, 3)])
 
 
+def added_again():
+    office("CREATE TABLE g(id INT PRIMARY KEY, b INT)")
+    yield
+    till("INSERT INTO g VALUES(1, 5)")
+    office("ALTER TABLE g DROP b, ADD b INT")
+    yield
+    check("a new column does not hide the lost value of a dropped one",
+          conflicts("g", "offline ->> '$.\"b (dropped)\"'"), [5])
+    check("... and can be given it", [retry("g", "SET b = 5"), office("SELECT b FROM g")], [[], [(5,)]])
+
+
 def restored():
     office("CREATE TABLE r(id INT PRIMARY KEY, d DECIMAL(30,2))")
     yield
@@ -285,7 +296,7 @@ cluster.native("CREATE NAMESPACE shop WITH (CONFLICTS = 'MERGE')")
 office, till = session(1), session(2)
 cases = [*(same_as_twin(f"a{i}", *each) for i, each in enumerate(ALTERS)), versions_and_policies(),
          sqlite_dialect(), rebuilt_by_hand(), changed_while_strict(), truncated(), too_narrow(), *matrix(),
-         per_user(), too_large(), numbered(), restored()]
+         per_user(), too_large(), numbered(), added_again(), restored()]
 advance()
 office("CREATE TABLE ready(a INT); ALTER TABLE ready ADD b INT; INSERT INTO ready VALUES(1, 2)")
 eventually(lambda: till("SELECT b FROM ready"), [(2,)])
