@@ -4,6 +4,7 @@
 #include "agent/store/merge/merge.h"
 #include "agent/store/namespace/state.h"
 #include "agent/store/sqlite/own_sql.h"
+#include "agent/store/sqlite/program.h"
 #include "common/array.h"
 
 enum { BEFORE, AFTER, SIDES };
@@ -39,6 +40,25 @@ static int no_memory(struct err *e)
 	return err_set(e, ERR_NOMEM, "no memory to convert a queued write");
 }
 
+static int refuse_tables(void *ctx, const struct instruction *in, struct err *e)
+{
+	(void)ctx;
+	return strcmp(in->opcode, "Transaction") == 0 || strcmp(in->opcode, "VOpen") == 0
+		       ? err_set(e, ERR_SQL, "a logged conversion uses a table")
+		       : 0;
+}
+
+/* The log may come from a backup file, and its queries run with the node's rights. */
+static int compile(struct connection *c, struct slice query, sqlite3_stmt **ret_stmt, struct err *e)
+{
+	if (!slice_begins(query, "SELECT "))
+		return err_set(e, ERR_SQL, "a logged conversion is not a query");
+	int code = own_sql_prepare(c, ret_stmt, e, "%.*s", (int)query.n, query.p);
+	if (!code && (code = program_each(c, sqlite3_sql(*ret_stmt), refuse_tables, NULL, e)))
+		sqlite3_finalize(*ret_stmt);
+	return code;
+}
+
 static int prepare(struct adapting *a, struct slice query, sqlite3_stmt **ret_stmt, struct err *e)
 {
 	size_t i = 0;
@@ -46,13 +66,10 @@ static int prepare(struct adapting *a, struct slice query, sqlite3_stmt **ret_st
 	while (i < a->conversions_n && a->conversions[i].query != query.p)
 		i++;
 	if (i == a->conversions_n) {
-		if (!slice_begins(query, "SELECT "))
-			return err_set(e, ERR_SQL, "a logged conversion is not a query");
 		if (!ARRAY_GROW(a->conversions, i))
 			return no_memory(e);
 		a->conversions[i].query = query.p;
-		if (own_sql_prepare(&a->all->ns->connection, &a->conversions[i].stmt, e, "%.*s",
-				    (int)query.n, query.p))
+		if (compile(&a->all->ns->connection, query, &a->conversions[i].stmt, e))
 			return e->code;
 		a->conversions_n++;
 	}

@@ -40,6 +40,17 @@ static const struct table {
 /* With ?2 NULL, of all users. */
 #define OWN_CONFLICTS " FROM " CONFLICTS " WHERE id BETWEEN ?1 AND ?3 AND user = ifnull(?2, user)"
 
+/* The HLC ?1, unless a restore has set it back. */
+#define NOT_EARLIER "iif(max(at) > ?1, max(at) + 1, ?1)"
+/* The tables that have versions, with one search for each. */
+#define VERSIONED                                                 \
+	"WITH versioned(name) AS (SELECT min(tbl) FROM " VERSIONS \
+	" UNION ALL SELECT (SELECT min(tbl) FROM " VERSIONS       \
+	" WHERE tbl > name) FROM versioned WHERE name NOT NULL)"
+/* The name ?2, which a statement may have in another case. */
+#define AS_IN_VERSIONS \
+	"ifnull((" VERSIONED " SELECT name FROM versioned WHERE name = ?2 COLLATE NOCASE), ?2)"
+
 static const char *const texts[MERGE_SQL_N] = {
 	[MERGE_VERSION_PUT] = "INSERT INTO " VERSIONS " VALUES(?1, ?2, ?3, ?4, ?5, ?6) ON CONFLICT "
 			      "DO UPDATE SET at = ?4, time = ?5, queue = ?6",
@@ -114,14 +125,8 @@ static const char *const texts[MERGE_SQL_N] = {
 		"table_name = ?1 AND typeof(column_name) = 'blob'",
 	[MERGE_POLICIES_EXPIRE] = "DELETE FROM " POLICIES " WHERE NOT EXISTS(SELECT 1 FROM "
 				  "pragma_table_xinfo(table_name) WHERE column_name IN ('', name))",
-	/* The table's name is spelled as in its versions. A restore may have set the HLC back. */
-	[MERGE_SCHEMA_LOG_PUT] =
-		"WITH names(name) AS (SELECT min(tbl) FROM " VERSIONS
-		" UNION ALL SELECT (SELECT min(tbl) FROM " VERSIONS
-		" WHERE tbl > name) FROM names WHERE name NOT NULL) "
-		"INSERT INTO " SCHEMA_LOG
-		" SELECT NULL, iif(max(at) > ?1, max(at) + 1, ?1), ifnull((SELECT name FROM names "
-		"WHERE name = ?2 COLLATE NOCASE), ?2), ?3 FROM " SCHEMA_LOG,
+	[MERGE_SCHEMA_LOG_PUT] = "INSERT INTO " SCHEMA_LOG " SELECT NULL, " NOT_EARLIER
+				 ", " AS_IN_VERSIONS ", ?3 FROM " SCHEMA_LOG,
 	[MERGE_SCHEMA_LOG_EXPIRE] =
 		"DELETE FROM " SCHEMA_LOG " WHERE id <= (SELECT max(id) FROM " SCHEMA_LOG ") - ?1",
 };

@@ -269,6 +269,19 @@ def added_again():
     check("... and can be given it", [retry("g", "SET b = 5"), office("SELECT b FROM g")], [[], [(5,)]])
 
 
+def edited_log():
+    office("CREATE TABLE o(id INT PRIMARY KEY, v INT)")
+    yield
+    till("INSERT INTO o VALUES(1, 1)")
+    office("ALTER TABLE o MODIFY v TEXT")
+    query = b"SELECT b FROM ready"
+    change = b"\0\0\1v\1v\0\0" + bytes([len(query)]) + query + b"\0"
+    native(f"UPDATE [schema changes @ drover] SET change = x'{change.hex()}' WHERE table_name = 'o'")
+    yield
+    check("a logged conversion cannot read a table",
+          (office("SELECT v FROM o"), conflicts("o", "detail LIKE '%could not be converted%'")), ([], [1]))
+
+
 def restored():
     office("CREATE TABLE r(id INT PRIMARY KEY, d DECIMAL(30,2))")
     yield
@@ -296,7 +309,7 @@ cluster.native("CREATE NAMESPACE shop WITH (CONFLICTS = 'MERGE')")
 office, till = session(1), session(2)
 cases = [*(same_as_twin(f"a{i}", *each) for i, each in enumerate(ALTERS)), versions_and_policies(),
          sqlite_dialect(), rebuilt_by_hand(), changed_while_strict(), truncated(), too_narrow(), *matrix(),
-         per_user(), too_large(), numbered(), added_again(), restored()]
+         per_user(), too_large(), numbered(), added_again(), edited_log(), restored()]
 advance()
 office("CREATE TABLE ready(a INT); ALTER TABLE ready ADD b INT; INSERT INTO ready VALUES(1, 2)")
 eventually(lambda: till("SELECT b FROM ready"), [(2,)])
