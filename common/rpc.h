@@ -66,6 +66,7 @@ enum rpc_method {
 	RPC_PREPARE = 26,  /* a schema change: agent/request/admin/change.h */
 	RPC_HEALTH = 27,   /* common/proto/health.h */
 	RPC_LOGIN = 28,	   /* a namespace -> JSON: agent/request/admin/key_logins.h */
+	RPC_OFFLINE = 29,  /* JSON: agent/request/offline/queue_calls.h */
 };
 
 struct rpc_server;

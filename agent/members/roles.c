@@ -1,7 +1,6 @@
 #include "agent/members/roles.h"
 
 #include "common/proto/privileges.h"
-#include "common/proto/queue_frames.h"
 
 #include <string.h>
 #include <strings.h>

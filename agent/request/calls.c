@@ -22,7 +22,6 @@
 #include "agent/request/routing.h"
 #include "common/clock.h"
 #include "common/log.h"
-#include "common/proto/queue_frames.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -56,8 +56,7 @@ static int parse_conflict(struct reading *r, struct conflict_statement *c, struc
 		return 0;
 	return err_set(e, ERR_INVALID,
 		       "expected RETRY CONFLICT id [SET column = value, ...], DISCARD CONFLICT id "
-		       "or DISCARD CONFLICTS, with "
-		       "an id from system.conflicts");
+		       "or DISCARD CONFLICTS, with an id from system.conflicts");
 }
 
 static int parse_alter(struct reading *r, struct conflict_statement *c, struct err *e)

@@ -131,8 +131,7 @@ static int check_continues(const struct follow *f, const struct stream_batch *b,
 		       "this replica's log has diverged from its source: entry %llu of group %u "
 		       "has term %llu here and term %llu there; nothing was applied. If the "
 		       "cluster was rebuilt or restored, remove this replica's data directory, "
-		       "except offline/, and "
-		       "restart it to fetch everything again",
+		       "except offline/, and restart it to fetch everything again",
 		       (unsigned long long)(b->first - 1), b->group,
 		       (unsigned long long)f->last_term, (unsigned long long)b->prev_term);
 }

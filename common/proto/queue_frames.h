@@ -12,8 +12,6 @@
 
 #include "common/proto/sql.h"
 
-#define RPC_OFFLINE 29 /* agent/request/offline/queue_calls.h */
-
 #define QUEUE_FRAME_HEAD_BYTES 8
 #define QUEUE_HEAD_BYTES_MAX (QUEUE_FRAME_HEAD_BYTES + 1 + 8 + SQL_NAMESPACE_MAX + 2)
 

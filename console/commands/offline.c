@@ -346,10 +346,10 @@ static int prepare(struct cli *cli, struct source *s, struct sending *to, struct
 		json_decref(list);
 	}
 	if (c->is_doubtful)
-		fprintf(stderr, "warning: without an intact queue file it is unknown what was "
-				"merged before, "
-				"so all transactions are listed as conflicts; check the data, and "
-				"retry them\n");
+		fprintf(stderr,
+			"warning: without an intact queue file it is unknown what was merged "
+			"before, so all transactions are listed as conflicts; check the data, and "
+			"retry them\n");
 	return send_prepare(cli, to, e);
 }
 
@@ -492,11 +492,9 @@ static const struct command command_merge = {
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_DESTRUCTIVE,
 	.help = "merge a queue into a namespace",
 	.details = "Each transaction is applied, or listed in system.conflicts. Those that the "
-		   "namespace "
-		   "has merged before are skipped, so the command can be repeated. Then a queue "
-		   "that was "
-		   "set aside is removed, unless it is damaged (exit code 3) or was given with "
-		   "--file.",
+		   "namespace has merged before are skipped, so the command can be repeated. Then "
+		   "a queue that was set aside is removed, unless it is damaged (exit code 3) or "
+		   "was given with --file.",
 	.flags = merge_flags,
 	.run = run_merge,
 };

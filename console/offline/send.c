@@ -36,8 +36,7 @@ int send_prepare(struct cli *cli, struct sending *s, struct err *e)
 	return s->ns ? 0
 		     : err_set(e, ERR_REFUSED,
 			       "there is no namespace %s with CONFLICTS = 'MERGE'; restore it, "
-			       "create it "
-			       "with its tables, or name another with --into",
+			       "create it with its tables, or name another with --into",
 			       s->namespace);
 }
 

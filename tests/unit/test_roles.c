@@ -1,6 +1,5 @@
 /* Who may ask what: every method and every feed, for every role; and the list of users. */
 #include "agent/members/roles.h"
-#include "common/proto/queue_frames.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -28,12 +28,11 @@ static int on_connect(sqlite3 *db, void *table, int argc, const char *const *arg
 		      sqlite3_vtab **ret_table, char **ret_error)
 {
 	(void)argc, (void)argv, (void)ret_error;
-	int rc = sqlite3_declare_vtab(db, "CREATE TABLE x(namespace TEXT, id INTEGER, time TEXT, "
-					  "node TEXT, user TEXT, loser TEXT, "
-					  "reason TEXT, detail TEXT, table_name TEXT, operation "
-					  "TEXT, base TEXT, offline TEXT, "
-					  "cluster TEXT, line INTEGER, cut TEXT, PRIMARY "
-					  "KEY(namespace, id, line)) WITHOUT ROWID");
+	int rc = sqlite3_declare_vtab(
+		db, "CREATE TABLE x(namespace TEXT, id INTEGER, time TEXT, node TEXT, user TEXT, "
+		    "loser TEXT, reason TEXT, detail TEXT, table_name TEXT, operation TEXT, base "
+		    "TEXT, offline TEXT, cluster TEXT, line INTEGER, cut TEXT, PRIMARY "
+		    "KEY(namespace, id, line)) WITHOUT ROWID");
 	struct table *copy = rc ? NULL : malloc(sizeof *copy);
 
 	if (!copy)

@@ -81,11 +81,11 @@ static int load_backlog(void *ctx, uint64_t ns, struct err *e)
 	struct offline *o = ctx;
 
 	if (!agent_conf_is_replica(o->svc->conf))
-		return err_set(e, ERR_CONFIG,
-			       "%s/offline has queued writes, which only a replica merges; move "
-			       "that directory "
-			       "away, and merge its files with 'drover offline merge --file'",
-			       o->svc->conf->data);
+		return err_set(
+			e, ERR_CONFIG,
+			"%s/offline has queued writes, which only a replica merges; move that "
+			"directory away, and merge its files with 'drover offline merge --file'",
+			o->svc->conf->data);
 	return add_backlog(o, ns, NULL, e);
 }
 
