@@ -51,6 +51,8 @@ class Shop(Checker):
         """Makes that many transactions at the replicas, and some at the cluster."""
         for _ in range(count):
             node = self.random.choice(REPLICAS)
+            if node not in self.replicas:  # whether it forwards or queues would depend on timing
+                node = self.nodes.leader
             self.write(node, self.generator.changes(self.site(node), node in self.replicas))
             if self.random.random() < 0.25:
                 changes = self.generator.changes(self.cluster, False)
@@ -281,8 +283,7 @@ class Shop(Checker):
         table = self.random.choice(("my_sales", "my_cards", "my_rooms"))
         self.note(f"{self.tick()}: TRUNCATE {table}")
         self.nodes.sql(f"TRUNCATE {self.cluster.schema.name(table)}", True)
-        rows = self.cluster.rows[table]
-        self.cluster.commit(self.number, [Change(table, key, row, None) for key, row in rows.items()])
+        self.cluster.truncate(self.number, table)
         self.fill(table)
 
     def some_conflicts(self):

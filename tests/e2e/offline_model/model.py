@@ -121,6 +121,7 @@ class Namespace(Site):
         self.executed = {}  # by number: what a forwarded request did here
         self.cancelled = set()  # those that a lookup has reported as not done
         self.conflicts = {}  # by id
+        self.truncated = {}  # by table: the position
         self.restored = -1  # the position of the last restore
 
     def backup(self):
@@ -148,6 +149,10 @@ class Namespace(Site):
                 elif change.before or not TABLES[change.table].integer_key:  # else it is another row
                     self.writes[cell] = [write]
 
+    def truncate(self, number, table):
+        self.commit(number, [Change(table, key, row, None) for key, row in self.rows[table].items()])
+        self.truncated[table] = self.position
+
     def retype(self, table, column, new_type):
         self.schema.retypes.append((table, column, new_type))
         for key, row in self.rows[table].items():
@@ -169,7 +174,9 @@ class Namespace(Site):
                                      for row in (change.before, change.after))
                     if before and after and before[column] == NO_VALUE:
                         after[column] = NO_VALUE
-                    change = replace(change, before=before, after=after)
+                    stays = before and after and before[column] == after[column] != NO_VALUE  # by rounding
+                    change = replace(change, before=before, after=after,
+                                     columns=[c for c in change.columns if c != column or not stays])
             changes.append(change)
         return changes
 
@@ -237,7 +244,7 @@ class Merge:
         return self.decide(transaction, namespace.converted(transaction))
 
     def lose(self, transaction, reasons):
-        self.lost.update((*change.row, column) for change in transaction.changes
+        self.lost.update((*change.row, column) for change in self.namespace.converted(transaction)
                          for column in (change.columns if change.updates else [EXISTENCE])
                          if not self.namespace.has_dropped(transaction, change.table, column))
         return [Conflict("offline", reasons, transaction)]
@@ -252,7 +259,9 @@ class Merge:
                     if write.position > self.base and write.number not in self.own), default=0)
 
     def is_deleted(self, row):
-        is_another = TABLES[row[0]].integer_key and self.concurrent(row, EXISTENCE)
+        table, _ = row
+        is_another = TABLES[table].integer_key and (self.concurrent(row, EXISTENCE)
+                                                    or self.namespace.truncated.get(table, 0) > self.base)
         return not self.namespace.get(*row) or is_another and row not in self.inserted
 
     def commit(self, number, changes):
