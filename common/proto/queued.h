@@ -12,7 +12,7 @@
  * the row before unless it is an insert, and the row after unless it is a delete. A heading is the
  * table's name, a count and that many column names; a row has one value for each. Columns are named
  * so that the schema may change while a transaction waits. From feature level 4 on, varints follow
- * the names: schema_us, and the format of each column.
+ * the names: schema_us, and the format of each column; then `keys`, if they are known.
  *
  * Decoding allocates nothing: slices point into the input.
  *
@@ -54,9 +54,11 @@ struct row_change {
 	enum row_operation operation;
 	struct slice heading, table;
 	uint32_t columns_n;
-	struct rd names;    /* rd_bytes() columns_n times */
-	struct rd formats;  /* rd_varint() likewise: enum column_format, or 0 if there are none */
-	uint64_t schema_us; /* it has the schema changes up to this one (schema_log.h) */
+	struct rd names;   /* rd_bytes() columns_n times */
+	struct rd formats; /* rd_varint() likewise: enum column_format, or 0 if there are none */
+	struct slice
+		keys; /* a byte for each column: whether it identifies the row; empty: unknown */
+	uint64_t schema_us;	 /* it has the schema changes up to this one (schema_log.h) */
 	struct rd before, after; /* value_get() columns_n times, where the operation has the row */
 };
 

@@ -7,7 +7,8 @@
 #define WITH(column) "(id INTEGER PRIMARY KEY, a INT, b INT, " column ")"
 
 /* A step's first character says where it runs: at till 1 or 2, at the cluster (c), or there and
- * then at till 1, which has lost the response (f). With ?, the cluster gets an outcome lookup. */
+ * then at till 1, which has lost the response (f). With ?, the cluster gets an outcome lookup. The
+ * step r leaves the mark of a restore. */
 struct story {
 	const char *name;
 	const char *columns; /* of t, whose rows are (1, 10, 10) and (2, 20, 20) */
@@ -158,6 +159,13 @@ static const struct story stories[] = {
 	 {"c UPDATE t SET a = 5 WHERE id = 1", "f UPDATE t SET a = a + 1 RETURNING a"},
 	 "1:6:10 2:21:20",
 	 "executed"},
+	{"a key that is used again after a restore is another parent",
+	 PLAIN,
+	 "",
+	 {"1 INSERT INTO child VALUES(1)", "1 INSERT INTO child VALUES(2)",
+	  "c DELETE FROM t WHERE id = 2", "r", "c INSERT INTO t(a, b) VALUES(3, 3)"},
+	 "1:10:10 2:3:3",
+	 "deleted"},
 	{"a lookup at the cluster cancels it",
 	 PLAIN,
 	 "",

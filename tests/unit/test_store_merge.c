@@ -457,7 +457,14 @@ static void ranges_of_keys_are_disjoint(void **state)
 
 static void tell_step(const char *step, uint64_t client)
 {
+	char restore[200];
+
 	later();
+	snprintf(restore, sizeof restore,
+		 "c CREATE TABLE `" MERGE_RESTORES "` AS SELECT %" PRIu64
+		 " restored_us, 0 unknown_us",
+		 g.now_us);
+	step = step[0] == 'r' ? restore : step;
 	forwarded = strchr("f?", step[0]) ? client : 0;
 	if (forwarded || step[0] == 'c')
 		must(NULL, step[0] == '?' ? OUTCOME_LOOKUP : step + 1);

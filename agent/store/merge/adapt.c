@@ -14,6 +14,7 @@ struct cell {
 	uint32_t format;
 	struct value values[SIDES];
 	sqlite3_value *owned[SIDES];
+	bool is_key;
 	bool is_default;		    /* of a new column, and not written by the client */
 	const struct table_change *changed; /* last by this */
 };
@@ -29,7 +30,7 @@ struct adapting {
 	size_t conversions_n;
 	bool converts;
 	/* The current change. */
-	bool has[SIDES];
+	bool has[SIDES], has_keys;
 	struct cell *cells;
 	size_t cells_n;
 	struct buf heading, previous;
@@ -110,6 +111,18 @@ static int evaluate(struct adapting *a, const struct column_change *c, struct va
 	return code;
 }
 
+/* Another row's key may then have become the same. */
+static bool is_rounded(const struct column_change *c, struct value from, struct value to)
+{
+	if (from.type == VALUE_REAL)
+		return to.type == VALUE_INT ? (double)to.i != from.r
+					    : to.type == VALUE_REAL && to.r != from.r;
+	/* A time or a wide decimal loses nothing as a string. */
+	if (c->from_format >= FORMAT_MYSQL && c->to_format < FORMAT_MYSQL)
+		return false;
+	return from.type == VALUE_TEXT && to.type == VALUE_TEXT && to.s.n < from.s.n;
+}
+
 /* Converts both values or neither. */
 static int convert(struct adapting *a, struct cell *x, const struct column_change *c, struct err *e)
 {
@@ -119,6 +132,9 @@ static int convert(struct adapting *a, struct cell *x, const struct column_chang
 	for (int i = 0; i < SIDES && !code; i++)
 		if (a->has[i])
 			code = evaluate(a, c, x->values[i], &results[i], e);
+	if (!code && a->has[BEFORE] &&
+	    is_rounded(c, x->values[BEFORE], value_of_sqlite(results[BEFORE])))
+		x->is_key = false;
 	for (int i = 0; i < SIDES; i++) {
 		sqlite3_value_free(code ? results[i] : x->owned[i]);
 		if (!code && a->has[i])
@@ -177,7 +193,7 @@ static int change_row(struct adapting *a, const struct table_change *t, struct e
 /* Without conversions all rows keep their columns, so that they still share their headings. */
 static bool is_kept(const struct adapting *a, const struct cell *x)
 {
-	return x->format != FORMAT_DROPPED || !a->converts ||
+	return x->format != FORMAT_DROPPED || !a->converts || (x->is_key && a->has[BEFORE]) ||
 	       (a->has[AFTER] && !x->is_default &&
 		!value_eq(&x->values[BEFORE], &x->values[AFTER]));
 }
@@ -199,6 +215,9 @@ static void put_heading(struct adapting *a, struct slice table, struct buf *out)
 	for (size_t i = 0; i < a->cells_n; i++)
 		if (is_kept(a, &a->cells[i]))
 			wire_varint(&heading, a->cells[i].format);
+	for (size_t i = 0; a->has_keys && i < a->cells_n; i++)
+		if (is_kept(a, &a->cells[i]))
+			wire_u8(&heading, a->cells[i].is_key);
 
 	bool repeats = out->len && slice_eq(buf_slice(&heading), buf_slice(&a->heading));
 	wire_u8(out, !a->has[BEFORE] ? ROW_INSERT : a->has[AFTER] ? ROW_UPDATE : ROW_DELETE);
@@ -218,11 +237,13 @@ static int adapt_change(struct adapting *a, struct row_change change, uint64_t b
 
 	a->has[BEFORE] = change.operation != ROW_INSERT;
 	a->has[AFTER] = change.operation != ROW_DELETE;
+	a->has_keys = change.keys.n > 0;
 	a->cells_n = 0;
 	for (uint32_t i = 0; i < change.columns_n && !code; i++) {
 		const struct cell x = {
 			.name = rd_bytes(&change.names),
 			.format = (uint32_t)rd_varint(&change.formats),
+			.is_key = a->has_keys && change.keys.p[i],
 			.values = {a->has[BEFORE] ? value_get(&change.before) : value_null(),
 				   a->has[AFTER] ? value_get(&change.after) : value_null()}};
 		code = add_cell(a, x, e);

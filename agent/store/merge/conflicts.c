@@ -144,8 +144,14 @@ static int add_singly(struct resolver *m, const struct target *s, const char *co
 	int code = line_begin(m, &l, e);
 
 	MARK(merge_overwrites);
-	snprintf(detail, sizeof detail, "%s.%s was written at the cluster, and %s offline", s->name,
-		 column, deletes ? "the row was deleted" : "again");
+	if (m->corrects_keys)
+		snprintf(detail, sizeof detail,
+			 "%s.%s now has the key that the replica gave its client; others may have "
+			 "seen the first one",
+			 s->name, column);
+	else
+		snprintf(detail, sizeof detail, "%s.%s was written at the cluster, and %s offline",
+			 s->name, column, deletes ? "the row was deleted" : "again");
 	target_put_json(&l.json[BASE], s, s->before);
 	if (!deletes)
 		target_put_json(&l.json[OFFLINE], s, s->after);

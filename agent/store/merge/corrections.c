@@ -20,6 +20,7 @@ struct correction {
 	uint64_t line;	   /* the first that it applies to, */
 	struct value *row; /* and that row, as the transaction has left it */
 	bool several_rows;
+	bool deletes; /* it chooses the row that a delete removes */
 	bool omits;   /* the value of a dropped column; `s` may then be NULL */
 	bool applies; /* to the current change */
 	struct value value;
@@ -137,7 +138,8 @@ static int consider(struct correction *c, struct target *s, const struct row_cha
 {
 	int column = is_named(s, c->asked.table) ? target_column(s, c->asked.column) : -1;
 
-	if (column < 0 || (s != c->s && !is_in_lines(c, line)))
+	if (column < 0 || (c->deletes && !target_is_key(s, (uint32_t)column)) ||
+	    (s != c->s && !is_in_lines(c, line)))
 		return 0;
 	if (!c->s) {
 		c->s = s;
@@ -165,11 +167,15 @@ static int find_rows(struct resolver *m, struct correction *c, struct err *e)
 	for (uint64_t line = 1; row_change_next(&r, &change); line++) {
 		if (targets_find(&m->targets, change.table, &s, e))
 			return e->code;
-		if (!s || change.operation == ROW_DELETE)
+		if (!s || (change.operation == ROW_DELETE) != c->deletes)
 			continue;
 		if (take(s, &change, e) || consider(c, s, &change, line, e))
 			return e->code;
 		omit_dropped(m->corrections, s, &change, line);
+	}
+	if (!c->s && !c->omits && !c->deletes) {
+		c->deletes = true;
+		return find_rows(m, c, e);
 	}
 	if (!c->s && !c->omits)
 		return err_set(e, ERR_SQL,
@@ -441,7 +447,8 @@ int corrections_take(struct resolver *m, struct target *s, const struct row_chan
 	for (uint32_t i = 0; i < s->columns_n; i++)
 		s->columns[i].corrected = false;
 	for (struct correction *c = all->each; c < all->each + all->n; c++) {
-		c->applies = c->s == s && change->operation != ROW_DELETE && line >= c->line &&
+		c->applies = c->s == s && (change->operation == ROW_DELETE) == c->deletes &&
+			     line >= c->line &&
 			     (is_in_lines(c, line) || is_same_row(c, change->operation));
 		if (c->applies && s->columns[c->column].corrected)
 			return err_set(e, ERR_SQL, "%s is set twice in line %" PRIu64,
@@ -463,6 +470,10 @@ int corrections_take(struct resolver *m, struct target *s, const struct row_chan
 			s->after[f->column] = f->of->value;
 	}
 	for (const struct correction *c = all->each; c < all->each + all->n; c++) {
+		/* The row had no value there, since the column has become the key later. */
+		if (c->applies && is_key(c) && change->operation != ROW_INSERT &&
+		    s->before[c->column].type == VALUE_NULL)
+			s->before[c->column] = c->value;
 		if (c->applies)
 			s->after[c->column] = c->value;
 		if (c->applies && !s->given[c->column])

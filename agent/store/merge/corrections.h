@@ -7,7 +7,8 @@
  *
  * If the value identifies the row, the transaction's other changes follow it: those of the row
  * itself, and of rows that refer to it by foreign keys with equal values. An update that has not
- * changed its key goes to the row with the corrected key.
+ * changed its key goes to the row with the corrected key, and so does a delete if nothing else has
+ * the column.
  *
  * Threads: the store's.
  */

@@ -86,8 +86,7 @@ static bool replaces(const struct settling *x, const struct value *told, const s
  * changed or deleted since. */
 static int find_inserted(struct settling *x, struct target *s, struct value name, struct err *e)
 {
-	struct version gone;
-	int code = versions_read(x->m->run->ns, s, name, x->at_us, &gone, e);
+	int code = versions_read(x->m->run->ns, s, name, x->at_us, e);
 
 	for (uint32_t i = 0; i < s->columns_n && !code; i++)
 		if (s->columns[i].version.at_us)
@@ -272,7 +271,9 @@ int executed_settle(struct resolver *m, struct slice answer, struct err *e)
 	buf_init(&x.inserted, SIZE_MAX);
 	buf_init(&x.changes, SIZE_MAX);
 	buf_init(&x.keys, SIZE_MAX);
+	m->corrects_keys = true;
 	int code = conflicts_end_overwritten(m, settle(&x, answer, e), e);
+	m->corrects_keys = false;
 	buf_done(&x.inserted);
 	buf_done(&x.changes);
 	buf_done(&x.keys);

@@ -170,11 +170,10 @@ int resolver_begin(struct resolver *m, struct err *e)
  * deleted the row that had it; or 0. */
 static int was_deleted(struct resolver *m, struct target *s, struct value key, struct err *e)
 {
-	struct version gone = {0};
 	uint64_t base_us = m->t->base_us > m->restored_us ? m->t->base_us : m->restored_us;
-	int code = m->retries ? 0 : versions_read(m->run->ns, s, key, base_us, &gone, e);
+	int code = m->retries ? 0 : versions_read(m->run->ns, s, key, base_us, e);
 
-	return code ? code : s->aliased && gone.at_us && gone.writer != m->queue;
+	return code ? code : s->aliased && s->gone.at_us && s->gone.writer != m->queue;
 }
 
 /* --- foreign keys --- */
@@ -229,8 +228,11 @@ static int check_parent_is_same(struct resolver *m, const struct target *s,
 	if (!l->to_rowid || key.type != VALUE_INT || value_eq(&key, &s->before[l->columns[0]]))
 		return 0;
 	int code = targets_find(&m->targets, slice_str(l->other), &parent, e);
-	if (code || !parent || (code = was_deleted(m, parent, key, e)) <= 0)
+	if (code || !parent || (code = was_deleted(m, parent, key, e)) < 0)
 		return code;
+	if (!code && (m->t->base_us >= m->restored_us || parent->born.at_us <= parent->gone.at_us ||
+		      parent->born.writer == m->queue))
+		return 0;
 	return resolve_refuse(m, "deleted", e,
 			      "a row of %s refers to a row of %s that was deleted at the cluster",
 			      s->name, parent->name);
@@ -352,6 +354,7 @@ static int apply_change(struct resolver *m, const struct row_change *change, str
 	if ((code = target_admit(s, change->operation, e)) ||
 	    (code = m->corrections ? corrections_take(m, s, change, e)
 				   : target_take(s, change, e)) ||
+	    (code = target_check_key(s, change, m->retries, e)) ||
 	    (code = target_check_formats(s, m->retries, e)) ||
 	    (code = target_load_links(&m->targets, s, e)))
 		return code;

@@ -33,6 +33,7 @@ struct resolver {
 	uint64_t restored_us; /* earlier versions are of data that a restore has replaced */
 	bool retries; /* a user has asked for it: it wins, and the request gets its versions */
 	bool tainted; /* some transaction of the queue has conflicted */
+	bool corrects_keys; /* executed.h */
 	bool quiet;
 	struct corrections *corrections; /* of a retry; or NULL */
 	uint64_t versions;

@@ -30,6 +30,7 @@ struct stamping {
 	struct buf inserted;
 	uint64_t written;
 	bool defines;
+	bool was_restored;		       /* within MERGE_LIFETIME_US */
 	struct slice masks[RECORD_TABLES_MAX]; /* of each table's last update in a large write */
 	/* The previous record, if it deleted a row that is named by its INTEGER PRIMARY KEY. */
 	struct slice deleted_from;
@@ -128,8 +129,10 @@ static int stamp_row(struct stamping *s, const struct record *r, bool aliased, s
 		wire_bytes(&s->inserted, table);
 		value_put(&s->inserted, &key);
 	}
+	if (r->kind == RECORD_INSERT && aliased && !replaces)
+		return s->was_restored ? put(s, table, key, VERSION_NEW, e) : 0;
 	if (r->kind == RECORD_INSERT)
-		return aliased && !replaces ? 0 : put(s, table, key, VERSION_WHOLE, e);
+		return put(s, table, key, VERSION_WHOLE, e);
 	while (!code && record_value_next(&s->iter, &v))
 		code = put(s, table, key, value_text(record_table_column(r->table, v.column)), e);
 	return code;
@@ -193,8 +196,14 @@ static int stamp_records(struct stamping *s, struct slice payload, struct err *e
 static int stamp_all(struct stamping *s, struct slice last, struct err *e)
 {
 	struct large_write *large = s->ns->capture.large;
-	int code = schema_log_add_planned(s->run, e);
+	int64_t restore[2] = {0};
 
+	if (s->ns->schema.references && merge_tables_have(s->ns, MERGE_RESTORES) &&
+	    merge_sql_run(s->ns, MERGE_RESTORES_GET, NULL, restore, e) < 0)
+		return e->code;
+	s->was_restored = restore[0] && (uint64_t)restore[0] + MERGE_LIFETIME_US > s->ns->hlc_us;
+
+	int code = schema_log_add_planned(s->run, e);
 	for (uint32_t i = 0, n = large_write_count(large); i < n && !code; i++)
 		code = stamp_records(s, large_write_read(large, i), e);
 	if (!code)

@@ -63,8 +63,10 @@ struct target {
 	uint32_t columns_n;
 	uint32_t *keys, keys_n;
 	int64_t generated_key; /* for the resolver: the largest that the replica has generated */
+	/* From versions_read(): */
+	struct version gone, born;
 	bool knows_covered;
-	int covered; /* for versions_read() */
+	int covered;
 	/* From target_load_links(): */
 	bool has_links;
 	struct target_link *parents, *children;
@@ -100,11 +102,14 @@ int target_admit(const struct target *s, enum row_operation operation, struct er
 int target_load_links(struct targets *all, struct target *s, struct err *e);
 
 /* Fills `before` and `after`. ERR_UNSUPPORTED: it has done so, but the change writes a column that
- * the table lacks. The change's memory must stay valid until the second call. */
+ * the table lacks. The change's memory must stay valid until targets_forget_headings(). */
 int target_take(struct target *s, const struct row_change *change, struct err *e);
 /* After that. ERR_UNSUPPORTED: it needs a value that is not in its column's format. A retry takes
  * an unconverted value if the column has that format again. */
 int target_check_formats(const struct target *s, bool retries, struct err *e);
+/* Likewise. ERR_UNSUPPORTED: the primary key has changed, and might find another row. */
+int target_check_key(const struct target *s, const struct row_change *change, bool retries,
+		     struct err *e);
 void targets_forget_headings(struct targets *all);
 
 /* Reads the row that has the key of `row` into `current`. Returns 1, or 0: there is none. */

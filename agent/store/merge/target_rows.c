@@ -55,11 +55,25 @@ int target_take(struct target *s, const struct row_change *change, struct err *e
 				       s->name, (int)name.n, (const char *)name.p);
 		}
 	}
-	for (uint32_t i = 0; i < s->keys_n && !code && change->operation != ROW_INSERT; i++)
-		if (!s->given[s->keys[i]])
-			code = err_set(e, ERR_UNSUPPORTED, "table %s has another primary key now",
-				       s->name);
 	return code;
+}
+
+int target_check_key(const struct target *s, const struct row_change *change, bool retries,
+		     struct err *e)
+{
+	bool fits = true;
+
+	for (uint32_t i = 0; i < s->keys_n; i++)
+		fits &= s->before[s->keys[i]].type != VALUE_NULL;
+	for (uint32_t i = 0; i < change->keys.n && !retries; i++)
+		fits &= change->keys.p[i] ==
+			(s->places[i] >= 0 && target_is_key(s, (uint32_t)s->places[i]));
+	if (fits || change->operation == ROW_INSERT)
+		return 0;
+	return err_set(e, ERR_UNSUPPORTED,
+		       "table %s has another primary key now; give the row's key with RETRY "
+		       "CONFLICT ... SET",
+		       s->name);
 }
 
 int target_check_formats(const struct target *s, bool retries, struct err *e)
@@ -292,6 +306,9 @@ void target_put_heading(struct buf *b, const struct target *s)
 		for (uint32_t i = 0; i < s->columns_n; i++)
 			if (!s->columns[i].generated)
 				wire_varint(&heading, s->columns[i].format);
+		for (uint32_t i = 0; i < s->columns_n; i++)
+			if (!s->columns[i].generated)
+				wire_u8(&heading, target_is_key(s, i));
 	}
 
 	wire_bytes(b, buf_slice(&heading));

@@ -5,6 +5,7 @@
 #include <time.h>
 
 #define NOW_S 60       /* a transaction may have read the clock so long before its commit */
+#define AHEAD_S 5      /* of the application's clock */
 #define UNIX_S_MIN 1e9 /* 2001; a smaller number is not taken for a time */
 #define UNIX_S_MAX 4e9
 #define JULIAN_1970 2440587.5
@@ -76,8 +77,10 @@ static bool may_be_time(const struct target *s, uint32_t i)
 
 static bool is_now(const struct target *s, uint32_t i, uint64_t time_us)
 {
-	return may_be_time(s, i) && s->columns[i].policy != POLICY_ADD &&
-	       fabs(seconds_of(s->after[i]) - (double)time_us / 1e6) <= NOW_S;
+	if (!may_be_time(s, i) || s->columns[i].policy == POLICY_ADD)
+		return false;
+	double age_s = (double)time_us / 1e6 - seconds_of(s->after[i]);
+	return age_s >= -AHEAD_S && age_s <= NOW_S;
 }
 
 void time_columns_mark(struct target *s, uint64_t time_us)

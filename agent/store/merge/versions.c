@@ -51,10 +51,10 @@ static void keep_newer(struct version *kept, struct version v)
 		*kept = v;
 }
 
-static void take_version(struct target *s, struct slice table, sqlite3_stmt *row,
-			 struct version *gone)
+static void take_version(struct target *s, struct slice table, sqlite3_stmt *row)
 {
-	const struct value column = value_of_column(row, 0), deletion = VERSION_GONE;
+	const struct value column = value_of_column(row, 0), deletion = VERSION_GONE,
+			   birth = VERSION_NEW;
 	const struct version v = {.time_us = (uint64_t)sqlite3_column_int64(row, 1),
 				  .writer = (uint64_t)sqlite3_column_int64(row, 2),
 				  .at_us = (uint64_t)sqlite3_column_int64(row, 3)};
@@ -63,15 +63,19 @@ static void take_version(struct target *s, struct slice table, sqlite3_stmt *row
 
 	if (!schema_walk_finish(&w, &name) || !slice_is(w.table, s->name))
 		return;
+	if (value_eq(&column, &birth)) {
+		keep_newer(&s->born, v);
+		return;
+	}
 	if (value_eq(&column, &deletion))
-		keep_newer(gone, v);
+		keep_newer(&s->gone, v);
 	for (struct target_column *c = s->columns; c < s->columns + s->columns_n; c++)
 		if (column.type != VALUE_TEXT || slice_is(name, c->name))
 			keep_newer(&c->version, v);
 }
 
 static int read_key(struct namespace *ns, struct target *s, struct slice table, struct value key,
-		    uint64_t base_us, struct version *gone, struct err *e)
+		    uint64_t base_us, struct err *e)
 {
 	sqlite3_stmt *rows = NULL;
 	int code = merge_sql_rows(ns, MERGE_VERSIONS_GET, table, &rows, e);
@@ -80,14 +84,14 @@ static int read_key(struct namespace *ns, struct target *s, struct slice table, 
 	    (connection_bind(rows, 2, &key) || sqlite3_bind_int64(rows, 3, (int64_t)base_us)))
 		code = connection_error(&ns->connection, e);
 	while (own_sql_next(&ns->connection, rows, &code, e))
-		take_version(s, table, rows, gone);
+		take_version(s, table, rows);
 	sqlite3_reset(rows);
 	return code;
 }
 
 /* Versions stay under the name that their table had at the time. */
 static int read_former(struct namespace *ns, struct target *s, struct value key, uint64_t base_us,
-		       struct version *gone, struct err *e)
+		       struct err *e)
 {
 	const struct schema_log *log = &s->all->log;
 	int code = 0;
@@ -95,8 +99,8 @@ static int read_former(struct namespace *ns, struct target *s, struct value key,
 	for (uint32_t i = log->n; i-- > 0 && log->events[i].at_us > base_us && !code;) {
 		struct slice table = log->events[i].table;
 		if (log->events[i].moves &&
-		    !(code = read_key(ns, s, table, VERSION_ALL_ROWS, base_us, gone, e)))
-			code = read_key(ns, s, table, key, base_us, gone, e);
+		    !(code = read_key(ns, s, table, VERSION_ALL_ROWS, base_us, e)))
+			code = read_key(ns, s, table, key, base_us, e);
 	}
 	return code;
 }
@@ -114,18 +118,18 @@ static int is_covered(struct namespace *ns, struct target *s, struct err *e)
 }
 
 int versions_read(struct namespace *ns, struct target *s, struct value key, uint64_t base_us,
-		  struct version *ret_gone, struct err *e)
+		  struct err *e)
 {
 	int code = is_covered(ns, s, e);
 
-	*ret_gone = (struct version){0};
+	s->gone = s->born = (struct version){0};
 	for (uint32_t i = 0; i < s->columns_n; i++)
-		s->columns[i].version = *ret_gone;
+		s->columns[i].version = s->gone;
 	if (code == 1)
-		code = read_key(ns, s, slice_str(s->name), VERSION_ALL_ROWS, base_us, ret_gone, e);
+		code = read_key(ns, s, slice_str(s->name), VERSION_ALL_ROWS, base_us, e);
 	if (!code)
-		code = read_former(ns, s, key, base_us, ret_gone, e);
-	return code ? code : read_key(ns, s, slice_str(s->name), key, base_us, ret_gone, e);
+		code = read_former(ns, s, key, base_us, e);
+	return code ? code : read_key(ns, s, slice_str(s->name), key, base_us, e);
 }
 
 int versions_expire(struct namespace *ns, uint64_t written, struct err *e)

@@ -4,10 +4,11 @@
  * the write; `time` is when the write was made, which for an offline write is earlier. Writes at
  * the cluster get theirs from stamps.h, merged ones from the resolver.
  *
- * A row is named by its rowid, or else by its key. There are three kinds of version:
+ * A row is named by its rowid, or else by its key. There are four kinds of version:
  *   - a column was changed;
  *   - the whole row was written: by REPLACE, or by an INSERT with a key other than the rowid;
- *   - the row is gone, if its key is the rowid. SQLite may give that to an unrelated row.
+ *   - the row is gone, if its key is the rowid. SQLite may give that to an unrelated row;
+ *   - such a row is new, after a restore: that has removed rows without a version.
  * A version of VERSION_ALL_ROWS stands for each row of its table. TRUNCATE leaves one, and so does
  * a write that needs several log entries, for each column that it has updated in any row.
  *
@@ -24,6 +25,7 @@
 
 #define VERSION_GONE value_int(0) /* in place of a column's name */
 #define VERSION_WHOLE value_int(1)
+#define VERSION_NEW value_int(2)
 #define VERSION_ALL_ROWS value_text(slice_str("")) /* in place of a key */
 
 /* In place of a queue's id, which is odd. */
@@ -53,10 +55,9 @@ struct value versions_key(struct buf *memory, const struct target *s, const stru
 
 int versions_put(struct namespace *ns, struct slice table, struct value key, struct value column,
 		 struct version v, struct err *e);
-/* Reads a row's newest versions after the HLC base_us: that of each column into the target's
- * columns, and that of its deletion into *ret_gone. */
+/* Reads a row's newest versions after the HLC base_us into the target and its columns. */
 int versions_read(struct namespace *ns, struct target *s, struct value key, uint64_t base_us,
-		  struct version *ret_gone, struct err *e);
+		  struct err *e);
 /* Removes some expired ones, more than the `written` new ones. */
 int versions_expire(struct namespace *ns, uint64_t written, struct err *e);
 

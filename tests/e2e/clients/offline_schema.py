@@ -269,6 +269,32 @@ def added_again():
     check("... and can be given it", [retry("g", "SET b = 5"), office("SELECT b FROM g")], [[], [(5,)]])
 
 
+def other_keys():
+    office("CREATE TABLE fewer(a INT, b INT, PRIMARY KEY(a, b)); INSERT INTO fewer VALUES(1, 1), (1, 2); "
+           "CREATE TABLE rounded(a DECIMAL(5,1) PRIMARY KEY); INSERT INTO rounded VALUES(1.2), (1.4); "
+           "CREATE TABLE moved(a INT PRIMARY KEY, u CHAR(3)); INSERT INTO moved(a) VALUES(1), (2); "
+           "CREATE TABLE voided(a INT PRIMARY KEY, n INT)")
+    yield
+    for node in (till, office):
+        node("DELETE FROM fewer WHERE b = 2; DELETE FROM rounded WHERE a = 1.2")
+    till("DELETE FROM moved WHERE a = 2; UPDATE moved SET a = 3; "
+         "INSERT INTO voided VALUES(1, 1); DELETE FROM voided")
+    office("ALTER TABLE fewer DROP PRIMARY KEY, DROP b, ADD PRIMARY KEY(a); "
+           "ALTER TABLE rounded MODIFY a INT; INSERT INTO voided VALUES(1, 9); "
+           "UPDATE moved SET u = CONCAT('u', a); ALTER TABLE moved DROP PRIMARY KEY, ADD PRIMARY KEY(u)")
+    yield
+    for table in ("fewer", "rounded"):
+        check(f"{table}: a changed key does not lead to another row",
+              (office(f"SELECT a FROM {table}"), conflicts(table)), ([(1,)], ["schema"]))
+    check_error("a write without the new key needs it", retry("moved"), "another primary key")
+    check("... and can be given it",
+          [retry("moved", "SET u = 'u2'"), retry("moved", "SET u = 'u1'"), office("SELECT * FROM moved")],
+          [[], [], [(3, "u1")]])
+    check("a dependent delete takes a corrected key",
+          [retry("voided", "SET a = 2"), retry("voided", "SET a = 2"), office("SELECT * FROM voided")],
+          [[], [], [(1, 9)]])
+
+
 def edited_log():
     office("CREATE TABLE o(id INT PRIMARY KEY, v INT)")
     yield
@@ -309,7 +335,7 @@ cluster.native("CREATE NAMESPACE shop WITH (CONFLICTS = 'MERGE')")
 office, till = session(1), session(2)
 cases = [*(same_as_twin(f"a{i}", *each) for i, each in enumerate(ALTERS)), versions_and_policies(),
          sqlite_dialect(), rebuilt_by_hand(), changed_while_strict(), truncated(), too_narrow(), *matrix(),
-         per_user(), too_large(), numbered(), added_again(), edited_log(), restored()]
+         per_user(), too_large(), numbered(), added_again(), edited_log(), other_keys(), restored()]
 advance()
 office("CREATE TABLE ready(a INT); ALTER TABLE ready ADD b INT; INSERT INTO ready VALUES(1, 2)")
 eventually(lambda: till("SELECT b FROM ready"), [(2,)])

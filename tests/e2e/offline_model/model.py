@@ -123,6 +123,7 @@ class Namespace(Site):
         self.conflicts = {}  # by id
         self.truncated = {}  # by table: the position
         self.restored = -1  # the position of the last restore
+        self.born = {}  # by row: the write at the cluster that has inserted it since then
 
     def backup(self):
         saved = Namespace()
@@ -134,11 +135,13 @@ class Namespace(Site):
     def restore(self, saved):
         vars(self).update(vars(saved.backup()), position=self.position + 1, restored=self.position + 1)
 
-    def commit(self, number, changes):
+    def commit(self, number, changes, merges=False):
         self.position += 1
         write = Write(self.position, number)
         for change in changes:
             self.put(*change.row, change.after)
+            if not change.before:
+                self.born[change.row] = None if merges else write
             if not change.after:
                 self.writes[(*change.row, EXISTENCE)] = [write]
             for column in change.columns + ["id"] * (change.replaces or not change.updates):
@@ -264,8 +267,12 @@ class Merge:
                                                     or self.namespace.truncated.get(table, 0) > self.base)
         return not self.namespace.get(*row) or is_another and row not in self.inserted
 
+    def is_orphan(self, change):
+        born = self.namespace.restored > self.base and self.namespace.born.get(change.parent)
+        return self.is_deleted(change.parent) or born and born.number not in self.own
+
     def commit(self, number, changes):
-        self.namespace.commit(number, changes)
+        self.namespace.commit(number, changes, merges=True)
         self.inserted.update(change.row for change in changes if not change.before)
 
     def depends(self, change):
@@ -282,7 +289,7 @@ class Merge:
             if self.depends(change):
                 reasons.add("dependent")
                 continue
-            if change.parent and self.is_deleted(change.parent):
+            if change.parent and self.is_orphan(change):
                 reasons.add("deleted")
             if change.before and self.is_deleted(change.row):
                 if change.after or TABLES[change.table].rejects:
