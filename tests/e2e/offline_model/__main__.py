@@ -35,7 +35,7 @@ def main():
     parser.add_argument("cluster", nargs=3, help="drover, the cluster file and the base port")
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--transactions", type=int, default=0, help="the least number of offline ones")
-    parser.add_argument("--per-round", type=int, default=500)
+    parser.add_argument("--per-round", type=int, default=400)
     parser.add_argument("--events", nargs="*", choices=EVENTS, default=EVENTS)
     options = parser.parse_args()
     shop = Shop(Nodes(*options.cluster), random.Random(options.seed), options.per_round)

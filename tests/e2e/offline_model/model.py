@@ -208,7 +208,8 @@ class Namespace(Site):
         for change in changes:
             for (table, column), value in corrections.items():
                 if table == change.table and change.after:
-                    change = replace(change, after={**change.after, column: value})
+                    change = replace(change, after={**change.after, column: value},
+                                     columns=list({*change.columns, column}))
             if is_unconvertible(change) or change.updates and not self.get(*change.row):
                 return None
             if effect := self.effect(change, change.columns):
@@ -295,7 +296,7 @@ class Merge:
                 if change.after or TABLES[change.table].rejects:
                     reasons.add("deleted")
                 continue
-            written, beaten = self.compare(change, number, reasons) if change.before else (change.columns, [])
+            written, beaten = self.compare(change, transaction, reasons) if change.before else ([], [])
             if effect := namespace.effect(change, written):
                 effects.append(effect)
             if beaten:
@@ -309,13 +310,13 @@ class Merge:
         namespace.journal[number] += 1
         return self.overwrite(number, overwritten)
 
-    def compare(self, change, time, reasons):
+    def compare(self, change, transaction, reasons):
         """Adds the reasons why an update or delete loses.
 
         Returns the columns that it writes, and those in which it beats another write.
         """
         table, current = TABLES[change.table], self.namespace.get(*change.row)
-        written, beaten = [], []
+        time, written, beaten = transaction.number, [], []
         for column in table.columns:
             other, policy = self.concurrent(change.row, column), change.policy(column)
             adds = policy == ADD and change.updates
@@ -324,7 +325,8 @@ class Merge:
             if adds or policy == TIME:
                 continue
             if not other:
-                differs = change.before[column] not in (current[column], NO_VALUE)
+                differs = (change.before[column] != current[column]
+                           and not self.namespace.has_dropped(transaction, change.table, column))
                 cell = (*change.row, column)
                 writes = self.namespace.writes.get(cell)
                 if differs and policy == ADD and writes and writes[-1].number in self.own:
