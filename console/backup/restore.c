@@ -62,7 +62,8 @@ static int run_both(const struct restore_options *o, const char *first, const ch
 	const struct sender_options so = {.client = o->client,
 					  .namespace = o->namespace,
 					  .window = 1,
-					  .flags = SQL_NO_FOREIGN_KEYS,
+					  .flags = SQL_NO_FOREIGN_KEYS |
+						   (o->has_access ? SQL_REPLICATES : 0),
 					  .timeout_ms = TIMEOUT_MS};
 	struct sender *sender = NULL;
 	const char *texts[] = {first, second};
@@ -85,28 +86,34 @@ static int mark_unfinished(const struct restore *r, struct err *e)
 	return run_both(r->o, "DROP VIEW IF EXISTS " RESTORE_UNFINISHED, sql, e);
 }
 
-int restore_admit_queues(sqlite3 *db, const struct restore_options *o, struct err *e)
+/* In all versions, the first merge creates the table of conflicts. */
+bool restore_lacks_positions(sqlite3 *db)
 {
-	int64_t lacks_positions = 0;
+	int64_t lacks = 1;
+	struct err e;
+
+	return db_int(db,
+		      "SELECT total(name = '" MERGE_CONFLICTS "') > total(name = '" MERGE_POSITIONS
+		      "') FROM sqlite_schema",
+		      &lacks, &e) ||
+	       lacks;
+}
+
+int restore_admit_queues(const struct restore_options *o, struct err *e)
+{
 	char sql[200];
 
 	if (!o->merged_us)
 		return 0;
-	/* In all versions, the first merge creates the table of conflicts. */
-	int rc = db_int(db,
-			"SELECT total(name = '" MERGE_CONFLICTS
-			"') > total(name = '" MERGE_POSITIONS "') FROM sqlite_schema",
-			&lacks_positions, e);
 	snprintf(sql, sizeof sql,
 		 "INSERT INTO `" MERGE_RESTORES
 		 "` VALUES(round((julianday() - julianday('1970-01-01')) * 864e5) * 1000, %" PRIu64
 		 ")",
-		 lacks_positions ? o->merged_us : 0);
-	if (!rc)
-		rc = run_both(o,
-			      "CREATE TABLE IF NOT EXISTS `" MERGE_RESTORES
-			      "`(restored_us INTEGER, unknown_us INTEGER)",
-			      sql, e);
+		 o->lacks_positions ? o->merged_us : 0);
+	int rc = run_both(o,
+			  "CREATE TABLE IF NOT EXISTS `" MERGE_RESTORES
+			  "`(restored_us INTEGER, unknown_us INTEGER)",
+			  sql, e);
 	if (rc != ERR_AUTH)
 		return rc;
 	fprintf(stderr,
@@ -392,7 +399,7 @@ static int fill_all(struct restore *r, struct restore_result *ret_result, struct
 	if (!rc && r->o->contents)
 		rc = contents_confirm(r->o->contents, e);
 	if (!rc)
-		rc = restore_admit_queues(r->db, r->o, e);
+		rc = restore_admit_queues(r->o, e);
 	return rc ? rc : mark_finished(r, e);
 }
 

@@ -23,6 +23,8 @@ struct restore_options {
 	bool indexes_first;	 /* before the rows, which is slower but needs no long statement */
 	const char *backup_time; /* for RESTORE_UNFINISHED; may be empty */
 	uint64_t merged_us; /* the time of the data, if replicas may have queues for it; else 0 */
+	bool lacks_positions;
+	bool has_access; /* it was installed with that option, and may be read-only */
 	bool (*interrupted)(void);
 	/* Reports the current step for the user; may be NULL. */
 	void (*told)(void *ctx, const char *what, const char *name, uint64_t rows);
@@ -39,7 +41,9 @@ int restore_fill(sqlite3 *db, const struct layout *l, const struct restore_optio
 		 struct restore_result *ret_result, struct err *e);
 /* Lets the replicas' queues merge into the namespace, by a row in MERGE_RESTORES. It is part of
  * restore_fill(); call it for a file that was installed. */
-int restore_admit_queues(sqlite3 *db, const struct restore_options *o, struct err *e);
+int restore_admit_queues(const struct restore_options *o, struct err *e);
+/* Whether the file may contain merged writes of which it has no record. */
+bool restore_lacks_positions(sqlite3 *db);
 /* ERR_REFUSED: the file is a copy of a namespace whose restore had not finished. */
 int restore_check_finished(sqlite3 *db, struct err *e);
 

@@ -299,6 +299,7 @@ static int fill(struct restore_item *r, sqlite3 *db, const struct layout *l, str
 		.contents = r->files ? &r->contents : NULL,
 		.backup_time = r->stamped && !r->forward.dir[0] ? r->stamp.made_at : "",
 		.merged_us = merged_us(r),
+		.lacks_positions = r->lacks_positions,
 		.told = told,
 		.ctx = r,
 	};
@@ -391,12 +392,13 @@ static int check_source(struct restore_item *r, struct err *e)
 	return rc;
 }
 
-static int check_finished(const struct restore_item *r, struct err *e)
+static int check_finished(struct restore_item *r, struct err *e)
 {
 	struct err why = {0};
 	sqlite3 *db = NULL;
 	int rc = db_open_read(source(r), &db, &why);
 
+	r->lacks_positions = !rc && restore_lacks_positions(db);
 	if (!rc)
 		rc = restore_check_finished(db, &why);
 	if (!rc && stamp_is_loading(&r->stamp))
@@ -432,16 +434,15 @@ int restore_item_check(struct restore_item *r, struct err *e)
 
 static int finish_installed(struct restore_item *r)
 {
-	const struct restore_options o = {
-		.client = r->cli->client, .namespace = r->namespace, .merged_us = merged_us(r)};
+	struct stamp stamp = r->stamp;
+	const struct restore_options o = {.client = r->cli->client,
+					  .namespace = r->namespace,
+					  .has_access = stamp_drop_access(&stamp),
+					  .merged_us = merged_us(r),
+					  .lacks_positions = r->lacks_positions};
 	struct err e = {0};
-	sqlite3 *db = NULL;
-	int rc = db_open_read(source(r), &db, &e);
 
-	if (!rc)
-		rc = restore_admit_queues(db, &o, &e);
-	sqlite3_close(db);
-	if (rc)
+	if (restore_admit_queues(&o, &e))
 		return cli_fail(r->cli, &e);
 	print_done(r);
 	return EXIT_DONE;

@@ -116,6 +116,7 @@ def merge_image():
 def rebuild():
     """The namespaces get other ids, also each other's."""
     names = ("main", "kept", "after")
+    cluster.native("ALTER NAMESPACE before WITH (ACCESS = 'READ_ONLY')")
     cluster.run("backup", f"{DIRECTORY}/all/", "--node", "n1")
     for name in names:
         eventually(lambda: cluster.native("SELECT total >= 100 FROM t", name, "n2", "--read", "stale"),
