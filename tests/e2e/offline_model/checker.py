@@ -11,7 +11,7 @@ from cluster import Rejected, attempt
 from generate import literal, statement
 from model import Merge, Namespace, Transaction
 from nodes import NAMESPACE
-from schema import TABLES
+from schema import NO_VALUE, TABLES
 
 
 class Mismatch(Exception):
@@ -181,6 +181,9 @@ class Checker:
     def check_retry(self, conflict_id, corrections):
         cluster, name = self.cluster, self.cluster.schema.name
         conflict = cluster.conflicts[conflict_id]
+        if any(change.after and "price" in change.columns and change.after["price"] == NO_VALUE
+               and (change.table, "price") not in corrections for change in cluster.converted(conflict.lost)):
+            return  # whether it fits a later type depends on stored formats, which the model lacks
         effects = cluster.retry(conflict, corrections)
         values = [f"{name(which[0])}.{name(*which)} = {literal(new)}" for which, new in corrections.items()]
         sql = f"RETRY CONFLICT {conflict_id}{' SET ' * bool(values)}{', '.join(values)}"

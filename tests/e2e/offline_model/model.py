@@ -325,8 +325,9 @@ class Merge:
             if adds or policy == TIME:
                 continue
             if not other:
-                differs = (change.before[column] != current[column]
-                           and not self.namespace.has_dropped(transaction, change.table, column))
+                is_ignored = (change.after and change.before[column] == NO_VALUE
+                              or self.namespace.has_dropped(transaction, change.table, column))
+                differs = change.before[column] != current[column] and not is_ignored
                 cell = (*change.row, column)
                 writes = self.namespace.writes.get(cell)
                 if differs and policy == ADD and writes and writes[-1].number in self.own:
