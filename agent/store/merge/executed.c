@@ -86,7 +86,7 @@ static bool replaces(const struct settling *x, const struct value *told, const s
  * changed or deleted since. */
 static int find_inserted(struct settling *x, struct target *s, struct value name, struct err *e)
 {
-	int code = versions_read(x->m->run->ns, s, name, x->at_us, e);
+	int code = versions_find(x->m->run->ns, s, name, x->at_us, e);
 
 	for (uint32_t i = 0; i < s->columns_n && !code; i++)
 		if (s->columns[i].version.at_us)

@@ -171,7 +171,7 @@ int resolver_begin(struct resolver *m, struct err *e)
 static int was_deleted(struct resolver *m, struct target *s, struct value key, struct err *e)
 {
 	uint64_t base_us = m->t->base_us > m->restored_us ? m->t->base_us : m->restored_us;
-	int code = m->retries ? 0 : versions_read(m->run->ns, s, key, base_us, e);
+	int code = m->retries ? 0 : versions_find(m->run->ns, s, key, base_us, e);
 
 	return code ? code : s->aliased && s->gone.at_us && s->gone.writer != m->queue;
 }

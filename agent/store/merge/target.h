@@ -35,7 +35,7 @@ struct target_column {
 	bool derived;	/* generated, or computed by a MySQL table's rules: it never conflicts */
 	bool corrected; /* in the current change (corrections.h) */
 	bool has_time_name, is_time; /* time_columns.h */
-	struct version version;	     /* versions_read() */
+	struct version version;	     /* versions_find() */
 };
 
 /* A foreign key, from the side of one of its tables. */
@@ -63,7 +63,7 @@ struct target {
 	uint32_t columns_n;
 	uint32_t *keys, keys_n;
 	int64_t generated_key; /* for the resolver: the largest that the replica has generated */
-	/* From versions_read(): */
+	/* From versions_find(): */
 	struct version gone, born;
 	bool knows_covered;
 	int covered;

@@ -117,7 +117,7 @@ static int is_covered(struct namespace *ns, struct target *s, struct err *e)
 	return s->covered;
 }
 
-int versions_read(struct namespace *ns, struct target *s, struct value key, uint64_t base_us,
+int versions_find(struct namespace *ns, struct target *s, struct value key, uint64_t base_us,
 		  struct err *e)
 {
 	int code = is_covered(ns, s, e);

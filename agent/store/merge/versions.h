@@ -56,7 +56,7 @@ struct value versions_key(struct buf *memory, const struct target *s, const stru
 int versions_put(struct namespace *ns, struct slice table, struct value key, struct value column,
 		 struct version v, struct err *e);
 /* Reads a row's newest versions after the HLC base_us into the target and its columns. */
-int versions_read(struct namespace *ns, struct target *s, struct value key, uint64_t base_us,
+int versions_find(struct namespace *ns, struct target *s, struct value key, uint64_t base_us,
 		  struct err *e);
 /* Removes some expired ones, more than the `written` new ones. */
 int versions_expire(struct namespace *ns, uint64_t written, struct err *e);
