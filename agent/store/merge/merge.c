@@ -175,6 +175,9 @@ static int list_conflict(struct merging *g, struct capture_mark mark, struct err
 	/* A branch only predicts the conflict. */
 	g->open.conflict = ns->store->offline_node ? 0 : id;
 
+	if (!has_whole_entry(g))
+		return (code = taint_record(m, id, e)) ? code : capture_check(&ns->capture, e);
+
 	/* Without taints, those that depend on it still find rows that they do not expect. */
 	mark = capture_mark(&ns->capture);
 	if ((code = namespace_run(ns, SQL_PROBE, e)))
@@ -182,7 +185,7 @@ static int list_conflict(struct merging *g, struct capture_mark mark, struct err
 	code = taint_record(m, id, e);
 	if (!code)
 		code = capture_check(&ns->capture, e);
-	if (code == ERR_LIMIT && has_whole_entry(g))
+	if (code == ERR_LIMIT)
 		code = roll_back(ns, SQL_PROBE_ROLLBACK_TO, mark, e);
 	return code ? code : namespace_run(ns, SQL_PROBE_RELEASE, e);
 }
