@@ -71,7 +71,8 @@ int source_check_incarnation(struct stream_source *s, const struct incarnation *
 		return 0;
 	return err_set(e, ERR_REFUSED,
 		       "the replica's data belongs to another cluster (incarnation %llu, its "
-		       "source's is %llu); move its data directory away, except offline/, to let it copy everything",
+		       "source's is %llu); move its data directory away, except offline/, to let "
+		       "it copy everything",
 		       (unsigned long long)its->id, (unsigned long long)own.id);
 }
 

@@ -91,11 +91,11 @@ void comparison_result_report(struct service *svc)
 	enum problem_kind kind = outvoted ? PROBLEM_DIVERGED : PROBLEM_SUSPECT;
 
 	if (outvoted)
-		snprintf(
-			remedy, sizeof remedy,
-			"stop %s, move its data directory away (a replica keeps offline/) and start it, so that it copies the "
-			"data again; the next comparison clears this problem",
-			name);
+		snprintf(remedy, sizeof remedy,
+			 "stop %s, move its data directory away (a replica keeps offline/) and "
+			 "start it, so that it copies the "
+			 "data again; the next comparison clears this problem",
+			 name);
 	if (!found)
 		problem_gone(svc->problems, kind, 0);
 	else if (damaged)
