@@ -49,6 +49,19 @@ static bool leads_but_replays(const struct job *job)
 	       loop_handing_over(job->service->loop) >> job->group & 1;
 }
 
+/* The other node has taken this one for the leader, perhaps just before a handover, and can ask
+ * the real one instead of waiting here. */
+static bool is_misdirected(const struct job *job)
+{
+	struct core_view v;
+
+	if (job->local || job_role(job) != LINK_ROLE_NODE ||
+	    !shard_is_replaying(job->service->shards->of[job->group]))
+		return false;
+	service_view(job->service, job->group, &v);
+	return v.role != RAFT_LEADER;
+}
+
 /* During a handover the shard keeps requests until it can name the next leader. */
 static bool shard_takes(const struct job *job)
 {
@@ -205,7 +218,7 @@ static void route_read(struct job *job)
 		pool_submit(job);
 		return;
 	}
-	if (job->sql.level != SQL_STALE && leads_but_replays(job)) {
+	if (job->sql.level != SQL_STALE && (leads_but_replays(job) || is_misdirected(job))) {
 		job_fail_not_leader(job);
 		return;
 	}
