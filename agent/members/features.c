@@ -44,6 +44,7 @@ static const unsigned levels[FEATURES_END] = {
 	[FEATURE_PROXY] = 4,
 	[FEATURE_APPLICATIONS] = 4,
 	[FEATURE_MERGE_FORMAT_2] = 4,
+	[FEATURE_OPERATIONS] = 4,
 };
 
 struct features {

@@ -93,6 +93,9 @@ enum feature {
 	FEATURE_APPLICATIONS,
 	/* Format 2 of offline queues, and of the tables with which they are merged. */
 	FEATURE_MERGE_FORMAT_2,
+	/* The log names the user of each transaction, group 0 holds the target of alerts, and
+	 * backups may have the formats of 0.4.0. */
+	FEATURE_OPERATIONS,
 	FEATURES_END
 };
 
