@@ -1,6 +1,8 @@
 #include "agent/base/problems.h"
 
+#include "agent/base/conditions.h"
 #include "common/clock.h"
+#include "common/json.h"
 #include "common/log.h"
 #include "common/proto/event_line.h"
 
@@ -9,37 +11,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-static const struct {
-	const char *name;
-	enum problem_grade grade;
-} kinds[PROBLEM_KINDS] = {
-	[PROBLEM_DISK_FULL] = {"disk_full", PROBLEM_STOPS},
-	[PROBLEM_NO_LEADER] = {"no_leader", PROBLEM_STOPS},
-	[PROBLEM_BEHIND] = {"behind", PROBLEM_STOPS},
-	[PROBLEM_EMPTIED] = {"emptied", PROBLEM_STOPS},
-	[PROBLEM_INCOMPATIBLE] = {"incompatible", PROBLEM_WARNS},
-	[PROBLEM_KEY] = {"key", PROBLEM_WARNS},
-	[PROBLEM_SETTING] = {"setting", PROBLEM_WARNS},
-	[PROBLEM_CLOCK] = {"clock", PROBLEM_WARNS},
-	[PROBLEM_DISK_SLOW] = {"disk_slow", PROBLEM_WARNS},
-	[PROBLEM_LINK_SLOW] = {"link_slow", PROBLEM_WARNS},
-	[PROBLEM_BACKUP] = {"backup", PROBLEM_WARNS},
-	[PROBLEM_FILES] = {"files_missing", PROBLEM_WARNS},
-	[PROBLEM_DIVERGED] = {"diverged", PROBLEM_STOPS},
-	[PROBLEM_SUSPECT] = {"data_suspect", PROBLEM_WARNS},
-	[PROBLEM_DISK_LOW] = {"disk_low", PROBLEM_NOTE},
-	[PROBLEM_CERTIFICATE] = {"certificate", PROBLEM_NOTE},
-	[PROBLEM_VERSION] = {"version", PROBLEM_NOTE},
-	[PROBLEM_BACKUP_GAP] = {"backup_gap", PROBLEM_NOTE},
-	[PROBLEM_AGENT_INI] = {"agent_ini", PROBLEM_WARNS},
-	[PROBLEM_QUEUED] = {"offline_queue", PROBLEM_WARNS},
-	[PROBLEM_CONFLICTS] = {"conflicts", PROBLEM_NOTE},
-	[PROBLEM_SUSPENDED] = {"index_suspended", PROBLEM_WARNS},
-	[PROBLEM_GENERATED] = {"generated_differs", PROBLEM_WARNS},
-	[PROBLEM_EVENTS] = {"scheduled_events", PROBLEM_NOTE},
-	[PROBLEM_EXPORT_GAP] = {"export_gap", PROBLEM_NOTE},
-};
 
 struct held {
 	struct problem problem;
@@ -55,12 +26,12 @@ struct problems {
 
 const char *problem_kind_name(enum problem_kind kind)
 {
-	return kinds[kind].name;
+	return condition_rows[kind].name;
 }
 
 enum problem_grade problem_grade(enum problem_kind kind)
 {
-	return kinds[kind].grade;
+	return condition_rows[kind].grade;
 }
 
 const char *problem_grade_name(enum problem_grade grade)
@@ -98,8 +69,8 @@ static void tell(const struct problem *problem, bool over)
 	if (over)
 		log_info("event", EVENT_LINE_RESOLVED "%s", problem->detail);
 	else
-		log_line(levels[kinds[problem->kind].grade], "event", "%s; %s", problem->detail,
-			 problem->remedy);
+		log_line(levels[condition_rows[problem->kind].grade], "event", "%s; %s",
+			 problem->detail, problem->remedy);
 }
 
 static void forget(struct problems *p, size_t at)
@@ -128,7 +99,7 @@ static size_t place(struct problems *p, enum problem_kind kind, uint32_t about, 
 		const struct problem *held = &p->held[i].problem;
 		if (held->kind == kind && held->about == about)
 			return i;
-		if (kinds[held->kind].grade >= kinds[kind].grade)
+		if (condition_rows[held->kind].grade >= condition_rows[kind].grade)
 			at = i + 1;
 	}
 	if (at == PROBLEMS_MAX)
@@ -201,12 +172,13 @@ json_t *problems_json(struct problems *p)
 
 	for (size_t i = 0; i < n; i++)
 		json_array_append_new(array,
-				      json_pack("{s:s,s:s,s:i,s:I,s:s,s:s}", "kind",
+				      json_pack("{s:s,s:s,s:i,s:I,s:o,s:o}", "kind",
 						problem_kind_name(list[i].kind), "grade",
 						problem_grade_name(problem_grade(list[i].kind)),
 						"about", (int)list[i].about, "since_us",
 						(json_int_t)list[i].since_us, "detail",
-						list[i].detail, "remedy", list[i].remedy));
+						json_text(slice_str(list[i].detail)), "remedy",
+						json_text(slice_str(list[i].remedy))));
 	free(list);
 	return array;
 }

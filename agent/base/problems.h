@@ -27,6 +27,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* Each has a row in conditions.c. */
 enum problem_kind {
 	PROBLEM_DISK_FULL,    /* no space for the log or the data */
 	PROBLEM_NO_LEADER,    /* no leader is heard: cut off, or there is none */
@@ -38,7 +39,7 @@ enum problem_kind {
 	PROBLEM_CLOCK,	      /* the wall clock is off */
 	PROBLEM_DISK_SLOW,    /* syncs take long */
 	PROBLEM_LINK_SLOW,    /* round trips to another node take long */
-	PROBLEM_BACKUP,	      /* the continuous backup is failing, or failed its verification */
+	PROBLEM_BACKUP,	      /* the continuous backup is failing, damaged or off */
 	PROBLEM_FILES,	      /* contents of files have too few copies */
 	PROBLEM_DIVERGED,     /* its data differs from that of a majority */
 	PROBLEM_SUSPECT,      /* its data differs or is damaged, and no majority is intact */
@@ -53,6 +54,7 @@ enum problem_kind {
 	PROBLEM_GENERATED,    /* stored generated columns differ between nodes */
 	PROBLEM_EVENTS,	      /* scheduled events have failed, or do not run */
 	PROBLEM_EXPORT_GAP,   /* log entries that an export needs are gone */
+	PROBLEM_ALERTS,	      /* the webhook or the heartbeat URL fails */
 	PROBLEM_KINDS
 };
 

@@ -74,6 +74,13 @@ struct service_backup {
 	void *ctx;
 };
 
+/* Alerts (agent/alerts/). Any thread; neither waits. */
+struct service_alerts {
+	void (*take)(void *ctx, struct rpc_call *take_call); /* a RPC_ALERTS */
+	json_t *(*status)(void *ctx);			     /* for RPC_STATUS */
+	void *ctx;
+};
+
 /* Everything that requests are served from: the lower layers, and modules that only requests use.
  * The node creates it; all of it exists until the process ends. */
 struct service {
@@ -117,6 +124,7 @@ struct service {
 	service_pass_on *_Atomic pass_on; /* NULL: requests that need another node fail */
 	const struct service_chunks *_Atomic chunks; /* NULL: this node keeps none */
 	const struct service_backup *_Atomic backup; /* NULL: not started */
+	const struct service_alerts *_Atomic alerts; /* NULL: not started */
 	struct metrics_source metrics[METRICS_SOURCES_MAX];
 	atomic_uint metrics_n;
 	atomic_bool serving;			    /* every protocol serves clients */
