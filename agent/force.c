@@ -29,7 +29,7 @@ static void print_group(const struct agent_conf *conf, const struct recover *r, 
 	recover_look(r, group, &g);
 	core_group_name(group, name, sizeof name);
 	if (g.time_us)
-		clock_format(g.time_us, when);
+		clock_format_us(g.time_us, when);
 	printf("  %-8s log up to %llu (term %llu)", name, (unsigned long long)g.last_index,
 	       (unsigned long long)g.term);
 	if (g.time_us)

@@ -11,8 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define CALLS_MAX 4 /* that may block */
-#define STATUS_BYTES_MAX 65536
+#define CALLS_MAX 4		    /* that may block */
+#define STATUS_BYTES_MAX (2u << 20) /* with a target's certificates */
 #define DURATION_MIN_MS 1000
 
 struct call {
@@ -20,6 +20,7 @@ struct call {
 	struct rpc_call *rpc;
 	json_t *request;
 	json_t *previous; /* the settings with which the repository was last written */
+	json_t *target;	  /* for the response */
 };
 
 static bool op_is(const struct call *c, const char *op)
@@ -36,6 +37,8 @@ static void finish(struct call *c, int rc, const struct err *e)
 		status = json_object();
 	if (c->previous)
 		json_object_set_new(status, "previous", c->previous);
+	if (c->target)
+		json_object_set_new(status, "target", c->target);
 	buf_init(&b, STATUS_BYTES_MAX);
 	json_put(&b, status);
 	rpc_reply(c->rpc, rc, rc ? slice_str(e->text) : buf_slice(&b));
@@ -170,6 +173,8 @@ static void *serve(void *arg)
 		rc = enable(c, &e);
 	else if (op_is(c, "disable"))
 		rc = disable(c, &e);
+	else if (op_is(c, "target"))
+		rc = groups_read_target(c->backup->shipping.service, 0, &c->target, &e);
 	else
 		rc = err_set(&e, ERR_PROTOCOL, "unknown backup request");
 	c->backup->calls--;
@@ -202,7 +207,9 @@ void backup_take_call(void *ctx, struct rpc_call *take_call)
 		rpc_reply(take_call, ERR_NOMEM, slice_str("no memory for the request"));
 		return;
 	}
-	*c = (struct call){b, take_call, json_loadb((const char *)body.p, body.n, 0, NULL), NULL};
+	*c = (struct call){.backup = b,
+			   .rpc = take_call,
+			   .request = json_loadb((const char *)body.p, body.n, 0, NULL)};
 	if (op_is(c, "status")) {
 		finish(c, 0, &e);
 	} else if (rpc_call_peer(take_call)->role != LINK_ROLE_ADMIN) {

@@ -1,11 +1,13 @@
 #include "agent/repository/extract.h"
 
 #include "agent/members/namespace_list.h"
+#include "agent/repository/cut.h"
 #include "agent/repository/parallel.h"
 #include "agent/repository/scratch_group.h"
 #include "agent/repository/stored_chunks.h"
 #include "agent/store/namespace/namespace.h"
 #include "common/clock.h"
+#include "common/proto/loss.h"
 #include "common/proto/user_shard.h"
 
 #include <errno.h>
@@ -25,6 +27,9 @@ struct extraction {
 	struct scratch_group g;
 	struct log_position before, after; /* the group's, around the wanted time */
 	uint64_t applied_us;		   /* timestamp of the group's last transaction */
+	uint64_t until_us;
+	struct cut cut; /* with a position */
+	json_t *losses;
 	bool doubtful;
 	struct err damage;
 	struct namespace_list *placement;
@@ -40,11 +45,37 @@ static bool is_stamped_after(const struct log_position *p, uint64_t index, uint6
 	return index <= p->index && stamp_us > p->time_us + STORED_LOG_SKEW_US;
 }
 
-static bool is_included(struct extraction *x, uint64_t index, uint64_t stamp_us)
+static int compare_id(const void *id, const void *row)
 {
-	if (!x->o->until_us)
+	uint64_t a = *(const uint64_t *)id, b = ((const struct namespace_list_row *)row)->id;
+
+	return (a > b) - (a < b);
+}
+
+static bool is_wanted(void *ctx, uint64_t ns)
+{
+	const struct extraction *x = ctx;
+
+	return x->g.group == META_GROUP ||
+	       bsearch(&ns, x->rows, x->rows_n, sizeof x->rows[0], compare_id);
+}
+
+static bool ends_at_cut(const struct extraction *x)
+{
+	return x->cut.seq && x->g.group != META_GROUP;
+}
+
+static bool is_included(struct extraction *x, struct tx_position p, uint64_t stamp_us)
+{
+	uint64_t index = p.seq;
+
+	if (ends_at_cut(x))
+		return index < x->cut.seq || p.tx <= x->cut.tx;
+	if (!x->until_us)
 		return index <= x->range->confirmed[x->g.group] || stamp_us <= x->range->cut_us;
-	if (stamp_us <= x->o->until_us || index <= x->base->index[x->g.group])
+	if (x->o->before && stamp_us == x->until_us + 1)
+		return false;
+	if (stamp_us <= x->until_us || index <= x->base->index[x->g.group])
 		return true;
 	/* A position from before the base copy comes from a clock that was behind. */
 	bool earlier = x->before.time_us >= x->base->begun_us &&
@@ -53,11 +84,23 @@ static bool is_included(struct extraction *x, uint64_t index, uint64_t stamp_us)
 	return earlier;
 }
 
+/* Whether the end names exactly this included transaction. */
+static bool is_named(const struct extraction *x, struct tx_position p, uint64_t stamp_us)
+{
+	if (x->o->before)
+		return false;
+	if (!ends_at_cut(x))
+		return stamp_us == x->o->until_us;
+	return p.seq >= x->cut.first && p.tx >= x->o->position.tx;
+}
+
 /* Returns the length of the entry's part that has the included transactions. */
 static size_t included_bytes(struct extraction *x, const struct log_entry *entry)
 {
 	struct record_iter it;
 	struct record r;
+	struct tx_position p = {.seq = entry->index};
+	bool named = false;
 	size_t n = 0;
 
 	if (!record_iter_init(&it, entry->payload))
@@ -65,10 +108,16 @@ static size_t included_bytes(struct extraction *x, const struct log_entry *entry
 	while (record_next(&it, &r) == 1) {
 		if (r.kind == RECORD_END)
 			n = entry->payload.n - rd_left(&it.rd);
+		if (named && (r.table || r.kind == RECORD_TEXT))
+			loss_note(x->losses,
+				  &(struct loss_change){p.tx, r.kind,
+							r.table ? r.table->name : r.text});
 		if (r.kind != RECORD_BEGIN)
 			continue;
-		if (!is_included(x, entry->index, r.hlc_us))
+		p.tx++;
+		if (!is_included(x, p, r.hlc_us))
 			return n;
+		named = is_named(x, p, r.hlc_us) && is_wanted(x, it.head.namespace);
 		x->applied_us = r.hlc_us;
 	}
 	return entry->payload.n;
@@ -92,6 +141,8 @@ static int apply_log(struct extraction *x, struct err *e)
 	int rc = 0;
 
 	x->applied_us = 0;
+	if (ends_at_cut(x))
+		span.last = x->cut.seq;
 	if (x->o->until_us && !x->o->by_timestamp)
 		rc = stored_log_positions(x->repository, &span, x->o->until_us, &x->before,
 					  &x->after, e);
@@ -115,8 +166,11 @@ static int take_namespace(void *ctx, const struct value *v, unsigned n)
 	row->group = namespace_list_group(x->placement, row->id);
 	snprintf(row->name, sizeof row->name, "%.*s", (int)v[1].s.n, (const char *)v[1].s.p);
 	row->options = namespace_options_decode(v[2].s);
-	x->rows_n += !x->o->only || strcasecmp(row->name, x->o->only) == 0 ||
-		     user_shard_within(slice_str(row->name), x->o->only);
+	if (x->o->namespace_id)
+		x->rows_n += row->id == x->o->namespace_id;
+	else
+		x->rows_n += !x->o->only || strcasecmp(row->name, x->o->only) == 0 ||
+			     user_shard_within(slice_str(row->name), x->o->only);
 	return 0;
 }
 
@@ -126,26 +180,12 @@ static int list_namespaces(struct extraction *x, struct err *e)
 
 	namespace_path(x->g.dir, META_NS, x->meta, sizeof x->meta);
 	if (!rc && x->o->only && !x->rows_n)
-		rc = err_set(e, ERR_NOT_FOUND,
-			     "there was no namespace '%s' at that time; if it was dropped, give an "
-			     "earlier time with --until",
-			     x->o->only);
+		rc = err_set(
+			e, ERR_NOT_FOUND,
+			"there was no namespace '%s' at that time; if it was dropped, give the "
+			"time of the DROP with --before",
+			x->o->only);
 	return rc;
-}
-
-static int compare_id(const void *id, const void *row)
-{
-	uint64_t a = *(const uint64_t *)id, b = ((const struct namespace_list_row *)row)->id;
-
-	return (a > b) - (a < b);
-}
-
-static bool is_wanted(void *ctx, uint64_t ns)
-{
-	const struct extraction *x = ctx;
-
-	return x->g.group == META_GROUP ||
-	       bsearch(&ns, x->rows, x->rows_n, sizeof x->rows[0], compare_id);
 }
 
 /* Creates the directories of the path after its first `known` bytes. */
@@ -258,38 +298,105 @@ static bool has_wanted(const struct extraction *x, uint32_t group)
 	return false;
 }
 
+static int start_at_time(struct extraction *x, uint64_t until_us, struct err *e)
+{
+	int rc = inventory_find(x->inventory, until_us, &x->base, e);
+
+	x->until_us = until_us;
+	x->range = rc ? NULL : inventory_range_of(x->inventory, x->base);
+	return rc ? rc : extract_group(x, META_GROUP, e);
+}
+
+static int check_group(const struct extraction *x, uint32_t group, struct err *e)
+{
+	for (size_t i = 0; i < x->rows_n; i++) {
+		if (x->rows[i].group != group)
+			return err_set(e, ERR_INVALID,
+				       "a position belongs to one group, but this restore involves "
+				       "several; give the transaction's time instead");
+	}
+	return 0;
+}
+
+/* With several data groups, the latest list of namespaces says which one is meant. */
+static int find_group(struct extraction *x, uint32_t *ret_group, struct err *e)
+{
+	*ret_group =
+		x->o->namespace_id ? namespace_list_group(x->placement, x->o->namespace_id) : 1;
+	if (x->o->namespace_id || !x->o->only || x->inventory->groups_n == 2)
+		return 0;
+	int rc = start_at_time(x, 0, e);
+	if (rc)
+		return rc;
+	*ret_group = x->rows[0].group;
+	rc = check_group(x, *ret_group, e);
+	x->rows_n = 0;
+	return rc ? rc : disk_remove_folder(disk_real(), x->g.dir, e);
+}
+
+static int start_at_position(struct extraction *x, struct err *e)
+{
+	const struct extract_options *o = x->o;
+	struct cut_request q = {
+		.position = o->position, .before = o->before, .incarnation = o->incarnation};
+	int rc = find_group(x, &q.group, e);
+
+	if (rc || (rc = cut_find(x->repository, x->inventory, &q, &x->cut, e)))
+		return rc;
+	x->base = x->cut.base;
+	x->range = inventory_range_of(x->inventory, x->base);
+	/* The latest list has that namespace whatever the clocks were. */
+	x->until_us = o->namespace_id ? 0 : x->cut.time_us;
+	if ((rc = extract_group(x, META_GROUP, e)) || (rc = check_group(x, q.group, e)))
+		return rc;
+	x->until_us = x->cut.time_us;
+	if (o->position.tx &&
+	    !bsearch(&x->cut.namespace, x->rows, x->rows_n, sizeof x->rows[0], compare_id))
+		return err_set(e, ERR_REFUSED,
+			       "that transaction belongs to another namespace; check the position, "
+			       "or give a time");
+	return 0;
+}
+
+static int extract_groups(struct extraction *x, struct err *e)
+{
+	const struct extract_options *o = x->o;
+	int rc = o->position.seq ? start_at_position(x, e) : start_at_time(x, o->until_us, e);
+
+	if (rc && o->position.seq)
+		err_wrap(e, "position %s", tx_position_text(o->position).text);
+	for (uint32_t g = META_GROUP + 1; g < x->inventory->groups_n && !rc; g++) {
+		if (has_wanted(x, g) || (!o->only && !o->position.seq))
+			rc = extract_group(x, g, e);
+	}
+	return rc;
+}
+
 int extract_run(struct repository *r, const struct inventory *v, const struct extract_options *o,
 		json_t **ret_result, struct err *e)
 {
-	const struct inventory_base *base = NULL;
-	int rc = inventory_find(v, o->until_us, &base, e);
-
-	if (rc)
-		return rc;
 	struct extraction *x = calloc(1, sizeof *x);
 	if (!x)
 		return err_set(e, ERR_NOMEM, "no memory for a restore");
 	x->repository = r;
 	x->o = o;
 	x->inventory = v;
-	x->base = base;
-	x->range = inventory_range_of(v, base);
+	x->losses = json_object();
 	x->namespaces = json_array();
 	x->scan = (struct chunk_scan){.take = download_chunks, .ctx = x};
-	rc = namespace_list_new(&x->placement, (uint32_t)v->groups_n - 1, e);
-	for (uint32_t g = 0; g < v->groups_n && !rc; g++) {
-		if (g == META_GROUP || !o->only || has_wanted(x, g))
-			rc = extract_group(x, g, e);
-	}
+	int rc = namespace_list_new(&x->placement, (uint32_t)v->groups_n - 1, e);
+	if (!rc)
+		rc = extract_groups(x, e);
 	if (!rc)
 		*ret_result = json_pack(
-			"{s:s,s:I,s:I,s:b,s:s,s:s,s:O}", "cluster_id", r->owner.cluster_id,
+			"{s:s,s:I,s:I,s:b,s:s,s:s,s:O,s:O}", "cluster_id", r->owner.cluster_id,
 			"incarnation", (json_int_t)x->range->incarnation, "time_us",
-			(json_int_t)(o->until_us ? o->until_us : x->range->until_us), "doubtful",
+			(json_int_t)(x->until_us ? x->until_us : x->range->until_us), "doubtful",
 			x->doubtful, "damage", x->damage.text, "meta", x->meta, "namespaces",
-			x->namespaces);
+			x->namespaces, "losses", x->losses);
 	namespace_list_free(x->placement);
 	json_decref(x->namespaces);
+	json_decref(x->losses);
 	free(x);
 	return rc;
 }

@@ -7,6 +7,9 @@
  * The latest time is the range's cut_us, so that all groups end at one time. The confirmed entries
  * are then included whatever their timestamps.
  *
+ * A position is one in the group of the wanted namespaces, which must all be in one. Group 0 is
+ * restored to the time of that position.
+ *
  * If a group's base copy is damaged, an earlier one of the range is used, with a longer log.
  *
  * After a failure the directory is incomplete, and the caller removes it. Threads: one.
@@ -16,6 +19,7 @@
 
 #include "agent/repository/inventory.h"
 #include "agent/repository/repository.h"
+#include "common/proto/tx_position.h"
 
 struct extract_options {
 	const char *dir;    /* exists and is empty */
@@ -23,12 +27,18 @@ struct extract_options {
 	bool by_timestamp;  /* trusts every timestamp */
 	const char *only;   /* one namespace; NULL: all */
 	bool allow_missing; /* leaves out missing and damaged chunks */
+
+	struct tx_position position; /* instead of until_us; seq 0: none */
+	bool before; /* it ends before the position, or before the timestamp until_us + 1 */
+	uint64_t incarnation;  /* of the position; 0: the latest */
+	uint64_t namespace_id; /* not 0: `only` has this id and still exists; no user shards */
 };
 
 /* Chunks are written to chunks/ under their names in the repository. The result names the rest:
  *
  *   {"cluster_id", "incarnation", "time_us", "doubtful": whether a clock was wrong,
  *    "damage": why an earlier base copy was used, or "",
+ *    "losses": common/proto/loss.h, for the last transactions if the end names them exactly,
  *    "meta": path, "namespaces": [{"name", "id", "group", "seq", "term", "path"}]}
  *
  * A namespace that was never written has no file at its path. */

@@ -74,7 +74,7 @@ static int probe(struct repository *r, const struct inventory *v, const struct i
 		const struct log_span span = stored_log_segment(v, base, g);
 		rc = stored_log_read(r, &span, NULL, NULL, e);
 	}
-	clock_format(base->time_us, time);
+	clock_format_us(base->time_us, time);
 	return rc ? err_wrap(e, "the base copy of %s or its log", time) : 0;
 }
 
@@ -128,6 +128,10 @@ static int run(struct repository *r, struct inventory *v, const json_t *q, json_
 		.by_timestamp = json_is_true(json_object_get(q, "by_timestamp")),
 		.only = json_string_value(json_object_get(q, "only")),
 		.allow_missing = json_is_true(json_object_get(q, "allow_missing")),
+		.position = {json_field_count(q, "seq"), json_field_count(q, "tx")},
+		.before = json_is_true(json_object_get(q, "before")),
+		.incarnation = json_field_count(q, "incarnation"),
+		.namespace_id = json_field_count(q, "namespace_id"),
 	};
 
 	if (strcmp(op, "verify") == 0)

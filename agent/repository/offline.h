@@ -2,7 +2,7 @@
  * a "target" (repository.h) and an "op":
  *
  *   list                                                                -> inventory.h
- *   extract  "dir", "until_us", "by_timestamp", "only", "allow_missing" -> extract.h
+ *   extract  struct extract_options, with "seq" and "tx" for a position -> extract.h
  *   verify   "dir", "latest"                                            -> verification.h
  *
  * A verification stores its outcome in the repository, where the cluster finds it. If that fails,

@@ -137,7 +137,7 @@ static int check_base(struct verification *v, const struct inventory_base *base,
 	for (uint32_t g = 0; g < v->inventory->groups_n && !rc; g++)
 		rc = check_group(v, base, g, e);
 	v->bytes += base->bytes;
-	clock_format(base->time_us, time);
+	clock_format_us(base->time_us, time);
 	return rc ? err_wrap(e, "restoring from the base copy of %s", time) : 0;
 }
 

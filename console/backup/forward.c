@@ -338,6 +338,11 @@ static int take_line(void *replay, const struct feed_line *line, bool *ret_past,
 	return replay_line(replay, line, ret_past, e);
 }
 
+static const char *flag_of(const struct forward_options *o)
+{
+	return o->until.before ? "--before" : "--until";
+}
+
 /* The log is complete up to the time at which reading began. A feed proves no more than its last
  * timestamp, since its recorder may have stopped at any time after that. */
 static int check_reach(const struct forward_options *o, const struct replay_state *s,
@@ -354,13 +359,13 @@ static int check_reach(const struct forward_options *o, const struct replay_stat
 		return 0;
 	clock_format_us(reached_us, time);
 	if (!o->changes)
-		return err_set(e, ERR_REFUSED, "--until is in the future; the time is now %s",
-			       time);
+		return err_set(e, ERR_REFUSED, "%s is in the future; the time is now %s",
+			       flag_of(o), time);
 	return err_set(e, ERR_REFUSED,
 		       "the feed of group %u (namespace %s) is known to be complete only up to %s, "
-		       "which is before --until; add the later changes, or omit --until to restore "
+		       "which is before %s; add the later changes, or omit %s to restore "
 		       "all that it has",
-		       o->stamp->group, o->stamp->namespace, time);
+		       o->stamp->group, o->stamp->namespace, time, flag_of(o), flag_of(o));
 }
 
 /* ERR_REFUSED: the wanted end is before the backup. */
@@ -368,18 +373,17 @@ static int check_until(const struct forward_options *o, struct err *e)
 {
 	uint64_t made_us;
 
-	if (o->until.seq && o->until.seq < o->stamp->seq)
+	if (o->until.seq && o->until.seq < o->stamp->seq + (o->until.before || o->until.tx))
 		return err_set(e, ERR_REFUSED,
 			       "the backup already includes changes up to seq %" PRIu64
-			       ", which is after --until; use an older backup",
-			       o->stamp->seq);
+			       ", which is after %s; use an older backup",
+			       o->stamp->seq, flag_of(o));
 	/* The backup's own time may come from a clock that ran ahead, too. */
 	if (o->until.time_us && moment_parse(o->stamp->made_at, &made_us, NULL) == 0 &&
 	    o->until.time_us < made_us && made_us <= clock_wall_us())
-		return err_set(
-			e, ERR_REFUSED,
-			"the backup was taken at %s, which is after --until; use an older backup",
-			o->stamp->made_at);
+		return err_set(e, ERR_REFUSED,
+			       "the backup was taken at %s, which is after %s; use an older backup",
+			       o->stamp->made_at, flag_of(o));
 	return 0;
 }
 
@@ -401,6 +405,8 @@ int forward_make(const struct forward_options *o, struct forward *ret_forward, s
 		err_wrap(e, "cannot apply changes to the backup");
 	if (!rc)
 		rc = replay_new(&r, agent, o->stamp, &o->until, e);
+	if (!rc)
+		replay_note_losses(r, o->losses);
 	const struct sink sink = {o->stamp->group, o->stamp->namespace_id, o->stamp->seq + 1,
 				  take_line, r};
 	if (!rc)

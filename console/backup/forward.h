@@ -26,6 +26,7 @@ struct forward_options {
 	FILE *changes; /* a saved feed; NULL: the cluster's log */
 	const char *changes_name;
 	struct cli *cli;
+	json_t *losses; /* NULL, or for replay_note_losses() */
 };
 
 /* Makes the copy in TMPDIR, or else in /var/tmp. ERR_REFUSED: the available changes do not connect

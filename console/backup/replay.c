@@ -1,6 +1,7 @@
 #include "console/backup/replay.h"
 
 #include "common/clock.h"
+#include "common/proto/loss.h"
 #include "common/proto/replay_wire.h"
 #include "console/feed/feed_record.h"
 
@@ -18,6 +19,8 @@ struct replay {
 	struct buf payload; /* of the current change */
 	struct stamp backup;
 	struct until until;
+	bool found; /* a transaction that `until` names exactly */
+	json_t *losses;
 	struct replay_state state;
 	bool started;	 /* a "start" was seen, or lines that do not need one */
 	bool foreign;	 /* the current feed belongs to another namespace */
@@ -67,6 +70,11 @@ void replay_free(struct replay *r)
 		return;
 	buf_done(&r->payload);
 	free(r);
+}
+
+void replay_note_losses(struct replay *r, json_t *losses)
+{
+	r->losses = losses;
 }
 
 void replay_state(const struct replay *r, struct replay_state *ret_state)
@@ -221,6 +229,37 @@ static bool spans_entries(const struct replay *r)
 	return r->open && r->open_end;
 }
 
+/* The last entry of the line's transaction. */
+static uint64_t last_entry(const struct feed_line *l)
+{
+	return l->seq + l->parts - l->part;
+}
+
+static bool is_named(const struct until *u, const struct feed_line *l)
+{
+	uint64_t first = l->parts ? l->seq + 1 - l->part : l->seq;
+
+	if (!u->seq)
+		return u->time_us && l->time_us == u->time_us + u->before;
+	if (!u->tx && !u->before)
+		return u->seq == last_entry(l);
+	return first <= u->seq && u->seq <= last_entry(l) && (!u->tx || u->tx == l->tx);
+}
+
+static void note_loss(const struct replay *r, const struct feed_line *l)
+{
+	static const enum record_kind kinds[FEED_START] = {[FEED_INSERT] = RECORD_INSERT,
+							   [FEED_UPDATE] = RECORD_UPDATE,
+							   [FEED_DELETE] = RECORD_DELETE,
+							   [FEED_DDL] = RECORD_TEXT,
+							   [FEED_SEQUENCE] = RECORD_SEQUENCE};
+
+	if (r->losses)
+		loss_note(r->losses,
+			  &(struct loss_change){l->tx, kinds[l->op],
+						l->op == FEED_DDL ? l->sql : slice_str(l->table)});
+}
+
 static int take_change(struct replay *r, const struct feed_line *l, struct err *e)
 {
 	uint64_t seq = spans_entries(r) ? r->open_seq : r->seq;
@@ -228,7 +267,11 @@ static int take_change(struct replay *r, const struct feed_line *l, struct err *
 
 	if (l->seq < seq || (l->seq == seq && l->n <= (spans_entries(r) ? r->open_n : r->n)))
 		return 0;
-	if (r->until.seq && l->seq > r->until.seq) {
+	bool named = is_named(&r->until, l);
+	r->found |= named;
+	if (named && r->until.tx)
+		r->until.seq = last_entry(l);
+	if (named ? r->until.before : r->until.seq && l->seq > r->until.seq) {
 		r->past = true;
 		return take_back(r, e);
 	}
@@ -241,6 +284,9 @@ static int take_change(struct replay *r, const struct feed_line *l, struct err *
 		return rc;
 	r->open_n = l->n;
 	r->open_changes++;
+	if (named)
+		note_loss(r, l);
+	r->past = named && r->until.tx && l->last;
 	return l->last ? finish_transaction(r, e) : 0;
 }
 
@@ -322,5 +368,10 @@ int replay_finish(struct replay *r, struct err *e)
 			     "the changes are complete only up to seq %" PRIu64
 			     ", not up to %" PRIu64,
 			     r->state.covered, r->until.seq);
+	if (!rc && r->until.tx && !r->found)
+		rc = err_set(
+			e, ERR_REFUSED,
+			"namespace %s has no transaction %s; check the position, or give a time",
+			r->backup.namespace, until_text(&r->until).text);
 	return rc;
 }

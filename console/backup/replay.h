@@ -27,11 +27,14 @@ struct replay;
 int replay_new(struct replay **ret_replay, struct local_agent *agent, const struct stamp *backup,
 	       const struct until *until, struct err *e);
 void replay_free(struct replay *r);
+/* Has it add the losses (common/proto/loss.h) of what `until` names exactly to this object. */
+void replay_note_losses(struct replay *r, json_t *losses);
 
 /* *ret_past: this line reached the end, so no more lines are needed. */
 int replay_line(struct replay *r, const struct feed_line *line, bool *ret_past, struct err *e);
 
-/* Call it after the last line. ERR_REFUSED: the lines end before until.seq. */
+/* Call it after the last line. ERR_REFUSED: the lines end before until.seq, or lack the transaction
+ * until.tx. */
 int replay_finish(struct replay *r, struct err *e);
 
 struct replay_state {

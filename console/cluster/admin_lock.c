@@ -112,8 +112,8 @@ static int take_one(const struct conf_node *node, struct err *e)
 	if (!taken)
 		return 0;
 	time_t at = at_s;
-	if (localtime_r(&at, &tm))
-		strftime(since, sizeof since, "%F %T", &tm);
+	if (gmtime_r(&at, &tm))
+		strftime(since, sizeof since, "%F %T UTC", &tm);
 	return err_set(e, ERR_REFUSED,
 		       "%s, has been changing nodes since %s (lock on the host of %s); try again "
 		       "when it has finished",

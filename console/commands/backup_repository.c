@@ -43,7 +43,8 @@ static int run_list(struct cli *cli)
 {
 	json_t *list = NULL;
 	struct err e = {0};
-	int rc = repository_request(cli, cli->argv[0], json_pack("{s:s}", "op", "list"), &list, &e);
+	int rc = repository_request(cli, cli->argc ? cli->argv[0] : NULL,
+				    json_pack("{s:s}", "op", "list"), &list, &e);
 
 	if (!rc && cli->output == OUTPUT_JSON)
 		output_json(stdout, json_incref(list));
@@ -104,7 +105,7 @@ static int run_verify(struct cli *cli)
 		return cli_fail(cli, &e);
 	progress_init(&progress);
 	progress_step(&progress, "restoring into %s", dir);
-	int rc = repository_request(cli, cli->argv[0],
+	int rc = repository_request(cli, cli->argc ? cli->argv[0] : NULL,
 				    json_pack("{s:s,s:s,s:b}", "op", "verify", "dir", dir, "latest",
 					      cli_flag(cli, "latest")),
 				    &result, &e);
@@ -120,12 +121,12 @@ static const struct flag list_flags[] = {ACCESS_FLAGS, {0}};
 
 const struct command command_backup_list = {
 	.name = "backup list",
-	.arguments = "URL",
-	.arguments_min = 1,
+	.arguments = "[URL]",
 	.arguments_max = 1,
 	.traits = COMMAND_OUTPUT | COMMAND_READS,
 	.help = "show the time ranges that a repository can restore",
-	.details = "Needs no cluster. The JSON output also lists the base copies. Exits with "
+	.details = "The default is the cluster's own repository; with URL it needs no cluster. The "
+		   "JSON output also lists the base copies. Exits with "
 		   "status 3 if a base copy or a part of the log is gone; only 'drover backup "
 		   "verify' reads everything.",
 	.flags = list_flags,
@@ -140,12 +141,12 @@ static const struct flag verify_flags[] = {
 
 const struct command command_backup_verify = {
 	.name = "backup verify",
-	.arguments = "URL",
-	.arguments_min = 1,
+	.arguments = "[URL]",
 	.arguments_max = 1,
 	.traits = COMMAND_OUTPUT | COMMAND_READS,
 	.help = "restore a repository into a scratch directory and compare digests",
-	.details = "Needs no cluster. Restores each base copy in TMPDIR (else /var/tmp), applies "
+	.details = "The default is the cluster's own repository; with URL it needs no cluster. "
+		   "Restores each base copy in TMPDIR (else /var/tmp), applies "
 		   "the log, reads all file contents, and compares the data with digests that the "
 		   "cluster computed. The outcome is stored in the repository, from where it "
 		   "reaches 'drover status' and the metrics.",

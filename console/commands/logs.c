@@ -249,8 +249,8 @@ static int run_logs(struct cli *cli)
 				 cli_text(cli, "level"));
 	if (cli_given(cli, "until") && cli_flag(cli, "follow"))
 		return cli_usage(cli, "--until and --follow cannot be combined");
-	if (take_time(cli, "since", filter.since, sizeof filter.since, &e) ||
-	    take_time(cli, "until", filter.until, sizeof filter.until, &e))
+	if (take_time(cli, "since", filter.since, LOG_TIME_BYTES, &e) ||
+	    take_time(cli, "until", filter.until, LOG_TIME_BYTES, &e))
 		return cli_fail(cli, &e);
 	if (cli_nodes(cli, cli->argc ? cli->argc : 1, cli->argc ? cli->argv : all, &set, &e))
 		return cli_fail(cli, &e);

@@ -1,4 +1,5 @@
 /* drover restore */
+#include "console/backup/accident.h"
 #include "console/backup/scratch.h"
 #include "console/cli/cli.h"
 #include "console/cluster/cluster.h"
@@ -15,12 +16,19 @@
 static const char *flags_wrong(const struct cli *cli)
 {
 	static const char *const with_into[] = {"table", "overwrite", "run-triggers"};
+	bool has_end = cli_given(cli, "until") || cli_given(cli, "before");
 
+	if (cli_given(cli, "until") && cli_given(cli, "before"))
+		return "--until and --before cannot be combined";
+	/* An empty variable in a script must not replace the whole cluster. */
+	if (!cli->argc && !cli_given(cli, "only") && !(has_end && cli_given(cli, "into")))
+		return "give FILE, DIR or URL; to use the cluster's own continuous backup instead, "
+		       "give --only, or --into with --before or --until";
 	if (cli_given(cli, "into") && cli_given(cli, "namespace"))
 		return "--into and -d cannot be combined: --into restores missing rows, -d a whole "
 		       "namespace";
-	if (cli_given(cli, "by-timestamp") && !cli_given(cli, "until"))
-		return "--by-timestamp requires --until";
+	if (cli_given(cli, "by-timestamp") && !has_end)
+		return "--by-timestamp requires --until or --before";
 	for (size_t i = 0; i < 3; i++) {
 		if (cli_given(cli, with_into[i]) && !cli_given(cli, "into"))
 			return "--table, --overwrite and --run-triggers require --into NAMESPACE, "
@@ -42,31 +50,54 @@ static bool is_backed_up(struct cli *cli)
 	return enabled;
 }
 
+/* Creates `dir`, unless it fails. */
+static int download(struct cli *cli, struct download_options o, char *dir, struct err *e)
+{
+	int rc;
+
+	o.dir = dir;
+	o.losses = json_object();
+	while (!(rc = scratch_make_watched(dir, e))) {
+		rc = download_run(cli, &o, e);
+		if (!rc && !accident_avoid(cli, o.losses, &o.until))
+			break;
+		cleanup_remove(dir);
+		if (rc)
+			break;
+	}
+	json_decref(o.losses);
+	return rc;
+}
+
 static int restore_repository(struct cli *cli, const char *url, const struct until *until)
 {
-	char dir[SCRATCH_PATH_MAX], shown[PATH_MAX];
+	char dir[SCRATCH_PATH_MAX], shown[PATH_MAX] = "(continuous backup)";
 	const struct download_options o = {
 		.url = url,
-		.dir = dir,
-		.until_us = until->time_us,
+		.until = *until,
 		.by_timestamp = cli_flag(cli, "by-timestamp"),
 		.only = cli_text(cli, cli_given(cli, "only") ? "only" : "into"),
 		.allow_missing = cli_flag(cli, "allow-missing"),
 	};
 	struct err e = {0};
 
-	if ((cli_given(cli, "until") && !until->time_us) || cli_given(cli, "changes"))
-		return cli_usage(cli, "a repository has its own log, which is restored by time: "
-				      "use --until 'YYYY-MM-DD HH:MM:SS', and no --changes");
+	if (cli_given(cli, "changes"))
+		return cli_usage(cli, "a repository has its own log; omit --changes");
+	if (o.by_timestamp && until->seq)
+		return cli_usage(cli, "--by-timestamp requires a time, not a position");
 	if (!o.only && cli_given(cli, "namespace"))
 		return cli_usage(cli, "a repository holds several namespaces; omit -d, or choose "
 				      "one with --only");
 	cli_catch_end();
-	if (scratch_make_watched(dir, &e))
+	if (download(cli, o, dir, &e))
 		return cli_fail(cli, &e);
-	snprintf(shown, sizeof shown, "%.*s", (int)strcspn(url, "?"), url);
-	int code =
-		download_run(cli, &o, &e) ? cli_fail(cli, &e) : restore_directory(cli, dir, shown);
+	if (cli_given(cli, "into") && !until_given(until))
+		fputs("drover restore: warning: that is the latest time, which lacks all rows "
+		      "deleted before it; use --before with the position or time of the mistake\n",
+		      stderr);
+	if (url)
+		snprintf(shown, sizeof shown, "%.*s", (int)strcspn(url, "?"), url);
+	int code = restore_directory(cli, dir, shown);
 	cleanup_remove(dir);
 	if (code == EXIT_DONE && !o.only && !cli->dry_run && !is_backed_up(cli))
 		fputs("A restore does not enable continuous backup. For a new cluster, run 'drover "
@@ -77,7 +108,9 @@ static int restore_repository(struct cli *cli, const char *url, const struct unt
 
 static int run_restore(struct cli *cli)
 {
-	const char *path = cli->argv[0], *text = cli_text(cli, "until");
+	const char *path = cli->argc ? cli->argv[0] : NULL;
+	const char *flag = cli_given(cli, "before") ? "before" : "until",
+		   *text = cli_text(cli, flag);
 	const char *wrong = flags_wrong(cli);
 	struct until until = {0};
 	struct err e = {0};
@@ -85,8 +118,10 @@ static int run_restore(struct cli *cli)
 	if (wrong)
 		return cli_usage(cli, "%s", wrong);
 	if (text && until_parse(text, &until, &e))
-		return cli_usage(cli, "%s", e.text);
-	if (access_is_repository(path) || cli_given(cli, "key-file") ||
+		return cli_usage(cli, "--%s: %s", flag, e.text);
+	if (cli_given(cli, "before"))
+		until = until_before(until);
+	if (!path || access_is_repository(path) || cli_given(cli, "key-file") ||
 	    cli_given(cli, "credentials"))
 		return restore_repository(cli, path, &until);
 	if (cli_given(cli, "by-timestamp"))
@@ -116,8 +151,9 @@ static const struct flag restore_flags[] = {
 	 "with --into: also overwrite rows that differ from FILE"},
 	{"run-triggers", 0, FLAG_BOOL, NULL, NULL,
 	 "with --into: run triggers for the restored rows"},
-	{"until", 0, FLAG_TEXT, "SEQ|TIME", NULL,
-	 "apply the changes since the backup, up to this entry or time"},
+	{"until", 0, FLAG_TEXT, "POSITION|TIME", NULL,
+	 "apply the changes since the backup, up to and including this one"},
+	{"before", 0, FLAG_TEXT, "POSITION|TIME", NULL, "like --until, but stop just before it"},
 	{"by-timestamp", 0, FLAG_BOOL, NULL, NULL,
 	 "with URL and --until: trust timestamps even if a clock seems to have been wrong"},
 	{"changes", 0, FLAG_TEXT, "FILE", NULL,
@@ -128,8 +164,7 @@ static const struct flag restore_flags[] = {
 
 const struct command command_restore = {
 	.name = "restore",
-	.arguments = "FILE|DIR|URL",
-	.arguments_min = 1,
+	.arguments = "[FILE|DIR|URL]",
 	.arguments_max = 1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_DESTRUCTIVE,
 	.help = "restore a cluster, a namespace or only missing rows from a backup",
@@ -140,7 +175,8 @@ const struct command command_restore = {
 		   "SQLite database, or a directory from 'drover backup DIR/'. Its users and "
 		   "settings are restored if the cluster has none of its own.\n\n"
 		   "URL is the repository of a continuous backup, which is restored as of --until, "
-		   "or else its latest time. See drover-continuous-backup(7).\n\n"
+		   "or else its latest time. With --into or --only, the default is the cluster's "
+		   "own. See drover-continuous-backup(7).\n\n"
 		   "After 'drover init', restore DIR or URL without starting the cluster: the "
 		   "files are then installed directly on the nodes, which is much faster, and the "
 		   "cluster is started.\n\n"
@@ -149,7 +185,8 @@ const struct command command_restore = {
 		   "repeat.\n\n"
 		   "For point-in-time recovery, --until and --changes first apply later changes to "
 		   "a copy of the backup (in TMPDIR, else /var/tmp). A time is '2026-01-31 "
-		   "23:59:59' in UTC, or 2026-01-31T23:59:59.5+01:00. See drover-backup(7).",
+		   "23:59:59' in UTC, or 2026-01-31T23:59:59.5+01:00. A position is SEQ or SEQ/TX, "
+		   "as 'drover search wal' shows it. See drover-backup(7).",
 	.flags = restore_flags,
 	.run = run_restore,
 };

@@ -2,6 +2,7 @@
 
 #include "common/clock.h"
 #include "common/proto/user_shard.h"
+#include "console/backup/accident.h"
 #include "console/backup/fill.h"
 #include "console/backup/integrity.h"
 #include "console/backup/renamed.h"
@@ -70,7 +71,13 @@ static int go_forward(struct restore_item *r, struct err *e)
 		return 0;
 	if (!r->changes && cli_connect(r->cli))
 		return err_set(e, r->cli->err.code, "%s", r->cli->err.text);
+	o.losses = json_object();
 	int rc = forward_make(&o, &r->forward, e);
+	if (!rc && accident_avoid(r->cli, o.losses, &o.until)) {
+		forward_done(&r->forward);
+		rc = forward_make(&o, &r->forward, e);
+	}
+	json_decref(o.losses);
 	if (!rc && r->changes && r->forward.state.inexact_seq)
 		fprintf(stderr,
 			"drover restore: the schema change at seq %" PRIu64

@@ -283,8 +283,15 @@ int restore_plan_check(struct restore_plan *p, struct err *e)
 			     "has " META_FILE);
 	if (!rc && p->meta)
 		rc = restore_meta_check(p->meta, e);
+	if (!rc && p->until.tx && p->items_n > 1)
+		rc = err_set(e, ERR_INVALID,
+			     "a transaction belongs to one namespace or user shard, but %s has "
+			     "several; give its time instead, or name one file",
+			     p->shown_as);
 	if (!rc && p->changes)
-		rc = forward_open_feed(p->changes, p->whole || p->items_n > 1, &p->feed, e);
+		rc = forward_open_feed(p->changes,
+				       p->whole || p->items_n > 1 || cli_given(p->cli, "table"),
+				       &p->feed, e);
 	for (size_t i = 0; i < p->items_n && !rc; i++) {
 		p->items[i].changes = p->feed;
 		rc = restore_item_check(&p->items[i], e);

@@ -1,5 +1,5 @@
 /* Parses points in time as the change feed writes them (clock_format_us), and the end that --until
- * names: a log entry or a point in time.
+ * names: a position or a point in time.
  *
  * Threads: any.
  */
@@ -8,22 +8,26 @@
 
 #include "common/clock.h"
 #include "common/err.h"
+#include "common/proto/tx_position.h"
 
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Accepts "2026-01-31T23:59:59[.123456]Z", also with "+01:00" or "-01:00" instead of the Z, with a
- * blank instead of the T, or without a zone (UTC); "2026-01-31 23:59"; and "2026-01-31" (its
- * start). ERR_INVALID */
+/* timestamp_parse() with a message. ERR_INVALID */
 int moment_parse(const char *text, uint64_t *ret_wall_us, struct err *e);
 
 /* Where to stop applying changes; all zero: no end. */
 struct until {
-	uint64_t seq;	  /* stop after this entry */
+	uint64_t seq, tx; /* stop after this position */
 	uint64_t time_us; /* stop after the last transaction of this moment (backup/horizon.h) */
+	bool before;	  /* stop before the position, or before the timestamp time_us + 1 */
 };
-/* "1234" is an entry, anything else a point in time. ERR_INVALID */
+/* Accepts a position, or a time as timestamp_parse_argument() does. ERR_INVALID */
 int until_parse(const char *text, struct until *ret_until, struct err *e);
+/* The end just before what `u` names. */
+struct until until_before(struct until u);
+/* As it is given to --until or --before. */
+struct tx_position_text until_text(const struct until *u);
 bool until_given(const struct until *u);
 
 #endif

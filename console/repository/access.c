@@ -3,7 +3,9 @@
 #include "common/durable.h"
 #include "common/encoding.h"
 #include "common/file.h"
+#include "common/json.h"
 #include "console/cli/cli.h"
+#include "console/repository/own.h"
 
 #include <errno.h>
 #include <sodium.h>
@@ -213,18 +215,80 @@ static int set_url(json_t *target, const char *given, bool s3, struct err *e)
 	return set ? 0 : err_set(e, ERR_INVALID, "the URL is too long, or is not UTF-8");
 }
 
+static bool is_s3(const char *url)
+{
+	return strncasecmp(url, "s3:", 3) == 0;
+}
+
+static int reject_credentials(struct err *e)
+{
+	return err_set(e, ERR_INVALID, "--credentials is only for a URL that begins with s3://");
+}
+
 int access_read(struct cli *cli, const char *url, bool creates, struct access *a, struct err *e)
 {
-	bool s3 = strncasecmp(url, "s3:", 3) == 0;
+	bool s3 = is_s3(url);
 
 	*a = (struct access){.target = json_object()};
 	int rc = set_url(a->target, url, s3, e);
 	if (!rc && !s3 && cli_given(cli, "credentials"))
-		rc = err_set(e, ERR_INVALID,
-			     "--credentials is only for a URL that begins with s3://");
+		rc = reject_credentials(e);
 	if (!rc && s3)
 		rc = read_credentials(cli_text(cli, "credentials"), a->target, e);
 	if (!rc && s3)
 		rc = read_authorities(a->target, e);
 	return rc ? rc : read_key(cli, creates, a, e);
+}
+
+/* Flags override the cluster's secrets. */
+static int use_own(struct cli *cli, json_t *take_own, struct access *a, struct err *e)
+{
+	const char *url = json_field_text(take_own, "url");
+	int rc = 0;
+
+	json_decref(a->target);
+	if (!json_object_get(take_own, "key")) {
+		rc = access_read(cli, url, false, a, e);
+		json_decref(take_own);
+		return rc;
+	}
+	*a = (struct access){.target = take_own};
+	if (cli_given(cli, "credentials")) {
+		for (size_t i = 0; i < CREDENTIALS_N; i++)
+			json_object_del(a->target, credentials[i].field);
+		rc = is_s3(url) ? read_credentials(cli_text(cli, "credentials"), a->target, e)
+				: reject_credentials(e);
+	}
+	return rc || !cli_given(cli, "key-file") ? rc : read_key(cli, false, a, e);
+}
+
+/* Messages show a URL without its parameters, so that form counts too. */
+static bool names_own(const char *url, const json_t *own)
+{
+	const char *full = json_field_text(own, "url");
+
+	return strcmp(url, full) == 0 ||
+	       slice_eq(slice_str(url), slice_of(full, strcspn(full, "?")));
+}
+
+int access_find(struct cli *cli, const char *url, struct access *a, struct err *e)
+{
+	json_t *own = NULL;
+	struct err ignored;
+
+	*a = (struct access){0};
+	if (!url)
+		return own_repository_target(cli, true, &own, e)
+			       ? err_wrap(e, "cannot use the cluster's own repository")
+			       : use_own(cli, own, a, e);
+	int rc = access_read(cli, url, false, a, e);
+	/* ~/.aws/credentials may well be for something else. */
+	bool complete = !rc && (!is_s3(url) || cli_given(cli, "credentials") ||
+				variable(credentials[0].variable));
+	if (complete || own_repository_target(cli, false, &own, &ignored))
+		return rc;
+	if (names_own(json_field_text(a->target, "url"), own))
+		return use_own(cli, own, a, e);
+	json_decref(own);
+	return rc;
 }

@@ -1,6 +1,7 @@
 /* Collects what is needed to open a backup repository: its URL, its key and the credentials.
  *
- * Secrets come from files and the environment, never from arguments, and no message repeats them.
+ * Secrets come from files, the environment or the cluster, never from arguments, and no message
+ * repeats them.
  *
  * Threads: one.
  */
@@ -31,5 +32,8 @@ struct access {
 bool access_is_repository(const char *word);
 /* `creates`: generates the key file if there is none. */
 int access_read(struct cli *cli, const char *url, bool creates, struct access *a, struct err *e);
+/* For reading. If `url` is NULL or names the cluster's own repository, the cluster supplies what
+ * the user has not. ERR_REFUSED: there is neither a URL nor a continuous backup. */
+int access_find(struct cli *cli, const char *url, struct access *a, struct err *e);
 
 #endif

@@ -35,7 +35,7 @@ int repository_request(struct cli *cli, const char *url, json_t *take_request, j
 		       struct err *e)
 {
 	struct access a;
-	int rc = access_read(cli, url, false, &a, e);
+	int rc = access_find(cli, url, &a, e);
 
 	json_object_set_new(take_request, "target", a.target);
 	if (!rc)

@@ -7,7 +7,8 @@
 
 #include "console/cli/command.h"
 
-/* Adds the target (access.h) to the request, and waits for the result. */
+/* Adds the target (access.h) to the request, and waits for the result. url NULL: the cluster's own.
+ */
 int repository_request(struct cli *cli, const char *url, json_t *take_request, json_t **ret_result,
 		       struct err *e);
 

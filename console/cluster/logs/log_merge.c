@@ -4,6 +4,7 @@
 #include "common/clock.h"
 #include "common/proto/event_line.h"
 #include "console/cli/command.h"
+#include "console/cli/timestamp.h"
 #include "console/cluster/logs/log_older.h"
 #include "console/control/control.h"
 
@@ -383,36 +384,19 @@ void log_merge_renew(struct log_merge *m, const struct conf_node *node)
 int log_time_parse(const char *flag, const char *text, uint64_t now_us, char *ret_time, size_t size,
 		   struct err *e)
 {
-	static const char date[] = "dddd-dd-ddTdd:dd:dd.ddd", hour[] = "dd:dd:dd.ddd";
-	char today[25], start[32];
-	uint64_t ms;
-
-	if (duration_parse(text, &ms)) {
-		clock_format(now_us > ms * 1000 ? now_us - ms * 1000 : 0, start);
-		snprintf(ret_time, size, "%s", start);
-		return 0;
-	}
+	char full[CLOCK_TEXT_BYTES] = "1970-01-01T00:00:00";
 	size_t n = strlen(text);
-	bool is_hour = n >= 3 && text[2] == ':';
-	const char *form = is_hour ? hour : date;
-	if (n && text[n - 1] == 'Z')
-		n--;
-	bool ok = n >= (is_hour ? 5u : 4u) && n <= strlen(form);
-	for (size_t i = 0; ok && i < n; i++) {
-		char c = text[i] == ' ' ? 'T' : text[i];
-		ok = form[i] == 'd' ? isdigit((unsigned char)c) != 0 : form[i] == c;
-		start[i] = c;
+	struct timestamp t;
+
+	if (!timestamp_parse_argument(text, now_us, &t)) {
+		/* Any beginning of a timestamp selects lines too, such as a month or an hour. */
+		bool is_prefix = n > strlen("1970") && n < strlen(full);
+		if (!is_prefix || !timestamp_parse(memcpy(full, text, n), &t))
+			return err_set(e, ERR_INVALID, "--%s takes " TIMESTAMP_FORMS ", not '%s'",
+				       flag, text);
+		t.precision = (int)n;
 	}
-	if (!ok)
-		return err_set(e, ERR_INVALID,
-			       "--%s takes an age (10m), a timestamp (2026-01-31T23:59) or a time "
-			       "today (23:59), all in UTC, not '%s'",
-			       flag, text);
-	start[n] = 0;
-	clock_format(now_us, today);
-	if (is_hour)
-		snprintf(ret_time, size, "%.11s%s", today, start);
-	else
-		snprintf(ret_time, size, "%s", start);
+	clock_format_us(t.us, full);
+	snprintf(ret_time, size, "%.*s", t.precision, full);
 	return 0;
 }

@@ -11,6 +11,8 @@
 
 #include <regex.h>
 
+#define LOG_TIME_BYTES 24 /* for the precision of log lines, which is milliseconds */
+
 struct log_filter {
 	enum log_level least;
 	char since[32];	      /* a time or the beginning of one; "" for all */
@@ -64,8 +66,8 @@ bool log_merge_stale(struct log_merge *m, const struct conf_node *node, const ch
  * that logrotate has renamed. */
 void log_merge_renew(struct log_merge *m, const struct conf_node *node);
 
-/* Converts "10m" (ago), "2026-01-31", "2026-01-31T10:00" or "10:30" (today, UTC) to the beginning
- * of a time. flag: the option that it belongs to, such as "since". */
+/* Converts an argument (console/cli/timestamp.h) to the beginning of a timestamp, cut to `size`.
+ * flag: the option that it belongs to, such as "since". */
 int log_time_parse(const char *flag, const char *text, uint64_t now_us, char *ret_time, size_t size,
 		   struct err *e);
 

@@ -1,0 +1,57 @@
+#include "common/proto/loss.h"
+
+#include "common/proto/merge.h"
+#include "common/sql_change.h"
+
+static void note_loss(json_t *losses, const struct loss_change *c, const char *table,
+		      enum loss loss)
+{
+	struct slice name = slice_str(table);
+
+	if (slice_begins(name, "drover_") || merge_is_bookkeeping(name) ||
+	    json_field_count(json_object_get(losses, table), "loss") >= loss)
+		return;
+	json_object_set_new(losses, table,
+			    json_pack("{s:i,s:I}", "loss", (int)loss, "tx", (json_int_t)c->tx));
+}
+
+/* The table has rows again, as at the end of an ALTER TABLE that copies it. */
+static void note_refill(json_t *losses, const char *table, enum loss loss)
+{
+	json_t *noted = json_object_get(losses, table);
+
+	if (json_field_count(noted, "loss") >= LOSS_TRUNCATED)
+		json_object_set_new(noted, "loss", json_integer(loss));
+}
+
+static void note_statement(json_t *losses, const struct loss_change *c)
+{
+	struct sql_change s;
+
+	sql_change_of(c->text, &s);
+	if (s.kind == SQL_CHANGE_DROP)
+		note_loss(losses, c, s.table, LOSS_DROPPED);
+	else if (s.kind == SQL_CHANGE_TRUNCATE)
+		note_loss(losses, c, s.table, LOSS_TRUNCATED);
+	else if (s.kind == SQL_CHANGE_ALTER)
+		note_loss(losses, c, s.table, LOSS_ALTERED);
+	else if (s.kind == SQL_CHANGE_RENAME)
+		note_refill(losses, s.new_name, LOSS_ALTERED);
+	else if (s.kind == SQL_CHANGE_ROWS)
+		note_refill(losses, s.table, LOSS_ALTERED);
+}
+
+void loss_note(json_t *losses, const struct loss_change *c)
+{
+	char table[SQL_OBJECT_NAME_BYTES];
+
+	slice_copy(c->text, table, sizeof table);
+	if (c->kind == RECORD_TEXT)
+		note_statement(losses, c);
+	else if (c->kind == RECORD_INSERT)
+		note_refill(losses, table, LOSS_DELETED);
+	else if (c->kind == RECORD_UPDATE)
+		note_loss(losses, c, table, LOSS_UPDATED);
+	else if (c->kind == RECORD_DELETE)
+		note_loss(losses, c, table, LOSS_DELETED);
+}
