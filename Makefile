@@ -245,6 +245,7 @@ $(B)/obj/tests/unit/test_client_abi.o: private ALL_CFLAGS += -isystem /usr/inclu
 $(B)/obj/console/cluster/boot.o $(B)/simobj/console/cluster/boot.o: scripts/droverd@.service console/control/boot.sh
 $(B)/obj/console/kubernetes/make_kubernetes.o $(B)/simobj/console/kubernetes/make_kubernetes.o: console/kubernetes/kubernetes.yaml
 $(B)/obj/console/commands/load_preview.o $(B)/simobj/console/commands/load_preview.o: ini/load/shop.yaml
+$(B)/obj/console/doctor/facts.o: console/doctor/host.sh
 $(B)/obj/console/proxy/install/site_ssh.o: console/control/proxy.sh console/control/drover-proxy@.service
 $(B)/obj/console/control/ssh.o $(B)/simobj/console/control/ssh.o: $(wildcard console/control/*.sh)
 
@@ -473,7 +474,7 @@ SCALE_BIN := $(addprefix $(B)/bench/bench_,connections namespaces online dump ta
 long: deps
 	@$(MAKE) $(ALL_CORES) --no-print-directory lint
 	@$(MAKE) --no-print-directory THOROUGH=1 test TESTS="unit sim churn fs_compaction fs_health fs_pieces fs_random link_kill mysql_dump mysql_events mysql_event_dumps restore_random sight start_check torture whole_rows"
-	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="fs_model up_hosts"
+	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="fs_model up_hosts doctor doctor_0.3 runbooks_hosts"
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="isolation interleavings check_isolation check_proxy online_schema"
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="offline_model placement user_shards_random"
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="combined lost_clients mysql_older plan_cache"
@@ -536,7 +537,7 @@ bench: deps
 	@B=$(B) scripts/bench $(BENCH)
 
 ALL_C := $(foreach d,common agent console,$(call below,$(d),*.[ch])) $(wildcard tests/*/*.[ch] tests/e2e/agents/*.c)
-SCRIPTS = $(wildcard scripts/* scripts/*/* tests/data/*/make tests/data/*/contents.sh console/control/*.sh \
+SCRIPTS = $(wildcard scripts/* scripts/*/* tests/data/*/make tests/data/*/contents.sh console/*/*.sh \
 	tests/e2e/applications/* tests/e2e/*.t tests/e2e/*.sh tests/bench/*.sh tests/sim/*.t tests/portable/*.t .ci/run)
 SHELL_SCRIPTS = $(shell grep -slE '^\#!.*(bash|/sh)' $(SCRIPTS))
 # The C tests of release 0.2.0 are older than their check.

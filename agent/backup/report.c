@@ -2,6 +2,7 @@
 
 #include "common/clock.h"
 #include "common/metrics_text.h"
+#include "common/proto/fingerprint.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -42,6 +43,10 @@ static void set_target(struct backup_report *r, const json_t *target)
 	for (size_t i = 0; target && i < sizeof shown / sizeof shown[0]; i++)
 		json_object_set_new(r->fields, shown[i],
 				    json_deep_copy(json_object_get(target, shown[i])));
+	if (target) {
+		struct fingerprint key = fingerprint_of(slice_str(json_field_text(target, "key")));
+		json_object_set_new(r->fields, "key_fingerprint", json_string(key.hex));
+	}
 	r->target_ms = clock_mono_ms();
 }
 

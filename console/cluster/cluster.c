@@ -5,6 +5,7 @@
 #include "console/cluster/members.h"
 #include "console/cli/cli.h"
 #include "console/cluster/problems.h"
+#include "console/cluster/voters.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -83,11 +84,7 @@ const char *cluster_node_name(const struct cluster_view *view, int64_t id)
 
 unsigned cluster_majority(const struct cluster_conf *conf)
 {
-	unsigned voters = 0;
-
-	for (uint32_t i = 0; i < conf->nodes_n; i++)
-		voters += conf->nodes[i].role == CONF_VOTER;
-	return voters / 2 + 1;
+	return voters_count(conf) / 2 + 1;
 }
 
 struct ask {

@@ -1,5 +1,6 @@
 #include "common/version.h"
 #include "console/kubernetes/make_kubernetes.h"
+#include "console/cluster/voters.h"
 #include "console/commands/init_hosts.h"
 #include "console/control/control.h"
 #include "console/control/ports.h"
@@ -196,6 +197,7 @@ static int run_init(struct cli *cli)
 			code = EXIT_REFUSED;
 	} else {
 		print_made(cli, conf);
+		voters_warn_if_even(voters_count(conf));
 		if (cli_flag(cli, "kubernetes"))
 			print_next(cli, conf);
 		else if (!o.hosts)

@@ -11,6 +11,7 @@
 #include "console/cluster/lifecycle.h"
 #include "console/cluster/members.h"
 #include "console/cluster/placement/leaders.h"
+#include "console/cluster/voters.h"
 #include "console/text/output.h"
 #include "console/cli/cli.h"
 
@@ -59,6 +60,16 @@ static void say(struct cli *cli, uint32_t id, const char *name, const char *did,
 		printf("id\tname\tdid\n%u\t%s\t%s\n", id, name, did);
 	else
 		printf("%s: %s\n", name, text);
+}
+
+/* After a change to one member, which cli->conf may not show yet. */
+static void review_voters(const struct cli *cli, uint32_t id, bool votes)
+{
+	unsigned voters = votes;
+
+	for (uint32_t i = 0; i < cli->conf->nodes_n; i++)
+		voters += cli->conf->nodes[i].id != id && cli->conf->nodes[i].role == CONF_VOTER;
+	voters_warn_if_even(voters);
 }
 
 /* --- list --- */
@@ -203,8 +214,11 @@ static int member_add(struct cli *cli)
 			 added.name);
 		return cli_fail(cli, &e);
 	}
-	if (code == EXIT_DONE && !cli->dry_run)
+	if (code == EXIT_DONE && !cli->dry_run) {
+		review_voters(cli, added.id,
+			      !cli_flag(cli, "learner") && !cli_flag(cli, "replica"));
 		say(cli, added.id, added.name, "added", added.text);
+	}
 	return code;
 }
 
@@ -319,6 +333,8 @@ static int member_change(struct cli *cli, enum member_op op, const char *wanted,
 	json_decref(list);
 	if (code == EXIT_DONE)
 		code = wait_for(cli, id, name, wanted);
+	if (code == EXIT_DONE)
+		review_voters(cli, id, op == MEMBER_PROMOTE);
 	if (code == EXIT_DONE && op == MEMBER_REMOVE && !cli_flag(cli, "no-wait"))
 		return retire(cli, id, name);
 	if (code == EXIT_DONE && cli_flag(cli, "no-wait"))

@@ -4,6 +4,7 @@
 #include "console/cluster/settings.h"
 #include "console/control/ports.h"
 #include "console/cluster/status_view.h"
+#include "console/cluster/voters.h"
 #include "console/commands/deploy.h"
 #include "console/commands/first_user.h"
 #include "console/control/control.h"
@@ -227,32 +228,6 @@ static void print_mysql(const struct cluster_view *view, const char *drover)
 	}
 }
 
-/* Prints how to call drover so that it finds this cluster from here, with the program's name as it
- * was called now. */
-static void print_next(const struct cli *cli, const struct cluster_view *view)
-{
-	const char *file = cli->conf->path;
-	char here[CONF_PATH_MAX];
-	struct buf call;
-
-	buf_init(&call, 4 * CONF_PATH_MAX);
-	put_word(&call, program_invocation_name);
-	if (!is_found(file)) {
-		size_t n = getcwd(here, sizeof here) ? strlen(here) : 0;
-		bool below = n > 1 && strncmp(file, here, n) == 0 && file[n] == '/';
-		buf_append(&call, " -c ", 4);
-		put_word(&call, below ? file + n + 1 : file);
-	}
-	printf("\nConnect:  %s sql\n", buf_str(&call));
-	printf("Watch:    %s status --watch 1\n", buf_str(&call));
-	if (!far_host_model(cli->conf))
-		printf("Break:    %s kill leader\n", buf_str(&call));
-	printf("Stop:     %s stop all\n", buf_str(&call));
-	if (!far_host_model(cli->conf))
-		print_mysql(view, buf_str(&call));
-	buf_done(&call);
-}
-
 /* Prints shell commands and a URL that log in to a node as the first user, or with placeholders if
  * password_path is empty. */
 static void print_logins(const struct cluster_view *view, const char *password_path)
@@ -290,6 +265,46 @@ static void print_logins(const struct cluster_view *view, const char *password_p
 	buf_done(&ca);
 }
 
+static bool uses_ssh(const struct cluster_conf *conf)
+{
+	for (uint32_t i = 0; i < conf->nodes_n; i++)
+		if (conf->nodes[i].control == CONF_CONTROL_SSH)
+			return true;
+	return false;
+}
+
+/* Prints how to call drover so that it finds this cluster from here, with the program's name as it
+ * was called now. */
+static void print_next(const struct cli *cli, const struct cluster_view *view,
+		       const char *password_path)
+{
+	const char *file = cli->conf->path;
+	char here[CONF_PATH_MAX];
+	struct buf call;
+
+	buf_init(&call, 4 * CONF_PATH_MAX);
+	put_word(&call, program_invocation_name);
+	if (!is_found(file)) {
+		size_t n = getcwd(here, sizeof here) ? strlen(here) : 0;
+		bool below = n > 1 && strncmp(file, here, n) == 0 && file[n] == '/';
+		buf_append(&call, " -c ", 4);
+		put_word(&call, below ? file + n + 1 : file);
+	}
+	printf("\nConnect:  %s sql\n", buf_str(&call));
+	printf("Watch:    %s status --watch 1\n", buf_str(&call));
+	if (!far_host_model(cli->conf))
+		printf("Break:    %s kill leader\n", buf_str(&call));
+	printf("Stop:     %s stop all\n", buf_str(&call));
+	if (far_host_model(cli->conf))
+		print_logins(view, password_path);
+	else
+		print_mysql(view, buf_str(&call));
+	if (uses_ssh(cli->conf))
+		printf("\nBefore production, see what is still missing: %s doctor\n",
+		       buf_str(&call));
+	buf_done(&call);
+}
+
 /* Sets up the first user where the cluster needs one, and prints how to connect. */
 static int welcome(struct cli *cli, const struct cluster_view *view)
 {
@@ -301,9 +316,7 @@ static int welcome(struct cli *cli, const struct cluster_view *view)
 		return cli_fail(cli, &e);
 	if (cli->output != OUTPUT_TABLE)
 		return EXIT_DONE;
-	print_next(cli, view);
-	if (on_hosts)
-		print_logins(view, password_path);
+	print_next(cli, view, password_path);
 	return EXIT_DONE;
 }
 
@@ -321,6 +334,7 @@ static int wait_and_show(struct cli *cli, uint64_t timeout_ms)
 		return cli_fail(cli, &e);
 	}
 	code = health_exit_code(view->health);
+	voters_warn_if_even(voters_count(cli->conf));
 	status_print(cli, view, false, stdout, "\n");
 	if (!cli_interrupted() && code == EXIT_DONE)
 		code = welcome(cli, view);

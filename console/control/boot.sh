@@ -57,7 +57,8 @@ set_unit() {
 	[ "$kind" != droverd ] || describe_agent || return
 	[ "$(cat "$kind.unit" 2>/dev/null)" = "$unit" ] &&
 		[ "$(cat "$place/$unit" 2>/dev/null)" = "$(printf %s "$text")" ] &&
-		[ "$(cat "$place/$unit.d/place.conf")" = "$own" ] && return
+		[ "$(cat "$place/$unit.d/place.conf")" = "$own" ] &&
+		[ "$(systemctl is-enabled "$unit")" = enabled ] && return
 	new=' new'
 	[ "$dry" = 1 ] && return
 	mkdir -p "$place/$unit.d" &&

@@ -6,9 +6,16 @@
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/systemd_hosts.sh
 . "$(dirname "$0")/systemd_hosts.sh"
+# shellcheck source=tests/e2e/doctor.sh
+. "$(dirname "$0")/doctor.sh"
 
 PAGE=$ROOT/docs/operations/tutorial.md
 systemd_hosts 4
+# Like real machines, the hosts get a boot id each. The mount exists only in the container.
+for n in 1 2 3; do
+	on_host $n "echo host$n >/run/boot_id && mount --bind /run/boot_id /proc/sys/kernel/random/boot_id" ||
+		give_up "host $n gets a boot id"
+done
 C=$WORK/prod
 PATH=$(dirname "$DROVER"):$PATH
 
@@ -16,7 +23,8 @@ PATH=$(dirname "$DROVER"):$PATH
 echo "cd '$WORK'" >"$WORK/session"
 type_block() { # NUMBER
 	"$ROOT/scripts/examples" --block "$1" "$PAGE" >"$WORK/block" || give_up "the page has block $1"
-	sed -i "s,10\.0\.0\.,$NET.,g; s,verify /mnt,verify $WORK,; s,/usr/local/share/drover,$ROOT/ini," "$WORK/block"
+	sed -i "s,10\.0\.0\.,$NET.,g; s,verify /mnt,verify $WORK,; s,/usr/local/share/drover,$ROOT/ini,
+		s,/media/safe,$WORK/safe," "$WORK/block"
 	# shellcheck disable=SC2016 # the inner shell expands them
 	run env -u DROVER_CONFIG -u DROVER_AGENT timeout -k 10 $((60 * ${E2E_PATIENCE:-1})) \
 		bash -euo pipefail -c '. "$0/session"; . "$0/block"
@@ -31,6 +39,7 @@ step() { # NUMBER NAME
 
 step 1 'the cluster is created'
 like "$out" '^healthy' 'the status is healthy'
+like "${out##*$'\n'}" ': drover doctor$' 'up ends by pointing to doctor'
 is "$(on_host 1 'find /var/lib/drover -name droverd -o -name ca.key')" /var/lib/drover/prod-n1/droverd \
 	"a host has the agent, but not the authority's key"
 run d status -o json
@@ -53,6 +62,20 @@ counts_three() {
 	type_block 6 && [[ $out = '{} => 3 '* ]]
 }
 holds 'it scrapes three nodes over HTTPS' until_true 60 counts_three
-is "$(grep -c '^<!-- run by: tests/e2e/production_tutorial.t' "$PAGE")" 6 'the page has no further step'
+
+other_disk "$WORK/safe"
+holds 'doctor accepts the installation' until_true 60 type_block 7
+like "$out" '^ready for production' 'and says so'
+is "$(grep -c '^<!-- run by: tests/e2e/production_tutorial.t' "$PAGE")" 7 'the page has no further step'
+
+on_host 2 'systemctl disable -q droverd@prod-n2'
+# shellcheck disable=SC2016 # the host's shell expands it
+on_host 4 'systemctl disable -q "$(cat /var/lib/drover/*/drover-proxy.unit)"'
+finds boot=failed 'doctor notices disabled units'
+like "$(findings boot nodes | paste -sd ' ')" '^n2 proxy[^ ]*$' 'of a node and a proxy'
+follow boot
+finds boot=ok 'its commands enable them'
+on_host 3 'mv /var/lib/drover/prod-n3 /var/lib/drover/moved'
+finds boot=not_checked 'a host that cannot be examined is not reported as ok'
 
 finish

@@ -83,6 +83,8 @@ background sh -c "$line"
 holds 'what cron would run starts it' wait_health healthy
 run_is 0 'deploy finds its line' d deploy n1 --no-systemd
 is "$(wc -l <"$S/crontab")" 1 'and adds none'
+run d doctor
+like "$out" '^boot .* n1: (cron starts it at boot|there is a crontab line)' 'doctor finds the line too'
 
 # Whoever runs the unit as it comes with drover has the log in the journal.
 run_is 0 'the node is stopped' d stop n1 --yes

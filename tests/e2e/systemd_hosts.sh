@@ -30,12 +30,18 @@ keep_host_root() { # TAR
 	echo "$made_of" >"$IMAGES/host.of"
 }
 
+# With LASTING_DISKS=1, the host keeps its files when its container is stopped and started.
 boot_host() { # N
+	local root=$IMAGES/host:O
+	if [ "${LASTING_DISKS:-}" ]; then
+		root=$WORK/disk$1
+		cp -a "$IMAGES/host" "$root" || give_up "host $1 gets a disk"
+	fi
 	# systemd needs SYS_ADMIN for a unit's sandbox; the tests need NET_ADMIN to remove the address.
 	run podman run --detach --name "host$1" --systemd always --network hosts --ip "$NET.$1" \
 		--mac-address "02:00:00:00:00:0$1" \
 		--cap-add SYS_ADMIN,NET_ADMIN,SYS_CHROOT,AUDIT_WRITE --volume "$S:/keys:ro" \
-		--volume "$WORK/shared:/mnt/shared" --rootfs "$IMAGES/host:O" /lib/systemd/systemd
+		--volume "$WORK/shared:/mnt/shared" --rootfs "$root" /lib/systemd/systemd
 	[ "$code" = 0 ] || give_up "host $1 starts"
 	until_true 60 can_connect "$NET.$1" 22 || give_up "host $1 accepts ssh"
 }

@@ -17,6 +17,8 @@
 #include "agent/store/transaction/transaction.h"
 #include "agent/wal/decided.h"
 #include "common/clock.h"
+#include "common/file.h"
+#include "common/proto/fingerprint.h"
 #include "common/version.h"
 
 #include <stdio.h>
@@ -303,6 +305,16 @@ static json_t *disk_json(struct service *svc)
 			 full_s ? json_integer((json_int_t)full_s) : json_null());
 }
 
+/* The same for all nodes under one running kernel, also in containers. */
+static json_t *machine_json(void)
+{
+	char boot_id[64];
+
+	if (file_read_text("/proc/sys/kernel/random/boot_id", boot_id, sizeof boot_id) <= 0)
+		return json_null();
+	return json_string(fingerprint_of(slice_str(boot_id)).hex);
+}
+
 /* Adds values that seldom change. */
 static void add_rest(struct service *svc, const struct hub_stats *hs, json_t *root)
 {
@@ -320,6 +332,10 @@ static void add_rest(struct service *svc, const struct hub_stats *hs, json_t *ro
 
 	json_object_update(root, rest);
 	json_decref(rest);
+	json_object_set_new(root, "machine", machine_json());
+	json_object_set_new(root, "listen",
+			    json_pack("{s:b,s:b}", "insecure", svc->conf->insecure,
+				      "anonymous_loopback", svc->conf->anonymous_loopback));
 	json_object_set_new(root, "certificate", certificates_json(svc));
 	json_object_set_new(root, "comparison", comparison_result_get(svc));
 	json_object_set_new(root, "offline", offline_json(svc->offline));
