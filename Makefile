@@ -534,6 +534,7 @@ bench: DEBS += $(DEBS_BENCH)
 bench: deps
 	@$(MAKE) $(ALL_CORES) --no-print-directory progs peers $(B)/e2e/droverd-serial build/wordpress
 	-@$(MAKE) -s build/mysql-server/bin/mysqld # without it, only the comparisons with MySQL fail
+	-@$(MAKE) -s build/minio/bin/minio
 	@B=$(B) scripts/bench $(BENCH)
 
 ALL_C := $(foreach d,common agent console,$(call below,$(d),*.[ch])) $(wildcard tests/*/*.[ch] tests/e2e/agents/*.c)

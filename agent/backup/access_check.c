@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #define EVERY_MS 600000
+#define WRITE_EVERY_MS 3600000
 #define RETRY_MS 3000
 
 int access_check_probe(struct service *svc, struct repository *r, struct err *e)
@@ -14,7 +15,7 @@ int access_check_probe(struct service *svc, struct repository *r, struct err *e)
 
 	snprintf(name, sizeof name, "probe-%u", svc->conf->id);
 	int rc = repository_put(r, name, slice_str(name), e);
-	return rc ? rc : objects_delete(r->objects, name, e);
+	return rc ? rc : objects_discard(r->objects, name, e);
 }
 
 static void *run(void *arg)
@@ -25,8 +26,12 @@ static void *run(void *arg)
 	struct err e = {0};
 
 	int rc = shipper_open_repository(&r, c->service, o, &e);
-	if (!rc)
+	if (!rc && clock_mono_ms() >= c->write_due_ms) {
 		rc = access_check_probe(c->service, r, &e);
+		c->write_due_ms = clock_mono_ms() + WRITE_EVERY_MS;
+	}
+	if (rc)
+		c->write_due_ms = 0;
 	repository_free(r);
 	c->error = rc && rc != ERR_BUSY ? e : (struct err){0};
 	c->due_ms = clock_mono_ms() + (rc ? RETRY_MS : EVERY_MS);

@@ -13,14 +13,15 @@ struct access_check {
 	atomic_bool running; /* the rest belongs to the thread meanwhile */
 	struct service *service;
 	json_t *target;
-	uint64_t due_ms;
+	uint64_t due_ms, write_due_ms;
 	struct err error;
 };
 
 /* Uses every permission that shipping needs. */
 int access_check_probe(struct service *svc, struct repository *r, struct err *e);
-/* Call it regularly; it never blocks. Checks a new target at once and then every ten minutes, and
- * keeps this node's problem up to date. NULL: nothing is to be checked now. */
+/* Call it regularly; it never blocks. Checks a new target at once, then reads every ten minutes
+ * and writes every hour. Keeps this node's problem up to date. NULL: nothing is to be checked now.
+ */
 void access_check_step(struct access_check *c, struct service *svc, const json_t *target);
 
 #endif

@@ -1,6 +1,7 @@
 #include "agent/backup/backup_state.h"
 
 #include "agent/backup/base_copy.h"
+#include "agent/backup/verifier.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/thread.h"
@@ -91,6 +92,7 @@ static void *run(void *arg)
 	uint64_t left_out;
 
 	base_copy_clean(b->shipping.dir);
+	verifier_clean(b->shipping.dir);
 	for (; !atomic_load(b->shipping.service->stopping); usleep(STEP_US)) {
 		struct err e;
 		if (step(b, &e) && b->target && log_allowed_every(&limit, 60000, &left_out))

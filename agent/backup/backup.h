@@ -10,9 +10,11 @@
  *
  *   status
  *   create  "target"   creates the repository, or returns its settings as "previous"; with
- *                      "same_key", the key must be that of the current target
+ *                      "same_key", the key must be that of the current target; "schedules" in the
+ *                      response says that the agent knows "verify_every_ms"
  *   check   "target"   checks that this node can write to the repository
  *   enable  "target"   stores the target: repository.h, "max_lag_ms", "retain_ms", "base_every_ms"
+ *                      and "verify_every_ms", which stays as it is if it is missing
  *   disable
  *   target             adds the stored "target" with its secrets, which admins can also read in a
  *                      snapshot of group 0

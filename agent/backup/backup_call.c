@@ -1,6 +1,7 @@
 /* RPC_BACKUP. */
 #include "agent/backup/backup_state.h"
 
+#include "agent/objects/s3_url.h"
 #include "agent/repository/stored_state.h"
 #include "agent/request/base/events.h"
 #include "common/clock.h"
@@ -39,6 +40,8 @@ static void finish(struct call *c, int rc, const struct err *e)
 		json_object_set_new(status, "previous", c->previous);
 	if (c->target)
 		json_object_set_new(status, "target", c->target);
+	if (op_is(c, "create"))
+		json_object_set_new(status, "schedules", json_true());
 	buf_init(&b, STATUS_BYTES_MAX);
 	json_put(&b, status);
 	rpc_reply(c->rpc, rc, rc ? slice_str(e->text) : buf_slice(&b));
@@ -90,16 +93,37 @@ static int read_previous(struct call *c, struct repository *r, struct err *e)
 {
 	struct inventory *v = calloc(1, sizeof *v);
 	struct state_version version;
+	uint64_t verify_every_ms = 0;
 
 	if (!v)
 		return err_set(e, ERR_NOMEM, "no memory to read a repository");
 	int rc = stored_state_load(r, v, &version, e);
+	if (!rc)
+		rc = shipper_read_schedule(r, &verify_every_ms, e);
 	if (!rc && v->retain_ms)
-		c->previous = json_pack("{s:I,s:I,s:I}", "max_lag_ms", (json_int_t)v->max_lag_ms,
-					"retain_ms", (json_int_t)v->retain_ms, "base_every_ms",
-					(json_int_t)v->base_every_ms);
+		c->previous = json_pack(
+			"{s:I,s:I,s:I,s:I}", "max_lag_ms", (json_int_t)v->max_lag_ms, "retain_ms",
+			(json_int_t)v->retain_ms, "base_every_ms", (json_int_t)v->base_every_ms,
+			"verify_every_ms", (json_int_t)verify_every_ms);
 	free(v);
 	return rc;
+}
+
+/* A node of an earlier release may become the one that ships. */
+static int check_features(const struct call *c, const json_t *target, struct err *e)
+{
+	struct features *features = c->backup->shipping.service->features;
+	const char *url = json_field_text(target, "url");
+	struct s3_url parsed;
+
+	if (features_on(features, FEATURE_OPERATIONS))
+		return 0;
+	if (json_field_count(target, "verify_every_ms"))
+		return features_missing(features, FEATURE_OPERATIONS, "scheduled verifications", e);
+	if (slice_begins(slice_str(url), "s3://") && !s3_url_parse(&parsed, url, NULL) &&
+	    parsed.style_given)
+		return features_missing(features, FEATURE_OPERATIONS, "S3 URLs with a style", e);
+	return 0;
 }
 
 static int try_repository(struct call *c, bool create, struct err *e)
@@ -111,6 +135,8 @@ static int try_repository(struct call *c, bool create, struct err *e)
 	struct repository *r = NULL;
 	int rc = json_is_true(json_object_get(c->request, "same_key")) ? check_same_key(c, e) : 0;
 
+	if (!rc)
+		rc = check_features(c, o.target, e);
 	if (!rc)
 		rc = check_location(o.target, e);
 	if (!rc)
@@ -126,6 +152,17 @@ static int try_repository(struct call *c, bool create, struct err *e)
 	return rc == ERR_UNREACHABLE ? ERR_IO : rc;
 }
 
+/* The command line of an earlier release does not know the setting. */
+static void keep_schedule(struct call *c, json_t *target)
+{
+	json_t *status = backup_report_json(&c->backup->shipping.report);
+
+	if (!json_object_get(target, "verify_every_ms"))
+		json_object_set_new(target, "verify_every_ms",
+				    json_integer(json_field_int(status, "verify_every_ms")));
+	json_decref(status);
+}
+
 static int enable(struct call *c, struct err *e)
 {
 	static const char *const durations[] = {"max_lag_ms", "retain_ms", "base_every_ms"};
@@ -137,7 +174,10 @@ static int enable(struct call *c, struct err *e)
 				       DURATION_MIN_MS);
 	}
 	json_object_set_new(target, "enabled_us", json_integer((json_int_t)clock_wall_us()));
-	int rc = groups_write_target(c->backup->shipping.service, target, e);
+	keep_schedule(c, target);
+	int rc = check_features(c, target, e);
+	if (!rc)
+		rc = groups_write_target(c->backup->shipping.service, target, e);
 	if (rc)
 		return rc;
 	backup_report_target(&c->backup->shipping.report, target);

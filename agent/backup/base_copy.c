@@ -134,11 +134,36 @@ static int review(void *ctx, int rc, struct err *e)
 	return 1;
 }
 
+static int found_chunk(void *ctx, const char *name, struct err *e)
+{
+	struct base_copy *c = ctx;
+	int rc = *c->stop ? err_set(e, ERR_CLOSED, "interrupted")
+			  : name_set_add(c->contents.listed, name, e);
+
+	return rc < 0 ? rc : 0;
+}
+
+/* One request finds a thousand chunks. None is pruned during a base copy. */
+static int list_chunks(struct base_copy *c, struct err *e)
+{
+	struct objects *objects = c->contents.repository->objects;
+	int rc = name_set_new(&c->contents.listed, c->dir, e);
+
+	if (rc)
+		return rc;
+	do
+		rc = review(c, objects_list(objects, "chunks/", found_chunk, c, e), e);
+	while (rc == 1);
+	return rc;
+}
+
 static int ship_chunks(void *ctx, const struct chunk_ref *batch, size_t n, struct err *e)
 {
 	struct base_copy *c = ctx;
-	int rc;
+	int rc = c->contents.listed || c->contents.rereads ? 0 : list_chunks(c, e);
 
+	if (rc)
+		return rc;
 	do
 		rc = review(c, chunk_upload_batch(&c->contents, batch, n, e), e);
 	while (rc == 1);
@@ -199,6 +224,7 @@ int base_copy_run(struct base_copy *c, struct err *e)
 	}
 	c->base.chunks = c->contents.chunks;
 	c->base.missing = c->contents.missing;
+	name_set_free(c->contents.listed);
 	base_copy_clean(c->dir);
 	free(groups);
 	return rc;

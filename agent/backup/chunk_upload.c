@@ -7,6 +7,7 @@
 
 #define WAIT_MS 30000
 #define IN_FLIGHT_BYTES (4u << 20) /* each is in memory up to four times */
+#define REMOTE_IN_FLIGHT_BYTES (16u << 20)
 
 struct batch {
 	const struct chunk_upload *c;
@@ -53,6 +54,23 @@ static int fetch(const struct batch *b, const struct chunk_ref *c, struct buf *r
 	return result;
 }
 
+static int store(const struct chunk_upload *c, const char *name, struct slice data, struct err *e)
+{
+	int rc = repository_put(c->repository, name, data, e);
+
+	if (!rc && c->listed)
+		rc = name_set_add(c->listed, name, e);
+	return rc < 0 ? rc : 0;
+}
+
+static int look_up(const struct chunk_upload *c, const char *name, struct err *e)
+{
+	if (!c->listed)
+		return objects_has(c->repository->objects, name, e);
+	int found = name_set_has(c->listed, name, e);
+	return found < 0 ? found : found ? 0 : ERR_NOT_FOUND;
+}
+
 static int upload(struct batch *b, const struct chunk_ref *c, const char *name, struct buf *scratch,
 		  struct err *e)
 {
@@ -62,8 +80,12 @@ static int upload(struct batch *b, const struct chunk_ref *c, const char *name, 
 	int rc = fetch(b, c, scratch, &part, e);
 
 	if (!rc)
-		return repository_put(b->c->repository, name, part.data, e);
+		return store(b->c, name, part.data, e);
 	if (c->unused)
+		return 0;
+	/* It may have been shipped with the log since the listing, and then removed from the nodes.
+	 */
+	if (b->c->listed && objects_has(b->c->repository->objects, name, NULL) == 0)
 		return 0;
 	if (rc == ERR_UNREACHABLE) {
 		b->unreachable = true;
@@ -88,7 +110,7 @@ static int ship_chunk(void *ctx, size_t i, struct err *e)
 	int rc = b->c->prune ? prune_keep(b->c->prune, name, e) : 0;
 	if (!rc)
 		rc = b->c->rereads ? stored_chunks_get(r, &b->chunks[i], &scratch, e)
-				   : objects_has(r->objects, name, e);
+				   : look_up(b->c, name, e);
 	if (repository_is_damage(rc))
 		rc = upload(b, &b->chunks[i], name, &scratch, e);
 	buf_done(&scratch);
@@ -97,11 +119,12 @@ static int ship_chunk(void *ctx, size_t i, struct err *e)
 
 static int ship_all(struct batch *b, size_t n, struct err *e)
 {
+	uint64_t max_bytes = b->c->repository->remote ? REMOTE_IN_FLIGHT_BYTES : IN_FLIGHT_BYTES;
 	int rc = 0;
 
 	for (const struct chunk_ref *end = b->chunks + n; b->chunks < end && !rc; b->chunks += n) {
 		n = 0;
-		for (uint64_t bytes = 0; b->chunks + n < end && bytes < IN_FLIGHT_BYTES; n++)
+		for (uint64_t bytes = 0; b->chunks + n < end && bytes < max_bytes; n++)
 			bytes += b->chunks[n].length;
 		rc = parallel_run(n, PARALLEL_THREADS_MAX, ship_chunk, b, e);
 	}

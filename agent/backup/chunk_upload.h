@@ -10,6 +10,7 @@
 
 #include "agent/backup/groups.h"
 #include "agent/repository/chunk_scan.h"
+#include "agent/repository/name_set.h"
 #include "agent/repository/prune.h"
 
 struct chunk_upload {
@@ -18,6 +19,7 @@ struct chunk_upload {
 	struct repository *repository;
 	uint64_t epoch;
 	struct prune *prune;		      /* that runs meanwhile, or NULL */
+	struct name_set *listed;	      /* the stored chunks; NULL: each is looked up */
 	bool rereads;			      /* stored chunks, and replaces damaged ones */
 	uint64_t chunks, missing;	      /* added up over the batches that succeeded */
 	uint64_t first_wait_ms, last_wait_ms; /* for an unreachable member */

@@ -46,6 +46,8 @@ static void set_target(struct backup_report *r, const json_t *target)
 	if (target) {
 		struct fingerprint key = fingerprint_of(slice_str(json_field_text(target, "key")));
 		json_object_set_new(r->fields, "key_fingerprint", json_string(key.hex));
+		json_object_set_new(r->fields, "verify_every_ms",
+				    json_integer(json_field_int(target, "verify_every_ms")));
 	}
 	r->target_ms = clock_mono_ms();
 }
@@ -147,7 +149,8 @@ void backup_report_metrics(void *report, struct buf *b)
 		double value;
 	} gauges[] = {
 		{"drover_backup_enabled", "1 if continuous backup is enabled.", is_enabled(o)},
-		{"drover_backup_lag_seconds", "Age of the latest restorable time.",
+		{"drover_backup_lag_seconds",
+		 "Time since all writes were last known to be in the backup.",
 		 json_field_real(o, "lag_ms") / 1e3},
 		{"drover_backup_max_lag_seconds", "The configured limit of the lag.",
 		 json_field_real(o, "max_lag_ms") / 1e3},
@@ -211,6 +214,9 @@ void backup_report_problems(struct backup_report *r, bool ships, struct problems
 			    "remove the cause, then run 'drover backup now --base'");
 	backup_report_error(p, BACKUP_ABOUT_PRUNE, "backup", json_field_text(o, "prune_error"),
 			    "check the target and its permissions");
+	backup_report_error(p, BACKUP_ABOUT_SCHEDULE, "backup",
+			    json_field_text(o, "schedule_error"),
+			    "remove the cause, or run 'drover backup verify' on another machine");
 	backup_report_error(
 		p, BACKUP_ABOUT_VERIFICATION, "the backup failed its verification",
 		json_field_text(o, "verify_error"),

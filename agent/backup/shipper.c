@@ -10,6 +10,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #define POLL_US 50000
@@ -17,6 +18,8 @@
 #define RETRY_MAX_MS 2000
 #define STATE_COPY_MS 60000
 #define VERIFIED_MS 10000
+#define REVIEW_MS 3600000
+#define IDLE_SAVE_US 600000000
 
 int shipper_open_repository(struct repository **ret_repository, struct service *svc,
 			    struct repository_options o, struct err *e)
@@ -82,27 +85,44 @@ static int load(struct shipper *s, struct err *e)
 		rc = stored_state_load(s->repository, &s->inventory, &s->stored_version, e);
 	if (!rc)
 		rc = take_over(s, e);
+	if (!rc)
+		rc = shipper_verify_save_schedule(s, e);
 	if (rc)
 		return rc;
 	s->contents = (struct chunk_upload){
 		.service = s->service, .cluster = s->shared->cluster, .repository = s->repository};
 	shipper_log_resume(s);
-	s->loaded = s->prune_due = true;
+	s->loaded = s->must_save = s->prune_due = true;
 	s->epoch_unused = false;
 	return 0;
 }
 
-static int save(struct shipper *s, struct err *e)
+static bool needs_saving(struct shipper *s, uint64_t sum)
 {
-	int rc =
-		stored_state_save(s->repository, &s->inventory, &s->stored_version, &s->version, e);
+	return s->must_save || !sum || sum != s->saved_sum ||
+	       (sum != s->copy_sum && clock_mono_ms() >= s->copy_due_ms) ||
+	       s->round_us < s->saved_us || s->round_us >= s->saved_us + IDLE_SAVE_US;
+}
 
-	if (rc || clock_mono_ms() < s->copy_due_ms)
+static int save(struct shipper *s, uint64_t sum, struct err *e)
+{
+	bool copies = clock_mono_ms() >= s->copy_due_ms;
+	int rc = stored_state_save(s->repository, &s->inventory, &s->stored_version, &s->version,
+				   !s->must_save && !copies, e);
+
+	if (!rc && copies)
+		rc = stored_state_save_copy(s->repository, &s->inventory, e);
+	if (rc == ERR_CONFLICT || rc == ERR_NOT_FOUND)
+		s->loaded = false;
+	if (rc)
 		return rc;
-	rc = stored_state_save_copy(s->repository, &s->inventory, e);
-	if (!rc)
+	s->saved_us = s->round_us;
+	s->saved_sum = sum;
+	if (copies) {
+		s->copy_sum = sum;
 		s->copy_due_ms = clock_mono_ms() + STATE_COPY_MS;
-	return rc;
+	}
+	return 0;
 }
 
 static void set_number(json_t *o, const char *key, uint64_t n)
@@ -125,10 +145,12 @@ static void report_verification(struct shipper *s, json_t *o)
 	int rc = repository_get_json(s->repository, REPOSITORY_VERIFIED, &outcome, &e);
 	if (rc == ERR_AUTH || rc == ERR_CORRUPT)
 		set_error(o, "verify_error", e.text);
+	s->verification.known |= !rc || repository_is_damage(rc);
 	if (rc && rc != ERR_NOT_FOUND)
 		return;
-	s->verify_failed = json_field_text(outcome, "error")[0];
-	set_number(o, "verified_us", json_field_count(outcome, "time_us"));
+	s->verification.time_us = json_field_count(outcome, "time_us");
+	s->verification.failed = json_field_text(outcome, "error")[0];
+	set_number(o, "verified_us", s->verification.time_us);
 	set_error(o, "verify_error", json_field_text(outcome, "error"));
 	json_decref(outcome);
 }
@@ -178,6 +200,46 @@ static void report_inventory(struct inventory *v, json_t *o)
 	set_error(o, "gap", gaps ? v->ranges[gaps - 1].ended : "");
 }
 
+static void review_bucket(struct shipper *s, json_t *report)
+{
+	char warning[OBJECTS_WARNING_MAX];
+
+	objects_review(s->repository->objects, warning);
+	if (s->stop)
+		return;
+	if (warning[0] && strcmp(warning, s->bucket_warning) != 0)
+		log_warn("event", "backup: %s", warning);
+	strcpy(s->bucket_warning, warning);
+	json_object_set_new(report, "bucket_warning", json_string(warning));
+}
+
+/* Looks for what others have done to the repository. */
+static void inspect(struct shipper *s, json_t *report)
+{
+	bool verified = shipper_verify_has_news(s);
+
+	if (verified || clock_mono_ms() >= s->verified_due_ms) {
+		s->verified_due_ms = clock_mono_ms() + VERIFIED_MS;
+		report_verification(s, report);
+		probe_base(s);
+	}
+	if (verified)
+		shipper_verify_collect(s);
+	if (clock_mono_ms() >= s->review_due_ms) {
+		s->review_due_ms = clock_mono_ms() + REVIEW_MS;
+		review_bucket(s, report);
+	}
+}
+
+/* Whether a restore would have everything that was shipped. */
+static bool is_restorable(struct shipper *s)
+{
+	const struct inventory_base *base = inventory_newest(&s->inventory);
+
+	return base && !is_base_lost(s) &&
+	       inventory_range_of(&s->inventory, base) == inventory_open_range(&s->inventory);
+}
+
 static int do_round(struct shipper *s, json_t *report, struct err *e)
 {
 	int rc = s->loaded ? 0 : load(s, e);
@@ -192,34 +254,35 @@ static int do_round(struct shipper *s, json_t *report, struct err *e)
 	if (rc)
 		return rc;
 	shipper_task_plan(s);
-	rc = save(s, e);
-	if (rc == ERR_CONFLICT || rc == ERR_NOT_FOUND)
-		s->loaded = false;
+	uint64_t sum = inventory_checksum(&s->inventory);
+	bool saves = needs_saving(s, sum);
+	rc = saves ? 0 : stored_state_probe(s->repository, &s->stored_version, e);
+	saves |= repository_is_damage(rc);
+	if (saves)
+		rc = save(s, sum, e);
 	if (rc)
 		return rc;
-	if (clock_mono_ms() >= s->verified_due_ms) {
-		s->verified_due_ms = clock_mono_ms() + VERIFIED_MS;
-		report_verification(s, report);
-		probe_base(s);
-	}
+	inspect(s, report);
 	report_inventory(&s->inventory, report);
-	/* Nothing new becomes restorable, so the lag grows and `backup now` waits. */
-	if (is_base_lost(s))
+	/* Without a base copy nothing new becomes restorable: the lag grows and `backup now` waits.
+	 */
+	if (!saves || is_base_lost(s))
 		json_object_del(report, "until_us");
-	return shipper_task_start(s, e);
+	if (is_restorable(s))
+		set_number(report, "lag_ms", clock_mono_ms() - now_ms);
+	rc = shipper_task_start(s, e);
+	shipper_verify_start(s);
+	return rc;
 }
 
 static void wait_for_round(struct shipper *s, uint64_t due_ms, bool failed)
 {
 	while (!s->stop && clock_mono_ms() < due_ms) {
 		usleep(POLL_US);
-		if (!failed && (shipper_task_has_news(s) || shipper_log_is_piling_up(s) ||
-				clock_wall_us() < s->round_us))
+		if (!failed && (shipper_task_has_news(s) || shipper_verify_has_news(s) ||
+				shipper_log_is_piling_up(s) || clock_wall_us() < s->round_us ||
+				s->shared->round_wanted_us > s->saved_us))
 			return;
-		if (!failed && atomic_exchange(&s->shared->round_wanted_us, 0) > s->round_us) {
-			s->verified_due_ms = 0;
-			return;
-		}
 	}
 }
 
@@ -237,14 +300,19 @@ static void *run(void *arg)
 		/* The clock was set back. Whoever still waits repeats the request. */
 		if (clock_wall_us() < s->round_us)
 			s->shared->base_wanted_us = s->base_begun_us = 0;
-		if (s->shared->round_wanted_us > s->round_us)
-			s->verified_due_ms = 0;
+		if (atomic_exchange(&s->shared->round_wanted_us, 0) > s->saved_us) {
+			s->must_save = true;
+			s->verified_due_ms = s->review_due_ms = 0;
+		}
 		s->round_us = clock_wall_us();
 		bool failed = do_round(s, report, &e) && !s->stop;
+		s->must_save = failed;
 		set_number(report, "enabled_us", json_field_count(s->target, "enabled_us"));
 		set_error(report, "error", failed ? e.text : "");
 		set_error(report, "base_error", s->copy_failure.error.text);
 		set_error(report, "prune_error", s->prune_failure.error.text);
+		set_error(report, "schedule_error", s->verification.failure.error.text);
+		json_object_set_new(report, "verifying", json_boolean(s->verification.running));
 		json_object_set_new(report, "copying", json_boolean(s->task.copy));
 		backup_report_update(&s->shared->report, report);
 		if (failed && log_allowed_every(&limit, 60000, &left_out))
@@ -255,6 +323,7 @@ static void *run(void *arg)
 			   : retry_ms < RETRY_MAX_MS / 2 ? 2 * retry_ms
 							 : RETRY_MAX_MS;
 	}
+	shipper_verify_cancel(s);
 	shipper_task_cancel(s);
 	repository_free(s->repository);
 	s->ended = true;

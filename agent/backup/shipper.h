@@ -10,13 +10,18 @@
  * The groups are confirmed one after another, so the first indexes may have a write without an
  * earlier one in another group. The second indexes have all those (agent/repository/extract.h).
  *
+ * If only the time has changed, step 3 merely checks that the stored inventory is still there. The
+ * lag then counts from this round, while the restorable time stays. It is stored all the same every
+ * ten minutes, on request and after a failure, which also shows that the target is writable.
+ *
  * A failed round is repeated from where it stopped. If the next entry is in no member's log, the
  * range ends, and a base copy begins a new one. Base copies and pruning run beside the rounds, one
  * at a time. A range opens only when all groups are copied, so the log must hold what is written
  * meanwhile (agent/node/compact.h).
  *
- * Threads: "backup-ship" does the rounds and owns the inventory; "backup-base" copies or prunes.
- * Both have low priority, and may block on the target for any time.
+ * Threads: "backup-ship" does the rounds and owns the inventory; "backup-base" copies or prunes;
+ * "backup-verify" waits for a verification. All have low priority, and may block on the target for
+ * any time.
  */
 #ifndef DROVER_AGENT_BACKUP_SHIPPER_H
 #define DROVER_AGENT_BACKUP_SHIPPER_H
@@ -46,5 +51,7 @@ bool shipper_stop(struct shipper *s);
 /* Opens a repository as this cluster's. */
 int shipper_open_repository(struct repository **ret_repository, struct service *svc,
 			    struct repository_options o, struct err *e);
+/* The verify_every_ms with which the repository was last written. */
+int shipper_read_schedule(struct repository *r, uint64_t *ret_every_ms, struct err *e);
 
 #endif

@@ -1,7 +1,7 @@
 /* Ships the groups' log entries, their chunks, and the digests at barriers. */
 #include "agent/backup/shipper_state.h"
 
-#include "agent/repository/stored_log.h"
+#include "agent/backup/log_upload.h"
 #include "common/clock.h"
 #include "common/log.h"
 
@@ -14,11 +14,8 @@
 
 /* One object. */
 struct packing {
-	struct log_span span; /* of the entries so far */
-	uint64_t limit;	      /* the confirmed index */
-	uint64_t sum;	      /* of the entry at the limit */
-	uint64_t barrier;
-	struct buf object;
+	struct log_object object;
+	uint64_t limit; /* the confirmed index */
 	struct chunk_scan scan;
 };
 
@@ -34,7 +31,7 @@ void shipper_log_resume(struct shipper *s)
 	for (uint32_t g = 0; r && g < s->service->groups_n; g++) {
 		s->groups[g].shipped = r->shipped[g];
 		s->groups[g].sum = s->inventory.sums[g];
-		s->groups[g].barrier = 0;
+		s->groups[g].barrier = s->groups[g].idle = 0;
 	}
 }
 
@@ -87,67 +84,68 @@ static int pack_entry(void *ctx, const struct log_entry *entry, struct err *e)
 
 	if (entry->index > p->limit)
 		return 0;
-	stored_log_add(&p->object, entry);
-	p->span.last = entry->index;
+	stored_log_add(&p->object.entries, entry);
+	p->object.span.last = entry->index;
 	if (entry->index == p->limit)
-		p->sum = sum_of(entry);
+		p->object.sum = sum_of(entry);
 	if (entry->kind != LOG_ENTRY_DATA)
 		return 0;
 	if (record_head_decode(entry->payload, &head) && head.form == RECORD_FORM_BARRIER &&
 	    !(head.mark & RECORD_MARK_OPTIONS))
-		p->barrier = entry->index;
+		p->object.barrier = entry->index;
 	return chunk_scan_entry(&p->scan, entry->payload, e);
 }
 
-static void count(struct shipper *s, uint64_t bytes, uint64_t missing)
+static void note_stored(void *ctx, const struct log_object *o)
 {
+	struct shipper *s = ctx;
 	struct inventory *v = &s->inventory;
 	struct inventory_base *b = v->bases_n ? &v->bases[v->bases_n - 1] : NULL;
 
-	s->task.missing += missing;
+	s->groups[o->span.group].shipped = o->span.last;
+	s->groups[o->span.group].sum = o->sum;
+	if (o->barrier)
+		s->groups[o->span.group].barrier = o->barrier;
+	s->task.missing += o->missing;
 	if (b && b->epoch >= inventory_open_range(v)->first_epoch) {
-		b->log_bytes += bytes;
-		b->missing += missing;
+		b->log_bytes += o->entries.len;
+		b->missing += o->missing;
 	}
 }
 
-/* Returns 0, GAP or an error. */
-static int ship_object(struct shipper *s, uint32_t g, uint64_t limit, uint64_t committed_us,
-		       struct err *e)
+/* Packs the entries after `last`, and stores their chunks. Returns 0, GAP or an error. */
+static int pack(struct shipper *s, uint32_t g, uint64_t last, uint64_t limit,
+		struct log_object *ret_object, struct err *e)
 {
 	struct packing p = {
-		.span = {.group = g,
-			 .last_epoch = s->inventory.epoch,
-			 .first = s->groups[g].shipped + 1,
-			 .last = s->groups[g].shipped},
+		.object.span = {.group = g,
+				.last_epoch = s->inventory.epoch,
+				.first = last + 1,
+				.last = last},
 		.limit = limit,
-		.barrier = s->groups[g].barrier,
 		.scan = {.volumes = &s->inventory.volumes,
 			 .take = chunk_upload_batch,
 			 .ctx = &s->contents},
 	};
+	struct log_object *o = &p.object;
 	int rc = s->stop ? err_set(e, ERR_CLOSED, "interrupted") : 0;
 
 	s->contents.epoch = s->inventory.epoch;
 	s->contents.prune = s->task.prune;
 	s->contents.missing = 0;
-	buf_init(&p.object, REPOSITORY_OBJECT_BYTES_MAX);
-	while (!rc && p.span.last < limit && p.object.len < OBJECT_BYTES)
-		rc = groups_read_log(s->service, s->shared->cluster, g, p.span.last + 1, pack_entry,
-				     &p, e);
+	buf_init(&o->entries, REPOSITORY_OBJECT_BYTES_MAX);
+	while (!rc && o->span.last < limit && o->entries.len < OBJECT_BYTES)
+		rc = groups_read_log(s->service, s->shared->cluster, g, o->span.last + 1,
+				     pack_entry, &p, e);
 	if (rc == ERR_NOT_FOUND)
 		rc = GAP;
 	if (!rc)
 		rc = chunk_scan_flush(&p.scan, e);
-	if (!rc)
-		rc = stored_log_put(s->repository, &p.span, committed_us, &p.object, e);
-	if (!rc) {
-		s->groups[g].shipped = p.span.last;
-		s->groups[g].sum = p.sum;
-		s->groups[g].barrier = p.barrier;
-		count(s, p.object.len, s->contents.missing);
-	}
-	buf_done(&p.object);
+	o->missing = s->contents.missing;
+	if (rc)
+		buf_done(&o->entries);
+	else
+		*ret_object = *o;
 	return rc;
 }
 
@@ -214,6 +212,71 @@ static int correct_time(struct shipper *s, uint32_t g, uint64_t now_us, struct e
 	return stored_log_put(s->repository, &none, now_us, &(struct buf){0}, e);
 }
 
+/* Returns 0, an error, or GAP after it has ended the range. */
+static int ship_entries(struct shipper *s, const uint64_t *limits, uint64_t committed_us,
+			struct err *e)
+{
+	struct log_upload upload = {.repository = s->repository, .stored = note_stored, .ctx = s};
+	struct log_object object;
+	uint32_t g = 0;
+	int rc = 0;
+
+	for (; g < s->service->groups_n; g++) {
+		uint64_t last = s->groups[g].shipped;
+		while (!rc && last < limits[g] && !(rc = pack(s, g, last, limits[g], &object, e))) {
+			last = object.span.last;
+			object.committed_us = committed_us;
+			rc = log_upload_add(&upload, &object, e);
+		}
+		if (rc)
+			break;
+	}
+	int uploaded = log_upload_finish(&upload, rc ? NULL : e);
+	if (rc == GAP)
+		end_range(s, g);
+	return rc ? rc : uploaded;
+}
+
+struct idle_scan {
+	const struct inventory_volumes *volumes;
+	uint64_t *index;
+};
+
+static int pass_heartbeat(void *ctx, const struct log_entry *entry, struct err *e)
+{
+	const struct idle_scan *scan = ctx;
+
+	if (entry->kind != LOG_ENTRY_DATA ||
+	    !chunk_scan_is_heartbeat(scan->volumes, entry->payload))
+		return err_set(e, ERR_EXISTS, "there is a write");
+	*scan->index = entry->index;
+	return 0;
+}
+
+/* Whether the unshipped entries are only heartbeats of mounts, which can wait for the next write.
+ */
+static bool is_idle(struct shipper *s, const uint64_t *limits)
+{
+	const struct inventory *v = &s->inventory;
+	struct err e;
+
+	/* A base copy is usable only when the shipped log has reached it. */
+	if (!v->bases_n || !inventory_range_of(v, &v->bases[v->bases_n - 1]) ||
+	    shipper_log_is_piling_up(s))
+		return false;
+	for (uint32_t g = 0; g < v->groups_n; g++) {
+		struct idle_scan scan = {&v->volumes, &s->groups[g].idle};
+		if (*scan.index < s->groups[g].shipped)
+			*scan.index = s->groups[g].shipped;
+		while (*scan.index < limits[g]) {
+			if (groups_read_log(s->service, s->shared->cluster, g, *scan.index + 1,
+					    pass_heartbeat, &scan, &e))
+				return false;
+		}
+	}
+	return true;
+}
+
 int shipper_log_round(struct shipper *s, struct err *e)
 {
 	struct inventory *v = &s->inventory;
@@ -227,24 +290,23 @@ int shipper_log_round(struct shipper *s, struct err *e)
 	if (!rc)
 		rc = confirm_all(s, limits, e);
 	uint64_t committed_us = clock_wall_us();
-	for (uint32_t g = 0; r && g < v->groups_n && !rc; g++) {
-		if (committed_us + STORED_LOG_SKEW_US < r->until_us)
-			rc = correct_time(s, g, committed_us, e);
-		while (!rc && s->groups[g].shipped < limits[g])
-			rc = ship_object(s, g, limits[g], committed_us, e);
-		if (rc == GAP) {
-			end_range(s, g);
-			return 0;
-		}
-		if (!rc)
-			rc = ship_digests(s, g, e);
-	}
 	if (rc || !r)
 		return rc;
+	bool idle = !s->must_save && is_idle(s, limits);
+	for (uint32_t g = 0; g < v->groups_n && !rc; g++) {
+		if (committed_us + STORED_LOG_SKEW_US < r->until_us)
+			rc = correct_time(s, g, committed_us, e);
+	}
+	if (!rc && !idle)
+		rc = ship_entries(s, limits, committed_us, e);
+	for (uint32_t g = 0; g < v->groups_n && !rc; g++)
+		rc = ship_digests(s, g, e);
+	if (rc)
+		return rc == GAP ? 0 : rc;
 	r->until_us = until_us;
 	r->cut_us = cut_us;
 	for (uint32_t g = 0; g < v->groups_n; g++) {
-		r->confirmed[g] = confirmed[g];
+		r->confirmed[g] = idle ? s->groups[g].shipped : confirmed[g];
 		r->shipped[g] = s->groups[g].shipped;
 		v->sums[g] = s->groups[g].sum;
 	}

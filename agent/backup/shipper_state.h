@@ -4,6 +4,7 @@
 
 #include "agent/backup/base_copy.h"
 #include "agent/backup/shipper.h"
+#include "agent/backup/verifier.h"
 #include "agent/repository/stored_state.h"
 
 /* The base copy or pruning that runs beside the rounds. */
@@ -17,6 +18,29 @@ struct shipper_task {
 	uint64_t missing; /* chunks of the log that was shipped meanwhile */
 };
 
+struct shipper_failure {
+	struct err error;
+	uint64_t retry_ms, backoff_ms;
+};
+
+struct shipper_verification {
+	/* The last outcome in the repository. */
+	bool known, failed;
+	uint64_t time_us;
+
+	/* The last scheduled run. */
+	struct verifier verifier;
+	pthread_t thread;
+	bool running;
+	atomic_bool done;
+	struct err error; /* like took_ms, the thread's until it is done */
+	uint64_t took_ms;
+	uint64_t previous_us;	/* time_us when it began */
+	uint64_t checked_epoch; /* of its base copy */
+	uint64_t next_ms;	/* monotonic: the earliest time for the next */
+	struct shipper_failure failure;
+};
+
 struct shipper {
 	struct shipping *shared;
 	struct service *service;
@@ -28,9 +52,13 @@ struct shipper {
 	bool loaded; /* the inventory */
 	struct state_version stored_version, version;
 	struct inventory inventory;
-	uint64_t copy_due_ms; /* of state-copy */
-	uint64_t verified_due_ms;
-	bool verify_failed;
+	bool must_save;		      /* even if nothing has changed */
+	uint64_t saved_us;	      /* when the round began that last stored it */
+	uint64_t saved_sum, copy_sum; /* its checksums in state/ and in state-copy */
+	uint64_t copy_due_ms;	      /* of state-copy */
+	uint64_t verified_due_ms, review_due_ms;
+	char bucket_warning[OBJECTS_WARNING_MAX];
+	struct shipper_verification verification;
 	uint64_t lost_epoch; /* of a base copy that is no longer in the repository */
 	uint64_t round_us;   /* when the last round began */
 
@@ -38,6 +66,7 @@ struct shipper {
 	struct {
 		uint64_t shipped, sum;
 		uint64_t barrier; /* whose digests are still to be stored; 0: none */
+		uint64_t idle;	  /* the unshipped entries up to this one are heartbeats */
 	} groups[INVENTORY_GROUPS_MAX];
 	struct chunk_upload contents;
 
@@ -46,10 +75,7 @@ struct shipper {
 	bool prune_due;
 	uint64_t aged_ms;	/* monotonic: when the inventory's retention clock was advanced */
 	uint64_t base_begun_us; /* of the last attempt */
-	struct shipper_failure {
-		struct err error;
-		uint64_t retry_ms, backoff_ms;
-	} copy_failure, prune_failure;
+	struct shipper_failure copy_failure, prune_failure;
 };
 
 /* shipper_log.c */
@@ -75,5 +101,17 @@ int shipper_task_start(struct shipper *s, struct err *e);
 void shipper_task_cancel(struct shipper *s);
 /* The same because of a gap, which counts as a failure of a base copy. */
 void shipper_task_abandon(struct shipper *s);
+/* Sets the time of the next attempt, and from the second failure on the error "cannot `what`". */
+void shipper_note_outcome(struct shipper_failure *f, const struct err *outcome, const char *what);
+
+/* shipper_verify.c */
+/* Keeps verify_every_ms in the repository, for a later `drover backup enable`. */
+int shipper_verify_save_schedule(struct shipper *s, struct err *e);
+/* Starts a verification if one is due. */
+void shipper_verify_start(struct shipper *s);
+/* Whether it has ended. Then read the outcome from the repository, and collect it. */
+bool shipper_verify_has_news(const struct shipper *s);
+void shipper_verify_collect(struct shipper *s);
+void shipper_verify_cancel(struct shipper *s);
 
 #endif

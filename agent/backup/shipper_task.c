@@ -81,7 +81,7 @@ void shipper_task_cancel(struct shipper *s)
 	free_task(&s->task);
 }
 
-static void note_outcome(struct shipper_failure *f, const struct err *outcome, const char *what)
+void shipper_note_outcome(struct shipper_failure *f, const struct err *outcome, const char *what)
 {
 	if (!outcome->code) {
 		*f = (struct shipper_failure){0};
@@ -110,7 +110,7 @@ void shipper_task_abandon(struct shipper *s)
 		err_set(&e, ERR_LIMIT,
 			"more was written meanwhile than the log could keep; raise "
 			"wal.unshipped_mb, free disk space, or use a faster target");
-		note_outcome(f, &e, "take a base copy");
+		shipper_note_outcome(f, &e, "take a base copy");
 	}
 	shipper_task_cancel(s);
 }
@@ -139,9 +139,9 @@ void shipper_task_collect(struct shipper *s)
 	if (!done)
 		return;
 	if (t->copy)
-		note_outcome(&s->copy_failure, &t->error, "take a base copy");
+		shipper_note_outcome(&s->copy_failure, &t->error, "take a base copy");
 	else
-		note_outcome(&s->prune_failure, &t->error, "delete old objects");
+		shipper_note_outcome(&s->prune_failure, &t->error, "delete old objects");
 	if (t->copy && !t->error.code)
 		add_base(s, &t->copy->base);
 	s->prune_due |= t->copy != NULL;
@@ -192,7 +192,7 @@ static int new_copy(struct shipper *s, struct err *e)
 					    .cluster = s->shared->cluster,
 					    .repository = s->repository,
 					    .epoch = s->inventory.epoch,
-					    .rereads = s->verify_failed};
+					    .rereads = s->verification.failed};
 	c->dir = s->shared->dir;
 	c->stop = &s->task.stop;
 	s->base_begun_us = clock_wall_us();

@@ -14,6 +14,10 @@ struct objects {
 	int (*list)(struct objects *o, const char *prefix, objects_found *found, void *ctx,
 		    struct err *e);
 	void (*destroy)(struct objects *o);
+	/* Only for a store that can have versions. */
+	int (*discard)(struct objects *o, const char *name, struct err *e);
+	void (*review)(struct objects *o, char *ret_warning);
+	atomic_bool versioned;
 };
 
 bool objects_is_name(struct slice name);

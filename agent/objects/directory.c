@@ -319,7 +319,7 @@ int directory_open(struct objects **ret_objects, const char *root, bool create, 
 	struct directory *d = calloc(1, sizeof *d);
 	if (!d)
 		return err_set(e, ERR_NOMEM, "no memory for an object store");
-	d->base = (struct objects){put, get, remove_object, list, destroy};
+	d->base = (struct objects){put, get, remove_object, list, .destroy = destroy};
 	while (n > 1 && root[n - 1] == '/')
 		n--;
 	memcpy(d->root, root, n);

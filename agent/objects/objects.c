@@ -94,6 +94,25 @@ int objects_delete(struct objects *o, const char *name, struct err *e)
 	return rc ? rc : o->remove(o, name, e);
 }
 
+int objects_discard(struct objects *o, const char *name, struct err *e)
+{
+	int rc = check(name, 0, e);
+
+	return rc ? rc : o->versioned ? o->discard(o, name, e) : o->remove(o, name, e);
+}
+
+bool objects_is_versioned(const struct objects *o)
+{
+	return o->versioned;
+}
+
+void objects_review(struct objects *o, char *ret_warning)
+{
+	ret_warning[0] = 0;
+	if (o->review)
+		o->review(o, ret_warning);
+}
+
 int objects_list(struct objects *o, const char *prefix, objects_found *found, void *ctx,
 		 struct err *e)
 {

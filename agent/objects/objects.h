@@ -1,7 +1,7 @@
 /* An object store: named byte strings in a directory or an S3-compatible bucket.
  *
  *   /var/backups/drover, file:///var/backups/drover
- *   s3://BUCKET[/PREFIX][?endpoint=https://HOST:PORT&region=REGION]
+ *   s3://BUCKET[/PREFIX][?endpoint=https://HOST:PORT&region=REGION&style=virtual]
  *
  * A name consists of a-z, 0-9 and '-', with '/' between its parts. Anything else that is in the
  * directory or under the prefix is ignored. An object is written whole or not at all, and is
@@ -10,7 +10,8 @@
  *
  * Errors: ERR_NOT_FOUND means only that the store exists and lacks this object. A missing bucket or
  * root directory is ERR_UNREACHABLE, as is a server that still fails after a few seconds of
- * retries. ERR_AUTH: access was denied. ERR_CLOSED: `stop` became true. No message contains
+ * retries. ERR_AUTH: access was denied. ERR_CORRUPT: the object is archived, and cannot be read
+ * until it is restored or written again. ERR_CLOSED: `stop` became true. No message contains
  * credentials.
  *
  * Threads: any, concurrently. Calls block.
@@ -23,6 +24,7 @@
 
 #define OBJECTS_NAME_MAX 160 /* with the NUL */
 #define OBJECTS_BYTES_MAX (1u << 30)
+#define OBJECTS_WARNING_MAX 1024
 
 struct objects;
 
@@ -50,8 +52,17 @@ int objects_create(struct objects *o, const char *name, struct slice data, struc
 int objects_get(struct objects *o, const char *name, struct buf *data, struct err *e);
 /* Returns 0 or ERR_NOT_FOUND, without reading the object. */
 int objects_has(struct objects *o, const char *name, struct err *e);
-/* Deleting a missing object succeeds. */
+/* Deleting a missing object succeeds. A versioned bucket keeps the content as an old version. */
 int objects_delete(struct objects *o, const char *name, struct err *e);
+/* The same for an object that nobody could want back. It leaves no old version and no delete
+ * marker, if the permissions and the bucket's locks allow that. */
+int objects_discard(struct objects *o, const char *name, struct err *e);
+
+/* Whether any response so far has named a version of an object. */
+bool objects_is_versioned(const struct objects *o);
+/* Describes a setting of the bucket that harms a backup, with its remedy, in up to
+ * OBJECTS_WARNING_MAX bytes; empty if none is known. Call it after a write. */
+void objects_review(struct objects *o, char *ret_warning);
 
 /* Calls found() with the full name of every object below `prefix`, which is empty or ends in '/',
  * in no particular order and in constant memory. found() may use the store, and may delete the

@@ -1,5 +1,6 @@
 #include "agent/objects/s3.h"
 
+#include "agent/objects/s3_lifecycle.h"
 #include "agent/objects/s3_request.h"
 #include "agent/objects/s3_xml.h"
 #include "common/url.h"
@@ -68,6 +69,58 @@ static int remove_object(struct objects *o, const char *name, struct err *e)
 	return rc && rc != ERR_NOT_FOUND ? err_set(e, rc, "%s", why.text) : 0;
 }
 
+static bool remove_version(struct s3 *s, const char *name, const char *version)
+{
+	struct buf query;
+
+	buf_init(&query, 4 * S3_VERSION_MAX);
+	buf_put_text(&query, "versionId=");
+	url_encode(&query, version);
+	struct s3_request r = {"DELETE", "delete", name, .query = buf_str(&query)};
+	bool removed = buf_ok(&query) && s3_request_run(s, &r, NULL) == 0;
+	buf_done(&query);
+	return removed;
+}
+
+static int discard(struct objects *o, const char *name, struct err *e)
+{
+	struct s3 *s = (struct s3 *)o;
+	char version[S3_VERSION_MAX] = "";
+	struct s3_request r = {"GET", "read", name, .header = "Range: bytes=0-0",
+			       .version = version};
+
+	if (s->keeps_versions || s3_request_run(s, &r, NULL) || !version[0])
+		return remove_object(o, name, e);
+	if (remove_version(s, name, version))
+		return 0;
+	/* Servers disagree on the error for a locked version. If this works, it was no outage. */
+	int rc = remove_object(o, name, e);
+	s->keeps_versions = rc == 0;
+	return rc;
+}
+
+static void review(struct objects *o, char *ret_warning)
+{
+	struct s3 *s = (struct s3 *)o;
+	struct buf xml;
+	struct s3_request r = {"GET",	      "read",		"",
+			       "versioning=", .response = &xml, .of_bucket = true};
+
+	buf_init(&xml, PAGE_BYTES_MAX);
+	/* A bucket whose versioning is suspended still gets delete markers. */
+	bool versioned = s3_request_run(s, &r, NULL)
+				 ? o->versioned
+				 : strstr(buf_str(&xml), ">Enabled</Status>") ||
+					   strstr(buf_str(&xml), ">Suspended</Status>");
+	r.query = "lifecycle=";
+	int rc = s3_request_run(s, &r, NULL);
+	s3_lifecycle_review(rc == ERR_NOT_FOUND ? ""
+			    : rc		? NULL
+						: buf_str(&xml),
+			    s->url.prefix, versioned, ret_warning);
+	buf_done(&xml);
+}
+
 /* Replaces `token` with that of the next page. It is empty before the first and after the last. */
 static int get_page(struct s3 *s, const char *prefix, char *token, struct buf *page, struct err *e)
 {
@@ -80,7 +133,13 @@ static int get_page(struct s3 *s, const char *prefix, char *token, struct buf *p
 	buf_printf(&query, "%slist-type=2&prefix=", *token ? "&" : "");
 	url_encode(&query, s->url.prefix);
 	url_encode(&query, prefix);
-	struct s3_request r = {"GET", "list", prefix, buf_str(&query), .response = page};
+	struct s3_request r = {"GET",
+			       "list",
+			       prefix,
+			       buf_str(&query),
+			       .response = page,
+			       .of_bucket = true,
+			       .end_tag = "</ListBucketResult>"};
 	int rc = buf_ok(&query) ? s3_request_run(s, &r, e)
 				: err_set(e, ERR_NOMEM, "no memory for a listing");
 	buf_done(&query);
@@ -163,7 +222,8 @@ int s3_open(struct objects **ret_objects, const struct objects_options *o, struc
 
 	if (!s)
 		return err_set(e, ERR_NOMEM, "no memory for an object store");
-	s->base = (struct objects){put, get, remove_object, list, destroy};
+	s->base =
+		(struct objects){put, get, remove_object, list, destroy, discard, .review = review};
 	s->stop = o->stop;
 	int rc = s3_url_parse(&s->url, o->url, e);
 	if (rc == 0)

@@ -1,4 +1,5 @@
 /* Objects in an S3-compatible bucket: PutObject, GetObject, DeleteObject and ListObjectsV2.
+ * objects_review() also tries GetBucketVersioning and GetBucketLifecycleConfiguration.
  *
  * objects_create() looks for the object, then writes it with If-None-Match. If the condition fails
  * and the object has exactly the caller's bytes, that counts as success, because a response may

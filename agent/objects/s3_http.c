@@ -9,7 +9,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#define IDLE_MAX 8 /* further connections are closed after use */
+#define IDLE_MAX 16 /* further connections are closed after use */
 #define CONNECT_S 10L
 #define STALL_S 15L
 #define STALL_BYTES_PER_S 100L
@@ -104,7 +104,7 @@ static void release(struct s3_http *h, void *easy)
 static size_t on_header(char *p, size_t size, size_t n, void *ctx)
 {
 	struct s3_exchange *x = ctx;
-	char line[128] = "";
+	char line[S3_VERSION_MAX] = "";
 	struct tm tm = {0};
 
 	memcpy(line, p, size * n < sizeof line ? size * n : sizeof line - 1);
@@ -112,6 +112,8 @@ static size_t on_header(char *p, size_t size, size_t n, void *ctx)
 		sscanf(line, "%*s %3d", &x->status);
 	else if (strncasecmp(line, "x-amz-bucket-region:", 20) == 0)
 		sscanf(line + 20, " %63[a-zA-Z0-9_-]", x->region);
+	else if (strncasecmp(line, "x-amz-version-id:", 17) == 0 && size * n < sizeof line)
+		sscanf(line + 17, " %255s", x->version);
 	else if (strncasecmp(line, "date:", 5) == 0 && strptime(line + 5, " %a, %d %b %Y %T", &tm))
 		x->date = timegm(&tm);
 	return size * n;

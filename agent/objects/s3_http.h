@@ -10,6 +10,8 @@
 
 #include <time.h>
 
+#define S3_VERSION_MAX 256 /* a longer id is ignored */
+
 struct s3_http;
 
 struct s3_exchange {
@@ -21,8 +23,9 @@ struct s3_exchange {
 	/* Results, which start as zeros. */
 	int status;
 	time_t date;
-	char region[64];  /* x-amz-bucket-region */
-	char error[4096]; /* the start of any other response's body */
+	char region[64];	      /* x-amz-bucket-region */
+	char version[S3_VERSION_MAX]; /* x-amz-version-id */
+	char error[4096];	      /* the start of any other response's body */
 };
 
 /* Uses o->ca_pem and o->stop. */

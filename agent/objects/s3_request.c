@@ -39,7 +39,8 @@ static void error_field(const struct s3 *s, const struct s3_exchange *x, const c
 /* Here and below, ERR_BUSY means that a retry may help. */
 static int classify(int status, const char *code)
 {
-	if (status == 404 && strcmp(code, "NoSuchKey") == 0)
+	if (status == 404 &&
+	    (strcmp(code, "NoSuchKey") == 0 || strcmp(code, "NoSuchLifecycleConfiguration") == 0))
 		return ERR_NOT_FOUND;
 	if (status == 412)
 		return ERR_EXISTS;
@@ -70,6 +71,10 @@ static int explain(const struct s3 *s, struct s3_exchange *x, struct err *e)
 	if (strcmp(code, "NoSuchBucket") == 0)
 		return err_set(e, rc, "the bucket does not exist on %s; create it first",
 			       s->url.host);
+	if (strcmp(code, "InvalidObjectState") == 0)
+		return err_set(e, ERR_CORRUPT,
+			       "it is archived, as in Glacier; retrieve it with S3's "
+			       "RestoreObject, and exempt the repository from archiving");
 	if (rc == ERR_NOT_FOUND)
 		return err_set(e, rc, "it does not exist");
 	return err_set(e, rc, "%s returned HTTP %d%s%s%s%s%s%s", s->url.host, x->status,
@@ -82,9 +87,12 @@ static int interpret(struct s3 *s, const struct s3_request *r, struct s3_exchang
 		     long long skew_s, struct err *e)
 {
 	/* AWS documents that a listing may be invalid XML despite its status. */
-	if (x->status / 100 == 2 && r->query &&
-	    !strstr(buf_str(r->response), "</ListBucketResult>"))
+	if (x->status / 100 == 2 && r->end_tag && !strstr(buf_str(r->response), r->end_tag))
 		return err_set(e, ERR_BUSY, "%s did not return a complete S3 listing", s->url.host);
+	if (x->version[0] && strcmp(x->version, "null") != 0)
+		s->base.versioned = true;
+	if (r->version)
+		strcpy(r->version, x->version);
 	/* 416 is the response to a request for the first byte of an empty object. */
 	if (x->status / 100 == 2 ||
 	    (x->status == 416 && strcmp(r->method, "GET") == 0 && !r->response))
@@ -108,8 +116,8 @@ static int attempt(struct s3 *s, const struct s3_request *r, struct err *e)
 	struct buf url, headers;
 
 	snprintf(path, sizeof path, "/%s%s%s%s", u->path_style ? u->bucket : "",
-		 u->path_style && !r->query ? "/" : "", r->query ? "" : u->prefix,
-		 r->query ? "" : r->name);
+		 u->path_style && !r->of_bucket ? "/" : "", r->of_bucket ? "" : u->prefix,
+		 r->of_bucket ? "" : r->name);
 	buf_init(&url, 32 << 10);
 	buf_printf(&url, "%s://%s%s%s%s", u->plain_http ? "http" : "https", u->host, path,
 		   r->query ? "?" : "", query);

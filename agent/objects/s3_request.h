@@ -18,17 +18,21 @@ struct s3 {
 	struct s3_credentials credentials;
 	struct s3_http *http;
 	const atomic_bool *stop;
-	atomic_llong skew_s; /* the server's clock minus ours */
+	atomic_llong skew_s;	    /* the server's clock minus ours */
+	atomic_bool keeps_versions; /* the server has refused to delete one */
 };
 
 struct s3_request {
 	const char *method;
 	const char *verb;   /* for messages */
 	const char *name;   /* of the object, or the prefix of a listing */
-	const char *query;  /* only for a listing */
+	const char *query;  /* may be NULL */
 	const char *header; /* one more, or NULL */
 	struct slice body;
 	struct buf *response; /* may be NULL */
+	bool of_bucket;	      /* `name` is not part of the path */
+	const char *end_tag;  /* that a complete response has, or NULL */
+	char *version;	      /* receives the object's, in S3_VERSION_MAX bytes; may be NULL */
 };
 
 /* Also ERR_EXISTS: a precondition failed, and ERR_UNSUPPORTED: the server lacks a feature. */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #define WORD "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_"
+#define NOT_IN_HOST "_ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 
 static bool skip(const char **p, const char *text)
 {
@@ -71,10 +72,39 @@ static const char *parse(struct s3_url *u, const char *p)
 		} else if (!u->region[0] && skip(&p, "region=")) {
 			if (!take(&p, WORD, "&", u->region, sizeof u->region) || !u->region[0])
 				return "the region must be a name such as eu-west-1";
+		} else if (!u->style_given && skip(&p, "style=")) {
+			u->style_given = true;
+			u->path_style = skip(&p, "path");
+			if (!(u->path_style || skip(&p, "virtual")) || (*p && *p != '&'))
+				return "the style must be path or virtual";
 		} else {
-			return "the only parameters are endpoint and region, each at most once";
+			return "the only parameters are endpoint, region and style, each at most "
+			       "once";
 		}
 	}
+	return NULL;
+}
+
+/* Fills in the defaults. Returns what is wrong, or NULL. */
+static const char *complete(struct s3_url *u)
+{
+	char host[sizeof u->host];
+
+	if (!u->region[0])
+		strcpy(u->region, "us-east-1");
+	if (!u->style_given)
+		u->path_style = u->host[0] || strpbrk(u->bucket, "." NOT_IN_HOST);
+	if (!u->host[0])
+		snprintf(u->host, sizeof u->host, "s3.%s.amazonaws.com%s", u->region,
+			 strncmp(u->region, "cn-", 3) == 0 ? ".cn" : "");
+	if (u->path_style)
+		return NULL;
+	if (u->host[0] == '[' || !u->host[strspn(u->host, "0123456789.:")])
+		return "style=virtual needs an endpoint with a host name, not an address";
+	if (strpbrk(u->bucket, NOT_IN_HOST) ||
+	    snprintf(host, sizeof host, "%s.%s", u->bucket, u->host) >= (int)sizeof host)
+		return "this bucket's name cannot be part of the host name; use style=path";
+	strcpy(u->host, host);
 	return NULL;
 }
 
@@ -83,15 +113,8 @@ int s3_url_parse(struct s3_url *ret_url, const char *text, struct err *e)
 	struct s3_url u = {0};
 	const char *wrong = parse(&u, text + strlen("s3://"));
 
-	if (wrong)
+	if (wrong || (wrong = complete(&u)))
 		return err_set(e, ERR_INVALID, "invalid S3 URL: %s", wrong);
-	if (!u.region[0])
-		strcpy(u.region, "us-east-1");
-	u.path_style = u.host[0] || strpbrk(u.bucket, "._ABCDEFGHIJKLMNOPQRSTUVWXYZ");
 	*ret_url = u;
-	if (!u.host[0])
-		snprintf(ret_url->host, sizeof u.host, "%s%ss3.%s.amazonaws.com%s",
-			 u.path_style ? "" : u.bucket, u.path_style ? "" : ".", u.region,
-			 strncmp(u.region, "cn-", 3) == 0 ? ".cn" : "");
 	return 0;
 }

@@ -1,7 +1,9 @@
-/* Parses s3://BUCKET[/PREFIX][?endpoint=http[s]://HOST[:PORT]&region=REGION].
+/* Parses s3://BUCKET[/PREFIX][?endpoint=http[s]://HOST[:PORT]&region=REGION&style=path|virtual].
  *
- * With an endpoint, the bucket is the first part of the path. Without one, it is part of AWS's host
- * name, unless it has a dot, which AWS's wildcard certificates do not cover. Threads: pure.
+ * The bucket is the first part of either the path or the host name. The default is the path with an
+ * endpoint, and for a bucket with a dot, which AWS's wildcard certificates do not cover.
+ *
+ * Threads: pure.
  */
 #ifndef DROVER_AGENT_OBJECTS_S3_URL_H
 #define DROVER_AGENT_OBJECTS_S3_URL_H
@@ -12,7 +14,7 @@
 
 /* No field needs escaping in a URL or in XML. */
 struct s3_url {
-	bool plain_http, path_style;
+	bool plain_http, path_style, style_given;
 	char host[256]; /* with the port, unless that is the default */
 	char region[64];
 	char bucket[64];

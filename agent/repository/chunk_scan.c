@@ -147,3 +147,26 @@ int chunk_scan_entry(struct chunk_scan *s, struct slice payload, struct err *e)
 		rc = scan_record(s, &it, &r, e);
 	return more < 0 ? err_set(e, ERR_CORRUPT, "a log entry cannot be decoded") : rc;
 }
+
+static bool is_part_of_heartbeat(const struct record *r)
+{
+	if (r->kind != RECORD_INSERT && r->kind != RECORD_UPDATE && r->kind != RECORD_DELETE)
+		return r->kind == RECORD_TABLE || r->kind == RECORD_BEGIN || r->kind == RECORD_END;
+	if (is_table(r, "fs_super", 1))
+		return r->rowid == FSDB_WATCHED || r->rowid == FSDB_RESUMED;
+	return r->kind == RECORD_UPDATE && slice_eq(r->table->name, slice_str("fs_session"));
+}
+
+bool chunk_scan_is_heartbeat(const struct inventory_volumes *volumes, struct slice payload)
+{
+	struct record_iter it;
+	struct record r;
+	int more;
+
+	if (!record_iter_init(&it, payload) || it.head.part.count ||
+	    !inventory_volume(volumes, it.head.namespace))
+		return false;
+	while ((more = record_next(&it, &r)) == 1 && is_part_of_heartbeat(&r))
+		;
+	return more == 0;
+}

@@ -34,4 +34,7 @@ int chunk_scan_entry(struct chunk_scan *s, struct slice payload, struct err *e);
 /* Passes on the last batch. */
 int chunk_scan_flush(struct chunk_scan *s, struct err *e);
 
+/* Whether the entry only records that a file system's sessions are still alive. */
+bool chunk_scan_is_heartbeat(const struct inventory_volumes *volumes, struct slice payload);
+
 #endif

@@ -6,11 +6,13 @@
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
+#include <xxhash.h>
 
 /* One description of the format serves both directions. */
 struct codec {
 	struct buf *out; /* NULL: decodes */
 	struct rd in;
+	bool omits_clocks;
 };
 
 static void numbers(struct codec *c, uint64_t *list, size_t n)
@@ -33,7 +35,9 @@ static void fields(struct codec *c, uint64_t *const *list)
 static bool transcode(struct codec *c, struct inventory *v)
 {
 	FIELDS(c, &v->groups_n, &v->epoch, &v->incarnation, &v->bases_n, &v->ranges_n,
-	       &v->volumes.n, &v->max_lag_ms, &v->retain_ms, &v->base_every_ms, &v->running_ms);
+	       &v->volumes.n, &v->max_lag_ms, &v->retain_ms, &v->base_every_ms);
+	if (!c->omits_clocks)
+		FIELDS(c, &v->running_ms);
 	if (v->groups_n > INVENTORY_GROUPS_MAX || v->bases_n > INVENTORY_BASES_MAX ||
 	    v->ranges_n > v->bases_n + 1 || v->volumes.n > INVENTORY_VOLUMES_MAX)
 		return false;
@@ -44,8 +48,9 @@ static bool transcode(struct codec *c, struct inventory *v)
 		numbers(c, b->index, v->groups_n);
 	}
 	for (struct inventory_range *r = v->ranges; r < v->ranges + v->ranges_n; r++) {
-		FIELDS(c, &r->first_epoch, &r->last_epoch, &r->incarnation, &r->until_us,
-		       &r->cut_us);
+		FIELDS(c, &r->first_epoch, &r->last_epoch, &r->incarnation);
+		if (!c->omits_clocks)
+			FIELDS(c, &r->until_us, &r->cut_us);
 		numbers(c, r->confirmed, v->groups_n);
 		numbers(c, r->shipped, v->groups_n);
 		if (c->out)
@@ -61,6 +66,17 @@ static bool transcode(struct codec *c, struct inventory *v)
 void inventory_encode(struct inventory *v, struct buf *b)
 {
 	b->failed |= !transcode(&(struct codec){.out = b}, v);
+}
+
+uint64_t inventory_checksum(struct inventory *v)
+{
+	struct buf b;
+
+	buf_init(&b, 2 * sizeof *v);
+	bool encoded = transcode(&(struct codec){.out = &b, .omits_clocks = true}, v) && buf_ok(&b);
+	uint64_t sum = encoded ? XXH3_64bits(b.data, b.len) | 1 : 0;
+	buf_done(&b);
+	return sum;
 }
 
 bool inventory_decode(struct inventory *v, struct slice bytes)
@@ -110,11 +126,12 @@ static int out_of_range(uint64_t time_us, const struct inventory_range *before,
 			       "choose a time outside this gap",
 			       time, ends, begins, before->ended);
 	if (before)
-		return err_set(
-			e, ERR_REFUSED,
-			"cannot restore %s: the changes after %s are missing; omit --until to "
-			"restore that time, or run 'drover backup now' if the cluster still runs",
-			time, ends);
+		return err_set(e, ERR_REFUSED,
+			       "cannot restore %s: the changes after %s are missing, if there were "
+			       "any (an idle cluster records the time only every 10 minutes); omit "
+			       "--until to restore everything that was shipped, or run 'drover "
+			       "backup now' if the cluster still runs",
+			       time, ends);
 	if (after)
 		return err_set(e, ERR_REFUSED,
 			       "cannot restore %s: the oldest base copy is from %s; see 'drover "

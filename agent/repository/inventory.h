@@ -13,6 +13,7 @@
  *   - every write that was acknowledged before a range's until_us is at or below `confirmed`;
  *   - `confirmed` was known at cut_us, and every write acknowledged by then is at or below
  *     `shipped`;
+ *   - the heartbeats of mounts do not count as writes, because a restore ends all sessions;
  *   - the newest usable base never expires.
  *
  * Threads: pure.
@@ -70,6 +71,8 @@ struct inventory {
 
 void inventory_encode(struct inventory *v, struct buf *b);
 bool inventory_decode(struct inventory *v, struct slice bytes);
+/* A checksum of everything but the times that advance without writes. 0: no memory. */
+uint64_t inventory_checksum(struct inventory *v);
 
 /* Returns the base's range, or NULL if the shipped log has not reached the base yet. */
 const struct inventory_range *inventory_range_of(const struct inventory *v,

@@ -15,7 +15,7 @@
 struct name_set {
 	pthread_mutex_t lock;
 	sqlite3 *db;
-	sqlite3_stmt *insert;
+	sqlite3_stmt *insert, *select;
 	bool failed; /* without a journal, the content is undefined from then on */
 	char path[PATH_MAX];
 };
@@ -38,6 +38,8 @@ int name_set_new(struct name_set **ret_set, const char *dir, struct err *e)
 	connection_start_sqlite();
 	if (sqlite3_open(s->path, &s->db) || sqlite3_exec(s->db, SCHEMA, NULL, NULL, NULL) ||
 	    sqlite3_prepare_v2(s->db, "INSERT OR IGNORE INTO names VALUES(?)", -1, &s->insert,
+			       NULL) ||
+	    sqlite3_prepare_v2(s->db, "SELECT count(*) FROM names WHERE name = ?", -1, &s->select,
 			       NULL)) {
 		int rc = fail(s, e);
 		name_set_free(s);
@@ -52,10 +54,22 @@ void name_set_free(struct name_set *s)
 	if (!s)
 		return;
 	sqlite3_finalize(s->insert);
+	sqlite3_finalize(s->select);
 	sqlite3_close(s->db);
 	unlink(s->path);
 	pthread_mutex_destroy(&s->lock);
 	free(s);
+}
+
+int name_set_has(struct name_set *s, const char *name, struct err *e)
+{
+	pthread_mutex_lock(&s->lock);
+	bool done = !s->failed && !sqlite3_bind_text(s->select, 1, name, -1, SQLITE_TRANSIENT) &&
+		    sqlite3_step(s->select) == SQLITE_ROW;
+	int rc = done ? sqlite3_column_int(s->select, 0) : fail(s, e);
+	sqlite3_reset(s->select);
+	pthread_mutex_unlock(&s->lock);
+	return rc;
 }
 
 int name_set_add(struct name_set *s, const char *name, struct err *e)

@@ -5,7 +5,8 @@
  *   base/EPOCH-ID/...                   base copies (stored_base.h)
  *   log/EPOCH-GROUP/..., digests/...    log entries, and the cluster's digests (stored_log.h)
  *   chunks/VOLUME/..., refs/EPOCH/...   file contents, and who needs them (stored_chunks.h)
- *   verified                            the result of the last `drover backup verify`
+ *   verified                            the result of the last verification
+ *   schedule                            how often the cluster verifies; missing: never
  *
  * An object is a random nonce, then a zstd frame encrypted with XChaCha20-Poly1305. The cipher's
  * key is derived from the user's key and the repository's id, and the object's name is
@@ -25,6 +26,7 @@
 #define REPOSITORY_KEY_BYTES 32
 #define REPOSITORY_OBJECT_BYTES_MAX (40u << 20) /* more than a manifest, or a log entry */
 #define REPOSITORY_VERIFIED "verified"		/* {"time_us":N,"error":""} */
+#define REPOSITORY_SCHEDULE "schedule"		/* {"verify_every_ms":N} */
 
 struct repository_owner {
 	uint64_t origin; /* common/proto/incarnation.h */

@@ -136,18 +136,22 @@ int stored_base_manifest(const struct stored_base *s, uint32_t group, struct man
 	return rc;
 }
 
+static int probe_group(void *ctx, size_t group, struct err *e)
+{
+	struct manifest m;
+	int rc = stored_base_manifest(ctx, (uint32_t)group, &m, e);
+
+	if (!rc)
+		manifest_done(&m);
+	return rc;
+}
+
 int stored_base_probe(struct repository *r, const struct inventory *v,
 		      const struct inventory_base *base, struct err *e)
 {
-	const struct stored_base s = {.repository = r, .base = base};
-	int rc = 0;
+	struct stored_base s = {.repository = r, .base = base};
 
-	for (uint32_t g = 0; g < v->groups_n && !rc; g++) {
-		struct manifest m;
-		if (!(rc = stored_base_manifest(&s, g, &m, e)))
-			manifest_done(&m);
-	}
-	return rc;
+	return parallel_run(v->groups_n, r->remote ? PARALLEL_THREADS_MAX : 1, probe_group, &s, e);
 }
 
 int stored_base_download(const struct stored_base *s, const struct manifest *m, struct err *e)

@@ -8,7 +8,8 @@
  * FIRST is LAST + 1 has no entries, and only records that time.
  *
  * Objects may overlap after a failure or a change of leader. They then agree, since committed
- * entries never change within an incarnation, and an epoch belongs to one incarnation.
+ * entries never change within an incarnation, and an epoch belongs to one incarnation. Beyond the
+ * inventory's `shipped` there may be holes, because objects are uploaded concurrently.
  *
  * Threads: any.
  */

@@ -112,12 +112,22 @@ int stored_state_load(struct repository *r, struct inventory *v, struct state_ve
 	}
 }
 
-int stored_state_save(struct repository *r, struct inventory *v, struct state_version *last,
-		      struct state_version *own, struct err *e)
+int stored_state_probe(struct repository *r, const struct state_version *version, struct err *e)
 {
 	char name[OBJECTS_NAME_MAX];
-	struct listing l;
-	int rc = list(r, &l, e);
+
+	name_of(version, name);
+	return objects_has(r->objects, name, e);
+}
+
+int stored_state_save(struct repository *r, struct inventory *v, struct state_version *last,
+		      struct state_version *own, bool quick, struct err *e)
+{
+	char name[OBJECTS_NAME_MAX];
+	struct listing l = {.newest = *last, .some = {*last}, .n = 1};
+	bool known =
+		quick && objects_is_versioned(r->objects) && stored_state_probe(r, last, NULL) == 0;
+	int rc = known ? 0 : list(r, &l, e);
 
 	if (rc)
 		return rc;
@@ -135,7 +145,7 @@ int stored_state_save(struct repository *r, struct inventory *v, struct state_ve
 		*last = *own;
 	for (size_t i = 0; i < l.n && !rc; i++) {
 		name_of(&l.some[i], name);
-		rc = objects_delete(r->objects, name, e);
+		rc = objects_discard(r->objects, name, e);
 	}
 	return rc;
 }

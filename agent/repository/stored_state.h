@@ -26,9 +26,14 @@ int stored_state_load(struct repository *r, struct inventory *v, struct state_ve
 		      struct err *e);
 /* Stores the successor of *last, the state that the writer has last loaded or stored. Advances
  * own->number, and after a success *last. ERR_CONFLICT: somebody else has stored a state since, or
- * has put an older copy of the repository back. */
+ * has put an older copy of the repository back.
+ *
+ * Delete markers slow a listing down. With `quick`, a versioned bucket is therefore listed only if
+ * *last is gone, which misses another writer that has not deleted it. */
 int stored_state_save(struct repository *r, struct inventory *v, struct state_version *last,
-		      struct state_version *own, struct err *e);
+		      struct state_version *own, bool quick, struct err *e);
+/* Returns 0 if that state exists. */
+int stored_state_probe(struct repository *r, const struct state_version *version, struct err *e);
 
 int stored_state_load_copy(struct repository *r, struct inventory *v, struct err *e);
 int stored_state_save_copy(struct repository *r, struct inventory *v, struct err *e);

@@ -356,6 +356,8 @@ static void print_backup(const struct cluster_view *view, FILE *f, const char *e
 	print_age(f, backup, "verified_us",
 		  json_field_text(backup, "verify_error")[0] ? "verification FAILED" : "verified",
 		  "not verified");
+	if (json_field_text(backup, "bucket_warning")[0])
+		fputs("; the bucket needs attention: see 'drover backup status'", f);
 	fputs(eol, f);
 }
 

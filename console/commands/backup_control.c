@@ -156,7 +156,7 @@ static int wait_shipped(struct session *c, bool base, uint64_t patience_ms, bool
 
 static const struct {
 	const char *key, *title;
-	enum { TEXT, TIME, DURATION, COUNT } kind;
+	enum { TEXT, TIME, DURATION, INTERVAL, COUNT, WARNING } kind;
 	bool bad; /* unless it is empty or 0 */
 } rows[] = {
 	{"url", "repository", TEXT, false},
@@ -170,11 +170,14 @@ static const struct {
 	{"max_lag_ms", "--max-lag", DURATION, false},
 	{"base_every_ms", "--base-every", DURATION, false},
 	{"retain_ms", "--retain", DURATION, false},
+	{"verify_every_ms", "--verify-every", INTERVAL, false},
 	{"missing_chunks", "missing file chunks", COUNT, true},
 	{"error", "error", TEXT, true},
 	{"base_error", "error", TEXT, true},
 	{"prune_error", "error", TEXT, true},
 	{"verify_error", "verification failed", TEXT, true},
+	{"schedule_error", "error", TEXT, true},
+	{"bucket_warning", "warning", WARNING, false},
 };
 #define ROWS_N (sizeof rows / sizeof rows[0])
 
@@ -196,15 +199,17 @@ static void print_rows(const struct session *c)
 		char text[CLOCK_TEXT_BYTES] = "none";
 		if (tsv || rows[i].kind == COUNT)
 			snprintf(text, sizeof text, "%" PRIu64, n);
-		else if (rows[i].kind == DURATION)
+		else if (rows[i].kind == DURATION || (rows[i].kind == INTERVAL && n))
 			output_uptime((double)n / 1e3, text, sizeof text);
 		else if (n)
 			clock_format_us(n, text);
-		const char *value =
-			rows[i].kind == TEXT ? json_field_text(c->status, rows[i].key) : text;
+		bool warns = rows[i].kind == WARNING;
+		const char *value = rows[i].kind == TEXT || warns
+					    ? json_field_text(c->status, rows[i].key)
+					    : text;
 		if (tsv)
 			printf("%s\t%s\n", rows[i].key, value);
-		else if (!rows[i].bad || is_set(c->status, rows[i].key))
+		else if (!(rows[i].bad || warns) || is_set(c->status, rows[i].key))
 			printf("%-21s%s\n", rows[i].title, value);
 	}
 }
@@ -271,7 +276,8 @@ static int add_settings(const struct session *c, json_t *target, struct err *e)
 {
 	static const char *const settings[][2] = {{"max-lag", "max_lag_ms"},
 						  {"retain", "retain_ms"},
-						  {"base-every", "base_every_ms"}};
+						  {"base-every", "base_every_ms"},
+						  {"verify-every", "verify_every_ms"}};
 	const json_t *values = inherited(c, target);
 
 	for (size_t i = 0; i < sizeof settings / sizeof settings[0]; i++) {
@@ -279,8 +285,10 @@ static int add_settings(const struct session *c, json_t *target, struct err *e)
 			   *text = cli_text(c->cli, flag);
 		uint64_t ms = values && !cli_given(c->cli, flag) ? json_field_count(values, key)
 								 : cli_duration_ms(c->cli, flag);
+		bool off = !ms && strcmp(flag, "verify-every") == 0;
 		/* Elsewhere a number means seconds, but "--retain 30" would delete a month. */
-		if (ms < DURATION_MIN_MS || !strpbrk(text, "dhms"))
+		if (cli_given(c->cli, flag) && !off &&
+		    (ms < DURATION_MIN_MS || !strpbrk(text, "dhms")))
 			return err_set(e, ERR_INVALID,
 				       "--%s takes at least 1s, with a unit: 10s, 5m, 12h or 30d",
 				       flag);
@@ -301,6 +309,10 @@ static int create_repository(struct session *c, const struct access *a, struct e
 	/* After other errors a repository with this key may exist. */
 	if (a->key_is_new && (rc == ERR_INVALID || rc == ERR_REFUSED))
 		unlink(a->key_path);
+	if (!rc && json_field_count(a->target, "verify_every_ms") &&
+	    !json_is_true(json_object_get(c->status, "schedules")))
+		rc = err_set(e, ERR_REFUSED,
+			     "the nodes' version lacks --verify-every; upgrade the cluster first");
 	/* Only now are the repository's own settings known. */
 	return rc ? rc : add_settings(c, a->target, e);
 }
@@ -382,6 +394,8 @@ static const struct flag enable_flags[] = {
 	 "how long an acknowledged write may be missing from the repository"},
 	{"retain", 0, FLAG_DURATION, "TIME", "7d", "how far back a restore can go"},
 	{"base-every", 0, FLAG_DURATION, "TIME", "24h", "time between base copies"},
+	{"verify-every", 0, FLAG_DURATION, "TIME", "0",
+	 "time between verifications by the cluster itself; 0: none"},
 	TIMEOUT_FLAG,
 	{0},
 };
@@ -395,7 +409,8 @@ const struct command command_backup_enable = {
 	.help = "start continuous backup to a directory or an S3 bucket",
 	.details = "From then on the cluster itself ships all namespaces, users, settings and file "
 		   "contents, compressed and encrypted. URL is a directory that all nodes share, "
-		   "or s3://BUCKET/PREFIX, with ?endpoint=https://HOST:PORT&region=REGION as "
+		   "or s3://BUCKET/PREFIX, with "
+		   "?endpoint=https://HOST:PORT&region=REGION&style=virtual as "
 		   "needed. The key file is created if it does not exist; keep a copy. The command "
 		   "waits for the first base copy. Repeat it to change the credentials or a "
 		   "setting; the other settings stay. See drover-continuous-backup(7).",

@@ -23,16 +23,23 @@ start_s3() { # http|https
 		-out "$S3_CA" -subj /CN=s3 -addext subjectAltName=IP:127.0.0.1 2>/dev/null
 	[ "$1" = https ] || certs=$WORK/minio/no-certs
 	MINIO_ROOT_USER=$AWS_ACCESS_KEY_ID MINIO_ROOT_PASSWORD=$AWS_SECRET_ACCESS_KEY MINIO_SITE_REGION=us-east-1 \
-		MINIO_UPDATE=off MINIO_CALLHOME_ENABLE=off MINIO_BROWSER=off MINIO_CI_CD=on \
+		MINIO_UPDATE=off MINIO_CALLHOME_ENABLE=off MINIO_BROWSER=off MINIO_CI_CD=on MINIO_DOMAIN=s3.localhost \
 		background "$ROOT/build/minio/bin/minio" server --quiet --address "127.0.0.1:$s3_port" \
 		--certs-dir "$certs" "$WORK/minio/data" >"$WORK/minio/log" 2>&1
 	wait_for 60 s3_curl bucket -X PUT
 }
 
-# Sets S3_PROXY, which is plain HTTP, for a server that was started with https.
+# Sets S3_PROXY, which is plain HTTP.
 start_s3_proxy() {
+	local ca=$S3_CA
+	[[ $S3 = https:* ]] || ca=
 	# shellcheck disable=SC2034 # for the test
 	S3_PROXY=http://127.0.0.1:$((s3_port + 1))
-	background /usr/bin/python3 -B "$ROOT/tests/e2e/clients/s3_proxy.py" $((s3_port + 1)) "$s3_port" "$S3_CA" "$S3_FAULTS"
+	background /usr/bin/python3 -B "$ROOT/tests/e2e/clients/s3_proxy.py" $((s3_port + 1)) "$s3_port" "$ca" "$S3_FAULTS"
 	wait_for 60 test -e "$S3_FAULTS"
 }
+
+s3_requests() { # REGEX: counts those of the proxy since s3_forget, each as "METHOD FAULT PATH"
+	grep -Ec "^[0-9]+ ($1)" "$S3_FAULTS.log"
+}
+s3_forget() { : >"$S3_FAULTS.log"; }

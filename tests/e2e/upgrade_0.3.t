@@ -89,11 +89,13 @@ like "$(my 3 'SELECT ST_AsText(POINT(1, 2))')" 'needs feature level 4' 'as do sp
 like "$(my 3 'CREATE TRIGGER g AFTER INSERT ON places FOR EACH ROW CALL p()')" 'needs feature level 4' 'and CALL in a trigger'
 like "$(my 3 'SELECT ST_Buffer(1, 2)')" 'yet support' 'but not what the upgrade will not bring'
 like "$(d config set mysql_compat=8.4 2>&1)" 'finish the upgrade first' 'a setting that the leader does not know has to wait'
+like "$(d backup enable "$REPOSITORY" --verify-every 1d 2>&1)" 'upgrade the cluster first' 'also one of the backup'
 lead 3
 like "$(my 3 "SET drover_replication_role = 'replica'")" 'needs feature level 4' 'so does the replication role'
 like "$(my 3 "ALTER NAMESPACE main WITH (ACCESS = 'READ_ONLY')")" 'drover upgrade n1' 'and the option ACCESS'
 like "$(my 3 'GRANT SELECT ON main.places TO amy')" 'drover upgrade n1' 'so does a privilege on a table'
 like "$(my 3 "CREATE USER bea IDENTIFIED BY PASSWORD '*$(printf %040d 1)'")" 'drover upgrade n1' "and MySQL's hash of a password"
+like "$(d backup enable "$REPOSITORY" --verify-every 1d 2>&1)" 'drover upgrade n1' 'and scheduled verification'
 run_is 1 'mysql_compat cannot be set yet' d config set transactions.mysql_compat=8.4
 like "$err" 'drover upgrade n1' 'and the error says what to do'
 is "$(my 3 'ALTER TABLE ticks MODIFY t DATETIME(6); SELECT MICROSECOND(t) FROM ticks')" 123456 'all nodes still cut nanoseconds'
@@ -154,6 +156,9 @@ for name in main app till; do
 done
 contents '' >"$WORK/live" || give_up 'the tables are read'
 is "$(contents 2 | diff "$WORK/live" -)" '' 'a restore has all rows'
+must backup enable "$REPOSITORY" --verify-every 1d
+DROVER=$OLD/drover must backup enable "$REPOSITORY" --retain 3d
+holds "0.3.0's command line keeps the schedule" backup_has '$_->{verify_every_ms} == 86400000'
 must backup disable
 
 # --- nodes that do not fit ---
