@@ -1,4 +1,5 @@
 /* droverd: the agent of one node. */
+#include "agent/alerts/alerts.h"
 #include "agent/backup/backup.h"
 #include "agent/base/crash.h"
 #include "agent/base/pauses.h"
@@ -301,6 +302,7 @@ static int serve(struct agent_conf *conf)
 	    node_start(&node, conf, settings, &e) < 0 || backup_start(&node->service, &e) < 0 ||
 	    chunks_start(&chunks, &node->service, &e) < 0 ||
 	    forward_start(&node->service, &e) < 0 || forward_watch(&node->service, &e) < 0 ||
+	    alerts_start(&node->service, &e) < 0 ||
 	    comparison_start(&comparison, &node->service, &e) < 0 ||
 	    scheduler_start(&scheduler, &node->service, &e) < 0 ||
 	    start_mysql(&mysql, node, conf, &e) < 0 || start_http(&http, node, conf, &e) < 0) {
@@ -316,6 +318,7 @@ static int serve(struct agent_conf *conf)
 	while (sigwait(&set, &got) == 0 && got == SIGHUP)
 		reload(node, conf->path);
 	log_info("event", EVENT_LINE_STOP, got == SIGTERM ? "SIGTERM" : "SIGINT");
+	alerts_stop(&node->service);
 	scheduler_stop(scheduler);
 	http_server_stop(http);
 	mysql_server_stop(mysql);

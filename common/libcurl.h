@@ -5,6 +5,8 @@
 
 #include "common/err.h"
 
+#include <stdbool.h>
+
 #define LIBCURL_PACKAGE "libcurl4"
 
 enum {
@@ -85,5 +87,16 @@ extern struct libcurl {
 
 /* Fills in `curl` and initialises the library, once. Fails as library_load() does. */
 int libcurl_load(struct err *e);
+
+/* The certificate authorities that requests trust. */
+struct libcurl_trust {
+	int fd;
+	char path[64]; /* empty: libcurl's default */
+};
+/* Those in `pem`; the system's if that is NULL or empty, or in addition. */
+int libcurl_trust_init(struct libcurl_trust *t, const char *pem, bool with_system, struct err *e);
+void libcurl_trust_done(struct libcurl_trust *t);
+/* Sets what all of the agent's requests share: only HTTP and HTTPS, no signals, and the trust. */
+void libcurl_configure(void *easy, const struct libcurl_trust *t);
 
 #endif

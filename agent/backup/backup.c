@@ -14,6 +14,18 @@
 #define ASK_MS 1000
 #define STATUS_BYTES_MAX 65536
 
+static int follow_off(struct backup *b, uint64_t index, uint64_t writes, struct err *e)
+{
+	json_t *row = NULL;
+	int rc = groups_read_secret(b->shipping.service, BACKUP_OFF_ROW, index, &row, e);
+
+	if (!rc &&
+	    !backup_report_read_off(&b->shipping.report, json_field_text(row, "off"), writes))
+		rc = err_set(e, ERR_STALE, "the backup's settings have just changed");
+	json_decref(row);
+	return rc;
+}
+
 /* Reads the target again after every change of group 0. */
 static int follow_target(struct backup *b, struct err *e)
 {
@@ -27,6 +39,8 @@ static int follow_target(struct backup *b, struct err *e)
 	int rc = features_on(svc->features, FEATURE_BACKUP)
 			 ? groups_read_target(svc, index, &target, e)
 			 : 0;
+	if (!rc && !target && features_on(svc->features, FEATURE_BACKUP))
+		rc = follow_off(b, index, writes, e);
 	if (rc)
 		return rc;
 	if (!target || !json_equal(target, b->target)) {
@@ -62,13 +76,13 @@ static int step(struct backup *b, struct err *e)
 	int rc = follow_target(b, e);
 
 	service_view(svc, META_GROUP, &v);
-	bool ships = b->target && v.role == RAFT_LEADER && v.ready;
+	bool leads = v.role == RAFT_LEADER && v.ready, ships = b->target && leads;
 	if (b->shipper && (!ships || v.term != b->shipper_term)) {
 		b->shipper_term = 0;
 		if (shipper_stop(b->shipper))
 			b->shipper = NULL;
 	}
-	backup_report_problems(&b->shipping.report, ships, svc->problems);
+	backup_report_problems(&b->shipping.report, leads, svc->problems);
 	/* An outage of the target is the shipper's to report. */
 	bool stands_by = !ships && backup_report_is_working(&b->shipping.report);
 	access_check_step(&b->access, svc, stands_by ? b->target : NULL);

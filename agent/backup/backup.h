@@ -15,9 +15,10 @@
  *   check   "target"   checks that this node can write to the repository
  *   enable  "target"   stores the target: repository.h, "max_lag_ms", "retain_ms", "base_every_ms"
  *                      and "verify_every_ms", which stays as it is if it is missing
- *   disable
  *   target             adds the stored "target" with its secrets, which admins can also read in a
  *                      snapshot of group 0
+ *   disable "permanent"   records why there is no target, in the row `backup_off`: {"off": REASON}
+ *   restored           records that as the reason
  *   now     "time_us", "base"   ships at once what was acknowledged by then; may be repeated
  *
  * Threads: "backup" follows the target and the leader, and never touches the repository.

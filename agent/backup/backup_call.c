@@ -186,15 +186,38 @@ static int enable(struct call *c, struct err *e)
 	return 0;
 }
 
+static int record_off(struct call *c, const char *reason, struct err *e)
+{
+	struct service *svc = c->backup->shipping.service;
+
+	if (!features_on(svc->features, FEATURE_OPERATIONS))
+		return features_missing(svc->features, FEATURE_OPERATIONS,
+					"reminders of a disabled backup", e);
+	json_t *row = json_pack("{s:s}", "off", reason);
+	int rc = row ? groups_write_secret(svc, BACKUP_OFF_ROW, row, e)
+		     : err_set(e, ERR_NOMEM, "no memory for the request");
+	if (!rc)
+		backup_report_off(&c->backup->shipping.report, reason);
+	json_decref(row);
+	return rc;
+}
+
 static int disable(struct call *c, struct err *e)
 {
-	int rc = groups_write_target(c->backup->shipping.service, NULL, e);
+	struct service *svc = c->backup->shipping.service;
+	bool permanent = json_is_true(json_object_get(c->request, "permanent"));
+	int rc = 0;
 
+	/* The reason comes first, so that no crash leaves the backup off without one. */
+	if (features_on(svc->features, FEATURE_OPERATIONS))
+		rc = record_off(c, permanent ? "permanent" : "disabled", e);
+	if (!rc)
+		rc = groups_write_target(svc, NULL, e);
 	if (rc)
 		return rc;
 	backup_report_target(&c->backup->shipping.report, NULL);
-	events_record(c->backup->shipping.service, rpc_call_peer(c->rpc)->name,
-		      "disabled continuous backup");
+	events_record(svc, rpc_call_peer(c->rpc)->name, "disabled continuous backup%s",
+		      permanent ? " permanently" : "");
 	return 0;
 }
 
@@ -215,6 +238,8 @@ static void *serve(void *arg)
 		rc = disable(c, &e);
 	else if (op_is(c, "target"))
 		rc = groups_read_target(c->backup->shipping.service, 0, &c->target, &e);
+	else if (op_is(c, "restored"))
+		rc = record_off(c, "restored", &e);
 	else
 		rc = err_set(&e, ERR_PROTOCOL, "unknown backup request");
 	c->backup->calls--;

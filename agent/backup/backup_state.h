@@ -5,6 +5,8 @@
 #include "agent/backup/access_check.h"
 #include "agent/backup/backup.h"
 
+#define BACKUP_OFF_ROW "backup_off"
+
 struct backup {
 	struct shipping shipping;
 	struct service_backup ports;

@@ -105,8 +105,8 @@ int groups_confirm(struct service *svc, uint32_t group, uint64_t *ret_index, str
 }
 
 /* Runs a statement in group 0: a read if `w` wants results, else a write. */
-static int run_sql(struct service *svc, const char *sql, const struct value *param, struct wait *w,
-		   struct err *e)
+static int run_sql(struct service *svc, const char *sql, const struct value *params,
+		   uint32_t params_n, struct wait *w, struct err *e)
 {
 	struct job *job = new_job(svc, META_GROUP, w);
 
@@ -115,7 +115,7 @@ static int run_sql(struct service *svc, const char *sql, const struct value *par
 	job->ns = META_NS;
 	job->next = JOB_TO_POOL;
 	job->sql = (struct sql_request){.namespace = slice_str(""), .mode = SQL_READ};
-	sql_request_add(&job->writer, slice_str(sql), param, param != NULL);
+	sql_request_add(&job->writer, slice_str(sql), params, params_n);
 	if (!w->results)
 		service_write_meta(job, 0);
 	else if (job_rewrite(job))
@@ -124,54 +124,68 @@ static int run_sql(struct service *svc, const char *sql, const struct value *par
 	return outcome(w, e);
 }
 
-static int decode_target(struct slice results, json_t **ret_target, struct err *e)
+static int decode_secret(struct slice results, const char *name, json_t **ret_value, struct err *e)
 {
 	struct sql_answer answer = {.results = results, .results_n = 1};
 	struct sql_result result;
 	size_t skip = strlen(VISIBILITY_SECRET);
 
-	*ret_target = NULL;
+	*ret_value = NULL;
 	if (sql_first_result(&answer, &result)) {
 		struct value v = result.rows_n ? value_get(&result.values) : value_null();
 		if (v.type == VALUE_TEXT && v.s.n > skip)
-			*ret_target = json_loadb((const char *)v.s.p + skip, v.s.n - skip, 0, NULL);
-		if (*ret_target || !result.rows_n)
+			*ret_value = json_loadb((const char *)v.s.p + skip, v.s.n - skip, 0, NULL);
+		if (*ret_value || !result.rows_n)
 			return 0;
 	}
 	return err_set(e, ERR_CORRUPT,
-		       "the stored backup target cannot be read; repeat 'drover backup enable'");
+		       "the stored setting '%s' cannot be read; repeat the command that set it",
+		       name);
 }
 
-int groups_read_target(struct service *svc, uint64_t index, json_t **ret_target, struct err *e)
+int groups_read_secret(struct service *svc, const char *name, uint64_t index, json_t **ret_value,
+		       struct err *e)
 {
+	const struct value key = value_text(slice_str(name));
 	struct buf results;
 	struct wait w = {.results = &results, .index = index};
 
 	buf_init(&results, TARGET_BYTES_MAX);
-	int rc = run_sql(svc, "SELECT value FROM secrets WHERE name = 'backup'", NULL, &w, e);
+	int rc = run_sql(svc, "SELECT value FROM secrets WHERE name = ?1", &key, 1, &w, e);
 	if (!rc)
-		rc = decode_target(buf_slice(&results), ret_target, e);
+		rc = decode_secret(buf_slice(&results), name, ret_value, e);
 	buf_done(&results);
 	return rc;
 }
 
-int groups_write_target(struct service *svc, const json_t *target, struct err *e)
+int groups_write_secret(struct service *svc, const char *name, const json_t *value, struct err *e)
 {
+	struct value params[2] = {value_text(slice_str(name))};
 	struct wait w = {0};
 	struct buf text;
 
-	if (!target)
-		return run_sql(svc, "DELETE FROM secrets WHERE name = 'backup'", NULL, &w, e);
+	if (!value)
+		return run_sql(svc, "DELETE FROM secrets WHERE name = ?1", params, 1, &w, e);
 	buf_init(&text, TARGET_BYTES_MAX / 2);
 	buf_put_text(&text, VISIBILITY_SECRET);
-	json_put(&text, target);
-	struct value v = value_text(buf_slice(&text));
+	json_put(&text, value);
+	params[1] = value_text(buf_slice(&text));
 	int rc = buf_ok(&text)
-			 ? run_sql(svc, "REPLACE INTO secrets(name, value) VALUES('backup', ?1)",
-				   &v, &w, e)
+			 ? run_sql(svc, "REPLACE INTO secrets(name, value) VALUES(?1, ?2)", params,
+				   2, &w, e)
 			 : err_set(e, ERR_LIMIT, "the credentials and certificates exceed 1 MiB");
 	buf_done(&text);
 	return rc;
+}
+
+int groups_read_target(struct service *svc, uint64_t index, json_t **ret_target, struct err *e)
+{
+	return groups_read_secret(svc, "backup", index, ret_target, e);
+}
+
+int groups_write_target(struct service *svc, const json_t *target, struct err *e)
+{
+	return groups_write_secret(svc, "backup", target, e);
 }
 
 size_t groups_members(struct service *svc, uint32_t *ret_ids)

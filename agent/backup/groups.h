@@ -1,4 +1,4 @@
-/* What the continuous backup asks of the cluster's groups. Every call blocks for a bounded time.
+/* What the backup and the alerts ask of the cluster's groups. Every call blocks for a bounded time.
  *
  * Threads: any.
  */
@@ -15,6 +15,10 @@ int groups_confirm(struct service *svc, uint32_t group, uint64_t *ret_index, str
 int groups_read_target(struct service *svc, uint64_t index, json_t **ret_target, struct err *e);
 /* On the leader of group 0. NULL removes it. */
 int groups_write_target(struct service *svc, const json_t *target, struct err *e);
+/* The same for any row of `secrets` that holds JSON and is masked in the log. */
+int groups_read_secret(struct service *svc, const char *name, uint64_t index, json_t **ret_value,
+		       struct err *e);
+int groups_write_secret(struct service *svc, const char *name, const json_t *value, struct err *e);
 
 /* The ids of the voters and learners, this node first. ret_ids has room for CONF_NODES_MAX. */
 size_t groups_members(struct service *svc, uint32_t *ret_ids);

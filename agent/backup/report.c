@@ -70,6 +70,34 @@ bool backup_report_read_target(struct backup_report *r, const json_t *target, ui
 	return current;
 }
 
+void backup_report_off(struct backup_report *r, const char *reason)
+{
+	pthread_mutex_lock(&r->lock);
+	r->writes++;
+	slice_copy(slice_str(reason), r->off, sizeof r->off);
+	pthread_mutex_unlock(&r->lock);
+}
+
+bool backup_report_read_off(struct backup_report *r, const char *reason, uint64_t writes)
+{
+	pthread_mutex_lock(&r->lock);
+	bool current = writes == r->writes;
+	if (current)
+		slice_copy(slice_str(reason), r->off, sizeof r->off);
+	pthread_mutex_unlock(&r->lock);
+	return current;
+}
+
+/* Empty if the backup is enabled, is off on purpose, or never existed. */
+static const char *why_off(const json_t *o)
+{
+	const char *reason = json_field_text(o, "off");
+
+	if (strcmp(reason, "restored") == 0)
+		return "it has not been enabled since the cluster was restored";
+	return strcmp(reason, "disabled") == 0 ? "it was disabled" : "";
+}
+
 void backup_report_update(struct backup_report *r, json_t *take_fields)
 {
 	pthread_mutex_lock(&r->lock);
@@ -95,6 +123,8 @@ json_t *backup_report_json(struct backup_report *r)
 	if (is_enabled(o))
 		json_object_set_new(o, "lag_ms",
 				    json_integer((int64_t)clock_mono_ms() - r->covered_ms));
+	else if (r->off[0])
+		json_object_set_new(o, "off", json_string(r->off));
 	pthread_mutex_unlock(&r->lock);
 	json_object_set_new(o, "time_us", json_integer((json_int_t)clock_wall_us()));
 	return o;
@@ -149,6 +179,9 @@ void backup_report_metrics(void *report, struct buf *b)
 		double value;
 	} gauges[] = {
 		{"drover_backup_enabled", "1 if continuous backup is enabled.", is_enabled(o)},
+		{"drover_backup_off",
+		 "1 if it was disabled, or not enabled after a restore, unless that is permanent.",
+		 why_off(o)[0] != 0},
 		{"drover_backup_lag_seconds",
 		 "Time since all writes were last known to be in the backup.",
 		 json_field_real(o, "lag_ms") / 1e3},
@@ -202,14 +235,17 @@ void backup_report_error(struct problems *p, uint32_t about, const char *what, c
 		problem_gone(p, PROBLEM_BACKUP, about);
 }
 
-void backup_report_problems(struct backup_report *r, bool ships, struct problems *p)
+void backup_report_problems(struct backup_report *r, bool leads, struct problems *p)
 {
-	json_t *o = ships ? backup_report_json(r) : NULL;
+	json_t *o = leads ? backup_report_json(r) : NULL;
 
 	pthread_mutex_lock(&r->lock);
 	bool settled = clock_mono_ms() > r->target_ms + SLOW_GRACE_MS;
 	pthread_mutex_unlock(&r->lock);
 	check_lag(o, settled, p);
+	backup_report_error(p, BACKUP_ABOUT_OFF, "the continuous backup is off", why_off(o),
+			    "run 'drover backup enable URL', or 'drover backup disable "
+			    "--permanent' if this cluster needs none");
 	backup_report_error(p, BACKUP_ABOUT_BASE, "backup", json_field_text(o, "base_error"),
 			    "remove the cause, then run 'drover backup now --base'");
 	backup_report_error(p, BACKUP_ABOUT_PRUNE, "backup", json_field_text(o, "prune_error"),

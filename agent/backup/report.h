@@ -22,7 +22,8 @@ enum {
 	BACKUP_ABOUT_CHUNKS,
 	BACKUP_ABOUT_VERIFICATION,
 	BACKUP_ABOUT_ACCESS,
-	BACKUP_ABOUT_SCHEDULE
+	BACKUP_ABOUT_SCHEDULE,
+	BACKUP_ABOUT_OFF
 };
 
 struct backup_report {
@@ -30,7 +31,8 @@ struct backup_report {
 	json_t *fields;		 /* NULL: the target has not been read yet */
 	int64_t covered_ms;	 /* monotonic: all that was acknowledged before is restorable */
 	uint64_t target_ms;	 /* monotonic: when the target was set */
-	_Atomic uint64_t writes; /* counts the calls of backup_report_target */
+	char off[16];		 /* why there is no target; empty: there never was one */
+	_Atomic uint64_t writes; /* counts the calls of backup_report_target and _off */
 };
 
 void backup_report_init(struct backup_report *r);
@@ -38,6 +40,10 @@ void backup_report_target(struct backup_report *r, const json_t *target); /* NUL
 /* For a target that was read from group 0, with `writes` as it was before the read. Returns false,
  * and changes nothing, if a target was written meanwhile. */
 bool backup_report_read_target(struct backup_report *r, const json_t *target, uint64_t writes);
+/* The same two for the reason why there is no target: "disabled", "restored" or "permanent". The
+ * first two are a problem. */
+void backup_report_off(struct backup_report *r, const char *reason);
+bool backup_report_read_off(struct backup_report *r, const char *reason, uint64_t writes);
 /* Ignores fields whose "enabled_us" is not that of the current target. */
 void backup_report_update(struct backup_report *r, json_t *take_fields);
 
@@ -48,8 +54,8 @@ uint64_t backup_report_lag_ms(struct backup_report *r);
 /* Whether the shipper's last round has succeeded. */
 bool backup_report_is_working(struct backup_report *r);
 void backup_report_metrics(void *report, struct buf *b);
-/* Only the shipping node has the problems, so that `drover status` shows each once. */
-void backup_report_problems(struct backup_report *r, bool ships, struct problems *p);
+/* Only the leader of group 0 has the problems, so that `drover status` shows each once. */
+void backup_report_problems(struct backup_report *r, bool leads, struct problems *p);
 /* Reports a problem, or ends it if `error` is empty. */
 void backup_report_error(struct problems *p, uint32_t about, const char *what, const char *error,
 			 const char *remedy);

@@ -37,6 +37,7 @@ static const unsigned methods[] = {
 	[RPC_CONFIG] = ADMIN,
 	[RPC_LOGIN] = ADMIN,
 	[RPC_OFFLINE] = ADMIN,
+	[RPC_ALERTS] = ADMIN | NODE,
 	[RPC_EVENT] = ADMIN | NODE,
 	[RPC_ACTIVITY] = NODE,
 	[RPC_PREPARE] = NODE,

@@ -2,12 +2,9 @@
 
 #include "common/libcurl.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <unistd.h>
 
 #define IDLE_MAX 16 /* further connections are closed after use */
 #define CONNECT_S 10L
@@ -16,44 +13,13 @@
 
 struct s3_http {
 	const atomic_bool *stop;
-	int ca_fd;
-	char ca_file[64];	      /* empty: libcurl's default */
+	struct libcurl_trust trust;
 	void *_Atomic idle[IDLE_MAX]; /* easy handles, each with its connection */
 };
-
-/* A libcurl that is linked statically knows only the path of the distribution that built it. */
-static const char *system_ca_file(void)
-{
-	static const char *const files[] = {
-		"/etc/ssl/certs/ca-certificates.crt",		     /* Debian, Ubuntu, Arch */
-		"/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", /* RHEL, Fedora */
-		"/etc/pki/tls/certs/ca-bundle.crt",
-		"/etc/ssl/ca-bundle.pem", /* SUSE */
-		"/etc/ssl/cert.pem",
-	};
-
-	for (size_t i = 0; i < sizeof files / sizeof *files; i++)
-		if (access(files[i], R_OK) == 0)
-			return files[i];
-	return "";
-}
-
-/* With GnuTLS, libcurl takes certificates only from files. */
-static int make_ca_file(struct s3_http *h, const char *pem, struct err *e)
-{
-	if (!strstr(pem, "CERTIFICATE-----"))
-		return err_set(e, ERR_INVALID, "the CA bundle contains no PEM certificate");
-	h->ca_fd = memfd_create("ca", MFD_CLOEXEC);
-	if (h->ca_fd < 0 || write(h->ca_fd, pem, strlen(pem)) != (ssize_t)strlen(pem))
-		return err_sys(e, ERR_IO, errno, "cannot copy the CA bundle");
-	snprintf(h->ca_file, sizeof h->ca_file, "/proc/self/fd/%d", h->ca_fd);
-	return 0;
-}
 
 int s3_http_new(struct s3_http **ret_http, const struct objects_options *o, struct err *e)
 {
 	struct err why;
-	int rc = 0;
 
 	if (libcurl_load(&why))
 		return err_set(e, ERR_UNSUPPORTED, "cannot use S3: %s", why.text);
@@ -61,11 +27,7 @@ int s3_http_new(struct s3_http **ret_http, const struct objects_options *o, stru
 	if (!h)
 		return err_set(e, ERR_NOMEM, "no memory for S3 connections");
 	h->stop = o->stop;
-	h->ca_fd = -1;
-	if (o->ca_pem && o->ca_pem[0])
-		rc = make_ca_file(h, o->ca_pem, e);
-	else
-		snprintf(h->ca_file, sizeof h->ca_file, "%s", system_ca_file());
+	int rc = libcurl_trust_init(&h->trust, o->ca_pem, false, e);
 	if (rc)
 		s3_http_free(h);
 	else
@@ -79,8 +41,7 @@ void s3_http_free(struct s3_http *h)
 		return;
 	for (size_t i = 0; i < IDLE_MAX; i++)
 		curl.easy_cleanup(h->idle[i]);
-	if (h->ca_fd >= 0)
-		close(h->ca_fd);
+	libcurl_trust_done(&h->trust);
 	free(h);
 }
 
@@ -161,13 +122,7 @@ static void *header_list(char *lines)
 
 static void configure(struct s3_http *h, void *easy, struct s3_exchange *x)
 {
-	/* scripts/dist leaves out the libraries of whatever these three rule out. */
-	curl.easy_setopt(easy, OPT_PROTOCOLS, (long)(PROTOCOL_HTTP | PROTOCOL_HTTPS));
-	curl.easy_setopt(easy, OPT_HTTP_VERSION, (long)CURL_HTTP_1_1);
-	curl.easy_setopt(easy, OPT_SOCKS5_AUTH, (long)CURL_AUTH_BASIC);
-
-	curl.easy_setopt(easy, OPT_NOSIGNAL, 1L);
-	curl.easy_setopt(easy, OPT_QUICK_EXIT, 1L); /* does not wait for a DNS lookup that hangs */
+	libcurl_configure(easy, &h->trust);
 	curl.easy_setopt(easy, OPT_CONNECTTIMEOUT, CONNECT_S);
 	curl.easy_setopt(easy, OPT_LOW_SPEED_TIME, STALL_S);
 	curl.easy_setopt(easy, OPT_LOW_SPEED_LIMIT, STALL_BYTES_PER_S);
@@ -178,10 +133,6 @@ static void configure(struct s3_http *h, void *easy, struct s3_exchange *x)
 	curl.easy_setopt(easy, OPT_HEADERDATA, x);
 	curl.easy_setopt(easy, OPT_WRITEFUNCTION, on_body);
 	curl.easy_setopt(easy, OPT_WRITEDATA, x);
-	if (h->ca_file[0]) {
-		curl.easy_setopt(easy, OPT_CAINFO, h->ca_file);
-		curl.easy_setopt(easy, OPT_CAPATH, (char *)NULL);
-	}
 	curl.easy_setopt(easy, OPT_URL, x->url);
 	curl.easy_setopt(easy, OPT_CUSTOMREQUEST, x->method);
 	if (strcmp(x->method, "PUT") == 0) {

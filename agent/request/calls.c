@@ -47,6 +47,16 @@ static void call_backup(struct service *svc, struct rpc_call *call)
 		rpc_reply(call, ERR_BUSY, slice_str("this node is starting, or is a read replica"));
 }
 
+static void call_alerts(struct service *svc, struct rpc_call *call)
+{
+	const struct service_alerts *alerts = atomic_load(&svc->alerts);
+
+	if (alerts)
+		alerts->take(alerts->ctx, call);
+	else
+		rpc_reply(call, ERR_BUSY, slice_str("this node is starting"));
+}
+
 static void call_at_index(struct job *job, bool wait_in_body)
 {
 	struct rd r = rd_of(job_body(job));
@@ -196,6 +206,7 @@ void service_call(void *ctx, struct rpc_call *call)
 		[RPC_ACTIVITY] = activity_call,	  [RPC_CONFIG] = config_call,
 		[RPC_BACKUP] = call_backup,	  [RPC_CHUNK] = call_chunk,
 		[RPC_LOGIN] = key_logins_call,	  [RPC_OFFLINE] = offline_call,
+		[RPC_ALERTS] = call_alerts,
 	};
 	static void (*const while_stopping[])(struct service * svc, struct rpc_call * take_call) = {
 		[RPC_EVENT] = events_call, [RPC_FAULT] = call_fault, [RPC_HEALTH] = proxies_call};

@@ -6,6 +6,7 @@
 #include "console/cli/cli.h"
 #include "console/cluster/problems.h"
 #include "console/cluster/voters.h"
+#include "console/cluster/quorum.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -371,7 +372,7 @@ int cluster_await_quorum(struct cli *cli, uint64_t timeout_ms, struct err *e)
 		if (!quorum && (took_ms >= timeout_ms || cli_interrupted()))
 			rc = err_set(e, ERR_NO_QUORUM, "%s", view->verdict);
 		else if (!quorum && !told && !cli->quiet && took_ms > 1000)
-			told = fprintf(stderr, "waiting for a quorum ...\n") > 0;
+			told = fprintf(stderr, "waiting for a quorum to respond ...\n") > 0;
 		cluster_view_done(view);
 		if (quorum)
 			break;
@@ -398,7 +399,7 @@ static json_t *node_json(const struct cluster_node *node)
 		"reads_per_s", "groups",   "log",	  "links",     "faults",     "replication",
 		"replicas",    "time_us",  "counters",	  "commit_us", "peers",	     "certificate",
 		"problems",    "files",	   "incarnation", "backup",    "comparison", "disk",
-		"placement",   "offline",  "sqlite"};
+		"placement",   "offline",  "sqlite",	  "alerts"};
 	const struct conf_node *conf = node->conf;
 	json_t *o = json_object();
 
@@ -420,6 +421,8 @@ static json_t *node_json(const struct cluster_node *node)
 json_t *cluster_json(const struct cluster_view *view)
 {
 	json_t *nodes = json_array();
+	unsigned group;
+	bool unknown = quorum_of_cluster(view, &group) == QUORUM_UNKNOWN;
 
 	for (uint32_t i = 0; i < view->n; i++) {
 		json_t *node = node_json(&view->nodes[i]);
@@ -429,8 +432,9 @@ json_t *cluster_json(const struct cluster_view *view)
 									       : json_null());
 		json_array_append_new(nodes, node);
 	}
-	return json_pack("{s:s,s:s,s:o}", "cluster_id", view->conf->id, "health",
-			 health_name(view->health), "nodes", nodes);
+	return json_pack("{s:s,s:s,s:o*,s:o}", "cluster_id", view->conf->id, "health",
+			 health_name(view->health), "quorum_unknown", unknown ? json_true() : NULL,
+			 "nodes", nodes);
 }
 
 uint64_t cluster_seed(void)

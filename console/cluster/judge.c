@@ -1,17 +1,9 @@
 /* Derives one verdict from the nodes' statuses. Nothing here talks to a node. */
 #include "console/cluster/problems.h"
 #include "console/cluster/partition.h"
+#include "console/cluster/quorum.h"
 
 #include <string.h>
-
-static unsigned voters_up(const struct cluster_view *view, unsigned group)
-{
-	unsigned n = 0;
-
-	for (uint32_t i = 0; i < view->n; i++)
-		n += view->nodes[i].conf->role == CONF_VOTER && node_group(&view->nodes[i], group);
-	return n;
-}
 
 /* Returns how many of the entries committed by the group's leader (NULL: none) the node has not
  * applied. */
@@ -74,6 +66,10 @@ const struct cluster_node *cluster_leader(const struct cluster_view *view, unsig
 {
 	struct leader_claim claims[CONF_NODES_MAX];
 
+	if (quorum_of_group(view, group) == QUORUM_REPORTED) {
+		const struct cluster_node *reported = quorum_reported_leader(view, group);
+		return node_group(reported, group) ? reported : NULL;
+	}
 	for (uint32_t i = 0; i < view->n; i++) {
 		const struct cluster_node *node = &view->nodes[i];
 		const struct group_status *at = node_group(node, group);
@@ -214,10 +210,36 @@ static void say_no_quorum(struct text *t, const struct cluster_view *view, unsig
 	text_put(t,
 		 "NO QUORUM: nothing can be written; %u of %u voters respond for group %u (%s), %u "
 		 "are needed; ",
-		 voters_up(view, group), voters, group, group_name(view, group),
+		 quorum_responding(view, group), voters, group, group_name(view, group),
 		 cluster_majority(view->conf));
 	put_missing(t, view);
 	put_remedy(t, view);
+}
+
+static void say_unknown(struct text *t, const struct cluster_view *view)
+{
+	bool any = false;
+
+	for (uint32_t i = 0; i < view->n; i++)
+		any |= view->nodes[i].state == NODE_UP;
+	text_put(t, "QUORUM UNKNOWN: %s; ",
+		 any ? "too few voters respond, and none of them has a leader"
+		     : "no node can be reached from here");
+	put_missing(t, view);
+	text_put(t, "; check their hosts, and the network from here: if they reach each other, the "
+		    "cluster still works");
+	put_remedy(t, view);
+}
+
+static void put_leaderless(struct text *t, const struct cluster_view *view, unsigned group)
+{
+	const struct cluster_node *reported = quorum_reported_leader(view, group);
+
+	text_put(t, "; group %u (%s) ", group, group_name(view, group));
+	if (reported && reported->state != NODE_UP)
+		text_put(t, "is led by %s", reported->conf->name);
+	else
+		text_put(t, "currently has no leader");
 }
 
 static bool is_out_of_room(const struct cluster_node *node)
@@ -230,8 +252,21 @@ static bool is_emptied(const struct cluster_node *node)
 	return node_has_problem(node, "emptied");
 }
 
+/* Does it respond, or is a node that responds connected to it? */
+static bool may_run(const struct cluster_view *view, const struct cluster_node *node)
+{
+	for (uint32_t i = 0; i < view->n && node->state == NODE_UNREACHABLE; i++) {
+		const struct node_status *s = view->nodes[i].said;
+		for (uint32_t k = 0; s && k < s->links_n; k++) {
+			if (s->links[k].peer == node->conf->id && s->links[k].up)
+				return true;
+		}
+	}
+	return node->state == NODE_UP;
+}
+
 /* Lists the running voters for which is_so returns true, as "n1, n2". *ret_left: the number of the
- * other running voters. */
+ * other voters that may be running. */
 static unsigned put_voters(struct text *t, const struct cluster_view *view,
 			   bool (*is_so)(const struct cluster_node *), unsigned *ret_left)
 {
@@ -240,7 +275,7 @@ static unsigned put_voters(struct text *t, const struct cluster_view *view,
 	*ret_left = 0;
 	for (uint32_t i = 0; i < view->n; i++) {
 		const struct cluster_node *node = &view->nodes[i];
-		if (node->conf->role != CONF_VOTER || node->state != NODE_UP)
+		if (node->conf->role != CONF_VOTER || !may_run(view, node))
 			continue;
 		if (is_so(node))
 			text_put(t, "%s%s", n++ ? ", " : "", node->conf->name);
@@ -337,7 +372,7 @@ static bool can_be_led(const struct cluster_view *view, const struct partition *
 
 	for (uint32_t i = 0; i < view->n; i++) {
 		voters |= (uint64_t)(view->nodes[i].conf->role == CONF_VOTER) << i;
-		running |= (uint64_t)(view->nodes[i].state == NODE_UP) << i;
+		running |= (uint64_t)may_run(view, &view->nodes[i]) << i;
 	}
 	return partition_can_lead(cut, voters, running) != 0;
 }
@@ -360,8 +395,13 @@ static void say_healthy(struct text *t, const struct cluster_view *view)
 
 static void put_spare(struct text *t, const struct cluster_view *view)
 {
-	unsigned spare = voters_spare(view);
+	unsigned spare = voters_spare(view), worst;
 
+	if (quorum_of_cluster(view, &worst) == QUORUM_REPORTED) {
+		text_put(t, "; still available according to the nodes that respond, so check the "
+			    "network from here");
+		return;
+	}
 	for (unsigned group = 0; group <= view->conf->shards; group++)
 		if (!cluster_leader(view, group))
 			return;
@@ -392,8 +432,7 @@ static void say_degraded(struct text *t, const struct cluster_view *view, unsign
 
 void cluster_judge(struct cluster_view *view)
 {
-	unsigned majority = cluster_majority(view->conf), missing = 0, lagging = 0, leaderless = 0;
-	unsigned ailing = 0;
+	unsigned missing = 0, lagging = 0, leaderless = 0, ailing = 0, worst;
 	struct text t = text_in(view->verdict, sizeof view->verdict);
 	char more[500] = "";
 	struct text m = text_in(more, sizeof more);
@@ -403,15 +442,19 @@ void cluster_judge(struct cluster_view *view)
 	cluster_read(view);
 	view->serves_well = false;
 	cluster_settle_lag(view);
+	enum quorum_evidence evidence = quorum_of_cluster(view, &worst);
+	if (evidence >= QUORUM_UNKNOWN) {
+		/* Scripts rely on the same exit code for both. */
+		view->health = HEALTH_NO_QUORUM;
+		if (evidence == QUORUM_LOST)
+			say_no_quorum(&t, view, worst);
+		else
+			say_unknown(&t, view);
+		return;
+	}
 	for (unsigned group = 0; group <= view->conf->shards; group++) {
-		if (voters_up(view, group) < majority) {
-			view->health = HEALTH_NO_QUORUM;
-			say_no_quorum(&t, view, group);
-			return;
-		}
 		if (!cluster_leader(view, group)) {
-			text_put(&m, "; group %u (%s) currently has no leader", group,
-				 group_name(view, group));
+			put_leaderless(&m, view, group);
 			leaderless++;
 		}
 		lagging += put_lagging(&m, view, group) + put_astray(&m, view, group);
@@ -429,7 +472,7 @@ void cluster_judge(struct cluster_view *view)
 	}
 	lagging += put_unled(&m, view);
 	bool is_cut = partition_of_view(view, &cut, &left_ms);
-	if (is_cut && !can_be_led(view, &cut)) {
+	if (is_cut && evidence == QUORUM_RESPONDS && !can_be_led(view, &cut)) {
 		view->health = HEALTH_NO_QUORUM;
 		text_put(&t, "NO QUORUM: nothing can be written; ");
 		if (put_missing(&t, view))

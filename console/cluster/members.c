@@ -276,7 +276,8 @@ static int find_meta_leader(struct cli *cli, uint32_t *ret_id, struct err *e)
 		return ERR_AUTH;
 	if (!id)
 		return err_set(e, ERR_NO_QUORUM,
-			       "no leader for group meta, which stores the membership");
+			       "no node that responds knows a leader of group meta, which stores "
+			       "the membership; see 'drover status'");
 	*ret_id = id;
 	return 0;
 }

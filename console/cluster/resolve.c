@@ -93,10 +93,10 @@ static int add_role(const struct cluster_view *view, bool leader, struct node_se
 	assert(view);
 	const struct cluster_node *who = cluster_leader(view, 1);
 	if (!who)
-		return err_set(
-			e, ERR_NO_QUORUM,
-			"group 1 currently has no leader, so there is no %s; see 'drover status'",
-			leader ? "leader" : "follower");
+		return err_set(e, ERR_NO_QUORUM,
+			       "group 1 has no leader that can be reached, so no %s is known; see "
+			       "'drover status'",
+			       leader ? "leader" : "follower");
 	for (uint32_t i = 0; i < view->n; i++) {
 		const struct cluster_node *node = &view->nodes[i];
 		bool follows =

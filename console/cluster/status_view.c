@@ -348,6 +348,8 @@ static void print_backup(const struct cluster_view *view, FILE *f, const char *e
 
 	for (uint32_t i = 0; i < view->n && !json_is_object(backup); i++)
 		backup = json_object_get(view->nodes[i].status, "backup");
+	if (json_field_text(backup, "off")[0])
+		fprintf(f, "backup: off (%s)%s", json_field_text(backup, "off"), eol);
 	if (!json_is_true(json_object_get(backup, "enabled")))
 		return;
 	output_uptime(json_field_real(backup, "lag_ms") / 1e3, lag, sizeof lag);

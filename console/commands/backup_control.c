@@ -1,4 +1,6 @@
 /* drover backup enable, disable, now and status */
+#include "console/commands/backup_control.h"
+
 #include "common/client_json.h"
 #include "common/clock.h"
 #include "common/proto/legacy.h"
@@ -19,6 +21,9 @@
 #define DISABLE_WAIT_MS 10000
 #define BODY_BYTES_MAX (2u << 20)
 #define DURATION_MIN_MS 1000
+#define UNTIL_ENABLED                                                                          \
+	"the cluster is degraded until 'drover backup enable URL', or 'drover backup disable " \
+	"--permanent' if it needs none"
 
 struct session {
 	struct cli *cli;
@@ -67,7 +72,7 @@ static int call(struct session *c, uint32_t node, json_t *take_request, struct e
 			c->leader = cluster_ask_leader(c->cli, 0, ASK_MS);
 		rc = c->leader ? call_node(c, node ? node : c->leader, take_request, e)
 			       : err_set(e, ERR_NO_QUORUM,
-					 "the cluster has no leader; see 'drover status'");
+					 "no leader can be reached; see 'drover status'");
 		if (!is_transient(rc) || cli_interrupted() || clock_mono_ms() > deadline_ms)
 			break;
 		c->leader = 0;
@@ -186,6 +191,13 @@ static bool is_set(const json_t *status, const char *key)
 	return json_field_int(status, key) || json_field_text(status, key)[0];
 }
 
+/* Is it off, although nobody has said that the cluster needs none? */
+static bool is_missed(const struct session *c)
+{
+	return is_set(c->status, "off") &&
+	       strcmp(json_field_text(c->status, "off"), "permanent") != 0;
+}
+
 static void print_rows(const struct session *c)
 {
 	bool tsv = c->cli->output == OUTPUT_TSV;
@@ -193,7 +205,12 @@ static void print_rows(const struct session *c)
 	if (tsv)
 		printf("field\tvalue\nenabled\t%d\n", is_enabled(c));
 	else if (!is_enabled(c))
-		printf("continuous backup is disabled\n");
+		printf("continuous backup is disabled%s\n", is_missed(c) ? "; " UNTIL_ENABLED
+							    : is_set(c->status, "off")
+								    ? " permanently"
+								    : "");
+	if (tsv && is_set(c->status, "off"))
+		printf("off\t%s\n", json_field_text(c->status, "off"));
 	for (size_t i = 0; i < ROWS_N && is_enabled(c); i++) {
 		uint64_t n = json_field_count(c->status, rows[i].key);
 		char text[CLOCK_TEXT_BYTES] = "none";
@@ -351,14 +368,17 @@ static int run_disable(struct cli *cli)
 	struct session c = {.cli = cli};
 	struct err e = {0};
 	int rc = begin(&c, &e);
+	bool permanent = cli_flag(cli, "permanent");
 
-	if (rc || !is_enabled(&c))
+	if (rc || (!is_enabled(&c) && !permanent))
 		return finish(&c, rc, &e);
-	rc = wait_shipped(&c, false, DISABLE_WAIT_MS, true, &e);
+	if (is_enabled(&c))
+		rc = wait_shipped(&c, false, DISABLE_WAIT_MS, true, &e);
 	if (rc == ERR_TIMEOUT)
 		fprintf(stderr, "drover backup disable: warning: %s\n", e.text);
 	if (!rc || rc == ERR_TIMEOUT)
-		rc = call(&c, 0, json_pack("{s:s}", "op", "disable"), &e);
+		rc = call(&c, 0, json_pack("{s:s,s:b}", "op", "disable", "permanent", permanent),
+			  &e);
 	return finish(&c, rc, &e);
 }
 
@@ -378,8 +398,31 @@ static int run_status(struct cli *cli)
 {
 	struct session c = {.cli = cli};
 	struct err e = {0};
+	int rc = begin(&c, &e);
+	bool missed = is_missed(&c);
+	int code = finish(&c, rc, &e);
 
-	return finish(&c, begin(&c, &e), &e);
+	return code == EXIT_DONE && missed ? EXIT_DEGRADED : code;
+}
+
+void backup_control_restored(struct cli *cli)
+{
+	struct session c = {.cli = cli};
+	struct err e = {0};
+	int rc = begin(&c, &e);
+
+	if (!rc && !is_enabled(&c) && !is_set(c.status, "off"))
+		rc = call(&c, 0, json_pack("{s:s}", "op", "restored"), &e);
+	if (!is_enabled(&c))
+		fputs("A restore does not enable continuous backup. For a new cluster, run 'drover "
+		      "backup enable' with a new directory or prefix.\n",
+		      stderr);
+	if (rc)
+		fprintf(stderr, "warning: 'drover status' may not remind you of that: %s\n",
+			e.text);
+	else if (is_missed(&c))
+		fputs("Note that " UNTIL_ENABLED ".\n", stderr);
+	json_decref(c.status);
 }
 
 #define TIMEOUT_FLAG                                                                  \
@@ -418,6 +461,12 @@ const struct command command_backup_enable = {
 	.run = run_enable,
 };
 
+static const struct flag disable_flags[] = {
+	{"permanent", 0, FLAG_BOOL, NULL, NULL,
+	 "the cluster needs no backup, so do not report it as degraded"},
+	{0},
+};
+
 const struct command command_backup_disable = {
 	.name = "backup disable",
 	.arguments = "",
@@ -425,6 +474,7 @@ const struct command command_backup_disable = {
 	.help = "stop continuous backup",
 	.details = "First ships the last writes, waiting up to 10 seconds. The repository is kept, "
 		   "and nothing in it expires any more.",
+	.flags = disable_flags,
 	.run = run_disable,
 };
 
@@ -450,6 +500,7 @@ const struct command command_backup_status = {
 	.arguments = "",
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_READS,
 	.help = "show the continuous backup's lag, settings and errors",
-	.details = "Exits with status 3 if it shows an error.",
+	.details = "Exits with status 3 if it shows an error, or the backup is off by 'disable' or "
+		   "a restore, unless that is permanent.",
 	.run = run_status,
 };

@@ -81,7 +81,7 @@ static bool put_state(const json_t *m, bool removed, const struct member_progres
 	bool down = !removed && json_is_false(json_object_get(m, "up"));
 
 	if (!p->known)
-		snprintf(ret_text, size, "unknown: a group has no leader");
+		snprintf(ret_text, size, "unknown: no leader was reached");
 	else if (p->placed == p->groups)
 		snprintf(ret_text, size, "%s",
 			 removed ? "gone"

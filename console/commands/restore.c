@@ -2,15 +2,13 @@
 #include "console/backup/accident.h"
 #include "console/backup/scratch.h"
 #include "console/cli/cli.h"
-#include "console/cluster/cluster.h"
+#include "console/commands/backup_control.h"
 #include "console/commands/restore_plan.h"
 #include "console/control/cleanup.h"
 #include "console/repository/access.h"
 #include "console/repository/download.h"
 
 #include <string.h>
-
-#define ASK_MS 2000
 
 /* Explains which flags do not fit together. */
 static const char *flags_wrong(const struct cli *cli)
@@ -35,19 +33,6 @@ static const char *flags_wrong(const struct cli *cli)
 			       "which restores rows into a namespace that is in use";
 	}
 	return NULL;
-}
-
-static bool is_backed_up(struct cli *cli)
-{
-	struct err ignored;
-	struct cluster_view *view = cluster_look(cli, ASK_MS, &ignored);
-	const struct cluster_node *leader = view ? cluster_leader(view, 0) : NULL;
-	bool enabled =
-		leader &&
-		json_is_true(json_object_get(json_object_get(leader->status, "backup"), "enabled"));
-
-	cluster_view_free(view);
-	return enabled;
 }
 
 /* Creates `dir`, unless it fails. */
@@ -99,10 +84,8 @@ static int restore_repository(struct cli *cli, const char *url, const struct unt
 		snprintf(shown, sizeof shown, "%.*s", (int)strcspn(url, "?"), url);
 	int code = restore_directory(cli, dir, shown);
 	cleanup_remove(dir);
-	if (code == EXIT_DONE && !o.only && !cli->dry_run && !is_backed_up(cli))
-		fputs("A restore does not enable continuous backup. For a new cluster, run 'drover "
-		      "backup enable' with a new directory or prefix.\n",
-		      stderr);
+	if (code == EXIT_DONE && !o.only && !cli->dry_run)
+		backup_control_restored(cli);
 	return code;
 }
 

@@ -152,7 +152,8 @@ const struct command command_status = {
 	.arguments_max = 0,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_READS,
 	.help = "show each node's state, role and lag, and the cluster's health",
-	.details = "Exit codes: 0 healthy, 3 degraded, 4 no quorum. Healthy means that all nodes "
+	.details = "Exit codes: 0 healthy, 3 degraded, 4 no quorum, or too few nodes respond to "
+		   "know. Healthy means that all nodes "
 		   "are up and able to work, every group has a leader that all nodes know and none "
 		   "lags far behind, and every replica has a source. Problems and their remedies "
 		   "are listed below the table. With several data groups a node's indexes are sums "

@@ -77,8 +77,9 @@ static int put_barrier(struct client *c, const struct conf_node *const *nodes, u
 		}
 		if ((interrupted && interrupted()) || clock_mono_ms() >= deadline_ms)
 			return err_set(e, ERR_NO_QUORUM,
-				       "group %u has no leader to commit a mark%s%.300s", group,
-				       why.text[0] ? ": " : "", why.text);
+				       "group %u has no leader that can be reached to commit a "
+				       "mark%s%.300s",
+				       group, why.text[0] ? ": " : "", why.text);
 		usleep(PAUSE_MS * 1000);
 	}
 }

@@ -103,6 +103,15 @@ groups:
             to do.
           command: drover status
 
+      - alert: DroverNeedsAttention
+        expr: max by (job, kind) (drover_problems{job="drover", kind=~"conflicts|scheduled_events|export_gap|alerts"}) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The cluster needs attention: {{ $labels.kind }}"
+          description: The nodes are healthy, but some work has failed. drover status shows what to do.
+          command: drover status
+
       - alert: DroverBehind
         expr: >-
           max by (job, instance, group) (drover_raft_lag_seconds{job="drover"}) > 10
@@ -203,6 +212,17 @@ groups:
         annotations:
           summary: The backup is {{ $value | humanizeDuration }} late
           description: Writes of that time would be lost with the cluster.
+          command: drover backup status
+
+      - alert: DroverBackupOff
+        expr: max by (job) (drover_backup_off{job="drover"}) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: The continuous backup is off
+          description: >-
+            It was disabled, or not enabled after a restore. If the cluster needs none, run drover
+            backup disable --permanent.
           command: drover backup status
 
       - alert: DroverBackupDamaged

@@ -8,10 +8,11 @@
 #   AGENT=FILE      another droverd than the one with sanitizers
 #   JOBS_ONLY=a,b   only these modules of tests/e2e/combined/jobs, to narrow down a failure
 #
-# Needs: long sanitized pymysql mariadbd
+# Needs: long sanitized pymysql mariadbd curl
 export DROVERD=${AGENT:-$(dirname "$0")/../../build/asan/droverd}
 # SQLite has no sanitizer, so what it reads from freed memory must be garbage.
 export ASAN_OPTIONS=${ASAN_OPTIONS:-exitcode=99:max_free_fill_size=65536}
+export no_proxy=127.0.0.1
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/migrate.sh

@@ -204,6 +204,7 @@ must kill 1 --yes
 start_cluster new --nodes 1
 must restore "$R" --key-file "$KEY"
 holds 'a new cluster is restored' sql_gives 5 'SELECT count(*) FROM t'
+holds 'and reports that it has no backup' until_true 60 status_says 3 'backup is off: .* restored'
 objects=$(find "$R" -type f | sort)
 run_is 8 'but cannot write to that repository' d backup enable "$R"
 run_is 8 'not even with its key' d backup enable "$R" --key-file "$KEY"
@@ -219,6 +220,7 @@ must_write 'INSERT INTO t VALUES(6)'
 run_is 0 'the backup is disabled' d backup disable
 holds 'after the last write was shipped' restores_rows 6
 must backup enable "$R" --key-file "$KEY" --max-lag 1s
+holds 'enabling it ends the problem' wait_health healthy
 holds 'enabled again, it continues the range' list_has '@{$_->{bases}} == 1'
 holds 'with its retention' backup_has '$_->{retain_ms} == 90 * 86400000'
 run_is 8 'a new target does not silently get another key' d backup enable "$WORK/third"

@@ -159,7 +159,7 @@ is "$(contents 2 | diff "$WORK/live" -)" '' 'a restore has all rows'
 must backup enable "$REPOSITORY" --verify-every 1d
 DROVER=$OLD/drover must backup enable "$REPOSITORY" --retain 3d
 holds "0.3.0's command line keeps the schedule" backup_has '$_->{verify_every_ms} == 86400000'
-must backup disable
+must backup disable --permanent
 
 # --- nodes that do not fit ---
 

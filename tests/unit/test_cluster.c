@@ -59,6 +59,42 @@ static void a_missing_majority_is_no_quorum(void **state)
 	fake_free(f);
 }
 
+static void unreachable_nodes_may_have_a_quorum(void **state)
+{
+	struct fake *f = fake_new(3, 1);
+
+	(void)state;
+	take_down(f, 1, NODE_UNREACHABLE);
+	judge(f, HEALTH_DEGRADED, "n1 is unreachable; group 0 (meta) is led by n1");
+	take_down(f, 2, NODE_UNREACHABLE);
+	judge(f, HEALTH_DEGRADED, "still available according to the nodes that respond");
+	assert_null(cluster_leader(&f->view, 1));
+	set_group(f, 3, 1, "leader_id", json_integer(0));
+	judge(f, HEALTH_NO_QUORUM, "QUORUM UNKNOWN: too few voters respond");
+	take_down(f, 3, NODE_UNREACHABLE);
+	judge(f, HEALTH_NO_QUORUM, "QUORUM UNKNOWN: no node can be reached from here");
+	take_down(f, 1, NODE_DOWN);
+	judge(f, HEALTH_NO_QUORUM, "QUORUM UNKNOWN");
+	take_down(f, 2, NODE_PAUSED);
+	judge(f, HEALTH_NO_QUORUM, "NO QUORUM");
+	fake_free(f);
+}
+
+static void a_leader_is_believed_unless_its_followers_are_down(void **state)
+{
+	struct fake *f = fake_new(3, 1);
+
+	(void)state;
+	take_down(f, 2, NODE_DOWN);
+	take_down(f, 3, NODE_UNREACHABLE);
+	judge(f, HEALTH_DEGRADED, "still available according to the nodes that respond");
+	assert_ptr_equal(cluster_leader(&f->view, 1), &f->view.nodes[0]);
+	take_down(f, 3, NODE_DOWN);
+	judge(f, HEALTH_NO_QUORUM, "NO QUORUM");
+	assert_null(cluster_leader(&f->view, 1));
+	fake_free(f);
+}
+
 static void learners_do_not_count(void **state)
 {
 	struct fake *f = fake_new(4, 1);
@@ -451,6 +487,8 @@ int main(void)
 		cmocka_unit_test(all_up_with_leaders_is_healthy),
 		cmocka_unit_test(a_missing_minority_is_degraded),
 		cmocka_unit_test(a_missing_majority_is_no_quorum),
+		cmocka_unit_test(unreachable_nodes_may_have_a_quorum),
+		cmocka_unit_test(a_leader_is_believed_unless_its_followers_are_down),
 		cmocka_unit_test(learners_do_not_count),
 		cmocka_unit_test(a_group_without_a_leader_is_degraded),
 		cmocka_unit_test(a_leader_that_only_itself_knows_of_is_none),

@@ -72,6 +72,19 @@ tests:
         exp_samples: [{labels: '{alertname="DroverComparisonOverdue"}', value: 1}]
       - {expr: ALERTS, eval_time: 13h} # turned off
 
+  - name: the backup is turned off, and offline writes conflict
+    interval: 1m
+    input_series:
+      - {series: 'drover_backup_off{job="drover",instance="a"}', values: '0x10 1x10'}
+      - {series: 'drover_problems{job="drover",instance="a",kind="conflicts",grade="note"}', values: '0x10 1x10'}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 10m}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="DroverBackupOff"}', value: 1}
+          - {labels: '{alertname="DroverNeedsAttention"}', value: 1}
+
   - name: a disk fills up, and is full
     interval: 1m
     input_series:

@@ -284,8 +284,9 @@ void status_answer_removed(struct service *svc, struct rpc_call *take_call)
 	struct incarnation now = status_incarnation(svc);
 	json_t *o = json_pack("{s:b,s:o}", "removed", 1, "incarnation", incarnation_json(&now));
 	char *text = o ? json_dumps(o, JSON_COMPACT) : NULL;
+	unsigned method = rpc_call_method(take_call);
 
-	if (text && rpc_call_method(take_call) == RPC_STATUS)
+	if (text && (method == RPC_STATUS || method == RPC_ALERTS))
 		rpc_reply(take_call, 0, slice_str(text));
 	else
 		rpc_reply(take_call, ERR_AUTH, slice_str("this node was removed from the cluster"));
@@ -353,6 +354,9 @@ static void add_rest(struct service *svc, const struct hub_stats *hs, json_t *ro
 	const struct service_backup *backup = atomic_load(&svc->backup);
 	if (backup)
 		json_object_set_new(root, "backup", backup->status(backup->ctx));
+	const struct service_alerts *alerts = atomic_load(&svc->alerts);
+	if (alerts && !svc->replica)
+		json_object_set_new(root, "alerts", alerts->status(alerts->ctx));
 	if (svc->env->settings)
 		json_object_set_new(root, "settings", settings_status(svc->env->settings));
 	add_members(svc, root);

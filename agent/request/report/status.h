@@ -28,8 +28,8 @@ void status_json(struct service *svc, enum status_part part, struct buf *b);
 
 /* The incarnation reported to clients: none until a recovery has started its new one. */
 struct incarnation status_incarnation(struct service *svc);
-/* Answers a former member (members/trust.c): RPC_STATUS with {"removed":true,"incarnation":…},
- * everything else with ERR_AUTH. */
+/* Answers a former member (members/trust.c): RPC_STATUS and RPC_ALERTS with
+ * {"removed":true,"incarnation":…}, everything else with ERR_AUTH. */
 struct rpc_call;
 void status_answer_removed(struct service *svc, struct rpc_call *take_call);
 
