@@ -18,6 +18,7 @@
 #define RETRY_MAX_MS 2000
 #define STATE_COPY_MS 60000
 #define VERIFIED_MS 10000
+#define SLOW_ROUND_MS 1000
 #define REVIEW_MS 3600000
 #define IDLE_SAVE_US 600000000
 
@@ -275,6 +276,14 @@ static int do_round(struct shipper *s, json_t *report, struct err *e)
 	return rc;
 }
 
+/* A round's duration adds to the lag, so after a slow one the next begins earlier. */
+static uint64_t next_round_ms(const struct shipper *s, uint64_t begun_ms)
+{
+	uint64_t excess_ms = clock_elapsed(begun_ms + SLOW_ROUND_MS, clock_mono_ms());
+
+	return begun_ms + clock_elapsed(excess_ms, json_field_count(s->target, "max_lag_ms") / 2);
+}
+
 static void wait_for_round(struct shipper *s, uint64_t due_ms, bool failed)
 {
 	while (!s->stop && clock_mono_ms() < due_ms) {
@@ -294,7 +303,7 @@ static void *run(void *arg)
 
 	thread_priority_lower();
 	while (!s->stop) {
-		uint64_t due_ms = clock_mono_ms() + json_field_count(s->target, "max_lag_ms") / 2;
+		uint64_t begun_ms = clock_mono_ms();
 		json_t *report = json_pack("{s:s}", "node", s->service->conf->name);
 		struct err e = {0};
 		/* The clock was set back. Whoever still waits repeats the request. */
@@ -318,7 +327,8 @@ static void *run(void *arg)
 		if (failed && log_allowed_every(&limit, 60000, &left_out))
 			log_warn("backup", "cannot ship to %s: %s",
 				 json_field_text(s->target, "url"), e.text);
-		wait_for_round(s, failed ? clock_mono_ms() + retry_ms : due_ms, failed);
+		wait_for_round(s, failed ? clock_mono_ms() + retry_ms : next_round_ms(s, begun_ms),
+			       failed);
 		retry_ms = !failed			 ? RETRY_FIRST_MS
 			   : retry_ms < RETRY_MAX_MS / 2 ? 2 * retry_ms
 							 : RETRY_MAX_MS;

@@ -83,9 +83,17 @@ idle=$(date -u +%FT%T.%6NZ)
 run_is 8 'a time after the stored one is refused' d restore "$url" --only main -d copy --until 2099-01-01
 like "$err" 'idle cluster.*omit --until' 'with advice'
 holds 'unless the cluster can confirm it' restores_rows 1 --until "$idle"
-must backup now
-must_write 'INSERT INTO t VALUES(2)'
-holds 'the next write is shipped unasked' until_true 60 backup_has "\$_->{until_us} > $(date +%s%6N)"
+is_shipped_unasked() { # GROUP COMMAND...
+	must backup now -o json
+	local before
+	before=$(j "\$_->{shipped}[$1]")
+	"${@:2}"
+	until_true 60 backup_has "\$_->{shipped}[$1] > $before"
+}
+holds "a change of files is no mount's heartbeat" is_shipped_unasked 2 must fs mkdir docs:/new
+must_write 'CREATE TABLE fs_session(x); INSERT INTO fs_session VALUES(1)'
+holds "nor is one of a user's table fs_session" is_shipped_unasked 1 must_write 'UPDATE fs_session SET x = 2'
+holds 'the next write is shipped unasked' is_shipped_unasked 1 must_write 'INSERT INTO t VALUES(2)'
 holds 'and restored' restores_rows 2
 
 wait_for 60 is_quiet
