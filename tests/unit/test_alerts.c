@@ -39,8 +39,10 @@ static struct {
 	struct prng random;
 	uint64_t now_ms, election_ms;
 	struct node nodes[NODES_MAX], *leader;
-	bool kills_sender; /* once, before it sees the response */
+	bool kills_sender;	   /* once, before it sees the response */
+	const struct node *sender; /* of the last message */
 	unsigned received_n, duplicates;
+	unsigned unshared; /* successes that only a node knew which then went down */
 	struct incident received[RECEIVED_MAX]; /* without duplicates */
 } w;
 
@@ -159,6 +161,7 @@ static void deliver(struct node *n)
 		w.duplicates++;
 	else
 		w.received[w.received_n++] = *m;
+	w.sender = n;
 	n->up = !w.kills_sender;
 	w.kills_sender = false;
 }
@@ -187,8 +190,21 @@ static void step(struct node *n)
 	}
 }
 
+static void count_unshared(void)
+{
+	bool shared = false;
+
+	if (!w.sender || w.sender->up)
+		return;
+	for (const struct node *n = w.nodes; n < w.nodes + w.n; n++)
+		shared |= n->up && !incidents_first_unsent(&n->decider.incidents);
+	w.unshared += !shared;
+	w.sender = NULL;
+}
+
 static void run_s(unsigned seconds)
 {
+	count_unshared();
 	for (unsigned tick = 0; tick < seconds * 1000 / TICK_MS; tick++) {
 		w.now_ms += TICK_MS;
 		elect();
@@ -206,7 +222,7 @@ static void expect_one_incident(unsigned kind)
 	repair();
 	run_s(120);
 	EXPECT(w.received_n == 2 && has_received(w.received[0].id, SENT_FIRING));
-	EXPECT(w.duplicates == 0);
+	EXPECT(w.duplicates <= w.unshared);
 }
 
 /* --- scenarios --- */

@@ -172,6 +172,7 @@ def backup_off():
 def lone_survivor():
     enable("quorum_lost")
     eventually(lambda: "quorum_lost" in saved()["target"]["ignore"], False)
+    eventually(lambda: {i["sent"] for i in saved()["incidents"]}, {2})
     hook.status = HANG
     run("kill", "all", "--yes")
     run("start", "n3")
