@@ -3,6 +3,7 @@
 #
 #   tests/bench/bucket.sh bucket_shipping RUNS SECONDS
 #   tests/bench/bucket.sh bucket_idle
+# shellcheck disable=SC2016 # Perl expressions
 set -u
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/../e2e/lib.sh"
