@@ -323,7 +323,7 @@ static int find_group(struct extraction *x, uint32_t *ret_group, struct err *e)
 {
 	*ret_group =
 		x->o->namespace_id ? namespace_list_group(x->placement, x->o->namespace_id) : 1;
-	if (x->o->namespace_id || !x->o->only || x->inventory->groups_n == 2)
+	if (x->o->namespace_id || x->inventory->groups_n == 2)
 		return 0;
 	int rc = start_at_time(x, 0, e);
 	if (rc)

@@ -109,6 +109,11 @@ static int decode(struct job *job, struct err *e)
 		return err_set(e, ERR_PROTOCOL, "the SQL request is malformed");
 	if (job->call && job_role(job) != LINK_ROLE_NODE)
 		job->request.user = job_user(job);
+	/* It goes into the log, so a client's own value never counts. */
+	if (job_role(job) != LINK_ROLE_NODE)
+		job->sql.user = slice_str(features_on(job->service->features, FEATURE_OPERATIONS)
+						  ? job_user(job)
+						  : "");
 	job->request.lookup = users_lookup;
 	job->request.users = job->service->users;
 	/* A node of 0.3.0 forwards its client's flag, but cannot decode that response. */

@@ -28,6 +28,7 @@ void execute_begin_as(struct batch *b, struct run *run, uint64_t sequence)
 	run->start = capture_mark(&ns->capture);
 	ns->hlc_us = s->hlc_us = b->now_us > s->hlc_us ? b->now_us : s->hlc_us + 1;
 	capture_begin(&ns->capture, s->hlc_us, run->r->sql->client, sequence);
+	capture_user(&ns->capture, run->r->sql->user); /* empty below feature level 4 */
 }
 
 void execute_begin(struct batch *b, struct run *run)

@@ -73,6 +73,8 @@ static void begin(struct filtering *f, const struct record *rec)
 	f->kept = 0;
 	record_put_begin(f->out, rec->hlc_us - f->it.head.hlc_us, client,
 			 client ? rec->sequence : 0);
+	if (!f->rule->user || slice_eq_nocase(rec->user, slice_str(f->rule->user)))
+		record_put_user(f->out, rec->user);
 }
 
 static void one(struct filtering *f, const struct record *rec, struct slice item)
@@ -87,9 +89,11 @@ static void one(struct filtering *f, const struct record *rec, struct slice item
 		if (f->kept == 0) {
 			buf_cut(f->out, f->begun);
 			f->left_out = true;
-			return;
+			if (!f->rule->keeps_positions)
+				return;
+			record_put_begin(f->out, 0, 0, 0);
 		}
-		f->any = true;
+		f->any |= f->kept > 0;
 		record_put_end(f->out, slice_of("", 1)); /* RECORD_ANSWER_NONE */
 		return;
 	case RECORD_TEXT:

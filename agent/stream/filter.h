@@ -43,6 +43,8 @@ struct filter_rule {
 				    struct slice *ret_sql);
 	/* The id to send for a transaction's client; 0: neither id nor sequence number is sent. */
 	uint64_t (*client)(void *ctx, uint64_t client);
+	const char *user;     /* the only account whose name passes; NULL: all */
+	bool keeps_positions; /* a transaction that is left out stays as an empty one */
 	void *ctx;
 };
 

@@ -165,6 +165,7 @@ static int print_record(struct change_walk *p, struct change_line *l, const stru
 		l->hlc_us = r->hlc_us;
 		l->client = r->client;
 		l->sequence = r->sequence;
+		l->user = r->user;
 		l->tx++;
 	}
 	if (!op)

@@ -49,6 +49,7 @@ struct change_line {
 	const char *op;
 	struct slice sql; /* op "ddl" */
 	uint64_t client, sequence;
+	struct slice user;	     /* empty: not known */
 	const struct record *record; /* of a row, or of sqlite_sequence */
 	const struct record_value *values;
 	size_t values_n;

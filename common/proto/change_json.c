@@ -196,6 +196,8 @@ static void put_origin(struct buf *b, const struct change_line *l)
 	if (l->client)
 		buf_printf(b, ",\"client\":\"%016" PRIx64 "\",\"sequence\":%" PRIu64, l->client,
 			   l->sequence);
+	if (l->user.n)
+		put_named(b, "user", l->user);
 }
 
 void change_json_line(struct buf *b, const struct change_line *l)

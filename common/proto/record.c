@@ -5,6 +5,9 @@
 #define KIND_MASK 0x0f
 #define FLAG_MASK 0xf0
 
+/* Begins the definition that holds an account. */
+static const uint8_t user_prefix[] = {1, 0, 0, 0};
+
 static size_t mask_bytes(uint32_t columns_n)
 {
 	return (columns_n + 7) / 8;
@@ -220,6 +223,21 @@ static bool table_take(struct record_iter *it, struct record *rec, uint8_t flags
 	return rd_ok(r);
 }
 
+static void user_take(struct rd *r, struct record *rec)
+{
+	struct rd ahead = *r;
+
+	if (rd_u8(&ahead) != RECORD_TABLE || rd_u8(&ahead) != RECORD_USER_TABLE)
+		return;
+	struct rd definition = rd_of(rd_bytes(&ahead));
+	struct slice prefix = rd_take(&definition, sizeof user_prefix);
+	struct slice user = rd_bytes(&definition);
+	if (rd_end(&definition) && slice_eq(prefix, slice_of(user_prefix, sizeof user_prefix))) {
+		rec->user = user;
+		*r = ahead;
+	}
+}
+
 static bool other_take(struct record_iter *it, struct record *rec)
 {
 	struct rd *r = &it->rd;
@@ -233,6 +251,7 @@ static bool other_take(struct record_iter *it, struct record *rec)
 		if (it->inside)
 			return false;
 		it->inside = true;
+		user_take(r, rec);
 		return rd_ok(r);
 	case RECORD_TEXT:
 		rec->text = rd_bytes(r);
@@ -420,6 +439,21 @@ void record_put_begin(struct buf *b, uint64_t hlc_delta_us, uint64_t client, uin
 	wire_varint(b, hlc_delta_us);
 	wire_u64(b, client);
 	wire_varint(b, sequence);
+}
+
+void record_put_user(struct buf *b, struct slice account)
+{
+	size_t n = sizeof user_prefix + account.n;
+
+	if (!account.n)
+		return;
+	for (size_t rest = account.n; rest; rest >>= 7)
+		n++; /* its length, as a varint */
+	wire_u8(b, RECORD_TABLE);
+	wire_u8(b, RECORD_USER_TABLE);
+	wire_varint(b, n);
+	buf_append(b, user_prefix, sizeof user_prefix);
+	wire_bytes(b, account);
 }
 
 void record_put_row(struct buf *b, uint8_t kind_and_flags, uint8_t table_number)

@@ -22,6 +22,11 @@
  *   END       the answer for a retry (below)
  * INSERT to SEQUENCE are between BEGIN and END, in the order of execution.
  *
+ * From feature level 4, the account that made a transaction follows its BEGIN. Earlier releases
+ * reject unknown items, so it has the form of a TABLE that no row uses: number RECORD_USER_TABLE, a
+ * NUL byte as its name, no columns, and the account as the name of the rowid. record_next() returns
+ * it as part of the BEGIN.
+ *
  * PART: varint namespace id and HLC time; varint number of this part, from 0; varint number of
  * parts; varint index of the entry with part 0 (in that part: 0); a byte string with the names of
  * the tables that later parts change, each a byte string; then items as in a BATCH. Each part has
@@ -61,7 +66,8 @@
 #define RECORD_FORM_BARRIER 2
 #define RECORD_FORM_PART 3
 
-#define RECORD_TABLES_MAX 256	 /* table numbers */
+#define RECORD_TABLES_MAX 256 /* table numbers */
+#define RECORD_USER_TABLE 255
 #define RECORD_COLUMNS_MAX 32767 /* SQLite's own ceiling */
 
 enum record_kind {
@@ -137,6 +143,7 @@ struct record {
 	uint32_t values_n;  /* INSERT, UPDATE: how many columns' values follow */
 	struct slice image; /* rows of a table that is `whole` */
 	uint64_t hlc_us, client, sequence; /* BEGIN */
+	struct slice user;		   /* BEGIN; empty: not recorded */
 	struct slice text;		   /* TEXT; SEQUENCE: the table's name */
 	bool present;			   /* SEQUENCE */
 	struct value value;		   /* SEQUENCE */
@@ -199,6 +206,9 @@ void record_put_table(struct buf *b, uint8_t number, struct slice definition);
 void record_put_whole_table(struct buf *b, uint8_t number, struct slice definition,
 			    struct slice generated);
 void record_put_begin(struct buf *b, uint64_t hlc_delta_us, uint64_t client, uint64_t sequence);
+/* Directly after a BEGIN; nothing for an empty account. A table with the number RECORD_USER_TABLE
+ * must then be defined again. */
+void record_put_user(struct buf *b, struct slice account);
 /* Writes the head of a row record; the caller appends image, key values, mask and values. */
 void record_put_row(struct buf *b, uint8_t kind_and_flags, uint8_t table_number);
 void record_put_text(struct buf *b, struct slice sql);

@@ -25,7 +25,8 @@ static void put_number(struct buf *b, const char *key, int64_t n)
 		fs_size_text((uint64_t)n, text, sizeof text);
 		buf_printf(b, "%s", text);
 	} else if (slice_ends(slice_str(key), "_us") && localtime_r(&at, &tm)) {
-		strftime(text, sizeof text, "%Y-%m-%d %H:%M", &tm);
+		/* Commands read a time without an offset as UTC. */
+		strftime(text, sizeof text, tm.tm_gmtoff ? "%F %R%z" : "%F %R", &tm);
 		buf_printf(b, "%s", text);
 	} else {
 		buf_printf(b, "%lld", (long long)n);

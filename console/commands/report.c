@@ -1,12 +1,14 @@
 /* drover report */
 #include "common/clock.h"
 #include "console/cli/cli.h"
+#include "console/cli/timestamp.h"
 #include "console/model/past.h"
 #include "console/observe/search.h"
 #include "console/report/report.h"
 #include "console/text/save.h"
 
 #define STATUS_MS 1000
+#define SPAN_MS_MIN 1000
 #define SPAN_MS_MAX (366 * 86400000ull)
 #define LINES_MAX 2000
 
@@ -33,11 +35,22 @@ static json_t *lines_of(struct cli *cli, const struct incident_report *r, const 
 	return result;
 }
 
+/* 0: --since is malformed, or not in the past. */
+static uint64_t span_ms(const struct cli *cli)
+{
+	uint64_t now_us = clock_wall_us();
+	struct timestamp t;
+
+	if (!timestamp_parse_argument(cli_text(cli, "since"), now_us, &t) || t.us >= now_us)
+		return 0;
+	uint64_t ms = (now_us - t.us + 999) / 1000;
+	return ms < SPAN_MS_MIN ? SPAN_MS_MIN : ms;
+}
+
 static int write_report(struct cli *cli, const struct cluster_view *now, struct model *model,
 			struct err *e)
 {
-	const struct past_options o = {
-		.span_ms = cli_duration_ms(cli, "since"), .take = take_news, .ctx = model};
+	const struct past_options o = {.span_ms = span_ms(cli), .take = take_news, .ctx = model};
 	struct news members = {
 		.at_us = clock_steady_us(), .kind = NEWS_CLUSTER, .of = news_cluster(cli->conf)};
 	struct incident_report r = {.now = now,
@@ -67,8 +80,8 @@ static int run_report(struct cli *cli)
 {
 	struct err e = {0};
 
-	if (cli_duration_ms(cli, "since") < 1000 || cli_duration_ms(cli, "since") > SPAN_MS_MAX)
-		return cli_usage(cli, "--since must be between a second and a year");
+	if (!span_ms(cli) || span_ms(cli) > SPAN_MS_MAX)
+		return cli_usage(cli, "--since takes " TIMESTAMP_FORMS ", within the last year");
 	struct cluster_view *now = cluster_look(cli, STATUS_MS, &e);
 	struct model *model = model_new();
 	int rc = !now	  ? e.code
@@ -82,7 +95,7 @@ static int run_report(struct cli *cli)
 }
 
 static const struct flag flags[] = {
-	{"since", 's', FLAG_DURATION, "TIME", "1h", "how far back the report goes"},
+	{"since", 's', FLAG_TEXT, "TIME", "1h", "how far back the report goes: an age or a time"},
 	{0},
 };
 

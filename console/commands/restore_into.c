@@ -21,6 +21,7 @@ struct into {
 	struct merge m;
 	struct counts *before;
 	bool written, once;
+	bool has_gaps; /* something is missing, or may be, that the counts do not show */
 };
 
 static const char *plural(uint64_t n)
@@ -53,6 +54,54 @@ static void put_list(const struct texts *t, char *ret_text, size_t size)
 	ret_text[0] = 0;
 	for (size_t i = 0; i < t->n && at < size; i++)
 		at += (size_t)snprintf(ret_text + at, size - at, "%s%s", i ? ", " : "", t->at[i]);
+}
+
+/* SQLite allows NULL in a primary key, and then the key does not tell rows apart. */
+static bool has_ambiguous_keys(sqlite3 *db, const struct merge_table *t)
+{
+	sqlite3_stmt *stmt = NULL;
+
+	if (!t->keys_n || t->is_gone)
+		return false;
+	sqlite3_str *s = sqlite3_str_new(db);
+	sqlite3_str_appendf(s, "SELECT 1 FROM \"%w\"", t->name);
+	for (size_t k = 0; k < t->keys_n; k++)
+		sqlite3_str_appendf(s, " %s \"%w\" IS NULL", k ? "OR" : "WHERE",
+				    t->columns.at[t->keys[k]]);
+	for (size_t k = 0; k < t->keys_n; k++)
+		sqlite3_str_appendf(s, "%s \"%w\"", k ? "," : " GROUP BY",
+				    t->columns.at[t->keys[k]]);
+	sqlite3_str_appendall(s, " HAVING count(*) > 1");
+	char *sql = sqlite3_str_finish(s);
+	bool found =
+		sql && db_prepare(db, sql, &stmt, NULL) == 0 && sqlite3_step(stmt) == SQLITE_ROW;
+	sqlite3_finalize(stmt);
+	sqlite3_free(sql);
+	return found;
+}
+
+static void warn_of_gaps(struct into *i)
+{
+	char names[300];
+
+	i->has_gaps = i->m.virtual_tables.n || i->m.lost_views.n;
+	for (size_t k = 0; k < i->m.tables_n; k++) {
+		const struct merge_table *t = &i->m.tables[k];
+		bool ambiguous = has_ambiguous_keys(i->m.o.db, t);
+		put_list(&t->dropped, names, sizeof names);
+		if (t->dropped.n)
+			fprintf(stderr,
+				"drover restore: warning: dropped columns of %s are not compared "
+				"or restored: %s; -d restores them in another namespace\n",
+				t->name, names);
+		if (ambiguous)
+			fprintf(stderr,
+				"drover restore: warning: rows of %s with NULL in their key cannot "
+				"be told apart, so some may stay missing; -d restores them in "
+				"another namespace\n",
+				t->name);
+		i->has_gaps |= t->dropped.n || ambiguous || t->is_gone;
+	}
 }
 
 /* Tells the user what to know about the tables that will change. */
@@ -148,6 +197,10 @@ static void print_json(const struct into *i)
 					  "different", (json_int_t)b->different, "restored",
 					  (json_int_t)(b->missing - t->missing), "overwritten",
 					  (json_int_t)(b->different - t->different)));
+		json_t *dropped = json_array();
+		for (size_t c = 0; c < t->dropped.n; c++)
+			json_array_append_new(dropped, json_string(t->dropped.at[c]));
+		json_object_set_new(json_array_get(tables, k), "dropped_columns", dropped);
 	}
 	output_json(stdout, json_pack("{s:s,s:s,s:b,s:o}", "namespace", i->o->namespace, "file",
 				      i->o->shown, "one_transaction", i->written && i->once,
@@ -209,9 +262,16 @@ static void print_end(const struct into *i, uint64_t missing, uint64_t different
 		snprintf(newer, sizeof newer, "%" PRIu64 " changed row%s overwritten",
 			 different - left, different - left == 1 ? " was" : "s were");
 
-	if (!i->written && missing + different == 0)
-		printf("%s already has every row of %s%s\n", i->o->namespace, i->o->shown,
-		       i->m.virtual_tables.n ? " in the tables above" : "");
+	if (!i->written && missing + different == 0 && i->has_gaps)
+		printf("No rows were found to restore into %s, but see the notes above\n",
+		       i->o->namespace);
+	else if (!i->written && missing + different == 0)
+		printf("%s already has every row that the tables above have in %s%s%s\n",
+		       i->o->namespace, i->o->shown, i->o->as_of[0] ? " as of " : "", i->o->as_of);
+	else if (!i->written && !missing)
+		printf("Nothing was changed. Every key exists in %s, but possibly for a newer "
+		       "row\n",
+		       i->o->namespace);
 	else if (!i->written)
 		printf("Nothing was changed. Without -n %" PRIu64
 		       " row%s would be restored into %s\n",
@@ -253,6 +313,7 @@ static int work(struct into *i, int *ret_code, struct err *e)
 	for (size_t k = 0; k < i->m.tables_n; k++)
 		gone |= i->m.tables[k].is_gone;
 	tell_notes(i);
+	warn_of_gaps(i);
 	if (!i->o->cli->dry_run && (missing || gone || (i->m.o.overwrite && different))) {
 		if (!confirm(i)) {
 			*ret_code = EXIT_REFUSED;

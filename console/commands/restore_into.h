@@ -17,6 +17,7 @@ struct restore_into {
 	void *ctx;
 	struct progress *progress;
 	unsigned user_shards; /* of the namespace; each is restored by a call of its own */
+	const char *as_of;    /* the time of the rows; empty: not known */
 };
 
 int restore_into(const struct restore_into *o, int *ret_code, struct err *e);

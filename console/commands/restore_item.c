@@ -482,11 +482,16 @@ int restore_item_write(struct restore_item *r)
 int restore_item_merge(struct restore_item *r)
 {
 	unsigned shards_n = user_shard_count(r->stamp.options);
-	const struct restore_into o = {r->cli, source(r), r->shown,	r->namespace,
-				       told,   r,	  &r->progress, shards_n};
+	char as_of[CLOCK_TEXT_BYTES];
+	const struct restore_into o = {r->cli, source(r),    r->shown, r->namespace, told,
+				       r,      &r->progress, shards_n, as_of};
 	struct err e = {0};
 	int code = EXIT_DONE;
 
+	if (r->forward.state.time_us)
+		clock_format_us(r->forward.state.time_us, as_of);
+	else
+		memcpy(as_of, r->stamp.made_at, sizeof as_of);
 	r->begin_us = clock_mono_us();
 	int rc = target_look(r->cli->client, r->namespace, &r->target, &e);
 	if (!rc)

@@ -4,17 +4,33 @@
 
 #include <string.h>
 
-static int search(struct cli *cli, enum search_kind kind, const json_t *query, json_t **ret_result,
+static int search(struct cli *cli, enum search_kind kind, json_t *query, json_t **ret_result,
 		  struct err *e)
 {
 	struct node_set up, silent;
 
+	if (kind == SEARCH_WAL && cli->output == OUTPUT_TABLE && !json_object_get(query, "key"))
+		json_object_set_new(query, "fold", json_integer(SEARCH_FOLD));
 	if (kind == SEARCH_WAL)
 		return search_wal(cli, query, ret_result, e);
 	if (observe_nodes(cli, &up, &silent, e))
 		return e->code;
 	*ret_result = search_logs(cli, query, &up, &silent);
 	return 0;
+}
+
+static void print_hints(const json_t *matches)
+{
+	bool has_position = false;
+
+	for (size_t i = 0; i < json_array_size(matches); i++)
+		has_position |= json_field_text(json_array_get(matches, i), "position")[0] != 0;
+	fflush(stdout);
+	if (json_array_size(matches) >= SEARCH_LIMIT)
+		fputs("Add rows:100 to see only transactions that changed at least 100 rows.\n",
+		      stderr);
+	if (has_position)
+		fputs("To reverse a transaction: drover undo POSITION -d DATABASE\n", stderr);
 }
 
 static int run_search(struct cli *cli)
@@ -35,9 +51,14 @@ static int run_search(struct cli *cli)
 	if (cli->output == OUTPUT_JSON) {
 		output_json(stdout, json_incref(result));
 	} else {
-		fields_print(stdout, kind == SEARCH_WAL ? search_wal_fields : search_log_fields,
+		fields_print(stdout,
+			     kind == SEARCH_LOGS	 ? search_log_fields
+			     : cli->output == OUTPUT_TSV ? search_wal_tsv_fields
+							 : search_wal_fields,
 			     json_object_get(result, "matches"), cli->output, cli->color);
 		fields_print_summary(result, cli->output);
+		if (kind == SEARCH_WAL && cli->output == OUTPUT_TABLE)
+			print_hints(json_object_get(result, "matches"));
 	}
 
 	json_decref(result);
@@ -54,8 +75,10 @@ const struct command command_search = {
 	.details =
 		"The agents search everything they keep, from the newest back; the last line says "
 		"how far they looked. All terms must match. For logs: words, level:warn (and "
-		"above), node:n2. For wal: parts of a table's name, table:shop.orders, key:7 or "
-		"key:COLUMN=VALUE, op:delete. For both: since:10m, until:2026-01-31T23:59 (UTC), "
+		"above), node:n2. For wal: parts of a table's name or of a schema change, "
+		"table:shop.orders, key:7 or "
+		"key:COLUMN=VALUE, op:delete, user:ann, rows:1000 (transactions that changed at "
+		"least so many rows). For both: since:10m, until:2026-01-31T23:59 (UTC), "
 		"limit:10 (default 500). Exit code 3: some logs could not be searched.",
 	.run = run_search,
 };

@@ -6,6 +6,7 @@
 #include "common/proto/user_shard.h"
 #include "console/cluster/cluster.h"
 #include "console/cli/cli.h"
+#include "console/feed/log_range.h"
 #include "console/feed/log_reader.h"
 #include "console/feed/namespaces.h"
 #include "console/commands/wal_tell.h"
@@ -33,7 +34,7 @@ struct wal_run {
 	uint64_t unknown;   /* an id that it lacks, which is not asked for again */
 	struct change_options options;
 	struct change_printer *printer;
-	uint64_t until;
+	struct tx_position from, until;
 	uint64_t told_ms; /* time of the last line or position */
 	bool all;	  /* the user named `all`: always read from the current members */
 	uint64_t renew_ms;
@@ -100,7 +101,7 @@ static int print_page(struct wal_run *run, struct log_page *page, uint64_t *next
 	struct log_entry entry;
 	int rc = 0;
 
-	while (*left > 0 && *next <= run->until && (rc = log_page_next(page, &entry, e)) == 1) {
+	while (*left > 0 && *next <= run->until.seq && (rc = log_page_next(page, &entry, e)) == 1) {
 		*next = entry.index + 1;
 		rc = change_print(run->printer, &entry, e);
 		*left -= !is_restricted(run) || change_printed(run->printer) == entry.index;
@@ -217,16 +218,11 @@ static int check_end(struct wal_run *run, const struct log_page *page, uint64_t 
 static int choose_range(struct wal_run *run, uint64_t *ret_from, uint64_t *ret_n, struct err *e)
 {
 	struct cli *cli = run->cli;
-	int64_t from = cli_number(cli, "from"), n = cli_number(cli, "number");
-	int64_t until = cli_number(cli, "until");
+	int64_t n = cli_number(cli, "number");
 	const char *incarnation = cli_text(cli, "incarnation");
 	struct log_page page;
 	int rc;
 
-	if (cli_given(cli, "from") && from < 1)
-		return err_set(e, ERR_INVALID, "--from must be at least 1");
-	if (cli_given(cli, "until") && until < 1)
-		return err_set(e, ERR_INVALID, "--until must be at least 1");
 	if (n < 0)
 		return err_set(e, ERR_INVALID, "-n must be a number of entries");
 	if (incarnation && !(run->reader.incarnation = incarnation_parse_id(incarnation)))
@@ -235,13 +231,20 @@ static int choose_range(struct wal_run *run, uint64_t *ret_from, uint64_t *ret_n
 	rc = log_reader_fetch(&run->reader, UINT64_MAX, 0, 0, &page, e);
 	if (rc)
 		return rc;
-	run->until = cli_given(cli, "until") ? (uint64_t)until : UINT64_MAX - 1;
+	run->until.seq = UINT64_MAX - 1;
+	if (cli_given(cli, "from") &&
+	    log_range_end(&run->reader, cli_text(cli, "from"), false, &run->from, e))
+		return err_wrap(e, "--from");
+	if (cli_given(cli, "until") &&
+	    log_range_end(&run->reader, cli_text(cli, "until"), true, &run->until, e))
+		return err_wrap(e, "--until");
+	change_printer_set_ends(run->printer, run->from, run->until);
 	*ret_n = cli_given(cli, "from") && !cli_given(cli, "number") ? UINT64_MAX : (uint64_t)n;
 	if (cli_given(cli, "from")) {
-		*ret_from = (uint64_t)from;
+		*ret_from = run->from.seq;
 		return check_end(run, &page, *ret_from, e);
 	}
-	uint64_t end = page.committed < run->until ? page.committed : run->until;
+	uint64_t end = page.committed < run->until.seq ? page.committed : run->until.seq;
 	if (is_restricted(run))
 		return find_begin(run, page.first_index, end, *ret_n, ret_from, e);
 	*ret_from = end >= (uint64_t)n ? end - (uint64_t)n + 1 : 1;
@@ -256,7 +259,7 @@ static int print_range(struct wal_run *run, uint64_t *next, uint64_t n, struct e
 	struct log_page page;
 	int rc;
 
-	while (n > 0 && *next <= run->until && !cli_interrupted()) {
+	while (n > 0 && *next <= run->until.seq && !cli_interrupted()) {
 		rc = log_reader_fetch(&run->reader, *next,
 				      is_restricted(run) && n < LOOKED_AT_ONCE ? LOOKED_AT_ONCE : n,
 				      0, &page, e);
@@ -275,6 +278,11 @@ static int print_range(struct wal_run *run, uint64_t *next, uint64_t n, struct e
 
 static int print_position(struct wal_run *run, const char *op, uint64_t seq, struct err *e)
 {
+	/* These lines promise whole entries. */
+	if (strcmp(op, "start") == 0)
+		seq += run->from.tx > 1;
+	else
+		seq -= run->until.tx && seq == run->until.seq;
 	change_printer_set_incarnation(run->printer, run->reader.incarnation);
 	return change_print_position(run->printer, op, seq, e);
 }
@@ -308,7 +316,7 @@ static int follow(struct wal_run *run, uint64_t *next, struct err *e)
 	struct log_page page;
 	bool told = false;
 
-	while (*next <= run->until && !cli_interrupted()) {
+	while (*next <= run->until.seq && !cli_interrupted()) {
 		uint64_t left = UINT64_MAX;
 		int rc = log_reader_fetch(&run->reader, *next, 1000, FOLLOW_MS, &page, e);
 
@@ -465,10 +473,11 @@ static const struct flag wal_flags[] = {
 	{"shard", 0, FLAG_TEXT, "N|shared", NULL,
 	 "with -d: this user shard, or the shared tables, of a namespace with USER_SHARDS"},
 	{"table", 't', FLAG_TEXT, "TABLE", NULL, "only changes to this table, and all DDL"},
-	{"from", 0, FLAG_NUMBER, "SEQ", NULL, "first entry (default: the most recent ones)"},
+	{"from", 0, FLAG_TEXT, "POSITION|TIME", NULL,
+	 "where to begin (default: the most recent entries)"},
 	{"incarnation", 0, FLAG_TEXT, "ID", NULL,
 	 "refuse a cluster of another incarnation, where --from means something else"},
-	{"until", 0, FLAG_NUMBER, "SEQ", NULL, "last entry"},
+	{"until", 0, FLAG_TEXT, "POSITION|TIME", NULL, "the last entry, transaction or time"},
 	{"number", 'n', FLAG_NUMBER, "N", LAST_SHOWN,
 	 "number of matching entries to show (with --from: all)"},
 	{"follow", 'f', FLAG_BOOL, NULL, NULL, "keep printing entries as they are committed"},
@@ -483,8 +492,9 @@ const struct command command_wal = {
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_READS,
 	.help = "show the changes in a node's log, or stream them as a change feed",
 	.details =
-		"Prints one line per committed change: the entry's index (seq) and term, time, "
-		"namespace, table, operation, the row's key and its values (for an update, the "
+		"Prints one line per committed change: its position (SEQ/TX), term, time, "
+		"namespace, table, operation, user, the row's key and its values (for an update, "
+		"the "
 		"changed ones; with the namespace option FEED_ROWS = 'FULL', the whole row "
 		"before and after). DDL appears as the statement. If several nodes are named and "
 		"one fails, reading continues on the next from the same entry.\n\n"

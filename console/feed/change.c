@@ -15,6 +15,7 @@ struct change_printer {
 	struct change_options o;
 	struct change_walk *walk;
 	uint64_t printed; /* the newest entry of which a line was printed */
+	struct tx_position first, last;
 	struct buf cell;
 	struct buf line;
 };
@@ -58,8 +59,8 @@ uint64_t change_printed(const struct change_printer *p)
 void change_print_heads(struct change_printer *p)
 {
 	if (p->o.form == PRINT_TABLE)
-		fprintf(p->o.out, "%10s %4s  %-24s  %-10s %-12s %-9s %s\n", "INDEX", "TERM", "TIME",
-			"NAMESPACE", "TABLE", "OP", "KEY: VALUES");
+		fprintf(p->o.out, "%10s %4s  %-27s  %-10s %-12s %-9s %-8s %s\n", "POSITION", "TERM",
+			"TIME", "NAMESPACE", "TABLE", "OP", "USER", "KEY: VALUES");
 	else if (p->o.form == PRINT_TSV)
 		fputs("index\tterm\ttime\tnamespace\ttable\top\tkey\tvalues\n", p->o.out);
 }
@@ -79,6 +80,13 @@ static int put_line(struct change_printer *p, struct err *e)
 void change_printer_set_incarnation(struct change_printer *p, uint64_t incarnation)
 {
 	p->o.scope.incarnation = incarnation;
+}
+
+void change_printer_set_ends(struct change_printer *p, struct tx_position first,
+			     struct tx_position last)
+{
+	p->first = first;
+	p->last = last;
 }
 
 int change_print_position(struct change_printer *p, const char *op, uint64_t seq, struct err *e)
@@ -177,12 +185,14 @@ static void print_table_line(struct change_printer *p, const struct change_line 
 	char time[32] = "-";
 
 	if (l->hlc_us)
-		clock_format(l->hlc_us, time);
-	fprintf(p->o.out, "%10" PRIu64 " %4" PRIu64 "  %-24s  ", l->entry->index, l->entry->term,
+		clock_format_us(l->hlc_us, time);
+	fprintf(p->o.out, "%10s %4" PRIu64 "  %-27s  ",
+		tx_position_text((struct tx_position){l->entry->index, l->tx}).text, l->entry->term,
 		time);
 	put_padded(p->o.out, slice_str(l->namespace ? l->namespace : "-"), 10);
 	put_padded(p->o.out, l->table.n ? l->table : slice_str("-"), 12);
 	fprintf(p->o.out, "%-9s ", l->op);
+	put_padded(p->o.out, l->user.n ? l->user : slice_str("-"), 8);
 	if (l->record)
 		put_row_text(p, l);
 	else if (l->sql.n)
@@ -197,7 +207,7 @@ static int print_tsv_line(struct change_printer *p, const struct change_line *l,
 	char time[32] = "\\N";
 
 	if (l->hlc_us)
-		clock_format(l->hlc_us, time);
+		clock_format_us(l->hlc_us, time);
 	fprintf(p->o.out, "%" PRIu64 "\t%" PRIu64 "\t%s\t%s\t", l->entry->index, l->entry->term,
 		time, l->namespace ? l->namespace : "\\N");
 	if (l->table.n)
@@ -238,6 +248,9 @@ static int print_line(void *printer, const struct change_line *l, struct err *e)
 {
 	struct change_printer *p = printer;
 
+	if ((l->entry->index == p->first.seq && l->tx < p->first.tx) ||
+	    (l->entry->index == p->last.seq && p->last.tx && l->tx > p->last.tx))
+		return 0;
 	p->printed = l->entry->index;
 	if (p->o.form == PRINT_TSV)
 		return print_tsv_line(p, l, e);

@@ -8,6 +8,7 @@
 #define DROVER_CONSOLE_FEED_CHANGE_H
 
 #include "common/proto/change.h"
+#include "common/proto/tx_position.h"
 #include "common/err.h"
 #include "console/feed/log_page.h"
 #include "console/sql/print.h"
@@ -43,6 +44,10 @@ int change_print_position(struct change_printer *p, const char *op, uint64_t seq
 
 /* Sets the incarnation id that these lines report. */
 void change_printer_set_incarnation(struct change_printer *p, uint64_t incarnation);
+
+/* Leaves out the transactions before `first` in its entry, and those after `last` in its entry. */
+void change_printer_set_ends(struct change_printer *p, struct tx_position first,
+			     struct tx_position last);
 
 /* The index of the newest entry of which a line was printed. */
 uint64_t change_printed(const struct change_printer *p);

@@ -3,6 +3,7 @@
 #include "common/clock.h"
 #include "common/json.h"
 #include "common/log.h"
+#include "console/cli/timestamp.h"
 #include "console/cluster/logs/log_merge.h"
 
 #include <stdlib.h>
@@ -21,7 +22,8 @@ static bool is_one_of(const char *word, const char *list)
 	return false;
 }
 
-static int set_term(json_t *query, const char *name, const char *value, struct err *e)
+static int set_term(enum search_kind kind, json_t *query, const char *name, const char *value,
+		    struct err *e)
 {
 	char time[CLOCK_TEXT_BYTES], *end;
 	long number = strtol(value, &end, 10);
@@ -30,10 +32,9 @@ static int set_term(json_t *query, const char *name, const char *value, struct e
 		return err_set(e, ERR_INVALID, "%s: takes one value, directly after the colon",
 			       name);
 	if (is_one_of(name, "since until")) {
-		if (log_time_parse(name, value, clock_wall_us(), time, sizeof time, NULL))
-			return err_set(e, ERR_INVALID,
-				       "%s: takes an age (10m), a timestamp (2026-01-31T23:59) or "
-				       "a time today (23:59), in UTC, not '%s'",
+		if (log_time_parse(name, value, clock_wall_us(), time,
+				   kind == SEARCH_LOGS ? LOG_TIME_BYTES : sizeof time, NULL))
+			return err_set(e, ERR_INVALID, "%s: takes " TIMESTAMP_FORMS ", not '%s'",
 				       name, value);
 		value = time;
 	} else if (is_one_of(name, "level") && !is_one_of(value, "debug info warn error")) {
@@ -44,22 +45,35 @@ static int set_term(json_t *query, const char *name, const char *value, struct e
 		return err_set(e, ERR_INVALID,
 			       "op: takes insert, update, delete, ddl or sequence, not '%s'",
 			       value);
+	} else if (is_one_of(name, "rows") && (*end || number < 1)) {
+		return err_set(e, ERR_INVALID, "rows: takes the least number of rows, not '%s'",
+			       value);
 	} else if (is_one_of(name, "limit") && (*end || number < 1 || number > SEARCH_LIMIT_MAX)) {
 		return err_set(e, ERR_INVALID, "limit: takes 1 to %d, not '%s'", SEARCH_LIMIT_MAX,
 			       value);
 	}
 
 	json_object_set_new(query, name,
-			    is_one_of(name, "limit") ? json_integer(number)
-						     : json_text(slice_str(value)));
+			    is_one_of(name, "limit rows") ? json_integer(number)
+							  : json_text(slice_str(value)));
 	return 0;
+}
+
+/* A phrase may still have its quotes. Log lines contain such quotes themselves. */
+static struct slice word_of(enum search_kind kind, const char *text)
+{
+	size_t n = strlen(text);
+
+	return kind == SEARCH_WAL && n > 2 && text[0] == '"' && text[n - 1] == '"'
+		       ? slice_of(text + 1, n - 2)
+		       : slice_str(text);
 }
 
 int search_parse(enum search_kind kind, int argc, char *const *argv, json_t **ret_query,
 		 struct err *e)
 {
 	const char *names = kind == SEARCH_LOGS ? "level node since until limit"
-						: "table key op since until limit";
+						: "table key op user rows since until limit";
 	json_t *query =
 		json_pack("{s:s,s:[]}", "what", kind == SEARCH_LOGS ? "log" : "changes", "words");
 	int rc = query ? 0 : err_set(e, ERR_NOMEM, "no memory for the search");
@@ -69,13 +83,13 @@ int search_parse(enum search_kind kind, int argc, char *const *argv, json_t **re
 		char name[16];
 		snprintf(name, sizeof name, "%.*s", (int)n, argv[i]);
 		if (argv[i][n] && is_one_of(name, names))
-			rc = set_term(query, name, argv[i] + n + 1, e);
-		else if (argv[i][n] && kind == SEARCH_WAL)
+			rc = set_term(kind, query, name, argv[i] + n + 1, e);
+		else if (argv[i][n] && kind == SEARCH_WAL && strcspn(argv[i], " \"") > n)
 			rc = err_set(e, ERR_INVALID, "unknown term '%s:'; the terms are: %s", name,
 				     names);
 		else
 			json_array_append_new(json_object_get(query, "words"),
-					      json_text(slice_str(argv[i])));
+					      json_text(word_of(kind, argv[i])));
 	}
 
 	if (!json_object_get(query, "limit"))
@@ -114,6 +128,38 @@ static json_t *merge(const json_t *parts, size_t limit, bool *ret_more)
 	}
 }
 
+static bool any_has(const json_t *parts, const char *flag)
+{
+	for (size_t i = 0; i < json_array_size(parts); i++) {
+		if (json_is_true(json_object_get(json_array_get(parts, i), flag)))
+			return true;
+	}
+	return false;
+}
+
+/* For a search that has read every log to its beginning, or to `since`. */
+static const char *completeness(const json_t *parts, bool more)
+{
+	if (more)
+		return "; a higher limit: shows more";
+	if (any_has(parts, "outdated"))
+		return "; agents of 0.3.0 find schema changes only with op:ddl";
+	if (any_has(parts, "stale"))
+		return "; without a leader, the newest may be missing";
+	if (any_has(parts, "discarded"))
+		return "; older ones are no longer kept";
+	return any_has(parts, "restricted") ? " (all that you may see)" : " (all there are)";
+}
+
+void search_note_discarded(json_t *part, const json_t *query)
+{
+	const char *oldest = json_field_text(part, "oldest"),
+		   *since = json_field_text(query, "since");
+
+	if (!oldest[0] || strncmp(oldest, since, strlen(since)) >= 0)
+		json_object_set_new(part, "discarded", json_true());
+}
+
 /* Says back to when all logs were searched. Returns how many could not be read. */
 static int summarize(struct buf *b, const json_t *parts, size_t matches, bool more,
 		     const char *unit)
@@ -145,7 +191,7 @@ static int summarize(struct buf *b, const json_t *parts, size_t matches, bool mo
 	if (!complete)
 		buf_put_text(b, "; older ones were not searched");
 	else if (!missing)
-		buf_put_text(b, " (all there are)");
+		buf_put_text(b, completeness(parts, more));
 	for (size_t i = 0; i < json_array_size(parts); i++) {
 		const json_t *p = json_array_get(parts, i);
 		if (!json_object_get(p, "error"))

@@ -12,9 +12,10 @@
 
 #define SEARCH_LIMIT 500
 #define SEARCH_LIMIT_MAX 10000
+#define SEARCH_FOLD 10 /* for people, so many rows of one transaction are one line */
 
 enum search_kind { SEARCH_LOGS, SEARCH_WAL };
-extern const struct field search_log_fields[], search_wal_fields[];
+extern const struct field search_log_fields[], search_wal_fields[], search_wal_tsv_fields[];
 
 /* Parses terms such as "level:error", "since:10m" or "disk" into a query for the agents.
  * ERR_INVALID */
@@ -29,6 +30,8 @@ int search_wal(struct cli *cli, const json_t *query, json_t **ret_result, struct
 
 /* Makes a row of search_wal_fields from a line of the change feed. */
 json_t *search_wal_row(const json_t *change);
+/* For a log whose beginning is gone: marks the part, unless the search did not need that. */
+void search_note_discarded(json_t *part, const json_t *query);
 /* Merges lists of {"name":…,"matches":[newest first],"searched":…,"oldest":…,"complete":…} or
  * {"name":…,"error":…} into a result. unit: what was counted. */
 json_t *search_result(json_t *take_parts, size_t limit, const char *unit);

@@ -66,6 +66,8 @@ static void search_one(void *ctx, size_t i)
 						"part", p.part, p.part_n, "text", p.text));
 	}
 
+	if (json_object_get(part, "in_memory"))
+		search_note_discarded(part, s->query);
 	json_object_del(part, "lines");
 	json_object_set_new(part, "matches", matches);
 	json_object_set_new(part, "name", json_string(node->name));

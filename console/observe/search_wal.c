@@ -1,4 +1,5 @@
 #include "common/json.h"
+#include "common/proto/tx_position.h"
 #include "console/cluster/cluster.h"
 #include "console/observe/search.h"
 
@@ -7,11 +8,47 @@
 #define STATUS_MS 1000
 
 const struct field search_wal_fields[] = {
-	{"time", "TIME", FIELD_TIME, 0},     {"group", "GROUP", FIELD_COUNT, 2},
-	{"index", "INDEX", FIELD_COUNT, 1},  {"table", "TABLE", FIELD_TEXT, 0},
-	{"op", "CHANGE", FIELD_TEXT, 0},     {"key", "KEY", FIELD_TEXT, 0},
-	{"values", "VALUES", FIELD_TEXT, 0}, {0},
+	{"time", "TIME", FIELD_TIME, 0},
+	{"position", "POSITION", FIELD_TEXT, 1},
+	{"user", "USER", FIELD_TEXT, 2},
+	{"rows", "ROWS", FIELD_COUNT, 3},
+	{"table", "TABLE", FIELD_TEXT, 0},
+	{"op", "CHANGE", FIELD_TEXT, 0},
+	{"key", "KEY", FIELD_TEXT, 0},
+	{"values", "VALUES", FIELD_TEXT, 0},
+	{0},
 };
+
+const struct field search_wal_tsv_fields[] = {
+	{"time", "TIME", FIELD_TIME, 0},
+	{"group", "GROUP", FIELD_COUNT, 2},
+	{"index", "INDEX", FIELD_COUNT, 1},
+	{"table", "TABLE", FIELD_TEXT, 0},
+	{"op", "CHANGE", FIELD_TEXT, 0},
+	{"key", "KEY", FIELD_TEXT, 0},
+	{"values", "VALUES", FIELD_TEXT, 0},
+	{"position", "POSITION", FIELD_TEXT, 0},
+	{"user", "USER", FIELD_TEXT, 0},
+	{"rows", "ROWS", FIELD_COUNT, 0},
+	{0},
+};
+
+/* The first entry of the change's transaction. */
+static uint64_t first_entry(const json_t *change)
+{
+	uint64_t part = json_field_count(change, "part");
+
+	return json_field_count(change, "seq") - (part ? part - 1 : 0);
+}
+
+/* Group 0 has none, since restore and undo would take it for one in a data group. */
+static json_t *position_json(const json_t *change)
+{
+	const struct tx_position p = {first_entry(change), json_field_count(change, "tx")};
+
+	return json_field_count(change, "group") ? json_string(tx_position_text(p).text)
+						 : json_null();
+}
 
 json_t *search_wal_row(const json_t *change)
 {
@@ -24,7 +61,7 @@ json_t *search_wal_row(const json_t *change)
 	else
 		values = json_incref(values ? values
 					    : json_object_get(change, table[0] ? "after" : "sql"));
-	return json_pack("{s:O?,s:O?,s:O?,s:o,s:O?,s:O?,s:o?}", "time",
+	return json_pack("{s:O?,s:O?,s:O?,s:o,s:O?,s:O?,s:o?,s:o,s:O?,s:O?}", "time",
 			 json_object_get(change, "time"), "group", json_object_get(change, "group"),
 			 "index", json_object_get(change, "seq"), "table",
 			 json_sprintf("%s%s%s", json_field_text(change, "namespace"),
@@ -33,7 +70,9 @@ json_t *search_wal_row(const json_t *change)
 			 "values",
 			 !values && json_object_get(change, "omitted")
 				 ? json_string("(too large; see 'drover wal')")
-				 : values);
+				 : values,
+			 "position", position_json(change), "user", json_object_get(change, "user"),
+			 "rows", json_object_get(change, "rows"));
 }
 
 /* Prefers a node that is up to date, then the longest log. A replica may have filters. */
@@ -53,21 +92,83 @@ static const struct cluster_node *best_node(const struct cluster_view *view, uns
 	return best;
 }
 
+/* A group's matches. Those of a transaction in several entries are added up first. */
+struct collecting {
+	json_t *matches;
+	bool folds;
+	json_int_t rows_min;
+	json_t *sums;	/* of the transaction that begins at: */
+	uint64_t first; /* 0: none */
+};
+
+static void finish_sums(struct collecting *c)
+{
+	for (size_t i = 0; i < json_array_size(c->sums); i++) {
+		const json_t *change = json_array_get(c->sums, i);
+		if (!json_object_get(change, "rows") ||
+		    json_field_int(change, "rows") >= c->rows_min)
+			json_array_append_new(c->matches, search_wal_row(change));
+	}
+	json_array_clear(c->sums);
+	c->first = 0;
+}
+
+static bool is_same(const json_t *a, const json_t *b, const char *key)
+{
+	return json_equal(json_object_get(a, key), json_object_get(b, key));
+}
+
+static void collect(struct collecting *c, json_t *change)
+{
+	if (first_entry(change) != c->first)
+		finish_sums(c);
+	if (!c->folds || !json_object_get(change, "parts")) {
+		json_array_append_new(c->matches, search_wal_row(change));
+		return;
+	}
+	c->first = first_entry(change);
+	for (size_t i = 0; i < json_array_size(c->sums); i++) {
+		const json_t *sum = json_array_get(c->sums, i);
+		if (!is_same(sum, change, "table") || !is_same(sum, change, "op"))
+			continue;
+		json_object_set_new(
+			change, "rows",
+			json_integer(json_field_int(sum, "rows") + json_field_int(change, "rows")));
+		json_array_set(c->sums, i, change);
+		return;
+	}
+	json_array_append(c->sums, change);
+}
+
 /* Continues the search until it has enough matches or reaches the beginning. */
 static int search_group(struct cli *cli, uint32_t node, json_t *query, json_t *part, struct err *e)
 {
-	json_t *matches = json_object_get(part, "matches"), *found;
+	struct collecting c = {.matches = json_object_get(part, "matches"),
+			       .rows_min = json_field_int(query, "rows"),
+			       .sums = json_array()};
 	size_t limit = json_field_count(query, "limit");
+	json_t *found;
+	int rc = 0;
 
-	while (json_array_size(matches) < limit &&
+	while (!rc && json_array_size(c.matches) < limit &&
 	       !json_is_true(json_object_get(part, "complete")) && !cli_interrupted()) {
 		json_object_set_new(query, "limit",
-				    json_integer((json_int_t)(limit - json_array_size(matches))));
-		if (observe_call(cli, node, query, &found, e))
-			return e->code;
+				    json_integer((json_int_t)(limit - json_array_size(c.matches))));
+		if ((rc = observe_call(cli, node, query, &found, e)))
+			break;
+		bool outdated = !json_object_get(found, "restricted");
+		if (outdated && (c.rows_min || json_object_get(query, "user")))
+			rc = err_set(e, ERR_UNSUPPORTED,
+				     "its agent is too old for user: and rows:; upgrade it");
+		c.folds = !outdated && (c.rows_min || json_object_get(query, "fold"));
 		const json_t *changes = json_object_get(found, "changes");
-		for (size_t i = 0; i < json_array_size(changes); i++)
-			json_array_append_new(matches, search_wal_row(json_array_get(changes, i)));
+		for (size_t i = 0; i < json_array_size(changes) && !rc; i++)
+			collect(&c, json_array_get(changes, i));
+		if (json_field_count(found, "before") <= c.first ||
+		    json_is_true(json_object_get(found, "complete")))
+			finish_sums(&c);
+		json_object_set_new(part, "outdated", json_boolean(outdated));
+		json_object_set(part, "restricted", json_object_get(found, "restricted"));
 		json_object_set_new(part, "searched",
 				    json_integer(json_field_int(part, "searched") +
 						 json_field_int(found, "searched")));
@@ -78,7 +179,8 @@ static int search_group(struct cli *cli, uint32_t node, json_t *query, json_t *p
 		json_decref(found);
 	}
 
-	return 0;
+	json_decref(c.sums);
+	return rc;
 }
 
 int search_wal(struct cli *cli, const json_t *query, json_t **ret_result, struct err *e)
@@ -102,6 +204,9 @@ int search_wal(struct cli *cli, const json_t *query, json_t **ret_result, struct
 		else
 			json_object_set_new(part, "truncated",
 					    json_boolean(node_group(node, group)->first > 1));
+		if (json_is_true(json_object_get(part, "truncated")))
+			search_note_discarded(part, query);
+		json_object_set_new(part, "stale", json_boolean(!cluster_leader(view, group)));
 		json_array_append_new(parts, part);
 		json_decref(own);
 	}

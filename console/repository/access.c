@@ -271,6 +271,19 @@ static bool names_own(const char *url, const json_t *own)
 	       slice_eq(slice_str(url), slice_of(full, strcspn(full, "?")));
 }
 
+bool access_is_own(struct cli *cli, const char *url)
+{
+	json_t *given = json_object(), *own = NULL;
+	struct err e;
+	bool same = !set_url(given, url, is_s3(url), &e) &&
+		    !own_repository_target(cli, false, &own, &e) &&
+		    names_own(json_field_text(given, "url"), own);
+
+	json_decref(given);
+	json_decref(own);
+	return same;
+}
+
 int access_find(struct cli *cli, const char *url, struct access *a, struct err *e)
 {
 	json_t *own = NULL;

@@ -35,5 +35,7 @@ int access_read(struct cli *cli, const char *url, bool creates, struct access *a
 /* For reading. If `url` is NULL or names the cluster's own repository, the cluster supplies what
  * the user has not. ERR_REFUSED: there is neither a URL nor a continuous backup. */
 int access_find(struct cli *cli, const char *url, struct access *a, struct err *e);
+/* Does the URL name the repository to which the running cluster ships? */
+bool access_is_own(struct cli *cli, const char *url);
 
 #endif

@@ -4,6 +4,7 @@
 #include "common/json.h"
 #include "console/backup/finish.h"
 #include "console/backup/meta.h"
+#include "console/repository/access.h"
 #include "console/repository/own.h"
 #include "console/repository/request.h"
 #include "console/text/progress.h"
@@ -133,7 +134,8 @@ int download_run(struct cli *cli, const struct download_options *o, struct err *
 	json_t *result = NULL;
 
 	progress_init(&progress);
-	if (!o->url && ship(cli, &o->until, &progress, e))
+	bool ships = !o->url || (until_given(&o->until) && access_is_own(cli, o->url));
+	if (ships && ship(cli, &o->until, &progress, e))
 		return e->code;
 	progress_step(&progress, "downloading into %s", o->dir);
 	int rc = repository_request(cli, o->url, make_request(o), &result, e);

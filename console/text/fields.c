@@ -41,7 +41,7 @@ static void put_time(struct buf *b, const char *time)
 	clock_format(clock_wall_us(), now);
 	if (strncmp(time, now, 10) != 0)
 		buf_printf(b, "%.10s ", time);
-	buf_printf(b, "%.12s", time + 11);
+	buf_printf(b, "%.*s", (int)strcspn(time + 11, "Z"), time + 11);
 }
 
 void field_put(struct buf *b, const struct field *f, const json_t *row)

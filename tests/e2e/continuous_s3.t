@@ -53,6 +53,9 @@ wait_for 60 exits_with 0 d backup now
 look 0 'backup status' d backup status -o json
 look 0 'backup list' d backup list "$url" -o json
 look 0 'a restore' d restore "$url" --only main -d copy
+AWS_ACCESS_KEY_ID='' AWS_CA_BUNDLE='' look 0 "a restore with the cluster's credentials" d restore --only main -d copy -n
+AWS_ACCESS_KEY_ID='' look 0 'which its own URL gets too' d backup list "$url"
+AWS_ACCESS_KEY_ID='' look 2 'but no other' d backup list "${url/secrets/other}"
 look 0 'the settings' d config list -o json
 look 0 'the events' d logs --events -n 10000
 look 0 'the metrics' curl -fsS "http://127.0.0.1:$((base + 2))/metrics"

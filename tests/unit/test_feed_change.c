@@ -94,14 +94,14 @@ static void every_change_is_a_line_of_the_table(void **state)
 	(void)state;
 	all_kinds_of_changes();
 	assert_int_equal(print(PRINT_TABLE, LOG_ENTRY_DATA, buf_slice(&payload)), 0);
-	const char *head = "        42    3  2026-01-31T23:59:59.123Z  main       ";
+	const char *head = "      42/1    3  2026-01-31T23:59:59.123000Z  main       ";
 	static const char *const lines[] = {
-		"-            ddl       CREATE TABLE x(y)",
-		"users        insert    id=1: name='ann\\n' age=NULL",
-		"users        update    id=1 -> -5: age=30",
-		"users        delete    id=-5",
-		"pairs        insert    a=1 b='two': c=3.0",
-		"pairs        delete    b='two' a=1",
+		"-            ddl       -        CREATE TABLE x(y)",
+		"users        insert    -        id=1: name='ann\\n' age=NULL",
+		"users        update    -        id=1 -> -5: age=30",
+		"users        delete    -        id=-5",
+		"pairs        insert    -        a=1 b='two': c=3.0",
+		"pairs        delete    -        b='two' a=1",
 	};
 	char *at = out;
 	for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++) {

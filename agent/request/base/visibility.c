@@ -113,8 +113,12 @@ static int look(const struct visibility *s, enum link_role role, uint32_t group,
 		struct log_entry *entry, struct buf *scratch, struct err *e)
 {
 	struct looking l = {.visibility = s, .group = group};
-	const struct filter_rule rule = {
-		.table = sees_table, .text = sees_text, .client = other_name, .ctx = &l};
+	const struct filter_rule rule = {.table = sees_table,
+					 .text = sees_text,
+					 .client = other_name,
+					 .user = s->user,
+					 .keeps_positions = true,
+					 .ctx = &l};
 	enum filter_outcome outcome = FILTER_NOTHING;
 	struct record_head head;
 	int rc = 0;

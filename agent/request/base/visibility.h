@@ -13,7 +13,7 @@
  * Of a log entry they see their visible rows, and the definitions that name no other user's table.
  * The answer kept for retries is removed, since it may contain rows of anything that the request
  * read. The client's id is replaced by another one, always the same, since with the real id one
- * could request that answer.
+ * could request that answer. The names of other accounts are removed.
  *
  * Rights are looked up for every check, so a feed that checks each entry ends when they are lost.
  *

@@ -2,7 +2,9 @@
 
 #include "agent/request/base/local_api.h"
 #include "agent/request/base/service.h"
+#include "agent/request/report/change_match.h"
 #include "agent/wal/wal.h"
+#include "common/array.h"
 #include "common/clock.h"
 #include "common/json.h"
 
@@ -16,10 +18,21 @@
 #define FOUND_BYTES_MAX (4u << 20)
 #define LINE_BYTES_MAX 8192 /* a larger change is reported without its values */
 
+/* The matching rows of one transaction, table and operation in the current entry. */
+struct row_count {
+	uint64_t tx, rows;
+	struct slice table;
+	enum record_kind kind;
+	uint64_t first; /* the number of its first change in the entry */
+};
+
 struct search {
 	const struct visibility *who;
-	const json_t *query;
-	const char *table, *key, *op, *since, *until;
+	struct change_terms terms;
+	uint64_t fold;
+	struct row_count *counts; /* by transaction */
+	size_t counts_n, counts_max;
+	size_t counts_at; /* those before it are of earlier transactions */
 	uint32_t group;
 	struct change_walk *walk;
 	uint64_t before; /* the last entry that was searched */
@@ -41,102 +54,63 @@ static const char *namespace_name(void *ctx, uint64_t id)
 	return local_namespace_name(s->who->service, id, s->namespace) ? s->namespace : NULL;
 }
 
-static bool equals(struct slice name, const char *text, size_t n)
+static struct row_count *find_count(struct search *s, const struct change_line *l)
 {
-	return name.n == n && n > 0 && strncasecmp((const char *)name.p, text, n) == 0;
-}
-
-static bool value_is(struct value v, const char *text)
-{
-	char *end;
-
-	if (v.type == VALUE_INT)
-		return strtoll(text, &end, 10) == v.i && !*end && end > text;
-	if (v.type == VALUE_REAL)
-		return strtod(text, &end) == v.r && !*end && end > text;
-	return v.type != VALUE_NULL && slice_eq(v.s, slice_str(text));
-}
-
-/* "7" is the value of any key column, "name=7" that of this column. */
-static bool column_matches(const char *key, struct slice name, struct value v, bool is_key)
-{
-	size_t n = strcspn(key, "=");
-
-	return (is_key && value_is(v, key)) ||
-	       (key[n] && equals(name, key, n) && value_is(v, key + n + 1));
-}
-
-static bool row_matches(const char *key, const struct record_table *t, const struct value *row)
-{
-	for (uint32_t i = 0; row && i < record_whole_n(t); i++)
-		if (column_matches(key, record_table_column(t, i), row[i], false))
-			return true;
-	return false;
-}
-
-static bool key_matches(const char *key, const struct change_line *l)
-{
-	const struct record *r = l->record;
-
-	if (!r || !r->table)
-		return false;
-	bool match = r->table->rowid_name.n &&
-		     (column_matches(key, r->table->rowid_name, value_int(r->rowid), true) ||
-		      (r->kind == RECORD_UPDATE &&
-		       column_matches(key, r->table->rowid_name, value_int(r->new_rowid), true)));
-	for (const struct record_value *v = l->values; v && v < l->values + l->values_n; v++)
-		match |= column_matches(key, record_table_column(r->table, v->column), v->value,
-					change_is_key(r, v));
-	match = match || row_matches(key, r->table, l->before) ||
-		row_matches(key, r->table, l->after);
-	return match;
-}
-
-static bool matches(const struct search *s, const struct change_line *l)
-{
-	const json_t *words = json_object_get(s->query, "words");
-	char name[512], time[CLOCK_TEXT_BYTES];
-
-	/* AUTOINCREMENT counters would take the place of every other change. */
-	if (!l->namespace ||
-	    (s->op[0] ? strcasecmp(s->op, l->op) != 0 : strcmp(l->op, "sequence") == 0))
-		return false;
-	snprintf(name, sizeof name, "%s.%.*s", l->namespace, (int)l->table.n,
-		 l->table.n ? (const char *)l->table.p : "");
-	if (s->table[0] && !equals(l->table, s->table, strlen(s->table)) &&
-	    strcasecmp(name, s->table) != 0)
-		return false;
-	for (size_t i = 0; i < json_array_size(words); i++) {
-		const char *word = json_string_value(json_array_get(words, i));
-		if (!word || (!strcasestr(name, word) && !strcasestr(l->op, word)))
-			return false;
+	while (s->counts_at < s->counts_n && s->counts[s->counts_at].tx < l->tx)
+		s->counts_at++;
+	for (size_t i = s->counts_at; l->record && i < s->counts_n && s->counts[i].tx == l->tx;
+	     i++) {
+		if (s->counts[i].kind == l->record->kind && slice_eq(s->counts[i].table, l->table))
+			return &s->counts[i];
 	}
+	return NULL;
+}
 
-	if (s->key[0] && !key_matches(s->key, l))
-		return false;
-	if (!s->since[0] && !s->until[0])
-		return true;
-	clock_format(l->hlc_us, time);
-	return strncmp(time, s->since, strlen(s->since)) >= 0 &&
-	       strncmp(time, s->until, strlen(s->until)) <= 0;
+/* How many of these rows are reported. */
+static uint64_t lines_of(const struct search *s, const struct row_count *c, bool is_part)
+{
+	if (s->terms.rows)
+		return is_part ? c->rows > 0 : c->rows >= s->terms.rows;
+	return s->fold && c->rows && (is_part || c->rows >= s->fold) ? 1 : c->rows;
 }
 
 static int count_change(void *ctx, const struct change_line *l, struct err *e)
 {
 	struct search *s = ctx;
 
-	(void)e;
 	if (l->hlc_us && (!s->oldest_us || l->hlc_us < s->oldest_us))
 		s->oldest_us = l->hlc_us;
-	s->left += matches(s, l);
+	if (!change_match(&s->terms, l))
+		return 0;
+	if (!l->record) {
+		s->left++;
+		return 0;
+	}
+	struct row_count *c = find_count(s, l);
+	if (!c) {
+		if (!ARRAY_RESERVE(s->counts, s->counts_max, s->counts_n + 1))
+			return err_set(e, ERR_NOMEM, "no memory for entry %" PRIu64,
+				       l->entry->index);
+		c = &s->counts[s->counts_n++];
+		*c = (struct row_count){
+			.tx = l->tx, .table = l->table, .kind = l->record->kind, .first = l->n};
+	}
+	s->left -= lines_of(s, c, l->parts);
+	c->rows++;
+	s->left += lines_of(s, c, l->parts);
 	return 0;
 }
 
 static int take_change(void *ctx, const struct change_line *l, struct err *e)
 {
 	struct search *s = ctx;
+	const struct row_count *c = find_count(s, l);
+	uint64_t lines = c ? lines_of(s, c, l->parts) : 1;
+	bool is_summed = l->parts && (s->fold || s->terms.rows); /* the caller needs every part */
 
-	if (!matches(s, l) || s->place + s->left-- > s->limit)
+	if (!lines || (c && lines == 1 && l->n != c->first) || !change_match(&s->terms, l))
+		return 0;
+	if (s->place + s->left-- > s->limit && !is_summed)
 		return 0;
 	buf_clear(&s->line);
 	change_json_line(&s->line, l);
@@ -149,6 +123,9 @@ static int take_change(void *ctx, const struct change_line *l, struct err *e)
 		json_object_set_new(change, "omitted", json_true());
 	}
 
+	if (c)
+		json_object_set_new(change, "rows",
+				    json_integer(lines == 1 ? (json_int_t)c->rows : 1));
 	s->found_bytes += s->line.len;
 	if (json_array_insert_new(s->changes, s->place, change))
 		return err_set(e, ERR_NOMEM, "no memory for entry %" PRIu64, l->entry->index);
@@ -168,9 +145,11 @@ static int search_entry(struct search *s, uint64_t index, struct err *e)
 		return rc;
 	struct log_entry entry = {stored.index, stored.term, stored.kind, blob_slice(stored.data)};
 	s->place = json_array_size(s->changes);
+	s->counts_n = s->counts_at = 0;
 	rc = visibility_entry(s->who, s->group, &entry, &s->scratch, e);
 	if (rc == 0)
 		rc = change_walk_entry(s->walk, &entry, count_change, s, e);
+	s->counts_at = 0;
 	if (rc == 0 && s->left > 0)
 		rc = change_walk_entry(s->walk, &entry, take_change, s, e);
 	wal_entries_unref(&stored, 1);
@@ -188,17 +167,19 @@ static int search_entries(struct search *s, json_t **ret_result, struct err *e)
 		struct wal_group_state log;
 		wal_group(s->who->service->wal, s->group, &log);
 		complete = s->before <= log.first_index ||
-			   (oldest[0] && strncmp(oldest, s->since, strlen(s->since)) < 0);
+			   (oldest[0] &&
+			    strncmp(oldest, s->terms.since, strcspn(s->terms.since, "Z")) < 0);
 		if (complete)
 			break;
 		if (search_entry(s, --s->before, e))
 			return e->code;
 		if (s->oldest_us)
-			clock_format(s->oldest_us, oldest);
+			clock_format_us(s->oldest_us, oldest);
 	}
-	*ret_result = json_pack("{s:O,s:I,s:s,s:I,s:b}", "changes", s->changes, "searched",
+	*ret_result = json_pack("{s:O,s:I,s:s,s:I,s:b,s:b}", "changes", s->changes, "searched",
 				(json_int_t)(end - s->before), "oldest", oldest, "before",
-				(json_int_t)s->before, "complete", complete);
+				(json_int_t)s->before, "complete", complete, "restricted",
+				!visibility_all(s->who->role));
 	return 0;
 }
 
@@ -206,12 +187,8 @@ int change_search(const struct visibility *who, const json_t *query, json_t **re
 		  struct err *e)
 {
 	struct search s = {.who = who,
-			   .query = query,
-			   .table = json_field_text(query, "table"),
-			   .key = json_field_text(query, "key"),
-			   .op = json_field_text(query, "op"),
-			   .since = json_field_text(query, "since"),
-			   .until = json_field_text(query, "until"),
+			   .terms = change_match_terms(query),
+			   .fold = json_field_count(query, "fold"),
 			   .group = json_field_count32(query, "group"),
 			   .before = json_field_count(query, "before"),
 			   .limit = json_field_count32(query, "limit")};
@@ -231,6 +208,7 @@ int change_search(const struct visibility *who, const json_t *query, json_t **re
 	buf_init(&s.scratch, VISIBILITY_BYTES_MAX);
 	buf_init(&s.line, 16 * (size_t)VISIBILITY_BYTES_MAX);
 	rc = search_entries(&s, ret_result, e);
+	free(s.counts);
 	buf_done(&s.line);
 	buf_done(&s.scratch);
 	json_decref(s.changes);

@@ -208,6 +208,8 @@ static int merge_one(struct merging *g, const struct queued *t, struct err *e)
 	if (earlier == SUPERSEDED || earlier == CANCELLED || slice_eq(answer, t->answer))
 		sender = (struct sender){.answer = slice_of(&no_answer, 1)};
 	next_transaction(g, sender);
+	if (ns->store->o.merge_format_2) /* feature level 4 */
+		capture_user(&ns->capture, t->user);
 
 	struct capture_mark mark = capture_mark(&ns->capture);
 	int code = admit(g, earlier, e);

@@ -501,6 +501,13 @@ void capture_begin(struct capture *k, uint64_t hlc_us, uint64_t client, uint64_t
 	k->items_at = k->out->len;
 }
 
+void capture_user(struct capture *k, struct slice account)
+{
+	record_put_user(k->out, account);
+	k->numbered[RECORD_USER_TABLE] = NULL;
+	k->items_at = k->out->len;
+}
+
 void capture_text(struct capture *k, struct slice sql)
 {
 	bool temporary = temporary_is_defined(sql);

@@ -115,6 +115,8 @@ void capture_start(struct capture *k, struct buf *out, uint64_t namespace, size_
 void capture_go_on(struct capture *k, struct buf *out, size_t start, size_t payload_max);
 /* Starts a transaction. */
 void capture_begin(struct capture *k, uint64_t hlc_us, uint64_t client, uint64_t sequence);
+/* Directly after that: records who makes it, unless the account is empty. */
+void capture_user(struct capture *k, struct slice account);
 void capture_text(struct capture *k, struct slice sql);
 /* Adds items copied from another payload, with the definitions of all tables that they name. */
 void capture_items(struct capture *k, struct slice items, uint64_t records);

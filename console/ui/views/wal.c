@@ -2,6 +2,7 @@
 #include "console/ui/ui.h"
 
 #include "common/clock.h"
+#include "common/proto/tx_position.h"
 #include "console/observe/search.h"
 #include "console/text/cell.h"
 #include "console/ui/drawing/list.h"
@@ -125,15 +126,21 @@ static void fill_change(struct buf *b, const json_t *change)
 	}
 }
 
+static struct tx_position_text position_of(const struct entry_line *entry)
+{
+	return tx_position_text(
+		(struct tx_position){entry->index, json_field_count(entry->change, "tx")});
+}
+
 static void fill(struct cells *c, const struct entry_line *entry)
 {
 	const char *time = json_field_text(entry->change, "time");
 
 	struct buf key;
 
-	snprintf(c->text[AT], sizeof c->text[AT], "%.12s", strlen(time) > 23 ? time + 11 : "-");
+	snprintf(c->text[AT], sizeof c->text[AT], "%.15s", strlen(time) > 23 ? time + 11 : "-");
 	snprintf(c->text[GROUP], sizeof c->text[GROUP], "%u", entry->group);
-	snprintf(c->text[INDEX], sizeof c->text[INDEX], "%" PRIu64, entry->index);
+	snprintf(c->text[INDEX], sizeof c->text[INDEX], "%s", position_of(entry).text);
 	snprintf(c->text[TERM], sizeof c->text[TERM], "%" PRIu64, entry->term);
 	name_table(entry->change, c->text[TABLE], sizeof c->text[TABLE]);
 	snprintf(c->text[OP], sizeof c->text[OP], "%s", json_field_text(entry->change, "op"));
@@ -161,9 +168,9 @@ static enum style style_of(const struct entry_line *entry, enum wal_column colum
 					   : STYLE_WARN;
 }
 
-static const char *const heads[COLUMNS] = {"time",  "group",  "index", "term",
-					   "table", "change", "key",   "values"};
-static const int widths_max[COLUMNS] = {12, 5, 20, 12, 28, 8, 24, 0};
+static const char *const heads[COLUMNS] = {"time",  "group",  "position", "term",
+					   "table", "change", "key",	  "values"};
+static const int widths_max[COLUMNS] = {15, 5, 20, 12, 28, 8, 24, 0};
 
 static void measure(struct wal *w, const struct cells *c)
 {

@@ -377,6 +377,8 @@ def check_rest():
               cluster.run("wal", OFFICE, "-o", "json", "-d", "misc").splitlines()}
     check("the feed has the merged tables, and no bookkeeping",
           ({"t", "log"} - tables, [name for name in tables if name and "drover_" in name]), (set(), []))
+    found = json.loads(cluster.run("search", "wal", "table:misc.t", "op:insert", "-o", "json"))["matches"]
+    check("merged writes have their user", {bool(change["user"]) for change in found}, {True})
     cluster.backup("my", DIRECTORY / "my.db")
     cluster.native("CREATE NAMESPACE copy WITH (CONFLICTS = 'MERGE')")
     cluster.run("restore", DIRECTORY / "my.db", "-d", "copy", "--yes")

@@ -1,0 +1,184 @@
+#include "agent/request/report/change_match.h"
+
+#include "common/clock.h"
+#include "common/json.h"
+#include "common/proto/user_shard.h"
+#include "common/sql_change.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+struct change_terms change_match_terms(const json_t *query)
+{
+	return (struct change_terms){.table = json_field_text(query, "table"),
+				     .key = json_field_text(query, "key"),
+				     .op = json_field_text(query, "op"),
+				     .user = json_field_text(query, "user"),
+				     .since = json_field_text(query, "since"),
+				     .until = json_field_text(query, "until"),
+				     .words = json_object_get(query, "words"),
+				     .rows = json_field_count(query, "rows")};
+}
+
+static bool equals(struct slice name, const char *text, size_t n)
+{
+	return name.n == n && n > 0 && strncasecmp((const char *)name.p, text, n) == 0;
+}
+
+static bool value_is(struct value v, const char *text)
+{
+	char *end;
+
+	if (v.type == VALUE_INT)
+		return strtoll(text, &end, 10) == v.i && !*end && end > text;
+	if (v.type == VALUE_REAL)
+		return strtod(text, &end) == v.r && !*end && end > text;
+	return v.type != VALUE_NULL && slice_eq(v.s, slice_str(text));
+}
+
+/* "7" is the value of any key column, "name=7" that of this column. */
+static bool column_matches(const char *key, struct slice name, struct value v, bool is_key)
+{
+	size_t n = strcspn(key, "=");
+
+	return (is_key && value_is(v, key)) ||
+	       (key[n] && equals(name, key, n) && value_is(v, key + n + 1));
+}
+
+static bool row_matches(const char *key, const struct record_table *t, const struct value *row)
+{
+	for (uint32_t i = 0; row && i < record_whole_n(t); i++)
+		if (column_matches(key, record_table_column(t, i), row[i], false))
+			return true;
+	return false;
+}
+
+static bool key_matches(const char *key, const struct change_line *l)
+{
+	const struct record *r = l->record;
+
+	if (!r || !r->table)
+		return false;
+	bool match = r->table->rowid_name.n &&
+		     (column_matches(key, r->table->rowid_name, value_int(r->rowid), true) ||
+		      (r->kind == RECORD_UPDATE &&
+		       column_matches(key, r->table->rowid_name, value_int(r->new_rowid), true)));
+	for (const struct record_value *v = l->values; v && v < l->values + l->values_n; v++)
+		match |= column_matches(key, record_table_column(r->table, v->column), v->value,
+					change_is_key(r, v));
+	match = match || row_matches(key, r->table, l->before) ||
+		row_matches(key, r->table, l->after);
+	return match;
+}
+
+/* `notes` also stands for the table notes@alice, and `app` for the account app@host. */
+static bool name_matches(struct slice name, const char *wanted)
+{
+	size_t n = strlen(wanted);
+
+	return equals(name.n > n && name.p[n] == '@' ? slice_of(name.p, n) : name, wanted, n);
+}
+
+/* Returns the term without "NAMESPACE.", if it begins with that. */
+static const char *unqualified(const char *term, const struct change_line *l)
+{
+	size_t n = strcspn(term, ".");
+	struct slice own = slice_str(l->namespace);
+
+	return term[n] && (equals(own, term, n) || equals(user_shard_parent(own), term, n))
+		       ? term + n + 1
+		       : term;
+}
+
+static bool table_matches(const char *wanted, const struct change_line *l,
+			  const struct sql_change *c)
+{
+	if (!c)
+		return name_matches(l->table, wanted);
+	if (c->kind != SQL_CHANGE_OBJECT || c->table[0])
+		return name_matches(slice_str(c->table), wanted) ||
+		       name_matches(slice_str(c->new_name), wanted);
+	for (const char *dot = c->object; (dot = strchr(dot, '.')); dot++) {
+		if (name_matches(slice_of(c->object, (size_t)(dot - c->object)), wanted))
+			return true;
+	}
+	return !strchr(c->object, '.') && !strchr(wanted, '.');
+}
+
+/* Ignores case, and the quotes around names. */
+static bool has_phrase(struct slice sql, const char *phrase)
+{
+	for (size_t from = 0; from < sql.n; from++) {
+		const char *rest = phrase;
+		for (size_t i = from; *rest && i < sql.n; i++) {
+			if (tolower(sql.p[i]) == tolower((unsigned char)*rest))
+				rest++;
+			else if (i == from || (sql.p[i] != '`' && sql.p[i] != '"'))
+				break;
+		}
+		if (!*rest)
+			return true;
+	}
+	return false;
+}
+
+static bool word_matches(const char *word, const struct change_line *l, const struct sql_change *c)
+{
+	/* The log has a MySQL client's statement in other words. */
+	static const struct {
+		enum sql_change_kind kind;
+		const char *words;
+	} spellings[] = {{SQL_CHANGE_TRUNCATE, "TRUNCATE"},
+			 {SQL_CHANGE_TRUNCATE, "TRUNCATE TABLE"},
+			 {SQL_CHANGE_DROP, "DROP TABLE"},
+			 {SQL_CHANGE_ALTER, "ALTER TABLE"},
+			 {SQL_CHANGE_RENAME, "RENAME TABLE"}};
+	struct slice table = c ? slice_str(c->table) : l->table;
+	char text[SQL_NAMESPACE_MAX + SQL_OBJECT_NAME_BYTES];
+
+	for (size_t i = 0; c && i < sizeof spellings / sizeof spellings[0]; i++) {
+		snprintf(text, sizeof text, "%s %s", spellings[i].words, c->table);
+		if (c->kind == spellings[i].kind && strcasestr(text, word))
+			return true;
+	}
+	snprintf(text, sizeof text, "%s.%.*s", l->namespace, (int)table.n,
+		 table.n ? (const char *)table.p : "");
+	return strcasestr(text, word) || strcasestr(l->op, word) || has_phrase(l->sql, word);
+}
+
+static bool time_matches(const struct change_terms *t, uint64_t time_us)
+{
+	char time[CLOCK_TEXT_BYTES];
+
+	if (!t->since[0] && !t->until[0])
+		return true;
+	clock_format_us(time_us, time);
+	return strncmp(time, t->since, strcspn(t->since, "Z")) >= 0 &&
+	       strncmp(time, t->until, strlen(t->until)) <= 0;
+}
+
+bool change_match(const struct change_terms *t, const struct change_line *l)
+{
+	struct sql_change statement, *c = l->sql.n ? &statement : NULL;
+
+	/* AUTOINCREMENT counters would take the place of every other change. */
+	if (!l->namespace ||
+	    (t->op[0] ? strcasecmp(t->op, l->op) != 0 : strcmp(l->op, "sequence") == 0) ||
+	    (t->user[0] && !name_matches(l->user, t->user)))
+		return false;
+	if (c)
+		sql_change_of(l->sql, c);
+	if (c && t->rows && c->kind != SQL_CHANGE_DROP && c->kind != SQL_CHANGE_TRUNCATE)
+		return false;
+	if (t->table[0] && !table_matches(t->table, l, c) &&
+	    !table_matches(unqualified(t->table, l), l, c))
+		return false;
+	for (size_t i = 0; i < json_array_size(t->words); i++) {
+		const char *word = json_string_value(json_array_get(t->words, i));
+		if (!word || !word_matches(word, l, c))
+			return false;
+	}
+	return (!t->key[0] || key_matches(t->key, l)) && time_matches(t, l->hlc_us);
+}

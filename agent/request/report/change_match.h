@@ -1,0 +1,26 @@
+/* Decides whether a change matches the terms of a search (change_search.h).
+ *
+ * A schema change matches the tables that it creates, changes, empties, renames or drops, or gives
+ * an index or trigger. DROP INDEX and DROP TRIGGER name no table, so they match every table, unless
+ * the name has the planner's form TABLE.NAME.
+ *
+ * Threads: pure.
+ */
+#ifndef DROVER_AGENT_REQUEST_REPORT_CHANGE_MATCH_H
+#define DROVER_AGENT_REQUEST_REPORT_CHANGE_MATCH_H
+
+#include "common/proto/change.h"
+
+#include <jansson.h>
+
+/* Borrowed from the query; empty or 0: not given. */
+struct change_terms {
+	const char *table, *key, *op, *user, *since, *until;
+	const json_t *words;
+	uint64_t rows; /* here it only excludes schema changes other than DROP and TRUNCATE */
+};
+
+struct change_terms change_match_terms(const json_t *query);
+bool change_match(const struct change_terms *t, const struct change_line *l);
+
+#endif
