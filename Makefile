@@ -477,7 +477,7 @@ long: deps
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="fs_model up_hosts doctor doctor_0.3 runbooks_hosts"
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="isolation interleavings check_isolation check_proxy online_schema"
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="alerts offline_model placement user_shards_random"
-	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="combined lost_clients mysql_older plan_cache"
+	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="combined undo_model lost_clients mysql_older plan_cache"
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="objects objects_s3 continuous_random continuous_s3"
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="load_schema_random load_workload \
 		stress_faults stress_outcomes stress_pause stress_protocols"

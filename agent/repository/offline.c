@@ -1,6 +1,7 @@
 #include "agent/repository/offline.h"
 
 #include "agent/repository/extract.h"
+#include "agent/repository/log_export.h"
 #include "agent/repository/stored_base.h"
 #include "agent/repository/stored_log.h"
 #include "agent/repository/stored_state.h"
@@ -141,6 +142,10 @@ static int run(struct repository *r, struct inventory *v, const json_t *q, json_
 		return rc;
 	if (strcmp(op, "extract") == 0)
 		return extract(r, v, &o, ret_result, e);
+	if (strcmp(op, "log") == 0) {
+		*ret_result = json_object();
+		return log_export(r, v, q, e);
+	}
 	if (strcmp(op, "list") != 0)
 		return err_set(e, ERR_PROTOCOL, "drover and droverd are different versions");
 	return list(r, v, ret_result, e);

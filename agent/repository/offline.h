@@ -3,6 +3,7 @@
  *
  *   list                                                                -> inventory.h
  *   extract  struct extract_options, with "seq" and "tx" for a position -> extract.h
+ *   log      as in log_export.h
  *   verify   "dir", "latest"                                            -> verification.h
  *
  * A verification stores its outcome in the repository, where the cluster finds it. If that fails,

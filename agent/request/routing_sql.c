@@ -10,6 +10,7 @@
 #include "common/mysql/weights.h"
 #include "common/mysql/zone_notes.h"
 #include "common/proto/fs.h"
+#include "common/proto/undo.h"
 #include "common/sql_token.h"
 
 static void route_named(struct job *job)
@@ -149,6 +150,15 @@ static int take_files(struct job *job, struct sql_statement q, struct err *e)
 	return 0;
 }
 
+static void route_undo(struct job *job)
+{
+	job->request.undoes = true;
+	if (job_role(job) == LINK_ROLE_ADMIN && !job->local)
+		service_route(job);
+	else
+		job_fail(job, ERR_AUTH, "only an admin can undo a transaction, with 'drover undo'");
+}
+
 /* For a request of one statement without a descriptor. In a transaction, SQLite is left to reject
  * most of drover's own statements. */
 static void route_text(struct job *job, const struct sql_statement *s)
@@ -175,6 +185,8 @@ static void route_text(struct job *job, const struct sql_statement *s)
 		 (job_role(job) == LINK_ROLE_NODE ||
 		  (job_role(job) == LINK_ROLE_ADMIN && !job->local)))
 		conflict_requests_begin(job, NULL);
+	else if (step && slice_eq(s->text, slice_str(UNDO_STATEMENT)))
+		route_undo(job);
 	else
 		route_named(job);
 }

@@ -17,6 +17,7 @@
 #include "agent/store/transaction/claims.h"
 #include "agent/store/transaction/partial.h"
 #include "agent/store/transaction/reserve.h"
+#include "agent/store/undo/undo_batch.h"
 #include "common/proto/fs.h"
 #include "common/proto/legacy.h"
 
@@ -112,6 +113,8 @@ static int dispatch(struct run *run, const struct sql_statement *given, struct e
 	struct sql_statement q = *given;
 	struct buf space;
 
+	if (run->r->undoes)
+		return undo_batch_run(run, &q, e);
 	if (q.descriptor.kind)
 		return run_kind(run, &q, e);
 	buf_init(&space, 2 * (size_t)SQL_REQUEST_BYTES_MAX);

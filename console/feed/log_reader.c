@@ -108,6 +108,11 @@ bool log_reader_prefer(struct log_reader *r, uint32_t node)
 	return r->nodes[r->at]->id == node;
 }
 
+void log_reader_skip(struct log_reader *r)
+{
+	r->at = (r->at + 1) % r->nodes_n;
+}
+
 bool log_reader_may_return(int code)
 {
 	/* A group that is being stopped answers NOT_LEADER, although reading its log needs no
@@ -159,7 +164,7 @@ int log_reader_fetch(struct log_reader *r, uint64_t from, uint64_t n, uint32_t w
 			return 0;
 		if (rc == 0 && (!gone.first_index || ret_page->first_index < gone.first_index))
 			gone = *ret_page;
-		r->at = (r->at + 1) % r->nodes_n;
+		log_reader_skip(r);
 	}
 	if (!gone.first_index && foreign.code)
 		return err_set(e, foreign.code, "%s", foreign.text);

@@ -38,6 +38,8 @@ void log_reader_renew(struct log_reader *r);
 const struct conf_node *log_reader_node(const struct log_reader *r);
 /* Makes this the current node. false: it is not among the reader's. */
 bool log_reader_prefer(struct log_reader *r, uint32_t node);
+/* Goes on to another node. */
+void log_reader_skip(struct log_reader *r);
 
 /* Like log_page_fetch, from the current node or else from another one. If none answers, the error
  * is that of the last one. If the page's first_index is greater than `from`, no node that answers

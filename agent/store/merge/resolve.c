@@ -152,7 +152,9 @@ static int silence(struct resolver *m, struct err *e)
 int resolver_begin(struct resolver *m, struct err *e)
 {
 	struct namespace *ns = m->run->ns;
-	int code = sequences_before(&ns->sequences, m->run->c, &STATEMENT_TABLES_ALL, e);
+	int code = ns->schema.autoincrement_n
+			   ? sequences_before(&ns->sequences, m->run->c, &STATEMENT_TABLES_ALL, e)
+			   : 0;
 
 	/* Also if the insert conflicts: its key may be on a receipt, and is never given again. */
 	for (struct target *s = m->targets.first; s && !code; s = s->next) {

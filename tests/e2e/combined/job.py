@@ -50,6 +50,7 @@ class Job:
         self.keys = itertools.count(next(job_numbers) * KEYS_PER_JOB)
         self.owned = {}  # place: value, for what the job has written and may write again
         self.connections, self.session, self.database, self.case = {}, None, None, None
+        self.steps = self.step = None
 
     def goals(self):
         yield from ((case.label, case.least) for case in self.cases)
@@ -92,6 +93,17 @@ class Job:
         if not kind:
             raise Wrong(f"{' '.join(map(str, self.case.label))} may not fail with {error}")
         self.world.tally.count_error(self.case.label, kind, error)
+
+    def take_step(self, make_steps):
+        """For an operation of several steps, which make_steps(job) yields, with None at each end. A step
+        that fails or returns False is repeated. Returns whether the operation has ended."""
+        self.steps = self.steps or make_steps(self)
+        self.step = self.step or next(self.steps)
+        if not self.step:
+            return True
+        if self.step() is not False:
+            self.step = None
+        return False
 
     # --- sessions ---
 

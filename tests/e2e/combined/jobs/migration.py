@@ -60,10 +60,4 @@ def steps(job):
 
 @operation(errors.WRITE)
 def round_trip(job):
-    if not hasattr(job, "steps"):
-        job.steps, job.step = steps(job), None
-    job.step = job.step or next(job.steps)
-    if job.step:
-        job.step()
-        job.step = None
-        return False
+    return job.take_step(steps)
