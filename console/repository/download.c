@@ -117,17 +117,6 @@ static int ship(struct cli *cli, const struct until *until, struct progress *pro
 	return 0;
 }
 
-/* An idle cluster seldom records the time. The URL may name its repository, in any spelling. */
-static bool has_cluster_shipped(struct cli *cli, uint64_t time_us)
-{
-	json_t *own = NULL;
-	struct err ignored;
-	int rc = own_repository_target(cli, false, &own, &ignored);
-
-	json_decref(own);
-	return !rc && own_repository_ship(cli, time_us, &ignored) == 0;
-}
-
 int download_run(struct cli *cli, const struct download_options *o, struct err *e)
 {
 	struct progress progress;
@@ -139,9 +128,6 @@ int download_run(struct cli *cli, const struct download_options *o, struct err *
 		return e->code;
 	progress_step(&progress, "downloading into %s", o->dir);
 	int rc = repository_request(cli, o->url, make_request(o), &result, e);
-	if (rc == ERR_REFUSED && o->url && o->until.time_us &&
-	    has_cluster_shipped(cli, o->until.time_us))
-		rc = repository_request(cli, o->url, make_request(o), &result, e);
 	if (!rc)
 		rc = check_result(cli, o, result, e);
 	if (!rc)
