@@ -246,6 +246,7 @@ $(B)/obj/console/cluster/boot.o $(B)/simobj/console/cluster/boot.o: scripts/drov
 $(B)/obj/console/kubernetes/make_kubernetes.o $(B)/simobj/console/kubernetes/make_kubernetes.o: console/kubernetes/kubernetes.yaml
 $(B)/obj/console/commands/load_preview.o $(B)/simobj/console/commands/load_preview.o: ini/load/shop.yaml
 $(B)/obj/console/doctor/facts.o: console/doctor/host.sh
+$(B)/obj/console/regain/review.o: console/regain/ssh_keys.sh
 $(B)/obj/console/proxy/install/site_ssh.o: console/control/proxy.sh console/control/drover-proxy@.service
 $(B)/obj/console/control/ssh.o $(B)/simobj/console/control/ssh.o: $(wildcard console/control/*.sh)
 
@@ -474,7 +475,7 @@ SCALE_BIN := $(addprefix $(B)/bench/bench_,connections namespaces online dump ta
 long: deps
 	@$(MAKE) $(ALL_CORES) --no-print-directory lint
 	@$(MAKE) --no-print-directory THOROUGH=1 test TESTS="unit sim churn fs_compaction fs_health fs_pieces fs_random link_kill mysql_dump mysql_events mysql_event_dumps restore_random sight start_check torture whole_rows"
-	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="fs_model up_hosts doctor doctor_0.3 runbooks_hosts"
+	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="fs_model up_hosts doctor doctor_0.3 runbooks_hosts regain regain_hosts"
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="isolation interleavings check_isolation check_proxy online_schema"
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="alerts offline_model placement user_shards_random"
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="combined undo_model lost_clients mysql_older plan_cache"

@@ -7,6 +7,7 @@
 #include "common/thread.h"
 #include "common/tls/cert.h"
 #include "common/tls/cert_key.h"
+#include "common/tls/former.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -80,8 +81,10 @@ static bool uses_node_certificate(const struct agent_conf *conf)
 
 static void path_of(const struct agent_conf *conf, int i, char ret_path[CONF_PATH_MAX + 16])
 {
+	const struct former_paths node = former_paths_of(conf);
+
 	if (uses_node_certificate(conf))
-		snprintf(ret_path, CONF_PATH_MAX + 16, "%s", i ? conf->secret : conf->tls.cert);
+		snprintf(ret_path, CONF_PATH_MAX + 16, "%s", i ? node.key : node.cert);
 	else
 		snprintf(ret_path, CONF_PATH_MAX + 16, "%s/%s", conf->dir, names[i]);
 }
@@ -95,8 +98,8 @@ static char *read_pem(const struct agent_conf *conf, int i)
 	path_of(conf, i, path);
 	FILE *f = fopen(path, "re");
 	bool ok = f && text &&
-		  (strcmp(path, conf->secret) == 0 ? cert_key_pem(path, text, PEM_MAX, NULL) == 0
-						   : fread(text, 1, PEM_MAX - 1, f) > 0);
+		  (i && uses_node_certificate(conf) ? cert_key_pem(path, text, PEM_MAX, NULL) == 0
+						    : fread(text, 1, PEM_MAX - 1, f) > 0);
 	if (f)
 		fclose(f);
 	if (ok)

@@ -3,10 +3,13 @@
 #include "agent/base/problems.h"
 #include "agent/members/identity.h"
 #include "agent/members/member_list.h"
+#include "agent/members/regain.h"
 #include "agent/members/roles.h"
 #include "agent/members/users.h"
 #include "common/tls/cert_renewal.h"
+#include "common/tls/former.h"
 #include "common/clock.h"
+#include "common/link/rekey.h"
 #include "common/log.h"
 #include "common/proto/member.h"
 #include "common/strand.h"
@@ -24,14 +27,17 @@
 #define RETRY_MS 10000	   /* between attempts to renew */
 #define READERS 4	   /* threads for links; all but one may be busy with what they have read */
 #define WRONG_KEY_MS 15000 /* how long it stays a problem after the last attempt */
+#define FILES 4
 
 struct trust {
 	struct trust_options o;
 	struct hub *hub;
+	struct regain *regain;
 	pthread_mutex_t lock; /* guards all fields; the texts are set only at the start */
-	struct timespec stamps[3];
+	struct timespec stamps[FILES];
 	bool tls;
 	uint64_t until_s, authority_until_s;
+	struct cert_info former;		  /* zeroes: there is none */
 	char tls_key[2 * CERT_TLS_KEY_BYTES + 1]; /* public, hex */
 	uint64_t renew_at_ms;
 	uint64_t member_list_version;
@@ -75,7 +81,8 @@ static bool trust_node(const struct trust *t, struct link_identity *claimed,
 				 claimed->node_id, claimed->name, (unsigned long long)left_out);
 		return false;
 	}
-	if (member_list_trust(t->o.members, claimed->node_id, claimed->key, &removed)) {
+	if (regain_judge(t->regain, claimed) == REGAIN_ACCEPT ||
+	    member_list_trust(t->o.members, claimed->node_id, claimed->key, &removed)) {
 		problem_gone(t->o.problems, PROBLEM_KEY, claimed->node_id);
 		return true;
 	}
@@ -117,6 +124,8 @@ static bool judge(void *ctx, struct link_identity *claimed, enum link_purpose pu
 	const struct trust *t = ctx;
 	struct token_row token;
 
+	if (regain_judge(t->regain, claimed) == REGAIN_REFUSE)
+		return false;
 	if (claimed->kind == LINK_NODE)
 		return trust_node(t, claimed, purpose);
 	if (purpose != LINK_RPC)
@@ -145,10 +154,11 @@ bool trust_may_watch(const struct link_identity *who, const char *topic)
 
 static void stamp(const struct agent_conf *conf, struct timespec *ret_stamps)
 {
-	const char *const paths[] = {conf->secret, conf->tls.cert, conf->tls.ca};
+	const struct former_paths former = former_paths_of(conf);
+	const char *const paths[FILES] = {conf->secret, conf->tls.cert, conf->tls.ca, former.cert};
 	struct stat st;
 
-	for (unsigned i = 0; i < 3; i++)
+	for (unsigned i = 0; i < FILES; i++)
 		ret_stamps[i] = stat(paths[i], &st) == 0 ? st.st_mtim : (struct timespec){0};
 }
 
@@ -261,6 +271,44 @@ static bool could_renew(const struct trust *t)
 	return rc == 0 || take_renewal(t, true) == 0;
 }
 
+/* The node works without its former identity, so a failure is only logged. */
+static void load_former(struct trust *t)
+{
+	const struct former_paths paths = former_paths_of(t->o.conf);
+	uint8_t secret[LINK_SECRET_BYTES], key[LINK_KEY_BYTES];
+	char pem[CERT_CHAIN_MAX];
+	struct err e;
+
+	t->former = (struct cert_info){0};
+	if (!paths.overlaps)
+		hub_set_former(t->hub, NULL, NULL, NULL, NULL);
+	else if (key_load(paths.key, secret, key, &e) || cert_load(paths.cert, pem, &e) ||
+		 cert_read(pem, &t->former, &e) ||
+		 hub_set_former(t->hub, secret, t->authority, pem, &e))
+		log_warn("net", "cannot serve clients of the old CA with %s: %s", paths.cert,
+			 e.text);
+	sodium_memzero(secret, sizeof secret);
+}
+
+static void renew_former(const struct trust *t)
+{
+	static struct log_limit limit;
+	const struct former_paths paths = former_paths_of(t->o.conf);
+	const struct cert_demand d = {.authorities = t->authority,
+				      .key = t->former.key,
+				      .at_s = clock_wall_us() / 1000000};
+	char pem[CERT_PEM_MAX];
+	uint64_t left_out;
+	struct err e;
+
+	if (paths.overlaps && cert_days_left(&t->former) < RENEW_DAYS &&
+	    log_allowed_every(&limit, WARN_MS, &left_out) &&
+	    (cert_renewals_pick(paths.cert, &d, t->former.until_s, pem, &e) ||
+	     cert_save(paths.cert, pem, &e)))
+		log_warn("net", "%s expires in %lld days (%s); run 'drover cert retire' before",
+			 paths.cert, (long long)cert_days_left(&t->former), e.text);
+}
+
 static int open_hub(struct trust **ret_trust, struct hub **ret_hub,
 		    const struct trust_options *options, bool dry_run, struct err *e)
 {
@@ -284,6 +332,11 @@ static int open_hub(struct trust **ret_trust, struct hub **ret_hub,
 		return err_set(e, ERR_NOMEM, "no memory for certificates");
 	t->o = *options;
 	*ret_trust = t;
+	t->regain = regain_new(conf, options->members);
+	if (!t->regain)
+		return err_set(e, ERR_NOMEM, "no memory for keys");
+	if (!dry_run)
+		regain_look(t->regain);
 	pthread_mutex_init(&t->lock, NULL);
 	snprintf(o.self.name, sizeof o.self.name, "%s", conf->name);
 	stamp(conf, t->stamps);
@@ -309,6 +362,8 @@ static int open_hub(struct trust **ret_trust, struct hub **ret_hub,
 		rc = note_tls_key(t, o.secret, e);
 	sodium_memzero(o.secret, sizeof o.secret);
 	*ret_hub = t->hub;
+	if (rc == 0 && t->tls)
+		load_former(t);
 	if (rc == 0 && t->tls)
 		log_info("net", "links are encrypted; the certificate is valid for %lld days",
 			 (long long)cert_days_left(&(struct cert_info){.until_s = t->until_s}));
@@ -337,6 +392,8 @@ static int renew(struct trust *t, struct err *e)
 
 	if (rc == 0 && t->tls)
 		rc = read_certificates(t, conf, e);
+	if (rc == 0 && t->tls)
+		load_former(t);
 	if (rc == 0)
 		rc = hub_renew(t->hub, secret, t->authority, t->certificate, e);
 	if (rc == 0 && t->tls)
@@ -378,7 +435,7 @@ void trust_take_certificate(struct trust *t, struct slice pem)
 
 static void read_if_changed(struct trust *t, bool always)
 {
-	struct timespec stamps[3];
+	struct timespec stamps[FILES];
 	uint64_t until_s = t->until_s;
 	struct err e = {0};
 
@@ -416,31 +473,45 @@ static void watch_end(struct trust *t)
 void trust_look(struct trust *t, bool now)
 {
 	pthread_mutex_lock(&t->lock);
+	/* Before ca.crt, so that a node that reports a plan also trusts the authority for it. */
+	bool replanned = regain_look(t->regain);
 	/* Read first, so that a certificate that has just arrived is not replaced. */
 	read_if_changed(t, now);
 	if (t->tls)
 		watch_end(t);
+	if (t->former.until_s)
+		renew_former(t);
 	uint64_t members = member_list_version(t->o.members);
 	bool changed = members != t->member_list_version;
 	t->member_list_version = members;
 	pthread_mutex_unlock(&t->lock);
-	if (changed)
+	if (replanned)
+		hub_judge_all(t->hub);
+	else if (changed)
 		hub_judge_again(t->hub);
+}
+
+struct regain *trust_regain(struct trust *t)
+{
+	return t ? t->regain : NULL;
 }
 
 json_t *trust_json(struct trust *t)
 {
 	if (!t || !t->tls)
-		return json_pack("{s:b,s:n,s:n,s:n,s:n,s:n}", "tls", 0, "days_left", "until_s",
-				 "tls_key", "authority_days_left", "authority_until_s");
+		return json_pack("{s:b,s:n,s:n,s:n,s:n,s:n,s:b,s:I}", "tls", 0, "days_left",
+				 "until_s", "tls_key", "authority_days_left", "authority_until_s",
+				 "overlap", 0, "regain",
+				 (json_int_t)(t ? regain_seen(t->regain) : 0));
 	pthread_mutex_lock(&t->lock);
 	struct cert_info info = {.until_s = t->until_s};
 	const struct cert_info authority = {.until_s = t->authority_until_s};
-	json_t *o = json_pack("{s:b,s:I,s:I,s:s,s:I,s:I}", "tls", 1, "days_left",
+	json_t *o = json_pack("{s:b,s:I,s:I,s:s,s:I,s:I,s:b,s:I}", "tls", 1, "days_left",
 			      (json_int_t)cert_days_left(&info), "until_s",
 			      (json_int_t)info.until_s, "tls_key", t->tls_key,
 			      "authority_days_left", (json_int_t)cert_days_left(&authority),
-			      "authority_until_s", (json_int_t)authority.until_s);
+			      "authority_until_s", (json_int_t)authority.until_s, "overlap",
+			      t->former.until_s != 0, "regain", (json_int_t)regain_seen(t->regain));
 	pthread_mutex_unlock(&t->lock);
 	return o;
 }

@@ -46,8 +46,11 @@ int trust_open(struct trust **ret_trust, struct hub **ret_hub, const struct trus
 /* Checks for the changes described above. now: reads the files even if they look unchanged. */
 void trust_look(struct trust *t, bool now);
 /* {"tls":true,"days_left":300,"until_s":…,"tls_key":"04…","authority_days_left":3000,
- * "authority_until_s":…}; the other fields are null without TLS or without a trust (NULL). */
+ * "authority_until_s":…,"overlap":false,"regain":0}; most fields are null without TLS or without a
+ * trust (NULL). "overlap": see common/tls/former.h; "regain": regain_seen(). */
 json_t *trust_json(struct trust *t);
+/* NULL if t is. */
+struct regain *trust_regain(struct trust *t);
 
 /* Does the certificate need renewal by another node? Then fills `request` for RPC_CERT. */
 bool trust_wants_certificate(struct trust *t, struct buf *request);

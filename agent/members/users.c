@@ -1,7 +1,9 @@
 #include "agent/members/users_state.h"
 
 #include "agent/members/roles.h"
+#include "agent/members/users_tickets.h"
 #include "common/array.h"
+#include "common/clock.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -226,6 +228,11 @@ void users_end(struct users *u, uint64_t index)
 
 	pthread_mutex_lock(&u->lock);
 	settle_keys(u, index);
+	if (u->now.has_token_key && u->next.has_token_key &&
+	    memcmp(u->now.token_key, u->next.token_key, LOGIN_TOKEN_KEY_BYTES) != 0) {
+		memcpy(u->previous_token_key, u->now.token_key, LOGIN_TOKEN_KEY_BYTES);
+		u->token_key_replaced_ms = clock_mono_ms();
+	}
 	bool granted_as_before = same_grants(&u->now, &u->next);
 	for (size_t i = 0; i < u->next.rows_n; i++) {
 		struct row *row = &u->next.rows[i];
@@ -338,6 +345,21 @@ bool users_token_key(struct users *u, uint8_t *ret_key)
 	pthread_mutex_lock(&u->lock);
 	bool has = u->now.has_token_key;
 	memcpy(ret_key, u->now.token_key, sizeof u->now.token_key);
+	pthread_mutex_unlock(&u->lock);
+	return has;
+}
+
+bool users_ticket_secret(struct users *u, enum ticket_secret which, uint8_t *ret_secret)
+{
+	pthread_mutex_lock(&u->lock);
+	uint64_t age_ms =
+		u->token_key_replaced_ms ? clock_mono_ms() - u->token_key_replaced_ms : UINT64_MAX;
+	bool has = u->now.has_token_key &&
+		   (which == TICKET_SEALING || age_ms < USERS_TICKETS_GRACE_MS);
+	bool previous = (which == TICKET_SEALING) == (age_ms < USERS_TICKETS_SWITCH_MS);
+	if (has)
+		memcpy(ret_secret, previous ? u->previous_token_key : u->now.token_key,
+		       LOGIN_TOKEN_KEY_BYTES);
 	pthread_mutex_unlock(&u->lock);
 	return has;
 }

@@ -39,6 +39,8 @@ struct users {
 	uint64_t stamps;	      /* the last stamp that was assigned */
 	atomic_uint_fast64_t changes; /* users_changes() */
 	struct content now, next;
+	uint8_t previous_token_key[LOGIN_TOKEN_KEY_BYTES];
+	uint64_t token_key_replaced_ms; /* 0: never */
 	uint8_t key[crypto_generichash_KEYBYTES];
 };
 

@@ -3,6 +3,7 @@
 #include "agent/consensus/recover.h"
 #include "agent/members/features.h"
 #include "agent/members/identity.h"
+#include "agent/members/regain.h"
 #include "agent/members/sqlite_versions.h"
 #include "agent/node/features_raise.h"
 #include "agent/node/node.h"
@@ -255,6 +256,15 @@ static void save(struct registration *h)
 		log_warn("members", "%s", e.text);
 }
 
+static void store_regained_keys(struct service *svc)
+{
+	struct regain *regain = trust_regain(svc->trust);
+	struct regain_plan plan;
+
+	if (regain && raise_leads_meta(svc) && regain_is_due(regain, &plan))
+		member_regain(svc, &plan);
+}
+
 void registration_step(struct registration *h, uint64_t now_ms)
 {
 	save(h);
@@ -270,6 +280,7 @@ void registration_step(struct registration *h, uint64_t now_ms)
 		return;
 	}
 	h->at_ms = now_ms + TELL_MS;
+	store_regained_keys(&h->node->service);
 	if (!renew_certificate(h, now_ms))
 		tell_address(h);
 	if (!atomic_load(&h->asking))

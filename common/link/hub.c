@@ -1,4 +1,5 @@
 #include "common/link/impl.h"
+#include "common/link/rekey.h"
 
 #include "common/clock.h"
 #include "common/large.h"
@@ -278,6 +279,12 @@ int hub_renew(struct hub *h, const uint8_t *secret, const char *authority, const
 	return 0;
 }
 
+int hub_set_former(struct hub *h, const uint8_t *secret, const char *authority,
+		   const char *certificate, struct err *e)
+{
+	return tls_set_former(h->tls, authority, certificate, secret, e);
+}
+
 static void judge_again(struct hub *h, struct link *l)
 {
 	struct link_identity who = l->peer;
@@ -289,13 +296,13 @@ static void judge_again(struct hub *h, struct link *l)
 	link_close_why(l, &why);
 }
 
-void hub_judge_again(struct hub *h)
+static void judge_links(struct hub *h, bool dialed_too)
 {
 	pthread_mutex_lock(&h->lock);
 	struct link **links = calloc(h->links_n + 1, sizeof *links);
 	size_t n = 0;
 	for (struct link *l = h->links; l && links; l = l->next) {
-		if (l->accepted && atomic_load(&l->state) == LINK_OPEN)
+		if ((l->accepted || dialed_too) && atomic_load(&l->state) == LINK_OPEN)
 			links[n++] = link_ref(l);
 	}
 	pthread_mutex_unlock(&h->lock);
@@ -304,6 +311,16 @@ void hub_judge_again(struct hub *h)
 		link_unref(links[i]);
 	}
 	free(links);
+}
+
+void hub_judge_again(struct hub *h)
+{
+	judge_links(h, false);
+}
+
+void hub_judge_all(struct hub *h)
+{
+	judge_links(h, true);
 }
 
 void hub_close_links(struct hub *h, const struct listener *from, int until)

@@ -102,6 +102,7 @@ struct link {
 	uint64_t place; /* readers.c */
 	struct hub_timer deadline; /* for the dial, then for the hello */
 	bool extended;		   /* its hello has been given more time; the timer's thread */
+	bool greets_late;	   /* after the TLS handshake, which chooses its identity */
 	struct hello *hello;	   /* NULL when complete */
 	struct frame_in in;
 

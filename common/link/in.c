@@ -2,6 +2,7 @@
 
 #include "common/clock.h"
 
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -57,11 +58,30 @@ void link_start_hello(struct link *l)
 	hello_init(l->hello, &h->self, h->secret, h->cluster_id, !l->accepted, l->purpose);
 	pthread_mutex_unlock(&h->lock);
 	direct_prepare(l);
-	link_send_raw(l, l->hello->mine, HELLO_GREETING_BYTES, LINK_HELLO);
+	l->greets_late = h->tls && l->accepted && tls_uses_former(l->stream, NULL);
+	if (!l->greets_late)
+		link_send_raw(l, l->hello->mine, HELLO_GREETING_BYTES, LINK_HELLO);
 	if (l->fd >= 0)
 		direct_start(l);
 	else
 		receive_next(l);
+}
+
+static void greet_late(struct link *l)
+{
+	struct hub *h = l->hub;
+	uint8_t secret[LINK_SECRET_BYTES];
+
+	l->greets_late = false;
+	if (tls_uses_former(l->stream, secret)) {
+		pthread_mutex_lock(&h->lock);
+		struct link_identity self = h->self;
+		pthread_mutex_unlock(&h->lock);
+		crypto_sign_ed25519_sk_to_pk(self.key, secret);
+		hello_init(l->hello, &self, secret, h->cluster_id, false, l->purpose);
+		sodium_memzero(secret, sizeof secret);
+	}
+	link_send_raw(l, l->hello->mine, HELLO_GREETING_BYTES, LINK_HELLO);
 }
 
 /* Unauthenticated connections may hold at most an eighth of the links for the longer time. */
@@ -234,6 +254,8 @@ static bool take_hello(struct link *l)
 	struct err e = {0};
 	int rc = 0;
 
+	if (l->greets_late)
+		greet_late(l);
 	while (h->step != HELLO_OVER) {
 		struct slice in = frame_in_peek(&l->in);
 		size_t needs = hello_needs(h);

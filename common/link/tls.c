@@ -1,6 +1,7 @@
 #include "common/link/tls.h"
 
 #include "common/tls/cert_key.h"
+#include "common/tls/former.h"
 
 #include <mbedtls/net_sockets.h>
 #include <mbedtls/ssl.h>
@@ -19,12 +20,14 @@ struct credentials {
 	atomic_uint refs;
 	mbedtls_x509_crt authorities, own;
 	mbedtls_pk_context key;
+	uint8_t secret[LINK_SECRET_BYTES];
+	struct former_issuer issuer;
 	mbedtls_ssl_config client, server;
 };
 
 struct tls {
 	pthread_mutex_t lock;
-	struct credentials *now;
+	struct credentials *now, *former;
 	nng_tls_config *client, *server;
 };
 
@@ -37,7 +40,8 @@ struct nng_tls_engine_config {
 
 struct nng_tls_engine_conn {
 	void *stream; /* NNG's stream, which is also the argument for its functions */
-	struct credentials *credentials;
+	struct credentials *credentials, *former;
+	atomic_bool uses_former;
 	mbedtls_ssl_context ssl;
 	/* Guarded by list_lock from here on. */
 	bool known;
@@ -61,6 +65,7 @@ static void credentials_unref(struct credentials *c)
 	mbedtls_pk_free(&c->key);
 	mbedtls_x509_crt_free(&c->own);
 	mbedtls_x509_crt_free(&c->authorities);
+	explicit_bzero(c->secret, sizeof c->secret);
 	free(c);
 }
 
@@ -93,6 +98,10 @@ static int conn_init(nng_tls_engine_conn *c, void *stream, nng_tls_engine_config
 	pthread_mutex_lock(&t->lock);
 	c->credentials = t->now;
 	atomic_fetch_add(&c->credentials->refs, 1);
+	c->former = config->server ? t->former : NULL;
+	if (c->former)
+		atomic_fetch_add(&c->former->refs, 1);
+	c->uses_former = c->former != NULL;
 	pthread_mutex_unlock(&t->lock);
 	c->stream = stream;
 	mbedtls_ssl_init(&c->ssl);
@@ -102,13 +111,12 @@ static int conn_init(nng_tls_engine_conn *c, void *stream, nng_tls_engine_config
 		c->next->prev = c;
 	list = c;
 	pthread_mutex_unlock(&list_lock);
-	if (mbedtls_ssl_setup(&c->ssl, config->server ? &c->credentials->server
-						      : &c->credentials->client) != 0)
+	const struct credentials *first = c->former ? c->former : c->credentials;
+	if (mbedtls_ssl_setup(&c->ssl, config->server ? &first->server : &first->client) != 0)
 		return NNG_ENOMEM;
-	/* States explicitly that no host name is expected: the peer is identified by the key in its
-	 * certificate and hello, and nodes may move. Newer versions of mbedTLS refuse a server's
-	 * certificate if this is not stated. */
-	if (mbedtls_ssl_set_hostname(&c->ssl, NULL) != 0)
+	/* Newer versions of mbedTLS refuse a server's certificate unless this is called. */
+	bool asks = !config->server && first->issuer.hex[0];
+	if (mbedtls_ssl_set_hostname(&c->ssl, asks ? first->issuer.hex : NULL) != 0)
 		return NNG_ENOMEM;
 	mbedtls_ssl_set_bio(&c->ssl, stream, bio_send, bio_recv, NULL);
 	return 0;
@@ -128,6 +136,7 @@ static void conn_fini(nng_tls_engine_conn *c)
 	pthread_mutex_unlock(&list_lock);
 	mbedtls_ssl_free(&c->ssl);
 	credentials_unref(c->credentials);
+	credentials_unref(c->former);
 	c->stream = NULL;
 }
 
@@ -322,6 +331,25 @@ static const nng_tls_engine engine = {
 
 /* --- credentials --- */
 
+/* The peer is identified by the key in its certificate and hello, and nodes may move. */
+static int ignore_name(void *ctx, mbedtls_x509_crt *crt, int depth, uint32_t *flags)
+{
+	(void)ctx, (void)crt, (void)depth;
+	*flags &= ~(uint32_t)MBEDTLS_X509_BADCERT_CN_MISMATCH;
+	return 0;
+}
+
+static int choose_identity(void *ctx, mbedtls_ssl_context *ssl, const unsigned char *name, size_t n)
+{
+	nng_tls_engine_conn *c = (void *)((char *)ssl - offsetof(nng_tls_engine_conn, ssl));
+
+	(void)ctx;
+	if (!slice_eq(slice_of(name, n), slice_str(c->credentials->issuer.hex)))
+		return 0;
+	c->uses_former = false;
+	return mbedtls_ssl_set_hs_own_cert(ssl, &c->credentials->own, &c->credentials->key);
+}
+
 static int configure(struct credentials *c, mbedtls_ssl_config *to, int side)
 {
 	int rv = mbed_configure(to, side);
@@ -329,6 +357,7 @@ static int configure(struct credentials *c, mbedtls_ssl_config *to, int side)
 	if (rv)
 		return rv;
 	mbedtls_ssl_conf_authmode(to, MBEDTLS_SSL_VERIFY_REQUIRED);
+	mbedtls_ssl_conf_verify(to, ignore_name, NULL);
 	mbedtls_ssl_conf_ca_chain(to, &c->authorities, NULL);
 	return mbedtls_ssl_conf_own_cert(to, &c->own, &c->key);
 }
@@ -366,6 +395,8 @@ static int credentials_new(struct credentials **ret_credentials, const char *aut
 	if (!c)
 		return err_set(e, ERR_NOMEM, "no memory for certificates");
 	atomic_init(&c->refs, 1);
+	memcpy(c->secret, secret, sizeof c->secret);
+	c->issuer = former_issuer_of(certificate);
 	mbedtls_x509_crt_init(&c->authorities);
 	mbedtls_x509_crt_init(&c->own);
 	mbedtls_pk_init(&c->key);
@@ -432,6 +463,22 @@ int tls_renew(struct tls *t, const char *authorities, const char *certificate,
 	return 0;
 }
 
+int tls_set_former(struct tls *t, const char *authorities, const char *certificate,
+		   const uint8_t *secret, struct err *e)
+{
+	struct credentials *next = NULL;
+	int rc = secret ? credentials_new(&next, authorities, certificate, secret, e) : 0;
+
+	if (next)
+		mbedtls_ssl_conf_sni(&next->server, choose_identity, NULL);
+	pthread_mutex_lock(&t->lock);
+	struct credentials *before = t->former;
+	t->former = next;
+	pthread_mutex_unlock(&t->lock);
+	credentials_unref(before);
+	return rc;
+}
+
 void tls_free(struct tls *t)
 {
 	if (!t)
@@ -441,6 +488,7 @@ void tls_free(struct tls *t)
 	if (t->server)
 		nng_tls_config_free(t->server);
 	credentials_unref(t->now);
+	credentials_unref(t->former);
 	pthread_mutex_destroy(&t->lock);
 	free(t);
 }
@@ -474,6 +522,17 @@ bool tls_peer(const nng_stream *s, struct cert_info *ret_info)
 		*ret_info = c->peer;
 	pthread_mutex_unlock(&list_lock);
 	return known;
+}
+
+bool tls_uses_former(const nng_stream *s, uint8_t *ret_secret)
+{
+	pthread_mutex_lock(&list_lock);
+	const struct nng_tls_engine_conn *c = find(s);
+	bool uses = c && c->uses_former;
+	if (uses && ret_secret)
+		memcpy(ret_secret, c->former->secret, LINK_SECRET_BYTES);
+	pthread_mutex_unlock(&list_lock);
+	return uses;
 }
 
 bool tls_why(const nng_stream *s, char *ret_text, size_t size)

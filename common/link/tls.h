@@ -29,6 +29,13 @@ int tls_new(struct tls **ret_tls, const char *authorities, const char *certifica
 	    const uint8_t *secret, struct err *e);
 int tls_renew(struct tls *t, const char *authorities, const char *certificate,
 	      const uint8_t *secret, struct err *e);
+/* Implements hub_set_former. A dialer sends the identifier of its certificate's authority as the
+ * server name, by which the listener chooses. */
+int tls_set_former(struct tls *t, const char *authorities, const char *certificate,
+		   const uint8_t *secret, struct err *e);
+/* Whether an accepted stream uses the former identity; before the end of the handshake, whether it
+ * may. If so, sets ret_secret unless that is NULL. */
+bool tls_uses_former(const nng_stream *s, uint8_t *ret_secret);
 /* Call when no stream uses it any more; NULL is fine. */
 void tls_free(struct tls *t);
 

@@ -17,6 +17,11 @@ json_t *health_members_json(const struct health_members *m)
 		json_array_append_new(list,
 				      json_pack("{s:i,s:s,s:s,s:s}", "id", (int)at->id, "name",
 						at->name, "rpc", at->rpc, "key", key));
+		if (sodium_is_zero(at->former_key, sizeof at->former_key))
+			continue;
+		key_to_hex(at->former_key, key);
+		json_object_set_new(json_array_get(list, json_array_size(list) - 1), "former_key",
+				    json_string(key));
 	}
 	return json_pack("{s:o,s:I,s:o}", "incarnation", incarnation_json(&m->incarnation),
 			 "members_index", (json_int_t)m->index, "members", list);
@@ -40,6 +45,9 @@ static bool add_member(struct health_members *all, const json_t *o)
 		return false;
 	struct health_member *m = &all->of[all->n++];
 	m->id = (uint32_t)id;
+	if (json_object_get(o, "former_key") &&
+	    key_from_hex(json_field_text(o, "former_key"), m->former_key, NULL))
+		return false;
 	return json_field_copy(o, "name", m->name, sizeof m->name) && conf_name_is_valid(m->name) &&
 	       json_field_copy(o, "rpc", m->rpc, sizeof m->rpc) && conf_address_port(m->rpc) &&
 	       key_from_hex(json_field_text(o, "key"), m->key, NULL) == 0;
@@ -129,7 +137,8 @@ static json_t *printable(const char *text)
 
 json_t *health_report_decode(struct slice body)
 {
-	static const char *const strings[] = {"instance", "host", "listen", "version", NULL};
+	static const char *const strings[] = {"instance", "host",      "listen",
+					      "version",  "authority", NULL};
 	static const char *const flags[] = {"draining", "stopped", NULL};
 	static const char *const counts[] = {"uptime_ms", "certificate_until_s",
 					     "clients",	  "waiting",

@@ -22,6 +22,7 @@ struct health_member {
 	char name[LINK_NAME_MAX];
 	char rpc[CONF_ADDRESS_MAX];
 	uint8_t key[LINK_KEY_BYTES];
+	uint8_t former_key[LINK_KEY_BYTES]; /* common/tls/former.h; zeroes: none */
 };
 
 /* The voters and learners at an index of group 0. Unused bytes are zero. */

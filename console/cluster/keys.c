@@ -231,6 +231,26 @@ int keys_drop_user(struct cli *cli, const char *name, struct err *e)
 	return change(cli, &r, e);
 }
 
+int keys_write_ini(const struct cluster_conf *conf, const struct keys_owner *o, char *ret_path,
+		   size_t size, struct err *e)
+{
+	struct cluster_conf *c = malloc(sizeof *c);
+
+	if (!c)
+		return err_set(e, ERR_NOMEM, "out of memory");
+	*c = *conf;
+	snprintf(c->user, sizeof c->user, "%s", o->name);
+	snprintf(c->user_key, sizeof c->user_key, "%.1000s", o->key);
+	snprintf(c->tls.cert, sizeof c->tls.cert, "%.1000s", o->cert);
+	snprintf(ret_path, size, "%s/%s.ini", conf->dir, o->name);
+	FILE *f = fopen(ret_path, "we");
+	int rc = f ? cluster_conf_write(f, c, e) : err_sys(e, ERR_IO, errno, "%s", ret_path);
+	if (f)
+		rc = durable_close(f, rc, ret_path, e);
+	free(c);
+	return rc;
+}
+
 bool keys_role_parse(const char *text, enum link_role *ret_role)
 {
 	static const char *const names[] = {[LINK_ROLE_ADMIN] = "admin",

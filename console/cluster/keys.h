@@ -37,6 +37,9 @@ const json_t *keys_user(const json_t *list, const char *name); /* NULL: none */
 int keys_set_user(struct cli *cli, const char *name, enum link_role role, const uint8_t *key,
 		  struct err *e);
 int keys_drop_user(struct cli *cli, const char *name, struct err *e);
+/* Writes NAME.ini beside cluster.ini: the same cluster, for that user. */
+int keys_write_ini(const struct cluster_conf *conf, const struct keys_owner *o, char *ret_path,
+		   size_t size, struct err *e);
 bool keys_role_parse(const char *text, enum link_role *ret_role);
 
 /* Returns the public key for the secret one at `path`, which is created if there is none. A key

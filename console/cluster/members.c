@@ -73,11 +73,16 @@ static bool brings_key(struct cluster_conf *conf, const json_t *m)
 /* Updates a node's key, which may have changed; the node that reports it has authenticated itself.
  * Links that are being made may read the key at any time, so it is written only if it differs. A
  * link that reads half of the new key is refused, and tried again. */
-static void take_key(struct conf_node *node, const char *hex)
+static void take_key(struct conf_node *node, const json_t *m)
 {
 	uint8_t key[LINK_KEY_BYTES];
 
-	if (key_from_hex(hex, key, NULL) == 0 && memcmp(node->key, key, sizeof key) != 0)
+	/* The node still presents this key to users whose files are from before `regain`. */
+	if (key_from_hex(json_field_text(m, "former_key"), key, NULL) == 0 &&
+	    memcmp(node->key, key, sizeof key) == 0)
+		return;
+	if (key_from_hex(json_field_text(m, "key"), key, NULL) == 0 &&
+	    memcmp(node->key, key, sizeof key) != 0)
 		memcpy(node->key, key, sizeof key);
 }
 
@@ -92,7 +97,7 @@ bool members_merge(struct cluster_conf *conf, const json_t *members)
 		bool removed = strcmp(role, "removed") == 0;
 		if (node) {
 			changed |= node->role != members_role(role) || node->removed != removed;
-			take_key(node, json_field_text(m, "key"));
+			take_key(node, m);
 			node->role = members_role(role);
 			node->removed = removed;
 		} else if (is_new(conf, m, &conf->nodes[conf->nodes_n])) {

@@ -149,12 +149,27 @@ json_t *status_upkeep_sqlite(const struct cluster_view *view)
 			 "versions", versions);
 }
 
+bool status_upkeep_overlaps(const struct cluster_view *view)
+{
+	for (uint32_t i = 0; i < view->n; i++) {
+		const json_t *certificate = json_object_get(view->nodes[i].status, "certificate");
+		if (json_is_true(json_object_get(certificate, "overlap")))
+			return true;
+	}
+	return false;
+}
+
 void status_upkeep_print(const struct cluster_view *view, FILE *f, const char *eol)
 {
 	const struct cluster_node *filling = lowest(view, "disk", "full_in_s");
 
 	print_comparison(view, f, eol);
 	print_certificates(view, f, eol);
+	if (status_upkeep_overlaps(view))
+		fprintf(f,
+			"the old CA is still in use; once all clients have the new ca.crt, run "
+			"'drover cert retire'%s",
+			eol);
 	print_sqlite(view, f, eol);
 	if (filling)
 		fprintf(f, "at the current rate, the disk of %s is full in %.1f days%s",

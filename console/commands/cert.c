@@ -5,6 +5,7 @@
 #include "console/cli/event.h"
 #include "console/proxy/install/bundle.h"
 #include "console/proxy/install/installed.h"
+#include "console/regain/retirement.h"
 #include "console/text/output.h"
 #include "console/cli/cli.h"
 
@@ -62,6 +63,7 @@ static json_t *row_json(const char *path)
 
 static const struct flag flags[] = {
 	{"for", 0, FLAG_DURATION, "TIME", "8760h", "issue, renew: validity period"},
+	{"force", 0, FLAG_BOOL, NULL, NULL, "retire: even if proxies depend on the old CA"},
 	{0},
 };
 
@@ -244,6 +246,19 @@ static int take_back(struct cli *cli, const char *word, struct err *e)
 	return rc;
 }
 
+static int retire(struct cli *cli)
+{
+	struct err e = {0};
+
+	if (retirement_run(cli, cli_flag(cli, "force"), &e))
+		return cli_fail(cli, &e);
+	say(cli, "old CA", cli->dry_run ? "would_retire" : "retired",
+	    cli->dry_run
+		    ? "would be retired"
+		    : "retired; give clients keys/ca.crt again, so that they stop trusting it");
+	return EXIT_DONE;
+}
+
 static int run_cert(struct cli *cli)
 {
 	const char *what = cli->argv[0], *word = cli->argc > 1 ? cli->argv[1] : NULL;
@@ -251,11 +266,16 @@ static int run_cert(struct cli *cli)
 	struct err e = {0};
 	int code;
 
+	if (strcmp(what, "retire") == 0)
+		return word ? cli_usage(cli, "cert retire takes no name") : retire(cli);
+	if (cli_flag(cli, "force"))
+		return cli_usage(cli, "--force is only for cert retire");
 	if (strcmp(what, "list") == 0)
 		return word ? cli_usage(cli, "cert list takes no name") : cert_list(cli);
 	if (!renew && strcmp(what, "issue") != 0 && strcmp(what, "revoke") != 0)
-		return cli_usage(cli, "unknown subcommand '%s'; use list, issue, renew or revoke",
-				 what);
+		return cli_usage(
+			cli, "unknown subcommand '%s'; use list, issue, renew, revoke or retire",
+			what);
 	if (cli->dry_run)
 		return cli_usage(cli, "%s" CLI_NO_DRY_RUN, what);
 	if (cli_duration_ms(cli, "for") < 60000 || cli_duration_ms(cli, "for") / 1000 > 10 * CERT_S)
@@ -275,7 +295,7 @@ static int run_cert(struct cli *cli)
 
 const struct command command_cert = {
 	.name = "cert",
-	.arguments = "list|issue|renew|revoke [NODE|PROXY|USER|all]",
+	.arguments = "list|issue|renew|revoke|retire [NODE|PROXY|USER|all]",
 	.arguments_min = 1,
 	.arguments_max = 2,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_DESTRUCTIVE,
@@ -283,7 +303,8 @@ const struct command command_cert = {
 	.details =
 		"Running agents load new certificates automatically, without closing connections. "
 		"Issuing a cluster's first certificate also creates its CA; then stop and start "
-		"all agents, because agents with and without TLS cannot communicate.",
+		"all agents, because agents with and without TLS cannot communicate. After 'drover "
+		"regain', retire ends the use of the old CA.",
 	.flags = flags,
 	.reads = "list",
 	.run = run_cert,

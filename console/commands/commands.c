@@ -11,7 +11,7 @@ extern const struct command command_sql, command_wal, command_verify, command_st
 extern const struct command command_console, command_replay, command_doctor, command_alerts;
 extern const struct command command_backup, command_restore, command_undo, command_snapshot;
 extern const struct command command_import, command_export;
-extern const struct command command_user, command_config, command_cert, command_key,
+extern const struct command command_user, command_config, command_cert, command_key, command_regain,
 	command_sessions;
 extern const struct command command_demo, command_test, command_load, command_fs;
 extern const struct command command_top, command_data, command_search, command_report;
@@ -48,6 +48,7 @@ const struct command *const commands[] = {
 	&command_user,
 	&command_cert,
 	&command_key,
+	&command_regain,
 	&command_sessions,
 	&command_offline,
 	&command_alerts,

@@ -81,27 +81,6 @@ static int user_list(struct cli *cli)
 	return EXIT_DONE;
 }
 
-/* Writes NAME.ini beside cluster.ini: the same cluster, for that user. */
-static int write_ini(const struct cluster_conf *conf, const struct keys_owner *o, char *ret_path,
-		     size_t size, struct err *e)
-{
-	struct cluster_conf *c = malloc(sizeof *c);
-
-	if (!c)
-		return err_set(e, ERR_NOMEM, "out of memory");
-	*c = *conf;
-	snprintf(c->user, sizeof c->user, "%s", o->name);
-	snprintf(c->user_key, sizeof c->user_key, "%.1000s", o->key);
-	snprintf(c->tls.cert, sizeof c->tls.cert, "%.1000s", o->cert);
-	snprintf(ret_path, size, "%s/%s.ini", conf->dir, o->name);
-	FILE *f = fopen(ret_path, "we");
-	int rc = f ? cluster_conf_write(f, c, e) : err_sys(e, ERR_IO, errno, "%s", ret_path);
-	if (f)
-		rc = durable_close(f, rc, ret_path, e);
-	free(c);
-	return rc;
-}
-
 static int make_files(struct cli *cli, const struct keys_owner *o, uint8_t *ret_key, struct err *e)
 {
 	char keys[CONF_PATH_MAX + 8];
@@ -165,7 +144,7 @@ static int user_add(struct cli *cli, const char *name, struct err *e)
 		made = access(o.key, F_OK) != 0;
 		rc = make_files(cli, &o, key, e);
 		if (rc == 0)
-			rc = write_ini(cli->conf, &o, path, sizeof path, e);
+			rc = keys_write_ini(cli->conf, &o, path, sizeof path, e);
 		snprintf(text, sizeof text,
 			 "added as %s with the key %s; connect as this user with 'drover -c %s'",
 			 role_text, o.key, path);

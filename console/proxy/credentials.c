@@ -25,7 +25,8 @@ struct credentials {
 	struct timespec stamps[4];
 	uint64_t retry_ms; /* when the files are read even if they have not changed */
 	_Atomic uint64_t until_s;
-	pthread_mutex_t lock; /* for the secret */
+	pthread_mutex_t lock; /* for the rest */
+	struct former_issuer issuer;
 	uint8_t secret[LINK_SECRET_BYTES];
 };
 
@@ -146,6 +147,7 @@ static int load(struct credentials *c, struct err *e)
 	if (rc == 0) {
 		c->until_s = f.info.until_s;
 		pthread_mutex_lock(&c->lock);
+		c->issuer = former_issuer_of(f.certificate);
 		memcpy(c->secret, f.secret, sizeof c->secret);
 		pthread_mutex_unlock(&c->lock);
 	}
@@ -196,6 +198,14 @@ void credentials_secret(struct credentials *c, uint8_t *ret_secret)
 	pthread_mutex_lock(&c->lock);
 	memcpy(ret_secret, c->secret, sizeof c->secret);
 	pthread_mutex_unlock(&c->lock);
+}
+
+struct former_issuer credentials_issuer(struct credentials *c)
+{
+	pthread_mutex_lock(&c->lock);
+	struct former_issuer issuer = c->issuer;
+	pthread_mutex_unlock(&c->lock);
+	return issuer;
 }
 
 uint64_t credentials_until_s(const struct credentials *c)

@@ -10,6 +10,7 @@
 #define DROVER_CONSOLE_PROXY_CREDENTIALS_H
 
 #include "common/config/conf.h"
+#include "common/tls/former.h"
 
 struct credentials;
 
@@ -21,5 +22,7 @@ struct hub *credentials_hub(const struct credentials *c);
 void credentials_secret(struct credentials *c, uint8_t *ret_secret);
 /* When the certificate in use expires; 0: the cluster has no TLS. */
 uint64_t credentials_until_s(const struct credentials *c);
+/* Its authority; empty without TLS. */
+struct former_issuer credentials_issuer(struct credentials *c);
 
 #endif

@@ -22,6 +22,7 @@
 #define REFUSED_PAUSE_MS 1000
 #define SAVE_RETRY_MS 10000
 #define LEAVE_MS 300
+#define ROUTES_MAX 6 /* two addresses, three keys */
 
 enum phase { RUNNING, DRAINING, STOPPED };
 
@@ -251,6 +252,8 @@ static void put_report(const struct watch *w, enum phase phase, struct buf *body
 	for (size_t i = 0; i < sizeof counts / sizeof *counts; i++)
 		json_object_set_new(report, counts[i].key,
 				    json_integer((json_int_t)counts[i].value));
+	json_object_set_new(report, "authority",
+			    json_string(credentials_issuer(w->credentials).hex));
 	json_put(body, report);
 	json_decref(report);
 }
@@ -312,7 +315,7 @@ static struct health_member as_configured(const struct watch *w, struct health_m
 
 /* Where cluster.ini and the cluster disagree on address or key, each combination is tried in turn.
  * Returns their number. */
-static unsigned list_routes(const struct peer *p, struct health_member ret_routes[4])
+static unsigned list_routes(const struct peer *p, struct health_member ret_routes[ROUTES_MAX])
 {
 	const struct health_member *m = &p->member;
 	unsigned n = 1;
@@ -323,13 +326,15 @@ static unsigned list_routes(const struct peer *p, struct health_member ret_route
 		ret_routes[n] = ret_routes[0];
 		memcpy(ret_routes[n++].rpc, m->rpc, sizeof m->rpc);
 	}
-	if (memcmp(ret_routes[0].key, m->key, sizeof m->key) == 0)
-		return n;
-	for (unsigned i = 0; i < n; i++) {
-		ret_routes[n + i] = ret_routes[i];
-		memcpy(ret_routes[n + i].key, m->key, sizeof m->key);
+	for (unsigned i = 0, addresses = n; i < 2 * addresses; i++) {
+		const uint8_t *key = i < addresses ? m->key : m->former_key;
+		if (sodium_is_zero(key, LINK_KEY_BYTES) ||
+		    memcmp(ret_routes[0].key, key, LINK_KEY_BYTES) == 0)
+			continue;
+		ret_routes[n] = ret_routes[i % addresses];
+		memcpy(ret_routes[n++].key, key, LINK_KEY_BYTES);
 	}
-	return 2 * n;
+	return n;
 }
 
 static struct peer **place_of(struct watch *w, uint32_t id)
@@ -350,7 +355,7 @@ static void *run_peer(void *ctx)
 				   .request = on_request,
 				   .changed = on_changed,
 				   .ctx = p};
-	struct health_member routes[4];
+	struct health_member routes[ROUTES_MAX];
 	unsigned failures = 0, refusals = 0;
 
 	pthread_mutex_lock(&w->lock);

@@ -181,6 +181,15 @@ static void put_used_statements(struct mysql_session *s)
 	}
 }
 
+void saved_touch_all(struct mysql_session *s)
+{
+	buf_clear(&s->saved->record);
+	buf_clear(&s->saved->status);
+	s->variables.changed = true;
+	for (struct mysql_prepared *p = s->prepared; p; p = p->next)
+		p->used = p->changed = true;
+}
+
 void saved_forget(struct saved *v, const struct mysql_prepared *p)
 {
 	v->unfinished_n -= p->unfinished;

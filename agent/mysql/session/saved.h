@@ -40,6 +40,8 @@ void saved_done(struct saved *v);
 void saved_put_record(struct mysql_session *s);
 /* The same for all items, when the session is idle. */
 void saved_put_all(struct mysql_session *s);
+/* Makes the next saved_put_all pass on every item. */
+void saved_touch_all(struct mysql_session *s);
 /* Call it before a prepared statement is freed. */
 void saved_forget(struct saved *v, const struct mysql_prepared *p);
 /* The item must have come from a node. false: it cannot be restored here. */

@@ -1,5 +1,6 @@
 #include "agent/mysql/wire/proxied.h"
 
+#include "agent/members/users_tickets.h"
 #include "agent/mysql/session/failover.h"
 #include "agent/mysql/session/saved.h"
 #include "agent/mysql/wire/login.h"
@@ -23,6 +24,8 @@ struct proxied {
 
 	/* end_session() clears everything from here on. */
 	struct ticket_keys keys;
+	uint8_t secret[LOGIN_TOKEN_KEY_BYTES]; /* from which they derive */
+	uint64_t secret_checked_ms;
 	struct ticket ticket;		  /* the one that the proxy has */
 	uint64_t ticket_ms;		  /* when this node issued it; 0: it did not */
 	uint64_t known[RELAY_GROUPS_MAX]; /* the positions that the proxy has */
@@ -36,16 +39,39 @@ struct proxied {
 	struct saved saved;
 };
 
-static bool has_keys(struct mysql_conn *c)
+/* Returns whether the keys have changed. */
+static bool derive_keys(struct mysql_conn *c, enum ticket_secret which)
 {
 	struct service *svc = c->server->o.service;
 	struct proxied *p = c->proxied;
 	uint8_t secret[LOGIN_TOKEN_KEY_BYTES];
 
-	if (!p->keys.incarnation && users_token_key(svc->users, secret))
-		ticket_derive_keys(slice_of(secret, sizeof secret), status_incarnation(svc).id,
-				   p->proxy.name, c->session.connection, &p->keys);
-	return p->keys.incarnation != 0;
+	if (!users_ticket_secret(svc->users, which, secret) ||
+	    (p->keys.incarnation && memcmp(secret, p->secret, sizeof secret) == 0))
+		return false;
+	memcpy(p->secret, secret, sizeof secret);
+	ticket_derive_keys(slice_of(secret, sizeof secret), status_incarnation(svc).id,
+			   p->proxy.name, c->session.connection, &p->keys);
+	return true;
+}
+
+static bool has_keys(struct mysql_conn *c)
+{
+	if (!c->proxied->keys.incarnation)
+		derive_keys(c, TICKET_SEALING);
+	return c->proxied->keys.incarnation != 0;
+}
+
+/* true: the secret was replaced, so the caller must send the ticket and all items again. */
+static bool needs_new_seals(struct mysql_conn *c, uint64_t now_ms)
+{
+	if (clock_elapsed(c->proxied->secret_checked_ms, now_ms) < KEY_CHECK_MS)
+		return false;
+	c->proxied->secret_checked_ms = now_ms;
+	if (!derive_keys(c, TICKET_SEALING))
+		return false;
+	saved_touch_all(&c->session);
+	return true;
 }
 
 static bool has_tickets(struct mysql_conn *c)
@@ -138,7 +164,7 @@ static void put_done(struct mysql_conn *c)
 	struct mysql_session *s = &c->session;
 	bool tickets = has_tickets(c), logged_in = c->phase == PHASE_READY;
 
-	if (tickets && is_ticket_due(c, s->since_ms))
+	if (tickets && (needs_new_seals(c, s->since_ms) || is_ticket_due(c, s->since_ms)))
 		put_ticket(c);
 	if (tickets && logged_in)
 		saved_put_all(s);
@@ -192,10 +218,14 @@ bool proxied_renew(struct mysql_conn *c)
 {
 	const struct proxied *p = c->proxied;
 
-	if (c->phase != PHASE_READY || c->session.closing || !p->ticket_ms ||
-	    !is_ticket_due(c, clock_mono_ms()))
+	if (c->phase != PHASE_READY || c->session.closing || !p->ticket_ms)
+		return false;
+	bool reseals = !p->responds && needs_new_seals(c, clock_mono_ms());
+	if (!reseals && !is_ticket_due(c, clock_mono_ms()))
 		return false;
 	put_ticket(c);
+	if (reseals)
+		saved_put_all(&c->session);
 	put_message(c, (struct relay_message){.kind = RELAY_RENEWAL});
 	return true;
 }
@@ -351,6 +381,13 @@ static void resume_session(struct mysql_session *s, const struct err *failure)
 	buf_done(&c->relay.payload);
 }
 
+static bool open_ticket(struct mysql_conn *c, struct slice value)
+{
+	struct proxied *p = c->proxied;
+
+	return ticket_open_item(&p->keys, SAVED_TICKET, &value) && ticket_get(value, &p->ticket);
+}
+
 static void resume(struct mysql_conn *c, const struct relay_message *m)
 {
 	struct proxied *p = c->proxied;
@@ -361,8 +398,8 @@ static void resume(struct mysql_conn *c, const struct relay_message *m)
 	if (!has_tickets(c)) {
 		refuse(c, RELAY_UNAVAILABLE, "it has not caught up with the cluster");
 	} else if (!relay_item_next(&r, &key, &value) ||
-		   !ticket_open_item(&p->keys, SAVED_TICKET, &value) ||
-		   !ticket_get(value, &p->ticket)) {
+		   !(open_ticket(c, value) ||
+		     (derive_keys(c, TICKET_ALSO_VALID) && open_ticket(c, value)))) {
 		refuse(c, RELAY_CLOSED, "its ticket is not valid in this cluster");
 	} else if (p->ticket.until_s < clock_wall_us() / 1000000) {
 		refuse(c, RELAY_CLOSED, "its ticket has expired; check the nodes' clocks");

@@ -3,6 +3,7 @@
 #include "common/log.h"
 #include "common/thread.h"
 #include "common/tls/cert_key.h"
+#include "common/tls/former.h"
 
 #include <errno.h>
 #include <mbedtls/net_sockets.h>
@@ -18,7 +19,7 @@
 #include <unistd.h>
 
 #define READ_BYTES 17408 /* a complete TLS record with its frame */
-#define FILES 4
+#define FILES 5
 #define SELF_SIGNED_S (UINT64_C(3650) * 86400)
 #define FAILURES_TOLD 3 /* failures before a warning: key and certificate change one by one */
 
@@ -34,7 +35,8 @@ struct credentials {
 
 struct secure_port {
 	const struct agent_conf *conf;
-	char paths[FILES][CONF_PATH_MAX + 16]; /* mysql.crt, mysql.key, and the node's two */
+	char paths[FILES]
+		  [CONF_PATH_MAX + 16]; /* mysql.crt, mysql.key, the node's two, former.crt */
 	struct timespec stamps[FILES];
 	unsigned failures;
 	struct credentials *now;
@@ -99,13 +101,14 @@ static int take_node_certificate(struct credentials *c, const struct agent_conf 
 	uint8_t secret[LINK_SECRET_BYTES], key[LINK_KEY_BYTES];
 	char pem[CERT_CHAIN_MAX];
 
+	const struct former_paths paths = former_paths_of(conf);
 	c->certified = conf_tls_on(&conf->tls);
-	int rc = key_load(conf->secret, secret, key, e);
+	int rc = key_load(paths.key, secret, key, e);
 	if (rc == 0)
-		rc = c->certified ? cert_load(conf->tls.cert, pem, e)
+		rc = c->certified ? cert_load(paths.cert, pem, e)
 				  : make_certificate(conf, secret, key, pem, e);
 	if (rc == 0)
-		rc = parse(c, pem, conf->tls.cert, e);
+		rc = parse(c, pem, paths.cert, e);
 	if (rc == 0)
 		rc = cert_key_derive(secret, &c->key, e);
 	sodium_memzero(secret, sizeof secret);
@@ -296,6 +299,7 @@ int secure_port_new(struct secure_port **ret_port, const struct agent_conf *conf
 	snprintf(p->paths[1], sizeof p->paths[1], "%s/mysql.key", conf->dir);
 	snprintf(p->paths[2], sizeof p->paths[2], "%s", conf->tls.cert);
 	snprintf(p->paths[3], sizeof p->paths[3], "%s", conf->secret);
+	snprintf(p->paths[4], sizeof p->paths[4], "%s/" FORMER_CERT, conf->dir);
 	stamp(p, p->stamps);
 	int rc = credentials_new(&p->now, p, e);
 	if (rc == 0)

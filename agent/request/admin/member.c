@@ -3,6 +3,7 @@
 #include "agent/consensus/reconcile.h"
 #include "agent/members/announcement.h"
 #include "agent/members/identity.h"
+#include "agent/members/regain.h"
 #include "agent/members/roles.h"
 #include "agent/members/sqlite_versions.h"
 #include "agent/request/admin/join_token.h"
@@ -523,6 +524,30 @@ void member_raise(struct service *svc, uint32_t level)
 	change_own(svc, level, NULL);
 }
 
+void member_regain(struct service *svc, const struct regain_plan *plan)
+{
+	struct job *job = own_job(svc, &(struct member_request){.op = MEMBER_OPS_END});
+	struct ground g;
+
+	if (!job)
+		return;
+	if (user_changes_regain(job, plan->user, plan->user_key) || ground_init(&g, svc, NULL)) {
+		job_fail(job, ERR_NOMEM, "no memory");
+		return;
+	}
+	for (size_t i = 0; !g.view.kept && i < g.view.rows_n; i++)
+		put_row(job, &g.rows[i]);
+	for (uint32_t i = 0; i < plan->nodes_n; i++) {
+		struct member_request r = {.op = MEMBER_KEY, .id = plan->nodes[i].id};
+		memcpy(r.key, plan->nodes[i].key, sizeof r.key);
+		put_change(job, &g, &r);
+		g.newest_us = g.now_us;
+	}
+	job_add(job, "DELETE FROM tokens", NULL);
+	service_write_meta(job, 0);
+	ground_done(&g);
+}
+
 void member_moved(struct service *svc)
 {
 	struct member_request r = {.op = MEMBER_ADDRESS, .id = svc->conf->id};
@@ -603,6 +628,7 @@ void member_answer_list(struct service *svc, struct job *take_job)
 						 peers_up(svc->peers, g.rows[i].id)));
 		json_array_append_new(members, o);
 	}
+	regain_add_former_keys(trust_regain(svc->trust), members);
 	for (uint32_t i = 0; i < svc->groups_n; i++)
 		json_array_append_new(groups, group_json(svc, i, &g));
 	job_reply_json(take_job,

@@ -65,5 +65,8 @@ void member_record_sqlite(struct service *svc, const struct member_request *r);
 /* Raises the feature level (features.h), if the members are still those that were found to
  * understand it. The entry that enables FEATURE_INCARNATION also gives the cluster its id. */
 void member_raise(struct service *svc, uint32_t level);
+/* Stores the plan's keys, and invalidates all HTTP and join tokens, in one transaction. */
+struct regain_plan;
+void member_regain(struct service *svc, const struct regain_plan *plan);
 
 #endif

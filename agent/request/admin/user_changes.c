@@ -7,6 +7,7 @@
 #include "common/proto/member.h"
 
 #include <jansson.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -107,6 +108,30 @@ static int add_statements(struct job *job, struct err *e)
 	}
 	free(rows);
 	return rc;
+}
+
+int user_changes_regain(struct job *job, const char *name, const uint8_t *key)
+{
+	struct conf_user *rows = calloc(CONF_USERS_MAX, sizeof *rows);
+	struct conf_user admin = {.role = LINK_ROLE_ADMIN};
+	uint8_t token_key[LOGIN_TOKEN_KEY_BYTES];
+
+	if (!rows)
+		return ERR_NOMEM;
+	size_t n = users_list(job->service->users, rows);
+	for (size_t i = 0; i < n; i++)
+		put_user(job, FILL, &rows[i], 0);
+	free(rows);
+	snprintf(admin.name, sizeof admin.name, "%s", name);
+	memcpy(admin.key, key, sizeof admin.key);
+	/* No password becomes an admin's that was not one before. */
+	struct value v = value_text(slice_str(name));
+	job_add(job, DROP_PASSWORD " AND role <> 'admin'", &v);
+	put_user(job, SET, &admin, clock_wall_us());
+	randombytes_buf(token_key, sizeof token_key);
+	v = value_blob(slice_of(token_key, sizeof token_key));
+	job_add(job, "UPDATE secrets SET value = ?1 WHERE name = 'tokens'", &v);
+	return 0;
 }
 
 void user_changes_write(struct job *take_job)

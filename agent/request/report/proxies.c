@@ -1,5 +1,6 @@
 #include "agent/request/report/proxies.h"
 
+#include "agent/members/regain.h"
 #include "agent/request/base/service.h"
 #include "agent/request/report/health.h"
 #include "agent/request/report/lag.h"
@@ -106,7 +107,9 @@ static json_t *members_json(struct service *svc)
 		memcpy(m->key, rows[i].key, sizeof m->key);
 	}
 	free(rows);
-	return health_members_json(&all);
+	json_t *json = health_members_json(&all);
+	regain_add_former_keys(trust_regain(svc->trust), json_object_get(json, "members"));
+	return json;
 }
 
 static json_t *group_json(struct service *svc, uint32_t g)

@@ -1,5 +1,6 @@
 #include "agent/request/report/status.h"
 
+#include "agent/members/regain.h"
 #include "agent/members/identity.h"
 #include "agent/members/settings.h"
 #include "agent/members/sqlite_versions.h"
@@ -209,6 +210,7 @@ static void add_members(struct service *svc, json_t *root)
 	}
 	json_object_set_new(root, "members_index",
 			    json_integer((json_int_t)member_list_index(svc->members)));
+	regain_add_former_keys(trust_regain(svc->trust), list);
 	json_object_set_new(root, "members", list);
 }
 

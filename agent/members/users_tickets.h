@@ -1,0 +1,21 @@
+/* The secret behind the tickets of proxies' sessions, which is the key of HTTP tokens.
+ *
+ * When that is replaced, sessions must still be able to move. So a node seals with the previous
+ * secret until the others have had time to apply the new one, and accepts both until all sessions
+ * have had time to get new seals.
+ *
+ * Threads: any.
+ */
+#ifndef DROVER_AGENT_MEMBERS_USERS_TICKETS_H
+#define DROVER_AGENT_MEMBERS_USERS_TICKETS_H
+
+#include "agent/members/users.h"
+
+#define USERS_TICKETS_SWITCH_MS 3000
+#define USERS_TICKETS_GRACE_MS 30000
+
+enum ticket_secret { TICKET_SEALING, TICKET_ALSO_VALID };
+/* ret_secret: LOGIN_TOKEN_KEY_BYTES. false: there is none. */
+bool users_ticket_secret(struct users *u, enum ticket_secret which, uint8_t *ret_secret);
+
+#endif

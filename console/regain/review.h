@@ -1,0 +1,18 @@
+/* The end of `drover regain`, as the new admin: recovers what group 0 holds, and prints who still
+ * has access.
+ *
+ * Threads: one.
+ */
+#ifndef DROVER_CONSOLE_REGAIN_REVIEW_H
+#define DROVER_CONSOLE_REGAIN_REVIEW_H
+
+#include "console/cli/command.h"
+#include "console/regain/survey.h"
+
+/* Writes keys/backup.key and the cluster files of users with keys, unless they exist. Lists users.
+ */
+int review_cluster(struct cli *cli, struct err *e);
+/* Lists the keys that each host's sshd accepts, as far as the login can read them. */
+int review_ssh_keys(const struct survey *s, struct err *e);
+
+#endif
