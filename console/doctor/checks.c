@@ -110,8 +110,15 @@ void checks_add(struct check_outcome *o, struct finding finding, const char *det
 		json_array_append_new(json_object_get(row, "nodes"), json_string(finding.node));
 }
 
+const char *checks_upgrade_command(const struct conf_node *node)
+{
+	if (node->control == CONF_CONTROL_LOCAL)
+		return "drover restart --rolling all";
+	return node->control == CONF_CONTROL_SSH ? "drover upgrade --rolling all" : NULL;
+}
+
 static const json_t *field(struct check_outcome *o, const json_t *status, const char *name,
-			   const char *key)
+			   const char *key, const char *upgrade)
 {
 	const json_t *value = json_object_get(status, key);
 	struct finding missing = {CHECK_NOT_CHECKED, name, "see the check 'health'", NULL};
@@ -125,7 +132,7 @@ static const json_t *field(struct check_outcome *o, const json_t *status, const 
 		checks_add(o, missing, "the agent does not know its '%s'", key);
 	} else {
 		missing.remedy = "upgrade the nodes";
-		missing.command = "drover upgrade --rolling all";
+		missing.command = upgrade;
 		checks_add(o, missing, "drover %s does not report this",
 			   json_field_text(status, "version"));
 	}
@@ -135,12 +142,12 @@ static const json_t *field(struct check_outcome *o, const json_t *status, const 
 const json_t *checks_node_field(struct check_outcome *o, const struct cluster_node *node,
 				const char *key)
 {
-	return field(o, node->status, node->conf->name, key);
+	return field(o, node->status, node->conf->name, key, checks_upgrade_command(node->conf));
 }
 
 const json_t *checks_leader_field(struct check_outcome *o, const struct facts *f, const char *key)
 {
-	return field(o, f->leader, NULL, key);
+	return field(o, f->leader, NULL, key, checks_upgrade_command(f->view->conf->nodes));
 }
 
 static unsigned check_for(const char *kind)
@@ -158,10 +165,13 @@ static void add_problems(struct check_outcome *o, unsigned index, const struct c
 
 	for (size_t i = 0; i < json_array_size(problems); i++) {
 		const json_t *p = json_array_get(problems, i);
-		bool note = strcmp(json_field_text(p, "grade"), "note") == 0;
+		const char *kind = json_field_text(p, "kind");
+		/* Failing alerts leave the cluster healthy, but not ready. */
+		bool note = strcmp(json_field_text(p, "grade"), "note") == 0 &&
+			    strcmp(kind, "alerts") != 0;
 		struct finding found = {note ? CHECK_WARNING : CHECK_FAILED, node->conf->name,
 					json_field_text(p, "remedy"), NULL};
-		if (check_for(json_field_text(p, "kind")) == index)
+		if (check_for(kind) == index)
 			checks_add(o, found, "%s", json_field_text(p, "detail"));
 	}
 }

@@ -8,6 +8,7 @@
 
 #include <string.h>
 
+#define MYSQL_COMPAT_LEVEL 4
 #define COMMAND_BYTES_MAX (LINK_NAME_MAX + 64)
 
 void checks_health(struct check_outcome *o, const struct facts *f)
@@ -140,12 +141,13 @@ void checks_disk(struct check_outcome *o, const struct facts *f)
 	require_settled(o, f->view);
 }
 
-static void compare_version(struct check_outcome *o, const json_t *leader, const json_t *other)
+static void compare_version(struct check_outcome *o, const struct facts *f, const json_t *other)
 {
 	const char *version = json_field_text(other, "version"),
-		   *wanted = json_field_text(leader, "version");
+		   *wanted = json_field_text(f->leader, "version");
 	struct finding differs = {CHECK_WARNING, json_field_text(other, "name"),
-				  "finish the upgrade", "drover upgrade --rolling all"};
+				  "finish the upgrade",
+				  checks_upgrade_command(f->view->conf->nodes)};
 
 	if (other && strcmp(version, wanted) != 0)
 		checks_add(o, differs, "drover %s, while the leader has %s", version, wanted);
@@ -161,10 +163,10 @@ void checks_versions(struct check_outcome *o, const struct facts *f)
 	for (const struct cluster_node *n = f->view->nodes; n < f->view->nodes + f->view->n; n++) {
 		checks_node_field(o, n, "sqlite");
 		if (!reported)
-			compare_version(o, f->leader, n->status);
+			compare_version(o, f, n->status);
 	}
 	for (size_t i = 0; i < json_array_size(proxies); i++)
-		compare_version(o, f->leader, json_array_get(proxies, i));
+		compare_version(o, f, json_array_get(proxies, i));
 	if (json_is_true(json_object_get(sqlite, "differ")))
 		checks_add(o,
 			   (struct finding){CHECK_WARNING,
@@ -257,6 +259,10 @@ void checks_mysql(struct check_outcome *o, const struct facts *f)
 		if (json_object_get(settings_of(n, "overrides"), setting)) {
 			found.remedy = "remove mysql_compat from agent.ini, then deploy and "
 				       "restart the node";
+			found.command = NULL;
+		} else if (json_field_int(json_object_get(n->status, "features"), "level") <
+			   MYSQL_COMPAT_LEVEL) {
+			found.remedy = "upgrade all nodes, then set mysql_compat = 8.4";
 			found.command = NULL;
 		}
 		bool defaults =

@@ -60,6 +60,9 @@ void checks_tls(struct check_outcome *o, const struct facts *f)
 			plain.remedy =
 				"stop all nodes and give them certificates; see drover-security(7)";
 			plain.command = NULL;
+		} else if (f->view->conf->proxies_n) {
+			plain.remedy = "turn it on, which interrupts the service until you have "
+				       "repeated 'drover proxy install'";
 		}
 		if (!is_set(certificate, "tls"))
 			checks_add(o, plain, "TLS is off");
@@ -239,7 +242,7 @@ void checks_alerts(struct check_outcome *o, const struct facts *f)
 		struct finding fails = {CHECK_FAILED, n->conf->name,
 					"correct the URL or the network, and test it",
 					"drover alerts test"};
-		if (n->conf->role == CONF_REPLICA)
+		if (n->conf->role == CONF_REPLICA || node_has_problem(n, "alerts"))
 			continue;
 		const char *error = json_field_text(checks_node_field(o, n, "alerts"), "error");
 		if (error[0])

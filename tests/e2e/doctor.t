@@ -6,6 +6,7 @@
 unshare_test --mount
 # shellcheck source=tests/e2e/doctor.sh
 . "$(dirname "$0")/doctor.sh"
+export no_proxy=127.0.0.1
 
 run "$DROVER" init "$WORK/four" --nodes 4
 like "$code $err" '^0 warning: 4 voters tolerate no more failures than 3' 'init warns of an even number of voters'
@@ -80,5 +81,36 @@ echo damaged >"$SAFE/keys/ca.key"
 finds keys=failed 'a copy that was damaged since is forgotten' --keys-copy "$SAFE"
 
 [ "${THOROUGH:-}" ] || finish
+
+# --- verification, alerts and the nodes' own problems ---
+
+finds verification=failed 'a new backup has not been verified'
+follow verification
+finds 'verification=ok backup=ok' 'the commands verify it and schedule that'
+
+hook=http://127.0.0.1:$((base + 39))
+must alerts enable "$hook/alerts"
+finds alerts=warning 'alerts without a heartbeat get a warning'
+run d alerts test
+finds alerts=failed 'a webhook that is down is a failure'
+# shellcheck disable=SC2016 # Perl expands these
+background perl -MIO::Socket::INET -e '
+	my $server = IO::Socket::INET->new(LocalAddr => shift, Listen => 9, ReuseAddr => 1) or die;
+	while (my $client = $server->accept) {
+		print $client "HTTP/1.0 204 No Content\r\n\r\n" if <$client>;
+		1 while <$client>;
+	}' "${hook#http://}"
+must alerts enable "$hook/alerts" --heartbeat "$hook/heartbeat"
+wait_for 60 exits_with 0 d alerts test
+finds alerts=ok 'until it responds'
+
+must fault add n2 clock 1h
+must fault add n3 disk-full
+finds 'clocks=failed disk=failed' "the nodes' problems reach their checks"
+must fault clear
+must kill n3 --yes
+finds 'health=failed clocks=not_checked disk=not_checked tls=not_checked' 'a dead node is not checked'
+follow health
+finds 'health=ok clocks=ok disk=ok tls=ok' 'until it is started'
 
 finish

@@ -11,11 +11,6 @@
 
 PAGE=$ROOT/docs/operations/tutorial.md
 systemd_hosts 4
-# Like real machines, the hosts get a boot id each. The mount exists only in the container.
-for n in 1 2 3; do
-	on_host $n "echo host$n >/run/boot_id && mount --bind /run/boot_id /proc/sys/kernel/random/boot_id" ||
-		give_up "host $n gets a boot id"
-done
 C=$WORK/prod
 PATH=$(dirname "$DROVER"):$PATH
 
@@ -64,8 +59,10 @@ counts_three() {
 holds 'it scrapes three nodes over HTTPS' until_true 60 counts_three
 
 other_disk "$WORK/safe"
-holds 'doctor accepts the installation' until_true 60 type_block 7
-like "$out" '^ready for production' 'and says so'
+type_block 7
+like "$out" '^placement +FAILED +n1, n2, n3 share a machine' 'doctor sees that these hosts are containers'
+holds 'and accepts everything else' until_true 60 exits_with 0 d doctor --skip alerts,placement
+like "$out" '^ready for production' 'in the words of the page'
 is "$(grep -c '^<!-- run by: tests/e2e/production_tutorial.t' "$PAGE")" 7 'the page has no further step'
 
 on_host 2 'systemctl disable -q droverd@prod-n2'

@@ -21,7 +21,8 @@ base=$(free_base) || give_up 'no free ports'
 types() { # TEXT [NODE]
 	local number=0 block=
 	until [[ $block = *"$1"* ]]; do
-		block=$("$ROOT/scripts/examples" --block $((++number)) "$ROOT/docs/operations/runbooks.md") ||
+		number=$((number + 1))
+		block=$("$ROOT/scripts/examples" --block $number "$ROOT/docs/operations/runbooks.md") ||
 			give_up "the runbooks have '$1'"
 	done
 	block=${block//10.0.0./$NET.}
@@ -81,7 +82,7 @@ for n in 1 2 3; do
 	if [ $n = 1 ]; then
 		on_host 1 'sed -i s/libmbedtls.so/libremoved.so/ /var/lib/drover/prod-n1/droverd'
 		types 'droverd --check'
-		like "$code $out$err" '^[1-9].*libremoved' 'the check finds a library that the new system lacks'
+		like "$code $out$err" '^127 .*libremoved' 'the check finds a library that the new system lacks'
 		run_is 0 'another agent is installed' d upgrade n1
 	fi
 	holds 'its agent can start' types 'droverd --check' n$n

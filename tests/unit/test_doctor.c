@@ -122,7 +122,9 @@ static void each_defect_is_found_by_its_check_alone(void **state)
 		{"{'alerts':{'enabled':false}}", "alerts", CHECK_FAILED, "alerts enable"},
 		{"{'alerts':{'heartbeat':false}}", "alerts", CHECK_WARNING, "--heartbeat"},
 		{"{'alerts':{'error':'HTTP 404'}}", "alerts", CHECK_FAILED, "HTTP 404"},
-		{"{'settings':{'running':null}}", "mysql", CHECK_WARNING, "config set"},
+		{"{'settings':{'running':null}}", "mysql", CHECK_WARNING, "upgrade all"},
+		{"{'settings':{'running':null},'features':{'level':4}}", "mysql", CHECK_WARNING,
+		 "config set"},
 		{"{'settings':{'running':null},'addresses':{'mysql':null}}", "mysql", CHECK_OK, ""},
 	};
 
