@@ -17,8 +17,7 @@ static void print_json(const struct result_verification *v)
 		return;
 	r->verification = *v;
 	all = result_json(r);
-	json_dumpf(json_object_get(all, "verification_report"), stdout, JSON_COMPACT);
-	printf("\n");
+	output_json(stdout, json_incref(json_object_get(all, "verification_report")));
 	json_decref(all);
 	result_free(r);
 }

@@ -1,5 +1,7 @@
 #include "console/model/news.h"
 
+#include "console/text/json_print.h"
+
 #include <string.h>
 
 static const char *const kind_names[] = {"unknown", "cluster", "status", "look", "log",
@@ -22,9 +24,7 @@ char *news_print(const struct news *r)
 	json_object_set_new(line, "is", json_string(news_kind_name(r->kind)));
 	/* json_object_set_new takes a reference of its own. Printing does not change the object. */
 	int rc = json_object_set_new(line, "of", json_incref(r->of));
-	/* With 15 digits, numbers are printed as they were written: 0.1 instead of
-	 * 0.10000000000000001. */
-	text = rc ? NULL : json_dumps(line, JSON_COMPACT | JSON_REAL_PRECISION(15));
+	text = rc ? NULL : json_print(line, JSON_COMPACT);
 	json_decref(line);
 	return text;
 }

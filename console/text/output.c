@@ -1,6 +1,7 @@
 #include "console/text/output.h"
 
 #include "common/buf.h"
+#include "console/text/json_print.h"
 
 #include <assert.h>
 #include <langinfo.h>
@@ -247,9 +248,7 @@ void table_print(const struct table *t, FILE *f, enum output form, bool color, c
 
 void output_json(FILE *f, json_t *take_json)
 {
-	char *text = take_json ? json_dumps(take_json, JSON_COMPACT | JSON_REAL_PRECISION(15) |
-							       JSON_ENCODE_ANY)
-			       : NULL;
+	char *text = json_print(take_json, JSON_COMPACT | JSON_ENCODE_ANY);
 
 	json_decref(take_json);
 	if (text)

@@ -2,6 +2,7 @@
 
 #include "console/text/cell.h"
 #include "console/text/fields.h"
+#include "console/text/json_print.h"
 #include "console/text/save.h"
 #include "console/ui/input.h"
 
@@ -156,15 +157,20 @@ void list_keys_copy_all(struct ui *ui, void *state)
 static int write_file(const char *path, json_t *rows, struct err *e)
 {
 	const char *format = strrchr(path, '.') ? strrchr(path, '.') : "";
+	char *json = NULL;
 	FILE *f;
 
 	if (strcasecmp(format, ".csv") == 0)
 		return err_set(e, ERR_INVALID, "CSV is not supported; use .tsv, .json or .txt");
-	if (save_begin(path, &f, e))
+	if (strcasecmp(format, ".json") == 0 && !(json = json_print(rows, JSON_INDENT(1))))
+		return err_set(e, ERR_NOMEM, "no memory to save the rows");
+	if (save_begin(path, &f, e)) {
+		free(json);
 		return e->code;
-	if (strcasecmp(format, ".json") == 0) {
-		json_dumpf(rows, f, JSON_INDENT(1));
-		fputc('\n', f);
+	}
+	if (json) {
+		fprintf(f, "%s\n", json);
+		free(json);
 	} else if (strcasecmp(format, ".tsv") == 0 || json_is_string(json_array_get(rows, 0))) {
 		put_lines(f, rows);
 	} else {

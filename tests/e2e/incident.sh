@@ -115,10 +115,10 @@ task_changes() {
 }
 
 task_copy() {
-	local wanted=$'id\tf\n14\t\'=1+1\n15\t\'=1+1'
+	local wanted=$'id\tf\tp\n14\t\'=1+1\t344.6\n15\t\'=1+1\t344.6'
 	task
 	press 8
-	enter "SELECT id, '=1+1' AS f FROM shop.orders WHERE id > 13;"
+	enter "SELECT id, '=1+1' AS f, 344.60 AS p FROM shop.orders WHERE id > 13;"
 	wait_for 40 shows '2 rows'
 	escape 'leave prompt'
 	press Y w
@@ -126,6 +126,10 @@ task_copy() {
 	sees "a query's result is saved" 'saved 2 rows'
 	is "$(<"$WORK/r.tsv")" "$wanted" 'as TSV, without formulas'
 	is "$(tm show-buffer)" "$wanted" 'and is in the clipboard'
+	task
+	press w
+	enter "$WORK/r.json"
+	holds 'JSON has no needless digits' until_true 40 grep -qs '"p": 344\.6$' "$WORK/r.json"
 }
 
 task_data() {

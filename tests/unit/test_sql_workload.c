@@ -2,6 +2,7 @@
  * requests and fails where it is told to, which no real server does at an exact request.
  * tests/e2e/load_workload.t uses real servers. */
 #include "common/prng.h"
+#include "console/load/datagen/mix.h"
 #include "console/load/workload/sql_link.h"
 #include "console/load/workload/sql_workload.h"
 #include "tests/unit/seed.h"
@@ -198,6 +199,31 @@ static void rows_follow_their_distribution(void **state)
 			assert_share(counts[rank - 1], N, pow(rank, -cases[k].skew) / sum);
 		sql_caller_free(callers[0]), sql_caller_free(callers[1]), sql_workload_free(w);
 	}
+}
+
+/* YCSB gives 26.469 as the sum of the weights of its 10^10 items. */
+static void scrambled_zipf_has_the_skew_of_ycsb(void **state)
+{
+	enum { N = 50000, ITEMS = 100000 };
+	struct sql_workload *w = must_read(WITH("{row: t, distribution: scrambled_zipf}"));
+	struct sql_caller *callers[] = {start(w, 1, 0, 2), start(w, 1, 1, 2)};
+	unsigned counts[ROWS] = {0};
+	double shares[ROWS] = {0}, rest = 1;
+
+	(void)state;
+	for (int i = 0; i < N; i++) {
+		operate(callers[i % 2]);
+		assert_in_range(server.input, 1, ROWS);
+		counts[server.input - 1]++;
+	}
+	for (unsigned item = 0; item < ITEMS; item++) {
+		double share = pow(item + 1, -0.99) / 26.469;
+		shares[mix_below(mix_at(1, item), ROWS)] += share;
+		rest -= share;
+	}
+	for (int row = 0; row < ROWS; row++)
+		assert_share(counts[row], N, shares[row] + rest / ROWS);
+	sql_caller_free(callers[0]), sql_caller_free(callers[1]), sql_workload_free(w);
 }
 
 static const char order[] =
@@ -487,6 +513,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(operations_follow_their_weights),
 		cmocka_unit_test(rows_follow_their_distribution),
+		cmocka_unit_test(scrambled_zipf_has_the_skew_of_ycsb),
 		cmocka_unit_test(the_seed_decides_the_operations_and_a_retry_repeats_them),
 		cmocka_unit_test(new_keys_never_collide_and_latest_rows_exist),
 		cmocka_unit_test(each_failure_has_its_outcome),

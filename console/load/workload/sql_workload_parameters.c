@@ -299,7 +299,8 @@ static int read_table(struct sql_reading *r, const struct tree *t, struct sql_va
 static int read_row(struct sql_reading *r, const struct tree *map, const struct tree *t,
 		    struct sql_variable *v)
 {
-	static const char *const words[] = {"uniform", "zipf", "latest"};
+	static const char *const words[DISTRIBUTIONS] = {"uniform", "zipf", "latest",
+							 "scrambled_zipf"};
 	const struct tree *distribution = tree_get(map, "distribution"),
 			  *skew = tree_get(map, "skew");
 	unsigned i = skew ? DISTRIBUTION_ZIPF : DISTRIBUTION_UNIFORM;
@@ -309,13 +310,14 @@ static int read_row(struct sql_reading *r, const struct tree *map, const struct 
 		return rc;
 	if (distribution) {
 		i = 0;
-		while (i < 3 &&
+		while (i < DISTRIBUTIONS &&
 		       (distribution->kind != TREE_TEXT || strcmp(words[i], distribution->text)))
 			i++;
 	}
-	if (i == 3)
-		return schema_refuse(&r->file, distribution,
-				     "'distribution' must be uniform, zipf or latest");
+	if (i == DISTRIBUTIONS)
+		return schema_refuse(
+			&r->file, distribution,
+			"'distribution' must be uniform, zipf, scrambled_zipf or latest");
 	if (skew && i == DISTRIBUTION_UNIFORM)
 		return schema_refuse(&r->file, skew, "a uniform distribution has no 'skew'");
 	v->distribution = i;

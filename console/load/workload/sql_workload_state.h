@@ -34,7 +34,13 @@ enum sql_variable_kind {
 	VARIABLE_RESULT, /* set by 'into' or 'index' */
 };
 
-enum sql_distribution { DISTRIBUTION_UNIFORM, DISTRIBUTION_ZIPF, DISTRIBUTION_LATEST };
+enum sql_distribution {
+	DISTRIBUTION_UNIFORM,
+	DISTRIBUTION_ZIPF,
+	DISTRIBUTION_LATEST,
+	DISTRIBUTION_SCRAMBLED_ZIPF,
+	DISTRIBUTIONS
+};
 
 struct sql_variable {
 	enum sql_variable_kind kind;

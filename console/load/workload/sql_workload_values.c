@@ -7,7 +7,8 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#define KEY_MAX (INT64_C(1) << 62) /* leaves enough space for counting on */
+#define SCRAMBLED_ITEMS UINT64_C(10000000000) /* as in YCSB, whatever the number of rows */
+#define KEY_MAX (INT64_C(1) << 62)	      /* leaves enough space for counting on */
 /* timestamp_now adds a day for each version of a row, and MySQL's TIMESTAMP ends in 2038. */
 #define VERSIONS 3000
 
@@ -36,7 +37,10 @@ static int init_maker(struct sql_caller *c, uint32_t variable, struct err *e)
 		return rc;
 	g->rows = c->tables[v->table];
 	if (v->skew > 0)
-		zipf_init(&g->zipf, rows_count(g->rows), v->skew);
+		zipf_init(&g->zipf,
+			  v->distribution == DISTRIBUTION_SCRAMBLED_ZIPF ? SCRAMBLED_ITEMS
+									 : rows_count(g->rows),
+			  v->skew);
 	/* The same rows of a table are frequent for all parameters and callers. */
 	permutation_init(&g->order, mix_text(seed, rows_table(g->rows)->name),
 			 rows_count(g->rows) - 1);
@@ -209,6 +213,8 @@ static int generate_row(struct sql_caller *c, uint32_t variable, struct err *e)
 
 	if (v->distribution == DISTRIBUTION_ZIPF)
 		row = permutation_at(&g->order, row);
+	if (v->distribution == DISTRIBUTION_SCRAMBLED_ZIPF && v->skew > 0)
+		row = mix_below(mix_at(c->options.rows.seed, row), count);
 	/* Only its own inserts are certain to be there; the filled rows come after them. */
 	if (v->distribution == DISTRIBUTION_LATEST) {
 		const struct sql_position *p =

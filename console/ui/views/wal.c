@@ -5,6 +5,7 @@
 #include "common/proto/tx_position.h"
 #include "console/observe/search.h"
 #include "console/text/cell.h"
+#include "console/text/json_print.h"
 #include "console/ui/drawing/list.h"
 #include "console/ui/drawing/list_filter.h"
 #include "console/ui/frame.h"
@@ -310,7 +311,7 @@ static void show_transaction(struct ui *ui, void *state)
 	buf_init(&text, TRANSACTION_BYTES_MAX);
 	for (; i < n && is_same_transaction(model_entry(ui->model, i), entry); i++) {
 		const struct entry_line *at = model_entry(ui->model, i);
-		char *json = json_dumps(at->change, JSON_INDENT(2) | JSON_REAL_PRECISION(15));
+		char *json = json_print(at->change, JSON_INDENT(2));
 		size_t size = json ? strlen(json) : 0;
 		if (json && text.len + size + 100 < text.max)
 			buf_printf(&text, "%s\n\n", json);

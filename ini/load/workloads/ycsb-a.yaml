@@ -5,14 +5,14 @@ operations:
   - name: read
     weight: 50
     parameters:
-      key: {row: usertable, distribution: zipf}
+      key: {row: usertable, distribution: scrambled_zipf}
     sql: SELECT * FROM usertable WHERE ycsb_key = :key
     expect: 1
 
   - name: update
     weight: 50
     parameters:
-      key: {row: usertable, distribution: zipf}
+      key: {row: usertable, distribution: scrambled_zipf}
       value: {like: usertable.field0}
     one_of:
       - UPDATE usertable SET field0 = :value WHERE ycsb_key = :key

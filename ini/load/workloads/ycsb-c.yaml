@@ -5,6 +5,6 @@ operations:
   - name: read
     weight: 100
     parameters:
-      key: {row: usertable, distribution: zipf}
+      key: {row: usertable, distribution: scrambled_zipf}
     sql: SELECT * FROM usertable WHERE ycsb_key = :key
     expect: 1

@@ -5,7 +5,7 @@ operations:
   - name: scan
     weight: 95
     parameters:
-      key: {row: usertable, distribution: zipf}
+      key: {row: usertable, distribution: scrambled_zipf}
       length: {type: int_range, min: 1, max: 100}
     sql: SELECT * FROM usertable WHERE ycsb_key >= :key ORDER BY ycsb_key LIMIT :length
     expect: {min: 1, max: 100}
