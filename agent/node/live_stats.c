@@ -1,6 +1,7 @@
 #include "agent/node/live_stats.h"
 
 #include "agent/node/checkup.h"
+#include "agent/node/member_watch.h"
 #include "agent/node/node.h"
 #include "agent/request/base/status_history.h"
 #include "agent/request/report/status.h"
@@ -23,6 +24,7 @@ struct live_stats {
 	struct hist interval; /* only for the thread, like look_us */
 	uint64_t look_us;     /* when to ping, ask and check again */
 	struct checkup checkup;
+	struct member_watch members;
 	pthread_mutex_t lock; /* guards the following fields */
 	pthread_cond_t wake;
 	bool stop;
@@ -65,6 +67,7 @@ static uint64_t beat(struct live_stats *p)
 		p->look_us = now_us + LOOK_US;
 		peers_ping(n->service.peers);
 		neighbours_ask(n->service.neighbours);
+		member_watch_round(&p->members, &n->service);
 		checkup(&p->checkup);
 		json_t *status = status_object(&n->service, STATUS_MOVING);
 		status_history_add(n->service.history, status, now_us / 1000);

@@ -82,6 +82,9 @@ void stream_source_committed(struct stream_source *s, uint32_t group, uint64_t i
  * keeps the log from there as long as it can. */
 uint64_t stream_source_needs(struct stream_source *s, uint32_t group);
 
+/* Whether this replica is connected. */
+bool stream_source_serves(struct stream_source *s, uint32_t replica);
+
 struct stream_replica_group {
 	uint32_t group;
 	bool subscribed;

@@ -44,6 +44,17 @@ uint64_t stream_source_needs(struct stream_source *s, uint32_t group)
 	return least;
 }
 
+bool stream_source_serves(struct stream_source *s, uint32_t replica)
+{
+	bool found = false;
+
+	pthread_mutex_lock(&s->lock);
+	for (struct follower *f = s->followers; f; f = f->next)
+		found |= f->shown.id == replica;
+	pthread_mutex_unlock(&s->lock);
+	return found;
+}
+
 size_t stream_source_list(struct stream_source *s, struct stream_replica *ret_list, size_t max)
 {
 	size_t n = 0;

@@ -1,5 +1,6 @@
 #include "common/proto/event_line.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -51,6 +52,19 @@ enum logged_kind event_line_kind(struct slice part, const char *text)
 		    begins_like(text, lines[i].format, true))
 			return lines[i].event;
 	return LOGGED_NONE;
+}
+
+/* A hash of the first words without their numbers, which change while a problem lasts. */
+uint32_t event_line_topic(const char *text)
+{
+	uint32_t hash = 0;
+
+	if (slice_begins(slice_str(text), EVENT_LINE_RESOLVED))
+		text += strlen(EVENT_LINE_RESOLVED);
+	for (int words = 0; *text && *text != ';' && words < 3; words += *text++ == ' ')
+		if (isalpha((unsigned char)*text))
+			hash = hash * 31 + (unsigned char)*text;
+	return hash ? hash : 1;
 }
 
 #define LEADS "%s leads %s from term %" PRIu64 " on: "
@@ -129,4 +143,53 @@ bool event_line_read_election(const char *text, struct election_line *ret_electi
 	sscanf(group, SHARD, &l.group);
 	*ret_election = l;
 	return true;
+}
+
+#define MINORITY "; this node hears no majority, and may be cut off itself"
+
+static const struct {
+	const char *state, *cause;
+} phrases[LIVENESS_KINDS] = {
+	[LIVENESS_BACK] = {"is back", ""},
+	[LIVENESS_REMOVED] = {"was removed", ""},
+	[LIVENESS_PROCESS_ENDED] = {"is down: ", "its process has ended"},
+	[LIVENESS_HOST_LOST] = {"is unreachable: ", "its host does not respond"},
+	[LIVENESS_SILENT] = {"is unreachable: ", "it hangs, or its host or network has failed"},
+	[LIVENESS_NOT_FOLLOWING] = {"is unreachable: ",
+				    "it follows no source and does not respond"},
+	[LIVENESS_NEVER_HEARD] = {"is unreachable: ", "it has not connected"},
+};
+
+const char *liveness_cause(enum liveness p)
+{
+	return phrases[p].cause;
+}
+
+void event_line_print_liveness(const struct liveness_line *l, struct buf *text)
+{
+	buf_printf(text, "member %s %s%s (silent for %" PRIu64 ".%" PRIu64 " s)%s", l->member,
+		   phrases[l->liveness].state, phrases[l->liveness].cause, l->absent_ms / 1000,
+		   l->absent_ms / 100 % 10, l->in_minority ? MINORITY : "");
+}
+
+bool event_line_read_liveness(const char *text, struct liveness_line *ret_liveness)
+{
+	struct liveness_line l = {0};
+	char words[96], known[96];
+	unsigned seconds, tenths;
+
+	if (sscanf(text, "member %63s %95[^(](silent for %9u.%1u", l.member, words, &seconds,
+		   &tenths) != 4)
+		return false;
+	l.absent_ms = seconds * 1000ull + tenths * 100;
+	l.in_minority = strstr(text, MINORITY);
+	for (; l.liveness < LIVENESS_KINDS; l.liveness++) {
+		snprintf(known, sizeof known, "%s%s ", phrases[l.liveness].state,
+			 phrases[l.liveness].cause);
+		if (strcmp(words, known) == 0) {
+			*ret_liveness = l;
+			return true;
+		}
+	}
+	return false;
 }

@@ -2,7 +2,8 @@
  *
  * Consoles of all releases read them from log files, journals and recordings, so one text must
  * serve old and new readers. The formats below begin such lines and never change; the rest of a
- * line may be reworded. The line about an election is written and read only here.
+ * line may be reworded. The lines about elections and about absent members are written and read
+ * only here.
  *
  * Threads: pure.
  */
@@ -40,11 +41,13 @@ enum logged_kind {
 	LOGGED_FAULT_ENDED,
 	LOGGED_ACTION,
 	LOGGED_TRANSFER,
-	LOGGED_OTHER, /* a problem, or an election */
+	LOGGED_OTHER, /* a problem, an election, or a liveness_line */
 	LOGGED_KINDS
 };
 /* `part` and `text` are those of a log line (common/log.h). */
 enum logged_kind event_line_kind(struct slice part, const char *text);
+/* A number, never 0, that the line about a problem shares with the line about its end. */
+uint32_t event_line_topic(const char *text);
 
 /* What happened to the previous leader. */
 enum election_cause {
@@ -72,5 +75,37 @@ struct election_line {
 void event_line_print_election(const struct election_line *l, const char *leader, struct buf *text);
 /* false: the line is about something else. */
 bool event_line_read_election(const char *text, struct election_line *ret_election);
+
+enum liveness {
+	LIVENESS_BACK,
+	LIVENESS_REMOVED, /* while it was absent */
+	/* From here on, the member has become absent. */
+	LIVENESS_PROCESS_ENDED,
+	LIVENESS_HOST_LOST,
+	LIVENESS_SILENT,
+	LIVENESS_NOT_FOLLOWING,
+	LIVENESS_NEVER_HEARD,
+	LIVENESS_KINDS
+};
+
+/* Lines of different nodes are about the same change if they are at most this far apart. */
+#define LIVENESS_COPIES_US 10000000u
+
+/* The log line about another member that has gone or returned. Every node that notices logs it. */
+struct liveness_line {
+	char member[64];
+	enum liveness liveness;
+	uint64_t absent_ms; /* so far; the line has tenths of a second */
+	bool in_minority;   /* the node that logs it may be the one that is cut off */
+};
+static inline bool liveness_is_absent(enum liveness p)
+{
+	return p >= LIVENESS_PROCESS_ENDED;
+}
+/* "its process has ended"; "" unless the member is absent. */
+const char *liveness_cause(enum liveness p);
+void event_line_print_liveness(const struct liveness_line *l, struct buf *text);
+/* false: the line is about something else. */
+bool event_line_read_liveness(const char *text, struct liveness_line *ret_liveness);
 
 #endif

@@ -10,7 +10,6 @@
 #define STATUS_MS 1000
 #define SPAN_MS_MIN 1000
 #define SPAN_MS_MAX (366 * 86400000ull)
-#define LINES_MAX 2000
 
 static void take_news(void *model, const struct news *news)
 {
@@ -29,7 +28,7 @@ static json_t *lines_of(struct cli *cli, const struct incident_report *r, const 
 
 	clock_format(r->from_us, since);
 	json_t *query = json_pack("{s:s,s:s,s:s,s:i}", "what", "log", "level", level, "since",
-				  since, "limit", LINES_MAX);
+				  since, "limit", REPORT_LINES_MAX);
 	json_t *result = search_logs(cli, query, &up, &silent);
 	json_decref(query);
 	return result;
@@ -106,10 +105,10 @@ const struct command command_report = {
 	.arguments_max = 1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_READS,
 	.help = "write an incident report as one HTML page",
-	.details = "The page has the cluster's state, a timeline, graphs, the most expensive "
-		   "statements and the logs. It needs no other files and no network. Log lines may "
-		   "quote data, so read it before you pass it on. An existing file is not "
-		   "overwritten.",
+	.details = "The page has a summary, the cluster's state, a timeline grouped by incident, "
+		   "graphs, the most expensive statements and the logs. It needs no other files "
+		   "and no network. Log lines may quote data, so read it before you pass it on. An "
+		   "existing file is not overwritten.",
 	.flags = flags,
 	.run = run_report,
 };

@@ -20,7 +20,6 @@ struct failover {
 	struct event event; /* must be first */
 	uint32_t from;
 	const char *cause;
-	uint64_t outage_ms;
 	uint64_t terms[STATUS_GROUPS_MAX];
 	uint32_t leaders[STATUS_GROUPS_MAX];
 	char text[240];
@@ -90,13 +89,14 @@ static void describe(const struct model *m, struct failover *f)
 		text_put(&t, " %s elected%s", n == 1 ? "was" : "were", f->from ? " again" : "");
 	else
 		text_put(&t, " took over from %s%s%s%s",
-			 model_node_index(m, f->from) < 0 ? "a former member"
-							  : model_node_name(m, f->from),
+			 model_node_index(m, f->from) >= 0 ? model_node_name(m, f->from)
+			 : f->event.member[0]		   ? f->event.member
+							   : "a former member",
 			 cause ? " (" : "", cause ? cause : "", cause ? ")" : "");
-	if (f->outage_ms >= 10000)
-		text_put(&t, "; no writes for %.1f s", (double)f->outage_ms / 1000);
-	else if (f->outage_ms)
-		text_put(&t, "; no writes for %u ms", (unsigned)f->outage_ms);
+	if (f->event.lasted_ms >= 10000)
+		text_put(&t, "; no writes for %.1f s", (double)f->event.lasted_ms / 1000);
+	else if (f->event.lasted_ms)
+		text_put(&t, "; no writes for %u ms", (unsigned)f->event.lasted_ms);
 }
 
 /* An election that soon had a winner needs no line of its own. */
@@ -106,6 +106,12 @@ static void forget_elections(struct model *m, uint64_t at_us)
 		if (model_event(m, i)->kind == EVENT_ELECTION &&
 		    model_event(m, i)->at_us < at_us + FAILOVER_US)
 			ring_remove(&m->events, i);
+}
+
+static void set_replaced(struct failover *f, const struct takeover *t)
+{
+	slice_copy(slice_str(t->from_name), f->event.member, sizeof f->event.member);
+	f->event.trouble = f->cause != handed_over;
 }
 
 void failovers_add(struct model *m, const struct takeover *t)
@@ -131,18 +137,11 @@ void failovers_add(struct model *m, const struct takeover *t)
 	f->leaders[t->group] = t->leader;
 	if (t->cause && (!f->cause || f->cause == silent))
 		f->cause = t->cause;
-	if (t->outage_ms > f->outage_ms)
-		f->outage_ms = t->outage_ms;
+	if (t->outage_ms > f->event.lasted_ms)
+		f->event.lasted_ms = t->outage_ms;
+	if (t->from_name)
+		set_replaced(f, t);
 	describe(m, f);
-}
-
-/* UINT32_MAX: it is no member any more. */
-static uint32_t id_of(const struct model *m, const char *name)
-{
-	for (size_t i = 0; i < m->n; i++)
-		if (strcmp(m->tracks[i]->node.name, name) == 0)
-			return m->tracks[i]->node.id;
-	return UINT32_MAX;
 }
 
 /* A follower's wait counts only if the new leader knows of no earlier one, since the follower may
@@ -151,14 +150,15 @@ static void add_wait(struct model *m, const struct takeover *t)
 {
 	struct failover *f = find(m, t);
 
-	if (!f || f->terms[t->group] != t->term || f->outage_ms || f->cause ||
+	if (!f || f->terms[t->group] != t->term || f->event.lasted_ms || f->cause ||
 	    t->at_us >= f->event.at_us + FAILOVER_US)
 		return;
 	f->from = t->from;
 	f->cause = no_quorum;
+	set_replaced(f, t);
 	/* The follower may have heard of the election late. */
 	uint64_t late_ms = t->at_us > f->event.at_us ? (t->at_us - f->event.at_us) / 1000 : 0;
-	f->outage_ms = t->outage_ms > late_ms ? t->outage_ms - late_ms : 0;
+	f->event.lasted_ms = t->outage_ms > late_ms ? t->outage_ms - late_ms : 0;
 	describe(m, f);
 }
 
@@ -181,8 +181,11 @@ bool failovers_read(struct model *m, const struct log_line *line)
 			     .leader = line->node,
 			     .cause = causes[l.cause],
 			     .outage_ms = l.outage_ms};
-	if (l.cause != ELECTION_UNKNOWN)
-		t.from = l.cause == ELECTION_REELECTED ? line->node : id_of(m, l.from);
+	if (l.cause != ELECTION_UNKNOWN) {
+		t.from_name =
+			l.cause == ELECTION_REELECTED ? model_node_name(m, line->node) : l.from;
+		t.from = model_node_id(m, t.from_name, UINT32_MAX);
+	}
 	if (l.cause == ELECTION_LONG_WAIT)
 		add_wait(m, &t);
 	else

@@ -198,6 +198,16 @@ struct event {
 	int group;     /* -1: none, or several */
 	uint64_t term; /* ELECTION, LEADER */
 	const char *text;
+	/* The rest is known only from the logs. */
+	bool trouble; /* something went wrong, or a node went away */
+	/* Who went away, returned or was removed; LEADER: the replaced one; "": none. It need not
+	 * be a member any more. */
+	char member[LINK_NAME_MAX];
+	const char *cause;  /* why it went away; static */
+	uint64_t lasted_ms; /* its absence until at_us; LEADER: the time without writes */
+	uint32_t witness;   /* id of the node that reported it; 0: the member itself */
+	bool in_minority;   /* the witness may have been cut off itself */
+	uint32_t topic;	    /* the same for a problem or fault and its end; 0: neither */
 };
 /* Events in order of time; i < model_events(). */
 size_t model_events(const struct model *m);

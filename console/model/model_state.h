@@ -112,6 +112,8 @@ void events_command(struct model *m, const json_t *command);
 
 /* --- logged_events.c, failovers.c --- */
 
+/* Returns `otherwise` if no member has the name. */
+uint32_t model_node_id(const struct model *m, const char *name, uint32_t otherwise);
 void logged_events_take(struct model *m, const struct log_line *line);
 
 /* One group's new leader. */
@@ -119,6 +121,7 @@ struct takeover {
 	uint64_t at_us, term;
 	unsigned group;
 	uint32_t leader, from; /* from 0: no earlier leader is known */
+	const char *from_name; /* NULL: unknown */
 	const char *cause;     /* static; NULL: unknown */
 	uint64_t outage_ms;    /* 0: unknown */
 };

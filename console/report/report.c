@@ -5,6 +5,7 @@
 #include "common/utf8.h"
 #include "console/cluster/problems.h"
 #include "console/observe/search.h"
+#include "console/report/summary.h"
 #include "console/text/display.h"
 
 #include <math.h>
@@ -14,6 +15,7 @@
 #define HEIGHT 120
 #define COLOURS 6
 #define STATEMENTS_MAX 20
+#define INCIDENTS_SHOWN 5 /* in the summary */
 #define CELL_BYTES_MAX 65536
 
 static const char head[] =
@@ -27,6 +29,8 @@ static const char head[] =
 	"td:last-child{white-space:pre-wrap;overflow-wrap:anywhere}\n"
 	"tr:nth-child(even){background:#f4f4f4}\n"
 	".leader{font-weight:bold} .error,.fault,.problem,.down{color:#b00} .warn{color:#850}\n"
+	".incident{border:2px solid #b60}\n"
+	".incident th{background:#fed;font-weight:normal;white-space:normal}\n"
 	"figure{display:inline-block;width:34em;max-width:100%;margin:0 1em 1em 0}\n"
 	"svg{font-size:11px} path{fill:none;stroke:currentColor;stroke-linecap:round}\n"
 	".c0{color:#05d} .c1{color:#b60} .c2{color:#080}\n"
@@ -112,21 +116,92 @@ static void put_state(const struct cluster_view *now, FILE *f)
 	fputs("</table>\n", f);
 }
 
-static void put_timeline(const struct model *m, FILE *f)
+static void fill_timeline(const struct incident_report *r, struct timeline *t)
 {
-	fputs("<h2>Timeline</h2>\n<table id=timeline>\n", f);
-	for (size_t i = 0; i < model_events(m); i++) {
-		const struct event *e = model_event(m, i);
+	*t = (struct timeline){.from_us = r->from_us, .to_us = r->to_us};
+	for (; t->n < model_events(r->model); t->n++)
+		t->events[t->n] = model_event(r->model, t->n);
+	for (uint32_t i = 0; i < r->now->n; i++) {
+		const struct cluster_node *node = &r->now->nodes[i];
+		if (node->state != NODE_UP || node_has_problem(node, "no_leader"))
+			t->absent[t->absent_n++] = node->conf->name;
+	}
+}
+
+static void put_incident(FILE *f, size_t number, const struct incident *in)
+{
+	struct buf text;
+
+	buf_init(&text, CELL_BYTES_MAX);
+	summary_put_period(&text, in);
+	fprintf(f, "<b>Incident %zu, %s:</b> ", number, buf_str(&text));
+	buf_clear(&text);
+	summary_put_incident(&text, in);
+	put_text(f, buf_str(&text));
+	fputc('\n', f);
+	buf_done(&text);
+}
+
+static void put_summary(const struct incident_report *r, const struct timeline *t, FILE *f)
+{
+	struct incident in;
+	struct buf text;
+	size_t n = 0;
+
+	for (size_t at = 0; incident_next(t, at, &in); at = in.end)
+		n++;
+	fputs("<h2>Summary</h2>\n<ul id=summary>\n", f);
+	if (n == 0)
+		fputs("<li>The logs show no incident in this period.\n", f);
+	if (n > INCIDENTS_SHOWN)
+		fprintf(f, "<li>The timeline has %zu incidents. These are the latest.\n", n);
+	for (size_t at = 0, number = 1; incident_next(t, at, &in); at = in.end, number++) {
+		if (number + INCIDENTS_SHOWN <= n)
+			continue;
+		fputs("<li>", f);
+		put_incident(f, number, &in);
+	}
+
+	buf_init(&text, CELL_BYTES_MAX);
+	summary_put_open(&text, r->now);
+	fputs("<li><b>Still open:</b> ", f);
+	put_text(f, buf_str(&text));
+	buf_clear(&text);
+	summary_put_missing(&text, r);
+	fputs("\n<li><b>Missing from this report:</b> ", f);
+	put_text(f, buf_str(&text));
+	fputs("\n</ul>\n", f);
+	buf_done(&text);
+}
+
+static void put_events(const struct timeline *t, size_t first, size_t end, FILE *f)
+{
+	for (size_t i = first; i < end; i++) {
+		const struct event *e = t->events[i];
 		fprintf(f, "<tr class=%s><td>", event_kind_name(e->kind));
 		put_time(f, e->at_us, 12);
 		put_element(f, "td", event_kind_name(e->kind));
 		put_element(f, "td", e->text);
 		fputc('\n', f);
 	}
+}
 
-	fputs(model_events(m) ? "</table>\n"
-			      : "</table><p>The logs have no events in this period.\n",
-	      f);
+static void put_timeline(const struct timeline *t, FILE *f)
+{
+	struct incident in;
+	size_t at = 0;
+
+	fputs("<h2>Timeline</h2>\n<table id=timeline>\n", f);
+	for (size_t number = 1; incident_next(t, at, &in); at = in.end, number++) {
+		put_events(t, at, in.first, f);
+		fputs("<tbody class=incident><tr><th colspan=3>", f);
+		put_incident(f, number, &in);
+		put_events(t, in.first, in.end, f);
+		fputs("</tbody>\n", f);
+	}
+
+	put_events(t, at, t->n, f);
+	fputs(t->n ? "</table>\n" : "</table><p>The logs have no events in this period.\n", f);
 }
 
 /* Shades the time without data, and marks the failovers. */
@@ -256,7 +331,9 @@ static void put_log(FILE *f, const char *id, const char *title, const json_t *re
 void incident_report_write(const struct incident_report *r, FILE *f)
 {
 	char title[CONF_ID_MAX + 32];
+	struct timeline timeline;
 
+	fill_timeline(r, &timeline);
 	snprintf(title, sizeof title, "drover report: %s", r->now->conf->id);
 	fputs(head, f);
 	put_element(f, "title", title);
@@ -266,8 +343,9 @@ void incident_report_write(const struct incident_report *r, FILE *f)
 	fputs(" to ", f);
 	put_time(f, r->to_us, 8);
 	fputs(" UTC\n", f);
+	put_summary(r, &timeline, f);
 	put_state(r->now, f);
-	put_timeline(r->model, f);
+	put_timeline(&timeline, f);
 	fputs("<h2>Graphs</h2><p>Grey: no data. Dashed lines: changes of leader.</p>\n", f);
 	for (size_t i = 0; i < sizeof charts / sizeof charts[0]; i++)
 		put_chart(r, &charts[i], f);

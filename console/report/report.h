@@ -11,6 +11,8 @@
 
 #include <stdio.h>
 
+#define REPORT_LINES_MAX 2000 /* of `warnings` and of `lines` */
+
 struct incident_report {
 	const struct cluster_view *now;
 	const struct model *model;

@@ -4,6 +4,7 @@
 #include "agent/request/base/service.h"
 #include "agent/request/base/status_history.h"
 #include "common/clock.h"
+#include "common/json.h"
 #include "common/rpc.h"
 
 #include <pthread.h>
@@ -83,6 +84,7 @@ void neighbour_read(const json_t *status, struct neighbour *nb)
 {
 	const json_t *problems = json_object_get(status, "problems");
 	const json_t *groups = json_object_get(status, "groups");
+	const json_t *replicas = json_object_get(status, "replicas");
 	const char *http =
 		json_string_value(json_object_get(json_object_get(status, "addresses"), "http"));
 
@@ -101,6 +103,8 @@ void neighbour_read(const json_t *status, struct neighbour *nb)
 		nb->lag_ms = ms > nb->lag_ms ? ms : nb->lag_ms;
 	}
 	snprintf(nb->http, sizeof nb->http, "%s", http ? http : "");
+	for (size_t i = 0; i < CONF_NODES_MAX; i++)
+		nb->replicas[i] = json_field_count32(json_array_get(replicas, i), "id");
 }
 
 /* Ending this node would be wrong if the recovery was a mistake, so the operator decides. */

@@ -42,6 +42,7 @@ struct neighbour {
 	unsigned stops, warns;
 	/* If it belongs to another cluster: its incarnation id, and the only field besides `id`. */
 	uint64_t foreign;
+	uint32_t replicas[CONF_NODES_MAX]; /* the ids of those that follow it, then zeros */
 	/* For display in cluster overviews. */
 	uint64_t lag_entries; /* of the group with the largest lag */
 	double lag_ms, writes_per_s, reads_per_s;

@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #define CHUNK_BYTES 65536
@@ -21,6 +22,7 @@
 #define WHEN_BYTES 24
 #define EVENT_ID_BYTES 12
 #define EVENT_IDS_MAX 100000 /* then all are forgotten, and an event may be shown again */
+#define LIVENESS_KEPT (2 * CONF_NODES_MAX)
 
 struct source {
 	const struct conf_node *node;
@@ -37,12 +39,21 @@ struct source {
 	struct log_record head;
 };
 
+/* A line about another member's absence or return that was returned. */
+struct liveness_shown {
+	struct liveness_line line;
+	const struct conf_node *witness;
+	time_t at_s;
+};
+
 struct log_merge {
 	struct log_filter filter;
 	size_t n;
 	struct source **sources;
 	struct source *last; /* source of the last record */
 	json_t *event_ids;   /* set of the administrative events returned so far */
+	struct liveness_shown shown[LIVENESS_KEPT]; /* a ring */
+	size_t shown_n;
 };
 
 struct log_merge *log_merge_new(const struct log_filter *filter)
@@ -306,10 +317,31 @@ static bool is_repeated(struct log_merge *m, const struct log_record *r)
 	return false;
 }
 
+/* Has another node just reported the same absence or return? */
+static bool is_second_witness(struct log_merge *m, const struct log_record *r)
+{
+	struct liveness_shown now = {.witness = r->node};
+	struct tm tm = {0};
+
+	if (!event_line_read_liveness(r->text, &now.line) || !strptime(r->when, "%FT%T", &tm))
+		return false;
+	now.at_s = timegm(&tm);
+	for (size_t i = 0; i < m->shown_n && i < LIVENESS_KEPT; i++) {
+		const struct liveness_shown *p = &m->shown[i];
+		if (p->witness != now.witness && strcmp(p->line.member, now.line.member) == 0 &&
+		    liveness_is_absent(p->line.liveness) == liveness_is_absent(now.line.liveness) &&
+		    labs(now.at_s - p->at_s) <= LIVENESS_COPIES_US / 1000000)
+			return true;
+	}
+	m->shown[m->shown_n++ % LIVENESS_KEPT] = now;
+	return false;
+}
+
 bool log_merge_next(struct log_merge *m, bool following, struct log_record *ret_record)
 {
 	while (next_of_all(m, following, ret_record))
-		if (!is_repeated(m, ret_record))
+		if (!is_repeated(m, ret_record) &&
+		    !(m->filter.events && is_second_witness(m, ret_record)))
 			return true;
 	return false;
 }
