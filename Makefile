@@ -470,6 +470,15 @@ mutants: deps
 
 SCALE_BIN := $(addprefix $(B)/bench/bench_,connections namespaces online dump tables data)
 
+# The container tests on a Docker engine, with each client that is installed.
+.PHONY: check-docker
+check-docker:
+	@scripts/deps docker.io
+	@for client in $$(which -a docker | xargs realpath | sort -u); do \
+		E2E_DOCKER=$$client E2E_PATIENCE=4 $(MAKE) --no-print-directory test \
+			TESTS="container_cluster compose_v2 load_compose proxy_container" || exit; \
+	done
+
 # What takes longer than a change can wait for: more seeds and rounds, real clusters under the sanitizers,
 # other systems, then the above. It needs root.
 long: deps
@@ -485,6 +494,7 @@ long: deps
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory test TESTS="load_mongodb load_mysql9 load_postgresql18 \
 		load_workload_current compose_v2 kubelet"
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="proxy_reload proxy_systemd proxy_container proxy_kubernetes"
+	@$(MAKE) --no-print-directory check-docker
 	@$(MAKE) --no-print-directory test TESTS="upgrade upgrade_0.2 fs_remove_0.2 whole_rows_released"
 	@RELEASE=0.1.0 $(MAKE) --no-print-directory released-0.1.0 test TESTS="restore_released container_cluster"
 	@RELEASE=0.2.0 $(MAKE) --no-print-directory released-0.2.0 test TESTS="restore_released fs_sessions fs_upgrade up_hosts proxy_release"

@@ -85,10 +85,14 @@ static enum liveness liveness_of_peer(const struct peer_state *peer)
 
 static bool has_source(const struct round *r, uint32_t replica)
 {
-	for (size_t i = 0; i < r->neighbours_n; i++)
+	for (size_t i = 0; i < r->neighbours_n; i++) {
+		const struct peer_state *peer = peer_of(r, r->neighbours[i].id);
+		if (peer && peer->heard_ms >= HEARD_MS)
+			continue; /* its list is outdated */
 		for (size_t k = 0; k < CONF_NODES_MAX; k++)
 			if (r->neighbours[i].replicas[k] == replica)
 				return true;
+	}
 	return r->service->stream && stream_source_serves(r->service->stream, replica);
 }
 
@@ -109,7 +113,7 @@ static enum liveness liveness_of_replica(const struct round *r, const struct mem
 	if (atomic_exchange(&m->responded, false) || has_source(r, row->id))
 		return LIVENESS_BACK;
 	/* A request that cannot be sent is one without a response. */
-	if (m->seen && m->missed % 2)
+	if (m->missed % 2 == 0 && (m->seen || m->missed < patience[LIVENESS_NEVER_HEARD]))
 		neighbours_call(r->service->neighbours, row, RPC_STATUS, slice_str(""), PROBE_MS,
 				on_response, m, &e);
 	return LIVENESS_NOT_FOLLOWING;

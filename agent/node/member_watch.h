@@ -4,7 +4,7 @@
  *
  * Voters and learners ping each other every second. A replica is present while it follows this
  * node, a voter or a learner, or else responds to a request: it may have changed to a source that
- * this node does not poll. Replicas are watched only once they have been seen.
+ * this node does not poll. A replica that was never seen is not reported.
  *
  * Absence is counted in rounds, not in time, so that a node that was paused blames no other.
  *

@@ -344,8 +344,8 @@ void link_lost(struct link *l, const char *why)
 	link_fail(l, ERR_CLOSED, "%s%s", why ? why : "the other end closed the link",
 		  l->opened		       ? ""
 		  : l->accepted || l->hub->tls ? " during the handshake"
-					       : " during the handshake; it may use TLS, which "
-						 "this end does not ([tls] in the ini files)");
+					       : " during the handshake; a forwarded port leads "
+						 "nowhere, or only that end uses TLS ([tls])");
 }
 
 bool link_take(struct link *l, size_t n)

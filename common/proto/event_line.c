@@ -145,6 +145,7 @@ bool event_line_read_election(const char *text, struct election_line *ret_electi
 	return true;
 }
 
+#define COINCIDE_US 10000000u
 #define MINORITY "; this node hears no majority, and may be cut off itself"
 
 static const struct {
@@ -163,6 +164,15 @@ static const struct {
 const char *liveness_cause(enum liveness p)
 {
 	return phrases[p].cause;
+}
+
+bool liveness_coincides(uint64_t a_us, uint64_t a_absent_ms, uint64_t b_us, uint64_t b_absent_ms)
+{
+	uint64_t apart_us = a_us > b_us ? a_us - b_us : b_us - a_us;
+
+	/* A node that was paused reports late, but its period includes the other line. */
+	return apart_us <= COINCIDE_US ||
+	       apart_us <= (a_us > b_us ? a_absent_ms : b_absent_ms) * 1000;
 }
 
 void event_line_print_liveness(const struct liveness_line *l, struct buf *text)

@@ -88,8 +88,8 @@ enum liveness {
 	LIVENESS_KINDS
 };
 
-/* Lines of different nodes are about the same change if they are at most this far apart. */
-#define LIVENESS_COPIES_US 10000000u
+/* Can lines of two nodes, with these times and absent_ms, be about the same change? */
+bool liveness_coincides(uint64_t a_us, uint64_t a_absent_ms, uint64_t b_us, uint64_t b_absent_ms);
 
 /* The log line about another member that has gone or returned. Every node that notices logs it. */
 struct liveness_line {

@@ -4,6 +4,7 @@
 #include "console/cluster/logs/log_removed.h"
 #include "console/cluster/make_cluster.h"
 #include "console/control/container.h"
+#include "console/control/container_run.h"
 #include "console/cluster/logs/log_older.h"
 #include "console/cli/cli.h"
 #include "console/proxy/install/installed.h"
@@ -197,6 +198,9 @@ static int clean_all(struct cli *cli, char (*data)[CONF_PATH_MAX], struct err *e
 		int rc = cluster_edit_founders(conf, ini, e);
 		if (rc == 0)
 			rc = make_founding(data[i], e);
+		/* Compose may start the container next, and changes no owners. */
+		if (rc == 0 && conf->nodes[i].control == CONF_CONTROL_CONTAINER)
+			rc = container_give_folder(&conf->nodes[i], &(struct stat){0}, e);
 		if (rc)
 			return rc;
 	}

@@ -1,6 +1,7 @@
 /* drover verify */
 #include "console/cluster/members.h"
 #include "console/cli/cli.h"
+#include "console/control/control.h"
 #include "console/stress/digest.h"
 #include "console/text/output.h"
 
@@ -118,6 +119,21 @@ static void tell_differences(const struct digest_group *g)
 	}
 }
 
+/* The published port of a disconnected container only yields a misleading error. */
+static void explain_missing(struct digest_node *row)
+{
+	struct control_look look;
+
+	if (row->namespaces || row->node->control != CONF_CONTROL_CONTAINER)
+		return;
+	control_of(row->node)->look(row->node, &look);
+	if (look.lacks == CONTROL_LACKS_NETWORK)
+		snprintf(row->why, sizeof row->why,
+			 "its container is disconnected or has the wrong address; run 'drover heal "
+			 "%s'",
+			 row->node->name);
+}
+
 static int verify_group(struct cli *cli, uint32_t group, struct table *t, struct verdict *v,
 			struct err *e)
 {
@@ -136,8 +152,10 @@ static int verify_group(struct cli *cli, uint32_t group, struct table *t, struct
 			cli_interrupted, g, e);
 	if (rc == 0) {
 		v->differs |= g->differs;
-		for (uint32_t i = 0; i < g->n; i++)
+		for (uint32_t i = 0; i < g->n; i++) {
 			v->missing |= g->nodes[i].namespaces == NULL;
+			explain_missing(&g->nodes[i]);
+		}
 		json_array_append_new(v->groups, group_json(g));
 		add_rows(t, g);
 		tell_differences(g);

@@ -200,6 +200,8 @@ static void add_labels(struct words *w, const struct conf_node *node, const char
 	add_made(w, "--label=com.docker.compose.project=%s", compose_project(node, project));
 	/* Compose v2 ignores containers without this one. */
 	add(w, "--label=com.docker.compose.config-hash=drover");
+	/* docker-compose 1.29 crashes without this one. */
+	add(w, "--label=com.docker.compose.version=1.29.2");
 	add_made(w, "--label=com.docker.compose.service=%s", service);
 	add(w, "--label=com.docker.compose.container-number=1");
 	add(w, "--label=com.docker.compose.oneoff=False");
@@ -218,7 +220,8 @@ static void add_common(struct words *w, const struct conf_node *node, const stru
 	add_made(w, "--network=%s", node->network);
 	if (container_ip(node, ip)[0]) {
 		add_made(w, "--ip=%s", ip);
-		add_made(w, "--mac-address=%s", container_mac(node, mac));
+		if (engine_takes_mac())
+			add_made(w, "--mac-address=%s", container_mac(node, mac));
 	}
 	add(w, "--restart=unless-stopped");
 	if (user.keep_id)

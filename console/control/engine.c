@@ -27,7 +27,7 @@ static struct {
 	struct err why;
 } chosen = {.once = PTHREAD_ONCE_INIT};
 
-static bool docker_is_rootless;
+static bool docker_is_rootless, docker_takes_mac;
 
 /* A signal for the terminal's programs (^C) must not end a step half-way, so each command has its
  * own process group. */
@@ -257,6 +257,26 @@ struct engine_user engine_user(uid_t uid, gid_t gid)
 	if (docker_is_rootless)
 		uid = gid = 0;
 	return (struct engine_user){uid, gid, false};
+}
+
+static void ask_docker_for_api(void)
+{
+	static const char *const args[] = {"version", "--format", "{{.Server.APIVersion}}", NULL};
+	struct buf said;
+
+	buf_init(&said, SAID_BYTES_MAX);
+	docker_takes_mac = engine_run(args, &said, NULL) || strverscmp(buf_str(&said), "1.44") >= 0;
+	buf_done(&said);
+}
+
+bool engine_takes_mac(void)
+{
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+
+	if (engine_is_podman())
+		return true;
+	pthread_once(&once, ask_docker_for_api);
+	return docker_takes_mac;
 }
 
 static void *reap(void *ctx)

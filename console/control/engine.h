@@ -20,6 +20,9 @@
 /* "docker", "podman" */
 int engine_choose(const char **ret_program, struct err *e);
 bool engine_is_podman(void);
+/* Whether `run` may be given a MAC address. New Docker clients reject that for engines before API
+ * 1.44, which derive the address of container_mac() by themselves. */
+bool engine_takes_mac(void);
 
 struct engine_user {
 	uid_t uid;

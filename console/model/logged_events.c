@@ -47,11 +47,11 @@ uint32_t model_node_id(const struct model *m, const char *name, uint32_t otherwi
 /* Is this line known, or that of another node about the same change? */
 static bool is_witnessed(const struct model *m, const struct event *what)
 {
-	for (size_t i = model_events_until(m, what->at_us + LIVENESS_COPIES_US);
-	     i-- > 0 && model_event(m, i)->at_us + LIVENESS_COPIES_US >= what->at_us;) {
+	for (size_t i = model_events(m); i-- > 0;) {
 		const struct event *e = model_event(m, i);
 		if (e->witness && e->trouble == what->trouble &&
 		    strcmp(e->member, what->member) == 0 &&
+		    liveness_coincides(e->at_us, e->lasted_ms, what->at_us, what->lasted_ms) &&
 		    (e->witness != what->witness || e->at_us == what->at_us))
 			return true;
 	}

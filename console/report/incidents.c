@@ -37,8 +37,7 @@ static bool is_contradicted(const struct timeline *t, const struct event *claim)
 	for (size_t i = 0; claim->in_minority && i < t->n; i++) {
 		const struct event *e = t->events[i];
 		if (e->kind == EVENT_UNREACHABLE && !e->in_minority && e->node == claim->witness &&
-		    e->at_us + LIVENESS_COPIES_US >= claim->at_us &&
-		    claim->at_us + LIVENESS_COPIES_US >= e->at_us)
+		    liveness_coincides(e->at_us, e->lasted_ms, claim->at_us, claim->lasted_ms))
 			return true;
 	}
 	return false;
@@ -133,6 +132,7 @@ bool incident_next(const struct timeline *t, size_t from, struct incident *ret_i
 	for (; in.end < t->n && t->events[in.end]->at_us <= in.to_us + INCIDENT_MARGIN_US; in.end++)
 		if (t->events[in.end]->kind == EVENT_LEADER)
 			add_leader_change(&in, t->events[in.end]);
+	in.outage_unknown |= in.open && t->no_quorum;
 	*ret_incident = in;
 	return true;
 }

@@ -22,6 +22,7 @@ struct timeline {
 	uint64_t from_us, to_us;
 	const char *absent[CONF_NODES_MAX]; /* the members that do not work at to_us */
 	size_t absent_n;
+	bool no_quorum; /* at to_us */
 };
 
 struct absence {
@@ -39,7 +40,7 @@ struct incident {
 	size_t absences_n;
 	unsigned leader_changes;
 	uint64_t outage_ms;  /* the longest time without a leader */
-	bool outage_unknown; /* a new leader did not know that time */
+	bool outage_unknown; /* a new leader did not know that time, or there is none yet */
 };
 
 /* Finds the first incident in the events from `from` on. false: there is none. */

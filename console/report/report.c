@@ -118,7 +118,9 @@ static void put_state(const struct cluster_view *now, FILE *f)
 
 static void fill_timeline(const struct incident_report *r, struct timeline *t)
 {
-	*t = (struct timeline){.from_us = r->from_us, .to_us = r->to_us};
+	*t = (struct timeline){.from_us = r->from_us,
+			       .to_us = r->to_us,
+			       .no_quorum = r->now->health == HEALTH_NO_QUORUM};
 	for (; t->n < model_events(r->model); t->n++)
 		t->events[t->n] = model_event(r->model, t->n);
 	for (uint32_t i = 0; i < r->now->n; i++) {

@@ -52,7 +52,7 @@ static void put_writes(struct buf *b, const struct incident *in)
 	if (in->outage_unknown) {
 		buf_put_text(b, "Writes stopped for an unknown time.");
 	} else if (in->leader_changes == 0) {
-		buf_put_text(b, "No change of leader was recorded.");
+		buf_put_text(b, "No failover stopped writes.");
 	} else {
 		if (in->leader_changes == 1)
 			buf_put_text(b, "A change of leader stopped writes for ");

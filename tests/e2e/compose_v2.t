@@ -1,5 +1,5 @@
 #!/bin/bash
-# Compose v2, with podman as its engine: it and drover take over each other's containers, and it runs load
+# Compose v2 and drover take over each other's containers, and it runs load
 # tests. drover cannot read the engine's messages here. PostgreSQL's image is a stand-in.
 # Needs: compose-v2 postgresql curl
 # shellcheck source=tests/e2e/lib.sh
@@ -10,7 +10,7 @@
 . "$(dirname "$0")/postgresql.sh"
 NETWORK=netavark containers
 docker_socket
-foreign_engine podman
+foreign_engine "$ENGINE"
 # Both 'docker compose', where there is a docker, and 'docker-compose' are this one.
 PATH=$ROOT/build/compose/bin:$PATH
 export DOCKER_CONFIG=$HOME/.docker
@@ -24,11 +24,11 @@ compose() {
 	timeout -k 10 $((200 * ${E2E_PATIENCE:-1})) docker-compose -f "$C/compose.yaml" "$@"
 }
 address_of() { # CONTAINER
-	podman inspect --format '{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}' "$1"
+	engine inspect --format '{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}' "$1"
 }
 misplace() { # CONTAINER
-	podman network disconnect My.Shop "$1" || give_up 'a container is disconnected'
-	podman network connect My.Shop "$1" || give_up 'a container is reconnected'
+	engine network disconnect My.Shop "$1" || give_up 'a container is disconnected'
+	engine network connect My.Shop "$1" || give_up 'a container is reconnected'
 }
 status_says() { # REGEX
 	run d status
@@ -48,6 +48,12 @@ holds 'status notices a container with another address' until_true 60 status_say
 run_is 0 'heal' d heal n2
 is "$(address_of My.Shop-n2)" "$address" 'gives it its address again'
 holds 'and it rejoins' wait_health healthy
+if [ "$ENGINE" = docker ]; then
+	engine network disconnect My.Shop My.Shop-n2
+	wait_for 60 status_says 'n2: .*disconnected'
+	run_is 0 'the engine reconnects it with its address' engine network connect --ip "$address" My.Shop My.Shop-n2
+	holds 'and it rejoins without heal' wait_health healthy
+fi
 must stop n2
 misplace My.Shop-n2
 run_is 0 'so does start, for a stopped container' d start n2
@@ -55,15 +61,15 @@ is "$(address_of My.Shop-n2)" "$address" 'with its address'
 holds 'and it rejoins' wait_health healthy
 
 run_is 0 'Compose takes the containers over' compose up --detach
-is "$(podman ps --quiet --filter label=com.docker.compose.config-hash=drover)" '' 'with its own settings'
+is "$(engine ps --quiet --filter label=com.docker.compose.config-hash=drover)" '' 'with its own settings'
 holds 'the cluster is healthy' wait_health healthy
 run_is 0 'drover restarts them' d restart --rolling all
 run_is 0 'Compose removes them' compose down
-is "$(podman ps --all --quiet; podman network ls --quiet --filter name=Shop)" '' 'with their network'
+is "$(engine ps --all --quiet; engine network ls --quiet --filter name=Shop)" '' 'with their network'
 run_is 0 'and creates all anew' compose up --detach
 holds 'with the data' until_true 120 sql_gives 42 'SELECT x FROM t'
 run_is 0 'drover removes them' d clean --yes
-is "$(podman ps --all --quiet; podman network ls --quiet --filter name=Shop)" '' 'with their network'
+is "$(engine ps --all --quiet; engine network ls --quiet --filter name=Shop)" '' 'with their network'
 
 # --- load tests ---
 
@@ -84,7 +90,7 @@ load() { # FLAG...
 		--results-dir "$WORK/results" -o json "$@"
 }
 psql_gives() { # STATEMENT
-	podman exec "$(podman ps --quiet --filter label=com.docker.compose.service=postgresql)" \
+	engine exec "$(engine ps --quiet --filter label=com.docker.compose.service=postgresql)" \
 		psql -U postgres -d loadtest -Atc "$1"
 }
 
@@ -107,5 +113,5 @@ run_is 0 'and removes the test' kept down --volumes
 
 run_is 1 'a limit of --fail-if is enforced' load --source drover --fail-if 'rows/s>1'
 is "$(j 'join " ", map { $_->{state} } @{$_->{workers}}')" 'done done' 'on a test of drover itself'
-is "$(podman ps --all --quiet; podman volume ls --quiet --filter name=loadtest)" '' 'which leaves nothing behind'
+is "$(engine ps --all --quiet; engine volume ls --quiet --filter name=loadtest)" '' 'which leaves nothing behind'
 finish

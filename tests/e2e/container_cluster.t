@@ -11,13 +11,13 @@
 . "$(dirname "$0")/stress.sh"
 containers
 released_image "$RELEASE"
-foreign_engine podman
+foreign_engine "$ENGINE"
 
 container() { # NODE
 	echo "$(basename "$C")-n$1"
 }
 state() { # NODE
-	podman inspect --format '{{.State.Status}}' "$(container "$1")"
+	engine inspect --format '{{.State.Status}}' "$(container "$1")"
 }
 # A container that has ended is "stopped" until podman has cleaned up after it.
 has_exited() { # NODE...
@@ -31,7 +31,7 @@ has_fixed_mac() { # NODE NAME
 	local ip
 	ip=$(sed -n "/^\[node $1\]/,/^peer/s/^peer = \(.*\):.*/\1/p" "$C/cluster.ini")
 	# shellcheck disable=SC2086 # four numbers
-	is "$(podman exec "$(container "$1")" sh -c 'cat /sys/class/net/eth*/address')" \
+	is "$(engine exec "$(container "$1")" sh -c 'cat /sys/class/net/eth*/address')" \
 		"$(printf '02:42:%02x:%02x:%02x:%02x' ${ip//./ })" "$2"
 }
 status_says() { # REGEX
@@ -46,11 +46,13 @@ docker_socket
 run_is 0 'docker-compose starts the file as drover has written it' \
 	docker-compose --project-directory "$C" -f "$C/compose.yaml" up -d
 holds 'and the nodes are a cluster' wait_health healthy
-is "$(podman exec "$(container 1)" id -u)" 10001 'whose agents are not root'
+is "$(engine exec "$(container 1)" id -u)" 10001 'whose agents are not root'
 is "$(grep -c '^    mac_address: "02:42:0a:' "$C/compose.yaml")" 3 'the file gives them MAC addresses'
 # podman ignores those, so they change with the upgrade. Let this network's ARP entries expire soon.
-bridge=$(podman network inspect --format '{{.NetworkInterface}}' boxes)
-ip ntable change name arp_cache dev "$bridge" base_reachable 2000 delay_probe 1000 || give_up 'the bridge is tuned'
+if [ "$ENGINE" = podman ]; then
+	bridge=$(podman network inspect --format '{{.NetworkInterface}}' boxes)
+	ip ntable change name arp_cache dev "$bridge" base_reachable 2000 delay_probe 1000 || give_up 'the bridge is tuned'
+fi
 must_write 'CREATE TABLE t(x INTEGER PRIMARY KEY); INSERT INTO t VALUES(1), (2), (3)'
 
 # --- the release's image gives way to this version's ---
@@ -74,9 +76,11 @@ run_is 0 'and the first one is started' d start 2
 has_fixed_mac 2 'with the MAC address that it had'
 holds 'all is well' wait_health healthy
 
-podman network disconnect "$(basename "$C")" "$(container 1)"
+engine network disconnect "$(basename "$C")" "$(container 1)"
 holds 'one is cut off from the network, and status says so' until_true 60 status_says \
 	"n1: its container is running but disconnected from network boxes, or has the wrong address there; 'drover heal n1'"
+run_is 3 'verify misses it' d verify --timeout 3s
+like_without "$out" "n1 .*disconnected.*'drover heal n1'" TLS 'and suggests heal too'
 run_is 0 'which connects it again' d heal n1
 has_fixed_mac 1 'with the MAC address that it had'
 holds 'all is well again' wait_health healthy
@@ -97,7 +101,14 @@ like "$out" 'SIGTERM: stopping' 'logs go back to before the last start'
 run_is 0 'a fourth node comes in' d member add n4
 holds 'and is one of them' until_true 60 status_says 'all 4 nodes are up'
 run_is 0 'and leaves' d member remove n4 --yes
-is "$(podman ps --all --quiet | wc -l)" 3 'without leaving a container'
+is "$(engine ps --all --quiet | wc -l)" 3 'without leaving a container'
+
+is "$(engine ps --quiet --filter label=com.docker.compose.version | wc -l)" 3 'all have the label that Compose 1 needs'
+if [ "$ENGINE" = docker ]; then
+	run_is 0 'docker-compose takes the containers over' docker-compose -f "$C/compose.yaml" up -d
+	is "$(engine ps --quiet --filter label=com.docker.compose.config-hash=drover)" '' 'by recreating them'
+	holds 'with their data' until_true 120 sql_gives 3 'SELECT count(*) FROM t'
+fi
 
 # --- what is in the way ---
 
@@ -123,6 +134,11 @@ is "$(wc -l <<<"$err")" 1 'without an engine there is one line'
 like "$code $err" '^1 .*nothing is not installed' 'that says so'
 
 run_is 0 'clean' d clean --yes
-is "$(podman ps --all --quiet | wc -l)" 0 'leaves no container'
-like_without "$(podman network ls)" NAME boxes 'and no network'
+is "$(engine ps --all --quiet | wc -l)" 0 'leaves no container'
+like_without "$(engine network ls)" NAME boxes 'and no network'
+is "$(find "$C"/node[123] -printf '%U\n' | sort -u)" 10001 "all files belong to the containers' user"
+if [ "$ENGINE" = docker ]; then
+	run_is 0 'so docker-compose starts an empty cluster' docker-compose -f "$C/compose.yaml" up -d
+	holds 'which is healthy' wait_health healthy
+fi
 finish

@@ -1,4 +1,4 @@
-# What the tests of containers share; source it after lib.sh. Real containers, without a Docker engine.
+# What the tests of containers share; source it after lib.sh. The containers are real.
 #
 # `containers` lets podman, and all that calls it, work in this test's folder alone. For users other than
 # root it skips the test. Then these images are there:
@@ -11,6 +11,9 @@
 #
 # With NETWORK=netavark containers also find each other by their names.
 #
+# With E2E_DOCKER, the path of a Docker client, `containers` starts a Docker engine instead (docker.sh). That
+# is for tests that call `engine` in place of podman.
+#
 # Images stay in build/containers for the next test. Containers, pods, volumes and networks go when the
 # test ends, however it does; of one that failed the containers' logs are shown. On a bridge containers
 # reach each other and this machine, not the world: scripts/check gives tests a network of their own.
@@ -19,6 +22,13 @@
 IMAGES=$ROOT/build/containers
 PODS=$WORK/containers
 RUNROOT=$WORK/run
+ENGINE=podman NO_LAYERS=--layers=false
+# shellcheck source=tests/e2e/docker.sh
+[ -z "${E2E_DOCKER:-}" ] || . "$ROOT/tests/e2e/docker.sh"
+
+engine() {
+	"$ENGINE" "$@"
+}
 
 # podman without any image.
 container_engine() {
@@ -48,7 +58,7 @@ container_engine() {
 }
 
 containers() {
-	container_engine
+	if [ "$ENGINE" = docker ]; then docker_engine; else container_engine; fi
 	run env B="$(dirname "$DROVER")" "$ROOT/scripts/container/base"
 	[ "$code" = 0 ] || give_up 'the base image is made'
 	fill_images keep_base "$out"
@@ -69,6 +79,10 @@ use_storage() { # FOLDER RUNFOLDER
 
 # Runs a command on the storage of the images, which no other test writes to meanwhile.
 fill_images() { # COMMAND...
+	if [ "$ENGINE" = docker ]; then
+		"$@"
+		return
+	fi
 	mkdir -p "$IMAGES/store" && exec 8>"$IMAGES/store.lock" && flock 8 || exit 1
 	use_storage "$IMAGES/store" "$IMAGES/run"
 	"$@"
@@ -86,8 +100,8 @@ keep_base() { # TAR
 	made_of=$(stat -c '%n %Y' "$1")
 	is_kept 12 "$made_of" && return
 	rm -f "$IMAGES"/*.of
-	run podman import --quiet "$1" localhost/debian:12
-	[ "$code" = 0 ] && run podman run --rm localhost/debian:12 true
+	run engine import "$1" localhost/debian:12
+	[ "$code" = 0 ] && run engine run --rm localhost/debian:12 true
 	[ "$code" = 0 ] || give_up 'a container runs from the base image'
 	echo "$made_of" >"$IMAGES/12.of"
 }
@@ -102,10 +116,10 @@ keep_drover() { # FOLDER TAG
 	strip -o "$context/programs/droverd" "$1/droverd"
 	made_of=$(cd "$context" && cat "$IMAGES/12.of" programs/* scripts/container/* | md5sum)
 	if ! is_kept "$2" "$made_of"; then
-		run env ENGINE=podman BASE=localhost/debian:12 IMAGE="localhost/drover:$2" CONTEXT="$context" \
-			FLAGS='--build-arg PROGRAMS=programs --layers=false' "$ROOT/scripts/container/image"
+		run env ENGINE="$ENGINE" BASE=localhost/debian:12 IMAGE="localhost/drover:$2" CONTEXT="$context" \
+			FLAGS="--build-arg PROGRAMS=programs $NO_LAYERS" "$ROOT/scripts/container/image"
 		[ "$code" = 0 ] || give_up "the image localhost/drover:$2 is made"
-		run podman image prune --force
+		run engine image prune --force
 		echo "$made_of" >"$IMAGES/$2.of"
 	fi
 	rm -r "$context"
@@ -122,8 +136,8 @@ released_image() { # VERSION
 # localhost/drover-load:VERSION, for the workers of a load test on PostgreSQL or MySQL.
 load_image() {
 	mkdir "$PODS/empty"
-	run env ENGINE=podman DROVER=localhost/drover:latest CONTEXT="$PODS/empty" \
-		FLAGS='--build-arg PACKAGES=libpq5 --layers=false' "$ROOT/scripts/container/image" load
+	run env ENGINE="$ENGINE" DROVER=localhost/drover:latest CONTEXT="$PODS/empty" \
+		FLAGS="--build-arg PACKAGES=libpq5 $NO_LAYERS" "$ROOT/scripts/container/image" load
 	[ "$code" = 0 ] || give_up "make image-load builds the workers' image"
 }
 
@@ -143,6 +157,7 @@ foreign_engine() { # PROGRAM
 }
 
 docker_socket() {
+	[ "$ENGINE" = podman ] || return 0
 	background podman system service --time=0 "$DOCKER_HOST"
 	until_true 30 test -S "$PODS/podman.sock" || give_up 'podman serves docker'
 }
@@ -153,16 +168,18 @@ remove_containers() {
 	local name mount
 	trap - EXIT
 	if [ "$failed" != 0 ]; then
-		for name in $(podman ps --all --format '{{.Names}}'); do
+		for name in $(engine ps --all --format '{{.Names}}'); do
 			diag "--- container $name"
-			podman logs --tail 25 "$name" 2>&1 | sed 's/^/# /'
+			engine logs --tail 25 "$name" 2>&1 | sed 's/^/# /'
 		done
 	fi
-	{
+	if [ "$ENGINE" = docker ]; then
+		stop_docker
+	else
 		podman pod rm --all --force --time 0
 		podman rm --all --force --time 0
 		podman network prune --force
-	} >/dev/null 2>&1
+	fi >/dev/null 2>&1
 	while read -r mount; do
 		umount "$mount" || umount -l "$mount"
 	done < <(findmnt -rno TARGET | grep -F -e "$PODS/" -e "$RUNROOT/" -e "$IMAGES/" | sort -r)

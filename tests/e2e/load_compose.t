@@ -25,10 +25,10 @@ tables:
 END
 
 container() { # SERVICE
-	podman ps --all --quiet --filter "label=com.docker.compose.service=$1"
+	engine ps --all --quiet --filter "label=com.docker.compose.service=$1"
 }
 rows() {
-	podman exec "$(container postgresql)" psql -U postgres -d loadtest -Atc "$1" 2>/dev/null
+	engine exec "$(container postgresql)" psql -U postgres -d loadtest -Atc "$1" 2>/dev/null
 }
 has_begun() {
 	grep -q 'all workers start together' "$WORK/told"
@@ -39,7 +39,7 @@ background timeout -k 10 $((400 * ${E2E_PATIENCE:-1})) "$DROVER" load run --sour
 	--results-dir "$WORK/results" -o json >"$WORK/result" 2>"$WORK/told"
 load=$!
 holds 'workers fill a database in containers' until_true 180 has_begun
-pid=$(podman inspect --format '{{.State.Pid}}' "$(container populate-2)")
+pid=$(engine inspect --format '{{.State.Pid}}' "$(container populate-2)")
 [ "${pid:-0}" -gt 1 ] || give_up 'a worker is still at work'
 kill -KILL "$pid"
 wait $load
@@ -48,7 +48,7 @@ out=$(cat "$WORK/result")
 is "$(j '$_->{success} && join " ", map { $_->{state} } @{$_->{workers}}')" 'done done done' 'and all say that they are done'
 like "$(cat "$WORK/told")" 'worker-2 has reconnected' 'which was seen while it ran'
 is "$(rows 'SELECT count(*), count(DISTINCT id) FROM users')" "$ROWS|$ROWS" 'no row is missing, and none is there twice'
-tail -n 4 "$WORK/told" | grep -o 'podman rm .*' >"$WORK/remove"
+tail -n 4 "$WORK/told" | grep -o "$ENGINE rm .*" >"$WORK/remove"
 run_is 0 'how to remove the containers is told' bash "$WORK/remove"
-is "$(podman ps --all --quiet; podman volume ls --quiet)" '' 'and leaves none'
+is "$(engine ps --all --quiet; engine volume ls --quiet)" '' 'and leaves none'
 finish

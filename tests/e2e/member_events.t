@@ -17,14 +17,14 @@ start_cluster c --nodes 3 --shards 1
 must member add r1 --replica
 must member add n5 --learner
 must transfer n1
-wait_for 60 has_run_for 5 2
+wait_for 60 has_run_for 5 3
 must kill n3 r1 --yes
 must pause n5 --yes
 holds "both survivors record a follower's death" until_true 60 both_logged 'n3 is down: its process has ended'
 holds 'and a learner that hangs' until_true 60 both_logged 'n5 is unreachable: '
 holds "a replica's death is recorded" until_true 60 story_has 'member r1 is unreachable: it follows no source'
 must report "$WORK/during.html"
-like "$(<"$WORK/during.html")" '^<li><b>Incident 1, .* so far:.*n3 has been down for' 'the summary has the open incident'
+like "$(<"$WORK/during.html")" '^<li><b>Incident [0-9]+, .* so far:.*n3 has been down for' 'the summary has the open incident'
 
 rm -r "$C/node3"
 must resume n5

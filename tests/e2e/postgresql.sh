@@ -57,7 +57,7 @@ postgresql_image() { # NAME
 		ENTRYPOINT ["entrypoint"]
 		CMD ["postgres"]
 	END
-	run podman build --quiet --layers=false --tag "$1" "$context"
+	run engine build --quiet "$NO_LAYERS" --tag "$1" "$context"
 	rm -r "$context"
 	[ "$code" = 0 ] || give_up 'an image of PostgreSQL is made'
 }

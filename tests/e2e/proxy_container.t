@@ -15,19 +15,23 @@ add_web_user
 port=$((base + 20))
 
 inspect() { # FIELD
-	podman inspect --format "{{.$1}}" shop-proxy
+	engine inspect --format "{{.$1}}" shop-proxy
+}
+is_healthy() {
+	[ "$ENGINE" = docker ] || run podman healthcheck run shop-proxy
+	[ "$(inspect State.Health.Status)" = healthy ]
 }
 reachable_by_name() {
-	exits_with 0 podman exec shop-proxy drover proxy check --listen proxy:3306
+	exits_with 0 engine exec shop-proxy drover proxy check --listen proxy:3306
 }
 
 before=$(<"$C/compose.yaml")
 run_is 0 'proxy install --container' d proxy install --container --listen "127.0.0.1:$port"
 holds 'serves' serves "$port"
-is "$(podman port shop-proxy)" "3306/tcp -> 127.0.0.1:$port" 'on loopback only'
+is "$(engine port shop-proxy)" "3306/tcp -> 127.0.0.1:$port" 'on loopback only'
 holds 'and as proxy:3306 in the network' reachable_by_name
-run_is 0 'its health check passes' podman healthcheck run shop-proxy
-run podman exec shop-proxy drover proxy reload 1
+holds 'its health check passes' until_true 60 is_healthy
+run engine exec shop-proxy drover proxy reload 1
 like "$code $err" '^1 .*replace the container' 'a reload, which would end the container, is refused'
 id=$(inspect Id)
 must proxy install --container
@@ -43,26 +47,27 @@ must up
 id=$(inspect Id)
 run_is 2 'an image without drover is rejected' d upgrade proxy --image localhost/debian:12
 is "$(inspect Id)" "$id" 'before the proxy is stopped'
-exits_with 0 podman build -t localhost/drover:next -f <(printf 'FROM localhost/drover:latest\nLABEL next=1\n') \
-	"$XDG_STATE_HOME" || give_up 'another image is built'
+mkdir "$WORK/next"
+printf 'FROM localhost/drover:latest\nLABEL next=1\n' >"$WORK/next/Dockerfile"
+exits_with 0 engine build -t localhost/drover:next "$WORK/next" || give_up 'another image is built'
 run_is 0 'upgrade all' d upgrade --rolling all --image localhost/drover:next
-is "$(inspect ImageName) $(cat "$C"/{cluster.ini,compose.yaml} | grep -c drover:next)" 'localhost/drover:next 8' \
+is "$(inspect Config.Image) $(cat "$C"/{cluster.ini,compose.yaml} | grep -c drover:next)" 'localhost/drover:next 8' \
 	'includes the proxy'
 
 run_is 0 'Compose removes the containers' docker-compose -f "$C/compose.yaml" down
-run_is 1 "also the proxy's" podman container exists shop-proxy
+is "$(engine ps --all --quiet)" '' "also the proxy's"
 run_is 0 'and creates them' docker-compose -f "$C/compose.yaml" up -d
 holds 'its proxy serves' until_true 60 serves "$port"
 holds 'also by name' reachable_by_name
 run_is 0 'with metrics' curl -fsS --noproxy '*' "http://127.0.0.1:$((port + 1))/metrics"
 
 must clean --yes
-is "$(podman ps --all --quiet)" '' 'clean removes the container'
+is "$(engine ps --all --quiet)" '' 'clean removes the container'
 must up
 add_web_user
 holds 'and up brings it back' until_true 60 serves "$port"
 
 run_is 0 'proxy remove' d proxy remove proxy --yes
-run_is 1 'removes the container' podman container exists shop-proxy
+like_without "$(engine ps --all --format '{{.Names}}')" shop-n1 shop-proxy 'removes the container'
 is "$(<"$C/compose.yaml")" "${before//:latest/:next}" 'and the service'
 finish

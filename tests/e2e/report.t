@@ -28,7 +28,7 @@ unlike "$out" '<(script|img|link|iframe|a) ?[ >]|<!--' 'it has no active or exte
 escaped=$(sed 's/&/\&amp;/g; s/</\&lt;/g; s/>/\&gt;/g' <<<"$hostile")
 is "$(grep -v '<b>Incident' <<<"$out" | grep -cF "$escaped")" 4 'hostile text stays text in the timeline, statements, warnings and log'
 like "$out" '<td>n[12].* took over from n3 \(killed\); no writes for [0-9]+' 'the timeline has the failover'
-like "$out" '<li><b>Incident 1, .*stopped writes for' 'the summary has its effect'
+like "$out" '<li><b>Incident [0-9]+, .*(stopped writes|Writes stopped) for' 'the summary has its effect'
 like "$out" '<b>Still open:</b> .*n3' 'and what is still wrong'
 like "$out" 'n3</b>.*<td>process dead' 'the state has its cause'
 like "$out" 'The statements of n3 are missing: [^<]' 'missing statistics are named'

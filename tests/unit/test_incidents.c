@@ -20,7 +20,7 @@
 	WARN "member " name " is unreachable: its host does not respond (silent for 4.0 s)"
 #define BACK(name, seconds) WARN "member " name " is back (silent for " seconds ".0 s)"
 #define MINORITY "; this node hears no majority, and may be cut off itself"
-#define SAME_LEADER " No change of leader was recorded.\n"
+#define SAME_LEADER " No failover stopped writes.\n"
 
 struct line {
 	unsigned second, node;
@@ -106,7 +106,8 @@ static void a_death_its_failover_and_the_return_are_one_incident(void **state)
 	      {99, 1, INFO "user 'ann' asked to kill n3"},
 	      {100, 1,
 	       WARN "n1 leads meta from term 2 on: the process of n3 ended; no writes for 160 ms"},
-	      {102, 1, DOWN("n3")}, {103, 2, DOWN("n3")},
+	      {102, 1, DOWN("n3")},
+	      {150, 2, WARN "member n3 is down: its process has ended (silent for 50.0 s)"},
 	      {700, 3, WARN "n3 starts; its last run did not end in order"},
 	      {701, 2, BACK("n3", "601")}, {702, 1, BACK("n3", "602")},
 	      {730, 1, INFO "user 'ann' created namespace b"});

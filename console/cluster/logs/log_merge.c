@@ -43,7 +43,7 @@ struct source {
 struct liveness_shown {
 	struct liveness_line line;
 	const struct conf_node *witness;
-	time_t at_s;
+	uint64_t at_us;
 };
 
 struct log_merge {
@@ -325,12 +325,12 @@ static bool is_second_witness(struct log_merge *m, const struct log_record *r)
 
 	if (!event_line_read_liveness(r->text, &now.line) || !strptime(r->when, "%FT%T", &tm))
 		return false;
-	now.at_s = timegm(&tm);
+	now.at_us = (uint64_t)timegm(&tm) * 1000000;
 	for (size_t i = 0; i < m->shown_n && i < LIVENESS_KEPT; i++) {
 		const struct liveness_shown *p = &m->shown[i];
 		if (p->witness != now.witness && strcmp(p->line.member, now.line.member) == 0 &&
 		    liveness_is_absent(p->line.liveness) == liveness_is_absent(now.line.liveness) &&
-		    labs(now.at_s - p->at_s) <= LIVENESS_COPIES_US / 1000000)
+		    liveness_coincides(p->at_us, p->line.absent_ms, now.at_us, now.line.absent_ms))
 			return true;
 	}
 	m->shown[m->shown_n++ % LIVENESS_KEPT] = now;
