@@ -308,7 +308,7 @@ $(PROG_BIN) $(DQLITE_BIN): $(B)/%: $(B)/obj/tests/%.o $(LIBS)
 $(filter $(B)/bench/%,$(PROG_BIN)) $(DQLITE_BIN): $(B)/obj/tests/unit/figure.o
 $(B)/bench/bench_console $(B)/bench/bench_observe: $(B)/obj/tests/unit/model_kit.o
 $(B)/e2e/connector_c $(B)/bench/bench_tables $(B)/bench/bench_online: ALL_LDLIBS += -lmariadb
-$(addprefix $(B)/bench/bench_,placement unlock bulk lag conflicts): ALL_LDLIBS += -lmariadb
+$(addprefix $(B)/bench/bench_,placement unlock bulk lag conflicts undo): ALL_LDLIBS += -lmariadb
 $(DQLITE_BIN): ALL_LDLIBS += -ldqlite
 
 # With the libraries as Debian has them, and nothing from elsewhere.

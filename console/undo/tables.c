@@ -351,3 +351,10 @@ uint64_t undo_key_hash(const struct undo_key *k, const struct undo_cell *row)
 	}
 	return hash;
 }
+
+bool undo_cells_equal(const struct undo_cell *a, const struct undo_cell *b)
+{
+	struct value x = normalized(a->value), y = normalized(b->value);
+
+	return a->known && b->known && value_eq(&x, &y);
+}

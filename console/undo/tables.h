@@ -75,5 +75,6 @@ bool undo_key_is_complete(const struct undo_key *k, const struct undo_cell *row)
  * may have either. */
 struct slice undo_key_encode(const struct undo_key *k, const struct undo_cell *row, struct buf *b);
 uint64_t undo_key_hash(const struct undo_key *k, const struct undo_cell *row);
+bool undo_cells_equal(const struct undo_cell *a, const struct undo_cell *b); /* and known */
 
 #endif

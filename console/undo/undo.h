@@ -6,7 +6,7 @@
  *
  * Invariants:
  *   - A batch commits only after the log has been read up to the point at which its rows were
- *     locked, and has shown nothing new about them. No decision compares values.
+ *     locked, and has shown nothing new about them. The current values are never compared.
  *   - The log is read without a gap, and from one incarnation.
  *   - Nothing is stored but the changed rows. The client id and sequence number of a batch say
  *     which transaction it undoes, so a repeated or concurrent run finds in the log what is done.

@@ -124,9 +124,13 @@ static int overwrite(struct later *c, struct undo_row *row, const char *column, 
 static int take_update(struct later *c, struct undo_row *row, struct err *e)
 {
 	const struct undo_row found = *row;
-	const char *column = find_overlap(c, row);
+	const struct undo_table *t = c->t;
 
-	row->key = undo_key_encode(&c->t->identity, c->t->after, &c->u->key);
+	/* A record also has the columns whose old value SQLite could not report. */
+	for (uint32_t i = 0; !row->writers.n && i < t->width; i++)
+		t->written[i].known &= !undo_cells_equal(&t->written[i], &t->new[i]);
+	const char *column = find_overlap(c, row);
+	row->key = undo_key_encode(&t->identity, t->after, &c->u->key);
 	if (column)
 		return overwrite(c, row, column, e);
 	return slice_eq(row->key, found.key) && slice_eq(row->new, found.new)

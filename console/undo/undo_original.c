@@ -28,6 +28,7 @@ static int note_candidate(void *ctx, const struct change_line *l, struct err *e)
 		c->first = undo_position_of(l);
 	u->end = (struct tx_position){l->entry->index + (l->parts - l->part), l->tx};
 	u->time_us = l->hlc_us;
+	slice_copy(l->user, u->user, sizeof u->user);
 	return 0;
 }
 
@@ -266,8 +267,7 @@ static int join_replaced(struct undo *u, struct undo_row *row, const struct undo
 	for (uint32_t i = 0; i < t->content.n; i++) {
 		uint32_t column = t->content.columns[i];
 		t->written[column] = (struct undo_cell){true, t->new[column].value};
-		differs |= !t->new[column].known ||
-			   !value_eq(&t->old[column].value, &t->new[column].value);
+		differs |= !undo_cells_equal(&t->old[column], &t->new[column]);
 	}
 	row->new = undo_encode(&u->old, t, t->written);
 	if (undo_plan_remove(u->plan, replaced->id, e))

@@ -268,6 +268,10 @@ int undo_batch_run(struct run *run, const struct sql_statement *q, struct err *e
 		return code;
 	connection_limit(run->c, 0);	  /* it cannot run aside */
 	run->transaction->related = true; /* COMMIT may apply the rows again, and as quietly */
+	/* Two runs that insert the same rows without a key would have no other lock in common. */
+	if (changes.s.n)
+		write_set_add(run->ns->capture.write_set, WRITE_SET_ROW, table_hash(UNDO_STATEMENT),
+			      table_hash("undo batch"));
 	run->c->internal = true;
 	code = run_changes(run, changes.s, e);
 	run->c->internal = false;

@@ -9,6 +9,7 @@
  *   - The changes that are made leave no new violation of a constraint.
  *   - Their rows, keys and parents stay locked until the transaction ends. Meanwhile the client
  *     checks in the log that they are the rows that it meant.
+ *   - A namespace has one open batch at a time.
  *
  * The store trusts a batch, and runs it only if store_request.undoes is set.
  *

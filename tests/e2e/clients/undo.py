@@ -226,6 +226,7 @@ def discarded_log():
     seq = db.write("CREATE TABLE t(id INT PRIMARY KEY, n INT)", "INSERT INTO t VALUES(1, 1), (2, 2)",
                    "UPDATE t SET n = 0")
     later = db.write("UPDATE t SET n = 5 WHERE id = 2")
+    db.write("CREATE TABLE newest(id INT)")  # the last entry stays
     cluster.run("config", "set", "wal.keep_entries", 0)
     cluster.run("backup", "now")
 
