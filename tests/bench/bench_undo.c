@@ -2,6 +2,8 @@
  * wait for that UPDATE itself. */
 #include "tests/bench/mysql_client.h"
 
+#include <limits.h>
+
 #define WRITERS 8
 #define METHOD                                                                                     \
 	"mysql_defaults, old values from the backup; 8 MySQL clients at all nodes update another " \
