@@ -4,6 +4,7 @@
 #include "agent/repository/log_export.h"
 #include "agent/repository/stored_base.h"
 #include "agent/repository/stored_log.h"
+#include "agent/repository/stored_search.h"
 #include "agent/repository/stored_state.h"
 #include "agent/repository/verification.h"
 #include "common/clock.h"
@@ -140,6 +141,8 @@ static int run(struct repository *r, struct inventory *v, const json_t *q, json_
 	int rc = load(r, v, o.until_us, e);
 	if (rc)
 		return rc;
+	if (strcmp(op, "search") == 0)
+		return stored_search(r, v, json_object_get(q, "query"), ret_result, e);
 	if (strcmp(op, "extract") == 0)
 		return extract(r, v, &o, ret_result, e);
 	if (strcmp(op, "log") == 0) {

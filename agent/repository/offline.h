@@ -2,6 +2,7 @@
  * a "target" (repository.h) and an "op":
  *
  *   list                                                                -> inventory.h
+ *   search   "query"                                                     -> stored_search.h
  *   extract  struct extract_options, with "seq" and "tx" for a position -> extract.h
  *   log      as in log_export.h
  *   verify   "dir", "latest"                                            -> verification.h

@@ -1,6 +1,7 @@
 /* drover search */
 #include "common/json.h"
 #include "console/observe/search.h"
+#include "console/repository/access.h"
 
 #include <string.h>
 
@@ -65,6 +66,8 @@ static int run_search(struct cli *cli)
 	return cli_interrupted() ? EXIT_INTERRUPTED : code;
 }
 
+static const struct flag flags[] = {ACCESS_FLAGS, {0}};
+
 const struct command command_search = {
 	.name = "search",
 	.arguments = "logs|wal [TERM...]",
@@ -79,6 +82,8 @@ const struct command command_search = {
 		"table:shop.orders, key:7 or "
 		"key:COLUMN=VALUE, op:delete, user:ann, rows:1000 (transactions that changed at "
 		"least so many rows). For both: since:10m, until:2026-01-31T23:59 (UTC), "
-		"limit:10 (default 500). Exit code 3: some logs could not be searched.",
+		"limit:10 (default 500). If since: is older than the nodes' WAL, an admin's search "
+		"continues in the continuous backup. Exit code 3: some logs could not be searched.",
+	.flags = flags,
 	.run = run_search,
 };

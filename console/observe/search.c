@@ -138,17 +138,29 @@ static bool any_has(const json_t *parts, const char *flag)
 }
 
 /* For a search that has read every log to its beginning, or to `since`. */
-static const char *completeness(const json_t *parts, bool more)
+static void put_completeness(struct buf *b, const json_t *parts, bool more)
 {
+	const char *separator = "; older ones are no longer on the nodes: ";
+	size_t len = b->len;
+
 	if (more)
-		return "; a higher limit: shows more";
+		buf_put_text(b, "; a higher limit: shows more");
 	if (any_has(parts, "outdated"))
-		return "; agents of 0.3.0 find schema changes only with op:ddl";
+		buf_put_text(b, "; agents of 0.3.0 find schema changes only with op:ddl");
 	if (any_has(parts, "stale"))
-		return "; without a leader, the newest may be missing";
-	if (any_has(parts, "discarded"))
-		return "; older ones are no longer kept";
-	return any_has(parts, "restricted") ? " (all that you may see)" : " (all there are)";
+		buf_put_text(b, "; without a leader, the newest may be missing");
+	for (size_t i = 0; i < json_array_size(parts); i++) {
+		const json_t *p = json_array_get(parts, i);
+		if (!json_object_get(p, "discarded"))
+			continue;
+		buf_printf(b, "%s%s", separator, json_field_text(p, "name"));
+		separator = ", ";
+	}
+	if (any_has(parts, "backup_skipped"))
+		buf_put_text(b, "; add since: to search the continuous backup too");
+	if (b->len == len)
+		buf_put_text(b, any_has(parts, "restricted") ? " (all that you may see)"
+							     : " (all there are)");
 }
 
 void search_note_discarded(json_t *part, const json_t *query)
@@ -188,10 +200,12 @@ static int summarize(struct buf *b, const json_t *parts, size_t matches, bool mo
 		   matches == 1 ? "match" : "matches", searched, unit);
 	if (strlen(oldest) > 11)
 		buf_printf(b, " back to %.10s %.8s", oldest, oldest + 11);
+	if (any_has(parts, "backup"))
+		buf_put_text(b, ", partly in the continuous backup");
 	if (!complete)
 		buf_put_text(b, "; older ones were not searched");
 	else if (!missing)
-		buf_put_text(b, completeness(parts, more));
+		put_completeness(b, parts, more);
 	for (size_t i = 0; i < json_array_size(parts); i++) {
 		const json_t *p = json_array_get(parts, i);
 		if (!json_object_get(p, "error"))

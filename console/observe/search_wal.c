@@ -1,7 +1,10 @@
 #include "common/json.h"
 #include "common/proto/tx_position.h"
 #include "console/cluster/cluster.h"
+#include "console/feed/moment.h"
+#include "console/feed/namespaces.h"
 #include "console/observe/search.h"
+#include "console/repository/request.h"
 
 #include <string.h>
 
@@ -95,6 +98,7 @@ static const struct cluster_node *best_node(const struct cluster_view *view, uns
 /* A group's matches. Those of a transaction in several entries are added up first. */
 struct collecting {
 	json_t *matches;
+	size_t limit;
 	bool folds;
 	json_int_t rows_min;
 	json_t *sums;	/* of the transaction that begins at: */
@@ -140,45 +144,98 @@ static void collect(struct collecting *c, json_t *change)
 	json_array_append(c->sums, change);
 }
 
-/* Continues the search until it has enough matches or reaches the beginning. */
-static int search_group(struct cli *cli, uint32_t node, json_t *query, json_t *part, struct err *e)
+static int ask_backup(struct cli *cli, json_t *query, json_t **ret_found, struct err *e)
 {
-	struct collecting c = {.matches = json_object_get(part, "matches"),
-			       .rows_min = json_field_int(query, "rows"),
-			       .sums = json_array()};
-	size_t limit = json_field_count(query, "limit");
-	json_t *found;
-	int rc = 0;
+	const char *prefix = json_field_text(query, "since");
+	char since[CLOCK_TEXT_BYTES] = "1970-01-01T00:00:00.000000";
+	json_t *namespaces = NULL;
+	uint64_t since_us = 0;
 
-	while (!rc && json_array_size(c.matches) < limit &&
-	       !json_is_true(json_object_get(part, "complete")) && !cli_interrupted()) {
-		json_object_set_new(query, "limit",
-				    json_integer((json_int_t)(limit - json_array_size(c.matches))));
-		if ((rc = observe_call(cli, node, query, &found, e)))
-			break;
+	memcpy(since, prefix, strnlen(prefix, sizeof since - 1));
+	if (moment_parse(since, &since_us, e) ||
+	    namespaces_ask(cli->client, cli->conf, &namespaces, e))
+		return e->code;
+	json_object_set_new(query, "since_us", json_integer((json_int_t)since_us));
+	json_object_set_new(query, "namespaces", namespaces);
+	return repository_request(cli, NULL, json_pack("{s:s,s:O}", "op", "search", "query", query),
+				  ret_found, e);
+}
+
+static bool has_flag(const json_t *o, const char *key)
+{
+	return json_is_true(json_object_get(o, key));
+}
+
+static void note_progress(json_t *part, json_t *query, const json_t *found)
+{
+	json_object_set(part, "restricted", json_object_get(found, "restricted"));
+	json_object_set_new(
+		part, "searched",
+		json_integer(json_field_int(part, "searched") + json_field_int(found, "searched")));
+	json_object_set(part, "complete", json_object_get(found, "complete"));
+	if (json_field_text(found, "oldest")[0])
+		json_object_set(part, "oldest", json_object_get(found, "oldest"));
+	json_object_set(query, "before", json_object_get(found, "before"));
+	json_object_del(part, "discarded");
+	if (has_flag(found, "complete") && json_field_count(found, "before") > 1 &&
+	    !has_flag(found, "reaches_since"))
+		search_note_discarded(part, query);
+}
+
+/* Continues the search until it has enough matches or reaches the beginning. node 0: the backup. */
+static int search_source(struct cli *cli, uint32_t node, json_t *query, json_t *part,
+			 struct collecting *c, struct err *e)
+{
+	for (bool complete = false;
+	     !complete && json_array_size(c->matches) < c->limit && !cli_interrupted();) {
+		json_t *found = NULL;
+		json_object_set_new(
+			query, "limit",
+			json_integer((json_int_t)(c->limit - json_array_size(c->matches))));
+		int rc = node ? observe_call(cli, node, query, &found, e)
+			      : ask_backup(cli, query, &found, e);
+		if (rc)
+			return rc;
 		bool outdated = !json_object_get(found, "restricted");
-		if (outdated && (c.rows_min || json_object_get(query, "user")))
-			rc = err_set(e, ERR_UNSUPPORTED,
-				     "its agent is too old for user: and rows:; upgrade it");
-		c.folds = !outdated && (c.rows_min || json_object_get(query, "fold"));
+		if (outdated && (c->rows_min || json_object_get(query, "user"))) {
+			json_decref(found);
+			return err_set(e, ERR_UNSUPPORTED,
+				       "its agent is too old for user: and rows:; upgrade it");
+		}
+		c->folds = !outdated && (c->rows_min || json_object_get(query, "fold"));
 		const json_t *changes = json_object_get(found, "changes");
-		for (size_t i = 0; i < json_array_size(changes) && !rc; i++)
-			collect(&c, json_array_get(changes, i));
-		if (json_field_count(found, "before") <= c.first ||
-		    json_is_true(json_object_get(found, "complete")))
-			finish_sums(&c);
+		for (size_t i = 0; i < json_array_size(changes); i++)
+			collect(c, json_array_get(changes, i));
+		if (json_field_count(found, "before") <= c->first)
+			finish_sums(c);
 		json_object_set_new(part, "outdated", json_boolean(outdated));
-		json_object_set(part, "restricted", json_object_get(found, "restricted"));
-		json_object_set_new(part, "searched",
-				    json_integer(json_field_int(part, "searched") +
-						 json_field_int(found, "searched")));
-		json_object_set(part, "complete", json_object_get(found, "complete"));
-		if (json_field_text(found, "oldest")[0])
-			json_object_set(part, "oldest", json_object_get(found, "oldest"));
-		json_object_set(query, "before", json_object_get(found, "before"));
+		json_object_set_new(part, "backup", json_boolean(!node));
+		note_progress(part, query, found);
+		complete = has_flag(found, "complete");
 		json_decref(found);
 	}
+	return 0;
+}
 
+static int search_group(struct cli *cli, const struct cluster_node *node, json_t *query,
+			json_t *part, struct err *e)
+{
+	struct collecting c = {.matches = json_object_get(part, "matches"),
+			       .limit = json_field_count(query, "limit"),
+			       .rows_min = json_field_int(query, "rows"),
+			       .sums = json_array()};
+	int rc = search_source(cli, node->conf->id, query, part, &c, e);
+	bool has_more = has_flag(part, "discarded") && json_field_count(query, "group") &&
+			json_is_false(json_object_get(part, "restricted")) &&
+			has_flag(json_object_get(node->status, "backup"), "enabled");
+
+	if (has_more && !json_object_get(query, "since"))
+		json_object_set_new(part, "backup_skipped", json_true());
+	else if (has_more && (rc = search_source(cli, 0, query, part, &c, e)))
+		rc = rc == ERR_REFUSED ? 0
+				       : err_wrap(e, "its older entries are only in the backup");
+	if (has_flag(part, "complete"))
+		finish_sums(&c);
 	json_decref(c.sums);
 	return rc;
 }
@@ -199,13 +256,11 @@ int search_wal(struct cli *cli, const json_t *query, json_t **ret_result, struct
 			json_pack("{s:s,s:[],s:b}", "name", group_label(group, name, sizeof name),
 				  "matches", "complete", false);
 		json_object_set_new(own, "group", json_integer(group));
-		if (!node || search_group(cli, node->conf->id, own, part, &why))
+		if (!node || search_group(cli, node, own, part, &why))
 			json_object_set_new(part, "error", json_text(slice_str(why.text)));
 		else
 			json_object_set_new(part, "truncated",
 					    json_boolean(node_group(node, group)->first > 1));
-		if (json_is_true(json_object_get(part, "truncated")))
-			search_note_discarded(part, query);
 		json_object_set_new(part, "stale", json_boolean(!cluster_leader(view, group)));
 		json_array_append_new(parts, part);
 		json_decref(own);

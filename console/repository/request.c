@@ -18,8 +18,8 @@ static int exchange(const json_t *request, json_t **ret_result, struct err *e)
 	int rc = local_agent_start(&agent, &o, e);
 	if (!rc)
 		rc = local_agent_backup(agent, slice_str(text), &response, e);
-	if (!rc &&
-	    !(*ret_result = json_loadb((const char *)response.p, rd_left(&response), 0, NULL)))
+	if (!rc && !(*ret_result = json_loadb((const char *)response.p, rd_left(&response),
+					      JSON_ALLOW_NUL, NULL)))
 		rc = err_set(e, ERR_PROTOCOL, "the response of droverd replay is malformed");
 	if (rc == ERR_DISK_FULL)
 		err_wrap(e, "set TMPDIR to a directory with space for all the data");

@@ -200,7 +200,7 @@ like "$err" 'no longer in its log' 'with a word on it'
 like "$err" 'changes of all [0-9]+ namespaces .*shop.*; -d shows one' 'and on whose changes these are'
 run_is 8 'a feed from a time that is gone is refused too' d wal all -o json --from 2001-01-01
 run d search wal table:nothing
-like "$out" 'older ones are no longer kept' 'a search does not claim to have seen everything'
+like "$out" 'older ones are no longer on the nodes' 'a search does not claim to have seen everything'
 
 # --- wrong input ---
 run d wal 1 -d nowhere

@@ -1,4 +1,4 @@
-/* Decides whether a change matches the terms of a search (change_search.h).
+/* Decides whether a change matches the terms of a search (change_finder.h).
  *
  * A schema change matches the tables that it creates, changes, empties, renames or drops, or gives
  * an index or trigger. DROP INDEX and DROP TRIGGER name no table, so they match every table, unless
@@ -6,8 +6,8 @@
  *
  * Threads: pure.
  */
-#ifndef DROVER_AGENT_REQUEST_REPORT_CHANGE_MATCH_H
-#define DROVER_AGENT_REQUEST_REPORT_CHANGE_MATCH_H
+#ifndef DROVER_COMMON_PROTO_CHANGE_MATCH_H
+#define DROVER_COMMON_PROTO_CHANGE_MATCH_H
 
 #include "common/proto/change.h"
 

@@ -1,4 +1,4 @@
-#include "agent/request/report/change_match.h"
+#include "common/proto/change_match.h"
 
 #include "common/clock.h"
 #include "common/json.h"
