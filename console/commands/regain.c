@@ -203,7 +203,8 @@ static void print_remaining(const struct cluster_conf *c)
 		       "run drover cert retire\n");
 	else
 		printf("Users with keys need their new NAME.ini, which has the nodes' new keys.\n");
-	printf("Keep a copy of the new directory elsewhere; 'drover doctor --keys-copy PATH' checks it.\n");
+	printf("Keep a copy of the new directory elsewhere; 'drover doctor --keys-copy PATH' "
+	       "checks it.\n");
 }
 
 static int conclude(const struct attempt *a)

@@ -78,6 +78,7 @@ run_is 1 'a file that cannot be written interrupts it' regain "${two[@]}"
 holds 'halfway' cmp -s "$C/node1/node.key" "$FAR/node1/node.key"
 rmdir "$FAR/node2/node.key.next"
 run_is 3 'repeating it finishes, without n3' regain "${two[@]}"
+resealed=$((SECONDS + 6)) # nodes seal the proxy's sessions anew after USERS_TICKETS_SWITCH_MS
 like "$out" '^ann +writer' 'it lists the users'
 holds 'and the ssh keys' grep -qF "$(ssh-keygen -lf "$S/id.pub")" <<<"$out"
 like "$out" '^n3 is shut out' 'and what is left to do'
@@ -95,6 +96,7 @@ writers_ok
 
 # --- the overlap ---
 
+sleep $((resealed > SECONDS ? resealed - SECONDS : 0))
 run_is 0 'all nodes restart' d restart all --yes
 holds 'and are healthy' wait_health healthy
 old_keys_are_refused 1
