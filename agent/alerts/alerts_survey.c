@@ -120,7 +120,8 @@ static json_t *make_request(struct alerts *a)
 	return o;
 }
 
-/* A node that was removed while it was away learns that only from the others. */
+/* Only a recovered cluster says so. Others reject a former member as they would an expired
+ * certificate, which must be reported. */
 static bool was_removed(const json_t *responses)
 {
 	for (size_t i = 0; i < json_array_size(responses); i++) {
