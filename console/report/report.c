@@ -4,6 +4,7 @@
 #include "common/json.h"
 #include "common/utf8.h"
 #include "console/cluster/problems.h"
+#include "console/cluster/quorum.h"
 #include "console/observe/search.h"
 #include "console/report/summary.h"
 #include "console/text/display.h"
@@ -118,9 +119,11 @@ static void put_state(const struct cluster_view *now, FILE *f)
 
 static void fill_timeline(const struct incident_report *r, struct timeline *t)
 {
+	unsigned group;
+
 	*t = (struct timeline){.from_us = r->from_us,
 			       .to_us = r->to_us,
-			       .no_quorum = r->now->health == HEALTH_NO_QUORUM};
+			       .no_quorum = quorum_of_cluster(r->now, &group) == QUORUM_LOST};
 	for (; t->n < model_events(r->model); t->n++)
 		t->events[t->n] = model_event(r->model, t->n);
 	for (uint32_t i = 0; i < r->now->n; i++) {

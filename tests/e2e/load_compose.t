@@ -48,7 +48,7 @@ out=$(cat "$WORK/result")
 is "$(j '$_->{success} && join " ", map { $_->{state} } @{$_->{workers}}')" 'done done done' 'and all say that they are done'
 like "$(cat "$WORK/told")" 'worker-2 has reconnected' 'which was seen while it ran'
 is "$(rows 'SELECT count(*), count(DISTINCT id) FROM users')" "$ROWS|$ROWS" 'no row is missing, and none is there twice'
-tail -n 4 "$WORK/told" | grep -o "$ENGINE rm .*" >"$WORK/remove"
+sed -n '/To remove them:$/{n;p}' "$WORK/told" >"$WORK/remove"
 run_is 0 'how to remove the containers is told' bash "$WORK/remove"
 is "$(engine ps --all --quiet; engine volume ls --quiet)" '' 'and leaves none'
 finish
