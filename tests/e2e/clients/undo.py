@@ -113,8 +113,8 @@ def drops():
             "SELECT * FROM `my t`", words[-1] if "-d" in words else db.name, "--read", "linearizable"), rows)
 
 
-def feed(name, first):
-    lines = cluster.run("wal", "leader", "-d", name, "--from", first, "-o", "json").splitlines()
+def feed(name, first, nodes="leader"):
+    lines = cluster.run("wal", nodes, "-d", name, "--from", first, "-o", "json").splitlines()
     return [change for change in map(json.loads, lines) if change.get("key")]
 
 
@@ -232,7 +232,7 @@ def discarded_log():
 
     def is_discarded():
         cluster.run("snapshot", "all")
-        return "no longer available" in str(attempt(cluster.run, "wal", "all", "-d", db.name, "--from", later))
+        return "no longer available" in str(attempt(feed, db.name, later, "all"))
 
     eventually(is_discarded, True)
     db.result(seq, status=(3,))
