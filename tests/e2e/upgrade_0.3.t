@@ -60,6 +60,8 @@ for command in 'config set store.online_rows=10 raft.balance=no' 'fs create docs
 	# shellcheck disable=SC2086 # a list of words
 	DROVER=$OLD/drover must $command
 done
+run_is 3 'old agents cannot search by user' d search wal user:admin
+run_is 0 'their repository is found without a URL' d backup list
 must_write "CREATE NAMESPACE app WITH (USER_SHARDS = 2); CREATE NAMESPACE till WITH (CONFLICTS = 'MERGE')"
 is "$(my 1 "USE till; CREATE TABLE sales (id BIGINT AUTO_INCREMENT PRIMARY KEY, n INT);
 	CREATE TABLE stock (id INT PRIMARY KEY, n INT); ALTER TABLE stock ALTER n SET (CONFLICTS = 'ADD');
@@ -156,6 +158,8 @@ for name in main app till; do
 done
 contents '' >"$WORK/live" || give_up 'the tables are read'
 is "$(contents 2 | diff "$WORK/live" -)" '' 'a restore has all rows'
+DROVER=$OLD/drover run_is 0 '0.3.0 reads a log that has users' d wal all -d main2
+like "$out" insert 'with its rows'
 must backup enable "$REPOSITORY" --verify-every 1d
 DROVER=$OLD/drover must backup enable "$REPOSITORY" --retain 3d
 holds "0.3.0's command line keeps the schedule" backup_has '$_->{verify_every_ms} == 86400000'
