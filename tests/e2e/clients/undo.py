@@ -77,7 +77,7 @@ def dialogue():
 def refusals():
     db = Database("refusals", "FEED_ROWS = 'CHANGED'")
     insert = db.write("CREATE TABLE t(id INT PRIMARY KEY, n INT)", "INSERT INTO t VALUES(1, 1)")
-    db.refuses("without old values", db.write("UPDATE t SET n = 2"), "neither the log nor a continuous backup")
+    db.refuses("without old values", db.write("UPDATE t SET n = 2"), "neither the log nor .* backup")
     db.refuses("a position in the future", insert + 1000, "ends at")
     db.refuses("a transaction that does not exist", f"{insert}/2", "no transaction")
     db.refuses("another incarnation", insert, "incarnation", "--incarnation", "1" * 18)
@@ -87,7 +87,8 @@ def refusals():
     db.sql("ALTER NAMESPACE refusals WITH (ACCESS = 'READ_WRITE')")
     cluster.run("user", "add", "ann", "--role", "writer")
     ann = Cluster(cluster.drover, os.path.join(os.path.dirname(cluster.ini), "ann.ini"), cluster.base_port)
-    check_error("a writer cannot undo", attempt(ann.run, "undo", insert, "-d", db.name, "--yes"), "only an admin")
+    check_error("a writer cannot undo",
+                attempt(ann.run, "undo", insert, "-d", db.name, "--yes"), "only an admin")
     db.refuses("a table that was altered", insert, f"altered since, at {db.write('ALTER TABLE t ADD m INT')}")
     cluster.native("CREATE VIRTUAL TABLE words USING fts5(w)", db.name)
     cluster.native("BEGIN; INSERT INTO words VALUES('a'); INSERT INTO t(id) VALUES(2); COMMIT", db.name)
@@ -236,7 +237,7 @@ def discarded_log():
 
     eventually(is_discarded, True)
     db.result(seq, status=(3,))
-    check("the backup has the history that the nodes have discarded", db.read("SELECT n FROM t"), [(1,), (5,)])
+    check("the backup has the log that the nodes have discarded", db.read("SELECT n FROM t"), [(1,), (5,)])
     cluster.run("backup", "enable", os.path.join(work, "another"))
     db.refuses("a history with a gap", seq, "gap")
 

@@ -44,8 +44,8 @@ def steps(job):
         yield lambda: update(f"note = 'oops{key}'", 0)
         yield lambda: update("stage = 1", 0)
         yield undo
-        yield lambda: expect(list(map(tuple, run(f"SELECT note, stage FROM t WHERE id = {key}"))), [(note, 1)],
-                             "the row after an undo")
+        yield lambda: expect(list(map(tuple, run(f"SELECT note, stage FROM t WHERE id = {key}"))),
+                             [(note, 1)], "the row after an undo")
         yield None
 
 
