@@ -23,6 +23,10 @@ class Database:
         """Returns the position of the last one."""
         for statement in statements:
             self.sql(statement)
+        eventually(lambda: self.position() is not None, True)  # a node that has just started has no snapshot
+        return self.position()
+
+    def position(self):
         self.sql("START TRANSACTION WITH CONSISTENT SNAPSHOT")
         [(seq,)] = self.sql(f"SELECT DROVER_SNAPSHOT_INDEX('{self.name}')")
         self.sql("COMMIT")
