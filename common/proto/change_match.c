@@ -6,6 +6,7 @@
 #include "common/sql_change.h"
 
 #include <ctype.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -27,6 +28,26 @@ static bool equals(struct slice name, const char *text, size_t n)
 	return name.n == n && n > 0 && strncasecmp((const char *)name.p, text, n) == 0;
 }
 
+/* Accepts x'00ff', as it is printed, and the number of a BIGINT UNSIGNED that is stored as a blob.
+ */
+static bool blob_is(struct slice blob, const char *text)
+{
+	bool is_hex = strlen(text) == 2 * blob.n + 3 && strncasecmp(text, "x'", 2) == 0;
+	char digits[24];
+	uint64_t number = 0;
+
+	for (size_t i = 0; is_hex && i < blob.n; i++) {
+		snprintf(digits, sizeof digits, "%02x", blob.p[i]);
+		is_hex = strncasecmp(text + 2 + 2 * i, digits, 2) == 0;
+	}
+	if (is_hex || blob.n != sizeof number)
+		return is_hex;
+	for (size_t i = 0; i < blob.n; i++)
+		number = number << 8 | blob.p[i];
+	snprintf(digits, sizeof digits, "%" PRIu64, number);
+	return number > INT64_MAX && strcmp(digits, text) == 0;
+}
+
 static bool value_is(struct value v, const char *text)
 {
 	char *end;
@@ -35,6 +56,8 @@ static bool value_is(struct value v, const char *text)
 		return strtoll(text, &end, 10) == v.i && !*end && end > text;
 	if (v.type == VALUE_REAL)
 		return strtod(text, &end) == v.r && !*end && end > text;
+	if (v.type == VALUE_BLOB && blob_is(v.s, text))
+		return true;
 	return v.type != VALUE_NULL && slice_eq(v.s, slice_str(text));
 }
 
@@ -143,6 +166,10 @@ static bool word_matches(const char *word, const struct change_line *l, const st
 		if (c->kind == spellings[i].kind && strcasestr(text, word))
 			return true;
 	}
+	if (l->group == 0 && l->record && l->record->kind == RECORD_DELETE &&
+	    slice_is(table, "namespaces") &&
+	    (strcasestr("DROP DATABASE", word) || strcasestr("DROP NAMESPACE", word)))
+		return true;
 	snprintf(text, sizeof text, "%s.%.*s", l->namespace, (int)table.n,
 		 table.n ? (const char *)table.p : "");
 	return strcasestr(text, word) || strcasestr(l->op, word) || has_phrase(l->sql, word);

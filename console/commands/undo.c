@@ -14,6 +14,10 @@ static int fail(struct undo *u, struct err *e)
 		 tx_position_text(u->position).text);
 	int code = cli_fail(u->cli, e);
 
+	if (e->detail.reason == REASON_BLOCKED)
+		fputs("Try again when that transaction has ended; 'drover sessions' shows it, and "
+		      "can kill it.\n",
+		      stderr);
 	if (u->commits)
 		fprintf(stderr, "drover undo: a part may be undone already%s\n",
 			u->alters ? "" : "; repeat the command to do the rest");

@@ -269,11 +269,18 @@ int search_wal(struct cli *cli, const json_t *query, json_t **ret_result, struct
 	cluster_view_free(view);
 	*ret_result = search_result(parts, json_field_count(query, "limit"), "entries");
 	const char *key = json_field_text(query, "key");
-	if (key[strspn(key, "-0123456789")])
+	const char *hint = NULL;
+	if (key[0] && !strchr(key, '=') &&
+	    !json_array_size(json_object_get(*ret_result, "matches")))
+		hint = "The log may have a row number in place of the primary key; try "
+		       "key:COLUMN=VALUE.";
+	else if (key[strspn(key, "-0123456789")])
+		hint = "An update or delete may name its row only by the number under KEY; search "
+		       "for "
+		       "that to see all changes of the row.";
+	if (hint)
 		json_object_set_new(
 			*ret_result, "summary",
-			json_sprintf("%s\nAn update or delete may name its row only by the number "
-				     "under KEY; search for that to see all changes of the row.",
-				     json_field_text(*ret_result, "summary")));
+			json_sprintf("%s\n%s", json_field_text(*ret_result, "summary"), hint));
 	return 0;
 }

@@ -6,8 +6,8 @@
 
 static const char schema[] =
 	"PRAGMA journal_mode = OFF; PRAGMA cache_size = -65536; BEGIN;"
-	"CREATE TABLE plan(id INTEGER PRIMARY KEY, tbl, verb, state, key, old, new, writers, "
-	"reason);"
+	"CREATE TABLE plan(id INTEGER PRIMARY KEY, tbl, verb, state, key, old, new, later, "
+	"obstacles, reason);"
 	"CREATE INDEX followed ON plan(tbl, key) WHERE key NOT NULL;"
 	"CREATE TABLE claims(kind, hash, id, PRIMARY KEY(hash, kind, id)) WITHOUT ROWID";
 
@@ -34,7 +34,7 @@ static const char *const texts[QUERIES] = {
 	[PASSED] = "SELECT plan.* FROM claims a JOIN plan USING(id) WHERE kind = ?1 AND EXISTS("
 		   "SELECT 1 FROM claims JOIN plan USING(id) WHERE hash = a.hash AND "
 		   "kind IN (?1, ?2) AND id <> a.id)",
-	[STORE] = "REPLACE INTO plan VALUES(nullif(?, 0), ?, ?, ?, nullif(?, x''), ?, ?, ?, ?)",
+	[STORE] = "REPLACE INTO plan VALUES(nullif(?, 0), ?, ?, ?, nullif(?, x''), ?, ?, ?, ?, ?)",
 	[REMOVE] = "DELETE FROM plan WHERE id = ?",
 	[SETTLE] = "UPDATE plan SET state = ?, reason = ?, key = iif(?, key, NULL) WHERE id = ?",
 	[CLAIM] = "INSERT OR IGNORE INTO claims VALUES(?, ?, ?)",
@@ -102,8 +102,8 @@ static int start(struct undo_plan *p, enum query q, const struct value *params, 
 static int read_row(struct undo_plan *p, enum query q, const struct value *params,
 		    struct undo_row *row, struct err *e)
 {
-	struct slice *const slices[] = {&row->key,     &row->old,    &row->new,
-					&row->writers, &row->reason, NULL};
+	struct slice *const slices[] = {&row->key,	 &row->old,    &row->new, &row->later,
+					&row->obstacles, &row->reason, NULL};
 	sqlite3_stmt *stmt = p->statements[q];
 	int found = start(p, q, params, e);
 
@@ -171,8 +171,8 @@ int undo_plan_store(struct undo_plan *p, const struct undo_row *row, struct err 
 	return start(p, STORE,
 		     PARAMS(value_int(row->id), value_int(row->table->number), value_int(row->verb),
 			    value_int(row->state), value_blob(row->key), value_blob(row->old),
-			    value_blob(row->new), value_blob(row->writers),
-			    value_blob(row->reason)),
+			    value_blob(row->new), value_blob(row->later),
+			    value_blob(row->obstacles), value_blob(row->reason)),
 		     e);
 }
 

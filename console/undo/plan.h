@@ -24,11 +24,12 @@ struct undo_row {
 	struct undo_table *table;
 	enum undo_verb verb;
 	enum undo_state state;
-	struct slice key; /* its identity as of the last entry read; empty: it is not followed */
-	struct slice old; /* the row before the transaction; at first perhaps only its identity */
-	struct slice new; /* the cells that the transaction has written */
-	struct slice writers; /* undo_later.c */
-	struct slice reason;  /* why it is blocked or in conflict */
+	struct slice key;   /* its identity as of the last entry read; empty: it is not followed */
+	struct slice old;   /* the row before the transaction; at first perhaps only its identity */
+	struct slice new;   /* the cells that the transaction has written */
+	struct slice later; /* the cells that later transactions have written */
+	struct slice obstacles; /* undo_later.c */
+	struct slice reason;	/* why it is blocked or in conflict */
 };
 
 /* A row can be found by the hashes of keys. */
@@ -38,6 +39,11 @@ enum undo_claim {
 	UNDO_CLAIM_CONTENT, /* of a row to insert */
 	UNDO_CLAIM_HELD,    /* a referenced key that it had before or after the transaction, */
 	UNDO_CLAIM_MOVED,   /* … and has exchanged for another */
+	/* From later transactions: */
+	UNDO_CLAIM_DELETED, /* the one that deleted it, and its content then */
+	UNDO_CLAIM_RIVAL,   /* the identity of a new row with a key that it needs */
+	UNDO_CLAIM_FREED,   /* the undo that removed such a row */
+	UNDO_CLAIM_SETTLED, /* the one that made it UNDO_NOT_NEEDED */
 };
 
 struct undo_plan;

@@ -3,6 +3,7 @@
 #include "common/clock.h"
 #include "common/json.h"
 #include "common/proto/user_shard.h"
+#include "common/sql_object.h"
 #include "console/text/cell.h"
 #include "console/text/display.h"
 #include "console/text/words.h"
@@ -180,6 +181,10 @@ int undo_show_plan(struct undo *u, FILE *f, struct err *e)
 	if (!rc)
 		rc = print_rows(u, f, OUTPUT_TABLE, 1u << UNDO_PENDING, c.states[UNDO_PENDING],
 				PENDING_SHOWN, e);
+	if (!rc && u->merges && c.states[UNDO_PENDING])
+		fputs("\nOffline writes that are still queued may lose to this undo; see "
+		      "'drover offline list'.\n",
+		      f);
 	if (!rc && !u->atomic)
 		fputs("\nThis undo is not atomic: clients will see it in parts, and constraints "
 		      "may "
@@ -257,20 +262,43 @@ static void print_restore(const struct undo *u)
 	print_flag("--before", u->sharded ? time : tx_position_text(u->position).text);
 }
 
+/* A per-user table is dropped as `notes@`, and then `notes@alice` and so on, perhaps in other logs.
+ * For a restore, `notes` names them all. */
+static void print_dropped(const struct undo *u)
+{
+	const char *tables = (const char *)u->dropped.data, *definition = NULL;
+	char name[SQL_OBJECT_NAME_BYTES];
+
+	for (size_t at = 0; at < u->dropped.len; at += strlen(tables + at) + 1) {
+		struct slice table = slice_str(tables + at);
+		if (definition && slice_begins(table, definition))
+			continue;
+		if (slice_ends(table, "@")) {
+			definition = tables + at;
+			table.n--;
+		}
+		slice_copy(table, name, sizeof name);
+		print_flag("--table", name);
+	}
+}
+
 void undo_show_restore(const struct undo *u)
 {
 	char name[SQL_NAMESPACE_MAX], copy[SQL_NAMESPACE_MAX];
-	const char *tables = (const char *)u->dropped.data;
 
 	slice_copy(user_shard_parent(slice_str(u->namespace)), name, sizeof name);
 	if (u->dropped.len) {
-		fputs("This restores what it has dropped from the continuous backup:\n", stderr);
+		fputs(u->recreated
+			      ? "A table of that name exists again. This adds the dropped "
+				"rows to it, if they fit:\n"
+			      : "This restores what it has dropped from the continuous backup:\n",
+		      stderr);
 		print_restore(u);
 		print_flag("--into", name);
-		for (size_t at = 0; at < u->dropped.len; at += strlen(tables + at) + 1)
-			print_flag("--table", tables + at);
+		print_dropped(u);
 		fputs("\n", stderr);
-	} else if (u->alters) {
+	}
+	if (u->dropped.len ? u->recreated : u->alters) {
 		snprintf(copy, sizeof copy, "%.30s_before_%" PRIu64, name, u->position.seq);
 		fputs("This restores the earlier definitions and values from the continuous "
 		      "backup, "

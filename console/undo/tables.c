@@ -120,15 +120,17 @@ static int take_columns(struct undo_tables *ts, struct undo_table *t, struct sql
 	size_t n = rows->rows_n + 1;
 
 	t->primary = (struct undo_key){.columns = calloc(n, sizeof(uint32_t)), .seed = ++ts->seeds};
+	t->identity.seed = ++ts->seeds;
 	t->content.seed = ++ts->seeds;
 	t->columns = calloc(n, sizeof *t->columns);
-	t->before = calloc(5 * n, sizeof *t->before);
+	t->before = calloc(6 * n, sizeof *t->before);
 	if (!t->primary.columns || !t->columns || !t->before)
 		return no_memory(e);
 	t->after = t->before + n;
 	t->written = t->after + n;
 	t->old = t->written + n;
 	t->new = t->old + n;
+	t->scratch = t->new + n;
 	for (uint32_t i = 0; i < rows->rows_n; i++) {
 		struct slice name = value_get(&rows->values).s;
 		uint64_t place = (uint64_t)value_get(&rows->values).i;

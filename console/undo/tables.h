@@ -45,6 +45,7 @@ struct undo_table {
 	struct undo_cell *before, *after, *written;
 	/* From undo_plan_cells(). */
 	struct undo_cell *old, *new;
+	struct undo_cell *scratch;
 	/* Private: the last definition from the log, and the columns that its values belong to. */
 	struct buf definition;
 	uint32_t *places;

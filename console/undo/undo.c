@@ -51,7 +51,7 @@ struct slice undo_encode(struct buf *b, const struct undo_table *t, const struct
 
 int undo_store(struct undo *u, const struct undo_row *row, struct err *e)
 {
-	if (!buf_ok(&u->key) || !buf_ok(&u->old) || !buf_ok(&u->new))
+	if (!buf_ok(&u->key) || !buf_ok(&u->old) || !buf_ok(&u->new) || !buf_ok(&u->later))
 		return err_set(e, ERR_NOMEM, "no memory for a row");
 	u->batch_outdated |= row->id >= u->batch_first && row->id <= u->batch_last;
 	return undo_plan_store(u->plan, row, e);
@@ -75,6 +75,7 @@ static int open_log(struct undo *u, const json_t *namespace, struct err *e)
 	u->namespace_id = scope.namespace_id;
 	u->sharded = user_shard_number(u->namespace) ||
 		     user_shard_count(json_field_text(namespace, "options"));
+	u->merges = strstr(json_field_text(namespace, "options"), "'MERGE'");
 	u->tables.namespace = u->namespace;
 	int rc = full_log_open(&u->log, u->cli, scope.group, u->scratch, e);
 	if (!rc && u->incarnation && u->incarnation != u->log.nodes.incarnation)
@@ -94,8 +95,10 @@ static int find_namespace(struct undo *u, const char *name, struct err *e)
 	const json_t *namespace = namespaces_find(list, name, e);
 	int rc = namespace ? open_log(u, namespace, e)
 			   : err_set(e, ERR_NOT_FOUND,
-				     "there is no database '%s'; if it was dropped, use 'drover "
-				     "restore --only %s --before TIME'",
+				     "there is no database '%s'; if it was dropped, find the time "
+				     "with "
+				     "'drover search wal drop database', and run 'drover restore "
+				     "--only %s --before TIME'",
 				     name, name);
 	json_decref(list);
 	return rc;
@@ -127,6 +130,7 @@ int undo_open(struct undo *u, const char *namespace, struct err *e)
 	buf_init(&u->key, SIZE_MAX);
 	buf_init(&u->old, SIZE_MAX);
 	buf_init(&u->new, SIZE_MAX);
+	buf_init(&u->later, SIZE_MAX);
 	buf_init(&u->response, SQL_ANSWER_BYTES_MAX);
 	progress_init(&u->progress);
 	u->client = UNDO_CLIENT << UNDO_CLIENT_SHIFT | randombytes_random();
@@ -149,5 +153,6 @@ void undo_done(struct undo *u)
 	buf_done(&u->key);
 	buf_done(&u->old);
 	buf_done(&u->new);
+	buf_done(&u->later);
 	buf_done(&u->response);
 }

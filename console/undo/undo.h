@@ -35,6 +35,7 @@ struct undo {
 	char namespace[SQL_NAMESPACE_MAX], user[ACCOUNT_MAX];
 	uint64_t namespace_id, time_us;
 	bool sharded;	  /* it is a user shard, or has some */
+	bool merges;	  /* replicas may have offline writes for it */
 	bool from_backup; /* some old values are */
 	bool atomic;	  /* one batch holds all that is pending */
 	struct undo_tables tables;
@@ -43,6 +44,7 @@ struct undo {
 	 * schema change is the reason. */
 	struct buf dropped;
 	bool alters;
+	bool recreated; /* one of those tables exists again */
 
 	/* Private: */
 	struct full_log log;
@@ -53,7 +55,7 @@ struct undo {
 	uint64_t client, transactions, commits;
 	int64_t batch_first, batch_last; /* the ids of the rows that are locked, */
 	bool batch_outdated;		 /* … and whether the log has news of one */
-	struct buf key, old, new, response;
+	struct buf key, old, new, later, response;
 };
 
 /* Makes the plan, and changes nothing. ERR_REFUSED: it cannot be undone. Call undo_done() in any
@@ -82,6 +84,8 @@ int undo_store(struct undo *u, const struct undo_row *row, struct err *e);
 int undo_read_original(struct undo *u, struct err *e);
 /* Adds the old values and the claims. */
 int undo_complete_original(struct undo *u, struct err *e);
+/* Claims the keys of a row, after undo_plan_cells(). */
+int undo_add_claims(struct undo *u, const struct undo_row *row, struct err *e);
 /* Checks that the history up to this entry exists, and alters none of the tables. */
 int undo_check_later(struct undo *u, uint64_t seq, struct err *e);
 /* Reads on up to this entry. */

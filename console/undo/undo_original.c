@@ -3,6 +3,7 @@
 
 #include "common/proto/merge.h"
 #include "common/proto/migration.h"
+#include "common/proto/user_shard.h"
 #include "common/sql_change.h"
 #include "console/undo/old_rows.h"
 
@@ -179,9 +180,36 @@ static int check_selection(const struct undo *u, struct err *e)
 	for (const char *name; (name = cli_next(u->cli, "table", &at));) {
 		const struct undo_table *t = undo_tables_find(&u->tables, slice_str(name));
 		if (!t || !t->changed)
-			return err_set(e, ERR_REFUSED, "it has changed no table '%s'", name);
+			return err_set(e, ERR_REFUSED,
+				       "it has changed no table '%s'; a dry run without --table "
+				       "lists their names",
+				       name);
 	}
 	return u->tables.n ? 0 : err_set(e, ERR_REFUSED, "it has changed no rows");
+}
+
+static int refuse_schema_change(struct undo *u, struct err *e)
+{
+	struct slice parent = user_shard_parent(slice_str(u->namespace));
+
+	for (size_t at = 0; at < u->dropped.len;) {
+		struct slice name = slice_str((const char *)u->dropped.data + at);
+		struct undo_table *t;
+		/* Just before this entry, the table was gone already. */
+		if (user_shard_number(u->namespace) && slice_ends(name, "@")) {
+			buf_clear(&u->dropped);
+			u->alters = false;
+			return err_set(e, ERR_REFUSED,
+				       "it only follows a DROP TABLE in %.*s; give the position of "
+				       "that one, from 'drover search wal drop'",
+				       (int)parent.n, (const char *)parent.p);
+		}
+		if (undo_tables_add(&u->tables, name, &t, e))
+			return e->code;
+		u->recreated |= t->exists;
+		at += name.n + 1;
+	}
+	return err_set(e, ERR_REFUSED, "it has changed the schema");
 }
 
 int undo_read_original(struct undo *u, struct err *e)
@@ -190,7 +218,7 @@ int undo_read_original(struct undo *u, struct err *e)
 	    undo_read_log(u, u->position.seq, u->end.seq, take_statement, u, e))
 		return e->code;
 	if (u->alters || u->dropped.len)
-		return err_set(e, ERR_REFUSED, "it has changed the schema");
+		return refuse_schema_change(u, e);
 	u->next_seq = u->end.seq;
 	int rc = undo_read_log(u, u->position.seq, u->end.seq, take_change, u, e);
 	return rc ? rc : check_selection(u, e);
@@ -206,7 +234,7 @@ static int claim(struct undo *u, const struct undo_row *row, enum undo_claim kin
 	return undo_plan_claim(u->plan, kind, undo_key_hash(key, cells), row->id, e);
 }
 
-static int add_claims(struct undo *u, const struct undo_row *row, struct err *e)
+int undo_add_claims(struct undo *u, const struct undo_row *row, struct err *e)
 {
 	const struct undo_table *t = row->table;
 	const struct undo_cell *changed = row->verb == UNDO_INSERT ? t->old : t->new;
@@ -214,7 +242,7 @@ static int add_claims(struct undo *u, const struct undo_row *row, struct err *e)
 	int rc = 0;
 
 	for (uint32_t i = 0; i < t->width; i++)
-		t->after[i] = t->new[i].known ? t->new[i] : t->old[i];
+		t->scratch[i] = t->new[i].known ? t->new[i] : t->old[i];
 	if (row->verb == UNDO_INSERT)
 		rc = claim(u, row, UNDO_CLAIM_CONTENT, &t->content, t->old, e);
 	if (!rc && undo_key_overlaps(&t->primary, changed))
@@ -225,7 +253,7 @@ static int add_claims(struct undo *u, const struct undo_row *row, struct err *e)
 	for (uint32_t i = 0; i < t->referenced_n && !rc; i++)
 		if (undo_key_overlaps(&t->referenced[i], changed) &&
 		    !(rc = claim(u, row, holds, &t->referenced[i], t->old, e)))
-			rc = claim(u, row, holds, &t->referenced[i], t->after, e);
+			rc = claim(u, row, holds, &t->referenced[i], t->scratch, e);
 	return rc;
 }
 
@@ -249,7 +277,7 @@ static int complete_row(struct undo *u, struct undo_row *row, struct err *e)
 			return e->code;
 	}
 	return trimmed && !row->new.n ? undo_plan_remove(u->plan, row->id, e)
-				      : add_claims(u, row, e);
+				      : undo_add_claims(u, row, e);
 }
 
 /* A row that has replaced another with the same key must not go unless that one comes back. So the
@@ -291,7 +319,7 @@ static int complete_inserted(struct undo *u, struct undo_row *row, struct err *e
 	else if (rc == 1)
 		rc = undo_plan_claim(u->plan, UNDO_CLAIM_KEY, hash, other.id, e);
 	undo_plan_cells(row);
-	return rc ? rc : add_claims(u, row, e);
+	return rc ? rc : undo_add_claims(u, row, e);
 }
 
 int undo_complete_original(struct undo *u, struct err *e)

@@ -51,6 +51,17 @@ class Database:
                        f"INSERT INTO {table} SELECT {values} FROM s", self.name)
 
 
+def search(*terms):
+    return json.loads(cluster.run("search", "wal", *terms, "-o", "json"))["matches"]
+
+
+def follow(advice):
+    """Runs the last command in it, and returns its words."""
+    words = shlex.split(re.findall("^  drover (restore .*)", advice, re.M)[-1])
+    subprocess.run([cluster.drover, *words], check=True, capture_output=True)
+    return words
+
+
 def dialogue():
     db = Database("shop")
     seq = db.write("CREATE TABLE t(id INT PRIMARY KEY, nick TEXT, n INT)",
@@ -76,6 +87,26 @@ def dialogue():
     parents = db.write("DELETE FROM t")
     check("children need their parents", db.result(children, status=(3,))["undone"], 0)
     check("and come back after them", [db.result(each)["undone"] for each in (parents, children)], [3, 1])
+
+
+def newest_back():
+    db = Database("chain")
+    db.write("CREATE TABLE t(id BIGINT UNSIGNED PRIMARY KEY, v INT, w INT)",
+             f"INSERT INTO t VALUES(1, 1, 1), ({2**63}, 2, 2)")
+    for key in (2**63, "x'8000000000000000'"):
+        check(f"a search finds the key {key}", len(search("table:chain.t", f"key:id={key}")), 1)
+    rows = db.read("SELECT v, w FROM t ORDER BY id")
+    mistakes = [db.write(each) for each in ("INSERT INTO t VALUES(3, 3, 3)", "UPDATE t SET v = 0",
+                                            "DELETE FROM t", "INSERT INTO t VALUES(1, 9, 9)")]
+    db.write("INSERT INTO t VALUES(0, 7, 7)")  # with the rowid of a deleted row
+    check("inserts, updates and deletes are undone from the newest back",
+          ([db.result(each)["undone"] for each in reversed(mistakes)],
+           db.read("SELECT v, w FROM t ORDER BY id")), ([1, 3, 3, 1], [(7, 7), *rows]))
+    seq = db.write("UPDATE t SET v = 0")
+    db.result(db.write("UPDATE t SET w = 5", "DELETE FROM t"))
+    check("a restored row is recognized with its later writes", db.result(seq)["undone"], 3)
+    db.result(db.write())
+    check("an undo that was undone does not count as done", db.result(seq, status=(3,))["left"], 3)
 
 
 def refusals():
@@ -111,11 +142,12 @@ def drops():
     rows = [(1, 7), (2, 2), (3, 3), (4, 8)]
     check("TRUNCATE is undone, except for an id that was used again", db.read("SELECT * FROM `my t`"), rows)
     for statement in ("DROP TABLE `my t`", "ALTER TABLE `my t` DROP n"):
-        advice = db.refuses(statement, db.write(statement), "drover restore")
-        words = shlex.split(re.search("^  drover (restore .*)", advice, re.M)[1])
-        subprocess.run([cluster.drover, *words], check=True, capture_output=True)
+        words = follow(db.refuses(statement, db.write(statement), "drover restore"))
         check("the command that it prints restores the rows", cluster.native(
             "SELECT * FROM `my t`", words[-1] if "-d" in words else db.name, "--read", "linearizable"), rows)
+    db.refuses("a replaced table", db.write("CREATE OR REPLACE TABLE `my t`(x INT)"), "exists again.*--only")
+    db.sql(f"DROP DATABASE {words[-1]}")
+    check("a search finds a dropped database", len(search("drop", "database")), 1)
 
 
 def feed(name, first, nodes="leader"):
@@ -138,6 +170,7 @@ def shared_entry():
     last = {}
     eventually(last_shares_entry, True)
     db.refuses("an entry with several transactions", last["seq"], "name one from")
+    check("it warns of offline writes", "offline list" in db.undo(f"{last['seq']}/{last['tx']}", "-n"), True)
     check("a later transaction of the same entry counts",
           db.result(f"{last['seq']}/{last['tx'] - 1}", status=(3,))["left"], 1)
     db.result(f"{last['seq']}/{last['tx']}")
@@ -148,9 +181,15 @@ def user_shard():
     db = Database("mail", "USER_SHARDS = 1")
     cluster.native("CREATE TABLE notes(id INTEGER PRIMARY KEY, n) WITH (TYPE = 'USER')", db.name)
     cluster.native("INSERT INTO notes VALUES(1, 1); DELETE FROM notes", db.name)
-    [found] = json.loads(cluster.run("search", "wal", "notes", "op:delete", "-o", "json"))["matches"]
+    [found] = search("notes", "op:delete")
     cluster.run("undo", found["index"], "-d", found["table"].split(".")[0], "--yes")
     check("it undoes a per-user table's transaction", db.read("SELECT * FROM notes"), [(1, 1)])
+    cluster.native("DROP TABLE notes", db.name)
+    at = {found["table"]: found["position"] for found in search("table:mail.notes", "drop")}
+    check_error("a shard's DROP points to that of its database",
+                attempt(cluster.run, "undo", at["mail~1"], "-d", "mail~1"), "DROP TABLE in mail;")
+    follow(db.refuses("a dropped per-user table", at["mail"], "drover restore"))
+    check("the command that it prints restores the users' rows", db.read("SELECT * FROM notes"), [(1, 1)])
 
 
 def dependent_rows():
@@ -247,6 +286,7 @@ def discarded_log():
 
 
 dialogue()
+newest_back()
 refusals()
 cluster.run("backup", "enable", os.path.join(work, "repository"))
 for part in (drops, shared_entry, user_shard, dependent_rows, under_load, interrupted, discarded_log):

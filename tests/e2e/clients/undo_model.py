@@ -240,6 +240,26 @@ class Database:
             assert (again["undone"], again["left"], self.state()) == (0, left, got), f"{story}\n{again}"
         totals.update(histories=1, undone=undone, conflicts=len(conflicts), blocked=len(blocked))
 
+    def chain(self, totals):
+        """From the newest back, each undo that reports success gives the state before its transaction."""
+        def state():
+            return {name: {**row, "stamp": None} for name, row in self.state().items()}
+
+        tables, history = self.rng.choice([["parent", "child", "note"], ["tree"], ["note", "pair"]]), []
+        self.accident(tables)
+        while len(history) < 4:
+            before = state()
+            self.run(self.statements(self.rng.choice(tables))[0])
+            if state() != before:
+                history.append((self.position(), before))
+        for seq, before in reversed(history):
+            if isinstance(result := attempt(self.undo, seq, 0), Rejected):
+                assert "exit code 3" in str(result) or "passed keys" in str(result), result
+                totals["broken chains"] += 1
+                return
+            assert state() == before, f"{self.name}: {'; '.join(self.script)}\n{result}"
+            totals["chained"] += 1
+
 
 def main(drover, ini, port, _, seed, rounds):
     cluster, totals = Cluster(drover, ini, port), collections.Counter()
@@ -247,8 +267,10 @@ def main(drover, ini, port, _, seed, rounds):
         database = Database(cluster, random.Random(f"{seed} {source} {mysql}"), mysql, source)
         for _ in range(int(rounds) // (1 if source == "log" else 5)):
             database.round(totals)
+        for _ in range(int(rounds) // (10 if source == "log" else 50)):
+            database.chain(totals)
     check(f"SEED={seed} agrees with the model in {dict(totals)}",
-          [kind for kind in ("undone", "conflicts", "blocked") if not totals[kind]], [])
+          [kind for kind in ("undone", "conflicts", "blocked", "chained") if not totals[kind]], [])
 
 
 main(*sys.argv[1:])
