@@ -1,5 +1,6 @@
 /* Implements the serving side of common/rpc.h, and the other parts of common/link.h that a node
  * uses, for simulated nodes: requests and answers are events. */
+#include "common/link/rekey.h"
 #include "agent/node/registration.h"
 #include "agent/request/base/local_api.h"
 #include "agent/request/base/service.h"
@@ -338,6 +339,17 @@ int hub_renew(struct hub *h, const uint8_t *secret, const char *authority, const
 	(void)authority;
 	(void)certificate;
 	return err_set(e, ERR_UNSUPPORTED, "simulated");
+}
+
+int hub_set_former(struct hub *h, const uint8_t *secret, const char *authority,
+		   const char *certificate, struct err *e)
+{
+	return hub_renew(h, secret, authority, certificate, e);
+}
+
+void hub_judge_all(struct hub *h)
+{
+	(void)h;
 }
 
 void hub_judge_again(struct hub *h)
