@@ -196,3 +196,20 @@ void ini_edit_set(struct buf *b, struct slice text, const char *section,
 	put_missing(b, settings, n, &done);
 	put_held(b, &held);
 }
+
+int ini_edit_file(const char *path, const char *section, const struct ini_setting *settings,
+		  size_t n, struct err *e)
+{
+	struct buf old, text;
+
+	buf_init(&old, INI_EDIT_BYTES_MAX);
+	buf_init(&text, INI_EDIT_BYTES_MAX);
+	int rc = ini_edit_read(path, &old, e);
+	if (rc == 0) {
+		ini_edit_set(&text, buf_slice(&old), section, settings, n);
+		rc = ini_edit_write(path, &text, e);
+	}
+	buf_done(&old);
+	buf_done(&text);
+	return rc;
+}

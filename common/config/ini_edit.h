@@ -28,5 +28,8 @@ struct ini_setting {
  * it is missing. */
 void ini_edit_set(struct buf *b, struct slice text, const char *section,
 		  const struct ini_setting *settings, size_t n);
+/* The same for a file. */
+int ini_edit_file(const char *path, const char *section, const struct ini_setting *settings,
+		  size_t n, struct err *e);
 
 #endif

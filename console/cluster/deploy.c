@@ -177,24 +177,6 @@ static int write_ini(const struct agent_conf *a, const char *path, int *ret_fd, 
 	return rc;
 }
 
-/* Saves settings in the local agent.ini, so that they apply to later deploys too. */
-static int remember(const char *path, const char *section, const struct ini_setting *settings,
-		    size_t n, struct err *e)
-{
-	struct buf old, text;
-
-	buf_init(&old, INI_EDIT_BYTES_MAX);
-	buf_init(&text, INI_EDIT_BYTES_MAX);
-	int rc = ini_edit_read(path, &old, e);
-	if (rc == 0) {
-		ini_edit_set(&text, buf_slice(&old), section, settings, n);
-		rc = ini_edit_write(path, &text, e);
-	}
-	buf_done(&old);
-	buf_done(&text);
-	return rc;
-}
-
 /* Gives the listener the host of `to` if it has that of `from`. */
 static bool move_listener(char *listener, const char *from, const char *to)
 {
@@ -227,8 +209,8 @@ static int move_listeners(const struct conf_node *node, const char *path, struct
 	if (!any || o->dry_run)
 		return 0;
 	snprintf(section, sizeof section, "peer %u", a->id);
-	int rc = remember(path, "listen", moved, 3, e);
-	return rc ? rc : remember(path, section, moved, 1, e);
+	int rc = ini_edit_file(path, "listen", moved, 3, e);
+	return rc ? rc : ini_edit_file(path, section, moved, 1, e);
 }
 
 /* droverd.deployed holds the checksum of the agent.ini that was deployed last. */
@@ -279,7 +261,8 @@ static int put_ini(const struct cluster_conf *conf, const struct conf_node *node
 
 	take_addresses(a, conf);
 	if (o->insecure && !a->insecure && !o->dry_run) {
-		int rc = remember(path, "listen", &(struct ini_setting){"insecure", "yes"}, 1, e);
+		int rc = ini_edit_file(path, "listen", &(struct ini_setting){"insecure", "yes"}, 1,
+				       e);
 		if (rc)
 			return rc;
 	}

@@ -134,23 +134,6 @@ int admin_dir_create(struct cluster_conf *c, const struct found *model, struct e
 		 : err_sys(e, ERR_IO, errno, "%s", next.text);
 }
 
-static int edit(const char *path, const char *section, const struct ini_setting *settings, size_t n,
-		struct err *e)
-{
-	struct buf old, text;
-
-	buf_init(&old, INI_EDIT_BYTES_MAX);
-	buf_init(&text, INI_EDIT_BYTES_MAX);
-	int rc = ini_edit_read(path, &old, e);
-	if (rc == 0) {
-		ini_edit_set(&text, buf_slice(&old), section, settings, n);
-		rc = ini_edit_write(path, &text, e);
-	}
-	buf_done(&old);
-	buf_done(&text);
-	return rc;
-}
-
 static int write_agent_ini(const char *path, const struct found *f, const struct regain_plan *plan,
 			   struct err *e)
 {
@@ -162,7 +145,7 @@ static int write_agent_ini(const char *path, const struct found *f, const struct
 		rc = cluster_edit_key(path, "peer", id, plan->nodes[i].key, e);
 	}
 	if (rc == 0 && f->tls && strcmp(f->agent.tls.ca_key, SURVEY_DIR "/ca.key"))
-		rc = edit(path, "tls", &(struct ini_setting){"ca_key", "ca.key"}, 1, e);
+		rc = ini_edit_file(path, "tls", &(struct ini_setting){"ca_key", "ca.key"}, 1, e);
 	return rc ? rc : cluster_edit_key(path, "user", plan->user, plan->user_key, e);
 }
 
@@ -184,7 +167,7 @@ int admin_dir_add_node(struct cluster_conf *c, struct conf_node *node, const str
 		rc = cert_save(admin_dir_path(c, node->id, "node.crt").text, f->cert, e);
 	if (rc == 0 && f->tls)
 		rc = far_certificates_stage(c, node, CERT_S, e);
-	return rc ? rc : edit(c->path, section, place, node->sudo ? 4 : 3, e);
+	return rc ? rc : ini_edit_file(c->path, section, place, node->sudo ? 4 : 3, e);
 }
 
 int admin_dir_add_proxy(const struct cluster_conf *c, const struct found *f, struct err *e)
