@@ -1,11 +1,11 @@
 /* Implements the serving side of common/rpc.h, and the other parts of common/link.h that a node
  * uses, for simulated nodes: requests and answers are events. */
-#include "common/link/rekey.h"
 #include "agent/node/registration.h"
 #include "agent/request/base/local_api.h"
 #include "agent/request/base/service.h"
 #include "agent/request/calls.h"
 #include "agent/store/merge/merge.h"
+#include "common/link/rekey.h"
 #include "tests/sim/agent_world.h"
 
 #include <assert.h>
