@@ -130,7 +130,7 @@ sees 'all of it is loaded' '^ +plays 1x'
 for view in 1 2 3 4 6; do
 	press "$view"
 done
-sees 'every view is drawn' 'time +group +index'
+sees 'every view is drawn' 'time +group +position'
 press 3
 sees 'and the first ones again' 'Links'
 # The lowest line is drawn last: before it a part of the other view may still be there.
