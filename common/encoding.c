@@ -2,6 +2,7 @@
 
 #include "common/utf8.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <iconv.h>
 #include <string.h>
@@ -103,6 +104,16 @@ static int convert(struct slice text, const char *encoding, const char *name, st
 	}
 	iconv_close(how);
 	return rc;
+}
+
+struct slice encoding_trim(struct slice text)
+{
+	slice_take(&text, "\xef\xbb\xbf");
+	while (text.n && isspace(text.p[0]))
+		text = slice_from(text, 1);
+	while (text.n && isspace(text.p[text.n - 1]))
+		text.n--;
+	return text;
 }
 
 int encoding_to_utf8(struct buf *text, const char *encoding, const char *name, struct err *e)

@@ -16,6 +16,9 @@
  * the mark's length; NULL: there is none. */
 const char *encoding_mark(struct slice text, size_t *ret_mark_bytes);
 
+/* The text without a UTF-8 byte order mark, and without white space at its ends. */
+struct slice encoding_trim(struct slice text);
+
 /* Converts *text to UTF-8 without a byte order mark. encoding: a name that iconv(1) knows, or NULL;
  * a mark takes precedence. `name` is the file's, for messages. On failure *text is unchanged.
  * ERR_INVALID: the text is invalid in this encoding or contains a NUL character, or the encoding is

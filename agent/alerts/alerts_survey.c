@@ -17,6 +17,16 @@
 
 /* --- responding --- */
 
+/* A replica whose messages are lost may still connect again and again. */
+static bool has_subscribed(const struct stream_replica *r)
+{
+	for (uint32_t g = 0; g < r->groups_n; g++) {
+		if (r->groups[g].subscribed)
+			return true;
+	}
+	return false;
+}
+
 static json_t *heard_members(struct service *svc)
 {
 	struct stream_replica *replicas = malloc(CONF_NODES_MAX * sizeof *replicas);
@@ -30,8 +40,10 @@ static json_t *heard_members(struct service *svc)
 		if (p->up && p->heard_ms < HEARD_MS)
 			json_array_append_new(ids, json_integer(p->id));
 	}
-	for (size_t i = 0; i < replicas_n; i++)
-		json_array_append_new(ids, json_integer(replicas[i].id));
+	for (size_t i = 0; i < replicas_n; i++) {
+		if (has_subscribed(&replicas[i]))
+			json_array_append_new(ids, json_integer(replicas[i].id));
+	}
 	free(replicas);
 	return ids;
 }

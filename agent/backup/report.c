@@ -9,6 +9,7 @@
 
 #define FAILING_GRACE_MS 5000 /* beyond max_lag_ms, before an error is a problem */
 #define SLOW_GRACE_MS 60000   /* the same without an error */
+#define VERIFIED_DAYS 31      /* as in the Prometheus rule DroverBackupUnverified */
 #define GAP_SHOWN_US (24 * 3600 * 1000000ull)
 
 void backup_report_init(struct backup_report *r)
@@ -226,6 +227,28 @@ static void check_lag(const json_t *o, bool settled, struct problems *p)
 		problem_gone(p, PROBLEM_BACKUP, BACKUP_ABOUT_LAG);
 }
 
+static void check_upkeep(const json_t *o, struct problems *p)
+{
+	/* The field is absent until the repository has been read. */
+	double days = json_object_get(o, "verified_us") ? age_s(o, "verified_us") / 86400 : 0;
+
+	if (days > VERIFIED_DAYS)
+		problem_found(p, PROBLEM_UNVERIFIED, 0, 0,
+			      "run 'drover backup verify --latest', or schedule it with 'drover "
+			      "backup enable URL --verify-every 7d'",
+			      "no verification of the backup for %d days", (int)days);
+	else
+		problem_gone(p, PROBLEM_UNVERIFIED, 0);
+	if (json_field_text(o, "bucket_warning")[0])
+		problem_found(p, PROBLEM_BUCKET, 0, 0,
+			      "change its lifecycle rules as 'drover backup status' says, then run "
+			      "'drover backup now'",
+			      "the backup's bucket may grow without limit, or lose objects that a "
+			      "restore needs");
+	else
+		problem_gone(p, PROBLEM_BUCKET, 0);
+}
+
 void backup_report_error(struct problems *p, uint32_t about, const char *what, const char *error,
 			 const char *remedy)
 {
@@ -243,6 +266,7 @@ void backup_report_problems(struct backup_report *r, bool leads, struct problems
 	bool settled = clock_mono_ms() > r->target_ms + SLOW_GRACE_MS;
 	pthread_mutex_unlock(&r->lock);
 	check_lag(o, settled, p);
+	check_upkeep(o, p);
 	backup_report_error(p, BACKUP_ABOUT_OFF, "the continuous backup is off", why_off(o),
 			    "run 'drover backup enable URL', or 'drover backup disable "
 			    "--permanent' if this cluster needs none");

@@ -55,6 +55,8 @@ enum problem_kind {
 	PROBLEM_EVENTS,	      /* scheduled events have failed, or do not run */
 	PROBLEM_EXPORT_GAP,   /* log entries that an export needs are gone */
 	PROBLEM_ALERTS,	      /* the webhook or the heartbeat URL fails */
+	PROBLEM_BUCKET,	      /* the backup's bucket lacks a lifecycle rule, or has a harmful one */
+	PROBLEM_UNVERIFIED,   /* the backup has not been verified for a month */
 	PROBLEM_KINDS
 };
 

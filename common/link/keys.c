@@ -1,6 +1,7 @@
 #include "common/link.h"
 
 #include "common/durable.h"
+#include "common/encoding.h"
 #include "common/owner.h"
 
 #include <assert.h>
@@ -13,6 +14,7 @@
 #include <unistd.h>
 
 #define SEED_HEX_CHARS (2 * crypto_sign_SEEDBYTES)
+#define KEY_FILE_BYTES_MAX 1024
 
 static_assert(LINK_KEY_BYTES == crypto_sign_PUBLICKEYBYTES, "libsodium's public key");
 static_assert(LINK_SECRET_BYTES == crypto_sign_SECRETKEYBYTES, "libsodium's secret key");
@@ -116,7 +118,7 @@ out:
 int key_load(const char *path, uint8_t *ret_secret, uint8_t *ret_public, struct err *e)
 {
 	uint8_t seed[crypto_sign_SEEDBYTES];
-	char text[SEED_HEX_CHARS + 2];
+	char text[KEY_FILE_BYTES_MAX];
 	size_t n = 0, got = 0;
 	const char *end = NULL;
 	int rc = crypto_start(e);
@@ -125,10 +127,11 @@ int key_load(const char *path, uint8_t *ret_secret, uint8_t *ret_public, struct 
 		rc = key_read(path, text, sizeof text, &n, e);
 	if (rc)
 		return rc;
-	bool sound =
-		(n == SEED_HEX_CHARS || (n == SEED_HEX_CHARS + 1 && text[n - 1] == '\n')) &&
-		sodium_hex2bin(seed, sizeof seed, text, SEED_HEX_CHARS, NULL, &got, &end) == 0 &&
-		got == sizeof seed;
+	struct slice hex = encoding_trim(slice_of(text, n));
+	bool sound = n < sizeof text && hex.n == SEED_HEX_CHARS &&
+		     sodium_hex2bin(seed, sizeof seed, (const char *)hex.p, hex.n, NULL, &got,
+				    &end) == 0 &&
+		     got == sizeof seed;
 	if (sound)
 		crypto_sign_seed_keypair(ret_public, ret_secret, seed);
 	sodium_memzero(seed, sizeof seed);

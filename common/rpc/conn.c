@@ -1,6 +1,7 @@
 #include "common/rpc/conn_state.h"
 
 #include "common/clock.h"
+#include "common/rpc_refusal.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -378,6 +379,14 @@ void rpc_conn_free(struct rpc_conn *c)
 		return;
 	rpc_conn_stop(c);
 	conn_unref(c);
+}
+
+bool rpc_conn_is_refused(struct rpc_conn *c)
+{
+	pthread_mutex_lock(&c->lock);
+	bool refused = !rpc_conn_is_up(c) && c->why.detail.reason == REASON_UNTRUSTED;
+	pthread_mutex_unlock(&c->lock);
+	return refused;
 }
 
 bool rpc_conn_is_up(const struct rpc_conn *c)

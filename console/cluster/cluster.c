@@ -7,6 +7,7 @@
 #include "console/cluster/problems.h"
 #include "console/cluster/voters.h"
 #include "console/cluster/quorum.h"
+#include "console/cluster/reach.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -307,6 +308,7 @@ static void leave_out_removed(struct cluster_view *view)
 
 int cluster_ask(struct cli *cli, uint32_t timeout_ms, struct cluster_view *ret_view, struct err *e)
 {
+	struct err refusal;
 	bool more = false;
 	int rc = ask_all(cli, timeout_ms, ret_view, e);
 
@@ -323,6 +325,9 @@ int cluster_ask(struct cli *cli, uint32_t timeout_ms, struct cluster_view *ret_v
 	}
 	leave_out_removed(ret_view);
 	cluster_judge(ret_view);
+	if (quorum_of_group(ret_view, 0) == QUORUM_UNKNOWN && reach_check_key(cli, &refusal))
+		snprintf(ret_view->verdict, sizeof ret_view->verdict, "QUORUM UNKNOWN: %.500s",
+			 refusal.text);
 	return 0;
 }
 

@@ -6,6 +6,7 @@
 #include "console/text/output.h"
 #include "console/text/progress.h"
 #include "console/cli/cli.h"
+#include "console/cluster/reach.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -13,6 +14,7 @@
 
 #define ASK_MS 2000
 #define CHANGE_MS 30000
+#define NEW_KEY_MS 2000 /* for some node to learn of a key */
 #define TELL_MS 2000
 #define LOOK_MS 300
 
@@ -320,6 +322,9 @@ int members_change(struct cli *cli, const struct member_request *r, json_t **ret
 		bool gone = rc == ERR_NOT_FOUND && r->op != MEMBER_ADD && leader &&
 			    e->detail.reason != REASON_UNKNOWN_NODE;
 		uint64_t now_ms = clock_mono_ms();
+		if (!leader && now_ms + CHANGE_MS > until_ms + NEW_KEY_MS &&
+		    reach_check_key(cli, e))
+			rc = ERR_AUTH;
 		if (rc == 0 || gone || !is_passing(rc) || now_ms >= until_ms || cli_interrupted())
 			break;
 		if (!told && !cli->quiet && now_ms + CHANGE_MS > until_ms + TELL_MS)

@@ -1,4 +1,6 @@
 #include "console/cluster/reach.h"
+
+#include "common/rpc_refusal.h"
 #include "console/cli/cli.h"
 
 #include <stdlib.h>
@@ -53,6 +55,29 @@ int reach_check(struct cli *cli, uint32_t node, struct err *e)
 	return err_set(e, ERR_UNREACHABLE, "all nodes are down; 'drover start all' starts them");
 }
 
+int reach_check_key(const struct cli *cli, struct err *e)
+{
+	unsigned refusals = 0;
+
+	if (!cli->conf || !cli->client)
+		return 0;
+	for (uint32_t i = 0; i < cli->conf->nodes_n; i++) {
+		const struct conf_node *node = &cli->conf->nodes[i];
+		struct rpc_conn *conn = client_conn(cli->client, node->id);
+		if (!conn || node->removed)
+			continue;
+		if (rpc_conn_is_up(conn))
+			return 0;
+		refusals += node->role == CONF_VOTER && rpc_conn_is_refused(conn);
+	}
+	if (refusals < cluster_majority(cli->conf))
+		return 0;
+	return err_set(e, ERR_AUTH,
+		       "the cluster does not know our key, which may have been replaced or "
+		       "revoked; ask an admin for the current files of the user %s",
+		       cli->conf->user);
+}
+
 /* ERR_NO_QUORUM is not included, because its text already explains the state of the cluster. */
 static bool is_about_reach(int code)
 {
@@ -82,6 +107,10 @@ void reach_explain(const struct cli *cli, struct err *e)
 	struct cli own = {.command = cli->command, .quiet = true};
 	struct err down;
 
+	if ((is_about_reach(e->code) || e->code == ERR_NO_QUORUM) && reach_check_key(cli, &down)) {
+		err_set(e, e->code, "%s", down.text);
+		return;
+	}
 	if (!cli->conf || !is_about_reach(e->code) || cli_interrupted() ||
 	    !(own.conf = malloc(sizeof *own.conf)))
 		return;

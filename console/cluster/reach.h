@@ -13,8 +13,12 @@
  * can. */
 int reach_check(struct cli *cli, uint32_t node, struct err *e);
 
-/* Call it after a failure. If too few nodes run, the error's text becomes a list of the missing
- * ones; its code stays. */
+/* Call it after requests to the nodes. ERR_AUTH: a majority of the voters has refused the user's
+ * key, and no node is connected. Otherwise *e is unchanged. */
+int reach_check_key(const struct cli *cli, struct err *e);
+
+/* Call it after a failure. If too few nodes run, or they refuse the key, the error's text says so;
+ * its code stays. */
 void reach_explain(const struct cli *cli, struct err *e);
 
 #endif

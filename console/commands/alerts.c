@@ -1,12 +1,11 @@
 /* drover alerts */
 #include "common/client_json.h"
 #include "common/clock.h"
+#include "common/encoding.h"
 #include "common/file.h"
 #include "common/proto/legacy.h"
 #include "console/cli/cli.h"
 #include "console/cluster/cluster.h"
-
-#include <ctype.h>
 
 #define ASK_MS 3000
 #define CALL_MS 15000
@@ -15,6 +14,7 @@
 #define POLL_MS 100
 #define FILE_BYTES_MAX (512u << 10)
 #define BODY_BYTES_MAX (4u << 20)
+#define HEADER_NAME "Authorization:"
 #define TOO_OLD "alerts need drover 0.4.0 on every node; upgrade the cluster first"
 
 static bool is_set(const json_t *o, const char *key)
@@ -83,6 +83,14 @@ static int change(struct cli *cli, json_t *take_request)
 	return rc ? cli_fail(cli, &e) : EXIT_DONE;
 }
 
+static json_t *secret_value(const char *key, struct slice text)
+{
+	text = encoding_trim(text);
+	if (strcmp(key, "authorization") == 0 && slice_begins_nocase(text, HEADER_NAME))
+		text = encoding_trim(slice_from(text, strlen(HEADER_NAME)));
+	return json_text(text);
+}
+
 /* Sets a key to `text` or to the contents of the flag's file, if either is given. */
 static int add_secret(struct cli *cli, json_t *target, const char *key, const char *text,
 		      const char *flag, struct err *e)
@@ -98,12 +106,10 @@ static int add_secret(struct cli *cli, json_t *target, const char *key, const ch
 	buf_init(&b, FILE_BYTES_MAX);
 	buf_put_text(&b, text ? text : "");
 	int sys = path ? file_read(path, &b) : 0;
-	while (b.len && isspace(b.data[b.len - 1]))
-		b.len--;
 	if (sys)
 		rc = err_sys(e, ERR_INVALID, sys, "cannot read the file of --%s", flag);
-	else if (!buf_ok(&b) || strlen(buf_str(&b)) != b.len ||
-		 json_object_set_new(target, key, json_string(buf_str(&b))))
+	else if (!buf_ok(&b) || encoding_to_utf8(&b, NULL, key, e) ||
+		 json_object_set_new(target, key, secret_value(key, buf_slice(&b))))
 		rc = err_set(e, ERR_INVALID, "the %s must be text of at most 512 KiB", key);
 	buf_done(&b);
 	return rc;

@@ -1,5 +1,6 @@
 /* drover verify */
 #include "console/cluster/members.h"
+#include "console/cluster/reach.h"
 #include "console/cli/cli.h"
 #include "console/control/control.h"
 #include "console/stress/digest.h"
@@ -175,7 +176,10 @@ static void print_verdict(struct cli *cli, const struct verdict *v, const struct
 	if (cli->output != OUTPUT_TABLE)
 		return;
 	if (v->differs)
-		printf("The nodes' data DIFFERS.\n");
+		printf("The nodes' data DIFFERS.\n"
+		       "Status and alerts show this only after the next scheduled comparison.\n"
+		       "For the repair, see 'Nodes have different data' in "
+		       "drover-troubleshooting(7).\n");
 	else if (v->missing)
 		printf("The nodes that answered hold the same data; not all answered.\n");
 	else
@@ -200,6 +204,8 @@ static int run_verify(struct cli *cli)
 	/* Uses the current members, even if cluster.ini is outdated. */
 	if (!rc && members_list(cli, &list, &e) == 0)
 		json_decref(list);
+	else if (!rc)
+		rc = reach_check_key(cli, &e);
 	if (!rc && cli_connect(cli)) {
 		e = cli->err;
 		rc = e.code;

@@ -152,6 +152,9 @@ const json_t *checks_leader_field(struct check_outcome *o, const struct facts *f
 
 static unsigned check_for(const char *kind)
 {
+	/* The checks find these in the backup's status, which says more. */
+	if (strcmp(kind, "backup_bucket") == 0 || strcmp(kind, "backup_unverified") == 0)
+		return CHECKS_N;
 	for (unsigned i = 0; i < CHECKS_N; i++)
 		for (unsigned k = 0; k < KINDS_MAX && checks[i].kinds[k]; k++)
 			if (strcmp(checks[i].kinds[k], kind) == 0)

@@ -4,6 +4,7 @@
 #include "common/tls/cert.h"
 #include "console/cluster/problems.h"
 #include "console/cluster/status_proxies.h"
+#include "console/cluster/status_upkeep.h"
 #include "console/control/quote.h"
 
 #include <string.h>
@@ -45,6 +46,10 @@ static int64_t first_expiry_s(const json_t *certificate)
 
 void checks_tls(struct check_outcome *o, const struct facts *f)
 {
+	const struct finding overlap = {CHECK_WARNING, NULL,
+					"rotate the keys of users and proxies, give all clients "
+					"keys/ca.crt, and then retire it",
+					"drover cert retire"};
 	json_t *proxies = status_proxies_json(f->view);
 
 	for (const struct cluster_node *n = f->view->nodes; n < f->view->nodes + f->view->n; n++) {
@@ -78,6 +83,11 @@ void checks_tls(struct check_outcome *o, const struct facts *f)
 			     json_field_int(proxy, "certificate_until_s"));
 	}
 	json_decref(proxies);
+	judge_expiry(o, f, f->view->conf->user, f->certificate_until_s);
+	if (status_upkeep_overlaps(f->view))
+		checks_add(o, overlap,
+			   "the CA from before 'drover regain' is still in use, so its key can "
+			   "impersonate a node to clients");
 }
 
 static bool require_admin(struct check_outcome *o, const struct facts *f)
@@ -206,6 +216,9 @@ void checks_keys(struct check_outcome *o, const struct facts *f)
 	const struct finding none = {CHECK_FAILED,
 				     .remedy = "copy it to another disk or machine, and run "
 					       "'drover doctor --keys-copy PATH'"};
+	const struct finding absent = {
+		CHECK_FAILED, .remedy = "copy the current key there; only the path itself, its "
+					"files and those in its keys/ are compared"};
 	const struct finding old = {
 		CHECK_WARNING, .remedy = "compare it again with 'drover doctor --keys-copy PATH'"};
 
@@ -214,6 +227,8 @@ void checks_keys(struct check_outcome *o, const struct facts *f)
 	for (const struct key_copy *k = f->keys.of; k < f->keys.of + f->keys.n; k++) {
 		if (k->unknown)
 			checks_add(o, unknown, "%s: %s", k->title, k->unknown);
+		else if (!k->seen_us && f->keys.compared)
+			checks_add(o, absent, "--keys-copy has no current copy of %s", k->title);
 		else if (!k->seen_us)
 			checks_add(o, none, "no current copy of %s is known", k->title);
 		else if (k->seen_us + KEY_COPY_DAYS * DAY_US < f->now_us)

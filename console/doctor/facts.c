@@ -2,6 +2,7 @@
 
 #include "common/clock.h"
 #include "console/cli/cli.h"
+#include "console/cluster/status_upkeep.h"
 #include "console/control/ssh.h"
 #include "console/sql/query.h"
 
@@ -117,6 +118,9 @@ int facts_gather(struct cli *cli, struct facts **ret_facts, struct err *e)
 	} else {
 		err_set(&f->users_error, ERR_NO_QUORUM, "no leader responds");
 	}
+	json_t *certificate = status_upkeep_user_certificate(cli->conf);
+	f->certificate_until_s = json_field_int(certificate, "until_s");
+	json_decref(certificate);
 	key_copies_load(cli->conf, json_object_get(f->leader, "backup"), &f->keys);
 	ask_hosts(f);
 	*ret_facts = f;

@@ -34,6 +34,7 @@ struct facts {
 	const json_t *leader; /* the status of the leader of group 0; NULL: there is none */
 	json_t *users;	      /* all rows of system.users; NULL: see users_error */
 	struct err users_error;
+	int64_t certificate_until_s; /* the user's; 0: there is none */
 	struct key_copies keys;
 	unsigned hosts_n;
 	struct host_facts hosts[CONF_NODES_MAX + CONF_PROXIES_MAX];

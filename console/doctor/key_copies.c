@@ -2,6 +2,7 @@
 
 #include "common/clock.h"
 #include "common/durable.h"
+#include "common/encoding.h"
 #include "common/file.h"
 
 #include <dirent.h>
@@ -21,7 +22,7 @@ static bool read_fingerprint(const char *path, struct fingerprint *ret_fingerpri
 	ssize_t n = file_read_text(path, text, sizeof text);
 
 	if (n > 0)
-		*ret_fingerprint = fingerprint_of(slice_of(text, (size_t)n));
+		*ret_fingerprint = fingerprint_of(encoding_trim(slice_of(text, (size_t)n)));
 	explicit_bzero(text, sizeof text);
 	return n > 0;
 }
@@ -147,6 +148,7 @@ int key_copies_compare(const struct cluster_conf *conf, const char *place,
 		if (!k->unknown)
 			look_for(real, k, own.st_dev, record);
 	take_record(copies, record);
+	copies->compared = true;
 	buf_init(&text, RECORD_BYTES_MAX);
 	json_put(&text, record);
 	int rc = buf_ok(&text) ? durable_save(path, buf_slice(&text), 0600, true, e)

@@ -27,6 +27,7 @@ struct key_copy {
 struct key_copies {
 	unsigned n;
 	struct key_copy of[3]; /* the user's key, and those of the CA and the backup if in use */
+	bool compared;	       /* in this run */
 };
 
 /* `backup`: the cluster's backup status, or NULL. */

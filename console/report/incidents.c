@@ -97,12 +97,28 @@ static uint64_t ended_us(const struct timeline *t, size_t i)
 	return problem->at_us;
 }
 
+static void add_problem(struct incident *in, const struct event *e, uint64_t end_us)
+{
+	if (e->topic == in->trigger->topic ||
+	    (end_us > e->at_us && end_us < e->at_us + INCIDENT_BRIEF_US))
+		return;
+	for (size_t i = 0; i < in->problems_n; i++)
+		if (in->problems[i]->topic == e->topic)
+			return;
+	if (in->problems_n < INCIDENT_PROBLEMS_MAX)
+		in->problems[in->problems_n++] = e;
+	else
+		in->more_problems = true;
+}
+
 static void add_trouble(const struct timeline *t, size_t i, struct incident *in)
 {
 	const struct event *e = t->events[i];
 
 	in->from_us = MIN(in->from_us, began_us(e));
 	in->to_us = MAX(in->to_us, ended_us(t, i));
+	if (e->kind == EVENT_PROBLEM && e->topic)
+		add_problem(in, e, ended_us(t, i));
 	if ((is_departure(e) && !is_contradicted(t, e)) || ends_earlier_absence(t, e))
 		add_absence(in, absence_from(t, i));
 }

@@ -14,6 +14,8 @@
 
 #define INCIDENT_GAP_US 60000000u
 #define INCIDENT_MARGIN_US 10000000u
+#define INCIDENT_BRIEF_US 5000000u
+#define INCIDENT_PROBLEMS_MAX 6
 #define INCIDENT_ABSENCES_MAX CONF_NODES_MAX /* further ones only extend the incident */
 
 struct timeline {
@@ -38,6 +40,11 @@ struct incident {
 	bool open;		     /* a member is still absent */
 	struct absence absences[INCIDENT_ABSENCES_MAX];
 	size_t absences_n;
+	/* The first of each topic besides the trigger's, unless it ended within INCIDENT_BRIEF_US.
+	 */
+	const struct event *problems[INCIDENT_PROBLEMS_MAX];
+	size_t problems_n;
+	bool more_problems;
 	unsigned leader_changes;
 	uint64_t outage_ms;  /* the longest time without a leader */
 	bool outage_unknown; /* a new leader did not know that time, or there is none yet */

@@ -72,12 +72,35 @@ void summary_put_incident(struct buf *b, const struct incident *in)
 		put_absence(b, &in->absences[i]);
 	if (in->absences_n > ABSENCES_SHOWN)
 		buf_put_text(b, "The timeline has further outages. ");
+	for (size_t i = 0; i < in->problems_n; i++) {
+		const char *text = in->problems[i]->text;
+		buf_printf(b, "%.*s. ", (int)strcspn(text, ";"), text); /* without the remedy */
+	}
+	if (in->more_problems)
+		buf_put_text(b, "The timeline has further problems. ");
 	put_writes(b, in);
 }
 
 void summary_put_open(struct buf *b, const struct cluster_view *now)
 {
-	buf_printf(b, "%s%s", now->health == HEALTH_HEALTHY ? "nothing; " : "", now->verdict);
+	json_t *listed = json_object();
+
+	/* The verdict leaves out notes. */
+	for (const struct cluster_node *n = now->nodes; n < now->nodes + now->n; n++) {
+		const json_t *p, *problems = json_object_get(n->status, "problems");
+		for (size_t i = 0; (p = json_array_get(problems, i)); i++) {
+			const char *kind = json_field_text(p, "kind");
+			if (strcmp(json_field_text(p, "grade"), "note") != 0 ||
+			    json_object_get(listed, kind))
+				continue;
+			json_object_set_new(listed, kind, json_true());
+			buf_printf(b, "%s: %s; ", n->conf->name, json_field_text(p, "detail"));
+		}
+	}
+	if (now->health == HEALTH_HEALTHY && !json_object_size(listed))
+		buf_put_text(b, "nothing; ");
+	buf_put_text(b, now->verdict);
+	json_decref(listed);
 }
 
 /* Lists the nodes that went away and are no longer members. */

@@ -104,7 +104,9 @@ groups:
           command: drover status
 
       - alert: DroverNeedsAttention
-        expr: max by (job, kind) (drover_problems{job="drover", kind=~"conflicts|scheduled_events|export_gap|alerts"}) > 0
+        expr: >-
+          max by (job, kind)
+          (drover_problems{job="drover", kind=~"conflicts|scheduled_events|export_gap|alerts|backup_bucket"}) > 0
         for: 1m
         labels: {severity: warning}
         annotations:

@@ -59,6 +59,7 @@ run_is 2 'so is one that does not exist' d doctor --keys-copy "$SAFE/none"
 ln -s "$C"/keys/*.key "$SAFE"
 finds keys=failed 'links are no copies' --keys-copy "$SAFE"
 cp -r "$C/keys" "$SAFE"
+sed -i 's/.*/\xef\xbb\xbf&\r/' "$SAFE/keys/admin.key"
 finds keys=ok 'a real copy is accepted' --keys-copy "$SAFE"
 finds keys=ok 'and remembered'
 like_without "$(<"$C/key-copies.json")" seen_us "$(<"$C/keys/backup.key")" 'without the secret'
@@ -70,7 +71,7 @@ must key rotate admin
 must backup enable "$WORK/it's new" --key-file "$WORK/new.key"
 finds keys=failed 'new keys make the copy stale' --keys-copy "$SAFE"
 is "$(findings keys detail | paste -sd ,)" \
-	"no current copy of the admin's key is known,no current copy of the backup key is known" 'they are named'
+	"--keys-copy has no current copy of the admin's key,--keys-copy has no current copy of the backup key" 'they are named'
 mv "$WORK/new.key" "$C/keys/backup.key"
 cp "$C"/keys/{admin,backup}.key "$SAFE/keys"
 finds keys=ok 'single files are compared too' --keys-copy "$SAFE/keys/admin.key" --keys-copy "$SAFE/keys/backup.key"

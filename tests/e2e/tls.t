@@ -56,6 +56,14 @@ is_out() {
 	[ "$code" = 5 ] && [[ $err = *'does not know our key'* ]]
 }
 holds 'and she is out' until_true 60 is_out
+status_names_key() {
+	exits_with 4 ann status && [[ $out = *'QUORUM UNKNOWN: the cluster does not know our key'* ]]
+}
+holds 'status names the cause' until_true 60 status_names_key
+if [ -n "${THOROUGH:-}" ]; then
+	run ann user add eve
+	like "$code ${err##*$'\n'}" '^8 .*replaced or revoked' 'and a change does not wait for a leader'
+fi
 run_is 0 'another user is added' d user add bob --role reader
 run_is 0 'who has a key and no password can be dropped' d user drop bob --yes
 run d user drop admin --yes

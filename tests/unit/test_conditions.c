@@ -15,6 +15,7 @@
 /* Rules that read the measurement behind a condition, instead of drover_problems. */
 static const char *const measurements[CONDITIONS] = {
 	[PROBLEM_BACKUP] = "drover_backup_lag_seconds{",
+	[PROBLEM_UNVERIFIED] = "drover_backup_verified_age_seconds{",
 	[PROBLEM_DIVERGED] = "drover_comparison_diverged_nodes{",
 	[PROBLEM_SUSPECT] = "drover_comparison_diverged_nodes{",
 	[PROBLEM_DISK_LOW] = "drover_disk_free_bytes{",
@@ -29,7 +30,7 @@ static const char *const measurements[CONDITIONS] = {
 static const char other_rules[] =
 	"MemberSilent|Behind|DiskSlow|BackupOff|BackupDamaged|"
 	"ComparisonOverdue|Elections|Paused|RequestsFail|SlowStatements|BackupBaseOld|"
-	"BackupUnverified|ProxyDown|ProxyCertificateEnds";
+	"ProxyDown|ProxyCertificateEnds";
 
 static char text[1 << 16];
 

@@ -54,7 +54,8 @@ static void make_ready(uint32_t voters)
 	facts.leader = fake->view.nodes[0].status;
 	facts.users = parse("[{'name':'admin','host':'%','role':'admin'},{'name':'app','host':'%','"
 			    "role':'writer','has_password':1}]");
-	facts.keys = (struct key_copies){1, {{.title = "the key", .seen_us = facts.now_us}}};
+	facts.keys =
+		(struct key_copies){.n = 1, .of = {{.title = "the key", .seen_us = facts.now_us}}};
 	for (uint32_t i = 0; i < voters; i++) {
 		fake->conf.nodes[i].control = CONF_CONTROL_SSH;
 		facts.hosts[i] =
@@ -102,6 +103,7 @@ static void each_defect_is_found_by_its_check_alone(void **state)
 		 CHECK_WARNING, "n1, n2 share a zone"},
 		{"{'certificate':{'tls':false}}", "tls", CHECK_FAILED, "cert issue"},
 		{"{'certificate':{'https_until_s':35000000}}", "tls", CHECK_WARNING, "30 days"},
+		{"{'certificate':{'overlap':true}}", "tls", CHECK_WARNING, "cert retire"},
 		{"{'listen':{'insecure':true}}", "tls", CHECK_FAILED, "insecure = no"},
 		{"{'listen':{'anonymous_loopback':true}}", "accounts", CHECK_FAILED, "password"},
 		{"{'problems':[{'kind':'disk_low','grade':'note','remedy':'free'}]}", "disk",
@@ -114,7 +116,9 @@ static void each_defect_is_found_by_its_check_alone(void **state)
 		{"{'proxies':[{'name':'web','version':'9'}]}", "versions", CHECK_WARNING, "web"},
 		{"{'backup':{'until_us':0}}", "backup", CHECK_FAILED, "backup now"},
 		{"{'backup':{'error':'denied'}}", "backup", CHECK_FAILED, "denied"},
-		{"{'backup':{'bucket_warning':'grows'}}", "backup", CHECK_WARNING, "grows"},
+		{"{'backup':{'bucket_warning':'grows'},'problems':[{'kind':'backup_bucket','grade':"
+		 "'note'}]}",
+		 "backup", CHECK_WARNING, "grows"},
 		{"{'backup':{'verified_us':0}}", "verification", CHECK_FAILED, "--latest '/a b'"},
 		{"{'backup':{'time_us':2800000000000}}", "verification", CHECK_FAILED, "32 days"},
 		{"{'backup':{'verify_error':'bad'}}", "verification", CHECK_FAILED, "--base"},
@@ -137,6 +141,17 @@ static void each_defect_is_found_by_its_check_alone(void **state)
 			if (strcmp(checks_id(k), cases[i].id) != 0)
 				expect(checks_id(k), CHECK_OK, "[]");
 	}
+}
+
+static void the_users_own_files_are_judged(void **state)
+{
+	(void)state;
+	make_ready(3);
+	facts.certificate_until_s = 401 * 86400;
+	expect("tls", CHECK_WARNING, "30 days");
+	facts.keys.of[0].seen_us = 0;
+	facts.keys.compared = true;
+	expect("keys", CHECK_FAILED, "--keys-copy has no current copy of the key");
 }
 
 static void only_a_loss_of_the_majority_counts(void **state)
@@ -203,6 +218,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_defect_is_found_by_its_check_alone),
+		cmocka_unit_test(the_users_own_files_are_judged),
 		cmocka_unit_test(only_a_loss_of_the_majority_counts),
 		cmocka_unit_test(missing_facts_never_pass),
 		cmocka_unit_test(hosts_and_keys_are_judged),

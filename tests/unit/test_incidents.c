@@ -167,6 +167,17 @@ static void a_problem_lasts_until_its_own_end(void **state)
 	      {700, 1, INFO "no longer: syncs take 120 ms"});
 }
 
+static void later_problems_are_named_once_unless_brief(void **state)
+{
+	CHECK(NULL,
+	      "0-4 2026-01-31 09:01:40, for 30.0 s: n1: syncs take 300 ms. n2: the disk is "
+	      "full." SAME_LEADER,
+	      {100, 1, WARN "syncs take 300 ms"}, {110, 2, WARN "the clock is off"},
+	      {111, 2, INFO "no longer: the clock is off"},
+	      {120, 2, WARN "the disk is full; free some space"},
+	      {130, 3, WARN "the disk is full; free some space"});
+}
+
 static void the_outage_after_a_power_failure_is_unknown(void **state)
 {
 	CHECK(NULL,
@@ -188,6 +199,7 @@ int main(void)
 		cmocka_unit_test(the_last_survivor_is_believed),
 		cmocka_unit_test(an_absence_may_lack_its_beginning_or_end),
 		cmocka_unit_test(a_problem_lasts_until_its_own_end),
+		cmocka_unit_test(later_problems_are_named_once_unless_brief),
 		cmocka_unit_test(the_outage_after_a_power_failure_is_unknown),
 	};
 

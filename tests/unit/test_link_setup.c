@@ -64,6 +64,10 @@ static void keys_are_kept_private_and_never_overwritten(void **state)
 	assert_int_equal(key_load(path, back, public_back, &e), 0);
 	assert_memory_equal(back, secret, sizeof secret);
 	assert_memory_equal(public_back, public, sizeof public);
+	snprintf(command, sizeof command, "sed -i 's/.*/\\xef\\xbb\\xbf\\n &\\r\\n/' %s", path);
+	assert_int_equal(system(command), 0);
+	assert_int_equal(key_load(path, back, public_back, &e), 0);
+	assert_memory_equal(back, secret, sizeof secret);
 	snprintf(command, sizeof command, "chmod 640 %s", path);
 	assert_int_equal(system(command), 0);
 	assert_int_equal(key_load(path, back, public_back, &e), ERR_AUTH);

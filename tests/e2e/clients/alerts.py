@@ -22,8 +22,8 @@ OF_MACHINE = {"disk_slow", "link_slow", "disk_low", "clock"}
 OF_STALLS = {"node_down", "quorum_lost", "no_leader", "behind"}
 
 
-def file(name, text):
-    (work / name).write_text(text + "\n")
+def file(name, text, encoding="utf-8-sig"):
+    (work / name).write_bytes(f"\r\n {text}\r\n\r\n".encode(encoding))
     return work / name
 
 
@@ -31,7 +31,7 @@ def enable(*wanted):
     ignored = OF_MACHINE if THOROUGH else OF_MACHINE | OF_STALLS - set(wanted)
     run("alerts", "enable", "--url-file", file("url", f"{hook.url}/{SECRET}"), "--ignore", ",".join(ignored),
         "--heartbeat", f"{hook.url}/beat-{SECRET}", "--delay", "5s" if THOROUGH else "1s",
-        "--authorization-file", file("authorization", f"Bearer {SECRET}"))
+        "--authorization-file", file("authorization", f"Authorization: Bearer {SECRET}", "utf-16"))
     alerts()  # makes every node read the target
 
 
@@ -210,6 +210,12 @@ def other_faults():
     run("resume", "n4")
     check_incidents("a frozen replica is one incident", "replica_down")
     check("for which nothing was written", writes(), before)
+    run("partition", "isolate", "n4", "--yes")
+    await_firing("replica_down")
+    eventually(lambda: nodes()[3]["replication"]["retries"] > 6, True)
+    check("attempts to reconnect resolve nothing", hook.messages("resolved"), [])
+    run("heal")
+    check_incidents("a replica that is cut off is one incident", "replica_down")
     run("fault", "add", "n2", "disk-full", "--yes")
     await_firing("disk_full")
     run("heal")
