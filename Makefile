@@ -476,7 +476,7 @@ check-docker:
 	@scripts/deps docker.io
 	@for client in $$(which -a docker | xargs realpath | sort -u); do \
 		E2E_DOCKER=$$client E2E_PATIENCE=4 $(MAKE) --no-print-directory test \
-			TESTS="container_cluster compose_v2 load_compose proxy_container" || exit; \
+			TESTS="container_reconnect container_cluster compose_v2 load_compose proxy_container" || exit; \
 	done
 
 # What takes longer than a change can wait for: more seeds and rounds, real clusters under the sanitizers,
@@ -492,7 +492,7 @@ long: deps
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="load_schema_random load_workload \
 		stress_faults stress_outcomes stress_pause stress_protocols"
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory test TESTS="load_mongodb load_mysql9 load_postgresql18 \
-		load_workload_current compose_v2 kubelet"
+		load_workload_current compose_v2 container_reconnect kubelet"
 	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="proxy_reload proxy_systemd proxy_container proxy_kubernetes"
 	@$(MAKE) --no-print-directory check-docker
 	@$(MAKE) --no-print-directory test TESTS="upgrade upgrade_0.2 fs_remove_0.2 whole_rows_released"

@@ -1,5 +1,7 @@
 #include "agent/members/member_list.h"
 
+#include "common/container_address.h"
+
 #include <pthread.h>
 #include <sodium.h>
 #include <stdlib.h>
@@ -65,6 +67,7 @@ int member_list_new(struct member_list **ret_members, const struct agent_conf *c
 		memcpy(to->peer, from->peer, sizeof to->peer);
 		memcpy(to->rpc, from->rpc, sizeof to->rpc);
 		memcpy(to->key, from->key, sizeof to->key);
+		container_address_add(to->name, to->peer);
 	}
 	r->version = 1;
 	*ret_members = r;
@@ -128,6 +131,10 @@ int member_list_set(struct member_list *r, const struct member_row *rows, size_t
 		r->index = index;
 		r->version++;
 		copy = NULL;
+		for (size_t i = 0; i < n; i++) {
+			if (rows[i].role != MEMBER_REMOVED)
+				container_address_add(rows[i].name, rows[i].peer);
+		}
 	}
 	pthread_mutex_unlock(&r->lock);
 	free(copy);

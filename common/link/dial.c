@@ -8,6 +8,7 @@
 #include "common/link/impl.h"
 
 #include "common/clock.h"
+#include "common/container_address.h"
 #include "common/thread.h"
 
 #include <errno.h>
@@ -188,7 +189,9 @@ void link_begin_dial(struct link *l)
 		return;
 	}
 	if (!address_is_name(l->address)) {
-		address_url(l->address, false, h->tls != NULL, l->ways[0].url, LINK_URL_MAX, NULL);
+		char moved[CONTAINER_ADDRESS_MAX];
+		address_url(container_address_current(l->address, moved), false, h->tls != NULL,
+			    l->ways[0].url, LINK_URL_MAX, NULL);
 		l->ways_n = 1;
 		rv = way_start(l, &l->ways[0], 1);
 		if (rv)

@@ -1,6 +1,7 @@
 #include "console/cluster/compose.h"
 
 #include "common/config/ini_edit.h"
+#include "common/container_address.h"
 #include "console/cluster/make_cluster.h"
 #include "console/control/container.h"
 #include "console/control/engine.h"
@@ -30,6 +31,7 @@ static void put_image(struct buf *b, const char *image)
 	json_decref(text);
 }
 
+/* Ends inside `environment`, so that more variables can follow. */
 static void put_head(struct buf *b, const struct conf_node *node)
 {
 	/* The folder's owner, as container_give_folder will find it. */
@@ -51,6 +53,8 @@ static void put_head(struct buf *b, const struct conf_node *node)
 		   "    security_opt: [no-new-privileges, label=disable]\n",
 		   name, node->name, user.uid, user.gid,
 		   user.keep_id ? "    userns_mode: keep-id\n" : "");
+	buf_printf(b, "    environment:\n      " CONTAINER_NETWORK_VARIABLE ": \"%s\"\n",
+		   node->network);
 }
 
 static void put_address(struct buf *b, const struct conf_node *node)
@@ -66,9 +70,8 @@ static void put_service(struct buf *b, const struct conf_node *node)
 	make_cluster_listeners(node, http, mysql);
 	put_head(b, node);
 	buf_printf(b,
-		   "    stop_grace_period: 30s\n"
-		   "    environment:\n"
 		   "      DROVER_LOG_FILE: " CONTROL_LOG_FILE "\n"
+		   "    stop_grace_period: 30s\n"
 		   "    volumes:\n"
 		   "      - ./node%u:" CONTAINER_FOLDER "\n"
 		   "    ports:\n"

@@ -97,7 +97,9 @@ static void move_to_host(char address[CONF_ADDRESS_MAX], const char *host_of)
 
 void containers_listen(struct agent_conf *a)
 {
-	move_to_host(a->rpc, a->peer);
+	/* The container's address may change (common/container_address.h). */
+	move_to_host(a->peer, "0.0.0.0:0");
+	move_to_host(a->rpc, "0.0.0.0:0");
 	move_to_host(a->http, "0.0.0.0:0");
 	move_to_host(a->mysql, "0.0.0.0:0");
 	/* The network is the cluster's own. */

@@ -149,7 +149,7 @@ static bool is_on_network(const struct conf_node *node, const struct seen *s, co
 	return strstr(s->networks, entry) != NULL;
 }
 
-/* Whether the other nodes find it where cluster.ini says. */
+/* Whether it has its address from cluster.ini, where the other nodes find it even without DNS. */
 static bool is_in_place(const struct conf_node *node, const struct seen *s)
 {
 	char ip[INET_ADDRSTRLEN];
@@ -230,8 +230,8 @@ static int start_existing(const struct conf_node *node, const struct seen *befor
 
 	if (rc == 0 && (rc = engine_run(begin, NULL, e)))
 		container_explain_start(node, e);
-	/* Only a running container shows its address, and with a wrong one the agent exits. While
-	 * the engine restarts it, inspecting may fail. */
+	/* Only a running container shows its address, and with another one the agent may exit.
+	 * While the engine restarts it, inspecting may fail. */
 	if (rc || (see(node, &now, NULL) == 0 && state_of(&now) != CONTROL_DOWN &&
 		   is_in_place(node, &now)))
 		return rc;

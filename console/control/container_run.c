@@ -1,5 +1,6 @@
 #include "console/control/container_run.h"
 
+#include "common/container_address.h"
 #include "console/control/container.h"
 #include "console/control/engine.h"
 #include "console/control/ports.h"
@@ -218,6 +219,7 @@ static void add_common(struct words *w, const struct conf_node *node, const stru
 	add_made(w, "--name=%s", name);
 	add_made(w, "--hostname=%s", node->name);
 	add_made(w, "--network=%s", node->network);
+	add_made(w, "--env=" CONTAINER_NETWORK_VARIABLE "=%s", node->network);
 	if (container_ip(node, ip)[0]) {
 		add_made(w, "--ip=%s", ip);
 		if (engine_takes_mac())

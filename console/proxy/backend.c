@@ -1,6 +1,7 @@
 #include "console/proxy/backend.h"
 
 #include "common/clock.h"
+#include "common/container_address.h"
 #include "common/host.h"
 #include "common/listen.h"
 #include "common/tls/cert.h"
@@ -85,8 +86,10 @@ static void keep_alive(int fd)
 
 static int open_socket(struct dialing *d, struct err *e)
 {
+	char moved[CONTAINER_ADDRESS_MAX];
 	struct addrinfo *found;
-	int rv = listen_resolve(d->node->mysql, &found), error = EADDRNOTAVAIL;
+	int rv = listen_resolve(container_address_current(d->node->mysql, moved), &found),
+	    error = EADDRNOTAVAIL;
 
 	if (rv)
 		return err_set(e, ERR_UNREACHABLE, "%s", gai_strerror(rv));

@@ -1,5 +1,6 @@
 #include "console/proxy/poller.h"
 
+#include "common/container_address.h"
 #include "common/listen.h"
 #include "common/rpc.h"
 
@@ -213,6 +214,7 @@ bool poller_run(const struct poller_options *o, struct poller_result *result)
 	struct poller p = {.o = o};
 
 	memcpy(node.key, o->node.key, sizeof node.key);
+	container_address_add(o->node.name, o->node.rpc);
 	if (rpc_conn_new(&p.conn, o->hub, o->node.rpc, &node, on_state, &p, &result->why) == 0)
 		result->why = *poll_link(&p, result);
 	result->state = WATCH_DOWN;

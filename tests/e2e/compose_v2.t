@@ -23,9 +23,6 @@ ln -s "$(realpath "$ROOT/build/compose/bin/docker-compose")" "$DOCKER_CONFIG/cli
 compose() {
 	timeout -k 10 $((200 * ${E2E_PATIENCE:-1})) docker-compose -f "$C/compose.yaml" "$@"
 }
-address_of() { # CONTAINER
-	engine inspect --format '{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}' "$1"
-}
 misplace() { # CONTAINER
 	engine network disconnect My.Shop "$1" || give_up 'a container is disconnected'
 	engine network connect My.Shop "$1" || give_up 'a container is reconnected'
@@ -43,8 +40,8 @@ run compose ps --services
 is "$(sort <<<"$out" | xargs)" 'n1 n2 n3' 'Compose sees them'
 
 address=$(address_of My.Shop-n2)
-misplace My.Shop-n2
-holds 'status notices a container with another address' until_true 60 status_says "n2: .*wrong address.*'drover heal n2'"
+move_containers My.Shop My.Shop-n2
+holds 'a container with another address rejoins' all_replicate
 run_is 0 'heal' d heal n2
 is "$(address_of My.Shop-n2)" "$address" 'gives it its address again'
 holds 'and it rejoins' wait_health healthy
@@ -63,6 +60,8 @@ holds 'and it rejoins' wait_health healthy
 run_is 0 'Compose takes the containers over' compose up --detach
 is "$(engine ps --quiet --filter label=com.docker.compose.config-hash=drover)" '' 'with its own settings'
 holds 'the cluster is healthy' wait_health healthy
+move_containers My.Shop My.Shop-n3 My.Shop-n1
+holds 'also after two were disconnected and connected' all_replicate
 run_is 0 'drover restarts them' d restart --rolling all
 run_is 0 'Compose removes them' compose down
 is "$(engine ps --all --quiet; engine network ls --quiet --filter name=Shop)" '' 'with their network'

@@ -162,6 +162,35 @@ docker_socket() {
 	until_true 30 test -S "$PODS/podman.sock" || give_up 'podman serves docker'
 }
 
+address_of() { # CONTAINER
+	engine inspect --format '{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}' "$1"
+}
+
+# Disconnects running containers, and then connects them as users do, which changes their addresses.
+move_containers() { # NETWORK CONTAINER...
+	local name
+	local -A before
+	for name in "${@:2}"; do
+		before[$name]=$(address_of "$name")
+		engine network disconnect "$1" "$name" || give_up "$name is disconnected"
+	done
+	for name in "${@:2}"; do
+		engine network connect "$1" "$name" || give_up "$name is connected"
+		[ "$(address_of "$name")" != "${before[$name]}" ] || give_up "$name gets another address"
+	done
+}
+
+probes=0
+# Whether a write reaches n1 to n3. Health is not enough: broken connections look open for a while.
+all_replicate() {
+	local table=probe_$((++probes)) node
+	write_after_fault "CREATE TABLE IF NOT EXISTS $table(x)"
+	for node in n1 n2 n3; do
+		until_true 60 sql_gives 0 "SELECT count(*) FROM $table" --read stale "$node" || return
+	done
+	wait_health healthy
+}
+
 # --- the end ---
 
 remove_containers() {
