@@ -2,7 +2,6 @@
 
 #include "agent/alerts/payload.h"
 #include "agent/backup/groups.h"
-#include "agent/request/base/neighbours.h"
 #include "common/clock.h"
 #include "common/durable.h"
 #include "common/log.h"
@@ -282,7 +281,9 @@ void alerts_stop(struct service *service)
 	struct alerts *a = atomic_load(&service->alerts)->ctx;
 
 	a->stopping = true;
-	if (features_on(service->features, FEATURE_OPERATIONS))
-		neighbours_send(service->neighbours, RPC_ALERTS,
-				slice_str("{\"op\":\"stopping\"}"));
+	pthread_mutex_lock(&a->lock);
+	bool may_be_enabled = a->decider || service->replica;
+	pthread_mutex_unlock(&a->lock);
+	if (may_be_enabled && features_on(service->features, FEATURE_OPERATIONS))
+		alerts_survey_announce_stop(service);
 }

@@ -33,7 +33,7 @@ struct service;
 
 /* The service must exist until the process ends. A read replica only answers surveys. */
 int alerts_start(struct service *service, struct err *e);
-/* Tells the other nodes that this stop is intended. Does not wait. */
+/* Tells the other nodes that this stop is intended. Waits up to half a second for them. */
 void alerts_stop(struct service *service);
 
 #endif

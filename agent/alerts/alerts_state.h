@@ -48,6 +48,7 @@ void alerts_set_failure(struct alerts *a, unsigned which, const struct err *why)
  * caller frees. NULL: there is no survey. */
 json_t *alerts_survey(struct alerts *a);
 json_t *alerts_survey_respond(struct alerts *a, const json_t *request);
+void alerts_survey_announce_stop(struct service *svc);
 void alerts_survey_note_stop(struct alerts *a, uint32_t id);
 
 /* alerts_call.c: the functions of service_alerts */

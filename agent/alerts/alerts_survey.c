@@ -9,6 +9,7 @@
 #include <sodium.h>
 #include <stdlib.h>
 
+#define ANNOUNCE_MS 500
 #define RESPONSE_MS 3000
 #define SILENT_RESPONSE_MS 1000 /* for a member that did not respond last time */
 #define HEARD_MS 3000		/* peers ping each other every second */
@@ -219,6 +220,31 @@ static size_t current_members(struct service *svc, struct member_row **ret_rows)
 		(*ret_rows)[n++] = row;
 	}
 	return belongs ? n : 0;
+}
+
+static void on_announced(void *latch, int status, struct slice body)
+{
+	(void)status, (void)body;
+	latch_done(latch);
+}
+
+/* In a rolling restart, there may be no connection yet to the node that restarted last. */
+void alerts_survey_announce_stop(struct service *svc)
+{
+	struct member_row *rows = NULL;
+	size_t n = current_members(svc, &rows);
+	struct latch all = LATCH(n);
+	struct err e;
+
+	for (size_t i = 0; i < n; i++) {
+		if (rows[i].id == svc->conf->id || rows[i].role == MEMBER_REPLICA ||
+		    neighbours_call(svc->neighbours, &rows[i], RPC_ALERTS,
+				    slice_str("{\"op\":\"stopping\"}"), ANNOUNCE_MS, on_announced,
+				    &all, &e))
+			latch_done(&all);
+	}
+	latch_wait(&all);
+	free(rows);
 }
 
 json_t *alerts_survey(struct alerts *a)
