@@ -96,9 +96,8 @@ static int find_namespace(struct undo *u, const char *name, struct err *e)
 	int rc = namespace ? open_log(u, namespace, e)
 			   : err_set(e, ERR_NOT_FOUND,
 				     "there is no database '%s'; if it was dropped, find the time "
-				     "with "
-				     "'drover search wal drop database', and run 'drover restore "
-				     "--only %s --before TIME'",
+				     "with 'drover search wal drop database', and run 'drover "
+				     "restore --only %s --before TIME'",
 				     name, name);
 	json_decref(list);
 	return rc;
