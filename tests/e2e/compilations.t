@@ -16,12 +16,13 @@ tpcc() { # COMMAND SEED
 		--mysql-db=main --threads=4 --rand-seed="$2" --events=500 --time=0 "$ROOT/tests/bench/tpcc.lua" "$1" \
 		>"$WORK/sysbench" && awk '$1 == "queries:" { print $2 }' "$WORK/sysbench"
 }
+# Enough statements that those which a busy node compiles once, or periodically, do not decide.
 wide() { # SEED
 	local id
-	for id in $(seq "${1}000" "${1}039"); do
+	for id in $(seq "${1}000" "${1}199"); do
 		echo "INSERT INTO wide (id, c1) VALUES ('$id', 'a$id'); UPDATE wide SET c2 = 'b$id' WHERE id = $id;"
 	done >"$WORK/wide.sql"
-	m "BEGIN; $(cat "$WORK/wide.sql") COMMIT" && echo 80
+	m "BEGIN; $(cat "$WORK/wide.sql") COMMIT" && echo 400
 }
 seed=0
 stays_compiled() { # WHAT WORKLOAD...

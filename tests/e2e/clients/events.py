@@ -96,7 +96,7 @@ def limits_and_switch():
                 lambda: session("SELECT @@event_scheduler"), [("OFF",)])
     root(f"CREATE EVENT waits {NOW} DO {log('waits')}")
     becomes("the status says so", lambda: "event_scheduler is OFF: 2" in cluster_status(), True)
-    check("and nothing starts", (count("waits"), state("waits", "runs")), (0, [(0,)]))
+    becomes("and nothing starts", lambda: (count("waits"), state("waits", "runs")), (0, [(0,)]))
     check_error("other values are rejected", attempt(root, "SET GLOBAL event_scheduler = 7"), "1231")
     root("SET GLOBAL event_scheduler = ON")
     becomes("until it is on", lambda: (count("waits"), session("SELECT @@event_scheduler")), (1, [("ON",)]))
