@@ -188,15 +188,17 @@ static bool time_matches(const struct change_terms *t, uint64_t time_us)
 
 bool change_match(const struct change_terms *t, const struct change_line *l)
 {
-	struct sql_change statement, *c = l->sql.n ? &statement : NULL;
+	struct sql_change statement, *c = NULL;
 
 	/* AUTOINCREMENT counters would take the place of every other change. */
 	if (!l->namespace ||
 	    (t->op[0] ? strcasecmp(t->op, l->op) != 0 : strcmp(l->op, "sequence") == 0) ||
 	    (t->user[0] && !name_matches(l->user, t->user)))
 		return false;
-	if (c)
-		sql_change_of(l->sql, c);
+	if (l->sql.n) {
+		sql_change_of(l->sql, &statement);
+		c = &statement;
+	}
 	if (c && t->rows && c->kind != SQL_CHANGE_DROP && c->kind != SQL_CHANGE_TRUNCATE)
 		return false;
 	if (t->table[0] && !table_matches(t->table, l, c) &&

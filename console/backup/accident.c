@@ -38,9 +38,11 @@ static struct accident find_worst(json_t *losses, const char *name)
 bool accident_avoid(const struct cli *cli, json_t *losses, struct until *until)
 {
 	bool all_empty = cli_given(cli, "table");
-	struct accident first = all_empty ? (struct accident){0} : find_worst(losses, NULL);
+	struct accident first = {0};
 	size_t at = 0;
 
+	if (!cli_given(cli, "table"))
+		first = find_worst(losses, NULL);
 	for (const char *name; (name = cli_next(cli, "table", &at));) {
 		struct accident a = find_worst(losses, name);
 		all_empty &= a.loss >= LOSS_TRUNCATED;
