@@ -169,14 +169,14 @@ address_of() { # CONTAINER
 # Disconnects running containers, and then connects them as users do, which changes their addresses.
 move_containers() { # NETWORK CONTAINER...
 	local name
-	local -A before
+	local -A old_address
 	for name in "${@:2}"; do
-		before[$name]=$(address_of "$name")
+		old_address[$name]=$(address_of "$name")
 		engine network disconnect "$1" "$name" || give_up "$name is disconnected"
 	done
 	for name in "${@:2}"; do
 		engine network connect "$1" "$name" || give_up "$name is connected"
-		[ "$(address_of "$name")" != "${before[$name]}" ] || give_up "$name gets another address"
+		[ "$(address_of "$name")" != "${old_address[$name]}" ] || give_up "$name gets another address"
 	done
 }
 
