@@ -100,11 +100,13 @@ static int run(struct bench *b)
 		 .what = "  during the UPDATE itself",
 		 .unit = "ms",
 		 .no_goal = true,
+		 .at_most = true,
 		 .method = METHOD},
 		{.name = "undo_time",
 		 .what = "  the search and the undo",
 		 .unit = "s",
 		 .no_goal = true,
+		 .at_most = true,
 		 .method = METHOD},
 	};
 	char repository[BENCH_DIRECTORY_SIZE];
