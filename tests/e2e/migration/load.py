@@ -5,6 +5,7 @@ They do only as much as allow() has granted, so a slow machine gets no more data
 import collections
 import concurrent.futures
 import contextlib
+import itertools
 import random
 import threading
 
@@ -14,6 +15,7 @@ from application import CONSTRAINT_ERRORS, INVARIANT, SCHEMA_CHANGES, WHOLE
 from parties import is_transient
 
 WRITERS, OPERATIONS_PER_STEP = 3, 150
+extra_seeds = itertools.count(1)  # a repeated seed would repeat a new column's name
 
 
 class Load:
@@ -65,7 +67,7 @@ class Load:
         """Requests the operations that have not succeeded yet."""
         missing = [operation for operation in self.frequent + self.rare if not self.done[operation]]
         if missing and not self.rare_queue:
-            self.rare_queue.append((missing[-1], f"{self.done.total()} {self.reads}"))
+            self.rare_queue.append((missing[-1], next(extra_seeds)))
         return not missing and self.reads
 
     def check(self):
