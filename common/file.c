@@ -3,7 +3,9 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <ftw.h>
 #include <limits.h>
+#include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -84,4 +86,18 @@ int file_make_directory(const char *path, mode_t mode)
 	int sys = file_make_parents(path, 0777);
 
 	return sys || mkdir(path, mode) == 0 || errno == EEXIST ? sys : errno;
+}
+
+static int remove_one(const char *path, const struct stat *st, int type, struct FTW *ftw)
+{
+	(void)st;
+	(void)type;
+	(void)ftw;
+	remove(path);
+	return 0;
+}
+
+void file_remove_tree(const char *dir)
+{
+	nftw(dir, remove_one, 32, FTW_DEPTH | FTW_PHYS);
 }

@@ -23,6 +23,9 @@ ssize_t file_read_text(const char *path, char *ret_text, size_t size);
 int file_read(const char *path, struct buf *b);
 int file_read_stream(FILE *f, struct buf *b);
 
+/* Removes as much of a directory and its contents as it can. It follows no links. */
+void file_remove_tree(const char *dir);
+
 /* Creates the missing directories above `path`. Returns 0 or an errno. */
 int file_make_parents(const char *path, mode_t mode);
 /* The same for a directory and those above it; `mode` is only for the directory itself. */

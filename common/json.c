@@ -9,6 +9,11 @@ int64_t json_field_int(const json_t *object, const char *key)
 	return json_integer_value(json_object_get(object, key));
 }
 
+bool json_field_flag(const json_t *object, const char *key)
+{
+	return json_is_true(json_object_get(object, key));
+}
+
 double json_field_real(const json_t *object, const char *key)
 {
 	return json_number_value(json_object_get(object, key));

@@ -14,6 +14,7 @@
 int64_t json_field_int(const json_t *object, const char *key);
 uint64_t json_field_count(const json_t *object, const char *key); /* never negative */
 uint32_t json_field_count32(const json_t *object, const char *key);
+bool json_field_flag(const json_t *object, const char *key);
 double json_field_real(const json_t *object, const char *key);
 const char *json_field_text(const json_t *object, const char *key);
 /* false: there is no such string, or it does not fit. */

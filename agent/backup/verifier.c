@@ -6,7 +6,6 @@
 #include "common/thread_priority.h"
 
 #include <errno.h>
-#include <ftw.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <poll.h>
@@ -20,18 +19,12 @@
 #define POLL_MS 50
 #define MESSAGE_BYTES_MAX (2u << 20) /* a target may have a bundle of certificates */
 
-static int remove_entry(const char *path, const struct stat *st, int type, struct FTW *at)
-{
-	(void)st, (void)type, (void)at;
-	return remove(path);
-}
-
 void verifier_clean(const char *dir)
 {
 	char path[PATH_MAX];
 
 	snprintf(path, sizeof path, SCRATCH, dir);
-	nftw(path, remove_entry, 4, FTW_DEPTH | FTW_PHYS);
+	file_remove_tree(path);
 }
 
 static int check_space(const struct verifier *v, uint64_t bytes, struct err *e)

@@ -6,33 +6,29 @@
 #include "common/proto/legacy.h"
 #include "console/cli/cli.h"
 #include "console/cluster/cluster.h"
+#include "console/cluster/leader_call.h"
 
 #define ASK_MS 3000
 #define CALL_MS 15000
 #define TEST_MS 40000 /* a node waits 10 s for each URL */
 #define QUORUM_WAIT_MS 5000
-#define POLL_MS 100
 #define FILE_BYTES_MAX (512u << 10)
 #define BODY_BYTES_MAX (4u << 20)
 #define HEADER_NAME "Authorization:"
 #define TOO_OLD "alerts need drover 0.4.0 on every node; upgrade the cluster first"
-
-static bool is_set(const json_t *o, const char *key)
-{
-	return json_is_true(json_object_get(o, key));
-}
 
 static void print_settings(const json_t *status)
 {
 	const json_t *ignore = json_object_get(status, "ignore");
 	const char *name;
 
-	if (!is_set(status, "enabled")) {
+	if (!json_field_flag(status, "enabled")) {
 		puts("alerts are disabled");
 		return;
 	}
 	printf("alerts are enabled, with a delay of %g s and %s heartbeat",
-	       json_field_real(status, "delay_ms") / 1e3, is_set(status, "heartbeat") ? "a" : "no");
+	       json_field_real(status, "delay_ms") / 1e3,
+	       json_field_flag(status, "heartbeat") ? "a" : "no");
 	for (size_t i = 0; (name = json_string_value(json_array_get(ignore, i))); i++)
 		printf("%s %s", i ? "," : "; ignored:", name);
 	putchar('\n');
@@ -40,27 +36,28 @@ static void print_settings(const json_t *status)
 
 /* --- enable and disable --- */
 
-static bool is_transient(int rc)
+struct call {
+	struct cli *cli;
+	struct slice body;
+	json_t **ret_status;
+};
+
+static int call_node(void *ctx, uint32_t node, struct err *e)
 {
-	return rc == ERR_NO_QUORUM || rc == ERR_NOT_LEADER || rc == ERR_BUSY || rc == ERR_CLOSED ||
-	       rc == ERR_UNREACHABLE || rc == ERR_TIMEOUT || rc == ERR_UNKNOWN_OUTCOME;
+	const struct call *c = ctx;
+	int rc = client_call_json(c->cli->client, node, RPC_ALERTS, c->body, CALL_MS, c->ret_status,
+				  e);
+
+	return rc && legacy_lacks_method(e) ? err_set(e, rc, TOO_OLD) : rc;
 }
 
 static int call_leader(struct cli *cli, struct slice body, json_t **ret_status, struct err *e)
 {
-	uint64_t deadline_ms = clock_mono_ms() + CALL_MS;
+	uint32_t leader = 0;
 
 	if (cluster_await_quorum(cli, QUORUM_WAIT_MS, e))
 		return e->code;
-	for (;; cli_sleep_ms(POLL_MS)) {
-		uint32_t leader = cluster_ask_leader(cli, 0, ASK_MS);
-		int rc = leader ? client_call_json(cli->client, leader, RPC_ALERTS, body, CALL_MS,
-						   ret_status, e)
-				: err_set(e, ERR_NO_QUORUM,
-					  "no leader can be reached; see 'drover status'");
-		if (!is_transient(rc) || cli_interrupted() || clock_mono_ms() > deadline_ms)
-			return rc && legacy_lacks_method(e) ? err_set(e, rc, TOO_OLD) : rc;
-	}
+	return leader_call(cli, &leader, call_node, &(struct call){cli, body, ret_status}, e);
 }
 
 static int change(struct cli *cli, json_t *take_request)
@@ -74,7 +71,7 @@ static int change(struct cli *cli, json_t *take_request)
 	int rc = call_leader(cli, buf_slice(&body), &status, &e);
 	if (!rc)
 		print_settings(status);
-	if (is_set(status, "enabled"))
+	if (json_field_flag(status, "enabled"))
 		fputs("Run 'drover alerts test' to check that every node can deliver them.\n",
 		      stderr);
 	buf_done(&body);
@@ -220,9 +217,9 @@ static void print_senders(const struct cli *cli, const struct senders *s, bool t
 		const char *error = error_of(c, test);
 		table_cell(t, TINT_PLAIN, "%s", c->node->name);
 		table_cell(t, error[0] ? TINT_BAD : TINT_PLAIN, "%s",
-			   error[0]			  ? error
-			   : is_set(c->answer, "enabled") ? fine
-							  : "disabled");
+			   error[0]				   ? error
+			   : json_field_flag(c->answer, "enabled") ? fine
+								   : "disabled");
 	}
 	if (t)
 		table_print(t, stdout, cli->output, cli->color, "\n");

@@ -6,6 +6,7 @@
 #include "common/proto/legacy.h"
 #include "console/cli/cli.h"
 #include "console/cluster/cluster.h"
+#include "console/cluster/leader_call.h"
 #include "console/repository/access.h"
 #include "console/text/progress.h"
 
@@ -16,7 +17,6 @@
 #define ASK_MS 3000
 #define TARGET_MS 60000 /* for a request that waits for the repository */
 #define QUORUM_WAIT_MS 5000
-#define LEADER_WAIT_MS 15000
 #define POLL_MS 100
 #define DISABLE_WAIT_MS 10000
 #define BODY_BYTES_MAX (2u << 20)
@@ -31,16 +31,24 @@ struct session {
 	json_t *status;	 /* the last response */
 };
 
-static int call_node(struct session *c, uint32_t node, const json_t *request, struct err *e)
+struct call {
+	struct session *session;
+	uint32_t node; /* 0: the leader */
+	const json_t *request;
+};
+
+static int call_node(void *ctx, uint32_t leader, struct err *e)
 {
+	const struct call *call = ctx;
+	struct session *c = call->session;
 	struct buf body;
 	json_t *response;
 
 	buf_init(&body, BODY_BYTES_MAX);
-	json_put(&body, request);
-	int rc = client_call_json(c->cli->client, node, RPC_BACKUP, buf_slice(&body),
-				  json_object_get(request, "target") ? TARGET_MS : ASK_MS,
-				  &response, e);
+	json_put(&body, call->request);
+	int rc = client_call_json(
+		c->cli->client, call->node ? call->node : leader, RPC_BACKUP, buf_slice(&body),
+		json_object_get(call->request, "target") ? TARGET_MS : ASK_MS, &response, e);
 	if (!rc) {
 		json_decref(c->status);
 		c->status = response;
@@ -55,28 +63,12 @@ static int call_node(struct session *c, uint32_t node, const json_t *request, st
 	return rc;
 }
 
-static bool is_transient(int rc)
-{
-	return rc == ERR_NO_QUORUM || rc == ERR_NOT_LEADER || rc == ERR_BUSY || rc == ERR_CLOSED ||
-	       rc == ERR_UNREACHABLE || rc == ERR_TIMEOUT || rc == ERR_UNKNOWN_OUTCOME;
-}
-
 /* Every request may be repeated. node 0: the leader of group 0. */
 static int call(struct session *c, uint32_t node, json_t *take_request, struct err *e)
 {
-	uint64_t deadline_ms = clock_mono_ms() + LEADER_WAIT_MS;
-	int rc;
+	int rc = leader_call(c->cli, &c->leader, call_node, &(struct call){c, node, take_request},
+			     e);
 
-	for (;; cli_sleep_ms(POLL_MS)) {
-		if (!c->leader)
-			c->leader = cluster_ask_leader(c->cli, 0, ASK_MS);
-		rc = c->leader ? call_node(c, node ? node : c->leader, take_request, e)
-			       : err_set(e, ERR_NO_QUORUM,
-					 "no leader can be reached; see 'drover status'");
-		if (!is_transient(rc) || cli_interrupted() || clock_mono_ms() > deadline_ms)
-			break;
-		c->leader = 0;
-	}
 	json_decref(take_request);
 	return rc;
 }

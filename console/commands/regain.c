@@ -313,10 +313,8 @@ const struct command command_regain = {
 	.traits = COMMAND_DESTRUCTIVE,
 	.help = "rebuild a lost administrator's directory over ssh",
 	.details = "Needs root on the hosts of a majority of the voters. Replaces the keys of the "
-		   "admin and "
-		   "the nodes while the cluster runs, and adds a new CA. Repeat it to finish an "
-		   "interrupted "
-		   "run, or to add a host that was down.",
+		   "admin and the nodes while the cluster runs, and adds a new CA. Repeat it to "
+		   "finish an interrupted run, or to add a host that was down.",
 	.flags = flags,
 	.run = run_regain,
 };

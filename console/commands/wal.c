@@ -494,8 +494,7 @@ const struct command command_wal = {
 	.details =
 		"Prints one line per committed change: its position (SEQ/TX), term, time, "
 		"namespace, table, operation, user, the row's key and its values (for an update, "
-		"the "
-		"changed ones; with the namespace option FEED_ROWS = 'FULL', the whole row "
+		"the changed ones; with the namespace option FEED_ROWS = 'FULL', the whole row "
 		"before and after). DDL appears as the statement. If several nodes are named and "
 		"one fails, reading continues on the next from the same entry.\n\n"
 		"With -o json, --from and -f this is the change feed; drover-feed(7) describes "

@@ -5,7 +5,6 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdbool.h>
@@ -69,15 +68,6 @@ void cleanup_kill_agents(const char *folder)
 		closedir(dir);
 }
 
-static int remove_one(const char *path, const struct stat *st, int type, struct FTW *ftw)
-{
-	(void)st;
-	(void)type;
-	(void)ftw;
-	remove(path);
-	return 0;
-}
-
 /* The last threads of a killed process may still create or remove files after it appears dead. A
  * walk ends when a folder changes during it, so several walks may be needed. */
 void cleanup_remove(const char *folder)
@@ -85,7 +75,7 @@ void cleanup_remove(const char *folder)
 	for (int tries = 0; tries < REMOVE_TRIES && access(folder, F_OK) == 0; tries++) {
 		if (tries)
 			nanosleep(&(struct timespec){.tv_nsec = 50000000}, NULL);
-		nftw(folder, remove_one, 32, FTW_DEPTH | FTW_PHYS);
+		file_remove_tree(folder);
 	}
 }
 

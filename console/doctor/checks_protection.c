@@ -15,11 +15,6 @@
 #define COMMAND_BYTES_MAX 65536
 #define IN_AGENT_INI " in [listen] of agent.ini, then deploy and restart the node"
 
-static bool is_set(const json_t *object, const char *key)
-{
-	return json_is_true(json_object_get(object, key));
-}
-
 static void judge_expiry(struct check_outcome *o, const struct facts *f, const char *name,
 			 int64_t until_s)
 {
@@ -69,9 +64,9 @@ void checks_tls(struct check_outcome *o, const struct facts *f)
 			plain.remedy = "turn it on, which interrupts the service until you have "
 				       "repeated 'drover proxy install'";
 		}
-		if (!is_set(certificate, "tls"))
+		if (!json_field_flag(certificate, "tls"))
 			checks_add(o, plain, "TLS is off");
-		else if (is_set(checks_node_field(o, n, "listen"), "insecure"))
+		else if (json_field_flag(checks_node_field(o, n, "listen"), "insecure"))
 			checks_add(o, insecure, "other machines can log in without encryption");
 		/* A node reports that problem only after it has tried to renew the certificate. */
 		if (!node_has_problem(n, "certificate"))
@@ -125,7 +120,7 @@ void checks_accounts(struct check_outcome *o, const struct facts *f)
 	for (const struct cluster_node *n = f->view->nodes; n < f->view->nodes + f->view->n; n++) {
 		struct finding open = {CHECK_FAILED, n->conf->name,
 				       "set anonymous_loopback = no" IN_AGENT_INI, NULL};
-		if (is_set(checks_node_field(o, n, "listen"), "anonymous_loopback"))
+		if (json_field_flag(checks_node_field(o, n, "listen"), "anonymous_loopback"))
 			checks_add(o, open,
 				   "people on the node's machine are admins without a password");
 	}
@@ -142,7 +137,7 @@ void checks_backup(struct check_outcome *o, const struct facts *f)
 	/* The nodes' own problems say more. */
 	if (!backup || o->result == CHECK_FAILED)
 		return;
-	if (!is_set(backup, "enabled"))
+	if (!json_field_flag(backup, "enabled"))
 		checks_add(o,
 			   (struct finding){CHECK_FAILED,
 					    .remedy = "run 'drover backup enable URL' with a "
@@ -178,11 +173,11 @@ void checks_verification(struct check_outcome *o, const struct facts *f)
 	int64_t age_us = json_field_int(backup, "time_us") - verified_us;
 	struct buf b;
 
-	if (backup && !is_set(backup, "enabled"))
+	if (backup && !json_field_flag(backup, "enabled"))
 		checks_add(o,
 			   (struct finding){CHECK_NOT_CHECKED, .remedy = "see the check 'backup'"},
 			   "there is no backup to verify");
-	if (!is_set(backup, "enabled"))
+	if (!json_field_flag(backup, "enabled"))
 		return;
 	buf_init(&b, COMMAND_BYTES_MAX);
 	struct finding found = {CHECK_FAILED, NULL,
@@ -246,11 +241,11 @@ void checks_alerts(struct check_outcome *o, const struct facts *f)
 	const struct finding no_heartbeat = {
 		CHECK_WARNING, .remedy = "repeat 'drover alerts enable' with --heartbeat URL"};
 
-	if (alerts && !is_set(alerts, "enabled"))
+	if (alerts && !json_field_flag(alerts, "enabled"))
 		checks_add(o, off, "the cluster sends no alerts");
-	if (!is_set(alerts, "enabled"))
+	if (!json_field_flag(alerts, "enabled"))
 		return;
-	if (!is_set(alerts, "heartbeat"))
+	if (!json_field_flag(alerts, "heartbeat"))
 		checks_add(o, no_heartbeat,
 			   "without a heartbeat, nobody is told if all nodes are gone");
 	for (const struct cluster_node *n = f->view->nodes; n < f->view->nodes + f->view->n; n++) {

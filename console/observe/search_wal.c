@@ -161,11 +161,6 @@ static int ask_backup(struct cli *cli, json_t *query, json_t **ret_found, struct
 				  ret_found, e);
 }
 
-static bool has_flag(const json_t *o, const char *key)
-{
-	return json_is_true(json_object_get(o, key));
-}
-
 static void note_progress(json_t *part, json_t *query, const json_t *found)
 {
 	json_object_set(part, "restricted", json_object_get(found, "restricted"));
@@ -177,8 +172,8 @@ static void note_progress(json_t *part, json_t *query, const json_t *found)
 		json_object_set(part, "oldest", json_object_get(found, "oldest"));
 	json_object_set(query, "before", json_object_get(found, "before"));
 	json_object_del(part, "discarded");
-	if (has_flag(found, "complete") && json_field_count(found, "before") > 1 &&
-	    !has_flag(found, "reaches_since"))
+	if (json_field_flag(found, "complete") && json_field_count(found, "before") > 1 &&
+	    !json_field_flag(found, "reaches_since"))
 		search_note_discarded(part, query);
 }
 
@@ -211,7 +206,7 @@ static int search_source(struct cli *cli, uint32_t node, json_t *query, json_t *
 		json_object_set_new(part, "outdated", json_boolean(outdated));
 		json_object_set_new(part, "backup", json_boolean(!node));
 		note_progress(part, query, found);
-		complete = has_flag(found, "complete");
+		complete = json_field_flag(found, "complete");
 		json_decref(found);
 	}
 	return 0;
@@ -225,16 +220,16 @@ static int search_group(struct cli *cli, const struct cluster_node *node, json_t
 			       .rows_min = json_field_int(query, "rows"),
 			       .sums = json_array()};
 	int rc = search_source(cli, node->conf->id, query, part, &c, e);
-	bool has_more = has_flag(part, "discarded") && json_field_count(query, "group") &&
+	bool has_more = json_field_flag(part, "discarded") && json_field_count(query, "group") &&
 			json_is_false(json_object_get(part, "restricted")) &&
-			has_flag(json_object_get(node->status, "backup"), "enabled");
+			json_field_flag(json_object_get(node->status, "backup"), "enabled");
 
 	if (has_more && !json_object_get(query, "since"))
 		json_object_set_new(part, "backup_skipped", json_true());
 	else if (has_more && (rc = search_source(cli, 0, query, part, &c, e)))
 		rc = rc == ERR_REFUSED ? 0
 				       : err_wrap(e, "its older entries are only in the backup");
-	if (has_flag(part, "complete"))
+	if (json_field_flag(part, "complete"))
 		finish_sums(&c);
 	json_decref(c.sums);
 	return rc;
@@ -276,8 +271,7 @@ int search_wal(struct cli *cli, const json_t *query, json_t **ret_result, struct
 		       "key:COLUMN=VALUE.";
 	else if (key[strspn(key, "-0123456789")])
 		hint = "An update or delete may name its row only by the number under KEY; search "
-		       "for "
-		       "that to see all changes of the row.";
+		       "for that to see all changes of the row.";
 	if (hint)
 		json_object_set_new(
 			*ret_result, "summary",

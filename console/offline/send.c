@@ -2,6 +2,7 @@
 
 #include "common/client_json.h"
 #include "common/clock.h"
+#include "common/proto/merge.h"
 #include "console/cli/cli.h"
 #include "console/cluster/cluster.h"
 #include "console/offline/queues.h"
@@ -29,7 +30,7 @@ int send_prepare(struct cli *cli, struct sending *s, struct err *e)
 	json_array_foreach(all, i, one)
 	{
 		if (strcasecmp(json_field_text(one, "name"), s->namespace) == 0 &&
-		    strstr(json_field_text(one, "options"), "CONFLICTS = 'MERGE'"))
+		    merge_is_enabled(json_field_text(one, "options")))
 			s->ns = json_field_count(one, "id");
 	}
 	json_decref(all);

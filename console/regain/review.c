@@ -13,8 +13,7 @@
 #define BACKUP_KEY "keys/backup.key"
 #define SELECT_BACKUP_KEY                                                                       \
 	"SELECT json_extract(substr(value, instr(value, '{')), '$.key') || char(10) AS k FROM " \
-	"secrets "                                                                              \
-	"WHERE name = 'backup' AND k NOTNULL"
+	"secrets WHERE name = 'backup' AND k NOTNULL"
 #define SELECT_USERS                                                                       \
 	"SELECT name, role, iif(secret NOTNULL, 'yes', 'no'), lower(hex(key)) FROM users " \
 	"WHERE role <> 'dropped' ORDER BY role <> 'admin', name"

@@ -187,8 +187,7 @@ int undo_show_plan(struct undo *u, FILE *f, struct err *e)
 		      f);
 	if (!rc && !u->atomic)
 		fputs("\nThis undo is not atomic: clients will see it in parts, and constraints "
-		      "may "
-		      "leave more rows alone.\nIf it is interrupted, repeat the command.\n",
+		      "may leave more rows alone.\nIf it is interrupted, repeat the command.\n",
 		      f);
 	return rc;
 }
@@ -301,8 +300,7 @@ void undo_show_restore(const struct undo *u)
 	if (u->dropped.len ? u->recreated : u->alters) {
 		snprintf(copy, sizeof copy, "%.30s_before_%" PRIu64, name, u->position.seq);
 		fputs("This restores the earlier definitions and values from the continuous "
-		      "backup, "
-		      "beside the database:\n",
+		      "backup, beside the database:\n",
 		      stderr);
 		print_restore(u);
 		print_flag("--only", name);

@@ -1,6 +1,7 @@
 #include "console/undo/undo.h"
 
 #include "common/json.h"
+#include "common/proto/merge.h"
 #include "common/proto/user_shard.h"
 #include "console/feed/namespaces.h"
 
@@ -75,7 +76,7 @@ static int open_log(struct undo *u, const json_t *namespace, struct err *e)
 	u->namespace_id = scope.namespace_id;
 	u->sharded = user_shard_number(u->namespace) ||
 		     user_shard_count(json_field_text(namespace, "options"));
-	u->merges = strstr(json_field_text(namespace, "options"), "'MERGE'");
+	u->merges = merge_is_enabled(json_field_text(namespace, "options"));
 	u->tables.namespace = u->namespace;
 	int rc = full_log_open(&u->log, u->cli, scope.group, u->scratch, e);
 	if (!rc && u->incarnation && u->incarnation != u->log.nodes.incarnation)
