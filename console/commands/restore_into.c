@@ -56,13 +56,14 @@ static void put_list(const struct texts *t, char *ret_text, size_t size)
 		at += (size_t)snprintf(ret_text + at, size - at, "%s%s", i ? ", " : "", t->at[i]);
 }
 
-/* SQLite allows NULL in a primary key, and then the key does not tell rows apart. */
-static bool has_ambiguous_keys(sqlite3 *db, const struct merge_table *t)
+/* SQLite allows NULL in a primary key, and then the key does not tell rows apart. Returns 1 if the
+ * table has such rows, 0 if not, or ERR_*. */
+static int find_ambiguous_keys(sqlite3 *db, const struct merge_table *t, struct err *e)
 {
-	sqlite3_stmt *stmt = NULL;
+	int64_t found = 0;
 
 	if (!t->keys_n || t->is_gone)
-		return false;
+		return 0;
 	sqlite3_str *s = sqlite3_str_new(db);
 	sqlite3_str_appendf(s, "SELECT 1 FROM \"%w\"", t->name);
 	for (size_t k = 0; k < t->keys_n; k++)
@@ -73,11 +74,9 @@ static bool has_ambiguous_keys(sqlite3 *db, const struct merge_table *t)
 				    t->columns.at[t->keys[k]]);
 	sqlite3_str_appendall(s, " HAVING count(*) > 1");
 	char *sql = sqlite3_str_finish(s);
-	bool found =
-		sql && db_prepare(db, sql, &stmt, NULL) == 0 && sqlite3_step(stmt) == SQLITE_ROW;
-	sqlite3_finalize(stmt);
+	int rc = sql ? db_int(db, sql, &found, e) : err_set(e, ERR_NOMEM, "out of memory");
 	sqlite3_free(sql);
-	return found;
+	return rc ? rc : (int)found;
 }
 
 static void warn_of_gaps(struct into *i)
@@ -87,14 +86,21 @@ static void warn_of_gaps(struct into *i)
 	i->has_gaps = i->m.virtual_tables.n || i->m.lost_views.n;
 	for (size_t k = 0; k < i->m.tables_n; k++) {
 		const struct merge_table *t = &i->m.tables[k];
-		bool ambiguous = has_ambiguous_keys(i->m.o.db, t);
+		struct err why;
+		int ambiguous = find_ambiguous_keys(i->m.o.db, t, &why);
 		put_list(&t->dropped, names, sizeof names);
 		if (t->dropped.n)
 			fprintf(stderr,
 				"drover restore: warning: dropped columns of %s are not compared "
 				"or restored: %s; -d restores them in another namespace\n",
 				t->name, names);
-		if (ambiguous)
+		if (ambiguous < 0)
+			fprintf(stderr,
+				"drover restore: warning: cannot check the keys of %s, so some "
+				"rows "
+				"may stay missing: %s; -d restores them in another namespace\n",
+				t->name, why.text);
+		if (ambiguous > 0)
 			fprintf(stderr,
 				"drover restore: warning: rows of %s with NULL in their key cannot "
 				"be told apart, so some may stay missing; -d restores them in "
