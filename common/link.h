@@ -218,6 +218,9 @@ int key_generate(uint8_t *ret_secret, uint8_t *ret_public, struct err *e);
 int key_save(const char *path, const uint8_t *secret,
 	     struct err *e); /* ERR_EXISTS: it never overwrites */
 int key_load(const char *path, uint8_t *ret_secret, uint8_t *ret_public, struct err *e);
+/* As key_load, from the file's contents. `name` stands for the file in the message. */
+int key_parse(struct slice text, const char *name, uint8_t *ret_secret, uint8_t *ret_public,
+	      struct err *e);
 void key_to_hex(const uint8_t *public_key, char *ret_hex); /* 65 bytes */
 int key_from_hex(const char *hex, uint8_t *ret_public, struct err *e);
 

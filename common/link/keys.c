@@ -115,31 +115,39 @@ out:
 	return rc;
 }
 
-int key_load(const char *path, uint8_t *ret_secret, uint8_t *ret_public, struct err *e)
+int key_parse(struct slice text, const char *name, uint8_t *ret_secret, uint8_t *ret_public,
+	      struct err *e)
 {
 	uint8_t seed[crypto_sign_SEEDBYTES];
-	char text[KEY_FILE_BYTES_MAX];
-	size_t n = 0, got = 0;
-	const char *end = NULL;
+	size_t got = 0;
 	int rc = crypto_start(e);
 
-	if (!rc)
-		rc = key_read(path, text, sizeof text, &n, e);
 	if (rc)
 		return rc;
-	struct slice hex = encoding_trim(slice_of(text, n));
-	bool sound = n < sizeof text && hex.n == SEED_HEX_CHARS &&
+	struct slice hex = encoding_trim(text);
+	bool sound = text.n < KEY_FILE_BYTES_MAX && hex.n == SEED_HEX_CHARS &&
 		     sodium_hex2bin(seed, sizeof seed, (const char *)hex.p, hex.n, NULL, &got,
-				    &end) == 0 &&
+				    NULL) == 0 &&
 		     got == sizeof seed;
 	if (sound)
 		crypto_sign_seed_keypair(ret_public, ret_secret, seed);
 	sodium_memzero(seed, sizeof seed);
-	sodium_memzero(text, sizeof text);
 	if (!sound)
-		return err_set(e, ERR_INVALID, "%s is not a key file: expected %d hex digits", path,
+		return err_set(e, ERR_INVALID, "%s is not a key file: expected %d hex digits", name,
 			       (int)SEED_HEX_CHARS);
 	return 0;
+}
+
+int key_load(const char *path, uint8_t *ret_secret, uint8_t *ret_public, struct err *e)
+{
+	char text[KEY_FILE_BYTES_MAX];
+	size_t n = 0;
+	int rc = key_read(path, text, sizeof text, &n, e);
+
+	if (!rc)
+		rc = key_parse(slice_of(text, n), path, ret_secret, ret_public, e);
+	sodium_memzero(text, sizeof text);
+	return rc;
 }
 
 void key_to_hex(const uint8_t *public_key, char *ret_hex)

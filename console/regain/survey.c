@@ -11,7 +11,6 @@
 #include "console/control/ssh.h"
 #include "console/control/ssh_host.h"
 
-#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -178,10 +177,8 @@ static int read_directory(struct found *f, struct err *e)
 		"printf %s%% $k \"$(cat $k.key)\"\n"
 		"for f in ca.crt $k.crt; do cat $f 2>/dev/null | tr -d %; printf %%; done\n"
 		"cat $ini; exit 0\n";
-	uint8_t seed[crypto_sign_SEEDBYTES];
 	const char *parts[4];
 	struct buf said;
-	size_t n = 0;
 
 	buf_init(&said, INI_EDIT_BYTES_MAX);
 	int rc = ssh_run(&f->at, script, &said, e);
@@ -189,9 +186,7 @@ static int read_directory(struct found *f, struct err *e)
 	for (int i = 0; i < 4; i++)
 		parts[i] = strsep(&rest, "%");
 	if (rc == 0 && rest &&
-	    sodium_hex2bin(seed, sizeof seed, parts[1], strlen(parts[1]), NULL, &n, NULL) == 0 &&
-	    n == sizeof seed) {
-		crypto_sign_seed_keypair(f->at.key, f->secret, seed);
+	    key_parse(slice_str(parts[1]), parts[0], f->secret, f->at.key, e) == 0) {
 		snprintf(f->ca, sizeof f->ca, "%s", parts[2]);
 		snprintf(f->cert, sizeof f->cert, "%s", parts[3]);
 		buf_put_text(&f->ini, rest);
@@ -199,7 +194,6 @@ static int read_directory(struct found *f, struct err *e)
 	} else if (rc == 0) {
 		rc = err_set(e, ERR_CORRUPT, "its key file is damaged");
 	}
-	explicit_bzero(seed, sizeof seed);
 	if (said.data)
 		explicit_bzero(said.data, said.cap);
 	buf_done(&said);

@@ -56,6 +56,7 @@ background sh -c 'exec mariadb --no-defaults -h 127.0.0.1 -P $0 -u web -psecret 
 echo "SET @x = 'kept'; PREPARE s FROM 'SELECT @x'; SELECT 'ready';" >&7
 wait_for 60 grep -q ready "$WORK/idle"
 must stop n3 --yes
+sed -i 's/.*/\xef\xbb\xbf&\r/' "$FAR/node2/node.key" # as a Windows editor saves it
 lose_directory
 
 # --- what changes nothing ---
