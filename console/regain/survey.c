@@ -185,14 +185,17 @@ static int read_directory(struct found *f, struct err *e)
 	char *rest = buf_str(&said)[0] ? (char *)said.data : NULL;
 	for (int i = 0; i < 4; i++)
 		parts[i] = strsep(&rest, "%");
-	if (rc == 0 && rest &&
-	    key_parse(slice_str(parts[1]), parts[0], f->secret, f->at.key, e) == 0) {
+	if (rc == 0 && !rest)
+		rc = err_set(e, ERR_CORRUPT, "its files arrived incomplete; repeat the command");
+	bool is_node = rc == 0 && strcmp(parts[0], "node") == 0;
+	if (rc == 0)
+		rc = key_parse(slice_str(parts[1]), is_node ? "node.key" : "proxy.key", f->secret,
+			       f->at.key, e);
+	if (rc == 0) {
 		snprintf(f->ca, sizeof f->ca, "%s", parts[2]);
 		snprintf(f->cert, sizeof f->cert, "%s", parts[3]);
 		buf_put_text(&f->ini, rest);
-		rc = parse_ini(f, strcmp(parts[0], "node") == 0, e);
-	} else if (rc == 0) {
-		rc = err_set(e, ERR_CORRUPT, "its key file is damaged");
+		rc = parse_ini(f, is_node, e);
 	}
 	if (said.data)
 		explicit_bzero(said.data, said.cap);

@@ -64,6 +64,11 @@ lose_directory
 run_is 8 'a minority is refused' regain --hosts "$host" --dir "$FAR/node1,$FAR/node3" --yes
 like "$err" 'majority of 2 running voters' 'with the reason'
 run_is 5 'a host without nodes is an error' regain --hosts "$host" --dir "$S" --yes
+mkdir "$WORK/damaged"
+cp "$FAR/node1/agent.ini" "$WORK/damaged"
+echo 0123 >"$WORK/damaged/node.key"
+run_is 5 'so is one with a damaged key' regain --hosts "$host" --dir "$WORK/damaged" --yes
+like "$err" 'node.key is not a key file: expected 64 hex digits' 'which is named'
 run_is 8 'it asks first' regain --hosts "$host" --dir "$FAR"
 run_is 0 'a dry run' regain --hosts "$host" --dir "$FAR" --dry-run
 like "$out" "^n2: in $FAR/node2 on $host" 'shows the nodes'
