@@ -7,11 +7,6 @@
 
 #define SILENT_MS (3 * HEALTH_REPORT_MS)
 
-static bool is(const json_t *report, const char *flag)
-{
-	return json_is_true(json_object_get(report, flag));
-}
-
 static int compare_field(const json_t *a, const json_t *b, const char *key)
 {
 	return strcmp(json_field_text(a, key), json_field_text(b, key));
@@ -35,7 +30,7 @@ static void merge(json_t *list, json_t *report)
 	     i++) {
 		if (compare_places(at, report) || compare_field(at, report, "instance"))
 			continue;
-		if (is(report, "stopped") ||
+		if (json_field_flag(report, "stopped") ||
 		    json_field_int(report, "uptime_ms") > json_field_int(at, "uptime_ms"))
 			json_array_set(list, i, report);
 		return;
@@ -69,14 +64,15 @@ json_t *status_proxies_json(const struct cluster_view *view)
 	for (size_t i = 0; i < json_array_size(all); i++) {
 		const json_t *r = json_array_get(all, i);
 		bool silent = json_field_int(r, "age_ms") > SILENT_MS;
-		if (is(r, "stopped") || (silent && (is(r, "draining") || is_replaced(all, r))))
+		if (json_field_flag(r, "stopped") ||
+		    (silent && (json_field_flag(r, "draining") || is_replaced(all, r))))
 			continue;
 		json_t *row = json_deep_copy(r);
 		json_object_del(row, "stopped");
 		json_object_set_new(row, "state",
-				    json_string(silent		    ? "silent"
-						: is(r, "draining") ? "draining"
-								    : "up"));
+				    json_string(silent				 ? "silent"
+						: json_field_flag(r, "draining") ? "draining"
+										 : "up"));
 		json_array_append_new(shown, row);
 	}
 	json_decref(all);
@@ -131,7 +127,7 @@ void status_proxies_warn(const struct cluster_view *view, FILE *f, bool color, c
 				"%sproxy %s has not reported for %s: check its process and log on "
 				"%s%s%s",
 				on, name, age, json_field_text(r, "host"), off, eol);
-		if (!cert.until_s || days >= CERT_WARN_DAYS || is(r, "draining"))
+		if (!cert.until_s || days >= CERT_WARN_DAYS || json_field_flag(r, "draining"))
 			continue;
 		fprintf(f, "%sthe certificate of proxy %s ", on, name);
 		if (days < 0)

@@ -97,8 +97,8 @@ static void warn_of_gaps(struct into *i)
 		if (ambiguous < 0)
 			fprintf(stderr,
 				"drover restore: warning: cannot check the keys of %s, so some "
-				"rows "
-				"may stay missing: %s; -d restores them in another namespace\n",
+				"rows may stay missing: %s; -d restores them in another "
+				"namespace\n",
 				t->name, why.text);
 		if (ambiguous > 0)
 			fprintf(stderr,
