@@ -130,7 +130,7 @@ help:
 	@echo 'make check-full  all tests: also with containers, database servers and earlier releases'
 	@echo 'make test      TESTS="kill test_wal": these tests, building only what they need'
 	@echo 'make           build only          make bench   run the benchmarks; prints a table and JSON'
-	@echo '               CC, CPPFLAGS, CFLAGS, LDFLAGS, LDLIBS, WERROR=1 and B=DIRECTORY: drover-hacking(7)'
+	@echo '               CC, CPPFLAGS, CFLAGS, LDFLAGS, LDLIBS, WERROR=1 and B=DIRECTORY: drover-contributing(7)'
 	@echo 'make sim       SEEDS=1000000 (FROM=1 LAYER= JOBS=) simulated clusters, on all cores'
 	@echo 'make torture   kill -9 under load, ROUNDS times (200); no acknowledged write may be lost'
 	@echo 'make coverage  branch coverage of agent/raft and agent/wal'

@@ -84,7 +84,7 @@ static const char help[] =
 	"      seed               prepare a new node to start with the databases of a backup\n"
 	"\n"
 	"SIGTERM stops it cleanly: it hands over leadership and keeps acknowledged writes.\n"
-	"See droverd(8), drover-members(7), drover.ini(5).\n";
+	"See droverd(8), drover-membership(7), drover.ini(5).\n";
 
 /* A clean shutdown removes the pid file, so one that is left means a crash. */
 static void tell_start(const struct agent_conf *conf, const char *pid_path)

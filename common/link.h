@@ -11,7 +11,7 @@
  * must name the key that its hello proves. So a man in the middle with a certificate of his own
  * cannot relay somebody else's hello.
  *
- * Frames (drover-protocol(7), "Frames"): u32 length (of type and body), u8 type, body. link_send,
+ * Frames (drover-formats(7), "Frames"): u32 length (of type and body), u8 type, body. link_send,
  * from any thread, starts the write itself if none is running; frames that are sent during a write
  * are combined into the next one. If there is nothing else to send, heartbeat frames are sent in
  * both directions every silence_ms / 4. A link that receives nothing for silence_ms on the

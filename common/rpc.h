@@ -32,7 +32,7 @@
 
 #include <stdatomic.h>
 
-/* The methods of an agent. Bodies: drover-protocol(7). "JSON" answers are UTF-8 JSON text. */
+/* The methods of an agent. Bodies: drover-formats(7). "JSON" answers are UTF-8 JSON text. */
 enum rpc_method {
 	RPC_SQL = 1,	/* sql_request -> sql_answer (status travels inside the answer) */
 	RPC_STATUS = 2, /* -> JSON, one element of `drover status -o json`'s nodes */

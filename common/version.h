@@ -1,6 +1,6 @@
 /* Version numbers that programs, nodes and stored data use to recognise each other.
  *
- * DROVER_VERSION is the program's own version; drover-versions(7) says what it guarantees. The
+ * DROVER_VERSION is the program's own version; drover-upgrades(7) says what it guarantees. The
  * other numbers are versions of formats, and each is stored in the data or messages that it
  * describes.
  *

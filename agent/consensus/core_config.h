@@ -1,6 +1,6 @@
 /* The configurations of a group (its members and their roles), as the core stores and sends them.
  *
- * A log entry of kind CONFIG holds one configuration (drover-protocol(7), "Entries"). A group's
+ * A log entry of kind CONFIG holds one configuration (drover-formats(7), "Entries"). A group's
  * meta record in the log (wal_job.meta) holds all configurations that its Raft remembers: the one
  * at the log's start and all later ones, newest last, committed or not. So a restart need not
  * search the log for CONFIG entries:

@@ -274,7 +274,7 @@ static void put_next(struct exchange *x)
 	put_curl(x, named ? x->user.name : NULL);
 	put_mysql(x, named ? x->user.name : NULL);
 	buf_printf(b, "<pre>drover sql</pre><h2>See also</h2><ul><li><a href=metrics>Metrics</a> "
-		      "for Prometheus: <code>man drover-watch</code><li><a "
+		      "for Prometheus: <code>man drover-monitoring</code><li><a "
 		      "href=v1/api/cluster/health>Health</a> as JSON, the change feed and more "
 		      "over HTTP: <code>man drover-http</code><li>MySQL clients: <code>man "
 		      "drover-mysql</code><li>Everything else: <code>man drover</code></ul>");

@@ -1,4 +1,4 @@
-/* The wire format of messages between peers (drover-protocol(7), "Peers").
+/* The wire format of messages between peers (drover-formats(7), "Peers").
  *
  * A frame has one Raft message of one group. An append's entries follow its head: first kind and
  * size of each, then all payloads one after another, so that sending needs no copy of them. Fields

@@ -388,7 +388,7 @@ static void look_at_indexes(struct service *svc)
 		problem_found(
 			svc->problems, PROBLEM_SUSPENDED, 0, 0,
 			"the node's log has a query that lists any duplicates; change or delete "
-			"those rows and run REINDEX, or drop the index; see drover-versions(7)",
+			"those rows and run REINDEX, or drop the index; see drover-upgrades(7)",
 			"an index or generated column is suspended (%s in namespace %s): under "
 			"SQLite %s some rows are duplicates or cannot be computed",
 			name, namespace, sqlite3_libversion());

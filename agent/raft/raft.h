@@ -112,7 +112,7 @@ enum raft_message_kind {
 };
 
 /* One struct for all kinds; the fields say which kinds use them. The codec in net/ sends only those
- * (drover-protocol(7)). */
+ * (drover-formats(7)). */
 struct raft_message {
 	enum raft_message_kind kind;
 	raft_id from;

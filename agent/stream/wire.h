@@ -1,4 +1,4 @@
-/* The frames of WAL streaming (drover-protocol(7), "Streams"), on links of purpose LINK_STREAM: a
+/* The frames of WAL streaming (drover-formats(7), "Streams"), on links of purpose LINK_STREAM: a
  * replica connects to its source, which sends entries.
  *
  *   replica -> source  SUBSCRIBE, GRANT, SNAPSHOT_ASK

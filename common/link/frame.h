@@ -1,4 +1,4 @@
-/* Splits received data into frames (drover-protocol(7), "Frames").
+/* Splits received data into frames (drover-formats(7), "Frames").
  *
  * A frame is u32 length, u8 type, body; the length counts type and body, so it is at least 1. No
  * I/O here: the owner asks where to put the next bytes (frame_in_room), reports how many were

@@ -1,4 +1,4 @@
-/* The signed hello at the start of every link (drover-protocol(7), "Hello").
+/* The signed hello at the start of every link (drover-formats(7), "Hello").
  *
  * Three fixed-size steps; each end sends its own as soon as possible:
  *   greeting  160 bytes: magic, version, kind, purpose (the dialer's; the

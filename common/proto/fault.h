@@ -1,4 +1,4 @@
-/* Injected faults, and the call that sets them on a node (drover-protocol(7), "RPC", method 10):
+/* Injected faults, and the call that sets them on a node (drover-formats(7), "RPC", method 10):
  * the interface between the console and the agent's filter (agent/net/faults.h).
  *
  * A fault is a lease: it ends by itself after for_ms, even if nobody is left to end it.

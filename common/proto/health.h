@@ -1,4 +1,4 @@
-/* The bodies of RPC_HEALTH, with which proxies poll the nodes (drover-protocol(7), "Health").
+/* The bodies of RPC_HEALTH, with which proxies poll the nodes (drover-formats(7), "Health").
  *
  * The response is JSON with the field names of RPC_STATUS, so one decoder also reads the status of
  * releases that lack RPC_HEALTH. The request is empty, or a proxy's report about itself.

@@ -1,5 +1,5 @@
 /* Requests to change the cluster's members: bodies of RPC_MEMBER and RPC_JOIN, and join tokens
- * (drover-protocol(7), "Members").
+ * (drover-formats(7), "Members").
  *
  * A join token is one line of text that allows its holder to make one node a member. It consists of
  * the cluster's id, a dot, and 64 hex digits, the seed of an Ed25519 key. The holder connects to a

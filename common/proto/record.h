@@ -1,4 +1,4 @@
-/* The content of a log entry of kind DATA (drover-protocol(7), "Entries").
+/* The content of a log entry of kind DATA (drover-formats(7), "Entries").
  *
  * A payload starts with a byte for its format:
  *   1 BATCH  transactions of one namespace, as row records

@@ -1,5 +1,5 @@
 /* The file beside agent.ini with which `drover regain` names the new keys of all nodes and of an
- * admin (drover-protocol(7), "Regaining control"). It contains no secrets.
+ * admin (drover-formats(7), "Regaining control"). It contains no secrets.
  *
  * Threads: pure.
  */

@@ -1,6 +1,6 @@
 /* The transfer of snapshots. The same bodies are used to voters and learners (peer frames
  * PEER_SNAPSHOT_ASK and _TELL), to replicas (stream frames) and to programs that make a backup
- * (RPC_SNAPSHOT_OPEN and _READ): drover-protocol(7), "Snapshots".
+ * (RPC_SNAPSHOT_OPEN and _READ): drover-formats(7), "Snapshots".
  *
  * The receiver pulls. It opens the snapshot, which returns a manifest, then reads each file from
  * offset 0 on in chunks of its own choice, as many in parallel as it likes. The source keeps no

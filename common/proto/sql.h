@@ -1,4 +1,4 @@
-/* SQL over the wire: a request and its answer (drover-protocol(7), "SQL").
+/* SQL over the wire: a request and its answer (drover-formats(7), "SQL").
  *
  * A request is atomic: its statements run in order inside one transaction of one namespace.
  * (client, sequence) identifies a write for ever: a request sent again with the same pair is

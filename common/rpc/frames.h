@@ -1,4 +1,4 @@
-/* RPC's frames (drover-protocol(7), "Requests and responses", "Feeds"), encoded and decoded.
+/* RPC's frames (drover-formats(7), "Requests and responses", "Feeds"), encoded and decoded.
  *
  *   request    u64 id, u16 method, u32 timeout_ms, body to the end
  *   reply      u64 id, svarint status, body or text to the end

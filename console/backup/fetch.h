@@ -1,4 +1,4 @@
-/* Fetches one namespace's file of a fresh snapshot from a node (drover-protocol(7), "Snapshots").
+/* Fetches one namespace's file of a fresh snapshot from a node (drover-formats(7), "Snapshots").
  * Several chunks are requested at once; each is verified, and at the end the whole file. A chunk
  * that is lost with its connection is requested again. If the node no longer has the snapshot
  * because it was restarted, the transfer starts again with a new one.

@@ -1,5 +1,5 @@
 /* Explains in `status` why a node is missing or not where it is expected, and names the one
- * command that brings it back. The table in drover-members(7) says the same.
+ * command that brings it back. The table in drover-membership(7) says the same.
  *
  * Threads: the command's.
  */

@@ -71,7 +71,7 @@ void boot_describe(const struct boot *boot, const char *start, char *ret_text, s
 	snprintf(advice, sizeof advice, ": run 'drover %s' after a reboot", start);
 	snprintf(ret_text, size, "%s%s%s%s", ways[boot->by], boot->why,
 		 boot->by == BOOT_NOBODY ? advice : "",
-		 boot->as_root ? "; it runs as root (drover-members(7), 'The service account')"
+		 boot->as_root ? "; it runs as root (drover-membership(7), 'The service account')"
 			       : "");
 }
 

@@ -143,7 +143,7 @@ int far_host_check_claims(const struct far_host *h, const struct conf_node *node
 			return err_set(
 				e, ERR_REFUSED,
 				"%s: port %u is in use by another node, which %s starts at boot; "
-				"choose other ports, or see drover-members(7), 'Retiring a "
+				"choose other ports, or see drover-membership(7), 'Retiring a "
 				"cluster'",
 				node->ssh, h->claims[i].port, h->claims[i].by);
 	}

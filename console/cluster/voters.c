@@ -17,7 +17,7 @@ const char *voters_explain_even(unsigned voters, char ret_drawback[VOTERS_TEXT_M
 		snprintf(ret_drawback, VOTERS_TEXT_MAX,
 			 "with 2 voters, the cluster stops if either of them fails");
 		return "add a third with 'drover member add'; a small machine will do, see "
-		       "drover-drills(7)";
+		       "drover-runbooks(7)";
 	}
 	snprintf(ret_drawback, VOTERS_TEXT_MAX, "%u voters tolerate no more failures than %u",
 		 voters, voters - 1);

@@ -448,7 +448,7 @@ const struct command command_backup_enable = {
 		   "?endpoint=https://HOST:PORT&region=REGION&style=virtual as "
 		   "needed. The key file is created if it does not exist; keep a copy. The command "
 		   "waits for the first base copy. Repeat it to change the credentials or a "
-		   "setting; the other settings stay. See drover-continuous-backup(7).",
+		   "setting; the other settings stay. See drover-backup(7).",
 	.flags = enable_flags,
 	.run = run_enable,
 };

@@ -153,7 +153,7 @@ const struct command command_chaos = {
 	.traits = COMMAND_DESTRUCTIVE | COMMAND_OUTPUT,
 	.help = "run a schedule of faults and check its expectations",
 	.details = "FILE lists commands (kill, partition, fault …), when to run them and what to "
-		   "expect; see drover-faults(7). The run stops at the first failed step. "
+		   "expect; see drover-fault-injection(7). The run stops at the first failed step. "
 		   "Afterwards all faults are cleared and all nodes are started. Exit codes: 0 all "
 		   "steps passed, 1 a step failed, 7 the nodes' data differs.",
 	.flags = flags,

@@ -197,7 +197,7 @@ const struct command command_load_preview = {
 	.details = "Writes nothing. 'drover load run' writes the same rows for the same schema, "
 		   "seed and row count. Errors in the schema are reported with their line.\n\n"
 		   "Without --schema it shows a small shop with users and orders. See "
-		   "drover-schema(7) for the syntax.",
+		   "drover-load-schemas(7) for the syntax.",
 	.flags = preview_flags,
 	.run = run_preview,
 };

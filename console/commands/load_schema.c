@@ -126,7 +126,7 @@ const struct command command_load_schema = {
 		   "fill the existing tables with it or create them elsewhere.\n\n"
 		   "What the file cannot express, such as CHECK constraints and triggers, is "
 		   "listed on standard error and in its comments. The exit code is 1 if the file "
-		   "was written but must be edited before use. See drover-schema(7).",
+		   "was written but must be edited before use. See drover-load-schemas(7).",
 	.flags = schema_flags,
 	.run = run_schema,
 };

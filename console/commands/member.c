@@ -496,7 +496,7 @@ const struct command command_member = {
 		   "writes. Only one change runs at a time. set NODE changes its "
 		   "priority or zone; see drover-placement(7). token prints a "
 		   "secret for 'droverd --join' on a host without ssh access. To replace a dead "
-		   "node, add the new one, then remove the dead one; see drover-members(7).",
+		   "node, add the new one, then remove the dead one; see drover-membership(7).",
 	.flags = flags,
 	.reads = "list",
 	.run = run_member,

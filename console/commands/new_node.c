@@ -251,11 +251,11 @@ static int check_reach(const struct new_node *n, struct err *e)
 				"%s would listen at %s, where %s cannot reach it; --peer and "
 				"--rpc choose other addresses",
 				n->node.name, n->node.peer, json_field_text(m, "name"));
-		return err_set(
-			e, ERR_REFUSED,
-			"%s has the loopback address %s, which other hosts cannot reach; "
-			"give it a network address first (drover-members(7), 'A host that moved')",
-			json_field_text(m, "name"), peer);
+		return err_set(e, ERR_REFUSED,
+			       "%s has the loopback address %s, which other hosts cannot reach; "
+			       "give it a network address first (drover-membership(7), 'A host "
+			       "that moved')",
+			       json_field_text(m, "name"), peer);
 	}
 	if (!loopback && !conf_tls_on(&n->cli->conf->tls) && !cli_flag(n->cli, "insecure"))
 		return err_set(e, ERR_REFUSED,

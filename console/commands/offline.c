@@ -519,6 +519,6 @@ const struct command command_offline = {
 	.arguments_max = -1,
 	.help = "inspect and merge the replicas' offline writes",
 	.details = "For admins. All but 'merge' also work if only the replica can be reached. See "
-		   "drover-offline(7).",
+		   "drover-offline-writes(7).",
 	.parts = parts,
 };

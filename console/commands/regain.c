@@ -140,7 +140,7 @@ static int check_programs(const struct attempt *a, struct err *e)
 				       "the agent of %s is too old; %s; nothing was changed",
 				       f->at.name,
 				       f->deployed ? "add --upgrade to install this release, one "
-						     "node at a time (drover-versions(7))"
+						     "node at a time (drover-upgrades(7))"
 						   : "install this release's droverd on its host, "
 						     "and restart it");
 	}
@@ -191,7 +191,7 @@ static void print_remaining(const struct cluster_conf *c)
 {
 	printf("%s controls the cluster. The old keys of %s and of the nodes, and all HTTP and "
 	       "join tokens, are revoked.\n"
-	       "Whoever has the lost directory or its machine may still use (drover-drills(7)):\n"
+	       "Whoever has the lost directory or its machine may still use (drover-runbooks(7)):\n"
 	       "- ssh keys, with which they can undo all this: remove them from the hosts\n"
 	       "- passwords, such as that in keys/app.password: drover user passwd NAME\n"
 	       "- keys of other users and of proxies: drover key rotate NAME\n"

@@ -159,7 +159,7 @@ const struct command command_restore = {
 		   "settings are restored if the cluster has none of its own.\n\n"
 		   "URL is the repository of a continuous backup, which is restored as of --until, "
 		   "or else its latest time. With --into or --only, the default is the cluster's "
-		   "own. See drover-continuous-backup(7).\n\n"
+		   "own. See drover-backup(7).\n\n"
 		   "After 'drover init', restore DIR or URL without starting the cluster: the "
 		   "files are then installed directly on the nodes, which is much faster, and the "
 		   "cluster is started.\n\n"

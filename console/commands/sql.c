@@ -264,7 +264,7 @@ const struct command command_sql = {
 		"reports how far it got. The output of 'sqlite3 FILE .dump' runs unchanged. With "
 		"NODE, that node serves the reads; writes go to the leader, unless NODE queues "
 		"them "
-		"(drover-offline(7)). CREATE "
+		"(drover-offline-writes(7)). CREATE "
 		"NAMESPACE n, ALTER and DROP NAMESPACE n and SHOW NAMESPACES are statements too "
 		"(see drover-namespaces(7)); 'drover sql "
 		"-e help' lists the other commands: SHOW TABLES, DESCRIBE t, USE n, .schema, \\d "

@@ -139,7 +139,7 @@ int ssh_make_folder(const struct cluster_conf *conf, const struct conf_node *nod
 			fprintf(stderr,
 				"%s: the account drover has uid %lu on its host, but %lu on "
 				"another, so "
-				"they cannot share a backup directory (drover-members(7), 'The "
+				"they cannot share a backup directory (drover-membership(7), 'The "
 				"service account')\n",
 				node->name, uid, others);
 	}

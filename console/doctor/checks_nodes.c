@@ -171,7 +171,7 @@ void checks_versions(struct check_outcome *o, const struct facts *f)
 		checks_add(o,
 			   (struct finding){CHECK_WARNING,
 					    .remedy = "finish upgrading the hosts; see 'drover "
-						      "status' and drover-drills(7)"},
+						      "status' and drover-runbooks(7)"},
 			   "the SQLite versions differ, and the oldest is %s",
 			   json_field_text(sqlite, "oldest"));
 	json_decref(proxies);

@@ -151,9 +151,7 @@ void checks_backup(struct check_outcome *o, const struct facts *f)
 	else if (!json_field_int(backup, "until_us"))
 		checks_add(o, late, "the leader knows no restorable time yet");
 	if (json_field_text(backup, "bucket_warning")[0])
-		checks_add(o,
-			   (struct finding){CHECK_WARNING,
-					    .remedy = "see drover-continuous-backup(7)"},
+		checks_add(o, (struct finding){CHECK_WARNING, .remedy = "see drover-backup(7)"},
 			   "%s", json_field_text(backup, "bucket_warning"));
 }
 

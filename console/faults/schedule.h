@@ -1,4 +1,4 @@
-/* Reads a schedule of faults from a file, in the format of drover-faults(7), "SCHEDULES":
+/* Reads a schedule of faults from a file, in the format of drover-fault-injection(7), "SCHEDULES":
  *
  *   [chaos]
  *   title = The leader is alone

@@ -9,7 +9,7 @@
  *
  *   cluster   {"id":"demo","shards":1,"nodes":[{"id":1,"name":"n1","role":"voter","peer":"…",
  *             "rpc":"…"}]}: the members; this is the first news, and is repeated when it changes
- *   status    the status of an agent, drover-protocol(7): a complete one or live statistics
+ *   status    the status of an agent, drover-formats(7): a complete one or live statistics
  *   look      {"state":"up|down|paused|unreachable","pid":4711,"why":"…"}: its process, seen from
  *             here; "cut_off":true if it is a container without the cluster's network,
  *             "no_host":true if ssh does not reach its host

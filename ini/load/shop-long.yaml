@@ -1,5 +1,5 @@
 # A shop with every type and every generator of `drover load`, in the long syntax.
-# shop.yaml is a short equivalent. The two syntaxes may be mixed; drover-schema(7) lists
+# shop.yaml is a short equivalent. The two syntaxes may be mixed; drover-load-schemas(7) lists
 # all types and generators.
 version: 1
 plausible: true # for columns without a generator: dates in order, small quantities, few statuses

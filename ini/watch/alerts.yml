@@ -1,4 +1,4 @@
-# Prometheus alert rules for drover; see drover-watch(7). In prometheus.yml:
+# Prometheus alert rules for drover; see drover-monitoring(7). In prometheus.yml:
 #
 #   rule_files: [/usr/local/share/drover/watch/alerts.yml]
 #   scrape_configs:

@@ -70,7 +70,7 @@ resets() {
 holds 'two hundred connections are reset' resets
 unhurt 'resets'
 
-# With a sound hello, as drover-protocol(7) has it.
+# With a sound hello, as drover-formats(7) has it.
 as_user() {
 	run "$stranger" "$rpc" "$cluster" admin "$user_key" 3 "$@"
 }

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Hosts are restarted, lose their disks, move, and never come back: for each there is one command,
-# which `drover status` names (drover-members(7)).
+# which `drover status` names (drover-membership(7)).
 # Needs: root sshd
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"

@@ -1,4 +1,4 @@
-/* A client written from drover-protocol(7) alone, to see that the page is enough and that agents
+/* A client written from drover-formats(7) alone, to see that the page is enough and that agents
  * bear what they should never be sent.
  *
  *   stranger ADDRESS CLUSTER WHO KEYFILE PURPOSE ACTION

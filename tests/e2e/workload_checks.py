@@ -166,7 +166,7 @@ def failures_are_reported_by_line(t):
 def the_manuals_examples_run(t):
     for block in '123' if t.transactions else '12':
         text = subprocess.check_output([ROOT + '/scripts/examples', '--block', block,
-                                        ROOT + '/docs/load-workloads.md'], text=True)
+                                        ROOT + '/docs/load/workloads.md'], text=True)
         t.run(saved(text), '--schema', ROOT + '/ini/load/shop.yaml', '--row-count', '200', '--append',
               '--update-existing')
 

@@ -1,5 +1,5 @@
 /* Answers RPC_STATUS, _NAMESPACES, _GROUPS, _WAL and _DIGEST. Called by the pool's workers. The
- * formats are in drover-protocol(7). */
+ * formats are in drover-formats(7). */
 #ifndef DROVER_AGENT_REQUEST_REPORT_STATUS_H
 #define DROVER_AGENT_REQUEST_REPORT_STATUS_H
 

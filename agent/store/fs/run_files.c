@@ -299,7 +299,7 @@ int files_run(struct run *run, const struct sql_statement *q, struct err *e)
 	    sql->step != SQL_STEP_NONE || sql->flags)
 		return err_set(e, ERR_INVALID,
 			       "FILES is an internal statement for file operations and takes a "
-			       "blob (drover-protocol(7)); use 'drover fs'");
+			       "blob (drover-formats(7)); use 'drover fs'");
 	int code = check_ops(ops.s, &s, e);
 	if (!code)
 		code = needs_refuse(s.needs, sql->denied, e);

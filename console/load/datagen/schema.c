@@ -246,9 +246,10 @@ static int read_top(struct schema_reading *r, const struct tree *top)
 	int rc = 0;
 
 	if (!top)
-		return err_set(r->e, ERR_INVALID,
-			       "%s is empty; a schema begins with 'tables:', see drover-schema(7)",
-			       r->path);
+		return err_set(
+			r->e, ERR_INVALID,
+			"%s is empty; a schema begins with 'tables:', see drover-load-schemas(7)",
+			r->path);
 	if (top->kind != TREE_MAP)
 		return schema_refuse(r, top, "a schema begins with 'tables:'");
 	rc = schema_check_keys(r, top, known, "a schema");

@@ -1,9 +1,9 @@
 /* Tables to be filled with made-up data, as a schema file describes them.
  *
- * The file is YAML in one of two spellings, a short and a long one: drover-schema(7). Both give the
- * same structures. Everything that is wrong with a file is found while it is read, and reported
- * with its line: an unknown key, a generator that does not fit its type, a reference to a table
- * that does not exist. A schema that was read can therefore always be filled.
+ * The file is YAML in one of two spellings, a short and a long one: drover-load-schemas(7). Both
+ * give the same structures. Everything that is wrong with a file is found while it is read, and
+ * reported with its line: an unknown key, a generator that does not fit its type, a reference to a
+ * table that does not exist. A schema that was read can therefore always be filled.
  *
  * Threads: a schema does not change after it was read, so any thread may use it.
  */

@@ -1,6 +1,6 @@
 /* drover as a source, by any of its three protocols; the address decides:
  *
- *	/path/cluster.ini or /path/cluster.ini?namespace=shop	its own (drover-protocol(7))
+ *	/path/cluster.ini or /path/cluster.ini?namespace=shop	its own (drover-formats(7))
  *	http://user:password@127.0.0.1:8001/shop			HTTP (drover-http(7))
  *	mysql://user:password@127.0.0.1:3307/shop		MySQL's (drover-mysql(7))
  *

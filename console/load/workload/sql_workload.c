@@ -347,10 +347,10 @@ static int read_top(struct sql_reading *r, const struct tree *top)
 	struct sql_workload *w = r->w;
 
 	if (!top)
-		return err_set(
-			r->file.e, ERR_INVALID,
-			"%s is empty; a workload begins with 'operations:', see drover-workload(7)",
-			w->path);
+		return err_set(r->file.e, ERR_INVALID,
+			       "%s is empty; a workload begins with 'operations:', see "
+			       "drover-load-workloads(7)",
+			       w->path);
 	if (tree_get(top, "tables"))
 		return schema_refuse(&r->file, top,
 				     "this is a schema, not a workload; pass it to --schema");

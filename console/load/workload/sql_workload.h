@@ -1,5 +1,5 @@
 /* The user's own workload for a SQL target: weighted operations, each one statement or one
- * transaction, with generated parameters. The file format is in drover-workload(7).
+ * transaction, with generated parameters. The file format is in drover-load-workloads(7).
  *
  * This module chooses and executes operations. Pacing, retries and counting are the worker's
  * (console/load/run/), which calls, for each connection:

@@ -1,5 +1,5 @@
 # Order processing, modeled on TPC-C's five transactions and their weights. This is not TPC-C, and its
-# results cannot be compared with published ones; drover-workload(7) lists the differences.
+# results cannot be compared with published ones; drover-load-workloads(7) lists the differences.
 #
 #   drover load run --schema tpcc-schema.yaml --workload tpcc.yaml --row-count 4 --duration 60s ...
 #

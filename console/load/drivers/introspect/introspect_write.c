@@ -181,8 +181,8 @@ static void put_table(struct buf *b, const struct found_database *d, const struc
 static void put_file(struct buf *b, const struct found_database *d)
 {
 	buf_clear(b);
-	buf_put_text(b,
-		     "# Written by 'drover load schema'. drover-schema(7) describes the format.\n");
+	buf_put_text(b, "# Written by 'drover load schema'. drover-load-schemas(7) describes the "
+			"format.\n");
 	for (const struct found_note *n = d->notes; n; n = n->next)
 		put_line(b, "# ", "", n->text);
 	buf_put_text(b, "plausible: true\ntables:");
