@@ -5,7 +5,7 @@
 #include "common/json.h"
 #include "common/listen.h"
 #include "common/proto/member.h"
-#include "common/node_folder.h"
+#include "common/node_dir.h"
 #include "common/rpc.h"
 
 #include <arpa/inet.h>
@@ -60,10 +60,10 @@ static int read_token(struct joining *j, struct err *e)
 	return rc;
 }
 
-static int check_folder(struct joining *j, struct err *e)
+static int check_dir(struct joining *j, struct err *e)
 {
 	char *real;
-	int rc = node_folder_make(j->o->dir, e);
+	int rc = node_dir_make(j->o->dir, e);
 
 	if (rc)
 		return rc;
@@ -75,7 +75,7 @@ static int check_folder(struct joining *j, struct err *e)
 	free(real);
 	if (!fits)
 		return err_set(e, ERR_LIMIT, "the path %.60s... is too long", j->o->dir);
-	return node_folder_check(j->dir, e);
+	return node_dir_check(j->dir, e);
 }
 
 /* The first free port on loopback from `first` on. */
@@ -270,7 +270,7 @@ static int need_certificate(const struct joining *j, const char *why, struct err
 		       why, j->request.peer, j->request.rpc, wish);
 }
 
-/* Prepares the request for this folder's keys. A certificate in the token must be for the same
+/* Prepares the request for this directory's keys. A certificate in the token must be for the same
  * keys. */
 static int prepare_certificate(struct joining *j, struct err *e)
 {
@@ -396,8 +396,8 @@ static void copy_listener(const struct joining *j, const json_t *model, const ch
 	struct err e = {0};
 	int fd;
 
-	node_folder_listener(json_field_text(model, key), json_field_text(model, "rpc"),
-			     j->request.rpc, ret_address);
+	node_dir_listener(json_field_text(model, key), json_field_text(model, "rpc"),
+			  j->request.rpc, ret_address);
 	if (!model) {
 		err_set(&e, ERR_UNSUPPORTED, "the leader is too old to report its own address");
 	} else if (!conf_address_is_on(ret_address)) {
@@ -471,7 +471,7 @@ static void take_back(struct joining *j, struct err *e)
 	err_wrap(e, "the node was removed again; retry with a new token (drover member token)");
 }
 
-static int write_folder(struct joining *j, char *ret_path, size_t size, struct err *e)
+static int write_dir(struct joining *j, char *ret_path, size_t size, struct err *e)
 {
 	memcpy(j->conf.dir, j->dir, sizeof j->conf.dir);
 	memcpy(j->conf.peer, j->request.peer, sizeof j->conf.peer);
@@ -487,7 +487,7 @@ static int write_folder(struct joining *j, char *ret_path, size_t size, struct e
 		if (rc)
 			return rc;
 	}
-	return node_folder_finish(j->dir, &j->conf, ret_path, size, e);
+	return node_dir_finish(j->dir, &j->conf, ret_path, size, e);
 }
 
 static int join(struct joining *j, char *ret_path, size_t size, struct err *e)
@@ -506,7 +506,7 @@ static int join(struct joining *j, char *ret_path, size_t size, struct err *e)
 	if (rc == 0 && tls && !j->certificate[0])
 		rc = ask_certificate(j, e);
 	if (rc == 0)
-		rc = write_folder(j, ret_path, size, e);
+		rc = write_dir(j, ret_path, size, e);
 	if (rc && j->is_member)
 		take_back(j, e);
 	return rc;
@@ -520,13 +520,13 @@ int join_cluster(const struct join_options *o, char *ret_path, size_t size, stru
 	if (!j)
 		return err_set(e, ERR_NOMEM, "no memory to join");
 	j->o = o;
-	rc = check_folder(j, e);
+	rc = check_dir(j, e);
 	if (rc == 0)
 		rc = read_token(j, e);
 	if (rc == 0)
 		rc = choose_addresses(j, e);
 	if (rc == 0)
-		rc = node_folder_key(j->dir, j->request.key, e);
+		rc = node_dir_key(j->dir, j->request.key, e);
 	if (rc == 0)
 		rc = join(j, ret_path, size, e);
 	if (j->hub)

@@ -3,19 +3,19 @@
  * It makes its own key, connects to a member with a join token, asks the leader of group 0 to add
  * it, and writes the answer as its agent.ini. From then on it is an ordinary node whose first
  * configuration does not include itself; it waits until the log brings one that does (raft.h,
- * "Joiner"). The file `joining` in its data folder records that it has never voted or acknowledged
- * an entry (consensus/rejoin.h).
+ * "Joiner"). The file `joining` in its data directory records that it has never voted or
+ * acknowledged an entry (consensus/rejoin.h).
  *
  * With TLS the node needs a certificate, signed by a member that has the authority's key. Whether
  * there is such a member is checked before anything is changed. If there is none, the error
  * explains how to get a token that includes the certificate: the node's keys are made here and
- * never leave the folder.
+ * never leave the directory.
  *
  * A node whose SQLite library is too old for the cluster (members/sqlite_versions.h) does not ask
  * to be added.
  *
  * If a step fails after the node was added, it is removed again. If the answer was lost, joining
- * again with the same folder and token gets the same answer.
+ * again with the same directory and token gets the same answer.
  *
  * Threads: call it before any others are started.
  */

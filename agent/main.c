@@ -169,7 +169,7 @@ static int start_http(struct http_server **ret_server, struct node *node,
 }
 
 /* A container's output is kept by its engine, and lost with the container. A file in the node's
- * folder stays. */
+ * directory stays. */
 static void copy_log(const struct agent_conf *conf)
 {
 	const char *name = getenv("DROVER_LOG_FILE");

@@ -342,7 +342,7 @@ struct doomed {
 	size_t n;
 };
 
-/* A listing must not change the folder, so the names are collected first. */
+/* A listing must not change the directory, so the names are collected first. */
 static int keep_name(void *ctx, const char *name, struct err *e)
 {
 	struct doomed *all = ctx;
@@ -367,7 +367,7 @@ static int remove_one(const struct disk *d, const char *dir, const char *name, s
 	return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
-int disk_remove_folder(const struct disk *d, const char *dir, struct err *e)
+int disk_remove_dir(const struct disk *d, const char *dir, struct err *e)
 {
 	struct doomed all = {0};
 	int rc = d->list(d->ctx, dir, keep_name, &all, e);

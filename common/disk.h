@@ -7,8 +7,8 @@
  *   - Data written by pwritev is returned by every later pread, and is durable once a later `sync`
  *     of the same file has returned 0. Until then a power failure may undo any part of it.
  *   - sync covers a file's bytes and its size, not its name. After open with DISK_CREATE, rename,
- *     unlink, make_dir and remove_dir, the change is durable after sync_dir of the folder that
- *     contains the name (of both folders, for a rename between two).
+ *     unlink, make_dir and remove_dir, the change is durable after sync_dir of the directory that
+ *     contains the name (of both directories, for a rename between two).
  *   - After an error from pwritev, truncate or sync it is unknown which bytes are written. The call
  *     must not be retried on the same file: the system may have dropped the data and report success
  *     the next time.
@@ -71,27 +71,30 @@ struct disk {
 	void (*write_out)(struct disk_file *f, uint64_t offset, uint64_t n);
 
 	int (*sync_dir)(void *ctx, const char *dir, struct err *e);
-	/* Also for folders with their content; ERR_EXISTS if `to` is a folder that is not empty. */
+	/* Also for directories with their content; ERR_EXISTS if `to` is a directory that is not
+	 * empty. */
 	int (*rename)(void *ctx, const char *from, const char *to, struct err *e);
 	int (*unlink)(void *ctx, const char *path, struct err *e);
-	/* Calls found() for each name in the folder except "." and "..", in any order. found() must
-	 * not change the folder. If it does not return 0, the listing ends with that value. */
+	/* Calls found() for each name in the directory except "." and "..", in any order. found()
+	 * must not change the directory. If it does not return 0, the listing ends with that value.
+	 */
 	int (*list)(void *ctx, const char *dir,
 		    int (*found)(void *found_ctx, const char *name, struct err *e), void *found_ctx,
 		    struct err *e);
-	/* ERR_EXISTS: a file or folder has this name. ERR_NOT_FOUND: its parent does not exist. */
+	/* ERR_EXISTS: a file or directory has this name. ERR_NOT_FOUND: its parent does not exist.
+	 */
 	int (*make_dir)(void *ctx, const char *dir, struct err *e);
-	/* ERR_EXISTS: the folder is not empty. */
+	/* ERR_EXISTS: the directory is not empty. */
 	int (*remove_dir)(void *ctx, const char *dir, struct err *e);
-	/* Free space for files below the folder. May be NULL if the disk cannot tell. */
+	/* Free space for files below the directory. May be NULL if the disk cannot tell. */
 	int (*space)(void *ctx, const char *dir, uint64_t *ret_bytes, struct err *e);
 };
 
 const struct disk *disk_real(void);
 
-/* Removes a folder with the files in it; a folder inside is an error. Does nothing if it does not
- * exist. The parent is not synced. */
-int disk_remove_folder(const struct disk *d, const char *dir, struct err *e);
+/* Removes a directory with the files in it; a directory inside is an error. Does nothing if it does
+ * not exist. The parent is not synced. */
+int disk_remove_dir(const struct disk *d, const char *dir, struct err *e);
 
 /* UINT64_MAX if the disk cannot tell. */
 uint64_t disk_space(const struct disk *d, const char *dir);

@@ -80,7 +80,7 @@ int durable_replace(FILE *take_file, int rc, const char *temporary, const char *
 	return rc;
 }
 
-int durable_save(const char *path, struct slice bytes, mode_t mode, bool as_folder, struct err *e)
+int durable_save(const char *path, struct slice bytes, mode_t mode, bool as_dir, struct err *e)
 {
 	char temporary[PATH_MAX + 8];
 	int rc = 0;
@@ -95,8 +95,8 @@ int durable_save(const char *path, struct slice bytes, mode_t mode, bool as_fold
 			close(fd);
 		return rc;
 	}
-	if (as_folder)
-		owner_as_folder(fd, path);
+	if (as_dir)
+		owner_as_dir(fd, path);
 	if (bytes.n && fwrite(bytes.p, 1, bytes.n, f) != bytes.n)
 		rc = err_sys(e, ERR_IO, errno, "cannot write %s", temporary);
 	return durable_replace(f, rc, temporary, path, e);

@@ -36,8 +36,8 @@ int durable_replace(FILE *take_file, int rc, const char *temporary, const char *
 		    struct err *e);
 
 /* Writes `bytes` to `path`.new, created with `mode` less the umask, and replaces `path` with it.
- * `as_folder`: the file gets its directory's owner (common/owner.h). */
-int durable_save(const char *path, struct slice bytes, mode_t mode, bool as_folder, struct err *e);
+ * `as_dir`: the file gets its directory's owner (common/owner.h). */
+int durable_save(const char *path, struct slice bytes, mode_t mode, bool as_dir, struct err *e);
 
 /* For the end of a program: returns `code`, or 1 with a message if that is 0 and standard output
  * could not be written completely. */

@@ -6,15 +6,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-void owner_as_folder(int fd, const char *path)
+void owner_as_dir(int fd, const char *path)
 {
 	char copy[PATH_MAX];
-	struct stat folder;
+	struct stat directory;
 
 	if (geteuid() != 0)
 		return;
 	snprintf(copy, sizeof copy, "%s", path);
-	if (stat(dirname(copy), &folder) == 0 && folder.st_uid != 0 &&
-	    fchown(fd, folder.st_uid, folder.st_gid))
+	if (stat(dirname(copy), &directory) == 0 && directory.st_uid != 0 &&
+	    fchown(fd, directory.st_uid, directory.st_gid))
 		return;
 }

@@ -36,7 +36,7 @@ void base_copy_clean(const char *dir)
 
 	for (uint32_t g = 0; g < INVENTORY_GROUPS_MAX; g++) {
 		group_dir(dir, g, path);
-		disk_remove_folder(disk_real(), path, NULL);
+		disk_remove_dir(disk_real(), path, NULL);
 	}
 }
 
@@ -185,7 +185,7 @@ static int upload(struct base_copy *c, const struct group_copy *g, struct err *e
 	int rc = scan_files(&scan, g, e);
 	if (!rc)
 		rc = stored_base_upload(&to, &g->manifest, e);
-	return rc ? rc : disk_remove_folder(disk_real(), g->dir, e);
+	return rc ? rc : disk_remove_dir(disk_real(), g->dir, e);
 }
 
 /* A copy of wrong data would in time replace the good ones. */

@@ -1,4 +1,4 @@
-/* Flag files: empty files in the data folder whose existence says something about the node
+/* Flag files: empty files in the data directory whose existence says something about the node
  * (rejoin.h, recover.h). A change is durable when the call returns.
  *
  * Threads: no state.

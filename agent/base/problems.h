@@ -32,7 +32,7 @@ enum problem_kind {
 	PROBLEM_DISK_FULL,    /* no space for the log or the data */
 	PROBLEM_NO_LEADER,    /* no leader is heard: cut off, or there is none */
 	PROBLEM_BEHIND,	      /* far behind its leader */
-	PROBLEM_EMPTIED,      /* its data folder was emptied: no vote until it has caught up */
+	PROBLEM_EMPTIED,      /* its data directory was emptied: no vote until it has caught up */
 	PROBLEM_INCOMPATIBLE, /* another node's version cannot work with this one's */
 	PROBLEM_KEY,	      /* another node presents a wrong key */
 	PROBLEM_SETTING,      /* a setting that must be the same everywhere is not */

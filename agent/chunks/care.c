@@ -28,7 +28,7 @@ struct orphan {
 
 struct chunk_care {
 	struct service *service;
-	struct chunk_folder *folder;
+	struct chunk_dir *directory;
 	struct chunk_asker asker;
 	struct tidy tidy;
 	struct reclaim reclaim;
@@ -139,7 +139,7 @@ static bool is_forgotten(struct chunk_care *c, uint64_t volume, uint64_t now_ms)
 	if (i == c->orphans_n && i < VOLUMES_MAX)
 		c->orphans[c->orphans_n++] = (struct orphan){volume, now_ms};
 	/* A disk that is short of space keeps no trash, so a restore is given more time. */
-	uint64_t wait_ms = chunk_folder_is_short(c->folder) ? LOOKS * c->away_ms : c->away_ms;
+	uint64_t wait_ms = chunk_dir_is_short(c->directory) ? LOOKS * c->away_ms : c->away_ms;
 	return i < VOLUMES_MAX && now_ms - c->orphans[i].since_ms >= wait_ms;
 }
 
@@ -162,7 +162,7 @@ static int collect(struct chunk_care *c, struct err *e)
 
 	if (!volumes)
 		return err_set(e, ERR_NOMEM, "no memory to scan the chunks");
-	int rc = chunk_folder_volumes(c->folder, volumes, VOLUMES_MAX, &n, e);
+	int rc = chunk_dir_volumes(c->directory, volumes, VOLUMES_MAX, &n, e);
 	if (rc == 0 && n > 0)
 		rc = chunk_owners_find(&c->tidy.owners, &c->asker, e);
 	for (size_t i = 0; i < n && rc == 0; i++)
@@ -209,7 +209,7 @@ static int compare(struct chunk_care *c, struct err *e)
 static int empty_trash(struct chunk_care *c, struct err *e)
 {
 	bool more;
-	int rc = chunk_folder_empty_trash(c->folder, clock_mono_ms(), &more, e);
+	int rc = chunk_dir_empty_trash(c->directory, clock_mono_ms(), &more, e);
 
 	if (rc == 0 && more)
 		c->trash_ms = 0;
@@ -254,15 +254,15 @@ static void *run(void *arg)
 	uint64_t doubts_ms = 0, reclaim_ms = 0;
 
 	thread_priority_lower();
-	for (unsigned part = 0; part < CHUNK_FOLDER_PARTS; part++)
-		chunk_folder_count(c->folder, part, NULL);
+	for (unsigned part = 0; part < CHUNK_DIR_PARTS; part++)
+		chunk_dir_count(c->directory, part, NULL);
 	for (; !atomic_load(c->service->stopping); wait_for_doubts(c, doubts_ms)) {
 		if (atomic_exchange(&c->compare_wanted, false)) {
 			hasten(c, &c->compare_ms, 0);
 			hasten(c, &c->collect_ms, 0);
 		}
 		const struct service_backup *backup = atomic_load(&c->service->backup);
-		chunk_folder_hold(c->folder, backup ? backup->lag_ms(backup->ctx) : 0);
+		chunk_dir_hold(c->directory, backup ? backup->lag_ms(backup->ctx) : 0);
 		do_duty(c, resolve_doubts, &doubts_ms, 0);
 		do_duty(c, compare, &c->compare_ms, LOOKS * c->away_ms);
 		do_duty(c, collect, &c->collect_ms, c->away_ms);
@@ -283,28 +283,28 @@ static void doubt_waiting(void *ctx, const struct chunk_id *id)
 /* Reads one part, doubts the damaged copies, and advances *part unless it has to be read again. */
 static int scrub(struct chunk_care *c, unsigned *part, struct err *e)
 {
-	int rc = tidy_scrub(c->folder, *part, c->service->conf->files_heal_bytes, doubt_waiting, c,
-			    e);
+	int rc = tidy_scrub(c->directory, *part, c->service->conf->files_heal_bytes, doubt_waiting,
+			    c, e);
 
 	/* Only the metadata know which copies are in a directory that cannot be listed. */
 	if (rc < 0)
 		chunk_care_compare(c);
 	if (rc < 0 && rc != ERR_CORRUPT)
 		return rc;
-	int marked = chunk_folder_checked(c->folder, *part, rc ? NULL : e);
-	*part = (*part + 1) % CHUNK_FOLDER_PARTS;
+	int marked = chunk_dir_checked(c->directory, *part, rc ? NULL : e);
+	*part = (*part + 1) % CHUNK_DIR_PARTS;
 	return rc ? rc : marked;
 }
 
 static void *run_scrub(void *arg)
 {
 	struct chunk_care *c = arg;
-	uint64_t part_s = c->service->conf->files_scrub_days * UINT64_C(86400) / CHUNK_FOLDER_PARTS;
+	uint64_t part_s = c->service->conf->files_scrub_days * UINT64_C(86400) / CHUNK_DIR_PARTS;
 	unsigned part = 0;
 	struct err e;
 
 	thread_priority_lower();
-	chunk_folder_next_part(c->folder, &part, NULL);
+	chunk_dir_next_part(c->directory, &part, NULL);
 	/* Not while everything starts; but agents that are often started again check too. */
 	for (sleep(c->service->conf->files_away_s);; sleep((unsigned)part_s)) {
 		if (scrub(c, &part, &e) < 0)
@@ -320,14 +320,14 @@ static int start_thread(void *(*body)(void *arg), struct chunk_care *c, const ch
 }
 
 int chunk_care_run(struct chunk_care **ret_care, struct service *service,
-		   struct chunk_cluster *cluster, struct chunk_folder *folder, struct err *e)
+		   struct chunk_cluster *cluster, struct chunk_dir *directory, struct err *e)
 {
 	struct chunk_care *c = calloc(1, sizeof *c);
 
 	if (!c)
 		return err_set(e, ERR_NOMEM, "no memory for chunk maintenance");
 	c->service = service;
-	c->folder = folder;
+	c->directory = directory;
 	c->away_ms = (uint64_t)service->conf->files_away_s * 1000;
 	c->collect_ms = clock_mono_ms() + c->away_ms;
 	c->recount_ms = AGAIN_MS;
@@ -337,7 +337,8 @@ int chunk_care_run(struct chunk_care **ret_care, struct service *service,
 	int rc = chunk_asker_init(&c->asker, cluster, e);
 	if (rc < 0)
 		return rc;
-	c->tidy = (struct tidy){.folder = folder, .asker = &c->asker, .node = service->conf->id};
+	c->tidy = (struct tidy){
+		.directory = directory, .asker = &c->asker, .node = service->conf->id};
 	*ret_care = c;
 	rc = start_thread(run, c, "chunk-care", e);
 	if (rc == 0 && service->conf->files_scrub_days > 0)

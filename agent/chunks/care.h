@@ -1,4 +1,4 @@
-/* Looks after this node's folder of chunks, in the background:
+/* Looks after this node's directory of chunks, in the background:
  *
  *   at once                 copies that somebody found damaged or missing (chunk_care_doubt)
  *   every files_away_s      what no file needs any more goes to the trash
@@ -19,13 +19,13 @@
 #define DROVER_AGENT_CHUNKS_CARE_H
 
 #include "agent/chunks/cluster.h"
-#include "agent/chunks/folder.h"
+#include "agent/chunks/dir.h"
 
 struct chunk_care;
 
 /* Starts the thread, which runs until the process ends. */
 int chunk_care_run(struct chunk_care **ret_care, struct service *service,
-		   struct chunk_cluster *cluster, struct chunk_folder *folder, struct err *e);
+		   struct chunk_cluster *cluster, struct chunk_dir *directory, struct err *e);
 /* This copy may be damaged or missing: it is checked and reported soon. Never blocks long. */
 void chunk_care_doubt(struct chunk_care *c, const struct chunk_id *id);
 /* The metadata may be wrong about any copy here: comparison and collection run soon. */

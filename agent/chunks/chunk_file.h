@@ -1,4 +1,4 @@
-/* One chunk as a file: a head of CHUNK_HEAD_BYTES, then the bytes (folder.h).
+/* One chunk as a file: a head of CHUNK_HEAD_BYTES, then the bytes (dir.h).
  *
  * The head, little-endian: "DROVCHK1", u64 volume, session, number, u32 length, one u32 CRC32C for
  * each block, and a u32 CRC32C of all that. The rest of its bytes is 0.

@@ -25,7 +25,7 @@ struct chunks {
 	struct service *service;
 	struct service_chunks ports;
 	uint64_t reserve_bytes;
-	struct chunk_folder *folder;
+	struct chunk_dir *directory;
 	struct chunk_workers *readers, *writers;
 	struct chunk_cluster *cluster;
 	struct chunk_leader *leader;
@@ -48,7 +48,7 @@ static int get(struct chunks *c, const struct chunk_request *r, struct answer *a
 	const struct disk *disk = c->service->env->disk;
 	struct disk_file *file;
 	struct chunk_part part;
-	int rc = chunk_folder_find(c->folder, &r->id, r->offset, r->length, &part, &file, e);
+	int rc = chunk_dir_find(c->directory, &r->id, r->offset, r->length, &part, &file, e);
 
 	if (rc < 0)
 		return rc;
@@ -76,13 +76,13 @@ static bool is_over_quota(struct chunk_usage u)
 
 static void put_space(struct chunks *c, uint64_t volume, struct buf *b)
 {
-	struct chunk_usage usage = chunk_folder_usage(c->folder, volume);
+	struct chunk_usage usage = chunk_dir_usage(c->directory, volume);
 	const struct agent_conf *conf = c->service->conf;
 	uint64_t left = disk_space(c->service->env->disk, conf->data);
 	uint64_t log_bytes = conf->wal_keep_bytes + 2 * conf->segment_bytes;
 	struct chunk_space space;
 
-	chunk_folder_space(c->folder, &space);
+	chunk_dir_space(c->directory, &space);
 	space.volume_bytes = usage.bytes;
 	space.volume_trash_bytes = usage.trash_bytes;
 	space.over_quota = is_over_quota(usage);
@@ -99,7 +99,7 @@ static int put(struct chunks *c, const struct chunk_request *r, struct err *e)
 	if (is_leaving(c))
 		return err_set(e, ERR_DISK_FULL, "%s is being removed and accepts no chunks",
 			       c->service->conf->name);
-	int rc = chunk_folder_put(c->folder, r, e);
+	int rc = chunk_dir_put(c->directory, r, e);
 	if (rc == 0)
 		atomic_fetch_add(&c->written_bytes, r->length);
 	return rc;
@@ -131,7 +131,7 @@ static int run(struct chunks *c, const struct chunk_request *r, struct answer *a
 {
 	switch (r->verb) {
 	case CHUNK_PUT:
-		if (is_over_quota(chunk_folder_usage(c->folder, r->id.volume)))
+		if (is_over_quota(chunk_dir_usage(c->directory, r->id.volume)))
 			return err_set(e, ERR_DISK_FULL, "the file system has exceeded its quota");
 		return put(c, r, e);
 	case CHUNK_GET:
@@ -142,7 +142,7 @@ static int run(struct chunks *c, const struct chunk_request *r, struct answer *a
 	case CHUNK_FETCH:
 		return fetch(c, r, a->head, e);
 	case CHUNK_VERIFY:
-		return chunk_folder_verify(c->folder, &r->id, r->length, r->sum, e);
+		return chunk_dir_verify(c->directory, &r->id, r->length, r->sum, e);
 	case CHUNK_DRAIN:
 		return leaving_announce(c->leaving, r->node, r->length, e);
 	case CHUNK_COMPARE:
@@ -237,14 +237,14 @@ static json_t *status(void *ctx)
 	struct chunk_space s;
 	json_t *volumes = json_array();
 
-	chunk_folder_space(c->folder, &s);
+	chunk_dir_space(c->directory, &s);
 	chunk_leader_volumes(c->leader, add_volume, volumes);
 	return json_pack("{s:I,s:I,s:I,s:I,s:I,s:I,s:I,s:o}", "disk_bytes",
 			 (json_int_t)s.disk_bytes, "free_bytes", (json_int_t)s.free_bytes,
 			 "reserve_bytes", (json_int_t)c->reserve_bytes, "chunks",
 			 (json_int_t)s.chunks, "chunk_bytes", (json_int_t)s.chunk_bytes, "bad",
 			 (json_int_t)chunk_care_bad(c->care), "trash_bytes",
-			 (json_int_t)chunk_folder_trash_bytes(c->folder), "volumes", volumes);
+			 (json_int_t)chunk_dir_trash_bytes(c->directory), "volumes", volumes);
 }
 
 static void add_up(void *ctx, const struct chunk_volume *v)
@@ -261,7 +261,7 @@ static void put_metrics(void *ctx, struct buf *b)
 	struct chunk_space s;
 	struct chunk_volume sum = {0};
 
-	chunk_folder_space(c->folder, &s);
+	chunk_dir_space(c->directory, &s);
 	chunk_leader_volumes(c->leader, add_up, &sum);
 	metrics_one(b, "drover_files_chunks", "gauge", "File chunks stored on this node.",
 		    (double)s.chunks);
@@ -270,7 +270,7 @@ static void put_metrics(void *ctx, struct buf *b)
 	metrics_one(b, "drover_files_free_bytes", "gauge",
 		    "Space available for chunks, excluding the reserve.", (double)s.free_bytes);
 	metrics_one(b, "drover_files_trash_bytes", "gauge", "Removed chunks, kept for a day.",
-		    (double)chunk_folder_trash_bytes(c->folder));
+		    (double)chunk_dir_trash_bytes(c->directory));
 	metrics_one(b, "drover_files_bad_chunks", "gauge",
 		    "Damaged copies on this node awaiting replacement.",
 		    (double)chunk_care_bad(c->care));
@@ -296,22 +296,22 @@ static uint64_t find_reserve(const struct agent_conf *conf)
 	return decide_reserve((uint64_t)s.f_blocks * s.f_frsize);
 }
 
-static int open_folder(struct chunks *c, struct err *e)
+static int open_dir(struct chunks *c, struct err *e)
 {
 	const struct agent_conf *conf = c->service->conf;
 	char dir[CONF_PATH_MAX + 32];
-	const struct chunk_folder_options o = {
+	const struct chunk_dir_options o = {
 		.dir = dir, .disk = c->service->env->disk, .reserve_bytes = c->reserve_bytes};
 
 	snprintf(dir, sizeof dir, "%s/chunks", conf->data);
-	return chunk_folder_open(&c->folder, &o, e);
+	return chunk_dir_open(&c->directory, &o, e);
 }
 
 static int start(struct chunks *c, struct err *e)
 {
 	const struct chunk_workers_options readers = {"chunk-read", READERS, READS_MAX, work, c};
 	const struct chunk_workers_options writers = {"chunk-write", WRITERS, WRITES_MAX, work, c};
-	int rc = open_folder(c, e);
+	int rc = open_dir(c, e);
 
 	if (rc == 0)
 		rc = chunk_cluster_new(&c->cluster, c->service, e);
@@ -320,7 +320,7 @@ static int start(struct chunks *c, struct err *e)
 	if (rc == 0)
 		rc = last_copies_new(&c->last_copies, c->service, c->cluster, e);
 	if (rc == 0)
-		rc = chunk_care_run(&c->care, c->service, c->cluster, c->folder, e);
+		rc = chunk_care_run(&c->care, c->service, c->cluster, c->directory, e);
 	if (rc == 0)
 		rc = chunk_leader_run(&c->leader, c->service, c->cluster, c->leaving, e);
 	if (rc == 0)

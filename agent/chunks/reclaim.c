@@ -66,8 +66,8 @@ static void serve(struct reclaim *r, struct tidy *t)
 		struct err e = {0};
 		pthread_mutex_unlock(&r->lock);
 		int rc = collect(t, q->id.volume, true, &e);
-		if (rc == 0 && (q->deletes || chunk_folder_is_short(t->folder)))
-			rc = chunk_folder_purge(t->folder, q->id.volume, &e);
+		if (rc == 0 && (q->deletes || chunk_dir_is_short(t->directory)))
+			rc = chunk_dir_purge(t->directory, q->id.volume, &e);
 		pthread_mutex_lock(&r->lock);
 		if (rc == ERR_LOCKED && clock_mono_ms() < q->received_ms + BACKUP_WAIT_MS)
 			break;
@@ -103,19 +103,19 @@ static struct policy policy_of(const struct chunk_owners *owners, uint64_t volum
 }
 
 /* Writes in progress, and what a fast writer overwrites between two looks, need some slack. */
-static void set_limit(struct chunk_folder *f, uint64_t volume, struct policy p)
+static void set_limit(struct chunk_dir *f, uint64_t volume, struct policy p)
 {
 	struct chunk_space space;
 
-	chunk_folder_space(f, &space);
-	chunk_folder_limit(f, volume,
-			   p.unlimited ? 0 : p.allowed_bytes + decide_reserve(space.disk_bytes));
+	chunk_dir_space(f, &space);
+	chunk_dir_limit(f, volume,
+			p.unlimited ? 0 : p.allowed_bytes + decide_reserve(space.disk_bytes));
 }
 
 static int look_at_volume(struct tidy *t, uint64_t volume, struct policy p, bool is_short,
 			  struct err *e)
 {
-	struct chunk_usage usage = chunk_folder_usage(t->folder, volume);
+	struct chunk_usage usage = chunk_dir_usage(t->directory, volume);
 	bool no_trash = p.owned && !p.keeps_trash;
 	bool excess =
 		!p.unlimited && usage.bytes + usage.trash_bytes > p.allowed_bytes + EXCESS_BYTES;
@@ -123,21 +123,21 @@ static int look_at_volume(struct tidy *t, uint64_t volume, struct policy p, bool
 
 	if (p.owned && usage.bytes > 0 && (is_short || excess || (no_trash && p.gone > 0)))
 		rc = collect(t, volume, false, e);
-	if (rc == 0 && (no_trash || excess) && chunk_folder_usage(t->folder, volume).trash_bytes)
-		rc = chunk_folder_purge(t->folder, volume, e);
+	if (rc == 0 && (no_trash || excess) && chunk_dir_usage(t->directory, volume).trash_bytes)
+		rc = chunk_dir_purge(t->directory, volume, e);
 	return rc == ERR_LOCKED ? 0 : rc;
 }
 
 static int look(struct reclaim *r, struct tidy *t, struct err *e)
 {
 	uint64_t volumes[VOLUMES_MAX];
-	bool is_short = chunk_folder_is_short(t->folder);
+	bool is_short = chunk_dir_is_short(t->directory);
 	size_t n = 0;
 	/* This needs no response from the cluster, which may itself be waiting for space. */
-	int rc = is_short ? chunk_folder_purge(t->folder, 0, e) : 0;
+	int rc = is_short ? chunk_dir_purge(t->directory, 0, e) : 0;
 
 	if (rc == 0)
-		rc = chunk_folder_volumes(t->folder, volumes, VOLUMES_MAX, &n, e);
+		rc = chunk_dir_volumes(t->directory, volumes, VOLUMES_MAX, &n, e);
 	if (rc < 0 || n == 0)
 		return rc;
 	/* Listing the owners opens every namespace, so it is done only after a change. */
@@ -147,10 +147,10 @@ static int look(struct reclaim *r, struct tidy *t, struct err *e)
 	r->volumes_n = n;
 	for (size_t i = 0; i < n && rc == 0 && t->owners.all; i++) {
 		struct policy p = policy_of(&t->owners, volumes[i]);
-		set_limit(t->folder, volumes[i], p);
+		set_limit(t->directory, volumes[i], p);
 		rc = look_at_volume(t, volumes[i], p, is_short, e);
 	}
-	return rc == 0 && is_short ? chunk_folder_purge(t->folder, 0, e) : rc;
+	return rc == 0 && is_short ? chunk_dir_purge(t->directory, 0, e) : rc;
 }
 
 int reclaim_step(struct reclaim *r, struct tidy *t, struct err *e)

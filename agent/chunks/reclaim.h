@@ -14,7 +14,7 @@
  * This module only decides when to look. Whether a chunk may go is always decided by tidy.h, with a
  * list of owners that was read just before.
  *
- * Threads: reclaim_step on the thread that looks after the folder; reclaim_request on any.
+ * Threads: reclaim_step on the thread that looks after the directory; reclaim_request on any.
  */
 #ifndef DROVER_AGENT_CHUNKS_RECLAIM_H
 #define DROVER_AGENT_CHUNKS_RECLAIM_H

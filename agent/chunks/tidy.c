@@ -59,7 +59,7 @@ static bool discard(struct tidy *t, const struct chunk_id *id)
 	static struct log_limit limit;
 	uint64_t left_out;
 	struct err e;
-	int rc = chunk_folder_remove(t->folder, id, &e);
+	int rc = chunk_dir_remove(t->directory, id, &e);
 
 	if (rc < 0 && rc != ERR_NOT_FOUND && log_allowed_every(&limit, 60000, &left_out))
 		log_warn("files", "cannot remove an unneeded copy: %s; check the disk", e.text);
@@ -102,7 +102,7 @@ static int act(struct tidy *t, const struct chunk_id *id, enum fs_chunk_state ve
 		news_add(news, t, id->session, id->number, FS_COPY_NONE);
 		fs_id_put(&news->forgotten, id->session, id->number);
 	} else if (verdict == FS_CHUNK_STRAY) {
-		int rc = chunk_folder_check(t->folder, id, &length, e);
+		int rc = chunk_dir_check(t->directory, id, &length, e);
 		if (rc < 0 && rc != ERR_CORRUPT)
 			return rc == ERR_NOT_FOUND ? 0 : rc;
 		news_add(news, t, id->session, id->number, rc ? FS_COPY_BAD : FS_COPY_GOOD);
@@ -139,7 +139,7 @@ static int tidy_part(struct tidy *t, uint64_t volume, unsigned part, struct chun
 {
 	struct chunk_id *ids;
 	size_t n;
-	int rc = chunk_folder_list(t->folder, volume, part, &ids, &n, e);
+	int rc = chunk_dir_list(t->directory, volume, part, &ids, &n, e);
 
 	if (rc < 0)
 		return rc == ERR_CORRUPT ? 0 : rc;
@@ -160,7 +160,7 @@ int tidy_volume(struct tidy *t, uint64_t volume, struct err *e)
 	size_t n = 0;
 	int rc = waiting ? 0 : err_set(e, ERR_NOMEM, "no memory to scan chunks");
 
-	for (unsigned part = 0; part < CHUNK_FOLDER_PARTS && rc == 0; part++)
+	for (unsigned part = 0; part < CHUNK_DIR_PARTS && rc == 0; part++)
 		rc = tidy_part(t, volume, part, waiting, &n, e);
 	if (rc == 0 && n > 0)
 		rc = tidy_batch(t, waiting, n, e);
@@ -170,10 +170,10 @@ int tidy_volume(struct tidy *t, uint64_t volume, struct err *e)
 
 int tidy_forgotten(struct tidy *t, uint64_t volume, struct err *e)
 {
-	for (unsigned part = 0; part < CHUNK_FOLDER_PARTS; part++) {
+	for (unsigned part = 0; part < CHUNK_DIR_PARTS; part++) {
 		struct chunk_id *ids = NULL;
 		size_t n = 0;
-		int rc = chunk_folder_list(t->folder, volume, part, &ids, &n, e);
+		int rc = chunk_dir_list(t->directory, volume, part, &ids, &n, e);
 		if (rc < 0 && rc != ERR_CORRUPT)
 			return rc;
 		for (size_t i = 0; i < n; i++)
@@ -235,7 +235,7 @@ static int look_again(struct tidy *t, const struct chunk_id *id, const struct fs
 		      struct news *news, struct err *e)
 {
 	uint32_t length;
-	int rc = chunk_folder_check(t->folder, id, &length, e);
+	int rc = chunk_dir_check(t->directory, id, &length, e);
 
 	if (rc == 0)
 		news_add(news, t, id->session, id->number, FS_COPY_GOOD);
@@ -251,7 +251,7 @@ static int look_at_copy(struct tidy *t, const struct chunk_owner *owner, const s
 	const struct chunk_id id = {owner->volume, c->session, c->number};
 	uint32_t others[FS_COPIES_MAX];
 	bool has = true;
-	int rc = chunk_folder_has(t->folder, &id, &has, e);
+	int rc = chunk_dir_has(t->directory, &id, &has, e);
 	bool suspect = rc == ERR_CORRUPT || is_called_bad(c, t->node);
 
 	if (rc < 0 && rc != ERR_CORRUPT)
@@ -320,7 +320,7 @@ int tidy_check(struct tidy *t, const struct chunk_id *id, uint32_t *ret_length, 
 	uint64_t left_out;
 	struct news news;
 	struct err why;
-	int rc = chunk_folder_check(t->folder, id, ret_length, &why);
+	int rc = chunk_dir_check(t->directory, id, ret_length, &why);
 
 	if (rc < 0 && rc != ERR_CORRUPT && rc != ERR_NOT_FOUND)
 		return chunk_read_failed(&why, e);
@@ -337,11 +337,11 @@ int tidy_check(struct tidy *t, const struct chunk_id *id, uint32_t *ret_length, 
 	return news_tell(&news, t, id->volume, e);
 }
 
-static int scrub_one(struct chunk_folder *f, const struct chunk_id *id, uint64_t bytes_per_s)
+static int scrub_one(struct chunk_dir *f, const struct chunk_id *id, uint64_t bytes_per_s)
 {
 	uint64_t begun_us = clock_mono_us();
 	uint32_t length = 0;
-	int rc = chunk_folder_check(f, id, &length, NULL);
+	int rc = chunk_dir_check(f, id, &length, NULL);
 	uint64_t due_us = length * UINT64_C(1000000) / bytes_per_s;
 	uint64_t took_us = clock_mono_us() - begun_us;
 
@@ -350,7 +350,7 @@ static int scrub_one(struct chunk_folder *f, const struct chunk_id *id, uint64_t
 	return rc;
 }
 
-int tidy_scrub(struct chunk_folder *f, unsigned part, uint64_t bytes_per_s,
+int tidy_scrub(struct chunk_dir *f, unsigned part, uint64_t bytes_per_s,
 	       void (*found)(void *ctx, const struct chunk_id *id), void *ctx, struct err *e)
 {
 	uint64_t *volumes = calloc(VOLUMES_MAX, sizeof *volumes);
@@ -358,11 +358,11 @@ int tidy_scrub(struct chunk_folder *f, unsigned part, uint64_t bytes_per_s,
 
 	if (!volumes)
 		return err_set(e, ERR_NOMEM, "no memory to check chunks");
-	int rc = chunk_folder_volumes(f, volumes, VOLUMES_MAX, &volumes_n, e);
+	int rc = chunk_dir_volumes(f, volumes, VOLUMES_MAX, &volumes_n, e);
 	for (size_t v = 0; v < volumes_n && (rc == 0 || rc == ERR_CORRUPT); v++) {
 		struct chunk_id *ids = NULL;
 		size_t n = 0;
-		int listed = chunk_folder_list(f, volumes[v], part, &ids, &n, e);
+		int listed = chunk_dir_list(f, volumes[v], part, &ids, &n, e);
 		rc = listed ? listed : rc;
 		for (size_t i = 0; i < n; i++) {
 			int checked = scrub_one(f, &ids[i], bytes_per_s);

@@ -17,11 +17,11 @@
 #ifndef DROVER_AGENT_CHUNKS_TIDY_H
 #define DROVER_AGENT_CHUNKS_TIDY_H
 
-#include "agent/chunks/folder.h"
+#include "agent/chunks/dir.h"
 #include "agent/chunks/owners.h"
 
 struct tidy {
-	struct chunk_folder *folder;
+	struct chunk_dir *directory;
 	struct chunk_asker *asker;
 	uint32_t node; /* this one */
 	struct chunk_owners owners;
@@ -39,7 +39,7 @@ int tidy_forgotten(struct tidy *t, uint64_t volume, struct err *e);
 int tidy_check(struct tidy *t, const struct chunk_id *id, uint32_t *ret_length, struct err *e);
 /* Reads a part of all volumes, at most so many bytes a second, and calls found() for each copy
  * that failed its check. ERR_CORRUPT: all was read except unreadable directories. Any thread. */
-int tidy_scrub(struct chunk_folder *f, unsigned part, uint64_t bytes_per_s,
+int tidy_scrub(struct chunk_dir *f, unsigned part, uint64_t bytes_per_s,
 	       void (*found)(void *ctx, const struct chunk_id *id), void *ctx, struct err *e);
 
 /* Whether all namespaces let the chunk go. `answers` has one fs_chunk_state of each; at least one.

@@ -1,17 +1,17 @@
 /* Lets one surviving node continue a cluster whose majority is permanently lost.
  *
- * This runs offline, with the data folder locked. It appends to each group's log a CONFIG entry
+ * This runs offline, with the data directory locked. It appends to each group's log a CONFIG entry
  * that names only this node, in a new term above all terms in the log. When the node starts, it is
  * the only voter of every group and elects itself, and everything in its log becomes committed,
  * even if it was not before. Entries that only the others had acknowledged are lost: recover_look
  * says how far each group's log reaches, so that the operator can judge.
  *
- * The file `recovered` in the data folder exists until group 0's table of members names this node
- * alone (registration.h). Until then no node is added to a group (reconcile.h). Afterwards ids,
- * names and keys of the lost nodes belong to removed members, so a lost node that comes back is
- * refused. The cluster is then completed node by node (drover member add).
+ * The file `recovered` in the data directory exists until group 0's table of members names this
+ * node alone (registration.h). Until then no node is added to a group (reconcile.h). Afterwards
+ * ids, names and keys of the lost nodes belong to removed members, so a lost node that comes back
+ * is refused. The cluster is then completed node by node (drover member add).
  *
- * The file `given-up` stays in the data folder: it has the ids of the abandoned nodes. Together
+ * The file `given-up` stays in the data directory: it has the ids of the abandoned nodes. Together
  * they may still be a majority of the old cluster, so `drover start` does not start them.
  *
  * After an interruption, run it again: groups that have their entry already are left as they are.

@@ -1,4 +1,4 @@
-/* Brings back a node whose data folder was emptied.
+/* Brings back a node whose data directory was emptied.
  *
  * The node has forgotten its term, its vote and which entries it acknowledged, so it must not take
  * part like a new one: it could vote twice in one term, or let an old leader overwrite entries that
@@ -27,8 +27,8 @@
  * nodes answer that do not know of their removal, their list is used: stop the agents of removed
  * nodes.)
  *
- * The file `founding` in the data folder marks a founding member of a cluster; `drover init` makes
- * it, and it is removed once the log has an entry. A node that is being added has the file
+ * The file `founding` in the data directory marks a founding member of a cluster; `drover init`
+ * makes it, and it is removed once the log has an entry. A node that is being added has the file
  * `joining` instead: it never voted or acknowledged anything, so it need not ask, and it takes no
  * part in votes until a leader's entries make it a voter. While a node rejoins, the file
  * `rejoining` records that across restarts.

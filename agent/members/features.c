@@ -51,7 +51,8 @@ struct features {
 	struct features_options o;
 	struct peers *peers;
 	atomic_uint level;
-	atomic_uint agreed; /* committed in group 0, perhaps not recorded in the data folder yet */
+	atomic_uint
+		agreed; /* committed in group 0, perhaps not recorded in the data directory yet */
 	uint64_t libraries; /* this node's fingerprint */
 	atomic_bool mixed_libraries;
 	struct sqlite_versions *sqlite;
@@ -148,7 +149,7 @@ int features_row(void *ctx, const struct value *v, unsigned n)
 	return 0;
 }
 
-/* Applies the level that group 0 has agreed on, after recording it in the data folder. */
+/* Applies the level that group 0 has agreed on, after recording it in the data directory. */
 static void take_effect(struct features *f)
 {
 	static struct log_limit limit;

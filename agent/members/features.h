@@ -16,8 +16,8 @@
  * It begins at VERSION_FEATURES_FIRST and never falls. The leader of group 0 raises it when every
  * member, learners and replicas included, is connected and announces that it understands the new
  * level. A member that is down, or whose version announces nothing, holds it back. On each node the
- * level takes effect once it is committed and recorded in the data folder (the file `features`), so
- * that a program that does not understand it refuses the folder and leaves it unchanged.
+ * level takes effect once it is committed and recorded in the data directory (the file `features`),
+ * so that a program that does not understand it refuses the directory and leaves it unchanged.
  *
  * Members announce what they understand first on every link (announcement.h). The others neither
  * send to nor accept messages from a node that does not understand the cluster's level, so that its
@@ -141,7 +141,7 @@ struct features_options {
 	struct identity *identity; /* is announced too */
 };
 
-/* ERR_UNSUPPORTED: the data folder belongs to a later version; it was not changed. */
+/* ERR_UNSUPPORTED: the data directory belongs to a later version; it was not changed. */
 int features_new(struct features **ret_features, const struct features_options *o, struct err *e);
 /* Call it once the links exist, before anything runs. */
 void features_peers(struct features *f, struct peers *peers);

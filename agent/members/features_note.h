@@ -1,5 +1,5 @@
-/* The file `features` in the data folder: the highest feature level that the data may use, as a
- * decimal number and a newline. A program that understands less refuses the folder (features.h).
+/* The file `features` in the data directory: the highest feature level that the data may use, as a
+ * decimal number and a newline. A program that understands less refuses the directory (features.h).
  *
  * Threads: no state.
  */

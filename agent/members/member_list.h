@@ -86,7 +86,7 @@ void member_list_put(struct buf *b, struct member_list *r);
 bool member_list_take(struct member_list *r, struct rd *rd);
 
 /* The file `members` beside agent.ini keeps the last known members. It is needed when the data
- * folder was emptied and no [peer] of agent.ini is a member any more. Load it at the start; an
+ * directory was emptied and no [peer] of agent.ini is a member any more. Load it at the start; an
  * unreadable file is ignored with a line in the log. Only one thread may save. */
 void member_list_load(struct member_list *r, const struct agent_conf *conf);
 int member_list_save(struct member_list *r, const struct agent_conf *conf, struct err *e);

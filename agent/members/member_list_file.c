@@ -1,5 +1,5 @@
 /* Keeps the members as this node last knew them in a file beside agent.ini, which survives when the
- * data folder is emptied. */
+ * data directory is emptied. */
 #include "agent/members/member_list.h"
 
 #include "common/durable.h"

@@ -6,8 +6,8 @@
  * over leadership, and resumes by itself when there is space again.
  *
  * The disk may fill up quickly, or because of other programs. So the file `ballast` in the data
- * folder reserves DISK_BALLAST_BYTES for one more start: an agent that finds its disk full removes
- * the file, and can then serve reads. It is made again when there is space.
+ * directory reserves DISK_BALLAST_BYTES for one more start: an agent that finds its disk full
+ * removes the file, and can then serve reads. It is made again when there is space.
  *
  * If SQLite or the log hits a full disk nevertheless, no harm is done: store.h, wal.h.
  *
@@ -23,7 +23,7 @@
 
 struct service;
 
-/* Call it at the start, when this process has locked the data folder, before anything is
+/* Call it at the start, when this process has locked the data directory, before anything is
  * written. */
 void disk_watch_begin(const struct agent_conf *conf);
 int disk_watch_run(struct service *svc, struct err *e);

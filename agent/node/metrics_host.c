@@ -60,7 +60,7 @@ static unsigned open_files(void)
 		n++;
 	if (d)
 		closedir(d);
-	return n > 3 ? n - 3 : 0; /* without ., .. and the folder itself */
+	return n > 3 ? n - 3 : 0; /* without ., .. and the directory itself */
 }
 
 static void put_process(struct service *svc, struct buf *b)

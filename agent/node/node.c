@@ -102,23 +102,23 @@ static uint64_t random_u64(void *ctx)
 	return v;
 }
 
-static int make_folder(const char *path, struct err *e)
+static int make_directory(const char *path, struct err *e)
 {
 	if (mkdir(path, 0700) < 0 && errno != EEXIST)
 		return err_sys(e, ERR_IO, errno, "cannot create directory %s", path);
 	return 0;
 }
 
-/* The folders of the log and the snapshots; for those of the groups see snapshot/place.h. */
-static int make_folders(const struct agent_conf *conf, struct err *e)
+/* The directories of the log and the snapshots; for those of the groups see snapshot/place.h. */
+static int make_directories(const struct agent_conf *conf, struct err *e)
 {
 	char path[CONF_PATH_MAX + 32];
 
 	snprintf(path, sizeof path, "%s/log", conf->data);
-	int rc = make_folder(path, e);
+	int rc = make_directory(path, e);
 	if (rc == 0) {
 		snprintf(path, sizeof path, "%s/snapshots", conf->data);
-		rc = make_folder(path, e);
+		rc = make_directory(path, e);
 	}
 	return rc;
 }
@@ -433,7 +433,7 @@ int node_start(struct node **ret_node, const struct agent_conf *conf, struct set
 	if (rc == 0)
 		rc = seed_check_start(conf, e);
 	if (rc == 0)
-		rc = make_folders(conf, e);
+		rc = make_directories(conf, e);
 	spill_into(conf->data);
 	allowance_follow_setting(&conf->statement_bytes);
 	if (rc == 0)

@@ -50,9 +50,10 @@ int node_check(const struct agent_conf *conf, struct err *e);
 void node_stop(struct node *n);
 
 /* The steps of node_start and node_stop, for the simulator. node_open reads and checks the data on
- * disk; only the log's writer runs after it, and no connections are accepted. The folders ("log",
- * "group-<g>" in conf->data) must exist. *ret_node is set even on failure, after which the process
- * should end. node_retire hands over leadership, and can be repeated; node_end does the rest. */
+ * disk; only the log's writer runs after it, and no connections are accepted. The directories
+ * ("log", "group-<g>" in conf->data) must exist. *ret_node is set even on failure, after which the
+ * process should end. node_retire hands over leadership, and can be repeated; node_end does the
+ * rest. */
 int node_open(struct node **ret_node, const struct agent_conf *conf, const struct environment *env,
 	      struct err *e);
 void node_retire(struct node *n);

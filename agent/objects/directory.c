@@ -111,7 +111,7 @@ static int write_file(const struct objects *o, int root, const char *path, struc
 			return made;
 	}
 	snprintf(in_root, sizeof in_root, "%s/.", root_path(o));
-	owner_as_folder(fd, in_root);
+	owner_as_dir(fd, in_root);
 	for (size_t done = 0; done < data.n && !sys;) {
 		ssize_t n = write(fd, data.p + done, data.n - done);
 		if (n >= 0)

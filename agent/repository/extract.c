@@ -266,7 +266,7 @@ static int open_group(struct extraction *x, uint32_t group, struct err *e)
 			return rc;
 		if (!x->damage.code)
 			x->damage = *e;
-		if ((rc = disk_remove_folder(disk_real(), x->g.dir, e)))
+		if ((rc = disk_remove_dir(disk_real(), x->g.dir, e)))
 			return rc;
 		scratch_group_close(&x->g);
 	}
@@ -331,7 +331,7 @@ static int find_group(struct extraction *x, uint32_t *ret_group, struct err *e)
 	*ret_group = x->rows[0].group;
 	rc = check_group(x, *ret_group, e);
 	x->rows_n = 0;
-	return rc ? rc : disk_remove_folder(disk_real(), x->g.dir, e);
+	return rc ? rc : disk_remove_dir(disk_real(), x->g.dir, e);
 }
 
 static int start_at_position(struct extraction *x, struct err *e)

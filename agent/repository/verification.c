@@ -125,7 +125,7 @@ static int check_group(struct verification *v, const struct inventory_base *base
 		rc = chunk_scan_flush(&v->scan, e);
 	json_decref(v->expected);
 	scratch_group_close(&v->g);
-	int removed = disk_remove_folder(disk_real(), v->g.dir, rc ? NULL : e);
+	int removed = disk_remove_dir(disk_real(), v->g.dir, rc ? NULL : e);
 	return rc ? rc : removed;
 }
 

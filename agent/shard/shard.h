@@ -56,14 +56,14 @@ struct shards {
 	struct shard *of[CORE_GROUPS_MAX];
 	atomic_uint_fast64_t writes; /* writing requests executed as leader */
 	/* Called in a shard's strand; they only enqueue. applied: entries were applied. moved: a
-	 * snapshot replaced the store, whose folder is now another one. */
+	 * snapshot replaced the store, whose directory is now another one. */
 	void (*applied)(void *ctx, uint32_t group);
 	void (*moved)(void *ctx, uint32_t group, uint64_t index);
 	void (*replaced)(void *ctx); /* a namespace has a new file */
 	void *ctx;
 };
 
-/* Opens the group's store, whose folder must exist, as all->of[group]; shard_run starts the
+/* Opens the group's store, whose directory must exist, as all->of[group]; shard_run starts the
  * thread. */
 int shard_new(struct shards *all, uint32_t group, struct err *e);
 int shard_run(struct shard *s, struct err *e);

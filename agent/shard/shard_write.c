@@ -16,7 +16,7 @@
 #define GATHER_US 1000
 #define HOT_ENTRIES 4 /* count as one of batches_inflight */
 
-/* Arguments: the node's name and its data folder. */
+/* Arguments: the node's name and its data directory. */
 #define DISK_FULL_TEXT "the disk of node %s is full: free some space in %s and writes will resume"
 
 static size_t batch_max(const struct shard *s)

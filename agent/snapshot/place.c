@@ -13,7 +13,7 @@
 #define PATH_SIZE (CONF_PATH_MAX + 96)
 #define NAMES_MAX 64
 
-/* The names of the form PREFIX or PREFIX@INDEX in a folder. */
+/* The names of the form PREFIX or PREFIX@INDEX in a directory. */
 struct found {
 	const char *prefix;
 	unsigned n;
@@ -72,7 +72,7 @@ int snapshot_place_find(const struct snapshot_home *h, uint32_t group, char *ret
 		if (f.indexes[i] == best)
 			continue;
 		group_path(h, group, f.indexes[i], path, sizeof path);
-		rc = disk_remove_folder(d, path, e);
+		rc = disk_remove_dir(d, path, e);
 	}
 	group_path(h, group, best, ret_dir, size);
 	if (rc == 0 && f.n == 0)
@@ -81,7 +81,7 @@ int snapshot_place_find(const struct snapshot_home *h, uint32_t group, char *ret
 	return rc ? rc : d->sync_dir(d->ctx, h->conf->data, e);
 }
 
-/* Adopts and renames the folder; from then on a start finds it. */
+/* Adopts and renames the directory; from then on a start finds it. */
 static int move_in(const struct snapshot_home *h, uint32_t group, const struct store_options *o,
 		   const char *whole, const struct manifest *m, char *ret_dir, size_t size,
 		   struct err *e)
@@ -111,7 +111,7 @@ int snapshot_place(const struct snapshot_home *h, uint32_t group, struct store *
 	const struct disk *d = h->disk;
 
 	int rc = store_dir(s, old, sizeof old, e);
-	/* Does the folder still have its old name? If not, an earlier attempt renamed it. */
+	/* Does the directory still have its old name? If not, an earlier attempt renamed it. */
 	snprintf(dir, sizeof dir, "%s/snapshots", h->conf->data);
 	if (rc == 0)
 		rc = d->list(d->ctx, dir, note, &f, e);
@@ -125,7 +125,7 @@ int snapshot_place(const struct snapshot_home *h, uint32_t group, struct store *
 		return rc;
 	MARK(snapshot_installed);
 	/* If it cannot be removed now, the next start does it. */
-	if (disk_remove_folder(d, old, &why) < 0)
+	if (disk_remove_dir(d, old, &why) < 0)
 		log_warn("snapshot", "cannot remove the old data directory yet: %s", why.text);
 	return 0;
 }
@@ -172,7 +172,7 @@ static int remove_whole(const struct snapshot_home *h, uint32_t group, struct er
 	int rc = d->list(d->ctx, path, note, &f, e);
 	for (unsigned i = 0; i < f.n && rc == 0; i++) {
 		whole_path(h, group, f.indexes[i], path, sizeof path);
-		rc = disk_remove_folder(d, path, e);
+		rc = disk_remove_dir(d, path, e);
 	}
 	return rc;
 }

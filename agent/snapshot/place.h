@@ -1,14 +1,14 @@
-/* Installs a received snapshot as a group's data, and finds a group's folder at the start.
+/* Installs a received snapshot as a group's data, and finds a group's directory at the start.
  *
- * A complete snapshot becomes the store's folder in steps that are atomic or can be repeated: it is
- * adopted (store/snapshot/snapshot.h) and renamed from "snapshots/whole-<g>@<i>" to
- * "group-<g>@<i>", the store switches to it, and the old folder is removed. Before that, the log
+ * A complete snapshot becomes the store's directory in steps that are atomic or can be repeated: it
+ * is adopted (store/snapshot/snapshot.h) and renamed from "snapshots/whole-<g>@<i>" to
+ * "group-<g>@<i>", the store switches to it, and the old directory is removed. Before that, the log
  * was durably restarted after the snapshot.
  *
- * At the start, if a group has several folders, the one with the highest index is used, since a
- * folder gets this name only when it is complete. If the log begins after what its store holds, the
- * snapshot that fills the gap is installed first; if there is none, the data are damaged. Complete
- * snapshots that are not needed are removed.
+ * At the start, if a group has several directories, the one with the highest index is used, since a
+ * directory gets this name only when it is complete. If the log begins after what its store holds,
+ * the snapshot that fills the gap is installed first; if there is none, the data are damaged.
+ * Complete snapshots that are not needed are removed.
  *
  * Threads: the group's shard; at the start, the thread that opens the node.
  */
@@ -26,7 +26,7 @@ struct snapshot_home {
 	struct wal *wal;
 };
 
-/* Finds the folder of a group's data, or makes it if there is none; removes abandoned ones. */
+/* Finds the directory of a group's data, or makes it if there is none; removes abandoned ones. */
 int snapshot_place_find(const struct snapshot_home *h, uint32_t group, char *ret_dir, size_t size,
 			struct err *e);
 /* The store was opened there: installs a snapshot if the log requires it. ERR_CORRUPT: the log

@@ -246,7 +246,7 @@ static int finish(struct snapshot_sink *s, struct err *e)
 	if (rc == 0)
 		rc = manifest_save(&s->m, s->disk, s->in, e);
 	if (rc == 0)
-		rc = disk_remove_folder(s->disk, s->whole, e);
+		rc = disk_remove_dir(s->disk, s->whole, e);
 	if (rc == 0)
 		rc = s->disk->rename(s->disk->ctx, s->in, s->whole, e);
 	if (rc == 0)
@@ -256,7 +256,7 @@ static int finish(struct snapshot_sink *s, struct err *e)
 	return rc;
 }
 
-/* Finishes files that need no chunks: empty ones, and those that were complete in the folder. */
+/* Finishes files that need no chunks: empty ones, and those that were complete in the directory. */
 static int settle(struct snapshot_sink *s, struct err *e)
 {
 	int rc = 0;

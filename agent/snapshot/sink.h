@@ -1,13 +1,13 @@
-/* The receiving side of snapshots: fetches a group's snapshot into a folder.
+/* The receiving side of snapshots: fetches a group's snapshot into a directory.
  *
  * It opens a copy at the source, gets the manifest, and requests the files in chunks, with up to
  * SINK_WINDOW requests in progress; unanswered ones are repeated. Each chunk is verified by its
  * checksum, and each complete file by size and digest. The files go to "<data>/snapshots/in-<g>/",
  * with the manifest beside them as "manifest.in". After a restart, fetching continues with the
- * files that were complete and synced, if the source still has the same copy; if not, the folder is
- * emptied and fetching starts again. Once all files are there, they are synced, the manifest is
- * written, and the folder is renamed to "<data>/snapshots/whole-<g>@<index>/": a folder with such a
- * name always has a complete snapshot.
+ * files that were complete and synced, if the source still has the same copy; if not, the directory
+ * is emptied and fetching starts again. Once all files are there, they are synced, the manifest is
+ * written, and the directory is renamed to "<data>/snapshots/whole-<g>@<index>/": a directory with
+ * such a name always has a complete snapshot.
  *
  * A damaged chunk or file is fetched again. If that does not help, the source's copy is bad: the
  * source is told and makes another. The state becomes SINK_FAILED, with the reason, if the second
@@ -35,7 +35,7 @@ enum snapshot_sink_state { SINK_RUNNING, SINK_WHOLE, SINK_FAILED };
 
 struct snapshot_sink_options {
 	const struct disk *disk;
-	const char *data; /* the data folder, which contains "snapshots"; copied */
+	const char *data; /* the data directory, which contains "snapshots"; copied */
 	uint32_t group;
 	uint64_t min_index;   /* a snapshot at this index or a later one */
 	uint64_t chunk_bytes; /* size of one request; 0: SNAPSHOT_CHUNK_BYTES_MAX */
@@ -51,12 +51,12 @@ struct snapshot_progress {
 	uint64_t index; /* 0: no manifest yet */
 	uint64_t done_bytes;
 	uint64_t total_bytes;
-	uint64_t resumed_bytes; /* part of done_bytes that was found in the folder */
+	uint64_t resumed_bytes; /* part of done_bytes that was found in the directory */
 };
 
 int snapshot_sink_new(struct snapshot_sink **ret_sink, const struct snapshot_sink_options *o,
 		      struct err *e);
-/* The fetched files stay in the folder for the group's next sink. NULL is fine. */
+/* The fetched files stay in the directory for the group's next sink. NULL is fine. */
 void snapshot_sink_free(struct snapshot_sink *s);
 
 /* Takes an answer. One for another group, copy or file is ignored. */
@@ -67,7 +67,8 @@ uint64_t snapshot_sink_step(struct snapshot_sink *s, uint64_t now_ms);
 /* FAILED: *ret_why has the reason, unless it is NULL. */
 enum snapshot_sink_state snapshot_sink_state(const struct snapshot_sink *s, struct err *ret_why);
 void snapshot_sink_progress(const struct snapshot_sink *s, struct snapshot_progress *ret_progress);
-/* WHOLE: the manifest of the fetched files (only the wanted ones), borrowed; and their folder. */
+/* WHOLE: the manifest of the fetched files (only the wanted ones), borrowed; and their directory.
+ */
 const struct manifest *snapshot_sink_manifest(const struct snapshot_sink *s);
 const char *snapshot_sink_dir(const struct snapshot_sink *s);
 

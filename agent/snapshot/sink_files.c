@@ -27,7 +27,7 @@ int sink_make_in(struct snapshot_sink *s, struct err *e)
 
 int sink_empty_in(struct snapshot_sink *s, struct err *e)
 {
-	int rc = disk_remove_folder(s->disk, s->in, e);
+	int rc = disk_remove_dir(s->disk, s->in, e);
 
 	return rc < 0 ? rc : sink_make_in(s, e);
 }

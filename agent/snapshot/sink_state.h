@@ -1,5 +1,5 @@
-/* Private to the sink: sink.c (manifest, chunks, completion), sink_files.c (the folder it fetches
- * into). */
+/* Private to the sink: sink.c (manifest, chunks, completion), sink_files.c (the directory it
+ * fetches into). */
 #ifndef DROVER_AGENT_SNAPSHOT_SINK_STATE_H
 #define DROVER_AGENT_SNAPSHOT_SINK_STATE_H
 
@@ -39,7 +39,7 @@ struct snapshot_sink {
 	char whole[SINK_PATH_MAX];
 	enum snapshot_sink_state state;
 	struct err why;
-	bool opened;		    /* the manifest is known, and the folder belongs to it */
+	bool opened;		    /* the manifest is known, and the directory belongs to it */
 	char bad[SNAPSHOT_ID_SIZE]; /* id of a copy that was damaged; "": none */
 	uint64_t open_at_ms;
 	struct manifest m;
@@ -53,14 +53,14 @@ struct snapshot_sink {
 void sink_path_in(const struct snapshot_sink *s, const char *name, char ret_path[SINK_PATH_MAX]);
 int sink_make_in(struct snapshot_sink *s, struct err *e);
 int sink_empty_in(struct snapshot_sink *s, struct err *e);
-/* Do the files in the folder belong to this copy? */
+/* Do the files in the directory belong to this copy? */
 bool sink_same_copy(struct snapshot_sink *s, const char *id);
 int sink_write_manifest_in(struct snapshot_sink *s, struct slice bytes, struct err *e);
 int sink_open_file(struct snapshot_sink *s, size_t i, struct err *e);
 /* The file has its full length: makes it durable and verifies it. A damaged one is fetched
  * again. */
 int sink_finish_file(struct snapshot_sink *s, size_t i, struct err *e);
-/* Finds out how much of a file is in the folder already. */
+/* Finds out how much of a file is in the directory already. */
 int sink_look_at_file(struct snapshot_sink *s, size_t i, struct err *e);
 
 #endif

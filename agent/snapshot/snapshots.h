@@ -11,12 +11,14 @@
  *             the group's shard installs it -> DONE
  *
  * Each order ends with exactly one core_snapshot_sent: at DONE, when the link to the peer goes
- * down, or when the peer was silent for silence_ms. What the peer has fetched stays in its folder,
- * and the next order continues there. Several groups and peers are served at the same time.
+ * down, or when the peer was silent for silence_ms. What the peer has fetched stays in its
+ * directory, and the next order continues there. Several groups and peers are served at the same
+ * time.
  *
- * Folders in the data folder: "snapshots/in-<g>" while it is fetched, "snapshots/whole-<g>@<i>"
- * once it is verified, "group-<g>@<i>" once the store uses it; "snapshots/out-..." are copies made
- * here. A crash leaves one of these, and the next start continues from it (place.h).
+ * Directories in the data directory: "snapshots/in-<g>" while it is fetched,
+ * "snapshots/whole-<g>@<i>" once it is verified, "group-<g>@<i>" once the store uses it;
+ * "snapshots/out-..." are copies made here. A crash leaves one of these, and the next start
+ * continues from it (place.h).
  *
  * Threads: one of its own and the source's two, or the simulator. Any thread may call the
  * functions, except the step ones; they only enqueue, or take a lock briefly.

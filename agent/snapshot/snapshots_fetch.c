@@ -126,7 +126,7 @@ void fetch_taken(struct snapshots *s, uint32_t group, bool wanted, bool have)
 		f->state = FETCH_PLACING;
 		return;
 	}
-	if (disk_remove_folder(s->o.env->disk, snapshot_sink_dir(f->sink), &e) < 0)
+	if (disk_remove_dir(s->o.env->disk, snapshot_sink_dir(f->sink), &e) < 0)
 		log_warn("snapshot", "an unused snapshot remains until the next start: %s", e.text);
 	done(f, have ? snapshot_sink_manifest(f->sink)->index : 0);
 	end(f);

@@ -37,7 +37,7 @@ static void copy_remove(struct snapshot_source *s, struct copy *c)
 {
 	struct err e;
 
-	if (disk_remove_folder(s->o.disk, c->dir, &e) < 0)
+	if (disk_remove_dir(s->o.disk, c->dir, &e) < 0)
 		log_warn("snapshot", "cannot remove a copy that is no longer needed: %s", e.text);
 	manifest_done(&c->m);
 	free(c);

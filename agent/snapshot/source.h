@@ -1,12 +1,12 @@
 /* The serving side of snapshots: makes copies of groups on request, and sends them in chunks.
  *
- * A copy of a group is a folder "<data>/snapshots/out-<g>@<index>" with the files of its namespaces
- * and a manifest (store/snapshot/snapshot.h, store/snapshot/manifest.h). If no copy is recent
- * enough for an OPEN, a new one is made: the group's store thread pins the state (`pin`, answered
- * by snapshot_source_pinned), which is then copied while writes go on. Meanwhile the requester gets
- * PENDING and asks again. Groups wait in a queue; several requesters share a copy. A copy is kept
- * until SNAPSHOT_IDLE_MS after the last read, or, once its group has a later one, until
- * SNAPSHOT_LEFT_MS after the last read. Complete copies survive a restart of the process.
+ * A copy of a group is a directory "<data>/snapshots/out-<g>@<index>" with the files of its
+ * namespaces and a manifest (store/snapshot/snapshot.h, store/snapshot/manifest.h). If no copy is
+ * recent enough for an OPEN, a new one is made: the group's store thread pins the state (`pin`,
+ * answered by snapshot_source_pinned), which is then copied while writes go on. Meanwhile the
+ * requester gets PENDING and asks again. Groups wait in a queue; several requesters share a copy. A
+ * copy is kept until SNAPSHOT_IDLE_MS after the last read, or, once its group has a later one,
+ * until SNAPSHOT_LEFT_MS after the last read. Complete copies survive a restart of the process.
  *
  * Bounds: two copies per group; SNAPSHOT_QUEUE_MAX waiting requests, further ones are dropped. A
  * copy that would leave less than SNAPSHOT_SPARE_BYTES on the disk is not made, and while there is
@@ -36,7 +36,7 @@ struct store_snapshot;
 
 struct snapshot_source_options {
 	const struct disk *disk;
-	const char *data; /* the data folder, which has the folder "snapshots" */
+	const char *data; /* the data directory, which has the directory "snapshots" */
 	uint32_t groups_n;
 	uint64_t (*random)(void *ctx); /* for the copies' ids */
 	void *random_ctx;

@@ -184,7 +184,7 @@ static int make_room(struct snapshot_source *s, struct work *w, struct err *e)
 
 static int write_copy(struct snapshot_source *s, struct work *w, struct copy *c, struct err *e)
 {
-	int rc = disk_remove_folder(s->o.disk, c->dir, e);
+	int rc = disk_remove_dir(s->o.disk, c->dir, e);
 
 	if (rc == 0)
 		rc = make_room(s, w, e);
@@ -203,7 +203,7 @@ static int write_copy(struct snapshot_source *s, struct work *w, struct copy *c,
 	rc = manifest_save(&c->m, s->o.disk, c->dir, e);
 	if (rc < 0) {
 		manifest_done(&c->m);
-		disk_remove_folder(s->o.disk, c->dir, NULL);
+		disk_remove_dir(s->o.disk, c->dir, NULL);
 	}
 	return rc;
 }

@@ -66,7 +66,7 @@ static int look_at_left(struct snapshot_source *s, struct err *e)
 	for (unsigned i = 0; i < l->n && rc == 0; i++) {
 		snprintf(dir, sizeof dir, "%s/snapshots/%s", s->data, l->names[i]);
 		if (!keep(s, dir))
-			rc = disk_remove_folder(s->o.disk, dir, e);
+			rc = disk_remove_dir(s->o.disk, dir, e);
 	}
 	free(l);
 	return rc;

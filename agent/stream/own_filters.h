@@ -1,6 +1,6 @@
 /* The filters of this replica: [replica] namespaces and tables in its agent.ini.
  *
- * The file `filters` in the data folder records the filters that its data were made with.
+ * The file `filters` in the data directory records the filters that its data were made with.
  *
  * Threads: no state.
  */

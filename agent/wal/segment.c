@@ -52,7 +52,8 @@
  * The result is a correct prefix: the frames before B are what was written, in order and without a
  * gap. Those above the last `synced` may be only in the system's cache (the process was killed, or
  * its last sync failed), so recovery writes them again and syncs them before it reports them as
- * durable. For the same reason it syncs the folder: the newest segment's name may not be durable.
+ * durable. For the same reason it syncs the directory: the newest segment's name may not be
+ *durable.
  *
  * A power failure never damages bytes that a batch does not change, even in a shared sector,
  * because both the old and the new version of the sector contain them. When the log is idle or
@@ -64,9 +65,9 @@
  * crash during the change to a new segment leaves a sealed segment without a next one. The spare
  * for the next one then still exists; it may be partly written, and is filled with zeros again. If
  * it does not exist, or there is a spare for a later segment, the newest segment was lost, and the
- * log is refused. The oldest segments are deleted one by one, and the folder is synced after each.
- * The STATE frames at a segment's start record each group's last entry, so it is known what was
- * deleted, and compaction marks must cover it.
+ * log is refused. The oldest segments are deleted one by one, and the directory is synced after
+ *each. The STATE frames at a segment's start record each group's last entry, so it is known what
+ *was deleted, and compaction marks must cover it.
  */
 #include "agent/wal/segment.h"
 

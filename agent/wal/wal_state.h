@@ -171,7 +171,7 @@ int wal_roll(struct wal *w, const struct segment *prev, struct err *e);
  * Returns 0 if there was nothing to do. */
 int wal_vouch(struct wal *w, bool sync, struct err *e);
 
-/* recovery.c: reads the folder's files into a new log and prepares it for appending. */
+/* recovery.c: reads the directory's files into a new log and prepares it for appending. */
 int wal_recover(struct wal *w, struct err *e);
 
 #endif

@@ -101,8 +101,8 @@ static int by_id(const void *a, const void *b)
 	return (x->id > y->id) - (x->id < y->id);
 }
 
-/* Whether two nodes use the same folder; on different hosts it may have the same name. */
-static bool share_folder(const struct conf_node *a, const struct conf_node *b)
+/* Whether two nodes use the same directory; on different hosts it may have the same name. */
+static bool share_dir(const struct conf_node *a, const struct conf_node *b)
 {
 	if (!a->dir[0] || strcmp(a->dir, b->dir) != 0)
 		return false;
@@ -153,7 +153,7 @@ static int check_nodes(struct parse *p, const char *kind, const struct conf_node
 			if (strcmp(a->rpc, b->peer) == 0 || strcmp(a->rpc, b->rpc) == 0)
 				return parse_error(p, "[%s %u] and [%s %u] both use %s", kind,
 						   b->id, kind, a->id, a->rpc);
-			if (share_folder(a, b))
+			if (share_dir(a, b))
 				return parse_error(p, "[%s %u] and [%s %u] share the directory %s",
 						   kind, b->id, kind, a->id, a->dir);
 			if (conf_has_key(a) && memcmp(a->key, b->key, LINK_KEY_BYTES) == 0)
@@ -176,7 +176,8 @@ bool conf_ssh_is_valid(const char *text)
 	return text[0] != '-' && !strpbrk(text, " \t'\"\\$`;&|<>(){}*?!#/") && !strstr(text, "@-");
 }
 
-/* Makes a folder on this machine absolute. This is the first time that the node's host is known. */
+/* Makes a directory on this machine absolute. This is the first time that the node's host is known.
+ */
 static int check_place(struct parse *p, struct conf_node *node)
 {
 	char joined[CONF_PATH_MAX];
@@ -426,17 +427,17 @@ static int check_nothing(struct parse *p)
 	return 0;
 }
 
-/* The file's absolute path and folder; unchanged if they cannot be determined. */
+/* The file's absolute path and directory; unchanged if they cannot be determined. */
 static int place(const char *path, char *ret_path, char *ret_dir, struct err *e)
 {
-	char copy[CONF_PATH_MAX], folder[CONF_PATH_MAX], real[PATH_MAX];
+	char copy[CONF_PATH_MAX], directory[CONF_PATH_MAX], real[PATH_MAX];
 
 	if (strlen(path) >= sizeof copy)
 		return err_set(e, ERR_CONFIG, "the path of the file is too long: %.60s...", path);
 	snprintf(copy, sizeof copy, "%s", path);
-	snprintf(folder, sizeof folder, "%s", dirname(copy));
-	snprintf(ret_dir, CONF_PATH_MAX, "%s", folder);
-	if (realpath(folder, real)) {
+	snprintf(directory, sizeof directory, "%s", dirname(copy));
+	snprintf(ret_dir, CONF_PATH_MAX, "%s", directory);
+	if (realpath(directory, real)) {
 		if (strlen(real) >= CONF_PATH_MAX)
 			return err_set(e, ERR_CONFIG, "the path of the file is too long: %.60s...",
 				       real);

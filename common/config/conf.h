@@ -5,7 +5,7 @@
  *
  * Errors are ERR_CONFIG with file, line and what is allowed: an unknown section or key, a duplicate
  * key or section, a value of the wrong form or out of range, a missing key without default. On
- * failure the output is untouched. Relative paths are relative to the ini file's folder and are
+ * failure the output is untouched. Relative paths are relative to the ini file's directory and are
  * returned as absolute ones. A line holds at most CONF_LINE_MAX bytes (inih's limit); ';' after a
  * space starts a comment. So does '#', and quotes are removed, except in paths, lists and free
  * text, which can contain both. Sections, keys and choices ignore case.
@@ -60,7 +60,8 @@ struct conf_node {
 	char rpc[CONF_ADDRESS_MAX];  /* host:port clients dial */
 	uint8_t key[LINK_KEY_BYTES]; /* public; see conf_has_key */
 	/* cluster.ini only: */
-	/* The node's folder, holds agent.ini; with CONTROL_SSH a path on its host, as written. */
+	/* The node's directory, holds agent.ini; with CONTROL_SSH a path on its host, as written.
+	 */
 	char dir[CONF_PATH_MAX];
 	enum conf_control control;
 	char ssh[CONF_TEXT_MAX];   /* [user@]host[:port]; "": the host of rpc */
@@ -87,7 +88,7 @@ struct conf_proxy {
 
 struct cluster_conf {
 	char path[CONF_PATH_MAX]; /* the file itself */
-	char dir[CONF_PATH_MAX];  /* its folder */
+	char dir[CONF_PATH_MAX];  /* its directory */
 	char id[CONF_ID_MAX];
 	uint32_t shards;
 	bool initial_mysql_defaults, initial_mysql_compat;
@@ -125,7 +126,7 @@ struct agent_conf {
 	char name[LINK_NAME_MAX];
 	char cluster_id[CONF_ID_MAX];
 	uint32_t shards;	    /* data groups, 1..32 */
-	char data[CONF_PATH_MAX];   /* default: the ini's folder /data */
+	char data[CONF_PATH_MAX];   /* default: the ini's directory /data */
 	char secret[CONF_PATH_MAX]; /* default: node.key */
 	bool core_dumps;	    /* default no: they would contain keys and data */
 	bool joined;		    /* added to a running cluster: [peer]s as of that time */
@@ -229,7 +230,7 @@ struct agent_conf {
 
 int cluster_conf_load(const char *path, struct cluster_conf *ret_conf, struct err *e);
 int agent_conf_load(const char *path, struct agent_conf *ret_conf, struct err *e);
-/* The same from an open file. `path` is its name in messages; its folder need not exist. */
+/* The same from an open file. `path` is its name in messages; its directory need not exist. */
 int cluster_conf_read(FILE *f, const char *path, struct cluster_conf *ret_conf, struct err *e);
 int agent_conf_read(FILE *f, const char *path, struct agent_conf *ret_conf, struct err *e);
 
@@ -245,8 +246,8 @@ void agent_conf_defaults(struct agent_conf *c);
 /* Checks the rules between the keys of [raft]. ERR_CONFIG. */
 int agent_conf_check_raft(const struct agent_conf *c, struct err *e);
 
-/* Finds the nearest cluster.ini in the folder `start` or its parents, like git finds its folder.
- * ERR_NOT_FOUND. */
+/* Finds the nearest cluster.ini in the directory `start` or its parents, like git finds its
+ * directory. ERR_NOT_FOUND. */
 int cluster_conf_find(const char *start, char *ret_path, size_t size, struct err *e);
 
 /* $XDG_CONFIG_HOME/drover/drover.ini: a user's defaults for the command line. */
@@ -276,7 +277,7 @@ const char *agent_conf_rpc(const struct agent_conf *c);
 /* Whether links are encrypted. For `auto`, checks whether the certificate exists. */
 bool conf_tls_on(const struct conf_tls *tls);
 
-/* Whether its folder, with agent.ini, data and log, is on this machine. */
+/* Whether its directory, with agent.ini, data and log, is on this machine. */
 bool conf_is_here(const struct conf_node *node);
 
 /* False: cluster.ini has no key for this node, so the other nodes provide it (members.h). Until

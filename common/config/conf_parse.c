@@ -149,7 +149,7 @@ int conf_join(const char *dir, const char *value, char *ret_path, size_t size)
 		n = snprintf(ret_path, size, "%s", dir);
 	else
 		n = snprintf(ret_path, size, "%s/%s", strcmp(dir, "/") ? dir : "", value);
-	/* "data/" and "data" are the same folder, and paths are compared as text. */
+	/* "data/" and "data" are the same directory, and paths are compared as text. */
 	while (n > 1 && (size_t)n < size && ret_path[n - 1] == '/')
 		ret_path[--n] = 0;
 	return n < 0 || (size_t)n >= size ? ERR_LIMIT : 0;

@@ -52,7 +52,7 @@ int ini_edit_write(const char *path, struct buf *b, struct err *e)
 	/* EPERM: the file system has no modes. */
 	if (stat(path, &was) == 0 && fchmod(fileno(f), was.st_mode & 07777) && errno != EPERM)
 		rc = err_sys(e, ERR_IO, errno, "%s", temporary);
-	owner_as_folder(fileno(f), path);
+	owner_as_dir(fileno(f), path);
 	if (rc == 0 && fwrite(b->data, 1, b->len, f) != b->len)
 		rc = err_sys(e, ERR_IO, errno, "%s", temporary);
 	return durable_replace(f, rc, temporary, path, e);

@@ -64,7 +64,7 @@ int key_save(const char *path, const uint8_t *secret, struct err *e)
 			       ? err_set(e, ERR_EXISTS, "%s exists; a key is never overwritten",
 					 path)
 			       : err_sys(e, ERR_IO, errno, "cannot create the key file %s", path);
-	owner_as_folder(fd, path);
+	owner_as_dir(fd, path);
 	crypto_sign_ed25519_sk_to_seed(seed, secret);
 	sodium_bin2hex(text, SEED_HEX_CHARS + 1, seed, sizeof seed);
 	text[SEED_HEX_CHARS] = '\n';

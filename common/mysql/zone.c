@@ -9,7 +9,7 @@
 #include <string.h>
 #include <strings.h>
 
-#define FOLDER "/usr/share/zoneinfo/"
+#define DIRECTORY "/usr/share/zoneinfo/"
 #define FILE_MAX 65536
 #define HEADER_BYTES 44
 
@@ -217,7 +217,7 @@ bool zone_needs_file(struct slice name)
 
 struct zone *zone_find(struct slice name)
 {
-	char path[sizeof FOLDER + ZONE_NAME_MAX] = FOLDER, *text = path + strlen(FOLDER);
+	char path[sizeof DIRECTORY + ZONE_NAME_MAX] = DIRECTORY, *text = path + strlen(DIRECTORY);
 
 	if (name.n == 0 || name.n >= ZONE_NAME_MAX)
 		return NULL;
@@ -231,7 +231,7 @@ struct zone *zone_find(struct slice name)
 	}
 	if (!zone_needs_file(name))
 		return fixed(0);
-	/* Names have no way out of the folder. */
+	/* Names have no way out of the directory. */
 	for (const char *p = text; *p; p++)
 		if (!isalnum((unsigned char)*p) && !strchr("_+-/", *p))
 			return NULL;
@@ -388,7 +388,7 @@ struct zone *zone_read(struct slice rules)
 
 void zone_list(void (*visit)(void *ctx, const char *name), void *ctx)
 {
-	FILE *index = fopen(FOLDER "tzdata.zi", "re");
+	FILE *index = fopen(DIRECTORY "tzdata.zi", "re");
 	char line[256], name[ZONE_NAME_MAX];
 
 	if (!index)

@@ -1,4 +1,4 @@
-/* The metadata of `drover fs`: operations on files and folders, and how they travel.
+/* The metadata of `drover fs`: operations on files and directories, and how they travel.
  *
  * A file system is a namespace whose tables agent/store/fs/ defines. Every operation is decided by
  * C code on the node that runs it, and its reply has the exact errno (Linux's numbers). Operations
@@ -52,17 +52,17 @@
 #define FS_TRASH_HOURS_MAX (24 * 365 * 10)
 
 enum fs_verb {
-	/* Reads. `ino` is the file or folder unless said otherwise. */
-	FS_FIND = 1,   /* the entry `name` of folder `ino`: attr, link. FS_WITH_MAP: if `number`
-			  is 1, data is all of a file's FS_MAP. ESTALE if `session` has ended */
-	FS_WALK,       /* path `name` from folder `ino`: attr, link. FS_NOFOLLOW: not the last link.
-			  If only the last part does not exist: ENOENT, and `number` is its folder */
-	FS_STAT,       /* attr; link */
-	FS_LIST,       /* entries of folder `ino` behind `name` ("": from the first), at most
-			  `length`: data, more; attr of the folder. FS_ATTRS: with their attributes */
-	FS_MAP,	       /* attr, and the pieces that touch `length` bytes from `offset` on: data, or
-			  the whole content if attr.flags has FS_INLINE. `length` 0: to the end;
-			  more: go on behind the last piece */
+	/* Reads. `ino` is the file or directory unless said otherwise. */
+	FS_FIND = 1, /* the entry `name` of directory `ino`: attr, link. FS_WITH_MAP: if `number`
+			is 1, data is all of a file's FS_MAP. ESTALE if `session` has ended */
+	FS_WALK, /* path `name` from directory `ino`: attr, link. FS_NOFOLLOW: not the last link.
+		    If only the last part does not exist: ENOENT, and `number` is its directory */
+	FS_STAT, /* attr; link */
+	FS_LIST, /* entries of directory `ino` behind `name` ("": from the first), at most
+		    `length`: data, more; attr of the directory. FS_ATTRS: with their attributes */
+	FS_MAP,	 /* attr, and the pieces that touch `length` bytes from `offset` on: data, or
+		    the whole content if attr.flags has FS_INLINE. `length` 0: to the end;
+		    more: go on behind the last piece */
 	FS_XATTR_GET,  /* data */
 	FS_XATTR_LIST, /* data: names, each ended by a NUL */
 	FS_LOCK_TEST,  /* EAGAIN: somebody else's lock is in the way */
@@ -82,31 +82,32 @@ enum fs_verb {
 	FS_FRAGMENTS,
 
 	/* Writes. Each sets the times that POSIX says; `attr` in the reply is the changed file's.
-	 * Of FS_MAKE, FS_LINK and FS_REMOVE, `number` is the folder's generation, which they have
-	 * raised by one: who has caused all of them knows what is in the folder. */
+	 * Of FS_MAKE, FS_LINK and FS_REMOVE, `number` is the directory's generation, which they
+	 * have raised by one: who has caused all of them knows what is in the directory. */
 	FS_FORMAT =
 		64, /* makes the tables and the root in an empty namespace: mode, uid, gid; `length`
 		       copies of each chunk; `number`: hours that removed chunks are kept. EEXIST */
-	FS_MAKE,    /* makes `name` in folder `ino`: mode (with its type), uid, gid, rdev, data (a
-		       link's target); `to`: its inode number, from FS_NUMBERS_TAKE, or 0. EEXIST;
-		       without FS_EXCLUSIVE an existing file is no error: attr is its, number 0 */
-	FS_WRITE,   /* session; the pieces in data replace what was there, or data is the whole
-		       content if flags has FS_INLINE; `length`, if set: the file has at least this
-		       size; mtime, if set. FS_CUT: nothing else remains of the file. ENODATA: a
-		       chunk that it names was given up by all, and may be deleted already */
-	FS_SET,	    /* those of mode, uid, gid, size (`length`), atime, mtime that are set;
-		       FS_ATIME_NOW, FS_MTIME_NOW. uid or gid without mode clear setuid and setgid,
-		       as chown(2) does. For writes and truncation, a mount's kernel does that */
-	FS_PUNCH,   /* `length` bytes from `offset` on become a hole; the size stays */
-	FS_GROW,    /* the size becomes at least `length` */
-	FS_LINK,    /* `to_name` in folder `to` becomes another name of file `ino`. FS_HELD: even
-		       if that has no name */
-	FS_REMOVE,  /* the entry `name` of folder `ino`. FS_FOLDER: it must be an empty folder, else
-		       it must not be a folder. FS_HELD: `session` has the file open, so that it
-		       lives until FS_RELEASE */
-	FS_RENAME,  /* `name` in folder `ino` becomes `to_name` in `to`. FS_NOREPLACE, FS_EXCHANGE;
-		       FS_HELD: for the file that is replaced. `number` of the reply: its inode */
-	FS_RELEASE, /* `session` has closed the removed file `ino` */
+	FS_MAKE,   /* makes `name` in directory `ino`: mode (with its type), uid, gid, rdev, data (a
+		      link's target); `to`: its inode number, from FS_NUMBERS_TAKE, or 0. EEXIST;
+		      without FS_EXCLUSIVE an existing file is no error: attr is its, number 0 */
+	FS_WRITE,  /* session; the pieces in data replace what was there, or data is the whole
+		      content if flags has FS_INLINE; `length`, if set: the file has at least this
+		      size; mtime, if set. FS_CUT: nothing else remains of the file. ENODATA: a
+		      chunk that it names was given up by all, and may be deleted already */
+	FS_SET,	   /* those of mode, uid, gid, size (`length`), atime, mtime that are set;
+		      FS_ATIME_NOW, FS_MTIME_NOW. uid or gid without mode clear setuid and setgid,
+		      as chown(2) does. For writes and truncation, a mount's kernel does that */
+	FS_PUNCH,  /* `length` bytes from `offset` on become a hole; the size stays */
+	FS_GROW,   /* the size becomes at least `length` */
+	FS_LINK,   /* `to_name` in directory `to` becomes another name of file `ino`. FS_HELD: even
+		      if that has no name */
+	FS_REMOVE, /* the entry `name` of directory `ino`. FS_DIR: it must be an empty directory,
+		      else it must not be a directory. FS_HELD: `session` has the file open, so that
+		      it lives until FS_RELEASE */
+	FS_RENAME, /* `name` in directory `ino` becomes `to_name` in `to`. FS_NOREPLACE,
+		      FS_EXCHANGE; FS_HELD: for the file that is replaced. `number` of the reply:
+		      its inode */
+	FS_RELEASE,    /* `session` has closed the removed file `ino` */
 	FS_XATTR_SET,  /* name, data; FS_EXCLUSIVE: it must be new, FS_REPLACE: it must exist */
 	FS_XATTR_DROP, /* name */
 	FS_LOCK,  /* of `session` and its `number` (an owner) on `length` bytes (0: to the end) from
@@ -159,7 +160,7 @@ enum fs_flag {
 	FS_CUT = 1 << 4,
 	FS_ATIME_NOW = 1 << 5,
 	FS_MTIME_NOW = 1 << 6,
-	FS_FOLDER = 1 << 7,
+	FS_DIR = 1 << 7,
 	FS_HELD = 1 << 8,
 	FS_NOREPLACE = 1 << 9,
 	FS_EXCHANGE = 1 << 10,
@@ -219,8 +220,9 @@ struct fs_attr {
 	uint64_t size;
 	uint64_t stored; /* bytes in pieces, without holes */
 	int64_t atime_ns, mtime_ns, ctime_ns;
-	uint64_t generation; /* rises with each change of the contents, or of a folder's entries */
-	uint64_t parent;     /* folders */
+	uint64_t generation; /* rises with each change of the contents, or of a directory's entries
+			      */
+	uint64_t parent;     /* directories */
 };
 
 struct fs_reply {

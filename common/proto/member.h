@@ -76,8 +76,8 @@ int member_request_decode(struct member_request *ret_request, struct slice body,
 
 /* Reads the answer to ADD and JOIN, which tells a new node about the cluster: JSON with cluster_id,
  * shards, id, name, role, nodes [{id, name, role, peer, rpc, key}], users [{name, role, key}].
- * Fills in these parts of an agent's configuration; addresses, folders and the rest are up to the
- * caller. ERR_PROTOCOL. */
+ * Fills in these parts of an agent's configuration; addresses, directories and the rest are up to
+ * the caller. ERR_PROTOCOL. */
 int member_welcome(struct slice json, struct agent_conf *conf, struct err *e);
 
 struct member_token {

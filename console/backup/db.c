@@ -202,7 +202,7 @@ int db_open_read(const char *path, sqlite3 **ret_db, struct err *e)
 	if (rc != ERR_IO)
 		return rc;
 	/* SQLite creates additional files beside one in WAL mode, which is impossible in a
-	 * read-only folder. */
+	 * read-only directory. */
 	buf_init(&uri, 65536);
 	put_uri(&uri, path);
 	rc = open_at(buf_str(&uri), SQLITE_OPEN_READONLY | SQLITE_OPEN_URI, ret_db, e);

@@ -13,7 +13,8 @@
 
 #include <sqlite3.h>
 
-/* Opens a file read-only, even in a folder that is not writable. Checks that it is a database. */
+/* Opens a file read-only, even in a directory that is not writable. Checks that it is a database.
+ */
 int db_open_read(const char *path, sqlite3 **ret_db, struct err *e);
 /* Opens an existing file for writing. */
 int db_open_write(const char *path, sqlite3 **ret_db, struct err *e);

@@ -11,7 +11,7 @@
  * the whole file; ERR_CORRUPT: it is damaged. The file must exist; an empty one becomes an empty
  * database. */
 int finish_file(const char *path, const struct stamp *stamp, bool check, struct err *e);
-/* Syncs the file, renames it and syncs its folder, so that the new name survives a crash. */
+/* Syncs the file, renames it and syncs its directory, so that the new name survives a crash. */
 int finish_rename(const char *from, const char *to, struct err *e);
 
 #endif

@@ -46,7 +46,7 @@ static int find_ports(uint32_t nodes, int64_t *ret_base, struct err *e)
 		       PORT_FROM, PORT_TO);
 }
 
-static int make_folder(struct testbed *t, const char *name, struct err *e)
+static int make_directory(struct testbed *t, const char *name, struct err *e)
 {
 	const char *tmp = getenv("TMPDIR");
 
@@ -106,7 +106,7 @@ int testbed_new(struct testbed **ret_testbed, const struct testbed_options *o, s
 	t->cli.command = o->command;
 	t->cli.quiet = true; /* a run reports its own progress */
 	t->cli.conf = calloc(1, sizeof *t->cli.conf);
-	rc = t->cli.conf ? make_folder(t, o->command->name, e)
+	rc = t->cli.conf ? make_directory(t, o->command->name, e)
 			 : err_set(e, ERR_NOMEM, "no memory for a cluster");
 	if (!rc)
 		rc = find_ports(t->nodes, &make.base_port, e);

@@ -1,4 +1,4 @@
-/* A throw-away cluster in a temporary folder, on free ports, for `check` and the benchmarks.
+/* A throw-away cluster in a temporary directory, on free ports, for `check` and the benchmarks.
  *
  * It is removed when testbed_free returns, whatever happened before, and also if the program dies
  * (cleanup.h; call cleanup_start before anything else).
@@ -30,7 +30,7 @@ struct testbed_options {
 
 /* Makes the cluster's files; nothing runs yet. */
 int testbed_new(struct testbed **ret_testbed, const struct testbed_options *o, struct err *e);
-/* Kills the running nodes. Removes the folder unless `keep` is set. */
+/* Kills the running nodes. Removes the directory unless `keep` is set. */
 void testbed_free(struct testbed *t, bool keep);
 
 static inline uint32_t testbed_all(const struct testbed *t)

@@ -67,7 +67,7 @@ static int load_own_settings(struct console_conf *ret_conf, struct err *e)
 	if (!home_settings(path, sizeof path))
 		return 0;
 	int rc = console_conf_load(path, ret_conf, e);
-	/* An unreadable home folder, for example under sudo, is no error. */
+	/* An unreadable home directory, for example under sudo, is no error. */
 	return rc == ERR_IO ? 0 : rc;
 }
 
@@ -99,7 +99,7 @@ int cli_init(struct cli *cli, struct err *e)
 }
 
 /* Reports that the file does not exist. For a relative path the message includes the current
- * folder. */
+ * directory. */
 static int tell_where(const struct cli *cli, const char *path, struct err *e)
 {
 	char here[CONF_PATH_MAX] = "";

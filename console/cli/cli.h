@@ -8,8 +8,8 @@
 /* Sets output form and colour from the environment, the user's drover.ini and the terminal.
  * ERR_INVALID: DROVER_OUTPUT or drover.ini has an invalid value. */
 int cli_init(struct cli *cli, struct err *e);
-/* Loads the file of -c or DROVER_CONFIG, or else cluster.ini from this folder or the nearest parent
- * folder that has one, into cli->conf. */
+/* Loads the file of -c or DROVER_CONFIG, or else cluster.ini from this directory or the nearest
+ * parent directory that has one, into cli->conf. */
 int cli_load(struct cli *cli, struct err *e);
 /* Beside cluster.ini while a new cluster is only partly restored (console/rebuild/rebuild.h).
  * cli_load warns about it. */

@@ -31,7 +31,7 @@ bool home_state(const char *name, char *ret_path, size_t size)
 	return find("XDG_STATE_HOME", ".local/state", name, ret_path, size);
 }
 
-bool home_make_folder(const char *path)
+bool home_make_dir(const char *path)
 {
 	return file_make_parents(path, 0700) == 0;
 }

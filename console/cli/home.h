@@ -6,11 +6,11 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Returns the path of drover.ini; false: the user has no home folder. */
+/* Returns the path of drover.ini; false: the user has no home directory. */
 bool home_settings(char *ret_path, size_t size);
-/* Returns the path of a state file such as "history"; false: the user has no home folder. */
+/* Returns the path of a state file such as "history"; false: the user has no home directory. */
 bool home_state(const char *name, char *ret_path, size_t size);
-/* Makes the parent folders of the file, accessible only by their owner. */
-bool home_make_folder(const char *path);
+/* Makes the parent directories of the file, accessible only by their owner. */
+bool home_make_dir(const char *path);
 
 #endif

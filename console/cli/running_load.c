@@ -13,7 +13,7 @@ int running_load_begin(const char *address)
 	char path[PATH_MAX];
 	size_t n = strlen(address);
 
-	if (!home_state("load", path, sizeof path) || !home_make_folder(path))
+	if (!home_state("load", path, sizeof path) || !home_make_dir(path))
 		return -1;
 	int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
 	if (fd < 0)

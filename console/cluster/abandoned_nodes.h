@@ -1,7 +1,7 @@
 /* Finds nodes that must not be started again, because `droverd recover --force-new-cluster` has
  * made a new cluster from a survivor without them. Together they could still be a majority of the
- * old cluster and form a second one of the same name. The survivor's data folder lists them; only
- * folders on this machine are read. */
+ * old cluster and form a second one of the same name. The survivor's data directory lists them;
+ * only directories on this machine are read. */
 #ifndef DROVER_CONSOLE_CLUSTER_ABANDONED_NODES_H
 #define DROVER_CONSOLE_CLUSTER_ABANDONED_NODES_H
 
@@ -15,7 +15,7 @@ struct abandoned_nodes {
 	} items[CONF_NODES_MAX];
 };
 
-/* Folders that cannot be read are skipped. */
+/* Directories that cannot be read are skipped. */
 int abandoned_nodes_read(const struct cluster_conf *conf, struct abandoned_nodes *ret_list,
 			 struct err *e);
 /* Returns the survivor that abandoned the node, or NULL if none did. */

@@ -147,7 +147,7 @@ static void reach(void *ctx, size_t i)
 
 	for (uint32_t j = 0; j < r->made->n; j++)
 		make |= r->made->nodes[j] == r->nodes[i];
-	r->is_there[i] = (make ? ssh_make_folder(r->conf, r->nodes[i], NULL)
+	r->is_there[i] = (make ? ssh_make_dir(r->conf, r->nodes[i], NULL)
 			       : ssh_run(r->nodes[i], "", NULL, NULL)) == 0;
 }
 

@@ -1,5 +1,5 @@
 /* Lets only one administrator at a time change files on the nodes' hosts. The lock is a file in
- * the folder of each node that is reached over ssh. Locks are taken in the order of cluster.ini,
+ * the directory of each node that is reached over ssh. Locks are taken in the order of cluster.ini,
  * so that one of two administrators who start at the same time gets them all. A host that cannot
  * be reached is left out, since nobody can change anything there.
  *
@@ -15,7 +15,7 @@
 
 #include "console/cli/command.h"
 
-/* Also creates the missing folders of the nodes in `made`. ERR_REFUSED: somebody else holds the
+/* Also creates the missing directories of the nodes in `made`. ERR_REFUSED: somebody else holds the
  * lock; the text says who, where, and since when. */
 int admin_lock_take(const struct cluster_conf *conf, const struct node_set *made, struct err *e);
 /* Call it for each node before working on it. Does nothing if no lock is held. ERR_REFUSED: as

@@ -26,7 +26,7 @@ int boot_set_service(const struct conf_node *host, const char *variables, const 
 /* Continues a sentence about the node: ", systemd runs it". `start`: the command that starts it. */
 #define BOOT_TEXT_MAX 500
 void boot_describe(const struct boot *boot, const char *start, char *ret_text, size_t size);
-/* Stops starting the agent at boot. ERR_NOT_FOUND: the node's folder does not exist. */
+/* Stops starting the agent at boot. ERR_NOT_FOUND: the node's directory does not exist. */
 int boot_clear(const struct conf_node *node, struct err *e);
 
 #endif

@@ -48,7 +48,7 @@ static void put_node(struct buf *b, const char *kind, const struct conf_node *no
 	buf_printf(b, "peer = %s\nrpc = %s\nkey = %s\n", node->peer, node->rpc, key);
 }
 
-/* Writes a folder of this machine in its shortest form. */
+/* Writes a directory of this machine in its shortest form. */
 static void put_dir(struct buf *b, const struct cluster_conf *c, const struct conf_node *node)
 {
 	char standard[CONF_PATH_MAX];

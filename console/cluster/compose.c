@@ -34,7 +34,7 @@ static void put_image(struct buf *b, const char *image)
 /* Ends inside `environment`, so that more variables can follow. */
 static void put_head(struct buf *b, const struct conf_node *node)
 {
-	/* The folder's owner, as container_give_folder will find it. */
+	/* The directory's owner, as container_give_dir will find it. */
 	struct engine_user user = geteuid() ? engine_user(geteuid(), getegid())
 					    : engine_user(CONTAINER_UID, CONTAINER_UID);
 	char name[CONTAINER_NAME_MAX], mac[CONTAINER_MAC_MAX];
@@ -73,7 +73,7 @@ static void put_service(struct buf *b, const struct conf_node *node)
 		   "      DROVER_LOG_FILE: " CONTROL_LOG_FILE "\n"
 		   "    stop_grace_period: 30s\n"
 		   "    volumes:\n"
-		   "      - ./node%u:" CONTAINER_FOLDER "\n"
+		   "      - ./node%u:" CONTAINER_DIR "\n"
 		   "    ports:\n"
 		   "      - \"%s:%u\"\n"
 		   "      - \"%s:%u\"\n"
@@ -102,7 +102,7 @@ static void put_proxy(struct buf *b, const struct conf_proxy *p)
 		   "    healthcheck:\n"
 		   "      test: [CMD, drover, proxy, check]\n"
 		   "    volumes:\n"
-		   "      - ./proxies/%s:" CONTAINER_FOLDER "\n",
+		   "      - ./proxies/%s:" CONTAINER_DIR "\n",
 		   p->host.name);
 	put_proxy_settings(b, p);
 	put_address(b, &p->host);

@@ -286,7 +286,8 @@ static int put_ini(const struct cluster_conf *conf, const struct conf_node *node
 	return rc;
 }
 
-/* Returns the data directory as the host names it: relative to the node's folder, or absolute. */
+/* Returns the data directory as the host names it: relative to the node's directory, or absolute.
+ */
 static const char *data_there(const struct agent_conf *a)
 {
 	size_t n = strlen(a->dir);
@@ -294,7 +295,7 @@ static const char *data_there(const struct agent_conf *a)
 	return strncmp(a->data, a->dir, n) == 0 && a->data[n] == '/' ? a->data + n + 1 : a->data;
 }
 
-/* A founding member may vote once with an empty data folder, but a member that has lost its data
+/* A founding member may vote once with an empty data directory, but a member that has lost its data
  * must not. The file that permits it is therefore moved, not copied. */
 static int move_founding(const struct conf_node *node, const struct agent_conf *a,
 			 const struct deploy_options *o, struct err *e)
@@ -335,7 +336,7 @@ static int set_boot(const struct cluster_conf *conf, const struct conf_node *nod
 }
 
 /* Prevents that another node's key is overwritten, or its data is taken for this node's. */
-static int check_folder(const struct conf_node *node, const char *key_path, struct err *e)
+static int check_dir(const struct conf_node *node, const char *key_path, struct err *e)
 {
 	char text[200] = "";
 	struct buf said;
@@ -372,11 +373,11 @@ static int put_certificates(const struct cluster_conf *conf, const struct conf_n
 	return rc;
 }
 
-/* *ret_there false: the folder does not exist, and a dry run does not make it. */
-static int make_folder(const struct cluster_conf *conf, const struct conf_node *node,
-		       const struct deploy_options *o, bool *ret_there, struct err *e)
+/* *ret_there false: the directory does not exist, and a dry run does not make it. */
+static int make_directory(const struct cluster_conf *conf, const struct conf_node *node,
+			  const struct deploy_options *o, bool *ret_there, struct err *e)
 {
-	int rc = o->dry_run ? ssh_run(node, "", NULL, e) : ssh_make_folder(conf, node, e);
+	int rc = o->dry_run ? ssh_run(node, "", NULL, e) : ssh_make_dir(conf, node, e);
 
 	*ret_there = rc == 0;
 	if (!o->dry_run || rc != ERR_NOT_FOUND)
@@ -399,11 +400,11 @@ int deploy_node(const struct cluster_conf *conf, const struct conf_node *node,
 	int rc = agent_conf_load(ini, a, e);
 	if (rc == 0) {
 		memcpy(key, a->secret, sizeof key);
-		rc = make_folder(conf, node, o, &there, e);
+		rc = make_directory(conf, node, o, &there, e);
 	}
 	if (rc || !there)
 		goto out;
-	rc = check_folder(node, key, e);
+	rc = check_dir(node, key, e);
 	if (rc == 0)
 		rc = move_listeners(node, ini, a, o, e);
 	if (rc == 0 && !node->agent[0])

@@ -35,8 +35,8 @@ struct deploy_options {
 	struct deploy_notes *notes; /* may be NULL */
 };
 
-/* Copies the nodeN folder beside cluster.ini, and writes the addresses of cluster.ini into its
- * agent.ini. *ret_boot: what starts the agent at boot. ERR_REFUSED: the folder there belongs to
+/* Copies the nodeN directory beside cluster.ini, and writes the addresses of cluster.ini into its
+ * agent.ini. *ret_boot: what starts the agent at boot. ERR_REFUSED: the directory there belongs to
  * another node. ERR_CONFIG: the agent there would not accept agent.ini. */
 int deploy_node(const struct cluster_conf *conf, const struct conf_node *node,
 		const struct deploy_options *o, struct boot *ret_boot, struct err *e);

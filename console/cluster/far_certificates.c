@@ -61,10 +61,10 @@ static void read_local(struct job *j)
 	j->can_sign = key_load(j->conf->tls.ca_key, j->authority, key, NULL) == 0;
 	load_or_empty(j->conf->tls.ca, j->local.ca);
 	snprintf(path, sizeof path, "%.1000s/node%u/" CONTROL_INI_FILE, j->conf->dir, j->node->id);
-	bool has_folder = agent_conf_load(path, &j->agent, NULL) == 0;
-	make_node_request(j->node, has_folder ? &j->agent : NULL, &j->hosts, &j->request);
+	bool has_dir = agent_conf_load(path, &j->agent, NULL) == 0;
+	make_node_request(j->node, has_dir ? &j->agent : NULL, &j->hosts, &j->request);
 	j->request.names = j->conf->tls.names;
-	if (!has_folder)
+	if (!has_dir)
 		return;
 	j->has_key = key_load(j->agent.secret, secret, j->request.key, NULL) == 0 &&
 		     cert_tls_key(secret, j->request.tls_key, NULL) == 0;

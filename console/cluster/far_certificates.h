@@ -2,8 +2,8 @@
  * (cert_renewal.h). Over ssh this needs no agent, so it also works after certificates have expired.
  *
  * A file on the host is never replaced by an older one. The authority's key stays on this machine;
- * without it, only what the folder nodeN beside cluster.ini holds can be installed. That folder
- * gets a copy of every certificate that is signed here.
+ * without it, only what the directory nodeN beside cluster.ini holds can be installed. That
+ * directory gets a copy of every certificate that is signed here.
  *
  * Threads: any; different nodes at the same time.
  */
@@ -26,9 +26,9 @@ struct far_update {
 	bool dry_run;
 };
 
-/* *ret_changed: a file on the host was replaced, or would be. ERR_NOT_FOUND: the node has no folder
- * there. ERR_REFUSED: the host's certificate is for a key that cluster.ini does not know, or the
- * host would not accept what is signed here. */
+/* *ret_changed: a file on the host was replaced, or would be. ERR_NOT_FOUND: the node has no
+ * directory there. ERR_REFUSED: the host's certificate is for a key that cluster.ini does not know,
+ * or the host would not accept what is signed here. */
 int far_certificates_update(const struct cluster_conf *conf, const struct conf_node *node,
 			    const struct far_update *u, bool *ret_changed, struct err *e);
 

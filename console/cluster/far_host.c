@@ -12,9 +12,9 @@
 
 #define LOOK_MS 30000
 
-/* Starts in the home folder, as relative paths do. $dir: the node's folder; $machine: architecture
- * of the program to be installed, empty if the host has its own. Prints a sentence if something
- * prevents the node, otherwise the address, "sudo" if that is needed, one line for each
+/* Starts in the home directory, as relative paths do. $dir: the node's directory; $machine:
+ * architecture of the program to be installed, empty if the host has its own. Prints a sentence if
+ * something prevents the node, otherwise the address, "sudo" if that is needed, one line for each
  * listening socket, and "boot PORT WHO" for each port of an agent that starts at boot. */
 static const char look_script[] =
 	"at=$dir sudo=\n"
@@ -152,7 +152,7 @@ int far_host_check_claims(const struct far_host *h, const struct conf_node *node
 
 int far_host_begin(const struct cluster_conf *conf, const struct conf_node *node, struct err *e)
 {
-	int rc = ssh_make_folder(conf, node, e);
+	int rc = ssh_make_dir(conf, node, e);
 
 	return rc ? rc : ssh_run(node, "umask 077; mkdir -p data && : >data/joining\n", NULL, e);
 }

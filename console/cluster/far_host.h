@@ -31,9 +31,9 @@ void far_host_name_dir(const char *cluster_id, struct slice parent, struct conf_
 /* Returns the first node with such a directory; NULL: the cluster is not from `init --hosts`. */
 const struct conf_node *far_host_model(const struct cluster_conf *conf);
 
-/* Uses ssh and dir of `node`. Changes nothing on the host. ERR_REFUSED: the folder contains a node
- * or cannot be made, or this machine's droverd is for another processor architecture. With
- * may_sudo, sets node->sudo if only sudo can make the folder. */
+/* Uses ssh and dir of `node`. Changes nothing on the host. ERR_REFUSED: the directory contains a
+ * node or cannot be made, or this machine's droverd is for another processor architecture. With
+ * may_sudo, sets node->sudo if only sudo can make the directory. */
 int far_host_look(struct conf_node *node, bool may_sudo, struct far_host *ret_host, struct err *e);
 /* Implements in_use of struct make_place; host is a struct far_host. */
 bool far_host_in_use(const void *host, const char *address);
@@ -41,10 +41,10 @@ bool far_host_in_use(const void *host, const char *address);
 int far_host_check_claims(const struct far_host *h, const struct conf_node *node,
 			  const char *address, struct err *e);
 
-/* Makes the folder with the file that tells the agent that it is new and has never voted. */
+/* Makes the directory with the file that tells the agent that it is new and has never voted. */
 int far_host_begin(const struct cluster_conf *conf, const struct conf_node *node, struct err *e);
 /* Stops the agent and removes everything that far_host_begin, deploy and the agent have put there.
- * If the folder contains anything else, the folder and the rest stay. */
+ * If the directory contains anything else, the directory and the rest stay. */
 int far_host_clear(const struct conf_node *node, struct err *e);
 
 #endif

@@ -1,7 +1,7 @@
 #include "console/cluster/half_added.h"
 
 #include "common/durable.h"
-#include "common/node_folder.h"
+#include "common/node_dir.h"
 #include "console/control/cleanup.h"
 #include "console/cluster/cluster_edit.h"
 #include "console/cluster/far_host.h"
@@ -34,7 +34,7 @@ static void mark_path(const struct half_added *h, char *ret_path, size_t size)
 int half_added_begin(const struct half_added *h, struct err *e)
 {
 	char path[CONF_PATH_MAX + 32];
-	int rc = node_folder_make(h->files, e);
+	int rc = node_dir_make(h->files, e);
 
 	if (rc)
 		return rc;
@@ -132,7 +132,7 @@ static void stop_here(const struct conf_node *node)
 		control_wait_gone(node, pid, 10000);
 }
 
-/* If the folder existed before, its other files stay. */
+/* If the directory existed before, its other files stay. */
 static void remove_files(const struct half_added *h)
 {
 	static const char *const names[] = {

@@ -1,6 +1,6 @@
 /* Removes a node that has not become a member, because adding it failed or because `member add`
- * was interrupted. While a node is being added, a file in the folder where its files are made says
- * so; a later command finds it there.
+ * was interrupted. While a node is being added, a file in the directory where its files are made
+ * says so; a later command finds it there.
  *
  * Threads: the command's.
  */
@@ -13,13 +13,13 @@
 
 struct half_added {
 	struct conf_node node;	   /* as cluster.ini is to have it */
-	char files[CONF_PATH_MAX]; /* the folder on this machine where its files are made */
-	bool was_there;		   /* the folder existed before, perhaps with other files */
+	char files[CONF_PATH_MAX]; /* the directory on this machine where its files are made */
+	bool was_there;		   /* the directory existed before, perhaps with other files */
 	/* What has to be undone: */
 	bool made, sent, noted, told;
 };
 
-/* Makes the folder with the file that records the unfinished addition. */
+/* Makes the directory with the file that records the unfinished addition. */
 int half_added_begin(const struct half_added *h, struct err *e);
 /* Call it when the node is a member: nothing has to be undone any more. */
 void half_added_end(const struct half_added *h);

@@ -1,6 +1,6 @@
 /* Makes and renews the keys and certificates of nodes and users, for `cert`, `key` and `user`.
  *
- * They are kept beside cluster.ini: node.key and node.crt in a node's folder, NAME.key and
+ * They are kept beside cluster.ini: node.key and node.crt in a node's directory, NAME.key and
  * NAME.crt in keys/. Running agents notice new files within a second or two.
  */
 #ifndef DROVER_CONSOLE_CLUSTER_KEYS_H

@@ -41,7 +41,7 @@ int make_cluster_check(const struct make_options *o, struct err *e)
 	return 0;
 }
 
-/* Derives the cluster's id from the folder's name, without invalid characters. */
+/* Derives the cluster's id from the directory's name, without invalid characters. */
 static void choose_id(const char *dir, char *ret_id)
 {
 	const char *base = strrchr(dir, '/');
@@ -126,8 +126,8 @@ static void remove_made(const struct cluster_conf *c)
 	rmdir(path);
 }
 
-/* Also makes the parent folders. */
-static int make_folder(const char *path, mode_t mode, struct err *e)
+/* Also makes the parent directories. */
+static int make_directory(const char *path, mode_t mode, struct err *e)
 {
 	int sys = file_make_directory(path, mode);
 
@@ -148,7 +148,7 @@ int make_cluster_key(const char *path, uint8_t *ret_public, struct err *e)
 int make_founding(const char *data, struct err *e)
 {
 	char path[PATH_ROOM];
-	int rc = make_folder(data, 0700, e);
+	int rc = make_directory(data, 0700, e);
 
 	if (rc)
 		return rc;
@@ -166,11 +166,11 @@ static int make_keys(struct cluster_conf *c, uint8_t *ret_user_key, struct err *
 	int rc;
 
 	snprintf(path, sizeof path, "%s/keys", c->dir);
-	rc = make_folder(path, 0700, e);
+	rc = make_directory(path, 0700, e);
 	if (rc == 0)
 		rc = make_cluster_key(c->user_key, ret_user_key, e);
 	for (uint32_t i = 0; rc == 0 && i < c->nodes_n; i++) {
-		rc = make_folder(c->nodes[i].dir, 0700, e);
+		rc = make_directory(c->nodes[i].dir, 0700, e);
 		if (rc)
 			break;
 		snprintf(path, sizeof path, "%s/node.key", c->nodes[i].dir);
@@ -294,10 +294,10 @@ int make_cluster_write(const struct cluster_conf *c, struct err *e)
 	return close_written(f, cluster_conf_write(f, c, e), c->path, e);
 }
 
-int make_cluster_folder(const char *dir, char *ret_dir, struct err *e)
+int make_cluster_dir(const char *dir, char *ret_dir, struct err *e)
 {
 	char real[PATH_MAX];
-	int rc = make_folder(dir, 0755, e);
+	int rc = make_directory(dir, 0755, e);
 
 	if (rc)
 		return rc;
@@ -338,7 +338,7 @@ int make_cluster(const struct make_options *o, struct cluster_conf *ret_conf, st
 	rc = c && listed ? make_cluster_check(o, e)
 			 : err_set(e, ERR_NOMEM, "no memory to create a cluster");
 	if (rc == 0)
-		rc = make_cluster_folder(o->dir, c->dir, e);
+		rc = make_cluster_dir(o->dir, c->dir, e);
 	if (rc)
 		goto out;
 	choose_id(c->dir, c->id);
@@ -374,10 +374,10 @@ int make_cluster(const struct make_options *o, struct cluster_conf *ret_conf, st
 	if (rc == 0 && o->image)
 		rc = compose_write(c, e);
 	for (uint32_t i = 0; rc == 0 && o->image && i < c->nodes_n; i++) {
-		/* Of an earlier cluster in this folder, whose files are gone. */
+		/* Of an earlier cluster in this directory, whose files are gone. */
 		container_remove(&c->nodes[i], NULL);
 		/* Compose may be what starts them. */
-		rc = container_give_folder(&c->nodes[i], &owner, e);
+		rc = container_give_dir(&c->nodes[i], &owner, e);
 	}
 	if (o->image)
 		container_remove_network(&c->nodes[0]);

@@ -10,7 +10,7 @@ struct make_listeners {
 };
 
 struct make_options {
-	const char *dir;   /* created if missing, with its parent folders */
+	const char *dir;   /* created if missing, with its parent directories */
 	int64_t nodes;	   /* 1..9 */
 	int64_t replicas;  /* 0..55; their ids come after the voters' */
 	int64_t shards;	   /* 1..32 */
@@ -31,10 +31,10 @@ struct make_options {
 /* ERR_INVALID: a number is out of range. ERR_EXISTS: some of the files exist, and nothing is
  * written. After any other failure, the files written so far are removed. */
 int make_cluster(const struct make_options *o, struct cluster_conf *ret_conf, struct err *e);
-/* The same checks of the numbers, and the same folder: makes it and returns its real path, of
+/* The same checks of the numbers, and the same directory: makes it and returns its real path, of
  * CONF_PATH_MAX bytes at most. */
 int make_cluster_check(const struct make_options *o, struct err *e);
-int make_cluster_folder(const char *dir, char *ret_dir, struct err *e);
+int make_cluster_dir(const char *dir, char *ret_dir, struct err *e);
 /* Makes a secret key file, which must not exist. */
 int make_cluster_key(const char *path, uint8_t *ret_public, struct err *e);
 /* Writes cluster.ini, which must not exist. */
@@ -50,9 +50,9 @@ struct make_hosts {
 	char ssh[CONF_TEXT_MAX + 2];
 };
 
-/* Makes the data folder of a new cluster's founding member, with the file `founding` in it. An
- * agent with an empty data folder votes at once only if it finds that file: without it, the agent
- * may be a member that has lost its data and the votes it gave. Only for clusters in which no
+/* Makes the data directory of a new cluster's founding member, with the file `founding` in it. An
+ * agent with an empty data directory votes at once only if it finds that file: without it, the
+ * agent may be a member that has lost its data and the votes it gave. Only for clusters in which no
  * member has data. */
 int make_founding(const char *data, struct err *e);
 

@@ -2,7 +2,7 @@
 
 #include "common/tls/cert_renewal.h"
 #include "common/proto/member.h"
-#include "common/node_folder.h"
+#include "common/node_dir.h"
 #include "console/cluster/far_host.h"
 #include "console/cluster/make_containers.h"
 #include "console/control/ssh_settings.h"
@@ -61,11 +61,11 @@ void make_node_choose(const struct cluster_conf *conf, uint32_t id, const struct
 
 int make_node_key(struct conf_node *node, struct err *e)
 {
-	int rc = node_folder_make(node->dir, e);
+	int rc = node_dir_make(node->dir, e);
 
 	if (rc == 0)
-		rc = node_folder_check(node->dir, e);
-	return rc ? rc : node_folder_key(node->dir, node->key, e);
+		rc = node_dir_check(node->dir, e);
+	return rc ? rc : node_dir_key(node->dir, node->key, e);
 }
 
 int make_authority(const struct cluster_conf *c, struct err *e)
@@ -165,7 +165,7 @@ int make_node_certificate(const struct cluster_conf *c, const struct conf_node *
 	return rc;
 }
 
-/* The path is relative if possible, so that the cluster's folder can be moved. */
+/* The path is relative if possible, so that the cluster's directory can be moved. */
 void make_ca_key_path(const struct cluster_conf *c, const struct conf_node *node, char *ret_path,
 		      size_t size)
 {
@@ -206,7 +206,7 @@ int make_node(const struct cluster_conf *c, const struct conf_node *node, struct
 		}
 	}
 	if (rc == 0) {
-		rc = node_folder_finish(node->dir, a, path, sizeof path, e);
+		rc = node_dir_finish(node->dir, a, path, sizeof path, e);
 	}
 	free(a);
 	return rc;

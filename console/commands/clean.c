@@ -33,9 +33,9 @@ static int remove_one(const char *path, const struct stat *st, int kind, struct 
 	return 1;
 }
 
-/* Removes the folder with its content. Links are removed, not followed, and other file systems are
- * left alone. */
-static int remove_folder(const char *path, struct err *e)
+/* Removes the directory with its content. Links are removed, not followed, and other file systems
+ * are left alone. */
+static int remove_dir(const char *path, struct err *e)
 {
 	struct stat st;
 
@@ -58,7 +58,7 @@ static int remove_file(const struct conf_node *node, const char *name, struct er
 	return 0;
 }
 
-/* Refuses if a process holds the data folder's lock, although none was found. */
+/* Refuses if a process holds the data directory's lock, although none was found. */
 static int check_lock(const char *data, struct err *e)
 {
 	char path[CONF_PATH_MAX + 8];
@@ -76,8 +76,8 @@ static int check_lock(const char *data, struct err *e)
 	return 0;
 }
 
-/* `data` in agent.ini can be any path. This allows removal only if an agent has used the folder,
- * and never if it contains the node's own folder. */
+/* `data` in agent.ini can be any path. This allows removal only if an agent has used the directory,
+ * and never if it contains the node's own directory. */
 static int check_data(const struct conf_node *node, const char *data, struct err *e)
 {
 	size_t n = strlen(data);
@@ -99,7 +99,7 @@ static int check_data(const struct conf_node *node, const char *data, struct err
 		data);
 }
 
-static int data_folder(const struct conf_node *node, char *ret_path, struct err *e)
+static int data_dir(const struct conf_node *node, char *ret_path, struct err *e)
 {
 	char ini[CONF_PATH_MAX + 32];
 	struct agent_conf *conf = malloc(sizeof *conf);
@@ -126,7 +126,7 @@ static int clean_node(const struct conf_node *node, const char *data, struct err
 	if (rc == 0)
 		rc = check_lock(data, e);
 	if (rc == 0)
-		rc = remove_folder(data, e);
+		rc = remove_dir(data, e);
 	if (rc == 0)
 		rc = remove_file(node, CONTROL_LOG_FILE, e);
 	if (rc == 0)
@@ -147,7 +147,7 @@ static void warn_of_queues(const struct conf_node *node, const char *data)
 			node->name, dir);
 }
 
-/* Checks every folder before anything is stopped or removed. */
+/* Checks every directory before anything is stopped or removed. */
 static int plan(const struct cluster_conf *conf, char (*ret_data)[CONF_PATH_MAX], struct err *e)
 {
 	for (uint32_t i = 0; i < conf->nodes_n; i++) {
@@ -156,7 +156,7 @@ static int plan(const struct cluster_conf *conf, char (*ret_data)[CONF_PATH_MAX]
 			return err_set(e, ERR_REFUSED,
 				       "%s is on another host; its data can only be removed there",
 				       node->name);
-		int rc = data_folder(node, ret_data[i], e);
+		int rc = data_dir(node, ret_data[i], e);
 		if (rc == 0)
 			rc = check_data(node, ret_data[i], e);
 		if (rc)
@@ -200,7 +200,7 @@ static int clean_all(struct cli *cli, char (*data)[CONF_PATH_MAX], struct err *e
 			rc = make_founding(data[i], e);
 		/* Compose may start the container next, and changes no owners. */
 		if (rc == 0 && conf->nodes[i].control == CONF_CONTROL_CONTAINER)
-			rc = container_give_folder(&conf->nodes[i], &(struct stat){0}, e);
+			rc = container_give_dir(&conf->nodes[i], &(struct stat){0}, e);
 		if (rc)
 			return rc;
 	}
@@ -209,7 +209,7 @@ static int clean_all(struct cli *cli, char (*data)[CONF_PATH_MAX], struct err *e
 	if (unlink(path) && errno != ENOENT)
 		return err_sys(e, ERR_IO, errno, "%s", path);
 	snprintf(path, sizeof path, "%s/" LOG_REMOVED_DIR, conf->dir);
-	return remove_folder(path, e);
+	return remove_dir(path, e);
 }
 
 static int run_clean(struct cli *cli)

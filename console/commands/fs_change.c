@@ -36,7 +36,7 @@ static int make_one(struct fs_run *r, uint64_t in, const char *name, uint64_t *r
 	return rc;
 }
 
-/* With what is missing above it. Others may make the same folders at the same time. */
+/* With what is missing above it. Others may make the same directories at the same time. */
 static int make_all(struct fs_run *r, const struct place *p, struct err *e)
 {
 	struct fs_reply found;
@@ -47,10 +47,10 @@ static int make_all(struct fs_run *r, const struct place *p, struct err *e)
 		return S_ISDIR(found.attr.mode) ? 0 : fs_run_errno(e, EEXIST, "");
 	if (rc != ERR_NOT_FOUND)
 		return rc;
-	struct place folder = *p;
-	folder.path[place_above(p).n] = 0;
-	folder.folder = true;
-	rc = make_all(r, &folder, e);
+	struct place directory = *p;
+	directory.path[place_above(p).n] = 0;
+	directory.directory = true;
+	rc = make_all(r, &directory, e);
 	if (!rc)
 		rc = fs_run_above(r, p, &above, e);
 	if (!rc)
@@ -105,24 +105,24 @@ const struct command command_fs_mkdir = {
 
 /* --- mv --- */
 
-/* Where something gets its new name: `to` itself, or `name` in it if it is a folder. */
-static int choose_name(struct fs_run *r, struct place *to, const char *name, bool must_be_folder,
+/* Where something gets its new name: `to` itself, or `name` in it if it is a directory. */
+static int choose_name(struct fs_run *r, struct place *to, const char *name, bool must_be_dir,
 		       struct err *e)
 {
 	struct fs_reply found;
 	int rc = fs_run_find(r, to, true, &found, e);
 
-	if (rc == ERR_NOT_FOUND && !must_be_folder)
+	if (rc == ERR_NOT_FOUND && !must_be_dir)
 		return 0;
 	if (rc)
 		return rc;
 	if (S_ISDIR(found.attr.mode))
 		return place_enter(to, slice_str(name), e);
-	return must_be_folder ? fs_run_errno(e, ENOTDIR, "") : 0;
+	return must_be_dir ? fs_run_errno(e, ENOTDIR, "") : 0;
 }
 
 static int move(struct fs_run *r, const struct place *from, const struct place *to,
-		bool must_be_folder, struct err *e)
+		bool must_be_dir, struct err *e)
 {
 	struct place at = *to;
 	struct fs_reply reply;
@@ -133,7 +133,7 @@ static int move(struct fs_run *r, const struct place *from, const struct place *
 	if (strcasecmp(from->volume, to->volume) != 0)
 		return fs_run_errno(e, EXDEV,
 				    ": use 'drover fs get' and 'put' to copy between file systems");
-	int rc = choose_name(r, &at, place_name(from), must_be_folder, e);
+	int rc = choose_name(r, &at, place_name(from), must_be_dir, e);
 	if (!rc)
 		rc = fs_run_above(r, from, &op.ino, e);
 	if (!rc)
@@ -160,7 +160,7 @@ static int run_mv(struct cli *cli)
 	for (int i = 0; i < last && !r.over; i++) {
 		if (!fs_run_place(&r, cli->argv[i], false, &from))
 			continue;
-		if (move(&r, &from, &to, last > 1 || to.folder, &e))
+		if (move(&r, &from, &to, last > 1 || to.directory, &e))
 			fs_run_failed(&r, &e, "move", &from, &to);
 	}
 	return fs_run_done(&r);
@@ -255,7 +255,7 @@ static int run_ln(struct cli *cli)
 		return fs_run_done(&r);
 	if (place_is_one(text) && !slash)
 		last = strchr(text, ':') + 1;
-	rc = choose_name(&r, &link, last, link.folder, &e);
+	rc = choose_name(&r, &link, last, link.directory, &e);
 	if (!rc && cli_flag(cli, "symbolic"))
 		rc = link_symbolic(&r, text, &link, &e);
 	else if (!rc)

@@ -14,7 +14,7 @@
 #define ENTRIES_MAX 200
 
 struct typed {
-	char text[FS_PATH_MAX]; /* "docs:/folder/beg", without quotes */
+	char text[FS_PATH_MAX]; /* "docs:/directory/beg", without quotes */
 	size_t hidden;		/* so much of it is a word of its own for the shell */
 };
 
@@ -95,10 +95,10 @@ static void complete_path(struct cli *cli, const struct typed *t)
 	struct buf body;
 	const char *slash = strrchr(t->text, '/');
 	const char *begin = slash ? slash + 1 : strchr(t->text, ':') + 1;
-	char folder[FS_PATH_MAX], behind[FS_NAME_MAX + 2];
+	char directory[FS_PATH_MAX], behind[FS_NAME_MAX + 2];
 
-	snprintf(folder, sizeof folder, "%.*s", (int)(begin - t->text), t->text);
-	if (place_parse(folder, &p, NULL) || strlen(begin) > FS_NAME_MAX)
+	snprintf(directory, sizeof directory, "%.*s", (int)(begin - t->text), t->text);
+	if (place_parse(directory, &p, NULL) || strlen(begin) > FS_NAME_MAX)
 		return;
 	struct volume_options o = {
 		.client = cli->client, .name = p.volume, .timeout_ms = ANSWER_MS};

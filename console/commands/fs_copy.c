@@ -145,12 +145,12 @@ static void print_count(const struct work *w)
 	if (w->run.cli->output == OUTPUT_JSON) {
 		output_json(stdout,
 			    json_pack("{s:I,s:I,s:I,s:I}", "files", (json_int_t)c->files, "folders",
-				      (json_int_t)c->folders, "bytes", (json_int_t)c->bytes,
+				      (json_int_t)c->dirs, "bytes", (json_int_t)c->bytes,
 				      "problems", (json_int_t)c->problems));
 	} else if (w->run.cli->output == OUTPUT_TSV) {
 		printf("files\tfolders\tbytes\tproblems\n%" PRIu64 "\t%" PRIu64 "\t%" PRIu64
 		       "\t%" PRIu64 "\n",
-		       c->files, c->folders, c->bytes, c->problems);
+		       c->files, c->dirs, c->bytes, c->problems);
 	} else if (w->progress.shown) {
 		fs_size_text(c->bytes, size, sizeof size);
 		progress_end((struct progress *)&w->progress);
@@ -161,11 +161,11 @@ static void print_count(const struct work *w)
 
 /* --- put --- */
 
-/* "docs:new/" must be a folder already, as for cp. */
+/* "docs:new/" must be a directory already, as for cp. */
 static int check_target(struct work *w, const struct place *to, struct err *e)
 {
 	struct fs_reply found;
-	int rc = to->folder ? fs_run_find(&w->run, to, true, &found, e) : 0;
+	int rc = to->directory ? fs_run_find(&w->run, to, true, &found, e) : 0;
 
 	if (rc == ERR_NOT_FOUND)
 		err_set(e, ERR_NOT_FOUND,
@@ -218,7 +218,7 @@ static int run_put(struct cli *cli)
 	begin(&w, cli, cli_flag(cli, "recursive") ? FSTREE_RECURSIVE : 0);
 	w.here = true;
 	rc = place_parse(cli->argv[n], &to, &e);
-	to.folder |= n > 1; /* several files go into it */
+	to.directory |= n > 1; /* several files go into it */
 	if (!rc)
 		rc = fs_run_use(&w.run, to.volume, &e);
 	if (!rc)
@@ -266,7 +266,7 @@ static int run_get(struct cli *cli)
 		return cli_usage(cli, "'%s' is in a file system; 'get' copies to this machine", to);
 	begin(&w, cli, cli_flag(cli, "recursive") ? FSTREE_RECURSIVE : 0);
 	rc = take_paths(&w, cli->argv, n, &e);
-	/* The root has no name: what is in it is meant, as with "folder/.". */
+	/* The root has no name: what is in it is meant, as with "directory/.". */
 	for (int i = 0; i < n && !rc; i++) {
 		const char *slash = strrchr(cli->argv[i], '/');
 		bool contents = !w.places[i].path[0] || (slash && strcmp(slash, "/.") == 0);
@@ -361,7 +361,7 @@ static void measured(void *ctx, const char *path, unsigned depth, const struct f
 	buf_printf(&full, "%s:/%s", volume_name(m->work.run.volume), path + (path[0] == '/'));
 	json_t *row = json_pack("{s:I,s:I,s:I,s:I}", "size_bytes", (json_int_t)sum->bytes,
 				"stored_bytes", (json_int_t)sum->stored, "files",
-				(json_int_t)sum->files, "folders", (json_int_t)sum->folders);
+				(json_int_t)sum->files, "folders", (json_int_t)sum->dirs);
 	uint64_t disk_bytes = sum->chunk_bytes + sum->inline_bytes * m->space.nodes.nodes_n;
 	json_object_set_new(row, "disk_bytes", json_integer((json_int_t)disk_bytes));
 	/* The trash belongs to no directory. */

@@ -80,7 +80,7 @@ struct listing {
 	struct fs_run run;
 	bool all;    /* those that begin with a dot too */
 	bool rows;   /* -l, JSON or TSV */
-	bool headed; /* a folder's name was printed */
+	bool headed; /* a directory's name was printed */
 	struct fs_rows table;
 	struct buf names; /* NUL-terminated, for short lists */
 	struct buf types; /* their modes, one uint32_t each */
@@ -180,7 +180,7 @@ static int read_targets(struct listing *l, const struct fs_entry *entries, size_
 	return rc;
 }
 
-static int list_page(struct listing *l, const struct place *folder, const struct fs_reply *page,
+static int list_page(struct listing *l, const struct place *directory, const struct fs_reply *page,
 		     struct buf *last, struct err *e)
 {
 	static struct fs_entry entries[PAGE];
@@ -196,7 +196,7 @@ static int list_page(struct listing *l, const struct place *folder, const struct
 	buf_init(&body, SQL_ANSWER_BYTES_MAX);
 	int rc = read_targets(l, entries, n, targets, &body, e);
 	for (size_t i = 0; i < n && !rc; i++) {
-		struct place at = *folder;
+		struct place at = *directory;
 		if ((entries[i].name.p[0] != '.' || l->all) &&
 		    !place_enter(&at, entries[i].name, e))
 			take(l, &at, entries[i].name, &entries[i].attr, targets[i]);
@@ -208,7 +208,7 @@ static int list_page(struct listing *l, const struct place *folder, const struct
 	return rc;
 }
 
-static int list_folder(struct listing *l, const struct place *folder, uint64_t ino, struct err *e)
+static int list_dir(struct listing *l, const struct place *directory, uint64_t ino, struct err *e)
 {
 	struct fs_reply page = {.more = true};
 	struct buf last;
@@ -223,7 +223,7 @@ static int list_folder(struct listing *l, const struct place *folder, uint64_t i
 					 .flags = FS_ATTRS};
 		rc = fs_run_ask(&l->run, &op, &page, e);
 		if (!rc)
-			rc = list_page(l, folder, &page, &last, e);
+			rc = list_page(l, directory, &page, &last, e);
 	}
 	buf_done(&last);
 	return rc;
@@ -284,7 +284,7 @@ static bool list_one(struct listing *l, const char *text, bool alone)
 	if (split)
 		begin_list(l);
 	if (!rc && S_ISDIR(found.attr.mode))
-		rc = list_folder(l, &p, found.attr.ino, &e);
+		rc = list_dir(l, &p, found.attr.ino, &e);
 	else if (!rc)
 		take(l, &p, slice_str(split ? text : place_name(&p)), &found.attr, found.data);
 	if (split)

@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* The folder of this program, in which drover-mount is too unless it is elsewhere in PATH. */
+/* The directory of this program, in which drover-mount is too unless it is elsewhere in PATH. */
 static bool beside(const char *name, char *ret_path, size_t size)
 {
 	char self[PATH_MAX];

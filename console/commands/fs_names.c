@@ -6,14 +6,14 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#define PAGE 500		     /* entries of one request, and files of the next */
-#define FOLDERS_BYTES_MAX (1u << 30) /* of paths that are still to be read */
+#define PAGE 500		  /* entries of one request, and files of the next */
+#define DIRS_BYTES_MAX (1u << 30) /* of paths that are still to be read */
 
-/* A folder that is still to be read: its inode, then its path with a NUL. */
+/* A directory that is still to be read: its inode, then its path with a NUL. */
 struct walk {
 	struct fs_run *run;
-	struct buf folders; /* the last one comes next */
-	struct buf ends;    /* where each begins: size_t */
+	struct buf dirs; /* the last one comes next */
+	struct buf ends; /* where each begins: size_t */
 	fs_names_wanted *wanted;
 	fs_names_found *found;
 	void *ctx;
@@ -22,11 +22,11 @@ struct walk {
 
 static void push(struct walk *w, uint64_t ino, struct slice path)
 {
-	size_t from = w->folders.len;
+	size_t from = w->dirs.len;
 
 	buf_append(&w->ends, &from, sizeof from);
-	buf_append(&w->folders, &ino, sizeof ino);
-	buf_append(&w->folders, path.p, path.n);
+	buf_append(&w->dirs, &ino, sizeof ino);
+	buf_append(&w->dirs, path.p, path.n);
 }
 
 static bool pop(struct walk *w, uint64_t *ret_ino, struct buf *path)
@@ -37,11 +37,11 @@ static bool pop(struct walk *w, uint64_t *ret_ino, struct buf *path)
 		return false;
 	buf_cut(&w->ends, w->ends.len - sizeof from);
 	memcpy(&from, w->ends.data + w->ends.len, sizeof from);
-	memcpy(ret_ino, w->folders.data + from, sizeof *ret_ino);
+	memcpy(ret_ino, w->dirs.data + from, sizeof *ret_ino);
 	buf_clear(path);
-	buf_append(path, w->folders.data + from + sizeof *ret_ino,
-		   w->folders.len - from - sizeof *ret_ino);
-	buf_cut(&w->folders, from);
+	buf_append(path, w->dirs.data + from + sizeof *ret_ino,
+		   w->dirs.len - from - sizeof *ret_ino);
+	buf_cut(&w->dirs, from);
 	return true;
 }
 
@@ -78,7 +78,7 @@ static int look_at_map(struct walk *w, const struct fs_reply *map, struct slice 
 }
 
 /* Reads the maps of a page's files with one request. */
-static int look_at_page(struct walk *w, struct slice folder, const struct fs_entry *entries,
+static int look_at_page(struct walk *w, struct slice directory, const struct fs_entry *entries,
 			size_t n, struct err *e)
 {
 	static struct fs_op ops[PAGE];
@@ -87,7 +87,7 @@ static int look_at_page(struct walk *w, struct slice folder, const struct fs_ent
 	size_t files = 0;
 	int rc = 0;
 
-	buf_init(&path, 2 * FS_PATH_MAX + FOLDERS_BYTES_MAX);
+	buf_init(&path, 2 * FS_PATH_MAX + DIRS_BYTES_MAX);
 	buf_init(&body, SQL_ANSWER_BYTES_MAX);
 	for (size_t i = 0; i < n; i++) {
 		if (S_ISREG(entries[i].type))
@@ -98,8 +98,8 @@ static int look_at_page(struct walk *w, struct slice folder, const struct fs_ent
 		rc = volume_ask(w->run->volume, ops, files, 0, &body, maps, e);
 	for (size_t i = 0, k = 0; i < n && !rc; i++) {
 		buf_clear(&path);
-		buf_append(&path, folder.p, folder.n);
-		if (folder.n)
+		buf_append(&path, directory.p, directory.n);
+		if (directory.n)
 			buf_append(&path, "/", 1);
 		buf_append(&path, entries[i].name.p, entries[i].name.n);
 		if (S_ISDIR(entries[i].type))
@@ -112,7 +112,7 @@ static int look_at_page(struct walk *w, struct slice folder, const struct fs_ent
 	return rc;
 }
 
-static int look_at_folder(struct walk *w, uint64_t ino, struct slice path, struct err *e)
+static int look_at_dir(struct walk *w, uint64_t ino, struct slice path, struct err *e)
 {
 	static struct fs_entry entries[PAGE];
 	struct fs_reply page = {.more = true};
@@ -152,15 +152,15 @@ int fs_names_each(struct fs_run *r, fs_names_wanted *wanted, fs_names_found *fou
 	uint64_t ino;
 	int rc = 0;
 
-	buf_init(&w.folders, FOLDERS_BYTES_MAX);
-	buf_init(&w.ends, FOLDERS_BYTES_MAX);
-	buf_init(&path, FOLDERS_BYTES_MAX);
+	buf_init(&w.dirs, DIRS_BYTES_MAX);
+	buf_init(&w.ends, DIRS_BYTES_MAX);
+	buf_init(&path, DIRS_BYTES_MAX);
 	push(&w, FS_ROOT, (struct slice){0});
 	while (!rc && !cli_interrupted() && pop(&w, &ino, &path))
-		rc = look_at_folder(&w, ino, buf_slice(&path), e);
-	if (!rc && (!buf_ok(&w.folders) || !buf_ok(&w.ends) || !buf_ok(&path)))
+		rc = look_at_dir(&w, ino, buf_slice(&path), e);
+	if (!rc && (!buf_ok(&w.dirs) || !buf_ok(&w.ends) || !buf_ok(&path)))
 		rc = err_set(e, ERR_NOMEM, "out of memory for directory names");
-	buf_done(&w.folders);
+	buf_done(&w.dirs);
 	buf_done(&w.ends);
 	buf_done(&path);
 	return rc;

@@ -40,8 +40,8 @@ int place_parse(const char *text, struct place *ret_place, struct err *e)
 		if (rc)
 			return rc;
 		at += n;
-		p.folder = *at == '/';
-		at += p.folder;
+		p.directory = *at == '/';
+		at += p.directory;
 	}
 	*ret_place = p;
 	return 0;
@@ -111,7 +111,7 @@ void place_relative(struct buf *b, const struct place *link, const struct place 
 	struct slice above = place_above(link);
 	size_t same = 0;
 
-	/* The folders that both have in common. */
+	/* The directories that both have in common. */
 	for (size_t i = 0; i <= above.n; i++) {
 		bool ends = i == above.n || above.p[i] == '/';
 		bool its = to->path[i] == 0 || to->path[i] == '/';

@@ -1,4 +1,4 @@
-/* Names files as people do on the command line: "docs:/folder/file" is in the file system docs.
+/* Names files as people do on the command line: "docs:/directory/file" is in the file system docs.
  *
  * The first slash may be missing, and "docs:" is the root. Double slashes and "." mean nothing;
  * ".." goes up in the text, as `cd ..` does, whatever links there are. Pure. */
@@ -11,8 +11,8 @@
 
 struct place {
 	char volume[SQL_NAMESPACE_MAX]; /* the file system's name */
-	char path[FS_PATH_MAX];		/* "folder/file"; "": the root */
-	bool folder;			/* it ended with a slash: only a folder can be meant */
+	char path[FS_PATH_MAX];		/* "directory/file"; "": the root */
+	bool directory;			/* it ended with a slash: only a directory can be meant */
 	bool dots;			/* it ended with "." or ".." */
 };
 
@@ -27,10 +27,10 @@ int place_volume(const char *text, char ret_name[SQL_NAMESPACE_MAX], struct err 
 /* The last part, "" for the root, and what comes before it. */
 const char *place_name(const struct place *p);
 struct slice place_above(const struct place *p);
-/* Goes down to an entry of the folder. ERR_INVALID: the path becomes too long. */
+/* Goes down to an entry of the directory. ERR_INVALID: the path becomes too long. */
 int place_enter(struct place *p, struct slice name, struct err *e);
 
-/* Appends "docs:/folder/file", quoted for a message if `quoted`. */
+/* Appends "docs:/directory/file", quoted for a message if `quoted`. */
 void place_put(struct buf *b, const struct place *p, bool quoted);
 
 /* The target of a symbolic link that lies at `link` and leads to `to`, in the same file system:

@@ -1,5 +1,5 @@
 /* Prints results of `drover fs` row by row: as a table, as TSV, or as a JSON array that is written
- * as it grows, so that a folder of a million files needs no million objects.
+ * as it grows, so that a directory of a million files needs no million objects.
  *
  * Each row is a JSON object; a column shows the value of its key. Only in the table, a key that
  * ends with "bytes" is shown as 1.5K, a time in microseconds (_us) as a date, and what is missing

@@ -147,13 +147,13 @@ int fs_run_find(struct fs_run *r, const struct place *p, bool follow, struct fs_
 		.verb = FS_WALK,
 		.ino = FS_ROOT,
 		.name = slice_str(p->path),
-		.flags = follow || p->folder ? 0 : FS_NOFOLLOW,
+		.flags = follow || p->directory ? 0 : FS_NOFOLLOW,
 	};
 	int rc = fs_run_use(r, p->volume, e);
 
 	if (!rc)
 		rc = fs_run_ask(r, &op, ret_reply, e);
-	if (rc || !p->folder || S_ISDIR(ret_reply->attr.mode))
+	if (rc || !p->directory || S_ISDIR(ret_reply->attr.mode))
 		return rc;
 	return fs_run_errno(e, ENOTDIR, "");
 }
@@ -164,7 +164,7 @@ int fs_run_above(struct fs_run *r, const struct place *p, uint64_t *ret_ino, str
 	struct fs_reply reply;
 
 	above.path[place_above(p).n] = 0;
-	above.folder = true;
+	above.directory = true;
 	int rc = fs_run_find(r, &above, true, &reply, e);
 	if (!rc)
 		*ret_ino = reply.attr.ino;
@@ -194,13 +194,13 @@ bool fs_run_failed(struct fs_run *r, const struct err *e, const char *what, cons
 	return true;
 }
 
-bool fs_run_place(struct fs_run *r, const char *text, bool folder, struct place *ret_place)
+bool fs_run_place(struct fs_run *r, const char *text, bool directory, struct place *ret_place)
 {
 	struct err e = {0};
 	struct place root = {0};
 	int rc = 0;
 
-	if (folder && place_volume(text, root.volume, NULL) == 0)
+	if (directory && place_volume(text, root.volume, NULL) == 0)
 		*ret_place = root;
 	else
 		rc = place_parse(text, ret_place, &e);

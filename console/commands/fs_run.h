@@ -68,20 +68,20 @@ int fs_run_errno(struct err *e, int number, const char *hint);
  * ends with a slash. */
 int fs_run_find(struct fs_run *r, const struct place *p, bool follow, struct fs_reply *ret_reply,
 		struct err *e);
-/* The same for the folder in which it is or would be. ENOTDIR. */
+/* The same for the directory in which it is or would be. ENOTDIR. */
 int fs_run_above(struct fs_run *r, const struct place *p, uint64_t *ret_ino, struct err *e);
 
 /* Reports a failure to "remove" or the like, perhaps "to" another place, which may be NULL. Returns
  * false if the command is to end. */
 bool fs_run_failed(struct fs_run *r, const struct err *e, const char *what, const struct place *p,
 		   const struct place *to);
-/* Parses and uses the file system of an argument; on failure tells it and returns false. `folder`:
- * the name of a file system alone is its root. */
-bool fs_run_place(struct fs_run *r, const char *text, bool folder, struct place *ret_place);
+/* Parses and uses the file system of an argument; on failure tells it and returns false.
+ * `directory`: the name of a file system alone is its root. */
+bool fs_run_place(struct fs_run *r, const char *text, bool directory, struct place *ret_place);
 
 /* "drwxr-xr-x" */
 void fs_mode_text(uint32_t mode, char ret_text[11]);
-/* "file", "folder", "link", "fifo", "socket", "device" */
+/* "file", "directory", "link", "fifo", "socket", "device" */
 const char *fs_type_name(uint32_t mode);
 
 #endif

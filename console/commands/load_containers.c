@@ -3,7 +3,7 @@
 #include "console/load/deploy/databases.h"
 #include "console/load/deploy/plan_run.h"
 #include "console/load/result/limits.h"
-#include "console/load/result/results_folder.h"
+#include "console/load/result/results_dir.h"
 #include "console/load/run/worker.h"
 #include "console/cli/cli.h"
 
@@ -104,8 +104,8 @@ int load_in_containers(struct cli *cli, const struct plan_options *plan,
 	if (rc == 0)
 		rc = plan_run_check(&options, e);
 	if (rc == 0)
-		rc = results_folder_open(dir, plan->workers, plan->source, cli_flag(cli, "append"),
-					 &lock, older, e);
+		rc = results_dir_open(dir, plan->workers, plan->source, cli_flag(cli, "append"),
+				      &lock, older, e);
 	if (rc == 0 && older[0])
 		fprintf(stderr, "Earlier results are in %s/%s now\n", dir, older);
 	if (rc == 0)

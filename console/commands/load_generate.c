@@ -104,7 +104,7 @@ static void print_json(const struct cli *cli, const struct plan *p, struct buf *
 			      "notes", notes));
 }
 
-/* A path in the folder, as a word for a shell. */
+/* A path in the directory, as a word for a shell. */
 static void put_path(struct buf *b, const char *dir, const char *file)
 {
 	static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"

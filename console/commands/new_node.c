@@ -1,7 +1,7 @@
 #include "console/commands/new_node.h"
 
 #include "common/config/conf_proxy.h"
-#include "common/node_folder.h"
+#include "common/node_dir.h"
 #include "console/cluster/make_node.h"
 #include "console/cluster/make_containers.h"
 #include "console/cluster/members.h"
@@ -110,8 +110,8 @@ static int choose_listeners(struct new_node *n, struct err *e)
 		return err_set(e, ERR_UNREACHABLE, "no node reports its addresses: %s", why[0]);
 	const json_t *addresses = json_object_get(status, "addresses");
 	const char *rpc = json_field_text(addresses, "rpc");
-	node_folder_listener(json_field_text(addresses, "http"), rpc, n->node.rpc, l->http);
-	node_folder_listener(json_field_text(addresses, "mysql"), rpc, n->node.rpc, l->mysql);
+	node_dir_listener(json_field_text(addresses, "http"), rpc, n->node.rpc, l->http);
+	node_dir_listener(json_field_text(addresses, "mysql"), rpc, n->node.rpc, l->mysql);
 	json_decref(status);
 	return 0;
 }
@@ -203,7 +203,7 @@ static int check_here(const struct new_node *n, struct err *e)
 
 /* --- on another host --- */
 
-/* Uses the same parent folder as the other nodes there: X/node4 if there is X/node1. */
+/* Uses the same parent directory as the other nodes there: X/node4 if there is X/node1. */
 static void choose_dir(struct new_node *n)
 {
 	const struct cluster_conf *conf = n->cli->conf;
@@ -312,5 +312,5 @@ int new_node_choose(struct cli *cli, const json_t *list, struct new_node *n, str
 				       : cli_flag(n->cli, "learner") ? CONF_LEARNER
 								     : CONF_VOTER;
 	n->was_there = access(n->files.dir, F_OK) == 0;
-	return rc ? rc : node_folder_check(n->files.dir, e);
+	return rc ? rc : node_dir_check(n->files.dir, e);
 }

@@ -1,5 +1,5 @@
-/* Chooses the name, id, addresses, folder and role of a new node from the command line of `member
- * add`, and checks everything that could prevent it from being added. Changes nothing.
+/* Chooses the name, id, addresses, directory and role of a new node from the command line of
+ * `member add`, and checks everything that could prevent it from being added. Changes nothing.
  *
  * Threads: the command's.
  */
@@ -14,16 +14,16 @@
 
 struct new_node {
 	struct cli *cli;
-	const json_t *list;    /* the members before the change (members_list) */
-	struct conf_node node; /* as cluster.ini is to have it; without its key */
-	struct conf_node
-		files; /* the same, but with the folder on this machine where its files are made */
+	const json_t *list;	/* the members before the change (members_list) */
+	struct conf_node node;	/* as cluster.ini is to have it; without its key */
+	struct conf_node files; /* the same, but with the directory on this machine where its files
+				   are made */
 	struct make_listeners listeners;
 	struct far_host host; /* with --ssh */
-	bool was_there;	      /* `files` has a folder that existed before */
+	bool was_there;	      /* `files` has a directory that existed before */
 };
 
-/* ERR_REFUSED, ERR_INVALID, ERR_EXISTS (its folder holds a node), and those of far_host_look. */
+/* ERR_REFUSED, ERR_INVALID, ERR_EXISTS (its directory holds a node), and those of far_host_look. */
 int new_node_choose(struct cli *cli, const json_t *list, struct new_node *ret_new, struct err *e);
 
 #endif

@@ -73,7 +73,7 @@ static int find_members_file(const struct cli *cli, char ret_path[PATH_MAX], str
 		snprintf(ret_path, PATH_MAX, "%s", cli_text(cli, "members"));
 	else if (access(conf->dir, W_OK) == 0)
 		snprintf(ret_path, PATH_MAX, "%s/%s", conf->dir, name);
-	else if (!home_state(name, ret_path, PATH_MAX) || !home_make_folder(ret_path))
+	else if (!home_state(name, ret_path, PATH_MAX) || !home_make_dir(ret_path))
 		return err_set(e, ERR_CONFIG,
 			       "cannot save the cluster's members in %s or the home directory; "
 			       "name a writable file with --members",

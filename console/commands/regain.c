@@ -168,7 +168,7 @@ static int rebuild(struct attempt *a, struct err *e)
 	bool first = !a->todo.rejoins;
 
 	if (first &&
-	    (make_cluster_folder(cli->argv[0], c->dir, e) || admin_dir_create(c, a->model, e) ||
+	    (make_cluster_dir(cli->argv[0], c->dir, e) || admin_dir_create(c, a->model, e) ||
 	     cluster_conf_load(admin_dir_path(c, 0, "cluster.ini").text, c, e)))
 		return e->code;
 	if (a->todo.n && (replacement_upgrade(&a->todo, e) || replacement_run(&a->todo, e)))

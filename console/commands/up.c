@@ -39,8 +39,8 @@ static const struct flag flags[] = {
 	{0},
 };
 
-/* Uses DIR, else -c or DROVER_CONFIG, else the current folder. Parent folders are not searched,
- * because "up" in a new folder means a new cluster. */
+/* Uses DIR, else -c or DROVER_CONFIG, else the current directory. Parent directories are not
+ * searched, because "up" in a new directory means a new cluster. */
 static int find_file(struct cli *cli, char *ret_path, struct err *e)
 {
 	const char *named = cli->config ? cli->config : getenv("DROVER_CONFIG");
@@ -185,7 +185,8 @@ static int find_or_make(struct cli *cli, struct err *e)
 	return rc ? rc : check_same(cli, e);
 }
 
-/* Whether "drover" without options finds this cluster from the current folder, as cli_load does. */
+/* Whether "drover" without options finds this cluster from the current directory, as cli_load does.
+ */
 static bool is_found(const char *file)
 {
 	const char *named = getenv("DROVER_CONFIG");
@@ -348,8 +349,8 @@ static bool is_gone(const struct conf_node *node)
 	return conf_is_here(node) && access(node->dir, F_OK) && errno == ENOENT;
 }
 
-/* Chooses the nodes that drover can start. If a node's folder was deleted, the others start without
- * it. */
+/* Chooses the nodes that drover can start. If a node's directory was deleted, the others start
+ * without it. */
 static int choose_nodes(const struct cluster_conf *conf, struct node_set *ret_set,
 			bool *ret_complete, struct err *e)
 {

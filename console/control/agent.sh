@@ -1,10 +1,10 @@
 #!/bin/sh
 # shellcheck disable=SC2034,SC2086,SC2154,SC3013 # read by who follows; numbers; /bin/sh there has -ef
 # What stands in front of the scripts that drover sends to a node's host, which run in the node's
-# folder: finding its agent, as local.c does, and starting it. $agent is the program that
+# directory: finding its agent, as local.c does, and starting it. $agent is the program that
 # cluster.ini names, or empty.
 
-# Is one of the process's arguments this folder's agent.ini?
+# Is one of the process's arguments this directory's agent.ini?
 is_agent() { # PID
 	tr '\0' '\n' 2>/dev/null <"/proc/$1/cmdline" | {
 		while IFS= read -r arg; do

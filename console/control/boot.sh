@@ -1,6 +1,6 @@
 #!/bin/sh
 # shellcheck disable=SC2154 # what boot.c sets
-# Has a node's agent started with its host, from now on. Runs in the node's folder and says who does
+# Has a node's agent started with its host, from now on. Runs in the node's directory and says who does
 # it, "systemd" or "cron", with "new" behind it if that was not so before; or why nobody does.
 # A last line "root" says that the agent runs as root.
 #
@@ -68,7 +68,7 @@ set_unit() {
 		echo "$unit" | as_owner tee "$kind.unit" >/dev/null
 }
 
-# The line ends with the folder, by which it is known again.
+# The line ends with the directory, by which it is known again.
 mark="# drover: $PWD"
 
 has_line() { # TEXT: its end

@@ -19,21 +19,21 @@
 
 static int orders = -1; /* the pipe to the child process */
 
-static bool command_line_names(pid_t pid, const char *folder)
+static bool command_line_names(pid_t pid, const char *directory)
 {
 	char path[64], text[4096];
 
 	snprintf(path, sizeof path, "/proc/%d/cmdline", (int)pid);
 	ssize_t n = file_read_text(path, text, sizeof text);
-	return n > 0 && memmem(text, (size_t)n, folder, strlen(folder)) != NULL;
+	return n > 0 && memmem(text, (size_t)n, directory, strlen(directory)) != NULL;
 }
 
-static pid_t read_pid(const char *folder, const char *node)
+static pid_t read_pid(const char *directory, const char *node)
 {
 	char path[PATH_MAX];
 	int pid = 0;
 
-	if (snprintf(path, sizeof path, "%s/%s/droverd.pid", folder, node) >= (int)sizeof path)
+	if (snprintf(path, sizeof path, "%s/%s/droverd.pid", directory, node) >= (int)sizeof path)
 		return 0;
 	FILE *f = fopen(path, "re");
 	if (!f)
@@ -44,58 +44,58 @@ static pid_t read_pid(const char *folder, const char *node)
 	return pid;
 }
 
-static void kill_and_wait(pid_t pid, const char *folder)
+static void kill_and_wait(pid_t pid, const char *directory)
 {
-	if (!command_line_names(pid, folder))
+	if (!command_line_names(pid, directory))
 		return;
 	kill(pid, SIGKILL);
 	/* The command line of a dead process is empty, even if it has not been reaped. */
-	for (int ms = 0; ms < DEATH_MS && command_line_names(pid, folder); ms += 10)
+	for (int ms = 0; ms < DEATH_MS && command_line_names(pid, directory); ms += 10)
 		nanosleep(&(struct timespec){.tv_nsec = 10000000}, NULL);
 }
 
-void cleanup_kill_agents(const char *folder)
+void cleanup_kill_agents(const char *directory)
 {
-	DIR *dir = opendir(folder);
+	DIR *dir = opendir(directory);
 	struct dirent *entry;
 
 	while (dir && (entry = readdir(dir))) {
-		pid_t pid = entry->d_name[0] == '.' ? 0 : read_pid(folder, entry->d_name);
+		pid_t pid = entry->d_name[0] == '.' ? 0 : read_pid(directory, entry->d_name);
 		if (pid)
-			kill_and_wait(pid, folder);
+			kill_and_wait(pid, directory);
 	}
 	if (dir)
 		closedir(dir);
 }
 
 /* The last threads of a killed process may still create or remove files after it appears dead. A
- * walk ends when a folder changes during it, so several walks may be needed. */
-void cleanup_remove(const char *folder)
+ * walk ends when a directory changes during it, so several walks may be needed. */
+void cleanup_remove(const char *directory)
 {
-	for (int tries = 0; tries < REMOVE_TRIES && access(folder, F_OK) == 0; tries++) {
+	for (int tries = 0; tries < REMOVE_TRIES && access(directory, F_OK) == 0; tries++) {
 		if (tries)
 			nanosleep(&(struct timespec){.tv_nsec = 50000000}, NULL);
-		file_remove_tree(folder);
+		file_remove_tree(directory);
 	}
 }
 
-void cleanup_clean(const char *folder)
+void cleanup_clean(const char *directory)
 {
-	cleanup_kill_agents(folder);
-	cleanup_remove(folder);
+	cleanup_kill_agents(directory);
+	cleanup_remove(directory);
 }
 
 static void obey(char watched[][PATH_MAX], const char *order)
 {
-	const char *folder = order + 1;
+	const char *directory = order + 1;
 
 	for (int i = 0; i < WATCHED_MAX; i++) {
 		if (order[0] == '+' && !watched[i][0]) {
-			memccpy(watched[i], folder, 0, PATH_MAX);
+			memccpy(watched[i], directory, 0, PATH_MAX);
 			watched[i][PATH_MAX - 1] = 0;
 			return;
 		}
-		if (order[0] == '-' && strcmp(watched[i], folder) == 0)
+		if (order[0] == '-' && strcmp(watched[i], directory) == 0)
 			watched[i][0] = 0;
 	}
 }
@@ -149,10 +149,10 @@ int cleanup_start(struct err *e)
 	return 0;
 }
 
-static void order(char what, const char *folder)
+static void order(char what, const char *directory)
 {
 	char line[PATH_MAX + 2];
-	int n = snprintf(line, sizeof line, "%c%s\n", what, folder);
+	int n = snprintf(line, sizeof line, "%c%s\n", what, directory);
 
 	if (orders >= 0 && n > 0 && n < (int)sizeof line && write(orders, line, (size_t)n) != n) {
 		close(orders); /* the child has ended */
@@ -160,12 +160,12 @@ static void order(char what, const char *folder)
 	}
 }
 
-void cleanup_watch(const char *folder)
+void cleanup_watch(const char *directory)
 {
-	order('+', folder);
+	order('+', directory);
 }
 
-void cleanup_forget(const char *folder)
+void cleanup_forget(const char *directory)
 {
-	order('-', folder);
+	order('-', directory);
 }

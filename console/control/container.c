@@ -32,16 +32,16 @@ struct seen {
 	int exit_code;
 	unsigned restarts;
 	char networks[512]; /* ",NAME=ADDRESS,NAME=ADDRESS,"; no addresses while it is down */
-	char image[CONF_TEXT_MAX];  /* its id, not its name */
-	char folder[CONF_PATH_MAX]; /* mounted as the node's */
-	bool is_strange;	    /* a container of this name, but of another cluster's node */
+	char image[CONF_TEXT_MAX];     /* its id, not its name */
+	char directory[CONF_PATH_MAX]; /* mounted as the node's */
+	bool is_strange;	       /* a container of this name, but of another cluster's node */
 };
 
 static const char seen_form[] =
 	"{{.Name}} {{.State.Status}} {{.State.ExitCode}} {{.RestartCount}} "
 	",{{range $name, $n := .NetworkSettings.Networks}}{{$name}}={{$n.IPAddress}},{{end}} "
 	"{{.Image}} "
-	"{{range .Mounts}}{{if eq .Destination \"" CONTAINER_FOLDER "\"}}{{.Source}}{{end}}{{end}}";
+	"{{range .Mounts}}{{if eq .Destination \"" CONTAINER_DIR "\"}}{{.Source}}{{end}}{{end}}";
 
 static bool read_seen(const char *line, struct seen *ret_seen)
 {
@@ -53,21 +53,23 @@ static bool read_seen(const char *line, struct seen *ret_seen)
 		   ret_seen->status, &ret_seen->exit_code, &ret_seen->restarts, ret_seen->networks,
 		   ret_seen->image, &at) != 6)
 		return false;
-	snprintf(ret_seen->folder, sizeof ret_seen->folder, "%s", line + (line[0] == '/') + at);
+	snprintf(ret_seen->directory, sizeof ret_seen->directory, "%s",
+		 line + (line[0] == '/') + at);
 	return true;
 }
 
-/* Two clusters in folders of the same name have containers of the same names. An engine in a
+/* Two clusters in directories of the same name have containers of the same names. An engine in a
  * virtual machine tells this machine's paths with something before them. */
-static bool is_strange(const struct conf_node *node, const char *folder)
+static bool is_strange(const struct conf_node *node, const char *directory)
 {
-	size_t n = strlen(folder), own_n = strlen(node->dir);
+	size_t n = strlen(directory), own_n = strlen(node->dir);
 	struct stat own, other;
 
-	if (n == 0 || (n >= own_n && strcmp(folder + n - own_n, node->dir) == 0))
+	if (n == 0 || (n >= own_n && strcmp(directory + n - own_n, node->dir) == 0))
 		return false;
 	return stat(node->dir, &own) == 0 &&
-	       (stat(folder, &other) || own.st_dev != other.st_dev || own.st_ino != other.st_ino);
+	       (stat(directory, &other) || own.st_dev != other.st_dev ||
+		own.st_ino != other.st_ino);
 }
 
 /* Asks about all in one step. It fails if any is missing, but still reports the others. */
@@ -95,7 +97,7 @@ static int inspect_all(const struct conf_node *const *nodes, size_t n, struct se
 			if (strcmp(names[i], one.name) != 0)
 				continue;
 			ret_seen[i] = one;
-			ret_seen[i].is_strange = is_strange(nodes[i], one.folder);
+			ret_seen[i].is_strange = is_strange(nodes[i], one.directory);
 		}
 	}
 	buf_done(&said);
@@ -252,7 +254,7 @@ static int see_own(const struct conf_node *node, struct seen *s, struct err *e)
 			e, ERR_EXISTS,
 			"container %s already exists and belongs to the cluster in %s; use a "
 			"directory with a different name, since containers are named after it",
-			s->name, s->folder);
+			s->name, s->directory);
 	return rc;
 }
 
@@ -267,11 +269,11 @@ int container_is_current(const struct conf_node *node, bool *ret_is, struct err 
 
 static int start(const struct conf_node *node, struct control_started *ret_started, struct err *e)
 {
-	struct stat folder;
+	struct stat directory;
 	struct seen s = {0};
 
 	*ret_started = (struct control_started){.pid = 1, .log_from = (off_t)time(NULL)};
-	int rc = container_give_folder(node, &folder, e);
+	int rc = container_give_dir(node, &directory, e);
 	if (rc == 0)
 		rc = see_own(node, &s, e);
 	if (rc == 0 && s.name[0] && !container_has_image(node, s.image)) {
@@ -280,7 +282,7 @@ static int start(const struct conf_node *node, struct control_started *ret_start
 	}
 	if (rc)
 		return rc;
-	return s.name[0] ? start_existing(node, &s, e) : container_run(node, &folder, e);
+	return s.name[0] ? start_existing(node, &s, e) : container_run(node, &directory, e);
 }
 
 /* An engine starts a container again that has ended by itself. */
@@ -339,7 +341,7 @@ static int send_signal(const struct conf_node *node, int number, pid_t *ret_pid,
 	return engine_run(args, NULL, e);
 }
 
-/* The agent's lines are in its folder. Only what it says before it has read its configuration is
+/* The agent's lines are in its directory. Only what it says before it has read its configuration is
  * kept by the engine alone. */
 static int open_log(const struct conf_node *node, const struct control_log *wanted, int *ret_fd,
 		    struct err *e)
@@ -387,7 +389,7 @@ static int shell(const struct conf_node *node, char *const *argv, int *ret_code,
 	if (isatty(STDIN_FILENO))
 		args[n++] = "--tty";
 	args[n++] = variable;
-	args[n++] = "--workdir=" CONTAINER_FOLDER;
+	args[n++] = "--workdir=" CONTAINER_DIR;
 	args[n++] = name;
 	if (!argv[0])
 		args[n++] = "/bin/sh";

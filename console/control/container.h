@@ -1,9 +1,9 @@
 /* Controls nodes that are containers on this machine, by docker or podman (engine.h).
  *
  * A node's container is called CLUSTER-NAME and is made at the node's first start. The node's
- * folder is mounted into it, so configuration, keys, data and log are where they are for a local
- * node. The agent runs as the folder's owner. All containers of a cluster share a network with the
- * cluster's name, in which each has the address of its node's `peer`; the ports for clients are
+ * directory is mounted into it, so configuration, keys, data and log are where they are for a local
+ * node. The agent runs as the directory's owner. All containers of a cluster share a network with
+ * the cluster's name, in which each has the address of its node's `peer`; the ports for clients are
  * published on this machine, at the host of `rpc`.
  *
  * A process id is the container's own, mostly 1: it says nothing on this machine.
@@ -13,8 +13,8 @@
 
 #include "console/control/control.h"
 
-#define CONTAINER_FOLDER "/var/lib/drover" /* where the image expects the node's folder */
-#define CONTAINER_UID 10001		   /* the image's own user, for clusters made by root */
+#define CONTAINER_DIR "/var/lib/drover" /* where the image expects the node's directory */
+#define CONTAINER_UID 10001		/* the image's own user, for clusters made by root */
 #define CONTAINER_NAME_MAX (CONF_ID_MAX + LINK_NAME_MAX)
 #define CONTAINER_MAC_MAX 18
 
@@ -45,7 +45,7 @@ void container_look_all(const struct conf_node *const *nodes, size_t n,
 /* Whether it runs, with the configured image. ERR_EXISTS: its name is another cluster's. */
 int container_is_current(const struct conf_node *node, bool *ret_is, struct err *e);
 
-/* Removes the container; the node's folder stays. Returns 0 also if there is none. */
+/* Removes the container; the node's directory stays. Returns 0 also if there is none. */
 int container_remove(const struct conf_node *node, struct err *e);
 /* Removes the cluster's network, unless it is that of another cluster of the same name. Call it
  * when the containers are removed. */

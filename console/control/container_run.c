@@ -16,7 +16,7 @@
 
 #define WORDS_MAX 80
 /* In quotes a path may have commas. (With --volume it could have no colon.) */
-#define MOUNT "--mount=type=bind,\"source=%s\",target=" CONTAINER_FOLDER
+#define MOUNT "--mount=type=bind,\"source=%s\",target=" CONTAINER_DIR
 
 static const char *image_of(const struct conf_node *node)
 {
@@ -116,30 +116,30 @@ static int make_network(const struct conf_node *node, struct err *e)
 	return rc;
 }
 
-/* What root has written into the folder since, such as new keys, is for the agent. */
-static uid_t folder_uid;
-static gid_t folder_gid;
+/* What root has written into the directory since, such as new keys, is for the agent. */
+static uid_t dir_uid;
+static gid_t dir_gid;
 static int give_one(const char *path, const struct stat *st, int kind, struct FTW *where)
 {
 	(void)kind;
 	(void)where;
-	return st->st_uid == folder_uid ? 0 : lchown(path, folder_uid, folder_gid);
+	return st->st_uid == dir_uid ? 0 : lchown(path, dir_uid, dir_gid);
 }
 
-int container_give_folder(const struct conf_node *node, struct stat *ret_folder, struct err *e)
+int container_give_dir(const struct conf_node *node, struct stat *ret_dir, struct err *e)
 {
 	static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 	int failed = 0;
 
-	if (stat(node->dir, ret_folder))
+	if (stat(node->dir, ret_dir))
 		return err_sys(e, errno == ENOENT ? ERR_NOT_FOUND : ERR_IO, errno, "%s", node->dir);
 	if (geteuid() != 0)
 		return 0;
 	pthread_mutex_lock(&lock);
-	if (ret_folder->st_uid == 0)
-		ret_folder->st_uid = ret_folder->st_gid = CONTAINER_UID;
-	folder_uid = ret_folder->st_uid;
-	folder_gid = ret_folder->st_gid;
+	if (ret_dir->st_uid == 0)
+		ret_dir->st_uid = ret_dir->st_gid = CONTAINER_UID;
+	dir_uid = ret_dir->st_uid;
+	dir_gid = ret_dir->st_gid;
 	if (nftw(node->dir, give_one, 16, FTW_PHYS | FTW_MOUNT))
 		failed = errno;
 	pthread_mutex_unlock(&lock);
@@ -208,10 +208,10 @@ static void add_labels(struct words *w, const struct conf_node *node, const char
 	add(w, "--label=com.docker.compose.oneoff=False");
 }
 
-static void add_common(struct words *w, const struct conf_node *node, const struct stat *folder)
+static void add_common(struct words *w, const struct conf_node *node, const struct stat *directory)
 {
 	char name[CONTAINER_NAME_MAX], ip[INET_ADDRSTRLEN], mac[CONTAINER_MAC_MAX];
-	struct engine_user user = engine_user(folder->st_uid, folder->st_gid);
+	struct engine_user user = engine_user(directory->st_uid, directory->st_gid);
 
 	container_name(node, name);
 	add(w, "run");
@@ -230,17 +230,17 @@ static void add_common(struct words *w, const struct conf_node *node, const stru
 		add(w, "--userns=keep-id");
 	add_made(w, "--user=%u:%u", user.uid, user.gid);
 	add(w, "--security-opt=no-new-privileges");
-	/* Where SELinux is on, a container may otherwise not read a user's folder. */
+	/* Where SELinux is on, a container may otherwise not read a user's directory. */
 	add(w, "--security-opt=label=disable");
 	add_made(w, MOUNT, node->dir);
 }
 
 static void add_run(struct words *w, const struct conf_node *node, const struct agent_conf *a,
-		    const struct stat *folder)
+		    const struct stat *directory)
 {
 	const char *image = image_of(node);
 
-	add_common(w, node, folder);
+	add_common(w, node, directory);
 	add(w, "--stop-timeout=30"); /* an orderly stop can exceed the default of 10 s */
 	add(w, "--env=DROVER_LOG_FILE=" CONTROL_LOG_FILE);
 	add_labels(w, node, node->name);
@@ -329,13 +329,13 @@ int container_try(const struct conf_node *node, const char *image, struct err *e
 			      "droverd",
 			      "--check",
 			      NULL};
-	struct stat folder;
-	int rc = container_give_folder(node, &folder, e);
+	struct stat directory;
+	int rc = container_give_dir(node, &directory, e);
 
 	if (rc)
 		return rc;
 	snprintf(mount, sizeof mount, MOUNT ",readonly", node->dir);
-	struct engine_user inside = engine_user(folder.st_uid, folder.st_gid);
+	struct engine_user inside = engine_user(directory.st_uid, directory.st_gid);
 	snprintf(user, sizeof user, inside.keep_id ? "--userns=keep-id" : "--user=%u:%u",
 		 inside.uid, inside.gid);
 	rc = engine_run(args, NULL, e);
@@ -344,7 +344,7 @@ int container_try(const struct conf_node *node, const char *image, struct err *e
 	return rc;
 }
 
-int container_run(const struct conf_node *node, const struct stat *folder, struct err *e)
+int container_run(const struct conf_node *node, const struct stat *directory, struct err *e)
 {
 	struct agent_conf *a = malloc(sizeof *a);
 	char path[CONF_PATH_MAX + 32], name[CONTAINER_NAME_MAX];
@@ -358,7 +358,7 @@ int container_run(const struct conf_node *node, const struct stat *folder, struc
 	if (rc == 0)
 		rc = make_network(node, e);
 	if (rc == 0) {
-		add_run(&w, node, a, folder);
+		add_run(&w, node, a, directory);
 		rc = engine_run(w.at, NULL, e);
 		if (rc) {
 			/* podman leaves a container behind that could not be started. */
@@ -390,15 +390,15 @@ int container_run_proxy(const struct conf_proxy *p, const struct conf_node *node
 {
 	const char *image = image_of(&p->host);
 	struct words w = {0};
-	struct stat folder;
-	int rc = container_give_folder(&p->host, &folder, e);
+	struct stat directory;
+	int rc = container_give_dir(&p->host, &directory, e);
 
 	if (rc)
 		return rc;
 	buf_init(&w.text, WORDS_TEXT_MAX);
 	if (!buf_reserve(&w.text, WORDS_TEXT_MAX))
 		return err_set(e, ERR_NOMEM, "no memory to start %s", p->host.name);
-	add_common(&w, &p->host, &folder);
+	add_common(&w, &p->host, &directory);
 	add_labels(&w, node, p->host.name);
 	add_made(&w, "--network-alias=%s", p->host.name);
 	add_made(&w, "--stop-timeout=%u", CONTAINER_GRACE_S(p));

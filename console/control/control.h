@@ -2,8 +2,8 @@
  * shell beside it. There is one table of functions for each kind of control: this machine, another
  * machine over ssh, containers, or none.
  *
- * A process counts as a node's agent if the pid file in the node's folder names it and its command
- * line names the node's agent.ini. A pid that the system has reused for another process is
+ * A process counts as a node's agent if the pid file in the node's directory names it and its
+ * command line names the node's agent.ini. A pid that the system has reused for another process is
  * therefore never signalled (a pidfd pins the process between the check and the signal).
  *
  * Threads: functions for local nodes must all be called from one thread, which is the parent of the
@@ -50,8 +50,8 @@ struct control_started {
 
 struct control_restart {
 	uint64_t timeout_ms; /* for stopping, and again for starting until it serves */
-	/* Install droverd.next from the node's folder as its program. If the new program does not
-	 * serve, the old one is put back and started. */
+	/* Install droverd.next from the node's directory as its program. If the new program does
+	 * not serve, the old one is put back and started. */
 	bool take_next;
 };
 
@@ -90,8 +90,8 @@ struct control_ops {
 	 * part. ERR_NOT_FOUND: there is no log yet. */
 	int (*open_log)(const struct conf_node *node, const struct control_log *wanted, int *ret_fd,
 			struct err *e);
-	/* Runs argv in the node's folder on the caller's terminal; argv[0] NULL: the user's shell.
-	 * *ret_code is the exit code, or 128 + signal if it was killed. */
+	/* Runs argv in the node's directory on the caller's terminal; argv[0] NULL: the user's
+	 * shell. *ret_code is the exit code, or 128 + signal if it was killed. */
 	int (*shell)(const struct conf_node *node, char *const *argv, int *ret_code, struct err *e);
 };
 
@@ -114,7 +114,7 @@ bool control_wait(const struct conf_node *node, unsigned states, uint64_t timeou
 /* The same, until the process has ended and released its locks and ports. */
 bool control_wait_gone(const struct conf_node *node, pid_t pid, uint64_t timeout_ms);
 
-/* Makes the path of a file in a node's folder. */
+/* Makes the path of a file in a node's directory. */
 void control_path(const struct conf_node *node, const char *file, char *ret_path, size_t size);
 
 #define CONTROL_LOG_FILE "droverd.log"

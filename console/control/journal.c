@@ -32,14 +32,14 @@ static bool ask(const char *unit, int to_fd)
 	return rc == 0 && waitpid(pid, &status, 0) == pid && status == 0;
 }
 
-int journal_open(const char *folder, int *ret_fd, struct err *e)
+int journal_open(const char *directory, int *ret_fd, struct err *e)
 {
-	const char *slash = strrchr(folder, '/');
+	const char *slash = strrchr(directory, '/');
 	char unit[300];
 	struct stat st;
 	int fd = unnamed_file(NULL);
 
-	snprintf(unit, sizeof unit, "droverd@%s", slash ? slash + 1 : folder);
+	snprintf(unit, sizeof unit, "droverd@%s", slash ? slash + 1 : directory);
 	if (fd < 0 || !ask(unit, fd) || fstat(fd, &st) || st.st_size == 0) {
 		if (fd >= 0)
 			close(fd);

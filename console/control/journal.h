@@ -1,6 +1,6 @@
 /* Reads the systemd journal of this machine for a node whose agent runs as the unit droverd@NAME,
  * which comes with drover: such an agent writes no log file. NAME is the last part of the node's
- * folder.
+ * directory.
  */
 #ifndef DROVER_CONSOLE_CONTROL_JOURNAL_H
 #define DROVER_CONSOLE_CONTROL_JOURNAL_H
@@ -9,6 +9,6 @@
 
 /* Opens everything that the journal has of this unit as a file. ERR_NOT_FOUND: no lines, or no
  * journal. */
-int journal_open(const char *folder, int *ret_fd, struct err *e);
+int journal_open(const char *directory, int *ret_fd, struct err *e);
 
 #endif

@@ -1,7 +1,7 @@
 #!/bin/sh
 # shellcheck disable=SC2154 # what agent.sh sets
 # Stops a node's agent and starts it again, as one step that comes to its end also when nobody
-# listens any more. Runs in the node's folder, behind agent.sh, in a session of its own.
+# listens any more. Runs in the node's directory, behind agent.sh, in a session of its own.
 #
 #   $1  names this step in the file droverd.restart, where in the end stands what came of it:
 #       "ID started|failed|silent PID FROM TO WHY": the process, and the part of the log that is

@@ -28,20 +28,21 @@ SSH_SCRIPT(directory_script, "console/control/directory.sh");
 SSH_SCRIPT(owner_script, "console/control/owner.sh");
 SSH_SCRIPT(restart_script, "console/control/restart.sh");
 
-/* Returns the folder without ~/. Scripts start in the home folder, so a relative path works. */
-static const char *folder_of(const struct conf_node *node)
+/* Returns the directory without ~/. Scripts start in the home directory, so a relative path works.
+ */
+static const char *dir_of(const struct conf_node *node)
 {
 	return strncmp(node->dir, "~/", 2) == 0 ? node->dir + 2 : node->dir;
 }
 
-/* uid: NULL, or the folder is made first, with this $uid for directory.sh. */
+/* uid: NULL, or the directory is made first, with this $uid for directory.sh. */
 static void begin(struct buf *b, const struct conf_node *node, const char *uid)
 {
 	buf_init(b, SCRIPT_BYTES_MAX);
 	buf_printf(b, "CDPATH= agent=");
 	quote_word(b, node->agent);
 	buf_printf(b, "\ndir=");
-	quote_word(b, folder_of(node));
+	quote_word(b, dir_of(node));
 	if (uid)
 		buf_printf(b, "\nname=%s-%s uid=%s\n%s", node->network, node->name, uid,
 			   directory_script);
@@ -119,7 +120,7 @@ static unsigned long uid_elsewhere(const struct cluster_conf *conf, const struct
 	return uid;
 }
 
-int ssh_make_folder(const struct cluster_conf *conf, const struct conf_node *node, struct err *e)
+int ssh_make_dir(const struct cluster_conf *conf, const struct conf_node *node, struct err *e)
 {
 	char wanted[24];
 	struct buf said;
@@ -431,7 +432,7 @@ int ssh_upload(const struct conf_node *node, int fd, const char *name, struct er
 
 	if (rc)
 		return rc;
-	snprintf(path, sizeof path, "%s/%s", folder_of(node), name);
+	snprintf(path, sizeof path, "%s/%s", dir_of(node), name);
 	if (!become[0])
 		return ssh_host_put(node, fd, name[0] == '/' ? name : path, e);
 	ssh_place_of(node, &place);

@@ -28,7 +28,8 @@ struct ssh_link_ops {
 	int (*write)(struct ssh_link *l, const void *p, size_t n, uint64_t deadline_ms,
 		     struct err *e);
 	/* Creates or overwrites a file, accessible only by its owner, with the content of fd from
-	 * its beginning. Syncs it if the server can. A relative path starts at the home folder. */
+	 * its beginning. Syncs it if the server can. A relative path starts at the home directory.
+	 */
 	int (*put)(struct ssh_link *l, int fd, const char *path, struct err *e);
 	void (*free)(struct ssh_link *l);
 };

@@ -19,9 +19,9 @@
 #define AGAIN_MS 1000
 #define UNREAD_BYTES_MAX (64 << 20)
 
-/* Prints droverd.log from the node's folder, and the older parts that logrotate has renamed there.
- * An agent that runs as drover's systemd unit has no log file, so the journal is used. If the log
- * is shorter than the part that was read, it was truncated meanwhile. */
+/* Prints droverd.log from the node's directory, and the older parts that logrotate has renamed
+ * there. An agent that runs as drover's systemd unit has no log file, so the journal is used. If
+ * the log is shorter than the part that was read, it was truncated meanwhile. */
 static const char log_script[] =
 	"unit=droverd@${PWD##*/}\n"
 	"older() {\n"

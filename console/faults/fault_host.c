@@ -280,7 +280,7 @@ json_t *fault_host_list(const struct cluster_conf *conf, uint64_t *ret_silent)
 		char *text = run->code ? NULL : strdup(buf_str(&run->said));
 		if (text)
 			list_lines(run, text, list);
-		else if (run->code != ERR_NOT_FOUND) /* no folder: no faults */
+		else if (run->code != ERR_NOT_FOUND) /* no directory: no faults */
 			*ret_silent |= UINT64_C(1) << run->at;
 		free(text);
 	}

@@ -335,7 +335,7 @@ int make_kubernetes(const struct kubernetes_options *o, struct cluster_conf *ret
 		return err_set(e, ERR_NOMEM, "no memory to create a cluster");
 	rc = check(o, e);
 	if (rc == 0)
-		rc = make_cluster_folder(o->cluster.dir, c->dir, e);
+		rc = make_cluster_dir(o->cluster.dir, c->dir, e);
 	if (rc == 0) {
 		fill_outside(c, &o->cluster);
 		rc = refuse_existing(c, e);

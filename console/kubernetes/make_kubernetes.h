@@ -32,7 +32,7 @@ int make_kubernetes(const struct kubernetes_options *o, struct cluster_conf *ret
 /* ERR_INVALID: Kubernetes would reject this value of --namespace. NULL is fine. */
 int kubernetes_check_namespace(const char *namespace, struct err *e);
 
-/* Makes a name for objects of Kubernetes from a folder's name, which may be anything. */
+/* Makes a name for objects of Kubernetes from a directory's name, which may be anything. */
 #define KUBERNETES_NAME_MAX \
 	41 /* Pods, Services and labels have it with something behind, 63 at most */
 void kubernetes_name(const char *dir, char ret_name[KUBERNETES_NAME_MAX]);

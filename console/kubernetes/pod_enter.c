@@ -2,7 +2,7 @@
 
 #include "common/file.h"
 #include "common/tls/cert.h"
-#include "common/node_folder.h"
+#include "common/node_dir.h"
 #include "console/cluster/make_cluster.h"
 #include "console/kubernetes/make_kubernetes.h"
 #include "console/cluster/members.h"
@@ -73,7 +73,7 @@ static int check_authority(const struct pod *p, struct err *e)
 		       p->cli->conf->id, p->host);
 }
 
-/* Whether the folder has a node that can go on. */
+/* Whether the directory has a node that can go on. */
 static int look(struct pod *p, bool *ret_there, struct err *e)
 {
 	struct agent_conf *a;
@@ -106,7 +106,7 @@ static int take_key(const struct pod *p, const struct conf_node *self, struct er
 	unlink(path);
 	path_to(p, "node.key", path);
 	unlink(path);
-	if (node_folder_check(p->dir, e))
+	if (node_dir_check(p->dir, e))
 		return e->code;
 	snprintf(path, sizeof path, KUBERNETES_KEYS "/%s.key", self->name);
 	int rc = key_load(path, secret, key, e);
@@ -210,7 +210,7 @@ static int join(struct pod *p, char *ret_text, size_t size, struct err *e)
 	if (!a)
 		return err_set(e, ERR_NOMEM, "no memory for agent.ini");
 	/* An earlier attempt may have left its key, with which the cluster knows the node. */
-	int rc = node_folder_key(p->dir, r.key, e);
+	int rc = node_dir_key(p->dir, r.key, e);
 	memcpy(r.peer, p->peer, sizeof r.peer);
 	memcpy(r.rpc, p->rpc, sizeof r.rpc);
 	if (rc == 0)
@@ -226,7 +226,7 @@ static int join(struct pod *p, char *ret_text, size_t size, struct err *e)
 		a->tls.use = CONF_TLS_YES;
 		memcpy(a->peer, p->peer, sizeof a->peer);
 		memcpy(a->rpc, p->rpc, sizeof a->rpc);
-		rc = node_folder_finish(p->dir, a, path, sizeof path, e);
+		rc = node_dir_finish(p->dir, a, path, sizeof path, e);
 	}
 	if (rc == 0)
 		snprintf(ret_text, size, "%s is a new member", a->name);

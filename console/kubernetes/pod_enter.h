@@ -1,4 +1,4 @@
-/* Prepares the folder of a Pod's node on its volume, before the agent starts.
+/* Prepares the directory of a Pod's node on its volume, before the agent starts.
  *
  * A volume with a node's files stays as it is, so that the same node comes back. Files of a node
  * that has left the cluster, or was removed, are deleted. An empty volume gets a founder's key and

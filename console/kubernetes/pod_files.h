@@ -15,7 +15,7 @@ int pod_files_certify(const struct pod *p, const char *node_name, struct err *e)
 /* Of `identity` these count: [node] without its paths, peers, users. ERR_CONFIG: settings.ini says
  * something that agent.ini must not; the old agent.ini stays. */
 int pod_files_write(const struct pod *p, const struct agent_conf *identity, struct err *e);
-/* Both, for a folder that has an agent.ini. */
+/* Both, for a directory that has an agent.ini. */
 int pod_files_renew(const struct pod *p, struct err *e);
 
 #endif

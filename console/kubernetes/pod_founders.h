@@ -13,8 +13,8 @@
 
 #include "console/kubernetes/pod.h"
 
-/* self: one of p->cli->conf's nodes; its key and certificates are in the folder. Waits as long as
- * it takes, and says on stderr for whom. ERR_CLOSED: interrupted. */
+/* self: one of p->cli->conf's nodes; its key and certificates are in the directory. Waits as long
+ * as it takes, and says on stderr for whom. ERR_CLOSED: interrupted. */
 int pod_founders_ask(struct pod *p, const struct conf_node *self, bool *ret_founding,
 		     struct err *e);
 

@@ -159,7 +159,7 @@ static struct live_node *node_by_id(struct live *l, uint32_t id)
 	return NULL;
 }
 
-/* Updates a known node's folder and addresses from the file. */
+/* Updates a known node's directory and addresses from the file. */
 static void take_place(struct live_node *node, const struct conf_node *from)
 {
 	struct conf_node *to = (struct conf_node *)(uintptr_t)node->conf;

@@ -150,7 +150,7 @@ int arguments_parse(int argc, char **argv, struct arguments *ret_arguments, stru
 	if (rc)
 		return rc;
 	a.name = argv[optind];
-	a.folder = a.name ? argv[optind + 1] : NULL;
+	a.directory = a.name ? argv[optind + 1] : NULL;
 	*ret_arguments = a;
 	return 0;
 }

@@ -20,7 +20,7 @@
 
 struct arguments {
 	const char *name;
-	const char *folder;
+	const char *directory;
 	char config[CONF_PATH_MAX]; /* "": as for other commands */
 	char flags[256];	    /* for the kernel */
 	bool foreground, all_users, own_user_only, pretend, remount;

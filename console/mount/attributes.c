@@ -2,7 +2,7 @@
 #include "console/mount/operations.h"
 
 #include "console/mount/ask.h"
-#include "console/mount/folders.h"
+#include "console/mount/dirs.h"
 #include "console/mount/handle.h"
 #include "console/mount/locks.h"
 #include "console/mount/lookup.h"
@@ -40,7 +40,7 @@ static void answer_getattr(struct ask *a, int error, const struct fs_reply *r, s
 
 	(void)n;
 	if (!error) {
-		folders_seen(a->mount, &r->attr, a->learning.asked_us);
+		dirs_seen(a->mount, &r->attr, a->learning.asked_us);
 		if (!ask_learn(a, a->ino, &r->attr, NULL, ask_reply_attr))
 			ask_start(a, &a->op, 1);
 		return;
@@ -86,7 +86,7 @@ static void op_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi
 		a->op.ino = a->inode->id;
 		pthread_mutex_unlock(&a->inode->lock);
 	} else {
-		uint64_t good_us = folders_attr(a->mount, ino, &attr);
+		uint64_t good_us = dirs_attr(a->mount, ino, &attr);
 		fresh_s = good_us ? ask_fresh_s(good_us) : 0;
 	}
 	if (fresh_s <= 0)
@@ -212,7 +212,7 @@ static void answer_setattr(struct ask *a, int error, const struct fs_reply *r, s
 	if (own)
 		pages_follow(i, &r->attr);
 	pthread_mutex_unlock(&i->lock);
-	folders_forget(a->mount, a->ino);
+	dirs_forget(a->mount, a->ino);
 	ask_learn_change(a, &r->attr, ask_reply_attr);
 }
 
@@ -340,7 +340,7 @@ static void op_listxattr(fuse_req_t req, fuse_ino_t ino, size_t size)
 static void answer_xattr_change(struct ask *a, int error, const struct fs_reply *r, size_t n)
 {
 	(void)r, (void)n;
-	folders_forget(a->mount, a->ino);
+	dirs_forget(a->mount, a->ino);
 	inode_date_use(a->mount, a->ino);
 	ask_fail(a, error);
 }

@@ -2,7 +2,7 @@
 
 #include "common/clock.h"
 #include "console/mount/ask.h"
-#include "console/mount/folders.h"
+#include "console/mount/dirs.h"
 #include "console/mount/handle.h"
 #include "console/mount/lookup.h"
 #include "console/mount/load.h"
@@ -101,7 +101,7 @@ static void answer_make(struct ask *a, int error, const struct fs_reply *r, size
 		return;
 	}
 	if (named) {
-		folders_changed(m, &r[1].attr, NULL, a->name, asked_us);
+		dirs_changed(m, &r[1].attr, NULL, a->name, asked_us);
 		lookup_created(m, a->caller.thread, a->op.ino, asked_us);
 	}
 	if (a->inode)
@@ -129,7 +129,7 @@ static void ask_make(struct ask *a)
 
 /* --- later --- */
 
-static bool may_wait(struct ask *a, struct fs_attr *ret_folder)
+static bool may_wait(struct ask *a, struct fs_attr *ret_dir)
 {
 	struct lookup last;
 
@@ -137,19 +137,19 @@ static bool may_wait(struct ask *a, struct fs_attr *ret_folder)
 	return (a->caller.flags & (O_TRUNC | O_EXCL | O_APPEND)) == O_TRUNC &&
 	       handle_writes(a->caller.flags) && last.source == LOOKUP_KNOWN && !last.attr.ino &&
 	       last.parent == a->op.ino && strcmp(last.name, a->name) == 0 &&
-	       folders_attr(a->mount, a->op.ino, ret_folder) &&
+	       dirs_attr(a->mount, a->op.ino, ret_dir) &&
 	       (a->caller.uid == 0 ||
-		(a->caller.uid == ret_folder->uid && !(ret_folder->mode & S_IWOTH)));
+		(a->caller.uid == ret_dir->uid && !(ret_dir->mode & S_IWOTH)));
 }
 
 /* The file exists here from now on, and on the cluster soon. */
 static bool make_later(struct ask *a, uint64_t session)
 {
-	struct fs_attr folder;
+	struct fs_attr directory;
 	int64_t now_ns = inode_now_ns();
 	uint64_t ino;
 
-	if (!may_wait(a, &folder) || volume_inode(a->mount->volume, &ino, NULL) ||
+	if (!may_wait(a, &directory) || volume_inode(a->mount->volume, &ino, NULL) ||
 	    !(a->inode = inode_get(a->mount, ino, true)))
 		return false;
 	struct fs_attr attr = {
@@ -157,7 +157,7 @@ static bool make_later(struct ask *a, uint64_t session)
 		.flags = FS_INLINE,
 		.mode = a->op.mode,
 		.uid = a->op.uid,
-		.gid = folder.mode & S_ISGID ? folder.gid : a->op.gid,
+		.gid = directory.mode & S_ISGID ? directory.gid : a->op.gid,
 		.nlink = 1,
 		.atime_ns = now_ns,
 		.mtime_ns = now_ns,
@@ -165,7 +165,7 @@ static bool make_later(struct ask *a, uint64_t session)
 	};
 	pthread_mutex_lock(&a->inode->lock);
 	note_created(a, &attr, clock_mono_us());
-	folders_making(a->mount, a->inode);
+	dirs_making(a->mount, a->inode);
 	inode_changed(a->inode, session);
 	pthread_mutex_unlock(&a->inode->lock);
 	reply_create(a);

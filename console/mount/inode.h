@@ -44,7 +44,7 @@ struct opener {
 /* A file that this mount creates. */
 struct making {
 	bool open;	    /* the cluster does not have it yet */
-	struct inode *next; /* folders.h */
+	struct inode *next; /* dirs.h */
 	uint64_t since_us;
 	struct opener opener;
 	uint64_t parent;

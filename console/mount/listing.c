@@ -1,4 +1,4 @@
-/* Reading folders.
+/* Reading directories.
  *
  * The cluster gives LISTING_PAGE entries at a time, and the next page is asked for while the kernel
  * takes those of the last one. An entry's offset is its number in the listing, counted from 1, with
@@ -16,7 +16,7 @@
 #include "common/array.h"
 #include "common/clock.h"
 #include "console/mount/ask.h"
-#include "console/mount/folders.h"
+#include "console/mount/dirs.h"
 #include "console/mount/lookup.h"
 #include "console/mount/save.h"
 
@@ -32,7 +32,7 @@
 
 struct page {
 	uint64_t first;	     /* offset of its first entry */
-	uint64_t generation; /* of the folder, when it was read */
+	uint64_t generation; /* of the directory, when it was read */
 	uint32_t n;	     /* 0: not read yet */
 	bool last;
 	char *before; /* the name before it; NULL: it is the first */
@@ -144,16 +144,16 @@ static int take_page(struct listing *l, struct page *p, const struct fs_reply *r
 	return 0;
 }
 
-/* When all pages are here, and are of the same moment, the whole folder is known. */
-static void know_folder(const struct listing *l, const struct fs_attr *folder)
+/* When all pages are here, and are of the same moment, the whole directory is known. */
+static void know_dir(const struct listing *l, const struct fs_attr *directory)
 {
 	const struct page *end = &l->pages[l->n - 1];
 	size_t n = 0;
 
-	if (!end->last || end->first + end->n > FOLDERS_NAMES_MAX)
+	if (!end->last || end->first + end->n > DIRS_NAMES_MAX)
 		return;
 	for (size_t k = 0; k < l->n; k++)
-		if (!l->pages[k].places || l->pages[k].generation != folder->generation)
+		if (!l->pages[k].places || l->pages[k].generation != directory->generation)
 			return;
 	struct slice *names = malloc((end->first + end->n) * sizeof *names);
 	for (size_t k = 0; names && k < l->n; k++) {
@@ -163,7 +163,7 @@ static void know_folder(const struct listing *l, const struct fs_attr *folder)
 			names[n++] = entry.name;
 	}
 	if (names)
-		folders_know(l->mount, folder, names, n, l->asked_us);
+		dirs_know(l->mount, directory, names, n, l->asked_us);
 	free(names);
 }
 
@@ -184,7 +184,7 @@ static void listed(void *ctx, int status, const struct fs_reply *replies, size_t
 		p->generation = replies[0].attr.generation;
 		error = take_page(l, p, &replies[0]);
 		if (!error)
-			know_folder(l, &replies[0].attr);
+			know_dir(l, &replies[0].attr);
 	}
 	l->error = error;
 	if (l->req)
@@ -383,7 +383,7 @@ static void op_releasedir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info 
 	fuse_reply_err(req, 0);
 }
 
-/* Changes of folders are on disks before they are answered. */
+/* Changes of directories are on disks before they are answered. */
 static void op_fsyncdir(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_info *fi)
 {
 	(void)datasync;

@@ -2,7 +2,7 @@
 
 #include "common/clock.h"
 #include "console/mount/ask.h"
-#include "console/mount/folders.h"
+#include "console/mount/dirs.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -18,7 +18,7 @@
 
 /* Names of a directory that are looked up one after the other. */
 struct walk {
-	uint64_t folder, since_us;
+	uint64_t directory, since_us;
 	uint32_t found;	      /* by the cluster since then */
 	uint32_t ahead, used; /* names that came with the last answer, and how many were wanted */
 };
@@ -28,7 +28,7 @@ struct thread {
 	uint64_t since_us; /* what was fetched earlier is not for it */
 	struct lookup last;
 	struct walk walk;
-	uint64_t run_folder, run_until_us; /* it is creating files there */
+	uint64_t run_dir, run_until_us; /* it is creating files there */
 };
 
 struct lookups {
@@ -98,7 +98,7 @@ void lookup_created(struct mount *m, pid_t thread, uint64_t parent, uint64_t ask
 	uint64_t now_us = clock_mono_us(), run_us = now_us - asked_us;
 	struct thread *t = enter(m, thread);
 
-	t->run_folder = parent;
+	t->run_dir = parent;
 	t->run_until_us = now_us + (run_us < LOOKUP_RUN_MAX_US ? run_us : LOOKUP_RUN_MAX_US);
 	leave(m);
 }
@@ -186,9 +186,9 @@ static uint32_t count_ahead(struct mount *m, pid_t thread, uint64_t parent)
 {
 	struct walk *w = &enter(m, thread)->walk;
 
-	if (w->folder != parent || ask_fresh_s(w->since_us) <= 0 ||
+	if (w->directory != parent || ask_fresh_s(w->since_us) <= 0 ||
 	    w->used * AHEAD_PER_TRIP < w->ahead)
-		*w = (struct walk){.folder = parent, .since_us = clock_mono_us()};
+		*w = (struct walk){.directory = parent, .since_us = clock_mono_us()};
 	if (w->found + 1 >= WALK_BEGINS)
 		w->ahead = !w->ahead		       ? AHEAD_LEAST
 			   : w->ahead < AHEAD_MOST / 2 ? 2 * w->ahead
@@ -203,7 +203,7 @@ static uint32_t count_ahead(struct mount *m, pid_t thread, uint64_t parent)
 
 static bool answer_making(fuse_req_t req, struct mount *m, uint64_t parent, const char *name)
 {
-	struct inode *i = folders_find_making(m, parent, name, UINT64_MAX);
+	struct inode *i = dirs_find_making(m, parent, name, UINT64_MAX);
 
 	if (!i)
 		return false;
@@ -222,11 +222,11 @@ static bool answer_making(fuse_req_t req, struct mount *m, uint64_t parent, cons
 
 static bool answer_missing(fuse_req_t req, struct mount *m, uint64_t parent, const char *name)
 {
-	bool missing = folders_lacks(m, parent, name);
+	bool missing = dirs_lacks(m, parent, name);
 	uint64_t now_us = clock_mono_us();
 	struct thread *t = enter(m, fuse_req_ctx(req)->pid);
 
-	missing = missing && t->run_folder == parent && now_us < t->run_until_us;
+	missing = missing && t->run_dir == parent && now_us < t->run_until_us;
 	if (missing)
 		remember(t, LOOKUP_KNOWN, parent, name, now_us);
 	leave(m);
@@ -274,7 +274,7 @@ static void answer_lookup(struct ask *a, int error, const struct fs_reply *r, si
 		return;
 	}
 	if (r[1].has_attr)
-		folders_seen(m, &r[1].attr, asked_us);
+		dirs_seen(m, &r[1].attr, asked_us);
 	lookup_listed(m, a->caller.thread, a->ino, r[1].data, asked_us);
 	struct thread *t = enter(m, a->caller.thread);
 	remember(t, LOOKUP_ASKED, a->ino, a->name, asked_us);
@@ -289,7 +289,7 @@ static void answer_lookup(struct ask *a, int error, const struct fs_reply *r, si
 		fuse_reply_err(a->req, ENOENT);
 		return;
 	}
-	folders_seen(m, &r->attr, asked_us);
+	dirs_seen(m, &r->attr, asked_us);
 	if (!ask_learn(a, r->attr.ino, &r->attr, NULL, ask_reply_entry))
 		ask_name(a, 0, 0);
 }

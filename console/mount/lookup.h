@@ -7,7 +7,7 @@
  * each of thousands of files:
  *   - One that has listed a directory, or calls stat on one of its names after the other, gets each
  *     entry once from what was fetched ahead for it, for up to MOUNT_FRESH_US. An open still asks.
- *   - One that has just created a file in a directory whose names are all known (folders.h) is told
+ *   - One that has just created a file in a directory whose names are all known (dirs.h) is told
  *     that a name is missing. "Just" is as long as that request took, and at most
  *     LOOKUP_RUN_MAX_US: another host needs two requests to look a name up and create it. A new
  *     process therefore always sees the current state.

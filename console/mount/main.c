@@ -1,4 +1,5 @@
-/* drover-mount: makes a file system of a drover cluster a folder of this machine (drover-mount(8)).
+/* drover-mount: makes a file system of a drover cluster a directory of this machine
+ * (drover-mount(8)).
  *
  * The first process waits until the mount works, or until it is known why it does not, and then
  * ends with 0, or with 32 as mount(8) wants it. The network's threads must not live through a
@@ -91,7 +92,8 @@ static int leave_parent(void)
 	_exit(EXIT_MOUNT_FAILED);
 }
 
-/* The mount works: the parent ends, and nothing here refers to a terminal or a folder any more. */
+/* The mount works: the parent ends, and nothing here refers to a terminal or a directory any more.
+ */
 static void detach(int parent)
 {
 	int null = open("/dev/null", O_RDWR);
@@ -108,7 +110,7 @@ static void detach(int parent)
 	close(parent);
 }
 
-static int open_volume(struct cli *cli, const char *name, const char *folder, struct mount *m,
+static int open_volume(struct cli *cli, const char *name, const char *directory, struct mount *m,
 		       struct err *e)
 {
 	int rc = cli_load(cli, e);
@@ -121,7 +123,7 @@ static int open_volume(struct cli *cli, const char *name, const char *folder, st
 	}
 	struct volume_options o = {.client = cli->client,
 				   .name = name,
-				   .mount_point = folder,
+				   .mount_point = directory,
 				   .timeout_ms = MOUNT_TIMEOUT_MS};
 	rc = volume_open(&m->volume, &o, e);
 	/* So that others see the mount from its beginning. */
@@ -133,19 +135,19 @@ static int open_volume(struct cli *cli, const char *name, const char *folder, st
 
 static int begin(struct mount *m, struct cli *cli, const struct arguments *a, struct err *e)
 {
-	char folder[CONF_PATH_MAX];
-	char *full = realpath(a->folder, NULL);
+	char directory[CONF_PATH_MAX];
+	char *full = realpath(a->directory, NULL);
 	struct session_options o = {.name = a->name,
-				    .folder = folder,
+				    .directory = directory,
 				    .flags = a->flags,
 				    .all_users =
 					    a->all_users || (geteuid() == 0 && !a->own_user_only)};
 
 	if (!full)
-		return err_sys(e, ERR_NOT_FOUND, errno, "%s", a->folder);
-	snprintf(folder, sizeof folder, "%s", full);
+		return err_sys(e, ERR_NOT_FOUND, errno, "%s", a->directory);
+	snprintf(directory, sizeof directory, "%s", full);
 	free(full);
-	int rc = open_volume(cli, a->name, folder, m, e);
+	int rc = open_volume(cli, a->name, directory, m, e);
 	return rc ? rc : session_begin(m, &o, e);
 }
 

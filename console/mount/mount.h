@@ -22,8 +22,8 @@
  * neither of which needs the kernel.
  *
  * Locks, in the order in which they may be taken: an inode's, that of the table of inodes; those of
- * budget, folders, lookups and pages are last and held for a moment only. No request is answered
- * and no parked one let go with a lock that handlers need, except an inode's.
+ * budget, directories, lookups and pages are last and held for a moment only. No request is
+ * answered and no parked one let go with a lock that handlers need, except an inode's.
  */
 #ifndef DROVER_CONSOLE_MOUNT_MOUNT_H
 #define DROVER_CONSOLE_MOUNT_MOUNT_H
@@ -43,7 +43,7 @@
 #define MOUNT_DATES 65536
 
 struct inode;
-struct folders;
+struct dirs;
 struct locks;
 struct lookups;
 struct pages;
@@ -53,7 +53,7 @@ struct mount {
 	struct content *content;
 	struct fuse_session *fuse;
 	struct budget budget;
-	struct folders *folders;
+	struct dirs *dirs;
 	struct locks *locks;
 	struct lookups *lookups;
 	struct pages *pages;

@@ -10,13 +10,13 @@
 /* Also returns the options of the mount. */
 static bool find(const struct arguments *a, char *ret_options, size_t size)
 {
-	char *full = realpath(a->folder, NULL);
+	char *full = realpath(a->directory, NULL);
 	FILE *table = setmntent("/proc/self/mounts", "r");
 	const struct mntent *m;
 	bool found = false;
 
 	while (table && (m = getmntent(table))) {
-		if (strcmp(m->mnt_dir, full ? full : a->folder) != 0)
+		if (strcmp(m->mnt_dir, full ? full : a->directory) != 0)
 			continue;
 		found = !strcmp(m->mnt_type, "fuse.drover") && !strcmp(m->mnt_fsname, a->name);
 		snprintf(ret_options, size, "%s", m->mnt_opts);
@@ -36,7 +36,7 @@ int mounted_refuse(const struct arguments *a, struct err *e)
 	return err_set(e, ERR_EXISTS,
 		       "%s is already mounted on %s; unmount it first, or change its options with "
 		       "-o remount",
-		       a->name, a->folder);
+		       a->name, a->directory);
 }
 
 static unsigned long kernel_flags(const struct arguments *a)
@@ -69,16 +69,16 @@ int mounted_change(const struct arguments *a, struct err *e)
 
 	if (!find(a, options, sizeof options))
 		return err_set(e, ERR_NOT_FOUND, "cannot remount: %s is not mounted on %s", a->name,
-			       a->folder);
+			       a->directory);
 	if ((strstr(options, "allow_other") ? a->own_user_only : a->all_users) ||
 	    (strstr(a->flags, "dirsync") && !strstr(options, "dirsync")))
 		return err_set(e, ERR_INVALID,
 			       "a remount cannot change allow_other, own_user or dirsync; unmount "
 			       "%s and mount it again",
-			       a->folder);
-	if (mount(NULL, a->folder, NULL, MS_REMOUNT | kernel_flags(a), NULL) == 0)
+			       a->directory);
+	if (mount(NULL, a->directory, NULL, MS_REMOUNT | kernel_flags(a), NULL) == 0)
 		return 0;
-	return err_set(e, ERR_IO, "cannot remount %s: %s", a->folder,
+	return err_set(e, ERR_IO, "cannot remount %s: %s", a->directory,
 		       errno == EBUSY ? "files are open for writing; 'fuser -vm' lists their users"
 		       : errno == EPERM ? "only root can; unmount it and mount it again"
 					: strerror(errno));

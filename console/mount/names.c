@@ -1,10 +1,10 @@
 /* Operations on names, other than lookup and create: mkdir, unlink, rename …
  *
- * Each request also asks what its directories are afterwards (folders.h). */
+ * Each request also asks what its directories are afterwards (dirs.h). */
 #include "console/mount/operations.h"
 
 #include "console/mount/ask.h"
-#include "console/mount/folders.h"
+#include "console/mount/dirs.h"
 #include "console/mount/handle.h"
 #include "console/mount/lookup.h"
 #include "console/mount/save.h"
@@ -68,9 +68,9 @@ static void answer_make(struct ask *a, int error, const struct fs_reply *r, size
 		refuse(a, error, r, n);
 		return;
 	}
-	folders_changed(a->mount, &r[1].attr, NULL, a->name, asked_us);
+	dirs_changed(a->mount, &r[1].attr, NULL, a->name, asked_us);
 	if (S_ISDIR(r->attr.mode))
-		folders_know(a->mount, &r->attr, NULL, 0, asked_us);
+		dirs_know(a->mount, &r->attr, NULL, 0, asked_us);
 	struct fuse_entry_param entry = ask_entry_of(&r->attr, ask_fresh_s(asked_us));
 	fuse_reply_entry(a->req, &entry);
 }
@@ -114,7 +114,7 @@ static void answer_link(struct ask *a, int error, const struct fs_reply *r, size
 		refuse(a, error, r, n);
 		return;
 	}
-	folders_changed(a->mount, &r[2].attr, NULL, a->to_name, a->learning.asked_us);
+	dirs_changed(a->mount, &r[2].attr, NULL, a->to_name, a->learning.asked_us);
 	ask_learn_change(a, &r->attr, ask_reply_entry);
 }
 
@@ -173,7 +173,7 @@ static void note_renamed(struct mount *m, uint64_t ino, bool held)
 	struct inode *i = inode_get(m, ino, false);
 
 	inode_date_use(m, ino);
-	folders_forget(m, ino);
+	dirs_forget(m, ino);
 	if (i) {
 		pthread_mutex_lock(&i->lock);
 		inode_doubt(i);
@@ -194,7 +194,7 @@ static void answer_remove(struct ask *a, int error, const struct fs_reply *r, si
 		refuse(a, error, r, n);
 		return;
 	}
-	folders_changed(a->mount, &r[1].attr, a->name, NULL, a->learning.asked_us);
+	dirs_changed(a->mount, &r[1].attr, a->name, NULL, a->learning.asked_us);
 	note_renamed(a->mount, r->attr.ino, a->op.flags & FS_HELD);
 	fuse_reply_err(a->req, 0);
 }
@@ -207,7 +207,7 @@ static void remove_name(fuse_req_t req, fuse_ino_t parent, const char *name, uns
 	if (!a)
 		return;
 	unsigned held = prepare(a, parent, name);
-	a->op.flags = flags & FS_FOLDER ? flags : held;
+	a->op.flags = flags & FS_DIR ? flags : held;
 	start(a, slice_str(""));
 }
 
@@ -218,7 +218,7 @@ static void op_unlink(fuse_req_t req, fuse_ino_t parent, const char *name)
 
 static void op_rmdir(fuse_req_t req, fuse_ino_t parent, const char *name)
 {
-	remove_name(req, parent, name, FS_FOLDER);
+	remove_name(req, parent, name, FS_DIR);
 }
 
 static void answer_rename(struct ask *a, int error, const struct fs_reply *r, size_t n)
@@ -235,10 +235,10 @@ static void answer_rename(struct ask *a, int error, const struct fs_reply *r, si
 	if (r->number == r->attr.ino) {
 		/* Two names of one file: nothing has happened. */
 	} else if (a->op.ino == a->op.to) {
-		folders_changed(m, &r[1].attr, went, came, asked_us);
+		dirs_changed(m, &r[1].attr, went, came, asked_us);
 	} else {
-		folders_changed(m, &r[1].attr, went, NULL, asked_us);
-		folders_changed(m, &r[2].attr, NULL, came, asked_us);
+		dirs_changed(m, &r[1].attr, went, NULL, asked_us);
+		dirs_changed(m, &r[2].attr, NULL, came, asked_us);
 	}
 	note_renamed(m, r->attr.ino, false);
 	if (r->number)

@@ -4,7 +4,7 @@
 #include "common/latch.h"
 #include "console/mount/create.h"
 #include "console/mount/dirty.h"
-#include "console/mount/folders.h"
+#include "console/mount/dirs.h"
 #include "console/mount/load.h"
 #include "console/mount/lookup.h"
 #include "console/mount/pages.h"
@@ -66,7 +66,7 @@ static void fail(struct inode *i, int error, const char *why, struct waiting **r
 	i->filling = NULL;
 	i->truncates = false;
 	i->set = 0;
-	folders_made(i->mount, i);
+	dirs_made(i->mount, i);
 	i->saved = i->wanted = i->changes;
 	i->errors++; /* what is on its way does not count any more */
 	i->error = error;
@@ -202,16 +202,16 @@ static void change_over(struct inode *i, const struct request *r, const struct f
 }
 
 /* What the last operation has said about the directory of a new file. */
-static void learn_folder(struct inode *i, const struct request *r, const struct fs_reply *replies)
+static void learn_dir(struct inode *i, const struct request *r, const struct fs_reply *replies)
 {
-	const struct fs_reply *folder = &replies[r->changes_n];
+	const struct fs_reply *directory = &replies[r->changes_n];
 	struct mount *m = i->mount;
 
-	if (!folder->has_attr)
+	if (!directory->has_attr)
 		return;
 	if (r->making && !replies[0].error && replies[0].attr.ino == i->id)
-		folders_changed(m, &folder->attr, NULL, i->making.name, r->asked_us);
-	if (folders_seen(m, &folder->attr, r->asked_us))
+		dirs_changed(m, &directory->attr, NULL, i->making.name, r->asked_us);
+	if (dirs_seen(m, &directory->attr, r->asked_us))
 		lookup_created(m, i->making.opener.thread, i->making.parent, r->asked_us);
 }
 
@@ -223,7 +223,7 @@ static void take_replies(struct inode *i, const struct request *r, const struct 
 	for (size_t k = 0; k < r->changes_n && !error; k++)
 		error = replies[k].error;
 	if (r->making)
-		folders_made(i->mount, i);
+		dirs_made(i->mount, i);
 	if (r->making && !replies[0].error && replies[0].attr.ino != i->id) {
 		change_over(i, r, &replies[0].attr, ready);
 	} else if (error == EOVERFLOW) { /* others have appended: it needs a chunk now */
@@ -250,7 +250,7 @@ static void saved(void *ctx, int status, const struct fs_reply *replies, size_t 
 	pthread_mutex_lock(&i->lock);
 	i->busy = false;
 	if (!status && n > r->changes_n)
-		learn_folder(i, r, replies);
+		learn_dir(i, r, replies);
 	if (r->errors != i->errors) { /* it had failed already: what the cluster has is unknown */
 		inode_doubt(i);
 		inode_date_change(i->mount, i->ino);
@@ -442,7 +442,7 @@ void save_names(struct mount *m, uint64_t parent, const char *name)
 	uint64_t now_us = clock_mono_us();
 	struct inode *i;
 
-	while ((i = folders_find_making(m, parent, name, now_us))) {
+	while ((i = dirs_find_making(m, parent, name, now_us))) {
 		save_now(i);
 		inode_put(i);
 	}

@@ -40,7 +40,7 @@ void save_check_session(struct inode *i, uint64_t session, struct waiting **read
 int save_now(struct inode *i);
 /* The number under which the cluster knows the file, which it does when this returns. */
 uint64_t save_id(struct mount *m, uint64_t ino);
-/* Files that are being created (as folders_find_making selects them) exist on the cluster after
+/* Files that are being created (as dirs_find_making selects them) exist on the cluster after
  * this. An error will be told at their close. */
 void save_names(struct mount *m, uint64_t parent, const char *name);
 

@@ -2,7 +2,7 @@
 
 #include "console/mount/compat.h"
 #include "console/mount/create.h"
-#include "console/mount/folders.h"
+#include "console/mount/dirs.h"
 #include "console/mount/locks.h"
 #include "console/mount/lookup.h"
 #include "console/mount/operations.h"
@@ -89,7 +89,7 @@ static void *serve(void *ctx)
 		fuse_session_process_buf(m->fuse, &buffer);
 	}
 	free(buffer.mem);
-	/* The folder was unmounted: the main thread ends the process. */
+	/* The directory was unmounted: the main thread ends the process. */
 	kill(getpid(), SIGTERM);
 	return NULL;
 }
@@ -122,8 +122,8 @@ static int connect_kernel(struct mount *m, const struct session_options *o, stru
 	fuse_opt_free_args(&args);
 	if (!m->fuse)
 		return err_set(e, ERR_INVALID, "invalid mount options: %s", options);
-	if (fuse_session_mount(m->fuse, o->folder))
-		return err_set(e, ERR_IO, "cannot mount %s%s", o->folder,
+	if (fuse_session_mount(m->fuse, o->directory))
+		return err_set(e, ERR_IO, "cannot mount %s%s", o->directory,
 			       access("/dev/fuse", F_OK) ? ": /dev/fuse does not exist" : "");
 	compat_start(m->fuse);
 	return 0;
@@ -135,9 +135,9 @@ int session_begin(struct mount *m, const struct session_options *o, struct err *
 
 	budget_init(&m->budget);
 	pthread_mutex_init(&m->table_lock, NULL);
-	m->folders = folders_new();
+	m->dirs = dirs_new();
 	m->lookups = lookup_new();
-	if (!m->folders || !m->lookups)
+	if (!m->dirs || !m->lookups)
 		return err_set(e, ERR_NOMEM, "no memory for the mount");
 	int rc = ticker_start(m, e);
 	if (rc == 0)
@@ -152,8 +152,8 @@ int session_begin(struct mount *m, const struct session_options *o, struct err *
 		rc = start_threads(m, e);
 	if (rc)
 		return rc;
-	if (stat(o->folder, &st)) {
-		err_sys(e, ERR_IO, errno, "%s was mounted, but cannot be read", o->folder);
+	if (stat(o->directory, &st)) {
+		err_sys(e, ERR_IO, errno, "%s was mounted, but cannot be read", o->directory);
 		fuse_session_unmount(m->fuse);
 		return ERR_IO;
 	}
@@ -171,7 +171,7 @@ void session_serve(struct mount *m)
 	sigaddset(&ends, SIGINT);
 	sigaddset(&ends, SIGHUP);
 	sigwait(&ends, &which);
-	/* First of all, since programs that still use the folder must not go on. */
+	/* First of all, since programs that still use the directory must not go on. */
 	bool saved = ticker_save_all(m, SESSION_LAST_MS);
 	fuse_session_unmount(m->fuse);
 	if (!saved)

@@ -37,7 +37,7 @@ struct prompt {
 
 bool prompt_history_path(char *ret_path, size_t size)
 {
-	return home_state("history", ret_path, size) && home_make_folder(ret_path);
+	return home_state("history", ret_path, size) && home_make_dir(ret_path);
 }
 
 static char *prompt_text(EditLine *el)

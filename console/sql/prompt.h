@@ -17,7 +17,8 @@ int prompt_run(struct shell *s, struct err *e);
 /* For the shell's executor: whether ^C was pressed since the last line was read. */
 bool prompt_interrupted(void);
 
-/* Returns the path of the history and makes its folders; false: the user has no home folder. */
+/* Returns the path of the history and makes its directories; false: the user has no home directory.
+ */
 bool prompt_history_path(char *ret_path, size_t size);
 
 #endif

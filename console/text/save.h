@@ -9,7 +9,7 @@
 
 #include <stdio.h>
 
-/* "~/" means the home folder. ERR_EXISTS, ERR_IO */
+/* "~/" means the home directory. ERR_EXISTS, ERR_IO */
 int save_begin(const char *path, FILE **ret_file, struct err *e);
 /* Closes the file. ERR_IO: it was not written completely. */
 int save_end(const char *path, FILE *take_file, struct err *e);

@@ -44,7 +44,7 @@ int remember_settings(const struct remember *before, const struct remember *now,
 	int rc = console_conf_load(path, &conf, e);
 	if (rc)
 		return rc;
-	if (!home_make_folder(path))
+	if (!home_make_dir(path))
 		return err_sys(e, ERR_IO, errno, "cannot create the directory of %s", path);
 	buf_init(&was, INI_EDIT_BYTES_MAX);
 	buf_init(&text, INI_EDIT_BYTES_MAX);
@@ -76,7 +76,7 @@ void remember_save_commands(const struct edit_history *h)
 {
 	char path[PATH_MAX];
 
-	if (h->n == 0 || !home_state(HISTORY_FILE, path, sizeof path) || !home_make_folder(path))
+	if (h->n == 0 || !home_state(HISTORY_FILE, path, sizeof path) || !home_make_dir(path))
 		return;
 	/* The typed lines may contain secrets. */
 	int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);

@@ -14,7 +14,7 @@ struct remember {
  * alone. */
 int remember_settings(const struct remember *before, const struct remember *now, struct err *e);
 
-/* Without a home folder or a file the history is empty; that is no error. */
+/* Without a home directory or a file the history is empty; that is no error. */
 void remember_load_commands(struct edit_history *h);
 void remember_save_commands(const struct edit_history *h);
 

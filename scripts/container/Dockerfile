@@ -1,7 +1,7 @@
 # drover and droverd as a container image: drover-containers(7). `make image` builds it.
 #
 #   BASE      a Debian, or what is made from one
-#   PROGRAMS  a folder of the build context with a drover and a droverd that were built for BASE: they
+#   PROGRAMS  a directory of the build context with a drover and a droverd that were built for BASE: they
 #             are taken as they are. Without it they are built here, from the sources.
 #   VERSION   for the label
 ARG BASE=docker.io/library/debian:12-slim

@@ -24,7 +24,7 @@
 #define BENCH_MYSQL_DEFAULTS "[transactions]\nmysql_defaults = yes\n"
 
 struct bench {
-	const struct command command; /* names the temporary folder and the messages */
+	const struct command command; /* names the temporary directory and the messages */
 	unsigned runs;
 	unsigned seconds; /* for runs of a fixed length */
 	int argc;	  /* requested figures; none: all */

@@ -245,17 +245,17 @@ static int on_recording(struct bench *b)
 			       .goal = 200,
 			       .at_most = true,
 			       .method = "from fork to the last byte of the first screen"};
-	char folder[] = "/tmp/drover-bench-XXXXXX", path[64];
+	char directory[] = "/tmp/drover-bench-XXXXXX", path[64];
 	int rc = 0;
 
-	if (!mkdtemp(folder))
-		return err_sys(&b->err, ERR_IO, errno, "no folder for a recording");
-	snprintf(path, sizeof path, "%s/recording", folder);
+	if (!mkdtemp(directory))
+		return err_sys(&b->err, ERR_IO, errno, "no directory for a recording");
+	snprintf(path, sizeof path, "%s/recording", directory);
 	rc = make_recording(b, path);
 	for (unsigned i = 0; !rc && i < b->runs; i++)
 		rc = replay(b, path, &start, &cpu, &key);
 	unlink(path);
-	rmdir(folder);
+	rmdir(directory);
 	if (!rc)
 		bench_tell(&start);
 	if (!rc && bench_wants(b, cpu.name))

@@ -29,7 +29,7 @@ static struct comparison {
 	  .what = "files created, 16 clients, times GlusterFS",
 	  .goal = 3,
 	  .reference = PEER,
-	  .method = "the same, each in a folder of its own"},
+	  .method = "the same, each in a directory of its own"},
 	 {{.unit = "files/s"}, {.unit = "files/s"}}},
 	{{.name = "files_stat_1",
 	  .what = "files looked at, one client, times GlusterFS",
@@ -59,7 +59,7 @@ static struct comparison {
 
 struct files {
 	struct bench *b;
-	char folder[200]; /* for the mounts and the source of copies */
+	char directory[200]; /* for the mounts and the source of copies */
 	struct mounted mounts[SIDES];
 	unsigned round; /* for names that are new */
 };
@@ -95,14 +95,14 @@ static int run_drover(struct files *f, const char *verb, const char *flag, const
 static int start_gluster(struct files *f)
 {
 	struct mounted *m = &f->mounts[GLUSTER];
-	char folder[sizeof f->folder + 16];
+	char directory[sizeof f->directory + 16];
 	const char *up = "ip link set lo up && exec tests/bench/gluster.sh \"$0\"";
-	const char *argv[] = {"unshare", "--net", "sh", "-c", up, folder, NULL};
+	const char *argv[] = {"unshare", "--net", "sh", "-c", up, directory, NULL};
 
-	snprintf(folder, sizeof folder, "%s/gluster", f->folder);
-	if (mkdir(folder, 0755))
-		return failed(f, "mkdir", folder);
-	snprintf(m->dir, sizeof m->dir, "%s/mnt", folder);
+	snprintf(directory, sizeof directory, "%s/gluster", f->directory);
+	if (mkdir(directory, 0755))
+		return failed(f, "mkdir", directory);
+	snprintf(m->dir, sizeof m->dir, "%s/mnt", directory);
 	return mounted_open(m, argv, &f->b->err);
 }
 
@@ -203,7 +203,7 @@ static int measure_copies(struct files *f)
 			       .unit = "s",
 			       .goal = 20,
 			       .at_most = true,
-			       .method = "500 bytes to 8 KiB in 100 folders, on the mount"};
+			       .method = "500 bytes to 8 KiB in 100 directories, on the mount"};
 	struct figure put = {.name = "files_put",
 			     .what = "the same files copied by drover fs put -r",
 			     .unit = "s",
@@ -212,10 +212,10 @@ static int measure_copies(struct files *f)
 			     .method = "from the local disk"};
 	char source[MOUNTED_DIR_MAX], tar[MOUNTED_DIR_MAX], to[MOUNTED_DIR_MAX + 32];
 	const char *argv[] = {"tar", "-xf", tar, "-C", to, NULL};
-	int rc = files_make_source(f->folder, SMALL_FILES, &f->b->err);
+	int rc = files_make_source(f->directory, SMALL_FILES, &f->b->err);
 
-	snprintf(source, sizeof source, "%s/source", f->folder);
-	snprintf(tar, sizeof tar, "%s/source.tar", f->folder);
+	snprintf(source, sizeof source, "%s/source", f->directory);
+	snprintf(tar, sizeof tar, "%s/source.tar", f->directory);
 	for (unsigned run = 0; run < f->b->runs && !rc; run++) {
 		snprintf(to, sizeof to, "%s/untar%u", f->mounts[DROVER].dir, run);
 		rest(f);
@@ -240,8 +240,8 @@ static int measure_copies(struct files *f)
 	return rc;
 }
 
-/* Makes a folder with so many empty files, many in one request. */
-static int fill_folder(struct files *f, const char *path, unsigned names)
+/* Makes a directory with so many empty files, many in one request. */
+static int fill_dir(struct files *f, const char *path, unsigned names)
 {
 	struct volume_options o = {.client = f->b->client, .name = "files"};
 	static char text[FS_OPS_MAX][16];
@@ -289,34 +289,34 @@ static double create_in(struct files *f, const char *dir)
 	return work_run(&w, 1, f->b->seconds);
 }
 
-/* Makes a folder with one inside, as create_in wants it. */
-static int make_folder(struct files *f, const char *name, char *ret_dir, char *ret_inner)
+/* Makes a directory with one inside, as create_in wants it. */
+static int make_directory(struct files *f, const char *name, char *ret_dir, char *ret_inner)
 {
 	sprintf(ret_dir, "%s/%s", f->mounts[DROVER].dir, name);
 	sprintf(ret_inner, "%s/c0", ret_dir);
 	return mkdir(ret_dir, 0755) || mkdir(ret_inner, 0755) ? failed(f, "mkdir", ret_inner) : 0;
 }
 
-static int measure_large_folder(struct files *f)
+static int measure_large_dir(struct files *f)
 {
 	struct figure list = {.name = "files_list",
-			      .what = "a folder of 1 million names listed",
+			      .what = "a directory of 1 million names listed",
 			      .unit = "s",
 			      .goal = 5,
 			      .at_most = true,
 			      .method = "readdir on the mount"};
 	struct figure create = {.name = "files_large_folder",
-				.what = "files created in it, times an empty folder",
+				.what = "files created in it, times an empty directory",
 				.unit = "times",
 				.goal = 0.9,
 				.method = "one client, in turns"};
 	char empty[MOUNTED_DIR_MAX + 32], many[MOUNTED_DIR_MAX + 32], path[MOUNTED_DIR_MAX + 64];
-	int rc = make_folder(f, "empty", empty, path);
+	int rc = make_directory(f, "empty", empty, path);
 
 	if (!rc)
-		rc = make_folder(f, "many", many, path);
+		rc = make_directory(f, "many", many, path);
 	if (!rc)
-		rc = fill_folder(f, path, MANY_NAMES);
+		rc = fill_dir(f, path, MANY_NAMES);
 	for (unsigned run = 0; run < f->b->runs && !rc; run++) {
 		if (mounted_forget(&f->mounts[DROVER], &f->b->err))
 			return f->b->err.code;
@@ -358,11 +358,11 @@ static int measure(struct files *f)
 				.method = "the largest resident size of drover-mount"};
 	const struct bench *b = f->b;
 	bool copies = wants(b, "files_untar") || wants(b, "files_put");
-	bool folder = wants(b, "files_list") || wants(b, "files_large_folder");
+	bool directory = wants(b, "files_list") || wants(b, "files_large_folder");
 	int rc = run_drover(f, "create", NULL, "files", NULL);
 
 	if (!rc)
-		rc = files_mount(f->b, getenv("DROVER_COMMAND"), "files", f->folder, "drover",
+		rc = files_mount(f->b, getenv("DROVER_COMMAND"), "files", f->directory, "drover",
 				 &f->mounts[DROVER]);
 	if (!rc && wants_comparison(b))
 		rc = compare(f);
@@ -372,8 +372,8 @@ static int measure(struct files *f)
 	}
 	if (!rc && copies)
 		rc = measure_copies(f);
-	if (!rc && folder)
-		rc = measure_large_folder(f);
+	if (!rc && directory)
+		rc = measure_large_dir(f);
 	mounted_look(&f->mounts[DROVER]);
 	figure_add(&memory, f->mounts[DROVER].memory_kib / 1024.0);
 	if (!rc && bench_wants(b, memory.name))
@@ -392,18 +392,18 @@ static int run(struct bench *b)
 	if (geteuid() != 0)
 		return err_set(&b->err, ERR_AUTH, "only root may mount and empty the caches");
 	f.b = b;
-	snprintf(f.folder, sizeof f.folder, "%s/bench_files.XXXXXX", tmp ? tmp : "/tmp");
+	snprintf(f.directory, sizeof f.directory, "%s/bench_files.XXXXXX", tmp ? tmp : "/tmp");
 	int rc = bench_open(b, 2);
-	if (!rc && !mkdtemp(f.folder))
-		return failed(&f, "mkdtemp", f.folder);
+	if (!rc && !mkdtemp(f.directory))
+		return failed(&f, "mkdtemp", f.directory);
 	if (rc)
 		return rc;
-	cleanup_watch(f.folder);
+	cleanup_watch(f.directory);
 	rc = measure(&f);
 	for (int i = 0; i < SIDES; i++)
 		mounted_close(&f.mounts[i]);
-	cleanup_remove(f.folder);
-	cleanup_forget(f.folder);
+	cleanup_remove(f.directory);
+	cleanup_forget(f.directory);
 	return rc;
 }
 

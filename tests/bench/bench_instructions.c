@@ -2,8 +2,8 @@
  * follower. They are nearly the same on a busy machine, where rates and times mean nothing. The
  * kernel's are not among them.
  *
- * One agent runs under callgrind, the other two do not. DROVER_CALLGRIND names a folder that gets
- * its profiles, for callgrind_annotate. */
+ * One agent runs under callgrind, the other two do not. DROVER_CALLGRIND names a directory that
+ * gets its profiles, for callgrind_annotate. */
 #include "tests/bench/sysbench.h"
 #include "tests/bench/visitors.h"
 #include "console/cli/cli.h"
@@ -19,7 +19,7 @@ struct counting {
 	struct bench *bench;
 	struct load *load;
 	struct visitor visitors[CLIENTS];
-	char folder[CONF_PATH_MAX]; /* of callgrind's files */
+	char directory[CONF_PATH_MAX]; /* of callgrind's files */
 	int pid;
 };
 
@@ -57,10 +57,10 @@ static struct part parts[] = {
 static int start_counted(struct counting *c, struct err *e)
 {
 	struct testbed *t = c->bench->testbed;
-	const char *agent = getenv("DROVER_AGENT"), *folder = getenv("DROVER_CALLGRIND");
+	const char *agent = getenv("DROVER_AGENT"), *directory = getenv("DROVER_CALLGRIND");
 	char program[CONF_PATH_MAX + 16], pid_path[CONF_PATH_MAX + 32];
 
-	snprintf(c->folder, sizeof c->folder, "%s", folder ? folder : t->dir);
+	snprintf(c->directory, sizeof c->directory, "%s", directory ? directory : t->dir);
 	snprintf(program, sizeof program, "%s/counted", t->dir);
 	FILE *f = fopen(program, "we");
 	if (!f || !agent)
@@ -68,7 +68,7 @@ static int start_counted(struct counting *c, struct err *e)
 	fprintf(f,
 		"#!/bin/sh\nexec valgrind --quiet --tool=callgrind --instr-atstart=no "
 		"--callgrind-out-file='%s/callgrind' '%s' \"$@\"\n",
-		c->folder, agent);
+		c->directory, agent);
 	fclose(f);
 	chmod(program, 0700);
 	int rc = testbed_stop(t, 1u << COUNTED, e);
@@ -101,7 +101,7 @@ static int take_count(const struct counting *c, const char *name, double *ret_co
 	snprintf(line, sizeof line,
 		 "cd '%s' && sleep 1 && mv \"$(ls -t callgrind.* | head -n 1)\" %s.callgrind && "
 		 "sed -n 's/^\\(summary\\|totals\\): *//p' %s.callgrind | head -n 1",
-		 c->folder, name, name);
+		 c->directory, name, name);
 	if (!rc)
 		rc = galera_shell(line, text, sizeof text, e);
 	*ret_count = rc ? 0 : strtod(text, NULL);

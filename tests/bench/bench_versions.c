@@ -1,5 +1,5 @@
 /* Compares writes and transactions with those of another version, whose drover and droverd are in
- * the folder DROVER_BASELINE: a cluster each, measured in turns. */
+ * the directory DROVER_BASELINE: a cluster each, measured in turns. */
 #include "tests/bench/agents.h"
 #include "tests/bench/comparison.h"
 #include "tests/bench/sysbench.h"
@@ -78,11 +78,11 @@ static const struct ratio ratios[] = {
 #define RATIOS (sizeof ratios / sizeof ratios[0])
 
 /* Selects the agent for clusters that are started from now on. */
-static int use_agent(const char *folder, struct err *e)
+static int use_agent(const char *directory, struct err *e)
 {
 	char path[CONF_PATH_MAX];
 
-	snprintf(path, sizeof path, "%s/droverd", folder);
+	snprintf(path, sizeof path, "%s/droverd", directory);
 	if (access(path, X_OK) < 0)
 		return err_sys(e, ERR_NOT_FOUND, errno, "%s (DROVER_BASELINE)", path);
 	setenv("DROVER_AGENT", path, 1);
@@ -239,7 +239,7 @@ static int run(struct bench *b)
 		return 0;
 	if (!baseline || !*baseline) {
 		fprintf(stderr,
-			"%s: nothing to compare with: DROVER_BASELINE names a folder with "
+			"%s: nothing to compare with: DROVER_BASELINE names a directory with "
 			"another version's drover and droverd\n",
 			b->command.name);
 		return 0;

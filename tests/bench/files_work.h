@@ -1,5 +1,5 @@
-/* What bench_files does with the files of a folder, by ordinary system calls: so it is the same for
- * every file system. Functions return what they measured, or -1 with errno. */
+/* What bench_files does with the files of a directory, by ordinary system calls: so it is the same
+ * for every file system. Functions return what they measured, or -1 with errno. */
 #ifndef DROVER_TESTS_BENCH_FILES_WORK_H
 #define DROVER_TESTS_BENCH_FILES_WORK_H
 
@@ -104,8 +104,8 @@ static inline double work_run(struct worker *workers, unsigned n, double seconds
 	return failed ? -1 : (double)files / work_s_since(start);
 }
 
-/* Creates, writes and closes files in a new folder of each client, then looks at each of them once,
- * when neither the kernel nor the mount may answer from memory any more. */
+/* Creates, writes and closes files in a new directory of each client, then looks at each of them
+ * once, when neither the kernel nor the mount may answer from memory any more. */
 static inline int work_small_files(const char *dir, unsigned clients, double seconds,
 				   double *ret_creates, double *ret_stats)
 {

@@ -1,5 +1,5 @@
-/* The reference for the MySQL figures: three nodes of MariaDB with Galera in a temporary folder, on
- * free ports, which flush their logs at every commit. galera_stop removes them. If the program
+/* The reference for the MySQL figures: three nodes of MariaDB with Galera in a temporary directory,
+ * on free ports, which flush their logs at every commit. galera_stop removes them. If the program
  * dies, the cleanup process does: each node has a pid file where the cleanup looks for an
  * agent's. */
 #ifndef DROVER_TESTS_BENCH_GALERA_H

@@ -2,22 +2,22 @@
 # A GlusterFS volume of two copies, for bench_files: two bricks and a mount, with the translators that
 # glusterd would give them, but without glusterd, which would listen on all addresses.
 #
-#   tests/bench/gluster.sh FOLDER
+#   tests/bench/gluster.sh DIRECTORY
 #
-# The folder must be empty, and gets the bricks, the logs and the mount in FOLDER/mnt. Call it in a
+# The directory must be empty, and gets the bricks, the logs and the mount in DIRECTORY/mnt. Call it in a
 # network namespace of its own whose loopback is up (unshare --net). Input and output are those of
 # mount.sh; all that it has started ends with its input.
 set -u
-folder=$(realpath "$1") || exit 1
-mnt=$folder/mnt
+dir=$(realpath "$1") || exit 1
+mnt=$dir/mnt
 bricks=()
 
 brick() { # NUMBER
-	mkdir "$folder/brick$1"
-	cat >"$folder/brick$1.vol" <<-END
+	mkdir "$dir/brick$1"
+	cat >"$dir/brick$1.vol" <<-END
 		volume posix
 		  type storage/posix
-		  option directory $folder/brick$1
+		  option directory $dir/brick$1
 		  option volume-id 6d2e8a52-7b5c-4a0e-9d3f-1c2b3a4d5e6f
 		end-volume
 		volume access-control
@@ -34,7 +34,7 @@ brick() { # NUMBER
 		end-volume
 		volume index
 		  type features/index
-		  option index-base $folder/index$1
+		  option index-base $dir/index$1
 		  subvolumes io-threads
 		end-volume
 		volume brick
@@ -50,9 +50,9 @@ brick() { # NUMBER
 		  subvolumes brick
 		end-volume
 	END
-	setfattr -n trusted.glusterfs.volume-id -v 0x6d2e8a527b5c4a0e9d3f1c2b3a4d5e6f "$folder/brick$1"
-	glusterfsd -N --volfile="$folder/brick$1.vol" --log-file="$folder/brick$1.log" \
-		-p "$folder/brick$1.pid" <&- &
+	setfattr -n trusted.glusterfs.volume-id -v 0x6d2e8a527b5c4a0e9d3f1c2b3a4d5e6f "$dir/brick$1"
+	glusterfsd -N --volfile="$dir/brick$1.vol" --log-file="$dir/brick$1.log" \
+		-p "$dir/brick$1.pid" <&- &
 	bricks+=($!)
 }
 
@@ -92,6 +92,6 @@ brick 2
 	above quick-read performance/quick-read open-behind
 	above md-cache performance/md-cache quick-read
 	above io-threads performance/io-threads md-cache
-} >"$folder/client.vol"
-"$(dirname "$0")/mount.sh" "$mnt" glusterfs -N --volfile="$folder/client.vol" \
-	--log-file="$folder/client.log" "$mnt"
+} >"$dir/client.vol"
+"$(dirname "$0")/mount.sh" "$mnt" glusterfs -N --volfile="$dir/client.vol" \
+	--log-file="$dir/client.log" "$mnt"

@@ -1,8 +1,8 @@
 /* A cluster of another database that drover is measured in turns with. A program beside this one
  * (etcd_load, dqlite_load) starts its three nodes and is their caller, so that each is called in
- * the way that suits it best. It gets a temporary folder and the first of its ports, says "ready",
- * and answers each line "CALLERS SECONDS" with "WRITES_PER_S P50_MS". It ends with its input, and
- * its nodes with it; so nothing stays if the benchmark is killed. */
+ * the way that suits it best. It gets a temporary directory and the first of its ports, says
+ * "ready", and answers each line "CALLERS SECONDS" with "WRITES_PER_S P50_MS". It ends with its
+ * input, and its nodes with it; so nothing stays if the benchmark is killed. */
 #ifndef DROVER_TESTS_BENCH_PEER_H
 #define DROVER_TESTS_BENCH_PEER_H
 
@@ -92,7 +92,7 @@ static inline int peer_start(struct peer *p, const char *program, const char *se
 		 tmp && tmp[0] == '/' ? tmp : "/tmp");
 	if (!mkdtemp(p->dir)) {
 		p->dir[0] = 0;
-		return err_sys(e, ERR_IO, errno, "no temporary folder");
+		return err_sys(e, ERR_IO, errno, "no temporary directory");
 	}
 	cleanup_watch(p->dir);
 	signal(SIGPIPE, SIG_IGN); /* the program may have died when it is asked */

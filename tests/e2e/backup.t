@@ -166,7 +166,7 @@ is "$value" notes 'all of them'
 verify_ok 'all nodes hold the same after all that'
 
 # --- all of it into a new cluster ---
-run_is 0 'all namespaces are saved to a folder' d backup "$B/all/"
+run_is 0 'all namespaces are saved to a directory' d backup "$B/all/"
 is "$(cd "$B/all" && echo *)" 'chunks cluster.meta copy.db main.db rescued.db shop.db stress.db' 'a file for each'
 old=$C
 start_cluster new --nodes 3
@@ -196,7 +196,7 @@ like "$out" 'dropped first' 'and does nothing'
 run_is 8 'a file is not overwritten' d backup "$B/notes.db"
 like "$err" 'already exists' 'which is said'
 run_is 1 'no such namespace' d backup "$B/x.db" -d nowhere
-run_is 1 'no such folder' d backup "$WORK/nowhere/x.db"
+run_is 1 'no such directory' d backup "$WORK/nowhere/x.db"
 holds 'nothing half is left' test -z "$(find "$B" -name '*.part')"
 run_is 1 'no such file' d restore "$B/nothing.db" -d x
 like "$err" 'nothing.db: No such file' 'by name'
@@ -234,7 +234,7 @@ run_is 8 'a feed that begins too late' d restore "$B/before.db" -d x --until "$d
 like "$err" "gap between seq $before and seq $((before + 10))" 'which is said in numbers'
 run_is 8 'a feed that ends too early' d restore "$B/before.db" -d x --until "$during" --changes <(head -n 20 "$WORK/feed")
 like_without "$(d sql -o tsv -e 'SHOW NAMESPACES')" '^main$' '^x$' 'none of these has made the namespace'
-holds 'nothing is left in the temporary folder' test -z "$(find "${TMPDIR:-/var/tmp}" -maxdepth 1 -name 'drover-restore-*' -newer "$B/plain.db")"
+holds 'nothing is left in the temporary directory' test -z "$(find "${TMPDIR:-/var/tmp}" -maxdepth 1 -name 'drover-restore-*' -newer "$B/plain.db")"
 
 # --- rows come back into a namespace that is in use, beside what was written since ---
 must_write "CREATE TABLE sole(n INT NOT NULL UNIQUE, v); INSERT INTO sole VALUES(1, 'a'), (2, 'b')" -d shop

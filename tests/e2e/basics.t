@@ -13,7 +13,7 @@ is "$(find "$C" -name '*.key' | wc -l)" 4 'init makes a key for each node and on
 is "$(find "$C" -name '*.key' ! -perm 600)" '' 'keys are readable by their owner only'
 
 before=$(find "$C" -type f -exec cksum {} + | sort)
-run_is 8 'a second init of the same folder is refused' "$DROVER" init "$C" --base-port "$base"
+run_is 8 'a second init of the same directory is refused' "$DROVER" init "$C" --base-port "$base"
 like "$err" 'already exists; nothing was changed' 'with the reason'
 is "$(find "$C" -type f -exec cksum {} + | sort)" "$before" 'and leaves every file as it was'
 
@@ -84,7 +84,7 @@ run_is 0 'the log can be read' d wal 2 -o json
 like "$out" TWO 'and shows what was written'
 run_is 0 'the logs can be read' d logs -n 5
 like "$out" 'n[123]' 'and name their node'
-run_is 0 'a command runs in the folder of a node' d shell 2 -- pwd
+run_is 0 'a command runs in the directory of a node' d shell 2 -- pwd
 is "$(realpath "$out")" "$(realpath "$C/node2")" 'indeed there'
 
 run_is 0 'stop all' d stop all --yes

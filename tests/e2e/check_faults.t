@@ -54,7 +54,7 @@ like "$err" '^ +[0-9.]+ s  (kill|pause|partition|restart|inject) .*n[0-9]' \
 	'the time line is shown as it goes'
 like "$err" ' ok [0-9]+ .* register [0-9]+/s  append [0-9]+/s' 'and how the workloads fare'
 kept=$(sed -n "s/.*files are kept in //p" <<<"$err")
-holds 'the folder that is kept is named' test -d "$kept"
+holds 'the directory that is kept is named' test -d "$kept"
 holds 'in it: histories' test -s "$kept/histories/register.jsonl"
 holds 'the time line, which tells how to repeat the run' \
 	grep -q "check --faults 3 --duration ${seconds}000ms --nodes 3 --shards 3" "$kept/timeline.txt"

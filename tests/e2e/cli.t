@@ -104,7 +104,7 @@ is "$code" 2 'a wrong key in it is told'
 like "$err" 'drover\.ini:2: .*outptu' 'with file and line'
 rm "$XDG_CONFIG_HOME/drover/drover.ini"
 cd "$C/node1" && run "$DROVER" status -o json
-is "$code" 0 'cluster.ini is found in the folders above'
+is "$code" 0 'cluster.ini is found in the directories above'
 cd "$ROOT" || exit 1
 DROVER_CONFIG=$C/cluster.ini run "$DROVER" status
 is "$code" 0 'DROVER_CONFIG names it'

@@ -102,21 +102,21 @@ is "$code" 1 'drover start tells that the agent ended'
 like "$err" 'in use' 'and why'
 holds 'it left no pid file' test ! -e "$C/node2/droverd.pid"
 
-set_key 3 node data "$C/no/such/folder"
+set_key 3 node data "$C/no/such/directory"
 run_agent "$C/node3/agent.ini"
-is "$code" 1 'a missing folder is an error'
-like "$err" "$C/no/such/folder" 'that names it'
+is "$code" 1 'a missing directory is an error'
+like "$err" "$C/no/such/directory" 'that names it'
 touch "$C/file"
 set_key 3 node data "$C/file/data"
 run_agent "$C/node3/agent.ini"
-is "$code" 1 'a file in place of a folder is an error'
+is "$code" 1 'a file in place of a directory is an error'
 like "$err" "$C/file/data" 'that names it'
 set_key 3 node data /proc/nowhere
 run_agent "$C/node3/agent.ini"
-is "$code" 1 'a folder that cannot be written is an error'
+is "$code" 1 'a directory that cannot be written is an error'
 like "$err" '/proc/nowhere' 'that names it'
 set_key 3 node data "$C/file"
 run_agent "$C/node3/agent.ini"
-is "$code" 1 'a data folder that is a file is an error'
+is "$code" 1 'a data directory that is a file is an error'
 
 finish

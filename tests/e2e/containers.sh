@@ -1,6 +1,6 @@
 # What the tests of containers share; source it after lib.sh. The containers are real.
 #
-# `containers` lets podman, and all that calls it, work in this test's folder alone. For users other than
+# `containers` lets podman, and all that calls it, work in this test's directory alone. For users other than
 # root it skips the test. Then these images are there:
 #
 #   localhost/debian:12       the base: scripts/container/base
@@ -66,7 +66,7 @@ containers() {
 }
 
 # podman's storage from now on. Images of the first are there, too, and stay as they are.
-use_storage() { # FOLDER RUNFOLDER
+use_storage() { # DIRECTORY RUNDIR
 	cat >"$PODS/storage.conf" <<-END
 		[storage]
 		driver = "overlay"
@@ -107,7 +107,7 @@ keep_base() { # TAR
 }
 
 # An image of programs that are built already: compiling them takes minutes.
-keep_drover() { # FOLDER TAG
+keep_drover() { # DIRECTORY TAG
 	local context=$PODS/context made_of
 	mkdir -p "$context/scripts" "$context/programs"
 	cp "$ROOT/Makefile" "$ROOT/LICENSE" "$context"

@@ -15,7 +15,7 @@ holds 'founding is over on every node' until_true 60 founded
 run_is 0 'node 3 is stopped' d stop 3
 rm -rf "$C/node3/data"
 write_after_fault "UPDATE t SET v = 'new' WHERE x = 7"
-run_is 0 'it starts with an empty data folder' d start 3
+run_is 0 'it starts with an empty data directory' d start 3
 holds 'and the cluster is healthy again' wait_health healthy
 holds 'it has every row' until_true 60 sql_gives 2000 'SELECT count(*) FROM t' 3 --read stale
 holds 'and what was written without it' \
@@ -49,7 +49,7 @@ like "$err" 'remove the whole data directory' 'and says what to do'
 run_is 1 'drover start says so too' d start 2
 like "$err" 'data directory' 'in the words of the agent'
 rm -rf "$C/node2/data"
-run_is 0 'with the whole folder removed it starts' d start 2
+run_is 0 'with the whole directory removed it starts' d start 2
 holds 'and all are well' wait_health healthy
 
 # The databases are gone, the log is whole: they are made again from it.
@@ -69,7 +69,7 @@ run_agent "$C/node3/agent.ini"
 pass 'a damaged log is refused'
 like "$err" 'damaged at byte' 'with the place'
 rm -rf "$C/node3/data"
-run_is 0 'with the data folder removed the node comes back' d start 3
+run_is 0 'with the data directory removed the node comes back' d start 3
 holds 'all are well' wait_health healthy
 verify_ok 'all nodes hold the same'
 

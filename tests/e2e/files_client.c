@@ -1,12 +1,12 @@
 /* File operations, many at the same time, each in a request of its own:
  *
  *   files_client CLUSTER_INI NAME format
- *   files_client CLUSTER_INI NAME make|stat|remove FOLDER COUNT [CLIENTS [EACH]]
+ *   files_client CLUSTER_INI NAME make|stat|remove DIRECTORY COUNT [CLIENTS [EACH]]
  *
- * make makes the empty files 0 … COUNT-1 in a folder of the root, which it makes first if need be,
- * CLIENTS (16) requests at a time with EACH (1) operations. Every operation must be done exactly
- * once: a file that is there already, or is missing, is a failure. Prints how many were done in a
- * second.
+ * make makes the empty files 0 … COUNT-1 in a directory of the root, which it makes first if need
+ * be, CLIENTS (16) requests at a time with EACH (1) operations. Every operation must be done
+ * exactly once: a file that is there already, or is missing, is a failure. Prints how many were
+ * done in a second.
  */
 #include "common/clock.h"
 #include "console/cli/cli.h"
@@ -24,7 +24,7 @@
 static struct cli cli;
 static struct volume *volume;
 static enum fs_verb verb;
-static uint64_t folder;
+static uint64_t directory;
 static unsigned count, each = 1, next_file, busy;
 static struct err failure;
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
@@ -58,7 +58,7 @@ static void go_on(void)
 	for (; n < each && next_file < count && !failure.code; n++, next_file++) {
 		snprintf(names[n], sizeof names[n], "%u", next_file);
 		ops[n] = (struct fs_op){.verb = verb,
-					.ino = folder,
+					.ino = directory,
 					.name = slice_str(names[n]),
 					.mode = verb == FS_MAKE ? S_IFREG | 0644 : 0,
 					.flags = each > 1 && verb != FS_FIND ? FS_BRIEF : 0};
@@ -123,8 +123,8 @@ static int format(const char *name, struct err *e)
 	return rc;
 }
 
-/* The folder's number, after making it if it is missing. */
-static int find_folder(const char *name, struct err *e)
+/* The directory's number, after making it if it is missing. */
+static int find_dir(const char *name, struct err *e)
 {
 	struct fs_op op = {
 		.verb = FS_MAKE, .ino = FS_ROOT, .name = slice_str(name), .mode = S_IFDIR | 0755};
@@ -132,8 +132,8 @@ static int find_folder(const char *name, struct err *e)
 	int rc = ask(op, &reply, e);
 
 	if (rc == 0 && reply.error)
-		rc = err_set(e, ERR_INVALID, "folder %s: %s", name, strerror(reply.error));
-	folder = reply.attr.ino;
+		rc = err_set(e, ERR_INVALID, "directory %s: %s", name, strerror(reply.error));
+	directory = reply.attr.ino;
 	return rc;
 }
 
@@ -161,7 +161,7 @@ int main(int argc, char **argv)
 	each = argc > 7 ? (unsigned)atoi(argv[7]) : 1;
 	rc = volume_open(&volume, &o, &e);
 	if (!rc)
-		rc = find_folder(argv[4], &e);
+		rc = find_dir(argv[4], &e);
 	if (!rc)
 		rc = run(argc > 6 ? (unsigned)atoi(argv[6]) : 16, &e);
 	if (rc)

@@ -46,7 +46,7 @@ holds 'what comes out is what went in' cmp large mine/large
 is "$(<small):$(stat -c %s empty)" 'hello:0' 'small and empty files too'
 "$DROVER" -c "$C/cluster.ini" fs cat docs:/small docs:/large >"$WORK/both"
 holds 'cat' cmp "$WORK/both" <(cat mine/small mine/large)
-run_is 1 'put of a folder without -r' fs put mine docs:
+run_is 1 'put of a directory without -r' fs put mine docs:
 like "$err" "mine.*-r" 'says what is missing'
 run fs put -r mine docs: -o json
 is "$(j '"$_->{files} $_->{problems}"')" '3 0' 'put -r counts'
@@ -58,7 +58,7 @@ run_is 1 'put of what is not there' fs put nothing docs:
 like "$err" "nothing.*[Nn]o such file" 'is told'
 run_is 2 'put to no file system' fs put mine/small mine/large
 like "$err" 'NAME:/' 'tells how one is named'
-run_is 1 'a folder that is not there' fs put mine/small docs:/new/
+run_is 1 'a directory that is not there' fs put mine/small docs:/new/
 like "$err" "directory docs:/new.* does not exist.*mkdir" 'is not taken for a name'
 run_is 2 'get to a file system' fs get docs:/small docs:/other
 
@@ -86,10 +86,10 @@ like "$err" "cannot create directory 'docs:/a': File exists" 'says so'
 run_is 1 'mkdir below nothing' fs mkdir docs:/x/y/z
 like "$err" 'use -p to create' 'tells of -p'
 run_is 0 'mkdir -p' fs mkdir -p docs:/x/y/z docs:/a
-run_is 0 'mv into a folder' fs mv docs:/small docs:/large docs:/a
+run_is 0 'mv into a directory' fs mv docs:/small docs:/large docs:/a
 is "$(ls_of docs:/a)" $'large\nsmall' 'puts files there'
 run_is 0 'mv to a new name' fs mv docs:/a/small docs:/a/tiny
-run_is 1 'mv of a folder into itself' fs mv docs:/x docs:/x/y
+run_is 1 'mv of a directory into itself' fs mv docs:/x docs:/x/y
 like "$err" 'into itself' 'is refused'
 run_is 1 'mv of what is not there' fs mv docs:/nothing docs:/b
 like "$err" "cannot move 'docs:/nothing' to 'docs:/b': No such file or directory" 'names both'
@@ -99,7 +99,7 @@ run fs stat docs:/twin docs:/x/y/link -o json
 is "$(j '"$_->[0]{links} $_->[0]{size_bytes} $_->[1]{type} $_->[1]{target}"')" '2 5 link ../../a/tiny' 'stat'
 run fs cat docs:/x/y/link
 is "$out" hello 'a link is followed'
-run_is 1 'rm of a folder' fs rm docs:/a
+run_is 1 'rm of a directory' fs rm docs:/a
 like "$err" "'docs:/a'.*-r" 'wants -r'
 run_is 1 'rm of what is not there' fs rm docs:/nothing
 run_is 0 'rm -f does not mind' fs rm -f docs:/nothing

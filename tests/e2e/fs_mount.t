@@ -1,5 +1,5 @@
 #!/bin/bash
-# A mounted file system keeps what Linux promises of a folder, on one machine and between two mounts, and
+# A mounted file system keeps what Linux promises of a directory, on one machine and between two mounts, and
 # ends whenever it is told to.
 # Needs: fuse e2e/fs_semantics
 # shellcheck source=tests/e2e/lib.sh
@@ -10,7 +10,7 @@ B=$(dirname "$DROVER")
 
 mounting
 run "$MOUNT" files
-is "$code" 1 'a folder is needed'
+is "$code" 1 'a directory is needed'
 like "$err" 'drover-mount NAME DIR' 'and it says so'
 run "$MOUNT" -o nonsense files "$WORK"
 like "$code $err" '^1 .*unknown option -o nonsense' 'an option that is none'
@@ -31,12 +31,12 @@ in_time 120 "$B/e2e/fs_semantics" "$one/semantics" >"$WORK/lines"
 is $? 0 'all of them'
 judge_lines <"$WORK/lines"
 "$B/e2e/fs_semantics" "$WORK/local" >"$WORK/lines"
-is "$(grep -v '^ok' "$WORK/lines")" '' 'a local folder passes, too'
+is "$(grep -v '^ok' "$WORK/lines")" '' 'a local directory passes, too'
 
 # --- two machines: each mount is one ---
 
 mount_files "$two"
-sees() { # FOLDER/FILE CONTENT
+sees() { # DIRECTORY/FILE CONTENT
 	[ "$(cat "$1" 2>/dev/null)" = "$2" ]
 }
 echo first >"$one/shared"
@@ -55,7 +55,7 @@ exec 5>&-
 holds 'until its file is closed' in_time 30 flock "$two/shared" true
 
 # Two count in one file, under a lock.
-count_up() { # FOLDER
+count_up() { # DIRECTORY
 	local n
 	for _ in $(seq 25); do
 		(

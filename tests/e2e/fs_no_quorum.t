@@ -21,7 +21,7 @@ run_is 1 'a program gets an error' in_time 59 bash -c "echo x >'$m/none'"
 like "$err" 'Input/output error' 'which is EIO'
 run_is 0 'the last one is killed' d kill 3 --yes
 pid=$(mount_pid "$m")
-holds 'umount -l takes the folder away all the same' in_time 20 umount -l "$m"
+holds 'umount -l takes the directory away all the same' in_time 20 umount -l "$m"
 exec 5>&-
 holds 'and the process ends' until_true 40 is_gone "$pid"
 run_is 0 'the nodes come back' d start all

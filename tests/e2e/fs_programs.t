@@ -14,7 +14,7 @@ export GIT_AUTHOR_NAME=test GIT_AUTHOR_EMAIL=test@example.org GIT_COMMITTER_NAME
 
 # --- git and make ---
 
-small_project() { # FOLDER
+small_project() { # DIRECTORY
 	local n
 	git init -q -b main "$1" && cd "$1" || return
 	for n in $(seq 40); do

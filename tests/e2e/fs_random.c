@@ -1,4 +1,4 @@
-/* Does random things to a mounted file system and to a local folder, and compares:
+/* Does random things to a mounted file system and to a local directory, and compares:
  *
  *   fs_random bytes DIR LOCAL SEED OPERATIONS   one file: read, write, truncate, map, punch, reopen
  *   fs_random names DIR LOCAL SEED OPERATIONS   a tree: make, write, link, rename, remove, chmod
@@ -167,11 +167,12 @@ static void try_bytes(void)
 
 static void name_of(int side, uint32_t n, char *ret_path)
 {
-	/* Ten names in each of three folders, one of them in another, which may all be files, too.
+	/* Ten names in each of three directories, one of them in another, which may all be files,
+	 * too.
 	 */
-	static const char *const folders[] = {"", "d/", "d/e/"};
+	static const char *const dirs[] = {"", "d/", "d/e/"};
 
-	sprintf(ret_path, "%s/%s%c", sides[side], folders[n / 10], "defghijklm"[n % 10]);
+	sprintf(ret_path, "%s/%s%c", sides[side], dirs[n / 10], "defghijklm"[n % 10]);
 }
 
 static int make_file(const char *path, uint32_t n)

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Random operations on a mounted file system and on a local folder give the same: on the bytes of a file,
+# Random operations on a mounted file system and on a local directory give the same: on the bytes of a file,
 # also through mmap, and on names. SEED=7 repeats a run.
 # Needs: fuse e2e/fs_random
 # shellcheck source=tests/e2e/lib.sh

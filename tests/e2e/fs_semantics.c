@@ -1,6 +1,6 @@
-/* What POSIX and Linux promise of a folder, each promise a test with its exact errno:
+/* What POSIX and Linux promise of a directory, each promise a test with its exact errno:
  * fs_semantics DIR. Prints "ok NAME" or "not ok NAME: why"; fs_mount.t runs it on a mount, and on a
- * local folder to judge the program itself. */
+ * local directory to judge the program itself. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -91,15 +91,15 @@ static void names(void)
 	REFUSES(ENOTDIR, "a file has nothing in it", open("a/b", O_RDONLY));
 	DOES("mkdir", mkdir("d", 0755));
 	REFUSES(EEXIST, "mkdir refuses what is there", mkdir("d", 0755));
-	REFUSES(EISDIR, "a folder cannot be written", open("d", O_WRONLY));
-	REFUSES(EISDIR, "unlink refuses a folder", unlink("d"));
+	REFUSES(EISDIR, "a directory cannot be written", open("d", O_WRONLY));
+	REFUSES(EISDIR, "unlink refuses a directory", unlink("d"));
 	REFUSES(ENOTDIR, "rmdir refuses a file", rmdir("a"));
 	put("d/x", "x");
-	REFUSES(ENOTEMPTY, "rmdir refuses a folder with something in it", rmdir("d"));
+	REFUSES(ENOTEMPTY, "rmdir refuses a directory with something in it", rmdir("d"));
 	REFUSES(ENOTEMPTY, "rename does, too", (mkdir("e", 0755), rename("e", "d")));
-	REFUSES(EINVAL, "a folder does not move into itself", rename("d", "d/y"));
-	REFUSES(EISDIR, "a file does not replace a folder", rename("a", "d"));
-	REFUSES(ENOTDIR, "a folder does not replace a file", rename("d", "a"));
+	REFUSES(EINVAL, "a directory does not move into itself", rename("d", "d/y"));
+	REFUSES(EISDIR, "a file does not replace a directory", rename("a", "d"));
+	REFUSES(ENOTDIR, "a directory does not replace a file", rename("d", "a"));
 	memset(name, 'n', sizeof name);
 	name[255] = 0;
 	DOES("a name has 255 bytes", close(open(name, O_CREAT | O_WRONLY, 0600)));
@@ -107,7 +107,7 @@ static void names(void)
 	name[255] = 'n';
 	name[256] = 0;
 	REFUSES(ENAMETOOLONG, "but not 256", open(name, O_CREAT | O_WRONLY, 0600));
-	IS(look("d").st_nlink, 2, "a folder has two links");
+	IS(look("d").st_nlink, 2, "a directory has two links");
 	mkdir("d/sub", 0755);
 	IS(look("d").st_nlink, 3, "and one more for each in it");
 	rmdir("d/sub");
@@ -144,7 +144,7 @@ static void links(void)
 	IS(look("one").st_nlink, 2, "both names have two links");
 	IS(look("one").st_ino == look("two").st_ino, 1, "and one inode");
 	REFUSES(EEXIST, "link refuses what is there", link("one", "two"));
-	REFUSES(EPERM, "folders have no hard links", link("d", "d2"));
+	REFUSES(EPERM, "directories have no hard links", link("d", "d2"));
 	DOES("rename of a file to its other name does nothing", rename("one", "two"));
 	IS(look("one").st_nlink, 2, "both are still there");
 	unlink("one");
@@ -345,7 +345,7 @@ static void locks(void)
 	close(fd);
 }
 
-/* Reads a folder while its entries go: the others come once each. */
+/* Reads a directory while its entries go: the others come once each. */
 static void listings(void)
 {
 	enum { FILES = 3000 };
@@ -359,8 +359,8 @@ static void listings(void)
 		snprintf(name, sizeof name, "many/%d", i);
 		close(open(name, O_CREAT | O_WRONLY, 0600));
 	}
-	DIR *folder = opendir("many");
-	while ((entry = readdir(folder))) {
+	DIR *directory = opendir("many");
+	while ((entry = readdir(directory))) {
 		if (entry->d_name[0] == '.')
 			continue;
 		int i = atoi(entry->d_name);
@@ -374,11 +374,11 @@ static void listings(void)
 		missing += seen[i] == 0;
 	IS(twice, 0, "a listing has nothing twice while entries are removed");
 	IS(missing, 0, "and lacks nothing");
-	rewinddir(folder);
-	while ((entry = readdir(folder)))
+	rewinddir(directory);
+	while ((entry = readdir(directory)))
 		kept += entry->d_name[0] != '.';
 	IS(kept, FILES - removed, "rewinddir shows what is left");
-	closedir(folder);
+	closedir(directory);
 }
 
 /* Runs a test in a child, as nobody if possible, and returns its exit code. */
@@ -448,10 +448,10 @@ static void new_files(void)
 	if (geteuid() != 0)
 		return;
 	int wrong = mkdir("setgid", 0755) || chown("setgid", 0, 77) || chmod("setgid", 02755);
-	DIR *folder = opendir("setgid");
-	while (readdir(folder))
+	DIR *directory = opendir("setgid");
+	while (readdir(directory))
 		;
-	closedir(folder);
+	closedir(directory);
 	for (int i = 0; i < 20; i++) {
 		snprintf(path, sizeof path, "setgid/%d", i);
 		fd = make(path, "");

@@ -63,7 +63,7 @@ def make_attributes(dice):
     os.chmod('inline', 0o400)
     os.chmod('empty', 0o1777)
     try_to(os.setxattr, 'middle', 'user.colour', b'red\0green')
-    try_to(os.setxattr, 'a', 'user.folder', b'yes')
+    try_to(os.setxattr, 'a', 'user.directory', b'yes')
     try_to(os.setxattr, 'inline', 'user.large', dice.randbytes(1500))
     if os.geteuid() == 0:
         os.mkfifo('pipe', 0o620)
@@ -82,9 +82,9 @@ def make(root):
     make_files(dice)
     make_links()
     make_attributes(dice)
-    for folder, folders, files in os.walk('.', topdown=False):
-        for name in files + folders:
-            os.utime(os.path.join(folder, name), ns=(10**18, dice.randint(-10**18, 2 * 10**18)),
+    for directory, directories, files in os.walk('.', topdown=False):
+        for name in files + directories:
+            os.utime(os.path.join(directory, name), ns=(10**18, dice.randint(-10**18, 2 * 10**18)),
                      follow_symlinks=False)
     os.chmod('a/b/c/closed', 0o500)
     os.utime('.', ns=(1, 123456789))
@@ -116,11 +116,11 @@ def tell_file(path, status, first_names):
 def tell(root):
     os.chdir(root)
     first_names = {}
-    for folder, folders, files in os.walk(b'.'):
-        folders.sort()
-        links = [name for name in folders if os.path.islink(os.path.join(folder, name))]
+    for directory, directories, files in os.walk(b'.'):
+        directories.sort()
+        links = [name for name in directories if os.path.islink(os.path.join(directory, name))]
         for name in [b''] + sorted(files) + links:
-            path = os.path.join(folder, name)
+            path = os.path.join(directory, name)
             status = os.lstat(path)
             line = [path, oct(status.st_mode), status.st_uid, status.st_gid, status.st_mtime_ns]
             if not stat.S_ISDIR(status.st_mode):

@@ -15,7 +15,7 @@ fi
 tree() { # make|tell DIR
 	python3 "$ROOT/tests/e2e/fs_tree.py" "$@"
 }
-# Gets a folder of the file system; is it the same as one here?
+# Gets a directory of the file system; is it the same as one here?
 gets() { # PATH DIR
 	rm -rf "$WORK/got"
 	run d fs get -r "docs:$1" "$WORK/got"
@@ -70,14 +70,14 @@ holds 'and is the same' gets /new "$WORK/all"
 mkdir -p "$WORK/other/empty" "$WORK/other/none"
 echo new >"$WORK/other/two"
 echo file >"$WORK/other/a"
-run_is 1 'files do not replace folders, nor folders files' d fs put -r "$WORK/other/." docs:/new
+run_is 1 'files do not replace directories, nor directories files' d fs put -r "$WORK/other/." docs:/new
 like "$err" "other/./a.*cannot replace a directory with a file" 'the file is named'
-like "$err" "other/./none.*cannot replace a file with a directory" 'so is the folder'
+like "$err" "other/./none.*cannot replace a file with a directory" 'so is the directory'
 run d fs cat docs:/new/two
 is "$out" new 'the others are there'
 run d fs ls docs:/new/a/b/c
 is "$out" "closed
-none2" 'and the folder is as it was'
+none2" 'and the directory is as it was'
 run_is 0 'a tree is removed' d fs rm -r docs:/new
 run d fs ls docs:/
 is "$out" all 'and nothing else'

@@ -28,7 +28,7 @@ is "$code" 1 'an agent without a configuration ends'
 is "$err" 'droverd: /var/lib/drover/agent.ini: no such file; create one with drover init, or with droverd --join for a running cluster' \
 	'with one line that tells what to do'
 run podman run --rm --no-healthcheck $image sh -c 'id -u; id -g; stat -c "%U %G" .'
-is "$(xargs <<<"$out")" '10001 10001 drover drover' 'it runs as the user drover, whose folder that is'
+is "$(xargs <<<"$out")" '10001 10001 drover drover' 'it runs as the user drover, whose directory that is'
 
 echo 'SELECT 6 * 7;' >"$WORK/try.sql"
 out=$(timeout 120 podman run --rm --interactive --no-healthcheck $image drover demo --sql <"$WORK/try.sql")
@@ -42,7 +42,7 @@ set_key 1 listen insecure yes
 sed -i 's/^\[node 1\]$/&\ncontrol = none/' "$C/cluster.ini"
 run podman run --rm --no-healthcheck --user root --volume "$C/node1:/node:ro" --volume data:/var/lib/drover \
 	$image sh -c 'cp -r /node/. . && chown -R drover:drover .'
-is "$code" 0 'a volume gets the folder of a node'
+is "$code" 0 'a volume gets the directory of a node'
 
 agent() { # NAME
 	run podman run --detach --name "$1" --publish "127.0.0.1:$((base + 1)):$((base + 1))" \

@@ -88,7 +88,7 @@ printf '%s\n' "$out" >"$WORK/good"
 mkdir -p "$WORK/other/data/log"
 touch "$WORK/other/data/log/something"
 join_other "$WORK/good"
-is "$code" 1 'a folder with data is refused'
+is "$code" 1 'a directory with data is refused'
 like "$err" 'not empty' 'with the reason'
 run "$DROVERD" --join "$rpc1" --token "$WORK/good" --dir "$C/node4"
 is "$code" 1 'a node joins once'

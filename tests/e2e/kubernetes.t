@@ -36,7 +36,7 @@ is "$(stat -c %a "$WORK/shop/kubernetes.yaml" "$WORK"/shop/keys/*.key | sort -u)
 run "$DROVER" init "$WORK/shop" --kubernetes
 is "$code" 8 'nothing is overwritten'
 mkdir "$WORK/9 Größe: \"true\" -._"
-run_is 0 'a folder of any name' "$DROVER" init "$WORK"/9* --kubernetes --nodes 1 -o json
+run_is 0 'a directory of any name' "$DROVER" init "$WORK"/9* --kubernetes --nodes 1 -o json
 is "$(j '$_->{cluster_id}')" c9-gr-e-true 'gives a name that Kubernetes takes'
 
 # The last one shows whether the checks see mistakes at all.

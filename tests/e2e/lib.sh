@@ -1,9 +1,9 @@
-# What the end-to-end tests share: a cluster in a temporary folder, TAP, waiting, JSON.
+# What the end-to-end tests share: a cluster in a temporary directory, TAP, waiting, JSON.
 #
 # A test sources this file, makes clusters, checks, and calls `finish` at its end. Every process
-# that runs from the test's folder is ended and the folder removed when it exits, however it does.
+# that runs from the test's directory is ended and the directory removed when it exits, however it does.
 # Nothing here depends on how fast the machine is: what takes time is waited for, up to a deadline
-# that only a hang passes. DROVER names the program under test, E2E_KEEP=1 keeps the folder,
+# that only a hang passes. DROVER names the program under test, E2E_KEEP=1 keeps the directory,
 # E2E_PATIENCE=3 makes every deadline three times as long, and MYSQL_LOOPS=8 sets mysql_loops.
 #
 # shellcheck shell=bash
@@ -44,7 +44,7 @@ mounts=()
 
 # --- the end ---
 
-# Processes whose command line names a file in this test's folder: its agents.
+# Processes whose command line names a file in this test's directory: its agents.
 own_pids() {
 	# The text comes by stdin, so that grep does not find itself.
 	# shellcheck disable=SC2062 # these are files, not a pattern
@@ -283,7 +283,7 @@ j() { # EXPRESSION
 # --- clusters ---
 
 # A port from which on PORTS are free, below those that the system gives to outgoing connections.
-# A link to this test's folder keeps them from tests that run at the same time, while no node does.
+# A link to this test's directory keeps them from tests that run at the same time, while no node does.
 PORTS=40
 CLAIM=/tmp/drover-e2e-port
 free_base() {

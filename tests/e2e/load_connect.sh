@@ -93,10 +93,10 @@ check_mysql_addresses() { # SERVER-DIRECTORY PORT FLAG-THAT-TURNS-TLS-OFF
 
 # The server is $POSTGRESQL, and has the database postgres.
 check_postgresql_addresses() {
-	local folder=$WORK/postgresql port=${POSTGRESQL##*:} url=$POSTGRESQL/one mode
+	local dir=$WORK/postgresql port=${POSTGRESQL##*:} url=$POSTGRESQL/one mode
 	local other=${url/127.0.0.1/localhost}
 	# shellcheck disable=SC2317 # connects calls it
-	logins() { sed -nE '/connection authorized.*database=one/ { s/.*SSL enabled.*/tls/p; t; s/.*/plain/p }' "$folder/log"; }
+	logins() { sed -nE '/connection authorized.*database=one/ { s/.*SSL enabled.*/tls/p; t; s/.*/plain/p }' "$dir/log"; }
 
 	set_postgresql log_connections on
 	fill_one "$url"
@@ -105,17 +105,17 @@ check_postgresql_addresses() {
 		connects refused "$url?sslmode=$mode"
 	done
 	connects plain "host=127.0.0.1 port=$port dbname=one password='$PASSWORD' application_name='my test'"
-	holds 'options reach the server' grep -q 'application_name=my test' "$folder/log"
-	connects plain "postgres://postgres:wrong@/one?host=$folder&port=$port" --password-file "$WORK/password.txt"
+	holds 'options reach the server' grep -q 'application_name=my test' "$dir/log"
+	connects plain "postgres://postgres:wrong@/one?host=$dir&port=$port" --password-file "$WORK/password.txt"
 	start_silent
 	connects plain "${url/@/@127.0.0.1:$SILENT,127.0.0.1:$(free_base),}?connect_timeout=1"
 	verify_one "$url?target_session_attrs=standby"
 	like "$err" 'not in hot standby' 'target_session_attrs has its effect'
 	fill_one "${POSTGRESQL/@/@127.0.0.1:$(free_base),}/created"
 
-	cp "$TLS/server.crt" "$TLS/server.key" "$folder/data"
-	chown --reference="$folder/data" "$folder/data/server.key"
-	chmod 600 "$folder/data/server.key"
+	cp "$TLS/server.crt" "$TLS/server.key" "$dir/data"
+	chown --reference="$dir/data" "$dir/data/server.key"
+	chmod 600 "$dir/data/server.key"
 	set_postgresql ssl on
 	connects tls "$url"
 	connects tls "$other?sslmode=require"

@@ -20,7 +20,7 @@ tables:
         data_type: {enum: ["$HOME", "$(id)", "#no: comment", " 'a' \"b\" ", "yes"]}
 END
 
-generate() { # FOLDER FLAG...
+generate() { # DIRECTORY FLAG...
 	run "$DROVER" load generate --schema "$WORK/schema.yaml" --output-dir "$WORK/$1" "${@:2}"
 }
 
@@ -79,10 +79,10 @@ cat >"$WORK/load_all.py" <<'END'
 import sys
 from compose.config import config
 from compose.config.environment import Environment
-for folder in sys.argv[1:]:
-    file = config.ConfigFile.from_filename(folder + '/docker-compose.loadtest.yml')
-    config.load(config.ConfigDetails(folder, [file], Environment()))
-    print(folder)
+for directory in sys.argv[1:]:
+    file = config.ConfigFile.from_filename(directory + '/docker-compose.loadtest.yml')
+    config.load(config.ConfigDetails(directory, [file], Environment()))
+    print(directory)
 END
 run /usr/bin/python3 "$WORK/load_all.py" "$WORK"/made/*
 is "$code $(wc -l <<<"$out")" '0 26' 'Compose takes all'

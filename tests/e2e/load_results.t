@@ -49,7 +49,7 @@ is "$code" 1 'with two missing and a strange one it is no success'
 like "$out" 'worker-10 failed: it does not belong to a test of 4 workers' 'which is said'
 like "$out" 'TOTAL +5 workers +80,000 ' 'and not counted'
 aggregate nowhere
-is "$code" 1 'no folder, no success'
+is "$code" 1 'no directory, no success'
 mkdir "$WORK/empty"
 aggregate empty
 like "$code $err" '^1 .*has no results' 'nor in an empty one'
@@ -70,7 +70,7 @@ echo '{"workers": 3}' >"$WORK/good/run.json"
 put_worker noted 1 100 1000
 echo '{"workers": 2}' >"$WORK/noted/run.json"
 aggregate noted
-like "$out" 'worker-2 missing' 'the folder says how many there must be'
+like "$out" 'worker-2 missing' 'the directory says how many there must be'
 rm "$WORK/good/run.json"
 
 # --- limits and comparisons ---

@@ -1,5 +1,5 @@
 # Real databases for the tests of drover load: a test sources this behind lib.sh, and starts what it
-# needs. Each runs in the test's folder, on a port of its own on 127.0.0.1, and ends with the test.
+# needs. Each runs in the test's directory, on a port of its own on 127.0.0.1, and ends with the test.
 #
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # the addresses are for the tests
@@ -9,18 +9,18 @@ as_user() { # USER: what to put before a command
 	[ "$(id -u)" != 0 ] || echo "setpriv --reuid=$1 --regid=$(id -g "$1") --clear-groups"
 }
 
-# The folder of a server, with its script `start`. It stays in the foreground.
-server_folder() { # NAME USER
-	local folder=$WORK/$1
-	mkdir -p "$folder"
+# The directory of a server, with its script `start`. It stays in the foreground.
+server_dir() { # NAME USER
+	local dir=$WORK/$1
+	mkdir -p "$dir"
 	chmod 711 "$WORK"
-	[ "$(id -u)" != 0 ] || chown "$2" "$folder"
-	echo "$folder"
+	[ "$(id -u)" != 0 ] || chown "$2" "$dir"
+	echo "$dir"
 }
 
 # Kills a server like a crash, waits until it is gone, and starts it again. For the BREAK of
 # source_test too: a command of its own.
-write_restart() { # FOLDER PID-COMMAND
+write_restart() { # DIRECTORY PID-COMMAND
 	cat >"$1/restart" <<SH
 #!/bin/bash
 pid=\$($2)
@@ -66,20 +66,20 @@ start_postgresql_18() { # sets POSTGRESQL, an address with the password and with
 }
 
 start_postgresql_from() { # BIN-DIRECTORY INITDB-FLAG...
-	local folder bin=$1 port as
-	folder=$(server_folder postgresql postgres)
+	local dir bin=$1 port as
+	dir=$(server_dir postgresql postgres)
 	port=$(free_base) || give_up 'no free port for PostgreSQL'
 	as=$(as_user postgres)
-	$as "$bin/initdb" -D "$folder/data" -U postgres "${@:2}" -E UTF8 --locale=C.UTF-8 --no-sync \
-		>"$folder/log" 2>&1 || give_up 'initdb makes a database' "$(cat "$folder/log")"
-	cat >"$folder/start" <<SH
+	$as "$bin/initdb" -D "$dir/data" -U postgres "${@:2}" -E UTF8 --locale=C.UTF-8 --no-sync \
+		>"$dir/log" 2>&1 || give_up 'initdb makes a database' "$(cat "$dir/log")"
+	cat >"$dir/start" <<SH
 #!/bin/bash
-exec $as $bin/postgres -D $folder/data -c listen_addresses=127.0.0.1 -p $port -k $folder \
+exec $as $bin/postgres -D $dir/data -c listen_addresses=127.0.0.1 -p $port -k $dir \
 	-c fsync=off -c shared_buffers=32MB
 SH
-	chmod 755 "$folder/start"
-	write_restart "$folder" "head -n 1 $folder/data/postmaster.pid"
-	background "$folder/start" >>"$folder/log" 2>&1
+	chmod 755 "$dir/start"
+	write_restart "$dir" "head -n 1 $dir/data/postmaster.pid"
+	background "$dir/start" >>"$dir/log" 2>&1
 	disown # it may be killed, which the shell would tell
 	until_true 60 "$bin/pg_isready" -q -h 127.0.0.1 -p "$port" || give_up 'PostgreSQL starts'
 	POSTGRESQL=postgresql://postgres@127.0.0.1:$port
@@ -87,33 +87,33 @@ SH
 
 # Takes a second; a test may call it in the background before it does other things.
 install_mariadb() {
-	local folder
-	folder=$(server_folder mariadb nobody)
+	local dir
+	dir=$(server_dir mariadb nobody)
 	mariadb-install-db --no-defaults "$([ "$(id -u)" = 0 ] && echo --user=nobody || echo --force)" \
-		--datadir="$folder/data" --auth-root-authentication-method=normal --skip-test-db \
+		--datadir="$dir/data" --auth-root-authentication-method=normal --skip-test-db \
 		--innodb-log-file-size=16M --innodb-buffer-pool-size=8M --innodb-flush-method=nosync \
-		>"$folder/log" 2>&1
+		>"$dir/log" 2>&1
 }
 
 # Flags in $WORK/mariadb/flags are added at each start.
 start_mariadb() { # [PID of install_mariadb]; sets MARIADB, an address without a database
-	local folder port as
-	folder=$(server_folder mariadb nobody)
+	local dir port as
+	dir=$(server_dir mariadb nobody)
 	port=$(free_base) || give_up 'no free port for MariaDB'
 	as=$(as_user nobody)
 	if [ -n "${1:-}" ]; then wait "$1"; else install_mariadb; fi ||
 		give_up 'mariadb-install-db makes a database'
 	# In /tmp it would meet files of servers that have the same process number elsewhere.
-	cat >"$folder/start" <<SH
+	cat >"$dir/start" <<SH
 #!/bin/bash
-exec $as $(PATH=$PATH:/usr/sbin command -v mariadbd) --no-defaults --datadir=$folder/data --tmpdir=$folder/data \
-	--socket=$folder/socket --pid-file=$folder/pid --bind-address=127.0.0.1 --port=$port \
+exec $as $(PATH=$PATH:/usr/sbin command -v mariadbd) --no-defaults --datadir=$dir/data --tmpdir=$dir/data \
+	--socket=$dir/socket --pid-file=$dir/pid --bind-address=127.0.0.1 --port=$port \
 	--innodb-buffer-pool-size=64M --innodb-log-file-size=16M --innodb-flush-log-at-trx-commit=2 \
-	--skip-log-bin \$(cat $folder/flags 2>/dev/null)
+	--skip-log-bin \$(cat $dir/flags 2>/dev/null)
 SH
-	chmod 755 "$folder/start"
-	write_restart "$folder" "cat $folder/pid"
-	background "$folder/start" >>"$folder/log" 2>&1
+	chmod 755 "$dir/start"
+	write_restart "$dir" "cat $dir/pid"
+	background "$dir/start" >>"$dir/log" 2>&1
 	disown
 	until_true 60 mariadb-admin --no-defaults -h 127.0.0.1 -P "$port" -u root --silent ping >/dev/null 2>&1 ||
 		give_up 'MariaDB starts'
@@ -123,20 +123,20 @@ SH
 # MySQL 9 with its defaults, which include TLS and caching_sha2_password. Flags in $WORK/mysql9/flags are
 # added at each start. Needs mysql-9.
 start_mysql_9() { # sets MYSQL9, an address with the password and without a database
-	local folder=$WORK/mysql9 port server
-	server="$ROOT/build/mysql-9/bin/mysqld --no-defaults --user=$(id -un) --datadir=$folder/data"
+	local dir=$WORK/mysql9 port server
+	server="$ROOT/build/mysql-9/bin/mysqld --no-defaults --user=$(id -un) --datadir=$dir/data"
 	server+=" --innodb-redo-log-capacity=32M --innodb-doublewrite=OFF --innodb-flush-method=nosync"
 	port=$(free_base) || give_up 'no free port for MySQL'
-	mkdir -p "$folder"
-	$server --initialize-insecure >"$folder/log" 2>&1 || give_up 'MySQL makes a database'
-	cat >"$folder/start" <<SH
+	mkdir -p "$dir"
+	$server --initialize-insecure >"$dir/log" 2>&1 || give_up 'MySQL makes a database'
+	cat >"$dir/start" <<SH
 #!/bin/bash
-exec $server --bind-address=127.0.0.1 --port=$port --socket=$folder/socket --pid-file=$folder/pid \
-	--tmpdir=$folder --mysqlx=OFF --skip-log-bin --performance-schema=OFF \$(cat $folder/flags 2>/dev/null)
+exec $server --bind-address=127.0.0.1 --port=$port --socket=$dir/socket --pid-file=$dir/pid \
+	--tmpdir=$dir --mysqlx=OFF --skip-log-bin --performance-schema=OFF \$(cat $dir/flags 2>/dev/null)
 SH
-	chmod 755 "$folder/start"
-	write_restart "$folder" "cat $folder/pid"
-	background "$folder/start" >>"$folder/log" 2>&1
+	chmod 755 "$dir/start"
+	write_restart "$dir" "cat $dir/pid"
+	background "$dir/start" >>"$dir/log" 2>&1
 	disown
 	wait_for 120 mysql_9 "CREATE USER ann IDENTIFIED BY '$PASSWORD'; GRANT ALL ON *.* TO ann" 2>/dev/null
 	MYSQL9=mysql://ann:$URL_PASSWORD@127.0.0.1:$port
@@ -149,23 +149,23 @@ mysql_9() { # STATEMENTS: runs them as root, with MySQL's own client
 # A MongoDB replica set rs of three members, with authentication and optional TLS. Needs mongod, and
 # make_certificates.
 start_replica_set() { # sets MEMBERS, their ports, and REPLICA_SET, an address without a database
-	local folder port i
+	local dir port i
 	port=$(free_base) || give_up 'no free ports for MongoDB'
 	MEMBERS=("$port" $((port + 1)) $((port + 2)))
 	(umask 077 && echo "key$RANDOM$RANDOM$RANDOM" >"$WORK/mongodb.key")
 	for i in "${MEMBERS[@]}"; do
-		folder=$WORK/mongod-$i
-		mkdir -p "$folder/data"
-		cat >"$folder/start" <<SH
+		dir=$WORK/mongod-$i
+		mkdir -p "$dir/data"
+		cat >"$dir/start" <<SH
 #!/bin/bash
-exec $ROOT/build/mongodb/bin/mongod --dbpath $folder/data --pidfilepath $folder/pid --bind_ip 127.0.0.1 --port $i \
+exec $ROOT/build/mongodb/bin/mongod --dbpath $dir/data --pidfilepath $dir/pid --bind_ip 127.0.0.1 --port $i \
 	--nounixsocket --replSet rs --keyFile $WORK/mongodb.key --wiredTigerCacheSizeGB 0.25 --oplogSize 200 \
 	--tlsMode allowTLS --tlsCertificateKeyFile $TLS/server.pem --tlsCAFile $TLS/ca.crt \
 	--tlsAllowConnectionsWithoutCertificates --setParameter enableTestCommands=1
 SH
-		chmod 755 "$folder/start"
-		write_restart "$folder" "cat $folder/pid"
-		background "$folder/start" >>"$folder/log" 2>&1
+		chmod 755 "$dir/start"
+		write_restart "$dir" "cat $dir/pid"
+		background "$dir/start" >>"$dir/log" 2>&1
 		disown
 	done
 	mongo 'initiate()' || give_up 'the replica set starts'

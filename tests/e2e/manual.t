@@ -48,7 +48,7 @@ here() {
 		-e "s,'2026-01-31 11:59:00',\"\$(cat $C/accident)\",g; s,2026-01-31,$(date +%F),g"
 }
 
-# Nothing is done to the machine's own folders, nor to other hosts: a place that `here` does not know
+# Nothing is done to the machine's own directories, nor to other hosts: a place that `here` does not know
 # is a mistake. (A page may put a program of its own in curl's place.)
 stays_here() { # COMMAND
 	local rest=${1//$WORK/here}
@@ -88,7 +88,7 @@ shown() { # FILE-OF-TEXT [keys]
 	' "$1" "$WORK/seen" "${2:-}"
 }
 
-# As at a terminal, in the folder where the command before has left it; who is asked says yes.
+# As at a terminal, in the directory where the command before has left it; who is asked says yes.
 type_it() { # COMMAND [FILE-TO-READ]
 	local yes
 	for yes in '' ' --yes'; do

@@ -21,7 +21,7 @@ nothing_changed() { # NAME
 	run d member list -o json
 	is "$(j 'join ",", map { $_->{name} } @{$_->{members}}')" n1 "$1: no member more"
 	holds 'cluster.ini is as it was' cmp "$WORK/before.ini" "$C/cluster.ini"
-	holds 'no folder is left here' test ! -e "$C/node2"
+	holds 'no directory is left here' test ! -e "$C/node2"
 	holds 'nor there' test ! -e "$FAR/node2"
 }
 
@@ -36,7 +36,7 @@ is "$code" 5 'a host that does not answer ends it'
 run_is 8 'a port in use there ends it' d member add n2 --ssh "$host" --rpc "$host"
 like "$err" "$host, which n2 is to listen on, is in use there" 'which is named'
 mkdir -p "$FAR/taken/data"
-run_is 8 'a folder with a node ends it' d member add n2 --ssh "$host" --dir "$FAR/taken"
+run_is 8 'a directory with a node ends it' d member add n2 --ssh "$host" --dir "$FAR/taken"
 like "$err" "$FAR/taken already contains a node" 'which is named'
 mv "$C/keys/ca.key" "$WORK/ca.key"
 run_is 8 "without the authority's key there is no node" d member add n2 --ssh "$host"

@@ -145,7 +145,7 @@ holds 'and the data' sql_gives 5000 'SELECT count(*) FROM t'
 
 run_is 0 'node 2 is stopped' d stop 2
 rm -rf "$C/node2/data"
-run_is 0 'it starts with an empty data folder' d start 2
+run_is 0 'it starts with an empty data directory' d start 2
 not_rejoining() {
 	[ ! -e "$C/node2/data/rejoining" ]
 }

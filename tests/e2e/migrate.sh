@@ -46,7 +46,7 @@ cluster_gives() { said=$(on_cluster "${@:2}") && [ "$said" = "$1" ]; } # WANTED 
 start_server() { # [FLAG...]; sets SERVER_PORT, SERVER_DIR and URL, which has no database
 	local flags user=${SERVER_USER:-$(id -un)}
 	SERVER_PORT=$(free_base) || give_up 'no free port for the server'
-	SERVER_DIR=$(server_folder "server-$SERVER_PORT" "$user")
+	SERVER_DIR=$(server_dir "server-$SERVER_PORT" "$user")
 	URL=mysql://root@127.0.0.1:$SERVER_PORT
 	install -d -o "$user" "$SERVER_DIR/tmp"
 	flags=(--no-defaults --user="$user" --datadir="$SERVER_DIR/data" --tmpdir="$SERVER_DIR/tmp"

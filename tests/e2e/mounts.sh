@@ -1,7 +1,7 @@
 # What the tests of mounted file systems share; source it after lib.sh.
 #
 # `mounting` ends the test as skipped where no FUSE can be had: without /dev/fuse, or in a container that
-# may not use it. `mount_files FOLDER` mounts the file system `files` of the cluster at hand, which
+# may not use it. `mount_files DIRECTORY` mounts the file system `files` of the cluster at hand, which
 # `start_files` has made. Whatever is mounted when the test ends is taken away by lib.sh.
 #
 # shellcheck shell=bash
@@ -27,21 +27,21 @@ start_files() {
 	run_is 0 'a file system is made' d fs create files
 }
 
-mount_files() { # FOLDER [FLAG...]: for drover-mount
-	local folder=$1
+mount_files() { # DIRECTORY [FLAG...]: for drover-mount
+	local directory=$1
 	shift
-	mkdir -p "$folder"
-	run timeout 60 "$MOUNT" -c "$C/cluster.ini" files "$folder" "$@"
-	mounts+=("$folder")
+	mkdir -p "$directory"
+	run timeout 60 "$MOUNT" -c "$C/cluster.ini" files "$directory" "$@"
+	mounts+=("$directory")
 	[ "$code" = 0 ] || give_up 'the file system is mounted'
 }
 
-is_mounted() { # FOLDER
+is_mounted() { # DIRECTORY
 	grep -qF " $1 " /proc/self/mounts
 }
 
 # The process of a mount.
-mount_pid() { # FOLDER
+mount_pid() { # DIRECTORY
 	pgrep -f -- "drover-mount .*$1"
 }
 

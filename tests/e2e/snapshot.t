@@ -51,7 +51,7 @@ holds 'the log was cut behind the data' until_true 60 was_cut "$lead"
 run d status -o json
 is "$(j "\$G{$lead}{first_index} - \$G{$lead}{snapshot_index}")" 1 'the status says how far as snapshot_index'
 holds 'the log stays small, though one group is quiet' until_true 60 log_small
-run_is 0 'it starts with an empty data folder' d start "$away"
+run_is 0 'it starts with an empty data directory' d start "$away"
 holds 'and the cluster is healthy again' wait_health healthy
 holds 'it has every row' until_true 60 sql_gives 1000 'SELECT count(*) FROM t' "$away" --read stale
 holds 'and the newest' until_true 60 sql_gives new 'SELECT v FROM t WHERE x = 7' "$away" --read stale

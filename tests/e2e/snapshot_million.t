@@ -49,7 +49,7 @@ lead=$(leader)
 holds 'the log is cut behind what the follower had, and most of what came since' \
 	until_true 60 log_was_cut "$lead" $((last + 50))
 
-run_is 0 'it starts with an empty data folder' d start "$away"
+run_is 0 'it starts with an empty data directory' d start "$away"
 holds 'and the cluster is healthy again' wait_health healthy
 holds 'it has the newest row' until_true 60 sql_gives new 'SELECT v FROM t WHERE x = 7' "$away" --read stale -d stress
 sql "SELECT count(*) FROM $table" "$away" --read stale -d stress

@@ -7,12 +7,12 @@
 S=$WORK/ssh
 SSHD=$(PATH=$PATH:/usr/sbin:/usr/local/sbin command -v sshd)
 SSH=$(command -v ssh)
-FAR=$WORK/far # where the nodes' folders "on other hosts" are
+FAR=$WORK/far # where the nodes' directories "on other hosts" are
 if [ -z "$SSHD" ] || [ -z "$SSH" ]; then
 	give_up 'there is an OpenSSH server and client'
 fi
 mkdir -p "$S/bin" "$FAR"
-# Its privilege separation asks for this folder when nobody has started the service yet.
+# Its privilege separation asks for this directory when nobody has started the service yet.
 [ "$(id -u)" != 0 ] || mkdir -p /run/sshd
 for name in id host other; do
 	ssh-keygen -q -t ed25519 -N '' -C test -f "$S/$name"

@@ -130,7 +130,7 @@ is "$err" '' 'directly'
 # --- commands that do not end well ---
 
 run d shell n1 -- sh -c 'echo "$DROVER_NODE in $PWD"; exit 7'
-is "$code $out" "7 n1 in $FAR/node1" "a command runs in the node's folder, and its exit code is drover's"
+is "$code $out" "7 n1 in $FAR/node1" "a command runs in the node's directory, and its exit code is drover's"
 run_is 137 'a killed one shows the signal' d shell n1 -- sh -c 'kill -KILL $$'
 
 mkdir "$WORK/killed"

@@ -9,7 +9,7 @@
 
 expired_cert=${EXPIRED_CERT:-$(dirname "$DROVER")/e2e/expired_cert}
 [ -x "$expired_cert" ] || give_up "there is $expired_cert; build first"
-expire_node() { # NODE FOLDER
+expire_node() { # NODE DIRECTORY
 	"$expired_cert" prod "$C/keys/ca.key" node "n$1" "$2/node.key" "$2/node.crt"
 }
 expire_admin() {

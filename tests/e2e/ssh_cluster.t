@@ -22,7 +22,7 @@ like "$err" 'drover deploy' 'and it is said what to do'
 run_is 0 'deploy brings and starts all' d deploy all
 run_is 0 'the cluster is healthy by then' when_not_slow d status
 is "$(stat -c %a "$FAR/node1" "$FAR/node1/node.key" "$FAR/node1/agent.ini" | tr '\n' ' ')" \
-	'700 600 600 ' 'folder, key and agent.ini are for their owner only'
+	'700 600 600 ' 'directory, key and agent.ini are for their owner only'
 is "$(ls "$C/node1/data")" '' 'the right to found the cluster is given away once'
 must_write 'create table t(a primary key); insert into t values (1)'
 
@@ -125,11 +125,11 @@ holds 'so that all nodes are there' wait_health healthy
 holds 'and nothing is left of it' until_true 60 is_gone "$(cat "$WORK/mute.pid")"
 is "$(find "$FAR" -name 'droverd.next' -o -name 'droverd.old')" '' 'on no host'
 
-# --- folders are not mixed up ---
+# --- directories are not mixed up ---
 
 cp "$C/cluster.ini" "$WORK/right.ini"
 perl -0pi -e 's|(\[node 3\]\ncontrol = ssh\nssh = )(\S+\ndir = \S+)node3|$1$ENV{ME}\@$2node2|' "$C/cluster.ini"
-run_is 8 "another node's folder is left alone" d deploy n3 --no-start
+run_is 8 "another node's directory is left alone" d deploy n3 --no-start
 like "$err" 'another node.s key' 'and it is said why'
 cp "$WORK/right.ini" "$C/cluster.ini"
 

@@ -65,7 +65,7 @@ run_is 0 'a restart that is waited for' d restart n1 --yes
 like "$out" "^n1: started, pid $(cat "$FAR/node1/droverd.pid")" 'tells the new process'
 pid=$(cat "$FAR/node1/droverd.pid")
 mv "$FAR/node1/data" "$FAR/node1/elsewhere"
-echo 'no folder' >"$FAR/node1/data"
+echo 'no directory' >"$FAR/node1/data"
 run_is 1 'an agent that would not come back is not restarted' d restart n1 --yes
 like "$err" 'n1 would not start again: .*data' 'with the reason'
 holds 'and keeps running' kill -0 "$pid"

@@ -40,8 +40,8 @@ if [ "$(id -u)" != 0 ]; then
 fi
 
 mkdir -p /run/systemd
-for folder in /etc/systemd /run/systemd; do
-	mount -t tmpfs drover-e2e "$folder" || give_up "$folder can be this test's own"
+for directory in /etc/systemd /run/systemd; do
+	mount -t tmpfs drover-e2e "$directory" || give_up "$directory can be this test's own"
 done
 mkdir -p /run/systemd/system
 run_is 0 'deploy starts the agent' d deploy n1

@@ -1,5 +1,5 @@
 #!/bin/bash
-# `drover up` and `make up` on a machine that is not empty: other clusters, taken ports, folders that
+# `drover up` and `make up` on a machine that is not empty: other clusters, taken ports, directories that
 # are gone or have blanks in their names. What they print at the end can be pasted.
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -20,7 +20,7 @@ cd "$WORK" || exit 1
 mkdir 'my work'
 cd 'my work' || exit 1
 up some/where --nodes 1
-is "$code" 0 'a cluster is made in a folder whose parent is not there yet'
+is "$code" 0 'a cluster is made in a directory whose parent is not there yet'
 up two --nodes 3
 is "$code" 0 'and a second one beside it'
 like "$err" 'in use by process [0-9]+ \(.*droverd -c .*/some/where/node1/agent.ini\): this cluster gets the ports [0-9]+ to [0-9]+' \
@@ -50,7 +50,7 @@ like "$out" 'degraded: n1 is down;' 'the other nodes are started'
 kill "${children[-1]}"
 
 rm -r two/node3
-run_is 0 'a node is stopped and its folder deleted' d kill 3 --yes
+run_is 0 'a node is stopped and its directory deleted' d kill 3 --yes
 up two
 is "$code" 3 'the others go on'
 like "$err" "n3: its directory .*/two/node3 is missing.*'drover member remove n3'.*'drover member add'" 'and it says how to replace it'
@@ -60,7 +60,7 @@ holds 'and all is well' wait_health healthy
 run_is 0 'all are killed' d kill all --yes
 rm -r two/node?
 up two
-is "$code" 1 'without any folder there is nothing to start'
+is "$code" 1 'without any directory there is nothing to start'
 like "$err" 'remove that file and the directory keys' 'and it says what to do'
 rm -r two/cluster.ini two/keys
 up two --nodes 1
@@ -83,6 +83,6 @@ run env B="$(dirname "$DROVER")" "$ROOT/scripts/up"
 is "$code" 0 'make up makes one in ./demo'
 paste=$(grep '^  export ' <<<"$out")
 run env PATH="/usr/bin:/bin" bash -c "$paste; cd /; drover sql -o tsv -e 'SELECT count(*) FROM hello'"
-like "$out" '^1$' 'after the line that it prints a shell finds program and cluster from any folder'
+like "$out" '^1$' 'after the line that it prints a shell finds program and cluster from any directory'
 
 finish

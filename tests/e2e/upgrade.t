@@ -9,7 +9,7 @@ OLD=$("$ROOT/scripts/released" 0.1.0) || give_up 'release 0.1.0 is built'
 NEW=$(dirname "$DROVERD")
 
 # Agents that are started from now on are of this version.
-version() { # FOLDER
+version() { # DIRECTORY
 	export DROVER_AGENT=$1/droverd
 }
 
@@ -82,7 +82,7 @@ term_of_1() {
 run_is 0 'the new node is stopped' d stop 3 --yes
 rm -rf "$C/node3/data"
 before=$(term_of_1)
-run_is 0 'and comes back with an empty folder among old ones' d start 3
+run_is 0 'and comes back with an empty directory among old ones' d start 3
 holds 'and all are well' wait_health healthy
 holds 'it has every row' until_true 60 sql_gives 2000 'SELECT count(*) FROM t' 3 --read stale
 verify_ok 'old and new nodes hold the same'

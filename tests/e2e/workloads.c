@@ -1,6 +1,6 @@
 /* The workloads of fault runs on a cluster of three nodes, whose leader is killed and started again
- * meanwhile: workloads FOLDER SECONDS [SEED]. One line a workload: its name, verdict, and how many
- * requests were ok, failed and unknown; 0 if all hold. tests/e2e/history.t runs it. */
+ * meanwhile: workloads DIRECTORY SECONDS [SEED]. One line a workload: its name, verdict, and how
+ * many requests were ok, failed and unknown; 0 if all hold. tests/e2e/history.t runs it. */
 #include "common/clock.h"
 #include "common/link.h"
 #include "console/control/cleanup.h"

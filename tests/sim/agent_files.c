@@ -1,10 +1,10 @@
 /* File operations (common/proto/fs.h), in some of the worlds: clients make, rename and remove files
- * in one folder, with names that each uses once, and join, leave and end sessions.
+ * in one directory, with names that each uses once, and join, leave and end sessions.
  *
  *   - Each request is executed at most once, however often it is sent: a second time, its name
  * would exist already, or be missing.
  *   - What was acknowledged is there at the end, exactly, and nothing else but what has an unknown
- *     outcome. The folder's generation tells how many changes there were.
+ *     outcome. The directory's generation tells how many changes there were.
  *   - A session that has ended changes nothing any more.
  *   - No chunk that a file refers to is ever called dead.
  */
@@ -36,7 +36,7 @@ struct file {
 	bool seen;
 };
 
-/* The first three change the folder. */
+/* The first three change the directory. */
 enum task { MAKE, RENAME, REMOVE, JOIN, NUMBERS, LEAVE, STALE, KNOWN, EXPIRE };
 
 struct scribe {
@@ -55,7 +55,7 @@ struct scribes {
 	struct scribe row[SCRIBES_MAX];
 	struct session setup;
 	bool formatted, ready, stopped, reading, read;
-	uint64_t changes, unknown; /* of the folder */
+	uint64_t changes, unknown; /* of the directory */
 	uint64_t successes;
 	char last[64]; /* name read at the end */
 };
@@ -477,7 +477,7 @@ static void read_done(struct session *s, int status, const struct sql_answer *a)
 	uint64_t changes = reply[0].attr.generation - 1;
 	if (changes < all->changes || changes > all->changes + all->unknown)
 		world_fail(w,
-			   "the folder has changed %" PRIu64 " times, of which %" PRIu64
+			   "the directory has changed %" PRIu64 " times, of which %" PRIu64
 			   " were acknowledged and %" PRIu64 " are unknown",
 			   changes, all->changes, all->unknown);
 	for (unsigned i = 0; i < all->n; i++)

@@ -478,7 +478,7 @@ void process_stop(struct process *p)
 void process_wipe(struct process *p)
 {
 	assert(!p->node);
-	world_trace(p->world, "node %u: its data folder is emptied", p->id);
+	world_trace(p->world, "node %u: its data directory is emptied", p->id);
 	agent_counters[COUNT_WIPES]++;
 	faulty_free(p->faulty);
 	disk_init(p);

@@ -325,14 +325,14 @@ static const char *const counter_names[] = {"elections",
 					    "conflicts",
 					    NULL};
 
-static const char *const mark_folders[] = {"agent/wal",	     "agent/node",   "agent/store",
-					   "agent/snapshot", "agent/stream", NULL};
+static const char *const mark_dirs[] = {"agent/wal",	  "agent/node",	  "agent/store",
+					"agent/snapshot", "agent/stream", NULL};
 
 const struct sim_layer sim_agents = {
 	.name = "agents",
 	.run = run,
 	.counter_names = counter_names,
 	.counters = agent_counters,
-	.marks = mark_folders,
+	.marks = mark_dirs,
 	.marks_seeds = 600,
 };

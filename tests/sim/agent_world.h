@@ -61,9 +61,9 @@ enum effect {
 	EFFECT_DROP,	 /* a namespace's file is removed */
 	EFFECT_DURABLE,	 /* sync of the group's metadata: what it covers is not applied again */
 	EFFECT_SNAPSHOT, /* a frame of a snapshot transfer is sent */
-	EFFECT_INSTALL,	 /* a complete snapshot becomes a store's folder */
+	EFFECT_INSTALL,	 /* a complete snapshot becomes a store's directory */
 	EFFECT_STREAM,	 /* a frame between a replica and its source is sent */
-	EFFECT_PLACE,	 /* a folder of a snapshot, or one that replaces a group's, changes */
+	EFFECT_PLACE,	 /* a directory of a snapshot, or one that replaces a group's, changes */
 	EFFECTS
 };
 
@@ -247,7 +247,7 @@ void process_done(struct process *p);
 void process_start(struct process *p);
 void process_crash(struct process *p, enum crash_kind kind); /* between two steps */
 void process_stop(struct process *p);			     /* orderly */
-void process_wipe(struct process *p); /* empties the folder of a node that is down */
+void process_wipe(struct process *p); /* empties the directory of a node that is down */
 void process_schedule(struct process *p);
 void process_hurry(struct process *p); /* after the faults: ends slow digests */
 bool process_paused(const struct process *p);

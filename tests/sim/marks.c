@@ -17,12 +17,12 @@ const struct mark *marks_at(size_t i)
 	return __start_drover_marks[i];
 }
 
-bool mark_is_under(const struct mark *m, const char *const *folders)
+bool mark_is_under(const struct mark *m, const char *const *dirs)
 {
-	for (; folders && *folders; folders++) {
-		size_t n = strlen(*folders);
+	for (; dirs && *dirs; dirs++) {
+		size_t n = strlen(*dirs);
 
-		if (strncmp(m->file, *folders, n) == 0 && m->file[n] == '/')
+		if (strncmp(m->file, *dirs, n) == 0 && m->file[n] == '/')
 			return true;
 	}
 	return false;

@@ -15,7 +15,7 @@
 
 size_t marks_n(void);
 const struct mark *marks_at(size_t i);
-/* Is the mark's source file in one of these folders? NULL means no folder. */
-bool mark_is_under(const struct mark *m, const char *const *folders);
+/* Is the mark's source file in one of these directories? NULL means no directory. */
+bool mark_is_under(const struct mark *m, const char *const *dirs);
 
 #endif

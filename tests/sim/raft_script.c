@@ -17,7 +17,7 @@ static void hit(struct sim *s, enum sim_fault f, const struct sim_node *n)
 		[SIM_F_SLOW_DISK] = "slow disk",
 		[SIM_F_FULL_DISK] = "full disk",
 		[SIM_F_SYNC_ERROR] = "the next sync will fail",
-		[SIM_F_WIPE] = "its data folder is emptied",
+		[SIM_F_WIPE] = "its data directory is emptied",
 		[SIM_F_CLOCK_JUMP] = "its clock jumps",
 		[SIM_F_CLOCK_RATE] = "its clock goes at another rate",
 		[SIM_F_TRANSFER] = "is to hand over",

@@ -13,7 +13,7 @@
  *   raft_network.c  links: loss, delay, order, stalls, replay, partitions
  *   raft_disk.c     a node's disk: jobs, syncs, what survives a crash
  *   raft_node.c     a process: start, step, carrying out an update, end
- *   raft_rejoin.c   a node whose data folder was emptied returns
+ *   raft_rejoin.c   a node whose data directory was emptied returns
  *   raft_admin.c    membership changes, snapshots
  *   raft_script.c   faults and client requests
  *   raft_live.c     liveness of a healthy majority and of a healthy cluster

@@ -16,7 +16,8 @@
  * The driver (main.c, driver.h) distributes seeds over forked processes and adds up their results.
  * It prints each failing seed with the rule that it broke and how to repeat it. The exit code is 1
  * if a seed failed. In a run of at least marks_seeds seeds it is also 1 if a mark (common/mark.h)
- * under a layer's marks folders was never reached or a counter stayed below the layer's minimum.
+ * under a layer's marks directories was never reached or a counter stayed below the layer's
+ * minimum.
  * --tap reports the same as tests, runs some seeds again in other processes, and runs each formerly
  * failing seed of FILE (lines: LAYER SEED why) as a test.
  */
@@ -41,7 +42,7 @@ struct sim_layer {
 	 * The driver adds them up over all processes. */
 	const char *const *counter_names; /* ends with NULL */
 	uint64_t *counters;
-	/* Folders whose marks this layer promises to reach; ends with NULL. */
+	/* Directories whose marks this layer promises to reach; ends with NULL. */
 	const char *const *marks;
 	uint64_t marks_seeds;
 	/* Minimum of each counter per 1,000 seeds, by position in counter_names, checked in runs of

@@ -34,7 +34,7 @@ struct file {
 	struct disk_file *f;
 	int lock;
 	bool read_only;
-	bool sync_name; /* new file: its first sync also syncs the folder */
+	bool sync_name; /* new file: its first sync also syncs the directory */
 	bool uses_shm;
 	uint16_t shm_shared, shm_exclusive; /* locks held, one bit each */
 };
@@ -168,7 +168,7 @@ static int on_truncate(sqlite3_file *file, sqlite3_int64 size)
 	return disk_of(f)->truncate(f->f, (uint64_t)size, NULL) ? SQLITE_IOERR_TRUNCATE : SQLITE_OK;
 }
 
-static int sync_folder(struct vfs_process *p, const char *path)
+static int sync_directory(struct vfs_process *p, const char *path)
 {
 	char dir[PATH_BYTES];
 	const char *slash = strrchr(path, '/');
@@ -185,7 +185,7 @@ static int on_sync(sqlite3_file *file, int flags)
 	(void)flags;
 	if (disk_of(f)->sync(f->f, NULL))
 		return SQLITE_IOERR_FSYNC;
-	if (f->sync_name && sync_folder(f->inode->process, f->inode->path) != SQLITE_OK)
+	if (f->sync_name && sync_directory(f->inode->process, f->inode->path) != SQLITE_OK)
 		return SQLITE_IOERR_DIR_FSYNC;
 	f->sync_name = false;
 	return SQLITE_OK;
@@ -387,7 +387,7 @@ static int on_delete(sqlite3_vfs *v, const char *name, int sync_dir)
 	(void)v;
 	if (rc)
 		return rc == ERR_NOT_FOUND ? SQLITE_IOERR_DELETE_NOENT : SQLITE_IOERR_DELETE;
-	return sync_dir ? sync_folder(p, name) : SQLITE_OK;
+	return sync_dir ? sync_directory(p, name) : SQLITE_OK;
 }
 
 static int on_access(sqlite3_vfs *v, const char *name, int flags, int *ret_there)

@@ -33,7 +33,7 @@ struct found {
 	char hex[33];
 };
 
-/* One group of the copied folder. */
+/* One group of the copied directory. */
 struct look {
 	struct wal *wal;
 	uint32_t group;
@@ -79,7 +79,7 @@ static int copy_one(const char *path, const struct stat *st, int kind, struct FT
 	return kind == FTW_F ? copy_file(path, to) : 0;
 }
 
-static int copy_folder(const char *from, const char *to, struct err *e)
+static int copy_dir(const char *from, const char *to, struct err *e)
 {
 	copy_from = from;
 	copy_to = to;
@@ -122,7 +122,7 @@ static int check_integrity(const char *path, bool *ret_made, struct err *e)
 	return rc;
 }
 
-/* Computes a namespace's digest in a folder; ERR_NOT_FOUND if it has no file there. */
+/* Computes a namespace's digest in a directory; ERR_NOT_FOUND if it has no file there. */
 static int take_digest(struct look *l, const char *dir, uint64_t ns, char hex[33],
 		       uint64_t *ret_applied, struct err *e)
 {
@@ -145,7 +145,7 @@ static int look_at_files(struct look *l, struct err *e)
 	struct dirent *name;
 	int rc = 0;
 
-	if (!d) /* the node was killed before it created the folder */
+	if (!d) /* the node was killed before it created the directory */
 		return errno == ENOENT ? 0 : err_sys(e, ERR_IO, errno, "%s", l->dir);
 	while (!rc && (name = readdir(d))) {
 		char path[PATH_MAX + 300];
@@ -353,7 +353,7 @@ int files_compare(const char *data, const char *scratch, uint32_t shards, uint64
 	snprintf(log, sizeof log, "%s/log", copy);
 	if (mkdir(scratch, 0700))
 		return err_sys(e, ERR_IO, errno, "%s", scratch);
-	int rc = copy_folder(data, copy, e);
+	int rc = copy_dir(data, copy, e);
 	if (!rc && access(log, F_OK)) { /* the node was killed before it created a log */
 		cleanup_remove(scratch);
 		return 0;

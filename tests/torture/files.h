@@ -1,6 +1,6 @@
 /* Checks the files of a killed node as they were left.
  *
- * The checks run on a copy of the data folder, so they change nothing. The log must open. Every
+ * The checks run on a copy of the data directory, so they change nothing. The log must open. Every
  * SQLite file, including its -wal, must pass integrity_check. A file must hold exactly what a new
  * store holds after replaying the log's entries up to the file's applied index; this is compared by
  * digest, including clients' sessions. The group's metadata must not promise more durable data than
@@ -23,8 +23,8 @@ struct files_seen {
 	uint64_t torn_bytes;
 };
 
-/* `data`: the data folder of a node that does not run. `scratch`: a folder to create for the check,
- * which is kept if something is wrong. Adds to *seen. ERR_CORRUPT says what is wrong. */
+/* `data`: the data directory of a node that does not run. `scratch`: a directory to create for the
+ * check, which is kept if something is wrong. Adds to *seen. ERR_CORRUPT says what is wrong. */
 int files_compare(const char *data, const char *scratch, uint32_t shards, uint64_t segment_bytes,
 		  struct files_seen *seen, struct err *e);
 

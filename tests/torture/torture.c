@@ -11,8 +11,8 @@
  * nodes must have equal logs and data. Finally all nodes are killed at once and their files are
  * checked.
  *
- * The seed decides everything except the timing. After a failure the cluster's folder is kept and
- * the seed of its campaign is printed; with --seed it becomes the first campaign.
+ * The seed decides everything except the timing. After a failure the cluster's directory is kept
+ * and the seed of its campaign is printed; with --seed it becomes the first campaign.
  */
 #include "common/clock.h"
 #include "console/check/audit.h"

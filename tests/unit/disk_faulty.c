@@ -114,7 +114,7 @@ static int faulty_open(void *ctx, const char *path, enum disk_mode mode,
 	pthread_mutex_lock(&d->lock);
 	int rc = begin(d, FAULTY_OPEN, path, &partly, e);
 	struct name *row = name_find(&d->seen, path);
-	if (rc == 0 && row && row->inode->folder && mode != DISK_CREATE)
+	if (rc == 0 && row && row->inode->directory && mode != DISK_CREATE)
 		rc = err_sys(e, ERR_IO, EISDIR, "%s", path);
 	if (rc == 0 && mode == DISK_CREATE && row)
 		rc = err_sys(e, ERR_EXISTS, EEXIST, "%s", path);
@@ -311,13 +311,13 @@ static int faulty_rename(void *ctx, const char *from, const char *to, struct err
 	pthread_mutex_lock(&d->lock);
 	int rc = begin(d, FAULTY_RENAME, from, &partly, e);
 	struct name *row = name_find(&d->seen, from);
-	bool folder = row ? row->inode->folder : names_under(&d->seen, from);
-	if (rc == 0 && !row && !folder)
+	bool directory = row ? row->inode->directory : names_under(&d->seen, from);
+	if (rc == 0 && !row && !directory)
 		rc = err_sys(e, ERR_NOT_FOUND, ENOENT, "%s", from);
-	if (rc == 0 && folder && names_under(&d->seen, to))
+	if (rc == 0 && directory && names_under(&d->seen, to))
 		rc = err_sys(e, ERR_EXISTS, ENOTEMPTY, "%s", to);
-	if ((row || folder) && (rc == 0 || (partly && d->dark)))
-		change_add(d, from, to, folder ? NULL : row->inode);
+	if ((row || directory) && (rc == 0 || (partly && d->dark)))
+		change_add(d, from, to, directory ? NULL : row->inode);
 	pthread_mutex_unlock(&d->lock);
 	return rc;
 }
@@ -332,9 +332,9 @@ static int faulty_unlink(void *ctx, const char *path, struct err *e)
 	struct name *row = name_find(&d->seen, path);
 	if (rc == 0 && !row)
 		rc = err_sys(e, ERR_NOT_FOUND, ENOENT, "%s", path);
-	if (rc == 0 && row->inode->folder)
+	if (rc == 0 && row->inode->directory)
 		rc = err_sys(e, ERR_IO, EISDIR, "%s", path);
-	if (row && (rc == 0 || (partly && d->dark && !row->inode->folder)))
+	if (row && (rc == 0 || (partly && d->dark && !row->inode->directory)))
 		change_add(d, path, NULL, row->inode);
 	pthread_mutex_unlock(&d->lock);
 	return rc;
@@ -351,7 +351,7 @@ static int faulty_make_dir(void *ctx, const char *dir, struct err *e)
 		rc = err_sys(e, ERR_EXISTS, EEXIST, "%s", dir);
 	if (rc == 0 || (partly && d->dark && !name_find(&d->seen, dir))) {
 		struct inode *in = inode_new();
-		in->folder = true;
+		in->directory = true;
 		change_add(d, NULL, dir, in);
 	}
 	pthread_mutex_unlock(&d->lock);
@@ -369,9 +369,9 @@ static int faulty_remove_dir(void *ctx, const char *dir, struct err *e)
 	bool full = names_under(&d->seen, dir);
 	if (rc == 0 && full)
 		rc = err_sys(e, ERR_EXISTS, ENOTEMPTY, "%s", dir);
-	if (rc == 0 && (!row || !row->inode->folder))
+	if (rc == 0 && (!row || !row->inode->directory))
 		rc = err_sys(e, ERR_NOT_FOUND, ENOENT, "%s", dir);
-	if (row && !full && row->inode->folder && (rc == 0 || (partly && d->dark)))
+	if (row && !full && row->inode->directory && (rc == 0 || (partly && d->dark)))
 		change_add(d, dir, NULL, row->inode);
 	pthread_mutex_unlock(&d->lock);
 	return rc;
@@ -557,7 +557,7 @@ struct faulty *faulty_copy(struct faulty *d)
 	pthread_mutex_lock(&d->lock);
 	for (unsigned i = 0; i < d->seen.n; i++) {
 		struct inode *in = inode_new();
-		in->folder = d->seen.row[i].inode->folder;
+		in->directory = d->seen.row[i].inode->directory;
 		image_copy(&in->seen, &d->seen.row[i].inode->seen);
 		image_copy(&in->good, &in->seen);
 		name_set(&copy->seen, d->seen.row[i].path, in);
@@ -627,7 +627,7 @@ unsigned faulty_count(struct faulty *d)
 	pthread_mutex_lock(&d->lock);
 	unsigned n = 0;
 	for (unsigned i = 0; i < d->seen.n; i++)
-		n += !d->seen.row[i].inode->folder;
+		n += !d->seen.row[i].inode->directory;
 	pthread_mutex_unlock(&d->lock);
 	return n;
 }

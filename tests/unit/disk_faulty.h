@@ -1,10 +1,10 @@
 /* A disk in memory that fails on request, for tests and simulators.
  *
  * It keeps two images: what programs see, and what is durable. Every write is pending, in pieces of
- * a sector, until its file is synced; every change of a name, until its folder is synced. A power
- * cut (faulty_crash) keeps or loses each piece and each change at random, or keeps the first part
- * of a piece; this depends only on the seed. Folders need not be created: a folder exists if a name
- * is in it.
+ * a sector, until its file is synced; every change of a name, until its directory is synced. A
+ * power cut (faulty_crash) keeps or loses each piece and each change at random, or keeps the first
+ * part of a piece; this depends only on the seed. Directories need not be created: a directory
+ * exists if a name is in it.
  *
  * Threads: any; one lock protects everything.
  */

@@ -114,7 +114,7 @@ bool names_under(const struct names *list, const char *dir)
 	return false;
 }
 
-/* Returns the path after moving it from one folder to another. The caller frees it. */
+/* Returns the path after moving it from one directory to another. The caller frees it. */
 static char *path_moved(const char *path, const char *from, const char *to)
 {
 	const char *rest = path + strlen(from);
@@ -125,9 +125,9 @@ static char *path_moved(const char *path, const char *from, const char *to)
 	return moved;
 }
 
-static void folder_rename(struct names *list, const char *from, const char *to)
+static void dir_rename(struct names *list, const char *from, const char *to)
 {
-	name_remove(list, to); /* the target may be an empty folder */
+	name_remove(list, to); /* the target may be an empty directory */
 	for (unsigned i = 0; i < list->n; i++) {
 		char *path = list->row[i].path;
 		if (strcmp(path, from) != 0 && !is_under(path, from))
@@ -140,7 +140,7 @@ static void folder_rename(struct names *list, const char *from, const char *to)
 void change_apply(struct names *list, const struct change *c)
 {
 	if (!c->inode) {
-		folder_rename(list, c->from, c->to);
+		dir_rename(list, c->from, c->to);
 		return;
 	}
 	if (c->from) {

@@ -24,8 +24,8 @@ struct image {
 };
 
 struct inode {
-	unsigned refs; /* number of names in both lists, pending changes and open files */
-	bool folder;   /* created explicitly; other folders exist because names are in them */
+	unsigned refs;	/* number of names in both lists, pending changes and open files */
+	bool directory; /* created explicitly; other directories exist because names are in them */
 	struct image seen;
 	struct image good;
 	struct piece *pieces; /* in the order written */
@@ -43,12 +43,12 @@ struct names {
 };
 
 /* A change of a name that is not durable yet: `to` gets the inode (NULL: is removed) and `from` is
- * removed. Renaming a folder moves all names in it. */
+ * removed. Renaming a directory moves all names in it. */
 struct change {
 	struct change *next;
 	char *from;
 	char *to;
-	struct inode *inode; /* NULL: a folder is renamed */
+	struct inode *inode; /* NULL: a directory is renamed */
 };
 
 void *must(void *p); /* asserts that p is not NULL */
@@ -67,14 +67,14 @@ struct name *name_find(struct names *list, const char *path); /* NULL if there i
 void name_remove(struct names *list, const char *path);
 void name_set(struct names *list, const char *path, struct inode *in);
 bool names_under(const struct names *list, const char *dir);
-/* Returns row `at` as an entry of the folder. Returns false if it is not in the folder or an
- * earlier row gives the same entry: a folder may exist only through the names in it. */
+/* Returns row `at` as an entry of the directory. Returns false if it is not in the directory or an
+ * earlier row gives the same entry: a directory may exist only through the names in it. */
 bool names_show(const struct names *list, unsigned at, const char *dir, char *ret_name,
 		size_t size);
 
 void change_apply(struct names *list, const struct change *c);
-/* The renaming of a folder is lost. Later changes under its new name then apply to the old
- * folder. */
+/* The renaming of a directory is lost. Later changes under its new name then apply to the old
+ * directory. */
 void change_lost(const struct change *c);
 
 #endif

@@ -25,15 +25,15 @@ static const char script[] =
 	"help*) [ -t 0 ] || (: </dev/tty) 2>/dev/null || echo \"no terminal, $NO_COLOR\" ;;\n"
 	"esac\n";
 
-static char folder[64], path[96], calls_path[96], calls[8192];
+static char directory[64], path[96], calls_path[96], calls[8192];
 
 const char *fake_drover_begin(void)
 {
-	strcpy(folder, "/tmp/fake_drover.XXXXXX");
-	char *made = mkdtemp(folder);
+	strcpy(directory, "/tmp/fake_drover.XXXXXX");
+	char *made = mkdtemp(directory);
 	assert(made);
-	snprintf(path, sizeof path, "%s/drover", folder);
-	snprintf(calls_path, sizeof calls_path, "%s/calls", folder);
+	snprintf(path, sizeof path, "%s/drover", directory);
+	snprintf(calls_path, sizeof calls_path, "%s/calls", directory);
 	FILE *f = fopen(path, "we");
 	assert(f);
 	fputs(script, f);
@@ -58,7 +58,7 @@ void fake_drover_end(void)
 {
 	unlink(path);
 	unlink(calls_path);
-	rmdir(folder);
+	rmdir(directory);
 }
 
 void fake_drover_await(struct jobs *j)

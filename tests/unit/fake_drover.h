@@ -16,7 +16,7 @@
 
 #include "console/ui/job.h"
 
-/* Creates the script in a new folder under /tmp and returns its path. */
+/* Creates the script in a new directory under /tmp and returns its path. */
 const char *fake_drover_begin(void);
 /* Returns the calls so far, one per line: "kill -c x.ini --yes n1". Borrowed. */
 const char *fake_drover_calls(void);

@@ -102,9 +102,10 @@ void files_kit_close(struct files_kit *k)
 	rig_close(&k->g);
 }
 
-uint64_t files_kit_make(struct files_kit *k, uint64_t folder, const char *name, uint32_t mode)
+uint64_t files_kit_make(struct files_kit *k, uint64_t directory, const char *name, uint32_t mode)
 {
-	struct fs_op op = {.verb = FS_MAKE, .ino = folder, .name = slice_str(name), .mode = mode};
+	struct fs_op op = {
+		.verb = FS_MAKE, .ino = directory, .name = slice_str(name), .mode = mode};
 
 	op.flags = FS_EXCLUSIVE;
 	if (S_ISLNK(mode))

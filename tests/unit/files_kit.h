@@ -29,8 +29,8 @@ int files_kit_ask(struct files_kit *k, const struct fs_op *ops, uint32_t n);
 /* One operation, in a request that must succeed. Returns its errno. */
 int files_kit_do(struct files_kit *k, struct fs_op op);
 
-/* Makes a file, folder or other in a folder, which must succeed; returns its number. */
-uint64_t files_kit_make(struct files_kit *k, uint64_t folder, const char *name, uint32_t mode);
+/* Makes a file, directory or other in a directory, which must succeed; returns its number. */
+uint64_t files_kit_make(struct files_kit *k, uint64_t directory, const char *name, uint32_t mode);
 /* The attributes of an inode that exists. */
 struct fs_attr files_kit_stat(struct files_kit *k, uint64_t ino);
 

@@ -214,7 +214,7 @@ unsigned fixture_fds(void)
 	while (readdir(d))
 		n++;
 	closedir(d);
-	return n - 3; /* ".", ".." and the descriptor of this folder */
+	return n - 3; /* ".", ".." and the descriptor of this directory */
 }
 
 bool fixture_fds_settle(unsigned most)

@@ -34,7 +34,7 @@ void bench_fill(struct store_bench *b, uint64_t ns, const char *table, uint64_t 
 void bench_flush(struct store_bench *b);
 void bench_checkpoint(struct store_bench *b, uint64_t restart_bytes);
 bool bench_has(struct store_bench *b, uint64_t ns); /* does the namespace have a file? */
-unsigned bench_count(const char *dir);		    /* number of names in a folder */
+unsigned bench_count(const char *dir);		    /* number of names in a directory */
 /* Closes the store and opens it again in b->dir. */
 void bench_reopen(struct store_bench *b);
 /* Applies the entries that the store may lack. */

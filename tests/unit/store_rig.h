@@ -27,9 +27,9 @@ struct rig {
 	struct store_request request;
 };
 
-/* Opens a rig in new folders. `tune` may change the options; may be NULL. */
+/* Opens a rig in new directories. `tune` may change the options; may be NULL. */
 void rig_open(struct rig *g, void (*tune)(struct store_options *o));
-void rig_close(struct rig *g); /* removes the folders */
+void rig_close(struct rig *g); /* removes the directories */
 
 /* Builds g->sql from one or more statements; the array ends with NULL. */
 void rig_prepare(struct rig *g, const char *const *texts);
@@ -63,7 +63,7 @@ void rig_digest(const char *dir, uint64_t ns, char *ret_hex);
 void rig_same(struct rig *g);
 /* Reads one integer from the flushed file with plain SQLite. */
 int64_t rig_look(const char *dir, uint64_t ns, const char *sql);
-/* Closes a store and opens it again in the same folder. Asserts success. */
+/* Closes a store and opens it again in the same directory. Asserts success. */
 void rig_reopen(struct rig *g, struct store **s, const char *dir);
 void rig_remove(const char *dir);
 

@@ -103,7 +103,7 @@ static void write_text(const char *path, const char *text)
 static void an_authority_of_before_is_completed(void **state)
 {
 	static const uint8_t identifier[] = {0x06, 0x03, 0x55, 0x1d, 0x0e};
-	char folder[] = "/tmp/drover-cert.XXXXXX", key_path[64], path[64];
+	char directory[] = "/tmp/drover-cert.XXXXXX", key_path[64], path[64];
 	char other[CERT_PEM_MAX], both[2 * CERT_PEM_MAX], after[CERT_CHAIN_MAX],
 		again[CERT_CHAIN_MAX];
 	uint8_t secret[LINK_SECRET_BYTES], key[LINK_KEY_BYTES];
@@ -112,9 +112,9 @@ static void an_authority_of_before_is_completed(void **state)
 	struct err e = {0};
 
 	(void)state;
-	assert_non_null(mkdtemp(folder));
-	snprintf(key_path, sizeof key_path, "%s/ca.key", folder);
-	snprintf(path, sizeof path, "%s/ca.crt", folder);
+	assert_non_null(mkdtemp(directory));
+	snprintf(key_path, sizeof key_path, "%s/ca.key", directory);
+	snprintf(path, sizeof path, "%s/ca.crt", directory);
 	assert_int_equal(key_generate(secret, key, &e), 0);
 	assert_int_equal(cert_authority("other", secret, 10, other, &e), 0);
 	snprintf(both, sizeof both, "%s%s", other, old_certificate);
@@ -144,7 +144,7 @@ static void an_authority_of_before_is_completed(void **state)
 	mbedtls_x509_crt_free(&chain);
 	unlink(path);
 	unlink(key_path);
-	rmdir(folder);
+	rmdir(directory);
 }
 
 static void renewals_cover_the_life_of_the_authority(void **state)

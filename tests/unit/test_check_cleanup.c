@@ -18,9 +18,9 @@
 
 extern char **environ;
 
-/* A folder like a cluster's, with a process that looks like its agent. */
+/* A directory like a cluster's, with a process that looks like its agent. */
 struct site {
-	char folder[64];
+	char directory[64];
 	pid_t pid;
 };
 
@@ -35,11 +35,11 @@ static pid_t spawn_named(const char *name)
 	return pid;
 }
 
-static void put_file(const char *folder, const char *name, long number)
+static void put_file(const char *directory, const char *name, long number)
 {
 	char path[200];
 
-	snprintf(path, sizeof path, "%s/%s", folder, name);
+	snprintf(path, sizeof path, "%s/%s", directory, name);
 	FILE *f = fopen(path, "w");
 	assert_non_null(f);
 	fprintf(f, "%ld\n", number);
@@ -50,17 +50,17 @@ static void make_site(struct site *s, pid_t other)
 {
 	char path[200];
 
-	strcpy(s->folder, "/tmp/test_cleanup.XXXXXX");
-	assert_non_null(mkdtemp(s->folder));
-	snprintf(path, sizeof path, "%s/node1", s->folder);
+	strcpy(s->directory, "/tmp/test_cleanup.XXXXXX");
+	assert_non_null(mkdtemp(s->directory));
+	snprintf(path, sizeof path, "%s/node1", s->directory);
 	mkdir(path, 0700);
-	snprintf(path, sizeof path, "%s/node2", s->folder);
+	snprintf(path, sizeof path, "%s/node2", s->directory);
 	mkdir(path, 0700);
-	s->pid = spawn_named(s->folder);
-	put_file(s->folder, "node1/droverd.pid", s->pid);
+	s->pid = spawn_named(s->directory);
+	put_file(s->directory, "node1/droverd.pid", s->pid);
 	/* A pid file that names somebody else's process by now. */
-	put_file(s->folder, "node2/droverd.pid", other);
-	put_file(s->folder, "node2/data", 1);
+	put_file(s->directory, "node2/droverd.pid", other);
+	put_file(s->directory, "node2/data", 1);
 }
 
 static void nap(void)
@@ -109,39 +109,40 @@ static void a_killed_programs_agents_and_files_go(void **state)
 	(void)state;
 	make_site(&left, stranger);
 	make_site(&kept, stranger);
-	die_with(left.folder, kept.folder);
-	while (exists(left.folder))
+	die_with(left.directory, kept.directory);
+	while (exists(left.directory))
 		nap();
 	while (!ended(left.pid))
 		nap();
-	assert_true(exists(kept.folder));
+	assert_true(exists(kept.directory));
 	assert_int_equal(kill(kept.pid, 0), 0);
 	assert_false(ended(kept.pid));
 	assert_false(ended(stranger));
 
-	cleanup_kill_agents(kept.folder);
+	cleanup_kill_agents(kept.directory);
 	while (!ended(kept.pid))
 		nap();
-	assert_true(exists(kept.folder));
+	assert_true(exists(kept.directory));
 	assert_false(ended(stranger));
-	cleanup_clean(kept.folder);
-	assert_false(exists(kept.folder));
+	cleanup_clean(kept.directory);
+	assert_false(exists(kept.directory));
 	kill(stranger, SIGKILL);
 	waitpid(stranger, NULL, 0);
 }
 
 static void removing_does_not_follow_links(void **state)
 {
-	char folder[] = "/tmp/test_cleanup.XXXXXX", other[] = "/tmp/test_janitor.XXXXXX", link[64];
+	char directory[] = "/tmp/test_cleanup.XXXXXX", other[] = "/tmp/test_janitor.XXXXXX",
+	     link[64];
 
 	(void)state;
-	assert_non_null(mkdtemp(folder));
+	assert_non_null(mkdtemp(directory));
 	assert_non_null(mkdtemp(other));
 	put_file(other, "precious", 1);
-	snprintf(link, sizeof link, "%s/link", folder);
+	snprintf(link, sizeof link, "%s/link", directory);
 	assert_int_equal(symlink(other, link), 0);
-	cleanup_remove(folder);
-	assert_false(exists(folder));
+	cleanup_remove(directory);
+	assert_false(exists(directory));
 	snprintf(link, sizeof link, "%s/precious", other);
 	assert_true(exists(link));
 	cleanup_remove(other);

@@ -69,7 +69,7 @@ static void a_majority_without_its_data_is_told_the_way_out(void **state)
 
 	(void)state;
 	for (uint32_t id = 2; id <= 3; id++)
-		add_problem(f, id, "emptied", "stops", "its data folder was emptied", "");
+		add_problem(f, id, "emptied", "stops", "its data directory was emptied", "");
 	/* Somebody leads: they catch up. */
 	judge(f, HEALTH_DEGRADED, "n2: emptied, n3: emptied");
 	for (uint32_t id = 1; id <= 3; id++) {

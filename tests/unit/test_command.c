@@ -335,15 +335,15 @@ static void wrong_values_in_the_environment_are_told(void **state)
 
 static void a_persons_drover_ini_comes_after_the_environment(void **state)
 {
-	char dir[] = "/tmp/command.XXXXXX", path[160], folder[128];
+	char dir[] = "/tmp/command.XXXXXX", path[160], directory[128];
 	struct cli cli = {0};
 	struct err e = {0};
 
 	(void)state;
 	assert_non_null(mkdtemp(dir));
-	snprintf(folder, sizeof folder, "%s/drover", dir);
-	mkdir(folder, 0755);
-	snprintf(path, sizeof path, "%s/drover.ini", folder);
+	snprintf(directory, sizeof directory, "%s/drover", dir);
+	mkdir(directory, 0755);
+	snprintf(path, sizeof path, "%s/drover.ini", directory);
 	FILE *f = fopen(path, "w");
 	fprintf(f, "[console]\noutput = tsv\ncolor = always\n");
 	fclose(f);
@@ -368,7 +368,7 @@ static void a_persons_drover_ini_comes_after_the_environment(void **state)
 	unsetenv("NO_COLOR");
 	setenv("XDG_CONFIG_HOME", "/nowhere", 1);
 	unlink(path);
-	rmdir(folder);
+	rmdir(directory);
 	rmdir(dir);
 }
 

@@ -404,7 +404,7 @@ static void a_written_cluster_file_reads_back_the_same(void **state)
 	FILE *f = open_memstream(&text, &size);
 	assert_int_equal(cluster_conf_write(f, &a, &e), 0);
 	fclose(f);
-	/* Defaults are shown, but not set; what lies below the file's folder stays movable. */
+	/* Defaults are shown, but not set; what lies below the file's directory stays movable. */
 	assert_non_null(strstr(text, "#role = voter"));
 	assert_non_null(strstr(text, "\ndir = elsewhere/x\n"));
 	assert_non_null(strstr(text, "#dir = node1\n"));

@@ -249,7 +249,7 @@ static void the_pid_of_another_process_is_never_signalled(void **state)
 	}
 }
 
-/* The same program on another folder's agent.ini is another node. */
+/* The same program on another directory's agent.ini is another node. */
 static void another_nodes_agent_is_not_taken_for_this_one(void **state)
 {
 	struct scene *s = *state;
@@ -364,7 +364,7 @@ static void what_hinders_a_start_is_told(void **state)
 	assert_non_null(strstr(e.text, "n1 has no log yet"));
 }
 
-static void a_shell_runs_in_the_nodes_folder(void **state)
+static void a_shell_runs_in_the_nodes_directory(void **state)
 {
 	struct scene *s = *state;
 	char *touch[] = {(char[]){"touch"}, (char[]){"made"}, NULL};
@@ -457,7 +457,7 @@ int main(void)
 		TEST(a_process_is_gone_only_when_it_has_released_its_lock),
 		TEST(a_process_that_ends_at_once_is_noticed),
 		TEST(what_hinders_a_start_is_told),
-		TEST(a_shell_runs_in_the_nodes_folder),
+		TEST(a_shell_runs_in_the_nodes_directory),
 		TEST(a_node_without_control_is_refused_but_not_down),
 		TEST(losing_quorum_is_foreseen),
 	};

@@ -12,7 +12,7 @@
 
 #include <string.h>
 
-static void check_place(const char *text, const char *volume, const char *path, bool folder)
+static void check_place(const char *text, const char *volume, const char *path, bool directory)
 {
 	struct place p;
 	struct err e = {0};
@@ -20,7 +20,7 @@ static void check_place(const char *text, const char *volume, const char *path, 
 	assert_int_equal(place_parse(text, &p, &e), 0);
 	assert_string_equal(p.volume, volume);
 	assert_string_equal(p.path, path);
-	assert_int_equal(p.folder, folder);
+	assert_int_equal(p.directory, directory);
 }
 
 static void a_path_names_a_file_system_and_a_file(void **state)
@@ -83,7 +83,7 @@ static void check_relative(const char *link, const char *to, const char *wanted)
 	buf_done(&text);
 }
 
-static void a_symbolic_link_leads_there_from_its_own_folder(void **state)
+static void a_symbolic_link_leads_there_from_its_own_directory(void **state)
 {
 	(void)state;
 	check_relative("d:/link", "d:/a/b", "a/b");
@@ -212,7 +212,7 @@ int main(void)
 		cmocka_unit_test(a_path_names_a_file_system_and_a_file),
 		cmocka_unit_test(what_is_no_path_is_refused),
 		cmocka_unit_test(a_whole_file_system_may_be_named_with_its_colon),
-		cmocka_unit_test(a_symbolic_link_leads_there_from_its_own_folder),
+		cmocka_unit_test(a_symbolic_link_leads_there_from_its_own_directory),
 		cmocka_unit_test(unusual_names_are_quoted_as_ls_does),
 		cmocka_unit_test(rows_are_a_table_tsv_or_json),
 		cmocka_unit_test(names_that_are_no_text_survive_in_every_form),

@@ -1,4 +1,4 @@
-/* Random changes of a tree, done here and in a folder of the system: both must agree about each
+/* Random changes of a tree, done here and in a directory of the system: both must agree about each
  * error, and in the end about every name. SEED repeats a run. */
 #include "common/prng.h"
 #include "tests/unit/files_kit.h"
@@ -19,11 +19,11 @@
 #define STEPS 4000
 #define DEPTH 3
 #define NAMES "abcd"
-#define PATH_BYTES 1024 /* folders are moved into each other */
+#define PATH_BYTES 1024 /* directories are moved into each other */
 
 static struct files_kit k;
 static struct prng dice;
-static int top; /* the system's folder */
+static int top; /* the system's directory */
 
 /* A path of up to DEPTH short names: "a/c". */
 static void make_path(char *path)
@@ -37,14 +37,14 @@ static void make_path(char *path)
 	path[-1] = 0;
 }
 
-/* The folder that a path's last name is in; an errno if there is none. */
-static int folder_of(const char *path, uint64_t *ret_folder)
+/* The directory that a path's last name is in; an errno if there is none. */
+static int dir_of(const char *path, uint64_t *ret_dir)
 {
 	struct fs_op op = {
 		.verb = FS_WALK, .ino = FS_ROOT, .name = slice_of(path, strlen(path) - 1)};
 
 	int error = files_kit_do(&k, op);
-	*ret_folder = error ? 0 : k.reply->attr.ino;
+	*ret_dir = error ? 0 : k.reply->attr.ino;
 	return error ? error : S_ISDIR(k.reply->attr.mode) ? 0 : ENOTDIR;
 }
 
@@ -62,27 +62,27 @@ struct both {
 	int ours, theirs;
 };
 
-static struct both make(const char *path, bool folder)
+static struct both make(const char *path, bool directory)
 {
 	struct fs_op op = {.verb = FS_MAKE, .name = last_of(path), .flags = FS_EXCLUSIVE};
 	int fd = -1;
 
-	op.mode = folder ? S_IFDIR | 0755 : S_IFREG | 0644;
+	op.mode = directory ? S_IFDIR | 0755 : S_IFREG | 0644;
 	int theirs =
-		system_error(folder ? mkdirat(top, path, 0755)
-				    : (fd = openat(top, path, O_CREAT | O_EXCL | O_RDWR, 0644)));
+		system_error(directory ? mkdirat(top, path, 0755)
+				       : (fd = openat(top, path, O_CREAT | O_EXCL | O_RDWR, 0644)));
 	if (fd >= 0)
 		close(fd);
-	int ours = folder_of(path, &op.ino);
+	int ours = dir_of(path, &op.ino);
 	return (struct both){ours ? ours : files_kit_do(&k, op), theirs};
 }
 
-static struct both drop(const char *path, bool folder)
+static struct both drop(const char *path, bool directory)
 {
 	struct fs_op op = {
-		.verb = FS_REMOVE, .name = last_of(path), .flags = folder ? FS_FOLDER : 0};
-	int theirs = system_error(unlinkat(top, path, folder ? AT_REMOVEDIR : 0));
-	int ours = folder_of(path, &op.ino);
+		.verb = FS_REMOVE, .name = last_of(path), .flags = directory ? FS_DIR : 0};
+	int theirs = system_error(unlinkat(top, path, directory ? AT_REMOVEDIR : 0));
+	int ours = dir_of(path, &op.ino);
 
 	return (struct both){ours ? ours : files_kit_do(&k, op), theirs};
 }
@@ -96,7 +96,7 @@ static struct both add_link(const char *path, const char *to)
 
 	if (!ours) {
 		op.ino = k.reply->attr.ino;
-		ours = folder_of(to, &op.to);
+		ours = dir_of(to, &op.to);
 	}
 	return (struct both){ours ? ours : files_kit_do(&k, op), theirs};
 }
@@ -114,10 +114,10 @@ static struct both move(const char *path, const char *to)
 			   .flags = kinds[kind].ours};
 	int theirs =
 		system_error((int)syscall(SYS_renameat2, top, path, top, to, kinds[kind].theirs));
-	int ours = folder_of(path, &op.ino);
+	int ours = dir_of(path, &op.ino);
 
 	if (!ours)
-		ours = folder_of(to, &op.to);
+		ours = dir_of(to, &op.to);
 	return (struct both){ours ? ours : files_kit_do(&k, op), theirs};
 }
 
@@ -168,7 +168,7 @@ static uint32_t list(uint64_t ino, const char *path, struct found *found)
 static void compare(uint64_t ino, const char *path)
 {
 	struct found found[sizeof NAMES - 1];
-	uint32_t n = list(ino, path, found), there = 0, folders = 0;
+	uint32_t n = list(ino, path, found), there = 0, dirs = 0;
 
 	for (const char *name = NAMES; *name; name++) {
 		char full[PATH_BYTES + 2];
@@ -187,25 +187,25 @@ static void compare(uint64_t ino, const char *path)
 			memcpy(found[i].path + end, "/", 2);
 			assert_int_equal(a->parent, ino);
 			compare(a->ino, found[i].path);
-			folders++;
-		} else { /* of folders, not every file system counts the links */
+			dirs++;
+		} else { /* of directories, not every file system counts the links */
 			assert_int_equal(s.st_nlink, a->nlink);
 		}
 	}
-	assert_int_equal(files_kit_stat(&k, ino).nlink, folders + 2);
+	assert_int_equal(files_kit_stat(&k, ino).nlink, dirs + 2);
 }
 
 static void a_tree_changes_as_in_the_system(void **state)
 {
 	const char *given = getenv("SEED");
 	uint64_t seed = given ? strtoull(given, NULL, 0) : default_seed();
-	char folder[] = "/tmp/test_fs_random.XXXXXX";
+	char directory[] = "/tmp/test_fs_random.XXXXXX";
 
 	(void)state;
 	print_message("SEED=%llu\n", (unsigned long long)seed);
 	dice = (struct prng){seed};
-	assert_non_null(mkdtemp(folder));
-	top = open(folder, O_RDONLY | O_DIRECTORY);
+	assert_non_null(mkdtemp(directory));
+	top = open(directory, O_RDONLY | O_DIRECTORY);
 	assert_true(top >= 0);
 	files_kit_open(&k, 0);
 	for (unsigned i = 0; i < STEPS; i++)
@@ -213,7 +213,7 @@ static void a_tree_changes_as_in_the_system(void **state)
 	compare(FS_ROOT, "");
 	files_kit_close(&k);
 	close(top);
-	rig_remove(folder);
+	rig_remove(directory);
 }
 
 int main(void)

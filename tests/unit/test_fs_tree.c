@@ -1,4 +1,4 @@
-/* The tree of a file system: names, folders, links, renaming, and the exact errors. */
+/* The tree of a file system: names, directories, links, renaming, and the exact errors. */
 #include "tests/unit/files_kit.h"
 
 #include <setjmp.h>
@@ -25,19 +25,19 @@ static int close_kit(void **state)
 	return 0;
 }
 
-static int make(uint64_t folder, const char *name, uint32_t mode)
+static int make(uint64_t directory, const char *name, uint32_t mode)
 {
 	return files_kit_do(&k, (struct fs_op){.verb = FS_MAKE,
-					       .ino = folder,
+					       .ino = directory,
 					       .name = slice_str(name),
 					       .mode = mode,
 					       .flags = FS_EXCLUSIVE});
 }
 
-static int drop(uint64_t folder, const char *name, uint32_t flags)
+static int drop(uint64_t directory, const char *name, uint32_t flags)
 {
 	return files_kit_do(&k, (struct fs_op){.verb = FS_REMOVE,
-					       .ino = folder,
+					       .ino = directory,
 					       .name = slice_str(name),
 					       .session = k.session,
 					       .flags = flags});
@@ -54,11 +54,12 @@ static int move(uint64_t from, const char *name, uint64_t to, const char *to_nam
 					       .flags = flags});
 }
 
-static int link_to(uint64_t ino, uint64_t folder, const char *name)
+static int link_to(uint64_t ino, uint64_t directory, const char *name)
 {
-	return files_kit_do(
-		&k, (struct fs_op){
-			    .verb = FS_LINK, .ino = ino, .to = folder, .to_name = slice_str(name)});
+	return files_kit_do(&k, (struct fs_op){.verb = FS_LINK,
+					       .ino = ino,
+					       .to = directory,
+					       .to_name = slice_str(name)});
 }
 
 static int walk(const char *path, uint32_t flags)
@@ -121,7 +122,7 @@ static void without_exclusive_an_existing_file_is_returned(void **state)
 	assert_int_equal(files_kit_do(&k, op), EEXIST);
 }
 
-static void folders_count_their_subfolders(void **state)
+static void directories_count_their_subdirectories(void **state)
 {
 	(void)state;
 	uint64_t a = files_kit_make(&k, FS_ROOT, "a", S_IFDIR | 0755);
@@ -129,12 +130,12 @@ static void folders_count_their_subfolders(void **state)
 
 	assert_int_equal(files_kit_stat(&k, a).nlink, 3);
 	assert_int_equal(files_kit_stat(&k, b).parent, a);
-	assert_int_equal(drop(FS_ROOT, "a", FS_FOLDER), ENOTEMPTY);
+	assert_int_equal(drop(FS_ROOT, "a", FS_DIR), ENOTEMPTY);
 	assert_int_equal(drop(a, "b", 0), EISDIR);
-	assert_int_equal(drop(a, "b", FS_FOLDER), 0);
+	assert_int_equal(drop(a, "b", FS_DIR), 0);
 	assert_int_equal(files_kit_stat(&k, a).nlink, 2);
-	assert_int_equal(drop(a, "b", FS_FOLDER), ENOENT);
-	assert_int_equal(drop(FS_ROOT, "a", FS_FOLDER), 0);
+	assert_int_equal(drop(a, "b", FS_DIR), ENOENT);
+	assert_int_equal(drop(FS_ROOT, "a", FS_DIR), 0);
 	assert_int_equal(make(a, "c", S_IFREG), ENOENT);
 }
 
@@ -148,7 +149,7 @@ static void a_file_lives_until_its_last_name_is_gone(void **state)
 	assert_int_equal(k.reply->attr.nlink, 2);
 	assert_int_equal(link_to(a, d, "b"), EEXIST);
 	assert_int_equal(link_to(d, d, "e"), EPERM);
-	assert_int_equal(drop(FS_ROOT, "a", FS_FOLDER), ENOTDIR);
+	assert_int_equal(drop(FS_ROOT, "a", FS_DIR), ENOTDIR);
 	assert_int_equal(drop(FS_ROOT, "a", 0), 0);
 	assert_int_equal(files_kit_stat(&k, a).nlink, 1);
 	assert_int_equal(drop(d, "b", 0), 0);
@@ -231,7 +232,7 @@ static void paths_are_walked_through_links(void **state)
 	assert_int_equal(k.reply->number, 0);
 }
 
-static void a_folder_is_listed_page_by_page(void **state)
+static void a_directory_is_listed_page_by_page(void **state)
 {
 	struct fs_op ops[500], list = {.verb = FS_LIST, .ino = FS_ROOT, .length = 333};
 	char names[500][8], last[8] = "";
@@ -282,12 +283,12 @@ int main(void)
 		TEST(a_new_file_is_found_with_its_attributes),
 		TEST(makes_are_refused_with_linuxs_errors),
 		TEST(without_exclusive_an_existing_file_is_returned),
-		TEST(folders_count_their_subfolders),
+		TEST(directories_count_their_subdirectories),
 		TEST(a_file_lives_until_its_last_name_is_gone),
 		TEST(an_open_file_lives_until_it_is_closed),
 		TEST(renaming_follows_posix),
 		TEST(paths_are_walked_through_links),
-		TEST(a_folder_is_listed_page_by_page),
+		TEST(a_directory_is_listed_page_by_page),
 		TEST(sql_may_only_read_the_tables),
 	};
 

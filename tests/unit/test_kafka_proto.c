@@ -68,11 +68,11 @@ static int tear_down(void **state)
 	return 0;
 }
 
-static void save(const char *folder, const char *name, const struct buf *b)
+static void save(const char *directory, const char *name, const struct buf *b)
 {
 	char path[100];
 
-	snprintf(path, sizeof(path), "%s/%s", folder, name);
+	snprintf(path, sizeof(path), "%s/%s", directory, name);
 	FILE *f = fopen(path, "w");
 	assert_non_null(f);
 	assert_int_equal(fwrite(b->data, 1, b->len, f), b->len);
@@ -87,24 +87,24 @@ static const char timestamp_proto[] = "syntax = \"proto3\";\n"
 /* Google's own program takes the .proto text and decodes the message with it. */
 static void protoc_reads_it(void **state)
 {
-	char folder[] = "/tmp/drover-proto.XXXXXX", command[300], text[2000];
+	char directory[] = "/tmp/drover-proto.XXXXXX", command[300], text[2000];
 	struct buf proto, message;
 
 	(void)state;
-	assert_non_null(mkdtemp(folder));
+	assert_non_null(mkdtemp(directory));
 	buf_init(&proto, 10000);
 	buf_init(&message, 10000);
 	kafka_proto(table, &proto);
 	kafka_proto_put(&message, table, cells);
-	save(folder, "table.proto", &proto);
-	snprintf(command, sizeof(command), "mkdir -p %s/google/protobuf", folder);
+	save(directory, "table.proto", &proto);
+	snprintf(command, sizeof(command), "mkdir -p %s/google/protobuf", directory);
 	assert_int_equal(system(command), 0);
 	buf_clear(&proto);
 	buf_append(&proto, timestamp_proto, strlen(timestamp_proto));
-	save(folder, "google/protobuf/timestamp.proto", &proto);
-	save(folder, "message", &message);
+	save(directory, "google/protobuf/timestamp.proto", &proto);
+	save(directory, "message", &message);
 	snprintf(command, sizeof(command),
-		 "cd %s && protoc --decode=x_2nd_table table.proto <message 2>&1", folder);
+		 "cd %s && protoc --decode=x_2nd_table table.proto <message 2>&1", directory);
 	FILE *f = popen(command, "r");
 	assert_non_null(f);
 	text[fread(text, 1, sizeof(text) - 1, f)] = 0;
@@ -124,7 +124,7 @@ static void protoc_reads_it(void **state)
 				  "words: \"a\"\n"
 				  "words: \"\"\n"
 				  "is_ok_11: 7\n");
-	snprintf(command, sizeof(command), "rm -r %s", folder);
+	snprintf(command, sizeof(command), "rm -r %s", directory);
 	assert_int_equal(system(command), 0);
 	buf_done(&proto);
 	buf_done(&message);

@@ -1,6 +1,6 @@
 /* The commands that start, stop and watch nodes, against stand-ins for the agent: this program,
  * started as one, keeps a pid file and answers RPC_STATUS as node 1 of a healthy cluster's leader
- * would, unless a file in the node's folder says otherwise: `die`, `mute`, `lag`. */
+ * would, unless a file in the node's directory says otherwise: `die`, `mute`, `lag`. */
 #include "console/cluster/lifecycle.h"
 
 #include "common/rpc.h"
@@ -413,8 +413,8 @@ static void init_overwrites_nothing_and_checks_its_numbers(void **state)
 	assert_int_equal(rename(path, elsewhere), 0);
 	wants(s, run_line(&s->c, line), EXIT_REFUSED, s->c.err, "keys/admin.key already exists");
 	assert_int_equal(rename(elsewhere, path), 0);
-	snprintf(line, sizeof line, "init %s/new/folder", s->dir);
-	wants(s, run_line(&s->c, line), 0, s->c.out, "Created the cluster folder: 3 nodes");
+	snprintf(line, sizeof line, "init %s/new/directory", s->dir);
+	wants(s, run_line(&s->c, line), 0, s->c.out, "Created the cluster directory: 3 nodes");
 	snprintf(line, sizeof line, "init %s/c/cluster.ini/no", s->dir);
 	wants(s, run_line(&s->c, line), EXIT_FAILED, s->c.err, "Not a directory");
 	snprintf(line, sizeof line, "init %s/9-odd+name --nodes 9 --shards 32", s->dir);

@@ -95,19 +95,19 @@ static void version_1_and_no_limits_are_read(void **state)
 	assert_int_equal(v.cpu_quota_us, 150000);
 }
 
-static void a_folder_in_memory_is_told(void **state)
+static void a_directory_in_memory_is_told(void **state)
 {
-	const char *folders[] = {"/dev/shm", "/tmp/is/not/there/yet"};
+	const char *dirs[] = {"/dev/shm", "/tmp/is/not/there/yet"};
 	char *text = NULL;
 	size_t n;
 	FILE *f = open_memstream(&text, &n);
 	struct environment v;
 
 	(void)state;
-	environment_read(&v, root, folders, 2);
+	environment_read(&v, root, dirs, 2);
 	environment_print(f, &v);
 	fclose(f);
-	assert_true(v.folders[0].tmpfs);
+	assert_true(v.dirs[0].tmpfs);
 	assert_non_null(strstr(text, "/dev/shm: tmpfs (tmpfs: true)\n  tmpfs size: "));
 	assert_non_null(strstr(text, "cgroup CPU quota: none\n====="));
 	assert_null(strstr(text, "unknown"));
@@ -120,7 +120,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		T(the_tightest_group_of_version_2_counts),
 		T(version_1_and_no_limits_are_read),
-		T(a_folder_in_memory_is_told),
+		T(a_directory_in_memory_is_told),
 	};
 
 	return cmocka_run_group_tests_name("environment", tests, NULL, NULL);

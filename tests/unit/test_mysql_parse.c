@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define FOLDER "tests/data/mysql"
+#define DIRECTORY "tests/data/mysql"
 
 static struct ast_memory memory;
 static struct buf text;
@@ -52,7 +52,7 @@ static void assert_parsed(const char *sql, unsigned modes, const char *want)
 /* trees.txt has a statement on each line, and its tree on the next one, behind a tab. */
 static void statements_have_their_trees(void **state)
 {
-	FILE *f = fopen(FOLDER "/trees.txt", "r");
+	FILE *f = fopen(DIRECTORY "/trees.txt", "r");
 	char *line = NULL, *sql = NULL;
 	size_t size = 0;
 	unsigned seen_n = 0;

@@ -1,4 +1,4 @@
-/* What root writes into somebody's folder belongs to whom the folder belongs. */
+/* What root writes into somebody's directory belongs to whom the directory belongs. */
 #include "common/link.h"
 
 #include <setjmp.h>

@@ -17,22 +17,22 @@
 #include <unistd.h>
 #include <zstd.h>
 
-static char folder[] = "/tmp/drover-recording-XXXXXX", path[64], other[64];
+static char directory[] = "/tmp/drover-recording-XXXXXX", path[64], other[64];
 
-static int make_folder(void **state)
+static int make_directory(void **state)
 {
 	(void)state;
-	if (!mkdtemp(folder))
+	if (!mkdtemp(directory))
 		return -1;
-	snprintf(path, sizeof path, "%s/session", folder);
-	snprintf(other, sizeof other, "%s/other", folder);
+	snprintf(path, sizeof path, "%s/session", directory);
+	snprintf(other, sizeof other, "%s/other", directory);
 	return 0;
 }
 
-static int remove_folder(void **state)
+static int remove_dir(void **state)
 {
 	(void)state;
-	return rmdir(folder);
+	return rmdir(directory);
 }
 
 static int remove_files(void **state)
@@ -348,5 +348,5 @@ int main(void)
 		WITH_FILES(commands_become_a_script_with_their_pauses),
 		cmocka_unit_test(words_are_cut_as_a_shell_does),
 	};
-	return cmocka_run_group_tests(tests, make_folder, remove_folder);
+	return cmocka_run_group_tests(tests, make_directory, remove_dir);
 }

@@ -194,7 +194,7 @@ static void a_node_that_is_being_added_has_promised_nothing(void **state)
 	assert_false(r.abstaining);
 	assert_int_equal(rejoin_founded(&r, &e), 0);
 	assert_false(there("joining"));
-	/* The same folder, emptied later: now it may have. */
+	/* The same directory, emptied later: now it may have. */
 	assert_int_equal(begin(&r, true, true, &e), 0);
 	assert_true(r.asking);
 }

@@ -22,7 +22,7 @@ static void put_settings(const char *text)
 	char path[256];
 
 	assert_true(home_settings(path, sizeof path));
-	assert_true(home_make_folder(path));
+	assert_true(home_make_dir(path));
 	FILE *f = fopen(path, "we");
 	assert_non_null(f);
 	fputs(text, f);

@@ -16,7 +16,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-#define FOLDER "tests/screens"
+#define DIRECTORY "tests/screens"
 
 static struct model *story, *election, *dead, *empty, *loaded, *filed;
 static struct jobs *jobs; /* commands do nothing here */
@@ -290,7 +290,7 @@ static void draw_scene(const struct scene *s, int h, int w, bool utf8, const cha
 		ui_press(ui, (unsigned)*key);
 	draw(ui, s);
 	char *look = screen_kit_look();
-	snprintf(path, sizeof path, FOLDER "/%s-%dx%d-%s-%s.txt", s->name, w, h,
+	snprintf(path, sizeof path, DIRECTORY "/%s-%dx%d-%s-%s.txt", s->name, w, h,
 		 utf8 ? "utf8" : "ascii", theme);
 	if (getenv("DROVER_SCREENS"))
 		write_agreed(path, look);

@@ -55,14 +55,14 @@ static void a_copy_does_not_fill_the_disk(void **state)
 	struct disk disk = *disk_real();
 	struct snapshot_source_options o = {
 		.disk = &disk, .groups_n = 1, .random = draw, .pin = pin};
-	char folder[128];
+	char directory[128];
 	struct err e;
 
 	bench = *state;
 	disk.space = space;
 	o.data = bench->root;
-	snprintf(folder, sizeof folder, "%s/snapshots", bench->root);
-	assert_int_equal(mkdir(folder, 0700), 0);
+	snprintf(directory, sizeof directory, "%s/snapshots", bench->root);
+	assert_int_equal(mkdir(directory, 0700), 0);
 	bench_put(bench, 1, "CREATE TABLE t(a INTEGER PRIMARY KEY, b)");
 	bench_fill(bench, 1, "t", 3000, 1000);
 	bench_flush(bench);
@@ -74,7 +74,7 @@ static void a_copy_does_not_fill_the_disk(void **state)
 	assert_true(snapshot_source_copy_step(source));
 	assert_int_equal(e.code, ERR_DISK_FULL);
 	assert_non_null(strstr(e.text, "has 66 MiB left"));
-	assert_int_equal(bench_count(folder), 0);
+	assert_int_equal(bench_count(directory), 0);
 	assert_int_equal(snapshot_source_newest(source, 0), 0);
 
 	left = SNAPSHOT_SPARE_BYTES + (8u << 20);

@@ -350,7 +350,7 @@ static void another_copy_is_begun_anew(void **state)
 	for (unsigned i = 0; i < 3; i++)
 		snapshot_source_step(source);
 	close_source();
-	assert_int_equal(disk_remove_folder(faulty_disk(disk), "s/snapshots/out-1@7", &e), 0);
+	assert_int_equal(disk_remove_dir(faulty_disk(disk), "s/snapshots/out-1@7", &e), 0);
 	make_copy(1);
 	open_source();
 	go(1000);

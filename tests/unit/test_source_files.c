@@ -27,15 +27,15 @@ static const char schema_text[] =
 static struct schema *schema;
 static struct rows *rows;
 static const struct data_table *users;
-static char folder[64];
+static char directory[64];
 
 static int set_up(void **state)
 {
 	struct err e;
 
 	(void)state;
-	strcpy(folder, "/tmp/drover-files.XXXXXX");
-	if (!mkdtemp(folder))
+	strcpy(directory, "/tmp/drover-files.XXXXXX");
+	if (!mkdtemp(directory))
 		return -1;
 	if (schema_parse(&schema, slice_str(schema_text), "test", &e) < 0 ||
 	    rows_new(&rows, &(struct rows_options){schema, 42, ROWS}, 0, &e) < 0) {
@@ -53,7 +53,7 @@ static int tear_down(void **state)
 	(void)state;
 	rows_free(rows);
 	schema_free(schema);
-	snprintf(command, sizeof(command), "rm -rf %s", folder);
+	snprintf(command, sizeof(command), "rm -rf %s", directory);
 	return system(command);
 }
 
@@ -64,7 +64,8 @@ static struct source *open_source(const struct source_kind *kind, uint32_t worke
 	struct source *s = NULL;
 	struct err e = {0};
 
-	if (kind->open(&s, &(struct source_options){.address = folder, .worker = worker}, &e) < 0)
+	if (kind->open(&s, &(struct source_options){.address = directory, .worker = worker}, &e) <
+	    0)
 		fail_msg("%s", e.text);
 	return s;
 }
@@ -85,7 +86,7 @@ static void fill(struct source *s, uint32_t from, uint32_t to, bool again)
 
 static void path_of(char *ret, size_t size, const char *name)
 {
-	snprintf(ret, size, "%s/%s", folder, name);
+	snprintf(ret, size, "%s/%s", directory, name);
 }
 
 static bool there(const char *name)

@@ -484,14 +484,14 @@ static void results_of_statements_without_rows_are_told(void **state)
 	assert_string_equal(printed(), "ok, 1 row changed\nok, 1 row changed\nok, 1 row changed\n");
 }
 
-static void the_history_has_a_folder_of_its_owner_only(void **state)
+static void the_history_has_a_directory_of_its_owner_only(void **state)
 {
-	char folder[] = "/tmp/test_sql_prompt.XXXXXX", nested[64], path[256], expected[128];
+	char directory[] = "/tmp/test_sql_prompt.XXXXXX", nested[64], path[256], expected[128];
 	struct stat st;
 
 	(void)state;
-	assert_non_null(mkdtemp(folder));
-	snprintf(nested, sizeof nested, "%s/not/there", folder);
+	assert_non_null(mkdtemp(directory));
+	snprintf(nested, sizeof nested, "%s/not/there", directory);
 	setenv("XDG_STATE_HOME", nested, 1);
 	assert_true(prompt_history_path(path, sizeof path));
 	snprintf(expected, sizeof expected, "%s/drover/history", nested);
@@ -505,7 +505,7 @@ static void the_history_has_a_folder_of_its_owner_only(void **state)
 	assert_non_null(strstr(path, "/not/there/.local/state/drover/history"));
 	unsetenv("HOME");
 	assert_false(prompt_history_path(path, sizeof path));
-	cleanup_remove(folder);
+	cleanup_remove(directory);
 }
 
 #define T(f) cmocka_unit_test_setup_teardown(f, open_session, close_session)
@@ -540,7 +540,7 @@ int main(void)
 		T(a_script_that_runs_itself_comes_to_an_end),
 		T(a_file_is_run_from_the_prompt),
 		T(results_of_statements_without_rows_are_told),
-		cmocka_unit_test(the_history_has_a_folder_of_its_owner_only),
+		cmocka_unit_test(the_history_has_a_directory_of_its_owner_only),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

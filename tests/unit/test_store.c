@@ -613,7 +613,7 @@ static void the_first_namespace_has_its_schema_everywhere(void **state)
 	rig_close(&g);
 }
 
-static void a_folder_of_another_group_is_refused(void **state)
+static void a_directory_of_another_group_is_refused(void **state)
 {
 	struct rig *g = *state;
 	struct store_options o = g->o;
@@ -623,7 +623,7 @@ static void a_folder_of_another_group_is_refused(void **state)
 	o.dir = g->leader_dir;
 	o.group = 2;
 	assert_int_equal(store_open(&s, &o, &e), ERR_CORRUPT);
-	o.dir = "/nonexistent/folder";
+	o.dir = "/nonexistent/directory";
 	assert_int_equal(store_open(&s, &o, &e), ERR_IO);
 }
 
@@ -709,7 +709,7 @@ int main(void)
 		TEST(a_dropped_namespace_stays_dropped),
 		TEST(what_is_marked_as_dropped_is_gone_after_a_start),
 		cmocka_unit_test(the_first_namespace_has_its_schema_everywhere),
-		TEST(a_folder_of_another_group_is_refused),
+		TEST(a_directory_of_another_group_is_refused),
 		TEST(marks_ask_nothing_of_the_data),
 		TEST(many_namespaces_come_and_go),
 		TEST(runs_of_inserts_keep_their_order),

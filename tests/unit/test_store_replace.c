@@ -40,7 +40,7 @@ static int tear_down(void **state)
 	void *leader = p->leader, *follower = p->follower;
 
 	bench_tear_down(&leader);
-	/* Its folder may be another now. */
+	/* Its directory may be another now. */
 	bench_tear_down(&follower);
 	free(p);
 	return 0;
@@ -259,7 +259,7 @@ static void what_is_no_snapshot_of_this_group_is_not_adopted(void **state)
 	manifest_done(&m);
 }
 
-/* A store's folder by mistake: not one file of it goes. */
+/* A store's directory by mistake: not one file of it goes. */
 static void a_living_store_is_not_adopted(void **state)
 {
 	struct pair *p = *state;
@@ -319,7 +319,7 @@ static void nothing_speculative_may_be_lost(void **state)
 	manifest_done(&m);
 }
 
-static void a_folder_that_is_no_store_leaves_the_store_where_it_was(void **state)
+static void a_directory_that_is_no_store_leaves_the_store_where_it_was(void **state)
 {
 	struct pair *p = *state;
 	char before[256], after[256];
@@ -328,7 +328,8 @@ static void a_folder_that_is_no_store_leaves_the_store_where_it_was(void **state
 	fill(p);
 	apply(p, 1, p->leader->index);
 	store_dir(p->follower->store, before, sizeof before, NULL);
-	assert_int_equal(store_replace(p->follower->store, "/no/such/folder", &e), ERR_NOT_FOUND);
+	assert_int_equal(store_replace(p->follower->store, "/no/such/directory", &e),
+			 ERR_NOT_FOUND);
 	store_dir(p->follower->store, after, sizeof after, NULL);
 	assert_string_equal(before, after);
 	for (uint64_t ns = 1; ns <= 3; ns++)
@@ -336,7 +337,7 @@ static void a_folder_that_is_no_store_leaves_the_store_where_it_was(void **state
 }
 
 /* A snapshot that was begun before: what it holds it can still copy; else it says to ask again. */
-static void snapshots_of_the_left_folder_end(void **state)
+static void snapshots_of_the_left_directory_end(void **state)
 {
 	struct pair *p = *state;
 	struct store_snapshot *held;
@@ -407,7 +408,7 @@ struct onlooker {
 	uint64_t bad;
 };
 
-/* As the agent's pool reads: in the folder where the store is before and after. */
+/* As the agent's pool reads: in the directory where the store is before and after. */
 static void *look(void *arg)
 {
 	struct onlooker *o = arg;
@@ -505,7 +506,7 @@ static void others_use_the_store_while_it_moves(void **state)
 		same(p, ns);
 }
 
-/* The descriptor count of the process: nothing stays open in a folder that was left. */
+/* The descriptor count of the process: nothing stays open in a directory that was left. */
 static unsigned open_in(const char *dir)
 {
 	char link[64], target[512];
@@ -522,7 +523,7 @@ static unsigned open_in(const char *dir)
 	return n;
 }
 
-static void readers_let_go_of_a_folder(void **state)
+static void readers_let_go_of_a_directory(void **state)
 {
 	struct pair *p = *state;
 	struct reader_options options = {.statements_max = 8, .connections_max = 8};
@@ -573,12 +574,12 @@ int main(void)
 		T(a_living_store_is_not_adopted),
 		T(what_was_dropped_here_stays_dropped),
 		T(nothing_speculative_may_be_lost),
-		T(a_folder_that_is_no_store_leaves_the_store_where_it_was),
-		T(snapshots_of_the_left_folder_end),
+		T(a_directory_that_is_no_store_leaves_the_store_where_it_was),
+		T(snapshots_of_the_left_directory_end),
 		T(a_part_of_a_snapshot_may_be_adopted),
 		T(the_first_schema_comes_with_the_snapshot),
 		T(others_use_the_store_while_it_moves),
-		T(readers_let_go_of_a_folder),
+		T(readers_let_go_of_a_directory),
 #undef T
 	};
 

@@ -347,7 +347,7 @@ static void a_stopped_copy_leaves_nothing(void **state)
 	}
 }
 
-static void a_folder_that_is_there_is_not_written_into(void **state)
+static void a_directory_that_is_there_is_not_written_into(void **state)
 {
 	struct store_bench *b = *state;
 	struct manifest made;
@@ -361,7 +361,7 @@ static void a_folder_that_is_there_is_not_written_into(void **state)
 	store_snapshot_free(t.p);
 }
 
-/* Killed in the middle: the folder stays, and nobody takes it for whole. */
+/* Killed in the middle: the directory stays, and nobody takes it for whole. */
 static void a_killed_copy_is_not_taken_for_whole(void **state)
 {
 	struct store_bench *b = *state;
@@ -392,7 +392,7 @@ static void a_killed_copy_is_not_taken_for_whole(void **state)
 		assert_true(WIFSIGNALED(status));
 		assert_int_equal(access(dir, F_OK), 0);
 		assert_int_equal(manifest_load(&made, disk_real(), dir, &e), ERR_NOT_FOUND);
-		assert_int_equal(disk_remove_folder(disk_real(), dir, &e), 0);
+		assert_int_equal(disk_remove_dir(disk_real(), dir, &e), 0);
 		assert_int_equal(access(dir, F_OK), -1);
 	}
 	bench_reopen(b);
@@ -433,7 +433,7 @@ static void a_failing_disk_fails_the_copy_and_not_the_store(void **state)
 		}
 		assert_int_equal(manifest_verify(&m, faulty_disk(f), "/copy", NULL, NULL, &e), 0);
 		manifest_done(&m);
-		assert_int_equal(disk_remove_folder(faulty_disk(f), "/copy", &e), 0);
+		assert_int_equal(disk_remove_dir(faulty_disk(f), "/copy", &e), 0);
 	}
 	faulty_set_room(f, 1500000);
 	take(b, &t);
@@ -542,7 +542,7 @@ int main(void)
 		T(untouched_and_dropped_namespaces_are_left_out),
 		T(dropped_while_it_is_copied),
 		T(a_stopped_copy_leaves_nothing),
-		T(a_folder_that_is_there_is_not_written_into),
+		T(a_directory_that_is_there_is_not_written_into),
 		T(a_killed_copy_is_not_taken_for_whole),
 		T(a_failing_disk_fails_the_copy_and_not_the_store),
 		T(copies_beside_a_writer_and_a_checkpointer),

@@ -17,7 +17,7 @@
 #include <unistd.h>
 #include <cmocka.h>
 
-static char folder[64];
+static char directory[64];
 static struct ui *ui;
 static char *screen;
 
@@ -26,7 +26,7 @@ static void write_file(const char *name, const char *text)
 	char path[128];
 	FILE *f;
 
-	snprintf(path, sizeof path, "%s/%s", folder, name);
+	snprintf(path, sizeof path, "%s/%s", directory, name);
 	f = fopen(path, "w");
 	assert_non_null(f);
 	fputs(text, f);
@@ -39,7 +39,7 @@ static const char *sent(const char *name)
 	static char text[4096];
 	char path[128];
 
-	snprintf(path, sizeof path, "%s/%s", folder, name);
+	snprintf(path, sizeof path, "%s/%s", directory, name);
 	FILE *f = fopen(path, "r");
 	size_t n = f ? fread(text, 1, sizeof text - 1, f) : 0;
 	text[n] = 0;
@@ -56,9 +56,9 @@ static int open_view(bool read_only, bool replay)
 	struct err e = {0};
 	char program[128];
 
-	snprintf(folder, sizeof folder, "/tmp/drover-view-XXXXXX");
-	assert_non_null(mkdtemp(folder));
-	setenv("XDG_STATE_HOME", folder, 1);
+	snprintf(directory, sizeof directory, "/tmp/drover-view-XXXXXX");
+	assert_non_null(mkdtemp(directory));
+	setenv("XDG_STATE_HOME", directory, 1);
 	write_file("drover", "#!/bin/sh\n"
 			     "cd \"${0%/*}\"\n"
 			     "echo \"$@\" >arguments\n"
@@ -68,7 +68,7 @@ static int open_view(bool read_only, bool replay)
 			     "test ! -s errors\n");
 	write_file("rows", "");
 	write_file("errors", "");
-	snprintf(program, sizeof program, "%s/drover", folder);
+	snprintf(program, sizeof program, "%s/drover", directory);
 	o.jobs = jobs_new(program, "");
 	assert_non_null(o.jobs);
 	model_kit_begin(&kit, o.model, 3, 1);
@@ -107,7 +107,7 @@ static int close_view(void **state)
 	screen_kit_close();
 	free(screen);
 	screen = NULL;
-	cleanup_remove(folder);
+	cleanup_remove(directory);
 	return 0;
 }
 

@@ -607,7 +607,7 @@ static void the_real_disk_keeps_it_too(void **state)
 	wal_model_free(m);
 }
 
-static void a_folder_that_is_not_there_is_named(void **state)
+static void a_directory_that_is_not_there_is_named(void **state)
 {
 	struct wal_options o = {.dir = "/no/such", .disk = disk_real(), .random = draw};
 	struct wal *w;
@@ -635,7 +635,7 @@ int main(void)
 		cmocka_unit_test(meta_records_of_all_groups_fit_into_a_segment),
 		cmocka_unit_test(segments_of_another_size_are_read_and_continued),
 		cmocka_unit_test(the_real_disk_keeps_it_too),
-		cmocka_unit_test(a_folder_that_is_not_there_is_named),
+		cmocka_unit_test(a_directory_that_is_not_there_is_named),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -26,7 +26,7 @@ static bool watch_past_cache(struct disk_file *f, bool past)
 {
 	if (!seen.can)
 		return false;
-	disk_real()->past_cache(f, past); /* the folder for tests may not have it */
+	disk_real()->past_cache(f, past); /* the directory for tests may not have it */
 	return seen.past = past;
 }
 

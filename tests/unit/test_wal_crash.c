@@ -173,7 +173,7 @@ static void a_killed_process_loses_nothing_written(void **state)
 	}
 }
 
-/* The process ends between a rename and the folder's sync. The next one relies on that name. */
+/* The process ends between a rename and the directory's sync. The next one relies on that name. */
 static void a_name_that_was_not_synced_survives_a_later_power_cut(void **state)
 {
 	(void)state;

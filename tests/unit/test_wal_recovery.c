@@ -507,7 +507,7 @@ static void garbage_behind_the_end_is_cut_off(void **state)
 	done_small(&s);
 }
 
-static void foreign_files_in_the_folder_are_left_alone(void **state)
+static void foreign_files_in_the_directory_are_left_alone(void **state)
 {
 	struct small s;
 	struct disk_file *f;
@@ -672,7 +672,7 @@ int main(void)
 		cmocka_unit_test(a_missing_doubled_or_short_segment_is_refused),
 		cmocka_unit_test(another_version_is_not_called_damage),
 		cmocka_unit_test(garbage_behind_the_end_is_cut_off),
-		cmocka_unit_test(foreign_files_in_the_folder_are_left_alone),
+		cmocka_unit_test(foreign_files_in_the_directory_are_left_alone),
 		cmocka_unit_test(the_spare_of_an_older_version_goes_once_the_log_is_open),
 		cmocka_unit_test(a_spoilt_spare_is_made_anew),
 		cmocka_unit_test(what_a_failed_sync_left_in_memory_is_written_again),

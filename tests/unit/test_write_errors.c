@@ -1,6 +1,6 @@
 /* Failed writes on the real disk. The errors are injected: this program defines the system calls'
  * wrappers itself, and lets the next one fail once, as Linux reports a failed writeback once. */
-#include "agent/chunks/folder.h"
+#include "agent/chunks/dir.h"
 #include "common/disk.h"
 #include "common/durable.h"
 #include "common/link.h"
@@ -110,25 +110,25 @@ static void a_chunk_that_was_not_written_is_not_acknowledged(void **state)
 {
 	static uint8_t bytes[1u << 20];
 	struct disk cached = *disk_real();
-	const struct chunk_folder_options o = {.dir = path, .disk = &cached};
+	const struct chunk_dir_options o = {.dir = path, .disk = &cached};
 	struct chunk_request r = {.verb = CHUNK_PUT,
 				  .id = {1, 1, 1},
 				  .length = sizeof bytes,
 				  .blocks = chunk_blocks(sizeof bytes),
 				  .data = slice_of(bytes, sizeof bytes)};
-	struct chunk_folder *folder;
+	struct chunk_dir *directory;
 	struct err e;
 
 	(void)state;
 	cached.past_cache = NULL;
 	chunk_sums(bytes, r.length, r.sums);
 	r.sum = chunk_sum(r.sums, r.blocks);
-	assert_int_equal(chunk_folder_open(&folder, &o, &e), 0);
+	assert_int_equal(chunk_dir_open(&directory, &o, &e), 0);
 	range_fails = EIO;
-	assert_int_equal(chunk_folder_put(folder, &r, &e), ERR_IO);
-	assert_int_equal(chunk_folder_verify(folder, &r.id, r.length, r.sum, &e), ERR_NOT_FOUND);
-	assert_int_equal(chunk_folder_put(folder, &r, &e), 0);
-	chunk_folder_close(folder);
+	assert_int_equal(chunk_dir_put(directory, &r, &e), ERR_IO);
+	assert_int_equal(chunk_dir_verify(directory, &r.id, r.length, r.sum, &e), ERR_NOT_FOUND);
+	assert_int_equal(chunk_dir_put(directory, &r, &e), 0);
+	chunk_dir_close(directory);
 }
 
 static int write_ini(const char *text)

@@ -19,7 +19,7 @@ static struct store *store_of(const struct job *job)
 
 /* The directory of the group's store. It moves when a snapshot is installed; then this reader
  * closes its files in the old one. */
-static int folder(struct worker *w, uint32_t group, char *ret_dir, size_t size, struct err *e)
+static int directory(struct worker *w, uint32_t group, char *ret_dir, size_t size, struct err *e)
 {
 	int rc = store_dir(shard_store(w->pool->service->shards->of[group]), ret_dir, size, e);
 
@@ -45,7 +45,7 @@ bool pool_follow_moves(struct worker *w)
 	reader_forget_replaced(w->reader);
 	for (uint32_t g = 0; g < w->pool->service->groups_n; g++)
 		if (w->dirs[g])
-			folder(w, g, dir, sizeof dir, NULL);
+			directory(w, g, dir, sizeof dir, NULL);
 	return true;
 }
 
@@ -125,13 +125,13 @@ static int read_there(struct worker *w, struct job **jobs, size_t n, bool *ret_w
 	for (size_t i = 0; i < n; i++)
 		requests[i] = &jobs[i]->request;
 	update_limits(w);
-	int rc = folder(w, group, dir, sizeof dir, e);
+	int rc = directory(w, group, dir, sizeof dir, e);
 	while (rc == 0) {
 		rc = reader_execute_many(w->reader, dir, jobs[0]->ns, requests, n, ret_writes,
 					 ret_applied, e);
 		if (parts_begun(requests[0])) /* its file was open, and its plan was checked */
 			break;
-		int known = folder(w, group, after, sizeof after, e);
+		int known = directory(w, group, after, sizeof after, e);
 		if (known || strcmp(dir, after) == 0) {
 			refuse_outdated(jobs, n);
 			return known ? known : rc;
@@ -271,7 +271,7 @@ static int read_one(void *reader, uint32_t group, uint64_t ns, const char *sql, 
 	buf_init(&b, 65536);
 	sql_request_of(&b, &(struct sql_request){.mode = SQL_READ, .max_rows = SQL_ALL_ROWS},
 		       slice_str(sql));
-	int rc = sql_request_decode(buf_slice(&b), &q) ? folder(w, group, dir, sizeof dir, e)
+	int rc = sql_request_decode(buf_slice(&b), &q) ? directory(w, group, dir, sizeof dir, e)
 						       : err_set(e, ERR_NOMEM, "no memory");
 	if (rc == 0)
 		rc = reader_execute(w->reader, dir, ns, &r, &writes, &applied, e);

@@ -53,7 +53,7 @@ int fsdb_inode_get(struct fsdb_work *w, uint64_t ino, struct inode *ret_inode)
 	return code ? code : ret_inode->a.flags & INODE_DEAD ? ENOENT : 0;
 }
 
-int fsdb_inode_get_folder(struct fsdb_work *w, uint64_t ino, struct inode *ret_inode)
+int fsdb_inode_get_dir(struct fsdb_work *w, uint64_t ino, struct inode *ret_inode)
 {
 	int code = fsdb_inode_get(w, ino, ret_inode);
 

@@ -21,7 +21,7 @@ void fsdb_inode_read(sqlite3_stmt *stmt, int at, struct inode *ret_inode);
 /* ENOENT. If it is a symbolic link, its target is in w->target until the next fsdb_inode_get. */
 int fsdb_inode_get(struct fsdb_work *w, uint64_t ino, struct inode *ret_inode);
 /* The same for a directory; ENOTDIR. */
-int fsdb_inode_get_folder(struct fsdb_work *w, uint64_t ino, struct inode *ret_inode);
+int fsdb_inode_get_dir(struct fsdb_work *w, uint64_t ino, struct inode *ret_inode);
 int fsdb_inode_add(struct fsdb_work *w, const struct inode *i, struct slice target);
 int fsdb_inode_set(struct fsdb_work *w, const struct inode *i);
 

@@ -38,24 +38,24 @@ static int check_make(const struct fs_op *op)
 }
 
 /* New entries of a setgid directory inherit its group. */
-static void inherit(const struct inode *folder, struct inode *i)
+static void inherit(const struct inode *directory, struct inode *i)
 {
-	if (!(folder->a.mode & S_ISGID))
+	if (!(directory->a.mode & S_ISGID))
 		return;
-	i->a.gid = folder->a.gid;
+	i->a.gid = directory->a.gid;
 	if (S_ISDIR(i->a.mode))
 		i->a.mode |= S_ISGID;
 }
 
-static int add_entry(struct fsdb_work *w, struct inode *folder, struct slice name,
+static int add_entry(struct fsdb_work *w, struct inode *directory, struct slice name,
 		     const struct inode *i)
 {
 	int code = fsdb_do(
 		w, FSDB_ENTRY_ADD,
-		WITH(num(folder->a.ino), bytes(name), num(i->a.ino), num(i->a.mode & S_IFMT)));
+		WITH(num(directory->a.ino), bytes(name), num(i->a.ino), num(i->a.mode & S_IFMT)));
 
-	fsdb_inode_touch(folder, w->now_ns);
-	return code ? code : fsdb_inode_set(w, folder);
+	fsdb_inode_touch(directory, w->now_ns);
+	return code ? code : fsdb_inode_set(w, directory);
 }
 
 static struct inode new_inode(const struct fsdb_work *w, const struct fs_op *op)
@@ -76,10 +76,10 @@ static struct inode new_inode(const struct fsdb_work *w, const struct fs_op *op)
 
 int tree_make(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
 {
-	bool is_folder = S_ISDIR(op->mode);
-	struct inode folder, i = new_inode(w, op);
+	bool is_dir = S_ISDIR(op->mode);
+	struct inode directory, i = new_inode(w, op);
 	uint64_t existing = 0;
-	int code = fsdb_inode_get_folder(w, op->ino, &folder);
+	int code = fsdb_inode_get_dir(w, op->ino, &directory);
 
 	if (!code)
 		code = tree_check_name(op->name);
@@ -90,19 +90,19 @@ int tree_make(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *repl
 	code = tree_is_dots(op->name) ? EEXIST : tree_entry(w, op->ino, op->name, &existing);
 	if (code != ENOENT)
 		return code ? code : answer_existing(w, op, existing, reply);
-	if (folder.a.nlink == 0) /* removed, and still open */
+	if (directory.a.nlink == 0) /* removed, and still open */
 		return ENOENT;
-	if (is_folder && folder.a.nlink == UINT32_MAX)
+	if (is_dir && directory.a.nlink == UINT32_MAX)
 		return EMLINK;
 	code = fsdb_inode_number(w, op->to, &i.a.ino);
 	if (code)
 		return code;
-	inherit(&folder, &i);
-	folder.a.nlink += is_folder;
+	inherit(&directory, &i);
+	directory.a.nlink += is_dir;
 	code = fsdb_inode_add(w, &i, op->data);
 	if (!code)
-		code = add_entry(w, &folder, op->name, &i);
-	reply->number = folder.a.generation;
+		code = add_entry(w, &directory, op->name, &i);
+	reply->number = directory.a.generation;
 	reply->has_attr = true;
 	reply->attr = fsdb_inode_attr(&i);
 	return code;
@@ -110,16 +110,16 @@ int tree_make(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *repl
 
 int tree_make_unnamed(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
 {
-	struct inode folder, i = new_inode(w, op);
+	struct inode directory, i = new_inode(w, op);
 	int code = S_ISREG(op->mode) && !op->data.n ? fsdb_session_check(w, op->session) : EINVAL;
 
 	if (!code)
-		code = fsdb_inode_get_folder(w, op->ino, &folder);
+		code = fsdb_inode_get_dir(w, op->ino, &directory);
 	if (!code)
 		code = fsdb_inode_number(w, 0, &i.a.ino);
 	if (code)
 		return code;
-	inherit(&folder, &i);
+	inherit(&directory, &i);
 	i.a.nlink = 0;
 	reply->has_attr = true;
 	reply->attr = fsdb_inode_attr(&i);
@@ -129,12 +129,12 @@ int tree_make_unnamed(struct fsdb_work *w, const struct fs_op *op, struct fs_rep
 
 int tree_link(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
 {
-	struct inode folder, i;
+	struct inode directory, i;
 	uint64_t existing;
 	int code = fsdb_inode_get(w, op->ino, &i);
 
 	if (!code)
-		code = fsdb_inode_get_folder(w, op->to, &folder);
+		code = fsdb_inode_get_dir(w, op->to, &directory);
 	if (!code)
 		code = tree_check_name(op->to_name);
 	if (code)
@@ -144,7 +144,7 @@ int tree_link(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *repl
 		return code ? code : EEXIST;
 	if (S_ISDIR(i.a.mode))
 		return EPERM;
-	if ((i.a.nlink == 0 && !(op->flags & FS_HELD)) || folder.a.nlink == 0)
+	if ((i.a.nlink == 0 && !(op->flags & FS_HELD)) || directory.a.nlink == 0)
 		return ENOENT;
 	if (i.a.nlink >= FSDB_LINKS_MAX)
 		return EMLINK;
@@ -152,8 +152,8 @@ int tree_link(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *repl
 	i.a.ctime_ns = w->now_ns;
 	code = fsdb_inode_set(w, &i);
 	if (!code)
-		code = add_entry(w, &folder, op->to_name, &i);
-	reply->number = folder.a.generation;
+		code = add_entry(w, &directory, op->to_name, &i);
+	reply->number = directory.a.generation;
 	reply->has_attr = true;
 	reply->attr = fsdb_inode_attr(&i);
 	return code;
@@ -161,32 +161,32 @@ int tree_link(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *repl
 
 int tree_remove(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
 {
-	bool want_folder = op->flags & FS_FOLDER;
+	bool want_dir = op->flags & FS_DIR;
 	uint64_t holder = op->flags & FS_HELD ? op->session : 0, ino;
-	struct inode folder, i;
-	int code = fsdb_inode_get_folder(w, op->ino, &folder);
+	struct inode directory, i;
+	int code = fsdb_inode_get_dir(w, op->ino, &directory);
 
 	if (!code && tree_is_dots(op->name))
-		code = !want_folder ? EISDIR : op->name.n == 1 ? EINVAL : ENOTEMPTY;
+		code = !want_dir ? EISDIR : op->name.n == 1 ? EINVAL : ENOTEMPTY;
 	if (!code)
 		code = tree_entry(w, op->ino, op->name, &ino);
 	if (!code)
 		code = fsdb_inode_get(w, ino, &i);
 	if (code)
 		return code;
-	if (S_ISDIR(i.a.mode) != want_folder)
-		return want_folder ? ENOTDIR : EISDIR;
-	int any = want_folder ? fsdb_has(w, FSDB_ENTRY_ANY, WITH(num(ino))) : 0;
+	if (S_ISDIR(i.a.mode) != want_dir)
+		return want_dir ? ENOTDIR : EISDIR;
+	int any = want_dir ? fsdb_has(w, FSDB_ENTRY_ANY, WITH(num(ino))) : 0;
 	if (any)
 		return any < 0 ? any : ENOTEMPTY;
 	code = fsdb_do(w, FSDB_ENTRY_DROP, WITH(num(op->ino), bytes(op->name)));
-	folder.a.nlink -= want_folder;
-	fsdb_inode_touch(&folder, w->now_ns);
+	directory.a.nlink -= want_dir;
+	fsdb_inode_touch(&directory, w->now_ns);
 	if (!code)
-		code = fsdb_inode_set(w, &folder);
+		code = fsdb_inode_set(w, &directory);
 	if (!code)
 		code = fsdb_inode_unlink(w, &i, holder);
-	reply->number = folder.a.generation;
+	reply->number = directory.a.generation;
 	reply->has_attr = true;
 	reply->attr = fsdb_inode_attr(&i);
 	return code;

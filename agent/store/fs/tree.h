@@ -22,7 +22,7 @@ int tree_remove(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *re
 int tree_rename(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply);
 
 /* The entry `name` of a directory: ENOENT, ENAMETOOLONG. For "." and "..", see tree_is_dots. */
-int tree_entry(struct fsdb_work *w, uint64_t folder, struct slice name, uint64_t *ret_ino);
+int tree_entry(struct fsdb_work *w, uint64_t directory, struct slice name, uint64_t *ret_ino);
 /* Whether a name is "." (1) or ".." (2). */
 int tree_is_dots(struct slice name);
 /* Validates the name of a new entry: ENOENT for "", EINVAL, ENAMETOOLONG. */

@@ -26,13 +26,13 @@ int tree_check_name(struct slice name)
 	return name.n > FS_NAME_MAX ? ENAMETOOLONG : 0;
 }
 
-int tree_entry(struct fsdb_work *w, uint64_t folder, struct slice name, uint64_t *ret_ino)
+int tree_entry(struct fsdb_work *w, uint64_t directory, struct slice name, uint64_t *ret_ino)
 {
 	sqlite3_stmt *stmt;
 
 	if (name.n > FS_NAME_MAX)
 		return ENAMETOOLONG;
-	int got = fsdb_ask(w, FSDB_ENTRY_GET, &stmt, WITH(num(folder), bytes(name)));
+	int got = fsdb_ask(w, FSDB_ENTRY_GET, &stmt, WITH(num(directory), bytes(name)));
 	if (got <= 0)
 		return got ? got : ENOENT;
 	*ret_ino = (uint64_t)sqlite3_column_int64(stmt, 0);
@@ -112,7 +112,8 @@ static bool is_last(const struct path *p)
 }
 
 /* Replaces the link that was just read by its target, and *i by the directory it starts from. */
-static int follow(struct fsdb_work *w, struct path *p, const struct inode *folder, struct inode *i)
+static int follow(struct fsdb_work *w, struct path *p, const struct inode *directory,
+		  struct inode *i)
 {
 	size_t rest = p->n - p->at;
 
@@ -122,14 +123,14 @@ static int follow(struct fsdb_work *w, struct path *p, const struct inode *folde
 	memcpy(p->text, w->target, w->target_n);
 	p->at = 0;
 	p->n = w->target_n + rest;
-	*i = *folder;
+	*i = *directory;
 	return w->target_n && p->text[0] == '/' ? fsdb_inode_get(w, FS_ROOT, i) : 0;
 }
 
 int tree_walk(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *reply)
 {
 	struct path path = {.n = op->name.n};
-	struct inode i, folder;
+	struct inode i, directory;
 	struct slice name;
 	unsigned links = 0;
 	int code = op->name.n > FS_PATH_MAX ? ENAMETOOLONG : fsdb_inode_get(w, op->ino, &i);
@@ -138,15 +139,15 @@ int tree_walk(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *repl
 		return code;
 	memcpy(path.text, op->name.n ? (const void *)op->name.p : "", op->name.n);
 	while (!code && next_name(&path, &name)) {
-		folder = i;
+		directory = i;
 		code = step(w, &i, name);
 		if (code == ENOENT && is_last(&path))
-			reply->number = folder.a.ino;
+			reply->number = directory.a.ino;
 		if (code || !S_ISLNK(i.a.mode))
 			continue;
 		if (op->flags & FS_NOFOLLOW && path.at == path.n)
 			break;
-		code = ++links > LINKS_FOLLOWED_MAX ? ELOOP : follow(w, &path, &folder, &i);
+		code = ++links > LINKS_FOLLOWED_MAX ? ELOOP : follow(w, &path, &directory, &i);
 	}
 	if (!code && path.n && path.text[path.n - 1] == '/' && !S_ISDIR(i.a.mode))
 		code = ENOTDIR;
@@ -178,7 +179,7 @@ int tree_list(struct fsdb_work *w, const struct fs_op *op, struct fs_reply *repl
 	uint64_t max = op->length && op->length < LIST_MAX ? op->length : LIST_MAX, n = 0;
 	sqlite3_stmt *stmt;
 	struct inode i;
-	int code = fsdb_inode_get_folder(w, op->ino, &i);
+	int code = fsdb_inode_get_dir(w, op->ino, &i);
 
 	if (code)
 		return code;

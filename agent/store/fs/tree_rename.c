@@ -27,20 +27,20 @@ static int is_above(struct fsdb_work *w, uint64_t ino, uint64_t below)
 	return 1;
 }
 
-static int read_entry(struct fsdb_work *w, uint64_t folder, struct slice name, struct inode *ret)
+static int read_entry(struct fsdb_work *w, uint64_t directory, struct slice name, struct inode *ret)
 {
 	uint64_t ino;
-	int code = tree_entry(w, folder, name, &ino);
+	int code = tree_entry(w, directory, name, &ino);
 
 	return code ? code : fsdb_inode_get(w, ino, ret);
 }
 
 static int read_move(struct fsdb_work *w, const struct fs_op *op, struct move *m)
 {
-	int code = fsdb_inode_get_folder(w, op->ino, &m->from);
+	int code = fsdb_inode_get_dir(w, op->ino, &m->from);
 
 	if (!code)
-		code = fsdb_inode_get_folder(w, op->to, &m->to);
+		code = fsdb_inode_get_dir(w, op->to, &m->to);
 	if (!code && (tree_is_dots(op->name) || tree_is_dots(op->to_name)))
 		code = EBUSY;
 	if (!code)
@@ -57,7 +57,7 @@ static int read_move(struct fsdb_work *w, const struct fs_op *op, struct move *m
 
 static int check(struct fsdb_work *w, const struct fs_op *op, const struct move *m)
 {
-	bool exchange = op->flags & FS_EXCHANGE, is_folder = S_ISDIR(m->i.a.mode);
+	bool exchange = op->flags & FS_EXCHANGE, is_dir = S_ISDIR(m->i.a.mode);
 
 	if (exchange && op->flags & FS_NOREPLACE)
 		return EINVAL;
@@ -69,7 +69,7 @@ static int check(struct fsdb_work *w, const struct fs_op *op, const struct move 
 		return 0;
 	if (m->to.a.nlink == 0)
 		return ENOENT;
-	int above = is_folder && !m->same ? is_above(w, m->i.a.ino, op->to) : 0;
+	int above = is_dir && !m->same ? is_above(w, m->i.a.ino, op->to) : 0;
 	if (above)
 		return above < 0 ? above : EINVAL;
 	if (m->replaces && S_ISDIR(m->old.a.mode) && !m->same)
@@ -78,30 +78,30 @@ static int check(struct fsdb_work *w, const struct fs_op *op, const struct move 
 		return above < 0 ? above : exchange ? EINVAL : ENOTEMPTY;
 	if (!m->replaces || exchange)
 		return 0;
-	if (is_folder != S_ISDIR(m->old.a.mode))
-		return is_folder ? ENOTDIR : EISDIR;
-	int any = is_folder ? fsdb_has(w, FSDB_ENTRY_ANY, WITH(num(m->old.a.ino))) : 0;
+	if (is_dir != S_ISDIR(m->old.a.mode))
+		return is_dir ? ENOTDIR : EISDIR;
+	int any = is_dir ? fsdb_has(w, FSDB_ENTRY_ANY, WITH(num(m->old.a.ino))) : 0;
 	return any > 0 ? ENOTEMPTY : any;
 }
 
 /* Updates a moved inode's parent directory and timestamp. */
-static int settle(struct fsdb_work *w, struct inode *i, uint64_t folder)
+static int settle(struct fsdb_work *w, struct inode *i, uint64_t directory)
 {
 	if (S_ISDIR(i->a.mode))
-		i->a.parent = folder;
+		i->a.parent = directory;
 	i->a.ctime_ns = w->now_ns;
 	return fsdb_inode_set(w, i);
 }
 
-static int put_entry(struct fsdb_work *w, enum fsdb_sql how, uint64_t folder, struct slice name,
+static int put_entry(struct fsdb_work *w, enum fsdb_sql how, uint64_t directory, struct slice name,
 		     const struct inode *i)
 {
 	return fsdb_do(w, how,
-		       WITH(num(folder), bytes(name), num(i->a.ino), num(i->a.mode & S_IFMT)));
+		       WITH(num(directory), bytes(name), num(i->a.ino), num(i->a.mode & S_IFMT)));
 }
 
 /* Updates the directories' own rows. `from` and `to`: the change in their subdirectory counts. */
-static int settle_folders(struct fsdb_work *w, struct move *m, int from, int to)
+static int settle_dirs(struct fsdb_work *w, struct move *m, int from, int to)
 {
 	struct inode *other = m->same ? &m->from : &m->to;
 	int code = 0;
@@ -124,7 +124,7 @@ static int exchange(struct fsdb_work *w, const struct fs_op *op, struct move *m)
 	if (!code)
 		code = put_entry(w, FSDB_ENTRY_SET, op->ino, op->name, &m->old);
 	if (!code)
-		code = settle_folders(w, m, is - was, was - is);
+		code = settle_dirs(w, m, is - was, was - is);
 	if (!code)
 		code = settle(w, &m->old, op->ino);
 	return code ? code : settle(w, &m->i, op->to);
@@ -132,14 +132,14 @@ static int exchange(struct fsdb_work *w, const struct fs_op *op, struct move *m)
 
 static int move(struct fsdb_work *w, const struct fs_op *op, struct move *m)
 {
-	int is_folder = S_ISDIR(m->i.a.mode);
+	int is_dir = S_ISDIR(m->i.a.mode);
 	int code = fsdb_do(w, FSDB_ENTRY_DROP, WITH(num(op->ino), bytes(op->name)));
 
 	if (!code)
 		code = put_entry(w, m->replaces ? FSDB_ENTRY_SET : FSDB_ENTRY_ADD, op->to,
 				 op->to_name, &m->i);
 	if (!code)
-		code = settle_folders(w, m, -is_folder, m->replaces ? 0 : is_folder);
+		code = settle_dirs(w, m, -is_dir, m->replaces ? 0 : is_dir);
 	if (!code && m->replaces)
 		code = fsdb_inode_unlink(w, &m->old, op->flags & FS_HELD ? op->session : 0);
 	return code ? code : settle(w, &m->i, op->to);

@@ -374,7 +374,7 @@ int store_snapshot_write(struct store_snapshot *p, const char *dir, struct manif
 		code = d->sync_dir(d->ctx, dir, e);
 	if (code) {
 		manifest_done(&m);
-		disk_remove_folder(d, dir, NULL);
+		disk_remove_dir(d, dir, NULL);
 		return code;
 	}
 	*ret = m;

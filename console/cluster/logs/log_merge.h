@@ -61,7 +61,7 @@ bool log_merge_next(struct log_merge *m, bool following, struct log_record *ret_
 /* Returns true if the file at `path` is new, or was truncated or replaced after it was opened. Its
  * old source is then removed, and the caller must add the new file from its beginning. */
 bool log_merge_stale(struct log_merge *m, const struct conf_node *node, const char *path);
-/* Checks the log in the folder of a node on this machine in the same way, and adds a new one
+/* Checks the log in the directory of a node on this machine in the same way, and adds a new one
  * itself. Lines that were written to the old file after the last read come first, from the file
  * that logrotate has renamed. */
 void log_merge_renew(struct log_merge *m, const struct conf_node *node);

@@ -19,7 +19,7 @@ static bool is_older(const char *name)
 	return number[0] && strspn(number, "0123456789") == strlen(number);
 }
 
-static DIR *open_folder(const struct conf_node *node)
+static DIR *open_dir(const struct conf_node *node)
 {
 	char path[CONF_PATH_MAX + 32];
 
@@ -32,7 +32,7 @@ static DIR *open_folder(const struct conf_node *node)
 int log_older_add(struct log_merge *m, const struct conf_node *node, uint64_t last_lines,
 		  struct err *e)
 {
-	DIR *d = open_folder(node);
+	DIR *d = open_dir(node);
 	const struct dirent *entry;
 	int rc = 0;
 
@@ -50,7 +50,7 @@ int log_older_add(struct log_merge *m, const struct conf_node *node, uint64_t la
 
 void log_older_rest(struct log_merge *m, const struct conf_node *node, off_t from)
 {
-	DIR *d = open_folder(node);
+	DIR *d = open_dir(node);
 	const struct dirent *entry;
 	struct stat st, newest = {0};
 	int fd = -1;
@@ -83,7 +83,7 @@ void log_older_rest(struct log_merge *m, const struct conf_node *node, off_t fro
 
 void log_older_remove(const struct conf_node *node)
 {
-	DIR *d = open_folder(node);
+	DIR *d = open_dir(node);
 	const struct dirent *entry;
 
 	while (d && (entry = readdir(d))) {

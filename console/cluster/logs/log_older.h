@@ -1,6 +1,6 @@
 /* Reads the older parts of a node's log, which logrotate has renamed to droverd.log.1 or
- * droverd.log-20260131 in the node's folder, as long as they are not compressed. This is for nodes
- * on this machine; control/ssh_log.c does it for nodes that are reached over ssh.
+ * droverd.log-20260131 in the node's directory, as long as they are not compressed. This is for
+ * nodes on this machine; control/ssh_log.c does it for nodes that are reached over ssh.
  */
 #ifndef DROVER_CONSOLE_CLUSTER_LOGS_LOG_OLDER_H
 #define DROVER_CONSOLE_CLUSTER_LOGS_LOG_OLDER_H

@@ -9,45 +9,46 @@
 #include <string.h>
 #include <unistd.h>
 
-/* --- folders here --- */
+/* --- directories here --- */
 
-struct get_folder *get_folder_new(struct get *g, int take_fd, const char *above, const char *name)
+struct get_directory *get_directory_new(struct get *g, int take_fd, const char *above,
+					const char *name)
 {
-	struct get_folder *folder = calloc(1, sizeof *folder);
+	struct get_directory *directory = calloc(1, sizeof *directory);
 	size_t n = strlen(above) + strlen(name) + 2;
 
-	if (!folder || !(folder->path = malloc(n))) {
-		free(folder);
+	if (!directory || !(directory->path = malloc(n))) {
+		free(directory);
 		close(take_fd);
 		fstree_no_memory(&g->run, "no memory for a directory");
 		return NULL;
 	}
-	snprintf(folder->path, n, "%s%s%s", above, above[0] ? "/" : "", name);
-	folder->get = g;
-	folder->refs = 1;
-	folder->fd = take_fd;
-	g->folders_n++;
-	return folder;
+	snprintf(directory->path, n, "%s%s%s", above, above[0] ? "/" : "", name);
+	directory->get = g;
+	directory->refs = 1;
+	directory->fd = take_fd;
+	g->dirs_n++;
+	return directory;
 }
 
-struct get_folder *get_folder_ref(struct get_folder *folder)
+struct get_directory *get_directory_ref(struct get_directory *directory)
 {
-	folder->refs++;
-	return folder;
+	directory->refs++;
+	return directory;
 }
 
-void get_folder_unref(struct get_folder *folder)
+void get_directory_unref(struct get_directory *directory)
 {
-	if (!folder || --folder->refs > 0)
+	if (!directory || --directory->refs > 0)
 		return;
-	folder->get->folders_n--;
-	close(folder->fd);
-	free(folder->path);
-	free(folder);
+	directory->get->dirs_n--;
+	close(directory->fd);
+	free(directory->path);
+	free(directory);
 }
 
-/* Makes the folder if there is none. Returns its descriptor, or -1 with errno. */
-static int make_folder(const struct get_folder *in, const char *name)
+/* Makes the directory if there is none. Returns its descriptor, or -1 with errno. */
+static int make_directory(const struct get_directory *in, const char *name)
 {
 	struct stat st;
 
@@ -62,10 +63,10 @@ static int make_folder(const struct get_folder *in, const char *name)
 
 /* --- the tree --- */
 
-static void get_any(struct get *g, struct get_folder *in, const char *name,
+static void get_any(struct get *g, struct get_directory *in, const char *name,
 		    const struct fs_attr *attr);
 
-static void get_inside(struct get *g, struct get_folder *folder, const struct fs_attr *attr)
+static void get_inside(struct get *g, struct get_directory *directory, const struct fs_attr *attr)
 {
 	char name[FS_NAME_MAX + 1];
 	struct fstree_list l;
@@ -79,19 +80,19 @@ static void get_inside(struct get *g, struct get_folder *folder, const struct fs
 			buf_append(&g->path, "/", 1);
 		buf_append(&g->path, entry.name.p, entry.name.n);
 		snprintf(name, sizeof name, "%.*s", (int)entry.name.n, (const char *)entry.name.p);
-		get_any(g, folder, name, &entry.attr);
+		get_any(g, directory, name, &entry.attr);
 		buf_cut(&g->path, before);
 	}
 	fstree_list_done(&l);
 	g->depth--;
 }
 
-static void get_dir(struct get *g, const struct get_folder *in, const char *name,
+static void get_dir(struct get *g, const struct get_directory *in, const char *name,
 		    const struct fs_attr *attr)
 {
-	while (g->folders_n > g->depth + GET_FOLDERS_MAX && fstree_ok(&g->run))
+	while (g->dirs_n > g->depth + GET_DIRECTORIES_MAX && fstree_ok(&g->run))
 		get_requests_wait(g);
-	int fd = make_folder(in, name);
+	int fd = make_directory(in, name);
 	if (fd < 0) {
 		fstree_problem(&g->run, buf_str(&g->path), "cannot be created locally: %s",
 			       errno == ENOTDIR || errno == ELOOP
@@ -99,17 +100,17 @@ static void get_dir(struct get *g, const struct get_folder *in, const char *name
 				       : strerror(errno));
 		return;
 	}
-	struct get_folder *folder = get_folder_new(g, fd, in->path, name);
-	if (!folder)
+	struct get_directory *directory = get_directory_new(g, fd, in->path, name);
+	if (!directory)
 		return;
-	g->run.count.folders++;
-	get_folder_attributes(g, fd, attr->ino);
-	get_inside(g, folder, attr);
-	get_folder_end(g, folder, attr);
-	get_folder_unref(folder);
+	g->run.count.dirs++;
+	get_directory_attributes(g, fd, attr->ino);
+	get_inside(g, directory, attr);
+	get_directory_end(g, directory, attr);
+	get_directory_unref(directory);
 }
 
-static void get_any(struct get *g, struct get_folder *in, const char *name,
+static void get_any(struct get *g, struct get_directory *in, const char *name,
 		    const struct fs_attr *attr)
 {
 	if (!S_ISDIR(attr->mode))
@@ -123,7 +124,7 @@ static void get_any(struct get *g, struct get_folder *in, const char *name,
 
 /* --- the destination --- */
 
-/* Opens the folder that the sources go into, or that has the only source's new name. */
+/* Opens the directory that the sources go into, or that has the only source's new name. */
 static int open_place(struct get *g, const char *to, size_t n, char *ret_name, struct err *e)
 {
 	struct slice last = fstree_last_name(to);
@@ -148,7 +149,8 @@ static int open_place(struct get *g, const char *to, size_t n, char *ret_name, s
 	return 0;
 }
 
-static void get_source(struct get *g, struct get_folder *base, const char *from, const char *name)
+static void get_source(struct get *g, struct get_directory *base, const char *from,
+		       const char *name)
 {
 	bool recursive = g->run.t->flags & FSTREE_RECURSIVE;
 	struct fstree_place place;
@@ -165,9 +167,9 @@ static void get_source(struct get *g, struct get_folder *base, const char *from,
 	} else if (!recursive) {
 		fstree_problem(&g->run, from, "is a directory; use -r to get it recursively");
 	} else {
-		get_folder_attributes(g, base->fd, place.attr.ino);
+		get_directory_attributes(g, base->fd, place.attr.ino);
 		get_inside(g, base, &place.attr);
-		get_folder_end(g, base, &place.attr);
+		get_directory_end(g, base, &place.attr);
 	}
 }
 
@@ -210,30 +212,30 @@ int fstree_get(const struct fstree *t, const char *const *from, size_t n, const 
 	int rc = fstree_begin(&g.run, t, e);
 
 	buf_init(&g.path, 1u << 20);
-	buf_init(&g.folders, GET_ENDS_BYTES_MAX);
+	buf_init(&g.dirs, GET_ENDS_BYTES_MAX);
 	if (rc == 0)
 		rc = open_place(&g, to, n, name, &g.run.failed);
 	if (rc == 0 && t->flags & FSTREE_COUNT)
 		rc = count_sources(&g, from, n, &g.run.failed);
 	int fd = rc == 0 ? dup(g.base) : -1;
-	struct get_folder *base = fd < 0 ? NULL : get_folder_new(&g, fd, "", "");
+	struct get_directory *base = fd < 0 ? NULL : get_directory_new(&g, fd, "", "");
 	for (size_t i = 0; base && fstree_ok(&g.run) && i < n; i++)
 		get_source(&g, base, from[i], name);
 	if (base) {
 		get_requests_flush(&g);
 		get_files_flush(&g);
 		get_links_finish(&g);
-		get_folders_finish(&g);
+		get_directories_finish(&g);
 		sync_all(&g, to);
 	}
 	int code = fstree_end(&g.run, ret_count, e);
 	get_requests_free(&g);
 	get_files_free(&g);
 	get_links_free(&g);
-	get_folder_unref(base);
+	get_directory_unref(base);
 	if (g.base >= 0)
 		close(g.base);
 	buf_done(&g.path);
-	buf_done(&g.folders);
+	buf_done(&g.dirs);
 	return rc ? rc : code;
 }

@@ -34,7 +34,7 @@ void get_attributes(struct get *g, int fd, uint64_t ino, struct slice names, con
 	}
 }
 
-void get_folder_attributes(struct get *g, int fd, uint64_t ino)
+void get_directory_attributes(struct get *g, int fd, uint64_t ino)
 {
 	struct fs_op op = {.verb = FS_XATTR_LIST, .ino = ino};
 	struct fs_reply reply;

@@ -1,5 +1,6 @@
-/* What comes last: the names of files that have several, and the attributes of folders, whose times
- * change with each entry. Folders are opened anew, so that not all of them have to stay open. */
+/* What comes last: the names of files that have several, and the attributes of directories, whose
+ * times change with each entry. Directories are opened anew, so that not all of them have to stay
+ * open. */
 #include "console/fs/fstree/get_state.h"
 
 #include <errno.h>
@@ -15,14 +16,14 @@
 struct linked {
 	struct linked *next;
 	uint64_t ino;
-	char *folder, *name;
+	char *directory, *name;
 };
 
 /* Another name. */
 struct name {
 	struct name *next;
 	const struct linked *file;
-	char *folder, *name, *path;
+	char *directory, *name, *path;
 };
 
 struct get_links {
@@ -30,7 +31,7 @@ struct get_links {
 	struct name *names, **end;
 };
 
-/* Opens a folder below the destination without following links. */
+/* Opens a directory below the destination without following links. */
 static int open_below(const struct get *g, const char *path)
 {
 	int fd = dup(g->base);
@@ -56,35 +57,35 @@ static void fail(struct get *g)
 
 /* --- hard links --- */
 
-static void add_file(struct get *g, struct linked **at, const struct get_folder *folder,
+static void add_file(struct get *g, struct linked **at, const struct get_directory *directory,
 		     const char *name, uint64_t ino)
 {
 	struct linked *file = calloc(1, sizeof *file);
 
 	if (file) {
-		*file = (struct linked){*at, ino, strdup(folder->path), strdup(name)};
+		*file = (struct linked){*at, ino, strdup(directory->path), strdup(name)};
 		*at = file;
 	}
-	if (!file || !file->folder || !file->name)
+	if (!file || !file->directory || !file->name)
 		fail(g);
 }
 
-static void add_name(struct get *g, const struct linked *file, const struct get_folder *folder,
-		     const char *name)
+static void add_name(struct get *g, const struct linked *file,
+		     const struct get_directory *directory, const char *name)
 {
 	struct name *more = calloc(1, sizeof *more);
 
 	if (more) {
-		*more = (struct name){NULL, file, strdup(folder->path), strdup(name),
+		*more = (struct name){NULL, file, strdup(directory->path), strdup(name),
 				      strdup(buf_str(&g->path))};
 		*g->links->end = more;
 		g->links->end = &more->next;
 	}
-	if (!more || !more->folder || !more->name || !more->path)
+	if (!more || !more->directory || !more->name || !more->path)
 		fail(g);
 }
 
-bool get_link_known(struct get *g, const struct get_folder *folder, const char *name,
+bool get_link_known(struct get *g, const struct get_directory *directory, const char *name,
 		    const struct fs_attr *attr)
 {
 	if (attr->nlink < 2)
@@ -99,16 +100,16 @@ bool get_link_known(struct get *g, const struct get_folder *folder, const char *
 	while (file && file->ino != attr->ino)
 		file = file->next;
 	if (file)
-		add_name(g, file, folder, name);
+		add_name(g, file, directory, name);
 	else
-		add_file(g, bucket, folder, name, attr->ino);
+		add_file(g, bucket, directory, name, attr->ino);
 	return file != NULL;
 }
 
 static int link_one(struct get *g, const struct name *name)
 {
 	char temp[FSTREE_TEMP_MAX];
-	int from = open_below(g, name->file->folder), to = open_below(g, name->folder);
+	int from = open_below(g, name->file->directory), to = open_below(g, name->directory);
 	int error = from < 0 || to < 0 ? errno : 0;
 
 	fstree_temp_name(&g->run, temp);
@@ -148,7 +149,7 @@ void get_links_free(struct get *g)
 		while (l->files[i]) {
 			struct linked *file = l->files[i];
 			l->files[i] = file->next;
-			free(file->folder);
+			free(file->directory);
 			free(file->name);
 			free(file);
 		}
@@ -156,7 +157,7 @@ void get_links_free(struct get *g)
 	while (l && l->names) {
 		struct name *name = l->names;
 		l->names = name->next;
-		free(name->folder);
+		free(name->directory);
 		free(name->name);
 		free(name->path);
 		free(name);
@@ -164,29 +165,30 @@ void get_links_free(struct get *g)
 	free(l);
 }
 
-/* --- folders --- */
+/* --- directories --- */
 
-/* Kept in get.folders, with the folder's path behind it. */
+/* Kept in get.directories, with the directory's path behind it. */
 struct end {
 	uint32_t mode, uid, gid;
 	uint32_t path_bytes; /* with its NUL */
 	int64_t atime_ns, mtime_ns;
 };
 
-void get_folder_end(struct get *g, const struct get_folder *folder, const struct fs_attr *attr)
+void get_directory_end(struct get *g, const struct get_directory *directory,
+		       const struct fs_attr *attr)
 {
 	struct end end = {
 		.mode = attr->mode,
 		.uid = attr->uid,
 		.gid = attr->gid,
-		.path_bytes = (uint32_t)strlen(folder->path) + 1,
+		.path_bytes = (uint32_t)strlen(directory->path) + 1,
 		.atime_ns = attr->atime_ns,
 		.mtime_ns = attr->mtime_ns,
 	};
 
-	buf_append(&g->folders, &end, sizeof end);
-	buf_append(&g->folders, folder->path, end.path_bytes);
-	if (!buf_ok(&g->folders))
+	buf_append(&g->dirs, &end, sizeof end);
+	buf_append(&g->dirs, directory->path, end.path_bytes);
+	if (!buf_ok(&g->dirs))
 		fail(g);
 }
 
@@ -205,16 +207,16 @@ static int settle(const struct get *g, const struct end *end, const char *path)
 	return error;
 }
 
-/* They are in the order in which they were finished: those inside come before their folder, which
- * may not let anybody in then. */
-void get_folders_finish(struct get *g)
+/* They are in the order in which they were finished: those inside come before their directory,
+ * which may not let anybody in then. */
+void get_directories_finish(struct get *g)
 {
 	struct end end;
 
-	for (size_t at = 0; at < g->folders.len && fstree_ok(&g->run); at += end.path_bytes) {
-		memcpy(&end, g->folders.data + at, sizeof end);
+	for (size_t at = 0; at < g->dirs.len && fstree_ok(&g->run); at += end.path_bytes) {
+		memcpy(&end, g->dirs.data + at, sizeof end);
 		at += sizeof end;
-		const char *path = (const char *)g->folders.data + at;
+		const char *path = (const char *)g->dirs.data + at;
 		int error = settle(g, &end, path);
 		if (error)
 			fstree_problem(&g->run, path[0] ? path : ".",

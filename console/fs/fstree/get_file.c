@@ -14,7 +14,7 @@
 struct get_file {
 	struct get_file *prev, *next;
 	struct get *get;
-	struct get_folder *folder;
+	struct get_directory *directory;
 	char temp[FSTREE_TEMP_MAX];
 	char name[FS_NAME_MAX + 1];
 	char *path;
@@ -52,12 +52,12 @@ static void fail_here(struct get *g, const char *path, int error)
 	}
 }
 
-static int rename_here(const struct get_folder *folder, const char *temp, const char *name)
+static int rename_here(const struct get_directory *directory, const char *temp, const char *name)
 {
-	if (renameat(folder->fd, temp, folder->fd, name) == 0)
+	if (renameat(directory->fd, temp, directory->fd, name) == 0)
 		return 0;
 	int error = errno;
-	unlinkat(folder->fd, temp, 0);
+	unlinkat(directory->fd, temp, 0);
 	return error;
 }
 
@@ -69,20 +69,20 @@ static void count_file(struct get *g, uint64_t bytes)
 
 /* --- links and special files --- */
 
-static int make_other(const struct get_folder *folder, const char *temp, const struct fs_attr *attr,
-		      struct slice target)
+static int make_other(const struct get_directory *directory, const char *temp,
+		      const struct fs_attr *attr, struct slice target)
 {
 	char text[FS_PATH_MAX + 1] = "";
 
 	if (!S_ISLNK(attr->mode))
-		return mknodat(folder->fd, temp, attr->mode, attr->rdev) ? errno : 0;
+		return mknodat(directory->fd, temp, attr->mode, attr->rdev) ? errno : 0;
 	if (target.n == 0 || target.n > FS_PATH_MAX)
 		return EINVAL;
 	memcpy(text, target.p, target.n);
-	return symlinkat(text, folder->fd, temp) ? errno : 0;
+	return symlinkat(text, directory->fd, temp) ? errno : 0;
 }
 
-static void write_other(struct get *g, const struct get_folder *folder, const char *name,
+static void write_other(struct get *g, const struct get_directory *directory, const char *name,
 			const char *path, const struct fs_reply *stat)
 {
 	const struct fs_attr *attr = &stat->attr;
@@ -95,17 +95,17 @@ static void write_other(struct get *g, const struct get_folder *folder, const ch
 		return;
 	}
 	fstree_temp_name(&g->run, temp);
-	int error = make_other(folder, temp, attr, stat->data);
+	int error = make_other(directory, temp, attr, stat->data);
 	if (!error) {
 		if (g->root)
-			error = fchownat(folder->fd, temp, attr->uid, attr->gid,
+			error = fchownat(directory->fd, temp, attr->uid, attr->gid,
 					 AT_SYMLINK_NOFOLLOW)
 					? errno
 					: 0;
 		if (!S_ISLNK(attr->mode) && !error)
-			error = fchmodat(folder->fd, temp, attr->mode & 07777, 0) ? errno : 0;
-		utimensat(folder->fd, temp, times, AT_SYMLINK_NOFOLLOW);
-		int renamed = rename_here(folder, temp, name);
+			error = fchmodat(directory->fd, temp, attr->mode & 07777, 0) ? errno : 0;
+		utimensat(directory->fd, temp, times, AT_SYMLINK_NOFOLLOW);
+		int renamed = rename_here(directory, temp, name);
 		error = renamed ? renamed : error;
 	}
 	if (error)
@@ -116,7 +116,7 @@ static void write_other(struct get *g, const struct get_folder *folder, const ch
 
 /* --- files --- */
 
-static struct get_file *file_new(struct get *g, struct get_folder *folder, const char *name,
+static struct get_file *file_new(struct get *g, struct get_directory *directory, const char *name,
 				 const char *path, const struct fs_attr *attr)
 {
 	struct get_file *f = calloc(1, sizeof *f);
@@ -128,11 +128,11 @@ static struct get_file *file_new(struct get *g, struct get_folder *folder, const
 	}
 	f->get = g;
 	f->attr = *attr;
-	f->folder = get_folder_ref(folder);
+	f->directory = get_directory_ref(directory);
 	snprintf(f->name, sizeof f->name, "%s", name);
 	fstree_temp_name(&g->run, f->temp);
 	buf_init(&f->attributes, 2 * FS_XATTR_MAX);
-	f->fd = openat(folder->fd, f->temp, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC,
+	f->fd = openat(directory->fd, f->temp, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC,
 		       0600);
 	f->error = f->fd < 0 ? errno : 0;
 	f->next = g->files;
@@ -156,9 +156,9 @@ static void file_free(struct get_file *f)
 	g->files_n--;
 	if (f->fd >= 0) {
 		close(f->fd);
-		unlinkat(f->folder->fd, f->temp, 0);
+		unlinkat(f->directory->fd, f->temp, 0);
 	}
-	get_folder_unref(f->folder);
+	get_directory_unref(f->directory);
 	buf_done(&f->attributes);
 	free(f->path);
 	free(f);
@@ -176,7 +176,7 @@ static int settle(struct get_file *f)
 		return errno;
 	/* An existing file is replaced only by one that is on the disk. New files are synced
 	 * together at the end. */
-	if (faccessat(f->folder->fd, f->name, F_OK, AT_SYMLINK_NOFOLLOW) == 0) {
+	if (faccessat(f->directory->fd, f->name, F_OK, AT_SYMLINK_NOFOLLOW) == 0) {
 		int error = durable_sync(f->fd);
 		if (error)
 			return error;
@@ -185,10 +185,10 @@ static int settle(struct get_file *f)
 	f->fd = -1;
 	if (close(fd) != 0) {
 		int error = errno;
-		unlinkat(f->folder->fd, f->temp, 0);
+		unlinkat(f->directory->fd, f->temp, 0);
 		return error;
 	}
-	return rename_here(f->folder, f->temp, f->name);
+	return rename_here(f->directory, f->temp, f->name);
 }
 
 static void finish(struct get_file *f)
@@ -316,12 +316,12 @@ static void start_parts(struct get_file *f, const struct fs_reply *map)
 		f->why = why;
 }
 
-static void write_file(struct get *g, struct get_folder *folder, const char *name, const char *path,
-		       const struct fs_reply *map, struct slice attributes)
+static void write_file(struct get *g, struct get_directory *directory, const char *name,
+		       const char *path, const struct fs_reply *map, struct slice attributes)
 {
 	while (g->files_n >= GET_FILES_MAX && fstree_ok(&g->run))
 		fstree_receive(&g->run, true);
-	struct get_file *f = file_new(g, folder, name, path, &map->attr);
+	struct get_file *f = file_new(g, directory, name, path, &map->attr);
 	if (!f)
 		return;
 	buf_append(&f->attributes, attributes.p, attributes.n);
@@ -339,13 +339,13 @@ static void write_file(struct get *g, struct get_folder *folder, const char *nam
 		finish(f);
 }
 
-void get_write(struct get *g, struct get_folder *folder, const char *name, const char *path,
+void get_write(struct get *g, struct get_directory *directory, const char *name, const char *path,
 	       const struct fs_reply *map, struct slice attributes)
 {
 	if (S_ISREG(map->attr.mode))
-		write_file(g, folder, name, path, map, attributes);
+		write_file(g, directory, name, path, map, attributes);
 	else
-		write_other(g, folder, name, path, map);
+		write_other(g, directory, name, path, map);
 }
 
 void get_files_flush(struct get *g)

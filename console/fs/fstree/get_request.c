@@ -11,7 +11,7 @@
 #define BODY_BYTES_MAX (64u << 20)
 
 struct item {
-	struct get_folder *folder;
+	struct get_directory *directory;
 	char *name, *path; /* one allocation */
 };
 
@@ -26,12 +26,12 @@ struct get_request {
 	struct err why;
 };
 
-/* `with_folders`: the work goes on. */
-static void request_free(struct get_request *q, bool with_folders)
+/* `with_dirs`: the work goes on. */
+static void request_free(struct get_request *q, bool with_dirs)
 {
 	for (unsigned i = 0; i < q->n; i++) {
-		if (with_folders)
-			get_folder_unref(q->items[i].folder);
+		if (with_dirs)
+			get_directory_unref(q->items[i].directory);
 		free(q->items[i].name);
 	}
 	buf_done(&q->body);
@@ -62,7 +62,7 @@ static void write_item(struct get *g, const struct item *item, const struct fs_r
 			       map->error == ENOENT ? "removed before it could be read"
 						    : strerror(map->error));
 	else
-		get_write(g, item->folder, item->name, item->path, map, attributes);
+		get_write(g, item->directory, item->name, item->path, map, attributes);
 }
 
 /* Writes what has been answered. Not in a letter's `arrived`, since it may wait for room. */
@@ -153,13 +153,13 @@ static struct get_request *room_for(struct get *g, unsigned weight)
 	return g->open;
 }
 
-void get_entry(struct get *g, struct get_folder *folder, const char *name,
+void get_entry(struct get *g, struct get_directory *directory, const char *name,
 	       const struct fs_attr *attr)
 {
 	const char *path = buf_str(&g->path);
 	unsigned weight = weight_of(attr);
 
-	if (get_link_known(g, folder, name, attr))
+	if (get_link_known(g, directory, name, attr))
 		return;
 	struct get_request *q = room_for(g, weight);
 	char *text = malloc(strlen(name) + strlen(path) + 2);
@@ -171,7 +171,7 @@ void get_entry(struct get *g, struct get_folder *folder, const char *name,
 		return;
 	strcpy(text, name);
 	struct item *item = &q->items[q->n];
-	*item = (struct item){get_folder_ref(folder), text, text + strlen(name) + 1};
+	*item = (struct item){get_directory_ref(directory), text, text + strlen(name) + 1};
 	strcpy(item->path, path);
 	q->ops[2 * q->n] =
 		(struct fs_op){.verb = S_ISREG(attr->mode) ? FS_MAP : FS_STAT, .ino = attr->ino};

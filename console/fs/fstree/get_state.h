@@ -1,9 +1,9 @@
 /* How a tree is got out of a file system. get.c walks it, get_request.c asks for what is in files,
- * get_file.c writes them, get_end.c does what comes last: hard links and folders' attributes.
+ * get_file.c writes them, get_end.c does what comes last: hard links and directories' attributes.
  * Private to console/fs/fstree.
  *
- * Every file is written under a temporary name in its folder and then renamed. Below the
- * destination no symbolic link is followed: folders are opened one by one, and names are used
+ * Every file is written under a temporary name in its directory and then renamed. Below the
+ * destination no symbolic link is followed: directories are opened one by one, and names are used
  * within them.
  */
 #ifndef DROVER_CONSOLE_FS_FSTREE_GET_STATE_H
@@ -16,12 +16,12 @@
 
 #define GET_BYTES_MAX (48u << 20) /* contents that were asked for and are not written yet */
 #define GET_PARTS_MAX 512
-#define GET_FILES_MAX 256   /* that are open for writing */
-#define GET_FOLDERS_MAX 256 /* that are open, besides those that are being listed */
+#define GET_FILES_MAX 256	/* that are open for writing */
+#define GET_DIRECTORIES_MAX 256 /* that are open, besides those that are being listed */
 #define GET_ENDS_BYTES_MAX (512u << 20)
 
-/* A folder here. It stays open while files are to be written to it. */
-struct get_folder {
+/* A directory here. It stays open while files are to be written to it. */
+struct get_directory {
 	struct get *get;
 	unsigned refs;
 	int fd;
@@ -35,9 +35,9 @@ struct get_links;
 struct get {
 	struct fstree_run run; /* first, so that callbacks find the rest */
 	bool root;
-	int base;			  /* the destination's folder */
+	int base;			  /* the destination's directory */
 	struct buf path;		  /* there, of what is being looked at */
-	unsigned depth, folders_n;	  /* folders being listed; open ones */
+	unsigned depth, dirs_n;		  /* directories being listed; open ones */
 	struct get_request *open, *ready; /* to be sent; answered */
 	unsigned requests;		  /* under way */
 	struct get_file *files;
@@ -45,7 +45,7 @@ struct get {
 	unsigned parts; /* of files, that were asked for */
 	size_t bytes;	/* in them */
 	struct get_links *links;
-	struct buf folders; /* what they get at the end */
+	struct buf dirs; /* what they get at the end */
 };
 
 static inline struct timespec get_time(int64_t ns)
@@ -56,13 +56,14 @@ static inline struct timespec get_time(int64_t ns)
 }
 
 /* NULL: the work has failed. */
-struct get_folder *get_folder_new(struct get *g, int take_fd, const char *above, const char *name);
-struct get_folder *get_folder_ref(struct get_folder *folder);
-void get_folder_unref(struct get_folder *folder);
+struct get_directory *get_directory_new(struct get *g, int take_fd, const char *above,
+					const char *name);
+struct get_directory *get_directory_ref(struct get_directory *directory);
+void get_directory_unref(struct get_directory *directory);
 
 /* get_request.c */
-/* Gets a file, link or special file, which will be `name` in the folder. */
-void get_entry(struct get *g, struct get_folder *folder, const char *name,
+/* Gets a file, link or special file, which will be `name` in the directory. */
+void get_entry(struct get *g, struct get_directory *directory, const char *name,
 	       const struct fs_attr *attr);
 /* Sends what was not asked for yet, and takes what comes, once. */
 void get_requests_wait(struct get *g);
@@ -73,22 +74,23 @@ void get_requests_free(struct get *g);
 /* Copies extended attributes to an open file; `names`: FS_XATTR_LIST's data. */
 void get_attributes(struct get *g, int fd, uint64_t ino, struct slice names, const char *path);
 /* Asks for the names first. */
-void get_folder_attributes(struct get *g, int fd, uint64_t ino);
+void get_directory_attributes(struct get *g, int fd, uint64_t ino);
 
 /* get_file.c */
 /* Writes what was asked for: `map` is the reply to FS_MAP, or to FS_STAT if it is no file. */
-void get_write(struct get *g, struct get_folder *folder, const char *name, const char *path,
+void get_write(struct get *g, struct get_directory *directory, const char *name, const char *path,
 	       const struct fs_reply *map, struct slice attributes);
 void get_files_flush(struct get *g);
 void get_files_free(struct get *g);
 
 /* get_end.c */
 /* true: another name of a file that is being got; it is linked at the end. */
-bool get_link_known(struct get *g, const struct get_folder *folder, const char *name,
+bool get_link_known(struct get *g, const struct get_directory *directory, const char *name,
 		    const struct fs_attr *attr);
 void get_links_finish(struct get *g);
 void get_links_free(struct get *g);
-void get_folder_end(struct get *g, const struct get_folder *folder, const struct fs_attr *attr);
-void get_folders_finish(struct get *g);
+void get_directory_end(struct get *g, const struct get_directory *directory,
+		       const struct fs_attr *attr);
+void get_directories_finish(struct get *g);
 
 #endif

@@ -5,9 +5,9 @@
 
 #define PAGE_BYTES_MAX (8u << 20)
 
-void fstree_list_init(struct fstree_list *l, struct fstree_run *r, uint64_t folder)
+void fstree_list_init(struct fstree_list *l, struct fstree_run *r, uint64_t directory)
 {
-	*l = (struct fstree_list){.run = r, .folder = folder, .more = true};
+	*l = (struct fstree_list){.run = r, .directory = directory, .more = true};
 	buf_init(&l->page, PAGE_BYTES_MAX);
 }
 
@@ -18,7 +18,7 @@ void fstree_list_done(struct fstree_list *l)
 
 static void next_page(struct fstree_list *l, const char *path)
 {
-	struct fs_op op = {.verb = FS_LIST, .flags = FS_ATTRS, .ino = l->folder};
+	struct fs_op op = {.verb = FS_LIST, .flags = FS_ATTRS, .ino = l->directory};
 	struct fs_reply reply = {0};
 	struct err why = {0};
 

@@ -17,9 +17,9 @@ struct seen {
 struct measuring {
 	struct fstree_run run;
 	struct buf path;
-	fstree_folder *folder;
+	fstree_dir *directory;
 	struct seen linked, chunks;
-	struct fs_op maps[MAPS_AT_ONCE]; /* of the current folder's files, not yet sent */
+	struct fs_op maps[MAPS_AT_ONCE]; /* of the current directory's files, not yet sent */
 	size_t maps_n;
 	struct buf body;
 };
@@ -125,14 +125,14 @@ static void add_file(struct measuring *m, const struct fs_attr *attr, struct fst
 		add_chunks(m, sum);
 }
 
-static void measure_folder(struct measuring *m, uint64_t folder, unsigned depth,
-			   struct fstree_usage *ret_sum)
+static void measure_dir(struct measuring *m, uint64_t directory, unsigned depth,
+			struct fstree_usage *ret_sum)
 {
-	struct fstree_usage sum = {.folders = 1}, below;
+	struct fstree_usage sum = {.dirs = 1}, below;
 	struct fstree_list l;
 	struct fs_entry entry;
 
-	fstree_list_init(&l, &m->run, folder);
+	fstree_list_init(&l, &m->run, directory);
 	while (fstree_list_next(&l, buf_str(&m->path), &entry)) {
 		if (!S_ISDIR(entry.attr.mode)) {
 			add_file(m, &entry.attr, &sum);
@@ -143,10 +143,10 @@ static void measure_folder(struct measuring *m, uint64_t folder, unsigned depth,
 		if (before == 0 || m->path.data[before - 1] != '/')
 			buf_append(&m->path, "/", 1);
 		buf_append(&m->path, entry.name.p, entry.name.n);
-		measure_folder(m, entry.ino, depth + 1, &below);
+		measure_dir(m, entry.ino, depth + 1, &below);
 		buf_cut(&m->path, before);
 		sum.files += below.files;
-		sum.folders += below.folders;
+		sum.dirs += below.dirs;
 		sum.bytes += below.bytes;
 		sum.stored += below.stored;
 		sum.chunk_bytes += below.chunk_bytes;
@@ -154,15 +154,15 @@ static void measure_folder(struct measuring *m, uint64_t folder, unsigned depth,
 	}
 	add_chunks(m, &sum);
 	fstree_list_done(&l);
-	if (m->folder && fstree_ok(&m->run))
-		m->folder(m->run.t->ctx, buf_str(&m->path), depth, &sum);
+	if (m->directory && fstree_ok(&m->run))
+		m->directory(m->run.t->ctx, buf_str(&m->path), depth, &sum);
 	*ret_sum = sum;
 }
 
-int fstree_measure(const struct fstree *t, const char *path, fstree_folder *folder,
+int fstree_measure(const struct fstree *t, const char *path, fstree_dir *directory,
 		   struct fstree_usage *ret_usage, struct err *e)
 {
-	struct measuring m = {.folder = folder};
+	struct measuring m = {.directory = directory};
 	struct fstree_usage sum = {0};
 	struct fstree_count count;
 	struct fstree_place place;
@@ -176,7 +176,7 @@ int fstree_measure(const struct fstree *t, const char *path, fstree_folder *fold
 	if (rc == 0 && place.error)
 		rc = err_set(&m.run.failed, ERR_NOT_FOUND, "%s: %s", path, strerror(place.error));
 	if (rc == 0 && S_ISDIR(place.attr.mode))
-		measure_folder(&m, place.attr.ino, 0, &sum);
+		measure_dir(&m, place.attr.ino, 0, &sum);
 	else if (rc == 0)
 		add_file(&m, &place.attr, &sum);
 	add_chunks(&m, &sum);

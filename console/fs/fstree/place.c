@@ -50,7 +50,7 @@ int fstree_find(struct fstree_run *r, const char *path, bool follow, struct fstr
 			memcpy(ret_place->target, target.p, target.n);
 		if (name.n && !is_dots(name) && !replies[1].error &&
 		    S_ISDIR(replies[1].attr.mode)) {
-			ret_place->folder = replies[1].attr.ino;
+			ret_place->directory = replies[1].attr.ino;
 			memcpy(ret_place->name, name.p, name.n);
 		}
 	}

@@ -1,11 +1,12 @@
-/* Where a path of the file system leads: what is there, and in which folder it has which name. */
+/* Where a path of the file system leads: what is there, and in which directory it has which name.
+ */
 #ifndef DROVER_CONSOLE_FS_FSTREE_PLACE_H
 #define DROVER_CONSOLE_FS_FSTREE_PLACE_H
 
 #include "console/fs/fstree/run.h"
 
 struct fstree_place {
-	uint64_t folder;	      /* that has the name; 0: there is none */
+	uint64_t directory;	      /* that has the name; 0: there is none */
 	char name[FS_NAME_MAX + 1];   /* "": the root, or a path that ends with dots */
 	int error;		      /* of the path as a whole */
 	struct fs_attr attr;	      /* if it is 0 */

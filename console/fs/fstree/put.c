@@ -22,16 +22,16 @@ static size_t path_add(struct put *p, const char *name)
 	return before;
 }
 
-/* --- one folder --- */
+/* --- one directory --- */
 
-/* Some names of a folder, and what is there under the same names. */
+/* Some names of a directory, and what is there under the same names. */
 struct names {
 	struct buf text; /* each ended by a NUL */
 	unsigned n;
 	struct fs_attr there[NAMES_AT_ONCE]; /* ino 0: nothing */
 };
 
-/* false: the folder has no more. */
+/* false: the directory has no more. */
 static bool read_names(DIR *dir, struct names *names)
 {
 	struct dirent *entry = NULL;
@@ -47,7 +47,7 @@ static bool read_names(DIR *dir, struct names *names)
 	return entry != NULL;
 }
 
-static void look_there(struct put *p, struct names *names, uint64_t folder)
+static void look_there(struct put *p, struct names *names, uint64_t directory)
 {
 	struct fs_op *ops = calloc(names->n + 1, sizeof *ops);
 	struct fs_reply *replies = calloc(names->n + 1, sizeof *replies);
@@ -57,7 +57,7 @@ static void look_there(struct put *p, struct names *names, uint64_t folder)
 
 	buf_init(&body, 8u << 20);
 	for (unsigned i = 0; ops && i < names->n; i++, name += strlen(name) + 1)
-		ops[i] = (struct fs_op){.verb = FS_FIND, .ino = folder, .name = slice_str(name)};
+		ops[i] = (struct fs_op){.verb = FS_FIND, .ino = directory, .name = slice_str(name)};
 	int rc = ops && replies ? 0 : err_set(&why, ERR_NOMEM, "no memory to put files");
 	if (rc == 0 && names->n > 0)
 		rc = volume_ask(p->run.t->volume, ops, names->n, 0, &body, replies, &why);
@@ -75,14 +75,14 @@ static void look_there(struct put *p, struct names *names, uint64_t folder)
 
 static void put_any(struct put *p, int dir, const char *name, const struct put_place *at);
 
-static void put_names(struct put *p, int dir, struct names *names, uint64_t folder, bool fresh)
+static void put_names(struct put *p, int dir, struct names *names, uint64_t directory, bool fresh)
 {
 	const char *name = (const char *)names->text.data;
 
 	if (!fresh)
-		look_there(p, names, folder);
+		look_there(p, names, directory);
 	for (unsigned i = 0; i < names->n && fstree_ok(&p->run); i++, name += strlen(name) + 1) {
-		struct put_place at = {.folder = folder, .name = name, .fresh = fresh};
+		struct put_place at = {.directory = directory, .name = name, .fresh = fresh};
 		size_t before = path_add(p, name);
 		if (!fresh) {
 			at.exists = names->there[i].mode & S_IFMT;
@@ -93,8 +93,8 @@ static void put_names(struct put *p, int dir, struct names *names, uint64_t fold
 	}
 }
 
-/* Puts what is in an open folder. */
-static void put_inside(struct put *p, int fd, uint64_t folder, bool fresh)
+/* Puts what is in an open directory. */
+static void put_inside(struct put *p, int fd, uint64_t directory, bool fresh)
 {
 	int own = dup(fd);
 	DIR *dir = own < 0 ? NULL : fdopendir(own);
@@ -108,7 +108,7 @@ static void put_inside(struct put *p, int fd, uint64_t folder, bool fresh)
 		buf_init(&names->text, NAMES_AT_ONCE * (FS_NAME_MAX + 1));
 	while (more && fstree_ok(&p->run)) {
 		more = read_names(dir, names);
-		put_names(p, fd, names, folder, fresh);
+		put_names(p, fd, names, directory, fresh);
 	}
 	if (names)
 		buf_done(&names->text);
@@ -127,9 +127,9 @@ static void put_dir(struct put *p, int dir, const char *name, const struct put_p
 
 	if (fd < 0 || fstat(fd, &st) != 0) {
 		fstree_problem(&p->run, buf_str(&p->path), "%s", strerror(errno));
-	} else if ((ino = put_folder(p, &st, at))) {
+	} else if ((ino = put_directory(p, &st, at))) {
 		put_inside(p, fd, ino, !at->exists);
-		put_folder_end(p, fd, &st, ino);
+		put_directory_end(p, fd, &st, ino);
 	}
 	if (fd >= 0)
 		close(fd);
@@ -191,8 +191,8 @@ static bool is_contents(struct slice last)
 	return last.n == 0 || slice_eq(last, slice_str(".")) || slice_eq(last, slice_str(".."));
 }
 
-/* Into a folder that exists. */
-static void put_into(struct put *p, const char *from, uint64_t folder)
+/* Into a directory that exists. */
+static void put_into(struct put *p, const char *from, uint64_t directory)
 {
 	struct slice last = fstree_last_name(from);
 	struct names *names;
@@ -206,8 +206,8 @@ static void put_into(struct put *p, const char *from, uint64_t folder)
 		buf_append(&names->text, last.p, last.n);
 		buf_append(&names->text, "", 1);
 		names->n = 1;
-		look_there(p, names, folder);
-		struct put_place at = {.folder = folder,
+		look_there(p, names, directory);
+		struct put_place at = {.directory = directory,
 				       .name = (const char *)names->text.data,
 				       .exists = names->there[0].mode & S_IFMT,
 				       .ino = names->there[0].ino};
@@ -223,8 +223,8 @@ static void put_into(struct put *p, const char *from, uint64_t folder)
 	} else if (!(p->run.t->flags & FSTREE_RECURSIVE)) {
 		fstree_problem(&p->run, from, "is a directory; use -r to put it recursively");
 	} else {
-		put_inside(p, fd, folder, false);
-		put_folder_end(p, fd, &st, folder);
+		put_inside(p, fd, directory, false);
+		put_directory_end(p, fd, &st, directory);
 	}
 	if (fd >= 0)
 		close(fd);
@@ -247,7 +247,7 @@ static void put_source(struct put *p, const char *from, const struct fstree_plac
 	if (to->error == 0 && S_ISDIR(to->attr.mode)) {
 		put_into(p, from, to->attr.ino);
 	} else {
-		struct put_place at = {.folder = to->folder,
+		struct put_place at = {.directory = to->directory,
 				       .name = to->name,
 				       .exists = to->error ? 0 : to->attr.mode & S_IFMT,
 				       .ino = to->attr.ino};
@@ -259,16 +259,16 @@ static void put_source(struct put *p, const char *from, const struct fstree_plac
 /* Is this a destination for so many sources? */
 static int check_place(const struct fstree_place *place, size_t n, const char *to, struct err *e)
 {
-	bool is_folder = place->error == 0 && S_ISDIR(place->attr.mode);
+	bool is_dir = place->error == 0 && S_ISDIR(place->attr.mode);
 
 	if (place->error && place->error != ENOENT)
 		return err_set(e, ERR_NOT_FOUND, "%s: %s", to, strerror(place->error));
-	if (is_folder)
+	if (is_dir)
 		return 0;
 	if (n > 1 || (place->error == 0 && to[strlen(to) - 1] == '/'))
 		return err_set(e, ERR_NOT_FOUND, "%s: %s", to,
 			       place->error ? "no such directory" : "is not a directory");
-	if (!place->folder || !place->name[0])
+	if (!place->directory || !place->name[0])
 		return err_set(e, ERR_NOT_FOUND, "%s: the parent directory does not exist", to);
 	return 0;
 }
@@ -282,7 +282,7 @@ int fstree_put(const struct fstree *t, const char *const *from, size_t n, const 
 
 	fstree_batch_init(&p.batch, &p.run);
 	buf_init(&p.path, 1u << 20);
-	buf_init(&p.folders, PUT_FOLDERS_BYTES_MAX);
+	buf_init(&p.dirs, PUT_DIRECTORIES_BYTES_MAX);
 	if (rc == 0)
 		rc = volume_session(t->volume, &p.run.session, &p.run.failed);
 	if (rc == 0)
@@ -296,7 +296,7 @@ int fstree_put(const struct fstree *t, const char *const *from, size_t n, const 
 	if (rc == 0) {
 		put_content_flush(&p);
 		put_links_finish(&p);
-		put_folders_finish(&p);
+		put_directories_finish(&p);
 		fstree_batch_flush(&p.batch);
 	}
 	int code = fstree_end(&p.run, ret_count, e);
@@ -304,6 +304,6 @@ int fstree_put(const struct fstree *t, const char *const *from, size_t n, const 
 	put_content_free(&p);
 	put_links_free(&p);
 	buf_done(&p.path);
-	buf_done(&p.folders);
+	buf_done(&p.dirs);
 	return rc ? rc : code;
 }

@@ -148,7 +148,7 @@ static void write_early(struct put_upload *u)
 		return;
 	if (!u->temp[0]) {
 		fstree_temp_name(&u->put->run, u->temp);
-		ops[0].ino = u->at.folder;
+		ops[0].ino = u->at.directory;
 		ops[0].name = slice_str(u->temp);
 		ops[0].flags = FS_EXCLUSIVE;
 		n = 1;
@@ -165,7 +165,7 @@ static void write_early(struct put_upload *u)
 
 static void remove_temp(struct put_upload *u)
 {
-	struct fs_op op = {.verb = FS_REMOVE, .ino = u->at.folder, .name = slice_str(u->temp)};
+	struct fs_op op = {.verb = FS_REMOVE, .ino = u->at.directory, .name = slice_str(u->temp)};
 
 	if (u->temp[0])
 		put_more(u->put, &op, 1, 0, u->path);
@@ -403,7 +403,7 @@ void put_content_free(struct put *p)
 	while (p->uploads) {
 		struct put_upload *u = p->uploads;
 		struct fs_op op = {
-			.verb = FS_REMOVE, .ino = u->at.folder, .name = slice_str(u->temp)};
+			.verb = FS_REMOVE, .ino = u->at.directory, .name = slice_str(u->temp)};
 		/* The work has failed: nobody waits for this, and it may fail too. */
 		if (u->temp[0])
 			volume_start(p->run.t->volume, &op, 1, 0, on_removed, NULL, NULL);

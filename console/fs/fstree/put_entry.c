@@ -41,13 +41,13 @@ struct fs_op put_make_op(const struct put *p, const struct stat *st, uint64_t in
 
 /* --- at its place --- */
 
-enum item_kind { ITEM_FILE, ITEM_FOLDER, ITEM_MORE };
+enum item_kind { ITEM_FILE, ITEM_DIR, ITEM_MORE };
 
 struct item {
 	enum item_kind kind; /* what is counted */
 	bool temporary;	     /* the last operation removes a temporary name, if it is still there */
 	uint64_t bytes;
-	uint64_t folder; /* not 0: the first operation makes `name` there, its final place */
+	uint64_t directory; /* not 0: the first operation makes `name` there, its final place */
 	char name[FS_NAME_MAX + 1];
 	char path[];
 };
@@ -73,7 +73,8 @@ const char *put_reason(int error)
 /* A file that was made but got no contents, for lack of space, must not stay. */
 static void remove_incomplete(struct fstree_run *r, const struct item *item)
 {
-	struct fs_op op = {.verb = FS_REMOVE, .ino = item->folder, .name = slice_str(item->name)};
+	struct fs_op op = {
+		.verb = FS_REMOVE, .ino = item->directory, .name = slice_str(item->name)};
 	struct fs_reply reply;
 	struct err why = {0};
 	struct buf body;
@@ -93,11 +94,11 @@ static void made(struct fstree_run *r, void *ctx, const int *errors, unsigned n)
 		error = errors[i];
 	if (r && errors && error) {
 		fstree_problem(r, item->path, "%s", put_reason(error));
-		if (item->folder && errors[0] == 0 && (error == EDQUOT || error == ENOSPC))
+		if (item->directory && errors[0] == 0 && (error == EDQUOT || error == ENOSPC))
 			remove_incomplete(r, item);
 	} else if (r && errors) {
 		r->count.files += item->kind == ITEM_FILE;
-		r->count.folders += item->kind == ITEM_FOLDER;
+		r->count.dirs += item->kind == ITEM_DIR;
 		r->count.bytes += item->bytes;
 	}
 	free(item);
@@ -114,7 +115,7 @@ static struct item *item_new(struct put *p, enum item_kind kind, const char *pat
 	}
 	item->kind = kind;
 	item->temporary = false;
-	item->bytes = item->folder = 0;
+	item->bytes = item->directory = 0;
 	memcpy(item->path, path, n);
 	return item;
 }
@@ -128,7 +129,7 @@ void put_made_at(struct put *p, const struct put_place *at, const char *temp, st
 		return;
 	item->bytes = bytes;
 	item->temporary = temp != NULL;
-	item->folder = temp ? 0 : at->folder;
+	item->directory = temp ? 0 : at->directory;
 	snprintf(item->name, sizeof item->name, "%s", at->name);
 	for (unsigned i = 1; i < n; i++)
 		ops[i].flags |= FS_AFTER;
@@ -136,14 +137,14 @@ void put_made_at(struct put *p, const struct put_place *at, const char *temp, st
 		ops[n++] = (struct fs_op){
 			.verb = FS_RENAME,
 			.flags = FS_AFTER,
-			.ino = at->folder,
+			.ino = at->directory,
 			.name = slice_str(temp),
-			.to = at->folder,
+			.to = at->directory,
 			.to_name = slice_str(at->name),
 		};
 		ops[n++] = (struct fs_op){
 			.verb = FS_REMOVE,
-			.ino = at->folder,
+			.ino = at->directory,
 			.name = slice_str(temp),
 		};
 	}
@@ -163,10 +164,10 @@ void put_at(struct put *p, const struct put_place *at, struct fs_op *ops, unsign
 		fstree_temp_name(&p->run, temp);
 	struct slice name = slice_str(at->fresh ? at->name : temp);
 	if (ops[0].verb == FS_LINK) {
-		ops[0].to = at->folder;
+		ops[0].to = at->directory;
 		ops[0].to_name = name;
 	} else {
-		ops[0].ino = at->folder;
+		ops[0].ino = at->directory;
 		ops[0].name = name;
 		ops[0].flags |= FS_EXCLUSIVE;
 	}
@@ -181,7 +182,7 @@ void put_more(struct put *p, struct fs_op *ops, unsigned n, unsigned pieces, con
 		fstree_change(&p->batch, ops, n, pieces, made, item);
 }
 
-/* --- what is neither a folder nor a file --- */
+/* --- what is neither a directory nor a file --- */
 
 void put_other(struct put *p, int dir, const char *name, const struct stat *st,
 	       const struct put_place *at)
@@ -212,30 +213,30 @@ void put_other(struct put *p, int dir, const char *name, const struct stat *st,
 	put_at(p, at, ops, 2, 0, 0, path);
 }
 
-/* --- folders --- */
+/* --- directories --- */
 
-uint64_t put_folder(struct put *p, const struct stat *st, const struct put_place *at)
+uint64_t put_directory(struct put *p, const struct stat *st, const struct put_place *at)
 {
 	const char *path = buf_str(&p->path);
 	struct err why = {0};
 	uint64_t ino;
 
 	if (S_ISDIR(at->exists)) {
-		p->run.count.folders++;
+		p->run.count.dirs++;
 		return at->ino;
 	}
 	if (at->exists) {
 		fstree_problem(&p->run, path, "%s", put_reason(ENOTDIR));
 		return 0;
 	}
-	struct item *item = item_new(p, ITEM_FOLDER, path);
+	struct item *item = item_new(p, ITEM_DIR, path);
 	if (!item || volume_inode(p->run.t->volume, &ino, &why)) {
 		free(item);
 		fstree_fail(&p->run, &why);
 		return 0;
 	}
 	struct fs_op op = put_make_op(p, st, ino);
-	op.ino = at->folder;
+	op.ino = at->directory;
 	op.name = slice_str(at->name);
 	op.flags = FS_EXCLUSIVE;
 	/* With setgid, what is made in it would get its group, whatever the source has. */
@@ -244,7 +245,7 @@ uint64_t put_folder(struct put *p, const struct stat *st, const struct put_place
 	return ino;
 }
 
-/* Kept in put.folders, with the path behind it. */
+/* Kept in put.directories, with the path behind it. */
 struct end {
 	uint64_t ino;
 	uint32_t mode, uid, gid;
@@ -252,7 +253,7 @@ struct end {
 	int64_t mtime_ns;
 };
 
-void put_folder_end(struct put *p, int fd, const struct stat *st, uint64_t ino)
+void put_directory_end(struct put *p, int fd, const struct stat *st, uint64_t ino)
 {
 	const char *path = buf_str(&p->path);
 	struct end end = {
@@ -266,8 +267,8 @@ void put_folder_end(struct put *p, int fd, const struct stat *st, uint64_t ino)
 	struct fs_op ops[PUT_OPS_MAX];
 	struct buf attributes;
 
-	buf_append(&p->folders, &end, sizeof end);
-	buf_append(&p->folders, path, end.path_bytes);
+	buf_append(&p->dirs, &end, sizeof end);
+	buf_append(&p->dirs, path, end.path_bytes);
 	buf_init(&attributes, FS_REQUEST_BYTES_MAX / 2);
 	put_attributes_read(p, fd, &attributes);
 	unsigned n = put_attributes_ops(buf_slice(&attributes), ino, ops, PUT_OPS_MAX);
@@ -276,15 +277,15 @@ void put_folder_end(struct put *p, int fd, const struct stat *st, uint64_t ino)
 	buf_done(&attributes);
 }
 
-void put_folders_finish(struct put *p)
+void put_directories_finish(struct put *p)
 {
 	struct end end;
 
-	if (!buf_ok(&p->folders)) {
+	if (!buf_ok(&p->dirs)) {
 		fstree_no_memory(&p->run, "no memory for directory timestamps");
 	}
-	for (size_t at = 0; at < p->folders.len && fstree_ok(&p->run); at += end.path_bytes) {
-		memcpy(&end, p->folders.data + at, sizeof end);
+	for (size_t at = 0; at < p->dirs.len && fstree_ok(&p->run); at += end.path_bytes) {
+		memcpy(&end, p->dirs.data + at, sizeof end);
 		at += sizeof end;
 		struct fs_op op = {
 			.verb = FS_SET,
@@ -295,6 +296,6 @@ void put_folders_finish(struct put *p)
 			.gid = p->root ? end.gid : 0,
 			.mtime_ns = end.mtime_ns,
 		};
-		put_more(p, &op, 1, 0, (const char *)p->folders.data + at);
+		put_more(p, &op, 1, 0, (const char *)p->dirs.data + at);
 	}
 }

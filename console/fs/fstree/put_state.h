@@ -2,10 +2,11 @@
  * become, put_file.c reads files, put_content.c stores what is in them, put_links.c knows the files
  * with several names. Private to console/fs/fstree.
  *
- * What is made in a folder that this run has made itself gets its name at once, in the same request
- * as its contents. Elsewhere it is made under a temporary name and renamed, so that it replaces
- * what was there. Files are read in the order of their folders and finished in any order. Last come
- * the hard links, and then the folders' own attributes, since their times change with each entry.
+ * What is made in a directory that this run has made itself gets its name at once, in the same
+ * request as its contents. Elsewhere it is made under a temporary name and renamed, so that it
+ * replaces what was there. Files are read in the order of their directories and finished in any
+ * order. Last come the hard links, and then the directories' own attributes, since their times
+ * change with each entry.
  *
  * Files of up to PUT_SMALL_BYTES share chunks, so that thousands of them are a few large writes.
  */
@@ -21,13 +22,13 @@
 #define PUT_BYTES_MAX (48u << 20) /* contents that were read and are not stored yet */
 #define PUT_FILES_MAX 1024	  /* files of which some contents are not stored yet */
 #define PUT_OPS_MAX 256		  /* for one file: extended attributes mostly */
-#define PUT_FOLDERS_BYTES_MAX (512u << 20)
+#define PUT_DIRECTORIES_BYTES_MAX (512u << 20)
 
 /* Where something is to be. */
 struct put_place {
-	uint64_t folder;
+	uint64_t directory;
 	const char *name;
-	bool fresh;	 /* this run has made the folder, so nothing is there */
+	bool fresh;	 /* this run has made the directory, so nothing is there */
 	uint32_t exists; /* the type of what is there; 0: nothing */
 	uint64_t ino;	 /* its number */
 };
@@ -47,7 +48,7 @@ struct put {
 	size_t bytes;		 /* in them */
 	unsigned files;		 /* that wait for some of them */
 	struct put_links *links;
-	struct buf folders; /* what they get at the end */
+	struct buf dirs; /* what they get at the end */
 };
 
 /* put_entry.c */
@@ -68,13 +69,13 @@ void put_check_mtime(struct put *p, const struct stat *st);
 const char *put_reason(int error);
 /* Changes that count nothing. */
 void put_more(struct put *p, struct fs_op *ops, unsigned n, unsigned pieces, const char *path);
-/* Everything but folders and regular files. */
+/* Everything but directories and regular files. */
 void put_other(struct put *p, int dir, const char *name, const struct stat *st,
 	       const struct put_place *at);
-/* Returns the folder's number, or 0 after a problem. */
-uint64_t put_folder(struct put *p, const struct stat *st, const struct put_place *at);
-void put_folder_end(struct put *p, int fd, const struct stat *st, uint64_t ino);
-void put_folders_finish(struct put *p);
+/* Returns the directory's number, or 0 after a problem. */
+uint64_t put_directory(struct put *p, const struct stat *st, const struct put_place *at);
+void put_directory_end(struct put *p, int fd, const struct stat *st, uint64_t ino);
+void put_directories_finish(struct put *p);
 
 /* put_links.c */
 /* true: it is another name of a file that was put before; it is linked at the end. */

@@ -14,7 +14,7 @@ struct removal {
 };
 
 struct item {
-	bool folder;
+	bool directory;
 	uint64_t bytes;
 	char path[];
 };
@@ -30,44 +30,44 @@ static void removed(struct fstree_run *r, void *ctx, const int *errors, unsigned
 				       ? "directory is not empty: entries remain or were added"
 				       : strerror(errors[0]));
 	} else if (r && errors) {
-		r->count.files += !item->folder;
-		r->count.folders += item->folder;
+		r->count.files += !item->directory;
+		r->count.dirs += item->directory;
 		r->count.bytes += item->bytes;
 	}
 	free(item);
 }
 
-static void remove_entry(struct removal *w, uint64_t folder, struct slice name,
+static void remove_entry(struct removal *w, uint64_t directory, struct slice name,
 			 const struct fs_attr *attr)
 {
-	bool is_folder = S_ISDIR(attr->mode);
+	bool is_dir = S_ISDIR(attr->mode);
 	struct fs_op op = {
-		.verb = FS_REMOVE, .ino = folder, .name = name, .flags = is_folder ? FS_FOLDER : 0};
+		.verb = FS_REMOVE, .ino = directory, .name = name, .flags = is_dir ? FS_DIR : 0};
 	struct item *item = malloc(sizeof *item + w->path.len + 1);
 
 	if (!item) {
 		fstree_no_memory(&w->run, "no memory to remove files");
 		return;
 	}
-	item->folder = is_folder;
-	item->bytes = is_folder ? 0 : attr->size;
+	item->directory = is_dir;
+	item->bytes = is_dir ? 0 : attr->size;
 	memcpy(item->path, buf_str(&w->path), w->path.len + 1);
 	fstree_change(&w->batch, &op, 1, 0, removed, item);
 }
 
-static void remove_inside(struct removal *w, uint64_t folder)
+static void remove_inside(struct removal *w, uint64_t directory)
 {
 	struct fstree_list l;
 	struct fs_entry entry;
 
-	fstree_list_init(&l, &w->run, folder);
+	fstree_list_init(&l, &w->run, directory);
 	while (fstree_list_next(&l, buf_str(&w->path), &entry)) {
 		size_t before = w->path.len;
 		buf_append(&w->path, "/", 1);
 		buf_append(&w->path, entry.name.p, entry.name.n);
 		if (S_ISDIR(entry.attr.mode))
 			remove_inside(w, entry.ino);
-		remove_entry(w, folder, entry.name, &entry.attr);
+		remove_entry(w, directory, entry.name, &entry.attr);
 		buf_cut(&w->path, before);
 	}
 	fstree_list_done(&l);
@@ -94,7 +94,7 @@ static void remove_path(struct removal *w, const char *path)
 	} else {
 		if (S_ISDIR(place.attr.mode))
 			remove_inside(w, place.attr.ino);
-		remove_entry(w, place.folder, slice_str(place.name), &place.attr);
+		remove_entry(w, place.directory, slice_str(place.name), &place.attr);
 	}
 }
 

@@ -15,7 +15,7 @@ struct database {
 	const char *image;    /* NULL: workers write files, there is no service */
 	uint16_t port;	      /* that workers connect to */
 	const char *address;  /* what workers connect to, without a password; contains NAME:PORT */
-	const char *data;     /* folder with the data; of files: where workers write them */
+	const char *data;     /* directory with the data; of files: where workers write them */
 	uint64_t memory_min;  /* with less it does not start */
 	uint64_t tmpfs_min;   /* what it takes before the first row, and some more */
 	uint32_t user, group; /* as in struct plan_service */

@@ -498,12 +498,12 @@ static void fill(struct plan *p)
 	else
 		add_volume(p, (struct plan_volume){.name = "data",
 						   .size_bytes = p->options.disk_bytes,
-						   .folder = "./data",
+						   .directory = "./data",
 						   .shared = true});
 	add_volume(p, (struct plan_volume){.name = "results",
 					   .size_bytes = GIB,
-					   .folder = p->options.results ? p->options.results
-									: "./results"});
+					   .directory = p->options.results ? p->options.results
+									   : "./results"});
 	struct plan_service *aggregator = add_aggregator(p, database);
 	for (uint32_t i = 1; i <= p->options.workers; i++)
 		add_worker(p, d, i, database, aggregator);

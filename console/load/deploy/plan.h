@@ -65,7 +65,7 @@ struct plan_options {
 	const char *const *worker_flags, *const *aggregator_flags;
 	/* Of Kubernetes. It must exist, and may hold other things. NULL: PLAN_NAME is created. */
 	const char *namespace;
-	const char *results; /* a folder of this machine for them; NULL: beside the files */
+	const char *results; /* a directory of this machine for them; NULL: beside the files */
 	const char *listen;  /* IP:PORT of this machine for the aggregator's page; NULL: none */
 };
 
@@ -92,8 +92,9 @@ struct plan_mount {
 struct plan_volume {
 	const char *name;
 	uint64_t size_bytes;
-	/* For people to look into: on Compose it is this folder of the machine. NULL: a volume. */
-	const char *folder;
+	/* For people to look into: on Compose it is this directory of the machine. NULL: a volume.
+	 */
+	const char *directory;
 	bool shared; /* all services need the same files; otherwise each may have its own */
 };
 
@@ -146,7 +147,7 @@ struct plan_service {
 };
 
 struct plan_file {
-	const char *name; /* "schema.yaml"; on Compose in the folder config */
+	const char *name; /* "schema.yaml"; on Compose in the directory config */
 	struct slice text;
 };
 

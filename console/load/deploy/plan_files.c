@@ -20,7 +20,7 @@
 #define MARK "# Made by 'drover load generate', which writes it anew when it is called again.\n"
 
 struct file {
-	char name[128]; /* relative to the folder */
+	char name[128]; /* relative to the directory */
 	struct buf text;
 	mode_t mode;
 	bool marked; /* begins with MARK */
@@ -171,7 +171,7 @@ static int add_all(struct files *f, const struct plan *p, unsigned platforms, st
 	return rc;
 }
 
-/* --- the folder --- */
+/* --- the directory --- */
 
 static bool same_text(const struct files *f, const struct file *file)
 {
@@ -202,7 +202,7 @@ static int refuse_foreign(const struct files *f, struct err *e)
 	return 0;
 }
 
-static int make_folder(const struct files *f, const char *name, mode_t mode, struct err *e)
+static int make_directory(const struct files *f, const char *name, mode_t mode, struct err *e)
 {
 	char path[PATH_ROOM];
 
@@ -249,19 +249,19 @@ static void remove_old_documents(const struct files *f)
 }
 
 /* Those that containers write to. */
-static int make_shown_folders(const struct files *f, const struct plan *p, struct err *e)
+static int make_shown_dirs(const struct files *f, const struct plan *p, struct err *e)
 {
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < p->volumes_n; i++) {
-		const char *folder = p->volumes[i].folder;
-		if (!folder)
+		const char *directory = p->volumes[i].directory;
+		if (!directory)
 			continue;
 		char path[PATH_ROOM];
-		if (folder[0] == '/')
-			snprintf(path, sizeof path, "%s", folder);
+		if (directory[0] == '/')
+			snprintf(path, sizeof path, "%s", directory);
 		else
-			path_of(f, folder, path);
+			path_of(f, directory, path);
 		if (mkdir(path, 0777) < 0 && errno != EEXIST)
 			rc = err_sys(e, ERR_IO, errno, "cannot create directory %s", path);
 		if (rc == 0)
@@ -270,26 +270,26 @@ static int make_shown_folders(const struct files *f, const struct plan *p, struc
 	return rc;
 }
 
-static int make_folders(const struct files *f, const struct plan *p, unsigned platforms,
-			struct err *e)
+static int make_directories(const struct files *f, const struct plan *p, unsigned platforms,
+			    struct err *e)
 {
-	int rc = make_folder(f, "", 0777, e);
+	int rc = make_directory(f, "", 0777, e);
 
 	if (rc == 0)
-		rc = make_folder(f, "config", 0777, e);
+		rc = make_directory(f, "config", 0777, e);
 	if (rc == 0 && p->secret)
-		rc = make_folder(f, "secrets", 0700, e);
+		rc = make_directory(f, "secrets", 0700, e);
 	if (rc == 0 && (platforms & PLAN_KUBERNETES))
-		rc = make_folder(f, "kubernetes", 0777, e);
+		rc = make_directory(f, "kubernetes", 0777, e);
 	if (rc == 0 && p->descriptions_n)
-		rc = make_folder(f, "config/proto", 0777, e);
-	return rc || !(platforms & PLAN_COMPOSE) ? rc : make_shown_folders(f, p, e);
+		rc = make_directory(f, "config/proto", 0777, e);
+	return rc || !(platforms & PLAN_COMPOSE) ? rc : make_shown_dirs(f, p, e);
 }
 
 static int write_all(const struct files *f, const struct plan *p, unsigned platforms, struct err *e)
 {
 	char path[PATH_ROOM];
-	int rc = make_folders(f, p, platforms, e);
+	int rc = make_directories(f, p, platforms, e);
 
 	if (rc == 0 && (platforms & PLAN_KUBERNETES))
 		remove_old_documents(f);

@@ -1,4 +1,4 @@
-/* The folder of a load test in containers:
+/* The directory of a load test in containers:
  *
  *	docker-compose.loadtest.yml   for Compose
  *	kubernetes/                   for Kubernetes, to be applied as a whole
@@ -8,9 +8,9 @@
  *	secrets/password              made once, for its owner only
  *	results/, data/               what workers write
  *
- * A second call for the same folder writes the files anew, but for the password, which a database's
- * volume may already have. Files of these names that somebody else has made are refused. Each file
- * with the password has a .gitignore beside it.
+ * A second call for the same directory writes the files anew, but for the password, which a
+ *database's volume may already have. Files of these names that somebody else has made are refused.
+ *Each file with the password has a .gitignore beside it.
  */
 #ifndef DROVER_CONSOLE_LOAD_DEPLOY_PLAN_FILES_H
 #define DROVER_CONSOLE_LOAD_DEPLOY_PLAN_FILES_H
@@ -23,8 +23,8 @@
 
 enum plan_platform { PLAN_COMPOSE = 1, PLAN_KUBERNETES = 2 };
 
-/* Makes the folder, too. ret_names gets the files' names, relative to it, each with a newline. With
- * dry_run all is checked and nothing written. ERR_EXISTS, ERR_IO, ERR_LIMIT. */
+/* Makes the directory, too. ret_names gets the files' names, relative to it, each with a newline.
+ * With dry_run all is checked and nothing written. ERR_EXISTS, ERR_IO, ERR_LIMIT. */
 int plan_files_write(const struct plan *p, const char *dir, unsigned platforms, bool dry_run,
 		     struct buf *ret_names, struct err *e);
 

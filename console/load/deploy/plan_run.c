@@ -276,7 +276,7 @@ int plan_run(const struct plan_run_options *o, bool *ret_stopped, struct err *e)
 			rc = ERR_IO;
 	}
 	for (size_t i = 0; rc == 0 && i < r.plan->volumes_n; i++) {
-		if (r.plan->volumes[i].folder && r.plan->volumes[i].shared)
+		if (r.plan->volumes[i].directory && r.plan->volumes[i].shared)
 			fprintf(stderr, "The files are in %s/%s\n", dir, r.plan->volumes[i].name);
 	}
 	*ret_stopped = r.stopped;

@@ -1,7 +1,7 @@
 /* Runs a load test in containers of this machine, from the first to the last: makes its files in
  * a directory, starts them with Compose, shows how it goes, and takes them down again.
  *
- * The workers' results are in the results folder afterwards, where aggregate_read finds them.
+ * The workers' results are in the results directory afterwards, where aggregate_read finds them.
  *
  * Threads: call it from the main thread.
  */

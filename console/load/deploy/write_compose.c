@@ -40,11 +40,11 @@ static bool has_mount(const struct plan_service *s, enum plan_mount_kind a, enum
 }
 
 /* In parts: its path may have a colon. */
-static void put_folder(struct yaml_out *y, const char *folder, const char *path)
+static void put_directory(struct yaml_out *y, const char *directory, const char *path)
 {
 	yaml_out_short_map(y, NULL);
 	yaml_out_text(y, "type", "bind");
-	yaml_out_text(y, "source", folder);
+	yaml_out_text(y, "source", directory);
 	yaml_out_text(y, "target", path);
 	yaml_out_end(y);
 }
@@ -75,8 +75,8 @@ static void put_mounts(const struct plan *p, const struct plan_service *s, struc
 			snprintf(text, sizeof text, "%s_memory:%s", s->name, m->path);
 		else
 			continue;
-		if (m->kind == PLAN_VOLUME && plan_volume_find(p, m->source)->folder)
-			put_folder(y, plan_volume_find(p, m->source)->folder, m->path);
+		if (m->kind == PLAN_VOLUME && plan_volume_find(p, m->source)->directory)
+			put_directory(y, plan_volume_find(p, m->source)->directory, m->path);
 		else
 			yaml_out_text(y, NULL, text);
 	}
@@ -198,7 +198,7 @@ static void put_service(const struct plan *p, const struct plan_service *s,
 		snprintf(text, sizeof text, "on-failure:%u", s->retries);
 		yaml_out_text(y, "restart", text);
 	}
-	/* Where SELinux rules, containers could not read this folder's files. */
+	/* Where SELinux rules, containers could not read this directory's files. */
 	yaml_out_short_list(y, "security_opt");
 	yaml_out_text(y, NULL, "label=disable");
 	yaml_out_end(y);
@@ -228,7 +228,7 @@ static void put_volumes(const struct plan *p, struct yaml_out *y)
 {
 	yaml_out_map(y, "volumes");
 	for (size_t i = 0; i < p->volumes_n; i++) {
-		if (p->volumes[i].folder)
+		if (p->volumes[i].directory)
 			continue;
 		yaml_out_short_map(y, p->volumes[i].name);
 		yaml_out_end(y);

@@ -118,7 +118,7 @@ static bool is_own_claim(const struct plan *p, const struct plan_mount *m)
 	if (m->kind != PLAN_VOLUME)
 		return false;
 	const struct plan_volume *v = plan_volume_find(p, m->source);
-	return !v->shared && !v->folder;
+	return !v->shared && !v->directory;
 }
 
 /* Whether it is a claim that several Pods mount. Each worker has its own results, and sends them to
@@ -548,7 +548,7 @@ int kubernetes_write_plan(const struct plan *p, const char *password,
 	if (rc == 0)
 		rc = write_config(p, document(&d, "", "configmap"), e);
 	for (size_t i = 0; rc == 0 && i < p->volumes_n; i++) {
-		if (p->volumes[i].folder)
+		if (p->volumes[i].directory)
 			rc = write_claim(p, &p->volumes[i],
 					 document(&d, p->volumes[i].name, "volume"), e);
 	}

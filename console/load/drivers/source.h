@@ -1,4 +1,4 @@
-/* A database (or a folder of files) that a load test fills, loads and reads back.
+/* A database (or a directory of files) that a load test fills, loads and reads back.
  *
  * One `struct source` is one connection. It belongs to one thread at a time; a worker opens one for
  * each of its callers. All functions block, at most for about timeout_ms.
@@ -29,7 +29,7 @@
 
 /* The strings must outlive the source, which may connect again. */
 struct source_options {
-	/* A URL or a folder, with which database to use: mysql://root@127.0.0.1:3306/loadtest.
+	/* A URL or a directory, with which database to use: mysql://root@127.0.0.1:3306/loadtest.
 	 * Never empty, so that no library falls back to an address of its own. */
 	const char *address;
 	const char *password; /* NULL: the one in the address, or none */

@@ -223,7 +223,7 @@ static int put_broken(struct aggregate *a, const char *name, const char *why, st
 	return 0;
 }
 
-/* Only files named as workers name them; others in the folder are none of ours. */
+/* Only files named as workers name them; others in the directory are none of ours. */
 static bool names_worker(const char *file, char ret_name[64])
 {
 	size_t n = strlen(file);
@@ -296,7 +296,7 @@ static int expect(struct aggregate *a, uint32_t workers_n, struct err *e)
 	return 0;
 }
 
-static int read_folder(struct aggregate *a, const char *path, uint32_t workers_n, struct err *e)
+static int read_dir(struct aggregate *a, const char *path, uint32_t workers_n, struct err *e)
 {
 	DIR *dir = opendir(path);
 	struct dirent *entry;
@@ -376,7 +376,7 @@ int aggregate_read(struct aggregate **ret_aggregate, const char *path, uint32_t 
 		rc = err_sys(e, errno == ENOENT ? ERR_NOT_FOUND : ERR_IO, errno,
 			     "cannot read the results in %s", path);
 	else if (S_ISDIR(st.st_mode))
-		rc = read_folder(a, path, workers_n, e);
+		rc = read_dir(a, path, workers_n, e);
 	else
 		rc = read_file(a, path, workers_n, e);
 	if (rc) {

@@ -48,9 +48,9 @@ struct aggregate_worker *aggregate_worker(struct aggregate *a, const char *name)
 /* Puts a worker's result there, instead of an older one of the same worker. */
 int aggregate_put(struct aggregate *a, struct result *take_result, struct err *e);
 
-/* Reads every worker-*.json of a folder, or one file that aggregate_json has written. Files that
+/* Reads every worker-*.json of a directory, or one file that aggregate_json has written. Files that
  * cannot be read become failed workers. `workers_n` workers must be there; 0: as many as the
- * folder's run.json says, or else as there are. ERR_NOT_FOUND: there are no results. */
+ * directory's run.json says, or else as there are. ERR_NOT_FOUND: there are no results. */
 int aggregate_read(struct aggregate **ret_aggregate, const char *path, uint32_t workers_n,
 		   struct err *e);
 

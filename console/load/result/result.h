@@ -29,7 +29,7 @@ struct result_table {
 struct result_environment {
 	uint32_t cpu_cores;
 	uint64_t memory_mb;
-	bool tmpfs; /* the results or data folder is one */
+	bool tmpfs; /* the results or data directory is one */
 	uint64_t tmpfs_size_mb;
 	double cpu_limit; /* cores; 0: none */
 	uint64_t memory_limit_mb;

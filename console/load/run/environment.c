@@ -160,8 +160,8 @@ static const char *type_name(long magic)
 	return NULL;
 }
 
-/* Of a folder that is still to be made, the one above it tells. */
-static int stat_folder(const char *path, struct statfs *ret_fs)
+/* Of a directory that is still to be made, the one above it tells. */
+static int stat_dir(const char *path, struct statfs *ret_fs)
 {
 	char above[4096];
 	char *slash;
@@ -178,13 +178,13 @@ static int stat_folder(const char *path, struct statfs *ret_fs)
 	return 0;
 }
 
-static void read_folder(struct environment_folder *d, const char *path)
+static void read_dir(struct environment_dir *d, const char *path)
 {
 	struct statfs fs;
 	const char *name;
 
 	d->path = path;
-	if (stat_folder(path, &fs) < 0) {
+	if (stat_dir(path, &fs) < 0) {
 		snprintf(d->type, sizeof d->type, "unknown");
 		return;
 	}
@@ -197,8 +197,8 @@ static void read_folder(struct environment_folder *d, const char *path)
 	d->size_mb = (uint64_t)fs.f_blocks * (uint64_t)fs.f_bsize / MIB;
 }
 
-void environment_read(struct environment *v, const char *root, const char *const *folders,
-		      size_t folders_n)
+void environment_read(struct environment *v, const char *root, const char *const *dirs,
+		      size_t dirs_n)
 {
 	cpu_set_t cpus;
 
@@ -208,8 +208,8 @@ void environment_read(struct environment *v, const char *root, const char *const
 		v->cpus = (uint32_t)CPU_COUNT(&cpus);
 	read_memory(v, root);
 	read_limits(v, root);
-	for (size_t i = 0; i < folders_n && i < ENVIRONMENT_FOLDERS_MAX; i++)
-		read_folder(&v->folders[v->folders_n++], folders[i]);
+	for (size_t i = 0; i < dirs_n && i < ENVIRONMENT_DIRS_MAX; i++)
+		read_dir(&v->dirs[v->dirs_n++], dirs[i]);
 }
 
 void environment_print(FILE *f, const struct environment *v)
@@ -218,8 +218,8 @@ void environment_print(FILE *f, const struct environment *v)
 	fprintf(f, "CPU cores visible: %u\n", v->cpus);
 	fprintf(f, "Total memory: %" PRIu64 " MB\n", v->memory_mb);
 	fprintf(f, "Available memory: %" PRIu64 " MB\n", v->available_mb);
-	for (size_t i = 0; i < v->folders_n; i++) {
-		const struct environment_folder *d = &v->folders[i];
+	for (size_t i = 0; i < v->dirs_n; i++) {
+		const struct environment_dir *d = &v->dirs[i];
 		fprintf(f, "%s: %s (tmpfs: %s)\n", d->path, d->type, d->tmpfs ? "true" : "false");
 		if (d->tmpfs)
 			fprintf(f, "  tmpfs size: %" PRIu64 " MB\n", d->size_mb);
@@ -262,9 +262,9 @@ void environment_result(const struct environment *v, struct result_environment *
 	r.memory_limit_mb = v->memory_limit_bytes / MIB;
 	if (r.memory_limit_mb && (double)r.memory_limit_mb < memory_mb)
 		memory_mb = (double)r.memory_limit_mb;
-	for (size_t i = 0; i < v->folders_n && !r.tmpfs; i++) {
-		r.tmpfs = v->folders[i].tmpfs;
-		r.tmpfs_size_mb = r.tmpfs ? v->folders[i].size_mb : 0;
+	for (size_t i = 0; i < v->dirs_n && !r.tmpfs; i++) {
+		r.tmpfs = v->dirs[i].tmpfs;
+		r.tmpfs_size_mb = r.tmpfs ? v->dirs[i].size_mb : 0;
 	}
 	compare(r.warning, sizeof r.warning, "DROVER_LOAD_CPUS", "processors", cpus);
 	compare(r.warning, sizeof r.warning, "DROVER_LOAD_MEMORY_MB", "MB of memory", memory_mb);

@@ -4,7 +4,7 @@
 #include "console/cli/running_load.h"
 #include "console/control/child.h"
 #include "console/control/ports.h"
-#include "console/load/result/results_folder.h"
+#include "console/load/result/results_dir.h"
 #include "console/load/run/watch.h"
 
 #include <errno.h>
@@ -246,8 +246,8 @@ int run_local(const struct run_options *o, struct aggregate **ret_aggregate, boo
 	int rc = o->listen ? coordinator_new(&r.coordinator, &c, e) : listen_nearby(&r, &c, e);
 
 	if (!rc)
-		rc = results_folder_open(o->results_dir, o->workers_n, o->source, o->appends, &lock,
-					 older, e);
+		rc = results_dir_open(o->results_dir, o->workers_n, o->source, o->appends, &lock,
+				      older, e);
 	if (!rc && !(r.processes = calloc(o->workers_n, sizeof *r.processes)))
 		rc = err_set(e, ERR_NOMEM, "no memory for %u workers", o->workers_n);
 	if (!rc && older[0])

@@ -34,7 +34,7 @@ struct run_options {
 
 /* *ret_aggregate also has the workers that failed. *ret_stopped: it was ended early, and the
  * aggregate is what there is. ERR_REFUSED: a test is running that uses the
- * folder. */
+ * directory. */
 int run_local(const struct run_options *o, struct aggregate **ret_aggregate, bool *ret_stopped,
 	      struct err *e);
 

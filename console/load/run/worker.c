@@ -71,18 +71,18 @@ static void check_environment(struct worker *w)
 {
 	const struct worker_options *o = w->o;
 	char results[4096];
-	const char *folders[2], *slash = strrchr(o->metrics, '/');
+	const char *dirs[2], *slash = strrchr(o->metrics, '/');
 	struct environment v;
 	size_t n = 0;
 
 	snprintf(results, sizeof results, "%.*s", slash ? (int)(slash - o->metrics) : 1,
 		 slash ? o->metrics : ".");
 	if (o->kind->traits & SOURCE_FILES)
-		folders[n++] = o->source.address;
+		dirs[n++] = o->source.address;
 	else if (access("/data", F_OK) == 0)
-		folders[n++] = "/data";
-	folders[n++] = results[0] ? results : "/";
-	environment_read(&v, "", folders, n);
+		dirs[n++] = "/data";
+	dirs[n++] = results[0] ? results : "/";
+	environment_read(&v, "", dirs, n);
 	environment_print(o->log, &v);
 	environment_result(&v, &w->result->environment);
 	if (w->result->environment.warning[0])

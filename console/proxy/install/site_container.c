@@ -89,7 +89,7 @@ static int put_keys(struct site_job *j, struct err *e)
 	const struct conf_node node = site_container_node(j->conf, j->proxy);
 	struct stat owner;
 
-	return container_give_folder(&node, &owner, e);
+	return container_give_dir(&node, &owner, e);
 }
 
 static int remove_proxy(struct site_job *j, struct err *e)

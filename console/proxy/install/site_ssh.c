@@ -121,7 +121,7 @@ static int activate(struct site_job *j, struct err *e)
 
 static int install(struct site_job *j, struct err *e)
 {
-	int rc = ssh_make_folder(j->conf, &j->proxy->host, e);
+	int rc = ssh_make_dir(j->conf, &j->proxy->host, e);
 
 	j->changed = false; /* the files on the host decide */
 	if (rc == 0)
@@ -150,7 +150,7 @@ static int remove_proxy(struct site_job *j, struct err *e)
 
 	if (rc == ERR_NOT_FOUND) {
 		/* Its unit may have outlived its directory. */
-		rc = ssh_make_folder(j->conf, &j->proxy->host, e);
+		rc = ssh_make_dir(j->conf, &j->proxy->host, e);
 		rc = rc ? rc : call(j, "stop_proxy", e);
 	}
 	if (rc == 0)

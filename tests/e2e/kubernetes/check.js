@@ -1,13 +1,13 @@
 // Is the file of a cluster what Kubernetes takes? What documents.js does not see in a single document is
 // looked at here: whether the parts fit each other.
-//   node check.js FOLDER FILE.yaml...     FOLDER is for what the TypeScript compiler reads
+//   node check.js DIRECTORY FILE.yaml...     DIRECTORY is for what the TypeScript compiler reads
 // One line for each thing shown: "ok - what" or "not ok - what: why"; after each file "end".
 'use strict';
 
 const assert = require('assert');
 const { shows, read, compile, model, byKind, names, selects, checkNames } = require('./documents.js');
 
-const [folder, ...files] = process.argv.slice(2);
+const [directory, ...files] = process.argv.slice(2);
 
 function checkVolumes(documents) {
 	for (const set of byKind(documents, 'StatefulSet')) {
@@ -72,7 +72,7 @@ async function check(file) {
 	await shows('it is YAML', () => {
 		documents = read(file);
 	});
-	await shows('kubernetes-types know all fields', () => compile(documents, folder));
+	await shows('kubernetes-types know all fields', () => compile(documents, directory));
 	for (const d of documents)
 		await shows(`kubernetes-models take the ${d.kind} ${d.metadata.name}`, () => model(d));
 	await shows('names are those that Kubernetes allows', () => checkNames(documents));

@@ -33,14 +33,14 @@ function typesOf(apiVersion) {
 	return `kubernetes-types/${group.split('.')[0]}/${version}`;
 }
 
-// The compiler refuses unknown fields in literals. FOLDER is for what it reads.
-function compile(documents, folder) {
-	const program = path.join(folder, 'documents.ts');
+// The compiler refuses unknown fields in literals. DIRECTORY is for what it reads.
+function compile(documents, directory) {
+	const program = path.join(directory, 'documents.ts');
 	const text = documents.map((d, i) => `import type { ${d.kind} as T${i} } from '${typesOf(d.apiVersion)}';\n` +
 		`export const d${i}: T${i} = ${JSON.stringify(d, null, 1)};\n`);
 	fs.writeFileSync(program, text.join(''));
-	fs.rmSync(path.join(folder, 'node_modules'), { force: true });
-	fs.symlinkSync(modules, path.join(folder, 'node_modules'));
+	fs.rmSync(path.join(directory, 'node_modules'), { force: true });
+	fs.symlinkSync(modules, path.join(directory, 'node_modules'));
 	const built = ts.createProgram([program], { noEmit: true, strict: true, types: [], lib: ['lib.es5.d.ts'], skipLibCheck: true,
 		module: ts.ModuleKind.CommonJS, moduleResolution: ts.ModuleResolutionKind.Node10 });
 	const wrong = ts.getPreEmitDiagnostics(built).map((d) => ts.flattenDiagnosticMessageText(d.messageText, ' '));

@@ -1,6 +1,6 @@
-// Are the folders that 'drover load generate' has made what Kubernetes and Compose take? What neither
+// Are the directories that 'drover load generate' has made what Kubernetes and Compose take? What neither
 // documents.js nor docker-compose sees is looked at here.
-//   node load.js FOLDER DIR...     FOLDER is for what the TypeScript compiler reads
+//   node load.js DIRECTORY DIR...     DIRECTORY is for what the TypeScript compiler reads
 // One line for each thing shown: "ok - what" or "not ok - what: why"; at the end "end".
 'use strict';
 
@@ -9,7 +9,7 @@ const fs = require('fs');
 const path = require('path');
 const { shows, read, compile, model, byKind, names, selects, checkNames } = require('./documents.js');
 
-const [folder, ...dirs] = process.argv.slice(2);
+const [directory, ...dirs] = process.argv.slice(2);
 const PODS = ['StatefulSet', 'Job'];
 
 const podOf = (d) => d.spec.template.spec;
@@ -168,7 +168,7 @@ async function main() {
 	const all = [];
 	for (const dir of dirs)
 		await shows(`${path.basename(dir)}: its parts fit`, async () => all.push(...await check(dir)));
-	await shows('kubernetes-types know all fields', () => compile(all, folder));
+	await shows('kubernetes-types know all fields', () => compile(all, directory));
 	console.log('end');
 }
 

@@ -1,7 +1,7 @@
 // Prints one Pod of a StatefulSet as its controller would make it, for 'podman play kube'.
 //   node pod.js FILE.yaml ORDINAL KEYS ACCOUNT PORT ADDRESS...
 // podman knows no projected volumes, service accounts, host names of a headless Service, probes and hooks.
-// So KEYS and ACCOUNT are folders with what would be mounted, and Pod N gets the (N+1)th ADDRESS. PORT of
+// So KEYS and ACCOUNT are directories with what would be mounted, and Pod N gets the (N+1)th ADDRESS. PORT of
 // this machine leads to the port for drover's own clients, as 'kubectl port-forward' would.
 'use strict';
 

@@ -1,8 +1,8 @@
 """Django at a node: migrations of two editions of an application's models, and queries.
 
-    django_library.py PORT FOLDER first|second
+    django_library.py PORT DIRECTORY first|second
 
-The migrations are written to FOLDER. One line for each thing shown: "ok - what" or "not ok - what: why".
+The migrations are written to DIRECTORY. One line for each thing shown: "ok - what" or "not ok - what: why".
 """
 import contextlib
 import decimal
@@ -12,9 +12,9 @@ import traceback
 
 import pymysql
 
-PORT, FOLDER, EDITION = sys.argv[1:]
+PORT, DIRECTORY, EDITION = sys.argv[1:]
 pymysql.install_as_MySQLdb()
-sys.path.append(FOLDER)
+sys.path.append(DIRECTORY)
 
 import django  # noqa: E402
 from django.conf import settings  # noqa: E402

@@ -1,6 +1,6 @@
 // Drizzle at a node: a migration as drizzle-kit writes it, and queries of related rows.
-//   node drizzle.js PORT FOLDER
-// The migration is written to FOLDER. One line for each thing shown: "ok - what" or "not ok - what: why".
+//   node drizzle.js PORT DIRECTORY
+// The migration is written to DIRECTORY. One line for each thing shown: "ok - what" or "not ok - what: why".
 'use strict';
 
 const assert = require('assert');
@@ -11,7 +11,7 @@ const { drizzle } = require('drizzle-orm/mysql2');
 const { migrate } = require('drizzle-orm/mysql2/migrator');
 const { bigint, decimal, int, json, mysqlTable, serial, timestamp, varchar } = require('drizzle-orm/mysql-core');
 
-const [port, folder] = process.argv.slice(2);
+const [port, directory] = process.argv.slice(2);
 
 const writer = mysqlTable('writer', { id: serial('id').primaryKey(), name: varchar('name', { length: 60 }).notNull().unique() });
 const volume = mysqlTable('volume', {
@@ -56,12 +56,12 @@ async function shows(what, run) {
 }
 
 async function migrates(db) {
-	fs.mkdirSync(`${folder}/meta`, { recursive: true });
-	fs.writeFileSync(`${folder}/0000_first.sql`, migration);
-	fs.writeFileSync(`${folder}/meta/_journal.json`, JSON.stringify({ version: '7', dialect: 'mysql',
+	fs.mkdirSync(`${directory}/meta`, { recursive: true });
+	fs.writeFileSync(`${directory}/0000_first.sql`, migration);
+	fs.writeFileSync(`${directory}/meta/_journal.json`, JSON.stringify({ version: '7', dialect: 'mysql',
 		entries: [{ idx: 0, version: '5', when: 1700000000000, tag: '0000_first', breakpoints: true }] }));
-	await migrate(db, { migrationsFolder: folder });
-	await migrate(db, { migrationsFolder: folder });
+	await migrate(db, { migrationsFolder: directory });
+	await migrate(db, { migrationsFolder: directory });
 }
 
 async function relates(db) {

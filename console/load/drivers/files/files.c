@@ -20,20 +20,20 @@ struct files {
 	struct source source;
 	const struct files_format *format;
 	char path[SOURCE_ADDRESS_MAX];
-	int folder; /* -1: it does not exist yet */
+	int directory; /* -1: it does not exist yet */
 	uint32_t worker;
 	struct buf buf;
 	struct files_part *parts;
 };
 
-/* --- the folder --- */
+/* --- the directory --- */
 
-static int open_folder(struct files *f, struct err *e)
+static int open_dir(struct files *f, struct err *e)
 {
-	if (f->folder >= 0)
+	if (f->directory >= 0)
 		return 0;
-	f->folder = open(f->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (f->folder >= 0)
+	f->directory = open(f->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (f->directory >= 0)
 		return 0;
 	if (errno == ENOENT)
 		return err_set(e, ERR_NOT_FOUND, "directory %s does not exist", f->path);
@@ -43,7 +43,7 @@ static int open_folder(struct files *f, struct err *e)
 	return err_sys(e, ERR_IO, errno, "cannot open directory %s", f->path);
 }
 
-static int make_folder(struct files *f, struct err *e)
+static int make_directory(struct files *f, struct err *e)
 {
 	int sys = file_make_directory(f->path, 0777);
 
@@ -65,10 +65,10 @@ int files_open(struct source **ret_source, const struct source_kind *kind,
 	if (!f)
 		return err_set(e, ERR_NOMEM, "out of memory for a source");
 	*f = (struct files){
-		.source.kind = kind, .format = format, .folder = -1, .worker = o->worker};
+		.source.kind = kind, .format = format, .directory = -1, .worker = o->worker};
 	buf_init(&f->buf, BUF_BYTES_MAX);
 	snprintf(f->path, sizeof(f->path), "%s", path);
-	int rc = open_folder(f, e);
+	int rc = open_dir(f, e);
 	if (rc < 0 && rc != ERR_NOT_FOUND) {
 		files_close(&f->source);
 		return rc;
@@ -86,8 +86,8 @@ void files_close(struct source *s)
 		f->parts = p->next;
 		files_part_close(p);
 	}
-	if (f->folder >= 0)
-		close(f->folder);
+	if (f->directory >= 0)
+		close(f->directory);
 	buf_done(&f->buf);
 	free(f);
 }
@@ -142,11 +142,11 @@ static int each_file(struct files *f, const struct data_table *t,
 		     int (*each)(struct files *f, const char *name, void *ctx, struct err *e),
 		     void *ctx, struct err *e)
 {
-	int rc = open_folder(f, e);
+	int rc = open_dir(f, e);
 
 	if (rc < 0)
 		return rc;
-	int fd = openat(f->folder, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	int fd = openat(f->directory, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	DIR *d = fd < 0 ? NULL : fdopendir(fd);
 	if (!d) {
 		rc = err_sys(e, ERR_IO, errno, "cannot read directory %s", f->path);
@@ -174,7 +174,7 @@ static int read_file(struct files *f, const char *name, void *ctx, struct err *e
 	struct reading *g = ctx;
 	struct files_reader r;
 	struct slice line;
-	int fd = openat(f->folder, name, O_RDONLY | O_CLOEXEC);
+	int fd = openat(f->directory, name, O_RDONLY | O_CLOEXEC);
 
 	if (fd < 0)
 		return err_sys(e, ERR_IO, errno, "cannot read %s", name);
@@ -228,14 +228,14 @@ int files_create(struct source *s, const struct data_table *t, struct err *e)
 	int rc = files_check(t, 0, e);
 
 	if (rc == 0)
-		rc = make_folder(f, e);
-	return rc == 0 ? open_folder(f, e) : rc;
+		rc = make_directory(f, e);
+	return rc == 0 ? open_dir(f, e) : rc;
 }
 
 static int drop_file(struct files *f, const char *name, void *ctx, struct err *e)
 {
 	(void)ctx;
-	if (unlinkat(f->folder, name, 0) < 0 && errno != ENOENT)
+	if (unlinkat(f->directory, name, 0) < 0 && errno != ENOENT)
 		return err_sys(e, ERR_IO, errno, "cannot remove %s", name);
 	return 0;
 }
@@ -279,9 +279,9 @@ int files_write(struct source *s, const struct source_batch *b, uint64_t *bytes,
 	int rc = 0;
 
 	if (!p) {
-		rc = open_folder(f, e);
+		rc = open_dir(f, e);
 		if (rc == 0)
-			rc = files_part_open(&p, f->format, f->folder, f->worker, b, &f->buf, e);
+			rc = files_part_open(&p, f->format, f->directory, f->worker, b, &f->buf, e);
 		if (rc < 0)
 			return rc;
 		p->next = f->parts;

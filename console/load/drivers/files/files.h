@@ -1,4 +1,4 @@
-/* Tables as files in a folder: what CSV and JSONL share.
+/* Tables as files in a directory: what CSV and JSONL share.
  *
  *	users.csv      the whole table
  *	users-2.csv    what worker 2 has written of it: a complete file too, with its own header

@@ -123,8 +123,8 @@ static bool was_finished(const struct files_part *p, const struct source_batch *
 	char whole[FILES_NAME_MAX];
 
 	files_name(whole, p->format, p->table, 0);
-	return b->again && faccessat(p->folder, p->name, F_OK, 0) < 0 &&
-	       faccessat(p->folder, whole, F_OK, 0) == 0;
+	return b->again && faccessat(p->directory, p->name, F_OK, 0) < 0 &&
+	       faccessat(p->directory, whole, F_OK, 0) == 0;
 }
 
 static int open_file(struct files_part *p, const struct source_batch *b, struct err *e)
@@ -133,7 +133,7 @@ static int open_file(struct files_part *p, const struct source_batch *b, struct 
 
 	if (was_finished(p, b))
 		files_name(p->name, p->format, p->table, 0);
-	p->fd = openat(p->folder, p->name, O_RDWR | O_CREAT | O_CLOEXEC, 0666);
+	p->fd = openat(p->directory, p->name, O_RDWR | O_CREAT | O_CLOEXEC, 0666);
 	if (p->fd < 0)
 		return err_sys(e, ERR_IO, errno, "cannot write %s", p->name);
 	/* Some file systems have no locks: then there is just no such guard. */
@@ -150,7 +150,7 @@ static int open_file(struct files_part *p, const struct source_batch *b, struct 
 	return st.st_size ? resume(p, b, e) : 0;
 }
 
-int files_part_open(struct files_part **ret_part, const struct files_format *format, int folder,
+int files_part_open(struct files_part **ret_part, const struct files_format *format, int directory,
 		    uint32_t worker, const struct source_batch *b, struct buf *buf, struct err *e)
 {
 	struct files_part *p = calloc(1, sizeof(*p));
@@ -160,7 +160,7 @@ int files_part_open(struct files_part **ret_part, const struct files_format *for
 	*p = (struct files_part){
 		.format = format,
 		.table = rows_table(b->rows),
-		.folder = folder,
+		.directory = directory,
 		.fd = -1,
 		.buf = buf,
 		.table_rows = rows_count(b->rows),
@@ -261,10 +261,10 @@ int files_part_finish(struct files_part *p, struct err *e)
 		return err_sys(e, ERR_IO, errno, "cannot sync %s", p->name);
 	files_name(whole, p->format, p->table, 0);
 	if (!p->gaps && p->from == 0 && p->to == p->table_rows &&
-	    faccessat(p->folder, whole, F_OK, 0) < 0 &&
-	    renameat(p->folder, p->name, p->folder, whole) < 0)
+	    faccessat(p->directory, whole, F_OK, 0) < 0 &&
+	    renameat(p->directory, p->name, p->directory, whole) < 0)
 		return err_sys(e, ERR_IO, errno, "cannot rename %s to %s", p->name, whole);
-	if (fsync(p->folder) < 0 && errno != EINVAL)
+	if (fsync(p->directory) < 0 && errno != EINVAL)
 		return err_sys(e, ERR_IO, errno, "cannot sync the directory entry of %s", whole);
 	return 0;
 }

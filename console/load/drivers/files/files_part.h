@@ -16,7 +16,7 @@ struct files_part {
 	const struct files_format *format;
 	const struct data_table *table;
 	char name[FILES_NAME_MAX];
-	int folder; /* borrowed */
+	int directory; /* borrowed */
 	int fd;
 	uint64_t size_bytes;
 	struct json_row names;
@@ -28,7 +28,7 @@ struct files_part {
 
 /* Opens the file for the first batch of a table, and brings it in order if it has rows already.
  * ERR_EXISTS: they are not of this table; ERR_REFUSED: another process is writing it. */
-int files_part_open(struct files_part **ret_part, const struct files_format *format, int folder,
+int files_part_open(struct files_part **ret_part, const struct files_format *format, int directory,
 		    uint32_t worker, const struct source_batch *b, struct buf *buf, struct err *e);
 int files_part_write(struct files_part *p, const struct source_batch *b, uint64_t *bytes,
 		     struct err *e);

@@ -1,6 +1,6 @@
 /* Removed chunks: trash/<hour>/. Hours count the agent's running time. While there is any trash,
- * the hour at hand has a folder, so that after a restart the count goes on from the last one. */
-#include "agent/chunks/folder_state.h"
+ * the hour at hand has a directory, so that after a restart the count goes on from the last one. */
+#include "agent/chunks/dir_state.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,12 +11,12 @@
 #define UNLINK_AT_ONCE 1000
 #define CTIME_SLACK_MS 1000 /* file systems round it down */
 
-static void hour_path(const struct chunk_folder *f, unsigned hour, char *ret_path)
+static void hour_path(const struct chunk_dir *f, unsigned hour, char *ret_path)
 {
 	snprintf(ret_path, CHUNK_PATH_ROOM, "%s/trash/%u", f->dir, hour);
 }
 
-static void trash_path(const struct chunk_folder *f, unsigned hour, const struct chunk_id *id,
+static void trash_path(const struct chunk_dir *f, unsigned hour, const struct chunk_id *id,
 		       char *ret_path)
 {
 	snprintf(ret_path, CHUNK_PATH_ROOM, "%s/trash/%u/%llx-%llx-%llx", f->dir, hour,
@@ -24,7 +24,7 @@ static void trash_path(const struct chunk_folder *f, unsigned hour, const struct
 		 (unsigned long long)id->number);
 }
 
-int chunk_trash_open(struct chunk_folder *f, struct err *e)
+int chunk_trash_open(struct chunk_dir *f, struct err *e)
 {
 	struct chunk_names all;
 	char dir[CHUNK_PATH_ROOM];
@@ -55,14 +55,14 @@ static uint64_t volume_of(const char *name)
 	return chunk_name_parse(name, &id) ? id.volume : 0;
 }
 
-static void count_in(struct chunk_folder *f, uint64_t volume, uint64_t bytes)
+static void count_in(struct chunk_dir *f, uint64_t volume, uint64_t bytes)
 {
 	atomic_fetch_add(&f->trash_bytes, bytes);
 	chunk_usage_change(f, volume, true, 1, bytes);
 }
 
 struct weighing {
-	struct chunk_folder *folder;
+	struct chunk_dir *directory;
 	const char *dir;
 };
 
@@ -73,11 +73,11 @@ static int weigh_one(void *ctx, const char *name, struct err *e)
 
 	(void)e;
 	snprintf(path, sizeof path, "%s/%s", w->dir, name);
-	count_in(w->folder, volume_of(name), chunk_file_bytes(w->folder->disk, path));
+	count_in(w->directory, volume_of(name), chunk_file_bytes(w->directory->disk, path));
 	return 0;
 }
 
-int chunk_trash_weigh(struct chunk_folder *f, struct err *e)
+int chunk_trash_weigh(struct chunk_dir *f, struct err *e)
 {
 	char dir[CHUNK_PATH_ROOM];
 	struct weighing w = {f, dir};
@@ -92,7 +92,7 @@ int chunk_trash_weigh(struct chunk_folder *f, struct err *e)
 }
 
 /* What comes back before it was weighed is not in the sum. */
-static void count_out(struct chunk_folder *f, uint64_t volume, uint64_t bytes)
+static void count_out(struct chunk_dir *f, uint64_t volume, uint64_t bytes)
 {
 	uint_fast64_t all = atomic_load(&f->trash_bytes);
 
@@ -101,12 +101,12 @@ static void count_out(struct chunk_folder *f, uint64_t volume, uint64_t bytes)
 		;
 }
 
-uint64_t chunk_folder_trash_bytes(struct chunk_folder *f)
+uint64_t chunk_dir_trash_bytes(struct chunk_dir *f)
 {
 	return atomic_load(&f->trash_bytes);
 }
 
-int chunk_trash_take_back(struct chunk_folder *f, const struct chunk_id *id, struct err *e)
+int chunk_trash_take_back(struct chunk_dir *f, const struct chunk_id *id, struct err *e)
 {
 	char path[CHUNK_PATH_ROOM];
 	struct chunk_place at;
@@ -131,7 +131,7 @@ int chunk_trash_take_back(struct chunk_folder *f, const struct chunk_id *id, str
 	return rc;
 }
 
-int chunk_folder_remove(struct chunk_folder *f, const struct chunk_id *id, struct err *e)
+int chunk_dir_remove(struct chunk_dir *f, const struct chunk_id *id, struct err *e)
 {
 	const struct disk *d = f->disk;
 	char to[CHUNK_PATH_ROOM], dir[CHUNK_PATH_ROOM];
@@ -167,7 +167,7 @@ static uint64_t ms_of(struct timespec t)
 	return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
 }
 
-void chunk_folder_hold(struct chunk_folder *f, uint64_t lag_ms)
+void chunk_dir_hold(struct chunk_dir *f, uint64_t lag_ms)
 {
 	struct timespec now;
 
@@ -176,7 +176,7 @@ void chunk_folder_hold(struct chunk_folder *f, uint64_t lag_ms)
 }
 
 /* The move to the trash has set the file's ctime. */
-static bool is_held(const struct chunk_folder *f, const char *path)
+static bool is_held(const struct chunk_dir *f, const char *path)
 {
 	struct stat st;
 
@@ -186,7 +186,7 @@ static bool is_held(const struct chunk_folder *f, const char *path)
 
 /* Deletes the files of `volume` (0: all) among the first `max` of an hour. A file that cannot be
  * deleted does not stop the others. *ret_left: there may be more. */
-static int delete_some(struct chunk_folder *f, unsigned hour, uint64_t volume, size_t max,
+static int delete_some(struct chunk_dir *f, unsigned hour, uint64_t volume, size_t max,
 		       bool even_held, bool *ret_left, struct err *e)
 {
 	const struct disk *d = f->disk;
@@ -219,7 +219,7 @@ static int delete_some(struct chunk_folder *f, unsigned hour, uint64_t volume, s
 	return rc;
 }
 
-static int empty_hour(struct chunk_folder *f, unsigned hour, bool *ret_left, struct err *e)
+static int empty_hour(struct chunk_dir *f, unsigned hour, bool *ret_left, struct err *e)
 {
 	char dir[CHUNK_PATH_ROOM];
 	int rc = delete_some(f, hour, 0, UNLINK_AT_ONCE, false, ret_left, e);
@@ -230,7 +230,7 @@ static int empty_hour(struct chunk_folder *f, unsigned hour, bool *ret_left, str
 	return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
-int chunk_folder_purge(struct chunk_folder *f, uint64_t volume, struct err *e)
+int chunk_dir_purge(struct chunk_dir *f, uint64_t volume, struct err *e)
 {
 	bool left;
 	int rc = 0;
@@ -242,7 +242,7 @@ int chunk_folder_purge(struct chunk_folder *f, uint64_t volume, struct err *e)
 	return rc;
 }
 
-static void count_hours(struct chunk_folder *f, uint64_t now_ms)
+static void count_hours(struct chunk_dir *f, uint64_t now_ms)
 {
 	char dir[CHUNK_PATH_ROOM];
 
@@ -255,7 +255,7 @@ static void count_hours(struct chunk_folder *f, uint64_t now_ms)
 	}
 }
 
-int chunk_folder_empty_trash(struct chunk_folder *f, uint64_t now_ms, bool *ret_more, struct err *e)
+int chunk_dir_empty_trash(struct chunk_dir *f, uint64_t now_ms, bool *ret_more, struct err *e)
 {
 	bool left = false;
 	int rc = 0;

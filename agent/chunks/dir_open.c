@@ -1,4 +1,4 @@
-#include "agent/chunks/folder_state.h"
+#include "agent/chunks/dir_state.h"
 
 #include "common/array.h"
 
@@ -20,7 +20,7 @@ static int collect(void *ctx, const char *name, struct err *e)
 	return 0;
 }
 
-int chunk_names_read(const struct chunk_folder *f, const char *dir, size_t max,
+int chunk_names_read(const struct chunk_dir *f, const char *dir, size_t max,
 		     struct chunk_names *ret_names, struct err *e)
 {
 	*ret_names = (struct chunk_names){.max = max};
@@ -45,7 +45,7 @@ bool chunk_name_parse(const char *name, struct chunk_id *ret_id)
 }
 
 /* Is this a whole chunk? Only the checksums of all its bytes tell. */
-static int judge(struct chunk_folder *f, const char *path, struct chunk_id *ret_id, struct err *e)
+static int judge(struct chunk_dir *f, const char *path, struct chunk_id *ret_id, struct err *e)
 {
 	struct disk_file *file;
 	struct chunk_head head;
@@ -59,7 +59,7 @@ static int judge(struct chunk_folder *f, const char *path, struct chunk_id *ret_
 	return rc;
 }
 
-static int recover_one(struct chunk_folder *f, const char *name, struct err *e)
+static int recover_one(struct chunk_dir *f, const char *name, struct err *e)
 {
 	const struct disk *d = f->disk;
 	char path[CHUNK_PATH_ROOM];
@@ -83,7 +83,7 @@ static int recover_one(struct chunk_folder *f, const char *name, struct err *e)
 	return chunk_place_move_in(f, &id, &at, path, e);
 }
 
-static int recover(struct chunk_folder *f, struct err *e)
+static int recover(struct chunk_dir *f, struct err *e)
 {
 	struct chunk_names all = {0};
 	char dir[CHUNK_PATH_ROOM];
@@ -100,10 +100,9 @@ static int recover(struct chunk_folder *f, struct err *e)
 	return rc;
 }
 
-int chunk_folder_open(struct chunk_folder **ret_folder, const struct chunk_folder_options *o,
-		      struct err *e)
+int chunk_dir_open(struct chunk_dir **ret_dir, const struct chunk_dir_options *o, struct err *e)
 {
-	struct chunk_folder *f = calloc(1, sizeof *f);
+	struct chunk_dir *f = calloc(1, sizeof *f);
 
 	if (!f)
 		return err_set(e, ERR_NOMEM, "no memory for the chunk directory");
@@ -123,14 +122,14 @@ int chunk_folder_open(struct chunk_folder **ret_folder, const struct chunk_folde
 	if (rc == 0)
 		rc = chunk_trash_open(f, e);
 	if (rc < 0) {
-		chunk_folder_close(f);
+		chunk_dir_close(f);
 		return rc;
 	}
-	*ret_folder = f;
+	*ret_dir = f;
 	return 0;
 }
 
-void chunk_folder_close(struct chunk_folder *f)
+void chunk_dir_close(struct chunk_dir *f)
 {
 	if (!f)
 		return;

@@ -1,5 +1,5 @@
-/* What is in the folder: for whoever looks after it. */
-#include "agent/chunks/folder_state.h"
+/* What is in the directory: for whoever looks after it. */
+#include "agent/chunks/dir_state.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,8 +16,8 @@ static bool parse_volume(const char *name, uint64_t *ret_volume)
 	return *end == 0 && *ret_volume != 0;
 }
 
-int chunk_folder_volumes(struct chunk_folder *f, uint64_t *ret_volumes, size_t max, size_t *ret_n,
-			 struct err *e)
+int chunk_dir_volumes(struct chunk_dir *f, uint64_t *ret_volumes, size_t max, size_t *ret_n,
+		      struct err *e)
 {
 	struct chunk_names all;
 	int rc = chunk_names_read(f, f->dir, SIZE_MAX, &all, e);
@@ -29,8 +29,8 @@ int chunk_folder_volumes(struct chunk_folder *f, uint64_t *ret_volumes, size_t m
 	return rc;
 }
 
-int chunk_folder_list(struct chunk_folder *f, uint64_t volume, unsigned part,
-		      struct chunk_id **ret_ids, size_t *ret_n, struct err *e)
+int chunk_dir_list(struct chunk_dir *f, uint64_t volume, unsigned part, struct chunk_id **ret_ids,
+		   size_t *ret_n, struct err *e)
 {
 	struct chunk_names all;
 	char dir[CHUNK_PATH_ROOM];
@@ -54,7 +54,7 @@ int chunk_folder_list(struct chunk_folder *f, uint64_t volume, unsigned part,
 	return 0;
 }
 
-static void count_sizes(struct chunk_folder *f, const struct chunk_id *ids, size_t n)
+static void count_sizes(struct chunk_dir *f, const struct chunk_id *ids, size_t n)
 {
 	struct chunk_place at;
 
@@ -66,7 +66,7 @@ static void count_sizes(struct chunk_folder *f, const struct chunk_id *ids, size
 
 /* Nobody adds or removes chunks while the names are read, and later changes are counted by those
  * who make them. */
-int chunk_folder_count(struct chunk_folder *f, unsigned part, struct err *e)
+int chunk_dir_count(struct chunk_dir *f, unsigned part, struct err *e)
 {
 	uint64_t *volumes = malloc(VOLUMES_MAX * sizeof *volumes);
 	struct chunk_id **ids = NULL;
@@ -75,7 +75,7 @@ int chunk_folder_count(struct chunk_folder *f, unsigned part, struct err *e)
 	if (!volumes)
 		return err_set(e, ERR_NOMEM, "no memory to count chunks");
 	pthread_rwlock_wrlock(&f->counting);
-	int rc = chunk_folder_volumes(f, volumes, VOLUMES_MAX, &volumes_n, e);
+	int rc = chunk_dir_volumes(f, volumes, VOLUMES_MAX, &volumes_n, e);
 	if (rc == 0) {
 		ids = calloc(volumes_n + 1, sizeof *ids);
 		counts = calloc(volumes_n + 1, sizeof *counts);
@@ -83,7 +83,7 @@ int chunk_folder_count(struct chunk_folder *f, unsigned part, struct err *e)
 			rc = err_set(e, ERR_NOMEM, "no memory to count chunks");
 	}
 	for (; done < volumes_n && rc == 0; done++) {
-		rc = chunk_folder_list(f, volumes[done], part, &ids[done], &counts[done], e);
+		rc = chunk_dir_list(f, volumes[done], part, &ids[done], &counts[done], e);
 		rc = rc == ERR_CORRUPT ? 0 : rc;
 	}
 	f->counted[part] = rc == 0;
@@ -99,8 +99,7 @@ int chunk_folder_count(struct chunk_folder *f, unsigned part, struct err *e)
 	return rc == 0 && part == 0 ? chunk_trash_weigh(f, e) : rc;
 }
 
-int chunk_folder_has(struct chunk_folder *f, const struct chunk_id *id, bool *ret_has,
-		     struct err *e)
+int chunk_dir_has(struct chunk_dir *f, const struct chunk_id *id, bool *ret_has, struct err *e)
 {
 	struct disk_file *file;
 	struct chunk_place at;
@@ -121,7 +120,7 @@ int chunk_folder_has(struct chunk_folder *f, const struct chunk_id *id, bool *re
 }
 
 /* -1: there is no mark. */
-static int find_mark(struct chunk_folder *f, int *ret_part, struct err *e)
+static int find_mark(struct chunk_dir *f, int *ret_part, struct err *e)
 {
 	struct chunk_names all;
 	unsigned part;
@@ -129,24 +128,24 @@ static int find_mark(struct chunk_folder *f, int *ret_part, struct err *e)
 
 	*ret_part = -1;
 	for (size_t i = 0; i < all.n && rc == 0; i++) {
-		if (sscanf(all.list[i], "checked-%x", &part) == 1 && part < CHUNK_FOLDER_PARTS)
+		if (sscanf(all.list[i], "checked-%x", &part) == 1 && part < CHUNK_DIR_PARTS)
 			*ret_part = (int)part;
 	}
 	free(all.list);
 	return rc;
 }
 
-int chunk_folder_next_part(struct chunk_folder *f, unsigned *ret_part, struct err *e)
+int chunk_dir_next_part(struct chunk_dir *f, unsigned *ret_part, struct err *e)
 {
 	int last;
 	int rc = find_mark(f, &last, e);
 
 	if (rc == 0)
-		*ret_part = (unsigned)(last + 1) % CHUNK_FOLDER_PARTS;
+		*ret_part = (unsigned)(last + 1) % CHUNK_DIR_PARTS;
 	return rc;
 }
 
-int chunk_folder_checked(struct chunk_folder *f, unsigned part, struct err *e)
+int chunk_dir_checked(struct chunk_dir *f, unsigned part, struct err *e)
 {
 	char from[CHUNK_PATH_ROOM], to[CHUNK_PATH_ROOM];
 	struct disk_file *file;

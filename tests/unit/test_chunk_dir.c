@@ -1,6 +1,6 @@
-/* The folder of chunks, on a disk that fails and loses its power. */
+/* The directory of chunks, on a disk that fails and loses its power. */
 #include "agent/chunks/chunk_file.h"
-#include "agent/chunks/folder.h"
+#include "agent/chunks/dir.h"
 #include "agent/chunks/tidy.h"
 #include "common/prng.h"
 #include "tests/unit/disk_faulty.h"
@@ -19,13 +19,13 @@
 
 static uint8_t bytes[BYTES];
 
-static struct chunk_folder *open_folder(struct faulty *d)
+static struct chunk_dir *open_dir(struct faulty *d)
 {
-	const struct chunk_folder_options o = {.dir = "chunks", .disk = faulty_disk(d)};
-	struct chunk_folder *f;
+	const struct chunk_dir_options o = {.dir = "chunks", .disk = faulty_disk(d)};
+	struct chunk_dir *f;
 	struct err e;
 
-	if (chunk_folder_open(&f, &o, &e) < 0)
+	if (chunk_dir_open(&f, &o, &e) < 0)
 		fail_msg("%s", e.text);
 	return f;
 }
@@ -46,27 +46,27 @@ static struct chunk_request chunk(uint64_t number)
 	return r;
 }
 
-static int put(struct chunk_folder *f, uint64_t number, struct err *e)
+static int put(struct chunk_dir *f, uint64_t number, struct err *e)
 {
 	struct chunk_request r = chunk(number);
 
-	return chunk_folder_put(f, &r, e);
+	return chunk_dir_put(f, &r, e);
 }
 
-static int verify(struct chunk_folder *f, uint64_t number)
+static int verify(struct chunk_dir *f, uint64_t number)
 {
 	struct chunk_request r = chunk(number);
 
-	return chunk_folder_verify(f, &r.id, r.length, r.sum, NULL);
+	return chunk_dir_verify(f, &r.id, r.length, r.sum, NULL);
 }
 
-static const char *path_of(struct chunk_folder *f, struct faulty *d, uint64_t number)
+static const char *path_of(struct chunk_dir *f, struct faulty *d, uint64_t number)
 {
 	static char path[100];
 	uint64_t size;
 
 	(void)f;
-	for (unsigned part = 0; part < CHUNK_FOLDER_PARTS; part++) {
+	for (unsigned part = 0; part < CHUNK_DIR_PARTS; part++) {
 		snprintf(path, sizeof path, "chunks/%x/%02x/7-%llx", VOLUME, part,
 			 (unsigned long long)number);
 		if (faulty_size(d, path, &size))
@@ -79,7 +79,7 @@ static const char *path_of(struct chunk_folder *f, struct faulty *d, uint64_t nu
 static void a_part_of_a_chunk_comes_in_whole_blocks(void **state)
 {
 	struct faulty *d = faulty_new(1);
-	struct chunk_folder *f = open_folder(d);
+	struct chunk_dir *f = open_dir(d);
 	struct chunk_request r = {.verb = CHUNK_PUT, .id = {VOLUME, 1, 1}, .length = BYTES};
 	static const struct {
 		uint32_t offset, length, from, n;
@@ -98,12 +98,12 @@ static void a_part_of_a_chunk_comes_in_whole_blocks(void **state)
 	r.data = slice_of(bytes, BYTES);
 	chunk_sums(bytes, BYTES, r.sums);
 	r.sum = chunk_sum(r.sums, r.blocks);
-	assert_int_equal(chunk_folder_put(f, &r, &e), 0);
+	assert_int_equal(chunk_dir_put(f, &r, &e), 0);
 	for (size_t i = 0; i < sizeof asked / sizeof asked[0]; i++) {
 		struct disk_file *file;
 		struct chunk_part part;
-		assert_int_equal(chunk_folder_find(f, &r.id, asked[i].offset, asked[i].length,
-						   &part, &file, &e),
+		assert_int_equal(chunk_dir_find(f, &r.id, asked[i].offset, asked[i].length, &part,
+						&file, &e),
 				 0);
 		faulty_disk(d)->close(file);
 		assert_int_equal(part.chunk_length, BYTES);
@@ -113,14 +113,14 @@ static void a_part_of_a_chunk_comes_in_whole_blocks(void **state)
 		if (part.blocks)
 			assert_int_equal(part.sums[0], r.sums[asked[i].from / CHUNK_BLOCK_BYTES]);
 	}
-	chunk_folder_close(f);
+	chunk_dir_close(f);
 	faulty_free(d);
 }
 
 static void the_same_chunk_may_come_twice_but_not_other_bytes(void **state)
 {
 	struct faulty *d = faulty_new(1);
-	struct chunk_folder *f = open_folder(d);
+	struct chunk_dir *f = open_dir(d);
 	struct err e;
 
 	(void)state;
@@ -128,19 +128,19 @@ static void the_same_chunk_may_come_twice_but_not_other_bytes(void **state)
 	assert_int_equal(put(f, 1, &e), 0);
 	struct chunk_request r = chunk(2);
 	r.id.number = 1;
-	assert_int_equal(chunk_folder_put(f, &r, &e), ERR_EXISTS);
+	assert_int_equal(chunk_dir_put(f, &r, &e), ERR_EXISTS);
 	r = chunk(3);
 	bytes[0]++;
-	assert_int_equal(chunk_folder_put(f, &r, &e), ERR_CORRUPT);
+	assert_int_equal(chunk_dir_put(f, &r, &e), ERR_CORRUPT);
 	assert_int_equal(verify(f, 3), ERR_NOT_FOUND);
-	chunk_folder_close(f);
+	chunk_dir_close(f);
 	faulty_free(d);
 }
 
 static void a_damaged_copy_is_noticed_and_replaced(void **state)
 {
 	struct faulty *d = faulty_new(1);
-	struct chunk_folder *f = open_folder(d);
+	struct chunk_dir *f = open_dir(d);
 	struct err e;
 
 	(void)state;
@@ -155,7 +155,7 @@ static void a_damaged_copy_is_noticed_and_replaced(void **state)
 	assert_int_equal(verify(f, 1), ERR_CORRUPT);
 	assert_int_equal(put(f, 1, &e), 0);
 	assert_int_equal(verify(f, 1), 0);
-	chunk_folder_close(f);
+	chunk_dir_close(f);
 	faulty_free(d);
 }
 
@@ -167,7 +167,7 @@ static void a_read_error_is_damage_unless_it_is_a_shortage(void **state)
 		      {EUCLEAN, ERR_CORRUPT}, {EBADMSG, ERR_CORRUPT}, {EMFILE, ERR_IO},
 		      {ENFILE, ERR_IO},	      {ENOMEM, ERR_NOMEM}};
 	struct faulty *d = faulty_new(1);
-	struct chunk_folder *f = open_folder(d);
+	struct chunk_dir *f = open_dir(d);
 
 	(void)state;
 	assert_int_equal(put(f, 1, NULL), 0);
@@ -183,7 +183,7 @@ static void a_read_error_is_damage_unless_it_is_a_shortage(void **state)
 			assert_int_equal(verify(f, 1), 0);
 		}
 	}
-	chunk_folder_close(f);
+	chunk_dir_close(f);
 	faulty_free(d);
 }
 
@@ -196,7 +196,7 @@ static void count_doubt(void *ctx, const struct chunk_id *id)
 static void the_scrub_goes_on_after_a_read_error(void **state)
 {
 	struct faulty *d = faulty_new(1);
-	struct chunk_folder *f = open_folder(d);
+	struct chunk_dir *f = open_dir(d);
 	struct chunk_request r = chunk(1);
 	unsigned part, doubts = 0;
 	char path[100];
@@ -207,49 +207,49 @@ static void the_scrub_goes_on_after_a_read_error(void **state)
 	assert_int_equal(sscanf(path, "chunks/%*x/%x", &part), 1);
 	/* The same chunk of another volume is in the same part. */
 	r.id.volume++;
-	assert_int_equal(chunk_folder_put(f, &r, NULL), 0);
+	assert_int_equal(chunk_dir_put(f, &r, NULL), 0);
 	faulty_poke(d, path, CHUNK_HEAD_BYTES, "garbled", 7);
 	snprintf(path, sizeof path, "chunks/%x/%02x/7-1", VOLUME + 1, part);
 	assert_true(faulty_poke(d, path, CHUNK_HEAD_BYTES, "garbled", 7));
 	faulty_fail(d, FAULTY_READ, 0, EIO);
 	assert_int_equal(tidy_scrub(f, part, UINT64_MAX, count_doubt, &doubts, NULL), 0);
 	assert_int_equal(doubts, 2);
-	chunk_folder_close(f);
+	chunk_dir_close(f);
 	faulty_free(d);
 }
 
 static void recovery_keeps_a_file_that_it_cannot_read(void **state)
 {
 	struct faulty *d = faulty_new(1);
-	struct chunk_folder *f = open_folder(d);
+	struct chunk_dir *f = open_dir(d);
 	const struct disk *disk = faulty_disk(d);
 
 	(void)state;
 	assert_int_equal(put(f, 1, NULL), 0);
 	assert_int_equal(disk->rename(disk->ctx, path_of(f, d, 1), "chunks/new/abcdef-7-1", NULL),
 			 0);
-	chunk_folder_close(f);
+	chunk_dir_close(f);
 	faulty_fail(d, FAULTY_READ, 0, EIO);
-	f = open_folder(d);
+	f = open_dir(d);
 	assert_int_equal(verify(f, 1), ERR_NOT_FOUND);
-	chunk_folder_close(f);
-	f = open_folder(d);
+	chunk_dir_close(f);
+	f = open_dir(d);
 	assert_int_equal(verify(f, 1), 0);
-	chunk_folder_close(f);
+	chunk_dir_close(f);
 	faulty_free(d);
 }
 
 static void an_empty_copy_can_be_removed(void **state)
 {
 	struct faulty *d = faulty_new(1);
-	struct chunk_folder *f = open_folder(d);
+	struct chunk_dir *f = open_dir(d);
 
 	(void)state;
 	assert_int_equal(put(f, 1, NULL), 0);
 	faulty_set_size(d, path_of(f, d, 1), 0);
-	assert_int_equal(chunk_folder_remove(f, &(struct chunk_id){VOLUME, 7, 1}, NULL), 0);
+	assert_int_equal(chunk_dir_remove(f, &(struct chunk_id){VOLUME, 7, 1}, NULL), 0);
 	assert_int_equal(verify(f, 1), ERR_NOT_FOUND);
-	chunk_folder_close(f);
+	chunk_dir_close(f);
 	faulty_free(d);
 }
 
@@ -281,7 +281,7 @@ static void a_failed_write_is_not_acknowledged_and_can_be_repeated(void **state)
 	static const enum faulty_op ops[] = {FAULTY_OPEN, FAULTY_WRITE, FAULTY_SYNC,
 					     FAULTY_SYNC_DIR, FAULTY_RENAME};
 	struct faulty *d = faulty_new(1);
-	struct chunk_folder *f = open_folder(d);
+	struct chunk_dir *f = open_dir(d);
 	struct err e;
 
 	(void)state;
@@ -295,7 +295,7 @@ static void a_failed_write_is_not_acknowledged_and_can_be_repeated(void **state)
 		assert_int_equal(put(f, i, &e), 0);
 		assert_int_equal(verify(f, i), 0);
 	}
-	chunk_folder_close(f);
+	chunk_dir_close(f);
 	faulty_free(d);
 }
 
@@ -309,13 +309,13 @@ static void survive_one_cut(uint64_t seed)
 	struct err e;
 
 	for (int round = 0; round < 3; round++) {
-		struct chunk_folder *f = open_folder(d);
+		struct chunk_dir *f = open_dir(d);
 		faulty_cut_power(d, prng_below(&dice, 60));
 		while (put(f, acknowledged + 1, &e) == 0)
 			acknowledged++;
-		chunk_folder_close(f);
+		chunk_dir_close(f);
 		faulty_crash(d);
-		f = open_folder(d);
+		f = open_dir(d);
 		for (uint64_t i = 1; i <= acknowledged + 1; i++) {
 			int rc = verify(f, i);
 			if (rc != 0 && (rc != ERR_NOT_FOUND || i <= acknowledged))
@@ -323,7 +323,7 @@ static void survive_one_cut(uint64_t seed)
 					 (unsigned long long)seed, (unsigned long long)i,
 					 (unsigned long long)acknowledged, err_name(rc));
 		}
-		chunk_folder_close(f);
+		chunk_dir_close(f);
 	}
 	faulty_free(d);
 }
@@ -339,39 +339,39 @@ static void removed_chunks_come_back_for_a_day(void **state)
 {
 	const uint64_t hour_ms = 3600000;
 	struct faulty *d = faulty_new(1);
-	struct chunk_folder *f = open_folder(d);
+	struct chunk_dir *f = open_dir(d);
 	struct chunk_id a = {VOLUME, 7, 1}, b = {VOLUME, 7, 2};
 	struct chunk_space s;
 	struct err e;
 	bool more;
 
 	(void)state;
-	for (unsigned part = 0; part < CHUNK_FOLDER_PARTS; part++)
-		assert_int_equal(chunk_folder_count(f, part, &e), 0);
+	for (unsigned part = 0; part < CHUNK_DIR_PARTS; part++)
+		assert_int_equal(chunk_dir_count(f, part, &e), 0);
 	assert_int_equal(put(f, 1, &e) + put(f, 2, &e), 0);
-	assert_int_equal(chunk_folder_empty_trash(f, 1, &more, &e), 0);
-	assert_int_equal(chunk_folder_remove(f, &a, &e) + chunk_folder_remove(f, &b, &e), 0);
-	assert_int_equal(chunk_folder_remove(f, &b, &e), ERR_NOT_FOUND);
-	chunk_folder_space(f, &s);
+	assert_int_equal(chunk_dir_empty_trash(f, 1, &more, &e), 0);
+	assert_int_equal(chunk_dir_remove(f, &a, &e) + chunk_dir_remove(f, &b, &e), 0);
+	assert_int_equal(chunk_dir_remove(f, &b, &e), ERR_NOT_FOUND);
+	chunk_dir_space(f, &s);
 	assert_int_equal(s.chunks + s.chunk_bytes, 0);
-	assert_int_equal(chunk_folder_empty_trash(f, 1 + 23 * hour_ms, &more, &e), 0);
+	assert_int_equal(chunk_dir_empty_trash(f, 1 + 23 * hour_ms, &more, &e), 0);
 	/* A restart does not make the day shorter. */
-	chunk_folder_close(f);
-	f = open_folder(d);
-	assert_int_equal(chunk_folder_empty_trash(f, 1, &more, &e), 0);
+	chunk_dir_close(f);
+	f = open_dir(d);
+	assert_int_equal(chunk_dir_empty_trash(f, 1, &more, &e), 0);
 	assert_int_equal(verify(f, 1), 0);
-	assert_int_equal(chunk_folder_empty_trash(f, 1 + 3 * hour_ms, &more, &e), 0);
+	assert_int_equal(chunk_dir_empty_trash(f, 1 + 3 * hour_ms, &more, &e), 0);
 	assert_int_equal(verify(f, 2), ERR_NOT_FOUND);
 	assert_int_equal(verify(f, 1), 0);
-	assert_int_equal(chunk_folder_trash_bytes(f), 0);
-	chunk_folder_close(f);
+	assert_int_equal(chunk_dir_trash_bytes(f), 0);
+	chunk_dir_close(f);
 	faulty_free(d);
 }
 
 static void chunks_are_counted_and_listed(void **state)
 {
 	struct faulty *d = faulty_new(1);
-	struct chunk_folder *f = open_folder(d);
+	struct chunk_dir *f = open_dir(d);
 	uint64_t volumes[4], sum = 0;
 	struct chunk_space s;
 	struct chunk_id *ids;
@@ -383,24 +383,24 @@ static void chunks_are_counted_and_listed(void **state)
 		assert_int_equal(put(f, i, &e), 0);
 		sum += chunk(i).length;
 	}
-	chunk_folder_close(f);
-	f = open_folder(d);
-	for (unsigned part = 0; part < CHUNK_FOLDER_PARTS; part++) {
-		assert_int_equal(chunk_folder_list(f, VOLUME, part, &ids, &n, &e), 0);
+	chunk_dir_close(f);
+	f = open_dir(d);
+	for (unsigned part = 0; part < CHUNK_DIR_PARTS; part++) {
+		assert_int_equal(chunk_dir_list(f, VOLUME, part, &ids, &n, &e), 0);
 		found += n;
 		free(ids);
 		if (part == 100)
 			assert_int_equal(put(f, 41, &e) + put(f, 1, &e), 0);
-		assert_int_equal(chunk_folder_count(f, part, &e), 0);
+		assert_int_equal(chunk_dir_count(f, part, &e), 0);
 	}
-	chunk_folder_space(f, &s);
+	chunk_dir_space(f, &s);
 	assert_in_range(found, 40, 41);
 	assert_int_equal(s.chunks, 41);
 	assert_int_equal(s.chunk_bytes, sum + chunk(41).length);
-	assert_int_equal(chunk_folder_volumes(f, volumes, 4, &n, &e), 0);
+	assert_int_equal(chunk_dir_volumes(f, volumes, 4, &n, &e), 0);
 	assert_int_equal(n, 1);
 	assert_int_equal(volumes[0], VOLUME);
-	chunk_folder_close(f);
+	chunk_dir_close(f);
 	faulty_free(d);
 }
 
@@ -415,18 +415,17 @@ static void without_room_nothing_is_written(void **state)
 {
 	struct faulty *d = faulty_new(1);
 	struct disk little = *faulty_disk(d);
-	struct chunk_folder_options o = {
-		.dir = "chunks", .disk = &little, .reserve_bytes = 1 << 20};
-	struct chunk_folder *f;
+	struct chunk_dir_options o = {.dir = "chunks", .disk = &little, .reserve_bytes = 1 << 20};
+	struct chunk_dir *f;
 	struct err e;
 
 	(void)state;
 	little.space = tell_little;
-	assert_int_equal(chunk_folder_open(&f, &o, &e), 0);
+	assert_int_equal(chunk_dir_open(&f, &o, &e), 0);
 	uint64_t changes = faulty_changes(d);
 	assert_int_equal(put(f, 1, &e), ERR_DISK_FULL);
 	assert_int_equal(faulty_changes(d), changes);
-	chunk_folder_close(f);
+	chunk_dir_close(f);
 	faulty_free(d);
 }
 
@@ -455,7 +454,7 @@ static void large_chunks_are_whole_on_a_real_disk(void **state)
 		assert_int_equal(chunk_file_check(d, f, &head, &e), 0);
 		d->close(f);
 	}
-	assert_int_equal(disk_remove_folder(d, dir, NULL), 0);
+	assert_int_equal(disk_remove_dir(d, dir, NULL), 0);
 	free(data);
 }
 

@@ -1,4 +1,4 @@
-#include "agent/chunks/folder_state.h"
+#include "agent/chunks/dir_state.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -13,13 +13,12 @@ static unsigned part_of(const struct chunk_id *id)
 	return (unsigned)(x >> 56);
 }
 
-void chunk_place_find(const struct chunk_folder *f, const struct chunk_id *id,
-		      struct chunk_place *ret)
+void chunk_place_find(const struct chunk_dir *f, const struct chunk_id *id, struct chunk_place *ret)
 {
 	unsigned long long v = id->volume, s = id->session, n = id->number;
 
 	snprintf(ret->new, sizeof ret->new, "%s/new/%llx-%llx-%llx", f->dir, v, s, n);
-	snprintf(ret->folder, sizeof ret->folder, "%s/%llx/%02x", f->dir, v, part_of(id));
+	snprintf(ret->directory, sizeof ret->directory, "%s/%llx/%02x", f->dir, v, part_of(id));
 	snprintf(ret->final, sizeof ret->final, "%s/%llx/%02x/%llx-%llx", f->dir, v, part_of(id), s,
 		 n);
 }
@@ -30,7 +29,7 @@ static bool is_same(const struct chunk_id *a, const struct chunk_id *b)
 }
 
 /* Waits until nobody else writes this chunk. */
-static void hold(struct chunk_folder *f, const struct chunk_id *id)
+static void hold(struct chunk_dir *f, const struct chunk_id *id)
 {
 	struct chunk_id *slot;
 
@@ -51,7 +50,7 @@ static void hold(struct chunk_folder *f, const struct chunk_id *id)
 	pthread_mutex_unlock(&f->lock);
 }
 
-static void release(struct chunk_folder *f, const struct chunk_id *id)
+static void release(struct chunk_dir *f, const struct chunk_id *id)
 {
 	pthread_mutex_lock(&f->lock);
 	for (int i = 0; i < CHUNK_WRITERS_MAX; i++) {
@@ -67,7 +66,7 @@ static uint64_t contents(uint64_t file_bytes)
 	return file_bytes > CHUNK_HEAD_BYTES ? file_bytes - CHUNK_HEAD_BYTES : 0;
 }
 
-void chunk_count_add(struct chunk_folder *f, const struct chunk_id *id, uint64_t file_bytes)
+void chunk_count_add(struct chunk_dir *f, const struct chunk_id *id, uint64_t file_bytes)
 {
 	if (!f->counted[part_of(id)])
 		return;
@@ -76,7 +75,7 @@ void chunk_count_add(struct chunk_folder *f, const struct chunk_id *id, uint64_t
 	atomic_fetch_add(&f->chunk_bytes, contents(file_bytes));
 }
 
-void chunk_count_drop(struct chunk_folder *f, const struct chunk_id *id, uint64_t file_bytes)
+void chunk_count_drop(struct chunk_dir *f, const struct chunk_id *id, uint64_t file_bytes)
 {
 	if (!f->counted[part_of(id)])
 		return;
@@ -85,14 +84,14 @@ void chunk_count_drop(struct chunk_folder *f, const struct chunk_id *id, uint64_
 	atomic_fetch_sub(&f->chunk_bytes, contents(file_bytes));
 }
 
-static int make_folder(const struct disk *d, const char *dir, struct err *e)
+static int make_directory(const struct disk *d, const char *dir, struct err *e)
 {
 	int rc = d->make_dir(d->ctx, dir, e);
 
 	return rc == ERR_EXISTS ? 0 : rc;
 }
 
-int chunk_place_move_in(struct chunk_folder *f, const struct chunk_id *id,
+int chunk_place_move_in(struct chunk_dir *f, const struct chunk_id *id,
 			const struct chunk_place *at, const char *from, struct err *e)
 {
 	const struct disk *d = f->disk;
@@ -102,9 +101,9 @@ int chunk_place_move_in(struct chunk_folder *f, const struct chunk_id *id,
 	if (rc != ERR_NOT_FOUND)
 		return rc;
 	snprintf(volume, sizeof volume, "%s/%llx", f->dir, (unsigned long long)id->volume);
-	rc = make_folder(d, volume, e);
+	rc = make_directory(d, volume, e);
 	if (rc == 0)
-		rc = make_folder(d, at->folder, e);
+		rc = make_directory(d, at->directory, e);
 	if (rc == 0)
 		rc = d->sync_dir(d->ctx, volume, e);
 	if (rc == 0)
@@ -114,7 +113,7 @@ int chunk_place_move_in(struct chunk_folder *f, const struct chunk_id *id,
 	return rc;
 }
 
-bool chunk_place_clear(const struct chunk_folder *f, const struct chunk_place *at)
+bool chunk_place_clear(const struct chunk_dir *f, const struct chunk_place *at)
 {
 	const struct disk *d = f->disk;
 	char aside[CHUNK_PATH_ROOM + 16];
@@ -128,7 +127,7 @@ bool chunk_place_clear(const struct chunk_folder *f, const struct chunk_place *a
 }
 
 /* Is there a file for this chunk, and is it good? ERR_EXISTS: other bytes have its id. */
-static int find_same(struct chunk_folder *f, const struct chunk_place *at,
+static int find_same(struct chunk_dir *f, const struct chunk_place *at,
 		     const struct chunk_head *head, bool *ret_there, bool *ret_good, struct err *e)
 {
 	struct disk_file *file;
@@ -152,7 +151,7 @@ static int find_same(struct chunk_folder *f, const struct chunk_place *at,
 	return rc == ERR_CORRUPT ? 0 : rc;
 }
 
-static int check_room(struct chunk_folder *f, uint64_t promised, struct err *e)
+static int check_room(struct chunk_dir *f, uint64_t promised, struct err *e)
 {
 	uint64_t left = disk_space(f->disk, f->dir);
 
@@ -165,7 +164,7 @@ static int check_room(struct chunk_folder *f, uint64_t promised, struct err *e)
 		       (unsigned long long)(f->reserve_bytes >> 20));
 }
 
-static int write_new(struct chunk_folder *f, const struct chunk_place *at,
+static int write_new(struct chunk_dir *f, const struct chunk_place *at,
 		     const struct chunk_head *head, const void *bytes, struct err *e)
 {
 	const struct disk *d = f->disk;
@@ -182,7 +181,7 @@ static int write_new(struct chunk_folder *f, const struct chunk_place *at,
 	return rc ? rc : d->sync_dir(d->ctx, dir, e);
 }
 
-static int keep(struct chunk_folder *f, const struct chunk_head *head, const void *bytes,
+static int keep(struct chunk_dir *f, const struct chunk_head *head, const void *bytes,
 		struct err *e)
 {
 	uint64_t need = CHUNK_HEAD_BYTES + head->length;
@@ -212,7 +211,7 @@ static int keep(struct chunk_folder *f, const struct chunk_head *head, const voi
 	return rc;
 }
 
-int chunk_folder_put(struct chunk_folder *f, const struct chunk_request *r, struct err *e)
+int chunk_dir_put(struct chunk_dir *f, const struct chunk_request *r, struct err *e)
 {
 	struct chunk_head head = {.id = r->id, .length = r->length};
 
@@ -228,8 +227,8 @@ int chunk_folder_put(struct chunk_folder *f, const struct chunk_request *r, stru
 	return rc;
 }
 
-static int open_chunk(struct chunk_folder *f, const struct chunk_id *id,
-		      struct disk_file **ret_file, struct chunk_head *ret_head, struct err *e)
+static int open_chunk(struct chunk_dir *f, const struct chunk_id *id, struct disk_file **ret_file,
+		      struct chunk_head *ret_head, struct err *e)
 {
 	struct chunk_place at;
 
@@ -247,9 +246,8 @@ static int open_chunk(struct chunk_folder *f, const struct chunk_id *id,
 	return rc;
 }
 
-int chunk_folder_find(struct chunk_folder *f, const struct chunk_id *id, uint32_t offset,
-		      uint32_t length, struct chunk_part *ret_part, struct disk_file **ret_file,
-		      struct err *e)
+int chunk_dir_find(struct chunk_dir *f, const struct chunk_id *id, uint32_t offset, uint32_t length,
+		   struct chunk_part *ret_part, struct disk_file **ret_file, struct err *e)
 {
 	struct chunk_part *p = ret_part;
 	struct chunk_head head;
@@ -274,8 +272,8 @@ int chunk_folder_find(struct chunk_folder *f, const struct chunk_id *id, uint32_
 	return 0;
 }
 
-int chunk_folder_verify(struct chunk_folder *f, const struct chunk_id *id, uint32_t length,
-			uint32_t sum, struct err *e)
+int chunk_dir_verify(struct chunk_dir *f, const struct chunk_id *id, uint32_t length, uint32_t sum,
+		     struct err *e)
 {
 	struct disk_file *file;
 	struct chunk_head head;
@@ -291,8 +289,8 @@ int chunk_folder_verify(struct chunk_folder *f, const struct chunk_id *id, uint3
 	return rc;
 }
 
-int chunk_folder_check(struct chunk_folder *f, const struct chunk_id *id, uint32_t *ret_length,
-		       struct err *e)
+int chunk_dir_check(struct chunk_dir *f, const struct chunk_id *id, uint32_t *ret_length,
+		    struct err *e)
 {
 	struct disk_file *file;
 	struct chunk_head head;
@@ -306,7 +304,7 @@ int chunk_folder_check(struct chunk_folder *f, const struct chunk_id *id, uint32
 	return rc;
 }
 
-void chunk_folder_space(struct chunk_folder *f, struct chunk_space *ret_space)
+void chunk_dir_space(struct chunk_dir *f, struct chunk_space *ret_space)
 {
 	uint64_t left = disk_space(f->disk, f->dir);
 	struct statvfs s;

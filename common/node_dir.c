@@ -1,4 +1,4 @@
-#include "common/node_folder.h"
+#include "common/node_dir.h"
 
 #include "common/durable.h"
 #include "common/file.h"
@@ -12,7 +12,7 @@
 
 #define PATH_ROOM (CONF_PATH_MAX + 32)
 
-int node_folder_make(const char *dir, struct err *e)
+int node_dir_make(const char *dir, struct err *e)
 {
 	if (mkdir(dir, 0700) == 0)
 		return durable_name(dir, e);
@@ -21,7 +21,7 @@ int node_folder_make(const char *dir, struct err *e)
 	return err_sys(e, ERR_IO, errno, "cannot create the directory %s", dir);
 }
 
-int node_folder_check(const char *dir, struct err *e)
+int node_dir_check(const char *dir, struct err *e)
 {
 	char path[PATH_ROOM];
 
@@ -40,7 +40,7 @@ int node_folder_check(const char *dir, struct err *e)
 	return 0;
 }
 
-int node_folder_key(const char *dir, uint8_t ret_key[LINK_KEY_BYTES], struct err *e)
+int node_dir_key(const char *dir, uint8_t ret_key[LINK_KEY_BYTES], struct err *e)
 {
 	uint8_t secret[LINK_SECRET_BYTES];
 	char path[PATH_ROOM];
@@ -58,8 +58,8 @@ int node_folder_key(const char *dir, uint8_t ret_key[LINK_KEY_BYTES], struct err
 	return rc;
 }
 
-void node_folder_listener(const char *model, const char *model_rpc, const char *rpc,
-			  char ret_address[CONF_ADDRESS_MAX])
+void node_dir_listener(const char *model, const char *model_rpc, const char *rpc,
+		       char ret_address[CONF_ADDRESS_MAX])
 {
 	unsigned from = conf_address_port(model), to = conf_address_port(rpc);
 	unsigned port = from + to - conf_address_port(model_rpc);
@@ -81,15 +81,15 @@ static int mark_joining(const char *dir, struct err *e)
 	int rc;
 
 	snprintf(path, sizeof path, "%s/data", dir);
-	rc = node_folder_make(path, e);
+	rc = node_dir_make(path, e);
 	if (rc)
 		return rc;
 	snprintf(path, sizeof path, "%s/data/joining", dir);
 	return durable_mark(path, e);
 }
 
-int node_folder_finish(const char *dir, const struct agent_conf *c, char *ret_path, size_t size,
-		       struct err *e)
+int node_dir_finish(const char *dir, const struct agent_conf *c, char *ret_path, size_t size,
+		    struct err *e)
 {
 	char temporary[PATH_ROOM];
 	int rc = mark_joining(dir, e);
@@ -101,6 +101,6 @@ int node_folder_finish(const char *dir, const struct agent_conf *c, char *ret_pa
 	FILE *f = fopen(temporary, "we");
 	if (!f)
 		return err_sys(e, ERR_IO, errno, "%s", temporary);
-	owner_as_folder(fileno(f), ret_path);
+	owner_as_dir(fileno(f), ret_path);
 	return durable_replace(f, agent_conf_write(f, c, e), temporary, ret_path, e);
 }

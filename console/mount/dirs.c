@@ -1,4 +1,4 @@
-#include "console/mount/folders.h"
+#include "console/mount/dirs.h"
 
 #include "common/clock.h"
 
@@ -19,25 +19,25 @@ struct known {
 	uint32_t names_n, taken, room;
 };
 
-struct folders {
+struct dirs {
 	pthread_mutex_t lock;
 	struct inode *making;
 	uint64_t uses;
-	struct known known[FOLDERS_MAX];
+	struct known known[DIRS_MAX];
 };
 
-struct folders *folders_new(void)
+struct dirs *dirs_new(void)
 {
-	struct folders *f = calloc(1, sizeof *f);
+	struct dirs *f = calloc(1, sizeof *f);
 
 	if (f)
 		pthread_mutex_init(&f->lock, NULL);
 	return f;
 }
 
-static struct known *find(struct folders *f, uint64_t ino)
+static struct known *find(struct dirs *f, uint64_t ino)
 {
-	for (size_t n = 0; n < FOLDERS_MAX; n++) {
+	for (size_t n = 0; n < DIRS_MAX; n++) {
 		if (f->known[n].ino == ino) {
 			f->known[n].used = ++f->uses;
 			return &f->known[n];
@@ -48,9 +48,9 @@ static struct known *find(struct folders *f, uint64_t ino)
 
 /* --- names that are being made --- */
 
-void folders_making(struct mount *m, struct inode *i)
+void dirs_making(struct mount *m, struct inode *i)
 {
-	struct folders *f = m->folders;
+	struct dirs *f = m->dirs;
 
 	pthread_mutex_lock(&f->lock);
 	struct known *k = find(f, i->making.parent);
@@ -63,9 +63,9 @@ void folders_making(struct mount *m, struct inode *i)
 	pthread_mutex_unlock(&f->lock);
 }
 
-void folders_made(struct mount *m, struct inode *i)
+void dirs_made(struct mount *m, struct inode *i)
 {
-	struct folders *f = m->folders;
+	struct dirs *f = m->dirs;
 
 	pthread_mutex_lock(&f->lock);
 	for (struct inode **at = &f->making; *at; at = &(*at)->making.next) {
@@ -84,10 +84,10 @@ static bool is_wanted(const struct making *k, uint64_t parent, const char *name,
 	       (!name || strcmp(k->name, name) == 0);
 }
 
-struct inode *folders_find_making(struct mount *m, uint64_t parent, const char *name,
-				  uint64_t before_us)
+struct inode *dirs_find_making(struct mount *m, uint64_t parent, const char *name,
+			       uint64_t before_us)
 {
-	struct folders *f = m->folders;
+	struct dirs *f = m->dirs;
 
 	pthread_mutex_lock(&f->lock);
 	struct inode *i = f->making;
@@ -99,7 +99,7 @@ struct inode *folders_find_making(struct mount *m, uint64_t parent, const char *
 	return i;
 }
 
-/* --- whole folders --- */
+/* --- whole directories --- */
 
 static uint64_t hash_name(struct slice name, uint64_t seed)
 {
@@ -145,7 +145,7 @@ static bool widen(struct known *k)
 
 static bool add_name(struct known *k, uint64_t hash)
 {
-	if ((k->taken + 1) * 2 > k->room && (k->names_n >= FOLDERS_NAMES_MAX || !widen(k)))
+	if ((k->taken + 1) * 2 > k->room && (k->names_n >= DIRS_NAMES_MAX || !widen(k)))
 		return false;
 	size_t at = place_of(k, hash);
 	if (k->names[at])
@@ -156,16 +156,16 @@ static bool add_name(struct known *k, uint64_t hash)
 	return true;
 }
 
-/* This mount has caused folder->generation. false: others have changed the folder, too. */
-static bool count_own(struct known *k, const struct fs_attr *folder, uint64_t asked_us)
+/* This mount has caused directory->generation. false: others have changed the directory, too. */
+static bool count_own(struct known *k, const struct fs_attr *directory, uint64_t asked_us)
 {
-	uint64_t generation = folder->generation;
+	uint64_t generation = directory->generation;
 
 	if (generation <= k->base || generation > k->base + 64)
 		return false;
 	k->later |= UINT64_C(1) << (generation - k->base - 1);
 	if (generation > k->attr.generation)
-		k->attr = *folder;
+		k->attr = *directory;
 	if (asked_us > k->top_us)
 		k->top_us = asked_us;
 	while (k->later & 1) {
@@ -178,41 +178,41 @@ static bool count_own(struct known *k, const struct fs_attr *folder, uint64_t as
 }
 
 /* In place of the one that was not used for the longest time. */
-static struct known *begin(struct folders *f, const struct fs_attr *folder, uint64_t asked_us)
+static struct known *begin(struct dirs *f, const struct fs_attr *directory, uint64_t asked_us)
 {
-	struct known *k = find(f, folder->ino);
+	struct known *k = find(f, directory->ino);
 
-	for (size_t n = 0; !k && n < FOLDERS_MAX; n++)
+	for (size_t n = 0; !k && n < DIRS_MAX; n++)
 		if (!f->known[n].ino)
 			k = &f->known[n];
 	if (!k) {
 		k = f->known;
-		for (size_t n = 1; n < FOLDERS_MAX; n++)
+		for (size_t n = 1; n < DIRS_MAX; n++)
 			if (f->known[n].used < k->used)
 				k = &f->known[n];
 	}
 	forget(k);
-	k->ino = folder->ino;
+	k->ino = directory->ino;
 	k->used = ++f->uses;
-	k->base = folder->generation;
-	k->attr = *folder;
+	k->base = directory->generation;
+	k->attr = *directory;
 	k->good_us = k->top_us = asked_us;
 	return k;
 }
 
-void folders_know(struct mount *m, const struct fs_attr *folder, const struct slice *names,
-		  size_t names_n, uint64_t asked_us)
+void dirs_know(struct mount *m, const struct fs_attr *directory, const struct slice *names,
+	       size_t names_n, uint64_t asked_us)
 {
-	struct folders *f = m->folders;
+	struct dirs *f = m->dirs;
 
 	pthread_mutex_lock(&f->lock);
-	struct known *k = find(f, folder->ino);
+	struct known *k = find(f, directory->ino);
 	/* An answer that was overtaken tells nothing new. */
-	if (!k || k->attr.generation <= folder->generation) {
-		k = begin(f, folder, asked_us);
+	if (!k || k->attr.generation <= directory->generation) {
+		k = begin(f, directory, asked_us);
 		k->whole = true;
 		for (size_t n = 0; n < names_n && k->whole; n++)
-			k->whole = add_name(k, hash_name(names[n], folder->ino));
+			k->whole = add_name(k, hash_name(names[n], directory->ino));
 	}
 	pthread_mutex_unlock(&f->lock);
 }
@@ -227,44 +227,44 @@ static void remove_name(struct known *k, uint64_t hash)
 	k->names_n--;
 }
 
-void folders_changed(struct mount *m, const struct fs_attr *folder, const char *went,
-		     const char *came, uint64_t asked_us)
+void dirs_changed(struct mount *m, const struct fs_attr *directory, const char *went,
+		  const char *came, uint64_t asked_us)
 {
-	struct folders *f = m->folders;
+	struct dirs *f = m->dirs;
 
-	inode_date_change(m, folder->ino);
+	inode_date_change(m, directory->ino);
 	pthread_mutex_lock(&f->lock);
-	struct known *k = find(f, folder->ino);
-	if (!k || !count_own(k, folder, asked_us))
-		k = begin(f, folder, asked_us);
+	struct known *k = find(f, directory->ino);
+	if (!k || !count_own(k, directory, asked_us))
+		k = begin(f, directory, asked_us);
 	if (k->whole && went)
-		remove_name(k, hash_name(slice_str(went), folder->ino));
+		remove_name(k, hash_name(slice_str(went), directory->ino));
 	if (k->whole && came)
-		k->whole = add_name(k, hash_name(slice_str(came), folder->ino));
+		k->whole = add_name(k, hash_name(slice_str(came), directory->ino));
 	pthread_mutex_unlock(&f->lock);
 }
 
-bool folders_seen(struct mount *m, const struct fs_attr *folder, uint64_t asked_us)
+bool dirs_seen(struct mount *m, const struct fs_attr *directory, uint64_t asked_us)
 {
-	struct folders *f = m->folders;
+	struct dirs *f = m->dirs;
 
 	pthread_mutex_lock(&f->lock);
-	struct known *k = find(f, folder->ino);
-	bool same = k && folder->generation == k->base && !k->later;
-	if (same && folder->ctime_ns >= k->attr.ctime_ns)
-		k->attr = *folder;
+	struct known *k = find(f, directory->ino);
+	bool same = k && directory->generation == k->base && !k->later;
+	if (same && directory->ctime_ns >= k->attr.ctime_ns)
+		k->attr = *directory;
 	if (same && asked_us > k->good_us)
 		k->good_us = asked_us;
 	/* A change of this mount that is on its way may explain it; that confirms it again. */
-	if (k && folder->generation > k->attr.generation)
+	if (k && directory->generation > k->attr.generation)
 		k->good_us = 0;
 	pthread_mutex_unlock(&f->lock);
 	return same;
 }
 
-void folders_forget(struct mount *m, uint64_t ino)
+void dirs_forget(struct mount *m, uint64_t ino)
 {
-	struct folders *f = m->folders;
+	struct dirs *f = m->dirs;
 
 	pthread_mutex_lock(&f->lock);
 	struct known *k = find(f, ino);
@@ -273,9 +273,9 @@ void folders_forget(struct mount *m, uint64_t ino)
 	pthread_mutex_unlock(&f->lock);
 }
 
-uint64_t folders_attr(struct mount *m, uint64_t ino, struct fs_attr *ret_attr)
+uint64_t dirs_attr(struct mount *m, uint64_t ino, struct fs_attr *ret_attr)
 {
-	struct folders *f = m->folders;
+	struct dirs *f = m->dirs;
 
 	pthread_mutex_lock(&f->lock);
 	struct known *k = find(f, ino);
@@ -286,9 +286,9 @@ uint64_t folders_attr(struct mount *m, uint64_t ino, struct fs_attr *ret_attr)
 	return good_us;
 }
 
-bool folders_lacks(struct mount *m, uint64_t ino, const char *name)
+bool dirs_lacks(struct mount *m, uint64_t ino, const char *name)
 {
-	struct folders *f = m->folders;
+	struct dirs *f = m->dirs;
 
 	pthread_mutex_lock(&f->lock);
 	struct known *k = find(f, ino);

@@ -9,42 +9,42 @@
  * directory's generation rises by one with each change, and answers tell it: as long as all
  * generations were caused by this mount, nobody else has changed the directory.
  *
- * Bounds: FOLDERS_MAX directories of at most FOLDERS_NAMES_MAX names (as hashes); the least
+ * Bounds: DIRS_MAX directories of at most DIRS_NAMES_MAX names (as hashes); the least
  * recently used one goes first.
  *
  * Threads: any; one lock, held for a moment.
  */
-#ifndef DROVER_CONSOLE_MOUNT_FOLDERS_H
-#define DROVER_CONSOLE_MOUNT_FOLDERS_H
+#ifndef DROVER_CONSOLE_MOUNT_DIRS_H
+#define DROVER_CONSOLE_MOUNT_DIRS_H
 
 #include "console/mount/inode.h"
 
-#define FOLDERS_MAX 64
-#define FOLDERS_NAMES_MAX 16384
+#define DIRS_MAX 64
+#define DIRS_NAMES_MAX 16384
 
-struct folders *folders_new(void);
+struct dirs *dirs_new(void);
 
-/* i->making is filled in, and stays so until folders_made. */
-void folders_making(struct mount *m, struct inode *i);
-void folders_made(struct mount *m, struct inode *i);
+/* i->making is filled in, and stays so until dirs_made. */
+void dirs_making(struct mount *m, struct inode *i);
+void dirs_made(struct mount *m, struct inode *i);
 /* Finds one that was created before that time, and adds a reference. With name NULL any in that
  * directory, and with parent 0 any at all. NULL: there is none. */
-struct inode *folders_find_making(struct mount *m, uint64_t parent, const char *name,
-				  uint64_t before_us);
+struct inode *dirs_find_making(struct mount *m, uint64_t parent, const char *name,
+			       uint64_t before_us);
 
 /* This mount has made the directory, or read all of it at that generation: `names_n` names. */
-void folders_know(struct mount *m, const struct fs_attr *folder, const struct slice *names,
-		  size_t names_n, uint64_t asked_us);
+void dirs_know(struct mount *m, const struct fs_attr *directory, const struct slice *names,
+	       size_t names_n, uint64_t asked_us);
 /* This mount's own change, which made the directory what it is: a name went, another came; NULL:
  * none. */
-void folders_changed(struct mount *m, const struct fs_attr *folder, const char *went,
-		     const char *came, uint64_t asked_us);
+void dirs_changed(struct mount *m, const struct fs_attr *directory, const char *went,
+		  const char *came, uint64_t asked_us);
 /* An answer to a request of that time. Returns whether only this mount has changed it. */
-bool folders_seen(struct mount *m, const struct fs_attr *folder, uint64_t asked_us);
-void folders_forget(struct mount *m, uint64_t ino);
+bool dirs_seen(struct mount *m, const struct fs_attr *directory, uint64_t asked_us);
+void dirs_forget(struct mount *m, uint64_t ino);
 /* Returns when a request last confirmed the directory's attributes; 0: they are not known. */
-uint64_t folders_attr(struct mount *m, uint64_t ino, struct fs_attr *ret_attr);
+uint64_t dirs_attr(struct mount *m, uint64_t ino, struct fs_attr *ret_attr);
 /* Whether the directory had no such name when it was last confirmed. */
-bool folders_lacks(struct mount *m, uint64_t ino, const char *name);
+bool dirs_lacks(struct mount *m, uint64_t ino, const char *name);
 
 #endif

@@ -6,13 +6,13 @@
  *   chunks/checked-<xx>          the part that was checked last; empty
  *
  * A name is "<session>-<number>", in new/ and trash/ behind "<volume>-", all in hex. xx, the part,
- * is a hash of session and number, so that no folder becomes large. A file has the chunk's id and
- * checksums, then its bytes (chunk_file.h), and is never changed.
+ * is a hash of session and number, so that no directory becomes large. A file has the chunk's id
+ * and checksums, then its bytes (chunk_file.h), and is never changed.
  *
  * Recovery: a chunk is written to new/, its file is synced, then new/ itself, and only then is it
  * moved to its place. So a file that has a place is whole. The move is not synced: a crash leaves
  * the file under one of both names. After a crash, files in new/ may be whole or not, which their
- * checksums tell: chunk_folder_open moves the whole ones and removes the others. Only chunks of the
+ * checksums tell: chunk_dir_open moves the whole ones and removes the others. Only chunks of the
  * last seconds before a crash can be there, because the system writes such moves out by itself. So
  * a chunk costs one write of the disk's journal instead of two.
  *
@@ -25,47 +25,45 @@
  *
  * Threads: any. Calls that write the same chunk wait for each other.
  */
-#ifndef DROVER_AGENT_CHUNKS_FOLDER_H
-#define DROVER_AGENT_CHUNKS_FOLDER_H
+#ifndef DROVER_AGENT_CHUNKS_DIR_H
+#define DROVER_AGENT_CHUNKS_DIR_H
 
 #include "common/proto/chunk.h"
 #include "common/disk.h"
 
-#define CHUNK_FOLDER_PARTS 256
+#define CHUNK_DIR_PARTS 256
 #define CHUNK_TRASH_HOURS 24
 
-struct chunk_folder;
+struct chunk_dir;
 
-struct chunk_folder_options {
+struct chunk_dir_options {
 	const char *dir; /* made if it does not exist; its parent must */
 	const struct disk *disk;
 	uint64_t reserve_bytes; /* of the disk, that chunks never use */
 };
 
-int chunk_folder_open(struct chunk_folder **ret_folder, const struct chunk_folder_options *o,
-		      struct err *e);
-void chunk_folder_close(struct chunk_folder *f); /* NULL is fine */
+int chunk_dir_open(struct chunk_dir **ret_dir, const struct chunk_dir_options *o, struct err *e);
+void chunk_dir_close(struct chunk_dir *f); /* NULL is fine */
 
 /* Keeps the chunk of a CHUNK_PUT; when this returns 0, it is on the disk. It is fine if it was
  * there already; a damaged copy is replaced. ERR_DISK_FULL: nothing was written. ERR_CORRUPT: the
  * data do not match their checksums. ERR_EXISTS: other bytes have this id. */
-int chunk_folder_put(struct chunk_folder *f, const struct chunk_request *r, struct err *e);
+int chunk_dir_put(struct chunk_dir *f, const struct chunk_request *r, struct err *e);
 
 /* Finds the blocks that touch these bytes; those behind the chunk's end are left out.
  * ret_part->data has only their length: they are in *ret_file, from CHUNK_HEAD_BYTES +
  * ret_part->offset on, and nobody has checked them. The caller closes the file. ERR_NOT_FOUND;
  * ERR_CORRUPT: the file's head is damaged, or the file has another size. */
-int chunk_folder_find(struct chunk_folder *f, const struct chunk_id *id, uint32_t offset,
-		      uint32_t length, struct chunk_part *ret_part, struct disk_file **ret_file,
-		      struct err *e);
+int chunk_dir_find(struct chunk_dir *f, const struct chunk_id *id, uint32_t offset, uint32_t length,
+		   struct chunk_part *ret_part, struct disk_file **ret_file, struct err *e);
 
 /* Reads the whole copy. ERR_CORRUPT: it is damaged, or is not the chunk with this length and sum.
  */
-int chunk_folder_verify(struct chunk_folder *f, const struct chunk_id *id, uint32_t length,
-			uint32_t sum, struct err *e);
+int chunk_dir_verify(struct chunk_dir *f, const struct chunk_id *id, uint32_t length, uint32_t sum,
+		     struct err *e);
 
-void chunk_folder_space(struct chunk_folder *f, struct chunk_space *ret_space);
-uint64_t chunk_folder_trash_bytes(struct chunk_folder *f);
+void chunk_dir_space(struct chunk_dir *f, struct chunk_space *ret_space);
+uint64_t chunk_dir_trash_bytes(struct chunk_dir *f);
 
 /* The files of one volume, in whole pages. */
 struct chunk_usage {
@@ -73,45 +71,43 @@ struct chunk_usage {
 	uint64_t bytes, trash_bytes;
 	uint64_t limit_bytes; /* of `bytes`, for the caller to enforce; 0: none */
 };
-struct chunk_usage chunk_folder_usage(struct chunk_folder *f, uint64_t volume);
-void chunk_folder_limit(struct chunk_folder *f, uint64_t volume, uint64_t limit_bytes);
+struct chunk_usage chunk_dir_usage(struct chunk_dir *f, uint64_t volume);
+void chunk_dir_limit(struct chunk_dir *f, uint64_t volume, uint64_t limit_bytes);
 /* Whether little more than the reserve is free. */
-bool chunk_folder_is_short(struct chunk_folder *f);
+bool chunk_dir_is_short(struct chunk_dir *f);
 
-/* --- for looking after the folder; only one thread may count, remove and empty the trash --- */
+/* --- for looking after the directory; only one thread may count, remove and empty the trash --- */
 
 /* The volumes that have had chunks here, at most `max`. */
-int chunk_folder_volumes(struct chunk_folder *f, uint64_t *ret_volumes, size_t max, size_t *ret_n,
-			 struct err *e);
+int chunk_dir_volumes(struct chunk_dir *f, uint64_t *ret_volumes, size_t max, size_t *ret_n,
+		      struct err *e);
 /* A volume's chunks in one part; the caller frees *ret_ids. ERR_CORRUPT: the directory is
  * unreadable. */
-int chunk_folder_list(struct chunk_folder *f, uint64_t volume, unsigned part,
-		      struct chunk_id **ret_ids, size_t *ret_n, struct err *e);
-/* Adds a part to what chunk_folder_space tells, and with part 0 the trash. Once for each part,
+int chunk_dir_list(struct chunk_dir *f, uint64_t volume, unsigned part, struct chunk_id **ret_ids,
+		   size_t *ret_n, struct err *e);
+/* Adds a part to what chunk_dir_space tells, and with part 0 the trash. Once for each part,
  * after the start. */
-int chunk_folder_count(struct chunk_folder *f, unsigned part, struct err *e);
+int chunk_dir_count(struct chunk_dir *f, unsigned part, struct err *e);
 /* Is there a file for this chunk, in its place or in the trash? An error is no answer;
  * ERR_CORRUPT: the file cannot be opened. */
-int chunk_folder_has(struct chunk_folder *f, const struct chunk_id *id, bool *ret_has,
-		     struct err *e);
+int chunk_dir_has(struct chunk_dir *f, const struct chunk_id *id, bool *ret_has, struct err *e);
 /* Reads and checks a copy that is there. ERR_CORRUPT, ERR_NOT_FOUND. *ret_length: of the chunk. */
-int chunk_folder_check(struct chunk_folder *f, const struct chunk_id *id, uint32_t *ret_length,
-		       struct err *e);
+int chunk_dir_check(struct chunk_dir *f, const struct chunk_id *id, uint32_t *ret_length,
+		    struct err *e);
 /* Moves a chunk to the trash. */
-int chunk_folder_remove(struct chunk_folder *f, const struct chunk_id *id, struct err *e);
+int chunk_dir_remove(struct chunk_dir *f, const struct chunk_id *id, struct err *e);
 /* Keeps chunks in the trash that were removed in the last `lag_ms` or are removed later, because
  * the backup may need them. 0 ends that. */
-void chunk_folder_hold(struct chunk_folder *f, uint64_t lag_ms);
+void chunk_dir_hold(struct chunk_dir *f, uint64_t lag_ms);
 /* Deletes a volume's chunks in the trash now. ERR_LOCKED: some are held. Volume 0, for a disk that
  * is short of space, deletes all, even those. */
-int chunk_folder_purge(struct chunk_folder *f, uint64_t volume, struct err *e);
+int chunk_dir_purge(struct chunk_dir *f, uint64_t volume, struct err *e);
 /* Deletes what has been in the trash for a day. Call it now and then with the monotonic time.
  * *ret_more: it has not finished. */
-int chunk_folder_empty_trash(struct chunk_folder *f, uint64_t now_ms, bool *ret_more,
-			     struct err *e);
+int chunk_dir_empty_trash(struct chunk_dir *f, uint64_t now_ms, bool *ret_more, struct err *e);
 
 /* Parts are checked one after the other, over restarts. */
-int chunk_folder_next_part(struct chunk_folder *f, unsigned *ret_part, struct err *e);
-int chunk_folder_checked(struct chunk_folder *f, unsigned part, struct err *e);
+int chunk_dir_next_part(struct chunk_dir *f, unsigned *ret_part, struct err *e);
+int chunk_dir_checked(struct chunk_dir *f, unsigned part, struct err *e);
 
 #endif

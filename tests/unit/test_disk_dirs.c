@@ -1,4 +1,4 @@
-/* Folders through the disk's door: the system's and the tests' own do the same. */
+/* Directories through the disk's door: the system's and the tests' own do the same. */
 #include "tests/unit/disk_faulty.h"
 
 #include <setjmp.h>
@@ -59,7 +59,7 @@ static int note(void *ctx, const char *name, struct err *e)
 	char *all = ctx;
 
 	(void)e;
-	/* In the order of the alphabet, for a folder of at most two. */
+	/* In the order of the alphabet, for a directory of at most two. */
 	char before[100];
 	strcpy(before, all);
 	if (before[0] && strcmp(name, before) < 0)
@@ -80,7 +80,7 @@ static const char *list(const struct place *p, const char *name)
 	return all;
 }
 
-static void folders(const struct place *p)
+static void dirs(const struct place *p)
 {
 	const struct disk *d = p->d;
 	struct err e;
@@ -95,7 +95,8 @@ static void folders(const struct place *p)
 	assert_int_equal(d->remove_dir(d->ctx, in(p, "one"), &e), ERR_EXISTS);
 	assert_true(d->unlink(d->ctx, in(p, "one"), &e) != 0);
 
-	/* A folder takes along what is in it; not over one that is not empty, but over an empty. */
+	/* A directory takes along what is in it; not over one that is not empty, but over an empty.
+	 */
 	assert_int_equal(d->rename(d->ctx, in(p, "one"), in(p, "two"), &e), 0);
 	assert_string_equal(list(p, NULL), "two");
 	assert_string_equal(list(p, "two"), "a b");
@@ -113,48 +114,48 @@ static void folders(const struct place *p)
 
 	/* Similar names are others. */
 	put(p, "one-more", "not in it");
-	assert_int_equal(disk_remove_folder(d, in(p, "one"), &e), 0);
+	assert_int_equal(disk_remove_dir(d, in(p, "one"), &e), 0);
 	assert_string_equal(list(p, NULL), "one-more");
-	assert_int_equal(disk_remove_folder(d, in(p, "one"), &e), 0);
+	assert_int_equal(disk_remove_dir(d, in(p, "one"), &e), 0);
 	assert_int_equal(d->remove_dir(d->ctx, in(p, "one"), &e), ERR_NOT_FOUND);
 
 	assert_int_equal(d->make_dir(d->ctx, in(p, "deep"), &e), 0);
 	assert_int_equal(d->make_dir(d->ctx, in(p, "deep/er"), &e), 0);
 	put(p, "deep/er/x", "y");
-	assert_true(disk_remove_folder(d, in(p, "deep"), &e) != 0);
+	assert_true(disk_remove_dir(d, in(p, "deep"), &e) != 0);
 	assert_string_equal(get(p, "deep/er/x"), "y");
-	assert_int_equal(disk_remove_folder(d, in(p, "deep/er"), &e), 0);
-	assert_int_equal(disk_remove_folder(d, in(p, "deep"), &e), 0);
+	assert_int_equal(disk_remove_dir(d, in(p, "deep/er"), &e), 0);
+	assert_int_equal(disk_remove_dir(d, in(p, "deep"), &e), 0);
 	assert_int_equal(d->unlink(d->ctx, in(p, "one-more"), &e), 0);
 	assert_string_equal(list(p, NULL), "");
 }
 
-static void folders_of_the_system(void **state)
+static void directories_of_the_system(void **state)
 {
 	struct place p = {.d = disk_real()};
 	const char *tmp = getenv("TMPDIR");
 
 	(void)state;
-	snprintf(p.root, sizeof p.root, "%.80s/drover-folders-XXXXXX", tmp ? tmp : "/tmp");
+	snprintf(p.root, sizeof p.root, "%.80s/drover-dirs-XXXXXX", tmp ? tmp : "/tmp");
 	assert_non_null(mkdtemp(p.root));
-	folders(&p);
+	dirs(&p);
 	assert_int_equal(p.d->make_dir(NULL, in(&p, "no/such"), NULL), ERR_NOT_FOUND);
 	assert_int_equal(rmdir(p.root), 0);
 }
 
-static void folders_of_the_tests(void **state)
+static void directories_of_the_tests(void **state)
 {
 	struct faulty *f = faulty_new(3);
 	struct place p = {.d = faulty_disk(f), .root = "/root"};
 
 	(void)state;
-	folders(&p);
+	dirs(&p);
 	assert_int_equal(faulty_count(f), 0);
 	faulty_free(f);
 }
 
-/* After a power cut a folder has its old or its new name, with all that was synced in it. */
-static void a_power_cut_leaves_a_folder_under_one_of_its_names(void **state)
+/* After a power cut a directory has its old or its new name, with all that was synced in it. */
+static void a_power_cut_leaves_a_directory_under_one_of_its_names(void **state)
 {
 	unsigned old_n = 0, new_n = 0;
 
@@ -190,9 +191,9 @@ static void a_power_cut_leaves_a_folder_under_one_of_its_names(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(folders_of_the_system),
-		cmocka_unit_test(folders_of_the_tests),
-		cmocka_unit_test(a_power_cut_leaves_a_folder_under_one_of_its_names),
+		cmocka_unit_test(directories_of_the_system),
+		cmocka_unit_test(directories_of_the_tests),
+		cmocka_unit_test(a_power_cut_leaves_a_directory_under_one_of_its_names),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

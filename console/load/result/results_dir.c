@@ -1,4 +1,4 @@
-#include "console/load/result/results_folder.h"
+#include "console/load/result/results_dir.h"
 
 #include "common/clock.h"
 #include "common/durable.h"
@@ -17,7 +17,7 @@
 #include <unistd.h>
 
 /* Makes it with its parents. */
-static int make_folder(const char *dir, struct err *e)
+static int make_directory(const char *dir, struct err *e)
 {
 	if (strlen(dir) >= PATH_MAX || !dir[0])
 		return err_set(e, ERR_INVALID, "'%.100s' cannot be used as the results directory",
@@ -26,7 +26,8 @@ static int make_folder(const char *dir, struct err *e)
 	return sys ? err_sys(e, ERR_IO, sys, "cannot create the results directory %s", dir) : 0;
 }
 
-/* worker-1.json, worker-1.log …, run.json and report.html: nothing else in the folder is touched.
+/* worker-1.json, worker-1.log …, run.json and report.html: nothing else in the directory is
+ * touched.
  */
 static bool is_ours(const char *file, bool appends)
 {
@@ -61,7 +62,7 @@ static void name_older(int fd, char ret_name[64])
 		*p = *p == ':' ? '-' : *p;
 }
 
-/* The folder is only made when there is something to move. */
+/* The directory is only made when there is something to move. */
 static int make_older(int fd, const char *dir, char ret_name[64], struct err *e)
 {
 	size_t n;
@@ -120,10 +121,10 @@ static int note_run(const char *dir, uint32_t workers_n, const char *source, str
 	return rc;
 }
 
-int results_folder_open(const char *dir, uint32_t workers_n, const char *source, bool appends,
-			int *ret_fd, char ret_older[64], struct err *e)
+int results_dir_open(const char *dir, uint32_t workers_n, const char *source, bool appends,
+		     int *ret_fd, char ret_older[64], struct err *e)
 {
-	int rc = make_folder(dir, e);
+	int rc = make_directory(dir, e);
 	int fd = rc ? -1 : open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
 	if (rc)

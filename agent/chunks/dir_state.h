@@ -1,9 +1,9 @@
-/* What the files of folder.h share. */
-#ifndef DROVER_AGENT_CHUNKS_FOLDER_STATE_H
-#define DROVER_AGENT_CHUNKS_FOLDER_STATE_H
+/* What the files of dir.h share. */
+#ifndef DROVER_AGENT_CHUNKS_DIR_STATE_H
+#define DROVER_AGENT_CHUNKS_DIR_STATE_H
 
 #include "agent/chunks/chunk_file.h"
-#include "agent/chunks/folder.h"
+#include "agent/chunks/dir.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -11,7 +11,7 @@
 #define CHUNK_PATH_ROOM 1200
 #define CHUNK_WRITERS_MAX 64 /* threads that write at a time */
 
-struct chunk_folder {
+struct chunk_dir {
 	char dir[1024];
 	const struct disk *disk;
 	uint64_t reserve_bytes;
@@ -21,10 +21,10 @@ struct chunk_folder {
 	struct chunk_usage *usage;		 /* guarded by `lock` too */
 	size_t usage_n;
 	atomic_uint_fast64_t promised_bytes; /* of chunks that are being written */
-	/* Chunks in parts that are not counted yet are in no number: chunk_folder_count. Whoever
+	/* Chunks in parts that are not counted yet are in no number: chunk_dir_count. Whoever
 	 * adds or removes one holds the lock for reading. */
 	pthread_rwlock_t counting;
-	bool counted[CHUNK_FOLDER_PARTS];
+	bool counted[CHUNK_DIR_PARTS];
 	atomic_uint_fast64_t chunks, chunk_bytes, trash_bytes;
 	/* trash/<hour>/ exists for some hours from first_hour to hour. */
 	atomic_bool has_trash; /* or may have */
@@ -36,44 +36,44 @@ struct chunk_folder {
 struct chunk_place {
 	char new[CHUNK_PATH_ROOM]; /* while it is written */
 	char final[CHUNK_PATH_ROOM];
-	char folder[CHUNK_PATH_ROOM]; /* of final */
+	char directory[CHUNK_PATH_ROOM]; /* of final */
 };
 
-void chunk_place_find(const struct chunk_folder *f, const struct chunk_id *id,
+void chunk_place_find(const struct chunk_dir *f, const struct chunk_id *id,
 		      struct chunk_place *ret_place);
-/* Moves a complete file to the chunk's place; makes the folders when they are missing. */
-int chunk_place_move_in(struct chunk_folder *f, const struct chunk_id *id,
+/* Moves a complete file to the chunk's place; makes the directories when they are missing. */
+int chunk_place_move_in(struct chunk_dir *f, const struct chunk_id *id,
 			const struct chunk_place *at, const char *from, struct err *e);
 
 /* A directory in a chunk's place can be neither replaced nor deleted like a file, so it is renamed
  * to "<name>.damaged". Returns whether that was done. */
-bool chunk_place_clear(const struct chunk_folder *f, const struct chunk_place *at);
+bool chunk_place_clear(const struct chunk_dir *f, const struct chunk_place *at);
 
 /* "<session>-<number>", or in new/ and trash/ "<volume>-<session>-<number>". */
 bool chunk_name_parse(const char *name, struct chunk_id *ret_id);
 /* The chunk is there, or not any more. The caller holds `counting` for reading. */
-void chunk_count_add(struct chunk_folder *f, const struct chunk_id *id, uint64_t file_bytes);
-void chunk_count_drop(struct chunk_folder *f, const struct chunk_id *id, uint64_t file_bytes);
+void chunk_count_add(struct chunk_dir *f, const struct chunk_id *id, uint64_t file_bytes);
+void chunk_count_drop(struct chunk_dir *f, const struct chunk_id *id, uint64_t file_bytes);
 
 /* A file was added (sign 1) or removed (-1). */
-void chunk_usage_change(struct chunk_folder *f, uint64_t volume, bool in_trash, int sign,
+void chunk_usage_change(struct chunk_dir *f, uint64_t volume, bool in_trash, int sign,
 			uint64_t file_bytes);
 
-/* Names in a folder, collected first because a listing must not change the folder. */
+/* Names in a directory, collected first because a listing must not change the directory. */
 struct chunk_names {
 	char (*list)[64];
 	size_t n, max;
 };
-/* At most `max`; none if the folder does not exist. The caller frees ret_names->list, also after a
- * failure. */
-int chunk_names_read(const struct chunk_folder *f, const char *dir, size_t max,
+/* At most `max`; none if the directory does not exist. The caller frees ret_names->list, also after
+ * a failure. */
+int chunk_names_read(const struct chunk_dir *f, const char *dir, size_t max,
 		     struct chunk_names *ret_names, struct err *e);
 
 /* At the start: which hours there are. */
-int chunk_trash_open(struct chunk_folder *f, struct err *e);
+int chunk_trash_open(struct chunk_dir *f, struct err *e);
 /* Later: how much is in them. */
-int chunk_trash_weigh(struct chunk_folder *f, struct err *e);
+int chunk_trash_weigh(struct chunk_dir *f, struct err *e);
 /* Brings a chunk back. ERR_NOT_FOUND: it is not in the trash. */
-int chunk_trash_take_back(struct chunk_folder *f, const struct chunk_id *id, struct err *e);
+int chunk_trash_take_back(struct chunk_dir *f, const struct chunk_id *id, struct err *e);
 
 #endif

@@ -1,11 +1,11 @@
 /* How much of the disk each volume takes, and how much it may. */
-#include "agent/chunks/folder_state.h"
+#include "agent/chunks/dir_state.h"
 #include "common/array.h"
 
 #define SHORT_BYTES_MIN (32ull << 20) /* clients consider a node full at half of this */
 
 /* The lock is held. NULL: there is no memory for another volume, which is then not counted. */
-static struct chunk_usage *find(struct chunk_folder *f, uint64_t volume, bool add)
+static struct chunk_usage *find(struct chunk_dir *f, uint64_t volume, bool add)
 {
 	for (size_t i = 0; i < f->usage_n; i++) {
 		if (f->usage[i].volume == volume)
@@ -17,7 +17,7 @@ static struct chunk_usage *find(struct chunk_folder *f, uint64_t volume, bool ad
 	return &f->usage[f->usage_n++];
 }
 
-void chunk_usage_change(struct chunk_folder *f, uint64_t volume, bool in_trash, int sign,
+void chunk_usage_change(struct chunk_dir *f, uint64_t volume, bool in_trash, int sign,
 			uint64_t file_bytes)
 {
 	uint64_t bytes = (file_bytes + CHUNK_PAGE_BYTES - 1) / CHUNK_PAGE_BYTES * CHUNK_PAGE_BYTES;
@@ -31,7 +31,7 @@ void chunk_usage_change(struct chunk_folder *f, uint64_t volume, bool in_trash, 
 	pthread_mutex_unlock(&f->lock);
 }
 
-struct chunk_usage chunk_folder_usage(struct chunk_folder *f, uint64_t volume)
+struct chunk_usage chunk_dir_usage(struct chunk_dir *f, uint64_t volume)
 {
 	pthread_mutex_lock(&f->lock);
 	const struct chunk_usage *u = find(f, volume, false);
@@ -40,7 +40,7 @@ struct chunk_usage chunk_folder_usage(struct chunk_folder *f, uint64_t volume)
 	return copy;
 }
 
-void chunk_folder_limit(struct chunk_folder *f, uint64_t volume, uint64_t limit_bytes)
+void chunk_dir_limit(struct chunk_dir *f, uint64_t volume, uint64_t limit_bytes)
 {
 	pthread_mutex_lock(&f->lock);
 	struct chunk_usage *u = find(f, volume, true);
@@ -49,7 +49,7 @@ void chunk_folder_limit(struct chunk_folder *f, uint64_t volume, uint64_t limit_
 	pthread_mutex_unlock(&f->lock);
 }
 
-bool chunk_folder_is_short(struct chunk_folder *f)
+bool chunk_dir_is_short(struct chunk_dir *f)
 {
 	uint64_t margin = f->reserve_bytes / 2;
 
