@@ -1,6 +1,6 @@
 #include "common/clock.h"
 #include "console/cluster/lifecycle.h"
-#include "console/cluster/logs/log_merge.h"
+#include "console/cluster/logs/log_stream.h"
 #include "console/cluster/logs/log_removed.h"
 #include "console/control/control.h"
 #include "console/cluster/logs/log_older.h"
@@ -99,7 +99,7 @@ static bool ring_put(struct ring *ring, const struct log_record *r)
 }
 
 /* Prints the last `lines` records that exist now. */
-static int print_last(const struct cli *cli, struct log_merge *m, size_t lines, bool following,
+static int print_last(const struct cli *cli, struct log_stream *m, size_t lines, bool following,
 		      int name_width)
 {
 	struct ring ring = {.room = lines};
@@ -110,7 +110,7 @@ static int print_last(const struct cli *cli, struct log_merge *m, size_t lines, 
 	ring.lines = calloc(lines, sizeof *ring.lines);
 	if (!ring.records || !ring.lines)
 		rc = ERR_NOMEM;
-	while (rc == 0 && log_merge_next(m, following, &r) && !cli_interrupted())
+	while (rc == 0 && log_stream_next(m, following, &r) && !cli_interrupted())
 		rc = ring_put(&ring, &r) ? 0 : ERR_NOMEM;
 	for (size_t i = 0; rc == 0 && i < ring.n; i++)
 		print_record(cli, &ring.records[(ring.next + ring.room - ring.n + i) % ring.room],
@@ -138,7 +138,7 @@ static void open_one(void *ctx, size_t i)
 	control_of(node)->open_log(node, &o->wanted, &o->fds[i], &o->why[i]);
 }
 
-static int open_all(struct cli *cli, struct log_merge *m, const struct node_set *set,
+static int open_all(struct cli *cli, struct log_stream *m, const struct node_set *set,
 		    uint64_t last_lines, int *ret_code, struct err *e)
 {
 	struct opening *o = calloc(1, sizeof *o);
@@ -155,7 +155,7 @@ static int open_all(struct cli *cli, struct log_merge *m, const struct node_set 
 			fprintf(stderr, "drover %s: %s\n", cli->command->name, o->why[i].text);
 		else if (rc)
 			close(o->fds[i]);
-		else if ((rc = log_merge_add(m, set->nodes[i], o->fds[i], last_lines, e)) == 0)
+		else if ((rc = log_stream_add(m, set->nodes[i], o->fds[i], last_lines, e)) == 0)
 			rc = log_older_add(m, set->nodes[i], last_lines, e);
 		opened += o->fds[i] >= 0;
 		/* A node that has never run has no log, and none is expected with control = none.
@@ -170,18 +170,18 @@ static int open_all(struct cli *cli, struct log_merge *m, const struct node_set 
 	return rc;
 }
 
-static void follow(const struct cli *cli, struct log_merge *m, const struct node_set *set,
+static void follow(const struct cli *cli, struct log_stream *m, const struct node_set *set,
 		   int name_width)
 {
 	struct log_record r;
 
 	while (!cli_interrupted() && !ferror(stdout)) {
-		while (log_merge_next(m, true, &r) && !cli_interrupted())
+		while (log_stream_next(m, true, &r) && !cli_interrupted())
 			print_record(cli, &r, name_width);
 		fflush(stdout);
 		cli_sleep_ms(FOLLOW_MS);
 		for (uint32_t i = 0; i < set->n; i++)
-			log_merge_renew(m, set->nodes[i]);
+			log_stream_renew(m, set->nodes[i]);
 	}
 }
 
@@ -194,7 +194,7 @@ static int show(struct cli *cli, const struct log_filter *filter, const struct n
 	 * log. */
 	bool filtered = filter->least > LOG_DEBUG || filter->since[0] || filter->until[0] ||
 			filter->events || filter->match;
-	struct log_merge *m = log_merge_new(filter);
+	struct log_stream *m = log_stream_new(filter);
 	struct log_record r;
 	struct err e = {0};
 	struct conf_node *removed = NULL;
@@ -210,13 +210,13 @@ static int show(struct cli *cli, const struct log_filter *filter, const struct n
 			      &e);
 	if (rc == 0 && filter->events && (cli->argc == 0 || strcmp(cli->argv[0], "all") == 0))
 		rc = log_removed_add(m, cli->conf, &removed, &e);
-	while (rc == 0 && all && log_merge_next(m, following, &r) && !cli_interrupted())
+	while (rc == 0 && all && log_stream_next(m, following, &r) && !cli_interrupted())
 		print_record(cli, &r, name_width);
 	if (rc == 0 && !all && lines && print_last(cli, m, (size_t)lines, following, name_width))
 		rc = err_set(&e, ERR_NOMEM, "out of memory for %lld lines", (long long)lines);
 	if (rc == 0 && following)
 		follow(cli, m, set, name_width);
-	log_merge_free(m);
+	log_stream_free(m);
 	free(removed);
 	if (rc)
 		return cli_fail(cli, &e);
@@ -272,7 +272,7 @@ const struct command command_logs = {
 	.arguments = "[NODE...]",
 	.arguments_max = -1,
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_READS,
-	.help = "show the agents' logs, merged in time order",
+	.help = "show the agents' logs together, in time order",
 	.details = "Reads the log files, so it also works for nodes that are down. Lines without a "
 		   "timestamp, such as crash output, follow the preceding line. Times are UTC. "
 		   "Exit code 3: some logs could not be read.",

@@ -1,7 +1,7 @@
 #include "console/commands/restore_into.h"
 
 #include "common/proto/user_shard.h"
-#include "console/backup/merge.h"
+#include "console/backup/copy_rows.h"
 #include "console/backup/restore_files.h"
 #include "console/backup/target.h"
 #include "console/text/output.h"
@@ -18,7 +18,7 @@ struct counts {
 
 struct into {
 	const struct restore_into *o;
-	struct merge m;
+	struct copy_rows m;
 	struct counts *before;
 	bool written, once;
 	bool has_gaps; /* something is missing, or may be, that the counts do not show */
@@ -58,7 +58,7 @@ static void put_list(const struct texts *t, char *ret_text, size_t size)
 
 /* SQLite allows NULL in a primary key, and then the key does not tell rows apart. Returns 1 if the
  * table has such rows, 0 if not, or ERR_*. */
-static int find_ambiguous_keys(sqlite3 *db, const struct merge_table *t, struct err *e)
+static int find_ambiguous_keys(sqlite3 *db, const struct copy_rows_table *t, struct err *e)
 {
 	int64_t found = 0;
 
@@ -85,7 +85,7 @@ static void warn_of_gaps(struct into *i)
 
 	i->has_gaps = i->m.virtual_tables.n || i->m.lost_views.n;
 	for (size_t k = 0; k < i->m.tables_n; k++) {
-		const struct merge_table *t = &i->m.tables[k];
+		const struct copy_rows_table *t = &i->m.tables[k];
 		struct err why;
 		int ambiguous = find_ambiguous_keys(i->m.o.db, t, &why);
 		put_list(&t->dropped, names, sizeof names);
@@ -116,7 +116,7 @@ static void tell_notes(const struct into *i)
 	char names[300];
 
 	for (size_t k = 0; k < i->m.tables_n; k++) {
-		const struct merge_table *t = &i->m.tables[k];
+		const struct copy_rows_table *t = &i->m.tables[k];
 		if (t->is_gone)
 			fprintf(stderr,
 				"drover restore: table %s no longer exists and %s be recreated\n",
@@ -169,7 +169,7 @@ static bool confirm(const struct into *i)
 			 different, plural(different), i->o->shown))
 		return false;
 	for (size_t k = 0; k < i->m.tables_n; k++) {
-		const struct merge_table *t = &i->m.tables[k];
+		const struct copy_rows_table *t = &i->m.tables[k];
 		put_list(&t->dropped, names, sizeof names);
 		if (t->dropped.n && t->missing &&
 		    !cli_confirm(cli,
@@ -195,7 +195,7 @@ static void print_json(const struct into *i)
 	json_t *tables = json_array();
 
 	for (size_t k = 0; k < i->m.tables_n; k++) {
-		const struct merge_table *t = &i->m.tables[k];
+		const struct copy_rows_table *t = &i->m.tables[k];
 		const struct counts *b = &i->before[k];
 		json_array_append_new(
 			tables, json_pack("{s:s,s:I,s:I,s:I,s:I,s:I}", "table", t->name, "rows",
@@ -225,7 +225,7 @@ static void print_table(const struct into *i)
 	struct table *t = table_new(columns, brief ? 4 : 6);
 
 	for (size_t k = 0; t && k < i->m.tables_n; k++) {
-		const struct merge_table *at = &i->m.tables[k];
+		const struct copy_rows_table *at = &i->m.tables[k];
 		const struct counts *b = &i->before[k];
 		table_cell(t, TINT_PLAIN, "%s", at->name);
 		table_cell(t, TINT_PLAIN, "%" PRIu64, b->rows);
@@ -244,7 +244,7 @@ static void print_table(const struct into *i)
 static void tell_left(const struct into *i)
 {
 	for (size_t k = 0; k < i->m.tables_n; k++) {
-		const struct merge_table *t = &i->m.tables[k];
+		const struct copy_rows_table *t = &i->m.tables[k];
 		if (!t->missing)
 			continue;
 		fprintf(stderr,
@@ -295,13 +295,13 @@ static void print_end(const struct into *i, uint64_t missing, uint64_t different
 
 static int compare(struct into *i, struct err *e)
 {
-	int rc = merge_compare(&i->m, e);
+	int rc = copy_rows_compare(&i->m, e);
 
 	i->before = calloc(i->m.tables_n + 1, sizeof *i->before);
 	if (!rc && !i->before)
 		rc = err_set(e, ERR_NOMEM, "out of memory for the counts");
 	for (size_t k = 0; k < i->m.tables_n && !rc; k++) {
-		const struct merge_table *t = &i->m.tables[k];
+		const struct copy_rows_table *t = &i->m.tables[k];
 		i->before[k] = (struct counts){t->rows, t->missing, t->different};
 	}
 	progress_end(i->o->progress);
@@ -325,9 +325,9 @@ static int work(struct into *i, int *ret_code, struct err *e)
 			*ret_code = EXIT_REFUSED;
 			return 0;
 		}
-		rc = merge_write(&i->m, &i->once, e);
+		rc = copy_rows_write(&i->m, &i->once, e);
 		if (!rc)
-			rc = merge_compare(&i->m, e);
+			rc = copy_rows_compare(&i->m, e);
 		progress_end(i->o->progress);
 		i->written = true;
 	}
@@ -408,7 +408,7 @@ int restore_into(const struct restore_into *o, int *ret_code, struct err *e)
 			     o->namespace, o->namespace);
 	if (!rc && !o->cli->dry_run)
 		rc = reject_file_system(o, e);
-	const struct merge_options mo = {
+	const struct copy_rows_options mo = {
 		.client = o->cli->client,
 		.namespace = o->namespace,
 		.db = db,
@@ -421,9 +421,9 @@ int restore_into(const struct restore_into *o, int *ret_code, struct err *e)
 		.ctx = o->ctx,
 	};
 	if (!rc && (mo.names_n || !cli_given(o->cli, "table")) &&
-	    (rc = merge_open(&i.m, &mo, e)) == 0) {
+	    (rc = copy_rows_open(&i.m, &mo, e)) == 0) {
 		rc = work(&i, ret_code, e);
-		merge_done(&i.m);
+		copy_rows_done(&i.m);
 	}
 	for (size_t k = 0; k < mo.names_n; k++)
 		sqlite3_free(names[k]);

@@ -128,14 +128,14 @@ static int check_readable(const struct restore_item *r, struct err *e)
 }
 
 /* The users' tables must come to the shards in which they are looked for. */
-static int check_user_shards(const struct restore_item *r, bool merges, struct err *e)
+static int check_user_shards(const struct restore_item *r, bool copies_rows, struct err *e)
 {
 	unsigned has = 0, needs = user_shard_count(r->stamp.options);
 	int rc = r->target.exists ? target_user_shards(&r->target, &has, e) : 0;
 
 	if (rc || !r->target.exists)
 		return rc;
-	bool replaceable = !merges && !has && strcasecmp(r->namespace, "main") != 0;
+	bool replaceable = !copies_rows && !has && strcasecmp(r->namespace, "main") != 0;
 	if ((has == needs || replaceable) &&
 	    user_shard_number(r->namespace) == user_shard_number(r->stamp.namespace))
 		return 0;
@@ -479,7 +479,7 @@ int restore_item_write(struct restore_item *r)
 	return EXIT_DONE;
 }
 
-int restore_item_merge(struct restore_item *r)
+int restore_item_copy_rows(struct restore_item *r)
 {
 	unsigned shards_n = user_shard_count(r->stamp.options);
 	char as_of[CLOCK_TEXT_BYTES];

@@ -42,7 +42,7 @@ int restore_item_check(struct restore_item *r, struct err *e);
 int restore_item_confirm(struct restore_item *r);
 int restore_item_write(struct restore_item *r);
 /* Replaces both for --into. */
-int restore_item_merge(struct restore_item *r);
+int restore_item_copy_rows(struct restore_item *r);
 void restore_item_done(struct restore_item *r);
 
 #endif

@@ -192,9 +192,10 @@ static int check_identity(const struct restore_plan *p, const struct restore_ite
 static int link_user_shards(struct restore_plan *p, struct restore_item *r, struct err *e)
 {
 	unsigned needs = user_shard_count(r->stamp.options), has = 0;
-	bool merges = cli_given(p->cli, "into"), is_shard = user_shard_number(r->stamp.namespace);
+	bool copies_rows = cli_given(p->cli, "into"),
+	     is_shard = user_shard_number(r->stamp.namespace);
 
-	if (!needs || r->parent || (is_shard && merges))
+	if (!needs || r->parent || (is_shard && copies_rows))
 		return 0;
 	for (struct restore_item *s = r + 1; !is_shard && s < p->items + p->items_n; s++) {
 		if (user_shard_within(slice_str(s->stamp.namespace), r->stamp.namespace) &&
@@ -210,7 +211,7 @@ static int link_user_shards(struct restore_plan *p, struct restore_item *r, stru
 			       "restored together; name their directory, with --only %.*s",
 			       r->shown, needs + 1, (int)strcspn(r->stamp.namespace, "~"),
 			       r->stamp.namespace);
-	if (!merges && needs > p->cli->conf->shards)
+	if (!copies_rows && needs > p->cli->conf->shards)
 		return err_set(e, ERR_REFUSED,
 			       "namespace %s has %u user shards, but this cluster has only %u data "
 			       "groups; restore into one made with 'drover init --shards %u'",
@@ -317,15 +318,15 @@ static int each_item(struct restore_plan *p, int (*step)(struct restore_item *r)
 int restore_plan_apply(struct restore_plan *p)
 {
 	struct cli *cli = p->cli;
-	bool merges = cli_given(cli, "into");
+	bool copies_rows = cli_given(cli, "into");
 	struct err e = {0};
 
 	if (cli_connect(cli))
 		return cli_fail(cli, &cli->err);
 	if (!cli->dry_run && cluster_await_quorum(cli, QUORUM_WAIT_MS, &e))
 		return cli_fail(cli, &e);
-	int code = each_item(p, merges ? restore_item_merge : restore_item_confirm);
-	if (code == EXIT_DONE && !merges && !cli->dry_run) {
+	int code = each_item(p, copies_rows ? restore_item_copy_rows : restore_item_confirm);
+	if (code == EXIT_DONE && !copies_rows && !cli->dry_run) {
 		if (cli->output == OUTPUT_TSV)
 			printf("namespace\tfile\ttables\trows\tseq\n");
 		code = each_item(p, restore_item_write);
@@ -341,9 +342,9 @@ int restore_plan_apply(struct restore_plan *p)
 			p->shown_as);
 	if (!cli->dry_run)
 		event_record(cli, "restored %s%s from %s",
-			     p->whole ? ""
-			     : merges ? "rows of namespace "
-				      : "namespace ",
+			     p->whole	   ? ""
+			     : copies_rows ? "rows of namespace "
+					   : "namespace ",
 			     p->whole ? "all namespaces" : p->items[0].namespace, p->shown_as);
 	return EXIT_DONE;
 }

@@ -1,7 +1,7 @@
 /* Stores log lines and log entries in rings. */
 #include "console/model/model_state.h"
 
-#include "console/cluster/logs/log_merge.h"
+#include "console/cluster/logs/log_stream.h"
 #include "console/feed/moment.h"
 
 #include <stdlib.h>

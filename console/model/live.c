@@ -2,7 +2,7 @@
 
 #include "common/clock.h"
 #include "console/cluster/cluster.h"
-#include "console/cluster/logs/log_merge.h"
+#include "console/cluster/logs/log_stream.h"
 #include "console/cluster/members.h"
 #include "console/control/control.h"
 #include "console/model/container_watch.h"
@@ -53,7 +53,7 @@ struct live {
 	struct cluster_conf *conf; /* a copy, because commands may change that of cli */
 	struct timespec conf_time;
 	struct mailbox *mailbox;
-	struct log_merge *logs;
+	struct log_stream *logs;
 	struct log_record line; /* the next line, if has_line */
 	bool has_line;
 	unsigned lines;			    /* lines returned since the caller's last turn */
@@ -324,7 +324,7 @@ static void open_logs(struct live *l)
 		const struct conf_node *node = &l->conf->nodes[i];
 		int fd;
 		if (conf_is_here(node) && control_of(node)->open_log(node, &all, &fd, NULL) == 0)
-			log_merge_add(l->logs, node, fd, LAST_LINES, NULL);
+			log_stream_add(l->logs, node, fd, LAST_LINES, NULL);
 	}
 }
 
@@ -334,8 +334,8 @@ static void look_at_logs(struct live *l)
 	if (l->has_line)
 		return;
 	for (uint32_t i = 0; i < l->conf->nodes_n; i++)
-		log_merge_renew(l->logs, &l->conf->nodes[i]);
-	l->has_line = log_merge_next(l->logs, true, &l->line);
+		log_stream_renew(l->logs, &l->conf->nodes[i]);
+	l->has_line = log_stream_next(l->logs, true, &l->line);
 }
 
 static json_t *line_of(const char *text, size_t n)
@@ -352,7 +352,7 @@ static bool next_line(struct live *l, struct news *ret_news)
 				  .node = l->line.node->id,
 				  .kind = NEWS_LOG,
 				  .of = line_of(l->line.line, strlen(l->line.line))};
-	l->has_line = log_merge_next(l->logs, true, &l->line);
+	l->has_line = log_stream_next(l->logs, true, &l->line);
 	return true;
 }
 
@@ -538,7 +538,7 @@ int live_new(struct live **ret_live, struct cli *cli, struct err *e)
 	l->opened_ms = clock_mono_ms();
 	l->hub = cli->hub;
 	l->conf = malloc(sizeof *l->conf);
-	l->logs = log_merge_new(&all);
+	l->logs = log_stream_new(&all);
 	int rc = l->conf && l->logs ? mailbox_new(&l->mailbox, e)
 				    : err_set(e, ERR_NOMEM, "no memory to watch the cluster");
 	if (rc) {
@@ -564,7 +564,7 @@ void live_free(struct live *l)
 	load_watch_free(l->loads);
 	newest_free(l->newest);
 	mailbox_free(l->mailbox);
-	log_merge_free(l->logs);
+	log_stream_free(l->logs);
 	free(l->conf);
 	pthread_mutex_destroy(&l->lock);
 	free(l);

@@ -4,7 +4,7 @@
 #include "common/json.h"
 #include "common/log.h"
 #include "console/cli/timestamp.h"
-#include "console/cluster/logs/log_merge.h"
+#include "console/cluster/logs/log_stream.h"
 
 #include <stdlib.h>
 #include <string.h>

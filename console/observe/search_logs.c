@@ -1,6 +1,6 @@
 #include "common/json.h"
 #include "common/log_search.h"
-#include "console/cluster/logs/log_merge.h"
+#include "console/cluster/logs/log_stream.h"
 #include "console/control/control.h"
 #include "console/observe/search.h"
 

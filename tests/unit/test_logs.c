@@ -1,4 +1,4 @@
-#include "console/cluster/logs/log_merge.h"
+#include "console/cluster/logs/log_stream.h"
 #include "console/cluster/logs/log_older.h"
 
 #include "tests/unit/printed.h"
@@ -62,28 +62,28 @@ static int tear_down(void **state)
 	return rc;
 }
 
-static struct log_merge *merge_of(struct scene *s, const struct log_filter *filter,
-				  uint64_t last_lines)
+static struct log_stream *stream_of(struct scene *s, const struct log_filter *filter,
+				    uint64_t last_lines)
 {
-	struct log_merge *m = log_merge_new(filter);
+	struct log_stream *m = log_stream_new(filter);
 
 	for (int i = 0; i < 2; i++) {
 		int fd = open(s->paths[i], O_RDONLY);
 		assert_true(fd >= 0);
-		assert_int_equal(log_merge_add(m, &s->nodes[i], fd, last_lines, NULL), 0);
+		assert_int_equal(log_stream_add(m, &s->nodes[i], fd, last_lines, NULL), 0);
 	}
 	return m;
 }
 
 /* "n1:text|n2:text|" of all that comes now. */
-static const char *drain(struct log_merge *m, bool following)
+static const char *drain(struct log_stream *m, bool following)
 {
 	static char text[4096];
 	struct log_record r;
 	size_t n = 0;
 
 	text[0] = 0;
-	while (log_merge_next(m, following, &r))
+	while (log_stream_next(m, following, &r))
 		n += (size_t)snprintf(text + n, sizeof text - n, "%s:%s|", r.node->name, r.text);
 	return text;
 }
@@ -97,9 +97,9 @@ static void lines_of_all_nodes_come_in_time_order(void **state)
 	append(s, 0, T("01.000") "info  raft  a\n" T("03.000") "warn  net   c\n");
 	append(s, 1,
 	       T("02.000") "info  raft  b\n" T("03.000") "info  raft  d\n" T("04.000") "info  x e");
-	struct log_merge *m = merge_of(s, &everything, UINT64_MAX);
+	struct log_stream *m = stream_of(s, &everything, UINT64_MAX);
 	assert_string_equal(drain(m, false), "n1:a|n2:b|n1:c|n2:d|n2:e|");
-	log_merge_free(m);
+	log_stream_free(m);
 }
 
 static void a_record_is_split_into_its_parts(void **state)
@@ -108,15 +108,15 @@ static void a_record_is_split_into_its_parts(void **state)
 	struct log_record r;
 
 	append(s, 0, T("01.123") "warn  raft  group=1 became leader\n");
-	struct log_merge *m = merge_of(s, &everything, UINT64_MAX);
-	assert_true(log_merge_next(m, false, &r));
+	struct log_stream *m = stream_of(s, &everything, UINT64_MAX);
+	assert_true(log_stream_next(m, false, &r));
 	assert_string_equal(r.when, "2026-01-31T10:00:01.123Z");
 	assert_int_equal(r.level, LOG_WARN);
 	assert_int_equal(r.part_n, 4);
 	assert_memory_equal(r.part, "raft", 4);
 	assert_string_equal(r.text, "group=1 became leader");
 	assert_false(r.continued);
-	log_merge_free(m);
+	log_stream_free(m);
 }
 
 static void lines_without_a_time_stay_behind_their_line(void **state)
@@ -126,14 +126,14 @@ static void lines_without_a_time_stay_behind_their_line(void **state)
 
 	append(s, 0, "before all\n" T("01.000") "error core  crash\n  at one\n  at two\n");
 	append(s, 1, T("01.000") "info  raft  b\n" T("01.000") "info  raft  c\n");
-	struct log_merge *m = merge_of(s, &everything, UINT64_MAX);
+	struct log_stream *m = stream_of(s, &everything, UINT64_MAX);
 	assert_string_equal(drain(m, false),
 			    "n1:before all|n1:crash|n1:  at one|n1:  at two|n2:b|n2:c|");
-	log_merge_free(m);
+	log_stream_free(m);
 	/* They are as bad as the line they belong to. */
-	m = merge_of(s, &errors, UINT64_MAX);
+	m = stream_of(s, &errors, UINT64_MAX);
 	assert_string_equal(drain(m, false), "n1:crash|n1:  at one|n1:  at two|");
-	log_merge_free(m);
+	log_stream_free(m);
 }
 
 static void filters_leave_out_what_does_not_fit(void **state)
@@ -145,14 +145,14 @@ static void filters_leave_out_what_does_not_fit(void **state)
 
 	append(s, 0, T("01.000") "info  raft  apple\n" T("03.000") "debug net   pear\n");
 	append(s, 1, T("02.999") "info  raft  plum\n" T("09.000") "info  raft  apple pie\n");
-	struct log_merge *m = merge_of(s, &since, UINT64_MAX);
+	struct log_stream *m = stream_of(s, &since, UINT64_MAX);
 	assert_string_equal(drain(m, false), "n1:pear|n2:apple pie|");
-	log_merge_free(m);
+	log_stream_free(m);
 	assert_int_equal(regcomp(&re, "ap+le$|pe", REG_EXTENDED | REG_NOSUB), 0);
 	match.match = &re;
-	m = merge_of(s, &match, UINT64_MAX);
+	m = stream_of(s, &match, UINT64_MAX);
 	assert_string_equal(drain(m, false), "n1:apple|n1:pear|");
-	log_merge_free(m);
+	log_stream_free(m);
 	regfree(&re);
 }
 
@@ -163,9 +163,9 @@ static void an_end_is_as_exact_as_it_is_given(void **state)
 
 	append(s, 0, T("01.000") "info  raft  a\n" T("03.999") "info  raft  b\n");
 	append(s, 1, T("03.000") "info  raft  c\n" T("04.000") "info  raft  d\n  at one\n");
-	struct log_merge *m = merge_of(s, &until, UINT64_MAX);
+	struct log_stream *m = stream_of(s, &until, UINT64_MAX);
 	assert_string_equal(drain(m, false), "n1:a|n2:c|n1:b|");
-	log_merge_free(m);
+	log_stream_free(m);
 }
 
 static void events_can_be_had_alone(void **state)
@@ -177,9 +177,9 @@ static void events_can_be_had_alone(void **state)
 	       T("01.000") "info  raft  a\n" T("02.000") "warn  event b\n  and its next line\n" T(
 		       "03.000") "error store event\n");
 	append(s, 1, T("02.500") "warn  fault c\n" T("04.000") "info  eventful d\n  e\n");
-	struct log_merge *m = merge_of(s, &events, UINT64_MAX);
+	struct log_stream *m = stream_of(s, &events, UINT64_MAX);
 	assert_string_equal(drain(m, false), "n1:b|n1:  and its next line|n2:c|");
-	log_merge_free(m);
+	log_stream_free(m);
 }
 
 static void only_the_last_lines_are_read_when_asked(void **state)
@@ -193,19 +193,19 @@ static void only_the_last_lines_are_read_when_asked(void **state)
 		append(s, 0, line);
 	}
 	append(s, 1, T("01.000") "info  raft  a\n" T("01.001") "info  raft  unfinished");
-	struct log_merge *m = merge_of(s, &everything, 2);
+	struct log_stream *m = stream_of(s, &everything, 2);
 	assert_string_equal(drain(m, false), "n2:a|n2:unfinished|n1:line 4998|n1:line 4999|");
-	log_merge_free(m);
-	m = merge_of(s, &everything, 0);
+	log_stream_free(m);
+	m = stream_of(s, &everything, 0);
 	assert_string_equal(drain(m, false), "");
-	log_merge_free(m);
-	m = merge_of(s, &everything, 4000);
+	log_stream_free(m);
+	m = stream_of(s, &everything, 4000);
 	struct log_record r;
 	unsigned n = 0;
-	while (log_merge_next(m, false, &r))
+	while (log_stream_next(m, false, &r))
 		n++;
 	assert_int_equal(n, 4002);
-	log_merge_free(m);
+	log_stream_free(m);
 }
 
 static void following_waits_for_whole_lines(void **state)
@@ -213,13 +213,13 @@ static void following_waits_for_whole_lines(void **state)
 	struct scene *s = *state;
 
 	append(s, 0, T("01.000") "info  raft  a\n" T("02.000") "info  ra");
-	struct log_merge *m = merge_of(s, &everything, UINT64_MAX);
+	struct log_stream *m = stream_of(s, &everything, UINT64_MAX);
 	assert_string_equal(drain(m, true), "n1:a|");
 	assert_string_equal(drain(m, true), "");
 	append(s, 0, "ft  b\n");
 	append(s, 1, T("03.000") "info  raft  c\n");
 	assert_string_equal(drain(m, true), "n1:b|n2:c|");
-	log_merge_free(m);
+	log_stream_free(m);
 }
 
 static void a_replaced_or_cut_log_is_noticed(void **state)
@@ -228,24 +228,24 @@ static void a_replaced_or_cut_log_is_noticed(void **state)
 	char other[160];
 
 	append(s, 0, T("01.000") "info  raft  a long line before\n");
-	struct log_merge *m = merge_of(s, &everything, UINT64_MAX);
+	struct log_stream *m = stream_of(s, &everything, UINT64_MAX);
 	assert_string_equal(drain(m, true), "n1:a long line before|");
-	assert_false(log_merge_stale(m, &s->nodes[0], s->paths[0]));
+	assert_false(log_stream_stale(m, &s->nodes[0], s->paths[0]));
 	assert_int_equal(truncate(s->paths[0], 0), 0);
-	assert_true(log_merge_stale(m, &s->nodes[0], s->paths[0]));
+	assert_true(log_stream_stale(m, &s->nodes[0], s->paths[0]));
 	int fd = open(s->paths[0], O_RDONLY);
-	assert_int_equal(log_merge_add(m, &s->nodes[0], fd, UINT64_MAX, NULL), 0);
+	assert_int_equal(log_stream_add(m, &s->nodes[0], fd, UINT64_MAX, NULL), 0);
 	append(s, 0, T("02.000") "info  raft  new\n");
 	assert_string_equal(drain(m, true), "n1:new|");
 	/* Replaced by another file, even by a longer one. */
 	snprintf(other, sizeof other, "%s/other", s->dir);
 	assert_int_equal(rename(s->paths[0], other), 0);
 	append(s, 0, T("03.000") "info  raft  a still much longer line than that one\n");
-	assert_true(log_merge_stale(m, &s->nodes[0], s->paths[0]));
+	assert_true(log_stream_stale(m, &s->nodes[0], s->paths[0]));
 	/* Gone is not new. */
 	unlink(s->paths[0]);
-	assert_false(log_merge_stale(m, &s->nodes[0], s->paths[0]));
-	log_merge_free(m);
+	assert_false(log_stream_stale(m, &s->nodes[0], s->paths[0]));
+	log_stream_free(m);
 }
 
 static void a_line_longer_than_the_buffer_is_cut(void **state)
@@ -259,11 +259,11 @@ static void a_line_longer_than_the_buffer_is_cut(void **state)
 	append(s, 0, T("01.000") "info  raft  ");
 	append(s, 0, big);
 	append(s, 0, "\n" T("02.000") "info  raft  after\n");
-	struct log_merge *m = merge_of(s, &everything, UINT64_MAX);
-	assert_true(log_merge_next(m, false, &r));
+	struct log_stream *m = stream_of(s, &everything, UINT64_MAX);
+	assert_true(log_stream_next(m, false, &r));
 	assert_true(strlen(r.line) > 60000 && strlen(r.line) < 70000);
 	assert_string_equal(drain(m, false), "n1:after|");
-	log_merge_free(m);
+	log_stream_free(m);
 	free(big);
 }
 
@@ -289,11 +289,11 @@ static void random_files_are_read_whole(void **state)
 		lines++;
 	}
 	fclose(f);
-	struct log_merge *m = merge_of(s, &everything, UINT64_MAX);
-	while (log_merge_next(m, false, &r))
+	struct log_stream *m = stream_of(s, &everything, UINT64_MAX);
+	while (log_stream_next(m, false, &r))
 		got++;
 	assert_int_equal(got, lines);
-	log_merge_free(m);
+	log_stream_free(m);
 }
 
 /* As logrotate puts parts aside: by a copy, and by another name. */
@@ -315,9 +315,10 @@ static void a_log_is_read_on_into_its_older_parts(void **state)
 	snprintf(s->paths[1], sizeof s->paths[1], "%s/droverd.log.3.gz", s->dir);
 	append(s, 1, "not to be read\n");
 
-	struct log_merge *m = log_merge_new(&everything);
+	struct log_stream *m = log_stream_new(&everything);
 	assert_non_null(m);
-	assert_int_equal(log_merge_add(m, &node, open(s->paths[0], O_RDONLY), UINT64_MAX, NULL), 0);
+	assert_int_equal(log_stream_add(m, &node, open(s->paths[0], O_RDONLY), UINT64_MAX, NULL),
+			 0);
 	assert_int_equal(log_older_add(m, &node, UINT64_MAX, NULL), 0);
 	assert_string_equal(drain(m, true), "n1:oldest|n1:older|n1:new, and longer than those|");
 
@@ -327,11 +328,11 @@ static void a_log_is_read_on_into_its_older_parts(void **state)
 	assert_int_equal(rename(part, next), 0);
 	assert_int_equal(rename(s->paths[0], part), 0);
 	append(s, 0, T("05.000") "info  raft  after\n");
-	log_merge_renew(m, &node);
+	log_stream_renew(m, &node);
 	assert_string_equal(drain(m, true), "n1:just before|n1:after|");
-	log_merge_renew(m, &node);
+	log_stream_renew(m, &node);
 	assert_string_equal(drain(m, true), "");
-	log_merge_free(m);
+	log_stream_free(m);
 
 	log_older_remove(&node);
 	assert_int_not_equal(access(part, F_OK), 0);

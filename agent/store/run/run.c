@@ -104,7 +104,8 @@ int run_flush_virtual(struct run *run, struct err *e)
 		if (code)
 			return code;
 	} while (ns->capture.records != before && ++n < FLUSHES_MAX);
-	return n < FLUSHES_MAX ? 0 : err_set(e, ERR_LIMIT, "a full-text merge does not terminate");
+	return n < FLUSHES_MAX ? 0
+			       : err_set(e, ERR_LIMIT, "full-text compaction does not terminate");
 }
 
 void run_schema_changed(struct run *run, struct slice sql)

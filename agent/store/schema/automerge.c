@@ -8,7 +8,7 @@
 
 static int no_memory(struct err *e)
 {
-	return err_set(e, ERR_NOMEM, "no memory to merge a full-text table");
+	return err_set(e, ERR_NOMEM, "no memory to compact a full-text table");
 }
 
 /* The number of segments that start a merge; 0: automerge is off; -1: an FTS3 table that has no

@@ -29,7 +29,7 @@ static DIR *open_dir(const struct conf_node *node)
 	return opendir(path);
 }
 
-int log_older_add(struct log_merge *m, const struct conf_node *node, uint64_t last_lines,
+int log_older_add(struct log_stream *m, const struct conf_node *node, uint64_t last_lines,
 		  struct err *e)
 {
 	DIR *d = open_dir(node);
@@ -41,14 +41,14 @@ int log_older_add(struct log_merge *m, const struct conf_node *node, uint64_t la
 				 ? openat(dirfd(d), entry->d_name, O_RDONLY | O_CLOEXEC)
 				 : -1;
 		if (fd >= 0)
-			rc = log_merge_add_older(m, node, fd, last_lines, 0, e);
+			rc = log_stream_add_older(m, node, fd, last_lines, 0, e);
 	}
 	if (d)
 		closedir(d);
 	return rc;
 }
 
-void log_older_rest(struct log_merge *m, const struct conf_node *node, off_t from)
+void log_older_rest(struct log_stream *m, const struct conf_node *node, off_t from)
 {
 	DIR *d = open_dir(node);
 	const struct dirent *entry;
@@ -78,7 +78,7 @@ void log_older_rest(struct log_merge *m, const struct conf_node *node, off_t fro
 	if (d)
 		closedir(d);
 	if (fd >= 0)
-		log_merge_add_older(m, node, fd, UINT64_MAX, from, NULL);
+		log_stream_add_older(m, node, fd, UINT64_MAX, from, NULL);
 }
 
 void log_older_remove(const struct conf_node *node)

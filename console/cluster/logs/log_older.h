@@ -5,14 +5,14 @@
 #ifndef DROVER_CONSOLE_CLUSTER_LOGS_LOG_OLDER_H
 #define DROVER_CONSOLE_CLUSTER_LOGS_LOG_OLDER_H
 
-#include "console/cluster/logs/log_merge.h"
+#include "console/cluster/logs/log_stream.h"
 
-/* Adds all of them, each starting last_lines lines before its end (log_merge_add). */
-int log_older_add(struct log_merge *m, const struct conf_node *node, uint64_t last_lines,
+/* Adds all of them, each starting last_lines lines before its end (log_stream_add). */
+int log_older_add(struct log_stream *m, const struct conf_node *node, uint64_t last_lines,
 		  struct err *e);
 /* For use when the log was renamed while it was followed: adds the rest of the newest older part,
  * starting at `from`. */
-void log_older_rest(struct log_merge *m, const struct conf_node *node, off_t from);
+void log_older_rest(struct log_stream *m, const struct conf_node *node, off_t from);
 /* Removes all of them, for commands that also remove the log itself. */
 void log_older_remove(const struct conf_node *node);
 

@@ -14,14 +14,14 @@
 
 #define PATH_BYTES (CONF_PATH_MAX + 300)
 
-static int write_all(struct log_merge *m, const char *path, struct err *e)
+static int write_all(struct log_stream *m, const char *path, struct err *e)
 {
 	FILE *f = fopen(path, "we");
 	struct log_record r;
 
 	if (!f)
 		return err_sys(e, ERR_IO, errno, "%s", path);
-	while (log_merge_next(m, false, &r))
+	while (log_stream_next(m, false, &r))
 		fprintf(f, "%s\n", r.line);
 	bool failed = ferror(f);
 	return fclose(f) || failed ? err_sys(e, ERR_IO, errno, "%s", path) : 0;
@@ -29,7 +29,7 @@ static int write_all(struct log_merge *m, const char *path, struct err *e)
 
 int log_removed_save(const struct cluster_conf *conf, const struct conf_node *node, struct err *e)
 {
-	struct log_merge *m = log_merge_new(&(struct log_filter){.events = true});
+	struct log_stream *m = log_stream_new(&(struct log_filter){.events = true});
 	const struct control_log all = {.lines = UINT64_MAX};
 	char path[PATH_BYTES];
 	int fd;
@@ -41,12 +41,12 @@ int log_removed_save(const struct cluster_conf *conf, const struct conf_node *no
 	snprintf(path + n, sizeof path - n, "/%u-%s.log", node->id, node->name);
 	int rc = control_of(node)->open_log(node, &all, &fd, e);
 	if (rc == 0)
-		rc = log_merge_add(m, node, fd, UINT64_MAX, e);
+		rc = log_stream_add(m, node, fd, UINT64_MAX, e);
 	if (rc == 0)
 		rc = log_older_add(m, node, UINT64_MAX, e);
 	if (rc == 0)
 		rc = write_all(m, path, e);
-	log_merge_free(m);
+	log_stream_free(m);
 	return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
@@ -55,7 +55,7 @@ static int is_saved_log(const struct dirent *entry)
 	return fnmatch("[0-9]*-*.log", entry->d_name, 0) == 0;
 }
 
-static int add_file(struct log_merge *m, const char *dir, const char *file,
+static int add_file(struct log_stream *m, const char *dir, const char *file,
 		    struct conf_node *ret_node, struct err *e)
 {
 	const char *name = strchr(file, '-') + 1;
@@ -66,10 +66,10 @@ static int add_file(struct log_merge *m, const char *dir, const char *file,
 	snprintf(path, sizeof path, "%s/%s", dir, file);
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
 	return fd < 0 ? err_sys(e, ERR_IO, errno, "%s", path)
-		      : log_merge_add_older(m, ret_node, fd, UINT64_MAX, 0, e);
+		      : log_stream_add_older(m, ret_node, fd, UINT64_MAX, 0, e);
 }
 
-int log_removed_add(struct log_merge *m, const struct cluster_conf *conf,
+int log_removed_add(struct log_stream *m, const struct cluster_conf *conf,
 		    struct conf_node **ret_nodes, struct err *e)
 {
 	char dir[CONF_PATH_MAX + sizeof LOG_REMOVED_DIR];

@@ -1,6 +1,6 @@
-#include "console/backup/merge.h"
+#include "console/backup/copy_rows.h"
 
-#include "console/backup/merge_rules.h"
+#include "console/backup/copy_rows_rules.h"
 #include "console/backup/sender.h"
 
 #include <stdlib.h>
@@ -12,43 +12,43 @@
 #define SQL_BYTES_MAX (4u << 20)
 #define TELL_ROWS 1000
 
-static void tell(const struct merge *m, const char *what, const char *name, uint64_t rows)
+static void tell(const struct copy_rows *m, const char *what, const char *name, uint64_t rows)
 {
 	if (m->o.told)
 		m->o.told(m->o.ctx, what, name, rows);
 }
 
-static int count_row(void *ctx, struct merge_table *t, enum merge_state state, struct slice row,
-		     struct err *e)
+static int count_row(void *ctx, struct copy_rows_table *t, enum copy_rows_state state,
+		     struct slice row, struct err *e)
 {
-	const struct merge *m = ctx;
+	const struct copy_rows *m = ctx;
 
 	(void)e;
 	t->rows++;
-	t->missing += state == MERGE_MISSING;
-	t->different += state == MERGE_DIFFERENT;
-	if (state == MERGE_MISSING || (state == MERGE_DIFFERENT && m->o.overwrite))
+	t->missing += state == COPY_ROWS_MISSING;
+	t->different += state == COPY_ROWS_DIFFERENT;
+	if (state == COPY_ROWS_MISSING || (state == COPY_ROWS_DIFFERENT && m->o.overwrite))
 		t->bytes += row.n;
 	if (t->rows % TELL_ROWS == 0)
 		tell(m, "comparing rows of", t->name, t->rows);
 	return 0;
 }
 
-int merge_compare(struct merge *m, struct err *e)
+int copy_rows_compare(struct copy_rows *m, struct err *e)
 {
 	int rc = 0;
 
 	for (size_t i = 0; i < m->tables_n && !rc; i++) {
-		struct merge_table *t = &m->tables[i];
+		struct copy_rows_table *t = &m->tables[i];
 		t->rows = t->missing = t->different = t->bytes = 0;
 		tell(m, "comparing", t->name, 0);
-		rc = merge_look(m, t, count_row, m, e);
+		rc = copy_rows_look(m, t, count_row, m, e);
 	}
 	return rc;
 }
 
 struct writing {
-	struct merge *m;
+	struct copy_rows *m;
 	struct sender *sender;
 	bool once;
 	struct buf insert, update; /* for the current table */
@@ -59,8 +59,8 @@ struct writing {
 
 /* Appends "?3 IS NULL OR EXISTS(SELECT 1 FROM parent WHERE id=?3)", which is false for a row whose
  * referenced row is missing. */
-static void put_reference(struct buf *b, const struct merge_table *t,
-			  const struct merge_reference *r)
+static void put_reference(struct buf *b, const struct copy_rows_table *t,
+			  const struct copy_rows_reference *r)
 {
 	bool own = strcasecmp(r->parent, t->name) == 0;
 
@@ -91,7 +91,7 @@ static void put_reference(struct buf *b, const struct merge_table *t,
 
 /* Within one transaction, rows that form a cycle may refer to one another, because foreign keys are
  * checked at its end. */
-static void put_references(struct buf *b, const struct merge_table *t, bool once)
+static void put_references(struct buf *b, const struct copy_rows_table *t, bool once)
 {
 	for (size_t i = 0; i < t->references_n; i++) {
 		if (!once || !t->references[i].cyclic)
@@ -99,7 +99,7 @@ static void put_references(struct buf *b, const struct merge_table *t, bool once
 	}
 }
 
-static void put_statements(struct writing *w, const struct merge_table *t)
+static void put_statements(struct writing *w, const struct copy_rows_table *t)
 {
 	buf_clear(&w->insert);
 	buf_printf(&w->insert, "INSERT INTO ");
@@ -132,13 +132,13 @@ static void put_statements(struct writing *w, const struct merge_table *t)
 	put_references(&w->update, t, w->once);
 }
 
-static int write_row(void *ctx, struct merge_table *t, enum merge_state state, struct slice row,
-		     struct err *e)
+static int write_row(void *ctx, struct copy_rows_table *t, enum copy_rows_state state,
+		     struct slice row, struct err *e)
 {
 	struct writing *w = ctx;
 	struct rd rd = rd_of(row);
 
-	if (state == MERGE_SAME || (state == MERGE_DIFFERENT && !w->m->o.overwrite))
+	if (state == COPY_ROWS_SAME || (state == COPY_ROWS_DIFFERENT && !w->m->o.overwrite))
 		return 0;
 	int claimed = unique_values_claim(w->unique, row, e);
 	if (claimed <= 0)
@@ -147,7 +147,8 @@ static int write_row(void *ctx, struct merge_table *t, enum merge_state state, s
 		w->values[i] = value_get(&rd);
 	if (++w->rows % TELL_ROWS == 0)
 		tell(w->m, "rows restored to", t->name, w->rows);
-	return sender_add(w->sender, buf_slice(state == MERGE_MISSING ? &w->insert : &w->update),
+	return sender_add(w->sender,
+			  buf_slice(state == COPY_ROWS_MISSING ? &w->insert : &w->update),
 			  w->values, (uint32_t)t->columns.n, e);
 }
 
@@ -171,7 +172,7 @@ static int put_text(struct texts *t, const char *verb, const char *name, struct 
 
 /* Restores the AUTOINCREMENT counter of a dropped table, because it may be higher than the ids of
  * its rows. */
-static int put_sequence(const struct merge *m, const struct merge_table *t, struct frame *f,
+static int put_sequence(const struct copy_rows *m, const struct copy_rows_table *t, struct frame *f,
 			struct err *e)
 {
 	char *text, *name = sqlite3_mprintf("%Q", t->name);
@@ -199,7 +200,7 @@ static int put_sequence(const struct merge *m, const struct merge_table *t, stru
 
 /* Makes the statements before and after a table's rows: they create a dropped table, and drop and
  * recreate triggers. */
-static int frame_table(const struct merge *m, const struct merge_table *t, struct frame *f,
+static int frame_table(const struct copy_rows *m, const struct copy_rows_table *t, struct frame *f,
 		       struct err *e)
 {
 	bool off = t->is_gone || !m->o.run_triggers, counters = false;
@@ -226,12 +227,12 @@ static void frame_done(struct frame *f)
 	texts_done(&f->after);
 }
 
-static bool is_needed(const struct merge *m, const struct merge_table *t)
+static bool is_needed(const struct copy_rows *m, const struct copy_rows_table *t)
 {
 	return t->is_gone || t->missing || (m->o.overwrite && t->different);
 }
 
-static int write_table(struct writing *w, struct merge_table *t, struct err *e)
+static int write_table(struct writing *w, struct copy_rows_table *t, struct err *e)
 {
 	struct value *values = realloc(w->values, (t->columns.n + 1) * sizeof *values);
 
@@ -245,7 +246,7 @@ static int write_table(struct writing *w, struct merge_table *t, struct err *e)
 			 : err_set(e, ERR_NOMEM, "no memory to write table %s", t->name);
 	if (rc)
 		return rc;
-	rc = merge_look(w->m, t, write_row, w, e);
+	rc = copy_rows_look(w->m, t, write_row, w, e);
 	unique_values_free(w->unique);
 	return rc;
 }
@@ -264,7 +265,7 @@ static int add_texts(struct sender *s, const struct texts *t, struct err *e)
 static int write_once(struct writing *w, struct err *e)
 {
 	static const char defer[] = "PRAGMA defer_foreign_keys = ON";
-	struct merge *m = w->m;
+	struct copy_rows *m = w->m;
 	struct buf *texts = calloc(2 * m->tables_n + 1, sizeof *texts);
 	struct frame f = {0};
 	int rc = texts ? 0 : err_set(e, ERR_NOMEM, "no memory to write");
@@ -307,7 +308,7 @@ static int run(struct sender *s, const struct texts *t, struct err *e)
 
 /* Creates the table with its indexes and triggers in one request, so that an interruption leaves a
  * complete table. */
-static int make_table(struct writing *w, struct merge_table *t, struct err *e)
+static int make_table(struct writing *w, struct copy_rows_table *t, struct err *e)
 {
 	struct frame f = {0};
 	int rc = frame_table(w->m, t, &f, e);
@@ -322,7 +323,7 @@ static int make_table(struct writing *w, struct merge_table *t, struct err *e)
 }
 
 /* Writes a table in several requests. Each of them drops the triggers and creates them again. */
-static int write_parts(struct writing *w, struct merge_table *t, struct err *e)
+static int write_parts(struct writing *w, struct copy_rows_table *t, struct err *e)
 {
 	struct frame f = {0};
 	int rc = t->is_gone ? make_table(w, t, e) : 0;
@@ -347,7 +348,7 @@ static int write_parts(struct writing *w, struct merge_table *t, struct err *e)
 	return rc;
 }
 
-static bool is_cyclic(const struct merge_table *t)
+static bool is_cyclic(const struct copy_rows_table *t)
 {
 	for (size_t i = 0; i < t->references_n; i++) {
 		if (t->references[i].cyclic)
@@ -358,7 +359,7 @@ static bool is_cyclic(const struct merge_table *t)
 
 /* Writes the tables of one reference cycle. Their rows come in any order, so a row may come before
  * the row that it refers to. This is repeated as long as a round restores any rows. */
-static int write_rounds(struct writing *w, struct merge_table *t, struct err *e)
+static int write_rounds(struct writing *w, struct copy_rows_table *t, struct err *e)
 {
 	uint64_t before;
 	int rc = 0;
@@ -369,12 +370,12 @@ static int write_rounds(struct writing *w, struct merge_table *t, struct err *e)
 		t->rows = t->missing = t->different = t->bytes = 0;
 		if (rc || !is_cyclic(t))
 			return rc;
-		rc = merge_look(w->m, t, count_row, w->m, e);
+		rc = copy_rows_look(w->m, t, count_row, w->m, e);
 	} while (!rc && t->missing && t->missing < before);
 	return rc;
 }
 
-static int write_all(struct merge *m, bool once, struct err *e)
+static int write_all(struct copy_rows *m, bool once, struct err *e)
 {
 	struct sender_options so = {
 		.client = m->o.client,
@@ -402,22 +403,22 @@ static int write_all(struct merge *m, bool once, struct err *e)
 }
 
 /* Size of the rows to be written, including the overhead of each row. */
-static uint64_t bytes_of(const struct merge *m)
+static uint64_t bytes_of(const struct copy_rows *m)
 {
 	uint64_t bytes = 0;
 
 	for (size_t i = 0; i < m->tables_n; i++) {
-		const struct merge_table *t = &m->tables[i];
+		const struct copy_rows_table *t = &m->tables[i];
 		bytes += t->bytes + 16 * (t->missing + (m->o.overwrite ? t->different : 0));
 	}
 	return bytes;
 }
 
-int merge_write(struct merge *m, bool *ret_once, struct err *e)
+int copy_rows_write(struct copy_rows *m, bool *ret_once, struct err *e)
 {
 	struct err why = {0};
 
-	*ret_once = bytes_of(m) <= MERGE_ONE_BYTES;
+	*ret_once = bytes_of(m) <= COPY_ROWS_ONE_BYTES;
 	int rc = write_all(m, *ret_once, &why);
 	/* A row in a reference cycle refers to a row that could not be restored, so the transaction
 	 * was rolled back. Separate requests leave out only that row. */
@@ -429,7 +430,7 @@ int merge_write(struct merge *m, bool *ret_once, struct err *e)
 	/* The remaining rows may refer to one another, in which case they can only be written
 	 * together. */
 	uint64_t left = rc || *ret_once || again ? 0 : bytes_of(m);
-	if (left && left <= MERGE_ONE_BYTES) {
+	if (left && left <= COPY_ROWS_ONE_BYTES) {
 		rc = write_all(m, true, &why);
 		rc = rc && why.detail.reason == REASON_FOREIGN_KEY ? 0 : rc;
 	}

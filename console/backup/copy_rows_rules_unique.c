@@ -1,6 +1,6 @@
 /* Each key is a table whose UNIQUE constraint has MySQL's collations, and which records the owner
  * of each value. A row is inserted into a view, whose trigger fills all these tables or none. */
-#include "console/backup/merge_rules.h"
+#include "console/backup/copy_rows_rules.h"
 
 #include "common/mysql/collation.h"
 
@@ -9,7 +9,7 @@
 #define SQL_BYTES_MAX (1u << 20)
 
 struct unique_values {
-	const struct merge_table *t;
+	const struct copy_rows_table *t;
 	sqlite3 *db;
 	sqlite3_stmt *insert; /* the row's values, then whether it is in the namespace already */
 };
@@ -30,7 +30,7 @@ static const struct my_collation *folding(const struct my_column *c)
 }
 
 /* The position in t->columns, or their number if the file lacks the column. */
-static size_t position(const struct merge_table *t, const struct my_column *c)
+static size_t position(const struct copy_rows_table *t, const struct my_column *c)
 {
 	size_t i = 0;
 
@@ -40,7 +40,7 @@ static size_t position(const struct merge_table *t, const struct my_column *c)
 }
 
 /* A new column without a default makes every restored row unique. */
-static bool needs_check(const struct merge_table *t, const struct my_key *key)
+static bool needs_check(const struct copy_rows_table *t, const struct my_key *key)
 {
 	bool folds = false;
 
@@ -56,8 +56,8 @@ static bool needs_check(const struct merge_table *t, const struct my_key *key)
 	return folds && my_key_is_unique(key);
 }
 
-/* Identifies a row by its key, as merge_look does. NULL if the table has none. */
-static void put_owner(const struct merge_table *t, struct buf *b)
+/* Identifies a row by its key, as copy_rows_look does. NULL if the table has none. */
+static void put_owner(const struct copy_rows_table *t, struct buf *b)
 {
 	buf_printf(b, t->keys_n ? "''" : "NULL");
 	for (size_t i = 0; i < t->keys_n; i++) {
@@ -157,8 +157,8 @@ static int add_live_row(void *ctx, struct slice row, struct err *e)
 	return rc < 0 ? rc : 0;
 }
 
-int unique_values_new(struct unique_values **ret_values, const struct merge *m,
-		      const struct merge_table *t, struct err *e)
+int unique_values_new(struct unique_values **ret_values, const struct copy_rows *m,
+		      const struct copy_rows_table *t, struct err *e)
 {
 	bool needed = false;
 
@@ -172,7 +172,7 @@ int unique_values_new(struct unique_values **ret_values, const struct merge *m,
 	u->t = t;
 	int rc = sqlite3_open("", &u->db) == SQLITE_OK ? create_tables(u, e) : db_error(u->db, e);
 	if (!rc)
-		rc = merge_each_live(m, t, add_live_row, u, e);
+		rc = copy_rows_each_live(m, t, add_live_row, u, e);
 	if (rc)
 		unique_values_free(u);
 	else

@@ -1,11 +1,11 @@
 /* Reads and compares the tables' definitions in the file and in the namespace. */
-#include "console/backup/merge.h"
+#include "console/backup/copy_rows.h"
 
 #include "common/array.h"
 #include "common/proto/merge.h"
 #include "common/sql_token.h"
 #include "console/backup/ask.h"
-#include "console/backup/merge_rules.h"
+#include "console/backup/copy_rows_rules.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -49,8 +49,8 @@ static int add_value(struct texts *t, const struct value *v, struct err *e)
 typedef int take_row(void *ctx, const struct value *v, struct err *e);
 #define WIDTH_MAX 5
 
-static int each_local(struct merge *m, const char *sql, const struct value *name, take_row *take,
-		      void *ctx, struct err *e)
+static int each_local(struct copy_rows *m, const char *sql, const struct value *name,
+		      take_row *take, void *ctx, struct err *e)
 {
 	struct value v[WIDTH_MAX];
 	sqlite3_stmt *stmt = NULL;
@@ -67,7 +67,7 @@ static int each_local(struct merge *m, const char *sql, const struct value *name
 	return rc;
 }
 
-static int each_live(struct merge *m, const char *sql, const struct value *name, take_row *take,
+static int each_live(struct copy_rows *m, const char *sql, const struct value *name, take_row *take,
 		     void *ctx, struct err *e)
 {
 	const struct client_statement s = {slice_str(sql), name, name != NULL};
@@ -84,8 +84,8 @@ static int each_live(struct merge *m, const char *sql, const struct value *name,
 }
 
 /* Runs the query in the namespace, or in the file if the table no longer exists there. */
-static int each(struct merge *m, const struct merge_table *t, const char *sql, take_row *take,
-		void *ctx, struct err *e)
+static int each(struct copy_rows *m, const struct copy_rows_table *t, const char *sql,
+		take_row *take, void *ctx, struct err *e)
 {
 	struct value name = value_text(slice_str(t->name));
 
@@ -108,7 +108,7 @@ static int take_column(void *ctx, const struct value *v, struct err *e)
 	return !rc && v[2].i ? add_value(&c->keys, &v[0], e) : rc;
 }
 
-static int set_keys(struct merge *m, struct merge_table *t, const struct columns *live,
+static int set_keys(struct copy_rows *m, struct copy_rows_table *t, const struct columns *live,
 		    struct err *e)
 {
 	t->keys = calloc(live->keys.n + 1, sizeof *t->keys);
@@ -140,7 +140,7 @@ static int take_text(void *ctx, const struct value *v, struct err *e)
 	return add_value(ctx, &v[0], e);
 }
 
-static int match_columns(struct merge *m, struct merge_table *t, struct err *e)
+static int match_columns(struct copy_rows *m, struct copy_rows_table *t, struct err *e)
 {
 	struct columns live = {0}, file = {0};
 	struct value name = value_text(slice_str(t->name));
@@ -182,7 +182,7 @@ static int match_columns(struct merge *m, struct merge_table *t, struct err *e)
 
 static int take_reference(void *ctx, const struct value *v, struct err *e)
 {
-	struct merge_table *t = ctx;
+	struct copy_rows_table *t = ctx;
 
 	if (v[0].i == 0) {
 		char *parent = ARRAY_GROW(t->references, t->references_n)
@@ -190,9 +190,9 @@ static int take_reference(void *ctx, const struct value *v, struct err *e)
 				       : NULL;
 		if (!parent)
 			return err_set(e, ERR_NOMEM, "no memory for the tables' definitions");
-		t->references[t->references_n++] = (struct merge_reference){.parent = parent};
+		t->references[t->references_n++] = (struct copy_rows_reference){.parent = parent};
 	}
-	struct merge_reference *last = &t->references[t->references_n - 1];
+	struct copy_rows_reference *last = &t->references[t->references_n - 1];
 	int rc = add_value(&last->from, &v[2], e);
 	return rc ? rc : add_value(&last->to, &v[3], e);
 }
@@ -212,14 +212,14 @@ static size_t count_mentions(struct slice sql, const struct texts *names)
 }
 
 struct triggers {
-	const struct merge *m;
-	struct merge_table *t;
+	const struct copy_rows *m;
+	struct copy_rows_table *t;
 };
 
 static int take_trigger(void *ctx, const struct value *v, struct err *e)
 {
-	const struct merge *m = ((struct triggers *)ctx)->m;
-	struct merge_table *t = ((struct triggers *)ctx)->t;
+	const struct copy_rows *m = ((struct triggers *)ctx)->m;
+	struct copy_rows_table *t = ((struct triggers *)ctx)->t;
 	/* DROP TABLE runs no trigger, so an index still has the rows of a table that is gone. */
 	bool indexes = !t->is_gone && count_mentions(v[1].s, &m->live_virtual_tables);
 
@@ -252,7 +252,7 @@ static int take_kind(void *ctx, const struct value *v, struct err *e)
 
 #define WITHOUT_DEFAULT "SELECT name FROM pragma_table_xinfo(?1) WHERE dflt_value IS NULL"
 
-static int match_rules(struct merge *m, struct merge_table *t, struct err *e)
+static int match_rules(struct copy_rows *m, struct copy_rows_table *t, struct err *e)
 {
 	struct value name = value_text(slice_str(t->name));
 	struct texts sql = {0}, without_default = {0};
@@ -263,7 +263,7 @@ static int match_rules(struct merge *m, struct merge_table *t, struct err *e)
 	if (!rc)
 		rc = each_live(m, WITHOUT_DEFAULT, &name, take_text, &without_default, e);
 	if (!rc && sql.n == 2)
-		rc = merge_rules_new(&t->rules, t, sql.at[0], sql.at[1], &without_default, e);
+		rc = copy_rows_rules_new(&t->rules, t, sql.at[0], sql.at[1], &without_default, e);
 	if (!rc && t->rules)
 		rc = retype_new(&t->retype, &t->rules->old, &t->rules->now, t->columns.at,
 				t->columns.n, e);
@@ -272,7 +272,7 @@ static int match_rules(struct merge *m, struct merge_table *t, struct err *e)
 	return rc;
 }
 
-static int define(struct merge *m, struct merge_table *t, struct err *e)
+static int define(struct copy_rows *m, struct copy_rows_table *t, struct err *e)
 {
 	struct value name = value_text(slice_str(t->name));
 	int kind = 0, rc = each_live(m, KIND, &name, take_kind, &kind, e);
@@ -346,7 +346,8 @@ static bool is_selected(const struct texts *tables, const char *name, const char
 }
 
 /* Returns the requested tables without duplicates, spelled as in the file. */
-static int choose(struct merge *m, const struct names *have, struct texts *ret_names, struct err *e)
+static int choose(struct copy_rows *m, const struct names *have, struct texts *ret_names,
+		  struct err *e)
 {
 	int rc = 0;
 
@@ -368,10 +369,10 @@ static int choose(struct merge *m, const struct names *have, struct texts *ret_n
 	return rc;
 }
 
-static int add_parents(const struct merge *m, struct layout *l, struct err *e)
+static int add_parents(const struct copy_rows *m, struct layout *l, struct err *e)
 {
 	for (size_t i = 0; i < m->tables_n; i++) {
-		const struct merge_table *t = &m->tables[i];
+		const struct copy_rows_table *t = &m->tables[i];
 		l->tables[i].parents = calloc(t->references_n + 1, sizeof(size_t));
 		if (!l->tables[i].parents)
 			return err_set(e, ERR_NOMEM, "no memory to sort tables");
@@ -385,7 +386,7 @@ static int add_parents(const struct merge *m, struct layout *l, struct err *e)
 	return 0;
 }
 
-static bool is_cyclic(const struct merge *m, const struct layout *l, size_t table,
+static bool is_cyclic(const struct copy_rows *m, const struct layout *l, size_t table,
 		      const char *parent)
 {
 	for (size_t p = 0; p < m->tables_n; p++) {
@@ -396,18 +397,18 @@ static bool is_cyclic(const struct merge *m, const struct layout *l, size_t tabl
 }
 
 /* Sorts the tables so that referenced ones come first. */
-static int sort(struct merge *m, struct err *e)
+static int sort(struct copy_rows *m, struct err *e)
 {
 	struct layout l = {.tables = calloc(m->tables_n + 1, sizeof *l.tables),
 			   .tables_n = m->tables_n};
-	struct merge_table *sorted = calloc(m->tables_n + 1, sizeof *sorted);
+	struct copy_rows_table *sorted = calloc(m->tables_n + 1, sizeof *sorted);
 	int rc = l.tables && sorted ? add_parents(m, &l, e)
 				    : err_set(e, ERR_NOMEM, "no memory to sort tables");
 
 	if (!rc)
 		rc = layout_sort(&l, e);
 	for (size_t i = 0; i < m->tables_n && !rc; i++) {
-		struct merge_table *t = &m->tables[i];
+		struct copy_rows_table *t = &m->tables[i];
 		for (size_t k = 0; k < t->references_n; k++)
 			t->references[k].cyclic = is_cyclic(m, &l, i, t->references[k].parent);
 	}
@@ -429,7 +430,7 @@ static int sort(struct merge *m, struct err *e)
 	"SELECT name FROM sqlite_schema WHERE type = 'view' AND name NOT LIKE 'drover\\_%' " \
 	"ESCAPE '\\' ORDER BY name"
 
-static int find_lost_views(struct merge *m, struct err *e)
+static int find_lost_views(struct copy_rows *m, struct err *e)
 {
 	struct texts file = {0}, live = {0};
 	int rc = each_local(m, VIEWS, NULL, take_text, &file, e);
@@ -445,12 +446,12 @@ static int find_lost_views(struct merge *m, struct err *e)
 	return rc;
 }
 
-int merge_open(struct merge *m, const struct merge_options *o, struct err *e)
+int copy_rows_open(struct copy_rows *m, const struct copy_rows_options *o, struct err *e)
 {
 	struct names have = {0}, live = {0};
 	struct texts names = {0};
 
-	*m = (struct merge){.o = *o};
+	*m = (struct copy_rows){.o = *o};
 	buf_init(&m->body, SQL_ANSWER_BYTES_MAX);
 	int rc = caller_new(&m->caller, o->client, e);
 	if (!rc)
@@ -470,7 +471,7 @@ int merge_open(struct merge *m, const struct merge_options *o, struct err *e)
 	if (!rc && !m->tables)
 		rc = err_set(e, ERR_NOMEM, "no memory for the tables' definitions");
 	for (size_t i = 0; i < names.n && !rc; i++) {
-		struct merge_table *t = &m->tables[m->tables_n++];
+		struct copy_rows_table *t = &m->tables[m->tables_n++];
 		t->name = names.at[i];
 		names.at[i] = NULL;
 		rc = define(m, t, e);
@@ -481,21 +482,21 @@ int merge_open(struct merge *m, const struct merge_options *o, struct err *e)
 	texts_done(&have.tables);
 	texts_done(&have.virtual_ones);
 	if (rc)
-		merge_done(m);
+		copy_rows_done(m);
 	return rc;
 }
 
-void merge_done(struct merge *m)
+void copy_rows_done(struct copy_rows *m)
 {
 	for (size_t i = 0; i < m->tables_n; i++) {
-		struct merge_table *t = &m->tables[i];
+		struct copy_rows_table *t = &m->tables[i];
 		for (size_t k = 0; k < t->references_n; k++) {
 			texts_done(&t->references[k].from);
 			texts_done(&t->references[k].to);
 			free(t->references[k].parent);
 		}
 		retype_free(t->retype);
-		merge_rules_free(t->rules);
+		copy_rows_rules_free(t->rules);
 		free(t->references);
 		free(t->keys);
 		free(t->name);
@@ -512,5 +513,5 @@ void merge_done(struct merge *m)
 	texts_done(&m->live_virtual_tables);
 	caller_free(m->caller);
 	buf_done(&m->body);
-	*m = (struct merge){0};
+	*m = (struct copy_rows){0};
 }

@@ -1,4 +1,4 @@
-#include "console/backup/merge_rules.h"
+#include "console/backup/copy_rows_rules.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -6,7 +6,7 @@
 
 #define SHOWN(s) (int)((s).n < 64 ? (s).n : 64), (const char *)(s).p
 
-static int read_table(struct merge_rules *r, const char *sql, struct my_table *ret_table,
+static int read_table(struct copy_rows_rules *r, const char *sql, struct my_table *ret_table,
 		      struct err *e)
 {
 	size_t n = strlen(sql);
@@ -36,7 +36,7 @@ static bool has_check(const struct my_table *t, struct slice expression)
 }
 
 /* The rows of the file satisfy the checks that they were written under. */
-static void examine_check(struct merge_rules *r, const char *sql, struct slice name,
+static void examine_check(struct copy_rows_rules *r, const char *sql, struct slice name,
 			  struct slice expression)
 {
 	char in_sqlite[MY_CHECK_NAME_MAX];
@@ -57,11 +57,11 @@ static bool lists(const struct texts *t, struct slice name)
 	return false;
 }
 
-int merge_rules_new(struct merge_rules **ret_rules, const struct merge_table *t,
-		    const char *old_sql, const char *new_sql, const struct texts *without_default,
-		    struct err *e)
+int copy_rows_rules_new(struct copy_rows_rules **ret_rules, const struct copy_rows_table *t,
+			const char *old_sql, const char *new_sql,
+			const struct texts *without_default, struct err *e)
 {
-	struct merge_rules *r = calloc(1, sizeof *r);
+	struct copy_rows_rules *r = calloc(1, sizeof *r);
 
 	if (!r)
 		return err_set(e, ERR_NOMEM, "no memory for a table's definition");
@@ -69,7 +69,7 @@ int merge_rules_new(struct merge_rules **ret_rules, const struct merge_table *t,
 	if (!rc)
 		rc = read_table(r, new_sql, &r->now, e);
 	if (rc) {
-		merge_rules_free(r);
+		copy_rows_rules_free(r);
 		return rc;
 	}
 	for (uint32_t i = 0; i < r->now.checks_n; i++) {
@@ -89,7 +89,7 @@ int merge_rules_new(struct merge_rules **ret_rules, const struct merge_table *t,
 	return 0;
 }
 
-void merge_rules_free(struct merge_rules *r)
+void copy_rows_rules_free(struct copy_rows_rules *r)
 {
 	if (!r)
 		return;

@@ -1,11 +1,11 @@
-/* Merges the nodes' log files into one stream in time order, for `logs`.
+/* Interleaves the nodes' log files into one stream in time order, for `logs`.
  *
  * A source is one node's file. Lines begin with their time ("2026-01-31T23:59:59.123Z info  raft
  * text"); lines without one (such as the output of a crash) belong to the line before them. Files
  * are read forward with one buffer each; a line longer than that buffer is cut. While following, an
  * unfinished last line is kept until its end arrives. */
-#ifndef DROVER_CONSOLE_CLUSTER_LOGS_LOG_MERGE_H
-#define DROVER_CONSOLE_CLUSTER_LOGS_LOG_MERGE_H
+#ifndef DROVER_CONSOLE_CLUSTER_LOGS_LOG_STREAM_H
+#define DROVER_CONSOLE_CLUSTER_LOGS_LOG_STREAM_H
 
 #include "common/config/conf.h"
 
@@ -44,27 +44,27 @@ struct log_parts {
  * text. */
 bool log_parts_of(const char *line, struct log_parts *ret_parts);
 
-struct log_merge;
-struct log_merge *log_merge_new(const struct log_filter *filter);
-void log_merge_free(struct log_merge *m);
+struct log_stream;
+struct log_stream *log_stream_new(const struct log_filter *filter);
+void log_stream_free(struct log_stream *m);
 /* Takes ownership of the file. last_lines: how many lines before the end to start; UINT64_MAX:
  * start at the beginning. */
-int log_merge_add(struct log_merge *m, const struct conf_node *node, int take_fd,
-		  uint64_t last_lines, struct err *e);
+int log_stream_add(struct log_stream *m, const struct conf_node *node, int take_fd,
+		   uint64_t last_lines, struct err *e);
 /* The same for an older part of the node's log, which logrotate has renamed. It is read from byte
  * `from` on, and never renewed. */
-int log_merge_add_older(struct log_merge *m, const struct conf_node *node, int take_fd,
-			uint64_t last_lines, off_t from, struct err *e);
+int log_stream_add_older(struct log_stream *m, const struct conf_node *node, int take_fd,
+			 uint64_t last_lines, off_t from, struct err *e);
 /* Returns the next record of all sources, valid until the next call; false: all files are at their
  * end. `following`: an unfinished last line is kept for later. */
-bool log_merge_next(struct log_merge *m, bool following, struct log_record *ret_record);
+bool log_stream_next(struct log_stream *m, bool following, struct log_record *ret_record);
 /* Returns true if the file at `path` is new, or was truncated or replaced after it was opened. Its
  * old source is then removed, and the caller must add the new file from its beginning. */
-bool log_merge_stale(struct log_merge *m, const struct conf_node *node, const char *path);
+bool log_stream_stale(struct log_stream *m, const struct conf_node *node, const char *path);
 /* Checks the log in the directory of a node on this machine in the same way, and adds a new one
  * itself. Lines that were written to the old file after the last read come first, from the file
  * that logrotate has renamed. */
-void log_merge_renew(struct log_merge *m, const struct conf_node *node);
+void log_stream_renew(struct log_stream *m, const struct conf_node *node);
 
 /* Converts an argument (console/cli/timestamp.h) to the beginning of a timestamp, cut to `size`.
  * flag: the option that it belongs to, such as "since". */

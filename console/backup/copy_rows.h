@@ -5,10 +5,10 @@
  * without NULL. In a table without either, whole rows are compared and counted: if a row is there
  * twice in the file and once in the namespace, one is missing.
  *
- * Rows are written by ordinary requests. If they fit (MERGE_ONE_BYTES), one request and so one
+ * Rows are written by ordinary requests. If they fit (COPY_ROWS_ONE_BYTES), one request and so one
  * transaction writes them all, otherwise there are many. Each request skips rows that have been
  * written by others in the meantime, and rows that cannot be inserted because a row that they refer
- * to is missing or another row has their unique value. A merge can therefore be repeated safely,
+ * to is missing or another row has their unique value. A copy can therefore be repeated safely,
  * and continued after an interruption. Triggers do not run for these rows unless the caller asks
  * for it: each request drops the triggers and creates them again, so other clients never see them
  * missing. Triggers that only maintain a full-text or other virtual table always run.
@@ -17,15 +17,15 @@
  *
  * Threads: one.
  */
-#ifndef DROVER_CONSOLE_BACKUP_MERGE_H
-#define DROVER_CONSOLE_BACKUP_MERGE_H
+#ifndef DROVER_CONSOLE_BACKUP_COPY_ROWS_H
+#define DROVER_CONSOLE_BACKUP_COPY_ROWS_H
 
 #include "console/backup/content.h"
 #include "console/backup/retype.h"
 
 /* Size of the encoded rows. Writing them blocks all other writers, for about 0.4 s on two busy
  * cores. */
-#define MERGE_ONE_BYTES (2u << 20)
+#define COPY_ROWS_ONE_BYTES (2u << 20)
 
 struct texts {
 	char **at;
@@ -33,34 +33,34 @@ struct texts {
 };
 
 /* A foreign key. */
-struct merge_reference {
+struct copy_rows_reference {
 	struct texts from, to; /* columns; `to` are those of the referenced table */
 	char *parent;
 	bool cyclic; /* both tables are in one reference cycle, or are the same */
 };
 
-struct merge_table {
+struct copy_rows_table {
 	char *name;
 	bool is_gone;
 	struct texts columns; /* columns that both sides have, without generated ones */
 	size_t *keys;	      /* positions in columns; none: whole rows are compared */
 	size_t keys_n;
-	struct texts added;	   /* only the namespace has them: rows get their default */
-	struct texts dropped;	   /* columns that only the file has: their values are left out */
-	struct retype *retype;	   /* NULL: no column has changed its type */
-	struct merge_rules *rules; /* NULL if is_gone was set */
+	struct texts added;    /* only the namespace has them: rows get their default */
+	struct texts dropped;  /* columns that only the file has: their values are left out */
+	struct retype *retype; /* NULL: no column has changed its type */
+	struct copy_rows_rules *rules;	      /* NULL if is_gone was set */
 	struct texts triggers, trigger_names; /* those that do not run by default */
 	struct texts indexing; /* names of those that also write to a virtual table */
 	struct texts makes;    /* if is_gone: statements that create the table and its indexes */
-	struct merge_reference *references;
+	struct copy_rows_reference *references;
 	size_t references_n;
-	/* Results of the last merge_compare: */
+	/* Results of the last copy_rows_compare: */
 	uint64_t rows; /* in the file */
 	uint64_t missing, different;
 	uint64_t bytes; /* of the rows to be written */
 };
 
-struct merge_options {
+struct copy_rows_options {
 	struct client *client;
 	const char *namespace;
 	sqlite3 *db;		  /* the file; only read */
@@ -74,9 +74,9 @@ struct merge_options {
 	void *ctx;
 };
 
-struct merge {
-	struct merge_options o;	    /* borrowed */
-	struct merge_table *tables; /* referenced tables first */
+struct copy_rows {
+	struct copy_rows_options o;	/* borrowed */
+	struct copy_rows_table *tables; /* referenced tables first */
 	size_t tables_n;
 	/* If no table is named: what else the file has. */
 	struct texts virtual_tables; /* they are not compared */
@@ -88,25 +88,26 @@ struct merge {
 
 /* Compares the definitions. ERR_NOT_FOUND: the file has no such table. ERR_REFUSED: a table cannot
  * be restored this way; the text says what to do instead. */
-int merge_open(struct merge *m, const struct merge_options *o, struct err *e);
-void merge_done(struct merge *m);
+int copy_rows_open(struct copy_rows *m, const struct copy_rows_options *o, struct err *e);
+void copy_rows_done(struct copy_rows *m);
 
 /* Counts the missing and different rows. ERR_REFUSED: one that is to be written has a value that
- * cannot be converted to the current type of its column, or the table has a new rule that a merge
+ * cannot be converted to the current type of its column, or the table has a new rule that a copy
  * cannot observe. */
-int merge_compare(struct merge *m, struct err *e);
-/* Writes the rows that the last merge_compare found. Call merge_compare again to see what is still
- * missing or different. *ret_once: all were written in one transaction. */
-int merge_write(struct merge *m, bool *ret_once, struct err *e);
+int copy_rows_compare(struct copy_rows *m, struct err *e);
+/* Writes the rows that the last copy_rows_compare found. Call copy_rows_compare again to see what
+ * is still missing or different. *ret_once: all were written in one transaction. */
+int copy_rows_write(struct copy_rows *m, bool *ret_once, struct err *e);
 
 /* Private: passes on each missing or different row of a table, encoded (common/proto/value.h). */
-enum merge_state { MERGE_MISSING, MERGE_DIFFERENT, MERGE_SAME };
-typedef int merge_take(void *ctx, struct merge_table *t, enum merge_state state, struct slice row,
-		       struct err *e);
-int merge_look(struct merge *m, struct merge_table *t, merge_take *take, void *ctx, struct err *e);
+enum copy_rows_state { COPY_ROWS_MISSING, COPY_ROWS_DIFFERENT, COPY_ROWS_SAME };
+typedef int copy_rows_take(void *ctx, struct copy_rows_table *t, enum copy_rows_state state,
+			   struct slice row, struct err *e);
+int copy_rows_look(struct copy_rows *m, struct copy_rows_table *t, copy_rows_take *take, void *ctx,
+		   struct err *e);
 /* Private: passes on t->columns of each row in the namespace. */
-int merge_each_live(const struct merge *m, const struct merge_table *t, content_take *take,
-		    void *ctx, struct err *e);
+int copy_rows_each_live(const struct copy_rows *m, const struct copy_rows_table *t,
+			content_take *take, void *ctx, struct err *e);
 
 int texts_add(struct texts *t, const char *text, size_t n, struct err *e);
 void texts_done(struct texts *t);

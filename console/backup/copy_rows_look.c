@@ -1,9 +1,9 @@
 /* Compares a table's rows in the file with those in the namespace. */
-#include "console/backup/merge.h"
+#include "console/backup/copy_rows.h"
 
 #include "common/sqlite/column.h"
 #include "console/backup/ask.h"
-#include "console/backup/merge_rules.h"
+#include "console/backup/copy_rows_rules.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -18,14 +18,14 @@
 	"of that with --into"
 
 struct look {
-	struct merge *m;
-	struct merge_table *t;
-	merge_take *take;
+	struct copy_rows *m;
+	struct copy_rows_table *t;
+	copy_rows_take *take;
 	void *ctx;
 	/* The current batch of rows, one after the other. */
 	struct buf rows;
 	size_t at[BATCH_ROWS + 1];
-	enum merge_state state[BATCH_ROWS];
+	enum copy_rows_state state[BATCH_ROWS];
 	const char *unfit[BATCH_ROWS]; /* a column whose value cannot be converted, or NULL */
 	size_t n, n_max;
 	struct buf sql;
@@ -38,7 +38,7 @@ static struct slice row_at(const struct look *l, size_t i)
 	return slice_of(l->rows.data + l->at[i], l->at[i + 1] - l->at[i]);
 }
 
-static void put_columns(struct buf *b, const struct merge_table *t, const char *before)
+static void put_columns(struct buf *b, const struct copy_rows_table *t, const char *before)
 {
 	for (size_t i = 0; i < t->columns.n; i++) {
 		buf_printf(b, "%s%s", i ? "," : "", before);
@@ -49,7 +49,7 @@ static void put_columns(struct buf *b, const struct merge_table *t, const char *
 /* Makes a query for the rows with the given keys; each result includes the number of its key. */
 static void put_question(struct look *l, size_t n)
 {
-	const struct merge_table *t = l->t;
+	const struct copy_rows_table *t = l->t;
 
 	if (l->sql_rows == n)
 		return;
@@ -79,7 +79,7 @@ static void put_question(struct look *l, size_t n)
 
 static void put_params(struct look *l, size_t from, size_t to)
 {
-	const struct merge_table *t = l->t;
+	const struct copy_rows_table *t = l->t;
 	struct value *v = l->params;
 
 	for (size_t row = from; row < to; row++) {
@@ -108,7 +108,8 @@ static int take_answer(struct look *l, struct sql_result *rows, struct err *e)
 				       l->t->name);
 		size_t row = (size_t)number.i;
 		struct slice have = slice_of(p, (size_t)(rows->values.p - p));
-		l->state[row] = slice_eq(have, row_at(l, row)) ? MERGE_SAME : MERGE_DIFFERENT;
+		l->state[row] =
+			slice_eq(have, row_at(l, row)) ? COPY_ROWS_SAME : COPY_ROWS_DIFFERENT;
 	}
 	return 0;
 }
@@ -151,10 +152,11 @@ static const char *read_row(struct look *l, sqlite3_stmt *stmt)
 	return unfit;
 }
 
-static int pass_row(struct look *l, enum merge_state state, struct slice row, const char *unfit,
+static int pass_row(struct look *l, enum copy_rows_state state, struct slice row, const char *unfit,
 		    struct err *e)
 {
-	bool written = state == MERGE_MISSING || (state == MERGE_DIFFERENT && l->m->o.overwrite);
+	bool written =
+		state == COPY_ROWS_MISSING || (state == COPY_ROWS_DIFFERENT && l->m->o.overwrite);
 
 	if (written && unfit)
 		return err_set(
@@ -174,7 +176,7 @@ static int finish_batch(struct look *l, struct err *e)
 	int rc = 0;
 
 	for (size_t i = 0; i < l->n; i++)
-		l->state[i] = MERGE_MISSING;
+		l->state[i] = COPY_ROWS_MISSING;
 	if (l->n && !l->t->is_gone)
 		rc = ask(l, 0, l->n, e);
 	for (size_t i = 0; i < l->n && !rc; i++)
@@ -278,8 +280,8 @@ static int skip_rowid(void *ctx, struct slice row, struct err *e)
 	return next->take(next->ctx, slice_of(rd.p, rd_left(&rd)), e);
 }
 
-int merge_each_live(const struct merge *m, const struct merge_table *t, content_take *take,
-		    void *ctx, struct err *e)
+int copy_rows_each_live(const struct copy_rows *m, const struct copy_rows_table *t,
+			content_take *take, void *ctx, struct err *e)
 {
 	struct layout_table l = {
 		.name = t->name,
@@ -312,7 +314,7 @@ static int look_by_content(struct look *l, sqlite3_stmt *stmt, struct err *e)
 	int rc = bag_open(&b, e), more;
 
 	if (!rc)
-		rc = merge_each_live(l->m, l->t, put_row, &b, e);
+		rc = copy_rows_each_live(l->m, l->t, put_row, &b, e);
 	while (!rc && (more = db_step(stmt, e)) != 0) {
 		if (more < 0) {
 			rc = more;
@@ -325,7 +327,7 @@ static int look_by_content(struct look *l, sqlite3_stmt *stmt, struct err *e)
 		if (!rc)
 			rc = bag_run(b.take, buf_slice(&l->rows), e);
 		if (!rc)
-			rc = pass_row(l, sqlite3_changes(b.db) ? MERGE_SAME : MERGE_MISSING,
+			rc = pass_row(l, sqlite3_changes(b.db) ? COPY_ROWS_SAME : COPY_ROWS_MISSING,
 				      buf_slice(&l->rows), unfit, e);
 		if (!rc && l->m->o.interrupted && l->m->o.interrupted())
 			rc = err_set(e, ERR_CLOSED, "interrupted");
@@ -334,7 +336,8 @@ static int look_by_content(struct look *l, sqlite3_stmt *stmt, struct err *e)
 	return rc;
 }
 
-int merge_look(struct merge *m, struct merge_table *t, merge_take *take, void *ctx, struct err *e)
+int copy_rows_look(struct copy_rows *m, struct copy_rows_table *t, copy_rows_take *take, void *ctx,
+		   struct err *e)
 {
 	struct look *l = calloc(1, sizeof *l);
 	sqlite3_stmt *stmt = NULL;

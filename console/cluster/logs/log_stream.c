@@ -1,4 +1,4 @@
-#include "console/cluster/logs/log_merge.h"
+#include "console/cluster/logs/log_stream.h"
 
 #include "common/array.h"
 #include "common/clock.h"
@@ -30,7 +30,7 @@ struct source {
 	off_t offset; /* read so far */
 	char data[CHUNK_BYTES + 1];
 	size_t at, end; /* not yet returned */
-	bool older;	/* added by log_merge_add_older */
+	bool older;	/* added by log_stream_add_older */
 	bool skipping;	/* until the end of a line that was cut */
 	bool event;	/* the newest line with a time is an event */
 	char when[WHEN_BYTES + 1];
@@ -46,7 +46,7 @@ struct liveness_shown {
 	uint64_t at_us;
 };
 
-struct log_merge {
+struct log_stream {
 	struct log_filter filter;
 	size_t n;
 	struct source **sources;
@@ -56,16 +56,16 @@ struct log_merge {
 	size_t shown_n;
 };
 
-struct log_merge *log_merge_new(const struct log_filter *filter)
+struct log_stream *log_stream_new(const struct log_filter *filter)
 {
-	struct log_merge *m = calloc(1, sizeof *m);
+	struct log_stream *m = calloc(1, sizeof *m);
 
 	if (m)
 		m->filter = *filter;
 	return m;
 }
 
-void log_merge_free(struct log_merge *m)
+void log_stream_free(struct log_stream *m)
 {
 	if (!m)
 		return;
@@ -105,10 +105,10 @@ static off_t offset_of_last(int fd, uint64_t n)
 	return 0;
 }
 
-int log_merge_add_older(struct log_merge *m, const struct conf_node *node, int take_fd,
-			uint64_t last_lines, off_t from, struct err *e)
+int log_stream_add_older(struct log_stream *m, const struct conf_node *node, int take_fd,
+			 uint64_t last_lines, off_t from, struct err *e)
 {
-	int rc = log_merge_add(m, node, take_fd, last_lines, e);
+	int rc = log_stream_add(m, node, take_fd, last_lines, e);
 
 	if (rc == 0) {
 		struct source *s = m->sources[m->n - 1];
@@ -118,8 +118,8 @@ int log_merge_add_older(struct log_merge *m, const struct conf_node *node, int t
 	return rc;
 }
 
-int log_merge_add(struct log_merge *m, const struct conf_node *node, int take_fd,
-		  uint64_t last_lines, struct err *e)
+int log_stream_add(struct log_stream *m, const struct conf_node *node, int take_fd,
+		   uint64_t last_lines, struct err *e)
 {
 	struct source *s = ARRAY_GROW(m->sources, m->n) ? malloc(sizeof *s) : NULL;
 
@@ -263,7 +263,7 @@ static bool wanted(const struct log_filter *f, const struct source *s, const str
 	return !f->match || regexec(f->match, r->line, 0, NULL, 0) == 0;
 }
 
-static void load_head(struct log_merge *m, struct source *s, bool following)
+static void load_head(struct log_stream *m, struct source *s, bool following)
 {
 	while (!s->has_head) {
 		char *line = next_line(s, following);
@@ -274,7 +274,7 @@ static void load_head(struct log_merge *m, struct source *s, bool following)
 	}
 }
 
-static bool next_of_all(struct log_merge *m, bool following, struct log_record *ret_record)
+static bool next_of_all(struct log_stream *m, bool following, struct log_record *ret_record)
 {
 	struct source *first = NULL;
 
@@ -300,7 +300,7 @@ static bool next_of_all(struct log_merge *m, bool following, struct log_record *
 }
 
 /* Every node logs a copy of "user 'NAME' ... [NODE ID]" (agent/request/base/events.h). */
-static bool is_repeated(struct log_merge *m, const struct log_record *r)
+static bool is_repeated(struct log_stream *m, const struct log_record *r)
 {
 	const char *id = strrchr(r->text, ' ');
 
@@ -318,7 +318,7 @@ static bool is_repeated(struct log_merge *m, const struct log_record *r)
 }
 
 /* Has another node just reported the same absence or return? */
-static bool is_second_witness(struct log_merge *m, const struct log_record *r)
+static bool is_second_witness(struct log_stream *m, const struct log_record *r)
 {
 	struct liveness_shown now = {.witness = r->node};
 	struct tm tm = {0};
@@ -337,7 +337,7 @@ static bool is_second_witness(struct log_merge *m, const struct log_record *r)
 	return false;
 }
 
-bool log_merge_next(struct log_merge *m, bool following, struct log_record *ret_record)
+bool log_stream_next(struct log_stream *m, bool following, struct log_record *ret_record)
 {
 	while (next_of_all(m, following, ret_record))
 		if (!is_repeated(m, ret_record) &&
@@ -346,7 +346,7 @@ bool log_merge_next(struct log_merge *m, bool following, struct log_record *ret_
 	return false;
 }
 
-bool log_merge_stale(struct log_merge *m, const struct conf_node *node, const char *path)
+bool log_stream_stale(struct log_stream *m, const struct conf_node *node, const char *path)
 {
 	struct stat now, then;
 
@@ -370,7 +370,7 @@ bool log_merge_stale(struct log_merge *m, const struct conf_node *node, const ch
 }
 
 /* Returns how much of the node's log has been returned as records. */
-static off_t given_to(const struct log_merge *m, const struct conf_node *node)
+static off_t given_to(const struct log_stream *m, const struct conf_node *node)
 {
 	for (size_t i = 0; i < m->n; i++) {
 		const struct source *s = m->sources[i];
@@ -381,7 +381,7 @@ static off_t given_to(const struct log_merge *m, const struct conf_node *node)
 }
 
 /* Removes older parts that have been returned completely. */
-static void forget_older(struct log_merge *m, const struct conf_node *node)
+static void forget_older(struct log_stream *m, const struct conf_node *node)
 {
 	for (size_t i = m->n; i-- > 0;) {
 		struct source *s = m->sources[i];
@@ -394,7 +394,7 @@ static void forget_older(struct log_merge *m, const struct conf_node *node)
 	}
 }
 
-void log_merge_renew(struct log_merge *m, const struct conf_node *node)
+void log_stream_renew(struct log_stream *m, const struct conf_node *node)
 {
 	const struct control_log all = {.lines = UINT64_MAX};
 	char path[CONF_PATH_MAX + 32];
@@ -404,13 +404,13 @@ void log_merge_renew(struct log_merge *m, const struct conf_node *node)
 	if (!conf_is_here(node))
 		return;
 	control_path(node, CONTROL_LOG_FILE, path, sizeof path);
-	if (!log_merge_stale(m, node, path))
+	if (!log_stream_stale(m, node, path))
 		return;
 	forget_older(m, node);
 	if (read_to)
 		log_older_rest(m, node, read_to);
 	if (control_of(node)->open_log(node, &all, &fd, NULL) == 0)
-		log_merge_add(m, node, fd, UINT64_MAX, NULL);
+		log_stream_add(m, node, fd, UINT64_MAX, NULL);
 }
 
 int log_time_parse(const char *flag, const char *text, uint64_t now_us, char *ret_time, size_t size,
