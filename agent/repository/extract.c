@@ -32,7 +32,7 @@ struct extraction {
 	json_t *losses;
 	bool doubtful;
 	struct err damage;
-	struct namespace_list *placement;
+	struct namespace_list *namespace_list;
 	struct namespace_list_row rows[NAMESPACE_LIST_MAX]; /* the wanted namespaces, by id */
 	size_t rows_n;
 	json_t *namespaces;
@@ -163,7 +163,7 @@ static int take_namespace(void *ctx, const struct value *v, unsigned n)
 		return ERR_LIMIT;
 	struct namespace_list_row *row = &x->rows[x->rows_n];
 	row->id = (uint64_t)v[0].i;
-	row->group = namespace_list_group(x->placement, row->id);
+	row->group = namespace_list_group(x->namespace_list, row->id);
 	snprintf(row->name, sizeof row->name, "%.*s", (int)v[1].s.n, (const char *)v[1].s.p);
 	row->options = namespace_options_decode(v[2].s);
 	if (x->o->namespace_id)
@@ -321,8 +321,9 @@ static int check_group(const struct extraction *x, uint32_t group, struct err *e
 /* With several data groups, the latest list of namespaces says which one is meant. */
 static int find_group(struct extraction *x, uint32_t *ret_group, struct err *e)
 {
-	*ret_group =
-		x->o->namespace_id ? namespace_list_group(x->placement, x->o->namespace_id) : 1;
+	*ret_group = x->o->namespace_id
+			     ? namespace_list_group(x->namespace_list, x->o->namespace_id)
+			     : 1;
 	if (x->o->namespace_id || x->inventory->groups_n == 2)
 		return 0;
 	int rc = start_at_time(x, 0, e);
@@ -384,7 +385,7 @@ int extract_run(struct repository *r, const struct inventory *v, const struct ex
 	x->losses = json_object();
 	x->namespaces = json_array();
 	x->scan = (struct chunk_scan){.take = download_chunks, .ctx = x};
-	int rc = namespace_list_new(&x->placement, (uint32_t)v->groups_n - 1, e);
+	int rc = namespace_list_new(&x->namespace_list, (uint32_t)v->groups_n - 1, e);
 	if (!rc)
 		rc = extract_groups(x, e);
 	if (!rc)
@@ -394,7 +395,7 @@ int extract_run(struct repository *r, const struct inventory *v, const struct ex
 			(json_int_t)(x->until_us ? x->until_us : x->range->until_us), "doubtful",
 			x->doubtful, "damage", x->damage.text, "meta", x->meta, "namespaces",
 			x->namespaces, "losses", x->losses);
-	namespace_list_free(x->placement);
+	namespace_list_free(x->namespace_list);
 	json_decref(x->namespaces);
 	json_decref(x->losses);
 	free(x);

@@ -181,7 +181,7 @@ const struct command command_doctor = {
 	.name = "doctor",
 	.traits = COMMAND_NEEDS_CLUSTER | COMMAND_OUTPUT | COMMAND_READS,
 	.help = "check whether the installation is ready for production",
-	.details = "Checks the voters and their placement, TLS, accounts, clocks, disks, versions, "
+	.details = "Checks the voters and where they run, TLS, accounts, clocks, disks, versions, "
 		   "start at boot, the backup, copies of the keys, alerts and MySQL's defaults, "
 		   "and gives a remedy for each finding. Exit codes: 0 ready, perhaps with "
 		   "warnings; 3 a check failed or could not be made. See drover-readiness(7).",

@@ -198,7 +198,7 @@ int content_start_load(struct content *c, const struct fs_piece *piece, uint64_t
 	pthread_mutex_lock(&c->lock);
 	for (uint32_t i = 0; i < piece->nodes_n; i++) {
 		unsigned node = content_node(c, piece->nodes[i]);
-		if (node < PLACEMENT_NODES_MAX)
+		if (node < DISTRIBUTION_NODES_MAX)
 			job->among |= UINT64_C(1) << node;
 	}
 	bool asks = content_any_late(c);
@@ -246,7 +246,7 @@ int content_load(struct content *c, const struct fs_piece *piece, uint64_t from,
 
 int content_space(struct content *c, struct content_space *ret_space, struct err *e)
 {
-	uint64_t total[PLACEMENT_NODES_MAX], left[PLACEMENT_NODES_MAX];
+	uint64_t total[DISTRIBUTION_NODES_MAX], left[DISTRIBUTION_NODES_MAX];
 	struct content_space s = {0};
 	unsigned n = 0;
 
@@ -270,8 +270,8 @@ int content_space(struct content *c, struct content_space *ret_space, struct err
 	if (n == 0)
 		return err_set(e, ERR_UNREACHABLE, "no node reports its free space");
 	unsigned copies = n < c->copies ? n : c->copies;
-	s.total_bytes = placement_room(total, n, copies);
-	s.free_bytes = placement_room(left, n, copies);
+	s.total_bytes = distribution_room(total, n, copies);
+	s.free_bytes = distribution_room(left, n, copies);
 	*ret_space = s;
 	return 0;
 }

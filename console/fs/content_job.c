@@ -110,7 +110,7 @@ static enum step nobody_left(struct content_job *job, uint64_t candidates)
 
 static enum step decide(struct content_job *job, unsigned *ret_node)
 {
-	struct placement_node nodes[PLACEMENT_NODES_MAX];
+	struct distribution_node nodes[DISTRIBUTION_NODES_MAX];
 	struct content *c = job->content;
 	unsigned wanted = job->stores ? copies_wanted(c) : 1;
 	uint64_t now_us = clock_mono_us();
@@ -133,11 +133,11 @@ static enum step decide(struct content_job *job, unsigned *ret_node)
 	if (good + (unsigned)__builtin_popcountll(job->live) >= wanted)
 		return STEP_WAIT;
 	uint64_t candidates = (job->stores ? content_members(c) : job->among) & ~job->barred;
-	content_nodes_for_placement(c, nodes);
-	int node = job->stores ? placement_for_copy(nodes, c->nodes_n, candidates & ~job->tried,
-						    job->placed, &c->random)
-			       : placement_for_read(nodes, c->nodes_n, candidates & ~job->tried,
-						    &c->random);
+	content_nodes_for_distribution(c, nodes);
+	int node = job->stores ? distribution_for_copy(nodes, c->nodes_n, candidates & ~job->tried,
+						       job->placed, &c->random)
+			       : distribution_for_read(nodes, c->nodes_n, candidates & ~job->tried,
+						       &c->random);
 	if (node < 0)
 		return nobody_left(job, candidates);
 	*ret_node = (unsigned)node;

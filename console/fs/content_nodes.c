@@ -70,7 +70,7 @@ unsigned content_node(struct content *c, uint32_t id)
 
 	while (i < c->nodes_n && c->nodes[i].id != id)
 		i++;
-	if (i < c->nodes_n || i == PLACEMENT_NODES_MAX)
+	if (i < c->nodes_n || i == DISTRIBUTION_NODES_MAX)
 		return i;
 	const struct rpc_conn *conn = client_conn(c->client, id);
 	c->nodes[i] =
@@ -88,14 +88,14 @@ uint64_t content_members(const struct content *c)
 	return set;
 }
 
-void content_nodes_for_placement(struct content *c, struct placement_node *ret_nodes)
+void content_nodes_for_distribution(struct content *c, struct distribution_node *ret_nodes)
 {
 	uint64_t now_us = clock_mono_us();
 
 	for (unsigned i = 0; i < c->nodes_n; i++) {
 		const struct content_node *node = &c->nodes[i];
 		const struct rpc_conn *conn = client_conn(c->client, node->id);
-		ret_nodes[i] = (struct placement_node){
+		ret_nodes[i] = (struct distribution_node){
 			.near = node->near,
 			.up = conn && rpc_conn_is_up(conn),
 			.silent = content_node_is_silent(node, now_us),
@@ -161,7 +161,7 @@ static void learn_members(struct content *c, struct slice status)
 		if (id == 0 || (strcmp(role, "voter") != 0 && strcmp(role, "learner") != 0))
 			continue;
 		unsigned node = content_node(c, id);
-		if (node == PLACEMENT_NODES_MAX)
+		if (node == DISTRIBUTION_NODES_MAX)
 			continue;
 		c->nodes[node].member = true;
 		c->nodes[node].zone = member_zone_number(json_field_text(member, "zone"));
@@ -289,7 +289,7 @@ static void ask_space(struct content *c, unsigned node, uint32_t id)
 
 void content_nodes_refresh(struct content *c)
 {
-	uint32_t ids[PLACEMENT_NODES_MAX];
+	uint32_t ids[DISTRIBUTION_NODES_MAX];
 	uint64_t now_us = clock_mono_us();
 	struct rpc_conn *up = NULL;
 

@@ -13,7 +13,7 @@
 #define DROVER_CONSOLE_FS_CONTENT_STATE_H
 
 #include "console/fs/content.h"
-#include "console/fs/placement.h"
+#include "console/fs/distribution.h"
 #include "console/fs/volume_state.h"
 
 #define CONTENT_STORES_MAX 8	 /* chunks on their way to nodes */
@@ -84,7 +84,7 @@ struct content {
 	unsigned inside;
 	struct prng random;
 	struct content_jobs running[2], waiting[2]; /* [0] loads, [1] stores */
-	struct content_node nodes[PLACEMENT_NODES_MAX];
+	struct content_node nodes[DISTRIBUTION_NODES_MAX];
 	unsigned nodes_n;
 	bool space_known;
 	bool space_wanted;	 /* a job needs newer figures before it fails */
@@ -134,9 +134,9 @@ void content_wire_inline(struct content_job *job);
 void content_wire_report(struct content_job *job, uint32_t node_id);
 
 /* content_nodes.c. The lock is held unless said otherwise. */
-unsigned content_node(struct content *c, uint32_t id); /* PLACEMENT_NODES_MAX: too many */
+unsigned content_node(struct content *c, uint32_t id); /* DISTRIBUTION_NODES_MAX: too many */
 uint64_t content_members(const struct content *c);
-void content_nodes_for_placement(struct content *c, struct placement_node *ret_nodes);
+void content_nodes_for_distribution(struct content *c, struct distribution_node *ret_nodes);
 bool content_node_is_silent(const struct content_node *node, uint64_t now_us);
 bool content_any_late(const struct content *c);
 void content_node_asked(struct content *c, unsigned node);

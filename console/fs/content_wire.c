@@ -134,7 +134,7 @@ static uint64_t read_where(struct content_job *job, struct slice data, bool *ret
 		if (chunk.copies[i].state != FS_COPY_GOOD)
 			continue;
 		unsigned node = content_node(c, chunk.copies[i].node);
-		if (node < PLACEMENT_NODES_MAX)
+		if (node < DISTRIBUTION_NODES_MAX)
 			set |= UINT64_C(1) << node;
 	}
 	pthread_mutex_unlock(&c->lock);

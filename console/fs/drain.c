@@ -34,7 +34,7 @@ int drain_new(struct drain **ret_drain, const struct drain_options *o, struct er
 		const json_t *m = json_array_get(o->members, i);
 		const char *role = json_field_text(m, "role");
 		uint32_t id = json_field_count32(m, "id");
-		if (id == o->node || d->nodes_n == PLACEMENT_NODES_MAX ||
+		if (id == o->node || d->nodes_n == DISTRIBUTION_NODES_MAX ||
 		    (strcmp(role, "voter") != 0 && strcmp(role, "learner") != 0))
 			continue;
 		d->nodes[d->nodes_n].zone = member_zone_number(json_field_text(m, "zone"));

@@ -75,16 +75,16 @@ static void call_all(struct drain *d, struct call *calls, size_t n, uint32_t tim
 
 void drain_probe(struct drain *d)
 {
-	struct call calls[PLACEMENT_NODES_MAX];
+	struct call calls[DISTRIBUTION_NODES_MAX];
 
 	for (unsigned i = 0; i < d->nodes_n; i++)
 		calls[i] = (struct call){.node = i, .request.verb = CHUNK_SPACE};
 	call_all(d, calls, d->nodes_n, ASK_MS);
 	for (unsigned i = 0; i < d->nodes_n; i++) {
-		d->nodes[i] = (struct placement_node){.up = calls[i].result.code == 0 ||
-							    calls[i].result.code == ERR_BUSY,
-						      .free_bytes = calls[i].space.free_bytes,
-						      .zone = d->nodes[i].zone};
+		d->nodes[i] = (struct distribution_node){.up = calls[i].result.code == 0 ||
+							       calls[i].result.code == ERR_BUSY,
+							 .free_bytes = calls[i].space.free_bytes,
+							 .zone = d->nodes[i].zone};
 		d->leaving |= calls[i].space.leaving ? BIT(i) : 0;
 	}
 	d->result.progress.answers = d->nodes[DRAIN_LEAVING].up;
@@ -93,7 +93,7 @@ void drain_probe(struct drain *d)
 void drain_announce(struct drain *d, uint32_t lease_ms)
 {
 	const struct chunk_request r = {.verb = CHUNK_DRAIN, .node = d->o.node, .length = lease_ms};
-	struct call calls[PLACEMENT_NODES_MAX];
+	struct call calls[DISTRIBUTION_NODES_MAX];
 	size_t n = 0;
 
 	for (unsigned i = 0; i < d->nodes_n; i++) {
@@ -211,9 +211,9 @@ static unsigned wanted(const struct drain *d, const struct volume *v)
 static void plan_copy(struct drain *d, struct volume *v, struct batch *b, struct item *item)
 {
 	uint64_t up = answering(d), kept = item->good & ~d->leaving;
-	int from = placement_for_read(d->nodes, d->nodes_n, item->sources & up, &d->random);
-	int to = placement_for_copy(d->nodes, d->nodes_n, item->targets & up & ~item->good, kept,
-				    &d->random);
+	int from = distribution_for_read(d->nodes, d->nodes_n, item->sources & up, &d->random);
+	int to = distribution_for_copy(d->nodes, d->nodes_n, item->targets & up & ~item->good, kept,
+				       &d->random);
 
 	if (count(kept) >= wanted(d, v) || from < 0 || to < 0)
 		return;

@@ -3,7 +3,7 @@
 #define DROVER_CONSOLE_FS_DRAIN_STATE_H
 
 #include "console/fs/drain.h"
-#include "console/fs/placement.h"
+#include "console/fs/distribution.h"
 #include "console/fs/volume.h"
 
 #define DRAIN_BATCH 16	     /* chunks that are verified and copied at the same time */
@@ -15,8 +15,8 @@ struct drain {
 	struct drain_result result;
 	/* The voters and learners. Sets of them have one bit for each index. */
 	unsigned nodes_n;
-	uint32_t ids[PLACEMENT_NODES_MAX];
-	struct placement_node nodes[PLACEMENT_NODES_MAX];
+	uint32_t ids[DISTRIBUTION_NODES_MAX];
+	struct distribution_node nodes[DISTRIBUTION_NODES_MAX];
 	uint64_t announce_to; /* the nodes that hold a lease */
 	uint64_t leaving;     /* those that have said that they are being removed */
 	uint64_t renewed_ms;

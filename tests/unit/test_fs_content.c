@@ -1,5 +1,5 @@
 /* Which nodes get copies of a chunk, and which one is asked for it. */
-#include "console/fs/placement.h"
+#include "console/fs/distribution.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -23,7 +23,7 @@ static struct prng seeded(void)
 
 static void copies_go_where_the_space_is(void **state)
 {
-	const struct placement_node nodes[] = {
+	const struct distribution_node nodes[] = {
 		{.up = true, .free_bytes = 100 * GIB},
 		{.up = true, .free_bytes = 200 * GIB},
 		{.up = true, .free_bytes = 700 * GIB},
@@ -33,7 +33,7 @@ static void copies_go_where_the_space_is(void **state)
 
 	(void)state;
 	for (int i = 0; i < 10000; i++)
-		n[placement_for_copy(nodes, 3, ALL, 0, &random)]++;
+		n[distribution_for_copy(nodes, 3, ALL, 0, &random)]++;
 	assert_in_range(n[0], 850, 1150);
 	assert_in_range(n[1], 1800, 2200);
 	assert_in_range(n[2], 6750, 7250);
@@ -41,7 +41,7 @@ static void copies_go_where_the_space_is(void **state)
 
 static void copies_go_to_different_zones_that_answer(void **state)
 {
-	struct placement_node nodes[] = {
+	struct distribution_node nodes[] = {
 		{.up = true, .free_bytes = GIB, .zone = 7},
 		{.up = true, .free_bytes = 900 * GIB, .zone = 7, .near = true},
 		{.up = true, .free_bytes = GIB, .zone = 8},
@@ -49,15 +49,15 @@ static void copies_go_to_different_zones_that_answer(void **state)
 	struct prng random = seeded();
 
 	(void)state;
-	assert_int_equal(placement_for_copy(nodes, 3, ALL, 1 << 0, &random), 2);
-	assert_int_equal(placement_for_copy(nodes, 3, ALL, 1 << 0 | 1 << 2, &random), 1);
+	assert_int_equal(distribution_for_copy(nodes, 3, ALL, 1 << 0, &random), 2);
+	assert_int_equal(distribution_for_copy(nodes, 3, ALL, 1 << 0 | 1 << 2, &random), 1);
 	nodes[2].silent = true;
-	assert_int_equal(placement_for_copy(nodes, 3, ALL, 1 << 0, &random), 1);
+	assert_int_equal(distribution_for_copy(nodes, 3, ALL, 1 << 0, &random), 1);
 }
 
 static void one_copy_stays_on_this_machine(void **state)
 {
-	const struct placement_node nodes[] = {
+	const struct distribution_node nodes[] = {
 		{.up = true, .free_bytes = 900 * GIB},
 		{.up = true, .free_bytes = GIB, .near = true},
 		{.up = true, .free_bytes = GIB, .near = true},
@@ -68,9 +68,9 @@ static void one_copy_stays_on_this_machine(void **state)
 
 	(void)state;
 	for (int i = 0; i < 1000; i++) {
-		int first = placement_for_copy(nodes, 4, ALL, 0, &random);
+		int first = distribution_for_copy(nodes, 4, ALL, 0, &random);
 		assert_true(nodes[first].near);
-		int second = placement_for_copy(nodes, 4, ALL, UINT64_C(1) << first, &random);
+		int second = distribution_for_copy(nodes, 4, ALL, UINT64_C(1) << first, &random);
 		assert_int_not_equal(second, first);
 		others += !nodes[second].near;
 	}
@@ -79,7 +79,7 @@ static void one_copy_stays_on_this_machine(void **state)
 
 static void a_node_that_fails_is_replaced_until_none_is_left(void **state)
 {
-	const struct placement_node nodes[] = {
+	const struct distribution_node nodes[] = {
 		{.up = false, .free_bytes = 900 * GIB, .near = true},
 		{.up = true, .free_bytes = 900 * GIB, .silent = true},
 		{.up = true, .free_bytes = GIB},
@@ -92,36 +92,36 @@ static void a_node_that_fails_is_replaced_until_none_is_left(void **state)
 
 	(void)state;
 	for (int i = 0; i < 4; i++) {
-		order[i] = placement_for_copy(nodes, 5, left, 0, &random);
+		order[i] = distribution_for_copy(nodes, 5, left, 0, &random);
 		left &= ~(UINT64_C(1) << order[i]);
 	}
 	assert_int_equal(order[0] + order[1], 2 + 4);
 	assert_int_equal(order[2], 1);
 	assert_int_equal(order[3], 0);
 	/* The full one is never asked. */
-	assert_int_equal(placement_for_copy(nodes, 5, left, 0, &random), -1);
+	assert_int_equal(distribution_for_copy(nodes, 5, left, 0, &random), -1);
 }
 
 static void reading_prefers_this_machine_if_it_answers(void **state)
 {
-	struct placement_node nodes[] = {{.up = true},
-					 {.up = true, .near = true, .full = true},
-					 {.up = true},
-					 {.up = false}};
+	struct distribution_node nodes[] = {{.up = true},
+					    {.up = true, .near = true, .full = true},
+					    {.up = true},
+					    {.up = false}};
 	struct prng random = seeded();
 	unsigned n[4] = {0};
 
 	(void)state;
 	for (int i = 0; i < 100; i++)
-		assert_int_equal(placement_for_read(nodes, 4, ALL, &random), 1);
+		assert_int_equal(distribution_for_read(nodes, 4, ALL, &random), 1);
 	nodes[1].silent = true;
 	for (int i = 0; i < 1000; i++)
-		n[placement_for_read(nodes, 4, ALL, &random)]++;
+		n[distribution_for_read(nodes, 4, ALL, &random)]++;
 	assert_in_range(n[0], 400, 600);
 	assert_in_range(n[2], 400, 600);
-	assert_int_equal(placement_for_read(nodes, 4, 1 << 1 | 1 << 3, &random), 1);
-	assert_int_equal(placement_for_read(nodes, 4, 1 << 3, &random), 3);
-	assert_int_equal(placement_for_read(nodes, 4, 0, &random), -1);
+	assert_int_equal(distribution_for_read(nodes, 4, 1 << 1 | 1 << 3, &random), 1);
+	assert_int_equal(distribution_for_read(nodes, 4, 1 << 3, &random), 3);
+	assert_int_equal(distribution_for_read(nodes, 4, 0, &random), -1);
 }
 
 /* Fills the nodes chunk by chunk, always those with the most space: nobody can store more. */
@@ -154,7 +154,7 @@ static void free_space_is_what_can_really_be_stored(void **state)
 		unsigned n = prng_between(&random, 1, 8), copies = prng_between(&random, 1, n);
 		for (unsigned i = 0; i < n; i++)
 			left[i] = prng_below(&random, 60);
-		uint64_t room = placement_room(left, n, copies);
+		uint64_t room = distribution_room(left, n, copies);
 		assert_int_equal(fill(left, n, copies), room);
 	}
 }

@@ -1,5 +1,5 @@
-/* common/proto/user_shard.h and agent/sql/placement.h: where a request runs. */
-#include "agent/sql/placement.h"
+/* common/proto/user_shard.h and agent/sql/shard_route.h: where a request runs. */
+#include "agent/sql/shard_route.h"
 #include "common/proto/user_shard.h"
 
 #include <setjmp.h>
@@ -36,7 +36,7 @@ static int place(const char *sql, const char *own)
 {
 	static const char *const names[] = {"by_tag", "notes@", "tags", "sqlite_sequence"};
 	struct sql_request q = {0};
-	struct placement p;
+	struct shard_route p;
 	struct sql_writer w;
 	struct buf body, rows;
 	struct err e;
@@ -51,12 +51,12 @@ static int place(const char *sql, const char *own)
 		value_put(&rows, &is_table);
 		value_put(&rows, &name);
 	}
-	placement_init(&p, &q, "bob", 3);
+	shard_route_init(&p, &q, "bob", 3);
 	p.parent = (struct sql_result){.rows_n = 4, .values = rd_of(buf_slice(&rows))};
 	if (own)
-		placement_add_own(&p, own);
-	placement_add_tables(&p);
-	int rc = p.shard ? placement_check_shard(&p, &e) : placement_check_parent(&p, &e);
+		shard_route_add_own(&p, own);
+	shard_route_add_tables(&p);
+	int rc = p.shard ? shard_route_check_shard(&p, &e) : shard_route_check_parent(&p, &e);
 	buf_done(&body);
 	buf_done(&rows);
 	return rc ? REJECTED : (int)p.shard;

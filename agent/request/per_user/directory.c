@@ -2,7 +2,7 @@
 
 #include "agent/request/base/service.h"
 #include "agent/sql/own_names.h"
-#include "agent/sql/placement.h"
+#include "agent/sql/shard_route.h"
 
 #include <pthread.h>
 #include <stdio.h>
@@ -45,7 +45,7 @@ static int compare_names(const void *left, const void *right)
 
 bool directory_has(const struct directory *d, const char *name, const char *user)
 {
-	char stored[PLACEMENT_NAME_BYTES + LINK_NAME_MAX];
+	char stored[SHARD_ROUTE_NAME_BYTES + LINK_NAME_MAX];
 
 	snprintf(stored, sizeof stored, "%s@%s", name, user);
 	struct slice key = slice_str(stored);
@@ -155,7 +155,7 @@ static void ask(struct reading *r, enum sql_level level, const char *sql, rpc_do
 
 static void load(struct reading *r, enum sql_level level)
 {
-	ask(r, level, PLACEMENT_SQL ";" OWN_NAMES_SQL ";" DEFINITIONS_SQL, loaded);
+	ask(r, level, SHARD_ROUTE_SQL ";" OWN_NAMES_SQL ";" DEFINITIONS_SQL, loaded);
 }
 
 /* After an empty linearizable read: if this node has served it, the cache has seen every change. */

@@ -19,7 +19,7 @@ struct directory {
 	uint64_t namespace;
 	uint64_t index;		   /* it has the changes up to this entry */
 	struct buf answer;	   /* holds the rest */
-	struct sql_result names;   /* PLACEMENT_SQL */
+	struct sql_result names;   /* SHARD_ROUTE_SQL */
 	struct sql_result objects; /* OWN_NAMES_SQL */
 	/* Table, name and SQL of each definition and, after these, of their indexes. */
 	struct sql_result definitions;

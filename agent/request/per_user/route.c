@@ -6,7 +6,7 @@
 #include "agent/request/per_user/tables.h"
 #include "agent/sql/names.h"
 #include "agent/sql/own_names.h"
-#include "agent/sql/placement.h"
+#include "agent/sql/shard_route.h"
 #include "agent/sql/private.h"
 #include "common/proto/legacy.h"
 #include "common/proto/user_shard.h"
@@ -41,7 +41,7 @@ struct route {
 	unsigned defined_n;
 	bool stores;			 /* it stores a table's name in the schema, */
 	char misused[NAMES_TABLE_BYTES]; /* such as this per-user one */
-	struct placement placement;
+	struct shard_route shard_route;
 	unsigned searches_n;
 	struct lookup creation;
 };
@@ -128,7 +128,7 @@ static void refresh(struct route *r)
 {
 	forget(&r->parent);
 	forget(&r->home);
-	r->placement.request = NULL;
+	r->shard_route.request = NULL;
 	r->current = true;
 	advance(r);
 }
@@ -222,14 +222,14 @@ static bool needs_current(const struct route *r)
 	/* PRAGMA index_info only reads, so it must not always need the leader. */
 	if (has_text(q, own_names_stand_alone) && !has_text(q, own_names_may_occur))
 		return r->parent->tables_n && q->level != SQL_STALE;
-	return r->shards_n ? placement_matters(q) : has_text(q, own_names_stand_alone);
+	return r->shards_n ? shard_route_matters(q) : has_text(q, own_names_stand_alone);
 }
 
 /* Looks for the indexes and triggers that the request names: in the caller's shard, and for an
  * admin who has none of that name, in all. */
 static int search_shards(struct route *r)
 {
-	struct placement *p = &r->placement;
+	struct shard_route *p = &r->shard_route;
 	char name[SQL_NAMESPACE_MAX];
 
 	for (; p->names_objects && r->searches_n <= r->shards_n; r->searches_n++) {
@@ -240,7 +240,7 @@ static int search_shards(struct route *r)
 		user_shard_name(r->parent_name, shard, name);
 		if (obtain(r, &r->searched, name, r->current))
 			return WAITS;
-		placement_add_objects(p, shard, &r->searched->objects, r->searches_n > 0);
+		shard_route_add_objects(p, shard, &r->searched->objects, r->searches_n > 0);
 		forget(&r->searched);
 	}
 	return 0;
@@ -250,24 +250,24 @@ static int search_shards(struct route *r)
 static int place(struct route *r, struct err *e)
 {
 	const struct sql_request *q = &r->job->asked;
-	struct placement *p = &r->placement;
+	struct shard_route *p = &r->shard_route;
 	unsigned addressed = user_shard_number(r->addressed.name);
 
 	if (!p->request) {
-		placement_init(p, q, r->user, r->shards_n);
+		shard_route_init(p, q, r->user, r->shards_n);
 		p->parent = r->parent->names;
 		p->shard = addressed;
 		for (unsigned i = 0; i < r->tables_n; i++)
-			placement_add_own(p, r->tables[i]);
-		placement_add_tables(p);
+			shard_route_add_own(p, r->tables[i]);
+		shard_route_add_tables(p);
 		r->searches_n = 0;
 	}
 	if (search_shards(r))
 		return WAITS;
 	if (!p->shard)
-		return placement_check_parent(p, e);
+		return shard_route_check_parent(p, e);
 	user_shard_name(r->parent_name, p->shard, r->home_name);
-	int rc = placement_check_shard(p, e);
+	int rc = shard_route_check_shard(p, e);
 	if (rc || addressed || q->step == SQL_STEP_NONE)
 		return rc;
 	return err_because(
@@ -287,7 +287,7 @@ static bool needs_placing(const struct route *r)
 	if (user_shard_number(r->addressed.name))
 		return job->asked.flags & SQL_REDIRECTED && r->shards_n;
 	return r->shards_n && !(job->local && job->local->defines_shards) && !is_drop(r) &&
-	       (r->tables_n || placement_matters(&job->asked));
+	       (r->tables_n || shard_route_matters(&job->asked));
 }
 
 /* --- a table's first use --- */
@@ -402,7 +402,7 @@ static int put_stored_names(const struct route *r, struct slice sql, struct buf 
 				  .admin = job_role(r->job) == LINK_ROLE_ADMIN,
 				  .table = "",
 				  .stored = r->home->objects};
-	bool planned = r->job->local && r->job->local->authorized && !r->placement.shard;
+	bool planned = r->job->local && r->job->local->authorized && !r->shard_route.shard;
 	struct buf named;
 	int rc = 0;
 
@@ -571,8 +571,8 @@ static void send_on(struct route *r)
 {
 	const struct namespace_list_row row = r->addressed;
 	bool defines = namespace_list_is_sharded(&row) && !moves(r) &&
-		       (is_drop(r) || r->placement.changes_definition);
-	bool creates = r->placement.creates_definition;
+		       (is_drop(r) || r->shard_route.changes_definition);
+	bool creates = r->shard_route.creates_definition;
 
 	if (r->repeats)
 		job_restart(r->job);
@@ -623,13 +623,13 @@ static bool is_exempt(const struct job *job)
 static bool may_matter(const struct job *job, const struct namespace_list_row *row)
 {
 	if (namespace_list_is_sharded(row))
-		return !is_planned(job) || placement_matters(&job->asked);
+		return !is_planned(job) || shard_route_matters(&job->asked);
 	if (user_shard_number(row->name))
 		return !(job->local && job->asked.flags & SQL_SCHEMA && job->local->authorized);
 	return !is_planned(job) &&
 	       (store_may_have_per_user(shard_store(job->service->shards->of[row->group]),
 					row->id) ||
-		placement_matters(&job->asked));
+		shard_route_matters(&job->asked));
 }
 
 void per_user_route(struct job *job)

@@ -1,6 +1,6 @@
 #include "agent/request/per_user/tables.h"
 
-#include "agent/sql/placement.h"
+#include "agent/sql/shard_route.h"
 #include "common/sql_token.h"
 
 #include <stdio.h>
@@ -51,7 +51,7 @@ static void put_index(struct buf *b, const char *own, size_t definition_n, struc
 void per_user_put_create(const struct directory *d, const char *name, const char *user,
 			 const char *failure, struct buf *sql)
 {
-	char own[PLACEMENT_NAME_BYTES + LINK_NAME_MAX];
+	char own[SHARD_ROUTE_NAME_BYTES + LINK_NAME_MAX];
 	struct rd values = d->definitions.values;
 
 	snprintf(own, sizeof own, "%s@%s", name, user);

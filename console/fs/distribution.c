@@ -1,14 +1,14 @@
-#include "console/fs/placement.h"
+#include "console/fs/distribution.h"
 
 #define WEIGHT_MIN 1 /* of a node whose space is not known */
 
-static unsigned rank(const struct placement_node *node)
+static unsigned rank(const struct distribution_node *node)
 {
 	return !node->up ? 2 : node->silent ? 1 : 0;
 }
 
 /* Those of the best rank, without the full ones if `copies`. */
-static uint64_t best(const struct placement_node *nodes, unsigned n, uint64_t among, bool copies)
+static uint64_t best(const struct distribution_node *nodes, unsigned n, uint64_t among, bool copies)
 {
 	uint64_t set = 0;
 	unsigned least = 3;
@@ -24,7 +24,7 @@ static uint64_t best(const struct placement_node *nodes, unsigned n, uint64_t am
 	return set;
 }
 
-static uint64_t near_ones(const struct placement_node *nodes, unsigned n)
+static uint64_t near_ones(const struct distribution_node *nodes, unsigned n)
 {
 	uint64_t set = 0;
 
@@ -34,7 +34,7 @@ static uint64_t near_ones(const struct placement_node *nodes, unsigned n)
 }
 
 /* The nodes that share a zone with one of `used`. */
-static uint64_t same_zones(const struct placement_node *nodes, unsigned n, uint64_t used)
+static uint64_t same_zones(const struct distribution_node *nodes, unsigned n, uint64_t used)
 {
 	uint64_t set = 0;
 
@@ -46,7 +46,7 @@ static uint64_t same_zones(const struct placement_node *nodes, unsigned n, uint6
 }
 
 /* MiB, so that the sum of all nodes fits 32 bits for the random number. */
-static uint32_t weight(const struct placement_node *node, bool by_space)
+static uint32_t weight(const struct distribution_node *node, bool by_space)
 {
 	uint64_t mib = by_space ? node->free_bytes >> 20 : WEIGHT_MIN;
 
@@ -55,7 +55,7 @@ static uint32_t weight(const struct placement_node *node, bool by_space)
 				       : (uint32_t)mib;
 }
 
-static int draw(const struct placement_node *nodes, unsigned n, uint64_t set, bool by_space,
+static int draw(const struct distribution_node *nodes, unsigned n, uint64_t set, bool by_space,
 		struct prng *random)
 {
 	uint32_t sum = 0;
@@ -73,8 +73,8 @@ static int draw(const struct placement_node *nodes, unsigned n, uint64_t set, bo
 	}
 }
 
-int placement_for_copy(const struct placement_node *nodes, unsigned n, uint64_t among,
-		       uint64_t used, struct prng *random)
+int distribution_for_copy(const struct distribution_node *nodes, unsigned n, uint64_t among,
+			  uint64_t used, struct prng *random)
 {
 	uint64_t set = best(nodes, n, among & ~used, true), near = near_ones(nodes, n);
 	uint64_t new_zones = set & ~same_zones(nodes, n, used);
@@ -86,8 +86,8 @@ int placement_for_copy(const struct placement_node *nodes, unsigned n, uint64_t 
 	return draw(nodes, n, set, true, random);
 }
 
-int placement_for_read(const struct placement_node *nodes, unsigned n, uint64_t among,
-		       struct prng *random)
+int distribution_for_read(const struct distribution_node *nodes, unsigned n, uint64_t among,
+			  struct prng *random)
 {
 	uint64_t set = best(nodes, n, among, false), near = near_ones(nodes, n);
 
@@ -104,7 +104,7 @@ static bool fits(const uint64_t *free_bytes, unsigned n, unsigned copies, uint64
 	return sum / copies >= x;
 }
 
-uint64_t placement_room(const uint64_t *free_bytes, unsigned n, unsigned copies)
+uint64_t distribution_room(const uint64_t *free_bytes, unsigned n, unsigned copies)
 {
 	uint64_t least = 0, most = UINT64_C(1) << 56;
 

@@ -1,4 +1,4 @@
-#include "agent/sql/placement.h"
+#include "agent/sql/shard_route.h"
 
 #include "agent/sql/own_names.h"
 #include "agent/sql/private.h"
@@ -85,7 +85,7 @@ static bool changes_definition(const struct statement *s)
 }
 
 /* Has the parent a table or view of this name, or else an index or trigger? */
-static bool parent_has(const struct placement *p, bool table, struct slice name)
+static bool parent_has(const struct shard_route *p, bool table, struct slice name)
 {
 	struct rd values = p->parent.values;
 
@@ -99,14 +99,14 @@ static bool parent_has(const struct placement *p, bool table, struct slice name)
 }
 
 /* Is it a user's table, such as notes@ann, whose definition exists? */
-static bool is_defined(const struct placement *p, struct slice table)
+static bool is_defined(const struct shard_route *p, struct slice table)
 {
 	size_t owner_n = user_shard_owner(table).n;
 
 	return owner_n && parent_has(p, true, slice_of(table.p, table.n - owner_n));
 }
 
-bool placement_matters(const struct sql_request *q)
+bool shard_route_matters(const struct sql_request *q)
 {
 	for (struct walk w = walk_of(q); next_text(&w);)
 		if (private_named(w.text, NULL, NULL) || own_names_stand_alone(w.text))
@@ -114,15 +114,15 @@ bool placement_matters(const struct sql_request *q)
 	return false;
 }
 
-void placement_init(struct placement *p, const struct sql_request *q, const char *user,
-		    unsigned shards_n)
+void shard_route_init(struct shard_route *p, const struct sql_request *q, const char *user,
+		      unsigned shards_n)
 {
 	struct statement s;
 
-	*p = (struct placement){.request = q,
-				.user = user,
-				.shards_n = shards_n,
-				.own_shard = user_shard_of(slice_str(user), shards_n)};
+	*p = (struct shard_route){.request = q,
+				  .user = user,
+				  .shards_n = shards_n,
+				  .own_shard = user_shard_of(slice_str(user), shards_n)};
 	for (struct walk w = walk_of(q); next_statement(&w, &s);) {
 		p->names_objects |= own_names_stand_alone(s.sql);
 		p->changes_definition |= changes_definition(&s);
@@ -130,7 +130,7 @@ void placement_init(struct placement *p, const struct sql_request *q, const char
 	}
 }
 
-static void add(struct placement *p, unsigned shard, struct slice name)
+static void add(struct shard_route *p, unsigned shard, struct slice name)
 {
 	if (p->shard && shard != p->shard)
 		snprintf(p->other, sizeof p->other, "%.*s", NAME(name));
@@ -140,21 +140,21 @@ static void add(struct placement *p, unsigned shard, struct slice name)
 		p->shard = shard;
 }
 
-void placement_add_own(struct placement *p, const char *table)
+void shard_route_add_own(struct shard_route *p, const char *table)
 {
 	add(p, p->own_shard, slice_str(table));
 }
 
 static bool add_table(void *ctx, struct slice table)
 {
-	struct placement *p = ctx;
+	struct shard_route *p = ctx;
 
 	if (is_defined(p, table))
 		add(p, user_shard_of(user_shard_owner(table), p->shards_n), table);
 	return false;
 }
 
-void placement_add_tables(struct placement *p)
+void shard_route_add_tables(struct shard_route *p)
 {
 	for (struct walk w = walk_of(p->request); next_text(&w);)
 		private_named(w.text, add_table, p);
@@ -172,10 +172,10 @@ static bool object_of(const struct statement *s, bool *ret_trigger,
 	return token_name(o.name, true, ret_name, SQL_OBJECT_NAME_BYTES);
 }
 
-void placement_add_objects(struct placement *p, unsigned shard, const struct sql_result *objects,
-			   bool any)
+void shard_route_add_objects(struct shard_route *p, unsigned shard,
+			     const struct sql_result *objects, bool any)
 {
-	char user[PLACEMENT_NAME_BYTES], name[SQL_OBJECT_NAME_BYTES];
+	char user[SHARD_ROUTE_NAME_BYTES], name[SQL_OBJECT_NAME_BYTES];
 	const struct own_names own = {.user = user, .admin = any, .stored = *objects};
 	struct statement s;
 	bool trigger;
@@ -190,11 +190,11 @@ void placement_add_objects(struct placement *p, unsigned shard, const struct sql
 /* --- checks --- */
 
 struct check {
-	const struct placement *p;
+	const struct shard_route *p;
 	struct err *e;
 };
 
-static int refuse_both(const struct placement *p, const char *what, struct slice name,
+static int refuse_both(const struct shard_route *p, const char *what, struct slice name,
 		       struct err *e)
 {
 	return err_set(e, ERR_UNSUPPORTED,
@@ -217,7 +217,7 @@ static bool refuses_table(void *ctx, struct slice table)
 	return (schema || shared) && refuse_both(c->p, "the shared table or view", table, c->e);
 }
 
-static int check_in_shard(const struct placement *p, const struct statement *s, struct err *e)
+static int check_in_shard(const struct shard_route *p, const struct statement *s, struct err *e)
 {
 	static const char *const of_file[] = {"pragma", "vacuum", NULL};
 	char name[SQL_OBJECT_NAME_BYTES];
@@ -246,7 +246,7 @@ static int check_in_shard(const struct placement *p, const struct statement *s, 
 	return 0;
 }
 
-int placement_check_shard(const struct placement *p, struct err *e)
+int shard_route_check_shard(const struct shard_route *p, struct err *e)
 {
 	struct statement s;
 
@@ -266,7 +266,7 @@ int placement_check_shard(const struct placement *p, struct err *e)
 	return 0;
 }
 
-int placement_check_parent(const struct placement *p, struct err *e)
+int shard_route_check_parent(const struct shard_route *p, struct err *e)
 {
 	struct statement s;
 

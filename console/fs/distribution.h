@@ -7,14 +7,14 @@
  *
  * Threads: pure.
  */
-#ifndef DROVER_CONSOLE_FS_PLACEMENT_H
-#define DROVER_CONSOLE_FS_PLACEMENT_H
+#ifndef DROVER_CONSOLE_FS_DISTRIBUTION_H
+#define DROVER_CONSOLE_FS_DISTRIBUTION_H
 
 #include "common/prng.h"
 
-#define PLACEMENT_NODES_MAX 64 /* one bit each in a set */
+#define DISTRIBUTION_NODES_MAX 64 /* one bit each in a set */
 
-struct placement_node {
+struct distribution_node {
 	bool near;   /* on this machine */
 	bool up;     /* there is a connection */
 	bool silent; /* has left requests unanswered since it was last heard */
@@ -25,13 +25,13 @@ struct placement_node {
 
 /* Returns an index into `nodes` that is in `among`, or -1. `used`: nodes that have, or are getting,
  * the other copies. */
-int placement_for_copy(const struct placement_node *nodes, unsigned n, uint64_t among,
-		       uint64_t used, struct prng *random);
-int placement_for_read(const struct placement_node *nodes, unsigned n, uint64_t among,
-		       struct prng *random);
+int distribution_for_copy(const struct distribution_node *nodes, unsigned n, uint64_t among,
+			  uint64_t used, struct prng *random);
+int distribution_for_read(const struct distribution_node *nodes, unsigned n, uint64_t among,
+			  struct prng *random);
 
 /* What can be stored if each chunk needs `copies` distinct nodes: the largest x for which the sum
  * of min(free_bytes, x) is at least copies * x. */
-uint64_t placement_room(const uint64_t *free_bytes, unsigned n, unsigned copies);
+uint64_t distribution_room(const uint64_t *free_bytes, unsigned n, unsigned copies);
 
 #endif
