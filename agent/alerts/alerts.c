@@ -70,7 +70,7 @@ static int set_target(struct alerts *a, json_t *target, struct err *e)
 int alerts_read_target(struct alerts *a, struct err *e)
 {
 	struct service *svc = a->service;
-	uint64_t index = shard_applied(svc->shards->of[META_GROUP]);
+	uint64_t index = executor_applied(svc->executors->of[META_GROUP]);
 	json_t *target = NULL;
 
 	pthread_mutex_lock(&a->lock);

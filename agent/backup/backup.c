@@ -31,7 +31,7 @@ static int follow_target(struct backup *b, struct err *e)
 {
 	struct service *svc = b->shipping.service;
 	uint64_t writes = b->shipping.report.writes;
-	uint64_t index = shard_applied(svc->shards->of[META_GROUP]);
+	uint64_t index = executor_applied(svc->executors->of[META_GROUP]);
 	json_t *target = NULL;
 
 	if (index == b->target_index)

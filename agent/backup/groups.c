@@ -96,7 +96,7 @@ int groups_confirm(struct service *svc, uint32_t group, uint64_t *ret_index, str
 		latch_wait(&w.done);
 	}
 	if (!w.error.code && (job = new_job(svc, group, &w))) {
-		shard_wait(svc->shards->of[group], job);
+		executor_wait(svc->executors->of[group], job);
 		latch_wait(&w.done);
 	}
 	if (!w.error.code)
@@ -119,7 +119,7 @@ static int run_sql(struct service *svc, const char *sql, const struct value *par
 	if (!w->results)
 		service_write_meta(job, 0);
 	else if (job_rewrite(job))
-		shard_wait(svc->shards->of[META_GROUP], job);
+		executor_wait(svc->executors->of[META_GROUP], job);
 	latch_wait(&w->done);
 	return outcome(w, e);
 }

@@ -25,7 +25,7 @@
 int shipper_open_repository(struct repository **ret_repository, struct service *svc,
 			    struct repository_options o, struct err *e)
 {
-	struct repository_owner owner = {.origin = identity_get(svc->shards->identity).origin};
+	struct repository_owner owner = {.origin = identity_get(svc->executors->identity).origin};
 
 	if (!owner.origin || atomic_load(svc->recovered))
 		return err_set(e, ERR_BUSY, "the cluster is still starting");
@@ -45,7 +45,7 @@ int shipper_open_repository(struct repository **ret_repository, struct service *
 /* A clone of this cluster's disks, or another recovery of it, has the same origin. */
 static int take_over(struct shipper *s, struct err *e)
 {
-	struct incarnation own = identity_get(s->service->shards->identity);
+	struct incarnation own = identity_get(s->service->executors->identity);
 	const struct state_version *stored = &s->stored_version;
 	struct inventory *v = &s->inventory;
 	int rc = 0;

@@ -154,7 +154,8 @@ static int ship_digests(struct shipper *s, uint32_t g, struct err *e)
 {
 	const struct log_span at = {
 		.group = g, .last_epoch = s->inventory.epoch, .last = s->groups[g].barrier};
-	json_t *digests = at.last ? shard_digests_by_id(s->service->shards->of[g], at.last) : NULL;
+	json_t *digests =
+		at.last ? executor_digests_by_id(s->service->executors->of[g], at.last) : NULL;
 
 	if (!digests)
 		return 0;

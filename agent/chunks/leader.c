@@ -214,13 +214,14 @@ static bool compact(struct chunk_leader *l, struct led *led)
 
 static uint64_t defined(const struct chunk_leader *l, const struct led *led)
 {
-	return store_defined(shard_store(l->service->shards->of[led->row.group]), led->row.id);
+	return store_defined(executor_store(l->service->executors->of[led->row.group]),
+			     led->row.id);
 }
 
 /* Changes whenever the result of FS_INFO may. */
 static uint64_t version(const struct chunk_leader *l, const struct led *led)
 {
-	return shard_applied(l->service->shards->of[led->row.group]) + l->nodes.changes;
+	return executor_applied(l->service->executors->of[led->row.group]) + l->nodes.changes;
 }
 
 static bool is_outdated(const struct chunk_leader *l, const struct led *led, uint64_t now_ms)

@@ -3,12 +3,13 @@
  * Raft refuses proposals during a transfer, and a former leader cannot answer for its uncommitted
  * entries. So every deliberate transfer has three steps:
  *
- *   1. Drain. The group's shard lets open transactions and entries finish, and starts no new ones.
- *   2. Transfer. Raft hands over, while the shard keeps arriving requests in its queue.
- *   3. Release. Once the next leader is known, the shard redirects those requests to it. If the
+ *   1. Drain. The group's executor lets open transactions and entries finish, and starts no new
+ * ones.
+ *   2. Transfer. Raft hands over, while the executor keeps arriving requests in its queue.
+ *   3. Release. Once the next leader is known, the executor redirects those requests to it. If the
  *      transfer has failed, it executes them.
  *
- * An automatic handover is called off if the shard does not drain in time. Any other kind goes
+ * An automatic handover is called off if the executor does not drain in time. Any other kind goes
  * ahead, which aborts the transactions that are still open. A node that leaves first gives them a
  * grace period, in which only new transactions wait.
  *
@@ -40,7 +41,7 @@ struct handover_request {
 
 enum handover_outcome {
 	HANDOVER_MOVED,
-	HANDOVER_BUSY,	   /* long work is in progress, so the shard did not try to drain */
+	HANDOVER_BUSY,	   /* long work is in progress, so the executor did not try to drain */
 	HANDOVER_TOO_SLOW, /* it did not drain in time */
 	HANDOVER_FAILED,   /* the target did not take over */
 };
@@ -58,7 +59,7 @@ struct handover {
  * RAFT_REFUSED_TRANSFERRING. If the request is refused here, r->done is not called. */
 enum raft_refusal handover_begin(struct loop *l, struct core_now t, uint32_t group,
 				 const struct handover_request *r);
-/* The shard's answer (loop_drained). */
+/* The executor's answer (loop_drained). */
 int handover_drained(struct loop *l, struct core_now t, uint32_t group, uint64_t serial, bool quiet,
 		     struct err *e);
 /* Call it after each round of the loop. Lowers *deadline_ms to when it must be called again. */

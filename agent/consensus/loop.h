@@ -51,7 +51,8 @@ struct loop_ports {
 	/* The index up to which this node has applied the group's entries; callable on any
 	 * thread. */
 	uint64_t (*applied)(void *ctx, uint32_t group);
-	/* Describes work outside of the shard that a change of leader would interrupt; or NULL. */
+	/* Describes work outside of the executor that a change of leader would interrupt; or NULL.
+	 */
 	const char *(*long_work)(void *ctx, uint32_t group);
 	/* Steps 1 and 3 of handover.h. A drain is answered with loop_drained, unless it is released
 	 * first. forced: leadership moves whether or not the group becomes quiet. For grace_ms,
@@ -105,7 +106,7 @@ void loop_transfer(struct loop *l, uint32_t group, raft_id target, const char *b
 		   loop_transferred *done, void *ctx);
 /* Answers the port `drain`. quiet false: it is not worth waiting for. */
 void loop_drained(struct loop *l, uint32_t group, uint64_t serial, bool quiet);
-/* A bit for each group that is being handed over, whose shard then keeps requests waiting. */
+/* A bit for each group that is being handed over, whose executor then keeps requests waiting. */
 uint64_t loop_handing_over(struct loop *l);
 void loop_unreachable(struct loop *l, uint32_t peer);
 /* Reports the result of an append that the fetcher was given: see core_sent(). */

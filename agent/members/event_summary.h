@@ -1,7 +1,7 @@
 /* What a node keeps in memory of group 0's rows about scheduled events
  * (agent/request/admin/event_rows.h), so that a cluster without events need not poll for them.
  *
- * Threads: group 0's shard writes it; any may read.
+ * Threads: group 0's executor writes it; any may read.
  */
 #ifndef DROVER_AGENT_MEMBERS_EVENT_SUMMARY_H
 #define DROVER_AGENT_MEMBERS_EVENT_SUMMARY_H

@@ -10,7 +10,7 @@
 
 struct namespace_list {
 	pthread_mutex_t lock;
-	uint32_t shards;
+	uint32_t data_groups;
 	uint64_t index;
 	uint64_t highest_id;
 	size_t n;
@@ -39,14 +39,15 @@ json_t *namespace_list_json(const struct namespace_list_row *row)
 	return o;
 }
 
-int namespace_list_new(struct namespace_list **ret_namespace_list, uint32_t shards, struct err *e)
+int namespace_list_new(struct namespace_list **ret_namespace_list, uint32_t data_groups,
+		       struct err *e)
 {
 	struct namespace_list *c = calloc(1, sizeof *c);
 
 	if (!c)
 		return err_set(e, ERR_NOMEM, "no memory for the namespace list");
 	pthread_mutex_init(&c->lock, NULL);
-	c->shards = shards;
+	c->data_groups = data_groups;
 	*ret_namespace_list = c;
 	return 0;
 }
@@ -63,7 +64,7 @@ void namespace_list_free(struct namespace_list *c)
 
 uint32_t namespace_list_group(const struct namespace_list *c, uint64_t id)
 {
-	return (uint32_t)((id - 1) % c->shards) + 1;
+	return (uint32_t)((id - 1) % c->data_groups) + 1;
 }
 
 static int compare_ids(const void *a, const void *b)

@@ -45,7 +45,8 @@ json_t *namespace_list_json(const struct namespace_list_row *row);
 
 struct namespace_list;
 
-int namespace_list_new(struct namespace_list **ret_namespace_list, uint32_t shards, struct err *e);
+int namespace_list_new(struct namespace_list **ret_namespace_list, uint32_t data_groups,
+		       struct err *e);
 void namespace_list_free(struct namespace_list *c);
 
 /* The group of a namespace: ids are spread over the data groups. */

@@ -70,7 +70,7 @@ void analyze_step(struct analyze *a, struct service *svc)
 		return;
 	/* The group of the last turn comes twice: with its later namespaces, then with all. */
 	for (uint32_t i = 0; i <= svc->groups_n; i++) {
-		struct store *store = shard_store(svc->shards->of[a->group]);
+		struct store *store = executor_store(svc->executors->of[a->group]);
 		while (a->group != META_GROUP && leads(svc, a->group) &&
 		       statistics_due(store, a->namespace, &a->namespace)) {
 			if (local_namespace_name(svc, a->namespace, a->name)) {

@@ -67,7 +67,7 @@ static bool checkpoint_due(struct background *b, uint64_t now_us)
 		return true;
 	for (uint32_t g = 0; g < b->node->service.groups_n; g++) {
 		struct store_stats s;
-		store_stats(shard_store(b->node->shards.of[g]), &s);
+		store_stats(executor_store(b->node->executors.of[g]), &s);
 		if (s.sqlite_wal_bytes >= CHECKPOINT_BYTES)
 			return true;
 	}
@@ -81,7 +81,8 @@ static void checkpoint_all(struct background *b)
 	struct err e;
 
 	for (uint32_t g = 0; g < b->node->service.groups_n; g++) {
-		int rc = store_checkpoint(shard_store(b->node->shards.of[g]), b->restart_bytes, &e);
+		int rc = store_checkpoint(executor_store(b->node->executors.of[g]),
+					  b->restart_bytes, &e);
 		/* After a failed write or sync, the kernel may have dropped the unwritten pages,
 		 * and the next sync would wrongly succeed. */
 		if (rc == ERR_IO || rc == ERR_CORRUPT)
@@ -94,7 +95,7 @@ static void checkpoint_all(struct background *b)
 uint64_t background_step(struct background *b)
 {
 	struct node *n = b->node;
-	uint64_t writes = atomic_load(&n->shards.writes), reads = atomic_load(&n->service.reads);
+	uint64_t writes = atomic_load(&n->executors.writes), reads = atomic_load(&n->service.reads);
 	uint64_t now_us = clock_mono_us();
 	double seconds = (double)(now_us - b->last_us) / 1e6;
 
@@ -155,7 +156,7 @@ static void *run(void *arg)
 		next_us = soon(b, begun_us, clock_mono_us(), round_us);
 		uint64_t now_us = clock_mono_us();
 		for (uint32_t g = 0; g < b->node->service.groups_n; g++)
-			if (store_write_out(shard_store(b->node->shards.of[g])))
+			if (store_write_out(executor_store(b->node->executors.of[g])))
 				writes_until_us = now_us + ROUND_US;
 		if (now_us < writes_until_us && now_us + WRITE_OUT_US < next_us)
 			next_us = now_us + WRITE_OUT_US;

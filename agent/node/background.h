@@ -13,7 +13,7 @@
 struct background;
 struct node;
 
-/* The node's shards must exist until background_stop. */
+/* The node's executors must exist until background_stop. */
 int background_new(struct background **ret_background, struct node *node, struct err *e);
 int background_run(struct background *b, struct err *e); /* starts the thread */
 void background_stop(struct background *b);

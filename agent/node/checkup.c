@@ -207,7 +207,7 @@ static void look_at_groups(struct checkup *c)
 		struct core_view v;
 		struct lag lag;
 		service_view(svc, g, &v);
-		uint64_t applied = shard_applied(svc->shards->of[g]);
+		uint64_t applied = executor_applied(svc->executors->of[g]);
 		lag_own(s, g, &v, applied, &lag);
 		if (lag.silent_ms > silent_ms) {
 			silent_ms = lag.silent_ms;
@@ -358,7 +358,7 @@ static void look_at_incarnations(struct service *svc)
 		}
 	}
 	free(rows);
-	if (identity_outvoted(svc->conf, identity_get(svc->shards->identity).id, theirs, foreign,
+	if (identity_outvoted(svc->conf, identity_get(svc->executors->identity).id, theirs, foreign,
 			      voters, &e) < 0)
 		agent_fatal("members", &e);
 }
@@ -382,7 +382,7 @@ static void look_at_indexes(struct service *svc)
 	uint64_t id;
 
 	for (uint32_t g = 0; g < svc->groups_n; g++) {
-		if (!store_find_suspended(shard_store(svc->shards->of[g]), &id, name) ||
+		if (!store_find_suspended(executor_store(svc->executors->of[g]), &id, name) ||
 		    !namespace_list_name(svc->namespace_list, id, namespace, sizeof namespace))
 			continue;
 		problem_found(

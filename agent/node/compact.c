@@ -53,7 +53,7 @@ static uint64_t cut_of(struct service *svc, uint32_t group, uint64_t beyond, uin
 {
 	uint64_t keep = svc->conf->wal_keep_entries;
 	uint64_t pins = snapshot_source_pins(snapshots_source(svc->snapshots), group);
-	uint64_t durable = store_durable(shard_store(svc->shards->of[group]));
+	uint64_t durable = store_durable(executor_store(svc->executors->of[group]));
 	struct core_view v;
 
 	service_view(svc, group, &v);

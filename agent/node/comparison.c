@@ -129,7 +129,7 @@ static void await_meta(struct round *r)
 	struct core_view v;
 
 	service_view(svc, META_GROUP, &v);
-	while (is_active(r) && shard_applied(svc->shards->of[META_GROUP]) < v.last_index)
+	while (is_active(r) && executor_applied(svc->executors->of[META_GROUP]) < v.last_index)
 		sleep_ms(r->c, POLL_MS);
 }
 

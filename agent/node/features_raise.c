@@ -49,7 +49,7 @@ bool raise_leads_meta(struct service *svc)
 
 	loop_view(svc->loop, META_GROUP, &v);
 	return v.role == RAFT_LEADER && v.ready &&
-	       shard_applied(svc->shards->of[META_GROUP]) >= v.commit;
+	       executor_applied(svc->executors->of[META_GROUP]) >= v.commit;
 }
 
 static void on_list(void *ctx, int status, struct slice body)

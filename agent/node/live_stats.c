@@ -37,7 +37,7 @@ static void end_interval(struct live_stats *p)
 
 	hist_clear(h);
 	for (uint32_t g = 0; g < p->node->service.groups_n; g++)
-		shard_take_commits(p->node->shards.of[g], h);
+		executor_take_commits(p->node->executors.of[g], h);
 	struct commit_times c = {h->count, hist_percentile(h, 50), hist_percentile(h, 99), h->max};
 	pthread_mutex_lock(&p->lock);
 	p->commits = c;

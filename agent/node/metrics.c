@@ -227,10 +227,10 @@ static void put_groups(struct service *svc, struct buf *b)
 		service_view(svc, g, &v->core);
 		v->has_lease = loop_lease_index(svc->loop, g) != 0;
 		v->lease_reads = svc->lease_reads[g];
-		store_stats(shard_store(svc->shards->of[g]), &v->store);
-		store_transactions_count(shard_store(svc->shards->of[g]), &v->transactions);
-		v->applied = shard_applied(svc->shards->of[g]);
-		v->durable = shard_flushed(svc->shards->of[g]);
+		store_stats(executor_store(svc->executors->of[g]), &v->store);
+		store_transactions_count(executor_store(svc->executors->of[g]), &v->transactions);
+		v->applied = executor_applied(svc->executors->of[g]);
+		v->durable = executor_flushed(svc->executors->of[g]);
 		if (svc->replica) {
 			struct replica_group at;
 			replica_group(svc->replica, g, &at);
@@ -314,7 +314,7 @@ static void put_requests(struct service *svc, struct buf *b)
 	struct commit_times c = svc->ports.commit_times(svc->ports.ctx);
 
 	metrics_one(b, "drover_writes_total", "counter", "Write requests executed as leader.",
-		    (double)svc->shards->writes);
+		    (double)svc->executors->writes);
 	metrics_one(b, "drover_reads_total", "counter", "Read requests served.",
 		    (double)svc->reads);
 	metrics_one(b, "drover_slow_statements_total", "counter",

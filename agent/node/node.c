@@ -149,7 +149,7 @@ static int open_log(struct node *n, struct err *e)
 	return rc;
 }
 
-static int wrong_shards(const struct agent_conf *conf, uint32_t found, struct err *e)
+static int wrong_data_groups(const struct agent_conf *conf, uint32_t found, struct err *e)
 {
 	return err_set(e, ERR_CONFIG,
 		       "%s: shards = %u, but the data was created with %u and this cannot be "
@@ -157,7 +157,7 @@ static int wrong_shards(const struct agent_conf *conf, uint32_t found, struct er
 		       conf->path, conf->shards, found);
 }
 
-/* As check_shards, without the log: a group that has a namespace's file has had entries. */
+/* As check_data_groups, without the log: a group that has a namespace's file has had entries. */
 static int check_shard_files(const struct agent_conf *conf, struct err *e)
 {
 	char pattern[CONF_PATH_MAX + 32];
@@ -174,18 +174,18 @@ static int check_shard_files(const struct agent_conf *conf, struct err *e)
 			last = group;
 	}
 	globfree(&found);
-	return last > conf->shards ? wrong_shards(conf, last, e) : 0;
+	return last > conf->shards ? wrong_data_groups(conf, last, e) : 0;
 }
 
 /* The number of groups must not change, since it determines the group of each namespace. */
-static int check_shards(struct node *n, struct err *e)
+static int check_data_groups(struct node *n, struct err *e)
 {
 	struct wal_group_state ws;
 
 	for (uint32_t g = CORE_GROUPS_MAX - 1; g >= n->service.groups_n; g--) {
 		wal_group(n->service.wal, g, &ws);
 		if (ws.last_index > 0)
-			return wrong_shards(n->service.conf, g, e);
+			return wrong_data_groups(n->service.conf, g, e);
 	}
 	return 0;
 }
@@ -221,7 +221,7 @@ static int check_log_reaches(struct node *n, uint32_t g, uint64_t *ret_held, str
 	uint64_t held;
 	char name[32];
 	/* This also opens each file, which rebuilds outdated indexes before anyone reads them. */
-	int rc = store_held(shard_store(n->shards.of[g]), &held, e);
+	int rc = store_held(executor_store(n->executors.of[g]), &held, e);
 
 	/* On a replica the data may be ahead of the log: replica.h. */
 	if (rc < 0 || agent_conf_is_replica(n->service.conf))
@@ -238,18 +238,18 @@ static int check_log_reaches(struct node *n, uint32_t g, uint64_t *ret_held, str
 		       (unsigned long long)ws.last_index);
 }
 
-static int open_shards(struct node *n, uint64_t *ret_applied, struct err *e)
+static int open_executors(struct node *n, uint64_t *ret_applied, struct err *e)
 {
 	uint64_t held = 0;
 	int rc = 0;
 
-	ports_of_shards(n, &n->shards);
+	ports_of_executors(n, &n->executors);
 	for (uint32_t g = 0; g < n->service.groups_n && rc == 0; g++) {
-		rc = shard_new(&n->shards, g, e);
+		rc = executor_new(&n->executors, g, e);
 		if (rc == 0)
 			rc = check_log_reaches(n, g, &held, e);
 		if (rc == 0)
-			ret_applied[g] = shard_committed_first(n->shards.of[g], held);
+			ret_applied[g] = executor_committed_first(n->executors.of[g], held);
 	}
 	return rc;
 }
@@ -265,7 +265,7 @@ static int open_consensus(struct node *n, const uint64_t *applied, struct err *e
 		return rc;
 	ports_of_loop(n, &loop);
 	rc = loop_new(&n->service.loop, &loop, applied, e);
-	n->shards.loop = n->service.loop;
+	n->executors.loop = n->service.loop;
 	snapshots_loop(n->service.snapshots, n->service.loop);
 	return rc;
 }
@@ -273,13 +273,13 @@ static int open_consensus(struct node *n, const uint64_t *applied, struct err *e
 static int open_parts(struct node *n, struct err *e)
 {
 	uint64_t applied[CORE_GROUPS_MAX];
-	int rc = open_shards(n, applied, e);
+	int rc = open_executors(n, applied, e);
 
 	if (rc == 0)
 		rc = pool_new(&n->service.pool, &n->service, e);
 	if (rc < 0)
 		return rc;
-	shard_namespace_list_first(n->shards.of[META_GROUP]);
+	executor_namespace_list_first(n->executors.of[META_GROUP]);
 	rc = wal_writer_start(&n->writer, n->service.wal, on_synced, on_log_failed, n, e);
 	if (rc == 0)
 		rc = open_network(n, e);
@@ -351,7 +351,7 @@ int node_open(struct node **ret_node, const struct agent_conf *conf, const struc
 	if (rc == 0)
 		rc = open_log(n, e);
 	if (rc == 0)
-		rc = check_shards(n, e);
+		rc = check_data_groups(n, e);
 	if (rc == 0)
 		rc = seed_install(&(struct snapshot_home){conf, env->disk, n->service.wal}, e);
 	const struct own_filters_home home = {conf, env->disk, n->service.wal, n->service.groups_n};
@@ -374,7 +374,7 @@ static int run_parts(struct node *n, struct err *e)
 	if (rc == 0)
 		rc = loop_run(n->service.loop, e);
 	for (uint32_t g = 0; g < n->service.groups_n && rc == 0; g++)
-		rc = shard_run(n->shards.of[g], e);
+		rc = executor_run(n->executors.of[g], e);
 	if (rc == 0)
 		rc = streams_run(n, e);
 	if (rc == 0)
@@ -484,7 +484,7 @@ void node_end(struct node *n)
 	streams_stop(n);
 	snapshots_stop(n->service.snapshots);
 	for (uint32_t g = 0; g < n->service.groups_n; g++)
-		shard_stop(n->shards.of[g]);
+		executor_stop(n->executors.of[g]);
 	pool_stop(n->service.pool);
 	loop_stop(n->service.loop);
 	wal_writer_stop(n->writer);
@@ -495,7 +495,7 @@ static bool has_transactions(struct node *n)
 {
 	for (uint32_t g = 0; g < n->service.groups_n; g++) {
 		struct store_transactions count;
-		store_transactions_count(shard_store(n->shards.of[g]), &count);
+		store_transactions_count(executor_store(n->executors.of[g]), &count);
 		if (count.open > 0)
 			return true;
 	}

@@ -1,13 +1,13 @@
 /* A node: makes all parts of the agent and connects them.
  *
  * Threads: the loop (consensus of all groups), the fetcher, which reads old entries for it, the
- * log's writer, one store thread per group (shard), one per digest in progress, a pool of readers,
- * a background thread that makes checkpoints, one for live statistics, and NNG's own, whose
- * callbacks only enqueue:
+ * log's writer, one store thread per group (executor), one per digest in progress, a pool of
+ * readers, a background thread that makes checkpoints, one for live statistics, and NNG's own,
+ * whose callbacks only enqueue:
  *
- *   call -> service -> shard: execute -> loop: propose -> log, peers
- *        -> loop: commit -> shard: answer
- *   call -> service -> loop: confirm -> (shard: wait, flush) -> pool: read, answer
+ *   call -> service -> executor: execute -> loop: propose -> log, peers
+ *        -> loop: commit -> executor: answer
+ *   call -> service -> loop: confirm -> (executor: wait, flush) -> pool: read, answer
  *
  * This struct is private to agent/node/; only main.c and the simulator are above it. The rooms
  * below get what they need as arguments or as ports (ports.c), never the whole node.
@@ -16,7 +16,7 @@
 #define DROVER_AGENT_NODE_NODE_H
 
 #include "agent/request/base/service.h"
-#include "agent/shard/shard.h"
+#include "agent/executor/executor.h"
 #include "agent/wal/writer.h"
 
 struct background;
@@ -26,7 +26,7 @@ struct live_stats;
 struct node {
 	struct environment env;
 	struct service service; /* what requests are served from: all rooms below */
-	struct shards shards;
+	struct executors executors;
 	struct identity *identity;
 	struct wal_writer *writer;
 	struct rpc_server *_Atomic rpc; /* NULL until clients are served */

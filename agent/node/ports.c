@@ -152,7 +152,7 @@ static void committed(void *ctx, uint32_t group, uint64_t index)
 {
 	struct node *n = ctx;
 
-	shard_commit(n->shards.of[group], index);
+	executor_commit(n->executors.of[group], index);
 	snapshots_commit(n->service.snapshots, group, index);
 }
 
@@ -173,7 +173,7 @@ static void role_changed(void *ctx, uint32_t group, enum raft_role role, uint64_
 {
 	struct node *n = ctx;
 
-	shard_role(n->shards.of[group], role == RAFT_LEADER, term);
+	executor_role(n->executors.of[group], role == RAFT_LEADER, term);
 	if (group == 1 && n->service.faults)
 		faults_led_by(n->service.faults, leader);
 	leave_silent(n, silent, leader);
@@ -184,7 +184,7 @@ static void proposed(void *ctx, uint32_t group, void *token, uint64_t index, uin
 {
 	struct node *n = ctx;
 
-	shard_proposed(n->shards.of[group], token, index, term);
+	executor_proposed(n->executors.of[group], token, index, term);
 }
 
 static void reads(void *ctx, uint32_t group, struct core_read *list, uint64_t index)
@@ -221,7 +221,7 @@ static uint64_t applied(void *ctx, uint32_t group)
 {
 	struct node *n = ctx;
 
-	return shard_applied(n->shards.of[group]);
+	return executor_applied(n->executors.of[group]);
 }
 
 static const char *long_work(void *ctx, uint32_t group)
@@ -236,17 +236,17 @@ static const char *long_work(void *ctx, uint32_t group)
 
 static void drain(void *ctx, uint32_t group, uint64_t serial, bool forced, uint32_t grace_ms)
 {
-	shard_drain(((struct node *)ctx)->shards.of[group], serial, forced, grace_ms);
+	executor_drain(((struct node *)ctx)->executors.of[group], serial, forced, grace_ms);
 }
 
 static void release(void *ctx, uint32_t group)
 {
-	shard_release(((struct node *)ctx)->shards.of[group]);
+	executor_release(((struct node *)ctx)->executors.of[group]);
 }
 
 static void probe(void *ctx, uint32_t group)
 {
-	shard_probe(((struct node *)ctx)->shards.of[group]);
+	executor_probe(((struct node *)ctx)->executors.of[group]);
 }
 
 void ports_of_loop(struct node *n, struct loop_options *ret_options)
@@ -285,7 +285,7 @@ static void pin(void *ctx, uint32_t group)
 {
 	struct node *n = ctx;
 
-	shard_pin(n->shards.of[group]);
+	executor_pin(n->executors.of[group]);
 }
 
 static uint64_t origin(void *ctx)
@@ -300,7 +300,7 @@ static int install(void *ctx, uint32_t group, const char *dir, const struct mani
 {
 	struct node *n = ctx;
 
-	return shard_install(n->shards.of[group], dir, m, e);
+	return executor_install(n->executors.of[group], dir, m, e);
 }
 
 void ports_of_snapshots(struct node *n, struct snapshots_options *ret_options)
@@ -340,22 +340,22 @@ static void has_moved(void *ctx, uint32_t group, uint64_t index)
 	snapshots_installed(n->service.snapshots, group, index);
 }
 
-void ports_of_shards(struct node *n, struct shards *ret_shards)
+void ports_of_executors(struct node *n, struct executors *ret_executors)
 {
-	*ret_shards = (struct shards){.conf = n->service.conf,
-				      .env = &n->env,
-				      .groups_n = n->service.groups_n,
-				      .wal = n->service.wal,
-				      .namespace_list = n->service.namespace_list,
-				      .members = n->service.members,
-				      .preferences = n->service.preferences,
-				      .users = n->service.users,
-				      .features = n->service.features,
-				      .identity = n->identity,
-				      .applied = has_applied,
-				      .moved = has_moved,
-				      .replaced = has_replaced,
-				      .ctx = n};
+	*ret_executors = (struct executors){.conf = n->service.conf,
+					    .env = &n->env,
+					    .groups_n = n->service.groups_n,
+					    .wal = n->service.wal,
+					    .namespace_list = n->service.namespace_list,
+					    .members = n->service.members,
+					    .preferences = n->service.preferences,
+					    .users = n->service.users,
+					    .features = n->service.features,
+					    .identity = n->identity,
+					    .applied = has_applied,
+					    .moved = has_moved,
+					    .replaced = has_replaced,
+					    .ctx = n};
 }
 
 /* --- requests --- */
@@ -384,7 +384,7 @@ static void checkpoint(void *ctx)
 void ports_of_service(struct node *n, struct service *ret_service)
 {
 	ret_service->env = &n->env;
-	ret_service->shards = &n->shards;
+	ret_service->executors = &n->executors;
 	ret_service->stopping = &n->stopping;
 	ret_service->recovered = &n->recovered;
 	ret_service->ports = (struct service_ports){.put_metrics = put_metrics,

@@ -12,7 +12,7 @@ void ports_of_trust(struct node *n, struct trust_options *ret_options);
 void ports_of_peers(struct node *n, struct peers_events *ret_events);
 void ports_of_loop(struct node *n, struct loop_options *ret_options);
 void ports_of_snapshots(struct node *n, struct snapshots_options *ret_options);
-void ports_of_shards(struct node *n, struct shards *ret_shards);
+void ports_of_executors(struct node *n, struct executors *ret_executors);
 void ports_of_service(struct node *n, struct service *ret_service);
 
 #endif

@@ -41,8 +41,8 @@ static int check_groups(const struct snapshot_home *h, const char *dir, struct e
 	    find_group(h->conf, h->conf->shards + 1, &p))
 		return err_set(
 			e, ERR_REFUSED,
-			"%s was restored with another number of shards; undo the change in %s", dir,
-			h->conf->path);
+			"%s was restored with another number of data groups; undo the change in %s",
+			dir, h->conf->path);
 	for (uint32_t g = 0; g <= h->conf->shards; g++) {
 		wal_group(h->wal, g, &ws);
 		if (ws.term > SEED_TERM || ws.vote || ws.runs_n || ws.last_index > SEED_INDEX)

@@ -19,7 +19,7 @@
 /* Call it before the log's directory is created. ERR_REFUSED: a restore has not finished. */
 int seed_check_start(const struct agent_conf *conf, struct err *e);
 /* Call it after the log is opened and before the stores are. Does nothing without a seed.
- * ERR_REFUSED: the node has a history of its own, or another number of shards. */
+ * ERR_REFUSED: the node has a history of its own, or another number of data groups. */
 int seed_install(const struct snapshot_home *h, struct err *e);
 
 #endif

@@ -19,7 +19,7 @@ enum {
 	STREAM,
 	REPLICA,
 	OFFLINE,
-	SHARDS
+	EXECUTORS
 };
 
 void step_begin(struct node *n)
@@ -30,7 +30,7 @@ void step_begin(struct node *n)
 
 unsigned step_parts(const struct node *n)
 {
-	return SHARDS + 2 * n->service.groups_n;
+	return EXECUTORS + 2 * n->service.groups_n;
 }
 
 const char *step_part_name(const struct node *n, unsigned part, char *ret_name, size_t size)
@@ -46,12 +46,12 @@ const char *step_part_name(const struct node *n, unsigned part, char *ret_name, 
 					    "replica",
 					    "offline"};
 
-	if (part < SHARDS)
+	if (part < EXECUTORS)
 		snprintf(ret_name, size, "%s", names[part]);
-	else if (part < SHARDS + n->service.groups_n)
-		snprintf(ret_name, size, "shard %u", part - SHARDS);
+	else if (part < EXECUTORS + n->service.groups_n)
+		snprintf(ret_name, size, "executor %u", part - EXECUTORS);
 	else
-		snprintf(ret_name, size, "digest %u", part - SHARDS - n->service.groups_n);
+		snprintf(ret_name, size, "digest %u", part - EXECUTORS - n->service.groups_n);
 	return ret_name;
 }
 
@@ -81,9 +81,10 @@ bool step_waits(struct node *n, unsigned part)
 	default:
 		break;
 	}
-	unsigned g = part - SHARDS;
-	return g < n->service.groups_n ? shard_waits(n->shards.of[g])
-				       : shard_digest_waits(n->shards.of[g - n->service.groups_n]);
+	unsigned g = part - EXECUTORS;
+	return g < n->service.groups_n
+		       ? executor_waits(n->executors.of[g])
+		       : executor_digest_waits(n->executors.of[g - n->service.groups_n]);
 }
 
 uint64_t step_run(struct node *n, unsigned part, unsigned choice)
@@ -117,9 +118,9 @@ uint64_t step_run(struct node *n, unsigned part, unsigned choice)
 	default:
 		break;
 	}
-	unsigned g = part - SHARDS;
+	unsigned g = part - EXECUTORS;
 	if (g < n->service.groups_n)
-		return shard_step(n->shards.of[g]);
-	shard_digest_step(n->shards.of[g - n->service.groups_n]);
+		return executor_step(n->executors.of[g]);
+	executor_digest_step(n->executors.of[g - n->service.groups_n]);
 	return UINT64_MAX;
 }

@@ -11,7 +11,7 @@
 #include "agent/node/node.h"
 
 /* The loop, the fetcher, the readers (one part), background, snapshots, their answers, their
- * copies, the streams to replicas, the replica; then each group's shard, then each group's
+ * copies, the streams to replicas, the replica; then each group's executor, then each group's
  * digests. */
 #define STEP_PARTS_MAX (10 + 2 * CORE_GROUPS_MAX)
 

@@ -173,7 +173,7 @@ static void commit(void *ctx, uint32_t group, uint64_t index)
 {
 	struct node *n = ctx;
 
-	shard_commit(n->shards.of[group], index);
+	executor_commit(n->executors.of[group], index);
 	stream_source_committed(n->service.stream, group, index);
 }
 
@@ -181,7 +181,7 @@ static uint64_t applied(void *ctx, uint32_t group)
 {
 	struct node *n = ctx;
 
-	return shard_applied(n->shards.of[group]);
+	return executor_applied(n->executors.of[group]);
 }
 
 static void fatal(void *ctx, const struct err *e)
@@ -213,7 +213,7 @@ static void install(void *ctx, uint32_t group, const char *dir, const struct man
 	struct node *n = ctx;
 	struct err e;
 
-	if (shard_install(n->shards.of[group], dir, m, &e) < 0)
+	if (executor_install(n->executors.of[group], dir, m, &e) < 0)
 		agent_fatal("stream", &e);
 }
 

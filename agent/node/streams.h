@@ -12,7 +12,7 @@
 
 struct node;
 
-/* Call them once the log, the shards and the hub exist. */
+/* Call them once the log, the executors and the hub exist. */
 int streams_new_source(struct node *n, struct err *e);
 int streams_new_replica(struct node *n, struct err *e);
 int streams_run(struct node *n, struct err *e);

@@ -13,7 +13,7 @@
 #include "agent/request/read/result_stream.h"
 #include "agent/request/report/slow.h"
 #include "agent/request/routing.h"
-#include "agent/shard/shard_options.h"
+#include "agent/executor/executor_options.h"
 #include "common/clock.h"
 
 #include <stdlib.h>
@@ -105,7 +105,8 @@ static void word_namespace_error(struct job *job)
 				NAMESPACE_LIST_MAX);
 }
 
-/* Raising the version (shard_options.h) has changed a row, even if DROP NAMESPACE found nothing. */
+/* Raising the version (executor_options.h) has changed a row, even if DROP NAMESPACE found nothing.
+ */
 static void discount_version(struct store_request *r)
 {
 	struct sql_answer a = {.results_n = r->results_n, .results = buf_slice(&r->results)};
@@ -126,7 +127,7 @@ static void reply_sql(struct job *job, uint64_t index)
 		return;
 	}
 	if (job->change.options_group && r->status == 0) {
-		shard_options_await(job->service->shards, job, index);
+		executor_options_await(job->service->executors, job, index);
 		return;
 	}
 	if (job->change.drops && r->status == 0)
@@ -191,7 +192,7 @@ void job_reply_when_applied(struct job *job, struct slice answer, uint32_t group
 	job->next = JOB_TO_ANSWER;
 	job->index = index;
 	job->deadline_ms = now_ms + (job->deadline_ms - now_ms) / 2;
-	shard_wait(job->service->shards->of[group], job);
+	executor_wait(job->service->executors->of[group], job);
 }
 
 static void reply_body(struct job *job, struct slice body)
@@ -267,7 +268,8 @@ static void fail_not_leader(struct job *job)
 			 v.leader ? "this node is a read replica and serves only stale and session "
 				    "reads; send other requests to the leader"
 				  : "this node is a read replica, and its source knows no leader");
-	else if (v.role == RAFT_LEADER && shard_is_replaying(job->service->shards->of[job->group]))
+	else if (v.role == RAFT_LEADER &&
+		 executor_is_replaying(job->service->executors->of[job->group]))
 		job_fail(job, ERR_NOT_LEADER,
 			 "the new leader is still applying older entries; try again");
 	else if (v.leader)

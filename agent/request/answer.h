@@ -1,14 +1,14 @@
 /* How a request's job ends: an answer to the client, by RPC or by the local API, or
  * forwarding to another node.
  *
- * Other modules end a job with the functions of shard/job.h.
+ * Other modules end a job with the functions of executor/job.h.
  *
  * Threads: any.
  */
 #ifndef DROVER_AGENT_REQUEST_ANSWER_H
 #define DROVER_AGENT_REQUEST_ANSWER_H
 
-#include "agent/shard/job.h"
+#include "agent/executor/job.h"
 
 extern const struct job_ports answer_ports; /* for job_new */
 

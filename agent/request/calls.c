@@ -74,10 +74,10 @@ static void call_at_index(struct job *job, bool wait_in_body)
 		return;
 	}
 	job->deadline_ms = clock_mono_ms() + wait_ms;
-	if (shard_applied(job->service->shards->of[job->group]) >= job->index || wait_ms == 0)
+	if (executor_applied(job->service->executors->of[job->group]) >= job->index || wait_ms == 0)
 		pool_submit(job);
 	else
-		shard_wait(job->service->shards->of[job->group], job);
+		executor_wait(job->service->executors->of[job->group], job);
 }
 
 static void call_control(struct job *job)
@@ -90,7 +90,7 @@ static void call_control(struct job *job)
 	if (!rd_end(&r) || job->group >= job->service->groups_n)
 		job_fail(job, ERR_INVALID, "malformed request, or no such group");
 	else if (job->kind == JOB_BARRIER)
-		shard_submit(job->service->shards->of[job->group], job);
+		executor_submit(job->service->executors->of[job->group], job);
 	else
 		placement_transfer(job);
 }

@@ -175,13 +175,13 @@ static void fail_leaderless(struct job *job, bool maybe_done)
 	if (job->sql.step == SQL_STEP_NEXT)
 		job_fail_finally(
 			job, ERR_CONFLICT,
-			"the transaction was aborted and had no effect; " SHARD_NO_QUORUM_TEXT);
+			"the transaction was aborted and had no effect; " EXECUTOR_NO_QUORUM_TEXT);
 	else if (maybe_done && !is_query(job))
 		job_fail_finally(job, ERR_UNKNOWN_OUTCOME,
 				 "the request was sent and may have been executed; "
-				 "then: " SHARD_NO_QUORUM_TEXT);
+				 "then: " EXECUTOR_NO_QUORUM_TEXT);
 	else
-		job_fail_finally(job, ERR_NO_QUORUM, SHARD_NO_QUORUM_TEXT);
+		job_fail_finally(job, ERR_NO_QUORUM, EXECUTOR_NO_QUORUM_TEXT);
 }
 
 static void on_answer(void *ctx, const struct sql_answer *answer)
@@ -200,7 +200,7 @@ static void on_answer(void *ctx, const struct sql_answer *answer)
 		outdated_settle(job, outdated_index);
 		return;
 	}
-	if (unanswered && leader_watch_state(job->service, job->group) != SHARD_LEADER_KNOWN) {
+	if (unanswered && leader_watch_state(job->service, job->group) != EXECUTOR_LEADER_KNOWN) {
 		fail_leaderless(job, answer->status == ERR_UNKNOWN_OUTCOME);
 		return;
 	}
@@ -297,7 +297,7 @@ static void send_on(struct service *svc, struct job *take_job, bool maybe_done, 
 		return;
 	}
 	/* Any node may serve a read, so it must wait for what this node's clients have seen. */
-	uint64_t seen = shard_seen(svc->shards->of[job->group]);
+	uint64_t seen = executor_seen(svc->executors->of[job->group]);
 	if (q.mode != SQL_WRITE && !job->command && job->group != META_GROUP && seen > q.min_index)
 		q.min_index = seen;
 	if (q.step != SQL_STEP_NONE)
@@ -347,7 +347,7 @@ static void pass_on(struct service *svc, struct job *take_job, int status, const
 	job->offline.may_queue &= job->sql.step == SQL_STEP_NONE;
 	/* A transaction may hold locks at a leader, so it is tried until the watcher ends it. */
 	if (job->sql.step > SQL_STEP_FIRST ||
-	    leader_watch_state(svc, job->group) != SHARD_LEADER_LOST)
+	    leader_watch_state(svc, job->group) != EXECUTOR_LEADER_LOST)
 		send_on(svc, job, maybe_done, status, why);
 	else if (!offline_takes_back(job, maybe_done ? ERR_UNKNOWN_OUTCOME : ERR_NO_QUORUM))
 		fail_leaderless(job, maybe_done);
@@ -368,7 +368,7 @@ static void give_up_unwanted(struct forward *f)
 static void expire_leaderless(struct forward *f)
 {
 	for (struct relay *p = f->all; p; p = p->next_made)
-		if (p->job && leader_watch_state(f->service, p->group) == SHARD_LEADER_LOST)
+		if (p->job && leader_watch_state(f->service, p->group) == EXECUTOR_LEADER_LOST)
 			caller_expire(p->caller);
 }
 

@@ -29,7 +29,7 @@
 #ifndef DROVER_AGENT_REQUEST_FORWARD_H
 #define DROVER_AGENT_REQUEST_FORWARD_H
 
-#include "agent/shard/job.h"
+#include "agent/executor/job.h"
 
 #define FORWARD_MAX 8192
 

@@ -30,19 +30,20 @@ void leader_watch_update(struct leader_watch *w, struct service *svc, bool isola
 
 	w->updated_ms = now_ms;
 	for (uint32_t g = 0; g < svc->groups_n; g++) {
-		enum shard_leader state =
-			knows_leader(svc, g) ? SHARD_LEADER_KNOWN : SHARD_LEADER_AWAITED;
-		if (restarts || state == SHARD_LEADER_KNOWN)
+		enum executor_leader state =
+			knows_leader(svc, g) ? EXECUTOR_LEADER_KNOWN : EXECUTOR_LEADER_AWAITED;
+		if (restarts || state == EXECUTOR_LEADER_KNOWN)
 			w->known_ms[g] = now_ms;
 		else if (now_ms - w->known_ms[g] > svc->conf->request_ms)
-			state = SHARD_LEADER_LOST;
-		shard_set_leader_state(svc->shards->of[g], state);
+			state = EXECUTOR_LEADER_LOST;
+		executor_set_leader_state(svc->executors->of[g], state);
 	}
 }
 
-enum shard_leader leader_watch_state(struct service *svc, uint32_t group)
+enum executor_leader leader_watch_state(struct service *svc, uint32_t group)
 {
-	enum shard_leader state = shard_leader_state(svc->shards->of[group]);
+	enum executor_leader state = executor_leader_state(svc->executors->of[group]);
 
-	return state == SHARD_LEADER_KNOWN || knows_leader(svc, group) ? SHARD_LEADER_KNOWN : state;
+	return state == EXECUTOR_LEADER_KNOWN || knows_leader(svc, group) ? EXECUTOR_LEADER_KNOWN
+									  : state;
 }

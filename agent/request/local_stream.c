@@ -20,6 +20,6 @@ void local_fetch(struct service *svc, const struct local_request *r, struct sql_
 void local_snapshot_keep(struct service *svc, uint64_t group, uint64_t client, uint64_t number)
 {
 	if (group < svc->groups_n)
-		store_frozen_keep(shard_store(svc->shards->of[group]), client, number,
+		store_frozen_keep(executor_store(svc->executors->of[group]), client, number,
 				  !(svc->conf->chosen & CONF_CHOSEN_TOTAL_MS));
 }

@@ -2,7 +2,7 @@
 
 #include "agent/request/answer.h"
 #include "agent/request/base/service.h"
-#include "agent/shard/shard_options.h"
+#include "agent/executor/executor_options.h"
 #include "agent/store/namespace/journal.h"
 #include "agent/stream/own_filters.h"
 
@@ -33,10 +33,10 @@ static bool has_certainly_changed(struct store *store, const struct job *job)
 static void caught_up(struct job *job)
 {
 	struct service *svc = job->service;
-	struct shard *shard = svc->shards->of[job->group];
-	bool changed = has_certainly_changed(shard_store(shard), job);
-	uint64_t defined = store_defined(shard_store(shard), job->ns);
-	bool same_namespace = shard_options_are_current(shard) &&
+	struct executor *executor = svc->executors->of[job->group];
+	bool changed = has_certainly_changed(executor_store(executor), job);
+	uint64_t defined = store_defined(executor_store(executor), job->ns);
+	bool same_namespace = executor_options_are_current(executor) &&
 			      !namespace_list_dropped(svc->namespace_list, job->ns);
 
 	job->ports = &answer_ports;
@@ -71,5 +71,5 @@ void outdated_settle(struct job *take_job, uint64_t index)
 	job->ports = &waiting;
 	job->next = JOB_TO_ANSWER;
 	job->index = index;
-	shard_wait(svc->shards->of[job->group], job);
+	executor_wait(svc->executors->of[job->group], job);
 }

@@ -17,7 +17,7 @@
 #ifndef DROVER_AGENT_REQUEST_OUTDATED_H
 #define DROVER_AGENT_REQUEST_OUTDATED_H
 
-#include "agent/shard/job.h"
+#include "agent/executor/job.h"
 
 /* `index` is that of the refusal, in the job's group. */
 void outdated_settle(struct job *take_job, uint64_t index);

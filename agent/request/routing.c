@@ -7,7 +7,7 @@
 #include "agent/request/read/cross_read.h"
 #include "agent/request/read/pool.h"
 #include "agent/request/read/read_lease.h"
-#include "agent/shard/shard_options.h"
+#include "agent/executor/executor_options.h"
 #include "agent/store/transaction/frozen.h"
 #include "agent/stream/own_filters.h"
 #include "common/clock.h"
@@ -36,13 +36,13 @@ static bool admit_reader(struct job *job)
 	return true;
 }
 
-/* The group may then be handed over (agent/consensus/balancer.h), and a job that waits in the shard
- * would be left behind. */
+/* The group may then be handed over (agent/consensus/balancer.h), and a job that waits in the
+ * executor would be left behind. */
 static bool leads_but_replays(const struct job *job)
 {
 	struct core_view v;
 
-	if (!shard_is_replaying(job->service->shards->of[job->group]))
+	if (!executor_is_replaying(job->service->executors->of[job->group]))
 		return false;
 	service_view(job->service, job->group, &v);
 	return (v.role == RAFT_LEADER && v.members_n > 1) ||
@@ -56,14 +56,14 @@ static bool is_misdirected(const struct job *job)
 	struct core_view v;
 
 	if (job->local || job_role(job) != LINK_ROLE_NODE ||
-	    !shard_is_replaying(job->service->shards->of[job->group]))
+	    !executor_is_replaying(job->service->executors->of[job->group]))
 		return false;
 	service_view(job->service, job->group, &v);
 	return v.role != RAFT_LEADER;
 }
 
-/* During a handover the shard keeps requests until it can name the next leader. */
-static bool shard_takes(const struct job *job)
+/* During a handover the executor keeps requests until it can name the next leader. */
+static bool executor_takes(const struct job *job)
 {
 	struct core_view v;
 
@@ -81,18 +81,19 @@ void service_write(struct job *take_job)
 	}
 	if (offline_takes_write(take_job))
 		return;
-	if (!shard_takes(take_job))
+	if (!executor_takes(take_job))
 		job_fail_not_leader(take_job);
 	else
-		shard_submit(take_job->service->shards->of[take_job->group], take_job);
+		executor_submit(take_job->service->executors->of[take_job->group], take_job);
 }
 
 static bool is_readable(const struct job *job)
 {
-	struct shard *shard = job->service->shards->of[job->group];
+	struct executor *executor = job->service->executors->of[job->group];
 
-	return store_readable(shard_store(shard), job->ns, shard_index_needed(shard, job)) &&
-	       !shard_snapshot_must_wait(shard, job);
+	return store_readable(executor_store(executor), job->ns,
+			      executor_index_needed(executor, job)) &&
+	       !executor_snapshot_must_wait(executor, job);
 }
 
 /* A job whose namespace was looked up again is on a thread with other work, so it goes to the
@@ -103,15 +104,15 @@ static void read_now(struct job *job)
 		pool_submit(job);
 }
 
-/* Runs the read now if everything it must see is visible; else the shard holds it. */
+/* Runs the read now if everything it must see is visible; else the executor holds it. */
 static void read_at(struct job *job)
 {
-	bool waits = shard_read_comes(job->service->shards->of[job->group], job->arrived_us);
+	bool waits = executor_read_comes(job->service->executors->of[job->group], job->arrived_us);
 
 	if (!waits && is_readable(job))
 		read_now(job);
 	else
-		shard_wait(job->service->shards->of[job->group], job);
+		executor_wait(job->service->executors->of[job->group], job);
 }
 
 /* For a read that has caught up with its data group. If that group's log contains a DROP NAMESPACE
@@ -121,7 +122,7 @@ static bool name_may_be_outdated(const struct job *job)
 	const struct service *svc = job->service;
 
 	return job->linearizable && !job->resolved &&
-	       (!shard_options_are_current(svc->shards->of[job->group]) ||
+	       (!executor_options_are_current(svc->executors->of[job->group]) ||
 		namespace_list_dropped(svc->namespace_list, job->ns));
 }
 
@@ -132,13 +133,13 @@ static void confirmed(struct job_list *jobs)
 	job_list_init(&ready);
 	for (struct job *job; (job = job_list_take(jobs));) {
 		if (job->next == JOB_TO_RESOLVE)
-			shard_wait(job->service->shards->of[META_GROUP], job);
+			executor_wait(job->service->executors->of[META_GROUP], job);
 		else if (job->next == JOB_TO_ANSWER)
 			job_reply_sql(job, job->index);
 		else if (is_readable(job) && !name_may_be_outdated(job))
 			job_list_add(&ready, job);
 		else
-			shard_wait(job->service->shards->of[job->group], job);
+			executor_wait(job->service->executors->of[job->group], job);
 	}
 	if (ready.first)
 		pool_submit_list(ready.first->service->pool, ready.first, ready.n);
@@ -195,7 +196,7 @@ static bool is_beyond_leaders_log(const struct job *job)
 {
 	struct core_view v;
 
-	if (job->local || job->index <= shard_applied(job->service->shards->of[job->group]))
+	if (job->local || job->index <= executor_applied(job->service->executors->of[job->group]))
 		return false;
 	service_view(job->service, job->group, &v);
 	return v.role == RAFT_LEADER && job->index > v.last_index;
@@ -209,7 +210,7 @@ static void read_linearizable(struct job *job)
 	else if (is_readable(job) && !name_may_be_outdated(job))
 		read_now(job);
 	else
-		shard_wait(job->service->shards->of[job->group], job);
+		executor_wait(job->service->executors->of[job->group], job);
 }
 
 static void route_read(struct job *job)
@@ -230,8 +231,9 @@ static void route_read(struct job *job)
 		break;
 	case SQL_SESSION:
 		job->index = job->sql.min_index;
-		if (job->local && shard_seen(job->service->shards->of[job->group]) > job->index)
-			job->index = shard_seen(job->service->shards->of[job->group]);
+		if (job->local &&
+		    executor_seen(job->service->executors->of[job->group]) > job->index)
+			job->index = executor_seen(job->service->executors->of[job->group]);
 		if (is_beyond_leaders_log(job))
 			loop_read(job->service->loop, job->group, &job->read);
 		else
@@ -256,7 +258,7 @@ static bool may_hold_snapshot(const struct job *job, bool leads)
 /* A replica cannot confirm a commit index. Its session has just learnt one from the leader. */
 static void route_snapshot(struct job *job)
 {
-	struct store *store = shard_store(job->service->shards->of[job->group]);
+	struct store *store = executor_store(job->service->executors->of[job->group]);
 	bool first = job->sql.step == SQL_STEP_FIRST;
 
 	job->sql.mode = SQL_READ;
@@ -285,7 +287,7 @@ static void route_snapshot(struct job *job)
 	}
 }
 
-/* All other steps of a transaction run on the leader, where only the shard writes. Users who may
+/* All other steps of a transaction run on the leader, where only the executor writes. Users who may
  * only read can only read in it. */
 static void route_step(struct job *job)
 {
@@ -299,13 +301,13 @@ static void route_step(struct job *job)
 		}
 		job->sql.mode = SQL_READ;
 	}
-	if (!shard_takes(job))
+	if (!executor_takes(job))
 		job_fail_not_leader(job);
-	else if (store_transaction_lends(shard_store(job->service->shards->of[job->group]), job->ns,
-					 &job->sql))
+	else if (store_transaction_lends(executor_store(job->service->executors->of[job->group]),
+					 job->ns, &job->sql))
 		read_now(job);
 	else
-		shard_submit(job->service->shards->of[job->group], job);
+		executor_submit(job->service->executors->of[job->group], job);
 }
 
 /* Does the request only have SELECTs without FROM? Clients ask that way for versions and variables,

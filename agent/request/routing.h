@@ -1,5 +1,5 @@
 /* Routes SQL requests. One goes to the pool at once if everything it must see is visible here, to
- * the loop if leadership must be confirmed first, and to its shard if it writes or must wait.
+ * the loop if leadership must be confirmed first, and to its executor if it writes or must wait.
  *
  * Threads: any.
  */

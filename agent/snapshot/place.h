@@ -10,7 +10,7 @@
  * the snapshot that fills the gap is installed first; if there is none, the data are damaged.
  * Complete snapshots that are not needed are removed.
  *
- * Threads: the group's shard; at the start, the thread that opens the node.
+ * Threads: the group's executor; at the start, the thread that opens the node.
  */
 #ifndef DROVER_AGENT_SNAPSHOT_PLACE_H
 #define DROVER_AGENT_SNAPSHOT_PLACE_H

@@ -8,7 +8,7 @@
  *   peer:   OFFER -> sink: ASK, TELL ... whole -> core_snapshot_received
  *             not wanted: deleted, DONE
  *             wanted: the log restarts after it; when that is durable and committed,
- *             the group's shard installs it -> DONE
+ *             the group's executor installs it -> DONE
  *
  * Each order ends with exactly one core_snapshot_sent: at DONE, when the link to the peer goes
  * down, or when the peer was silent for silence_ms. What the peer has fetched stays in its
@@ -74,7 +74,7 @@ void snapshots_down(struct snapshots *s, uint32_t peer);
 void snapshots_taken(struct snapshots *s, uint32_t group, bool wanted, bool have);
 /* Called by the loop: `index` is committed and durable here. */
 void snapshots_commit(struct snapshots *s, uint32_t group, uint64_t index);
-/* Called by the shard: the snapshot is installed. */
+/* Called by the executor: the snapshot is installed. */
 void snapshots_installed(struct snapshots *s, uint32_t group, uint64_t index);
 
 /* Without threads (step.h). */

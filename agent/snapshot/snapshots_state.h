@@ -59,7 +59,7 @@ struct fetch {
 
 /* A complete snapshot that was reported to the core. Guarded by the lock. */
 struct placing {
-	bool wanted; /* and not yet passed to the shard */
+	bool wanted; /* and not yet passed to the executor */
 	char dir[SINK_PATH_MAX];
 	struct manifest m;
 };

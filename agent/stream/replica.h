@@ -1,5 +1,5 @@
 /* A replica's side of WAL streaming: follows one source at a time, and passes the entries to this
- * node's own log and shards.
+ * node's own log and executors.
  *
  * All entries that arrive are committed in the cluster, so the log is only ever extended. Each
  * batch must begin right after the last entry here, and that entry must have the same term on both
@@ -7,8 +7,8 @@
  * ERR_CORRUPT in its log and status, and accepts nothing. Entries keep their index and term, so
  * that recovery, reads, `drover wal` and digests work as on any node.
  *
- * The shard applies entries before they are durable here, so that readers need not wait for a slow
- * disk when a majority has synced the entries already. After a crash the data may therefore be
+ * The executor applies entries before they are durable here, so that readers need not wait for a
+ * slow disk when a majority has synced the entries already. After a crash the data may therefore be
  * ahead of this log. That is harmless on a replica (a voter must never forget what it
  * acknowledged): the missing entries are sent again, and the store skips those it has. Only entries
  * that are durable here are acknowledged to the source, which may then remove them from its log.

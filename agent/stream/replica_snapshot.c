@@ -13,7 +13,7 @@
 #include "common/log.h"
 #include "common/mark.h"
 
-#define LOOK_MS 20 /* how often to check whether the shard has installed it */
+#define LOOK_MS 20 /* how often to check whether the executor has installed it */
 
 static void ask(void *ctx, struct slice body)
 {

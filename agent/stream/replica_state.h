@@ -71,7 +71,7 @@ struct follow {
 	uint64_t gone_first;	/* not 0: the source's log begins here, so a snapshot is needed */
 	uint64_t install_id;	/* not 0: the log restarts once this is durable */
 	uint64_t install_index; /* the log restarts after this entry */
-	bool installing;	/* the shard was asked to install it */
+	bool installing;	/* the executor was asked to install it */
 };
 
 struct replica {

@@ -3,7 +3,7 @@
  * A payload starts with a byte for its format:
  *   1 BATCH  transactions of one namespace, as row records
  *   2 MARK   nothing to apply; asks every node for a digest at this index, unless its varint has
- *            the bit RECORD_MARK_OPTIONS (agent/shard/shard_options.h)
+ *            the bit RECORD_MARK_OPTIONS (agent/executor/executor_options.h)
  *   3 PART   a BATCH with a piece of one transaction, from feature level 3 on
  * Unknown formats are an error, never skipped.
  *

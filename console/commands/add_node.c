@@ -60,7 +60,7 @@ static int welcome(const struct adding *a, char **ret_text, struct err *e)
 	struct member_request r = {.op = MEMBER_USERS};
 	const json_t *members = json_object_get(a->plan.list, "members");
 	json_t *users, *nodes = json_array();
-	/* Group 0 is not a shard. */
+	/* Group 0 is not a data group. */
 	int shards = (int)json_array_size(json_object_get(a->plan.list, "groups")) - 1;
 	int rc = members_change(a->plan.cli, &r, &users, e);
 

@@ -142,7 +142,7 @@ static int check_user_shards(const struct restore_item *r, bool copies_rows, str
 	return err_set(e, ERR_REFUSED,
 		       "%s is from a namespace with %u user shards, and does not fit %s, which has "
 		       "%u; restore it under another name with -d. An SQL dump can be loaded with "
-		       "any number of shards",
+		       "any number of user shards",
 		       r->shown, needs, r->namespace, has);
 }
 

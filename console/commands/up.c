@@ -156,9 +156,10 @@ static int check_same(struct cli *cli, struct err *e)
 			       "%s already exists with %u nodes; --nodes is for a new cluster",
 			       cli->conf->path, cli->conf->nodes_n);
 	if (cli_given(cli, "shards") && cli_number(cli, "shards") != cli->conf->shards)
-		return err_set(e, ERR_INVALID,
-			       "%s already exists with %u shards; --shards is for a new cluster",
-			       cli->conf->path, cli->conf->shards);
+		return err_set(
+			e, ERR_INVALID,
+			"%s already exists with %u data groups; --shards is for a new cluster",
+			cli->conf->path, cli->conf->shards);
 	if (cli_flag(cli, "mysql-defaults") && !cli->conf->initial_mysql_defaults)
 		return err_set(e, ERR_INVALID,
 			       "%s already exists; use 'drover config set mysql_defaults=yes'",

@@ -179,7 +179,7 @@ static void find_other_databases(const struct program *g, const struct ast *x)
 	if (in && !slice_is(in->text, g->database) && !slice_is(in->text, "information_schema"))
 		preflight_add(g->p, FINDING_WARNING, "keep what is used together in one database",
 			      "it uses the database %.*s, but a transaction can write to only one, "
-			      "and a query cannot span shards",
+			      "and a query cannot span data groups",
 			      (int)in->text.n, (const char *)in->text.p);
 	for (x = x->first; x; x = x->next)
 		find_other_databases(g, x);

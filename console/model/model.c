@@ -293,7 +293,7 @@ const char *model_cluster_id(const struct model *m)
 	return m->cluster_id;
 }
 
-unsigned model_shards(const struct model *m)
+unsigned model_data_groups(const struct model *m)
 {
 	return m->shards;
 }

@@ -89,7 +89,7 @@ uint64_t model_past_version(const struct model *m);
 bool model_knows(const struct model *m, uint64_t at_us);
 
 const char *model_cluster_id(const struct model *m);
-unsigned model_shards(const struct model *m);
+unsigned model_data_groups(const struct model *m);
 /* Number of nodes, in ascending order of id. A removed node stays while anything is known about
  * it. */
 size_t model_nodes(const struct model *m);

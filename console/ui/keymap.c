@@ -136,7 +136,7 @@ static void zoom_out(struct ui *ui, void *state)
 static void next_group(struct ui *ui, void *state)
 {
 	(void)state;
-	ui->group = (ui->group + 1) % (model_shards(ui->model) + 1);
+	ui->group = (ui->group + 1) % (model_data_groups(ui->model) + 1);
 }
 
 static void next_theme(struct ui *ui, void *state)

@@ -28,7 +28,8 @@ static struct figure idle[FIGURES_N] = {
 	 .unit = "/day",
 	 .goal = 999,
 	 .at_most = true,
-	 .method = "three shards, a mounted file system and a scheduled event; ten minutes times "
+	 .method = "three data groups, a mounted file system and a scheduled event; ten minutes "
+		   "times "
 		   "144, one base copy with its expiry, one comparison, and 96 for hourly probes"},
 	{.name = "bucket_idle_reads",
 	 .what = "  its read requests",

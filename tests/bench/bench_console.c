@@ -17,7 +17,7 @@
 #define KEYS 100000
 #define VALUE_BYTES 100
 #define REPLAYED_NODES 50
-#define REPLAYED_SHARDS 32
+#define REPLAYED_DATA_GROUPS 32
 #define REPLAYED_MS 40000u
 #define QUIET_US 30000u /* after this time without output the screen is complete */
 #define ANSWER_US 5000000u
@@ -177,7 +177,7 @@ static int make_recording(struct bench *b, const char *path)
 	if (rc)
 		return rc;
 	kit = (struct model_kit){.put = put, .ctx = recorder, .writes_per_s = 2000};
-	model_kit_begin(&kit, NULL, REPLAYED_NODES, REPLAYED_SHARDS);
+	model_kit_begin(&kit, NULL, REPLAYED_NODES, REPLAYED_DATA_GROUPS);
 	model_kit_run(&kit, REPLAYED_MS);
 	return recorder_end(recorder, &b->err);
 }

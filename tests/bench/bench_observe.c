@@ -8,7 +8,7 @@
 #include <malloc.h>
 
 #define NODES 9
-#define SHARDS 32
+#define DATA_GROUPS 32
 
 static int select_rate(struct bench *b, const struct sysbench *load, bool counting,
 		       double *ret_per_s)
@@ -96,7 +96,7 @@ static void memory(void)
 		statement_stats_add(stats, &x);
 	}
 
-	model_kit_begin(&kit, NULL, NODES, SHARDS);
+	model_kit_begin(&kit, NULL, NODES, DATA_GROUPS);
 	kit.step_ms = 1000;
 	model_kit_run(&kit, 3600000);
 	figure_add(&f, heap_mib() - before);

@@ -5,7 +5,7 @@
 
 start_cluster c --nodes 3 --shards 3
 
-is "$(run d status --groups -o json; j '@{$N{1}{groups}}')" 4 'three shards and meta are four groups'
+is "$(run d status --groups -o json; j '@{$N{1}{groups}}')" 4 'three data groups and meta are four groups'
 sql 'SHOW NAMESPACES'
 is "$value" main 'main is there from the start'
 run_is 0 'a namespace is made' d sql -e 'CREATE NAMESPACE shop'
@@ -13,7 +13,7 @@ run d sql -e 'CREATE NAMESPACE shop'
 is "$code" 1 'making it again fails'
 like "$err" "namespace 'shop' already exists" 'and says why'
 run_is 0 'unless IF NOT EXISTS is said' d sql -e 'CREATE NAMESPACE IF NOT EXISTS shop'
-run_is 0 'more are made, on several shards' d sql -e \
+run_is 0 'more are made, on several data groups' d sql -e \
 	'CREATE NAMESPACE a; CREATE NAMESPACE b; CREATE NAMESPACE c'
 run d sql -o tsv -e 'SHOW NAMESPACES'
 is "$(tail -n +2 <<<"$out" | tr '\n' ' ')" 'a b c main shop ' 'and listed'

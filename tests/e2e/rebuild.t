@@ -30,7 +30,7 @@ sums=$(md5sum "$BACKUP"/*.db)
 make_cluster new --nodes 3 --shards 2 --replicas 1
 run_is 0 'a dry run succeeds' d restore "$BACKUP" -n
 is "$(ls "$C/node1/data")" founding 'and changes nothing'
-run_is 0 'the backup is restored into other numbers of nodes and shards' d restore "$BACKUP" -o json
+run_is 0 'the backup is restored into other numbers of nodes and data groups' d restore "$BACKUP" -o json
 [ "$code" = 0 ] || finish
 is "$(jq -r 'select(.installed).namespace' <<<"$out" | xargs)" 'main quiet shop unused' \
 	'file systems and files with another page size go through the log'

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Data of release 0.1.0 open whole: of a node that was stopped in order, and of one that was
-# killed. tests/data/make_released has made them. Data of more shards than agent.ini says do not open.
+# killed. tests/data/make_released has made them. Data of more data groups than agent.ini says do not open.
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -23,12 +23,12 @@ for how in stopped killed; do
 done
 
 make_cluster shards --nodes 1 --shards 2
-run_is 0 'a node with two shards starts' d start 1
+run_is 0 'a node with two data groups starts' d start 1
 holds 'and is well' wait_health healthy
 run d stop 1 --yes
 set_key 1 node shards 1
 run_agent "$C/node1/agent.ini"
-is "$code" 1 'with fewer shards than the data have it does not start'
+is "$code" 1 'with fewer data groups than the data have it does not start'
 like "$err" 'shards = 1, but the data was created with 2.* use the same value' 'and says what to do'
 set_key 1 node shards 2
 run_is 0 'put back, it starts' d start 1

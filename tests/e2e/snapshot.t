@@ -14,7 +14,7 @@ run d start all
 [ "$code" = 0 ] || give_up 'drover start all starts the cluster'
 wait_health healthy || give_up 'the cluster becomes healthy'
 
-# A namespace in each of the two shards; in the one of q nothing happens after this.
+# A namespace in each of the two data groups; in the one of q nothing happens after this.
 must_write 'CREATE NAMESPACE q'
 must_write 'CREATE TABLE t(x INTEGER PRIMARY KEY, v TEXT)'
 must_write 'CREATE TABLE quiet(x INTEGER PRIMARY KEY)' -d q

@@ -1,7 +1,7 @@
 /* Invariants that are checked after every step of a node. */
 #include "tests/sim/agent_world.h"
 
-#include "agent/shard/shard_state.h"
+#include "agent/executor/executor_state.h"
 #include "common/crc32c.h"
 
 #include <assert.h>
@@ -279,7 +279,7 @@ void check_node(struct process *p)
 	for (uint32_t g = 0; g < w->groups_n; g++) {
 		struct core_view v;
 		struct wal_group_state ws;
-		uint64_t applied = shard_applied(p->node->shards.of[g]);
+		uint64_t applied = executor_applied(p->node->executors.of[g]);
 		wal_group(p->node->service.wal, g, &ws);
 		check_handed_over(p, g, &ws);
 		p->seen[g].last_index = ws.last_index;
@@ -341,7 +341,7 @@ void check_opened(struct process *p)
 
 /* --- digests --- */
 
-static const struct shard_digest *digest_at(const struct shard *s, uint64_t index)
+static const struct executor_digest *digest_at(const struct executor *s, uint64_t index)
 {
 	for (unsigned i = 0; i < DIGESTS_KEPT; i++)
 		if (s->digests[i].index == index)
@@ -363,7 +363,7 @@ static size_t known(struct world *w, const struct digest_row *rows, size_t n, ui
 }
 
 /* If only one node has a namespace, the other may have dropped it already. */
-static void compare_digests(struct world *w, const struct mark *m, const struct shard_digest *d,
+static void compare_digests(struct world *w, const struct mark *m, const struct executor_digest *d,
 			    uint32_t id)
 {
 	for (size_t i = 0; i < d->rows_n; i++)
@@ -390,7 +390,8 @@ static void look(struct world *w, struct mark *m)
 		/* A filtered replica is compared with a voter, so a voter must report first. */
 		if (replica_is_filtered(p) && m->by == 0)
 			continue;
-		const struct shard_digest *d = digest_at(p->node->shards.of[m->group], m->index);
+		const struct executor_digest *d =
+			digest_at(p->node->executors.of[m->group], m->index);
 		if (!d)
 			continue;
 		m->told[id] = true;

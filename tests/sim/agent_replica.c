@@ -12,7 +12,7 @@
 #include "tests/sim/agent_world.h"
 
 #include "agent/raft/raft.h"
-#include "agent/shard/shard_state.h"
+#include "agent/executor/executor_state.h"
 #include "agent/stream/filter.h"
 #include "common/crc32c.h"
 #include "common/proto/record.h"
@@ -230,7 +230,7 @@ void replica_check(struct process *p)
 
 	for (uint32_t g = 0; g < w->groups_n && !w->failure[0]; g++) {
 		struct wal_group_state ws;
-		uint64_t applied = shard_applied(p->node->shards.of[g]);
+		uint64_t applied = executor_applied(p->node->executors.of[g]);
 		wal_group(p->node->service.wal, g, &ws);
 		if (ws.last_index < p->seen[g].last_index)
 			world_fail(w,
@@ -279,7 +279,7 @@ bool replicas_caught_up(struct world *w)
 		if (!p->node || p->opening || p->retiring)
 			return false;
 		for (uint32_t g = 0; g < w->groups_n; g++)
-			if (shard_applied(p->node->shards.of[g]) < check_committed(w, g))
+			if (executor_applied(p->node->executors.of[g]) < check_committed(w, g))
 				return false;
 	}
 	return true;

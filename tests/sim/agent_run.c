@@ -149,7 +149,7 @@ static bool all_up(struct world *w)
 		if (!p->node || p->opening || p->retiring || !loop_ready(p->node->service.loop))
 			return false;
 		for (uint32_t g = 0; g < w->groups_n; g++)
-			if (shard_applied(p->node->shards.of[g]) < check_committed(w, g))
+			if (executor_applied(p->node->executors.of[g]) < check_committed(w, g))
 				return false;
 	}
 	return true;

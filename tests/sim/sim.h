@@ -2,7 +2,7 @@
  *
  *   consensus  agent/raft alone, on an abstract disk: thousands of events per
  *              millisecond, for many seeds (sim/raft_*.c)
- *   agents     the core loop, shards, store (real SQLite) and log of whole
+ *   agents     the core loop, executors, store (real SQLite) and log of whole
  *              agents, on simulated time, network and disk (sim/agent_*.c)
  *
  * One 64-bit seed decides everything in a run: cluster size, network conditions, faults, the order

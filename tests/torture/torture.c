@@ -2,7 +2,7 @@
  *
  *   torture [--rounds N] [--seed SEED]
  *
- * A campaign is a new cluster (one or three nodes, one to three shards, small segments, random
+ * A campaign is a new cluster (one or three nodes, one to three data groups, small segments, random
  * settings) that is killed in several rounds. In each round clients write ordered rows, the same
  * keys again and again with counters in two namespaces, and the statements of restless.h. At a
  * random moment one node, some, or all are killed, and some again while they restart, up to three
@@ -133,7 +133,7 @@ static int campaign_begin(struct campaign *c, struct err *e)
 		 "16\nflush_ms = %u\nflush_rows = %u\n"
 		 "batches_inflight = %u\n",
 		 SEGMENT_MB, ms, rows, between(c, 1, 6));
-	printf("# %u nodes, %u shards, flush_ms %u, flush_rows %u\n", c->nodes, c->shards, ms,
+	printf("# %u nodes, %u data groups, flush_ms %u, flush_rows %u\n", c->nodes, c->shards, ms,
 	       rows);
 	struct testbed_options o = {
 		.command = &command, .nodes = c->nodes, .shards = c->shards, .settings = settings};

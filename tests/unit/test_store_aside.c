@@ -77,7 +77,7 @@ static void write_done(struct write *w)
 	buf_done(&w->request.results);
 }
 
-/* One turn on the writer, as a shard does it. */
+/* One turn on the writer, as an executor does it. */
 static int turn(struct write *w)
 {
 	struct store_request *r = &w->request;

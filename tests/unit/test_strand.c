@@ -117,20 +117,20 @@ static void a_helper_does_the_work_of_idle_strands(void **state)
 
 static void a_brief_helper_leaves_the_disk_to_others(void **state)
 {
-	struct counter log = {0}, shard = {0};
+	struct counter log = {0}, executor = {0};
 
 	(void)state;
 	begin(&log, false);
-	begin(&shard, false);
+	begin(&executor, false);
 	log.strand.syncs = true;
-	shard.calls = &log;
+	executor.calls = &log;
 	strand_gather();
-	put(&shard);
+	put(&executor);
 	strand_help_briefly();
-	assert_int_equal(atomic_load(&shard.taken_shown), 1);
-	assert_true(pthread_equal(shard.by, pthread_self()));
+	assert_int_equal(atomic_load(&executor.taken_shown), 1);
+	assert_true(pthread_equal(executor.by, pthread_self()));
 	wait_for(&log.taken_shown, 1);
-	end(&shard);
+	end(&executor);
 	end(&log);
 	assert_true(pthread_equal(log.by, log.strand.thread));
 }
@@ -173,37 +173,37 @@ static void of_two_slow_strands_one_is_left_to_its_thread(void **state)
 
 static void after_a_quick_sync_the_helper_does_the_rest(void **state)
 {
-	struct counter log = {0}, shard = {0};
+	struct counter log = {0}, executor = {0};
 
 	(void)state;
 	begin(&log, false);
-	begin(&shard, false);
+	begin(&executor, false);
 	log.strand.syncs = true;
 	strand_gather();
 	put(&log);
-	put(&shard);
+	put(&executor);
 	strand_help(true);
-	assert_int_equal(atomic_load(&shard.taken_shown), 1);
-	assert_true(pthread_equal(shard.by, pthread_self()));
+	assert_int_equal(atomic_load(&executor.taken_shown), 1);
+	assert_true(pthread_equal(executor.by, pthread_self()));
 	end(&log);
-	end(&shard);
+	end(&executor);
 }
 
 struct hanging {
-	struct counter log, shard;
+	struct counter log, executor;
 };
 
-static void *call_the_shard_during_the_sync(void *arg)
+static void *call_the_executor_during_the_sync(void *arg)
 {
 	struct hanging *h = arg;
 
 	wait_for(&h->log.runs, 2);
 	usleep(2 * STRAND_SYNC_US);
-	put(&h->shard);
+	put(&h->executor);
 	return NULL;
 }
 
-/* The sync cannot end before the shard has run. */
+/* The sync cannot end before the executor has run. */
 static void a_disk_that_hangs_keeps_nobody_else_waiting(void **state)
 {
 	struct hanging h = {0};
@@ -212,17 +212,17 @@ static void a_disk_that_hangs_keeps_nobody_else_waiting(void **state)
 
 	(void)state;
 	begin(&h.log, false);
-	begin(&h.shard, false);
+	begin(&h.executor, false);
 	h.log.strand.syncs = true;
-	h.log.waits_for = h.shard.sets = &done;
-	assert_int_equal(pthread_create(&other, NULL, call_the_shard_during_the_sync, &h), 0);
+	h.log.waits_for = h.executor.sets = &done;
+	assert_int_equal(pthread_create(&other, NULL, call_the_executor_during_the_sync, &h), 0);
 	strand_gather();
 	put(&h.log);
-	put(&h.shard);
+	put(&h.executor);
 	strand_help(true);
 	pthread_join(other, NULL);
-	wait_for(&h.shard.taken_shown, 2);
-	end(&h.shard);
+	wait_for(&h.executor.taken_shown, 2);
+	end(&h.executor);
 
 	/* Now that it is known to be slow, nothing is put off for it. */
 	struct counter next = {0};

@@ -264,7 +264,7 @@ static void *run(void *scheduler)
 	struct scheduler *s = scheduler;
 
 	while (!s->stop) {
-		bool any = s->service->shards->events.any;
+		bool any = s->service->executors->events.any;
 		struct core_view v;
 		service_view(s->service, META_GROUP, &v);
 		s->observed = json_object();
@@ -301,7 +301,7 @@ int scheduler_start(struct scheduler **ret_scheduler, struct service *svc, struc
 		return err_set(e, ERR_NOMEM, "no memory for the event scheduler");
 	s->service = s->all.service = svc;
 	sem_init(&s->all.wake, 0, 0);
-	svc->shards->events.wake = &s->all.wake;
+	svc->executors->events.wake = &s->all.wake;
 	service_add_metrics(svc, (struct metrics_source){put_metrics, &s->all});
 	*ret_scheduler = s;
 	s->all.busy_n = !svc->replica;

@@ -67,7 +67,7 @@ void event_statement_begin(struct mysql_session *s)
 		warn(s, 1449,
 		     "The event's definer has no account, so its runs will fail; create the "
 		     "account, or use ALTER DEFINER = account EVENT name ENABLE");
-	if (enabled && s->shared->service->shards->events.off)
+	if (enabled && s->shared->service->executors->events.off)
 		warn(s, 1105, "The event will not run until an admin sets event_scheduler = ON");
 	json_t *set =
 		json_pack("{s:o,s:o,s:{s:b}}", "name", json_text(change->event.name), "definer",

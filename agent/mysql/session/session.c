@@ -154,7 +154,7 @@ void session_follow_settings(struct mysql_session *s)
 		.compat = compat,
 		.replica = svc->replica != NULL,
 		.event_scheduler =
-			!svc->shards->events.off && local_feature_on(svc, FEATURE_APPLICATIONS),
+			!svc->executors->events.off && local_feature_on(svc, FEATURE_APPLICATIONS),
 	};
 
 	my_lexer_announce(compat);

@@ -133,7 +133,7 @@ static void put_positions(struct mysql_conn *c)
 	for (uint32_t group = 0; group < svc->groups_n && has_keys(c); group++) {
 		struct relay_position at = {.group = (uint8_t)group,
 					    .incarnation = p->keys.incarnation,
-					    .index = shard_seen(svc->shards->of[group])};
+					    .index = executor_seen(svc->executors->of[group])};
 		if (at.index <= p->known[group])
 			continue;
 		at.seal = ticket_seal_position(&p->keys, at.group, at.index);

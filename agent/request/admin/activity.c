@@ -15,7 +15,7 @@
 /* --- this node's report --- */
 
 struct report {
-	struct shard_inspection shards; /* must be first */
+	struct executor_inspection executors; /* must be first */
 	struct service *service;
 	struct rpc_call *call;
 	uint32_t group; /* the next one to inspect */
@@ -41,13 +41,13 @@ static void finish_row(struct service *svc, json_t *row)
 
 static char *report_text(const struct report *r)
 {
-	const struct shard_inspection *shards = &r->shards;
+	const struct executor_inspection *executors = &r->executors;
 	struct service *svc = r->service;
 
-	for (size_t i = 0; i < json_array_size(shards->rows); i++)
-		finish_row(svc, json_array_get(shards->rows, i));
-	json_t *o = json_pack("{s:O,s:o,s:b,s:b}", "transactions", shards->rows, "sessions",
-			      sessions_active_json(svc->sessions), "killed", shards->killed,
+	for (size_t i = 0; i < json_array_size(executors->rows); i++)
+		finish_row(svc, json_array_get(executors->rows, i));
+	json_t *o = json_pack("{s:O,s:o,s:b,s:b}", "transactions", executors->rows, "sessions",
+			      sessions_active_json(svc->sessions), "killed", executors->killed,
 			      "refused", r->refused);
 	if (r->statements)
 		json_object_set_new(o, "statements", statement_stats_report(svc->statements));
@@ -57,20 +57,20 @@ static char *report_text(const struct report *r)
 }
 
 /* Visits the groups that this node leads, one after the other, and then replies. */
-static void inspect_next(struct shard_inspection *shards)
+static void inspect_next(struct executor_inspection *executors)
 {
-	struct report *r = (struct report *)shards;
+	struct report *r = (struct report *)executors;
 	struct service *svc = r->service;
 	struct core_view v = {.role = RAFT_FOLLOWER};
 
 	while (v.role != RAFT_LEADER && r->group < svc->groups_n)
 		service_view(svc, r->group++, &v);
-	if (v.role == RAFT_LEADER && shard_inspect(svc->shards->of[r->group - 1], shards))
+	if (v.role == RAFT_LEADER && executor_inspect(svc->executors->of[r->group - 1], executors))
 		return;
 	char *text = v.role == RAFT_LEADER ? NULL : report_text(r);
 	rpc_reply(r->call, text ? 0 : ERR_BUSY, slice_str(text ? text : "the node is overloaded"));
 	free(text);
-	json_decref(shards->rows);
+	json_decref(executors->rows);
 	free(r);
 }
 
@@ -95,14 +95,15 @@ void activity_call(struct service *svc, struct rpc_call *take_call)
 		rpc_reply(take_call, ERR_NOMEM, slice_str("no memory for the request"));
 		return;
 	}
-	*r = (struct report){.shards = {.kill = kill, .rows = json_array(), .done = inspect_next},
-			     .service = svc,
-			     .call = take_call,
-			     .statements = statements};
-	r->shards.killed = kill && sessions_kill_transaction(svc->sessions, kill);
-	r->shards.killed |= change_inspect(svc, kill, r->shards.rows);
-	r->shards.killed |= sessions_kill_proxied(svc->sessions, target, &r->refused);
-	inspect_next(&r->shards);
+	*r = (struct report){
+		.executors = {.kill = kill, .rows = json_array(), .done = inspect_next},
+		.service = svc,
+		.call = take_call,
+		.statements = statements};
+	r->executors.killed = kill && sessions_kill_transaction(svc->sessions, kill);
+	r->executors.killed |= change_inspect(svc, kill, r->executors.rows);
+	r->executors.killed |= sessions_kill_proxied(svc->sessions, target, &r->refused);
+	inspect_next(&r->executors);
 }
 
 /* --- gathering: job->own gets each member's name, negated status and response --- */

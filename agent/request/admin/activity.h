@@ -14,7 +14,7 @@
 #define DROVER_AGENT_REQUEST_ADMIN_ACTIVITY_H
 
 #include "agent/request/base/sessions.h"
-#include "agent/shard/job.h"
+#include "agent/executor/job.h"
 
 #include <jansson.h>
 

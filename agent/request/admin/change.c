@@ -77,9 +77,9 @@ void change_call(struct service *svc, struct rpc_call *take_call)
 		rpc_reply(take_call, ERR_INVALID, slice_str("malformed request"));
 		return;
 	}
-	struct shard *shard = svc->shards->of[group];
-	if (shard_applied(shard) >= index)
-		store_online_ask(shard_store(shard), ns, script, verb, 0, &progress);
+	struct executor *executor = svc->executors->of[group];
+	if (executor_applied(executor) >= index)
+		store_online_ask(executor_store(executor), ns, script, verb, 0, &progress);
 	uint8_t works = is_working(progress.state);
 	rpc_reply(take_call, 0, slice_of(&works, 1));
 }
@@ -121,7 +121,7 @@ static bool ask_others(struct preparation *p, enum online_verb verb)
 
 static void ask_own(struct preparation *p, enum online_verb verb, struct online_progress *ret)
 {
-	store_online_ask(shard_store(p->service->shards->of[p->group]), p->ns,
+	store_online_ask(executor_store(p->service->executors->of[p->group]), p->ns,
 			 blob_slice(p->script), verb, p->request, ret);
 }
 
@@ -146,7 +146,7 @@ static void submit(struct preparation *p, enum store_change next)
 {
 	p->job->request.change = next;
 	p->job->locked_until_ms = 0;
-	shard_submit(p->service->shards->of[p->group], take_job(p));
+	executor_submit(p->service->executors->of[p->group], take_job(p));
 }
 
 static void fail(struct preparation *p, const struct err *e)
@@ -281,7 +281,7 @@ static struct preparation *preparation_new(struct job *job)
 	p->service = svc;
 	p->group = job->group;
 	p->ns = job->ns;
-	p->index = shard_applied(svc->shards->of[job->group]);
+	p->index = executor_applied(svc->executors->of[job->group]);
 	p->request = store_online_request(&job->sql);
 	p->row = inspect_request(&job->request, job->ns);
 	p->job = job;

@@ -16,7 +16,7 @@
 #ifndef DROVER_AGENT_REQUEST_ADMIN_CHANGE_H
 #define DROVER_AGENT_REQUEST_ADMIN_CHANGE_H
 
-#include "agent/shard/job.h"
+#include "agent/executor/job.h"
 
 #include <jansson.h>
 

@@ -291,14 +291,14 @@ static void show_grants(struct job *job)
 /* It must see the changes that its client has made, also through another node. */
 static void begin_show_grants(struct job *job)
 {
-	struct shard *meta = job->service->shards->of[META_GROUP];
+	struct executor *meta = job->service->executors->of[META_GROUP];
 
 	job->ns = META_NS;
-	job->index = shard_seen(meta);
+	job->index = executor_seen(meta);
 	if (!job->local)
 		loop_read(job->service->loop, job->group, &job->read);
-	else if (shard_applied(meta) < job->index)
-		shard_wait(meta, job);
+	else if (executor_applied(meta) < job->index)
+		executor_wait(meta, job);
 	else
 		pool_submit(job);
 }

@@ -10,7 +10,7 @@
 #define DROVER_AGENT_REQUEST_ADMIN_COMMAND_H
 
 #include "agent/request/report/system.h"
-#include "agent/shard/job.h"
+#include "agent/executor/job.h"
 #include "agent/sql/command.h"
 
 /* Wipes *c, which may have a password. */

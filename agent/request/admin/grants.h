@@ -18,7 +18,7 @@
 #ifndef DROVER_AGENT_REQUEST_ADMIN_GRANTS_H
 #define DROVER_AGENT_REQUEST_ADMIN_GRANTS_H
 
-#include "agent/shard/job.h"
+#include "agent/executor/job.h"
 
 /* Whether the statement in job->command can be carried out while FEATURE_PRIVILEGES is off. 0: it
  * can; 1: it changes nothing, and must not reach an older leader; ERR_UNSUPPORTED: it cannot. */

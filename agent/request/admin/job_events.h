@@ -2,7 +2,7 @@
 #ifndef DROVER_AGENT_REQUEST_ADMIN_JOB_EVENTS_H
 #define DROVER_AGENT_REQUEST_ADMIN_JOB_EVENTS_H
 
-#include "agent/shard/job.h"
+#include "agent/executor/job.h"
 
 /* Records what a transfer or an administrative statement did, given its response. */
 void job_events_record(const struct job *job, struct slice body);

@@ -1,7 +1,7 @@
 #include "agent/request/admin/join_token.h"
 
 #include "agent/request/base/service.h"
-#include "agent/shard/job.h"
+#include "agent/executor/job.h"
 #include "common/clock.h"
 #include "common/proto/member.h"
 

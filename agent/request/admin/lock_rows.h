@@ -16,7 +16,7 @@
 #ifndef DROVER_AGENT_REQUEST_ADMIN_LOCK_ROWS_H
 #define DROVER_AGENT_REQUEST_ADMIN_LOCK_ROWS_H
 
-#include "agent/shard/job.h"
+#include "agent/executor/job.h"
 
 void lock_rows_work(struct job *take_job);
 

@@ -2,7 +2,7 @@
 
 #include "agent/request/base/local_api.h"
 #include "agent/request/base/service.h"
-#include "agent/shard/shard_options.h"
+#include "agent/executor/executor_options.h"
 #include "agent/sql/names.h"
 #include "agent/sql/private.h"
 #include "agent/store/run/read_only.h"
@@ -120,7 +120,7 @@ static void create(struct job *job, const struct namespace_statement *s)
 	else if (shards_n > groups_n)
 		job_fail(job, ERR_REFUSED,
 			 "USER_SHARDS = %u needs as many data groups, but this cluster has %u; use "
-			 "fewer shards, or a cluster made with 'drover init --shards %u'",
+			 "fewer user shards, or a cluster made with 'drover init --shards %u'",
 			 shards_n, groups_n, shards_n);
 	else if (shards_n && strlen(s->name) > USER_SHARD_PARENT_MAX)
 		job_fail(job, ERR_INVALID, "with USER_SHARDS, a name has at most %d characters",
@@ -144,8 +144,8 @@ static void alter(struct job *job, const struct namespace_statement *s)
 	else if (exists(job, s->name) &&
 		 !refuses_merge(job, s, local_user_shards(job->service, slice_str(s->name))))
 		write_list(job, s,
-			   (const char *[TEXTS_MAX]){CHANGE_OPTIONS,
-						     needs_marks(s) ? SHARD_OPTIONS_COUNT : NULL});
+			   (const char *[TEXTS_MAX]){
+				   CHANGE_OPTIONS, needs_marks(s) ? EXECUTOR_OPTIONS_COUNT : NULL});
 }
 
 static bool is_admin(const struct job *job)
@@ -161,10 +161,10 @@ static void drop(struct job *job, const struct namespace_statement *s)
 	if (strcasecmp(s->name, "main") == 0)
 		job_fail(job, ERR_REFUSED, "namespace 'main' cannot be dropped");
 	else if (s->if_clause || exists(job, s->name))
-		write_list(
-			job, s,
-			(const char *[TEXTS_MAX]){DROP_OPTIONS, "DELETE" OF_NAME,
-						  job->change.drops ? SHARD_OPTIONS_COUNT : NULL});
+		write_list(job, s,
+			   (const char *[TEXTS_MAX]){DROP_OPTIONS, "DELETE" OF_NAME,
+						     job->change.drops ? EXECUTOR_OPTIONS_COUNT
+								       : NULL});
 }
 
 void namespaces_run(struct job *job, const struct namespace_statement *s)

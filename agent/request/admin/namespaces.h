@@ -7,7 +7,7 @@
 #define DROVER_AGENT_REQUEST_ADMIN_NAMESPACES_H
 
 #include "agent/members/namespace_list.h"
-#include "agent/shard/job.h"
+#include "agent/executor/job.h"
 #include "agent/sql/command_namespace.h"
 
 void namespaces_run(struct job *take_job, const struct namespace_statement *s);

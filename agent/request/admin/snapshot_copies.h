@@ -5,7 +5,7 @@
 #ifndef DROVER_AGENT_REQUEST_ADMIN_SNAPSHOT_COPIES_H
 #define DROVER_AGENT_REQUEST_ADMIN_SNAPSHOT_COPIES_H
 
-#include "agent/shard/job.h"
+#include "agent/executor/job.h"
 
 /* Copies the group that the request names, or all groups. */
 void snapshot_copies_make(struct job *take_job);

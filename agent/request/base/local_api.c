@@ -32,7 +32,7 @@ void local_sql(struct service *svc, const struct local_request *r)
 void local_snapshot_end(struct service *svc, uint64_t group, uint64_t client, uint64_t number)
 {
 	if (group < svc->groups_n)
-		store_frozen_end(shard_store(svc->shards->of[group]), client, number);
+		store_frozen_end(executor_store(svc->executors->of[group]), client, number);
 }
 
 struct users *local_users(struct service *svc)
@@ -126,19 +126,20 @@ uint64_t local_defined(struct service *svc, struct slice namespace)
 	uint32_t group;
 
 	return local_namespace(svc, namespace, &id, &group)
-		       ? store_defined(shard_store(svc->shards->of[group]), id)
+		       ? store_defined(executor_store(svc->executors->of[group]), id)
 		       : 0;
 }
 
 bool local_changed_definitions(struct service *svc, uint32_t group, uint64_t id, uint64_t since,
 			       struct buf *ret_changes, uint64_t *ret_index)
 {
-	return journal_read(shard_store(svc->shards->of[group]), id, since, ret_changes, ret_index);
+	return journal_read(executor_store(svc->executors->of[group]), id, since, ret_changes,
+			    ret_index);
 }
 
 uint64_t local_applied(struct service *svc, uint32_t group)
 {
-	return shard_applied(svc->shards->of[group]);
+	return executor_applied(svc->executors->of[group]);
 }
 
 int local_log(struct service *svc, uint32_t group, uint64_t from,
@@ -161,8 +162,8 @@ int local_log(struct service *svc, uint32_t group, uint64_t from,
 		return 0;
 	if (want > to - from + 1)
 		want = (size_t)(to - from + 1);
-	int rc = shard_read_log(svc->shards->of[group], from, want, LOG_BYTES_AT_ONCE, entries,
-				&got, e);
+	int rc = executor_read_log(svc->executors->of[group], from, want, LOG_BYTES_AT_ONCE,
+				   entries, &got, e);
 	for (size_t i = 0; i < got && rc == 0; i++) {
 		const struct log_entry entry = {.index = entries[i].index,
 						.term = entries[i].term,

@@ -125,7 +125,7 @@ static void on_answer(void *ctx, int status, struct slice body)
 	uint64_t wall_us = s->asked_wall_us + took_us / 2;
 	json_t *said = status == 0 ? json_loadb((const char *)body.p, body.n, 0, NULL) : NULL;
 	json_int_t time_us = json_integer_value(json_object_get(said, "time_us"));
-	struct incarnation own = identity_get(s->all->service->shards->identity);
+	struct incarnation own = identity_get(s->all->service->executors->identity);
 	struct incarnation its = incarnation_of_status(said);
 	bool foreign = incarnation_is_foreign(&own, &its);
 

@@ -10,7 +10,7 @@
 #ifndef DROVER_AGENT_REQUEST_BASE_PLACEMENT_H
 #define DROVER_AGENT_REQUEST_BASE_PLACEMENT_H
 
-#include "agent/shard/job.h"
+#include "agent/executor/job.h"
 
 #include <jansson.h>
 

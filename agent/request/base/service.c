@@ -116,7 +116,7 @@ bool service_find(struct job *job, struct slice name, void (*again)(struct job *
 void service_saw(struct service *svc, uint64_t group, uint64_t index)
 {
 	if (group < svc->groups_n)
-		shard_saw(svc->shards->of[group], index);
+		executor_saw(svc->executors->of[group], index);
 }
 
 void service_add_metrics(struct service *svc, struct metrics_source source)
@@ -156,7 +156,7 @@ void service_write_meta(struct job *take_job, uint32_t flags)
 	take_job->group = META_GROUP;
 	take_job->ns = META_NS;
 	if (job_rewrite(take_job))
-		shard_submit(take_job->service->shards->of[META_GROUP], take_job);
+		executor_submit(take_job->service->executors->of[META_GROUP], take_job);
 }
 
 void job_reply_json(struct job *take_job, json_t *take_json)

@@ -12,7 +12,7 @@
 #include "agent/members/namespace_list.h"
 #include "agent/members/trust.h"
 #include "agent/net/peers.h"
-#include "agent/shard/shard.h"
+#include "agent/executor/executor.h"
 #include "agent/snapshot/snapshots.h"
 #include "agent/stream/group_view.h"
 #include "agent/stream/source.h"
@@ -101,7 +101,7 @@ struct service {
 	struct replica *replica; /* NULL: this node is no replica */
 	struct stream_source *stream;
 	struct snapshots *snapshots;
-	struct shards *shards;
+	struct executors *executors;
 	struct namespace_list *namespace_list;
 	struct member_list *members;
 	struct preferences *preferences;
@@ -150,7 +150,7 @@ static inline void service_view(const struct service *svc, uint32_t group,
 /* Only for the thread that starts the protocols, one after another. */
 void service_add_metrics(struct service *svc, struct metrics_source source);
 
-/* A client got an answer with the state at this index (shard_saw). */
+/* A client got an answer with the state at this index (executor_saw). */
 void service_saw(struct service *svc, uint64_t group, uint64_t index);
 
 /* For a namespace that is not known here, since another node may have just created it: calls

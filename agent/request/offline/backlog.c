@@ -73,18 +73,18 @@ void backlog_free(struct backlog *b)
 	free(b);
 }
 
-static struct shard *shard_of(const struct backlog *b)
+static struct executor *executor_of(const struct backlog *b)
 {
-	return b->svc->shards->of[b->group];
+	return b->svc->executors->of[b->group];
 }
 
 /* Whether SQLite has committed the entries up to this one. If not, it will soon. */
 static bool is_readable(const struct backlog *b, uint64_t index)
 {
-	if (store_readable(shard_store(shard_of(b)), b->file.ns, index))
+	if (store_readable(executor_store(executor_of(b)), b->file.ns, index))
 		return true;
-	if (shard_applied(shard_of(b)) >= index)
-		shard_flush_soon(shard_of(b));
+	if (executor_applied(executor_of(b)) >= index)
+		executor_flush_soon(executor_of(b));
 	return false;
 }
 
@@ -108,7 +108,7 @@ static int rebase(struct backlog *b, const char *dir, struct err *e)
 				   .owner = b};
 	uint64_t began_us = clock_mono_us();
 
-	shard_store_options(shard_of(b), &o.store);
+	executor_store_options(executor_of(b), &o.store);
 	int rc = b->branch ? 0 : branch_new(&b->branch, &o, e);
 	if (rc == 0)
 		rc = branch_rebase(b->branch, dir, buf_slice(&b->queue), e);
@@ -126,13 +126,13 @@ static bool has_state(const struct backlog *b)
 /* Brings the branch to at least this index of the group. ERR_BUSY: not yet. */
 static int refresh(struct backlog *b, uint64_t index, struct err *e)
 {
-	struct store *store = shard_store(shard_of(b));
+	struct store *store = executor_store(executor_of(b));
 	char dir[DIR_BYTES], after[DIR_BYTES];
 
 	if (has_state(b) && b->index >= index)
 		return 0;
 	if (b->wanted < index)
-		b->wanted = shard_applied(shard_of(b));
+		b->wanted = executor_applied(executor_of(b));
 	if (b->wanted < index || !is_readable(b, b->wanted))
 		return ERR_BUSY;
 	int rc = store_dir(store, dir, sizeof dir, e);
@@ -156,7 +156,7 @@ static int refresh(struct backlog *b, uint64_t index, struct err *e)
  * repeat most of it in vain. */
 static void follow_base(struct backlog *b)
 {
-	uint64_t now_us = clock_mono_us(), applied = shard_applied(shard_of(b));
+	uint64_t now_us = clock_mono_us(), applied = executor_applied(executor_of(b));
 	struct err e;
 
 	if (has_state(b) && now_us >= b->rebased_us + REBASE_US + 10 * b->rebase_us &&
@@ -167,16 +167,17 @@ static void follow_base(struct backlog *b)
 /* What the job must see. A replica that is cut off can only use what it has received. */
 static uint64_t index_needed(const struct backlog *b, const struct job *job, enum reach reach)
 {
-	struct shard *shard = shard_of(b);
-	uint64_t index = store_defined(shard_store(shard), b->file.ns), seen = job->sql.min_index;
+	struct executor *executor = executor_of(b);
+	uint64_t index = store_defined(executor_store(executor), b->file.ns),
+		 seen = job->sql.min_index;
 	struct core_view v;
 
 	if (has_state(b) && job->sql.step > SQL_STEP_FIRST && branch_is_writing(b->branch))
 		return 0;
 	service_view(b->svc, b->group, &v);
-	uint64_t received = shard_applicable(shard, v.last_index);
-	if (job->local && shard_seen(shard) > seen)
-		seen = shard_seen(shard);
+	uint64_t received = executor_applicable(executor, v.last_index);
+	if (job->local && executor_seen(executor) > seen)
+		seen = executor_seen(executor);
 	if (reach != REACH_CONNECTED && seen > received)
 		seen = received;
 	if (job->sql.level != SQL_STALE && seen > index)
@@ -259,7 +260,7 @@ static enum branch_outcome run(struct backlog *b, struct job *job, bool may_writ
 			 .privileges = job_privileges(job),
 			 .table_grants = job->sql.table_grants,
 			 .user = slice_str(job_account(job))}};
-	uint64_t defined = store_defined(shard_store(shard_of(b)), b->file.ns);
+	uint64_t defined = store_defined(executor_store(executor_of(b)), b->file.ns);
 
 	job->index = b->index;
 	job->request.status = planned_check(&job->sql, defined < b->index ? defined : b->index,

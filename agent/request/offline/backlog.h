@@ -22,7 +22,7 @@
 #define DROVER_AGENT_REQUEST_OFFLINE_BACKLOG_H
 
 #include "agent/request/offline/sender.h"
-#include "agent/shard/job.h"
+#include "agent/executor/job.h"
 
 enum reach {
 	REACH_DOUBTFUL, /* it has just lost its source or leader, as in an election */

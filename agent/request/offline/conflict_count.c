@@ -46,8 +46,8 @@ static void on_answer(void *ctx, int status, struct slice body)
 
 static void ask(struct service *svc, struct counted *c, const struct namespace_list_row *row)
 {
-	struct shard *shard = svc->shards->of[row->group];
-	uint64_t applied = shard_applied(shard);
+	struct executor *executor = svc->executors->of[row->group];
+	uint64_t applied = executor_applied(executor);
 	struct sql_request head = {
 		.namespace = slice_str(row->name), .mode = SQL_READ, .level = SQL_STALE};
 	char sql[512];
@@ -55,7 +55,7 @@ static void ask(struct service *svc, struct counted *c, const struct namespace_l
 	if (atomic_load(&c->pending) || c->index == applied)
 		return;
 	if (clock_mono_ms() - c->full_ms >= c->lines / LINES_PER_MS) {
-		c->index = store_readable(shard_store(shard), row->id, applied) ? applied : 0;
+		c->index = store_readable(executor_store(executor), row->id, applied) ? applied : 0;
 		c->full_ms = clock_mono_ms();
 		c->last_id = 0;
 	}

@@ -12,7 +12,7 @@
 #define DROVER_AGENT_REQUEST_OFFLINE_CONFLICT_REQUESTS_H
 
 #include "agent/request/base/service.h"
-#include "agent/shard/job.h"
+#include "agent/executor/job.h"
 #include "agent/sql/command_conflict.h"
 
 /* Routes a statement on conflicts, or with NULL a merge. */

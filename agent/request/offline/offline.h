@@ -24,7 +24,7 @@
 #define DROVER_AGENT_REQUEST_OFFLINE_OFFLINE_H
 
 #include "agent/members/namespace_list.h"
-#include "agent/shard/job.h"
+#include "agent/executor/job.h"
 
 #include <jansson.h>
 

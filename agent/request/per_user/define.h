@@ -14,7 +14,7 @@
 #define DROVER_AGENT_REQUEST_PER_USER_DEFINE_H
 
 #include "agent/members/namespace_list.h"
-#include "agent/shard/job.h"
+#include "agent/executor/job.h"
 
 void user_shards_define(struct job *take_job, const struct namespace_list_row *parent,
 			bool creates);

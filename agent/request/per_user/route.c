@@ -627,7 +627,7 @@ static bool may_matter(const struct job *job, const struct namespace_list_row *r
 	if (user_shard_number(row->name))
 		return !(job->local && job->asked.flags & SQL_SCHEMA && job->local->authorized);
 	return !is_planned(job) &&
-	       (store_may_have_per_user(shard_store(job->service->shards->of[row->group]),
+	       (store_may_have_per_user(executor_store(job->service->executors->of[row->group]),
 					row->id) ||
 		shard_route_matters(&job->asked));
 }

@@ -40,7 +40,7 @@
 #define DROVER_AGENT_REQUEST_PER_USER_ROUTE_H
 
 #include "agent/members/namespace_list.h"
-#include "agent/shard/job.h"
+#include "agent/executor/job.h"
 
 #define PER_USER_TABLES_MAX 16 /* in one request */
 

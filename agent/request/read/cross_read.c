@@ -32,12 +32,12 @@ static int resolve(const struct job *job, struct attached *a, struct err *e)
 					 "database '%.*s'",
 					 job_user(job), NAME(name));
 		if (group != job->group)
-			return my_refuse(
-				e, 1235, "42000",
-				"This version of drover doesn't yet support 'one query "
-				"on databases of different shards' (%.*s and %.*s); query them "
-				"separately, or keep the tables in one database",
-				NAME(job->sql.namespace), NAME(name));
+			return my_refuse(e, 1235, "42000",
+					 "This version of drover doesn't yet support 'one query "
+					 "on databases of different data groups' (%.*s and %.*s); "
+					 "query them "
+					 "separately, or keep the tables in one database",
+					 NAME(job->sql.namespace), NAME(name));
 	}
 	return a->n ? 0 : err_set(e, ERR_PROTOCOL, "the SQL request is malformed");
 }
@@ -98,7 +98,7 @@ bool cross_read_admit(struct job *job)
 /* For a result_stream: makes the checks of read_latest() before the first rows leave. */
 static int check_planned(struct job *job, struct err *e)
 {
-	struct store *store = shard_store(job->service->shards->of[job->group]);
+	struct store *store = executor_store(job->service->executors->of[job->group]);
 	struct attached a;
 	int rc = resolve(job, &a, e);
 
@@ -138,20 +138,20 @@ static int read_latest(struct job *job, struct store *store, struct reader *read
 void cross_read_run(struct job *take_job, struct reader *reader)
 {
 	struct job *job = take_job;
-	struct shard *shard = job->service->shards->of[job->group];
-	struct store *store = shard_store(shard);
+	struct executor *executor = job->service->executors->of[job->group];
+	struct store *store = executor_store(executor);
 	bool latest = job->sql.step == SQL_STEP_NONE;
 	struct result_stream stream;
 	struct attached a;
 	struct err e;
 	int rc = resolve(job, &a, &e);
 
-	/* The shard waits for one namespace at a time, and then returns the job to the pool. */
+	/* The executor waits for one namespace at a time, and then returns the job to the pool. */
 	for (unsigned i = 0; !rc && latest && i < a.n; i++) {
-		if (!store_readable(store, a.ns[i], shard_index_needed(shard, job))) {
+		if (!store_readable(store, a.ns[i], executor_index_needed(executor, job))) {
 			job->ns = a.ns[i];
 			job_works(job, false);
-			shard_wait(shard, job);
+			executor_wait(executor, job);
 			return;
 		}
 	}

@@ -14,7 +14,7 @@
 #ifndef DROVER_AGENT_REQUEST_READ_CROSS_READ_H
 #define DROVER_AGENT_REQUEST_READ_CROSS_READ_H
 
-#include "agent/shard/job.h"
+#include "agent/executor/job.h"
 #include "agent/store/run/reader.h"
 
 /* Call when job->group is known. true: route it as any read. false: the job has been taken. */

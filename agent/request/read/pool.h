@@ -2,14 +2,14 @@
  *
  * It takes jobs whose index is applied and visible. Waiting reads of the same namespace share a
  * read transaction. If the client left the mode open, a job may turn out to be a write here; it is
- * then passed to its shard.
+ * then passed to its executor.
  *
  * Bounds: when queued_requests jobs wait, pool_submit fails further ones with ERR_BUSY.
  */
 #ifndef DROVER_AGENT_REQUEST_READ_POOL_H
 #define DROVER_AGENT_REQUEST_READ_POOL_H
 
-#include "agent/shard/job.h"
+#include "agent/executor/job.h"
 
 #define POOL_STREAMS_MAX 128
 

@@ -34,7 +34,7 @@ struct local_reader {
 	pthread_mutex_t lock;
 	struct worker worker;
 	uint64_t ns, index; /* its read transaction includes at least this entry, */
-	uint64_t flushed;   /* and everything that the shard had flushed when it began */
+	uint64_t flushed;   /* and everything that the executor had flushed when it began */
 	uint64_t paused_until_us;
 	long blocks;		     /* read from disk so far */
 	struct backoff texts[TEXTS]; /* by the hash of a request's first statement */
@@ -80,7 +80,7 @@ static struct local_reader *reader_of(const struct pool *p, const struct job *jo
 
 static void end_outdated_transaction(struct local_reader *r, const struct job *job)
 {
-	uint64_t flushed = shard_flushed(job->service->shards->of[job->group]);
+	uint64_t flushed = executor_flushed(job->service->executors->of[job->group]);
 
 	if (job->ns == r->ns && job->index <= r->index && flushed == r->flushed)
 		return;

@@ -14,14 +14,15 @@
 
 static struct store *store_of(const struct job *job)
 {
-	return shard_store(job->service->shards->of[job->group]);
+	return executor_store(job->service->executors->of[job->group]);
 }
 
 /* The directory of the group's store. It moves when a snapshot is installed; then this reader
  * closes its files in the old one. */
 static int directory(struct worker *w, uint32_t group, char *ret_dir, size_t size, struct err *e)
 {
-	int rc = store_dir(shard_store(w->pool->service->shards->of[group]), ret_dir, size, e);
+	int rc =
+		store_dir(executor_store(w->pool->service->executors->of[group]), ret_dir, size, e);
 
 	if (rc || (w->dirs[group] && strcmp(w->dirs[group], ret_dir) == 0))
 		return rc;
@@ -104,12 +105,12 @@ static void update_limits(struct worker *w)
 	reader_set_limits(w->reader, w->here ? HERE_MS_MAX : conf->statement_ms, conf->rows);
 }
 
-/* Snapshots are read with the store's limits, which an idle shard does not update. */
+/* Snapshots are read with the store's limits, which an idle executor does not update. */
 static void update_snapshot_limits(const struct job *job)
 {
 	struct store_options o;
 
-	shard_store_options(job->service->shards->of[job->group], &o);
+	executor_store_options(job->service->executors->of[job->group], &o);
 	store_set_read_limits(store_of(job), &o);
 }
 
@@ -234,11 +235,11 @@ static void execute_step(struct job *job)
 		return;
 	}
 	job_works(job, false);
-	/* After the handover, the shards may have ended. */
+	/* After the handover, the executors may have ended. */
 	if (atomic_load(job->service->stopping) && !loop_handing_over(job->service->loop))
 		job_fail_not_leader(job);
 	else
-		shard_submit(job->service->shards->of[job->group], job);
+		executor_submit(job->service->executors->of[job->group], job);
 }
 
 bool pool_try_read(struct worker *w, struct job *job, uint64_t *ret_applied)

@@ -36,8 +36,8 @@ void read_lease_reply(struct job *take_job, uint64_t index)
 		return;
 	}
 	if (job->sql.step == SQL_STEP_FIRST)
-		store_frozen_end(shard_store(job->service->shards->of[job->group]), job->sql.client,
-				 job->sql.transaction);
+		store_frozen_end(executor_store(job->service->executors->of[job->group]),
+				 job->sql.client, job->sql.transaction);
 	job->lease = JOB_LEASE_NONE;
 	job_restart(job);
 	job_works(job, false);

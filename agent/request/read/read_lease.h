@@ -9,7 +9,7 @@
 #ifndef DROVER_AGENT_REQUEST_READ_READ_LEASE_H
 #define DROVER_AGENT_REQUEST_READ_READ_LEASE_H
 
-#include "agent/shard/job.h"
+#include "agent/executor/job.h"
 
 /* Sets job->index. false: the read needs loop_read. */
 bool read_lease_begin(struct job *job);

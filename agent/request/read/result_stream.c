@@ -94,7 +94,8 @@ static int begin(struct result_stream *rs, struct err *e)
 		set_largest(&rs->parts, conf);
 		return PARTS_LATER;
 	}
-	parts_announce(&rs->parts, shard_store(job->service->shards->of[job->group]), job->ns);
+	parts_announce(&rs->parts, executor_store(job->service->executors->of[job->group]),
+		       job->ns);
 	randombytes_buf(&rs->id, sizeof rs->id);
 	rs->id |= 1;
 	rs->parts.due_rows = UINT64_MAX;
@@ -114,7 +115,7 @@ static void encode(const struct result_stream *rs, struct buf *b)
 	const struct job *job = rs->job;
 	struct sql_answer a = {
 		.group = job->group,
-		.index = shard_applied(job->service->shards->of[job->group]),
+		.index = executor_applied(job->service->executors->of[job->group]),
 		.results_n = job->request.results_n,
 		.results = buf_slice(&job->request.results),
 		.stream = {.node = job->service->conf->id, .id = rs->id},

@@ -19,7 +19,7 @@
 #ifndef DROVER_AGENT_REQUEST_READ_RESULT_STREAM_H
 #define DROVER_AGENT_REQUEST_READ_RESULT_STREAM_H
 
-#include "agent/shard/job.h"
+#include "agent/executor/job.h"
 #include "agent/store/run/parts.h"
 
 #include <pthread.h>

@@ -5,7 +5,7 @@
 #ifndef DROVER_AGENT_REQUEST_REPORT_CERTIFICATES_H
 #define DROVER_AGENT_REQUEST_REPORT_CERTIFICATES_H
 
-#include "agent/shard/job.h"
+#include "agent/executor/job.h"
 
 #include <jansson.h>
 

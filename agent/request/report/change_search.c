@@ -35,8 +35,8 @@ static int search_entry(struct search *s, uint64_t index, struct err *e)
 {
 	struct wal_entry stored;
 	size_t n = 0;
-	int rc = shard_read_log(s->who->service->shards->of[s->group], index, 1,
-				VISIBILITY_BYTES_MAX, &stored, &n, e);
+	int rc = executor_read_log(s->who->service->executors->of[s->group], index, 1,
+				   VISIBILITY_BYTES_MAX, &stored, &n, e);
 
 	if (rc || n == 0)
 		return rc;

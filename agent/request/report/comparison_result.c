@@ -17,7 +17,7 @@ uint64_t comparison_result_every_ms(const struct service *svc)
 
 json_t *comparison_result_get(struct service *svc)
 {
-	char *text = shard_comparison(svc->shards->of[META_GROUP]);
+	char *text = executor_comparison(svc->executors->of[META_GROUP]);
 	json_t *result = text ? json_loads(text, 0, NULL) : NULL;
 
 	free(text);

@@ -61,7 +61,7 @@ void lag_own(const struct lag_scene *s, uint32_t group, const struct core_view *
 {
 	struct service *svc = s->service;
 	uint64_t commit = pace_commit(svc->pace, group);
-	struct lag lag = {.ms = (double)shard_lag_us(svc->shards->of[group]) / 1000.0};
+	struct lag lag = {.ms = (double)executor_lag_us(svc->executors->of[group]) / 1000.0};
 
 	if (svc->replica) {
 		struct replica_group at;

@@ -114,7 +114,8 @@ static json_t *members_json(struct service *svc)
 
 static json_t *group_json(struct service *svc, uint32_t g)
 {
-	uint64_t commit = pace_commit(svc->pace, g), applied = shard_applied(svc->shards->of[g]);
+	uint64_t commit = pace_commit(svc->pace, g),
+		 applied = executor_applied(svc->executors->of[g]);
 	struct core_view v;
 
 	service_view(svc, g, &v);

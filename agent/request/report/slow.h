@@ -8,7 +8,7 @@
 #ifndef DROVER_AGENT_REQUEST_REPORT_SLOW_H
 #define DROVER_AGENT_REQUEST_REPORT_SLOW_H
 
-#include "agent/shard/job.h"
+#include "agent/executor/job.h"
 
 /* Call it before an SQL request is answered: logs it if it took longer than slow_ms. */
 void slow_look(const struct job *job);

@@ -100,10 +100,10 @@ static json_t *group_json(const struct lag_scene *s, uint32_t g)
 	/* Read the log first, so that it never seems to have synced more than there is. */
 	wal_group(svc->wal, g, &ws);
 	service_view(svc, g, &v);
-	uint64_t applied = shard_applied(svc->shards->of[g]);
+	uint64_t applied = executor_applied(svc->executors->of[g]);
 	struct lag lag;
 	struct store_transactions open;
-	store_transactions_count(shard_store(svc->shards->of[g]), &open);
+	store_transactions_count(executor_store(svc->executors->of[g]), &open);
 	if (svc->replica) {
 		struct replica_group at;
 		replica_group(svc->replica, g, &at);
@@ -116,7 +116,7 @@ static json_t *group_json(const struct lag_scene *s, uint32_t g)
 		"leader_id", id_or_null(v.leader), "term", (json_int_t)v.term, "first_index",
 		(json_int_t)ws.first_index, "last_index", (json_int_t)v.last_index, "synced",
 		(json_int_t)ws.synced_index, "committed", (json_int_t)v.commit, "applied",
-		(json_int_t)applied, "durable", (json_int_t)shard_flushed(svc->shards->of[g]),
+		(json_int_t)applied, "durable", (json_int_t)executor_flushed(svc->executors->of[g]),
 		"snapshot_index", (json_int_t)snapshot_index(svc, g, &ws), "lag_entries",
 		(json_int_t)lag.entries, "lag_ms", lag.ms, "open_transactions",
 		(int)(open.open + open.snapshots), "transaction_snapshots", (int)open.snapshots,
@@ -149,7 +149,8 @@ static const char *sync_state(struct service *svc)
 			return "leader";
 		if (v.leader == 0)
 			return "disconnected";
-		synced &= shard_applied(svc->shards->of[g]) + 1000 >= pace_commit(svc->pace, g);
+		synced &=
+			executor_applied(svc->executors->of[g]) + 1000 >= pace_commit(svc->pace, g);
 	}
 	return synced ? "synced" : "syncing";
 }
@@ -216,7 +217,7 @@ static void add_members(struct service *svc, json_t *root)
 
 static json_t *counters_json(struct service *svc, const struct hub_stats *hs)
 {
-	return json_pack("{s:I,s:I,s:I,s:I}", "writes", (json_int_t)svc->shards->writes, "reads",
+	return json_pack("{s:I,s:I,s:I,s:I}", "writes", (json_int_t)svc->executors->writes, "reads",
 			 (json_int_t)svc->reads, "sent_bytes", (json_int_t)hs->sent_bytes,
 			 "received_bytes", (json_int_t)hs->received_bytes);
 }
@@ -278,7 +279,7 @@ struct incarnation status_incarnation(struct service *svc)
 {
 	const struct incarnation none = {0};
 
-	return atomic_load(svc->recovered) ? none : identity_get(svc->shards->identity);
+	return atomic_load(svc->recovered) ? none : identity_get(svc->executors->identity);
 }
 
 void status_answer_removed(struct service *svc, struct rpc_call *take_call)
@@ -524,14 +525,14 @@ void status_answer_digest(struct service *svc, struct job *take_job)
 		replica_state(svc->replica, &s);
 		part = s.filtered;
 	}
-	int why = shard_digest_error(svc->shards->of[take_job->group], take_job->index);
+	int why = executor_digest_error(svc->executors->of[take_job->group], take_job->index);
 	buf_init(&b, 8u << 20);
-	if (shard_digest(svc->shards->of[take_job->group], take_job->index, part, &b))
+	if (executor_digest(svc->executors->of[take_job->group], take_job->index, part, &b))
 		job_reply(take_job, buf_slice(&b));
-	else if (shard_applied(svc->shards->of[take_job->group]) < take_job->index)
+	else if (executor_applied(svc->executors->of[take_job->group]) < take_job->index)
 		job_fail(take_job, ERR_TIMEOUT,
 			 "this node has applied up to %llu and has not reached the mark at %llu",
-			 (unsigned long long)shard_applied(svc->shards->of[take_job->group]),
+			 (unsigned long long)executor_applied(svc->executors->of[take_job->group]),
 			 (unsigned long long)take_job->index);
 	else if (why == ERR_CORRUPT)
 		job_fail(take_job, why, "a database file is damaged; see this node's log");

@@ -3,7 +3,7 @@
 #ifndef DROVER_AGENT_REQUEST_REPORT_STATUS_H
 #define DROVER_AGENT_REQUEST_REPORT_STATUS_H
 
-#include "agent/shard/job.h"
+#include "agent/executor/job.h"
 
 #include "common/proto/incarnation.h"
 

@@ -3,7 +3,7 @@
 #include "agent/members/namespace_list.h"
 #include "agent/request/base/local_api.h"
 #include "agent/request/base/service.h"
-#include "agent/shard/shard.h"
+#include "agent/executor/executor.h"
 #include "agent/sql/private.h"
 #include "agent/stream/own_filters.h"
 #include "common/clock.h"
@@ -197,17 +197,17 @@ int table_sizes_define(sqlite3 *db, struct service *svc, const struct system_ask
 bool table_sizes_wait(struct job *job)
 {
 	struct namespace_list_row *rows, next = {.id = UINT64_MAX};
-	struct shard *const *shards = job->service->shards->of;
+	struct executor *const *executors = job->service->executors->of;
 	size_t n;
 
 	if (namespace_list_list(job->service->namespace_list, &rows, &n) < 0)
 		return false;
 	for (size_t i = 0; i < n; i++) {
-		struct shard *s = shards[rows[i].group];
-		uint64_t index =
-			shard_seen(s) > shard_applied(s) ? shard_seen(s) : shard_applied(s);
+		struct executor *s = executors[rows[i].group];
+		uint64_t index = executor_seen(s) > executor_applied(s) ? executor_seen(s)
+									: executor_applied(s);
 		if (rows[i].id > job->last_sized && rows[i].id < next.id &&
-		    !store_readable(shard_store(s), rows[i].id, index)) {
+		    !store_readable(executor_store(s), rows[i].id, index)) {
 			next = rows[i];
 			job->index = index;
 		}
@@ -218,7 +218,7 @@ bool table_sizes_wait(struct job *job)
 		return false;
 	job->last_sized = job->ns = next.id;
 	job->group = next.group;
-	shard_read_comes(shards[next.group], clock_mono_us());
-	shard_wait(shards[next.group], job);
+	executor_read_comes(executors[next.group], clock_mono_us());
+	executor_wait(executors[next.group], job);
 	return true;
 }

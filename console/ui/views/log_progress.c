@@ -144,8 +144,8 @@ static void draw_head(const struct model *m, struct pane p, unsigned group, bool
 {
 	if (group == 0)
 		pane_put(p, 0, 0, STYLE_HEAD, "Log of meta");
-	else if (model_shards(m) > 1)
-		pane_printf(p, 0, 0, STYLE_HEAD, "Log of group %u/%u", group, model_shards(m));
+	else if (model_data_groups(m) > 1)
+		pane_printf(p, 0, 0, STYLE_HEAD, "Log of group %u/%u", group, model_data_groups(m));
 	else
 		pane_put(p, 0, 0, STYLE_HEAD, "Log");
 	for (int stage = 0; stage < LOG_PROGRESS_STAGES; stage++) {

@@ -233,7 +233,7 @@ static void tell_leaders(struct telling *t, uint64_t can_lead, unsigned for_s)
 		const struct model_node *node = model_node(t->m, t->all->nodes[k]);
 		const struct sample *s = model_at(t->m, t->all->nodes[k], now_us);
 		unsigned leads = 0;
-		for (unsigned group = 1; group <= model_shards(t->m); group++)
+		for (unsigned group = 1; group <= model_data_groups(t->m); group++)
 			leads += model_leader(t->m, group, now_us) == node->id;
 		if (!leads || (can_lead >> k & 1))
 			continue;

@@ -144,7 +144,7 @@ def slow_statements_stall_nobody_and_end():
 
 
 def limits_change_without_a_write():
-    """No write wakes the shards between a change and the reads."""
+    """No write wakes the executors between a change and the reads."""
     clients = [Client(node) for node in (1, 2, 3)]
     for client in clients:
         client("BEGIN; SELECT * FROM t")

@@ -41,7 +41,7 @@ def current(node, *login):
 
 def setup():
     s = Session(1, None)
-    for name in "a", "far", "b":  # they alternate between the two shards
+    for name in "a", "far", "b":  # they alternate between the two data groups
         s.run(f"""CREATE DATABASE {name}; USE {name};
             CREATE TABLE t (id INT PRIMARY KEY, s VARCHAR(9) COLLATE utf8mb4_general_ci, KEY (s));
             INSERT INTO t VALUES (1, '{name}1'), ({2 if name == 'a' else 3}, 'é');
@@ -81,7 +81,7 @@ def queries():
 
 def rejections():
     for s in map(current, NODES):
-        s.gives("SELECT * FROM t, far.t", 1235, "different shards")
+        s.gives("SELECT * FROM t, far.t", 1235, "different data groups")
         s.gives("SELECT * FROM t, b.t FOR UPDATE", 1235, "locking read")
         s.gives("INSERT INTO t SELECT * FROM b.t", 1235, "only queries")
         s.gives("DELETE FROM t WHERE id IN (SELECT id FROM b.t)", 1235, "only queries")
@@ -92,7 +92,7 @@ def rejections():
         s.gives("SELECT * FROM t, b.missing", 1146, "b.missing")
         s.gives("SELECT * FROM b.t, old", 1146, "a.old")
         s.gives("SELECT * FROM t, missing.t", 1049)
-        s.gives("BEGIN; SELECT * FROM t, far.t", 1235, "different shards")
+        s.gives("BEGIN; SELECT * FROM t, far.t", 1235, "different data groups")
     for i in range(6):
         s.run(f"CREATE DATABASE d{i}; CREATE TABLE d{i}.t (x INT)")
     s.gives("SELECT 1 FROM t, b.t, far.t" + "".join(f", d{i}.t" for i in range(6)), 1235, "more than 8")

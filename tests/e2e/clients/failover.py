@@ -178,7 +178,7 @@ def outdated_plans():
 
 def replaying_leader():
     """n2 has the first turn in the election, but is still building an index that n3 already has."""
-    def shard(node):
+    def data_group(node):
         nodes = json.loads(cluster.run("status", "-o", "json", allowed=range(10)))["nodes"]
         return nodes[node - 1]["groups"][1]
 
@@ -188,15 +188,15 @@ def replaying_leader():
     cluster.run("partition", "isolate", 2)
     cluster.native("CREATE INDEX sizes ON slow(length(hex(zeroblob(1000000 + i))))", "main",
                    "--statement-time", "2m", "--timeout", "2m")
-    index = shard(1)["committed"]
-    eventually(lambda: shard(3)["applied"] >= index, True)
+    index = data_group(1)["committed"]
+    eventually(lambda: data_group(3)["applied"] >= index, True)
     cluster.run("heal")
-    eventually(lambda: shard(2)["committed"] >= index, True)
+    eventually(lambda: data_group(2)["committed"] >= index, True)
     time.sleep(0.3)  # a node that has only just begun to apply it still takes requests
     cluster.run("kill", 1, "--yes")
     session(3)("INSERT INTO slow VALUES (0)")
-    check("a new leader that is far behind hands over", shard(3)["role"], "leader")
-    check("and other nodes' writes do not wait for it", shard(2)["applied"] < index, True)
+    check("a new leader that is far behind hands over", data_group(3)["role"], "leader")
+    check("and other nodes' writes do not wait for it", data_group(2)["applied"] < index, True)
     cluster.run("start", 1)
 
 

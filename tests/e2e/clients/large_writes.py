@@ -28,7 +28,7 @@ def nodes():
     return json.loads(cluster.run("status", "-o", "json", allowed=range(10)))["nodes"]
 
 
-def shard(node=None):
+def data_group(node=None):
     """The node's state in the data group; by default the leader's."""
     return next({**group, "id": one["id"]} for one in nodes() if one["state"] == "up"
                 for group in one["groups"]
@@ -57,7 +57,7 @@ def atomic_for_readers():
         while not stop.wait(0.002):
             seen.update(run_sql(STATE))
 
-    follower = shard()["id"] % 3 + 1
+    follower = data_group()["id"] % 3 + 1
     run_sql = cluster.mysql("main", node=follower)
     with ThreadPoolExecutor(4) as pool:
         readers = [pool.submit(read, node) for node in (*VOTERS, REPLICA)]
@@ -77,7 +77,7 @@ def atomic_for_readers():
 
 def failures():
     run_sql = cluster.mysql("main")
-    before = shard()["committed"]
+    before = data_group()["committed"]
     check_error("an error in the last row fails the statement",
                 attempt(run_sql, f"UPDATE t SET pad = REPEAT('e', 200), round = IF(id = {ROWS}, NULL, 9)"),
                 "1048")
@@ -101,9 +101,9 @@ def failures():
 
 
 def transactions():
-    run_sql, other = cluster.mysql("main", node=shard()["id"] % 3 + 1), cluster.mysql("main")
+    run_sql, other = cluster.mysql("main", node=data_group()["id"] % 3 + 1), cluster.mysql("main")
     for round_, name in (6, "alone"), (7, "beside another writer"):
-        first = shard()["committed"] + 1
+        first = data_group()["committed"] + 1
         run_sql("BEGIN")
         run_sql(STATE)
         for part in range(8):
@@ -122,7 +122,7 @@ def transactions():
 
 def time_limits():
     write = f"{SLOW} INSERT INTO other SELECT count(*) FROM n"
-    run_sql = cluster.mysql("main", node=shard()["id"] % 3 + 1)
+    run_sql = cluster.mysql("main", node=data_group()["id"] % 3 + 1)
     cluster.run("config", "set", "limits.statement_ms=1")
     check_error("statement_ms applies", attempt(cluster.native, write), "longer than 1 ms")
     check("a client may raise it", cluster.native(write + " RETURNING x", "main", "--statement-time", "5m"),
@@ -167,21 +167,21 @@ def feed_and_restore():
 
 
 def leader_dies():
-    old = shard()
+    old = data_group()
     follower = old["id"] % 3 + 1
     cluster.run("fault", "add", f"n{old['id']}", "delay", "100ms", "--yes")
     run_sql = cluster.mysql("main", node=old["id"])
     with ThreadPoolExecutor(1) as pool:
         sent = pool.submit(attempt, run_sql,
                            "INSERT INTO t(round, pad) SELECT 9, a.pad FROM t a, t b WHERE b.id < 30")
-        eventually(lambda: shard(follower)["committed"] > old["committed"] + 8, True)
+        eventually(lambda: data_group(follower)["committed"] > old["committed"] + 8, True)
         cluster.run("kill", old["id"], "--yes")
     check_error("the client of a killed leader loses its connection", sent.result(), "2013")
     cluster.run("start", old["id"])
     cluster.run("fault", "clear", "--yes", allowed=range(10))
     cluster.native("INSERT INTO other VALUES(3)")
     check("parts of an unfinished statement were committed",
-          shard()["committed"] > old["committed"] + 8, True)
+          data_group()["committed"] > old["committed"] + 8, True)
     all_have("the new leader has discarded them", 5)
     check("the feed leaves them out",
           [line["table"] for line in changes(feed(old["committed"] + 1))], ["other"])
@@ -193,12 +193,12 @@ def replica_cut_off():
     cluster.native("CREATE TABLE sales(id INTEGER PRIMARY KEY, note)", "shop")
     till, count = cluster.mysql("shop", node=REPLICA), "SELECT COUNT(*) FROM sales"
     till(count)
-    before = shard()["committed"]
+    before = data_group()["committed"]
     cluster.run("fault", "add", "leader>followers", "delay", "100ms", "--yes")
     with ThreadPoolExecutor(1) as pool:
         insert = f"{numbers(400)} INSERT INTO sales SELECT i, randomblob(50000) FROM n"
         write = pool.submit(cluster.native, insert, "shop", "--timeout", "120s")
-        eventually(lambda: shard(REPLICA)["committed"] > before + 2, True)
+        eventually(lambda: data_group(REPLICA)["committed"] > before + 2, True)
         cluster.run("partition", "isolate", REPLICA, "--for", "10m", "--yes")
         write.result()
     eventually(lambda: nodes()[REPLICA - 1]["offline"]["cut_off"], True)

@@ -1,11 +1,11 @@
 /* A request on its way through the node.
  *
  * A job is made when a call arrives, and exactly one part owns it at a time: the service routes it,
- * the loop confirms its read, a shard queues it, executes it or holds it until its index is
+ * the loop confirms its read, an executor queues it, executes it or holds it until its index is
  * applied, a worker of the pool reads for it. The owner ends it once, with job_reply or job_fail.
  */
-#ifndef DROVER_AGENT_SHARD_JOB_H
-#define DROVER_AGENT_SHARD_JOB_H
+#ifndef DROVER_AGENT_EXECUTOR_JOB_H
+#define DROVER_AGENT_EXECUTOR_JOB_H
 
 #include "agent/base/mailbox.h"
 #include "agent/consensus/core.h"
@@ -86,7 +86,7 @@ struct job {
 	struct {
 		bool create_or_drop;	      /* it was rewritten, so errors are translated back */
 		char name[SQL_NAMESPACE_MAX]; /* also that of a FLUSH */
-		/* Until an ALTER or DROP is in effect (shard_options.h): the group that it waits
+		/* Until an ALTER or DROP is in effect (executor_options.h): the group that it waits
 		 * for next, and for which version. */
 		uint32_t options_group;
 		uint64_t options_version;

@@ -1,5 +1,5 @@
 /* Digests of a group's data at a barrier: equal on all nodes with equal data. */
-#include "agent/shard/shard_state.h"
+#include "agent/executor/executor_state.h"
 
 #include "agent/members/namespace_list.h"
 #include "agent/store/rows/digest.h"
@@ -21,7 +21,7 @@
 /* A digest being computed: read transactions on the state at the barrier. */
 struct digest_work {
 	struct digest_work *next;
-	struct shard *s;
+	struct executor *s;
 	uint64_t index;
 	struct reader *reader;
 	size_t n;
@@ -42,19 +42,19 @@ static void rows_free(struct digest_row *rows, size_t n)
 
 static void keep(struct digest_work *w)
 {
-	struct shard *s = w->s;
+	struct executor *s = w->s;
 
 	pthread_mutex_lock(&s->digest_lock);
-	struct shard_digest *d = &s->digests[s->digest_next];
+	struct executor_digest *d = &s->digests[s->digest_next];
 	s->digest_next = (s->digest_next + 1) % DIGESTS_KEPT;
 	rows_free(d->rows, d->rows_n);
-	*d = (struct shard_digest){w->index, w->done, w->n};
+	*d = (struct executor_digest){w->index, w->done, w->n};
 	w->done = NULL;
 	pthread_mutex_unlock(&s->digest_lock);
 }
 
 /* 1: it has a name; 0: it was dropped; -1: this node's namespace list does not have it yet. */
-static int name_of(struct shard *s, uint64_t ns, char *ret_name, size_t size)
+static int name_of(struct executor *s, uint64_t ns, char *ret_name, size_t size)
 {
 	if (s->group == META_GROUP) {
 		snprintf(ret_name, size, "meta");
@@ -66,8 +66,8 @@ static int name_of(struct shard *s, uint64_t ns, char *ret_name, size_t size)
 }
 
 /* The lists share a limit, counted from byte `begin`. */
-static void put_tables(struct shard *s, const struct shard_digest *d, bool generated, size_t begin,
-		       struct buf *b)
+static void put_tables(struct executor *s, const struct executor_digest *d, bool generated,
+		       size_t begin, struct buf *b)
 {
 	char name[SQL_NAMESPACE_MAX];
 	const char *comma = "";
@@ -83,7 +83,7 @@ static void put_tables(struct shard *s, const struct shard_digest *d, bool gener
 }
 
 /* false: a namespace has no name here yet. */
-static bool put_json(struct shard *s, const struct shard_digest *d, bool part, struct buf *b)
+static bool put_json(struct executor *s, const struct executor_digest *d, bool part, struct buf *b)
 {
 	char name[SQL_NAMESPACE_MAX];
 	const char *comma = "";
@@ -108,7 +108,7 @@ static bool put_json(struct shard *s, const struct shard_digest *d, bool part, s
 	return true;
 }
 
-bool shard_digest(struct shard *s, uint64_t index, bool part, struct buf *b)
+bool executor_digest(struct executor *s, uint64_t index, bool part, struct buf *b)
 {
 	size_t begin = b->len;
 	bool found = false;
@@ -124,13 +124,13 @@ bool shard_digest(struct shard *s, uint64_t index, bool part, struct buf *b)
 	return found;
 }
 
-json_t *shard_digests_by_id(struct shard *s, uint64_t index)
+json_t *executor_digests_by_id(struct executor *s, uint64_t index)
 {
 	json_t *all = NULL;
 	char id[24];
 
 	pthread_mutex_lock(&s->digest_lock);
-	for (const struct shard_digest *d = s->digests; d < s->digests + DIGESTS_KEPT && !all;
+	for (const struct executor_digest *d = s->digests; d < s->digests + DIGESTS_KEPT && !all;
 	     d++) {
 		all = d->index == index ? json_object() : NULL;
 		for (size_t i = 0; all && i < d->rows_n; i++) {
@@ -143,7 +143,7 @@ json_t *shard_digests_by_id(struct shard *s, uint64_t index)
 	return all;
 }
 
-int shard_digest_error(struct shard *s, uint64_t index)
+int executor_digest_error(struct executor *s, uint64_t index)
 {
 	if (index != 0 && atomic_load(&s->damaged_at) == index)
 		return ERR_CORRUPT;
@@ -227,7 +227,7 @@ static void *run(void *arg)
 	return NULL;
 }
 
-void shard_digest_step(struct shard *s)
+void executor_digest_step(struct executor *s)
 {
 	struct digest_work *w = s->digesting;
 
@@ -237,13 +237,13 @@ void shard_digest_step(struct shard *s)
 	work_end(w);
 }
 
-bool shard_digest_waits(const struct shard *s)
+bool executor_digest_waits(const struct executor *s)
 {
 	return s->digesting != NULL;
 }
 
-/* Starts a thread, or leaves the work to shard_digest_step. */
-static int start(struct shard *s, struct digest_work *w, struct err *e)
+/* Starts a thread, or leaves the work to executor_digest_step. */
+static int start(struct executor *s, struct digest_work *w, struct err *e)
 {
 
 	if (!s->strand.running) {
@@ -256,7 +256,7 @@ static int start(struct shard *s, struct digest_work *w, struct err *e)
 	return thread_spawn(NULL, "digest", run, w, e);
 }
 
-int shard_digest_begin(struct shard *s, uint64_t index, struct err *e)
+int executor_digest_begin(struct executor *s, uint64_t index, struct err *e)
 {
 	uint64_t ids[NAMESPACE_LIST_MAX];
 	size_t n = store_namespaces(s->store, ids, NAMESPACE_LIST_MAX);

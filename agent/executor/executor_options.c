@@ -1,7 +1,7 @@
-#include "agent/shard/shard_options.h"
+#include "agent/executor/executor_options.h"
 
 #include "agent/members/namespace_list.h"
-#include "agent/shard/shard_state.h"
+#include "agent/executor/executor_state.h"
 #include "agent/store/transaction/claims.h"
 #include "common/clock.h"
 #include "common/proto/record.h"
@@ -11,52 +11,52 @@
 #define ASK_MS 1000
 #define NO_LEADER UINT64_MAX /* as the answer; 0: there is none yet */
 
-void shard_options_init(struct shard *s)
+void executor_options_init(struct executor *s)
 {
 	job_list_init(&s->options.waiting);
-	shard_options_skipped(s);
+	executor_options_skipped(s);
 }
 
-static void doubt(struct shard *s)
+static void doubt(struct executor *s)
 {
 	s->options.doubts = true;
 	s->options.outdated = s->options.asked;
 }
 
-void shard_options_skipped(struct shard *s)
+void executor_options_skipped(struct executor *s)
 {
 	if (s->group != META_GROUP && !agent_conf_is_replica(s->all->conf))
 		doubt(s);
 }
 
-void shard_options_marked(struct shard *s, uint64_t version)
+void executor_options_marked(struct executor *s, uint64_t version)
 {
 	if (version > s->options.marked)
 		s->options.marked = version;
 	if (version > atomic_load(&s->all->options_version))
-		shard_options_skipped(s);
+		executor_options_skipped(s);
 }
 
-bool shard_options_are_current(const struct shard *s)
+bool executor_options_are_current(const struct executor *s)
 {
 	return !s->options.doubts;
 }
 
-void shard_options_loaded(struct shards *all, uint64_t version)
+void executor_options_loaded(struct executors *all, uint64_t version)
 {
 	/* A store that was rewound shows an older one, but the namespace list does not. */
 	if (version <= atomic_load(&all->options_version))
 		return;
 	atomic_store(&all->options_version, version);
 	for (uint32_t group = 1; group < all->groups_n; group++)
-		shard_post(all->of[group], &(struct shard_mail){.kind = SHARD_OPTIONS});
+		executor_post(all->of[group], &(struct executor_mail){.kind = EXECUTOR_OPTIONS});
 }
 
 /* --- asking group 0 --- */
 
 static void answered(struct job *question, uint64_t index)
 {
-	struct shard_options *o = question->watcher;
+	struct executor_options *o = question->watcher;
 
 	atomic_store(&o->answer, index);
 }
@@ -67,10 +67,10 @@ static void not_answered(struct job *question, const struct err *e)
 	answered(question, NO_LEADER);
 }
 
-static void ask(struct shard *s)
+static void ask(struct executor *s)
 {
 	static const struct job_ports ports = {.reply_sql = answered, .fail = not_answered};
-	struct shard_options *o = &s->options;
+	struct executor_options *o = &s->options;
 
 	o->asked = true;
 	o->outdated = false;
@@ -84,16 +84,16 @@ static void ask(struct shard *s)
 	loop_read(s->all->loop, META_GROUP, &o->question.read);
 }
 
-static void resolve_doubt(struct shard *s)
+static void resolve_doubt(struct executor *s)
 {
-	struct shard_options *o = &s->options;
+	struct executor_options *o = &s->options;
 	uint64_t index = atomic_load(&o->answer);
 
 	if (!o->asked) {
 		ask(s);
 	} else if (index == NO_LEADER || (index != 0 && o->outdated)) {
 		o->asked = false;
-	} else if (index != 0 && shard_applied(s->all->of[META_GROUP]) >= index) {
+	} else if (index != 0 && executor_applied(s->all->of[META_GROUP]) >= index) {
 		uint64_t version = atomic_load(&s->all->options_version);
 		o->doubts = o->asked = false;
 		/* A recovery from one survivor may have kept a mark and lost its version. */
@@ -102,7 +102,7 @@ static void resolve_doubt(struct shard *s)
 	}
 }
 
-static void fail_late_writes(struct shard *s)
+static void fail_late_writes(struct executor *s)
 {
 	for (size_t n = s->queue.n; n > 0; n--) {
 		struct job *job = job_list_take(&s->queue);
@@ -120,25 +120,25 @@ static void fail_late_writes(struct shard *s)
 
 /* --- ALTER and DROP NAMESPACE --- */
 
-static void pass_on(struct shards *all, struct job *job)
+static void pass_on(struct executors *all, struct job *job)
 {
 	if (job->change.options_group < all->groups_n) {
-		shard_post(all->of[job->change.options_group],
-			   &(struct shard_mail){.kind = SHARD_OPTIONS, .job = job});
+		executor_post(all->of[job->change.options_group],
+			      &(struct executor_mail){.kind = EXECUTOR_OPTIONS, .job = job});
 		return;
 	}
 	job->change.options_group = 0;
 	job_reply_sql(job, job->index);
 }
 
-void shard_options_await(struct shards *all, struct job *take_job, uint64_t index)
+void executor_options_await(struct executors *all, struct job *take_job, uint64_t index)
 {
 	take_job->index = index;
 	take_job->change.options_version = atomic_load(&all->options_version);
 	pass_on(all, take_job);
 }
 
-static void give_up(struct shard *s, struct job *job)
+static void give_up(struct executor *s, struct job *job)
 {
 	if (job->change.drops)
 		job_fail(job, ERR_UNKNOWN_OUTCOME,
@@ -152,15 +152,15 @@ static void give_up(struct shard *s, struct job *job)
 			 job->change.name, s->name);
 }
 
-void shard_options_stop(struct shard *s)
+void executor_options_stop(struct executor *s)
 {
 	for (struct job *job; (job = job_list_take(&s->options.waiting));)
 		give_up(s, job);
 }
 
-static void serve_waiting(struct shard *s)
+static void serve_waiting(struct executor *s)
 {
-	struct shard_options *o = &s->options;
+	struct executor_options *o = &s->options;
 
 	for (size_t n = o->waiting.n; n > 0; n--) {
 		struct job *job = job_list_take(&o->waiting);
@@ -175,9 +175,9 @@ static void serve_waiting(struct shard *s)
 	}
 }
 
-static void propose_mark(struct shard *s, uint64_t version)
+static void propose_mark(struct executor *s, uint64_t version)
 {
-	struct shard_options *o = &s->options;
+	struct executor_options *o = &s->options;
 
 	if (!s->ready || s->stalled_until_ms != 0 || s->proposing || s->fence || s->taken_back ||
 	    s->want_flush)
@@ -188,14 +188,14 @@ static void propose_mark(struct shard *s, uint64_t version)
 
 	o->proposed = version;
 	o->again_us = clock_mono_us() + AGAIN_US;
-	struct batch *b = shard_new_batch();
+	struct batch *b = executor_new_batch();
 	if (b)
-		shard_propose_mark(s, b, RECORD_MARK_OPTIONS | version);
+		executor_propose_mark(s, b, RECORD_MARK_OPTIONS | version);
 }
 
-uint64_t shard_options_step(struct shard *s)
+uint64_t executor_options_step(struct executor *s)
 {
-	struct shard_options *o = &s->options;
+	struct executor_options *o = &s->options;
 
 	if (o->doubts)
 		resolve_doubt(s);

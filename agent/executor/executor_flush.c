@@ -12,7 +12,7 @@
  * once. So if very many pages have changed, it commits each second. Changes that are not committed,
  * as those of an open transaction, also wait for flush_ms.
  */
-#include "agent/shard/shard_state.h"
+#include "agent/executor/executor_state.h"
 
 #include "common/clock.h"
 #include "common/mark.h"
@@ -22,14 +22,14 @@
 #define HEAVY_US 1000000u   /* between commits of very many pages */
 #define BEHIND_US 10000u    /* how long committed changes may stay invisible */
 
-void shard_flush_now(struct shard *s)
+void executor_flush_now(struct executor *s)
 {
 	uint64_t now = clock_mono_us();
 	struct err e;
 
 	if (s->held_us == 0)
 		s->held_us = now;
-	if (!shard_idle(s) && !s->taken_back) {
+	if (!executor_idle(s) && !s->taken_back) {
 		MARK(flush_waits_for_consensus);
 		s->want_flush = true;
 		return;
@@ -37,7 +37,7 @@ void shard_flush_now(struct shard *s)
 	strand_pass_on();
 	int rc = store_flush(s->store, 0, &e);
 	if (rc < 0 && rc != ERR_BUSY)
-		shard_store_failed(s, &e);
+		executor_store_failed(s, &e);
 	s->want_flush = rc == ERR_BUSY;
 	if (s->want_flush)
 		return;
@@ -51,7 +51,7 @@ void shard_flush_now(struct shard *s)
 	}
 }
 
-bool shard_read_comes(struct shard *s, uint64_t now_us)
+bool executor_read_comes(struct executor *s, uint64_t now_us)
 {
 	uint64_t since_us = atomic_load_explicit(&s->unflushed_us, memory_order_relaxed);
 
@@ -61,19 +61,19 @@ bool shard_read_comes(struct shard *s, uint64_t now_us)
 }
 
 /* The shorter of the last two, since a single flush may be delayed by anything. */
-static uint64_t cost_us(const struct shard *s)
+static uint64_t cost_us(const struct executor *s)
 {
 	return s->costs_us[0] < s->costs_us[1] ? s->costs_us[0] : s->costs_us[1];
 }
 
-static uint64_t lazy_us(const struct shard *s, const struct store_pending *p)
+static uint64_t lazy_us(const struct executor *s, const struct store_pending *p)
 {
 	uint64_t us = p->urgent ? 0 : (uint64_t)s->all->conf->flush_ms * 1000;
 
 	return p->heavy && us > HEAVY_US ? HEAVY_US : us;
 }
 
-static uint64_t due_us(const struct shard *s, const struct store_pending *p)
+static uint64_t due_us(const struct executor *s, const struct store_pending *p)
 {
 	uint64_t pause_us = cost_us(s);
 
@@ -86,12 +86,12 @@ static uint64_t due_us(const struct shard *s, const struct store_pending *p)
 	uint64_t due = s->flushed_us + pause_us;
 	/* Wait a little: there may be a moment without batches in progress, and then nothing is
 	 * delayed. */
-	if (!shard_idle(s) && due < s->unflushed_us + PAUSE_US)
+	if (!executor_idle(s) && due < s->unflushed_us + PAUSE_US)
 		due = s->unflushed_us + PAUSE_US;
 	return due;
 }
 
-uint64_t shard_flush_if_due(struct shard *s)
+uint64_t executor_flush_if_due(struct executor *s)
 {
 	const struct agent_conf *conf = s->all->conf;
 	uint64_t now = clock_mono_us();
@@ -104,7 +104,7 @@ uint64_t shard_flush_if_due(struct shard *s)
 		atomic_store(&s->flushed_shown, s->applied);
 		return UINT64_MAX;
 	}
-	/* The disk is full: try again when the shard continues. */
+	/* The disk is full: try again when the executor continues. */
 	if (s->stalled_until_ms != 0)
 		return UINT64_MAX;
 	uint64_t due = p.since_us + lazy_us(s, &p);
@@ -114,6 +114,6 @@ uint64_t shard_flush_if_due(struct shard *s)
 		due = s->turn.until_us;
 	if (!s->want_flush && p.rows < conf->flush_rows && now < due)
 		return due;
-	shard_flush_now(s);
+	executor_flush_now(s);
 	return UINT64_MAX;
 }

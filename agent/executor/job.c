@@ -1,4 +1,4 @@
-#include "agent/shard/job.h"
+#include "agent/executor/job.h"
 
 #include "agent/store/transaction/aside.h"
 #include "common/clock.h"

@@ -1,5 +1,5 @@
 /* Writes that wait for open transactions, and the time limits of transactions. */
-#include "agent/shard/shard_state.h"
+#include "agent/executor/executor_state.h"
 
 #include "common/clock.h"
 #include "agent/store/transaction/claims.h"
@@ -9,7 +9,7 @@
 
 #define STOP_MS 100 /* interval of checks whether a waiting statement was cancelled */
 
-struct job *shard_give_up(struct shard *s, struct job_list *l)
+struct job *executor_give_up(struct executor *s, struct job_list *l)
 {
 	struct job *job = job_list_take(l);
 
@@ -18,7 +18,7 @@ struct job *shard_give_up(struct shard *s, struct job_list *l)
 	return job;
 }
 
-void shard_wait_unlocked(struct shard *s, struct job *job)
+void executor_wait_unlocked(struct executor *s, struct job *job)
 {
 	uint64_t now_ms = clock_mono_ms();
 
@@ -37,7 +37,7 @@ void shard_wait_unlocked(struct shard *s, struct job *job)
 }
 
 /* Moves the jobs for which leaves() is true from `locked` to a list, in their order. */
-static void take_locked(struct shard *s, bool (*leaves)(struct job *job, uint64_t now_ms),
+static void take_locked(struct executor *s, bool (*leaves)(struct job *job, uint64_t now_ms),
 			uint64_t now_ms, struct job_list *ret_jobs)
 {
 	job_list_init(ret_jobs);
@@ -55,14 +55,14 @@ static bool may_try(struct job *job, uint64_t now_ms)
 	return now_ms < job->locked_until_ms && store_wait_is_over(&job->request);
 }
 
-void shard_wake_unlocked(struct shard *s)
+void executor_wake_unlocked(struct executor *s)
 {
 	uint64_t ended = store_transactions_ended(s->store);
 	struct job_list woken;
 
 	if (s->locked.first && ended != s->ended) {
 		take_locked(s, may_try, clock_mono_ms(), &woken);
-		shard_queue_first(s, &woken);
+		executor_queue_first(s, &woken);
 	}
 	s->ended = ended;
 }
@@ -84,20 +84,20 @@ static void name_blocker(struct store_request *r)
 		inspect_name_blocker(w->locks, (struct asker){w->owner, w}, w->wanted, &r->err);
 }
 
-uint64_t shard_look_at_locks(struct shard *s)
+uint64_t executor_look_at_locks(struct executor *s)
 {
 	uint64_t now_ms = clock_mono_ms();
 	uint64_t next_ms = store_transactions_expire(s->store, now_ms);
-	/* At fixed times, so that the shard's timer is not set anew in every round. */
+	/* At fixed times, so that the executor's timer is not set anew in every round. */
 	uint64_t stop_ms = now_ms - now_ms % STOP_MS + STOP_MS;
 	struct job_list over;
 
 	take_locked(s, is_over, now_ms, &over);
 	for (struct job *job = over.first; job; job = job_of_mail(job->mail.next))
 		name_blocker(&job->request);
-	for (struct job *job; (job = shard_give_up(s, &over));)
+	for (struct job *job; (job = executor_give_up(s, &over));)
 		job_reply_sql(job, 0);
-	shard_wake_unlocked(s);
+	executor_wake_unlocked(s);
 	for (struct job *job = s->locked.first; job; job = job_of_mail(job->mail.next)) {
 		uint64_t due_ms = job->locked_until_ms < stop_ms ? job->locked_until_ms : stop_ms;
 		next_ms = due_ms < next_ms ? due_ms : next_ms;
@@ -105,13 +105,13 @@ uint64_t shard_look_at_locks(struct shard *s)
 	return next_ms == UINT64_MAX ? UINT64_MAX : next_ms * 1000;
 }
 
-bool shard_inspect(struct shard *s, struct shard_inspection *i)
+bool executor_inspect(struct executor *s, struct executor_inspection *i)
 {
-	struct shard_mail *m = malloc(sizeof *m);
+	struct executor_mail *m = malloc(sizeof *m);
 
 	if (!m)
 		return false;
-	*m = (struct shard_mail){.kind = SHARD_INSPECT, .token = i};
+	*m = (struct executor_mail){.kind = EXECUTOR_INSPECT, .token = i};
 	if (!mailbox_offer(&s->box, &m->mail)) {
 		free(m);
 		return false;
@@ -120,7 +120,7 @@ bool shard_inspect(struct shard *s, struct shard_inspection *i)
 	return true;
 }
 
-void shard_inspect_now(struct shard *s, struct shard_inspection *i)
+void executor_inspect_now(struct executor *s, struct executor_inspection *i)
 {
 	i->killed |= i->kill && inspect_kill(s->store, i->kill);
 	inspect_transactions(s->store, i->rows);

@@ -1,11 +1,12 @@
-/* Private to a shard, shared by shard.c (thread, waiting jobs), shard_write.c (batches of the
- * leader), shard_apply.c (committed entries), shard_flush.c (SQLite's commits),
- * shard_namespace_list.c and shard_digest.c. Only for the shard's strand, except where noted. */
-#ifndef DROVER_AGENT_SHARD_SHARD_STATE_H
-#define DROVER_AGENT_SHARD_SHARD_STATE_H
+/* Private to an executor, shared by executor.c (thread, waiting jobs), executor_write.c (batches of
+ * the leader), executor_apply.c (committed entries), executor_flush.c (SQLite's commits),
+ * executor_namespace_list.c and executor_digest.c. Only for the executor's strand, except where
+ * noted. */
+#ifndef DROVER_AGENT_EXECUTOR_EXECUTOR_STATE_H
+#define DROVER_AGENT_EXECUTOR_EXECUTOR_STATE_H
 
-#include "agent/shard/shard.h"
-#include "agent/shard/shard_options.h"
+#include "agent/executor/executor.h"
+#include "agent/executor/executor_options.h"
 #include "common/hist.h"
 #include "common/strand.h"
 
@@ -13,28 +14,28 @@
 
 #define DIGESTS_KEPT 8
 
-enum shard_mail_kind {
-	SHARD_SUBMIT,
-	SHARD_WAIT,
-	SHARD_COMMIT,
-	SHARD_ROLE,
-	SHARD_PROPOSED,
-	SHARD_DROP,
-	SHARD_PIN,
-	SHARD_INSTALL,
-	SHARD_INSPECT,
-	SHARD_FLUSH,
-	SHARD_OPTIONS, /* their version has changed, or a job waits for them */
-	SHARD_DRAIN,
-	SHARD_RELEASE,
-	SHARD_PROBE,
+enum executor_mail_kind {
+	EXECUTOR_SUBMIT,
+	EXECUTOR_WAIT,
+	EXECUTOR_COMMIT,
+	EXECUTOR_ROLE,
+	EXECUTOR_PROPOSED,
+	EXECUTOR_DROP,
+	EXECUTOR_PIN,
+	EXECUTOR_INSTALL,
+	EXECUTOR_INSPECT,
+	EXECUTOR_FLUSH,
+	EXECUTOR_OPTIONS, /* their version has changed, or a job waits for them */
+	EXECUTOR_DRAIN,
+	EXECUTOR_RELEASE,
+	EXECUTOR_PROBE,
 };
 
-/* A message to a shard. Jobs are wrapped in one, since a mailbox does not know the type of its
+/* A message to an executor. Jobs are wrapped in one, since a mailbox does not know the type of its
  * mail. */
-struct shard_mail {
+struct executor_mail {
 	struct mail mail;
-	enum shard_mail_kind kind;
+	enum executor_mail_kind kind;
 	struct job *job;
 	void *token;
 	uint64_t index;	   /* COMMIT, PROPOSED; DROP: the namespace; DRAIN: its serial */
@@ -43,11 +44,11 @@ struct shard_mail {
 	bool leader;	   /* ROLE */
 	bool forced;	   /* DRAIN */
 	uint32_t grace_ms; /* DRAIN */
-	struct shard_install *install;
+	struct executor_install *install;
 };
 
 /* A snapshot that is to replace the store. */
-struct shard_install {
+struct executor_install {
 	char *whole_dir;
 	struct manifest m;
 };
@@ -59,7 +60,7 @@ struct batch {
 	uint64_t first; /* the same, unless it has several entries */
 	uint64_t term;
 	bool mark;
-	bool large;		/* it has several entries (shard_large.c) */
+	bool large;		/* it has several entries (executor_large.c) */
 	bool closes;		/* it is empty, which ends an abandoned large one */
 	struct job_list writes; /* included in the entry */
 	struct job_list others; /* saw the entry or an earlier state: answered with it */
@@ -72,29 +73,29 @@ struct digest_row {
 	char *generated; /* the same for their STORED generated columns; NULL: none */
 };
 
-struct shard_digest {
+struct executor_digest {
 	uint64_t index;		 /* 0: none */
 	struct digest_row *rows; /* sorted by namespace */
 	size_t rows_n;
 };
 
-/* A large transaction keeps the writer (shard_turn.c). */
-struct shard_turn {
+/* A large transaction keeps the writer (executor_turn.c). */
+struct executor_turn {
 	uint64_t until_us; /* 0: none does */
 	uint64_t ns, client;
 	struct job_list others; /* wait for its end */
 };
 
-/* The batch `proposing` needs several entries (shard_large.c). */
-struct shard_large {
+/* The batch `proposing` needs several entries (executor_large.c). */
+struct executor_large {
 	uint32_t count, sent; /* parts; count 0: there is no such batch */
 	uint64_t first;	      /* 0: not known yet */
 	bool asked;	      /* the index of the next part is awaited */
 	uint64_t close_us;    /* when to propose the end of an abandoned one; 0: there is none */
 };
 
-/* Leadership is being handed over (shard_handover.c). */
-struct shard_drain {
+/* Leadership is being handed over (executor_handover.c). */
+struct executor_drain {
 	uint64_t serial; /* 0: it is not */
 	uint64_t since_us;
 	uint64_t grace_until_us; /* 0: there is no grace period */
@@ -102,8 +103,8 @@ struct shard_drain {
 	bool reported;		 /* the loop knows that nothing is in progress */
 };
 
-struct shard {
-	struct shards *all;
+struct executor {
+	struct executors *all;
 	uint32_t group;
 	char name[32];
 	struct store *store;
@@ -119,7 +120,7 @@ struct shard {
 
 	struct job_list queue; /* writes and barriers, in order of arrival */
 	/* How many more writes complete the next entry, until its first has waited long enough:
-	 * only the last of them calls the shard. 0: each does. */
+	 * only the last of them calls the executor. 0: each does. */
 	atomic_uint lacks;
 	struct batch *proposing;  /* executed, its index is not known yet */
 	bool proposing_void;	  /* it was rolled back since */
@@ -133,12 +134,12 @@ struct shard {
 	bool fence; /* a barrier or large batch is in progress: nothing new until it is applied */
 	uint64_t late_ms; /* last check of their deadlines; 0: there is nothing to check */
 
-	struct shard_options options;
-	struct shard_drain drain;
+	struct executor_options options;
+	struct executor_drain drain;
 	bool want_probe;
-	struct shard_large large;
+	struct executor_large large;
 	bool undecided; /* the next entry to apply is (agent/wal/decided.h) */
-	struct shard_turn turn;
+	struct executor_turn turn;
 	struct job_list locked;	 /* wait for rows that open transactions have changed */
 	uint64_t ended;		 /* number of ended transactions when these were last tried */
 	struct job_list waiting; /* wait for their index */
@@ -156,7 +157,7 @@ struct shard {
 	uint64_t pin_until_ms; /* then batches in progress are rolled back for it; 0: not waiting */
 	/* The log was restarted after a snapshot, which contains the next entries. */
 	bool awaits_snapshot;
-	struct shard_install *install; /* to be installed, or tried again; NULL: none */
+	struct executor_install *install; /* to be installed, or tried again; NULL: none */
 	uint64_t install_again_ms;
 	uint64_t install_said_ms; /* when the last failure was logged */
 	uint64_t *drops; /* namespaces whose files could not be removed, to be tried again */
@@ -166,22 +167,22 @@ struct shard {
 	struct store_request **requests; /* of the current batch; conf->batch_requests of them */
 	struct buf payload;
 
-	atomic_uint_fast64_t seen; /* shard_saw */
-	_Atomic enum shard_leader leader_state;
-	atomic_uint_fast64_t seen_before_start; /* shard_index_needed */
+	atomic_uint_fast64_t seen; /* executor_saw */
+	_Atomic enum executor_leader leader_state;
+	atomic_uint_fast64_t seen_before_start; /* executor_index_needed */
 	uint64_t recovery_until_ms;		/* from then on it is at most `commit` */
 	atomic_uint_fast64_t commit_shown;
-	atomic_uint_fast64_t replay_since_ms;  /* shard_is_replaying; 0: it is not */
+	atomic_uint_fast64_t replay_since_ms;  /* executor_is_replaying; 0: it is not */
 	atomic_uint_fast64_t undecided_commit; /* the last `commit` that left it `undecided` */
 	atomic_uint_fast64_t applied_shown;
 	atomic_uint_fast64_t flushed_shown;
 	atomic_uint_fast64_t behind_since_us; /* 0: no committed entry waits */
 
 	pthread_mutex_t commits_lock; /* guards commits_us */
-	struct hist commits_us;	      /* latencies of writes since shard_take_commits */
+	struct hist commits_us;	      /* latencies of writes since executor_take_commits */
 
 	pthread_mutex_t digest_lock; /* guards digests */
-	struct shard_digest digests[DIGESTS_KEPT];
+	struct executor_digest digests[DIGESTS_KEPT];
 	unsigned digest_next;
 	atomic_uint digests_begun;	 /* number in progress */
 	atomic_uint_fast64_t damaged_at; /* the last barrier whose digest met a damaged file */
@@ -189,93 +190,95 @@ struct shard {
 	struct digest_work *digesting;	 /* those without a thread, oldest first */
 };
 
-/* shard_write.c */
-void shard_begin_batches(struct shard *s);
-struct batch *shard_new_batch(void);		      /* NULL: no memory */
-void shard_propose(struct shard *s, struct batch *b); /* with s->payload */
-void shard_propose_mark(struct shard *s, struct batch *b, uint64_t number);
+/* executor_write.c */
+void executor_begin_batches(struct executor *s);
+struct batch *executor_new_batch(void);			    /* NULL: no memory */
+void executor_propose(struct executor *s, struct batch *b); /* with s->payload */
+void executor_propose_mark(struct executor *s, struct batch *b, uint64_t number);
 /* Puts jobs at the front of the queue, in their order. */
-void shard_queue_first(struct shard *s, struct job_list *jobs);
-bool shard_may_begin(const struct shard *s); /* work is queued and nothing prevents it */
+void executor_queue_first(struct executor *s, struct job_list *jobs);
+bool executor_may_begin(const struct executor *s); /* work is queued and nothing prevents it */
 /* When requests that are gathered for an entry will have waited for long enough, in us.
  * *ret_lacks: how many more would be enough. */
-uint64_t shard_begins_us(const struct shard *s, size_t *ret_lacks);
-void shard_on_proposed(struct shard *s, struct batch *b, uint64_t index, uint64_t term);
-void shard_lose_leadership(struct shard *s);
-void shard_answer_batch(struct shard *s, struct batch *b);
+uint64_t executor_begins_us(const struct executor *s, size_t *ret_lacks);
+void executor_on_proposed(struct executor *s, struct batch *b, uint64_t index, uint64_t term);
+void executor_lose_leadership(struct executor *s);
+void executor_answer_batch(struct executor *s, struct batch *b);
 /* Rolls back all speculative changes; committed entries lost with them are applied again. */
-void shard_take_back(struct shard *s);
-bool shard_idle(const struct shard *s); /* no batch is in progress */
+void executor_take_back(struct executor *s);
+bool executor_idle(const struct executor *s); /* no batch is in progress */
 
-/* shard_large.c */
-void shard_large_begin(struct shard *s, struct batch *b); /* before part 0 is proposed */
+/* executor_large.c */
+void executor_large_begin(struct executor *s, struct batch *b); /* before part 0 is proposed */
 /* true: more parts follow. Otherwise *index is the batch's, or 0 if it is abandoned. */
-bool shard_large_proposed(struct shard *s, struct batch *b, uint64_t *index);
-void shard_propose_empty(struct shard *s);
+bool executor_large_proposed(struct executor *s, struct batch *b, uint64_t *index);
+void executor_propose_empty(struct executor *s);
 /* Proposes what is due. Returns when to check again, in us. */
-uint64_t shard_large_step(struct shard *s);
+uint64_t executor_large_step(struct executor *s);
 
-/* shard_handover.c */
-void shard_drain_begin(struct shard *s, uint64_t serial, bool forced, uint32_t grace_ms);
-bool shard_drain_holds(const struct shard *s, const struct job *job); /* must it stay queued? */
-void shard_drain_step(struct shard *s); /* tells the loop once nothing is in progress */
-void shard_probe_step(struct shard *s);
+/* executor_handover.c */
+void executor_drain_begin(struct executor *s, uint64_t serial, bool forced, uint32_t grace_ms);
+bool executor_drain_holds(const struct executor *s,
+			  const struct job *job); /* must it stay queued? */
+void executor_drain_step(struct executor *s);	  /* tells the loop once nothing is in progress */
+void executor_probe_step(struct executor *s);
 
-/* shard_locked.c */
-void shard_inspect_now(struct shard *s, struct shard_inspection *i);
-void shard_wait_unlocked(struct shard *s, struct job *job);
+/* executor_locked.c */
+void executor_inspect_now(struct executor *s, struct executor_inspection *i);
+void executor_wait_unlocked(struct executor *s, struct job *job);
 /* Queues the jobs again whose locks may be available. */
-void shard_wake_unlocked(struct shard *s);
+void executor_wake_unlocked(struct executor *s);
 /* Takes the first job of a list that will not be tried again; NULL: it is empty. */
-struct job *shard_give_up(struct shard *s, struct job_list *l);
+struct job *executor_give_up(struct executor *s, struct job_list *l);
 /* Ends expired transactions and lock waits. Returns when to check again, in us. */
-uint64_t shard_look_at_locks(struct shard *s);
+uint64_t executor_look_at_locks(struct executor *s);
 
-/* shard_turn.c */
+/* executor_turn.c */
 /* Gives a turn to the transaction of this job, if it has just paid for getting the writer back. */
-void shard_turn_begin(struct shard *s, const struct job *job);
+void executor_turn_begin(struct executor *s, const struct job *job);
 /* Takes jobs out of the queue that must wait for the turn's end; or ends it, and queues them. */
-void shard_look_at_turn(struct shard *s);
-void shard_turn_end(struct shard *s);
+void executor_look_at_turn(struct executor *s);
+void executor_turn_end(struct executor *s);
 
-/* shard_late.c */
+/* executor_late.c */
 /* Answers jobs in progress whose deadline has passed. Returns when to check again, in us. */
-uint64_t shard_look_at_late(struct shard *s);
+uint64_t executor_look_at_late(struct executor *s);
 
-/* shard_apply.c */
-void shard_apply_committed(struct shard *s);
+/* executor_apply.c */
+void executor_apply_committed(struct executor *s);
 
-/* shard_flush.c */
+/* executor_flush.c */
 /* Commits SQLite's transactions if they contain nothing speculative; otherwise prevents new batches
  * until that is so. */
-void shard_flush_now(struct shard *s);
+void executor_flush_now(struct executor *s);
 /* Flushes if it is due. Returns when to check again, in us. */
-uint64_t shard_flush_if_due(struct shard *s);
+uint64_t executor_flush_if_due(struct executor *s);
 
-/* shard_namespace_list.c: group 0 has applied a change; updates the node's copies of its tables. */
-void shard_load_namespace_list(struct shard *s);
+/* executor_namespace_list.c: group 0 has applied a change; updates the node's copies of its tables.
+ */
+void executor_load_namespace_list(struct executor *s);
 
-/* shard_snapshot.c */
+/* executor_snapshot.c */
 /* Pins the state for a copy, if one is requested and it is possible now. Returns when to check
  * again, in us. */
-uint64_t shard_pin_now(struct shard *s);
+uint64_t executor_pin_now(struct executor *s);
 /* Installs a snapshot, if one is waiting and due. Returns when to try again, in us. */
-uint64_t shard_install_now(struct shard *s);
-int shard_keep_own(struct shard *s, struct err *e);
-void shard_free_install(struct shard_install *i);
+uint64_t executor_install_now(struct executor *s);
+int executor_keep_own(struct executor *s, struct err *e);
+void executor_free_install(struct executor_install *i);
 
-/* shard_digest.c */
+/* executor_digest.c */
 /* Opens read transactions on exactly the state that is flushed now, for a thread to read.
  * ERR_REFUSED: the files are already past `index`, as after a restart. ERR_BUSY: DIGESTS_KEPT are
  * in progress; each needs a thread and connections, and keeps readers' data from being
  * checkpointed. If a digest cannot be started, the requester does not get it; the node goes on. */
-int shard_digest_begin(struct shard *s, uint64_t index, struct err *e);
+int executor_digest_begin(struct executor *s, uint64_t index, struct err *e);
 
-/* shard.c */
-/* The store could not execute something. Without disk space or memory the shard rolls everything
+/* executor.c */
+/* The store could not execute something. Without disk space or memory the executor rolls everything
  * back, gives up leadership, and tries again later; other errors end the process. */
-void shard_store_failed(struct shard *s, const struct err *e);
-void shard_free_batch(struct batch *b);
-void shard_post(struct shard *s, const struct shard_mail *m); /* any thread; copies *m */
+void executor_store_failed(struct executor *s, const struct err *e);
+void executor_free_batch(struct batch *b);
+void executor_post(struct executor *s, const struct executor_mail *m); /* any thread; copies *m */
 
 #endif

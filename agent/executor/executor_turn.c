@@ -6,13 +6,13 @@
  * as long as that took, and the others' requests for its namespace wait. They wait twice as long at
  * most, and the more it has written, the more statements it gets done in a turn.
  */
-#include "agent/shard/shard_state.h"
+#include "agent/executor/executor_state.h"
 
 #include "common/clock.h"
 
-void shard_turn_begin(struct shard *s, const struct job *job)
+void executor_turn_begin(struct executor *s, const struct job *job)
 {
-	struct shard_turn *t = &s->turn;
+	struct executor_turn *t = &s->turn;
 
 	if (t->until_us != 0 || job->request.resumed_us == 0)
 		return;
@@ -21,16 +21,16 @@ void shard_turn_begin(struct shard *s, const struct job *job)
 	t->client = job->sql.client;
 }
 
-void shard_turn_end(struct shard *s)
+void executor_turn_end(struct executor *s)
 {
 	s->turn.until_us = 0;
-	shard_queue_first(s, &s->turn.others);
+	executor_queue_first(s, &s->turn.others);
 }
 
 /* Takes the other clients' jobs out of the queue. false: the transaction ends. */
-static bool keep_others_back(struct shard *s)
+static bool keep_others_back(struct executor *s)
 {
-	struct shard_turn *t = &s->turn;
+	struct executor_turn *t = &s->turn;
 	struct job_list rest;
 	bool goes_on = true;
 
@@ -41,14 +41,14 @@ static bool keep_others_back(struct shard *s)
 		goes_on &= !own || job->sql.step == SQL_STEP_NEXT;
 		job_list_add(here && !own ? &t->others : &rest, job);
 	}
-	shard_queue_first(s, &rest);
+	executor_queue_first(s, &rest);
 	return goes_on;
 }
 
-void shard_look_at_turn(struct shard *s)
+void executor_look_at_turn(struct executor *s)
 {
 	if (s->turn.until_us == 0 || (clock_mono_us() < s->turn.until_us && keep_others_back(s)))
 		return;
-	shard_turn_end(s);
-	shard_flush_if_due(s); /* before the next turn puts it off again */
+	executor_turn_end(s);
+	executor_flush_if_due(s); /* before the next turn puts it off again */
 }

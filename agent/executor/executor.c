@@ -1,4 +1,4 @@
-#include "agent/shard/shard_state.h"
+#include "agent/executor/executor_state.h"
 
 #include "agent/members/namespace_list.h"
 #include "agent/snapshot/place.h"
@@ -21,9 +21,9 @@
 #define LOOK_AGAIN_US 2000u /* interval for snapshots that wait for a checkpoint */
 #define URGENT_US 20000u    /* how long one waits whose transaction holds locks */
 
-static void put_mail(struct shard *s, const struct shard_mail *m)
+static void put_mail(struct executor *s, const struct executor_mail *m)
 {
-	struct shard_mail *copy = malloc(sizeof *copy);
+	struct executor_mail *copy = malloc(sizeof *copy);
 	struct err e;
 
 	if (!copy) {
@@ -34,14 +34,14 @@ static void put_mail(struct shard *s, const struct shard_mail *m)
 	mailbox_post(&s->box, &copy->mail);
 }
 
-void shard_post(struct shard *s, const struct shard_mail *m)
+void executor_post(struct executor *s, const struct executor_mail *m)
 {
 	put_mail(s, m);
 	strand_call(&s->strand);
 }
 
-/* Is the next entry still incomplete with this write? Then the shard need not know of it yet. */
-static bool is_gathered(struct shard *s)
+/* Is the next entry still incomplete with this write? Then the executor need not know of it yet. */
+static bool is_gathered(struct executor *s)
 {
 	unsigned lacks = atomic_load(&s->lacks);
 
@@ -50,9 +50,9 @@ static bool is_gathered(struct shard *s)
 	return lacks > 1;
 }
 
-void shard_submit(struct shard *s, struct job *take_job)
+void executor_submit(struct executor *s, struct job *take_job)
 {
-	struct shard_mail *m = malloc(sizeof *m);
+	struct executor_mail *m = malloc(sizeof *m);
 	bool at_once = take_job->kind != JOB_SQL || store_is_step(&take_job->sql);
 
 	/* It may be queued behind a long statement. If its client sent it again meanwhile, any
@@ -62,9 +62,10 @@ void shard_submit(struct shard *s, struct job *take_job)
 		job_works(take_job, true);
 	}
 	if (m) {
-		*m = (struct shard_mail){.kind = SHARD_SUBMIT, .job = take_job};
+		*m = (struct executor_mail){.kind = EXECUTOR_SUBMIT, .job = take_job};
 		if (mailbox_offer(&s->box, &m->mail)) {
-			/* Only now: the shard looks into its mailbox after it has reset `lacks`. */
+			/* Only now: the executor looks into its mailbox after it has reset `lacks`.
+			 */
 			if (at_once || !is_gathered(s))
 				strand_call(&s->strand);
 			return;
@@ -74,12 +75,12 @@ void shard_submit(struct shard *s, struct job *take_job)
 	job_fail(take_job, ERR_BUSY, "too many writes are waiting on this node; try again");
 }
 
-void shard_wait(struct shard *s, struct job *take_job)
+void executor_wait(struct executor *s, struct job *take_job)
 {
-	struct shard_mail *m = malloc(sizeof *m);
+	struct executor_mail *m = malloc(sizeof *m);
 
 	if (m) {
-		*m = (struct shard_mail){.kind = SHARD_WAIT, .job = take_job};
+		*m = (struct executor_mail){.kind = EXECUTOR_WAIT, .job = take_job};
 		if (mailbox_offer(&s->box, &m->mail)) {
 			strand_call(&s->strand);
 			return;
@@ -89,51 +90,53 @@ void shard_wait(struct shard *s, struct job *take_job)
 	job_fail(take_job, ERR_BUSY, "too many reads are waiting on this node; try again");
 }
 
-void shard_commit(struct shard *s, uint64_t index)
+void executor_commit(struct executor *s, uint64_t index)
 {
-	shard_post(s, &(struct shard_mail){
-			      .kind = SHARD_COMMIT, .index = index, .at_us = clock_mono_us()});
+	executor_post(s, &(struct executor_mail){.kind = EXECUTOR_COMMIT,
+						 .index = index,
+						 .at_us = clock_mono_us()});
 }
 
-void shard_role(struct shard *s, bool leader, uint64_t term)
+void executor_role(struct executor *s, bool leader, uint64_t term)
 {
-	shard_post(s, &(struct shard_mail){.kind = SHARD_ROLE, .leader = leader, .term = term});
+	executor_post(
+		s, &(struct executor_mail){.kind = EXECUTOR_ROLE, .leader = leader, .term = term});
 }
 
 /* The index matters only when something waits for it; else there is time until the entry is
  * committed. */
-void shard_proposed(struct shard *s, void *token, uint64_t index, uint64_t term)
+void executor_proposed(struct executor *s, void *token, uint64_t index, uint64_t term)
 {
-	struct shard_mail m = {
-		.kind = SHARD_PROPOSED, .token = token, .index = index, .term = term};
+	struct executor_mail m = {
+		.kind = EXECUTOR_PROPOSED, .token = token, .index = index, .term = term};
 
 	put_mail(s, &m);
 	if (index == 0 || atomic_load(&s->awaits_index))
 		strand_call(&s->strand);
 }
 
-void shard_flush_soon(struct shard *s)
+void executor_flush_soon(struct executor *s)
 {
-	shard_post(s, &(struct shard_mail){.kind = SHARD_FLUSH});
+	executor_post(s, &(struct executor_mail){.kind = EXECUTOR_FLUSH});
 }
 
-void shard_drop(struct shard *s, uint64_t ns)
+void executor_drop(struct executor *s, uint64_t ns)
 {
-	shard_post(s, &(struct shard_mail){.kind = SHARD_DROP, .index = ns});
+	executor_post(s, &(struct executor_mail){.kind = EXECUTOR_DROP, .index = ns});
 }
 
-struct store *shard_store(struct shard *s)
+struct store *executor_store(struct executor *s)
 {
 	return s->store;
 }
 
-uint64_t shard_applied(struct shard *s)
+uint64_t executor_applied(struct executor *s)
 {
 	return atomic_load(&s->applied_shown);
 }
 
-int shard_read_log(struct shard *s, uint64_t from, size_t n, uint64_t max_bytes,
-		   struct wal_entry *ret_entries, size_t *ret_n, struct err *e)
+int executor_read_log(struct executor *s, uint64_t from, size_t n, uint64_t max_bytes,
+		      struct wal_entry *ret_entries, size_t *ret_n, struct err *e)
 {
 	struct wal_span span = {s->group, from, n, max_bytes, atomic_load(&s->commit_shown)};
 
@@ -142,12 +145,12 @@ int shard_read_log(struct shard *s, uint64_t from, size_t n, uint64_t max_bytes,
 	return wal_read_decided(s->all->wal, &span, ret_entries, ret_n, e);
 }
 
-uint64_t shard_flushed(struct shard *s)
+uint64_t executor_flushed(struct executor *s)
 {
 	return atomic_load(&s->flushed_shown);
 }
 
-void shard_saw(struct shard *s, uint64_t index)
+void executor_saw(struct executor *s, uint64_t index)
 {
 	uint64_t before = atomic_load(&s->seen);
 
@@ -155,12 +158,12 @@ void shard_saw(struct shard *s, uint64_t index)
 		;
 }
 
-uint64_t shard_seen(const struct shard *s)
+uint64_t executor_seen(const struct executor *s)
 {
 	return atomic_load(&s->seen);
 }
 
-uint64_t shard_index_needed(const struct shard *s, const struct job *job)
+uint64_t executor_index_needed(const struct executor *s, const struct job *job)
 {
 	bool session = job->local && job->kind == JOB_SQL && job->sql.level == SQL_SESSION;
 	uint64_t before = session ? atomic_load(&s->seen_before_start) : 0;
@@ -168,7 +171,7 @@ uint64_t shard_index_needed(const struct shard *s, const struct job *job)
 	return before > job->index ? before : job->index;
 }
 
-uint64_t shard_lag_us(struct shard *s)
+uint64_t executor_lag_us(struct executor *s)
 {
 	uint64_t since = atomic_load(&s->behind_since_us);
 	uint64_t now = clock_mono_us();
@@ -176,7 +179,7 @@ uint64_t shard_lag_us(struct shard *s)
 	return since != 0 && now > since ? now - since : 0;
 }
 
-void shard_take_commits(struct shard *s, struct hist *to)
+void executor_take_commits(struct executor *s, struct hist *to)
 {
 	pthread_mutex_lock(&s->commits_lock);
 	if (s->commits_us.count > 0) {
@@ -186,17 +189,17 @@ void shard_take_commits(struct shard *s, struct hist *to)
 	pthread_mutex_unlock(&s->commits_lock);
 }
 
-void shard_free_batch(struct batch *b)
+void executor_free_batch(struct batch *b)
 {
 	free(b);
 }
 
-bool shard_idle(const struct shard *s)
+bool executor_idle(const struct executor *s)
 {
 	return !s->proposing && !s->inflight;
 }
 
-void shard_store_failed(struct shard *s, const struct err *e)
+void executor_store_failed(struct executor *s, const struct err *e)
 {
 	static struct log_limit limit;
 	uint64_t left_out;
@@ -206,8 +209,8 @@ void shard_store_failed(struct shard *s, const struct err *e)
 	if (log_allowed(&limit, &left_out))
 		log_error("store", "%s: %s; writes are blocked, retrying every second", s->name,
 			  e->text);
-	MARK(shard_stalls_on_a_full_disk);
-	shard_take_back(s);
+	MARK(executor_stalls_on_a_full_disk);
+	executor_take_back(s);
 	s->stalled_until_ms = clock_mono_ms() + STALL_MS;
 	if (s->leader)
 		loop_step_aside(s->all->loop, s->group);
@@ -215,7 +218,7 @@ void shard_store_failed(struct shard *s, const struct err *e)
 
 /* Were changes committed before the read arrived, but are not visible to it yet? If the store
  * cannot flush, or takes long, the read gets what there is. */
-static bool lacks_flush(const struct shard *s, const struct job *job)
+static bool lacks_flush(const struct executor *s, const struct job *job)
 {
 	uint64_t since_us = atomic_load_explicit(&s->unflushed_us, memory_order_relaxed);
 
@@ -223,7 +226,7 @@ static bool lacks_flush(const struct shard *s, const struct job *job)
 	       s->stalled_until_ms == 0 && clock_mono_us() < job->arrived_us + READ_WAIT_US;
 }
 
-bool shard_snapshot_must_wait(struct shard *s, const struct job *job)
+bool executor_snapshot_must_wait(struct executor *s, const struct job *job)
 {
 	return job->sql.flags & SQL_SNAPSHOT &&
 	       store_frozen_must_wait(s->store, job->ns,
@@ -233,7 +236,7 @@ bool shard_snapshot_must_wait(struct shard *s, const struct job *job)
 
 /* Reads stop waiting for the rest of the old log if it cannot be applied: the disk is full, there
  * is no leader to commit it, or a new leader has replaced it. */
-static void give_up_recovery_if_due(struct shard *s, uint64_t now_ms)
+static void give_up_recovery_if_due(struct executor *s, uint64_t now_ms)
 {
 	if (s->stalled_until_ms != 0)
 		atomic_store(&s->seen_before_start, 0);
@@ -241,27 +244,27 @@ static void give_up_recovery_if_due(struct shard *s, uint64_t now_ms)
 		atomic_store(&s->seen_before_start, s->commit);
 }
 
-void shard_set_leader_state(struct shard *s, enum shard_leader state)
+void executor_set_leader_state(struct executor *s, enum executor_leader state)
 {
 	atomic_store(&s->leader_state, state);
 }
 
-enum shard_leader shard_leader_state(struct shard *s)
+enum executor_leader executor_leader_state(struct executor *s)
 {
 	return atomic_load(&s->leader_state);
 }
 
-static bool lacks_quorum(struct shard *s, const struct job *job, uint64_t now_ms)
+static bool lacks_quorum(struct executor *s, const struct job *job, uint64_t now_ms)
 {
-	enum shard_leader state = shard_leader_state(s);
+	enum executor_leader state = executor_leader_state(s);
 
 	return job->kind == JOB_SQL && job->index > s->commit && job->index > s->applied &&
-	       (state == SHARD_LEADER_LOST ||
-		(state == SHARD_LEADER_AWAITED && now_ms >= job->deadline_ms));
+	       (state == EXECUTOR_LEADER_LOST ||
+		(state == EXECUTOR_LEADER_AWAITED && now_ms >= job->deadline_ms));
 }
 
 /* Passes on the jobs whose index is applied and visible. */
-static void serve_waiting(struct shard *s)
+static void serve_waiting(struct executor *s)
 {
 	struct job_list still;
 	uint64_t now = clock_mono_ms();
@@ -276,7 +279,7 @@ static void serve_waiting(struct shard *s)
 	job_list_init(&still);
 	for (struct job *job; (job = job_list_take(&s->waiting));) {
 		bool sql = job->kind == JOB_SQL && job->next == JOB_TO_POOL;
-		uint64_t index = sql ? shard_index_needed(s, job) : job->index;
+		uint64_t index = sql ? executor_index_needed(s, job) : job->index;
 		bool done = index <= s->applied;
 		if (done && sql &&
 		    (!store_readable(s->store, job->ns, index) || lacks_flush(s, job))) {
@@ -285,7 +288,7 @@ static void serve_waiting(struct shard *s)
 			if (!(job->sql.flags & SQL_SNAPSHOT))
 				atomic_store(&s->read_us, now * 1000);
 			done = false;
-		} else if (done && sql && shard_snapshot_must_wait(s, job)) {
+		} else if (done && sql && executor_snapshot_must_wait(s, job)) {
 			s->snapshots_wait = true;
 			done = false;
 		}
@@ -297,7 +300,7 @@ static void serve_waiting(struct shard *s)
 				 "this read needs; free some space in %s",
 				 s->all->conf->name, s->all->conf->data);
 		else if (lacks_quorum(s, job, now))
-			job_fail(job, ERR_NO_QUORUM, SHARD_NO_QUORUM_TEXT);
+			job_fail(job, ERR_NO_QUORUM, EXECUTOR_NO_QUORUM_TEXT);
 		else if (!sweep || now < job->deadline_ms)
 			job_list_add(&still, job);
 		else if (job->kind == JOB_WAL || job->kind == JOB_DIGEST)
@@ -316,7 +319,7 @@ static void serve_waiting(struct shard *s)
 }
 
 /* To be tried again. Dropping needs disk space too, even if it frees much more. */
-static void drop_later(struct shard *s, uint64_t ns)
+static void drop_later(struct executor *s, uint64_t ns)
 {
 	if (!ARRAY_GROW(s->drops, s->drops_n)) {
 		log_warn("store", "%s: files of a dropped namespace remain until the next start",
@@ -327,14 +330,14 @@ static void drop_later(struct shard *s, uint64_t ns)
 	s->drops_again_ms = clock_mono_ms() + STALL_MS;
 }
 
-static void drop(struct shard *s, uint64_t ns)
+static void drop(struct executor *s, uint64_t ns)
 {
 	struct err e;
 
 	/* Batches in progress may be for it: roll them back, the log brings the others again. */
-	if (!shard_idle(s)) {
+	if (!executor_idle(s)) {
 		MARK(namespace_dropped_with_batches_under_way);
-		shard_take_back(s);
+		executor_take_back(s);
 	}
 	int rc = store_drop(s->store, ns, &e);
 	if (rc == ERR_DISK_FULL || rc == ERR_NOMEM) {
@@ -348,7 +351,7 @@ static void drop(struct shard *s, uint64_t ns)
 	}
 }
 
-static void drop_again(struct shard *s)
+static void drop_again(struct executor *s)
 {
 	uint64_t *drops = s->drops;
 	size_t n = s->drops_n;
@@ -362,63 +365,63 @@ static void drop_again(struct shard *s)
 	free(drops);
 }
 
-static void handle(struct shard *s, struct shard_mail *m)
+static void handle(struct executor *s, struct executor_mail *m)
 {
 	switch (m->kind) {
-	case SHARD_SUBMIT:
+	case EXECUTOR_SUBMIT:
 		job_list_add(&s->queue, m->job);
 		break;
-	case SHARD_WAIT:
+	case EXECUTOR_WAIT:
 		job_list_add(&s->waiting, m->job);
 		break;
-	case SHARD_COMMIT:
+	case EXECUTOR_COMMIT:
 		if (m->index > s->commit) {
 			if (s->applied == s->commit)
 				atomic_store(&s->behind_since_us, m->at_us);
 			s->commit = m->index;
 		}
 		break;
-	case SHARD_ROLE:
+	case EXECUTOR_ROLE:
 		/* First apply everything that was committed before the change. */
-		shard_apply_committed(s);
+		executor_apply_committed(s);
 		if (s->leader && (!m->leader || m->term != s->term))
-			shard_lose_leadership(s);
+			executor_lose_leadership(s);
 		if (!s->leader || m->term != s->term)
 			s->ready = false;
 		s->leader = m->leader;
 		s->term = m->term;
 		break;
-	case SHARD_PROPOSED:
-		shard_on_proposed(s, m->token, m->index, m->term);
+	case EXECUTOR_PROPOSED:
+		executor_on_proposed(s, m->token, m->index, m->term);
 		break;
-	case SHARD_DROP:
+	case EXECUTOR_DROP:
 		drop(s, m->index);
 		break;
-	case SHARD_INSPECT:
-		shard_inspect_now(s, m->token);
+	case EXECUTOR_INSPECT:
+		executor_inspect_now(s, m->token);
 		break;
-	case SHARD_FLUSH:
+	case EXECUTOR_FLUSH:
 		if (s->stalled_until_ms == 0)
-			shard_flush_now(s);
+			executor_flush_now(s);
 		break;
-	case SHARD_OPTIONS:
+	case EXECUTOR_OPTIONS:
 		if (m->job)
 			job_list_add(&s->options.waiting, m->job);
 		break;
-	case SHARD_DRAIN:
-		shard_drain_begin(s, m->index, m->forced, m->grace_ms);
+	case EXECUTOR_DRAIN:
+		executor_drain_begin(s, m->index, m->forced, m->grace_ms);
 		break;
-	case SHARD_RELEASE:
-		s->drain = (struct shard_drain){0};
+	case EXECUTOR_RELEASE:
+		s->drain = (struct executor_drain){0};
 		break;
-	case SHARD_PROBE:
+	case EXECUTOR_PROBE:
 		s->want_probe = true;
 		break;
-	case SHARD_PIN:
+	case EXECUTOR_PIN:
 		s->want_pin = true;
 		break;
-	case SHARD_INSTALL:
-		shard_free_install(s->install);
+	case EXECUTOR_INSTALL:
+		executor_free_install(s->install);
 		s->install = m->install;
 		s->install_again_ms = 0;
 		break;
@@ -432,52 +435,52 @@ static void fail_all(struct job_list *l)
 }
 
 /* Settings may have changed since the last round. */
-static void update_limits(struct shard *s)
+static void update_limits(struct executor *s)
 {
 	struct store_options o;
 
-	shard_store_options(s, &o);
+	executor_store_options(s, &o);
 	store_set_limits(s->store, &o);
 }
 
 /* Handles the mail that waits; returns the monotonic time in us of the next round. */
 static uint64_t run(void *ctx)
 {
-	struct shard *s = ctx;
+	struct executor *s = ctx;
 	size_t offered = 0, lacks;
 
 	atomic_store(&s->lacks, 0);
 	struct mail *list = mailbox_take(&s->box, 0);
 
 	while (list) {
-		struct shard_mail *m = (struct shard_mail *)list;
+		struct executor_mail *m = (struct executor_mail *)list;
 		list = list->next;
-		offered += m->kind == SHARD_SUBMIT || m->kind == SHARD_WAIT ||
-			   m->kind == SHARD_INSPECT;
+		offered += m->kind == EXECUTOR_SUBMIT || m->kind == EXECUTOR_WAIT ||
+			   m->kind == EXECUTOR_INSPECT;
 		handle(s, m);
 		free(m);
 	}
 	update_limits(s);
 	drop_again(s);
-	uint64_t install_us = shard_install_now(s);
-	uint64_t large_us = shard_large_step(s);
+	uint64_t install_us = executor_install_now(s);
+	uint64_t large_us = executor_large_step(s);
 	/* Sends all answers to one client with one write. */
 	link_hold();
-	shard_apply_committed(s);
+	executor_apply_committed(s);
 	link_release();
 	serve_waiting(s);
-	uint64_t late_us = shard_look_at_late(s);
-	uint64_t options_us = shard_options_step(s);
-	shard_look_at_turn(s);
+	uint64_t late_us = executor_look_at_late(s);
+	uint64_t options_us = executor_options_step(s);
+	executor_look_at_turn(s);
 	/* Flush before the next batches: SQLite cannot commit while they are in its transaction. */
-	if (shard_may_begin(s) && shard_idle(s))
-		shard_flush_if_due(s);
-	shard_begin_batches(s);
-	uint64_t locks_us = shard_look_at_locks(s);
-	shard_drain_step(s);
-	uint64_t wake_us = shard_flush_if_due(s);
-	uint64_t pin_us = shard_pin_now(s);
-	shard_probe_step(s);
+	if (executor_may_begin(s) && executor_idle(s))
+		executor_flush_if_due(s);
+	executor_begin_batches(s);
+	uint64_t locks_us = executor_look_at_locks(s);
+	executor_drain_step(s);
+	uint64_t wake_us = executor_flush_if_due(s);
+	uint64_t pin_us = executor_pin_now(s);
+	executor_probe_step(s);
 	serve_waiting(s);
 	if (pin_us < wake_us)
 		wake_us = pin_us;
@@ -501,11 +504,11 @@ static uint64_t run(void *ctx)
 		wake_us = s->stalled_until_ms * 1000;
 	if (s->drops_n > 0 && s->drops_again_ms * 1000 < wake_us)
 		wake_us = s->drops_again_ms * 1000;
-	uint64_t begins_us = shard_begins_us(s, &lacks);
+	uint64_t begins_us = executor_begins_us(s, &lacks);
 	if (begins_us < wake_us)
 		wake_us = begins_us;
 	/* Work that waited for a flush continues at once. */
-	if (shard_may_begin(s))
+	if (executor_may_begin(s))
 		wake_us = 0;
 	if (offered)
 		mailbox_taken(&s->box, offered);
@@ -518,21 +521,21 @@ static uint64_t run(void *ctx)
 	return awaits && mailbox_waits(&s->box) ? 0 : wake_us;
 }
 
-uint64_t shard_step(struct shard *s)
+uint64_t executor_step(struct executor *s)
 {
 	return run(s);
 }
 
-bool shard_waits(struct shard *s)
+bool executor_waits(struct executor *s)
 {
 	return mailbox_waits(&s->box);
 }
 
-int shard_new(struct shards *all, uint32_t group, struct err *e)
+int executor_new(struct executors *all, uint32_t group, struct err *e)
 {
 	const struct agent_conf *conf = all->conf;
 	const struct snapshot_home home = {all->conf, all->env->disk, all->wal};
-	struct shard *s = calloc(1, sizeof *s);
+	struct executor *s = calloc(1, sizeof *s);
 	char dir[CONF_PATH_MAX + 96];
 	struct store_options o;
 
@@ -547,7 +550,7 @@ int shard_new(struct shards *all, uint32_t group, struct err *e)
 	job_list_init(&s->waiting);
 	job_list_init(&s->locked);
 	job_list_init(&s->turn.others);
-	shard_options_init(s);
+	executor_options_init(s);
 	s->inflight_last = &s->inflight;
 	pthread_mutex_init(&s->commits_lock, NULL);
 	pthread_mutex_init(&s->digest_lock, NULL);
@@ -556,14 +559,14 @@ int shard_new(struct shards *all, uint32_t group, struct err *e)
 	int rc = s->requests ? 0 : err_set(e, ERR_NOMEM, "no memory for a batch");
 	if (rc == 0)
 		rc = snapshot_place_find(&home, group, dir, sizeof dir, e);
-	shard_store_options(s, &o);
+	executor_store_options(s, &o);
 	o.dir = dir;
 	if (rc == 0)
 		rc = store_open(&s->store, &o, e);
 	if (rc == 0)
 		rc = snapshot_place_start(&home, group, s->store, &o, e);
 	if (rc == 0)
-		rc = shard_keep_own(s, e);
+		rc = executor_keep_own(s, e);
 	if (rc < 0) {
 		store_free(s->store);
 		free(s->requests);
@@ -587,26 +590,26 @@ int shard_new(struct shards *all, uint32_t group, struct err *e)
 	return 0;
 }
 
-uint64_t shard_committed_first(struct shard *s, uint64_t held)
+uint64_t executor_committed_first(struct executor *s, uint64_t held)
 {
 	if (held > s->commit)
 		s->commit = held;
 	return s->commit;
 }
 
-int shard_run(struct shard *s, struct err *e)
+int executor_run(struct executor *s, struct err *e)
 {
 	return strand_start(&s->strand, s->name, e);
 }
 
-void shard_stop(struct shard *s)
+void executor_stop(struct executor *s)
 {
 	strand_stop(&s->strand);
 	run(s);
-	s->drain = (struct shard_drain){0};
-	shard_lose_leadership(s);
-	shard_apply_committed(s);
-	shard_flush_now(s);
+	s->drain = (struct executor_drain){0};
+	executor_lose_leadership(s);
+	executor_apply_committed(s);
+	executor_flush_now(s);
 	fail_all(&s->waiting);
-	shard_options_stop(s);
+	executor_options_stop(s);
 }

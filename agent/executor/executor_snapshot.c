@@ -1,4 +1,4 @@
-#include "agent/shard/shard_state.h"
+#include "agent/executor/executor_state.h"
 
 #include "agent/members/namespace_list.h"
 #include "agent/snapshot/place.h"
@@ -17,19 +17,19 @@
 #define PIN_AGAIN_MS 50
 
 /* Removes from a replica's data what its table filter excludes. */
-int shard_keep_own(struct shard *s, struct err *e)
+int executor_keep_own(struct executor *s, struct err *e)
 {
 	if (s->group == META_GROUP)
 		return 0;
 	return own_filters_keep(s->all->conf, s->all->env->vfs, s->store, e);
 }
 
-void shard_pin(struct shard *s)
+void executor_pin(struct executor *s)
 {
-	shard_post(s, &(struct shard_mail){.kind = SHARD_PIN});
+	executor_post(s, &(struct executor_mail){.kind = EXECUTOR_PIN});
 }
 
-uint64_t shard_pin_now(struct shard *s)
+uint64_t executor_pin_now(struct executor *s)
 {
 	struct store_snapshot *pinned = NULL;
 	uint64_t now = clock_mono_ms();
@@ -41,13 +41,13 @@ uint64_t shard_pin_now(struct shard *s)
 		s->pin_until_ms = now + PIN_PATIENCE_MS;
 	/* Without a majority, batches may be in progress for any time, perhaps because the missing
 	 * nodes wait for this very copy. What is rolled back comes again through the log. */
-	if (now >= s->pin_until_ms && !shard_idle(s) && !s->taken_back) {
+	if (now >= s->pin_until_ms && !executor_idle(s) && !s->taken_back) {
 		MARK(batches_taken_back_for_a_copy);
-		shard_take_back(s);
-		shard_apply_committed(s);
+		executor_take_back(s);
+		executor_apply_committed(s);
 	}
 	/* While a flush is wanted no new batch begins, so it will happen. */
-	shard_flush_now(s);
+	executor_flush_now(s);
 	int rc = s->want_flush ? ERR_BUSY : store_snapshot_begin(s->store, &pinned, &e);
 	if (rc == ERR_BUSY)
 		return now < s->pin_until_ms ? s->pin_until_ms * 1000 : (now + PIN_AGAIN_MS) * 1000;
@@ -57,7 +57,7 @@ uint64_t shard_pin_now(struct shard *s)
 	return UINT64_MAX;
 }
 
-void shard_free_install(struct shard_install *i)
+void executor_free_install(struct executor_install *i)
 {
 	if (!i)
 		return;
@@ -66,42 +66,43 @@ void shard_free_install(struct shard_install *i)
 	free(i);
 }
 
-int shard_install(struct shard *s, const char *whole_dir, const struct manifest *m, struct err *e)
+int executor_install(struct executor *s, const char *whole_dir, const struct manifest *m,
+		     struct err *e)
 {
-	struct shard_install *i = calloc(1, sizeof *i);
+	struct executor_install *i = calloc(1, sizeof *i);
 
 	if (i)
 		i->whole_dir = strdup(whole_dir);
 	if (!i || !i->whole_dir) {
-		shard_free_install(i);
+		executor_free_install(i);
 		return err_set(e, ERR_NOMEM, "no memory to install a snapshot");
 	}
 	int rc = manifest_copy(&i->m, m, e);
 	if (rc < 0) {
-		shard_free_install(i);
+		executor_free_install(i);
 		return rc;
 	}
-	shard_post(s, &(struct shard_mail){.kind = SHARD_INSTALL, .install = i});
+	executor_post(s, &(struct executor_mail){.kind = EXECUTOR_INSTALL, .install = i});
 	return 0;
 }
 
 /* The snapshot has replaced the store. */
-static void installed(struct shard *s, uint64_t index)
+static void installed(struct executor *s, uint64_t index)
 {
 	s->awaits_snapshot = false;
-	shard_options_skipped(s);
+	executor_options_skipped(s);
 	s->applied = index;
 	if (s->commit < index)
 		s->commit = index;
 	if (s->group == META_GROUP)
-		shard_load_namespace_list(s);
+		executor_load_namespace_list(s);
 	atomic_store(&s->applied_shown, index);
 	atomic_store(&s->flushed_shown, index);
 	loop_applied(s->all->loop, s->group, index);
 	s->all->moved(s->all->ctx, s->group, index);
 }
 
-uint64_t shard_install_now(struct shard *s)
+uint64_t executor_install_now(struct executor *s)
 {
 	struct store_options o;
 	struct err e;
@@ -110,9 +111,9 @@ uint64_t shard_install_now(struct shard *s)
 		return UINT64_MAX;
 	if (clock_mono_ms() < s->install_again_ms)
 		return s->install_again_ms * 1000;
-	if (!shard_idle(s) || store_speculative(s->store) > 0)
-		shard_take_back(s);
-	shard_store_options(s, &o);
+	if (!executor_idle(s) || store_speculative(s->store) > 0)
+		executor_take_back(s);
+	executor_store_options(s, &o);
 	uint64_t index = s->install->m.index;
 	const struct snapshot_home home = {s->all->conf, s->all->env->disk, s->all->wal};
 	int rc = snapshot_place(&home, s->group, s->store, &o, s->install->whole_dir,
@@ -130,11 +131,11 @@ uint64_t shard_install_now(struct shard *s)
 	}
 	if (rc < 0)
 		agent_fatal("snapshot", &e);
-	if (shard_keep_own(s, &e) < 0)
+	if (executor_keep_own(s, &e) < 0)
 		agent_fatal("snapshot", &e);
 	log_info("snapshot", "%s: installed the snapshot at %llu", s->name,
 		 (unsigned long long)index);
-	shard_free_install(s->install);
+	executor_free_install(s->install);
 	s->install = NULL;
 	installed(s, index);
 	return 0;

@@ -5,7 +5,7 @@
  * because a membership change came between, the request is abandoned and its client tries again.
  * An empty entry then tells all nodes that no more parts will come (agent/wal/decided.h).
  */
-#include "agent/shard/shard_state.h"
+#include "agent/executor/executor_state.h"
 
 #include "common/clock.h"
 #include "common/mark.h"
@@ -13,16 +13,16 @@
 #define UNCOMMITTED_PARTS_MAX 8
 #define CLOSE_AGAIN_US 100000
 
-void shard_large_begin(struct shard *s, struct batch *b)
+void executor_large_begin(struct executor *s, struct batch *b)
 {
 	MARK(write_needs_several_entries);
 	b->large = s->fence = true;
-	s->large = (struct shard_large){.count = store_parts(s->store), .asked = true};
+	s->large = (struct executor_large){.count = store_parts(s->store), .asked = true};
 	s->pin_until_ms = 0;
 }
 
 /* The time that executing and proposing it has taken is not the majority's fault. */
-static void extend_deadline(const struct shard *s, const struct batch *b)
+static void extend_deadline(const struct executor *s, const struct batch *b)
 {
 	uint64_t until_ms = clock_mono_ms() + s->all->conf->request_ms;
 
@@ -30,9 +30,9 @@ static void extend_deadline(const struct shard *s, const struct batch *b)
 		b->writes.first->deadline_ms = until_ms;
 }
 
-bool shard_large_proposed(struct shard *s, struct batch *b, uint64_t *index)
+bool executor_large_proposed(struct executor *s, struct batch *b, uint64_t *index)
 {
-	struct shard_large *l = &s->large;
+	struct executor_large *l = &s->large;
 	bool placed = *index && (l->sent == 0 || *index == l->first + l->sent);
 
 	l->asked = false;
@@ -44,7 +44,7 @@ bool shard_large_proposed(struct shard *s, struct batch *b, uint64_t *index)
 	}
 	if (placed && ++l->sent < l->count)
 		return true;
-	*l = (struct shard_large){.close_us = !placed && l->sent ? 1 : 0};
+	*l = (struct executor_large){.close_us = !placed && l->sent ? 1 : 0};
 	if (placed)
 		extend_deadline(s, b);
 	else
@@ -52,9 +52,9 @@ bool shard_large_proposed(struct shard *s, struct batch *b, uint64_t *index)
 	return false;
 }
 
-static void propose_part(struct shard *s)
+static void propose_part(struct executor *s)
 {
-	struct shard_large *l = &s->large;
+	struct executor_large *l = &s->large;
 	struct err e;
 
 	if (s->leader && !s->proposing_void &&
@@ -63,29 +63,29 @@ static void propose_part(struct shard *s)
 	buf_clear(&s->payload);
 	if (s->leader && !s->proposing_void &&
 	    store_part(s->store, l->sent, l->first, &s->payload, &e))
-		shard_store_failed(s, &e);
+		executor_store_failed(s, &e);
 	if (s->leader && !s->proposing_void) {
 		l->asked = true;
-		shard_propose(s, s->proposing);
+		executor_propose(s, s->proposing);
 	} else {
-		shard_on_proposed(s, s->proposing, 0, 0);
+		executor_on_proposed(s, s->proposing, 0, 0);
 	}
 }
 
-void shard_propose_empty(struct shard *s)
+void executor_propose_empty(struct executor *s)
 {
-	struct batch *b = shard_new_batch();
+	struct batch *b = executor_new_batch();
 
 	if (!b)
 		return;
 	b->closes = true;
 	buf_clear(&s->payload);
-	shard_propose(s, b);
+	executor_propose(s, b);
 }
 
-uint64_t shard_large_step(struct shard *s)
+uint64_t executor_large_step(struct executor *s)
 {
-	struct shard_large *l = &s->large;
+	struct executor_large *l = &s->large;
 
 	if (l->count && !l->asked)
 		propose_part(s);
@@ -95,7 +95,7 @@ uint64_t shard_large_step(struct shard *s)
 		return UINT64_MAX;
 	if (clock_mono_us() >= l->close_us) {
 		l->close_us = clock_mono_us() + CLOSE_AGAIN_US;
-		shard_propose_empty(s);
+		executor_propose_empty(s);
 	}
 	return l->close_us;
 }

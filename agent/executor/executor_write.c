@@ -1,4 +1,4 @@
-#include "agent/shard/shard_state.h"
+#include "agent/executor/executor_state.h"
 
 #include "agent/members/features.h"
 #include "agent/base/fatal.h"
@@ -19,7 +19,7 @@
 /* Arguments: the node's name and its data directory. */
 #define DISK_FULL_TEXT "the disk of node %s is full: free some space in %s and writes will resume"
 
-static size_t batch_max(const struct shard *s)
+static size_t batch_max(const struct executor *s)
 {
 	size_t max = s->all->conf->batch_requests;
 
@@ -33,7 +33,7 @@ static bool is_step(const struct job *job)
 }
 
 /* The job that would begin the next entry; or NULL. */
-static struct job *next_write(const struct shard *s)
+static struct job *next_write(const struct executor *s)
 {
 	struct job *job = s->queue.first;
 
@@ -44,14 +44,14 @@ static struct job *next_write(const struct shard *s)
 
 /* Whether transactions take turns on a row without waiting for each other's entries (early.h). Each
  * COMMIT then runs at once, and the entries are gathered instead (agent/consensus/cork.h). */
-static bool is_hot(const struct shard *s)
+static bool is_hot(const struct executor *s)
 {
 	return s->answers_early && s->locked.first;
 }
 
 /* Group 0 has only one entry in progress at a time, so that the namespace list never contains
  * speculative changes. */
-static bool can_begin(const struct shard *s)
+static bool can_begin(const struct executor *s)
 {
 	unsigned max = s->group == META_GROUP
 			       ? 1
@@ -59,13 +59,13 @@ static bool can_begin(const struct shard *s)
 
 	return s->ready && s->stalled_until_ms == 0 && !s->proposing && !s->want_flush &&
 	       !s->fence && !s->taken_back && s->inflight_n < max && next_write(s) &&
-	       shard_options_are_current(s) && !shard_drain_holds(s, next_write(s));
+	       executor_options_are_current(s) && !executor_drain_holds(s, next_write(s));
 }
 
 /* An entry costs all nodes much more than the rows in it. So the next one is to have as many
  * requests as are in progress; those that have waited for GATHER_US are not kept any longer. A
  * single caller never waits. */
-static uint64_t begins_us(const struct shard *s, size_t *ret_lacks)
+static uint64_t begins_us(const struct executor *s, size_t *ret_lacks)
 {
 	size_t enough = 0;
 
@@ -79,14 +79,14 @@ static uint64_t begins_us(const struct shard *s, size_t *ret_lacks)
 	return *ret_lacks ? next_write(s)->arrived_us + GATHER_US : 0;
 }
 
-static bool may_begin(const struct shard *s)
+static bool may_begin(const struct executor *s)
 {
 	size_t lacks;
 
 	return can_begin(s) && begins_us(s, &lacks) <= clock_mono_us();
 }
 
-uint64_t shard_begins_us(const struct shard *s, size_t *ret_lacks)
+uint64_t executor_begins_us(const struct executor *s, size_t *ret_lacks)
 {
 	*ret_lacks = 0;
 	return s->leader && can_begin(s) ? begins_us(s, ret_lacks) : UINT64_MAX;
@@ -94,20 +94,20 @@ uint64_t shard_begins_us(const struct shard *s, size_t *ret_lacks)
 
 /* A step need not wait for entries in progress. Nor for a flush, unless it may need one. Nothing
  * passes a barrier. */
-static struct job *next_step(const struct shard *s)
+static struct job *next_step(const struct executor *s)
 {
 	if (!s->ready || s->stalled_until_ms != 0 || s->fence || s->taken_back)
 		return NULL;
 	for (struct job *job = s->queue.first; job && job->kind == JOB_SQL;
 	     job = job_of_mail(job->mail.next))
-		if (is_step(job) && !shard_drain_holds(s, job) &&
+		if (is_step(job) && !executor_drain_holds(s, job) &&
 		    (!s->want_flush ||
 		     (isolation_of(&job->sql) != ISOLATION_NATIVE && !job->request.aside)))
 			return job;
 	return NULL;
 }
 
-struct batch *shard_new_batch(void)
+struct batch *executor_new_batch(void)
 {
 	struct batch *b = calloc(1, sizeof *b);
 
@@ -120,7 +120,7 @@ struct batch *shard_new_batch(void)
 
 /* Takes the queued writes of the first one's namespace, up to the bound; the others keep their
  * order. */
-static size_t take_batch(struct shard *s, struct job_list *ret_jobs)
+static size_t take_batch(struct executor *s, struct job_list *ret_jobs)
 {
 	struct job_list rest;
 	struct job *first = next_write(s);
@@ -160,7 +160,7 @@ static size_t take_batch(struct shard *s, struct job_list *ret_jobs)
 	return ret_jobs->n;
 }
 
-void shard_propose(struct shard *s, struct batch *b)
+void executor_propose(struct executor *s, struct batch *b)
 {
 	struct blob *data = blob_new(s->payload.data, (uint32_t)s->payload.len);
 	struct err e;
@@ -177,7 +177,7 @@ void shard_propose(struct shard *s, struct batch *b)
 
 /* The first step of a transaction sets the level of its reads. If it has changed something, COMMIT
  * will show whether this node leads. */
-static bool first_needs_leader(const struct shard *s, const struct job *job)
+static bool first_needs_leader(const struct executor *s, const struct job *job)
 {
 	const struct store_request *r = &job->request;
 
@@ -185,11 +185,11 @@ static bool first_needs_leader(const struct shard *s, const struct job *job)
 		return true;
 	return !r->changed &&
 	       (job->sql.level == SQL_LINEARIZABLE || job->sql.min_index > s->applied ||
-		(job->local && shard_seen(s) > s->applied));
+		(job->local && executor_seen(s) > s->applied));
 }
 
 /* Must leadership be confirmed before this is answered? */
-static bool needs_leader(const struct shard *s, const struct job *job)
+static bool needs_leader(const struct executor *s, const struct job *job)
 {
 	switch (job->sql.step) {
 	case SQL_STEP_NONE:
@@ -208,7 +208,7 @@ static bool needs_leader(const struct shard *s, const struct job *job)
 
 /* A job that changed nothing is answered when the newest batch it may have seen is committed, or,
  * if none is in progress, when leadership is confirmed. */
-static void settle_other(struct shard *s, struct job *job, struct batch *own)
+static void settle_other(struct executor *s, struct job *job, struct batch *own)
 {
 	const struct store_request *r = &job->request;
 	struct batch *newest = r->settled ? NULL : own ? own : s->proposing;
@@ -231,7 +231,7 @@ static void settle_other(struct shard *s, struct job *job, struct batch *own)
 }
 
 /* Passes a transaction's long query to a reader; a first one after leadership is confirmed. */
-static void read_elsewhere(struct shard *s, struct job *job)
+static void read_elsewhere(struct executor *s, struct job *job)
 {
 	job->request.too_slow = false;
 	job->next = JOB_TO_POOL;
@@ -245,7 +245,7 @@ static void read_elsewhere(struct shard *s, struct job *job)
 		job_read(job);
 }
 
-void shard_queue_first(struct shard *s, struct job_list *jobs)
+void executor_queue_first(struct executor *s, struct job_list *jobs)
 {
 	for (struct job *job; (job = job_list_take(&s->queue));)
 		job_list_add(jobs, job);
@@ -254,7 +254,7 @@ void shard_queue_first(struct shard *s, struct job_list *jobs)
 	job_list_init(jobs);
 }
 
-static void pass_options(const struct shard *s, uint64_t ns, size_t requests_n)
+static void pass_options(const struct executor *s, uint64_t ns, size_t requests_n)
 {
 	struct namespace_list_row row = {0};
 
@@ -272,9 +272,9 @@ static void pass_options(const struct shard *s, uint64_t ns, size_t requests_n)
 }
 
 /* Runs the jobs on the writer connection. Proposes the batch, unless nothing changed. */
-static void execute(struct shard *s, struct job_list *jobs)
+static void execute(struct executor *s, struct job_list *jobs)
 {
-	struct batch *b = shard_new_batch();
+	struct batch *b = executor_new_batch();
 	struct job *list[BATCH_MAX];
 	size_t n = 0;
 	struct err e;
@@ -304,7 +304,7 @@ static void execute(struct shard *s, struct job_list *jobs)
 	if (rc < 0) {
 		/* SQLite aborted the transaction: start again from the committed state. */
 		if (rc != ERR_NOT_FOUND)
-			shard_store_failed(s, &e);
+			executor_store_failed(s, &e);
 		for (size_t i = 0; i < n; i++) {
 			store_wait_end(s->store, &list[i]->request);
 			job_fail_err(list[i], &e);
@@ -315,12 +315,12 @@ static void execute(struct shard *s, struct job_list *jobs)
 	bool wrote = s->payload.len > 0;
 	/* Steps run in their order, so the last one that got the writer back still has it. */
 	for (size_t i = n; i-- > 0;)
-		shard_turn_begin(s, list[i]);
+		executor_turn_begin(s, list[i]);
 	struct job_list later;
 	job_list_init(&later);
 	for (size_t i = 0; i < n; i++) {
 		s->want_flush |= list[i]->request.needs_flush;
-		/* It leaves the shard, and others must not queue behind it meanwhile. */
+		/* It leaves the executor, and others must not queue behind it meanwhile. */
 		if (list[i]->request.change == CHANGE_TO_PREPARE)
 			store_wait_end(s->store, &list[i]->request);
 		if (list[i]->request.too_slow)
@@ -330,63 +330,63 @@ static void execute(struct shard *s, struct job_list *jobs)
 		else if (list[i]->request.status == ERR_BUSY)
 			job_list_add(&later, list[i]); /* the entry is full */
 		else if (list[i]->request.status == ERR_LOCKED)
-			shard_wait_unlocked(s, list[i]);
+			executor_wait_unlocked(s, list[i]);
 		else if (list[i]->request.wrote)
 			job_list_add(&b->writes, list[i]);
 		else
 			settle_other(s, list[i], wrote ? b : NULL);
 	}
-	shard_wake_unlocked(s);
-	shard_queue_first(s, &later);
+	executor_wake_unlocked(s);
+	executor_queue_first(s, &later);
 	if (wrote && store_parts(s->store))
-		shard_large_begin(s, b);
+		executor_large_begin(s, b);
 	if (wrote)
-		shard_propose(s, b);
+		executor_propose(s, b);
 	else
 		free(b);
 }
 
-void shard_propose_mark(struct shard *s, struct batch *b, uint64_t number)
+void executor_propose_mark(struct executor *s, struct batch *b, uint64_t number)
 {
 	b->mark = true;
 	buf_clear(&s->payload);
 	record_put_mark(&s->payload, number);
 	s->fence = true;
-	shard_propose(s, b);
+	executor_propose(s, b);
 }
 
-static void mark(struct shard *s, struct job *job)
+static void mark(struct executor *s, struct job *job)
 {
-	struct batch *b = shard_new_batch();
+	struct batch *b = executor_new_batch();
 
 	if (!b) {
 		job_fail(job, ERR_NOMEM, "no memory for a mark");
 		return;
 	}
 	job_list_add(&b->writes, job);
-	shard_propose_mark(s, b, clock_wall_us());
+	executor_propose_mark(s, b, clock_wall_us());
 }
 
-bool shard_may_begin(const struct shard *s)
+bool executor_may_begin(const struct executor *s)
 {
 	return s->leader && (may_begin(s) || next_step(s));
 }
 
-static void fail_queue_full(struct shard *s)
+static void fail_queue_full(struct executor *s)
 {
-	for (struct job *job; (job = shard_give_up(s, &s->queue));)
+	for (struct job *job; (job = executor_give_up(s, &s->queue));)
 		job_fail(job, ERR_DISK_FULL, DISK_FULL_TEXT, s->all->conf->name,
 			 s->all->conf->data);
 }
 
 /* During a handover they wait until the next leader is known. */
-static void redirect_queue(struct shard *s)
+static void redirect_queue(struct executor *s)
 {
-	for (struct job *job; !s->drain.serial && (job = shard_give_up(s, &s->queue));)
+	for (struct job *job; !s->drain.serial && (job = executor_give_up(s, &s->queue));)
 		job_fail_not_leader(job);
 }
 
-void shard_begin_batches(struct shard *s)
+void executor_begin_batches(struct executor *s)
 {
 	struct job_list jobs;
 
@@ -415,13 +415,13 @@ void shard_begin_batches(struct shard *s)
 	}
 }
 
-void shard_on_proposed(struct shard *s, struct batch *b, uint64_t index, uint64_t term)
+void executor_on_proposed(struct executor *s, struct batch *b, uint64_t index, uint64_t term)
 {
 	bool is_void = s->proposing_void;
 
 	assert(b == s->proposing);
 	b->first = b->large ? b->first : index;
-	if (b->large && shard_large_proposed(s, b, &index))
+	if (b->large && executor_large_proposed(s, b, &index))
 		return;
 	if (b->closes && index != 0)
 		s->large.close_us = 0;
@@ -441,8 +441,8 @@ void shard_on_proposed(struct shard *s, struct batch *b, uint64_t index, uint64_
 	if (is_void)
 		MARK(proposal_refused_when_taken_back);
 	if (!is_void)
-		shard_take_back(s);
-	if (shard_idle(s))
+		executor_take_back(s);
+	if (executor_idle(s))
 		s->taken_back = false;
 	if (b->mark || b->large)
 		s->fence = false;
@@ -460,7 +460,7 @@ void shard_on_proposed(struct shard *s, struct batch *b, uint64_t index, uint64_
 	}
 	for (struct job *job; (job = job_list_take(&b->others));)
 		job_fail_not_leader(job);
-	shard_free_batch(b);
+	executor_free_batch(b);
 }
 
 static void answer_mark(struct job *job, uint64_t index)
@@ -473,7 +473,7 @@ static void answer_mark(struct job *job, uint64_t index)
 	buf_done(&b);
 }
 
-static void count_commits(struct shard *s, const struct batch *b)
+static void count_commits(struct executor *s, const struct batch *b)
 {
 	uint64_t now_us = clock_mono_us();
 
@@ -483,7 +483,7 @@ static void count_commits(struct shard *s, const struct batch *b)
 	pthread_mutex_unlock(&s->commits_lock);
 }
 
-void shard_answer_batch(struct shard *s, struct batch *b)
+void executor_answer_batch(struct executor *s, struct batch *b)
 {
 	if (!b->mark)
 		count_commits(s, b);
@@ -496,12 +496,12 @@ void shard_answer_batch(struct shard *s, struct batch *b)
 	}
 	for (struct job *job; (job = job_list_take(&b->others));)
 		job_reply_sql(job, b->index);
-	shard_free_batch(b);
+	executor_free_batch(b);
 }
 
 /* Resets the store to what is flushed. Later committed entries are applied again from the log, and
  * those in progress once they are committed. */
-void shard_take_back(struct shard *s)
+void executor_take_back(struct executor *s)
 {
 	struct err e;
 
@@ -514,16 +514,16 @@ void shard_take_back(struct shard *s)
 	s->taken_back = s->inflight != NULL || s->proposing != NULL;
 }
 
-void shard_lose_leadership(struct shard *s)
+void executor_lose_leadership(struct executor *s)
 {
-	bool any = !shard_idle(s);
+	bool any = !executor_idle(s);
 
 	s->leader = false;
 	s->ready = false;
 	s->fence = false;
 	store_transactions_end(s->store, "its node lost leadership");
 	if (any)
-		shard_take_back(s);
+		executor_take_back(s);
 	while (s->inflight) {
 		MARK(leadership_lost_with_a_batch_under_way);
 		struct batch *b = s->inflight;
@@ -534,13 +534,13 @@ void shard_lose_leadership(struct shard *s)
 				"leadership was lost during this write; it may still be committed");
 		for (struct job *job; (job = job_list_take(&b->others));)
 			job_fail_not_leader(job);
-		shard_free_batch(b);
+		executor_free_batch(b);
 	}
 	s->inflight_last = &s->inflight;
 	s->inflight_n = 0;
 	s->taken_back = s->proposing != NULL;
-	shard_large_step(s);
-	shard_queue_first(s, &s->locked);
-	shard_turn_end(s);
+	executor_large_step(s);
+	executor_queue_first(s, &s->locked);
+	executor_turn_end(s);
 	redirect_queue(s);
 }

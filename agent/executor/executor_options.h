@@ -17,19 +17,19 @@
  * If a group does not write the mark in time, the statement ends with ERR_UNKNOWN_OUTCOME, and
  * can be repeated.
  *
- * Threads: the shard's strand, except where noted.
+ * Threads: the executor's strand, except where noted.
  */
-#ifndef DROVER_AGENT_SHARD_SHARD_OPTIONS_H
-#define DROVER_AGENT_SHARD_SHARD_OPTIONS_H
+#ifndef DROVER_AGENT_EXECUTOR_EXECUTOR_OPTIONS_H
+#define DROVER_AGENT_EXECUTOR_EXECUTOR_OPTIONS_H
 
-#include "agent/shard/shard.h"
+#include "agent/executor/executor.h"
 
-#define SHARD_OPTIONS_SELECT "SELECT value FROM secrets WHERE name = 'options'"
-#define SHARD_OPTIONS_COUNT                                                                  \
+#define EXECUTOR_OPTIONS_SELECT "SELECT value FROM secrets WHERE name = 'options'"
+#define EXECUTOR_OPTIONS_COUNT                                                               \
 	"INSERT INTO secrets(name, value) VALUES('options', 1) ON CONFLICT(name) DO UPDATE " \
 	"SET value = value + 1"
 
-struct shard_options {
+struct executor_options {
 	uint64_t marked;	     /* the highest version in an applied mark */
 	atomic_bool doubts;	     /* the node's options may be older than a mark */
 	uint64_t proposed, again_us; /* the last mark proposed, and when it may be repeated */
@@ -40,18 +40,18 @@ struct shard_options {
 	struct job_list waiting; /* ALTER and DROP NAMESPACE */
 };
 
-void shard_options_init(struct shard *s);
-void shard_options_stop(struct shard *s);
+void executor_options_init(struct executor *s);
+void executor_options_stop(struct executor *s);
 /* Group 0's strand: the namespace list has options of this version. */
-void shard_options_loaded(struct shards *all, uint64_t version);
+void executor_options_loaded(struct executors *all, uint64_t version);
 /* Any thread: takes such a statement that group 0 has applied at `index`, and calls
  * job_reply_sql() when it is in effect. */
-void shard_options_await(struct shards *all, struct job *take_job, uint64_t index);
+void executor_options_await(struct executors *all, struct job *take_job, uint64_t index);
 
-void shard_options_marked(struct shard *s, uint64_t version); /* a mark is being applied */
-void shard_options_skipped(struct shard *s);		      /* a snapshot was installed */
-bool shard_options_are_current(const struct shard *s);	      /* any thread */
+void executor_options_marked(struct executor *s, uint64_t version); /* a mark is being applied */
+void executor_options_skipped(struct executor *s);		    /* a snapshot was installed */
+bool executor_options_are_current(const struct executor *s);	    /* any thread */
 /* Does what is due. Returns when to check again, in us. */
-uint64_t shard_options_step(struct shard *s);
+uint64_t executor_options_step(struct executor *s);
 
 #endif

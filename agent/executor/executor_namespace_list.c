@@ -1,4 +1,4 @@
-#include "agent/shard/shard_state.h"
+#include "agent/executor/executor_state.h"
 
 #include "agent/members/namespace_list.h"
 #include "agent/members/features.h"
@@ -17,7 +17,7 @@ static int namespace_list_add(void *ctx, const struct value *values, unsigned n)
 {
 	struct namespace_list_row *rows = ((void **)ctx)[0];
 	size_t *count = ((void **)ctx)[1];
-	struct shard *s = ((void **)ctx)[2];
+	struct executor *s = ((void **)ctx)[2];
 
 	assert(n == 3);
 	if (*count == NAMESPACE_LIST_MAX || values[1].s.n >= SQL_NAMESPACE_MAX)
@@ -33,7 +33,7 @@ static int namespace_list_add(void *ctx, const struct value *values, unsigned n)
 
 static void gone(void *ctx, const struct namespace_list_row *row)
 {
-	struct shard *s = ctx;
+	struct executor *s = ctx;
 	struct store *store = s->all->of[row->group]->store;
 	struct err e;
 
@@ -47,11 +47,11 @@ static void gone(void *ctx, const struct namespace_list_row *row)
 	if (store_mark_dropped(store, row->id, &e) < 0)
 		log_warn("store", "cannot record yet that namespace %llu was dropped: %s",
 			 (unsigned long long)row->id, e.text);
-	shard_drop(s->all->of[row->group], row->id);
+	executor_drop(s->all->of[row->group], row->id);
 }
 
 /* The table is missing: the data are from a version that did not have it. */
-static _Noreturn void cannot_read(struct shard *s, const struct err *why)
+static _Noreturn void cannot_read(struct executor *s, const struct err *why)
 {
 	struct err e = *why;
 
@@ -65,7 +65,7 @@ static _Noreturn void cannot_read(struct shard *s, const struct err *why)
 	agent_fatal("meta", &e);
 }
 
-static void load_namespace_list(struct shard *s)
+static void load_namespace_list(struct executor *s)
 {
 	struct namespace_list_row *rows = calloc(NAMESPACE_LIST_MAX, sizeof *rows);
 	size_t n = 0;
@@ -88,18 +88,19 @@ static void load_namespace_list(struct shard *s)
 
 static int options_version_row(void *ctx, const struct value *v, unsigned n)
 {
-	struct shard *s = ctx;
+	struct executor *s = ctx;
 
 	assert(n == 1);
-	shard_options_loaded(s->all, (uint64_t)v->i);
+	executor_options_loaded(s->all, (uint64_t)v->i);
 	return 0;
 }
 
-static void load_options_version(struct shard *s)
+static void load_options_version(struct executor *s)
 {
 	struct err e = {0};
 
-	if (store_select(s->store, META_NS, SHARD_OPTIONS_SELECT, options_version_row, s, &e) < 0)
+	if (store_select(s->store, META_NS, EXECUTOR_OPTIONS_SELECT, options_version_row, s, &e) <
+	    0)
 		cannot_read(s, &e);
 }
 
@@ -155,7 +156,7 @@ static int token_add(void *ctx, const struct value *v, unsigned n)
 	return 0;
 }
 
-static void load_members(struct shard *s)
+static void load_members(struct executor *s)
 {
 	struct members_read *m = calloc(1, sizeof *m);
 	bool changed = false;
@@ -182,7 +183,7 @@ static void load_members(struct shard *s)
 		log_info("members", "the list of members has changed");
 }
 
-static void load_users(struct shard *s)
+static void load_users(struct executor *s)
 {
 	struct users *u = s->all->users;
 	struct err e = {0};
@@ -194,7 +195,7 @@ static void load_users(struct shard *s)
 }
 
 /* Does the store contain uncommitted changes? */
-static bool speculates(const struct shard *s)
+static bool speculates(const struct executor *s)
 {
 	return !s->taken_back &&
 	       (s->proposing ||
@@ -204,7 +205,7 @@ static bool speculates(const struct shard *s)
 /* Level and incarnation are permanent, so they must be committed. On a leader whose own batches
  * hide them here, features_agreed reports the level when they are answered, and the incarnation is
  * read after the last of them. */
-static void load_features(struct shard *s)
+static void load_features(struct executor *s)
 {
 	struct err e = {0};
 
@@ -219,7 +220,7 @@ static void load_features(struct shard *s)
 
 static int comparison_row(void *ctx, const struct value *v, unsigned n)
 {
-	struct shard *s = ctx;
+	struct executor *s = ctx;
 	char *text = n == 1 && v->type == VALUE_TEXT ? strndup((const char *)v->s.p, v->s.n) : NULL;
 
 	pthread_mutex_lock(&s->digest_lock);
@@ -229,7 +230,7 @@ static int comparison_row(void *ctx, const struct value *v, unsigned n)
 	return 0;
 }
 
-static void load_comparison(struct shard *s)
+static void load_comparison(struct executor *s)
 {
 	struct err e = {0};
 
@@ -238,7 +239,7 @@ static void load_comparison(struct shard *s)
 		cannot_read(s, &e);
 }
 
-char *shard_comparison(struct shard *s)
+char *executor_comparison(struct executor *s)
 {
 	pthread_mutex_lock(&s->digest_lock);
 	char *text = s->comparison ? strdup(s->comparison) : NULL;
@@ -248,14 +249,14 @@ char *shard_comparison(struct shard *s)
 
 static int settings_row(void *ctx, const struct value *v, unsigned n)
 {
-	struct shard *s = ctx;
+	struct executor *s = ctx;
 
 	assert(n == 1);
 	settings_commit(s->all->env->settings, v->s, identity_get(s->all->identity).id, s->applied);
 	return 0;
 }
 
-static void load_settings(struct shard *s)
+static void load_settings(struct executor *s)
 {
 	struct err e = {0};
 
@@ -266,14 +267,14 @@ static void load_settings(struct shard *s)
 
 static int preferences_row(void *ctx, const struct value *v, unsigned n)
 {
-	struct shard *s = ctx;
+	struct executor *s = ctx;
 
 	assert(n == 1);
 	preferences_set(s->all->preferences, v->s, s->applied);
 	return 0;
 }
 
-static void load_preferences(struct shard *s)
+static void load_preferences(struct executor *s)
 {
 	struct err e = {0};
 
@@ -282,7 +283,7 @@ static void load_preferences(struct shard *s)
 		cannot_read(s, &e);
 }
 
-static void load_event_summary(struct shard *s)
+static void load_event_summary(struct executor *s)
 {
 	struct err e = {0};
 
@@ -292,7 +293,7 @@ static void load_event_summary(struct shard *s)
 }
 
 /* A node that could not ask the others before its start learns here that it must not run. */
-static void load_sqlite_versions(struct shard *s)
+static void load_sqlite_versions(struct executor *s)
 {
 	struct sqlite_versions *v = features_sqlite(s->all->features);
 	struct err e = {0};
@@ -305,7 +306,7 @@ static void load_sqlite_versions(struct shard *s)
 		agent_fatal("members", &e);
 }
 
-void shard_load_namespace_list(struct shard *s)
+void executor_load_namespace_list(struct executor *s)
 {
 	load_namespace_list(s);
 	load_options_version(s);
@@ -319,7 +320,7 @@ void shard_load_namespace_list(struct shard *s)
 	load_event_summary(s);
 }
 
-void shard_namespace_list_first(struct shard *s)
+void executor_namespace_list_first(struct executor *s)
 {
-	shard_load_namespace_list(s);
+	executor_load_namespace_list(s);
 }

@@ -1,5 +1,5 @@
 /* Answers requests whose entry takes longer than they can wait. */
-#include "agent/shard/shard_state.h"
+#include "agent/executor/executor_state.h"
 
 #include "common/clock.h"
 
@@ -22,12 +22,13 @@ static void answer_late(struct job_list *l, uint64_t now_ms, int status, const c
 		job_list_init(l);
 }
 
-uint64_t shard_look_at_late(struct shard *s)
+uint64_t executor_look_at_late(struct executor *s)
 {
 	uint64_t now_ms = clock_mono_ms();
 
 	/* It looks in fixed intervals, also between batches: otherwise the time of the next look
-	 * would change with every batch, and each time the shard's thread would have to be woken.
+	 * would change with every batch, and each time the executor's thread would have to be
+	 * woken.
 	 */
 	if (!s->inflight && s->late_ms == 0)
 		return UINT64_MAX;

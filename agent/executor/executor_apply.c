@@ -1,4 +1,4 @@
-#include "agent/shard/shard_state.h"
+#include "agent/executor/executor_state.h"
 
 #include "agent/members/namespace_list.h"
 #include "agent/wal/decided.h"
@@ -12,7 +12,7 @@
 #define ENTRIES_AT_ONCE 64
 #define BYTES_AT_ONCE (4u << 20)
 
-static int apply_mark(struct shard *s, const struct wal_entry *entry, struct err *e)
+static int apply_mark(struct executor *s, const struct wal_entry *entry, struct err *e)
 {
 	uint64_t index = entry->index;
 	struct slice payload = blob_slice(entry->data);
@@ -21,13 +21,13 @@ static int apply_mark(struct shard *s, const struct wal_entry *entry, struct err
 
 	bool options = record_head_decode(payload, &head) && head.mark & RECORD_MARK_OPTIONS;
 	if (options) /* before reads can see the entry's index */
-		shard_options_marked(s, head.mark & ~RECORD_MARK_OPTIONS);
+		executor_options_marked(s, head.mark & ~RECORD_MARK_OPTIONS);
 	int rc = store_apply(s->store, index, entry->term, slice_of(payload.p, 0), e);
 	if (rc != 0 || options)
 		return rc;
 
 	rc = store_flush(s->store, 0, e);
-	if (rc == 0 && shard_digest_begin(s, index, &why) < 0)
+	if (rc == 0 && executor_digest_begin(s, index, &why) < 0)
 		log_warn("store", "%s: no digest at %llu: %s", s->name, (unsigned long long)index,
 			 why.text);
 	return rc;
@@ -40,7 +40,7 @@ static bool is_mark(const struct wal_entry *entry)
 }
 
 /* Applies an entry that is not one of this node's own speculative batches. */
-static int apply_entry(struct shard *s, const struct wal_entry *entry, struct err *e)
+static int apply_entry(struct executor *s, const struct wal_entry *entry, struct err *e)
 {
 	int rc = 0;
 
@@ -56,7 +56,7 @@ static int apply_entry(struct shard *s, const struct wal_entry *entry, struct er
 	return rc;
 }
 
-static struct batch *take_inflight(struct shard *s)
+static struct batch *take_inflight(struct executor *s)
 {
 	struct batch *b = s->inflight;
 
@@ -68,7 +68,7 @@ static struct batch *take_inflight(struct shard *s)
 }
 
 /* `changed`: this entry changed the group's data. */
-static void settle(struct shard *s, uint64_t index, bool changed)
+static void settle(struct executor *s, uint64_t index, bool changed)
 {
 	s->applied = index;
 	if (changed && s->unflushed_us == 0)
@@ -76,25 +76,25 @@ static void settle(struct shard *s, uint64_t index, bool changed)
 	/* Do it before others learn of the entry, and before the next entry lets SQLite commit
 	 * it. */
 	if (changed && s->group == META_GROUP)
-		shard_load_namespace_list(s);
+		executor_load_namespace_list(s);
 	atomic_store(&s->applied_shown, index);
 	struct batch *b = s->inflight && s->inflight->index == index ? take_inflight(s) : NULL;
 	bool large = b && b->large;
 	if (b) {
 		if (b->mark || large)
 			s->fence = false;
-		shard_answer_batch(s, b);
+		executor_answer_batch(s, b);
 	}
-	if (s->taken_back && shard_idle(s)) {
+	if (s->taken_back && executor_idle(s)) {
 		MARK(taken_back_batches_came_through_the_log);
 		s->taken_back = false;
 	}
 	if (large) /* the store could not restore it if SQLite rolled back */
-		shard_flush_now(s);
+		executor_flush_now(s);
 }
 
 /* Applies a range of the log, or sets `undecided`. */
-static void apply_from_log(struct shard *s, uint64_t to)
+static void apply_from_log(struct executor *s, uint64_t to)
 {
 	struct wal_entry entries[ENTRIES_AT_ONCE];
 	size_t want =
@@ -111,7 +111,7 @@ static void apply_from_log(struct shard *s, uint64_t to)
 	if (rc == ERR_NOT_FOUND) {
 		s->awaits_snapshot = true;
 		if (store_is_unfinished(s->store))
-			shard_take_back(s);
+			executor_take_back(s);
 		return;
 	}
 	if (rc < 0)
@@ -127,11 +127,11 @@ static void apply_from_log(struct shard *s, uint64_t to)
 	}
 	wal_entries_unref(entries, n);
 	if (rc < 0)
-		shard_store_failed(s, &e);
+		executor_store_failed(s, &e);
 }
 
 /* The oldest batch that the store has, if its first entry has an index. */
-static const struct batch *own_batch(const struct shard *s)
+static const struct batch *own_batch(const struct executor *s)
 {
 	const struct batch *own = s->inflight ? s->inflight : s->proposing;
 
@@ -139,7 +139,7 @@ static const struct batch *own_batch(const struct shard *s)
 }
 
 /* false: more entries must be committed first. */
-static bool apply_next(struct shard *s)
+static bool apply_next(struct executor *s)
 {
 	const struct batch *own = own_batch(s);
 
@@ -154,7 +154,7 @@ static bool apply_next(struct shard *s)
 	return true;
 }
 
-void shard_apply_committed(struct shard *s)
+void executor_apply_committed(struct executor *s)
 {
 	uint64_t before = s->applied;
 
@@ -174,12 +174,12 @@ void shard_apply_committed(struct shard *s)
 		atomic_store(&s->behind_since_us, 0);
 }
 
-uint64_t shard_applicable(struct shard *s, uint64_t last_index)
+uint64_t executor_applicable(struct executor *s, uint64_t last_index)
 {
-	return atomic_load(&s->undecided_commit) == last_index ? shard_applied(s) : last_index;
+	return atomic_load(&s->undecided_commit) == last_index ? executor_applied(s) : last_index;
 }
 
-bool shard_is_replaying(struct shard *s)
+bool executor_is_replaying(struct executor *s)
 {
 	uint64_t since_ms = atomic_load_explicit(&s->replay_since_ms, memory_order_relaxed);
 

@@ -1,5 +1,5 @@
-/* What a shard's store is given: its settings, and its ways back to the node. */
-#include "agent/shard/shard_state.h"
+/* What an executor's store is given: its settings, and its ways back to the node. */
+#include "agent/executor/executor_state.h"
 
 #include "agent/members/features.h"
 #include "agent/members/namespace_list.h"
@@ -10,13 +10,13 @@
 /* Fixed, so that a low statement_ms cannot prevent its own correction. */
 #define META_STATEMENT_MS 10000
 
-static void flush(void *shard)
+static void flush(void *executor)
 {
-	shard_flush_soon(shard);
+	executor_flush_soon(executor);
 }
 
-static int read_log(void *shard, uint64_t from, uint64_t to, store_take_entry *take, void *take_ctx,
-		    struct err *e)
+static int read_log(void *executor, uint64_t from, uint64_t to, store_take_entry *take,
+		    void *take_ctx, struct err *e)
 {
 	struct wal_entry entries[ENTRIES_AT_ONCE];
 	int rc = 0;
@@ -24,7 +24,7 @@ static int read_log(void *shard, uint64_t from, uint64_t to, store_take_entry *t
 	for (size_t n = 0; from <= to && rc == 0; from += n) {
 		size_t want =
 			to - from < ENTRIES_AT_ONCE ? (size_t)(to - from + 1) : ENTRIES_AT_ONCE;
-		rc = shard_read_log(shard, from, want, BYTES_AT_ONCE, entries, &n, e);
+		rc = executor_read_log(executor, from, want, BYTES_AT_ONCE, entries, &n, e);
 		if (rc || n == 0)
 			return rc ? rc : err_set(e, ERR_NOT_FOUND, "the log ends before the data");
 		for (const struct wal_entry *at = entries; at < entries + n && rc == 0; at++)
@@ -35,21 +35,21 @@ static int read_log(void *shard, uint64_t from, uint64_t to, store_take_entry *t
 	return rc;
 }
 
-static void replaced(void *shard)
+static void replaced(void *executor)
 {
-	const struct shards *all = ((struct shard *)shard)->all;
+	const struct executors *all = ((struct executor *)executor)->all;
 
 	all->replaced(all->ctx);
 }
 
-static bool has_feature(const struct shard *s, enum feature feature)
+static bool has_feature(const struct executor *s, enum feature feature)
 {
 	return s->group != META_GROUP && s->all->features && features_on(s->all->features, feature);
 }
 
-void shard_store_options(struct shard *s, struct store_options *ret_options)
+void executor_store_options(struct executor *s, struct store_options *ret_options)
 {
-	const struct shards *all = s->all;
+	const struct executors *all = s->all;
 	const struct agent_conf *conf = all->conf;
 
 	*ret_options = (struct store_options){
