@@ -9,7 +9,7 @@
 
 #define DIGESTS_MAX 10000
 #define NEXT_NAME_BYTES 68
-#define ADVICE "rewrite the statement before the cutover; drover-mysql(7) lists what is supported"
+#define ADVICE "rewrite the statement before the cutover; see drover-mysql-differences(7)"
 
 enum {
 	NO_SUCH_DATABASE = 1049,

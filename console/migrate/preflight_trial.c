@@ -62,7 +62,7 @@ static int create_object(struct preflight *p, struct stored_object *o, struct er
 		preflight_add(p, FINDING_ERROR,
 			      e->code == ERR_EXISTS ? "rename it: drover ignores the case of names"
 						    : "change or drop it in the source; "
-						      "drover-mysql(7) lists what is supported",
+						      "see drover-mysql-differences(7)",
 			      "rejected by %s", e->text);
 	json_object_set_new(p->rejected, o->name, json_true());
 	free(o->sql);
