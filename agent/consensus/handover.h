@@ -4,7 +4,7 @@
  * entries. So every deliberate transfer has three steps:
  *
  *   1. Drain. The group's executor lets open transactions and entries finish, and starts no new
- * ones.
+ *      ones.
  *   2. Transfer. Raft hands over, while the executor keeps arriving requests in its queue.
  *   3. Release. Once the next leader is known, the executor redirects those requests to it. If the
  *      transfer has failed, it executes them.

@@ -220,8 +220,7 @@ struct fs_attr {
 	uint64_t size;
 	uint64_t stored; /* bytes in pieces, without holes */
 	int64_t atime_ns, mtime_ns, ctime_ns;
-	uint64_t generation; /* rises with each change of the contents, or of a directory's entries
-			      */
+	uint64_t generation; /* rises with each change of the contents or a directory's entries */
 	uint64_t parent;     /* directories */
 };
 

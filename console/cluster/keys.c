@@ -378,9 +378,9 @@ int keys_rotate(struct cli *cli, struct keys_owner *o, struct err *e)
 	if (o->node && !conf_is_here(o->node))
 		return err_set(
 			e, ERR_REFUSED,
-			"%s is on another host, and its key never leaves that host; remove "
-			"the node and add it again (drover-membership(7)), or run this command "
-			"there with a copy of cluster.ini",
+			"%s is on another host, and its key never leaves that host; remove the "
+			"node and add it again (drover-membership(7)), or run this command there "
+			"with a copy of cluster.ini",
 			o->node->name);
 	snprintf(next, sizeof next, "%s.next", o->key);
 	if (tls && access(cli->conf->tls.ca_key, R_OK) != 0)

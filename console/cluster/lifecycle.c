@@ -246,8 +246,7 @@ static int report_omitted(struct cli *cli, const struct node_set *set, bool only
 		fprintf(stderr,
 			"drover %s: the member %s is left out, because cluster.ini does not list "
 			"it; do this on its host, or add a section [node %u] "
-			"(drover-membership(7), "
-			"'With a join token')\n",
+			"(drover-membership(7), 'With a join token')\n",
 			cli->command->name, json_field_text(m, "name"), id);
 		code = EXIT_DEGRADED;
 	}

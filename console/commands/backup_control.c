@@ -445,10 +445,10 @@ const struct command command_backup_enable = {
 	.details = "From then on the cluster itself ships all namespaces, users, settings and file "
 		   "contents, compressed and encrypted. URL is a directory that all nodes share, "
 		   "or s3://BUCKET/PREFIX, with "
-		   "?endpoint=https://HOST:PORT&region=REGION&style=virtual as "
-		   "needed. The key file is created if it does not exist; keep a copy. The command "
-		   "waits for the first base copy. Repeat it to change the credentials or a "
-		   "setting; the other settings stay. See drover-backup(7).",
+		   "?endpoint=https://HOST:PORT&region=REGION&style=virtual as needed. The key "
+		   "file is created if it does not exist; keep a copy. The command waits for the "
+		   "first base copy. Repeat it to change the credentials or a setting; the other "
+		   "settings stay. See drover-backup(7).",
 	.flags = enable_flags,
 	.run = run_enable,
 };

@@ -228,10 +228,9 @@ const struct command command_check = {
 		"them. The clients never retry or reconnect; a lost connection gives exit code "
 		"1.\n\n"
 		"With --history, nothing is started: a history in JSON lines (see "
-		"drover-formats(7)) is checked against its consistency model. Exit codes: "
-		"0 "
-		"consistent, 7 violated (the operations are listed), 1 undecided within the "
-		"search limits.",
+		"drover-formats(7)) is checked against its consistency model. Exit codes: 0 "
+		"consistent, 7 violated (the operations are listed), 1 undecided within the search "
+		"limits.",
 	.flags = check_flags,
 	.run = run_check,
 };

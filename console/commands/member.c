@@ -493,10 +493,10 @@ const struct command command_member = {
 		   "nodes, waits until it has left every group, stops its agent and comments out "
 		   "its section in cluster.ini; its data is kept. If files would be lost, it lists "
 		   "them and requires --force, as it does for a replica that may have offline "
-		   "writes. Only one change runs at a time. set NODE changes its "
-		   "priority or zone; see drover-placement(7). token prints a "
-		   "secret for 'droverd --join' on a host without ssh access. To replace a dead "
-		   "node, add the new one, then remove the dead one; see drover-membership(7).",
+		   "writes. Only one change runs at a time. set NODE changes its priority or zone; "
+		   "see drover-placement(7). token prints a secret for 'droverd --join' on a host "
+		   "without ssh access. To replace a dead node, add the new one, then remove the "
+		   "dead one; see drover-membership(7).",
 	.flags = flags,
 	.reads = "list",
 	.run = run_member,

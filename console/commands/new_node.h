@@ -16,8 +16,7 @@ struct new_node {
 	struct cli *cli;
 	const json_t *list;	/* the members before the change (members_list) */
 	struct conf_node node;	/* as cluster.ini is to have it; without its key */
-	struct conf_node files; /* the same, but with the directory on this machine where its files
-				   are made */
+	struct conf_node files; /* the same, with the local directory where its files are made */
 	struct make_listeners listeners;
 	struct far_host host; /* with --ssh */
 	bool was_there;	      /* `files` has a directory that existed before */

@@ -498,10 +498,9 @@ const struct command command_wal = {
 		"before and after). DDL appears as the statement. If several nodes are named and "
 		"one fails, reading continues on the next from the same entry.\n\n"
 		"With -o json, --from and -f this is the change feed; "
-		"drover-change-data-capture(7) describes "
-		"its format and how to resume. It never skips entries: it exits with 8 if they "
-		"are no longer in the log, if the cluster is another incarnation, or if the log "
-		"ends before --from.",
+		"drover-change-data-capture(7) describes its format and how to resume. It never "
+		"skips entries: it exits with 8 if they are no longer in the log, if the cluster "
+		"is another incarnation, or if the log ends before --from.",
 	.flags = wal_flags,
 	.run = run_wal,
 };

@@ -139,9 +139,8 @@ int ssh_make_dir(const struct cluster_conf *conf, const struct conf_node *node, 
 		if (uid && others && uid != others)
 			fprintf(stderr,
 				"%s: the account drover has uid %lu on its host, but %lu on "
-				"another, so "
-				"they cannot share a backup directory (drover-membership(7), 'The "
-				"service account')\n",
+				"another, so they cannot share a backup directory "
+				"(drover-membership(7), 'The service account')\n",
 				node->name, uid, others);
 	}
 	buf_done(&said);

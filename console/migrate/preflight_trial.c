@@ -61,8 +61,8 @@ static int create_object(struct preflight *p, struct stored_object *o, struct er
 	if (!preflight_is_consequence(p, o->sql, e))
 		preflight_add(p, FINDING_ERROR,
 			      e->code == ERR_EXISTS ? "rename it: drover ignores the case of names"
-						    : "change or drop it in the source; "
-						      "see drover-mysql-differences(7)",
+						    : "change or drop it in the source; see "
+						      "drover-mysql-differences(7)",
 			      "rejected by %s", e->text);
 	json_object_set_new(p->rejected, o->name, json_true());
 	free(o->sql);

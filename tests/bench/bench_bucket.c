@@ -29,8 +29,8 @@ static struct figure idle[FIGURES_N] = {
 	 .goal = 999,
 	 .at_most = true,
 	 .method = "three data groups, a mounted file system and a scheduled event; ten minutes "
-		   "times "
-		   "144, one base copy with its expiry, one comparison, and 96 for hourly probes"},
+		   "times 144, one base copy with its expiry, one comparison, and 96 for hourly "
+		   "probes"},
 	{.name = "bucket_idle_reads",
 	 .what = "  its read requests",
 	 .unit = "/day",

@@ -1,7 +1,8 @@
 /* Measures the log alone: the duration of a sync, the throughput, and the time to open it.
  *
- *   wal_bench [DIRECTORY [MEBIBYTES]]     a directory on the disk to measure (.), MiB to recover
- * (1024)
+ *   wal_bench [DIRECTORY [MEBIBYTES]]
+ *
+ * DIRECTORY is on the disk to measure (.), and MEBIBYTES is how much to recover (1024).
  */
 #include "agent/wal/writer.h"
 

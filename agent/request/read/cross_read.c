@@ -33,10 +33,10 @@ static int resolve(const struct job *job, struct attached *a, struct err *e)
 					 job_user(job), NAME(name));
 		if (group != job->group)
 			return my_refuse(e, 1235, "42000",
-					 "This version of drover doesn't yet support 'one query "
-					 "on databases of different data groups' (%.*s and %.*s); "
-					 "query them "
-					 "separately, or keep the tables in one database",
+					 "This version of drover doesn't yet support 'one query on "
+					 "databases of different data groups' (%.*s and %.*s); "
+					 "query them separately, or keep the tables in one "
+					 "database",
 					 NAME(job->sql.namespace), NAME(name));
 	}
 	return a->n ? 0 : err_set(e, ERR_PROTOCOL, "the SQL request is malformed");
