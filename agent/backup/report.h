@@ -2,7 +2,7 @@
  *
  * The shipper updates it on the leader, and the others copy the leader's. A field keeps its value
  * until there is a newer one, so a new leader that cannot reach the repository still reports the
- * lag. docs/operations/backup.md lists the fields.
+ * lag. drover-backup(1) lists the fields.
  *
  * Threads: any.
  */

@@ -1,5 +1,5 @@
 /* Lists the changes in a log entry one by one, and formats them as the JSON of the change feed
- * (drover-backup(7), "The change feed"), for the command line, the console and HTTP.
+ * (drover-change-data-capture(7)), for the command line, the console and HTTP.
  *
  * Reported are the rows that transactions inserted, updated and deleted, the statements that are
  * replicated as text, and the counters of AUTOINCREMENT. Entries that change no data (a new

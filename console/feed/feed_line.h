@@ -1,4 +1,4 @@
-/* Parses a line of the change feed (`drover wal -o json`; see drover-backup(7), "The change feed").
+/* Parses a line of the change feed (`drover wal -o json`; see drover-change-data-capture(7)).
  *
  * Threads: any.
  */

@@ -2,7 +2,7 @@
  * time. verdict.h judges it. Fault runs and the simulator record histories, and other programs can
  * too.
  *
- * A history file (drover-formats(7), "History files") consists of JSON lines. The first
+ * A history file (drover-formats(7)) consists of JSON lines. The first
  * line is the head and names the kind; every other line is an event. The order of the lines is the
  * order in time: an operation whose completion is above another's invocation was over before the
  * other began. A recorder must therefore write the invocation before it sends a request, and the

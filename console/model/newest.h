@@ -5,7 +5,7 @@
  * asked if there is one.
  *
  * Changes are put into the mailbox as texts: one line of JSON each, in the format of the change
- * feed (drover-backup(7)).
+ * feed (drover-change-data-capture(7)).
  *
  * Threads: one thread calls these functions, none of which waits for an agent. Pages are decoded on
  * a thread of this module.

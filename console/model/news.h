@@ -16,7 +16,7 @@
  *   past      from before the console was opened (past.h): {"line":"…"}, an event in a log, or
  *             {"samples":[…]}, newest first, as in the agent's history but with "at_us"
  *   log       {"line":"2026-01-31T23:59:59.123Z info  raft  …"}: a line of an agent's log
- *   entry     a change in a log, in the format of the change feed: drover-backup(7)
+ *   entry     a change in a log, in the format of the change feed: drover-change-data-capture(7)
  *   command   a command of the operator: {"id":7,"text":"kill n2"} when it begins,
  *             {"id":7,"code":0,"ms":31,"says":"…"} when it ends
  *   load      how fast each worker of a load test on this machine is: {"phase":"populate|mixed",
