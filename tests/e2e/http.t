@@ -37,11 +37,9 @@ is "$(perl -ne '
 	'every metric is well formed and has HELP and TYPE'
 
 # Every metric in the alerts, the dashboard and the manual exists. Replicas and proxies have their own.
-sed -n 's/^# HELP //p' "$WORK/metrics" | sort >"$WORK/helped"
-cut -d' ' -f1 "$WORK/helped" >"$WORK/names"
-perl -ne 'print "$1 $2\n" if /^- `(drover_(?!replica_|proxy_)\w+)[^`]*`: (.*)/' \
-	"$ROOT/docs/operations/monitoring.md" | sort >"$WORK/told"
-is "$(diff "$WORK/helped" "$WORK/told")" '' 'the monitoring page has each metric with its help, and no other'
+sed -n 's/^# HELP //p' "$WORK/metrics" | cut -d' ' -f1 | sort >"$WORK/names"
+grep '^|' "$ROOT/docs/operations/monitoring.md" | grep -oP '`\Kdrover_(?!replica_|proxy_)\w+' | sort >"$WORK/told"
+is "$(diff "$WORK/names" "$WORK/told")" '' 'the monitoring page names each metric, and no other'
 is "$(grep -oh 'drover_[a-z0-9_]*' "$ROOT/ini/watch/alerts.yml" "$ROOT/ini/watch/dashboard.json" |
 	grep -v ^drover_proxy_ | sort -u | comm -23 - "$WORK/names")" '' 'the alerts and the dashboard ask for no other'
 

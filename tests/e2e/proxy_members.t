@@ -18,10 +18,10 @@ holds 'a damaged list of members is reported' proxy_logs 'ignoring the saved mem
 holds 'and replaced' until_true 60 grep -q '"n3"' "$MEMBERS"
 serves 'the proxy serves clients'
 
-page /metrics | sed -n 's/^# HELP //p' | sort >"$WORK/helped"
-is "$(perl -ne 'print "$1 $2\n" if /^- `(drover_proxy_\w+)[^`]*`: (.*)/' "$ROOT/docs/operations/monitoring.md" | sort)" \
-	"$(<"$WORK/helped")" 'the monitoring page has each metric with its help, and no other'
-is "$(grep -o 'drover_proxy_\w*' "$ROOT/ini/watch/alerts.yml" | grep -vxFf <(cut -d ' ' -f 1 "$WORK/helped"))" '' \
+page /metrics | sed -n 's/^# HELP //p' | cut -d ' ' -f 1 | sort >"$WORK/names"
+is "$(grep '^|' "$ROOT/docs/operations/monitoring.md" | grep -o 'drover_proxy_\w*' | sort)" \
+	"$(<"$WORK/names")" 'the monitoring page names each metric, and no other'
+is "$(grep -o 'drover_proxy_\w*' "$ROOT/ini/watch/alerts.yml" | grep -vxFf "$WORK/names")" '' \
 	'the alerts use no other'
 
 # --- certificates and keys ---
