@@ -1,5 +1,5 @@
 #!/bin/bash
-# The programs of docs/applications/connecting.md, exactly as printed there: each order counts once, also when
+# The programs of docs/applications/connecting.md and examples/, unchanged: each order counts once, also when
 # the first node is dead or the response to COMMIT is lost.
 # Needs: mariadb pymysql mysql2 go php jdbc
 # shellcheck source=tests/e2e/lib.sh
@@ -8,10 +8,11 @@ unshare_test --net
 cd "$WORK" || exit 1
 
 block=0
-for file in setup.sh proxy.sh failover.sh order.py order.mjs order.go order.php Order.java; do
+for file in setup.sh proxy.sh failover.sh order.py; do
 	"$ROOT/scripts/examples" --block $((++block)) "$ROOT/docs/applications/connecting.md" >$file ||
 		give_up "the page has $file"
 done
+cp "$ROOT"/examples/{order.mjs,order.go,order.php,Order.java} . || give_up 'examples/ has the other programs'
 ln -s "$ROOT/build/clients/node_modules" .
 run_is 0 'the Go program compiles' \
 	env GOPATH=/usr/share/gocode GO111MODULE=off GOFLAGS= GOCACHE="$WORK/go" go build -o order order.go
