@@ -126,7 +126,7 @@ all: $(B)/drover $(B)/droverd $(B)/drover-mount
 
 help:
 	@echo 'make up        install dependencies, build, start a three-node cluster in ./demo'
-	@echo 'make check     install a few small packages, build, and run the tests that need nothing else'
+	@echo 'make check     install a few packages, build, and run unit tests, simulator and a test of each feature'
 	@echo 'make check-full  all tests: also with containers, database servers and earlier releases'
 	@echo 'make test      TESTS="kill test_wal": these tests, building only what they need'
 	@echo 'make           build only          make bench   run the benchmarks; prints a table and JSON'
@@ -285,7 +285,7 @@ $(TEST_LIB): $(call obj,$(TESTLIB_SRC))
 	$(call say,AR    $@)
 	$(Q)$(AR) rcs $@ $^
 
-# Where there is gold, it links the 200 unit tests, in a third of the time.
+# Where there is gold, it links the 300 test programs, in a third of the time.
 FAST_LINKER := $(shell $(CC) -fuse-ld=gold -Wl,--version >/dev/null 2>&1 && echo -fuse-ld=gold)
 
 $(B)/unit/%: $(B)/obj/tests/unit/%.o $(call obj,tests/unit/alloc_failure.c) $(TEST_LIB) $(LIBS)
@@ -303,7 +303,7 @@ PEER_BIN := $(if $(wildcard /usr/include/dqlite.h),$(DQLITE_BIN)) \
 $(PROG_BIN) $(DQLITE_BIN): $(B)/%: $(B)/obj/tests/%.o $(LIBS)
 	@mkdir -p $(@D)
 	$(call say,LINK  $@)
-	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) -Wl,--start-group $(LIBS) -Wl,--end-group \
+	$(Q)$(CC) $(FAST_LINKER) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) -Wl,--start-group $(LIBS) -Wl,--end-group \
 		$(ALL_LDLIBS) $(LDLIBS_CONSOLE)
 $(filter $(B)/bench/%,$(PROG_BIN)) $(DQLITE_BIN): $(B)/obj/tests/unit/figure.o
 $(B)/bench/bench_console $(B)/bench/bench_observe: $(B)/obj/tests/unit/model_kit.o
@@ -577,10 +577,12 @@ lint-rest: all build/lint/package-lock.json
 	$(call say,FLAKE8)
 	$(Q)flake8 --max-line-length=110 $(wildcard tests/*/*.py tests/*/*/*.py tests/*/*/*/*.py)
 	$(call say,GOFMT)
-	$(Q)diff=$$(gofmt -d $(wildcard tests/*/*.go tests/*/*/*.go)) && [ -z "$$diff" ] || { echo "$$diff"; exit 1; }
+	$(Q)diff=$$(gofmt -d $(wildcard examples/*.go tests/*/*.go tests/*/*/*.go)) && [ -z "$$diff" ] || { echo "$$diff"; exit 1; }
 	$(call say,ESLINT)
 	$(Q)build/lint/node_modules/.bin/eslint --no-eslintrc --config tests/e2e/lint/eslint.json \
 		--no-ignore $(wildcard tests/*/*.js tests/*/*/*.js)
+	$(Q)build/lint/node_modules/.bin/eslint --no-eslintrc --config tests/e2e/lint/eslint.json \
+		--parser-options=sourceType:module,ecmaVersion:latest examples/*.mjs
 	$(call say,MANDOC)
 	$(Q)mandoc -Tlint -Wwarning man/*.[1-8]
 	$(Q)scripts/check_arrows

@@ -26,6 +26,9 @@ WORK=$(mktemp -d "${TMPDIR:-/tmp}/drover-e2e.XXXXXX") || exit 1
 unset DROVER_CONFIG DROVER_OUTPUT DROVER_AGENT_CONFIG NO_COLOR
 export HOME=$WORK/home XDG_CONFIG_HOME=$WORK/home/config XDG_STATE_HOME=$WORK/home/state
 mkdir -p "$XDG_CONFIG_HOME" "$XDG_STATE_HOME"
+# No test server has a public certificate, and parsing the system's authorities would take most of the time
+# of every MariaDB client.
+export SSL_CERT_FILE=/dev/null
 # A sanitizer's finding must not look like an ordinary failure.
 export ASAN_OPTIONS=${ASAN_OPTIONS:-exitcode=99} TSAN_OPTIONS=${TSAN_OPTIONS:-exitcode=99:suppressions=$ROOT/tests/tsan.supp}
 export UBSAN_OPTIONS=${UBSAN_OPTIONS:-exitcode=99:print_stacktrace=1}

@@ -19,13 +19,14 @@ check() { # [VARIABLE=VALUE...] SELECTION...
 		settings+=("$1")
 		shift
 	done
-	env -u CI -u B -u JOBS "${settings[@]}" "$tree/scripts/check" "$@"
+	env -u CI -u B -u JOBS -u THOROUGH -u DROVER_DAMAGE_STEP "${settings[@]}" "$tree/scripts/check" "$@"
 }
 PASSES='echo 1..1; echo ok 1'
 
 # --- verdicts ---
 
 add good "$PASSES"
+printf '%s\n' '# a comment' '' 'good  a feature' >"$tree/tests/quick"
 run_is 0 'a test that passes' check good
 like "$out" '^1 passed, 0 failed, 0 skipped$' 'is counted'
 while IFS='|' read -r name message script; do
@@ -75,13 +76,27 @@ like "$out" '^  privileged: needs root$' 'and is told which need root'
 
 # --- needs ---
 
-add large '# Needs: mariadbd e2e/stranger' "$PASSES"
-run check --list rest
-is "$out" large 'a database server puts a test into the second tier'
+add large '# Needs: postgresql e2e/stranger' "$PASSES"
 run check --list quick
-like_without "$out" good large 'and takes it out of the first'
+is "$out" good 'make check has the listed tests'
+run check --list rest
+is "$out" "$(check --list full | grep -vx good)" 'and make check-full adds all others'
+echo large >"$tree/tests/quick"
+run_is 2 'a test with large needs cannot be listed' check quick
+like "$err" '"large", but its needs' 'and is named'
+echo goood >"$tree/tests/quick"
+run_is 2 'nor can an unknown one' check quick
+like "$err" '"goood", which is no test' 'which is named too'
+
+add sample '# Needs: sampled' "$PASSES" "echo \${DROVER_DAMAGE_STEP:-all} >>$WORK/steps"
+basename -s .t "$tree"/tests/e2e/*.t | grep -vx large >"$tree/tests/quick"
+run_is 0 'the second tier repeats a sampled test' check rest
+echo sample >"$tree/tests/quick"
+run_is 0 'which is also in the first' check quick
+is "$(xargs <"$WORK/steps")" 'all 31' 'only there with fewer cases'
+
 run check --packages large
-like "$out" '^mariadb-server-core$' 'its packages are named'
+like "$out" '^libpq-dev$' "a test's packages are named"
 run check --targets large
 is "$(xargs <<<"$out")" 'all build/release/e2e/stranger' 'and only its own programs'
 run_is 2 'an unknown test is an error' check good goood

@@ -3,6 +3,8 @@
 # A test is a program that prints TAP: a unit test, a script in tests/sim or one in tests/e2e. It
 # declares its needs in comment lines that begin with "Needs:"; tests/needs defines the names. An
 # unknown name or selection is an error, so that a typing mistake cannot leave a test out.
+#
+# An end-to-end test is in `make check` only if tests/quick lists it, so that new tests do not slow it down.
 package Catalog;
 use strict;
 use warnings;
@@ -15,17 +17,25 @@ sub lines_of {
 	return <$file>;
 }
 
+# The words of each line that is neither empty nor a comment.
+sub rows_of {
+	my ($path) = @_;
+	return map { [split] } grep { !/^\s*(#|$)/ } lines_of($path);
+}
+
 my %meaning;
-for (grep { !/^(#|$)/ } lines_of('tests/needs')) {
-	my ($name, @words) = split;
+for (rows_of('tests/needs')) {
+	my ($name, @words) = @$_;
 	push @{ $meaning{$name} }, @words;
 }
+my %quick = map { $_->[0] => 1 } rows_of('tests/quick');
+my %single_threaded = map { $_->[0] => 1 } rows_of('tests/single_threaded');
 
 sub expand {
 	my ($need, $source) = @_;
 	return map { expand($_, $source) } @{ $meaning{$need} } if $meaning{$need};
 	return "make:$build/$need" if $need =~ m{^e2e/};
-	return $need =~ s/\$B/$build/r if $need =~ /^(full|long|root|alone|early|(apt|make|lock):.+)$/;
+	return $need =~ s/\$B/$build/r if $need =~ /^(full|long|sampled|root|alone|early|(apt|make|lock):.+)$/;
 	die "$source needs \"$need\", which tests/needs does not define\n";
 }
 
@@ -37,6 +47,7 @@ sub describe {
 	push @needs, "make:$command" if $kind eq 'unit';
 	push @needs, "make:$build/sim/sim" if $kind eq 'sim';
 	push @needs, 'make:all' if $kind eq 'e2e';
+	push @needs, 'full' if $kind eq 'e2e' && !$quick{$name};
 	return {
 		kind => $kind,
 		name => $name,
@@ -45,22 +56,30 @@ sub describe {
 	};
 }
 
-my %single_threaded = map { s/\n//r => 1 } lines_of('tests/single_threaded');
-
 sub is_in {
 	my ($test, $selection) = @_;
 	return $test->{name} eq $selection if $test->{needs}{long};
 	return 1 if $selection eq 'full';
 	return !$test->{needs}{full} if $selection eq 'quick';
-	return $test->{needs}{full} if $selection eq 'rest';
+	return $test->{needs}{full} || $test->{needs}{sampled} if $selection eq 'rest';
 	return $test->{kind} ne 'e2e' && !$single_threaded{ $test->{name} } if $selection eq 'threaded';
 	return $test->{kind} eq $selection || $test->{name} eq $selection;
+}
+
+sub check_quick_list {
+	my %by_name = map { $_->{name} => $_ } @_;
+	for my $name (sort keys %quick) {
+		die "tests/quick lists \"$name\", which is no test\n" unless $by_name{$name};
+		die "tests/quick lists \"$name\", but its needs keep it out of 'make check'; see tests/needs\n"
+			unless is_in($by_name{$name}, 'quick');
+	}
 }
 
 # The tests that any of the selections names. End-to-end tests come first, because they take longest.
 sub select_tests {
 	my @selections = map { s{.*/}{}r =~ s/\.[ct]$//r } @_;
 	my @all = map { describe($_) } glob 'tests/e2e/*.t tests/sim/*.t tests/unit/test_*.c';
+	check_quick_list(@all);
 	for my $selection (@selections) {
 		next if grep { is_in($_, $selection) } @all;
 		my @similar = grep { index($_, $selection) >= 0 } map { $_->{name} } @all;

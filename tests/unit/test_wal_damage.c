@@ -1,7 +1,7 @@
 /* Every kind of damage to a small log, everywhere: the outcome is exactly the right first part of
  * it, or a refusal that names file and offset and changes nothing; see wal_specimen.h for which.
  *
- * Needs: early */
+ * Needs: early sampled */
 #include "agent/wal/wal.h"
 
 #include "agent/wal/segment.h"
