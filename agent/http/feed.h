@@ -7,8 +7,9 @@
  * change is lost when a connection breaks:
  *
  *   5.2  after the second change of entry 5, counting those that the user may see
- * (request/base/visibility.h) 05   after entry 5: the id of its last change; older agents read it
- * the same way 5    entry 5 from its beginning: older agents gave this id to all its changes
+ *        (request/base/visibility.h)
+ *   05   after entry 5: the id of its last change; older agents read it the same way
+ *   5    entry 5 from its beginning: older agents gave this id to all its changes
  *
  * An index means nothing in another incarnation of the cluster (common/proto/incarnation.h), so ids
  * name theirs once there is one:

@@ -306,7 +306,7 @@ static void look_at_certificates(struct checkup *c)
 		{
 			{"until_s", "its", renew},
 			{"authority_until_s", "the cluster's CA",
-			 "create a new CA: drover-security(7), 'Renewing certificates'"},
+			 "renew the CA: drover-security(7), 'Renewing certificates'"},
 			{"https_until_s", "its HTTPS",
 			 "replace http.crt and http.key beside agent.ini"},
 			{"mysql_until_s", "its MySQL",
