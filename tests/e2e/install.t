@@ -82,6 +82,8 @@ target put
 is "$code" 0 'everything is installed'
 run_is 0 'and runs' "$root/usr/local/bin/drover" --version
 like "$(cat "$root/usr/local/share/bash-completion/completions/drover")" 'complete .* drover' 'completion is there'
+is "$(readlink -e "$root/usr/local/share/man/man7/drover-promises.7")" \
+	"$(realpath "$root")/usr/local/share/man/man7/drover-guarantees.7" "a man page's former name is a link to it"
 first=$(contents)
 touch "$root/usr/local/share/drover/of-another-version"
 echo /usr/local/share/drover/of-another-version >>"$root/usr/local/share/drover/installed"

@@ -637,8 +637,8 @@ int run_request(struct run *run)
 		code = err_set(e, ERR_INVALID, "the request is malformed");
 	if (!code && run->block && !run->writes)
 		code = err_set(e, ERR_UNSUPPORTED,
-			       "BEGIN needs a COMMIT in the same request; an interactive "
-			       "transaction is started by its first step, not by a statement");
+			       "BEGIN needs a COMMIT in the same request; for an interactive "
+			       "transaction, use a MySQL client or the prompt of 'drover sql'");
 	if (!code && brief(run) && !run->writes) {
 		sql_result_done(&r->results, run->changes, run->last_rowid);
 		r->results_n = 1;
