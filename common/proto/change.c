@@ -133,10 +133,17 @@ static struct slice name_of(const struct record *r)
 	return r->table ? r->table->name : slice_of(NULL, 0);
 }
 
+bool change_name_matches(struct slice name, const char *wanted)
+{
+	size_t n = strlen(wanted);
+
+	return slice_is(name.n > n && name.p[n] == '@' ? slice_of(name.p, n) : name, wanted);
+}
+
 static bool is_wanted_table(const struct change_walk *p, struct slice name)
 {
 	return !temporary_is(name) && !merge_is_bookkeeping(name) &&
-	       (!p->o.table || (slice_is(name, p->o.table)));
+	       (!p->o.table || change_name_matches(name, p->o.table));
 }
 
 /* A schema change is always reported, because the record does not say which table it concerns. */

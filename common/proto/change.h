@@ -79,6 +79,10 @@ static inline bool change_is_whole(const struct change_line *l)
 	return l->before || l->after;
 }
 
+/* Whether a filter selects a table or account. It ignores case. `notes` also stands for the
+ * per-user table notes@alice, and `app` for the account app@host. */
+bool change_name_matches(struct slice name, const char *wanted);
+
 /* Whether a value belongs to the key. In an INSERT into a table without rowid, key columns are
  * among the other values. */
 bool change_is_key(const struct record *r, const struct record_value *v);

@@ -96,14 +96,6 @@ static bool key_matches(const char *key, const struct change_line *l)
 	return match;
 }
 
-/* `notes` also stands for the table notes@alice, and `app` for the account app@host. */
-static bool name_matches(struct slice name, const char *wanted)
-{
-	size_t n = strlen(wanted);
-
-	return equals(name.n > n && name.p[n] == '@' ? slice_of(name.p, n) : name, wanted, n);
-}
-
 /* Returns the term without "NAMESPACE.", if it begins with that. */
 static const char *unqualified(const char *term, const struct change_line *l)
 {
@@ -119,12 +111,12 @@ static bool table_matches(const char *wanted, const struct change_line *l,
 			  const struct sql_change *c)
 {
 	if (!c)
-		return name_matches(l->table, wanted);
+		return change_name_matches(l->table, wanted);
 	if (c->kind != SQL_CHANGE_OBJECT || c->table[0])
-		return name_matches(slice_str(c->table), wanted) ||
-		       name_matches(slice_str(c->new_name), wanted);
+		return change_name_matches(slice_str(c->table), wanted) ||
+		       change_name_matches(slice_str(c->new_name), wanted);
 	for (const char *dot = c->object; (dot = strchr(dot, '.')); dot++) {
-		if (name_matches(slice_of(c->object, (size_t)(dot - c->object)), wanted))
+		if (change_name_matches(slice_of(c->object, (size_t)(dot - c->object)), wanted))
 			return true;
 	}
 	return !strchr(c->object, '.') && !strchr(wanted, '.');
@@ -193,7 +185,7 @@ bool change_match(const struct change_terms *t, const struct change_line *l)
 	/* AUTOINCREMENT counters would take the place of every other change. */
 	if (!l->namespace ||
 	    (t->op[0] ? strcasecmp(t->op, l->op) != 0 : strcmp(l->op, "sequence") == 0) ||
-	    (t->user[0] && !name_matches(l->user, t->user)))
+	    (t->user[0] && !change_name_matches(l->user, t->user)))
 		return false;
 	if (l->sql.n) {
 		sql_change_of(l->sql, &statement);

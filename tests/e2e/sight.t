@@ -104,6 +104,16 @@ done
 run d wal 1 --from 1 -o json
 like "$out" 'secret of alice' 'an admin reads all of it'
 
+secrets() {
+	grep -o '"values":{"v":"secret of [a-z]*' | sed 's/.* //' | xargs
+}
+is "$(d wal 1 --from 1 -o json --table notes | secrets)" 'alice bob' "a filter on a per-user table has all users' rows"
+is "$(d wal 1 --from 1 -o json --table notes@bob | secrets)" bob 'or those of the user that it names'
+background curl -sN -u bob:pw "$(url 1)/v1/api/wal?from=1&table=notes" >"$WORK/notes"
+wait_for 60 grep -q 'secret of bob.*}$' "$WORK/notes"
+kill $!
+is "$(secrets <"$WORK/notes")" bob 'a user gets only his own'
+
 # --- rights that end ---
 
 must_write "CREATE USER dan PASSWORD 'pw' ROLE none"
