@@ -1,7 +1,7 @@
 #!/bin/bash
 # Types the commands of docs/applications/migrating.md, with this test's addresses, and looks for the output
 # that the page shows.
-# Needs: mariadbd
+# Needs: mariadbd-any pymysql
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/migrate.sh

@@ -47,7 +47,6 @@ sub describe {
 	push @needs, "make:$command" if $kind eq 'unit';
 	push @needs, "make:$build/sim/sim" if $kind eq 'sim';
 	push @needs, 'make:all' if $kind eq 'e2e';
-	push @needs, 'full' if $kind eq 'e2e' && !$quick{$name};
 	return {
 		kind => $kind,
 		name => $name,
@@ -60,8 +59,9 @@ sub is_in {
 	my ($test, $selection) = @_;
 	return $test->{name} eq $selection if $test->{needs}{long};
 	return 1 if $selection eq 'full';
-	return !$test->{needs}{full} if $selection eq 'quick';
-	return $test->{needs}{full} || $test->{needs}{sampled} if $selection eq 'rest';
+	return !$test->{needs}{full} if $selection eq 'small';
+	return is_in($test, 'small') && ($test->{kind} ne 'e2e' || $quick{ $test->{name} }) if $selection eq 'quick';
+	return !is_in($test, 'quick') || $test->{needs}{sampled} if $selection eq 'rest';
 	return $test->{kind} ne 'e2e' && !$single_threaded{ $test->{name} } if $selection eq 'threaded';
 	return $test->{kind} eq $selection || $test->{name} eq $selection;
 }
