@@ -61,8 +61,8 @@ json_t *payload_incident(const char *cluster, const char *sender, const struct i
 			 cluster, c->node_name, c->detail, remark, c->remedy, i->id, since);
 	else
 		snprintf(line, sizeof line,
-			 "[resolved] drover %s, %s: no longer: %s\nincident %s, from %.19sZ to "
-			 "%.19sZ",
+			 "[resolved] drover %s, %s: the incident has ended (%s)\n"
+			 "incident %s, from %.19sZ to %.19sZ",
 			 cluster, c->node_name, c->detail, i->id, since, until);
 	json_t *o = envelope(cluster, sender, firing ? "firing" : "resolved", line);
 	json_object_update_new(

@@ -2,6 +2,7 @@
 #include "common/proto/incarnation.h"
 #include "console/backup/scratch.h"
 #include "console/cli/cli.h"
+#include "console/cli/event.h"
 #include "console/control/cleanup.h"
 #include "console/repository/access.h"
 #include "console/undo/show.h"
@@ -41,8 +42,11 @@ static int undo(struct undo *u)
 	if (n && !cli_confirm(cli, "\nThis changes %" PRIu64 " row%s of %s.", n, n == 1 ? "" : "s",
 			      u->namespace))
 		return EXIT_REFUSED;
-	if ((n && undo_run(u, &e)) || undo_show_outcome(u, &e) ||
-	    undo_plan_count(u->plan, NULL, &c, &e))
+	int rc = n ? undo_run(u, &e) : 0;
+	if (u->commits && !rc)
+		event_record(cli, "undid changes of transaction %s in namespace %s",
+			     tx_position_text(u->position).text, u->namespace);
+	if (rc || undo_show_outcome(u, &e) || undo_plan_count(u->plan, NULL, &c, &e))
 		return fail(u, &e);
 	bool complete =
 		!c.states[UNDO_PENDING] && !c.states[UNDO_BLOCKED] && !c.states[UNDO_CONFLICT];

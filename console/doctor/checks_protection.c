@@ -237,7 +237,7 @@ void checks_alerts(struct check_outcome *o, const struct facts *f)
 				    .remedy = "run 'drover alerts enable URL'; if Prometheus "
 					      "alerts you, use --skip alerts"};
 	const struct finding no_heartbeat = {
-		CHECK_WARNING, .remedy = "repeat 'drover alerts enable' with --heartbeat URL"};
+		CHECK_WARNING, .remedy = "repeat 'drover alerts enable' with --heartbeat-file"};
 
 	if (alerts && !json_field_flag(alerts, "enabled"))
 		checks_add(o, off, "the cluster sends no alerts");

@@ -208,8 +208,8 @@ static void list_losses(struct accounts_job *j, const struct listed_account *a,
 	if (a->needs_tls && j->password_kept)
 		warn(j, "; it needs no TLS on a node's own machine, or to reach a proxy");
 	if (strcmp(a->host, "localhost") == 0 && !migration_exports(j->m))
-		buf_put_text(&j->message,
-			     "; localhost is a node's own machine, and excludes proxies");
+		warn(j, "; it can log in only on a node's own machine, and not through a proxy, "
+			"which needs an account for any host");
 }
 
 static int copy_account(struct accounts_job *j, const struct listed_account *a,

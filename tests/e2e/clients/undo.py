@@ -78,6 +78,8 @@ def dialogue():
     check("it lists the row that a later write has changed", db.result(seq, status=(3,))["rows"],
           [{"table": "t", "action": "update", "key": {"id": 2}, "old": {"nick": "b"},
             "written": {"nick": "oops"}, "left": f"{later}/1 has changed nick"}])
+    event = f"undid changes of transaction {seq}"
+    check("only the real undo is an event", cluster.run("logs", "--events").count(event), 1)
     db.result(later)
     check("that row follows once the later write is undone", db.result(seq)["undone"], 1)
     check("other cells are kept", db.read("SELECT * FROM t"), [(1, "a\x1b[2J", 9), (2, "b", 2), (3, "c", 3)])
