@@ -118,6 +118,9 @@ for size in '60 16' '200 50' '20 5' '100 30'; do
 	tm resize-window -t console -x ${size% *} -y ${size#* }
 done
 sees 'it draws itself anew in every size' 'Replication lag'
+printf '\e[2J\e[H' >"$(tm display-message -p -t console '#{pane_tty}')"
+kill -WINCH "$(console_pid)"
+sees 'also if the terminal has returned to its old size before it looks' 'Replication lag'
 press q
 is_restored 'after q the terminal is as before'
 

@@ -201,8 +201,12 @@ enum screen_input screen_read(unsigned *ret_key, int *ret_y, int *ret_x)
 	if (rc == ERR)
 		return SCREEN_NOTHING;
 	if (rc == KEY_CODE_YES) {
-		if (c == KEY_RESIZE)
+		if (c == KEY_RESIZE) {
+			/* ncurses repaints only if the size differs, but a terminal that has shrunk
+			 * and grown again has lost its content too. */
+			clearok(curscr, true);
 			return SCREEN_RESIZED;
+		}
 		if (c == KEY_MOUSE)
 			return take_mouse(ret_key, ret_y, ret_x);
 		*ret_key = c == KEY_ENTER	? KEY_RETURN
