@@ -75,8 +75,10 @@ else ifeq ($(VARIANT),cov)
 OPT := -O1 -g
 LDSAN := --coverage
 else
-# The sanitizers' own code makes gcc see overlaps that are not there.
-OPT := -O1 -g1 -fno-omit-frame-pointer -fsanitize=$(SAN) -fno-sanitize-recover=all -Wno-restrict
+# -Og compiles a quarter faster than -O1. With it and the sanitizers, gcc sees faults that are not there; the
+# release build keeps these warnings.
+OPT := -Og -g1 -fno-omit-frame-pointer -fsanitize=$(SAN) -fno-sanitize-recover=all \
+	-Wno-restrict -Wno-format-truncation -Wno-format-overflow -Wno-maybe-uninitialized
 LDSAN := -fsanitize=$(SAN)
 endif
 PKG_CONFIG ?= pkg-config
@@ -555,8 +557,9 @@ SHELL_SCRIPTS = $(shell grep -slE '^\#!.*(bash|/sh)' $(SCRIPTS))
 # The C tests of release 0.2.0 are older than their check.
 CPPCHECK_TESTS = $(filter-out $(shell git ls-tree -r --name-only 687728aa tests),$(wildcard tests/*/*.c tests/e2e/agents/*.c))
 
-# With SINCE=COMMIT the two slow linters skip the files that are the same as in that commit.
+# With SINCE=COMMIT the three slow linters skip the files that are the same as in that commit.
 UNCHANGED = $(if $(SINCE),$(filter-out $(shell git diff --name-only $(SINCE)),$(shell git ls-tree -r --name-only $(SINCE))))
+CHANGED_C = $(filter-out $(UNCHANGED),$(ALL_C))
 
 lint: lint-cppcheck lint-rest
 
@@ -569,7 +572,7 @@ lint-cppcheck:
 
 lint-rest: all build/lint/package-lock.json
 	$(call say,FORMAT)
-	$(Q)clang-format --dry-run -Werror $(ALL_C)
+	$(Q)$(if $(CHANGED_C),clang-format --dry-run -Werror $(CHANGED_C))
 	$(call say,SHELLCHECK)
 	$(Q)echo $(filter-out $(UNCHANGED),$(SHELL_SCRIPTS)) | xargs -r shellcheck -x
 	$(call say,PERLCRITIC)

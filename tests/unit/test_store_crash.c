@@ -1,4 +1,6 @@
-/* A store whose process is killed comes back whole. */
+/* A store whose process is killed comes back whole.
+ *
+ * Needs: early */
 #include "tests/unit/store_rig.h"
 #include "tests/unit/store_vfs.h"
 

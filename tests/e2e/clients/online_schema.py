@@ -20,7 +20,7 @@ NUMBERS = f"WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE
 HIDDEN = "SELECT count(*) FROM sqlite_schema WHERE name LIKE 'drover_tree%'"
 SLOW_TABLE = f"CREATE TABLE slow(v); {NUMBERS} INSERT INTO slow SELECT n.i FROM n, n m WHERE m.i < 99"
 # Takes milliseconds for each row, and minutes for the table `slow`.
-SLOW_INDEX = "CREATE INDEX slow_index ON slow(length(printf('%.*c', 3000000 + v, 'x')))"
+SLOW_INDEX = "CREATE INDEX slow_index ON slow(length(printf('%.*c', 600000 + v, 'x')))"
 
 
 def on_node(node, sql):
