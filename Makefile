@@ -521,7 +521,7 @@ long: deps
 		snapshot_kill partition tls tls_keys tls_authority http mysql console faults chaos proxy_sessions proxy_repeats"
 	@$(MAKE) --no-print-directory SAN=thread THOROUGH=1 test TESTS="unit sim"
 	@$(MAKE) --no-print-directory SAN=thread check-e2e E2E="basics kill members replica check_faults \
-		check_faults_end mysql online_schema space large_writes streams per_user"
+		check_faults_end mysql online_schema online_schema_slow space large_writes streams per_user"
 	@MYSQL_LOOPS=8 E2E_PATIENCE=4 $(MAKE) --no-print-directory SAN=thread check-e2e \
 		E2E="mysql_loops mysql_locks mysql_tls isolation proxy_sessions proxy_repeats"
 	@scripts/portable all

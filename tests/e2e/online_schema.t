@@ -1,6 +1,6 @@
 #!/bin/bash
 # Schema changes of large tables run beside writes, and give what SQLite gives when it executes them
-# on a node that has not prepared them. They show their progress, and can be cancelled.
+# on a node that has not prepared them.
 # Needs: pymysql
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -13,5 +13,6 @@ for node in 1 2 3; do
 done
 must config set store.online_rows=100
 
-python_checks online_schema.py "${SEED:-1}" "$((${THOROUGH:-0} ? 400 : 24))"
+python_checks online_schema.py "${SEED:-1}" "$((${THOROUGH:-0} ? 400 : 24))" \
+	"${CASES:-without_rows random_changes sqlite_tables rejected_changes}"
 finish

@@ -75,7 +75,7 @@ sub check_quick_list {
 	}
 }
 
-# The tests that any of the selections names. End-to-end tests come first, because they take longest.
+# The tests that any of the selections names.
 sub select_tests {
 	my @selections = map { s{.*/}{}r =~ s/\.[ct]$//r } @_;
 	my @all = map { describe($_) } glob 'tests/e2e/*.t tests/sim/*.t tests/unit/test_*.c';

@@ -13,12 +13,12 @@ use strict;
 use warnings;
 use File::Path qw(remove_tree);
 use File::Temp qw(tempdir);
-use List::Util qw(any first sum);
+use List::Util qw(any first max min sum);
 use POSIX qw(WNOHANG);
 use Time::HiRes qw(sleep time);
 
 my $SAMPLE_SECONDS = 0.5;
-my $SPARE_MIN = 0.25;    # the share of processor time that must be unused before another test starts
+my $SPARE_MIN = 0.15;    # the share of processor time that must be unused before another test starts
 my $GRACE_SECONDS = 30;    # for a test to clean up after SIGTERM
 
 # Bash, as the first process of the namespace, reaps the orphans.
@@ -95,6 +95,22 @@ sub stop {
 	kill KILL => -$pid if time > $test->{stopped_at} + $GRACE_SECONDS;
 }
 
+# Long tests and those that share a lock start first, so that they do not run by themselves at the end.
+# The kinds are interleaved, so that unit tests use the time in which clusters wait. Some unit tests are
+# left to run beside the last clusters.
+sub in_starting_order {
+	my @tests = @_;
+	my (%count, %seen, %place);
+	$count{ $_->{kind} }++ for @tests;
+	for my $test (@tests) {
+		my ($kind, $needs) = @$test{qw(kind needs)};
+		my $rank = $needs->{alone} ? 2 : (any { /^(early|lock:)/ } keys %$needs) ? 0 : 1;
+		$place{$test} = $rank + $seen{$kind}++ / $count{$kind} * ($kind eq 'unit' ? 1 : 0.8);
+	}
+	my @sorted = sort { $place{$a} <=> $place{$b} } @tests;
+	return @sorted;
+}
+
 # Runs the tests and calls $finished with each, which then has its status, seconds, cpu and log.
 # Options: logs (a directory), jobs_min, jobs_max, timeout (seconds per test). Returns false if a
 # signal interrupted the run.
@@ -104,16 +120,16 @@ sub run {
 	my ($running, $sampled, $interrupted) = ($pool->{running}, time);
 	local @SIG{qw(INT TERM HUP)} = (sub { $interrupted = 1 }) x 3;
 
-	# Long tests and those that share a lock start first, so that they do not run by themselves at the end.
-	my $rank = sub { $_[0]{needs}{alone} ? 2 : (any { /^(early|lock:)/ } keys %{ $_[0]{needs} }) ? 0 : 1 };
-	$pool->{waiting} = [map { my $r = $_; grep { $rank->($_) == $r } @$tests } 0 .. 2];
+	$pool->{waiting} = [in_starting_order(@$tests)];
+	my $jobs = $pool->{jobs_min};
 	spare_share($pool);
 	while (%$running || @{ $pool->{waiting} }) {
 		@{ $pool->{waiting} } = () if $interrupted;
-		1 while keys %$running < $pool->{jobs_min} && start_next($pool);
+		1 while keys %$running < $jobs && start_next($pool);
 		if (time > $sampled + $SAMPLE_SECONDS) {
 			$sampled = time;
-			start_next($pool) if spare_share($pool) > $SPARE_MIN && keys %$running < $pool->{jobs_max};
+			$jobs = spare_share($pool) > $SPARE_MIN ? min(keys(%$running) + 1, $pool->{jobs_max}) : 0;
+			$jobs = max($jobs, $pool->{jobs_min});
 		}
 		while (my ($pid, $test) = each %$running) {
 			stop($pid, $test, 'interrupted') if $interrupted;

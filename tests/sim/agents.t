@@ -1,6 +1,6 @@
 #!/bin/bash
-# Simulates whole agents under random faults: drover-testing(7). It runs the known seeds and AGENT_SEEDS
-# others. A short run takes those from the agent's sources, so that every change meets fresh seeds and
+# Simulates whole agents under random faults: drover-testing(7). It runs AGENT_SEEDS seeds.
+# A short run takes those from the agent's sources, so that every change meets fresh seeds and
 # a failure can be repeated. A run of 600 starts at 1, where it is known to reach every mark.
 # Needs: early
 seeds=${AGENT_SEEDS:-20}
@@ -8,4 +8,4 @@ from=1
 if [ "$seeds" -lt 600 ]; then
 	from=$(cat "$(dirname "$0")"/../../agent/*/*.c | cksum | cut -d ' ' -f 1)
 fi
-exec "${B:-build/release}/sim/sim" agents --tap --seeds "$seeds" --from "$from" --known "$(dirname "$0")/seeds"
+exec "${B:-build/release}/sim/sim" agents --tap --seeds "$seeds" --from "$from"

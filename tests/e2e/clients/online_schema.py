@@ -1,4 +1,4 @@
-"""The cases of online_schema.t. Arguments: DROVER CLUSTER-FILE BASE-PORT DIRECTORY SEED ROUNDS."""
+"""The cases of online_schema.t. Arguments: DROVER CLUSTER-FILE BASE-PORT DIRECTORY SEED ROUNDS CASES."""
 import json
 import random
 import sys
@@ -320,7 +320,6 @@ def cancelled_changes():
 
 
 cluster.native(f"CREATE USER {LOGIN[0]} PASSWORD '{LOGIN[1]}' ROLE admin")
-for case in (without_rows, random_changes, sqlite_tables, rejected_changes, changes_after_waits,
-             cancelled_changes):
-    case()
+for case in sys.argv[7].split():
+    globals()[case]()
 check_nodes("at the end")
