@@ -76,8 +76,8 @@ OPT := -O1 -g
 LDSAN := --coverage
 else
 # -Og compiles a quarter faster than -O1. With it and the sanitizers, gcc sees faults that are not there; the
-# release build keeps these warnings.
-OPT := -Og -g1 -fno-omit-frame-pointer -fsanitize=$(SAN) -fno-sanitize-recover=all \
+# release build keeps these warnings. xxHash does not compile with -Og if it insists on inlining.
+OPT := -Og -g1 -fno-omit-frame-pointer -fsanitize=$(SAN) -fno-sanitize-recover=all -DXXH_NO_INLINE_HINTS=1 \
 	-Wno-restrict -Wno-format-truncation -Wno-format-overflow -Wno-maybe-uninitialized
 LDSAN := -fsanitize=$(SAN)
 endif
