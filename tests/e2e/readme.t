@@ -18,20 +18,17 @@ cd "$WORK" || exit 1
 for block in $(seq "$(grep -c '^<!-- run by: ' "$page")"); do
 	"$ROOT/scripts/examples" --block "$block" "$page" || give_up "the page has block $block"
 done >blocks
-sed 's/^\$ //; /^make /d' blocks >pasted
+# One query is added before the page cleans up.
+totals='drover sql -o tsv -e "SELECT count(*), count(DISTINCT n) FROM visits" >../totals'
+sed -e 's/^\$ //; /^make /d' -e "/^kill /i $totals" blocks >pasted
 
 run_is 0 'every command succeeds' timeout -k 10 $((120 * ${E2E_PATIENCE:-1})) bash -e -o pipefail pasted
 killed=$(sed -n 's/: killed, .*//p' <<<"$err")
-{
-	read -r heading
-	read -r old_node old_min old_max old_count
-	read -r new_node new_min new_max new_count
-} < <(grep -A2 '^node' <<<"$out")
-diag "$old_node wrote $old_count rows, and $new_node $new_count"
+is "$(grep '^node' <<<"$out" | xargs)" "$(grep '^node  ' "$page" | xargs)" 'the result has the columns that the page shows'
 
-is "$(xargs <<<"$heading")" "$(grep '^node  ' "$page" | xargs)" 'the result has the columns that the page shows'
-is "$old_node" "${killed:-none}" "the killed node was the client's"
-is "$old_min $old_count" "1 $old_max" 'it wrote the first rows, each once'
-is "$new_min $new_max $new_count" "$((old_max + 1)) 3000 $((3000 - old_max))" 'another node wrote the rest, each once'
+# The session may pass through a follower on its way to the new leader.
+last=$(awk -F '\t' -v node="${killed:-none}" '$1 == node { print $3 }' <<<"$out")
+holds 'the killed node wrote some of the rows, but not the last' test "${last:-3000}" -lt 3000
+is "$(tail -n 1 totals | xargs)" '3000 3000' 'every row is stored exactly once'
 holds 'no node or proxy is left running' until_true 20 no_own_pids
 finish
