@@ -173,7 +173,7 @@ static int resolve_field(struct sql_reading *r, const struct tree *at, struct sq
 			 uint32_t column, uint32_t *ret_variable)
 {
 	const struct data_table *t = &r->w->schema->tables[row->table];
-	struct sql_variable *field;
+	struct sql_variable *field = NULL;
 	int rc = 0;
 
 	for (uint32_t i = row->next_field; i != SQL_NONE; i = r->w->variables[i].next_field) {
@@ -233,7 +233,7 @@ int sql_reading_resolve(struct sql_reading *r, const struct tree *at, struct sli
 
 static int add_maximum(struct sql_reading *r, const struct tree *at, struct sql_counter *k)
 {
-	struct sql_variable *result;
+	struct sql_variable *result = NULL;
 	struct sql_query *q;
 	struct buf text;
 	int rc = add_variable(r, at, k->column_name, &result);
