@@ -3,6 +3,7 @@
 #include "common/array.h"
 #include "common/mysql/temporary.h"
 #include "common/proto/merge.h"
+#include "common/proto/privileges.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -135,9 +136,7 @@ static struct slice name_of(const struct record *r)
 
 bool change_name_matches(struct slice name, const char *wanted)
 {
-	size_t n = strlen(wanted);
-
-	return slice_is(name.n > n && name.p[n] == '@' ? slice_of(name.p, n) : name, wanted);
+	return wanted[0] && privileges_cover(slice_str(wanted), name);
 }
 
 static bool is_wanted_table(const struct change_walk *p, struct slice name)
