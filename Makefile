@@ -10,6 +10,8 @@
 # come after the project's own flags. B=DIRECTORY builds somewhere else.
 
 SHELL := /bin/bash
+# Trying them on every source and dependency file would take over a second in each run of make.
+MAKEFLAGS += --no-builtin-rules
 
 PREFIX ?= /usr/local
 DESTDIR ?=
@@ -66,7 +68,9 @@ WARN := -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wpointe
 ifneq ($(findstring clang,$(CC)),)
 WARN += -Wno-string-concatenation
 endif
-HARDEN := -fstack-protector-strong -fstack-clash-protection -fPIE -fno-strict-aliasing
+# AddressSanitizer guards the stack itself.
+HARDEN := $(if $(findstring address,$(SAN)),,-fstack-protector-strong -fstack-clash-protection) -fPIE \
+	-fno-strict-aliasing
 ifeq ($(VARIANT),release)
 OPT := -O2 -g $(if $(findstring _FORTIFY_SOURCE,$(CPPFLAGS) $(CFLAGS)),,-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
 else ifeq ($(VARIANT),debug)

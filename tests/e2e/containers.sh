@@ -53,6 +53,7 @@ container_engine() {
 	unset CONTAINER_HOST CONTAINER_CONNECTION DOCKER_CONTEXT
 	# Never this machine's own Docker: nothing listens here until `docker_socket`.
 	export DOCKER_HOST=unix://$PODS/podman.sock DROVER_ENGINE=podman
+	export GOGC=800 # a short podman command would spend a quarter of its time collecting garbage
 	export CONTAINERS_CONF=$PODS/containers.conf CONTAINERS_STORAGE_CONF=$PODS/storage.conf
 	trap 'remove_containers; clean_up' EXIT
 }

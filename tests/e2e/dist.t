@@ -17,6 +17,7 @@ BARE=/run/bare
 . "$(dirname "$0")/s3.sh"
 B=$(dirname "$DROVER")
 export B TERM=screen-256color
+export GZIP=-1 # at its default level, gzip takes a quarter of the test's time
 
 tm() {
 	tmux -S "$WORK/tmux" -f /dev/null "$@"

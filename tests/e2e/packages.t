@@ -38,8 +38,9 @@ traces() {
 }
 traces_before=$(traces)
 
-# The lowest level of compression takes a fraction of the time.
-run env B="$(dirname "$DROVER")" DPKG_DEB_COMPRESSOR_LEVEL=0 "$ROOT/scripts/deb/build" "$root/debs"
+# The lightest compression takes a fraction of the time.
+run env B="$(dirname "$DROVER")" DPKG_DEB_COMPRESSOR_TYPE=gzip DPKG_DEB_COMPRESSOR_LEVEL=1 \
+	"$ROOT/scripts/deb/build" "$root/debs"
 is "$code" 0 'the packages are built'
 run lintian --allow-root --fail-on error,warning "$root"/debs/*.deb
 is "$code$out" 0 'lintian finds nothing'

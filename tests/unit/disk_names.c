@@ -11,12 +11,17 @@ void *must(void *p)
 	return p;
 }
 
-void image_size(struct image *im, uint64_t n)
+static void image_reserve(struct image *im, uint64_t n)
 {
 	if (n > im->cap) {
 		im->cap = n > im->cap * 2 ? n : im->cap * 2;
 		im->bytes = must(realloc(im->bytes, im->cap));
 	}
+}
+
+void image_size(struct image *im, uint64_t n)
+{
+	image_reserve(im, n);
 	if (n > im->n)
 		memset(im->bytes + im->n, 0, n - im->n);
 	im->n = n;
@@ -32,7 +37,8 @@ void image_put(struct image *im, uint64_t offset, const void *p, size_t n)
 
 void image_copy(struct image *to, const struct image *from)
 {
-	image_size(to, 0);
+	image_reserve(to, from->n);
+	to->n = from->n;
 	image_put(to, 0, from->bytes, from->n);
 }
 

@@ -228,12 +228,15 @@ static void dump_value(struct buf *b, sqlite3_stmt *stmt, int i)
 		buf_printf(b, "NULL");
 		break;
 	default: {
-		int text = sqlite3_column_type(stmt, i) == SQLITE_TEXT;
+		bool text = sqlite3_column_type(stmt, i) == SQLITE_TEXT;
 		const unsigned char *p = sqlite3_column_blob(stmt, i);
 		int n = sqlite3_column_bytes(stmt, i);
 		buf_printf(b, text ? "'" : "x'");
-		for (int k = 0; k < n; k++)
-			buf_printf(b, p[k] >= ' ' && p[k] < 127 && text ? "%c" : "\\%02x", p[k]);
+		if (text)
+			for (int k = 0; k < n; k++)
+				buf_printf(b, p[k] >= ' ' && p[k] < 127 ? "%c" : "\\%02x", p[k]);
+		else
+			buf_put_hex(b, slice_of(p, (size_t)n));
 		buf_printf(b, "'");
 	}
 	}
