@@ -7,8 +7,15 @@
 
 #include <cmocka.h>
 
-#define KILLS 200
-#define KILLS_TLS 80 /* each takes two handshakes */
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+#define SANITIZED true
+#else
+#define SANITIZED false
+#endif
+/* It takes many kills to see memory grow, which is not checked under a sanitizer. */
+#define FEW (SANITIZED && !getenv("THOROUGH"))
+#define KILLS (FEW ? 48 : 200)
+#define KILLS_TLS (FEW ? 16 : 80) /* each takes two handshakes */
 #define GROWTH_KIB_MAX (16 << 10)
 
 static void kill_peers(unsigned kills)
@@ -28,10 +35,9 @@ static void kill_peers(unsigned kills)
 	assert_int_equal(loop.stats.links, 0);
 	assert_int_equal(loop.stats.accepted, kills);
 	assert_int_equal(loop.stats.bad_frames, 0);
-#if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
 	/* The sanitizers keep freed memory and shadow it. */
-	assert_true(loop.rss_end_kib - loop.rss_early_kib < GROWTH_KIB_MAX);
-#endif
+	if (!SANITIZED)
+		assert_true(loop.rss_end_kib - loop.rss_early_kib < GROWTH_KIB_MAX);
 	hub_free(loop.hub);
 }
 

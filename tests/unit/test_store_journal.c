@@ -409,8 +409,8 @@ static void world_free(struct world *w)
 
 static void updated_catalogs_equal_fresh_ones(void **state)
 {
-	const char *thorough = getenv("THOROUGH");
-	unsigned seeds = thorough && *thorough ? 60 : 3, changed = 0, read_whole = 0;
+	const char *amount = getenv("CATALOG_SEEDS");
+	unsigned seeds = amount ? (unsigned)atoi(amount) : 3, changed = 0, read_whole = 0;
 
 	(void)state;
 	for (unsigned seed = 1; seed <= seeds; seed++) {
