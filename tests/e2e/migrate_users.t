@@ -53,9 +53,10 @@ CREATE DATABASE my_shop; CREATE DATABASE other; USE my_shop;
 CREATE TABLE t(a INT PRIMARY KEY, b INT); CREATE PROCEDURE p() SELECT 1;
 CREATE USER shop IDENTIFIED BY '$long'; CREATE USER open;
 $(printf "CREATE USER %s IDENTIFIED WITH $native;" wide narrow member partial stranger owner locked expired certified app \
-	admin fenced "fenced@'127.0.0.1'" "named@'web.invalid'" Twin twin)
+	admin fenced "fenced@'127.0.0.1'" "named@'web.invalid'" Twin twin web@localhost)
 ALTER USER locked ACCOUNT LOCK; ALTER USER expired PASSWORD EXPIRE; ALTER USER certified REQUIRE X509;
-GRANT ALL ON my_shop.* TO shop, open, locked, expired, certified, app, admin, fenced, named@'web.invalid', twin;
+GRANT ALL ON my_shop.* TO shop, open, locked, expired, certified, app, admin, fenced, named@'web.invalid', twin,
+	web@localhost;
 GRANT SELECT, PROCESS ON *.* TO wide, Twin WITH GRANT OPTION;
 GRANT ALL ON \`my%\`.* TO narrow; GRANT SELECT ON \`my\\_shop\`.* TO narrow;
 GRANT ALL ON other.* TO stranger; GRANT ALL ON \`MY%\`.* TO stranger;
@@ -83,6 +84,7 @@ for user in locked expired certified open; do
 done
 is "$(login $node fenced pw)" fenced@127.0.0.1 'a more specific host still hides the privileged account'
 says 'named@web.invalid: not copied' 'a host name is not widened'
+says 'web@localhost: keeps its password.*not through a proxy' 'a local account gets a warning'
 says 'app@%: not changed' 'an existing account is reported'
 is "$(login $node app app-password)" app@% 'and keeps its password'
 like "$(login $node admin pw)" 1045 'a user with a key gets no password'

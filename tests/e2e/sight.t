@@ -107,12 +107,15 @@ like "$out" 'secret of alice' 'an admin reads all of it'
 secrets() {
 	grep -o '"values":{"v":"secret of [a-z]*' | sed 's/.* //' | xargs
 }
-is "$(d wal 1 --from 1 -o json --table notes | secrets)" 'alice bob' "a filter on a per-user table has all users' rows"
-is "$(d wal 1 --from 1 -o json --table notes@bob | secrets)" bob 'or those of the user that it names'
-background curl -sN -u bob:pw "$(url 1)/v1/api/wal?from=1&table=notes" >"$WORK/notes"
-wait_for 60 grep -q 'secret of bob.*}$' "$WORK/notes"
-kill $!
-is "$(secrets <"$WORK/notes")" bob 'a user gets only his own'
+for node in 1 2; do
+	is "$(d wal $node --from 1 -o json --table notes | secrets)" 'alice bob' \
+		"on node $node, a filter on a per-user table has all users' rows"
+	is "$(d wal $node --from 1 -o json --table notes@bob | secrets)" bob 'or those of the user that it names'
+	background curl -sN -u bob:pw "$(url $node)/v1/api/wal?from=1&table=notes" >"$WORK/notes$node"
+	wait_for 60 grep -q 'secret of bob.*}$' "$WORK/notes$node"
+	kill $!
+	is "$(secrets <"$WORK/notes$node")" bob 'a user gets only his own'
+done
 
 # --- rights that end ---
 

@@ -272,8 +272,8 @@ def races():
 
 def feeds():
     rejected("drover wal asks which feed is meant", "set --shard", cluster.run, "wal", "all", "-d", "app")
-    for shard, wanted in ("shared", {"tags"}), ("1", {"notes@amy"}):
-        lines = cluster.run("wal", "all", "-d", "app", "--shard", shard, "-o", "json", "--from",
+    for shard, wanted in ("shared", {"tags"}), ("1", {"notes@amy"}), ("1 --table notes", {"notes@amy"}):
+        lines = cluster.run("wal", "all", "-d", "app", "--shard", *shard.split(), "-o", "json", "--from",
                             1).splitlines()
         check(f"--shard {shard}",
               {line["table"] for line in map(json.loads, lines) if line["op"] == "insert"}, wanted)
