@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
 
 #define DIRECTORY "/usr/share/zoneinfo/"
 #define FILE_MAX 65536
@@ -389,12 +390,14 @@ struct zone *zone_read(struct slice rules)
 void zone_list(void (*visit)(void *ctx, const char *name), void *ctx)
 {
 	FILE *index = fopen(DIRECTORY "tzdata.zi", "re");
-	char line[256], name[ZONE_NAME_MAX];
+	char path[sizeof DIRECTORY + ZONE_NAME_MAX] = DIRECTORY, *name = path + strlen(DIRECTORY);
+	char line[256];
 
 	if (!index)
 		return;
 	while (fgets(line, sizeof line, index))
-		if (sscanf(line, "Z %63s", name) == 1 || sscanf(line, "L %*s %63s", name) == 1)
+		if ((sscanf(line, "Z %63s", name) == 1 || sscanf(line, "L %*s %63s", name) == 1) &&
+		    access(path, R_OK) == 0)
 			visit(ctx, name);
 	fclose(index);
 }

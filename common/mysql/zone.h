@@ -14,7 +14,8 @@ struct zone;
 /* NULL: there is none of that name, or no memory. */
 struct zone *zone_find(struct slice name);
 void zone_free(struct zone *z);
-/* Visits the names in the system's index of zones, tzdata.zi; none if it is missing. */
+/* Visits the names in the system's index of zones, tzdata.zi; none if it is missing. Names whose
+ * files are not installed are left out, such as those of Debian 13's tzdata-legacy. */
 void zone_list(void (*visit)(void *ctx, const char *name), void *ctx);
 /* false for offsets, UTC and SYSTEM, which mean the same on every host. */
 bool zone_needs_file(struct slice name);
