@@ -181,7 +181,10 @@ holds 'from the chunks beside the file' has_files docs
 
 must_write "CREATE VIRTUAL TABLE f USING fts5(v, content=''); INSERT INTO f(rowid, v) VALUES(4, 'fox');
 	CREATE TABLE g_content(v); CREATE VIRTUAL TABLE g USING fts5(v, content=g_content);
-	CREATE TABLE s(v TEXT) STRICT; INSERT INTO s VALUES('x'); ALTER TABLE s ADD w INT DEFAULT 'x'"
+	CREATE TABLE s(v TEXT) STRICT; INSERT INTO s VALUES('x')"
+# Only older versions of SQLite let a default break a strict table's type.
+run d sql -e "ALTER TABLE s ADD w INT DEFAULT 'x'"
+[[ $err != *'type mismatch on DEFAULT'* ]] || must_write "ALTER TABLE s ADD w TEXT DEFAULT 'x'"
 must backup "$WORK/odd/"
 make_cluster third --nodes 1
 run_is 0 'a cluster that has never run accepts any backup' d restore "$WORK/odd"

@@ -127,7 +127,7 @@ background "$DROVER" -c "$C/cluster.ini" proxy --socket "$WORK/proxy.sock" --met
 	2>"$WORK/proxy.log"
 proxy=$!
 holds 'a proxy reports its health' until_true 60 exits_with 0 curl -fsS "http://127.0.0.1:$((base + 39))/health"
-run mariadb --no-defaults -S "$WORK/proxy.sock" -u ann -psecret -N main -e 'SELECT count(*) FROM t'
+run mariadb --no-defaults --skip-ssl -S "$WORK/proxy.sock" -u ann -psecret -N main -e 'SELECT count(*) FROM t'
 is "$out" 3 'and reaches the nodes with TLS'
 kill "$proxy"
 wait "$proxy"

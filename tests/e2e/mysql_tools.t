@@ -57,6 +57,7 @@ gives "SET sql_mode = ''; SET sql_mode = DEFAULT, collation_connection = DEFAULT
 gives 'CREATE DATABASE app; SHOW CREATE DATABASE app' 'app .*utf8mb4_0900_ai_ci ../?'
 is "$(/usr/bin/python3 -c "import pymysql
 pymysql.charset.charset_by_name('utf8mb4').id = 46
+pymysql.Connection.set_character_set = lambda *_: None  # from 1.1 on, it follows the login with SET NAMES
 c = pymysql.connect(host='127.0.0.1', port=$((base + 3)), user='root').cursor()
 print(c.execute('SELECT 1 WHERE %s = %s', ('a', 'A')))")" 0 'the collation of the login applies to literals'
 collations() { # SQL TABLE COLLATIONS

@@ -10,7 +10,8 @@ add_web_user() {
 client() { # PORT|SOCKET [ARGUMENT...]
 	local place=(-S "$1")
 	[[ $1 = /* ]] || place=(-h 127.0.0.1 -P "$1")
-	timeout 120 "${enter[@]}" mariadb --no-defaults "${place[@]}" -u web -psecret -Nn --skip-reconnect "${@:2}" main
+	timeout 120 "${enter[@]}" mariadb --no-defaults "${place[@]}" -u web -psecret -Nn --skip-ssl --skip-reconnect \
+		"${@:2}" main
 }
 
 serves() { # PORT|SOCKET

@@ -28,7 +28,7 @@ http() { # PATH ARGUMENT...
 	curl -sS --noproxy '*' --max-time 60 "http://127.0.0.1:$((base + 2))/v1/api/$1" "${@:2}"
 }
 proxy_serves() {
-	exits_with 0 timeout 60 mariadb --no-defaults -h 127.0.0.1 -P "$proxy" -u web -psecret -e 'SELECT 1'
+	exits_with 0 timeout 60 mariadb --no-defaults --skip-ssl -h 127.0.0.1 -P "$proxy" -u web -psecret -e 'SELECT 1'
 }
 old_keys_are_refused() { # NODE
 	run "$DROVERD" -c "$LOST/node$1/agent.ini" --health
@@ -51,7 +51,7 @@ bearer="Authorization: Bearer $(j '$_->{access_token}')"
 like "$(http sql -H "$bearer" -d '{"sql":"SELECT 1"}')" '"success"' 'an HTTP token works'
 mkfifo "$WORK/statements"
 exec 7<>"$WORK/statements"
-background sh -c 'exec mariadb --no-defaults -h 127.0.0.1 -P $0 -u web -psecret -Nn --skip-reconnect <"$1"' \
+background sh -c 'exec mariadb --no-defaults --skip-ssl -h 127.0.0.1 -P $0 -u web -psecret -Nn --skip-reconnect <"$1"' \
 	"$proxy" "$WORK/statements" >"$WORK/idle" 2>&1
 echo "SET @x = 'kept'; PREPARE s FROM 'SELECT @x'; SELECT 'ready';" >&7
 wait_for 60 grep -q ready "$WORK/idle"

@@ -187,7 +187,7 @@ holds "MariaDB's form works too" logs_in third
 
 proxy=$(free_base) || give_up 'no free port for the proxy'
 background "$DROVER" -c "$C/cluster.ini" proxy --listen "127.0.0.1:$proxy" >"$WORK/proxy.log" 2>&1
-proxy_serves() { [ "$(my 'SELECT 1' -P "$proxy" -u boss -ppw)" = 1 ]; }
+proxy_serves() { [ "$(my 'SELECT 1' -P "$proxy" --skip-ssl -u boss -ppw)" = 1 ]; }
 wait_for 60 proxy_serves
 if [ "${ORACLE:-}" = mysql ]; then
 	start_mysql

@@ -132,8 +132,10 @@ for seed in range(int(sys.argv[5]), int(sys.argv[5]) + int(sys.argv[6])):
     rejected, session = play(generate(random.Random(seed)))
     check(f"seed {seed}", attempt(round_trip), [])
 
-play([(False, "CREATE TABLE t(v); INSERT INTO t VALUES(1); ALTER TABLE t ADD w TEXT DEFAULT TRUE;"
-              "CREATE VIRTUAL TABLE f USING fts5(v, content=''); INSERT INTO f VALUES('fox')")])
+added = "CREATE TABLE t(v); INSERT INTO t VALUES(1); ALTER TABLE t ADD w TEXT DEFAULT TRUE;"
+play([(False, added + "CREATE VIRTUAL TABLE f USING fts5(v, content=''); INSERT INTO f VALUES('fox')")])
+# Older versions of SQLite read that default as an integer, so that the restored row differs.
+is_text = sqlite3.connect(":memory:").executescript(added).execute("SELECT w FROM t").fetchone() == ("1",)
 check("a contentless index is left empty on request, and a default gets its column's type",
       [(name, rows) for name, rows, _ in round_trip("--allow-missing")],
-      [("rows of f", []), ("rows of t", ["(1, 1, ('text', b'1'))"])])
+      [("rows of f", [])] + ([] if is_text else [("rows of t", ["(1, 1, ('text', b'1'))"])]))
