@@ -78,6 +78,10 @@ OPT := -O0 -g3
 else ifeq ($(VARIANT),cov)
 OPT := -O1 -g
 LDSAN := --coverage
+else ifeq ($(VARIANT),tsan)
+# The sanitizer's own code makes gcc see overlaps that are not there.
+OPT := -O1 -g1 -fno-omit-frame-pointer -fsanitize=$(SAN) -fno-sanitize-recover=all -Wno-restrict
+LDSAN := -fsanitize=$(SAN)
 else
 # -Og compiles a quarter faster than -O1. With it and the sanitizers, gcc sees faults that are not there; the
 # release build keeps these warnings. xxHash does not compile with -Og if it insists on inlining.
@@ -117,13 +121,18 @@ AGENT_LIB := $(B)/libagent.a
 CONSOLE_LIB := $(B)/libconsole.a
 LIBS := $(CONSOLE_LIB) $(AGENT_LIB) $(COMMON_LIB)
 UNIT_BIN := $(patsubst tests/unit/%.c,$(B)/unit/%,$(UNIT_SRC))
+# The unit tests that include a header of the console, directly or through one of the tests' own. The others are
+# built without the console.
+CONSOLE_KITS := $(shell grep -sl '"console/' tests/unit/*.h)
+CONSOLE_UNITS := $(basename $(notdir $(shell grep -slF -e '"console/' $(CONSOLE_KITS:%=-e %) tests/unit/test_*.c)))
+AGENT_UNITS := $(filter-out $(CONSOLE_UNITS),$(notdir $(UNIT_BIN)))
 PROG_BIN := $(patsubst tests/%.c,$(B)/%,$(PROG_SRC))
 SIM_BIN := $(B)/sim/sim
 TORTURE_BIN := $(B)/torture/torture
 
 .PHONY: all help deps up image image-load screens docs test check check-full check-rest check-unit check-sim check-e2e \
 	long scale sim torture coverage valgrind mutants coverage-run valgrind-run bench lint lint-cppcheck lint-rest fuzz fuzz-run install \
-	uninstall deb dist clean progs peers single sanitized-agent FORCE
+	uninstall deb dist clean progs peers single agent-tests check-agent sanitized-agent FORCE
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
 .SECONDARY:
@@ -294,11 +303,12 @@ $(TEST_LIB): $(call obj,$(TESTLIB_SRC))
 # Where there is gold, it links the 300 test programs, in a third of the time.
 FAST_LINKER := $(shell $(CC) -fuse-ld=gold -Wl,--version >/dev/null 2>&1 && echo -fuse-ld=gold)
 
-$(B)/unit/%: $(B)/obj/tests/unit/%.o $(call obj,tests/unit/alloc_failure.c) $(TEST_LIB) $(LIBS)
+$(B)/unit/%: $(B)/obj/tests/unit/%.o $(call obj,tests/unit/alloc_failure.c) $(TEST_LIB) $(AGENT_LIB) $(COMMON_LIB)
 	@mkdir -p $(@D)
 	$(call say,LINK  $@)
 	$(Q)$(CC) $(FAST_LINKER) $(ALL_LDFLAGS) $(WRAP_ALLOC) -o $@ $(filter %.o,$^) \
-		-Wl,--start-group $(TEST_LIB) $(LIBS) -Wl,--end-group $(ALL_LDLIBS) $(LDLIBS_CONSOLE) $(LDLIBS_TEST)
+		-Wl,--start-group $(TEST_LIB) $(filter $^,$(LIBS)) -Wl,--end-group $(ALL_LDLIBS) $(LDLIBS_CONSOLE) $(LDLIBS_TEST)
+$(CONSOLE_UNITS:%=$(B)/unit/%): $(CONSOLE_LIB)
 
 # They drive what figures are compared with, where that is installed.
 DQLITE_BIN := $(B)/bench/dqlite_load
@@ -334,7 +344,7 @@ $(B)/simobj/%.o: %.c $(B)/flags | $(B)/libraries
 	$(Q)$(CC) $(ALL_CFLAGS) -DDROVER_MARKS -MMD -MP -c -o $@ $<
 
 SIM_LIB := $(B)/libsim.a
-LIB_SRC := $(COMMON_SRC) $(AGENT_SRC) $(CONSOLE_SRC)
+LIB_SRC := $(COMMON_SRC) $(AGENT_SRC) $(filter console/history/%,$(CONSOLE_SRC))
 MARKED_SRC := $(shell grep -lw MARK $(LIB_SRC))
 $(SIM_LIB): $(patsubst %.c,$(B)/simobj/%.o,$(MARKED_SRC)) $(call obj,$(filter-out $(MARKED_SRC),$(LIB_SRC)))
 	@rm -f $@
@@ -366,6 +376,9 @@ peers: $(PEER_BIN)
 # What check-unit and check-sim run.
 single: $(UNIT_BIN) $(SIM_BIN)
 
+# What check-agent runs.
+agent-tests: $(AGENT_UNITS:%=$(B)/unit/%) $(SIM_BIN)
+
 # Everything a newcomer needs, then a cluster to look at.
 up: DEBS = $(DEBS_BUILD)
 up: deps
@@ -378,8 +391,9 @@ check-rest: TESTS = rest
 check-full: TESTS = full
 check-unit: TESTS = unit
 check-sim: TESTS = sim
+check-agent: TESTS = $(AGENT_UNITS) agents consensus driver
 check-e2e: TESTS = $(or $(E2E),e2e)
-test check check-rest check-full check-unit check-sim check-e2e:
+test check check-rest check-full check-unit check-sim check-agent check-e2e:
 	@packages=$$(scripts/check --packages $(TESTS)) && \
 		$(MAKE) --no-print-directory deps DEBS="$(DEBS_BUILD) $$(echo $$packages)"
 	@$(MAKE) $(ALL_CORES) --no-print-directory -s $$(B=$(B) scripts/check --targets $(TESTS))
