@@ -52,10 +52,9 @@ struct slice queue_frame_at(struct slice file, size_t offset)
  * with a transaction that fits into it. */
 size_t queue_frame_after(struct slice file, size_t offset)
 {
-	size_t used = queue_frames_len(file); /* no frame begins in the zeros after that */
 	struct queued t;
 
-	while (++offset < used && offset + QUEUE_FRAME_HEAD_BYTES < file.n) {
+	while (++offset + QUEUE_FRAME_HEAD_BYTES < file.n) {
 		struct rd r = rd_of(slice_from(file, offset));
 		uint32_t n = rd_u32(&r);
 		rd_u32(&r);
