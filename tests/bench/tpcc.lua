@@ -6,7 +6,10 @@ local CUSTOMERS, NAMES, DELIVERED = 300, 100, 210 -- per district; initially one
 local random = sysbench.rand.uniform
 local con, home
 
-sysbench.cmdline.options = {foreign_key_checks = {"Check foreign keys", true}}
+sysbench.cmdline.options = {
+   foreign_key_checks = {"Check foreign keys", true},
+   small = {"Use fewer items and districts, for tests that measure no speed", false},
+}
 
 local schema = {
    [[warehouse (w INT PRIMARY KEY, address VARCHAR(80), tax DECIMAL(4,4), ytd DECIMAL(12,2))]],
@@ -36,6 +39,9 @@ local schema = {
 
 function thread_init(thread)
    con = sysbench.sql.driver():connect()
+   if sysbench.opt.small then
+      ITEMS, DISTRICTS = 2000, 3
+   end
    home = thread % WAREHOUSES + 1
    if not sysbench.opt.foreign_key_checks then
       con:query("SET foreign_key_checks = 0")

@@ -13,8 +13,8 @@ turns() { # CHECKS SEED
 }
 tpcc() { # COMMAND SEED
 	sysbench --db-driver=mysql --mysql-host=127.0.0.1 --mysql-port=$((base + 3)) --mysql-user=root \
-		--mysql-db=main --threads=4 --rand-seed="$2" --events=500 --time=0 "$ROOT/tests/bench/tpcc.lua" "$1" \
-		>"$WORK/sysbench" && awk '$1 == "queries:" { print $2 }' "$WORK/sysbench"
+		--mysql-db=main --threads=4 --rand-seed="$2" --events=500 --time=0 "$ROOT/tests/bench/tpcc.lua" \
+		--small "$1" >"$WORK/sysbench" && awk '$1 == "queries:" { print $2 }' "$WORK/sysbench"
 }
 # Enough statements that those which a busy node compiles once, or periodically, do not decide.
 wide() { # SEED

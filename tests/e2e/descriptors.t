@@ -9,6 +9,7 @@ DROVERD=$(dirname "${DROVER:-$(dirname "$0")/../../build/release/drover}")/e2e/d
 m() { mariadb --no-defaults --protocol=tcp -h 127.0.0.1 -P $((base + 3)) -u root -N main -e "$1"; }
 fuzz() { /usr/bin/python3 -B "$ROOT/tests/e2e/sqlfuzz" $((base + 3)) "$@"; }
 bench() {
+	[[ $1 != *tpcc.lua ]] || set -- "$@" --small
 	sysbench --db-driver=mysql --mysql-host=127.0.0.1 --mysql-port=$((base + 3)) --mysql-user=root \
 		--mysql-db=main --rand-seed=1 --events=30 --time=0 "$@"
 }

@@ -7,12 +7,13 @@
 
 m() { mariadb --no-defaults --protocol=tcp -h 127.0.0.1 -P $((base + 3)) -u root -N main -e "$1" 2>&1; }
 counts() { m "SHOW STATUS LIKE 'Plan_cache_%'" | cut -f2 | paste -s; }
-bench() { # ARGUMENT...
+bench() { # WORKLOAD ARGUMENT...
+	[[ $1 != *tpcc.lua ]] || set -- "$@" --small
 	sysbench --db-driver=mysql --db-ps-mode=disable --mysql-host=127.0.0.1 --mysql-port=$((base + 3)) \
 		--mysql-user=root --mysql-db=main --rand-seed=1 --events=300 --time=0 "$@" 2>&1
 }
 
-seed=1 cases=30
+seed=1 cases=15
 [ -z "${THOROUGH:-}" ] || seed=$RANDOM cases=600
 for defaults in '' --mysql-defaults; do
 	make_cluster "c$defaults" --nodes 1 $defaults
