@@ -13,7 +13,7 @@ fi
 . "$(dirname "$0")/lib.sh"
 
 tree() { # make|tell DIR
-	python3 "$ROOT/tests/e2e/fs_tree.py" "$@"
+	/usr/bin/python3 "$ROOT/tests/e2e/fs_tree.py" "$@"
 }
 # Gets a directory of the file system; is it the same as one here?
 gets() { # PATH DIR

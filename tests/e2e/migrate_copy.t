@@ -1,6 +1,6 @@
 #!/bin/bash
 # The copy of drover import and export: definitions, the snapshot, faults of the target, and guards.
-# Needs: mariadbd
+# Needs: mariadbd python3
 # shellcheck disable=SC2016 # backquotes are SQL's
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -13,7 +13,7 @@ proxy=$(free_base)
 to_server="mariadb --no-defaults -h 127.0.0.1 -P $SERVER_PORT -u root"
 
 disturbed() { # PATTERNS FAULT SCRIPT import|export DATABASE [FLAG...]
-	run timeout $((240 * ${E2E_PATIENCE:-1})) python3 "$ROOT/tests/e2e/migrate_tripwire.py" "$proxy" "$SERVER_PORT" \
+	run timeout $((240 * ${E2E_PATIENCE:-1})) /usr/bin/python3 "$ROOT/tests/e2e/migrate_tripwire.py" "$proxy" "$SERVER_PORT" \
 		"$1" "$2" "$3" "$DROVER" -c "$C/cluster.ini" "$4" "mysql://root@127.0.0.1:$proxy/$5?ssl-mode=DISABLED" "${@:6}"
 }
 
