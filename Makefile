@@ -115,6 +115,9 @@ TORTURE_SRC := $(wildcard tests/torture/*.c)
 FUZZ_SRC := $(wildcard tests/fuzz/fuzz_*.c)
 CLIENTS := tests/e2e/clients
 
+# With SINCE=COMMIT the three slow linters and check-agent skip the files that are the same as in that commit.
+UNCHANGED := $(if $(SINCE),$(filter-out $(shell git diff --name-only $(SINCE)),$(shell git ls-tree -r --name-only $(SINCE))))
+
 obj = $(patsubst %.c,$(B)/obj/%.o,$(1))
 COMMON_LIB := $(B)/libcommon.a
 AGENT_LIB := $(B)/libagent.a
@@ -125,7 +128,7 @@ UNIT_BIN := $(patsubst tests/unit/%.c,$(B)/unit/%,$(UNIT_SRC))
 # built without the console.
 CONSOLE_KITS := $(shell grep -sl '"console/' tests/unit/*.h)
 CONSOLE_UNITS := $(basename $(notdir $(shell grep -slF -e '"console/' $(CONSOLE_KITS:%=-e %) tests/unit/test_*.c)))
-AGENT_UNITS := $(filter-out $(CONSOLE_UNITS),$(notdir $(UNIT_BIN)))
+AGENT_UNITS := $(filter-out $(CONSOLE_UNITS),$(basename $(notdir $(filter-out $(UNCHANGED),$(UNIT_SRC)))))
 PROG_BIN := $(patsubst tests/%.c,$(B)/%,$(PROG_SRC))
 SIM_BIN := $(B)/sim/sim
 TORTURE_BIN := $(B)/torture/torture
@@ -252,6 +255,9 @@ COUNTED := agent/raft agent/wal
 ifeq ($(VARIANT),cov)
 $(foreach d,$(COUNTED),$(B)/obj/$(d)/%.o $(B)/simobj/$(d)/%.o): ALL_CFLAGS += -O0 --coverage
 endif
+
+# Optimising the unit tests themselves would take longer than it saves when they run.
+$(call obj,$(UNIT_SRC)): private OPT += -O0 -U_FORTIFY_SOURCE -Wno-format-truncation -Wno-format-overflow
 
 # mariadb_rpl.h includes other headers from there.
 $(B)/obj/tests/unit/test_client_abi.o: private ALL_CFLAGS += -isystem /usr/include/mariadb
@@ -391,7 +397,7 @@ check-rest: TESTS = rest
 check-full: TESTS = full
 check-unit: TESTS = unit
 check-sim: TESTS = sim
-check-agent: TESTS = $(AGENT_UNITS) agents consensus driver
+check-agent: TESTS = $(AGENT_UNITS) $(filter-out %/agents_known.t,$(wildcard tests/sim/*.t))
 check-e2e: TESTS = $(or $(E2E),e2e)
 test check check-rest check-full check-unit check-sim check-agent check-e2e:
 	@packages=$$(scripts/check --packages $(TESTS)) && \
@@ -575,8 +581,6 @@ SHELL_SCRIPTS = $(shell grep -slE '^\#!.*(bash|/sh)' $(SCRIPTS))
 # The C tests of release 0.2.0 are older than their check.
 CPPCHECK_TESTS = $(filter-out $(shell git ls-tree -r --name-only 687728aa tests),$(wildcard tests/*/*.c tests/e2e/agents/*.c))
 
-# With SINCE=COMMIT the three slow linters skip the files that are the same as in that commit.
-UNCHANGED = $(if $(SINCE),$(filter-out $(shell git diff --name-only $(SINCE)),$(shell git ls-tree -r --name-only $(SINCE))))
 CHANGED_C = $(filter-out $(UNCHANGED),$(ALL_C))
 
 lint: lint-cppcheck lint-rest

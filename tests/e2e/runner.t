@@ -88,12 +88,13 @@ echo goood >"$tree/tests/quick"
 run_is 2 'nor can an unknown one' check quick
 like "$err" '"goood", which is no test' 'which is named too'
 
-add sample '# Needs: sampled' "$PASSES" "echo \${DROVER_DAMAGE_STEP:-all} >>$WORK/steps"
+add sample '# Needs: sampled' "$PASSES" "echo \$DROVER_DAMAGE_STEP >>$WORK/steps"
 basename -s .t "$tree"/tests/e2e/*.t | grep -vx large >"$tree/tests/quick"
 run_is 0 'the second tier repeats a sampled test' check rest
 echo sample >"$tree/tests/quick"
 run_is 0 'which is also in the first' check quick
-is "$(xargs <"$WORK/steps")" 'all 31' 'only there with fewer cases'
+run_is 0 'and in a thorough run' check THOROUGH=1 sample
+is "$(xargs <"$WORK/steps")" '3 31 1' 'the first tier tries the fewest cases, and a thorough run all'
 
 run check --packages large
 like "$out" '^libpq-dev$' "a test's packages are named"

@@ -1,5 +1,7 @@
 /* Nobody knows what is typed, clicked and resized, while the cluster lives on: the console must
- * neither fall over nor leave anything on the screen that it would not draw again. */
+ * neither fall over nor leave anything on the screen that it would not draw again.
+ *
+ * Needs: sampled */
 #include "common/prng.h"
 #include "console/ui/keymap.h"
 #include "tests/unit/model_kit.h"

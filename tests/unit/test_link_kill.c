@@ -1,4 +1,6 @@
-/* Peers killed under traffic; tests/e2e/link_kill does it two thousand times. */
+/* Peers killed under traffic; tests/e2e/link_kill does it two thousand times.
+ *
+ * Needs: sampled */
 #include "tests/unit/kill_loop.h"
 #include "tests/unit/seed.h"
 
@@ -12,11 +14,15 @@
 #else
 #define SANITIZED false
 #endif
-/* It takes many kills to see memory grow, which is not checked under a sanitizer. */
-#define FEW (SANITIZED && !getenv("THOROUGH"))
-#define KILLS (FEW ? 48 : 200)
-#define KILLS_TLS (FEW ? 16 : 80) /* each takes two handshakes */
+#define KILLS 200 /* it takes many to see memory grow */
 #define GROWTH_KIB_MAX (16 << 10)
+
+static unsigned kills_wanted(void)
+{
+	const char *text = getenv("DROVER_KILLS");
+
+	return text ? (unsigned)strtoul(text, NULL, 10) : KILLS;
+}
 
 static void kill_peers(unsigned kills)
 {
@@ -44,14 +50,14 @@ static void kill_peers(unsigned kills)
 static void killed_peers_leave_no_wedge_and_no_leak(void **state)
 {
 	(void)state;
-	kill_peers(KILLS);
+	kill_peers(kills_wanted());
 }
 
 static void nor_do_they_over_tls(void **state)
 {
 	(void)state;
 	setenv(KILL_TLS, "1", 1);
-	kill_peers(KILLS_TLS);
+	kill_peers(kills_wanted() * 2 / 5); /* each takes two handshakes */
 	unsetenv(KILL_TLS);
 }
 

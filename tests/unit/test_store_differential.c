@@ -1,7 +1,9 @@
 /* Leader and follower, fed by random SQL, hold the same at every comparison: whatever fails, is
  * taken back, lost by a restart or a change of leadership on the way.
  *
- * DROVER_SEED=n reproduces a run from the seed that a failure prints; DROVER_ROUNDS=n runs more. */
+ * DROVER_SEED=n reproduces a run from the seed that a failure prints; DROVER_ROUNDS=n runs more.
+ *
+ * Needs: sampled */
 #include "agent/store/sqlite/vfs.h"
 #include "tests/unit/cold_disk.h"
 #include "tests/unit/seed.h"

@@ -2,7 +2,9 @@
  * be in the copy, and after each entry the copy must equal what SELECT returns on a follower.
  *
  * DROVER_SEED=n repeats a random round, DROVER_ROUNDS=n runs more, and DROVER_SHOW=1 prints the
- * statements. */
+ * statements.
+ *
+ * Needs: sampled */
 #include "agent/store/transaction/aside.h"
 #include "common/proto/change.h"
 #include "tests/unit/seed.h"

@@ -1,5 +1,7 @@
 /* What recovery makes of every kind of damage: the right first part of the log, or a refusal that
- * names file and place; never something else. */
+ * names file and place; never something else.
+ *
+ * Needs: sampled */
 #include "agent/wal/wal.h"
 
 #include "agent/wal/segment.h"
