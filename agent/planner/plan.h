@@ -214,6 +214,7 @@ struct plan {
 	bool falls_back; /* it is neither MySQL's SQL nor one of drover's own statements */
 	enum plan_ids ids;
 	uint32_t id_param;	/* from 0 */
+	struct my_type id_type; /* of the column that stores it */
 	unsigned numbers_from;	/* the statement, from 1, with the first numbered row; 0: any */
 	bool asks_generated_id; /* only the store knows which row got the first generated id */
 	bool hides_id;		/* a view lacks the column, and so LAST_INSERT_ID() stays */

@@ -47,6 +47,17 @@ struct value stored_value(const struct my_type *type, struct value in, bool numb
 				     : stored_text(type, in, number, room, f);
 }
 
+bool stored_is_zero(const struct my_type *type, struct value in, bool number)
+{
+	struct stored_fault ignored = {0};
+	struct buf space;
+
+	buf_init(&space, STORED_SHOWN_MAX);
+	struct value v = stored_value(type, in, number, &space, &ignored);
+	buf_done(&space);
+	return v.type == VALUE_INT && v.i == 0;
+}
+
 /* Is it a decimal's key, or its digits with MY_SPILLED? */
 static bool is_kept_decimal(const struct my_type *type, struct value in, struct buf *room)
 {

@@ -30,6 +30,8 @@ bool stored_takes(const struct my_type *type, struct slice text); /* all of its 
  * which is overwritten. NULL stays NULL. */
 struct value stored_value(const struct my_type *type, struct value in, bool number,
 			  struct buf *room, struct stored_fault *ret_fault);
+/* Whether stored_value() gives the integer 0, with or without a fault. */
+bool stored_is_zero(const struct my_type *type, struct value in, bool number);
 
 /* Is it an error even with IGNORE, because no value can replace the one that does not fit? */
 bool stored_is_fatal(const struct my_type *type, struct stored_fault fault);

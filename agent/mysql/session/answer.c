@@ -236,6 +236,9 @@ static void put_results(struct mysql_session *s, const struct sql_answer *a)
 		query_fail(s, ERR_PROTOCOL, "malformed response from the node");
 		return;
 	}
+	/* RETURNING sets LAST_INSERT_ID(), although it has no OK packet. */
+	if (rows.kind == SQL_ROWS && s->run.d.asks_generated_id)
+		counts_id(s, 0, 0, told);
 	if (rows.kind == SQL_ROWS && s->run.purpose == FOR_QUERY && !procedure_evaluates(s))
 		s->found_rows = found >= 0 ? found : answer_found_rows(s, rows.rows_n);
 	if (s->procedure && rows.kind == SQL_ROWS && s->run.purpose == FOR_QUERY &&

@@ -2,6 +2,7 @@
 
 #include "agent/mysql/session/prepared.h"
 #include "agent/mysql/session/session.h"
+#include "common/mysql/stored.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -94,8 +95,7 @@ static bool is_numbered(const struct run *run)
 	if (run->d.ids != IDS_PARAM || !p || run->d.id_param >= p->params_n)
 		return run->d.ids == IDS_NUMBERED;
 	const struct value *v = &p->params[run->d.id_param].value;
-	return v->type == VALUE_NULL || (v->type == VALUE_INT && v->i == 0) ||
-	       (v->type == VALUE_TEXT && slice_eq(v->s, slice_str("0")));
+	return v->type == VALUE_NULL || stored_is_zero(&run->d.id_type, *v, false);
 }
 
 uint64_t counts_id(struct mysql_session *s, uint64_t changes, int64_t last_rowid, struct rd told)

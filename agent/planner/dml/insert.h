@@ -73,7 +73,7 @@ void insert_put_row(struct emit *m, struct insert *in, const struct ast *values,
 bool insert_closes_up(const struct emit *m, const struct insert *in, const struct ast *rows,
 		      bool checks);
 /* Is it known only at run time which row gets the first generated id? */
-bool insert_offers_ids(const struct emit *m, const struct insert *in, const struct ast *rows);
+bool insert_offers_ids(struct emit *m, const struct insert *in, const struct ast *rows);
 /* Copies the output from `at` on to in->only_row, if there is one. */
 void insert_keep_value(struct emit *m, struct insert *in, uint32_t column, size_t at);
 /* Starts a row: each column has its default until it is assigned. */

@@ -95,6 +95,7 @@ static void put_one(struct emit *m, struct insert *in, const struct ast *x, uint
 		    uint32_t row)
 {
 	const struct my_column *c = &in->table->columns[in->columns[at]];
+	size_t start = m->out->len;
 
 	if (in->packed && in->packed[at].p) {
 		emit_slice(m, in->packed[at]);
@@ -104,24 +105,23 @@ static void put_one(struct emit *m, struct insert *in, const struct ast *x, uint
 	} else if (at == in->numbered && in->closes_up) {
 		put_number(m, in, row);
 	} else if (at == in->numbered) {
-		size_t start = m->out->len;
 		enum plan_ids ids = stored_numbered(m, x, in->table, c, row);
-		if (in->offers_ids)
-			emit_wrap(m, start, "my_id(", ")");
-		if (in->offers_ids && ids == IDS_PARAM && !insert_has_one_row(in))
+		if (in->offers_ids && ids == IDS_PARAM && m->d->records > 1)
 			ids = IDS_GIVEN;
 		if (row == 1 || ids == IDS_NUMBERED)
 			m->d->ids = ids;
 		m->d->id_param = ids == IDS_PARAM ? (uint32_t)x->number : 0;
+		m->d->id_type = c->type;
 	} else if (insert_is_given(in, in->columns[at]) && x->kind != AST_DEFAULT) {
 		struct my_column optional = *c;
-		size_t start = m->out->len;
 		optional.flags &= ~(uint32_t)MY_NOT_NULL;
 		emit_stored(m, x, in->table, &optional, row);
 		emit_wrap(m, start, "ifnull(", ",x'')");
 	} else {
 		emit_stored(m, x, in->table, c, row);
 	}
+	if (at == in->numbered && in->offers_ids && !in->closes_up)
+		emit_wrap(m, start, "my_id(", ")");
 }
 
 /* Of a = x in SET it is x. */
@@ -243,7 +243,7 @@ static bool calculates(const struct ast *row)
 
 static bool may_divide(const struct insert *in)
 {
-	return !in->deletes && !in->offers_ids && !in->wrapped && !ast_find(in->x, AST_UPSERT) &&
+	return !in->deletes && !in->wrapped && !ast_find(in->x, AST_UPSERT) &&
 	       !ast_find(in->x, AST_RETURNING) && !plan_params(in->x);
 }
 
@@ -258,11 +258,9 @@ static uint32_t share_of(const struct insert *in, const struct ast *rows)
 	return whole ? UINT32_MAX : n / (PLAN_STATEMENTS_MAX - 5) + 100;
 }
 
-static bool is_numbered(const struct emit *m, const struct ast *x)
+static bool is_numbered(struct emit *m, const struct insert *in, const struct ast *x)
 {
-	return x->kind == AST_NULL || x->kind == AST_DEFAULT ||
-	       (x->kind == AST_INTEGER && slice_eq(x->text, slice_str("0")) &&
-		!emit_has_mode(m, MODE_NO_AUTO_VALUE_ON_ZERO));
+	return stored_generates_id(m, x, &in->table->columns[in->columns[in->numbered]]);
 }
 
 /* The row's value for the AUTO_INCREMENT column, or NULL. */
@@ -275,24 +273,24 @@ static const struct ast *id_of(const struct insert *in, const struct ast *row)
 	return x ? value_of(x) : NULL;
 }
 
-bool insert_offers_ids(const struct emit *m, const struct insert *in, const struct ast *rows)
+bool insert_offers_ids(struct emit *m, const struct insert *in, const struct ast *rows)
 {
 	const struct ast *upsert = ast_find(in->x, AST_UPSERT),
 			 *row = rows ? rows->first : ast_find(in->x, AST_SET);
 	bool given = false, numbered = false;
 
 	if (!m->c->session->applications || m->statement != in->x || m->stored || m->checked ||
-	    my_table_numbered(in->table) == UINT32_MAX || ast_find(in->x, AST_RETURNING) ||
-	    (rows && ast_count(rows) >= MANY_ROWS))
+	    my_table_numbered(in->table) == UINT32_MAX)
 		return false;
-	if (ast_has_named(upsert, AST_CALL, slice_str("LAST_INSERT_ID")))
+	if (ast_find(in->x, AST_RETURNING) ||
+	    ast_has_named(upsert, AST_CALL, slice_str("LAST_INSERT_ID")))
 		return true;
 	if (!row || in->numbered == UINT32_MAX)
 		return in->numbered != UINT32_MAX;
 
 	for (; row; row = rows ? row->next : NULL) {
 		const struct ast *x = id_of(in, row);
-		if (!x || is_numbered(m, x))
+		if (!x || is_numbered(m, in, x))
 			numbered = true;
 		else if (x->kind < AST_PARAM || lift_is(x))
 			given = true;
@@ -304,17 +302,16 @@ bool insert_offers_ids(const struct emit *m, const struct insert *in, const stru
 
 /* The client is told the first number that the table gives. Where rows before it have their own, a
  * new statement begins with this row; 0: none does. */
-static uint32_t first_numbered_row(const struct emit *m, const struct insert *in,
-				   const struct ast *rows)
+static uint32_t first_numbered_row(struct emit *m, const struct insert *in, const struct ast *rows)
 {
 	uint32_t row = 1;
 
-	if (in->numbered == UINT32_MAX || !may_divide(in) || m->plain ||
+	if (in->numbered == UINT32_MAX || in->offers_ids || !may_divide(in) || m->plain ||
 	    in->x->flags & AST_F_IGNORE)
 		return 0;
 	for (const struct ast *r = rows->first; r; r = r->next, row++) {
 		const struct ast *x = id_of(in, r);
-		if (x && is_numbered(m, x))
+		if (x && is_numbered(m, in, x))
 			return row;
 	}
 	return 0;
@@ -326,7 +323,7 @@ void insert_put_rows(struct emit *m, struct insert *in, const struct ast *rows)
 		 first_numbered = first_numbered_row(m, in, rows);
 
 	in->classes = dump_rows_loading(m, in->table);
-	if (first_numbered <= 1 && !in->offers_ids && insert_put_packed(m, in, rows))
+	if (first_numbered <= 1 && insert_put_packed(m, in, rows))
 		return;
 	emit_put(m, "VALUES");
 	for (const struct ast *r = rows->first; r && emit_ok(m); r = r->next, row++) {
@@ -348,13 +345,21 @@ void insert_put_rows(struct emit *m, struct insert *in, const struct ast *rows)
 	}
 }
 
+/* Whether x asks for an id, and can be left out without losing a warning or an error. */
+static bool is_placeholder(const struct emit *m, const struct ast *x)
+{
+	return x->kind == AST_NULL || x->kind == AST_DEFAULT ||
+	       (x->kind == AST_INTEGER && slice_eq(x->text, slice_str("0")) &&
+		!emit_has_mode(m, MODE_NO_AUTO_VALUE_ON_ZERO));
+}
+
 /* Does the row leave its number to the table, and have no queries? */
 static bool is_numbered_row(const struct emit *m, const struct insert *in, const struct ast *row)
 {
 	uint32_t i = 0;
 
 	for (const struct ast *x = row->first; x; x = x->next, i++)
-		if (has_query(x) || (i == in->numbered && !is_numbered(m, x)))
+		if (has_query(x) || (i == in->numbered && !is_placeholder(m, x)))
 			return false;
 	return i > 0;
 }

@@ -534,6 +534,18 @@ bool stored_lax(const struct emit *m, const struct ast *statement)
 	return statement->flags & AST_F_IGNORE || !(v->modes & MODE_STRICT);
 }
 
+bool stored_generates_id(struct emit *m, const struct ast *x, const struct my_column *column)
+{
+	struct value v;
+	bool number;
+
+	if (x->kind == AST_NULL || x->kind == AST_DEFAULT)
+		return true;
+	return !emit_has_mode(m, MODE_NO_AUTO_VALUE_ON_ZERO) &&
+	       literal_value(m, x, &column->type, &v, &number) &&
+	       stored_is_zero(&column->type, v, number);
+}
+
 enum plan_ids stored_numbered(struct emit *m, const struct ast *x, const struct my_table *t,
 			      const struct my_column *column, uint32_t row)
 {

@@ -22,6 +22,9 @@ bool emit_default(struct emit *m, const struct my_table *t, const struct my_colu
 /* The same as a value; it is an error if there is none. */
 struct typed stored_default(struct emit *m, const struct my_table *t,
 			    const struct my_column *column);
+/* Whether x is DEFAULT or a literal for which this AUTO_INCREMENT column generates an id. The
+ * converted value decides, so '0' and 0.4 count as 0. */
+bool stored_generates_id(struct emit *m, const struct ast *x, const struct my_column *column);
 /* The AUTO_INCREMENT column's value: NULL, and 0 unless sql_mode says otherwise, become SQLite's
  * next number. Returns which id is reported to the client. */
 enum plan_ids stored_numbered(struct emit *m, const struct ast *x, const struct my_table *t,

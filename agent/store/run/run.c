@@ -309,10 +309,13 @@ static int run_write(struct run *run, struct statement *st, struct err *e)
 		code = run_hooks.reserve_numbers(run, st, e);
 	if (code)
 		return code;
+	int64_t earlier_id = insert_ids()->generated; /* a long INSERT is several statements */
 	if (ns->transactions.open_n && st->object)
 		code = run_hooks.reserve_insert(run, st, e);
 	else
 		code = run_write_step(run, st, e);
+	if (earlier_id)
+		insert_ids()->generated = earlier_id;
 	if (run->prefetching)
 		return code;
 	if (code == ERR_SQL && run_hooks.partial_refuse(run, e))
