@@ -323,6 +323,16 @@ static const struct term *zero_of_row(struct emit *m)
 	return TERM(m, "typeof(%.%)=''", term_name(m, t->name), term_name(m, t->columns[0].name));
 }
 
+/* Whether storing may drop digits or a time of day, which gives a note even in strict mode. */
+static bool may_truncate(struct my_type from, struct my_type to)
+{
+	if (to.base != MY_DECIMAL)
+		return to.base == MY_DATE && from.base != MY_DATE;
+	if (from.open_scale || (to.length > 15 && !my_type_keyed(to)))
+		return true;
+	return from.base == MY_DECIMAL ? from.scale > to.scale : !my_type_whole(from);
+}
+
 const struct term *stored_convert(struct emit *m, struct typed v, const struct my_table *t,
 				  const struct my_column *column, uint32_t row)
 {
@@ -341,10 +351,7 @@ const struct term *stored_convert(struct emit *m, struct typed v, const struct m
 	if (is_stamp(m, column) && !v.not_null)
 		v.term = TERM(m, "ifnull(%,%)", v, define_now(column->type));
 
-	bool is_long = column->type.length > 15 && !my_type_keyed(column->type);
-	m->warns |= m->lax || (column->type.base == MY_DECIMAL &&
-			       (is_long || v.type.open_scale ||
-				(v.type.base == MY_DECIMAL && v.type.scale > column->type.scale)));
+	m->warns |= m->lax || may_truncate(v.type, column->type);
 	struct stored_column to = {
 		.type = stored_as(m, column->type),
 		.required = column->flags & MY_NOT_NULL && !(column->flags & MY_AUTO_INCREMENT),
