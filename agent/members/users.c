@@ -232,6 +232,7 @@ void users_end(struct users *u, uint64_t index)
 	    memcmp(u->now.token_key, u->next.token_key, LOGIN_TOKEN_KEY_BYTES) != 0) {
 		memcpy(u->previous_token_key, u->now.token_key, LOGIN_TOKEN_KEY_BYTES);
 		u->token_key_replaced_ms = clock_mono_ms();
+		u->seals_previous = true;
 	}
 	bool granted_as_before = same_grants(&u->now, &u->next);
 	for (size_t i = 0; i < u->next.rows_n; i++) {
@@ -356,12 +357,20 @@ bool users_ticket_secret(struct users *u, enum ticket_secret which, uint8_t *ret
 		u->token_key_replaced_ms ? clock_mono_ms() - u->token_key_replaced_ms : UINT64_MAX;
 	bool has = u->now.has_token_key &&
 		   (which == TICKET_SEALING || age_ms < USERS_TICKETS_GRACE_MS);
-	bool previous = (which == TICKET_SEALING) == (age_ms < USERS_TICKETS_SWITCH_MS);
+	bool previous = (which == TICKET_SEALING) ==
+			(u->seals_previous && age_ms < USERS_TICKETS_SWITCH_MS);
 	if (has)
 		memcpy(ret_secret, previous ? u->previous_token_key : u->now.token_key,
 		       LOGIN_TOKEN_KEY_BYTES);
 	pthread_mutex_unlock(&u->lock);
 	return has;
+}
+
+void users_ticket_switch(struct users *u)
+{
+	pthread_mutex_lock(&u->lock);
+	u->seals_previous = false;
+	pthread_mutex_unlock(&u->lock);
 }
 
 json_t *users_json(struct users *u, const char *only)

@@ -41,6 +41,7 @@ struct users {
 	struct content now, next;
 	uint8_t previous_token_key[LOGIN_TOKEN_KEY_BYTES];
 	uint64_t token_key_replaced_ms; /* 0: never */
+	bool seals_previous;		/* for at most USERS_TICKETS_SWITCH_MS */
 	uint8_t key[crypto_generichash_KEYBYTES];
 };
 

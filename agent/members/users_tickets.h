@@ -17,5 +17,8 @@
 enum ticket_secret { TICKET_SEALING, TICKET_ALSO_VALID };
 /* ret_secret: LOGIN_TOKEN_KEY_BYTES. false: there is none. */
 bool users_ticket_secret(struct users *u, enum ticket_secret which, uint8_t *ret_secret);
+/* Seals with the new secret from now on, because another node already does. A node that applied it
+ * late would otherwise give sessions seals that the others no longer accept. */
+void users_ticket_switch(struct users *u);
 
 #endif

@@ -1,4 +1,5 @@
 #include "agent/members/users.h"
+#include "agent/members/users_tickets.h"
 #include "common/sha1.h"
 
 #include <setjmp.h>
@@ -261,6 +262,23 @@ static void another_role_makes_old_tokens_worthless(void **state)
 	users_free(b);
 }
 
+static void a_late_node_switches_to_the_new_secret_at_once(void **state)
+{
+	struct users *u = make("reader");
+	uint8_t replacement[LOGIN_TOKEN_KEY_BYTES] = {1}, key[LOGIN_TOKEN_KEY_BYTES];
+
+	(void)state;
+	users_begin(u);
+	put(u, 2, "tokens", "", value_blob(slice_of(replacement, sizeof replacement)), "");
+	users_end(u, ++index_now);
+	users_ticket_switch(u);
+	assert_true(users_ticket_secret(u, TICKET_SEALING, key));
+	assert_memory_equal(key, replacement, sizeof key);
+	assert_true(users_ticket_secret(u, TICKET_ALSO_VALID, key));
+	assert_memory_equal(key, token_key, sizeof key);
+	users_free(u);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -272,6 +290,7 @@ int main(void)
 		cmocka_unit_test(the_most_specific_host_is_chosen),
 		cmocka_unit_test(the_higher_role_counts_where_it_is_granted),
 		cmocka_unit_test(another_role_makes_old_tokens_worthless),
+		cmocka_unit_test(a_late_node_switches_to_the_new_secret_at_once),
 	};
 
 	if (sodium_init() < 0 || login_hash(slice_str("s3cret"), secret, NULL))

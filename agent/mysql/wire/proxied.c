@@ -388,6 +388,15 @@ static bool open_ticket(struct mysql_conn *c, struct slice value)
 	return ticket_open_item(&p->keys, SAVED_TICKET, &value) && ticket_get(value, &p->ticket);
 }
 
+/* Success means that this node, or the one that sealed the ticket, uses the new secret. */
+static bool open_with_other_secret(struct mysql_conn *c, struct slice value)
+{
+	if (!derive_keys(c, TICKET_ALSO_VALID) || !open_ticket(c, value))
+		return false;
+	users_ticket_switch(c->server->o.service->users);
+	return true;
+}
+
 static void resume(struct mysql_conn *c, const struct relay_message *m)
 {
 	struct proxied *p = c->proxied;
@@ -398,8 +407,7 @@ static void resume(struct mysql_conn *c, const struct relay_message *m)
 	if (!has_tickets(c)) {
 		refuse(c, RELAY_UNAVAILABLE, "it has not caught up with the cluster");
 	} else if (!relay_item_next(&r, &key, &value) ||
-		   !(open_ticket(c, value) ||
-		     (derive_keys(c, TICKET_ALSO_VALID) && open_ticket(c, value)))) {
+		   !(open_ticket(c, value) || open_with_other_secret(c, value))) {
 		refuse(c, RELAY_CLOSED, "its ticket is not valid in this cluster");
 	} else if (p->ticket.until_s < clock_wall_us() / 1000000) {
 		refuse(c, RELAY_CLOSED, "its ticket has expired; check the nodes' clocks");
