@@ -9,7 +9,8 @@
 ids() { /usr/bin/python3 -B "$ROOT/tests/e2e/sqlfuzz/insert_ids.py" "$1" 2>&1; }
 
 start_server --skip-log-bin
-start_mysql_cluster 1
+start_mysql_cluster 3
+node=$(follower)
 is "$(ids "$SERVER_PORT")" '1782 statements' 'a real server agrees with the model'
-is "$(ids $((base + 3)))" '1782 statements' 'and so does drover'
+is "$(ids $((base + 4 * node - 1)))" '1782 statements' 'and so does drover, at a follower'
 finish
