@@ -42,6 +42,7 @@ export DEFAULT_SEED=1
 
 tests=0
 failed=0
+known_fault= # the reason, while `expect_failure` runs a check
 children=() # processes started by `background`
 mounts=()
 
@@ -103,15 +104,22 @@ diag() {
 
 pass() { # NAME
 	tests=$((tests + 1))
-	echo "ok $tests - $1"
+	echo "ok $tests - $1${known_fault:+ # TODO $known_fault}"
 }
 
 fail() { # NAME [WHY...]
 	tests=$((tests + 1))
-	failed=$((failed + 1))
-	echo "not ok $tests - $1"
+	[ -n "$known_fault" ] || failed=$((failed + 1))
+	echo "not ok $tests - $1${known_fault:+ # TODO $known_fault}"
 	shift
 	printf '%s\n' "$@" | sed 's|^|#   |'
+}
+
+# A check of the correct result, for a fault that cannot be fixed yet. The runner lists it, and fails the
+# test when it passes.
+expect_failure() { # REASON CHECK...
+	local known_fault=$1
+	"${@:2}"
 }
 
 # For checks that need what this machine cannot offer, such as root. In CI a skip is a failure.
@@ -187,6 +195,7 @@ finish() {
 
 # Without what the test is about there is no point in going on.
 give_up() { # WHY
+	known_fault=
 	fail "$1" "${said:-}"
 	finish
 }

@@ -35,7 +35,8 @@ while IFS='|' read -r name message script; do
 	like "$out" "^  $message" 'with its reason'
 done <<'END'
 failed_check|not ok 1 - wrong|echo 1..1; echo not ok 1 - wrong
-todo|not ok 1|echo 1..1; echo 'not ok 1 # TODO later'
+fixed_fault|an expected failure passes|echo 1..1; echo 'ok 1 - sums # TODO they overflow'
+no_reason|an expected failure has no reason|echo 1..1; echo 'not ok 1 # TODO'
 exit_code|exit code 3|echo 1..1; echo ok 1; exit 3
 short|Bad plan|echo 1..2; echo ok 1
 no_plan|No plan|echo ok 1
@@ -47,6 +48,17 @@ add crash "$PASSES; kill -KILL \$\$"
 run_is 1 'a failure: crash' check good crash
 # In a namespace of its own the test runs below a shell, which turns the signal into an exit code.
 like "$out" '^  (killed by signal 9|exit code 137)$' 'with its reason'
+
+# --- expected failures ---
+
+library="DROVER=$DROVER; . $ROOT/tests/e2e/lib.sh"
+add known_fault "$library" "expect_failure 'they overflow' is 1 2 sums" finish
+run_is 0 'an expected failure passes, also in CI' check CI=true known_fault
+like "$out" '^  known_fault: sums \(they overflow\)$' 'and is listed with its reason'
+add known_fault "$library" "expect_failure 'they overflow' is 2 2 sums" finish
+run_is 1 'it fails once the fault is fixed' check known_fault
+add known_fault "$library" "expect_failure 'they overflow' is 1 2 sums" 'is 1 2 products' finish
+run_is 1 'and excuses no other check' check known_fault
 
 # --- skips ---
 

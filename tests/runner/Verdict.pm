@@ -2,6 +2,8 @@
 #
 # A test passes only if it exits with 0, keeps its plan, and has at least one check and no failed one.
 # With CI set a skip is a failure too, unless tests/allowed_skips lists it.
+#
+# A check with TAP's directive "# TODO REASON" is an expected failure. It must fail and have a reason.
 package Verdict;
 use strict;
 use warnings;
@@ -26,7 +28,19 @@ sub skip {
 	}
 }
 
-# Sets the test's checks (a count), skips and problems (lists of lines).
+# Records an expected failure, for the summary or as a problem.
+sub expect_failure {
+	my ($test, $line) = @_;
+	if ($line->is_actual_ok) {
+		push @{ $test->{problems} }, 'an expected failure passes; remove its mark: ' . $line->raw;
+	} elsif (!length $line->explanation) {
+		push @{ $test->{problems} }, 'an expected failure has no reason: ' . $line->raw;
+	} else {
+		push @{ $test->{known_faults} }, ($line->description =~ s/^- //r) . ' (' . $line->explanation . ')';
+	}
+}
+
+# Sets the test's checks (a count), and its skips, known_faults and problems (lists of lines).
 sub judge {
 	my ($test) = @_;
 	my $parser = TAP::Parser->new({ tap => join('', Catalog::lines_of($test->{log})) . "\n" });
@@ -35,6 +49,8 @@ sub judge {
 		# cmocka 1.1.5 reports a skipped check as "not ok".
 		if ($line->is_test && $line->has_skip) {
 			skip($test, $line->raw =~ s/^(not )?ok /check /r);
+		} elsif ($line->is_test && $line->has_todo) {
+			expect_failure($test, $line);
 		} elsif ($line->is_bailout || $line->is_test && !$line->is_actual_ok) {
 			push @$problems, $line->raw;
 		}
