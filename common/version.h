@@ -21,7 +21,7 @@
 #ifndef DROVER_COMMON_VERSION_H
 #define DROVER_COMMON_VERSION_H
 
-#define DROVER_VERSION "0.4.0"
+#define DROVER_VERSION "0.5.0"
 
 /* A link's first bytes (common/link/hello.h). Agents refuse every other number, so it never
  * changes; new features are negotiated after the greeting. */
@@ -41,12 +41,12 @@
 /* The repository of a continuous backup (agent/repository/repository.h). */
 #define VERSION_REPOSITORY 1
 
-#define VERSION_FEATURES 4
+#define VERSION_FEATURES 5
 #define VERSION_FEATURES_FIRST 1 /* of agents that do not send their level */
 /* The release that introduced each level, from VERSION_FEATURES_FIRST on. */
-#define VERSION_SINCE                              \
-	{                                          \
-		"0.1.0", "0.2.0", "0.3.0", "0.4.0" \
+#define VERSION_SINCE                                       \
+	{                                                   \
+		"0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0" \
 	}
 
 #define VERSION_TEXT_MAX 32 /* a program's version, with its NUL */

@@ -45,6 +45,8 @@ static const unsigned levels[FEATURES_END] = {
 	[FEATURE_APPLICATIONS] = 4,
 	[FEATURE_MERGE_FORMAT_2] = 4,
 	[FEATURE_OPERATIONS] = 4,
+	[FEATURE_CORRECTIONS] = 5,
+	[FEATURE_FORGOTTEN_CLIENTS] = 5,
 };
 
 struct features {

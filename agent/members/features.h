@@ -96,6 +96,10 @@ enum feature {
 	/* The log names the user of each transaction, group 0 holds the target of alerts, and
 	 * backups may have the formats of 0.4.0. */
 	FEATURE_OPERATIONS,
+	/* The SQL functions that correct results of 0.4.0, and the setting mysql_checks. */
+	FEATURE_CORRECTIONS,
+	/* A namespace records which clients' last writes it has forgotten (agent/store/fence.h). */
+	FEATURE_FORGOTTEN_CLIENTS,
 	FEATURES_END
 };
 

@@ -71,6 +71,20 @@ void emit_fail(struct emit *m, unsigned number, const char *state, const char *f
 	condition_set(m->e, number, state);
 }
 
+void emit_reject(struct emit *m, unsigned number, const char *state, const char *fmt, ...)
+{
+	char text[ERR_TEXT_MAX];
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(text, sizeof text, fmt, ap);
+	va_end(ap);
+	if (m->c->session->variables->defaults.rejects)
+		emit_fail(m, number, state, "%s", text);
+	else
+		emit_warning(m, number, "%s (an error with mysql_checks = reject)", text);
+}
+
 void emit_unsupported(struct emit *m, enum reason reason, const char *what, ...)
 {
 	char text[ERR_TEXT_MAX];

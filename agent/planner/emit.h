@@ -124,6 +124,12 @@ static inline bool emit_is_revised(const struct emit *m)
 	return m->c->session->applications && !m->unrevised && !emit_is_legacy(m);
 }
 
+/* The same for results that release 0.4.0 got wrong, if the correction needs new SQL functions. */
+static inline bool emit_is_corrected(const struct emit *m)
+{
+	return m->c->session->variables->defaults.corrected && emit_is_revised(m);
+}
+
 /* Is the client a dump tool? They read definitions with character_set_results = binary. */
 bool emit_is_dump(const struct emit *m);
 /* Are definitions shown with all attributes, rather than as release 0.3.0 did? */
@@ -141,6 +147,11 @@ void emit_uncovered(struct emit *m);
 void emit_uncovered_at(struct emit *m, const struct ast *x);
 /* An error of MySQL's: emit_fail(m, 1054, "42S22", "Unknown column '%.*s' …", …). */
 void emit_fail(struct emit *m, unsigned number, const char *state, const char *fmt, ...)
+	__attribute__((format(printf, 4, 5)));
+/* For a check that release 0.4.0 lacked, of a statement that it ran correctly or permitted. Fails
+ * as emit_fail, but only warns on an upgraded cluster until mysql_checks is set to reject. Do not
+ * call it for a stored definition, which must always load. */
+void emit_reject(struct emit *m, unsigned number, const char *state, const char *fmt, ...)
 	__attribute__((format(printf, 4, 5)));
 /* Error 1235, for what translate/fallback.h may still run as SQLite's SQL. `what` is in quotes. */
 void emit_unsupported(struct emit *m, enum reason reason, const char *what, ...)

@@ -211,6 +211,7 @@ struct agent_conf {
 	_Atomic uint32_t lock_wait_ms;	       /* 5000 */
 	_Atomic bool mysql_defaults;	       /* no */
 	_Atomic bool mysql_compat;	       /* no; true: 8.4 */
+	_Atomic bool mysql_checks_warn;	       /* mysql_checks, reject; true: warn */
 	/* [replica]: for a node whose own [peer N] says role = replica */
 	char replica_source[CONF_LIST_MAX];	/* "any", or nodes' ids, the preferred first */
 	char replica_namespaces[CONF_LIST_MAX]; /* "*": all */

@@ -307,6 +307,8 @@ static const struct conf_key keys[] = {
 	CHOICE(A, "transactions", "mysql_compat", agent_conf, mysql_compat, "no|8.4", 0, "no",
 	       "8.4: metadata, result types and error numbers are those of MySQL 8.4. Implies "
 	       "mysql_defaults."),
+	CHOICE(A, "transactions", "mysql_checks", agent_conf, mysql_checks_warn, "reject|warn", 0,
+	       "reject", "warn: statements that only 0.4.0 and earlier accepted get a warning."),
 	LIST(A, "replica", "source", agent_conf, replica_source, "any, or comma-separated node ids",
 	     "any",
 	     "Nodes to follow: any voter, or these in order of preference. They may be replicas."),

@@ -16,7 +16,8 @@
 	"raft.balance|raft.balance_settle_ms|raft.balance_lag_ms|raft.balance_hold_s|"        \
 	"store.online_rows|store.compact_mb|limits.write_ms|limits.write_mb|"                 \
 	"store.files_compact_s|wal.unshipped_mb|limits.slow_link_ms|limits.statement_stats|"  \
-	"limits.statement_mb|store.statistics|raft.lease_ms|transactions.mysql_compat"
+	"limits.statement_mb|store.statistics|raft.lease_ms|transactions.mysql_compat|"       \
+	"transactions.mysql_checks"
 
 static struct conf_setting setting_of(const struct conf_key *row)
 {

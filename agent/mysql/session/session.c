@@ -148,6 +148,7 @@ void session_follow_settings(struct mysql_session *s)
 	uint32_t wait_ms = conf->lock_wait_ms, most_ms = conf->request_ms * 3 / 4;
 	bool is_new = !local_feature_on(svc, FEATURE_SETTINGS);
 	bool compat = conf->mysql_compat || (is_new && conf->initial_mysql_compat);
+	bool corrected = local_feature_on(svc, FEATURE_CORRECTIONS);
 	struct node_defaults defaults = {
 		.lock_wait_ms = wait_ms < most_ms ? wait_ms : most_ms,
 		.mysql = compat || conf->mysql_defaults || (is_new && conf->initial_mysql_defaults),
@@ -155,6 +156,8 @@ void session_follow_settings(struct mysql_session *s)
 		.replica = svc->replica != NULL,
 		.event_scheduler =
 			!svc->executors->events.off && local_feature_on(svc, FEATURE_APPLICATIONS),
+		.corrected = corrected,
+		.rejects = corrected && !conf->mysql_checks_warn,
 	};
 
 	my_lexer_announce(compat);

@@ -359,6 +359,8 @@ static void settle(struct variables *v)
 		buf_printf(&v->settings, v->defaults.compat ? "8.4 " : "mysql ");
 	if (v->defaults.event_scheduler)
 		buf_printf(&v->settings, "events ");
+	if (v->defaults.corrected)
+		buf_printf(&v->settings, v->defaults.rejects ? "rejects " : "warns ");
 	if (v->collation != COLLATION_UTF8MB4_BIN)
 		buf_printf(&v->settings, "%u ", v->collation);
 	for (uint32_t i = 0; i < v->n; i++) {
@@ -439,6 +441,8 @@ void variables_follow(struct variables *v, struct node_defaults defaults)
 {
 	bool same = v->defaults.lock_wait_ms == defaults.lock_wait_ms &&
 		    v->defaults.event_scheduler == defaults.event_scheduler &&
+		    v->defaults.corrected == defaults.corrected &&
+		    v->defaults.rejects == defaults.rejects &&
 		    v->defaults.mysql == defaults.mysql && v->defaults.compat == defaults.compat;
 
 	v->defaults = defaults;

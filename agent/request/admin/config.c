@@ -95,6 +95,10 @@ static int prepare(struct job *job, json_t *values, json_t *changes, struct err 
 	    !features_on(features, FEATURE_APPLICATIONS))
 		return features_missing(features, FEATURE_APPLICATIONS, "the forms of mysql_compat",
 					e);
+	if (json_is_string(json_object_get(values, "transactions.mysql_checks")) &&
+	    !features_on(features, FEATURE_CORRECTIONS))
+		return features_missing(features, FEATURE_CORRECTIONS, "the checks of mysql_checks",
+					e);
 	job_add(job, "DELETE " SETTINGS_ROWS, NULL);
 	if (!ok || !add_statement(job, INSERT, values))
 		return err_set(e, ERR_NOMEM, "no memory for the request");

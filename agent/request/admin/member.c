@@ -102,6 +102,9 @@ static void ground_done(struct ground *g)
 #define MYSQL_COMPAT                                  \
 	"INSERT OR IGNORE INTO secrets(name, value) " \
 	"VALUES('setting:transactions.mysql_compat', '8.4')"
+#define MYSQL_CHECKS_WARN                             \
+	"INSERT OR IGNORE INTO secrets(name, value) " \
+	"VALUES('setting:transactions.mysql_checks', 'warn')"
 #define USE_TOKEN "UPDATE tokens SET name = ?2 WHERE key = ?1"
 #define FORGET_TOKENS                                                                          \
 	"DELETE FROM tokens WHERE expires_us < ?1 OR key IN (SELECT key FROM tokens ORDER BY " \
@@ -217,6 +220,10 @@ static void write_level(struct job *job, const struct ground *g, uint8_t level)
 	bool has_id = level >= features_level_of(FEATURE_INCARNATION);
 	bool gets_settings = level >= features_level_of(FEATURE_SETTINGS) &&
 			     !features_on(job->service->features, FEATURE_SETTINGS);
+	/* A new cluster goes from the first level to the newest in one step. */
+	bool gets_checks = level >= features_level_of(FEATURE_CORRECTIONS) &&
+			   !features_on(job->service->features, FEATURE_CORRECTIONS) &&
+			   features_level(job->service->features) > VERSION_FEATURES_FIRST;
 	size_t libraries_n =
 		level >= features_level_of(FEATURE_SQLITE_VERSIONS) ? g->view.rows_n : 0;
 
@@ -232,6 +239,8 @@ static void write_level(struct job *job, const struct ground *g, uint8_t level)
 		job_add(job, MYSQL_DEFAULTS, NULL);
 	if (gets_settings && job->service->conf->initial_mysql_compat)
 		job_add(job, MYSQL_COMPAT, NULL);
+	if (gets_checks)
+		job_add(job, MYSQL_CHECKS_WARN, NULL);
 	service_write_meta(job, 0);
 }
 
