@@ -66,7 +66,7 @@ bool configs_get(struct slice record, struct config_list *ret_list)
 
 	if (form != FORM_MEMBERS && form != FORM_WITH_PROMISE)
 		return false;
-	uint64_t n = rd_count(&rd, 4);
+	uint64_t n = rd_count(&rd, 2); /* an index, and a count of members that may be 0 */
 	if (n == 0 || n > RAFT_CONFIGS_MAX)
 		return false;
 	for (uint64_t i = 0; i < n; i++) {
