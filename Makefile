@@ -4,6 +4,7 @@
 #   make SAN=address,undefined  or  make SAN=thread     builds in build/asan, build/tsan
 #   make DEBUG=1    build/debug, unoptimised
 #   make COV=1      build/cov, counts branches: see coverage
+#   make FUZZ=1     build/fuzz, by clang with libFuzzer: see fuzz
 #   make WERROR=1   warnings are errors, as in CI
 #
 # CC, CPPFLAGS, CFLAGS, LDFLAGS and LDLIBS are honoured, from the environment or the command line. They
@@ -43,8 +44,12 @@ PKGS_TEST := cmocka
 SAN ?=
 DEBUG ?=
 COV ?=
+FUZZ ?=
 ifneq ($(COV),)
 VARIANT := cov
+else ifneq ($(FUZZ),)
+VARIANT := fuzz
+CC := clang
 else ifneq ($(filter thread,$(SAN)),)
 VARIANT := tsan
 else ifneq ($(SAN),)
@@ -78,6 +83,9 @@ OPT := -O0 -g3
 else ifeq ($(VARIANT),cov)
 OPT := -O1 -g
 LDSAN := --coverage
+else ifeq ($(VARIANT),fuzz)
+OPT := -O1 -g -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=all
+LDSAN := -fsanitize=fuzzer,address,undefined
 else ifeq ($(VARIANT),tsan)
 # The sanitizer's own code makes gcc see overlaps that are not there.
 OPT := -O1 -g1 -fno-omit-frame-pointer -fsanitize=$(SAN) -fno-sanitize-recover=all -Wno-restrict
@@ -115,7 +123,7 @@ TORTURE_SRC := $(wildcard tests/torture/*.c)
 FUZZ_SRC := $(wildcard tests/fuzz/fuzz_*.c)
 CLIENTS := tests/e2e/clients
 
-# With SINCE=COMMIT the three slow linters and check-agent skip the files that are the same as in that commit.
+# With SINCE=COMMIT the three slow linters skip the files that are the same as in that commit.
 UNCHANGED := $(if $(SINCE),$(filter-out $(shell git diff --name-only $(SINCE)),$(shell git ls-tree -r --name-only $(SINCE))))
 
 obj = $(patsubst %.c,$(B)/obj/%.o,$(1))
@@ -128,14 +136,14 @@ UNIT_BIN := $(patsubst tests/unit/%.c,$(B)/unit/%,$(UNIT_SRC))
 # built without the console.
 CONSOLE_KITS := $(shell grep -sl '"console/' tests/unit/*.h)
 CONSOLE_UNITS := $(basename $(notdir $(shell grep -slF -e '"console/' $(CONSOLE_KITS:%=-e %) tests/unit/test_*.c)))
-AGENT_UNITS := $(filter-out $(CONSOLE_UNITS),$(basename $(notdir $(filter-out $(UNCHANGED),$(UNIT_SRC)))))
 PROG_BIN := $(patsubst tests/%.c,$(B)/%,$(PROG_SRC))
+FUZZ_BIN := $(patsubst tests/%.c,$(B)/%,$(FUZZ_SRC))
 SIM_BIN := $(B)/sim/sim
 TORTURE_BIN := $(B)/torture/torture
 
 .PHONY: all help deps up image image-load screens docs test check check-full check-rest check-unit check-sim check-e2e \
 	long scale sim torture coverage valgrind mutants coverage-run valgrind-run bench lint lint-cppcheck lint-rest fuzz fuzz-run install \
-	uninstall deb dist clean progs peers single agent-tests check-agent sanitized-agent FORCE
+	uninstall deb dist clean progs peers single check-changed fuzz-targets sanitized-agent threaded-agent FORCE
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
 .SECONDARY:
@@ -154,12 +162,12 @@ help:
 	@echo 'make coverage  branch coverage of agent/raft and agent/wal'
 	@echo 'make valgrind  memcheck over the unit tests and simulated seeds (TESTS=...)'
 	@echo 'make mutants   inject known bugs one at a time (MUTANT=NN); the tests must detect each'
-	@echo 'make long      the slow checks: more seeds, sanitizers, other systems, coverage, fuzz, mutants, valgrind, scale'
+	@echo 'make long      the slow checks in tests/long; PARTS="fuzz valgrind": these; MINUTES=30: the most overdue'
 	@echo 'make scale     5,000 clients, 1,000 namespaces, 100 million rows (ROWS=1000000 NAMESPACES=100)'
 	@echo 'make screens   regenerate the console screens in tests/screens; git diff shows what changed'
 	@echo 'make docs      regenerate the man pages and sample ini files'
 	@echo 'make lint      check formatting, static analysis, documentation and layering'
-	@echo 'make fuzz      fuzz every decoder, FUZZ_SECONDS each (60)'
+	@echo 'make fuzz      fuzz every decoder, FUZZ_SECONDS each (60); TARGETS="undo queue": these'
 	@echo 'make install   PREFIX=$(PREFIX) DESTDIR=$(DESTDIR); make uninstall removes it'
 	@echo 'make deb       build Debian packages in build/deb'
 	@echo 'make dist      build an archive of programs that need only glibc in build/dist'
@@ -382,9 +390,6 @@ peers: $(PEER_BIN)
 # What check-unit and check-sim run.
 single: $(UNIT_BIN) $(SIM_BIN)
 
-# What check-agent runs.
-agent-tests: $(AGENT_UNITS:%=$(B)/unit/%) $(SIM_BIN)
-
 # Everything a newcomer needs, then a cluster to look at.
 up: DEBS = $(DEBS_BUILD)
 up: deps
@@ -397,9 +402,9 @@ check-rest: TESTS = rest
 check-full: TESTS = full
 check-unit: TESTS = unit
 check-sim: TESTS = sim
-check-agent: TESTS = $(AGENT_UNITS) $(filter-out %/agents_known.t,$(wildcard tests/sim/*.t))
+check-changed: TESTS = changed fuzz combined $(filter-out %/agents_known.t,$(wildcard tests/sim/*.t))
 check-e2e: TESTS = $(or $(E2E),e2e)
-test check check-rest check-full check-unit check-sim check-agent check-e2e:
+test check check-rest check-full check-unit check-sim check-changed check-e2e:
 	@packages=$$(scripts/check --packages $(TESTS)) && \
 		$(MAKE) --no-print-directory deps DEBS="$(DEBS_BUILD) $$(echo $$packages)"
 	@$(MAKE) $(ALL_CORES) --no-print-directory -s $$(B=$(B) scripts/check --targets $(TESTS))
@@ -436,12 +441,16 @@ $(B)/e2e/droverd-counting: $(call obj,tests/e2e/agents/counting.c agent/main.c) 
 sqlite-%:
 	@scripts/sqlite-library $* >/dev/null
 
-# The agent of the combined test.
-ifeq ($(B),build/asan)
-sanitized-agent: $(B)/droverd
-else
-sanitized-agent:
-	@$(MAKE) --no-print-directory SAN=address,undefined COV= B=build/asan build/asan/droverd
+# The agents of the combined tests, whatever variant is being built.
+sanitized-agent: build/asan/droverd
+threaded-agent: build/tsan/droverd
+ifneq ($(B),build/asan)
+build/asan/droverd: FORCE
+	@$(MAKE) --no-print-directory SAN=address,undefined COV= B=$(@D) $@
+endif
+ifneq ($(B),build/tsan)
+build/tsan/droverd: FORCE
+	@$(MAKE) --no-print-directory SAN=thread COV= B=$(@D) $@
 endif
 
 # The console's screens as they are now, into tests/screens and README.md: to be looked at as a diff.
@@ -505,58 +514,9 @@ check-docker:
 			TESTS="container_reconnect container_cluster compose_v2 load_compose proxy_container" || exit; \
 	done
 
-# What takes longer than a change can wait for: more seeds and rounds, real clusters under the sanitizers,
-# other systems, then the above. It needs root.
+# What takes longer than a change can wait for. It needs root.
 long: deps
-	@$(MAKE) $(ALL_CORES) --no-print-directory lint
-	@$(MAKE) --no-print-directory THOROUGH=1 test TESTS="unit sim churn fs_compaction fs_health fs_pieces fs_random link_kill mysql_dump mysql_events mysql_event_dumps restore_random sight start_check torture whole_rows"
-	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="fs_model up_hosts doctor doctor_0.3 runbooks_hosts regain regain_hosts"
-	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="isolation interleavings check_isolation check_proxy online_schema"
-	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="alerts offline_model placement user_shards_random"
-	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="combined undo_model lost_clients mysql_older plan_cache"
-	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="objects objects_s3 continuous_random continuous_s3"
-	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="load_schema_random load_workload \
-		stress_faults stress_outcomes stress_pause stress_protocols"
-	@E2E_PATIENCE=4 $(MAKE) --no-print-directory test TESTS="load_mongodb load_mysql9 load_postgresql18 \
-		load_workload_current compose_v2 container_reconnect kubelet"
-	@E2E_PATIENCE=4 $(MAKE) --no-print-directory THOROUGH=1 test TESTS="proxy_reload proxy_systemd proxy_container proxy_kubernetes"
-	@$(MAKE) --no-print-directory check-docker
-	@$(MAKE) --no-print-directory test TESTS="upgrade upgrade_0.2 fs_remove_0.2 whole_rows_released"
-	@RELEASE=0.1.0 $(MAKE) --no-print-directory released-0.1.0 test TESTS="restore_released container_cluster"
-	@RELEASE=0.2.0 $(MAKE) --no-print-directory released-0.2.0 test TESTS="restore_released fs_sessions fs_upgrade up_hosts proxy_release"
-	@RELEASED=1 $(MAKE) --no-print-directory released-0.2.0 check-e2e E2E="fs_model user_shards"
-	@ROUNDS=10 $(MAKE) --no-print-directory test TESTS=failover
-	@BREAKS=20 SEED=$${SEED:-$$RANDOM} $(MAKE) --no-print-directory check-e2e E2E=admin_dies
-	@DUMP_ROUNDS=20 COMPARISONS=12000 PRIVILEGE_SETS=200 RELEASED=1 $(MAKE) --no-print-directory \
-		released-0.1.0 check-e2e E2E="mysql_dump mysql_numbers privileges_mariadb mysql_first_release"
-	@ORACLE=mysql GRANT_ROUNDS=300 SEED=$${SEED:-$$RANDOM} $(MAKE) --no-print-directory check-e2e E2E=table_privileges
-	@$(MAKE) --no-print-directory test TESTS="mysql_programs mysql_types_live mysql_gitea wordpress"
-	@E2E_PATIENCE=20 $(MAKE) --no-print-directory test TESTS="mysql_fuzz_live mysql_corpus growth mysql_round_trip_live"
-	@E2E_PATIENCE=8 $(MAKE) --no-print-directory test TESTS=applications
-	@$(MAKE) --no-print-directory build/mysql-server/bin/mysqld build/mysql-8.0/bin/mysqld
-	@for server in mariadb mysql mysql-8.0; do \
-		SERVER=$$server E2E_PATIENCE=8 $(MAKE) --no-print-directory THOROUGH=1 test \
-			TESTS="$(filter-out %galera,$(patsubst tests/e2e/%.t,%,$(wildcard tests/e2e/migrate*.t tests/e2e/export_*.t)))" || exit 1; \
-	done
-	@E2E_PATIENCE=4 $(MAKE) --no-print-directory test TESTS=migrate_galera
-	@IMAGE_FROM_SOURCE=1 B=$(B) DROVER=$(abspath $(B)/drover) tests/e2e/image.t
-	@$(MAKE) --no-print-directory SAN=address,undefined THOROUGH=1 test TESTS="unit sim"
-	@$(MAKE) --no-print-directory SAN=address,undefined check-e2e E2E="join basics members replica \
-		snapshot_kill partition tls tls_keys tls_authority http mysql console faults chaos proxy_sessions proxy_repeats"
-	@$(MAKE) --no-print-directory SAN=thread THOROUGH=1 test TESTS="unit sim"
-	@$(MAKE) --no-print-directory SAN=thread check-e2e E2E="basics kill members replica check_faults \
-		check_faults_end mysql online_schema online_schema_slow space large_writes streams per_user"
-	@MYSQL_LOOPS=8 E2E_PATIENCE=4 $(MAKE) --no-print-directory SAN=thread check-e2e \
-		E2E="mysql_loops mysql_locks mysql_tls isolation proxy_sessions proxy_repeats"
-	@scripts/portable all
-	@for suite in bookworm trixie; do \
-		scripts/debian-root $$suite && DIST_SUITE=$$suite $(MAKE) --no-print-directory test TESTS=dist || exit 1; \
-	done
-	@$(MAKE) --no-print-directory coverage
-	@$(MAKE) --no-print-directory fuzz
-	@$(MAKE) --no-print-directory mutants
-	@$(MAKE) --no-print-directory valgrind
-	@$(MAKE) --no-print-directory scale
+	@scripts/long $(if $(MINUTES),--minutes $(MINUTES)) $(PARTS)
 
 # Ten times the usual sizes: each program prints its figures, and build/scale.json has them too. The
 # last one takes ten minutes and 58 GiB of free disk; it says so if there is less.
@@ -576,7 +536,7 @@ bench: deps
 
 ALL_C := $(foreach d,common agent console,$(call below,$(d),*.[ch])) $(wildcard tests/*/*.[ch] tests/e2e/agents/*.c)
 SCRIPTS = $(wildcard scripts/* scripts/*/* tests/data/*/make tests/data/*/contents.sh console/*/*.sh \
-	tests/e2e/applications/* tests/e2e/*.t tests/e2e/*.sh tests/bench/*.sh tests/sim/*.t tests/portable/*.t .ci/run)
+	tests/e2e/applications/* tests/e2e/*.t tests/e2e/*.sh tests/bench/*.sh tests/sim/*.t tests/fuzz/*.t tests/portable/*.t .ci/run)
 SHELL_SCRIPTS = $(shell grep -slE '^\#!.*(bash|/sh)' $(SCRIPTS))
 # The C tests of release 0.2.0 are older than their check.
 CPPCHECK_TESTS = $(filter-out $(shell git ls-tree -r --name-only 687728aa tests),$(wildcard tests/*/*.c tests/e2e/agents/*.c))
@@ -598,7 +558,7 @@ lint-rest: all build/lint/package-lock.json
 	$(call say,SHELLCHECK)
 	$(Q)echo $(filter-out $(UNCHANGED),$(SHELL_SCRIPTS)) | xargs -r shellcheck -x
 	$(call say,PERLCRITIC)
-	$(Q)perlcritic --quiet scripts/check scripts/check_modules scripts/lint_e2e scripts/manual tests/runner
+	$(Q)perlcritic --quiet scripts/check scripts/check_modules scripts/lint_e2e scripts/long scripts/manual tests/runner
 	$(call say,FLAKE8)
 	$(Q)flake8 --max-line-length=110 $(wildcard tests/*/*.py tests/*/*/*.py tests/*/*/*/*.py)
 	$(call say,GOFMT)
@@ -616,43 +576,21 @@ lint-rest: all build/lint/package-lock.json
 	$(Q)for p in tests/mutants/*.patch; do patch --dry-run -sfp1 <$$p || { echo "$$p does not fit its file any more" >&2; exit 1; }; done
 	$(Q)B=$(B) scripts/check_docs
 
-# Fuzz targets are built by clang, with everything instrumented.
-F := build/fuzz
-FUZZ_SECONDS ?= 60
-FUZZ_CFLAGS = $(CSTD) -Wall -O1 -g -I. -pthread -fsanitize=fuzzer-no-link,address,undefined \
-	-fno-sanitize-recover=all $(PKG_CFLAGS)
-FUZZ_OBJ := $(patsubst %.c,$(F)/obj/%.o,$(COMMON_SRC) $(AGENT_SRC) $(wildcard console/history/*.c console/load/datagen/*.c \
-	console/load/datagen/*/*.c) console/proxy/decode.c console/proxy/state.c \
-	$(wildcard console/migrate/binlog/*.c) tests/unit/binlog_kit.c)
-FUZZ_BIN := $(patsubst tests/fuzz/%.c,$(F)/%,$(FUZZ_SRC))
-
-$(F)/obj/%.o: %.c Makefile
+# Without libFuzzer, a fuzz target only runs the inputs that it is given.
+FUZZ_KIT := tests/fuzz/scratch_store.c tests/unit/binlog_kit.c $(if $(FUZZ),,tests/fuzz/replay.c)
+fuzz-targets: $(FUZZ_BIN)
+$(FUZZ_BIN): $(B)/%: $(B)/obj/tests/%.o $(call obj,$(FUZZ_KIT)) $(LIBS)
 	@mkdir -p $(@D)
-	$(call say,CLANG $<)
-	$(Q)clang $(FUZZ_CFLAGS) -MMD -MP -c -o $@ $<
-
-$(F)/libdrover.a: $(FUZZ_OBJ)
-	@rm -f $@
-	$(AR) rcs $@ $^
-
-$(F)/fuzz_%: $(F)/obj/tests/fuzz/fuzz_%.o $(F)/libdrover.a
 	$(call say,LINK  $@)
-	$(Q)clang -fsanitize=fuzzer,address,undefined -pthread -o $@ $^ $(ALL_LDLIBS) -lyaml
+	$(Q)$(CC) $(FAST_LINKER) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) -Wl,--start-group $(LIBS) -Wl,--end-group \
+		$(ALL_LDLIBS) $(LDLIBS_CONSOLE)
 
 fuzz: DEBS = $(DEBS_BUILD) $(DEBS_FUZZ)
 fuzz: deps
-	@$(MAKE) $(ALL_CORES) --no-print-directory fuzz-run
+	@$(MAKE) $(ALL_CORES) --no-print-directory FUZZ=1 fuzz-run
 
-fuzz-run: $(FUZZ_BIN)
-	@install -D -m 644 -t $(F)/corpus/fuzz_binlog tests/data/binlog/*.binlog
-	@for f in $(FUZZ_BIN); do \
-		mkdir -p $(F)/corpus/$$(basename $$f); \
-		echo "fuzz: $$(basename $$f) for $(FUZZ_SECONDS) s"; \
-		$$f -max_total_time=$(FUZZ_SECONDS) -rss_limit_mb=2048 -max_len=65536 -verbosity=0 \
-			-print_final_stats=1 -artifact_prefix=$(F)/ $(F)/corpus/$$(basename $$f) \
-			2>&1 | grep -E 'stat::number_of_executed_units|ERROR|SUMMARY' ; \
-		if ls $(F) | grep -E '^(crash|leak|oom|timeout)-'; then exit 1; fi; \
-	done; echo "fuzz: no finding in $(words $(FUZZ_BIN)) targets"
+fuzz-run: fuzz-targets
+	@B=$(B) scripts/fuzz run $(TARGETS)
 
 install: DEBS = $(DEBS_BUILD)
 install: deps
@@ -681,7 +619,7 @@ image:
 image-load: image
 	@DROVER='$(IMAGE)' ENGINE='$(ENGINE)' FLAGS='$(FLAGS)' scripts/container/image load
 
--include $(shell find $(B)/obj $(B)/simobj $(F)/obj -name '*.d' 2>/dev/null)
+-include $(shell find $(B)/obj $(B)/simobj -name '*.d' 2>/dev/null)
 
 clean:
 	rm -rf build

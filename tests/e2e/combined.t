@@ -32,5 +32,6 @@ for ((seed = first; seed < first + ${SEEDS:-1} && !failed; seed++)); do
 		"$ROOT/tests/e2e/combined" "$DROVER" "$C/cluster.ini" "$base" "$spare" "$SERVER_PORT" --seed "$seed" \
 		--duration "${DURATION:-0}" --jobs "${JOBS_ONLY:-}" --crashes "$CRASHES" 2>&1 | sed -u 's/^/# /'
 	is "${PIPESTATUS[0]}" 0 "SEED=$seed: every feature works, and no result is wrong"
+	is "$(grep -aE -A 25 "$CRASHES" "$C/proxy.log")" '' 'the proxy has not crashed'
 done
 finish

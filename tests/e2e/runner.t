@@ -130,7 +130,7 @@ is "$("$ROOT/scripts/check" --list unit sim | grep -vxF "$out" | sort)" \
 	"$(grep -v '^#' "$ROOT/tests/single_threaded" | sort)" 'the thread sanitizer leaves out exactly the listed tests'
 run "$ROOT/scripts/check" --list full
 is "$(basename -s .t "$ROOT"/tests/e2e/*.t | grep -vxF "$out" |
-	grep -vxF "$(sed -n '/^long:/,/^$/p' "$ROOT/Makefile" | tr -cs '[:alnum:]_.' '\n')")" '' \
+	grep -vxF "$(grep $'^\t' "$ROOT/tests/long" | tr -cs '[:alnum:]_.' '\n')")" '' \
 	'make long names every test that make check-full leaves out'
 
 # --- checks that cannot fail ---

@@ -1,9 +1,8 @@
 /* Any bytes as a binary log. It is either decoded or refused. */
 #include "tests/unit/binlog_kit.h"
+#include "tests/fuzz/target.h"
 
 #include <stdlib.h>
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

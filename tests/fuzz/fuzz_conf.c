@@ -1,12 +1,11 @@
 /* The parser of ini files. Any input must give either a configuration that is the same after
  * writing and reading it, or an error message. */
 #include "common/config/conf.h"
+#include "tests/fuzz/target.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void read_cluster(const uint8_t *data, size_t size, struct cluster_conf *c,
 			 struct cluster_conf *again)

@@ -1,10 +1,9 @@
 /* Any bytes as a fault request. An accepted one must be the same after encoding it again. */
 #include "common/proto/fault.h"
+#include "tests/fuzz/target.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

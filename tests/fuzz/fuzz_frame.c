@@ -2,12 +2,11 @@
  * input bytes are the size of the reads and the limit on bodies. */
 #include "common/link/frame.h"
 #include "common/rpc/frames.h"
+#include "tests/fuzz/target.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void decode_all(struct slice body)
 {

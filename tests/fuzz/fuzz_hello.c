@@ -2,12 +2,11 @@
  * pairs of (position, value) that change greeting, proof and verdict; the others are raw bytes. The
  * handshake must not succeed if any byte differs from what was signed. */
 #include "common/link/hello.h"
+#include "tests/fuzz/target.h"
 
 #include <assert.h>
 #include <sodium.h>
 #include <string.h>
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 struct wire {
 	uint8_t greeting[HELLO_GREETING_BYTES];

@@ -2,12 +2,11 @@
  * and can be checked, or an error that names the line. */
 #include "common/buf.h"
 #include "console/history/verdict.h"
+#include "tests/fuzz/target.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static char *written(const struct history *h, size_t *ret_n)
 {

@@ -2,10 +2,9 @@
 #include "agent/http/request.h"
 #include "agent/sql/command.h"
 #include "agent/sql/names.h"
+#include "tests/fuzz/target.h"
 
 #include <stdlib.h>
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static bool is_namespace(void *ctx, struct slice name)
 {

@@ -1,13 +1,12 @@
 /* Any bytes as a snapshot's manifest, both unchanged and with a correct checksum appended. */
 #include "agent/store/snapshot/manifest.h"
+#include "tests/fuzz/target.h"
 
 #include <stdlib.h>
 
 #define XXH_STATIC_LINKING_ONLY
 #define XXH_INLINE_ALL
 #include <xxhash.h>
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void decode(struct slice in)
 {

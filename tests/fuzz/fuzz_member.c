@@ -2,6 +2,7 @@
 #include "agent/consensus/core_config.h"
 #include "agent/members/member_list.h"
 #include "common/proto/member.h"
+#include "tests/fuzz/target.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,8 +1,7 @@
 /* Any bytes as messages from peers and as their announcements: they are decoded or refused. */
 #include "agent/members/announcement.h"
 #include "agent/net/message.h"
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+#include "tests/fuzz/target.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

@@ -1,7 +1,6 @@
 /* Any text as MySQL's SQL, without tables: it is translated or refused. */
 #include "agent/planner/translate/fallback.h"
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+#include "tests/fuzz/target.h"
 
 static const char *databases(void *ctx, size_t i)
 {

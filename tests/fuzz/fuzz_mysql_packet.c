@@ -1,7 +1,6 @@
 /* Any bytes as packets of a MySQL client: frames, logins, parameters. */
 #include "agent/mysql/wire/params.h"
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+#include "tests/fuzz/target.h"
 
 static void decode(struct slice in)
 {

@@ -1,7 +1,6 @@
 /* Any text as MySQL's SQL, in any sql_mode: it is parsed or refused. */
 #include "agent/planner/parse/parse.h"
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+#include "tests/fuzz/target.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

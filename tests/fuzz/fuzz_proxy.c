@@ -2,10 +2,9 @@
 #include "agent/mysql/wire/ticket.h"
 #include "console/proxy/decode.h"
 #include "console/proxy/state.h"
+#include "tests/fuzz/target.h"
 
 #include <assert.h>
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void decode_packets(struct slice in)
 {

@@ -1,13 +1,15 @@
 /* Any bytes as a log entry's payload. It is read as `drover wal` does and applied to a store, which
  * must stay usable. */
-#include "agent/store/store.h"
 #include "common/proto/record.h"
+#include "tests/fuzz/scratch_store.h"
+#include "tests/fuzz/target.h"
 
-#include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+#define SCHEMA                                                               \
+	"CREATE TABLE t(id INTEGER PRIMARY KEY AUTOINCREMENT, a, b UNIQUE);" \
+	"CREATE TABLE w(a, b, PRIMARY KEY(b, a)) WITHOUT ROWID;"             \
+	"INSERT INTO t VALUES(1, 2, 3); INSERT INTO w VALUES(1, 2)"
 
 static void walk(struct slice payload)
 {
@@ -29,36 +31,6 @@ static void walk(struct slice payload)
 	}
 }
 
-static char dir[] = "/tmp/fuzz-record-XXXXXX";
-
-static void remove_files(void)
-{
-	static const char *const names[] = {"ns-1.db",	"ns-1.db-wal",	"ns-1.db-shm",
-					    "group.db", "group.db-wal", "group.db-shm"};
-	char path[100];
-
-	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-		snprintf(path, sizeof path, "%s/%s", dir, names[i]);
-		unlink(path);
-	}
-	rmdir(dir);
-}
-
-static struct store *open_store(void)
-{
-	struct store_options o = {.dir = dir, .group = 1, .statements_max = 64, .sessions_max = 10};
-	struct store *s;
-
-	o.first_schema = "CREATE TABLE t(id INTEGER PRIMARY KEY AUTOINCREMENT, a, b UNIQUE);"
-			 "CREATE TABLE w(a, b, PRIMARY KEY(b, a)) WITHOUT ROWID;"
-			 "INSERT INTO t VALUES(1, 2, 3); INSERT INTO w VALUES(1, 2)";
-	o.first_schema_ns = 1;
-	if (!mkdtemp(dir) || store_open(&s, &o, NULL))
-		abort();
-	atexit(remove_files);
-	return s;
-}
-
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	static struct store *s;
@@ -73,14 +45,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (head.form == RECORD_FORM_BATCH) {
 		static struct record_iter it;
 		struct record rec;
-		if (head.namespace != 1 || !record_iter_init(&it, payload))
+		if (head.namespace != SCRATCH_NAMESPACE || !record_iter_init(&it, payload))
 			return 0;
 		while (record_next(&it, &rec) == 1)
 			if (rec.kind == RECORD_TEXT)
 				return 0;
 	}
 	if (!s)
-		s = open_store();
+		s = scratch_store_open(SCHEMA);
 	store_apply(s, 5, 1, payload, NULL);
 	if (store_rewind(s, NULL) || store_flush(s, 0, NULL))
 		abort();

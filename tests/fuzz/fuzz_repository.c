@@ -2,11 +2,10 @@
 #include "agent/objects/s3_url.h"
 #include "agent/objects/s3_xml.h"
 #include "agent/repository/inventory.h"
+#include "tests/fuzz/target.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void read_inventory(struct slice in)
 {

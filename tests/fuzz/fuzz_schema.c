@@ -2,11 +2,10 @@
  * be made, whose values can be read back from their text, and whose keys lead back to their rows.
  */
 #include "console/load/datagen/rows.h"
+#include "tests/fuzz/target.h"
 
 #include <assert.h>
 #include <string.h>
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void check_value(const struct data_type *type, const struct cell *made, struct buf *text)
 {

@@ -1,11 +1,10 @@
 /* Any bytes as the body of a snapshot message. An accepted one must be the same after encoding it
  * again, and a chunk must unpack to exactly the size that it states. */
 #include "common/proto/snapshot_wire.h"
+#include "tests/fuzz/target.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void request(struct slice body)
 {

@@ -1,7 +1,6 @@
 /* Any bytes as an SQL request and as an answer. */
 #include "common/proto/sql.h"
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+#include "tests/fuzz/target.h"
 
 static void walk_request(struct slice in)
 {

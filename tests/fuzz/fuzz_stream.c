@@ -1,9 +1,8 @@
 /* agent/stream/wire.h and filter.h: frames from another node, statements from the log. */
 #include "agent/stream/filter.h"
+#include "tests/fuzz/target.h"
 
 #include <stdlib.h>
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

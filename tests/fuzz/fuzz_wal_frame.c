@@ -4,6 +4,7 @@
 #include "agent/wal/wal.h"
 
 #include "agent/wal/segment.h"
+#include "tests/fuzz/target.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -12,8 +13,6 @@
 
 #define FILES 8
 #define BYTES SEGMENT_BYTES_MIN
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 /* A few files in memory. */
 static struct disk_file {

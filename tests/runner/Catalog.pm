@@ -1,6 +1,6 @@
 # Finds the tests and what each one needs.
 #
-# A test is a program that prints TAP: a unit test, a script in tests/sim or one in tests/e2e. It
+# A test is a program that prints TAP: a unit test, or a script in tests/sim, tests/fuzz or tests/e2e. It
 # declares its needs in comment lines that begin with "Needs:"; tests/needs defines the names. An
 # unknown name or selection is an error, so that a typing mistake cannot leave a test out.
 #
@@ -8,6 +8,7 @@
 package Catalog;
 use strict;
 use warnings;
+use Changes;
 
 my $build = $ENV{B} || 'build/release';
 
@@ -50,6 +51,7 @@ sub describe {
 	return {
 		kind => $kind,
 		name => $name,
+		source => $source,
 		command => $command,
 		needs => { map { $_ => 1 } map { expand($_, $source) } @needs },
 	};
@@ -62,7 +64,8 @@ sub is_in {
 	return !$test->{needs}{full} if $selection eq 'small';
 	return is_in($test, 'small') && ($test->{kind} ne 'e2e' || $quick{ $test->{name} }) if $selection eq 'quick';
 	return !is_in($test, 'quick') || $test->{needs}{sampled} if $selection eq 'rest';
-	return $test->{kind} ne 'e2e' && !$single_threaded{ $test->{name} } if $selection eq 'threaded';
+	return $test->{kind} eq 'unit' && Changes::affect($test->{source}) if $selection eq 'changed';
+	return $test->{kind} =~ /unit|sim/ && !$single_threaded{ $test->{name} } if $selection eq 'threaded';
 	return $test->{kind} eq $selection || $test->{name} eq $selection;
 }
 
@@ -78,10 +81,10 @@ sub check_quick_list {
 # The tests that any of the selections names.
 sub select_tests {
 	my @selections = map { s{.*/}{}r =~ s/\.[ct]$//r } @_;
-	my @all = map { describe($_) } glob 'tests/e2e/*.t tests/sim/*.t tests/unit/test_*.c';
+	my @all = map { describe($_) } glob 'tests/e2e/*.t tests/fuzz/*.t tests/sim/*.t tests/unit/test_*.c';
 	check_quick_list(@all);
 	for my $selection (@selections) {
-		next if grep { is_in($_, $selection) } @all;
+		next if $selection eq 'changed' || grep { is_in($_, $selection) } @all;
 		my @similar = grep { index($_, $selection) >= 0 } map { $_->{name} } @all;
 		die "there is no test \"$selection\"; ",
 			@similar ? "perhaps @similar\n" : "'scripts/check --list full' names them all\n";
