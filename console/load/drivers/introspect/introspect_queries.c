@@ -216,9 +216,10 @@ const struct found_queries introspect_queries[] = {
 			  {mysql_indexes, mysql_foreigns},
 			  {mysql_checks, mysql_triggers, mysql_partitions, mysql_hidden},
 			  mysql_distant},
-	[SQL_OF_POSTGRESQL] = {pg_tables, pg_columns, {pg_indexes, pg_foreigns}, {pg_others}},
+	[SQL_OF_POSTGRESQL] = {pg_tables, pg_columns, {pg_indexes, pg_foreigns}, {pg_others}, NULL},
 	[SQL_OF_DROVER] = {drover_tables,
 			   drover_columns,
 			   {drover_indexes, drover_foreigns},
-			   {drover_others}},
+			   {drover_others},
+			   NULL},
 };
