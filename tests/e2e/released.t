@@ -14,6 +14,8 @@ for how in stopped killed; do
 	run d sql -o tsv -f "$ROOT/tests/data/released.sql"
 	is "$out" "$(<"$ROOT/tests/data/released-$how.tsv")" 'everything is there'
 	holds 'also in another namespace' sql_gives elsewhere 'SELECT a FROM o' -d other
+	wait_for 60 log_has 1 'feature level [5-9]'
+	is "$(d config get mysql_checks)" warn 'it is not taken for a new cluster, so new checks only warn'
 	must_write "INSERT INTO plain(v) VALUES('new')"
 	run_is 0 'it is stopped' d stop 1 --yes
 	run_is 0 'and starts again' d start 1

@@ -102,9 +102,12 @@ static void ground_done(struct ground *g)
 #define MYSQL_COMPAT                                  \
 	"INSERT OR IGNORE INTO secrets(name, value) " \
 	"VALUES('setting:transactions.mysql_compat', '8.4')"
-#define MYSQL_CHECKS_WARN                             \
-	"INSERT OR IGNORE INTO secrets(name, value) " \
-	"VALUES('setting:transactions.mysql_checks', 'warn')"
+/* Runs before RAISE. ?1: the level that has the setting; ?2: whether a cluster that has stored no
+ * level is an old one. */
+#define MYSQL_CHECKS_WARN                                     \
+	"INSERT OR IGNORE INTO secrets(name, value) "         \
+	"SELECT 'setting:transactions.mysql_checks', 'warn' " \
+	"WHERE coalesce((SELECT value < ?1 FROM secrets WHERE name = 'features'), ?2)"
 #define USE_TOKEN "UPDATE tokens SET name = ?2 WHERE key = ?1"
 #define FORGET_TOKENS                                                                          \
 	"DELETE FROM tokens WHERE expires_us < ?1 OR key IN (SELECT key FROM tokens ORDER BY " \
@@ -211,6 +214,27 @@ static void write_token(struct job *job, const struct member_request *r)
 	service_write_meta(job, 0);
 }
 
+static bool has_founders(struct features *features)
+{
+	uint8_t bytes[IDENTITY_BYTES_MAX];
+	struct buf b = {.data = bytes, .cap = sizeof bytes, .max = sizeof bytes};
+
+	features_put_founders(features, &b);
+	return b.len > 0;
+}
+
+/* An upgraded cluster gets mysql_checks = warn. Neither a new cluster nor one of release 0.1.0 has
+ * stored a level, but only a new one has founders (identity.h). */
+static void put_mysql_checks(struct job *job, uint8_t level)
+{
+	uint8_t needed = (uint8_t)features_level_of(FEATURE_CORRECTIONS);
+	struct value v[] = {value_blob(slice_of(&needed, 1)),
+			    value_int(!has_founders(job->service->features))};
+
+	if (level >= needed)
+		job_add(job, MYSQL_CHECKS_WARN, v);
+}
+
 static void write_level(struct job *job, const struct ground *g, uint8_t level)
 {
 	struct value v[] = {value_int((int64_t)g->newest_us), value_blob(slice_of(&level, 1))};
@@ -220,13 +244,10 @@ static void write_level(struct job *job, const struct ground *g, uint8_t level)
 	bool has_id = level >= features_level_of(FEATURE_INCARNATION);
 	bool gets_settings = level >= features_level_of(FEATURE_SETTINGS) &&
 			     !features_on(job->service->features, FEATURE_SETTINGS);
-	/* A new cluster goes from the first level to the newest in one step. */
-	bool gets_checks = level >= features_level_of(FEATURE_CORRECTIONS) &&
-			   !features_on(job->service->features, FEATURE_CORRECTIONS) &&
-			   features_level(job->service->features) > VERSION_FEATURES_FIRST;
 	size_t libraries_n =
 		level >= features_level_of(FEATURE_SQLITE_VERSIONS) ? g->view.rows_n : 0;
 
+	put_mysql_checks(job, level);
 	job_add(job, RAISE, v);
 	for (size_t i = 0; i < libraries_n; i++) {
 		struct member_sqlite fact = {.id = g->rows[i].id};
@@ -239,8 +260,6 @@ static void write_level(struct job *job, const struct ground *g, uint8_t level)
 		job_add(job, MYSQL_DEFAULTS, NULL);
 	if (gets_settings && job->service->conf->initial_mysql_compat)
 		job_add(job, MYSQL_COMPAT, NULL);
-	if (gets_checks)
-		job_add(job, MYSQL_CHECKS_WARN, NULL);
 	service_write_meta(job, 0);
 }
 
