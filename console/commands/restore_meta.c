@@ -13,10 +13,11 @@
 
 #define USERS "FROM users WHERE role <> 'dropped'"
 #define SETTINGS "FROM secrets WHERE " META_IS_SETTING
-/* Without those from 'drover init', which a restore keeps. */
+/* Without those from 'drover init' or an upgrade, which a restore keeps. */
 #define OWN_SETTINGS                                                         \
 	SETTINGS " AND name NOT IN ('setting:transactions.mysql_defaults', " \
-		 "'setting:transactions.mysql_compat')"
+		 "'setting:transactions.mysql_compat')"                      \
+		 " AND (name, value) IS NOT ('setting:transactions.mysql_checks', 'warn')"
 
 /* Makes the statements for passwords and grants, one per line. The caller frees
  * *ret_script, also after a failure. */
