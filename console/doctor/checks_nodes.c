@@ -241,35 +241,60 @@ void checks_boot(struct check_outcome *o, const struct facts *f)
 	}
 }
 
+static void judge_mysql_compat(struct check_outcome *o, const struct cluster_node *n)
+{
+	static const char setting[] = "transactions.mysql_compat";
+	const json_t *running = settings_of(n, "running");
+	struct finding found = {CHECK_WARNING, n->conf->name,
+				"if applications use MySQL, test them with this setting",
+				"drover config set mysql_compat=8.4"};
+
+	if (strcmp(json_field_text(running, setting), "8.4") == 0)
+		return;
+	if (json_object_get(settings_of(n, "overrides"), setting)) {
+		found.remedy =
+			"remove mysql_compat from agent.ini, then deploy and restart the node";
+		found.command = NULL;
+	} else if (json_field_int(json_object_get(n->status, "features"), "level") <
+		   MYSQL_COMPAT_LEVEL) {
+		found.remedy = "upgrade all nodes, then set mysql_compat = 8.4";
+		found.command = NULL;
+	}
+	bool defaults = strcmp(json_field_text(running, "transactions.mysql_defaults"), "yes") == 0;
+	checks_add(o, found, "mysql_compat is off, so %s",
+		   defaults ? "metadata and error numbers differ from MySQL's"
+			    : "comparisons are case-sensitive, and a read can miss a write "
+			      "through another node");
+}
+
+static void judge_mysql_checks(struct check_outcome *o, const struct cluster_node *n)
+{
+	static const char setting[] = "transactions.mysql_checks";
+	struct finding found = {CHECK_WARNING, n->conf->name,
+				"change the statements that get such a warning, then reject them",
+				"drover config set mysql_checks=reject"};
+
+	if (strcmp(json_field_text(settings_of(n, "running"), setting), "warn") != 0)
+		return;
+	if (json_object_get(settings_of(n, "overrides"), setting)) {
+		found.remedy =
+			"remove mysql_checks from agent.ini, then deploy and restart the node";
+		found.command = NULL;
+	}
+	checks_add(o, found,
+		   "mysql_checks is warn, so some statements that a new cluster rejects only get a "
+		   "warning");
+}
+
 /* An open port counts as use, because no application has connected yet before a launch. */
 void checks_mysql(struct check_outcome *o, const struct facts *f)
 {
-	static const char setting[] = "transactions.mysql_compat";
-
 	for (const struct cluster_node *n = f->view->nodes; n < f->view->nodes + f->view->n; n++) {
-		const json_t *running = settings_of(n, "running");
-		struct finding found = {CHECK_WARNING, n->conf->name,
-					"if applications use MySQL, test them with this setting",
-					"drover config set mysql_compat=8.4"};
 		if (json_is_null(
 			    json_object_get(json_object_get(n->status, "addresses"), "mysql")) ||
-		    !checks_node_field(o, n, "settings") ||
-		    strcmp(json_field_text(running, setting), "8.4") == 0)
+		    !checks_node_field(o, n, "settings"))
 			continue;
-		if (json_object_get(settings_of(n, "overrides"), setting)) {
-			found.remedy = "remove mysql_compat from agent.ini, then deploy and "
-				       "restart the node";
-			found.command = NULL;
-		} else if (json_field_int(json_object_get(n->status, "features"), "level") <
-			   MYSQL_COMPAT_LEVEL) {
-			found.remedy = "upgrade all nodes, then set mysql_compat = 8.4";
-			found.command = NULL;
-		}
-		bool defaults =
-			strcmp(json_field_text(running, "transactions.mysql_defaults"), "yes") == 0;
-		checks_add(o, found, "mysql_compat is off, so %s",
-			   defaults ? "metadata and error numbers differ from MySQL's"
-				    : "comparisons are case-sensitive, and a read can miss a write "
-				      "through another node");
+		judge_mysql_compat(o, n);
+		judge_mysql_checks(o, n);
 	}
 }

@@ -129,6 +129,11 @@ static void each_defect_is_found_by_its_check_alone(void **state)
 		{"{'settings':{'running':null}}", "mysql", CHECK_WARNING, "upgrade all"},
 		{"{'settings':{'running':null},'features':{'level':4}}", "mysql", CHECK_WARNING,
 		 "config set"},
+		{"{'settings':{'running':{'transactions.mysql_checks':'warn'}}}", "mysql",
+		 CHECK_WARNING, "config set mysql_checks=reject"},
+		{"{'settings':{'running':{'transactions.mysql_checks':'warn'},"
+		 "'overrides':{'transactions.mysql_checks':'warn'}}}",
+		 "mysql", CHECK_WARNING, "remove mysql_checks"},
 		{"{'settings':{'running':null},'addresses':{'mysql':null}}", "mysql", CHECK_OK, ""},
 	};
 
