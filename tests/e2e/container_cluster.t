@@ -2,7 +2,7 @@
 # A cluster of containers: made by the release's image and by Compose, taken over by drover, upgraded one
 # by one, and then killed, paused and cut off from its network under load, of which nothing may be lost.
 # drover cannot read the engine's messages here, so it works whatever their wording.
-# Needs: containers compose 0.3.0
+# Needs: containers compose 0.4.0
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/containers.sh

@@ -1,7 +1,7 @@
 #!/bin/bash
 # A live mount cannot undo a restore or write into a file system that replaced its own. Readers get sessions
 # for shared locks. A mount can be remounted, but not mounted twice.
-# Needs: fuse e2e/fs_volume 0.3.0
+# Needs: fuse e2e/fs_volume 0.4.0
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/mounts.sh

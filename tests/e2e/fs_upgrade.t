@@ -1,7 +1,7 @@
 #!/bin/bash
 # A mount of a release and a current one keep working while a cluster of that release is upgraded node by
 # node. With RELEASE=0.2.0, the current one makes appends atomic by itself once all nodes are new.
-# Needs: fuse 0.3.0
+# Needs: fuse 0.4.0
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/mounts.sh

@@ -38,7 +38,7 @@ export DEFAULT_SEED=1
 [ -z "${THOROUGH:-}" ] || DEFAULT_SEED=$RANDOM
 
 # The release for tests that work with any. `make long` repeats them with earlier ones.
-: "${RELEASE:=0.3.0}"
+: "${RELEASE:=0.4.0}"
 
 tests=0
 failed=0

@@ -1,6 +1,7 @@
 #!/bin/bash
-# A proxy routes to the nodes of an earlier release, with and without TLS, and follows their upgrade.
-# Needs: curl mariadb 0.3.0
+# A proxy routes to the nodes of a release that knows nothing of proxies, with and without TLS, and follows
+# their upgrade. The release is 0.3.0, unless RELEASE is 0.2.0.
+# Needs: long curl mariadb 0.3.0
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/proxy_watch.sh
@@ -8,6 +9,7 @@
 # shellcheck source=tests/e2e/upgrade.sh
 . "$(dirname "$0")/upgrade.sh"
 
+[ "$RELEASE" = 0.2.0 ] || RELEASE=0.3.0
 OLD=$("$ROOT/scripts/released" "$RELEASE") || give_up "release $RELEASE is built"
 READY='n1=ready n2=ready n3=ready'
 
@@ -45,7 +47,9 @@ follows_upgrade() { # NAME [FLAG...]
 		serves "$1: clients are served before the upgrade of n$node"
 		restart_with "$NEW" "$node"
 	done
-	wait_for 60 level_is 4
+	for node in 1 2 3; do
+		wait_for 60 log_has $node 'feature level [4-9]'
+	done
 	run_is 0 "$1: the running proxy gets its role" d user add web --role proxy
 	sees "$READY" "$1: it sees the upgraded nodes"
 	is "$(app <<<"SET @x = 7;

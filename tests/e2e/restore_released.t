@@ -1,6 +1,6 @@
 #!/bin/bash
 # The restores of restore.t, from the backups and change feeds of a release.
-# Needs: pymysql 0.3.0
+# Needs: pymysql 0.4.0
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/e2e/python.sh

@@ -1,6 +1,6 @@
 #!/bin/bash
 # init --hosts and up on hosts with a real systemd, and nodes that are added, replaced or joined later.
-# Needs: systemd curl mariadb openssl 0.3.0 early
+# Needs: systemd curl mariadb openssl 0.4.0 early
 # shellcheck disable=SC2016 # the hosts' shells expand these
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"

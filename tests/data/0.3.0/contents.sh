@@ -1,32 +1,15 @@
 # What the 0.3.0 test cluster holds, for tests/data/0.3.0/make and tests/e2e/released_0.3.t.
-# The caller defines `d` (drover, on that cluster), `C` (its directory) and `base` (its first port).
 #
 # shellcheck shell=bash disable=SC2154,SC2034
 DATA=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-MADE_AT=20400 # the first port in the archive's ini files
+# shellcheck source=tests/data/cluster.sh
+. "$DATA/../cluster.sh"
 USERS=(amy bob eve)
-
-my() {
-	mariadb --no-defaults --protocol=tcp -h 127.0.0.1 -P $((base + 3)) -u root -N \
-		--default-character-set=utf8mb4 "$@"
-}
 
 # Prints the rows of a result in the namespace app, or the error's code.
 http() { # USER SQL
 	curl -sS -u "$1:$1-password" "127.0.0.1:$((base + 2))/v1/api/sql" \
 		-d "{\"sql\":\"$2\",\"namespace_id\":\"app\"}" | jq -c '.error.code // .results[0].rows'
-}
-
-rows() { # NAMESPACE SQL [ARGUMENT...]
-	d sql -o tsv -d "$1" -e "${@:2}"
-}
-
-print_till() { # [ARGUMENT...]
-	rows till 'SELECT * FROM items; SELECT item, n FROM sales ORDER BY n; SELECT * FROM vouchers' "$@"
-}
-
-queue_is_merged() {
-	[ "$(rows till 'SELECT count(*) AS n FROM sales WHERE n = 4' --read linearizable)" = $'n\n1' ]
 }
 
 # Reads everything but the tables of till, and changes some of it. Of an error only the number is printed.
@@ -61,9 +44,4 @@ print_contents() {
 	done
 	rows main 'PRAGMA integrity_check(prices); PRAGMA integrity_check(readings)'
 	rows shop 'PRAGMA integrity_check(orders); PRAGMA integrity_check(parcels); PRAGMA integrity_check(reviews)'
-}
-
-print_merged() {
-	print_till --read linearizable
-	rows till 'SELECT node, loser, reason, table_name FROM system.conflicts WHERE detail IS NOT NULL'
 }
