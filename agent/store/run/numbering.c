@@ -10,7 +10,7 @@
 
 #define TABLES_MAX 1024 /* whose numbers are remembered */
 
-static void clear(struct numbering *n)
+void numbering_done(struct numbering *n)
 {
 	while (n->rows_n)
 		free(n->rows[--n->rows_n].table);
@@ -20,7 +20,7 @@ static void clear(struct numbering *n)
 
 void numbering_forget(struct namespace *ns)
 {
-	clear(&ns->numbering);
+	numbering_done(&ns->numbering);
 }
 
 static struct numbering_row *find(const struct numbering *n, const char *table)
@@ -41,9 +41,20 @@ static void remember(struct numbering *n, const char *table, int64_t used)
 		return;
 	}
 	if (n->rows_n == TABLES_MAX)
-		clear(n);
+		numbering_done(n);
 	if (ARRAY_GROW(n->rows, n->rows_n) && (n->rows[n->rows_n].table = strdup(table)))
 		n->rows[n->rows_n++].used = used;
+}
+
+void numbering_add(struct numbering *to, const struct numbering *from,
+		   const struct numbering *known)
+{
+	for (size_t i = 0; i < from->rows_n; i++) {
+		const struct numbering_row *row = &from->rows[i];
+		const struct numbering_row *old = known ? find(known, row->table) : NULL;
+		if (!old || old->used < row->used)
+			remember(to, row->table, row->used);
+	}
 }
 
 static void drop(struct numbering *n, struct numbering_row *row)
@@ -90,11 +101,9 @@ static int64_t taken(int64_t rows)
 	return n;
 }
 
-static bool is_numbered(const struct run *run, const struct statement *st)
+static bool has_counter(const struct run *run, const struct statement *st)
 {
-	uint32_t flags = run->r->sql->flags;
-
-	return flags & SQL_COUNT_CHANGED && flags & SQL_FIRST_ID && st->sequence && st->inserts &&
+	return run->r->sql->flags & SQL_COUNT_CHANGED && st->sequence && st->inserts &&
 	       schema_autoincrements(&run->ns->schema, st->inserts);
 }
 
@@ -103,8 +112,8 @@ int numbering_before(struct run *run, const struct statement *st, struct err *e)
 	struct numbering *n = &run->ns->numbering;
 
 	if (st->sequence && !st->inserts)
-		clear(n); /* the client sets the counters itself */
-	struct numbering_row *row = n->rows_n && is_numbered(run, st) ? find(n, st->inserts) : NULL;
+		numbering_done(n); /* the client sets the counters itself */
+	struct numbering_row *row = n->rows_n && has_counter(run, st) ? find(n, st->inserts) : NULL;
 	if (!row)
 		return 0;
 	if (row->used > counter(&run->ns->sequences, row->table))
@@ -155,12 +164,13 @@ static int64_t last_taken(const struct run *run, const struct statement *st)
 	return left_out ? behind(counter_before(run, st), rows) : 0;
 }
 
-int numbering_after(struct run *run, const struct statement *st, int code, struct err *e)
+/* For a statement whose rows ask the table for their ids. */
+static int skip_taken(struct run *run, const struct statement *st, int code, struct err *e)
 {
 	struct numbering *n = &run->ns->numbering;
 	const struct tally *t = &run->ns->capture.tally;
 
-	if (!is_numbered(run, st) || (code && !met_key(run->refusal)))
+	if (code && !met_key(run->refusal))
 		return code;
 	if (code) {
 		int64_t rows = run->descriptor.rows_n;
@@ -179,9 +189,29 @@ int numbering_after(struct run *run, const struct statement *st, int code, struc
 		return code;
 	if (last)
 		code = move_counter(run->c, st->inserts, last, t->inserted, e);
-	else if (t->inserted)
-		last = t->last_id;
 	if (run->step && last)
 		remember(n, st->inserts, last);
 	return code;
+}
+
+/* A rollback does not free the ids of a transaction's rows, whether given or generated. */
+static int remember_inserted(struct run *run, const char *table, struct err *e)
+{
+	struct namespace *ns = run->ns;
+	struct schema_table *t = NULL;
+	int code = schema_table(&ns->schema, table, &t, e);
+
+	if (!code && t && t->inserted_request == ns->capture.request &&
+	    t->inserted_max > counter(&ns->sequences, table))
+		remember(&ns->numbering, table, t->inserted_max);
+	return code;
+}
+
+int numbering_after(struct run *run, const struct statement *st, int code, struct err *e)
+{
+	if (!has_counter(run, st))
+		return code;
+	if (run->r->sql->flags & SQL_FIRST_ID)
+		code = skip_taken(run, st, code, e);
+	return !code && run->step ? remember_inserted(run, st->inserts, e) : code;
 }

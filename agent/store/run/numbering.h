@@ -23,6 +23,11 @@ struct numbering_row {
 };
 
 void numbering_forget(struct namespace *ns);
+void numbering_done(struct numbering *n); /* it is empty afterwards */
+/* Copies the values that exceed those in `known`, which may be NULL. A write that runs on a private
+ * copy of the state takes the values along, and brings its own back. Any thread. */
+void numbering_add(struct numbering *to, const struct numbering *from,
+		   const struct numbering *known);
 /* Call these around a write statement, before it is reset. `code` is the statement's status, and is
  * passed through. */
 int numbering_before(struct run *run, const struct statement *st, struct err *e);

@@ -2,6 +2,7 @@
 
 #include "agent/store/namespace/state.h"
 #include "agent/store/run/attempt.h"
+#include "agent/store/run/numbering.h"
 #include "agent/store/transaction/aside_state.h"
 #include "agent/store/transaction/claims.h"
 #include "agent/store/transaction/guards.h"
@@ -23,6 +24,8 @@ static void forget_run(struct aside *a)
 	a->pinned = NULL;
 	buf_done(&a->records);
 	buf_done(&a->results);
+	numbering_done(&a->skipped);
+	numbering_done(&a->numbered);
 	guards_cut(&a->guards, 0);
 	a->unfit = a->refused = a->too_large = false;
 }
@@ -161,6 +164,7 @@ static int take_along(struct aside *a, const struct transaction *t, struct err *
 	a->items_at = t->items_at;
 	a->rows = t->rows;
 	write_set_clear(&a->write_set);
+	numbering_add(&a->skipped, &t->ns->numbering, NULL);
 	return buf_ok(&a->records) ? 0 : err_set(e, ERR_NOMEM, "no memory for its records");
 }
 
@@ -441,6 +445,7 @@ int aside_take_step(struct transaction *t, struct store_request *r, struct err *
 					     &r->err);
 	if (!r->status) {
 		take_records(t, a);
+		numbering_add(&t->ns->numbering, &a->numbered, NULL);
 		t->changes += a->changes;
 		if (a->changes)
 			t->last_rowid = a->last_rowid;

@@ -1,5 +1,6 @@
 #include "agent/store/namespace/state.h"
 #include "agent/store/run/attempt.h"
+#include "agent/store/run/numbering.h"
 #include "agent/store/sqlite/overlay.h"
 #include "agent/store/transaction/aside.h"
 #include "agent/store/transaction/aside_state.h"
@@ -44,7 +45,9 @@ static int run(struct aside *a, struct namespace *ns, struct store_request *r)
 	a->guards.ns = ns;
 	capture_into(a, ns);
 	ns->connection.over = &a->over;
+	numbering_add(&ns->numbering, &a->skipped, NULL);
 	int code = attempt_run(&run);
+	numbering_add(&a->numbered, &ns->numbering, &a->skipped);
 	a->too_large = code == ERR_DISK_FULL || (code == ERR_LIMIT && ns->capture.failed == code);
 	a->rows = ns->capture.records;
 	a->changes = run.changes;

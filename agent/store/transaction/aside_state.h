@@ -28,6 +28,7 @@ struct aside {
 	char *vfs; /* the store's */
 	uint64_t ns;
 	struct pinned *pinned;
+	struct numbering skipped; /* the writer's: run/numbering.h */
 	/* Output of the run: */
 	bool unfit;
 	bool refused;	    /* a step has failed, and keeps some of its locks */
@@ -36,6 +37,7 @@ struct aside {
 	size_t items_at;
 	uint64_t rows;
 	int64_t changes, last_rowid;
+	struct numbering numbered; /* what the run has added to `skipped` */
 	struct write_set write_set;
 	struct transaction guards; /* holds nothing but its guards */
 	int status;
