@@ -543,23 +543,24 @@ bool stored_lax(const struct emit *m, const struct ast *statement)
 
 bool stored_generates_id(struct emit *m, const struct ast *x, const struct my_column *column)
 {
+	struct my_type type = stored_as(m, column->type);
 	struct value v;
 	bool number;
 
 	if (x->kind == AST_NULL || x->kind == AST_DEFAULT)
 		return true;
 	return !emit_has_mode(m, MODE_NO_AUTO_VALUE_ON_ZERO) &&
-	       literal_value(m, x, &column->type, &v, &number) &&
-	       stored_is_zero(&column->type, v, number);
+	       literal_value(m, x, &type, &v, &number) &&
+	       (v.type == VALUE_INT || !(column->flags & MY_FREE)) &&
+	       stored_is_zero(&type, v, number);
 }
 
 enum plan_ids stored_numbered(struct emit *m, const struct ast *x, const struct my_table *t,
 			      const struct my_column *column, uint32_t row)
 {
-	bool zero = emit_has_mode(m, MODE_NO_AUTO_VALUE_ON_ZERO);
 	size_t at = m->out->len;
 	struct value v;
-	bool number, literal = literal_value(m, x, &column->type, &v, &number);
+	bool number, literal = is_convertible(m, x, column, &v, &number);
 
 	if (x->kind == AST_DEFAULT) {
 		emit_put(m, "NULL");
@@ -569,18 +570,17 @@ enum plan_ids stored_numbered(struct emit *m, const struct ast *x, const struct 
 	if (lift_is(x))
 		return IDS_GIVEN;
 	if (!literal) {
-		if (!zero)
+		if (!emit_has_mode(m, MODE_NO_AUTO_VALUE_ON_ZERO))
 			emit_wrap(m, at, "nullif(", ",0)");
 		if (m->compiling)
 			emit_wrap(m, at, "ifnull(", ",my_state('numbered',1))");
 		return x->kind == AST_PARAM ? IDS_PARAM : IDS_GIVEN;
 	}
-	bool is_zero = emit_ok(m) && m->out->len == at + 1 && m->out->data[at] == '0';
-	if (is_zero && !zero) {
-		buf_cut(m->out, at);
-		emit_put(m, "NULL");
-	}
-	return v.type == VALUE_NULL || (is_zero && !zero) ? IDS_NUMBERED : IDS_GIVEN;
+	if (!emit_ok(m) || !stored_generates_id(m, x, column))
+		return IDS_GIVEN;
+	buf_cut(m->out, at); /* it was converted only for its warnings */
+	emit_put(m, "NULL");
+	return IDS_NUMBERED;
 }
 
 static void put_expression(struct emit *m, const struct my_table *t, const struct my_column *column)
