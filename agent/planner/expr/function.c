@@ -4,6 +4,7 @@
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/dml/live.h"
 #include "agent/planner/expr/call/call.h"
+#include "agent/planner/expr/variable.h"
 #include "agent/planner/routine/called.h"
 #include "agent/planner/routine/compile.h"
 #include "agent/planner/routine/frame.h"
@@ -105,6 +106,25 @@ static bool may_compile(const struct emit *m, const struct catalog *c)
 		my_name_eq(slice_str(c->database), slice_str(m->d->database)));
 }
 
+static bool is_random(void *ctx, const struct ast *x, bool within)
+{
+	(void)ctx, (void)within;
+	return x->kind == AST_CALL && function_is_random(x);
+}
+
+static bool is_assigned(void *m, const struct ast *x, bool within)
+{
+	(void)within;
+	return x->kind == AST_VARIABLE && assigned_used(m, x);
+}
+
+/* Does the call read a variable that the statement assigns with := while it runs? */
+static bool follows_assignments(struct emit *m, const struct catalog *c, const struct ast *x)
+{
+	return m->assigned_n && m->statement && assigned_within(m->statement) &&
+	       called_any(m, c, x, is_assigned, m);
+}
+
 /* Would one call before the statement do? */
 static bool is_once(struct emit *m, const struct catalog *c, const struct ast *x,
 		    const struct ast *create)
@@ -114,8 +134,9 @@ static bool is_once(struct emit *m, const struct catalog *c, const struct ast *x
 	for (const struct ast *argument = x->first; argument; argument = argument->next)
 		columns |= has_column(argument);
 	if (may_compile(m, c) &&
-	    (m->view_names || (rows && (function_is_random(create) || function_is_random(x) ||
-					called_assigns(m, c, create)))))
+	    (m->view_names ||
+	     (rows && (called_any(m, c, x, is_random, NULL) || called_assigns(m, c, x))) ||
+	     (follows_assignments(m, c, x) && !function_changes(m, c, create))))
 		return false;
 	return !m->views && !m->locals && x->n && !columns &&
 	       !(rows && function_changes(m, c, create));
