@@ -1,6 +1,7 @@
 /* ALTER TABLE, CREATE INDEX and DROP INDEX. */
 #include "agent/planner/ddl/alter.h"
 
+#include "agent/planner/ddl/defaults.h"
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/ddl/rename.h"
 #include "agent/planner/ddl/trigger.h"
@@ -463,6 +464,7 @@ void plan_alter_table(struct emit *m, const struct ast *x)
 	if (m->rc)
 		return;
 	note_actions(m, a.was, x);
+	defaults_ignore_foreign_keys(m, &a.now, a.was);
 	struct slice to = a.now.name;
 	if ((m->rc = table_rename(&a.now, a.was->name, m->memory, m->e))) /* until alter_name */
 		return;

@@ -1,5 +1,6 @@
 #include "agent/planner/ddl/create.h"
 
+#include "agent/planner/ddl/defaults.h"
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/ddl/drop.h"
 #include "agent/planner/ddl/restate.h"
@@ -67,6 +68,7 @@ void plan_create_table(struct emit *m, const struct ast *x)
 		m->rc = my_table_create(x, m->sql, c->collation, m->memory, &t, m->e);
 		if (m->rc)
 			return;
+		defaults_ignore_foreign_keys(m, &t, NULL);
 	}
 	const struct catalog_table *old = catalog_table(c, name->text);
 	if (old && x->flags & AST_F_OR_REPLACE) {

@@ -1,5 +1,6 @@
 /* CREATE TABLE … SELECT: the query's columns, then its rows. */
 #include "agent/planner/ddl/create.h"
+#include "agent/planner/ddl/defaults.h"
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/ddl/lossless.h"
 #include "agent/planner/ddl/restate.h"
@@ -270,6 +271,7 @@ void define_filled(struct emit *m, const struct ast *x, const struct catalog *c,
 	m->out = out;
 	if (emit_ok(m))
 		make_table(m, x, c, &columns, &t);
+	defaults_ignore_foreign_keys(m, &t, NULL);
 	for (uint32_t i = 0; i < t.foreigns_n && emit_ok(m) && fills; i++)
 		define_check_foreign(m, c, &t, &t.foreigns[i], true);
 	restate_table(m, c, &t);

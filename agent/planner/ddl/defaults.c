@@ -100,10 +100,44 @@ static void drop_empty_default(struct emit *m, struct ast *column)
 		     (int)column->text.n, (const char *)column->text.p);
 }
 
+/* Returns whether the foreign key is left out. An import names its source's rules, and has removed
+ * what that server ignores. */
+static bool ignores_foreign_key(struct emit *m, const char *what, const char *advice)
+{
+	const struct variables *v = m->c->session->variables;
+
+	if (!v->defaults.compat || !defaults_rules_are(v, "default"))
+		return false;
+	if (v->defaults.rejects)
+		emit_note(m, 1235, "MySQL 8.4 ignores %s, so no foreign key was created; %s", what,
+			  advice);
+	else
+		emit_warning(m, 1235, "MySQL 8.4 ignores %s, as does mysql_checks = reject; %s",
+			     what, advice);
+	return v->defaults.rejects;
+}
+
+void defaults_ignore_foreign_keys(struct emit *m, struct my_table *t, const struct my_table *was)
+{
+	if (t->foreigns_n && t->engine.n && !(was && was->foreigns_n) &&
+	    ignores_foreign_key(m, "FOREIGN KEY with this engine", "use ENGINE = InnoDB"))
+		t->foreigns_n = 0;
+}
+
+static void ignore_references(struct emit *m, struct ast *column)
+{
+	for (struct ast *x = column->first; x; x = x->next)
+		if (x->kind == AST_REFERENCES &&
+		    ignores_foreign_key(m, "REFERENCES after a column", "use FOREIGN KEY"))
+			x->flags |= AST_F_IGNORE;
+}
+
 static void visit(struct emit *m, struct ast *x, bool has_collation)
 {
-	if (x->kind == AST_COLUMN_DEF)
+	if (x->kind == AST_COLUMN_DEF) {
 		declare_geometry(m, x);
+		ignore_references(m, x);
+	}
 	if (x->kind == AST_COLUMN_DEF && defaults_rules_are(m->c->session->variables, "mariadb"))
 		x->flags |= AST_F_REPLACE; /* MODIFY also replaces the column's check */
 	if (x->kind == AST_COLUMN_DEF && has_mysql_rules(m) && !emit_has_mode(m, MODE_STRICT) &&

@@ -159,6 +159,10 @@ void define_check_foreign(struct emit *m, const struct catalog *c, const struct 
 		return;
 	else if (strict)
 		refuse(m, t, f, 1824, "does not exist");
+	else if (m->c->session->variables->defaults.compat &&
+		 m->statement->kind == AST_CREATE_TABLE)
+		emit_reject(m, 1824, "HY000", "Failed to open the referenced table '%.*s'",
+			    (int)f->table.n, (const char *)f->table.p);
 	else
 		emit_warning(m, 1005,
 			     "Table '%.*s' doesn't exist yet; no row can refer to it until it does",

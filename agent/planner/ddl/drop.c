@@ -90,6 +90,24 @@ static void truncate_error(const struct catalog *c, const struct my_table *child
 	buf_done(&text);
 }
 
+/* MySQL keeps a parent even if no row refers to it. `truncating`: the error of TRUNCATE, or NULL.
+ */
+static void reject_parent(struct emit *m, const struct my_table *child,
+			  const struct my_foreign *key, const struct err *truncating)
+{
+	if (!m->c->session->variables->defaults.compat || child->engine.n)
+		return;
+	if (truncating)
+		emit_reject(m, 1701, "42000", "%s", truncating->text);
+	else
+		emit_reject(
+			m, 3730, "HY000",
+			"Cannot drop table '%.*s' referenced by a foreign key constraint '%.*s' on "
+			"table '%.*s'.",
+			(int)key->table.n, (const char *)key->table.p, (int)key->name.n,
+			(const char *)key->name.p, (int)child->name.n, (const char *)child->name.p);
+}
+
 /* `list`: the tables that are dropped; NULL: this one is truncated. */
 static void guard_children(struct emit *m, const struct catalog *c, struct slice name,
 			   const struct ast *list)
@@ -109,6 +127,8 @@ static void guard_children(struct emit *m, const struct catalog *c, struct slice
 				my_refuse(&error, 1451, "23000", "%s", parent_error);
 			else
 				truncate_error(c, t, &t->foreigns[k], &error);
+			if (c->tables[i].ours)
+				reject_parent(m, t, &t->foreigns[k], list ? NULL : &error);
 			/* Nodes of release 0.1.0 cannot run the guard, and a request holds few. */
 			if (m->plain || m->d->statements_n > PLAN_STATEMENTS_MAX / 2)
 				emit_fail(m, error.detail.number, error.detail.state, "%s",

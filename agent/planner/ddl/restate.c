@@ -117,15 +117,18 @@ static void fix_schedule(struct copier *k, const struct ast *x, const struct eve
 	}
 }
 
-/* Adds the COLLATE clauses that defaults.h has put into the tree. */
-static void name_collations(struct copier *k, const struct ast *x)
+/* Adds the COLLATE clauses that defaults.h has put into the tree, and omits what it ignores. */
+static void follow_defaults(struct copier *k, const struct ast *x)
 {
 	for (x = x->first; x; x = x->next) {
 		if (x->kind == AST_OPTION && x->word == W_COLLATE && x->first && !x->first->n) {
 			copy_to(k, x->at + x->n);
 			EMIT(k->m, " COLLATE $s ", x->first->text);
+		} else if (x->kind == AST_REFERENCES && x->flags & AST_F_IGNORE) {
+			copy_to(k, x->at);
+			skip_to(k, x->at + x->n);
 		}
-		name_collations(k, x);
+		follow_defaults(k, x);
 	}
 }
 
@@ -144,7 +147,7 @@ static void put_text(struct emit *m, const struct ast *x)
 		   (x->kind == AST_CREATE_ROUTINE && k.next.word == W_CREATE)) {
 		name_definer(&k, x, m->origin.definer);
 	} else if (x->kind == AST_ALTER_TABLE) {
-		name_collations(&k, x);
+		follow_defaults(&k, x);
 	}
 	copy_to(&k, x->at + x->n);
 }

@@ -301,7 +301,7 @@ void draft_read_column_keys(struct draft *d, const struct ast *def)
 			if (!d->rc && (d->stored || (d->compat && !o->text.n)) &&
 			    names_only(o, def->text))
 				d->t.checks[d->t.checks_n - 1].column = def->text;
-		} else if (o->kind == AST_REFERENCES) {
+		} else if (o->kind == AST_REFERENCES && !(o->flags & AST_F_IGNORE)) {
 			struct my_foreign *f = draft_add_foreign(d);
 			uint32_t *column = draft_memory(d, sizeof *column);
 			if (!column)

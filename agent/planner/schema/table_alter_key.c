@@ -64,7 +64,8 @@ void alter_drop(struct draft *d, const struct ast *drop)
 		break;
 	case W_FOREIGN:
 		what = "FOREIGN KEY";
-		found = drop_foreign(d, name);
+		/* MySQL ignores this for an engine without foreign keys, as it does ADD. */
+		found = drop_foreign(d, name) || (d->compat && d->old->engine.n);
 		break;
 	case W_CHECK:
 	case W_CONSTRAINT:
