@@ -155,7 +155,7 @@ static void put_old(struct emit *m, const struct alteration *a, uint32_t i)
 					       : choice && my_type_number(now->type);
 	/* A NULL becomes the current time there, which must be the same on all nodes. */
 	bool stamps = now->type.base == MY_TIMESTAMP && now->flags & MY_NOT_NULL &&
-		      !m->c->session->variables->defaults.mysql;
+		      (m->lax || !m->c->session->variables->defaults.mysql);
 	struct my_column to = *now;
 	size_t at = m->out->len;
 
