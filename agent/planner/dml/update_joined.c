@@ -141,19 +141,21 @@ static struct scope_table *table_of(struct emit *m, const struct ast *column, st
 	return t;
 }
 
-/* Does the tree name a column that the statement sets in `t`? */
+/* Does the tree name a column that the statement sets in `t`? Only the assignments before `end`
+ * count, or all if that is NULL. */
 static bool names_changed(struct emit *m, const struct ast *x, const struct ast *set,
-			  struct scope *scope, const struct scope_table *t)
+			  const struct ast *end, struct scope *scope, const struct scope_table *t)
 {
-	if (x->kind == AST_SUBQUERY || x->kind == AST_EXISTS || x->kind == AST_DERIVED)
+	if (x->kind == AST_SUBQUERY || x->kind == AST_EXISTS || x->kind == AST_DERIVED ||
+	    x->kind == AST_DEFAULT)
 		return false;
 	if (x->kind == AST_COLUMN && table_of(m, x, scope) == t)
-		for (const struct ast *a = set->first; a; a = a->next)
+		for (const struct ast *a = set->first; a != end; a = a->next)
 			if (slice_eq_nocase(a->first->text, x->text) &&
 			    table_of(m, a->first, scope) == t)
 				return true;
 	for (const struct ast *child = x->first; child; child = child->next)
-		if (names_changed(m, child, set, scope, t))
+		if (names_changed(m, child, set, end, scope, t))
 			return true;
 	return false;
 }
@@ -165,14 +167,38 @@ static bool depends(struct emit *m, const struct ast *x, struct scope *scope,
 {
 	const struct ast *set = ast_find(x, AST_SET), *where = ast_find(x, AST_WHERE);
 
-	if (names_changed(m, ast_find(x, AST_FROM), set, scope, before) ||
-	    (where && names_changed(m, where, set, scope, before)))
+	if (names_changed(m, ast_find(x, AST_FROM), set, NULL, scope, before) ||
+	    (where && names_changed(m, where, set, NULL, scope, before)))
 		return true;
 	for (const struct ast *a = set->first; a; a = a->next)
 		if (table_of(m, a->first, scope) == t &&
-		    names_changed(m, a->first->next, set, scope, before))
+		    names_changed(m, a->first->next, set, NULL, scope, before))
 			return true;
 	return false;
+}
+
+/* MySQL changes the rows of the first table in its plan at once, unless the join has that table
+ * twice, and all others afterwards. So the plan decides whether a value sees an earlier assignment.
+ */
+static void check_order(struct emit *m, const struct ast *x, struct scope *scope,
+			const struct target *t)
+{
+	const struct ast *set = ast_find(x, AST_SET);
+	unsigned aliases = 0;
+
+	if (!m->c->session->variables->defaults.compat || m->stored || m->locals ||
+	    !(has_several(x) || t->base.joins) || emit_has_mode(m, MODE_SIMULTANEOUS_ASSIGNMENT))
+		return;
+	for (const struct scope_table *other = scope->tables; other; other = other->next)
+		aliases += other->columns_n && other->columns[0].table == t->base.table;
+	for (const struct ast *a = set->first; a && aliases < 2 && emit_ok(m); a = a->next)
+		if (names_changed(m, a->first->next, set, a, scope, t->table))
+			emit_reject(
+				m, 1235, "42000",
+				"The value for '%.*s' reads a column that this UPDATE of a join "
+				"assigns before it. Repeat that expression for the new value, or "
+				"reorder the assignments for the old one",
+				(int)a->first->text.n, (const char *)a->first->text.p);
 }
 
 /* From now on the column of a single view or table means its new value. */
@@ -483,8 +509,10 @@ void joined_update(struct emit *m, const struct ast *x)
 		add_target(m, &t, table_of(m, a->first, &scope), a->first);
 	if (!emit_ok(m))
 		return;
-	for (unsigned i = 0; i < t.n; i++)
+	for (unsigned i = 0; i < t.n; i++) {
+		check_order(m, x, &scope, &t.all[i]);
 		view_forget(m, t.all[i].base.checked);
+	}
 	bool turned = t.n == 2 && depends(m, x, &scope, t.all[1].table, t.all[0].table);
 	if (t.n > 2 || (t.n == 2 && is_entangled(m, x, &t)) ||
 	    (turned && depends(m, x, &scope, t.all[0].table, t.all[1].table))) {

@@ -145,12 +145,14 @@ bool view_base(struct emit *m, const struct catalog *c, const struct my_table *v
 			if (columns[k] < VIEW_OTHER_TABLE)
 				columns[k] = inner.columns[columns[k]];
 		*rows = (struct view_rows){.name = s.all[i].name, .inner = inner.rows};
-		*ret_base = *base = (struct view_base){.view = view,
-						       .table = inner.table,
-						       .columns = columns,
-						       .rows = rows,
-						       .checked = check ? base : inner.checked,
-						       .joins = s.n > 1 || inner.joins};
+		*ret_base = *base =
+			(struct view_base){.view = view,
+					   .table = inner.table,
+					   .columns = columns,
+					   .rows = rows,
+					   .checked = check ? base : inner.checked,
+					   .joins = s.n > 1 || inner.joins,
+					   .filters = ast_find(query, AST_WHERE) || inner.filters};
 		return true;
 	}
 	return false;
@@ -276,6 +278,18 @@ static bool hides_id(const struct view_base *base)
 	return true;
 }
 
+/* MySQL fails with 3059 at a conflicting row that the view hides. SQLite would delete it. */
+static void check_replace(struct emit *m, const struct ast *insert, const struct view_base *base)
+{
+	view_check_delete(m, base);
+	if (base->filters && upsert_keys(base->table) && insert == m->statement && !m->stored &&
+	    m->c->session->variables->defaults.compat)
+		emit_reject(
+			m, 1235, "42000",
+			"REPLACE could delete rows that view '%.*s' hides; use DELETE and INSERT",
+			(int)base->view->name.n, (const char *)base->view->name.p);
+}
+
 void view_insert(struct emit *m, struct ast *insert)
 {
 	struct ast *table = ast_find(insert, AST_TABLE), *names = ast_find(insert, AST_NAMES),
@@ -296,7 +310,7 @@ void view_insert(struct emit *m, struct ast *insert)
 		return;
 	}
 	if (insert->word == W_REPLACE)
-		view_check_delete(m, &base);
+		check_replace(m, insert, &base);
 	if (base.joins && !first)
 		refuse_join(m, &base, 1394, "list the columns of one of its tables");
 	for (struct ast *x = insert->first; x; x = x->next)

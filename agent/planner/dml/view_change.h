@@ -27,6 +27,7 @@ struct view_base {
 	const struct view_rows *rows;	 /* in the view's FROM */
 	const struct view_base *checked; /* the outermost view WITH CHECK OPTION, or NULL */
 	bool joins;
+	bool filters; /* it, or a view below it, has a WHERE */
 };
 
 /* Finds the table to which a column of the view belongs; for VIEW_ANY or an expression, the first
