@@ -83,6 +83,7 @@ class Client:
         self.socket = socket.create_connection(('127.0.0.1', port), timeout=120)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.input = self.socket.makefile('rb')
+        self.insert_id = 0  # of the last OK packet
         greeting = self.receive().partition(b'\0')[2]
         proof = scramble(password, greeting[4:12] + greeting[31:43])
         method = b'mysql_native_password' if password else b'caching_sha2_password'
@@ -116,7 +117,9 @@ class Client:
         if first[0] == 0xff:
             return Result(int.from_bytes(first[1:3], 'little'), (), first[9:].decode(errors='replace'))
         if first[0] == 0:
-            return Result(0, [(str(Packet(first[1:]).length()),)])
+            packet = Packet(first[1:])
+            changed, self.insert_id = packet.length(), packet.length()
+            return Result(0, [(str(changed),)])
         columns = [struct.unpack('<BH', data[-6:-3]) for data in self.until_end()]
         rows = []
         for data in self.until_end():

@@ -1,7 +1,9 @@
 """Checks that LAST_INSERT_ID() is the id of the first row whose AUTO_INCREMENT value converts to 0 or NULL.
+The OK packet has the same id, or else that of the last row. A rollback frees no id.
 
 Usage: insert_ids.py PORT. It prints each wrong result, and then the number of statements.
 """
+import collections
 import decimal
 import itertools
 import sys
@@ -18,7 +20,7 @@ LAYOUTS = [['zero'], ['zero', 'zero'], ['zero', '-5'], ['5', 'zero', 'NULL'],
            *([given, 'zero'] for given in GIVEN), *([given] for given in GIVEN)]
 # These are packed into a parameter, or divided among several statements.
 LONG_LAYOUTS = [['zero'] * 1000, ['5'] + ['zero'] * 1000, [f'{i} + 1' for i in range(500)] + ['zero'] * 500]
-UNCHANGED = '777777'
+UNCHANGED = 777777
 
 
 def main(port):
@@ -37,6 +39,7 @@ def main(port):
     zeros = [(text, None) for text in LITERALS] + [('?', value) for value in PARAMETERS]
     cases = list(itertools.product(STATEMENTS, LAYOUTS, zeros))
     cases += itertools.product(STATEMENTS, LONG_LAYOUTS, [(text, None) for text in ('NULL', '1-1', '?')])
+    used = collections.Counter()  # the largest id of each table
     for statement, ids, (zero, value) in cases:
         rows = ', '.join(f'({text}, {place})' for place, text in enumerate(ids))
         sql = statement.format(rows.replace('zero', zero))
@@ -44,11 +47,17 @@ def main(port):
         run('BEGIN')
         run(f'SELECT LAST_INSERT_ID({UNCHANGED})')
         run(sql, parameters)
-        got = run('SELECT LAST_INSERT_ID()')
-        wanted = [(UNCHANGED,)]
-        if 'zero' in ids:
-            wanted = run(f"SELECT id FROM t WHERE place = {ids.index('zero')}")
+        got = {'OK packet': client.insert_id, 'LAST_INSERT_ID()': int(run('SELECT LAST_INSERT_ID()')[0][0])}
+        place = ids.index('zero') if 'zero' in ids else len(ids) - 1
+        row, largest = map(int, run(f'SELECT id, (SELECT MAX(id) FROM t) FROM t WHERE place = {place}')[0])
         run('ROLLBACK')
+        wanted = {'OK packet': row % 2**64, 'LAST_INSERT_ID()': row if 'zero' in ids else UNCHANGED}
+        if 'RETURNING' in statement:
+            del got['OK packet'], wanted['OK packet']
+        table = 'copied' if 'copied' in statement else 't'
+        if 'zero' in ids and row <= used[table]:
+            got['reused'] = row
+        used[table] = max(used[table], largest)
         if got != wanted:
             print(statement, len(ids), ids[:3], zero, repr(value), 'gives', got, 'instead of', wanted)
     print(len(cases), 'statements')
