@@ -4,6 +4,7 @@
 #include "common/container_address.h"
 #include "console/cluster/make_cluster.h"
 #include "console/control/container.h"
+#include "console/control/container_network.h"
 #include "console/control/engine.h"
 
 #include <jansson.h>
@@ -110,14 +111,14 @@ static void put_proxy(struct buf *b, const struct conf_proxy *p)
 
 int compose_write(const struct cluster_conf *c, struct err *e)
 {
-	char path[CONF_PATH_MAX + 32], subnet[32];
+	char path[CONF_PATH_MAX + 32], subnet[32], range[32];
 	struct buf b;
 
 	buf_init(&b, INI_EDIT_BYTES_MAX);
 	buf_printf(&b, "%sservices:\n", compose_head);
 	for (uint32_t i = 0; i < c->nodes_n; i++)
 		put_service(&b, &c->nodes[i]);
-	container_subnet(&c->nodes[0], subnet);
+	container_network_subnet(&c->nodes[0], subnet);
 	buf_printf(&b,
 		   "networks:\n"
 		   "  default:\n"
@@ -126,6 +127,9 @@ int compose_write(const struct cluster_conf *c, struct err *e)
 		   "      config:\n"
 		   "        - subnet: %s\n",
 		   c->id, subnet);
+	container_network_range(&c->nodes[0], range);
+	if (range[0])
+		buf_printf(&b, "          ip_range: %s\n", range);
 	compose_path(c, path, sizeof path);
 	int rc = ini_edit_write(path, &b, e);
 	buf_done(&b);

@@ -1,11 +1,11 @@
 #include "console/cluster/make_containers.h"
 
 #include "common/crc32c.h"
+#include "console/control/container_network.h"
 
 #include <arpa/inet.h>
 #include <string.h>
 
-#define FIRST_HOST 10 /* node 1 has the next one */
 #define OWN_FORM "10.201.%u"
 
 /* Whether some route of this machine, but for the default one, leads to a part of a.b.c.0/24. */
@@ -64,24 +64,52 @@ int containers_subnet(const char *subnet, const char *dir, char ret_prefix[CONTA
 		       "--subnet, such as 172.30.1.0/24");
 }
 
-void containers_place(const char *prefix, const char *image, const char *cluster_id,
-		      struct conf_node *node)
+static void place_at(const char *prefix, unsigned host, const char *image, const char *cluster_id,
+		     struct conf_node *node)
 {
-	snprintf(node->peer, sizeof node->peer, "%s.%u:%u", prefix, FIRST_HOST + node->id,
+	snprintf(node->peer, sizeof node->peer, "%s.%u:%u", prefix, host,
 		 conf_address_port(node->peer));
 	node->control = CONF_CONTROL_CONTAINER;
 	snprintf(node->image, sizeof node->image, "%s", image);
 	snprintf(node->network, sizeof node->network, "%s", cluster_id);
 }
 
-void containers_join(const struct conf_node *first, struct conf_node *node)
+void containers_place(const char *prefix, const char *image, const char *cluster_id,
+		      struct conf_node *node)
 {
+	place_at(prefix, CONTAINER_NETWORK_FIRST_NODE + node->id - 1, image, cluster_id, node);
+}
+
+static bool has_host(const struct cluster_conf *c, const char *prefix, unsigned host)
+{
+	char start[CONF_ADDRESS_MAX + 16];
+
+	snprintf(start, sizeof start, "%s.%u:", prefix, host);
+	for (uint32_t i = 0; i < c->nodes_n; i++) {
+		if (slice_begins(slice_str(c->nodes[i].peer), start))
+			return true;
+	}
+	return false;
+}
+
+_Static_assert(CONTAINER_NETWORK_FIRST_NODE + CONF_NODES_MAX < CONTAINER_NETWORK_FIRST_DYNAMIC,
+	       "there is always a free address for a node");
+
+void containers_join(const struct cluster_conf *c, struct conf_node *node)
+{
+	const struct conf_node *first = &c->nodes[0];
+	unsigned host = CONTAINER_NETWORK_FIRST_NODE + node->id - 1;
 	char prefix[CONF_ADDRESS_MAX];
 
 	/* Without the last number and the port. */
 	snprintf(prefix, sizeof prefix, "%s", first->peer);
 	*strrchr(prefix, '.') = 0;
-	containers_place(prefix, first->image, first->network, node);
+	/* Ids are never reused, so they can outgrow the addresses for nodes. */
+	if (host >= CONTAINER_NETWORK_FIRST_DYNAMIC) {
+		for (host = CONTAINER_NETWORK_FIRST_NODE; has_host(c, prefix, host);)
+			host++;
+	}
+	place_at(prefix, host, first->image, first->network, node);
 	memcpy(node->options, first->options, sizeof node->options);
 }
 

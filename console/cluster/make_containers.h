@@ -26,8 +26,9 @@ void containers_listen(struct agent_conf *a);
 /* Where the other nodes reach its `rpc`. */
 void containers_inner_rpc(const struct conf_node *node, char ret_rpc[CONF_ADDRESS_MAX]);
 
-/* Makes a new node of a cluster of containers one, like `first`. */
-void containers_join(const struct conf_node *first, struct conf_node *node);
+/* Makes a new node of a cluster of containers one, like the first. If PREFIX.10+N is beyond
+ * the addresses for nodes (console/control/container_network.h), it gets a free one. */
+void containers_join(const struct cluster_conf *c, struct conf_node *node);
 /* Gives a new proxy the nodes' image and the highest free address of their network. ERR_INVALID:
  * the nodes are not containers. */
 int containers_place_proxy(const struct cluster_conf *c, struct conf_node *host, struct err *e);

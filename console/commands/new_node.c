@@ -153,9 +153,8 @@ static int choose_addresses(struct new_node *n, struct err *e)
 	if (rc == 0)
 		rc = check_ports(n, place, e);
 	/* In a cluster of containers a new node is one, too. */
-	const struct conf_node *first = &n->cli->conf->nodes[0];
-	if (!is_far(n) && first->control == CONF_CONTROL_CONTAINER)
-		containers_join(first, &n->node);
+	if (!is_far(n) && n->cli->conf->nodes[0].control == CONF_CONTROL_CONTAINER)
+		containers_join(n->cli->conf, &n->node);
 	n->files = n->node;
 	if (is_far(n))
 		n->files.control = CONF_CONTROL_LOCAL;

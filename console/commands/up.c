@@ -2,6 +2,7 @@
 #include "console/cluster/lifecycle.h"
 #include "console/cluster/make_cluster.h"
 #include "console/cluster/settings.h"
+#include "console/control/container_network.h"
 #include "console/control/ports.h"
 #include "console/cluster/status_view.h"
 #include "console/cluster/voters.h"
@@ -337,6 +338,7 @@ static int wait_and_show(struct cli *cli, uint64_t timeout_ms)
 	}
 	code = health_exit_code(view->health);
 	voters_warn_if_even(voters_count(cli->conf));
+	container_network_warn(cli->conf);
 	status_print(cli, view, false, stdout, "\n");
 	if (!cli_interrupted() && code == EXIT_DONE)
 		code = welcome(cli, view);

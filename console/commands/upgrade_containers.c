@@ -3,6 +3,7 @@
 #include "console/cluster/compose.h"
 #include "common/config/ini_edit.h"
 #include "console/commands/restart_nodes.h"
+#include "console/control/container_network.h"
 #include "console/control/container_run.h"
 #include "console/cli/cli.h"
 
@@ -62,6 +63,7 @@ int upgrade_containers(struct cli *cli, struct node_set *set, const char *image)
 					 "%s is not a container; upgrade such nodes separately",
 					 set->nodes[i]->name);
 	}
+	container_network_warn(cli->conf);
 	if (cli->dry_run)
 		return show(set, image);
 	/* While all nodes still run, so that an image of something else does no harm. */

@@ -401,18 +401,32 @@ static int shell(const struct conf_node *node, char *const *argv, int *ret_code,
 	return control_run_here((char *const *)(uintptr_t)args, "/", ret_code, e);
 }
 
-int container_connect(const struct conf_node *node, bool *ret_was, struct err *e)
+int container_link(const struct conf_node *node, enum container_link *ret_link, struct err *e)
 {
 	struct seen s;
 	int rc = see(node, &s, e);
-	bool is_there = rc == 0 && s.name[0] && !s.is_strange;
 
-	*ret_was = is_there && !is_in_place(node, &s);
-	if (rc == 0 && !is_there)
+	if (rc)
+		return rc;
+	if (!s.name[0] || s.is_strange || is_in_place(node, &s))
+		*ret_link = CONTAINER_LINK_OK;
+	else if (is_on_network(node, &s, NULL))
+		*ret_link = CONTAINER_LINK_MOVED;
+	else
+		*ret_link = CONTAINER_LINK_DISCONNECTED;
+	return 0;
+}
+
+int container_connect(const struct conf_node *node, struct err *e)
+{
+	struct seen s;
+	int rc = see_own(node, &s, e);
+
+	if (rc == 0 && !s.name[0])
 		return err_set(e, ERR_NOT_FOUND,
 			       "%s has no container; 'drover start %s' creates it", node->name,
 			       node->name);
-	return *ret_was ? reconnect(node, &s, e) : rc;
+	return rc ? rc : reconnect(node, &s, e);
 }
 
 int container_remove(const struct conf_node *node, struct err *e)

@@ -25,8 +25,6 @@
 extern const struct control_ops control_container;
 
 void container_name(const struct conf_node *node, char ret_name[CONTAINER_NAME_MAX]);
-/* The network's addresses, "10.201.7.0/24"; "" if `peer` is no IPv4 address: the engine chooses. */
-void container_subnet(const struct conf_node *node, char ret_subnet[32]);
 /* The container's MAC address, derived from its IP address; "" if `peer` is no IPv4 address.
  *
  * An engine would choose a new one at each start. If this machine then misses the container's one
@@ -34,9 +32,14 @@ void container_subnet(const struct conf_node *node, char ret_subnet[32]);
  * ports are unreachable for up to a minute. */
 const char *container_mac(const struct conf_node *node, char ret_mac[CONTAINER_MAC_MAX]);
 
-/* Reconnects a container that is not on the cluster's network, or has the wrong address there.
- * *ret_was says whether that was necessary. ERR_NOT_FOUND: there is no such container. */
-int container_connect(const struct conf_node *node, bool *ret_was, struct err *e);
+enum container_link {
+	CONTAINER_LINK_OK, /* also if there is no such container */
+	CONTAINER_LINK_DISCONNECTED,
+	CONTAINER_LINK_MOVED, /* it is on the cluster's network, with another address */
+};
+int container_link(const struct conf_node *node, enum container_link *ret_link, struct err *e);
+/* Connects the container with the node's address; one that has moved is disconnected first. */
+int container_connect(const struct conf_node *node, struct err *e);
 
 /* Looks at several containers in one step; all of them are CONF_CONTROL_CONTAINER. */
 void container_look_all(const struct conf_node *const *nodes, size_t n,

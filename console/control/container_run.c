@@ -2,6 +2,7 @@
 
 #include "common/container_address.h"
 #include "console/control/container.h"
+#include "console/control/container_network.h"
 #include "console/control/engine.h"
 #include "console/control/ports.h"
 
@@ -41,15 +42,6 @@ const char *container_ip(const struct conf_node *node, char ret_ip[INET_ADDRSTRL
 	return ret_ip;
 }
 
-void container_subnet(const struct conf_node *node, char ret_subnet[32])
-{
-	char ip[INET_ADDRSTRLEN];
-
-	ret_subnet[0] = 0;
-	if (container_ip(node, ip)[0])
-		snprintf(ret_subnet, 32, "%.*s.0/24", (int)(strrchr(ip, '.') - ip), ip);
-}
-
 const char *container_mac(const struct conf_node *node, char ret_mac[CONTAINER_MAC_MAX])
 {
 	char ip[INET_ADDRSTRLEN];
@@ -81,29 +73,42 @@ static const char *compose_project(const struct conf_node *node, char ret_projec
 	return n ? ret_project : node->network;
 }
 
+static int create_network(const struct conf_node *node, const char *subnet, struct err *e)
+{
+	char range[32], name[PROJECT_MAX], project[PROJECT_MAX + 64];
+	/* With these labels Compose takes it for its own. */
+	const char *args[12] = {"network", "create",
+				"--label", "com.docker.compose.network=default",
+				"--label", project};
+	size_t n = 6;
+
+	snprintf(project, sizeof project, "com.docker.compose.project=%s",
+		 compose_project(node, name));
+	if (subnet[0]) {
+		args[n++] = "--subnet";
+		args[n++] = subnet;
+	}
+	container_network_range(node, range);
+	if (range[0]) {
+		args[n++] = "--ip-range";
+		args[n++] = range;
+	}
+	args[n] = node->network;
+	return engine_run(args, NULL, e);
+}
+
 /* One cluster's nodes are started at once, and all need the network. */
 static int make_network(const struct conf_node *node, struct err *e)
 {
 	static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 	static char known[CONF_ID_MAX]; /* the network that is there */
-	char subnet[32], name[PROJECT_MAX], project[PROJECT_MAX + 64];
-	/* With these labels Compose takes it for its own. */
-	const char *create[] = {
-		"network",     "create", "--label",  "com.docker.compose.network=default",
-		"--label",     project,	 "--subnet", subnet,
-		node->network, NULL};
+	char subnet[32];
 
-	container_subnet(node, subnet);
-	snprintf(project, sizeof project, "com.docker.compose.project=%s",
-		 compose_project(node, name));
-	if (!subnet[0]) {
-		create[6] = node->network;
-		create[7] = NULL;
-	}
+	container_network_subnet(node, subnet);
 	pthread_mutex_lock(&lock);
 	bool exists = strcmp(known, node->network) == 0;
 	int rc = exists ? 0 : engine_has_network(node->network, &exists, e);
-	bool failed = rc == 0 && !exists && engine_run(create, NULL, e) != 0;
+	bool failed = rc == 0 && !exists && create_network(node, subnet, e) != 0;
 	/* Another command may have created it meanwhile. */
 	if (failed && (engine_has_network(node->network, &exists, NULL) || !exists))
 		rc = err_wrap(e,

@@ -27,7 +27,7 @@ static struct {
 	struct err why;
 } chosen = {.once = PTHREAD_ONCE_INIT};
 
-static bool docker_is_rootless, docker_takes_mac;
+static bool docker_is_rootless, docker_takes_mac, may_use_cni;
 
 /* A signal for the terminal's programs (^C) must not end a step half-way, so each command has its
  * own process group. */
@@ -277,6 +277,27 @@ bool engine_takes_mac(void)
 		return true;
 	pthread_once(&once, ask_docker_for_api);
 	return docker_takes_mac;
+}
+
+static void ask_for_network_backend(void)
+{
+	static const char *const podman[] = {"info", "--format", "{{.Host.NetworkBackend}}", NULL};
+	static const char *const docker[] = {"version", "--format",
+					     "{{range .Server.Components}}{{println .Name}}{{end}}",
+					     NULL};
+
+	if (engine_is_podman())
+		is_listed(podman, "cni", &may_use_cni, NULL);
+	else
+		is_listed(docker, "Podman Engine", &may_use_cni, NULL);
+}
+
+bool engine_takes_ip_range(void)
+{
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+
+	pthread_once(&once, ask_for_network_backend);
+	return !may_use_cni;
 }
 
 static void *reap(void *ctx)

@@ -23,6 +23,10 @@ bool engine_is_podman(void);
 /* Whether `run` may be given a MAC address. New Docker clients reject that for engines before API
  * 1.44, which derive the address of container_mac() by themselves. */
 bool engine_takes_mac(void);
+/* Whether a container may have a fixed address outside its network's --ip-range. Podman's backend
+ * CNI rejects that, and Podman's Docker API does not say which backend it uses. True if the engine
+ * cannot be asked. */
+bool engine_takes_ip_range(void);
 
 struct engine_user {
 	uid_t uid;

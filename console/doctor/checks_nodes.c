@@ -38,6 +38,9 @@ void checks_health(struct check_outcome *o, const struct facts *f)
 			checks_add(o, silent, "the proxy has stopped reporting");
 	}
 	json_decref(proxies);
+	if (f->network.code)
+		checks_add(o, (struct finding){CHECK_WARNING, .remedy = f->network.text},
+			   "the containers' addresses are not reserved");
 }
 
 void checks_voters(struct check_outcome *o, const struct facts *f)

@@ -3,6 +3,7 @@
 #include "common/clock.h"
 #include "console/cli/cli.h"
 #include "console/cluster/status_upkeep.h"
+#include "console/control/container_network.h"
 #include "console/control/ssh.h"
 #include "console/sql/query.h"
 
@@ -122,6 +123,7 @@ int facts_gather(struct cli *cli, struct facts **ret_facts, struct err *e)
 	f->certificate_until_s = json_field_int(certificate, "until_s");
 	json_decref(certificate);
 	key_copies_load(cli->conf, json_object_get(f->leader, "backup"), &f->keys);
+	container_network_check(cli->conf, &f->network);
 	ask_hosts(f);
 	*ret_facts = f;
 	return 0;

@@ -36,6 +36,7 @@ struct facts {
 	struct err users_error;
 	int64_t certificate_until_s; /* the user's; 0: there is none */
 	struct key_copies keys;
+	struct err network; /* of container_network_check() */
 	unsigned hosts_n;
 	struct host_facts hosts[CONF_NODES_MAX + CONF_PROXIES_MAX];
 };
