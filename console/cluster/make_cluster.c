@@ -271,7 +271,7 @@ static int write_agent(const struct cluster_conf *c, uint32_t i, const uint8_t *
 		a->peers[k].dir[0] = 0;
 	}
 	if (self->control == CONF_CONTROL_CONTAINER)
-		containers_listen(a);
+		containers_listen(a, conf_tls_on(&c->tls));
 	/* A cluster without TLS is for experiments, so local clients need no password. */
 	a->anonymous_loopback = !conf_tls_on(&c->tls);
 	a->users_n = 1;

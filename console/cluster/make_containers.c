@@ -123,7 +123,7 @@ static void move_to_host(char address[CONF_ADDRESS_MAX], const char *host_of)
 	snprintf(address, CONF_ADDRESS_MAX, "%.100s:%u", host, port);
 }
 
-void containers_listen(struct agent_conf *a)
+void containers_listen(struct agent_conf *a, bool tls)
 {
 	/* The container's address may change (common/container_address.h). */
 	move_to_host(a->peer, "0.0.0.0:0");
@@ -131,7 +131,7 @@ void containers_listen(struct agent_conf *a)
 	move_to_host(a->http, "0.0.0.0:0");
 	move_to_host(a->mysql, "0.0.0.0:0");
 	/* The network is the cluster's own. */
-	a->insecure = !conf_tls_on(&a->tls);
+	a->insecure = !tls;
 	for (uint32_t i = 0; i < a->peers_n; i++)
 		move_to_host(a->peers[i].rpc, a->peers[i].peer);
 }

@@ -20,8 +20,9 @@ int containers_subnet(const char *subnet, const char *dir, char ret_prefix[CONTA
 /* Turns a node of a local cluster into a container. */
 void containers_place(const char *prefix, const char *image, const char *cluster_id,
 		      struct conf_node *node);
-/* The same in its agent.ini: where it listens, and where all nodes reach each other. */
-void containers_listen(struct agent_conf *a);
+/* The same in its agent.ini: where it listens, and where all nodes reach each other. Without
+ * `tls`, it accepts unencrypted connections. */
+void containers_listen(struct agent_conf *a, bool tls);
 
 /* Where the other nodes reach its `rpc`. */
 void containers_inner_rpc(const struct conf_node *node, char ret_rpc[CONF_ADDRESS_MAX]);

@@ -198,7 +198,7 @@ int make_node(const struct cluster_conf *c, const struct conf_node *node, struct
 		memcpy(a->http, listeners->http, sizeof a->http);
 		memcpy(a->mysql, listeners->mysql, sizeof a->mysql);
 		if (node->control == CONF_CONTROL_CONTAINER)
-			containers_listen(a);
+			containers_listen(a, conf_tls_on(&c->tls));
 		a->anonymous_loopback = !conf_tls_on(&c->tls);
 		if (conf_tls_on(&c->tls)) {
 			make_ca_key_path(c, node, a->tls.ca_key, sizeof a->tls.ca_key);
