@@ -333,6 +333,32 @@ int far_certificates_update(const struct cluster_conf *conf, const struct conf_n
 	return rc;
 }
 
+int far_certificates_offer(const struct cluster_conf *conf, const struct conf_node *node,
+			   const char *key_path, struct err *e)
+{
+	uint8_t secret[LINK_SECRET_BYTES];
+	struct job *j;
+	int rc = job_new(&j, conf, node, e);
+
+	if (rc == 0)
+		rc = read_host(j, e);
+	if (rc == 0)
+		rc = key_load(key_path, secret, j->request.key, e);
+	if (rc == 0)
+		rc = cert_tls_key(secret, j->request.tls_key, e);
+	explicit_bzero(secret, sizeof secret);
+	if (rc == 0) {
+		j->ca = j->host.ca;
+		rc = sign_all(j, CERT_S, e);
+	}
+	if (rc == 0 && j->renewals.len)
+		rc = put(node, RENEWALS_FILE ".next", buf_str(&j->renewals), e);
+	if (rc == 0)
+		rc = put(node, "node.crt.next", j->fresh, e);
+	job_free(j);
+	return rc;
+}
+
 /* --- by way of the agent --- */
 
 static int ask_tls_key(struct cli *cli, struct job *j, struct err *e)

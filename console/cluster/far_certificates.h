@@ -37,6 +37,11 @@ int far_certificates_update(const struct cluster_conf *conf, const struct conf_n
 int far_certificates_stage(const struct cluster_conf *conf, const struct conf_node *node,
 			   uint64_t for_s, struct err *e);
 
+/* Signs a certificate and its renewals for the secret key at `key_path`, and puts them on the host
+ * with the suffix .next (far_keys.h). */
+int far_certificates_offer(const struct cluster_conf *conf, const struct conf_node *node,
+			   const char *key_path, struct err *e);
+
 /* Sends a new certificate and its renewals to the running agent, for a host without ssh. */
 struct cli;
 int far_certificates_send(struct cli *cli, const struct conf_node *node, uint64_t for_s,

@@ -5,6 +5,7 @@
 #include "common/tls/cert_renewal.h"
 #include "console/cluster/cluster_edit.h"
 #include "console/cluster/far_certificates.h"
+#include "console/cluster/far_keys.h"
 #include "console/cluster/make_node.h"
 #include "console/cli/cli.h"
 
@@ -368,35 +369,71 @@ static int write_down(struct cli *cli, const struct keys_owner *o, const uint8_t
 	return rc;
 }
 
-int keys_rotate(struct cli *cli, struct keys_owner *o, struct err *e)
+static int rotate_here(struct cli *cli, const struct keys_owner *o, struct err *e)
 {
-	bool tls = conf_tls_on(&cli->conf->tls);
 	uint8_t key[LINK_KEY_BYTES];
 	char next[KEYS_PATH_MAX + 8];
-	int rc = 0;
 
-	if (o->node && !conf_is_here(o->node))
-		return err_set(
-			e, ERR_REFUSED,
-			"%s is on another host, and its key never leaves that host; remove the "
-			"node and add it again (drover-membership(7)), or run this command there "
-			"with a copy of cluster.ini",
-			o->node->name);
 	snprintf(next, sizeof next, "%s.next", o->key);
-	if (tls && access(cli->conf->tls.ca_key, R_OK) != 0)
+	int rc = keys_load_or_make(next, key, e);
+	if (rc == 0)
+		rc = tell_cluster(cli, o, key, e);
+	if (rc == 0)
+		rc = durable_rename(next, o->key, e);
+	if (rc == 0 && conf_tls_on(&cli->conf->tls))
+		rc = keys_issue(cli, o, CERT_S, e);
+	return rc ? rc : write_down(cli, o, key, e);
+}
+
+/* `deploy` needs the host's key in nodeN. A node that joined by itself has no such directory. */
+static int keep_far_key(const struct cluster_conf *conf, const struct conf_node *node,
+			const char *next, struct err *e)
+{
+	char path[KEYS_PATH_MAX];
+
+	snprintf(path, sizeof path, "%s/node%u/node.key", conf->dir, node->id);
+	if (access(path, F_OK))
+		return unlink(next) ? err_sys(e, ERR_IO, errno, "cannot remove %s", next) : 0;
+	int rc = durable_rename(next, path, e);
+	return rc || !conf_tls_on(&conf->tls) ? rc : far_certificates_stage(conf, node, CERT_S, e);
+}
+
+static int rotate_far(struct cli *cli, const struct keys_owner *o, struct err *e)
+{
+	uint8_t key[LINK_KEY_BYTES];
+	char next[KEYS_PATH_MAX];
+
+	snprintf(next, sizeof next, "%s/node%u.key.next", cli->conf->dir, o->node->id);
+	int rc = keys_load_or_make(next, key, e);
+	if (rc == 0 && (rc = far_keys_offer(cli->conf, o->node, next, e)))
+		err_wrap(e, "cannot copy a new key to the host of %s", o->name);
+	if (rc == 0)
+		rc = tell_cluster(cli, o, key, e);
+	if (rc == 0 && (rc = far_keys_install(o->node, e)))
+		err_wrap(e, "%s lacks its new key, and is shut out until you repeat the command",
+			 o->name);
+	if (rc == 0)
+		rc = write_down(cli, o, key, e);
+	return rc ? rc : keep_far_key(cli->conf, o->node, next, e);
+}
+
+int keys_rotate(struct cli *cli, struct keys_owner *o, struct err *e)
+{
+	bool far = o->node && !conf_is_here(o->node);
+
+	if (far && o->node->control != CONF_CONTROL_SSH)
+		return err_set(e, ERR_REFUSED,
+			       "drover cannot install a key for %s, which has control = none; "
+			       "remove the node and add it again (drover-membership(7)), or run "
+			       "this command on its host with a copy of cluster.ini",
+			       o->node->name);
+	if (conf_tls_on(&cli->conf->tls) && access(cli->conf->tls.ca_key, R_OK) != 0)
 		return err_sys(
 			e, ERR_REFUSED, errno,
 			"a new key needs a new certificate, but the CA key %s cannot be read",
 			cli->conf->tls.ca_key);
-	rc = keys_load_or_make(next, key, e);
-	if (rc == 0)
-		rc = tell_cluster(cli, o, key, e);
-	if (rc)
-		return rc;
-	rc = durable_rename(next, o->key, e);
-	if (rc == 0 && tls)
-		rc = keys_issue(cli, o, CERT_S, e);
-	if (rc == 0)
-		rc = write_down(cli, o, key, e);
+	int rc = far ? rotate_far(cli, o, e) : rotate_here(cli, o, e);
+	if (rc == 0 && o->node)
+		rc = far_keys_record(cli->conf, o->node, e);
 	return rc ? rc : settle(cli, e);
 }

@@ -27,7 +27,7 @@ int keys_issue_where(struct cli *cli, const struct keys_owner *o, uint64_t for_s
 		     const char **ret_where, struct err *e);
 /* Makes a new key and, with TLS, a certificate. When this returns, the old ones are worthless and
  * every running node knows the new key. May be repeated after a failure. ERR_REFUSED: the node is
- * on another host. */
+ * on a host that ssh does not control. */
 int keys_rotate(struct cli *cli, struct keys_owner *o, struct err *e);
 
 /* Returns [{name, role, key}], which the caller frees. */

@@ -56,6 +56,30 @@ run_is 0 'deploy is repeated' d deploy n1 --no-systemd
 is "$(certificates 1)" "$before" 'the renewed certificate stays'
 unlike "$out" 'drover restart' 'and no restart is asked for'
 
+# --- new keys ---
+
+public_key() { # NODE FILE
+	sed -n "/^\[\(node\|peer\) $1\]/,/^\[/s/^key = //p" "$2"
+}
+old_key=$(public_key 1 "$C/cluster.ini")
+cp "$FAR/node1/node.key" "$WORK/old.key"
+run_is 0 'a node on another host gets a new key' d key rotate n1
+run_is 1 'which its host has' cmp -s "$FAR/node1/node.key" "$WORK/old.key"
+holds 'with a certificate for its addresses' is_good 1 -verify_ip 127.0.0.3 -verify_hostname db.example.com
+run d member list -o json
+like_without "$out" "$(public_key 1 "$FAR/node2/agent.ini")" "$old_key" "the cluster and the hosts' files have the new key"
+run_is 0 'deploy still works' d deploy all --no-systemd
+unlike "$out$err" 'edited|settings' 'and finds no edit'
+old_key=$(public_key 2 "$C/cluster.ini")
+mv "$C/node2" "$WORK/node2" # as for a node that joined with a token
+run_is 0 'a key that is only on its host is revoked' d cert revoke n2 --yes
+run d member list -o json
+like_without "$out" '"n2"' "$old_key" 'and is gone'
+is "$(find "$C" "$FAR" -name '*.next')" '' 'no copy is left'
+mv "$WORK/node2" "$C/node2"
+cp "$FAR"/node2/node.{key,crt} "$C/node2"
+must_write 'CREATE TABLE after_rotation(x)'
+
 # --- expired ---
 
 run_is 0 'the nodes are killed' d kill all --yes
