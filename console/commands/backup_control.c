@@ -335,6 +335,12 @@ static int run_enable(struct cli *cli)
 
 	if (!rc)
 		rc = access_read(cli, cli->argv[0], true, &a, &e);
+	if (!rc && access_key_is_lost(cli->conf, &a))
+		fprintf(stderr,
+			"drover backup enable: warning: the key in %s was lost before 'drover "
+			"regain', and whoever has it can read this backup; to replace it, enable a "
+			"new repository with --key-file and a file that does not exist yet\n",
+			a.key_path);
 	if (!rc)
 		rc = create_repository(&c, &a, &e);
 	if (!rc)

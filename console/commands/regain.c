@@ -182,7 +182,7 @@ static int rebuild(struct attempt *a, struct err *e)
 	if (a->todo.n)
 		event_record(cli, "regained control of %zu nodes, and replaced their keys",
 			     a->todo.n);
-	if (review_cluster(cli, e) || review_ssh_keys(&a->survey, e))
+	if (review_cluster(cli, first, e) || review_ssh_keys(&a->survey, e))
 		return e->code;
 	return admin_dir_delete(c, 0, ADMIN_DIR_UNFINISHED, e);
 }
@@ -195,8 +195,8 @@ static void print_remaining(const struct cluster_conf *c)
 	       "- ssh keys, with which they can undo all this: remove them from the hosts\n"
 	       "- passwords, such as that in keys/app.password: drover user passwd NAME\n"
 	       "- keys of other users and of proxies: drover key rotate NAME\n"
-	       "- the backup key and S3 credentials: drover backup enable, with a new repository, "
-	       "key and credentials\n",
+	       "- the backup key and S3 credentials: drover backup enable NEW_URL --key-file "
+	       "NEW_FILE, with new credentials\n",
 	       c->path, c->user);
 	if (conf_tls_on(&c->tls))
 		printf("- the old CA, to pose as a node to clients: give them keys/ca.crt, then "

@@ -6,6 +6,7 @@
 #include "console/cluster/keys.h"
 #include "console/control/ssh.h"
 #include "console/regain/admin_dir.h"
+#include "console/repository/access.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -20,9 +21,22 @@
 
 SSH_SCRIPT(ssh_keys_script, "console/regain/ssh_keys.sh");
 
-static int recover_backup_key(const struct cluster_conf *c, sqlite3 *db, struct err *e)
+static int save_backup_key(const struct cluster_conf *c, struct slice key, bool lost, struct err *e)
 {
 	const struct admin_path path = admin_dir_path(c, 0, BACKUP_KEY);
+	int rc =
+		lost ? durable_save(admin_dir_path(c, 0, ACCESS_LOST_KEY).text, key, 0600, false, e)
+		     : 0;
+
+	if (rc == 0)
+		rc = durable_save(path.text, key, 0600, false, e);
+	if (rc == 0)
+		printf("The backup key is in %s.\n", path.text);
+	return rc;
+}
+
+static int recover_backup_key(const struct cluster_conf *c, sqlite3 *db, bool lost, struct err *e)
+{
 	sqlite3_stmt *row = NULL;
 
 	if (admin_dir_has(c, 0, BACKUP_KEY))
@@ -32,8 +46,8 @@ static int recover_backup_key(const struct cluster_conf *c, sqlite3 *db, struct 
 		rc = db_step(row, e);
 	if (rc == 0)
 		printf("The cluster holds no backup key.\n");
-	else if (rc > 0 && (rc = durable_save(path.text, db_column(row, 0).s, 0600, false, e)) == 0)
-		printf("The backup key is in %s.\n", path.text);
+	else if (rc > 0)
+		rc = save_backup_key(c, db_column(row, 0).s, lost, e);
 	sqlite3_finalize(row);
 	return rc;
 }
@@ -82,13 +96,13 @@ static int list_users(const struct cli *cli, sqlite3 *db, struct err *e)
 	return rc;
 }
 
-int review_cluster(struct cli *cli, struct err *e)
+int review_cluster(struct cli *cli, bool first, struct err *e)
 {
 	sqlite3 *db = NULL;
 	int rc = meta_fetch(cli, &db, e);
 
 	if (rc == 0)
-		rc = recover_backup_key(cli->conf, db, e);
+		rc = recover_backup_key(cli->conf, db, first, e);
 	if (rc == 0)
 		rc = list_users(cli, db, e);
 	sqlite3_close(db);

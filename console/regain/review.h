@@ -10,8 +10,8 @@
 #include "console/regain/survey.h"
 
 /* Writes keys/backup.key and the cluster files of users with keys, unless they exist. Lists users.
- */
-int review_cluster(struct cli *cli, struct err *e);
+ * `first`: the directory is new, so the backup key is also recorded as lost. */
+int review_cluster(struct cli *cli, bool first, struct err *e);
 /* Lists the keys that each host's sshd accepts, as far as the login can read them. */
 int review_ssh_keys(const struct survey *s, struct err *e);
 

@@ -104,6 +104,18 @@ static int read_key(struct cli *cli, bool creates, struct access *a, struct err 
 	return rc;
 }
 
+bool access_key_is_lost(const struct cluster_conf *conf, const struct access *a)
+{
+	char path[PATH_MAX], *lost = NULL;
+	struct err ignored;
+
+	snprintf(path, sizeof path, "%s/" ACCESS_LOST_KEY, conf->dir);
+	bool same = read_text(path, &lost, &ignored) == 0 &&
+		    strncasecmp(lost, json_field_text(a->target, "key"), 2 * KEY_BYTES) == 0;
+	free(lost);
+	return same;
+}
+
 /* "name = value", also as a shell writes it: export NAME="value". */
 static void take_assignment(json_t *target, char *line)
 {

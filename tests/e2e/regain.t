@@ -129,6 +129,10 @@ holds 'and the proxy' until_true 60 proxy_serves
 is "$(cat "$FAR"/*/ca.crt | grep -c BEGIN) $(find "$FAR" -name 'former.*' -o -name regain.json)" '4 ' \
 	'the hosts have only the new CA'
 run_is 0 'backup verify works' d backup verify "$WORK/repository"
+run_is 0 'a new repository is enabled' d backup enable "$WORK/exposed"
+like "$err" 'warning: the key in .*/backup.key was lost' 'with a warning about the lost key'
+run_is 0 'another one gets a new key' d backup enable "$WORK/safe" --key-file "$WORK/new.key"
+like_without "$err" 'with the new key' 'was lost' 'and no warning'
 [ -n "${THOROUGH:-}" ] || finish
 
 # --- with THOROUGH=1: other commands ---
@@ -139,7 +143,7 @@ run_is 0 'upgrade' d upgrade --rolling all --yes
 run_is 0 'cert renew' d cert renew all
 run_is 0 'proxy install' d proxy install --name p --no-systemd
 must backup now
-run_is 0 'restore' d restore "$WORK/repository" --only main -d copy --yes
+run_is 0 'restore' d restore "$WORK/safe" --key-file "$WORK/new.key" --only main -d copy --yes
 run_is 0 'proxy remove' d proxy remove p --yes
 must stop all --yes
 
