@@ -1,7 +1,6 @@
 #include "agent/members/trust.h"
 
 #include "agent/base/problems.h"
-#include "agent/members/identity.h"
 #include "agent/members/member_list.h"
 #include "agent/members/regain.h"
 #include "agent/members/roles.h"
@@ -62,8 +61,8 @@ static void tell_wrong_key(const struct trust *t, const struct link_identity *cl
 
 /* A removed node is accepted until every group has removed it. A node that was recovered as a
  * cluster of its own accepts nobody until its member list names it alone: the others still consider
- * it a member, and a leader with a later term would make it follow them again. After
- * that they get RPC links without a role, on which they learn only the new incarnation. */
+ * it a member, and a leader with a later term would make it follow them again. Former
+ * members get RPC links without a role, on which they learn only of their removal. */
 static bool trust_node(const struct trust *t, struct link_identity *claimed,
 		       enum link_purpose purpose)
 {
@@ -97,7 +96,7 @@ static bool trust_node(const struct trust *t, struct link_identity *claimed,
 	if (!removed)
 		tell_wrong_key(t, claimed);
 	claimed->role = 0;
-	return removed && purpose == LINK_RPC && identity_get(t->o.identity).generation > 1;
+	return removed && purpose == LINK_RPC;
 }
 
 static bool trust_user(const struct trust *t, struct link_identity *claimed)

@@ -23,7 +23,6 @@ struct trust;
 struct member_list;
 struct users;
 struct problems;
-struct identity;
 
 /* All except ctx must outlive the trust. */
 struct trust_options {
@@ -31,7 +30,6 @@ struct trust_options {
 	struct member_list *members;
 	struct users *users;
 	struct problems *problems;
-	struct identity *identity;
 	const atomic_bool *recovered; /* set until the member list names this node alone */
 	/* Called on any thread, from the first link on. is_up: is this peer connected? is_in_use:
 	 * is it still a member of some group, although the list says it was removed? */

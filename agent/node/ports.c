@@ -115,7 +115,6 @@ void ports_of_trust(struct node *n, struct trust_options *ret_options)
 					      .members = n->service.members,
 					      .users = n->service.users,
 					      .problems = n->service.problems,
-					      .identity = n->identity,
 					      .recovered = &n->recovered,
 					      .is_up = is_up,
 					      .is_in_use = is_in_use,

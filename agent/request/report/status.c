@@ -289,7 +289,8 @@ void status_answer_removed(struct service *svc, struct rpc_call *take_call)
 	char *text = o ? json_dumps(o, JSON_COMPACT) : NULL;
 	unsigned method = rpc_call_method(take_call);
 
-	if (text && (method == RPC_STATUS || method == RPC_ALERTS))
+	/* In a status, "removed" means that a recovery has ended the caller's incarnation. */
+	if (text && (method == RPC_ALERTS || (method == RPC_STATUS && now.generation > 1)))
 		rpc_reply(take_call, 0, slice_str(text));
 	else
 		rpc_reply(take_call, ERR_AUTH, slice_str("this node was removed from the cluster"));
