@@ -133,8 +133,8 @@ static json_t *make_request(struct alerts *a)
 	return o;
 }
 
-/* Only a recovered cluster says so. Others reject a former member as they would an expired
- * certificate, which must be reported. */
+/* A refused connection does not count: the reason may be an expired certificate, which must be
+ * reported. */
 static bool was_removed(const json_t *responses)
 {
 	for (size_t i = 0; i < json_array_size(responses); i++) {
@@ -144,7 +144,7 @@ static bool was_removed(const json_t *responses)
 	return false;
 }
 
-/* Returns an array with a response or null for each row; NULL if this node was removed. */
+/* Returns an array with a response or null for each row. */
 static json_t *ask(struct alerts *a, const json_t *request, const struct member_row *rows, size_t n)
 {
 	struct question questions[CONF_NODES_MAX];
@@ -172,10 +172,7 @@ static json_t *ask(struct alerts *a, const json_t *request, const struct member_
 	for (size_t i = 0; i < n; i++)
 		json_array_append_new(responses,
 				      questions[i].response ? questions[i].response : json_null());
-	if (!was_removed(responses))
-		return responses;
-	json_decref(responses);
-	return NULL;
+	return responses;
 }
 
 static bool is_heard(const json_t *responses, uint32_t id)
@@ -256,6 +253,7 @@ json_t *alerts_survey(struct alerts *a)
 
 	s->n = current_members(a->service, &rows);
 	json_t *responses = s->n && request ? ask(a, request, rows, s->n) : NULL;
+	s->removed |= was_removed(responses);
 	s->groups_n = a->service->groups_n;
 	s->now_ms = clock_mono_ms();
 	s->wall_us = clock_wall_us();

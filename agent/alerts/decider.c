@@ -272,6 +272,28 @@ static void update_incidents(struct decider *d, const struct survey *s)
 	}
 }
 
+/* The members do not know this node's own incident, and take care of all others. */
+static void withdraw(struct decider *d, const struct survey *s)
+{
+	struct incidents *all = &d->incidents;
+	uint64_t now = incidents_next_time(all);
+	size_t kept = 0;
+
+	d->round_ms = s->now_ms;
+	d->coordinates = false;
+	for (struct incident *i = all->list; i < all->list + all->n; i++) {
+		if (i->cause.kind != CONDITION_QUORUM_LOST || i->cause.node != d->self ||
+		    i->sent == SENT_NOTHING)
+			continue;
+		if (!i->closed) {
+			i->closed = now;
+			i->until_us = s->wall_us;
+		}
+		all->list[kept++] = *i;
+	}
+	all->n = kept;
+}
+
 /* --- taking turns --- */
 
 void decider_begin(struct decider *d, uint64_t now_ms)
@@ -292,7 +314,10 @@ bool decider_end(struct decider *d, const struct survey *s)
 {
 	bool contested = false;
 
-	update_incidents(d, s);
+	if (s->removed)
+		withdraw(d, s);
+	else
+		update_incidents(d, s);
 	d->yields = false;
 	for (const struct surveyed *m = s->members; m < s->members + s->n; m++) {
 		contested |= m->active && m->claims && m->id != d->self;

@@ -14,6 +14,8 @@
  * take over from a node that cannot reach it. A message is repeated, with the same id, only if its
  * success did not become known. Nodes that cannot reach each other decide independently.
  *
+ * A removed node only ends the lost quorum that it has reported itself while it was cut off.
+ *
  * Threads: pure; no clock, I/O or randomness.
  */
 #ifndef DROVER_AGENT_ALERTS_DECIDER_H
@@ -42,6 +44,7 @@ struct surveyed {
 struct survey {
 	uint64_t now_ms, wall_us, random;
 	uint32_t groups_n;
+	bool removed; /* a member has said that this node was removed, which is final */
 	size_t n;
 	struct surveyed members[CONF_NODES_MAX]; /* by ascending id, with this node */
 };

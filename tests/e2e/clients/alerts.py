@@ -2,6 +2,7 @@
 import json
 import os
 import re
+import shutil
 import subprocess
 import sys
 import time
@@ -187,6 +188,32 @@ def lone_survivor():
     check_incidents("a lost quorum is one incident", "quorum_lost", repeats=True)
 
 
+def removed_while_cut_off():
+    enable("quorum_lost")
+    eventually(lambda: "quorum_lost" in saved()["target"]["ignore"], False)
+    run("kill", "n1", "n2", "--yes")
+    incident = await_firing("quorum_lost")["incident"]
+    eventually(lambda: [i["sent"] for i in saved()["incidents"] if i["id"] == incident], [1])
+    run("kill", "n3", "--yes")
+    shutil.copytree(home / "node3", work / "removed", symlinks=True, copy_function=copy_regular)
+    run("start", "n1", "n2")
+    run("member", "remove", "n3", "--yes")
+    shutil.copytree(work / "removed", home / "node3", dirs_exist_ok=True)
+    with subprocess.Popen([Path(cluster.drover).with_name("droverd"), "-c", home / "node3/agent.ini"],
+                          stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as agent:
+        try:
+            eventually(lambda: incident in [m["incident"] for m in hook.messages("resolved")], True)
+            check("a removed node ends the lost quorum that it reported, and nothing else",
+                  [m["state"] for m in hook.messages() if m["sender"] == "n3"], ["firing", "resolved"])
+        finally:
+            agent.kill()
+
+
+def copy_regular(source, target):
+    if os.path.isfile(source):
+        shutil.copy2(source, target)
+
+
 def saved():
     return json.loads((home / "node3/data/alerts").read_text())
 
@@ -236,6 +263,8 @@ lone_survivor()
 if THOROUGH:
     quiet_operations()
     other_faults()
+else:
+    removed_while_cut_off()
 run("alerts", "disable")
 eventually(lambda: SECRET in (home / "node1/data/alerts").read_text(), False)
 check("alerts can be disabled", alerts()["enabled"], False)
