@@ -7,8 +7,8 @@
 
 #include "common/proto/health.h"
 
-/* ERR_NOT_FOUND, ERR_IO, ERR_CORRUPT. ERR_REFUSED: it is another cluster's, or some other file, and
- * must not be replaced. */
+/* ERR_NOT_FOUND, ERR_IO. ERR_CORRUPT: it may be replaced, and is copied to PATH.damaged if
+ * possible. ERR_REFUSED: it is another cluster's, or some other file, and must not be replaced. */
 int saved_members_read(const char *path, const char *cluster_id, struct health_members *ret_members,
 		       struct err *e);
 /* Replaces the file atomically. */

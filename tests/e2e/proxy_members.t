@@ -12,10 +12,14 @@ must config set raft.balance=no
 add_proxy proxy
 CERT=$C/keys/web.crt
 
-echo '{"cluster_id": "c", "members": [' >"$MEMBERS"
+echo '{"team": "a", "members": ["ann"]}' >"$MEMBERS"
+run timeout 20 "$DROVER" -c "$C/cluster.ini" proxy --listen "127.0.0.1:$((base + 38))" --members "$MEMBERS"
+like "$code $err" '^8 .*not a list of members' 'another file with members is not replaced'
+echo '{"incarnation": {"id' >"$MEMBERS"
 start_proxy
 holds 'a damaged list of members is reported' proxy_logs 'ignoring the saved members: .* is damaged'
 holds 'and replaced' until_true 60 grep -q '"n3"' "$MEMBERS"
+is "$(<"$MEMBERS.damaged")" '{"incarnation": {"id' 'a copy is kept'
 serves 'the proxy serves clients'
 
 page /metrics | sed -n 's/^# HELP //p' | cut -d ' ' -f 1 | sort >"$WORK/names"
