@@ -69,25 +69,30 @@ int target_look(struct client *c, const char *namespace, struct target *ret_targ
 	return rc;
 }
 
-int target_warn_suspended(const struct target *t, struct err *e)
+void target_warn_suspended(struct client *c, const char *namespace)
 {
 	struct sql_result rows;
+	struct err e = {0};
 	struct buf body;
 
 	buf_init(&body, SQL_ANSWER_BYTES_MAX);
-	int rc = ask(t->client, t->namespace,
+	int rc = ask(c, namespace,
 		     "SELECT group_concat(name, ', ') FROM sqlite_schema WHERE sql GLOB "
 		     "'" SUSPENDED_VERB "*'",
-		     &body, &rows, e);
+		     &body, &rows, &e);
 	struct value names = rc ? value_null() : value_get(&rows.values);
-	if (names.type == VALUE_TEXT)
+	if (rc)
+		fprintf(stderr,
+			"drover restore: warning: %s: all rows are restored, but the check for "
+			"suspended indexes failed: %s; 'drover status' lists them\n",
+			namespace, e.text);
+	else if (names.type == VALUE_TEXT)
 		fprintf(stderr,
 			"drover restore: warning: %s: all rows are restored, but under the "
-			"cluster's "
-			"SQLite some do not fit these indexes: %.*s; see 'drover status'\n",
-			t->namespace, (int)names.s.n, (const char *)names.s.p);
+			"cluster's SQLite some do not fit these indexes: %.*s; see 'drover "
+			"status'\n",
+			namespace, (int)names.s.n, (const char *)names.s.p);
 	buf_done(&body);
-	return rc;
 }
 
 int target_user_shards(const struct target *t, unsigned *ret_n, struct err *e)

@@ -19,8 +19,9 @@ struct target {
 
 /* Finds out what exists now. Asks the leader, so the answer is up to date. */
 int target_look(struct client *c, const char *namespace, struct target *ret_target, struct err *e);
-/* Prints a warning if the cluster has suspended indexes (common/mysql/marks.h). */
-int target_warn_suspended(const struct target *t, struct err *e);
+/* Prints a warning if the cluster has suspended indexes (common/mysql/marks.h), or if it cannot
+ * be asked. */
+void target_warn_suspended(struct client *c, const char *namespace);
 /* Its USER_SHARDS, or those of its parent; it must exist. */
 int target_user_shards(const struct target *t, unsigned *ret_n, struct err *e);
 /* Drops the namespace. `main` and user shards cannot be dropped, so their objects are dropped

@@ -338,7 +338,7 @@ static int fill(struct restore_item *r, sqlite3 *db, const struct layout *l, str
 	if (rc)
 		report_partial(r, e);
 	else
-		target_warn_suspended(&r->target, &(struct err){0});
+		target_warn_suspended(o.client, o.namespace);
 	return rc;
 }
 
@@ -451,6 +451,7 @@ static int finish_installed(struct restore_item *r)
 
 	if (restore_admit_queues(&o, &e))
 		return cli_fail(r->cli, &e);
+	target_warn_suspended(o.client, o.namespace);
 	print_done(r);
 	return EXIT_DONE;
 }

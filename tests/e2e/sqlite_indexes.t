@@ -82,6 +82,7 @@ must stop all --yes
 
 make_cluster new --nodes 1 --shards 1
 run_is 0 'the old backup is restored into a new cluster' d restore "$WORK/backup"
+like "$err" 'warning: .*cents' 'with the same warning'
 write_after_fault 'DELETE FROM t WHERE id = 1'
 holds 'whose indexes are sound' sql_gives ok 'PRAGMA integrity_check'
 
