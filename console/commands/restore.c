@@ -56,7 +56,7 @@ static int download(struct cli *cli, struct download_options o, char *dir, struc
 
 static int restore_repository(struct cli *cli, const char *url, const struct until *until)
 {
-	char dir[SCRATCH_PATH_MAX], shown[PATH_MAX] = "(continuous backup)";
+	char dir[SCRATCH_PATH_MAX], shown[PATH_MAX] = "the continuous backup";
 	const struct download_options o = {
 		.url = url,
 		.until = *until,

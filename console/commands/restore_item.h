@@ -14,9 +14,10 @@
 
 struct restore_item {
 	struct cli *cli;
-	char *path, *shown;    /* the file, and its name in messages; owned */
-	const char *dir;       /* where its chunks are looked for */
-	const char *namespace; /* the target; if NULL, restore_item_check sets it */
+	char *path, *shown;	/* the file, and its name in messages; owned */
+	const char *repository; /* from which the file was downloaded, or NULL */
+	const char *dir;	/* where its chunks are looked for */
+	const char *namespace;	/* the target; if NULL, restore_item_check sets it */
 	struct until until;
 	FILE *changes;
 	bool installed; /* the nodes have the file; the caller has set result and begin_us */

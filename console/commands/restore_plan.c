@@ -33,6 +33,17 @@ static char *join(const char *dir, const char *name)
 		       : path;
 }
 
+/* The files of a download exist only in the scratch directory. */
+static char *shown_name(const struct restore_plan *p, const char *file)
+{
+	char *name;
+
+	if (!p->scratch)
+		return join(p->shown_as, file);
+	int n = (int)(strlen(file) - strlen(".db"));
+	return asprintf(&name, "namespace %.*s in %s", n, file, p->shown_as) < 0 ? NULL : name;
+}
+
 /* `file` is in the directory, or empty if p->path is the file. */
 static int add_item(struct restore_plan *p, const char *file, struct err *e)
 {
@@ -42,7 +53,8 @@ static int add_item(struct restore_plan *p, const char *file, struct err *e)
 	*r = (struct restore_item){
 		.cli = p->cli,
 		.path = join(p->path, file),
-		.shown = join(p->shown_as, file),
+		.shown = shown_name(p, file),
+		.repository = p->scratch ? p->shown_as : NULL,
 		.dir = p->dir,
 		.namespace = cli_text(p->cli, cli_given(p->cli, "into") ? "into" : "namespace"),
 		.until = p->until,

@@ -59,6 +59,8 @@ run_is 0 'the backup is enabled' d backup enable "$R" --max-lag 1s
 like "${err//$'\n'/ }" "new key in $KEY.*password manager" 'and says how to keep the key'
 is "$(stat -c %a "$KEY")" 600 'which is private'
 holds 'it can be restored at once' restores_rows 1
+run d restore "$R" --only main -d named
+like_without "$out" "^named: .* from $R in " '\.db' 'which names the repository, not a file'
 holds 'that is an event' until_true 60 story_has "user 'admin' enabled continuous backup"
 holds 'status shows it' until_true 60 status_says 0 'backup: [0-9]+s behind, base copy .* ago, not verified'
 for n in 1 2 3; do
