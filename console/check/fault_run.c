@@ -8,6 +8,7 @@
 #include "console/stress/digest.h"
 #include "console/text/output.h"
 #include "console/cli/cli.h"
+#include "console/text/text.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -125,7 +126,8 @@ static int start(struct check *c, struct err *e)
 	if (!rc)
 		rc = testbed_leader(c->testbed, START_MS, &c->leader, e);
 	if (!rc)
-		check_tell(c, "%u nodes and a replica, %u data groups", c->nodes, c->shards);
+		check_tell(c, "%u nodes and a replica, %u data group%s", c->nodes, c->shards,
+			   text_plural(c->shards));
 	return rc;
 }
 
@@ -482,9 +484,9 @@ int fault_run_print_plan(const struct check *c, enum output output, struct err *
 		return rc;
 	json_t *faults = json_array();
 	if (output == OUTPUT_TABLE)
-		printf("seed %" PRIu64 ": %u faults in %.0f s on %u nodes with %u data groups\n",
+		printf("seed %" PRIu64 ": %u faults in %.0f s on %u nodes with %u data group%s\n",
 		       plan->seed, plan->n, (double)plan->duration_ms / 1000, plan->nodes,
-		       plan->groups);
+		       plan->groups, text_plural(plan->groups));
 	for (uint32_t i = 0; i < plan->n; i++) {
 		plan_fault_text(&plan->faults[i], text, sizeof text);
 		if (output == OUTPUT_JSON)

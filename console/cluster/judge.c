@@ -382,7 +382,9 @@ static void say_healthy(struct text *t, const struct cluster_view *view)
 	const struct cluster_node *leader = cluster_leader(view, 1);
 	unsigned may_fail = voters_spare(view);
 
-	if (view->conf->shards == 1)
+	if (view->n == 1)
+		text_put(t, "healthy: the only node is up");
+	else if (view->conf->shards == 1)
 		text_put(t, "healthy: all %u nodes are up and %s leads", view->n,
 			 leader ? leader->conf->name : "?");
 	else

@@ -86,7 +86,8 @@ static int conclude(struct chaos *c, int code)
 		output_json(stdout, json_pack("{s:s,s:O,s:b}", "title", c->schedule->title, "steps",
 					      c->steps, "ok", code == EXIT_DONE));
 	else if (cli->output == OUTPUT_TABLE && code == EXIT_DONE)
-		printf("All %u steps passed.\n", c->schedule->n);
+		printf(c->schedule->n == 1 ? "%u step passed.\n" : "All %u steps passed.\n",
+		       c->schedule->n);
 	return code;
 }
 

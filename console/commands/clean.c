@@ -8,6 +8,7 @@
 #include "console/cluster/logs/log_older.h"
 #include "console/cli/cli.h"
 #include "console/proxy/install/installed.h"
+#include "console/text/text.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -228,9 +229,9 @@ static int run_clean(struct cli *cli)
 			printf("would stop %s and remove %s\n", conf->nodes[i].name, data[i]);
 		code = EXIT_NO_QUORUM;
 	} else if (!cli_confirm(cli,
-				"This stops all %u nodes of %s and permanently removes their data "
+				"This stops the %u node%s of %s and permanently removes all data "
 				"(%s ...) and logs.",
-				conf->nodes_n, conf->id, data[0])) {
+				conf->nodes_n, text_plural(conf->nodes_n), conf->id, data[0])) {
 		code = EXIT_REFUSED;
 	} else if (clean_all(cli, data, &e)) {
 		code = cli_fail(cli, &e);

@@ -105,7 +105,7 @@ static void print_summary(const struct removal *r, const struct drain_result *re
 		       r->name);
 	else if (p->answers && p->all_chunks > 0 && !result->lost && !result->unmoved &&
 		 !result->lost_trash && !r->cli->quiet)
-		fprintf(stderr, "%s: all %" PRIu64 " chunks are on other nodes, %s copied\n",
+		fprintf(stderr, "%s: all chunks are on other nodes (%" PRIu64 ", %s copied)\n",
 			r->name, p->all_chunks, size);
 	if (result->lost_trash)
 		fprintf(r->cli->dry_run ? stdout : stderr,

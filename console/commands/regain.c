@@ -9,6 +9,7 @@
 #include "console/regain/admin_dir.h"
 #include "console/regain/replacement.h"
 #include "console/regain/review.h"
+#include "console/text/text.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -180,8 +181,8 @@ static int rebuild(struct attempt *a, struct err *e)
 	if (first && (check_members(cli, e) || cluster_await_quorum(cli, QUORUM_MS, e)))
 		return e->code;
 	if (a->todo.n)
-		event_record(cli, "regained control of %zu nodes, and replaced their keys",
-			     a->todo.n);
+		event_record(cli, "regained control of %zu node%s, and replaced the keys",
+			     a->todo.n, text_plural(a->todo.n));
 	if (review_cluster(cli, first, e) || review_ssh_keys(&a->survey, e))
 		return e->code;
 	return admin_dir_delete(c, 0, ADMIN_DIR_UNFINISHED, e);

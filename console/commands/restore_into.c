@@ -6,6 +6,7 @@
 #include "console/backup/target.h"
 #include "console/text/output.h"
 #include "console/cli/cli.h"
+#include "console/text/text.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -23,11 +24,6 @@ struct into {
 	bool written, once;
 	bool has_gaps; /* something is missing, or may be, that the counts do not show */
 };
-
-static const char *plural(uint64_t n)
-{
-	return n == 1 ? "" : "s";
-}
 
 static uint64_t sum_missing(const struct into *i)
 {
@@ -166,7 +162,7 @@ static bool confirm(const struct into *i)
 	if (i->m.o.overwrite && different &&
 	    !cli_confirm(cli,
 			 "%" PRIu64 " row%s changed since the backup would be overwritten from %s.",
-			 different, plural(different), i->o->shown))
+			 different, text_plural(different), i->o->shown))
 		return false;
 	for (size_t k = 0; k < i->m.tables_n; k++) {
 		const struct copy_rows_table *t = &i->m.tables[k];
@@ -175,7 +171,7 @@ static bool confirm(const struct into *i)
 		    !cli_confirm(cli,
 				 "Table %s no longer has the column%s %s: those values would be "
 				 "omitted.",
-				 t->name, plural(t->dropped.n), names))
+				 t->name, text_plural(t->dropped.n), names))
 			return false;
 		put_list(&t->indexing, names, sizeof names);
 		if (t->indexing.n && !i->m.o.run_triggers &&
@@ -250,7 +246,7 @@ static void tell_left(const struct into *i)
 		fprintf(stderr,
 			"drover restore: %" PRIu64 " row%s of %s could not be restored: another "
 			"row now has their unique value",
-			t->missing, plural(t->missing), t->name);
+			t->missing, text_plural(t->missing), t->name);
 		for (size_t r = 0; r < t->references_n; r++)
 			fprintf(stderr, "%s%s", r ? ", " : ", or they refer to rows missing from ",
 				t->references[r].parent);
@@ -281,7 +277,7 @@ static void print_end(const struct into *i, uint64_t missing, uint64_t different
 	else if (!i->written)
 		printf("Nothing was changed. Without -n %" PRIu64
 		       " row%s would be restored into %s\n",
-		       missing, plural(missing), i->o->namespace);
+		       missing, text_plural(missing), i->o->namespace);
 	else
 		printf("%" PRIu64 " row%s restored into %s%s; %s\n", back,
 		       back == 1 ? " was" : "s were", i->o->namespace,

@@ -3,6 +3,7 @@
 #include "console/cli/event.h"
 #include "console/observe/observe.h"
 #include "console/text/display.h"
+#include "console/text/text.h"
 
 #include <string.h>
 
@@ -92,7 +93,8 @@ static int reset(struct cli *cli, const struct node_set *up, const struct node_s
 		return EXIT_FAILED;
 	event_record(cli, "reset the statement statistics");
 	fprintf(cli->output == OUTPUT_TABLE ? stdout : stderr,
-		"reset the statistics on %u of %u nodes\n", done, up->n + silent->n);
+		"reset the statistics on %u of %u node%s\n", done, up->n + silent->n,
+		text_plural(up->n + silent->n));
 	return done == up->n + silent->n ? EXIT_DONE : EXIT_DEGRADED;
 }
 

@@ -12,6 +12,7 @@
 #include "console/control/quote.h"
 #include "console/cli/cli.h"
 #include "console/proxy/install/installed.h"
+#include "console/text/text.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -154,13 +155,14 @@ static int check_same(struct cli *cli, struct err *e)
 {
 	if (cli_given(cli, "nodes") && cli_number(cli, "nodes") != cli->conf->nodes_n)
 		return err_set(e, ERR_INVALID,
-			       "%s already exists with %u nodes; --nodes is for a new cluster",
-			       cli->conf->path, cli->conf->nodes_n);
+			       "%s already exists with %u node%s; --nodes is for a new cluster",
+			       cli->conf->path, cli->conf->nodes_n,
+			       text_plural(cli->conf->nodes_n));
 	if (cli_given(cli, "shards") && cli_number(cli, "shards") != cli->conf->shards)
 		return err_set(
 			e, ERR_INVALID,
-			"%s already exists with %u data groups; --shards is for a new cluster",
-			cli->conf->path, cli->conf->shards);
+			"%s already exists with %u data group%s; --shards is for a new cluster",
+			cli->conf->path, cli->conf->shards, text_plural(cli->conf->shards));
 	if (cli_flag(cli, "mysql-defaults") && !cli->conf->initial_mysql_defaults)
 		return err_set(e, ERR_INVALID,
 			       "%s already exists; use 'drover config set mysql_defaults=yes'",

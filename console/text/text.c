@@ -22,3 +22,8 @@ void text_put(struct text *t, const char *fmt, ...)
 	t->at += took;
 	t->left -= took;
 }
+
+const char *text_plural(uint64_t n)
+{
+	return n == 1 ? "" : "s";
+}

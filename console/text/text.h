@@ -4,6 +4,7 @@
 #define DROVER_CONSOLE_TEXT_TEXT_H
 
 #include <stddef.h>
+#include <stdint.h>
 
 struct text {
 	char *at; /* where the next piece goes */
@@ -13,5 +14,8 @@ struct text {
 /* Starts an empty text; size > 0. */
 struct text text_in(char *array, size_t size);
 void text_put(struct text *t, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+
+/* The ending of a noun that follows the count: "" or "s". */
+const char *text_plural(uint64_t n);
 
 #endif

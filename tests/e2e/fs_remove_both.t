@@ -29,7 +29,7 @@ holds 'a chunk in the trash is on n1 and n2' trash_is_on 1 2
 
 announce 2 leave
 holds 'n1 is removed while n2 is leaving' remove n1
-like_without "$err" 'all 1 chunks are on other nodes' 'in the trash' 'it reports that all was moved'
+like_without "$err" 'all chunks are on other nodes \(1,' 'in the trash' 'it reports that all was moved'
 holds 'both copies are on the nodes that stay' trash_is_on 3 4
 
 announce 4 leave

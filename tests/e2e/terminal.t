@@ -74,7 +74,7 @@ tm new-session -d -s console -x 100 -y 30 \
 until_true 60 shows 'shell>' || give_up 'there is a shell in it'
 before=$(terminal)
 drover="$DROVER -c $C/cluster.ini"
-well='healthy: .* is up|healthy: all'
+well='healthy: the only node is up'
 
 type_line "$drover --view nodes"
 sees 'the console runs' "$well"

@@ -298,12 +298,12 @@ static void up_makes_starts_and_may_be_repeated(void **state)
 
 	snprintf(line, sizeof line, "up %s/new --nodes 1 --base-port %u --timeout 60s", s->dir,
 		 free_base());
-	wants(s, run_line(&s->c, line), 0, s->c.out, "healthy: all 1 nodes are up");
+	wants(s, run_line(&s->c, line), 0, s->c.out, "healthy: the only node is up");
 	wants(s, 0, 0, s->c.out, "/new/cluster.ini sql\nWatch: ");
 	snprintf(line, sizeof line, "up %s/new -o json", s->dir);
 	wants(s, run_line(&s->c, line), 0, s->c.out, "\"health\":\"healthy\"");
 	snprintf(line, sizeof line, "up %s/new --nodes 3", s->dir);
-	wants(s, run_line(&s->c, line), EXIT_USAGE, s->c.err, "already exists with 1 nodes");
+	wants(s, run_line(&s->c, line), EXIT_USAGE, s->c.err, "already exists with 1 node;");
 	snprintf(line, sizeof line, "-c %s/new/cluster.ini kill all --yes", s->dir);
 	assert_int_equal(run_line(&s->c, line), 0);
 }
