@@ -410,8 +410,10 @@ static int rotate_far(struct cli *cli, const struct keys_owner *o, struct err *e
 	if (rc == 0)
 		rc = tell_cluster(cli, o, key, e);
 	if (rc == 0 && (rc = far_keys_install(o->node, e)))
-		err_wrap(e, "%s lacks its new key, and is shut out until you repeat the command",
-			 o->name);
+		err_wrap(e,
+			 "%s is shut out until it has its new key; repeat the command, or remove "
+			 "the suffix .next from the files in %s on its host",
+			 o->name, o->node->dir);
 	if (rc == 0)
 		rc = write_down(cli, o, key, e);
 	return rc ? rc : keep_far_key(cli->conf, o->node, next, e);

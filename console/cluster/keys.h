@@ -9,6 +9,8 @@
 #include "console/cluster/members.h"
 
 #define KEYS_PATH_MAX (CONF_PATH_MAX + 80)
+/* `drover regain` leaves a copy of the backup key, which the lost directory also had. */
+#define KEYS_LOST_BACKUP_KEY "keys/backup.key.lost"
 
 struct keys_owner {
 	char name[LINK_NAME_MAX];

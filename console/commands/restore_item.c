@@ -197,20 +197,24 @@ static void tell_doubt(const struct restore_item *r)
 		s->doubt_first, s->doubt_last, time, s->doubt_first - 1);
 }
 
+static const char *origin(const struct restore_item *r)
+{
+	return r->repository ? r->repository : r->shown;
+}
+
 static void print_done(struct restore_item *r)
 {
 	double s = (double)(clock_mono_us() - r->begin_us) / 1e6;
 	double rate =
 		r->result.fill_us ? (double)r->result.rows * 1e6 / (double)r->result.fill_us : 0;
 	uint64_t seq = r->forward.dir[0] ? r->forward.state.covered : r->stamped ? r->stamp.seq : 0;
-	const char *origin = r->repository ? r->repository : r->shown;
 	char time[CLOCK_TEXT_BYTES] = "";
 
 	restore_events_report(&r->events, r->namespace);
 	if (r->cli->output == OUTPUT_JSON) {
 		json_t *o =
 			json_pack("{s:s,s:s,s:I,s:I,s:I,s:f,s:f,s:b}", "namespace", r->namespace,
-				  "file", origin, "tables", (json_int_t)r->result.tables, "rows",
+				  "file", origin(r), "tables", (json_int_t)r->result.tables, "rows",
 				  (json_int_t)r->result.rows, "bytes", (json_int_t)r->result.bytes,
 				  "ms", s * 1e3, "rows_per_s", rate, "verified", 1);
 		json_object_set_new(o, "installed", json_boolean(r->installed));
@@ -228,14 +232,15 @@ static void print_done(struct restore_item *r)
 		return;
 	}
 	if (r->cli->output == OUTPUT_TSV) {
-		printf("%s\t%s\t%" PRIu64 "\t%" PRIu64 "\t%" PRIu64 "\n", r->namespace, origin,
+		printf("%s\t%s\t%" PRIu64 "\t%" PRIu64 "\t%" PRIu64 "\n", r->namespace, origin(r),
 		       r->result.tables, r->result.rows, seq);
 		return;
 	}
 	printf("%s: %" PRIu64 " table%s, %" PRIu64
 	       " row%s from %s in %.1f s (%.0f rows/s), verified against the %s\n",
 	       r->namespace, r->result.tables, r->result.tables == 1 ? "" : "s", r->result.rows,
-	       r->result.rows == 1 ? "" : "s", origin, s, rate, r->repository ? "backup" : "file");
+	       r->result.rows == 1 ? "" : "s", origin(r), s, rate,
+	       r->repository ? "backup" : "file");
 	if (r->files)
 		printf("%s: %" PRIu64 " of %" PRIu64 " chunks of file contents are on the nodes\n",
 		       r->namespace, r->contents.chunks - r->contents.missing, r->contents.chunks);
@@ -485,10 +490,8 @@ int restore_item_copy_rows(struct restore_item *r)
 {
 	unsigned shards_n = user_shard_count(r->stamp.options);
 	char as_of[CLOCK_TEXT_BYTES];
-	const struct restore_into o = {
-		r->cli,	      source(r), r->repository ? r->repository : r->shown,
-		r->namespace, told,	 r,
-		&r->progress, shards_n,	 as_of};
+	const struct restore_into o = {r->cli, source(r),    origin(r), r->namespace, told,
+				       r,      &r->progress, shards_n,	as_of};
 	struct err e = {0};
 	int code = EXIT_DONE;
 

@@ -83,12 +83,15 @@ static int explain(const struct conf_node *node, struct err *e)
 		return err_set(e, ERR_CONFIG,
 			       "while %s is down, another container in network %s can take its "
 			       "address; give those containers fixed addresses, or use podman "
-			       "with netavark; see drover-containers(7)",
+			       "with netavark",
 			       node->name, node->network);
-	return err_set(e, ERR_CONFIG,
-		       "while %s is down, another container in network %s can take its address; "
-		       "recreate the network with 'ip_range: %s' as drover-containers(7) describes",
-		       node->name, node->network, range);
+	return err_set(
+		e, ERR_CONFIG,
+		"while %s is down, another container in network %s can take its address; "
+		"to prevent that, run 'drover stop all', remove the network and its containers "
+		"(the nodes' data stays), add 'ip_range: %s' below 'subnet' in compose.yaml, "
+		"and run 'drover up'",
+		node->name, node->network, range);
 }
 
 int container_network_check(const struct cluster_conf *c, struct err *e)

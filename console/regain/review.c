@@ -6,7 +6,6 @@
 #include "console/cluster/keys.h"
 #include "console/control/ssh.h"
 #include "console/regain/admin_dir.h"
-#include "console/repository/access.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -24,9 +23,8 @@ SSH_SCRIPT(ssh_keys_script, "console/regain/ssh_keys.sh");
 static int save_backup_key(const struct cluster_conf *c, struct slice key, bool lost, struct err *e)
 {
 	const struct admin_path path = admin_dir_path(c, 0, BACKUP_KEY);
-	int rc =
-		lost ? durable_save(admin_dir_path(c, 0, ACCESS_LOST_KEY).text, key, 0600, false, e)
-		     : 0;
+	const struct admin_path copy = admin_dir_path(c, 0, KEYS_LOST_BACKUP_KEY);
+	int rc = lost ? durable_save(copy.text, key, 0600, false, e) : 0;
 
 	if (rc == 0)
 		rc = durable_save(path.text, key, 0600, false, e);

@@ -5,6 +5,7 @@
 #include "common/file.h"
 #include "common/json.h"
 #include "console/cli/cli.h"
+#include "console/cluster/keys.h"
 #include "console/repository/own.h"
 
 #include <errno.h>
@@ -109,7 +110,7 @@ bool access_key_is_lost(const struct cluster_conf *conf, const struct access *a)
 	char path[PATH_MAX], *lost = NULL;
 	struct err ignored;
 
-	snprintf(path, sizeof path, "%s/" ACCESS_LOST_KEY, conf->dir);
+	snprintf(path, sizeof path, "%s/" KEYS_LOST_BACKUP_KEY, conf->dir);
 	bool same = read_text(path, &lost, &ignored) == 0 &&
 		    strncasecmp(lost, json_field_text(a->target, "key"), 2 * KEY_BYTES) == 0;
 	free(lost);

@@ -21,9 +21,6 @@
 			"~/.aws/credentials)"                                                 \
 	}
 
-/* `drover regain` leaves a copy of the key that the lost directory also had. */
-#define ACCESS_LOST_KEY "keys/backup.key.lost"
-
 struct access {
 	json_t *target; /* as in agent/repository/repository.h; the caller frees it, also after a
 			   failure */
@@ -35,7 +32,7 @@ struct access {
 bool access_is_repository(const char *word);
 /* `creates`: generates the key file if there is none. */
 int access_read(struct cli *cli, const char *url, bool creates, struct access *a, struct err *e);
-/* After access_read: whether the key is that in ACCESS_LOST_KEY. */
+/* After access_read: whether the key was in a directory that `drover regain` has replaced. */
 bool access_key_is_lost(const struct cluster_conf *conf, const struct access *a);
 /* For reading. If `url` is NULL or names the cluster's own repository, the cluster supplies what
  * the user has not. ERR_REFUSED: there is neither a URL nor a continuous backup. */

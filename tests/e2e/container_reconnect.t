@@ -78,7 +78,7 @@ holds 'which brings it back' all_replicate
 must stop all --yes
 exits_with 0 engine rm old-n1 old-n2 old-n3 || give_up 'the containers are removed'
 exits_with 0 engine network rm old || give_up 'the network is removed'
-run_is 0 'the network is recreated as the manual says' d up
+run_is 0 'the network is recreated as the warning says' d up
 unlike "$err" 'another container' 'which ends the warning'
 holds 'and keeps the data' sql_gives 0 "SELECT count(*) FROM probe_$probes"
 finish
