@@ -34,8 +34,8 @@ must member remove extra --yes
 move_containers shop shop-n1
 holds 'a node works at another address' all_replicate
 engine network disconnect shop shop-n3
-run_is 0 'heal keeps it connected' d heal n1
-like "$err" '^n1 works at another address' 'while the quorum depends on it'
+run_is 5 'heal cannot reach a disconnected node' d heal n1
+like "$err" '^n1 works at another address' 'and leaves the other alone while the quorum depends on it'
 run_is 0 'heal for all nodes' d heal
 like "$(head -n 1 <<<"$err")" '^n3 is reconnected' 'begins with the one that is disconnected'
 holds 'and all work again' all_replicate
