@@ -292,6 +292,7 @@ static bool prepare(struct mysql_session *s, struct load *l, const struct ast *x
 	l->replaces = x->flags & AST_F_REPLACE;
 	l->file.skip = l->skip = skip ? (uint64_t)number_read_int(skip->first->text) : 0;
 	read_statement(&r, x);
+	l->file.expected_n = l->fields_n;
 	if (t)
 		choose_targets(&r, &t->table);
 	free(all);
@@ -320,6 +321,7 @@ void load_begin(struct mysql_session *s, const struct ast *x)
 	const struct catalog *catalog;
 	struct slice charset = {0};
 	const char *encoding = NULL;
+	bool binary = false;
 
 	if (s->procedure) {
 		query_refuse(s, 1314, "0A000", "LOAD DATA is not allowed in stored procedures");
@@ -349,8 +351,13 @@ void load_begin(struct mysql_session *s, const struct ast *x)
 		return;
 	}
 	const struct my_collation *usual = catalog ? collation_of(catalog->collation) : NULL;
-	if (!charset.n && usual)
-		encoding_named(slice_str(usual->charset), &encoding);
+	if (!charset.n && usual) {
+		charset = slice_str(usual->charset);
+		encoding_named(charset, &encoding);
+	} else {
+		binary = my_name_eq(charset, slice_str("binary"));
+	}
+	format.pairs = load_file_pairs(charset);
 
 	struct load *l = load_new(s, &format);
 	if (!l) {
@@ -358,7 +365,7 @@ void load_begin(struct mysql_session *s, const struct ast *x)
 		return;
 	}
 	l->encoding = encoding;
-	l->binary = my_name_eq(charset, slice_str("binary"));
+	l->binary = binary;
 	if (!prepare(s, l, x, catalog)) {
 		load_free(l);
 		return;
@@ -432,7 +439,7 @@ static void warn_row(struct mysql_session *s, uint64_t row)
 	bool few = l->file.fields_n < l->fields_n;
 	char text[128];
 
-	if (!l->fields_n || l->file.fields_n == l->fields_n)
+	if (!few && !l->file.truncated)
 		return;
 	snprintf(text, sizeof text,
 		 few ? "Row %" PRIu64 " doesn't contain data for all columns"
