@@ -85,6 +85,14 @@ static void ask_branch(struct routines *r, const struct ast *with)
 	routine_ask(r, buf_slice(&f->text), WANTS_TRUTH);
 }
 
+/* The GLOBAL before an assignment is not part of its text, unlike @@global. */
+static const char *scope_of(const struct ast *x, struct slice text)
+{
+	bool has_scope = x->kind == AST_ASSIGN && x->first->word && !slice_begins(text, "@");
+
+	return has_scope ? word_text((enum word)x->first->word) : "";
+}
+
 static void run_statement(struct routines *r, const struct code_step *s)
 {
 	struct frame *f = r->top;
@@ -100,7 +108,7 @@ static void run_statement(struct routines *r, const struct code_step *s)
 	}
 	if (s->kind == CODE_ASSIGN) {
 		buf_clear(&f->text);
-		buf_printf(&f->text, "SET ");
+		buf_printf(&f->text, "SET %s ", scope_of(s->x, text));
 		buf_append(&f->text, text.p, text.n);
 		text = buf_slice(&f->text);
 	}

@@ -48,7 +48,9 @@ static struct ast *value(struct parser *p)
 	}
 }
 
-static struct ast *variable(struct parser *p, enum word scope)
+/* `inherited`: the last scope before it in the list. In a routine, a name without its own scope may
+ * be a local variable. */
+static struct ast *variable(struct parser *p, enum word scope, enum word inherited)
 {
 	struct builder b = parse_begin(p, AST_VARIABLE);
 
@@ -59,7 +61,7 @@ static struct ast *variable(struct parser *p, enum word scope)
 	if (!scope && p->tok.word == S_SYSTEM)
 		return parse_operand(p);
 	struct ast *n = parse_qualified(p, p->body && !scope ? AST_COLUMN : AST_SYSTEM, false);
-	n->word = scope;
+	n->word = scope ? scope : inherited == W_SESSION ? 0 : inherited;
 	return n;
 }
 
@@ -118,17 +120,19 @@ static enum word take_scope(struct parser *p)
 	return word == W_LOCAL ? W_SESSION : word;
 }
 
-static struct ast *setting(struct parser *p)
+static struct ast *setting(struct parser *p, enum word *last_scope)
 {
 	enum word scope = take_scope(p), next;
 
+	if (scope)
+		*last_scope = scope;
 	if (p->tok.word == W_TRANSACTION && (next = parse_peek(p)) != S_EQ && next != S_ASSIGN)
 		return transaction(p, scope);
 	if (!scope &&
 	    ((p->tok.word == W_NAMES && (next = parse_peek(p)) != S_EQ) ||
 	     p->tok.word == W_CHARSET || p->tok.word == W_CHARACTER || p->tok.word == W_CHAR))
 		return characters(p);
-	struct builder b = parse_begin_with(p, AST_ASSIGN, variable(p, scope));
+	struct builder b = parse_begin_with(p, AST_ASSIGN, variable(p, scope, *last_scope));
 	if (!parse_take_if(p, S_ASSIGN))
 		parse_expect(p, S_EQ);
 	parse_add(p, &b, value(p));
@@ -149,6 +153,7 @@ static bool concerns_accounts(const struct parser *p)
 struct ast *parse_set(struct parser *p)
 {
 	struct builder b = parse_begin(p, AST_SET);
+	enum word last_scope = 0;
 
 	if (concerns_accounts(p))
 		return parse_other(p);
@@ -158,7 +163,7 @@ struct ast *parse_set(struct parser *p)
 	if (once)
 		parse_take(p);
 	do {
-		parse_add(p, &b, setting(p));
+		parse_add(p, &b, setting(p, &last_scope));
 	} while (parse_take_if(p, S_COMMA));
 	if (once) {
 		parse_expect(p, W_FOR);
