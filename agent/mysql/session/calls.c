@@ -139,7 +139,7 @@ static void see(struct mysql_session *s)
 	ask(s, "CLUSTER LOCK SEE", 1);
 }
 
-static void sleep_until(struct mysql_session *s, uint64_t wake_ms)
+void calls_sleep_until(struct mysql_session *s, uint64_t wake_ms)
 {
 	uint64_t now_ms = clock_mono_ms();
 
@@ -187,7 +187,8 @@ static void try_later(struct mysql_session *s)
 	k->pause_ms = k->pause_ms ? k->pause_ms * 2 : PAUSE_MS;
 	if (k->pause_ms > PAUSE_MS_MAX)
 		k->pause_ms = PAUSE_MS_MAX;
-	sleep_until(s, k->until_ms - now_ms < k->pause_ms ? k->until_ms : now_ms + k->pause_ms);
+	calls_sleep_until(s,
+			  k->until_ms - now_ms < k->pause_ms ? k->until_ms : now_ms + k->pause_ms);
 }
 
 static void try_now(struct mysql_session *s)
@@ -318,7 +319,7 @@ static void begin_sleep(struct mysql_session *s, double wait_s)
 	k->too_long = limit_s > 0 && wait_s > limit_s;
 	if (k->too_long)
 		k->until_ms = until(limit_s);
-	sleep_until(s, k->until_ms);
+	calls_sleep_until(s, k->until_ms);
 }
 
 /* The database's newest entry in the transaction's snapshot; NULL unless this node holds one. */
@@ -441,7 +442,7 @@ void calls_wake(struct mysql_session *s)
 	} else if (k->what == CALL_GET_LOCK) {
 		try_now(s);
 	} else if (clock_mono_ms() < k->until_ms) {
-		sleep_until(s, k->until_ms);
+		calls_sleep_until(s, k->until_ms);
 	} else if (k->too_long) {
 		stop_waiting(s);
 		time_limit_refuse(s);

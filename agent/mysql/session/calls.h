@@ -34,6 +34,8 @@ struct call {
 struct mysql_session;
 void calls_begin(struct mysql_session *s, const struct ast *call);
 void calls_answered(struct mysql_session *s, const struct sql_answer *a);
+/* Enters SESSION_SLEEPS, for at most a second. */
+void calls_sleep_until(struct mysql_session *s, uint64_t wake_ms);
 /* Call when the wait has expired or the connection has closed. */
 void calls_wake(struct mysql_session *s);
 

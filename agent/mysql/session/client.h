@@ -60,9 +60,10 @@ struct session_client {
 	 * whose last commands are still unread counts as connected. */
 	bool (*hung_up)(struct mysql_session *s, bool despite_input);
 
-	/* These two take any session, whichever thread owns it. They need its loop's lock. */
+	/* These three take any session, whichever thread owns it. They need its loop's lock. */
 	bool (*on_other_thread)(struct mysql_session *s);
 	void (*kill)(struct mysql_session *s);
+	void (*end_sleep)(struct mysql_session *s); /* if it is in SESSION_SLEEPS */
 
 	/* Any thread: call shared_turn() soon. */
 	void (*wake)(struct shared *shared);

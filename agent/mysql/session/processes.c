@@ -12,6 +12,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#define KILL_WAIT_MS 5000
+#define KILL_CHECK_MS 5
+
 static bool concerns(const struct mysql_session *s, const struct mysql_session *other)
 {
 	const char *user = s->user, *theirs = other->user;
@@ -104,8 +107,40 @@ void processes_list(struct mysql_session *s)
 
 struct killing {
 	const struct mysql_session *asker;
-	bool found, allowed;
+	bool found, allowed, runs;
 };
+
+/* A session that waits for its client to send or read ends its statement when the client does. */
+static void check_if_named(struct mysql_session *at, void *killing)
+{
+	struct killing *k = killing;
+
+	if (!at->connection || at->connection != k->asker->run.d.id || !atomic_load(&at->stop))
+		return;
+	k->runs = at->client->on_other_thread(at) || session_is_busy(at);
+	if (k->runs)
+		at->client->end_sleep(at);
+}
+
+void processes_await_kill(struct mysql_session *s)
+{
+	struct killing k = {.asker = s};
+	uint64_t now_ms = clock_mono_ms();
+
+	s->run.purpose = FOR_QUERY;
+	shared_visit(s->shared, s->loop, check_if_named, &k);
+	if (atomic_exchange(&s->stop, false)) {
+		query_refuse(s, 1317, "70100", "Query execution was interrupted");
+	} else if (k.runs && now_ms < s->run.call.until_ms) {
+		calls_sleep_until(s, now_ms + KILL_CHECK_MS);
+	} else {
+		if (k.runs)
+			warnings_add(&s->warnings, WARNING_WARNING, 1105,
+				     slice_str("The statement is being interrupted, but has not "
+					       "ended yet; see SHOW PROCESSLIST"));
+		query_succeed(s, 0, 0);
+	}
+}
 
 static void kill_if_named(struct mysql_session *at, void *killing)
 {
@@ -154,12 +189,15 @@ void processes_kill(struct mysql_session *s)
 		return;
 	}
 	shared_visit(s->shared, s->loop, kill_if_named, &k);
+	s->run.call.until_ms = clock_mono_ms() + KILL_WAIT_MS;
 	if (!k.found && id / RELAY_ID_FIRST == 1)
 		kill_elsewhere(s);
 	else if (!k.found)
 		query_refuse(s, 1094, "HY000", "Unknown thread id: %llu", id);
 	else if (!k.allowed)
 		query_refuse(s, 1095, "HY000", "You are not owner of thread %llu", id);
+	else if (s->run.d.only_query)
+		processes_await_kill(s);
 	else
 		query_succeed(s, 0, 0);
 }

@@ -10,6 +10,9 @@ struct mysql_session;
 void processes_list(struct mysql_session *s);
 /* Gets the same rows for information_schema, and plans the statement again. */
 void processes_query(struct mysql_session *s);
-void processes_kill(struct mysql_session *s); /* run.d.id */
+/* Kills run.d.id. KILL QUERY of a session at this node returns when its statement has ended, so
+ * that nothing the client does next can let that succeed. After five seconds it warns instead. */
+void processes_kill(struct mysql_session *s);
+void processes_await_kill(struct mysql_session *s); /* after its SESSION_SLEEPS */
 
 #endif

@@ -6,6 +6,7 @@
 #include "agent/mysql/session/planning.h"
 #include "agent/mysql/session/prepared.h"
 #include "agent/mysql/session/procedure.h"
+#include "agent/mysql/session/processes.h"
 #include "agent/mysql/session/submit.h"
 #include "agent/mysql/session/transaction.h"
 #include "agent/planner/parse/lexer.h"
@@ -310,6 +311,8 @@ void session_resume(struct mysql_session *s)
 		result_parts_fetch(s);
 	else if (was == SESSION_SENDS)
 		budget_clear(&s->run.answer);
+	else if (was == SESSION_SLEEPS && s->run.d.kind == PLAN_KILL)
+		processes_await_kill(s);
 	else if (was == SESSION_SLEEPS)
 		calls_wake(s);
 	else if (was == SESSION_YIELDS)

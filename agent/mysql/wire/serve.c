@@ -260,6 +260,16 @@ void serve_kill(struct mysql_session *session)
 	serve_wake(c->loop);
 }
 
+static void end_sleep(struct mysql_session *session)
+{
+	struct mysql_conn *c = conn_of(session);
+
+	if (atomic_load(&c->away) || session->state != SESSION_SLEEPS)
+		return;
+	c->loop->shared.wake_ms = session->wake_ms = clock_mono_ms();
+	serve_wake(c->loop);
+}
+
 /* For planners.h: goes on with a connection whose session has moved. */
 static void serve_moved(struct mysql_conn *c)
 {
@@ -355,6 +365,7 @@ const struct session_client serve_client = {
 	.hung_up = conn_hung_up,
 	.on_other_thread = on_other_thread,
 	.kill = serve_kill,
+	.end_sleep = end_sleep,
 	.wake = wake,
 };
 
