@@ -1,5 +1,6 @@
 #include "agent/planner/set.h"
 
+#include "agent/planner/context/ignored_settings.h"
 #include "agent/planner/expr/resolve.h"
 #include "agent/planner/routine/results.h"
 #include "common/mysql/collation.h"
@@ -230,6 +231,8 @@ int set_for_statement(const struct ast *x, struct variables *v, struct err *e)
 			return my_refuse(e, 1235, "42000",
 					 "This version of drover doesn't yet support 'expressions "
 					 "in SET STATEMENT'");
+		if (v->defaults.rejects && ignored_settings_check(v, name, &value, e))
+			return ERR_REFUSED;
 		rc = variables_set(v, name, &value, e);
 	}
 	return rc;

@@ -129,6 +129,7 @@ static const struct session_client client = {
 	.hung_up = hung_up,
 	.on_other_thread = on_other_thread,
 	.kill = kill_session,
+	.end_sleep = ignore, /* no other session shares its loop */
 	.wake = wake,
 };
 
@@ -285,6 +286,7 @@ static int log_in(struct runner *r, struct err *e)
 	slice_copy(account_name(r->definer), name, sizeof name);
 	snprintf(s->user, sizeof s->user, "%s@%s", name, account_host(r->definer));
 	snprintf(s->account, sizeof s->account, "%s", r->definer);
+	s->is_event = true;
 	session_claim(s->listed, users_stamp(svc->users, s->account) ? svc->users : NULL,
 		      s->account);
 	if (!users_role(svc->users, s->account, &s->role)) {

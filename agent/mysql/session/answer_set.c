@@ -5,6 +5,7 @@
 #include "agent/mysql/session/named.h"
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/transaction.h"
+#include "agent/planner/context/ignored_settings.h"
 
 #include <string.h>
 #include <strings.h>
@@ -86,23 +87,80 @@ static bool is_scheduler(const char *name)
 	return strcasecmp(name, "@@global.event_scheduler") == 0;
 }
 
-/* Tools set these automatically, so they are accepted. `modes`: those that were on before. */
-static void warn_of_no_effect(struct mysql_session *s, const char *name, unsigned modes)
+/* A dump, an import or a stored program may repeat the settings under which an object was created,
+ * and that must keep working. Dumps do so in executable comments. */
+static bool may_restore_settings(const struct mysql_session *s)
 {
-	unsigned added = strcasecmp(name, "@@sql_mode") == 0 ? s->variables.modes & ~modes : 0;
+	struct lexer start = lexer_of(slice_of(s->run.at.end - s->run.left, s->run.left), false);
+	struct lexeme first;
 
-	if (added & MODE_ALLOW_INVALID_DATES)
-		warnings_add(
-			&s->warnings, WARNING_WARNING, 1235,
-			slice_str("ALLOW_INVALID_DATES has no effect: such dates stay invalid"));
-	if (added & MODE_PAD_CHAR_TO_FULL_LENGTH)
+	do
+		first = lexer_next(&start);
+	while (lexeme_is_symbol(&first, ";"));
+	return start.executable || s->variables.replicates || s->procedure || s->is_event;
+}
+
+static bool also_sets(const struct plan *d, const char *wanted)
+{
+	const char *name = (const char *)d->names.data;
+
+	for (uint32_t i = 0; i < d->names_n; i++, name += strlen(name) + 1)
+		if (strcasecmp(name, wanted) == 0)
+			return true;
+	return false;
+}
+
+/* A value that would be ignored is an error. It is only a warning if a tool would fail otherwise:
+ * mysqldump writes gtid_purged, and `mysql --safe-updates` sets max_join_size when it connects. */
+static int check_effect(struct mysql_session *s, const char *name, const struct value *v,
+			struct err *e)
+{
+	const char *plain = name + (is_global(name) ? 9 : 2);
+
+	if (ignored_settings_check(&s->variables, slice_str(plain), v, e) == 0)
+		return 0;
+	bool of_tool = strcasecmp(plain, "gtid_purged") == 0 ||
+		       (strcasecmp(plain, "max_join_size") == 0 &&
+			also_sets(&s->run.d, "@@sql_safe_updates"));
+	if (s->variables.defaults.rejects && !of_tool && !may_restore_settings(s))
+		return ERR_REFUSED;
+	warnings_add(&s->warnings, WARNING_WARNING, 1235, slice_str(e->text));
+	return 0;
+}
+
+/* In MySQL, ANSI includes ONLY_FULL_GROUP_BY. In MariaDB and in the objects that release 0.4.0 has
+ * stored it does not, so sql_mode_read() cannot add it. *v may then point into `text`. */
+static void complete_ansi(struct mysql_session *s, const char *name, struct value *v,
+			  struct buf *text)
+{
+	if (v->type != VALUE_TEXT || !s->variables.defaults.mysql ||
+	    (strcasecmp(name, "@@sql_mode") != 0 && strcasecmp(name, "@@global.sql_mode") != 0))
+		return;
+	unsigned modes = sql_mode_read(v->s, NULL);
+	if (!(modes & MODE_ANSI) || modes & MODE_ONLY_FULL_GROUP_BY || may_restore_settings(s))
+		return;
+	if (!s->variables.defaults.rejects) {
 		warnings_add(&s->warnings, WARNING_WARNING, 1235,
-			     slice_str("PAD_CHAR_TO_FULL_LENGTH has no effect: use RPAD"));
-	if (strcasecmp(name, "@@explicit_defaults_for_timestamp") == 0 &&
-	    !variables_on(&s->variables, "explicit_defaults_for_timestamp"))
-		warnings_add(&s->warnings, WARNING_WARNING, 1235,
-			     slice_str("explicit_defaults_for_timestamp = OFF has no effect: "
-				       "declare the defaults"));
+			     slice_str("ANSI includes ONLY_FULL_GROUP_BY only with mysql_checks = "
+				       "reject"));
+		return;
+	}
+	buf_printf(text, "ONLY_FULL_GROUP_BY,");
+	buf_append(text, v->s.p, v->s.n);
+	if (buf_ok(text))
+		*v = value_text(buf_slice(text));
+}
+
+static int set_system(struct mysql_session *s, const char *name, struct value v, struct err *e)
+{
+	struct buf text;
+
+	buf_init(&text, VARIABLE_BYTES_MAX);
+	complete_ansi(s, name, &v, &text);
+	int rc = is_global(name) ? shared_set_global(s->loop, slice_str(name), &v, e)
+				 : variables_set(&s->variables, slice_str(name), &v, e);
+	buf_done(&text);
+	return rc;
 }
 
 static int refuse_non_admin(struct err *e)
@@ -129,7 +187,7 @@ static int check_replication_role(const struct mysql_session *s, const char *nam
 }
 
 /* Finds the error of a SET of several variables on a copy, so that it changes all or none. */
-static int check_settings(const struct mysql_session *s, const struct sql_result *r, struct err *e)
+static int check_settings(struct mysql_session *s, const struct sql_result *r, struct err *e)
 {
 	const struct plan *d = &s->run.d;
 	const char *name = (const char *)d->names.data;
@@ -151,6 +209,8 @@ static int check_settings(const struct mysql_session *s, const struct sql_result
 			rc = my_refuse(e, 1229, "HY000",
 				       "Variable 'event_scheduler' applies to the whole cluster, "
 				       "and needs a SET GLOBAL of its own");
+		else if (strncmp(name, "@@", 2) == 0)
+			rc = check_effect(s, name, &v, e);
 		if (rc || d->names_n == 1 || strncmp(name, "@@", 2) != 0 ||
 		    (is_last_id(name) && v.type == VALUE_INT))
 			continue;
@@ -171,7 +231,6 @@ void answer_set(struct mysql_session *s, const struct sql_result *r)
 	const char *name = (const char *)run->d.names.data;
 	struct rd values = r->values;
 	bool autocommit = s->variables.autocommit;
-	unsigned modes = s->variables.modes;
 	struct err e;
 
 	if (run->d.evaluates) {
@@ -203,11 +262,8 @@ void answer_set(struct mysql_session *s, const struct sql_result *r)
 					      type_of(&run->d, i), &e);
 		else if (is_last_id(name) && v.type == VALUE_INT)
 			s->last_id = (uint64_t)v.i;
-		else if (is_global(name))
-			rc = shared_set_global(s->loop, slice_str(name), &v, &e);
 		else if (!set_next(s, name, &v))
-			rc = variables_set(&s->variables, slice_str(name), &v, &e);
-		warn_of_no_effect(s, name, modes);
+			rc = set_system(s, name, v, &e);
 		name += strlen(name) + 1;
 	}
 	s->client->variables_changed(s);

@@ -77,6 +77,7 @@ struct mysql_session {
 	bool multi_statements, counts_found, local_files; /* the client's options */
 	struct failover *failover;			  /* these two: NULL without a proxy */
 	struct saved *saved;
+	bool is_event;		  /* it runs scheduled events */
 	uint16_t block_collation; /* of variables outside routines; 0: utf8mb4_bin */
 
 	struct run run;

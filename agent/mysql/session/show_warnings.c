@@ -32,15 +32,19 @@ void show_warnings(struct mysql_session *s, const struct ast *show)
 	const struct warnings *w = &s->warnings;
 	bool errors = show && show->word == W_ERRORS;
 	const struct ast *limit = show ? ast_find(show, AST_LIMIT) : NULL;
+	uint64_t offset = whole(limit ? limit->first->next : NULL, 0),
+		 rows_n = whole(limit ? limit->first : NULL, UINT64_MAX);
+	struct value most;
 	struct buf b;
 
+	variables_get(&s->variables, slice_str("max_error_count"), &most);
+	uint64_t left = offset < (uint64_t)most.i ? (uint64_t)most.i - offset : 0;
 	buf_init(&b, 2 * WARNINGS_BYTES_MAX + 1024);
 	if (show && show->flags & AST_F_ALL)
 		buf_printf(&b, "SELECT %u AS `@@session.%s_count`", errors ? w->errors_n : w->n,
 			   errors ? "error" : "warning");
 	else
-		warnings_select(w, errors, whole(limit ? limit->first->next : NULL, 0),
-				whole(limit ? limit->first : NULL, UINT64_MAX), &b);
+		warnings_select(w, errors, offset, rows_n < left ? rows_n : left, &b);
 	if (s->variables.defaults.compat && !(show && show->flags & AST_F_ALL))
 		describe_warnings(&s->run.d);
 	query_replace(s, buf_str(&b));

@@ -1,0 +1,91 @@
+#include "agent/planner/context/ignored_settings.h"
+
+#include "agent/planner/context/settings.h"
+#include "common/mysql/condition.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static bool is_on(const struct variables *v, struct buf *value)
+{
+	(void)v;
+	return !slice_is(buf_slice(value), "OFF") && !slice_is(buf_slice(value), "0");
+}
+
+static bool is_off(const struct variables *v, struct buf *value)
+{
+	return !is_on(v, value) || slice_is(buf_slice(value), "NO");
+}
+
+static bool is_not_empty(const struct variables *v, struct buf *value)
+{
+	(void)v;
+	return value->len > 0;
+}
+
+/* Older servers have 2^32-1 for no limit. */
+static bool is_limit(const struct variables *v, struct buf *value)
+{
+	(void)v;
+	return strtoull(buf_str(value), NULL, 10) < UINT32_MAX;
+}
+
+static bool exceeds_default(const struct variables *v, struct buf *value)
+{
+	(void)v;
+	return atoi(buf_str(value)) > atoi(setting_find("max_error_count")->fallback);
+}
+
+static bool adds_invalid_dates(const struct variables *v, struct buf *value)
+{
+	return sql_mode_read(buf_slice(value), NULL) & ~v->modes & MODE_ALLOW_INVALID_DATES;
+}
+
+static bool adds_padding(const struct variables *v, struct buf *value)
+{
+	return sql_mode_read(buf_slice(value), NULL) & ~v->modes & MODE_PAD_CHAR_TO_FULL_LENGTH;
+}
+
+static const struct ignored {
+	const char *name;
+	bool (*applies)(const struct variables *v, struct buf *value);
+	const char *what, *instead;
+} ignored[] = {
+	{"explicit_defaults_for_timestamp", is_off, "explicit_defaults_for_timestamp = OFF",
+	 "declare the defaults"},
+	{"gtid_purged", is_not_empty, "gtid_purged", "there is no replication by GTID"},
+	{"innodb_stats_auto_recalc", is_off, "innodb_stats_auto_recalc = OFF",
+	 "statistics are updated automatically"},
+	{"innodb_stats_on_metadata", is_on, "innodb_stats_on_metadata = ON", "use ANALYZE TABLE"},
+	{"max_error_count", exceeds_default, "A max_error_count above its default",
+	 "further warnings are only counted"},
+	{"max_join_size", is_limit, "max_join_size", "use max_execution_time"},
+	{"session_track_transaction_info", is_on, "session_track_transaction_info",
+	 "use the status flags or @@in_transaction"},
+	{"sql_mode", adds_invalid_dates, "ALLOW_INVALID_DATES", "such dates stay invalid"},
+	{"sql_mode", adds_padding, "PAD_CHAR_TO_FULL_LENGTH", "use RPAD"},
+	{"updatable_views_with_limit", is_off, "updatable_views_with_limit = NO",
+	 "such writes are always allowed"},
+};
+
+int ignored_settings_check(const struct variables *v, struct slice name, const struct value *value,
+			   struct err *e)
+{
+	int rc = 0;
+
+	for (size_t i = 0; i < sizeof ignored / sizeof ignored[0] && !rc; i++) {
+		const struct ignored *one = &ignored[i];
+		struct err invalid;
+		struct buf text;
+
+		if (!slice_is(name, one->name))
+			continue;
+		buf_init(&text, VARIABLE_BYTES_MAX);
+		if (setting_take(setting_find(one->name), value, &text, &invalid) == 0 &&
+		    one->applies(v, &text))
+			rc = my_refuse(e, 1235, "42000", "%s has no effect in drover: %s",
+				       one->what, one->instead);
+		buf_done(&text);
+	}
+	return rc;
+}
