@@ -6,6 +6,9 @@
 #include "agent/request/base/service.h"
 #include "agent/request/base/statement_stats.h"
 #include "common/clock.h"
+#include "common/mysql/number.h"
+
+#include <math.h>
 
 void query_timing_begin(struct mysql_session *s)
 {
@@ -37,6 +40,16 @@ void query_timing_planned(struct mysql_session *s, struct slice sql)
 		s->run.d.digest.n ? s->run.d.digest : query_timing_digest(s, sql, space);
 	buf_append(&t->text, digest.p, digest.n);
 	planning_attach(s);
+}
+
+uint64_t query_timing_slow_us(const struct mysql_session *s)
+{
+	struct slice seconds;
+
+	if (!variables_is_set(&s->variables, "long_query_time"))
+		return 0;
+	variables_shown(&s->variables, slice_str("long_query_time"), &seconds);
+	return (uint64_t)fmin(fmax(number_of_text(seconds) * 1e6, 1), 1e15);
 }
 
 void query_timing_end(struct mysql_session *s, uint64_t rows, bool failed)

@@ -21,6 +21,8 @@ struct query_timing {
 
 /* Starts with the statement at run.at, unless one is being measured. */
 void query_timing_begin(struct mysql_session *s);
+/* long_query_time; 0: it was not set, so the node's slow_ms applies. */
+uint64_t query_timing_slow_us(const struct mysql_session *s);
 void query_timing_end(struct mysql_session *s, uint64_t rows, bool failed);
 
 /* Call it after each planning of the statement at the start of `sql`. */

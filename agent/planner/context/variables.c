@@ -513,7 +513,7 @@ int variables_set(struct variables *v, struct slice name, const struct value *va
 				 plain);
 	if (s && value->type == VALUE_NULL &&
 	    (s->kind == SETTING_SWITCH || s->kind == SETTING_WHOLE || s->kind == SETTING_WORD ||
-	     s->kind == SETTING_MODES))
+	     s->kind == SETTING_MODES || s->kind == SETTING_REAL))
 		return reset(v, plain, e);
 	if (s && value->type == VALUE_NULL && s->kind == SETTING_COLLATION)
 		return take(v, plain, slice_str(defaults_of(v, s)), e);
