@@ -272,6 +272,7 @@ void submit_query(struct mysql_session *s, uint32_t flags)
 		.role = access_role(s),
 		.body = buf_slice(&run->body),
 		.timeout_ms = time_limit_with_locks(s),
+		.slow_us = query_timing_slow_us(s),
 		.here = may_be_short_read(s) ? s->loop->reader : NULL,
 		.needs_no_index = !run->d.schema && !run->d.names_tables,
 		.uses_rows = uses_rows(run),

@@ -32,6 +32,7 @@ struct local_request {
 	enum link_role role; /* ADMIN, WRITER or READER */
 	struct slice body;   /* an encoded sql_request */
 	uint32_t timeout_ms; /* 0: the node's default */
+	uint64_t slow_us;    /* it is logged if it takes this long; 0: after limits.slow_ms */
 	/* NULL, or the caller's reader (agent/request/read/pool_here.h). A short read may then be
 	 * executed, and `done` called, inside local_sql() or pool_here_run(). */
 	struct local_reader *here;

@@ -1,5 +1,6 @@
 #include "agent/request/report/slow.h"
 
+#include "agent/request/base/local_api.h"
 #include "agent/request/base/service.h"
 #include "agent/request/base/sessions.h"
 #include "common/log.h"
@@ -13,6 +14,8 @@ void slow_look(const struct job *job)
 	uint64_t slow_us = (uint64_t)job->service->conf->slow_ms * 1000, left_out;
 	char more[48] = "";
 
+	if (job->local && job->local->slow_us)
+		slow_us = job->local->slow_us;
 	if (slow_us == 0 || r->took_us < slow_us || (!job->local && !job->call))
 		return;
 	atomic_fetch_add(&job->service->slow, 1);
