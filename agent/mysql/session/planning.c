@@ -3,6 +3,7 @@
 #include "agent/mysql/session/access.h"
 #include "agent/mysql/session/answer.h"
 #include "agent/mysql/session/plans.h"
+#include "agent/mysql/session/prepared.h"
 #include "agent/mysql/session/session.h"
 #include "common/allowance.h"
 #include "common/clock.h"
@@ -214,7 +215,7 @@ static void publish_counts(struct shared_loop *l)
 	atomic_store_explicit(&l->counters.plan_misses, l->plans.misses, memory_order_relaxed);
 }
 
-int planning_next(struct mysql_session *s, struct plan_context *c, struct err *e)
+static int plan_anywhere(struct mysql_session *s, struct plan_context *c, struct err *e)
 {
 	struct limits l = {.allowance.should_stop = is_slow, .s = s};
 
@@ -228,6 +229,35 @@ int planning_next(struct mysql_session *s, struct plan_context *c, struct err *e
 	}
 	s->state = SESSION_MOVES;
 	return PLAN_WAITS;
+}
+
+/* A prepared statement keeps its PREPARED_MODES, although @@sql_mode shows the current ones. The
+ * key of the plan cache has only those. */
+int planning_next(struct mysql_session *s, struct plan_context *c, struct err *e)
+{
+	const struct mysql_prepared *p = prepared_current(s);
+	struct variables *v = &s->variables;
+	unsigned differing = p ? (p->modes ^ v->modes) & PREPARED_MODES : 0;
+
+	if (!differing)
+		return plan_anywhere(s, c, e);
+
+	struct slice modes_text = v->modes_text;
+	bool plan_cache = v->plan_cache;
+	struct buf text;
+
+	buf_init(&text, VARIABLE_BYTES_MAX);
+	v->modes ^= differing;
+	sql_mode_write(v->modes, &text);
+	v->modes_text = buf_slice(&text);
+	v->plan_cache = false;
+	int rc = buf_ok(&text) ? plan_anywhere(s, c, e)
+			       : err_set(e, ERR_NOMEM, "no memory for the statement");
+	v->modes ^= differing;
+	v->modes_text = modes_text;
+	v->plan_cache = plan_cache;
+	buf_done(&text);
+	return rc;
 }
 
 void planning_wait(struct mysql_session *s)

@@ -84,6 +84,13 @@ void prepared_remove(struct mysql_session *s, uint32_t id)
 	free_one(s, p);
 }
 
+const struct mysql_prepared *prepared_current(const struct mysql_session *s)
+{
+	const struct mysql_prepared *p = s->run.prepared;
+
+	return p && s->run.at.end == (const uint8_t *)p->text + p->text_n ? p : NULL;
+}
+
 void prepared_describe(struct mysql_session *s)
 {
 	const struct plan *d = &s->run.d;
@@ -133,6 +140,7 @@ struct mysql_prepared *prepared_add(struct mysql_session *s, uint32_t id, struct
 		memcpy(p->text, sql.p, sql.n);
 	p->text_n = sql.n;
 	memcpy(p->database, s->database, sizeof p->database);
+	p->modes = s->variables.modes;
 	p->id = id;
 	p->used = p->changed = true;
 	p->next = s->prepared;

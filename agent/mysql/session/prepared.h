@@ -7,14 +7,23 @@
 #define DROVER_AGENT_MYSQL_SESSION_PREPARED_H
 
 #include "agent/planner/context/param.h"
+#include "agent/planner/context/sql_mode.h"
 #include "common/proto/sql.h"
 
 #define PREPARED_TOO_MANY_PARAMS "Prepared statement contains too many placeholders"
+
+/* The modes that an execution takes from the time of preparing, since they decide what the text
+ * means. The others, such as strict mode, are the session's current ones, as in MySQL. */
+#define PREPARED_MODES                                                                      \
+	(MODE_REAL_AS_FLOAT | MODE_PIPES_AS_CONCAT | MODE_ANSI_QUOTES | MODE_IGNORE_SPACE | \
+	 MODE_ANSI | MODE_ONLY_FULL_GROUP_BY | MODE_NO_UNSIGNED_SUBTRACTION |               \
+	 MODE_NO_BACKSLASH_ESCAPES | MODE_HIGH_NOT_PRECEDENCE | MODE_SQLITE)
 
 struct mysql_prepared {
 	struct mysql_prepared *next;
 	char name[64 * 4 + 1];		  /* from PREPARE; "": binary protocol, found by id */
 	char database[SQL_NAMESPACE_MAX]; /* the session's when it was prepared */
+	unsigned modes;			  /* likewise its sql_mode */
 	uint32_t id, params_n;
 	struct param *params;
 	size_t long_bytes;
@@ -42,6 +51,9 @@ bool prepared_long_data(struct mysql_session *s, struct mysql_prepared *p, uint1
 			struct slice data);
 void prepared_reset(struct mysql_session *s, struct mysql_prepared *p);
 void prepared_remove(struct mysql_session *s, uint32_t id);
+
+/* The statement in whose text run.at is; NULL: none, or it is that of a routine which it calls. */
+const struct mysql_prepared *prepared_current(const struct mysql_session *s);
 
 /* NULL: the session has too many. */
 struct mysql_prepared *prepared_add(struct mysql_session *s, uint32_t id, struct slice sql);

@@ -68,16 +68,9 @@ struct slice query_text(const struct mysql_session *s)
 	return s->run.binary ? slice_str("") : buf_slice(&s->run.sql);
 }
 
-/* Is the text to be translated that of a statement which PREPARE or EXECUTE IMMEDIATE has kept? */
-static bool is_dynamic(const struct run *run)
-{
-	const struct mysql_prepared *p = run->prepared;
-
-	return p && p->name[0] && run->at.end == (const uint8_t *)p->text + p->text_n;
-}
-
 int query_translate(struct mysql_session *s, struct err *e)
 {
+	const struct mysql_prepared *own = prepared_current(s);
 	struct plan_session context = {
 		.database = query_database(s),
 		.user = s->user,
@@ -100,7 +93,7 @@ int query_translate(struct mysql_session *s, struct err *e)
 		.describes = s->run.purpose == FOR_PREPARED,
 		.results = &s->run.results,
 		.frame = procedure_frame(s->procedure),
-		.dynamic = is_dynamic(&s->run),
+		.dynamic = own && own->name[0],
 		.vanished = &s->run.vanished,
 		.databases = access_database,
 		.privileges = access_lookup,
