@@ -144,6 +144,7 @@ static void put_prepared(const struct mysql_prepared *p, struct buf *b)
 	wire_varint(b, p->params_n);
 	for (uint32_t i = 0; i < p->params_n; i++) /* clients send these only once */
 		wire_u16(b, p->params[i].type);
+	wire_varint(b, p->modes);
 }
 
 static bool restore_prepared(struct mysql_session *s, uint32_t id, struct rd *r)
@@ -158,6 +159,8 @@ static bool restore_prepared(struct mysql_session *s, uint32_t id, struct rd *r)
 		return false;
 	for (uint32_t i = 0; i < p->params_n; i++)
 		p->params[i].type = rd_u16(r);
+	if (rd_left(r)) /* from release 0.5.0 on */
+		p->modes = (unsigned)rd_varint(r);
 	p->changed = false;
 	p->saved = true;
 	return rd_ok(r);
