@@ -1,6 +1,10 @@
 #include "agent/planner/authorize_state.h"
 
 #include "agent/planner/per_user.h"
+#include "agent/planner/planner.h"
+#include "common/sql_token.h"
+
+#include <stdio.h>
 
 /* The rows of these tables are used, unlike those of a table that is only described or defined. */
 static void visit(struct walk *w, const struct ast *x)
@@ -182,7 +186,19 @@ static void describe(const struct walk *w, const struct ast *x)
 			(compat ? PRIVILEGE_INSERT | PRIVILEGE_UPDATE | PRIVILEGE_REFERENCES : 0u));
 }
 
-/* Any privilege on the database shows all its definitions. */
+static void show_table(const struct walk *w, const struct ast *x, const struct ast *object)
+{
+	struct walk of_view = *w;
+
+	require_any(w, x, PRIVILEGES_ALL);
+	const struct catalog *c = object ? authorize_catalog(w, object) : NULL;
+	const struct catalog_table *t = c ? catalog_table(c, object->text) : NULL;
+	of_view.may_warn = true;
+	if (t && t->table.is_view)
+		authorize_require(&of_view, object, PRIVILEGE_SHOW_VIEW);
+}
+
+/* Any privilege on the database shows all its definitions, except those of views. */
 static void show_definition(const struct walk *w, const struct ast *x, enum word what)
 {
 	const struct ast *object = ast_find(x, AST_TABLE);
@@ -193,7 +209,7 @@ static void show_definition(const struct walk *w, const struct ast *x, enum word
 	if (what == W_VIEW)
 		authorize_require(w, object, PRIVILEGE_SHOW_VIEW | PRIVILEGE_SELECT);
 	else if (what == W_TABLE)
-		require_any(w, x, PRIVILEGES_ALL);
+		show_table(w, x, object);
 	else if (what == W_TRIGGER && object)
 		require_for_trigger(&any, object, PRIVILEGES_ALL);
 	else if (what != W_DATABASE && object)
@@ -215,6 +231,15 @@ static void show(struct walk *w, const struct ast *x)
 		visit(w, where);
 	if (like)
 		visit(w, like);
+}
+
+/* RELOAD cannot be granted. The account of a dump needs this for FLUSH TABLES WITH READ LOCK. */
+static void flush(struct emit *m)
+{
+	if (plan_denied(m->c->session, "*") & PRIVILEGE_LOCK_TABLES)
+		emit_reject(m, 1227, "42000",
+			    "Access denied; you need (at least one of) the RELOAD privilege(s) for "
+			    "this operation; in drover, grant LOCK TABLES ON *.*");
 }
 
 static bool statement(struct walk *w, const struct ast *x)
@@ -249,6 +274,10 @@ static bool statement(struct walk *w, const struct ast *x)
 		show(w, x);
 		w->m->d->checked = true;
 		return true;
+	case AST_OTHER:
+		if (x->word == W_FLUSH)
+			flush(w->m);
+		return false;
 	case AST_DESCRIBE:
 		describe(w, x);
 		return true;
@@ -268,4 +297,57 @@ void authorize_statement(struct emit *m, const struct ast *x)
 	w.a->last = &w.a->first;
 	m->authorization = w.a;
 	m->d->authorized = statement(&w, x);
+}
+
+static bool reveals_views(struct slice sql)
+{
+	size_t at = 0;
+
+	if (token_is_word(token_peek(sql, 0), "EXPLAIN"))
+		return true;
+	for (struct token t; (t = token_next(sql, &at)).kind != TOKEN_END;)
+		if (token_is_name(t, true, slice_str("sqlite_schema")) ||
+		    token_is_name(t, true, slice_str("sqlite_master")))
+			return true;
+	return false;
+}
+
+int authorize_fallback(struct plan *d, const struct plan_context *c, struct err *e)
+{
+	const struct plan_session *s = c->session;
+	struct emit m = {.c = c, .d = d, .out = &d->sql, .memory = &d->memory, .e = e};
+	char database[SQL_NAMESPACE_MAX];
+	bool reveals = false;
+
+	for (unsigned i = 0; i < d->statements_n; i++)
+		reveals |= reveals_views(plan_statement(d, i));
+	if (!reveals)
+		return 1;
+	d->uncacheable = true;
+	snprintf(database, sizeof database, "%s",
+		 d->database[0]	  ? d->database
+		 : s->database[0] ? s->database
+				  : "main");
+	uint32_t held = plan_privileges(s, database, slice_str(""));
+	if (!held || held & PRIVILEGE_SHOW_VIEW) /* the store refuses the former */
+		return 1;
+	const struct catalog *all = c->catalog(c->ctx, database);
+	if (!all) {
+		plan_clear(d);
+		snprintf(d->database, sizeof d->database, "%s", database);
+		return PLAN_WAITS;
+	}
+	for (uint32_t i = 0; i < all->tables_n; i++) {
+		const struct catalog_table *t = &all->tables[i];
+		if (!t->table.is_view ||
+		    plan_privileges(s, database, t->table.name) & PRIVILEGE_SHOW_VIEW)
+			continue;
+		emit_reject(
+			&m, 1142, "42000",
+			"SHOW VIEW command denied: sqlite_schema and SQLite's EXPLAIN reveal the "
+			"views of '%s'; use information_schema",
+			database);
+		break;
+	}
+	return m.rc ? m.rc : 1;
 }

@@ -32,6 +32,9 @@ void authorize_function(struct emit *m, const struct definition *d, const struct
 /* Does the same for a trigger on `table`, and writes an expression that checks its privileges
  * (agent/store/sqlite/require.h). false: it needs none. */
 bool authorize_trigger(struct emit *m, struct slice table, const struct trigger *trigger);
+/* For a plan in SQLite's dialect: sqlite_schema and EXPLAIN need SHOW VIEW on all views of its
+ * database. Returns 1, PLAN_WAITS or ERR_REFUSED. */
+int authorize_fallback(struct plan *d, const struct plan_context *c, struct err *e);
 /* The value of CURRENT_USER() in an object. NULL: as outside of it. */
 const char *authorize_definer(const struct emit *m, const struct attributes *a);
 

@@ -150,6 +150,54 @@ static void visit_change(struct walk *w, const struct ast *x)
 
 /* --- queries and changes, wherever they are --- */
 
+/* FOR UPDATE OF a, b */
+static bool is_locked(const struct ast *lock, const struct ast *table)
+{
+	const struct ast *of = ast_find(lock, AST_NAMES);
+
+	for (const struct ast *x = of ? of->first : NULL; x; x = x->next)
+		if (is_called(table, x->text))
+			return true;
+	return !of;
+}
+
+/* For the tables of one FROM, not those of its subqueries. After a UNION, it is that of the last
+ * query. */
+static void require_locked(const struct walk *w, const struct ast *lock, const struct ast *x)
+{
+	const struct ast *last_query = NULL;
+
+	for (const struct ast *part = x->first; part; part = part->next) {
+		if (part->kind == AST_FROM || part->kind == AST_JOIN)
+			require_locked(w, lock, part);
+		else if (part->kind == AST_TABLE && !is_cte(w, part) && is_locked(lock, part))
+			authorize_require(w, part,
+					  PRIVILEGE_UPDATE | PRIVILEGE_DELETE |
+						  PRIVILEGE_LOCK_TABLES);
+		else if (x->kind == AST_COMPOUND && ast_is_query(part))
+			last_query = part;
+		else if (part->kind == AST_BRANCH)
+			last_query = ast_find_query(part);
+	}
+	if (last_query)
+		require_locked(w, lock, last_query);
+}
+
+/* The permissions of stored objects stay as they were when these were created. */
+static void visit_lock(const struct walk *w, const struct ast *query, const struct ast *lock)
+{
+	const struct ast *whole = w->m->statement;
+	struct walk any = *w;
+
+	if (lock->word != W_UPDATE || w->stored || whole->kind == AST_EXPLAIN ||
+	    whole->kind == AST_CREATE_VIEW || whole->kind == AST_EVENT)
+		return;
+	any.flags |= PERMISSION_ANY;
+	any.opens = false;
+	any.may_warn = true;
+	require_locked(&any, lock, query);
+}
+
 static void visit_statement(struct walk *w, const struct ast *x)
 {
 	const struct ast *with = ast_find(x, AST_WITH), *from = ast_find(x, AST_FROM);
@@ -165,6 +213,8 @@ static void visit_statement(struct walk *w, const struct ast *x)
 		visit_change(w, x);
 	for (const struct ast *part = x->first; part && ast_is_query(x); part = part->next) {
 		e.from = part == from ? NULL : from;
+		if (part->kind == AST_LOCK)
+			visit_lock(w, x, part);
 		if (part != with)
 			authorize_visit(w, part);
 	}

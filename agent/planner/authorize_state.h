@@ -12,6 +12,7 @@ struct use {
 	struct permission r;
 	enum word routine; /* FUNCTION, PROCEDURE, or 0 */
 	bool opens;	   /* its rows are used, and so are those behind a view */
+	bool may_warn;	   /* release 0.4.0 did not require it: see emit_reject() */
 };
 
 struct authorization {
@@ -29,7 +30,7 @@ struct walk {
 	struct slice view, definers; /* as in struct permission */
 	uint32_t flags;		     /* likewise */
 	uint32_t ignored;	     /* privileges that are not required */
-	bool opens;		     /* as in struct use */
+	bool opens, may_warn;	     /* as in struct use */
 	bool stored;		     /* it is in a view, routine or trigger */
 	struct slice defined_in;     /* the database of the table that is created or altered */
 	struct slice row;	     /* the table of NEW and OLD */

@@ -56,7 +56,7 @@ const struct catalog *authorize_catalog(const struct walk *w, const struct ast *
 static bool is_same(const struct use *a, const struct use *b)
 {
 	return a->r.privileges == b->r.privileges && a->r.flags == b->r.flags &&
-	       a->routine == b->routine && a->opens == b->opens &&
+	       a->routine == b->routine && a->opens == b->opens && a->may_warn == b->may_warn &&
 	       slice_eq(a->r.object, b->r.object) && slice_eq(a->r.database, b->r.database) &&
 	       slice_eq(a->r.definers, b->r.definers);
 }
@@ -66,8 +66,10 @@ static void add(const struct walk *w, struct slice object, uint32_t privileges, 
 	struct emit *m = w->m;
 	struct use use = {.r = {privileges, w->flags, w->database, object, w->view, w->definers},
 			  .routine = routine,
-			  .opens = w->opens};
+			  .opens = w->opens,
+			  .may_warn = w->may_warn};
 	struct permission_checker checker = plan_checker(m->c->session);
+	struct err denied;
 
 	for (const struct use *u = w->a->first; u; u = u->next) {
 		emit_spend(m, 1);
@@ -82,8 +84,14 @@ static void add(const struct walk *w, struct slice object, uint32_t privileges, 
 	w->a->last = &kept->next;
 	bool later = w->a->deferred || (w->a->in_trigger && w->definers.n);
 	/* A name without any database is left to authorize_planned(). */
-	if (!routine && !later && w->database.n && permission_check(&use.r, &checker, m->e))
+	if (routine || later || !w->database.n || !permission_check(&use.r, &checker, &denied))
+		return;
+	if (w->may_warn) {
+		emit_reject(m, denied.detail.number, denied.detail.state, "%s", denied.text);
+	} else {
+		*m->e = denied;
 		m->rc = m->e->code = ERR_REFUSED;
+	}
 }
 
 void authorize_require_on(const struct walk *w, struct slice table, uint32_t privileges)
@@ -182,6 +190,23 @@ static void open_routine(struct walk *w, const struct definition *d)
 		authorize_visit(w, create);
 }
 
+/* A plan shows what a view reads, so the caller must be allowed to see both. */
+static void check_explained(struct emit *m, const struct use *u, bool is_view)
+{
+	struct permission r = {.privileges =
+				       PRIVILEGE_SELECT | (is_view ? PRIVILEGE_SHOW_VIEW : 0u),
+			       .database = u->r.database,
+			       .object = u->r.object};
+	struct permission_checker checker = plan_checker(m->c->session);
+	struct err denied;
+
+	if (m->statement->kind == AST_EXPLAIN && (is_view || u->r.view.n) &&
+	    permission_check(&r, &checker, &denied))
+		emit_reject(
+			m, 1345, "HY000",
+			"EXPLAIN/SHOW can not be issued; lacking privileges for underlying table");
+}
+
 /* The list grows meanwhile. */
 static void open_all(struct emit *m, struct authorization *a)
 {
@@ -200,6 +225,8 @@ static void open_all(struct emit *m, struct authorization *a)
 			c && u->routine ? catalog_routine(c, u->routine, u->r.object) : NULL;
 		const struct catalog_table *t =
 			c && !u->routine ? catalog_table(c, u->r.object) : NULL;
+		if (t && !a->deferred)
+			check_explained(m, u, t->table.is_view);
 		if (d)
 			open_routine(&w, d);
 		else if (t && t->table.is_view)
@@ -238,6 +265,7 @@ void authorize_planned(struct emit *m)
 	for (const struct use *u = w.a->first; u && runs; u = u->next) {
 		w.flags = u->r.flags;
 		w.opens = u->opens;
+		w.may_warn = u->may_warn;
 		if (!my_name_eq(u->r.database, w.database))
 			authorize_require_on(&w, u->r.object,
 					     u->r.privileges & ~(uint32_t)PRIVILEGE_EXECUTE);

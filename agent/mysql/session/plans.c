@@ -2,6 +2,7 @@
 
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/time_limit.h"
+#include "agent/planner/authorize.h"
 #include "agent/planner/finish.h"
 #include "agent/planner/translate/fallback.h"
 #include "agent/sql/normalize.h"
@@ -89,8 +90,8 @@ static int translate(struct plan *d, struct lexer *l, struct plan_context *c, st
 
 	if (!allowance_spend(0)) /* the caller discards the plan */
 		return ERR_TIMEOUT;
-	if (rc == PLAN_NOT || rc < 0)
-		rc = fallback_next(d, l, c, rc, e);
+	if ((rc == PLAN_NOT || rc < 0) && (rc = fallback_next(d, l, c, rc, e)) == 1)
+		rc = authorize_fallback(d, c, e);
 	l->p += end;
 	return rc == 1 && finish_descriptors(d, e) ? ERR_LIMIT : rc;
 }

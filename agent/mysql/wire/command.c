@@ -202,7 +202,9 @@ static void dispatch(struct mysql_conn *c, struct slice payload)
 	case COM_PROCESS_KILL:
 		kill_process(c, r);
 		break;
-	case COM_REFRESH: /* there is nothing to flush */
+	case COM_REFRESH:
+		query(c, slice_str("FLUSH LOGS"));
+		break;
 	case COM_PING:
 		reply_ok(&c->session, 0, 0, false);
 		break;

@@ -7,6 +7,7 @@
 #include "agent/planner/show/schema.h"
 
 #include <stdlib.h>
+#include <string.h>
 #include <time.h>
 
 struct slice schema_modes(struct emit *m, unsigned modes)
@@ -29,6 +30,26 @@ const char *schema_client_charset(const struct attributes *a, struct slice text)
 	return charset;
 }
 
+/* Only the definer, and those who may use SHOW CREATE VIEW, see the text. */
+static void put_definition(struct schema_rows *r, const struct my_table *view, struct slice text)
+{
+	const struct plan_session *s = r->m->c->session;
+	const char *definer = view->attributes.definer;
+	uint32_t needed = PRIVILEGE_SHOW_VIEW | PRIVILEGE_SELECT;
+	bool permitted =
+		(plan_privileges(s, r->catalog->database, view->name) & needed) == needed ||
+		(definer && s->account && strcmp(definer, s->account) == 0);
+
+	if (!schema_next(r))
+		return;
+	if (!permitted && !s->variables->defaults.rejects)
+		emit_warning(r->m, 1142,
+			     "The definition of the view '%.*s' needs SHOW VIEW (it is empty with "
+			     "mysql_checks = reject)",
+			     (int)view->name.n, (const char *)view->name.p);
+	emit_text(r->m, permitted || !s->variables->defaults.rejects ? text : slice_str(""));
+}
+
 void schema_views(struct schema_rows *r, const struct catalog_table *t)
 {
 	const struct attributes *a = &t->table.attributes;
@@ -41,7 +62,7 @@ void schema_views(struct schema_rows *r, const struct catalog_table *t)
 	schema_word(r, "def");
 	schema_text(r, r->database);
 	schema_text(r, t->table.name);
-	schema_text(r, t->ours ? view_query(&t->table, &check) : t->sql);
+	put_definition(r, &t->table, t->ours ? view_query(&t->table, &check) : t->sql);
 	schema_word(r, check ? check : "NONE");
 	schema_word(r, t->ours && view_base(r->m, r->catalog, &t->table, VIEW_ANY, &base) ? "YES"
 											  : "NO");
