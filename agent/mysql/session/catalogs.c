@@ -258,6 +258,7 @@ void catalogs_read(struct mysql_session *s)
 	plan_clear(&run->d);
 	query_replace(s, CATALOG_SQL);
 	ask(s->loop, run->database, &run->waits_namespace, &run->least);
+	run->waits_index = run->least;
 	run->waits_temporary = temporaries_ask(s);
 	run->plans_newest |= first_use[0] != 0; /* no snapshot has the table that this creates */
 	const struct read_view *snapshot = read_views_for_plan(s, run->database);
@@ -285,11 +286,31 @@ static void take_changes(struct mysql_session *s, const struct sql_answer *a)
 	catalogs_defined(s, a);
 }
 
+/* A replica that is cut off answers with what it has (agent/request/offline/offline.h), and cannot
+ * get a change that it has only heard of. It hears of it again if the leader rejects a plan. */
+static void forget_unreachable(struct mysql_session *s, const struct sql_answer *a)
+{
+	struct schema_changes *all = &s->shared->changes;
+
+	if (!s->variables.defaults.replica || s->run.snapshot_client ||
+	    a->index >= s->run.waits_index)
+		return;
+	pthread_mutex_lock(&s->shared->lock);
+	unsigned i = find_change(all, s->run.database);
+	if (i < all->n && all->rows[i].group == a->group &&
+	    all->rows[i].index == s->run.waits_index) {
+		all->rows[i].index = a->index;
+		s->shared->changes_version++;
+	}
+	pthread_mutex_unlock(&s->shared->lock);
+}
+
 int catalogs_take(struct mysql_session *s, const struct sql_answer *a, struct err *e)
 {
 	struct run *run = &s->run;
 	struct catalog *catalog;
 
+	forget_unreachable(s, a);
 	if (run->waits_changes) {
 		take_changes(s, a);
 		return 0;

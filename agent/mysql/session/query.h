@@ -48,6 +48,7 @@ struct run {
 	bool waits_temporary;	   /* it waits for the session's temporary tables */
 	bool waits_changes;	   /* only until this node has the changes (catalogs.h) */
 	uint64_t waits_namespace;  /* the database's id */
+	uint64_t waits_index;	   /* the entry that the definitions should include */
 	uint64_t least;		   /* the answer must include this entry */
 	unsigned tries;		   /* how often the statement has begun again */
 	struct table_set vanished; /* databases that it has found to be dropped */
