@@ -336,10 +336,11 @@ static bool may_do_without(const struct run *run, const struct sql_answer *a)
 /* What an answer means for the statement. */
 enum outcome {
 	/* The statement is planned again from its text, and then sent again: */
-	OUTCOME_OUTDATED,	   /* with newer definitions; at most QUERY_TRIES_MAX times */
-	OUTCOME_CATALOG,	   /* with the definitions that the planner has waited for */
-	OUTCOME_VANISHED,	   /* without a database that has been dropped */
-	OUTCOME_NEEDS_CALL,	   /* after the stored function that it has reached has run */
+	OUTCOME_OUTDATED,      /* with newer definitions; at most QUERY_TRIES_MAX times */
+	OUTCOME_CATALOG,       /* with the definitions that the planner has waited for */
+	OUTCOME_VANISHED,      /* without a database that has been dropped */
+	OUTCOME_SNAPSHOT_LOST, /* with the newest definitions; it fails if it reads that snapshot */
+	OUTCOME_NEEDS_CALL,    /* after the stored function that it has reached has run */
 	OUTCOME_UNNAMED_DUPLICATE, /* in a form whose error names the duplicate */
 	/* The statement has its result: */
 	OUTCOME_NOT_DESCRIBED, /* COM_STMT_PREPARE of a statement that writes: no columns */
@@ -357,6 +358,8 @@ static enum outcome outcome_of(const struct run *run, const struct sql_answer *a
 		return OUTCOME_OUTDATED;
 	if (a->status && may_do_without(run, a))
 		return OUTCOME_VANISHED;
+	if (a->status == ERR_CONFLICT && for_catalog && run->snapshot_client)
+		return OUTCOME_SNAPSHOT_LOST;
 	if (needed_call(run, a))
 		return OUTCOME_NEEDS_CALL;
 	if (met_unnamed_duplicate(run, a))
@@ -387,6 +390,9 @@ static void continue_statement(struct mysql_session *s, const struct sql_answer 
 		break;
 	case OUTCOME_VANISHED:
 		table_set_add(&run->vanished, database_of(run));
+		answer_begin_again(s);
+		break;
+	case OUTCOME_SNAPSHOT_LOST:
 		answer_begin_again(s);
 		break;
 	case OUTCOME_NEEDS_CALL:

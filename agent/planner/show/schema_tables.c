@@ -10,6 +10,13 @@
 
 #define TEXT_MAX (16u << 20)
 
+/* A transaction must not depend on a snapshot of another database that it has only listed: that may
+ * be dropped meanwhile. */
+static void note_read(struct schema_rows *r)
+{
+	r->m->d->names_tables |= slice_is(r->database, r->m->c->session->database);
+}
+
 /* An estimate that costs two look-ups: rows are numbered from the first one on. */
 static void put_count(struct schema_rows *r, const struct catalog_table *t)
 {
@@ -21,7 +28,7 @@ static void put_count(struct schema_rows *r, const struct catalog_table *t)
 	}
 	EMIT(m, "coalesce((SELECT max(_rowid_) FROM $n)-(SELECT min(_rowid_) FROM $n)+1,0)",
 	     t->table.name, t->table.name);
-	m->d->names_tables = true;
+	note_read(r);
 }
 
 void schema_count_rows(struct schema_rows *r, const struct catalog_table *t)
@@ -45,7 +52,7 @@ static void put_auto_increment(struct schema_rows *r, const struct catalog_table
 		EMIT(r->m, "max(coalesce((SELECT seq+1 FROM sqlite_sequence WHERE name=$t",
 		     t->table.name);
 		emit_printf(r->m, "),1),%llu)", (unsigned long long)first);
-		r->m->d->names_tables = true;
+		note_read(r);
 	}
 }
 
