@@ -17,10 +17,11 @@ static bool is_off(const struct variables *v, struct buf *value)
 	return !is_on(v, value) || slice_is(buf_slice(value), "NO");
 }
 
-static bool is_not_empty(const struct variables *v, struct buf *value)
+/* A leading + adds the set to the current one. */
+static bool has_gtids(const struct variables *v, struct buf *value)
 {
 	(void)v;
-	return value->len > 0;
+	return value->len > 0 && !slice_is(buf_slice(value), "+");
 }
 
 /* Older servers have 2^32-1 for no limit. */
@@ -53,7 +54,7 @@ static const struct ignored {
 } ignored[] = {
 	{"explicit_defaults_for_timestamp", is_off, "explicit_defaults_for_timestamp = OFF",
 	 "declare the defaults"},
-	{"gtid_purged", is_not_empty, "gtid_purged", "there is no replication by GTID"},
+	{"gtid_purged", has_gtids, "gtid_purged", "there is no replication by GTID"},
 	{"innodb_stats_auto_recalc", is_off, "innodb_stats_auto_recalc = OFF",
 	 "statistics are updated automatically"},
 	{"innodb_stats_on_metadata", is_on, "innodb_stats_on_metadata = ON", "use ANALYZE TABLE"},
