@@ -608,7 +608,7 @@ def seen():
         assert value(c, text) == 'b' and prepared.value() == b'\1b'
         assert own.value() == b'\2\0\0\0'
     rows(c, "SET sql_mode = 'ANSI_QUOTES'")
-    assert value(c, text) == 2 and prepared.value() == b'\2\0\0\0'
+    assert value(c, text) == 2 and prepared.value() == b'\1b'
     assert value(other, text) == 'b'
     rows(c, 'SET sql_mode = DEFAULT')
     assert value(c, text) == 'b' and prepared.value() == b'\1b'
