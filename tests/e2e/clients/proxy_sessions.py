@@ -29,6 +29,7 @@ def connect(*statements, **options):
 
 def variables():
     s = connect("SET @d = 1.50, @u = 18446744073709551615, @r = 1e-3, @b = x'00ff', @n = NULL",
+                "PREPARE quoted FROM 'SELECT \"text\"'",
                 "SET @t = 'a' COLLATE latin1_bin, sql_mode = 'ANSI_QUOTES', time_zone = '+02:00'",
                 "SET SESSION TRANSACTION ISOLATION LEVEL SERIALIZABLE", "INSERT INTO counted VALUES ()",
                 "PREPARE gone FROM 'SELECT 1'", "PREPARE twice FROM 'SELECT 2 * ?'",
@@ -37,6 +38,7 @@ def variables():
     yield
     check("variables, character set and ids survive", s(STATE), before)
     check("so does PREPARE, and DEALLOCATE", [s("EXECUTE twice USING @d"), s("EXECUTE gone")], [[(3,)], 1243])
+    check("a prepared statement keeps its sql_mode", s("EXECUTE quoted"), [("text",)])
 
 
 def last_statement():
