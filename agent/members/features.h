@@ -100,6 +100,8 @@ enum feature {
 	FEATURE_CORRECTIONS,
 	/* A namespace records which clients' last writes it has forgotten (agent/store/fence.h). */
 	FEATURE_FORGOTTEN_CLIENTS,
+	/* Offline queues mark assigned columns, and record how much of them is acknowledged. */
+	FEATURE_MERGE_FORMAT_3,
 	FEATURES_END
 };
 
