@@ -315,7 +315,9 @@ static bool put_update(struct capture *k, sqlite3 *db, struct schema_table *t, i
 		bool unknown = (old == k->absent && column->has_default) ||
 			       (was.type == VALUE_REAL && column->mistyped);
 		bool equal = value_eq(&was, &is);
-		if (!unknown && equal)
+		/* A record needs at least one value. */
+		bool fills = k->keeps_unchanged && !any && i + 1 == t->columns_n;
+		if (!unknown && equal && !fills)
 			continue;
 		changed |= !equal;
 		mask_set(b, mask_at, i);

@@ -83,6 +83,7 @@ struct capture {
 	/* Also called for each changed row, inside the preupdate hook; or NULL. */
 	void (*observe)(void *ctx, sqlite3 *db, int op, const char *table);
 	void *observe_ctx;
+	bool keeps_unchanged;		/* an update gets a record even if it changes nothing */
 	struct word_watch *words;	/* is told the rowids that rows leave; or NULL */
 	struct conform *conform;	/* notes the rows whose values need converting; or NULL */
 	const struct sqlite_gate *gate; /* checks new rows (schema/gate_rows.h); or NULL */
