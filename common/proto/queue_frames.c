@@ -21,6 +21,8 @@ void queue_frame_put_head(struct buf *b, const struct queue_head *head)
 	wire_u64(&body, head->queue);
 	wire_bytes(&body, head->namespace);
 	wire_varint(&body, head->node);
+	wire_varint(&body, head->ns);
+	wire_varint(&body, head->origin);
 	queue_frame_put(b, 0, buf_slice(&body));
 	b->failed |= !buf_ok(&body);
 	buf_done(&body);
@@ -35,6 +37,8 @@ bool queue_frame_get_head(struct slice body, struct queue_head *ret_head)
 	ret_head->queue = rd_u64(&r);
 	ret_head->namespace = rd_bytes(&r);
 	ret_head->node = rd_left(&r) ? (uint32_t)rd_varint(&r) : 0;
+	ret_head->ns = rd_left(&r) ? rd_varint(&r) : 0;
+	ret_head->origin = rd_left(&r) ? rd_varint(&r) : 0;
 	return true;
 }
 
@@ -65,8 +69,32 @@ size_t queue_frame_after(struct slice file, size_t offset)
 	return 0;
 }
 
+void queue_frame_put_seal(struct buf *b, uint64_t file_size, uint64_t synced)
+{
+	struct buf body;
+
+	buf_init(&body, 1024);
+	wire_u8(&body, 0); /* no transaction is that short */
+	wire_u64(&body, synced);
+	queue_frame_put(b, file_size - QUEUE_SEAL_BYTES, buf_slice(&body));
+	b->failed |= !buf_ok(&body);
+	buf_done(&body);
+}
+
+uint64_t queue_frames_sealed(struct slice file)
+{
+	if (file.n < QUEUE_SEAL_BYTES)
+		return 0;
+	struct rd r = rd_of(queue_frame_at(file, file.n - QUEUE_SEAL_BYTES));
+	uint8_t first = rd_u8(&r);
+	uint64_t synced = rd_u64(&r);
+	return rd_end(&r) && first == 0 ? synced : 0;
+}
+
 size_t queue_frames_len(struct slice file)
 {
+	if (queue_frames_sealed(file))
+		file.n -= QUEUE_SEAL_BYTES;
 	while (file.n && !file.p[file.n - 1])
 		file.n--;
 	return file.n;

@@ -72,7 +72,7 @@ static bool take_heading(struct slice heading, struct row_change *change)
 	change->formats = r;
 	for (uint32_t i = 0; i < change->columns_n && rd_left(&change->formats); i++)
 		rd_varint(&r);
-	change->keys = rd_take(&r, rd_left(&r) ? change->columns_n : 0);
+	change->marks = rd_take(&r, rd_left(&r) ? change->columns_n : 0);
 	return rd_end(&r);
 }
 

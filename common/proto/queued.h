@@ -12,7 +12,7 @@
  * the row before unless it is an insert, and the row after unless it is a delete. A heading is the
  * table's name, a count and that many column names; a row has one value for each. Columns are named
  * so that the schema may change while a transaction waits. From feature level 4 on, varints follow
- * the names: schema_us, and the format of each column; then `keys`, if they are known.
+ * the names: schema_us, and the format of each column; then `marks`, if they are known.
  *
  * Decoding allocates nothing: slices point into the input.
  *
@@ -50,15 +50,19 @@ bool queued_next(struct rd *r, struct queued *ret_queued);
 
 enum row_operation { ROW_INSERT = 1, ROW_UPDATE = 2, ROW_DELETE = 3 };
 
+enum column_mark {
+	COLUMN_KEY = 1,	     /* it identifies the row */
+	COLUMN_ASSIGNED = 2, /* by an update, perhaps to the same value; from feature level 5 on */
+};
+
 struct row_change {
 	enum row_operation operation;
 	struct slice heading, table;
 	uint32_t columns_n;
-	struct rd names;   /* rd_bytes() columns_n times */
-	struct rd formats; /* rd_varint() likewise: enum column_format, or 0 if there are none */
-	struct slice
-		keys; /* a byte for each column: whether it identifies the row; empty: unknown */
-	uint64_t schema_us;	 /* it has the schema changes up to this one (schema_log.h) */
+	struct rd names;    /* rd_bytes() columns_n times */
+	struct rd formats;  /* rd_varint() likewise: enum column_format, or 0 if there are none */
+	struct slice marks; /* a byte of enum column_mark for each column; empty: unknown */
+	uint64_t schema_us; /* it has the schema changes up to this one (schema_log.h) */
 	struct rd before, after; /* value_get() columns_n times, where the operation has the row */
 };
 

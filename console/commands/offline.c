@@ -318,6 +318,20 @@ static int run_show(struct cli *cli)
 
 /* --- merge, discard --- */
 
+static int apply_from(const struct cli *cli, struct source *s, struct err *e)
+{
+	int64_t from;
+
+	if (s->is_live || s->contents.is_doubtful)
+		return err_set(
+			e, ERR_INVALID, "--from has no effect, since %s",
+			s->is_live ? "the replica merges a live queue by itself"
+				   : "all transactions are listed without an intact queue file");
+	if (cli_number_within(cli, "from", 1, (int64_t)s->contents.last + 1, &from, e))
+		return e->code;
+	return contents_doubt_before(&s->contents, (uint64_t)from, e);
+}
+
 static int prepare(struct cli *cli, struct source *s, struct sending *to, struct err *e)
 {
 	struct contents *c = &s->contents;
@@ -326,6 +340,8 @@ static int prepare(struct cli *cli, struct source *s, struct sending *to, struct
 	*to = (struct sending){.contents = c,
 			       .node_name = s->node_name,
 			       .ahead_us = s->ahead_us,
+			       .is_live = s->is_live,
+			       .trusts_namespace = c->is_doubtful || cli_given(cli, "from"),
 			       .namespace = cli_given(cli, "into") ? cli_text(cli, "into")
 								   : c->namespace};
 	if (!to->namespace[0])
@@ -336,6 +352,8 @@ static int prepare(struct cli *cli, struct source *s, struct sending *to, struct
 			       "the queue is live, and its replica would also merge it into %s; "
 			       "leave out --into",
 			       c->namespace);
+	if (cli_given(cli, "from") && apply_from(cli, s, e))
+		return e->code;
 	c->node = c->node ? c->node : s->node;
 	if (!s->node) {
 		if (members_list(cli, &list, e))
@@ -400,7 +418,8 @@ static int merge(struct cli *cli, struct source *s)
 		event_record(cli, "merged %sthe offline queue %s into %s: %s",
 			     rc ? "a part of " : "", s->title, to.namespace, counts);
 	if (rc) {
-		err_wrap(&e, "the merge is incomplete (%s), and can be repeated", counts);
+		if (rc != ERR_REFUSED || to.applied || to.listed)
+			err_wrap(&e, "the merge is incomplete (%s), and can be repeated", counts);
 		int code = cli_fail(cli, &e);
 		return interrupted ? EXIT_INTERRUPTED : code;
 	}
@@ -457,6 +476,8 @@ static const struct flag show_flags[] = {
 static const struct flag merge_flags[] = {
 	{"file", 0, FLAG_TEXT, "PATH", NULL, "read this file from a replica's data/offline"},
 	{"into", 0, FLAG_TEXT, "NAMESPACE", NULL, "merge into this namespace, not the queue's own"},
+	{"from", 0, FLAG_NUMBER, "NUMBER", NULL,
+	 "apply the transactions from this one on, and only list earlier ones"},
 	{0},
 };
 
@@ -494,7 +515,8 @@ static const struct command command_merge = {
 	.details = "Each transaction is applied, or listed in system.conflicts. Those that the "
 		   "namespace has merged before are skipped, so the command can be repeated. Then "
 		   "a queue that was set aside is removed, unless it is damaged (exit code 3) or "
-		   "was given with --file.",
+		   "was given with --file. A namespace that is neither the queue's own nor "
+		   "restored from a backup needs --from.",
 	.flags = merge_flags,
 	.run = run_merge,
 };

@@ -4,6 +4,7 @@
 #include "console/feed/feed_line.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 
 #define XXH_INLINE_ALL
 #include <xxhash.h>
@@ -77,6 +78,8 @@ static int parse_frames(struct contents *c, struct slice file, struct err *e)
 		return err_set(e, ERR_UNSUPPORTED, "the queue is from a later version of drover");
 	c->queue = head.queue;
 	c->node = head.node;
+	c->ns = head.ns;
+	c->origin = head.origin;
 	slice_copy(head.namespace, c->namespace, sizeof c->namespace);
 	if ((c->is_doubtful = !body.n))
 		note_damage(c,
@@ -91,7 +94,11 @@ static int parse_frames(struct contents *c, struct slice file, struct err *e)
 	if (!c->queue)
 		return err_set(e, ERR_CORRUPT,
 			       "this is not a queue of offline writes, or none of it is readable");
-	if (queue_frames_len(file) > end)
+	if (queue_frames_sealed(file) > end)
+		note_damage(c, json_sprintf("acknowledged writes after transaction %" PRIu64
+					    ", from byte %zu on, are unreadable",
+					    c->last, end));
+	else if (queue_frames_len(file) > end)
 		note_damage(
 			c, json_sprintf(
 				   "what follows transaction %" PRIu64 ", from byte %zu on, is "
@@ -210,6 +217,24 @@ int contents_parse(struct contents *c, const char *name, struct slice file, stru
 			   sizeof c->namespace);
 	if (is_lines ? parse_lines(c, file, e) : parse_frames(c, file, e))
 		return e->code;
+	/* Before 0.5.0, only the name of a live queue's file had the id. */
+	if (!c->ns && !is_lines && slice_begins(slice_str(name), "ns-"))
+		c->ns = strtoull(name + strlen("ns-"), NULL, 10);
+	return buf_ok(&c->transactions) ? 0 : err_set(e, ERR_NOMEM, "no memory for the queue");
+}
+
+int contents_doubt_before(struct contents *c, uint64_t number, struct err *e)
+{
+	struct buf old = c->transactions;
+	struct queued t;
+
+	buf_init(&c->transactions, CONTENTS_BYTES_MAX);
+	for (struct rd r = rd_of(buf_slice(&old)); queued_next(&r, &t);) {
+		if (t.number < number)
+			t.flags |= QUEUED_DOUBTFUL;
+		queued_put(&c->transactions, &t);
+	}
+	buf_done(&old);
 	return buf_ok(&c->transactions) ? 0 : err_set(e, ERR_NOMEM, "no memory for the queue");
 }
 

@@ -22,6 +22,7 @@ struct contents {
 	uint64_t queue;
 	uint32_t node;			   /* 0: unknown */
 	char namespace[SQL_NAMESPACE_MAX]; /* "": unknown */
+	uint64_t ns, origin;		   /* as in queue_head; 0: unknown */
 	struct buf transactions;
 	uint64_t last, readable, oldest_us;
 	bool is_doubtful; /* they may have been merged under another id: QUEUED_DOUBTFUL */
@@ -30,6 +31,8 @@ struct contents {
 
 /* `name` is that of the queue or its file. Call contents_done() also after a failure. */
 int contents_parse(struct contents *c, const char *name, struct slice file, struct err *e);
+/* Makes the leader list the transactions before this number instead of applying them. */
+int contents_doubt_before(struct contents *c, uint64_t number, struct err *e);
 void contents_done(struct contents *c);
 
 #endif

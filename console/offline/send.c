@@ -2,6 +2,7 @@
 
 #include "common/client_json.h"
 #include "common/clock.h"
+#include "common/proto/incarnation.h"
 #include "common/proto/merge.h"
 #include "console/cli/cli.h"
 #include "console/cluster/cluster.h"
@@ -12,9 +13,18 @@
 #define BATCH_BYTES (128u << 10)
 #define ASK_MS 2000
 
+static bool is_own(const struct sending *s, uint64_t ns, uint64_t origin)
+{
+	const struct contents *c = s->contents;
+
+	return strcasecmp(c->namespace, s->namespace) == 0 && (c->ns ? c->ns == ns : s->is_live) &&
+	       (!c->origin || !origin || c->origin == origin);
+}
+
 int send_prepare(struct cli *cli, struct sending *s, struct err *e)
 {
 	uint32_t leader = cluster_ask_leader(cli, 0, ASK_MS);
+	uint64_t ns = 0;
 	json_t *all, *one;
 	size_t i;
 
@@ -24,6 +34,7 @@ int send_prepare(struct cli *cli, struct sending *s, struct err *e)
 	/* For other users and older versions, a merge would be a syntax error. */
 	if (queues_list(cli, leader, &all, e))
 		return e->code;
+	uint64_t origin = incarnation_of_status(all).origin;
 	json_decref(all);
 	if (client_call_json(cli->client, leader, RPC_NAMESPACES, slice_str(""), ASK_MS, &all, e))
 		return e->code;
@@ -31,14 +42,15 @@ int send_prepare(struct cli *cli, struct sending *s, struct err *e)
 	{
 		if (strcasecmp(json_field_text(one, "name"), s->namespace) == 0 &&
 		    merge_is_enabled(json_field_text(one, "options")))
-			s->ns = json_field_count(one, "id");
+			ns = json_field_count(one, "id");
 	}
 	json_decref(all);
-	return s->ns ? 0
-		     : err_set(e, ERR_REFUSED,
-			       "there is no namespace %s with CONFLICTS = 'MERGE'; restore it, "
-			       "create it with its tables, or name another with --into",
-			       s->namespace);
+	s->ns = s->trusts_namespace || is_own(s, ns, origin) ? ns : 0;
+	return ns ? 0
+		  : err_set(e, ERR_REFUSED,
+			    "there is no namespace %s with CONFLICTS = 'MERGE'; restore it, "
+			    "create it with its tables, or name another with --into",
+			    s->namespace);
 }
 
 /* At least one transaction. Replacements for unreadable ones go apart, and are not counted. */
@@ -99,6 +111,14 @@ static int send_with(struct caller *k, struct sending *s, struct err *e)
 		/* A batch needs all its rows unlocked at once. */
 		if (rc == ERR_LOCKED && (bytes_max /= 32))
 			continue;
+		if (rc == ERR_NOT_FOUND && !s->ns)
+			return err_set(
+				e, ERR_REFUSED,
+				"%s is neither the queue's namespace nor restored from a backup, "
+				"so its data may include some of these writes already, as after "
+				"loading a dump; compare it with 'drover offline show', and add "
+				"--from with the first transaction that it lacks",
+				s->namespace);
 		if (rc)
 			return rc;
 		uint64_t n = 0, merged = (uint64_t)result.last_rowid >> MERGE_COUNT_BITS;

@@ -1,6 +1,8 @@
 /* Has the leader merge a queue's transactions, as its replica would.
  *
- * The namespace records which ones it has, so after any failure the merge can be repeated.
+ * The namespace records which ones it has, so after any failure the merge can be repeated. Only
+ * the queue's own namespace, or one that was restored from a backup, has that record from the
+ * start. Any other may have got the transactions' effects with a dump.
  *
  * Threads: the command's own.
  */
@@ -14,7 +16,9 @@ struct sending {
 	const struct contents *contents;
 	const char *node_name, *namespace;
 	int64_t ahead_us; /* of the replica's clock */
-	uint64_t ns;
+	bool is_live;
+	bool trusts_namespace; /* the user has said which transactions it lacks */
+	uint64_t ns;	       /* 0: only a restored namespace may take the queue */
 	/* Transactions so far, also after a failure. */
 	uint64_t applied, listed, merged_before;
 };

@@ -17,7 +17,7 @@ runs=()
 for ((seed = first; seed < first + ${SEEDS:-1}; seed++)); do
 	start_cluster "seed$seed" --nodes 3 --replicas 2 --mysql-defaults
 	for node in 1 2 3 4 5; do
-		wait_for 60 log_has "$node" 'feature level [4-9]'
+		wait_for 60 log_has "$node" 'feature level [5-9]'
 	done
 	# shellcheck disable=SC2086 # a list of words
 	background env TMPDIR="$C" PYTHONPATH="$ROOT/tests/e2e/clients" /usr/bin/python3 -B \

@@ -9,7 +9,7 @@
 make_cluster c --nodes 1 --replicas 1
 must start all
 for node in 1 2; do
-	wait_for 60 log_has "$node" 'feature level [4-9]'
+	wait_for 60 log_has "$node" 'feature level [5-9]'
 done
 
 python_checks offline_queues.py

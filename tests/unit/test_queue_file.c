@@ -25,8 +25,12 @@ static struct faulty *new_disk(uint64_t seed)
 
 static struct queue_file file_on(struct faulty *d)
 {
-	return (struct queue_file){
-		.disk = faulty_disk(d), .data = "d", .ns = 7, .queue = 99, .name = "shop"};
+	return (struct queue_file){.disk = faulty_disk(d),
+				   .data = "d",
+				   .ns = 7,
+				   .queue = 99,
+				   .name = "shop",
+				   .seals = true};
 }
 
 static int append(struct queue_file *f, uint64_t number, size_t bytes)
@@ -114,16 +118,15 @@ static void a_failed_sync_leaves_no_hole_before_later_writes(void **state)
 	}
 }
 
-static void damage_before_the_last_write_is_reported(void **state)
+static void damage_to_any_write_is_reported(void **state)
 {
 	struct faulty *d = new_disk(1);
 	struct queue_file f = file_on(d);
 
 	(void)state;
-	for (uint64_t i = 1; i < WRITES; i++)
+	for (uint64_t i = 1; i <= WRITES; i++)
 		assert_int_equal(append(&f, i, 20), 0);
 	uint64_t end = f.end;
-	assert_int_equal(append(&f, WRITES, 20), 0);
 	queue_file_close(&f);
 	for (uint64_t at = 0; at < end; at++) {
 		struct faulty *copy = faulty_copy(d);
@@ -137,6 +140,27 @@ static void damage_before_the_last_write_is_reported(void **state)
 		queue_file_close(&f);
 		faulty_free(copy);
 	}
+	faulty_free(d);
+}
+
+/* The file has grown, and a crash has taken the seal. Loading it makes a new one. */
+static void a_last_write_that_reads_as_zeros_is_reported(void **state)
+{
+	static const uint8_t zeros[300100];
+	struct faulty *d = new_disk(1);
+	struct queue_file f = file_on(d);
+
+	(void)state;
+	assert_int_equal(append(&f, 1, 20), 0);
+	uint64_t start = f.end;
+	assert_int_equal(append(&f, 2, 300000), 0);
+	faulty_poke(d, PATH, f.size - QUEUE_SEAL_BYTES, zeros, QUEUE_SEAL_BYTES);
+	queue_file_close(&f);
+	assert_int_equal(load(&f), 2);
+	queue_file_close(&f);
+	faulty_poke(d, PATH, start, zeros, sizeof zeros);
+	assert_int_equal(load(&f), ERR_CORRUPT);
+	queue_file_close(&f);
 	faulty_free(d);
 }
 
@@ -165,7 +189,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_power_cut_loses_no_acknowledged_write),
 		cmocka_unit_test(a_failed_sync_leaves_no_hole_before_later_writes),
-		cmocka_unit_test(damage_before_the_last_write_is_reported),
+		cmocka_unit_test(damage_to_any_write_is_reported),
+		cmocka_unit_test(a_last_write_that_reads_as_zeros_is_reported),
 		cmocka_unit_test(a_write_without_room_is_not_in_the_queue),
 	};
 

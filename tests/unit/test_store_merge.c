@@ -41,6 +41,7 @@ struct till {
 static struct rig g;
 static struct till one, two;
 static uint64_t entry_bytes, behind_us;
+static bool marks_assignments;
 static uint64_t forwarded; /* not 0: requests are forwarded ones with this client */
 
 static uint32_t all_privileges(const struct store_request *r, struct slice user,
@@ -83,20 +84,23 @@ static int tear_down(void **state)
 	assert_true(rig_sound(g.leader_dir, RIG_NS));
 	rig_close(&g);
 	entry_bytes = behind_us = 0;
+	marks_assignments = false;
 	return 0;
 }
 
 /* Puts the till's queue on top of what the follower has now. */
 static void cut_off(struct till *t)
 {
-	const struct branch_options o = {.store = g.o,
-					 .ns = RIG_NS,
-					 .queue = 100 + t->node,
-					 .node = t->node,
-					 .node_name = "till",
-					 .privileges_of = all_privileges};
+	struct branch_options o = {.store = g.o,
+				   .ns = RIG_NS,
+				   .queue = 100 + t->node,
+				   .node = t->node,
+				   .node_name = "till",
+				   .marks_assignments = marks_assignments,
+				   .privileges_of = all_privileges};
 	struct err e;
 
+	o.store.merge_format_2 |= marks_assignments;
 	if (store_flush(g.follower, RIG_NS, &e) || (!t->branch && branch_new(&t->branch, &o, &e)) ||
 	    branch_rebase(t->branch, g.follower_dir, buf_slice(&t->queue), &e))
 		fail_msg("rebase: %s", e.text);
@@ -367,6 +371,21 @@ static void a_write_whose_version_has_expired_is_not_overwritten(void **state)
 	SHOWS(REASONS, "changed");
 }
 
+static void a_trigger_does_not_assign_the_columns_of_its_statement(void **state)
+{
+	(void)state;
+	marks_assignments = true;
+	make_rows("");
+	must(NULL, "ALTER TABLE t ADD c; CREATE TRIGGER g AFTER UPDATE OF a ON t BEGIN UPDATE t "
+		   "SET b = 0 WHERE id = 2; END");
+	cut_off(&one);
+	must(NULL, "UPDATE t SET a = 5 WHERE id = 2");
+	later();
+	must(&one, "UPDATE t SET a = 1 WHERE id = 1");
+	merge(&one);
+	SHOWS(ROWS, "1:1:10 2:5:0");
+}
+
 static void a_reused_rowid_is_another_row(void **state)
 {
 	(void)state;
@@ -503,6 +522,7 @@ static void stories_end_as_the_manual_says(void **state)
 	for (size_t i = 0; i < sizeof stories / sizeof *stories; i++) {
 		tear_down(state);
 		set_up(state);
+		marks_assignments = true;
 		tell_story(&stories[i]);
 	}
 }
@@ -586,6 +606,7 @@ static void the_cluster_gets_what_the_till_had(void **state)
 		tear_down(state);
 		entry_bytes = 256 << 10; /* stops triggers that feed each other */
 		set_up(state);
+		marks_assignments = seed % 4 < 2;
 		conflicts += play(seed, seed % 2);
 		queued += one.last;
 	}
@@ -606,6 +627,7 @@ int main(void)
 		TEST(the_later_write_wins_in_either_order_of_merging),
 		TEST(a_clock_that_runs_ahead_does_not_win),
 		TEST(a_write_whose_version_has_expired_is_not_overwritten),
+		TEST(a_trigger_does_not_assign_the_columns_of_its_statement),
 		TEST(a_reused_rowid_is_another_row),
 		TEST(a_conflict_takes_its_dependents_and_no_others),
 		TEST(foreign_keys_hold_in_both_directions),

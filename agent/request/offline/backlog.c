@@ -1,6 +1,7 @@
 #include "agent/request/offline/backlog.h"
 
 #include "agent/base/fatal.h"
+#include "agent/members/identity.h"
 #include "agent/request/base/local_api.h"
 #include "agent/request/base/service.h"
 #include "agent/request/offline/conflict_requests.h"
@@ -25,6 +26,11 @@
 #define RESTORE_US 2000000 /* for a restore to create the namespace that it has dropped */
 #define DIR_BYTES (CONF_PATH_MAX + 64)
 
+static bool has_format_3(const struct service *svc)
+{
+	return features_on(svc->features, FEATURE_MERGE_FORMAT_3);
+}
+
 int backlog_new(struct backlog **ret, struct service *svc, uint64_t ns, const char *name,
 		struct err *e)
 {
@@ -35,8 +41,11 @@ int backlog_new(struct backlog **ret, struct service *svc, uint64_t ns, const ch
 		return err_set(e, ERR_NOMEM, "no memory for offline writes");
 	b->svc = svc;
 	b->group = namespace_list_group(svc->namespace_list, ns);
-	b->file = (struct queue_file){
-		.disk = svc->env->disk, .data = svc->conf->data, .ns = ns, .node = svc->conf->id};
+	b->file = (struct queue_file){.disk = svc->env->disk,
+				      .data = svc->conf->data,
+				      .ns = ns,
+				      .node = svc->conf->id,
+				      .seals = has_format_3(svc)};
 	b->used_us = clock_mono_us();
 	buf_init(&b->queue, SIZE_MAX);
 	job_list_init(&b->waiting);
@@ -50,8 +59,10 @@ int backlog_new(struct backlog **ret, struct service *svc, uint64_t ns, const ch
 	if (name)
 		snprintf(b->file.name, sizeof b->file.name, "%s", name);
 	/* A new id for each queue, since its numbers begin at 1. */
-	if (b->last == 0)
+	if (b->last == 0) {
 		b->file.queue = svc->env->random(svc->env->random_ctx) >> 1 | 1;
+		b->file.origin = identity_get(svc->executors->identity).origin;
+	}
 	*ret = b;
 	return 0;
 }
@@ -104,6 +115,7 @@ static int rebase(struct backlog *b, const char *dir, struct err *e)
 				   .queue = b->file.queue,
 				   .node = b->svc->conf->id,
 				   .node_name = b->svc->conf->name,
+				   .marks_assignments = has_format_3(b->svc),
 				   .privileges_of = privileges_of,
 				   .owner = b};
 	uint64_t began_us = clock_mono_us();
@@ -415,6 +427,9 @@ static void finish_round(struct backlog *b, struct round *round, size_t len, uin
 /* Whether the namespace is still the one for which the queue was made. */
 static bool find_namespace(const struct backlog *b, struct namespace_list_row *ret_row)
 {
+	/* The leader has rejected the queue of another cluster, whose ids mean nothing here. */
+	if (sender_is_foreign(b->svc, &b->file) && b->sender.failure.code == ERR_NOT_FOUND)
+		return false;
 	return namespace_list_by_id(b->svc->namespace_list, b->file.ns, ret_row) &&
 	       strcasecmp(ret_row->name, b->file.name) == 0;
 }

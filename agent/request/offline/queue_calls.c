@@ -1,5 +1,6 @@
 #include "agent/request/offline/queue_calls.h"
 
+#include "agent/members/identity.h"
 #include "agent/request/base/events.h"
 #include "agent/request/base/service.h"
 #include "agent/request/offline/set_aside.h"
@@ -51,6 +52,7 @@ static void list(struct queue_call *c)
 {
 	json_t *queues = json_array(), *has_lines;
 	const char *name;
+	const struct incarnation incarnation = identity_get(c->svc->executors->identity);
 	int failed = 0;
 
 	for (const struct backlog *b = c->backlogs; b; b = b->next)
@@ -61,8 +63,8 @@ static void list(struct queue_call *c)
 		failed |= json_array_append_new(
 			queues, json_pack("{s:s,s:s}", "queue", name, "state", "set_aside"));
 	}
-	json_t *all =
-		json_pack("{s:I,s:o}", "time_us", (json_int_t)clock_wall_us(), "queues", queues);
+	json_t *all = json_pack("{s:I,s:o,s:o}", "time_us", (json_int_t)clock_wall_us(),
+				"incarnation", incarnation_json(&incarnation), "queues", queues);
 	json_put(&c->response, failed ? NULL : all);
 	json_decref(all);
 }

@@ -7,6 +7,7 @@
 
 /* A sync within the file's size need not write its metadata. */
 #define GROW_BYTES (256u << 10)
+#define SEAL_DISTANCE_BYTES 8192 /* from the last frame, so that one bad block cannot hit both */
 #define PATH_BYTES (CONF_PATH_MAX + 64)
 
 static void dir_path(const char *data, char ret_path[PATH_BYTES])
@@ -62,6 +63,7 @@ static int parse(struct queue_file *f, struct slice file, const char *path, stru
 			buf_append(ret_queue, body.p, body.n);
 		} else if (queue_frame_get_head(body, &head)) {
 			f->queue = head.queue;
+			f->origin = head.origin;
 			slice_copy(head.namespace, f->name, sizeof f->name);
 		} else {
 			return err_set(e, ERR_UNSUPPORTED, "%s is from a later version of drover",
@@ -69,7 +71,8 @@ static int parse(struct queue_file *f, struct slice file, const char *path, stru
 		}
 	}
 	/* The first two frames are synced together, so either may be torn. */
-	if (queue_frame_after(file, f->end ? f->end : QUEUE_HEAD_BYTES_MAX))
+	if (f->end < queue_frames_sealed(file) ||
+	    queue_frame_after(file, f->end ? f->end : QUEUE_HEAD_BYTES_MAX))
 		return err_set(
 			e, ERR_CORRUPT,
 			"%s is damaged at byte %" PRIu64 ", and holds offline writes that may "
@@ -82,6 +85,21 @@ static int parse(struct queue_file *f, struct slice file, const char *path, stru
 			 "before its acknowledgement causes that, or else a damaged disk",
 			 f->end, path);
 	return buf_ok(ret_queue) ? 0 : err_set(e, ERR_NOMEM, "no memory for %s", path);
+}
+
+/* The frames are durable either way, so a full disk must not be reported as their failure. */
+static int seal(struct queue_file *f, struct err *e)
+{
+	struct buf b;
+
+	if (!f->seals || f->size < f->end + QUEUE_SEAL_BYTES)
+		return 0;
+	buf_init(&b, SIZE_MAX);
+	queue_frame_put_seal(&b, f->size, f->end);
+	int rc = buf_ok(&b) ? disk_pwrite(f->disk, f->file, b.data, b.len, f->size - b.len, e)
+			    : err_set(e, ERR_NOMEM, "no memory for queued writes");
+	buf_done(&b);
+	return rc == ERR_DISK_FULL ? 0 : rc;
 }
 
 int queue_file_load(struct queue_file *f, struct buf *ret_queue, struct err *e)
@@ -113,9 +131,10 @@ int queue_file_load(struct queue_file *f, struct buf *ret_queue, struct err *e)
 	if (ret_queue->len == 0)
 		return queue_file_remove(f, e);
 	/* A killed process may have left its last frame, or the file's name, only in the cache. */
-	if ((rc = d->sync(f->file, e)) || (rc = d->sync_dir(d->ctx, dir, e)))
+	if ((rc = d->sync(f->file, e)) || (rc = d->sync_dir(d->ctx, dir, e)) ||
+	    (rc = d->sync_dir(d->ctx, f->data, e)))
 		return rc;
-	return d->sync_dir(d->ctx, f->data, e);
+	return seal(f, e);
 }
 
 static int create(struct queue_file *f, struct buf *frames, struct err *e)
@@ -123,7 +142,8 @@ static int create(struct queue_file *f, struct buf *frames, struct err *e)
 	const struct disk *d = f->disk;
 	char path[PATH_BYTES];
 
-	queue_frame_put_head(frames, &(struct queue_head){f->queue, slice_str(f->name), f->node});
+	queue_frame_put_head(frames, &(struct queue_head){f->queue, slice_str(f->name), f->node,
+							  f->ns, f->origin});
 	if (f->file)
 		return 0;
 
@@ -136,11 +156,16 @@ static int create(struct queue_file *f, struct buf *frames, struct err *e)
 static int grow(struct queue_file *f, uint64_t size, struct err *e)
 {
 	static const uint8_t zeros[GROW_BYTES];
+	uint64_t old_size = f->size;
 	int rc = 0;
 
 	while (f->size < size &&
 	       !(rc = disk_pwrite(f->disk, f->file, zeros, sizeof zeros, f->size, e)))
 		f->size += sizeof zeros;
+	/* The old seal would look like a torn frame. */
+	if (rc == 0 && f->size > old_size && old_size >= f->end + QUEUE_SEAL_BYTES)
+		rc = disk_pwrite(f->disk, f->file, zeros, QUEUE_SEAL_BYTES,
+				 old_size - QUEUE_SEAL_BYTES, e);
 	return rc;
 }
 
@@ -166,13 +191,15 @@ int queue_file_append(struct queue_file *f, struct slice transactions, struct er
 	if (rc == 0 && !buf_ok(&frames))
 		rc = err_set(e, ERR_NOMEM, "no memory for queued writes");
 	if (rc == 0)
-		rc = grow(f, f->end + frames.len, e);
+		rc = grow(f, f->end + frames.len + SEAL_DISTANCE_BYTES, e);
 	if (rc == 0)
 		rc = disk_pwrite(f->disk, f->file, frames.data, frames.len, f->end, e);
 	if (rc == 0)
 		rc = make_durable(f, e);
-	if (rc == 0)
+	if (rc == 0) {
 		f->end += frames.len;
+		rc = seal(f, e);
+	}
 	buf_done(&frames);
 	return rc;
 }

@@ -3,7 +3,8 @@
  * common/proto/queue_frames.h.
  *
  * Only the last frame can be torn, and it was never acknowledged. An invalid frame before a valid
- * one is damage, and the node does not start.
+ * one, or before the offset in the seal, is damage, and the node does not start. The seal has no
+ * sync of its own, so after a power failure it may lack the last frame until the file is loaded.
  *
  * Threads: one at a time.
  */
@@ -18,7 +19,9 @@ struct queue_file {
 	const struct disk *disk;
 	const char *data; /* the node's data directory; borrowed */
 	uint64_t ns, queue;
+	uint64_t origin; /* of the cluster in which it was written; 0: unknown */
 	uint32_t node;
+	bool seals; /* FEATURE_MERGE_FORMAT_3 */
 	char name[SQL_NAMESPACE_MAX];
 	struct disk_file *file; /* NULL: it does not exist yet */
 	uint64_t end, size;	/* of the frames, and of the zeros after them */

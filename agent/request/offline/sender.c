@@ -1,5 +1,6 @@
 #include "agent/request/offline/sender.h"
 
+#include "agent/members/identity.h"
 #include "agent/request/base/service.h"
 #include "agent/store/merge/merge.h"
 #include "common/clock.h"
@@ -100,16 +101,22 @@ static struct slice next_batch(const struct sender *s, struct slice queue)
 	return batch;
 }
 
+bool sender_is_foreign(const struct service *svc, const struct queue_file *file)
+{
+	return file->origin && file->origin != identity_get(svc->executors->identity).origin;
+}
+
 static int send_batch(struct sender *s, struct service *svc, struct client *client,
 		      const struct queue_file *file, struct slice batch, struct err *e)
 {
-	const struct value params[MERGE_PARAMS_MAX] = {value_int(MERGE_QUEUE),
-						       value_int(svc->conf->id),
-						       value_text(slice_str(svc->conf->name)),
-						       value_int((int64_t)file->queue),
-						       value_int((int64_t)file->ns),
-						       value_int((int64_t)clock_wall_us()),
-						       value_blob(batch)};
+	const struct value params[MERGE_PARAMS_MAX] = {
+		value_int(MERGE_QUEUE),
+		value_int(svc->conf->id),
+		value_text(slice_str(svc->conf->name)),
+		value_int((int64_t)file->queue),
+		value_int(sender_is_foreign(svc, file) ? 0 : (int64_t)file->ns),
+		value_int((int64_t)clock_wall_us()),
+		value_blob(batch)};
 	const struct client_statement statement = {slice_str(MERGE_STATEMENT), params,
 						   MERGE_PARAMS_MAX};
 	const struct client_request r = {.namespace = file->name,

@@ -46,6 +46,9 @@ uint64_t sender_step(struct sender *s, struct service *svc, struct client *clien
 		     const struct queue_file *file, struct slice queue);
 /* Whether all of a queue of this length will probably be merged in a moment. */
 bool sender_is_finishing(const struct sender *s, size_t queue_len);
+/* Whether the queue was written in another cluster, or this node does not know its own yet. Only a
+ * restored namespace takes it then. */
+bool sender_is_foreign(const struct service *svc, const struct queue_file *file);
 void sender_done(struct sender *s); /* no batch may be pending */
 
 #endif

@@ -14,7 +14,7 @@ struct cell {
 	uint32_t format;
 	struct value values[SIDES];
 	sqlite3_value *owned[SIDES];
-	bool is_key;
+	bool is_key, is_assigned;
 	bool is_default;		    /* of a new column, and not written by the client */
 	const struct table_change *changed; /* last by this */
 };
@@ -30,7 +30,7 @@ struct adapting {
 	size_t conversions_n;
 	bool converts;
 	/* The current change. */
-	bool has[SIDES], has_keys;
+	bool has[SIDES], has_marks;
 	struct cell *cells;
 	size_t cells_n;
 	struct buf heading, previous;
@@ -215,9 +215,10 @@ static void put_heading(struct adapting *a, struct slice table, struct buf *out)
 	for (size_t i = 0; i < a->cells_n; i++)
 		if (is_kept(a, &a->cells[i]))
 			wire_varint(&heading, a->cells[i].format);
-	for (size_t i = 0; a->has_keys && i < a->cells_n; i++)
+	for (size_t i = 0; a->has_marks && i < a->cells_n; i++)
 		if (is_kept(a, &a->cells[i]))
-			wire_u8(&heading, a->cells[i].is_key);
+			wire_u8(&heading, (a->cells[i].is_key ? COLUMN_KEY : 0) |
+						  (a->cells[i].is_assigned ? COLUMN_ASSIGNED : 0));
 
 	bool repeats = out->len && slice_eq(buf_slice(&heading), buf_slice(&a->heading));
 	wire_u8(out, !a->has[BEFORE] ? ROW_INSERT : a->has[AFTER] ? ROW_UPDATE : ROW_DELETE);
@@ -237,13 +238,14 @@ static int adapt_change(struct adapting *a, struct row_change change, uint64_t b
 
 	a->has[BEFORE] = change.operation != ROW_INSERT;
 	a->has[AFTER] = change.operation != ROW_DELETE;
-	a->has_keys = change.keys.n > 0;
+	a->has_marks = change.marks.n > 0;
 	a->cells_n = 0;
 	for (uint32_t i = 0; i < change.columns_n && !code; i++) {
 		const struct cell x = {
 			.name = rd_bytes(&change.names),
 			.format = (uint32_t)rd_varint(&change.formats),
-			.is_key = a->has_keys && change.keys.p[i],
+			.is_key = a->has_marks && change.marks.p[i] & COLUMN_KEY,
+			.is_assigned = a->has_marks && change.marks.p[i] & COLUMN_ASSIGNED,
 			.values = {a->has[BEFORE] ? value_get(&change.before) : value_null(),
 				   a->has[AFTER] ? value_get(&change.after) : value_null()}};
 		code = add_cell(a, x, e);

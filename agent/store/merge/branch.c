@@ -35,6 +35,7 @@ void branch_drop_state(struct branch *b)
 		targets_done(&b->targets);
 		connection_close(&b->reading);
 		namespace_done(&b->ns);
+		assignments_done(&b->assignments);
 		state_done_locks(&b->store);
 	}
 	overlay_free(b->overlay);
@@ -165,11 +166,14 @@ int branch_rebase(struct branch *b, const char *dir, struct slice queue, struct 
 	}
 	if (!code)
 		code = build(b, queue, e);
-	if (code)
+	if (code) {
 		branch_drop_state(b);
-	else
-		overlay_set_max(b->overlay, OVERLAY_BYTES_MAX);
-	return code;
+		return code;
+	}
+	overlay_set_max(b->overlay, OVERLAY_BYTES_MAX);
+	if (b->o.marks_assignments)
+		assignments_init(&b->assignments, &b->ns.capture);
+	return 0;
 }
 
 bool branch_has_state(const struct branch *b)

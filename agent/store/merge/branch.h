@@ -28,6 +28,7 @@ struct branch_options {
 	uint64_t ns, queue;
 	uint32_t node;
 	const char *node_name;
+	bool marks_assignments; /* FEATURE_MERGE_FORMAT_3 */
 	uint32_t (*privileges_of)(const struct store_request *r, struct slice user,
 				  const struct slice *table);
 	void *owner; /* for that function's request */

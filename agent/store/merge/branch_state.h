@@ -3,6 +3,7 @@
 #ifndef DROVER_AGENT_STORE_MERGE_BRANCH_STATE_H
 #define DROVER_AGENT_STORE_MERGE_BRANCH_STATE_H
 
+#include "agent/store/merge/assignments.h"
 #include "agent/store/merge/branch.h"
 #include "agent/store/merge/target.h"
 #include "agent/store/namespace/state.h"
@@ -22,6 +23,7 @@ struct branch {
 	struct namespace ns;
 	struct connection reading; /* sees only what the writer has committed */
 	struct targets targets;
+	struct assignments assignments;
 	uint64_t base_index, base_us;
 	uint64_t oldest;  /* the first transaction of the queue that the base lacks */
 	uint64_t time_us; /* of the last write */

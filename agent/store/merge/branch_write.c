@@ -33,8 +33,10 @@ struct converting {
 	struct branch *b;
 	struct record_iter iter;
 	struct record_value *values;
-	struct value *rows;	     /* before, then after */
-	const struct target *headed; /* the table of the previous change */
+	struct value *rows; /* before, then after */
+	bool *assigned;
+	const struct target *headed; /* the table of the previous change, */
+	struct buf headed_assigned;  /* and the flags in its heading */
 	/* The previous change, if it is a delete: where it begins, and its key. */
 	size_t deleted_at;
 	struct buf deleted_key, key;
@@ -102,6 +104,39 @@ static void join_delete(struct converting *c, size_t at, size_t row_at)
 	buf_cut(out, out->len - (row_at - at));
 }
 
+/* A delete may become the update of a REPLACE, which assigns all columns. */
+static int find_assigned(struct converting *c, const struct target *s, enum row_operation operation,
+			 struct err *e)
+{
+	struct branch *b = c->b;
+	bool *assigned = realloc(c->assigned, s->columns_n * sizeof *assigned);
+
+	if (!assigned)
+		return no_memory(e);
+	c->assigned = assigned;
+	if (operation == ROW_UPDATE && b->o.marks_assignments)
+		return assignments_find(&b->assignments, (size_t)(c->iter.rd.p - b->records.data),
+					s, assigned, e);
+	for (uint32_t i = 0; i < s->columns_n; i++)
+		assigned[i] = operation == ROW_DELETE && b->o.marks_assignments;
+	return 0;
+}
+
+static void put_heading(struct converting *c, const struct target *s, enum row_operation operation)
+{
+	struct slice assigned = slice_of(c->assigned, s->columns_n * sizeof *c->assigned);
+
+	if (s == c->headed &&
+	    (operation == ROW_INSERT || slice_eq(assigned, buf_slice(&c->headed_assigned)))) {
+		wire_varint(&c->b->changes, 0);
+		return;
+	}
+	target_put_heading(&c->b->changes, c->headed = s, c->assigned);
+	buf_clear(&c->headed_assigned);
+	buf_append(&c->headed_assigned, assigned.p, assigned.n);
+	buf_clear(&c->deleted_key);
+}
+
 static int convert_row(struct converting *c, const struct record *r, struct err *e)
 {
 	enum row_operation operation = r->kind == RECORD_INSERT	  ? ROW_INSERT
@@ -113,17 +148,13 @@ static int convert_row(struct converting *c, const struct record *r, struct err 
 
 	if (!code && !s)
 		code = no_memory(e);
-	if (code || (code = target_admit(s, operation, e)) || (code = read_rows(c, r, e)))
+	if (code || (code = target_admit(s, operation, e)) || (code = read_rows(c, r, e)) ||
+	    (code = find_assigned(c, s, operation, e)))
 		return code;
 
 	size_t at = out->len;
 	wire_u8(out, operation);
-	if (s == c->headed) {
-		wire_varint(out, 0);
-	} else {
-		target_put_heading(out, c->headed = s);
-		buf_clear(&c->deleted_key);
-	}
+	put_heading(c, s, operation);
 	size_t row_at = out->len;
 	if (operation != ROW_INSERT)
 		put_row(c, s, c->rows, r->rowid);
@@ -155,7 +186,9 @@ static int convert(struct branch *b, struct err *e)
 	c->b = b;
 	c->values = NULL;
 	c->rows = NULL;
+	c->assigned = NULL;
 	c->headed = NULL;
+	buf_init(&c->headed_assigned, SIZE_MAX);
 	buf_init(&c->deleted_key, SIZE_MAX);
 	buf_init(&c->key, SIZE_MAX);
 	while (!code && (got = record_next(&c->iter, &r)) == 1)
@@ -165,6 +198,8 @@ static int convert(struct branch *b, struct err *e)
 			code = refuse_definition(e);
 	buf_done(&c->deleted_key);
 	buf_done(&c->key);
+	buf_done(&c->headed_assigned);
+	free(c->assigned);
 	free(c->values);
 	free(c->rows);
 	free(c);
@@ -201,6 +236,7 @@ static int run_and_convert(struct branch *b, struct run *run)
 	if (r->sql->flags & SQL_DEFINE)
 		return refuse_definition(&r->err);
 	buf_clear(&b->records);
+	assignments_clear(&b->assignments);
 	capture_start(&ns->capture, &b->records, ns->id, b->o.store.entry_bytes_max);
 	capture_begin(&ns->capture, ns->hlc_us, 0, 0);
 	int code = attempt_run(run);

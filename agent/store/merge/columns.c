@@ -2,6 +2,7 @@
 
 #include "agent/store/merge/conflicts.h"
 #include "agent/store/merge/taint.h"
+#include "agent/store/merge/time_columns.h"
 #include "common/mark.h"
 
 #include <math.h>
@@ -59,12 +60,29 @@ int columns_stamp(struct resolver *m, const struct merged_row *r, struct value c
 	return put_version(m, r, column, own, e);
 }
 
+void columns_mark_confirmed(struct target *s)
+{
+	bool assigns_all = true, changes = false;
+
+	for (uint32_t i = 0; i < s->columns_n; i++) {
+		struct target_column *c = &s->columns[i];
+		bool counts = s->given[i] && !c->derived && !c->is_time && !target_is_key(s, i);
+		bool stays = value_eq(&s->before[i], &s->after[i]);
+		c->confirmed = counts && c->assigned && stays && c->policy != POLICY_ADD;
+		assigns_all &= !counts || c->assigned;
+		changes |= counts && !stays;
+	}
+	for (uint32_t i = 0; assigns_all && changes && i < s->columns_n; i++)
+		s->columns[i].confirmed = false;
+}
+
 /* One column of the row. */
 struct cell {
 	const struct target_column *c;
 	struct value name; /* for versions */
 	struct value before, current, *after;
 	bool writes, concurrent;
+	bool fits;     /* the transaction's values have the column's format */
 	bool is_dated; /* it is known when the current value was written */
 	bool is_later; /* the transaction was made after that */
 };
@@ -83,6 +101,7 @@ static struct cell cell_of(const struct resolver *m, const struct merged_row *r,
 			 .after = &s->after[i],
 			 .writes = r->deletes || s->columns[i].corrected ||
 				   (s->given[i] && !value_eq(&s->before[i], &s->after[i])),
+			 .fits = fits,
 			 .is_dated = v->at_us && v->writer != VERSION_BY_BULK,
 			 .is_later = m->time_us >= v->time_us};
 	bool is_doubtful = v->writer == VERSION_BY_0_3 && x.current.type == VALUE_NULL;
@@ -144,11 +163,46 @@ static int apply_policy(struct resolver *m, const struct merged_row *r, const st
 			      c->name);
 }
 
+/* A confirmed value is written only if it replaces an earlier one. Otherwise it may still need a
+ * version, so that an earlier write loses if it is merged afterwards. */
+static int confirm(struct resolver *m, const struct merged_row *r, struct cell *x, struct err *e)
+{
+	if (!m->retries && x->is_dated && !x->is_later)
+		return 0;
+	if (!x->fits)
+		return x->concurrent
+			       ? resolve_refuse(
+					 m, "schema", e,
+					 "%s.%s has another type now, and the value could not be "
+					 "converted; give it with RETRY CONFLICT ... SET",
+					 r->s->name, x->c->name)
+			       : 0;
+	x->writes = !is_same(x->current, *x->after);
+	return x->writes || x->c->policy == POLICY_REJECT ? 0 : columns_stamp(m, r, x->name, e);
+}
+
+/* Whether a column that only looks like a time column would lose a value of another kind, such as a
+ * due date. Returns 1, 0 or an error. */
+static int replaces_date(struct resolver *m, const struct merged_row *r, const struct cell *x,
+			 struct err *e)
+{
+	if (!x->c->is_time_by_value || !x->writes || !x->concurrent ||
+	    (x->is_dated && time_columns_is_near(x->current, x->c->version.time_us)))
+		return 0;
+	if (x->c->version.at_us || !r->tainted)
+		return 1;
+	int lost = taint_has_column(m, r->s, (uint32_t)(x->c - r->s->columns), e);
+	return lost < 0 ? lost : !lost;
+}
+
 /* Leaves the column's new value in `after`. Returns as apply_policy(). */
 static int decide(struct resolver *m, const struct merged_row *r, struct cell *x, struct err *e)
 {
 	const struct target_column *c = x->c;
+	int code = c->confirmed && !x->writes ? confirm(m, r, x, e) : 0;
 
+	if (code)
+		return code;
 	if (c->derived)
 		x->writes = x->writes && is_same(x->before, x->current);
 	else if (c->is_time)
@@ -161,6 +215,8 @@ static int decide(struct resolver *m, const struct merged_row *r, struct cell *x
 		return x->writes ? add(m, r, x, e) : 0;
 	if (x->concurrent && !c->is_time)
 		return apply_policy(m, r, x, e);
+	if ((code = replaces_date(m, r, x, e)))
+		return code < 0 || columns_stamp(m, r, x->name, e) ? e->code : OVERWRITES;
 	return x->writes && !r->deletes ? columns_stamp(m, r, x->name, e) : 0;
 }
 

@@ -9,6 +9,9 @@
  *   - reject: it conflicts. As the table's policy, also if it changes only other columns.
  * A time column (time_columns.h) gets the later writer's value, and never conflicts.
  *
+ * An update confirms a value by assigning the one that its replica had. That replaces an earlier
+ * concurrent value like any other write, but yields to a later one without a conflict.
+ *
  * A value that differs from what the transaction saw, with no version and no lost transaction of
  * the same queue to explain it, is a conflict: the row may be another one.
  *
@@ -26,6 +29,9 @@ struct merged_row {
 	struct value key; /* for versions */
 };
 
+/* Sets `confirmed` in each column, after time_columns_mark(). An update that assigns all columns
+ * and changes some confirms nothing: that is how an ORM saves a row. */
+void columns_mark_confirmed(struct target *s);
 /* Completes `after`, records its versions, and lists what it overwrites. ERR_CONFLICT. */
 int columns_merge(struct resolver *m, const struct merged_row *r, struct err *e);
 /* Records a version of the resolver's transaction. */

@@ -360,8 +360,10 @@ static int apply_change(struct resolver *m, const struct row_change *change, str
 	    (code = target_check_formats(s, m->retries, e)) ||
 	    (code = target_load_links(&m->targets, s, e)))
 		return code;
-	if (change->operation != ROW_INSERT)
+	if (change->operation != ROW_INSERT) {
 		time_columns_mark(s, m->t->time_us);
+		columns_mark_confirmed(s);
+	}
 	code = m->tainted ? taint_check(m, s, change->operation, e) : 0;
 	struct merged_row r = {
 		.s = s, .deletes = change->operation == ROW_DELETE, .tainted = code == 1};

@@ -113,7 +113,8 @@ static int check_columns(struct resolver *m, const struct target *s, enum row_op
 	for (uint32_t i = 0; i < s->columns_n && !code; i++) {
 		const struct target_column *c = &s->columns[i];
 		bool adds = c->policy == POLICY_ADD && operation == ROW_UPDATE;
-		if (!adds && !c->derived && !c->is_time && changes(s, operation, &i, 1))
+		if (!adds && !c->derived && !c->is_time &&
+		    (c->confirmed || changes(s, operation, &i, 1)))
 			code = check(m, column_name(s, i), false, e);
 	}
 	return code;

@@ -34,8 +34,10 @@ struct target_column {
 	bool generated; /* by SQLite: it cannot be written */
 	bool derived;	/* generated, or computed by a MySQL table's rules: it never conflicts */
 	bool corrected; /* in the current change (corrections.h) */
-	bool has_time_name, is_time; /* time_columns.h */
-	struct version version;	     /* versions_find() */
+	bool assigned;	/* likewise (queued.h) */
+	bool confirmed; /* columns_mark_confirmed() */
+	bool has_time_name, is_time, is_time_by_value; /* time_columns.h */
+	struct version version;			       /* versions_find() */
 };
 
 /* A foreign key, from the side of one of its tables. */
@@ -126,8 +128,8 @@ int target_update(struct connection *c, struct target *s, struct err *e);
 int target_delete(struct connection *c, struct target *s, struct err *e);
 
 /* Append a change's heading, or all of it, with the columns that can be written. A row that it
- * lacks is NULL. */
-void target_put_heading(struct buf *b, const struct target *s);
+ * lacks is NULL. `assigned` has a flag for each column, or is NULL. */
+void target_put_heading(struct buf *b, const struct target *s, const bool *assigned);
 void target_put_change(struct buf *b, const struct target *s, bool with_heading,
 		       const struct value *before, const struct value *after);
 void target_put_json(struct buf *b, const struct target *s, const struct value *row);

@@ -48,6 +48,9 @@ int target_take(struct target *s, const struct row_change *change, struct err *e
 		uint32_t format = (uint32_t)rd_varint(&formats);
 		if (s->places[i] >= 0) {
 			s->columns[s->places[i]].taken_format = format;
+			s->columns[s->places[i]].assigned = change->operation == ROW_UPDATE &&
+							    change->marks.n &&
+							    change->marks.p[i] & COLUMN_ASSIGNED;
 			s->before[s->places[i]] = was;
 			s->after[s->places[i]] = is;
 		} else if (s->places[i] != TARGET_OMITTED && !value_eq(&was, &is)) {
@@ -65,8 +68,8 @@ int target_check_key(const struct target *s, const struct row_change *change, bo
 
 	for (uint32_t i = 0; i < s->keys_n; i++)
 		fits &= s->before[s->keys[i]].type != VALUE_NULL;
-	for (uint32_t i = 0; i < change->keys.n && !retries; i++)
-		fits &= change->keys.p[i] ==
+	for (uint32_t i = 0; i < change->marks.n && !retries; i++)
+		fits &= (change->marks.p[i] & COLUMN_KEY) ==
 			(s->places[i] >= 0 && target_is_key(s, (uint32_t)s->places[i]));
 	if (fits || change->operation == ROW_INSERT)
 		return 0;
@@ -288,7 +291,7 @@ static void put_row(struct buf *b, const struct target *s, const struct value *r
 			value_put(b, &row[i]);
 }
 
-void target_put_heading(struct buf *b, const struct target *s)
+void target_put_heading(struct buf *b, const struct target *s, const bool *assigned)
 {
 	struct buf heading;
 	uint32_t n = 0;
@@ -308,7 +311,9 @@ void target_put_heading(struct buf *b, const struct target *s)
 				wire_varint(&heading, s->columns[i].format);
 		for (uint32_t i = 0; i < s->columns_n; i++)
 			if (!s->columns[i].generated)
-				wire_u8(&heading, target_is_key(s, i));
+				wire_u8(&heading,
+					(target_is_key(s, i) ? COLUMN_KEY : 0) |
+						(assigned && assigned[i] ? COLUMN_ASSIGNED : 0));
 	}
 
 	wire_bytes(b, buf_slice(&heading));
@@ -321,7 +326,7 @@ void target_put_change(struct buf *b, const struct target *s, bool with_heading,
 {
 	wire_u8(b, !before ? ROW_INSERT : after ? ROW_UPDATE : ROW_DELETE);
 	if (with_heading)
-		target_put_heading(b, s);
+		target_put_heading(b, s, NULL);
 	else
 		wire_str(b, "");
 	put_row(b, s, before);

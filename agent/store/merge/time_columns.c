@@ -75,12 +75,17 @@ static bool may_be_time(const struct target *s, uint32_t i)
 	return s->columns[i].inherits && !target_is_key(s, i);
 }
 
+bool time_columns_is_near(struct value v, uint64_t time_us)
+{
+	double age_s = (double)time_us / 1e6 - seconds_of(v);
+
+	return age_s >= -AHEAD_S && age_s <= NOW_S;
+}
+
 static bool is_now(const struct target *s, uint32_t i, uint64_t time_us)
 {
-	if (!may_be_time(s, i) || s->columns[i].policy == POLICY_ADD)
-		return false;
-	double age_s = (double)time_us / 1e6 - seconds_of(s->after[i]);
-	return age_s >= -AHEAD_S && age_s <= NOW_S;
+	return may_be_time(s, i) && s->columns[i].policy != POLICY_ADD &&
+	       time_columns_is_near(s->after[i], time_us);
 }
 
 void time_columns_mark(struct target *s, uint64_t time_us)
@@ -98,6 +103,9 @@ void time_columns_mark(struct target *s, uint64_t time_us)
 		adds |= c->policy == POLICY_ADD;
 		only = only && (c->policy == POLICY_ADD || is_now(s, i, time_us));
 	}
-	for (uint32_t i = 0; adds && only && i < s->columns_n; i++)
-		s->columns[i].is_time |= is_now(s, i, time_us);
+	for (uint32_t i = 0; i < s->columns_n; i++) {
+		struct target_column *c = &s->columns[i];
+		c->is_time_by_value = adds && only && !c->is_time && is_now(s, i, time_us);
+		c->is_time |= c->is_time_by_value;
+	}
 }

@@ -134,8 +134,10 @@ def set_aside():
     for verb in ("merge", "discard"):
         refuses(f"{verb} needs a confirmation", "code 8", "offline", verb, "n2", shop)
         cluster.run("offline", verb, "n2", shop, "--dry-run")
-    check("a merge applies or lists each transaction", merge("n2", shop), (SALES - 2, 2, 0))
-    check("once", (merge("--file", COPY), stock("shop")), ((0, 0, SALES), 0))
+    refuses("another namespace of that name may have the writes", "code 8.*--from",
+            "offline", "merge", "n2", shop, "--yes")
+    check("a merge applies or lists each transaction", merge("n2", shop, "--from", 1), (SALES - 2, 2, 0))
+    check("once", (merge("--file", COPY, "--from", 1), stock("shop")), ((0, 0, SALES), 0))
     check("as its replica's", cluster.native("SELECT DISTINCT node FROM system.conflicts"), [("n2",)])
     offline("discard", "n2", junk, "--yes")
     check("merged and discarded queues are gone", list(queues()), ["last"])
@@ -150,7 +152,7 @@ def only_lines(lines, seen):
     create("old")
     path.write_text(released)
     check("a file of 0.3.0 is listed", queues()["old"], ("set_aside", SALES - 1))
-    check("and merged once", [merge("--file", path), merge("n2", "old-9")],
+    check("and merged once", [merge("--file", path, "--from", 1), merge("n2", "old-9", "--from", 1)],
           [(SALES - 1, 0, 0), (0, 0, SALES - 1)])
     check("with its keys and values", cluster.native(ROWS, "old"), seen[1:])
     path.write_text(released[:-9])
@@ -164,12 +166,23 @@ def damage(seen):
     shown = offline("show", "--file", damaged(b"second"), code=3)
     check("a damaged file shows what is readable",
           ([t["transaction"] for t in shown["transactions"]], len(shown["damage"])), ([1, 3, 4, 5, 6, 7], 1))
-    check("and merges it", merge("--file", damaged(b"second"), "--into", "mended", code=3), (SALES - 1, 0, 0))
-    check("a good copy adds the rest", merge("--file", COPY, "--into", "mended"), (1, 0, SALES - 1))
+    into = ("--into", "mended", "--from", 1)
+    check("and merges it", merge("--file", damaged(b"second"), *into, code=3), (SALES - 1, 0, 0))
+    check("a good copy adds the rest", merge("--file", COPY, *into), (1, 0, SALES - 1))
     check("without the header all is listed",
           merge("--file", damaged(b"shop"), "--into", "mended", code=3), (0, SALES, 0))
     check("nothing was applied twice", (cluster.native(ROWS, "mended"), stock("mended")), (seen, 100 - SALES))
     refuses("other files are rejected", "not a queue", "offline", "show", "--file", cluster.ini)
+
+
+def dumped():
+    """The namespace has the effect of the first two sales, as a dump would have brought it."""
+    create("loaded", 98)
+    refuses("a namespace from a dump is not merged into blindly", "code 8.*dump.*--from",
+            "offline", "merge", "--file", COPY, "--into", "loaded", "--yes")
+    check("--from lists the earlier transactions", merge("--file", COPY, "--into", "loaded", "--from", 3),
+          (SALES - 2, 2, 0))
+    check("so each sale counts once", stock("loaded"), 100 - SALES)
 
 
 def removal():
@@ -177,6 +190,12 @@ def removal():
     refuses("and stays a replica", "is a replica", "member", "promote", "n2")
     cluster.run("member", "remove", "n2", "--yes", "--force")
     (path,) = QUEUES.iterdir()
+    broken = DIRECTORY / "last.queue"
+    content = path.read_bytes()
+    broken.write_bytes(content[:300000] + b"x" + content[300001:])
+    check("damage to the last write is not taken for a crash",
+          ["acknowledged writes" in text for text in offline("show", "--file", broken, code=3)["damage"]],
+          [True])
     refuses("a merge respects ACCESS", "read-only", "offline", "merge", "--file", path, "--yes")
     cluster.native("ALTER NAMESPACE last WITH (ACCESS = 'READ_WRITE')")
     check("a removed replica's file is merged", (merge("--file", path), stock("last")), ((1, 0, 0), 99))
@@ -186,4 +205,5 @@ rows_seen = cut_off()
 return_emptied()
 only_lines(set_aside(), rows_seen)
 damage(rows_seen)
+dumped()
 removal()

@@ -137,8 +137,33 @@ def rebuild():
           [(1100, ["unknown"]), (1111, []), (1111, [])])
 
 
+def reload():
+    """A new cluster gets the merged data by SQL, in a namespace with the same name and id."""
+    eventually(lambda: cluster.native("SELECT total FROM t", "main", "n2", "--read", "stale"), [(1100,)])
+    cluster.run("stop", "n1", "--yes")
+    eventually(lambda: offline("cut_off"), True)
+    sell(10000, ["main"])
+    cluster.run("stop", "n2", "--yes")
+    saved = Path(shutil.move(DATA / "offline", DIRECTORY / "saved"))
+    cluster.run("clean", "--yes")
+    cluster.run("start", "all")
+    cluster.native("ALTER NAMESPACE main WITH (CONFLICTS = 'MERGE')")
+    cluster.run("stop", "n2", "--yes")
+    cluster.native("CREATE TABLE t(id TEXT PRIMARY KEY, total INT, last INT); "
+                   "INSERT INTO t VALUES('a', 11100, 1)")
+    cluster.native("ALTER TABLE t ALTER COLUMN total SET (CONFLICTS = 'ADD')")
+    check_error("a queue's file is not merged into a cluster that was loaded from a dump",
+                attempt(cluster.run, "offline", "merge", "--file", saved / "ns-1.queue", "--yes"), "--from")
+    shutil.copytree(saved, DATA / "offline", dirs_exist_ok=True)
+    cluster.run("start", "n2")
+    eventually(lambda: list(DATA.glob("offline/ns-*.queue")), [])
+    check("and a replica sets it aside", (state("main"), len(list(DATA.glob("offline/aside-main-*")))),
+          ((11100, []), 1))
+
+
 merge_once()
 cluster.run("stop", "n2", "--yes")
 restore_all()
 merge_image()
 rebuild()
+reload()

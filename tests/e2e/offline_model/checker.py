@@ -51,16 +51,21 @@ class Checker:
     def send(self, node, number, changes, mysql, keyed):
         """Returns the transaction, with its generated keys."""
         schema = self.site(node).schema
+        for change in changes:
+            if change.updates and not change.replaces:
+                # Like an ORM, it also assigns a value that it does not change.
+                change.assigned = change.columns + ["name"] * ("stock" not in change.columns)
         transaction = Transaction(number, changes, len(schema.retypes))
         statements = [statement(schema, change) + " RETURNING id" * (change.key is None and not mysql)
                       for change in changes] + [f"INSERT INTO journal VALUES({number})"]
         results, queued = self.nodes.write(node, statements, mysql, keyed and number)
         keys = []
         for change, result in zip(changes, results):
+            self.cluster.sales.setdefault((change.after or {}).get("sold"), number)
             if change.key is None:
                 change.key = result["key"] if mysql else int(result["rows"][0][0])
                 keys.append(change.key)
-            if not change.replaces:
+            if not change.replaces and (change.columns or not mysql):
                 expect(f"the count of {statements}", result["row_count"], 1, changes)
         self.note(f"{number} at n{node} by {'MySQL' if mysql else 'HTTP'}{', queued' * queued}: "
                   f"{'; '.join(statements[:-1]):.700} {keys or ''}", changes)
@@ -127,13 +132,15 @@ class Checker:
                 listed["number"] = json.loads(row)["number"]
             else:
                 listed["rows"].add((tables.get(table, table), json.loads(row)["id"]))
+            if loser == "cluster" and ".sold was written at the cluster, and again" in (detail or ""):
+                listed["sold"] = json.loads(row)["sold"]
         return list(found.values())
 
     def check_merge(self, node):
         """Call it when the queue is empty. Returns the newly merged transactions, with their conflicts."""
         replica, conflicts, journal = self.replicas.pop(node), self.new_conflicts(), self.journal()
         lost = {listed["number"]: listed for listed in conflicts}
-        merge, outcomes = Merge(self.cluster, replica), []
+        merge, outcomes = Merge(self.cluster, replica, {listed.get("sold") for listed in conflicts}), []
         for transaction in merge.queue:
             number, changes = transaction.number, transaction.changes
             listed = lost.get(number, {})

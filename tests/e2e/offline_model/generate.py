@@ -26,10 +26,9 @@ def statement(schema, change):
         row = {"id": change.key, **change.after}
         return (f"{'REPLACE' if change.replaces else 'INSERT'} INTO {table}({', '.join(map(name, row))}) "
                 f"VALUES({', '.join(map(literal, row.values()))})")
-    # Like an ORM, it also assigns a value that it does not change.
     values = {column: f"{name(column)} + {change.after[column] - change.before[column]}"
               if POLICY[column] == ADD else literal(change.after[column])
-              for column in change.columns + ["name"] * ("stock" not in change.columns)}
+              for column in change.assigned}
     return f"UPDATE {table} SET {', '.join(f'{name(c)} = {value}' for c, value in values.items())} {where}"
 
 
@@ -108,5 +107,5 @@ class Generator:
             chosen = self.random.choices(tables, (5, 3, 1), k=self.random.choice((1, 1, 1, 2)))
             changes = [change for table in dict.fromkeys(chosen)
                        for change in self.operation(site, prefix + table, offline)]
-            if all(change.columns for change in changes) and not site.violates(changes):
+            if (offline or all(change.columns for change in changes)) and not site.violates(changes):
                 return changes

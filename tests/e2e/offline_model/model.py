@@ -21,6 +21,7 @@ class Change:
     after: dict
     replaces: bool = False
     columns: list = None  # those that it changes
+    assigned: list = ()  # by the SQL of an update
 
     def __post_init__(self):
         if self.columns is None:
@@ -34,6 +35,14 @@ class Change:
     def policy(self, column):
         sells = self.updates and "stock" in self.columns
         return LAST if column == "sold" and not sells else POLICY[column]
+
+    @property
+    def confirmed(self):
+        """The columns that it assigns without changing them, unless it saves the whole row."""
+        columns = [column for column in TABLES[self.table].columns if self.policy(column) != TIME]
+        saves = set(columns) <= set(self.assigned) and set(columns) & set(self.columns)
+        return [column for column in columns if column in self.assigned and column not in self.columns
+                and POLICY[column] != ADD and not saves]
 
     @property
     def row(self):
@@ -123,6 +132,7 @@ class Namespace(Site):
         self.conflicts = {}  # by id
         self.truncated = {}  # by table: the position
         self.restored = -1  # the position of the last restore
+        self.sales = {}  # by a time in `sold`: the transaction that has read it from the clock
         self.born = {}  # by row: the write at the cluster that has inserted it since then
 
     def backup(self):
@@ -133,7 +143,8 @@ class Namespace(Site):
         return saved
 
     def restore(self, saved):
-        vars(self).update(vars(saved.backup()), position=self.position + 1, restored=self.position + 1)
+        vars(self).update(vars(saved.backup()), position=self.position + 1, restored=self.position + 1,
+                          sales=self.sales)
 
     def commit(self, number, changes, merges=False):
         self.position += 1
@@ -212,7 +223,7 @@ class Namespace(Site):
                                      columns=list({*change.columns, column}))
             if is_unconvertible(change) or change.updates and not self.get(*change.row):
                 return None
-            if effect := self.effect(change, change.columns):
+            if effect := self.effect(change, change.columns + change.confirmed):
                 effects.append(replace(effect, columns=None))
         return None if "executed" in conflict.reasons or self.violates(effects) else effects
 
@@ -224,8 +235,9 @@ def is_unconvertible(change):
 class Merge:
     """The merge of one replica's queue."""
 
-    def __init__(self, namespace, replica):
+    def __init__(self, namespace, replica, listed_sales):
         self.namespace, self.base = namespace, replica.position
+        self.listed_sales = listed_sales  # the times that the product says have overwritten a value
         self.queue = [each for each in replica.queue if each.number not in namespace.merged]
         self.own = {transaction.number for transaction in self.queue}
         self.lost = set()  # (table, key, column)
@@ -278,7 +290,8 @@ class Merge:
 
     def depends(self, change):
         free = (ADD, TIME) if change.updates else (TIME,)
-        columns = [column for column in change.columns if change.before and POLICY[column] not in free]
+        columns = [column for column in change.columns + change.confirmed
+                   if change.before and POLICY[column] not in free]
         return (any((*change.row, column) in self.lost for column in columns + [EXISTENCE])
                 or change.parent and (*change.parent, EXISTENCE) in self.lost)
 
@@ -320,8 +333,12 @@ class Merge:
         for column in table.columns:
             other, policy = self.concurrent(change.row, column), change.policy(column)
             adds = policy == ADD and change.updates
-            if column in change.columns and (adds or other < time):
+            confirms = column in change.confirmed and other < time
+            writes = column in change.columns or confirms and change.after[column] != current[column]
+            if writes and (adds or other < time) or confirms and policy == LAST and not table.rejects:
                 written.append(column)
+            if column == "sold" and policy == TIME and column in written and self.replaces_date(change):
+                beaten.append(column)
             if adds or policy == TIME:
                 continue
             if not other:
@@ -329,12 +346,12 @@ class Merge:
                               or self.namespace.has_dropped(transaction, change.table, column))
                 differs = change.before[column] != current[column] and not is_ignored
                 cell = (*change.row, column)
-                writes = self.namespace.writes.get(cell)
-                if differs and policy == ADD and writes and writes[-1].number in self.own:
+                history = self.namespace.writes.get(cell)
+                if differs and policy == ADD and history and history[-1].number in self.own:
                     beaten.append(column)  # the latest addition is its own, and gives the sum a time
                 elif differs and cell not in self.lost:
                     reasons.add("changed")
-            elif column not in change.columns and not table.rejects:
+            elif not writes and not table.rejects:
                 continue
             elif policy == REJECT or table.rejects:
                 reasons.add("changed")
@@ -346,6 +363,16 @@ class Merge:
             beaten.append("id")
         return written, beaten
 
+    def replaces_date(self, change):
+        """Whether the time of a sale replaces a value that is not the time of another write."""
+        namespace = self.namespace
+        value, other = namespace.get(*change.row)["sold"], self.concurrent(change.row, "sold")
+        if not other and value == change.before["sold"]:
+            return False
+        if other and (value is None or namespace.sales[value] == other):
+            return value is None
+        return change.after["sold"] in self.listed_sales  # it depends on clocks, which the model lacks
+
     def reconcile(self, transaction, told):
         """The cluster has executed it, but the client got the replica's response."""
         namespace = self.namespace
@@ -356,5 +383,8 @@ class Merge:
         if len(done) != len(told) or changed or namespace.violates(moves):
             return self.lose(transaction, {"executed"})
         self.commit(transaction.number, moves)
+        for _, change in moved:  # a copy of the replica finds the whole row written by another
+            for column in change.columns + ["id"]:
+                namespace.writes[(*change.row, column)] = [Write(namespace.position, transaction.number)]
         return [replace(conflict, moved_from=a.key)
                 for a, b in moved for conflict in self.overwrite(transaction.number, [b])]
