@@ -26,6 +26,20 @@ static int fail(struct undo *u, struct err *e)
 	return cli_interrupted() ? EXIT_INTERRUPTED : code;
 }
 
+/* A commit that has failed may have taken effect too. */
+static int fail_midway(struct undo *u, struct err *e)
+{
+	int code = fail(u, e);
+
+	cli_go_on();
+	if (u->commits)
+		event_record(u->cli,
+			     "did not finish undoing transaction %s in namespace %s; a part may be "
+			     "undone",
+			     tx_position_text(u->position).text, u->namespace);
+	return code;
+}
+
 static int undo(struct undo *u)
 {
 	struct cli *cli = u->cli;
@@ -42,11 +56,13 @@ static int undo(struct undo *u)
 	if (n && !cli_confirm(cli, "\nThis changes %" PRIu64 " row%s of %s.", n, n == 1 ? "" : "s",
 			      u->namespace))
 		return EXIT_REFUSED;
-	int rc = n ? undo_run(u, &e) : 0;
-	if (u->commits && !rc)
+	cli_catch_end();
+	if (n && undo_run(u, &e))
+		return fail_midway(u, &e);
+	if (u->commits)
 		event_record(cli, "undid changes of transaction %s in namespace %s",
 			     tx_position_text(u->position).text, u->namespace);
-	if (rc || undo_show_outcome(u, &e) || undo_plan_count(u->plan, NULL, &c, &e))
+	if (undo_show_outcome(u, &e) || undo_plan_count(u->plan, NULL, &c, &e))
 		return fail(u, &e);
 	bool complete =
 		!c.states[UNDO_PENDING] && !c.states[UNDO_BLOCKED] && !c.states[UNDO_CONFLICT];

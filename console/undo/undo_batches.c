@@ -19,6 +19,7 @@
 #define SLOW_MS 50
 #define FAILURES_MAX 10 /* in a row, such as lost leaders */
 #define TIMEOUT_MS 60000
+#define OUTDATED_MAX 1000 /* batches in a row */
 
 enum pass_kind { PASS_REHEARSAL, PASS_PACED, PASS_JOINT };
 
@@ -28,7 +29,7 @@ struct pass {
 	bool forward;
 	int64_t at; /* the last row of the last batch */
 	size_t rows_max;
-	unsigned failures;
+	unsigned failures, outdated;
 	uint64_t done, total;
 	/* The current batch: */
 	struct buf changes, refusals;
@@ -173,7 +174,7 @@ static int record_batch(struct pass *p, struct err *e)
 		}
 	}
 	p->at = p->ids[p->n - 1];
-	p->failures = 0;
+	p->failures = p->outdated = 0;
 	return rc;
 }
 
@@ -220,7 +221,12 @@ static int send_batch(struct pass *p, struct err *e)
 		return recover(p, e);
 	if (p->kind == PASS_PACED)
 		pace(p, clock_mono_ms() - began_ms);
-	return u->batch_outdated ? 0 : record_batch(p, e);
+	if (!u->batch_outdated)
+		return record_batch(p, e);
+	return ++p->outdated < OUTDATED_MAX ? 0
+					    : err_set(e, ERR_BUSY,
+						      "other clients keep changing its rows; try "
+						      "again when they write less");
 }
 
 /* Returns 1 if it has undone anything. */

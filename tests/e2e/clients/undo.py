@@ -5,6 +5,7 @@ import os
 import random
 import re
 import shlex
+import signal
 import subprocess
 import sys
 import threading
@@ -267,6 +268,23 @@ def interrupted(n=3000):
     cluster.run("start", leader)
 
 
+def stopped_midway(n=3000):
+    db = Database("halfway")
+    db.write("CREATE TABLE t(id INT PRIMARY KEY, n INT)")
+    db.fill("t", n, "i, 0")
+    seq = db.write("UPDATE t SET n = 1")
+    db.sql("BEGIN")
+    db.sql("UPDATE t SET n = 2 WHERE id = 1")
+    command = [cluster.drover, "-c", cluster.ini, "undo", str(seq), "-d", db.name, "--yes"]
+    with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as undo:
+        eventually(lambda: db.read(f"SELECT n FROM t WHERE id = {n}"), [(0,)])
+        undo.send_signal(signal.SIGINT)
+    db.sql("ROLLBACK")
+    event = f"did not finish undoing transaction {seq}/1 in namespace {db.name}"
+    check("an undo that stops midway is an event",
+          (undo.returncode, cluster.run("logs", "--events").count(event)), (130, 1))
+
+
 def discarded_log():
     db = Database("old")
     seq = db.write("CREATE TABLE t(id INT PRIMARY KEY, n INT)", "INSERT INTO t VALUES(1, 1), (2, 2)",
@@ -291,5 +309,6 @@ dialogue()
 newest_back()
 refusals()
 cluster.run("backup", "enable", os.path.join(work, "repository"))
-for part in (drops, shared_entry, user_shard, dependent_rows, under_load, interrupted, discarded_log):
+for part in (drops, shared_entry, user_shard, dependent_rows, under_load, stopped_midway, interrupted,
+             discarded_log):
     part()
