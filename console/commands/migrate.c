@@ -100,7 +100,7 @@ static int read_options(const struct cli *cli, bool exports, struct move_options
 	if (o->forces && waits)
 		return err_set(e, ERR_INVALID,
 			       "--force does not wait; leave out --timeout and --quiet-time");
-	if ((o->checks || o->releases_log) && cli_given(cli, "skip-schema-change"))
+	if ((o->checks || o->releases_log || o->restarts) && cli_given(cli, "skip-schema-change"))
 		return err_set(e, ERR_INVALID, "--skip-schema-change has no effect on this step");
 	if (o->checks && (o->verifies || o->cuts_over))
 		return err_set(e, ERR_INVALID,
@@ -119,7 +119,8 @@ static int read_skipped(const struct cli *cli, struct position *ret_position, st
 	if (!cli_given(cli, "skip-schema-change") ||
 	    (!text[strspn(text, "0123456789:")] &&
 	     sscanf(text, "%19" SCNu64 ":%19" SCNu64 "%c", &ret_position->file,
-		    &ret_position->offset, &more) == 2))
+		    &ret_position->offset, &more) == 2 &&
+	     ret_position->offset))
 		return 0;
 	return err_set(e, ERR_INVALID,
 		       "--skip-schema-change takes the position from the error, such as 12:4711");

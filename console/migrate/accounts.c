@@ -43,6 +43,11 @@ static bool is_refusal(int rc, const struct err *e)
 	return rc && e->detail.number && !remote_may_retry(e);
 }
 
+static bool is_local(const struct accounts_job *j, const struct listed_account *a)
+{
+	return !migration_exports(j->m) && strcmp(a->host, "localhost") == 0;
+}
+
 static const char *why_not_kept(const struct accounts_job *j, const struct listed_account *a)
 {
 	bool native = strcmp(a->plugin, ACCOUNTS_NATIVE) == 0;
@@ -207,9 +212,8 @@ static void list_losses(struct accounts_job *j, const struct listed_account *a,
 		warn(j, "; its resource limits and password policy do not apply");
 	if (a->needs_tls && j->password_kept)
 		warn(j, "; it needs no TLS on a node's own machine, or to reach a proxy");
-	if (strcmp(a->host, "localhost") == 0 && !migration_exports(j->m))
-		warn(j, "; it can log in only on a node's own machine, and not through a proxy, "
-			"which needs an account for any host");
+	if (is_local(j, a))
+		warn(j, "; " ACCOUNTS_LOCAL_WARNING);
 }
 
 static int copy_account(struct accounts_job *j, const struct listed_account *a,
@@ -258,11 +262,12 @@ static int report_copy(struct accounts_job *j, const struct listed_account *a, j
 	if (rc == 0 && is_eligible(j, a))
 		rc = copy_account(j, a, &rights, e);
 	rights_done(&rights);
-	if (rc == 0 && json_array_append_new(
-			       report, json_pack("{s:s++,s:b,s:b,s:b,s:o}", "account", a->user, "@",
-						 a->host, "exists", j->exists, "password_kept",
-						 j->password_kept, "needs_attention", !j->complete,
-						 "message", json_text(buf_slice(&j->message)))))
+	if (rc == 0 &&
+	    json_array_append_new(
+		    report, json_pack("{s:s++,s:b,s:b,s:b,s:b,s:o}", "account", a->user, "@",
+				      a->host, "exists", j->exists, "local", is_local(j, a),
+				      "password_kept", j->password_kept, "needs_attention",
+				      !j->complete, "message", json_text(buf_slice(&j->message)))))
 		rc = err_set(e, ERR_NOMEM, "no memory for the list of accounts");
 	return rc;
 }

@@ -13,8 +13,13 @@
 
 #include <jansson.h>
 
-/* Safe to repeat. *ret_accounts is an array; each element has "account", "exists", "password_kept",
- * "needs_attention", and a one-line "message" that says what was done and what is left to do. */
+#define ACCOUNTS_LOCAL_WARNING                                                                 \
+	"it can log in only on a node's own machine, and not through a proxy, which needs an " \
+	"account for any host"
+
+/* Safe to repeat. *ret_accounts is an array; each element has "account", "exists", "local",
+ * "password_kept", "needs_attention", and a one-line "message" that says what was done and what is
+ * left to do. */
 int accounts_copy(const struct migration *m, json_t **ret_accounts, struct err *e);
 /* The same report, without changing anything. */
 int accounts_preview(const struct migration *m, json_t **ret_accounts, struct err *e);

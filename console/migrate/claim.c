@@ -93,20 +93,26 @@ static int try_role(const struct migration *m, struct remote *target, const char
 	return rc;
 }
 
-static int refuse(const char *database, pid_t holder, struct err *e)
+static int refuse(const char *database, pid_t holder, bool follows, struct err *e)
 {
 	char who[64] = "a command on another machine";
 
 	if (holder)
 		snprintf(who, sizeof who, "process %d", holder);
+	if (!follows)
+		return err_set(e, ERR_REFUSED,
+			       "%s has been working on %s for too long to wait for it; try again "
+			       "later, or stop it if it hangs",
+			       who, database);
 	return err_set(e, ERR_REFUSED,
 		       "%s is already copying or following %s, and only one may; stop it first. "
 		       "--verify and --cutover work beside it",
 		       who, database);
 }
 
+/* With wait_ms 0, it waits only until a dead holder's token has expired. */
 static int take_role(const struct migration *m, struct remote *target, const char *role,
-		     bool gives_up, struct err *e)
+		     uint64_t wait_ms, struct err *e)
 {
 	uint64_t start_ms = clock_mono_ms();
 	pid_t holder;
@@ -116,9 +122,9 @@ static int take_role(const struct migration *m, struct remote *target, const cha
 		while ((rc = try_role(m, target, m->databases[i], role, &holder, e)) ==
 			       ERR_LOCKED &&
 		       !cli_interrupted()) {
-			if (gives_up &&
-			    clock_mono_ms() - start_ms > (holder ? CLOSING_MS : EXPIRY_MS))
-				return refuse(m->databases[i], holder, e);
+			uint64_t expiry_ms = holder ? CLOSING_MS : EXPIRY_MS;
+			if (clock_mono_ms() - start_ms > (wait_ms ? wait_ms : expiry_ms))
+				return refuse(m->databases[i], holder, !wait_ms, e);
 			progress_tell(m->progress, "waiting: %s", e->text);
 			cli_sleep_ms(POLL_MS);
 		}
@@ -138,12 +144,12 @@ static int leave_role(const struct migration *m, struct remote *target, const ch
 
 int claim_follow(const struct migration *m, struct remote *target, struct err *e)
 {
-	return take_role(m, target, "follower", true, e);
+	return take_role(m, target, "follower", 0, e);
 }
 
-int claim_acquire(const struct migration *m, struct remote *target, struct err *e)
+int claim_acquire(const struct migration *m, struct remote *target, uint64_t wait_ms, struct err *e)
 {
-	if (take_role(m, target, "waiter", false, e) || take_role(m, target, "owner", false, e))
+	if (take_role(m, target, "waiter", wait_ms, e) || take_role(m, target, "owner", wait_ms, e))
 		return e->code;
 	return leave_role(m, target, "waiter", e);
 }

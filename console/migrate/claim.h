@@ -14,14 +14,17 @@
 
 #include "console/migrate/migration.h"
 
+#define CLAIM_WAIT_MS (10 * 60 * 1000) /* the owner may be in a long schema change */
+
 /* Sets m->token, which ends with this connection. */
 int claim_new_token(struct migration *m, struct remote *target, struct err *e);
 
 /* ERR_REFUSED: another command copies or follows one of the databases. */
 int claim_follow(const struct migration *m, struct remote *target, struct err *e);
 
-/* Waits until this command is the owner, or is interrupted. */
-int claim_acquire(const struct migration *m, struct remote *target, struct err *e);
+/* Waits until this command is the owner, or is interrupted. ERR_REFUSED: after wait_ms. */
+int claim_acquire(const struct migration *m, struct remote *target, uint64_t wait_ms,
+		  struct err *e);
 int claim_release(const struct migration *m, struct remote *target, struct err *e);
 /* Whether another command waits for a turn, or has taken over. */
 int claim_is_wanted(const struct migration *m, struct remote *target, bool *ret_wanted,

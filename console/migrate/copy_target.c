@@ -58,10 +58,13 @@ static int send_statement(struct remote *r, const struct buf *sql, struct err *e
 static int await_response(const struct copy_target *t, struct remote *r, struct err *e)
 {
 	struct pollfd socket = {.fd = maria.socket(r->link.connection), .events = POLLIN};
+	uint64_t start_ms = clock_mono_ms();
 
 	do {
 		if (cli_interrupted())
 			return interrupted(e);
+		if (clock_mono_ms() - start_ms > REMOTE_RESPONSE_MS)
+			return err_set(e, ERR_TIMEOUT, "%s does not respond", r->side->name);
 		t->waiting(t->ctx);
 	} while (poll(&socket, 1, PAUSE_MS) <= 0);
 	if (maria.read_response(r->link.connection)) {

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #define OUTAGES_MAX 5
+#define OUTDATED_MAX 200 /* attempts in one outage */
 #define FIRST_CONNECTION_MS 5000
 
 static void print_line(FILE *f, const char *text)
@@ -213,6 +214,9 @@ static int attempt(struct move *v, struct err *e)
 		return release_log(v, e);
 	if (connect_both(v, e))
 		return e->code;
+	if (!v->has_checked_flags && move_check_flags(v, e))
+		return e->code;
+	v->has_checked_flags = true;
 	if (o->checks)
 		return move_check(v, e);
 	if (claim_new_token(&v->m, &v->target, e) ||
@@ -248,8 +252,11 @@ static int persist(struct move *v, struct err *e)
 		if (outages == 0 || now_ms - start_ms > MOVE_OUTAGE_MS) {
 			outages++;
 			outage_ms = now_ms;
+			outdated = outdated > 0;
 			reported[0] = 0;
 		}
+		if (outdated > OUTDATED_MAX)
+			return err_wrap(e, "giving up after %d attempts", OUTDATED_MAX);
 		if (!(v->o->follows && v->connected) &&
 		    (outages > OUTAGES_MAX ||
 		     now_ms - outage_ms > (v->connected ? MOVE_OUTAGE_MS : FIRST_CONNECTION_MS)))

@@ -49,13 +49,13 @@ static int freeze(struct move *v, struct err *e)
 	return 0;
 }
 
-/* Another command may have finished the cutover, or be about to; the claim waits for that. A target
- * that cannot be reached does not keep the application from the cluster. */
+/* Another command may have finished the cutover, or be about to; the claim waits for that. Only the
+ * target can tell, so without it the cluster stays read-only. */
 static int exclude_finished(struct move *v, struct err *e)
 {
-	if (remote_open(&v->target, v->m.target, NULL, e) == 0 &&
-	    (claim_new_token(&v->m, &v->target, e) || claim_acquire(&v->m, &v->target, e) ||
-	     move_read_bookmarks(v, e)))
+	if (remote_open(&v->target, v->m.target, NULL, e) ||
+	    claim_new_token(&v->m, &v->target, e) ||
+	    claim_acquire(&v->m, &v->target, CLAIM_WAIT_MS, e) || move_read_bookmarks(v, e))
 		return e->code;
 	for (size_t i = 0; i < v->m.databases_n; i++) {
 		if (v->bookmarks[i].phase == MIGRATION_CUT_OVER)
@@ -77,9 +77,9 @@ void move_thaw(struct move *v)
 	}
 	if (rc)
 		move_warn(v,
-			  "the cluster's databases are still read-only; repeat --cutover, or run "
-			  "ALTER NAMESPACE "
-			  "... WITH (ACCESS = 'READ_WRITE'): %s",
+			  "the cluster's databases are still read-only; repeat --cutover, or if no "
+			  "other command has finished it, run ALTER NAMESPACE ... WITH (ACCESS = "
+			  "'READ_WRITE'): %s",
 			  e.text);
 	else if (v->frozen)
 		move_warn(v, "there was no cutover, and the cluster accepts writes again");
@@ -91,21 +91,23 @@ static int await_stop(struct move *v, struct err *e)
 	uint64_t start_ms = clock_mono_ms(), remind_ms = start_ms, compared = UINT64_MAX;
 	/* Without a log, only the comparison can find a write during the quiet time. */
 	uint64_t compare_ms = move_has_log(v) ? v->o->quiet_ms / 4 : v->o->quiet_ms;
+	uint64_t seen = v->transactions; /* a comparison applies changes too */
 	char caveat[ERR_TEXT_MAX];
 
 	for (v->changed_ms = start_ms; !cli_interrupted(); cli_sleep_ms(POLL_MS)) {
-		uint64_t now_ms = clock_mono_ms(), before = v->transactions;
+		uint64_t now_ms = clock_mono_ms();
 		struct err why = {0};
 		int busy = writers_find(&v->m, &v->source, caveat, &why);
 		if (busy && busy != ERR_LOCKED)
 			return (*e = why).code;
 		if (move_has_log(v) && move_catch_up(v, NULL, e))
 			return e->code;
-		if (!busy && v->transactions != before)
+		if (!busy && v->transactions != seen)
 			busy = err_set(&why, ERR_LOCKED,
 				       "writes are still arriving; read_only does not stop "
 				       "privileged accounts, "
 				       "replication or other Galera nodes");
+		seen = v->transactions;
 		if (busy && !move_has_log(v))
 			v->changed_ms = now_ms;
 		uint64_t quiet_ms = clock_elapsed(v->changed_ms, now_ms);
@@ -175,6 +177,12 @@ static int salvage(struct move *v, struct err *e)
 	/* This ends a transaction that the applier has left open. */
 	if (move_release(v, e) || move_acquire(v, e))
 		return e->code;
+	/* Meanwhile, a cutover that has failed may have had its turn and opened the cluster. */
+	if (v->source.link.connection && migration_exports(&v->m) && freeze(v, e)) {
+		if (cli_interrupted())
+			return e->code;
+		move_warn(v, "the cluster may still accept writes: %s", e->text);
+	}
 	for (size_t i = 0; i < v->m.databases_n; i++) {
 		if (v->bookmarks[i].applied.parts)
 			move_warn(v, "%s has only a part of the transaction after %s",
@@ -256,11 +264,9 @@ static int watch(struct move *v, uint64_t ms, struct err *e)
 	uint64_t end_ms = clock_mono_ms() + ms;
 	struct positions seen = move_applied(v);
 
-	if (!v->source.link.connection)
-		return 0;
-	if (!move_has_log(v)) {
-		move_warn(v, "later writes to %s cannot be detected without its binary log",
-			  v->m.source->name);
+	if (!v->source.link.connection || !move_has_log(v)) {
+		move_warn(v, "later writes to %s cannot be detected without its %s",
+			  v->m.source->name, migration_exports(&v->m) ? "log" : "binary log");
 		return 0;
 	}
 	for (bool last = false; !last;) {

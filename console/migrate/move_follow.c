@@ -14,9 +14,12 @@
 
 int move_acquire(struct move *v, struct err *e)
 {
+	uint64_t wait_ms = v->o->timeout_ms > CLAIM_WAIT_MS ? v->o->timeout_ms : CLAIM_WAIT_MS;
+
 	if (v->owns)
 		return 0;
-	if (claim_acquire(&v->m, &v->target, e))
+	/* A follower has no end of its own, and must outlast a cutover that waits and fails. */
+	if (claim_acquire(&v->m, &v->target, v->o->follows ? UINT64_MAX : wait_ms, e))
 		return e->code;
 	v->owns = true;
 	for (size_t i = 0; i < v->m.databases_n; i++) {
@@ -126,11 +129,19 @@ int move_catch_up(struct move *v, const struct positions *until, struct err *e)
 	if (move_acquire(v, e) ||
 	    (!until && changes_of(v->m.source)->end(&v->m, &v->source, &end, e)))
 		return e->code;
-	do {
+	for (uint64_t heard_ms = clock_mono_ms();;) {
+		const struct apply_status before = v->status;
 		if (step(v, until ? until : &end, e))
 			return e->code;
-	} while (!v->status.reached);
-	return 0;
+		if (v->status.reached)
+			return 0;
+		if (!v->status.idle || v->status.rows != before.rows ||
+		    changes_precede(&v->m, &before.applied, &v->status.applied))
+			heard_ms = clock_mono_ms();
+		else if (clock_mono_ms() - heard_ms > MOVE_OUTAGE_MS)
+			return err_set(e, ERR_TIMEOUT, "%s has stopped sending its log",
+				       v->m.source->name);
+	}
 }
 
 int move_follow(struct move *v, struct err *e)

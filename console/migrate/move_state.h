@@ -28,7 +28,7 @@ struct move {
 	uint64_t report_ms, retain_ms;
 
 	/* These last for the run. */
-	bool connected, copied, has_accounts, verified, differs;
+	bool connected, has_checked_flags, copied, has_accounts, verified, differs;
 	uint64_t frozen; /* a bit for each database that an unfinished cutover has made read-only */
 	uint64_t transactions, rows, changed_ms;
 };
@@ -53,6 +53,12 @@ bool move_has_log(const struct move *v);
 int move_set_access(struct remote *r, const char *database, const char *access, struct err *e);
 int move_has_access(struct remote *r, const char *database, const char *access, bool *ret_has,
 		    struct err *e);
+
+/* move_flags.c */
+
+/* ERR_INVALID: a flag can have no effect on these databases. One that an earlier run of the same
+ * command has used up is accepted. */
+int move_check_flags(struct move *v, struct err *e);
 
 /* move_start.c */
 

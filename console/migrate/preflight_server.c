@@ -446,6 +446,35 @@ static int preview_accounts(struct preflight *p, json_t **ret_accounts, struct e
 	return rc == ERR_AUTH ? 0 : rc;
 }
 
+/* Without --users the operator creates the accounts, most likely as they are in the source. */
+static int check_local_accounts(struct preflight *p, struct err *e)
+{
+	json_t *accounts = NULL, *account;
+	size_t i;
+	int rc = accounts_preview(p->m, &accounts, e);
+
+	preflight_about(p, "%s", p->server.side->name);
+	if (rc && !remote_may_retry(e)) {
+		preflight_add(p, FINDING_NOTE, "give the application an account for any host",
+			      "the accounts could not be read; one such as shop@localhost cannot "
+			      "log in through a proxy");
+		return 0;
+	}
+	json_array_foreach(accounts, i, account)
+	{
+		const char *name = json_field_text(account, "account");
+		preflight_about(p, "account %s", name);
+		if (json_is_true(json_object_get(account, "local")) &&
+		    strcmp(name, "root@localhost") != 0)
+			preflight_add(
+				p, FINDING_WARNING,
+				"create it in the cluster with the host '%' before the cutover",
+				ACCOUNTS_LOCAL_WARNING);
+	}
+	json_decref(accounts);
+	return rc;
+}
+
 int preflight_accounts(struct preflight *p, struct err *e)
 {
 	struct remote_rows definers;
@@ -454,6 +483,8 @@ int preflight_accounts(struct preflight *p, struct err *e)
 
 	if (rc == 0 && p->m->copies_users)
 		rc = preview_accounts(p, &accounts, e);
+	else if (rc == 0 && p->scope == PREFLIGHT_ALL && !migration_exports(p->m))
+		rc = check_local_accounts(p, e);
 	for (size_t i = 0; i < definers.n && rc == 0; i++)
 		rc = check_definer(p, remote_text(&definers, i, 0), remote_text(&definers, i, 1),
 				   accounts, e);

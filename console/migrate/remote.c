@@ -9,7 +9,6 @@
 #include <netinet/tcp.h>
 
 /* A schema change can take hours, so a dead machine is detected by TCP's keepalive instead. */
-#define RESPONSE_MS (24 * 3600 * 1000)
 #define KEEPALIVE_SECONDS 5
 #define KEEPALIVE_PROBES 3
 
@@ -56,8 +55,8 @@ int remote_open(struct remote *r, const struct side *side, const char *database,
 {
 	*r = (struct remote){.side = side};
 	int rc = side->flavor == FLAVOR_DROVER
-			 ? login_to_cluster(side->cli, database, RESPONSE_MS, &r->link, e)
-			 : mysql_link_connect(&r->link, &side->address, RESPONSE_MS, e);
+			 ? login_to_cluster(side->cli, database, REMOTE_RESPONSE_MS, &r->link, e)
+			 : mysql_link_connect(&r->link, &side->address, REMOTE_RESPONSE_MS, e);
 
 	if (rc == 0) {
 		keep_alive(maria.socket(r->link.connection));

@@ -20,6 +20,7 @@
 #define REMOTE_SQL_MODE "STRICT_ALL_TABLES," REMOTE_LAX_MODE
 #define REMOTE_NAME_SIZE 260 /* 64 characters */
 #define REMOTE_SQL_BYTES_MAX (80u << 20)
+#define REMOTE_RESPONSE_MS (24 * 3600 * 1000) /* an index may take hours */
 
 enum flavor { FLAVOR_MYSQL, FLAVOR_MARIADB, FLAVOR_DROVER };
 

@@ -100,11 +100,15 @@ definitions() {
 		ALTER TABLE t COMMENT 'it''s é'; CREATE TABLE u LIKE t; CREATE TABLE s(PRIMARY KEY (id)) SELECT id, UUID() AS r FROM t"
 	arrives 'an online schema change, and CREATE TABLE ... SELECT' 'SELECT * FROM t JOIN s USING (id) ORDER BY id'
 
-	change 'ALTER TABLE s ADD x INT AUTO_INCREMENT UNIQUE; ALTER TABLE s ADD y INT; UPDATE s SET x = -id'
+	change 'UPDATE s SET r = UUID(); ALTER TABLE s ADD x INT AUTO_INCREMENT UNIQUE; ALTER TABLE s ADD y INT; UPDATE s SET x = -id'
 	stops 'new numbers for old rows are refused' 'not in the log.*--skip-schema-change [0-9]+:[0-9]+'
 	[[ $err =~ change\ ([0-9]+:[0-9]+) ]] && position=${BASH_REMATCH[1]}
 	tamper 'ALTER TABLE s ADD x INT'
 	arrives 'only that change is skipped' 'SELECT * FROM s ORDER BY id' --skip-schema-change "$position"
+	arrives 'and the command can be repeated' 'SELECT * FROM s ORDER BY id' --skip-schema-change "$position"
+	for wrong in "${position%:*}:$((${position#*:} - 1))" "${position%:*}:99999999" 99:4; do
+		run_is 2 "a position without a schema change is rejected: $wrong" move --skip-schema-change "$wrong"
+	done
 
 	change 'ALTER TABLE s ADD z INT DEFAULT 4'
 	tamper 'ALTER TABLE s ADD z INT'

@@ -68,6 +68,11 @@ is "$code" 0 'a sound database passes'
 unlike "$found" '^[a-z]+ (table|view|trigger|procedure|statement|definer) ' 'without findings about its objects'
 finds 'note database good_db: there are no statement digests' 'the lack of digests is noted'
 
+must_on_server 'CREATE USER shop@localhost; GRANT SELECT ON good_db.* TO shop@localhost'
+check import root good_db
+finds 'warning account shop@localhost: .*not through a proxy' 'a local account is reported without --users too'
+before=$(both_sides)
+
 check import root bad,a%20b,mysql,missing
 is "$code" 8 'errors fail the check'
 finds 'error table bad.t: .* => rename it' 'names that differ only in case'

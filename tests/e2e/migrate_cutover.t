@@ -27,6 +27,8 @@ fails 8 'exists in the cluster' "another's database is not overwritten" import "
 fails 8 'is not empty' 'which the check reports' import "$URL/taken" --check
 fails 7 own 'but it can be compared' import "$URL/taken" --verify
 
+fails 2 'no effect' '--force needs a cutover or a return' import "$URL/a,b" --force
+fails 2 'no effect' 'a new copy has no schema change to skip' import "$URL/a,b" --skip-schema-change 1:4
 start_follower import a,b -o json
 wait_for 120 grep -q '"event":"following".*"lag_ms"' "$WORK/follower.out"
 fails 8 "process $FOLLOWER is already" 'a second follower is refused' import "$URL/b" --follow
@@ -106,6 +108,14 @@ kill -TERM "$FOLLOWER"
 stop_follower CONT
 like "$code: $err" '^130: .*accepts writes again' 'an interruption undoes that'
 holds 'so the application goes on' is_open a
+stall_cutover
+kill_server KILL
+kill -TERM "$FOLLOWER"
+stop_follower CONT
+like "$code: $err" '^130: .*still read-only' 'but not if the server cannot say whether the cutover is done'
+holds 'which keeps the cluster read-only' is_closed a
+revive_server
+must_on_cluster "ALTER NAMESPACE a WITH (ACCESS = 'READ_WRITE'); ALTER NAMESPACE b WITH (ACCESS = 'READ_WRITE')"
 stall_cutover
 run_is 0 'another command takes the databases back' d export "$URL/a,b" --cutover
 kill -TERM "$FOLLOWER"
