@@ -231,7 +231,8 @@ int set_for_statement(const struct ast *x, struct variables *v, struct err *e)
 			return my_refuse(e, 1235, "42000",
 					 "This version of drover doesn't yet support 'expressions "
 					 "in SET STATEMENT'");
-		if (v->defaults.rejects && ignored_settings_check(v, name, &value, e))
+		if (v->defaults.rejects &&
+		    ignored_settings_check(v, name, &value, e) != IGNORED_NOT)
 			return ERR_REFUSED;
 		rc = variables_set(v, name, &value, e);
 	}

@@ -60,7 +60,7 @@ like "$(m recorded -e 'ALTER TABLE moments MODIFY ts TIMESTAMP NOT NULL')" "ERRO
 	'NULL does not become the current time'
 like_without "$(m recorded -e 'SHOW CREATE VIEW portable')" trio recorded \
 	"a view's definition does not name its own database"
-like "$(m --show-warnings -e "SET sql_mode = 'ALLOW_INVALID_DATES'")" '1235.*no effect' 'a mode without effect is rejected'
+like "$(m --show-warnings -e "SET sql_mode = 'ALLOW_INVALID_DATES'")" 'Warning.*no effect' 'a mode without effect gives a warning'
 like "$(m --show-warnings -e "SELECT FORMAT(1234.5, 1, 'de')")" "1649.*Unknown locale: 'de'" 'so does an unknown locale'
 is "$(m --show-warnings -e "SELECT FORMAT(1234.5, 1, 'ja_JP')")" 1,234.5 'but no known one'
 load() { m recorded --local-infile -e "SET GLOBAL local_infile = 1; LOAD DATA LOCAL INFILE '/dev/null' INTO TABLE $1"; }

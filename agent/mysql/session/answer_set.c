@@ -110,19 +110,20 @@ static bool also_sets(const struct plan *d, const char *wanted)
 	return false;
 }
 
-/* A value that would be ignored is an error. It is only a warning if a tool would fail otherwise:
- * mysqldump writes gtid_purged, and `mysql --safe-updates` sets max_join_size when it connects. */
+/* `mysql --safe-updates` sets max_join_size when it connects, and only gets a warning. */
 static int check_effect(struct mysql_session *s, const char *name, const struct value *v,
 			struct err *e)
 {
 	const char *plain = name + (is_global(name) ? 9 : 2);
+	enum ignored_verdict verdict =
+		ignored_settings_check(&s->variables, slice_str(plain), v, e);
 
-	if (ignored_settings_check(&s->variables, slice_str(plain), v, e) == 0)
+	if (verdict == IGNORED_NOT)
 		return 0;
-	bool of_tool = strcasecmp(plain, "gtid_purged") == 0 ||
-		       (strcasecmp(plain, "max_join_size") == 0 &&
-			also_sets(&s->run.d, "@@sql_safe_updates"));
-	if (s->variables.defaults.rejects && !of_tool && !may_restore_settings(s))
+	bool of_client = strcasecmp(plain, "max_join_size") == 0 &&
+			 also_sets(&s->run.d, "@@sql_safe_updates");
+	if (verdict == IGNORED_FAILS && s->variables.defaults.rejects && !of_client &&
+	    !may_restore_settings(s))
 		return ERR_REFUSED;
 	warnings_add(&s->warnings, WARNING_WARNING, 1235, slice_str(e->text));
 	return 0;

@@ -47,34 +47,37 @@ static bool adds_padding(const struct variables *v, struct buf *value)
 	return sql_mode_read(buf_slice(value), NULL) & ~v->modes & MODE_PAD_CHAR_TO_FULL_LENGTH;
 }
 
+/* mysqldump writes gtid_purged, and Cacti sets ALLOW_INVALID_DATES together with the modes that it
+ * depends on. Those rows come last, so that an error takes precedence. */
 static const struct ignored {
 	const char *name;
 	bool (*applies)(const struct variables *v, struct buf *value);
+	enum ignored_verdict verdict;
 	const char *what, *instead;
 } ignored[] = {
-	{"explicit_defaults_for_timestamp", is_off, "explicit_defaults_for_timestamp = OFF",
-	 "declare the defaults"},
-	{"gtid_purged", has_gtids, "gtid_purged", "there is no replication by GTID"},
-	{"innodb_stats_auto_recalc", is_off, "innodb_stats_auto_recalc = OFF",
+	{"explicit_defaults_for_timestamp", is_off, IGNORED_FAILS,
+	 "explicit_defaults_for_timestamp = OFF", "declare the defaults"},
+	{"innodb_stats_auto_recalc", is_off, IGNORED_FAILS, "innodb_stats_auto_recalc = OFF",
 	 "statistics are updated automatically"},
-	{"innodb_stats_on_metadata", is_on, "innodb_stats_on_metadata = ON", "use ANALYZE TABLE"},
-	{"max_error_count", exceeds_default, "A max_error_count above its default",
+	{"innodb_stats_on_metadata", is_on, IGNORED_FAILS, "innodb_stats_on_metadata = ON",
+	 "use ANALYZE TABLE"},
+	{"max_error_count", exceeds_default, IGNORED_FAILS, "A max_error_count above its default",
 	 "further warnings are only counted"},
-	{"max_join_size", is_limit, "max_join_size", "use max_execution_time"},
-	{"session_track_transaction_info", is_on, "session_track_transaction_info",
+	{"max_join_size", is_limit, IGNORED_FAILS, "max_join_size", "use max_execution_time"},
+	{"session_track_transaction_info", is_on, IGNORED_FAILS, "session_track_transaction_info",
 	 "use the status flags or @@in_transaction"},
-	{"sql_mode", adds_invalid_dates, "ALLOW_INVALID_DATES", "such dates stay invalid"},
-	{"sql_mode", adds_padding, "PAD_CHAR_TO_FULL_LENGTH", "use RPAD"},
-	{"updatable_views_with_limit", is_off, "updatable_views_with_limit = NO",
+	{"sql_mode", adds_padding, IGNORED_FAILS, "PAD_CHAR_TO_FULL_LENGTH", "use RPAD"},
+	{"updatable_views_with_limit", is_off, IGNORED_FAILS, "updatable_views_with_limit = NO",
 	 "such writes are always allowed"},
+	{"gtid_purged", has_gtids, IGNORED_WARNS, "gtid_purged", "there is no replication by GTID"},
+	{"sql_mode", adds_invalid_dates, IGNORED_WARNS, "ALLOW_INVALID_DATES",
+	 "such dates stay invalid"},
 };
 
-int ignored_settings_check(const struct variables *v, struct slice name, const struct value *value,
-			   struct err *e)
+enum ignored_verdict ignored_settings_check(const struct variables *v, struct slice name,
+					    const struct value *value, struct err *e)
 {
-	int rc = 0;
-
-	for (size_t i = 0; i < sizeof ignored / sizeof ignored[0] && !rc; i++) {
+	for (size_t i = 0; i < sizeof ignored / sizeof ignored[0]; i++) {
 		const struct ignored *one = &ignored[i];
 		struct err invalid;
 		struct buf text;
@@ -82,11 +85,14 @@ int ignored_settings_check(const struct variables *v, struct slice name, const s
 		if (!slice_is(name, one->name))
 			continue;
 		buf_init(&text, VARIABLE_BYTES_MAX);
-		if (setting_take(setting_find(one->name), value, &text, &invalid) == 0 &&
-		    one->applies(v, &text))
-			rc = my_refuse(e, 1235, "42000", "%s has no effect in drover: %s",
-				       one->what, one->instead);
+		bool applies = setting_take(setting_find(one->name), value, &text, &invalid) == 0 &&
+			       one->applies(v, &text);
 		buf_done(&text);
+		if (applies) {
+			my_refuse(e, 1235, "42000", "%s has no effect in drover: %s", one->what,
+				  one->instead);
+			return one->verdict;
+		}
 	}
-	return rc;
+	return IGNORED_NOT;
 }

@@ -55,7 +55,7 @@ def scopes():
 
 
 IGNORED = ("session_track_transaction_info = STATE", "explicit_defaults_for_timestamp = 0",
-           "sql_mode = 'ALLOW_INVALID_DATES'", "sql_mode = 'PAD_CHAR_TO_FULL_LENGTH'", "max_join_size = 1000",
+           "sql_mode = 'ALLOW_INVALID_DATES,PAD_CHAR_TO_FULL_LENGTH'", "max_join_size = 1000",
            "max_error_count = 1000", "updatable_views_with_limit = NO", "GLOBAL innodb_stats_on_metadata = 1",
            "GLOBAL innodb_stats_auto_recalc = 0")
 
@@ -70,7 +70,10 @@ def settings():
         s, "SET session_track_transaction_info = OFF, explicit_defaults_for_timestamp = 1, "
            "max_join_size = DEFAULT, updatable_views_with_limit = 1, "
            "GLOBAL innodb_stats_on_metadata = 0"), [])
-    for sql in "/*!50003 SET sql_mode = 'ALLOW_INVALID_DATES' */", "SET @@GLOBAL.GTID_PURGED = '+a:1-5'":
+    check("Cacti's sql_mode warns, and its other modes take effect",
+          [outcome(s, "SET sql_mode = 'ALLOW_INVALID_DATES,NO_ENGINE_SUBSTITUTION'"),
+           s("SELECT @@sql_mode LIKE '%STRICT%'")], [[1235], [(0,)]])
+    for sql in "/*!50003 SET sql_mode = 'PAD_CHAR_TO_FULL_LENGTH' */", "SET @@GLOBAL.GTID_PURGED = '+a:1-5'":
         check(f"a dump's {sql} warns", outcome(s, sql), [1235])
     must(s, "CREATE TABLE ran(a INT)",
          "CREATE EVENT once ON SCHEDULE AT NOW() DO INSERT INTO ran VALUES(1)")
