@@ -163,7 +163,7 @@ static struct typed call_of(struct emit *m, const struct match *r, const struct 
 	const struct term *texts = operands_list(m, r->texts);
 	struct typed t = typed_of(MY_DOUBLE);
 
-	t.marked = t.not_null = true;
+	t.not_null = true;
 	return totals ? VALUE(m, t, "my_relevance(%,%,%)", r->search, texts, totals)
 		      : VALUE(m, t, "my_match(%,%)", r->search, texts);
 }
