@@ -98,6 +98,44 @@ void pattern_free(struct pattern *p)
 	free(p);
 }
 
+static bool is_unicode_escape(struct slice text)
+{
+	size_t n = 2;
+
+	while (n < 6 && n < text.n && isxdigit(text.p[n]))
+		n++;
+	return n == 6 && slice_begins(text, "\\u");
+}
+
+/* Translates what the text begins with. Returns how many bytes that was. */
+static size_t put_translated(struct slice text, bool fold, struct buf *b)
+{
+	size_t n = *text.p == '\\' && text.n > 1 ? 2 : 1;
+
+	if (is_unicode_escape(text)) {
+		buf_printf(b, "\\x{%.4s}", (const char *)text.p + 2);
+		return strlen("\\u00e9");
+	}
+	bool cased = slice_begins(text, "[:upper:]") || slice_begins(text, "[:lower:]");
+	if ((cased && fold) || slice_begins(text, "[:punct:]")) {
+		buf_printf(b, "\\p{%s}", cased ? "L&" : "P");
+		return strlen("[:punct:]");
+	}
+	if (slice_begins(text, "\\Q")) { /* quoted up to \E */
+		const uint8_t *end = memmem(text.p, text.n, "\\E", 2);
+		n = end ? (size_t)(end - text.p) : text.n;
+	}
+	buf_append(b, text.p, n);
+	return n;
+}
+
+void pattern_from_icu(struct slice text, bool fold, struct buf *b)
+{
+	buf_printf(b, "(*ANY)");
+	while (text.n)
+		text = slice_from(text, put_translated(text, fold, b));
+}
+
 static int match(struct pattern *p, enum variant v, uint32_t steps_max, struct slice text,
 		 size_t from)
 {

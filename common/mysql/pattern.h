@@ -17,6 +17,10 @@ struct pattern;
 /* fold: case does not matter. ERR_INVALID: not a sound pattern; ERR_LIMIT; ERR_NOMEM. */
 int pattern_new(struct pattern **ret_pattern, struct slice text, bool fold, struct err *e);
 void pattern_free(struct pattern *p);
+/* Appends a pattern that means what `text` means to ICU, which MySQL uses: CR ends a line too,
+ * \u00e9 is a character, [:punct:] has no symbols, and with `fold`, [:upper:] and [:lower:] have
+ * both cases. Nested classes are not translated. */
+void pattern_from_icu(struct slice text, bool fold, struct buf *b);
 
 /* Finds the first match that begins at byte `from` or later: 1, 0, or ERR_LIMIT. */
 int pattern_search(struct pattern *p, struct slice text, size_t from, size_t *ret_begin,

@@ -10,12 +10,10 @@
 #include "common/mysql/json_compare.h"
 #include "common/mysql/json_path.h"
 #include "common/mysql/text.h"
-#include "common/utf8.h"
 
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 /* --- construction --- */
 
@@ -419,17 +417,6 @@ static int collate(void *unused, int a_n, const void *a, int b_n, const void *b)
 	return order;
 }
 
-/* "one" or "all"; 0: neither */
-static char one_or_all(sqlite3_value *v)
-{
-	char room[NUMBER_TEXT_MAX];
-	struct slice text = argument_text(v, room);
-	bool one = text.n == 3 && strncasecmp((const char *)text.p, "one", 3) == 0;
-	bool all = text.n == 3 && strncasecmp((const char *)text.p, "all", 3) == 0;
-
-	return one ? 'o' : all ? 'a' : 0;
-}
-
 static int check_path(sqlite3_value *v, char role, struct err *e)
 {
 	struct json_path path;
@@ -475,7 +462,7 @@ static void sure(sqlite3_context *c, int n, sqlite3_value **values)
 	struct slice text = argument_text(values[0], room);
 	int rc = role == 'd'   ? check_document(text, &e)
 		 : role != 'm' ? check_path(values[0], role, &e)
-		 : one_or_all(values[0])
+		 : json_call_mode(values[0])
 			 ? 0
 			 : my_refuse(&e, 3154, "42000",
 				     "The oneOrAll argument must be 'one' or 'all'");
@@ -496,91 +483,13 @@ static void contains_path(sqlite3_context *c, int n, sqlite3_value **values)
 
 	if (n < 3 || argument_any_null(n, values))
 		return;
-	char mode = one_or_all(values[1]);
+	char mode = json_call_mode(values[1]);
 	if (!mode || !json_call_begin(&j, c, values, 0))
 		return;
 	for (int i = 2; i < n; i++)
 		found += json_call_path(values[i], &path) && json_path_first(&path, path.n, j.root);
 	sqlite3_result_int(c, mode == 'o' ? found > 0 : found == n - 2);
 	json_tree_done(&j.tree);
-}
-
-struct search {
-	struct json_tree *tree;
-	struct slice pattern;
-	uint32_t escape;
-	bool one;
-	struct json_node *places; /* the paths found */
-};
-
-static bool matches(const struct search *s, const struct json_node *node)
-{
-	struct buf b;
-
-	if (node->kind != JSON_NODE_STRING)
-		return false;
-	buf_init(&b, node->text.n);
-	json_unescape(node->text, &b);
-	bool same = text_like(buf_slice(&b), s->pattern, s->escape, WEIGHTS_CODE_POINTS) == 1;
-	buf_done(&b);
-	return same;
-}
-
-static bool search_below(void *ctx, struct json_node *node)
-{
-	struct search *s = ctx;
-	struct buf plain, path;
-
-	if (node->kind == JSON_NODE_ARRAY || node->kind == JSON_NODE_OBJECT) {
-		for (struct json_node *m = node->first; m; m = m->next)
-			if (!search_below(s, m))
-				return false;
-		return true;
-	}
-	if (node->seen || !matches(s, node))
-		return true;
-	node->seen = true;
-	buf_init(&path, JSON_CALL_BYTES_MAX);
-	buf_init(&plain, JSON_CALL_BYTES_MAX);
-	json_path_put(node, &plain);
-	json_escape(buf_slice(&plain), &path);
-	buf_done(&plain);
-	struct json_node *place = json_tree_node(s->tree, JSON_NODE_STRING,
-						 json_tree_keep(s->tree, buf_slice(&path)));
-	buf_done(&path);
-	if (place)
-		json_node_append(s->places, place);
-	return place && !s->one;
-}
-
-/* my_json_search(doc, 'one' or 'all', pattern[, escape[, path …]]) */
-static void search(sqlite3_context *c, int n, sqlite3_value **values)
-{
-	char room[NUMBER_TEXT_MAX], other[NUMBER_TEXT_MAX];
-	struct json_path path;
-	struct json_call j;
-
-	if (n < 3 || argument_any_null(3, values))
-		return;
-	char mode = one_or_all(values[1]);
-	if (!mode || !json_call_begin(&j, c, values, 0))
-		return;
-	struct search s = {.tree = &j.tree,
-			   .pattern = argument_text(values[2], room),
-			   .escape = '\\',
-			   .one = mode == 'o',
-			   .places = json_tree_node(&j.tree, JSON_NODE_ARRAY, slice_of("", 0))};
-	if (n > 3 && !argument_null(values[3]))
-		utf8_next(argument_text(values[3], other), &s.escape);
-	if (s.places && n < 5)
-		search_below(&s, j.root);
-	for (int i = 4; i < n && s.places && !(s.one && s.places->n > 0); i++)
-		if (json_call_path(values[i], &path))
-			json_path_find(&path, j.root, search_below, &s);
-	struct json_node *places = s.places;
-	json_call_finish(&j, !places || places->n == 0 ? NULL
-			     : places->n == 1	       ? places->first
-						       : places);
 }
 
 /* my_json_merge_preserve, my_json_merge_patch */
@@ -662,7 +571,6 @@ static const struct function_row rows[] = {
 	{"my_json_overlaps", 2, compare, "overlaps", false},
 	{"my_json_equals", 2, compare, "equals", false},
 	{"my_json_contains_path", -1, contains_path, NULL, false},
-	{"my_json_search", -1, search, NULL, false},
 	{"my_json_merge_preserve", -1, merge, NULL, false},
 	{"my_json_merge_patch", -1, merge, "patch", false},
 	{"my_json_compact", 1, layout, "compact", false},

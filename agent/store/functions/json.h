@@ -7,6 +7,7 @@
 int functions_register_json(sqlite3 *db, struct err *e);
 extern const struct function_row json_change_functions[];
 extern const struct function_row json_members_functions[];
+extern const struct function_row json_search_functions[];
 extern const struct function_row json_table_functions[];
 
 #endif

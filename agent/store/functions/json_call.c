@@ -2,6 +2,8 @@
 
 #include "common/mysql/json_canonical.h"
 
+#include <strings.h>
+
 bool json_call_begin(struct json_call *j, sqlite3_context *c, sqlite3_value **values, int at)
 {
 	char room[NUMBER_TEXT_MAX];
@@ -72,4 +74,14 @@ bool json_call_path(sqlite3_value *v, struct json_path *ret)
 	/* The path's keys point into the text, which a number would not have. */
 	return (sqlite3_value_type(v) == SQLITE_TEXT || argument_is_binary(v)) &&
 	       json_path_read(argument_text(v, NULL), ret);
+}
+
+char json_call_mode(sqlite3_value *v)
+{
+	char room[NUMBER_TEXT_MAX];
+	struct slice text = argument_text(v, room);
+	bool one = text.n == 3 && strncasecmp((const char *)text.p, "one", 3) == 0;
+	bool all = text.n == 3 && strncasecmp((const char *)text.p, "all", 3) == 0;
+
+	return one ? 'o' : all ? 'a' : 0;
 }

@@ -25,5 +25,7 @@ void json_call_finish(struct json_call *j, struct json_node *result);
 /* Converts a value to a node. NULL: out of memory, which json_call_finish reports. */
 struct json_node *json_call_node(struct json_tree *t, sqlite3_value *v);
 bool json_call_path(sqlite3_value *v, struct json_path *ret);
+/* 'o' for "one", 'a' for "all", and else 0. */
+char json_call_mode(sqlite3_value *v);
 
 #endif

@@ -149,7 +149,21 @@ static void replace(sqlite3_context *c, int n, sqlite3_value **values)
 	result_text(c, &b);
 }
 
+/* my_icu_pattern(pattern, fold): one of MySQL's patterns, for the functions above */
+static void from_icu(sqlite3_context *c, int n, sqlite3_value **values)
+{
+	char room[NUMBER_TEXT_MAX];
+	struct buf b;
+
+	if (argument_any_null(n, values))
+		return;
+	result_init(c, &b);
+	pattern_from_icu(argument_text(values[0], room), sqlite3_value_int(values[1]) != 0, &b);
+	result_text(c, &b);
+}
+
 const struct function_row pattern_functions[] = {
+	{"my_icu_pattern", 2, from_icu, NULL, false},
 	{"my_like", 2, like, NULL, false},
 	{"my_like", 3, like, NULL, false},
 	{"my_like_ci", 2, like, "fold", false},
