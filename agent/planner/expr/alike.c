@@ -54,6 +54,9 @@ static const struct term *convert(struct emit *m, struct typed t, struct typed a
 			return t.term;
 		return TERM(m, my_type_binary(all.type) ? "my_as_binary(%)" : "my_as_char(%)", t);
 	}
+	if (typed_is_json(m, t) && typed_is_text(all) && all.type.base != MY_JSON &&
+	    emit_is_revised(m))
+		return TERM(m, "my_as_char(%)", t); /* JSON functions must see a string */
 	if (typed_is_single(t) && all.type.base == MY_DOUBLE)
 		return TERM(m, "my_single(%)", t);
 	if (typed_is_null(t) || t.type.base == MY_UNKNOWN)
@@ -131,8 +134,11 @@ struct typed alike_end(struct emit *m, const struct alike *given)
 	struct term *list = term_list(m, "");
 	uint32_t length = 0;
 
-	all.hex = a->keeps_hex && my_type_binary(all.type) && emit_is_revised(m);
+	all.hex = a->chooses && my_type_binary(all.type) && emit_is_revised(m);
+	all.of_json = a->chooses && typed_is_text(all) && emit_is_revised(m);
 	for (const struct alike_part *p = a->first; p; p = p->next) {
+		all.of_json &= typed_is_json(m, p->value) || p->value.of_json ||
+			       typed_is_number(p->value) || typed_is_null(p->value);
 		uint32_t n = typed_length(p->value);
 		length = n > length ? n : length;
 		all.hex &= p->value.hex || typed_is_null(p->value);

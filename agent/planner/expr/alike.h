@@ -6,7 +6,8 @@
 
 /* Begins as {0}. */
 struct alike {
-	bool keeps_hex; /* IF and CASE: a choice among literals such as 0x10 can be a number too */
+	bool chooses; /* IF and CASE: as a number, the result is that of the chosen 0x10 or JSON
+			 value */
 	struct alike_part *first, *last;
 	bool has_value; /* one of them is never NULL */
 	bool compares;	/* GREATEST, LEAST */

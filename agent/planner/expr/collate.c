@@ -1,5 +1,6 @@
 #include "agent/planner/expr/collate.h"
 
+#include "agent/planner/context/param.h"
 #include "agent/planner/expr/call/call.h"
 #include "common/mysql/encoding.h"
 
@@ -451,6 +452,27 @@ struct typed collate_bytes(struct emit *m, struct typed t)
 		return t;
 	t.type = my_type(MY_VARBINARY);
 	return t;
+}
+
+bool collate_restores(const struct emit *m, struct my_type column)
+{
+	return my_type_binary(column) && emit_is_revised(m) &&
+	       collate_charset(collate_text(m).type);
+}
+
+struct typed collate_parameter(struct emit *m, struct typed t, struct my_type column)
+{
+	const struct plan_session *s = m->c->session;
+
+	if (!t.param || !t.node || t.node->kind != AST_PARAM || !collate_restores(m, column))
+		return t;
+	m->d->uncacheable = true;
+	if (t.node->number >= s->params_n || s->params[t.node->number].long_data)
+		return t;
+
+	unsigned type = s->params[t.node->number].type & 0xff;
+	bool string = type == TYPE_VARCHAR || type == TYPE_VAR_STRING || type == TYPE_STRING;
+	return string ? typed_with(collate_text(m), t.term) : t;
 }
 
 struct typed collate_decode(struct emit *m, struct typed bytes, struct typed text)

@@ -79,4 +79,10 @@ void collate_require(struct emit *m, uint16_t collation);
 /* collation_connection, or that of the view or stored program which is being planned. */
 uint16_t collate_connection(const struct emit *m);
 
+/* The session has converted the client's strings to UTF-8. Does a column of this type need the
+ * bytes that were sent? */
+bool collate_restores(const struct emit *m, struct my_type column);
+/* For such a column, gives a parameter that was converted the connection's character set. */
+struct typed collate_parameter(struct emit *m, struct typed t, struct my_type column);
+
 #endif

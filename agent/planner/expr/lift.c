@@ -376,7 +376,7 @@ void lift_stored(struct emit *m, const struct ast *x, const struct my_column *co
 	struct value unused;
 
 	wanted.use = column->flags & MY_FREE || clock_shifts(m, column) ? LIFT_PINNED : LIFT_STORED;
-	if (wanted.binary && !my_type_binary(type))
+	if (wanted.binary ? !my_type_binary(type) : collate_restores(m, type))
 		wanted.use = LIFT_PINNED;
 	wanted.type = type;
 	wanted.exact = constant_is_exact_for(m, type);

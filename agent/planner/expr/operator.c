@@ -166,6 +166,13 @@ static uint32_t whole_groups(uint32_t digits)
 	return (digits + 8) / 9 * 9;
 }
 
+uint8_t operator_quotient_scale(struct typed t)
+{
+	uint32_t digits = whole_groups(t.type.scale);
+
+	return (uint8_t)(digits <= SCALE_MAX ? digits : t.type.scale);
+}
+
 /* MySQL divides in groups of nine digits, and later operations see them all. */
 static uint32_t quotient_digits(const struct emit *m, struct typed a, struct typed b,
 				struct typed t)
@@ -368,12 +375,23 @@ static struct typed logic(struct emit *m, const struct ast *x, const char *form)
 	return VALUE(m, typed_truth(operands_not_null(all)), form, operands_list(m, all));
 }
 
+struct typed operator_unary_number(struct emit *m, struct typed t)
+{
+	if (my_type_moment(t.type))
+		t = typed_with(typed_of(MY_DOUBLE), convert_to_number(m, t).term);
+	t = resolve_as_number(m, t);
+	if (t.type.base == MY_FLOAT && emit_is_revised(m)) /* from a CAST */
+		t.type.base = MY_DOUBLE;
+	return t;
+}
+
 static struct typed minus(struct emit *m, const struct ast *x)
 {
 	if (x->first->kind >= AST_INTEGER && x->first->kind <= AST_FLOAT)
 		return constant_negative(m, x->first);
 
-	struct typed given = resolve(m, x->first), a = convert_to_number(m, given);
+	struct typed given = resolve(m, x->first);
+	struct typed a = (emit_is_revised(m) ? operator_unary_number : convert_to_number)(m, given);
 	if (given.literal && a.type.base == MY_BIGINT)
 		a.type.base = MY_DECIMAL; /* -(-2^63) is no BIGINT */
 	if (my_type_whole(a.type)) {

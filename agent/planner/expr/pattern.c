@@ -90,6 +90,13 @@ static const struct term *like(struct emit *m, const struct ast *x, struct typed
 		    column, start);
 }
 
+const struct term *pattern_regexp(struct emit *m, const struct term *pattern, bool folds)
+{
+	return m->c->session->variables->defaults.compat && emit_is_corrected(m)
+		       ? TERM(m, "my_icu_pattern(%,%)", pattern, folds)
+		       : pattern;
+}
+
 /* The first two arguments of a function of regular expressions. */
 struct search {
 	struct typed text, pattern;
@@ -128,8 +135,8 @@ struct typed pattern_regexp_like(struct emit *m, const struct ast *x)
 {
 	struct search s = search_of(m, x, x->first->next->next);
 
-	return VALUE(m, typed_truth(false), "my_regexp(%,%%,%)", s.text, s.flags, s.pattern,
-		     s.folds);
+	return VALUE(m, typed_truth(false), "my_regexp(%,%,%)", s.text,
+		     pattern_regexp(m, TERM(m, "%%", s.flags, s.pattern), s.folds), s.folds);
 }
 
 bool pattern_regexp_told(struct emit *m, const struct ast *x, struct typed *ret)
@@ -143,11 +150,13 @@ bool pattern_regexp_told(struct emit *m, const struct ast *x, struct typed *ret)
 		return false;
 
 	struct search s = search_of(m, x, how);
-	*ret = VALUE(m, typed_of(instr ? MY_INT : MY_VARCHAR), "my_regexp_%(%,%%(%),%)",
+	const struct term *pattern =
+		TERM(m, "%%(%)", s.flags, s.folds ? "'(?i)'||" : "", s.pattern);
+	*ret = VALUE(m, typed_of(instr ? MY_INT : MY_VARCHAR), "my_regexp_%(%,%,%)",
 		     instr    ? "instr"
 		     : substr ? "substr"
 			      : "replace",
-		     s.text, s.flags, s.folds ? "'(?i)'||" : "", s.pattern,
+		     s.text, pattern_regexp(m, pattern, s.folds),
 		     operands_list(m, resolve_each(m, x->first->next->next, how, resolve_shown)));
 	if (!instr)
 		ret->type.length = PLAN_LENGTH_MAX;
@@ -209,7 +218,9 @@ static struct typed of_strings(struct emit *m, const struct ast *x)
 		return VALUE(m, t, "(my_soundex(%)=my_soundex(%))", text, pattern);
 	if (x->word == W_REGEXP) {
 		collate_mix(m, text, pattern, "regexp");
-		return VALUE(m, t, "my_regexp(%,%,%)", text, pattern, collate_folds(text, pattern));
+		bool folds = collate_folds(text, pattern);
+		return VALUE(m, t, "my_regexp(%,%,%)", text, pattern_regexp(m, pattern.term, folds),
+			     folds);
 	}
 	if ((decides(text, pattern) || (pattern.coercion < 4 && decides(pattern, text))) &&
 	    !m->plain) {

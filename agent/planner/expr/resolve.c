@@ -122,6 +122,22 @@ static bool suits_all(struct typed subject, struct operands tests)
 	return suits;
 }
 
+/* Unlike =, CASE compares a JSON value as a number if the other side is one, and else as its text.
+ * So WHEN 'null' matches JSON's null, and WHEN TRUE its true. */
+static struct typed case_side(struct emit *m, struct typed t, struct typed other)
+{
+	if (!typed_is_json(m, t) || !emit_is_revised(m))
+		return t;
+
+	struct typed side = typed_is_number(other)
+				    ? convert_to_number(m, t)
+				    : VALUE(m, typed_of(MY_LONGTEXT), "my_as_char(%)", t);
+	side.node = t.node;
+	if (typed_is_text(side))
+		side.coercion = 2;
+	return side;
+}
+
 /* CASE [x] WHEN a THEN b … [ELSE c] END */
 static struct typed choice(struct emit *m, const struct ast *x)
 {
@@ -130,24 +146,26 @@ static struct typed choice(struct emit *m, const struct ast *x)
 	struct typed subject = operand ? resolve_raw(m, operand->first) : typed_of(MY_NULL);
 	struct operands tests = operands_new(m, ast_count(x) - !!operand - !!otherwise);
 	struct operands values = operands_new(m, tests.n);
-	struct alike results = {.keeps_hex = true};
+	struct alike results = {.chooses = true};
 
 	for (uint32_t i = 0; i < values.n; i++, when = when->next) {
-		tests.of[i] = (operand ? resolve_raw : resolve_truth)(m, when->first);
+		tests.of[i] = (operand ? resolve_raw : resolve_test)(m, when->first);
 		values.of[i] = resolve_argument(m, when->first->next);
 	}
 
 	/* Else the subject is repeated in each WHEN, with conversions of its own. */
 	bool once = operand && !resolve_repeats(operand->first) &&
 		    (varies(operand) || suits_all(subject, tests));
-	if (once)
-		subject = collate_sorted(m, compare_with_any(m, convert_decode(m, subject)));
+	if (once && tests.n) { /* the first WHEN decides how JSON is converted */
+		subject = convert_decode(m, case_side(m, subject, tests.of[0]));
+		subject = collate_sorted(m, compare_with_any(m, subject));
+	}
 	for (uint32_t i = 0; i < values.n; i++) {
-		struct typed test = tests.of[i];
+		struct typed test = operand ? case_side(m, tests.of[i], subject) : tests.of[i];
 		test.plain &= !once; /* a column must take the form of the subject */
 		if (operand)
 			test = once ? compare_side(m, test, subject)
-				    : compare_pair(m, S_EQ, subject, test);
+				    : compare_pair(m, S_EQ, case_side(m, subject, test), test);
 		alike_when(m, &results, test, values.of[i]);
 	}
 	if (otherwise)
@@ -342,14 +360,32 @@ struct typed resolve_shown(struct emit *m, const struct ast *x)
 
 struct typed resolve_json(struct emit *m, const struct ast *x)
 {
-	return convert_to_json(m, resolve(m, x));
+	struct typed t = resolve(m, x);
+
+	/* JSON also gets the digits that a quotient does not show. */
+	if (t.quotient && t.type.base == MY_DECIMAL && emit_is_revised(m))
+		t.type.scale = operator_quotient_scale(t);
+	return convert_to_json(m, t);
+}
+
+static struct typed tested(struct emit *m, const struct ast *x)
+{
+	return x->kind == AST_MATCH && !m->plain ? match_condition(m, x) : resolve(m, x);
 }
 
 struct typed resolve_truth(struct emit *m, const struct ast *x)
 {
-	bool searches = x->kind == AST_MATCH && !m->plain;
+	struct typed t = tested(m, x);
 
-	return convert_to_truth(m, searches ? match_condition(m, x) : resolve(m, x));
+	if (typed_is_json(m, t) && emit_is_revised(m))
+		return VALUE(m, typed_truth(t.not_null), "(%<>my_json_key(0))",
+			     compare_json_key(m, t));
+	return convert_to_truth(m, t);
+}
+
+struct typed resolve_test(struct emit *m, const struct ast *x)
+{
+	return convert_to_truth(m, tested(m, x));
 }
 
 struct typed resolve_sorted(struct emit *m, const struct ast *x)
@@ -389,5 +425,5 @@ void emit_value(struct emit *m, const struct ast *x)
 
 void emit_truth(struct emit *m, const struct ast *x)
 {
-	emit_term(m, resolve_truth(m, x).term);
+	emit_term(m, resolve_test(m, x).term);
 }

@@ -21,6 +21,8 @@ struct typed {
 	bool hex;      /* 0x41: a string, or a number where one belongs */
 	bool loose;    /* a user variable's decimal, which calculates with all digits it may have */
 	bool dated;    /* a string from date arithmetic: converts to a number like a date */
+	bool of_json;  /* a string from IF or CASE of JSON and numbers: converts to a number like
+			  JSON */
 	bool fraction; /* of unknown type, but computed with a decimal fraction */
 	bool keyed;    /* a decimal column as it is stored: my_type_keyed */
 	bool utc;      /* a TIMESTAMP as it is stored, while the session's zone is another */

@@ -398,12 +398,24 @@ static struct typed argument(struct emit *m, const struct ast *x, const struct c
 		return VALUE(m, t, "my_positive(%)", t);
 	if (place == 0 && call_is(x, "HOUR MINUTE SECOND MICROSECOND TIME_FORMAT"))
 		return clock_time(m, t);
-	if (place && typed_is_double(t) && call_is(x, "ELT"))
+	if (place && call_is(x, "ELT") && /* it returns its argument as it is */
+	    (typed_is_double(t) || (emit_is_revised(m) && (my_type_whole(t.type) || t.param))))
 		return VALUE(m, t, "my_as_char(%)", t);
 	if (!call_is(x, of_dates))
 		return t;
 	t = clock_date(m, argument_year(m, t));
 	return place == 0 || call_is(x, "DATEDIFF") ? clock_sure(m, t, call_is(x, "DATE")) : t;
+}
+
+/* Calls whose SQL function alone does not give MySQL's result. `t` is the call with `list`. */
+static struct typed revised_call(struct emit *m, const struct ast *x, const struct call *c,
+				 const struct term *list, struct typed t)
+{
+	if (call_is(x, "IS_IPV4 IS_IPV6 IS_IPV4_COMPAT IS_IPV4_MAPPED"))
+		return VALUE(m, t, "iif(% IS NULL,NULL,%)", list, t);
+	if (call_is(x, "DEGREES RADIANS")) /* the order of operations decides the last bit */
+		return VALUE(m, t, "my_multiply(%,%(1))", list, c->becomes);
+	return t;
 }
 
 static struct typed by_table(struct emit *m, const struct ast *x, const struct call *c)
@@ -443,6 +455,9 @@ static struct typed by_table(struct emit *m, const struct ast *x, const struct c
 		     : my_type_binary(p->type) ? collate_decode(m, *p, texts)
 					       : *p;
 	enum weights weights = collate_call(m, x, passed, texts);
+	if (call_is(x, "REGEXP_INSTR REGEXP_SUBSTR REGEXP_REPLACE") && passed.n > 1)
+		passed.of[1].term =
+			pattern_regexp(m, passed.of[1].term, collate_folds(texts, texts));
 	const struct term *list = c->most == MANY ? call_many(m, passed) : operands_list(m, passed);
 	if (n == 1 && call_is(x, "WEEK"))
 		list = TERM(m, "%,%", list, (unsigned)session_number(m, "default_week_format"));
@@ -450,10 +465,12 @@ static struct typed by_table(struct emit *m, const struct ast *x, const struct c
 	if (call_is(x, "SUBSTRING_INDEX") && emit_is_revised(m) &&
 	    (bytes || (set && set->bytes_max == 1)))
 		list = TERM(m, "%,1", list);
+	if (call_is(x, "JSON_SEARCH") && passed.n > 2)
+		weights = call_json_search_weights(m, passed.of[2]);
 	t = result_of(m, c, texts);
 	t.term = weights ? TERM(m, "%_by(%,%)", c->becomes, weights, list)
 			 : TERM(m, "%(%)", c->becomes, list);
-	t = call_length(m, x, given, t);
+	t = call_length(m, x, given, emit_is_revised(m) ? revised_call(m, x, c, list, t) : t);
 	m->warns |= t.type.length == PLAN_LENGTH_MAX && call_is(x, "REPEAT SPACE LPAD RPAD");
 	return t;
 }

@@ -66,5 +66,7 @@ struct typed window_resolve(struct emit *m, const struct ast *x);
 struct typed call_json_sure(struct emit *m, struct typed t, const char *role);
 struct typed call_json_argument(struct emit *m, const struct ast *x, unsigned place,
 				struct typed t);
+/* Of the collation in which JSON_SEARCH matches this pattern. WEIGHTS_NONE: the document's. */
+enum weights call_json_search_weights(const struct emit *m, struct typed pattern);
 
 #endif

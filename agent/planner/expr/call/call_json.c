@@ -5,6 +5,7 @@
  * the left one is false, so documents are not checked there, nor in queries, which it reorders.
  */
 #include "agent/planner/expr/call/call.h"
+#include "agent/planner/expr/collate.h"
 
 #include <string.h>
 
@@ -47,4 +48,13 @@ struct typed call_json_argument(struct emit *m, const struct ast *x, unsigned pl
 						      : repeated + (place - n) % strlen(repeated));
 	}
 	return t;
+}
+
+enum weights call_json_search_weights(const struct emit *m, struct typed pattern)
+{
+	/* The document's strings are as coercible as a literal, and their binary collation wins. */
+	bool decides = typed_is_text(pattern) && pattern.coercion < 4 && emit_is_corrected(m);
+
+	return decides && collate_by_weights(pattern.type) ? my_type_weights(pattern.type)
+							   : WEIGHTS_NONE;
 }

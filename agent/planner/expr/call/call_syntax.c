@@ -109,9 +109,12 @@ static struct typed chars(struct emit *m, const struct ast *x)
 	struct operands codes = resolve_each(m, x->first, using, argument_amount);
 	struct typed t = VALUE(m, typed_of(MY_VARBINARY), "my_char(%)", operands_list(m, codes));
 
-	return using || call_is(x, "CHR")
-		       ? collate_convert(m, t, using ? using->text : slice_str("utf8mb4"))
-		       : t;
+	if (!using && !call_is(x, "CHR"))
+		return t;
+	t = collate_convert(m, t, using ? using->text : slice_str("utf8mb4"));
+	if (typed_is_text(t) && emit_is_revised(m))
+		t.coercion = 4; /* as of a literal */
+	return t;
 }
 
 /* CONVERT(x USING utf8mb4) */
@@ -125,14 +128,12 @@ static struct typed convert(struct emit *m, const struct ast *x)
 
 /* --- numbers --- */
 
-/* A date or time is rounded as a double. */
 static struct typed to_round(struct emit *m, const struct ast *x)
 {
-	struct typed t = resolve(m, x), number = convert_to_number(m, t);
+	struct typed t = resolve(m, x);
 
-	return my_type_moment(t.type)
-		       ? convert_to_number(m, typed_with(typed_of(MY_DOUBLE), number.term))
-		       : number;
+	return typed_is_choice(t) && !emit_is_revised(m) ? convert_to_number(m, t)
+							 : operator_unary_number(m, t);
 }
 
 static struct typed any_number(bool fraction)
@@ -241,10 +242,10 @@ static const struct ast *else_of(const struct ast *x)
 /* IF(x, a, IF(y, b, …)) as one CASE, whose length costs SQLite's parser no depth. */
 static struct typed choose_in_turn(struct emit *m, const struct ast *x)
 {
-	struct alike values = {.keeps_hex = true};
+	struct alike values = {.chooses = true};
 
 	for (; else_of(x); x = else_of(x)) {
-		struct typed test = resolve_truth(m, x->first);
+		struct typed test = resolve_test(m, x->first);
 		alike_when(m, &values, test, resolve_argument(m, x->first->next));
 	}
 	alike_else(m, &values, resolve_argument(m, x));
@@ -264,8 +265,8 @@ static struct typed choose(struct emit *m, const struct ast *x)
 
 	const struct term *test = call_is(x, "NVL2")
 					  ? TERM(m, "% IS NOT NULL", resolve(m, x->first))
-					  : resolve_truth(m, x->first).term;
-	struct typed t = common_of(m, x->first->next, &(struct alike){.keeps_hex = true});
+					  : resolve_test(m, x->first).term;
+	struct typed t = common_of(m, x->first->next, &(struct alike){.chooses = true});
 	return VALUE(m, t, "iif(%,%)", test, t);
 }
 
@@ -325,7 +326,7 @@ static struct typed extreme(struct emit *m, const struct ast *x)
 
 static struct typed absolute(struct emit *m, const struct ast *x)
 {
-	struct typed t = resolve_number(m, x->first);
+	struct typed t = (emit_is_revised(m) ? to_round : resolve_number)(m, x->first);
 
 	t.declared = false;
 	if (t.type.base == MY_INT && t.type.length >= 10)

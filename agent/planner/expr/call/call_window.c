@@ -299,5 +299,6 @@ struct typed window_resolve(struct emit *m, const struct ast *x)
 	t.declared = false;
 	t.type.is_unsigned |= m->c->session->variables->defaults.compat &&
 			      call_is(f, "ROW_NUMBER RANK DENSE_RANK NTILE");
-	return convert_mark(m, VALUE(m, t, "%%", t, over));
+	t = convert_mark(m, VALUE(m, t, "%%", t, over));
+	return emit_is_revised(m) ? convert_settle(m, t) : t; /* AVG has only the digits it shows */
 }
