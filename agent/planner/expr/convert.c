@@ -166,7 +166,7 @@ struct typed convert_to_truth(struct emit *m, struct typed t)
 
 	/* '00:00:01' begins with 0 and is true all the same. */
 	if (t.hex || t.digits || my_type_moment(t.type) || typed_is_choice(t) ||
-	    t.type.base == MY_JSON || (m->strict && typed_is_text(t)))
+	    t.type.base == MY_JSON || t.of_json || (m->strict && typed_is_text(t)))
 		term = convert_to_number(m, t).term;
 	else if (typed_is_large(t) || (t.type.base == MY_DECIMAL && typed_is_long(t)))
 		term = TERM(m, "(%<>0)", t); /* bytes are false */
@@ -188,7 +188,7 @@ struct typed convert_to_sorted(struct emit *m, struct typed t)
 
 struct typed convert_unquote(struct emit *m, struct typed t)
 {
-	bool quoted = t.type.base == MY_JSON && !(t.column && t.type.legacy);
+	bool quoted = t.of_json || (t.type.base == MY_JSON && !(t.column && t.type.legacy));
 
 	return quoted ? VALUE(m, t, "my_json_number(%)", t) : t;
 }

@@ -345,7 +345,7 @@ const struct term *compile_step(struct emit *m, const struct code_step *s)
 		return s->to == CODE_NONE ? compile_resume(m) : term_number(m, s->to + 1);
 	case CODE_UNLESS:
 		return s->with ? choose(m, s->with)
-			       : TERM(m, "iif(%,NULL,%)", resolve_truth(m, s->x), s->to + 1);
+			       : TERM(m, "iif(%,NULL,%)", resolve_test(m, s->x), s->to + 1);
 	case CODE_OPEN:
 		return open_cursor(m, s->to);
 	case CODE_FETCH:
