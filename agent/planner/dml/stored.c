@@ -144,7 +144,7 @@ static bool literal_value(struct emit *m, const struct ast *x, const struct my_t
 		/* fall through */
 	case AST_TEXT:
 		*ret = value_text(x->text);
-		return true;
+		return !collate_restores(m, *t) || slice_is_ascii(x->text);
 	case AST_HEX:
 	case AST_BITS:
 		*ret = bits_value(m, x, t);
@@ -426,6 +426,7 @@ static const struct term *converted(struct emit *m, struct typed v, const struct
 	if (!v.quotient ||
 	    v.type.base != MY_DECIMAL) /* else it keeps the digits that it does not show */
 		v = convert_settle(m, v);
+	v = collate_parameter(m, v, column->type);
 	return stored_convert(m, convert_for_column(m, v, &column->type), t, column, row);
 }
 
