@@ -119,6 +119,31 @@ struct typed compare_pair(struct emit *m, unsigned word, struct typed a, struct 
 		     word == S_EQ ? spelling_search(m, a, b) : NULL);
 }
 
+/* MySQL compares a computed TIME with a string as two strings, so TIME(x) = '09:00' never holds.
+ * Converts the operands of such a comparison. */
+static void times_as_strings(struct emit *m, struct typed *left, struct operands others)
+{
+	bool string = false;
+
+	if (!m->c->session->variables->defaults.compat || !emit_is_revised(m) || m->locals)
+		return;
+	for (uint32_t i = 0; i <= others.n; i++) {
+		struct typed t = i ? others.of[i - 1] : *left;
+		bool text = typed_is_text(t) && t.type.base != MY_JSON && !t.param;
+		bool converts = t.column && (i == 0 || others.n == 1); /* the string, to a TIME */
+		if (!text && !typed_is_null(t) && (t.type.base != MY_TIME || converts))
+			return;
+		string |= text;
+	}
+	for (uint32_t i = 0; string && i <= others.n; i++) {
+		struct typed *t = i ? &others.of[i - 1] : left, text = collate_text(m);
+		text.node = t->node;
+		text.not_null = t->not_null;
+		if (t->type.base == MY_TIME)
+			*t = typed_with(text, t->term);
+	}
+}
+
 /* --- BETWEEN and IN --- */
 
 /* What `left` and all of these are compared as: like `left`, unless one is a column that holds more
@@ -192,6 +217,7 @@ static struct typed as_datetime(struct emit *m, struct typed text)
 static const struct term *between(struct emit *m, struct typed value, struct operands bounds,
 				  bool negated)
 {
+	times_as_strings(m, &value, bounds);
 	struct typed left = searched(m, value, bounds);
 
 	/* One date among strings makes dates of them all. */
@@ -260,6 +286,7 @@ static const struct term *in_parts(struct emit *m, struct typed left, struct ope
 
 static const struct term *in_list(struct emit *m, struct typed value, struct operands list)
 {
+	times_as_strings(m, &value, list);
 	const struct term *all = spelling_equal(m, value, list, true);
 	unsigned ways;
 
@@ -354,6 +381,7 @@ struct typed compare_resolve(struct emit *m, const struct ast *x)
 	if (b->kind == AST_ANY)
 		return subquery_any(m, x);
 
-	struct typed left = rows_operand(m, a, b);
-	return compare_pair(m, x->word, left, rows_operand(m, b, a));
+	struct typed left = rows_operand(m, a, b), right = rows_operand(m, b, a);
+	times_as_strings(m, &left, (struct operands){&right, 1});
+	return compare_pair(m, x->word, left, right);
 }

@@ -111,6 +111,12 @@ static bool rounds_beside(struct typed whole, struct typed real)
 	       typed_digits(whole) > DIGITS_OF_REAL && !whole.equated;
 }
 
+/* A stored FLOAT has its shortest digits, but IFNULL(x, 0) has all those of the double. */
+static bool is_computed_single(struct typed t)
+{
+	return typed_is_single(t) && t.type.scale == MY_SCALE_NONE && !typed_is_kept(t);
+}
+
 /* MySQL compares with a double as doubles; most numbers are compared so by SQLite, too. */
 static bool is_inexact(struct typed a, struct typed b)
 {
@@ -121,7 +127,7 @@ static bool is_inexact(struct typed a, struct typed b)
 	return (typed_is_double(a) || typed_is_double(b)) &&
 	       (a.keyed || b.keyed || typed_is_long(a) || typed_is_long(b) || may_pass(a, b) ||
 		may_pass(b, a) || rounds_beside(a, b) || rounds_beside(b, a) ||
-		way_alone(a) != way_alone(b) ||
+		way_alone(a) != way_alone(b) || is_computed_single(a) || is_computed_single(b) ||
 		(typed_is_single(a) != typed_is_single(b) && !exact));
 }
 
