@@ -13,13 +13,15 @@ import sys
 from cases import Case
 from client import Result
 from effects import Effects
+from operands import Operands
 from oracles import WRONG, Finding, Server, judge
 from programs import Programs
 from reduce import reduce
 from structures import Structures
 from tree import Step
 
-GENERATORS = {'types': Case, 'structures': Structures, 'effects': Effects, 'programs': Programs}
+GENERATORS = {'types': Case, 'structures': Structures, 'effects': Effects, 'programs': Programs,
+              'operands': Operands}
 
 
 class Recording:
@@ -82,7 +84,8 @@ def options():
     parser.add_argument('--database', default='sqlfuzz', help='to use on both servers')
     parser.add_argument('--recording', help="the reference's results: written with --mysql, else read")
     parser.add_argument('--generator', choices=GENERATORS, default='types',
-                        help='many types, nested queries, writes with their effects, or routines')
+                        help='many types, nested queries, writes with their effects, routines, or '
+                             "functions' results")
     parser.add_argument('--seed', type=int, default=1, help='of the first case')
     parser.add_argument('--skip', help='a file whose lines begin with SEED:STEP of known differences')
     parser.add_argument('--no-plan-cache', action='store_true', help="turn drover's off")
