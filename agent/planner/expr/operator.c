@@ -377,10 +377,12 @@ static struct typed logic(struct emit *m, const struct ast *x, const char *form)
 
 struct typed operator_unary_number(struct emit *m, struct typed t)
 {
+	if (!m->c->session->variables->defaults.compat || !emit_is_revised(m))
+		return convert_to_number(m, t);
 	if (my_type_moment(t.type))
 		t = typed_with(typed_of(MY_DOUBLE), convert_to_number(m, t).term);
 	t = resolve_as_number(m, t);
-	if (t.type.base == MY_FLOAT && emit_is_revised(m)) /* from a CAST */
+	if (t.type.base == MY_FLOAT) /* from a CAST */
 		t.type.base = MY_DOUBLE;
 	return t;
 }
@@ -390,8 +392,7 @@ static struct typed minus(struct emit *m, const struct ast *x)
 	if (x->first->kind >= AST_INTEGER && x->first->kind <= AST_FLOAT)
 		return constant_negative(m, x->first);
 
-	struct typed given = resolve(m, x->first);
-	struct typed a = (emit_is_revised(m) ? operator_unary_number : convert_to_number)(m, given);
+	struct typed given = resolve(m, x->first), a = operator_unary_number(m, given);
 	if (given.literal && a.type.base == MY_BIGINT)
 		a.type.base = MY_DECIMAL; /* -(-2^63) is no BIGINT */
 	if (my_type_whole(a.type)) {

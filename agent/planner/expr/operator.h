@@ -15,7 +15,8 @@ unsigned operator_more_digits(const struct emit *m);
 
 /* The least number of digits that a quotient has after the point, whether it shows them or not. */
 uint8_t operator_quotient_scale(struct typed t);
-/* The operand of ABS, ROUND, FLOOR or a minus sign. A date, time, ENUM or FLOAT becomes a double.
+/* The operand of ABS, ROUND, FLOOR or a minus sign. With mysql_compat, a date, time, ENUM or FLOAT
+ * becomes a double.
  */
 struct typed operator_unary_number(struct emit *m, struct typed t);
 

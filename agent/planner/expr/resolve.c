@@ -377,7 +377,7 @@ struct typed resolve_truth(struct emit *m, const struct ast *x)
 {
 	struct typed t = tested(m, x);
 
-	if (typed_is_json(m, t) && emit_is_revised(m))
+	if (typed_is_json(m, t) && emit_is_revised(m) && m->c->session->variables->defaults.compat)
 		return VALUE(m, typed_truth(t.not_null), "(%<>my_json_key(0))",
 			     compare_json_key(m, t));
 	return convert_to_truth(m, t);

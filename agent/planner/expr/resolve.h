@@ -23,7 +23,7 @@ struct typed resolve_number(struct emit *m, const struct ast *x);
 struct typed resolve_as_number(struct emit *m, struct typed t);	 /* from resolve() */
 struct typed resolve_shown(struct emit *m, const struct ast *x); /* as a string */
 struct typed resolve_json(struct emit *m, const struct ast *x);
-/* A condition, as after WHERE or NOT. Every JSON value but the number 0 holds, even false. */
+/* A condition, as after WHERE or NOT. With mysql_compat, all JSON but 0 holds, even false. */
 struct typed resolve_truth(struct emit *m, const struct ast *x);
 /* What IF or WHEN tests. There, a JSON value holds if it converts to a nonzero number. */
 struct typed resolve_test(struct emit *m, const struct ast *x);

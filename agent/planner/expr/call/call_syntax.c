@@ -128,12 +128,14 @@ static struct typed convert(struct emit *m, const struct ast *x)
 
 /* --- numbers --- */
 
+/* A date or time is always rounded as a double. */
 static struct typed to_round(struct emit *m, const struct ast *x)
 {
-	struct typed t = resolve(m, x);
+	struct typed t = resolve(m, x), number = operator_unary_number(m, t);
 
-	return typed_is_choice(t) && !emit_is_revised(m) ? convert_to_number(m, t)
-							 : operator_unary_number(m, t);
+	return my_type_moment(t.type)
+		       ? convert_to_number(m, typed_with(typed_of(MY_DOUBLE), number.term))
+		       : number;
 }
 
 static struct typed any_number(bool fraction)
@@ -326,8 +328,9 @@ static struct typed extreme(struct emit *m, const struct ast *x)
 
 static struct typed absolute(struct emit *m, const struct ast *x)
 {
-	struct typed t = (emit_is_revised(m) ? to_round : resolve_number)(m, x->first);
+	struct typed t = resolve(m, x->first);
 
+	t = (typed_is_choice(t) ? resolve_as_number : operator_unary_number)(m, t);
 	t.declared = false;
 	if (t.type.base == MY_INT && t.type.length >= 10)
 		t.type.base = MY_BIGINT; /* -2147483648 */
