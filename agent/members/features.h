@@ -98,8 +98,6 @@ enum feature {
 	FEATURE_OPERATIONS,
 	/* The SQL functions that correct results of 0.4.0, and the setting mysql_checks. */
 	FEATURE_CORRECTIONS,
-	/* A namespace records which clients' last writes it has forgotten (agent/store/fence.h). */
-	FEATURE_FORGOTTEN_CLIENTS,
 	/* Offline queues mark assigned columns, and record how much of them is acknowledged. */
 	FEATURE_MERGE_FORMAT_3,
 	FEATURES_END
