@@ -584,7 +584,7 @@ int executor_new(struct executors *all, uint32_t group, struct err *e)
 		s->commit = ws.last_index;
 	atomic_store(&s->seen_before_start, ws.last_index);
 	s->recovery_until_ms = clock_mono_ms() + RECOVERY_MS;
-	atomic_store(&s->applied_shown, s->applied);
+	executor_show_applied(s);
 	atomic_store(&s->flushed_shown, s->applied);
 	all->of[group] = s;
 	return 0;

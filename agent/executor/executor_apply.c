@@ -77,7 +77,7 @@ static void settle(struct executor *s, uint64_t index, bool changed)
 	 * it. */
 	if (changed && s->group == META_GROUP)
 		executor_load_namespace_list(s);
-	atomic_store(&s->applied_shown, index);
+	executor_show_applied(s);
 	struct batch *b = s->inflight && s->inflight->index == index ? take_inflight(s) : NULL;
 	bool large = b && b->large;
 	if (b) {

@@ -96,7 +96,7 @@ static void installed(struct executor *s, uint64_t index)
 		s->commit = index;
 	if (s->group == META_GROUP)
 		executor_load_namespace_list(s);
-	atomic_store(&s->applied_shown, index);
+	executor_show_applied(s);
 	atomic_store(&s->flushed_shown, index);
 	loop_applied(s->all->loop, s->group, index);
 	s->all->moved(s->all->ctx, s->group, index);

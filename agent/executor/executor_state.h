@@ -13,6 +13,7 @@
 #include <pthread.h>
 
 #define DIGESTS_KEPT 8
+#define TIMELINE_SAMPLES 1024
 
 enum executor_mail_kind {
 	EXECUTOR_SUBMIT,
@@ -103,6 +104,14 @@ struct executor_drain {
 	bool reported;		 /* the loop knows that nothing is in progress */
 };
 
+/* When this node applied which entry (executor_timeline.c). */
+struct executor_timeline {
+	struct executor_sample {
+		uint64_t at_us, index;
+	} samples[TIMELINE_SAMPLES]; /* a ring */
+	uint64_t n;		     /* samples so far */
+};
+
 struct executor {
 	struct executors *all;
 	uint32_t group;
@@ -117,6 +126,7 @@ struct executor {
 
 	uint64_t commit;  /* as reported by the loop */
 	uint64_t applied; /* the store has all entries up to here, speculative ones included */
+	struct executor_timeline timeline;
 
 	struct job_list queue; /* writes and barriers, in order of arrival */
 	/* How many more writes complete the next entry, until its first has waited long enough:
@@ -246,6 +256,15 @@ uint64_t executor_look_at_late(struct executor *s);
 
 /* executor_apply.c */
 void executor_apply_committed(struct executor *s);
+
+/* executor_timeline.c */
+/* Publishes `applied`, which must be committed, and records the time. */
+void executor_show_applied(struct executor *s);
+/* Returns an index, possibly 0, below that of every write of the last `age_us`.
+ * It relies on the nodes' clocks only for times that the timeline does not cover. */
+uint64_t executor_index_before(struct executor *s, uint64_t age_us);
+/* By the clock of the leader that wrote it. false if it has no timestamp. */
+bool executor_entry_is_older(const struct wal_entry *entry, uint64_t age_us);
 
 /* executor_flush.c */
 /* Commits SQLite's transactions if they contain nothing speculative; otherwise prevents new batches

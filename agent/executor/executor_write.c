@@ -287,6 +287,9 @@ static void execute(struct executor *s, struct job_list *jobs)
 	for (struct job *job; (job = job_list_take(jobs)); n++) {
 		list[n] = job;
 		buf_clear(&job->request.results);
+		job->request.resent = job->age_ms > 0;
+		if (job->request.resent)
+			job->request.sent_after = executor_index_before(s, job_age_us(job));
 		s->requests[n] = &job->request;
 		job_works(job, true);
 	}

@@ -115,6 +115,11 @@ void job_works(struct job *job, bool works)
 		rpc_call_works(job->call, works);
 }
 
+uint64_t job_age_us(const struct job *job)
+{
+	return clock_mono_us() - job->arrived_us + (uint64_t)job->age_ms * 1000;
+}
+
 void job_takes_long(struct job *job)
 {
 	uint64_t until_ms = job->arrived_us / 1000 + job->sql.timeout_ms;

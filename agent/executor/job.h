@@ -71,6 +71,7 @@ struct job {
 	uint64_t index;	     /* must be applied (WAL: committed) before the job continues */
 	uint64_t arrived_us; /* monotonic, like deadline_ms */
 	uint64_t deadline_ms;
+	uint32_t age_ms;     /* when it arrived, if it was sent again (common/proto/resend.h) */
 	bool resolved;	     /* the namespace was looked up in an up-to-date namespace list */
 	bool may_be_loading; /* agent/request/base/loading.h: it is not forwarded before that */
 	bool unplaced;	     /* its statements may name another namespace than sql.namespace */
@@ -174,6 +175,9 @@ void job_fail_err(struct job *job, const struct err *e);
 void job_fail_not_leader(struct job *job);
 void job_ready(struct job *take_job);
 void job_read(struct job *take_job);
+
+/* The time since its first attempt, here or at another node. */
+uint64_t job_age_us(const struct job *job);
 
 /* Call it last before an answer is encoded for the client. */
 static inline void job_put_position(const struct job *job, struct sql_answer *a)

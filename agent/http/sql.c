@@ -117,13 +117,16 @@ static void fail_unknown(struct exchange *x, const char *text)
 {
 	char advice[ERR_TEXT_MAX + 300];
 
-	snprintf(advice, sizeof advice,
-		 "the request may have been executed, or may still be; %s (%.*s)",
-		 x->sql->key ? "resend it with the same Idempotency-Key: it is executed only once, "
-			       "and the original response is returned"
-			     : "check the data before resending it; a request with an "
-			       "Idempotency-Key header is executed only once and is safe to resend",
-		 ERR_TEXT_MAX, text);
+	snprintf(
+		advice, sizeof advice,
+		"the request may have been executed, or may still be; %s (%.*s)",
+		x->sql->key
+			? "look up its outcome with GET and the same Idempotency-Key, or resend it "
+			  "with the same Idempotency-Key: it is executed only once while the key "
+			  "is remembered"
+			: "check the data before resending it; a request with an "
+			  "Idempotency-Key header is executed only once and is safe to resend",
+		ERR_TEXT_MAX, text);
 	exchange_fail(x, 503, "UNKNOWN_OUTCOME", advice);
 }
 
@@ -202,6 +205,10 @@ static void tell_abandoned(struct exchange *x, uint64_t since)
 	} else if (q->asks) {
 		q->forgotten |= q->shards_n != user_shards(x); /* this node did not know them yet */
 		succeed(x, since <= q->min_index && !q->forgotten ? "not_done" : "unknown");
+	} else if (since > q->min_index) {
+		exchange_fail(x, 409, "CONFLICT",
+			      "this Idempotency-Key was cancelled by an outcome query; unless that "
+			      "returned not_done, check the data before resending with a new key");
 	} else {
 		exchange_fail(x, 409, "CONFLICT",
 			      "the request with this Idempotency-Key was cancelled by an outcome "

@@ -327,6 +327,8 @@ static void send_on(struct service *svc, struct job *take_job, bool maybe_done, 
 	atomic_fetch_add(&svc->passed_on, 1);
 	atomic_fetch_add(&svc->passing_on, 1);
 	bool may_recall = job->offline.may_queue;
+	if (maybe_done || job->age_ms)
+		caller_continue(p->caller, job_age_us(job));
 	rc = client_start(p->caller, &r, on_answer, p, &e);
 	if (rc) {
 		give_back(p);

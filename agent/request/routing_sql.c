@@ -10,6 +10,7 @@
 #include "common/mysql/weights.h"
 #include "common/mysql/zone_notes.h"
 #include "common/proto/fs.h"
+#include "common/proto/resend.h"
 #include "common/proto/undo.h"
 #include "common/sql_token.h"
 
@@ -106,8 +107,13 @@ static int check_statements(const struct job *job, struct err *e)
 
 static int decode(struct job *job, struct err *e)
 {
-	if (!sql_request_decode(job_body(job), &job->sql))
+	struct slice body = job_body(job);
+
+	if (!sql_request_decode(body, &job->sql))
 		return err_set(e, ERR_PROTOCOL, "the SQL request is malformed");
+	uint32_t age_ms = resend_take(&body);
+	if (age_ms) /* a request that has been restated has no prefix any more */
+		job->age_ms = age_ms;
 	if (job->call && job_role(job) != LINK_ROLE_NODE)
 		job->request.user = job_user(job);
 	/* It goes into the log, so a client's own value never counts. */
@@ -129,7 +135,7 @@ static int decode(struct job *job, struct err *e)
 	    (!job->local || job_role(job) != LINK_ROLE_ADMIN))
 		return err_set(e, ERR_AUTH,
 			       "only an admin's MySQL session may have the replication role");
-	if (job_body(job).n - job->sql.context.n > job->service->conf->request_bytes)
+	if (body.n - job->sql.context.n > job->service->conf->request_bytes)
 		return err_set(e, ERR_LIMIT,
 			       "the request exceeds the setting request_mb; split it");
 	return check_statements(job, e);

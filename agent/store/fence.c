@@ -10,17 +10,35 @@ static void abort_transaction(struct namespace *ns, uint64_t client)
 			transact_abort(t, "its session has moved to another node");
 }
 
+static void put_results(struct store_request *r, uint64_t sequence, struct slice answer)
+{
+	struct record_results stored = {0};
+
+	record_answer_decode(answer, &stored);
+	buf_clear(&r->results);
+	sql_result_done(&r->results, (int64_t)sequence, stored.kind == RECORD_ANSWER_RESULTS);
+	r->results_n = 1;
+	if (sequence == 0 && stored.kind == RECORD_ANSWER_SUMS) {
+		sql_result_done(&r->results, 0, stored.last_rowid);
+		r->results_n++;
+	}
+}
+
 int fence_execute(struct batch *b, struct store_request *r, struct err *e)
 {
 	struct namespace *ns = b->ns;
 	uint64_t client = r->sql->client;
 	const struct dedup_entry *last = dedup_find(&ns->dedup, client);
 	uint64_t sequence = last ? last->sequence & ~SQL_FENCED : 0;
+	uint64_t forgotten = dedup_forgotten_until(&ns->dedup, client);
 	struct run run = attempt_of(ns, r);
 
 	buf_clear(&b->answer);
 	if (last)
 		buf_append(&b->answer, last->answer, last->answer_n);
+	else if (forgotten)
+		record_answer_sums(&b->answer, 0,
+				   forgotten > INT64_MAX ? INT64_MAX : (int64_t)forgotten);
 	else
 		wire_u8(&b->answer, RECORD_ANSWER_NONE);
 	if (!buf_ok(&b->answer))
@@ -35,9 +53,7 @@ int fence_execute(struct batch *b, struct store_request *r, struct err *e)
 		return attempt_undo(&run, execute_before(b, &run), e);
 	}
 	abort_transaction(ns, client);
-	buf_clear(&r->results);
-	sql_result_done(&r->results, (int64_t)sequence, b->answer.data[0] == RECORD_ANSWER_RESULTS);
-	r->results_n = 1;
+	put_results(r, sequence, buf_slice(&b->answer));
 	r->wrote = ns->changed = true;
 	return dedup_put(&ns->dedup, client, sequence | SQL_FENCED, DEDUP_UNPROPOSED, b->ordinal++,
 			 buf_slice(&b->answer), e);

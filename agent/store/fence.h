@@ -7,7 +7,10 @@
  * gets the stored response. The client's open transaction is rolled back.
  *
  * The fence's own result is DONE. `changes` is the sequence number of the client's last write, or
- * 0; `last_rowid` is 1 if the whole response to it is stored. Fencing again gives the same result.
+ * 0; `last_rowid` is 1 if the whole response to it is stored. If no write is known but one may have
+ * been forgotten, a second DONE follows, whose `last_rowid` is the newest log index that such a
+ * write can have. That index is stored in place of a response, so fencing again gives the same
+ * results on every node.
  *
  * Threads: the store's.
  */

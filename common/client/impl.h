@@ -73,7 +73,8 @@ struct caller {
 	unsigned home;		       /* the node to ask first if any will do */
 	struct seen *seen;
 	size_t seen_n;
-	bool changed_meta; /* the last request may have dropped or created its namespace */
+	bool changed_meta;    /* the last request may have dropped or created its namespace */
+	uint64_t next_age_us; /* caller_continue(); 0: the next request is new */
 	atomic_bool busy;
 
 	/* the pending request */
@@ -93,9 +94,12 @@ struct caller {
 	unsigned hops;	       /* tries since the last pause */
 	uint32_t queuing_node; /* not 0: only this node gets the request with SQL_OFFLINE */
 	uint32_t timeout_ms, backoff_ms;
-	uint64_t deadline_us;
-	uint64_t full_us; /* when a node first reported that it has no space; 0: none has */
-	int last_status;  /* status of the last failure */
+	uint64_t started_us, deadline_us;
+	uint64_t earlier_us; /* its age at the start, if another sender has tried it */
+	bool sent_age;	     /* this try has the prefix of common/proto/resend.h */
+	bool omits_age;	     /* the next one must not, because its node is too old */
+	uint64_t full_us;    /* when a node first reported that it has no space; 0: none has */
+	int last_status;     /* status of the last failure */
 	char last_text[ERR_TEXT_MAX];
 	int lost_at;	     /* the node whose link was closed during this first step; or -1 */
 	atomic_bool expired; /* these three are for relay.h */

@@ -25,6 +25,11 @@ void caller_expire(struct caller *k)
 	}
 }
 
+void caller_continue(struct caller *k, uint64_t age_us)
+{
+	k->next_age_us = age_us + 1;
+}
+
 bool caller_was_unanswered(const struct caller *k)
 {
 	return k->unanswered;

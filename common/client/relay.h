@@ -10,6 +10,9 @@ bool client_is_connected(struct client *c); /* to any node */
  * pass. It can miss a try that is just starting, so repeat it until `done` is called. */
 void caller_expire(struct caller *k);
 
+/* For an idle caller: its next request was first sent `age_us` ago, and may have been executed. */
+void caller_continue(struct caller *k, uint64_t age_us);
+
 /* These two are for an idle caller, about its last request. */
 
 /* Did it fail for want of a final response from the cluster? */

@@ -2,6 +2,7 @@
 
 #include "common/clock.h"
 #include "common/proto/legacy.h"
+#include "common/proto/resend.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -329,6 +330,10 @@ static bool after_answer(struct caller *k, const struct sql_answer *a, enum next
 	case ERR_SQL:
 		*ret_next = NEXT_NOW;
 		return a->detail.reason == REASON_USER_SHARD && enter_shard(k, a->detail.object);
+	case ERR_PROTOCOL:
+		*ret_next = NEXT_NOW;
+		k->omits_age = k->starts = k->sent_age;
+		return k->sent_age;
 	case ERR_TIMEOUT:
 		note(k, a->status, a->message);
 		*ret_next = NEXT_GIVE_UP;
@@ -423,21 +428,30 @@ bool caller_give_up(struct caller *k)
 
 static int send_to(struct caller *k, struct rpc_conn *conn, struct err *e)
 {
-	struct slice body = buf_slice(&k->body);
+	uint8_t prefix[RESEND_PREFIX_BYTES];
+	struct slice parts[3], body = buf_slice(&k->body);
+	size_t n = 0;
 	struct sql_request q;
 	struct sql_writer w;
 	struct buf head;
 
-	if (!k->queuing_node || k->queuing_node == caller_last_node(k) ||
-	    !sql_request_decode(body, &q))
-		return rpc_start_long(conn, RPC_SQL, &body, 1, try_ms(k), left_ms(k), request_done,
-				      k, e);
-	/* The search for a leader also reaches other replicas, which must not queue the write. */
-	q.flags &= ~SQL_OFFLINE;
+	k->sent_age = (k->maybe_done || k->earlier_us) && !k->omits_age;
+	k->omits_age = false;
+	if (k->sent_age) {
+		resend_put((clock_mono_us() - k->started_us + k->earlier_us) / 1000 + 1, prefix);
+		parts[n++] = slice_of(prefix, sizeof prefix);
+	}
 	buf_init(&head, SQL_REQUEST_BYTES_MAX);
-	sql_request_begin(&w, &head, &q, q.statements_n);
-	struct slice parts[] = {buf_slice(&head), q.statements};
-	int rc = buf_ok(&head) ? rpc_start_long(conn, RPC_SQL, parts, 2, try_ms(k), left_ms(k),
+	/* The search for a leader also reaches other replicas, which must not queue the write. */
+	if (k->queuing_node && k->queuing_node != caller_last_node(k) &&
+	    sql_request_decode(body, &q)) {
+		q.flags &= ~SQL_OFFLINE;
+		sql_request_begin(&w, &head, &q, q.statements_n);
+		parts[n++] = buf_slice(&head);
+		body = q.statements;
+	}
+	parts[n++] = body;
+	int rc = buf_ok(&head) ? rpc_start_long(conn, RPC_SQL, parts, n, try_ms(k), left_ms(k),
 						request_done, k, e)
 			       : err_set(e, ERR_NOMEM, "no memory for the request");
 	buf_done(&head);
@@ -600,14 +614,15 @@ static int prepare(struct caller *k, const struct client_request *r, struct err 
 	k->resendable = r->step == SQL_STEP_NONE ? r->mode == SQL_READ || !r->no_sequence
 						 : r->step == SQL_STEP_COMMIT;
 	k->maybe_done = r->maybe_done && r->mode != SQL_READ;
-	k->given_up = k->unanswered = false;
+	k->given_up = k->unanswered = k->omits_age = false;
 	k->outdated.index = 0;
 	k->lost_at = -1;
 	atomic_store(&k->expired, false);
 	k->turn = k->hops = 0;
 	k->timeout_ms = r->timeout_ms ? r->timeout_ms : c->timeout_ms;
 	k->backoff_ms = c->retry_min_ms;
-	k->deadline_us = clock_mono_us() + (uint64_t)k->timeout_ms * 1000;
+	k->started_us = clock_mono_us();
+	k->deadline_us = k->started_us + (uint64_t)k->timeout_ms * 1000;
 	k->last_status = 0;
 	k->full_us = 0;
 	return encode(k, r, name, e);
@@ -628,6 +643,8 @@ int client_start(struct caller *k, const struct client_request *r, client_done *
 {
 	if (atomic_exchange(&k->busy, true))
 		return err_set(e, ERR_BUSY, "this caller has a request in progress");
+	k->earlier_us = k->next_age_us;
+	k->next_age_us = 0;
 	struct client *c = k->client;
 	if (!c || !client_enter(c)) {
 		atomic_store(&k->busy, false);

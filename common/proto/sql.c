@@ -1,6 +1,7 @@
 #include "common/proto/sql.h"
 
 #include "common/proto/legacy.h"
+#include "common/proto/resend.h"
 
 #include <endian.h>
 #include <string.h>
@@ -121,6 +122,7 @@ void sql_request_of(struct buf *b, const struct sql_request *head, struct slice 
 
 bool sql_request_decode(struct slice in, struct sql_request *ret_request)
 {
+	resend_take(&in);
 	struct rd r = rd_of(in);
 	struct sql_request q = {0};
 

@@ -276,6 +276,71 @@ static void only_later_fences_displace_a_fence(void **state)
 			 10);
 }
 
+static int resend(struct rig *g, uint64_t client, uint64_t sent_after, const char *text)
+{
+	g->request.resent = true;
+	g->request.sent_after = sent_after;
+	int status = ask(g, client, 1, text);
+	g->request.resent = false;
+	return status;
+}
+
+/* Client 1 writes in entry 2, and is then forgotten. Returns the index of the last entry. */
+static uint64_t forget_first_client(struct rig *g)
+{
+	rig_must(g, "CREATE TABLE t(a)");
+	for (uint64_t client = 1; client <= 8; client++)
+		assert_int_equal(ask(g, client, 1, "INSERT INTO t VALUES(0)"), 0);
+	return g->log_n;
+}
+
+static void restart_leader(struct rig *g)
+{
+	struct err e;
+
+	assert_int_equal(store_flush(g->leader, 0, &e), 0);
+	rig_reopen(g, &g->leader, g->leader_dir);
+	rig_replay(g, g->leader, 1, g->log_n);
+}
+
+static void a_forgotten_write_is_not_repeated(void **state)
+{
+	struct rig *g = *state;
+	const char *insert = "INSERT INTO t VALUES(1)";
+	uint64_t last = forget_first_client(g);
+
+	assert_int_equal(resend(g, 1, 1, insert), ERR_REFUSED);
+	assert_int_equal(resend(g, 8, 1, insert), 0);
+	assert_false(g->request.wrote);
+	turn_over(g);
+	assert_int_equal(resend(g, 1, 1, insert), ERR_REFUSED);
+	assert_int_equal(resend(g, 20, 1, insert), 0); /* it never wrote */
+	restart_leader(g);
+	assert_int_equal(resend(g, 1, 1, insert), ERR_REFUSED);
+	assert_int_equal(resend(g, 21, last, insert), 0);
+	rig_same(g);
+	assert_int_equal(rig_look(g->leader_dir, RIG_NS, "SELECT sum(a) FROM t"), 2);
+}
+
+static void a_fence_reports_what_may_be_forgotten(void **state)
+{
+	struct rig *g = *state;
+
+	forget_first_client(g);
+	for (int leaders = 0; leaders < 3; leaders++) {
+		assert_int_equal(fence(g, 1), 0);
+		assert_int_equal(g->request.results_n, 2);
+		assert_int_equal(rig_result(g, 1).last_rowid, 2);
+		assert_int_equal(fence(g, 8), 1);
+		assert_int_equal(g->request.results_n, 1);
+		assert_int_equal(fence(g, 20), 0);
+		assert_int_equal(g->request.results_n, 1);
+		turn_over(g);
+		restart_leader(g);
+	}
+	rig_same(g);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 #define TEST_FEW(name) cmocka_unit_test_setup_teardown(name, set_up_few, tear_down)
 
@@ -290,6 +355,8 @@ int main(void)
 		TEST_FEW(all_nodes_forget_the_same_clients),
 		TEST(a_fenced_client_gets_only_its_last_response),
 		TEST_FEW(only_later_fences_displace_a_fence),
+		TEST_FEW(a_forgotten_write_is_not_repeated),
+		TEST_FEW(a_fence_reports_what_may_be_forgotten),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -24,6 +24,9 @@ void failover_put(const struct failover_record *r, struct buf *b)
 	wire_varint(b, r->executed_client);
 	wire_varint(b, r->executed_sequence);
 	wire_bytes(b, slice_of(r->names, r->names_n));
+	wire_u8(b, r->groups_n);
+	for (unsigned group = 0; group < r->groups_n; group++)
+		wire_varint(b, r->after[group]);
 }
 
 bool failover_get(struct slice in, struct failover_record *ret_record)
@@ -41,6 +44,11 @@ bool failover_get(struct slice in, struct failover_record *ret_record)
 	r.executed_client = rd_varint(&rd);
 	r.executed_sequence = rd_varint(&rd);
 	struct slice names = rd_bytes(&rd);
+	r.groups_n = rd_left(&rd) ? rd_u8(&rd) : 0;
+	if (r.groups_n > RELAY_GROUPS_MAX)
+		return false;
+	for (unsigned group = 0; group < r.groups_n; group++)
+		r.after[group] = rd_varint(&rd);
 	if (!rd_ok(&rd) || names.n > sizeof r.names || (names.n && names.p[names.n - 1]))
 		return false;
 	memcpy(r.names, names.p, r.names_n = names.n);
@@ -231,8 +239,8 @@ bool failover_refuses_command(struct mysql_session *s)
 		refuse_lost_result(s);
 	else if (outcome == FAILOVER_PARTLY_DONE)
 		query_refuse(s, 1105, "HY000",
-			     "Outcome unknown: the node failed after some or all of this "
-			     "command's writes; check the data before repeating it");
+			     "Outcome unknown: the node failed, and some or all of this command's "
+			     "writes may have taken effect; check the data before repeating it");
 	return outcome >= FAILOVER_RESULT_LOST;
 }
 

@@ -12,7 +12,7 @@
  *   nothing         it runs as if it were new, but a transaction that had begun is lost
  *   its COMMIT      it runs again, in a transaction that has nothing to commit
  *   its one write   it runs again under the fence's sequence number, for the stored response
- *   anything else   it fails with 1105
+ *   anything else   it fails with 1105, also if its write may have been forgotten
  *
  * That outcome joins the record before the proxy repeats the command, so it survives a second
  * failover. In a lost transaction, the next statement that could depend on it fails with 1213.
@@ -23,6 +23,7 @@
 #define DROVER_AGENT_MYSQL_SESSION_FAILOVER_H
 
 #include "agent/mysql/session/takeover.h"
+#include "common/proto/relay.h"
 
 #define FAILOVER_NAMES_BYTES 256
 
@@ -48,7 +49,7 @@ enum failover_outcome {
 	FAILOVER_COMMITTED,
 	FAILOVER_EXECUTED,
 	FAILOVER_RESULT_LOST, /* executed, but the response was too large to be stored */
-	FAILOVER_PARTLY_DONE,
+	FAILOVER_PARTLY_DONE, /* or it is not known */
 };
 
 struct failover_record {
@@ -63,6 +64,10 @@ struct failover_record {
 	/* Of the command that is being repeated. */
 	enum failover_outcome outcome;
 	uint64_t executed_client, executed_sequence;
+	/* By group: the writes of the intent come after this log index. groups_n 0: the record is
+	 * from 0.4.0, and a client that is not known counts as one that has not written. */
+	uint8_t groups_n;
+	uint64_t after[RELAY_GROUPS_MAX];
 };
 
 /* All zero at first. */

@@ -52,6 +52,8 @@ static void conclude(struct mysql_session *s)
 		r->outcome = outcome_of(f);
 		r->executed_client = t->old_client;
 		r->executed_sequence = t->last_sequence | SQL_FENCED;
+	} else if (t->forgotten && t->command != TAKEOVER_IDLE) {
+		r->outcome = FAILOVER_PARTLY_DONE;
 	}
 	if (r->outcome == FAILOVER_COMMITTED)
 		r->transaction =
@@ -118,11 +120,25 @@ void takeover_begin(struct mysql_session *s, uint64_t old_client, enum takeover_
 		fence_next(s);
 }
 
+static void take_fence(struct failover *f, const struct sql_answer *a)
+{
+	struct takeover *t = &f->takeover;
+	struct sql_result_cursor results;
+	struct sql_result last, forgotten;
+
+	sql_result_cursor_init(&results, a);
+	if (sql_result_next(&results, &last) == 1 && (uint64_t)last.changes > t->last_sequence) {
+		t->last_sequence = (uint64_t)last.changes;
+		t->has_response = last.last_rowid;
+	}
+	if (sql_result_next(&results, &forgotten) == 1 && a->group < f->record.groups_n)
+		t->forgotten |= (uint64_t)forgotten.last_rowid > f->record.after[a->group];
+}
+
 void takeover_answered(struct mysql_session *s, const struct sql_answer *a)
 {
 	struct takeover *t = &s->failover->takeover;
 	bool fences = s->run.flags & SQL_FENCE;
-	struct sql_result last;
 	struct err e;
 
 	if (fences && a->status == ERR_NOT_FOUND) { /* the namespace has been dropped */
@@ -130,10 +146,7 @@ void takeover_answered(struct mysql_session *s, const struct sql_answer *a)
 	} else if (sql_answer_error(a, &e)) {
 		t->then(s, &e);
 	} else if (fences) {
-		if (sql_first_result(a, &last) && (uint64_t)last.changes > t->last_sequence) {
-			t->last_sequence = (uint64_t)last.changes;
-			t->has_response = last.last_rowid;
-		}
+		take_fence(s->failover, a);
 		fence_next(s);
 	} else if (local_applied(s->shared->service, 0) < a->index) { /* it was forwarded */
 		takeover_catch_up(s, s->run.local.timeout_ms, t->then);

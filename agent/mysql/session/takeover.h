@@ -26,6 +26,7 @@ struct takeover {
 	size_t next;
 	uint64_t last_sequence; /* of the old client's writes */
 	bool has_response;	/* the whole response to that one is stored */
+	bool forgotten;		/* a namespace may have forgotten a write of the command */
 };
 
 /* These two are commands (session.h). The first waits until this node has the latest users and

@@ -14,8 +14,9 @@
 
 #define KEEP_BYTES 1024
 #define KEY_CHECK_MS 1000
-#define KEY_GRACE_MS 5000 /* for a transaction, since the key may only have been rotated */
-#define CATCH_UP_MS 500	  /* a login then goes on with the users that this node knows */
+#define KEY_GRACE_MS 5000	/* for a transaction, since the key may only have been rotated */
+#define CATCH_UP_MS 500		/* a login then goes on with the users that this node knows */
+#define ADVANCES_PER_TURNOVER 4 /* of a namespace's table of clients */
 
 struct proxied {
 	struct conf_user proxy;
@@ -35,6 +36,9 @@ struct proxied {
 	struct relay_message resume;	  /* points into c->relay */
 	char database[SQL_NAMESPACE_MAX];
 	uint32_t group; /* of that database */
+	/* The session's sequence number, and the node's count of new clients, when the record's
+	 * log indexes were last advanced. */
+	uint64_t advanced_sequence, advanced_clients;
 	struct failover failover;
 	struct saved saved;
 };
@@ -142,6 +146,34 @@ static void put_positions(struct mysql_conn *c)
 	}
 }
 
+/* Between commands: advances the record's log indexes, well before a namespace can have forgotten a
+ * write after them. Otherwise a failover could not show that the next command has not written.
+ * Returns whether it did. */
+static bool advance_record(struct mysql_conn *c)
+{
+	const struct service *svc = c->server->o.service;
+	struct proxied *p = c->proxied;
+	struct failover_record *r = &p->failover.record;
+	uint64_t clients = 0;
+
+	for (uint32_t group = 0; group < svc->groups_n; group++)
+		clients += store_clients_added(executor_store(svc->executors->of[group]));
+	if (r->groups_n && p->advanced_sequence == c->session.identity.sequence &&
+	    clients - p->advanced_clients < svc->conf->sessions / ADVANCES_PER_TURNOVER)
+		return false;
+	p->advanced_sequence = c->session.identity.sequence;
+	p->advanced_clients = clients;
+	r->groups_n = (uint8_t)svc->groups_n;
+	for (uint32_t group = 0; group < svc->groups_n; group++) {
+		uint64_t applied = executor_applied(svc->executors->of[group]);
+		uint64_t seen = executor_seen(svc->executors->of[group]);
+		uint64_t index = applied > seen ? applied : seen;
+		if (r->after[group] < index)
+			r->after[group] = index;
+	}
+	return true;
+}
+
 static uint8_t group_of(struct mysql_conn *c)
 {
 	struct proxied *p = c->proxied;
@@ -166,8 +198,10 @@ static void put_done(struct mysql_conn *c)
 
 	if (tickets && (needs_new_seals(c, s->since_ms) || is_ticket_due(c, s->since_ms)))
 		put_ticket(c);
-	if (tickets && logged_in)
+	if (tickets && logged_in) {
+		advance_record(c);
 		saved_put_all(s);
+	}
 	put_positions(c);
 	c->proxied->flags = (logged_in ? RELAY_LOGGED_IN : 0) |
 			    (s->in_transaction ? RELAY_IN_TRANSACTION : 0) |
@@ -221,11 +255,14 @@ bool proxied_renew(struct mysql_conn *c)
 	if (c->phase != PHASE_READY || c->session.closing || !p->ticket_ms)
 		return false;
 	bool reseals = !p->responds && needs_new_seals(c, clock_mono_ms());
-	if (!reseals && !is_ticket_due(c, clock_mono_ms()))
+	bool advances = !p->responds && advance_record(c);
+	if (!reseals && !advances && !is_ticket_due(c, clock_mono_ms()))
 		return false;
 	put_ticket(c);
 	if (reseals)
 		saved_put_all(&c->session);
+	else if (advances)
+		saved_put_record(&c->session);
 	put_message(c, (struct relay_message){.kind = RELAY_RENEWAL});
 	return true;
 }

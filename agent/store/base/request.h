@@ -31,6 +31,9 @@ struct store_request {
 	bool read_only;		 /* run/read_only.h */
 	bool was_writable;	 /* it has been executed without that */
 	bool undoes;		 /* it is an admin's undo/undo_batch.h */
+	/* An earlier attempt may have been executed, in an entry after `sent_after`. */
+	bool resent;
+	uint64_t sent_after;
 	/* NULL, or the request may be a merge (merge/merge.h), and this returns what a user may do
 	 * now in a table of its namespace, or with NULL in any. */
 	uint32_t (*privileges_of)(const struct store_request *r, struct slice user,

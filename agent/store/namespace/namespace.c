@@ -51,6 +51,7 @@ void namespace_init(struct namespace *ns, struct store *s, uint64_t id)
 	pthread_mutex_init(&ns->online.lock, NULL);
 	ns->retained_end = &ns->retained;
 	dedup_init(&ns->dedup, s->o.sessions_max);
+	ns->dedup.added = &s->clients_added;
 	dedup_init(&ns->unchanged, UNCHANGED_CLIENTS_MAX);
 	locks_init(&ns->transactions.locks, s->o.transactions.rows_max);
 	history_setup(&ns->transactions.history, s->o.transactions.rows_max);

@@ -197,6 +197,11 @@ uint64_t store_defined(struct store *s, uint64_t ns)
 	return atomic_load(&s->defined[ns % DEFINED_SLOTS]);
 }
 
+uint64_t store_clients_added(struct store *s)
+{
+	return atomic_load_explicit(&s->clients_added, memory_order_relaxed);
+}
+
 bool store_may_have_per_user(struct store *s, uint64_t ns)
 {
 	return atomic_load(&s->per_user[ns % DEFINED_SLOTS]);

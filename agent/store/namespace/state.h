@@ -48,6 +48,7 @@ struct store {
 	struct reader *reader; /* of transactions' snapshots */
 	struct frozen_list *frozen;
 	atomic_uint transactions_open, transactions_parked;
+	atomic_uint_fast64_t clients_added; /* store_clients_added() */
 	/* Shared with other threads, under `lock`. */
 	pthread_mutex_t lock;
 	pthread_cond_t gate;

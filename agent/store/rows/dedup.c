@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define FORGOTTEN_BITS 16 /* of a client's hash */
+
 void dedup_init(struct dedup *s, uint32_t max)
 {
 	*s = (struct dedup){.max = max ? max : 1};
@@ -26,6 +28,9 @@ void dedup_forget(struct dedup *s)
 	s->used = s->retired_n = 0;
 	s->gone_n = 0;
 	s->loaded = false;
+	free(s->forgotten);
+	s->forgotten = NULL;
+	s->forgotten_floor = 0;
 }
 
 void dedup_done(struct dedup *s)
@@ -39,9 +44,19 @@ void dedup_done(struct dedup *s)
 }
 
 /* Client ids are normally random; sequential ones are spread well too. */
+static uint32_t hash_of(uint64_t client)
+{
+	return (uint32_t)(client * 0x9e3779b97f4a7c15ull >> 32);
+}
+
 static uint32_t slot_of(const struct dedup *s, uint64_t client)
 {
-	return (uint32_t)(client * 0x9e3779b97f4a7c15ull >> 32) & (s->slots_n - 1);
+	return hash_of(client) & (s->slots_n - 1);
+}
+
+static uint64_t *forgotten_of(const struct dedup *s, uint64_t client)
+{
+	return &s->forgotten[hash_of(client) >> (32 - FORGOTTEN_BITS)];
 }
 
 static int grow(struct dedup *s, struct err *e)
@@ -104,6 +119,29 @@ static void push_newest(struct dedup *s, struct dedup_entry *k)
 	s->used++;
 }
 
+static void note_forgotten(struct dedup *s, const struct dedup_entry *k)
+{
+	if (!s->forgotten && s->loaded)
+		s->forgotten = calloc(1u << FORGOTTEN_BITS, sizeof *s->forgotten);
+	uint64_t *until = s->forgotten && k->index != DEDUP_UNPROPOSED ? forgotten_of(s, k->client)
+								       : &s->forgotten_floor;
+	if (*until < k->index)
+		*until = k->index;
+}
+
+uint64_t dedup_forgotten_until(const struct dedup *s, uint64_t client)
+{
+	uint64_t until = s->forgotten ? *forgotten_of(s, client) : 0;
+
+	return until > s->forgotten_floor ? until : s->forgotten_floor;
+}
+
+/* No forgotten write is newer than this, whatever its client. 0: none was forgotten. */
+static uint64_t remembered_from(const struct dedup *s)
+{
+	return s->oldest && s->used >= s->max ? s->oldest->index : 0;
+}
+
 static int forget(struct dedup *s, struct dedup_entry *k, struct err *e)
 {
 	struct dedup_entry **at = &s->slots[slot_of(s, k->client)];
@@ -111,6 +149,7 @@ static int forget(struct dedup *s, struct dedup_entry *k, struct err *e)
 	if (!ARRAY_GROW(s->gone, s->gone_n))
 		return err_set(e, ERR_NOMEM, "no memory for client sessions");
 	s->gone[s->gone_n++] = k->client;
+	note_forgotten(s, k);
 	while (*at != k)
 		at = &(*at)->chain;
 	*at = k->chain;
@@ -184,6 +223,8 @@ int dedup_put(struct dedup *s, uint64_t client, uint64_t sequence, uint64_t inde
 		push_newest(s, k);
 	} else if ((code = add(s, client, &k, e))) {
 		return code;
+	} else if (s->added) {
+		atomic_fetch_add_explicit(s->added, 1, memory_order_relaxed);
 	}
 	if ((code = set_answer(k, answer, e)))
 		return code;
@@ -198,6 +239,8 @@ void dedup_proposed(struct dedup *s, uint64_t index)
 {
 	for (struct dedup_entry *k = s->newest; k && k->index == DEDUP_UNPROPOSED; k = k->older)
 		k->index = index;
+	if (s->forgotten_floor == DEDUP_UNPROPOSED)
+		s->forgotten_floor = index;
 }
 
 int dedup_load(struct dedup *s, struct connection *c, struct err *e)
@@ -225,6 +268,7 @@ int dedup_load(struct dedup *s, struct connection *c, struct err *e)
 	}
 	sqlite3_finalize(stmt);
 	retire_fences(s);
+	s->forgotten_floor = remembered_from(s);
 	if (code)
 		dedup_forget(s);
 	else
@@ -234,8 +278,7 @@ int dedup_load(struct dedup *s, struct connection *c, struct err *e)
 
 static void remembers_from(sqlite3_context *c, int n, sqlite3_value **values)
 {
-	const struct dedup *s = sqlite3_user_data(c);
-	uint64_t index = s->oldest && s->used >= s->max ? s->oldest->index : 0;
+	uint64_t index = remembered_from(sqlite3_user_data(c));
 
 	(void)n, (void)values;
 	sqlite3_result_int64(c, index > INT64_MAX ? INT64_MAX : (int64_t)index);

@@ -6,6 +6,8 @@
  * Changes are kept in memory and written to the namespace's table drover_sessions at its next
  * flush, in the same SQLite transaction as the rows.
  *
+ * So an unknown client may have written, and dedup_forgotten_until() says how long ago at least.
+ *
  * A fence (agent/store/fence.h) must outlast a node that is frozen for long. So it is retired
  * instead of forgotten, and stays until `max` later ones have been retired.
  *
@@ -37,6 +39,10 @@ struct dedup {
 	uint64_t *gone;		  /* clients whose rows the next flush deletes */
 	size_t gone_n;
 	bool loaded;
+	/* The newest index of a forgotten write: by a hash of its client (NULL: none so far), and
+	 * of the writes whose clients are not known. */
+	uint64_t *forgotten, forgotten_floor;
+	atomic_uint_fast64_t *added; /* NULL, or counts the clients that dedup_put() adds */
 };
 
 void dedup_init(struct dedup *s, uint32_t max);
@@ -47,6 +53,9 @@ void dedup_forget(struct dedup *s);
 int dedup_load(struct dedup *s, struct connection *c, struct err *e);
 /* NULL if the client is not known. Call dedup_load() first. */
 struct dedup_entry *dedup_find(struct dedup *s, uint64_t client);
+/* For a client that is not known: it has no write after this log index. 0: it has none at all. The
+ * result may be too high, and differs between nodes, so only a leader may act on it. */
+uint64_t dedup_forgotten_until(const struct dedup *s, uint64_t client);
 /* Remembers a client's newest write. */
 int dedup_put(struct dedup *s, uint64_t client, uint64_t sequence, uint64_t index, uint32_t ordinal,
 	      struct slice answer, struct err *e);

@@ -73,6 +73,16 @@ static int answer_again(struct store_request *r, const struct dedup_entry *k)
 	return r->status = 0;
 }
 
+static bool refuse_forgotten(const struct dedup *clients, struct store_request *r)
+{
+	if (!r->resent || dedup_forgotten_until(clients, r->sql->client) <= r->sent_after)
+		return false;
+	r->status = err_set(&r->err, ERR_REFUSED,
+			    "it was not repeated, because more clients have written since than the "
+			    "setting sessions allows to remember; check the data");
+	return true;
+}
+
 bool retry_respond(struct namespace *ns, struct store_request *r)
 {
 	const struct sql_request *q = r->sql;
@@ -88,7 +98,8 @@ bool retry_respond(struct namespace *ns, struct store_request *r)
 	if (q->sequence == 0)
 		return false;
 	if (!k || q->sequence > k->sequence)
-		return unchanged_answer(&ns->unchanged, r);
+		return unchanged_answer(&ns->unchanged, r) ||
+		       (!k && refuse_forgotten(&ns->dedup, r));
 	if (q->sequence == k->sequence)
 		MARK(write_answered_again);
 	else

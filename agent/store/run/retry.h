@@ -8,6 +8,9 @@
  * namespace loses entries or gets another leader's, because an answer may then never have been
  * true.
  *
+ * A request that is sent again is refused if its client may have been forgotten since the first
+ * attempt. Its sender then reports that the outcome is unknown.
+ *
  * Threads: the store's.
  */
 #ifndef DROVER_AGENT_STORE_RUN_RETRY_H
