@@ -1,6 +1,7 @@
 #include "agent/executor/executor_state.h"
 
 #include "agent/members/namespace_list.h"
+#include "agent/members/users_tickets.h"
 #include "agent/wal/decided.h"
 #include "common/clock.h"
 #include "common/log.h"
@@ -124,6 +125,10 @@ static void apply_from_log(struct executor *s, uint64_t to)
 		if (rc == 0)
 			settle(s, entries[i].index,
 			       entries[i].kind == RAFT_ENTRY_DATA && !is_mark(&entries[i]));
+		/* If it has replaced the secret of tickets, the other nodes have long switched. */
+		if (rc == 0 && s->group == META_GROUP &&
+		    executor_entry_is_older(&entries[i], USERS_TICKETS_SWITCH_MS * 1000))
+			users_ticket_switch(s->all->users);
 	}
 	wal_entries_unref(entries, n);
 	if (rc < 0)

@@ -1,6 +1,7 @@
 #include "agent/executor/executor_state.h"
 
 #include "agent/members/namespace_list.h"
+#include "agent/members/users_tickets.h"
 #include "agent/snapshot/place.h"
 #include "agent/stream/own_filters.h"
 #include "common/clock.h"
@@ -94,8 +95,10 @@ static void installed(struct executor *s, uint64_t index)
 	s->applied = index;
 	if (s->commit < index)
 		s->commit = index;
-	if (s->group == META_GROUP)
+	if (s->group == META_GROUP) {
 		executor_load_namespace_list(s);
+		users_ticket_switch(s->all->users); /* the other nodes were far ahead */
+	}
 	executor_show_applied(s);
 	atomic_store(&s->flushed_shown, index);
 	loop_applied(s->all->loop, s->group, index);

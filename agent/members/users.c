@@ -350,11 +350,11 @@ bool users_token_key(struct users *u, uint8_t *ret_key)
 	return has;
 }
 
-bool users_ticket_secret(struct users *u, enum ticket_secret which, uint8_t *ret_secret)
+/* The caller holds the lock. */
+static bool copy_ticket_secret(const struct users *u, enum ticket_secret which, uint64_t now_ms,
+			       uint8_t *ret_secret)
 {
-	pthread_mutex_lock(&u->lock);
-	uint64_t age_ms =
-		u->token_key_replaced_ms ? clock_mono_ms() - u->token_key_replaced_ms : UINT64_MAX;
+	uint64_t age_ms = u->token_key_replaced_ms ? now_ms - u->token_key_replaced_ms : UINT64_MAX;
 	bool has = u->now.has_token_key &&
 		   (which == TICKET_SEALING || age_ms < USERS_TICKETS_GRACE_MS);
 	bool previous = (which == TICKET_SEALING) ==
@@ -362,8 +362,28 @@ bool users_ticket_secret(struct users *u, enum ticket_secret which, uint8_t *ret
 	if (has)
 		memcpy(ret_secret, previous ? u->previous_token_key : u->now.token_key,
 		       LOGIN_TOKEN_KEY_BYTES);
+	return has;
+}
+
+bool users_ticket_secret(struct users *u, enum ticket_secret which, uint8_t *ret_secret)
+{
+	pthread_mutex_lock(&u->lock);
+	bool has = copy_ticket_secret(u, which, clock_mono_ms(), ret_secret);
 	pthread_mutex_unlock(&u->lock);
 	return has;
+}
+
+unsigned users_ticket_secrets(struct users *u,
+			      uint8_t ret_secrets[TICKET_SECRETS][LOGIN_TOKEN_KEY_BYTES])
+{
+	unsigned n = 0;
+
+	pthread_mutex_lock(&u->lock);
+	uint64_t now_ms = clock_mono_ms();
+	while (n < TICKET_SECRETS && copy_ticket_secret(u, n, now_ms, ret_secrets[n]))
+		n++;
+	pthread_mutex_unlock(&u->lock);
+	return n;
 }
 
 void users_ticket_switch(struct users *u)

@@ -14,9 +14,13 @@
 #define USERS_TICKETS_SWITCH_MS 3000
 #define USERS_TICKETS_GRACE_MS 30000
 
-enum ticket_secret { TICKET_SEALING, TICKET_ALSO_VALID };
+enum ticket_secret { TICKET_SEALING, TICKET_ALSO_VALID, TICKET_SECRETS };
 /* ret_secret: LOGIN_TOKEN_KEY_BYTES. false: there is none. */
 bool users_ticket_secret(struct users *u, enum ticket_secret which, uint8_t *ret_secret);
+/* Returns the number of valid secrets, and copies them in the order of the enum. Two calls of the
+ * function above could return the same one, since the node may switch in between. */
+unsigned users_ticket_secrets(struct users *u,
+			      uint8_t ret_secrets[TICKET_SECRETS][LOGIN_TOKEN_KEY_BYTES]);
 /* Seals with the new secret from now on, because another node already does. A node that applied it
  * late would otherwise give sessions seals that the others no longer accept. */
 void users_ticket_switch(struct users *u);

@@ -266,11 +266,15 @@ static void a_late_node_switches_to_the_new_secret_at_once(void **state)
 {
 	struct users *u = make("reader");
 	uint8_t replacement[LOGIN_TOKEN_KEY_BYTES] = {1}, key[LOGIN_TOKEN_KEY_BYTES];
+	uint8_t both[TICKET_SECRETS][LOGIN_TOKEN_KEY_BYTES];
 
 	(void)state;
 	users_begin(u);
 	put(u, 2, "tokens", "", value_blob(slice_of(replacement, sizeof replacement)), "");
 	users_end(u, ++index_now);
+	assert_int_equal(users_ticket_secrets(u, both), 2);
+	assert_memory_equal(both[TICKET_SEALING], token_key, sizeof key);
+	assert_memory_equal(both[TICKET_ALSO_VALID], replacement, sizeof key);
 	users_ticket_switch(u);
 	assert_true(users_ticket_secret(u, TICKET_SEALING, key));
 	assert_memory_equal(key, replacement, sizeof key);

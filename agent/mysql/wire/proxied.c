@@ -43,26 +43,33 @@ struct proxied {
 	struct saved saved;
 };
 
-/* Returns whether the keys have changed. */
-static bool derive_keys(struct mysql_conn *c, enum ticket_secret which)
+static void derive_keys(struct mysql_conn *c, const uint8_t *secret)
 {
-	struct service *svc = c->server->o.service;
 	struct proxied *p = c->proxied;
+
+	memcpy(p->secret, secret, sizeof p->secret);
+	ticket_derive_keys(slice_of(secret, sizeof p->secret),
+			   status_incarnation(c->server->o.service).id, p->proxy.name,
+			   c->session.connection, &p->keys);
+}
+
+/* Follows the secret with which the node seals. Returns whether the keys have changed. */
+static bool update_keys(struct mysql_conn *c)
+{
+	const struct proxied *p = c->proxied;
 	uint8_t secret[LOGIN_TOKEN_KEY_BYTES];
 
-	if (!users_ticket_secret(svc->users, which, secret) ||
+	if (!users_ticket_secret(c->server->o.service->users, TICKET_SEALING, secret) ||
 	    (p->keys.incarnation && memcmp(secret, p->secret, sizeof secret) == 0))
 		return false;
-	memcpy(p->secret, secret, sizeof secret);
-	ticket_derive_keys(slice_of(secret, sizeof secret), status_incarnation(svc).id,
-			   p->proxy.name, c->session.connection, &p->keys);
+	derive_keys(c, secret);
 	return true;
 }
 
 static bool has_keys(struct mysql_conn *c)
 {
 	if (!c->proxied->keys.incarnation)
-		derive_keys(c, TICKET_SEALING);
+		update_keys(c);
 	return c->proxied->keys.incarnation != 0;
 }
 
@@ -72,7 +79,7 @@ static bool needs_new_seals(struct mysql_conn *c, uint64_t now_ms)
 	if (clock_elapsed(c->proxied->secret_checked_ms, now_ms) < KEY_CHECK_MS)
 		return false;
 	c->proxied->secret_checked_ms = now_ms;
-	if (!derive_keys(c, TICKET_SEALING))
+	if (!update_keys(c))
 		return false;
 	saved_touch_all(&c->session);
 	return true;
@@ -418,20 +425,25 @@ static void resume_session(struct mysql_session *s, const struct err *failure)
 	buf_done(&c->relay.payload);
 }
 
-static bool open_ticket(struct mysql_conn *c, struct slice value)
+/* Leaves the session with the keys that fit. */
+static bool open_ticket(struct mysql_conn *c, struct slice sealed)
 {
+	struct users *users = c->server->o.service->users;
 	struct proxied *p = c->proxied;
+	uint8_t secrets[TICKET_SECRETS][LOGIN_TOKEN_KEY_BYTES];
+	unsigned n = users_ticket_secrets(users, secrets);
 
-	return ticket_open_item(&p->keys, SAVED_TICKET, &value) && ticket_get(value, &p->ticket);
-}
-
-/* Success means that this node, or the one that sealed the ticket, uses the new secret. */
-static bool open_with_other_secret(struct mysql_conn *c, struct slice value)
-{
-	if (!derive_keys(c, TICKET_ALSO_VALID) || !open_ticket(c, value))
-		return false;
-	users_ticket_switch(c->server->o.service->users);
-	return true;
+	for (unsigned i = 0; i < n; i++) {
+		struct slice value = sealed;
+		derive_keys(c, secrets[i]);
+		if (!ticket_open_item(&p->keys, SAVED_TICKET, &value))
+			continue;
+		/* This node, or the one that sealed the ticket, uses the new secret. */
+		if (i == TICKET_ALSO_VALID)
+			users_ticket_switch(users);
+		return ticket_get(value, &p->ticket);
+	}
+	return false;
 }
 
 static void resume(struct mysql_conn *c, const struct relay_message *m)
@@ -443,8 +455,7 @@ static void resume(struct mysql_conn *c, const struct relay_message *m)
 
 	if (!has_tickets(c)) {
 		refuse(c, RELAY_UNAVAILABLE, "it has not caught up with the cluster");
-	} else if (!relay_item_next(&r, &key, &value) ||
-		   !(open_ticket(c, value) || open_with_other_secret(c, value))) {
+	} else if (!relay_item_next(&r, &key, &value) || !open_ticket(c, value)) {
 		refuse(c, RELAY_CLOSED, "its ticket is not valid in this cluster");
 	} else if (p->ticket.until_s < clock_wall_us() / 1000000) {
 		refuse(c, RELAY_CLOSED, "its ticket has expired; check the nodes' clocks");
