@@ -28,6 +28,7 @@ struct validation {
 	uint64_t until_ms;
 	/* About the current read. */
 	bool concerned, met_suspect, needs_result;
+	bool may_be_empty; /* an empty result at the time would also show that it saw no suspect */
 	uint64_t found_n;
 };
 
@@ -187,12 +188,18 @@ static bool look_for_suspect(void *ctx, uint64_t table, uint64_t row)
 	return !v->met_suspect;
 }
 
+static bool finds_one_row(const struct validation *v, const struct footprint *f)
+{
+	return !f->opaque && f->finders_n == 1 && f->finders->point && f->finders->keys.n == 1 &&
+	       v->found_n == 1;
+}
+
 /* A lookup by a key that has stayed with its row has never looked at another row. */
 static bool saw_one_row(const struct validation *v, const struct footprint *f)
 {
 	const struct finder *only = f->finders;
 
-	if (f->opaque || f->finders_n != 1 || !only->point || only->keys.n != 1 || v->found_n != 1)
+	if (!finds_one_row(v, f))
 		return false;
 	return only->by_rowid ||
 	       !history_table_changed(&v->t->ns->transactions.history,
@@ -217,6 +224,7 @@ static int find_suspects(void *ctx, const struct footprint *f, struct rd params,
 		else
 			v->met_suspect = has_suspect(v, one->keys.tables, one->keys.n, true);
 	}
+	v->may_be_empty = !v->needs_result && !v->suspects->by_table && finds_one_row(v, f);
 	v->needs_result |= v->suspects->by_table || !saw_one_row(v, f);
 	return code;
 }
@@ -232,6 +240,26 @@ static int conflict(const struct validation *v, bool certain, struct err *e)
 		       certain ? "has" : "may have");
 }
 
+/* Whether the only result would have this hash without its rows. */
+static bool was_empty(const struct store_request *r, uint64_t hash)
+{
+	struct sql_answer a = {.results_n = r->results_n, .results = buf_slice(&r->results)};
+	struct sql_rows_writer w;
+	struct sql_result rows;
+	struct buf empty;
+
+	if (r->results_n != 1 || !sql_first_rows(&a, &rows))
+		return false;
+	buf_init(&empty, SQL_ANSWER_BYTES_MAX);
+	sql_rows_begin(&w, &empty, rows.columns_n);
+	for (uint32_t i = 0; i < 2 * rows.columns_n; i++) /* names and types */
+		wire_bytes(&empty, rd_bytes(&rows.names));
+	sql_rows_end(&w, 0, false);
+	bool same = buf_ok(&empty) && isolation_hash(buf_slice(&empty)) == hash;
+	buf_done(&empty);
+	return same;
+}
+
 static bool has_same_result(struct validation *v, const struct sql_request *q, uint64_t hash)
 {
 	struct store_request r = {.sql = q};
@@ -239,7 +267,8 @@ static bool has_same_result(struct validation *v, const struct sql_request *q, u
 
 	buf_init(&r.results, SQL_ANSWER_BYTES_MAX);
 	view_run_here(v->t->ns, &r, VALIDATE_MS_MAX, &writes);
-	bool same = !r.status && isolation_hash(buf_slice(&r.results)) == hash;
+	bool same = !r.status && (isolation_hash(buf_slice(&r.results)) == hash ||
+				  (v->may_be_empty && was_empty(&r, hash)));
 	buf_done(&r.results);
 	return same;
 }
@@ -249,7 +278,7 @@ static int check_read(struct validation *v, struct err *e)
 	struct sql_request q;
 	uint64_t hash = request_of(v, &q);
 
-	v->met_suspect = false;
+	v->met_suspect = v->may_be_empty = false;
 	v->needs_result = !v->suspects;
 	connection_limit(&v->t->ns->connection, VALIDATE_MS_MAX);
 	connection_start_clock(&v->t->ns->connection);
