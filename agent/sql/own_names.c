@@ -8,6 +8,45 @@
 #include <string.h>
 #include <strings.h>
 
+/* A cheap check for the common case. */
+static bool may_call_pragma(struct slice sql)
+{
+	for (size_t i = strlen("pragma"); i < sql.n; i++) {
+		const uint8_t *line = memchr(sql.p + i, '_', sql.n - i);
+		if (!line)
+			break;
+		i = (size_t)(line - sql.p);
+		if (slice_begins_nocase(slice_from(sql, i - strlen("pragma")), "pragma_index_"))
+			return true;
+	}
+	return false;
+}
+
+/* Is the token, which ends at `at`, pragma_index_info or pragma_index_xinfo with a string? */
+static bool describes_index(struct slice sql, struct token t, size_t at, struct sql_object *o)
+{
+	if (!token_is_name(t, true, slice_str("pragma_index_info")) &&
+	    !token_is_name(t, true, slice_str("pragma_index_xinfo")))
+		return false;
+	bool calls = token_take(sql, &at, "(");
+	struct token name = token_next(sql, &at);
+	if (!calls || name.kind != TOKEN_STRING ||
+	    !(token_follows(sql, at, ")") || token_follows(sql, at, ",")))
+		return false;
+	*o = (struct sql_object){.name = name, .after = at};
+	return true;
+}
+
+bool own_names_next_described(struct slice sql, size_t *at, struct sql_object *ret_object)
+{
+	if (!may_call_pragma(slice_from(sql, *at)))
+		return false;
+	for (struct token t; (t = token_next(sql, at)).kind != TOKEN_END;)
+		if (describes_index(sql, t, *at, ret_object))
+			return true;
+	return false;
+}
+
 bool own_names_stand_alone(struct slice sql)
 {
 	bool several = sql.n > 1 && memchr(sql.p, ';', sql.n - 1);
@@ -18,7 +57,8 @@ bool own_names_stand_alone(struct slice sql)
 		if (sql_object_of(sql, at, &p) && !p.creates)
 			return true;
 	} while (several && token_seek(sql, &at, ";"));
-	return false;
+	at = 0;
+	return own_names_next_described(sql, &at, &p);
 }
 
 bool own_names_may_occur(struct slice sql)
@@ -169,6 +209,8 @@ void own_names_put(const struct own_names *o, struct slice sql, struct buf *out)
 				(!p.creates || is_on_table(o, sql, &p));
 		else if (token_is_word(s.before, "indexed") && token_is_word(s.t, "by"))
 			named = sql_object_name(sql, s.at, &p);
+		else
+			named = describes_index(sql, s.t, s.at, &p);
 		if (o->table[0] && (is_subject(&s) ? token_is_name(s.t, true, slice_str(o->table))
 						   : is_qualifier(&s, o->table)))
 			snprintf(stored, sizeof stored, "%s@%s", o->table, o->owner);

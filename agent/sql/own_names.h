@@ -8,7 +8,8 @@
  * This module also finds and replaces the table's own name in the places that names.h leaves out.
  *
  * Invariant: a name never leads to an object on another user's table, except in an admin's DROP or
- * REINDEX where the admin has no such object.
+ * REINDEX where the admin has no such object. A computed argument of a table-valued pragma is not a
+ * name in this sense: like those in sqlite_schema and pragma_index_list(), it is a stored name.
  *
  * Threads: pure.
  */
@@ -16,6 +17,7 @@
 #define DROVER_AGENT_SQL_OWN_NAMES_H
 
 #include "common/proto/sql.h"
+#include "common/sql_object.h"
 
 #define OWN_NAMES_SQL                                                                         \
 	"SELECT type = 'trigger', name, tbl_name FROM sqlite_schema WHERE type IN ('index', " \
@@ -34,8 +36,11 @@ struct own_names {
 };
 
 /* A cheap check: does the text have a DROP INDEX, DROP TRIGGER, REINDEX or PRAGMA index_info with a
- * name? Unlike the other statements with such a name, these do not fail for a missing table. */
+ * name, also as a function? Unlike the other statements with such a name, these do not fail for a
+ * missing table. */
 bool own_names_stand_alone(struct slice sql);
+/* Finds the next pragma_index_info('name') or pragma_index_xinfo('name'), from *at on. */
+bool own_names_next_described(struct slice sql, size_t *at, struct sql_object *ret_object);
 /* false: the text certainly names no index or trigger, except in a PRAGMA. */
 bool own_names_may_occur(struct slice sql);
 /* The table of the user's index or trigger that was given this name; empty if there is none. */

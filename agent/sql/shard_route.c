@@ -185,6 +185,12 @@ void shard_route_add_objects(struct shard_route *p, unsigned shard,
 		if (object_of(&s, &trigger, name) && !parent_has(p, false, slice_str(name)) &&
 		    is_defined(p, own_names_table(&own, trigger, name)))
 			add(p, shard, slice_str(name));
+	for (struct walk w = walk_of(p->request); next_text(&w);)
+		for (struct sql_object o; own_names_next_described(w.text, &w.at, &o);)
+			if (token_name(o.name, true, name, sizeof name) &&
+			    !parent_has(p, false, slice_str(name)) &&
+			    is_defined(p, own_names_table(&own, false, name)))
+				add(p, shard, slice_str(name));
 }
 
 /* --- checks --- */

@@ -88,6 +88,14 @@ for namespace in "plain", "sharded":
           ["n", "n", "b", "b"])
     check(f"{namespace}: ANALYZE and REINDEX find the user's table",
           [attempt(bob, sql, namespace) for sql in ("ANALYZE second", "REINDEX second")], [[], []])
+ann("CREATE INDEX only_anns ON second(n)", "plain")
+check("so do the table-valued pragmas",
+      [[row[0] for row in user(f"SELECT name FROM {function}", "plain")]
+       for function in ("pragma_index_info('described')", "PRAGMA_index_xinfo('described') WHERE key",
+                        "pragma_index_info('only_anns')") for user in (ann, bob)],
+      [["n"], ["b"], ["n"], ["b"], ["n"], []])
+check_error("which are rejected for an index in a user shard",
+            attempt(bob, "SELECT name FROM pragma_index_info('described')", "sharded"), "span user shards")
 for pragma in "index_info(fresh_a)", "index_list(fresh)", "foreign_key_list(fresh)":
     counts = []
     for _ in range(4):
