@@ -138,6 +138,13 @@ static void drovers_own_tables_are_out_of_reach(void **state)
 	rig_refused(g, "SELECT * FROM drover_meta", ERR_REFUSED, "drover_");
 	rig_refused(g, "SELECT * FROM \"DROVER_meta\"", ERR_REFUSED, "drover_");
 	rig_refused(g, "UPDATE drover_meta SET applied=0", ERR_REFUSED, "drover_");
+	rig_refused(g, "CREATE TABLE \"\"(a)", ERR_UNSUPPORTED, "is empty");
+	rig_refused(g, "CREATE TABLE \"\" AS SELECT 1 a", ERR_UNSUPPORTED, "is empty");
+	rig_refused(g, "CREATE TABLE e(\"\" INTEGER PRIMARY KEY)", ERR_UNSUPPORTED, "is empty");
+	rig_refused(g, "CREATE TABLE e(a); ALTER TABLE e RENAME TO \"\"", ERR_UNSUPPORTED,
+		    "is empty");
+	rig_refused(g, "CREATE TABLE e(a INTEGER PRIMARY KEY); ALTER TABLE e RENAME a TO ''",
+		    ERR_UNSUPPORTED, "is empty");
 	rig_refused(g, "DELETE FROM drover_sessions", ERR_REFUSED, "drover_");
 	rig_refused(g, "INSERT INTO drover_sessions VALUES(1,1,1,1,1)", ERR_REFUSED, "drover_");
 	rig_refused(g, "DROP TABLE drover_meta", ERR_REFUSED, "drover_");

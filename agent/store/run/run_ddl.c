@@ -147,6 +147,9 @@ static int send(struct run *run, struct statement *st, struct err *e)
 		capture_text(&run->ns->capture, slice_str(sqlite3_sql(st->stmt)));
 	if (!code && st->object && !st->drop)
 		code = check_table(run, st->object, e);
+	/* `object` is the old name. */
+	if (!code && st->alter && token_occurs(slice_str(sqlite3_sql(st->stmt)), "RENAME TO"))
+		code = check_table(run, "", e);
 	return code ? code : capture_check(&run->ns->capture, e);
 }
 

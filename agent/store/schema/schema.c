@@ -318,6 +318,9 @@ static void check_offered(struct schema_table *t, const struct declared *d, int 
 	if (t->rowid && !rowid)
 		t->refusal = strdup("its columns hide rowid, oid and _rowid_, so its rows cannot "
 				    "be identified; add an INTEGER PRIMARY KEY");
+	else if (!t->name[0] || (rowid && !rowid[0])) /* record.h cannot express that */
+		t->refusal =
+			strdup("its name or that of its INTEGER PRIMARY KEY is empty; rename it");
 	for (int i = 0; i < alias && !t->refusal; i++)
 		if (d[i].hidden == 2)
 			t->refusal = strdup("a VIRTUAL column precedes the INTEGER PRIMARY KEY; "

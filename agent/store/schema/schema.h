@@ -9,7 +9,8 @@
  *   - tables with a VIRTUAL column before the INTEGER PRIMARY KEY, because SQLite then reports the
  *     key in another column's place;
  *   - tables with columns named rowid, oid and _rowid_ and no INTEGER PRIMARY KEY, because no name
- *     is left for the rowid.
+ *     is left for the rowid;
+ *   - tables whose own name, or that of their INTEGER PRIMARY KEY, is empty.
  *
  * In a table without rowid, changing a row is refused if its key is an integer above 2^53 that the
  * hook reports as a real (see `mistyped`).
