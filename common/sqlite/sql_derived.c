@@ -32,13 +32,35 @@ static bool default_depends(const char *value, bool is_text)
 		(point && strlen(point + 1) > EXACT_SCALE_MAX));
 }
 
+#define IS_TEXT                                                                             \
+	"type NOT LIKE '%INT%' AND (type LIKE '%CHAR%' OR type LIKE '%CLOB%' OR type LIKE " \
+	"'%TEXT%')"
+#define BARE_DEFAULT "trim(dflt_value, '''\"()+- ')"
+
+bool sql_derived_default_depends(sqlite3 *db, const char *table, int column)
+{
+	/* Zeros at the end of a fraction change nothing. */
+	static const char sql[] =
+		"SELECT " IS_TEXT ", iif(v GLOB '*.*' AND v NOT LIKE '%e%', rtrim(v, '0'), v) FROM "
+		"(SELECT cid, type, " BARE_DEFAULT " v FROM pragma_table_xinfo(?1)) WHERE cid = ?2";
+	sqlite3_stmt *stmt = NULL;
+	bool depends = true;
+
+	if (sqlite3_prepare_v2(db, sql, -1, &stmt, NULL) == SQLITE_OK &&
+	    sqlite3_bind_text(stmt, 1, table, -1, SQLITE_STATIC) == SQLITE_OK &&
+	    sqlite3_bind_int(stmt, 2, column) == SQLITE_OK && sqlite3_step(stmt) == SQLITE_ROW) {
+		const char *value = (const char *)sqlite3_column_text(stmt, 1);
+		depends = value && default_depends(value, sqlite3_column_int(stmt, 0));
+	}
+	sqlite3_finalize(stmt);
+	return depends;
+}
+
 /* Appends each column's kind as one byte, and its name with a NUL. */
 static bool read_columns(sqlite3 *db, const char *table, struct buf *b)
 {
 	static const char sql[] =
-		"SELECT name, hidden, type NOT LIKE '%INT%' AND (type LIKE '%CHAR%' OR type LIKE "
-		"'%CLOB%' OR type LIKE '%TEXT%'), trim(dflt_value, '''\"()+- ') FROM "
-		"pragma_table_xinfo(?1)";
+		"SELECT name, hidden, " IS_TEXT ", " BARE_DEFAULT " FROM pragma_table_xinfo(?1)";
 	sqlite3_stmt *stmt = NULL;
 	const char *name;
 	int rc = sqlite3_prepare_v2(db, sql, -1, &stmt, NULL);

@@ -16,4 +16,8 @@
  * columns' defaults alike. `sql` is its CREATE INDEX. */
 bool sql_derived_index_depends(sqlite3 *db, const char *table, struct slice sql);
 
+/* Whether libraries may read a column's default differently in rows that are older than the column.
+ * `column` counts from 0. true after an error. */
+bool sql_derived_default_depends(sqlite3 *db, const char *table, int column);
+
 #endif

@@ -325,6 +325,52 @@ static void an_entry_carries_its_time_zones(void **state)
 		rig_look(g->follower_dir, RIG_NS, "SELECT at='2024-07-01 21:01:00' FROM t"), 1);
 }
 
+/* Another member has SQLite 3.99. */
+static int admit_newer(void *ctx, const struct sqlite_need *need, struct err *e)
+{
+	(void)ctx;
+	return sqlite_library_meets((struct sqlite_library){.version = SQLITE_3(99)}, need)
+		       ? 0
+		       : err_set(e, ERR_UNSUPPORTED, "another member lacks it");
+}
+
+static int ignore_need(void *ctx, const struct sqlite_need *need, struct err *e)
+{
+	(void)ctx, (void)need, (void)e;
+	return 0;
+}
+
+static void tune_mixed(struct store_options *o)
+{
+	o->sqlite = (struct sqlite_gate){.admit = admit_newer, .used = ignore_need};
+}
+
+static int set_up_mixed(void **state)
+{
+	struct rig *g = malloc(sizeof *g);
+
+	rig_open(g, tune_mixed);
+	*state = g;
+	return 0;
+}
+
+static void old_rows_get_no_default_that_versions_read_differently(void **state)
+{
+	struct rig *g = *state;
+	const char *why = "different versions of SQLite";
+
+	rig_must(g, "CREATE TABLE p(a); INSERT INTO p VALUES(1); CREATE TABLE empty(a)");
+	rig_refused(g, "ALTER TABLE p ADD t TEXT DEFAULT TRUE", ERR_UNSUPPORTED, why);
+	rig_refused(g, "ALTER TABLE main.'p' ADD COLUMN h DEFAULT 0x100000000", ERR_UNSUPPORTED,
+		    why);
+	refused(g, DEFINE("ALTER TABLE p ADD r REAL DEFAULT 0.123456789"), why);
+	refused(g, DEFINE(TEXT("CREATE TABLE p(a, r REAL DEFAULT 1e-300, b)")), why);
+	must(g, DEFINE(TEXT("CREATE TABLE p(a, r REAL DEFAULT 1.50000000)")));
+	rig_must(g, "ALTER TABLE p ADD b INT DEFAULT TRUE; ALTER TABLE p ADD c TEXT DEFAULT '1e9'");
+	rig_must(g, "ALTER TABLE empty ADD t TEXT DEFAULT TRUE");
+	rig_same(g);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -336,6 +382,9 @@ int main(void)
 						tear_down),
 		cmocka_unit_test_setup_teardown(an_entry_carries_its_time_zones, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(a_table_gets_another_text, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(
+			old_rows_get_no_default_that_versions_read_differently, set_up_mixed,
+			tear_down),
 		cmocka_unit_test_setup_teardown(what_was_written_for_older_definitions_is_refused,
 						set_up, tear_down),
 		cmocka_unit_test_setup_teardown(temporary_tables_disturb_no_other_client, set_up,

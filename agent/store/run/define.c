@@ -223,6 +223,9 @@ int define_run_edit(struct run *run, const struct sql_statement *q, struct err *
 		code = carry_out(run, r.sql, e);
 		run_schema_changed(run, slice_str(r.sql));
 	}
+	if (!code && r.sql && r.first_added)
+		code = gate_admit_added(&run->ns->store->o.sqlite, run->c, r.table, r.first_added,
+					e);
 	run->reads_rows |= r.has_read_rows;
 	replacement_done(&r);
 	return code;

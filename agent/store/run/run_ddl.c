@@ -1,5 +1,7 @@
 #include "agent/store/derived/derived.h"
+#include "agent/store/namespace/state.h"
 #include "agent/store/run/define.h"
+#include "agent/store/schema/gate.h"
 #include "agent/store/schema/references.h"
 #include "agent/store/sqlite/increment.h"
 #include "agent/store/sqlite/own_sql.h"
@@ -254,6 +256,18 @@ static int step_schema(struct run *run, struct statement *st, struct err *e)
 	return code > 0 ? e->code : code;
 }
 
+static int check_added_column(struct run *run, struct slice sql, struct err *e)
+{
+	char table[SQL_OBJECT_NAME_BYTES];
+	struct sql_object o;
+	size_t at = 0;
+
+	if (!token_take(sql, &at, "ALTER TABLE") || !sql_object_name(sql, at, &o) ||
+	    !token_follows(sql, o.after, "ADD") || !token_name(o.name, true, table, sizeof table))
+		return 0;
+	return gate_admit_added(&run->ns->store->o.sqlite, run->c, table, -1, e);
+}
+
 int run_schema(struct run *run, struct statement *st, struct err *e)
 {
 	struct capture *k = &run->ns->capture;
@@ -285,6 +299,8 @@ int run_schema(struct run *run, struct statement *st, struct err *e)
 		code = capture_check(k, e);
 	/* Also after a failure, which may have left part of the change. */
 	run_schema_changed(run, slice_str(sqlite3_sql(st->stmt)));
+	if (!code && st->alter)
+		code = check_added_column(run, slice_str(sqlite3_sql(st->stmt)), e);
 	if (!code)
 		code = schema_version(run, &after, e);
 	if (!code)

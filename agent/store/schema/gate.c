@@ -2,8 +2,10 @@
 
 #include "agent/store/schema/gate_rows.h"
 #include "agent/store/schema/text.h"
+#include "agent/store/sqlite/own_sql.h"
 #include "common/sql_token.h"
 #include "common/sqlite/dialect.h"
+#include "common/sqlite/sql_derived.h"
 #include "common/sqlite/stored_schema.h"
 
 #include <stdlib.h>
@@ -88,6 +90,35 @@ int gate_admit_replacement(const struct sqlite_gate *gate, const struct store_re
 		gate_used(gate, slice_str(sql));
 	free(sql);
 	return code;
+}
+
+int gate_admit_added(const struct sqlite_gate *gate, struct connection *c, const char *table,
+		     int first, struct err *e)
+{
+	uint32_t own = sqlite_library_own().version / 1000 * 1000;
+	struct sqlite_need same = {.since = own > SQLITE_OLDEST ? own : 0, .until = own + 1000};
+	int64_t columns_n = 0;
+	bool before = c->internal, depends = false;
+	struct err ignored;
+
+	if (!gate->admit || gate->admit(gate->ctx, &same, &ignored) == 0)
+		return 0;
+	c->internal = true;
+	int code = own_sql_int(c, &columns_n, e,
+			       "SELECT count(*) FROM pragma_table_xinfo(%Q) WHERE EXISTS(SELECT 1 "
+			       "FROM main.\"%w\")",
+			       table, table);
+	for (int at = first < 0 ? (int)columns_n - 1 : first; !code && at >= 0 && at < columns_n;
+	     at++)
+		depends |= sql_derived_default_depends(c->db, table, at);
+	c->internal = before;
+	if (!depends)
+		return code;
+	return err_set(e, ERR_UNSUPPORTED,
+		       "the nodes have different versions of SQLite, which may read this default "
+		       "differently for the existing rows of %s; use a decimal number with at most "
+		       "four decimals, or add the column without a default and then use UPDATE",
+		       table);
 }
 
 void gate_used(const struct sqlite_gate *gate, struct slice sql)

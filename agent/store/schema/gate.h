@@ -23,6 +23,11 @@ int gate_admit(const struct sqlite_gate *gate, struct schema *s, const struct st
 /* The same for a statement that replaces a table's text (replace.h). */
 int gate_admit_replacement(const struct sqlite_gate *gate, const struct store_request *r,
 			   struct slice text, struct err *e);
+/* Call it after columns were added to a table, from `first` on; -1: only the last. Each node reads
+ * their defaults for the existing rows itself, so these must not depend on the version while the
+ * members have different ones. The caller undoes the change after an error. */
+int gate_admit_added(const struct sqlite_gate *gate, struct connection *c, const char *table,
+		     int first, struct err *e);
 /* Reports what a statement needs, after it has run here or was applied from the log. */
 void gate_used(const struct sqlite_gate *gate, struct slice sql);
 /* Call it when applying a logged statement has failed. If this library lacks something that the

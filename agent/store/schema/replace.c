@@ -229,6 +229,7 @@ static int compare_columns(struct connection *c, struct connection *apart, bool 
 				append_default(first, r->table, &old);
 		} else if (!code && new.name) {
 			code = check_added(apart, &new, e);
+			r->first_added = r->first_added ? r->first_added : at;
 		}
 		free_column(&old);
 		free_column(&new);

@@ -20,6 +20,7 @@ struct replacement {
 	char *first;	    /* NULL, or a statement on the rows that must come before */
 	char *sql;	    /* NULL: there is nothing to do */
 	bool has_read_rows; /* for the check */
+	int first_added;    /* the number of the first new column; 0: there is none */
 };
 void replacement_done(struct replacement *r);
 
