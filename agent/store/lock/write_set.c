@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #define CAP_KEPT 4096
-#define NEAR 16
+#define NEAR 24
 #define ITEMS_MAX (8 * WRITE_SET_MAX)
 
 void write_set_clear(struct write_set *t)
@@ -52,6 +52,7 @@ static enum write_set_kind table_kind(enum write_set_kind kind)
 {
 	switch (kind) {
 	case WRITE_SET_LOCKS_ROW:
+	case WRITE_SET_LOCKS_KEY:
 		return WRITE_SET_LOCKS_TABLE;
 	case WRITE_SET_SHARES_ROW:
 		return WRITE_SET_SHARES_TABLE;
@@ -133,10 +134,13 @@ static void add_key(struct write_set *t, const struct relation_key *key, struct 
 	}
 	if (row->after)
 		t->parent_tables |= table_bit(key->table);
-	if (key->incomplete)
+	if (key->incomplete) {
 		write_set_table(t, WRITE_SET_KEEPS_KEYS, key->table);
-	else
-		add_once(t, WRITE_SET_PARENT, key->table, name);
+		return;
+	}
+	add_once(t, WRITE_SET_PARENT, key->table, name);
+	if (row->after)
+		add_once(t, WRITE_SET_PARENT, key->table, write_set_children_of(name));
 }
 
 /* Returns whether a value of a unique key may have been removed. */
@@ -200,6 +204,8 @@ static enum write_set_kind lock_after_failure(enum write_set_kind kind, bool rem
 	case WRITE_SET_SAME_ROW:
 	case WRITE_SET_LOCKS_ROW:
 		return by_table ? WRITE_SET_LOCKS_TABLE : WRITE_SET_LOCKS_ROW;
+	case WRITE_SET_LOCKS_KEY:
+		return by_table ? WRITE_SET_LOCKS_TABLE : kind;
 	case WRITE_SET_SHARES_ROW:
 		return by_table ? WRITE_SET_SHARES_TABLE : kind;
 	case WRITE_SET_WRITES_TABLE:

@@ -22,8 +22,9 @@ enum write_set_kind {
 	WRITE_SET_SAME_ROW,  /* a row was updated with the values that it had */
 	WRITE_SET_LOCKS_ROW, /* FOR UPDATE */
 	WRITE_SET_SHARES_ROW,
-	WRITE_SET_KEY,	  /* a value of a unique key was added or removed */
-	WRITE_SET_PARENT, /* this value of the table's key must not be added or removed */
+	WRITE_SET_KEY,	     /* a value of a unique key was added or removed */
+	WRITE_SET_LOCKS_KEY, /* FOR UPDATE on a parent: write_set_children_of() */
+	WRITE_SET_PARENT,    /* this value of the table's key must not be added or removed */
 	/* The others concern a whole table. */
 	WRITE_SET_REMOVES_KEYS, /* some values of its unique keys were removed */
 	WRITE_SET_KEEPS_KEYS,	/* none may be removed */
@@ -105,6 +106,12 @@ static inline uint64_t write_set_keys_of(uint64_t table)
 static inline uint64_t write_set_keys_of_row(uint64_t row)
 {
 	return row + 2;
+}
+
+/* The name that stands for new references to a key value (transaction/parents.h). */
+static inline uint64_t write_set_children_of(uint64_t key)
+{
+	return key + 3;
 }
 
 /* Checks that no other client has locked the tables of its rows (schema/held.h). */

@@ -438,8 +438,8 @@ static void on_change(void *ctx, sqlite3 *db, int op, const char *db_name, const
 	if (op != SQLITE_DELETE && k->mode != CAPTURE_NAMES &&
 	    (k->failed = gate_rows_admit(k->gate, k->schema, t, op, &k->err)))
 		return;
-	struct hook_row before = {db, t, op, false, rowid, false},
-			after = {db, t, op, true, new_rowid, false};
+	struct hook_row before = {db, t, op, false, rowid, NULL, false},
+			after = {db, t, op, true, new_rowid, NULL, false};
 	if (k->foreign && (k->failed = k->foreign_note(k->foreign, t, &before, &after, &k->err)))
 		return;
 	if (k->write_set && k->mode != CAPTURE_NAMES)

@@ -40,8 +40,9 @@ static int prepare_reread(struct connection *c, struct schema_table *t, struct e
 
 	assert(sound);
 	rd_varint(&generated);
+	sqlite3_str_appendall(str, t->columns_n + t->generated_n ? "SELECT " : "SELECT 0");
 	for (uint32_t i = 0; i < t->columns_n + t->generated_n; i++) {
-		sqlite3_str_appendall(str, i ? "," : "SELECT ");
+		sqlite3_str_appendall(str, i ? "," : "");
 		connection_append_name(str, rd_bytes(i < t->columns_n ? &columns : &generated));
 	}
 	sqlite3_str_appendf(str, " FROM main.\"%w\"", t->name);
@@ -52,6 +53,16 @@ static int prepare_reread(struct connection *c, struct schema_table *t, struct e
 		sqlite3_str_appendall(str, "=?");
 	}
 	return own_sql_prepare_built(c, str, &t->reread, e);
+}
+
+int row_image_reader(struct connection *c, struct schema_table *t, sqlite3_stmt **ret_stmt,
+		     struct err *e)
+{
+	int code = t->reread ? 0 : prepare_reread(c, t, e);
+
+	if (!code)
+		*ret_stmt = t->reread;
+	return code;
 }
 
 /* The hook is called before the table's own B-tree changes, so the row is still there. */

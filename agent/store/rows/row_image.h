@@ -27,4 +27,9 @@ int row_image_old(struct buf *b, struct connection *c, struct schema_table *t, i
 int row_image_new(struct buf *b, struct connection *c, struct schema_table *t, int op,
 		  uint32_t first, struct err *e);
 
+/* The table's own statement that selects all columns of a row by its rowid or primary key. Reset it
+ * after use. */
+int row_image_reader(struct connection *c, struct schema_table *t, sqlite3_stmt **ret_stmt,
+		     struct err *e);
+
 #endif

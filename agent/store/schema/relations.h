@@ -58,14 +58,15 @@ struct relations {
 	int64_t shift_from, shift_by;
 };
 
-/* The row before or after the change that SQLite's preupdate hook is reporting. */
+/* The row before or after the change that SQLite's preupdate hook is reporting, or a stored row. */
 struct hook_row {
 	sqlite3 *db;
 	const struct schema_table *table;
 	int op;
 	bool after;
 	int64_t rowid;
-	bool failed; /* a value could not be read */
+	sqlite3_stmt *stmt; /* not NULL: it has just read the row, as row_image_reader() does */
+	bool failed;	    /* a value could not be read */
 };
 
 /* Fills t->relations if it is not loaded. */

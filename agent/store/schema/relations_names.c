@@ -39,6 +39,8 @@ struct value relations_value(struct hook_row *row, int column)
 
 	if (column == RELATIONS_ROWID)
 		return value_int(row->rowid);
+	if (row->stmt)
+		return value_of_column(row->stmt, column);
 	struct schema_column *c = &row->table->columns[column];
 	int at = c->at[row->after ? hook_columns_new_image(row->op) : HOOK_OLD];
 	if ((row->after ? sqlite3_preupdate_new : sqlite3_preupdate_old)(row->db, at, &v) ==

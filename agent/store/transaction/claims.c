@@ -6,6 +6,7 @@
 #include "agent/store/sqlite/meter.h"
 #include "agent/store/transaction/duplicates.h"
 #include "agent/store/transaction/guards.h"
+#include "agent/store/transaction/parents.h"
 #include "agent/store/transaction/partial.h"
 #include "agent/store/transaction/probe.h"
 
@@ -31,6 +32,11 @@ struct claim {
 	bool takes, exclusive;
 	uint64_t found_n, found_sum;
 	struct lock_request blocked;
+	const struct finder *finder;
+	struct schema_table
+		*parents[FINDER_TABLES_MAX]; /* those of its tables that may get children */
+	struct err *failure;		     /* of a callback; its code is `failed` */
+	int failed;
 };
 
 static bool is_blocked(const struct claim *k, const struct lock_request *q)
@@ -52,6 +58,32 @@ static bool is_exclusive(const struct claim *k, enum finder_role role)
 	return role == FINDER_TARGET || (is_asked(k, role) && !(k->run->r->sql->flags & SQL_SHARE));
 }
 
+struct children {
+	const struct claim *claim;
+	bool pending; /* another transaction is adding one */
+};
+
+static void look_for_children(void *ctx, uint64_t table, uint64_t name)
+{
+	struct children *c = ctx;
+
+	c->pending |= is_blocked(
+		c->claim, &(struct lock_request){name, table, LOCK_EXCLUSIVE, LOCK_KEY, false});
+}
+
+/* After an error the row is not skipped, and lock_parents() fails. */
+static bool is_getting_children(const struct claim *k, uint64_t table, int64_t rowid)
+{
+	struct children children = {.claim = k};
+	struct parent_row row = {.rowid = rowid};
+	struct err ignored;
+
+	if (parents_table(&k->run->ns->schema, table, &row.table, &ignored) == 0 && row.table &&
+	    row.table->rowid)
+		parents_each_lock(k->run->c, &row, look_for_children, &children, &ignored);
+	return children.pending;
+}
+
 /* my_unlocked(), for SKIP LOCKED. */
 static bool is_unlocked(void *ctx, const char *name, int64_t rowid)
 {
@@ -61,7 +93,29 @@ static bool is_unlocked(void *ctx, const char *name, int64_t rowid)
 				 .mode = is_exclusive(k, FINDER_SOURCE) ? LOCK_EXCLUSIVE
 									: LOCK_SHARED};
 
-	return !is_blocked(k, &q);
+	return !is_blocked(k, &q) &&
+	       !(q.mode == LOCK_EXCLUSIVE && is_getting_children(k, table_hash(name), rowid));
+}
+
+static void lock_key(void *ctx, uint64_t table, uint64_t name)
+{
+	write_set_add(ctx, WRITE_SET_LOCKS_KEY, table, name);
+}
+
+/* For the finder's current rows of this table. */
+static void lock_parents(struct claim *k, uint64_t table)
+{
+	const struct finder_keys *keys = &k->finder->keys;
+	struct parent_row row = {.finder = k->finder->stmt,
+				 .column = sqlite3_column_count(k->finder->stmt)};
+
+	for (uint32_t i = keys->n; i-- > 0 && !k->failed;) {
+		row.column -= keys->columns[i];
+		row.table = k->parents[i];
+		if (row.table && keys->tables[i] == table)
+			k->failed =
+				parents_each_lock(k->run->c, &row, lock_key, k->set, k->failure);
+	}
 }
 
 static bool on_row(void *ctx, uint64_t table, uint64_t row)
@@ -77,9 +131,10 @@ static bool on_row(void *ctx, uint64_t table, uint64_t row)
 	if (k->takes)
 		write_set_add(k->set, k->exclusive ? WRITE_SET_LOCKS_ROW : WRITE_SET_SHARES_ROW,
 			      table, row);
+	lock_parents(k, table);
 	k->found_n++;
 	k->found_sum += row;
-	return !k->set->overflowed;
+	return !k->set->overflowed && !k->failed;
 }
 
 /* `takes`: the rows are to be locked. Otherwise the statement only waits for them. */
@@ -90,8 +145,19 @@ static int find(struct claim *k, const struct finder *f, bool takes, struct err 
 	k->takes = takes;
 	k->exclusive = is_exclusive(k, f->role);
 	k->found_n = k->found_sum = 0;
+	k->finder = f;
+	k->failure = e;
+	k->failed = 0;
+	for (uint32_t i = 0; i < f->keys.n; i++) {
+		k->parents[i] = NULL;
+		if (takes && k->exclusive && f->role != FINDER_TARGET &&
+		    parents_table(&run->ns->schema, f->keys.tables[i], &k->parents[i], e))
+			return e->code;
+	}
 	sqlite3_stmt_status(f->stmt, SQLITE_STMTSTATUS_VM_STEP, true);
 	int code = footprint_find(run->c, f->stmt, &f->keys, k->params, on_row, k, e);
+	if (!code)
+		code = k->failed;
 	if (!code && k->blocked.mode)
 		code = claims_refuse(run->ns, run->transaction, run->r, &k->blocked, e);
 	return code;

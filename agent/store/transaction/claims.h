@@ -3,7 +3,7 @@
  * Before a statement runs, its finders (footprint.h) tell which rows it is going to use. They are
  * added to the request's write set, to be locked together with its changes:
  *
- *   - a locking read locks the rows that it returns;
+ *   - a locking read locks the rows that it returns, also against new children (parents.h);
  *   - from REPEATABLE READ on, a write shares the rows that its subqueries read;
  *   - both then also protect the absence of other rows (guards.h); at SERIALIZABLE so does the
  *     WHERE of an UPDATE or DELETE;

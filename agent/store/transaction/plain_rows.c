@@ -100,8 +100,8 @@ static void on_change(void *ctx, sqlite3 *db, int op, const char *db_name, const
 		w->failed = true;
 		return;
 	}
-	struct hook_row before = {db, t, op, false, rowid, false},
-			after = {db, t, op, true, new_rowid, false};
+	struct hook_row before = {db, t, op, false, rowid, NULL, false},
+			after = {db, t, op, true, new_rowid, NULL, false};
 	const struct relation_key *primary = relations_primary(t->relations);
 	w->key = primary && primary->parts_n <= t->columns_n
 			 ? *primary

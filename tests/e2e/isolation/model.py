@@ -91,12 +91,15 @@ class Model:
     def locks(self, run):
         """The locks that a statement must take, as (name, exclusive)."""
         if run.statement.kind in ('share', 'lock'):
-            return {(key, run.statement.kind == 'lock') for key in keys(run.found)}
+            exclusive = run.statement.kind == 'lock'
+            parents = {('children', id) for table, id in keys(run.found) if table == 'p' and exclusive}
+            return {(name, exclusive) for name in keys(run.found) | parents}
         new = run.written & set(run.changes.values())
         old = run.written - new
         exclusive = keys(run.written) | (self.unique(old) ^ self.unique(new))
         exclusive |= {('parent', id) for table, id in keys(old) ^ keys(new) if table == 'p'}
-        shared = (self.parents(new) - self.parents(old)) | self.duplicate(run)
+        parents = self.parents(new) - self.parents(old)
+        shared = parents | {('children', id) for _, id in parents} | self.duplicate(run)
         return {(name, True) for name in exclusive} | {(name, False) for name in shared}
 
     def must_wait(self, run, holder):
