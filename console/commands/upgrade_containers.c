@@ -63,14 +63,14 @@ int upgrade_containers(struct cli *cli, struct node_set *set, const char *image)
 					 "%s is not a container; upgrade such nodes separately",
 					 set->nodes[i]->name);
 	}
-	container_network_warn(cli->conf);
-	if (cli->dry_run)
-		return show(set, image);
 	/* While all nodes still run, so that an image of something else does no harm. */
-	for (uint32_t i = 0; i < set->n; i++) {
+	for (uint32_t i = 0; i < set->n && !cli->dry_run; i++) {
 		if (container_try(set->nodes[i], image, &e))
 			return cli_fail(cli, &e);
 	}
+	container_network_warn(cli->conf);
+	if (cli->dry_run)
+		return show(set, image);
 	/* Who refuses finds all files as they were. */
 	if (!restart_consent(cli, set, "upgrade", &code))
 		return code;
