@@ -133,7 +133,7 @@ def privileges():
     check("a view's text is for its definer and SHOW VIEW", [s(DEFINITIONS) for s in (guest, clerk, dumper)],
           [[(0,), (1,)], [(0,), (0,)], [(1,), (1,)]])
     check("EXPLAIN also needs the view's tables", viewer("EXPLAIN SELECT * FROM v"), 1345)
-    for sql in SCHEMA, "SELECT * FROM main.'SQLITE_MASTER'", "EXPLAIN QUERY PLAN SELECT * FROM v":
+    for sql in SCHEMA, "SELECT * FROM 'SQLITE_MASTER'", "EXPLAIN QUERY PLAN SELECT * FROM v":
         results = [connect(name)("SET sql_mode = SQLITE", sql, sql) for name in ("dumper", "guest")]
         check(f"{sql} needs SHOW VIEW", [type(results[0]), results[1]], [list, 1142])
     for query, wanted in (("t FOR UPDATE", []), ("u FOR SHARE", []), ("t, u FOR UPDATE", 1142),
@@ -180,13 +180,14 @@ def dropped_databases():
     check("information_schema is readable while databases are dropped",
           [churning.result(), *(each.result() for each in readers)], [None, set(), set()])
 
-    listing = "SELECT table_schema, table_rows FROM information_schema.tables WHERE table_schema LIKE 'd%'"
-    must(root, "CREATE DATABASE d1", "CREATE TABLE d1.t(a INT)")
+    listing = ("SELECT table_schema, auto_increment FROM information_schema.tables "
+               "WHERE table_schema LIKE 'd%'")
+    must(root, "CREATE DATABASE d1", "CREATE TABLE d1.t(a SERIAL)")
     writer, dump = connect(), connect()
     must(writer, "BEGIN", "INSERT INTO u VALUES(77)", listing)
-    must(root, "DROP DATABASE d1", "CREATE DATABASE d1", "CREATE TABLE d1.t(a INT)")
+    must(root, "DROP DATABASE d1", "CREATE DATABASE d1", "CREATE TABLE d1.t(a SERIAL)")
     check("a transaction survives the loss of a database that it has listed",
-          [writer(listing), writer("COMMIT", "SELECT a FROM u WHERE a = 77")], [[("d1", 0)], [(77,)]])
+          [writer(listing), writer("COMMIT", "SELECT a FROM u WHERE a = 77")], [[("d1", 1)], [(77,)]])
     must(dump, "START TRANSACTION WITH CONSISTENT SNAPSHOT")
     must(root, "DROP DATABASE d1", "CREATE DATABASE d1")
     check("so does a consistent snapshot", dump(
