@@ -314,8 +314,8 @@ $(TEST_LIB): $(call obj,$(TESTLIB_SRC))
 	$(call say,AR    $@)
 	$(Q)$(AR) rcs $@ $^
 
-# Where there is gold, it links the 300 test programs, in a third of the time.
-FAST_LINKER := $(shell $(CC) -fuse-ld=gold -Wl,--version >/dev/null 2>&1 && echo -fuse-ld=gold)
+# Where there is gold, it links the 300 test programs, in a third of the time. It warns about clang's sanitizers.
+FAST_LINKER := $(if $(FUZZ),,$(shell $(CC) -fuse-ld=gold -Wl,--version >/dev/null 2>&1 && echo -fuse-ld=gold))
 
 $(B)/unit/%: $(B)/obj/tests/unit/%.o $(call obj,tests/unit/alloc_failure.c) $(TEST_LIB) $(AGENT_LIB) $(COMMON_LIB)
 	@mkdir -p $(@D)

@@ -100,7 +100,7 @@ struct token token_next(struct slice s, size_t *at)
 		from = token_skip_space(s, from);
 	if (from == s.n) {
 		*at = from;
-		return (struct token){.kind = TOKEN_END, .text = slice_of(s.p + from, 0)};
+		return (struct token){.kind = TOKEN_END, .text = slice_from(s, from)};
 	}
 	uint8_t c = s.p[from];
 	if (c == '\'' || c == '"' || c == '`' || c == '[') {

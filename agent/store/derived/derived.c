@@ -61,7 +61,8 @@ static void log_rebuilt(const struct rebuild *r, uint64_t namespace, int64_t ver
 	if (version)
 		snprintf(before, sizeof before, "%s%s", sqlite_version_text((uint32_t)version).text,
 			 version == sqlite3_libversion_number() ? " with other libraries" : "");
-	for (const struct rebuild_object *o = r->objects; o < r->objects + r->n; o++) {
+	for (size_t i = 0; i < r->n; i++) {
+		const struct rebuild_object *o = &r->objects[i];
 		if (!o->rebuilt)
 			continue;
 		n++;
@@ -293,7 +294,8 @@ int derived_after_text(struct connection *c, struct slice text, struct err *e)
 			token_name(t, true, name, sizeof name);
 	c->internal = true;
 	int code = rebuild(&r, c, REBUILD_SUSPENDED, name[0] ? name : NULL, e);
-	for (const struct rebuild_object *o = r.objects; !code && o < r.objects + r.n; o++) {
+	for (size_t i = 0; !code && i < r.n; i++) {
+		const struct rebuild_object *o = &r.objects[i];
 		if (!o->suspended || (name[0] && sqlite3_stricmp(name, o->name) != 0 &&
 				      sqlite3_stricmp(name, o->table) != 0))
 			continue;
@@ -334,7 +336,8 @@ int derived_report(struct connection *c, uint64_t namespace, char *ret_name, str
 	c->internal = true;
 	int code = rebuild_list(&r, c, REBUILD_SUSPENDED, NULL, e);
 	ret_name[0] = 0;
-	for (const struct rebuild_object *o = r.objects; o < r.objects + r.n; o++) {
+	for (size_t i = 0; i < r.n; i++) {
+		const struct rebuild_object *o = &r.objects[i];
 		if (!o->suspended)
 			continue;
 		log_suspended(o, namespace);

@@ -274,9 +274,11 @@ static int suspend_indexes(struct rebuild *r, const struct rebuild_object *table
 {
 	int code = 0;
 
-	for (struct rebuild_object *o = r->objects; o < r->objects + r->n && !code; o++)
+	for (size_t i = 0; i < r->n && !code; i++) {
+		struct rebuild_object *o = &r->objects[i];
 		if (!o->is_table && (!table || sqlite3_stricmp(o->table, table->name) == 0))
 			code = suspend_whole(r->c, o, e);
+	}
 	return code;
 }
 
@@ -340,9 +342,11 @@ static int suspend_each(struct rebuild *r, struct err *e)
 {
 	int code = suspend_indexes(r, NULL, e);
 
-	for (struct rebuild_object *o = r->objects; o < r->objects + r->n && !code; o++)
+	for (size_t i = 0; i < r->n && !code; i++) {
+		struct rebuild_object *o = &r->objects[i];
 		if (o->is_table)
 			code = suspend_whole(r->c, o, e);
+	}
 	return code;
 }
 
@@ -355,8 +359,10 @@ static int rebuild_each(struct rebuild *r, struct err *e)
 {
 	int code = 0;
 
-	for (struct rebuild_object *o = r->objects; o < r->objects + r->n && !code; o++)
+	for (size_t i = 0; i < r->n && !code; i++) {
+		struct rebuild_object *o = &r->objects[i];
 		code = o->is_table ? rebuild_table(r, o, e) : fill_best(r->c, o, e);
+	}
 	return code;
 }
 

@@ -164,7 +164,8 @@ typedef int phase(struct undo_batch *b, struct item *it, struct err *e);
 
 static int run_phase(struct undo_batch *b, phase *run, struct err *e)
 {
-	for (struct item *it = b->items; it < b->items + b->items_n; it++) {
+	for (size_t i = 0; i < b->items_n; i++) {
+		struct item *it = &b->items[i];
 		int failed = it->state < ITEM_MADE ? note_failure(it, run(b, it, e), e) : 0;
 		if (failed < 0)
 			return failed;
