@@ -4,6 +4,7 @@
 #include "agent/members/users_tickets.h"
 #include "agent/wal/decided.h"
 #include "common/clock.h"
+#include "common/invariant.h"
 #include "common/log.h"
 #include "common/mark.h"
 #include "common/proto/record.h"
@@ -45,6 +46,7 @@ static int apply_entry(struct executor *s, const struct wal_entry *entry, struct
 {
 	int rc = 0;
 
+	INVARIANT(entry->index == s->applied + 1);
 	/* A membership change or abandoned parts may come between this leader's own batches. */
 	if (entry->kind != RAFT_ENTRY_DATA || entry->data->size_bytes == 0)
 		store_committed(s->store, entry->index);
@@ -71,6 +73,7 @@ static struct batch *take_inflight(struct executor *s)
 /* `changed`: this entry changed the group's data. */
 static void settle(struct executor *s, uint64_t index, bool changed)
 {
+	INVARIANT(index > s->applied && index <= s->commit);
 	s->applied = index;
 	if (changed && s->unflushed_us == 0)
 		s->unflushed_us = clock_mono_us();

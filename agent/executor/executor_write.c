@@ -6,6 +6,7 @@
 #include "agent/store/transaction/claims.h"
 #include "agent/store/transaction/transaction.h"
 #include "common/clock.h"
+#include "common/invariant.h"
 #include "common/mark.h"
 #include "common/proto/record.h"
 
@@ -169,6 +170,7 @@ void executor_propose(struct executor *s, struct batch *b)
 		err_set(&e, ERR_NOMEM, "no memory for a log entry of %zu bytes", s->payload.len);
 		agent_fatal("store", &e);
 	}
+	INVARIANT(s->leader && (!s->proposing || s->proposing == b));
 	s->proposing = b;
 	s->proposing_void = false;
 	loop_propose(s->all->loop, s->group, data, is_hot(s), b);
@@ -217,6 +219,7 @@ static void settle_other(struct executor *s, struct job *job, struct batch *own)
 		if (!b->next)
 			newest = b;
 	}
+	INVARIANT(!r->wrote && (r->settled || newest || !s->inflight));
 	s->answers_early = !newest && (s->answers_early || r->early);
 	if (newest) {
 		job_list_add(&newest->others, job);
@@ -283,8 +286,11 @@ static void execute(struct executor *s, struct job_list *jobs)
 		err_set(&e, ERR_NOMEM, "no memory for a batch");
 		agent_fatal("store", &e);
 	}
+	INVARIANT(s->leader && s->ready && !s->taken_back && !s->fence);
+	INVARIANT(is_step(jobs->first) || (!s->proposing && !s->want_flush));
 	uint64_t ns = jobs->first->ns;
 	for (struct job *job; (job = job_list_take(jobs)); n++) {
+		INVARIANT(n < BATCH_MAX && job->ns == ns && job->kind != JOB_BARRIER);
 		list[n] = job;
 		buf_clear(&job->request.results);
 		job->request.resent = job->age_ms > 0;
@@ -432,6 +438,7 @@ void executor_on_proposed(struct executor *s, struct batch *b, uint64_t index, u
 	s->proposing_void = false;
 	if (index != 0 && s->leader && term == s->term) {
 		/* If the batch was rolled back since, the log brings it again. */
+		INVARIANT(index > s->applied);
 		b->index = index;
 		b->term = term;
 		if (!b->mark && !b->closes && !is_void)
@@ -488,6 +495,7 @@ static void count_commits(struct executor *s, const struct batch *b)
 
 void executor_answer_batch(struct executor *s, struct batch *b)
 {
+	INVARIANT(b->index > 0 && b->index <= s->commit && b->index <= s->applied);
 	if (!b->mark)
 		count_commits(s, b);
 	atomic_fetch_add(&s->all->writes, b->mark ? 0 : b->writes.n);

@@ -2,6 +2,7 @@
 
 #include "agent/store/transaction/aside.h"
 #include "common/clock.h"
+#include "common/invariant.h"
 
 #include <assert.h>
 #include <stdarg.h>
@@ -178,6 +179,7 @@ void job_list_init(struct job_list *l)
 
 void job_list_add(struct job_list *l, struct job *job)
 {
+	INVARIANT(!*l->last && (l->n == 0) == !l->first);
 	job->mail.next = NULL;
 	*l->last = job;
 	l->last = (struct job **)&job->mail.next;

@@ -15,6 +15,7 @@
 #include "agent/request/routing.h"
 #include "agent/executor/executor_options.h"
 #include "common/clock.h"
+#include "common/invariant.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -65,6 +66,8 @@ static void reply_answer(struct job *job, struct sql_answer *a)
 {
 	struct buf b;
 
+	/* Success for a write names its entry, which later reads of the session must see. */
+	INVARIANT(a->status || !is_in_log(job) || a->queued || a->index > 0);
 	slow_look(job);
 	a->lock_wait_us = job->lock_wait_us;
 	bool native = job->call && job_role(job) != LINK_ROLE_NODE;

@@ -10,6 +10,7 @@
 #include "agent/request/per_user/route.h"
 #include "common/client/relay.h"
 #include "common/clock.h"
+#include "common/invariant.h"
 #include "common/thread.h"
 
 #include <pthread.h>
@@ -105,6 +106,7 @@ static int take_relay(struct forward *f, struct job *job, struct relay **ret_rel
 		}
 	}
 	if (rc == 0) {
+		INVARIANT(!p->job && f->made <= FORWARD_MAX);
 		p->forward = f;
 		p->job = job;
 		p->group = job->group;
@@ -323,6 +325,9 @@ static void send_on(struct service *svc, struct job *take_job, bool maybe_done, 
 		.first_node = first_node_of(job),
 		.passed_on = &q,
 	};
+	/* Of a transaction, only the COMMIT may be sent twice. */
+	INVARIANT(!maybe_done || !job->local || q.step == SQL_STEP_NONE ||
+		  q.step == SQL_STEP_COMMIT);
 	p->writes = r.mode != SQL_READ;
 	atomic_fetch_add(&svc->passed_on, 1);
 	atomic_fetch_add(&svc->passing_on, 1);

@@ -11,6 +11,7 @@
 #include "agent/store/transaction/frozen.h"
 #include "agent/stream/own_filters.h"
 #include "common/clock.h"
+#include "common/invariant.h"
 #include "common/proto/fs.h"
 #include "common/sql_token.h"
 
@@ -100,6 +101,7 @@ static bool is_readable(const struct job *job)
  * pool. */
 static void read_now(struct job *job)
 {
+	INVARIANT(!job->request.wrote && !job->request.waiter);
 	if (job->resolved || !pool_read_here(job->service->pool, job))
 		pool_submit(job);
 }

@@ -7,6 +7,7 @@
 #include "agent/store/transaction/steps.h"
 #include "agent/store/transaction/transact.h"
 #include "agent/store/transaction/validate.h"
+#include "common/invariant.h"
 #include "common/mark.h"
 
 static int copy_records(struct transaction *t, struct err *e)
@@ -61,6 +62,7 @@ static int commit_records(struct batch *b, struct run *run, struct transaction *
 	struct store_request *r = run->r;
 	int code, lost = 0;
 
+	INVARIANT(t->ns == ns && t->wrote && (!t->aside || t->aside == r->aside));
 	ns->capture.write_set = NULL; /* its rows are locked */
 	run->defines = ns->transactions.locks.everything == &t->owner;
 	execute_begin(b, run);
@@ -72,6 +74,8 @@ static int commit_records(struct batch *b, struct run *run, struct transaction *
 	if (!code)
 		code = r->status = execute_conclude_parts(b, &r->err);
 	if (!code) {
+		/* SQLite has no other transaction's uncommitted rows, and all of this one's. */
+		INVARIANT(!ns->transactions.live || (ns->transactions.live == t && !t->missing));
 		lost = execute_keep(b, run, e);
 		if (!lost && ns->transactions.live == t)
 			lost = namespace_run_watched(ns, SQL_TRANSACTION_RELEASE, e);

@@ -14,6 +14,7 @@
 #include "agent/store/transaction/steps.h"
 #include "agent/store/transaction/transact.h"
 #include "agent/store/transaction/view.h"
+#include "common/invariant.h"
 #include "common/proto/origin.h"
 
 #define POSTPONED 1	 /* a request is to run again after the others of its batch */
@@ -54,6 +55,15 @@ int execute_conclude(struct batch *b, struct run *run, struct err *e)
 	return capture_check(&ns->capture, e);
 }
 
+/* Neither executed before nor fenced. */
+static bool is_new_write(struct namespace *ns, const struct sql_request *q)
+{
+	const struct dedup_entry *last = q->client ? dedup_find(&ns->dedup, q->client) : NULL;
+
+	return !last || (!sql_is_fenced(last->sequence) &&
+			 (q->sequence == 0 || q->sequence > last->sequence));
+}
+
 int execute_keep(struct batch *b, struct run *run, struct err *e)
 {
 	struct namespace *ns = b->ns;
@@ -70,6 +80,9 @@ int execute_keep(struct batch *b, struct run *run, struct err *e)
 		capture_cut(&ns->capture, run->start);
 		return 0;
 	}
+	INVARIANT(!ns->broken && ns->in_transaction);
+	INVARIANT(ns->transactions.history.committed <= ns->applied);
+	INVARIANT(is_new_write(ns, r->sql));
 	code = merge_keep(run, &b->ordinal, e);
 	if (!code && r->sql->client && r->sql->sequence)
 		code = dedup_put(&ns->dedup, r->sql->client, r->sql->sequence, DEDUP_UNPROPOSED,
@@ -190,6 +203,7 @@ static int run_and_conclude(struct batch *b, struct run *run)
 	struct store *s = ns->store;
 	struct store_request *r = run->r;
 
+	INVARIANT(!ns->transactions.live && !b->closed);
 	steps_watch(run);
 	execute_begin(b, run);
 	ns->connection.statement_ms_max = attempt_ms_max(&s->o, r->sql);

@@ -2,6 +2,7 @@
 
 #include "agent/store/namespace/state.h"
 #include "agent/store/transaction/transact.h"
+#include "common/invariant.h"
 
 static void abort_transaction(struct namespace *ns, uint64_t client)
 {
@@ -46,6 +47,7 @@ int fence_execute(struct batch *b, struct store_request *r, struct err *e)
 	int code = transact_park(ns, e);
 	if (code || (code = namespace_begin(ns, e)))
 		return code;
+	INVARIANT(!ns->transactions.live);
 	execute_begin_as(b, &run, sequence | SQL_FENCED);
 	capture_end(&ns->capture, buf_slice(&b->answer));
 	if ((r->status = capture_check(&ns->capture, &r->err))) {

@@ -6,10 +6,12 @@
 #include "agent/store/online/request.h"
 #include "agent/store/rows/large_write.h"
 #include "agent/store/run/reader.h"
+#include "agent/store/transaction/audit.h"
 #include "agent/store/transaction/frozen.h"
 #include "agent/store/transaction/transact.h"
 #include "common/array.h"
 #include "common/clock.h"
+#include "common/invariant.h"
 #include "common/mark.h"
 #include "common/proto/record.h"
 
@@ -182,6 +184,7 @@ int store_execute(struct store *s, uint64_t id, struct store_request *const *req
 
 	e = e ? e : &local;
 	bool unproposed = s->unproposed != NULL;
+	INVARIANT(!s->unfinished);
 	if (group_meta_is_dropped(&s->meta, id))
 		return err_set(e, ERR_NOT_FOUND, "namespace %llu was dropped",
 			       (unsigned long long)id);
@@ -208,6 +211,8 @@ int store_execute(struct store *s, uint64_t id, struct store_request *const *req
 		if (!ns->since_us)
 			ns->since_us = clock_mono_us();
 	}
+	if (!code)
+		audit_batch(ns, requests, n, payload->len > start);
 	return code;
 }
 
@@ -273,6 +278,7 @@ void store_committed(struct store *s, uint64_t index)
 
 	for (; n < s->speculative_n && s->speculative[n].index <= index; n++) {
 		const struct speculative *p = &s->speculative[n];
+		INVARIANT(p->ns->speculative > 0 && p->index <= p->ns->applied);
 		p->ns->speculative--;
 		p->ns->transactions.history.committed = p->index;
 		if (p->defines)
@@ -291,6 +297,7 @@ static void lose(struct store *s, struct namespace *ns)
 {
 	namespace_rollback(ns);
 	ns->speculative = 0;
+	audit_transactions(ns);
 	pthread_mutex_lock(&s->lock);
 	journal_clear(&s->journal, 0);
 	if (ns->dirty_from <= s->applied) {
@@ -373,6 +380,7 @@ static int apply_batch(struct store *s, const struct record_head *head, uint64_t
 		code = follow_parts(s, ns, head, e);
 	if (code)
 		return code;
+	INVARIANT(ns->speculative == 0 && ns->transactions.open_n == 0);
 	code = online_apply(ns, payload, index, &done, e);
 	if (ns->applier.defines) {
 		ns->defined = index;

@@ -2,8 +2,10 @@
 
 #include "agent/mysql/session/access.h"
 #include "agent/mysql/session/answer.h"
+#include "agent/mysql/session/saved.h"
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/transaction.h"
+#include "common/invariant.h"
 
 #include <string.h>
 #include <strings.h>
@@ -101,7 +103,7 @@ void failover_command_ended(struct mysql_session *s)
 	r->intent = r->transaction ? FAILOVER_COMMIT : FAILOVER_WRITE;
 	r->outcome = FAILOVER_NOT_DONE;
 	r->executed_client = r->executed_sequence = 0;
-	f->several = f->wrote = false;
+	f->several = f->wrote = f->unsent = false;
 	if (!r->transaction)
 		f->lost = FAILOVER_NO_TRANSACTION;
 	if (r->everywhere && !r->unsure && !r->transaction) {
@@ -188,9 +190,21 @@ static bool is_executed(const struct failover *f)
 	return f->record.outcome == FAILOVER_EXECUTED && !f->wrote;
 }
 
+/* Does the proxy's copy of the record cover what this one does? Without a ticket it has none. */
+static bool proxy_has_record(const struct mysql_session *s)
+{
+	const struct failover_record *r = &s->failover->record;
+	struct failover_record sent;
+
+	return !failover_get(buf_slice(&s->saved->record), &sent) ||
+	       (sent.intent == r->intent && sent.sequence == r->sequence && sent.meta == r->meta &&
+		sent.everywhere == r->everywhere &&
+		slice_eq(slice_of(sent.names, sent.names_n), slice_of(r->names, r->names_n)));
+}
+
 bool failover_prepare_request(struct mysql_session *s)
 {
-	const struct failover *f = s->failover;
+	struct failover *f = s->failover;
 	struct client_identity *identity = &s->run.identity;
 
 	if (s->run.purpose == FOR_CALL) /* so that a fence also stops GET_LOCK */
@@ -203,10 +217,13 @@ bool failover_prepare_request(struct mysql_session *s)
 		identity->sequence = f->record.executed_sequence;
 		return false;
 	}
-	bool changed = cover_request(s);
+	/* It stays set if the request fails before it is sent. */
+	f->unsent |= cover_request(s);
 	if (identity->sequence)
-		changed |= declare(s, intent_of(s));
-	return changed && !s->load;
+		f->unsent |= declare(s, intent_of(s));
+	INVARIANT(f->unsent || proxy_has_record(s));
+	INVARIANT(!identity->sequence || identity->sequence > f->record.sequence);
+	return f->unsent && !s->load;
 }
 
 /* The proxy could not acknowledge a record in the middle of the file. */

@@ -77,6 +77,7 @@ struct failover {
 	char database[SQL_NAMESPACE_MAX]; /* the session's, as the record last took it in */
 	bool several;			  /* the current command has several statements */
 	bool wrote;			  /* it has had the response to a write */
+	bool unsent;			  /* the proxy needs the record before the next write */
 	struct takeover takeover;
 };
 

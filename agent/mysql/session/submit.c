@@ -9,6 +9,7 @@
 #include "agent/mysql/session/time_limit.h"
 #include "agent/mysql/session/transaction.h"
 #include "agent/request/base/sessions.h"
+#include "common/invariant.h"
 #include "common/proto/legacy.h"
 
 #define HERE_BYTES_MAX 65536 /* of a request that may run on the loop's thread */
@@ -250,6 +251,9 @@ void submit_query(struct mysql_session *s, uint32_t flags)
 	};
 	struct sql_writer w;
 
+	/* Of the steps, exactly COMMIT can be sent again. */
+	INVARIANT(head.step == SQL_STEP_NONE || (head.step == SQL_STEP_COMMIT) == !!head.sequence);
+	INVARIANT(head.step == SQL_STEP_NONE || (head.client && head.transaction));
 	budget_clear(&s->run.answer);
 	buf_clear(&run->body);
 	run->timing.submitted =
@@ -282,5 +286,7 @@ void submit_query(struct mysql_session *s, uint32_t flags)
 		.stop = &s->stop,
 	};
 	session_begin(s->listed, query_text(s));
+	if (notifies)
+		s->failover->unsent = false;
 	s->state = notifies ? SESSION_NOTIFIES : SESSION_SUBMITS;
 }

@@ -3,6 +3,7 @@
 #include "agent/mysql/session/failover.h"
 #include "agent/mysql/session/session.h"
 #include "agent/mysql/session/transaction.h"
+#include "common/invariant.h"
 
 static void submit(struct mysql_session *s, const struct sql_request *head, uint32_t timeout_ms)
 {
@@ -112,6 +113,7 @@ void takeover_begin(struct mysql_session *s, uint64_t old_client, enum takeover_
 	bool holds_work = command != TAKEOVER_IDLE || r->unsure || r->transaction == FAILOVER_BEGUN;
 	struct err e;
 
+	INVARIANT(old_client != s->identity.client && s->identity.sequence == 0 && !s->open);
 	*t = (struct takeover){.then = then, .command = command, .old_client = old_client};
 	buf_init(&t->namespaces, SQL_REQUEST_BYTES_MAX);
 	if (holds_work && list_namespaces(s, &t->namespaces, &e) < 0)

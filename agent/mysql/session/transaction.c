@@ -6,6 +6,7 @@
 #include "agent/request/base/sessions.h"
 #include "agent/request/local_node.h"
 #include "common/clock.h"
+#include "common/invariant.h"
 #include "common/proto/user_shard.h"
 
 #include <inttypes.h>
@@ -34,6 +35,8 @@ bool transaction_forbids(const struct mysql_session *s)
 
 void transaction_enter(struct mysql_session *s)
 {
+	/* The leader would keep the locks of the previous one. */
+	INVARIANT(!s->open);
 	read_views_done(s);
 	transaction_free_savepoints(s);
 	buf_clear(&s->read_log.entries);
@@ -154,6 +157,7 @@ int transaction_step(struct mysql_session *s, bool plain, enum sql_step *ret_ste
 	bool savepoint = d->kind == PLAN_SAVEPOINT;
 
 	*ret_step = SQL_STEP_NONE;
+	INVARIANT(!s->open || (s->in_transaction && !s->tried));
 	if (transaction_forbids(s))
 		return my_refuse(e, 1792, "25006",
 				 "Cannot execute statement in a READ ONLY transaction.");
@@ -314,6 +318,8 @@ int transaction_stepped(struct mysql_session *s, const struct sql_answer *a)
 		return read_views_stepped(s, a);
 	if (s->run.step != SQL_STEP_NONE && status == 0)
 		s->answered_early = a->index == 0 && s->run.purpose != FOR_PREREQUISITE;
+	INVARIANT(s->run.step != SQL_STEP_FIRST || !s->open);
+	INVARIANT((s->run.step != SQL_STEP_NEXT && s->run.step != SQL_STEP_COMMIT) || s->open);
 	switch (s->run.step) {
 	case SQL_STEP_NONE:
 		return status;

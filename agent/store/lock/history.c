@@ -1,5 +1,7 @@
 #include "agent/store/lock/history.h"
 
+#include "common/invariant.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -85,6 +87,8 @@ static bool make_room(const struct history *h, struct history_map *m)
 
 static void add(const struct history *h, struct history_map *m, uint64_t name)
 {
+	/* A stamp of 0 marks a free slot, and a lower one would hide a change. */
+	INVARIANT(h->newest > 0 && h->newest >= m->young.newest);
 	if (!make_room(h, m)) {
 		forget(m, h->newest);
 		return;

@@ -1,5 +1,7 @@
 #include "agent/store/lock/locks.h"
 
+#include "common/invariant.h"
+
 #include <stdlib.h>
 
 #define SLOTS_MIN 1024
@@ -12,6 +14,7 @@ void locks_init(struct locks *l, size_t rows_max)
 
 void locks_done(struct locks *l)
 {
+	INVARIANT(l->n == 0 && l->rows_n == 0);
 	free(l->slots);
 	l->slots = NULL;
 	l->slots_n = 0;
@@ -133,12 +136,22 @@ static bool make_room(struct locks *l)
 	return true;
 }
 
+static bool is_available(const struct locks *l, const struct lock_request *q,
+			 const struct lock_owner *me)
+{
+	for (const struct lock *k = NULL; (k = locks_next(l, q->name, k));)
+		if (k->owner != me && locks_exclude(k->modes, q->mode))
+			return false;
+	return true;
+}
+
 int locks_take_one(struct locks *l, const struct lock_request *q, struct lock_owner *me,
 		   struct lock_moment now, struct err *e)
 {
 	struct lock *k = locks_find(l, q->name, me);
 	bool row = q->object == LOCK_ROW;
 
+	INVARIANT(is_available(l, q, me));
 	if (!k) {
 		if (row && l->rows_n >= l->rows_max)
 			return err_set(e, ERR_LIMIT,
@@ -249,6 +262,7 @@ void locks_release(struct locks *l, struct lock_owner *me, struct history *histo
 			remember(history, me->locks);
 		release_one(l, &me->locks);
 	}
+	INVARIANT(me->rows_n == 0);
 	if (history && (l->everything == me || me->by_table))
 		history_add_everything(history);
 	if (l->everything == me)

@@ -1,5 +1,7 @@
 #include "agent/store/lock/waits.h"
 
+#include "common/invariant.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -137,6 +139,7 @@ void waits_enqueue(struct locks *l, struct lock_owner *me, const struct lock_req
 			end = &(*end)->next;
 		*end = w;
 	}
+	INVARIANT(w->locks == l && q->mode);
 	w->owner = me;
 	w->woken = false;
 	if (me)

@@ -4,6 +4,7 @@
 #include "agent/store/schema/automerge.h"
 #include "agent/store/schema/gate.h"
 #include "common/clock.h"
+#include "common/invariant.h"
 #include "common/log.h"
 #include "common/mark.h"
 #include "common/sqlite/stored_schema.h"
@@ -586,6 +587,7 @@ int namespace_flush(struct namespace *ns, struct err *e)
 	code = namespace_hooks.park(ns, e);
 	if (code)
 		return code;
+	INVARIANT(!ns->transactions.live && ns->defined != NAMESPACE_UNPROPOSED);
 	ns->capture.mode = CAPTURE_OFF;
 	if (ns->changed)
 		code = write_meta(ns, e);

@@ -2,6 +2,7 @@
 
 #include "agent/store/sqlite/own_sql.h"
 #include "common/array.h"
+#include "common/invariant.h"
 #include "common/proto/sql.h"
 
 #include <stdlib.h>
@@ -178,6 +179,7 @@ static int trim(struct dedup *s, struct err *e)
 		code = forget(s, s->used > s->max ? s->oldest : s->last, e);
 		retire_fences(s);
 	}
+	INVARIANT(code || (s->used <= s->max && s->retired_n <= s->max));
 	return code;
 }
 
@@ -218,6 +220,8 @@ int dedup_put(struct dedup *s, uint64_t client, uint64_t sequence, uint64_t inde
 	struct dedup_entry *k = dedup_find(s, client);
 	int code;
 
+	/* The order of the log decides whom all nodes forget. */
+	INVARIANT(!s->loaded || !s->newest || s->newest->index <= index);
 	if (k) {
 		unlink_order(s, k);
 		push_newest(s, k);

@@ -15,6 +15,7 @@
 #include "agent/store/transaction/validate.h"
 #include "agent/store/transaction/view.h"
 #include "common/clock.h"
+#include "common/invariant.h"
 
 #include <stdlib.h>
 
@@ -376,6 +377,7 @@ static int write_one(struct transaction *t, struct store_request *r, bool first,
 	struct suspects suspects = {0};
 	uint32_t guards_n = t->guards_n;
 
+	INVARIANT(ns->transactions.live == t);
 	run.transaction = t;
 	run.step = true;
 	go_on(t, r, now_us);

@@ -8,6 +8,7 @@
 #include "agent/store/transaction/guards.h"
 #include "agent/store/transaction/view.h"
 #include "common/clock.h"
+#include "common/invariant.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,6 +24,7 @@ static void unlink_one(struct store *s, struct transaction *t)
 {
 	struct transaction **at = &s->transactions;
 
+	INVARIANT(!t->ns);
 	while (*at != t)
 		at = &(*at)->next;
 	*at = t->next;
@@ -118,6 +120,8 @@ void transact_end(struct transaction *t, bool committed, const char *why)
 	struct transactions *x = &ns->transactions;
 	struct store *s = ns->store;
 
+	INVARIANT(x->open_n > 0);
+	INVARIANT(!committed || (t->wrote && !why));
 	if (x->live == t)
 		x->live = NULL;
 	else if (t->wrote)
@@ -362,6 +366,7 @@ int transact_resume_tables(struct transaction *t, uint64_t tables, struct err *e
 		ns->since_us = clock_mono_us(); /* so that it is parked and committed in time */
 	begin_to_write(t);
 	atomic_fetch_sub(&ns->store->transactions_parked, 1);
+	INVARIANT(!x->live && ns->mode == MODE_EXECUTE);
 	x->live = t;
 	t->missing = ns->applier.skip ? UINT64_MAX : t->changed_tables & ~tables;
 	code = transact_apply(t, ~tables, CAPTURE_OFF, e);
