@@ -286,7 +286,8 @@ static const struct term *in_parts(struct emit *m, struct typed left, struct ope
 
 static const struct term *in_list(struct emit *m, struct typed value, struct operands list)
 {
-	times_as_strings(m, &value, list);
+	if (!needs_pairs(value, list))
+		times_as_strings(m, &value, list);
 	const struct term *all = spelling_equal(m, value, list, true);
 	unsigned ways;
 
