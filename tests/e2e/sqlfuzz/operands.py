@@ -83,12 +83,13 @@ LISTED = {
     'in JSON, binary strings become strings': ('^[bg]:', IN_JSON),
     'in JSON, decimals can have more trailing zeros': ('^d:', 'MOD|UNIX_TIMESTAMP|RETURNING', IN_JSON),
     'JSON_VALUE converts like CAST': ('RETURNING DECIMAL', 'CONCAT|LIKE'),
-    'a JSON value as a bound of BETWEEN': ('^j:', r'BETWEEN .*(JSON|\bj\b)'),
+    'JSON in BETWEEN, unless both bounds are numbers or both are strings':
+        ('^j:', r"BETWEEN (?!-?\d+ AND -?\d|'[^']*' AND ')"),
     'MySQL converts a constant to the type of a column': (r'^j:.*\bu\b|^[wt]:.*WHERE x \S+ -?\d+\.',),
     'MySQL cuts the sort key of REPLACE': (r'REPLACE\(e,', 'BY|DISTINCT| x '),
     'MySQL wraps the hours of a TIME in JSON, and takes STRCMP for a boolean': ('^t:|STRCMP', IN_JSON),
-    'MySQL converts dates and JSON in SUM(DISTINCT) otherwise than in SUM': (r'^[wtj]:|DATE_ADD|ADDTIME',
-                                                                             r'SUM\(DISTINCT'),
+    'MySQL converts values otherwise in SUM(DISTINCT) than in SUM':
+        (r'^[wtj]:|DATE_ADD|ADDTIME|j -> |PI\(', r'SUM\(DISTINCT'),
 }
 
 

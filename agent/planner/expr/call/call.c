@@ -411,7 +411,8 @@ static struct typed argument(struct emit *m, const struct ast *x, const struct c
 static struct typed revised_call(struct emit *m, const struct ast *x, const struct call *c,
 				 const struct term *list, struct typed t)
 {
-	if (call_is(x, "IS_IPV4 IS_IPV6 IS_IPV4_COMPAT IS_IPV4_MAPPED"))
+	if (call_is(x, "IS_IPV4 IS_IPV6 IS_IPV4_COMPAT IS_IPV4_MAPPED") &&
+	    m->c->session->variables->defaults.compat)
 		return VALUE(m, t, "iif(% IS NULL,NULL,%)", list, t);
 	if (call_is(x, "DEGREES RADIANS")) /* the order of operations decides the last bit */
 		return VALUE(m, t, "my_multiply(%,%(1))", list, c->becomes);
