@@ -57,12 +57,14 @@ struct emit {
 	const struct view_rows *view_rows; /* of the next FROM: dml/view_change.h */
 	const struct view_base *checked;   /* the changed rows must keep its WITH CHECK OPTION */
 	bool confined;			   /* to the tables that the session has locked */
-	bool lax;	/* values that do not fit into a column are cut, not refused */
-	bool strict;	/* a write that rejects non-numeric strings as numbers: 1292 */
-	bool alone;	/* a single-row INSERT, which rejects NULLs even if lax */
-	bool by_row;	/* … or rejected per matched row, so no rows means no error */
-	bool warns;	/* its functions may raise warnings: my_warned() */
-	bool unrevised; /* in a generated column or check from before feature level 4 */
+	bool lax;	       /* values that do not fit into a column are cut, not refused */
+	bool strict;	       /* a write that rejects non-numeric strings as numbers: 1292 */
+	bool alone;	       /* a single-row INSERT, which rejects NULLs even if lax */
+	bool by_row;	       /* … or rejected per matched row, so no rows means no error */
+	bool warns;	       /* its functions may raise warnings: my_warned() */
+	bool inexact_decimals; /* a DECIMAL column that is not my_type.corrected has been named */
+	bool in_rule;	       /* in a generated column or check */
+	bool unrevised;	       /* in a generated column or check from before feature level 4 */
 	enum plain plain;
 	/* In a trigger: the columns of NEW and OLD may be named. */
 	const struct my_table *row;

@@ -59,6 +59,9 @@ struct my_type {
 	bool is_unsigned, zerofill;
 	bool legacy;  /* stored and compared as in a table of format 1 */
 	bool revised; /* for stored.h: with the corrected conversions of feature level 4 */
+	/* The same for level 5. A DECIMAL column with it holds the real that is nearest to each
+	 * value. */
+	bool corrected;
 	/* A DECIMAL from a SQLite table: its values are shown with at least `scale` digits after
 	 * the point, but may have more, and must not be rounded to it. */
 	bool open_scale;
@@ -95,6 +98,15 @@ static inline bool my_type_spills(struct my_type t)
 {
 	return t.base == MY_DECIMAL && !t.legacy && !my_type_keyed(t) &&
 	       t.length > (t.scale ? 15 : 18);
+}
+
+/* SQLite can misread the last bit of a literal with more decimals than this. */
+#define MY_EXACT_SCALE 4
+/* Is it a DECIMAL of that many, which has at most 15 digits or is legacy? */
+static inline bool my_type_may_be_misread(struct my_type t)
+{
+	return t.base == MY_DECIMAL && t.scale > MY_EXACT_SCALE && !my_type_keyed(t) &&
+	       !my_type_spills(t);
 }
 
 static inline bool my_type_moment(struct my_type t)

@@ -24,6 +24,11 @@ bool params_suits_number(const struct param *p)
 	return s.n <= 15 || !memchr(s.p, '.', s.n);
 }
 
+bool params_suits_bytes(const struct param *p)
+{
+	return p->value.type != VALUE_INT && p->value.type != VALUE_REAL;
+}
+
 bool params_suits_sum(const struct param *p)
 {
 	struct slice s = p->value.s;

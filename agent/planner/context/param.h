@@ -18,6 +18,8 @@ struct param {
 /* Does SQLite compare it as MySQL does, with a text or with a number? NULL suits both. */
 bool params_suits_text(const struct param *p);
 bool params_suits_number(const struct param *p);
+/* The same with a binary string. */
+bool params_suits_bytes(const struct param *p);
 /* Is it a number, or a string that SQLite reads as the same integer? */
 bool params_suits_sum(const struct param *p);
 /* Is it a blob only because of a zero byte? */

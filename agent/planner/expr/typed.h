@@ -30,7 +30,9 @@ struct typed {
 	bool declared; /* an integer with the size that a definition gave it; MySQL sends others as
 			  BIGINT */
 	bool equated;  /* the left side of = or IN */
-	uint8_t way;   /* of a comparison's left side: compare_common_way(); 0: as the types say */
+	/* A constant that is no date or time, so one is converted to its type: compare_check() */
+	bool incomparable;
+	uint8_t way; /* of a comparison's left side: compare_common_way(); 0: as the types say */
 	uint8_t coercion; /* MySQL's COERCIBILITY(): the lower one's collation compares */
 	/* A column itself. Results are described by it, and indexes serve it. */
 	const struct scope_column *column;

@@ -21,6 +21,7 @@ void rules_put(struct program *p, struct slice text, const struct my_column *col
 	m->modes = 0; /* the text is the same in every sql_mode */
 	m->scope = &scope;
 	m->locals = NULL;
+	m->in_rule = true;
 	m->unrevised = !p->row.table->revised;
 	m->collation = MYSQL_COLLATION_ID; /* MySQL stores literals with only their character set */
 	const struct ast *x = define_parse_expression(m, text, &m->sql);
@@ -35,6 +36,7 @@ void rules_put(struct program *p, struct slice text, const struct my_column *col
 	m->modes = outer.modes;
 	m->scope = outer.scope;
 	m->locals = outer.locals;
+	m->in_rule = outer.in_rule;
 	m->unrevised = outer.unrevised;
 	m->collation = outer.collation;
 	m->sql = outer.sql;
