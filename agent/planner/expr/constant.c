@@ -10,12 +10,38 @@
 
 #define EXACT_DIGITS 15 /* of a number that SQLite keeps */
 #define LITERAL_DIGITS_MAX 81
-#define EXACT_SCALE 4 /* with no more digits after the point, SQLite rounds correctly */
 
 bool constant_is_exact_for(const struct emit *m, struct my_type type)
 {
+	if (type.base == MY_DECIMAL && type.corrected)
+		return !m->plain;
 	return (type.base == MY_DOUBLE || my_type_spills(type)) && !type.legacy && !m->plain &&
 	       emit_is_revised(m);
+}
+
+bool constant_is_exact_in_expression(const struct emit *m)
+{
+	return emit_is_corrected(m) && !m->inexact_decimals && !m->older;
+}
+
+bool constant_is_misread_default(const struct my_column *c)
+{
+	struct slice digits = c->value;
+
+	while (digits.n && digits.p[digits.n - 1] == '0')
+		digits.n--;
+	return digits.n && !(c->flags & MY_DEFAULT_IS_SQL) && c->type.corrected &&
+	       constant_may_be_misread(digits);
+}
+
+bool constant_is_misread_decimal(struct emit *m, struct typed t)
+{
+	if (!t.literal || t.type.base != MY_DECIMAL || t.digits || t.type.scale <= MY_EXACT_SCALE)
+		return false;
+
+	/* Conversions keep these properties, and a lifted literal has them too. */
+	struct slice sql = term_print(m, t.term);
+	return sql.n && number_length(sql) == sql.n;
 }
 
 bool constant_may_be_misread(struct slice digits)
@@ -23,7 +49,7 @@ bool constant_may_be_misread(struct slice digits)
 	const uint8_t *point = memchr(digits.p, '.', digits.n);
 
 	return digits.n > EXACT_DIGITS || slice_has(digits, "e") || slice_has(digits, "E") ||
-	       (point && digits.p + digits.n - point > EXACT_SCALE + 1);
+	       (point && digits.p + digits.n - point > MY_EXACT_SCALE + 1);
 }
 
 static struct slice without_zeros(struct slice digits)

@@ -9,10 +9,16 @@ struct typed constant_resolve(struct emit *m, const struct ast *x);
 /* A number with a minus before it. */
 struct typed constant_negative(struct emit *m, const struct ast *number);
 
-/* SQLite reads a few literals as another double than the nearest one. A DOUBLE and a long DECIMAL
- * get them through my_double('…') instead. Other types do not show the difference, and their stored
- * values must still equal the literals that earlier releases wrote. */
+/* SQLite reads a few literals as another double than the nearest one. A DOUBLE, a long DECIMAL and
+ * one that is my_type.corrected get them through my_double('…') instead. The stored values of other
+ * types must still equal the literals that earlier releases wrote. */
 bool constant_is_exact_for(const struct emit *m, struct my_type type);
+/* The same for computed decimals, unless they may come from a column of the other kind. */
+bool constant_is_exact_in_expression(const struct emit *m);
+/* Must the planner write the column's default, since SQLite could misread its own? */
+bool constant_is_misread_default(const struct my_column *c);
+/* Is it a bare literal of a short decimal that SQLite could misread? */
+bool constant_is_misread_decimal(struct emit *m, struct typed t);
 bool constant_may_be_misread(struct slice digits);
 
 #endif

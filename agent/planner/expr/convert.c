@@ -3,6 +3,7 @@
 #include "agent/planner/expr/call/argument.h"
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
+#include "agent/planner/expr/constant.h"
 #include "agent/planner/expr/times.h"
 #include "common/mysql/number.h"
 
@@ -10,6 +11,7 @@
 
 struct typed convert_to_key(struct emit *m, struct typed t)
 {
+	m->inexact_decimals |= my_type_may_be_misread(t.type) && !t.type.corrected;
 	t.keyed = my_type_spills(t.type) || my_type_keyed(t.type);
 	return my_type_spills(t.type) ? VALUE(m, t, "CAST(% AS TEXT)" COLLATE_DECIMALS, t) : t;
 }
@@ -28,11 +30,21 @@ struct typed convert_decode(struct emit *m, struct typed t)
 	return clock_local(m, convert_from_key(m, t));
 }
 
+static struct typed read_exactly(struct emit *m, struct typed literal)
+{
+	if (!constant_is_exact_in_expression(m))
+		return literal;
+	literal.plain = false;
+	return VALUE(m, literal, "my_exact('%')", literal);
+}
+
 struct typed convert_settle(struct emit *m, struct typed t)
 {
 	if (t.digits) {
 		t.term = TERM(m, "my_exact('%')", t);
 		t.literal = false;
+	} else if (constant_is_misread_decimal(m, t)) {
+		t = read_exactly(m, t);
 	} else if (t.quotient && t.type.base == MY_UNKNOWN) {
 		t.term = TERM(m, "my_settled(%)", t);
 	} else if (t.quotient) { /* a subquery's column has lost its mark */
@@ -55,6 +67,8 @@ struct typed convert_to_argument(struct emit *m, struct typed t)
 	if (t.digits) {
 		t.term = TERM(m, "my_exact('%')", t);
 		t.digits = false;
+	} else if (constant_is_misread_decimal(m, t)) {
+		t = read_exactly(m, t);
 	} else if (t.column && t.plain && typed_is_long(t)) {
 		t.term = TERM(m, "my_exact(%)", t);
 	} else if (typed_is_double(t) && !t.marked) { /* 2.5e0 is no decimal */
@@ -235,8 +249,12 @@ struct typed convert_for_column(struct emit *m, struct typed t, const struct my_
 		return VALUE(m, t, "my_round(%(%))", typed_is_single(t) ? "my_single" : "my_double",
 			     t);
 	}
-	if (my_type_moment(*column) && column->base != MY_TIME)
+	if (my_type_moment(*column) && column->base != MY_TIME) {
+		/* INSERT … SELECT ? returns the parameter as a column of unknown type. */
+		t.param |= t.type.base == MY_UNKNOWN && m->statement &&
+			   m->statement->kind == AST_INSERT && !m->stored;
 		return clock_date(m, clock_in_zone(m, t));
+	}
 	if (t.type.base == MY_DATE && column->base == MY_TIME)
 		return VALUE(m, typed_of(MY_TIME), "my_time(%)", t);
 	return t;
