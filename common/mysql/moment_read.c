@@ -223,6 +223,50 @@ bool moment_read_bound(struct slice text, struct moment *ret)
 	return read_date(text, MOMENT_BOUND, ret);
 }
 
+/* Skips the digits and separators of a date. Returns how many of its six parts it has. */
+static int skip_parts(struct reader *r)
+{
+	size_t first = digits_ahead(r);
+	int parts = 0;
+
+	while (at_digit(r)) {
+		r->p += digits_ahead(r);
+		parts += first > 8 ? 6 : first > 4 ? 3 : 1;
+		struct reader next = *r;
+		if (parts == 3 && next.p < next.end && *next.p == 'T')
+			next.p++;
+		else if (!skip_separator(&next) && parts == 3)
+			skip_blanks(&next);
+		if (parts >= 6 || !at_digit(&next))
+			break;
+		*r = next;
+	}
+	return parts;
+}
+
+enum moment_suffix moment_suffix_of(struct slice text)
+{
+	struct slice local = moment_without_offset(text);
+	struct reader r = {.p = local.p, .end = local.n ? local.p + local.n : local.p};
+
+	skip_blanks(&r);
+	int parts = skip_parts(&r);
+	if (parts >= 6 && r.p < r.end && *r.p == '.') {
+		r.p++;
+		r.p += digits_ahead(&r);
+	}
+	const uint8_t *end_of_time = r.p;
+	skip_blanks(&r);
+	if (r.p == r.end)
+		return MOMENT_SUFFIX_NONE;
+	if (parts > 3 && parts < 6 && r.p > end_of_time)
+		return MOMENT_SUFFIX_SIGNIFICANT;
+	if (parts < 6 || r.p > end_of_time || (*r.p != '+' && *r.p != '-'))
+		return MOMENT_SUFFIX_OTHER;
+	r.p++;
+	return take(&r, 4, NULL) ? MOMENT_SUFFIX_SIGNIFICANT : MOMENT_SUFFIX_OTHER;
+}
+
 bool moment_of_number(int64_t number, struct moment *ret)
 {
 	struct moment m = {.date = true};

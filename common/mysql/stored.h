@@ -66,8 +66,8 @@ unsigned stored_warning(struct stored_fault fault, struct value in, struct slice
  * SET that ignores case, `even` if a real is a double, whose halves round to even, `exact` unless
  * the type is legacy, `required` for NOT NULL, `ignore` if values are cut, not refused, `alone` if
  * NULL is refused even so, `nozero` and `nozeroin` for STORED_NO_…, `again` for stored_again,
- * `revised`, `collate 8` for a collation whose character set lacks characters, `validated` and
- * `srid 0` for a geometry. */
+ * `revised`, `corrected`, `collate 8` for a collation whose character set lacks characters,
+ * `validated` and `srid 0` for a geometry. */
 struct stored_column {
 	struct my_type type;
 	bool required, ignores, alone, even, again;

@@ -57,7 +57,8 @@ static bool read_date(struct value in, bool number, const struct my_type *t, con
 {
 	if (in.type == VALUE_TEXT && !number) {
 		struct slice local = moment_without_offset(in.s);
-		if (!moment_read_by(t->legacy ? local : in.s, rules_of(t), ret))
+		if (!moment_read_by(t->legacy ? local : in.s, rules_of(t), ret) ||
+		    (t->corrected && moment_suffix_of(in.s) == MOMENT_SUFFIX_SIGNIFICANT))
 			return false;
 		/* What was read is kept, in case the value is stored anyway. */
 		if (!is_clean(t->legacy ? in.s : local))

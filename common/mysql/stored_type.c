@@ -139,6 +139,8 @@ static bool options(struct reader *r, struct stored_column *c)
 			c->type.legacy = false;
 		else if (slice_is(w, "revised"))
 			c->type.revised = true;
+		else if (slice_is(w, "corrected"))
+			c->type.corrected = true;
 		else if (slice_is(w, "even"))
 			c->even = true;
 		else if (slice_is(w, "again"))
@@ -212,6 +214,7 @@ void stored_column_print(const struct stored_column *c, struct buf *b)
 		c->unwanted & STORED_NO_ZERO_IN_DATE ? " nozeroin" : "",
 		c->type.legacy ? "" : " exact",
 		c->type.revised ? " revised" : "",
+		c->type.corrected ? " corrected" : "",
 		c->type.validated ? " validated" : "",
 	};
 

@@ -239,6 +239,8 @@ void stored_now(struct emit *m, const struct my_column *column)
 static struct my_type stored_as(const struct emit *m, struct my_type t)
 {
 	t.revised = !t.legacy && emit_is_revised(m);
+	t.corrected = t.revised && my_type_moment(t) && emit_is_corrected(m) && !m->in_rule &&
+		      (t.base != MY_DATE || m->c->session->variables->defaults.rejects);
 	t.legacy |= my_type_moment(t) && emit_has_mode(m, MODE_TIME_TRUNCATE_FRACTIONAL);
 	return t;
 }
@@ -297,7 +299,7 @@ static bool fits(const struct typed *v, const struct my_column *to)
 
 	if (!v->column || scope_is_computed(v->column) || a->open_scale || my_type_keyed(*b) ||
 	    b->validated || my_type_spills(*b) || (b->base == MY_JSON && a->legacy != b->legacy) ||
-	    (to->flags & MY_NOT_NULL && !v->not_null))
+	    (to->flags & MY_NOT_NULL && !v->not_null) || a->corrected < b->corrected)
 		return false;
 	return a->base == b->base && a->scale == b->scale && a->is_unsigned == b->is_unsigned &&
 	       (a->base == MY_BINARY ? a->length == b->length : a->length <= b->length) &&
@@ -362,6 +364,7 @@ const struct term *stored_convert(struct emit *m, struct typed v, const struct m
 	to.type.revised &= v.param || (my_type_moment(to.type)	 ? !my_type_moment(v.type)
 				       : my_type_number(to.type) ? typed_is_text(v)
 								 : typed_is_double(v));
+	to.type.corrected &= to.type.revised;
 	const char *lax =
 		m->stored && !m->lax && !m->locals ? "||iif(my_setting('lax'),' ignore','')" : "";
 	return TERM(m, "my_store(%,%%,%,%)", v, stored_description(m, &to), lax,

@@ -84,6 +84,20 @@ static struct typed to_fixed_scale(struct emit *m, struct typed t, struct typed 
 		     t.type.scale > other.type.scale ? t.type.scale : other.type.scale);
 }
 
+/* A date or time becomes a number or string, if the other side cannot become one of them. */
+static struct typed to_comparable(struct emit *m, struct typed t, struct typed other)
+{
+	if (!other.incomparable || !my_type_moment(t.type))
+		return t;
+
+	struct typed r = typed_is_text(other) ? typed_with(other, t.term)
+					      : convert_to_number(m, clock_local(m, t));
+	r.node = t.node;
+	r.not_null = t.not_null;
+	r.literal = r.plain = r.incomparable = false;
+	return r;
+}
+
 struct typed compare_pair(struct emit *m, unsigned word, struct typed a, struct typed b)
 {
 	if (a.row || b.row)
@@ -91,6 +105,15 @@ struct typed compare_pair(struct emit *m, unsigned word, struct typed a, struct 
 	if (is_constant(a.node) && !is_constant(b.node) &&
 	    !(m->assigned_n && assigned_within(b.node)))
 		return compare_pair(m, mirrored(word), b, a);
+
+	enum compare_use use = word == S_EQ	     ? USE_EQUAL
+			       : word == S_NULL_SAFE ? USE_NULL_SAFE
+						     : USE_OTHER;
+	b = compare_check(m, b, a, use);
+	a = to_comparable(m, compare_check(m, a, b, use), b);
+	b = to_comparable(m, b, a);
+	if (use == USE_OTHER)
+		b = compare_require_number(m, b, a);
 
 	struct typed t = typed_truth(word == S_NULL_SAFE || (a.not_null && b.not_null));
 	const char *sign = compare_sign(word);
@@ -194,10 +217,23 @@ static bool needs_pairs(struct typed t, struct operands others)
 	bool constants = true;
 
 	for (uint32_t i = 0; i < others.n; i++)
-		constants &= is_constant(others.of[i].node);
+		constants &= is_constant(others.of[i].node) && !others.of[i].incomparable;
 	return !constants && others.n <= PAIRS_FEW &&
 	       (my_type_moment(t.type) || (my_type_number(t.type) && !t.quotient)) &&
 	       resolve_repeats(t.node);
+}
+
+/* Applies compare_check to the operands of BETWEEN or IN. NOT IN counts as a range. */
+static void check_list(struct emit *m, struct typed *value, struct operands list, bool is_range)
+{
+	enum compare_use use = list.n == 1 ? USE_EQUAL : USE_LIST;
+
+	for (uint32_t i = 0; i < list.n; i++) {
+		list.of[i] = compare_check(m, list.of[i], *value, use);
+		*value = compare_check(m, *value, list.of[i], use);
+		if (is_range)
+			list.of[i] = compare_require_number(m, list.of[i], *value);
+	}
 }
 
 static bool has_date(struct typed t)
@@ -243,6 +279,15 @@ static const struct term *between(struct emit *m, struct typed value, struct ope
 		    negated ? " NOT" : "", least, most);
 }
 
+static bool is_blank(const struct ast *x)
+{
+	size_t n = 0;
+
+	while (x->kind == AST_TEXT && n < x->text.n && x->text.p[n] == ' ')
+		n++;
+	return x->kind == AST_TEXT && n == x->text.n;
+}
+
 /* left IN (…) with those of the list that are compared in one of these ways, which are bits; NULL
  * goes with all. *ret_ways gets the ways that the list has. */
 static const struct term *in_part(struct emit *m, struct typed left, struct operands list,
@@ -255,8 +300,8 @@ static const struct term *in_part(struct emit *m, struct typed left, struct oper
 
 	*ret_ways = 0;
 	for (uint32_t i = 0; i < list.n && emit_ok(m); i++) {
-		/* A string among them that is no number only gives a warning. */
-		m->strict = strict && list.of[i].node->kind != AST_TEXT;
+		/* MySQL reads a blank string among them as 0, without an error. */
+		m->strict = strict && !is_blank(list.of[i].node);
 		struct typed t = compare_side(m, list.of[i], all);
 		unsigned way = way_bit(left, t);
 		*ret_ways |= way;
@@ -324,6 +369,7 @@ static struct typed in(struct emit *m, const struct ast *x)
 	} else {
 		struct typed value = resolve_raw(m, x->first);
 		struct operands all = resolve_each(m, list->first, NULL, resolve_raw);
+		check_list(m, &value, all, negated);
 		t = typed_with(typed_truth(value.not_null && operands_not_null(all)),
 			       in_list(m, value, all));
 	}
@@ -373,6 +419,7 @@ struct typed compare_resolve(struct emit *m, const struct ast *x)
 	if (x->word == W_BETWEEN) {
 		struct typed all[] = {resolve_raw(m, a), resolve_raw(m, b),
 				      resolve_raw(m, b->next)};
+		check_list(m, all, (struct operands){all + 1, 2}, true);
 		return typed_with(
 			typed_truth(operands_not_null((struct operands){all, 3})),
 			between(m, all[0], (struct operands){all + 1, 2}, x->flags & AST_F_NOT));

@@ -36,6 +36,22 @@ bool rows_is_row(const struct ast *x);
 /* (a, b) [NOT] IN (SELECT …) */
 struct typed rows_in_query(struct emit *m, struct typed row, const struct ast *query, bool negated);
 
+/* --- compare_check.c --- */
+
+enum compare_use { USE_EQUAL, USE_NULL_SAFE, USE_OTHER, USE_LIST /* BETWEEN, IN */ };
+
+/* If `t` is a constant that is not the date or time which `with` needs, fails or warns, and returns
+ * what is compared in its place. */
+struct typed compare_check(struct emit *m, struct typed t, struct typed with, enum compare_use use);
+/* Makes a write fail when it runs, if `t` is a computed string with that fault. */
+struct typed compare_require_time(struct emit *m, struct typed t, struct typed with);
+/* Without mysql_defaults, DELETE reads any string as a number. It must still fail if the bound of a
+ * range does not even begin with one. */
+struct typed compare_require_number(struct emit *m, struct typed t, struct typed with);
+/* Can a cached plan compare the parameter with a date, or with a `time`? */
+struct param;
+bool compare_suits_time(const struct param *p, bool time);
+
 /* --- compare_side.c --- */
 
 /* The way in which two values are compared: a small number. */
@@ -55,7 +71,7 @@ struct typed compare_side(struct emit *m, struct typed t, struct typed with);
 const struct term *compare_left(struct emit *m, struct typed left, struct typed right,
 				const char *operation);
 /* Would it change the left side's value? */
-bool compare_converts(const struct emit *m, struct typed left, struct typed right);
+bool compare_converts(struct emit *m, struct typed left, struct typed right);
 /* Where either side is JSON, both are compared by this. */
 struct typed compare_json_key(struct emit *m, struct typed t);
 /* Only the conversion of either side. */

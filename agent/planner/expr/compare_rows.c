@@ -134,7 +134,7 @@ static const struct term *pair_up(struct emit *m, const struct row *a, const str
 			left = compare_json_key(m, left);
 			right = compare_json_key(m, right);
 		} else {
-			right = compare_side(m, right, left);
+			right = compare_side(m, compare_check(m, right, left, USE_OTHER), left);
 		}
 		if (left.row || right.row)
 			emit_fail(m, 1235, "42000",

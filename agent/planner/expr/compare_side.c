@@ -271,10 +271,21 @@ static const struct term *literal_moment(struct emit *m, const struct ast *x, st
 	return term_text(m, emit_keep(m, slice_of(text, moment_text(&v, text))));
 }
 
+/* Is it a short decimal that always is the nearest real? */
+static bool is_exact_decimal(const struct emit *m, struct typed t)
+{
+	if (!my_type_may_be_misread(t.type) || (t.literal && t.plain) || is_free(t))
+		return false;
+	return typed_is_kept(t) ? constant_is_exact_for(m, t.type)
+				: constant_is_exact_in_expression(m);
+}
+
 static bool needs_exact_reading(const struct emit *m, struct slice digits, struct typed with)
 {
 	if (typed_is_single(with) && with.type.scale == MY_SCALE_NONE)
 		with.type.base = MY_DOUBLE;
+	if (is_exact_decimal(m, with))
+		return constant_may_be_misread(digits);
 	if (with.keyed)
 		return emit_is_revised(m) && constant_may_be_misread(digits);
 	return typed_is_double(with) && constant_is_exact_for(m, with.type) && !with.literal &&
@@ -317,7 +328,7 @@ static bool is_whole(struct slice text, struct typed with)
 static const struct term *literal(struct emit *m, const struct ast *x, struct typed with)
 {
 	const struct my_collation *c = collation_of(with.type.collation);
-	int64_t year = with.type.base == MY_YEAR ? number_read_int(x->text) : 0;
+	int64_t year = with.type.base == MY_YEAR ? number_round(number_of_text(x->text)) : 0;
 	struct slice text = x->text;
 	bool zero = with.type.base == MY_YEAR && x->kind == AST_TEXT &&
 		    (slice_eq(text, slice_str("0")) || slice_eq(text, slice_str("00")));
@@ -399,9 +410,25 @@ static struct fitting as_moment(struct typed t, struct typed with)
 
 /* These return a form for TERM, or NULL if the value stays as it is. */
 
+/* A BINARY or VARBINARY column. MySQL lets a strict write compare any BLOB with a number. */
+static bool is_short_bytes(const struct emit *m, struct typed t)
+{
+	return (t.type.base == MY_BINARY || t.type.base == MY_VARBINARY) && t.column &&
+	       !(t.column->flags & MY_FREE) && !m->in_rule;
+}
+
+/* A strict write fails if the string is not a number. */
+static const char *from_string(const struct emit *m, struct typed t)
+{
+	if (m->strict && is_short_bytes(m, t))
+		return "my_sure_number(CAST(% AS TEXT))";
+	return m->strict && typed_is_text(t) ? "my_sure_number(%)" : "my_number(%)";
+}
+
 static const char *as_number(const struct emit *m, struct typed t, struct typed with)
 {
-	if (t.param && typed_is_kept(with) && my_type_number(with.type) && !typed_is_large(with))
+	if (t.param && typed_is_kept(with) && my_type_number(with.type) && !typed_is_large(with) &&
+	    !is_exact_decimal(m, with))
 		return NULL; /* SQLite's own conversion */
 	if (typed_is_long(t) && rounds(with) && t.type.scale > 0)
 		return "my_double(%)";
@@ -409,19 +436,19 @@ static const char *as_number(const struct emit *m, struct typed t, struct typed 
 		return t.digits ? "my_number(my_exact('%'))" : "my_number(my_exact(%))";
 	if (t.hex)
 		return "my_bits(%)";
-	if (m->strict && typed_is_text(t))
-		return "my_sure_number(%)";
-	return t.param || typed_is_text(t) || my_type_binary(t.type) ? "my_number(%)" : NULL;
+	return t.param || typed_is_text(t) || my_type_binary(t.type) ? from_string(m, t) : NULL;
 }
 
 static const char *as_double(const struct emit *m, struct typed t)
 {
 	bool text = typed_is_text(t) || my_type_binary(t.type);
+	bool sure = m->strict && is_short_bytes(m, t);
 	bool inexact = typed_is_long(t) || typed_is_large(t) || t.type.base == MY_BIGINT;
 
 	return typed_is_single(t)  ? "my_single(%)"
 	       : t.keyed	   ? "my_double(my_exact(%))"
 	       : t.hex		   ? "my_bits(%)"
+	       : sure		   ? "my_double(my_sure_number(CAST(% AS TEXT)))"
 	       : text && m->strict ? "my_double(my_sure_number(%))"
 	       : text || t.param   ? "my_double(my_number(%))"
 	       : t.digits	   ? "my_double('%')"
@@ -436,17 +463,19 @@ static const char *as_text(struct typed t, struct typed with)
 	return t.type.base == MY_JSON && !t.column ? "my_json_unquote(%)" : NULL;
 }
 
-static bool is_misread(const struct emit *m, struct typed t, struct typed with)
+static bool is_misread(struct emit *m, struct typed t, struct typed with)
 {
 	const struct ast *x = t.literal && t.plain ? t.node : NULL;
 
+	if (constant_is_misread_decimal(m, t) && is_exact_decimal(m, with))
+		return true;
 	if (x && x->kind == AST_OP && x->word == S_MINUS && !x->first->next)
 		x = x->first;
 	return x && (x->kind == AST_DECIMAL || x->kind == AST_FLOAT) &&
 	       needs_exact_reading(m, x->text, with);
 }
 
-static const char *conversion(const struct emit *m, struct typed t, struct typed with)
+static const char *conversion(struct emit *m, struct typed t, struct typed with)
 {
 	const char *exact = t.digits ? "'%'" : t.hex ? "my_bits(%)" : "%";
 	enum way way = compare_way(t, with);
@@ -461,7 +490,7 @@ static const char *conversion(const struct emit *m, struct typed t, struct typed
 	case AS_KEYS:
 		return t.keyed ? NULL : is_misread(m, t, with) ? "'%'" : exact;
 	case AS_ORDERED:
-		return !t.hex && (typed_is_text(t) || my_type_binary(t.type)) ? "my_number(%)"
+		return !t.hex && (typed_is_text(t) || my_type_binary(t.type)) ? from_string(m, t)
 									      : exact;
 	case AS_MOMENTS:
 		return as_moment(t, with).form ? "%" : NULL;
@@ -495,7 +524,7 @@ static struct typed by_places(struct emit *m, struct typed t, struct typed with)
 
 struct typed compare_convert(struct emit *m, struct typed t, struct typed with)
 {
-	t = by_places(m, t, with);
+	t = compare_require_time(m, by_places(m, t, with), with);
 
 	const char *form = conversion(m, t, with);
 	enum way way = compare_way(t, with);
@@ -529,8 +558,8 @@ struct typed compare_convert(struct emit *m, struct typed t, struct typed with)
 			     with.type.scale);
 	if (way == AS_MOMENTS) {
 		struct fitting f = as_moment(t, with);
-		if (f.form != 't' && t.column && t.type.base >= MY_CHAR && t.type.base != MY_JSON &&
-		    !emit_is_legacy(m))
+		if (f.form != 't' && (t.column || !(t.literal || t.dated || m->in_rule)) &&
+		    t.type.base >= MY_CHAR && t.type.base != MY_JSON && !emit_is_legacy(m))
 			v.term = TERM(m, "my_or_zero(%)", v);
 		return VALUE(m, t, "my_fit(%,'%',%)", v,
 			     f.form == 't'   ? "t"
@@ -598,7 +627,7 @@ static bool orders_times(struct typed a, struct typed b, const char *operation)
 	return orders(operation) && (a_time || b_time) && !needs_date(a, b) && !needs_date(b, a);
 }
 
-bool compare_converts(const struct emit *m, struct typed left, struct typed right)
+bool compare_converts(struct emit *m, struct typed left, struct typed right)
 {
 	return has_places(left, right) || conversion(m, left, right);
 }

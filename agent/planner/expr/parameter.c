@@ -121,6 +121,11 @@ struct typed parameter_beside(struct emit *m, struct typed t, struct typed with)
 		if (!p || params_suits_text(p))
 			return t;
 		t = beside_text(m, p, t);
+	} else if (my_type_binary(with.type) && with.column) {
+		m->d->bytes_params |= plan_param_bit(x->number);
+		if (!p || params_suits_bytes(p))
+			return t;
+		t = beside_text(m, p, t);
 	} else if (typed_is_number(with)) {
 		m->d->number_params |= plan_param_bit(x->number);
 		/* A FLOAT(8,2) equals the decimal 19.99, but not that double. */
