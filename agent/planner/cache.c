@@ -1,5 +1,6 @@
 #include "agent/planner/cache.h"
 
+#include "agent/planner/expr/compare.h"
 #include "agent/planner/context/param.h"
 #include "agent/planner/context/sql_mode.h"
 
@@ -107,6 +108,9 @@ static bool suits_param(const struct plan *d, uint64_t bit, const struct param *
 	return (!(d->text_params & bit) || params_suits_text(p)) &&
 	       (!(d->number_params & bit) || params_suits_number(p)) &&
 	       (!(d->sum_params & bit) || params_suits_sum(p)) &&
+	       (!(d->bytes_params & bit) || params_suits_bytes(p)) &&
+	       (!(d->date_params & bit) || compare_suits_time(p, false)) &&
+	       (!(d->time_params & bit) || compare_suits_time(p, true)) &&
 	       !(d->zero_free_params & bit && params_is_text_with_zero(p));
 }
 

@@ -1,4 +1,5 @@
 /* Which changes leave a table's rows as they are. */
+#include "agent/planner/expr/constant.h"
 #include "agent/planner/ddl/alter.h"
 #include "agent/planner/ddl/define.h"
 #include "common/mysql/stored.h"
@@ -41,7 +42,7 @@ bool alter_keeps_value(struct my_type was, struct my_type now)
 		return false;
 	if (stored_letters_of(&was) < stored_letters_of(&now) ||
 	    my_type_weights(was) != my_type_weights(now) ||
-	    my_type_spills(was) != my_type_spills(now))
+	    my_type_spills(was) != my_type_spills(now) || was.corrected < now.corrected)
 		return false;
 	if (was.base == now.base && was.length == now.length && was.scale == now.scale &&
 	    was.is_unsigned == now.is_unsigned && was.values_n == now.values_n &&
@@ -131,7 +132,7 @@ static bool may_be_missing(const struct my_table *t, uint32_t column)
 	bool has_value = c->flags & MY_HAS_DEFAULT && c->value.p;
 
 	if (c->flags & (MY_DEFAULT_IS_SQL | MY_AUTO_INCREMENT) || c->generated.p || c->check.n ||
-	    is_indexed(t, column))
+	    is_indexed(t, column) || constant_is_misread_default(c))
 		return false;
 	return has_value ? my_type_binary(c->type) || !memchr(c->value.p, 0, c->value.n)
 			 : !(c->flags & MY_NOT_NULL);

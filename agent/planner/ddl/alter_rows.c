@@ -6,6 +6,7 @@
 #include "agent/planner/dml/stored.h"
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
+#include "agent/planner/expr/constant.h"
 #include "agent/planner/expr/function.h"
 #include "agent/planner/query/select.h"
 #include "common/mysql/moment.h"
@@ -108,6 +109,8 @@ static void put_new(struct emit *m, const struct alteration *a, const struct my_
 			put_now(m, c->type);
 		else if (c->flags & MY_DEFAULT_IS_SQL)
 			put_calculated(m, t, c, rowid);
+		else if (constant_is_misread_default(c))
+			emit_default(m, t, c);
 		else
 			define_default(m, c);
 	} else if (c->flags & MY_NOT_NULL && my_type_moment(c->type) && !m->lax) {

@@ -300,6 +300,10 @@ void define_format(struct emit *m, struct my_table *t, const struct my_table *wa
 	require_primary_key(m, t);
 	shift_defaults(m, t, m->statement);
 	my_table_set_legacy(t, legacy);
+	my_table_set_exact(t, m->c->session->variables->defaults.corrected &&
+				      (!was || !my_table_has_decimals(was, false) ||
+				       my_table_has_decimals(was, true) ||
+				       ast_option(m->statement, W_FORCE)));
 	/* Otherwise a foreign key's own key stays when a later one could take its place. */
 	for (uint32_t i = 0; i < t->keys_n; i++)
 		t->keys[i].for_foreign &=

@@ -1,4 +1,5 @@
 /* Which columns INSERT writes, and what the others get. */
+#include "agent/planner/expr/constant.h"
 #include "agent/planner/ddl/define.h"
 #include "agent/planner/ddl/trigger.h"
 #include "agent/planner/dml/insert.h"
@@ -83,6 +84,8 @@ static bool defaults_itself(const struct my_column *c)
 
 	if (c->flags & (MY_AUTO_INCREMENT | MY_FREE) || insert_is_generated(c))
 		return true;
+	if (constant_is_misread_default(c))
+		return false;
 	if (c->flags & MY_DEFAULT_IS_SQL)
 		return c->type.legacy && c->value.n >= sizeof now - 1 &&
 		       strncasecmp((const char *)c->value.p, now, sizeof now - 1) == 0;

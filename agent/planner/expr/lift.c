@@ -300,8 +300,9 @@ void lift_statement(struct emit *m, struct ast *x)
 static bool is_same_use(const struct lift *a, const struct lift *b)
 {
 	return a->use == b->use && a->any_letters == b->any_letters && a->nonzero == b->nonzero &&
-	       a->type.base == b->type.base && a->type.length == b->type.length &&
-	       a->type.scale == b->type.scale && a->type.is_unsigned == b->type.is_unsigned &&
+	       a->exact == b->exact && a->type.base == b->type.base &&
+	       a->type.length == b->type.length && a->type.scale == b->type.scale &&
+	       a->type.is_unsigned == b->type.is_unsigned &&
 	       a->type.collation == b->type.collation && a->type.legacy == b->type.legacy &&
 	       a->type.values == b->type.values;
 }
@@ -379,7 +380,7 @@ void lift_stored(struct emit *m, const struct ast *x, const struct my_column *co
 	if (wanted.binary ? !my_type_binary(type) : collate_restores(m, type))
 		wanted.use = LIFT_PINNED;
 	wanted.type = type;
-	wanted.exact = constant_is_exact_for(m, type);
+	wanted.exact = constant_is_exact_for(m, column->type);
 	wanted.unwanted = clock_unwanted(m);
 	wanted.nonzero = column->flags & MY_AUTO_INCREMENT;
 	if (wanted.use == LIFT_STORED)

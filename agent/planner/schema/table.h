@@ -223,6 +223,11 @@ int table_rename(struct my_table *t, struct slice name, struct ast_memory *memor
 void my_table_set_legacy(struct my_table *t, bool legacy);
 /* Gives all columns COLLATION_TAILORED, where there are such weights, or none. */
 void my_table_set_tailored(struct my_table *t, bool tailored);
+/* Says whether the decimals that are stored as reals always have the nearest one. Before feature
+ * level 5 they had SQLite's reading of a literal, whose last bit can differ. */
+void my_table_set_exact(struct my_table *t, bool exact);
+/* Has it such a column for which this is so, or with `exact` false, is not? */
+bool my_table_has_decimals(const struct my_table *t, bool exact);
 
 /* Removes a column, and the keys that have it. */
 void my_table_forget_column(struct my_table *t, uint32_t column);

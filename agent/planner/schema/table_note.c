@@ -39,6 +39,23 @@ static bool is_tailored(const struct my_table *t)
 	return false;
 }
 
+void my_table_set_exact(struct my_table *t, bool exact)
+{
+	for (uint32_t i = 0; i < t->columns_n; i++)
+		t->columns[i].type.corrected =
+			exact && my_type_may_be_misread(t->columns[i].type) &&
+			!t->columns[i].type.legacy && !t->columns[i].sqlite.p;
+}
+
+bool my_table_has_decimals(const struct my_table *t, bool exact)
+{
+	for (uint32_t i = 0; i < t->columns_n; i++)
+		if (my_type_may_be_misread(t->columns[i].type) &&
+		    t->columns[i].type.corrected == exact)
+			return true;
+	return false;
+}
+
 void my_table_note(const struct my_table *t, struct buf *b)
 {
 	struct buf text;
@@ -50,6 +67,7 @@ void my_table_note(const struct my_table *t, struct buf *b)
 		buf_printf(b, MARK_ADDED "%u\n", t->added_from);
 	buf_put_text(b, is_tailored(t) ? MARK_TAILORED : "");
 	buf_put_text(b, t->revised ? MARK_REVISED : "");
+	buf_put_text(b, my_table_has_decimals(t, true) ? MARK_EXACT : "");
 	marks_escape(buf_slice(&text), b);
 	buf_printf(b, "*/");
 	b->failed |= text.failed;
@@ -170,6 +188,7 @@ int my_table_of_note(struct slice sqlite, struct slice name, const struct slice 
 	bool legacy = !marks_take_format(&text, &added_from);
 	bool tailored = slice_take(&text, added_from ? "\n" MARK_TAILORED : MARK_TAILORED);
 	bool revised = slice_take(&text, MARK_REVISED) || slice_take(&text, "\n" MARK_REVISED);
+	bool exact = slice_take(&text, MARK_EXACT) || slice_take(&text, "\n" MARK_EXACT);
 	uint8_t *space = ast_allocate(memory, text.n + 1);
 	if (!space)
 		return err_set(e, ERR_NOMEM, "no memory for a table's definition");
@@ -197,6 +216,7 @@ int my_table_of_note(struct slice sqlite, struct slice name, const struct slice 
 		return rc == ERR_NOMEM ? rc : 0;
 	my_table_set_legacy(&t, legacy);
 	my_table_set_tailored(&t, tailored);
+	my_table_set_exact(&t, exact);
 	*ret_table = t;
 	return 1;
 }
