@@ -33,4 +33,12 @@ options=(--seed "${SEED:-1000}" --statements 10000 --skip "$ROOT/tests/data/mysq
 run_is 0 "nor is that of a routine: ${options[*]}" /usr/bin/python3 -B "$ROOT/tests/e2e/sqlfuzz" $((base + 3)) \
 	--mysql "$MYSQL_PORT" --generator programs "${options[@]}"
 diag "$out"
+make_cluster compat --nodes 1 --mysql-compat 8.4
+must up --mysql-compat 8.4
+wait_for 60 log_has 1 'feature level [5-9]'
+options=(--seed "${SEED:-$((RANDOM * 1000))}" --statements 100000)
+[ -z "${RECORD:-}" ] || options=(--statements 3000 --recording "$ROOT/tests/data/mysql/sqlfuzz_forms.json.xz")
+run_is 0 "nor is that of a statement with the values of a web form: ${options[*]}" /usr/bin/python3 -B \
+	"$ROOT/tests/e2e/sqlfuzz" $((base + 3)) --mysql "$MYSQL_PORT" --generator forms "${options[@]}"
+diag "$out"
 finish

@@ -13,6 +13,7 @@ import sys
 from cases import Case
 from client import Result
 from effects import Effects
+from forms import Forms
 from operands import Operands
 from oracles import WRONG, Finding, Server, judge
 from programs import Programs
@@ -21,7 +22,7 @@ from structures import Structures
 from tree import Step
 
 GENERATORS = {'types': Case, 'structures': Structures, 'effects': Effects, 'programs': Programs,
-              'operands': Operands}
+              'forms': Forms, 'operands': Operands}
 
 
 class Recording:
@@ -72,7 +73,7 @@ def run_case(case, servers, counts, known):
         counts[finding.verdict if finding else 'same'] += 1
         if finding:
             found.append((number, list(steps), finding))
-            if not step.reads and not undo(steps.pop(), servers):
+            if not step.reads and step.kind != 'trial' and not undo(steps.pop(), servers):
                 break
     return found
 
@@ -84,8 +85,8 @@ def options():
     parser.add_argument('--database', default='sqlfuzz', help='to use on both servers')
     parser.add_argument('--recording', help="the reference's results: written with --mysql, else read")
     parser.add_argument('--generator', choices=GENERATORS, default='types',
-                        help='many types, nested queries, writes with their effects, routines, or '
-                             "functions' results")
+                        help='many types, nested queries, writes with their effects, routines, '
+                             "the values of web forms, or functions' results")
     parser.add_argument('--seed', type=int, default=1, help='of the first case')
     parser.add_argument('--skip', help='a file whose lines begin with SEED:STEP of known differences')
     parser.add_argument('--no-plan-cache', action='store_true', help="turn drover's off")

@@ -71,6 +71,14 @@ class Server:
     def observe(self, step, trusted=None):
         """Returns the result, and a finding if the server contradicts itself. It does not examine a
         result that is `trusted`."""
+        if step.kind == 'trial':
+            self.require('BEGIN')
+            result = self.run(step, step.tree)
+            if not result.error:
+                contents = self.client.run(f'SELECT * FROM {step.table} ORDER BY id')
+                result = result._replace(rows=result.rows + contents.rows)
+            self.require('ROLLBACK')
+            return result, None
         result = self.run(step, step.tree)
         if result.error:
             return result, None
@@ -110,7 +118,7 @@ def judge(step, drover, reference):
     if got.error:
         return None if expected.error else Finding('rejected', f'{got.error} {got.message}')
     if expected.error:
-        writes = step.kind in ('write', 'uncounted')
+        writes = step.kind in ('write', 'uncounted', 'trial')
         verdict = 'accepted' if writes and expected.error not in step.tolerated else 'lenient'
         return Finding(verdict, f'{expected.error} {expected.message}')
     return Finding('differs', difference(expected.rows, got.rows)) if got.rows != expected.rows else None

@@ -79,8 +79,8 @@ def simpler(node):
 
 @dataclasses.dataclass(frozen=True)
 class Step:
-    # setup, define, write, uncounted (a write without its count), query, sorted (a query with a total order)
-    # or partition
+    # setup, define, write, uncounted (a write without its count), trial (a write that is rolled back), query,
+    # sorted (a query with a total order) or partition
     kind: str
     tree: object  # of a partition: a query whose last child is the predicate
     table: str = ''  # whose rows are compared afterwards; spaces separate several
