@@ -106,10 +106,11 @@ struct typed compare_pair(struct emit *m, unsigned word, struct typed a, struct 
 	    !(m->assigned_n && assigned_within(b.node)))
 		return compare_pair(m, mirrored(word), b, a);
 
-	enum compare_use use = word == S_EQ	     ? USE_EQUAL
-			       : word == S_NULL_SAFE ? USE_NULL_SAFE
-						     : USE_OTHER;
+	enum compare_use use = word == S_EQ || word == S_NULL_SAFE ? USE_EQUAL : USE_OTHER;
+	bool given_null = typed_is_null(b);
 	b = compare_check(m, b, a, use);
+	if (word == S_NULL_SAFE && typed_is_null(b) && !given_null) /* it equals nothing */
+		return VALUE(m, typed_truth(true), "ifnull(%,0)", b);
 	a = to_comparable(m, compare_check(m, a, b, use), b);
 	b = to_comparable(m, b, a);
 	if (use == USE_OTHER)

@@ -233,16 +233,12 @@ static struct typed fallback(struct emit *m, struct typed t, struct constant c, 
 {
 	struct moment v;
 
-	if (c.origin != FROM_PARAMETER) {
-		t.incomparable = !time || use != USE_LIST;
-		if (time || c.number)
-			return t;
-	} else if (time && !c.number && moment_read_time(c.text, &v)) {
-		return t;
-	} else if (use != USE_NULL_SAFE) {
-		return substitute(t, MY_NULL, term_word(m, "NULL"));
-	}
-	return time ? t : substitute(t, MY_DATE, term_word(m, "'0000-00-00'"));
+	if (c.origin == FROM_PARAMETER)
+		return time && !c.number && moment_read_time(c.text, &v)
+			       ? t
+			       : substitute(t, MY_NULL, term_word(m, "NULL"));
+	t.incomparable = !time || use != USE_LIST;
+	return time || c.number ? t : substitute(t, MY_DATE, term_word(m, "'0000-00-00'"));
 }
 
 static struct typed unreadable(struct emit *m, struct typed t, struct constant c, struct typed with,
