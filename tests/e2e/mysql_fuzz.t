@@ -29,5 +29,5 @@ must up --mysql-compat 8.4
 wait_for 60 log_has 1 'feature level [5-9]'
 run_is 0 'nor is that of a statement with the values of a web form' /usr/bin/python3 -B "$ROOT/tests/e2e/sqlfuzz" \
 	$((base + 3)) --generator forms --statements 3000 --recording "$ROOT/tests/data/mysql/sqlfuzz_forms.json.xz"
-like "$out" '^(29|30)[0-9]{2} same' 'most of them have a result to compare'
+like "$out" '^3[0-9]{3} same' 'most of them have a result to compare'
 finish
