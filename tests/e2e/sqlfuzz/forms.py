@@ -123,6 +123,10 @@ class Forms:
         # "A malformed date bound to BETWEEN, IN or a comparison with DATE()"
         if self.columns[name][0].sent is DATES and listed and self.prepared and value not in CLEAN_DATES:
             return True
+        # "A bound outside the column's range"
+        if (name == 'exact' and listed and value in ('9' * 30, '1e30') or
+                name == 'instants' and self.prepared and value == '2024-00-00'):
+            return True
         # "Comparisons": MySQL confuses signed with unsigned
         if name == 'whole' and listed and value == '9223372036854775808':
             return True
