@@ -54,7 +54,8 @@ static void read_file(const char *name, struct slice file)
 /* The fuzzer could not find a frame's checksum. */
 static void read_frame(struct slice body)
 {
-	const struct queue_head head = {QUEUE, slice_str("main"), NODE};
+	const struct queue_head head = {
+		.queue = QUEUE, .namespace = slice_str("main"), .node = NODE};
 	struct buf file;
 
 	buf_init(&file, SIZE_MAX);
