@@ -76,9 +76,12 @@ LISTED = {
     'IF, CASE: an ENUM is a string': (r'\bIF\(|NULLIF|ELT', r'\be\b'),
     'IF, CASE: a date or time is converted as the whole expression': ('^[wt]:', CHOICE, AS_NUMBER),
     'IF, CASE: a FLOAT among other types gives a wider type': (CHOICE, 'single|AS FLOAT'),
+    'IF, CASE: JSON among numbers is a string in a derived table': (r'j -> \S+, 0\)', ' AS x '),
+    'CONVERT or JSON beside a column can take another collation':
+        (r'CONVERT\(\w+ USING|LCASE|j -> \S+, 0\)', r'COALESCE|NULLIF|[<=>] [(A-Za-z]'),
     'NULLIF of dates is a date': ('^[wt]:', 'NULLIF'),
     'negative zero is shown as 0': ('^f:', 'TRUNCATE|ROUND|CEIL|MOD', AS_TEXT),
-    'the last digits of a quotient can differ': ('^[wt]:', ' / |AVG'),
+    'the last digits of a quotient can differ': (r'^[wt]:.*( / |AVG)|AVG\(DISTINCT.*e0|e0.*AVG\(DISTINCT',),
     'and so can those of a variance': ('STD|VAR', AS_TEXT + r'|DISTINCT|ORDER BY [(x]|GROUP BY x'),
     'in JSON, binary strings become strings': ('^[bg]:', IN_JSON),
     'in JSON, decimals can have more trailing zeros': ('^d:', 'MOD|UNIX_TIMESTAMP|RETURNING', IN_JSON),
