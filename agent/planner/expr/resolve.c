@@ -395,6 +395,9 @@ struct typed resolve_sorted(struct emit *m, const struct ast *x)
 	m->strict = false; /* the order changes no values */
 	struct typed t = resolve_raw(m, x);
 	m->strict = strict;
+	/* CHAR(65) is a text to SQLite, which sorts those before all blobs. */
+	if (my_type_binary(t.type) && !t.column && emit_is_revised(m))
+		t.term = TERM(m, "CAST(% AS BLOB)", t);
 	/* SQLite would take an integer for the position of a column. */
 	return t.literal ? typed_with(typed_of(MY_NULL), term_word(m, "NULL"))
 			 : convert_to_sorted(m, t);
