@@ -8,6 +8,7 @@
 
 void queued_put(struct buf *b, const struct queued *t)
 {
+	uint32_t flags = t->flags & ~(uint32_t)QUEUED_TABLE_GRANTS;
 	struct buf head;
 
 	buf_init(&head, HEAD_BYTES_MAX);
@@ -18,7 +19,7 @@ void queued_put(struct buf *b, const struct queued *t)
 	wire_varint(&head, t->base_index);
 	wire_u64(&head, t->client);
 	wire_varint(&head, t->sequence);
-	wire_varint(&head, t->flags | (t->table_grants.n ? QUEUED_TABLE_GRANTS : 0u));
+	wire_varint(&head, flags | (t->table_grants.n ? QUEUED_TABLE_GRANTS : 0u));
 	wire_varint(&head, t->privileges);
 	wire_bytes(&head, t->user);
 	wire_bytes(&head, t->answer);
