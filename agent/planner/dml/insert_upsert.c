@@ -117,7 +117,7 @@ void upsert_assign(struct emit *m, const struct insert *in, struct changed *row)
 	struct scope other = {.tables = alias ? &named : in->source};
 	struct scope scope = {.outer = alias || grouped ? &other : NULL,
 			      .tables = &row->scope,
-			      .clause = "UPDATE"};
+			      .clause = CLAUSE_UPSERT};
 	row->scope.next = grouped ? NULL : in->source;
 	m->scope = &scope;
 	m->inserted = &new.scope;

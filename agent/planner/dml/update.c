@@ -57,7 +57,7 @@ static struct scan put_conditions(struct emit *m, const struct ast *x, struct sc
 {
 	const struct ast *where = ast_find(x, AST_WHERE);
 
-	scope->clause = "where clause";
+	scope->clause = CLAUSE_WHERE;
 	struct first first = first_of_change(m, scope, x);
 	const struct term *test = first_where(m, scope, &first, where);
 	emit_put(m, test ? " WHERE " : "");
@@ -231,7 +231,7 @@ static bool write_live(struct emit *m, const struct ast *x, const struct catalog
 	bool tests = live_within(ast_find(x, AST_WHERE));
 	struct ast *test = NULL;
 	struct changed row;
-	struct scope scope = {.tables = &row.scope, .clause = "SET"};
+	struct scope scope = {.tables = &row.scope, .clause = CLAUSE_SET};
 
 	/* SQLite's own UPDATE computes each row's values in turn. */
 	if ((m->stored && !tests) ||
@@ -258,7 +258,7 @@ static void write_update(struct emit *m, const struct ast *x)
 {
 	const struct ast *from = ast_find(x, AST_FROM);
 	struct changed row;
-	struct scope scope = {.tables = &row.scope, .clause = "SET"};
+	struct scope scope = {.tables = &row.scope, .clause = CLAUSE_SET};
 	bool live = live_mark(m, x);
 
 	if (is_joined(m, x)) {

@@ -80,7 +80,7 @@ static void put_from(struct emit *m, const struct ast *x, const struct view_rows
 {
 	const struct ast *where = ast_find(x, AST_WHERE);
 
-	*scope = (struct scope){.clause = "where clause"};
+	*scope = (struct scope){.clause = CLAUSE_WHERE};
 	m->view_rows = rows;
 	emit_term(m, from_resolve(m, ast_find(x, AST_FROM), scope));
 	m->scope = scope;
@@ -90,7 +90,7 @@ static void put_from(struct emit *m, const struct ast *x, const struct view_rows
 		emit_term(m, range_where(m, scope, where->first));
 	update_put_guard(m, at);
 	emit_term(m, sort_change(m, scope, x));
-	scope->clause = NULL;
+	scope->clause = CLAUSE_FIELDS;
 }
 
 /* Else it changes a view. */

@@ -228,8 +228,8 @@ static struct typed forbid_zeros(struct emit *m, struct typed t, unsigned unwant
 struct typed clock_sure(struct emit *m, struct typed t, bool whole)
 {
 	/* A literal in WHERE only gives a warning. */
-	const char *clause = m->scope ? m->scope->clause : NULL;
-	bool tests = clause && strstr(clause, " clause");
+	enum clause clause = scope_clause(m);
+	bool tests = scope_in_condition(m) || clause == CLAUSE_HAVING || clause == CLAUSE_ORDER;
 
 	t = clock_read(m, t, false);
 	if (m->strict && typed_is_text(t) && !(t.literal && tests))

@@ -58,11 +58,9 @@ static bool is_constant(const struct ast *x)
 static bool rounds_other(const struct emit *m, unsigned word, struct typed t)
 {
 	const struct ast *x = t.node;
-	const char *clause = m->scope ? m->scope->clause : NULL;
 
 	return (x->kind == AST_SUBQUERY && !t.quotient) ||
-	       (x->kind == AST_COLUMN && word == S_EQ && clause &&
-		strcmp(clause, "on clause") == 0);
+	       (x->kind == AST_COLUMN && word == S_EQ && scope_clause(m) == CLAUSE_ON);
 }
 
 static bool has_fixed_scale(struct typed t)

@@ -21,8 +21,6 @@
 #include "common/mysql/number.h"
 #include "common/mysql/stored.h"
 
-#include <string.h>
-
 #define SHOWN_MAX 128 /* of a value in a message */
 
 enum defect {
@@ -145,13 +143,6 @@ static bool find_constant(struct emit *m, struct typed t, bool time, char *space
 
 /* --- statements --- */
 
-static bool is_in_condition(const struct emit *m)
-{
-	const char *clause = m->scope ? m->scope->clause : NULL;
-
-	return clause && (strcmp(clause, "where clause") == 0 || strcmp(clause, "on clause") == 0);
-}
-
 /* Stored definitions must keep working, whatever they compare. */
 static bool is_definition(const struct emit *m)
 {
@@ -170,7 +161,7 @@ static bool is_strict_write(const struct emit *m)
 	if (m->views || m->in_rule)
 		return false;
 	if (m->locals)
-		return m->strict && is_in_condition(m);
+		return m->strict && scope_in_condition(m);
 	return !m->stored && is_write(m) && !stored_lax(m, m->statement);
 }
 

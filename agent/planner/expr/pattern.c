@@ -54,7 +54,7 @@ static bool has_prefix(const struct emit *m, const struct ast *pattern)
 {
 	const struct ast *start = pattern->kind == AST_CALL ? pattern->first : pattern;
 
-	return spelling_is_condition(m) && (!pattern->next || pattern->next->kind == AST_TEXT) &&
+	return scope_in_condition(m) && (!pattern->next || pattern->next->kind == AST_TEXT) &&
 	       is_fixed(pattern) && start &&
 	       (start->kind != AST_TEXT || (start->text.n && !strchr("%_", *start->text.p)));
 }

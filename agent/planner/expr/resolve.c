@@ -43,7 +43,7 @@ static struct typed item_of(struct emit *m, const struct scope_item *item, const
 	bool beside = m->beside, inner = item->scope && item->scope->tables != outer->tables &&
 					 select_aggregates(item->x);
 
-	if (inner && outer->clause && strcmp(outer->clause, "where clause") == 0)
+	if (inner && outer->clause == CLAUSE_WHERE)
 		emit_fail(m, 1247, "42S22",
 			  "Reference '%.*s' not supported (reference to group function)",
 			  (int)item->name.n, (const char *)item->name.p);

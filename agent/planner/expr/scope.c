@@ -254,11 +254,37 @@ bool scope_in_aggregate(const struct ast *whole, const struct ast *x)
 	return in_aggregate(&(struct emit){.rc = ERR_INVALID}, whole, x);
 }
 
+enum clause scope_clause(const struct emit *m)
+{
+	return m->scope ? m->scope->clause : CLAUSE_FIELDS;
+}
+
+const char *scope_clause_name(enum clause clause)
+{
+	static const char *const names[] = {
+		[CLAUSE_FIELDS] = "field list",
+		[CLAUSE_ON] = "on clause",
+		[CLAUSE_WHERE] = "where clause",
+		[CLAUSE_GROUP] = "group statement",
+		[CLAUSE_HAVING] = "having clause",
+		[CLAUSE_ORDER] = "order clause",
+		[CLAUSE_SET] = "SET",
+		[CLAUSE_UPSERT] = "UPDATE",
+	};
+
+	return names[clause];
+}
+
+bool scope_in_condition(const struct emit *m)
+{
+	return scope_clause(m) == CLAUSE_WHERE || scope_clause(m) == CLAUSE_ON;
+}
+
 static const struct scope_column *ambiguous(struct emit *m, const struct scope *s,
 					    const struct ast *column)
 {
 	emit_fail(m, 1052, "23000", "Column '%.*s' in %s is ambiguous", (int)column->text.n,
-		  (const char *)column->text.p, s->clause ? s->clause : "field list");
+		  (const char *)column->text.p, scope_clause_name(s->clause));
 	return NULL;
 }
 
@@ -480,7 +506,7 @@ static void unknown(struct emit *m, const struct ast *column)
 			 *database = table ? ast_find(table, AST_QUALIFIER) : NULL;
 	struct slice none = slice_str(""), t = table ? table->text : none,
 		     d = database ? database->text : none;
-	const char *clause = m->scope && m->scope->clause ? m->scope->clause : "field list";
+	const char *clause = scope_clause_name(scope_clause(m));
 
 	emit_fail(m, 1054, "42S22", "Unknown column '%.*s%s%.*s%s%.*s' in '%s'", (int)d.n,
 		  (const char *)d.p, d.n ? "." : "", (int)t.n, (const char *)t.p, t.n ? "." : "",

@@ -45,6 +45,17 @@ struct scope_seen {
 	const struct scope_column *column;
 };
 
+enum clause {
+	CLAUSE_FIELDS,
+	CLAUSE_ON,
+	CLAUSE_WHERE,
+	CLAUSE_GROUP,
+	CLAUSE_HAVING,
+	CLAUSE_ORDER,
+	CLAUSE_SET,
+	CLAUSE_UPSERT, /* ON DUPLICATE KEY UPDATE */
+};
+
 struct scope {
 	const struct scope *outer; /* of the query around this one */
 	struct select *select;	   /* NULL: of an ON or of another statement */
@@ -63,7 +74,7 @@ struct scope {
 	const struct ast *where;   /* the condition, once it is being written: range.h */
 	struct semijoin *semijoin; /* for its subqueries: query/semijoin.h */
 	const struct scope_hint *hints; /* for its parts: query/hint.h */
-	const char *clause;		/* "where clause", for errors; NULL: "field list" */
+	enum clause clause;		/* the one that is being resolved */
 	/* A SELECT with groups, in which columns outside of aggregates are not as they are in the
 	 * tables: with `firsts`, those that are not keys mean the group's first row, and keys after
 	 * the first `keys_n` are NULL (WITH ROLLUP). */
@@ -101,6 +112,11 @@ const struct term *scope_term(struct emit *m, const struct scope_table *t,
 /* A COLUMN node that names it, at the position of `place`; NULL: no memory. */
 struct ast *scope_column_node(struct emit *m, const struct scope_table *t,
 			      const struct scope_column *c, const struct ast *place);
+/* The clause that is being resolved, and its name in MySQL's errors. */
+enum clause scope_clause(const struct emit *m);
+const char *scope_clause_name(enum clause clause);
+/* Is it WHERE or ON? SQLite looks for rows by these only. */
+bool scope_in_condition(const struct emit *m);
 /* A trigger's variable, or a column of NEW or OLD; NULL: it is none. */
 const struct scope_column *scope_local(const struct emit *m, const struct ast *name,
 				       const struct scope_table **ret_table);

@@ -266,8 +266,7 @@ static const struct term *place_for_each_row(struct emit *m, uint32_t place)
 	const struct scope *s = m->scope;
 	const struct term *all = term_number(m, place);
 
-	if (!s || !s->clause || strcmp(s->clause, "where clause") != 0 || !s->tables ||
-	    !s->tables->next)
+	if (!s || s->clause != CLAUSE_WHERE || !s->tables || !s->tables->next)
 		return all;
 	for (const struct scope_table *t = s->tables; t; t = t->next)
 		if (t->columns_n)

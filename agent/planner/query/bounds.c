@@ -38,9 +38,9 @@ struct base bounds_base(struct select *s, const struct ast *x)
 
 struct base bounds_base_of_by(struct select *s, const struct ast *by)
 {
-	const char *clause = s->scope.clause;
+	enum clause clause = s->scope.clause;
 
-	s->scope.clause = "order clause"; /* for the error, if its name is ambiguous */
+	s->scope.clause = CLAUSE_ORDER; /* for the error, if its name is ambiguous */
 	struct base c = bounds_base(s, first_meant(s, by->first));
 	s->scope.clause = clause;
 	return c;

@@ -66,14 +66,14 @@ static struct first of_order(struct emit *m, struct scope *scope, const struct a
 			     const struct ast *by)
 {
 	const struct ast *order = ast_find(x, AST_ORDER), *limit = ast_find(x, AST_LIMIT);
-	const char *clause = scope->clause;
+	enum clause clause = scope->clause;
 	struct first f = {.limit = limit};
 	struct range_key k;
 
 	if (!limit || limit->flags & AST_F_TIES ||
 	    (limit->first->kind == AST_INTEGER && limit->first->text.n > LIMIT_DIGITS_MAX))
 		return f;
-	scope->clause = "order clause"; /* for the error, if its name is ambiguous */
+	scope->clause = CLAUSE_ORDER; /* for the error, if its name is ambiguous */
 	bool is_key = range_key_of(m, by, &k);
 	scope->clause = clause;
 	if (!is_key || !find_key(m, x, by, &f))

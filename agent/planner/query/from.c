@@ -319,7 +319,7 @@ static void merge(struct from *f, const struct ast *join, const struct part *a,
 	struct emit *m = f->m;
 	const struct ast *using = ast_find(join, AST_USING);
 	struct scope_seen *seen = emit_memory(m, (a->seen_n + b->seen_n) * sizeof *seen);
-	struct scope scope = {.outer = f->scope->outer, .tables = a->first, .clause = "on clause"};
+	struct scope scope = {.outer = f->scope->outer, .tables = a->first, .clause = CLAUSE_ON};
 	const struct scope *outer = m->scope;
 	struct term *tests = term_list(m, " AND ");
 	const struct part *first = join->word == W_RIGHT ? b : a, *second = first == a ? b : a;
@@ -373,7 +373,7 @@ static void on(struct from *f, const struct ast *x, struct part *p)
 			      .tables = p->first,
 			      .seen = p->seen,
 			      .seen_n = p->seen_n,
-			      .clause = "on clause"};
+			      .clause = CLAUSE_ON};
 	const struct scope *outer = m->scope;
 
 	m->scope = &scope;

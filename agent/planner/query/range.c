@@ -321,7 +321,7 @@ const struct term *range_like(struct emit *m, const struct ast *x)
 {
 	struct range_key k;
 
-	if (!spelling_is_condition(m) || !range_key_of(m, x->first, &k))
+	if (!scope_in_condition(m) || !range_key_of(m, x->first, &k))
 		return NULL;
 	/* Only a literal is known not to begin with %, for which the walk has all rows. */
 	if (x->first->next->kind != AST_TEXT && m->scope->where &&

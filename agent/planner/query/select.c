@@ -85,7 +85,7 @@ static const struct term *having_of(struct select *s, const struct ast *having)
 {
 	s->scope.having = having;
 	s->scope.keys = ast_find(s->x, AST_GROUP);
-	s->scope.clause = "having clause";
+	s->scope.clause = CLAUSE_HAVING;
 	s->scope.items_first = s->scope.allows_aggregates = true;
 	struct typed t = resolve_truth(s->m, having->first);
 	s->scope.having = NULL;
@@ -135,7 +135,7 @@ static const struct term *where_of(struct select *s, const struct ast *having)
 
 	s->scope.grouped = NULL;
 	s->scope.allows_aggregates = false;
-	s->scope.clause = "where clause";
+	s->scope.clause = CLAUSE_WHERE;
 	if (!skips) /* it would count the locked rows among the first ones */
 		s->first = first_of_select(s);
 	/* Warnings of the items do not keep WHERE from being evaluated again; those of ON may. */
@@ -251,7 +251,7 @@ static const struct term *presorted(struct select *s, const struct term *from)
 	const struct term *clauses = clauses_of(s);
 	const struct term *needed = sorted_needed(s);
 	s->scope.items_first = false;
-	s->scope.clause = NULL;
+	s->scope.clause = CLAUSE_FIELDS;
 	select_items(s);
 	term_clear(s->extra);
 	return TERM(m,

@@ -98,7 +98,7 @@ struct typed rollup_grouping(struct emit *m, const struct ast *x);
 
 /* --- select_sort.c: each clause begins with a space, and is NULL if its node is --- */
 /* What a BY means: the item at that position or of that name, or the expression itself. */
-const struct ast *sort_meant(struct select *s, const struct ast *x, const char *clause);
+const struct ast *sort_meant(struct select *s, const struct ast *x, enum clause clause);
 /* What is written for a key of ORDER BY: the item's expression, if its position will not do. */
 const struct ast *sort_written(const struct select *s, const struct ast *x);
 /* ORDER BY, or a GROUP BY that says DESC. */

@@ -365,7 +365,7 @@ void full_group_check(struct select *s)
 		return;
 	s->keys = group ? emit_memory(s->m, ast_count(group) * sizeof *s->keys) : NULL;
 	for (const struct ast *by = s->keys ? group->first : NULL; by; by = by->next)
-		s->keys[s->keys_n++] = sort_meant(s, by->first, "group statement");
+		s->keys[s->keys_n++] = sort_meant(s, by->first, CLAUSE_GROUP);
 	for (uint32_t i = 0; i < s->n && emit_ok(s->m); i++)
 		check(s, s->items[i].x);
 }

@@ -196,9 +196,9 @@ static void move_key(struct select *s, struct ast *by, const struct ast *key, bo
 	}
 	if (s->x->flags & AST_F_DISTINCT || s->wish.rolled)
 		return; /* one more item would make other rows */
-	s->scope.clause = order ? "order clause" : "group statement";
+	s->scope.clause = order ? CLAUSE_ORDER : CLAUSE_GROUP;
 	select_add_key(s, key, resolve_sorted(m, key).term);
-	s->scope.clause = NULL;
+	s->scope.clause = CLAUSE_FIELDS;
 	*number = (struct ast){.kind = AST_INTEGER, .text = term_print(m, term_number(m, s->n))};
 	by->first = number;
 }

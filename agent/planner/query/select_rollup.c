@@ -90,7 +90,7 @@ static void add_order(struct select *s)
 
 	for (const struct ast *by = order ? order->first : NULL; by && emit_ok(m); by = by->next) {
 		s->scope.items_first = true;
-		const struct ast *x = sort_meant(s, by->first, "order clause");
+		const struct ast *x = sort_meant(s, by->first, CLAUSE_ORDER);
 		s->scope.items_first = false;
 		term_add(m, s->extra, TERM(m, ", % AS `o%`", resolve_sorted(m, x), n++));
 	}
@@ -109,7 +109,7 @@ void rollup_keys(struct select *s)
 		bool total = i >= s->wish.keys_n;
 		const struct term *key =
 			total ? term_word(m, "NULL")
-			      : resolve_sorted(m, sort_meant(s, by->first, "group statement")).term;
+			      : resolve_sorted(m, sort_meant(s, by->first, CLAUSE_GROUP)).term;
 		term_add(m, s->extra, TERM(m, ", % AS `r%`, % AS `k%`", total, i, key, i));
 	}
 	add_order(s);

@@ -7,14 +7,14 @@
 #include "common/mysql/number.h"
 
 /* GROUP BY 2 and ORDER BY 2 mean the second column. */
-static bool position(struct select *s, const struct ast *x, const char *clause, uint32_t *ret_at)
+static bool position(struct select *s, const struct ast *x, enum clause clause, uint32_t *ret_at)
 {
 	if (x->kind != AST_INTEGER)
 		return false;
 	int64_t at = number_read_int(x->text);
 	if (at <= 0 || at > s->n)
 		emit_fail(s->m, 1054, "42S22", "Unknown column '%.*s' in '%s'", (int)x->text.n,
-			  (const char *)x->text.p, clause);
+			  (const char *)x->text.p, scope_clause_name(clause));
 	*ret_at = (uint32_t)at - 1;
 	return true;
 }
@@ -125,7 +125,7 @@ static const struct term *by_item(struct select *s, uint32_t i, bool order)
 	return collate_sorted(m, typed_with(t, term_number(m, i + 1))).term;
 }
 
-static const struct term *by(struct select *s, const struct ast *x, const char *clause, bool order)
+static const struct term *by(struct select *s, const struct ast *x, enum clause clause, bool order)
 {
 	bool items_first = s->scope.items_first;
 	struct emit *m = s->m;
@@ -149,14 +149,14 @@ static const struct term *by(struct select *s, const struct ast *x, const char *
 	return typed_is_long(t) ? TERM(m, "my_order(%)", t) : collate_sorted(m, t).term;
 }
 
-const struct ast *sort_meant(struct select *s, const struct ast *x, const char *clause)
+const struct ast *sort_meant(struct select *s, const struct ast *x, enum clause clause)
 {
 	uint32_t i;
 
 	return (position(s, x, clause, &i) || item(s, x, &i)) && emit_ok(s->m) ? s->items[i].x : x;
 }
 
-static const struct term *list(struct select *s, const struct ast *of, const char *clause,
+static const struct term *list(struct select *s, const struct ast *of, enum clause clause,
 			       bool order)
 {
 	uint32_t n = !order && s->wish.rolled ? s->wish.keys_n : UINT32_MAX;
@@ -185,7 +185,7 @@ const struct term *sort_group(struct select *s, const struct ast *group)
 	if (!group)
 		return NULL;
 	return TERM(s->m, " GROUP BY %%", s->wish.rolled && !s->wish.keys_n ? "NULL" : "",
-		    list(s, group, "group statement", false));
+		    list(s, group, CLAUSE_GROUP, false));
 }
 
 const struct term *sort_order(struct select *s, const struct ast *order)
@@ -193,7 +193,7 @@ const struct term *sort_order(struct select *s, const struct ast *order)
 	if (!order)
 		return NULL;
 	s->scope.order = order;
-	return TERM(s->m, " ORDER BY %", list(s, order, "order clause", true));
+	return TERM(s->m, " ORDER BY %", list(s, order, CLAUSE_ORDER, true));
 }
 
 static const struct ast *required_match(const struct ast *x)
@@ -246,7 +246,7 @@ const struct term *sort_change(struct emit *m, struct scope *scope, const struct
 		return sort_limit(m, limit, false);
 
 	struct term *keys = term_list(m, ",");
-	scope->clause = "order clause";
+	scope->clause = CLAUSE_ORDER;
 	for (const struct ast *key = order->first; key; key = key->next)
 		term_add(m, keys,
 			 TERM(m, key->flags & AST_F_DESC ? "% DESC" : "%",

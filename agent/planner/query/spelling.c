@@ -166,13 +166,6 @@ const struct term *spelling_equal(struct emit *m, struct typed column, struct op
 	return lookup(m, column, place, texts, list);
 }
 
-bool spelling_is_condition(const struct emit *m)
-{
-	const char *clause = m->scope ? m->scope->clause : NULL;
-
-	return clause && (strcmp(clause, "where clause") == 0 || strcmp(clause, "on clause") == 0);
-}
-
 static const struct term *search(struct emit *m, struct typed column, struct typed other)
 {
 	struct spelling_place place;
@@ -184,14 +177,14 @@ static const struct term *search(struct emit *m, struct typed column, struct typ
 
 const struct term *spelling_search(struct emit *m, struct typed a, struct typed b)
 {
-	return spelling_is_condition(m) ? TERM(m, "%%", search(m, a, b), search(m, b, a)) : NULL;
+	return scope_in_condition(m) ? TERM(m, "%%", search(m, a, b), search(m, b, a)) : NULL;
 }
 
 const struct term *spelling_each(struct emit *m, struct typed column, struct typed value)
 {
 	struct spelling_place place;
 
-	if (!spelling_is_condition(m) || !typed_is_text(value) || !column.column ||
+	if (!scope_in_condition(m) || !typed_is_text(value) || !column.column ||
 	    column.node->kind != AST_COLUMN || !spelling_place(m, column, &place) ||
 	    !collate_is_of(column, value))
 		return NULL;

@@ -43,8 +43,6 @@ bool spelling_place(const struct emit *m, struct typed t, struct spelling_place 
 /* Converts what a column is compared with. NULL: it is not compared as a string, or not by the
  * column's collation. */
 const struct term *spelling_side(struct emit *m, struct typed t, struct typed column);
-/* Is WHERE or ON being resolved? SQLite looks for rows by these only. */
-bool spelling_is_condition(const struct emit *m);
 /* `column = x` or, for a list, `column IN (x, y)`. NULL unless it is such a column and the values
  * do not depend on a row. */
 const struct term *spelling_equal(struct emit *m, struct typed column, struct operands values,

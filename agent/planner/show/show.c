@@ -149,7 +149,7 @@ static void put_filter(struct emit *m, const struct ast *x, struct slice column,
 		       struct scope_table *shown)
 {
 	const struct ast *like = ast_find(x, AST_LIKE), *where = ast_find(x, AST_WHERE);
-	struct scope scope = {.tables = shown, .clause = "where clause"};
+	struct scope scope = {.tables = shown, .clause = CLAUSE_WHERE};
 
 	if (like) {
 		EMIT(m, " WHERE $n LIKE $t ESCAPE '\\'", column, like->first->text);
