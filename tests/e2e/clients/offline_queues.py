@@ -138,7 +138,8 @@ def set_aside():
             "offline", "merge", "n2", shop, "--yes")
     check("a merge applies or lists each transaction", merge("n2", shop, "--from", 1), (SALES - 2, 2, 0))
     check("once", (merge("--file", COPY, "--from", 1), stock("shop")), ((0, 0, SALES), 0))
-    check("as its replica's", cluster.native("SELECT DISTINCT node FROM system.conflicts"), [("n2",)])
+    listed = cluster.native("SELECT DISTINCT node FROM system.conflicts", "main", "n1")  # n2 filters shop out
+    check("as its replica's", listed, [("n2",)])
     offline("discard", "n2", junk, "--yes")
     check("merged and discarded queues are gone", list(queues()), ["last"])
     for event in (f"merged the offline queue {shop} of n2", f"discarded the offline queue {junk} of n2"):
