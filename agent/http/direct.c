@@ -243,7 +243,7 @@ static bool look_at_input(struct direct *d)
 		return true;
 	}
 	/* Discards it: the bytes have been copied already. */
-	if (recv(fd, NULL, all, MSG_TRUNC | MSG_DONTWAIT) != (ssize_t)all) {
+	if (recv(fd, input, all, MSG_TRUNC | MSG_DONTWAIT) != (ssize_t)all) {
 		end(d);
 		return false;
 	}
@@ -419,9 +419,8 @@ void http_direct_stop(struct http_direct *all)
 	}
 	for (struct http_conn *c; (c = http_conn_direct(all->server));)
 		end(c->direct);
-	for (int i = 0; i < THREADS; i++) {
+	/* `all` and the descriptors `wake` stay until the process exits: a thread whose exchange
+	 * has already ended may still be in direct_resume(). */
+	for (int i = 0; i < THREADS; i++)
 		close(all->threads[i].poll);
-		close(all->threads[i].wake);
-	}
-	free(all);
 }
