@@ -3,6 +3,7 @@
 #
 #   SEED=7          chooses the operations and faults, but not their timing
 #   DURATION=600    repeats rounds on the same cluster for that many seconds (default: one round)
+#   SHORT=1         a round needs one success of each feature, instead of every operation
 #   THOROUGH=1      four fresh seeds of 150 s each; SEEDS sets their number
 #   MYSQL_LOOPS=8   event loops of each node (default: 1, 2, 4 or 8, by the seed)
 #   AGENT=FILE      another droverd than the one with sanitizers
@@ -30,7 +31,8 @@ for ((seed = first; seed < first + ${SEEDS:-1} && !failed; seed++)); do
 	done
 	TMPDIR=$C PYTHONPATH=$ROOT/tests/e2e/clients:$ROOT/tests/e2e/sqlfuzz /usr/bin/python3 -B \
 		"$ROOT/tests/e2e/combined" "$DROVER" "$C/cluster.ini" "$base" "$spare" "$SERVER_PORT" --seed "$seed" \
-		--duration "${DURATION:-0}" --jobs "${JOBS_ONLY:-}" --crashes "$CRASHES" 2>&1 | sed -u 's/^/# /'
+		--duration "${DURATION:-0}" ${SHORT:+--short} --jobs "${JOBS_ONLY:-}" --crashes "$CRASHES" 2>&1 |
+		sed -u 's/^/# /'
 	is "${PIPESTATUS[0]}" 0 "SEED=$seed: every feature works, and no result is wrong"
 	is "$(grep -aE -A 25 "$CRASHES" "$C/proxy.log")" '' 'the proxy has not crashed'
 done

@@ -1,7 +1,7 @@
 """Runs all features at once against three voters, a replica and a proxy. The exit status is 1 on a fault.
 
-A round lasts until every kind of fault has happened and every operation has succeeded often enough. Then the
-clients stop, and the oracles run.
+A round lasts until every kind of fault has happened and every operation has succeeded often enough. A short
+round needs only one success of each feature. Then the clients stop, and the oracles run.
 
     jobs/        one module per feature, each with its own threads; job.py says how to add one
     faults.py    kills, stops and partitions
@@ -32,6 +32,7 @@ def parse_arguments():
         parser.add_argument(name)
     parser.add_argument("--seed", type=int, required=True)
     parser.add_argument("--duration", type=int, default=0, help="seconds after which no round begins")
+    parser.add_argument("--short", action="store_true", help="a round needs only one success of each feature")
     parser.add_argument("--jobs", default="", help="modules of jobs/, separated by commas; default: all")
     parser.add_argument("--crashes", required=True, help="matches what only a bug leaves in a log")
     return parser.parse_args()
@@ -43,13 +44,13 @@ def load_jobs(world, names):
     return [job.Job(world, module, i) for module in modules for i in range(getattr(module, "THREADS", 1))]
 
 
-def run_round(world, jobs, number):
+def run_round(world, jobs, number, short):
     began = time.monotonic()
     world.tally.begin_round(goal for each in jobs for goal in each.goals())
     world.resting.clear()
     threads = [world.spawn(each.name, each.run) for each in jobs]
     faults.inject_all(world, number)
-    world.wait_for_work(world.tally.missing)
+    world.wait_for_work(world.tally.missing_features if short else world.tally.missing)
     world.resting.set()
     world.wait_for_work(lambda: [f"the end of {thread.name}" for thread in threads if thread.is_alive()])
     worked = time.monotonic()
@@ -63,7 +64,7 @@ def run(world, arguments):
     schema.create(world)
     jobs = load_jobs(world, [name for name in arguments.jobs.split(",") if name])
     for number in itertools.count(1):
-        run_round(world, jobs, number)
+        run_round(world, jobs, number, arguments.short)
         if time.monotonic() >= end:
             break
     world.shut_down()

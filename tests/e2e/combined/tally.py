@@ -35,6 +35,9 @@ class Tally:
                 for label, least in self.goals.items()
                 if self.lacks(label) and " ".join(map(str, label)).startswith(prefix)]
 
+    def missing_features(self):
+        return sorted({label[0] for label in self.goals} - {label[0] for label in list(self.round)})
+
     def summary(self):
         with self.lock:
             return "\n".join(f"{title}: " + ", ".join(f"{name} {n}" for name, n in sorted(counts.items()))
