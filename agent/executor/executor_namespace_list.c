@@ -202,19 +202,24 @@ static bool speculates(const struct executor *s)
 		(s->inflight && (s->inflight->next || s->inflight->index > s->applied)));
 }
 
-/* Level and incarnation are permanent, so they must be committed. On a leader whose own batches
- * hide them here, features_agreed reports the level when they are answered, and the incarnation is
- * read after the last of them. */
-static void load_features(struct executor *s)
+/* The incarnation is permanent, so it must be committed. On a leader whose own batches hide it
+ * here, it is read after the last of them. */
+static void load_identity(struct executor *s)
 {
 	struct err e = {0};
 
-	if (speculates(s))
-		return;
-	if (store_select(s->store, META_NS, IDENTITY_SELECT, identity_row, s->all->identity, &e) <
-		    0 ||
-	    store_select(s->store, META_NS, FEATURES_SELECT, features_row, s->all->features, &e) <
-		    0)
+	if (!speculates(s) && store_select(s->store, META_NS, IDENTITY_SELECT, identity_row,
+					   s->all->identity, &e) < 0)
+		cannot_read(s, &e);
+}
+
+/* So is the level, which features_agreed also reports when the leader's own request is answered. */
+static void load_level(struct executor *s)
+{
+	struct err e = {0};
+
+	if (!speculates(s) && store_select(s->store, META_NS, FEATURES_SELECT, features_row,
+					   s->all->features, &e) < 0)
 		cannot_read(s, &e);
 }
 
@@ -314,8 +319,9 @@ void executor_load_namespace_list(struct executor *s)
 	load_users(s);
 	load_comparison(s);
 	load_sqlite_versions(s);
-	load_features(s);
+	load_identity(s);
 	load_settings(s);
+	load_level(s); /* after the settings that were stored with it, such as mysql_checks */
 	load_preferences(s);
 	load_event_summary(s);
 }
