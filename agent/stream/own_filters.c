@@ -8,6 +8,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+bool own_filters_exist(const struct agent_conf *conf)
+{
+	return agent_conf_is_replica(conf) && (strcmp(conf->replica_namespaces, "*") != 0 ||
+					       strcmp(conf->replica_tables, "*") != 0);
+}
+
 bool own_filters_pass(const struct agent_conf *conf, struct slice namespace)
 {
 	struct stream_names names;

@@ -11,6 +11,8 @@
 #include "agent/wal/wal.h"
 #include "common/config/conf.h"
 
+/* Is this node a replica with any filter? */
+bool own_filters_exist(const struct agent_conf *conf);
 /* Does this node hold the namespace ("": main)? */
 bool own_filters_pass(const struct agent_conf *conf, struct slice namespace);
 /* Removes from a data group's store what the table filter excludes; needed after a snapshot and at

@@ -12,6 +12,7 @@
 #include "agent/request/base/sessions.h"
 #include "agent/request/read/pool.h"
 #include "agent/request/report/table_sizes.h"
+#include "agent/stream/own_filters.h"
 #include "common/mysql/condition.h"
 #include "common/proto/user_shard.h"
 #include "common/sql_token.h"
@@ -411,6 +412,12 @@ static void end_proxied(struct job *job)
 	json_decref(activity);
 }
 
+/* Does the client ask about the cluster? Other clients have chosen this node, or accept any. */
+static bool wants_leader(const struct job *job)
+{
+	return !job->local && job->sql.level == SQL_LINEARIZABLE && !(job->sql.flags & SQL_FRESH);
+}
+
 static void work_system(struct job *job, system_read *read, void *reader)
 {
 	struct system_asker who = {.user = job_user(job),
@@ -427,6 +434,10 @@ static void work_system(struct job *job, system_read *read, void *reader)
 	bool reads_files = system_names(s.text, "tables") || system_names(s.text, "table_sizes") ||
 			   system_names(s.text, "conflicts") ||
 			   system_names(s.text, "conflict_policies");
+	if (reads_files && wants_leader(job) && own_filters_exist(job->service->conf)) {
+		job_fail_not_leader(job);
+		return;
+	}
 	if (reads_files && table_sizes_wait(job))
 		return;
 	json_t *activity = NULL;

@@ -120,6 +120,17 @@ def return_emptied():
     eventually(lambda: "read-only" in cluster.run("offline", "list"), True)
 
 
+def system_tables_with_filters():
+    ini = HOME / "replica.ini"
+    voter, unused = (f":{cluster.base_port + offset}\n" for offset in (1, 9))
+    ini.write_text(Path(cluster.ini).read_text().replace(voter, unused))  # so the replica answers first
+    through_replica = Cluster(cluster.drover, ini, cluster.base_port)
+    for table in ("tables", "table_sizes", "conflicts", "conflict_policies"):
+        query = f"SELECT count(*) > 0 FROM system.{table} WHERE namespace = 'shop'"
+        check(f"a filtered replica leaves system.{table} to the leader, unless it is named",
+              through_replica.native(query) + cluster.native(query, "main", "n2"), [(1,), (0,)])
+
+
 def set_aside():
     """Returns the JSON lines."""
     shop, junk = queue_of("shop"), queue_of("junk")
@@ -138,8 +149,8 @@ def set_aside():
             "offline", "merge", "n2", shop, "--yes")
     check("a merge applies or lists each transaction", merge("n2", shop, "--from", 1), (SALES - 2, 2, 0))
     check("once", (merge("--file", COPY, "--from", 1), stock("shop")), ((0, 0, SALES), 0))
-    listed = cluster.native("SELECT DISTINCT node FROM system.conflicts", "main", "n1")  # n2 filters shop out
-    check("as its replica's", listed, [("n2",)])
+    check("as its replica's", cluster.native("SELECT DISTINCT node FROM system.conflicts"), [("n2",)])
+    system_tables_with_filters()
     offline("discard", "n2", junk, "--yes")
     check("merged and discarded queues are gone", list(queues()), ["last"])
     for event in (f"merged the offline queue {shop} of n2", f"discarded the offline queue {junk} of n2"):
