@@ -39,6 +39,11 @@ bool loop_asking(struct loop *l)
 	return atomic_load(&l->asking_shown);
 }
 
+bool loop_emptied(struct loop *l)
+{
+	return atomic_load(&l->rejoin.abstaining);
+}
+
 uint64_t loop_handing_over(struct loop *l)
 {
 	return atomic_load(&l->handing_over);

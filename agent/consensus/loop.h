@@ -143,5 +143,6 @@ void loop_view(struct loop *l, uint32_t group, struct core_view *ret_view);
 bool loop_ready(struct loop *l);	      /* false: rejoining */
 bool loop_awaits(struct loop *l, raft_id id); /* rejoin_awaits */
 bool loop_asking(struct loop *l);	      /* is it asking the others for their terms? */
+bool loop_emptied(struct loop *l);	      /* it has lost its data, and has not caught up yet */
 
 #endif

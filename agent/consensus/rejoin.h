@@ -33,7 +33,7 @@
  * part in votes until a leader's entries make it a voter. While a node rejoins, the file
  * `rejoining` records that across restarts.
  *
- * Threads: the loop; rejoin_awaits: any.
+ * Threads: the loop; rejoin_awaits and `abstaining`: any.
  */
 #ifndef DROVER_AGENT_CONSENSUS_REJOIN_H
 #define DROVER_AGENT_CONSENSUS_REJOIN_H
@@ -52,7 +52,7 @@ struct rejoin {
 	const struct disk *disk;     /* for the flag files */
 	struct member_list *members; /* says who the voters are */
 	bool asking;		     /* step 1 */
-	bool abstaining;	     /* step 3 */
+	atomic_bool abstaining;	     /* step 3 */
 	uint32_t groups_n;
 	uint64_t terms[CORE_GROUPS_MAX]; /* the highest reported */
 	/* The voters that have answered: */

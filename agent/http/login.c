@@ -103,13 +103,17 @@ static void check_password(struct exchange *x, exchange_step *then)
 static void deny(struct exchange *x, const char *code, const char *text)
 {
 	static struct log_limit limit;
+	const char *incomplete = local_users_incomplete(x->server->service);
 	uint64_t left_out;
 
 	atomic_fetch_add(&x->server->logins_failed, 1);
 	if (log_allowed(&limit, &left_out))
 		log_warn("http", "login failed for %s: %s (%llu similar suppressed)", x->conn->host,
 			 text, (unsigned long long)left_out);
-	exchange_fail(x, 401, code, text);
+	if (incomplete)
+		exchange_fail(x, 503, "UNAVAILABLE", incomplete);
+	else
+		exchange_fail(x, 401, code, text);
 }
 
 static void admit(struct exchange *x)

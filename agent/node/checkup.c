@@ -1,7 +1,6 @@
 #include "agent/node/checkup.h"
 
 #include "agent/base/fatal.h"
-#include "agent/base/flag_file.h"
 #include "agent/members/identity.h"
 #include "agent/request/base/neighbours.h"
 #include "agent/request/base/service.h"
@@ -238,13 +237,7 @@ static void look_at_groups(struct checkup *c)
 
 static void look_at_memory(struct service *svc)
 {
-	bool rejoining = false;
-	struct err e;
-
-	if (svc->replica ||
-	    flag_file_find(svc->conf, svc->env->disk, "rejoining", &rejoining, &e) < 0)
-		return;
-	if (rejoining)
+	if (loop_emptied(svc->loop))
 		problem_found(
 			svc->problems, PROBLEM_EMPTIED, 0, 0,
 			"it catches up automatically if a majority still has its data; otherwise "

@@ -41,6 +41,7 @@ void login_greet(struct mysql_conn *c)
 
 static void deny(struct mysql_conn *c, const char *name, bool password)
 {
+	const char *incomplete = local_users_incomplete(c->server->o.service);
 	char text[400];
 
 	snprintf(text, sizeof text, "Access denied for user '%.80s'@'%.64s' (using password: %s)%s",
@@ -49,7 +50,10 @@ static void deny(struct mysql_conn *c, const char *name, bool password)
 			      "the proxy's address, never localhost"
 			    : "");
 	atomic_fetch_add(&c->session.loop->counters.denied, 1);
-	session_error(&c->session, 1045, "28000", text);
+	if (incomplete)
+		session_error(&c->session, 1047, "08S01", incomplete); /* as a Galera node does */
+	else
+		session_error(&c->session, 1045, "28000", text);
 	c->session.closing = true;
 }
 
@@ -137,9 +141,11 @@ _Static_assert(AUTH_VOUCH_MAX <= SESSION_INFO_MAX, "the next OK has room for it"
 
 /* May a name without a matching account log in? Not if it has accounts for other hosts. Installers
  * try an application's password to learn whether its account exists, so with mysql_compat only root
- * may give one. */
+ * may give one. Nobody may while the account could be one that this node does not know yet. */
 static bool may_be_anonymous(const struct mysql_conn *c, bool has_password)
 {
+	if (has_password && local_users_incomplete(c->server->o.service))
+		return false;
 	if (has_password && c->session.variables.defaults.compat &&
 	    strcmp(c->session.user, "root") != 0)
 		return false;

@@ -40,6 +40,13 @@ struct users *local_users(struct service *svc)
 	return svc->users;
 }
 
+const char *local_users_incomplete(struct service *svc)
+{
+	return loop_emptied(svc->loop) ? SERVICE_REJOINING
+		       " and does not know all users yet; try again, or use another node"
+				       : NULL;
+}
+
 struct sessions *local_sessions(struct service *svc)
 {
 	return svc->sessions;

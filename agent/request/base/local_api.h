@@ -76,6 +76,8 @@ int local_client(struct service *svc, struct client **ret_client, struct err *e)
 
 /* What the protocols share: users and sessions. */
 struct users *local_users(struct service *svc);
+/* Why a login that has failed here may be valid on other nodes, or NULL. */
+const char *local_users_incomplete(struct service *svc);
 struct sessions *local_sessions(struct service *svc);
 const char *local_role_name(enum link_role role); /* "admin"; 0: "none" */
 
