@@ -19,6 +19,7 @@ is "$(q 'CREATE TABLE t(x DOUBLE); INSERT INTO t VALUES (0.1), (5), (900);
 
 q "SET sql_mode = 'SQLITE'; CREATE TABLE nanos(n INTEGER); INSERT INTO nanos VALUES (1700000000000000001)"
 is "$(q 'SELECT n + 0.25 > n, n - 0.25 < n FROM nanos')" $'1\t1' "a fraction counts beside a large integer of a SQLite table"
+is "$(q 'SELECT n < 1700000000000000001.25, n > 1700000000000000000.75 FROM nanos')" $'1\t1' 'also that of a literal'
 for x in 'ABS(n + 0.25)' 'ROUND(n + 0.25, 1)' 'COALESCE(n + 0.25, 0)' 'IF(n, n + 0.25, 0)' 'GREATEST(n + 0.25, 0)' \
 	'(SELECT n + 0.25)' '(SELECT x FROM (SELECT n + 0.25 x FROM nanos) d)'; do
 	is "$(q "SELECT $x > n, $x <= n FROM nanos")" $'1\t0' "also in $x"

@@ -135,6 +135,7 @@ struct typed alike_end(struct emit *m, const struct alike *given)
 	uint32_t length = 0;
 
 	all.hex = a->chooses && my_type_binary(all.type) && emit_is_revised(m);
+	all.dated &= a->chooses;
 	all.of_json = a->chooses && typed_is_text(all) && emit_is_revised(m);
 	for (const struct alike_part *p = a->first; p; p = p->next) {
 		all.of_json &= typed_is_json(m, p->value) || p->value.of_json ||

@@ -363,7 +363,7 @@ static struct typed add_time(struct emit *m, const struct ast *x)
 		TERM(m, call_is(x, "ADDTIME") ? "my_addtime(%,%)" : "my_subtime(%,%)", a, b);
 
 	if (!my_type_moment(a.type)) {
-		struct typed text = typed_with(typed_of(MY_VARCHAR), sum);
+		struct typed text = typed_with(collate_text(m), sum);
 		text.dated = true;
 		return text;
 	}

@@ -142,6 +142,8 @@ static struct typed as_fixed(struct typed t, struct typed with)
 
 static struct typed as_compared(struct typed t)
 {
+	if (t.dated && typed_is_text(t))
+		return typed_of(MY_DOUBLE);
 	return typed_is_choice(t) ? typed_of(MY_BIGINT) : t;
 }
 
@@ -173,7 +175,8 @@ static enum way way_of_unknown(struct typed unknown, struct typed b)
 	if (is_free(unknown) && unknown.column->column->type.base == MY_DOUBLE &&
 	    (typed_is_long(b) || typed_is_large(b)))
 		return AS_DOUBLES;
-	if (is_free(unknown) && b.fraction && my_type_whole(unknown.column->column->type))
+	if (is_free(unknown) && my_type_whole(unknown.column->column->type) &&
+	    (b.fraction || (typed_is_long(b) && !stands_in(unknown, b))))
 		return AS_ORDERED; /* from 2^52 on, a real has no fraction */
 	if (typed_is_kept(unknown))
 		return typed_is_long(b) ? AS_NUMBERS : AS_THEY_ARE;
@@ -467,7 +470,9 @@ static bool is_misread(struct emit *m, struct typed t, struct typed with)
 {
 	const struct ast *x = t.literal && t.plain ? t.node : NULL;
 
-	if (constant_is_misread_decimal(m, t) && is_exact_decimal(m, with))
+	if (is_exact_decimal(m, with) && t.digits)
+		return false; /* its nearest real could be that of a shorter number */
+	if (is_exact_decimal(m, with) && constant_is_misread_decimal(m, t))
 		return true;
 	if (x && x->kind == AST_OP && x->word == S_MINUS && !x->first->next)
 		x = x->first;

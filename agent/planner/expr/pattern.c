@@ -160,8 +160,10 @@ bool pattern_regexp_told(struct emit *m, const struct ast *x, struct typed *ret)
 		     operands_list(m, resolve_each(m, x->first->next->next, how, resolve_shown)));
 	if (!instr)
 		ret->type.length = PLAN_LENGTH_MAX;
-	if (!instr && typed_is_text(s.text))
+	if (!instr && typed_is_text(s.text)) {
 		collate_copy(ret, s.text);
+		ret->coercion = s.text.coercion;
+	}
 	return true;
 }
 

@@ -3,6 +3,7 @@
 #include "agent/planner/expr/call/argument.h"
 #include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/clock.h"
+#include "agent/planner/expr/collate.h"
 #include "common/mysql/moment.h"
 
 #include <string.h>
@@ -22,6 +23,8 @@ struct typed times_shift(struct emit *m, const struct ast *x, const struct ast *
 	struct typed t = typed_shifted(from, unit);
 	int digits = unit == W_SECOND ? argument_digits(by, n, false) : 0;
 
+	if (typed_is_text(t))
+		collate_copy(&t, collate_text(m));
 	if (typed_is_text(from)) /* only a TIME is one: '10:11:12' is a day in 2010 */
 		from.term = TERM(m, "my_as_date(%)", from);
 	/* my_date_add misplaces the digits of a longer fraction. */

@@ -260,6 +260,7 @@ struct typed typed_common(struct typed a, struct typed b)
 		t.type.length = a.type.length > b.type.length ? a.type.length : b.type.length;
 	t.not_null = a.not_null && b.not_null;
 	t.declared = (a.declared || typed_is_null(a)) && (b.declared || typed_is_null(b));
+	t.dated = t.dated && (b.dated || typed_is_null(b));
 	t.quotient = t.type.base == MY_DECIMAL && (a.quotient || b.quotient);
 	t.fraction = is_any_number(t) && (a.fraction || b.fraction);
 	t.literal = t.plain = t.param = t.digits = t.hex = t.truth = t.marked = t.small = false;

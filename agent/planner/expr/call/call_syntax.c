@@ -63,7 +63,7 @@ static struct typed extract(struct emit *m, const struct ast *x)
 
 static struct typed get_format(struct emit *m, const struct ast *x)
 {
-	return VALUE(m, typed_of(MY_VARCHAR), "my_get_format('%',%)",
+	return VALUE(m, collate_text(m), "my_get_format('%',%)",
 		     x->first->word == W_TIMESTAMP ? "DATETIME" : word_text(x->first->word),
 		     argument_amount(m, x->first->next));
 }
