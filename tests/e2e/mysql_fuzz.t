@@ -1,6 +1,6 @@
 #!/bin/bash
 # Generated statements give the results that were recorded from MySQL 8.4. After changing the generator,
-# record them again with `RECORD=1 make test TESTS=mysql_fuzz_live`.
+# record them again with `RECORD=1 make test TESTS="mysql_fuzz_live mysql_forms_live"`.
 # Needs: python3
 # shellcheck source=tests/e2e/lib.sh
 . "$(dirname "$0")/lib.sh"

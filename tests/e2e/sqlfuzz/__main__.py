@@ -92,7 +92,8 @@ def options():
     parser.add_argument('--no-plan-cache', action='store_true', help="turn drover's off")
     parser.add_argument('--locking', action='store_true', help="drover's queries lock their rows")
     parser.add_argument('--statements', type=int, default=3000)
-    parser.add_argument('--show', nargs='+', default=WRONG, help='the verdicts to print (oracles.py)')
+    parser.add_argument('--wrong', nargs='+', default=WRONG, help='the verdicts that fail (oracles.py)')
+    parser.add_argument('--show', nargs='+', help='the verdicts to print, instead of those')
     parser.add_argument('--reduce', type=int, default=20, help='how many findings to reduce')
     parsed = parser.parse_args()
     if not parsed.mysql and not parsed.recording:
@@ -118,7 +119,7 @@ def main():
         known[int(seed)].update(map(int, numbers.split(',')))
     for seed in itertools.takewhile(lambda _: counts.total() < o.statements, itertools.count(o.seed)):
         for number, steps, finding in run_case(kind(seed), servers, counts, known[seed]):
-            if finding.verdict not in o.show:
+            if finding.verdict not in (o.show or o.wrong):
                 continue
             if not o.recording and next(shown) < o.reduce:
                 steps, finding = reduce(steps, finding, servers)
@@ -129,7 +130,7 @@ def main():
     if o.recording and o.mysql:
         reference.save()
     print(', '.join(f'{n} {verdict}' for verdict, n in counts.most_common()))
-    return any(counts[verdict] for verdict in WRONG)
+    return any(counts[verdict] for verdict in o.wrong)
 
 
 sys.exit(main())

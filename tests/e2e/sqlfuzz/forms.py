@@ -69,6 +69,7 @@ class Forms:
                         for kind in self.dice.choices(KINDS, WEIGHTS, k=4)}
         self.mode = self.dice.choice(MODES)
         self.indexed = [name for name in self.columns if name != 'document' and self.chance(.5)]
+        self.required = [name for name in self.columns if self.chance(.3)]
         self.prepared = self.writes = False  # of the current statement
 
     def chance(self, probability):
@@ -80,7 +81,7 @@ class Forms:
     def create(self):
         parts, rows = [], [[i + 1] for i in range(ROWS)]
         for name, (kind, sql) in self.columns.items():
-            required = self.chance(.3)
+            required = name in self.required
             parts.append(f'{name} {sql}' + ' NOT NULL' * required)
             if name in self.indexed:
                 parts.append(f'KEY ({name}{"(8)" * sql.endswith(("TEXT", "BLOB"))})')
@@ -111,9 +112,13 @@ class Forms:
 
     def avoids_pair(self, name, a, b, form):
         kind = self.columns[name][0]
+        # "Comparisons": MySQL takes equal bounds for an equality, and ignores the bound after a NULL
+        if form == 'BETWEEN' and (a == b or a is None and name == 'times'):
+            return True
         # "A number among the values of BETWEEN or IN", and for YEAR "Constants"
-        if kind.sent in (DATES, TIMES) or name in ('bytes', 'years'):
-            return None not in (a, b) and a != b and not (isinstance(a, str) and isinstance(b, str))
+        if ((kind.sent in (DATES, TIMES) or name in ('bytes', 'years')) and None not in (a, b) and a != b and
+                not (isinstance(a, str) and isinstance(b, str))):
+            return True
         # "A non-numeric string in a numeric condition of a strict write": the first bound may decide
         return (kind.sent is NUMBERS and form == 'BETWEEN' and self.writes and bool(self.mode) and
                 isinstance(b, str) and not re.fullmatch(r'-?[\d.]+', b) and str(a) not in ('0', '1', '-1'))
@@ -142,6 +147,9 @@ class Forms:
             return True
         if name == 'instants' and form == 'IN' and self.columns[name][1].startswith('TIMESTAMP'):
             return value not in CLEAN_DATES
+        # "Indexes": MySQL looks an impossible day up as NULL
+        if name in self.indexed and self.prepared and form == '=' and value in ('2023-02-29', '2024-04-31'):
+            return True
         # "Indexes": MySQL looks a string up as bytes, and compares it as a number
         if name == 'bits' and not isinstance(value, int) and (name in self.indexed or self.prepared):
             return value is not None
@@ -162,6 +170,9 @@ class Forms:
     def avoids_assigning(self, name, value):
         # "Negative zero"
         if name == 'inexact' and value == '-0':
+            return True
+        # "Writes": MySQL counts it as a change if NULL becomes the null that the column has
+        if name == 'document' and value is None and name in self.required:
             return True
         # "JSON types": columns accept SQL numbers
         return name == 'document' and isinstance(value, int) or self.is_lenient(name, value)
@@ -225,4 +236,8 @@ class Forms:
                             f"time_zone = '{self.dice.choice(['+00:00', '+00:00', '+09:00'])}'")
         yield from self.create()
         yield from (self.statement('query' if self.chance(.3) else 'trial') for _ in range(240))
-        yield from (self.statement('write') for _ in range(5))
+        for step in (self.statement('write') for _ in range(5)):
+            yield step
+            # "A non-numeric string in a numeric condition": no row may be left to evaluate it for
+            if str(step).startswith('DELETE'):
+                break

@@ -73,6 +73,7 @@ IN_JSON = r'JSON_(ARRAY|OBJECT|SET|INSERT|REPLACE)'
 AS_TEXT = r'CONCAT|JSON_|LIKE'
 LISTED = {
     'IF, CASE: the whole expression decides the scale': ('^d:', CHOICE, r':SELECT \w+, |AVG| / |' + AS_TEXT),
+    'also beside a double': (r'CONCAT\((IF\(|CASE)', r'e0|\bf\b', r'\b(d|wide)\b|\d\.\d+\b'),
     'IF, CASE: an ENUM is a string': (r'\bIF\(|NULLIF|ELT', r'\be\b'),
     'IF, CASE: a date or time is converted as the whole expression': ('^[wt]:', CHOICE, AS_NUMBER),
     'IF, CASE: a FLOAT among other types gives a wider type': (CHOICE, 'single|AS FLOAT'),
@@ -82,6 +83,7 @@ LISTED = {
     'NULLIF of dates is a date': ('^[wt]:', 'NULLIF'),
     'negative zero is shown as 0': ('^f:', 'TRUNCATE|ROUND|CEIL|MOD', AS_TEXT),
     'the last digits of a quotient can differ': (r'^[wt]:.*( / |AVG)|AVG\(DISTINCT.*e0|e0.*AVG\(DISTINCT',),
+    'also in an average of long ones': (r'AVG\(.* / ', 'wide'),
     'and so can those of a variance': ('STD|VAR', AS_TEXT + r'|DISTINCT|ORDER BY [(x]|GROUP BY x'),
     'in JSON, binary strings become strings': ('^[bg]:', IN_JSON),
     'in JSON, decimals can have more trailing zeros': ('^d:', 'MOD|UNIX_TIMESTAMP|RETURNING', IN_JSON),
