@@ -33,5 +33,5 @@ for tool in mysqldump mariadb-dump; do
 done
 run_is 0 'generated databases go to MySQL and back' python round_trip_random.py "$MYSQL_PORT" $ours \
 	"${SEED:-0}" "${SEEDS:-72}" mysqldump mariadb-dump
-run_is 0 'and to MariaDB' python round_trip_random.py "$mariadb" $ours "${SEED:-0}" 6 mariadb-dump
+run_is 0 'and to MariaDB' python round_trip_random.py "$mariadb" $ours "${SEED:-0}" 12 mariadb-dump
 finish

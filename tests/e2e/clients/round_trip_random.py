@@ -3,7 +3,6 @@
 Usage: round_trip_random.py REFERENCE-PORT DROVER-PORT FIRST-SEED SEEDS TOOL...
 A database that the reference cannot load from its own dump and then show is not counted; most must be.
 """
-import itertools
 import sys
 
 import round_trip
@@ -18,8 +17,13 @@ DATABASE = 'dumps_random'
 def fill(ports, case):
     """Both servers get the statements that the reference accepts, and views of the queries that both do."""
     clients = [round_trip.Client(port) for port in ports]
-    for client, verb in itertools.product(clients, ['DROP DATABASE IF EXISTS', 'CREATE DATABASE', 'USE']):
-        round_trip.query(client, f'{verb} {DATABASE}')
+    # MariaDB lacks MySQL's default collation.
+    is_mariadb = 'MariaDB' in clients[0].run('SELECT VERSION()').rows[0][0]
+    options = ' COLLATE utf8mb4_general_ci' * is_mariadb
+    for client in clients:
+        for sql in ('SET NAMES utf8mb4' + options, f'DROP DATABASE IF EXISTS {DATABASE}',
+                    f'CREATE DATABASE {DATABASE}{options}', f'USE {DATABASE}'):
+            round_trip.query(client, sql)
     steps = list(case.steps())
     views = [f'CREATE VIEW q{i} AS ' + render(step.tree).replace('plain_', '')
              for i, step in enumerate(steps) if step.reads]
