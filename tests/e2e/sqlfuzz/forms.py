@@ -112,8 +112,8 @@ class Forms:
 
     def avoids_pair(self, name, a, b, form):
         kind = self.columns[name][0]
-        # "Comparisons": MySQL takes equal bounds for an equality, and ignores the bound after a NULL
-        if form == 'BETWEEN' and (a == b or a is None and name == 'times'):
+        # "Comparisons": MySQL takes equal bounds for an equality, and misjudges a TIME if one is NULL
+        if form == 'BETWEEN' and (a == b or None in (a, b) and name == 'times'):
             return True
         # "A number among the values of BETWEEN or IN", and for YEAR "Constants"
         if ((kind.sent in (DATES, TIMES) or name in ('bytes', 'years')) and None not in (a, b) and a != b and
@@ -138,6 +138,8 @@ class Forms:
         # "Constants": MySQL loses offsets, fractions, and rows in IN lists
         if listed and value in ('2024-02-29T10:30:00+01:00', '2024-02-29T09:30:00.250'):
             return True
+        if name in self.indexed and form in ('=', '<=>') and value == '2024-02-29T09:30:00.250':
+            return not self.columns[name][1].endswith(')')
         if name == 'times' and (value == '09:30:00.250' or form == 'IN'):
             return value is not None
         if name == 'years' and not re.fullmatch(r'[1-9]\d{0,3}|None|[a-zA-Z ]*', str(value)):

@@ -71,6 +71,7 @@ CHOICE = r'\bIF\((?!.* IS NULL, NULL, id)|CASE WHEN|GREATEST|LEAST|COALESCE|IFNU
 AS_NUMBER = r'SUM|AVG|ABS|ROUND| [-+*/%] |\(- | DIV '
 IN_JSON = r'JSON_(ARRAY|OBJECT|SET|INSERT|REPLACE)'
 AS_TEXT = r'CONCAT|JSON_|LIKE'
+AS_KEY = r'DISTINCT|ORDER BY [(x]|GROUP BY x'
 LISTED = {
     'IF, CASE: the whole expression decides the scale': ('^d:', CHOICE, r':SELECT \w+, |AVG| / |' + AS_TEXT),
     'also beside a double': (r'CONCAT\((IF\(|CASE)', r'e0|\bf\b', r'\b(d|wide)\b|\d\.\d+\b'),
@@ -79,20 +80,29 @@ LISTED = {
     'IF, CASE: a FLOAT among other types gives a wider type': (CHOICE, 'single|AS FLOAT'),
     'IF, CASE: JSON among numbers is a string in a derived table': (r'j -> \S+, 0\)', ' AS x '),
     'CONVERT or JSON beside a column can take another collation':
-        (r'CONVERT\(\w+ USING|LCASE|j -> \S+, 0\)', r'COALESCE|NULLIF|[<=>] [(A-Za-z]'),
+        (r"CONVERT\(\w+ USING|LCASE|j -> \S+, 0\)|, '\[\]'\)", r'COALESCE|NULLIF|[<=>] [(A-Za-z]'),
     'NULLIF of dates is a date': ('^[wt]:', 'NULLIF'),
     'negative zero is shown as 0': ('^f:', 'TRUNCATE|ROUND|CEIL|MOD', AS_TEXT),
     'the last digits of a quotient can differ': (r'^[wt]:.*( / |AVG)|AVG\(DISTINCT.*e0|e0.*AVG\(DISTINCT',),
-    'also in an average of long ones': (r'AVG\(.* / ', 'wide'),
-    'and so can those of a variance': ('STD|VAR', AS_TEXT + r'|DISTINCT|ORDER BY [(x]|GROUP BY x'),
+    'also in a total of long ones': (r'(SUM|AVG)\(', ' / ', r'wide|UNIX_TIMESTAMP\(dt6'),
+    'and those of a moving sum':
+        (r'(SUM|AVG)\((f|single|\S+e0)\) OVER.*PRECEDING', AS_TEXT + '|' + AS_KEY),
+    'and so can those of a variance': ('STD|VAR', AS_TEXT + '|' + AS_KEY),
     'in JSON, binary strings become strings': ('^[bg]:', IN_JSON),
     'in JSON, decimals can have more trailing zeros': ('^d:', 'MOD|UNIX_TIMESTAMP|RETURNING', IN_JSON),
     'JSON_VALUE converts like CAST': ('RETURNING DECIMAL', 'CONCAT|LIKE'),
-    'JSON in BETWEEN, unless both bounds are numbers or both are strings':
-        ('^j:', r"BETWEEN (?!-?\d+ AND -?\d|'[^']*' AND ')"),
+    'JSON in BETWEEN, unless both bounds are integers': ('^j:', r'BETWEEN (?!-?\d+ AND -?\d)'),
+    'a double as a string can lack an exponent': (r'POW(ER)?\(single', AS_TEXT),
+    'IF, CASE: a YEAR among other types gives a wider type': (r'AVG', r'NULLIF\(YEAR\('),
+    'MySQL lets INET6_NTOA overwrite the next argument': (r'COALESCE\(INET6_NTOA',),
     'MySQL converts a constant to the type of a column': (r'^j:.*\bu\b|^[wt]:.*WHERE x \S+ -?\d+\.',),
-    'MySQL cuts the sort key of REPLACE': (r'REPLACE\(e,', 'BY|DISTINCT| x '),
+    'MySQL cuts the sort key of REPLACE': (r'\bREPLACE\([^)]*\be\b', 'BY|DISTINCT| x '),
     'MySQL wraps the hours of a TIME in JSON, and takes STRCMP for a boolean': ('^t:|STRCMP', IN_JSON),
+    'MySQL takes the text of a double for bytes in JSON': (r'(CASE|UPPER|LOWER)\(\S+e0\)', IN_JSON),
+    'MySQL loses rows in an IN list of TIME': (r'^t:.*(dt6|\.\d|\bd\b|\bf\b|wide|single).* IN \(',),
+    'MySQL converts JSON as a string in COALESCE': ('^j:', 'COALESCE|IFNULL', AS_NUMBER + '|WHERE'),
+    'MySQL converts a string from date arithmetic by whether it stores a derived table':
+        (r"^s:.*(DATE_ADD|ADDTIME)\('.* AS x ", r'(SUM|AVG)\(x|WHERE x'),
     'MySQL converts values otherwise in SUM(DISTINCT) than in SUM':
         (r'^[wtj]:|DATE_ADD|ADDTIME|j -> |PI\(', r'SUM\(DISTINCT'),
 }
