@@ -40,6 +40,12 @@
 
 int run_write_ready(struct run *run, struct err *e)
 {
+	run->modifies = true;
+	return run_open_savepoint(run, e);
+}
+
+int run_open_savepoint(struct run *run, struct err *e)
+{
 	struct namespace *ns = run->ns;
 
 	if (run->began)

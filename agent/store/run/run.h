@@ -34,6 +34,7 @@ struct run {
 	uint64_t rows_max;
 	bool writes;	      /* a reader met a statement that writes; nothing was done */
 	bool began;	      /* the savepoint is open */
+	bool modifies;	      /* … for a change of its own, and not only for a probe */
 	bool block, implicit; /* between BEGIN and COMMIT; opened by a SAVEPOINT */
 	uint32_t statements;  /* so far */
 	bool schema_changed;  /* … by this request; clear_cache: since the last statement */
@@ -91,6 +92,8 @@ void run_put_done(struct run *run, int64_t changes, int64_t last_rowid);
 
 /* Opens the transaction and the savepoint. Call it before the request's first change. */
 int run_write_ready(struct run *run, struct err *e);
+/* The same for changes that the caller undoes itself. */
+int run_open_savepoint(struct run *run, struct err *e);
 /* Runs a statement of any kind with q's parameters, under the time limit that is running. */
 int run_prepared(struct run *run, struct statement *st, const struct sql_statement *q,
 		 struct err *e);

@@ -56,7 +56,7 @@ static int with_rows(struct run *run, const struct others *o, probe_look *look, 
 	if (o->n == 0 || run->r->sql->mode == SQL_READ)
 		return 0;
 	int64_t last_rowid = sqlite3_last_insert_rowid(run->c->db);
-	int code = run_write_ready(run, e);
+	int code = run_open_savepoint(run, e);
 	if (!code)
 		code = run_flush_virtual(run, e);
 	if (!code)

@@ -258,7 +258,7 @@ static int take_locks(struct transaction *t, const struct run *run, uint32_t old
 {
 	struct transactions *x = &t->ns->transactions;
 	/* Only a locking read shows the client the newest version of its rows. */
-	bool shows = run->r->sql->flags & SQL_LOCK && !run->began && !run->r->status;
+	bool shows = run->r->sql->flags & SQL_LOCK && !run->modifies && !run->r->status;
 	struct lock_moment now = {(uint32_t)t->rows, shows ? t->reads_n : 0};
 	int code = large_take_locks(t, run->r, &x->write_set, now, e);
 
