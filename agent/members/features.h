@@ -100,6 +100,8 @@ enum feature {
 	FEATURE_CORRECTIONS,
 	/* Offline queues mark assigned columns, and record how much of them is acknowledged. */
 	FEATURE_MERGE_FORMAT_3,
+	/* A forwarded request names the id of the namespace that it was planned for. */
+	FEATURE_PLANNED_NAMESPACE,
 	FEATURES_END
 };
 

@@ -226,7 +226,7 @@ static void on_answer(void *ctx, const struct sql_answer *answer)
 	job_put_position(job, &told);
 	buf_init(&b, SQL_ANSWER_BYTES_MAX);
 	sql_answer_encode(&b, &told);
-	if (buf_ok(&b) && done && changes_lookups(job, answer))
+	if (buf_ok(&b) && (done ? changes_lookups(job, answer) : outdated_by_namespace(answer)))
 		job_reply_when_applied(job, buf_slice(&b), answer->group, answer->index);
 	else if (buf_ok(&b))
 		job_reply_encoded(job, buf_slice(&b));
@@ -306,6 +306,8 @@ static void send_on(struct service *svc, struct job *take_job, bool maybe_done, 
 		q.min_index = 0; /* the leader has everything */
 	if (job->sql.schema > q.schema)
 		q.schema = job->sql.schema; /* outdated.h */
+	q.schema_ns =
+		features_on(svc->features, FEATURE_PLANNED_NAMESPACE) ? job->sql.schema_ns : 0;
 	if (job->offline.may_queue)
 		q.flags |= SQL_OFFLINE; /* for a receipt (agent/store/merge/executed.h) */
 	q.denied = denied_of(job);

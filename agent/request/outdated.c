@@ -73,3 +73,29 @@ void outdated_settle(struct job *take_job, uint64_t index)
 	job->index = index;
 	executor_wait(svc->executors->of[job->group], job);
 }
+
+bool outdated_check_namespace(struct job *job)
+{
+	struct sql_request *q = &job->sql;
+
+	if (!(q->flags & SQL_SCHEMA))
+		return false;
+	if (!q->schema_ns)
+		q->schema_ns = job->ns;
+	if (q->schema_ns == job->ns)
+		return false;
+	if (q->schema_ns > job->ns && !job->resolved) { /* ids only rise, so this node lags */
+		service_resolve(job, service_hooks.route);
+		return true;
+	}
+	job->group = META_GROUP;
+	job->request.status = err_set(&job->request.err, ERR_OUTDATED,
+				      "the namespace was replaced after the request was planned");
+	job_reply_sql(job, executor_applied(job->service->executors->of[META_GROUP]));
+	return true;
+}
+
+bool outdated_by_namespace(const struct sql_answer *a)
+{
+	return a->status == ERR_OUTDATED && a->group == META_GROUP;
+}

@@ -3,6 +3,7 @@
 #include "agent/request/base/loading.h"
 #include "agent/request/base/local_api.h"
 #include "agent/request/offline/offline.h"
+#include "agent/request/outdated.h"
 #include "agent/request/per_user/route.h"
 #include "agent/request/read/cross_read.h"
 #include "agent/request/read/pool.h"
@@ -346,6 +347,8 @@ void service_route_to(struct job *job, const struct namespace_list_row *row)
 	job->next = JOB_TO_POOL; /* it may have had an answer before it was rewritten */
 	job->ns = row->id;
 	job->group = row->group;
+	if (outdated_check_namespace(job))
+		return;
 	if (loading_bars(job, row) && (job_is_checked(job) || !reads_nothing(job))) {
 		loading_refuse(job, row);
 		return;

@@ -535,6 +535,7 @@ static int encode(struct caller *k, const struct client_request *r, struct slice
 		const struct sql_request *q = r->passed_on;
 		head.flags = q->flags;
 		head.schema = q->schema;
+		head.schema_ns = q->schema_ns;
 		head.limit_ms = q->limit_ms;
 		head.wait_ms = q->wait_ms;
 		head.denied = q->denied;

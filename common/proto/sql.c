@@ -17,10 +17,13 @@
 #define ANSWER_QUEUED 4
 #define ANSWER_DETAILED 5 /* an error */
 #define WIRE_FLAGS (SQL_RESTRICTED | SQL_ATTACHED | SQL_DETAIL | SQL_GRANTS | SQL_USER)
+#define HAS_SCHEMA_NS (1ull << 32)
 
 void sql_request_begin(struct sql_writer *w, struct buf *b, const struct sql_request *head,
 		       uint32_t statements_n)
 {
+	bool has_schema_ns = head->flags & SQL_SCHEMA && head->schema_ns;
+
 	*w = (struct sql_writer){.b = b};
 	wire_u8(b, head->step == SQL_STEP_NONE ? REQUEST_VERSION : REQUEST_VERSION_STEP);
 	wire_u8(b, (uint8_t)head->mode);
@@ -28,7 +31,8 @@ void sql_request_begin(struct sql_writer *w, struct buf *b, const struct sql_req
 	wire_varint(b, (head->flags & ~WIRE_FLAGS) | (head->denied ? SQL_RESTRICTED : 0) |
 			       (head->attached.n ? SQL_ATTACHED : 0) |
 			       (head->lacks ? SQL_GRANTS : 0) | (head->user.n ? SQL_USER : 0) |
-			       (head->reads_detail ? SQL_DETAIL : 0));
+			       (head->reads_detail ? SQL_DETAIL : 0) |
+			       (has_schema_ns ? HAS_SCHEMA_NS : 0));
 	wire_varint(b, head->timeout_ms);
 	wire_varint(b, head->max_rows);
 	wire_u64(b, head->client);
@@ -40,6 +44,8 @@ void sql_request_begin(struct sql_writer *w, struct buf *b, const struct sql_req
 	}
 	if (head->flags & SQL_SCHEMA)
 		wire_varint(b, head->schema);
+	if (has_schema_ns)
+		wire_varint(b, head->schema_ns);
 	if (head->flags & SQL_LIMITED)
 		wire_varint(b, head->limit_ms);
 	if (head->flags & SQL_WAITS)
@@ -146,6 +152,10 @@ bool sql_request_decode(struct slice in, struct sql_request *ret_request)
 	}
 	if (flags & SQL_SCHEMA)
 		q.schema = rd_varint(&r);
+	if (flags & SQL_SCHEMA && flags & HAS_SCHEMA_NS) {
+		q.schema_ns = rd_varint(&r);
+		flags &= ~HAS_SCHEMA_NS;
+	}
 	uint64_t limit_ms = flags & SQL_LIMITED ? rd_varint(&r) : 0;
 	uint64_t wait_ms = flags & SQL_WAITS ? rd_varint(&r) : 0;
 	if (flags & SQL_CONTEXT)

@@ -133,6 +133,10 @@ struct sql_request {
 	enum sql_step step;
 	uint64_t transaction; /* not ALONE: its number, from 1 */
 	uint64_t schema;      /* only with SQL_SCHEMA */
+	/* With SQL_SCHEMA: the id of the namespace that `schema` refers to, or 0. A later one of
+	 * the same name may be in another group. The client's node sets it, and sends it from level
+	 * 5 on. */
+	uint64_t schema_ns;
 	uint32_t limit_ms;    /* only with SQL_LIMITED */
 	uint32_t wait_ms;     /* only with SQL_WAITS */
 	struct slice context; /* only with SQL_CONTEXT */

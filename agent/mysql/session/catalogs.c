@@ -259,6 +259,8 @@ void catalogs_read(struct mysql_session *s)
 	query_replace(s, CATALOG_SQL);
 	ask(s->loop, run->database, &run->waits_namespace, &run->least);
 	run->waits_index = run->least;
+	if (!run->least) /* with index 0, the leader could not tell that a plan is outdated */
+		run->least = 1;
 	run->waits_temporary = temporaries_ask(s);
 	run->plans_newest |= first_use[0] != 0; /* no snapshot has the table that this creates */
 	const struct read_view *snapshot = read_views_for_plan(s, run->database);
