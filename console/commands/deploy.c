@@ -213,10 +213,11 @@ static int check_remote(const struct node_set *set, struct err *e)
 {
 	for (uint32_t i = 0; i < set->n; i++) {
 		if (set->nodes[i]->control != CONF_CONTROL_SSH)
-			return err_set(
-				e, ERR_INVALID,
-				"%s is not controlled over ssh; set 'control = ssh' in cluster.ini",
-				set->nodes[i]->name);
+			return err_set(e, ERR_INVALID,
+				       "%s is not controlled over ssh; set 'control = ssh' in "
+				       "cluster.ini, or for local nodes install the programs here "
+				       "and run 'drover restart all --rolling'",
+				       set->nodes[i]->name);
 	}
 	return 0;
 }

@@ -47,4 +47,10 @@ expect_failure 'a key does not say when it was first sent' is "$value" 1 'a forg
 expect_failure 'clients set it while they connect, so it cannot be rejected' \
 	unlike "$(mysql "SET lc_messages = de_DE; SELECT 1 FROM main.missing")" "doesn't exist" \
 	'lc_messages has its effect or is rejected'
+
+expect_failure 'the planner converts literals when it prepares a statement' \
+	is "$(mysql "USE main; CREATE TABLE due (day DATE); PREPARE s FROM 'INSERT INTO due VALUES (''0000-00-00'')'")" '' \
+	'an invalid literal fails in EXECUTE, not in PREPARE'
+expect_failure 'a subquery does not say that its column is a boolean' \
+	is "$(mysql "SELECT JSON_ARRAY((SELECT r > 0)) FROM main.rate")" '[true]' 'a comparison in a subquery is true in JSON'
 finish

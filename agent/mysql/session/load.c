@@ -335,7 +335,8 @@ void load_begin(struct mysql_session *s, const struct ast *x)
 			"or with fields of fixed width, LOAD XML, and some character sets in it");
 		return;
 	}
-	if (!variables_on(&s->variables, "local_infile") || !s->local_files) {
+	if (!variables_on(&s->variables, "local_infile") ||
+	    !variables_on(s->variables.global, "local_infile") || !s->local_files) {
 		query_refuse(s, 3948, "42000",
 			     "Loading local data is disabled; this must be enabled on both the "
 			     "client and server sides");

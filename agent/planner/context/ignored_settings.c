@@ -37,6 +37,18 @@ static bool exceeds_default(const struct variables *v, struct buf *value)
 	return atoi(buf_str(value)) > atoi(setting_find("max_error_count")->fallback);
 }
 
+static bool changes_packet_limit(const struct variables *v, struct buf *value)
+{
+	(void)v;
+	return !slice_is(buf_slice(value), setting_find("max_allowed_packet")->fallback);
+}
+
+static bool is_not_english(const struct variables *v, struct buf *value)
+{
+	(void)v;
+	return strncasecmp(buf_str(value), "en_", strlen("en_")) != 0;
+}
+
 static bool adds_invalid_dates(const struct variables *v, struct buf *value)
 {
 	return sql_mode_read(buf_slice(value), NULL) & ~v->modes & MODE_ALLOW_INVALID_DATES;
@@ -47,8 +59,9 @@ static bool adds_padding(const struct variables *v, struct buf *value)
 	return sql_mode_read(buf_slice(value), NULL) & ~v->modes & MODE_PAD_CHAR_TO_FULL_LENGTH;
 }
 
-/* mysqldump writes gtid_purged, and Cacti sets ALLOW_INVALID_DATES together with the modes that it
- * depends on. Those rows come last, so that an error takes precedence. */
+/* mysqldump writes gtid_purged, clients set lc_messages as they connect, and Cacti sets
+ * ALLOW_INVALID_DATES together with the modes that it depends on. Those rows come last, so that an
+ * error takes precedence. */
 static const struct ignored {
 	const char *name;
 	bool (*applies)(const struct variables *v, struct buf *value);
@@ -61,6 +74,8 @@ static const struct ignored {
 	 "statistics are updated automatically"},
 	{"innodb_stats_on_metadata", is_on, IGNORED_FAILS, "innodb_stats_on_metadata = ON",
 	 "use ANALYZE TABLE"},
+	{"max_allowed_packet", changes_packet_limit, IGNORED_FAILS, "max_allowed_packet",
+	 "the limit is the setting limits.request_mb"},
 	{"max_error_count", exceeds_default, IGNORED_FAILS, "A max_error_count above its default",
 	 "further warnings are only counted"},
 	{"max_join_size", is_limit, IGNORED_FAILS, "max_join_size", "use max_execution_time"},
@@ -70,6 +85,7 @@ static const struct ignored {
 	{"updatable_views_with_limit", is_off, IGNORED_FAILS, "updatable_views_with_limit = NO",
 	 "such writes are always allowed"},
 	{"gtid_purged", has_gtids, IGNORED_WARNS, "gtid_purged", "there is no replication by GTID"},
+	{"lc_messages", is_not_english, IGNORED_WARNS, "lc_messages", "messages are in English"},
 	{"sql_mode", adds_invalid_dates, IGNORED_WARNS, "ALLOW_INVALID_DATES",
 	 "such dates stay invalid"},
 };

@@ -67,7 +67,7 @@ static const struct term *convert(struct emit *m, struct typed t, struct typed a
 	    (t.type.base == all.type.base && t.type.scale == all.type.scale))
 		return t.term;
 	if (emit_is_revised(m))
-		t = clock_read(m, t, all.type.base == MY_TIME);
+		t = clock_argument(m, t, all.type.base == MY_TIME);
 	if (all.type.base != MY_TIME)
 		t = my_type_moment(t.type) ? clock_date(m, t) : VALUE(m, t, "my_dated(%)", t);
 	return clock_as(m, t, all.type);

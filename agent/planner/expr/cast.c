@@ -124,7 +124,7 @@ static struct typed real(struct emit *m, struct typed t, const struct ast *type)
 	uint32_t scale = width(type, 1, MY_SCALE_NONE);
 
 	t = VALUE(m, typed_of(single ? MY_FLOAT : MY_DOUBLE),
-		  single ? "my_single(%)" : "my_double(%)", t);
+		  single ? "my_single(%)" : "my_double(%)", argument_require(m, t, "number"));
 	t.marked = true;
 	if (single || scale >= MY_SCALE_NONE)
 		return t;

@@ -204,9 +204,14 @@ struct typed clock_read(struct emit *m, struct typed t, bool time)
 					   : t;
 }
 
+struct typed clock_argument(struct emit *m, struct typed t, bool time)
+{
+	return argument_require(m, clock_read(m, t, time), time ? "time" : "date");
+}
+
 struct typed clock_time(struct emit *m, struct typed t)
 {
-	t = clock_read(m, t, true);
+	t = clock_argument(m, t, true);
 	return typed_is_text(t) && t.type.base != MY_JSON && !emit_is_legacy(m)
 		       ? VALUE(m, t, "my_as_time(%)", t)
 		       : t;
@@ -227,13 +232,15 @@ static struct typed forbid_zeros(struct emit *m, struct typed t, unsigned unwant
 
 struct typed clock_sure(struct emit *m, struct typed t, bool whole)
 {
-	/* A literal in WHERE only gives a warning. */
+	/* In MariaDB and up to release 0.4.0, a literal in WHERE is no error. */
 	enum clause clause = scope_clause(m);
 	bool tests = scope_in_condition(m) || clause == CLAUSE_HAVING || clause == CLAUSE_ORDER;
 
 	t = clock_read(m, t, false);
 	if (m->strict && typed_is_text(t) && !(t.literal && tests))
 		t.term = TERM(m, "my_sure_date(%)", t);
+	else
+		t = argument_require(m, t, "date");
 	if (typed_is_text(t) || t.param || (whole && t.type.base == MY_TIMESTAMP))
 		t = forbid_zeros(m, t, clock_unwanted(m) & (whole ? ~0u : STORED_NO_ZERO_DATE));
 	return t;

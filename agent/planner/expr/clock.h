@@ -38,6 +38,8 @@ struct typed clock_in_zone(struct emit *m, struct typed t);
 unsigned clock_rules(const struct emit *m);
 /* clock_in_zone, and those rules for a date or a `time`. A long decimal becomes a string. */
 struct typed clock_read(struct emit *m, struct typed t, bool time);
+/* The same for the argument of a function, which a strict write checks. */
+struct typed clock_argument(struct emit *m, struct typed t, bool time);
 /* clock_read for a function of times, to which the string '2024-02-29' is 00:20:24. */
 struct typed clock_time(struct emit *m, struct typed t);
 /* Is it a literal with an offset, which needs clock_read? */

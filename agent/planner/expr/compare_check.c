@@ -149,6 +149,14 @@ static bool is_definition(const struct emit *m)
 	return m->views || m->view_names || m->in_rule || m->stored || m->locals || m->inlined;
 }
 
+/* A view that is being used. It still loads, since it fails only when it reads a row. */
+static bool is_checked_view(const struct emit *m)
+{
+	const struct node_defaults *defaults = &m->c->session->variables->defaults;
+
+	return m->views && !m->view_names && !m->stored && defaults->mysql && defaults->rejects;
+}
+
 static bool is_write(const struct emit *m)
 {
 	unsigned kind = m->statement ? m->statement->kind : AST_NULL;
@@ -224,6 +232,10 @@ static struct typed fallback(struct emit *m, struct typed t, struct constant c, 
 {
 	struct moment v;
 
+	/* Release 0.4.0 ignored an offset such as +0200, which is closer than 0000-00-00. */
+	if (!m->c->session->variables->defaults.rejects && !time && !c.number &&
+	    moment_read(c.text, &v) && v.month)
+		return t;
 	if (c.origin == FROM_PARAMETER)
 		return time && !c.number && moment_read_time(c.text, &v)
 			       ? t
@@ -252,6 +264,8 @@ static struct typed unreadable(struct emit *m, struct typed t, struct constant c
 	}
 	if (strict && (c.origin != FROM_LITERAL || is_definition(m)))
 		return fail_if_evaluated(m, t, &e);
+	if (rejects && is_checked_view(m))
+		return fail_if_evaluated(m, t, m->strict ? &warning : &e);
 	if (is_definition(m))
 		return t;
 
@@ -303,13 +317,27 @@ static bool names_column(const struct ast *x)
 	return x->kind == AST_COLUMN;
 }
 
+/* The result of arithmetic, as in `at > NOW() - 86400`, need not be a date. */
+static struct typed number_as_bound(struct emit *m, struct typed t, struct typed with)
+{
+	bool fails = is_strict_write(m) && m->c->session->variables->defaults.rejects;
+
+	if (t.literal || t.plain || t.incomparable || m->in_rule || !emit_is_corrected(m))
+		return t;
+	m->warns |= !fails;
+	return VALUE(m, t, "my_date_bound(%,%,%)", t, with.type.base != MY_DATE, fails);
+}
+
 struct typed compare_require_time(struct emit *m, struct typed t, struct typed with)
 {
 	bool time = with.type.base == MY_TIME;
 
-	if (!my_type_moment(with.type) || !typed_is_text(t) || t.type.base == MY_JSON ||
-	    t.literal || t.dated || (t.node && t.node->kind == AST_PARAM) ||
-	    (with.column && with.column->flags & MY_FREE) || m->plain)
+	if (!my_type_moment(with.type) || (with.column && with.column->flags & MY_FREE) || m->plain)
+		return t;
+	if (my_type_number(t.type) && t.type.base != MY_YEAR && !time)
+		return number_as_bound(m, t, with);
+	if (!typed_is_text(t) || t.type.base == MY_JSON || t.literal || t.dated ||
+	    (t.node && t.node->kind == AST_PARAM))
 		return t;
 	if (time && is_strict_write(m)) {
 		struct my_column column = {.name = slice_str("time"), .type = my_type(MY_TIME)};

@@ -1,5 +1,6 @@
 /* Registers all functions and collations. */
 #include "agent/store/functions/aggregate.h"
+#include "agent/store/functions/checked.h"
 #include "agent/store/functions/collation.h"
 #include "agent/store/functions/json.h"
 #include "agent/store/functions/local.h"
@@ -15,21 +16,35 @@
 
 int functions_register(sqlite3 *db, struct err *e)
 {
-	static const struct function_row *const tables[] = {
-		released_functions,    time_functions,
-		schema_functions,      number_functions,
-		math_functions,	       text_functions,
-		list_functions,	       pattern_functions,
-		hash_functions,	       moment_functions,
-		calendar_functions,    json_change_functions,
-		store_functions,       json_table_functions,
-		warned_functions,      cast_functions,
-		identifier_functions,  sformat_functions,
-		lock_functions,	       collated_functions,
-		local_functions,       queue_functions,
-		many_functions,	       dumped_functions,
-		spatial_functions,     json_members_functions,
-		json_search_functions, NULL};
+	static const struct function_row *const tables[] = {released_functions,
+							    time_functions,
+							    schema_functions,
+							    number_functions,
+							    math_functions,
+							    text_functions,
+							    list_functions,
+							    pattern_functions,
+							    hash_functions,
+							    moment_functions,
+							    calendar_functions,
+							    json_change_functions,
+							    store_functions,
+							    json_table_functions,
+							    warned_functions,
+							    cast_functions,
+							    identifier_functions,
+							    sformat_functions,
+							    lock_functions,
+							    collated_functions,
+							    local_functions,
+							    queue_functions,
+							    many_functions,
+							    dumped_functions,
+							    spatial_functions,
+							    json_members_functions,
+							    json_search_functions,
+							    checked_functions,
+							    NULL};
 	/* Those that need more than a table. */
 	static int (*const others[])(sqlite3 * db, struct err * e) = {sizes_register,
 								      functions_register_json,

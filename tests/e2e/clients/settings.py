@@ -6,6 +6,8 @@ import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 
+import pymysql
+
 from cluster import Cluster, Rejected, attempt, check, eventually
 from wire import Wire
 
@@ -57,7 +59,7 @@ def scopes():
 IGNORED = ("session_track_transaction_info = STATE", "explicit_defaults_for_timestamp = 0",
            "sql_mode = 'ALLOW_INVALID_DATES,PAD_CHAR_TO_FULL_LENGTH'", "max_join_size = 1000",
            "max_error_count = 1000", "updatable_views_with_limit = NO", "GLOBAL innodb_stats_on_metadata = 1",
-           "GLOBAL innodb_stats_auto_recalc = 0")
+           "GLOBAL innodb_stats_auto_recalc = 0", "GLOBAL max_allowed_packet = 2048")
 
 
 def settings():
@@ -75,6 +77,16 @@ def settings():
            s("SELECT @@sql_mode LIKE '%STRICT%'")], [[1235], [(0,)]])
     for sql in "/*!50003 SET sql_mode = 'PAD_CHAR_TO_FULL_LENGTH' */", "SET @@GLOBAL.GTID_PURGED = '+a:1-5'":
         check(f"a dump's {sql} warns", outcome(s, sql), [1235])
+    check("another language for messages warns", outcome(s, "SET lc_messages = de_DE"), [1235])
+    loader = pymysql.connect(host="127.0.0.1", port=cluster.base_port + 3, user="root", local_infile=True)
+    for switch, wanted in ("OFF", 3948), ("ON", 0):
+        must(s, f"SET GLOBAL local_infile = {switch}")
+        try:
+            got = loader.query("LOAD DATA LOCAL INFILE '/dev/null' INTO TABLE shop.u")
+        except pymysql.MySQLError as error:
+            got = error.args[0]
+        check(f"local_infile = {switch} applies to a session that is already open", got, wanted)
+    loader.close()
     must(s, "CREATE TABLE ran(a INT)",
          "CREATE EVENT once ON SCHEDULE AT NOW() DO INSERT INTO ran VALUES(1)")
     check("an event with such a mode runs", eventually(lambda: s("SELECT a FROM ran"), [(1,)]), [(1,)])

@@ -59,6 +59,7 @@ WEIGHTS = [4, 3, 2, 1, 1, 3, 4, 2, 3, 1, 1, 1, 1]
 STRICT = 'STRICT_TRANS_TABLES,NO_ZERO_IN_DATE,NO_ZERO_DATE,ERROR_FOR_DIVISION_BY_ZERO'
 MODES = [STRICT, STRICT, 'STRICT_TRANS_TABLES', '']
 SIGNS = ['=', '=', '<>', '<', '<=', '>', '>=', '<=>']
+CALLS = ["DATE '2024-03-01' - INTERVAL {} DAY", 'FROM_UNIXTIME({})', 'DATE({})', 'CAST({} AS DATETIME)']
 ROWS = 6
 
 
@@ -191,6 +192,9 @@ class Forms:
             return clause(f'{{}} {sign} {name}', self.compared(name, sign))
         if form < .36 and self.columns[name][0].sent is DATES:
             return clause(f'DATE({name}) {sign} {{}}', self.compared(name, 'DATE'))
+        if form < .46 and self.columns[name][0].sent is DATES:
+            value = self.dice.choice([value for value in ANY if not re.search(r'\d', str(value))])
+            return clause(f'{name} {sign} {self.dice.choice(CALLS)}', Value(value))
         return clause(f'{name} {sign} {{}}', self.compared(name, sign))
 
     def insert(self, name):

@@ -9,6 +9,18 @@
 
 #define SECOND_DIGITS_MAX 6
 
+struct typed argument_require(struct emit *m, struct typed t, const char *kind)
+{
+	const struct node_defaults *defaults = &m->c->session->variables->defaults;
+	bool may_be_string = t.param || (typed_is_text(t) && t.type.base != MY_JSON && !t.dated);
+
+	if (!m->strict || !may_be_string || m->in_rule || m->plain || !defaults->mysql ||
+	    !emit_is_corrected(m))
+		return t;
+	m->warns |= !defaults->rejects;
+	return VALUE(m, t, "my_checked_%(%,%)", kind, t, defaults->rejects);
+}
+
 struct typed argument_amount(struct emit *m, const struct ast *x)
 {
 	struct typed t = resolve_argument(m, x);
@@ -19,7 +31,7 @@ struct typed argument_amount(struct emit *m, const struct ast *x)
 	/* From 2^63 on, it would pass for a negative number. */
 	return typed_is_large(t) || (t.type.base == MY_DECIMAL && x->kind == AST_INTEGER)
 		       ? VALUE(m, typed_of(MY_BIGINT), "my_least(%,9223372036854775807)", t)
-		       : t;
+		       : argument_require(m, t, "number");
 }
 
 bool argument_known(struct emit *m, const struct ast *x, int64_t *ret)
@@ -49,7 +61,7 @@ bool argument_known(struct emit *m, const struct ast *x, int64_t *ret)
 
 struct typed argument_moment(struct emit *m, const struct ast *x)
 {
-	return clock_read(m, argument_year(m, resolve_argument(m, x)), false);
+	return clock_argument(m, argument_year(m, resolve_argument(m, x)), false);
 }
 
 struct typed argument_year(struct emit *m, struct typed t)

@@ -7,6 +7,10 @@
 
 #include "agent/planner/expr/resolve.h"
 
+/* In a strict write, makes a string fail or warn unless it is a "number", "date" or "time"
+ * (agent/store/functions/checked.h). */
+struct typed argument_require(struct emit *m, struct typed t, const char *kind);
+
 /* A count, a position in a string, or a number of time units. */
 struct typed argument_amount(struct emit *m, const struct ast *x);
 /* The value of a count that is known before the statement runs: a literal, a parameter or a user's

@@ -50,7 +50,8 @@ static struct typed extract(struct emit *m, const struct ast *x)
 	bool large = unit == W_DAY_MICROSECOND || unit == W_HOUR_MICROSECOND ||
 		     unit == W_MINUTE_MICROSECOND;
 	bool time = typed_shifted(typed_of(MY_DATE), unit).type.base != MY_DATE;
-	struct typed t = clock_read(m, argument_year(m, resolve_argument(m, x->first->next)), time);
+	struct typed t =
+		clock_argument(m, argument_year(m, resolve_argument(m, x->first->next)), time);
 
 	if (typed_is_text(t) && !time)
 		t.term = TERM(m, "my_as_date(%)", t); /* '10:11' has no year */
@@ -65,7 +66,7 @@ static struct typed get_format(struct emit *m, const struct ast *x)
 {
 	return VALUE(m, collate_text(m), "my_get_format('%',%)",
 		     x->first->word == W_TIMESTAMP ? "DATETIME" : word_text(x->first->word),
-		     argument_amount(m, x->first->next));
+		     resolve_argument(m, x->first->next));
 }
 
 /* The result of a call that returns a part of `whole`. */
