@@ -218,6 +218,34 @@ static void a_namespace_without_a_file_is_empty(void **state)
 	assert_int_equal(read_int(b, "SELECT count(*) FROM t"), 0);
 }
 
+static int delete_and_open(sqlite3_vfs *vfs, const char *path, sqlite3_file *file, int flags,
+			   int *ret_flags)
+{
+	sqlite3_vfs *real = sqlite3_vfs_find(NULL);
+
+	(void)vfs;
+	assert_int_equal(unlink(path), 0);
+	return real->xOpen(real, path, file, flags, ret_flags);
+}
+
+static void a_file_that_is_deleted_while_it_is_opened_is_empty(void **state)
+{
+	static sqlite3_vfs deleting;
+	struct reader_options o = {.vfs = "deleting", .statements_max = 16};
+	struct bench *b = *state;
+	struct err e;
+
+	rig_must(&b->g, "CREATE TABLE t(a)");
+	flush(b);
+	deleting = *sqlite3_vfs_find(NULL);
+	deleting.zName = o.vfs;
+	deleting.xOpen = delete_and_open;
+	assert_int_equal(sqlite3_vfs_register(&deleting, false), SQLITE_OK);
+	reader_free(b->reader);
+	assert_int_equal(reader_new(&b->reader, &o, &e), 0);
+	assert_int_equal(read_int(b, "SELECT count(*) FROM sqlite_schema"), 0);
+}
+
 /* SQLite itself says "no such table" then: it cannot see that what it knows of the schema is old.
  */
 static void a_disk_that_fails_once_does_not_hide_a_table(void **state)
@@ -584,6 +612,7 @@ int main(void)
 		TEST(writes_are_told_and_not_done),
 		TEST(reads_that_are_no_reads_are_refused),
 		TEST(a_namespace_without_a_file_is_empty),
+		TEST(a_file_that_is_deleted_while_it_is_opened_is_empty),
 		TEST(a_disk_that_fails_once_does_not_hide_a_table),
 		TEST(answers_are_bounded),
 		TEST(many_requests_share_one_moment),

@@ -151,16 +151,22 @@ static int link_prepare(struct reader_link *k, struct err *e)
 	return connection_finish(&k->c, k->end, e);
 }
 
-/* *ret_link is NULL if the namespace has no file, or its file is still being created. */
+static bool is_missing(const struct reader *r, const char *path)
+{
+	sqlite3_vfs *vfs = sqlite3_vfs_find(r->vfs);
+	int there = 0;
+
+	return vfs && vfs->xAccess(vfs, path, SQLITE_ACCESS_EXISTS, &there) == SQLITE_OK && !there;
+}
+
+/* *ret_link is NULL if the namespace has no file, or its file is being created or deleted. */
 static int link_open(struct reader *r, const char *path, struct reader_link **ret_link,
 		     struct err *e)
 {
-	sqlite3_vfs *vfs = sqlite3_vfs_find(r->vfs);
 	struct connection_options o = reader_connection_options(r, path);
-	int there = 0;
 
 	*ret_link = NULL;
-	if (vfs && vfs->xAccess(vfs, path, SQLITE_ACCESS_EXISTS, &there) == SQLITE_OK && !there)
+	if (is_missing(r, path))
 		return 0;
 	struct reader_link *k = calloc(1, sizeof *k);
 	if (!k || !(k->path = strdup(path))) {
@@ -172,7 +178,7 @@ static int link_open(struct reader *r, const char *path, struct reader_link **re
 		code = link_prepare(k, e);
 	if (code || !k->applied) {
 		link_free(k);
-		return code;
+		return code && is_missing(r, path) ? 0 : code;
 	}
 	*ret_link = k;
 	return 0;
