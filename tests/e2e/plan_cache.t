@@ -40,6 +40,11 @@ m 'CREATE DATABASE d1; CREATE DATABASE d2; CREATE TABLE d1.a(x INT); CREATE TABL
 is "$(m "$(printf "SELECT COLUMN_NAME FROM information_schema.COLUMNS WHERE TABLE_SCHEMA = '%s' AND TABLE_NAME = '%s';" \
 	d1 a d1 b d2 a d2 b d1 a d2 a)" | xargs)" 'x y z x z' 'each filter on information_schema gives its own rows'
 
+is "$(m "$(printf 'SET %s; SELECT id / 3, HOUR(FROM_UNIXTIME(id)), WEEK(MAKEDATE(2024, id)) FROM sbtest1 WHERE id = 1;' \
+	"time_zone = '+00:00'" "time_zone = '+02:00'" "time_zone = '+03:00'" 'div_precision_increment = 2' \
+	'default_week_format = 1')" | tr '\t' , | xargs)" '0.3333,0,0 0.3333,2,0 0.3333,3,0 0.33,3,0 0.33,3,1' \
+	'a plan is not used under other settings'
+
 m "CREATE DATABASE other; CREATE USER ann IDENTIFIED BY 'pw'; GRANT SELECT ON other.* TO ann"
 is "$(m 'SELECT id FROM main.sbtest1 WHERE id = 1')" 1 'the catalog and a plan are cached'
 like "$(mariadb --no-defaults --protocol=tcp -h 127.0.0.1 -P $((base + 3)) -u ann -ppw other \

@@ -114,6 +114,13 @@ is "$(as ann 'CALL far()')" hidden "a procedure has its definer's privileges in 
 like "$(as ann 'CALL plain()')" 'ERROR 1142' "one without a definer has its caller's"
 like "$(as boss 'CALL rise()')" "'own' is not an admin" "and an admin's call does not lend it the role"
 
+admin "USE shop; CREATE USER clerk IDENTIFIED BY 'pw'; GRANT SELECT ON * TO clerk;
+	CREATE SQL SECURITY INVOKER VIEW door AS SELECT * FROM secret; GRANT INSERT, UPDATE, DELETE ON door TO clerk"
+like "$(as clerk 'SELECT f()')" 'ERROR 1370' 'a function needs EXECUTE'
+for statement in 'INSERT INTO door(id) VALUES(9)' "UPDATE door SET v = 'x'" 'DELETE FROM door'; do
+	like "$(as clerk "$statement")" 'ERROR 1356' "a view with its caller's privileges needs them on its table: $statement"
+done
+
 admin "USE shop; CREATE USER caller IDENTIFIED BY 'pw'; GRANT EXECUTE ON * TO caller; CREATE TABLE log(n INT);
 	CREATE DEFINER = own PROCEDURE put() INSERT INTO log VALUES(1);
 	DELIMITER //

@@ -1,6 +1,7 @@
 /* The decoder of binary logs, on the recordings of tests/data/binlog and on single statements. */
 #include "common/file.h"
 #include "common/prng.h"
+#include "console/migrate/binlog/scalar.h"
 #include "console/migrate/binlog/statement.h"
 #include "tests/unit/binlog_kit.h"
 #include "tests/unit/seed.h"
@@ -57,6 +58,23 @@ static void rows_are_those_that_the_server_selects(void **state)
 		load(i, "rows");
 		assert_int_equal(rows.len, file.len);
 		assert_memory_equal(rows.data, file.data, file.len);
+	}
+}
+
+static void the_column_decides_whether_an_integer_has_a_sign(void **state)
+{
+	static const char *const largest[] = {
+		[1] = "255", "65535", "16777215", "4294967295", [8] = "18446744073709551615"};
+	const uint64_t ones = UINT64_MAX;
+
+	(void)state;
+	for (size_t bytes = 1; bytes <= sizeof ones; bytes++) {
+		for (int is_unsigned = 0; largest[bytes] && is_unsigned <= 1; is_unsigned++) {
+			struct rd r = rd_of(slice_of(&ones, bytes));
+			buf_clear(&rows);
+			binlog_put_integer(&r, bytes, is_unsigned, &rows);
+			assert_string_equal(buf_str(&rows), is_unsigned ? largest[bytes] : "-1");
+		}
 	}
 }
 
@@ -164,6 +182,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(rows_are_those_that_the_server_selects),
+		cmocka_unit_test(the_column_decides_whether_an_integer_has_a_sign),
 		cmocka_unit_test(a_transaction_without_an_end_is_rolled_back),
 		cmocka_unit_test(an_unknown_event_is_refused_unless_it_is_ignorable),
 		cmocka_unit_test(a_mutated_log_is_decoded_or_refused),

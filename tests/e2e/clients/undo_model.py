@@ -260,6 +260,18 @@ class Database:
             assert state() == before, f"{self.name}: {'; '.join(self.script)}\n{result}"
             totals["chained"] += 1
 
+    def moved_row(self):
+        """Few random histories give the changed row's key to another row."""
+        self.sql("DELETE FROM tree")
+        self.sql(f"INSERT INTO tree(uid, id, a) VALUES({next(self.uids)}, 1, 0), ({next(self.uids)}, 2, 3)")
+        self.sql("UPDATE tree SET a = 3 WHERE id = 1")
+        seq = self.position()
+        self.sql("UPDATE tree SET id = 5 WHERE id = 1")
+        self.sql("UPDATE tree SET id = 1 WHERE id = 2")
+        self.undo(seq, 0)
+        check(f"{self.name}: an undo follows a row whose key has changed",
+              self.sql("SELECT id, a FROM tree ORDER BY id"), [(1, 3), (5, 0)])
+
 
 def main(drover, ini, port, _, seed, rounds):
     cluster, totals = Cluster(drover, ini, port), collections.Counter()
@@ -269,6 +281,7 @@ def main(drover, ini, port, _, seed, rounds):
             database.round(totals)
         for _ in range(int(rounds) // (10 if source == "log" else 50)):
             database.chain(totals)
+        database.moved_row()
     check(f"SEED={seed} agrees with the model in {dict(totals)}",
           [kind for kind in ("undone", "conflicts", "blocked", "chained") if not totals[kind]], [])
 
