@@ -72,6 +72,7 @@ is "$(on_port "$other_port" "$zoned") $(on_server "SET wsrep_sync_wait = 1; $zon
 run d export "$URL/app" --check
 like "$out" 'ignore the time zone' 'so an export warns of that'
 export SCHEMA_TIME_ZONE=+00:00
+export SCHEMA_TIME_DIGITS=0 # they also diverge in the microseconds of a new column's CURRENT_TIMESTAMP
 
 : "${SEED:=$DEFAULT_SEED}"
 /usr/bin/python3 -B "$ROOT/tests/e2e/migration" "$DROVER" "$C/cluster.ini" "$base" "$SEED" "${KILLS:-20}" \

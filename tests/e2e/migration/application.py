@@ -176,8 +176,10 @@ def change_columns(run, rng):
     for name, *_ in run("SHOW COLUMNS FROM shifting LIKE 'extra%'")[1:]:
         run(f"ALTER TABLE shifting DROP {name}")
     run("SET time_zone = %s", os.environ.get("SCHEMA_TIME_ZONE", "+05:45"))
+    digits = os.environ.get("SCHEMA_TIME_DIGITS", "6")
     column = rng.choice(("TIMESTAMP NULL DEFAULT '2020-02-02 02:02:02'", "ENUM('x', 'y') NOT NULL",
-                         "DATETIME(6) DEFAULT CURRENT_TIMESTAMP(6)", "CHAR(3) CHARSET latin1 DEFAULT 'é'"))
+                         f"DATETIME({digits}) DEFAULT CURRENT_TIMESTAMP({digits})",
+                         "CHAR(3) CHARSET latin1 DEFAULT 'é'"))
     run(f"ALTER TABLE shifting ADD extra{rng.getrandbits(30)} {column} "
         f"{rng.choice(('FIRST', 'AFTER a', ''))}")
     run(f"ALTER TABLE shifting CHANGE a b {rng.choice(('BIGINT', 'INT UNSIGNED'))}, CHANGE b a INT")
