@@ -255,14 +255,19 @@ static int make_hub(struct cli *cli, struct err *e)
 	return rc;
 }
 
+void cli_disconnect(struct cli *cli)
+{
+	client_free(cli->client);
+	cli->client = NULL;
+}
+
 int cli_connect_to(struct cli *cli, const struct client_node *nodes, size_t n, uint32_t connections)
 {
 	int rc = make_hub(cli, &cli->err);
 
 	if (rc)
 		return rc;
-	client_free(cli->client);
-	cli->client = NULL;
+	cli_disconnect(cli);
 	struct client_options o = {
 		.hub = cli->hub,
 		.nodes = nodes,

@@ -22,6 +22,8 @@ int cli_number_within(const struct cli *cli, const char *name, int64_t least, in
 /* Makes hub and client for the cluster, as the user of cluster.ini, unless they exist. On failure
  * cli->err says why. Does not wait for any node to answer. */
 int cli_connect(struct cli *cli);
+/* Frees the client, so that the next cli_connect makes new connections. */
+void cli_disconnect(struct cli *cli);
 /* Reads a line from the terminal without echo. */
 int cli_read_hidden(char *ret_line, size_t size, struct err *e);
 /* Makes a client with more connections to each node, or for other addresses (stress --hosts). It

@@ -192,8 +192,7 @@ static void forget(struct cli *cli, uint32_t id)
 	struct cluster_conf *conf = cli->conf;
 	uint32_t n = 0;
 
-	client_free(cli->client);
-	cli->client = NULL;
+	cli_disconnect(cli);
 	for (uint32_t i = 0; i < conf->nodes_n; i++) {
 		if (conf->nodes[i].id != id)
 			conf->nodes[n++] = conf->nodes[i];

@@ -121,8 +121,7 @@ int members_learn(struct cli *cli, const json_t *members, bool *ret_more, struct
 	*ret_more = more;
 	if (more) {
 		/* Links look up keys in the configuration. */
-		client_free(cli->client);
-		cli->client = NULL;
+		cli_disconnect(cli);
 	}
 	members_merge(cli->conf, members);
 	return more ? connect_all(cli, e) : 0;

@@ -85,8 +85,7 @@ static pid_t runs_at(struct cli *cli, const struct conf_node *node, const char *
 		pid = (pid_t)json_field_int(status, "pid");
 	json_decref(status);
 	/* Disconnect, so that the next call uses the address in cluster.ini. */
-	client_free(cli->client);
-	cli->client = NULL;
+	cli_disconnect(cli);
 	return pid;
 }
 

@@ -227,8 +227,7 @@ static int run_sql(struct cli *cli)
 		code = code_of(&run, &e);
 	}
 	/* Also ends the requests that ^C left pending, so that this need not wait for them. */
-	client_free(cli->client);
-	cli->client = NULL;
+	cli_disconnect(cli);
 	requester_free(run.requester);
 	shell_done(&s);
 	return code;

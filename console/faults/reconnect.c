@@ -35,8 +35,7 @@ static int reconnect(struct cli *cli, const struct conf_node *node, struct err *
 		return rc;
 	fprintf(stderr, "%s is reconnected to network %s\n", node->name, node->network);
 	/* A connection that was forwarded to its old address would stay silent. */
-	client_free(cli->client);
-	cli->client = NULL;
+	cli_disconnect(cli);
 	await_answer(cli, node);
 	return 0;
 }

@@ -94,8 +94,7 @@ static int explain(struct cli *cli, const char *address, struct err *e)
 {
 	struct survey s;
 
-	client_free(cli->client);
-	cli->client = NULL;
+	cli_disconnect(cli);
 	if (survey_take(&s, cli, e))
 		return e->code;
 	if (check_port(&s, address, "native", e) == 0)
