@@ -23,6 +23,7 @@ DELETE FROM b WHERE at BETWEEN '2024-04-01' AND '2024-04-31'; SELECT @@warning_c
 DELETE FROM b WHERE at > '2024-06-01T00:00:00Z'; SELECT * FROM b => 2024-01-01 00:00:00
 SELECT at > '2030-01-01T09:30:00+0200', at < '2030-01-01T09:30:00+0200' FROM b => 0,1
 DELETE FROM b WHERE at > NOW() - INTERVAL '7 days' DAY; SELECT @@warning_count => 1
+CREATE VIEW dated AS SELECT * FROM b WHERE at <> ''; SELECT * FROM dated; SELECT @@warning_count => 1
 SET sql_mode = ''; DELETE FROM b WHERE at >= CONCAT('', '') => error 1292
 SQL
 run_is 0 'the checks only warn, as after an upgrade' d config set mysql_checks warn

@@ -149,12 +149,10 @@ static bool is_definition(const struct emit *m)
 	return m->views || m->view_names || m->in_rule || m->stored || m->locals || m->inlined;
 }
 
-/* A view that is being used. It still loads, since it fails only when it reads a row. */
-static bool is_checked_view(const struct emit *m)
+/* Is it in a view whose rows a statement reads? Defining or describing the view always works. */
+static bool is_read_view(const struct emit *m)
 {
-	const struct node_defaults *defaults = &m->c->session->variables->defaults;
-
-	return m->views && !m->view_names && !m->stored && defaults->mysql && defaults->rejects;
+	return m->views && !m->view_names && !m->types_only && !m->stored;
 }
 
 static bool is_write(const struct emit *m)
@@ -247,6 +245,7 @@ static struct typed fallback(struct emit *m, struct typed t, struct constant c, 
 static struct typed unreadable(struct emit *m, struct typed t, struct constant c, struct typed with,
 			       enum compare_use use)
 {
+	const struct node_defaults *defaults = &m->c->session->variables->defaults;
 	bool time = with.type.base == MY_TIME, rejects = is_always_error(m, c, time, use);
 	/* MySQL lets `starts <> ''` pass. */
 	bool strict =
@@ -255,8 +254,13 @@ static struct typed unreadable(struct emit *m, struct typed t, struct constant c
 
 	describe(c, with, true, &warning);
 	describe(c, with, strict, &e);
+	if (rejects && is_read_view(m) && defaults->mysql) {
+		if (defaults->rejects)
+			return fail_if_evaluated(m, t, m->strict ? &warning : &e);
+		emit_reject(m, e.detail.number, e.detail.state, "%s", e.text);
+	}
 	/* An equality finds at most zero dates, as the application may intend. */
-	if (use == USE_EQUAL && !m->c->session->variables->defaults.rejects) {
+	if (use == USE_EQUAL && !defaults->rejects) {
 		if (is_definition(m))
 			return t;
 		emit_warning(m, warning.detail.number, "%s", warning.text);
@@ -264,14 +268,12 @@ static struct typed unreadable(struct emit *m, struct typed t, struct constant c
 	}
 	if (strict && (c.origin != FROM_LITERAL || is_definition(m)))
 		return fail_if_evaluated(m, t, &e);
-	if (rejects && is_checked_view(m))
-		return fail_if_evaluated(m, t, m->strict ? &warning : &e);
 	if (is_definition(m))
 		return t;
 
 	if (strict || (rejects && is_write(m)))
 		emit_fail(m, e.detail.number, e.detail.state, "%s", e.text);
-	else if (rejects && m->c->session->variables->defaults.mysql)
+	else if (rejects && defaults->mysql)
 		emit_reject(m, e.detail.number, e.detail.state, "%s", e.text);
 	else
 		emit_warning(m, warning.detail.number, "%s", warning.text);

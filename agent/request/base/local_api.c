@@ -42,9 +42,9 @@ struct users *local_users(struct service *svc)
 
 const char *local_users_incomplete(struct service *svc)
 {
-	return loop_emptied(svc->loop) ? SERVICE_REJOINING
-		       " and does not know all users yet; try again, or use another node"
-				       : NULL;
+	if (!loop_emptied(svc->loop))
+		return NULL;
+	return SERVICE_REJOINING " and may lack this user; try again, or use another node";
 }
 
 struct sessions *local_sessions(struct service *svc)
