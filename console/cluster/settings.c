@@ -14,6 +14,7 @@
 #define SPREAD_MS 5000
 #define POLL_MS 50
 #define BYTES_MAX 65536
+#define CHECKS_LEVEL 5 /* the feature level that brought mysql_checks */
 
 static const json_t *report_of(const struct cluster_node *node)
 {
@@ -47,6 +48,19 @@ const json_t *settings_stored(const struct cluster_view *view, struct err *e)
 		err_set(e, ERR_UNSUPPORTED,
 			"cluster-wide settings need drover 0.3.0 on every node; upgrade first");
 	return stored;
+}
+
+bool settings_reject(const struct cluster_view *view)
+{
+	const struct cluster_node *leader = cluster_leader(view, 0);
+
+	if (!leader)
+		return true;
+	const char *checks =
+		json_field_text(settings_of(leader, "running"), "transactions.mysql_checks");
+	return json_field_int(json_object_get(leader->status, "features"), "level") >=
+		       CHECKS_LEVEL &&
+	       strcmp(checks, "warn") != 0;
 }
 
 static int validate(const struct cluster_view *view, const json_t *stored, json_t *changes,

@@ -13,6 +13,9 @@
 const json_t *settings_of(const struct cluster_node *node, const char *set);
 /* The newest stored values that any node knows. NULL: none reports them. */
 const json_t *settings_stored(const struct cluster_view *view, struct err *e);
+/* Does the cluster reject what 0.4.0 accepted? An upgraded one only warns until the operator sets
+ * mysql_checks = reject. Also true if its leader is not in the view. */
+bool settings_reject(const struct cluster_view *view);
 
 /* Validates the changes against each node that responds, stores all or none, and waits a few
  * seconds for those nodes to have them. A null removes a value. */

@@ -5,7 +5,7 @@
 #include "common/proto/incarnation.h"
 #include "common/proto/merge.h"
 #include "console/cli/cli.h"
-#include "console/cluster/cluster.h"
+#include "console/cluster/settings.h"
 #include "console/offline/queues.h"
 
 #include <strings.h>
@@ -24,7 +24,6 @@ static bool is_own(const struct sending *s, uint64_t ns, uint64_t origin)
 int send_prepare(struct cli *cli, struct sending *s, struct err *e)
 {
 	uint32_t leader = cluster_ask_leader(cli, 0, ASK_MS);
-	uint64_t ns = 0;
 	json_t *all, *one;
 	size_t i;
 
@@ -42,15 +41,16 @@ int send_prepare(struct cli *cli, struct sending *s, struct err *e)
 	{
 		if (strcasecmp(json_field_text(one, "name"), s->namespace) == 0 &&
 		    merge_is_enabled(json_field_text(one, "options")))
-			ns = json_field_count(one, "id");
+			s->ns = json_field_count(one, "id");
 	}
 	json_decref(all);
-	s->ns = s->trusts_namespace || is_own(s, ns, origin) ? ns : 0;
-	return ns ? 0
-		  : err_set(e, ERR_REFUSED,
-			    "there is no namespace %s with CONFLICTS = 'MERGE'; restore it, "
-			    "create it with its tables, or name another with --into",
-			    s->namespace);
+	if (!s->ns)
+		return err_set(e, ERR_REFUSED,
+			       "there is no namespace %s with CONFLICTS = 'MERGE'; restore it, "
+			       "create it with its tables, or name another with --into",
+			       s->namespace);
+	s->trusts_namespace |= is_own(s, s->ns, origin);
+	return 0;
 }
 
 /* At least one transaction. Replacements for unreadable ones go apart, and are not counted. */
@@ -75,7 +75,7 @@ static int send_batch(struct caller *k, const struct sending *s, struct slice ba
 		value_int(s->contents->node),
 		value_text(slice_str(s->node_name)),
 		value_int((int64_t)s->contents->queue),
-		value_int((int64_t)s->ns),
+		value_int(s->trusts_namespace ? (int64_t)s->ns : 0), /* 0: only if it is restored */
 		value_int((int64_t)clock_wall_us() + s->ahead_us),
 		value_blob(batch)};
 	const struct client_statement statement = {slice_str(MERGE_STATEMENT), params,
@@ -96,7 +96,31 @@ static int send_batch(struct caller *k, const struct sending *s, struct slice ba
 	return rc;
 }
 
-static int send_with(struct caller *k, struct sending *s, struct err *e)
+/* Release 0.4.0 merged into any namespace, so an upgraded cluster only warns. */
+static int trust_or_refuse(struct cli *cli, struct sending *s, struct err *e)
+{
+	static const char doubt[] =
+		"is neither the queue's namespace nor restored from a backup, so its data may "
+		"include some of these writes already, as after loading a dump";
+	struct cluster_view *view = cluster_look(cli, ASK_MS, e);
+
+	if (!view)
+		return e->code;
+	s->trusts_namespace = !settings_reject(view);
+	cluster_view_free(view);
+	if (!s->trusts_namespace)
+		return err_set(e, ERR_REFUSED,
+			       "%s %s; compare it with 'drover offline show', and add --from with "
+			       "the first transaction that it lacks",
+			       s->namespace, doubt);
+	fprintf(stderr,
+		"warning: %s %s; they are then repeated (with mysql_checks = reject, such a merge "
+		"needs --from)\n",
+		s->namespace, doubt);
+	return 0;
+}
+
+static int send_with(struct cli *cli, struct caller *k, struct sending *s, struct err *e)
 {
 	struct rd rest = rd_of(buf_slice(&s->contents->transactions));
 	size_t bytes_max = BATCH_BYTES;
@@ -111,14 +135,11 @@ static int send_with(struct caller *k, struct sending *s, struct err *e)
 		/* A batch needs all its rows unlocked at once. */
 		if (rc == ERR_LOCKED && (bytes_max /= 32))
 			continue;
-		if (rc == ERR_NOT_FOUND && !s->ns)
-			return err_set(
-				e, ERR_REFUSED,
-				"%s is neither the queue's namespace nor restored from a backup, "
-				"so its data may include some of these writes already, as after "
-				"loading a dump; compare it with 'drover offline show', and add "
-				"--from with the first transaction that it lacks",
-				s->namespace);
+		if (rc == ERR_NOT_FOUND && !s->trusts_namespace) {
+			if (trust_or_refuse(cli, s, e))
+				return e->code;
+			continue;
+		}
 		if (rc)
 			return rc;
 		uint64_t n = 0, merged = (uint64_t)result.last_rowid >> MERGE_COUNT_BITS;
@@ -142,7 +163,7 @@ int send_all(struct cli *cli, struct sending *s, struct err *e)
 
 	if (caller_new(&k, cli->client, e))
 		return e->code;
-	int rc = send_with(k, s, e);
+	int rc = send_with(cli, k, s, e);
 	caller_free(k);
 	return rc;
 }

@@ -17,13 +17,14 @@ struct sending {
 	const char *node_name, *namespace;
 	int64_t ahead_us; /* of the replica's clock */
 	bool is_live;
-	bool trusts_namespace; /* the user has said which transactions it lacks */
-	uint64_t ns;	       /* 0: only a restored namespace may take the queue */
+	bool trusts_namespace; /* otherwise only a restored one may take the queue */
+	uint64_t ns;
 	/* Transactions so far, also after a failure. */
 	uint64_t applied, listed, merged_before;
 };
 
-/* Sets `ns`. ERR_REFUSED: there is no such namespace, or it does not merge. */
+/* Sets `ns`, and trusts the queue's own namespace. ERR_REFUSED: there is no such namespace, or it
+ * does not merge. */
 int send_prepare(struct cli *cli, struct sending *s, struct err *e);
 int send_all(struct cli *cli, struct sending *s, struct err *e);
 

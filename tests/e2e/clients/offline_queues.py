@@ -3,6 +3,7 @@ import http.client
 import json
 import re
 import shutil
+import subprocess
 import sys
 from pathlib import Path
 
@@ -195,6 +196,13 @@ def dumped():
     check("--from lists the earlier transactions", merge("--file", COPY, "--into", "loaded", "--from", 3),
           (SALES - 2, 2, 0))
     check("so each sale counts once", stock("loaded"), 100 - SALES)
+    create("lenient")
+    cluster.run("config", "set", "mysql_checks=warn")
+    command = [cluster.drover, "-c", cluster.ini, "offline", "merge", "--file", COPY, "--into", "lenient"]
+    done = subprocess.run([*command, "--yes"], capture_output=True, text=True, timeout=240)
+    check("an upgraded cluster merges as 0.4.0 did, with a warning",
+          (done.returncode, "needs --from" in done.stderr, stock("lenient")), (0, True, 100 - SALES))
+    cluster.run("config", "set", "mysql_checks=reject")
 
 
 def removal():
