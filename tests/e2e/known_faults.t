@@ -53,4 +53,13 @@ expect_failure 'the planner converts literals when it prepares a statement' \
 	'an invalid literal fails in EXECUTE, not in PREPARE'
 expect_failure 'a subquery does not say that its column is a boolean' \
 	is "$(mysql "SELECT JSON_ARRAY((SELECT r > 0)) FROM main.rate")" '[true]' 'a comparison in a subquery is true in JSON'
+
+is "$(mysql "USE main; CREATE TABLE seat (id INT PRIMARY KEY, code INT UNIQUE); INSERT INTO seat VALUES (1, 7)")" '' \
+	'a row has a unique value'
+answer=$(mysql "USE main; BEGIN; SELECT id FROM seat;
+system mariadb --no-defaults -h 127.0.0.1 -P $((base + 3)) -u root main -e 'DELETE FROM seat'
+INSERT INTO seat VALUES (2, 7); DELETE FROM seat WHERE id = 2; SELECT COUNT(*) FROM seat")
+like "$answer" $'^1\n[01]$' 'a transaction uses that value after another has deleted the row'
+expect_failure "a transaction's rows are added to its snapshot under the unique index" \
+	is "$answer" $'1\n1' 'its snapshot still has the row'
 finish

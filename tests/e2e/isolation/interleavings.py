@@ -46,7 +46,7 @@ class Comparison:
             twin, tx = self.twins[name].run(statement.sql), model.open.get(name)
             if twin == WAIT:
                 return False
-            if not (statement.kind == 'read' and tx and model.hidden(tx.snapshot, tx.own)):
+            if not (statement.kind == 'read' and tx and model.ever_hidden(tx)):
                 require(same(got, twin), f'the same schedule on MariaDB gives {twin}')
                 self.counts['results confirmed by twins'] += statement.kind != 'control'
         return True

@@ -59,6 +59,11 @@ class Model:
         taken = self.unique(own.values())
         return {key: None for key, row in state.items() if key not in own and self.unique([row]) & taken}
 
+    def ever_hidden(self, tx):
+        """Such a row does not return when its value is free again (known_faults.t)."""
+        versions = [*(run.own for run in tx.runs), tx.own]
+        return {key: None for own in versions for key in self.hidden(tx.snapshot, own) if key not in tx.own}
+
     def overlay(self, state, own):
         return {key: row for key, row in (state | self.hidden(state, own) | own).items() if row}
 
@@ -170,7 +175,7 @@ class Model:
             return
         if tx.snapshot is None or tx.level == 'RC':
             tx.snapshot, tx.changed = self.committed, set()
-        run = self.evaluate(statement, tx.snapshot, tx.own)
+        run = self.evaluate(statement, tx.snapshot | self.ever_hidden(tx), tx.own)
         require(got == run.result, f'expected {run.result}')
         tx.reads.append(run)
         tx.read |= keys(run.found)
