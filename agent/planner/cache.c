@@ -111,6 +111,7 @@ static bool suits_param(const struct plan *d, uint64_t bit, const struct param *
 	       (!(d->bytes_params & bit) || params_suits_bytes(p)) &&
 	       (!(d->date_params & bit) || compare_suits_time(p, false)) &&
 	       (!(d->time_params & bit) || compare_suits_time(p, true)) &&
+	       !(d->stringless_params & bit && params_is_string(p)) &&
 	       !(d->zero_free_params & bit && params_is_text_with_zero(p));
 }
 

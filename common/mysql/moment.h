@@ -58,12 +58,15 @@ bool moment_is_misread(struct slice text, unsigned rules);
 /* What follows a date, which the readers ignore. */
 enum moment_suffix {
 	MOMENT_SUFFIX_NONE,
-	MOMENT_SUFFIX_OTHER, /* such as Z or +0000 */
+	MOMENT_SUFFIX_OTHER,  /* such as Z or +0000 */
+	MOMENT_SUFFIX_NUMBER, /* that is not zero, as in 09:30:00 +0100 */
 	/* It may change the time, as in 9:30 PM or 09:30:00+0100. To MySQL the string is no date.
 	 */
 	MOMENT_SUFFIX_SIGNIFICANT,
 };
 enum moment_suffix moment_suffix_of(struct slice text);
+/* Does more follow the time that the text begins with, as in 10.30.00 or "2 hours"? */
+bool moment_time_has_suffix(struct slice text);
 
 /* "2024-01-05 10:11:12.5" into MOMENT_TEXT_MAX bytes; the fraction has `digits` digits, or none if
  * that is 0. Returns the length. */

@@ -244,6 +244,13 @@ static int skip_parts(struct reader *r)
 	return parts;
 }
 
+static bool has_nonzero_digit(struct reader r)
+{
+	while (r.p < r.end && (*r.p < '1' || *r.p > '9'))
+		r.p++;
+	return r.p < r.end;
+}
+
 enum moment_suffix moment_suffix_of(struct slice text)
 {
 	struct slice local = moment_without_offset(text);
@@ -262,7 +269,7 @@ enum moment_suffix moment_suffix_of(struct slice text)
 	if (parts > 3 && parts < 6 && r.p > end_of_time)
 		return MOMENT_SUFFIX_SIGNIFICANT;
 	if (parts < 6 || r.p > end_of_time || (*r.p != '+' && *r.p != '-'))
-		return MOMENT_SUFFIX_OTHER;
+		return has_nonzero_digit(r) ? MOMENT_SUFFIX_NUMBER : MOMENT_SUFFIX_OTHER;
 	r.p++;
 	return take(&r, 4, NULL) ? MOMENT_SUFFIX_SIGNIFICANT : MOMENT_SUFFIX_OTHER;
 }
@@ -381,6 +388,30 @@ static bool read_time(struct slice text, unsigned rules, struct moment *ret)
 	}
 	take_fraction(&r, &m);
 	return finish_time(&m, hours, &m) && finish(&r, m, ret);
+}
+
+bool moment_time_has_suffix(struct slice text)
+{
+	struct reader r = {.p = text.p, .end = text.n ? text.p + text.n : text.p};
+	struct moment m;
+
+	if (read_time(text, MOMENT_REVISED, &m) && m.date)
+		return moment_suffix_of(text) != MOMENT_SUFFIX_NONE;
+	skip_blanks(&r);
+	r.p += r.p < r.end && *r.p == '-';
+	take_long(&r);
+	skip_blanks(&r);
+	take_long(&r); /* the hours after a number of days */
+	for (int i = 0; i < 2 && at_colon(&r); i++) {
+		r.p++;
+		take_long(&r);
+	}
+	if (r.p < r.end && *r.p == '.') {
+		r.p++;
+		take_long(&r);
+	}
+	skip_blanks(&r);
+	return r.p < r.end;
 }
 
 void moment_drop_date(struct moment *m)

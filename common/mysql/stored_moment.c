@@ -57,11 +57,13 @@ static bool read_date(struct value in, bool number, const struct my_type *t, con
 {
 	if (in.type == VALUE_TEXT && !number) {
 		struct slice local = moment_without_offset(in.s);
+		enum moment_suffix suffix =
+			t->corrected ? moment_suffix_of(in.s) : MOMENT_SUFFIX_NONE;
 		if (!moment_read_by(t->legacy ? local : in.s, rules_of(t), ret) ||
-		    (t->corrected && moment_suffix_of(in.s) == MOMENT_SUFFIX_SIGNIFICANT))
+		    suffix == MOMENT_SUFFIX_SIGNIFICANT)
 			return false;
 		/* What was read is kept, in case the value is stored anyway. */
-		if (!is_clean(t->legacy ? in.s : local))
+		if (!is_clean(t->legacy ? in.s : local) || suffix == MOMENT_SUFFIX_NUMBER)
 			stored_wrong(f, 1292, kind);
 		return true;
 	}
@@ -100,7 +102,8 @@ static bool read_time(struct value in, bool number, const struct my_type *t, str
 	if (in.type == VALUE_TEXT && !number) {
 		if (!moment_read_by(in.s, rules_of(t) | MOMENT_TIME, ret))
 			return false;
-		if (!is_clean(in.s) || (is_date(in.s) && !(t->revised && ret->date)))
+		if (!is_clean(in.s) || (is_date(in.s) && !(t->revised && ret->date)) ||
+		    (t->corrected && moment_time_has_suffix(in.s)))
 			stored_wrong(f, 1292, "time");
 		moment_drop_date(ret);
 		if (was_cut(in.s, ret)) {

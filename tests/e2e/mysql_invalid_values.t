@@ -24,6 +24,7 @@ DELETE FROM b WHERE at > '2024-06-01T00:00:00Z'; SELECT * FROM b => 2024-01-01 0
 SELECT at > '2030-01-01T09:30:00+0200', at < '2030-01-01T09:30:00+0200' FROM b => 0,1
 DELETE FROM b WHERE at > NOW() - INTERVAL '7 days' DAY; SELECT @@warning_count => 1
 CREATE VIEW dated AS SELECT * FROM b WHERE at <> ''; SELECT * FROM dated; SELECT @@warning_count => 1
+PREPARE s FROM 'UPDATE b SET at = at WHERE ABS(?) > 5'; SET @v = 'null'; EXECUTE s USING @v; SELECT @@warning_count => 1
 SET sql_mode = ''; DELETE FROM b WHERE at >= CONCAT('', '') => error 1292
 SQL
 run_is 0 'the checks only warn, as after an upgrade' d config set mysql_checks warn

@@ -122,9 +122,11 @@ static int check_effect(struct mysql_session *s, const char *name, const struct 
 		return 0;
 	bool of_client = strcasecmp(plain, "max_join_size") == 0 &&
 			 also_sets(&s->run.d, "@@sql_safe_updates");
-	if (verdict == IGNORED_FAILS && s->variables.defaults.rejects && !of_client &&
-	    !may_restore_settings(s))
-		return ERR_REFUSED;
+	if (verdict == IGNORED_FAILS && !of_client && !may_restore_settings(s)) {
+		if (s->variables.defaults.rejects)
+			return ERR_REFUSED;
+		err_wrap(e, "an error with mysql_checks = reject");
+	}
 	warnings_add(&s->warnings, WARNING_WARNING, 1235, slice_str(e->text));
 	return 0;
 }

@@ -5,10 +5,14 @@
 #include <math.h>
 #include <string.h>
 
+bool params_is_string(const struct param *p)
+{
+	return p->value.type == VALUE_TEXT && (p->type & 0xff) != TYPE_NEWDECIMAL;
+}
+
 bool params_suits_text(const struct param *p)
 {
-	return p->value.type == VALUE_NULL ||
-	       (p->value.type == VALUE_TEXT && (p->type & 0xff) != TYPE_NEWDECIMAL);
+	return p->value.type == VALUE_NULL || params_is_string(p);
 }
 
 bool params_suits_number(const struct param *p)

@@ -15,6 +15,7 @@ struct param {
 	char text[PARAM_TEXT_MAX];
 };
 
+bool params_is_string(const struct param *p);
 /* Does SQLite compare it as MySQL does, with a text or with a number? NULL suits both. */
 bool params_suits_text(const struct param *p);
 bool params_suits_number(const struct param *p);

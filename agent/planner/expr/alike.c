@@ -114,7 +114,7 @@ static struct alike with_parameters(struct emit *m, struct alike a)
 	}
 	if (any && my_type_moment(others.type) && a.all.type.base == MY_UNKNOWN)
 		a.all = typed_common(others, collate_text(m));
-	if (!any || !(a.compares || my_type_number(others.type)))
+	if (!any || (my_type_moment(others.type) && !a.compares))
 		return a;
 	a.all = others;
 	for (struct alike_part *p = a.first; p; p = p->next) {

@@ -70,7 +70,7 @@ static enum defect defect_of_time(struct constant c)
 	struct stored_fault fault = {0};
 	struct buf space;
 
-	type.revised = true;
+	type.revised = type.corrected = true;
 	buf_init(&space, MOMENT_TEXT_MAX);
 	stored_value(&type, value_text(c.text), c.number, &space, &fault);
 	buf_done(&space);
@@ -263,7 +263,10 @@ static struct typed unreadable(struct emit *m, struct typed t, struct constant c
 	if (use == USE_EQUAL && !defaults->rejects) {
 		if (is_definition(m))
 			return t;
-		emit_warning(m, warning.detail.number, "%s", warning.text);
+		if (strict || (rejects && (is_write(m) || defaults->mysql)))
+			emit_reject(m, warning.detail.number, e.detail.state, "%s", warning.text);
+		else
+			emit_warning(m, warning.detail.number, "%s", warning.text);
 		return fallback(m, t, c, time, use);
 	}
 	if (strict && (c.origin != FROM_LITERAL || is_definition(m)))

@@ -4,6 +4,7 @@
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/constant.h"
+#include "agent/planner/expr/parameter.h"
 #include "agent/planner/expr/times.h"
 #include "common/mysql/number.h"
 
@@ -121,7 +122,7 @@ struct typed convert_to_number(struct emit *m, struct typed t)
 		r.type.scale = t.type.scale;
 		r.marked = true;
 	} else {
-		r = convert_to_argument(m, t);
+		r = convert_to_argument(m, parameter_as_number(m, t));
 	}
 	r.not_null = t.not_null;
 	r.plain = r.literal = r.small = false;
@@ -176,7 +177,7 @@ struct typed convert_to_json(struct emit *m, struct typed t)
 
 struct typed convert_to_truth(struct emit *m, struct typed t)
 {
-	const struct term *term = t.term;
+	const struct term *term = parameter_as_number(m, t).term;
 
 	/* '00:00:01' begins with 0 and is true all the same. */
 	if (t.hex || t.digits || my_type_moment(t.type) || typed_is_choice(t) ||

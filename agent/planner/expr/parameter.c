@@ -1,6 +1,7 @@
 #include "agent/planner/expr/parameter.h"
 
 #include "agent/planner/context/param.h"
+#include "agent/planner/expr/call/argument.h"
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/lift.h"
@@ -92,6 +93,49 @@ struct typed parameter_resolve(struct emit *m, const struct ast *x)
 	return t;
 }
 
+/* NULL: the statement is only being prepared. */
+static const struct param *param_of(const struct emit *m, const struct ast *x)
+{
+	const struct plan_session *s = m->c->session;
+
+	return x->number < s->params_n ? &s->params[x->number] : NULL;
+}
+
+static bool is_untyped(const struct emit *m, struct typed t)
+{
+	return t.param && t.plain && t.node && t.node->kind == AST_PARAM && !lift_is(t.node) &&
+	       !m->plain;
+}
+
+struct typed parameter_passed(struct emit *m, struct typed t)
+{
+	if (!is_untyped(m, t))
+		return t;
+
+	const struct param *p = param_of(m, t.node);
+	if (!p || !params_is_string(p)) {
+		m->d->stringless_params |= plan_param_bit(t.node->number);
+		return t;
+	}
+	m->d->text_params |= plan_param_bit(t.node->number);
+	struct typed string = typed_with(collate_text(m), t.term);
+	string.node = t.node;
+	return string;
+}
+
+struct typed parameter_as_number(struct emit *m, struct typed t)
+{
+	if (!is_untyped(m, t) || !m->strict)
+		return t;
+
+	const struct param *p = param_of(m, t.node);
+	m->d->number_params |= plan_param_bit(t.node->number);
+	if (!p || params_suits_number(p))
+		return t;
+	m->d->uncacheable = true;
+	return argument_require(m, t, "number");
+}
+
 /* It is a number, or bytes. */
 static struct typed beside_text(struct emit *m, const struct param *p, struct typed t)
 {
@@ -107,7 +151,6 @@ static struct typed beside_text(struct emit *m, const struct param *p, struct ty
 
 struct typed parameter_beside(struct emit *m, struct typed t, struct typed with)
 {
-	const struct plan_session *s = m->c->session;
 	const struct ast *x = t.node;
 
 	/* SQLite's tables hold values as they were sent. */
@@ -115,7 +158,7 @@ struct typed parameter_beside(struct emit *m, struct typed t, struct typed with)
 	    (with.column && with.column->flags & MY_FREE && !typed_is_number(with)))
 		return t;
 
-	const struct param *p = x->number < s->params_n ? &s->params[x->number] : NULL;
+	const struct param *p = param_of(m, x);
 	if (typed_is_text(with)) {
 		m->d->text_params |= plan_param_bit(x->number);
 		if (!p || params_suits_text(p))
@@ -149,14 +192,12 @@ struct typed parameter_beside(struct emit *m, struct typed t, struct typed with)
 struct typed parameter_operand(struct emit *m, const struct ast *x, struct typed t,
 			       struct typed with)
 {
-	const struct plan_session *s = m->c->session;
-
 	if (x->kind != AST_PARAM || emit_is_legacy(m) || !(t.param || typed_is_text(t)) ||
 	    !(my_type_whole(with.type) || with.type.base == MY_DECIMAL) ||
 	    (with.column && with.column->flags & MY_FREE))
 		return t;
 
-	const struct param *p = x->number < s->params_n ? &s->params[x->number] : NULL;
+	const struct param *p = param_of(m, x);
 	m->d->sum_params |= plan_param_bit(x->number);
 	if (t.param && !is_returned(m) && (!p || params_suits_sum(p)))
 		return VALUE(m, t, "(%+0)", t);
@@ -169,7 +210,8 @@ struct typed parameter_operand(struct emit *m, const struct ast *x, struct typed
 	decimal_read(p->value.s, &d);
 	exact.type.length = DECIMAL_PARAM_DIGITS;
 	exact.type.scale = (uint8_t)(d.scale < DECIMAL_PARAM_SCALE ? d.scale : DECIMAL_PARAM_SCALE);
-	exact.loose = (p->type & 0xff) != TYPE_NEWDECIMAL;
+	exact.loose = (p->type & 0xff) != TYPE_NEWDECIMAL &&
+		      !(params_suits_sum(p) && my_type_whole(with.type));
 	m->warns = true;
 	return VALUE(m, exact, "my_as_decimal(%,%,%%)", t, exact.type.length, exact.type.scale,
 		     m->strict ? ",1" : "");
@@ -178,11 +220,9 @@ struct typed parameter_operand(struct emit *m, const struct ast *x, struct typed
 /* The parameter's string; "0" if it has another value. */
 static struct slice text_of(const struct emit *m, const struct ast *x)
 {
-	const struct plan_session *s = m->c->session;
+	const struct param *p = param_of(m, x);
 
-	return x->number < s->params_n && s->params[x->number].value.type == VALUE_TEXT
-		       ? s->params[x->number].value.s
-		       : slice_str("0");
+	return p && p->value.type == VALUE_TEXT ? p->value.s : slice_str("0");
 }
 
 struct typed parameter_chosen(struct emit *m, struct typed t, struct typed with)
@@ -190,10 +230,10 @@ struct typed parameter_chosen(struct emit *m, struct typed t, struct typed with)
 	struct slice text = text_of(m, t.node);
 
 	if (!my_type_number(with.type))
-		return t;
+		return parameter_passed(m, t);
 	if (!text.n || number_length(text) != text.n) {
 		m->d->uncacheable = true;
-		return t;
+		return parameter_passed(m, t);
 	}
 	t = parameter_operand(m, t.node, t, typed_of(MY_DECIMAL));
 	t.loose = false;

@@ -10,6 +10,11 @@
 #include "agent/planner/expr/resolve.h"
 
 struct typed parameter_resolve(struct emit *m, const struct ast *x);
+/* Gives a string parameter its type where NULLIF, COALESCE or a subquery passes it on. Whatever
+ * uses their result would otherwise compare it with dates and numbers without converting it. */
+struct typed parameter_passed(struct emit *m, struct typed t);
+/* In a strict write, a parameter that is calculated with must be a number. */
+struct typed parameter_as_number(struct emit *m, struct typed t);
 /* Resolves `t` for a comparison with `with`, if it is a parameter. */
 struct typed parameter_beside(struct emit *m, struct typed t, struct typed with);
 /* The same among the results of IF, CASE and COALESCE. A string that is no number stays one. */

@@ -4,6 +4,7 @@
 #include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
+#include "agent/planner/expr/parameter.h"
 #include "agent/planner/query/select.h"
 #include "agent/planner/query/union.h"
 #include "common/mysql/number.h"
@@ -350,7 +351,7 @@ static void add_expression(struct select *s, const struct ast *item, struct slic
 
 	if (key != UINT32_MAX) /* it is no aggregate, and has its columns as the rows do */
 		s->scope.grouped = NULL;
-	struct typed t = resolve(s->m, x);
+	struct typed t = parameter_passed(s->m, resolve(s->m, x));
 	s->scope.grouped = grouped;
 	if (item->kind == AST_COLUMN && t.column && t.column->keeps_name)
 		name = emit_keep(s->m, t.column->name);

@@ -12,7 +12,7 @@
 #define YEAR_10000 99991231235960.0
 
 /* Returns whether the statement goes on. */
-static bool complain(sqlite3_context *c, sqlite3_value *v, sqlite3_value *fails)
+static bool complain(sqlite3_context *c, sqlite3_value *v, sqlite3_value *fails, const char *hint)
 {
 	const char *type = sqlite3_user_data(c);
 	char space[NUMBER_TEXT_MAX];
@@ -22,14 +22,14 @@ static bool complain(sqlite3_context *c, sqlite3_value *v, sqlite3_value *fails)
 	if (sqlite3_value_int(fails))
 		result_error(c, 1292, "22007", INCORRECT, type, shown, (const char *)text.p);
 	else
-		warned_add(1292, INCORRECT, type, shown, (const char *)text.p);
+		warned_add(1292, INCORRECT "%s", type, shown, (const char *)text.p, hint);
 	return !sqlite3_value_int(fails);
 }
 
 static void check(sqlite3_context *c, sqlite3_value **values, bool (*is_valid)(sqlite3_value *v))
 {
 	if (sqlite3_value_type(values[0]) != SQLITE_TEXT || is_valid(values[0]) ||
-	    complain(c, values[0], values[1]))
+	    complain(c, values[0], values[1], " (an error with mysql_checks = reject)"))
 		sqlite3_result_value(c, values[0]);
 }
 
@@ -49,14 +49,16 @@ static bool is_date(sqlite3_value *v)
 {
 	struct moment m;
 
-	return argument_date(v, &m) || argument_any(v, &m);
+	return argument_date(v, &m) ||
+	       (argument_any(v, &m) && slice_has(argument_text(v, NULL), ":"));
 }
 
 static bool is_time(sqlite3_value *v)
 {
 	struct moment m;
 
-	return argument_time(v, &m) || argument_date(v, &m);
+	return (argument_time(v, &m) && !moment_time_has_suffix(argument_text(v, NULL))) ||
+	       argument_date(v, &m);
 }
 
 static void checked_number(sqlite3_context *c, int n, sqlite3_value **values)
@@ -105,7 +107,7 @@ static void date_bound(sqlite3_context *c, int n, sqlite3_value **values)
 	}
 	double digits =
 		argument_double(values[0]) * (sqlite3_value_int(values[1]) ? 1 : TIME_DIGITS);
-	if ((digits < YEAR_1000 || digits >= YEAR_10000) && !complain(c, values[0], values[2]))
+	if ((digits < YEAR_1000 || digits >= YEAR_10000) && !complain(c, values[0], values[2], ""))
 		return;
 	m = last_before(digits);
 	m.digits = 6;

@@ -21,7 +21,8 @@ DATES = ['2024-02-29', '2024-2-9', '2024/02/29', '2024.02.29', '20240229', '24-0
          'Thu, 29 Feb 2024 09:30:00 GMT', 'Invalid Date', 'NaN-NaN-NaN', '2024-02-29 09:30',
          '2024-02-29T09:30', '2024-02-29 09:30:00', '2024-02-29T09:30:00', '2024-02-29T09:30:00Z',
          '2024-02-29T09:30:00.000Z', '2024-02-29T09:30:00.250', '2024-02-29T10:30:00+01:00',
-         '2024-02-29T10:30:00+0100', '2024-02-29 09:30:00 UTC', '2024-02-29 9:30 PM', '2024-02-29 23:59:59',
+         '2024-02-29T10:30:00+0100', '2024-02-29 10:30:00 +0100',
+         '2024-02-29 09:30:00 UTC', '2024-02-29 9:30 PM', '2024-02-29 23:59:59',
          '2024-02-29 24:00:00', '2023-02-29', '2024-04-31', '2024-13-01', '2024-00-00', '0000-00-00',
          '0000-00-00 00:00:00', '0001-01-01', '1969-12-31', '9999-12-31', '10000-01-01', '1709199000',
          1709199000, 1709199000000, 20240229]
@@ -29,7 +30,7 @@ CLEAN_DATES = [None, '1999-12-31', '2024-02-09', '2024-02-29', '2024-2-9', '2024
                '2031-01-01', '2024-02-29 09:30', '2024-02-29 09:30:00', '2024-02-29T09:30:00',
                '2024-02-29T09:30:00.250']
 TIMES = ['09:30', '9:30', '09:30:00', '09:30:00.250', '0930', '9', '9.30', '9:30 PM', '9pm', '09:30:00Z',
-         '24:00', '25:61', '-01:00', '999:00:00', '--:--', '2024-02-29T09:30:00', 930]
+         '24:00', '25:61', '09.30.00', '9,30', '-01:00', '999:00:00', '--:--', '2024-02-29T09:30:00', 930]
 STRINGS = ['red', 'RED', 'red ', ' red', 'rouge', 'red,green', 'green,red', 'red, green', 'red,', '2', '7',
            "O'Neil", 'a\\b', '50%', 'é', '😀', 'a\r\nb', 'abcdefgh', 'abcdefghi', 'abcdefgh   ', 2, 1.5]
 DOCUMENTS = ['{}', '[]', '{"a": 1}', '{a: 1}', "{'a': 1}", '[1, 2,]', '"red"', 'red', '1.5']
@@ -60,6 +61,9 @@ STRICT = 'STRICT_TRANS_TABLES,NO_ZERO_IN_DATE,NO_ZERO_DATE,ERROR_FOR_DIVISION_BY
 MODES = [STRICT, STRICT, 'STRICT_TRANS_TABLES', '']
 SIGNS = ['=', '=', '<>', '<', '<=', '>', '>=', '<=>']
 CALLS = ["DATE '2024-03-01' - INTERVAL {} DAY", 'FROM_UNIXTIME({})', 'DATE({})', 'CAST({} AS DATETIME)']
+# These pass a value on, or calculate with it. They get parameters, whose type the planner may not know.
+PASSERS = ["NULLIF({}, '')", 'COALESCE({}, NULL)', 'IF(id > 0, {}, NULL)', '(SELECT {})']
+CALCULATIONS = ['ABS({})', 'FLOOR({})', '-{}', 'IF({}, 1, 0)']
 ROWS = 6
 
 
@@ -195,7 +199,15 @@ class Forms:
         if form < .46 and self.columns[name][0].sent is DATES:
             value = self.dice.choice([value for value in ANY if not re.search(r'\d', str(value))])
             return clause(f'{name} {sign} {self.dice.choice(CALLS)}', Value(value))
-        return clause(f'{name} {sign} {{}}', self.compared(name, sign))
+        value = self.compared(name, sign)
+        if form < .6 and self.is_checked(name, value):
+            return clause(f'{name} {sign} {self.dice.choice(PASSERS)}', value)
+        return clause(f'{name} {sign} {{}}', value)
+
+    def is_checked(self, name, value):
+        # "A query that compares a date with a computed string that is none"
+        return (name in ('whole', 'exact', 'days', 'instants') and isinstance(value.value, str) and
+                self.prepared and self.writes and self.mode == STRICT)
 
     def insert(self, name):
         verb = self.dice.choice(['INSERT', 'INSERT', 'INSERT', 'INSERT IGNORE', 'REPLACE'])
@@ -225,6 +237,9 @@ class Forms:
             return clause(f'DELETE {ignore}FROM t0 WHERE {{}}', self.condition())
         if form < .45:
             return clause(f'UPDATE {ignore}t0 SET n = 1 WHERE {{}}', self.condition())
+        if form < .5 and self.prepared and self.mode:
+            value = Value(self.dice.choice([value for value in ANY + NUMBERS if isinstance(value, str)]))
+            return clause(f'UPDATE t0 SET n = {self.dice.choice(CALCULATIONS)}', value)
         if form < .65:
             return clause(f'UPDATE {ignore}t0 SET {name} = {{}}{{}}', self.assigned(name),
                           optional(' WHERE id < 3'))
