@@ -113,6 +113,8 @@ struct typed compare_pair(struct emit *m, unsigned word, struct typed a, struct 
 	b = to_comparable(m, b, a);
 	if (use == USE_OTHER)
 		b = compare_require_number(m, b, a);
+	if (my_type_number(b.type)) /* `? = 0 OR n = ?` must not hold for 'undefined' */
+		a = parameter_as_number(m, a);
 
 	struct typed t = typed_truth(word == S_NULL_SAFE || (a.not_null && b.not_null));
 	const char *sign = compare_sign(word);
@@ -191,8 +193,9 @@ static struct typed shared(struct emit *m, struct typed left, struct operands li
 /* A parameter before BETWEEN or IN takes its type from a column after it. */
 static struct typed searched(struct emit *m, struct typed t, struct operands list)
 {
-	return list.n && list.of[0].node->kind == AST_COLUMN ? parameter_beside(m, t, list.of[0])
-							     : t;
+	if (list.n && list.of[0].node->kind == AST_COLUMN)
+		return parameter_beside(m, t, list.of[0]);
+	return list.n && my_type_number(list.of[0].type) ? parameter_as_number(m, t) : t;
 }
 
 static unsigned way_bit(struct typed left, struct typed right)
