@@ -112,9 +112,7 @@ static struct alike with_parameters(struct emit *m, struct alike a)
 		any |= is_parameter(p->value);
 		others = is_parameter(p->value) ? others : common(m, others, p->value);
 	}
-	if (any && my_type_moment(others.type) && a.all.type.base == MY_UNKNOWN)
-		a.all = typed_common(others, collate_text(m));
-	if (!any || (my_type_moment(others.type) && !a.compares))
+	if (!any)
 		return a;
 	a.all = others;
 	for (struct alike_part *p = a.first; p; p = p->next) {

@@ -106,6 +106,8 @@ struct typed compare_pair(struct emit *m, unsigned word, struct typed a, struct 
 
 	enum compare_use use = word == S_EQ || word == S_NULL_SAFE ? USE_EQUAL : USE_OTHER;
 	bool given_null = typed_is_null(b);
+	a = parameter_extreme(m, a, b.type);
+	b = parameter_extreme(m, b, a.type);
 	b = compare_check(m, b, a, use);
 	if (word == S_NULL_SAFE && typed_is_null(b) && !given_null) /* it equals nothing */
 		return VALUE(m, typed_truth(true), "ifnull(%,0)", b);
@@ -212,8 +214,18 @@ static struct typed deciding(struct typed first, struct typed next)
 	return typed_is_null(first) ? next : first;
 }
 
+static bool has_number(struct operands list)
+{
+	bool any = false;
+
+	for (uint32_t i = 0; i < list.n; i++)
+		any |= my_type_number(list.of[i].type);
+	return any;
+}
+
 /* Numbers and dates have several stored forms. Unless the others are constants, which take the form
- * of `t`, each pair is compared on its own. */
+ * of `t`, each pair is compared on its own. So is a parameter, which SQLite converts for a numeric
+ * column only in a pair. */
 static bool needs_pairs(struct typed t, struct operands others)
 {
 	bool constants = true;
@@ -221,7 +233,8 @@ static bool needs_pairs(struct typed t, struct operands others)
 	for (uint32_t i = 0; i < others.n; i++)
 		constants &= is_constant(others.of[i].node) && !others.of[i].incomparable;
 	return !constants && others.n <= PAIRS_FEW &&
-	       (my_type_moment(t.type) || (my_type_number(t.type) && !t.quotient)) &&
+	       (my_type_moment(t.type) || (my_type_number(t.type) && !t.quotient) ||
+		(t.param && has_number(others))) &&
 	       resolve_repeats(t.node);
 }
 
@@ -229,8 +242,11 @@ static bool needs_pairs(struct typed t, struct operands others)
 static void check_list(struct emit *m, struct typed *value, struct operands list, bool is_range)
 {
 	enum compare_use use = list.n == 1 ? USE_EQUAL : USE_LIST;
+	bool counts = value->param && has_number(list);
 
 	for (uint32_t i = 0; i < list.n; i++) {
+		list.of[i] = counts ? parameter_to_number(m, list.of[i])
+				    : parameter_extreme(m, list.of[i], value->type);
 		list.of[i] = compare_check(m, list.of[i], *value, use);
 		*value = compare_check(m, *value, list.of[i], use);
 		if (is_range)

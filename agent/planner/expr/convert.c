@@ -218,6 +218,7 @@ struct typed convert_for_column(struct emit *m, struct typed t, const struct my_
 	bool text = column->base >= MY_CHAR && column->base != MY_ENUM && column->base != MY_SET;
 	bool number = my_type_number(*column), whole = my_type_whole(*column);
 
+	t = parameter_extreme(m, t, *column);
 	if (my_type_number(t.type) && t.type.base != MY_BIT && text) {
 		if (t.type.base == MY_DOUBLE && !t.column)
 			t.type.scale = MY_SCALE_NONE;

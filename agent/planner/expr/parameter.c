@@ -2,6 +2,7 @@
 
 #include "agent/planner/context/param.h"
 #include "agent/planner/expr/call/argument.h"
+#include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
 #include "agent/planner/expr/lift.h"
@@ -136,6 +137,38 @@ struct typed parameter_as_number(struct emit *m, struct typed t)
 	return argument_require(m, t, "number");
 }
 
+struct typed parameter_to_number(struct emit *m, struct typed t)
+{
+	if (!is_untyped(m, t))
+		return t;
+
+	struct typed number =
+		VALUE(m, typed_any_number(), "my_number(%)", parameter_as_number(m, t));
+	number.node = t.node;
+	return number;
+}
+
+static struct typed resolve_to_number(struct emit *m, const struct ast *x)
+{
+	return parameter_to_number(m, resolve(m, x));
+}
+
+struct typed parameter_extreme(struct emit *m, struct typed t, struct my_type with)
+{
+	const struct ast *x = t.node;
+
+	if (!x || x->kind != AST_CALL || !my_type_number(with) || my_type_number(t.type) ||
+	    m->plain || !call_is(x, "LEAST GREATEST"))
+		return t;
+	for (const struct ast *a = x->first; a; a = a->next)
+		if (a->kind != AST_PARAM)
+			return t;
+	t = VALUE(m, typed_any_number(), call_is(x, "LEAST") ? "my_least(%)" : "my_greatest(%)",
+		  call_arguments(m, x, resolve_to_number));
+	t.node = x;
+	return t;
+}
+
 /* It is a number, or bytes. */
 static struct typed beside_text(struct emit *m, const struct param *p, struct typed t)
 {
@@ -225,10 +258,33 @@ static struct slice text_of(const struct emit *m, const struct ast *x)
 	return p && p->value.type == VALUE_TEXT ? p->value.s : slice_str("0");
 }
 
+/* A time of day is not lost beside a DATE. What a write assigns can stay a string, which its column
+ * converts, so that the plan serves all values. */
+static struct typed chosen_date(struct emit *m, struct typed t, struct typed with)
+{
+	struct typed date = typed_result(with);
+	struct slice text = text_of(m, t.node);
+
+	if (with.type.base == MY_TIME || emit_is_legacy(m) ||
+	    (m->d->kind != PLAN_READ && !scope_in_condition(m)))
+		return typed_with(collate_text(m), t.term);
+	m->d->uncacheable = true;
+	date.not_null = false;
+	if (slice_has(text, ":")) {
+		date.type.base = MY_DATETIME;
+		date.type.scale = slice_has(text, ".") ? 6 : date.type.scale;
+	}
+	return typed_with(date, clock_as(m, clock_argument(m, t, false), date.type));
+}
+
 struct typed parameter_chosen(struct emit *m, struct typed t, struct typed with)
 {
 	struct slice text = text_of(m, t.node);
 
+	if (with.type.base == MY_JSON) /* a string would make the others strings too */
+		return t;
+	if (my_type_moment(with.type))
+		return chosen_date(m, t, with);
 	if (!my_type_number(with.type))
 		return parameter_passed(m, t);
 	if (!text.n || number_length(text) != text.n) {

@@ -15,6 +15,10 @@ struct typed parameter_resolve(struct emit *m, const struct ast *x);
 struct typed parameter_passed(struct emit *m, struct typed t);
 /* In a strict write, a parameter that is calculated with must be a number. */
 struct typed parameter_as_number(struct emit *m, struct typed t);
+/* Converts a parameter that is compared with another one beside a number. */
+struct typed parameter_to_number(struct emit *m, struct typed t);
+/* LEAST(?, ?) and GREATEST(?, ?) compare numbers if their result meets one. */
+struct typed parameter_extreme(struct emit *m, struct typed t, struct my_type with);
 /* Resolves `t` for a comparison with `with`, if it is a parameter. */
 struct typed parameter_beside(struct emit *m, struct typed t, struct typed with);
 /* The same among the results of IF, CASE and COALESCE. A string that is no number stays one. */
