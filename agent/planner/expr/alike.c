@@ -101,8 +101,7 @@ static struct typed compared(const struct emit *m, const struct alike *a)
 	return number && !string && typed_is_text(a->all) ? typed_of(MY_DOUBLE) : a->all;
 }
 
-/* Parameters follow the other values. Beside dates they are strings, which a comparison converts.
- */
+/* Parameters follow the other values. */
 static struct alike with_parameters(struct emit *m, struct alike a)
 {
 	struct typed others = typed_of(MY_NULL);

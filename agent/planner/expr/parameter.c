@@ -150,7 +150,9 @@ struct typed parameter_to_number(struct emit *m, struct typed t)
 
 static struct typed resolve_to_number(struct emit *m, const struct ast *x)
 {
-	return parameter_to_number(m, resolve(m, x));
+	struct typed t = resolve(m, x);
+
+	return is_untyped(m, t) ? parameter_to_number(m, t) : convert_to_number(m, t);
 }
 
 struct typed parameter_extreme(struct emit *m, struct typed t, struct my_type with)
@@ -161,7 +163,7 @@ struct typed parameter_extreme(struct emit *m, struct typed t, struct my_type wi
 	    m->plain || !call_is(x, "LEAST GREATEST"))
 		return t;
 	for (const struct ast *a = x->first; a; a = a->next)
-		if (a->kind != AST_PARAM)
+		if (a->kind != AST_PARAM || lift_is(a))
 			return t;
 	t = VALUE(m, typed_any_number(), call_is(x, "LEAST") ? "my_least(%)" : "my_greatest(%)",
 		  call_arguments(m, x, resolve_to_number));

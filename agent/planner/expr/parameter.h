@@ -21,7 +21,8 @@ struct typed parameter_to_number(struct emit *m, struct typed t);
 struct typed parameter_extreme(struct emit *m, struct typed t, struct my_type with);
 /* Resolves `t` for a comparison with `with`, if it is a parameter. */
 struct typed parameter_beside(struct emit *m, struct typed t, struct typed with);
-/* The same among the results of IF, CASE and COALESCE. A string that is no number stays one. */
+/* The same among the results of IF, CASE and COALESCE. Beside numbers, other strings stay strings.
+ */
 struct typed parameter_chosen(struct emit *m, struct typed t, struct typed with);
 /* The same in GREATEST and LEAST, where its time is not lost when compared with a date. */
 struct typed parameter_compared(struct emit *m, struct typed t, struct typed with);
