@@ -331,7 +331,7 @@ void insert_put_rows(struct emit *m, struct insert *in, const struct ast *rows)
 			emit_fail(m, 1136, "21S01",
 				  "Column count doesn't match value count at row %u", row);
 		if (row > 1 && (row % share == 0 || row == first_numbered)) {
-			returning_put(m, in->x, NULL);
+			returning_put(m, in->x, ast_find(in->x, AST_TABLE));
 			emit_end_statement(m);
 			if (row == first_numbered)
 				m->d->numbers_from = m->d->statements_n + 1;
