@@ -92,6 +92,7 @@ def options():
     parser.add_argument('--no-plan-cache', action='store_true', help="turn drover's off")
     parser.add_argument('--locking', action='store_true', help="drover's queries lock their rows")
     parser.add_argument('--statements', type=int, default=3000)
+    parser.add_argument('--cases', type=int, help='run this many seeds instead')
     parser.add_argument('--wrong', nargs='+', default=WRONG, help='the verdicts that fail (oracles.py)')
     parser.add_argument('--show', nargs='+', help='the verdicts to print, instead of those')
     parser.add_argument('--reduce', type=int, default=20, help='how many findings to reduce')
@@ -117,7 +118,8 @@ def main():
     known = collections.defaultdict(set)
     for seed, numbers in re.findall(r'(?m)^(\d+):([\d,]+)', open(o.skip).read()) if o.skip else ():
         known[int(seed)].update(map(int, numbers.split(',')))
-    for seed in itertools.takewhile(lambda _: counts.total() < o.statements, itertools.count(o.seed)):
+    seeds = itertools.takewhile(lambda _: counts.total() < o.statements, itertools.count(o.seed))
+    for seed in range(o.seed, o.seed + o.cases) if o.cases else seeds:
         for number, steps, finding in run_case(kind(seed), servers, counts, known[seed]):
             if finding.verdict not in (o.show or o.wrong):
                 continue
