@@ -44,15 +44,16 @@ static void open_wal(struct log *l)
 
 static struct blob *payload(char letter, struct record_part part)
 {
+	struct record_head head = {.part = part};
 	struct buf b;
 
+	if (letter == '.')
+		head.part.count = 0;
 	buf_init(&b, SIZE_MAX);
 	if (letter == '?')
 		wire_u8(&b, RECORD_FORM_PART);
 	else
-		record_put_head(&b, &(struct record_head){.part = letter == '.'
-									  ? (struct record_part){0}
-									  : part});
+		record_put_head(&b, &head);
 	struct blob *data = blob_new(buf_slice(&b).p, b.len);
 	buf_done(&b);
 	return data;
