@@ -226,12 +226,18 @@ static void end_round(struct alerts *a)
 /* Returns the time from the start of this round to the next. */
 static uint64_t run_round(struct alerts *a)
 {
+	static struct log_limit limit;
+	uint64_t left_out;
+	struct err e;
+
 	pthread_mutex_lock(&a->lock);
 	uint64_t generation = a->generation, delay_ms = json_field_count(a->target, "delay_ms");
 	if (a->decider)
 		decider_begin(a->decider, clock_mono_ms());
 	pthread_mutex_unlock(&a->lock);
 	json_t *responses = delay_ms ? alerts_survey(a) : NULL;
+	if (save(a, &e) && log_allowed_every(&limit, 60000, &left_out))
+		log_warn("alerts", "%s", e.text);
 	if (!responses)
 		return ROUND_MS;
 	pthread_mutex_lock(&a->lock);
@@ -244,9 +250,7 @@ static uint64_t run_round(struct alerts *a)
 
 static void *run(void *arg)
 {
-	static struct log_limit limit;
 	struct alerts *a = arg;
-	uint64_t left_out;
 	struct err e;
 
 	while (!a->stopping) {
@@ -254,8 +258,6 @@ static void *run(void *arg)
 		/* After a failure, the last known target stays in use. */
 		alerts_read_target(a, &e);
 		next_ms += run_round(a);
-		if (save(a, &e) && log_allowed_every(&limit, 60000, &left_out))
-			log_warn("alerts", "%s", e.text);
 		usleep((useconds_t)clock_elapsed(clock_mono_ms(), next_ms) * 1000);
 	}
 	return NULL;

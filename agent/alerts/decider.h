@@ -55,7 +55,9 @@ struct condition_timer {
 	uint64_t present_ms, absent_ms;
 };
 
-/* Zero it, and set the first three fields. Only `incidents` must survive a restart. */
+/* Zero it, and set the first three fields. Only `incidents` must survive a restart. Save them
+ * between a survey and decider_end: one that no survey has passed on would come back beside the
+ * incident that the others have opened meanwhile. */
 struct decider {
 	uint32_t self;
 	uint64_t delay_ms;

@@ -32,6 +32,8 @@ struct node {
 	json_t *problems;
 	struct survey survey;
 	struct decider decider;
+	json_t *saved; /* its incidents */
+	int64_t saved_digest;
 };
 
 static struct {
@@ -48,16 +50,25 @@ static struct {
 
 static void start(struct node *n)
 {
-	json_t *saved = incidents_json(&n->decider.incidents);
-
 	memset(&n->decider, 0, sizeof n->decider);
 	n->decider.self = (uint32_t)(n - w.nodes) + 1;
 	n->decider.delay_ms = CONDITION_DELAY_S * 1000;
-	incidents_merge_json(&n->decider.incidents, saved);
-	json_decref(saved);
+	incidents_merge_json(&n->decider.incidents, n->saved);
+	n->saved_digest = incidents_digest(&n->decider.incidents);
 	n->up = true;
 	n->step = 0;
 	n->restart_ms = 0;
+}
+
+static void save(struct node *n)
+{
+	int64_t digest = incidents_digest(&n->decider.incidents);
+
+	if (digest == n->saved_digest)
+		return;
+	json_decref(n->saved);
+	n->saved = incidents_json(&n->decider.incidents);
+	n->saved_digest = digest;
 }
 
 /* kind NULL: removes all. The array stays, because surveys borrow it. */
@@ -183,6 +194,7 @@ static void step(struct node *n)
 		n->survey.random = prng_next(&w.random);
 		n->survey.groups_n = 1;
 		n->survey.n = w.n;
+		save(n);
 		decider_end(&n->decider, &n->survey);
 		n->step = 0;
 	} else if (n->step) {
@@ -381,13 +393,14 @@ static void after_random_faults_the_receiver_knows_the_truth(void)
 struct scenario {
 	void (*run)(void);
 	unsigned seeds;
+	unsigned first; /* 0: from SEED */
 };
 
 static void run_scenario(void **state)
 {
 	const struct scenario *s = *state;
 	const char *given = getenv("SEED"), *thorough = getenv("THOROUGH");
-	unsigned first = given ? (unsigned)atoi(given) : 1;
+	unsigned first = s->first ? s->first : given ? (unsigned)atoi(given) : 1;
 
 	for (unsigned i = 0; i < s->seeds * (thorough && *thorough ? 30 : 1); i++) {
 		memset(&w, 0, sizeof w);
@@ -399,8 +412,10 @@ static void run_scenario(void **state)
 		repair();
 		run_s(5);
 		s->run();
-		for (unsigned k = 0; k < w.n; k++)
+		for (unsigned k = 0; k < w.n; k++) {
 			json_decref(w.nodes[k].problems);
+			json_decref(w.nodes[k].saved);
+		}
 	}
 }
 
@@ -416,7 +431,8 @@ static void a_detail_mentions_nobody(void **state)
 }
 
 /* clang-format off */
-#define SCENARIO(f, seeds) {#f, run_scenario, NULL, NULL, &(struct scenario){f, seeds}}
+#define SCENARIO(f, seeds) {#f, run_scenario, NULL, NULL, &(struct scenario){f, seeds, 0}}
+#define FINDING(name, f, seed) {name, run_scenario, NULL, NULL, &(struct scenario){f, 1, seed}}
 /* clang-format on */
 
 int main(void)
@@ -425,6 +441,8 @@ int main(void)
 		SCENARIO(a_death_with_its_symptoms_is_one_incident, 20),
 		SCENARIO(a_restarted_minority_reports_the_lost_quorum, 20),
 		SCENARIO(a_problem_outlasts_a_slow_rolling_restart, 20),
+		FINDING("a leader stops just after it has opened the incident",
+			a_problem_outlasts_a_slow_rolling_restart, 349346),
 		SCENARIO(one_node_that_reaches_the_webhook_is_enough, 20),
 		SCENARIO(a_crash_loop_is_one_incident, 10),
 		SCENARIO(slow_flapping_is_damped, 10),
