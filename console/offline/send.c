@@ -21,38 +21,6 @@ static bool is_own(const struct sending *s, uint64_t ns, uint64_t origin)
 	       (!c->origin || !origin || c->origin == origin);
 }
 
-int send_prepare(struct cli *cli, struct sending *s, struct err *e)
-{
-	uint32_t leader = cluster_ask_leader(cli, 0, ASK_MS);
-	json_t *all, *one;
-	size_t i;
-
-	if (!leader)
-		return err_set(e, ERR_NO_QUORUM,
-			       "a merge needs the cluster's leader; see 'drover status'");
-	/* For other users and older versions, a merge would be a syntax error. */
-	if (queues_list(cli, leader, &all, e))
-		return e->code;
-	uint64_t origin = incarnation_of_status(all).origin;
-	json_decref(all);
-	if (client_call_json(cli->client, leader, RPC_NAMESPACES, slice_str(""), ASK_MS, &all, e))
-		return e->code;
-	json_array_foreach(all, i, one)
-	{
-		if (strcasecmp(json_field_text(one, "name"), s->namespace) == 0 &&
-		    merge_is_enabled(json_field_text(one, "options")))
-			s->ns = json_field_count(one, "id");
-	}
-	json_decref(all);
-	if (!s->ns)
-		return err_set(e, ERR_REFUSED,
-			       "there is no namespace %s with CONFLICTS = 'MERGE'; restore it, "
-			       "create it with its tables, or name another with --into",
-			       s->namespace);
-	s->trusts_namespace |= is_own(s, s->ns, origin);
-	return 0;
-}
-
 /* At least one transaction. Replacements for unreadable ones go apart, and are not counted. */
 static struct slice next_batch(struct rd r, size_t bytes_max, bool *ret_counts)
 {
@@ -120,7 +88,53 @@ static int trust_or_refuse(struct cli *cli, struct sending *s, struct err *e)
 	return 0;
 }
 
-static int send_with(struct cli *cli, struct caller *k, struct sending *s, struct err *e)
+/* Only the leader knows whether the namespace was restored. An empty batch changes nothing. */
+static int check_restored(struct cli *cli, struct sending *s, struct err *e)
+{
+	struct sql_result result;
+	struct caller *k;
+
+	if (caller_new(&k, cli->client, e))
+		return e->code;
+	int rc = send_batch(k, s, slice_str(""), &result, e);
+	caller_free(k);
+	return rc == ERR_NOT_FOUND ? trust_or_refuse(cli, s, e) : rc;
+}
+
+int send_prepare(struct cli *cli, struct sending *s, struct err *e)
+{
+	uint32_t leader = cluster_ask_leader(cli, 0, ASK_MS);
+	json_t *all, *one;
+	size_t i;
+
+	if (!leader)
+		return err_set(e, ERR_NO_QUORUM,
+			       "a merge needs the cluster's leader; see 'drover status'");
+	/* For other users and older versions, a merge would be a syntax error. */
+	if (queues_list(cli, leader, &all, e))
+		return e->code;
+	uint64_t origin = incarnation_of_status(all).origin;
+	json_decref(all);
+	if (client_call_json(cli->client, leader, RPC_NAMESPACES, slice_str(""), ASK_MS, &all, e))
+		return e->code;
+	json_array_foreach(all, i, one)
+	{
+		if (strcasecmp(json_field_text(one, "name"), s->namespace) == 0 &&
+		    merge_is_enabled(json_field_text(one, "options")))
+			s->ns = json_field_count(one, "id");
+	}
+	json_decref(all);
+	if (!s->ns)
+		return err_set(e, ERR_REFUSED,
+			       "there is no namespace %s with CONFLICTS = 'MERGE'; restore it, "
+			       "create it with its tables, or name another with --into",
+			       s->namespace);
+	s->trusts_namespace |= is_own(s, s->ns, origin);
+	return s->trusts_namespace || !s->contents->transactions.len ? 0
+								     : check_restored(cli, s, e);
+}
+
+static int send_with(struct caller *k, struct sending *s, struct err *e)
 {
 	struct rd rest = rd_of(buf_slice(&s->contents->transactions));
 	size_t bytes_max = BATCH_BYTES;
@@ -135,11 +149,6 @@ static int send_with(struct cli *cli, struct caller *k, struct sending *s, struc
 		/* A batch needs all its rows unlocked at once. */
 		if (rc == ERR_LOCKED && (bytes_max /= 32))
 			continue;
-		if (rc == ERR_NOT_FOUND && !s->trusts_namespace) {
-			if (trust_or_refuse(cli, s, e))
-				return e->code;
-			continue;
-		}
 		if (rc)
 			return rc;
 		uint64_t n = 0, merged = (uint64_t)result.last_rowid >> MERGE_COUNT_BITS;
@@ -163,7 +172,7 @@ int send_all(struct cli *cli, struct sending *s, struct err *e)
 
 	if (caller_new(&k, cli->client, e))
 		return e->code;
-	int rc = send_with(cli, k, s, e);
+	int rc = send_with(k, s, e);
 	caller_free(k);
 	return rc;
 }

@@ -23,8 +23,8 @@ struct sending {
 	uint64_t applied, listed, merged_before;
 };
 
-/* Sets `ns`, and trusts the queue's own namespace. ERR_REFUSED: there is no such namespace, or it
- * does not merge. */
+/* Sets `ns`, and trusts the queue's own namespace. ERR_REFUSED: there is no such namespace, it
+ * does not merge, or it may have some of the transactions without a record of them. */
 int send_prepare(struct cli *cli, struct sending *s, struct err *e);
 int send_all(struct cli *cli, struct sending *s, struct err *e);
 

@@ -143,9 +143,9 @@ def set_aside():
     bob = Cluster(cluster.drover, HOME / "bob.ini", cluster.base_port)
     for words in (["show", "n2", shop], ["merge", "--file", COPY, "--yes"]):
         eventually(lambda: "only for admins" in str(attempt(bob.run, "offline", *words)), True)
-    for verb in ("merge", "discard"):
-        refuses(f"{verb} needs a confirmation", "code 8", "offline", verb, "n2", shop)
-        cluster.run("offline", verb, "n2", shop, "--dry-run")
+    for verb, *flags in (["merge", "--from", 1], ["discard"]):
+        refuses(f"{verb} needs a confirmation", "code 8", "offline", verb, "n2", shop, *flags)
+        cluster.run("offline", verb, "n2", shop, *flags, "--dry-run")
     refuses("another namespace of that name may have the writes", "code 8.*--from",
             "offline", "merge", "n2", shop, "--yes")
     check("a merge applies or lists each transaction", merge("n2", shop, "--from", 1), (SALES - 2, 2, 0))
@@ -193,14 +193,19 @@ def dumped():
     create("loaded", 98)
     refuses("a namespace from a dump is not merged into blindly", "code 8.*dump.*--from",
             "offline", "merge", "--file", COPY, "--into", "loaded", "--yes")
+    refuses("a dry run says so too", "code 8.*dump.*--from",
+            "offline", "merge", "--file", COPY, "--into", "loaded", "--dry-run")
     check("--from lists the earlier transactions", merge("--file", COPY, "--into", "loaded", "--from", 3),
           (SALES - 2, 2, 0))
     check("so each sale counts once", stock("loaded"), 100 - SALES)
     create("lenient")
     cluster.run("config", "set", "mysql_checks=warn")
     command = [cluster.drover, "-c", cluster.ini, "offline", "merge", "--file", COPY, "--into", "lenient"]
+    done = subprocess.run([*command, "--dry-run"], capture_output=True, text=True, timeout=240)
+    check("an upgraded cluster warns before it merges",
+          (done.returncode, "needs --from" in done.stderr, stock("lenient")), (0, True, 100))
     done = subprocess.run([*command, "--yes"], capture_output=True, text=True, timeout=240)
-    check("an upgraded cluster merges as 0.4.0 did, with a warning",
+    check("and merges as 0.4.0 did",
           (done.returncode, "needs --from" in done.stderr, stock("lenient")), (0, True, 100 - SALES))
     cluster.run("config", "set", "mysql_checks=reject")
 
