@@ -53,10 +53,6 @@ expect_failure 'the planner converts literals when it prepares a statement' \
 	'an invalid literal fails in EXECUTE, not in PREPARE'
 expect_failure 'a subquery does not say that its column is a boolean' \
 	is "$(mysql "SELECT JSON_ARRAY((SELECT r > 0)) FROM main.rate")" '[true]' 'a comparison in a subquery is true in JSON'
-expect_failure 'a computed string is only checked for beginning with a date' \
-	like "$(mysql "USE main; INSERT INTO due VALUES ('2024-01-01');
-		DELETE FROM due WHERE day < NULLIF('2024-02-29 9:30 PM', '')")" 'ERROR 1292' \
-	'a write fails if text follows a computed date in its condition'
 
 is "$(mysql "USE main; CREATE TABLE seat (id INT PRIMARY KEY, code INT UNIQUE); INSERT INTO seat VALUES (1, 7)")" '' \
 	'a row has a unique value'

@@ -239,8 +239,7 @@ struct typed clock_sure(struct emit *m, struct typed t, bool whole)
 	t = clock_read(m, t, false);
 	if (m->strict && typed_is_text(t) && !(t.literal && tests))
 		t.term = TERM(m, "my_sure_date(%)", t);
-	else
-		t = argument_require(m, t, "date");
+	t = argument_require(m, t, "date");
 	if (typed_is_text(t) || t.param || (whole && t.type.base == MY_TIMESTAMP))
 		t = forbid_zeros(m, t, clock_unwanted(m) & (whole ? ~0u : STORED_NO_ZERO_DATE));
 	return t;

@@ -13,6 +13,7 @@
  * because applications write `? = '' OR at >= ?`. */
 #include "agent/planner/context/param.h"
 #include "agent/planner/dml/stored.h"
+#include "agent/planner/expr/call/argument.h"
 #include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/compare.h"
@@ -355,6 +356,7 @@ struct typed compare_require_time(struct emit *m, struct typed t, struct typed w
 	} else if (!time && (is_strict_write(m) || (is_write(m) && !is_definition(m) && t.node &&
 						    !names_column(t.node)))) {
 		t.term = TERM(m, "my_sure_date(%)", t);
+		t.term = argument_require(m, t, "date").term;
 		/* CONCAT('', ' 00:00:00') is a zero date. */
 		if (clock_unwanted(m) && is_strict_write(m) && !emit_is_legacy(m) &&
 		    (m->c->session->variables->defaults.rejects ||

@@ -260,6 +260,11 @@ static struct slice text_of(const struct emit *m, const struct ast *x)
 	return p && p->value.type == VALUE_TEXT ? p->value.s : slice_str("0");
 }
 
+static struct typed as_date(struct emit *m, struct typed t, struct typed date)
+{
+	return typed_with(date, clock_as(m, clock_argument(m, t, false), date.type));
+}
+
 /* A time of day is not lost beside a DATE. What a write assigns can stay a string, which its column
  * converts, so that the plan serves all values. */
 static struct typed chosen_date(struct emit *m, struct typed t, struct typed with)
@@ -276,7 +281,7 @@ static struct typed chosen_date(struct emit *m, struct typed t, struct typed wit
 		date.type.base = MY_DATETIME;
 		date.type.scale = slice_has(text, ".") ? 6 : date.type.scale;
 	}
-	return typed_with(date, clock_as(m, clock_argument(m, t, false), date.type));
+	return as_date(m, t, date);
 }
 
 struct typed parameter_chosen(struct emit *m, struct typed t, struct typed with)
@@ -300,14 +305,13 @@ struct typed parameter_chosen(struct emit *m, struct typed t, struct typed with)
 
 struct typed parameter_compared(struct emit *m, struct typed t, struct typed with)
 {
-	struct slice text = text_of(m, t.node);
-	struct typed time = typed_of(MY_DATETIME);
+	struct typed date = typed_of(MY_DATETIME);
 
-	if (with.type.base != MY_DATE || emit_is_legacy(m))
+	if (!my_type_moment(with.type) || with.type.base == MY_TIME || emit_is_legacy(m))
 		return parameter_operand(m, t.node, t, with);
-	m->d->uncacheable = true;
-	time.type.scale = 6;
-	return text.n && memchr(text.p, ':', text.n)
-		       ? typed_with(time, clock_as(m, VALUE(m, t, "my_dated(%)", t), time.type))
-		       : t;
+	m->d->uncacheable |= with.type.base == MY_DATE;
+	if (with.type.base == MY_DATE && !slice_has(text_of(m, t.node), ":"))
+		return as_date(m, t, typed_of(MY_DATE));
+	date.type.scale = 6;
+	return as_date(m, t, date);
 }

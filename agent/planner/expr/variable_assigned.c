@@ -6,6 +6,7 @@
 #include "agent/planner/ddl/trigger.h"
 #include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/collate.h"
+#include "agent/planner/expr/parameter.h"
 #include "agent/planner/expr/variable.h"
 #include "agent/planner/routine/called.h"
 #include "common/mysql/letters.h"
@@ -312,7 +313,8 @@ struct typed assigned_resolve(struct emit *m, const struct ast *x)
 		emit_uncovered(m);
 		return typed_of(MY_UNKNOWN);
 	}
-	struct typed t = resolve_value(m, is_id(x) ? x->first : x->first->next);
+	struct typed t = is_id(x) ? resolve_value(m, x->first)
+				  : parameter_passed(m, resolve_value(m, x->first->next));
 	if (is_id(x) && !my_type_whole(t.type) && !typed_is_null(t))
 		t = VALUE(m, typed_whole(21, true), "my_unsigned(%)", t);
 	m->assigned[i].after = t;

@@ -44,13 +44,19 @@ static bool is_number(sqlite3_value *v)
 	return text.n && number_length(text) == text.n;
 }
 
+static bool has_date_suffix(sqlite3_value *v)
+{
+	return moment_suffix_of(argument_text(v, NULL)) != MOMENT_SUFFIX_NONE;
+}
+
 /* A parameter of type TIME arrives as a string too, and may stand for a date. */
 static bool is_date(sqlite3_value *v)
 {
 	struct moment m;
 
-	return argument_date(v, &m) ||
-	       (argument_any(v, &m) && slice_has(argument_text(v, NULL), ":"));
+	if (argument_date(v, &m))
+		return !has_date_suffix(v);
+	return argument_any(v, &m) && slice_has(argument_text(v, NULL), ":");
 }
 
 static bool is_time(sqlite3_value *v)
@@ -58,7 +64,7 @@ static bool is_time(sqlite3_value *v)
 	struct moment m;
 
 	return (argument_time(v, &m) && !moment_time_has_suffix(argument_text(v, NULL))) ||
-	       argument_date(v, &m);
+	       (argument_date(v, &m) && m.time && !has_date_suffix(v));
 }
 
 static void checked_number(sqlite3_context *c, int n, sqlite3_value **values)

@@ -92,7 +92,7 @@ LISTED = {
     'in JSON, decimals can have more trailing zeros': ('^d:', 'MOD|UNIX_TIMESTAMP|RETURNING', IN_JSON),
     'JSON_VALUE converts like CAST': ('RETURNING DECIMAL', 'CONCAT|LIKE'),
     'JSON in BETWEEN, unless both bounds are integers': ('^j:', r'BETWEEN (?!-?\d+ AND -?\d)'),
-    'a double as a string can lack an exponent': (r'POW(ER)?\(single', AS_TEXT),
+    'a double as a string can lack an exponent': (r'POW(ER)?\(single|RADIANS\((f|single)', AS_TEXT),
     'IF, CASE: a YEAR among other types gives a wider type': (r'AVG', r'NULLIF\(YEAR\('),
     'MySQL lets INET6_NTOA overwrite the next argument': (r'COALESCE\(INET6_NTOA',),
     'MySQL converts a constant to the type of a column': (r'^j:.*\bu\b|^[wt]:.*WHERE x \S+ -?\d+\.',),
@@ -103,6 +103,7 @@ LISTED = {
     'MySQL converts JSON as a string in COALESCE': ('^j:', 'COALESCE|IFNULL', AS_NUMBER + '|WHERE'),
     'MySQL converts a string from date arithmetic by whether it stores a derived table':
         (r"^s:.*(DATE_ADD|ADDTIME)\('.* AS x ", r'(SUM|AVG)\(x|WHERE x'),
+    'or caches it as a constant': (r"^s:.*WHERE.*(DATE_ADD|ADDTIME)\('", AS_NUMBER),
     'MySQL converts values otherwise in SUM(DISTINCT) than in SUM':
         (r'^[wtj]:|DATE_ADD|ADDTIME|j -> |PI\(', r'SUM\(DISTINCT'),
 }
