@@ -2,7 +2,7 @@
 # Generated statements give the same results as on a running MySQL 8.4. These generators also meet listed
 # differences, so their seeds are fixed, and a list excuses single statements. Further cases, from SEED on, are
 # judged by the oracles that need no such list.
-# QUARTER=1 to 4 runs that share of the generator of types, which has about a million statements in all.
+# HALF=1 or 2 runs that share of the generator of types, which has about a million statements in all.
 # With RECORD=1 it makes the recordings for mysql_fuzz.t instead.
 # Needs: mysqld python3
 # shellcheck source=tests/e2e/lib.sh
@@ -12,10 +12,24 @@
 
 data=$ROOT/tests/data/mysql
 
+sqlfuzz() { # OPTION...
+	/usr/bin/python3 -B "$ROOT/tests/e2e/sqlfuzz" $((base + 3)) --mysql "$MYSQL_PORT" "$@"
+}
+
 fuzz() { # GENERATOR SEED STATEMENTS [OPTION...]
-	run_is 0 "no result is wrong: $1, from seed $2" /usr/bin/python3 -B "$ROOT/tests/e2e/sqlfuzz" $((base + 3)) \
-		--mysql "$MYSQL_PORT" --generator "$1" --seed "$2" --statements "$3" "${@:4}"
+	run_is 0 "no result is wrong: $1, from seed $2" sqlfuzz --generator "$1" --seed "$2" --statements "$3" "${@:4}"
 	diag "$out"
+}
+
+# Runs the cases of types in two processes, since each can use only one core.
+two_at_once() { # SEED CASES-OF-EACH
+	local options=(--cases "$2" --skip "$data/sqlfuzz_skipped.txt") other failed=0
+	sqlfuzz --seed $(($1 + $2)) --database sqlfuzz_2 "${options[@]}" >"$WORK/other" &
+	other=$!
+	sqlfuzz --seed "$1" "${options[@]}" || failed=1
+	wait $other || failed=1
+	cat "$WORK/other"
+	return $failed
 }
 
 STATISTICS=yes make_cluster c --nodes 1 --mysql-defaults
@@ -27,8 +41,9 @@ if [ -n "${RECORD:-}" ]; then
 	fuzz structures 22 2000 --recording "$data/sqlfuzz_structures.json.xz"
 	fuzz effects 1 4000 --recording "$data/sqlfuzz_effects.json.xz"
 	fuzz programs 1 2000 --recording "$data/sqlfuzz_programs.json.xz"
-elif [ -n "${QUARTER:-}" ]; then
-	fuzz types $((14000000 + (QUARTER - 1) * 1250)) 0 --cases 1250 --skip "$data/sqlfuzz_skipped.txt"
+elif [ -n "${HALF:-}" ]; then
+	run_is 0 "no result is wrong: types, half $HALF" two_at_once $((14000000 + (HALF - 1) * 2500)) 1250
+	diag "$out"
 else
 	fuzz effects 3000 50000 --skip "$data/sqlfuzz_skipped.txt"
 	fuzz programs 1000 10000 --skip "$data/sqlfuzz_skipped.txt"
