@@ -27,9 +27,9 @@ two_at_once() { # SEED CASES-OF-EACH
 	sqlfuzz --seed $(($1 + $2)) --database sqlfuzz_2 "${options[@]}" >"$WORK/other" &
 	other=$!
 	sqlfuzz --seed "$1" "${options[@]}" || failed=1
-	wait $other || failed=1
+	wait "$other" || failed=1
 	cat "$WORK/other"
-	return $failed
+	return "$failed"
 }
 
 STATISTICS=yes make_cluster c --nodes 1 --mysql-defaults
