@@ -144,7 +144,8 @@ void checks_disk(struct check_outcome *o, const struct facts *f)
 	require_settled(o, f->view);
 }
 
-static void compare_version(struct check_outcome *o, const struct facts *f, const json_t *other)
+static void compare_version(struct check_outcome *o, const struct facts *f, const json_t *other,
+			    bool is_proxy)
 {
 	const char *version = json_field_text(other, "version"),
 		   *wanted = json_field_text(f->leader, "version");
@@ -152,8 +153,15 @@ static void compare_version(struct check_outcome *o, const struct facts *f, cons
 				  "finish the upgrade",
 				  checks_upgrade_command(f->view->conf->nodes)};
 
+	if (is_proxy && f->view->conf->nodes->control != CONF_CONTROL_SSH) {
+		differs.remedy =
+			"install the new program where the proxy runs, and run 'drover proxy "
+			"reload PID' there";
+		differs.command = NULL;
+	}
 	if (other && strcmp(version, wanted) != 0)
-		checks_add(o, differs, "drover %s, while the leader has %s", version, wanted);
+		checks_add(o, differs, "%sdrover %s, while the leader has %s",
+			   is_proxy ? "the proxy has " : "", version, wanted);
 }
 
 void checks_versions(struct check_outcome *o, const struct facts *f)
@@ -166,10 +174,10 @@ void checks_versions(struct check_outcome *o, const struct facts *f)
 	for (const struct cluster_node *n = f->view->nodes; n < f->view->nodes + f->view->n; n++) {
 		checks_node_field(o, n, "sqlite");
 		if (!reported)
-			compare_version(o, f, n->status);
+			compare_version(o, f, n->status, false);
 	}
 	for (size_t i = 0; i < json_array_size(proxies); i++)
-		compare_version(o, f, json_array_get(proxies, i));
+		compare_version(o, f, json_array_get(proxies, i), true);
 	if (json_is_true(json_object_get(sqlite, "differ")))
 		checks_add(o,
 			   (struct finding){CHECK_WARNING,
