@@ -25,6 +25,12 @@ struct into {
 	bool has_gaps; /* something is missing, or may be, that the counts do not show */
 };
 
+/* Other clients can make a count rise meanwhile. */
+static uint64_t decrease(uint64_t before, uint64_t after)
+{
+	return before > after ? before - after : 0;
+}
+
 static uint64_t sum_missing(const struct into *i)
 {
 	uint64_t n = 0;
@@ -194,11 +200,12 @@ static void print_json(const struct into *i)
 		const struct copy_rows_table *t = &i->m.tables[k];
 		const struct counts *b = &i->before[k];
 		json_array_append_new(
-			tables, json_pack("{s:s,s:I,s:I,s:I,s:I,s:I}", "table", t->name, "rows",
-					  (json_int_t)b->rows, "missing", (json_int_t)b->missing,
-					  "different", (json_int_t)b->different, "restored",
-					  (json_int_t)(b->missing - t->missing), "overwritten",
-					  (json_int_t)(b->different - t->different)));
+			tables,
+			json_pack("{s:s,s:I,s:I,s:I,s:I,s:I}", "table", t->name, "rows",
+				  (json_int_t)b->rows, "missing", (json_int_t)b->missing,
+				  "different", (json_int_t)b->different, "restored",
+				  (json_int_t)decrease(b->missing, t->missing), "overwritten",
+				  (json_int_t)decrease(b->different, t->different)));
 		json_t *dropped = json_array();
 		for (size_t c = 0; c < t->dropped.n; c++)
 			json_array_append_new(dropped, json_string(t->dropped.at[c]));
@@ -229,8 +236,8 @@ static void print_table(const struct into *i)
 		table_cell(t, b->different ? TINT_WARN : TINT_DIM, "%" PRIu64, b->different);
 		if (brief)
 			continue;
-		table_cell(t, TINT_PLAIN, "%" PRIu64, b->missing - at->missing);
-		table_cell(t, TINT_PLAIN, "%" PRIu64, b->different - at->different);
+		table_cell(t, TINT_PLAIN, "%" PRIu64, decrease(b->missing, at->missing));
+		table_cell(t, TINT_PLAIN, "%" PRIu64, decrease(b->different, at->different));
 	}
 	if (t)
 		table_print(t, stdout, cli->output, cli->color, "\n");
@@ -257,7 +264,7 @@ static void tell_left(const struct into *i)
 
 static void print_end(const struct into *i, uint64_t missing, uint64_t different)
 {
-	uint64_t back = missing - sum_missing(i), left = sum_different(i);
+	uint64_t back = decrease(missing, sum_missing(i)), left = sum_different(i);
 	char newer[80] = "newer writes were kept";
 
 	if (i->m.o.overwrite && different > left)
