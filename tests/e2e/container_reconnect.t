@@ -31,6 +31,7 @@ write_after_fault 'CREATE TABLE IF NOT EXISTS later(x)'
 holds 'and is found' until_true 60 sql_gives 0 'SELECT count(*) FROM later' --read stale extra
 wait_health healthy || give_up 'the cluster becomes healthy'
 must member remove extra --yes
+must heal n1 # otherwise Docker would give it the same dynamic address again
 move_containers shop shop-n1
 holds 'a node works at another address' all_replicate
 engine network disconnect shop shop-n3
