@@ -208,6 +208,9 @@ class Forms:
         # "Dates": MySQL can drop the offset or time of a computed string
         if value.value == '2024-02-29T10:30:00+01:00' or name == 'days' and ':' in str(value.value):
             return False
+        # "Constants": MySQL converts a parameter to the column's type, and fails if it is out of range
+        if name == 'exact' and value.value in ('9' * 30, '1e30'):
+            return False
         # "A query that compares a date with a computed string that is none"
         return (name in ('whole', 'exact', 'days', 'instants') and isinstance(value.value, str) and
                 self.prepared and self.writes and self.mode == STRICT)
@@ -260,7 +263,10 @@ class Forms:
                             f"time_zone = '{self.dice.choice(['+00:00', '+00:00', '+09:00'])}'")
         yield from self.create()
         yield from (self.statement('query' if self.chance(.3) else 'trial') for _ in range(240))
-        for step in (self.statement('write') for _ in range(5)):
+        for number, step in enumerate(self.statement('write') for _ in range(5)):
+            # "Writes": MySQL counts an identical REPLACE once
+            if number and str(step).startswith('REPLACE'):
+                break
             yield step
             # "A non-numeric string in a numeric condition": no row may be left to evaluate it for
             if str(step).startswith('DELETE'):

@@ -84,6 +84,7 @@ LISTED = {
     'NULLIF of dates is a date': ('^[wt]:', 'NULLIF'),
     'negative zero is shown as 0': ('^f:', 'TRUNCATE|ROUND|CEIL|MOD', AS_TEXT),
     'the last digits of a quotient can differ': (r'^[wt]:.*( / |AVG)|AVG\(DISTINCT.*e0|e0.*AVG\(DISTINCT',),
+    'also in their average': (r'AVG\(', ' / '),
     'also in a total of long ones': (r'(SUM|AVG)\(', ' / ', r'wide|UNIX_TIMESTAMP\(dt6'),
     'and those of a moving sum':
         (r'(SUM|AVG)\((f|single|\S+e0)\) OVER.*PRECEDING', AS_TEXT + '|' + AS_KEY),
