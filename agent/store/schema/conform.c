@@ -3,7 +3,9 @@
 #include "agent/planner/schema/table.h"
 #include "agent/store/schema/absent.h"
 #include "agent/store/sqlite/connection.h"
+#include "agent/store/sqlite/own_sql.h"
 #include "common/mysql/marks.h"
+#include "common/mysql/number.h"
 #include "common/mysql/stored.h"
 
 #include <math.h>
@@ -179,13 +181,32 @@ static bool is_same(struct value a, struct value b)
 	return value_eq(&a, &b);
 }
 
-static bool conforms(const struct my_type *type, struct value v)
+/* Unless it is my_type.corrected, a DECIMAL also holds SQLite's reading of a literal, which can be
+ * next to the nearest real. That must stay, or the literal would no longer find the row. */
+static bool is_as_read(struct connection *c, const struct my_type *type, struct value v,
+		       struct value nearest)
+{
+	char digits[NUMBER_TEXT_MAX];
+	sqlite3_stmt *stmt = NULL;
+
+	if (!my_type_may_be_misread(*type) || type->corrected || v.type != VALUE_REAL ||
+	    nearest.type != VALUE_REAL || nextafter(nearest.r, v.r) != v.r ||
+	    own_sql_kept(c, "SELECT CAST(?1 AS REAL)", &stmt, &(struct err){0}))
+		return false;
+	sqlite3_bind_text(stmt, 1, digits, (int)number_text(nearest.r, digits), SQLITE_TRANSIENT);
+	bool same = sqlite3_step(stmt) == SQLITE_ROW && sqlite3_column_double(stmt, 0) == v.r;
+	sqlite3_reset(stmt);
+	return same;
+}
+
+static bool conforms(struct connection *c, const struct my_type *type, struct value v)
 {
 	struct stored_fault fault;
 	struct buf room;
 
 	buf_init(&room, BYTES_MAX);
-	bool same = is_same(v, stored_again(type, v, &room, &fault)) && !fault.number;
+	struct value stored = stored_again(type, v, &room, &fault);
+	bool same = !fault.number && (is_same(v, stored) || is_as_read(c, type, v, stored));
 	buf_done(&room);
 	return same;
 }
@@ -210,7 +231,7 @@ int conform_note(struct conform *c, struct schema *s, struct schema_table *t, in
 		    (op == SQLITE_UPDATE && sqlite3_preupdate_old(db, (int)i, &old) != SQLITE_OK))
 			return no_memory(e);
 		struct value v = value_of_sqlite(new);
-		if (!(old && is_same(value_of_sqlite(old), v)) && !conforms(type, v))
+		if (!(old && is_same(value_of_sqlite(old), v)) && !conforms(s->connection, type, v))
 			any = t->types->converts[i] = true;
 	}
 	if (any)
