@@ -85,6 +85,19 @@ void emit_reject(struct emit *m, unsigned number, const char *state, const char 
 		emit_warning(m, number, "%s (an error with mysql_checks = reject)", text);
 }
 
+bool emit_follows_quirk(struct emit *m, const char *what)
+{
+	const struct node_defaults *defaults = &m->c->session->variables->defaults;
+
+	if (!defaults->compat || !emit_may_correct(m))
+		return false;
+	if (m->in_rule || defaults->rejects)
+		return true;
+	if (what)
+		emit_warning(m, 1235, "In MySQL, and with mysql_checks = reject, %s", what);
+	return false;
+}
+
 void emit_unsupported(struct emit *m, enum reason reason, const char *what, ...)
 {
 	char text[ERR_TEXT_MAX];

@@ -64,6 +64,7 @@ struct emit {
 	bool warns;	       /* its functions may raise warnings: my_warned() */
 	bool inexact_decimals; /* a DECIMAL column that is not my_type.corrected has been named */
 	bool in_rule;	       /* in a generated column or check */
+	bool uncorrected;      /* in one of a table that is not my_table.corrected */
 	bool unrevised;	       /* in a generated column or check from before feature level 4 */
 	enum plain plain;
 	/* In a trigger: the columns of NEW and OLD may be named. */
@@ -126,11 +127,23 @@ static inline bool emit_is_revised(const struct emit *m)
 	return m->c->session->applications && !m->unrevised && !emit_is_legacy(m);
 }
 
-/* The same for results that release 0.4.0 got wrong, if the correction needs new SQL functions. */
+/* The same for results that release 0.4.0 got wrong. Its generated columns and checks keep them, or
+ * their stored rows would no longer agree with new ones. */
+static inline bool emit_may_correct(const struct emit *m)
+{
+	return emit_is_revised(m) && !m->uncorrected;
+}
+
+/* And may the correction use the SQL functions of feature level 5? */
 static inline bool emit_is_corrected(const struct emit *m)
 {
-	return m->c->session->variables->defaults.corrected && emit_is_revised(m);
+	return m->c->session->variables->defaults.corrected && emit_may_correct(m);
 }
+
+/* Is a result to be MySQL's where applications may depend on the more obvious one of release 0.4.0?
+ * That needs mysql_compat, and an upgraded cluster waits for mysql_checks = reject. Until then it
+ * warns that `what`, unless that is NULL. */
+bool emit_follows_quirk(struct emit *m, const char *what);
 
 /* Is the client a dump tool? They read definitions with character_set_results = binary. */
 bool emit_is_dump(const struct emit *m);

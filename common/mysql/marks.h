@@ -17,6 +17,7 @@
 #define MARK_ADDED "#added="	      /* may follow: a line that the parser takes for a comment */
 #define MARK_TAILORED "\n#tailored\n" /* may follow these: its columns have COLLATION_TAILORED */
 #define MARK_REVISED "\n#revised\n"   /* may follow these: my_table.revised */
+#define MARK_CORRECTED "#corrected\n" /* may follow that one: my_table.corrected */
 #define MARK_EXACT "\n#exact\n"	      /* may follow these: its decimals are my_type.corrected */
 #define MARK_SETTINGS "*/ /*my2 "
 #define MARK_PROGRAM "program " /* may follow it: the trigger is interpreted */

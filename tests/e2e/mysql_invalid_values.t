@@ -25,6 +25,15 @@ SELECT at > '2030-01-01T09:30:00+0200', at < '2030-01-01T09:30:00+0200' FROM b =
 DELETE FROM b WHERE at > NOW() - INTERVAL '7 days' DAY; SELECT @@warning_count => 1
 CREATE VIEW dated AS SELECT * FROM b WHERE at <> ''; SELECT * FROM dated; SELECT @@warning_count => 1
 PREPARE s FROM 'UPDATE b SET at = at WHERE ABS(?) > 5'; SET @v = 'null'; EXECUTE s USING @v; SELECT @@warning_count => 1
+UPDATE b SET at = at WHERE at <> '' AND at NOT IN ('', '2030-01-01'); SELECT @@warning_count > 0 => 1
+DELETE FROM b WHERE at <> 'undefined' => error 1292
+PREPARE s FROM 'SELECT COUNT(*) FROM b WHERE at >= ?'; SET @v = ''; EXECUTE s USING @v => 1
+PREPARE s FROM 'DELETE FROM b WHERE at <> ?'; EXECUTE s USING @v => error 1292
+CREATE TABLE c (since TEXT, j JSON); INSERT INTO c VALUES ('', 'false'), ('2030-01-01', 'true') =>
+UPDATE c SET j = j WHERE since > NOW(); SELECT @@warning_count => 1
+DELETE b FROM b, c WHERE at >= since => error 1292
+SELECT COUNT(*), MIN('+' REGEXP '[[:punct:]]') FROM b, c WHERE TIME(at) = '00:00' AND j -> '$' => 1,1
+SELECT @@warning_count => 2
 SET sql_mode = ''; DELETE FROM b WHERE at >= CONCAT('', '') => error 1292
 SQL
 run_is 0 'the checks only warn, as after an upgrade' d config set mysql_checks warn

@@ -311,9 +311,12 @@ void define_format(struct emit *m, struct my_table *t, const struct my_table *wa
 	unindexed_check(m, t, was);
 	t->revised = !legacy && m->c->session->applications &&
 		     (!was || was->revised || !has_expressions(was));
+	t->corrected = was && has_expressions(was) ? was->corrected
+						   : m->c->session->variables->defaults.rejects;
 	if (!legacy)
 		hidden_update(m, t, from);
 	t->revised &= has_expressions(t);
+	t->corrected &= t->revised;
 	my_table_set_tailored(t, !legacy && m->c->session->applications &&
 					 (!was || !collate_substituted(was) ||
 					  ast_option(m->statement, W_FORCE)));

@@ -55,7 +55,7 @@ static const struct term *convert(struct emit *m, struct typed t, struct typed a
 		return TERM(m, my_type_binary(all.type) ? "my_as_binary(%)" : "my_as_char(%)", t);
 	}
 	if (typed_is_json(m, t) && typed_is_text(all) && all.type.base != MY_JSON &&
-	    emit_is_revised(m))
+	    emit_may_correct(m))
 		return TERM(m, "my_as_char(%)", t); /* JSON functions must see a string */
 	if (typed_is_single(t) && all.type.base == MY_DOUBLE)
 		return TERM(m, "my_single(%)", t);
@@ -133,7 +133,7 @@ struct typed alike_end(struct emit *m, const struct alike *given)
 
 	all.hex = a->chooses && my_type_binary(all.type) && emit_is_revised(m);
 	all.dated &= a->chooses;
-	all.of_json = a->chooses && typed_is_text(all) && emit_is_revised(m);
+	all.of_json = a->chooses && typed_is_text(all) && emit_may_correct(m);
 	for (const struct alike_part *p = a->first; p; p = p->next) {
 		all.of_json &= typed_is_json(m, p->value) || p->value.of_json ||
 			       typed_is_number(p->value) || typed_is_null(p->value);

@@ -104,7 +104,9 @@ struct typed compare_pair(struct emit *m, unsigned word, struct typed a, struct 
 	    !(m->assigned_n && assigned_within(b.node)))
 		return compare_pair(m, mirrored(word), b, a);
 
-	enum compare_use use = word == S_EQ || word == S_NULL_SAFE ? USE_EQUAL : USE_OTHER;
+	enum compare_use use = word == S_EQ || word == S_NULL_SAFE ? USE_EQUAL
+			       : word == S_NE			   ? USE_UNEQUAL
+								   : USE_OTHER;
 	bool given_null = typed_is_null(b);
 	a = parameter_extreme(m, a, b.type);
 	b = parameter_extreme(m, b, a.type);
@@ -113,7 +115,7 @@ struct typed compare_pair(struct emit *m, unsigned word, struct typed a, struct 
 		return VALUE(m, typed_truth(true), "ifnull(%,0)", b);
 	a = to_comparable(m, compare_check(m, a, b, use), b);
 	b = to_comparable(m, b, a);
-	if (use == USE_OTHER)
+	if (use != USE_EQUAL)
 		b = compare_require_number(m, b, a);
 	if (my_type_number(b.type)) /* `? = 0 OR n = ?` must not hold for 'undefined' */
 		a = parameter_as_number(m, a);
@@ -149,9 +151,9 @@ struct typed compare_pair(struct emit *m, unsigned word, struct typed a, struct 
  * Converts the operands of such a comparison. */
 static void times_as_strings(struct emit *m, struct typed *left, struct operands others)
 {
-	bool string = false;
+	bool string = false, time = false;
 
-	if (!m->c->session->variables->defaults.compat || !emit_is_revised(m) || m->locals)
+	if (m->locals)
 		return;
 	for (uint32_t i = 0; i <= others.n; i++) {
 		struct typed t = i ? others.of[i - 1] : *left;
@@ -160,8 +162,13 @@ static void times_as_strings(struct emit *m, struct typed *left, struct operands
 		if (!text && !typed_is_null(t) && (t.type.base != MY_TIME || converts))
 			return;
 		string |= text;
+		time |= t.type.base == MY_TIME;
 	}
-	for (uint32_t i = 0; string && i <= others.n; i++) {
+	if (!string || !time ||
+	    !emit_follows_quirk(m, "a computed time is compared with a string as text; write "
+				   "TIME '09:00:00'"))
+		return;
+	for (uint32_t i = 0; i <= others.n; i++) {
 		struct typed *t = i ? &others.of[i - 1] : left, text = collate_text(m);
 		text.node = t->node;
 		text.not_null = t->not_null;
@@ -239,9 +246,9 @@ static bool needs_pairs(struct typed t, struct operands others)
 }
 
 /* Applies compare_check to the operands of BETWEEN or IN. NOT IN counts as a range. */
-static void check_list(struct emit *m, struct typed *value, struct operands list, bool is_range)
+static void check_list(struct emit *m, struct typed *value, struct operands list,
+		       enum compare_use use, bool is_range)
 {
-	enum compare_use use = list.n == 1 ? USE_EQUAL : USE_LIST;
 	bool counts = value->param && has_number(list);
 
 	for (uint32_t i = 0; i < list.n; i++) {
@@ -387,7 +394,11 @@ static struct typed in(struct emit *m, const struct ast *x)
 	} else {
 		struct typed value = resolve_raw(m, x->first);
 		struct operands all = resolve_each(m, list->first, NULL, resolve_raw);
-		check_list(m, &value, all, negated);
+		check_list(m, &value, all,
+			   all.n > 1 ? USE_IN
+			   : negated ? USE_UNEQUAL
+				     : USE_EQUAL,
+			   negated);
 		t = typed_with(typed_truth(value.not_null && operands_not_null(all)),
 			       in_list(m, value, all));
 	}
@@ -437,7 +448,7 @@ struct typed compare_resolve(struct emit *m, const struct ast *x)
 	if (x->word == W_BETWEEN) {
 		struct typed all[] = {resolve_raw(m, a), resolve_raw(m, b),
 				      resolve_raw(m, b->next)};
-		check_list(m, all, (struct operands){all + 1, 2}, true);
+		check_list(m, all, (struct operands){all + 1, 2}, USE_BETWEEN, true);
 		return typed_with(
 			typed_truth(operands_not_null((struct operands){all, 3})),
 			between(m, all[0], (struct operands){all + 1, 2}, x->flags & AST_F_NOT));

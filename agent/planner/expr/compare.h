@@ -38,7 +38,7 @@ struct typed rows_in_query(struct emit *m, struct typed row, const struct ast *q
 
 /* --- compare_check.c --- */
 
-enum compare_use { USE_EQUAL, USE_OTHER, USE_LIST /* BETWEEN, IN */ };
+enum compare_use { USE_EQUAL, USE_UNEQUAL, USE_IN, USE_BETWEEN, USE_OTHER };
 
 /* If `t` is a constant that is not the date or time which `with` needs, fails or warns, and returns
  * what is compared in its place. */

@@ -172,6 +172,21 @@ static bool is_strict_write(const struct emit *m)
 	return !m->stored && is_write(m) && !stored_lax(m, m->statement);
 }
 
+static bool is_list(enum compare_use use)
+{
+	return use == USE_IN || use == USE_BETWEEN;
+}
+
+/* Did release 0.4.0 select the rows that the application meant? An equality finds at most zero
+ * dates, `due <> ''` finds all others, and a query does no harm. */
+static bool may_be_intended(const struct emit *m, struct constant c, enum compare_use use)
+{
+	if (c.origin == FROM_PARAMETER && !is_write(m) && !is_definition(m))
+		return true;
+	return use == USE_EQUAL ||
+	       ((use == USE_UNEQUAL || use == USE_IN) && c.origin == FROM_LITERAL && !c.text.n);
+}
+
 static void describe(struct constant c, struct typed with, bool strict, struct err *ret)
 {
 	int shown = (int)(c.text.n < SHOWN_MAX ? c.text.n : SHOWN_MAX);
@@ -221,8 +236,8 @@ static bool is_always_error(const struct emit *m, struct constant c, bool time,
 	if (c.origin == FROM_PARAMETER)
 		return false;
 	if (time) /* MySQL's results differ by operator and index. A query compares strings. */
-		return use == USE_LIST || c.number || (is_write(m) && c.text.n);
-	return !c.number && use != USE_LIST && (c.origin == FROM_LITERAL || use == USE_EQUAL);
+		return is_list(use) || c.number || (is_write(m) && c.text.n);
+	return !c.number && !is_list(use) && (c.origin == FROM_LITERAL || use == USE_EQUAL);
 }
 
 /* What is compared if the statement does not fail. */
@@ -239,7 +254,7 @@ static struct typed fallback(struct emit *m, struct typed t, struct constant c, 
 		return time && !c.number && moment_read_time(c.text, &v)
 			       ? t
 			       : substitute(t, MY_NULL, term_word(m, "NULL"));
-	t.incomparable = !time || use != USE_LIST;
+	t.incomparable = !time || !is_list(use);
 	return time || c.number ? t : substitute(t, MY_DATE, term_word(m, "'0000-00-00'"));
 }
 
@@ -260,10 +275,15 @@ static struct typed unreadable(struct emit *m, struct typed t, struct constant c
 			return fail_if_evaluated(m, t, m->strict ? &warning : &e);
 		emit_reject(m, e.detail.number, e.detail.state, "%s", e.text);
 	}
-	/* An equality finds at most zero dates, as the application may intend. */
-	if (use == USE_EQUAL && !defaults->rejects) {
+	if (!defaults->rejects && may_be_intended(m, c, use)) {
 		if (is_definition(m))
 			return t;
+		if (c.origin == FROM_PARAMETER && !is_write(m)) {
+			emit_warning(m, warning.detail.number,
+				     "%s (it matches no row with mysql_checks = reject)",
+				     warning.text);
+			return t;
+		}
 		if (strict || (rejects && (is_write(m) || defaults->mysql)))
 			emit_reject(m, warning.detail.number, e.detail.state, "%s", warning.text);
 		else
@@ -306,7 +326,7 @@ struct typed compare_check(struct emit *m, struct typed t, struct typed with, en
 	/* The value has an obvious meaning, with which earlier releases ran the statement. */
 	bool strict = is_strict_write(m);
 	bool warns =
-		!strict && (defect == DEFECT_SUFFIX || (defect == DEFECT_ZERO && use == USE_LIST));
+		!strict && (defect == DEFECT_SUFFIX || (defect == DEFECT_ZERO && is_list(use)));
 	describe(c, with, strict || warns, &e);
 	if (!warns)
 		emit_reject(m, e.detail.number, e.detail.state, "%s", e.text);
@@ -353,6 +373,9 @@ struct typed compare_require_time(struct emit *m, struct typed t, struct typed w
 		t.term =
 			stored_convert(m, t, &(struct my_table){.name = slice_str("")}, &column, 1);
 		m->by_row = by_row;
+	} else if (!time && t.column && !with.column && !m->locals &&
+		   !m->c->session->variables->defaults.rejects) {
+		t.term = argument_require(m, t, "date").term; /* it affects only the invalid rows */
 	} else if (!time && (is_strict_write(m) || (is_write(m) && !is_definition(m) && t.node &&
 						    !names_column(t.node)))) {
 		t.term = TERM(m, "my_sure_date(%)", t);

@@ -377,7 +377,7 @@ static struct typed logic(struct emit *m, const struct ast *x, const char *form)
 
 struct typed operator_unary_number(struct emit *m, struct typed t)
 {
-	if (!m->c->session->variables->defaults.compat || !emit_is_revised(m))
+	if (!m->c->session->variables->defaults.compat || !emit_may_correct(m))
 		return convert_to_number(m, t);
 	if (my_type_moment(t.type))
 		t = typed_with(typed_of(MY_DOUBLE), convert_to_number(m, t).term);

@@ -92,9 +92,8 @@ static const struct term *like(struct emit *m, const struct ast *x, struct typed
 
 const struct term *pattern_regexp(struct emit *m, const struct term *pattern, bool folds)
 {
-	return m->c->session->variables->defaults.compat && emit_is_corrected(m)
-		       ? TERM(m, "my_icu_pattern(%,%)", pattern, folds)
-		       : pattern;
+	return emit_follows_quirk(m, NULL) ? TERM(m, "my_icu_pattern(%,%)", pattern, folds)
+					   : pattern;
 }
 
 /* The first two arguments of a function of regular expressions. */

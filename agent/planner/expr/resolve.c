@@ -126,7 +126,7 @@ static bool suits_all(struct typed subject, struct operands tests)
  * So WHEN 'null' matches JSON's null, and WHEN TRUE its true. */
 static struct typed case_side(struct emit *m, struct typed t, struct typed other)
 {
-	if (!typed_is_json(m, t) || !emit_is_revised(m))
+	if (!typed_is_json(m, t) || !emit_may_correct(m))
 		return t;
 
 	struct typed side = typed_is_number(other)
@@ -363,7 +363,7 @@ struct typed resolve_json(struct emit *m, const struct ast *x)
 	struct typed t = resolve(m, x);
 
 	/* JSON also gets the digits that a quotient does not show. */
-	if (t.quotient && t.type.base == MY_DECIMAL && emit_is_revised(m))
+	if (t.quotient && t.type.base == MY_DECIMAL && emit_may_correct(m))
 		t.type.scale = operator_quotient_scale(t);
 	return convert_to_json(m, t);
 }
@@ -377,7 +377,8 @@ struct typed resolve_truth(struct emit *m, const struct ast *x)
 {
 	struct typed t = tested(m, x);
 
-	if (typed_is_json(m, t) && emit_is_revised(m) && m->c->session->variables->defaults.compat)
+	if (typed_is_json(m, t) &&
+	    emit_follows_quirk(m, "even false holds as a JSON condition; compare it with TRUE"))
 		return VALUE(m, typed_truth(t.not_null), "(%<>my_json_key(0))",
 			     compare_json_key(m, t));
 	return convert_to_truth(m, t);

@@ -31,6 +31,7 @@ static struct my_type type_of(struct emit *m, const struct my_table *t, struct s
 	inner.scope = &scope;
 	inner.collation = t->collation;
 	inner.unrevised = !t->revised;
+	inner.uncorrected = !t->corrected;
 	struct my_type type = x ? typed_result(resolve_value(&inner, x)).type : my_type(MY_UNKNOWN);
 	m->rc = m->rc ? m->rc : inner.rc;
 	bool string = my_type_text(type) || my_type_binary(type);

@@ -23,6 +23,7 @@ void rules_put(struct program *p, struct slice text, const struct my_column *col
 	m->locals = NULL;
 	m->in_rule = true;
 	m->unrevised = !p->row.table->revised;
+	m->uncorrected = !p->row.table->corrected;
 	m->collation = MYSQL_COLLATION_ID; /* MySQL stores literals with only their character set */
 	const struct ast *x = define_parse_expression(m, text, &m->sql);
 	if (unindexed_is_array(x) && column && my_column_is_hidden(column))
@@ -38,6 +39,7 @@ void rules_put(struct program *p, struct slice text, const struct my_column *col
 	m->locals = outer.locals;
 	m->in_rule = outer.in_rule;
 	m->unrevised = outer.unrevised;
+	m->uncorrected = outer.uncorrected;
 	m->collation = outer.collation;
 	m->sql = outer.sql;
 }

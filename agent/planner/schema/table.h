@@ -134,9 +134,10 @@ struct my_table {
 	struct slice partitions;     /* "PARTITION BY …", which has no effect */
 	bool partitions_by_columns;  /* RANGE COLUMNS or LIST COLUMNS */
 	bool lists_partitions;	     /* it ends with their list */
-	bool legacy;  /* format 1, or no definition of ours; set it with my_table_set_legacy */
-	bool revised; /* it has generated columns or checks, for which emit_is_revised() holds */
-	bool is_view; /* then it has a name and columns only */
+	bool legacy;	/* format 1, or no definition of ours; set it with my_table_set_legacy */
+	bool revised;	/* it has generated columns or checks, for which emit_is_revised() holds */
+	bool corrected; /* and also emit_may_correct() */
+	bool is_view;	/* then it has a name and columns only */
 	struct attributes attributes; /* of a view */
 };
 

@@ -67,6 +67,7 @@ void my_table_note(const struct my_table *t, struct buf *b)
 		buf_printf(b, MARK_ADDED "%u\n", t->added_from);
 	buf_put_text(b, is_tailored(t) ? MARK_TAILORED : "");
 	buf_put_text(b, t->revised ? MARK_REVISED : "");
+	buf_put_text(b, t->corrected ? MARK_CORRECTED : "");
 	buf_put_text(b, my_table_has_decimals(t, true) ? MARK_EXACT : "");
 	marks_escape(buf_slice(&text), b);
 	buf_printf(b, "*/");
@@ -188,6 +189,7 @@ int my_table_of_note(struct slice sqlite, struct slice name, const struct slice 
 	bool legacy = !marks_take_format(&text, &added_from);
 	bool tailored = slice_take(&text, added_from ? "\n" MARK_TAILORED : MARK_TAILORED);
 	bool revised = slice_take(&text, MARK_REVISED) || slice_take(&text, "\n" MARK_REVISED);
+	bool corrected = slice_take(&text, MARK_CORRECTED);
 	bool exact = slice_take(&text, MARK_EXACT) || slice_take(&text, "\n" MARK_EXACT);
 	uint8_t *space = ast_allocate(memory, text.n + 1);
 	if (!space)
@@ -206,6 +208,7 @@ int my_table_of_note(struct slice sqlite, struct slice name, const struct slice 
 		return rc == ERR_NOMEM ? rc : 0;
 	t.added_from = added_from;
 	t.revised = revised;
+	t.corrected = corrected;
 	rc = table_rename(&t, name, memory, e);
 	if (!rc && names)
 		rc = follow(&t, names, n, memory, e);

@@ -399,7 +399,7 @@ static struct typed argument(struct emit *m, const struct ast *x, const struct c
 	if (place == 0 && call_is(x, "HOUR MINUTE SECOND MICROSECOND TIME_FORMAT"))
 		return clock_time(m, t);
 	if (place && call_is(x, "ELT") && /* it returns its argument as it is */
-	    (typed_is_double(t) || (emit_is_revised(m) && (my_type_whole(t.type) || t.param))))
+	    (typed_is_double(t) || (emit_may_correct(m) && (my_type_whole(t.type) || t.param))))
 		return VALUE(m, t, "my_as_char(%)", t);
 	if (!call_is(x, of_dates))
 		return t;
@@ -408,8 +408,8 @@ static struct typed argument(struct emit *m, const struct ast *x, const struct c
 }
 
 /* Calls whose SQL function alone does not give MySQL's result. `t` is the call with `list`. */
-static struct typed revised_call(struct emit *m, const struct ast *x, const struct call *c,
-				 const struct term *list, struct typed t)
+static struct typed corrected_call(struct emit *m, const struct ast *x, const struct call *c,
+				   const struct term *list, struct typed t)
 {
 	if (call_is(x, "IS_IPV4 IS_IPV6 IS_IPV4_COMPAT IS_IPV4_MAPPED") &&
 	    m->c->session->variables->defaults.compat)
@@ -471,7 +471,7 @@ static struct typed by_table(struct emit *m, const struct ast *x, const struct c
 	t = result_of(m, c, texts);
 	t.term = weights ? TERM(m, "%_by(%,%)", c->becomes, weights, list)
 			 : TERM(m, "%(%)", c->becomes, list);
-	t = call_length(m, x, given, emit_is_revised(m) ? revised_call(m, x, c, list, t) : t);
+	t = call_length(m, x, given, emit_may_correct(m) ? corrected_call(m, x, c, list, t) : t);
 	m->warns |= t.type.length == PLAN_LENGTH_MAX && call_is(x, "REPEAT SPACE LPAD RPAD");
 	return t;
 }

@@ -113,7 +113,7 @@ static struct typed chars(struct emit *m, const struct ast *x)
 	if (!using && !call_is(x, "CHR"))
 		return t;
 	t = collate_convert(m, t, using ? using->text : slice_str("utf8mb4"));
-	if (typed_is_text(t) && emit_is_revised(m))
+	if (typed_is_text(t) && emit_may_correct(m))
 		t.coercion = 4; /* as of a literal */
 	return t;
 }
