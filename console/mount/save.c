@@ -69,7 +69,8 @@ static void fail(struct inode *i, int error, const char *why, struct waiting **r
 	dirs_made(i->mount, i);
 	i->saved = i->wanted = i->changes;
 	i->errors++; /* what is on its way does not count any more */
-	i->error = error;
+	/* Later calls report it, when a restore may have brought the file system back. */
+	i->error = error == ENODEV ? EIO : error;
 	if (error == ENOSPC || error == EDQUOT)
 		i->mount->lacks_space = true;
 	inode_doubt(i);
