@@ -75,7 +75,7 @@ class Forms:
         self.mode = self.dice.choice(MODES)
         self.indexed = [name for name in self.columns if name != 'document' and self.chance(.5)]
         self.required = [name for name in self.columns if self.chance(.3)]
-        self.prepared = self.writes = False  # of the current statement
+        self.prepared = self.writes = self.ignores = False  # of the current statement
 
     def chance(self, probability):
         return self.dice.random() < probability
@@ -211,12 +211,13 @@ class Forms:
         # "Constants": MySQL converts a parameter to the column's type, and fails if it is out of range
         if name == 'exact' and value.value in ('9' * 30, '1e30'):
             return False
-        # "A query that compares a date with a computed string that is none"
+        # "A date compared with a computed string that is none"
         return (name in ('whole', 'exact', 'days', 'instants') and isinstance(value.value, str) and
-                self.prepared and self.writes and self.mode == STRICT)
+                self.prepared and self.writes and not self.ignores and self.mode == STRICT)
 
     def insert(self, name):
         verb = self.dice.choice(['INSERT', 'INSERT', 'INSERT', 'INSERT IGNORE', 'REPLACE'])
+        self.ignores = 'IGNORE' in verb
         others = [other for other in self.columns if other != name]
         head = f'{verb} INTO t0 ({", ".join(["id", *others, name])})'
         rest = ''.join(literal(self.columns[other][0].stored[1]) + ', ' for other in others)
@@ -238,7 +239,8 @@ class Forms:
 
     def write(self):
         name, form = self.column(), self.dice.random()
-        ignore = 'IGNORE ' * self.chance(.05)
+        self.ignores = self.chance(.05)
+        ignore = 'IGNORE ' * self.ignores
         if form < .25:
             return clause(f'DELETE {ignore}FROM t0 WHERE {{}}', self.condition())
         if form < .45:
