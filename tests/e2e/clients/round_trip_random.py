@@ -3,6 +3,7 @@
 Usage: round_trip_random.py REFERENCE-PORT DROVER-PORT FIRST-SEED SEEDS TOOL...
 A database that the reference cannot load from its own dump and then show is not counted; most must be.
 """
+import re
 import sys
 
 import round_trip
@@ -28,6 +29,9 @@ def fill(ports, case):
     views = [f'CREATE VIEW q{i} AS ' + render(step.tree).replace('plain_', '')
              for i, step in enumerate(steps) if step.reads]
     for sql in [render(step.tree) for step in steps if not step.reads] + ['COMMIT'] + views[:12]:
+        # MySQL 8.4.2 can keep the old values in an index of the column's expression, and then crashes.
+        if re.match(r'ALTER TABLE \w+ MODIFY ', sql):
+            sql += ', FORCE'
         if not clients[0].run(sql).error and clients[1].run(sql).error and sql in views:
             clients[0].run('DROP VIEW ' + sql.split()[2])
 
