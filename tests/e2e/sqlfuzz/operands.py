@@ -74,7 +74,8 @@ AS_TEXT = r'CONCAT|JSON_|LIKE'
 AS_KEY = r'DISTINCT|ORDER BY [(x]|GROUP BY x'
 LISTED = {
     'IF, CASE: the whole expression decides the scale': ('^d:', CHOICE, r':SELECT \w+, |AVG| / |' + AS_TEXT),
-    'also beside a double': (r'CONCAT\((IF\(|CASE)', r'e0|\bf\b', r'\b(d|wide)\b|\d\.\d+\b'),
+    'also beside a double':
+        (r'CONCAT\((IF\(|CASE)|(IF\(|CASE).* LIKE ', r'e0|\bf\b', r'\b(d|wide)\b|\d\.\d+\b'),
     'IF, CASE: an ENUM is a string': (r'\bIF\(|NULLIF|ELT', r'\be\b'),
     'IF, CASE: a date or time is converted as the whole expression': ('^[wt]:', CHOICE, AS_NUMBER),
     'IF, CASE: a FLOAT among other types gives a wider type': (CHOICE, 'single|AS FLOAT'),
@@ -96,6 +97,7 @@ LISTED = {
     'a double as a string can lack an exponent': (r'POW(ER)?\(single|RADIANS\((f|single)', AS_TEXT),
     'IF, CASE: a YEAR among other types gives a wider type': (r'AVG', r'NULLIF\(YEAR\('),
     'MySQL lets INET6_NTOA overwrite the next argument': (r'COALESCE\(INET6_NTOA',),
+    'MySQL garbles the extremes of a part of a date or time': (r'(MIN|MAX)\(', r'SUBSTRING\((DATE|TIME)'),
     'MySQL converts a constant to the type of a column': (r'^j:.*\bu\b|^[wt]:.*WHERE x \S+ -?\d+\.',),
     'MySQL cuts the sort key of REPLACE': (r'\bREPLACE\([^)]*\be\b', 'BY|DISTINCT| x '),
     'MySQL wraps the hours of a TIME in JSON, and takes STRCMP for a boolean': ('^t:|STRCMP', IN_JSON),
