@@ -64,8 +64,9 @@ def copy(source, target, database, tool, options=EVERYTHING):
         call(TOOLS[tool][1], target, '--comments', database, text=text)
 
 
-def rows(client, table):
-    names = [quoted(column[0]) for column in query(client, f'SHOW COLUMNS FROM {quoted(table)}')]
+def rows(client, table, generated):
+    names = [quoted(name) for name, *_, extra in query(client, f'SHOW COLUMNS FROM {quoted(table)}')
+             if generated or not re.search('(VIRTUAL|STORED) GENERATED', extra)]
     return sorted(map(repr, query(client, f'SELECT {",".join(names)} FROM {quoted(table)}')))
 
 
@@ -78,7 +79,7 @@ def definition(client, kind, name):
     return re.sub('NO_AUTO_CREATE_USER,|,?NO_AUTO_CREATE_USER', '', '\n'.join(fields)).split('\n')
 
 
-def contents(port, database, definitions):
+def contents(port, database, definitions, generated=True):
     """Returns lines for each object."""
     client = Client(port)
     query(client, f'USE {quoted(database)}')
@@ -87,7 +88,7 @@ def contents(port, database, definitions):
     for kind, name, order in [row for sql in OBJECTS.split(';') for row in query(client, sql)]:
         found[f'{kind} {name}'] = [f'position {order}',
                                    *(definition(client, kind, name) if definitions else ()),
-                                   *(rows(client, name) if kind == 'TABLE' else ())]
+                                   *(rows(client, name, generated) if kind == 'TABLE' else ())]
     return found
 
 
@@ -114,11 +115,13 @@ def through_drover(reference, drover, database, tool='mysqldump', options=EVERYT
         return [str(error)]
 
 
-def from_drover(drover, reference, database, tool='mysqldump', options=EVERYTHING):
-    """Compares drover's rows and list of objects with those that its dump gives the reference."""
+def from_drover(drover, reference, database, tool='mysqldump', options=EVERYTHING, generated=True):
+    """Compares drover's rows and list of objects with those that its dump gives the reference.
+
+    `generated` includes generated columns, which the reference computes while it loads the dump."""
     try:
         copy(drover, reference, database, tool, options)
-        return differences(contents(drover, database, False), contents(reference, database, False))
+        return differences(*(contents(port, database, False, generated) for port in (drover, reference)))
     except Failed as error:
         return [str(error)]
 

@@ -15,12 +15,15 @@ from tree import render
 DATABASE = 'dumps_random'
 
 
+def is_mariadb(port):
+    return 'MariaDB' in round_trip.Client(port).run('SELECT VERSION()').rows[0][0]
+
+
 def fill(ports, case):
     """Both servers get the statements that the reference accepts, and views of the queries that both do."""
     clients = [round_trip.Client(port) for port in ports]
     # MariaDB lacks MySQL's default collation.
-    is_mariadb = 'MariaDB' in clients[0].run('SELECT VERSION()').rows[0][0]
-    options = ' COLLATE utf8mb4_general_ci' * is_mariadb
+    options = ' COLLATE utf8mb4_general_ci' * is_mariadb(ports[0])
     for client in clients:
         for sql in ('SET NAMES utf8mb4' + options, f'DROP DATABASE IF EXISTS {DATABASE}',
                     f'CREATE DATABASE {DATABASE}{options}', f'USE {DATABASE}'):
@@ -43,11 +46,17 @@ def main():
         kind, tool = (Case, Structures, Effects)[seed % 3], sys.argv[5 + seed % len(sys.argv[5:])]
         fill((reference, drover), kind(seed))
         try:
+            written = round_trip.contents(reference, DATABASE, False)
             round_trip.copy(reference, reference, DATABASE, tool)
             round_trip.contents(reference, DATABASE, True)
         except round_trip.Failed:
             continue
-        found = round_trip.from_drover(drover, reference, DATABASE, tool) if seed // 6 % 2 else []
+        found = []
+        if seed // 6 % 2:
+            # Generated columns change in any dump if they depend on sql_mode or the time zone. MariaDB also
+            # computes them by other rules than MySQL: the JSON string "10" is 0 as a number.
+            stable = not is_mariadb(reference) and written == round_trip.contents(reference, DATABASE, False)
+            found = round_trip.from_drover(drover, reference, DATABASE, tool, generated=stable)
         found = found or round_trip.through_drover(reference, drover, DATABASE, tool)
         tried, failed = tried + 1, failed + bool(found)
         for difference in found:
