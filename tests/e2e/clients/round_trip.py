@@ -76,7 +76,9 @@ def definition(client, kind, name):
         head, body = re.split(r'(?is)\bfor\s+each\s+row\b', fields[2], maxsplit=1)
         fields = (fields[1], ' '.join(head.replace('`', ' ').lower().split()), body.strip(), *fields[3:6])
     # MySQL rejects this mode of MariaDB's, so drover's dumps omit it.
-    return re.sub('NO_AUTO_CREATE_USER,|,?NO_AUTO_CREATE_USER', '', '\n'.join(fields)).split('\n')
+    text = re.sub('NO_AUTO_CREATE_USER,|,?NO_AUTO_CREATE_USER', '', '\n'.join(fields))
+    # MariaDB keeps an introducer that changes nothing in a binary column. drover keeps only the value.
+    return re.sub(r"((?:blob|binary\(\d+\))(?: NOT NULL)? DEFAULT )_binary'", r"\1'", text).split('\n')
 
 
 def contents(port, database, definitions, generated=True):
