@@ -1,7 +1,8 @@
 """Runs round_trip.py in both directions on the databases that sqlfuzz's generators make.
 
-Usage: round_trip_random.py REFERENCE-PORT DROVER-PORT FIRST-SEED SEEDS TOOL...
-A database that the reference cannot load from its own dump and then show is not counted; most must be.
+Usage: round_trip_random.py REFERENCE-PORT DROVER-PORT FIRST-SEED DATABASES TOOL...
+A database that the reference cannot load from its own dump and then show is replaced by the next
+seed's. That happens to about one in six, and the run fails if it is every other.
 """
 import re
 import sys
@@ -40,9 +41,11 @@ def fill(ports, case):
 
 
 def main():
-    reference, drover, first, seeds = map(int, sys.argv[1:5])
+    reference, drover, first, wanted = map(int, sys.argv[1:5])
     tried = failed = 0
-    for seed in range(first, first + seeds):
+    for seed in range(first, first + 2 * wanted):
+        if tried == wanted:
+            break
         kind, tool = (Case, Structures, Effects)[seed % 3], sys.argv[5 + seed % len(sys.argv[5:])]
         fill((reference, drover), kind(seed))
         try:
@@ -62,7 +65,7 @@ def main():
         for difference in found:
             print(f'seed {seed}: {difference}')
     print(f'{tried} databases, {failed} differ')
-    return failed or tried < seeds * .8
+    return failed or tried < wanted
 
 
 sys.exit(bool(main()))
