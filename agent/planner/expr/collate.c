@@ -356,6 +356,33 @@ void collate_join(struct typed *all, struct typed part)
 	collate_copy(all, part);
 }
 
+/* As if a COLLATE clause followed a string. */
+static void impose(struct typed *t, struct typed from)
+{
+	if (!typed_is_text(*t))
+		return;
+	collate_copy(t, from);
+	t->coercion = 0;
+	t->literal = t->plain = false;
+}
+
+void collate_share(struct typed *subject, struct operands others)
+{
+	struct typed all = *subject;
+	bool agree = true;
+
+	for (uint32_t i = 0; i < others.n; i++)
+		collate_join(&all, others.of[i]);
+	for (uint32_t i = 0; i < others.n; i++)
+		agree &= !typed_is_text(others.of[i]) ||
+			 collate_chosen(*subject, others.of[i]).collation == all.type.collation;
+	if (agree)
+		return;
+	impose(subject, all);
+	for (uint32_t i = 0; i < others.n; i++)
+		impose(&others.of[i], all);
+}
+
 /* Where strings and binary strings are compared, the less coercible ones decide, or else the binary
  * ones. Converts the others, and returns true if all are binary then. */
 static bool unite_bytes(struct emit *m, const struct ast *call, struct operands all,

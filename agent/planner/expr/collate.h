@@ -42,6 +42,8 @@ struct typed collate_decode(struct emit *m, struct typed bytes, struct typed tex
 const char *collate_charset(struct my_type t);
 /* Derives the collation of a string that is built from several others. */
 void collate_join(struct typed *all, struct typed part);
+/* CASE compares a string with all its WHENs in one collation, which any of them can decide. */
+void collate_share(struct typed *subject, struct operands others);
 
 /* LOCATE, FIELD, REGEXP_SUBSTR … follow the collation of `texts`. Either converts the arguments, or
  * returns the weights that the function's variant `_by` takes. */

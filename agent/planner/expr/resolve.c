@@ -153,6 +153,9 @@ static struct typed choice(struct emit *m, const struct ast *x)
 		values.of[i] = resolve_argument(m, when->first->next);
 	}
 
+	if (typed_is_text(subject) && emit_may_correct(m))
+		collate_share(&subject, tests);
+
 	/* Else the subject is repeated in each WHEN, with conversions of its own. */
 	bool once = operand && !resolve_repeats(operand->first) &&
 		    (varies(operand) || suits_all(subject, tests));
