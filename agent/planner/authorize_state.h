@@ -8,7 +8,8 @@
 
 /* An object that is used, or the name of a call that may be a stored routine. */
 struct use {
-	struct use *next;
+	struct use *next;     /* in the order of the statement */
+	struct use *below[2]; /* in the search tree */
 	struct permission r;
 	enum word routine; /* FUNCTION, PROCEDURE, or 0 */
 	bool opens;	   /* its rows are used, and so are those behind a view */
@@ -17,6 +18,7 @@ struct use {
 
 struct authorization {
 	struct use *first, **last; /* each only once */
+	struct use *root;	   /* of a search tree of them */
 	bool calls_stored;	   /* otherwise all calls are built-in functions */
 	bool in_trigger; /* the routines that it uses or creates become part of a trigger */
 	bool deferred;	 /* it is for a trigger, and nothing is checked now */

@@ -5,6 +5,7 @@
 #include "agent/planner/expr/typed.h"
 #include "agent/planner/per_user.h"
 #include "agent/planner/routine/called.h"
+#include "common/crc32c.h"
 #include "common/mysql/temporary.h"
 #include "common/sqlite/sql_reads.h"
 
@@ -61,6 +62,21 @@ static bool is_same(const struct use *a, const struct use *b)
 	       slice_eq(a->r.definers, b->r.definers);
 }
 
+/* Returns the link to an equal use, or the empty one where it belongs. The bits of a hash choose
+ * the path, which keeps the tree balanced. */
+static struct use **find(const struct walk *w, const struct use *use)
+{
+	const struct permission *r = &use->r;
+	uint32_t path = crc32c(crc32c(0, r->database.p, r->database.n), r->object.p, r->object.n);
+	struct use **at = &w->a->root;
+
+	for (; *at && !is_same(*at, use); path >>= 1) {
+		emit_spend(w->m, 1);
+		at = &(*at)->below[path & 1];
+	}
+	return at;
+}
+
 static void add(const struct walk *w, struct slice object, uint32_t privileges, enum word routine)
 {
 	struct emit *m = w->m;
@@ -69,18 +85,16 @@ static void add(const struct walk *w, struct slice object, uint32_t privileges, 
 			  .opens = w->opens,
 			  .may_warn = w->may_warn};
 	struct permission_checker checker = plan_checker(m->c->session);
+	struct use **place = find(w, &use);
 	struct err denied;
 
-	for (const struct use *u = w->a->first; u; u = u->next) {
-		emit_spend(m, 1);
-		if (is_same(u, &use))
-			return;
-	}
+	if (*place)
+		return;
 	struct use *kept = emit_memory(m, sizeof *kept);
 	if (!kept || !emit_ok(m))
 		return;
 	*kept = use;
-	*w->a->last = kept;
+	*place = *w->a->last = kept;
 	w->a->last = &kept->next;
 	bool later = w->a->deferred || (w->a->in_trigger && w->definers.n);
 	/* A name without any database is left to authorize_planned(). */
