@@ -1,8 +1,6 @@
 """One-time events that write. The outcome that the scheduler reports goes into the ledger."""
 import time
 
-from pymysql.converters import escape_item
-
 import errors
 from draft import Draft
 from errors import Failed, expect
@@ -11,10 +9,6 @@ from schema import TABLES
 from sessions import HTTP, TEXT
 
 PAUSE_S = 0.5
-
-
-def literal(value):
-    return f"X'{value.hex()}'" if isinstance(value, bytes) else escape_item(value, "utf8mb4")
 
 
 def await_outcome(job, name):
@@ -41,10 +35,10 @@ def await_outcome(job, name):
 def run_once(job, table):
     draft, name = Draft(job), f"x{job.fresh()}"
     statement = draft.insert(table)
-    body = statement.sql % tuple(map(literal, statement.parameters))
 
     def send():
-        job.session.run(f"CREATE EVENT {name} ON SCHEDULE AT NOW() ON COMPLETION PRESERVE DO {body}")
+        job.session.run(f"CREATE EVENT {name} ON SCHEDULE AT NOW() ON COMPLETION PRESERVE DO {statement.sql}",
+                        statement.parameters)
         await_outcome(job, name)
     job.commit(draft.changes, send)
     job.session.run(f"DROP EVENT {name}")
