@@ -8,6 +8,7 @@ import random
 from world import REPLICA, VOTERS
 
 SUCCESSES = 40  # during each fault, and after it
+EXTRA_KILLS = 5
 
 
 def let_work(world):
@@ -75,3 +76,8 @@ def inject_all(world, number):
         fault(world, rng)
         world.tally.count(("faults",))
     let_work(world)
+    # The proxy's job may have prepared its session only after the last change of leader.
+    for _ in range(EXTRA_KILLS):
+        if world.tally.missing("proxy state_moves"):
+            kill_leader(world, rng)
+            let_work(world)
