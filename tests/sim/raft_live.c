@@ -4,7 +4,8 @@
 
 #include <string.h>
 
-#define HEALING_US_MAX 120000000 /* the window may allow only one entry per round trip */
+/* A follower may lack the whole log, and the window may allow only one entry per round trip. */
+#define HEALING_US_MAX (SIM_LOG_MAX * UINT64_C(100000))
 #define STANDSTILL_US_MAX 10000000
 
 /* A time limit that does not depend on the amount of work: there must always be some progress. */
