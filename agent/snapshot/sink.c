@@ -275,6 +275,12 @@ static int settle(struct snapshot_sink *s, struct err *e)
 
 /* --- answers and steps --- */
 
+void snapshot_sink_accept(struct snapshot_sink *s, uint64_t index)
+{
+	if (index < s->o.min_index)
+		s->o.min_index = index;
+}
+
 void snapshot_sink_told(struct snapshot_sink *s, struct slice body, uint64_t now_ms)
 {
 	struct snapshot_answer a;

@@ -59,6 +59,9 @@ int snapshot_sink_new(struct snapshot_sink **ret_sink, const struct snapshot_sin
 /* The fetched files stay in the directory for the group's next sink. NULL is fine. */
 void snapshot_sink_free(struct snapshot_sink *s);
 
+/* Lowers min_index to `index`, if it is higher. */
+void snapshot_sink_accept(struct snapshot_sink *s, uint64_t index);
+
 /* Takes an answer. One for another group, copy or file is ignored. */
 void snapshot_sink_told(struct snapshot_sink *s, struct slice body, uint64_t now_ms);
 /* Sends and repeats requests; returns the next deadline in monotonic ms. */

@@ -43,6 +43,10 @@ void fetch_offered(struct snapshots *s, uint32_t group, uint32_t from, uint64_t 
 		MARK(snapshot_offered_by_another);
 	f->from = from;
 	f->leader_term = term;
+	/* A new leader may have applied less than the old one had compacted, and need this node to
+	 * commit more. */
+	if (f->state == FETCHING)
+		snapshot_sink_accept(f->sink, min_index);
 	/* Without space the log could not be restarted after the snapshot. */
 	if (f->state != FETCH_NOT || now_ms < f->again_ms || !wal_room(s->o.wal))
 		return;

@@ -491,6 +491,17 @@ static void a_source_that_cannot_yet_is_asked_again(void **state)
 	assert_true(asked > 2);
 }
 
+static void a_new_leader_may_offer_an_earlier_snapshot(void **state)
+{
+	(void)state;
+	open_sink(INDEX + 1, NULL);
+	go(1);
+	assert_int_equal(snapshot_sink_state(sink, NULL), SINK_RUNNING);
+	snapshot_sink_accept(sink, INDEX);
+	go(1000);
+	is_whole(0, FILES);
+}
+
 static void an_answer_that_is_none_is_ignored(void **state)
 {
 	struct buf b;
@@ -535,6 +546,7 @@ int main(void)
 		T(a_full_disk_fails_and_later_goes_on),
 		T(what_has_no_room_is_not_begun),
 		T(a_source_that_cannot_yet_is_asked_again),
+		T(a_new_leader_may_offer_an_earlier_snapshot),
 		T(an_answer_that_is_none_is_ignored),
 		T(pins_say_which_log_is_still_needed),
 	};
