@@ -373,9 +373,11 @@ void collate_share(struct typed *subject, struct operands others)
 
 	for (uint32_t i = 0; i < others.n; i++)
 		collate_join(&all, others.of[i]);
-	for (uint32_t i = 0; i < others.n; i++)
-		agree &= !typed_is_text(others.of[i]) ||
-			 collate_chosen(*subject, others.of[i]).collation == all.type.collation;
+	for (uint32_t i = 0; i < others.n; i++) {
+		struct typed pair = *subject;
+		collate_join(&pair, others.of[i]);
+		agree &= !typed_is_text(others.of[i]) || pair.type.collation == all.type.collation;
+	}
 	if (agree)
 		return;
 	impose(subject, all);
