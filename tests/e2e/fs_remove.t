@@ -22,10 +22,10 @@ role_of() { # ID
 	run d member list -o json
 	j "(grep { \$_->{id} == $1 } @{\$_->{members}})[0]{role}"
 }
-# The files of `one` with a chunk on that node, from the metadata's tables.
+# The files of `one` with a chunk that only that node has, from the metadata's tables.
 files_on() { # ID
 	d sql -d one -o tsv -e "SELECT DISTINCT CAST(name AS TEXT) FROM fs_dentry JOIN fs_piece USING (ino)
-		JOIN fs_chunk USING (session, number) WHERE ' ' || copies || ' ' LIKE '% $1 %'" | tail -n +2 | sort
+		JOIN fs_chunk USING (session, number) WHERE copies = '$1'" | tail -n +2 | sort
 }
 # The node other than 1 and 2 that has most of them.
 fullest() {
@@ -102,8 +102,8 @@ holds 'the cluster is healthy' wait_health healthy
 # --- dead nodes ---
 
 node=$(fullest)
-doomed=$(files_on "$node")
 run d kill "n$node" --yes
+doomed=$(files_on "$node") # until now, its chunks could still be copied
 run_is 8 'a dead node with last copies is not removed' d member remove "n$node" --yes
 is "$(sed -n 's|^  .*/||p' <<<"$err" | sort)" "$doomed" 'exactly the files that would be lost are named'
 like "$err" 'give --force' 'and the flag'
