@@ -51,6 +51,7 @@ done
 make_cluster c --nodes 3 --replicas 1
 for node in 1 2 3 4; do
 	set_key $node store online_rows 100
+	set_key $node raft election_ms 2000 # the messages depend on which node leads
 done
 start_with "$new" n1
 start_with "$middle" n2
