@@ -4,13 +4,14 @@
 
 #include <string.h>
 
-/* A follower may lack the whole log, and the window may allow only one entry per round trip. */
-#define HEALING_US_MAX (SIM_LOG_MAX * UINT64_C(100000))
+#define HEALING_US_MAX 120000000
+#define ENTRY_US_MAX 100000 /* the window may allow only one entry per round trip */
 #define STANDSTILL_US_MAX 10000000
 
-/* A time limit that does not depend on the amount of work: there must always be some progress. */
+/* There must always be some progress, and the work must end in a time that suits its amount. */
 struct patience {
 	uint64_t from_us;
+	uint64_t limit_us;
 	uint64_t moved_us;
 	uint64_t sum;
 };
@@ -26,9 +27,30 @@ static uint64_t progress(const struct sim *s)
 	return sum;
 }
 
+/* The most entries that one node may have to fetch. */
+static uint64_t backlog(const struct sim *s)
+{
+	uint64_t last = 0, agreed = UINT64_MAX;
+
+	for (const struct sim_node *n = s->nodes; n < s->nodes + s->nodes_n; n++) {
+		if (n->disk.last > last)
+			last = n->disk.last;
+		if (sim_member(s, n) && n->disk.applied < agreed)
+			agreed = n->disk.applied;
+	}
+	return last > agreed ? last - agreed : 0;
+}
+
 static struct patience patience_begin(const struct sim *s)
 {
-	return (struct patience){s->now_us, s->now_us, progress(s)};
+	uint64_t fetching_us = backlog(s) * ENTRY_US_MAX;
+
+	return (struct patience){
+		.from_us = s->now_us,
+		.limit_us = fetching_us > HEALING_US_MAX ? fetching_us : HEALING_US_MAX,
+		.moved_us = s->now_us,
+		.sum = progress(s),
+	};
 }
 
 static void wait_a_little(struct sim *s, struct patience *p, const char *what)
@@ -41,7 +63,7 @@ static void wait_a_little(struct sim *s, struct patience *p, const char *what)
 		p->sum = sum;
 		p->moved_us = s->now_us;
 	}
-	if (s->now_us > p->from_us + HEALING_US_MAX || s->now_us > p->moved_us + STANDSTILL_US_MAX)
+	if (s->now_us > p->from_us + p->limit_us || s->now_us > p->moved_us + STANDSTILL_US_MAX)
 		sim_fail(s, NULL, "%s, but after %lu ms %s",
 			 s->healed ? "all is well" : "a majority is well",
 			 (s->now_us - p->from_us) / 1000, what);
