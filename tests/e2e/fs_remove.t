@@ -22,10 +22,12 @@ role_of() { # ID
 	run d member list -o json
 	j "(grep { \$_->{id} == $1 } @{\$_->{members}})[0]{role}"
 }
-# The files of `one` with a chunk that only that node has, from the metadata's tables.
+# The files of `one` with a chunk whose only good copy is on that node, from the metadata's tables. After a move, the
+# old copy is listed with a minus sign. A surplus copy may stay for an hour.
 files_on() { # ID
 	d sql -d one -o tsv -e "SELECT DISTINCT CAST(name AS TEXT) FROM fs_dentry JOIN fs_piece USING (ino)
-		JOIN fs_chunk USING (session, number) WHERE copies = '$1'" | tail -n +2 | sort
+		JOIN fs_chunk USING (session, number) WHERE ' ' || copies || ' ' LIKE '% $1 %'
+		AND replace(' ' || copies, ' $1', '') NOT GLOB '* [1-9]*'" | tail -n +2 | sort
 }
 # The node other than 1 and 2 that has most of them.
 fullest() {
