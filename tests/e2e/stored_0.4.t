@@ -29,6 +29,10 @@ holds 'the release stores most of the expressions' test "$(grep -c ' 0 (' "$WORK
 rates=$(seq 1000 | sed 's/.*/(&.551149),(&.61306832)/' | paste -sd ,)
 is "$(mysql "CREATE DATABASE shop; USE shop; CREATE TABLE rate (r DECIMAL(15,8) PRIMARY KEY); INSERT INTO rate VALUES $rates;
 	CREATE TABLE code (c VARCHAR(9) CHECK (c REGEXP '^[[:alnum:][:punct:]]+\$'))")" '' 'and has decimals and a check'
+word="(exact VARCHAR(9) COLLATE utf8mb4_bin, chosen INT AS (CASE 'Ab' WHEN 'ab' THEN 1 WHEN exact THEN 2 ELSE 0 END) STORED,
+	place INT AS (FIELD('Ab', 'ab', exact)) STORED)"
+is "$(mysql "USE shop; CREATE TABLE word $word; INSERT INTO word (exact) VALUES ('x'); SELECT chosen, place FROM word")" \
+	$'1\t0' 'and chooses other collations than MySQL'
 DROVER=$OLD/drover must backup -d shop "$WORK/shop.db"
 
 must stop all --yes
@@ -41,6 +45,10 @@ is "$(mysql "USE shop; ALTER TABLE code ADD n INT; INSERT INTO code VALUES ('a+b
 	'a check accepts what it did, also after ALTER TABLE'
 like "$(mysql "USE shop; CREATE TABLE new (c VARCHAR(9) CHECK (c REGEXP '[[:punct:]]')); INSERT INTO new VALUES ('+')")" \
 	'ERROR 3819' "a new table's check follows MySQL"
+is "$(mysql "USE shop; INSERT INTO word (exact) VALUES ('y'); SELECT DISTINCT chosen, place FROM word")" $'1\t0' \
+	'CASE and FIELD keep their collations in an old table'
+is "$(mysql "USE shop; CREATE TABLE word2 $word; INSERT INTO word2 (exact) VALUES ('y'); SELECT chosen, place FROM word2")" \
+	$'0\t1' "and take MySQL's in a new one"
 
 run_is 0 'the decimals are restored' d restore "$WORK/shop.db" -d copy
 is "$(mysql "SELECT COUNT(*) FROM copy.rate WHERE r IN (${rates//[()]/})")" 2000 'and their literals find them'
