@@ -8,12 +8,13 @@
 /* In 1/1024. The slowest is just over four fifths of the fastest. */
 #define RATE_MIN 922
 #define RATE_MAX 1126
+#define LEASE_MS_MAX 900
 
 void lease_draw(struct process *p)
 {
 	struct world *w = p->world;
 
-	p->conf.lease_ms = world_chance(w, 150) ? 0 : (uint32_t)world_between(w, 100, 900);
+	p->conf.lease_ms = world_chance(w, 150) ? 0 : (uint32_t)world_between(w, 100, LEASE_MS_MAX);
 	process_set_rate(p, world_between(w, RATE_MIN, RATE_MAX));
 	if (!p->boot_rate)
 		p->boot_rate = p->rate;
@@ -38,6 +39,19 @@ static uint64_t index_of(struct process *p, uint32_t group)
 	return index;
 }
 
+/* Few of the world's suspensions last until another leader commits, so this one is imagined. */
+static bool outlasts_suspension(struct process *p, uint32_t group)
+{
+	const uint64_t length_us = 10 * LEASE_MS_MAX * UINT64_C(1000);
+
+	p->world->now_us += length_us;
+	p->true_base_us += length_us;
+	uint64_t index = index_of(p, group);
+	p->world->now_us -= length_us;
+	p->true_base_us -= length_us;
+	return index != 0;
+}
+
 /* Paused nodes count too: a thread that reads may continue before the one that runs consensus. */
 void lease_check(struct world *w, uint32_t group, uint64_t commit)
 {
@@ -49,6 +63,9 @@ void lease_check(struct world *w, uint32_t group, uint64_t commit)
 				   "group %u: node %u has a lease to read at %" PRIu64
 				   ", but %" PRIu64 " is committed",
 				   group, p->id, index, commit);
+		else if (index && outlasts_suspension(p, group))
+			world_fail(w, "group %u: node %u's lease would outlast a suspension", group,
+				   p->id);
 	}
 }
 
