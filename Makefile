@@ -573,7 +573,7 @@ lint-rest: all build/lint/package-lock.json
 	$(Q)scripts/check_arrows
 	$(Q)scripts/check_modules
 	$(Q)scripts/lint_e2e
-	$(Q)for p in tests/mutants/*.patch; do patch --dry-run -sfp1 <$$p || { echo "$$p does not fit its file any more" >&2; exit 1; }; done
+	$(Q)for p in tests/mutants/*.patch; do patch --dry-run -F1 -sfp1 <$$p || { echo "$$p does not fit its file any more" >&2; exit 1; }; done
 	$(Q)B=$(B) scripts/check_docs
 
 # Without libFuzzer, a fuzz target only runs the inputs that it is given.
