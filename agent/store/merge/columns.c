@@ -67,10 +67,9 @@ void columns_mark_confirmed(struct target *s)
 	for (uint32_t i = 0; i < s->columns_n; i++) {
 		struct target_column *c = &s->columns[i];
 		bool counts = s->given[i] && !c->derived && !c->is_time && !target_is_key(s, i);
-		bool stays = value_eq(&s->before[i], &s->after[i]);
-		c->confirmed = counts && c->assigned && stays && c->policy != POLICY_ADD;
+		c->confirmed = counts && c->assigned && !c->changed && c->policy != POLICY_ADD;
 		assigns_all &= !counts || c->assigned;
-		changes |= counts && !stays;
+		changes |= counts && c->changed;
 	}
 	for (uint32_t i = 0; assigns_all && changes && i < s->columns_n; i++)
 		s->columns[i].confirmed = false;

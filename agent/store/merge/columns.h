@@ -30,7 +30,7 @@ struct merged_row {
 };
 
 /* Sets `confirmed` in each column, after time_columns_mark(). An update that assigns all columns
- * and changes some confirms nothing: that is how an ORM saves a row. */
+ * and changes some confirms nothing: that is how an ORM saves a row. Corrections do not count. */
 void columns_mark_confirmed(struct target *s);
 /* Completes `after`, records its versions, and lists what it overwrites. ERR_CONFLICT. */
 int columns_merge(struct resolver *m, const struct merged_row *r, struct err *e);

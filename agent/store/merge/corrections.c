@@ -429,7 +429,8 @@ static void match_follower(struct follower *f, const struct target *s, enum row_
 /* For a column that was added after the transaction. The next target_take() starts anew. */
 static void give(struct target *s, uint32_t column)
 {
-	s->given[column] = true;
+	s->given[column] = s->columns[column].assigned = true;
+	s->columns[column].changed = false;
 	s->heading.n = 0;
 	sqlite3_finalize(s->insert);
 	sqlite3_finalize(s->rival);

@@ -35,6 +35,7 @@ struct target_column {
 	bool derived;	/* generated, or computed by a MySQL table's rules: it never conflicts */
 	bool corrected; /* in the current change (corrections.h) */
 	bool assigned;	/* likewise (queued.h) */
+	bool changed;	/* likewise, before any correction */
 	bool confirmed; /* columns_mark_confirmed() */
 	bool has_time_name, is_time, is_time_by_value; /* time_columns.h */
 	struct version version;			       /* versions_find() */

@@ -51,6 +51,7 @@ int target_take(struct target *s, const struct row_change *change, struct err *e
 			s->columns[s->places[i]].assigned = change->operation == ROW_UPDATE &&
 							    change->marks.n &&
 							    change->marks.p[i] & COLUMN_ASSIGNED;
+			s->columns[s->places[i]].changed = !value_eq(&was, &is);
 			s->before[s->places[i]] = was;
 			s->after[s->places[i]] = is;
 		} else if (s->places[i] != TARGET_OMITTED && !value_eq(&was, &is)) {

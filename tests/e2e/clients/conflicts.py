@@ -133,6 +133,22 @@ def keys():
           [(2, "office", 0, 0), (3, "it's", 6, 12)])
 
 
+def corrected_updates():
+    ns = Namespace("saved", "CREATE TABLE t(id INTEGER PRIMARY KEY, a, b); ALTER TABLE t SET (CONFLICTS = 'REJECT');"
+                            "INSERT INTO t VALUES(1, 'old', 'old'), (2, 'old', 'old'), (3, 'old', 'old')")
+    yield
+    ns.offline("UPDATE t SET a = 'new', b = 'old' WHERE id = 1")  # as an ORM saves a change of a
+    ns.offline("UPDATE t SET a = 'old', b = 'old' WHERE id = 2")
+    ns.offline("UPDATE t SET a = 'new', b = 'old' WHERE id = 3")
+    ns.sql("UPDATE t SET b = 'cluster'")
+    yield
+    ns.sql("ALTER TABLE t ADD c")
+    for retry, correction in zip(sorted(ns.retries()), ("a = 'old'", "a = 'new'", "c = 'added'")):
+        ns.sql(f"{retry} SET {correction}")
+    check("a correction does not decide which other columns are written", ns.sql("SELECT a, b, c FROM t ORDER BY id"),
+          [("old", "cluster", None), ("new", "old", None), ("new", "cluster", "added")])
+
+
 def mysql_types():
     ns = Namespace("my")
     my = cluster.mysql("my", "adm", PASSWORD)
@@ -232,8 +248,8 @@ def advance(cases):
 def main():
     for name, role in (("adm", "admin"), ("ann", "none")):
         cluster.native(f"CREATE USER {name} PASSWORD '{PASSWORD}' ROLE {role}")
-    cases = [long_conflict(), huge_values(), many_overwritten(), too_large(), keys(), mysql_types(),
-             changed_schema(), users()]
+    cases = [long_conflict(), huge_values(), many_overwritten(), too_large(), keys(), corrected_updates(),
+             mysql_types(), changed_schema(), users()]
     advance(cases)
     eventually(lambda: applied(1) == applied(2), True)
     cluster.run("partition", "isolate", 2, "--for", "10m", "--yes")

@@ -217,13 +217,14 @@ class Namespace(Site):
                 return None
             changes = [Change(table, key, row, None), Change(table, conflict.moved_from, None, row)]
         for change in changes:
+            confirmed = change.confirmed
             for (table, column), value in corrections.items():
                 if table == change.table and change.after:
                     change = replace(change, after={**change.after, column: value},
                                      columns=list({*change.columns, column}))
             if is_unconvertible(change) or change.updates and not self.get(*change.row):
                 return None
-            if effect := self.effect(change, change.columns + change.confirmed):
+            if effect := self.effect(change, list({*change.columns, *confirmed})):
                 effects.append(replace(effect, columns=None))
         return None if "executed" in conflict.reasons or self.violates(effects) else effects
 
