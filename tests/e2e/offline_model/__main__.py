@@ -5,6 +5,7 @@ import sys
 import time
 
 from checker import Mismatch
+from cluster import Rejected
 from events import EVENTS, Shop
 from nodes import Nodes
 
@@ -45,6 +46,9 @@ def main():
         message, rows = mismatch.args
         print(*shop.history_of(rows), f"FAILED with seed {options.seed}: {message}", sep="\n")
         sys.exit(1)
+    except Rejected as error:
+        print(f"FAILED with seed {options.seed}: the model expects success, not {error}", flush=True)
+        raise
 
 
 main()
