@@ -136,8 +136,8 @@ static bool make_room(struct locks *l)
 	return true;
 }
 
-static bool is_available(const struct locks *l, const struct lock_request *q,
-			 const struct lock_owner *me)
+bool locks_available(const struct locks *l, const struct lock_request *q,
+		     const struct lock_owner *me)
 {
 	for (const struct lock *k = NULL; (k = locks_next(l, q->name, k));)
 		if (k->owner != me && locks_exclude(k->modes, q->mode))
@@ -151,7 +151,7 @@ int locks_take_one(struct locks *l, const struct lock_request *q, struct lock_ow
 	struct lock *k = locks_find(l, q->name, me);
 	bool row = q->object == LOCK_ROW;
 
-	INVARIANT(is_available(l, q, me));
+	INVARIANT(locks_available(l, q, me));
 	if (!k) {
 		if (row && l->rows_n >= l->rows_max)
 			return err_set(e, ERR_LIMIT,

@@ -80,6 +80,9 @@ bool locks_exclude(unsigned modes, enum lock_mode wanted);
 /* Iterates over the locks on a name; `after` is NULL for the first. */
 struct lock *locks_next(const struct locks *l, uint64_t name, const struct lock *after);
 struct lock *locks_find(const struct locks *l, uint64_t name, const struct lock_owner *owner);
+/* Whether no other owner holds a lock that excludes the request. Waiters do not count. */
+bool locks_available(const struct locks *l, const struct lock_request *q,
+		     const struct lock_owner *me);
 
 /* Calls visit() for each lock that a write set needs, until it returns other than 0. */
 int locks_each_needed(const struct write_set *t,

@@ -86,8 +86,9 @@ int guards_lock(struct transaction *t, uint32_t first, struct err *e)
 				{table, table, LOCK_INTENT_SHARED, LOCK_TABLE, false},
 			};
 			for (size_t i = 0; i < sizeof locks / sizeof *locks && !code; i++)
-				code = locks_take_one(l, &locks[i], &t->owner,
-						      (struct lock_moment){0}, e);
+				if (locks_available(l, &locks[i], &t->owner))
+					code = locks_take_one(l, &locks[i], &t->owner,
+							      (struct lock_moment){0}, e);
 		}
 	}
 	return code;

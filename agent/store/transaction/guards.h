@@ -34,7 +34,8 @@ bool guards_add(struct transaction *t, const struct footprint *of, const struct 
 		struct rd params, uint64_t sum);
 /* Frees all but the first `keep`. */
 void guards_cut(struct transaction *t, uint32_t keep);
-/* Takes the locks that stand for the guards from `first` on. */
+/* Takes the locks that stand for the guards from `first` on. Like a gap lock, a guard never waits:
+ * it does without its lock on a table that another transaction holds exclusively. */
 int guards_lock(struct transaction *t, uint32_t first, struct err *e);
 
 /* Whether others have guards on tables that the request has inserted into. */
