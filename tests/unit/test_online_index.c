@@ -33,6 +33,16 @@ static int64_t number(const char *sql)
 	return n;
 }
 
+/* SQLite compares integers with reals as long doubles, which valgrind computes as doubles. There it
+ * takes 2^53 + 1 for equal to 2^53. */
+static double comparable(double real)
+{
+	volatile long double odd = 0x1p53;
+
+	odd += 1;
+	return odd > 0x1p53 || real < 0x1p53 ? real : 3 * real;
+}
+
 /* any_value(): a value of any type, often equal or close to another. */
 static void any_value(sqlite3_context *result, int argc, sqlite3_value **argv)
 {
@@ -54,7 +64,7 @@ static void any_value(sqlite3_context *result, int argc, sqlite3_value **argv)
 	if (kind == 1)
 		sqlite3_result_int64(result, integers[prng_below(&prng, COUNT(integers))] + n % 3);
 	else if (kind == 2)
-		sqlite3_result_double(result, reals[prng_below(&prng, COUNT(reals))]);
+		sqlite3_result_double(result, comparable(reals[prng_below(&prng, COUNT(reals))]));
 	else if (kind == 3)
 		sqlite3_result_blob(result, text, n, SQLITE_TRANSIENT);
 	else if (kind > 3)
