@@ -69,9 +69,10 @@ say = $(if $(V),,@echo '  $(1)')
 CSTD := -std=c11 -D_GNU_SOURCE -DSQLITE_ENABLE_PREUPDATE_HOOK
 WARN := -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wpointer-arith \
 	-Wwrite-strings -Wvla -Wundef $(if $(filter-out 0 no,$(WERROR)),-Werror)
-# clang takes a string that is continued on the next line of an array for a missing comma.
+# clang takes a string that is continued on the next line of an array for a missing comma. It also lacks some
+# warnings that we turn off for gcc.
 ifneq ($(findstring clang,$(CC)),)
-WARN += -Wno-string-concatenation
+WARN += -Wno-string-concatenation -Wno-unknown-warning-option
 endif
 # AddressSanitizer guards the stack itself.
 HARDEN := $(if $(findstring address,$(SAN)),,-fstack-protector-strong -fstack-clash-protection) -fPIE \
