@@ -323,9 +323,9 @@ const struct source_kind memory = {
 static struct data_column columns[2] = {{.name = "id", .type.kind = DATA_BIG_INT},
 					{.name = "value", .type.kind = DATA_BIG_INT}};
 static struct data_table tables[TABLES] = {
-	{.name = "users", .columns = columns, .columns_n = 2, .primary = {1}},
-	{.name = "orders", .columns = columns, .columns_n = 2, .primary = {1}, .rows = 777},
-	{.name = "items", .columns = columns, .columns_n = 2, .primary = {1}, .rows = 1}};
+	{.name = "users", .columns = columns, .columns_n = 2, .primary.n = 1},
+	{.name = "orders", .columns = columns, .columns_n = 2, .primary.n = 1, .rows = 777},
+	{.name = "items", .columns = columns, .columns_n = 2, .primary.n = 1, .rows = 1}};
 static const uint32_t all_tables[TABLES] = {0, 1, 2};
 static char dir[64];
 static char metrics[3][100];
