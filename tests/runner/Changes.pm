@@ -8,7 +8,6 @@
 package Changes;
 use strict;
 use warnings;
-use File::Find 'find';
 use List::Util 'any';
 
 sub git {
@@ -56,7 +55,8 @@ sub survey {
 		push @{ $includers{$_} }, $path for @included;
 		$test_parts{$path} = [@included, "$stem.c"] if $path =~ m{^tests/};
 	};
-	find({ wanted => $visit, no_chdir => 1 }, grep { -d } qw(agent common console tests/unit));
+	require File::Find; # only now: scripts/check --packages must work before the package perl is installed
+	File::Find::find({ wanted => $visit, no_chdir => 1 }, grep { -d } qw(agent common console tests/unit));
 	my $changed = closure(\%includers, @$files);
 	return { files => $changed, modules => { map { $_ => 1 } map { module_of($_) } keys %$changed },
 		test_parts => \%test_parts };
