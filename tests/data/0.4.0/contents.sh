@@ -20,7 +20,7 @@ export no_proxy=127.0.0.1
 # statements have then been run.
 start_source() { # BINLOG: "" for none
 	start_server --server-id=7
-	must_on_server "CREATE DATABASE crm;
+	must_on_server "CREATE DATABASE crm COLLATE utf8mb4_general_ci;
 		CREATE TABLE crm.contacts (id INT AUTO_INCREMENT PRIMARY KEY, name VARCHAR(20));
 		INSERT INTO crm.contacts (name) VALUES ('Zoë'), ('René'); ${1:+$AFTER_IMPORT}"
 	kill_server TERM
