@@ -25,6 +25,7 @@
 #define POSITION_MS 1000    /* a feed without new changes reports its position this often */
 #define SYNC_MS 1000	    /* between syncs of a feed that goes into a file */
 #define RENEW_MS 5000	    /* a feed of all nodes without new entries checks the members */
+#define RENEW_SOON_MS 500   /* … if one is gone, since the others may be next */
 #define LOOKED_AT_ONCE 1000 /* number of entries read at once, if few are to be shown */
 
 struct wal_run {
@@ -37,7 +38,7 @@ struct wal_run {
 	struct tx_position from, until;
 	uint64_t told_ms; /* time of the last line or position */
 	bool all;	  /* the user named `all`: always read from the current members */
-	uint64_t renew_ms;
+	uint64_t renewed_ms;
 	char namespace[SQL_NAMESPACE_MAX]; /* that -d and --shard name */
 };
 
@@ -304,10 +305,13 @@ static int tell_position(struct wal_run *run, uint64_t next, struct err *e)
 /* Updates the members, because a feed may run for years, longer than any of its first nodes. */
 static void follow_members(struct wal_run *run)
 {
-	if (!run->all || clock_mono_ms() < run->renew_ms)
+	if (!run->all)
+		return;
+	uint64_t every_ms = log_reader_misses_node(&run->reader) ? RENEW_SOON_MS : RENEW_MS;
+	if (run->renewed_ms && clock_mono_ms() < run->renewed_ms + every_ms)
 		return;
 	log_reader_renew(&run->reader);
-	run->renew_ms = clock_mono_ms() + RENEW_MS;
+	run->renewed_ms = clock_mono_ms();
 }
 
 /* Follows the log until ^C. If no node answers it waits, also while it is still catching up. */

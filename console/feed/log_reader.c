@@ -33,6 +33,21 @@ void log_reader_done(struct log_reader *r)
 	free(r->members);
 }
 
+static bool is_connected(const struct log_reader *r, const struct conf_node *node)
+{
+	struct rpc_conn *conn = client_conn(r->client, node->id);
+
+	return conn && rpc_conn_is_up(conn);
+}
+
+bool log_reader_misses_node(const struct log_reader *r)
+{
+	for (uint32_t i = 0; i < r->nodes_n; i++)
+		if (!is_connected(r, r->nodes[i]))
+			return true;
+	return false;
+}
+
 /* Returns the status of the node with the newest list of members; NULL: no node answers. */
 static json_t *ask_members(struct log_reader *r)
 {
@@ -41,10 +56,9 @@ static json_t *ask_members(struct log_reader *r)
 
 	buf_init(&body, STATUS_BYTES_MAX);
 	for (uint32_t i = 0; i < r->nodes_n; i++) {
-		struct rpc_conn *conn = client_conn(r->client, r->nodes[i]->id);
 		buf_clear(&body);
 		/* Nodes that are down are skipped, because the feed must not wait for them. */
-		if (!conn || !rpc_conn_is_up(conn) ||
+		if (!is_connected(r, r->nodes[i]) ||
 		    client_rpc(r->client, r->nodes[i]->id, RPC_STATUS, (struct slice){0}, STATUS_MS,
 			       &body, NULL))
 			continue;

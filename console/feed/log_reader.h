@@ -34,6 +34,8 @@ void log_reader_done(struct log_reader *r);
 /* Asks for the current members, and from then on reads only from them: a removed node may still
  * run, but its log ends at its removal. Changes nothing if no node answers. */
 void log_reader_renew(struct log_reader *r);
+/* Whether one of its nodes is not connected. */
+bool log_reader_misses_node(const struct log_reader *r);
 
 const struct conf_node *log_reader_node(const struct log_reader *r);
 /* Makes this the current node. false: it is not among the reader's. */
