@@ -134,7 +134,8 @@ def keys():
 
 
 def corrected_updates():
-    ns = Namespace("saved", "CREATE TABLE t(id INTEGER PRIMARY KEY, a, b); ALTER TABLE t SET (CONFLICTS = 'REJECT');"
+    ns = Namespace("saved", "CREATE TABLE t(id INTEGER PRIMARY KEY, a, b);"
+                            "ALTER TABLE t SET (CONFLICTS = 'REJECT');"
                             "INSERT INTO t VALUES(1, 'old', 'old'), (2, 'old', 'old'), (3, 'old', 'old')")
     yield
     ns.offline("UPDATE t SET a = 'new', b = 'old' WHERE id = 1")  # as an ORM saves a change of a
@@ -145,7 +146,8 @@ def corrected_updates():
     ns.sql("ALTER TABLE t ADD c")
     for retry, correction in zip(sorted(ns.retries()), ("a = 'old'", "a = 'new'", "c = 'added'")):
         ns.sql(f"{retry} SET {correction}")
-    check("a correction does not decide which other columns are written", ns.sql("SELECT a, b, c FROM t ORDER BY id"),
+    check("a correction does not decide which other columns are written",
+          ns.sql("SELECT a, b, c FROM t ORDER BY id"),
           [("old", "cluster", None), ("new", "old", None), ("new", "cluster", "added")])
 
 
