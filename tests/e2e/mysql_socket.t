@@ -14,7 +14,7 @@ refuses() { # PATH REGEX NAME
 	run "$DROVERD" --check -c "$C/node1/agent.ini"
 	like "$code $err" "^1 .*$2" "--check refuses $3"
 	run_agent "$C/node1/agent.ini"
-	like "$code ${err##*$'\n'}" "^1 .*$2" 'and so does a start'
+	like "$code $(grep -v 'Z info ' <<<"$err" | tail -n 1)" "^1 .*$2" 'and so does a start'
 }
 
 make_cluster c --nodes 1
