@@ -69,10 +69,17 @@ is_stopped_early() {
 }
 holds 'the nodes refuse chunks far beyond the quota' until_true 60 is_stopped_early
 rm "$WORK/huge"
+# A node refuses chunks at 110 MiB. It deletes them at once while it has more than the quota plus
+# 64 MiB, so what arrived during its last scan can remain until the regular collection.
 is_freed() {
-	[ "$(du -cm "$C"/node*/data/chunks | tail -n 1 | cut -f 1)" -lt 60 ]
+	du -sm "$C"/node*/data/chunks/* | awk '$1 > 10 + 64 + 1 { print; over = 1 } END { exit over || NR < 3 }'
 }
 holds 'and delete those that they took' until_true 60 is_freed
+run_is 0 'the file system is purged' d fs purge limited --yes
+is_rest_freed() {
+	[ "$(du -cm "$C"/node*/data/chunks | tail -n 1 | cut -f 1)" -lt 60 ]
+}
+holds 'which deletes the rest' until_true 60 is_rest_freed
 
 # --- chunks ---
 
