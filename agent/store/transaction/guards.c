@@ -86,7 +86,8 @@ int guards_lock(struct transaction *t, uint32_t first, struct err *e)
 				{table, table, LOCK_INTENT_SHARED, LOCK_TABLE, false},
 			};
 			for (size_t i = 0; i < sizeof locks / sizeof *locks && !code; i++)
-				if (locks_available(l, &locks[i], &t->owner))
+				if (locks[i].object != LOCK_TABLE ||
+				    locks_available(l, &locks[i], &t->owner))
 					code = locks_take_one(l, &locks[i], &t->owner,
 							      (struct lock_moment){0}, e);
 		}
