@@ -24,8 +24,6 @@
 #define STATUS_MS 1000
 #define POSITION_MS 1000    /* a feed without new changes reports its position this often */
 #define SYNC_MS 1000	    /* between syncs of a feed that goes into a file */
-#define RENEW_MS 5000	    /* a feed of all nodes without new entries checks the members */
-#define RENEW_SOON_MS 500   /* … if one is gone, since the others may be next */
 #define LOOKED_AT_ONCE 1000 /* number of entries read at once, if few are to be shown */
 
 struct wal_run {
@@ -38,7 +36,6 @@ struct wal_run {
 	struct tx_position from, until;
 	uint64_t told_ms; /* time of the last line or position */
 	bool all;	  /* the user named `all`: always read from the current members */
-	uint64_t renewed_ms;
 	char namespace[SQL_NAMESPACE_MAX]; /* that -d and --shard name */
 };
 
@@ -302,18 +299,6 @@ static int tell_position(struct wal_run *run, uint64_t next, struct err *e)
 	return rc ? rc : flush(e);
 }
 
-/* Updates the members, because a feed may run for years, longer than any of its first nodes. */
-static void follow_members(struct wal_run *run)
-{
-	if (!run->all)
-		return;
-	uint64_t every_ms = log_reader_misses_node(&run->reader) ? RENEW_SOON_MS : RENEW_MS;
-	if (run->renewed_ms && clock_mono_ms() < run->renewed_ms + every_ms)
-		return;
-	log_reader_renew(&run->reader);
-	run->renewed_ms = clock_mono_ms();
-}
-
 /* Follows the log until ^C. If no node answers it waits, also while it is still catching up. */
 static int follow(struct wal_run *run, uint64_t *next, struct err *e)
 {
@@ -324,7 +309,8 @@ static int follow(struct wal_run *run, uint64_t *next, struct err *e)
 		uint64_t left = UINT64_MAX;
 		int rc = log_reader_fetch(&run->reader, *next, 1000, FOLLOW_MS, &page, e);
 
-		follow_members(run);
+		if (run->all)
+			log_reader_follow(&run->reader);
 		if (rc && log_reader_may_return(rc)) {
 			if (!told)
 				fprintf(stderr, "drover wal: %s; waiting for it\n", e->text);

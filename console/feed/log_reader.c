@@ -1,5 +1,6 @@
 #include "console/feed/log_reader.h"
 
+#include "common/clock.h"
 #include "common/json.h"
 
 #include <inttypes.h>
@@ -11,6 +12,8 @@
 #define PAGE_BYTES_MAX (80u << 20)
 #define STATUS_BYTES_MAX (4u << 20)
 #define STATUS_MS 2000
+#define RENEW_MS 5000
+#define RENEW_SOON_MS 500
 
 void log_reader_init(struct log_reader *r, struct client *c, uint32_t group,
 		     const struct conf_node *const *nodes, uint32_t nodes_n)
@@ -40,7 +43,7 @@ static bool is_connected(const struct log_reader *r, const struct conf_node *nod
 	return conn && rpc_conn_is_up(conn);
 }
 
-bool log_reader_misses_node(const struct log_reader *r)
+static bool misses_node(const struct log_reader *r)
 {
 	for (uint32_t i = 0; i < r->nodes_n; i++)
 		if (!is_connected(r, r->nodes[i]))
@@ -106,6 +109,18 @@ void log_reader_renew(struct log_reader *r)
 	r->members = members;
 	r->nodes_n = n;
 	r->at = at;
+}
+
+void log_reader_follow(struct log_reader *r)
+{
+	uint64_t every_ms = misses_node(r) && !r->renewal_was_slow ? RENEW_SOON_MS : RENEW_MS;
+	uint64_t begun_ms = clock_mono_ms();
+
+	if (r->renewed_ms && begun_ms < r->renewed_ms + every_ms)
+		return;
+	log_reader_renew(r);
+	r->renewed_ms = clock_mono_ms();
+	r->renewal_was_slow = r->renewed_ms - begun_ms > RENEW_SOON_MS;
 }
 
 const struct conf_node *log_reader_node(const struct log_reader *r)

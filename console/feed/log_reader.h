@@ -23,6 +23,8 @@ struct log_reader {
 	/* Private: */
 	struct conf_node *members; /* set by log_reader_renew; NULL: not yet */
 	uint32_t at;		   /* the node that is read now */
+	uint64_t renewed_ms;	   /* when log_reader_follow last asked; 0: never */
+	bool renewal_was_slow;	   /* a node kept it waiting */
 	struct buf body;
 };
 
@@ -34,8 +36,9 @@ void log_reader_done(struct log_reader *r);
 /* Asks for the current members, and from then on reads only from them: a removed node may still
  * run, but its log ends at its removal. Changes nothing if no node answers. */
 void log_reader_renew(struct log_reader *r);
-/* Whether one of its nodes is not connected. */
-bool log_reader_misses_node(const struct log_reader *r);
+/* Calls log_reader_renew when that is due, for a reader that may outlive all of its first nodes.
+ * It asks more often while a node is gone, since the others may be next, unless asking is slow. */
+void log_reader_follow(struct log_reader *r);
 
 const struct conf_node *log_reader_node(const struct log_reader *r);
 /* Makes this the current node. false: it is not among the reader's. */
