@@ -385,12 +385,18 @@ void collate_share(struct typed *subject, struct operands others)
 		impose(&others.of[i], all);
 }
 
-/* MySQL 8.4's FIELD compares in the collation of its first argument, whatever the others have. */
-static bool first_decides(const struct emit *m, const struct ast *call, struct operands all)
+/* MySQL 8.4's FIELD compares in the collation of its first argument, whatever the others have. A
+ * parameter takes that of the first argument that is none. NULL: no single argument decides. */
+static const struct typed *field_decider(const struct emit *m, const struct ast *call,
+					 struct operands all)
 {
-	return call_is(call, "FIELD") && all.n > 0 && !all.of[0].param &&
-	       (typed_is_text(all.of[0]) || my_type_binary(all.of[0].type)) &&
-	       emit_may_correct(m) && m->c->session->variables->defaults.compat;
+	if (!call_is(call, "FIELD") || !emit_may_correct(m) ||
+	    !m->c->session->variables->defaults.compat)
+		return NULL;
+	for (const struct typed *t = all.of; t < all.of + all.n; t++)
+		if (!t->param)
+			return typed_is_text(*t) || my_type_binary(t->type) ? t : NULL;
+	return NULL;
 }
 
 /* Where strings and binary strings are compared, the less coercible ones decide, or else the binary
@@ -398,9 +404,10 @@ static bool first_decides(const struct emit *m, const struct ast *call, struct o
 static bool unite_bytes(struct emit *m, const struct ast *call, struct operands all,
 			struct typed texts)
 {
-	bool by_subject = call_is(call, "LOCATE INSTR POSITION") || first_decides(m, call, all);
+	const struct typed *subject = call_is(call, "LOCATE INSTR POSITION")
+					      ? &all.of[call_is(call, "LOCATE POSITION")]
+					      : field_decider(m, call, all);
 	bool any = false, bytes = false;
-	uint32_t subject = call_is(call, "LOCATE POSITION");
 
 	for (uint32_t i = 0; i < all.n; i++) {
 		struct typed t = all.of[i];
@@ -409,7 +416,7 @@ static bool unite_bytes(struct emit *m, const struct ast *call, struct operands 
 		if (!my_type_binary(t.type))
 			continue;
 		any = true;
-		bytes |= by_subject ? i == subject : t.coercion <= texts.coercion;
+		bytes |= subject ? subject == &all.of[i] : t.coercion <= texts.coercion;
 	}
 	for (struct typed *t = all.of; any && t < all.of + all.n; t++) {
 		if (bytes && typed_is_text(*t))
@@ -433,8 +440,10 @@ static bool has_turkish_case(struct typed t)
 enum weights collate_call(struct emit *m, const struct ast *call, struct operands arguments,
 			  struct typed texts)
 {
-	if (first_decides(m, call, arguments) && typed_is_text(arguments.of[0]))
-		texts = arguments.of[0];
+	const struct typed *decider = field_decider(m, call, arguments);
+
+	if (decider && typed_is_text(*decider))
+		texts = *decider;
 
 	enum weights weights = emit_is_legacy(m) ? WEIGHTS_NONE : my_type_weights(texts.type);
 	bool folding = typed_is_text(texts) && folds(texts.type.collation);
