@@ -57,6 +57,7 @@ start_with "$new" n1
 start_with "$middle" n2
 start_with "$old" n3 n4
 wait_health healthy || give_up 'the cluster becomes healthy'
+wait_for 60 knows 3 n1 3.54.1
 for node in 1 2; do
 	wait_for 60 knows $node n4 3.40.1
 done
@@ -96,6 +97,10 @@ accepted "CREATE TABLE docs(id INTEGER PRIMARY KEY, name, doc, other, kind AS (j
 	INSERT INTO docs(name, doc, other) VALUES('+1', '{\"n\": 1}', '[]')"
 refused "INSERT INTO docs(doc) VALUES('{n: 1}')" 'table docs: JSON5 in an index or generated column needs SQLite 3.42'
 refused "UPDATE docs SET other = jsonb('[1]')" 'JSONB in an index or generated column needs SQLite 3.45'
+refused "UPDATE docs SET other = jsonb('[1]')" 'JSONB in an index or generated column needs SQLite 3.45' n3
+refused "$ordered" 'ORDER BY in an aggregate function needs SQLite 3.44' n3
+run_is 0 'a node with an older library leaves a write that it cannot parse to the leader' \
+	d sql n3 -e 'INSERT INTO t(a) VALUES(2_000)'
 accepted "CREATE TABLE small(doc); INSERT INTO small VALUES('{n: 1}');
 	CREATE TABLE large AS WITH RECURSIVE i(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM i WHERE n < 200)
 		SELECT '{n: ' || n || '}' AS doc FROM i"

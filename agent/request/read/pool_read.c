@@ -1,5 +1,7 @@
 #include "agent/request/read/pool_state.h"
 
+#include "agent/members/features.h"
+#include "agent/members/sqlite_versions.h"
 #include "agent/request/base/local_api.h"
 #include "agent/request/base/service.h"
 #include "agent/request/read/cross_read.h"
@@ -63,15 +65,27 @@ static void turn_to_write(struct job *job)
 	service_hooks.write(job);
 }
 
-/* An error may only mean that this node does not have a table, column or row yet; then the leader
- * decides. Statements that cannot be parsed here cannot be parsed there either. */
+static bool leader_has_newer_sqlite(const struct job *job)
+{
+	struct sqlite_versions *versions = features_sqlite(job->service->features);
+	struct core_view v;
+
+	service_view(job->service, job->group, &v);
+	return v.leader &&
+	       sqlite_versions_of(versions, v.leader).version > sqlite_library_own().version;
+}
+
+/* An error may only mean that this node does not have a table, column or row yet, or that its
+ * SQLite lacks a function or syntax. Then the leader decides. */
 static bool may_be_behind(const struct job *job)
 {
 	const struct store_request *r = &job->request;
 
-	return r->status == ERR_SQL && !parts_begun(r) && job->sql.mode == SQL_AUTO &&
-	       job->sql.level == SQL_SESSION && r->err.detail.reason != REASON_SYNTAX &&
-	       service_may_write(job);
+	if (r->status != ERR_SQL || parts_begun(r) || job->sql.mode != SQL_AUTO ||
+	    !service_may_write(job))
+		return false;
+	return (job->sql.level == SQL_SESSION && r->err.detail.reason != REASON_SYNTAX) ||
+	       (job->sql.level != SQL_STALE && leader_has_newer_sqlite(job));
 }
 
 /* Which schema the reads may have seen is known only after they have run. */
