@@ -227,12 +227,26 @@ static void remove_name(struct known *k, uint64_t hash)
 	k->names_n--;
 }
 
+void dirs_date_name(struct mount *m, uint64_t ino, const char *name)
+{
+	inode_date_use(m, hash_name(slice_str(name), ino));
+}
+
+bool dirs_name_changed_since(struct mount *m, uint64_t ino, const char *name, uint64_t asked_us)
+{
+	return inode_used_since(m, hash_name(slice_str(name), ino), asked_us);
+}
+
 void dirs_changed(struct mount *m, const struct fs_attr *directory, const char *went,
 		  const char *came, uint64_t asked_us)
 {
 	struct dirs *f = m->dirs;
 
 	inode_date_change(m, directory->ino);
+	if (went)
+		dirs_date_name(m, directory->ino, went);
+	if (came)
+		dirs_date_name(m, directory->ino, came);
 	pthread_mutex_lock(&f->lock);
 	struct known *k = find(f, directory->ino);
 	if (!k || !count_own(k, directory, asked_us))

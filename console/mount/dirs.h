@@ -39,6 +39,11 @@ void dirs_know(struct mount *m, const struct fs_attr *directory, const struct sl
  * none. */
 void dirs_changed(struct mount *m, const struct fs_attr *directory, const char *went,
 		  const char *came, uint64_t asked_us);
+/* This mount has changed what a name stands for; dirs_changed calls this. The date of the inode is
+ * not enough, because another host may have replaced the one that the name had before. */
+void dirs_date_name(struct mount *m, uint64_t ino, const char *name);
+/* Whether it may have done so since a request of that time. */
+bool dirs_name_changed_since(struct mount *m, uint64_t ino, const char *name, uint64_t asked_us);
 /* An answer to a request of that time. Returns whether only this mount has changed it. */
 bool dirs_seen(struct mount *m, const struct fs_attr *directory, uint64_t asked_us);
 void dirs_forget(struct mount *m, uint64_t ino);

@@ -173,7 +173,8 @@ static bool answer_ahead(fuse_req_t req, struct mount *m, uint64_t parent, const
 	if (open)
 		inode_put(open);
 	double fresh_s = ask_fresh_s(found.asked_us);
-	if (!good || open || fresh_s <= 0 || inode_used_since(m, found.attr.ino, found.asked_us))
+	if (!good || open || fresh_s <= 0 || inode_used_since(m, found.attr.ino, found.asked_us) ||
+	    dirs_name_changed_since(m, parent, name, found.asked_us))
 		return false;
 	inode_date_use(m, found.attr.ino);
 	struct fuse_entry_param entry = ask_entry_of(&found.attr, fresh_s);

@@ -64,7 +64,8 @@ struct mount {
 	atomic_bool lacks_space;
 
 	/* By inode number, which may collide: when this mount last completed a change of it, and
-	 * when it last did that or told the kernel about it. */
+	 * when it last did that or told the kernel about it. The latter also dates names (dirs.h).
+	 */
 	_Atomic uint64_t changed_us[MOUNT_DATES], used_us[MOUNT_DATES];
 
 	pthread_mutex_t table_lock;

@@ -240,6 +240,10 @@ static void answer_rename(struct ask *a, int error, const struct fs_reply *r, si
 		dirs_changed(m, &r[1].attr, went, NULL, asked_us);
 		dirs_changed(m, &r[2].attr, NULL, came, asked_us);
 	}
+	if (a->op.flags & FS_EXCHANGE) {
+		dirs_date_name(m, a->op.ino, a->name);
+		dirs_date_name(m, a->op.to, a->to_name);
+	}
 	note_renamed(m, r->attr.ino, false);
 	if (r->number)
 		note_renamed(m, r->number, a->op.flags & FS_HELD);
