@@ -42,12 +42,12 @@ commit() {
 		echo 'COMMIT;'
 	} | mysql "$lead" -N --unbuffered
 }
-log_end() {
+log_end() { # NODE
 	run d status -o json
-	j "\$G{$lead}{last_index}"
+	j "\$G{$1}{last_index}"
 }
-holds_more() { # THAN
-	[ "$(log_end)" -gt "$1" ]
+holds_more() { # NODE THAN
+	[ "$(log_end "$1")" -gt "$2" ]
 }
 told() { # DOOR: done, not done or unknown
 	case $(tr -d '\0' <"$WORK/$1") in
@@ -61,9 +61,9 @@ commit >"$WORK/commit" 2>&1 &
 holds 'a transaction is open' until_true 60 grep -q inserted "$WORK/commit"
 run_is 0 'entries do not leave the leader' d fault add "n$lead>n${others[0]}" "n$lead>n${others[1]}" cut \
 	types append --for 10m --yes
-end=$(log_end)
+end=$(log_end "$lead")
 http "$lead" keyed -H 'Idempotency-Key: one' >"$WORK/keyed" &
-holds 'a write is in its log' until_true 60 holds_more "$end"
+holds 'a write is in its log' until_true 60 holds_more "$lead" "$end"
 touch "$WORK/held"
 http "$lead" http >"$WORK/http" &
 http "${others[0]}" relayed >"$WORK/relayed" &
@@ -98,4 +98,28 @@ like "$(outcome two)" '"outcome":"not_done"' 'one that never came was not done'
 like "$(http "$lead" late -H 'Idempotency-Key: two')" '"CONFLICT".*before it was executed' 'nor can it be any more'
 holds 'so it is not there' sql_gives 0 "SELECT count(*) FROM t WHERE door = 'late'" --read linearizable
 like "$(outcome two)" '"outcome":"not_done"' 'which stays so'
+
+# --- a definition that is sent again no longer compiles, but has been done ---
+must start "${others[1]}"
+wait_health healthy || give_up 'the cluster becomes healthy'
+lead=$(leader)
+mapfile -t others < <(printf '%s\n' 1 2 3 | grep -v "$lead")
+must fault add "n${others[0]}" "n${others[1]}" fsync-stall 3s --for 10m --yes
+end=$(log_end "$lead")
+background "$DROVER" -c "$C/cluster.ini" sql --timeout 4m -e 'CREATE TABLE resent(x)' >"$WORK/resent" 2>&1
+shell=$!
+for n in "${others[@]}"; do
+	until_true 60 holds_more "$n" "$end" || give_up 'the followers get the definition'
+done
+kill -STOP $shell
+must kill "$lead" --yes
+run d fault clear
+write_after_fault 'CREATE TABLE IF NOT EXISTS after(x)'
+for _ in {1..8}; do # a reader that has not seen the table would still compile the definition
+	sql 'SELECT count(*) FROM resent'
+done
+kill -CONT $shell
+wait $shell
+is "$? $(cat "$WORK/resent")" '0 ok' 'a definition whose leader died is told as done'
+holds 'and was done' sql_gives 0 'SELECT count(*) FROM resent' --read linearizable
 finish

@@ -76,15 +76,17 @@ static bool leader_has_newer_sqlite(const struct job *job)
 }
 
 /* An error may only mean that this node does not have a table, column or row yet, or that its
- * SQLite lacks a function or syntax. Then the leader decides. */
-static bool may_be_behind(const struct job *job)
+ * SQLite lacks a function or syntax. A definition that is sent again may fail because it has been
+ * executed, which only the writer remembers. In these cases the leader decides. */
+static bool leaves_error_to_leader(const struct job *job)
 {
 	const struct store_request *r = &job->request;
 
 	if (r->status != ERR_SQL || parts_begun(r) || job->sql.mode != SQL_AUTO ||
 	    !service_may_write(job))
 		return false;
-	return (job->sql.level == SQL_SESSION && r->err.detail.reason != REASON_SYNTAX) ||
+	return job->age_ms ||
+	       (job->sql.level == SQL_SESSION && r->err.detail.reason != REASON_SYNTAX) ||
 	       (job->sql.level != SQL_STALE && leader_has_newer_sqlite(job));
 }
 
@@ -197,7 +199,7 @@ static void run_reads(struct worker *w, struct job **jobs, size_t n)
 		result_stream_detach(jobs[i]);
 	if (rc == 0 && n > 1 && (n = run_again(jobs, n)) == 0)
 		return; /* others may have answered and freed all of them already */
-	if (rc == 0 && n == 1 && (writes[0] || may_be_behind(jobs[0]))) {
+	if (rc == 0 && n == 1 && (writes[0] || leaves_error_to_leader(jobs[0]))) {
 		if (!writes[0])
 			MARK(read_error_left_to_the_leader);
 		turn_to_write(jobs[0]);
