@@ -66,7 +66,8 @@ status_suggests_heal() {
 
 released=$("$ROOT/scripts/released" 0.3.0)/drover
 DROVER=$released STATISTICS=yes make_cluster old --containers --image localhost/drover:0.3.0
-DROVER=$released must start all # which creates the network
+# This creates the network. 0.3.0 needs a Docker client that is as old as the engine.
+PATH=/usr/bin:$PATH DROVER=$released must start all
 wait_health healthy || give_up 'the cluster becomes healthy'
 sed -Ei '/^\[listen\]/,/^\[tls\]/s/^(peer|rpc) = [0-9.]+/\1 = 0.0.0.0/' "$C/node1/agent.ini"
 run_is 0 'it is upgraded' d upgrade all --rolling --image localhost/drover:latest
