@@ -101,6 +101,9 @@ refused "UPDATE docs SET other = jsonb('[1]')" 'JSONB in an index or generated c
 refused "$ordered" 'ORDER BY in an aggregate function needs SQLite 3.44' n3
 run_is 0 'a node with an older library leaves a write that it cannot parse to the leader' \
 	d sql n3 -e 'INSERT INTO t(a) VALUES(2_000)'
+run curl -s "http://127.0.0.1:$((base + 10))/v1/api/sql" -H 'X-Drover-Read: linearizable' \
+	-d '{"sql":"WITH new(a) AS (SELECT 3_000) INSERT INTO t(a) SELECT a FROM new"}'
+like "$out" '"row_count":1' 'also over HTTP'
 accepted "CREATE TABLE small(doc); INSERT INTO small VALUES('{n: 1}');
 	CREATE TABLE large AS WITH RECURSIVE i(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM i WHERE n < 200)
 		SELECT '{n: ' || n || '}' AS doc FROM i"
