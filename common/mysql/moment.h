@@ -50,6 +50,7 @@ enum moment_rule {
 	MOMENT_TIME = 4,    /* as moment_read_time, but a date before the time is kept */
 	MOMENT_BOUND = 8,   /* as moment_read_bound */
 	MOMENT_NUMBER = 16, /* the string is a number without an exponent */
+	MOMENT_WHOLE = 32,  /* a date has no MOMENT_SUFFIX_SIGNIFICANT; from feature level 5 on */
 };
 bool moment_read_by(struct slice text, unsigned rules, struct moment *ret);
 /* Would the readers above give another result? */

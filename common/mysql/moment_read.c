@@ -468,6 +468,8 @@ static bool read_number(struct slice text, unsigned rules, struct moment *ret)
 
 bool moment_read_by(struct slice text, unsigned rules, struct moment *ret)
 {
+	if (rules & MOMENT_WHOLE && moment_suffix_of(text) == MOMENT_SUFFIX_SIGNIFICANT)
+		return false;
 	if (!(rules & MOMENT_NUMBER ? read_number
 	      : rules & MOMENT_TIME ? read_time
 				    : read_date)(text, rules, ret))

@@ -210,10 +210,11 @@ static void bind_value(const struct mysql_session *s, const struct ast *x, uint3
 	bool named = x->kind == AST_VARIABLE;
 	const struct variable *v = named ? variables_own(&s->variables, x->text) : NULL;
 	bool exact = v && v->type != VALUE_NULL && v->as.base == MY_DECIMAL && v->as.scale;
+	bool real = v && v->type == VALUE_REAL && v->as.base != MY_DECIMAL;
 
 	to->variable = named ? x->text : (struct slice){0};
 	to->value = exact ? value_text(buf_slice(&v->text)) : value_of(s, x, i);
-	to->type = exact ? TYPE_NEWDECIMAL : 0;
+	to->type = exact ? TYPE_NEWDECIMAL : real ? TYPE_DOUBLE : 0;
 }
 
 void named_execute(struct mysql_session *s, const struct ast *x)

@@ -10,6 +10,13 @@ bool params_is_string(const struct param *p)
 	return p->value.type == VALUE_TEXT && (p->type & 0xff) != TYPE_NEWDECIMAL;
 }
 
+bool params_is_double(const struct param *p)
+{
+	unsigned type = p->type & 0xff;
+
+	return p->value.type != VALUE_NULL && (type == TYPE_DOUBLE || type == TYPE_FLOAT);
+}
+
 bool params_suits_text(const struct param *p)
 {
 	return p->value.type == VALUE_NULL || params_is_string(p);

@@ -5,6 +5,7 @@
 #include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/clock.h"
 #include "agent/planner/expr/collate.h"
+#include "agent/planner/expr/parameter.h"
 #include "agent/planner/expr/times.h"
 #include "agent/planner/schema/type_read.h"
 #include "common/mysql/number.h"
@@ -154,7 +155,7 @@ static struct typed prepared(struct emit *m, struct typed t, unsigned word)
 	bool fraction = word == W_DECIMAL || word == W_DOUBLE || word == W_FLOAT;
 
 	if (integer)
-		t = times_to_seconds(m, t);
+		t = times_to_seconds(m, parameter_as_double(m, t));
 	if (t.digits || t.hex || typed_is_double(t) ||
 	    ((integer || fraction) && (typed_is_choice(t) || my_type_moment(t.type))))
 		t = convert_to_number(m, t);

@@ -190,6 +190,10 @@ struct typed clock_read(struct emit *m, struct typed t, bool time)
 {
 	unsigned rules = clock_rules(m) | (time ? MOMENT_TIME : 0);
 
+	/* A strict write checks the suffix by itself. */
+	if (!time && !m->strict && !m->in_rule && emit_is_corrected(m) &&
+	    emit_follows_quirk(m, NULL))
+		rules |= MOMENT_WHOLE;
 	t = clock_in_zone(m, t);
 	if (!(rules & MOMENT_REVISED) || t.dated ||
 	    (t.literal && t.node && t.node->kind == AST_TEXT &&
@@ -206,7 +210,8 @@ struct typed clock_read(struct emit *m, struct typed t, bool time)
 
 struct typed clock_argument(struct emit *m, struct typed t, bool time)
 {
-	return argument_require(m, clock_read(m, t, time), time ? "time" : "date");
+	t = clock_read(m, t, time);
+	return time ? argument_require(m, t, "time") : argument_require_date(m, t);
 }
 
 struct typed clock_time(struct emit *m, struct typed t)
@@ -239,7 +244,7 @@ struct typed clock_sure(struct emit *m, struct typed t, bool whole)
 	t = clock_read(m, t, false);
 	if (m->strict && typed_is_text(t) && !(t.literal && tests))
 		t.term = TERM(m, "my_sure_date(%)", t);
-	t = argument_require(m, t, "date");
+	t = argument_require_date(m, t);
 	if (typed_is_text(t) || t.param || (whole && t.type.base == MY_TIMESTAMP))
 		t = forbid_zeros(m, t, clock_unwanted(m) & (whole ? ~0u : STORED_NO_ZERO_DATE));
 	return t;

@@ -110,6 +110,8 @@ struct typed compare_pair(struct emit *m, unsigned word, struct typed a, struct 
 	bool given_null = typed_is_null(b);
 	a = parameter_extreme(m, a, b.type);
 	b = parameter_extreme(m, b, a.type);
+	parameter_beside_string(m, &a, &b);
+	parameter_beside_string(m, &b, &a);
 	b = compare_check(m, b, a, use);
 	if (word == S_NULL_SAFE && typed_is_null(b) && !given_null) /* it equals nothing */
 		return VALUE(m, typed_truth(true), "ifnull(%,0)", b);
@@ -199,10 +201,11 @@ static struct typed shared(struct emit *m, struct typed left, struct operands li
 	return all;
 }
 
-/* A parameter before BETWEEN or IN takes its type from a column after it. */
+/* A parameter before BETWEEN or IN takes its type from a column or string after it. */
 static struct typed searched(struct emit *m, struct typed t, struct operands list)
 {
-	if (list.n && list.of[0].node->kind == AST_COLUMN)
+	if (list.n && (list.of[0].node->kind == AST_COLUMN ||
+		       (typed_is_text(list.of[0]) && emit_follows_quirk(m, NULL))))
 		return parameter_beside(m, t, list.of[0]);
 	return list.n && my_type_number(list.of[0].type) ? parameter_as_number(m, t) : t;
 }

@@ -381,7 +381,7 @@ struct typed operator_unary_number(struct emit *m, struct typed t)
 		return convert_to_number(m, t);
 	if (my_type_moment(t.type))
 		t = typed_with(typed_of(MY_DOUBLE), convert_to_number(m, t).term);
-	t = resolve_as_number(m, t);
+	t = resolve_as_number(m, parameter_as_double(m, t));
 	if (t.type.base == MY_FLOAT) /* from a CAST */
 		t.type.base = MY_DOUBLE;
 	return t;

@@ -124,6 +124,34 @@ struct typed parameter_passed(struct emit *m, struct typed t)
 	return string;
 }
 
+struct typed parameter_as_double(struct emit *m, struct typed t)
+{
+	if (!is_untyped(m, t) || !emit_follows_quirk(m, NULL))
+		return t;
+
+	const struct param *p = param_of(m, t.node);
+	if (!p || !params_is_double(p)) {
+		m->d->realless_params |= plan_param_bit(t.node->number);
+		return t;
+	}
+	m->d->real_params |= plan_param_bit(t.node->number);
+	struct typed real = VALUE(m, typed_of(MY_DOUBLE), "CAST(% AS REAL)", t);
+	real.node = t.node;
+	return real;
+}
+
+bool parameter_is_time(struct emit *m, struct typed t)
+{
+	if (!t.param || !t.node || t.node->kind != AST_PARAM)
+		return false;
+
+	const struct param *p = param_of(m, t.node);
+	bool is_time = p && (p->type & 0xff) == TYPE_TIME;
+	m->d->date_params |= plan_param_bit(t.node->number);
+	m->d->uncacheable |= is_time;
+	return is_time;
+}
+
 struct typed parameter_as_number(struct emit *m, struct typed t)
 {
 	if (!is_untyped(m, t) || !m->strict)
@@ -224,12 +252,26 @@ struct typed parameter_beside(struct emit *m, struct typed t, struct typed with)
 	return t;
 }
 
+void parameter_beside_string(struct emit *m, struct typed *t, struct typed *string)
+{
+	static const struct ast zero = {.kind = AST_INTEGER, .text = {(const uint8_t *)"0", 1}};
+
+	if (!is_untyped(m, *t) || !typed_is_text(*string) || !emit_follows_quirk(m, NULL))
+		return;
+	*t = parameter_beside(m, *t, *string);
+	if (my_type_number(t->type) && string->node->kind == AST_TEXT && !string->node->text.n)
+		*string = resolve(m, &zero);
+}
+
 struct typed parameter_operand(struct emit *m, const struct ast *x, struct typed t,
 			       struct typed with)
 {
-	if (x->kind != AST_PARAM || emit_is_legacy(m) || !(t.param || typed_is_text(t)) ||
-	    !(my_type_whole(with.type) || with.type.base == MY_DECIMAL) ||
+	if (x->kind != AST_PARAM || emit_is_legacy(m) ||
 	    (with.column && with.column->flags & MY_FREE))
+		return t;
+	t = parameter_as_double(m, t);
+	if (!(t.param || typed_is_text(t)) ||
+	    !(my_type_whole(with.type) || with.type.base == MY_DECIMAL))
 		return t;
 
 	const struct param *p = param_of(m, x);

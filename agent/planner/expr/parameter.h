@@ -13,6 +13,10 @@ struct typed parameter_resolve(struct emit *m, const struct ast *x);
 /* Gives a string parameter its type where NULLIF, COALESCE or a subquery passes it on. Whatever
  * uses their result would otherwise compare it with dates and numbers without converting it. */
 struct typed parameter_passed(struct emit *m, struct typed t);
+/* What is calculated from a bound double is a double, and is rounded like one. */
+struct typed parameter_as_double(struct emit *m, struct typed t);
+/* Was it sent as a TIME? Its value cannot tell, because that is a string. */
+bool parameter_is_time(struct emit *m, struct typed t);
 /* In a strict write, a parameter that is calculated with must be a number. */
 struct typed parameter_as_number(struct emit *m, struct typed t);
 /* Converts a parameter that is compared with another one beside a number. */
@@ -21,6 +25,9 @@ struct typed parameter_to_number(struct emit *m, struct typed t);
 struct typed parameter_extreme(struct emit *m, struct typed t, struct my_type with);
 /* Resolves `t` for a comparison with `with`, if it is a parameter. */
 struct typed parameter_beside(struct emit *m, struct typed t, struct typed with);
+/* The same if `string` is one. A bound number makes it a number, and '' is 0 even in a strict
+ * write. */
+void parameter_beside_string(struct emit *m, struct typed *t, struct typed *string);
 /* The same among the results of IF, CASE and COALESCE. Beside numbers, other strings stay strings.
  */
 struct typed parameter_chosen(struct emit *m, struct typed t, struct typed with);

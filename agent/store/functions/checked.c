@@ -26,11 +26,15 @@ static bool complain(sqlite3_context *c, sqlite3_value *v, sqlite3_value *fails,
 	return !sqlite3_value_int(fails);
 }
 
-static void check(sqlite3_context *c, sqlite3_value **values, bool (*is_valid)(sqlite3_value *v))
+static void check(sqlite3_context *c, sqlite3_value **values, bool is_valid)
 {
-	if (sqlite3_value_type(values[0]) != SQLITE_TEXT || is_valid(values[0]) ||
-	    complain(c, values[0], values[1], " (an error with mysql_checks = reject)"))
+	if (is_valid || complain(c, values[0], values[1], " (an error with mysql_checks = reject)"))
 		sqlite3_result_value(c, values[0]);
+}
+
+static bool is_text(sqlite3_value *v)
+{
+	return sqlite3_value_type(v) == SQLITE_TEXT;
 }
 
 static bool is_number(sqlite3_value *v)
@@ -49,14 +53,13 @@ static bool has_date_suffix(sqlite3_value *v)
 	return moment_suffix_of(argument_text(v, NULL)) != MOMENT_SUFFIX_NONE;
 }
 
-/* A parameter of type TIME arrives as a string too, and may stand for a date. */
 static bool is_date(sqlite3_value *v)
 {
 	struct moment m;
 
 	if (argument_date(v, &m))
-		return !has_date_suffix(v);
-	return argument_any(v, &m) && slice_has(argument_text(v, NULL), ":");
+		return !is_text(v) || !has_date_suffix(v);
+	return sqlite3_value_type(v) == SQLITE_NULL || sqlite3_value_type(v) == SQLITE_BLOB;
 }
 
 static bool is_time(sqlite3_value *v)
@@ -70,19 +73,19 @@ static bool is_time(sqlite3_value *v)
 static void checked_number(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	(void)n;
-	check(c, values, is_number);
+	check(c, values, !is_text(values[0]) || is_number(values[0]));
 }
 
 static void checked_date(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	(void)n;
-	check(c, values, is_date);
+	check(c, values, is_date(values[0]));
 }
 
 static void checked_time(sqlite3_context *c, int n, sqlite3_value **values)
 {
 	(void)n;
-	check(c, values, is_time);
+	check(c, values, !is_text(values[0]) || is_time(values[0]));
 }
 
 /* A binary search, since the digits of a time rise with it. */

@@ -3,7 +3,8 @@
  *
  *   my_checked_number(x, fails), my_checked_date(x, fails), my_checked_time(x, fails)
  *       Return x. A string that is not such a value raises 1292: an error if `fails`, and otherwise
- *       a warning. So does text after the value, as in '2024-02-29 9:30 PM'.
+ *       a warning. So does text after the value, as in '2024-02-29 9:30 PM', and a number that
+ *       is no date.
  *   my_date_bound(x, has_time, fails)
  *       Returns x, unless it is a number that is no date, as NOW() - 86400 can be. MySQL compares
  *       that with the digits of a date, which include its time if `has_time`. So the result is the

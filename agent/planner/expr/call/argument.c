@@ -3,22 +3,35 @@
 #include "agent/planner/context/param.h"
 #include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/clock.h"
+#include "agent/planner/expr/parameter.h"
 #include "common/mysql/number.h"
 
 #include <string.h>
 
 #define SECOND_DIGITS_MAX 6
 
-struct typed argument_require(struct emit *m, struct typed t, const char *kind)
+static struct typed checked(struct emit *m, struct typed t, const char *kind)
 {
 	const struct node_defaults *defaults = &m->c->session->variables->defaults;
-	bool may_be_string = t.param || (typed_is_text(t) && t.type.base != MY_JSON && !t.dated);
 
-	if (!m->strict || !may_be_string || m->in_rule || m->plain || !defaults->mysql ||
-	    !emit_is_corrected(m))
+	if (!m->strict || m->in_rule || m->plain || !defaults->mysql || !emit_is_corrected(m))
 		return t;
 	m->warns |= !defaults->rejects;
 	return VALUE(m, t, "my_checked_%(%,%)", kind, t, defaults->rejects);
+}
+
+struct typed argument_require(struct emit *m, struct typed t, const char *kind)
+{
+	bool may_be_string = t.param || (typed_is_text(t) && t.type.base != MY_JSON && !t.dated);
+
+	return may_be_string ? checked(m, t, kind) : t;
+}
+
+struct typed argument_require_date(struct emit *m, struct typed t)
+{
+	if (m->strict && parameter_is_time(m, t))
+		return t;
+	return typed_is_number(t) ? checked(m, t, "date") : argument_require(m, t, "date");
 }
 
 struct typed argument_amount(struct emit *m, const struct ast *x)

@@ -278,7 +278,8 @@ static struct typed null_if(struct emit *m, const struct ast *x)
 {
 	struct typed a = resolve_raw(m, x->first);
 	struct typed b = resolve_raw(m, x->first->next);
-	struct typed value = convert_to_argument(m, convert_decode(m, parameter_passed(m, a)));
+	struct typed value = convert_to_argument(
+		m, convert_decode(m, parameter_passed(m, parameter_as_double(m, a))));
 	struct typed t = typed_result(value);
 
 	t.not_null = false;
