@@ -140,18 +140,6 @@ struct typed parameter_as_double(struct emit *m, struct typed t)
 	return real;
 }
 
-bool parameter_is_time(struct emit *m, struct typed t)
-{
-	if (!t.param || !t.node || t.node->kind != AST_PARAM)
-		return false;
-
-	const struct param *p = param_of(m, t.node);
-	bool is_time = p && (p->type & 0xff) == TYPE_TIME;
-	m->d->date_params |= plan_param_bit(t.node->number);
-	m->d->uncacheable |= is_time;
-	return is_time;
-}
-
 struct typed parameter_as_number(struct emit *m, struct typed t)
 {
 	if (!is_untyped(m, t) || !m->strict)

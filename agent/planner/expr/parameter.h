@@ -15,8 +15,6 @@ struct typed parameter_resolve(struct emit *m, const struct ast *x);
 struct typed parameter_passed(struct emit *m, struct typed t);
 /* What is calculated from a bound double is a double, and is rounded like one. */
 struct typed parameter_as_double(struct emit *m, struct typed t);
-/* Was it sent as a TIME? Its value cannot tell, because that is a string. */
-bool parameter_is_time(struct emit *m, struct typed t);
 /* In a strict write, a parameter that is calculated with must be a number. */
 struct typed parameter_as_number(struct emit *m, struct typed t);
 /* Converts a parameter that is compared with another one beside a number. */

@@ -3,7 +3,6 @@
 #include "agent/planner/context/param.h"
 #include "agent/planner/expr/call/call.h"
 #include "agent/planner/expr/clock.h"
-#include "agent/planner/expr/parameter.h"
 #include "common/mysql/number.h"
 
 #include <string.h>
@@ -29,8 +28,6 @@ struct typed argument_require(struct emit *m, struct typed t, const char *kind)
 
 struct typed argument_require_date(struct emit *m, struct typed t)
 {
-	if (m->strict && parameter_is_time(m, t))
-		return t;
 	return typed_is_number(t) ? checked(m, t, "date") : argument_require(m, t, "date");
 }
 

@@ -10,7 +10,7 @@
 /* In a strict write, makes a string fail or warn unless it is a "number", "date" or "time"
  * (agent/store/functions/checked.h). */
 struct typed argument_require(struct emit *m, struct typed t, const char *kind);
-/* The same for a date, which a number must be too. A bound TIME may stand for one. */
+/* The same for a date, which a number must be too. */
 struct typed argument_require_date(struct emit *m, struct typed t);
 
 /* A count, a position in a string, or a number of time units. */
