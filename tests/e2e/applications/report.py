@@ -40,7 +40,9 @@ def only_ties_differ(sql, columns, servers):
         return False
     mysql, drover = ([server.query(statements.without_ties(sql, columns, direction)).rows
                       for direction in (b"ASC", b"DESC")] for server in servers)
-    return mysql[0] != mysql[1] and mysql == drover
+    # An offset can take the middle of the ties, which is the same from both ends.
+    skips_ties = statements.has_offset(sql) and not statements.has(sql, rb"ORDER\s+BY")
+    return (mysql[0] != mysql[1] or skips_ties) and mysql == drover
 
 
 def row_differences(sql, mysql, drover, servers):

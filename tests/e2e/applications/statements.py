@@ -41,6 +41,10 @@ def has(sql, pattern):
     return bool(re.search(rb"\b%s\b" % pattern, outline(sql)))
 
 
+def has_offset(sql):
+    return bool(re.search(rb"\bLIMIT\s+(,|OFFSET\b)", outline(sql)))
+
+
 def without_ties(sql, columns, direction):
     """The query, with all its columns as further sort keys."""
     at = AFTER_ORDER.search(outline(sql)).start()

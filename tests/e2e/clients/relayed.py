@@ -13,6 +13,7 @@ directory, *servers, relayed = sys.argv[4:]
 SETUP = """CREATE TABLE t(id INT AUTO_INCREMENT PRIMARY KEY, n INT, k {type}, s TEXT) AUTO_INCREMENT = 1{n};
     INSERT INTO t VALUES (1, {n}, 0, 'a'), (2, 3 - {n}, 0, 'b'); CREATE TABLE only{n}(a INT);
     CREATE TABLE heap(a INT, b INT); INSERT INTO heap VALUES ({n}, 0), (3 - {n}, 0);
+    CREATE TABLE three(a INT); INSERT INTO three VALUES ({n}), (3 - {n}), (3);
     CREATE TABLE named(c{n} INT); CREATE TABLE loaded(a INT PRIMARY KEY); INSERT INTO loaded VALUES ({n});
     CREATE PROCEDURE later() BEGIN SELECT 0; SELECT {n} AS n; END;
     CREATE PROCEDURE more() IF {n} = 2 THEN SELECT 0; END IF;
@@ -58,6 +59,9 @@ for sql, *kinds in (
         ("SELECT a FROM heap",),
         ("SELECT a FROM heap ORDER BY b",),
         ("SELECT a FROM heap ORDER BY b LIMIT 1",),
+        ("SELECT a FROM three LIMIT 1,1",),
+        ("SELECT a FROM three LIMIT 1 OFFSET 1",),
+        ("SELECT n FROM t WHERE id = 1 LIMIT 0,1", "rows of n"),
         ("SELECT GROUP_CONCAT(a) FROM heap",),
         ("SELECT GROUP_CONCAT(id ORDER BY n) AS ids FROM t", "rows of ids"),
         ("SELECT id FROM t ORDER BY n", "order"),
