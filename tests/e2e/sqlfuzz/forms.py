@@ -64,6 +64,12 @@ CALLS = ["DATE '2024-03-01' - INTERVAL {} DAY", 'FROM_UNIXTIME({})', 'DATE({})',
 # These pass a value on, or calculate with it. They get parameters, whose type the planner may not know.
 PASSERS = ["NULLIF({}, '')", 'COALESCE({}, NULL)', 'IF(id > 0, {}, NULL)', '(SELECT {})']
 CALCULATIONS = ['ABS({})', 'FLOOR({})', '-{}', 'IF({}, 1, 0)']
+# A form that came as JSON has numbers, which drivers bind as integers or doubles. # is a column.
+PRICES = ['# * {}', 'ROUND(# * {}, 2)', 'FLOOR(# * 100 * {})', '# - {}', 'ROUND({}) + #',
+          'COALESCE({}, 1) * #', '-{} * #']
+FACTORS = [0.25, 0.29, 0.0125, 1.19, 1.1, 2.5, 3.0]
+FILTERS = [0, 5, 0.0, 1.5, '', '0', 'all', None]
+NO_DATES = [1709199000, 1709199000000, 2024, 20241315, '09:30', '09:30:00']
 ROWS = 6
 
 
@@ -124,7 +130,9 @@ class Forms:
         if ((kind.sent in (DATES, TIMES) or name in ('bytes', 'years')) and a != b and
                 any(isinstance(value, (int, float)) for value in (a, b))):
             return True
-        # "A non-numeric string in a numeric condition of a strict write": the first bound may decide
+        # "A non-numeric string in a numeric condition of a strict write": NULL or the first bound may decide
+        if kind.sent is NUMBERS and form == 'IN' and self.writes and self.mode and None in (a, b):
+            return any(isinstance(value, str) and not re.fullmatch(r'-?[\d.]+', value) for value in (a, b))
         return (kind.sent is NUMBERS and form == 'BETWEEN' and self.writes and bool(self.mode) and
                 isinstance(b, str) and not re.fullmatch(r'-?[\d.]+', b) and str(a) not in ('0', '1', '-1'))
 
@@ -184,6 +192,9 @@ class Forms:
         # "JSON types": columns accept SQL numbers
         return name == 'document' and isinstance(value, int) or self.is_lenient(name, value)
 
+    def calculated(self, name):
+        return clause(self.dice.choice(PRICES).replace('#', name), Value(self.dice.choice(FACTORS)))
+
     def condition(self):
         name, form = self.column(), self.dice.random()
         negated = 'NOT ' * self.chance(.25)
@@ -199,6 +210,12 @@ class Forms:
         if form < .46 and self.columns[name][0].sent is DATES:
             value = self.dice.choice([value for value in ANY if not re.search(r'\d', str(value))])
             return clause(f'{name} {sign} {self.dice.choice(CALLS)}', Value(value))
+        if form < .5 and self.columns[name][0].sent is DATES:
+            return clause(f'{name} {sign} {self.dice.choice(CALLS[2:])}', Value(self.dice.choice(NO_DATES)))
+        if form < .4 and name in ('whole', 'exact'):
+            return clause(f'{{}} {sign} 2', self.calculated(name))
+        if form > .95 and self.prepared:
+            return clause(f"({{}} = '' OR id {sign} {{}})", Value(self.dice.choice(FILTERS)), Value(3))
         value = self.compared(name, sign)
         if form < .6 and self.is_checked(name, value):
             return clause(f'{name} {sign} {self.dice.choice(PASSERS)}', value)
@@ -210,6 +227,9 @@ class Forms:
             return False
         # "Constants": MySQL converts a parameter to the column's type, and fails if it is out of range
         if name == 'exact' and value.value in ('9' * 30, '1e30'):
+            return False
+        # "Constants": MySQL loses the fraction when it looks a value up in an index
+        if name == 'whole' and name in self.indexed and '.' in str(value.value):
             return False
         # "A date compared with a computed string that is none"
         return (name in ('whole', 'exact', 'days', 'instants') and isinstance(value.value, str) and
@@ -248,6 +268,8 @@ class Forms:
         if form < .5 and self.prepared and self.mode:
             value = Value(self.dice.choice([value for value in ANY + NUMBERS if isinstance(value, str)]))
             return clause(f'UPDATE t0 SET n = {self.dice.choice(CALCULATIONS)}', value)
+        if form < .55 and name in ('whole', 'exact'):
+            return clause(f'UPDATE t0 SET {self.dice.choice(["n", name])} = {{}}', self.calculated(name))
         if form < .65:
             return clause(f'UPDATE {ignore}t0 SET {name} = {{}}{{}}', self.assigned(name),
                           optional(' WHERE id < 3'))
