@@ -89,6 +89,7 @@
 	X(UNSUPPORTED_IN_TRIGGER, 0, "", NULL) \
 	X(UNKNOWN_NODE, 0, "", NULL) /* the client has no address for it */ \
 	X(UNTRUSTED, 0, "", NULL) /* the peer has rejected our key */ \
+	X(DAMAGED, 0, "", NULL) /* object: a file that no longer holds what was written */ \
 	X(SLOW_INDEX, 0, "", NULL) /* a restore could not create it in time */
 /* clang-format on */
 

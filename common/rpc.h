@@ -68,6 +68,7 @@ enum rpc_method {
 	RPC_LOGIN = 28,	   /* a namespace -> JSON: agent/request/admin/key_logins.h */
 	RPC_OFFLINE = 29,  /* JSON: agent/request/offline/queue_calls.h */
 	RPC_ALERTS = 30,   /* JSON -> JSON: agent/alerts/alerts.h */
+	RPC_REPAIR = 31,   /* common/proto/repair.h */
 };
 
 struct rpc_server;

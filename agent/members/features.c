@@ -48,6 +48,7 @@ static const unsigned levels[FEATURES_END] = {
 	[FEATURE_CORRECTIONS] = 5,
 	[FEATURE_MERGE_FORMAT_3] = 5,
 	[FEATURE_PLANNED_NAMESPACE] = 5,
+	[FEATURE_CHECKSUMS] = 5,
 };
 
 struct features {

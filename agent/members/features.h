@@ -102,6 +102,8 @@ enum feature {
 	FEATURE_MERGE_FORMAT_3,
 	/* A forwarded request names the id of the namespace that it was planned for. */
 	FEATURE_PLANNED_NAMESPACE,
+	/* Database files have page checksums, and members give each other copies to repair them. */
+	FEATURE_CHECKSUMS,
 	FEATURES_END
 };
 

@@ -129,6 +129,7 @@ struct agent_conf {
 	char data[CONF_PATH_MAX];   /* default: the ini's directory /data */
 	char secret[CONF_PATH_MAX]; /* default: node.key */
 	bool core_dumps;	    /* default no: they would contain keys and data */
+	bool damage_faults;	    /* default no: `drover fault` may change stored bytes */
 	bool joined;		    /* added to a running cluster: [peer]s as of that time */
 	/* A new cluster begins with these among its stored settings. */
 	bool initial_mysql_defaults, initial_mysql_compat;
@@ -164,15 +165,18 @@ struct agent_conf {
 	_Atomic uint64_t wal_unshipped_bytes; /* unshipped_mb, 4096: beyond that, for the backup */
 	/* [store] */
 	uint32_t cache_kib; /* cache_mb, 256: writer's page cache per namespace, used as needed */
-	uint32_t reader_cache_kib;	   /* reader_cache_mb, 4 */
-	uint32_t readers;		   /* threads; 0 until descriptors_share() has chosen */
-	_Atomic uint32_t flush_ms;	   /* 1000: maximum delay of a lazy commit */
-	_Atomic uint32_t verify_every_ms;  /* a day between comparisons of data; 0: none */
-	_Atomic uint32_t flush_rows;	   /* 200000 */
-	_Atomic uint32_t online_rows;	   /* 20000: larger tables are changed beside the writer */
-	_Atomic bool statistics;	   /* yes: they are gathered without ANALYZE too */
-	_Atomic uint64_t compact_bytes;	   /* compact_mb, 16: least unused space that is returned */
-	uint32_t batch_requests;	   /* 512 requests in one entry */
+	uint32_t reader_cache_kib;	  /* reader_cache_mb, 4 */
+	uint32_t readers;		  /* threads; 0 until descriptors_share() has chosen */
+	_Atomic uint32_t flush_ms;	  /* 1000: maximum delay of a lazy commit */
+	_Atomic uint32_t verify_every_ms; /* a day between comparisons of data; 0: none */
+	_Atomic bool auto_repair;	  /* yes: damaged files are replaced without being asked */
+	_Atomic uint64_t scrub_bytes;	/* scrub_mb, 2: read in a second to find damage; 0: none */
+	uint64_t reserve_bytes;		/* reserve_mb, 256: disk space kept for a full disk */
+	_Atomic uint32_t flush_rows;	/* 200000 */
+	_Atomic uint32_t online_rows;	/* 20000: larger tables are changed beside the writer */
+	_Atomic bool statistics;	/* yes: they are gathered without ANALYZE too */
+	_Atomic uint64_t compact_bytes; /* compact_mb, 16: least unused space that is returned */
+	uint32_t batch_requests;	/* 512 requests in one entry */
 	_Atomic uint32_t batches_inflight; /* 4 uncommitted entries per namespace */
 	uint32_t statements;		   /* 256 prepared statements kept per connection */
 	uint32_t sessions;		   /* 100000 clients remembered per namespace */

@@ -17,7 +17,7 @@
 	"store.online_rows|store.compact_mb|limits.write_ms|limits.write_mb|"                 \
 	"store.files_compact_s|wal.unshipped_mb|limits.slow_link_ms|limits.statement_stats|"  \
 	"limits.statement_mb|store.statistics|raft.lease_ms|transactions.mysql_compat|"       \
-	"transactions.mysql_checks"
+	"transactions.mysql_checks|store.auto_repair|store.scrub_mb"
 
 static struct conf_setting setting_of(const struct conf_key *row)
 {

@@ -82,6 +82,8 @@ static bool add_statement(struct job *job, const char *sql, const json_t *values
 
 static int prepare(struct job *job, json_t *values, json_t *changes, struct err *e)
 {
+	static const char *const disk_settings[] = {"store.auto_repair", "store.scrub_mb",
+						    "store.reserve_mb"};
 	struct features *features = job->service->features;
 
 	if (!json_is_object(values) || !json_is_object(changes))
@@ -99,6 +101,11 @@ static int prepare(struct job *job, json_t *values, json_t *changes, struct err 
 	    !features_on(features, FEATURE_CORRECTIONS))
 		return features_missing(features, FEATURE_CORRECTIONS, "the checks of mysql_checks",
 					e);
+	for (size_t i = 0; i < sizeof disk_settings / sizeof *disk_settings; i++)
+		if (json_is_string(json_object_get(values, disk_settings[i])) &&
+		    !features_on(features, FEATURE_CHECKSUMS))
+			return features_missing(features, FEATURE_CHECKSUMS,
+						"repairs, scrubbing and the reserve", e);
 	job_add(job, "DELETE " SETTINGS_ROWS, NULL);
 	if (!ok || !add_statement(job, INSERT, values))
 		return err_set(e, ERR_NOMEM, "no memory for the request");
