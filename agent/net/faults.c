@@ -187,6 +187,12 @@ static int check_fault(const struct faults *f, const struct fault *fault, struct
 {
 	const struct known *peer = find_peer(f, fault->peer);
 
+	if (fault_forms[fault->kind].damages && !f->conf->damage_faults)
+		return err_set(
+			e, ERR_REFUSED,
+			"%s destroys stored data, so it needs damage_faults = yes under [node] "
+			"in the agent.ini of %s, and a restart; use it only on a test cluster",
+			fault_forms[fault->kind].name, f->conf->name);
 	if (is_of_node(fault))
 		return 0;
 	if (!peer)
@@ -270,6 +276,8 @@ int faults_set(struct faults *f, const struct fault_request *r, const char *by, 
 	}
 	for (uint32_t i = 0; rc == 0 && i < r->faults_n; i++) {
 		const struct fault *fault = &r->faults[i];
+		if (fault_forms[fault->kind].is_once)
+			continue;
 		if (is_of_node(fault))
 			set_rule(f, fault, FAULT_OUT, by, now_ms);
 		for (unsigned way = FAULT_IN; way <= FAULT_OUT && !is_of_node(fault); way++) {
@@ -389,6 +397,9 @@ bool faults_strikes(struct faults *f, enum fault_kind kind, uint64_t now_ms, int
 	for (uint32_t i = 0; i < f->n && !strikes; i++) {
 		struct rule *r = &f->rules[i];
 		if (r->r.fault.kind != kind || now_ms >= r->r.until_ms || !is_met(f, r))
+			continue;
+		if (fault_forms[kind].unit == FAULT_COUNT &&
+		    r->r.count >= (uint64_t)r->r.fault.amount)
 			continue;
 		r->r.count++;
 		strikes = true;

@@ -43,7 +43,8 @@ void faults_peers(struct faults *f, const struct conf_node *nodes, uint32_t n);
 void faults_led_by(struct faults *f, uint32_t leader);
 
 /* Sets all rules or none. `by` is shown in the log and in the list. ERR_INVALID: the rule is for a
- * node that is no peer, or impossible there. ERR_LIMIT: there would be too many. */
+ * node that is no peer, or impossible there. ERR_LIMIT: there would be too many. ERR_REFUSED:
+ * agent.ini does not allow damage. Faults that happen once are only checked: fault_damage.h. */
 int faults_set(struct faults *f, const struct fault_request *r, const char *by, uint64_t now_ms,
 	       struct err *e);
 /* Removes the rules for the named peers, or all if none is named. */
@@ -62,7 +63,8 @@ void faults_guard(struct faults *f, struct hub *h);
 /* Counts a delayed message that was dropped because there were too many. */
 void faults_overflowed(struct faults *f, uint32_t peer);
 
-/* Whether a fault of the node itself, of this kind, applies now; counts it. ret_amount or NULL. */
+/* Whether a fault of the node itself, of this kind, applies now; counts it. One with a count
+ * applies only that often. ret_amount or NULL. */
 bool faults_strikes(struct faults *f, enum fault_kind kind, uint64_t now_ms, int64_t *ret_amount);
 
 /* Removes expired rules and lets the wall clock drift; call a few times a second. */

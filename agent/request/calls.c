@@ -1,6 +1,7 @@
 #include "agent/request/calls.h"
 
 #include "agent/members/roles.h"
+#include "agent/net/fault_damage.h"
 #include "agent/request/admin/activity.h"
 #include "agent/request/admin/change.h"
 #include "agent/request/admin/command.h"
@@ -22,6 +23,7 @@
 #include "agent/request/routing.h"
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/thread.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -95,34 +97,65 @@ static void call_control(struct job *job)
 		placement_transfer(job);
 }
 
-static int do_fault(struct service *svc, const struct link_identity *who, struct slice body,
-		    struct err *e)
-{
-	struct fault_request r;
+struct fault_call {
+	struct service *svc;
+	struct rpc_call *call;
+	struct fault_request request;
+};
 
-	int rc = fault_request_decode(&r, body, e);
-	if (rc)
-		return rc;
-	if (r.op == FAULT_SET)
-		return faults_set(svc->faults, &r, who->name, clock_mono_ms(), e);
-	if (r.op == FAULT_CLEAR)
-		faults_clear(svc->faults, &r, who->name, clock_mono_ms());
-	return 0;
-}
-
-/* Handled at once on this thread, so that faults can be removed from a node too busy for jobs. */
-static void call_fault(struct service *svc, struct rpc_call *call)
+static void reply_faults(struct fault_call *take_call, int rc, struct err *e)
 {
-	struct err e = {0};
-	int rc = do_fault(svc, rpc_call_peer(call), rpc_call_body(call), &e);
-	json_t *list = rc == 0 ? status_faults(svc) : NULL;
+	json_t *list = rc == 0 ? status_faults(take_call->svc) : NULL;
 	char *body = list ? json_dumps(list, JSON_COMPACT) : NULL;
 
 	if (rc == 0 && !body)
-		rc = err_set(&e, ERR_NOMEM, "no memory for the response");
-	rpc_reply(call, rc, slice_str(rc ? e.text : body));
+		rc = err_set(e, ERR_NOMEM, "no memory for the response");
+	rpc_reply(take_call->call, rc, slice_str(rc ? e->text : body));
 	free(body);
 	json_decref(list);
+	free(take_call);
+}
+
+static void *damage_files(void *ctx)
+{
+	struct fault_call *c = ctx;
+	struct err e = {0};
+	int rc = 0;
+
+	for (uint32_t i = 0; i < c->request.faults_n && rc == 0; i++)
+		if (fault_forms[c->request.faults[i].kind].is_once)
+			rc = fault_damage(c->svc->conf->data, &c->request.faults[i],
+					  rpc_call_peer(c->call)->name, &e);
+	reply_faults(c, rc, &e);
+	return NULL;
+}
+
+/* Handled at once on this thread, so that faults can be removed from a node too busy for jobs. Only
+ * damage to files, which waits for the disk, gets a thread. */
+static void call_fault(struct service *svc, struct rpc_call *call)
+{
+	const char *by = rpc_call_peer(call)->name;
+	struct fault_call *c = calloc(1, sizeof *c);
+	struct err e = {0};
+	bool damages = false;
+
+	if (!c) {
+		rpc_reply(call, ERR_NOMEM, slice_str("no memory for the request"));
+		return;
+	}
+	c->svc = svc;
+	c->call = call;
+	int rc = fault_request_decode(&c->request, rpc_call_body(call), &e);
+	if (rc == 0 && c->request.op == FAULT_SET)
+		rc = faults_set(svc->faults, &c->request, by, clock_mono_ms(), &e);
+	if (rc == 0 && c->request.op == FAULT_CLEAR)
+		faults_clear(svc->faults, &c->request, by, clock_mono_ms());
+	for (uint32_t i = 0; rc == 0 && i < c->request.faults_n; i++)
+		damages |= fault_forms[c->request.faults[i].kind].is_once;
+	if (damages)
+		rc = thread_spawn(NULL, "fault", damage_files, c, &e);
+	if (!damages || rc < 0)
+		reply_faults(c, rc, &e);
 }
 
 static void reply_snapshot(void *ctx, struct slice body)

@@ -7,20 +7,27 @@
 
 const struct fault_form fault_forms[FAULT_KINDS] = {
 	[FAULT_CUT] = {.name = "cut"},
-	[FAULT_FLAP] = {"flap", FAULT_MS, 1, 600000, false, false},
-	[FAULT_LOSS] = {"loss", FAULT_SHARE, 1, 1000, false, false},
-	[FAULT_RATE] = {"rate", FAULT_BYTES_S, 100, INT64_C(1) << 40, false, true},
-	[FAULT_DELAY] = {"delay", FAULT_MS, 1, 60000, false, true},
-	[FAULT_STALL] = {"stall", FAULT_MS, 1, 60000, false, true},
-	[FAULT_REORDER] = {"reorder", FAULT_SHARE, 1, 1000, false, true},
-	[FAULT_DUPLICATE] = {"duplicate", FAULT_SHARE, 1, 1000, false, true},
-	[FAULT_REPLAY] = {"replay", FAULT_SHARE, 1, 1000, false, true},
+	[FAULT_FLAP] = {"flap", FAULT_MS, 1, 600000, false, false, false, false},
+	[FAULT_LOSS] = {"loss", FAULT_SHARE, 1, 1000, false, false, false, false},
+	[FAULT_RATE] = {"rate", FAULT_BYTES_S, 100, INT64_C(1) << 40, false, true, false, false},
+	[FAULT_DELAY] = {"delay", FAULT_MS, 1, 60000, false, true, false, false},
+	[FAULT_STALL] = {"stall", FAULT_MS, 1, 60000, false, true, false, false},
+	[FAULT_REORDER] = {"reorder", FAULT_SHARE, 1, 1000, false, true, false, false},
+	[FAULT_DUPLICATE] = {"duplicate", FAULT_SHARE, 1, 1000, false, true, false, false},
+	[FAULT_REPLAY] = {"replay", FAULT_SHARE, 1, 1000, false, true, false, false},
 	[FAULT_DISK_FULL] = {.name = "disk-full", .is_node = true},
-	[FAULT_DISK_SLOW] = {"disk-slow", FAULT_MS, 1, 60000, true, false},
+	[FAULT_DISK_SLOW] = {"disk-slow", FAULT_MS, 1, 60000, true, false, false, false},
 	[FAULT_FSYNC_ERROR] = {.name = "fsync-error", .is_node = true},
-	[FAULT_FSYNC_STALL] = {"fsync-stall", FAULT_MS, 1, 60000, true, false},
-	[FAULT_CLOCK] = {"clock", FAULT_MS, -HOUR_MS, HOUR_MS, true, false},
-	[FAULT_DRIFT] = {"drift", FAULT_PPM, -300000, 300000, true, false},
+	[FAULT_FSYNC_STALL] = {"fsync-stall", FAULT_MS, 1, 60000, true, false, false, false},
+	[FAULT_CLOCK] = {"clock", FAULT_MS, -HOUR_MS, HOUR_MS, true, false, false, false},
+	[FAULT_DRIFT] = {"drift", FAULT_PPM, -300000, 300000, true, false, false, false},
+	[FAULT_DISK_HANG] = {.name = "disk-hang", .is_node = true},
+	[FAULT_LOSE_WRITE] = {"lose-write", FAULT_COUNT, 1, FAULT_COUNT_MAX, true, false, true,
+			      false},
+	[FAULT_FLIP_BYTE] = {"flip-byte", FAULT_COUNT, 1, FAULT_COUNT_MAX, true, false, true, true},
+	[FAULT_ZERO_PAGE] = {"zero-page", FAULT_COUNT, 1, FAULT_COUNT_MAX, true, false, true, true},
+	[FAULT_MISPLACE_PAGE] = {"misplace-page", FAULT_COUNT, 1, FAULT_COUNT_MAX, true, false,
+				 true, true},
 };
 
 const char *const fault_type_names[FAULT_TYPES] = {
@@ -56,6 +63,9 @@ static void put_amount(struct buf *b, enum fault_unit unit, const struct fault *
 		break;
 	case FAULT_PPM:
 		buf_printf(b, " %+" PRId64 " ppm", f->amount);
+		break;
+	case FAULT_COUNT:
+		buf_printf(b, " %" PRId64 "%s", f->amount, f->in_log ? " in log" : "");
 		break;
 	}
 }
@@ -115,6 +125,9 @@ int fault_check(const struct fault *f, struct err *e)
 			       form->name);
 	if (f->types >> FAULT_TYPES || f->when > FAULT_WHEN_ALL)
 		return err_set(e, ERR_INVALID, "unknown message type or condition");
+	if (form->is_once && f->when)
+		return err_set(e, ERR_INVALID,
+			       "%s happens only once, so it cannot follow the leader", form->name);
 	if (f->amount < form->least || f->amount > form->most) {
 		fault_describe(&least, from, sizeof from);
 		fault_describe(&most, to, sizeof to);
@@ -142,6 +155,8 @@ static void encode_fault(struct buf *b, const struct fault *f)
 	wire_svarint(b, f->amount);
 	wire_varint(b, f->spread);
 	wire_varint(b, f->seed);
+	if (fault_forms[f->kind].is_once)
+		wire_u8(b, f->in_log);
 }
 
 void fault_request_encode(struct buf *b, const struct fault_request *r)
@@ -186,6 +201,8 @@ static int decode_fault(struct fault *ret_fault, struct rd *r, struct err *e)
 		f.spread = rd_varint(r);
 		f.seed = rd_varint(r);
 	}
+	if (fault_forms[f.kind].is_once)
+		f.in_log = rd_u8(r) != 0;
 	if (!rd_ok(r) || types > UINT32_MAX)
 		return malformed(e);
 	f.types = (unsigned)types;

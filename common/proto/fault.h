@@ -1,7 +1,8 @@
 /* Injected faults, and the call that sets them on a node (drover-formats(7), "RPC", method 10):
  * the interface between the console and the agent's filter (agent/net/faults.h).
  *
- * A fault is a lease: it ends by itself after for_ms, even if nobody is left to end it.
+ * A fault is a lease: it ends by itself after for_ms, even if nobody is left to end it. Those that
+ * damage files are the exception: each request does that once, and leaves nothing to renew or end.
  *
  * The table fault_forms defines the kinds, their names and their parameters.
  *
@@ -26,12 +27,17 @@ enum fault_kind {
 	FAULT_DUPLICATE, /* some messages arrive twice */
 	FAULT_REPLAY,	 /* copies of some messages arrive again much later */
 	/* For the node itself: */
-	FAULT_DISK_FULL,   /* the log's disk is full */
-	FAULT_DISK_SLOW,   /* each write takes longer */
-	FAULT_FSYNC_ERROR, /* the next sync fails, which ends the agent */
-	FAULT_FSYNC_STALL, /* each sync takes longer */
-	FAULT_CLOCK,	   /* the wall clock is wrong */
-	FAULT_DRIFT,	   /* the wall clock is increasingly wrong */
+	FAULT_DISK_FULL,     /* the log's disk is full */
+	FAULT_DISK_SLOW,     /* each write takes longer */
+	FAULT_FSYNC_ERROR,   /* the next sync fails, which ends the agent */
+	FAULT_FSYNC_STALL,   /* each sync takes longer */
+	FAULT_CLOCK,	     /* the wall clock is wrong */
+	FAULT_DRIFT,	     /* the wall clock is increasingly wrong */
+	FAULT_DISK_HANG,     /* reads, writes and syncs do not return */
+	FAULT_LOSE_WRITE,    /* some writes are reported as done, but never reach the disk */
+	FAULT_FLIP_BYTE,     /* a byte is changed in some stored pages */
+	FAULT_ZERO_PAGE,     /* some stored pages are filled with zeros */
+	FAULT_MISPLACE_PAGE, /* some stored pages are overwritten with others of their file */
 	FAULT_KINDS
 };
 
@@ -41,6 +47,7 @@ enum fault_unit {
 	FAULT_SHARE, /* thousandths */
 	FAULT_BYTES_S,
 	FAULT_PPM,
+	FAULT_COUNT, /* pages or writes */
 };
 
 struct fault_form {
@@ -49,6 +56,8 @@ struct fault_form {
 	int64_t least, most; /* of the amount */
 	bool is_node;	     /* concerns the node itself, not a link */
 	bool holds;	     /* delays or copies messages */
+	bool damages;	     /* changes stored bytes, which the node's agent.ini must allow */
+	bool is_once;	     /* takes effect when it is set, and is no lease */
 };
 extern const struct fault_form fault_forms[FAULT_KINDS]; /* by kind; 0 is none */
 
@@ -88,6 +97,7 @@ enum fault_when {
 #define FAULT_LEASE_MAX_MS 3600000u /* maximum */
 /* For one call, and for all faults of a node together: a cut both ways with 64 peers. */
 #define FAULTS_MAX 128
+#define FAULT_COUNT_MAX 1000
 
 struct fault {
 	enum fault_kind kind;
@@ -100,6 +110,7 @@ struct fault {
 	int64_t amount;	 /* in the form's unit */
 	uint64_t spread; /* DELAY: random variation in ms, up or down */
 	uint64_t seed;	 /* for its random numbers */
+	bool in_log;	 /* for a form that is_once: in the Raft log instead of the databases */
 };
 
 enum fault_op {

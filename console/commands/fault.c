@@ -283,7 +283,8 @@ static const struct flag flags[] = {
 	 "add: the fault expires after this time, at most 1h"},
 	{"how", 0, FLAG_TEXT, "agents|os", "agents",
 	 "add: inject it in the agents or in their hosts' kernels"},
-	{"seed", 0, FLAG_NUMBER, "N", NULL, "add: seed that selects the affected messages"},
+	{"seed", 0, FLAG_NUMBER, "N", NULL,
+	 "add: seed that selects the affected messages or pages"},
 	{"follow", 0, FLAG_BOOL, NULL, NULL, "add: move the fault when the leader changes"},
 	{0},
 };
@@ -303,8 +304,12 @@ const struct command command_fault = {
 		"messages, then releases them together), flap 2s (alternately cut and open); types "
 		"append,heartbeat,ack,vote,read,transfer,snapshot,terms,ping,stream restricts a "
 		"fault to those messages.\n"
-		"Node faults: disk-full, disk-slow 10ms, fsync-stall 200ms, fsync-error (the agent "
-		"exits), clock -500ms, drift 200ppm.\n\n"
+		"Node faults: disk-full, disk-hang, disk-slow 10ms, fsync-stall 200ms, fsync-error "
+		"(the agent exits), clock -500ms, drift 200ppm.\n"
+		"Damage, if the node's agent.ini has damage_faults = yes: lose-write 1, flip-byte "
+		"1, "
+		"zero-page 1, misplace-page 1. The last three change that many random pages of its "
+		"databases at once, or with 'in log' of its log. clear does not undo them.\n\n"
 		"list shows each fault, who set it, its remaining time and how often it took "
 		"effect. clear, like heal, removes all faults or those of the given nodes. Asks "
 		"for confirmation if the quorum may be lost.",

@@ -113,6 +113,9 @@ static bool parse_amount(const char *text, struct fault *f)
 {
 	enum fault_unit unit = fault_forms[f->kind].unit;
 
+	if (unit == FAULT_COUNT)
+		return text[strspn(text, "0123456789")] == 0 &&
+		       parse_signed(text, unit, &f->amount);
 	if (fault_forms[f->kind].least < 0)
 		return parse_signed(text, unit, &f->amount);
 	return unit == FAULT_MS ? parse_delay(text, f) : parse_scaled(text, unit, &f->amount);
@@ -149,6 +152,7 @@ static int parse_fault(struct fault_spec *s, int argc, char *const *argv, int *a
 		[FAULT_SHARE] = "a percentage, such as 5%",
 		[FAULT_BYTES_S] = "bytes per second, such as 64k",
 		[FAULT_PPM] = "parts per million, such as -500 or 500ppm",
+		[FAULT_COUNT] = "a count, such as 1",
 	};
 	const char *word = argv[(*at)++];
 	struct fault f = {.kind = kind_of(word), .ways = FAULT_OUT};
@@ -165,6 +169,14 @@ static int parse_fault(struct fault_spec *s, int argc, char *const *argv, int *a
 			       *at < argc ? ", not '" : "", *at < argc ? argv[*at] : "",
 			       *at < argc ? "'" : "");
 	*at += unit != FAULT_NO_UNIT;
+	if (*at < argc && strcmp(argv[*at], "in") == 0) {
+		if (!fault_forms[f.kind].is_once || *at + 1 == argc ||
+		    strcmp(argv[*at + 1], "log") != 0)
+			return err_set(e, ERR_INVALID,
+				       "'in' is only for damage to the log: flip-byte 1 in log");
+		f.in_log = true;
+		*at += 2;
+	}
 	s->faults[s->faults_n++] = f;
 	return fault_check(&f, e);
 }
@@ -426,7 +438,8 @@ uint64_t fault_spec_can_lead(const struct fault_spec *s, uint64_t voters, uint64
 		const struct fault *f = &s->faults[k];
 		bool cuts = f->kind == FAULT_CUT || f->kind == FAULT_FLAP ||
 			    (f->kind == FAULT_LOSS && f->amount == 1000 && !f->types);
-		bool ends = f->kind == FAULT_FSYNC_ERROR || f->kind == FAULT_DISK_FULL;
+		bool ends = f->kind == FAULT_FSYNC_ERROR || f->kind == FAULT_DISK_FULL ||
+			    f->kind == FAULT_DISK_HANG;
 		for (uint32_t m = 0; m < s->spans_n; m++) {
 			const struct fault_span *span = &s->spans[m];
 			if (ends && span->to == 0)

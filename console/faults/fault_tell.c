@@ -44,12 +44,15 @@ static void telling_free(struct telling *t)
 
 static int exit_code(int code)
 {
-	return code == ERR_TIMEOUT    ? EXIT_TIMED_OUT
-	       : code == ERR_AUTH     ? EXIT_REFUSED
-	       : code == ERR_REFUSED  ? EXIT_REFUSED
-	       : code == ERR_INVALID  ? EXIT_FAILED
-	       : code == ERR_PROTOCOL ? EXIT_FAILED
-				      : EXIT_UNREACHABLE;
+	return code == ERR_TIMEOUT	 ? EXIT_TIMED_OUT
+	       : code == ERR_AUTH	 ? EXIT_REFUSED
+	       : code == ERR_REFUSED	 ? EXIT_REFUSED
+	       : code == ERR_INVALID	 ? EXIT_FAILED
+	       : code == ERR_PROTOCOL	 ? EXIT_FAILED
+	       : code == ERR_UNSUPPORTED ? EXIT_FAILED
+	       : code == ERR_NOT_FOUND	 ? EXIT_FAILED
+	       : code == ERR_IO		 ? EXIT_FAILED
+					 : EXIT_UNREACHABLE;
 }
 
 /* Sends all requests, and fills in the outcomes of those that failed. */
@@ -80,7 +83,8 @@ static int send_all(struct cli *cli, struct telling *t, uint32_t timeout_ms, con
 			continue;
 		at->code = exit_code(call->code);
 		at->did = "failed";
-		snprintf(at->text, sizeof at->text, "request to %s failed: %s", verb, call->why);
+		snprintf(at->text, sizeof at->text, "request to %s failed: %s%s", verb, call->why,
+			 call->code == ERR_UNSUPPORTED ? "; upgrade that node first" : "");
 	}
 	return 0;
 }
