@@ -318,6 +318,16 @@ void wal_disk_low(struct wal *w, bool low)
 	atomic_store(&w->disk_low, low);
 }
 
+void wal_set_disk_tight(struct wal *w, bool tight)
+{
+	atomic_store(&w->disk_tight, tight);
+}
+
+bool wal_disk_tight(struct wal *w)
+{
+	return atomic_load(&w->disk_tight);
+}
+
 bool wal_takes(struct wal *w)
 {
 	return !atomic_load(&w->disk_low) && wal_room(w);

@@ -152,6 +152,11 @@ bool wal_room(struct wal *w);
 void wal_disk_low(struct wal *w, bool low);
 /* Whether the log accepts proposals. If not, there is room only for what is necessary. */
 bool wal_takes(struct wal *w);
+/* Whether the node has had to use its reserve of disk space (agent/node/disk_watch.h). The log then
+ * accepts proposals, but writes that would enlarge a database are refused, so a node with more
+ * space is the better leader. Any thread. */
+void wal_set_disk_tight(struct wal *w, bool tight);
+bool wal_disk_tight(struct wal *w);
 
 /* Returns up to `n` entries from index `from` on, at most max_bytes in total (but at least one), as
  * references that the caller drops. Returns fewer, or 0, at the end of the log. ERR_NOT_FOUND:

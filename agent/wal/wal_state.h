@@ -71,6 +71,7 @@ struct wal {
 	atomic_bool dead;
 	atomic_bool quitting; /* stops a running reservation */
 	atomic_bool disk_low; /* as set by wal_disk_low */
+	atomic_bool disk_tight;
 
 	struct group *groups[WAL_GROUPS_MAX];
 	unsigned groups_n;
