@@ -151,7 +151,7 @@ static void watch_self(struct balancer *b, struct core_now t)
 {
 	const struct loop_options *o = b->o;
 
-	if (wal_takes(o->wal) && !core_abstaining(b->loop->core))
+	if (fitness_watch_is_fit(b->loop) && !core_abstaining(b->loop->core))
 		steadiness_works(&b->own, t.now_ms);
 	else
 		balancer_fails(b, t, o->conf->id);
@@ -222,7 +222,7 @@ static const char *why_not_ready(const struct balancer *b, const struct watched 
 	if (!steadiness_holds(&peer->steadiness, now_ms, b->o->conf->balance_settle_ms))
 		return "it has not been reachable for long enough";
 	if (!peer->willing)
-		return "it is behind, stopping or short of disk space";
+		return "it is behind or stopping, or has trouble with its disk";
 	return now_ms < peer->slow.at_ms ? "it acknowledges entries too slowly" : NULL;
 }
 

@@ -7,8 +7,8 @@
  *   - It is a voter, and is not being demoted or removed.
  *   - This node has heard it steadily (struct steadiness).
  *   - It says in its answers to AppendEntries that it is willing: it is not stopping or rejoining,
- *     has had disk space steadily, and applies entries within balance_lag_ms. Older releases never
- *     say so.
+ *     has been fit steadily (fitness.h), and applies entries within balance_lag_ms. Older releases
+ * never say so.
  *   - Just before the move, it acknowledges three entries in a row within balance_lag_ms of their
  *     commit. That measures its disk and link against the majority's, and works at any distance. An
  *     idle group gets empty entries for it.
@@ -39,7 +39,7 @@ void balancer_run(struct balancer *b, struct core_now t, uint64_t *deadline_ms);
 /* Adds this node's flags to a message that it sends. */
 void balancer_sends(const struct balancer *b, uint32_t group, struct raft_message *m);
 void balancer_receives(struct balancer *b, struct core_now t, const struct raft_message *m);
-/* The link to a peer has failed. With this node's own id: its store cannot write. */
+/* The link to a peer has failed. With this node's own id: it is not fit to lead. */
 void balancer_fails(struct balancer *b, struct core_now t, raft_id id);
 /* An administrator wants this node to keep the groups that it leads. */
 void balancer_hold(struct balancer *b, struct core_now t);

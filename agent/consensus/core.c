@@ -528,8 +528,6 @@ int core_tick(struct core *c, struct core_now t, uint64_t *ret_deadline_ms, stru
 		if (t.now_ms >= g->deadline_ms)
 			rc = core_step(c, i, core_event(t, RAFT_EV_TICK), NULL, 0, NULL, e);
 		if (rc == 0)
-			rc = core_make_way(c, t, i, e);
-		if (rc == 0)
 			rc = group_reads_begin(c, t, i, e);
 		if (rc < 0)
 			return rc;

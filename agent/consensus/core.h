@@ -10,8 +10,8 @@
  * going on would break Raft's guarantees. The call then returns the error, and the caller must end
  * the process.
  *
- * Disk full: while wal_takes() is false, proposals are refused and leadership is handed over. While
- * wal_room() is false, appends from peers are dropped as if lost.
+ * Disk full: while wal_takes() is false, proposals are refused. While wal_room() is false, appends
+ * from peers are dropped as if lost.
  */
 #ifndef DROVER_AGENT_CONSENSUS_CORE_H
 #define DROVER_AGENT_CONSENSUS_CORE_H

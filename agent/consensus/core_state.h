@@ -1,5 +1,5 @@
 /* Private to the core: shared by core.c, core_config.c (membership), core_snapshot.c (snapshots and
- * compaction), core_lease.c and core_room.c (full disk). Only for the thread of the core's caller,
+ * compaction) and core_lease.c. Only for the thread of the core's caller,
  * except the views and leases. */
 #ifndef DROVER_AGENT_CONSENSUS_CORE_STATE_H
 #define DROVER_AGENT_CONSENSUS_CORE_STATE_H
@@ -36,11 +36,6 @@ struct group {
 	/* A confirmation that takes longer counts as lost. Grows with the time that they take,
 	 * since nodes may be far apart; 0: core_options.read_retry_ms. */
 	uint64_t read_wait_ms;
-	/* On a full disk: the voter last asked to take over leadership, and when to ask the next
-	 * one (core_room.c). */
-	raft_id aside_to;
-	uint64_t aside_at_ms;
-	uint32_t aside_wait_ms;
 	struct core_view view;			      /* under core.lock */
 	_Atomic uint64_t lease_until_ms, lease_index; /* for core_lease_index */
 };
@@ -69,7 +64,5 @@ void core_publish(struct core *c, struct group *g, uint64_t now_ms, bool changed
  * transfer while readers still see the lease as it was before. (core_lease.c) */
 void core_publish_lease(struct group *g);
 struct raft_event core_event(struct core_now t, enum raft_event_kind kind);
-/* On a full disk, hands leadership to another voter when the next attempt is due. (core_room.c) */
-int core_make_way(struct core *c, struct core_now t, uint32_t group, struct err *e);
 
 #endif

@@ -54,8 +54,6 @@ static void put_handing_why(const struct loop_options *o, const struct election 
 {
 	if (atomic_load(o->stopping))
 		snprintf(why, size, "this node is stopping");
-	else if (!wal_takes(o->wal))
-		snprintf(why, size, "this node's disk is full");
 	else if (e->why[0])
 		snprintf(why, size, "%s", e->why);
 	else

@@ -28,7 +28,7 @@ static int transfer(struct loop *l, struct core_now t, uint32_t group, struct er
 	enum raft_refusal refused = RAFT_REFUSED_NOT;
 
 	if (h->request.to == 0)
-		h->request.to = balancer_successor(l->balancer, t, group);
+		h->request.to = fitness_watch_successor(l, t, group);
 	h->state = HANDOVER_TRANSFERRING;
 	h->deadline_ms = t.now_ms + 2ull * l->o.conf->election_ms;
 	int rc = core_transfer(l->core, t, group, h->request.to, &refused, e);

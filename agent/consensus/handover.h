@@ -28,6 +28,7 @@ enum handover_kind {
 	HANDOVER_MANUAL,    /* by an administrator */
 	HANDOVER_LEAVING,   /* this node stops, or is no longer a voter */
 	HANDOVER_BEHIND,    /* this node has won an election, but another can serve sooner */
+	HANDOVER_UNFIT,	    /* another voter is fitter (fitness_watch.h) */
 };
 
 struct handover_request {

@@ -299,12 +299,6 @@ static int core_mail(struct loop *l, struct loop_mail *m, struct err *e)
 	case LOOP_UNREACHABLE:
 		balancer_fails(l->balancer, now(l), m->peer);
 		return core_unreachable(l->core, now(l), m->peer, e);
-	case LOOP_STEP_ASIDE:
-		balancer_fails(l->balancer, now(l), l->o.conf->id);
-		/* On a full disk the core does that itself, at growing intervals. */
-		if (!wal_takes(l->o.wal))
-			return 0;
-		return core_transfer(l->core, now(l), m->group, 0, NULL, e);
 	case LOOP_RETIRE:
 		retire(l);
 		return 0;
@@ -348,6 +342,7 @@ static uint64_t tick(struct loop *l, struct err *e)
 			agent_fatal("members", e);
 		if (l->core)
 			ask_for_members(l, now_ms);
+		fitness_watch_run(l, now(l));
 	}
 	if (l->rejoin.asking && now_ms >= l->ask_terms_ms) {
 		static struct log_limit limit;
@@ -554,6 +549,7 @@ int loop_new(struct loop **ret_loop, const struct loop_options *o, const uint64_
 	l->o = *o;
 	memcpy(l->applied, applied, o->groups_n * sizeof *applied);
 	mailbox_init(&l->box, RECEIVED_MAX);
+	fitness_watch_init(&l->fitness);
 	strand_init(&l->strand, run_watched, l, true);
 	l->random.state = o->env->random(o->env->random_ctx);
 	uint32_t blank = blank_groups(l);

@@ -11,6 +11,7 @@
 
 #include "agent/base/environment.h"
 #include "agent/consensus/core.h"
+#include "agent/consensus/fitness.h"
 #include "agent/consensus/pace.h"
 #include "agent/members/member_list.h"
 #include "agent/net/message.h"
@@ -27,6 +28,9 @@ struct features;
 struct fetcher;
 struct preferences;
 struct store_snapshot;
+
+/* The worst state among this node's copies of a group's databases. */
+enum copy_state { COPIES_INTACT, COPIES_DAMAGED, COPIES_UNUSABLE };
 
 /* What the loop reports to the rooms above. All are called in its strand and must only enqueue. */
 struct loop_ports {
@@ -51,6 +55,8 @@ struct loop_ports {
 	/* The index up to which this node has applied the group's entries; callable on any
 	 * thread. */
 	uint64_t (*applied)(void *ctx, uint32_t group);
+	/* Cheap, and callable on any thread. */
+	enum copy_state (*copies)(void *ctx, uint32_t group);
 	/* Describes work outside of the executor that a change of leader would interrupt; or NULL.
 	 */
 	const char *(*long_work)(void *ctx, uint32_t group);
@@ -125,8 +131,17 @@ void loop_snapshot_received(struct loop *l, uint32_t group, uint64_t index, uint
 void loop_pinned(struct loop *l, uint32_t group, struct store_snapshot *take_pinned,
 		 const struct err *why);
 
-/* This node cannot go on leading the group: hands leadership to another voter. */
-void loop_step_aside(struct loop *l, uint32_t group);
+/* Fitness to lead (fitness_watch.h). Any thread; none of these waits for a disk. */
+/* As fitness_disk_sample. Returns whether the disk is fit, slow or hung. */
+enum fitness loop_disk_waited(struct loop *l, uint32_t wait_ms);
+/* An executor cannot write for now. Repeat it every second while that lasts. */
+void loop_stalled(struct loop *l);
+/* The rank of the fittest other voter. One that needs a snapshot is absent. */
+enum fitness loop_best_other(struct loop *l, uint32_t group);
+/* Whether this node leads the group, and no voter that could take over is fitter. */
+bool loop_is_last_resort(struct loop *l, uint32_t group);
+/* Why a voter would not keep the group, as fitness_reason; NULL: no reason is known. */
+const char *loop_why_unfit(struct loop *l, uint32_t group, raft_id id);
 
 /* Hands over leadership of every group led here, and takes over none from then on; returns at
  * once. */

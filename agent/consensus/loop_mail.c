@@ -135,11 +135,6 @@ void loop_sent(struct loop *l, uint32_t group, raft_id peer, uint64_t prev_index
 	loop_post(l, m);
 }
 
-void loop_step_aside(struct loop *l, uint32_t group)
-{
-	loop_post(l, loop_mail_new(LOOP_STEP_ASIDE, group));
-}
-
 void loop_retire(struct loop *l)
 {
 	loop_post(l, loop_mail_new(LOOP_RETIRE, 0));

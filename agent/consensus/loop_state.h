@@ -6,6 +6,7 @@
 #include "agent/consensus/balancer.h"
 #include "agent/consensus/core.h"
 #include "agent/consensus/elections.h"
+#include "agent/consensus/fitness_watch.h"
 #include "agent/consensus/loop.h"
 #include "agent/consensus/loop_snapshot.h"
 #include "agent/consensus/cork.h"
@@ -28,7 +29,6 @@ enum loop_mail_kind {
 	LOOP_SENT,
 	LOOP_UNREACHABLE,
 	LOOP_TERMS,
-	LOOP_STEP_ASIDE,
 	LOOP_RETIRE,
 	LOOP_SNAPSHOT, /* loop_snapshot.c */
 };
@@ -98,6 +98,7 @@ struct loop {
 	struct handover handovers[CORE_GROUPS_MAX];
 	atomic_uint_fast64_t handing_over; /* loop_handing_over */
 	struct balancer *balancer;
+	struct fitness_watch fitness;
 	struct notices notices;
 	struct cork cork;
 };

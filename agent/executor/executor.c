@@ -212,8 +212,8 @@ void executor_store_failed(struct executor *s, const struct err *e)
 	MARK(executor_stalls_on_a_full_disk);
 	executor_take_back(s);
 	s->stalled_until_ms = clock_mono_ms() + STALL_MS;
-	if (s->leader)
-		loop_step_aside(s->all->loop, s->group);
+	if (s->all->loop)
+		loop_stalled(s->all->loop);
 }
 
 /* Were changes committed before the read arrived, but are not visible to it yet? If the store

@@ -11,6 +11,10 @@
 #define LIBRARIES_KEY "libraries"
 #define SQLITE_KEY "sqlite"
 #define SQLITE_OPTIONS_KEY "sqlite options"
+#define WAIT_KEY "disk wait"
+#define RANK_KEY "fitness"
+#define DAMAGED_KEY "damaged"
+#define UNUSABLE_KEY "unusable"
 
 static const char *const since[] = VERSION_SINCE;
 _Static_assert(sizeof since / sizeof since[0] == VERSION_FEATURES - VERSION_FEATURES_FIRST + 1,
@@ -36,7 +40,7 @@ void announcement_put(struct buf *b, const struct announcement *a)
 	wire_varint(b, a->level);
 	wire_str(b, a->version);
 	wire_varint(b, ANNOUNCED_SETTINGS + (a->founder ? 1u : 0u) + (a->libraries ? 1u : 0u) +
-			       (a->sqlite.version ? 2u : 0u));
+			       (a->sqlite.version ? 2u : 0u) + (a->fitness.wait_ms ? 4u : 0u));
 	for (unsigned i = 0; i < ANNOUNCED_SETTINGS; i++)
 		put_setting(b, announced_keys[i], a->settings[i]);
 	if (a->founder)
@@ -46,6 +50,12 @@ void announcement_put(struct buf *b, const struct announcement *a)
 	if (a->sqlite.version) {
 		put_setting(b, SQLITE_KEY, a->sqlite.version);
 		put_setting(b, SQLITE_OPTIONS_KEY, a->sqlite.options);
+	}
+	if (a->fitness.wait_ms) {
+		put_setting(b, WAIT_KEY, a->fitness.wait_ms);
+		put_setting(b, RANK_KEY, a->fitness.rank);
+		put_setting(b, DAMAGED_KEY, a->fitness.damaged);
+		put_setting(b, UNUSABLE_KEY, a->fitness.unusable);
 	}
 	if (a->incarnation.id)
 		identity_put(b, &a->incarnation);
@@ -67,6 +77,14 @@ static void take_setting(struct announcement *a, struct slice key, struct slice 
 		a->sqlite.version = (uint32_t)strtoul(text, NULL, 10);
 	if (slice_eq(key, slice_str(SQLITE_OPTIONS_KEY)))
 		a->sqlite.options = (uint32_t)strtoul(text, NULL, 10);
+	if (slice_eq(key, slice_str(WAIT_KEY)))
+		a->fitness.wait_ms = (uint32_t)strtoul(text, NULL, 10);
+	if (slice_eq(key, slice_str(RANK_KEY)))
+		a->fitness.rank = (uint32_t)strtoul(text, NULL, 10);
+	if (slice_eq(key, slice_str(DAMAGED_KEY)))
+		a->fitness.damaged = strtoull(text, NULL, 10);
+	if (slice_eq(key, slice_str(UNUSABLE_KEY)))
+		a->fitness.unusable = strtoull(text, NULL, 10);
 	for (unsigned i = 0; i < ANNOUNCED_SETTINGS; i++) {
 		if (slice_eq(key, slice_str(announced_keys[i])))
 			a->settings[i] = strtoull(text, NULL, 10);

@@ -1,5 +1,6 @@
 /* What a node sends about itself, first on every link that it opens to another (peers.h): its
- * version, the feature level it understands, and the settings that must be the same on every node.
+ * version, the feature level it understands, the settings that must be the same on every node, and
+ * its fitness to lead.
  *
  * On the wire: varint understands, varint level, byte string version, varint n, then n times {byte
  * strings key, value}, then the incarnation (identity_put) if the node has one. Readers ignore what
@@ -26,6 +27,13 @@ enum announced_setting {
 /* The setting's name, as in "[node] shards" of agent.ini. */
 extern const char *const announced_keys[ANNOUNCED_SETTINGS];
 
+/* How fit a node is to lead (agent/consensus/fitness.h). All zero from releases up to 0.4.0. */
+struct announced_fitness {
+	uint32_t wait_ms;	    /* the longest recent wait for its disk */
+	uint32_t rank;		    /* enum fitness, apart from the state of its copies */
+	uint64_t damaged, unusable; /* a bit for each group in which it has such a copy */
+};
+
 struct announcement {
 	uint32_t understands; /* the highest feature level that its program knows */
 	uint32_t level;	      /* the cluster's level, as far as this node knows */
@@ -35,7 +43,8 @@ struct announcement {
 	uint64_t founder;	      /* identity_founder; sent among the settings unless it is 0 */
 	uint64_t libraries;	      /* libraries_fingerprint; sent in the same way */
 	struct sqlite_library sqlite; /* the same */
-	bool stranger;		      /* not sent: the receiver's identity_is_stranger */
+	struct announced_fitness fitness; /* the same, if it has a wait_ms */
+	bool stranger;			  /* not sent: the receiver's identity_is_stranger */
 };
 
 void announcement_put(struct buf *b, const struct announcement *a);

@@ -67,6 +67,7 @@ struct features {
 	} told[CONF_NODES_MAX];
 	pthread_mutex_t lock; /* guards the fields below */
 	char waits_for[FEATURES_WAITS_MAX];
+	struct announced_fitness fitness;
 	size_t said_n;
 	struct {
 		uint32_t id;
@@ -210,7 +211,19 @@ void features_announce(struct features *f, struct buf *b)
 {
 	struct announcement a = own(f);
 
+	pthread_mutex_lock(&f->lock);
+	a.fitness = f->fitness;
+	pthread_mutex_unlock(&f->lock);
 	announcement_put(b, &a);
+}
+
+bool features_set_fitness(struct features *f, const struct announced_fitness *fitness)
+{
+	pthread_mutex_lock(&f->lock);
+	bool changed = memcmp(&f->fitness, fitness, sizeof *fitness) != 0;
+	f->fitness = *fitness;
+	pthread_mutex_unlock(&f->lock);
+	return changed;
 }
 
 unsigned features_announced(struct features *f, uint32_t peer, struct slice body)
@@ -267,6 +280,14 @@ static struct announcement said_by(struct features *f, uint32_t id, unsigned sta
 	}
 	pthread_mutex_unlock(&f->lock);
 	return a;
+}
+
+struct announced_fitness features_fitness_of(struct features *f, uint32_t id)
+{
+	unsigned standing = PEER_STANDING_SILENT;
+
+	peers_standing(f->peers, id, &standing);
+	return said_by(f, id, standing).fitness;
 }
 
 static void judge_peer(struct features *f, const struct member_row *row, unsigned standing,

@@ -107,6 +107,7 @@ enum feature {
 	FEATURES_END
 };
 
+struct announced_fitness;
 struct features;
 
 /* Does every member understand it? Once true, it stays true. One atomic read. */
@@ -166,6 +167,10 @@ void features_agreed(struct features *f, unsigned level);
  * Any thread. */
 void features_announce(struct features *f, struct buf *b);
 unsigned features_announced(struct features *f, uint32_t peer, struct slice body);
+/* Sets the fitness for this node's next announcements. Returns whether it has changed. */
+bool features_set_fitness(struct features *f, const struct announced_fitness *fitness);
+/* As a connected peer last announced it; else all zero. */
+struct announced_fitness features_fitness_of(struct features *f, uint32_t id);
 /* Appends the tokens of this node and its peers that are founders (identity.h). Any thread. */
 void features_put_founders(struct features *f, struct buf *b);
 /* Says which members hold back a higher level; "": none. Any thread. */

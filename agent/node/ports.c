@@ -223,6 +223,13 @@ static uint64_t applied(void *ctx, uint32_t group)
 	return executor_applied(n->executors.of[group]);
 }
 
+static enum copy_state copies(void *ctx, uint32_t group)
+{
+	(void)ctx;
+	(void)group;
+	return COPIES_INTACT;
+}
+
 static const char *long_work(void *ctx, uint32_t group)
 {
 	struct service *svc = &((struct node *)ctx)->service;
@@ -272,6 +279,7 @@ void ports_of_loop(struct node *n, struct loop_options *ret_options)
 						       .taken = taken,
 						       .pinned = pinned,
 						       .applied = applied,
+						       .copies = copies,
 						       .long_work = long_work,
 						       .drain = drain,
 						       .release = release,

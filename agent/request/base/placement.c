@@ -119,15 +119,22 @@ static uint32_t pin_of(struct service *svc, uint32_t group)
 	return id && member_list_find(svc->members, id, &row) && row.role == MEMBER_VOTER ? id : 0;
 }
 
-/* A pinned group stays with its leader. */
+/* A pinned group stays with its leader, and an unfit node would hand it on at once. */
 static int check_transfer(const struct job *job, struct err *e)
 {
 	struct service *svc = job->service;
 	struct core_view v;
+	struct member_row row;
 
 	service_view(svc, job->group, &v);
-	if (v.role != RAFT_LEADER || job->target == svc->conf->id ||
-	    pin_of(svc, job->group) != svc->conf->id)
+	if (v.role != RAFT_LEADER)
+		return 0;
+	const char *why = loop_why_unfit(svc->loop, job->group, job->target);
+	if (why && member_list_find(svc->members, job->target, &row))
+		return err_set(e, ERR_REFUSED,
+			       "%s cannot lead group %u now: its %s; see 'drover status'", row.name,
+			       job->group, why);
+	if (job->target == svc->conf->id || pin_of(svc, job->group) != svc->conf->id)
 		return 0;
 	return err_set(e, ERR_REFUSED,
 		       "group %u is pinned to %s; move the pin with 'drover transfer --pin', or "
