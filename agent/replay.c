@@ -69,6 +69,7 @@ static int open_file(struct session *s, struct rd *rd, struct err *e)
 	bool writable = rd_u8(rd);
 	const struct connection_options o = {
 		.path = (const char *)rd->p,
+		.bare = true,
 		.readonly = !writable,
 		.existing = true,
 		.cache_kib = CACHE_KIB,

@@ -19,7 +19,9 @@
 struct round {
 	uint64_t safe;
 	struct namespace **changed;
-	uint64_t *flushes;
+	struct commits {
+		uint64_t flushes, committed;
+	} *commits;
 	size_t n;
 };
 
@@ -29,23 +31,25 @@ static int round_begin(struct store *s, struct round *ret_round, struct err *e)
 
 	pthread_mutex_lock(&s->lock);
 	r.changed = calloc(s->namespaces_n + 1, sizeof *r.changed);
-	r.flushes = calloc(s->namespaces_n + 1, sizeof *r.flushes);
+	r.commits = calloc(s->namespaces_n + 1, sizeof *r.commits);
 	r.safe = s->applied;
-	for (size_t i = 0; i < s->namespaces_n && r.changed && r.flushes; i++) {
+	for (size_t i = 0; i < s->namespaces_n && r.changed && r.commits; i++) {
 		struct namespace *ns = s->namespaces[i];
 		if (ns->dirty_from <= r.safe)
 			r.safe = ns->dirty_from - 1;
 		if (ns->log_kept < r.safe)
 			r.safe = ns->log_kept;
-		if (!ns->dropped && ns->flushes > ns->synced) {
+		if (ns->log_kept_for_repair < r.safe)
+			r.safe = ns->log_kept_for_repair;
+		if (!ns->dropped && !ns->copy.stopped && ns->flushes > ns->synced) {
 			r.changed[r.n] = ns;
-			r.flushes[r.n++] = ns->flushes;
+			r.commits[r.n++] = (struct commits){ns->flushes, ns->committed};
 		}
 	}
 	pthread_mutex_unlock(&s->lock);
-	if (!r.changed || !r.flushes) {
+	if (!r.changed || !r.commits) {
 		free(r.changed);
-		free(r.flushes);
+		free(r.commits);
 		return err_set(e, ERR_NOMEM, "no memory for a checkpoint");
 	}
 	*ret_round = r;
@@ -259,6 +263,8 @@ static int checkpoint_one(struct store *s, struct namespace *ns, uint64_t flushe
 			ns->synced = flushes;
 		pthread_mutex_unlock(&s->lock);
 	}
+	if (code)
+		connection_keep_wal(&c);
 	connection_close(&c);
 	return code;
 }
@@ -271,6 +277,19 @@ static bool dropped(struct store *s, struct namespace *ns)
 	return is;
 }
 
+static void note_durable(struct store *s, const struct round *r)
+{
+	pthread_mutex_lock(&s->lock);
+	for (size_t i = 0; i < r->n; i++) {
+		struct namespace *ns = r->changed[i];
+		if (r->commits[i].committed > ns->durable) {
+			ns->durable = r->commits[i].committed;
+			ns->unsaved = true;
+		}
+	}
+	pthread_mutex_unlock(&s->lock);
+}
+
 static int run_round(struct store *s, uint64_t restart_bytes, struct err *e)
 {
 	struct round r = {0};
@@ -279,17 +298,25 @@ static int run_round(struct store *s, uint64_t restart_bytes, struct err *e)
 	if (code)
 		return code;
 	for (size_t i = 0; i < r.n && !code; i++) {
-		code = checkpoint_one(s, r.changed[i], r.flushes[i], restart_bytes, e);
+		code = checkpoint_one(s, r.changed[i], r.commits[i].flushes, restart_bytes, e);
 		/* The namespace may be dropped during the round; there is then nothing to sync. */
 		if (code && dropped(s, r.changed[i]))
 			code = 0;
+		/* The others are still checkpointed, but the log is kept. */
+		if (code == ERR_CORRUPT && e->detail.reason == REASON_DAMAGED && s->node.damaged) {
+			store_note_error(s, r.changed[i]->id, e);
+			r.safe = 0;
+			code = 0;
+		}
 	}
 	/* Sync the directory first: a synced file whose name is not synced would be lost in a power
 	 * failure, and the log would not be applied to it again. */
 	if (!code && r.safe > store_durable(s)) {
 		code = s->disk->sync_dir(s->disk->ctx, s->dir, e);
-		if (!code)
-			code = group_meta_set_durable(&s->meta, r.safe, e);
+		if (!code) {
+			note_durable(s, &r);
+			code = damage_save(s, r.safe, e);
+		}
 		if (!code) {
 			pthread_mutex_lock(&s->lock);
 			s->durable = r.safe;
@@ -297,7 +324,7 @@ static int run_round(struct store *s, uint64_t restart_bytes, struct err *e)
 		}
 	}
 	free(r.changed);
-	free(r.flushes);
+	free(r.commits);
 	return code;
 }
 

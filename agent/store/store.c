@@ -6,6 +6,7 @@
 #include "agent/store/online/request.h"
 #include "agent/store/rows/large_write.h"
 #include "agent/store/run/reader.h"
+#include "agent/store/sqlite/reseal.h"
 #include "agent/store/transaction/audit.h"
 #include "agent/store/transaction/frozen.h"
 #include "agent/store/transaction/transact.h"
@@ -16,6 +17,7 @@
 #include "common/proto/record.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -56,6 +58,18 @@ static int copy_options(struct store *s, const struct store_options *o, struct e
 	return 0;
 }
 
+/* It is small, so a file of an earlier release gets checksums at once, if there is space. */
+static int reseal_group_meta(struct store *s, struct err *e)
+{
+	char path[STORE_PATH_MAX];
+
+	snprintf(path, sizeof path, "%s/group.db", s->dir);
+	if (s->o.checksums)
+		return 0;
+	int code = reseal_with_space(path, s->disk, s->vfs, e);
+	return code == ERR_DISK_FULL ? reseal_file(path, s->disk, s->vfs, e) : code;
+}
+
 int store_open(struct store **ret_store, const struct store_options *o, struct err *e)
 {
 	struct store *s = calloc(1, sizeof *s);
@@ -66,6 +80,8 @@ int store_open(struct store **ret_store, const struct store_options *o, struct e
 	if (!s)
 		return err_set(e, ERR_NOMEM, "no memory for a store");
 	code = copy_options(s, o, e);
+	if (!code)
+		code = reseal_group_meta(s, e);
 	if (!code)
 		code = group_meta_open(&s->meta, s->dir, s->vfs, o->group, &s->durable, e);
 	if (code) {
@@ -129,7 +145,7 @@ int store_held(struct store *s, uint64_t *ret_index, struct err *e)
 	for (size_t i = 0; i < s->namespaces_n; i++) {
 		struct namespace *ns = s->namespaces[i];
 		int code = ns->has_file ? state_open(s, ns, e) : 0;
-		if (code)
+		if (code && !ns->copy.stopped)
 			return code;
 		if (ns->applied > held)
 			held = ns->applied;
@@ -198,6 +214,8 @@ int store_execute(struct store *s, uint64_t id, struct store_request *const *req
 		change_format(s, ns);
 	if (!code)
 		code = execute_batch(ns, requests, n, now_us, payload, e);
+	if (code)
+		store_note_error(s, id, e);
 	if (!code && payload->len > start && ns->defined == NAMESPACE_UNPROPOSED &&
 	    (code = journal_prepare(ns, e))) {
 		ns->broken = true;
@@ -350,25 +368,12 @@ static int follow_parts(struct store *s, struct namespace *ns, const struct reco
 	return code;
 }
 
-static int apply_batch(struct store *s, const struct record_head *head, uint64_t index,
-		       uint64_t term, struct slice payload, struct err *e)
+static int apply_to(struct store *s, struct namespace *ns, const struct record_head *head,
+		    uint64_t index, uint64_t term, struct slice payload, struct err *e)
 {
-	struct namespace *ns;
 	struct applied done;
-	int code;
+	int code = ns->broken ? err_set(e, ERR_IO, "it must be rewound first") : state_open(s, ns, e);
 
-	if (group_meta_is_dropped(&s->meta, head->namespace)) {
-		MARK(entry_of_a_dropped_namespace);
-		if (s->unfinished) /* it was marked between two parts */
-			lose(s, s->unfinished);
-		s->unfinished = NULL;
-		return 0;
-	}
-	code = state_obtain(s, head->namespace, &ns, e);
-	if (!code && ns->broken)
-		code = err_set(e, ERR_IO, "it must be rewound first");
-	if (!code)
-		code = state_open(s, ns, e);
 	if (!code && index <= ns->applied)
 		MARK(entry_applied_before);
 	if (code || index <= ns->applied)
@@ -406,6 +411,32 @@ static int apply_batch(struct store *s, const struct record_head *head, uint64_t
 	pthread_mutex_lock(&s->lock);
 	s->stats.rows_applied += done.rows;
 	pthread_mutex_unlock(&s->lock);
+	return 0;
+}
+
+static int apply_batch(struct store *s, const struct record_head *head, uint64_t index,
+		       uint64_t term, struct slice payload, struct err *e)
+{
+	struct copy_status status;
+	struct namespace *ns;
+
+	if (group_meta_is_dropped(&s->meta, head->namespace)) {
+		MARK(entry_of_a_dropped_namespace);
+		if (s->unfinished) /* it was marked between two parts */
+			lose(s, s->unfinished);
+		s->unfinished = NULL;
+		return 0;
+	}
+	int code = state_obtain(s, head->namespace, &ns, e);
+	if (code || ns->copy.stopped)
+		return code;
+	code = apply_to(s, ns, head, index, term, payload, e);
+	if (code)
+		return ns->copy.stopped || damage_stop(ns, DAMAGE_MISMATCH, e) ? 0 : code;
+	/* It fits now, for example because the node has another SQLite. */
+	if (store_is_damaged(s) && store_copy_status(s, ns->id, &status) &&
+	    index >= status.damage.entry)
+		store_clear_damage(s, ns->id, DAMAGE_MISMATCH);
 	return 0;
 }
 
@@ -449,7 +480,7 @@ int store_flush(struct store *s, uint64_t id, struct err *e)
 	e = e ? e : &local;
 	for (size_t i = 0; i < s->namespaces_n && !failed; i++) {
 		struct namespace *ns = s->namespaces[i];
-		if ((id && ns->id != id) || ns->dropped)
+		if ((id && ns->id != id) || ns->dropped || ns->copy.stopped)
 			continue;
 		if (ns->speculative || ns == s->unfinished)
 			code = err_set(e, ERR_BUSY, "namespace %llu has uncommitted batches",
@@ -458,6 +489,8 @@ int store_flush(struct store *s, uint64_t id, struct err *e)
 			ns->since_us = 0;
 		else if (!(failed = namespace_flush(ns, e)) && !ns->broken)
 			failed = compact_finish(ns, e);
+		if (failed && (ns->copy.stopped || damage_stop(ns, DAMAGE_MALFORMED, e)))
+			failed = 0;
 	}
 	return failed ? failed : code;
 }
@@ -550,6 +583,7 @@ void store_set_limits(struct store *s, const struct store_options *o)
 	s->o.write_bytes_max = o->write_bytes_max;
 	s->o.busy_ms_max = o->busy_ms_max;
 	s->o.online_rows = o->online_rows;
+	s->o.checksums = o->checksums;
 	atomic_store_explicit(&s->compact_bytes, o->compact_bytes, memory_order_relaxed);
 	s->o.rows_max = o->rows_max;
 	s->o.transactions.open_max = o->transactions.open_max;
@@ -592,6 +626,7 @@ int store_drop(struct store *s, uint64_t id, struct err *e)
 		ns->has_file = false;
 		ns->dirty_from = UINT64_MAX;
 		ns->wal_bytes = ns->data_bytes = 0;
+		damage_forget(ns);
 		pthread_mutex_unlock(&s->lock);
 		online_stop(ns);
 	}

@@ -45,6 +45,7 @@
 #define DROVER_AGENT_STORE_STORE_H
 
 #include "agent/store/base/request.h"
+#include "agent/store/namespace/damage.h"
 #include "agent/store/namespace/state_query.h"
 
 int store_open(struct store **ret_store, const struct store_options *o, struct err *e);
@@ -109,8 +110,8 @@ int store_rewind(struct store *s, struct err *e);
 /* Applies a committed entry that this store did not execute itself, or lost in a rewind. Entries
  * must come in order; those that a namespace already has are skipped. An empty payload (no-op,
  * configuration) only advances the applied index. Must not be called while batches are speculative.
- * ERR_CORRUPT: the payload does not decode or does not match the data. This node's state then
- * differs from the log, and the node must stop; the error names namespace, table and index. After
+ * A copy that is damaged, or that the entry does not fit, is stopped if it may be (damage.h).
+ * Otherwise that is ERR_CORRUPT, as for a payload of an unknown format, and the node must stop. After
  * other errors (disk, memory) call store_rewind() and try again. */
 int store_apply(struct store *s, uint64_t index, uint64_t term, struct slice payload,
 		struct err *e);

@@ -147,3 +147,14 @@ enum reason sqlite_message_reason(const char *message)
 {
 	return classify(message, &(struct slice){0});
 }
+
+struct slice sqlite_message_damage(const char *row)
+{
+	if (after(row, "*** in database ") && strchr(row, '\n'))
+		row = strchr(row, '\n') + 1;
+	else if (!after(row, "row ") && !after(row, "rowid not at end-of-record") &&
+		 !after(row, "wrong # of entries in index ") &&
+		 !after(row, "non-unique entry in index "))
+		return (struct slice){0};
+	return slice_of(row, strcspn(row, "\n"));
+}

@@ -26,5 +26,8 @@ const char *sqlite_message_shown(const char *message);
 /* Sets the reason and the object, if it knows the message. */
 void sqlite_message_read(const char *message, struct err_detail *detail);
 enum reason sqlite_message_reason(const char *message);
+/* For a row of PRAGMA integrity_check: its first finding if that is about the file's structure.
+ * Empty for "ok", and for rows that only violate a constraint. */
+struct slice sqlite_message_damage(const char *row);
 
 #endif

@@ -266,11 +266,10 @@ static void *checkpoint(void *ctx)
 	return NULL;
 }
 
-static void reads(struct bench *b, uint32_t together, uint64_t mmap_bytes)
+static void reads(struct bench *b, uint32_t together)
 {
 	struct err e = {0};
 	struct reader_options o = {.cache_kib = 64 << 10,
-				   .mmap_bytes = mmap_bytes,
 				   .statements_max = 64,
 				   .connections_max = 4,
 				   .rows_max = 1000,
@@ -315,7 +314,7 @@ static void reads(struct bench *b, uint32_t together, uint64_t mmap_bytes)
 		check(requests[0].status, &requests[0].err);
 	}
 	printf("point reads, %2u a transaction%-13s %7.0f reads/s %5.2f us (cpu %5.2f)\n", together,
-	       mmap_bytes ? ", mapped" : "", 1e6 * N / (double)spent.us, (double)spent.us / N,
+	       1e6 * N / (double)spent.us, (double)spent.us / N,
 	       (double)spent.cpu_us / N);
 	for (uint32_t i = 0; i < together; i++) {
 		buf_done(&messages[i]);
@@ -357,10 +356,8 @@ int main(int argc, char **argv)
 	report(&b, "random upserts, 256 requests of one");
 	background.stop = true;
 	pthread_join(thread, NULL);
-	for (uint64_t mapped = 0; mapped <= 1 << 30; mapped += 1 << 30) {
-		reads(&b, 1, mapped);
-		reads(&b, 64, mapped);
-	}
+	reads(&b, 1);
+	reads(&b, 64);
 	store_free(b.leader);
 	store_free(b.follower);
 	snprintf(command, sizeof command, "rm -rf '%s'", b.root);

@@ -22,6 +22,8 @@ static int of_io(int extended, int sys_errno)
 	switch (extended) {
 	case SQLITE_IOERR_NOMEM:
 		return ERR_NOMEM;
+	case SQLITE_IOERR_DATA:
+		return ERR_CORRUPT;
 	case SQLITE_IOERR_FSYNC:
 	case SQLITE_IOERR_DIR_FSYNC:
 	case SQLITE_IOERR_READ:
@@ -101,6 +103,8 @@ int errors_take(sqlite3 *db, int code, struct err *e)
 	if (from_trigger && d.reason != REASON_CHECK && d.reason != REASON_COUNTER_RANGE &&
 	    strcmp(message, SQLITE_SAYS_FOREIGN_KEY) != 0)
 		d.reason = REASON_NONE;
+	if (code == ERR_CORRUPT)
+		d.reason = REASON_DAMAGED;
 	err_quote(e, code, text);
 	e->detail = d;
 	if (code == ERR_IO || code == ERR_DISK_FULL)

@@ -19,6 +19,8 @@ struct store_node {
 	int (*read_log)(void *ctx, uint64_t from, uint64_t to, store_take_entry *take,
 			void *take_ctx, struct err *e);
 	void (*replaced)(void *ctx); /* readers should call reader_forget_replaced() */
+	/* The state of a copy has changed (namespace/damage.h). NULL: no copy is ever stopped. */
+	void (*damaged)(void *ctx);
 	void *ctx;
 };
 
@@ -50,6 +52,7 @@ struct store_options {
 	struct store_node node;	  /* all NULL: nothing is done beside the writer */
 	uint32_t online_rows; /* from this size on a table is changed beside the writer; 0: never */
 	uint64_t compact_bytes; /* least unused space to reclaim automatically; 0: never */
+	bool checksums;		/* FEATURE_CHECKSUMS: new files get them; see sqlite/reseal.h */
 	bool whole_rows;	/* store_set_whole_rows() */
 	bool merge_format_2;	/* FEATURE_MERGE_FORMAT_2; see store_set_merges() */
 	/* Transactions over several requests (transaction.h); 0: the default. */

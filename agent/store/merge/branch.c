@@ -73,6 +73,7 @@ static int open_connections(struct branch *b, struct err *e)
 	struct namespace *ns = &b->ns;
 	const struct connection_options o = {.path = "branch",
 					     .vfs = overlay_vfs(b->overlay),
+					     .bare = true,
 					     .existing = true,
 					     .statements_max = b->o.store.statements_max,
 					     .statement_ms_max = b->o.store.statement_ms_max};

@@ -32,6 +32,8 @@ struct online {
 	pthread_mutex_t lock;	       /* guards the following */
 	struct change *_Atomic change; /* the current one, or NULL */
 	bool is_untidy;
+	bool converts;	      /* convert.h */
+	struct err converted; /* its last outcome */
 	pthread_t worker;
 	bool joinable, works;
 	/* Not guarded: */

@@ -29,15 +29,20 @@ static int set_up(struct group_meta *m, uint32_t group, uint64_t *ret_durable, s
 
 	snprintf(sql, sizeof sql, "INSERT OR IGNORE INTO marks VALUES('group', %u), ('durable', 0)",
 		 group);
+	connection_want_checksums(c);
 	if (connection_exec(c, "PRAGMA journal_mode=WAL", e) ||
 	    connection_exec(c, "PRAGMA synchronous=FULL", e) ||
 	    connection_exec(
 		    c,
-		    "CREATE TABLE IF NOT EXISTS marks(name TEXT PRIMARY KEY, value INTEGER) "
+		    "BEGIN; CREATE TABLE IF NOT EXISTS marks(name TEXT PRIMARY KEY, value INTEGER) "
 		    "WITHOUT ROWID",
 		    e) ||
 	    connection_exec(c, "CREATE TABLE IF NOT EXISTS dropped(id INTEGER PRIMARY KEY)", e) ||
-	    connection_exec(c, sql, e) ||
+	    connection_exec(c,
+			    "CREATE TABLE IF NOT EXISTS copies(ns INTEGER PRIMARY KEY, applied, "
+			    "agreed, damage, proven, entry, text)",
+			    e) ||
+	    connection_exec(c, sql, e) || connection_exec(c, "COMMIT", e) ||
 	    connection_int(c, "SELECT value FROM marks WHERE name='group'", -1, &owner, e) ||
 	    connection_int(c, "SELECT value FROM marks WHERE name='durable'", 0, &durable, e))
 		return e->code;
@@ -88,15 +93,56 @@ void group_meta_close(struct group_meta *m)
 	pthread_mutex_destroy(&m->lock);
 }
 
-int group_meta_set_durable(struct group_meta *m, uint64_t index, struct err *e)
+static int save_record(struct connection *c, const struct copy_record *r, struct err *e)
 {
-	char sql[96];
+	const struct value values[] = {
+		value_int((int64_t)r->ns),     value_int((int64_t)r->applied),
+		value_int((int64_t)r->agreed), value_int(r->damage.kind),
+		value_int(r->damage.proven),   value_int((int64_t)r->damage.entry),
+		value_text(slice_str(r->damage.text)),
+	};
 
-	snprintf(sql, sizeof sql, "UPDATE marks SET value=%lld WHERE name='durable'",
-		 (long long)index);
+	return own_sql_run_kept(c, "REPLACE INTO copies VALUES(?, ?, ?, ?, ?, ?, ?)", values, e);
+}
+
+int group_meta_save(struct group_meta *m, uint64_t durable, const struct copy_record *records,
+		    size_t n, struct err *e)
+{
 	pthread_mutex_lock(&m->lock);
-	int code = connection_exec(m->connection, sql, e);
+	struct connection *c = m->connection;
+	int code = connection_exec(c, "BEGIN IMMEDIATE", e);
+	for (size_t i = 0; i < n && !code; i++)
+		code = save_record(c, &records[i], e);
+	if (!code && durable)
+		code = own_sql_run(c, e, "UPDATE marks SET value=%lld WHERE name='durable'",
+				   (long long)durable);
+	if (!code)
+		code = connection_exec(c, "COMMIT", e);
+	if (!sqlite3_get_autocommit(c->db))
+		connection_exec(c, "ROLLBACK", NULL);
 	pthread_mutex_unlock(&m->lock);
+	return code;
+}
+
+int group_meta_copies(struct group_meta *m,
+		      int (*take)(void *ctx, const struct copy_record *r, struct err *e), void *ctx,
+		      struct err *e)
+{
+	sqlite3_stmt *row = NULL;
+	int code = own_sql_prepare(m->connection, &row, e, "SELECT * FROM copies");
+
+	while (own_sql_next(m->connection, row, &code, e)) {
+		const char *text = (const char *)sqlite3_column_text(row, 6);
+		struct copy_record r = {.ns = (uint64_t)sqlite3_column_int64(row, 0),
+					.applied = (uint64_t)sqlite3_column_int64(row, 1),
+					.agreed = (uint64_t)sqlite3_column_int64(row, 2),
+					.damage = {.kind = (enum damage_kind)sqlite3_column_int(row, 3),
+						   .proven = sqlite3_column_int(row, 4),
+						   .entry = (uint64_t)sqlite3_column_int64(row, 5)}};
+		snprintf(r.damage.text, sizeof r.damage.text, "%s", text ? text : "");
+		code = take(ctx, &r, e);
+	}
+	sqlite3_finalize(row);
 	return code;
 }
 
@@ -185,7 +231,7 @@ int group_meta_adopt(const char *dir, const char *vfs, uint32_t group, uint64_t 
 	if (!code)
 		code = add_dropped(&m, dropped, dropped_n, e);
 	if (!code)
-		code = group_meta_set_durable(&m, durable, e);
+		code = group_meta_save(&m, durable, NULL, 0, e);
 	group_meta_close(&m);
 	return code;
 }

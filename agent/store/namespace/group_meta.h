@@ -1,11 +1,12 @@
 /* group.db: the group's own data beside the namespaces' files. It holds the index up to which all
- * namespaces are durable, and the ids of dropped namespaces.
+ * namespaces are durable, the ids of dropped namespaces, and a record of each namespace's copy.
  *
  * Each change is synced before the call returns. Threads: any; it has its own lock.
  */
 #ifndef DROVER_AGENT_STORE_NAMESPACE_GROUP_META_H
 #define DROVER_AGENT_STORE_NAMESPACE_GROUP_META_H
 
+#include "agent/store/namespace/damage.h"
 #include "agent/store/sqlite/connection.h"
 
 #include <pthread.h>
@@ -17,10 +18,23 @@ struct group_meta {
 	size_t dropped_n;
 };
 
+struct copy_record {
+	uint64_t ns;
+	uint64_t applied; /* the file durably has this entry; if it ends earlier, it has lost data */
+	uint64_t agreed;  /* as in copy_status */
+	struct damage damage;
+};
+
 int group_meta_open(struct group_meta *m, const char *dir, const char *vfs, uint32_t group,
 		    uint64_t *ret_durable, struct err *e);
 void group_meta_close(struct group_meta *m);
-int group_meta_set_durable(struct group_meta *m, uint64_t index, struct err *e);
+/* Stores the records, and the durable index unless it is 0, atomically. */
+int group_meta_save(struct group_meta *m, uint64_t durable, const struct copy_record *records,
+		    size_t n, struct err *e);
+/* Only before other threads use it. */
+int group_meta_copies(struct group_meta *m,
+		      int (*take)(void *ctx, const struct copy_record *r, struct err *e), void *ctx,
+		      struct err *e);
 int group_meta_drop(struct group_meta *m, uint64_t ns, struct err *e);
 bool group_meta_is_dropped(struct group_meta *m, uint64_t ns);
 /* A copy of the dropped ids, ascending; the caller frees. */

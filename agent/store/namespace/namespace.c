@@ -3,6 +3,8 @@
 #include "agent/store/namespace/state.h"
 #include "agent/store/schema/automerge.h"
 #include "agent/store/schema/gate.h"
+#include "agent/store/sqlite/layer.h"
+#include "agent/store/sqlite/wal_tail.h"
 #include "common/clock.h"
 #include "common/invariant.h"
 #include "common/log.h"
@@ -47,7 +49,8 @@ void namespace_init(struct namespace *ns, struct store *s, uint64_t id)
 	memset(ns, 0, sizeof *ns);
 	ns->id = id;
 	ns->store = s;
-	ns->dirty_from = ns->log_kept = UINT64_MAX;
+	ns->copy.ns = id;
+	ns->dirty_from = ns->log_kept = ns->log_kept_for_repair = UINT64_MAX;
 	turn_init(&ns->online.turn);
 	pthread_mutex_init(&ns->online.lock, NULL);
 	ns->retained_end = &ns->retained;
@@ -155,7 +158,7 @@ static int read_meta(struct namespace *ns, struct err *e)
 	    connection_int(c, "SELECT hlc FROM drover_meta", 0, &hlc, e))
 		return e->code;
 	if (applied < 0)
-		return err_set(e, ERR_CORRUPT, "drover_meta is empty");
+		return err_because(e, ERR_CORRUPT, REASON_DAMAGED, NULL, "drover_meta is empty");
 	if (per_user)
 		atomic_store(&ns->store->per_user[ns->id % DEFINED_SLOTS], true);
 	ns->applied = ns->flushed = (uint64_t)applied;
@@ -207,18 +210,49 @@ static int follow_suspended(struct namespace *ns, struct err *e)
 	return report_suspended(ns, e);
 }
 
+static bool is_private(const struct store *s)
+{
+	return s->aside || s->offline_node;
+}
+
+/* SQLite opens a file without complaint if its WAL is damaged or gone, or if it is empty. */
+static int check_recovery(struct namespace *ns, struct err *e)
+{
+	struct connection *c = &ns->connection;
+	int64_t tables = 0, applied = 0;
+
+	pthread_mutex_lock(&ns->store->lock);
+	uint64_t durable = ns->durable;
+	pthread_mutex_unlock(&ns->store->lock);
+	if (connection_int(c, "SELECT count(*) FROM sqlite_schema WHERE name='drover_meta'", 0,
+			   &tables, e) ||
+	    (tables && (wal_tail_check(c, e) ||
+			connection_int(c, "SELECT applied FROM drover_meta", 0, &applied, e))))
+		return e->code;
+	if ((uint64_t)applied >= durable)
+		return 0;
+	return err_because(e, ERR_CORRUPT, REASON_DAMAGED, NULL,
+			   "it had entry %llu, but now ends at %lld: it or its WAL has lost data",
+			   (unsigned long long)durable, (long long)applied);
+}
+
 static int set_up(struct namespace *ns, struct err *e)
 {
-	bool is_private = ns->store->aside || ns->store->offline_node;
+	struct store *s = ns->store;
 	struct connection *c = &ns->connection;
 
-	if (connection_exec(c, "PRAGMA page_size=4096", e) ||
-	    connection_exec(c, "PRAGMA journal_mode=WAL", e) ||
+	if ((!ns->was_open && !is_private(s) && check_recovery(ns, e)) ||
+	    connection_exec(c, "PRAGMA page_size=4096", e))
+		return e->code;
+	/* Group 0's file is made before the feature level is known (reseal.h). */
+	if (s->o.checksums || s->first_schema)
+		connection_want_checksums(c);
+	if (connection_exec(c, "PRAGMA journal_mode=WAL", e) ||
 	    connection_exec(c, "PRAGMA synchronous=NORMAL", e) ||
 	    connection_exec(c, "PRAGMA secure_delete=OFF", e))
 		return e->code;
 	namespace_watch_wal(ns, c);
-	if (read_meta(ns, e) || (!is_private && gate_open(&ns->store->o.sqlite, c, e)) ||
+	if (read_meta(ns, e) || (!is_private(s) && gate_open(&s->o.sqlite, c, e)) ||
 	    open_derived(ns, e))
 		return e->code;
 	if (capture_attach(&ns->capture, e) || dedup_tell(&ns->dedup, c, e))
@@ -244,6 +278,7 @@ int namespace_open(struct namespace *ns, struct err *e)
 		.statements_max = s->o.statements_max,
 		.statement_ms_max = s->o.statement_ms_max,
 		.low_priority_ms = s->aside ? ASIDE_COURTEOUS_MS : 0,
+		.bare = is_private(s),
 		.existing = s->aside,
 	};
 	int code = connection_open(&ns->connection, &o, e);
@@ -263,12 +298,14 @@ int namespace_open(struct namespace *ns, struct err *e)
 	if (code == ERR_CORRUPT)
 		stored_schema_explain(ns->connection.db, e);
 	if (code) {
+		connection_keep_wal(&ns->connection);
 		namespace_close(ns);
 		return err_wrap(e, "%s", path);
 	}
 	ns->mode = MODE_NONE;
 	pthread_mutex_lock(&s->lock);
 	ns->has_file = true;
+	ns->copy.lacks_checksums = !is_private(s) && !layer_checksums(connection_file(&ns->connection));
 	pthread_mutex_unlock(&s->lock);
 	return 0;
 }
@@ -616,6 +653,7 @@ int namespace_flush(struct namespace *ns, struct err *e)
 	forget_retained(ns);
 	pthread_mutex_lock(&s->lock);
 	ns->dirty_from = UINT64_MAX;
+	ns->committed = ns->flushed;
 	if (ns->changed) {
 		ns->flushes++;
 		s->stats.flushes++;

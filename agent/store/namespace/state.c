@@ -6,8 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Index at which an id is, or would be inserted. */
-static size_t place_of(const struct store *s, uint64_t id)
+size_t state_place_of(const struct store *s, uint64_t id)
 {
 	size_t low = 0, high = s->namespaces_n;
 
@@ -23,7 +22,7 @@ static size_t place_of(const struct store *s, uint64_t id)
 
 static struct namespace *find_locked(const struct store *s, uint64_t id)
 {
-	size_t at = place_of(s, id);
+	size_t at = state_place_of(s, id);
 
 	return at < s->namespaces_n && s->namespaces[at]->id == id ? s->namespaces[at] : NULL;
 }
@@ -53,7 +52,7 @@ int state_obtain(struct store *s, uint64_t id, struct namespace **ret_ns, struct
 		goto out;
 	}
 	namespace_init(ns, s, id);
-	size_t at = place_of(s, id);
+	size_t at = state_place_of(s, id);
 	memmove(s->namespaces + at + 1, s->namespaces + at,
 		(s->namespaces_n - at) * sizeof *s->namespaces);
 	s->namespaces[at] = ns;
@@ -82,7 +81,7 @@ static void close_one(struct store *s)
 		return;
 	/* SQLite would move the WAL into the file, sync both and delete the WAL, while the writer
 	 * waits. The next checkpoint does it instead. */
-	sqlite3_db_config(oldest->connection.db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
+	connection_keep_wal(&oldest->connection);
 	namespace_close(oldest);
 }
 
@@ -91,8 +90,14 @@ int state_open(struct store *s, struct namespace *ns, struct err *e)
 	ns->used = ++s->uses;
 	if (ns->open)
 		return 0;
+	if (ns->copy.stopped)
+		return err_because(e, ERR_CORRUPT, REASON_DAMAGED, NULL,
+				   "its database file is damaged on this node");
 	close_one(s);
-	return namespace_open(ns, e);
+	int code = namespace_open(ns, e);
+	if (code)
+		damage_stop(ns, DAMAGE_LOST, e);
+	return code;
 }
 
 void state_dirty(struct store *s, struct namespace *ns, uint64_t index)
@@ -103,12 +108,25 @@ void state_dirty(struct store *s, struct namespace *ns, uint64_t index)
 	pthread_mutex_unlock(&s->lock);
 }
 
+static uint64_t flushed_locked(const struct namespace *ns)
+{
+	return ns->dirty_from <= ns->store->applied ? ns->dirty_from - 1 : ns->store->applied;
+}
+
+uint64_t state_flushed(struct namespace *ns)
+{
+	pthread_mutex_lock(&ns->store->lock);
+	uint64_t flushed = flushed_locked(ns);
+	pthread_mutex_unlock(&ns->store->lock);
+	return flushed;
+}
+
 uint64_t state_keep_log(struct namespace *ns, uint64_t index)
 {
 	struct store *s = ns->store;
 
 	pthread_mutex_lock(&s->lock);
-	uint64_t flushed = ns->dirty_from <= s->applied ? ns->dirty_from - 1 : s->applied;
+	uint64_t flushed = flushed_locked(ns);
 	ns->log_kept = index < flushed ? index : flushed;
 	pthread_mutex_unlock(&s->lock);
 	return flushed;
@@ -126,6 +144,7 @@ void state_init_locks(struct store *s)
 	pthread_mutex_init(&s->lock, NULL);
 	pthread_cond_init(&s->gate, NULL);
 	pthread_mutex_init(&s->checkpointing, NULL);
+	pthread_mutex_init(&s->saving, NULL);
 	pthread_mutex_init(&s->pinning, NULL);
 }
 
@@ -134,6 +153,7 @@ void state_done_locks(struct store *s)
 	pthread_mutex_destroy(&s->lock);
 	pthread_cond_destroy(&s->gate);
 	pthread_mutex_destroy(&s->checkpointing);
+	pthread_mutex_destroy(&s->saving);
 	pthread_mutex_destroy(&s->pinning);
 }
 

@@ -57,11 +57,16 @@ struct store {
 	uint64_t applied, durable;
 	struct store_stats stats;
 	struct journal journal;
+	/* Changed under `lock` (damage.h): */
+	atomic_int damaged_n;
+	atomic_uint_fast64_t findings; /* so far */
 	/* Any thread: store_defined(), by the namespace's id. */
 	atomic_uint_fast64_t defined[DEFINED_SLOTS];
 	atomic_bool per_user[DEFINED_SLOTS]; /* store_may_have_per_user() */
 	/* Held during a checkpoint round, and while the store moves to another directory. */
 	pthread_mutex_t checkpointing;
+	/* Held while the state of the copies is written to group.db; taken after that. */
+	pthread_mutex_t saving;
 	/* Guards the open snapshots and what they hold; taken before `lock`. */
 	pthread_mutex_t pinning;
 	struct store_snapshot *snapshots;
@@ -73,25 +78,33 @@ void state_done_locks(struct store *s);
  * that for writes. Also after an error, call namespace_done() and state_done_locks(). */
 int state_open_private(struct store *s, struct namespace *ns, uint64_t id, const char *vfs,
 		       struct err *e);
+/* Where this id is in `namespaces`, or would be. The caller holds the lock. */
+size_t state_place_of(const struct store *s, uint64_t id);
 /* The namespace of this id; NULL if it is unknown or dropped. Takes the lock. */
 struct namespace *state_find(struct store *s, uint64_t id);
 /* The same, but adds the namespace if it is unknown. */
 int state_obtain(struct store *s, uint64_t id, struct namespace **ret_ns, struct err *e);
-/* Opens the namespace; closes the least recently used ones above the limit. */
+/* Opens the namespace; closes the least recently used ones above the limit. A damaged file that
+ * cannot be opened is stopped (damage.h). */
 int state_open(struct store *s, struct namespace *ns, struct err *e);
 /* Records that entry `index`, which is committed, has changed definitions. */
 void state_defined(struct store *s, const struct namespace *ns, uint64_t index);
 /* Records that entry `index` has left unflushed changes. */
 void state_dirty(struct store *s, struct namespace *ns, uint64_t index);
-/* Any thread. Returns an index up to which the namespace's file has all entries. Until
- * state_release_log(), the log is kept after that index, or after `index` if that is lower. */
+/* Any thread. Returns an index up to which the namespace's file has all entries. */
+uint64_t state_flushed(struct namespace *ns);
+/* The same. Until state_release_log(), the log is kept after that index, or after `index` if that is
+ * lower. */
 uint64_t state_keep_log(struct namespace *ns, uint64_t index);
 void state_release_log(struct namespace *ns);
-/* state_files.c: replaces the namespace's file, which has no open transaction, with a copy of the
- * same contents. The caller holds `checkpointing`. If it fails after *ret_begun was set, the store
- * must not be used any more; store_open() finishes it. */
-#define FILES_COPY_SUFFIX ".copy" /* of the copy's name */
-int files_replace(struct namespace *ns, const char *copy, bool *ret_begun, struct err *e);
+/* Of the names of files that are to replace a namespace's. */
+#define FILES_COPY_SUFFIX ".copy"
+#define FILES_REPAIR_SUFFIX ".repair"
+/* state_files.c: closes the namespace and replaces its file with `copy`. The old one is moved to
+ * keep_dir, unless that is NULL. The caller holds `checkpointing`. If it fails after *ret_begun was
+ * set, the store must not be used any more; store_open() finishes it. */
+int files_replace(struct namespace *ns, const char *copy, const char *keep_dir, bool *ret_begun,
+		  struct err *e);
 /* state_files.c: finds the namespaces by their files, and removes the remains of dropped ones. */
 int state_scan(struct store *s, struct err *e);
 /* state_files.c: deletes a namespace's file and those that SQLite keeps beside it, if they exist.

@@ -1,6 +1,7 @@
 /* Finds, replaces and deletes the namespaces' files. */
 #include "agent/store/namespace/state.h"
 #include "agent/store/sqlite/replacing.h"
+#include "agent/store/sqlite/reseal.h"
 #include "common/mark.h"
 
 #include <stdio.h>
@@ -44,37 +45,38 @@ static int finish_replacing(struct store *s, uint64_t id, struct err *e)
 	return code ? code : s->disk->rename(s->disk->ctx, file, path, e);
 }
 
-/* https://sqlite.org/fileformat2.html#file_format_version_numbers */
-static int set_wal_mode(const struct disk *d, const char *path, struct err *e)
+/* The WAL goes first, like there. What cannot be kept is deleted or overwritten afterwards. */
+static void keep_old(struct store *s, uint64_t id, const char *dir)
 {
-	struct disk_file *f = NULL;
-	int code = d->open(d->ctx, path, DISK_WRITE, &f, e);
+	static const char *const endings[] = {"-wal", ""};
+	char from[STORE_PATH_MAX + 8], to[STORE_PATH_MAX + 8];
 
-	if (!code)
-		code = disk_pwrite(d, f, "\2\2", 2, 18, e);
-	if (!code)
-		code = d->sync(f, e);
-	d->close(f);
-	return code;
+	for (size_t i = 0; i < 2; i++) {
+		namespace_path(s->dir, id, from, STORE_PATH_MAX);
+		namespace_path(dir, id, to, STORE_PATH_MAX);
+		s->disk->rename(s->disk->ctx, strcat(from, endings[i]), strcat(to, endings[i]), NULL);
+	}
 }
 
-int files_replace(struct namespace *ns, const char *copy, bool *ret_begun, struct err *e)
+int files_replace(struct namespace *ns, const char *copy, const char *keep_dir, bool *ret_begun,
+		  struct err *e)
 {
 	struct store *s = ns->store;
 	char path[STORE_PATH_MAX + 8];
 
 	namespace_path(s->dir, ns->id, path, STORE_PATH_MAX);
 	strcat(path, NEW_SUFFIX);
-	if (set_wal_mode(s->disk, copy, e) || s->disk->rename(s->disk->ctx, copy, path, e))
+	if (reseal_in_wal_mode(copy, s->disk, e) || s->disk->rename(s->disk->ctx, copy, path, e))
 		return e->code;
 	*ret_begun = true;
 	int code = s->disk->sync_dir(s->disk->ctx, s->dir, e);
 	if (code)
 		return code;
-	if (ns->open)
-		sqlite3_db_config(ns->connection.db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
+	connection_keep_wal(&ns->connection);
 	namespace_close(ns);
 	replacing_begin();
+	if (keep_dir)
+		keep_old(s, ns->id, keep_dir);
 	code = finish_replacing(s, ns->id, e);
 	replacing_end();
 	pthread_mutex_lock(&s->lock);
@@ -82,7 +84,7 @@ int files_replace(struct namespace *ns, const char *copy, bool *ret_begun, struc
 	ns->wal_bytes = 0;
 	pthread_mutex_unlock(&s->lock);
 	s->node.replaced(s->node.ctx);
-	return code ? code : state_open(s, ns, e);
+	return code;
 }
 
 /* Completes or discards a replacement that the last process had begun. */
@@ -91,7 +93,7 @@ static int recover_replacing(struct store *s, uint64_t id, struct err *e)
 	char path[STORE_PATH_MAX + 8];
 	struct disk_file *f = NULL;
 
-	delete_files(s, id, (const char *const[]){FILES_COPY_SUFFIX, NULL});
+	delete_files(s, id, (const char *const[]){FILES_COPY_SUFFIX, FILES_REPAIR_SUFFIX, NULL});
 	namespace_path(s->dir, id, path, STORE_PATH_MAX);
 	strcat(path, NEW_SUFFIX);
 	int code = s->disk->open(s->disk->ctx, path, DISK_READ, &f, e);
@@ -104,21 +106,32 @@ static int recover_replacing(struct store *s, uint64_t id, struct err *e)
 static int found_file(void *ctx, const char *found, struct err *e)
 {
 	struct store *s = ctx;
+	const char *suffix = strstr(found, ".db.");
+	char name[64];
 	uint64_t id;
 	struct namespace *ns;
 
-	if (strstr(found, ".db" FILES_COPY_SUFFIX) || strstr(found, ".db" NEW_SUFFIX))
-		s->found_copies = true;
-	if (!namespace_of_name(found, &id))
+	snprintf(name, sizeof name, "%.*s", suffix ? (int)(suffix - found) + 3 : (int)sizeof name - 1,
+		 found);
+	if (!namespace_of_name(name, &id))
 		return 0;
+	s->found_copies |= suffix != NULL;
 	int code = state_obtain(s, id, &ns, e);
-	if (!code) {
+	if (!code && (!suffix || strcmp(suffix, ".db" NEW_SUFFIX) == 0)) {
 		ns->has_file = true;
 		/* Data that the previous process flushed may be only in the system's cache, so the
 		 * first checkpoint must sync it before reporting anything as durable. */
 		ns->flushes = 1;
 	}
 	return code;
+}
+
+static int reseal(struct store *s, const struct namespace *ns, struct err *e)
+{
+	char path[STORE_PATH_MAX];
+
+	namespace_path(s->dir, ns->id, path, sizeof path);
+	return s->o.checksums ? 0 : reseal_file(path, s->disk, s->vfs, e);
 }
 
 /* Also deletes the files of a namespace that was marked as dropped just before a crash. */
@@ -130,13 +143,15 @@ int state_scan(struct store *s, struct err *e)
 		struct namespace *ns = s->namespaces[i];
 		if (s->found_copies)
 			code = recover_replacing(s, ns->id, e);
-		if (!group_meta_is_dropped(&s->meta, ns->id))
+		if (!group_meta_is_dropped(&s->meta, ns->id)) {
+			code = code ? code : reseal(s, ns, e);
 			continue;
+		}
 		MARK(dropped_files_found_at_start);
 		files_delete(s, ns->id);
 		ns->dropped = true;
 		ns->has_file = false;
 		ns->flushes = 0;
 	}
-	return code;
+	return code ? code : damage_load(s, e);
 }

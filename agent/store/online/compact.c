@@ -4,12 +4,14 @@
 #include "agent/store/rows/digest.h"
 #include "agent/store/snapshot/snapshot.h"
 #include "agent/store/sqlite/classify.h"
+#include "agent/store/sqlite/layer.h"
 #include "agent/store/sqlite/own_sql.h"
 #include "agent/store/sqlite/release.h"
 #include "agent/store/sqlite/vfs.h"
 #include "common/clock.h"
 #include "common/log.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -26,7 +28,7 @@
 struct copy {
 	struct worker *w;
 	char dir[STORE_PATH_MAX], path[STORE_PATH_MAX + 16];
-	uint64_t expected_bytes;
+	bool adds_checksums;
 	struct connection connection;
 	struct applier applier;
 	struct dedup dedup;
@@ -88,6 +90,18 @@ static int watch_copying(void *copy)
 	return worker_is_over(((struct copy *)copy)->w);
 }
 
+static int vacuum_into(struct copy *c, struct connection *file, struct err *e)
+{
+	char uri[3 * sizeof c->path + 32], *at = stpcpy(uri, "file:");
+
+	if (!c->adds_checksums && !layer_checksums(connection_file(file)))
+		return own_sql_run(file, e, "VACUUM INTO %Q", c->path);
+	connection_want_checksums(file);
+	for (const char *p = c->path; *p; p++)
+		at += sprintf(at, "%%%02x", (unsigned char)*p);
+	return own_sql_run(file, e, "VACUUM INTO '%s?" LAYER_URI_CHECKSUMS "=1'", uri);
+}
+
 static int copy_snapshot(struct copy *c, struct err *e)
 {
 	struct connection *file = &c->w->file;
@@ -96,7 +110,7 @@ static int copy_snapshot(struct copy *c, struct err *e)
 	state_pin(c->w->ns);
 	sqlite3_set_authorizer(file->db, skip_hidden, NULL);
 	sqlite3_progress_handler(file->db, STOP_OPS, watch_copying, c);
-	int code = own_sql_run(file, e, "VACUUM INTO %Q", c->path);
+	int code = vacuum_into(c, file, e);
 	sqlite3_progress_handler(file->db, 0, NULL, NULL);
 	sqlite3_set_authorizer(file->db, classify_authorize, file);
 	state_unpin(c->w->ns);
@@ -158,6 +172,8 @@ static int open_copy(struct copy *c, struct err *e)
 	    connection_prepare(to, DEDUP_REMEMBER, &c->remember, e) ||
 	    connection_prepare(to, DEDUP_FORGET, &c->forget, e))
 		return e->code;
+	if (c->adds_checksums && !layer_checksums(connection_file(to)))
+		return err_set(e, ERR_UNSUPPORTED, "its pages reserve space for another purpose");
 	c->applied = (uint64_t)applied;
 	return dedup_load(&c->dedup, to, e);
 }
@@ -217,7 +233,7 @@ static int complete(struct namespace *ns, struct copy *c, struct err *e)
 {
 	char wanted[33], got[33];
 
-	if (catch_up(c, ns->applied > c->applied ? ns->applied : 0, e))
+	if (namespace_open(ns, e) || catch_up(c, ns->applied > c->applied ? ns->applied : 0, e))
 		return e->code;
 	if (c->applied != ns->applied)
 		return err_set(e, ERR_STALE, "the copy is at entry %llu instead of %llu",
@@ -242,7 +258,9 @@ static int take_offer(struct namespace *ns, struct copy *c, struct err *e)
 	c->code = complete(ns, c, &c->err);
 	close_copy(c);
 	if (!c->code)
-		c->code = files_replace(ns, c->path, &begun, &c->err);
+		c->code = files_replace(ns, c->path, NULL, &begun, &c->err);
+	if (!c->code)
+		c->code = namespace_open(ns, &c->err);
 	int code = begun && c->code ? err_set(e, ERR_IO, "%s", c->err.text) : 0;
 	atomic_store(&c->finished, true);
 	return code;
@@ -294,18 +312,27 @@ static int hand_over(struct copy *c, struct err *e)
 	return code ? code : worker_stopped(e);
 }
 
-static int run(struct copy *c, struct err *e)
+int compact_check_space(struct worker *w, uint64_t used_bytes, struct err *e)
 {
-	struct namespace *ns = c->w->ns;
-	uint64_t free_bytes = disk_space(ns->store->disk, c->dir);
+	char dir[STORE_PATH_MAX];
 
-	if (free_bytes < c->expected_bytes + WORKER_SPARE_BYTES)
+	if (store_dir(w->ns->store, dir, sizeof dir, e))
+		return e->code;
+	uint64_t free_bytes = disk_space(w->ns->store->disk, dir);
+	if (free_bytes < used_bytes + WORKER_SPARE_BYTES)
 		return err_set(
 			e, ERR_LIMIT,
 			"rewriting the database needs %llu MiB of free disk space, and there "
 			"are %llu MiB; free some, and run VACUUM or OPTIMIZE TABLE",
-			(unsigned long long)(c->expected_bytes + WORKER_SPARE_BYTES) >> 20,
+			(unsigned long long)(used_bytes + WORKER_SPARE_BYTES) >> 20,
 			(unsigned long long)free_bytes >> 20);
+	return 0;
+}
+
+static int run(struct copy *c, struct err *e)
+{
+	struct namespace *ns = c->w->ns;
+
 	c->read = state_keep_log(ns, UINT64_MAX);
 	if (check_rowids_stay(c, e) || copy_snapshot(c, e) || open_copy(c, e) ||
 	    disk_sync_file(ns->store->disk, c->path, e))
@@ -320,7 +347,7 @@ static int run(struct copy *c, struct err *e)
 	return code;
 }
 
-int compact_file(struct worker *w, uint64_t used_bytes, struct err *e)
+int compact_file(struct worker *w, uint64_t used_bytes, bool adds_checksums, struct err *e)
 {
 	struct namespace *ns = w->ns;
 	struct copy *c = calloc(1, sizeof *c);
@@ -329,9 +356,11 @@ int compact_file(struct worker *w, uint64_t used_bytes, struct err *e)
 	if (!c)
 		return err_set(e, ERR_NOMEM, "no memory to rewrite the database");
 	c->w = w;
-	c->expected_bytes = used_bytes;
+	c->adds_checksums = adds_checksums;
 	dedup_init(&c->dedup, ns->store->o.sessions_max);
-	int code = store_dir(ns->store, c->dir, sizeof c->dir, e);
+	int code = compact_check_space(w, used_bytes, e);
+	if (!code)
+		code = store_dir(ns->store, c->dir, sizeof c->dir, e);
 	if (!code) {
 		namespace_path(c->dir, ns->id, c->path, sizeof c->path);
 		strcat(c->path, FILES_COPY_SUFFIX);
@@ -345,8 +374,8 @@ int compact_file(struct worker *w, uint64_t used_bytes, struct err *e)
 	state_release_log(ns);
 	if (!code)
 		log_info("store",
-			 "namespace %llu: rewrote its file to return unused space, in %llu ms",
-			 (unsigned long long)ns->id,
+			 "namespace %llu: rewrote its file to %s, in %llu ms",
+			 (unsigned long long)ns->id, adds_checksums ? "add checksums" : "return unused space",
 			 (unsigned long long)(clock_mono_ms() - began_ms));
 	dedup_done(&c->dedup);
 	free(c);

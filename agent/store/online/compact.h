@@ -19,8 +19,10 @@
 
 #include "agent/store/online/worker.h"
 
-/* Runs on the worker. `used_bytes` is an estimate of the copy's size. */
-int compact_file(struct worker *w, uint64_t used_bytes, struct err *e);
+/* Both run on the worker. `used_bytes` is an estimate of the copy's size. The copy has checksums if
+ * the file has, or with `adds_checksums`. ERR_LIMIT: there is not enough space. */
+int compact_file(struct worker *w, uint64_t used_bytes, bool adds_checksums, struct err *e);
+int compact_check_space(struct worker *w, uint64_t used_bytes, struct err *e);
 /* Store's thread, while the namespace has no open transaction. ERR_IO: the process must end. */
 int compact_finish(struct namespace *ns, struct err *e);
 

@@ -148,7 +148,7 @@ int space_reclaim(struct worker *w, bool requested, struct err *e)
 		return code;
 	if (requested)
 		return wastes(&u, REQUESTED_PERCENT, PAGE_BYTES)
-			       ? compact_file(w, (uint64_t)u.used_bytes, e)
+			       ? compact_file(w, (uint64_t)u.used_bytes, false, e)
 			       : 0;
 
 	if (!wastes(&u, WASTE_PERCENT, least_bytes) && !atomic_load(&o->has_gaps))
@@ -158,7 +158,7 @@ int space_reclaim(struct worker *w, bool requested, struct err *e)
 		code = measure(w, atomic_exchange(&o->has_gaps, false), &u, e);
 	if (code || !wastes(&u, WASTE_PERCENT, least_bytes))
 		return code;
-	return compact_file(w, (uint64_t)u.used_bytes, e);
+	return compact_file(w, (uint64_t)u.used_bytes, false, e);
 }
 
 /* 0: not known. */

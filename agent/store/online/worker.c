@@ -1,6 +1,7 @@
 #include "agent/store/online/worker.h"
 
 #include "agent/store/namespace/state.h"
+#include "agent/store/online/convert.h"
 #include "agent/store/online/prepare.h"
 #include "agent/store/online/space.h"
 #include "common/clock.h"
@@ -97,7 +98,7 @@ int worker_collect(struct worker *w, struct err *e)
 	return code;
 }
 
-static int open_file(struct worker *w, struct err *e)
+int worker_open_file(struct worker *w, struct err *e)
 {
 	struct store *s = w->ns->store;
 	char dir[STORE_PATH_MAX], path[STORE_PATH_MAX];
@@ -116,7 +117,7 @@ static int open_file(struct worker *w, struct err *e)
 	code = connection_open(&w->file, &o, e);
 	if (code)
 		return code;
-	sqlite3_db_config(w->file.db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
+	connection_keep_wal(&w->file);
 	namespace_watch_wal(w->ns, &w->file);
 	return connection_exec(
 		&w->file,
@@ -127,7 +128,7 @@ static void run_change(struct worker *w, struct change *c)
 {
 	struct online *o = &w->ns->online;
 	struct err e;
-	int code = open_file(w, &e);
+	int code = worker_open_file(w, &e);
 
 	w->change = c;
 	if (!code)
@@ -163,11 +164,12 @@ static void tidy(struct worker *w)
 {
 	struct err e;
 
-	if (open_file(w, &e) || space_reclaim(w, false, &e))
+	convert_if_wanted(w);
+	if (worker_open_file(w, &e) || space_reclaim(w, false, &e))
 		warn(w, "return its unused disk space", &e);
-	if (open_file(w, &e) || worker_collect(w, &e))
+	if (worker_open_file(w, &e) || worker_collect(w, &e))
 		warn(w, "free the pages of a dropped table or index", &e);
-	if (open_file(w, &e) || space_shorten_wal(w, &e))
+	if (worker_open_file(w, &e) || space_shorten_wal(w, &e))
 		warn(w, "shorten its WAL", &e);
 }
 

@@ -23,6 +23,8 @@ bool worker_is_over(const struct worker *w);
 int worker_stopped(struct err *e);
 void worker_report(struct worker *w, enum online_state state, unsigned percent);
 
+/* Opens w->file, unless it is open and still the namespace's. */
+int worker_open_file(struct worker *w, struct err *e);
 int worker_begin_turn(struct worker *w, struct err *e);
 /* Pauses if the writer has work too. */
 void worker_end_turn(struct worker *w, unsigned pause_us);

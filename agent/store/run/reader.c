@@ -6,6 +6,7 @@
 #include "agent/store/run/run.h"
 #include "agent/store/sqlite/frames.h"
 #include "agent/store/sqlite/own_sql.h"
+#include "agent/store/sqlite/replacing.h"
 #include "agent/store/sqlite/vfs.h"
 
 #include <stdatomic.h>
@@ -126,7 +127,6 @@ struct connection_options reader_connection_options(const struct reader *r, cons
 		.vfs = r->vfs,
 		.readonly = true,
 		.cache_kib = r->o.cache_kib,
-		.mmap_bytes = r->o.mmap_bytes,
 		.statements_max = r->o.statements_max,
 		.statement_ms_max = r->statement_ms_max,
 		.low_priority_ms = r->o.low_priority_ms,
@@ -156,7 +156,10 @@ static bool is_missing(const struct reader *r, const char *path)
 	sqlite3_vfs *vfs = sqlite3_vfs_find(r->vfs);
 	int there = 0;
 
-	return vfs && vfs->xAccess(vfs, path, SQLITE_ACCESS_EXISTS, &there) == SQLITE_OK && !there;
+	replacing_hold(); /* a repair moves the old file away first */
+	bool known = vfs && vfs->xAccess(vfs, path, SQLITE_ACCESS_EXISTS, &there) == SQLITE_OK;
+	replacing_release();
+	return known && !there;
 }
 
 /* *ret_link is NULL if the namespace has no file, or its file is being created or deleted. */

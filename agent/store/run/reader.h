@@ -16,8 +16,6 @@
 struct reader_options {
 	const char *vfs;
 	uint32_t cache_kib;
-	uint64_t mmap_bytes; /* part of each file that is mapped instead of read; 0: none. Saves
-				copying, but a read error of the disk then kills the process */
 	uint32_t statements_max;
 	uint32_t connections_max; /* namespaces kept open */
 	uint32_t rows_max;

@@ -3,6 +3,7 @@
 #include "agent/store/base/errors.h"
 #include "agent/store/namespace/namespace.h"
 #include "agent/store/namespace/state.h"
+#include "agent/store/sqlite/layer.h"
 
 #include <sqlite3.h>
 #include <stdlib.h>
@@ -15,7 +16,7 @@ static int failed(sqlite3 *db, const char *path, struct err *e)
 	int code = errors_code(sqlite3_extended_errcode(db), sqlite3_system_errno(db));
 	bool known = code == ERR_DISK_FULL || code == ERR_NOMEM || code == ERR_CORRUPT;
 
-	return err_set(e, known ? code : ERR_IO,
+	return err_because(e, known ? code : ERR_IO, code == ERR_CORRUPT ? REASON_DAMAGED : REASON_NONE, NULL,
 		       "%s: cannot drop the objects that the filter excludes: %s", path,
 		       sqlite3_errmsg(db));
 }
@@ -52,7 +53,7 @@ static int keep_in(const char *path, const char *vfs, bool (*keeps)(void *ctx, s
 	char *sql = NULL;
 	int rc = 0;
 
-	if (sqlite3_open_v2(path, &db, SQLITE_OPEN_READWRITE, vfs) != SQLITE_OK) {
+	if (sqlite3_open_v2(path, &db, SQLITE_OPEN_READWRITE, layer_vfs(vfs)) != SQLITE_OK) {
 		rc = failed(db, path, e);
 		sqlite3_close(db);
 		return rc;
@@ -84,8 +85,14 @@ int store_keep_tables(struct store *s, const char *vfs,
 	if (rc == 0)
 		n = store_namespaces(s, ids, n);
 	for (size_t i = 0; i < n && rc == 0; i++) {
+		struct namespace *ns = state_find(s, ids[i]);
 		namespace_path(dir, ids[i], path, sizeof path);
-		rc = keep_in(path, vfs, keeps, ctx, e);
+		/* The store checks a file when it first opens it. */
+		rc = ns ? state_open(s, ns, e) : 0;
+		if (rc == 0 && ns)
+			rc = keep_in(path, vfs, keeps, ctx, e);
+		if (rc && (ns->copy.stopped || damage_stop(ns, DAMAGE_MALFORMED, e)))
+			rc = 0;
 	}
 	free(ids);
 	return rc;

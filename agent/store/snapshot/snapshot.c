@@ -26,6 +26,7 @@ struct store_snapshot {
 	struct store_snapshot *next;
 	char *dir; /* the store's directory when the snapshot began */
 	uint64_t index;
+	uint64_t findings; /* the store's, at the beginning */
 	struct row *rows;
 	size_t n;
 	struct err failed; /* why a row is ROW_FAILED */
@@ -35,12 +36,21 @@ struct store_snapshot {
 	void *ctx;
 };
 
+static int refuse_damaged(struct err *e)
+{
+	return err_set(e, ERR_CORRUPT,
+		       "a database of this group is damaged on this node; see 'drover status'");
+}
+
 /* Lock held: lists what must be copied. ERR_BUSY: some data is not flushed yet. */
 static int list_rows(struct store *s, struct store_snapshot *p, struct err *e)
 {
 	uint64_t total = 0;
 
 	p->index = s->applied;
+	p->findings = s->findings;
+	if (store_is_damaged(s))
+		return refuse_damaged(e);
 	for (size_t i = 0; i < s->namespaces_n; i++) {
 		struct namespace *ns = s->namespaces[i];
 		if (!ns->has_file || ns->dropped)
@@ -290,6 +300,8 @@ static int copy_rows(struct store_snapshot *p, const char *dir, struct manifest 
 
 	for (size_t i = 0; i < p->n && !code; i++) {
 		code = copy_row(p, &p->rows[i], dir, m, e);
+		if (code && code != ERR_CLOSED && atomic_load(&p->store->findings) == p->findings)
+			store_note_error(p->store, p->rows[i].ns->id, e);
 		pthread_mutex_lock(&p->store->pinning);
 		let_go(&p->rows[i]);
 		pthread_mutex_unlock(&p->store->pinning);
@@ -350,6 +362,8 @@ static int fill(struct store_snapshot *p, const char *dir, struct manifest *m, s
 	if (!m->files)
 		return err_set(e, ERR_NOMEM, "no memory for a snapshot");
 	int code = copy_rows(p, dir, m, e);
+	if (!code && atomic_load(&p->store->findings) != p->findings)
+		code = refuse_damaged(e);
 	return code ? code : leave_dropped_out(p, dir, m, e);
 }
 

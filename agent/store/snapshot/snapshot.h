@@ -36,8 +36,8 @@
 struct store_snapshot;
 
 /* Store's thread, right after store_flush(s, 0) with nothing speculative: fixes the state of all
- * namespaces at store_applied(). ERR_BUSY: something is speculative or not flushed; ERR_NOMEM.
- * Several snapshots may be open at once. */
+ * namespaces at store_applied(). ERR_BUSY: something is speculative or not flushed; ERR_NOMEM;
+ * ERR_CORRUPT: a copy is damaged (damage.h). Several snapshots may be open at once. */
 int store_snapshot_begin(struct store *s, struct store_snapshot **ret, struct err *e);
 uint64_t store_snapshot_index(const struct store_snapshot *p);
 

@@ -1,41 +1,22 @@
 /* Creates a store from a snapshot: prepares the directory and moves the store to it. */
 #include "agent/store/namespace/state.h"
 #include "agent/store/snapshot/snapshot.h"
+#include "agent/store/sqlite/reseal.h"
 #include "common/array.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define HEAD_BYTES 100 /* of a SQLite file: fileformat2.html */
-#define FILE_MAGIC "SQLite format 3"
-#define VERSIONS_AT 18 /* format versions for writing and reading: 2 is WAL mode */
-
-/* Sets WAL mode if necessary, like SQLite's PRAGMA. Nobody may have the file open. */
-static int set_wal_mode(const struct disk *d, struct disk_file *f, const char *path,
-			const uint8_t head[HEAD_BYTES], struct err *e)
-{
-	static const uint8_t wal_mode[2] = {2, 2};
-
-	if (memcmp(head, FILE_MAGIC, sizeof FILE_MAGIC) != 0)
-		return err_set(e, ERR_CORRUPT, "%s is not a SQLite file", path);
-	if (memcmp(head + VERSIONS_AT, wal_mode, sizeof wal_mode) == 0)
-		return 0;
-	int code = disk_pwrite(d, f, wal_mode, sizeof wal_mode, VERSIONS_AT, e);
-	return code ? code : d->sync(f, e);
-}
-
-static int adopt_file(const char *dir, const struct disk *d, const struct manifest_file *want,
-		      struct err *e)
+static int adopt_file(const char *dir, const struct disk *d, const struct store_options *o,
+		      const struct manifest_file *want, struct err *e)
 {
 	char path[STORE_PATH_MAX];
-	uint8_t head[HEAD_BYTES];
 	struct disk_file *f = NULL;
 	uint64_t bytes = 0;
-	size_t got = 0;
 
 	namespace_path(dir, want->ns, path, sizeof path);
-	int code = d->open(d->ctx, path, DISK_WRITE, &f, e);
+	int code = d->open(d->ctx, path, DISK_READ, &f, e);
 	if (code == ERR_NOT_FOUND)
 		return err_set(e, ERR_CORRUPT, "%s is in the snapshot's manifest but is missing",
 			       path);
@@ -45,14 +26,10 @@ static int adopt_file(const char *dir, const struct disk *d, const struct manife
 		code = err_set(e, ERR_CORRUPT,
 			       "%s has %llu bytes, the snapshot's manifest says %llu", path,
 			       (unsigned long long)bytes, (unsigned long long)want->bytes);
-	if (!code)
-		code = d->pread(f, head, sizeof head, 0, &got, e);
-	if (!code && got != sizeof head)
-		code = err_set(e, ERR_CORRUPT, "%s is not a SQLite file", path);
-	if (!code)
-		code = set_wal_mode(d, f, path, head, e);
 	d->close(f);
-	return code;
+	if (!code)
+		code = reseal_in_wal_mode(path, d, e);
+	return code || o->checksums ? code : reseal_file(path, d, o->vfs, e);
 }
 
 /* Names of files that a store would use as its own. */
@@ -118,7 +95,7 @@ int store_snapshot_adopt(const char *dir, const struct store_options *o, const s
 	if (!code)
 		code = remove_strays(dir, d, m, e);
 	for (size_t i = 0; i < m->files_n && !code; i++)
-		code = adopt_file(dir, d, &m->files[i], e);
+		code = adopt_file(dir, d, o, &m->files[i], e);
 	if (!code)
 		code = d->sync_dir(d->ctx, dir, e);
 	return code;
@@ -158,6 +135,8 @@ static void begin_anew(struct namespace *ns)
 	ns->dirty_from = UINT64_MAX;
 	ns->flushes = ns->synced = 0;
 	ns->wal_bytes = ns->data_bytes = 0;
+	ns->committed = ns->durable = 0;
+	damage_forget(ns);
 	ns->dropped = group_meta_is_dropped(&ns->store->meta, ns->id);
 }
 
@@ -179,6 +158,7 @@ static void take_file(struct namespace *ns, const struct found *all)
 		return;
 	}
 	ns->has_file = true;
+	ns->copy.lacks_checksums = ns->next_lacks_checksums;
 	ns->flushes = 1; /* the next checkpoint then checks its size */
 }
 
@@ -188,7 +168,7 @@ static void close_old(struct namespace *ns)
 	namespace_hooks.stop_worker(ns);
 	namespace_hooks.end_transactions(ns, "this node's data was replaced by a snapshot");
 	if (ns->open)
-		sqlite3_db_config(ns->connection.db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
+		connection_keep_wal(&ns->connection);
 	namespace_close(ns);
 }
 
@@ -202,11 +182,11 @@ static void move(struct store *s, char *take_dir, uint64_t durable, const struct
 	pthread_mutex_lock(&s->lock);
 	s->dir = take_dir;
 	s->o.dir = s->dir;
+	s->applied = s->durable = durable;
 	for (size_t i = 0; i < s->namespaces_n; i++) {
 		begin_anew(s->namespaces[i]);
 		take_file(s->namespaces[i], all);
 	}
-	s->applied = s->durable = durable;
 	journal_clear(&s->journal, durable);
 	for (size_t i = 0; i < DEFINED_SLOTS; i++)
 		atomic_store(&s->defined[i], durable);
@@ -228,6 +208,7 @@ static int open_derived(struct store *s, const char *dir, const struct found *al
 		if (!ns)
 			continue;
 		namespace_path(dir, ns->id, path, sizeof path);
+		ns->next_lacks_checksums = reseal_lacks_space(path, s->disk);
 		code = derived_open_file(path, s->vfs, ns->id, suspended, e);
 		pthread_mutex_lock(&s->lock);
 		strcpy(ns->suspended, suspended);
@@ -253,6 +234,7 @@ int store_replace(struct store *s, const char *dir, struct err *e)
 	if (!copy)
 		return err_set(e, ERR_NOMEM, "no memory for a directory name");
 	pthread_mutex_lock(&s->checkpointing);
+	pthread_mutex_lock(&s->saving);
 	code = s->disk->list(s->disk->ctx, dir, note_file, &all, e);
 	if (!code)
 		code = open_derived(s, dir, &all, e);
@@ -263,6 +245,7 @@ int store_replace(struct store *s, const char *dir, struct err *e)
 			qsort(all.ids, all.n, sizeof *all.ids, by_id);
 		move(s, copy, durable, &all);
 	}
+	pthread_mutex_unlock(&s->saving);
 	pthread_mutex_unlock(&s->checkpointing);
 	free(all.ids);
 	if (code)

@@ -4,8 +4,9 @@
 #include "agent/store/functions/collation.h"
 #include "agent/store/functions/functions.h"
 #include "agent/store/sqlite/classify.h"
-#include "agent/store/sqlite/gather.h"
+#include "agent/store/sqlite/integrity.h"
 #include "agent/store/sqlite/interpreter.h"
+#include "agent/store/sqlite/layer.h"
 #include "agent/store/sqlite/meter.h"
 #include "agent/store/sqlite/own_sql.h"
 #include "agent/store/sqlite/pages.h"
@@ -149,20 +150,11 @@ static int set_cache_size(struct connection *c, uint32_t cache_kib, struct err *
 
 static int set_pragmas(struct connection *c, const struct connection_options *o, struct err *e)
 {
-	char sql[64];
 	bool spills = o->vfs && spill_is_on();
 
 	if (connection_exec(c, spills ? "PRAGMA temp_store=FILE" : "PRAGMA temp_store=MEMORY", e))
 		return e->code;
-	if (o->cache_kib && set_cache_size(c, o->cache_kib, e))
-		return e->code;
-	if (o->mmap_bytes) {
-		snprintf(sql, sizeof sql, "PRAGMA mmap_size=%llu",
-			 (unsigned long long)o->mmap_bytes);
-		if (connection_exec(c, sql, e))
-			return e->code;
-	}
-	return 0;
+	return o->cache_kib ? set_cache_size(c, o->cache_kib, e) : 0;
 }
 
 static int open_held(struct connection *c, const struct connection_options *o, struct err *e)
@@ -176,11 +168,10 @@ static int open_held(struct connection *c, const struct connection_options *o, s
 	c->internal = true;
 	c->statement_ms_max = o->statement_ms_max;
 	c->low_priority_ms = o->low_priority_ms;
-	/* Connections that open an existing file only to read or checkpoint it never write a
-	 * WAL. */
-	bool writes = !o->readonly && !o->existing;
-	int rc = sqlite3_open_v2(o->path, &c->db, flags, writes ? gather_vfs(o->vfs) : o->vfs);
-	if (rc != SQLITE_OK) {
+	const char *vfs = o->bare ? o->vfs : layer_vfs(o->vfs);
+	if (!o->bare && !vfs)
+		return err_set(e, ERR_IO, "cannot open %s: its VFS is not available", o->path);
+	if (sqlite3_open_v2(o->path, &c->db, flags, vfs) != SQLITE_OK) {
 		if (!c->db)
 			return err_set(e, ERR_NOMEM, "no memory to open %s", o->path);
 		connection_error(c, e);
@@ -193,12 +184,13 @@ static int open_held(struct connection *c, const struct connection_options *o, s
 	if (o->statement_ms_max)
 		sqlite3_progress_handler(c->db, PROGRESS_OPS, progress, c);
 	if (set_pragmas(c, o, e) || functions_register(c->db, e) || interpreter_open(c, e) ||
-	    require_register(c, e) || statement_cache_init(&c->cache, o->statements_max, e))
+	    require_register(c, e) || integrity_register(c, e) || statement_cache_init(&c->cache, o->statements_max, e))
 		goto fail;
 	return 0;
 fail:
 	if (e->code == ERR_CORRUPT) /* setting the cache size reads the schema */
 		stored_schema_explain(c->db, e);
+	connection_keep_wal(c);
 	connection_close(c);
 	return e->code;
 }
@@ -221,6 +213,27 @@ int connection_open(struct connection *c, const struct connection_options *o, st
 bool connection_is_replaced(struct connection *c)
 {
 	return replacing_has_hit(c->db, &c->replacements);
+}
+
+void connection_keep_wal(struct connection *c)
+{
+	if (c->db)
+		sqlite3_db_config(c->db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
+}
+
+void connection_want_checksums(struct connection *c)
+{
+	int bytes = CHECKSUM_RESERVED_BYTES;
+
+	sqlite3_file_control(c->db, "main", SQLITE_FCNTL_RESERVE_BYTES, &bytes);
+}
+
+sqlite3_file *connection_file(struct connection *c)
+{
+	sqlite3_file *file = NULL;
+
+	sqlite3_file_control(c->db, "main", SQLITE_FCNTL_FILE_POINTER, &file);
+	return file;
 }
 
 void connection_close(struct connection *c)
@@ -260,6 +273,8 @@ static int explain(struct connection *c, int code, struct err *e)
 		err_set(e, code, "the statement was cancelled");
 	} else if (ended) {
 		err_set(e, code, "interrupted");
+	} else if (sqlite3_extended_errcode(c->db) == SQLITE_IOERR_DATA) {
+		layer_error(e);
 	} else {
 		errors_take(c->db, code, e);
 	}

@@ -21,11 +21,11 @@ struct store_request;
 struct connection_options {
 	const char *path;
 	const char *vfs;
+	bool bare; /* without layer.h: for an overlay, or a file that other programs write */
 	bool readonly;
 	bool existing;	       /* fails if there is no such file */
 	uint32_t attached_max; /* files that the store may attach, by path or URI */
 	uint32_t cache_kib;    /* 0: SQLite's default */
-	uint64_t mmap_bytes;
 	uint32_t statements_max;
 	uint32_t statement_ms_max; /* of a client's statement; 0: none */
 	uint32_t low_priority_ms;  /* after that the thread lowers its priority; 0: never */
@@ -72,6 +72,11 @@ void connection_start_sqlite(void);
 
 int connection_open(struct connection *c, const struct connection_options *o, struct err *e);
 void connection_close(struct connection *c);
+/* Keeps connection_close() from moving the WAL into the file, as the last connection would. */
+void connection_keep_wal(struct connection *c);
+/* Gives checksums to the file if it is still empty, and to the results of VACUUM. */
+void connection_want_checksums(struct connection *c);
+sqlite3_file *connection_file(struct connection *c);
 /* Whether another file has taken its file's place. It then sees no more changes. */
 bool connection_is_replaced(struct connection *c);
 

@@ -1,9 +1,9 @@
 #include "agent/store/sqlite/frames.h"
 
+#include "agent/store/sqlite/layer.h"
+
 #include <string.h>
 
-#define WAL_HEADER_BYTES 32
-#define FRAME_HEADER_BYTES 24
 #define FILE_PAGE_SIZE_AT 16
 /* The WAL index consists of regions with the page numbers of frames, and a hash table of them. */
 #define REGION_BYTES 32768
@@ -19,12 +19,12 @@ enum { LAST_WORD = 4, PAGES_WORD = 5, SALTS_WORD = 8, BACKFILLED_WORD = 24 };
 /* SQLite orders its writes to the index by means that the sanitizer does not see. */
 #define READS_INDEX __attribute__((no_sanitize("thread")))
 
-static const uint32_t volatile *map(const struct frames *f, uint32_t region)
+static const uint32_t volatile *map(sqlite3_file *file, uint32_t region)
 {
 	void volatile *p = NULL;
 
-	if (!f->file || !f->file->pMethods || f->file->pMethods->iVersion < 2 ||
-	    f->file->pMethods->xShmMap(f->file, (int)region, REGION_BYTES, 0, &p) != SQLITE_OK)
+	if (!file || !file->pMethods || file->pMethods->iVersion < 2 ||
+	    file->pMethods->xShmMap(file, (int)region, REGION_BYTES, 0, &p) != SQLITE_OK)
 		return NULL;
 	return p;
 }
@@ -42,7 +42,7 @@ READS_INDEX int frames_locate(struct frames *f, sqlite3 *db, struct err *e)
 	*f = (struct frames){0};
 	sqlite3_file_control(db, "main", SQLITE_FCNTL_FILE_POINTER, &f->file);
 	sqlite3_file_control(db, "main", SQLITE_FCNTL_JOURNAL_POINTER, &f->wal);
-	const uint32_t volatile *index = map(f, 0);
+	const uint32_t volatile *index = map(f->file, 0);
 	if (!index)
 		return err_set(e, ERR_IO, "cannot read the WAL index of %s",
 			       sqlite3_db_filename(db, "main"));
@@ -70,9 +70,14 @@ bool frames_same(const struct frames *a, const struct frames *b)
 	return memcmp(a->header, b->header, sizeof a->header) == 0;
 }
 
+int64_t frames_offset(const struct frames *f, uint32_t frame)
+{
+	return WAL_HEADER_BYTES + (int64_t)(frame - 1) * (FRAME_HEADER_BYTES + f->page_bytes);
+}
+
 int64_t frames_wal_bytes(const struct frames *f)
 {
-	return WAL_HEADER_BYTES + (int64_t)f->last * (FRAME_HEADER_BYTES + f->page_bytes);
+	return frames_offset(f, f->last + 1);
 }
 
 static int read_at(sqlite3_file *file, void *to, uint32_t n, int64_t at, struct err *e)
@@ -82,6 +87,8 @@ static int read_at(sqlite3_file *file, void *to, uint32_t n, int64_t at, struct 
 
 	if (rc == SQLITE_OK)
 		return 0;
+	if (rc == SQLITE_IOERR_DATA)
+		return layer_error(e);
 	return err_set(e, rc == SQLITE_IOERR_NOMEM ? ERR_NOMEM : ERR_IO,
 		       "cannot read a page of a snapshot");
 }
@@ -104,6 +111,13 @@ int frames_measure(struct frames *f, struct err *e)
 static uint32_t region_of(uint32_t frame)
 {
 	return (frame + FIRST_WORDS - 1) / REGION_FRAMES;
+}
+
+READS_INDEX uint32_t frames_page_in(sqlite3_file *database, uint32_t frame)
+{
+	const uint32_t volatile *words = map(database, region_of(frame));
+
+	return words ? words[(frame + FIRST_WORDS - 1) % REGION_FRAMES] : 0;
 }
 
 /* The region's newest frame with the page; 0: none. */
@@ -129,14 +143,17 @@ int frames_read(const struct frames *f, uint32_t page, uint8_t *to, struct err *
 {
 	uint32_t frame = 0, region = f->last > f->in_file ? region_of(f->last) + 1 : 0;
 
+	if (checksum_is_lock_page(f->page_bytes, page)) {
+		memset(to, 0, f->page_bytes);
+		return 0;
+	}
 	while (!frame && region-- > region_of(f->in_file + 1)) {
-		const uint32_t volatile *words = map(f, region);
+		const uint32_t volatile *words = map(f->file, region);
 		if (!words)
 			return err_set(e, ERR_IO, "cannot read the WAL index of a snapshot");
 		frame = find_frame(f, words, region, page);
 	}
 	if (!frame)
 		return read_at(f->file, to, f->page_bytes, (int64_t)(page - 1) * f->page_bytes, e);
-	int64_t at = WAL_HEADER_BYTES + (int64_t)(frame - 1) * (FRAME_HEADER_BYTES + f->page_bytes);
-	return read_at(f->wal, to, f->page_bytes, at + FRAME_HEADER_BYTES, e);
+	return read_at(f->wal, to, f->page_bytes, frames_offset(f, frame) + FRAME_HEADER_BYTES, e);
 }

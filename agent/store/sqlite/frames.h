@@ -15,6 +15,12 @@
 #include <stdint.h>
 
 #define FRAMES_HEADER_WORDS 12
+#define FILE_MAGIC "SQLite format 3" /* with its NUL */
+#define WAL_HEADER_BYTES 32
+/* A frame's header begins with the number of its page. */
+#define FRAME_HEADER_BYTES 24
+#define FRAME_SIZE_AT 4 /* of the file in pages, in a frame that ends a transaction; else 0 */
+#define FRAME_SALTS_AT 8
 
 struct frames {
 	sqlite3_file *file, *wal; /* the connection's own handles */
@@ -35,7 +41,17 @@ bool frames_same(const struct frames *a, const struct frames *b);
 int64_t frames_wal_bytes(const struct frames *f);
 /* Sets page_bytes and pages where the WAL is empty. Call it before frames_read(). */
 int frames_measure(struct frames *f, struct err *e);
-/* Reads a page, numbered from 1. */
+/* Reads a page, numbered from 1. ERR_CORRUPT: as layer_error(). */
 int frames_read(const struct frames *f, uint32_t page, uint8_t *to, struct err *e);
+
+/* Where a frame, numbered from 1, begins in the WAL. */
+int64_t frames_offset(const struct frames *f, uint32_t frame);
+/* The page that the WAL index of this database has for a frame; 0: the index cannot be read. */
+uint32_t frames_page_in(sqlite3_file *database, uint32_t frame);
+
+static inline uint32_t frames_big32(const uint8_t *p)
+{
+	return (uint32_t)p[0] << 24 | (uint32_t)p[1] << 16 | (uint32_t)p[2] << 8 | p[3];
+}
 
 #endif

@@ -1,6 +1,7 @@
 #include "agent/store/sqlite/pinned.h"
 
 #include "agent/store/sqlite/connection.h"
+#include "agent/store/sqlite/layer.h"
 #include "common/clock.h"
 
 #include <stdlib.h>
@@ -10,14 +11,6 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-/* SQLite's walformat.html */
-#define WAL_HEADER_BYTES 32
-#define FRAME_HEADER_BYTES 24
-#define FRAME_SIZE_AT 4 /* of the file in pages, in a frame that ends a transaction; else 0 */
-#define FRAME_SALTS_AT 8
-#define SALTS_BYTES 8
-/* and fileformat2.html */
-#define FILE_MAGIC "SQLite format 3" /* with its NUL */
 #define FILE_VERSIONS_AT 18	     /* two bytes; both 2: WAL mode */
 
 #define PIECE_BYTES (1u << 20)
@@ -41,7 +34,6 @@ struct pinned {
 	uint32_t frames;    /* valid frames in the WAL; 0: the file alone is the state */
 	struct in_wal *map; /* by page; built when copying begins */
 	size_t map_n;
-	uint8_t *frame; /* buffer for one frame */
 };
 
 uint64_t pinned_applied(const struct pinned *p)
@@ -67,14 +59,8 @@ void pinned_free(struct pinned *p)
 		connection_exec(&p->c, "COMMIT", NULL);
 	connection_close(&p->c);
 	free(p->map);
-	free(p->frame);
 	free(p->path);
 	free(p);
-}
-
-static uint32_t big32(const uint8_t *p)
-{
-	return (uint32_t)p[0] << 24 | (uint32_t)p[1] << 16 | (uint32_t)p[2] << 8 | p[3];
 }
 
 /* Reads from the wal-index which part of the WAL the transaction sees. The wal-index does not
@@ -166,45 +152,21 @@ static int by_page(const void *a, const void *b)
 	return x->frame < y->frame ? -1 : x->frame > y->frame;
 }
 
-static sqlite3_int64 frame_at(const struct pinned *p, uint32_t frame)
+static int read_wal(struct pinned *p, uint32_t frame, uint8_t *to, struct err *e)
 {
-	return WAL_HEADER_BYTES +
-	       (sqlite3_int64)(frame - 1) * (FRAME_HEADER_BYTES + (sqlite3_int64)p->page_bytes);
-}
+	sqlite3_file *wal = p->state.wal;
+	int rc = wal->pMethods->xRead(wal, to, (int)p->page_bytes,
+				      frames_offset(&p->state, frame) + FRAME_HEADER_BYTES);
 
-static int read_wal(struct pinned *p, uint32_t frame, void *to, int n, struct err *e)
-{
-	int rc = SQLITE_IOERR_SHORT_READ;
-
-	if (p->state.wal && p->state.wal->pMethods)
-		rc = p->state.wal->pMethods->xRead(p->state.wal, to, n, frame_at(p, frame));
-	if (rc != SQLITE_OK && rc != SQLITE_IOERR_SHORT_READ)
-		return err_set(e, rc == SQLITE_IOERR_NOMEM ? ERR_NOMEM : ERR_IO,
-			       "cannot read frame %u of %s-wal", frame, p->path);
-	if (rc != SQLITE_OK ||
-	    memcmp((uint8_t *)to + FRAME_SALTS_AT, p->state.salts, SALTS_BYTES) != 0)
-		return err_set(e, ERR_CORRUPT, "%s-wal is damaged: frame %u of %u has changed",
-			       p->path, frame, p->frames);
-	return 0;
-}
-
-/* Reads which page each frame holds. The last frame must end a transaction with the expected number
- * of pages. */
-static int read_frames(struct pinned *p, struct err *e)
-{
-	uint8_t h[FRAME_HEADER_BYTES] = {0};
-
-	for (uint32_t i = 1; i <= p->frames; i++) {
-		int code = read_wal(p, i, h, sizeof h, e);
-		if (code)
-			return code;
-		p->map[i - 1] = (struct in_wal){big32(h), i};
-	}
-	if (p->frames && big32(h + FRAME_SIZE_AT) != p->pages)
-		return err_set(e, ERR_CORRUPT,
-			       "%s-wal is damaged: frame %u does not commit a database of %u pages",
-			       p->path, p->frames, p->pages);
-	return 0;
+	if (rc == SQLITE_IOERR_DATA)
+		return layer_error(e);
+	if (rc == SQLITE_IOERR_SHORT_READ)
+		return err_because(e, ERR_CORRUPT, REASON_DAMAGED, p->path,
+				   "%s-wal is damaged: it ends before frame %u of %u", p->path,
+				   frame, p->frames);
+	return rc ? err_set(e, rc == SQLITE_IOERR_NOMEM ? ERR_NOMEM : ERR_IO,
+			    "cannot read frame %u of %s-wal", frame, p->path)
+		  : 0;
 }
 
 static int make_map(struct pinned *p, struct err *e)
@@ -212,12 +174,13 @@ static int make_map(struct pinned *p, struct err *e)
 	size_t kept = 0;
 
 	p->map = calloc((size_t)p->frames + 1, sizeof *p->map);
-	p->frame = malloc(FRAME_HEADER_BYTES + (size_t)p->page_bytes);
-	if (!p->map || !p->frame)
+	if (!p->map)
 		return err_set(e, ERR_NOMEM, "no memory to copy %s", p->path);
-	int code = read_frames(p, e);
-	if (code)
-		return code;
+	for (uint32_t i = 0; i < p->frames; i++) {
+		p->map[i] = (struct in_wal){frames_page_in(p->state.file, i + 1), i + 1};
+		if (!p->map[i].page)
+			return err_set(e, ERR_IO, "cannot read the WAL index of %s", p->path);
+	}
 	qsort(p->map, p->frames, sizeof *p->map, by_page);
 	for (uint32_t i = 0; i < p->frames; i++)
 		if (i + 1 == p->frames || p->map[i].page != p->map[i + 1].page)
@@ -236,6 +199,7 @@ struct copying {
 	uint64_t written_out; /* bytes */
 };
 
+/* Not checked yet: a checkpoint may be writing those of the pages that the WAL has. */
 static int read_file(struct pinned *p, void *to, int n, sqlite3_int64 at, uint32_t *ret_pages,
 		     struct err *e)
 {
@@ -243,7 +207,7 @@ static int read_file(struct pinned *p, void *to, int n, sqlite3_int64 at, uint32
 	int rc = p->state.file->pMethods->xFileSize(p->state.file, &size);
 
 	if (rc == SQLITE_OK)
-		rc = p->state.file->pMethods->xRead(p->state.file, to, n, at);
+		rc = layer_read_unchecked(p->state.file, to, n, at);
 	if (rc != SQLITE_OK && rc != SQLITE_IOERR_SHORT_READ)
 		return err_set(e, ERR_IO, "cannot read %s at byte %lld", p->path, (long long)at);
 	if (size < at)
@@ -254,7 +218,7 @@ static int read_file(struct pinned *p, void *to, int n, sqlite3_int64 at, uint32
 
 static int lacks_page(struct pinned *p, uint32_t page, struct err *e)
 {
-	return err_set(e, ERR_CORRUPT,
+	return err_because(e, ERR_CORRUPT, REASON_DAMAGED, p->path,
 		       "%s is damaged: page %u of %u is in neither the file nor its WAL", p->path,
 		       page, p->pages);
 }
@@ -268,15 +232,13 @@ static int read_piece(struct copying *c, uint32_t first, uint32_t n, struct err 
 	int code = read_file(p, c->piece, (int)(n * p->page_bytes),
 			     (sqlite3_int64)(first - 1) * p->page_bytes, &in_file, e);
 	for (uint32_t i = 0; i < n && !code; i++) {
-		if (c->next == p->map_n || p->map[c->next].page != first + i) {
-			if (i >= in_file)
-				code = lacks_page(p, first + i, e);
-			continue;
-		}
-		code = read_wal(p, p->map[c->next++].frame, p->frame,
-				FRAME_HEADER_BYTES + (int)p->page_bytes, e);
-		memcpy(c->piece + (size_t)i * p->page_bytes, p->frame + FRAME_HEADER_BYTES,
-		       p->page_bytes);
+		uint8_t *page = c->piece + (size_t)i * p->page_bytes;
+		if (c->next < p->map_n && p->map[c->next].page == first + i)
+			code = read_wal(p, p->map[c->next++].frame, page, e);
+		else if (i < in_file)
+			code = layer_check(p->state.file, first + i, page, e);
+		else if (!checksum_is_lock_page(p->page_bytes, first + i))
+			code = lacks_page(p, first + i, e);
 	}
 	return code;
 }

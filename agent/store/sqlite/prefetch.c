@@ -12,6 +12,12 @@ static _Thread_local struct prefetch {
 	bool refuses;
 	enum prefetch_outcome outcome;
 } own;
+static _Thread_local bool bypasses_cache;
+
+void prefetch_bypass_cache(bool on)
+{
+	bypasses_cache = on;
+}
 
 void prefetch_begin(bool refuses)
 {
@@ -27,6 +33,8 @@ enum prefetch_outcome prefetch_end(void)
 /* SQLite does not disclose a file's descriptor, and closing a second one would end its locks. */
 static ssize_t on_pread(int fd, void *to, size_t n, off_t at)
 {
+	if (bypasses_cache)
+		posix_fadvise(fd, at, (off_t)n, POSIX_FADV_DONTNEED);
 	if (!own.reads)
 		return pread(fd, to, n, at);
 	ssize_t got = preadv2(fd, &(struct iovec){to, n}, 1, at, RWF_NOWAIT);

@@ -29,6 +29,9 @@ enum prefetch_outcome {
 };
 enum prefetch_outcome prefetch_end(void);
 
+/* While it is on, this thread's reads come from the disk, not from the system's cache. */
+void prefetch_bypass_cache(bool on);
+
 /* For vfs.c: takes over the system VFS's reads; and reads from a database with `methods`. */
 void prefetch_install(sqlite3_vfs *system_vfs);
 int prefetch_read(const sqlite3_io_methods *methods, sqlite3_file *f, void *to, int n,

@@ -30,6 +30,7 @@ static int open_overlay(struct frozen *f, const char *vfs, struct err *e)
 		return code;
 	struct connection_options o = {.path = "snapshot",
 				       .vfs = overlay_vfs(f->overlay),
+				       .bare = true,
 				       .existing = true,
 				       .statements_max = STATEMENTS_MAX,
 				       .statement_ms_max = UINT32_MAX};
