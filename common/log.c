@@ -31,6 +31,7 @@ static atomic_int part_least[LOG_PARTS_N] = {
 };
 static void (*_Atomic log_tap)(void *ctx, enum log_level level, const char *line);
 static void *_Atomic log_tap_ctx;
+static bool (*_Atomic log_queue)(enum log_level level, const char *line);
 
 void log_init(int fd, enum log_level least)
 {
@@ -106,6 +107,25 @@ static size_t put_visible(char *to, size_t room, const char *text)
 	return n;
 }
 
+void log_set_queue(bool (*take)(enum log_level level, const char *line))
+{
+	atomic_store(&log_queue, take);
+}
+
+/* There is nowhere to report that the log cannot be written. */
+void log_write(enum log_level level, const char *line)
+{
+	static char priorities[][4] = {"<7>", "<6>", "<4>", "<3>"};
+	size_t n = strlen(line);
+	const struct iovec parts[] = {{priorities[level], 3}, {(void *)(uintptr_t)line, n}};
+	int fd = atomic_load(&log_fd), copy = atomic_load(&log_copy_fd);
+	ssize_t done = atomic_load(&log_priorities) ? writev(fd, parts, 2) : write(fd, line, n);
+
+	if (copy >= 0)
+		done = write(copy, line, n);
+	(void)done;
+}
+
 static void write_line(enum log_level level, const char *part, const char *text)
 {
 	char line[LINE_MAX_BYTES], when[25];
@@ -119,15 +139,10 @@ static void write_line(enum log_level level, const char *part, const char *text)
 	if (tap)
 		tap(atomic_load(&log_tap_ctx), level, line);
 	line[n++] = '\n';
-	/* There is nowhere to report that the log cannot be written. */
-	int copy = atomic_load(&log_copy_fd);
-	static char priorities[][4] = {"<7>", "<6>", "<4>", "<3>"};
-	const struct iovec parts[] = {{priorities[level], 3}, {line, n}};
-	int fd = atomic_load(&log_fd);
-	ssize_t done = atomic_load(&log_priorities) ? writev(fd, parts, 2) : write(fd, line, n);
-	if (copy >= 0)
-		done = write(copy, line, n);
-	(void)done;
+	line[n] = 0;
+	bool (*take)(enum log_level, const char *) = atomic_load(&log_queue);
+	if (!take || !take(level, line))
+		log_write(level, line);
 }
 
 void log_line(enum log_level level, const char *part, const char *fmt, ...)

@@ -61,6 +61,10 @@ bool log_level_parse(const char *text, enum log_level *ret_level);
  * logging thread, and must neither block nor log. */
 void log_set_tap(void (*tap)(void *ctx, enum log_level level, const char *line), void *ctx);
 
+/* Offers each line (with newline) to `take`. If that returns true, it calls log_write later. */
+void log_set_queue(bool (*take)(enum log_level level, const char *line));
+void log_write(enum log_level level, const char *line);
+
 void log_line(enum log_level level, const char *part, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
 

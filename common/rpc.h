@@ -89,6 +89,8 @@ void rpc_server_free(struct rpc_server *s);
 /* Sets the guard. Links that have subscribed before and are not allowed to are closed. Without a
  * guard everybody may subscribe except the holder of a join token. */
 void rpc_server_guard(struct rpc_server *s, rpc_guard *guard);
+/* Closes the links on which a call of this method has been open for age_ms or longer. */
+void rpc_server_abandon(struct rpc_server *s, unsigned method, uint32_t age_ms);
 uint16_t rpc_server_port(const struct rpc_server *s);
 
 unsigned rpc_call_method(const struct rpc_call *c);

@@ -5,6 +5,8 @@
 const struct condition_row condition_rows[CONDITIONS] = {
 	[PROBLEM_DISK_FULL] = {"disk_full", PROBLEM_STOPS, "critical", 15, PER_NODE, SYMPTOM_NEVER,
 			       "DiskFull"},
+	[PROBLEM_DISK_HUNG] = {"disk_hung", PROBLEM_STOPS, "critical", 15, PER_NODE, SYMPTOM_NEVER,
+			       "NodeStopped"},
 	[PROBLEM_NO_LEADER] = {"no_leader", PROBLEM_STOPS, "critical", 15, PER_NODE,
 			       SYMPTOM_OF_NODE, "NodeStopped"},
 	[PROBLEM_BEHIND] = {"behind", PROBLEM_STOPS, "critical", 60, PER_NODE, SYMPTOM_OF_NODE,

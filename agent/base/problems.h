@@ -30,6 +30,7 @@
 /* Each has a row in conditions.c. */
 enum problem_kind {
 	PROBLEM_DISK_FULL,    /* no space for the log or the data */
+	PROBLEM_DISK_HUNG,    /* the disk does not respond */
 	PROBLEM_NO_LEADER,    /* no leader is heard: cut off, or there is none */
 	PROBLEM_BEHIND,	      /* far behind its leader */
 	PROBLEM_EMPTIED,      /* its data directory was emptied: no vote until it has caught up */

@@ -1,10 +1,11 @@
 #include "agent/chunks/dir_state.h"
 
+#include "common/disk_wait.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/statvfs.h>
 
 static unsigned part_of(const struct chunk_id *id)
 {
@@ -306,11 +307,12 @@ int chunk_dir_check(struct chunk_dir *f, const struct chunk_id *id, uint32_t *re
 
 void chunk_dir_space(struct chunk_dir *f, struct chunk_space *ret_space)
 {
-	uint64_t left = disk_space(f->disk, f->dir);
 	struct statvfs s;
+	int rc = disk_wait_statvfs(f->dir, &s);
+	uint64_t left = rc == ERR_TIMEOUT ? 0 : disk_space(f->disk, f->dir);
 
 	*ret_space = (struct chunk_space){0};
-	ret_space->disk_bytes = statvfs(f->dir, &s) == 0 ? (uint64_t)s.f_blocks * s.f_frsize : left;
+	ret_space->disk_bytes = rc == 0 ? (uint64_t)s.f_blocks * s.f_frsize : left;
 	ret_space->free_bytes = left > f->reserve_bytes ? left - f->reserve_bytes : 0;
 	ret_space->chunks = atomic_load(&f->chunks);
 	ret_space->chunk_bytes = atomic_load(&f->chunk_bytes);

@@ -2,6 +2,7 @@
 
 #include "agent/consensus/leader_choice.h"
 #include "agent/consensus/loop_state.h"
+#include "agent/members/announcement.h"
 #include "agent/members/features.h"
 #include "agent/members/namespace_list.h"
 #include "agent/members/preferences.h"
@@ -221,8 +222,11 @@ static const char *why_not_ready(const struct balancer *b, const struct watched 
 {
 	if (!steadiness_holds(&peer->steadiness, now_ms, b->o->conf->balance_settle_ms))
 		return "it has not been reachable for long enough";
+	if (!peer->willing && features_fitness_of(b->o->features, peer->id).rank == FITNESS_SLOW)
+		return "its disk responds too slowly";
 	if (!peer->willing)
-		return "it is behind or stopping, or has trouble with its disk";
+		return "it is behind, stopping, short of disk space or recovering from a disk "
+		       "fault";
 	return now_ms < peer->slow.at_ms ? "it acknowledges entries too slowly" : NULL;
 }
 

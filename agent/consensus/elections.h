@@ -26,7 +26,7 @@ struct election {
 	/* This node hands over leadership: to whom and in which term, as last logged. */
 	raft_id handing_to;
 	uint64_t handing_term;
-	char why[LINK_NAME_MAX + 32]; /* of a manual or automatic handover; else "" */
+	char why[LINK_NAME_MAX + 64]; /* of a handover; else "" */
 };
 
 /* Call them when a message that hands over leadership is sent, or was received. */

@@ -56,10 +56,12 @@ const struct fitness_voter *fitness_best(const struct fitness_view *v, raft_id p
 
 static bool majority_is_faster(const struct fitness_view *v, uint32_t wait_ms)
 {
+	/* A disk that has been waiting for less long may hang just the same. */
+	uint32_t limit_ms = wait_ms / FACTOR < FITNESS_HUNG_MS ? wait_ms / FACTOR : FITNESS_HUNG_MS;
 	unsigned faster = 0;
 
 	for (const struct fitness_voter *o = v->others; o < v->others + v->others_n; o++)
-		faster += o->rank < FITNESS_ABSENT && o->wait_ms && o->wait_ms <= wait_ms / FACTOR;
+		faster += o->rank < FITNESS_ABSENT && o->wait_ms && o->wait_ms <= limit_ms;
 	return faster > v->voters_n / 2;
 }
 

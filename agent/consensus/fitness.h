@@ -6,7 +6,8 @@
  * A disk is judged only against the others, since load and shared storage slow down all of them.
  * It is hung if one operation has waited for FITNESS_HUNG_MS, and slow if in each of the last
  * FITNESS_SECONDS one has waited for FITNESS_SLOW_MS. In both cases a majority of the voters,
- * without this node, must report that their longest recent wait is at most a quarter of that.
+ * without this node, must report that their longest recent wait is at most a quarter of that,
+ * and no longer than FITNESS_HUNG_MS.
  *
  * The cause may be load that only a leader has. So if a disk recovers as soon as its node has
  * handed over, the node goes on reporting the wait that it had, and the next leader stays. That
@@ -32,8 +33,8 @@ enum fitness {
 	FITNESS_DAMAGED = 20,  /* it has a damaged copy of one of the group's databases */
 	FITNESS_UNUSABLE = 30, /* it has a copy that it cannot use at all */
 	FITNESS_TIGHT = 40,    /* it accepts only writes that free space */
-	FITNESS_FULL = 50,
-	FITNESS_STALLED = 60, /* it cannot apply entries, for lack of space or memory */
+	FITNESS_STALLED = 50,  /* it cannot apply entries, for lack of space or memory */
+	FITNESS_FULL = 60,
 	FITNESS_HUNG = 70,
 	FITNESS_ABSENT = 80, /* it is stopping, rejoining or unreachable, so it cannot take over */
 };

@@ -45,6 +45,8 @@ static struct announced_fitness own_fitness(struct loop *l)
 		f.rank = FITNESS_STALLED;
 	if (f.rank < FITNESS_FULL && !wal_takes(o->wal))
 		f.rank = FITNESS_FULL;
+	if (f.rank < FITNESS_TIGHT && wal_disk_tight(o->wal))
+		f.rank = FITNESS_TIGHT;
 	for (uint32_t g = 0; g < o->groups_n; g++) {
 		enum copy_state copies = o->ports.copies(o->ports.ctx, g);
 		f.damaged |= (uint64_t)(copies == COPIES_DAMAGED) << g;
@@ -195,11 +197,10 @@ static void give_way(struct loop *l, struct core_now t, uint32_t group, enum fit
 		fitness_best(&v, balancer_successor(l->balancer, t, group), a->to);
 	if (!best || best->rank >= own)
 		return;
-	/* An executor that cannot write would not drain. */
+	/* An executor that is stuck would not drain. */
 	const struct handover_request r = {.kind = HANDOVER_UNFIT,
 					   .to = best->id,
-					   .drain_ms =
-						   own < FITNESS_STALLED ? LOOP_DRAIN_MAX_MS : 0};
+					   .drain_ms = own < FITNESS_HUNG ? LOOP_DRAIN_MAX_MS : 0};
 	if (handover_begin(l, t, group, &r) != RAFT_REFUSED_NOT)
 		return;
 	MARK(leadership_handed_to_a_fitter_voter);

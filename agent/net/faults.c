@@ -389,6 +389,19 @@ void faults_overflowed(struct faults *f, uint32_t peer)
 	pthread_mutex_unlock(&f->lock);
 }
 
+bool faults_applies(struct faults *f, enum fault_kind kind, uint64_t now_ms)
+{
+	bool applies = false;
+
+	pthread_mutex_lock(&f->lock);
+	for (uint32_t i = 0; i < f->n; i++) {
+		const struct rule *r = &f->rules[i];
+		applies |= r->r.fault.kind == kind && now_ms < r->r.until_ms && is_met(f, r);
+	}
+	pthread_mutex_unlock(&f->lock);
+	return applies;
+}
+
 bool faults_strikes(struct faults *f, enum fault_kind kind, uint64_t now_ms, int64_t *ret_amount)
 {
 	bool strikes = false;

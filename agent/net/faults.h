@@ -67,6 +67,9 @@ void faults_overflowed(struct faults *f, uint32_t peer);
  * applies only that often. ret_amount or NULL. */
 bool faults_strikes(struct faults *f, enum fault_kind kind, uint64_t now_ms, int64_t *ret_amount);
 
+/* Whether there is such a fault now, without counting it. */
+bool faults_applies(struct faults *f, enum fault_kind kind, uint64_t now_ms);
+
 /* Removes expired rules and lets the wall clock drift; call a few times a second. */
 void faults_tick(struct faults *f, uint64_t now_ms);
 

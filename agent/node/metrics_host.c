@@ -4,24 +4,25 @@
 #include "agent/request/base/service.h"
 #include "agent/request/report/certificates.h"
 #include "common/clock.h"
+#include "common/disk_wait.h"
 #include "common/metrics_text.h"
 #include "common/version.h"
 
 #include <dirent.h>
 #include <stdio.h>
 #include <sys/resource.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 static void put_disk(struct service *svc, struct buf *b)
 {
-	uint64_t room = disk_space(svc->env->disk, svc->conf->data);
 	struct statvfs fs;
+	bool responds = disk_wait_statvfs(svc->conf->data, &fs) == 0;
+	uint64_t room = responds ? disk_space(svc->env->disk, svc->conf->data) : UINT64_MAX;
 
 	if (room != UINT64_MAX)
 		metrics_one(b, "drover_disk_free_bytes", "gauge", "Free space on the data disk.",
 			    (double)room);
-	if (statvfs(svc->conf->data, &fs) == 0)
+	if (responds)
 		metrics_one(b, "drover_disk_size_bytes", "gauge", "Size of the data disk.",
 			    (double)fs.f_blocks * (double)fs.f_frsize);
 	uint64_t full_s = atomic_load(&svc->disk_full_s);

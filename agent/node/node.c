@@ -6,6 +6,7 @@
 #include "agent/members/preferences.h"
 #include "agent/node/background.h"
 #include "agent/node/disk_faults.h"
+#include "agent/node/disk_monitor.h"
 #include "agent/node/disk_watch.h"
 #include "agent/node/live_stats.h"
 #include "agent/node/ports.h"
@@ -23,7 +24,6 @@
 #include "agent/request/per_user/directory.h"
 #include "agent/request/read/pool.h"
 #include "agent/store/sqlite/spill.h"
-#include "agent/store/sqlite/vfs.h"
 #include "agent/store/transaction/transact.h"
 #include "agent/stream/own_filters.h"
 #include "agent/request/report/proxies.h"
@@ -424,7 +424,7 @@ int node_start(struct node **ret_node, const struct agent_conf *conf, struct set
 	       struct err *e)
 {
 	const struct environment env = {.disk = disk_with_faults(),
-					.vfs = store_vfs(disk_faults_full),
+					.vfs = disk_faults_vfs(),
 					.settings = settings,
 					.random = random_u64};
 	struct node *n;
@@ -445,6 +445,8 @@ int node_start(struct node **ret_node, const struct agent_conf *conf, struct set
 	}
 	if (rc == 0)
 		rc = disk_watch_run(&n->service, e);
+	if (rc == 0)
+		rc = disk_monitor_run(n, e);
 	/* After a failure the process ends, so nothing is cleaned up. */
 	if (rc < 0)
 		return rc;

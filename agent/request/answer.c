@@ -121,6 +121,34 @@ static void discount_version(struct store_request *r)
 	sql_result_done(&r->results, sums.changes - 1, 0);
 }
 
+/* A full leader is about to hand over, perhaps without knowing it yet. The cluster client repeats
+ * the write until then, as it does for native clients and for those of other nodes. */
+static bool may_fit_elsewhere(const struct job *job)
+{
+	return job->sql.step == SQL_STEP_NONE && job->sql.mode != SQL_READ &&
+	       !parts_begun(&job->request) &&
+	       loop_best_other(job->service->loop, job->group) < FITNESS_TIGHT;
+}
+
+/* Forwards requests of this agent's own protocols, whose clients have no connection to other
+ * nodes, and those that have moved to a user shard. */
+static bool pass_on(struct job *job, int status, const char *text)
+{
+	service_pass_on *way = atomic_load(&job->service->pass_on);
+	bool undone = status == ERR_NOT_LEADER || status == ERR_STALE ||
+		      (status == ERR_NO_QUORUM && job->sql.step == SQL_STEP_NONE) ||
+		      (status == ERR_DISK_FULL && may_fit_elsewhere(job));
+
+	if (!way || !(job->local || job->per_user.parent_group) || job->kind != JOB_SQL ||
+	    atomic_load(job->service->stopping) ||
+	    !(undone || (status == ERR_UNKNOWN_OUTCOME && job->sql.sequence)))
+		return false;
+	if (job->call) /* it could not fetch the parts of another node's result */
+		job->sql.flags &= ~(SQL_STREAM | SQL_STREAM_EARLY);
+	way(job->service, job, status, text);
+	return true;
+}
+
 static void reply_sql(struct job *job, uint64_t index)
 {
 	struct store_request *r = &job->request;
@@ -140,6 +168,8 @@ static void reply_sql(struct job *job, uint64_t index)
 	if (job->command && command_written(job))
 		return;
 	if (!parts_begun(r) && per_user_retry(job))
+		return;
+	if (r->status == ERR_DISK_FULL && pass_on(job, r->status, r->err.text))
 		return;
 	if (r->status == 0 && !buf_ok(&r->results))
 		r->status = err_set(
@@ -206,24 +236,6 @@ static void reply_body(struct job *job, struct slice body)
 		job_reply_encoded(job, body);
 }
 
-/* Forwards requests of this agent's own protocols, whose clients have no connection to other
- * nodes, and those that have moved to a user shard. */
-static bool pass_on(struct job *job, int status, const char *text)
-{
-	service_pass_on *way = atomic_load(&job->service->pass_on);
-	bool undone = status == ERR_NOT_LEADER || status == ERR_STALE ||
-		      (status == ERR_NO_QUORUM && job->sql.step == SQL_STEP_NONE);
-
-	if (!way || !(job->local || job->per_user.parent_group) || job->kind != JOB_SQL ||
-	    atomic_load(job->service->stopping) ||
-	    !(undone || (status == ERR_UNKNOWN_OUTCOME && job->sql.sequence)))
-		return false;
-	if (job->call) /* it could not fetch the parts of another node's result */
-		job->sql.flags &= ~(SQL_STREAM | SQL_STREAM_EARLY);
-	way(job->service, job, status, text);
-	return true;
-}
-
 static void fail(struct job *job, const struct err *e)
 {
 	struct err unknown;
@@ -266,7 +278,11 @@ static void fail_not_leader(struct job *job)
 	struct core_view v;
 
 	service_view(job->service, job->group, &v);
-	if (job->service->replica)
+	if (atomic_load(&job->service->disk_hung))
+		job_fail(job, ERR_NOT_LEADER,
+			 "the disk of node %s does not respond; use another node",
+			 job->service->conf->name);
+	else if (job->service->replica)
 		job_fail(job, ERR_NOT_LEADER,
 			 v.leader ? "this node is a read replica and serves only stale and session "
 				    "reads; send other requests to the leader"

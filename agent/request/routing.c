@@ -70,7 +70,7 @@ static bool executor_takes(const struct job *job)
 	struct core_view v;
 
 	service_view(job->service, job->group, &v);
-	if (leads_but_replays(job))
+	if (leads_but_replays(job) || atomic_load(&job->service->disk_hung))
 		return false;
 	return v.role == RAFT_LEADER || loop_handing_over(job->service->loop) >> job->group & 1;
 }
@@ -216,13 +216,19 @@ static void read_linearizable(struct job *job)
 		executor_wait(job->service->executors->of[job->group], job);
 }
 
+static bool avoids_hung_disk(const struct job *job)
+{
+	return atomic_load(&job->service->disk_hung) && !(job->local && job->local->own_copy);
+}
+
 static void route_read(struct job *job)
 {
 	if (job->local && job->local->in_passing) {
 		pool_submit(job);
 		return;
 	}
-	if (job->sql.level != SQL_STALE && (leads_but_replays(job) || is_misdirected(job))) {
+	if (avoids_hung_disk(job) ||
+	    (job->sql.level != SQL_STALE && (leads_but_replays(job) || is_misdirected(job)))) {
 		job_fail_not_leader(job);
 		return;
 	}

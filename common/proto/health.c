@@ -107,6 +107,7 @@ bool health_response_decode(struct slice body, struct health_response *ret_respo
 		.stopping = strcmp(status, "stopping") == 0 ||
 			    json_is_true(json_object_get(root, "draining")),
 		.failing = strcmp(status, "failing") == 0,
+		.disk_hung = json_is_true(json_object_get(root, "disk_hung")),
 		.needs_tls = json_is_true(json_object_get(mysql, "needs_tls")),
 		.request_ms = json_field_count32(mysql, "request_ms"),
 		.mysql_connections = json_field_count32(mysql, "connections"),

@@ -37,6 +37,7 @@ struct health_response {
 	char rpc[CONF_ADDRESS_MAX], mysql[CONF_ADDRESS_MAX]; /* as the node knows them; "": off */
 	bool starting, stopping;
 	bool failing;	/* a problem such as a full disk stops it */
+	bool disk_hung; /* statements that it has begun will not end */
 	bool needs_tls; /* for MySQL clients on other machines */
 	uint8_t print[HEALTH_PRINT_BYTES];
 	uint32_t request_ms, mysql_connections; /* 0: not reported */

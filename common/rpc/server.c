@@ -58,7 +58,7 @@ struct rpc_call {
 	atomic_bool ended;	      /* the answer is no longer needed */
 	atomic_bool works;	      /* the call is being executed */
 	uint64_t id;
-	uint64_t due_ms;
+	uint64_t arrived_ms, due_ms;
 	uint16_t method;
 	struct slice body;
 	struct blob *memory; /* that holds the body; NULL: `small` does */
@@ -288,7 +288,8 @@ static void on_request(struct rpc_server *sv, struct session *s, struct slice fr
 	}
 	c->session = s;
 	c->id = f.id;
-	c->due_ms = clock_mono_ms() + f.timeout_ms;
+	c->arrived_ms = clock_mono_ms();
+	c->due_ms = c->arrived_ms + f.timeout_ms;
 	c->method = f.method;
 	if (!large) {
 		c->body.p = c->small;
@@ -401,6 +402,23 @@ void rpc_server_guard(struct rpc_server *sv, rpc_guard *guard)
 			if (!guard(link_peer(s->link), s->topics[i].name))
 				link_close(s->link);
 		}
+	}
+	pthread_mutex_unlock(&sv->lock);
+}
+
+void rpc_server_abandon(struct rpc_server *sv, unsigned method, uint32_t age_ms)
+{
+	uint64_t now_ms = clock_mono_ms();
+
+	pthread_mutex_lock(&sv->lock);
+	for (struct session *s = sv->sessions; s; s = s->next) {
+		bool waits = false;
+		pthread_mutex_lock(&s->open_lock);
+		for (const struct rpc_call *c = s->open; c && !waits; c = c->next)
+			waits = c->method == method && c->arrived_ms + age_ms <= now_ms;
+		pthread_mutex_unlock(&s->open_lock);
+		if (waits)
+			link_close(s->link);
 	}
 	pthread_mutex_unlock(&sv->lock);
 }

@@ -31,7 +31,7 @@ static const struct {
 	{"disk",
 	 "no disk is slow or running out of space",
 	 checks_disk,
-	 {"disk_full", "disk_low", "disk_slow"}},
+	 {"disk_full", "disk_hung", "disk_low", "disk_slow"}},
 	{"versions",
 	 "all nodes have the same drover and SQLite",
 	 checks_versions,

@@ -29,6 +29,8 @@ struct poller {
 
 enum watch_state poller_state(const struct health_response *h, enum watch_state before)
 {
+	if (h->disk_hung)
+		return WATCH_HUNG;
 	if (h->stopping)
 		return WATCH_STOPPING;
 	if (h->starting)

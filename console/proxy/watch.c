@@ -148,7 +148,7 @@ static bool update_state(struct watch *w, struct peer *p, uint64_t now_ms)
 	}
 	p->ends = !p->shown && w->confirmed;
 	if (p->shown && (state != p->state || has_new_reason(p))) {
-		log_line(state >= WATCH_SILENT ? LOG_WARN : LOG_INFO, "proxy", "%s is %s%s%s",
+		log_line(state >= WATCH_HUNG ? LOG_WARN : LOG_INFO, "proxy", "%s is %s%s%s",
 			 p->member.name, watch_state_name(state), why->code ? ": " : "", why->text);
 		p->logged_error = why->code;
 		p->logged_response = p->result.responds;
@@ -598,8 +598,8 @@ uint64_t watch_certificate_until_s(const struct watch *w)
 
 const char *watch_state_name(enum watch_state state)
 {
-	static const char *const names[] = {"ready",	"behind", "leaderless",
-					    "stopping", "silent", "down"};
+	static const char *const names[] = {"ready", "behind", "leaderless", "stopping",
+					    "hung",  "silent", "down"};
 
 	return names[state];
 }

@@ -23,6 +23,7 @@ enum watch_state {
 	WATCH_BEHIND,	  /* it lags far behind a leader, or a problem stops it */
 	WATCH_LEADERLESS, /* it knows no leader for some group: cut off, or in an election */
 	WATCH_STOPPING,	  /* it is about to stop, or to be removed */
+	WATCH_HUNG,	  /* its disk does not respond, while those of the others do */
 	WATCH_SILENT,	  /* no response for WATCH_SILENT_MS in which the proxy itself has run */
 	WATCH_DOWN,	  /* no link, or it does not serve MySQL clients */
 };

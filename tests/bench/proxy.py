@@ -204,7 +204,8 @@ def proxy_kills():
 
 def proxy_pause():
     faults = {"_kill": (["kill", 1], ["start", 1]), "_freeze": (["pause", 1], ["resume", 1]),
-              "_cut": (["partition", "isolate", 1, "--for", "10m"], ["heal"])}
+              "_cut": (["partition", "isolate", 1, "--for", "10m"], ["heal"]),
+              "_disk": (["fault", "add", "n1", "disk-hang", "--for", "10m"], ["fault", "clear"])}
     for _, (name, (fault, repair)) in itertools.product(range(RUNS), faults.items()):
         serve_from_node_1()
         with writing(4) as writers:

@@ -57,9 +57,12 @@ like "$(page /metrics -i -X POST)" '^HTTP/1.1 405' 'or methods'
 
 must transfer 1
 holds 'it knows the leader' until_true 60 has_metric 'node_leads\{member="n1"\} 1'
+must fault add 3 disk-full --for 10m --yes
+sees 'n1=ready n2=ready n3=behind' 'a node with a full disk is behind'
+must heal
 must fault add 3 fsync-stall 5000 --for 10m --yes
 must_write 'INSERT INTO t VALUES (3)'
-sees 'n1=ready n2=ready n3=behind' 'a node with a stalled disk is behind'
+sees 'n1=ready n2=ready n3=hung' 'a node with a stalled disk is hung'
 must heal
 sees "$READY" 'until it has caught up'
 must partition isolate 1 --for 10m --yes

@@ -288,6 +288,13 @@ int rpc_server_new(struct rpc_server **ret_server, struct hub *h, const char *ad
 	return err_set(e, ERR_UNSUPPORTED, "simulated");
 }
 
+/* Only the disk monitor calls it, which a simulated node does not run. */
+void rpc_server_abandon(struct rpc_server *s, unsigned method, uint32_t age_ms)
+{
+	(void)s, (void)method, (void)age_ms;
+	abort();
+}
+
 void rpc_server_guard(struct rpc_server *s, rpc_guard *guard)
 {
 	(void)s;

@@ -151,10 +151,10 @@ static char *response(struct service *svc)
 
 	for (uint32_t g = 0; g < svc->groups_n; g++)
 		json_array_append_new(groups, group_json(svc, g));
-	json_t *root =
-		json_pack("{s:o,s:b,s:{s:s,s:s},s:o,s:o}", "health", health, "draining",
-			  (int)svc->draining, "addresses", "rpc", agent_conf_rpc(svc->conf),
-			  "mysql", svc->conf->mysql, "mysql", mysql_json(svc), "groups", groups);
+	json_t *root = json_pack("{s:o,s:b,s:b,s:{s:s,s:s},s:o,s:o}", "health", health, "disk_hung",
+				 (int)svc->disk_hung, "draining", (int)svc->draining, "addresses",
+				 "rpc", agent_conf_rpc(svc->conf), "mysql", svc->conf->mysql,
+				 "mysql", mysql_json(svc), "groups", groups);
 	if (json_object_update_new(root, members_json(svc)) == 0)
 		text = json_dumps(root, JSON_COMPACT);
 	json_decref(root);

@@ -18,6 +18,7 @@
 #include "agent/store/transaction/transaction.h"
 #include "agent/wal/decided.h"
 #include "common/clock.h"
+#include "common/disk_wait.h"
 #include "common/file.h"
 #include "common/proto/fingerprint.h"
 #include "common/version.h"
@@ -25,7 +26,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #define WAL_ENTRIES_MAX 1000
@@ -303,7 +303,7 @@ static json_t *disk_json(struct service *svc)
 	uint64_t full_s = atomic_load(&svc->disk_full_s);
 	struct statvfs fs = {0};
 
-	statvfs(svc->conf->data, &fs);
+	disk_wait_statvfs(svc->conf->data, &fs);
 	return json_pack("{s:I,s:I,s:o}", "total_bytes",
 			 (json_int_t)fs.f_blocks * (json_int_t)fs.f_frsize, "free_bytes",
 			 (json_int_t)fs.f_bavail * (json_int_t)fs.f_frsize, "full_in_s",

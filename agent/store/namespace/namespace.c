@@ -6,6 +6,7 @@
 #include "agent/store/sqlite/layer.h"
 #include "agent/store/sqlite/wal_tail.h"
 #include "common/clock.h"
+#include "common/disk_wait.h"
 #include "common/invariant.h"
 #include "common/log.h"
 #include "common/mark.h"
@@ -17,6 +18,8 @@
 #include <string.h>
 
 #define ASIDE_COURTEOUS_MS 1 /* such writes are known to take long */
+/* A generous estimate of what a checkpoint copies while it holds the writer. */
+#define GATE_COPIES_BYTES (32u << 20)
 
 static const char *const sql_texts[SQL_N] = {
 	[SQL_BEGIN] = "BEGIN IMMEDIATE",
@@ -505,8 +508,12 @@ static void pass_gate(struct namespace *ns, unsigned views)
 	struct store *s = ns->store;
 
 	pthread_mutex_lock(&s->lock);
-	while (ns->gate)
+	while (ns->gate) {
+		/* The checkpoint has a low priority, so its own waits are not measured. */
+		disk_wait_begin(GATE_COPIES_BYTES);
 		pthread_cond_wait(&s->gate, &s->lock);
+		disk_wait_end();
+	}
 	ns->views += views;
 	pthread_mutex_unlock(&s->lock);
 }

@@ -5,6 +5,7 @@
 #include "agent/store/sqlite/connection.h"
 #include "agent/store/sqlite/prefetch.h"
 #include "agent/store/sqlite/spill.h"
+#include "common/disk_wait.h"
 
 #include <errno.h>
 #include <libgen.h>
@@ -18,7 +19,7 @@
 
 /* The system's VFS has one method table for databases, one for the files beside them, and some more
  * for file systems with other kinds of locks. */
-#define TABLES_MAX 8
+#define TABLES_MAX 12
 #define METHODS_VERSION 3 /* the newest version that this file supports */
 #define JULIAN_1970_MS 210866760000000
 
@@ -33,12 +34,15 @@
 struct table {
 	sqlite3_io_methods here; /* must be first, since files point to it */
 	const sqlite3_io_methods *before;
+	bool may_lose_writes;
 };
 
 static atomic_uint files, files_max;
 static sqlite3_vfs vfs;
 static sqlite3_vfs *system_vfs;
 static store_vfs_full *_Atomic is_full;
+static const struct store_vfs_faults *faults;
+static _Thread_local uint64_t unsynced_bytes; /* written by this thread since its last sync */
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct table tables[TABLES_MAX];
 static unsigned tables_n;
@@ -50,9 +54,27 @@ static _Thread_local struct pacing {
 /* The file whose checkpoint lock SQLite itself holds. It keeps the lock only within one call. */
 static _Thread_local const sqlite3_file *checkpointing;
 
+static const struct table *table_of(const sqlite3_file *f)
+{
+	return (const struct table *)(const void *)f->pMethods;
+}
+
 static const sqlite3_io_methods *before(const sqlite3_file *f)
 {
-	return ((const struct table *)(const void *)f->pMethods)->before;
+	return table_of(f)->before;
+}
+
+static void begin_wait(uint64_t bytes)
+{
+	disk_wait_begin(bytes);
+	if (faults)
+		faults->hang();
+}
+
+static int end_wait(int rc)
+{
+	disk_wait_end();
+	return rc;
 }
 
 static bool told_full(void)
@@ -84,7 +106,39 @@ void store_vfs_sync_every(size_t bytes, void (*between)(void *ctx), void *ctx)
 
 static int on_read(sqlite3_file *f, void *to, int n, sqlite3_int64 at)
 {
-	return prefetch_read(before(f), f, to, n, at);
+	begin_wait((uint64_t)n);
+	return end_wait(before(f)->xRead(f, to, n, at));
+}
+
+static int on_database_read(sqlite3_file *f, void *to, int n, sqlite3_int64 at)
+{
+	begin_wait((uint64_t)n);
+	return end_wait(prefetch_read(before(f), f, to, n, at));
+}
+
+static int on_sync(sqlite3_file *f, int flags)
+{
+	begin_wait(unsynced_bytes);
+	unsynced_bytes = 0;
+	return end_wait(before(f)->xSync(f, flags));
+}
+
+static int on_size(sqlite3_file *f, sqlite3_int64 *ret_size)
+{
+	begin_wait(0);
+	return end_wait(before(f)->xFileSize(f, ret_size));
+}
+
+static int on_lock(sqlite3_file *f, int level)
+{
+	begin_wait(0);
+	return end_wait(before(f)->xLock(f, level));
+}
+
+static int shm_lock(sqlite3_file *f, int first, int count, int flags)
+{
+	begin_wait(0);
+	return end_wait(before(f)->xShmLock(f, first, count, flags));
 }
 
 static int on_write(sqlite3_file *f, const void *from, int n, sqlite3_int64 at)
@@ -93,7 +147,7 @@ static int on_write(sqlite3_file *f, const void *from, int n, sqlite3_int64 at)
 
 	if (pacing.every_bytes > 0 && pacing.unsynced_bytes >= pacing.every_bytes) {
 		pacing.unsynced_bytes = 0;
-		int rc = before(f)->xSync(f, SQLITE_SYNC_NORMAL);
+		int rc = on_sync(f, SQLITE_SYNC_NORMAL);
 		if (rc != SQLITE_OK)
 			return rc;
 		if (pacing.between)
@@ -103,22 +157,29 @@ static int on_write(sqlite3_file *f, const void *from, int n, sqlite3_int64 at)
 
 	if (told_full() && before(f)->xFileSize(f, &size) == SQLITE_OK && at + n > size)
 		return SQLITE_FULL;
-	int rc = before(f)->xWrite(f, from, n, at);
+	if (table_of(f)->may_lose_writes && faults->loses_write())
+		return SQLITE_OK;
+	unsynced_bytes += (uint64_t)n;
+	begin_wait((uint64_t)n);
+	int rc = end_wait(before(f)->xWrite(f, from, n, at));
 	return rc == SQLITE_IOERR_WRITE && errors_no_room(last_errno(f)) ? SQLITE_FULL : rc;
 }
 
 static int on_truncate(sqlite3_file *f, sqlite3_int64 size)
 {
+	/* Not measured, since freeing a large file takes long on a healthy disk. */
+	if (faults)
+		faults->hang();
 	int rc = before(f)->xTruncate(f, size);
-
 	return rc == SQLITE_IOERR_TRUNCATE && errors_no_room(last_errno(f)) ? SQLITE_FULL : rc;
 }
 
 /* The WAL's index grows by writes to its file, and only errno says why one failed. */
 static int on_shm_map(sqlite3_file *f, int page, int size, int extend, void volatile **to)
 {
+	begin_wait(0);
 	errno = 0;
-	int rc = before(f)->xShmMap(f, page, size, extend, to);
+	int rc = end_wait(before(f)->xShmMap(f, page, size, extend, to));
 	bool failed = rc == SQLITE_IOERR_SHMSIZE || rc == SQLITE_IOERR_SHMMAP ||
 		      rc == SQLITE_IOERR_SHMOPEN || rc == SQLITE_CANTOPEN;
 
@@ -128,7 +189,6 @@ static int on_shm_map(sqlite3_file *f, int page, int size, int extend, void vola
 /* Takes or releases the locks for a reset of the WAL, and the checkpoint lock with them. */
 static int lock_reset(sqlite3_file *f, int flags)
 {
-	int (*shm_lock)(sqlite3_file *, int, int, int) = before(f)->xShmLock;
 	bool takes = flags & SQLITE_SHM_LOCK;
 	int rc = takes ? shm_lock(f, LOCK_CHECKPOINT, 1, flags) : SQLITE_OK;
 
@@ -145,32 +205,37 @@ static int on_shm_lock(sqlite3_file *f, int first, int count, int flags)
 {
 	if (first == LOCK_RESET_FIRST && count == LOCK_RESET_COUNT && f != checkpointing)
 		return lock_reset(f, flags);
-	int rc = before(f)->xShmLock(f, first, count, flags);
+	int rc = shm_lock(f, first, count, flags);
 	if (first == LOCK_CHECKPOINT)
 		checkpointing = rc == SQLITE_OK && (flags & SQLITE_SHM_LOCK) ? f : NULL;
 	return rc;
 }
 
 /* Returns our method table for one of the system's; NULL: there are too many kinds. */
-static const sqlite3_io_methods *table_for(const sqlite3_io_methods *methods)
+static const sqlite3_io_methods *table_for(const sqlite3_io_methods *methods, bool may_lose_writes)
 {
 	struct table *t = NULL;
 
 	pthread_mutex_lock(&lock);
 	for (unsigned i = 0; i < tables_n && !t; i++)
-		if (tables[i].before == methods)
+		if (tables[i].before == methods && tables[i].may_lose_writes == may_lose_writes)
 			t = &tables[i];
 	if (!t && tables_n < TABLES_MAX) {
 		t = &tables[tables_n++];
 		t->before = methods;
+		t->may_lose_writes = may_lose_writes;
 		t->here = *methods;
 		if (t->here.iVersion > METHODS_VERSION)
 			t->here.iVersion = METHODS_VERSION;
 		t->here.xClose = on_close;
+		t->here.xRead = on_read;
 		t->here.xWrite = on_write;
+		t->here.xSync = on_sync;
+		t->here.xFileSize = on_size;
+		t->here.xLock = on_lock;
 		t->here.xTruncate = on_truncate;
 		if (methods->iVersion >= 2 && methods->xShmMap) { /* a database */
-			t->here.xRead = on_read;
+			t->here.xRead = on_database_read;
 			t->here.xShmMap = on_shm_map;
 			t->here.xShmLock = on_shm_lock;
 		}
@@ -192,10 +257,27 @@ static bool has_no_room_for(const char *name)
 	       (s.f_bavail == 0 || (s.f_files > 0 && s.f_favail == 0));
 }
 
-static int on_open(sqlite3_vfs *v, const char *name, sqlite3_file *f, int flags, int *ret_flags)
+static int open_file(const char *name, sqlite3_file *f, int flags, int *ret_flags)
 {
 	bool makes = name && (flags & SQLITE_OPEN_CREATE) && access(name, F_OK) != 0;
 
+	f->pMethods = NULL;
+	if (makes && told_full())
+		return SQLITE_FULL;
+	int rc = system_vfs->xOpen(system_vfs, name, f, flags, ret_flags);
+	if (rc != SQLITE_OK)
+		return makes && has_no_room_for(name) ? SQLITE_FULL : rc;
+	const sqlite3_io_methods *methods =
+		table_for(f->pMethods, name && faults && faults->may_lose_writes(name));
+	if (methods) {
+		f->pMethods = methods;
+		atomic_fetch_add_explicit(&files, 1, memory_order_relaxed);
+	}
+	return SQLITE_OK;
+}
+
+static int on_open(sqlite3_vfs *v, const char *name, sqlite3_file *f, int flags, int *ret_flags)
+{
 	(void)v;
 	if (!name && spill_is_on()) {
 		spill_open(f);
@@ -203,18 +285,8 @@ static int on_open(sqlite3_vfs *v, const char *name, sqlite3_file *f, int flags,
 			*ret_flags = flags;
 		return SQLITE_OK;
 	}
-	f->pMethods = NULL;
-	if (makes && told_full())
-		return SQLITE_FULL;
-	int rc = system_vfs->xOpen(system_vfs, name, f, flags, ret_flags);
-	if (rc != SQLITE_OK)
-		return makes && has_no_room_for(name) ? SQLITE_FULL : rc;
-	const sqlite3_io_methods *methods = table_for(f->pMethods);
-	if (methods) {
-		f->pMethods = methods;
-		atomic_fetch_add_explicit(&files, 1, memory_order_relaxed);
-	}
-	return SQLITE_OK;
+	begin_wait(0);
+	return end_wait(open_file(name, f, flags, ret_flags));
 }
 
 /* For CURRENT_TIMESTAMP and SQLite's other date functions. */
@@ -252,6 +324,11 @@ const char *store_vfs(store_vfs_full *full)
 	pthread_once(&once, make);
 	atomic_store(&is_full, full);
 	return system_vfs ? STORE_VFS_NAME : NULL;
+}
+
+void store_vfs_inject(const struct store_vfs_faults *injected)
+{
+	faults = injected;
 }
 
 void store_vfs_files_max(unsigned max)

@@ -8,7 +8,8 @@
  * The files are the system VFS's own, with its locks and its shared memory, so other programs may
  * open the same databases. Reads of databases pass through prefetch.h.
  *
- * Temporary files are those of spill.h.
+ * Temporary files are those of spill.h. Waits for all others are measured (common/disk_wait.h),
+ * also those for locks, which block on a hung network or FUSE mount.
  *
  * It counts the files that SQLite has open, so that owners of idle connections can close some
  * before the process runs out of file descriptors.
@@ -39,6 +40,17 @@ typedef bool store_vfs_full(void);
 /* Registers the VFS with SQLite, whose default VFS stays the same. Returns STORE_VFS_NAME, or NULL
  * if SQLite cannot start. May be called again. */
 const char *store_vfs(store_vfs_full *full);
+
+/* Further simulated faults. */
+struct store_vfs_faults {
+	void (*hang)(void); /* called before each operation */
+	/* For a database that `may_lose_writes` when it is opened, `loses_write` is called before
+	 * each write. true: skip it. */
+	bool (*may_lose_writes)(const char *path);
+	bool (*loses_write)(void);
+};
+/* Call it before any file is opened. `injected` must last. */
+void store_vfs_inject(const struct store_vfs_faults *injected);
 
 /* How many files databases may have open before store_vfs_crowded() is true; 0 (the initial value):
  * no limit. */
