@@ -74,7 +74,7 @@ static int begin(const struct seeding *s, struct err *e)
 static int edit_file(const char *path, const char *query, struct err *e)
 {
 	const struct connection_options o = {
-.path = path, .bare = true, .existing = true, .statements_max = 8};
+		.path = path, .bare = true, .existing = true, .statements_max = 8};
 	struct connection c;
 	sqlite3_stmt *stmt = NULL;
 	char *sql = NULL;

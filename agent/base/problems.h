@@ -43,6 +43,7 @@ enum problem_kind {
 	PROBLEM_BACKUP,	      /* the continuous backup is failing, damaged or off */
 	PROBLEM_FILES,	      /* contents of files have too few copies */
 	PROBLEM_DIVERGED,     /* its data differs from that of a majority */
+	PROBLEM_DAMAGED,      /* a database file is damaged, and another voter is intact */
 	PROBLEM_SUSPECT,      /* its data differs or is damaged, and no majority is intact */
 	PROBLEM_LOG_DAMAGED,  /* a segment of its log is damaged */
 	PROBLEM_DISK_FAILING, /* its files have needed repair repeatedly */
@@ -60,6 +61,7 @@ enum problem_kind {
 	PROBLEM_ALERTS,	      /* the webhook or the heartbeat URL fails */
 	PROBLEM_BUCKET,	      /* the backup's bucket lacks a lifecycle rule, or has a harmful one */
 	PROBLEM_UNVERIFIED,   /* the backup has not been verified for a month */
+	PROBLEM_NO_CHECKSUMS, /* a file of an earlier release cannot be given checksums */
 	PROBLEM_KINDS
 };
 

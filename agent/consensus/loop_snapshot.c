@@ -44,6 +44,13 @@ static void refuse_pinned(const struct loop_options *o, uint32_t group, const st
 	o->ports.pinned(o->ports.ctx, group, NULL, 0, NULL, why);
 }
 
+static const char *why_not_pinned(int code)
+{
+	return code == ERR_CORRUPT
+		       ? "a database of this group is damaged on this node; see 'drover status'"
+		       : "cannot pin the group's state for a snapshot";
+}
+
 static void pinned(const struct loop_options *o, struct core *c, uint32_t group,
 		   struct loop_snapshot *what)
 {
@@ -52,7 +59,7 @@ static void pinned(const struct loop_options *o, struct core *c, uint32_t group,
 	struct err e;
 
 	if (!what->pinned) {
-		err_set(&e, what->code, "cannot pin the group's state for a snapshot");
+		err_set(&e, what->code, "%s", why_not_pinned(what->code));
 		refuse_pinned(o, group, &e);
 		return;
 	}

@@ -281,6 +281,10 @@ static void serve_waiting(struct executor *s)
 		bool sql = job->kind == JOB_SQL && job->next == JOB_TO_POOL;
 		uint64_t index = sql ? executor_index_needed(s, job) : job->index;
 		bool done = index <= s->applied;
+		if (sql && !executor_may_serve(s, job->ns, job->sql.step)) {
+			executor_refuse_damaged(s, job);
+			continue;
+		}
 		if (done && sql &&
 		    (!store_readable(s->store, job->ns, index) || lacks_flush(s, job))) {
 			s->reads_wait = true;
@@ -416,6 +420,9 @@ static void handle(struct executor *s, struct executor_mail *m)
 		break;
 	case EXECUTOR_PROBE:
 		s->want_probe = true;
+		break;
+	case EXECUTOR_REPAIR:
+		executor_repair_now(s, m->token);
 		break;
 	case EXECUTOR_PIN:
 		s->want_pin = true;

@@ -27,6 +27,7 @@
 #include "agent/consensus/loop.h"
 #include "agent/members/event_summary.h"
 #include "agent/executor/job.h"
+#include "agent/store/repair/replacement.h"
 #include "agent/store/snapshot/manifest.h"
 #include "common/config/conf.h"
 #include "common/hist.h"
@@ -60,6 +61,9 @@ struct executors {
 	void (*applied)(void *ctx, uint32_t group);
 	void (*moved)(void *ctx, uint32_t group, uint64_t index);
 	void (*replaced)(void *ctx); /* a namespace has a new file */
+	/* On any thread: the state of a copy has changed; the digests at a barrier are ready. */
+	void (*damaged)(void *ctx);
+	void (*digested)(void *ctx, uint32_t group, uint64_t index);
 	void *ctx;
 };
 
@@ -132,6 +136,23 @@ void executor_pin(struct executor *s);
 int executor_install(struct executor *s, const char *whole_dir, const struct manifest *m,
 		     struct err *e);
 
+/* Damaged copies (agent/store/namespace/damage.h); all for any thread. */
+enum copy_state executor_copies(struct executor *s);
+/* Whether a request may use this node's copy of the namespace. A damaged one that is still usable
+ * serves only open transactions, and a leader that no better node could replace. */
+bool executor_may_serve(struct executor *s, uint64_t ns, enum sql_step step);
+/* Sends the job to another node, or fails it if none could do better. It must have had no effect.
+ */
+void executor_refuse_damaged(struct executor *s, struct job *take_job);
+/* Has store_repair_finish() called, and applies the entries that the new file lacks. */
+struct executor_repair {
+	struct replacement replacement;
+	struct err error;
+	void (*done)(struct executor_repair *r); /* called on the executor's thread */
+	void *ctx;
+};
+void executor_repair(struct executor *s, struct executor_repair *r);
+
 /* Any thread: the index up to which this node has applied the group's log. */
 uint64_t executor_applied(struct executor *s);
 /* Any thread: how far that can get with the entries up to last_index. The result falls once the
@@ -166,7 +187,9 @@ uint64_t executor_lag_us(struct executor *s);
 /* Writes the digests of all namespaces at the index of a barrier to *b, as JSON; false: not
  * computed here. `part`: marks it as the digest of a replica whose filters exclude some data. */
 bool executor_digest(struct executor *s, uint64_t index, bool part, struct buf *b);
-/* The same as {"ID":"hex"}, without dropped namespaces; NULL: not computed here. */
+/* Any thread. 1: the namespace has a name; 0: it was dropped; -1: it is not known here yet. */
+int executor_name_of(struct executor *s, uint64_t ns, char *ret_name, size_t size);
+/* As executor_digest(), as {"ID":"hex"}, without dropped namespaces; NULL: not computed here. */
 struct json_t *executor_digests_by_id(struct executor *s, uint64_t index);
 /* Why there is no digest at an applied barrier. ERR_BUSY: digests are being computed; ERR_CORRUPT:
  * a database is damaged; else ERR_NOT_FOUND. */

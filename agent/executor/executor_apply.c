@@ -79,7 +79,7 @@ static void settle(struct executor *s, uint64_t index, bool changed)
 		s->unflushed_us = clock_mono_us();
 	/* Do it before others learn of the entry, and before the next entry lets SQLite commit
 	 * it. */
-	if (changed && s->group == META_GROUP)
+	if (changed && s->group == META_GROUP && index >= s->listed_at)
 		executor_load_namespace_list(s);
 	executor_show_applied(s);
 	struct batch *b = s->inflight && s->inflight->index == index ? take_inflight(s) : NULL;

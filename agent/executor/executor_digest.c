@@ -2,6 +2,7 @@
 #include "agent/executor/executor_state.h"
 
 #include "agent/members/namespace_list.h"
+#include "agent/store/derived/libraries.h"
 #include "agent/store/rows/digest.h"
 #include "agent/store/run/reader.h"
 #include "common/log.h"
@@ -51,10 +52,10 @@ static void keep(struct digest_work *w)
 	*d = (struct executor_digest){w->index, w->done, w->n};
 	w->done = NULL;
 	pthread_mutex_unlock(&s->digest_lock);
+	s->all->digested(s->all->ctx, s->group, w->index);
 }
 
-/* 1: it has a name; 0: it was dropped; -1: this node's namespace list does not have it yet. */
-static int name_of(struct executor *s, uint64_t ns, char *ret_name, size_t size)
+int executor_name_of(struct executor *s, uint64_t ns, char *ret_name, size_t size)
 {
 	if (s->group == META_GROUP) {
 		snprintf(ret_name, size, "meta");
@@ -75,11 +76,33 @@ static void put_tables(struct executor *s, const struct executor_digest *d, bool
 	for (size_t i = 0; i < d->rows_n; i++) {
 		const char *tables = generated ? d->rows[i].generated : d->rows[i].tables;
 		if (!tables || b->len - begin + strlen(tables) > TABLES_ALL_BYTES_MAX ||
-		    name_of(s, d->rows[i].ns, name, sizeof name) != 1)
+		    executor_name_of(s, d->rows[i].ns, name, sizeof name) != 1)
 			continue;
 		buf_printf(b, "%s\"%s\":%s", comma, name, tables);
 		comma = ",";
 	}
+}
+
+/* For agent/repair/crosscheck.h. It comes after the names, so that it covers all that were omitted.
+ */
+static void put_evidence(struct executor *s, const struct executor_digest *d, struct buf *b)
+{
+	uint64_t libraries = libraries_with_sqlite();
+	char name[SQL_NAMESPACE_MAX];
+	const char *comma = "";
+	struct copy_status c;
+
+	buf_printf(b, "\"agreed\":{");
+	for (size_t i = 0; i < d->rows_n; i++) {
+		if (!store_copy_status(s->store, d->rows[i].ns, &c) || c.agreed != libraries ||
+		    executor_name_of(s, c.ns, name, sizeof name) != 1)
+			continue;
+		buf_printf(b, "%s\"%s\":true", comma, name);
+		comma = ",";
+	}
+	buf_printf(b, "},\"libraries\":\"%016llx\",\"meta_index\":%llu",
+		   (unsigned long long)libraries,
+		   (unsigned long long)store_applied(s->all->of[META_GROUP]->store));
 }
 
 /* false: a namespace has no name here yet. */
@@ -91,7 +114,7 @@ static bool put_json(struct executor *s, const struct executor_digest *d, bool p
 	buf_printf(b, "{\"index\":%llu,\"part\":%s,\"namespaces\":{", (unsigned long long)d->index,
 		   part ? "true" : "false");
 	for (size_t i = 0; i < d->rows_n; i++) {
-		int known = name_of(s, d->rows[i].ns, name, sizeof name);
+		int known = executor_name_of(s, d->rows[i].ns, name, sizeof name);
 		if (known < 0)
 			return false;
 		if (known == 0)
@@ -104,7 +127,9 @@ static bool put_json(struct executor *s, const struct executor_digest *d, bool p
 	put_tables(s, d, true, begin, b);
 	buf_printf(b, "},\"tables\":{");
 	put_tables(s, d, false, begin, b);
-	buf_printf(b, "}}");
+	buf_printf(b, "},");
+	put_evidence(s, d, b);
+	buf_printf(b, "}");
 	return true;
 }
 
@@ -200,8 +225,10 @@ static bool work_on(struct digest_work *w)
 			 (unsigned long long)w->index, e.text);
 		w->failed = true;
 	}
-	if (rc == ERR_CORRUPT)
+	if (rc == ERR_CORRUPT) {
+		store_note_error(w->s->store, w->done[w->at].ns, &e);
 		atomic_store(&w->s->damaged_at, w->index);
+	}
 	if (rc == 0) {
 		w->done[w->at].tables = tables_json(w->snapshots[w->at], false);
 		w->done[w->at].generated = tables_json(w->snapshots[w->at], true);
@@ -282,10 +309,16 @@ int executor_digest_begin(struct executor *s, uint64_t index, struct err *e)
 			 : err_set(e, ERR_NOMEM, "no memory for a digest");
 	if (rc == 0)
 		rc = store_dir(s->store, dir, sizeof dir, e);
+	for (struct copy_status c = {0}; rc == 0 && store_next_copy(s->store, &c);)
+		if (c.stopped)
+			rc = err_set(e, ERR_CORRUPT, "namespace %llu is damaged",
+				     (unsigned long long)c.ns);
 	for (size_t i = 0; i < n && rc == 0; i++) {
 		struct reader_snapshot *snapshot = NULL;
 		uint64_t seen = 0;
 		rc = reader_snapshot_open(w->reader, dir, ids[i], &snapshot, &seen, e);
+		if (rc == ERR_CORRUPT)
+			store_note_error(s->store, ids[i], e);
 		/* After a restart, entries are applied again that the files already contain. */
 		if (rc == 0 && seen > index) {
 			reader_snapshot_free(snapshot);

@@ -30,6 +30,7 @@ enum executor_mail_kind {
 	EXECUTOR_DRAIN,
 	EXECUTOR_RELEASE,
 	EXECUTOR_PROBE,
+	EXECUTOR_REPAIR,
 };
 
 /* A message to an executor. Jobs are wrapped in one, since a mailbox does not know the type of its
@@ -126,6 +127,8 @@ struct executor {
 
 	uint64_t commit;  /* as reported by the loop */
 	uint64_t applied; /* the store has all entries up to here, speculative ones included */
+	/* Group 0: the node's lists must not go back behind this entry when a repair rewinds. */
+	uint64_t listed_at;
 	struct executor_timeline timeline;
 
 	struct job_list queue; /* writes and barriers, in order of arrival */
@@ -285,6 +288,9 @@ uint64_t executor_pin_now(struct executor *s);
 uint64_t executor_install_now(struct executor *s);
 int executor_keep_own(struct executor *s, struct err *e);
 void executor_free_install(struct executor_install *i);
+
+/* executor_damage.c */
+void executor_repair_now(struct executor *s, struct executor_repair *r);
 
 /* executor_digest.c */
 /* Opens read transactions on exactly the state that is flushed now, for a thread to read.

@@ -42,6 +42,13 @@ static void replaced(void *executor)
 	all->replaced(all->ctx);
 }
 
+static void damaged(void *executor)
+{
+	const struct executors *all = ((struct executor *)executor)->all;
+
+	all->damaged(all->ctx);
+}
+
 static bool has_feature(const struct executor *s, enum feature feature)
 {
 	return s->group != META_GROUP && s->all->features && features_on(s->all->features, feature);
@@ -73,7 +80,8 @@ void executor_store_options(struct executor *s, struct store_options *ret_option
 		.entry_bytes_max = wal_entry_bytes_max(all->wal),
 		.write_bytes_max = has_feature(s, FEATURE_ONLINE) ? conf->write_bytes : 0,
 		.write_ms_max = s->group == META_GROUP ? 0 : conf->write_ms,
-		.node = {flush, read_log, replaced, s},
+		.node = {flush, read_log, replaced, damaged, s},
+		.checksums = all->features && features_on(all->features, FEATURE_CHECKSUMS),
 		.online_rows = has_feature(s, FEATURE_ONLINE) ? conf->online_rows : 0,
 		.compact_bytes = s->group == META_GROUP ? 0 : conf->compact_bytes,
 		.transactions =

@@ -274,6 +274,20 @@ static void pass_options(const struct executor *s, uint64_t ns, size_t requests_
 	}
 }
 
+/* Damage may have been found while they were queued. Returns whether any job is left. */
+static bool refuse_damaged(struct executor *s, struct job_list *jobs)
+{
+	for (struct job *job = jobs->first, *next; job; job = next) {
+		next = job_of_mail(job->mail.next);
+		if (executor_may_serve(s, job->ns, job->sql.step))
+			continue;
+		job_list_remove(jobs, job);
+		store_wait_end(s->store, &job->request);
+		executor_refuse_damaged(s, job);
+	}
+	return jobs->first != NULL;
+}
+
 /* Runs the jobs on the writer connection. Proposes the batch, unless nothing changed. */
 static void execute(struct executor *s, struct job_list *jobs)
 {
@@ -312,13 +326,16 @@ static void execute(struct executor *s, struct job_list *jobs)
 		job_works(list[i], false);
 	if (rc < 0) {
 		/* SQLite aborted the transaction: start again from the committed state. */
-		if (rc != ERR_NOT_FOUND)
+		if (e.detail.reason == REASON_DAMAGED)
+			executor_take_back(s);
+		else if (rc != ERR_NOT_FOUND)
 			executor_store_failed(s, &e);
 		for (size_t i = 0; i < n; i++) {
 			store_wait_end(s->store, &list[i]->request);
 			job_fail_err(list[i], &e);
 		}
 		free(b);
+		executor_apply_committed(s); /* before the next batch: what was taken back */
 		return;
 	}
 	bool wrote = s->payload.len > 0;
@@ -410,7 +427,7 @@ void executor_begin_batches(struct executor *s)
 			continue;
 		if (jobs.first->kind == JOB_BARRIER)
 			mark(s, jobs.first);
-		else
+		else if (refuse_damaged(s, &jobs))
 			execute(s, &jobs);
 	}
 	/* One at a time: its client and the other threads can work while the next one runs. */
@@ -418,7 +435,8 @@ void executor_begin_batches(struct executor *s)
 		job_list_remove(&s->queue, step);
 		job_list_init(&jobs);
 		job_list_add(&jobs, step);
-		execute(s, &jobs);
+		if (refuse_damaged(s, &jobs))
+			execute(s, &jobs);
 		if (s->turn.until_us != 0)
 			break;
 	}

@@ -38,6 +38,7 @@ static const unsigned methods[] = {
 	[RPC_LOGIN] = ADMIN,
 	[RPC_OFFLINE] = ADMIN,
 	[RPC_ALERTS] = ADMIN | NODE,
+	[RPC_REPAIR] = ADMIN | NODE,
 	[RPC_EVENT] = ADMIN | NODE,
 	[RPC_ACTIVITY] = NODE,
 	[RPC_PREPARE] = NODE,

@@ -1,6 +1,6 @@
 #include "agent/node/comparison.h"
 
-#include "agent/node/digest_vote.h"
+#include "agent/repair/digest_vote.h"
 #include "agent/request/base/service.h"
 #include "agent/request/report/comparison_result.h"
 #include "common/client.h"
@@ -241,11 +241,13 @@ static bool is_due(struct service *svc)
 	/* Also with the schedule turned off, or a finding could never be cleared. */
 	if (json_object_size(json_object_get(last, "diverged")))
 		wait_ms = least(wait_ms, MINUTE_MS + rest_ms);
+	else if (atomic_load(&svc->comparison_wanted))
+		wait_ms = 0;
 	else if (json_object_get(last, "generated") ||
 		 (every_ms && json_array_size(json_object_get(last, "missing"))))
 		wait_ms = least(wait_ms, HOUR_MS + rest_ms);
 	json_decref(last);
-	if (at_ms == 0)
+	if (at_ms == 0 && wait_ms > 0)
 		return every_ms && clock_mono_ms() - svc->started_ms >= least(every_ms, HOUR_MS);
 	/* A result from a clock that was far ahead must not suspend the schedule. */
 	return (now_ms > at_ms ? now_ms - at_ms : at_ms - now_ms) >= wait_ms;
@@ -258,6 +260,7 @@ static void compare(struct comparison *c, uint64_t term)
 
 	if (!r)
 		return;
+	atomic_store(&c->svc->comparison_wanted, false);
 	r->c = c;
 	r->term = term;
 	r->patience_ms = every_ms ? least(every_ms + IDLE_MS, MINUTE_MS) : MINUTE_MS;

@@ -14,6 +14,7 @@
 #include "agent/node/revoke.h"
 #include "agent/node/seed.h"
 #include "agent/node/streams.h"
+#include "agent/repair/repair.h"
 #include "agent/request/admin/key_logins.h"
 #include "agent/request/base/service.h"
 #include "agent/request/base/sessions.h"
@@ -23,6 +24,7 @@
 #include "agent/request/offline/offline.h"
 #include "agent/request/per_user/directory.h"
 #include "agent/request/read/pool.h"
+#include "agent/store/sqlite/layer.h"
 #include "agent/store/sqlite/spill.h"
 #include "agent/store/transaction/transact.h"
 #include "agent/stream/own_filters.h"
@@ -273,6 +275,7 @@ static int open_consensus(struct node *n, const uint64_t *applied, struct err *e
 static int open_parts(struct node *n, struct err *e)
 {
 	uint64_t applied[CORE_GROUPS_MAX];
+	struct repair *repair = NULL;
 	int rc = open_executors(n, applied, e);
 
 	if (rc == 0)
@@ -289,6 +292,9 @@ static int open_parts(struct node *n, struct err *e)
 		rc = offline_new(&n->service.offline, &n->service, e);
 	if (rc == 0)
 		rc = background_new(&n->background, n, e);
+	if (rc == 0)
+		rc = repair_new(&repair, &n->service, e);
+	n->repair = repair;
 	return rc;
 }
 
@@ -381,6 +387,8 @@ static int run_parts(struct node *n, struct err *e)
 		rc = offline_run(n->service.offline, e);
 	if (rc == 0)
 		rc = live_stats_new(&n->live_stats, n, e);
+	if (rc == 0)
+		rc = repair_run(n->repair, e);
 	/* All parts that callbacks use exist now: accept connections. */
 	if (rc == 0)
 		rc = peers_listen(n->service.peers, e);
@@ -439,6 +447,7 @@ int node_start(struct node **ret_node, const struct agent_conf *conf, struct set
 	if (rc == 0)
 		rc = node_open(&n, conf, &env, e);
 	if (rc == 0) {
+		layer_observe(env.vfs, node_note_damage, n);
 		identity_save(n->identity);
 		faults_guard(n->service.faults, n->service.hub);
 		rc = run_parts(n, e);
@@ -454,6 +463,15 @@ int node_start(struct node **ret_node, const struct agent_conf *conf, struct set
 	log_set_tap(log_tap, n);
 	*ret_node = n;
 	return 0;
+}
+
+void node_note_damage(void *node, const struct layer_damage *d)
+{
+	struct node *n = node;
+
+	for (uint32_t g = 0; g < n->service.groups_n; g++)
+		if (store_note_damaged_page(executor_store(n->executors.of[g]), d))
+			return;
 }
 
 void node_reload(struct node *n)
@@ -482,6 +500,7 @@ void node_end(struct node *n)
 {
 	live_stats_stop(n->live_stats);
 	background_stop(n->background);
+	repair_stop(n->repair);
 	offline_stop(n->service.offline);
 	streams_stop(n);
 	snapshots_stop(n->service.snapshots);

@@ -20,7 +20,9 @@
 #include "agent/wal/writer.h"
 
 struct background;
+struct layer_damage;
 struct registration;
+struct repair;
 struct live_stats;
 
 struct node {
@@ -32,6 +34,7 @@ struct node {
 	struct rpc_server *_Atomic rpc; /* NULL until clients are served */
 	struct background *background;
 	struct registration *registration;
+	struct repair *_Atomic repair;
 	struct live_stats *live_stats; /* NULL in a simulated node */
 	atomic_bool stopping;
 	atomic_bool
@@ -59,6 +62,9 @@ int node_open(struct node **ret_node, const struct agent_conf *conf, const struc
 void node_retire(struct node *n);
 bool node_leads(struct node *n);
 void node_end(struct node *n);
+
+/* The observer of the VFS (agent/store/sqlite/layer.h), once the node is open. Any thread. */
+void node_note_damage(void *node, const struct layer_damage *d);
 
 /* SIGHUP: reads keys and certificates again. */
 void node_reload(struct node *n);

@@ -6,6 +6,7 @@
 #include "agent/node/background.h"
 #include "agent/node/live_stats.h"
 #include "agent/node/metrics.h"
+#include "agent/repair/repair.h"
 #include "agent/request/admin/change.h"
 #include "agent/request/read/pool.h"
 #include "agent/request/routing.h"
@@ -225,9 +226,7 @@ static uint64_t applied(void *ctx, uint32_t group)
 
 static enum copy_state copies(void *ctx, uint32_t group)
 {
-	(void)ctx;
-	(void)group;
-	return COPIES_INTACT;
+	return executor_copies(((struct node *)ctx)->executors.of[group]);
 }
 
 static const char *long_work(void *ctx, uint32_t group)
@@ -339,6 +338,16 @@ static void has_replaced(void *ctx)
 	pool_moved(((struct node *)ctx)->service.pool);
 }
 
+static void has_damage(void *ctx)
+{
+	repair_wake(((struct node *)ctx)->repair);
+}
+
+static void has_digested(void *ctx, uint32_t group, uint64_t index)
+{
+	repair_digested(((struct node *)ctx)->repair, group, index);
+}
+
 static void has_moved(void *ctx, uint32_t group, uint64_t index)
 {
 	struct node *n = ctx;
@@ -362,6 +371,8 @@ void ports_of_executors(struct node *n, struct executors *ret_executors)
 					    .applied = has_applied,
 					    .moved = has_moved,
 					    .replaced = has_replaced,
+					    .damaged = has_damage,
+					    .digested = has_digested,
 					    .ctx = n};
 }
 
@@ -372,6 +383,7 @@ static void put_metrics(void *ctx, struct buf *b)
 	struct node *n = ctx;
 
 	metrics_put(&n->service, b);
+	repair_put_metrics(n->repair, b);
 }
 
 static struct commit_times commit_times(void *ctx)

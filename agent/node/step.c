@@ -2,6 +2,7 @@
 
 #include "agent/consensus/fetch.h"
 #include "agent/node/background.h"
+#include "agent/repair/repair.h"
 #include "agent/request/offline/offline.h"
 #include "agent/request/read/pool.h"
 #include "common/clock.h"
@@ -19,6 +20,7 @@ enum {
 	STREAM,
 	REPLICA,
 	OFFLINE,
+	REPAIR,
 	EXECUTORS
 };
 
@@ -44,7 +46,8 @@ const char *step_part_name(const struct node *n, unsigned part, char *ret_name, 
 					    "snapshot copies",
 					    "stream",
 					    "replica",
-					    "offline"};
+					    "offline",
+					    "repair"};
 
 	if (part < EXECUTORS)
 		snprintf(ret_name, size, "%s", names[part]);
@@ -78,6 +81,8 @@ bool step_waits(struct node *n, unsigned part)
 		return n->service.replica && replica_waits(n->service.replica);
 	case OFFLINE:
 		return offline_waits(n->service.offline);
+	case REPAIR:
+		return repair_waits(n->repair);
 	default:
 		break;
 	}
@@ -115,6 +120,8 @@ uint64_t step_run(struct node *n, unsigned part, unsigned choice)
 		return n->service.replica ? replica_step(n->service.replica) : UINT64_MAX;
 	case OFFLINE:
 		return offline_step(n->service.offline);
+	case REPAIR:
+		return repair_step(n->repair);
 	default:
 		break;
 	}

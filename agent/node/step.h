@@ -11,9 +11,9 @@
 #include "agent/node/node.h"
 
 /* The loop, the fetcher, the readers (one part), background, snapshots, their answers, their
- * copies, the streams to replicas, the replica; then each group's executor, then each group's
- * digests. */
-#define STEP_PARTS_MAX (10 + 2 * CORE_GROUPS_MAX)
+ * copies, the streams to replicas, the replica, offline writes, repairs; then each group's
+ * executor, then each group's digests. */
+#define STEP_PARTS_MAX (11 + 2 * CORE_GROUPS_MAX)
 
 void step_begin(struct node *n);
 unsigned step_parts(const struct node *n);

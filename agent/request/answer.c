@@ -149,10 +149,27 @@ static bool pass_on(struct job *job, int status, const char *text)
 	return true;
 }
 
+/* A request that has failed on a damaged page has had no effect, so an intact node can run it. */
+static bool leaves_damage(struct job *job, const struct err *e)
+{
+	if (job->kind != JOB_SQL || e->detail.reason != REASON_DAMAGED)
+		return false;
+	struct executor *executor = job->service->executors->of[job->group];
+	if (!job->sql.attached.n && !job->command)
+		store_note_error(executor_store(executor), job->ns, e);
+	if (parts_begun(&job->request) || job->command ||
+	    loop_is_last_resort(job->service->loop, job->group))
+		return false;
+	executor_refuse_damaged(executor, job);
+	return true;
+}
+
 static void reply_sql(struct job *job, uint64_t index)
 {
 	struct store_request *r = &job->request;
 
+	if (r->status && leaves_damage(job, &r->err))
+		return;
 	if (job->member) {
 		member_done(job);
 		return;
@@ -240,6 +257,8 @@ static void fail(struct job *job, const struct err *e)
 {
 	struct err unknown;
 
+	if (leaves_damage(job, e))
+		return;
 	/* The write was sent before, and the answer to this repetition was not confirmed; the write
 	 * itself may be done. */
 	if (job->kind == JOB_SQL && job->request.duplicate_of != 0) {

@@ -59,6 +59,11 @@ static void call_alerts(struct service *svc, struct rpc_call *call)
 		rpc_reply(call, ERR_BUSY, slice_str("this node is starting"));
 }
 
+static void call_repair(struct service *svc, struct rpc_call *call)
+{
+	svc->repair->take(svc->repair->ctx, call);
+}
+
 static void call_at_index(struct job *job, bool wait_in_body)
 {
 	struct rd r = rd_of(job_body(job));
@@ -239,7 +244,7 @@ void service_call(void *ctx, struct rpc_call *call)
 		[RPC_ACTIVITY] = activity_call,	  [RPC_CONFIG] = config_call,
 		[RPC_BACKUP] = call_backup,	  [RPC_CHUNK] = call_chunk,
 		[RPC_LOGIN] = key_logins_call,	  [RPC_OFFLINE] = offline_call,
-		[RPC_ALERTS] = call_alerts,
+		[RPC_ALERTS] = call_alerts,	  [RPC_REPAIR] = call_repair,
 	};
 	static void (*const while_stopping[])(struct service * svc, struct rpc_call * take_call) = {
 		[RPC_EVENT] = events_call, [RPC_FAULT] = call_fault, [RPC_HEALTH] = proxies_call};

@@ -340,6 +340,15 @@ static bool reads_nothing(const struct job *job)
 	return true;
 }
 
+static void refuse_damaged(struct job *job)
+{
+	struct executor *executor = job->service->executors->of[job->group];
+
+	if (job->sql.step > SQL_STEP_FIRST && job->sql.flags & SQL_SNAPSHOT)
+		store_frozen_end(executor_store(executor), job->sql.client, job->sql.transaction);
+	executor_refuse_damaged(executor, job);
+}
+
 void service_route(struct job *job)
 {
 	struct namespace_list_row row;
@@ -382,6 +391,9 @@ void service_route_to(struct job *job, const struct namespace_list_row *row)
 			 "user '%s' may not change the quota or the trash of %s; that needs the "
 			 "role writer or admin",
 			 job_user(job), row->name);
+	else if (!executor_may_serve(job->service->executors->of[job->group], job->ns,
+				     job->sql.step))
+		refuse_damaged(job);
 	else if (offline_takes(job, row))
 		return;
 	else if (job->sql.step != SQL_STEP_NONE && job->sql.flags & SQL_SNAPSHOT)

@@ -92,6 +92,17 @@ void source_sweep(struct snapshot_source *s, uint64_t older_ms, uint64_t newest_
 	}
 }
 
+void snapshot_source_discard(struct snapshot_source *s, uint32_t group)
+{
+	for (unsigned i = 0; i < SOURCE_COPIES_MAX; i++) {
+		pthread_mutex_lock(&s->lock);
+		struct copy *c = take_copy(s, group, i);
+		pthread_mutex_unlock(&s->lock);
+		if (c)
+			copy_remove(s, c);
+	}
+}
+
 static void sweep(struct snapshot_source *s)
 {
 	uint64_t now = clock_mono_ms();

@@ -84,6 +84,9 @@ void snapshot_source_pinned(struct snapshot_source *s, uint32_t group,
 			    struct store_snapshot *take_pinned, uint64_t term,
 			    const struct raft_config *config, const struct err *why);
 
+/* Removes the group's copies, also while they are being read. It waits for the disk. */
+void snapshot_source_discard(struct snapshot_source *s, uint32_t group);
+
 /* For compaction: the group's log must keep the entries after this index, for copies that are being
  * read or made. UINT64_MAX: there are none. */
 uint64_t snapshot_source_pins(struct snapshot_source *s, uint32_t group);

@@ -21,7 +21,7 @@ struct round {
 	struct namespace **changed;
 	struct commits {
 		uint64_t flushes, committed;
-	} *commits;
+	} * commits;
 	size_t n;
 };
 

@@ -257,7 +257,8 @@ static int undo_request(struct batch *b, struct run *run, struct err *e)
 	 * next commit fails at the latest. */
 	if (!code && r->status == ERR_DISK_FULL)
 		r->status = r->err.code = ERR_SQL;
-	if (!code && r->err.detail.reason == REASON_DAMAGED && r->status && ns->store->node.damaged) {
+	if (!code && r->err.detail.reason == REASON_DAMAGED && r->status &&
+	    ns->store->node.damaged) {
 		store_note_error(ns->store, ns->id, &r->err); /* the other requests go on */
 	} else if (!code && (r->status == ERR_IO || r->status == ERR_CORRUPT)) {
 		*e = r->err;

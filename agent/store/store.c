@@ -372,7 +372,8 @@ static int apply_to(struct store *s, struct namespace *ns, const struct record_h
 		    uint64_t index, uint64_t term, struct slice payload, struct err *e)
 {
 	struct applied done;
-	int code = ns->broken ? err_set(e, ERR_IO, "it must be rewound first") : state_open(s, ns, e);
+	int code =
+		ns->broken ? err_set(e, ERR_IO, "it must be rewound first") : state_open(s, ns, e);
 
 	if (!code && index <= ns->applied)
 		MARK(entry_applied_before);

@@ -111,8 +111,8 @@ int store_rewind(struct store *s, struct err *e);
  * must come in order; those that a namespace already has are skipped. An empty payload (no-op,
  * configuration) only advances the applied index. Must not be called while batches are speculative.
  * A copy that is damaged, or that the entry does not fit, is stopped if it may be (damage.h).
- * Otherwise that is ERR_CORRUPT, as for a payload of an unknown format, and the node must stop. After
- * other errors (disk, memory) call store_rewind() and try again. */
+ * Otherwise that is ERR_CORRUPT, as for a payload of an unknown format, and the node must stop.
+ * After other errors (disk, memory) call store_rewind() and try again. */
 int store_apply(struct store *s, uint64_t index, uint64_t term, struct slice payload,
 		struct err *e);
 

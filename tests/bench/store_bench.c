@@ -313,9 +313,8 @@ static void reads(struct bench *b, uint32_t together)
 		end(&spent);
 		check(requests[0].status, &requests[0].err);
 	}
-	printf("point reads, %2u a transaction%-13s %7.0f reads/s %5.2f us (cpu %5.2f)\n", together,
-	       1e6 * N / (double)spent.us, (double)spent.us / N,
-	       (double)spent.cpu_us / N);
+	printf("point reads, %2u a transaction %7.0f reads/s %5.2f us (cpu %5.2f)\n", together,
+	       1e6 * N / (double)spent.us, (double)spent.us / N, (double)spent.cpu_us / N);
 	for (uint32_t i = 0; i < together; i++) {
 		buf_done(&messages[i]);
 		buf_done(&requests[i].results);

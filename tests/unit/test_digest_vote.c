@@ -1,4 +1,4 @@
-#include "agent/node/digest_vote.h"
+#include "agent/repair/digest_vote.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -81,6 +81,22 @@ struct service_alerts {
 	void *ctx;
 };
 
+/* How this node's digests of a group compare with the voters', at the newest barrier. */
+struct service_comparison {
+	uint64_t index;
+	bool settled;	  /* another voter has the same, or all that can be reached have answered */
+	bool differs;	  /* from a majority */
+	bool disputed;	  /* from some voter */
+	uint32_t same_as; /* a voter with the same digests; 0: none */
+};
+
+/* Repairs (agent/repair/). Any thread; neither waits. */
+struct service_repair {
+	void (*take)(void *ctx, struct rpc_call *take_call); /* a RPC_REPAIR */
+	struct service_comparison (*comparison)(void *ctx, uint32_t group);
+	void *ctx;
+};
+
 /* Everything that requests are served from: the lower layers, and modules that only requests use.
  * The node creates it; all of it exists until the process ends. */
 struct service {
@@ -125,6 +141,9 @@ struct service {
 	const struct service_chunks *_Atomic chunks; /* NULL: this node keeps none */
 	const struct service_backup *_Atomic backup; /* NULL: not started */
 	const struct service_alerts *_Atomic alerts; /* NULL: not started */
+	const struct service_repair *repair;
+	atomic_bool
+		comparison_wanted; /* digests have differed since the last scheduled comparison */
 	struct metrics_source metrics[METRICS_SOURCES_MAX];
 	atomic_uint metrics_n;
 	atomic_bool serving;			    /* every protocol serves clients */

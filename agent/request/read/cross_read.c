@@ -59,6 +59,15 @@ static bool are_stored_here(const struct job *job, const struct attached *a)
 	return true;
 }
 
+static bool may_serve_all(const struct job *job, const struct attached *a)
+{
+	for (unsigned i = 0; i < a->n; i++)
+		if (!executor_may_serve(job->service->executors->of[job->group], a->ns[i],
+					job->sql.step))
+			return false;
+	return true;
+}
+
 static bool find_loading(const struct job *job, const struct attached *a,
 			 struct namespace_list_row *ret_row)
 {
@@ -88,6 +97,8 @@ bool cross_read_admit(struct job *job)
 		job_fail_err(job, &e);
 	else if (find_loading(job, &a, &loading))
 		loading_refuse(job, &loading);
+	else if (!may_serve_all(job, &a))
+		executor_refuse_damaged(job->service->executors->of[job->group], job);
 	else if (!are_stored_here(job, &a))
 		job_fail_not_leader(job);
 	else

@@ -81,31 +81,20 @@ void comparison_result_report(struct service *svc)
 {
 	json_t *result = comparison_result_get(svc);
 	const char *name = svc->conf->name, *namespace;
-	char remedy[PROBLEM_TEXT_MAX] = "no majority of the voters is known to be intact; run "
-					"'drover verify' and see drover-troubleshooting(7)";
-	int id, count, damaged, outvoted = false;
-	bool found = json_unpack(result, "{s:{s:{s:i,s:s,s:i,s:b,s:b}}}", "diverged", name, "id",
-				 &id, "namespace", &namespace, "namespaces", &count, "damaged",
-				 &damaged, "outvoted", &outvoted) == 0 &&
-		     (uint32_t)id == svc->conf->id;
-	enum problem_kind kind = outvoted ? PROBLEM_DIVERGED : PROBLEM_SUSPECT;
+	int id, count, damaged, outvoted;
 
-	if (outvoted)
-		snprintf(remedy, sizeof remedy,
-			 "stop %s, move its data directory away (a replica keeps offline/) and "
-			 "start it, so that it copies the "
-			 "data again; the next comparison clears this problem",
-			 name);
-	if (!found)
-		problem_gone(svc->problems, kind, 0);
-	else if (damaged)
-		problem_found(svc->problems, kind, 0, 0, remedy,
-			      "a database file of %s is damaged; its log has the details", name);
+	if (json_unpack(result, "{s:{s:{s:i,s:s,s:i,s:b,s:b}}}", "diverged", name, "id", &id,
+			"namespace", &namespace, "namespaces", &count, "damaged", &damaged,
+			"outvoted", &outvoted) ||
+	    (uint32_t)id != svc->conf->id || outvoted || count == 0)
+		problem_gone(svc->problems, PROBLEM_SUSPECT, 0);
 	else
-		problem_found(svc->problems, kind, 0, 0, remedy,
-			      "the data of %s differs from other nodes in namespace %s%s", name,
-			      namespace, count > 1 ? " and others" : "");
-	problem_gone(svc->problems, outvoted ? PROBLEM_SUSPECT : PROBLEM_DIVERGED, 0);
+		problem_found(
+			svc->problems, PROBLEM_SUSPECT, 0, 0,
+			"no majority of the voters is known to be intact; run 'drover verify' "
+			"and see drover-troubleshooting(7)",
+			"the data of %s differs from other nodes in namespace %s%s", name,
+			namespace, count > 1 ? " and others" : "");
 	report_generated(svc, result);
 	json_decref(result);
 }

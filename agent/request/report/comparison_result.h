@@ -5,8 +5,8 @@
  *	 {"id":3, "namespace":"shop", "namespaces":1, "damaged":false, "outvoted":true}}}
  *
  * complete_us is the last time that no member was missing. A node is outvoted if a majority of the
- * voters has no finding. Only then does it stop being ready, so that a comparison never takes the
- * whole cluster out of a load balancer.
+ * voters has no finding. It has then isolated its copy by itself (agent/repair/crosscheck.h), so
+ * only the other differences are reported from here.
  *
  * Threads: any.
  */

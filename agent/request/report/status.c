@@ -515,20 +515,21 @@ void status_answer_wal(struct service *svc, struct job *take_job)
 	buf_done(&b);
 }
 
+bool status_put_digest(struct service *svc, uint32_t group, uint64_t index, struct buf *b)
+{
+	struct replica_state s = {0};
+
+	if (svc->replica && group != META_GROUP)
+		replica_state(svc->replica, &s);
+	return executor_digest(svc->executors->of[group], index, s.filtered, b);
+}
+
 void status_answer_digest(struct service *svc, struct job *take_job)
 {
 	struct buf b;
-
-	bool part = false;
-
-	if (svc->replica && take_job->group > 0) {
-		struct replica_state s;
-		replica_state(svc->replica, &s);
-		part = s.filtered;
-	}
 	int why = executor_digest_error(svc->executors->of[take_job->group], take_job->index);
 	buf_init(&b, 8u << 20);
-	if (executor_digest(svc->executors->of[take_job->group], take_job->index, part, &b))
+	if (status_put_digest(svc, take_job->group, take_job->index, &b))
 		job_reply(take_job, buf_slice(&b));
 	else if (executor_applied(svc->executors->of[take_job->group]) < take_job->index)
 		job_fail(take_job, ERR_TIMEOUT,

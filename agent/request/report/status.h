@@ -16,6 +16,8 @@ void status_answer(struct service *svc, struct job *take_job);
 void status_answer_namespaces(struct service *svc, struct job *take_job);
 void status_answer_groups(struct service *svc, struct job *take_job);
 void status_answer_wal(struct service *svc, struct job *take_job);
+/* Appends the response to RPC_DIGEST. false: this node has no digests at that index. */
+bool status_put_digest(struct service *svc, uint32_t group, uint64_t index, struct buf *b);
 void status_answer_digest(struct service *svc, struct job *take_job);
 
 enum status_part {

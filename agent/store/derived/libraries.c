@@ -4,6 +4,8 @@
 
 #include <math.h>
 #include <pcre2.h>
+#include <sqlite3.h>
+#include <stdatomic.h>
 #include <string.h>
 #include <xxhash.h>
 #include <zlib.h>
@@ -27,7 +29,7 @@ static uint64_t sample_math(double x, uint64_t hash)
 	return add_result(add_result(hash, pow(x, 0.3)), atan2(x, 3));
 }
 
-uint64_t libraries_fingerprint(void)
+static uint64_t compute(void)
 {
 	char pcre2[64] = "";
 	uint64_t hash = XXH64(zlibVersion(), strlen(zlibVersion()), 0);
@@ -37,4 +39,18 @@ uint64_t libraries_fingerprint(void)
 	for (int i = 1; i <= SAMPLES; i++)
 		hash = sample_math(i / 97.0, hash);
 	return hash | 1;
+}
+
+uint64_t libraries_fingerprint(void)
+{
+	static atomic_uint_fast64_t known;
+
+	if (!known)
+		known = compute();
+	return known;
+}
+
+uint64_t libraries_with_sqlite(void)
+{
+	return XXH64(sqlite3_sourceid(), strlen(sqlite3_sourceid()), libraries_fingerprint()) | 1;
 }

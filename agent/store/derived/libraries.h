@@ -5,7 +5,7 @@
  * The math library is sampled rather than asked for its version: one version picks different code
  * on different processors.
  *
- * Threads: any. It takes about a millisecond.
+ * Threads: any. The first call takes about a millisecond.
  */
 #ifndef DROVER_AGENT_STORE_DERIVED_LIBRARIES_H
 #define DROVER_AGENT_STORE_DERIVED_LIBRARIES_H
@@ -14,5 +14,7 @@
 
 /* Never 0. */
 uint64_t libraries_fingerprint(void);
+/* The same, but it also covers the version of SQLite. */
+uint64_t libraries_with_sqlite(void);
 
 #endif

@@ -48,6 +48,7 @@ static void set_damage(struct namespace *ns, const struct damage *d)
 	atomic_fetch_add(&ns->store->damaged_n,
 			 (d->kind != DAMAGE_NONE) - (ns->copy.damage.kind != DAMAGE_NONE));
 	ns->store->findings += d->kind != DAMAGE_NONE;
+	ns->has_finding = d->kind != DAMAGE_NONE;
 	ns->copy.damage = *d;
 	ns->unsaved = true;
 }
@@ -78,8 +79,11 @@ void store_note_damage(struct store *s, uint64_t id, const struct damage *d)
 static struct damage damage_of(enum damage_kind kind, const struct err *e)
 {
 	struct damage d = {.kind = kind};
+	size_t n = strlen(e->text);
 
-	snprintf(d.text, sizeof d.text, "%.*s", DAMAGE_TEXT_MAX - 1, e->text);
+	/* An error has its context first, and the cause last. */
+	snprintf(d.text, sizeof d.text, "%s",
+		 e->text + (n < sizeof d.text ? 0 : n - sizeof d.text + 1));
 	return d;
 }
 
@@ -116,8 +120,8 @@ bool store_note_damaged_page(struct store *s, const struct layer_damage *found)
 
 	if (!slash || !namespace_of_name(slash + 1, &id) || !is_in_store(s, found->path, slash + 1))
 		return false;
-	const struct damage d =
-		damage_of(is_about_page(found->error) ? DAMAGE_PAGE : DAMAGE_MALFORMED, found->error);
+	const struct damage d = damage_of(
+		is_about_page(found->error) ? DAMAGE_PAGE : DAMAGE_MALFORMED, found->error);
 	store_note_damage(s, id, &d);
 	return true;
 }
@@ -150,6 +154,18 @@ void store_note_compared(struct store *s, uint64_t id, uint64_t agreed)
 		ns->unsaved = true;
 	}
 	pthread_mutex_unlock(&s->lock);
+}
+
+bool store_take_finding(struct store *s, uint64_t id)
+{
+	struct namespace *ns = state_find(s, id);
+
+	pthread_mutex_lock(&s->lock);
+	bool has = ns && ns->has_finding;
+	if (has)
+		ns->has_finding = false;
+	pthread_mutex_unlock(&s->lock);
+	return has;
 }
 
 void damage_forget(struct namespace *ns)

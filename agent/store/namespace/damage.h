@@ -39,7 +39,8 @@ enum damage_kind {
 
 struct damage {
 	enum damage_kind kind;
-	/* DAMAGE_DIFFERS: this copy and the majority's have agreed before. So this one has changed. */
+	/* DAMAGE_DIFFERS: this copy and the majority's have agreed before. So this one has changed.
+	 */
 	bool proven;
 	uint64_t entry; /* DAMAGE_MISMATCH: its index */
 	char text[DAMAGE_TEXT_MAX];
@@ -51,7 +52,7 @@ struct copy_status {
 	bool stopped;
 	bool lacks_checksums;
 	bool compared; /* since the start, it has had the digest of a majority */
-	/* libraries_fingerprint() when it last had the digest of all voters. 0: never since it came
+	/* libraries_with_sqlite() when it last had the digest of all voters. 0: never since it came
 	 * from another node, whose faults it may share. */
 	uint64_t agreed;
 	uint64_t replaced_at; /* digests up to this entry may describe an earlier file */
@@ -79,6 +80,8 @@ void store_clear_damage(struct store *s, uint64_t ns, enum damage_kind kind);
 /* The copy has the digest of a majority. `agreed`: as in copy_status, if of all voters; else 0. */
 void store_note_compared(struct store *s, uint64_t ns, uint64_t agreed);
 
+/* Whether the copy has had a new finding since the last call. */
+bool store_take_finding(struct store *s, uint64_t ns);
 /* Writes what has changed to group.db. It waits for the disk. */
 int store_save_copies(struct store *s, struct err *e);
 

@@ -96,9 +96,12 @@ void group_meta_close(struct group_meta *m)
 static int save_record(struct connection *c, const struct copy_record *r, struct err *e)
 {
 	const struct value values[] = {
-		value_int((int64_t)r->ns),     value_int((int64_t)r->applied),
-		value_int((int64_t)r->agreed), value_int(r->damage.kind),
-		value_int(r->damage.proven),   value_int((int64_t)r->damage.entry),
+		value_int((int64_t)r->ns),
+		value_int((int64_t)r->applied),
+		value_int((int64_t)r->agreed),
+		value_int(r->damage.kind),
+		value_int(r->damage.proven),
+		value_int((int64_t)r->damage.entry),
 		value_text(slice_str(r->damage.text)),
 	};
 
@@ -133,12 +136,13 @@ int group_meta_copies(struct group_meta *m,
 
 	while (own_sql_next(m->connection, row, &code, e)) {
 		const char *text = (const char *)sqlite3_column_text(row, 6);
-		struct copy_record r = {.ns = (uint64_t)sqlite3_column_int64(row, 0),
-					.applied = (uint64_t)sqlite3_column_int64(row, 1),
-					.agreed = (uint64_t)sqlite3_column_int64(row, 2),
-					.damage = {.kind = (enum damage_kind)sqlite3_column_int(row, 3),
-						   .proven = sqlite3_column_int(row, 4),
-						   .entry = (uint64_t)sqlite3_column_int64(row, 5)}};
+		struct copy_record r = {
+			.ns = (uint64_t)sqlite3_column_int64(row, 0),
+			.applied = (uint64_t)sqlite3_column_int64(row, 1),
+			.agreed = (uint64_t)sqlite3_column_int64(row, 2),
+			.damage = {.kind = (enum damage_kind)sqlite3_column_int(row, 3),
+				   .proven = sqlite3_column_int(row, 4),
+				   .entry = (uint64_t)sqlite3_column_int64(row, 5)}};
 		snprintf(r.damage.text, sizeof r.damage.text, "%s", text ? text : "");
 		code = take(ctx, &r, e);
 	}

@@ -20,8 +20,9 @@ struct group_meta {
 
 struct copy_record {
 	uint64_t ns;
-	uint64_t applied; /* the file durably has this entry; if it ends earlier, it has lost data */
-	uint64_t agreed;  /* as in copy_status */
+	uint64_t
+		applied; /* the file durably has this entry; if it ends earlier, it has lost data */
+	uint64_t agreed; /* as in copy_status */
 	struct damage damage;
 };
 

@@ -308,7 +308,8 @@ int namespace_open(struct namespace *ns, struct err *e)
 	ns->mode = MODE_NONE;
 	pthread_mutex_lock(&s->lock);
 	ns->has_file = true;
-	ns->copy.lacks_checksums = !is_private(s) && !layer_checksums(connection_file(&ns->connection));
+	ns->copy.lacks_checksums =
+		!is_private(s) && !layer_checksums(connection_file(&ns->connection));
 	pthread_mutex_unlock(&s->lock);
 	return 0;
 }

@@ -132,14 +132,15 @@ struct namespace
 				    used is closed */
 	bool next_lacks_checksums; /* the file in a snapshot that is being installed */
 	/* Shared. */
-	struct copy_status copy; /* only the store's thread sets `stopped` */
+	struct copy_status copy;     /* only the store's thread sets `stopped` */
 	uint64_t committed, durable; /* `flushed`, and the part of it that is synced */
-	bool unsaved; /* group.db lacks a change of `copy` or `durable` */
+	bool has_finding;	     /* store_take_finding() */
+	bool unsaved;		     /* group.db lacks a change of `copy` or `durable` */
 	bool has_file, dropped, gate;
 	char suspended[DERIVED_NAME_BYTES]; /* derived_report(); only the store's thread sets it */
 	uint64_t dirty_from;		    /* first unflushed entry; UINT64_MAX: none */
 	uint64_t log_kept;		    /* state_keep_log(); UINT64_MAX: nobody needs the log */
-	uint64_t log_kept_for_repair; /* the same (repair/replacement.h) */
+	uint64_t log_kept_for_repair;	    /* the same (repair/replacement.h) */
 	uint64_t flushes, synced;	    /* commits so far; commits that are durable */
 	uint64_t wal_bytes, data_bytes;
 	uint64_t out_bytes; /* bytes of the WAL that the system was told to write (write_out.c) */

@@ -93,8 +93,8 @@ void state_defined(struct store *s, const struct namespace *ns, uint64_t index);
 void state_dirty(struct store *s, struct namespace *ns, uint64_t index);
 /* Any thread. Returns an index up to which the namespace's file has all entries. */
 uint64_t state_flushed(struct namespace *ns);
-/* The same. Until state_release_log(), the log is kept after that index, or after `index` if that is
- * lower. */
+/* The same. Until state_release_log(), the log is kept after that index, or after `index` if that
+ * is lower. */
 uint64_t state_keep_log(struct namespace *ns, uint64_t index);
 void state_release_log(struct namespace *ns);
 /* Of the names of files that are to replace a namespace's. */

@@ -54,7 +54,8 @@ static void keep_old(struct store *s, uint64_t id, const char *dir)
 	for (size_t i = 0; i < 2; i++) {
 		namespace_path(s->dir, id, from, STORE_PATH_MAX);
 		namespace_path(dir, id, to, STORE_PATH_MAX);
-		s->disk->rename(s->disk->ctx, strcat(from, endings[i]), strcat(to, endings[i]), NULL);
+		s->disk->rename(s->disk->ctx, strcat(from, endings[i]), strcat(to, endings[i]),
+				NULL);
 	}
 }
 
@@ -111,8 +112,8 @@ static int found_file(void *ctx, const char *found, struct err *e)
 	uint64_t id;
 	struct namespace *ns;
 
-	snprintf(name, sizeof name, "%.*s", suffix ? (int)(suffix - found) + 3 : (int)sizeof name - 1,
-		 found);
+	snprintf(name, sizeof name, "%.*s",
+		 suffix ? (int)(suffix - found) + 3 : (int)sizeof name - 1, found);
 	if (!namespace_of_name(name, &id))
 		return 0;
 	s->found_copies |= suffix != NULL;

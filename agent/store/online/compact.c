@@ -373,9 +373,9 @@ int compact_file(struct worker *w, uint64_t used_bytes, bool adds_checksums, str
 	}
 	state_release_log(ns);
 	if (!code)
-		log_info("store",
-			 "namespace %llu: rewrote its file to %s, in %llu ms",
-			 (unsigned long long)ns->id, adds_checksums ? "add checksums" : "return unused space",
+		log_info("store", "namespace %llu: rewrote its file to %s, in %llu ms",
+			 (unsigned long long)ns->id,
+			 adds_checksums ? "add checksums" : "return unused space",
 			 (unsigned long long)(clock_mono_ms() - began_ms));
 	dedup_done(&c->dedup);
 	free(c);

@@ -1,8 +1,8 @@
 /* Gives checksums to a file that an earlier release has made, while writes continue.
  *
- * Pages have no room for them, so the worker rewrites the file (compact.h). Checksums would make old
- * damage look intact. So the caller first compares the copy's rows with the other nodes', and the
- * worker checks that its indexes agree with them (integrity.h).
+ * Pages have no room for them, so the worker rewrites the file (compact.h). Checksums would make
+ * old damage look intact. So the caller first compares the copy's rows with the other nodes', and
+ * the worker checks that its indexes agree with them (integrity.h).
  */
 #ifndef DROVER_AGENT_STORE_ONLINE_CONVERT_H
 #define DROVER_AGENT_STORE_ONLINE_CONVERT_H

@@ -16,9 +16,10 @@ static int failed(sqlite3 *db, const char *path, struct err *e)
 	int code = errors_code(sqlite3_extended_errcode(db), sqlite3_system_errno(db));
 	bool known = code == ERR_DISK_FULL || code == ERR_NOMEM || code == ERR_CORRUPT;
 
-	return err_because(e, known ? code : ERR_IO, code == ERR_CORRUPT ? REASON_DAMAGED : REASON_NONE, NULL,
-		       "%s: cannot drop the objects that the filter excludes: %s", path,
-		       sqlite3_errmsg(db));
+	return err_because(e, known ? code : ERR_IO,
+			   code == ERR_CORRUPT ? REASON_DAMAGED : REASON_NONE, NULL,
+			   "%s: cannot drop the objects that the filter excludes: %s", path,
+			   sqlite3_errmsg(db));
 }
 
 /* DROP statements for everything that does not stay; virtual tables come first, since their shadow
@@ -73,6 +74,20 @@ static int keep_in(const char *path, const char *vfs, bool (*keeps)(void *ctx, s
 	return rc;
 }
 
+/* The store checks a file when it first opens it, and no other connection may write before. */
+static int keep_in_namespace(struct namespace *ns, const char *path, const char *vfs,
+			     bool (*keeps)(void *ctx, struct slice table), void *ctx, struct err *e)
+{
+	if (!ns || ns->in_transaction)
+		return 0;
+	int rc = state_open(ns->store, ns, e);
+	if (rc == 0)
+		rc = keep_in(path, vfs, keeps, ctx, e);
+	if (rc == 0)
+		namespace_schema_changed(ns);
+	return rc && !ns->copy.stopped && !damage_stop(ns, DAMAGE_MALFORMED, e) ? rc : 0;
+}
+
 int store_keep_tables(struct store *s, const char *vfs,
 		      bool (*keeps)(void *ctx, struct slice table), void *ctx, struct err *e)
 {
@@ -85,14 +100,8 @@ int store_keep_tables(struct store *s, const char *vfs,
 	if (rc == 0)
 		n = store_namespaces(s, ids, n);
 	for (size_t i = 0; i < n && rc == 0; i++) {
-		struct namespace *ns = state_find(s, ids[i]);
 		namespace_path(dir, ids[i], path, sizeof path);
-		/* The store checks a file when it first opens it. */
-		rc = ns ? state_open(s, ns, e) : 0;
-		if (rc == 0 && ns)
-			rc = keep_in(path, vfs, keeps, ctx, e);
-		if (rc && (ns->copy.stopped || damage_stop(ns, DAMAGE_MALFORMED, e)))
-			rc = 0;
+		rc = keep_in_namespace(state_find(s, ids[i]), path, vfs, keeps, ctx, e);
 	}
 	free(ids);
 	return rc;

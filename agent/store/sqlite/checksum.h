@@ -8,9 +8,9 @@
  *   balance   8 bytes  see below
  *
  * SQLite computes the checksum of a WAL frame before the VFS sees the page, and its recovery would
- * drop a frame whose page was changed afterwards. That checksum is linear in the page's 32-bit words
- * (https://sqlite.org/fileformat2.html#checksum_algorithm). So the balance is chosen to cancel the
- * change of the other two fields, and the frame's checksum stays valid.
+ * drop a frame whose page was changed afterwards. That checksum is linear in the page's 32-bit
+ * words (https://sqlite.org/fileformat2.html#checksum_algorithm). So the balance is chosen to
+ * cancel the change of the other two fields, and the frame's checksum stays valid.
  *
  * Threads: no state.
  */

@@ -10,7 +10,8 @@ int integrity_check_table(struct connection *c, const char *database, const char
 	sqlite3_stmt *stmt = NULL;
 	sqlite3_file *file = NULL;
 	uint64_t pages_before = layer_damaged_pages();
-	int code = own_sql_prepare(c, &stmt, e, "PRAGMA \"%w\".integrity_check(%Q)", database, table);
+	int code =
+		own_sql_prepare(c, &stmt, e, "PRAGMA \"%w\".integrity_check(%Q)", database, table);
 
 	while (own_sql_next(c, stmt, &code, e)) {
 		const char *line = (const char *)sqlite3_column_text(stmt, 0);
@@ -38,8 +39,8 @@ int integrity_check_file(struct connection *c, const char *skipped, struct err *
 				   skipped);
 
 	while (own_sql_next(c, tables, &code, e))
-		code = integrity_check_table(c, "main", (const char *)sqlite3_column_text(tables, 0),
-					     e);
+		code = integrity_check_table(c, "main",
+					     (const char *)sqlite3_column_text(tables, 0), e);
 	sqlite3_finalize(tables);
 	return code;
 }

@@ -254,7 +254,8 @@ int layer_check(sqlite3_file *f, uint32_t number, const uint8_t *page, struct er
 {
 	const struct checksum_file *format = layer_checksums(f);
 
-	return !format || checksum_holds(format, number, page) ? 0 : layer_report_page(f, number, e);
+	return !format || checksum_holds(format, number, page) ? 0
+							       : layer_report_page(f, number, e);
 }
 
 /* --- the other methods --- */

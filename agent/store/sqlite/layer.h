@@ -8,8 +8,8 @@
  *   - A page from the WAL is checked against the number that the WAL's index has for its frame. A
  *     checkpoint copies it unchanged, so damage never gets a new checksum.
  *
- * A page that fails the check, that the disk cannot read, or that is missing at the end of a file is
- * damaged. The read then fails with SQLITE_IOERR_DATA, and the observer is told at once, even if
+ * A page that fails the check, that the disk cannot read, or that is missing at the end of a file
+ * is damaged. The read then fails with SQLITE_IOERR_DATA, and the observer is told at once, even if
  * SQLite goes on to ignore the error. A crash or power failure causes no such page: SQLite reads
  * only frames that its recovery has accepted, and a page that a checkpoint has torn is still in the
  * WAL.
@@ -40,8 +40,8 @@ struct layer_damage {
 	const struct err *error;
 };
 typedef void layer_observer(void *ctx, const struct layer_damage *d);
-/* Sets the observer of all files of that VFS. It is called on the reading thread, and is not told of
- * files that have been replaced or deleted. Call it before other threads use the VFS. */
+/* Sets the observer of all files of that VFS. It is called on the reading thread, and is not told
+ * of files that have been replaced or deleted. Call it before other threads use the VFS. */
 void layer_observe(const char *name, layer_observer *observer, void *ctx);
 
 /* The error for the last SQLITE_IOERR_DATA on this thread: ERR_CORRUPT with REASON_DAMAGED. */

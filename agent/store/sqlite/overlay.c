@@ -57,7 +57,9 @@ static int read_below(struct overlay *o, uint32_t page, uint8_t *to)
 	}
 	int code = frames_read(o->below, page, to, &e);
 	if (code)
-		return code == ERR_NOMEM ? SQLITE_IOERR_NOMEM : code == ERR_CORRUPT ? SQLITE_IOERR_DATA : SQLITE_IOERR_READ;
+		return code == ERR_NOMEM     ? SQLITE_IOERR_NOMEM
+		       : code == ERR_CORRUPT ? SQLITE_IOERR_DATA
+					     : SQLITE_IOERR_READ;
 	if (page == 1) {
 		memset(to + VERSIONS_AT, 1, 2);
 		memcpy(to + COUNTER_AT, &o->renewals, sizeof o->renewals);

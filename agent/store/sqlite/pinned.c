@@ -11,7 +11,7 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-#define FILE_VERSIONS_AT 18	     /* two bytes; both 2: WAL mode */
+#define FILE_VERSIONS_AT 18 /* two bytes; both 2: WAL mode */
 
 #define PIECE_BYTES (1u << 20)
 #define WRITE_OUT_BYTES (4u << 20)
@@ -219,8 +219,8 @@ static int read_file(struct pinned *p, void *to, int n, sqlite3_int64 at, uint32
 static int lacks_page(struct pinned *p, uint32_t page, struct err *e)
 {
 	return err_because(e, ERR_CORRUPT, REASON_DAMAGED, p->path,
-		       "%s is damaged: page %u of %u is in neither the file nor its WAL", p->path,
-		       page, p->pages);
+			   "%s is damaged: page %u of %u is in neither the file nor its WAL",
+			   p->path, page, p->pages);
 }
 
 /* Reads the pages first to first + n - 1. */

@@ -56,8 +56,9 @@ int wal_tail_check(struct connection *c, struct err *e)
 	int rc = scan(&f, &copied);
 	if (rc)
 		return err_set(e, rc == SQLITE_NOMEM ? ERR_NOMEM : ERR_IO, "cannot read its WAL");
-	return copied ? err_because(e, ERR_CORRUPT, REASON_DAMAGED, path,
-				    "its WAL is damaged after frame %u, which SQLite takes for the end",
-				    f.last)
+	return copied ? err_because(
+				e, ERR_CORRUPT, REASON_DAMAGED, path,
+				"its WAL is damaged after frame %u, which SQLite takes for the end",
+				f.last)
 		      : 0;
 }

@@ -1,8 +1,8 @@
 /* Finds out whether SQLite's recovery has dropped frames that a checkpoint had already copied.
  *
  * Recovery ends silently at the first invalid frame of a WAL, because that is what a crash leaves.
- * If the frame was damaged later instead, the frames before it hide newer pages of the file, and the
- * database is a mixture of two states in which every page has a valid checksum.
+ * If the frame was damaged later instead, the frames before it hide newer pages of the file, and
+ * the database is a mixture of two states in which every page has a valid checksum.
  *
  * A checkpoint syncs the WAL first, so a crash never drops a frame that is in the file. The frames
  * after the recovered end are therefore compared with the file, by their serials (checksum.h).

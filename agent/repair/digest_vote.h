@@ -6,8 +6,8 @@
  *
  * Threads: pure.
  */
-#ifndef DROVER_AGENT_NODE_DIGEST_VOTE_H
-#define DROVER_AGENT_NODE_DIGEST_VOTE_H
+#ifndef DROVER_AGENT_REPAIR_DIGEST_VOTE_H
+#define DROVER_AGENT_REPAIR_DIGEST_VOTE_H
 
 #include "common/proto/sql.h"
 
@@ -34,5 +34,18 @@ void digest_vote_count(struct digest_vote *votes, size_t n, const char *namespac
 const char *digest_vote_generated(const struct digest_vote *votes, size_t n, const char *namespace);
 /* Is a majority of the voters right about everything, so that the others can be rebuilt? */
 bool digest_vote_is_decided(const struct digest_vote *votes, size_t n);
+
+/* What the responses so far say about one member's copy of one namespace. */
+struct digest_verdict {
+	bool confirmed; /* it agrees with the reference */
+	bool unanimous; /* and with every voter */
+	bool outvoted;	/* there is a reference, and it differs */
+	bool proven;	/* it and a majority with the reference have agreed before (crosscheck.h) */
+	bool disputed;	/* some voter differs from it */
+	unsigned same;	/* a bit for each voter that agrees with it */
+};
+#define DIGEST_JUDGED_MAX 16 /* members */
+struct digest_verdict digest_vote_judge(const struct digest_vote *votes, size_t n, size_t self,
+					const char *namespace);
 
 #endif

@@ -1,4 +1,4 @@
-#include "agent/node/digest_vote.h"
+#include "agent/repair/digest_vote.h"
 
 static json_t *field(const struct digest_vote *v, const char *list, const char *namespace)
 {
@@ -97,4 +97,51 @@ bool digest_vote_is_decided(const struct digest_vote *votes, size_t n)
 	for (size_t i = 0; i < n; i++)
 		count += votes[i].voter && !votes[i].missing && !votes[i].differences;
 	return is_majority(votes, n, count);
+}
+
+/* Releases before 0.5.0 do not say how recent their list of namespaces is, so one that they omit
+ * may just have been dropped. */
+static bool has_say(const struct digest_vote *v, const char *namespace)
+{
+	return field(v, "namespaces", namespace) || json_object_get(v->digests, "meta_index");
+}
+
+static bool has_agreed(const struct digest_vote *v, const struct digest_vote *self,
+		       const char *namespace)
+{
+	return json_is_true(field(v, "agreed", namespace)) &&
+	       json_equal(json_object_get(v->digests, "libraries"),
+			  json_object_get(self->digests, "libraries"));
+}
+
+struct digest_verdict digest_vote_judge(const struct digest_vote *all, size_t n, size_t self,
+					const char *namespace)
+{
+	struct digest_vote votes[DIGEST_JUDGED_MAX] = {0};
+	struct digest_verdict v = {.unanimous = true};
+	size_t witnesses = 0;
+
+	/* It has no entries yet. */
+	if (!field(&all[self], "namespaces", namespace))
+		return (struct digest_verdict){.confirmed = true, .same = ~0u};
+	for (size_t i = 0; i < n; i++)
+		votes[i] = (struct digest_vote){
+			.voter = all[i].voter,
+			.digests = has_say(&all[i], namespace) ? all[i].digests : NULL};
+	const struct digest_vote *own = &votes[self],
+				 *reference = find_reference(votes, n, namespace);
+	for (size_t i = 0; i < n; i++) {
+		bool responded = votes[i].voter && votes[i].digests;
+		bool same = responded && agrees(own, &votes[i], namespace);
+		v.same |= (unsigned)same << i;
+		v.unanimous &= same || !votes[i].voter;
+		v.disputed |= responded && !same;
+		witnesses += responded && reference && agrees(&votes[i], reference, namespace) &&
+			     has_agreed(&votes[i], own, namespace);
+	}
+	v.confirmed = reference && agrees(own, reference, namespace);
+	v.outvoted = reference && !v.confirmed;
+	v.proven =
+		v.outvoted && has_agreed(own, own, namespace) && is_majority(votes, n, witnesses);
+	return v;
 }
